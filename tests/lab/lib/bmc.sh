@@ -2,7 +2,11 @@
 # shellcheck shell=bash
 
 BMC_USER="admin"
-BMC_PASSWORD=lab-secret
+
+# Each lab has its own password: a test searches all processes of this machine for it.
+bmc_password() {
+    echo "secret-$(md5sum <<<"$LAB_NAME" | cut -c 1-8)"
+}
 
 # host/chassis is the wire between a BMC and the power button.
 bmc_up() {
@@ -19,7 +23,7 @@ set_working_mc 0x20
   endlan
   chassis_control "$LAB_SRC/host/chassis $LAB_NAME host$i"
   user 1 false "" "" user 10 none
-  user 2 true "$BMC_USER" "$BMC_PASSWORD" admin 10 none md5
+  user 2 true "$BMC_USER" "$(bmc_password)" admin 10 none md5
 TEXT
     cat >"$dir/emu" <<TEXT
 mc_setbmc 0x20
@@ -41,7 +45,7 @@ bmc_show() {
     cat <<TEXT
 ip=10.77.1.$((100 + i))
 username=$BMC_USER
-password=$BMC_PASSWORD
+password=$(bmc_password)
 lanplus=1
 cipher=3
 power_wait=0
