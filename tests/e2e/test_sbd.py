@@ -95,9 +95,8 @@ def test_poison_that_is_there_already_is_waited_for_anew(lab, poisoned):
     began = time.time()
     lab.run("hang", "host3")
     lab.run("cut", "host3")
-    lab.exec("host1", "sh", "-c", "printf 'devices=/dev/lun1\\nplug=host3\\naction=off\\n' |"
-             " timeout -s KILL 1 fence_sbd", check=False)
-    assert "clear" not in lab.exec("host1", "sbd", "-d", "/dev/lun1", "list").stdout.splitlines()[2]
+    lab.exec("host1", "sh", "-c", "setsid sbd -d /dev/lun1 message host3 off >/dev/null 2>&1 &"
+             " until sbd -d /dev/lun1 list | grep -q 'host3.off'; do sleep 0.05; done; kill -KILL -$!", timeout=30)
     poisoned.wait_running(wanted)
     wait_elsewhere(lab, wanted, "host3", 60)
     assert_waited_for(poisoned, "host3")

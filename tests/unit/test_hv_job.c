@@ -33,6 +33,7 @@ static struct world {
 	struct answer answers[6000];
 	size_t n_answers, wanted;
 	unsigned late, progress;
+	unsigned looks, idle_at_look; /* at that look one processor is idle */
 	bool guard;
 	sem_t go;		   /* lets one "hang" step return */
 	atomic_uint busy, busiest; /* steps at a time */
@@ -105,6 +106,9 @@ static void fake_late(const struct job *j _unused_, void *user _unused_)
 
 static uint32_t fake_idle_cpus(void *user _unused_)
 {
+	w.looks++;
+	if (w.looks == w.idle_at_look)
+		return 1;
 	return w.idle_cpus;
 }
 
@@ -159,6 +163,13 @@ static void run_ms(unsigned ms)
 	w.wanted = SIZE_MAX;
 	qb_loop_timer_add(w.loop, QB_LOOP_LOW, ms * 1000000ULL, NULL, stop_loop, &t);
 	qb_loop_run(w.loop);
+}
+
+static void run_until_busy(unsigned steps)
+{
+	for (unsigned ms = 0; w.busy < steps && ms < GUARD_MS; ms++)
+		run_ms(1);
+	cr_assert_eq(w.busy, steps);
 }
 
 static void submit(uint64_t id, uint32_t attempt, uint32_t kind, const char *uuid, const char *name,
@@ -410,7 +421,7 @@ Test(hv_job, cancel_reaches_a_waiting_job_and_leaves_others_alone, .init = setup
 Test(hv_job, a_new_attempt_after_a_cancel_is_a_new_job, .init = setup)
 {
 	submit(1, 1, START, VM_A, "hang", 0);
-	run_ms(20);
+	run_until_busy(1);
 	job_cancel(w.jobs, 1);
 	submit(1, 1, START, VM_A, "quick", 0);
 	submit(1, 2, START, VM_A, "quick", 0);
@@ -539,23 +550,28 @@ static void start_many(uint64_t first, uint64_t last, const char *name)
 	}
 }
 
+static void assert_starts_at_a_time(unsigned starts)
+{
+	run_until_busy(starts);
+	for (unsigned until = w.looks + 2; w.looks < until;)
+		run_ms(1);
+	cr_assert_eq(w.busy, starts);
+}
+
 Test(hv_job, a_vm_starts_beside_others_when_a_processor_is_idle, .init = setup)
 {
 	w.idle_cpus = 0;
-	start_many(1, 6, "slow");
+	start_many(1, 6, "hang");
+	assert_starts_at_a_time(1);
+	sem_post(&w.go);
 	run_until(1);
-	cr_assert_eq(w.busiest, 1, "the first one is alone");
 	cr_assert_eq(w.answers[0].id, 1);
-	run_until(6);
-	cr_assert_eq(w.busiest, 2);
-	w.idle_cpus = 1;
-	start_many(11, 16, "hang");
-	run_ms(3 * START_LOOK_US / HV_US_PER_MS / 2);
-	cr_assert_eq(w.busiest, 4,
-		     "two, one at once since a processor is idle, one at the next look");
-	for (int i = 0; i < 6; i++)
+	assert_starts_at_a_time(2);
+	w.idle_at_look = w.looks + 1;
+	assert_starts_at_a_time(3);
+	for (int i = 0; i < 5; i++)
 		sem_post(&w.go);
-	run_until(12);
+	run_until(6);
 }
 
 Test(hv_job, as_many_vms_start_at_a_time_as_the_administrator_has_set, .init = setup)
