@@ -347,6 +347,9 @@ static void check_begun(struct mind *m, uint64_t index, const Hv__Event *ev)
 			check_vm_comes(m, index, op);
 		else if (op->kind == OP_FENCE_TEST && op->node != op->victim)
 			check_test(m, index, op, asked);
+		else if (op->kind == OP_FENCE_TEST && op->victim <= m->s->n)
+			/* The only node online tests its own device, which takes a turn. */
+			memset(m->tester[op->victim - 1], 0, sizeof(m->tester[0]));
 	}
 }
 

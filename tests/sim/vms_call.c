@@ -235,8 +235,9 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	unsigned slow = vms_of(s)->swarm.start_slow;
 
 	switch (call->kind) {
-	case OP_VM_START:
-		return slow && prng_chance(r, slow)
+	case OP_VM_START: /* hypervisord looks first, and answers at once if the VM is there */
+		return slow && prng_chance(r, slow) &&
+			       vms_dom(s, call->host, call->vm)->state == DOM_ABSENT
 			   ? prng_range(r, SEC, call->deadline_us - s->now_us)
 			   : prng_range(r, 100 * MS, 900 * MS);
 	case OP_VM_STOP:

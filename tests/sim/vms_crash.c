@@ -281,8 +281,9 @@ static void starts(struct mind *m, uint64_t index, const struct operation *op)
 	really = news ? vms_of(m->s)->crashes[ended_on - 1][k] : UINT32_MAX;
 	if (w->to_leave && op->node == ended_on && another(m, vm, op->node))
 		fails(m, index, vm, "keeps crashing, and is started there again", op->node);
-	if (op->node == ended_on && w->surely > vm->restart_limit)
-		w->surely = 0; /* nobody else could take it: it has its tries there again */
+	/* No other host could take the VM, so the brain may count its crashes from 0 again. */
+	if (op->node == ended_on && w->perhaps > vm->restart_limit)
+		w->surely = 0;
 	if (op->node != ended_on && w->may_stay && left && could_hold(m, left, vm)) {
 		if (w->perhaps <= vm->restart_limit || really <= vm->restart_limit)
 			fails(m, index, vm, "did not crash too often, and has to leave", ended_on);
