@@ -2,6 +2,7 @@
 #include "clusterd/watchdog/feeder.h"
 
 #define LOOKS_A_TOKEN 2
+#define WARN_AFTER_TOKENS 2 /* each new epoch interrupts the lease until a heartbeat is back */
 #define OPEN_AGAIN_US (5 * HV_US_PER_S)
 
 struct feeder {
@@ -12,8 +13,9 @@ struct feeder {
 	uint64_t incarnation;
 	struct selfguard_lease lease;
 	bool open, retiring;
-	bool stuck;  /* the device refused to be closed */
-	bool hungry; /* the device is open, and the lease has ended */
+	bool stuck;	    /* the device refused to be closed */
+	bool hungry;	    /* the device is open, and the lease ended a while ago */
+	uint64_t leased_us; /* when the lease was last seen to be valid */
 	uint64_t fed_us, tried_us, recorded_us;
 	uint64_t mark;
 };
@@ -160,6 +162,7 @@ static void keep_record(struct feeder *f, uint64_t from_us)
 static void go_on(struct feeder *f, const struct feeder_now *now, uint64_t until_us)
 {
 	f->stuck = f->hungry = false;
+	f->leased_us = now->now_us;
 	if (!f->open && !f->retiring)
 		try_to_open(f, now->now_us);
 	if (f->open)
@@ -195,7 +198,8 @@ uint64_t feeder_look(struct feeder *f, const struct cluster *c, const struct fee
 	if (on && until_us)
 		go_on(f, now, until_us);
 	else if (on)
-		f->hungry = f->open;
+		f->hungry =
+		    f->open && now->now_us - f->leased_us > WARN_AFTER_TOKENS * f->cfg.token_us;
 	if (ours && on)
 		tell(f, c, n);
 	if (ours && !n->watch.watchdog_ms && (!on || (f->retiring && !in_flight(f))))

@@ -149,6 +149,17 @@ Test(feeder, feeds_four_times_a_timeout_while_the_lease_lasts, .fini = done)
 	cr_assert_not_null(feeder_trouble(f));
 }
 
+Test(feeder, a_new_epoch_causes_no_warning, .fini = done)
+{
+	at_work();
+	look(1000750, 0, false);
+	cr_assert_null(feeder_trouble(f));
+	look(1001500, 0, true);
+	cr_assert_null(feeder_trouble(f));
+	look(1003000, 0, true);
+	cr_assert_not_null(feeder_trouble(f));
+}
+
 Test(feeder, does_not_feed_what_is_not_current, .fini = done)
 {
 	at_work();
