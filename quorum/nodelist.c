@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/nodelist.h"
 
+#include "proto/clock.h"
 #include "quorum/corosync_call.h"
 #include "quorum/corosync_client.h"
 
@@ -12,6 +13,7 @@
 #include <string.h>
 
 #define PREFIX "nodelist.node."
+#define RELOAD_KEY "config.reload_in_progress"
 #define SETTLE_MS 100	      /* a reload changes key after key */
 #define TOKEN_DEFAULT_MS 3000 /* corosync.conf(5) */
 
@@ -263,6 +265,7 @@ struct nodelist_watch {
 	bool timer_set;
 	struct nodelist last; /* given to `changed` */
 	char *trouble;
+	uint64_t idle_reload_us; /* of the latest reload, if that left the list as it was */
 };
 
 static void disconnect(struct nodelist_watch *w)
@@ -294,7 +297,7 @@ static bool reloading(cmap_handle_t h)
 {
 	uint8_t now = 0;
 
-	return cmap_get_uint8(h, "config.reload_in_progress", &now) == CS_OK && now;
+	return cmap_get_uint8(h, RELOAD_KEY, &now) == CS_OK && now;
 }
 
 static void look(void *data)
@@ -327,6 +330,7 @@ static void look(void *data)
 	if (memcmp(&list, &w->last, sizeof(list)) == 0)
 		return;
 	w->last = list;
+	w->idle_reload_us = 0;
 	w->changed(w->user, &list);
 }
 
@@ -334,7 +338,11 @@ static void on_key(cmap_handle_t handle, cmap_track_handle_t track, int32_t even
 		   struct cmap_notify_value new_value, struct cmap_notify_value old_value,
 		   void *user)
 {
-	look_later(user);
+	struct nodelist_watch *w = user;
+
+	if (strcmp(key, RELOAD_KEY) == 0)
+		w->idle_reload_us = mono_us();
+	look_later(w);
 }
 
 static int32_t on_event(int32_t fd, int32_t revents, void *data)
@@ -370,6 +378,8 @@ static cs_error_t initialise(struct nodelist_watch *w)
 	if (err == CS_OK)
 		err =
 		    cmap_track_add(w->handle, "runtime.config.totem.token", all, on_key, w, &track);
+	if (err == CS_OK)
+		err = cmap_track_add(w->handle, RELOAD_KEY, all, on_key, w, &track);
 	return err;
 }
 
@@ -402,6 +412,14 @@ struct nodelist_watch *nodelist_watch_new(qb_loop_t *loop,
 const char *nodelist_watch_trouble(const struct nodelist_watch *w)
 {
 	return w->trouble;
+}
+
+bool nodelist_watch_left_out(const struct nodelist_watch *w)
+{
+	/* corosync forms the new ring after token + consensus; twice that allows for load. */
+	uint64_t window_us = 2 * HV_US_PER_MS * ((uint64_t)w->last.token_ms + w->last.consensus_ms);
+
+	return w->last.two_node && w->idle_reload_us && mono_us() - w->idle_reload_us < window_us;
 }
 
 void nodelist_watch_free(struct nodelist_watch *w)

@@ -45,6 +45,11 @@ struct nodelist_watch *nodelist_watch_new(qb_loop_t *loop,
 					  void *user);
 /* Why corosync's present list cannot be used; NULL: it can. */
 const char *nodelist_watch_trouble(const struct nodelist_watch *w);
+/*
+ * For a host of a two_node pair that has just lost its peer: did corosync reload a moment ago, without
+ * a change here? Then the peer has probably read a file that no longer lists this host.
+ */
+bool nodelist_watch_left_out(const struct nodelist_watch *w);
 void nodelist_watch_free(struct nodelist_watch *w);
 
 #endif
