@@ -185,6 +185,20 @@ void vms_devices_started(struct sim *s, hv_node_id host, int k)
 			 w->name[k], host, d->disks, w->disks_known[k]);
 }
 
+/* A person has started the VM after its host died, and so has chosen its disks. */
+static void note_adopted(struct mind *m)
+{
+	struct vms_world *w = vms_of(m->s);
+
+	for (int k = 0; k < VMS; k++) {
+		const struct vm *vm = w->host_died[k] ? cluster_vm(m->c, w->uuid[k]) : NULL;
+		const struct domain *d = vm && vm->node ? vms_dom(m->s, vm->node, k) : NULL;
+
+		if (d && d->unplanned && d->state == DOM_RUNNING)
+			w->host_died[k] = false;
+	}
+}
+
 /* Called by each node; the first one counts. An entry behind a barrier may be undone. */
 void vms_devices_applied(struct mind *m, uint64_t index, const Hv__Event *ev)
 {
@@ -196,6 +210,7 @@ void vms_devices_applied(struct mind *m, uint64_t index, const Hv__Event *ev)
 	if (index <= w->disks_index || cluster_barrier(m->c) || rl_status(m->h->proc.log)->barrier)
 		return;
 	w->disks_index = index;
+	note_adopted(m);
 	if (ev->body_case == HV__EVENT__BODY_VM_DEFINITION)
 		uuid = ev->vm_definition->uuid;
 	else if (ev->body_case == HV__EVENT__BODY_COMMAND &&
