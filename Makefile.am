@@ -93,6 +93,7 @@ libreplog_a_SOURCES = \
 # fence_pure: which device fences a victim next
 noinst_LIBRARIES += libfence_pure.a
 libfence_pure_a_SOURCES = \
+	fence/bmc_agent.c fence/bmc_agent.h \
 	fence/fence_plan.c fence/fence_plan.h \
 	fence/selfguard.c fence/selfguard.h \
 	fence/timing.h
@@ -166,6 +167,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/guest_health.c resource/controller/guest_health.h \
 	resource/controller/guest_plan.c resource/controller/guest_plan.h \
 	resource/controller/guest_shutdown.c \
+	resource/controller/list_address.c resource/controller/list_address.h \
 	resource/controller/list_change.c resource/controller/list_change.h \
 	resource/controller/log_loss.c resource/controller/log_loss.h \
 	resource/controller/maintenance_return.c resource/controller/maintenance_return.h \
@@ -173,6 +175,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/moves.c resource/controller/moves.h \
 	resource/controller/node_machine.c resource/controller/node_machine.h \
 	resource/controller/node_off.c resource/controller/node_off.h \
+	resource/controller/node_replace.c resource/controller/node_replace.h \
 	resource/controller/node_report.c \
 	resource/controller/node_shutdown.c resource/controller/node_shutdown.h \
 	resource/controller/node_state.c resource/controller/node_state.h \
@@ -420,12 +423,17 @@ fence_ipmitool_quiet_SOURCES = fence/ipmitool_quiet.c
 fence_ipmitool_quiet_LDADD = libchild.a libproto.a
 
 # join-server and ring-fetch: for hosts outside of corosync's reach (clusterd/join_service.h)
-SETUP_LDADD = libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(PROTO_LDADD) $(GNUTLS_LIBS) $(QB_LIBS)
+SETUP_LDADD = libsetup.a libfence_pure.a libclient.a libchild.a libpki.a libcorosync_conf.a $(PROTO_LDADD) $(GNUTLS_LIBS) $(QB_LIBS)
 pkglibexec_PROGRAMS += setup/join-server setup/ring-fetch
 setup_join_server_SOURCES = setup/join_server.c
 setup_join_server_LDADD = $(SETUP_LDADD)
 setup_ring_fetch_SOURCES = setup/ring_fetch.c
 setup_ring_fetch_LDADD = $(SETUP_LDADD)
+
+# address-prepare: corosync-control runs it for 'hvcluster node set'
+pkglibexec_PROGRAMS += setup/address-prepare
+setup_address_prepare_SOURCES = setup/address_prepare.c
+setup_address_prepare_LDADD = $(SETUP_LDADD)
 
 dist_pkglibexec_SCRIPTS = clusterd/corosync-control
 nodist_systemdsystemunit_DATA = clusterd/clusterd.service
@@ -435,6 +443,11 @@ clusterd/clusterd.service: clusterd/clusterd.service.in
 CLEANFILES += clusterd/clusterd.service
 corosyncdropindir = $(systemdsystemunitdir)/corosync.service.d
 dist_corosyncdropin_DATA = clusterd/corosync-restart.conf
+nodist_corosyncdropin_DATA = clusterd/corosync-goodbye.conf
+clusterd/corosync-goodbye.conf: clusterd/corosync-goodbye.conf.in
+	@$(MKDIR_P) $(@D)
+	$(AM_V_GEN)$(SED) -e 's|@pkglibexecdir[@]|$(pkglibexecdir)|' $< >$@
+CLEANFILES += clusterd/corosync-goodbye.conf
 
 # ---------------------------------------------------------------- hvcluster: the command line
 # Speaks IPC only; may use proto/, pki/ and, for replay, the brain.
@@ -450,6 +463,7 @@ libcli_a_SOURCES = \
 	cli/cmd_init.c \
 	cli/cmd_join.c \
 	cli/cmd_node.c \
+	cli/cmd_node_change.c \
 	cli/cmd_op.c \
 	cli/cmd_pki.c \
 	cli/cmd_quorum.c \
@@ -476,6 +490,7 @@ libcli_a_SOURCES = \
 	cli/options.c cli/options.h \
 	cli/output.c cli/output.h \
 	cli/progress.c cli/progress.h \
+	cli/replace_offer.c cli/replace_offer.h \
 	cli/setting_up.c cli/setting_up.h \
 	cli/show.c \
 	cli/steady.c cli/steady.h \
@@ -521,7 +536,9 @@ UNIT_TESTS = \
 	tests/unit/test_brain_limits \
 	tests/unit/test_brain_log_loss \
 	tests/unit/test_brain_migrate \
+	tests/unit/test_brain_node_address \
 	tests/unit/test_brain_node_list \
+	tests/unit/test_brain_node_replace \
 	tests/unit/test_brain_overlay \
 	tests/unit/test_brain_pages \
 	tests/unit/test_brain_policy \
@@ -906,6 +923,7 @@ EXTRA_DIST = \
 	debian/source/format \
 	.ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md cli/hvcluster.bash-completion \
 	clusterd/clusterd.service.in demo doc proto/control.proto proto/hypervisor.proto proto/join.proto proto/log.proto \
+	clusterd/corosync-goodbye.conf.in \
 	tests/bench/cluster tests/bench/commit tests/bench/figures.py tests/bench/guests tests/bench/large \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* hvcluster join: this host becomes a member of a cluster that exists. */
+/* hvcluster join, node replace: this host becomes a member of a cluster that exists. */
+#include "cli/replace_offer.h"
 #include "cli/setting_up.h"
 #include "proto/clock.h"
 #include "resource/state/level.h"
@@ -24,6 +25,8 @@ struct joining {
 	const char *list[TOKEN_ADDRESSES + 1];
 	struct join_members members;
 	struct join_answered who;
+	const char *replaces; /* the node whose place this host takes; NULL: none */
+	bool keep_devices;
 };
 
 static void answer_freep(Hv__JoinResponse **r)
@@ -55,8 +58,8 @@ static enum hv_rc read_typed(struct joining *j)
 		    "copy the whole line that 'hvcluster token' prints on a host of the "
 		    "cluster",
 		    "%s", why);
-	if (cli->n_args > 1)
-		j->list[j->members.n_list++] = cli->args[0];
+	if (cli->n_args == cli->command->max_args)
+		j->list[j->members.n_list++] = cli->args[cli->n_args - 2];
 	for (size_t i = 0; i < j->token.n_addresses; i++)
 		j->list[j->members.n_list++] = j->token.address[i];
 	j->members.list = j->list;
@@ -177,7 +180,7 @@ static void describe(struct joining *j)
 	    "the cluster only when they are added to it.\n");
 }
 
-static enum hv_rc send_host(struct joining *j, char *csr, Hv__JoinResponse **ret)
+static enum hv_rc send_host(struct joining *j, char *csr, bool dry_run, Hv__JoinResponse **ret)
 {
 	Hv__JoinRequest request = HV__JOIN_REQUEST__INIT;
 	Hv__JoinHost host = HV__JOIN_HOST__INIT;
@@ -189,11 +192,34 @@ static enum hv_rc send_host(struct joining *j, char *csr, Hv__JoinResponse **ret
 	host.addresses = addresses;
 	host.n_addresses = *j->m.address[1] ? 2 : 1;
 	host.request = csr;
+	if (j->replaces)
+		host.replaces = (char *)j->replaces;
+	host.keep_devices = j->keep_devices;
+	host.dry_run = dry_run;
 	host.level = HV_LEVEL;
 	host.wall_ms = wall_ms();
 	request.body_case = HV__JOIN_REQUEST__BODY_HOST;
 	request.host = &host;
 	return ask(j, &request, HOST_MS, ret);
+}
+
+/* Has the cluster check the replacement, and offers the old node's fence devices. */
+static enum hv_rc confirm_replacement(struct joining *j)
+{
+	_cleanup_answer_ Hv__JoinResponse *r = NULL;
+	_cleanup_free_ char *csr = NULL, *why = NULL;
+	enum hv_rc rc = new_member_request(&j->m, &csr, &why);
+
+	if (rc != HV_OK)
+		return cli_fail(j->cli, rc, AGAIN, "%s", why);
+	rc = send_host(j, csr, true, &r);
+	if (rc == HV_OK)
+		rc = r->rc == HV_OK ? replace_offer(j->cli, r, &j->keep_devices) : refused(j, r);
+	if (rc == HV_OK)
+		rc = setup_confirm(j->cli);
+	if (rc != HV_OK && !j->begun)
+		new_member_undo(j->m.root);
+	return rc;
 }
 
 /* Would the cluster refuse the same command again? */
@@ -215,7 +241,7 @@ static enum hv_rc be_taken(struct joining *j)
 	if (!j->cli->options.json)
 		out_printf(&j->cli->out, PLAIN, "  the cluster's node list ... ");
 	fflush(j->cli->out.file);
-	rc = send_host(j, csr, &r);
+	rc = send_host(j, csr, false, &r);
 	if (rc == HV_OK && r->rc == HV_OK)
 		rc = new_member_receive(&j->m, r, &why);
 	else if (rc == HV_OK)
@@ -259,8 +285,8 @@ static enum hv_rc join(struct joining *j)
 	if (rc != HV_OK)
 		return rc;
 	describe(j);
-	rc = setup_confirm(j->cli);
 	runs = j->begun && setup_takes_part(j->cli);
+	rc = j->replaces && !runs ? confirm_replacement(j) : setup_confirm(j->cli);
 	if (rc == HV_OK && !runs)
 		rc = be_taken(j);
 	if (rc == HV_OK && !runs)
@@ -289,9 +315,9 @@ static void say_done(struct joining *j)
 	setup_offer_bmc(cli, &j->m);
 }
 
-enum hv_rc cmd_join(struct cli *cli)
+static enum hv_rc run(struct cli *cli, const char *replaces)
 {
-	struct joining j = {.cli = cli, .m = {.root = ""}};
+	struct joining j = {.cli = cli, .m = {.root = ""}, .replaces = replaces};
 	enum hv_rc rc = read_typed(&j);
 
 	if (rc == HV_OK)
@@ -304,4 +330,16 @@ enum hv_rc cmd_join(struct cli *cli)
 		say_done(&j);
 	member_done(&j.m);
 	return rc;
+}
+
+enum hv_rc cmd_join(struct cli *cli)
+{
+	return run(cli, NULL);
+}
+
+enum hv_rc cmd_node_replace(struct cli *cli)
+{
+	enum hv_rc rc = replace_check_typed(cli);
+
+	return rc == HV_OK ? run(cli, cli->args[0]) : rc;
 }

@@ -58,12 +58,23 @@ COMMAND("node", "reboot", "NODE", "announce that a host will be rebooted, and wa
 	"As 'node shutdown'; with node_shutdown=conditional its VMs are shut down and wait for it, up to\n"
 	"frozen_timeout_s.",
 	1, 1, OPTION(JSON) | OPTION(TIMEOUT) | OPTION(EXECUTE) | OPTION(CANCEL), cmd_node_reboot)
-NODE_ASK("remove", "take a host out of the cluster for good",
+COMMAND("node", "remove", "NODE", "take a host out of the cluster for good",
 	"Its VMs leave by live migration. Then it loses its vote, clusterd and corosync stop there, and every\n"
 	"other host gets a corosync.conf without it. A host that is lost must be proven off before. Run this\n"
 	"command on another host. 'hvcluster node list' shows how far it is, and 'hvcluster node resume' calls\n"
 	"it off while VMs leave.",
-	ACTS, NODE_REMOVE, "removed from the cluster")
+	1, 1, ACTS, cmd_node_remove)
+COMMAND("node", "replace", "OLD [ADDRESS] TOKEN", "make this new machine a member in the place of a node that is off",
+	"Run it on the new machine, with ADDRESS and TOKEN from 'hvcluster token'. OLD must be proven off. The new\n"
+	"machine may have OLD's name and addresses, and takes its place in rules. OLD's BMC is dropped; its other\n"
+	"fence devices are offered. After a failure or a crash the same command goes on.",
+	2, 3, OPTION(JSON) | OPTION(YES) | OPTION(ADDRESS) | OPTION(LINK2) | OPTION(WATCHDOG) | OPTION(FENCE_DEVICES),
+	cmd_node_replace)
+COMMAND("node", "set", "NODE address=IP|link2=IP", "change a host's address while its VMs run",
+	"Give the host the new address first, and keep the old one until the command has ended. All hosts must be\n"
+	"online. corosync's link and the host's certificate are changed. If the other hosts do not reach the new\n"
+	"address, the change is undone.",
+	2, 2, OPTION(JSON) | OPTION(TIMEOUT), cmd_node_set)
 
 COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it running",
 	"FILE.xml is a libvirt domain XML ('-': standard input). Its disks must lie on storage that\n"

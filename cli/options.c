@@ -103,6 +103,8 @@ static const struct option_row {
 		"migrate it live (on), or shut it down and start it elsewhere (default on, where its devices allow it)"},
 	[OPT_OFF] = {"off", 0, TEXT, FIELD(off), 0, 0, "NODE,...",
 		"with --yes: the nodes that you have seen off"},
+	[OPT_FENCE_DEVICES] = {"fence-devices", 0, TEXT, FIELD(fence_devices), 0, 0, "keep|drop",
+		"whether the old node's fence devices, other than BMCs, pass on (default: ask)"},
 	[OPT_ADDRESS] = {"address", 0, TEXT, FIELD(address), 0, 0, "IP",
 		"this host's address for the other hosts (default: the one of its default route)"},
 	[OPT_LINK2] = {"link2", 0, TEXT, FIELD(link2), 0, 0, "IP",

@@ -56,6 +56,7 @@ enum option_id {
 	OPT_ALL,
 	OPT_OFF,
 	OPT_LIVE_MIGRATION,
+	OPT_FENCE_DEVICES,
 	OPT_ADDRESS,
 	OPT_LINK2,
 	OPT_WATCHDOG,
@@ -80,6 +81,7 @@ struct options {
 	bool execute, cancel, ignore, local, unfence, all;
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,
 	    *live_migration, *address, *link2, *watchdog;
+	const char *fence_devices;
 	uint32_t delay_s, delay_random_s;
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
 	int32_t priority;

@@ -3,6 +3,7 @@
 
 #include "clusterd/process/logging.h"
 #include "proto/child.h"
+#include "resource/controller/list_address.h"
 #include "resource/controller/list_change.h"
 #include "setup/corosync_conf.h"
 
@@ -130,12 +131,31 @@ static void on_late(void *user)
 
 static const char *verb_of(enum op_kind kind)
 {
+	if (kind == OP_RING_PREPARE || kind == OP_RING_CHECK)
+		return kind == OP_RING_PREPARE ? "prepare" : "check";
 	return kind == OP_RING_FILE ? "write" : kind == OP_RING_RELOAD ? "reload" : "leave";
+}
+
+/* The program's standard input; NULL: none. The caller frees. */
+static char *input_of(enum op_kind kind, const struct cluster *c)
+{
+	const struct host_list *l = cluster_host_list(c);
+	unsigned online = 0;
+
+	if (kind == OP_RING_FILE)
+		return list_keeper_file(c);
+	if (kind == OP_RING_PREPARE)
+		return hv_xasprintf("%s %s\n", l->old_address, l->new_address);
+	if (kind != OP_RING_CHECK)
+		return NULL;
+	for (size_t i = 0; i < cluster_node_count(c); i++)
+		online += cluster_node_at(c, i)->state == NODE_ONLINE;
+	return hv_xasprintf("%u %u %u\n", l->version, list_address_check_link(c), online);
 }
 
 static void run(struct list_keeper *k, const struct cluster *c)
 {
-	_cleanup_free_ char *text = k->kind == OP_RING_FILE ? list_keeper_file(c) : NULL;
+	_cleanup_free_ char *text = input_of(k->kind, c);
 	const char *const argv[] = {k->program, verb_of(k->kind), NULL};
 	struct child_files files = {.in = text ? file_to_read(text) : CHILD_NOTHING};
 	int err;

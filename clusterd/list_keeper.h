@@ -9,6 +9,8 @@
  *
  *   PROGRAM write   the new corosync.conf on standard input
  *   PROGRAM reload  every corosync of the ring reads its file
+ *   PROGRAM prepare reads "OLD NEW": this host gets ready for its new address
+ *   PROGRAM check   reads "VERSION LINK HOSTS": corosync has that file, and the link connects the hosts
  *   PROGRAM leave   stops clusterd and corosync, which do not start again at the next boot
  *
  * Its exit status is the result, and what it prints the reason. It is killed after 20 s.

@@ -67,10 +67,20 @@ static bool of_qemu_conf(const char *root, const char *key, char ret[HV_NAME_MAX
 	return true;
 }
 
+/* While an address changes, link 0 is missing and the last link stands in for it. */
+static const char *ring_address(const struct pki_node *self)
+{
+	const char *address = self->addresses[0];
+
+	for (size_t i = PKI_LINKS - 1; !*address && i > 0; i--)
+		address = self->addresses[i];
+	return job_address_valid(address) ? address : "";
+}
+
 void addresses_find(const char *root, const char *net, const struct pki_node *self,
 		    struct addresses *ret)
 {
-	const char *ring = self && job_address_valid(self->addresses[0]) ? self->addresses[0] : "";
+	const char *ring = self ? ring_address(self) : "";
 
 	memset(ret, 0, sizeof(*ret));
 	if (*ring && addresses_listens(net, ring, ADDRESSES_TCP_PORT))

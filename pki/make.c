@@ -33,16 +33,22 @@ static int add_name(gnutls_x509_crt_t crt, const char *name)
 						    (unsigned)strlen(name), GNUTLS_FSAN_APPEND);
 }
 
-static int add_numbers(gnutls_x509_crt_t crt)
+static int set_serial(gnutls_x509_crt_t crt)
 {
-	uint8_t serial[SERIAL_LEN], id[64];
-	size_t len = sizeof(id);
+	uint8_t serial[SERIAL_LEN];
 	int r = gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof(serial));
 
 	serial[0] &= 0x7f; /* RFC 5280, 4.1.2.2: positive */
 	serial[0] |= 0x40;
-	if (r == 0)
-		r = gnutls_x509_crt_set_serial(crt, serial, sizeof(serial));
+	return r ? r : gnutls_x509_crt_set_serial(crt, serial, sizeof(serial));
+}
+
+static int add_numbers(gnutls_x509_crt_t crt)
+{
+	uint8_t id[64];
+	size_t len = sizeof(id);
+	int r = set_serial(crt);
+
 	if (r == 0)
 		r = gnutls_x509_crt_get_key_id(crt, 0, id, &len);
 	return r ? r : gnutls_x509_crt_set_subject_key_id(crt, id, len);
@@ -203,4 +209,49 @@ enum hv_rc pki_issue(const char *dir, const char *host, const char *const *names
 		return pki_failed(r, "the certificate cannot be made", ret_why);
 	rc = store(to, "", &crt, &key, ret_why);
 	return rc == HV_OK ? copy_ca(dir, to, ret_why) : rc;
+}
+
+static enum hv_rc add_name_to(const char *dir, const char *path, const char *name, char **ret_why)
+{
+	_cleanup_crt_ gnutls_x509_crt_t crt = NULL, ca = NULL;
+	_cleanup_key_ gnutls_x509_privkey_t ca_key = NULL;
+	_cleanup_datum_ gnutls_datum_t pem = {0};
+	enum hv_rc rc = pki_crt_read(path, &crt, ret_why);
+	unsigned status = 0;
+	int r;
+
+	if (rc != HV_OK || gnutls_x509_crt_check_hostname(crt, name))
+		return rc;
+	rc = pki_ca_read(dir, &ca, &ca_key, ret_why);
+	if (rc != HV_OK)
+		return rc;
+	if (gnutls_x509_crt_verify(crt, &ca, 1, GNUTLS_VERIFY_DISABLE_TIME_CHECKS, &status) < 0 ||
+	    status) {
+		*ret_why = hv_xasprintf("%s was not signed by the CA in %s", path, dir);
+		return HV_REFUSED;
+	}
+	r = add_name(crt, name);
+	if (r == 0)
+		r = set_serial(crt);
+	if (r == 0)
+		r = gnutls_x509_crt_sign2(crt, ca, ca_key, GNUTLS_DIG_SHA256, 0);
+	if (r == 0)
+		r = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &pem);
+	return r < 0 ? pki_failed(r, path, ret_why)
+		     : pki_file_write(path, &pem, 0644, (gid_t)-1, ret_why);
+}
+
+enum hv_rc pki_add_name(const char *dir, const char *root, const char *name, char **ret_why)
+{
+	struct pki_uses uses;
+	enum hv_rc rc = HV_OK;
+
+	pki_uses_find(root, &uses);
+	for (size_t i = 0; rc == HV_OK && i < PKI_USES; i++) {
+		_cleanup_free_ char *path = hv_xasprintf("%s%s", root, uses.at[i].cert);
+
+		if (uses.at[i].server)
+			rc = add_name_to(dir, path, name, ret_why);
+	}
+	return rc;
 }

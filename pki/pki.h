@@ -41,6 +41,9 @@ enum hv_rc pki_make_ca(const char *dir, const char *name, unsigned days, uint64_
  * One that is there is replaced. */
 enum hv_rc pki_issue(const char *dir, const char *host, const char *const *names, size_t n_names,
 		     unsigned days, uint64_t now_s, char **ret_why);
+/* Signs the installed server certificates below `root` again, with one more name or address. Keys
+ * and dates stay. The CA in `dir` is needed only if a certificate lacks the name. */
+enum hv_rc pki_add_name(const char *dir, const char *root, const char *name, char **ret_why);
 /* The three files in `from` to where they are used, below `root` ("": this host). They are looked
  * at first: what peers would refuse is not installed. */
 enum hv_rc pki_install(const char *from, const char *root, const char *host, uint64_t now_s,

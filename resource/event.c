@@ -326,7 +326,14 @@ static bool node_join_valid(const Hv__NodeJoin *j, const char **ret_why)
 	    "join: a host's name has letters, digits, '.', '_' and '-', at most 63");
 	TRY(j->n_addresses && *j->addresses[0] && addresses_valid(j->addresses, j->n_addresses),
 	    "join: no address, too many, or one that cannot be used");
+	TRY(!*j->replaces || hv_name_valid(j->replaces), "join: bad name of the replaced node");
 	return ring_valid(j->ring, ret_why);
+}
+
+static bool node_address_valid(const Hv__NodeAddress *a, const char **ret_why)
+{
+	TRY(a->link < LIST_LINKS && hv_address_valid(a->address), "node set: bad link or address");
+	return ring_valid(a->ring, ret_why);
 }
 
 static bool node_remove_valid(const Hv__NodeRemove *r, const char **ret_why)

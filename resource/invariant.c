@@ -191,8 +191,7 @@ static const char *check_op(const struct cluster *c, const struct operation *op)
 	MUST(op->kind != OP_VM_DESTROY || vm, "a copy of a VM that is not there is destroyed");
 	MUST(op->kind != OP_VM_DESTROY || vm->op == op->id || vm->node != op->node,
 	     "an owner's copy is destroyed as a stale one");
-	MUST(op->kind == OP_VM_REQUEST || op->kind == OP_NODE_DRAIN ||
-		 op->kind == OP_NODE_SHUTDOWN || op->kind == OP_NODE_REMOVE || op->node,
+	MUST(!(op_kind_info(op->kind)->traits & OP_HAS_NODE) || op->node,
 	     "an operation has no executor");
 	return NULL;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/join_answer.h"
 
+#include "fence/bmc_agent.h"
 #include "pki/files.h"
 #include "proto/client.h"
 #include "proto/clock.h"
@@ -26,6 +27,7 @@ struct call {
 	Hv__JoinResponse response;
 	char *text, *hint; /* which it points to */
 	_Bool sent;
+	bool removing; /* the node that the host replaces may still be in the list */
 };
 
 /* ---------------------------------------------------------------- answers */
@@ -207,6 +209,9 @@ static enum hv_rc join(struct call *c, const Hv__JoinHost *h)
 	node_join.name = h->name;
 	node_join.addresses = h->addresses;
 	node_join.n_addresses = h->n_addresses;
+	node_join.replaces = h->replaces;
+	node_join.keep_devices = h->keep_devices;
+	node_join.dry_run = h->dry_run;
 	command.body_case = HV__COMMAND__BODY_NODE_JOIN;
 	command.node_join = &node_join;
 	request.body_case = HV__CONTROL_REQUEST__BODY_COMMAND;
@@ -215,7 +220,7 @@ static enum hv_rc join(struct call *c, const Hv__JoinHost *h)
 }
 
 /* 1: every member has the list with this host in it; 0: not yet; -1: answered with a no. */
-static int is_listed(struct call *c, const char *name, char **ret_waits_for)
+static int is_listed(struct call *c, const Hv__JoinHost *h, char **ret_waits_for)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
@@ -229,7 +234,13 @@ static int is_listed(struct call *c, const char *name, char **ret_waits_for)
 	ring = r->ring;
 	free(*ret_waits_for);
 	*ret_waits_for = hv_xstrdup(ring->problem);
-	if (strcmp(ring->node, name) != 0) {
+	if (c->removing) {
+		if (strcmp(ring->change, "leave") == 0)
+			return 0;
+		c->removing = false;
+		return join(c, h) == HV_OK ? 0 : -1;
+	}
+	if (strcmp(ring->node, h->name) != 0) {
 		no(c, HV_REFUSED, "the same command again", "the cluster has given up this join");
 		return -1;
 	}
@@ -241,13 +252,14 @@ static int is_listed(struct call *c, const char *name, char **ret_waits_for)
 	return strcmp(ring->phase, "listing") != 0;
 }
 
-static enum hv_rc await_list(struct call *c, const char *name)
+static enum hv_rc await_list(struct call *c, const Hv__JoinHost *h)
 {
 	uint64_t end = mono_ms() + c->place->list_ms;
 	_cleanup_free_ char *waits_for = NULL;
 
+	c->removing = *h->replaces;
 	do {
-		int listed = is_listed(c, name, &waits_for);
+		int listed = is_listed(c, h, &waits_for);
 
 		if (listed)
 			return listed > 0 ? HV_OK : (enum hv_rc)c->response.rc;
@@ -290,6 +302,53 @@ static enum hv_rc send_keys(struct call *c, const Hv__JoinHost *h)
 	return join_wire_send(c->wire, &c->response.base, &why);
 }
 
+/* "pdu (fence_apc, plug 3)" */
+static void describe_device(const Hv__FenceDeviceInfo *d, char ret[HV_TEXT_MAX])
+{
+	const char *plug = "";
+
+	for (size_t i = 0; i < d->n_options; i++)
+		if (strcmp(d->options[i]->key, "plug") == 0 ||
+		    strcmp(d->options[i]->key, "port") == 0)
+			plug = d->options[i]->value;
+	snprintf(ret, HV_TEXT_MAX, "%s (%s%s%s)", d->device, d->agent, *plug ? ", plug " : "",
+		 plug);
+}
+
+/* The answer to a dry run: the fence devices of the node that is replaced. */
+static enum hv_rc send_devices(struct call *c, const Hv__JoinHost *h)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__NodeShowRequest show = HV__NODE_SHOW_REQUEST__INIT;
+	Hv__JoinResponse answer = c->response;
+	char lines[HV_MAX_FENCE_DEVICES][HV_TEXT_MAX];
+	char *bmcs[HV_MAX_FENCE_DEVICES], *others[HV_MAX_FENCE_DEVICES];
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_NODE_SHOW;
+	request.node_show = &show;
+	show.name = h->replaces;
+	rc = ask(c, &request, ASK_MS, &r);
+	show.name = h->name; /* has the devices after an earlier try */
+	if (rc == HV_REFUSED)
+		rc = ask(c, &request, ASK_MS, &r);
+	if (rc != HV_OK || !r->node_show)
+		return rc;
+	answer.bmcs = bmcs;
+	answer.other_devices = others;
+	for (size_t i = 0; i < r->node_show->n_fence && i < HV_MAX_FENCE_DEVICES; i++) {
+		describe_device(r->node_show->fence[i], lines[i]);
+		if (fence_agent_is_bmc(r->node_show->fence[i]->agent))
+			bmcs[answer.n_bmcs++] = lines[i];
+		else
+			others[answer.n_other_devices++] = lines[i];
+	}
+	c->sent = true;
+	return join_wire_send(c->wire, &answer.base, &why);
+}
+
 static enum hv_rc host(struct call *c, const Hv__JoinHost *h)
 {
 	_cleanup_datum_ gnutls_datum_t key = {0};
@@ -301,8 +360,10 @@ static enum hv_rc host(struct call *c, const Hv__JoinHost *h)
 		rc = check_host(c, h);
 	if (rc == HV_OK)
 		rc = join(c, h);
+	if (rc == HV_OK && h->dry_run)
+		return send_devices(c, h);
 	if (rc == HV_OK)
-		rc = await_list(c, h->name);
+		rc = await_list(c, h);
 	return rc == HV_OK ? send_keys(c, h) : rc;
 }
 

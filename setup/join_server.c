@@ -20,6 +20,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -27,13 +28,14 @@
 #define LIST_MS 120000
 #define CALL_S 240   /* of one process: longer than all that it waits for */
 #define CALLS_MAX 16 /* at a time; further ones are closed */
-#define RETRY_S 5    /* an address may come later than the service */
+#define RETRY_S 2    /* an address may come later than the service, or change */
 #define BACKLOG 8
 
 static struct {
 	struct pollfd listening[RING_LINKS];
 	nfds_t n_listening;
 	unsigned calls;
+	struct timespec conf_changed; /* of the corosync.conf that the addresses are from */
 } server;
 
 /* ---------------------------------------------------------------- listening */
@@ -93,6 +95,23 @@ static void listen_to_links(void)
 	ring_conf_done(&conf);
 }
 
+static void stop_listening(void)
+{
+	while (server.n_listening)
+		close(server.listening[--server.n_listening].fd);
+}
+
+static bool conf_has_changed(void)
+{
+	const struct timespec before = server.conf_changed;
+	struct stat st;
+
+	if (stat(COROSYNC_CONF, &st) != 0)
+		return false;
+	server.conf_changed = st.st_ctim;
+	return st.st_ctim.tv_sec != before.tv_sec || st.st_ctim.tv_nsec != before.tv_nsec;
+}
+
 /* ---------------------------------------------------------------- connections */
 
 static void reap(void)
@@ -108,6 +127,7 @@ static _noreturn_ void serve(int fd)
 	struct join_wire *wire;
 
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	stop_listening();
 	alarm(CALL_S);
 	if (join_wire_open(fd, false, "", HANDSHAKE_MS, &wire, &why) == HV_OK) {
 		join_answer(wire, &place);
@@ -135,6 +155,9 @@ int main(void)
 	signal(SIGPIPE, SIG_IGN);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	for (;;) {
+		/* Closing a socket would reset the connections that wait on it. */
+		if (poll(server.listening, server.n_listening, 0) == 0 && conf_has_changed())
+			stop_listening();
 		if (!server.n_listening)
 			listen_to_links();
 		reap();

@@ -64,6 +64,16 @@ static char *ask_for_newer(const struct join_members *one, const struct ring_con
 	return text;
 }
 
+/* corosync takes a changed address only at its start. This host has no quorum to lose by that. */
+static enum hv_rc reload_or_restart(char **ret_why)
+{
+	_cleanup_free_ char *refused = NULL;
+
+	if (command_run(ARGV("corosync-cfgtool", "-R"), &refused) == HV_OK)
+		return HV_OK;
+	return command_run(ARGV("systemctl", "restart", "corosync"), ret_why);
+}
+
 static enum hv_rc put(const char *text, const gnutls_datum_t *former, char **ret_why)
 {
 	const gnutls_datum_t data = {(unsigned char *)text, (unsigned)strlen(text)};
@@ -74,7 +84,7 @@ static enum hv_rc put(const char *text, const gnutls_datum_t *former, char **ret
 	if (rc != HV_OK)
 		return rc;
 	if (unit_is("active", "corosync"))
-		return command_run(ARGV("corosync-cfgtool", "-R"), ret_why);
+		return reload_or_restart(ret_why);
 	/* Not one that an administrator has stopped. */
 	return unit_is("failed", "corosync")
 		   ? command_run(ARGV("systemctl", "restart", "corosync"), ret_why)

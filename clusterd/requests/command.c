@@ -320,6 +320,12 @@ static enum hv_rc prepare_node_join(const struct cluster *c, Hv__NodeJoin *join,
 	return ring_text_fill(&join->ring, plan);
 }
 
+static enum hv_rc prepare_node_address(const struct cluster *c, Hv__NodeAddress *address,
+				       struct command_plan *plan)
+{
+	return ring_text_fill(&address->ring, plan);
+}
+
 static enum hv_rc prepare_node_remove(const struct cluster *c, Hv__NodeRemove *remove,
 				      struct command_plan *plan)
 {

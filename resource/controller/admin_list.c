@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts that join and leave for good: administrators' requests. list_change.h carries them out. */
 #include "resource/controller/admin.h"
+#include "resource/controller/list_address.h"
 #include "resource/controller/list_change.h"
 #include "resource/controller/node_machine.h"
+#include "resource/controller/node_replace.h"
+#include "resource/controller/node_shutdown.h"
 #include "resource/state/journal.h"
 
 #include <stdio.h>
@@ -59,6 +62,11 @@ static struct answer take_ring(struct cluster *c, const Hv__RingText *ring)
 				 "corosync-cfgtool -R, with the same corosync.conf on every host",
 				 "corosync.conf on the host that was asked lists other nodes than "
 				 "corosync has read");
+	if (ring->version && ring->version < l->version)
+		return answer_no(HV_TRY_AGAIN, "the same command on another host",
+				 "corosync.conf on the host that was asked is out of date: "
+				 "config_version is %u, the cluster has %u",
+				 ring->version, l->version);
 	free(l->base);
 	l->base = hv_xstrdup(ring->rest);
 	l->device = ring->device;
@@ -103,6 +111,28 @@ static struct answer refuse_out_of_reach(const struct node *n)
 	    HV_TRY_AGAIN, hint,
 	    "node '%s' is %s: the node list is changed when it is online or proven off", n->name,
 	    node_state_name(n->state));
+}
+
+/* Of the other hosts that have a vote, more than half must be there. */
+static bool others_go_on(const struct cluster *c, const struct node *n)
+{
+	uint32_t votes = 0, online = 0;
+
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		if (!c->nodes[i]->configured || c->nodes[i] == n)
+			continue;
+		votes += c->nodes[i]->votes;
+		online += c->nodes[i]->state == NODE_ONLINE ? c->nodes[i]->votes : 0;
+	}
+	return 2 * online > votes;
+}
+
+static struct answer refuse_no_quorum(const struct node *n)
+{
+	return answer_no(HV_REFUSED, "hvcluster quorum",
+			 "without node '%s' the cluster would have no quorum: more than half "
+			 "of the other hosts must be online",
+			 n->name);
 }
 
 /* ---- tokens */
@@ -205,7 +235,9 @@ static bool is_used(const struct node *n, const char *address)
 	return false;
 }
 
-static struct answer check_host(const struct cluster *c, const Hv__NodeJoin *cmd)
+/* `old`: the node that the host replaces, or NULL. */
+static struct answer check_host(const struct cluster *c, const Hv__NodeJoin *cmd,
+				const struct node *old)
 {
 	size_t listed = 0;
 
@@ -216,14 +248,14 @@ static struct answer check_host(const struct cluster *c, const Hv__NodeJoin *cmd
 			return answer_no(HV_REFUSED, "hvcluster node list",
 					 "the former host '%s' is %s: it must be proven off first",
 					 n->name, node_state_name(n->state));
-		if (!n->listed)
+		if (!n->listed || n == old)
 			continue;
 		listed++;
 		if (strcmp(n->name, cmd->name) == 0)
 			return answer_no(
 			    HV_EXISTS, "hvcluster node list",
 			    "the cluster has a host '%s' already: give this one another "
-			    "name, or remove the other first",
+			    "name, or use 'hvcluster node replace'",
 			    n->name);
 		for (size_t k = 0; k < cmd->n_addresses; k++)
 			if (is_used(n, cmd->addresses[k]))
@@ -252,6 +284,7 @@ static void forget_namesake(struct cluster *c, const char *name)
 		return;
 	while (n->n_devices)
 		fence_device_free(n->devices[--n->n_devices]);
+	free(steal_ptr(n->replaces));
 	free(n->name);
 	n->name = hv_xasprintf("node%u", n->id);
 	node_touch(c, n);
@@ -259,22 +292,47 @@ static void forget_namesake(struct cluster *c, const char *name)
 }
 
 /* A new id, also for a name that was here before: that host's log has forgotten its promises. */
-static struct answer add_host(struct cluster *c, const char *actor, const Hv__NodeJoin *cmd)
+static void add_host(struct cluster *c, const char *actor, const Hv__NodeJoin *cmd,
+		     struct node *old)
 {
-	struct node *n;
+	struct node *n = node_make(c, ++c->list.last_id);
 
+	hv_assert(n);
+	n->listed = true; /* or forget_namesake() would forget this node, too */
+	if (old)
+		node_replace_pass_on(c, old, n, cmd);
 	forget_namesake(c, cmd->name);
-	n = node_make(c, ++c->list.last_id);
-	if (!n)
-		return answer_no(
-		    HV_LIMIT, "hvcluster node list",
-		    "the cluster remembers %u hosts: 'hvcluster node remove' forgets one",
-		    HV_MAX_NODES);
 	free(n->name);
 	n->name = hv_xstrdup(cmd->name);
 	set_addresses(n, cmd->addresses, cmd->n_addresses);
 	list_join(c, n, actor);
-	return answer_ok(0);
+}
+
+static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd,
+			      const struct node *old)
+{
+	const struct node *off = list_pair_member_off(c);
+	struct answer a = old ? node_replace_check(old) : answer_ok(0);
+
+	if (a.rc == HV_OK)
+		a = check_host(c, cmd, old);
+	if (a.rc != HV_OK)
+		return a;
+	if (list_out_of_reach(c))
+		return refuse_out_of_reach(list_out_of_reach(c));
+	if (old && old->listed && !others_go_on(c, old))
+		return refuse_no_quorum(old);
+	if (off && off != old)
+		return answer_no(
+		    HV_REFUSED, "start that host; if it is gone for good: hvcluster node replace",
+		    "node '%s' is off: a cluster of two needs both hosts to admit a third",
+		    off->name);
+	if (c->n_nodes == HV_MAX_NODES)
+		return answer_no(
+		    HV_LIMIT, "hvcluster node list",
+		    "the cluster remembers %u hosts: 'hvcluster node remove' forgets one",
+		    HV_MAX_NODES);
+	return a;
 }
 
 struct answer admin_node_join(struct cluster *c, const char *actor, const Hv__NodeJoin *cmd)
@@ -282,27 +340,90 @@ struct answer admin_node_join(struct cluster *c, const char *actor, const Hv__No
 	struct host_list *l = &c->list;
 	struct join_token *t = token_find(l, cmd->token);
 	const struct node *n = node_find_name(c, cmd->name);
+	struct node *old = *cmd->replaces ? node_replace_find(c, cmd->replaces) : NULL;
 	bool again = t && t->key && strcmp(t->host, cmd->name) == 0 && n && n->listed;
 	struct answer a = check_token(c, t, cmd, again);
 
 	if (a.rc != HV_OK || again)
 		return a;
+	if (*cmd->replaces && !old)
+		return answer_no_node(cmd->replaces);
+	if (old && old->replaces && l->change == LIST_LEAVE && l->node == old->id)
+		return a; /* the first half of the replacement is in progress */
 	if (l->change != LIST_STILL)
 		return refuse_busy(c);
 	a = take_ring(c, cmd->ring);
 	if (a.rc == HV_OK)
-		a = check_host(c, cmd);
-	if (a.rc == HV_OK && list_out_of_reach(c))
-		a = refuse_out_of_reach(list_out_of_reach(c));
-	if (a.rc == HV_OK)
-		a = add_host(c, actor, cmd);
-	if (a.rc != HV_OK)
+		a = may_join(c, cmd, old);
+	if (a.rc != HV_OK || cmd->dry_run)
 		return a;
+	if (old && old->listed) {
+		free(old->replaces);
+		old->replaces = hv_xstrdup(cmd->replaces);
+		list_leave(c, old, actor);
+	} else {
+		add_host(c, actor, cmd, old);
+	}
 	free(t->host);
 	free(t->key);
 	t->host = hv_xstrdup(cmd->name);
 	t->key = hex(&cmd->key_hash);
 	return a;
+}
+
+/* ---- another address */
+
+static struct answer may_readdress(const struct cluster *c, const struct node *n,
+				   const Hv__NodeAddress *cmd)
+{
+	const struct node *absent = n->listed ? list_address_absent(c) : n;
+
+	if (absent)
+		return answer_no(HV_REFUSED, "hvcluster node list",
+				 "node '%s' is %s: all hosts must be online for an address change",
+				 absent->name, node_state_name(absent->state));
+	if (n->n_addresses == LIST_LINKS)
+		return answer_no(
+		    HV_LIMIT, NULL,
+		    "an address change needs a spare link, and corosync's last link is in use");
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *other = c->nodes[i];
+
+		if (!other->listed)
+			continue;
+		if (other->n_addresses != n->n_addresses || cmd->link >= other->n_addresses ||
+		    !*other->addresses[cmd->link])
+			return answer_no(
+			    HV_BAD_INPUT, "corosync-cfgtool -s",
+			    "the cluster has no such link: corosync.conf has no ring%u_addr",
+			    cmd->link);
+		if (is_used(other, cmd->address))
+			return answer_no(HV_EXISTS, "corosync-cfgtool -n",
+					 "address %s belongs to host '%s'", cmd->address,
+					 other->name);
+	}
+	return answer_ok(0);
+}
+
+struct answer admin_node_address(struct cluster *c, const char *actor, const Hv__NodeAddress *cmd)
+{
+	const struct host_list *l = &c->list;
+	struct node *n = node_find_name(c, cmd->node);
+	struct answer a;
+
+	if (!n)
+		return answer_no_node(cmd->node);
+	if (l->change == LIST_ADDRESS && l->node == n->id && l->link == cmd->link &&
+	    strcmp(l->new_address, cmd->address) == 0)
+		return answer_ok(l->request);
+	if (l->change != LIST_STILL)
+		return refuse_busy(c);
+	a = take_ring(c, cmd->ring);
+	if (a.rc != HV_OK ||
+	    (cmd->link < n->n_addresses && strcmp(n->addresses[cmd->link], cmd->address) == 0))
+		return a;
+	a = may_readdress(c, n, cmd);
+	return a.rc == HV_OK ? answer_ok(list_readdress(c, n, cmd, actor)) : a;
 }
 
 /* ---- leave */
@@ -315,22 +436,10 @@ static struct answer forget(struct cluster *c, struct node *n, const char *actor
 	journal(c, SEV_NOTICE, "node", n->name, node_state_name(n->state), "forgotten", cause);
 	while (n->n_devices)
 		fence_device_free(n->devices[--n->n_devices]);
+	free(steal_ptr(n->replaces));
+	node_shutdown_thaw(c, n, false);
 	node_touch(c, n);
 	return answer_ok(0); /* nodes_forget_gone() does the rest */
-}
-
-/* Of the other hosts that have a vote, more than half must be there. */
-static bool others_go_on(const struct cluster *c, const struct node *n)
-{
-	uint32_t votes = 0, online = 0;
-
-	for (size_t i = 0; i < c->n_nodes; i++) {
-		if (!c->nodes[i]->configured || c->nodes[i] == n)
-			continue;
-		votes += c->nodes[i]->votes;
-		online += c->nodes[i]->state == NODE_ONLINE ? c->nodes[i]->votes : 0;
-	}
-	return 2 * online > votes;
 }
 
 static struct answer may_leave(const struct cluster *c, const struct node *n)
@@ -349,11 +458,7 @@ static struct answer may_leave(const struct cluster *c, const struct node *n)
 				 "a hard rule allows only node '%s' for its VMs: change it first",
 				 n->name);
 	if (!others_go_on(c, n))
-		return answer_no(
-		    HV_REFUSED, "hvcluster quorum",
-		    "without node '%s' the cluster would have no quorum: more than half "
-		    "of the other hosts must be online",
-		    n->name);
+		return refuse_no_quorum(n);
 	return other ? refuse_out_of_reach(other) : answer_ok(0);
 }
 
@@ -369,7 +474,7 @@ struct answer admin_node_remove(struct cluster *c, const char *actor, const Hv__
 		return answer_ok(l->request);
 	if (l->change != LIST_STILL)
 		return refuse_busy(c);
-	if (!n->configured && n->state == NODE_OFFLINE)
+	if (!n->configured && n->state == NODE_OFFLINE && !rules_need_node(c, n->id))
 		return forget(c, n, actor);
 	a = take_ring(c, cmd->ring);
 	if (a.rc == HV_OK)

@@ -2,6 +2,7 @@
 #include "resource/controller/list_change.h"
 
 #include "resource/controller/drain.h"
+#include "resource/controller/list_address.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -42,6 +43,14 @@ const struct node *list_out_of_reach(const struct cluster *c)
 		    (n->state != NODE_OFFLINE || n->in_ring))
 			return n;
 	}
+	return NULL;
+}
+
+const struct node *list_pair_member_off(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->n_nodes && list_two_node(c); i++)
+		if (c->nodes[i]->list_votes && c->nodes[i]->state == NODE_OFFLINE)
+			return c->nodes[i];
 	return NULL;
 }
 
@@ -165,7 +174,7 @@ static void set_votes(struct cluster *c, struct node *n, uint32_t votes)
 static void let_go(struct cluster *c, struct node *n)
 {
 	node_shutdown_thaw(c, n, false);
-	while (n->n_devices)
+	while (n->n_devices && !n->replaces)
 		fence_device_free(n->devices[--n->n_devices]);
 	node_touch(c, n);
 }
@@ -178,24 +187,27 @@ static void over(struct cluster *c, struct node *n, const char *problem)
 
 	journal(c, problem ? SEV_WARNING : SEV_NOTICE, "node list for", l->name,
 		list_phase_name(l->phase), problem ? "undone" : "done",
-		problem			 ? problem
-		: l->change == LIST_JOIN ? "the host is a member with a vote"
-					 : "the host is no longer in the node list");
+		problem			    ? problem
+		: l->change == LIST_JOIN    ? "the host is a member with a vote"
+		: l->change == LIST_ADDRESS ? "the host has its new address"
+					    : "the host is no longer in the node list");
 	if (op && op->state == OP_RUNNING)
 		op_end(c, op, problem ? HV_REFUSED : HV_OK, problem);
 	drop_op(c, &l->op);
 	if (n && n->listed) {
 		n->in_transit = false;
+		free(steal_ptr(n->replaces));
 		node_touch(c, n);
 	} else if (n) {
 		let_go(c, n);
 	}
+	/* An address change reports its failure to the command, which waits for it. */
+	if (!problem || l->change == LIST_ADDRESS)
+		set_problem(l, NULL);
 	l->request = 0;
 	l->change = LIST_STILL;
 	l->phase = PHASE_NONE;
 	l->deadline_us = l->retry_us = 0;
-	if (!problem)
-		set_problem(l, NULL);
 	c->freed = true;
 }
 
@@ -206,6 +218,13 @@ static void undo(struct cluster *c, struct node *n, const char *why)
 	set_problem(l, why);
 	if (l->change == LIST_JOIN) {
 		unlist(c, n);
+		next_version(c);
+	} else if (l->phase == PHASE_PREPARING) {
+		drop_op(c, &n->list_op);
+		node_touch(c, n);
+		l->retry_us = 0;
+	} else if (l->phase == PHASE_ADDING_SPARE) {
+		list_address_drop_spare(c);
 		next_version(c);
 	} else {
 		set_votes(c, n, l->votes);
@@ -235,6 +254,8 @@ static bool join_step(struct cluster *c, struct node *n)
 		undo(c, n,
 		     "the new host was not online within 10 minutes: see 'hvcluster status' "
 		     "and the journal of corosync and clusterd there");
+	} else if (!online && list_pair_member_off(c)) {
+		undo(c, n, "one of the cluster's two hosts is off: start or remove it first");
 	} else if (l->phase == PHASE_LISTING) {
 		if (!spread(c))
 			return false;
@@ -308,6 +329,31 @@ static bool leave_step(struct cluster *c, struct node *n)
 	return false;
 }
 
+static bool address_step(struct cluster *c, struct node *n)
+{
+	enum list_phase next;
+
+	if (is_late(c))
+		c->list.deadline_us = 0;
+	if (list_address_can_undo(c) && list_address_absent(c)) {
+		_cleanup_free_ char *why =
+		    hv_xasprintf("%s left the cluster meanwhile", list_address_absent(c)->name);
+
+		undo(c, n, why);
+		return true;
+	}
+	if (!spread(c) || !list_address_checked(c, n))
+		return false;
+	next = list_address_advance(c);
+	if (next == PHASE_NONE) {
+		over(c, n, NULL);
+		return true;
+	}
+	next_version(c);
+	enter(c, next, NULL);
+	return true;
+}
+
 static bool next_step(struct cluster *c)
 {
 	struct host_list *l = &c->list;
@@ -323,6 +369,8 @@ static bool next_step(struct cluster *c)
 	}
 	if (!n)
 		return false;
+	if (l->change == LIST_ADDRESS)
+		return address_step(c, n);
 	return l->change == LIST_JOIN ? join_step(c, n) : leave_step(c, n);
 }
 
@@ -354,8 +402,9 @@ uint64_t list_deadline_us(const struct cluster *c)
 {
 	const struct host_list *l = &c->list;
 	uint64_t retry = l->retry_us > c->now_us ? l->retry_us : 0;
-	bool waits =
-	    l->phase == PHASE_LISTING || l->phase == PHASE_LISTED || l->phase == PHASE_STOPPING;
+	bool waits = l->phase == PHASE_LISTING || l->phase == PHASE_LISTED ||
+		     l->phase == PHASE_STOPPING ||
+		     (l->change == LIST_ADDRESS && l->phase != PHASE_UNDOING);
 
 	if (!waits || !l->deadline_us)
 		return retry;
@@ -401,6 +450,21 @@ hv_op_id list_leave(struct cluster *c, struct node *n, const char *actor)
 	return c->list.request;
 }
 
+hv_op_id list_readdress(struct cluster *c, struct node *n, const Hv__NodeAddress *cmd,
+			const char *actor)
+{
+	_cleanup_free_ char *cause =
+	    hv_xasprintf("address %s requested by %s", cmd->address, actor);
+	const struct operation *op =
+	    op_begin(c, &(struct op_spec){.kind = OP_NODE_ADDRESS, .target = n->id}, NULL);
+
+	change_begin(c, n, LIST_ADDRESS);
+	c->list.request = op ? op->id : 0;
+	list_address_begin(c, n, cmd->link, cmd->address);
+	enter(c, PHASE_PREPARING, cause);
+	return c->list.request;
+}
+
 /* ---- results */
 
 static void failed(struct cluster *c, const char *what, const char *host, const char *text)
@@ -409,6 +473,28 @@ static void failed(struct cluster *c, const char *what, const char *host, const 
 
 	set_problem(&c->list, problem);
 	c->list.retry_us = c->now_us + RETRY_US;
+	if (list_address_can_undo(c))
+		undo(c, node_get(c, c->list.node), problem);
+}
+
+static void check_result(struct cluster *c, struct node *n, const Hv__OpResult *res)
+{
+	struct host_list *l = &c->list;
+
+	n->list_op = 0;
+	n->link_checked = res->rc == HV_OK;
+	node_touch(c, n);
+	if (n->link_checked)
+		return;
+	if (!list_address_can_undo(c))
+		l->loaded = 0; /* the host may have missed the reload */
+	failed(c, "the new address does not work", n->name, res->text);
+}
+
+/* A reload for a host that was away belongs to no change: there is nothing to take back. */
+static bool refusal_undoes(const struct host_list *l)
+{
+	return l->phase == PHASE_UNVOTING || (l->change == LIST_JOIN && l->phase != PHASE_UNDOING);
 }
 
 static void file_result(struct cluster *c, struct node *n, const Hv__OpResult *res)
@@ -440,7 +526,7 @@ static void reload_result(struct cluster *c, const struct node *n, const Hv__OpR
 		return;
 	}
 	failed(c, "corosync refused the node list", n->name, res->text);
-	if (of && l->phase != PHASE_UNDOING && l->phase != PHASE_UNLISTING) {
+	if (of && refusal_undoes(l)) {
 		_cleanup_free_ char *why = hv_xstrdup(l->problem);
 
 		undo(c, of, why);
@@ -453,7 +539,10 @@ void list_result(struct cluster *c, struct operation *op, const Hv__OpResult *re
 	struct node *n = node_get(c, op->node);
 
 	op_end(c, op, res->rc, res->text);
-	if (n && n->list_op == op->id) {
+	if (n && n->list_op == op->id &&
+	    (op->kind == OP_RING_PREPARE || op->kind == OP_RING_CHECK)) {
+		check_result(c, n, res);
+	} else if (n && n->list_op == op->id) {
 		file_result(c, n, res);
 	} else if (n && l->op == op->id) {
 		l->op = 0;
@@ -484,7 +573,9 @@ void list_executor_lost(struct cluster *c, struct operation *op)
 
 bool list_is_ours(const struct operation *op)
 {
-	return op->kind == OP_RING_FILE || op->kind == OP_RING_RELOAD || op->kind == OP_RING_LEAVE;
+	return op->kind == OP_RING_FILE || op->kind == OP_RING_RELOAD ||
+	       op->kind == OP_RING_LEAVE || op->kind == OP_RING_PREPARE ||
+	       op->kind == OP_RING_CHECK;
 }
 
 bool list_lets_go(const struct node *n)
@@ -512,14 +603,27 @@ char *list_text(const struct cluster *c)
 {
 	const struct host_list *l = &c->list;
 	const struct node *n = list_out_of_reach(c);
-	const char *verb = l->change == LIST_JOIN ? "joins" : "is being removed";
+	const char *verb = l->change == LIST_JOIN      ? "joins"
+			   : l->change == LIST_ADDRESS ? "gets another address"
+						       : "is being removed";
 
+	for (size_t i = 0; i < c->n_nodes && l->change == LIST_STILL && !l->problem; i++)
+		if (c->nodes[i]->replaces)
+			return hv_xasprintf(
+			    "the replacement of %s is not finished: repeat 'hvcluster node "
+			    "replace' on the new machine, or run 'hvcluster node remove %s'",
+			    c->nodes[i]->replaces, c->nodes[i]->name);
 	if (l->change == LIST_STILL)
 		return l->problem ? hv_xasprintf("the node list was not changed for %s: %s",
 						 l->name ? l->name : "?", l->problem)
 				  : NULL;
 	if (l->problem && l->phase != PHASE_UNDOING)
 		return hv_xasprintf("%s %s: %s; it is tried again", l->name, verb, l->problem);
+	if (l->change == LIST_ADDRESS && l->phase != PHASE_UNDOING && list_address_absent(c))
+		return hv_xasprintf(
+		    "%s %s: the cluster waits for %s; if that host stays off, run 'hvcluster fence "
+		    "confirm', and the change goes on within 30 minutes",
+		    l->name, verb, list_address_absent(c)->name);
 	if (n && n->id != l->node)
 		return hv_xasprintf("%s %s: the cluster waits for %s, which is %s", l->name, verb,
 				    n->name,

@@ -14,6 +14,7 @@
  *          STOPPING  its clusterd and corosync stop
  *          UNLISTING out of the list, and forgotten
  *          A host that is proven off begins with UNLISTING.
+ *   address  see list_address.h
  *   UNDOING  corosync refused a list, or the new host did not come: the former nodes, with the next
  *          version. The reason is kept.
  *
@@ -28,6 +29,8 @@
 void list_join(struct cluster *c, struct node *n, const char *actor);
 /* Returns the operation that waits for it. */
 hv_op_id list_leave(struct cluster *c, struct node *n, const char *actor);
+hv_op_id list_readdress(struct cluster *c, struct node *n, const Hv__NodeAddress *cmd,
+			const char *actor);
 /* The next step. Not behind a barrier. */
 void list_settle(struct cluster *c);
 uint64_t list_deadline_us(const struct cluster *c);
@@ -50,6 +53,11 @@ bool list_vacant(const struct cluster *c, const struct node *n);
 bool list_agrees(const struct cluster *c);
 /* A host whose corosync may run and that cannot be given another list now; NULL: none. */
 const struct node *list_out_of_reach(const struct cluster *c);
+/*
+ * The host of a two_node pair that is off; NULL: none. No host can join then: corosync ignores
+ * two_node when a third one is in the ring, and the remaining host would lose its quorum.
+ */
+const struct node *list_pair_member_off(const struct cluster *c);
 /* two_node may come into force just now: no watchdog proves its host off. */
 bool list_distrusts_time(const struct cluster *c);
 /* Two hosts have a vote, and there is no quorum device: either goes on alone (votequorum(5)). */

@@ -334,7 +334,7 @@ static bool is_gone(const struct cluster *c, const struct node *n)
 	if (c->list.change != LIST_STILL && c->list.node == n->id)
 		return false;
 	return !n->configured && !n->listed && n->state == NODE_OFFLINE && !n->vm_count &&
-	       !n->stale_ops && !n->n_devices && !n->drain_op && !n->frozen &&
+	       !n->stale_ops && !n->n_devices && !n->drain_op && !n->frozen && !n->replaces &&
 	       !rules_need_node(c, n->id);
 }
 

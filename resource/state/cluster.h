@@ -191,6 +191,8 @@ struct node {
 	bool never_online; /* since it came into the list: it can hold nothing of the cluster's */
 	bool in_ring;	   /* no member, but corosync sees it */
 	bool said_goodbye; /* drained, and its clusterd has ended on purpose */
+	bool link_checked; /* has passed the check of this phase (list_address.h) */
+	char *replaces;	   /* an unfinished replacement of the node of this name (node_replace.h) */
 	/* derived, rebuilt on decode, never encoded: */
 	uint64_t mem_used_mib; /* VMs that run here, start here, or migrate here */
 	uint32_t vcpus_used, vm_count;

@@ -221,6 +221,7 @@ void rule_forget(struct cluster *c, struct rule *r); /* out of the list, and fre
 void rules_forget_vm(struct cluster *c, struct vm *vm);		/* it is deleted */
 void rules_forget_node(struct cluster *c, struct node *n);	/* it is forgotten */
 bool rules_need_node(const struct cluster *c, hv_node_id node); /* a hard rule has no other */
+void rules_replace_node(struct cluster *c, hv_node_id from, hv_node_id to); /* `to` is in no rule */
 void rules_group(struct cluster *c); /* after rules were indexed or forgotten: vm->group anew */
 /* The VM's place or state changed: it and those that its rules tie to it are looked at anew. */
 void rules_notice(struct cluster *c, struct vm *vm);

@@ -50,6 +50,7 @@
 	X(QUORUM_FORCE,   quorum_force,   QuorumForce,   quorum_force_valid, prepare_refused,       GATE_NONE,           false, true) \
 	X(TOKEN_ADD,      token_add,      TokenAdd,      token_add_valid,    prepare_token_add,     GATE_NODE_LIST,      false, false) \
 	X(NODE_JOIN,      node_join,      NodeJoin,      node_join_valid,    prepare_node_join,     GATE_NODE_LIST,      false, false) \
+	X(NODE_ADDRESS,   node_address,   NodeAddress,   node_address_valid, prepare_node_address,  GATE_NODE_LIST,      false, false) \
 	X(NODE_REMOVE,    node_remove,    NodeRemove,    node_remove_valid,  prepare_node_remove,   GATE_NODE_LIST,      true,  false)
 /* clang-format on */
 

@@ -17,7 +17,7 @@
 #define LIST_LINKS 8	    /* of corosync's knet */
 #define LIST_BASE_MAX 16384 /* bytes of corosync.conf without its nodes; usual are 500 */
 
-enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE };
+enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE, LIST_ADDRESS };
 
 /* name, word, what happens */
 #define LIST_PHASE_LIST(X)                                                                         \
@@ -30,7 +30,12 @@ enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE };
 	X(UNVOTING, "unvoting", "it loses its vote")                                               \
 	X(STOPPING, "stopping", "its clusterd and corosync stop")                                  \
 	X(UNLISTING, "unlisting", "every other host gets the node list without it")                \
-	X(UNDOING, "undoing", "the change is undone: every host gets the former nodes back")
+	X(UNDOING, "undoing", "the change is undone: every host gets the former nodes back")       \
+	X(PREPARING, "preparing", "the host checks the address and adds it to its certificate")    \
+	X(ADDING_SPARE, "adding-spare", "every host gets a spare link with the new address")       \
+	X(UNLINKING, "unlinking", "every host drops the link with the old address")                \
+	X(RELINKING, "relinking", "every host gets the link back, with the new address")           \
+	X(DROPPING_SPARE, "dropping-spare", "every host drops the spare link")
 enum list_phase {
 #define X(name, text, meaning) PHASE_##name,
 	LIST_PHASE_LIST(X)
@@ -61,6 +66,8 @@ struct host_list {
 	char *problem;	      /* of the change in progress, or why the latest one was undone */
 	struct join_token tokens[HV_MAX_TOKENS];
 	size_t n_tokens;
+	uint32_t link;			 /* LIST_ADDRESS: the link that changes */
+	char *old_address, *new_address; /* of `node` on that link */
 };
 
 #endif

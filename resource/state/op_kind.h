@@ -89,6 +89,12 @@ enum op_success {
 	X(RING_RELOAD,   "ring-reload",   "reload of corosync.conf", OP_HAS_NODE | OP_URGENT, 0, \
 	  NONE, 0, 0, NULL, refuse_cancel_list) \
 	X(RING_LEAVE,    "ring-leave",    "stop of corosync and clusterd", OP_HAS_NODE | OP_URGENT, 0, \
+	  NONE, 0, 0, NULL, refuse_cancel_list) \
+	X(NODE_ADDRESS,  "node-address",  "address change",  OP_NODE_PLAN, 0, \
+	  NONE, 0, 0, NULL, refuse_cancel_list) \
+	X(RING_PREPARE,  "ring-prepare",  "address check",   OP_HAS_NODE | OP_URGENT, 0, \
+	  NONE, 0, 0, NULL, refuse_cancel_list) \
+	X(RING_CHECK,    "ring-check",    "link check",      OP_HAS_NODE | OP_URGENT, 0, \
 	  NONE, 0, 0, NULL, refuse_cancel_list)
 /* clang-format on */
 

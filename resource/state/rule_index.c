@@ -225,6 +225,22 @@ void rules_forget_node(struct cluster *c, struct node *n)
 	}
 }
 
+void rules_replace_node(struct cluster *c, hv_node_id from, hv_node_id to)
+{
+	size_t at;
+
+	for (size_t i = 0; i < c->n_rules; i++) {
+		struct rule *r = c->rules[i];
+
+		if (!names_node(r, from, &at))
+			continue;
+		r->nodes[at].node = to;
+		rule_touch(c, r);
+		for (size_t k = 0; k < r->n_vms; k++)
+			rules_notice(c, r->members[k]);
+	}
+}
+
 /* ---- groups */
 
 void vm_group_free(struct vm_group *g)

@@ -3,7 +3,7 @@
  * setup.h - what a host has said of its own configuration: libvirt's hook, its certificates, its
  * lock manager.
  *
- * PURE. Nothing is decided by it. It is kept here so that `status` of any node can say which host
+ * PURE. Only an address change waits for it. It is kept so that `status` can say which host
  * needs somebody, and whether all hosts lock the VMs' disks as the setting disk_lock says.
  */
 #ifndef HV_RESOURCE_STATE_SETUP_H

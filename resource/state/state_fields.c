@@ -231,6 +231,8 @@ static const struct field node_fields[] = {
 	NUMBER(346, never_online),
 	NUMBER(347, in_ring),
 	NUMBER(348, said_goodbye),
+	NUMBER(460, link_checked),
+	TEXT(461, replaces),
 };
 static bool node_valid(const void *item)
 {
@@ -478,6 +480,9 @@ static const struct field host_list_fields[] = {
 	NUMBER(14, request),
 	SENTENCE(15, problem),
 	HERE(16, tokens, join_token),
+	UPTO(460, link, LIST_LINKS - 1),
+	TEXT(461, old_address),
+	TEXT(462, new_address),
 };
 TABLE(host_list, "the node list is damaged");
 #undef OF

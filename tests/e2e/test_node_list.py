@@ -1,14 +1,12 @@
 """Hosts leave a working cluster for good: corosync's node list changes under running VMs."""
 
+import re
+
 import pytest
 
 from labkit import Cluster, Lab, LabError, wait_until
+from node_lists import assert_one_cluster, break_network, file_held_back, node_list
 from support import add_guests, assert_alive, assert_once, boots, names
-
-
-def node_list(lab: Lab, host: str) -> str:
-    """corosync.conf of a host."""
-    return lab.exec(host, "cat", "/etc/corosync/corosync.conf").stdout
 
 
 def assert_same_list(lab: Lab, hosts: list[str], version: int, gone: str) -> None:
@@ -26,6 +24,7 @@ def test_a_host_is_removed_and_its_guests_run_on(lab: Lab, cluster: Cluster) -> 
     """Its guests leave live, it is not fenced, and the two that stay survive the loss of one."""
     wanted = names(2)
     add_guests(lab, cluster, wanted, on="host3")
+    assert "another host" in cluster.run("node", "remove", "host3", host="host3", check=False).stderr
     cluster.run("node", "remove", "host3", "--wait", timeout=180)
     assert set(cluster.nodes()) == {"host1", "host2"}
     assert_same_list(lab, ["host1", "host2"], 2, "host3")
@@ -71,3 +70,67 @@ def test_a_drained_host_of_two_is_stopped_by_hand_and_not_fenced(lab: Lab, clust
     assert set(cluster.nodes()) == {"host1"}
     assert not lab.seen_off("host2"), "host2 was fenced"
     assert_alive(lab, names(1))
+
+
+def reload_by_hand(lab: Lab, host: str, text: str) -> None:
+    """Gives one host another corosync.conf."""
+    lab.exec(host, "sh", "-c", "cat >/etc/corosync/corosync.conf && corosync-cfgtool -R", stdin=text)
+
+
+def without_host2(text: str) -> str:
+    """The corosync.conf of a pair, for host1 alone."""
+    return re.sub(r"node \{\s*nodeid: 2[^}]*\}|two_node: 1", "", text)
+
+
+@pytest.mark.drill
+@pytest.mark.hosts(2)
+def test_a_host_of_two_is_dropped_by_a_reload_on_the_other_only(lab: Lab, cluster: Cluster) -> None:
+    """host2 still has two_node, and must not fence the host with the VMs. Afterwards it can be forgotten."""
+    add_guests(lab, cluster, names(1), on="host1")
+    reload_by_hand(lab, "host1", without_host2(node_list(lab, "host1")))
+    with pytest.raises(LabError):
+        wait_until(lambda: lab.run("presses"), 30, "nobody is fenced")
+    assert not cluster.status("host2")["active"]
+    assert_once(lab, cluster, names(1))
+    cluster.run("node", "remove", "host2")
+    assert set(cluster.nodes()) == {"host1"}
+
+
+@pytest.mark.drill
+@pytest.mark.hosts(2)
+def test_a_host_with_a_fence_device_on_record_is_added_by_hand(lab: Lab, cluster: Cluster) -> None:
+    """two_node comes into force before the host's corosync runs, and the host is not fenced."""
+    pair = node_list(lab, "host1")
+    cluster.run("node", "drain", "host2", "--wait")
+    for program in ("clusterd", "corosync"):
+        lab.forbid_restart("host2", program)
+        lab.signal("host2", program, "TERM")
+        wait_until(lambda name=program: lab.exec("host2", "pgrep", "-x", name, check=False).returncode == 1, 20, program)
+    reload_by_hand(lab, "host1", without_host2(pair))
+    wait_until(lambda: cluster.nodes()["host2"]["votes"] == 0, 30, "host2 is out of the list")
+    add_guests(lab, cluster, names(1))
+
+    reload_by_hand(lab, "host1", pair)
+    with pytest.raises(LabError):
+        wait_until(lambda: lab.run("presses"), 10, "nobody is fenced")
+    for program in ("corosync", "clusterd"):
+        lab.allow_restart("host2", program)
+    cluster.wait_node("host2", "online")
+    assert not lab.run("presses")
+    assert_alive(lab, names(1))
+
+
+@pytest.mark.drill
+@pytest.mark.parametrize("cut", [["host2"], ["host3"], ["host1", "host2", "host3"]], ids="+".join)
+def test_the_network_breaks_during_a_removal(lab: Lab, cluster: Cluster, cut: list[str]) -> None:
+    """Some hosts have the new file and one has not. The same command finishes the removal."""
+    add_guests(lab, cluster, names(1), on="host1")
+    with file_held_back(lab, cut[0]):
+        cluster.run("node", "remove", "host3")
+        wait_until(lambda: all("quorum_votes: 0" in node_list(lab, host) for host in lab.hosts if host != cut[0]), 30, "the file")
+        break_network(lab, cut)
+    wait_until(lambda: cluster.run("node", "remove", "host3", "--wait", check=False, timeout=240).returncode == 0
+               or "host3" not in cluster.nodes(), 240, "the removal ends", step=1)
+    assert_one_cluster(lab, cluster, ["host1", "host2"])
+    assert_once(lab, cluster, names(1))
+    assert len(boots(lab, "vm01")) == 1

@@ -47,6 +47,7 @@
 
 #define MS 1000ULL
 #define SEC 1000000ULL
+#define SIM_LINKS 2 /* link 0, and the spare of an address change */
 #define SIM_HOSTS 32
 #define SIM_KINDS 128 /* of injections */
 
@@ -240,6 +241,7 @@ struct host_clock {
 struct sim_list {
 	uint32_t version, nodes, votes;
 	bool two_node;
+	uint8_t subnet[SIM_LINKS][SIM_HOSTS]; /* N of each host's 10.0.N.ID; 0: no address */
 };
 struct host {
 	struct sim *sim;

@@ -261,6 +261,9 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_NODE_SHUTDOWN:
 	case OP_VM_REQUEST:
 	case OP_NODE_REMOVE:
+	case OP_NODE_ADDRESS:
+	case OP_RING_PREPARE:
+	case OP_RING_CHECK:
 	case OP_RING_FILE:
 	case OP_RING_RELOAD:
 	case OP_RING_LEAVE:

@@ -531,7 +531,8 @@ const char *vms_check_unsettled(struct sim *s, char *buf, size_t size)
 	if (!vms_of(s)->healed)
 		return "administrators are not through yet";
 	for (size_t i = 0; i < cluster_node_count(c); i++)
-		if (cluster_node_at(c, i)->state != NODE_ONLINE) {
+		if (cluster_node_at(c, i)->state != NODE_ONLINE &&
+		    !cluster_node_at(c, i)->replaces) {
 			snprintf(buf, size, "node %u is %s", cluster_node_at(c, i)->id,
 				 node_state_name(cluster_node_at(c, i)->state));
 			return buf;

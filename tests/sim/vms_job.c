@@ -241,6 +241,9 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 	case OP_NODE_SHUTDOWN:
 	case OP_VM_REQUEST:
 	case OP_NODE_REMOVE:
+	case OP_NODE_ADDRESS:
+	case OP_RING_PREPARE:
+	case OP_RING_CHECK:
 	case OP_RING_FILE:
 	case OP_RING_RELOAD:
 	case OP_RING_LEAVE:

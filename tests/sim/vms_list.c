@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * `--node-list`: hosts join and leave while everything else goes wrong. Each host has its own
- * corosync.conf, and a corosync that has read some version of it. Those that do not list each other
- * form no ring. A new corosync ends when it meets one with a later file (config_version in
+ * `--node-list`: hosts join, leave, are replaced and change their address while everything else goes
+ * wrong. Each host has its own corosync.conf, and a corosync that has read some version of it. Two
+ * hosts form a ring only if they agree on each other's addresses on some link.
+ * A new corosync ends when it meets one with a later file (config_version in
  * corosync.conf(5)); its host then gets that file from another one.
  *
  * Promised: in the end all members have the same list, the one that the cluster wants; and nobody is
  * fenced for joining or leaving.
  */
+#include "resource/controller/list_address.h"
 #include "resource/controller/list_change.h"
 #include "tests/sim/vms_admin.h"
 
@@ -29,9 +31,28 @@ static size_t count(uint32_t bits)
 
 /* ---- what corosync makes of it */
 
+static bool link_connects(const struct host *a, const struct host *b, size_t link)
+{
+	const uint8_t *of_a = a->loaded.subnet[link], *of_b = b->loaded.subnet[link];
+
+	return of_a[b->id - 1] && of_b[a->id - 1] && of_a[a->id - 1] == of_b[a->id - 1] &&
+	       of_a[b->id - 1] == of_b[b->id - 1];
+}
+
+/* corosync refuses to reload such a file. */
+static bool changes_link_in_use(const struct sim_list *from, const struct sim_list *to)
+{
+	for (size_t link = 0; link < SIM_LINKS; link++)
+		for (size_t i = 0; i < SIM_HOSTS; i++)
+			if (from->subnet[link][i] && to->subnet[link][i] &&
+			    from->subnet[link][i] != to->subnet[link][i])
+				return true;
+	return false;
+}
+
 static bool hears(const struct sim *s, const struct host *a, const struct host *b)
 {
-	return !s->options->lists || (a->loaded.nodes & BIT(b->id) && b->loaded.nodes & BIT(a->id));
+	return !s->options->lists || link_connects(a, b, 0) || link_connects(a, b, 1);
 }
 
 bool list_hear_all(struct sim *s, const struct node_set *set, const struct host *h)
@@ -165,9 +186,16 @@ static void reload(struct sim *s, struct host *h)
 {
 	struct node_set ring = h->ring->hosts;
 
-	for (size_t i = 0; i < ring.n; i++)
-		if (net_alive(sim_host(s, ring.ids[i])))
-			read_file(s, sim_host(s, ring.ids[i]));
+	for (size_t i = 0; i < ring.n; i++) {
+		struct host *o = sim_host(s, ring.ids[i]);
+
+		if (!net_alive(o))
+			continue;
+		if (changes_link_in_use(&o->loaded, &o->file))
+			sim_fail(s, "host %u: list %u changes an address on a link that is in use",
+				 o->id, o->file.version);
+		read_file(s, o);
+	}
 	net_changed(s, true);
 	net_votes_anew(s);
 }
@@ -184,6 +212,10 @@ static struct sim_list wanted(const struct cluster *c)
 
 		l.nodes |= n->listed ? BIT(n->id) : 0;
 		l.votes |= n->listed && n->list_votes ? BIT(n->id) : 0;
+		for (size_t k = 0; k < n->n_addresses && k < SIM_LINKS; k++)
+			if (*n->addresses[k])
+				l.subnet[k][n->id - 1] =
+				    (uint8_t)strtoul(n->addresses[k] + strlen("10.0."), NULL, 10);
 	}
 	return l;
 }
@@ -209,6 +241,19 @@ static void new_hosts(struct sim *s, const struct cluster *c)
 	}
 }
 
+/* corosync-control check */
+static bool link_works(struct sim *s, const struct host *h, const struct cluster *c)
+{
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (n->state == NODE_ONLINE &&
+		    !link_connects(h, sim_host(s, n->id), list_address_check_link(c)))
+			return false;
+	}
+	return h->loaded.version == cluster_host_list(c)->version;
+}
+
 static void job_over(struct sim *s, struct host *h, uint64_t op_id)
 {
 	struct mind *m = process_runs(h) ? h->proc.mind : NULL;
@@ -227,6 +272,10 @@ static void job_over(struct sim *s, struct host *h, uint64_t op_id)
 		rc = HV_FAILED;
 	if (op->kind == OP_RING_RELOAD && rc == HV_OK)
 		reload(s, h);
+	if (op->kind == OP_RING_CHECK && !link_works(s, h, m->c))
+		rc = HV_FAILED;
+	if (op->kind == OP_RING_RELOAD && cluster_host_list(m->c)->phase == PHASE_DROPPING_SPARE)
+		coverage_add(&s->result->coverage, "node list: an address has changed", 1);
 	if (op->kind == OP_RING_LEAVE && !fails)
 		sim_at(s, prng_range(chance(s), 20 * MS, 2 * SEC), leave, h, 0);
 	if (fails)
@@ -269,7 +318,7 @@ static Hv__RingText *present(struct host *h, Hv__RingText *r, Hv__RingNode *node
 		nodes[k].id = (uint32_t)i + 1;
 		nodes[k].name = h->sim->hosts[i].name;
 		nodes[k].votes = (h->file.votes & BIT(i + 1)) != 0;
-		snprintf(addresses[k], 32, "10.0.0.%zu", i + 1);
+		snprintf(addresses[k], 32, "10.0.%u.%zu", h->file.subnet[0][i], i + 1);
 		address[k] = addresses[k];
 		nodes[k].addresses = &address[k];
 		nodes[k].n_addresses = 1;
@@ -279,7 +328,8 @@ static Hv__RingText *present(struct host *h, Hv__RingText *r, Hv__RingNode *node
 	return r;
 }
 
-static void ask(struct sim *s, struct host *h, bool joins, const char *name)
+/* `name` joins in the place of `old`. Without `old` it only joins; without `name` `old` leaves. */
+static void ask(struct sim *s, struct host *h, const char *name, const char *old)
 {
 	Hv__RingText ring;
 	Hv__RingNode nodes[SIM_HOSTS], *pointers[SIM_HOSTS];
@@ -294,14 +344,15 @@ static void ask(struct sim *s, struct host *h, bool joins, const char *name)
 	    present(h, &ring, nodes, pointers, addresses, address);
 	token.secret_hash = join.secret_hash = join.key_hash =
 	    (ProtobufCBinaryData){.data = hash, .len = sizeof(hash)};
-	snprintf(own, sizeof(own), "10.0.0.%zu", s->n + 1);
+	snprintf(own, sizeof(own), "10.0.1.%zu", s->n + 1);
 	snprintf(id, sizeof(id), "t%llu", (unsigned long long)s->now_us);
 	token.id = join.token = id;
 	token.valid_s = 600;
-	join.name = removal.node = (char *)name;
+	join.name = (char *)name;
+	join.replaces = removal.node = (char *)(old ? old : "");
 	join.addresses = &its_own;
 	join.n_addresses = 1;
-	if (joins) {
+	if (name) {
 		cmd.body_case = HV__COMMAND__BODY_TOKEN_ADD;
 		cmd.token_add = &token;
 		admin_command_at(s, h, &cmd);
@@ -313,6 +364,39 @@ static void ask(struct sim *s, struct host *h, bool joins, const char *name)
 		cmd.node_remove = &removal;
 	}
 	admin_command_at(s, h, &cmd);
+}
+
+static void ask_address(struct sim *s, struct host *h, const struct host *of)
+{
+	Hv__RingText ring;
+	Hv__RingNode nodes[SIM_HOSTS], *pointers[SIM_HOSTS];
+	char addresses[SIM_HOSTS][32], *address[SIM_HOSTS], next[32];
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__NodeAddress change = HV__NODE_ADDRESS__INIT;
+
+	snprintf(next, sizeof(next), "10.0.%u.%u", h->file.subnet[0][of->id - 1] + 1U, of->id);
+	change.node = (char *)of->name;
+	change.address = next;
+	change.ring = present(h, &ring, nodes, pointers, addresses, address);
+	cmd.body_case = HV__COMMAND__BODY_NODE_ADDRESS;
+	cmd.node_address = &change;
+	admin_command_at(s, h, &cmd);
+}
+
+/* The name in an unfinished replacement, else a node that is offline; NULL: neither. */
+static const char *to_replace(const struct cluster *c)
+{
+	const char *name = NULL;
+
+	for (size_t i = 1; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (n->replaces)
+			return n->replaces;
+		if (n->state == NODE_OFFLINE)
+			name = n->name;
+	}
+	return name;
 }
 
 /* The host that may start does; one that the state has dropped is gone. */
@@ -334,6 +418,9 @@ static void follow(struct sim *s, const struct cluster *c)
 		if (n && n->never_online && !h->powers && l->node == h->id &&
 		    l->phase == PHASE_LISTED) {
 			h->file = wanted(c);
+			if (n->replaces)
+				coverage_add(&s->result->coverage,
+					     "node list: a replacement starts", 1);
 			host_power_on(s, h);
 		}
 	}
@@ -381,6 +468,7 @@ static void fetch(struct sim *s, struct host *h)
 static void look(struct sim *s, struct host *unused, uint64_t arg)
 {
 	struct host *h = newest(s);
+	char name[32], old[HV_NAME_MAX + 1] = "";
 	struct prng r;
 	uint64_t x;
 
@@ -396,14 +484,18 @@ static void look(struct sim *s, struct host *unused, uint64_t arg)
 	if (!process_runs(h) || s->healing || s->now_us < 15 * SEC ||
 	    rl_status(h->proc.log)->barrier)
 		return;
-	if (x < 60 && s->n < HOSTS_MAX && sim_inject(s, "host joins")) {
-		char name[32];
-
-		snprintf(name, sizeof(name), "host%zu", s->n + 1);
-		ask(s, h, true, name);
-	} else if (x > 950 && s->n > 1 && sim_inject(s, "host leaves")) {
-		ask(s, h, false, s->hosts[prng_range(&r, 1, s->n - 1)].name);
-	}
+	snprintf(name, sizeof(name), "host%zu", s->n + 1);
+	if (to_replace(h->proc.mind->c))
+		snprintf(old, sizeof(old), "%s", to_replace(h->proc.mind->c));
+	if (x < 60 && s->n < HOSTS_MAX && sim_inject(s, "host joins"))
+		ask(s, h, name, NULL);
+	else if (x > 950 && s->n > 1 && sim_inject(s, "host leaves"))
+		ask(s, h, NULL, s->hosts[prng_range(&r, 1, s->n - 1)].name);
+	else if (x >= 100 && x < 250 && *old && s->n < HOSTS_MAX &&
+		 sim_inject(s, "host is replaced"))
+		ask(s, h, name, old);
+	else if (x >= 300 && x < 340 && sim_inject(s, "host changes its address"))
+		ask_address(s, h, &s->hosts[prng_range(&r, 0, s->n - 1)]);
 }
 
 void list_start(struct sim *s)
@@ -416,6 +508,7 @@ void list_start(struct sim *s)
 	for (size_t i = 0; i < s->n; i++)
 		all.nodes |= BIT(i + 1);
 	all.votes = all.nodes;
+	memset(all.subnet[0], 1, s->n);
 	for (size_t i = 0; i < s->n; i++)
 		s->hosts[i].file = s->hosts[i].loaded = all;
 	sim_at(s, LOOK_US, look, NULL, 0);

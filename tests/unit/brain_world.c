@@ -489,6 +489,9 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_NODE_SHUTDOWN:
 	case OP_VM_REQUEST:
 	case OP_NODE_REMOVE:
+	case OP_NODE_ADDRESS:
+	case OP_RING_PREPARE:
+	case OP_RING_CHECK:
 	case OP_RING_FILE:
 	case OP_RING_RELOAD:
 	case OP_RING_LEAVE:

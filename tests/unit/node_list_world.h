@@ -141,10 +141,10 @@ struct joiner {
 	const char *token, *secret, *name, *address, *key;
 };
 
-static inline void join_as(struct world *w, const struct joiner *j)
+/* `m` has the fields of a replacement, if any. */
+static inline void join_with(struct world *w, const struct joiner *j, Hv__NodeJoin m)
 {
 	Hv__Command cmd = HV__COMMAND__INIT;
-	Hv__NodeJoin m = HV__NODE_JOIN__INIT;
 	char *addresses[] = {(char *)j->address};
 	struct ring_text ring;
 	uint8_t secret[32], key[32];
@@ -159,6 +159,11 @@ static inline void join_as(struct world *w, const struct joiner *j)
 	cmd.body_case = HV__COMMAND__BODY_NODE_JOIN;
 	cmd.node_join = &m;
 	command(w, &cmd);
+}
+
+static inline void join_as(struct world *w, const struct joiner *j)
+{
+	join_with(w, j, (Hv__NodeJoin)HV__NODE_JOIN__INIT);
 }
 
 static inline void join(struct world *w, const char *name)
@@ -186,6 +191,9 @@ static inline enum list_phase phase(const struct world *w)
 	return cluster_host_list(w->c)->phase;
 }
 
+#define assert_refused(w, code, words)                                                             \
+	cr_assert((w)->rc == (code) && strstr((w)->text, words), "%s: %s", hv_rc_name((w)->rc),    \
+		  (w)->text)
 #define assert_phase(w, p)                                                                         \
 	cr_assert(phase(w) == PHASE_##p, "the phase is '%s'", list_phase_name(phase(w)))
 

@@ -162,6 +162,47 @@ Test(brain_join, a_new_host_that_goes_before_it_has_its_vote_gets_none)
 
 /* ---- tokens */
 
+Test(brain_join, a_pair_admits_no_third_host_while_one_is_off)
+{
+	struct world *w = world_new(2);
+
+	join(w, "host3");
+	list_spreads(w, 2);
+	view(w, "1", "", true);
+	fence_result(w, 2, HV_OK);
+	fence_result(w, 3, HV_OK); /* vacant */
+	assert_phase(w, UNDOING);
+	list_spreads(w, 1);
+	cr_assert(strstr(cluster_host_list(w->c)->problem, "is off"));
+	join_as(w, &(struct joiner){"t1", "secret", "host3", "10.0.0.9", "key"});
+	assert_refused(w, HV_REFUSED, "'host2' is off");
+	world_free(w);
+}
+
+Test(brain_join, a_failed_reload_for_a_late_host_does_not_undo_a_finished_join)
+{
+	struct world *w = world_new(3);
+
+	join(w, "host4");
+	list_spreads(w, 3);
+	view(w, "1234", "", false);
+	report(w, 4, "");
+	view(w, "134", "", false);
+	list_spreads(w, 3);
+	assert_phase(w, NONE);
+
+	view(w, "1234", "", false);
+	report(w, 2, "");
+	done(w, OP_RING_FILE, HV_OK, "");
+	done(w, OP_RING_RELOAD, HV_FAILED, "busy");
+	assert_phase(w, NONE);
+	cr_assert_eq(node(w, 4)->list_votes, 1);
+	tick(w, 10000);
+	done(w, OP_RING_RELOAD, HV_OK, "");
+	cr_assert_null(cluster_host_list(w->c)->problem);
+	world_free(w);
+}
+
 Test(brain_join, a_refusal_says_what_is_wrong)
 {
 	static const struct {

@@ -241,6 +241,20 @@ Test(brain_node_list, a_host_that_is_in_no_list_any_more_is_forgotten_on_request
 	world_free(w);
 }
 
+Test(brain_node_list, a_former_host_that_a_hard_rule_needs_is_not_forgotten)
+{
+	struct world *w = alone_with_a_former_host(0);
+
+	vm_add(w, "db", 512, 0, false);
+	rule_add(w, "pin", HV__RULE_KIND__RULE_NODES, "db", "host2", true);
+	node_remove(w, "host2");
+	assert_refused(w, HV_REFUSED, "hard rule");
+	rule_remove(w, "pin");
+	node_remove(w, "host2");
+	cr_assert_null(cluster_node(w->c, 2));
+	world_free(w);
+}
+
 Test(brain_node_list, a_list_that_corosync_has_not_read_is_no_beginning)
 {
 	struct world *w = world_new(3);

@@ -341,3 +341,23 @@ Test(pki, an_address_that_others_cannot_use_is_no_own_one)
 	cr_assert_not(pki_address_is_own("host1"));
 	cr_assert_not(pki_address_is_own(""));
 }
+
+Test(pki, an_installed_certificate_gets_one_more_address)
+{
+	struct pki_uses uses;
+	struct pki_facts facts;
+
+	issue("host1", (const char *[]){"10.0.0.1"}, 1, 10);
+	install("host1");
+	cr_assert_eq(pki_add_name("/nonexistent", root, "10.0.0.1", &why), HV_OK, "%s", why);
+	cr_assert_eq(pki_add_name(dir, root, "fd00::21", &why), HV_OK, "%s", why);
+	cr_assert(pki_covers(root, "host1") && pki_covers(root, "10.0.0.1"));
+	pki_uses_find(root, &uses);
+	for (const struct pki_use *u = uses.at; u < uses.at + PKI_USES; u++)
+		cr_assert_eq(pki_look(in(root, u->ca), in(root, u->cert), in(root, u->key),
+				      u->server ? "fd00::21" : "host1", NOW, &facts, &why),
+			     HV_OK, "%s", why);
+
+	cr_assert_eq(pki_make_ca(in(dir, "other"), "test", 100, NOW, &why), HV_OK, "%s", why);
+	cr_assert_eq(pki_add_name(in(dir, "other"), root, "10.0.0.9", &why), HV_REFUSED);
+}

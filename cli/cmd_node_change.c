@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* hvcluster node remove, node set: changes of corosync's node list that a member asks for. */
+#include "cli/cli.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+enum hv_rc cmd_node_remove(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__NodeRemove removal = HV__NODE_REMOVE__INIT;
+	enum hv_rc rc = cli_ask_node(cli, &response);
+
+	if (rc != HV_OK)
+		return rc;
+	if (response->node_show->node->self)
+		return cli_fail(cli, HV_REFUSED, "the same command on another host",
+				"%s is this host: its clusterd stops during the removal, and could "
+				"not report the result",
+				cli->args[0]);
+	removal.node = (char *)cli->args[0];
+	command.body_case = HV__COMMAND__BODY_NODE_REMOVE;
+	command.node_remove = &removal;
+	return cli_change(cli, &command, "show", "removed from the cluster");
+}
+
+/* The cluster compares addresses as text, so they get their canonical form. */
+static bool read_address(const char *typed, char ret[INET6_ADDRSTRLEN])
+{
+	int family = strchr(typed, ':') ? AF_INET6 : AF_INET;
+	struct in6_addr raw;
+
+	return inet_pton(family, typed, &raw) == 1 &&
+	       inet_ntop(family, &raw, ret, INET6_ADDRSTRLEN);
+}
+
+enum hv_rc cmd_node_set(struct cli *cli)
+{
+	const char *pair = cli->args[1];
+	bool second = strncmp(pair, "link2=", strlen("link2=")) == 0;
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__NodeAddress change = HV__NODE_ADDRESS__INIT;
+	_cleanup_free_ char *done = NULL;
+	char address[INET6_ADDRSTRLEN];
+
+	if ((!second && strncmp(pair, "address=", strlen("address=")) != 0) ||
+	    !read_address(strchr(pair, '=') + 1, address))
+		return cli_fail(cli, HV_BAD_INPUT, "hvcluster node set NODE address=10.0.0.12",
+				"'node set' takes address=IP or link2=IP, not '%.80s'", pair);
+	change.node = (char *)cli->args[0];
+	change.link = second ? 1 : 0;
+	change.address = address;
+	command.body_case = HV__COMMAND__BODY_NODE_ADDRESS;
+	command.node_address = &change;
+	done = hv_xasprintf("moved to address %s", address);
+	/* The command always waits, because its end says that the old address may go. */
+	cli->options.wait = true;
+	return cli_change(cli, &command, "show", done);
+}

@@ -1,0 +1,73 @@
+"""Hosts are replaced, readdressed and stopped on machines with systemd, in a cluster that `init` and `join` made."""
+
+import pytest
+
+from labkit import Cluster, Lab, wait_until
+from machines import add_guests, install
+from node_lists import assert_one_cluster
+from support import assert_once
+
+pytestmark = [pytest.mark.machines, pytest.mark.plain, pytest.mark.drill]
+
+
+def pair(lab: Lab) -> Cluster:
+    """A cluster of host1 and host2."""
+    install(lab, *lab.hosts)
+    cluster = Cluster(lab)
+    cluster.run("init", "lab", "--yes", timeout=300)
+    cluster.run("join", cluster.json("token")["token"], "--yes", host="host2", timeout=300)
+    return cluster
+
+
+def test_a_dead_host_of_two_is_replaced_and_the_new_one_readdressed(lab: Lab) -> None:
+    """host3 takes host2's rule and outlet, and not its BMC."""
+    cluster = pair(lab)
+    bmc = lab.bmc("host2")
+    lab.exec("host1", "sh", "-c", "printf on >/srv/vms/outlet; umask 077; cat >/root/bmc", stdin=bmc.pop("password"))
+    cluster.run("fence", "add", "host2", "ipmi", "--agent", "fence_ipmilan", "--secret-file", "password=/root/bmc",
+                *(f"-o{key}={value}" for key, value in bmc.items()))
+    cluster.run("fence", "add", "host2", "outlet", "--agent", "fence_dummy", "--level", "2", "-o", "status_file=/srv/vms/outlet")
+    cluster.run("set", "after_fence", "off")
+    add_guests(lab, cluster, ["web1"])
+    cluster.run("rule", "add", "pin", "nodes", "web1", "host2")
+    wait_until(lambda: lab.guests().get("web1") == ["host2"], 90, "web1 on host2")
+    token = cluster.json("token")["token"]
+
+    def replace(*options: str, check: bool = False) -> str:
+        done = cluster.run("node", "replace", "host2", "10.77.0.1", token, "--yes", *options, host="host3", check=check, timeout=300)
+        return done.stdout + done.stderr
+
+    assert "is running" in replace()
+    lab.off("host2")
+    cluster.wait_node("host2", "offline", timeout=120)
+    assert "'host2' is off" in cluster.run("join", token, "--yes", host="host3", check=False).stderr
+    assert "--fence-devices keep" in replace()
+    assert lab.exec("host3", "test", "-e", "/etc/hvcluster/joining", check=False).returncode == 1
+    assert "ipmi (fence_ipmilan): dropped" in replace("--fence-devices", "keep", check=True)
+
+    assert_one_cluster(lab, cluster, ["host1", "host3"])
+    assert [(d["node"], d["device"]) for d in cluster.json("fence", "list")["devices"]] == [("host3", "outlet")]
+    assert cluster.wait_running(["web1"])["web1"]["node"] == "host3"
+
+    cluster.run("rule", "remove", "pin")
+    lab.exec("host3", "ip", "address", "add", "10.77.0.33/24", "dev", "eth0")
+    cluster.run("node", "set", "host3", "address=10.77.0.33", timeout=240)
+    lab.exec("host3", "ip", "address", "del", "10.77.0.3/24", "dev", "eth0")
+    for target in ("host1", "host3"):
+        cluster.run("vm", "migrate", "web1", "--to", target, "--wait")
+    assert_once(lab, cluster, ["web1"])
+    assert "10.77.0.33:5420" in lab.exec("host3", "ss", "-ltn").stdout, "the join server follows"
+
+
+@pytest.mark.hosts(2)
+def test_a_drained_host_of_two_stops_corosync_and_is_not_fenced(lab: Lab) -> None:
+    """clusterd is left running, and the host comes back with corosync."""
+    cluster = pair(lab)
+    cluster.protect()
+    cluster.run("node", "drain", "host2", "--wait")
+    lab.exec("host2", "systemctl", "stop", "corosync")
+    cluster.wait_node("host2", "offline")
+    wait_until(lambda: cluster.run("set", "after_fence", "off", check=False).returncode == 0, 30, "no barrier is left")
+    lab.exec("host2", "systemctl", "start", "corosync")
+    cluster.wait_node("host2", "online")
+    assert not lab.run("presses")
