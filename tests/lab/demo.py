@@ -6,6 +6,7 @@ import re
 import signal
 import subprocess
 import sys
+import textwrap
 import threading
 import time
 
@@ -13,6 +14,7 @@ from labkit import Cluster, Lab, LabError, lineage, wait_until
 
 VMS = ["web", "mail", "db"]
 HOSTS = 3
+WIDTH = 110
 
 
 class Teller:
@@ -54,7 +56,9 @@ class Teller:
         self.out(self.paint("2", f"{host}# ") + self.paint("1", " ".join(words)))
 
     def line(self, text):
-        self.out(self.paint("2", "│ ") + text)
+        prose = len(text) > WIDTH and "  " not in text
+        for part in textwrap.wrap(text, WIDTH) if prose else [text]:
+            self.out(self.paint("2", "│ ") + part)
 
     def good(self, text):
         self.out(self.paint("1;32", "✔ ") + text)
@@ -64,6 +68,10 @@ class Teller:
 
 
 class Demo:
+    """The story on lab hosts, which are a cluster from the start and have BMCs."""
+
+    guest_options = ()
+
     def __init__(self, lab, teller):
         self.lab = lab
         self.cluster = Cluster(lab)
@@ -72,19 +80,21 @@ class Demo:
 
     # --- commands, shown with what they print
 
-    def show(self, *words, host=None, secret=()):
-        """Runs a command in a host and shows it, line by line as it comes."""
+    def show(self, *words, host=None):
+        """Runs a command in a host and shows it, line by line as it comes. Returns what it printed."""
         host = host or self.cluster.host
         self.tell.prompt(host, words)
-        command = self.lab.start(host, *words, *secret, stdout=subprocess.PIPE,
-                                 stderr=subprocess.STDOUT)
+        command = self.lab.start(host, *words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        printed = ""
         for line in command.stdout:
+            printed += line
             self.tell.line(line.rstrip().split("\r")[-1])
         if command.wait() != 0:
             raise LabError(f"that command failed (exit status {command.returncode})")
+        return printed
 
-    def hv(self, *words):
-        self.show("hvcluster", *words)
+    def hv(self, *words, host=None):
+        return self.show("hvcluster", *words, host=host)
 
     def check(self, true, text):
         if true:
@@ -104,7 +114,7 @@ class Demo:
         for line in self.lab.run("status").splitlines():
             self.tell.line(line.rstrip())
 
-    def fencing(self):
+    def set_up(self):
         self.tell.chapter("Fencing: how the cluster makes sure that a lost host is off")
         self.tell.say("""A host that is silent may still run its VMs. Before they are started elsewhere it is
             powered off through its BMC, and seen to be off. So the cluster is told the BMCs.""")
@@ -117,10 +127,10 @@ class Demo:
         self.tell.say("""Each boots a small real Linux, which writes a heartbeat to its serial log once a
             second: which boot it is, and how long it has been up. We shall hold that against
             what the cluster claims.""")
-        for path in self.lab.mkguest(*VMS):
+        for path in self.lab.mkguest(*VMS, options=self.guest_options):
             self.hv("vm", "add", path)
         self.cluster.wait_running(VMS)
-        wait_until(lambda: all(self.lab.beats(name) for name in VMS), 60,
+        wait_until(lambda: all(self.lab.beats(name) for name in VMS), 120,
                    "a heartbeat from each guest")
         self.hv("status")
         self.heartbeats()
@@ -143,7 +153,7 @@ class Demo:
         began = time.monotonic()
         self.lab.off(victim)
         wait_until(lambda: all(len(lineage(self.lab.beats(name))) > boots[name] for name in lost),
-                   60, f"{', '.join(lost)} alive elsewhere")
+                   180, f"{', '.join(lost)} alive elsewhere")
         alive = time.monotonic() - began
         self.cluster.wait_running(lost)
         events.stop()
@@ -154,7 +164,7 @@ class Demo:
 
     def comes_back(self, victim):
         self.tell.chapter(f"{victim} comes back")
-        self.tell.say("""It starts nothing by itself: what it ran belongs to others now. It reports what it
+        self.tell.say("""The host starts nothing by itself: its VMs belong to other hosts now. It reports what it
             runs (nothing), gets what it missed of the log, and is a member again.""")
         self.tell.prompt("machine", ["tests/lab/lab", "on", victim])
         self.lab.on(victim)
@@ -178,7 +188,7 @@ class Demo:
         now = self.lab.guests()
         for name in load[host]:
             self.judge_moved(name, host, before[name], now.get(name, []))
-        self.tell.say("Maintenance is over: they come home the same way.")
+        self.tell.say("Maintenance is over: the VMs come home the same way.")
         self.hv("node", "resume", host)
         self.came_home(load[host], host)
 
@@ -187,7 +197,7 @@ class Demo:
         def home():
             vms = self.cluster.vms()
             return all(vms[name]["node"] == host and vms[name]["state"] == "running" for name in names)
-        wait_until(home, 30, f"{', '.join(names)} back on {host}")
+        wait_until(home, 60, f"{', '.join(names)} back on {host}")
         copies = self.lab.guests()
         for name in names:
             boot = lineage(self.lab.beats(name))[-1]
@@ -212,13 +222,48 @@ class Demo:
 
     def run(self):
         self.hosts()
-        self.fencing()
+        self.set_up()
         self.guests()
         victim = self.power_cut()
         self.comes_back(victim)
         self.drained()
         self.summing_up()
         return 1 if self.failures else 0
+
+
+class FromBareHosts(Demo):
+    """The story with the README's commands, on machines as Debian's installer leaves them."""
+
+    guest_options = ("--accel", "qemu")  # a machine has no /dev/kvm
+
+    def __init__(self, lab: Lab, teller: Teller, package: str) -> None:
+        super().__init__(lab, teller)
+        self.package = package
+
+    def hosts(self) -> None:
+        self.tell.chapter(f"{HOSTS} fresh Debian hosts on this machine")
+        self.tell.say("""Each host is a container with its own systemd, corosync, libvirt and watchdog.
+            /srv/vms is their shared storage. Nothing is configured.""")
+        self.tell.prompt("machine", ["tests/machines/machines", "up", str(HOSTS)])
+        self.lab.up(HOSTS)
+        for host in self.lab.hosts:
+            self.tell.prompt(host, ["apt-get", "install", f"./{os.path.basename(self.package)}"])
+            for line in self.lab.install(host, self.package, timeout=120).splitlines():
+                if line.startswith("Setting up"):
+                    self.tell.line(line)
+            # The emulated watchdog is a file, not a device.
+            self.lab.exec(host, "sh", "-c", "echo CLUSTERD_OPTIONS=--watchdog-any-file >/etc/default/hvcluster")
+
+    def set_up(self) -> None:
+        self.tell.chapter("One host makes the cluster, the others join it")
+        self.join("host2", self.hv("init", "demo", "--yes"))
+        self.join("host3", self.hv("token"))
+        self.tell.say("""A host that loses the others is now reset by its watchdog, so they may start its VMs once that
+            time has passed. A BMC gives the same proof in a second: ./demo --lab shows it.""")
+
+    def join(self, host: str, invitation: str) -> None:
+        address, token = re.findall(r"hvcluster join (\S+) (\S+)", invitation)[-1]
+        self.hv("join", address, token, "--yes", host=host)
 
 
 class Follower:
@@ -228,7 +273,7 @@ class Follower:
         self.tell = demo.tell
         self.tell.prompt(host, ["hvcluster", "events", "--follow"])
         self.began = time.monotonic()
-        self.command = demo.lab.start(host, "hvcluster", "events", "--follow",
+        self.command = demo.lab.start(host, "hvcluster", "events", "--follow", "-n", "1", start_new_session=True,
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.thread = threading.Thread(target=self.pump, daemon=True)
         self.thread.start()
@@ -240,7 +285,7 @@ class Follower:
 
     def stop(self):
         time.sleep(0.3)
-        self.command.terminate()
+        os.killpg(self.command.pid, signal.SIGTERM)  # nsenter does not pass a signal on
         self.command.wait()
         self.thread.join(2)
 
@@ -261,12 +306,14 @@ def main():
     parser = argparse.ArgumentParser(prog="demo")
     parser.add_argument("--keep", action="store_true")
     parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--machines", nargs=2, metavar=("DEBIAN", "PACKAGE"), default=("", ""))
     parser.add_argument("bindir")
     options = parser.parse_args()
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: sys.exit(143))
     teller = Teller(options.quick)
-    lab = Lab("demo", bindir=os.path.abspath(options.bindir))
+    debian, package = options.machines
+    lab = Lab("demo", bindir=os.path.abspath(options.bindir), root=debian, watchdog="1" if debian else "")
     if os.path.exists("/run/hvlab/demo"):
         print("demo: a lab of that name is still there, from an earlier --keep\n"
               "  try: LAB_NAME=demo tests/lab/lab down", file=sys.stderr)
@@ -274,7 +321,7 @@ def main():
     status = 1
     keep = False
     try:
-        status = Demo(lab, teller).run()
+        status = (FromBareHosts(lab, teller, package) if debian else Demo(lab, teller)).run()
         keep = options.keep
     except (LabError, subprocess.TimeoutExpired) as error:
         teller.bad(re.sub(r"\n\s*", "\n  ", str(error)))
