@@ -153,3 +153,26 @@ def test_migration_matrix(drill, actor, phases):
         drill.note("MATRIX | " + matrix.hit(actor, phase, source, target))
     wait_until(matrix.whole, 120, "three hosts, all well")
     drill.untouched([matrix.stayer])
+
+
+@pytest.mark.parametrize("phase,stuck", [("Perform", False), ("Perform", True), ("Greet", False)])
+def test_a_half_arrived_copy_does_not_delay_the_failover(drill, phase, stuck):
+    """power cut of a migration's source, while the target's QEMU waits for data or does not react at all"""
+    matrix = Matrix(drill)
+    matrix.place("host1")
+    hold = Hold(drill.lab, matrix.mover, "host1", "host2", phase)
+    try:
+        drill.cluster.run("vm", "migrate", matrix.mover, "--to", "host2")
+        hold.until_there()
+        if stuck:
+            send(qemus(drill.lab, "host2", matrix.mover), signal.SIGSTOP)
+        drill.cut("host1")
+    finally:
+        hold.let_go()
+    drill.speak([matrix.mover])
+    wait_until(matrix.agreed, 60, "the cluster says where the VM is")
+    report = drill.cluster.report()
+    waited = (report["vms"][0]["decided_us"] - report["fenced_us"]) / 1e6
+    drill.note(f"the start was decided {waited:.1f} s after the proof")
+    assert waited < 5, "libvirt's own patience with QEMU is 10 s"
+    wait_until(matrix.whole, 120, "three hosts, all well")
