@@ -56,10 +56,11 @@ noinst_LIBRARIES += libchild.a
 libchild_a_SOURCES = \
 	proto/child.c proto/child.h
 
-# client: the connection to clusterd (libqb)
+# client: the connection to clusterd
 noinst_LIBRARIES += libclient.a
 libclient_a_SOURCES = \
-	proto/client.c proto/client.h
+	proto/client.c proto/client.h \
+	proto/client_qb.c proto/client_qb.h
 
 # ---------------------------------------------------------------- pure libraries (libproto, libprotobuf-c, libc; nothing else)
 # corosync_conf: corosync.conf as text
@@ -329,12 +330,12 @@ hypervisor_hypervisord_LDADD = libhypervisor.a libhvjobs.a libchild.a libdomainx
 noinst_PROGRAMS += hypervisor/qemu-hook
 hypervisor_qemu_hook_SOURCES = hypervisor/programs/qemu_hook.c
 hypervisor_qemu_hook_LDADD = libhvjobs.a libproto.a
-install-exec-hook:
+install-exec-hook: install-user-link
 	$(MKDIR_P) '$(DESTDIR)$(sbindir)' '$(DESTDIR)$(pkglibexecdir)'
 	$(INSTALL_PROGRAM) hypervisor/qemu-hook$(EXEEXT) '$(DESTDIR)$(sbindir)/hvcluster-qemu-hook'
 	ln -sf '$(sbindir)/hvcluster-qemu-hook' '$(DESTDIR)$(pkglibexecdir)/qemu-hook'
 uninstall-hook:
-	rm -f '$(DESTDIR)$(sbindir)/hvcluster-qemu-hook' '$(DESTDIR)$(pkglibexecdir)/qemu-hook'
+	rm -f '$(DESTDIR)$(bindir)/hvcluster' '$(DESTDIR)$(sbindir)/hvcluster-qemu-hook' '$(DESTDIR)$(pkglibexecdir)/qemu-hook'
 
 # storage-probe: hypervisord runs one for each storage, and one to look for overlays of a VM's disks.
 pkglibexec_PROGRAMS += hypervisor/storage-probe
@@ -387,10 +388,13 @@ libclusterd_a_SOURCES = \
 	clusterd/process/logging.c clusterd/process/logging.h \
 	clusterd/process/loop_watch.c clusterd/process/loop_watch.h \
 	clusterd/process/notify.c clusterd/process/notify.h \
+	clusterd/requests/access.c clusterd/requests/access.h \
 	clusterd/requests/clash.c clusterd/requests/clash.h \
 	clusterd/requests/command.c clusterd/requests/command.h \
 	clusterd/requests/control.c clusterd/requests/control.h \
 	clusterd/requests/ipc_server.c clusterd/requests/ipc_server.h \
+	clusterd/requests/name_lookup.c clusterd/requests/name_lookup.h \
+	clusterd/requests/peer.c clusterd/requests/peer.h \
 	clusterd/requests/progress.c clusterd/requests/progress.h \
 	clusterd/requests/quorum_force.c clusterd/requests/quorum_force.h \
 	clusterd/requests/request_list.h \
@@ -502,6 +506,12 @@ sbin_PROGRAMS += cli/hvcluster
 cli_hvcluster_SOURCES = cli/main.c
 cli_hvcluster_LDADD = $(CLI_LDADD)
 
+# A link for viewers and operators, whose PATH has no sbin.
+install-user-link:
+	$(MKDIR_P) '$(DESTDIR)$(bindir)'
+	test '$(DESTDIR)$(bindir)' -ef '$(DESTDIR)$(sbindir)' || ln -sf '$(sbindir)/hvcluster' '$(DESTDIR)$(bindir)/hvcluster'
+.PHONY: install-user-link
+
 dist_man_MANS = man/clusterd.8 man/hvcluster.8
 bashcompdir = $(datadir)/bash-completion/completions
 install-data-local:
@@ -518,6 +528,7 @@ LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libhypervisor.a libhvjobs.a libfe
 
 # One program each, made of tests/unit/test_NAME.c.
 UNIT_TESTS = \
+	tests/unit/test_access \
 	tests/unit/test_agent_text \
 	tests/unit/test_apparmor \
 	tests/unit/test_beat \
@@ -627,6 +638,7 @@ UNIT_TESTS = \
 	tests/unit/test_watchdog \
 	tests/unit/test_watchlist \
 	tests/unit/test_wire
+tests_unit_test_access_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=getgrnam_r,--wrap=getpwuid_r
 tests_unit_test_guest_health_CPPFLAGS = $(AM_CPPFLAGS) -DEVIDENCE='"$(abs_builddir)/hypervisor/guest-evidence"'
 tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hvcluster.8"'
 tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c

@@ -227,7 +227,8 @@ COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stay
 	NULL, 1, 1, SHOWS, cmd_op_cancel)
 
 COMMAND("", "set", "KEY VALUE", "change a setting of the cluster",
-	"'hvcluster settings' shows what they are now. KEY is one of:", 2, 2, SHOWS, cmd_set)
+	"KEY=VALUE works, too. An empty value means the default. 'hvcluster settings' shows what they are now.\n"
+	"KEY is one of:", 1, 2, SHOWS, cmd_set)
 LIST("", "settings", "", "the settings, and what they mean",
 	NULL, 0, 0, SHOWS, SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
 COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the hosts' certificates",

@@ -458,21 +458,18 @@ static void on_hv_message(void *user, const Hv__HvMessage *msg)
 /* ---- from clients */
 
 /* A request's proposal goes to the log after the request is registered as waiting. */
-static void on_request(void *user, uint64_t client, uid_t uid, const uint8_t *payload, size_t len)
+static void on_request(void *user, uint64_t client, const struct peer *peer, const uint8_t *payload,
+		       size_t len)
 {
 	struct clusterd *d = user;
-	size_t before = d->driver ? driver_proposals(d->driver) : 0;
 
-	control_request(d->control, client, payload, len);
-	if (d->driver && driver_proposals(d->driver) > before)
-		wake(d);
+	control_request(d->control, client, peer, payload, len);
 }
 
 static void on_malformed(void *user, uint64_t client, enum hv_rc rc, const char *why)
 {
 	struct clusterd *d = user;
 
-	log_warning("control socket: %s", why);
 	control_malformed(d->control, client, rc, why);
 }
 
@@ -528,8 +525,11 @@ const struct executor_ops clusterd_executor_ops = {
 const struct list_keeper_ops clusterd_list_keeper_ops = {
     .propose = propose_plain, .pending = pending, .wake = wake};
 const struct watchlist_ops clusterd_watchlist_ops = {.request = to_hypervisord};
-const struct control_ops clusterd_control_ops = {
-    .view = clusterd_view, .propose = propose_command, .force = on_force, .reply = to_client};
+const struct control_ops clusterd_control_ops = {.view = clusterd_view,
+						 .propose = propose_command,
+						 .wake = wake,
+						 .force = on_force,
+						 .reply = to_client};
 const struct hv_client_ops clusterd_hv_ops = {
     .up = on_hv_up, .down = on_hv_down, .message = on_hv_message};
 const struct ipc_server_ops clusterd_ipc_ops = {

@@ -2,6 +2,7 @@
 #include "proto/client.h"
 
 #include "proto/base.h"
+#include "proto/client_qb.h"
 #include "proto/clock.h"
 #include "proto/ids.h"
 #include "proto/wire.h"
@@ -11,10 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CONNECT_MS                                                                                 \
-	3000 /* clusterd never blocks: if it takes longer to accept, it is stopped or dying */
-#define SLICE_MS 1000 /* how often libqb checks that the server still exists */
-
 void client_init(struct client *c)
 {
 	memset(c, 0, sizeof(*c));
@@ -22,9 +19,11 @@ void client_init(struct client *c)
 
 static void disconnect(struct client *c)
 {
-	if (c->connection)
-		qb_ipcc_disconnect(c->connection);
-	c->connection = NULL;
+	if (c->qb)
+		qb_ipcc_disconnect(steal_ptr(c->qb));
+	else if (c->connected)
+		close(c->fd);
+	c->connected = false;
 }
 
 void client_done(struct client *c)
@@ -36,88 +35,120 @@ void client_done(struct client *c)
 
 pid_t client_daemon(const struct client *c)
 {
-	pid_t pid = 0;
-
-	return c->connection && qb_ipcc_auth_get(c->connection, &pid, NULL, NULL) == 0 ? pid : 0;
+	return c->connected ? c->daemon : 0;
 }
 
-static enum client_result connect_result(int error)
+enum client_result client_not_sent(int error)
 {
 	switch (error) {
 	case ECONNREFUSED:
 	case ENOENT:
 	case ENOTCONN: /* the server ended during the connection */
 	case ECONNRESET:
+	case EPIPE:
 		return CLIENT_NO_DAEMON;
 	case EACCES:
 	case EPERM:
 		return CLIENT_DENIED;
-	case EMFILE: /* clusterd refuses with it */
-		return CLIENT_FULL;
+	case EAGAIN: /* the queue of connections is full */
+		return CLIENT_HUNG;
 	default:
 		errno = error;
 		return CLIENT_TROUBLE;
 	}
 }
 
-/* qb_ipcc_connect() would wait without end for a server that is stopped. */
-static enum client_result open_connection(struct client *c, const char *service)
+enum client_result client_await_server(struct client *c, int fd)
 {
-	struct pollfd p = {.events = POLLIN};
-	qb_ipcc_connection_t *connection = qb_ipcc_connect_async(service, HV_IPC_MAX, &p.fd);
-	uid_t uid = (uid_t)-1;
-	int n, rc;
+	struct pollfd p = {.fd = fd, .events = POLLIN};
+	struct ucred server;
+	socklen_t len = sizeof(server);
+	int n;
 
-	if (!connection)
-		return connect_result(errno);
-	do {
-		n = poll(&p, 1, CONNECT_MS);
-	} while (n < 0 && errno == EINTR);
-	if (n == 0)
-		/* libqb cannot give up a half-made connection: it ends with the program. */
-		return CLIENT_HUNG;
-	rc = qb_ipcc_connect_continue(connection);
-	if (rc != 0)
-		return connect_result(-rc);
-	c->connection = connection;
-	if (qb_ipcc_auth_get(connection, NULL, &uid, NULL) != 0 || (uid != 0 && uid != geteuid())) {
-		disconnect(c);
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &server, &len) < 0)
+		return client_not_sent(errno);
+	if (server.uid != 0 && server.uid != geteuid())
 		return CLIENT_IMPOSTOR;
-	}
-	return CLIENT_ANSWERED;
+	c->daemon = server.pid;
+	do {
+		n = poll(&p, 1, CLIENT_CONNECT_MS);
+	} while (n < 0 && errno == EINTR);
+	return n == 0 ? CLIENT_HUNG : CLIENT_ANSWERED;
 }
 
-static enum client_result send_request(struct client *c, const Hv__ControlRequest *request)
+static enum client_result connect_socket(struct client *c, const char *service)
 {
-	const size_t head = sizeof(struct qb_ipc_request_header);
-	size_t n = hv__control_request__get_packed_size(request);
-	size_t total = head + WIRE_HEADER_LEN + n;
-	struct qb_ipc_request_header *header = (struct qb_ipc_request_header *)c->buffer;
-	ssize_t sent;
+	const struct sockaddr_un address = ipc_address(service, geteuid() == 0);
+	enum client_result result;
+	uint8_t greeting;
 
-	if (total > HV_IPC_MAX)
+	setsockopt(c->fd, SOL_SOCKET, SO_SNDBUF, &(int){HV_IPC_MAX}, sizeof(int));
+	if (connect(c->fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
+		return client_not_sent(errno);
+	result = client_await_server(c, c->fd);
+	if (result != CLIENT_ANSWERED)
+		return result;
+	if (recv(c->fd, &greeting, 1, 0) != 1)
+		return CLIENT_NO_DAEMON;
+	return greeting == IPC_READY ? CLIENT_ANSWERED : CLIENT_FULL;
+}
+
+static enum client_result open_connection(struct client *c, const char *service)
+{
+	enum client_result result;
+
+	c->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (c->fd < 0)
+		return CLIENT_TROUBLE;
+	result = connect_socket(c, service);
+	if (result != CLIENT_ANSWERED)
+		close(c->fd);
+	if (result == CLIENT_NO_DAEMON)
+		result = client_qb_connect(c, service);
+	c->connected = result == CLIENT_ANSWERED;
+	return result;
+}
+
+static enum client_result send_request(struct client *c, Hv__ControlRequest request)
+{
+	char *sudo_user = getenv("SUDO_USER");
+	ssize_t sent;
+	size_t n;
+
+	if (sudo_user)
+		request.sudo_user = sudo_user;
+	n = hv__control_request__get_packed_size(&request);
+	if (WIRE_HEADER_LEN + n > HV_IPC_MAX)
 		return CLIENT_TOO_LARGE;
-	memset(header, 0, head);
-	header->id = HV_IPC_REQUEST;
-	header->size = (int32_t)total;
-	hv__control_request__pack(request, c->buffer + head + WIRE_HEADER_LEN);
-	wire_header_put(c->buffer + head, c->buffer + head + WIRE_HEADER_LEN, n);
-	sent = qb_ipcc_send(c->connection, c->buffer, total);
-	explicit_bzero(c->buffer, total); /* may hold a fence device's password */
-	if (sent == (ssize_t)total)
-		return CLIENT_ANSWERED;
-	errno = sent < 0 ? (int)-sent : EIO;
-	/* A datagram is sent as a whole or not at all, so nothing was sent. */
-	return sent == -ENOTCONN || sent == -ECONNREFUSED || sent == -EPIPE || sent == -ECONNRESET
-		   ? CLIENT_NO_DAEMON
-		   : CLIENT_TROUBLE;
+	hv__control_request__pack(&request, c->buffer + WIRE_HEADER_LEN);
+	wire_header_put(c->buffer, c->buffer + WIRE_HEADER_LEN, n);
+	n += WIRE_HEADER_LEN;
+	if (c->qb)
+		sent = client_qb_send(c, n);
+	else if ((sent = send(c->fd, c->buffer, n, MSG_NOSIGNAL)) < 0)
+		sent = -errno;
+	explicit_bzero(c->buffer, n); /* may hold a fence device's password */
+	/* A packet is sent as a whole or not at all. */
+	return sent < 0 ? client_not_sent((int)-sent) : CLIENT_ANSWERED;
+}
+
+/* The length of the frame that is in c->buffer then, or -errno. */
+static ssize_t receive_frame(struct client *c, int timeout_ms)
+{
+	ssize_t n;
+
+	if (c->qb)
+		return client_qb_receive(c, timeout_ms);
+	poll(&(struct pollfd){.fd = c->fd, .events = POLLIN}, 1, timeout_ms);
+	n = recv(c->fd, c->buffer, HV_IPC_MAX, 0);
+	if (n == 0)
+		return -ENOTCONN;
+	return n < 0 ? -errno : n;
 }
 
 static enum client_result receive_response(struct client *c, int timeout_ms,
 					   Hv__ControlResponse **ret)
 {
-	const size_t head = sizeof(struct qb_ipc_response_header);
-	const struct qb_ipc_response_header *header = (struct qb_ipc_response_header *)c->buffer;
 	uint64_t deadline = mono_ms() + (uint64_t)timeout_ms;
 	const uint8_t *payload;
 	size_t len;
@@ -128,13 +159,11 @@ static enum client_result receive_response(struct client *c, int timeout_ms,
 
 		if (now >= deadline)
 			return CLIENT_SILENT;
-		n = qb_ipcc_recv(c->connection, c->buffer, HV_IPC_MAX,
-				 deadline - now < SLICE_MS ? (int)(deadline - now) : SLICE_MS);
+		n = receive_frame(c, (int)(deadline - now));
 	} while (n == -EAGAIN || n == -ETIMEDOUT || n == -EINTR);
 	if (n < 0)
 		return n == -EMSGSIZE || n == -EINVAL ? CLIENT_GARBLED : CLIENT_LOST;
-	if ((size_t)n < head || header->id != HV_IPC_RESPONSE || header->size != n ||
-	    !wire_frame_open(c->buffer + head, (size_t)n - head, &payload, &len))
+	if (!wire_frame_open(c->buffer, (size_t)n, &payload, &len))
 		return CLIENT_GARBLED;
 	*ret = hv__control_response__unpack(NULL, len, payload);
 	return *ret ? CLIENT_ANSWERED : CLIENT_GARBLED;
@@ -148,12 +177,12 @@ enum client_result client_ask(struct client *c, const char *service,
 
 	if (!c->buffer)
 		c->buffer = hv_xcalloc(1, HV_IPC_MAX);
-	if (!c->connection) {
+	if (!c->connected) {
 		result = open_connection(c, service);
 		if (result != CLIENT_ANSWERED)
 			return result;
 	}
-	result = send_request(c, request);
+	result = send_request(c, *request);
 	if (result == CLIENT_ANSWERED)
 		result = receive_response(c, timeout_ms, ret);
 	if (result != CLIENT_ANSWERED)

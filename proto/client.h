@@ -3,8 +3,8 @@
  * client.h - the connection to clusterd on this node (proto/ipc.h). Not for pure code: a library of
  * its own.
  *
- * Connects when the first request is sent. libqb's abstract sockets have no file permissions, so
- * anyone could pose as clusterd: the server must run as root, or as the user of this program.
+ * Connects when the first request is sent. The server must run as root, or as the user of this
+ * program.
  * One request is outstanding at a time; after any failure the connection is closed, so that a late
  * answer is never taken for the answer to a later request.
  */
@@ -33,7 +33,10 @@ enum client_result {
 };
 
 struct client {
-	qb_ipcc_connection_t *connection;
+	bool connected;
+	int fd;
+	qb_ipcc_connection_t *qb; /* instead of `fd`, to an older clusterd (client_qb.h) */
+	pid_t daemon;
 	uint8_t *buffer;
 };
 

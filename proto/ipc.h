@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ipc.h - what clusterd and its clients (the hvcluster program) agree on over libqb IPC.
+ * ipc.h - the control socket: what clusterd and its clients agree on.
  *
- * Socket type QB_IPC_SOCKET, service name HV_IPC_NAME. A message in either direction is libqb's own
- * header (struct qb_ipc_request_header or qb_ipc_response_header), then one frame of proto/wire.h
- * with a packed ControlRequest or ControlResponse:
- *
- *     qb header (id, size; a response also has error = 0) | wire header | packed message
- *
- * `size` counts all of it and is at most HV_IPC_MAX. libqb does not tell the receiver how much
- * really arrived; the frame's own length and checksum find what is short (wire_frame_open()).
- * Both sides pass HV_IPC_MAX as the buffer size.
+ * clusterd listens on two UNIX sockets of type SOCK_SEQPACKET, one for root and one for all other
+ * users, so that root never waits in their queue. On a new connection it sends one byte, enum
+ * ipc_greeting. Every later packet is one frame of proto/wire.h with a packed ControlRequest or
+ * ControlResponse, of at most HV_IPC_MAX bytes.
  *
  * One request is answered by one response, now or later; a client has one request outstanding. Its
  * reading side waits longer than what it asked the daemon to wait.
@@ -18,14 +13,28 @@
 #ifndef HV_PROTO_IPC_H
 #define HV_PROTO_IPC_H
 
-#define HV_IPC_NAME "hvcluster"
-#define HV_IPC_VERSION 1 /* ControlRequest.version */
+#include <stdbool.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#define HV_IPC_NAME "/run/hvcluster" /* the sockets' paths begin with this */
+#define HV_IPC_VERSION 1	     /* ControlRequest.version */
 
 #define JOIN_PORT 5420 /* of the join server, for hosts that join: TCP, proto/join.proto */
 
-enum hv_ipc_id {
-	HV_IPC_REQUEST = 1,
-	HV_IPC_RESPONSE = 2,
+enum ipc_greeting {
+	IPC_READY = 1,
+	IPC_FULL = 2, /* the connection is closed */
 };
+
+static inline struct sockaddr_un ipc_address(const char *service, bool for_root)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s-%s.sock", service,
+		 for_root ? "root" : "users");
+	return address;
+}
 
 #endif

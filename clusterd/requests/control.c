@@ -6,6 +6,7 @@
 #include "proto/clock.h"
 #include "proto/ipc.h"
 
+#include <qb/qblist.h>
 #include <string.h>
 
 enum wait_kind { WAIT_COMMAND, WAIT_OP, WAIT_EVENTS, WAIT_FORCE };
@@ -25,6 +26,16 @@ struct wait {
 	Hv__EventsRequest events;
 };
 
+/* A request that waits for the name service. */
+struct held_request {
+	struct qb_list_head link;
+	struct control *ctl;
+	uint64_t client;
+	const struct peer *peer;
+	Hv__ControlRequest *req;
+	struct name_lookup *lookup;
+};
+
 struct control {
 	qb_loop_t *loop;
 	struct control_ops ops;
@@ -33,6 +44,8 @@ struct control {
 	size_t count, cap;
 	uint64_t followers[CONTROL_FOLLOWERS]; /* clients; 0: a free place */
 	uint64_t next_request;
+	struct qb_list_head held;
+	uint64_t quiet_until_us; /* no refusal is logged before */
 	qb_loop_timer_handle timer;
 	uint64_t timer_us;
 };
@@ -48,8 +61,8 @@ static Hv__ControlResponse *response_new(void)
 }
 
 /* Takes `r`. */
-static void send(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
-		 Hv__ControlResponse *r)
+static void respond(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
+		    Hv__ControlResponse *r)
 {
 	size_t len;
 	uint8_t *data;
@@ -76,11 +89,21 @@ static void refuse(struct control *ctl, uint64_t client, const struct view *v, e
 	Hv__ControlResponse *r = response_new();
 
 	view_fail(r, rc, hint, "%s", why);
-	send(ctl, client, v, rc, r);
+	respond(ctl, client, v, rc, r);
+}
+
+/* At most one line a second, because any local user can cause them. */
+static void log_refusal(struct control *ctl, const char *who, const char *why)
+{
+	if (mono_us() < ctl->quiet_until_us)
+		return;
+	ctl->quiet_until_us = mono_us() + HV_US_PER_S;
+	log_warning("control socket: refused a request of %s: %s", who, why);
 }
 
 void control_malformed(struct control *ctl, uint64_t client, enum hv_rc rc, const char *why)
 {
+	log_refusal(ctl, "a client", why);
 	refuse(ctl, client, NULL, rc, NULL, why);
 }
 
@@ -133,8 +156,24 @@ static void wait_remove(struct control *ctl, struct wait *w)
 	*w = ctl->waits[--ctl->count];
 }
 
+static void held_free(struct held_request *held)
+{
+	qb_list_del(&held->link);
+	name_lookup_free(held->lookup);
+	hv__control_request__free_unpacked(held->req, NULL);
+	free(held);
+}
+
 void control_gone(struct control *ctl, uint64_t client)
 {
+	for (struct qb_list_head *l = ctl->held.next; l != &ctl->held; l = l->next) {
+		struct held_request *held = qb_list_entry(l, struct held_request, link);
+
+		if (held->client == client) {
+			held_free(held);
+			break;
+		}
+	}
 	for (size_t i = 0; i < CONTROL_FOLLOWERS; i++)
 		if (ctl->followers[i] == client)
 			ctl->followers[i] = 0;
@@ -156,6 +195,8 @@ static bool follow(struct control *ctl, uint64_t client, const struct view *v)
 	_cleanup_free_ char *why = NULL;
 	uint64_t *place = NULL;
 
+	if (v->role != ADMIN) /* the places are root's; ipc_server.h limits other users */
+		return true;
 	for (size_t i = 0; i < CONTROL_FOLLOWERS; i++) {
 		if (ctl->followers[i] == client)
 			return true;
@@ -214,6 +255,7 @@ static void propose_command(struct control *ctl, uint64_t client, const struct v
 	w->mark = mark;
 	w->object = steal_ptr(plan->object);
 	w->warning = steal_ptr(plan->warning);
+	ctl->ops.wake(ctl->user);
 }
 
 static void do_command(struct control *ctl, uint64_t client, const struct view *v,
@@ -221,12 +263,11 @@ static void do_command(struct control *ctl, uint64_t client, const struct view *
 {
 	Hv__Command *cmd = req->command;
 	struct command_plan plan;
-	const struct node *self = cluster_node(v->c, v->self);
 	enum hv_rc rc;
 
 	if (cmd->actor != protobuf_c_empty_string)
 		free(cmd->actor);
-	cmd->actor = hv_xasprintf("root@%s", self ? self->name : "?");
+	cmd->actor = hv_xstrdup(v->actor);
 	cmd->request = ctl->next_request++;
 	rc = command_prepare(v->c, cmd, &plan);
 	if (rc == HV_OK && plan.type == RL_COMMAND && v->status->barrier) {
@@ -310,7 +351,7 @@ static void do_op(struct control *ctl, uint64_t client, const struct view *v,
 		return;
 	}
 	r = response_new();
-	send(ctl, client, v, view_op(v, req->op->id, r), r);
+	respond(ctl, client, v, view_op(v, req->op->id, r), r);
 }
 
 static void do_events(struct control *ctl, uint64_t client, const struct view *v,
@@ -327,7 +368,7 @@ static void do_events(struct control *ctl, uint64_t client, const struct view *v
 		return;
 	}
 	r = response_new();
-	send(ctl, client, v, view_events(v, req->events, r), r);
+	respond(ctl, client, v, view_events(v, req->events, r), r);
 }
 
 /* ---- quorum force: answered when the cluster works again */
@@ -424,7 +465,7 @@ void control_settled(struct control *ctl)
 			continue;
 		}
 		wait_remove(ctl, w);
-		send(ctl, client, &v, rc, r);
+		respond(ctl, client, &v, rc, r);
 	}
 	arm_timer(ctl);
 }
@@ -452,7 +493,7 @@ typedef void (*handler_fn)(struct control *ctl, uint64_t client, const struct vi
 		Hv__ControlResponse *r = response_new();                                           \
 		enum hv_rc rc = view_##name(v, req->name, r);                                      \
                                                                                                    \
-		send(ctl, client, v, rc, r);                                                       \
+		respond(ctl, client, v, rc, r);                                                    \
 	}
 #define HAS_HANDLER(...)
 REQUEST_LIST(VIEW_HANDLER, HAS_HANDLER)
@@ -461,10 +502,9 @@ static const struct request_row {
 	Hv__ControlRequest__BodyCase body;
 	handler_fn handle;
 	enum request_node node;
-	enum request_role role;
 } requests[] = {
-#define VIEW_ROW(body, name, type, ...) {HV__CONTROL_REQUEST__BODY_##body, do_##name, __VA_ARGS__},
-#define HANDLER_ROW(body, handler, ...) {HV__CONTROL_REQUEST__BODY_##body, handler, __VA_ARGS__},
+#define VIEW_ROW(body, name, type, node, role) {HV__CONTROL_REQUEST__BODY_##body, do_##name, node},
+#define HANDLER_ROW(body, handler, node, role) {HV__CONTROL_REQUEST__BODY_##body, handler, node},
     REQUEST_LIST(VIEW_ROW, HANDLER_ROW)};
 
 static const struct request_row *request_row(Hv__ControlRequest__BodyCase body)
@@ -475,22 +515,45 @@ static const struct request_row *request_row(Hv__ControlRequest__BodyCase body)
 	return NULL;
 }
 
-static void dispatch(struct control *ctl, uint64_t client, Hv__ControlRequest *req)
+/* False: there is no view yet, and the client was told so. */
+static bool get_view(struct control *ctl, uint64_t client, struct view *ret)
 {
-	const struct request_row *row;
-	struct view v;
 	enum hv_rc rc = HV_INTERNAL;
 	const char *why = "";
 
-	if (!ctl->ops.view(ctl->user, &v, &rc, &why)) {
-		refuse(ctl, client, NULL, rc,
-		       rc == HV_COROSYNC_DOWN ? "systemctl start corosync; corosync-cfgtool -s"
-					      : NULL,
-		       why);
+	if (ctl->ops.view(ctl->user, ret, &rc, &why))
+		return true;
+	refuse(ctl, client, NULL, rc,
+	       rc == HV_COROSYNC_DOWN ? "systemctl start corosync; corosync-cfgtool -s" : NULL,
+	       why);
+	return false;
+}
+
+static void refuse_role(struct control *ctl, uint64_t client, const struct view *v,
+			enum role needed, const struct names *names)
+{
+	Hv__ControlResponse *r = response_new();
+	enum hv_rc rc = access_refuse(v, needed, names, r);
+
+	log_refusal(ctl, v->actor, r->text);
+	respond(ctl, client, NULL, rc, r);
+}
+
+static void dispatch(struct control *ctl, uint64_t client, const struct peer *peer,
+		     const struct names *names, Hv__ControlRequest *req)
+{
+	const struct request_row *row = request_row(req->body_case);
+	enum role needed = access_needed(req);
+	_cleanup_free_ char *actor = NULL;
+	struct view v;
+
+	if (!get_view(ctl, client, &v))
 		return;
-	}
-	row = request_row(req->body_case);
-	if (!row)
+	v.role = access_role(v.c, peer, names);
+	v.actor = actor = access_actor(&v, names);
+	if (v.role < needed)
+		refuse_role(ctl, client, &v, needed, names);
+	else if (!row)
 		refuse(ctl, client, &v, HV_PROTOCOL,
 		       "use the hvcluster program of the same version",
 		       "this request is not known to this version of clusterd");
@@ -498,19 +561,47 @@ static void dispatch(struct control *ctl, uint64_t client, Hv__ControlRequest *r
 		refuse_not_current(ctl, client, &v);
 	else
 		row->handle(ctl, client, &v, req);
+	arm_timer(ctl);
 }
 
-void control_request(struct control *ctl, uint64_t client, const uint8_t *payload, size_t len)
+static void on_names(void *user, const struct names *names)
 {
-	Hv__ControlRequest *req = hv__control_request__unpack(NULL, len, payload);
+	struct held_request *held = user;
 
+	dispatch(held->ctl, held->client, held->peer, names, held->req);
+	held_free(held);
+}
+
+/* Takes `req`. */
+static void hold(struct control *ctl, uint64_t client, const struct peer *peer,
+		 const struct names *question, Hv__ControlRequest *req)
+{
+	struct held_request *held = hv_xcalloc(1, sizeof(*held));
+	uint32_t timeout_ms = peer->uid == 0 ? ACCESS_ROOT_LOOKUP_MS : ACCESS_LOOKUP_MS;
+
+	*held = (struct held_request){.ctl = ctl, .client = client, .peer = peer, .req = req};
+	held->lookup = name_lookup_new(ctl->loop, question, timeout_ms, on_names, held);
+	qb_list_add(&held->link, &ctl->held);
+}
+
+void control_request(struct control *ctl, uint64_t client, const struct peer *peer,
+		     const uint8_t *payload, size_t len)
+{
+	Hv__ControlRequest *req;
+	struct names names;
+	struct view v;
+
+	if (!get_view(ctl, client, &v))
+		return;
+	req = hv__control_request__unpack(NULL, len, payload);
 	if (!req) {
 		control_malformed(ctl, client, HV_BAD_INPUT, "the request is not a message");
-		return;
+	} else if (access_question(v.c, peer, req, &names)) {
+		hold(ctl, client, peer, &names, req);
+	} else {
+		dispatch(ctl, client, peer, &names, req);
+		hv__control_request__free_unpacked(req, NULL);
 	}
-	dispatch(ctl, client, req);
-	hv__control_request__free_unpacked(req, NULL);
-	arm_timer(ctl);
 }
 
 /* ---- life */
@@ -523,6 +614,7 @@ struct control *control_new(qb_loop_t *loop, const struct control_ops *ops, void
 	ctl->ops = *ops;
 	ctl->user = user;
 	ctl->next_request = 1;
+	qb_list_init(&ctl->held);
 	return ctl;
 }
 
@@ -530,6 +622,8 @@ void control_free(struct control *ctl)
 {
 	if (!ctl)
 		return;
+	while (!qb_list_empty(&ctl->held))
+		held_free(qb_list_first_entry(&ctl->held, struct held_request, link));
 	while (ctl->count)
 		wait_remove(ctl, &ctl->waits[0]);
 	if (ctl->timer)

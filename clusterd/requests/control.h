@@ -3,6 +3,8 @@
  * control.h - requests of clients, dispatched by the table in request_list.h, and the answers that
  * come later.
  *
+ * No handler runs before the client's role is known and is enough for the request (access.h).
+ *
  * Views are answered at once. A command is checked (command.h), proposed, and answered when its
  * entry was applied; while a barrier stands, when it has gone, since only then it is certain.
  * Waiting for an operation or for events is answered when there is something new or the client's
@@ -12,7 +14,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_CONTROL_H
 #define HV_CLUSTERD_REQUESTS_CONTROL_H
 
-#include "clusterd/requests/views.h"
+#include "clusterd/requests/access.h"
 #include "resource/brain.h"
 
 #include <qb/qbloop.h>
@@ -22,7 +24,7 @@
 #define CONTROL_FORCE_MS                                                                           \
 	9000 /* corosync has answered and the barrier is lifted, or something is wrong */
 #define CONTROL_WAIT_MAX_MS 60000
-/* Clients that have waited for events or for an operation keep their connection: so many at
+/* Root's clients that have waited for events or for an operation keep their connection: so many at
  * most. The control socket takes more clients (IPC_SERVER_MAX_CLIENTS), so that 'hvcluster status'
  * and commands always get through. */
 #define CONTROL_FOLLOWERS 64
@@ -31,9 +33,11 @@ struct control;
 struct control_ops {
 	/* Fills the view of now; false: there is none yet, *ret_rc and *ret_why say why. */
 	bool (*view)(void *user, struct view *ret, enum hv_rc *ret_rc, const char **ret_why);
-	/* Proposes and flushes; 0: not possible now. */
+	/* Proposes; 0: not possible now. */
 	uint64_t (*propose)(void *user, const Hv__Event *ev, enum rl_entry_type type,
 			    hv_node_id fenced);
+	/* Sends what was proposed; control_answer() may be called before it returns. */
+	void (*wake)(void *user);
 	/* `hvcluster quorum force`; *ret_text malloc'ed. */
 	enum hv_rc (*force)(void *user, const struct view *v, const Hv__QuorumForceRequest *req,
 			    char **ret_text, const char **ret_hint);
@@ -42,8 +46,9 @@ struct control_ops {
 struct control *control_new(qb_loop_t *loop, const struct control_ops *ops, void *user);
 void control_free(struct control *ctl);
 
-/* Called by the control socket. */
-void control_request(struct control *ctl, uint64_t client, const uint8_t *payload, size_t len);
+/* Called by the control socket. `peer` is valid until control_gone(). */
+void control_request(struct control *ctl, uint64_t client, const struct peer *peer,
+		     const uint8_t *payload, size_t len);
 void control_malformed(struct control *ctl, uint64_t client, enum hv_rc rc, const char *why);
 void control_gone(struct control *ctl, uint64_t client);
 

@@ -1,279 +1,179 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/ipc_server.h"
 
-#include "clusterd/process/logging.h"
 #include "proto/ipc.h"
 #include "proto/wire.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
-#include <qb/qbipcs.h>
 #include <string.h>
-#include <sys/syscall.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-/*
- * libqb 2.0 receives as many bytes as the client's header says, whatever the room
- * (lib/ipc_socket.c). The room is made larger than a datagram can be with the kernel's usual limit
- * (net.core.wmem_max, 208 KiB); that and the check of the peer keep the hole closed.
- */
-#define RECEIVE_ROOM (512 * 1024)
-#define RETRY_MS 20
-#define HEADERS (sizeof(struct qb_ipc_response_header) + WIRE_HEADER_LEN)
+#define BACKLOG 128
 
-struct client {
+struct connection {
 	uint64_t id;
 	struct ipc_server *server;
-	qb_ipcs_connection_t *conn;
-	uid_t uid;
-	int process; /* pidfd of the client, -1: not known */
+	int fd;
+	struct peer peer;
 	bool outstanding;
-	uint8_t *answer; /* bytes that the socket has not taken yet */
-	size_t answer_len;
-	unsigned tries;
-	qb_loop_timer_handle retry;
+};
+
+struct listener {
+	int fd;
+	struct sockaddr_un address;
 };
 
 struct ipc_server {
 	qb_loop_t *loop;
-	qb_ipcs_service_t *service;
 	struct ipc_server_ops ops;
 	void *user;
+	int lock; /* whoever holds it owns the sockets' paths */
+	struct listener root, users;
 	uint64_t next_id;
-	struct client *clients[IPC_SERVER_MAX_CLIENTS];
+	struct connection *connections[IPC_SERVER_MAX_CLIENTS + IPC_SERVER_MAX_UNPRIVILEGED];
 	size_t count;
-	uid_t accepted_uid; /* of the connection that is being accepted */
+	uint8_t frame[HV_IPC_MAX];
 };
 
-static struct ipc_server *the_server;
-
-static void disconnect_now(void *user)
+static enum qb_loop_priority priority(bool root)
 {
-	struct client *cl = user;
-
-	cl->retry = 0;
-	qb_ipcs_disconnect(cl->conn);
+	return root ? QB_LOOP_MED : QB_LOOP_LOW;
 }
 
-/* Disconnects later, because libqb still uses the connection after its callback returns. */
-static void disconnect(struct client *cl)
+/* ---- requests and answers */
+
+static void disconnect(struct connection *c)
 {
-	if (cl->retry)
-		qb_loop_timer_del(cl->server->loop, cl->retry);
-	qb_loop_timer_add(cl->server->loop, QB_LOOP_MED, 0, cl, disconnect_now, &cl->retry);
+	struct ipc_server *s = c->server;
+	size_t i = 0;
+
+	while (s->connections[i] != c)
+		i++;
+	s->connections[i] = s->connections[--s->count];
+	qb_loop_poll_del(s->loop, c->fd);
+	close(c->fd);
+	s->ops.gone(s->user, c->id);
+	peer_done(&c->peer);
+	free(c);
 }
 
-/* ---- libqb's loop functions, without the loop as an argument */
-
-static int32_t job_add(enum qb_loop_priority p, void *data, qb_loop_job_dispatch_fn fn)
+static int32_t on_readable(int32_t fd, int32_t revents, void *user)
 {
-	return qb_loop_job_add(the_server->loop, p, data, fn);
-}
-static int32_t dispatch_add(enum qb_loop_priority p, int32_t fd, int32_t events, void *data,
-			    qb_ipcs_dispatch_fn_t fn)
-{
-	return qb_loop_poll_add(the_server->loop, p, fd, events, data, fn);
-}
-static int32_t dispatch_mod(enum qb_loop_priority p, int32_t fd, int32_t events, void *data,
-			    qb_ipcs_dispatch_fn_t fn)
-{
-	return qb_loop_poll_mod(the_server->loop, p, fd, events, data, fn);
-}
-static int32_t dispatch_del(int32_t fd)
-{
-	return qb_loop_poll_del(the_server->loop, fd);
-}
-
-/* ---- clients */
-
-static struct client *find(const struct ipc_server *s, uint64_t id)
-{
-	for (size_t i = 0; i < s->count; i++) {
-		if (s->clients[i]->id == id)
-			return s->clients[i];
-	}
-	return NULL;
-}
-
-static int process_of(qb_ipcs_connection_t *conn)
-{
-	struct qb_ipcs_connection_stats_2 *stats = qb_ipcs_connection_stats_get_2(conn, 0);
-	int fd = -1;
-
-	if (stats && stats->client_pid > 0)
-		fd = (int)syscall(SYS_pidfd_open, stats->client_pid, 0);
-	free(stats);
-	return fd;
-}
-
-/*
- * For its first answer libqb connects to the client, and blocks for a second if the client has
- * ended.
- */
-static bool has_ended(const struct client *cl)
-{
-	struct pollfd process = {.fd = cl->process, .events = POLLIN};
-
-	return cl->process >= 0 && poll(&process, 1, 0) == 1;
-}
-
-static int32_t on_accept(qb_ipcs_connection_t *conn, uid_t uid, gid_t gid)
-{
-	struct ipc_server *s = the_server;
-
-	if (uid != 0) {
-		log_warning("control socket: user %u is not allowed in", (unsigned)uid);
-		return -EACCES;
-	}
-	if (s->count == IPC_SERVER_MAX_CLIENTS) {
-		log_warning("control socket: %d clients are connected, no more are taken",
-			    IPC_SERVER_MAX_CLIENTS);
-		return -EMFILE;
-	}
-	s->accepted_uid = uid;
-	return 0;
-}
-
-static void on_created(qb_ipcs_connection_t *conn)
-{
-	struct ipc_server *s = the_server;
-	struct client *cl;
-
-	if (s->count == IPC_SERVER_MAX_CLIENTS) {
-		qb_ipcs_disconnect(conn);
-		return;
-	}
-	cl = hv_xcalloc(1, sizeof(*cl));
-	cl->id = ++s->next_id;
-	cl->server = s;
-	cl->conn = conn;
-	cl->uid = s->accepted_uid;
-	cl->process = process_of(conn);
-	qb_ipcs_context_set(conn, cl);
-	s->clients[s->count++] = cl;
-}
-
-static int32_t on_closed(qb_ipcs_connection_t *conn)
-{
-	struct client *cl = qb_ipcs_context_get(conn);
-	struct ipc_server *s = the_server;
-
-	if (!cl)
-		return 0;
-	qb_ipcs_context_set(conn, NULL);
-	for (size_t i = 0; i < s->count; i++) {
-		if (s->clients[i] == cl) {
-			s->clients[i] = s->clients[--s->count];
-			break;
-		}
-	}
-	if (cl->retry)
-		qb_loop_timer_del(s->loop, cl->retry);
-	s->ops.gone(s->user, cl->id);
-	if (cl->process >= 0)
-		close(cl->process);
-	free(cl->answer);
-	free(cl);
-	return 0;
-}
-
-static void on_destroyed(qb_ipcs_connection_t *conn)
-{
-}
-
-/* ---- requests */
-
-/* Copies the frame before it is checked, because the client can still write into libqb's buffer. */
-static void take_frame(struct client *cl, const void *data, size_t size)
-{
-	struct ipc_server *s = cl->server;
-	size_t len = size - sizeof(struct qb_ipc_request_header);
-	uint8_t *frame =
-	    hv_xmemdup((const uint8_t *)data + sizeof(struct qb_ipc_request_header), len);
+	struct connection *c = user;
+	struct ipc_server *s = c->server;
+	size_t max = c->peer.uid == 0 ? HV_IPC_MAX : IPC_SERVER_UNPRIVILEGED_BYTES, len;
+	ssize_t n = recv(fd, s->frame, max, MSG_TRUNC); /* the packet's whole length */
 	const uint8_t *payload;
-	size_t payload_len;
 
-	if (wire_frame_open(frame, len, &payload, &payload_len))
-		s->ops.request(s->user, cl->id, cl->uid, payload, payload_len);
-	else
-		s->ops.malformed(s->user, cl->id, HV_BAD_INPUT,
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return 0;
+	if (n <= 0 || c->outstanding) {
+		disconnect(c);
+		return 0;
+	}
+	c->outstanding = true;
+	if ((size_t)n > HV_IPC_MAX)
+		s->ops.malformed(s->user, c->id, HV_TOO_LARGE,
+				 "the request is larger than a control message may be");
+	else if ((size_t)n > max)
+		s->ops.malformed(s->user, c->id, HV_NOT_PERMITTED,
+				 "only root may send a request of this size");
+	else if (!wire_frame_open(s->frame, (size_t)n, &payload, &len))
+		s->ops.malformed(s->user, c->id, HV_BAD_INPUT,
 				 "the request is truncated or damaged");
-	free(frame);
-}
-
-static int32_t on_message(qb_ipcs_connection_t *conn, void *data, size_t claimed)
-{
-	struct client *cl = qb_ipcs_context_get(conn);
-	struct qb_ipc_request_header header;
-	int32_t room = qb_ipcs_connection_get_buffer_size(conn);
-
-	if (!cl)
-		return 0;
-	memcpy(&header, data, sizeof(header));
-	if (cl->outstanding) {
-		log_warning("control socket: a client sent a second request before the answer to "
-			    "its first");
-		disconnect(cl);
-		return 0;
-	}
-	cl->outstanding = true;
-	if (header.size > HV_IPC_MAX || header.size > room)
-		cl->server->ops.malformed(cl->server->user, cl->id, HV_TOO_LARGE,
-					  "the request is larger than a control message may be");
-	else if (header.size < (int32_t)sizeof(header) || header.id != HV_IPC_REQUEST)
-		cl->server->ops.malformed(cl->server->user, cl->id, HV_BAD_INPUT,
-					  "this is not a request of hvcluster");
 	else
-		take_frame(cl, data, (size_t)header.size);
+		s->ops.request(s->user, c->id, &c->peer, payload, len);
 	return 0;
-}
-
-/* ---- answers */
-
-static void try_to_send(void *user)
-{
-	struct client *cl = user;
-	ssize_t n =
-	    has_ended(cl) ? -ENOTCONN : qb_ipcs_response_send(cl->conn, cl->answer, cl->answer_len);
-
-	cl->retry = 0;
-	if (n == (ssize_t)cl->answer_len) {
-		free(cl->answer);
-		cl->answer = NULL;
-		return;
-	}
-	if ((n == -EAGAIN || n == -ENOBUFS || n == -ETIMEDOUT) &&
-	    cl->tries++ < IPC_SERVER_PATIENCE_MS / RETRY_MS) {
-		qb_loop_timer_add(cl->server->loop, QB_LOOP_MED, RETRY_MS * 1000000ULL, cl,
-				  try_to_send, &cl->retry);
-		return;
-	}
-	log_debug("control socket: a client does not take its answer: %s", strerror((int)-n));
-	disconnect(cl);
 }
 
 void ipc_server_reply(struct ipc_server *s, uint64_t client, const uint8_t *payload, size_t len)
 {
-	struct client *cl = find(s, client);
-	struct qb_ipc_response_header header = {.id = HV_IPC_RESPONSE, .error = 0};
-	uint8_t *p;
+	uint8_t header[WIRE_HEADER_LEN];
+	struct iovec parts[] = {{header, sizeof(header)}, {(void *)payload, len}};
+	const struct msghdr packet = {.msg_iov = parts, .msg_iovlen = ARRAY_SIZE(parts)};
 
-	hv_assert(len <= HV_IPC_MAX - HEADERS);
-	if (!cl || cl->answer)
-		return;
-	header.size = (int32_t)(HEADERS + len);
-	p = hv_xcalloc(1, HEADERS + len);
-	memcpy(p, &header, sizeof(header));
-	memcpy(p + HEADERS, payload, len);
-	wire_header_put(p + sizeof(header), p + HEADERS, len);
-	cl->answer = p;
-	cl->answer_len = HEADERS + len;
-	cl->outstanding = false;
-	cl->tries = 0;
-	try_to_send(cl);
+	hv_assert(len <= HV_IPC_MAX - WIRE_HEADER_LEN);
+	wire_header_put(header, payload, len);
+	for (size_t i = 0; i < s->count; i++) {
+		struct connection *c = s->connections[i];
+
+		if (c->id != client)
+			continue;
+		if (sendmsg(c->fd, &packet, MSG_NOSIGNAL) >= 0)
+			c->outstanding = false;
+		else /* on_readable() disconnects: the caller does not expect gone() now */
+			shutdown(c->fd, SHUT_RDWR);
+	}
+}
+
+/* ---- new connections */
+
+static bool has_room(const struct ipc_server *s, uid_t uid)
+{
+	size_t own = 0, unprivileged = 0;
+
+	for (size_t i = 0; i < s->count; i++) {
+		own += s->connections[i]->peer.uid == uid;
+		unprivileged += s->connections[i]->peer.uid != 0;
+	}
+	if (uid == 0)
+		return own < IPC_SERVER_MAX_CLIENTS;
+	return own < IPC_SERVER_MAX_PER_USER && unprivileged < IPC_SERVER_MAX_UNPRIVILEGED;
+}
+
+static int32_t on_connect(int32_t listener, int32_t revents, void *user)
+{
+	struct ipc_server *s = user;
+	int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	struct connection *c;
+	bool taken;
+
+	if (fd < 0)
+		return 0;
+	c = hv_xcalloc(1, sizeof(*c));
+	*c = (struct connection){.id = ++s->next_id, .server = s, .fd = fd};
+	taken =
+	    peer_init(&c->peer, fd) && has_room(s, c->peer.uid) &&
+	    qb_loop_poll_add(s->loop, priority(c->peer.uid == 0), fd, POLLIN, c, on_readable) == 0;
+	send(fd, &(uint8_t){taken ? IPC_READY : IPC_FULL}, 1, MSG_NOSIGNAL);
+	if (taken) {
+		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){HV_IPC_MAX}, sizeof(int));
+		s->connections[s->count++] = c;
+		return 0;
+	}
+	close(fd);
+	peer_done(&c->peer);
+	free(c);
+	return 0;
 }
 
 /* ---- life */
+
+/* False: errno says why. */
+static bool listener_open(struct ipc_server *s, const char *name, bool root)
+{
+	struct listener *l = root ? &s->root : &s->users;
+
+	l->address = ipc_address(name, root);
+	unlink(l->address.sun_path); /* left by a crash */
+	l->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	return l->fd >= 0 && bind(l->fd, (struct sockaddr *)&l->address, sizeof(l->address)) == 0 &&
+	       chmod(l->address.sun_path, root ? 0600 : 0666) == 0 && listen(l->fd, BACKLOG) == 0 &&
+	       qb_loop_poll_add(s->loop, priority(root), l->fd, POLLIN, s, on_connect) == 0;
+}
+
+static void listener_close(struct ipc_server *s, const struct listener *l)
+{
+	if (l->fd < 0)
+		return;
+	qb_loop_poll_del(s->loop, l->fd);
+	unlink(l->address.sun_path);
+	close(l->fd);
+}
 
 size_t ipc_server_clients(const struct ipc_server *s)
 {
@@ -283,34 +183,21 @@ size_t ipc_server_clients(const struct ipc_server *s)
 struct ipc_server *ipc_server_new(qb_loop_t *loop, const char *name,
 				  const struct ipc_server_ops *ops, void *user, char **ret_text)
 {
-	static struct qb_ipcs_service_handlers handlers = {on_accept, on_created, on_message,
-							   on_closed, on_destroyed};
-	static struct qb_ipcs_poll_handlers poll_handlers = {job_add, dispatch_add, dispatch_mod,
-							     dispatch_del};
-	struct ipc_server *s;
-	int32_t r;
+	_cleanup_free_ char *lock = hv_xasprintf("%s.lock", name);
+	struct ipc_server *s = hv_xcalloc(1, sizeof(*s));
 
-	hv_assert(!the_server);
-	s = hv_xcalloc(1, sizeof(*s));
 	s->loop = loop;
 	s->ops = *ops;
 	s->user = user;
-	the_server = s;
-	s->service = qb_ipcs_create(name, 0, QB_IPC_SOCKET, &handlers);
-	if (s->service) {
-		qb_ipcs_poll_handlers_set(s->service, &poll_handlers);
-		qb_ipcs_enforce_buffer_size(s->service, RECEIVE_ROOM);
-		r = qb_ipcs_run(s->service);
-		if (r == 0)
-			return s;
-	} else {
-		r = -errno;
-	}
-	*ret_text =
-	    hv_xasprintf("the control socket '%s' cannot be opened: %s%s", name, strerror(-r),
-			 r == -EADDRINUSE ? "; another clusterd is running on this host" : "");
-	the_server = NULL;
-	free(s);
+	s->root.fd = s->users.fd = -1;
+	s->lock = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (s->lock >= 0 && flock(s->lock, LOCK_EX | LOCK_NB) == 0 &&
+	    listener_open(s, name, true) && listener_open(s, name, false))
+		return s;
+	*ret_text = hv_xasprintf("the control sockets %s-*.sock cannot be opened: %s", name,
+				 errno == EWOULDBLOCK ? "another clusterd is running on this host"
+						      : strerror(errno));
+	ipc_server_free(s);
 	return NULL;
 }
 
@@ -318,7 +205,11 @@ void ipc_server_free(struct ipc_server *s)
 {
 	if (!s)
 		return;
-	qb_ipcs_destroy(s->service);
-	the_server = NULL;
+	listener_close(s, &s->root);
+	listener_close(s, &s->users);
+	for (size_t i = s->count; i > 0; i--)
+		disconnect(s->connections[i - 1]);
+	if (s->lock >= 0)
+		close(s->lock);
 	free(s);
 }

@@ -140,7 +140,7 @@ enum hv_rc quorum_force_begin(struct quorum_force *f, const struct view *v,
 		return rc;
 	quorum_force_done(f);
 	f->on = true;
-	f->actor = hv_xasprintf("root@%s", quorum_force_name(v, v->self));
+	f->actor = hv_xstrdup(v->actor);
 	for (size_t i = 0; i < missing.n; i++) {
 		f->off[f->n_off++] = missing.ids[i];
 		log_warning("quorum force: %s said that node %s is off", f->actor,

@@ -9,34 +9,42 @@
  *
  *   asked of   ANY_NODE: also of one that is not part of the active cluster; its answer is marked
  *              as stale. ACTIVE_NODE: any other refuses.
- *   role       the least that may ask. Clients have no roles yet: the control socket lets in root
- *              alone, who may do everything.
+ *   role       the least that may ask (doc/access.md). A view for VIEWER shows no secret, and
+ *              starts no program.
  */
 #ifndef HV_CLUSTERD_REQUESTS_REQUEST_LIST_H
 #define HV_CLUSTERD_REQUESTS_REQUEST_LIST_H
 
 enum request_node { ANY_NODE, ACTIVE_NODE };
-enum request_role { READER, ADMIN };
+enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it */
 
 /* clang-format off */
 /*             request          name             type              asked of     role */
 #define REQUEST_LIST(ANSWER, HANDLE) \
-	ANSWER(STATUS,          status,          StatusRequest,    ANY_NODE,    READER) \
-	ANSWER(VM_LIST,         vm_list,         VmListRequest,    ANY_NODE,    READER) \
-	ANSWER(VM_SHOW,         vm_show,         VmShowRequest,    ANY_NODE,    READER) \
-	ANSWER(NODE_SHOW,       node_show,       NodeShowRequest,  ANY_NODE,    READER) \
-	ANSWER(REPORT_FAILOVER, report_failover, ReportRequest,    ANY_NODE,    READER) \
-	ANSWER(FENCE_LIST,      fence_list,      FenceListRequest, ANY_NODE,    READER) \
-	ANSWER(SETTINGS,        settings,        SettingsRequest,  ANY_NODE,    READER) \
-	ANSWER(RULE_LIST,       rule_list,       RuleListRequest,  ANY_NODE,    READER) \
-	ANSWER(STORAGE,         storage,         StorageRequest,   ANY_NODE,    READER) \
-	ANSWER(QUORUM,          quorum,          QuorumRequest,    ANY_NODE,    READER) \
-	ANSWER(UPGRADE,         upgrade,         UpgradeRequest,   ANY_NODE,    READER) \
-	ANSWER(RING,            ring,            RingRequest,      ANY_NODE,    READER) \
-	HANDLE(OP,              do_op,                             ANY_NODE,    READER) \
-	HANDLE(EVENTS,          do_events,                         ANY_NODE,    READER) \
-	HANDLE(COMMAND,         do_command,                        ACTIVE_NODE, ADMIN) \
+	ANSWER(STATUS,          status,          StatusRequest,    ANY_NODE,    VIEWER) \
+	ANSWER(VM_LIST,         vm_list,         VmListRequest,    ANY_NODE,    VIEWER) \
+	ANSWER(VM_SHOW,         vm_show,         VmShowRequest,    ANY_NODE,    VIEWER) \
+	ANSWER(NODE_SHOW,       node_show,       NodeShowRequest,  ANY_NODE,    VIEWER) \
+	ANSWER(REPORT_FAILOVER, report_failover, ReportRequest,    ANY_NODE,    VIEWER) \
+	ANSWER(FENCE_LIST,      fence_list,      FenceListRequest, ANY_NODE,    VIEWER) \
+	ANSWER(SETTINGS,        settings,        SettingsRequest,  ANY_NODE,    VIEWER) \
+	ANSWER(RULE_LIST,       rule_list,       RuleListRequest,  ANY_NODE,    VIEWER) \
+	ANSWER(STORAGE,         storage,         StorageRequest,   ANY_NODE,    VIEWER) \
+	ANSWER(QUORUM,          quorum,          QuorumRequest,    ANY_NODE,    VIEWER) \
+	ANSWER(UPGRADE,         upgrade,         UpgradeRequest,   ANY_NODE,    VIEWER) \
+	ANSWER(RING,            ring,            RingRequest,      ANY_NODE,    VIEWER) \
+	HANDLE(OP,              do_op,                             ANY_NODE,    VIEWER) \
+	HANDLE(EVENTS,          do_events,                         ANY_NODE,    VIEWER) \
+	HANDLE(COMMAND,         do_command,                        ACTIVE_NODE, OPERATOR) \
 	HANDLE(QUORUM_FORCE,    do_quorum_force,                   ANY_NODE,    ADMIN)
+
+/*
+ * The commands of operators; all others need ADMIN. A command belongs here only if it names no file
+ * or program, changes no configuration, and cannot make a VM run twice.
+ */
+#define OPERATOR_COMMANDS(X) \
+	X(VM_START) X(VM_STOP) X(VM_MIGRATE) X(VM_PAUSE) X(VM_RESUME) X(VM_RESET) X(VM_REBOOT) X(VM_LOCK) \
+	X(NODE_DRAIN) X(NODE_RESUME) X(NODE_RELEASE) X(FENCE_TEST) X(OP_CANCEL)
 /* clang-format on */
 
 #endif

@@ -263,8 +263,12 @@ Hv__FenceDeviceInfo *view_fence_info(const struct view *v, const struct node *n,
 	i->test_text = view_str(d->test_text);
 	i->test_wall_ms = d->test_wall_ms;
 	i->options = hv_xcalloc(d->n_options, sizeof(*i->options));
-	for (size_t k = 0; k < d->n_options; k++)
-		i->options[i->n_options++] = key_value(&d->options[k]);
+	for (size_t k = 0; k < d->n_options; k++) {
+		/* An option may be a secret that was not marked as one. */
+		const struct option hidden = {d->options[k].key, (char *)"(hidden)"};
+
+		i->options[i->n_options++] = key_value(v->role == ADMIN ? &d->options[k] : &hidden);
+	}
 	i->secret_names = hv_xcalloc(d->n_secrets, sizeof(*i->secret_names));
 	for (size_t k = 0; k < d->n_secrets; k++)
 		i->secret_names[i->n_secret_names++] = view_str(d->secrets[k].key);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/view_items.h"
 
+#include "clusterd/requests/access.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/list_change.h"
 #include "resource/state/level.h"
@@ -225,6 +226,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	s->level = HV_LEVEL;
 	view_awaited(v, &s->awaited, &s->n_awaited);
 	s->local_reason = view_str(v->local_reason);
+	s->role = view_str(role_name(v->role));
 	s->may_lose = view_may_lose(v, &s->may_lose_text);
 	add_log(v, s);
 	add_turns(v, s);

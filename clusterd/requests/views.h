@@ -30,6 +30,8 @@ struct view {
 	const struct rl_status *status;
 	const struct progress *progress;
 	hv_node_id self;
+	enum role role;	   /* of the client that asks */
+	const char *actor; /* its name for the audit trail (access.h) */
 	bool
 	    current; /* this node is part of the active cluster, and its state is the present one */
 	uint64_t now_us;

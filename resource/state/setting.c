@@ -26,6 +26,13 @@ struct setting {
 			.min = least, .max = most                                                  \
 		}                                                                                  \
 	}
+#define GROUP(key, meaning)                                                                        \
+	{                                                                                          \
+		{#key, "", meaning ": the name of one UNIX group, or empty"},                      \
+		{                                                                                  \
+			.group = true, .level = 3                                                  \
+		}                                                                                  \
+	}
 
 static const struct setting table[] = {
     SWITCH(after_fence, "off", "leave a fenced node off, or power it on again"),
@@ -71,6 +78,7 @@ static const struct setting table[] = {
     WORDS(on_stop_failure, "block", "block, fence",
 	  "a VM that cannot be stopped: stays and is tried again (block), or its node is fenced "
 	  "(fence)"),
+    GROUP(operators, "users who may look, start, stop and move VMs, and drain nodes"),
     WORDS(placement, "balanced", "balanced, count, capacity, pack",
 	  "where a VM is started among the nodes that fit: fewest vCPUs per CPU (balanced), fewest "
 	  "VMs (count), most room left (capacity), least room left (pack)"),
@@ -109,6 +117,7 @@ static const struct setting table[] = {
     NUMBER(stop_timeout_s, "180", 0, 86400,
 	   "how long a guest may take to shut down before its VM is switched off"),
     NUMBER(vcpus_per_cpu, "0", 0, 64, "vCPUs that may run on each CPU of a node, 0: no limit"),
+    GROUP(viewers, "users who may look at the cluster"),
 };
 
 size_t setting_count(void)
@@ -289,7 +298,7 @@ enum hv_rc setting_set(struct cluster *c, const char *key, const char *value, co
 		*ret_why = s->info.help;
 		return HV_BAD_INPUT;
 	}
-	text = value_text(&s->kind, v);
+	text = s->kind.group ? hv_xstrdup(value) : value_text(&s->kind, v);
 	if (!*value && gate_open(c, GATE_SETTING_UNSET))
 		setting_forget(c, key);
 	else

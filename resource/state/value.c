@@ -2,6 +2,7 @@
 #include "resource/state/value.h"
 
 #include "proto/base.h"
+#include "proto/ids.h"
 
 #include <string.h>
 
@@ -30,10 +31,22 @@ static bool parse_word(const char *words, const char *text, int64_t *ret)
 	return false;
 }
 
+bool value_is_account(const char *text)
+{
+	size_t len = strlen(text);
+
+	for (size_t i = 0; i < len; i++)
+		if ((unsigned char)text[i] < ' ' || strchr(":,=/|\x7f", text[i]))
+			return false;
+	return len && len <= HV_NAME_MAX && !strchr("- ", text[0]) && text[len - 1] != ' ';
+}
+
 bool value_parse(const struct value_kind *k, const char *text, int64_t *ret)
 {
 	int64_t v = 0;
 
+	if (k->group)
+		return !*text || value_is_account(text);
 	if (k->words)
 		return parse_word(k->words, text, ret);
 	if (k->unlimited && strcmp(text, UNLIMITED) == 0) {

@@ -13,6 +13,7 @@
 struct value_kind {
 	const char *words; /* "off, on": stand for 0, 1 and so on; NULL: a number */
 	int64_t min, max;
+	bool group;	     /* neither: the name of a UNIX group, or "" */
 	int64_t least_but_0; /* a number is 0, or at least this */
 	int64_t unlimited;   /* what that word stands for; 0: it is not taken */
 	uint32_t level;	     /* until the cluster has it (level.h), nobody may set it */
@@ -21,6 +22,8 @@ struct value_kind {
 #define VALUE_RANGE(least, most) VALUE_STRING(least) " to " VALUE_STRING(most)
 #define VALUE_STRING(x) #x
 
+/* Can this be the name of a user or group? Names from a directory may have spaces, '@' and '\'. */
+bool value_is_account(const char *text);
 bool value_parse(const struct value_kind *k, const char *text, int64_t *ret);
 /* The one way to write it. Caller frees. */
 char *value_text(const struct value_kind *k, int64_t value);

@@ -17,6 +17,7 @@ static struct rl_status status = {
     .phase = RL_ACTIVE, .coordinator = 1, .members = {1, 2}, .n_members = 2};
 static struct progress no_progress;
 static unsigned answers;
+static const struct peer root;
 
 static bool view(void *user _unused_, struct view *ret, enum hv_rc *ret_rc _unused_,
 		 const char **ret_why _unused_)
@@ -69,7 +70,7 @@ static void request(qb_loop_t *loop, const uint8_t *payload, size_t len)
 	struct control *ctl = control_new(loop, &ops, NULL);
 
 	answers = 0;
-	control_request(ctl, CLIENT, payload, len);
+	control_request(ctl, CLIENT, &root, payload, len);
 	hv_assert(answers + control_waiting(ctl) == 1);
 	control_gone(ctl, CLIENT);
 	hv_assert(control_waiting(ctl) == 0);

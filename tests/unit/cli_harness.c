@@ -2,6 +2,7 @@
 #include "tests/unit/cli_harness.h"
 
 #include "cli/cli.h"
+#include "proto/client_qb.h"
 #include "proto/clock.h"
 #include "proto/wire.h"
 
@@ -20,6 +21,9 @@ static char name[64];
 static const struct server *script;
 static struct run run;
 static int open_pipes;
+static struct sockaddr_un address;
+static int sockets[256]; /* the listener and its connections */
+static size_t n_sockets;
 
 /* ---------------------------------------------------------------- libqb's loop, without its
  * argument */
@@ -76,43 +80,40 @@ static void server_stop(void *data)
 	if (service)
 		qb_ipcs_destroy(service); /* ends the connections, too */
 	service = NULL;
+	while (n_sockets) {
+		qb_loop_poll_del(loop, sockets[--n_sockets]);
+		close(sockets[n_sockets]);
+	}
+	unlink(address.sun_path);
 	if (data)
 		qb_loop_timer_add(loop, QB_LOOP_MED, (uint64_t)script->back_ms * 1000000, NULL,
 				  server_start, &timer);
 }
 
-static void send_response(qb_ipcs_connection_t *c, const Hv__ControlResponse *response,
-			  enum server_act act)
+static size_t pack_response(const Hv__ControlResponse *response, enum server_act act,
+			    uint8_t *frame)
 {
-	const size_t head = sizeof(struct qb_ipc_response_header);
-	size_t n = hv__control_response__get_packed_size(response),
-	       total = head + WIRE_HEADER_LEN + n;
-	uint8_t *buffer = hv_xcalloc(1, total);
-	struct qb_ipc_response_header *header = (struct qb_ipc_response_header *)buffer;
+	size_t n = hv__control_response__get_packed_size(response), total = WIRE_HEADER_LEN + n;
 
-	hv__control_response__pack(response, buffer + head + WIRE_HEADER_LEN);
-	wire_header_put(buffer + head, buffer + head + WIRE_HEADER_LEN, n);
+	cr_assert_leq(total, HV_IPC_MAX);
+	hv__control_response__pack(response, frame + WIRE_HEADER_LEN);
+	wire_header_put(frame, frame + WIRE_HEADER_LEN, n);
 	if (act == SERVER_GARBLE)
-		memset(buffer + head, 'x', total - head);
-	if (act == SERVER_SHORT)
-		total -= n / 2 + 1;
-	header->id = HV_IPC_RESPONSE;
-	header->size = (int32_t)total;
-	cr_assert_eq(qb_ipcs_response_send(c, buffer, total), (ssize_t)total);
-	free(buffer);
+		memset(frame, 'x', total);
+	return act == SERVER_SHORT ? total - (n / 2 + 1) : total;
 }
 
-static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
+/* Returns the length of the answer; 0: there is none. */
+static size_t serve(const uint8_t *frame, size_t size, uint8_t ret_answer[HV_IPC_MAX])
 {
-	const size_t head = sizeof(struct qb_ipc_request_header);
 	Hv__ControlResponse response = HV__CONTROL_RESPONSE__INIT;
 	Hv__ControlRequest *request;
 	const uint8_t *payload;
 	qb_loop_timer_handle timer;
 	enum server_act act;
-	size_t len;
+	size_t len, answer_len = 0;
 
-	cr_assert(wire_frame_open((uint8_t *)data + head, size - head, &payload, &len));
+	cr_assert(wire_frame_open(frame, size, &payload, &len));
 	request = hv__control_request__unpack(NULL, len, payload);
 	cr_assert(request);
 	cr_assert_eq(request->version, HV_IPC_VERSION);
@@ -121,12 +122,57 @@ static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
 	if (act == SERVER_DIE)
 		qb_loop_timer_add(loop, QB_LOOP_MED, 0, &response, server_stop, &timer);
 	else if (act != SERVER_SILENCE)
-		send_response(c, &response, act);
+		answer_len = pack_response(&response, act, ret_answer);
 	hv__control_request__free_unpacked(request, NULL);
+	return answer_len;
+}
+
+static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
+{
+	static struct {
+		struct qb_ipc_response_header header;
+		uint8_t frame[HV_IPC_MAX];
+	} answer = {.header.id = CLIENT_QB_RESPONSE};
+	const size_t head = sizeof(struct qb_ipc_request_header);
+	size_t len = serve((uint8_t *)data + head, size - head, answer.frame);
+
+	answer.header.size = (int32_t)(sizeof(answer.header) + len);
+	if (len)
+		cr_assert_gt(qb_ipcs_response_send(c, &answer, (size_t)answer.header.size), 0);
 	return 0;
 }
 
-static void server_start(void *data)
+static int32_t on_packet(int32_t fd, int32_t events, void *data)
+{
+	static uint8_t frame[HV_IPC_MAX];
+	ssize_t n = recv(fd, frame, sizeof(frame), 0);
+	size_t len = n > 0 ? serve(frame, (size_t)n, frame) : 0;
+
+	if (n <= 0)
+		qb_loop_poll_del(loop, fd);
+	if (len)
+		send(fd, frame, len, MSG_NOSIGNAL);
+	return 0;
+}
+
+static void watch(int fd, qb_loop_poll_dispatch_fn fn)
+{
+	cr_assert(fd >= 0 && n_sockets < ARRAY_SIZE(sockets));
+	sockets[n_sockets++] = fd;
+	qb_loop_poll_add(loop, QB_LOOP_MED, fd, POLLIN, NULL, fn);
+}
+
+static int32_t on_connect(int32_t listener, int32_t events, void *data)
+{
+	int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+
+	watch(fd, on_packet);
+	send(fd, &(uint8_t){script->refuse ? IPC_FULL : IPC_READY}, 1, MSG_NOSIGNAL);
+	run.connections += !script->refuse;
+	return 0;
+}
+
+static void libqb_start(void)
 {
 	static struct qb_ipcs_service_handlers handlers = {
 	    .connection_accept = on_accept,
@@ -142,11 +188,25 @@ static void server_start(void *data)
 	    .dispatch_del = poll_del,
 	};
 
-	service = qb_ipcs_create(name, 0, QB_IPC_SOCKET, &handlers);
+	service = qb_ipcs_create(basename(name), 0, QB_IPC_SOCKET, &handlers);
 	cr_assert(service);
 	qb_ipcs_poll_handlers_set(service, &polls);
 	qb_ipcs_enforce_buffer_size(service, HV_IPC_MAX);
 	cr_assert_eq(qb_ipcs_run(service), 0);
+}
+
+static void server_start(void *data)
+{
+	int fd;
+
+	if (script->libqb) {
+		libqb_start();
+		return;
+	}
+	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	cr_assert(bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&
+		  listen(fd, 8) == 0);
+	watch(fd, on_connect);
 }
 
 /* ---------------------------------------------------------------- the program */
@@ -231,7 +291,9 @@ static struct run *run_child(const struct server *server, const char *line,
 
 	memset(&run, 0, sizeof(run));
 	script = server;
-	snprintf(name, sizeof(name), "hvcluster-test-%d", (int)getpid());
+	snprintf(name, sizeof(name), "/tmp/hvcluster-test-%d-%llu", (int)getpid(),
+		 (unsigned long long)began);
+	address = ipc_address(name, geteuid() == 0);
 	loop = qb_loop_create();
 	cr_assert(pipe2(in, O_CLOEXEC) == 0 && pipe2(out, O_CLOEXEC) == 0 &&
 		  pipe2(err, O_CLOEXEC) == 0 && pipe2(go, O_CLOEXEC) == 0);

@@ -39,7 +39,8 @@ typedef enum server_act (*server_fn)(const Hv__ControlRequest *request, unsigned
 struct server {
 	server_fn answer; /* NULL: nobody listens */
 	unsigned back_ms;
-	int refuse;	/* errno with which connections are refused */
+	bool libqb;	/* as releases up to 0.2.0 (proto/client_qb.h) */
+	int refuse;	/* connections are refused: EMFILE, or with libqb any errno */
 	const char *in; /* the program's standard input; NULL: nothing */
 	unsigned uid;	/* not 0: the server runs as this user (tests must be run by root) */
 };

@@ -16,6 +16,7 @@ static inline struct view view_of(const struct small *s)
 			     .status = &active,
 			     .progress = &progress,
 			     .self = 1,
+			     .role = ADMIN,
 			     .current = true,
 			     .now_us = s->at_us,
 			     .cluster_name = "demo"};

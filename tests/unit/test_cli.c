@@ -439,9 +439,18 @@ Test(cli, an_answer_that_is_none_is_an_error)
 		  "may or may not have been accepted");
 }
 
+Test(cli, a_clusterd_of_an_earlier_release_is_asked_through_libqb)
+{
+	struct run *r =
+	    cli_run(&(struct server){.answer = give_status, .libqb = true}, "hvcluster status");
+
+	cr_assert_eq(r->status, 0, "%s", r->err);
+	must_have(r->out, "host1");
+}
+
 Test(cli, whoever_is_not_allowed_is_told_so)
 {
-	struct server server = {.answer = garbles, .refuse = EACCES};
+	struct server server = {.answer = garbles, .libqb = true, .refuse = EACCES};
 	struct run *r = cli_run(&server, "hvcluster status");
 
 	cr_assert_eq(r->status, 8);

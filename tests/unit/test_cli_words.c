@@ -91,6 +91,8 @@ Test(cli_words, missing_and_superfluous_words_are_named)
 		"hvcluster fence add NODE DEVICE --agent AGENT");
 	refused("hvcluster status now", 2, "'status' does not take 'now'", "hvcluster help status");
 	refused("hvcluster set a b c", 2, "'set' does not take 'c'", "hvcluster help set");
+	refused("hvcluster set a", 2, "'set' needs KEY VALUE", "hvcluster help set");
+	refused("hvcluster set a=b c=d", 2, "or one KEY=VALUE", "hvcluster help set");
 	refused("hvcluster vm set web1", 2, "'vm set' needs VM KEY=VALUE...",
 		"hvcluster help vm set");
 	refused("hvcluster vm lock web1", 2, "'vm lock' needs VM REASON", "hvcluster help vm lock");

@@ -18,6 +18,7 @@ struct desk {
 static struct rl_status status = {
     .phase = RL_ACTIVE, .coordinator = 1, .members = {1, 2}, .n_members = 2};
 static struct progress progress;
+static const struct peer root;
 
 static bool give_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char **ret_why)
 {
@@ -79,7 +80,7 @@ static void ask(struct desk *d, uint64_t client, const Hv__ControlRequest *reque
 	uint8_t buf[256];
 
 	cr_assert_leq(hv__control_request__get_packed_size(request), sizeof(buf));
-	control_request(d->ctl, client, buf, hv__control_request__pack(request, buf));
+	control_request(d->ctl, client, &root, buf, hv__control_request__pack(request, buf));
 }
 
 /* The request of that field of ControlRequest, with nothing in it. */

@@ -61,6 +61,7 @@ static struct view *lost_quorum(struct small *s)
 			     .list = &list,
 			     .votes = &votes,
 			     .self = 1,
+			     .actor = "root@host1",
 			     .stuck_ms = QUORUM_FORCE_AFTER_MS,
 			     .now_us = s->at_us,
 			     .cluster_name = "demo"};

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/access.h"
+
+#include "resource/state/value.h"
+
+#include <stdio.h>
+#include <string.h>
+
+const char *role_name(enum role role)
+{
+	static const char *const names[] = {[NO_ROLE] = "none",
+					    [VIEWER] = "viewer",
+					    [OPERATOR] = "operator",
+					    [ADMIN] = "administrator"};
+
+	return names[role];
+}
+
+/* ---- what a request needs */
+
+static enum role command_needs(const Hv__Command *cmd)
+{
+	const ProtobufCMessage *body = NULL;
+
+#define X(BODY)                                                                                    \
+	if (cmd->body_case == HV__COMMAND__BODY_##BODY)                                            \
+		body = (const ProtobufCMessage *)cmd->vm_start; /* a union of pointers */
+	OPERATOR_COMMANDS(X)
+#undef X
+	/* Unknown fields would travel in the log, and a host of a later release would obey them. */
+	if (!body || body->n_unknown_fields || cmd->base.n_unknown_fields)
+		return ADMIN;
+	/* A forced start does not wait for hosts that may run the VM. */
+	return cmd->body_case == HV__COMMAND__BODY_VM_START && cmd->vm_start->force ? ADMIN
+										    : OPERATOR;
+}
+
+enum role access_needed(const Hv__ControlRequest *req)
+{
+	if (req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
+		return command_needs(req->command);
+	/* Domain XML may hold passwords, of a VNC console for example. */
+	if (req->body_case == HV__CONTROL_REQUEST__BODY_VM_SHOW && req->vm_show->xml)
+		return ADMIN;
+#define HANDLE(body, handler, node, role)                                                          \
+	if (req->body_case == HV__CONTROL_REQUEST__BODY_##body)                                    \
+		return role;
+#define ANSWER(body, name, type, node, role) HANDLE(body, name, node, role)
+	REQUEST_LIST(ANSWER, HANDLE)
+#undef ANSWER
+#undef HANDLE
+	return ADMIN;
+}
+
+/* ---- who asks */
+
+static void set_name(char to[HV_NAME_MAX + 1], const char *name)
+{
+	snprintf(to, HV_NAME_MAX + 1, "%s", name);
+}
+
+static bool is_audited(const Hv__ControlRequest *req)
+{
+	return req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND ||
+	       req->body_case == HV__CONTROL_REQUEST__BODY_QUORUM_FORCE;
+}
+
+bool access_question(const struct cluster *c, const struct peer *peer,
+		     const Hv__ControlRequest *req, struct names *ret)
+{
+	memset(ret, 0, sizeof(*ret));
+	ret->user.uid = peer->uid;
+	ret->login.uid = peer->login_uid == peer->uid ? PEER_NO_LOGIN : peer->login_uid;
+	if (peer->uid != 0) {
+		set_name(ret->viewers.name, cluster_setting(c, "viewers"));
+		set_name(ret->operators.name, cluster_setting(c, "operators"));
+		ret->answered = !*ret->viewers.name && !*ret->operators.name;
+		return !ret->answered;
+	}
+	set_name(ret->user.name, "root");
+	/* The kernel's word comes first: sudo may let its user set variables. */
+	if (ret->login.uid == PEER_NO_LOGIN && strcmp(req->sudo_user, "root") != 0 &&
+	    value_is_account(req->sudo_user))
+		set_name(ret->login.name, req->sudo_user);
+	return ret->login.uid != PEER_NO_LOGIN && is_audited(req);
+}
+
+/* The setting may have changed during the look-up. */
+static bool is_member(const struct peer *peer, const struct group_id *group, const char *setting)
+{
+	return group->found && strcmp(group->name, setting) == 0 && peer_in_group(peer, group->gid);
+}
+
+enum role access_role(const struct cluster *c, const struct peer *peer, const struct names *names)
+{
+	if (peer->uid == 0)
+		return ADMIN;
+	if (is_member(peer, &names->operators, cluster_setting(c, "operators")))
+		return OPERATOR;
+	return is_member(peer, &names->viewers, cluster_setting(c, "viewers")) ? VIEWER : NO_ROLE;
+}
+
+static char *user_text(const struct user_name *user)
+{
+	return value_is_account(user->name) ? hv_xstrdup(user->name)
+					    : hv_xasprintf("uid %u", (unsigned)user->uid);
+}
+
+char *access_actor(const struct view *v, const struct names *names)
+{
+	const struct node *self = cluster_node(v->c, v->self);
+	bool switched = *names->login.name || names->login.uid != PEER_NO_LOGIN;
+	_cleanup_free_ char *user = user_text(&names->user), *login = user_text(&names->login);
+	_cleanup_free_ char *actor =
+	    hv_xasprintf("%s%s%s@%s", switched ? login : "", switched ? " as " : "", user,
+			 self ? self->name : "?");
+
+	return hv_xstrndup(actor, 2 * HV_NAME_MAX); /* the limit of event_valid() */
+}
+
+enum hv_rc access_refuse(const struct view *v, enum role needed, const struct names *names,
+			 Hv__ControlResponse *r)
+{
+	const struct group_id *group = needed == VIEWER ? &names->viewers : &names->operators;
+	_cleanup_free_ char *set = hv_xasprintf(
+	    "the same command as root; root can allow it with 'hvcluster set %ss=GROUP'",
+	    role_name(needed));
+
+	if (needed == ADMIN)
+		return view_fail(r, HV_NOT_PERMITTED, "the same command as root",
+				 "only root may do this");
+	if (!names->answered)
+		return view_fail(r, HV_TRY_AGAIN, "getent group, or the same command as root",
+				 "the name service does not answer, so the role of %s is not known",
+				 v->actor);
+	if (!*group->name)
+		return view_fail(r, HV_NOT_PERMITTED, set,
+				 "this needs the role %s, which no group has", role_name(needed));
+	if (!group->found)
+		return view_fail(
+		    r, HV_NOT_PERMITTED, set,
+		    "this needs the role %s, and its group '%s' does not exist on this host",
+		    role_name(needed), group->name);
+	return view_fail(r, HV_NOT_PERMITTED, "id; a new member of a group has to log in again",
+			 "this needs the role %s, and %s is not in the group '%s'",
+			 role_name(needed), v->actor, group->name);
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * access.h - the role that a request needs, the role that a client has, and its name in the audit trail.
+ *
+ * No I/O. The tables are in request_list.h. Root is the administrator; the settings `viewers` and
+ * `operators` name the UNIX groups of the other roles.
+ */
+#ifndef HV_CLUSTERD_REQUESTS_ACCESS_H
+#define HV_CLUSTERD_REQUESTS_ACCESS_H
+
+#include "clusterd/requests/name_lookup.h"
+#include "clusterd/requests/peer.h"
+#include "clusterd/requests/views.h"
+
+#define ACCESS_LOOKUP_MS 5000
+#define ACCESS_ROOT_LOOKUP_MS 250 /* only for the audit trail: after that it shows a number */
+
+const char *role_name(enum role role);
+/* ADMIN for whatever this release does not know. */
+enum role access_needed(const Hv__ControlRequest *req);
+/* What to ask the name service for this request. False: nothing; *ret is complete as it is. */
+bool access_question(const struct cluster *c, const struct peer *peer,
+		     const Hv__ControlRequest *req, struct names *ret);
+enum role access_role(const struct cluster *c, const struct peer *peer, const struct names *names);
+/* "alice@host1", or "alice as root@host1". The caller frees. */
+char *access_actor(const struct view *v, const struct names *names);
+/* Says in `r` why v->role is not enough. */
+enum hv_rc access_refuse(const struct view *v, enum role needed, const struct names *names,
+			 Hv__ControlResponse *r);
+
+#endif

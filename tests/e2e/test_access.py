@@ -1,0 +1,53 @@
+"""Viewers and operators: real users and groups of a host."""
+
+import json
+
+from support import add_guests, assert_once
+
+NOT_PERMITTED = 8
+PROGRAM = "/tmp/hvcluster"  # a copy, because other users may not be able to read the build
+
+
+def test_roles_of_real_users(lab, cluster):
+    def run(user, *words):
+        # The user's login, so that the login of whoever runs the tests is not inherited.
+        script = 'id -u "$0" >/proc/self/loginuid; exec setpriv --reuid "$0" --regid "$0" --init-groups "$@"'
+        return lab.exec("host1", "sh", "-c", script, user, *words, check=False)
+
+    def allowed(user, *words):
+        done = run(user, PROGRAM, *words)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def refused(user, why, *words):
+        done = run(user, PROGRAM, *words)
+        assert done.returncode == NOT_PERMITTED and why in done.stderr, done.stderr
+
+    lab.exec("host1", "sh", "-ec", f"""install -m 755 $(command -v hvcluster) {PROGRAM}
+        groupadd hv-look; groupadd hv-ops; useradd -U -G hv-look vera; useradd -U -G hv-ops otto; useradd -U sam
+        echo 'sam ALL=(root) NOPASSWD: {PROGRAM}' >/etc/sudoers.d/sam""")
+    add_guests(lab, cluster, ["web"])
+    refused("vera", "set viewers=GROUP", "status")
+    cluster.run("set", "viewers=hv-look")
+    assert "no group 'hv-ops' on this host" in cluster.run("set", "operators", "hv-ops", host="host2").stderr
+    cluster.run("vm", "set", "web", "priority=1")  # host1 has applied host2's command when this one returns
+
+    refused("sam", "not in the group 'hv-look'", "status")
+    assert json.loads(allowed("vera", "status", "--json"))["role"] == "viewer"
+    assert "web" in allowed("vera", "vm", "explain", "web")
+    refused("vera", "not in the group 'hv-ops'", "vm", "stop", "web")
+    for words in (["fence", "list", "--json"], ["node", "show", "host2", "--json"]):
+        address = f'"{lab.bmc("host2")["ip"]}"'
+        assert address in cluster.run(*words).stdout and address not in allowed("otto", *words)
+
+    allowed("otto", "node", "drain", cluster.vms()["web"]["node"], "--wait")
+    assert_once(lab, cluster, ["web"])
+    for words in (["vm", "show", "web", "--xml"], ["vm", "add", "/srv/vms/web.xml"], ["set", "operators=sam"],
+                  ["fence", "confirm", "host2", "--yes"], ["upgrade", "restart"]):
+        refused("otto", "only root", *words)
+
+    done = run("sam", "sudo", "-n", PROGRAM, "set", "operators=")
+    assert done.returncode == 0, done.stderr
+    refused("otto", "role operator", "vm", "stop", "web")
+    events = allowed("vera", "events", "-n", "100")
+    assert "otto@host1" in events and "sam as root@host1" in events

@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Every request with every role, and the names in the audit trail. Only the name service is faked. */
+#include "clusterd/requests/control.h"
+#include "tests/unit/brain_world.h"
+
+#include <criterion/criterion.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { ALICE = 1000, NAMELESS, STAFF = 2000, LOOK, OPS };
+
+static const struct peer peers[] = {
+    [NO_ROLE] = {ALICE, ALICE, (gid_t[]){STAFF, 0}, 2},
+    [VIEWER] = {ALICE, ALICE, (gid_t[]){STAFF, LOOK}, 2},
+    [OPERATOR] = {ALICE, ALICE, (gid_t[]){OPS}, 1},
+    [ADMIN] = {0, PEER_NO_LOGIN, NULL, 0},
+};
+
+/* ---- the name service */
+
+static atomic_bool hangs;
+typeof(getgrnam_r) __wrap_getgrnam_r;
+typeof(getpwuid_r) __wrap_getpwuid_r;
+
+int __wrap_getgrnam_r(const char *name, struct group *entry, char *room, size_t size,
+		      struct group **ret)
+{
+	entry->gr_gid = strcmp(name, "look") == 0 ? LOOK : strcmp(name, "ops") == 0 ? OPS : 0;
+	*ret = entry->gr_gid ? entry : NULL;
+	return 0;
+}
+
+int __wrap_getpwuid_r(uid_t uid, struct passwd *entry, char *room, size_t size, struct passwd **ret)
+{
+	while (hangs)
+		usleep(10000);
+	entry->pw_name = "alice";
+	*ret = uid == ALICE ? entry : NULL;
+	return 0;
+}
+
+/* ---- clusterd */
+
+static struct world *w;
+static qb_loop_t *loop;
+static struct control *ctl;
+static Hv__ControlResponse *answer;
+static char actor[256]; /* of the command that was proposed; "": none was */
+
+static bool give_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char **ret_why)
+{
+	static struct rl_status status = {.phase = RL_ACTIVE, .coordinator = 1};
+	static struct progress progress;
+
+	*ret = (struct view){.c = w->c,
+			     .status = &status,
+			     .progress = &progress,
+			     .self = 1,
+			     .current = true,
+			     .now_us = w->now_us,
+			     .cluster_name = "demo"};
+	return true;
+}
+
+static uint64_t propose(void *user, const Hv__Event *ev, enum rl_entry_type type, hv_node_id fenced)
+{
+	snprintf(actor, sizeof(actor), "%s", ev->command->actor);
+	return 0;
+}
+
+static enum hv_rc force(void *user, const struct view *v, const Hv__QuorumForceRequest *req,
+			char **ret_text, const char **ret_hint)
+{
+	snprintf(actor, sizeof(actor), "%s", v->actor);
+	return HV_REFUSED;
+}
+
+static void forget_answer(void)
+{
+	hv__control_response__free_unpacked(steal_ptr(answer), NULL);
+	*actor = '\0';
+}
+
+static void reply(void *user, uint64_t client, const uint8_t *payload, size_t len)
+{
+	cr_assert_null(answer);
+	answer = hv__control_response__unpack(NULL, len, payload);
+	qb_loop_stop(loop);
+}
+
+static void begin(void)
+{
+	static const struct control_ops ops = {
+	    .view = give_view, .propose = propose, .force = force, .reply = reply};
+
+	w = world_with_web1(2, 1);
+	set(w, "viewers", "look");
+	set(w, "operators", "ops");
+	loop = qb_loop_create();
+	ctl = control_new(loop, &ops, NULL);
+}
+
+static void end(void)
+{
+	forget_answer();
+	control_free(ctl);
+	qb_loop_destroy(loop);
+	world_free(w);
+}
+
+TestSuite(access, .init = begin, .fini = end, .timeout = 120);
+
+static void submit(uint64_t client, const struct peer *peer, const Hv__ControlRequest *req)
+{
+	uint8_t packed[256];
+
+	forget_answer();
+	control_request(ctl, client, peer, packed, hv__control_request__pack(req, packed));
+}
+
+static enum hv_rc await_answer(void)
+{
+	if (!answer)
+		qb_loop_run(loop);
+	return (enum hv_rc)answer->rc;
+}
+
+static enum hv_rc ask(const struct peer *peer, const Hv__ControlRequest *req)
+{
+	submit(1, peer, req);
+	return await_answer();
+}
+
+/* Sets a field of a oneof to an empty message, which is returned. The caller frees it. */
+static void *choose(ProtobufCMessage *m, const char *name)
+{
+	const ProtobufCFieldDescriptor *field =
+	    protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name);
+	const ProtobufCMessageDescriptor *type = field->descriptor;
+	void *body = hv_xcalloc(1, type->sizeof_message);
+
+	protobuf_c_message_init(type, body);
+	memcpy((char *)m + field->offset, &body, sizeof(body));
+	memcpy((char *)m + field->quantifier_offset, &field->id, sizeof(field->id));
+	return body;
+}
+
+/* Both declare `req`. */
+#define REQUEST(name)                                                                              \
+	Hv__ControlRequest req = HV__CONTROL_REQUEST__INIT;                                        \
+	_cleanup_free_ void *body = choose(&req.base, name)
+#define COMMAND(name)                                                                              \
+	REQUEST("command");                                                                        \
+	_cleanup_free_ void *command_body = choose(body, name)
+
+static void assert_needs(const Hv__ControlRequest *req, enum role least, const char *what)
+{
+	for (enum role role = NO_ROLE; role <= ADMIN; role++) {
+		bool refused = ask(&peers[role], req) == HV_NOT_PERMITTED;
+
+		cr_assert_eq(refused, role < least, "%s for %s: %s", what, role_name(role),
+			     answer->text);
+		cr_assert(!refused || (!*actor && !answer->body_case), "%s: its handler ran", what);
+	}
+}
+
+/* ---- roles */
+
+/* test_control.c proves that each request of the protocol has a row. */
+Test(access, every_request_with_every_role)
+{
+	static const struct {
+		unsigned field;
+		enum role least;
+	} rows[] = {
+#define HANDLE(body, handler, node, role) {HV__CONTROL_REQUEST__BODY_##body, role},
+#define ANSWER(body, name, type, node, role) HANDLE(body, name, node, role)
+	    REQUEST_LIST(ANSWER, HANDLE)};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		const char *name = protobuf_c_message_descriptor_get_field(
+				       &hv__control_request__descriptor, rows[i].field)
+				       ->name;
+		REQUEST(name);
+
+		cr_assert_geq(rows[i].least, VIEWER);
+		assert_needs(&req, strcmp(name, "command") == 0 ? ADMIN : rows[i].least, name);
+	}
+}
+
+Test(access, every_command_with_every_role)
+{
+	/* Written out again, so that no command gets to operators by a slip. */
+	static const char operators[] =
+	    " vm_start vm_stop vm_migrate vm_pause vm_resume vm_reset vm_reboot vm_lock node_drain "
+	    "node_resume node_release fence_test op_cancel ";
+
+	for (unsigned i = 0; i < hv__command__descriptor.n_fields; i++) {
+		const ProtobufCFieldDescriptor *field = &hv__command__descriptor.fields[i];
+		_cleanup_free_ char *word = hv_xasprintf(" %s ", field->name);
+
+		if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) {
+			COMMAND(field->name);
+
+			assert_needs(&req, strstr(operators, word) ? OPERATOR : ADMIN, field->name);
+		}
+	}
+}
+
+Test(access, unknown_requests_and_fields_are_for_root)
+{
+	ProtobufCMessageUnknownField unknown = {.tag = 9999, .len = 1, .data = (uint8_t[]){1}};
+	COMMAND("vm_stop");
+	ProtobufCMessage *parts[] = {body, command_body};
+
+	assert_needs(&(Hv__ControlRequest)HV__CONTROL_REQUEST__INIT, ADMIN, "an unknown request");
+	cr_assert_eq(answer->rc, HV_PROTOCOL);
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+		parts[i]->unknown_fields = &unknown;
+		parts[i]->n_unknown_fields = 1;
+		assert_needs(&req, ADMIN, "an unknown field");
+		parts[i]->n_unknown_fields = 0;
+	}
+}
+
+Test(access, a_forced_start_is_for_root)
+{
+	COMMAND("vm_start");
+
+	req.command->vm_start->force = true;
+	assert_needs(&req, ADMIN, "vm start --force");
+}
+
+Test(access, domain_xml_is_for_root)
+{
+	REQUEST("vm_show");
+
+	req.vm_show->xml = true;
+	assert_needs(&req, ADMIN, "vm show --xml");
+}
+
+Test(access, a_role_that_ends_during_the_look_up_does_not_count)
+{
+	REQUEST("status");
+
+	submit(1, &peers[VIEWER], &req);
+	set(w, "viewers", "missing");
+	cr_assert_eq(await_answer(), HV_NOT_PERMITTED);
+	cr_assert_eq(ask(&peers[NO_ROLE], &req), HV_NOT_PERMITTED,
+		     "a missing group is not group 0");
+	cr_assert(strstr(answer->text, "'missing' does not exist"), "%s", answer->text);
+}
+
+Test(access, the_settings_take_one_group_and_need_level_3)
+{
+	struct world *old = world_of_level(2, 2);
+
+	set(old, "viewers", "look");
+	cr_assert_eq(old->rc, HV_REFUSED);
+	world_free(old);
+	set(w, "viewers", "look,ops");
+	cr_assert_eq(w->rc, HV_BAD_INPUT);
+	set(w, "viewers", "domain users@example.org");
+	cr_assert_eq(w->rc, HV_OK);
+}
+
+Test(access, a_name_service_that_hangs_does_not_hold_up_root)
+{
+	COMMAND("vm_stop");
+
+	hangs = true;
+	cr_assert_eq(ask(&peers[OPERATOR], &req), HV_TRY_AGAIN);
+	for (uint64_t client = 2; client < 2 + NAME_LOOKUP_THREADS; client++) {
+		submit(client, &peers[OPERATOR], &req);
+		control_gone(ctl, client);
+	}
+	submit(1, &peers[ADMIN], &req);
+	cr_assert_str_eq(actor, "root@host1");
+	ask(&(struct peer){.login_uid = ALICE}, &req);
+	cr_assert_str_eq(actor, "uid 1000 as root@host1");
+}
+
+/* ---- the audit trail */
+
+Test(access, the_actor_is_the_person_behind_sudo)
+{
+	COMMAND("vm_stop");
+
+	req.command->actor = "somebody else";
+	req.sudo_user = "bob";
+	ask(&peers[ADMIN], &req);
+	cr_assert_str_eq(actor, "bob as root@host1");
+	ask(&(struct peer){.login_uid = NAMELESS}, &req);
+	cr_assert_str_eq(actor, "uid 1001 as root@host1", "the login counts before $SUDO_USER");
+	ask(&peers[OPERATOR], &req);
+	cr_assert_str_eq(actor, "alice@host1", "only root is believed");
+	ask(&(struct peer){NAMELESS, ALICE, (gid_t[]){OPS}, 1}, &req);
+	cr_assert_str_eq(actor, "alice as uid 1001@host1");
+	req.sudo_user = "two\nlines";
+	ask(&peers[ADMIN], &req);
+	cr_assert_str_eq(actor, "root@host1");
+}
