@@ -25,7 +25,7 @@ CLEANFILES =
 DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 
 # ---------------------------------------------------------------- proto: the vocabulary
-PROTOS = proto/log.proto proto/hypervisor.proto proto/control.proto proto/join.proto
+PROTOS = proto/log.proto proto/backup.proto proto/hypervisor.proto proto/control.proto proto/join.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -399,6 +399,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/quorum_force.c clusterd/requests/quorum_force.h \
 	clusterd/requests/request_list.h \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
+	clusterd/requests/snapshots.c clusterd/requests/snapshots.h \
 	clusterd/requests/view_fence.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \
 	clusterd/requests/view_list.c \
@@ -458,8 +459,11 @@ CLEANFILES += clusterd/corosync-goodbye.conf
 noinst_LIBRARIES += libcli.a
 libcli_a_SOURCES = \
 	cli/ask.c \
+	cli/backup.c cli/backup.h \
+	cli/backup_file.c cli/backup_file.h \
 	cli/bundle.c cli/bundle.h \
 	cli/cli.c cli/cli.h \
+	cli/cmd_backup.c \
 	cli/cmd_debug.c \
 	cli/cmd_events.c \
 	cli/cmd_fence.c \
@@ -473,6 +477,7 @@ libcli_a_SOURCES = \
 	cli/cmd_quorum.c \
 	cli/cmd_replay.c \
 	cli/cmd_report.c \
+	cli/cmd_restore.c \
 	cli/cmd_rule.c \
 	cli/cmd_status.c \
 	cli/cmd_token.c \
@@ -495,8 +500,10 @@ libcli_a_SOURCES = \
 	cli/output.c cli/output.h \
 	cli/progress.c cli/progress.h \
 	cli/replace_offer.c cli/replace_offer.h \
+	cli/restore_plan.c cli/restore_plan.h \
 	cli/setting_up.c cli/setting_up.h \
 	cli/show.c \
+	cli/snapshot.c cli/snapshot.h \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
 	cli/wait.c
@@ -531,6 +538,7 @@ UNIT_TESTS = \
 	tests/unit/test_access \
 	tests/unit/test_agent_text \
 	tests/unit/test_apparmor \
+	tests/unit/test_backup \
 	tests/unit/test_beat \
 	tests/unit/test_brain_admin \
 	tests/unit/test_brain_away \
@@ -639,6 +647,7 @@ UNIT_TESTS = \
 	tests/unit/test_watchlist \
 	tests/unit/test_wire
 tests_unit_test_access_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=getgrnam_r,--wrap=getpwuid_r
+tests_unit_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DSAMPLE='"$(abs_srcdir)/tests/compat/format1.backup"'
 tests_unit_test_guest_health_CPPFLAGS = $(AM_CPPFLAGS) -DEVIDENCE='"$(abs_builddir)/hypervisor/guest-evidence"'
 tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hvcluster.8"'
 tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c
@@ -934,10 +943,11 @@ EXTRA_DIST = \
 	debian/rules \
 	debian/source/format \
 	.ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md cli/hvcluster.bash-completion \
-	clusterd/clusterd.service.in demo doc proto/control.proto proto/hypervisor.proto proto/join.proto proto/log.proto \
 	clusterd/corosync-goodbye.conf.in \
+	clusterd/clusterd.service.in demo doc proto/backup.proto proto/control.proto proto/hypervisor.proto proto/join.proto proto/log.proto \
 	tests/bench/cluster tests/bench/commit tests/bench/figures.py tests/bench/guests tests/bench/large \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
+	tests/compat/format1.backup \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \

@@ -231,6 +231,16 @@ COMMAND("", "set", "KEY VALUE", "change a setting of the cluster",
 	"KEY is one of:", 1, 2, SHOWS, cmd_set)
 LIST("", "settings", "", "the settings, and what they mean",
 	NULL, 0, 0, SHOWS, SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
+COMMAND("", "backup", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
+	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
+	"disks of VMs are not in it.",
+	1, 1, SHOWS | OPTION(OVERWRITE) | OPTION(STALE), cmd_backup)
+COMMAND("", "restore", "FILE [VM...]", "add from a backup what the cluster lacks, or only these VMs",
+	"Shows what it is going to do, and asks once. Nothing is removed or replaced, so the command can be\n"
+	"repeated. VMs come back stopped, unless a host runs them already or --start is given. After the loss\n"
+	"of all hosts, first make the cluster again with 'init' and 'join'.",
+	1, CLI_ARGS_MAX - 1, SHOWS | OPTION(YES) | OPTION(DRY_RUN) | OPTION(START) | OPTION(OLD_HOSTS_OFF) |
+		OPTION(SAME_FENCING) | OPTION(FROM_CLUSTER), cmd_restore)
 COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the hosts' certificates",
 	"In /etc/hvcluster/pki, or the folder in HVCLUSTER_PKI_DIR. Do this once, on one host or on another\n"
 	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.",

@@ -55,6 +55,13 @@ enum option_id {
 	OPT_UNFENCE,
 	OPT_ALL,
 	OPT_OFF,
+	OPT_OVERWRITE,
+	OPT_STALE,
+	OPT_DRY_RUN,
+	OPT_START,
+	OPT_SAME_FENCING,
+	OPT_FROM_CLUSTER,
+	OPT_OLD_HOSTS_OFF,
 	OPT_LIVE_MIGRATION,
 	OPT_FENCE_DEVICES,
 	OPT_ADDRESS,
@@ -84,6 +91,8 @@ struct options {
 	const char *fence_devices;
 	uint32_t delay_s, delay_random_s;
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
+	bool overwrite, stale, dry_run, start, same_fencing;
+	const char *from_cluster;
 	int32_t priority;
 	struct option_list option, secret_file, secret_stdin;
 };

@@ -154,6 +154,16 @@ static bool definition_valid(const Hv__VmDefinition *d, const char **ret_why)
 	return true;
 }
 
+static bool attributes_valid(Hv__KeyValue *const *pairs, size_t n, const char **ret_why)
+{
+	TRY(n <= HV_MAX_DEVICE_OPTIONS, "attributes: too many");
+	for (size_t i = 0; i < n; i++)
+		TRY(text_clean(pairs[i]->key, HV_NAME_MAX) &&
+			text_clean(pairs[i]->value, HV_NAME_MAX),
+		    "attributes: too long or not printable");
+	return true;
+}
+
 static bool vm_add_valid(const Hv__VmAdd *a, const char **ret_why)
 {
 	TRY(hv_name_valid(a->name), "vm add: bad name");
@@ -168,7 +178,7 @@ static bool vm_add_valid(const Hv__VmAdd *a, const char **ret_why)
 	TRY(!*a->live_migration || strcmp(a->live_migration, "on") == 0 ||
 		strcmp(a->live_migration, "off") == 0,
 	    "vm add: live migration is neither on nor off");
-	return true;
+	return attributes_valid(a->attributes, a->n_attributes, ret_why);
 }
 
 static bool pairs_valid(Hv__KeyValue **kv, size_t count, const char **ret_why)
@@ -229,13 +239,8 @@ static bool rule_add_valid(const Hv__RuleAdd *r, const char **ret_why)
 
 static bool vm_set_valid(const Hv__VmSet *s, const char **ret_why)
 {
-	TRY(s->n_attributes && s->n_attributes <= HV_MAX_DEVICE_OPTIONS,
-	    "vm set: no attributes, or too many");
-	for (size_t i = 0; i < s->n_attributes; i++)
-		TRY(text_clean(s->attributes[i]->key, HV_NAME_MAX) &&
-			text_clean(s->attributes[i]->value, HV_NAME_MAX),
-		    "vm set: too long or not printable");
-	return true;
+	TRY(s->n_attributes, "vm set: no attributes");
+	return attributes_valid(s->attributes, s->n_attributes, ret_why);
 }
 
 static bool fence_level_valid(const Hv__FenceLevel *f, const char **ret_why)

@@ -4,6 +4,7 @@
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/ring_text.h"
 #include "fence/fence_agent.h"
+#include "hypervisor/definition.h"
 #include "hypervisor/domain_guest.h"
 #include "hypervisor/domain_xml.h"
 #include "resource/state/command_list.h"
@@ -32,6 +33,14 @@ static void make_uuid(char *ret)
 		 "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-%02x%02x%02x%02x%02x%02x", b[0], b[1],
 		 b[2], b[3], b[4], b[5], b[6], b[7], b[8], b[9], b[10], b[11], b[12], b[13], b[14],
 		 b[15]);
+}
+
+static enum hv_rc refuse_closed(const struct cluster *c, enum gate gate, struct command_plan *plan)
+{
+	plan->text = hv_xasprintf("%s needs level %u, and the cluster has level %u",
+				  gate_what(gate), gate_level(gate), cluster_feature(c));
+	plan->hint = "hvcluster upgrade";
+	return HV_REFUSED;
 }
 
 /* ---- vm add */
@@ -76,6 +85,24 @@ static enum hv_rc give_name(Hv__VmAdd *add, char **ret_why)
 	free(add->xml);
 	add->xml = xml;
 	return HV_OK;
+}
+
+/* A VM from a backup gets the disks and interfaces that it had then. */
+static enum hv_rc merge_changes(Hv__VmAdd *add, char **ret_why)
+{
+	_cleanup_free_ char *xml = NULL;
+	size_t len;
+	enum hv_rc rc;
+
+	if (!*add->changes)
+		return HV_OK;
+	rc = definition_join(add->xml, strlen(add->xml), add->changes, strlen(add->changes), &xml,
+			     &len, ret_why);
+	if (rc == HV_OK) {
+		replace(&add->xml, xml);
+		replace(&add->changes, "");
+	}
+	return rc;
 }
 
 /* The XML alone decides, not the client's list. Hosts of level 1 do not know pools. */
@@ -129,13 +156,8 @@ static enum hv_rc judge_live_migration(const struct cluster *c, Hv__VmAdd *add,
 		plan->text = hv_xasprintf("live migration is on or off, not '%.64s'", wish);
 		return HV_BAD_INPUT;
 	}
-	if (strcmp(wish, "off") == 0 && !open) {
-		plan->text = hv_xasprintf("%s needs level %u, and the cluster has level %u",
-					  gate_what(GATE_VM_FIXED), gate_level(GATE_VM_FIXED),
-					  cluster_feature(c));
-		plan->hint = "hvcluster upgrade";
-		return HV_REFUSED;
-	}
+	if (strcmp(wish, "off") == 0 && !open)
+		return refuse_closed(c, GATE_VM_FIXED, plan);
 	if (!*info->fixed || strcmp(wish, "off") == 0)
 		return HV_OK;
 	if (on)
@@ -161,9 +183,13 @@ static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct
 	struct domain_info info;
 	enum hv_rc rc;
 
+	if (add->restored && !gate_open(c, GATE_VM_RESTORE))
+		return refuse_closed(c, GATE_VM_RESTORE, plan);
 	plan->hint = "virt-xml-validate FILE shows more about an XML; 'hvcluster vm add --help' "
 		     "about what is needed";
-	rc = give_name(add, &plan->text);
+	rc = merge_changes(add, &plan->text);
+	if (rc == HV_OK)
+		rc = give_name(add, &plan->text);
 	if (rc == HV_OK)
 		rc = domain_xml_parse(add->xml, strlen(add->xml), &info, &plan->text);
 	if (rc == HV_OK)
@@ -351,12 +377,8 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 	enum gate closed = command_closed(c, (int)cmd->body_case);
 
 	*ret = (struct command_plan){.type = RL_COMMAND};
-	if (closed != GATE_NONE) {
-		ret->text = hv_xasprintf("%s needs level %u, and the cluster has level %u",
-					 gate_what(closed), gate_level(closed), cluster_feature(c));
-		ret->hint = "hvcluster upgrade";
-		return HV_REFUSED;
-	}
+	if (closed != GATE_NONE)
+		return refuse_closed(c, closed, ret);
 	switch (cmd->body_case) {
 #define X(BODY, member, Type, valid, prepare, ...)                                                 \
 	case HV__COMMAND__BODY_##BODY:                                                             \

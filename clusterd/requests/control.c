@@ -3,6 +3,7 @@
 
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/command.h"
+#include "clusterd/requests/snapshots.h"
 #include "proto/clock.h"
 #include "proto/ipc.h"
 
@@ -45,6 +46,7 @@ struct control {
 	uint64_t followers[CONTROL_FOLLOWERS]; /* clients; 0: a free place */
 	uint64_t next_request;
 	struct qb_list_head held;
+	struct snapshots snapshots;
 	uint64_t quiet_until_us; /* no refusal is logged before */
 	qb_loop_timer_handle timer;
 	uint64_t timer_us;
@@ -166,6 +168,7 @@ static void held_free(struct held_request *held)
 
 void control_gone(struct control *ctl, uint64_t client)
 {
+	snapshots_drop(&ctl->snapshots, client);
 	for (struct qb_list_head *l = ctl->held.next; l != &ctl->held; l = l->next) {
 		struct held_request *held = qb_list_entry(l, struct held_request, link);
 
@@ -498,6 +501,14 @@ typedef void (*handler_fn)(struct control *ctl, uint64_t client, const struct vi
 #define HAS_HANDLER(...)
 REQUEST_LIST(VIEW_HANDLER, HAS_HANDLER)
 
+static void do_snapshot(struct control *ctl, uint64_t client, const struct view *v,
+			Hv__ControlRequest *req)
+{
+	Hv__ControlResponse *r = response_new();
+
+	respond(ctl, client, v, snapshots_read(&ctl->snapshots, client, v, req->snapshot, r), r);
+}
+
 static const struct request_row {
 	Hv__ControlRequest__BodyCase body;
 	handler_fn handle;
@@ -628,6 +639,7 @@ void control_free(struct control *ctl)
 		wait_remove(ctl, &ctl->waits[0]);
 	if (ctl->timer)
 		qb_loop_timer_del(ctl->loop, ctl->timer);
+	snapshots_done(&ctl->snapshots);
 	free(ctl->waits);
 	free(ctl);
 }

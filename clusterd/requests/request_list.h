@@ -35,6 +35,7 @@ enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it
 	ANSWER(RING,            ring,            RingRequest,      ANY_NODE,    VIEWER) \
 	HANDLE(OP,              do_op,                             ANY_NODE,    VIEWER) \
 	HANDLE(EVENTS,          do_events,                         ANY_NODE,    VIEWER) \
+	HANDLE(SNAPSHOT,        do_snapshot,                       ANY_NODE,    ADMIN) \
 	HANDLE(COMMAND,         do_command,                        ACTIVE_NODE, OPERATOR) \
 	HANDLE(QUORUM_FORCE,    do_quorum_force,                   ANY_NODE,    ADMIN)
 

@@ -21,5 +21,7 @@ COMMAND_LIST(X)
 #undef X
 /* Cancels a VM_REQUEST. */
 struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct operation *op);
+/* May a VM get these attributes? */
+struct answer admin_check_attributes(const struct cluster *c, Hv__KeyValue *const *pairs, size_t n);
 
 #endif

@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/moves.h"
+#include "resource/controller/vm_attribute.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
 #include "resource/placement/placement.h"
@@ -12,6 +13,7 @@
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
+#include "resource/state/overlay_list.h"
 #include "resource/state/storage_list.h"
 
 #include <stdio.h>
@@ -59,11 +61,24 @@ static uint64_t largest_node_mib(const struct cluster *c)
 	return max;
 }
 
+static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
+{
+	vm->restored = true;
+	overlay_doubt(c, vm);
+	for (size_t i = 0; i < cmd->n_attributes; i++)
+		vm_attribute_set(c, vm, cmd->attributes[i]->key, cmd->attributes[i]->value);
+}
+
 struct answer admin_vm_add(struct cluster *c, const char *actor, const Hv__VmAdd *cmd)
 {
 	uint64_t largest = largest_node_mib(c);
+	bool restored = cmd->restored && gate_open(c, GATE_VM_RESTORE);
+	struct answer a =
+	    admin_check_attributes(c, cmd->attributes, restored ? cmd->n_attributes : 0);
 	struct vm *vm;
 
+	if (a.rc != HV_OK)
+		return a;
 	if (vm_find_name(c, cmd->name))
 		return answer_no(HV_EXISTS, "hvcluster vm list", "there is a VM '%s' already",
 				 cmd->name);
@@ -96,6 +111,8 @@ struct answer admin_vm_add(struct cluster *c, const char *actor, const Hv__VmAdd
 	reason_copy(&vm->reason, asked(actor), c->now_us);
 	whereabouts_seek(c, vm);
 	hv_assert(vm_index(c, vm));
+	if (restored)
+		restore(c, vm, cmd);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "new", vm_state_name(VM_STOPPED), asked(actor));
 	if (cmd->started)
 		return ask(c, vm, REQ_START, 0, 0, 0);

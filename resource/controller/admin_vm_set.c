@@ -6,10 +6,10 @@
 #include "resource/state/journal.h"
 
 /* All or none: every pair is looked at before the first is stored. */
-static struct answer check_pairs(const struct cluster *c, const Hv__VmSet *cmd)
+struct answer admin_check_attributes(const struct cluster *c, Hv__KeyValue *const *pairs, size_t n)
 {
-	for (size_t i = 0; i < cmd->n_attributes; i++) {
-		const Hv__KeyValue *kv = cmd->attributes[i];
+	for (size_t i = 0; i < n; i++) {
+		const Hv__KeyValue *kv = pairs[i];
 		const char *help = NULL;
 		enum hv_rc rc = vm_attribute_check(kv->key, kv->value, &help);
 
@@ -43,7 +43,7 @@ struct answer admin_vm_set(struct cluster *c, const char *actor, const Hv__VmSet
 
 	if (!vm)
 		return answer_no_vm(cmd->name);
-	a = check_pairs(c, cmd);
+	a = admin_check_attributes(c, cmd->attributes, cmd->n_attributes);
 	if (a.rc != HV_OK)
 		return a;
 	for (size_t i = 0; i < cmd->n_attributes; i++)

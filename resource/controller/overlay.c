@@ -79,6 +79,13 @@ static enum verdict judge(const Hv__OpResult *res, const Hv__Overlay *o, const c
 	return has_rival(res, o) ? DOUBTFUL : USED;
 }
 
+static enum verdict judge_restored(const Hv__OpResult *res, const Hv__Overlay *o,
+				   const char **ret_why)
+{
+	*ret_why = "the backup that the VM was restored from does not know it";
+	return !is_of_others(res, o) && (o->has_data || is_covered(res, o)) ? DOUBTFUL : IGNORED;
+}
+
 static bool lies_on_disk(const Hv__OpResult *res, const Hv__Overlay *o)
 {
 	for (size_t i = 0; i < res->n_overlays; i++)
@@ -116,8 +123,10 @@ void overlay_found(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
 	for (size_t i = 0; i < res->n_overlays; i++) {
 		const Hv__Overlay *o = res->overlays[i];
 		const char *why = "";
-		enum verdict v = lies_on_disk(res, o) ? judge(res, o, &why) : IGNORED;
+		enum verdict v = IGNORED;
 
+		if (lies_on_disk(res, o))
+			v = vm->restored ? judge_restored(res, o, &why) : judge(res, o, &why);
 		if (v == DOUBTFUL) {
 			_cleanup_free_ char *text = hv_xasprintf("%s lies on its disk %s, and %s",
 								 o->path, o->lies_on, why);

@@ -16,6 +16,9 @@
  *            FAILED until `vm overlay` decides.
  *
  * All times are of the storage's own clock.
+ *
+ * The first start of a VM from a backup looks for overlays, too. Times prove nothing then, because the
+ * files may have been copied: the VM is held unless the overlay is empty or another VM's disk.
  */
 #ifndef HV_RESOURCE_CONTROLLER_OVERLAY_H
 #define HV_RESOURCE_CONTROLLER_OVERLAY_H

@@ -253,6 +253,7 @@ struct vm {
 	bool removing;	    /* is deleted once stopped */
 	bool arriving;	    /* to be resumed by its owner when it is found paused there */
 	bool find_overlays; /* before its next start: its host was lost (overlay.h) */
+	bool restored;	    /* from a backup, and has not run since (overlay.h) */
 	enum vm_state state;
 	hv_node_id node;    /* owner: where it runs or may run; 0 only when proven to run nowhere */
 	hv_node_id target;  /* MIGRATING; CHECKING when a migration's outcome is not known */
@@ -537,6 +538,7 @@ struct setting_info {
 size_t setting_count(void);
 const struct setting_info *setting_at(size_t i);
 const char *cluster_setting(const struct cluster *c, const char *key);
+bool cluster_setting_is_set(const struct cluster *c, const char *key);
 /* quorum_loss as its place among the setting's words (fence/selfguard.h), and its grace. */
 unsigned cluster_quorum_loss(const struct cluster *c, uint64_t *ret_grace_us);
 /* Live migrations are encrypted (setting migration_tls). */

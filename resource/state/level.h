@@ -60,6 +60,7 @@
 	  "failed")                                                                                \
 	X(HUGE_PAGES, 3, "reserved huge pages are no room for other VMs")                          \
 	X(FENCE_MACHINE, 3, "a BMC that says that it is in another host's machine is no proof")    \
+	X(VM_RESTORE, 3, "restoring a VM from a backup")                                           \
 	X(RELOCATE_ROOM, 3, "room is kept for a VM that stops to be started on another node")      \
 	X(SOUGHT_OVERLAY, 3,                                                                       \
 	  "overlays are looked for when a host is lost before it has said whether it runs a new "  \

@@ -242,12 +242,17 @@ bool cluster_migration_tls(const struct cluster *c)
 	return word_is(c, "migration_tls", "required");
 }
 
-uint32_t cluster_start_parallel(const struct cluster *c)
+bool cluster_setting_is_set(const struct cluster *c, const char *key)
 {
 	for (size_t i = 0; i < c->n_settings; i++)
-		if (strcmp(c->settings[i].key, "start_parallel") == 0)
-			return c->tuning.start_parallel;
-	return 0;
+		if (strcmp(c->settings[i].key, key) == 0)
+			return true;
+	return false;
+}
+
+uint32_t cluster_start_parallel(const struct cluster *c)
+{
+	return cluster_setting_is_set(c, "start_parallel") ? c->tuning.start_parallel : 0;
 }
 
 uint32_t cluster_stop_timeout_s(const struct cluster *c, const struct vm *vm)

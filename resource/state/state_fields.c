@@ -338,6 +338,7 @@ static const struct field vm_fields[] = {
 	NUMBER(232, sought_us),
 	UPTO(233, sought_wish, SOUGHT_STOPPED),
 	UPTO(330, pages, PAGES_HUGE),
+	NUMBER(400, restored),
 };
 static bool vm_valid(const void *item)
 {

@@ -234,6 +234,13 @@ Test(access, a_forced_start_is_for_root)
 	assert_needs(&req, ADMIN, "vm start --force");
 }
 
+Test(access, the_whole_state_is_for_root)
+{
+	REQUEST("snapshot");
+
+	assert_needs(&req, ADMIN, "backup");
+}
+
 Test(access, domain_xml_is_for_root)
 {
 	REQUEST("vm_show");

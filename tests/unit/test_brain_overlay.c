@@ -98,6 +98,52 @@ Test(brain_overlay, the_only_one_is_used)
 	assert_starts_with(w, SNAPSHOT);
 }
 
+/* web1 comes from a backup, and is being started. */
+static struct world *restored(uint32_t level)
+{
+	struct world *w = world_of_level(3, level);
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+
+	add.name = "web1";
+	add.uuid = (char *)uuid_of("web1");
+	add.xml = "<domain/>";
+	add.mem_mib = add.vcpus = 1;
+	add.restored = true;
+	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
+	cmd.vm_add = &add;
+	command(w, &cmd);
+	vm_start(w, "web1", "");
+	return w;
+}
+
+Test(brain_overlay, a_restored_vm_is_held_whatever_the_times_say)
+{
+	for (unsigned days = 0; days < 2; days++) {
+		struct world *w = restored(HV_LEVEL);
+		Hv__Overlay o = overlay(SNAPSHOT, DISK);
+
+		o.base_written_us += days * DAY;
+		found_one(w, o);
+		assert_held(w, "the backup");
+	}
+}
+
+Test(brain_overlay, an_empty_overlay_does_not_hold_a_restored_vm)
+{
+	struct world *w = restored(HV_LEVEL);
+	Hv__Overlay o = overlay(SNAPSHOT, DISK);
+
+	o.has_data = false;
+	found_one(w, o);
+	assert_starts_with(w, NULL);
+}
+
+Test(brain_overlay, level_2_knows_no_restored_vms)
+{
+	assert_starts_with(restored(2), NULL);
+}
+
 Test(brain_overlay, it_is_forgotten_when_the_vm_runs)
 {
 	struct world *w = lost();

@@ -140,6 +140,8 @@ static bool is_no_key(const ProtobufCFieldDescriptor *f, const ProtobufCMessageD
 	if (m == &hv__ring_response__descriptor ||
 	    (m == &hv__control_response__descriptor && strcmp(f->name, "ring") == 0))
 		return true;
+	if (m == &hv__snapshot_response__descriptor)
+		return true;
 	return m == &hv__events_response__descriptor && strcmp(f->name, "gap") == 0;
 }
 

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backup.h"
+
+#include "fence/fence_plan.h"
+
+#include <string.h>
+
+static void *message_new(const ProtobufCMessageDescriptor *type)
+{
+	void *m = hv_xcalloc(1, type->sizeof_message);
+
+	protobuf_c_message_init(type, m);
+	return m;
+}
+
+static Hv__Command *command_new(Hv__Command__BodyCase kind)
+{
+	Hv__Command *cmd = message_new(&hv__command__descriptor);
+	const ProtobufCFieldDescriptor *field =
+	    protobuf_c_message_descriptor_get_field(&hv__command__descriptor, kind);
+
+	cmd->body_case = kind;
+	cmd->vm_add = message_new(field->descriptor); /* a union of pointers */
+	return cmd;
+}
+
+/* Appends to a repeated field of pointers. */
+#define APPEND(m, field, item)                                                                     \
+	do {                                                                                       \
+		(m)->field = hv_xrealloc((m)->field, (m)->n_##field + 1, sizeof(void *));          \
+		(m)->field[(m)->n_##field++] = (item);                                             \
+	} while (0)
+
+static Hv__KeyValue *pair(const char *key, const char *value)
+{
+	Hv__KeyValue *kv = message_new(&hv__key_value__descriptor);
+
+	kv->key = hv_xstrdup(key);
+	kv->value = hv_xstrdup(value);
+	return kv;
+}
+
+Hv__Command *backup_vm(const struct vm *vm)
+{
+	Hv__Command *cmd = command_new(HV__COMMAND__BODY_VM_ADD);
+	Hv__VmAdd *add = cmd->vm_add;
+
+	add->restored = true;
+	add->name = hv_xstrdup(vm->name);
+	add->uuid = hv_xstrdup(vm->uuid);
+	add->xml = hv_xstrdup((const char *)vm->xml->data);
+	if (vm->changes)
+		add->changes = hv_xstrdup((const char *)vm->changes->data);
+	add->mem_mib = vm->mem_mib;
+	add->vcpus = vm->vcpus;
+	add->live_migration = hv_xstrdup(vm->live_migration ? "on" : "off");
+	for (size_t i = 0; i < vm_attribute_count(); i++) {
+		_cleanup_free_ char *value = vm_attribute_text(vm, i);
+
+		APPEND(add, attributes, pair(vm_attribute_at(i)->key, value));
+	}
+	return cmd;
+}
+
+Hv__Command *backup_rule(const struct cluster *c, const struct rule *r)
+{
+	Hv__Command *cmd = command_new(HV__COMMAND__BODY_RULE_ADD);
+	Hv__RuleAdd *add = cmd->rule_add;
+
+	add->name = hv_xstrdup(r->name);
+	add->kind = r->kind;
+	add->hard = r->hard;
+	add->mandatory = r->mandatory;
+	for (size_t i = 0; i < r->n_vms; i++)
+		APPEND(add, vms, hv_xstrdup(r->members[i]->name));
+	for (size_t i = 0; i < r->n_nodes; i++) {
+		Hv__RuleNode *node = message_new(&hv__rule_node__descriptor);
+
+		node->node = hv_xstrdup(cluster_node(c, r->nodes[i].node)->name);
+		node->priority = r->nodes[i].priority;
+		APPEND(add, nodes, node);
+	}
+	return cmd;
+}
+
+Hv__Command *backup_device(const struct node *n, const struct fence_device *d)
+{
+	Hv__Command *cmd = command_new(HV__COMMAND__BODY_FENCE_ADD);
+	Hv__FenceAdd *add = cmd->fence_add;
+
+	add->device = hv_xstrdup(d->name);
+	add->agent = hv_xstrdup(d->agent);
+	add->level = d->level;
+	add->timeout_s = d->timeout_s;
+	add->delay_s = d->delay_s;
+	add->delay_random_s = d->delay_random_s;
+	add->waited = d->waited;
+	add->unfence = d->unfence;
+	for (size_t i = 0; i < d->n_options; i++) {
+		/* Only a map makes a device shared. */
+		if (d->shared && strcmp(d->options[i].key, "plug") == 0)
+			APPEND(add, map, pair(n->name, d->options[i].value));
+		else
+			APPEND(add, options, pair(d->options[i].key, d->options[i].value));
+	}
+	for (size_t i = 0; i < d->n_secrets; i++)
+		APPEND(add, secrets, pair(d->secrets[i].key, d->secrets[i].value));
+	if (!add->n_map)
+		add->node = hv_xstrdup(n->name);
+	return cmd;
+}
+
+static Hv__Command *add_command(Hv__Backup *b, Hv__Command__BodyCase kind)
+{
+	APPEND(b, commands, command_new(kind));
+	return b->commands[b->n_commands - 1];
+}
+
+static void add_settings(Hv__Backup *b, const struct cluster *c)
+{
+	for (size_t i = 0; i < setting_count(); i++) {
+		const char *key = setting_at(i)->key, *value = cluster_setting(c, key);
+		Hv__SettingSet *set;
+
+		if (!cluster_setting_is_set(c, key))
+			continue;
+		set = add_command(b, HV__COMMAND__BODY_SETTING_SET)->setting_set;
+		set->key = hv_xstrdup(key);
+		set->value = hv_xstrndup(value, strcspn(value, "|")); /* level 1 took "a|b" for a */
+	}
+}
+
+static void add_node(Hv__Backup *b, const struct node *n)
+{
+	Hv__BackupNode *node = message_new(&hv__backup_node__descriptor);
+
+	node->name = hv_xstrdup(n->name);
+	if (n->setup.host_uuid)
+		node->host_uuid = hv_xstrdup(n->setup.host_uuid);
+	APPEND(b, nodes, node);
+	for (uint32_t level = 1; level <= FENCE_PLAN_WATCHDOG_LEVEL; level++) {
+		Hv__FenceLevel *demand;
+
+		if (!(n->seen_levels & 1U << level))
+			continue;
+		demand = add_command(b, HV__COMMAND__BODY_FENCE_LEVEL)->fence_level;
+		demand->node = hv_xstrdup(n->name);
+		demand->level = level;
+		demand->seen = true;
+	}
+	for (size_t i = 0; i < n->n_devices; i++)
+		APPEND(b, commands, backup_device(n, n->devices[i]));
+}
+
+static int by_priority(const void *left, const void *right)
+{
+	const struct vm *a = *(const struct vm *const *)left, *b = *(const struct vm *const *)right;
+
+	return a->priority != b->priority ? b->priority - a->priority : strcmp(a->name, b->name);
+}
+
+/* Highest priority first, because the new cluster may be smaller. */
+static void add_starts(Hv__Backup *b, const struct cluster *c)
+{
+	size_t n = cluster_vm_count(c);
+	_cleanup_free_ const struct vm **vms = hv_xcalloc(n + 1, sizeof(*vms));
+
+	for (size_t i = 0; i < n; i++)
+		vms[i] = cluster_vm_at(c, i);
+	qsort(vms, n, sizeof(*vms), by_priority);
+	for (size_t i = 0; i < n; i++)
+		if (vms[i]->intent == INTENT_STARTED && vms[i]->managed)
+			add_command(b, HV__COMMAND__BODY_VM_START)->vm_start->name =
+			    hv_xstrdup(vms[i]->name);
+}
+
+Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_t now_wall_ms)
+{
+	Hv__Backup *b = message_new(&hv__backup__descriptor);
+
+	b->cluster = hv_xstrdup(cluster_name);
+	b->level = cluster_feature(c);
+	b->wall_ms = now_wall_ms;
+	add_settings(b, c);
+	for (size_t i = 0; i < cluster_node_count(c); i++)
+		if (cluster_node_at(c, i)->configured)
+			add_node(b, cluster_node_at(c, i));
+	for (size_t i = 0; i < cluster_vm_count(c); i++)
+		APPEND(b, commands, backup_vm(cluster_vm_at(c, i)));
+	for (size_t i = 0; i < cluster_rule_count(c); i++)
+		APPEND(b, commands, backup_rule(c, cluster_rule_at(c, i)));
+	add_starts(b, c);
+	return b;
+}
+
+size_t backup_count(const Hv__Backup *b, Hv__Command__BodyCase kind)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < b->n_commands; i++)
+		n += b->commands[i]->body_case == kind;
+	return n;
+}
+
+void backup_freep(Hv__Backup **b)
+{
+	hv__backup__free_unpacked(*b, NULL);
+}

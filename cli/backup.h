@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * backup.h - a cluster's configuration as the commands that make it again (proto/backup.proto). No I/O.
+ */
+#ifndef HV_CLI_BACKUP_H
+#define HV_CLI_BACKUP_H
+
+#include "proto/backup.pb-c.h"
+#include "resource/brain.h"
+
+Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_t now_wall_ms);
+size_t backup_count(const Hv__Backup *b, Hv__Command__BodyCase kind);
+void backup_freep(Hv__Backup **b);
+#define _cleanup_backup_ _cleanup_(backup_freep)
+
+/* The command for one object. The caller frees. */
+Hv__Command *backup_vm(const struct vm *vm);
+Hv__Command *backup_rule(const struct cluster *c, const struct rule *r);
+Hv__Command *backup_device(const struct node *n, const struct fence_device *d);
+
+#endif

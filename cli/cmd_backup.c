@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* hvcluster backup */
+#include "cli/backup_file.h"
+#include "cli/snapshot.h"
+#include "proto/clock.h"
+
+#include <jansson.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* 'backup' typed in place of 'restore' must not destroy the only backup. */
+static enum hv_rc check_target(struct cli *cli, const char *path)
+{
+	struct stat st;
+	bool exists = lstat(path, &st) == 0;
+
+	if (strcmp(path, "-") == 0 || (exists && !S_ISREG(st.st_mode)))
+		return cli_fail(cli, HV_BAD_INPUT, "the name of a new file",
+				"%s is not a regular file", path);
+	if (exists && !cli->options.overwrite)
+		return cli_fail(cli, HV_EXISTS, "another name, or --overwrite", "%s exists already",
+				path);
+	return HV_OK;
+}
+
+static void show_backup(struct cli *cli, const Hv__Backup *b, bool stale)
+{
+	int vms = (int)backup_count(b, HV__COMMAND__BODY_VM_ADD);
+	int rules = (int)backup_count(b, HV__COMMAND__BODY_RULE_ADD);
+	int settings = (int)backup_count(b, HV__COMMAND__BODY_SETTING_SET);
+	int devices = (int)backup_count(b, HV__COMMAND__BODY_FENCE_ADD);
+
+	if (cli->options.json) {
+		json_t *object =
+		    json_pack("{s:i,s:i,s:i,s:i,s:b}", "vms", vms, "rules", rules, "settings",
+			      settings, "fence_devices", devices, "stale", stale);
+
+		json_dumpf(object, cli->out.file, JSON_INDENT(2));
+		fputc('\n', cli->out.file);
+		json_decref(object);
+		return;
+	}
+	out_printf(
+	    &cli->out, PLAIN,
+	    "Cluster %s is saved in %s (VMs: %d, rules: %d, settings: %d, fence devices: %d).\n",
+	    b->cluster, cli->args[0], vms, rules, settings, devices);
+	out_printf(&cli->out, PLAIN,
+		   "The file holds passwords, and no VM disks. Keep a copy outside the cluster.\n");
+}
+
+enum hv_rc cmd_backup(struct cli *cli)
+{
+	_cleanup_(snapshot_done) struct snapshot now = {0};
+	_cleanup_backup_ Hv__Backup *b = NULL;
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = check_target(cli, cli->args[0]);
+
+	if (rc == HV_OK)
+		rc = snapshot_fetch(cli, &now);
+	if (rc != HV_OK)
+		return rc;
+	if (now.stale && !cli->options.stale)
+		return cli_fail(
+		    cli, HV_NO_QUORUM, "another host; or --stale, if no host has a quorum",
+		    "this node is not part of the active cluster, so its state may be old");
+	b = backup_of(now.c, now.cluster_name, now.stale ? cluster_wall_ms(now.c) : wall_ms());
+	rc = backup_file_write(cli->args[0], b, &why);
+	if (rc != HV_OK)
+		return cli_fail(cli, rc, "another folder", "%s", why);
+	show_backup(cli, b, now.stale);
+	return HV_OK;
+}

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/restore_plan.h"
+
+#include "cli/cli.h"
+#include "resource/placement/rule.h"
+
+#include <jansson.h>
+#include <string.h>
+
+struct planner {
+	struct restore_plan *plan;
+	const Hv__Backup *backup;
+	const struct cluster *c;
+	const struct restore_options *options;
+	json_t *
+	    restored; /* set of names: VMs that this restore adds, or an earlier one added and that have not run since */
+	json_t *lacks_rule; /* set of names: VMs of the rules that are skipped */
+};
+
+static void set_put(json_t *set, const char *name)
+{
+	json_object_set_new(set, name, json_true());
+}
+
+static bool list_has(const char *const *list, size_t n, const char *name)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(list[i], name) == 0)
+			return true;
+	return false;
+}
+
+static bool is_selected(const struct planner *p, const char *vm)
+{
+	return !p->options->n_vms || list_has(p->options->vms, p->options->n_vms, vm);
+}
+
+/* Takes `object`. */
+static struct restore_step *step_new(struct planner *p, Hv__Command *cmd, char *object)
+{
+	struct restore_step *step = &p->plan->steps[p->plan->n_steps++];
+
+	*step = (struct restore_step){RESTORE_PRESENT, object, hv_xstrdup(""), cmd};
+	return step;
+}
+
+static _printf_(3, 4) void decide(struct restore_step *step, enum restore_action action,
+				  const char *fmt, ...)
+{
+	va_list ap;
+
+	step->action = action;
+	free(step->remark);
+	va_start(ap, fmt);
+	step->remark = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+}
+
+/* For an object that exists. Frees `present`. */
+static void compare(struct restore_step *step, Hv__Command *present)
+{
+	json_t *a = json_of(&step->command->base), *b = json_of(&present->base);
+
+	if (!json_equal(a, b))
+		decide(step, RESTORE_KEEP, "exists, and differs from the backup");
+	json_decref(a);
+	json_decref(b);
+	hv__command__free_unpacked(present, NULL);
+}
+
+/* ---- settings and fencing */
+
+static void plan_setting(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__SettingSet *set = cmd->setting_set;
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("setting %s", set->key));
+
+	if (!cluster_setting_is_set(p->c, set->key))
+		decide(step, RESTORE_ADD, "%s", set->value);
+	else if (strcmp(cluster_setting(p->c, set->key), set->value) != 0)
+		decide(step, RESTORE_KEEP, "is %s, and %s in the backup",
+		       cluster_setting(p->c, set->key), set->value);
+}
+
+/* NULL: the step is skipped. */
+static const struct node *need_node(const struct planner *p, struct restore_step *step,
+				    const char *name)
+{
+	const struct node *n = cluster_node_by_name(p->c, name);
+
+	if (!n)
+		decide(step, RESTORE_SKIP, "%s has not joined this cluster", name);
+	return n;
+}
+
+static void plan_level(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__FenceLevel *demand = cmd->fence_level;
+	char *object = demand->level > HV_MAX_FENCE_LEVELS
+			   ? hv_xasprintf("fence level %s watchdog", demand->node)
+			   : hv_xasprintf("fence level %s %u", demand->node, demand->level);
+	struct restore_step *step = step_new(p, cmd, object);
+	const struct node *n = need_node(p, step, demand->node);
+
+	if (n && !(n->seen_levels & 1U << demand->level))
+		decide(step, RESTORE_ADD, "--require seen");
+}
+
+static bool is_same_machine(const Hv__Backup *b, const struct node *n)
+{
+	if (!n || !n->configured || !n->setup.host_uuid || !*n->setup.host_uuid)
+		return false;
+	for (size_t i = 0; i < b->n_nodes; i++)
+		if (strcmp(b->nodes[i]->name, n->name) == 0)
+			return strcmp(b->nodes[i]->host_uuid, n->setup.host_uuid) == 0;
+	return false;
+}
+
+static void plan_device(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__FenceAdd *add = cmd->fence_add;
+	const char *node = add->n_map ? add->map[0]->key : add->node;
+	struct restore_step *step =
+	    step_new(p, cmd, hv_xasprintf("fence device %s %s", node, add->device));
+	const struct node *n = need_node(p, step, node);
+
+	if (!n)
+		return;
+	for (size_t i = 0; i < n->n_devices; i++) {
+		if (strcmp(n->devices[i]->name, add->device) == 0) {
+			compare(step, backup_device(n, n->devices[i]));
+			return;
+		}
+	}
+	/* The device of another machine would report a host as off that still runs its VMs. */
+	if (p->options->same_fencing || is_same_machine(p->backup, n))
+		decide(step, RESTORE_ADD, "%s, level %u", add->agent, add->level);
+	else
+		decide(
+		    step, RESTORE_SKIP,
+		    "%s may be another machine now; if the device is right for it: --same-fencing",
+		    node);
+}
+
+/* ---- VMs and rules */
+
+/* A restore merges the changes of devices into the XML, so the texts cannot be compared after one. */
+static bool may_be_merged(const Hv__VmAdd *add, const struct vm *vm)
+{
+	return *add->changes && strcmp(add->xml, (const char *)vm->xml->data) != 0;
+}
+
+static void plan_vm(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__VmAdd *add = cmd->vm_add;
+	const struct vm *vm = cluster_vm(p->c, add->uuid),
+			*named = cluster_vm_by_name(p->c, add->name);
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("vm %s", add->name));
+
+	if (!vm && named)
+		decide(step, RESTORE_SKIP, "another VM has this name now");
+	else if (!vm)
+		decide(step, RESTORE_ADD, "stopped, unless a host runs it already");
+	else if (vm != named)
+		decide(step, RESTORE_KEEP, "is called %s now", vm->name);
+	else if (vm->removing)
+		decide(step, RESTORE_SKIP, "is being removed");
+	else if (may_be_merged(add, vm))
+		decide(step, RESTORE_KEEP, "exists");
+	else
+		compare(step, backup_vm(vm));
+	if (vm == named && (!vm || (vm->restored && !vm->removing)))
+		set_put(p->restored, add->name);
+}
+
+static bool rule_names(const Hv__RuleAdd *rule, const char *vm)
+{
+	return list_has((const char *const *)rule->vms, rule->n_vms, vm);
+}
+
+/* 'vm remove' takes a VM out of its rules: it returns to the rule as that is now. */
+static void plan_present_rule(struct planner *p, struct restore_step *step, const struct rule *r)
+{
+	Hv__Command *present = backup_rule(p->c, r);
+	Hv__RuleAdd *saved = step->command->rule_add, *rule = present->rule_add;
+
+	rule->vms = hv_xrealloc(rule->vms, rule->n_vms + saved->n_vms, sizeof(char *));
+	for (size_t i = 0; i < saved->n_vms && saved->kind == rule->kind; i++)
+		if (json_object_get(p->restored, saved->vms[i]) &&
+		    !rule_names(rule, saved->vms[i]) &&
+		    rule_counts_right(rule->kind, rule->n_vms + 1, rule->n_nodes))
+			rule->vms[rule->n_vms++] = hv_xstrdup(saved->vms[i]);
+	if (rule->n_vms == r->n_vms) {
+		compare(step, present);
+		return;
+	}
+	step->command->rule_add = rule;
+	present->rule_add = saved;
+	hv__command__free_unpacked(present, NULL);
+	decide(step, RESTORE_ADD, "exists, and gets its restored VMs back");
+}
+
+static void plan_missing_rule(struct planner *p, struct restore_step *step)
+{
+	Hv__RuleAdd *rule = step->command->rule_add;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < rule->n_vms; i++) {
+		if (json_object_get(p->restored, rule->vms[i]) ||
+		    cluster_vm_by_name(p->c, rule->vms[i]))
+			rule->vms[kept++] = rule->vms[i];
+		else
+			free(rule->vms[i]);
+	}
+	decide(step, RESTORE_ADD, "%s%s", rule_kind_name(rule->kind),
+	       kept < rule->n_vms ? ", without the VMs that are not restored" : "");
+	rule->n_vms = kept;
+	if (!kept || !rule_counts_right(rule->kind, kept, rule->n_nodes))
+		decide(step, RESTORE_SKIP, "needs a VM that is not restored");
+	for (size_t i = 0; i < rule->n_nodes; i++)
+		need_node(p, step, rule->nodes[i]->node);
+	for (size_t i = 0; i < kept && step->action == RESTORE_SKIP; i++)
+		set_put(p->lacks_rule, rule->vms[i]);
+}
+
+static void plan_rule(struct planner *p, Hv__Command *cmd)
+{
+	const struct rule *r = cluster_rule_by_name(p->c, cmd->rule_add->name);
+	struct restore_step *step;
+	bool selected = false;
+
+	for (size_t i = 0; i < cmd->rule_add->n_vms; i++)
+		selected = selected || is_selected(p, cmd->rule_add->vms[i]);
+	if (!selected)
+		return;
+	step = step_new(p, cmd, hv_xasprintf("rule %s", cmd->rule_add->name));
+	if (r)
+		plan_present_rule(p, step, r);
+	else
+		plan_missing_rule(p, step);
+}
+
+static void plan_start(struct planner *p, Hv__Command *cmd)
+{
+	const char *name = cmd->vm_start->name;
+	const struct vm *vm = cluster_vm_by_name(p->c, name);
+	struct restore_step *step;
+
+	if (!json_object_get(p->restored, name) || (vm && vm->intent == INTENT_STARTED))
+		return;
+	step = step_new(p, cmd, hv_xasprintf("vm %s", name));
+	if (json_object_get(p->lacks_rule, name))
+		decide(step, RESTORE_SKIP,
+		       "not started without its rules; 'hvcluster vm start' starts it");
+	else
+		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
+}
+
+/* ---- the plan */
+
+void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct cluster *c,
+		       const struct restore_options *options)
+{
+	struct planner p = {ret, b, c, options, json_object(), json_object()};
+	bool all = options->n_vms == 0;
+
+	*ret = (struct restore_plan){.steps = hv_xcalloc(b->n_commands + 1, sizeof(*ret->steps))};
+	for (size_t i = 0; i < b->n_commands; i++) {
+		Hv__Command *cmd = b->commands[i];
+		Hv__Command__BodyCase kind = cmd->body_case;
+
+		if (kind == HV__COMMAND__BODY_SETTING_SET && all)
+			plan_setting(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_FENCE_LEVEL && all)
+			plan_level(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_FENCE_ADD && all)
+			plan_device(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_VM_ADD && is_selected(&p, cmd->vm_add->name))
+			plan_vm(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_RULE_ADD)
+			plan_rule(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_VM_START && options->start)
+			plan_start(&p, cmd);
+	}
+	json_decref(p.restored);
+	json_decref(p.lacks_rule);
+}
+
+void restore_plan_done(struct restore_plan *plan)
+{
+	for (size_t i = 0; i < plan->n_steps; i++) {
+		free(plan->steps[i].object);
+		free(plan->steps[i].remark);
+	}
+	free(plan->steps);
+}
+
+size_t restore_plan_count(const struct restore_plan *plan, enum restore_action action)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < plan->n_steps; i++)
+		n += plan->steps[i].action == action;
+	return n;
+}
+
+char *restore_missing_hosts(const Hv__Backup *b, const struct cluster *c, const char *off)
+{
+	_cleanup_free_ char *confirmed = hv_xasprintf(",%s,", off ? off : "");
+	char *missing = hv_xstrdup("");
+
+	for (size_t i = 0; i < b->n_nodes; i++) {
+		const char *name = b->nodes[i]->name;
+		_cleanup_free_ char *word = hv_xasprintf(",%s,", name), *before = NULL;
+
+		if (strstr(confirmed, word) || is_same_machine(b, cluster_node_by_name(c, name)))
+			continue;
+		before = missing;
+		missing = hv_xasprintf("%s%s%s", before, *before ? "," : "", name);
+	}
+	return missing;
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * restore_plan.h - compares a backup with a cluster, and decides what `restore` does (doc/backup.md). No I/O.
+ *
+ * Only what is missing is added, each object by one command. So a restore that was interrupted can
+ * be repeated.
+ */
+#ifndef HV_CLI_RESTORE_PLAN_H
+#define HV_CLI_RESTORE_PLAN_H
+
+#include "cli/backup.h"
+
+enum restore_action {
+	RESTORE_PRESENT, /* the cluster has the same */
+	RESTORE_KEEP,	 /* the cluster has another version, which stays */
+	RESTORE_SKIP,	 /* missing, and cannot be restored now */
+	RESTORE_ADD,
+	RESTORE_START,
+};
+
+struct restore_step {
+	enum restore_action action;
+	char *object; /* "vm web1" */
+	char *remark;
+	Hv__Command *command; /* in the backup */
+};
+
+struct restore_options {
+	const char *const *vms; /* only these, and their rules; none: everything */
+	size_t n_vms;
+	bool start;
+	bool same_fencing; /* the fence devices are right for other machines of the same names */
+};
+
+struct restore_plan {
+	struct restore_step *steps;
+	size_t n_steps;
+};
+
+/* Adjusts the rules in `b` to the VMs that the cluster will have. `b` must outlive the plan. */
+void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct cluster *c,
+		       const struct restore_options *options);
+void restore_plan_done(struct restore_plan *plan);
+size_t restore_plan_count(const struct restore_plan *plan, enum restore_action action);
+/*
+ * "host2,host3": hosts of the backup that may still run its VMs unseen, because their machines are
+ * not in the cluster and the list `off` (or NULL) does not name them. The caller frees.
+ */
+char *restore_missing_hosts(const Hv__Backup *b, const struct cluster *c, const char *off);
+
+#endif

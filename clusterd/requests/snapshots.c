@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/snapshots.h"
+
+#include "clusterd/requests/view_items.h"
+
+static struct client_snapshot *find(struct snapshots *s, uint64_t client)
+{
+	for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
+		if (s->items[i].client == client)
+			return &s->items[i];
+	return NULL;
+}
+
+void snapshots_drop(struct snapshots *s, uint64_t client)
+{
+	struct client_snapshot *own = find(s, client);
+
+	if (!own)
+		return;
+	image_unref(own->image);
+	*own = (struct client_snapshot){0};
+}
+
+void snapshots_done(struct snapshots *s)
+{
+	for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
+		image_unref(s->items[i].image);
+}
+
+/* NULL: the image has no such piece. */
+static Hv__SnapshotResponse *piece_of(const struct image *image, const Hv__SnapshotRequest *req)
+{
+	const uint8_t *data = image->record;
+	size_t len = image->record_len;
+	Hv__SnapshotResponse *piece;
+
+	if (req->part > image->n_contents)
+		return NULL;
+	if (req->part) {
+		data = image->contents[req->part - 1]->data;
+		len = image->contents[req->part - 1]->len;
+	}
+	if (req->offset > len)
+		return NULL;
+	piece = hv_xcalloc(1, sizeof(*piece));
+	hv__snapshot_response__init(piece);
+	piece->parts = (uint32_t)image->n_contents + 1;
+	piece->more = len - req->offset > VIEW_BYTES;
+	piece->data.len = piece->more ? VIEW_BYTES : len - req->offset;
+	piece->data.data = hv_xmemdup(data + req->offset, piece->data.len);
+	return piece;
+}
+
+enum hv_rc snapshots_read(struct snapshots *s, uint64_t client, const struct view *v,
+			  const Hv__SnapshotRequest *req, Hv__ControlResponse *r)
+{
+	struct client_snapshot *own = find(s, client);
+
+	if (req->part == 0 && req->offset == 0) {
+		snapshots_drop(s, client);
+		own = find(s, 0);
+		if (!own)
+			return view_fail(r, HV_TRY_AGAIN, "the same command again",
+					 "%d backups are being read on this node already",
+					 SNAPSHOTS_MAX);
+		*own = (struct client_snapshot){client, brain_encode(v->c)};
+	}
+	r->snapshot = own ? piece_of(own->image, req) : NULL;
+	if (!r->snapshot)
+		return view_fail(r, HV_BAD_INPUT, NULL,
+				 "this connection has no snapshot with such a part");
+	r->body_case = HV__CONTROL_RESPONSE__BODY_SNAPSHOT;
+	r->snapshot->cluster = view_str(v->cluster_name);
+	if (!r->snapshot->more && req->part + 1 == r->snapshot->parts)
+		snapshots_drop(s, client);
+	return HV_OK;
+}

@@ -1,0 +1,78 @@
+"""Backup and restore of the cluster's configuration."""
+
+from labkit import wait_until
+from support import add_guests, assert_once
+
+FILE = "/srv/vms/lab.backup"
+DISK, OVERLAY, LATER_OVERLAY = (f"/srv/vms/db.{n}.qcow2" for n in range(3))
+
+
+def configuration(cluster):
+    shown = [cluster.json("vm", "show", name) for name in cluster.vms()]
+    return ([(vm["vm"]["name"], vm["vm"]["uuid"], vm["attributes"]) for vm in shown],
+            [(rule["name"], rule["kind"], sorted(rule["vms"])) for rule in cluster.json("rule", "list")["rules"]],
+            [(device["node"], device["agent"], device["options"]) for device in cluster.json("fence", "list")["devices"]],
+            cluster.json("settings")["settings"])
+
+
+def add_db(lab, cluster):
+    """Adds a VM whose disk is OVERLAY, by a snapshot that is taken while it runs."""
+    path = lab.mkguest("db", tiny=True)[0]
+    disk = f"<disk type='file' device='disk'><driver name='qemu' type='qcow2' cache='none'/><source file='{DISK}'/>" \
+        "<target dev='vdz' bus='virtio'/></disk>"
+    lab.exec("host1", "qemu-img", "create", "-f", "qcow2", DISK, "1M")
+    lab.exec("host1", "sed", "-i", f"s|<disk |<disk snapshot='no' |; s|</devices>|{disk}</devices>|", path)
+    cluster.run("vm", "add", path, "--wait")
+    lab.exec(cluster.vms()["db"]["node"], "virsh", "snapshot-create-as", "db", "--disk-only", "--no-metadata",
+             "--diskspec", f"vdz,file={OVERLAY}")
+    wait_until(lambda: OVERLAY in cluster.run("vm", "show", "db", "--xml").stdout, 60, "the cluster knows the overlay")
+
+
+def lose_all_hosts(lab, cluster):
+    """The hosts come back as a new cluster; only the shared storage is left."""
+    for host in lab.hosts:
+        lab.exec(host, "mv", "/var/lib/hvcluster", "/var/lib/hvcluster.lost")
+    lab.off(*lab.hosts)
+    lab.on(*lab.hosts)
+    wait_until(lambda: cluster.run("node", "list", check=False).stdout.count(" online ") == len(lab.hosts), 120,
+               "all hosts are online")
+    assert not cluster.vms()
+
+
+def test_restore_after_a_mistake_and_after_the_loss_of_all_hosts(lab, cluster):
+    add_guests(lab, cluster, ["web"])
+    add_db(lab, cluster)
+    cluster.run("vm", "set", "web", "priority=7", "failback=off")
+    cluster.run("rule", "add", "order", "after", "db", "web", "--soft")
+    cluster.run("set", "start_parallel=3")
+    before, processes = configuration(cluster), lab.run("guests")
+    assert cluster.json("backup", FILE)["vms"] == 2
+    assert lab.exec("host1", "stat", "-c", "%a", FILE).stdout == "600\n"
+
+    # web is removed and goes on running: it is adopted, not started again.
+    cluster.run("vm", "set", "web", "managed=off")
+    cluster.run("vm", "remove", "web", "--wait")
+    plan = cluster.json("restore", FILE, "--dry-run")["steps"]
+    assert [step["object"] for step in plan if step["action"] != "present"] == ["vm web", "rule order"]
+    assert "web" not in cluster.vms()
+    cluster.run("restore", FILE, "web", "--yes", "--start")
+    cluster.wait_running(["web"])
+    assert (configuration(cluster), lab.run("guests")) == (before, processes)
+
+    # db has data in an overlay that the backup does not know.
+    lose_all_hosts(lab, cluster)
+    lab.exec("host1", "qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", OVERLAY, LATER_OVERLAY)
+    lab.exec("host1", "qemu-io", "-c", "write 0 64k", LATER_OVERLAY)
+    wait_until(lambda: cluster.run("restore", FILE, "--dry-run", check=False).returncode == 0, 60,
+               "the hosts have told which machines they are")
+    print(cluster.run("restore", FILE, "--yes").stdout)
+    assert configuration(cluster) == before and not lab.guests()
+    cluster.run("fence", "test", "host2")  # with the restored password
+    cluster.run("restore", FILE, "--yes", "--start")
+    wait_until(lambda: LATER_OVERLAY in cluster.vms()["db"]["reason"], 60, "db is held")
+    assert "db" not in lab.guests()
+    cluster.run("vm", "overlay", "db", LATER_OVERLAY)
+    host = cluster.wait_running(["db", "web"])["db"]["node"]
+    assert LATER_OVERLAY in lab.exec(host, "virsh", "domblklist", "db").stdout
+    assert_once(lab, cluster, ["db", "web"])
+    assert "Restored: 0." in cluster.run("restore", FILE, "--start").stdout

@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Backup files, and restores into the real brain. */
+#include "cli/backup_file.h"
+#include "cli/restore_plan.h"
+#include "clusterd/requests/snapshots.h"
+#include "resource/state/level.h"
+#include "tests/unit/brain_world.h"
+#include "tests/unit/cli_harness.h"
+
+#include <criterion/criterion.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static char path[] = "/tmp/hvtest-backup-XXXXXX";
+static struct world *old, *fresh;
+static const struct restore_options everything = {.start = true, .same_fencing = true};
+
+static void add_pdu(struct world *w)
+{
+	Hv__KeyValue plug = HV__KEY_VALUE__INIT, password = HV__KEY_VALUE__INIT;
+	Hv__FenceAdd pdu = fence_device("pdu", 2);
+
+	plug.key = "host2";
+	plug.value = "4";
+	password.key = "password";
+	password.value = "sesame";
+	pdu.map = (Hv__KeyValue *[]){&plug};
+	pdu.secrets = (Hv__KeyValue *[]){&password};
+	pdu.n_map = pdu.n_secrets = 1;
+	pdu.delay_s = 5;
+	fence_add_with(w, "", pdu);
+}
+
+/* Frees `b`. */
+static void save(Hv__Backup *b)
+{
+	char *why = NULL;
+
+	cr_assert_eq(backup_file_write(path, b, &why), HV_OK, "%s", why);
+	backup_freep(&b);
+}
+
+/* The cluster of tests/compat/format1.backup. */
+static void begin(void)
+{
+	old = world_new(3);
+	fresh = world_new(3);
+	running_vm(old, "web1", 1);
+	running_vm(old, "web2", 2);
+	running_vm(old, "web3", 3);
+	vm_add(old, "spare", 100, 0, false);
+	vm_set(old, "web2", "priority", "7");
+	vm_set(old, "spare", "managed", "off");
+	rule_add(old, "spread", HV__RULE_KIND__RULE_APART, "web1 web2 web3", "", false);
+	rule_add(old, "home", HV__RULE_KIND__RULE_NODES, "web3", "host3=2", true);
+	set(old, "start_parallel", "8");
+	fence_level(old, "host2", 2, true);
+	add_pdu(old);
+	close(mkstemp(path));
+	save(backup_of(old->c, "demo", 1700000000000));
+}
+
+static void end(void)
+{
+	unlink(path);
+	world_free(old);
+	world_free(fresh);
+}
+
+TestSuite(backup, .init = begin, .fini = end);
+
+static Hv__Backup *load(const char *file)
+{
+	Hv__Backup *b = NULL;
+	char *why = NULL;
+
+	cr_assert_eq(backup_file_read(file, &b, &why), HV_OK, "%s", why);
+	return b;
+}
+
+/* Sends at most `most` commands of the plan, and returns how many. */
+static size_t restore(struct world *w, const char *file, struct restore_options options,
+		      size_t most)
+{
+	_cleanup_backup_ Hv__Backup *b = load(file);
+	struct restore_plan plan;
+	size_t sent = 0;
+
+	restore_plan_init(&plan, b, w->c, &options);
+	for (size_t i = 0; i < plan.n_steps && sent < most; i++) {
+		Hv__Command cmd = *plan.steps[i].command;
+
+		if (plan.steps[i].action < RESTORE_ADD)
+			continue;
+		command(w, &cmd);
+		cr_assert_eq(w->rc, HV_OK, "%s: %s", plan.steps[i].object, w->text);
+		sent++;
+	}
+	restore_plan_done(&plan);
+	return sent;
+}
+
+static void assert_whole(struct world *w)
+{
+	const struct fence_device *pdu = node(w, 2)->devices[1];
+
+	all_succeed(w);
+	assert_vm(w, "web3", VM_RUNNING, 3);
+	assert_vm(w, "spare", VM_STOPPED, 0);
+	cr_assert_eq(cluster_vms_in_state(w->c, VM_RUNNING), 3);
+	cr_assert(vm(w, "web2")->priority == 7 && !vm(w, "spare")->managed &&
+		  !vm(w, "web2")->restored);
+	cr_assert_eq(cluster_rule_by_name(w->c, "spread")->n_vms, 3);
+	cr_assert_eq(cluster_rule_by_name(w->c, "home")->nodes[0].priority, 2);
+	cr_assert_eq(cluster_start_parallel(w->c), 8);
+	cr_assert(pdu->shared && pdu->delay_s == 5 && cluster_must_see(w->c, node(w, 2), 2));
+	cr_assert_str_eq(pdu->secrets[0].value, "sesame");
+}
+
+/* ---- restoring */
+
+Test(backup, a_file_of_format_1_is_restored_whole)
+{
+	restore(fresh, SAMPLE, everything, SIZE_MAX);
+	assert_whole(fresh);
+}
+
+Test(backup, a_restore_may_be_interrupted_after_every_command)
+{
+	for (int i = 0; i < 12; i++)
+		cr_assert_eq(restore(fresh, path, everything, 1), 1);
+	cr_assert_eq(restore(fresh, path, everything, 1), 0);
+	assert_whole(fresh);
+}
+
+Test(backup, a_removed_vm_returns_to_its_rules_and_later_changes_stay)
+{
+	vm_remove(old, "web3", true);
+	vm_stop(old, "web1", false);
+	all_succeed(old);
+	vm_set(old, "web2", "priority", "1");
+	set(old, "start_parallel", "2");
+	fence_remove(old, "host2", "pdu");
+	cr_assert_eq(restore(old, path,
+			     (struct restore_options){.vms = (const char *[]){"web3"}, .n_vms = 1},
+			     SIZE_MAX),
+		     3);
+	assert_vm(old, "web3", VM_STOPPED, 0);
+	cr_assert_eq(vm(old, "web3")->n_rules, 2);
+	cr_assert_eq(restore(old, path, everything, SIZE_MAX), 2, "the PDU, and the start of web3");
+	assert_vm(old, "web1", VM_STOPPED, 0);
+	cr_assert(vm(old, "web2")->priority == 1 && cluster_start_parallel(old->c) == 2);
+}
+
+Test(backup, no_vm_starts_before_every_host_has_answered)
+{
+	fresh->silent = true;
+	restore(fresh, path, everything, SIZE_MAX);
+	absent_on(fresh, 1, "web1");
+	absent_on(fresh, 3, "web1");
+	cr_assert_eq(running_count(fresh, OP_VM_START), 0);
+	observed(fresh, 2, "web1", RUNNING, 0);
+	assert_vm(fresh, "web1", VM_RUNNING, 2);
+}
+
+Test(backup, other_and_fewer_machines_get_only_what_is_safe)
+{
+	struct world *w = world_new(2);
+
+	restore(w, path, (struct restore_options){.start = true}, SIZE_MAX);
+	cr_assert_eq(node(w, 2)->n_devices, 1);
+	cr_assert_eq(vm(w, "web1")->intent, INTENT_STARTED);
+	cr_assert_eq(vm(w, "web3")->intent, INTENT_STOPPED, "its rule names host3");
+	world_free(w);
+}
+
+/* ---- files */
+
+static void assert_refused(const char *words)
+{
+	_cleanup_free_ char *why = NULL;
+	Hv__Backup *b = NULL;
+
+	cr_assert_neq(backup_file_read(path, &b, &why), HV_OK);
+	must_have(why, words);
+}
+
+Test(backup, every_changed_byte_and_every_cut_is_noticed)
+{
+	int fd = open(path, O_RDWR);
+	struct stat st;
+	uint8_t byte;
+
+	cr_assert(fstat(fd, &st) == 0 && (st.st_mode & 0777) == 0600);
+	for (off_t at = 0; at < st.st_size; at++) {
+		cr_assert(pread(fd, &byte, 1, at) == 1 &&
+			  pwrite(fd, &(uint8_t){byte ^ 0x80}, 1, at) == 1);
+		assert_refused(at < 17 ? "is not a backup" : "is damaged");
+		cr_assert_eq(pwrite(fd, &byte, 1, at), 1);
+	}
+	for (off_t len = st.st_size - 1; len >= 0; len--) {
+		cr_assert_eq(ftruncate(fd, len), 0);
+		assert_refused(len >= 17 ? "is truncated" : len ? "is not a backup" : "is empty");
+	}
+	dprintf(fd, "hvcluster-backup 2 of another kind\n");
+	assert_refused("later release");
+	close(fd);
+}
+
+Test(backup, a_later_level_and_other_commands_are_refused)
+{
+	Hv__Backup *later = load(path), *forced = load(path);
+
+	later->level = HV_LEVEL + 1;
+	save(later);
+	assert_refused("later release");
+	forced->commands[forced->n_commands - 1]->vm_start->force = true;
+	save(forced);
+	assert_refused("does not belong");
+}
+
+/* ---- the commands, against `fresh` */
+
+static bool stale, changing;
+static unsigned commands;
+
+static enum server_act serve(const Hv__ControlRequest *request, unsigned n,
+			     Hv__ControlResponse *ret)
+{
+	static Hv__CommandResponse accepted = HV__COMMAND_RESPONSE__INIT;
+	static Hv__SnapshotResponse *piece;
+	static struct snapshots snapshots;
+	const struct view v = {.c = fresh->c, .cluster_name = "other"};
+
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND) {
+		Hv__Command cmd = *request->command;
+
+		command(fresh, &cmd);
+		commands++;
+		ret->rc = fresh->rc;
+		ret->body_case = HV__CONTROL_RESPONSE__BODY_COMMAND;
+		ret->command = &accepted;
+		return SERVER_ANSWER;
+	}
+	hv__snapshot_response__free_unpacked(piece, NULL);
+	cr_assert_eq(snapshots_read(&snapshots, 1, &v, request->snapshot, ret), HV_OK);
+	piece = ret->snapshot;
+	ret->stale = stale;
+	if (changing && cluster_vm_count(fresh->c)) {
+		_cleanup_free_ char *name = hv_xstrdup(cluster_vm_at(fresh->c, 0)->name);
+
+		vm_remove(fresh, name, false);
+	}
+	return SERVER_ANSWER;
+}
+
+static struct run *typed(const char *verb, const char *options, int status)
+{
+	_cleanup_free_ char *line = hv_xasprintf("hvcluster %s %s %s", verb, path, options);
+	struct run *r = cli_run(&(struct server){.answer = serve}, line);
+
+	cr_assert_eq(r->status, status, "%s: %d\n%s%s", line, r->status, r->out, r->err);
+	return r;
+}
+
+#define ACCEPTED "--from-cluster demo --off host1,host2,host3 "
+
+Test(backup, restore_changes_nothing_before_all_is_confirmed)
+{
+	must_have(typed("restore", "--yes", 4)->err, "of cluster 'demo', not of 'other'");
+	must_have(typed("restore", "--yes --from-cluster demo --off host1,host22", 4)->err,
+		  "its VMs: host2,host3;");
+	must_have(typed("restore", "web9", 3)->err, "no VM 'web9'");
+	must_have(typed("restore", ACCEPTED, 2)->err, "--yes");
+	must_lack(typed("restore", ACCEPTED "--dry-run --json", 0)->out, "sesame");
+	cr_assert_eq(commands, 0);
+	must_have(typed("restore", ACCEPTED "--yes", 4)->out, "--same-fencing");
+	typed("restore", ACCEPTED "--yes --same-fencing --start", 0);
+	assert_whole(fresh);
+}
+
+Test(backup, after_a_refused_step_the_rest_is_restored_and_nothing_starts)
+{
+	Hv__Backup *b = load(path);
+
+	for (size_t i = 0; b->commands[i]->body_case == HV__COMMAND__BODY_SETTING_SET; i++)
+		b->commands[i]->setting_set->value[0] = 'x';
+	save(b);
+	must_have(typed("restore", ACCEPTED "--yes --start", 1)->err,
+		  "'restore setting start_parallel' has failed");
+	cr_assert_eq(cluster_vms_in_state(fresh->c, VM_STOPPED), 4);
+}
+
+/* Makes the state's record larger than one answer. */
+static void add_large_devices(struct world *w)
+{
+	static char value[HV_OPTION_MAX], keys[HV_MAX_DEVICE_OPTIONS][8];
+	Hv__KeyValue pairs[HV_MAX_DEVICE_OPTIONS], *list[HV_MAX_DEVICE_OPTIONS];
+
+	memset(value, 'x', sizeof(value) - 1);
+	for (int i = 0; i < HV_MAX_DEVICE_OPTIONS; i++) {
+		snprintf(keys[i], sizeof(keys[i]), "k%d", i);
+		hv__key_value__init(list[i] = &pairs[i]);
+		pairs[i].key = keys[i];
+		pairs[i].value = value;
+	}
+	for (int i = 0; i < 5; i++) {
+		Hv__FenceAdd add = fence_device(keys[i], 2);
+
+		add.options = list;
+		add.n_options = ARRAY_SIZE(list);
+		fence_add_with(w, "host1", add);
+	}
+}
+
+Test(backup, a_backup_shows_one_moment_of_a_cluster_that_changes)
+{
+	_cleanup_backup_ Hv__Backup *b = NULL;
+
+	restore(fresh, path, (struct restore_options){0}, SIZE_MAX);
+	add_large_devices(fresh);
+	must_have(typed("backup", "", 4)->err, "--overwrite");
+	stale = true;
+	must_have(typed("backup", "--overwrite", 5)->err, "--stale");
+	changing = true;
+	cr_assert_eq(typed("backup", "--overwrite --stale", 0)->requests, 2 + 4);
+	cr_assert_eq(cluster_vm_count(fresh->c), 0);
+	b = load(path);
+	cr_assert_str_eq(b->cluster, "other");
+	cr_assert_eq(backup_count(b, HV__COMMAND__BODY_VM_ADD), 4);
+	cr_assert_eq(backup_count(b, HV__COMMAND__BODY_RULE_ADD), 2);
+}
