@@ -123,7 +123,7 @@ static void submit(uint64_t client, const struct peer *peer, const Hv__ControlRe
 
 static enum hv_rc await_answer(void)
 {
-	if (!answer)
+	while (!answer)
 		qb_loop_run(loop);
 	return (enum hv_rc)answer->rc;
 }

@@ -84,7 +84,7 @@ static size_t restore(struct world *w, const char *file, struct restore_options 
 		      size_t most)
 {
 	_cleanup_backup_ Hv__Backup *b = load(file);
-	struct restore_plan plan;
+	struct restore_plan plan = {0};
 	size_t sent = 0;
 
 	restore_plan_init(&plan, b, w->c, &options);
