@@ -56,6 +56,11 @@ noinst_LIBRARIES += libchild.a
 libchild_a_SOURCES = \
 	proto/child.c proto/child.h
 
+# journald: the daemons' log in the systemd journal
+noinst_LIBRARIES += libjournald.a
+libjournald_a_SOURCES = \
+	proto/journald.c proto/journald.h
+
 # client: the connection to clusterd
 noinst_LIBRARIES += libclient.a
 libclient_a_SOURCES = \
@@ -103,11 +108,13 @@ libfence_pure_a_SOURCES = \
 noinst_LIBRARIES += libstate.a libplacement.a libcontroller.a libresource.a
 libstate_a_SOURCES = \
 	resource/state/action.c resource/state/action.h \
+	resource/state/alert.c resource/state/alert.h \
 	resource/state/cluster.c resource/state/cluster.h \
 	resource/state/cluster_index.c \
 	resource/state/cluster_priv.h \
 	resource/state/command_list.h \
 	resource/state/digest.c \
+	resource/state/downtime.c resource/state/downtime.h \
 	resource/state/failover.c resource/state/failover.h \
 	resource/state/format1.c resource/state/format1.h \
 	resource/state/guest.c resource/state/guest.h \
@@ -153,6 +160,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/admin_rule.c \
 	resource/controller/admin_vm.c \
 	resource/controller/admin_vm_set.c \
+	resource/controller/alert_delivery.c resource/controller/alert_delivery.h \
 	resource/controller/answer.c resource/controller/answer.h \
 	resource/controller/arm.c resource/controller/arm.h \
 	resource/controller/balance.c resource/controller/balance.h \
@@ -180,6 +188,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/node_report.c \
 	resource/controller/node_shutdown.c resource/controller/node_shutdown.h \
 	resource/controller/node_state.c resource/controller/node_state.h \
+	resource/controller/outage.c resource/controller/outage.h \
 	resource/controller/overlay.c resource/controller/overlay.h \
 	resource/controller/placement_settle.c \
 	resource/controller/preempt.c resource/controller/preempt.h \
@@ -322,8 +331,8 @@ libhypervisor_a_SOURCES = \
 
 pkglibexec_PROGRAMS += hypervisor/hypervisord
 hypervisor_hypervisord_SOURCES = hypervisor/hypervisord.c hypervisor/options.c hypervisor/options.h
-hypervisor_hypervisord_LDADD = libhypervisor.a libhvjobs.a libchild.a libdomainxml.a libpki.a $(PROTO_LDADD) \
-	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(QB_LIBS) -lpthread
+hypervisor_hypervisord_LDADD = libhypervisor.a libhvjobs.a libjournald.a libchild.a libdomainxml.a libpki.a $(PROTO_LDADD) \
+	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(SYSTEMD_LIBS) $(QB_LIBS) -lpthread
 
 # qemu-hook: libvirt calls it before it starts a domain. AppArmor lets libvirtd run what is in /usr/sbin;
 # links to the earlier place still lead to it.
@@ -352,6 +361,9 @@ hypervisor_guest_evidence_LDADD = libdomainxml.a libproto.a $(LIBVIRT_LIBS) $(LI
 # ---------------------------------------------------------------- clusterd: the composition; it alone may use everything
 noinst_LIBRARIES += libclusterd.a
 libclusterd_a_SOURCES = \
+	clusterd/alert_call.c clusterd/alert_call.h \
+	clusterd/alert_sender.c clusterd/alert_sender.h \
+	clusterd/alert_service.c clusterd/alert_service.h \
 	clusterd/cluster_time.c clusterd/cluster_time.h \
 	clusterd/clusterd.c clusterd/clusterd.h \
 	clusterd/clusterd_priv.h \
@@ -361,6 +373,7 @@ libclusterd_a_SOURCES = \
 	clusterd/driver.c clusterd/driver.h \
 	clusterd/driver_ask.c \
 	clusterd/driver_priv.h \
+	clusterd/event_log.c clusterd/event_log.h \
 	clusterd/executor.c clusterd/executor.h \
 	clusterd/farewell.c clusterd/farewell.h \
 	clusterd/fence_job.c clusterd/fence_job.h \
@@ -400,6 +413,8 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/request_list.h \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/snapshots.c clusterd/requests/snapshots.h \
+	clusterd/requests/view_alert.c \
+	clusterd/requests/view_downtime.c \
 	clusterd/requests/view_fence.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \
 	clusterd/requests/view_list.c \
@@ -421,7 +436,8 @@ libclusterd_a_SOURCES = \
 sbin_PROGRAMS += clusterd/clusterd
 clusterd_clusterd_SOURCES = clusterd/main.c
 clusterd_clusterd_LDADD = libclusterd.a libquorum_link.a liblog_store.a libreplog.a libfence_agent.a libchild.a libdomainxml.a \
-	libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) $(LIBXML_LIBS) $(SYSTEMD_LIBS) $(QB_LIBS) -lpthread
+	libjournald.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) $(LIBXML_LIBS) \
+	$(JANSSON_LIBS) $(SYSTEMD_LIBS) $(QB_LIBS) -lpthread
 
 pkglibexec_PROGRAMS += fence/ipmitool-quiet
 fence_ipmitool_quiet_SOURCES = fence/ipmitool_quiet.c
@@ -446,6 +462,8 @@ clusterd/clusterd.service: clusterd/clusterd.service.in
 	@$(MKDIR_P) $(@D)
 	$(AM_V_GEN)$(SED) -e 's|@sbindir[@]|$(sbindir)|' -e 's|@sysconfdir[@]|$(sysconfdir)|' $< >$@
 CLEANFILES += clusterd/clusterd.service
+alertsdir = $(pkglibexecdir)/alerts
+dist_alerts_SCRIPTS = clusterd/alerts/mail clusterd/alerts/webhook
 corosyncdropindir = $(systemdsystemunitdir)/corosync.service.d
 dist_corosyncdropin_DATA = clusterd/corosync-restart.conf
 nodist_corosyncdropin_DATA = clusterd/corosync-goodbye.conf
@@ -463,8 +481,10 @@ libcli_a_SOURCES = \
 	cli/backup_file.c cli/backup_file.h \
 	cli/bundle.c cli/bundle.h \
 	cli/cli.c cli/cli.h \
+	cli/cmd_alert.c \
 	cli/cmd_backup.c \
 	cli/cmd_debug.c \
+	cli/cmd_downtime.c \
 	cli/cmd_events.c \
 	cli/cmd_fence.c \
 	cli/cmd_host.c \
@@ -529,7 +549,7 @@ uninstall-local:
 
 # ---------------------------------------------------------------- tests
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
-LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
+LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libjournald.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
 	libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(CRITERION_LIBS) -lpthread
 
@@ -537,15 +557,18 @@ LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libhypervisor.a libhvjobs.a libfe
 UNIT_TESTS = \
 	tests/unit/test_access \
 	tests/unit/test_agent_text \
+	tests/unit/test_alert_service \
 	tests/unit/test_apparmor \
 	tests/unit/test_backup \
 	tests/unit/test_beat \
 	tests/unit/test_brain_admin \
+	tests/unit/test_brain_alerts \
 	tests/unit/test_brain_away \
 	tests/unit/test_brain_bmc \
 	tests/unit/test_brain_brake \
 	tests/unit/test_brain_crash \
 	tests/unit/test_brain_definition \
+	tests/unit/test_brain_downtime \
 	tests/unit/test_brain_drain \
 	tests/unit/test_brain_failover \
 	tests/unit/test_brain_fencing \
@@ -580,6 +603,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_whereabouts \
 	tests/unit/test_child \
 	tests/unit/test_cli \
+	tests/unit/test_cli_downtime \
 	tests/unit/test_cli_fence \
 	tests/unit/test_cli_format \
 	tests/unit/test_cli_rows \
@@ -737,7 +761,7 @@ tests_fuzz_write_seeds_SOURCES = tests/fuzz/write_seeds.c tests/fuzz/seeds_brain
 fuzz-seeds: tests/fuzz/write_seeds
 	tests/fuzz/write_seeds $(srcdir)/tests/fuzz/seeds
 # What the fuzzers are made of, for tests/fuzz/fuzzers.
-FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_SOURCES) $(RESOURCE_FILES) \
+FUZZED = $(libproto_a_SOURCES) $(libjournald_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_SOURCES) $(RESOURCE_FILES) \
 	$(libdomainxml_a_SOURCES) $(libhvjobs_a_SOURCES) $(libfence_agent_a_SOURCES) $(SCENARIO_READER) \
 	$(filter clusterd/requests/%,$(libclusterd_a_SOURCES)) \
 	cli/history.c \
@@ -809,6 +833,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/upgrade.c \
 	tests/sim/vms.h \
 	tests/sim/vms_admin.c tests/sim/vms_admin.h \
+	tests/sim/vms_alerts.c \
 	tests/sim/vms_back.c \
 	tests/sim/vms_brakes.c \
 	tests/sim/vms_call.c tests/sim/vms_call.h \
@@ -816,6 +841,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_check.c \
 	tests/sim/vms_crash.c \
 	tests/sim/vms_devices.c \
+	tests/sim/vms_downtime.c \
 	tests/sim/vms_exec.c \
 	tests/sim/vms_fence.c \
 	tests/sim/vms_garbage.c \
@@ -842,6 +868,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/witness.c \
 	tests/sim/world.c
 nodist_tests_sim_hvsim_SOURCES = \
+	clusterd/alert_sender.c \
 	clusterd/cluster_time.c \
 	clusterd/definition_mirror.c \
 	clusterd/domain_mirror.c \

@@ -122,6 +122,8 @@ COMMAND("vm", "show", "VM", "one VM: its size, its node, and its latest events",
 	NULL, 1, 1, SHOWS | OPTION(XML), cmd_vm_show)
 COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other nodes could run it",
 	NULL, 1, 1, SHOWS, cmd_vm_explain)
+COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
+	NULL, 1, 1, SHOWS, cmd_vm_history)
 
 LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and where it cannot be used",
 	"With PATH only that folder or device and what is below it, and the VMs that need it: for example\n"
@@ -218,6 +220,22 @@ COMMAND("", "events", "", "the latest events, oldest first",
 	NULL, 0, 0, SHOWS | OPTION(FOLLOW) | OPTION(LINES), cmd_events)
 COMMAND("report", "failover", "[N]", "the phases of a failover with their times (default: the latest)",
 	NULL, 0, 1, SHOWS, cmd_report_failover)
+COMMAND("report", "availability", "[VM]", "planned and unplanned downtime of each VM in a period",
+	"Dates are in local time. November alone:\n\n"
+	"  hvcluster report availability --since 2026-11 --until 2026-12",
+	0, 1, SHOWS | OPTION(SINCE) | OPTION(UNTIL_DATE), cmd_report_availability)
+
+LIST("alert", "list", "", "the alert programs, and what each has delivered",
+	"One host calls each program in " HV_ALERT_DIR " for each alert. Programs for mail\n"
+	"and for a webhook are included. On every host:\n\n"
+	"  mkdir -p " HV_ALERT_DIR " && cd " HV_ALERT_DIR "\n"
+	"  echo MAIL_TO=ops@example.org >mail.conf\n"
+	"  ln -s " HV_LIBEXEC_DIR "/alerts/mail .",
+	0, 0, SHOWS, ALERT_LIST,
+	"PROGRAM=name|ON=nodes|SENDER=sender|>WAITING=waiting|>DELIVERED=delivered|>DROPPED=dropped|PROBLEM=!problem",
+	"No host has an alert program; see 'hvcluster alert list --help'.")
+COMMAND("alert", "test", "", "send a test alert, and wait for each program's result",
+	NULL, 0, 0, SHOWS, cmd_alert_test)
 
 COMMAND("op", "list", "", "the operations in progress",
 	NULL, 0, 0, SHOWS, cmd_op_list)

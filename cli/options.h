@@ -47,6 +47,8 @@ enum option_id {
 	OPT_IGNORE,
 	OPT_LOCAL,
 	OPT_UNTIL,
+	OPT_SINCE,
+	OPT_UNTIL_DATE, /* report availability --until */
 	OPT_MAP,
 	OPT_DELAY,
 	OPT_DELAY_RANDOM,
@@ -94,6 +96,7 @@ struct options {
 	bool overwrite, stale, dry_run, start, same_fencing;
 	const char *from_cluster;
 	int32_t priority;
+	const char *since, *until_date;
 	struct option_list option, secret_file, secret_stdin;
 };
 

@@ -89,6 +89,13 @@ static void join(struct clusterd *d)
 	d->waiting_for = NULL;
 	corosync_hold_token(d->hold, d->list.token_ms);
 	d->executor = executor_new(d->loop, d->list.self, &clusterd_executor_ops, d);
+	d->alerts =
+	    alert_service_new(d->loop,
+			      &(struct alert_service_config){.folder = HV_ALERT_DIR,
+							     .list = &d->list,
+							     .timeout_ms = ALERT_TIMEOUT_MS,
+							     .inactive_ms = ALERT_INACTIVE_MS},
+			      &clusterd_alert_ops, d);
 	d->list_keeper = list_keeper_new(d->loop, d->list.self, d->options->corosync_control,
 					 &clusterd_list_keeper_ops, d);
 	d->quorum_loss = quorum_loss_new(&clusterd_quorum_loss_ops, d);
@@ -320,6 +327,7 @@ static void stop(struct clusterd *d)
 	ipc_server_free(d->ipc);
 	control_free(d->control);
 	executor_free(d->executor);
+	alert_service_free(d->alerts);
 	list_keeper_free(d->list_keeper);
 	quorum_loss_free(d->quorum_loss);
 	clusterd_watch_stop(d);

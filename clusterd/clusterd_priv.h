@@ -9,6 +9,7 @@
 #ifndef HV_CLUSTERD_CLUSTERD_PRIV_H
 #define HV_CLUSTERD_CLUSTERD_PRIV_H
 
+#include "clusterd/alert_service.h"
 #include "clusterd/clusterd.h"
 #include "clusterd/corosync_hold.h"
 #include "clusterd/driver.h"
@@ -44,6 +45,7 @@ struct clusterd {
 	enum hv_rc waiting_rc;
 	struct intake *intake;
 	struct executor *executor;
+	struct alert_service *alerts;
 	struct list_keeper *list_keeper;
 	struct watchlist *watchlist;
 	struct quorum_loss *quorum_loss;
@@ -93,6 +95,7 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 extern const struct driver_ops clusterd_driver_ops;
 extern const struct intake_ops clusterd_intake_ops;
 extern const struct executor_ops clusterd_executor_ops;
+extern const struct alert_service_ops clusterd_alert_ops;
 extern const struct list_keeper_ops clusterd_list_keeper_ops;
 extern const struct watchlist_ops clusterd_watchlist_ops;
 extern const struct quorum_loss_ops clusterd_quorum_loss_ops; /* quorum_loss_acts.c */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/clusterd_priv.h"
 
+#include "clusterd/event_log.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/proposer.h"
 #include "clusterd/requests/vm_xml.h"
@@ -32,6 +33,20 @@ static uint64_t propose_result(void *user, const Hv__Event *ev, bool fence, hv_n
 	return propose_typed(user, ev, fence ? RL_FENCE : RL_COMMAND, fenced);
 }
 
+/* Returns when to look again. */
+static uint64_t reconcile_alerts(struct clusterd *d)
+{
+	uint64_t now_us = driver_now_us(d->driver);
+	uint64_t due_us = alert_service_reconcile(d->alerts, driver_cluster(d->driver), now_us);
+
+	return due_us ? mono_us() + (due_us - now_us) : 0;
+}
+
+static const char *why_inactive(void *user)
+{
+	return clusterd_local_reason(user);
+}
+
 static uint64_t propose_command(void *user, const Hv__Event *ev, enum rl_entry_type type,
 				hv_node_id fenced)
 {
@@ -40,6 +55,9 @@ static uint64_t propose_command(void *user, const Hv__Event *ev, enum rl_entry_t
 	/* Half of the places are kept for this node's own events. */
 	if (driver_proposals(d->driver) > PROPOSER_MAX / 2)
 		return 0;
+	/* A program that was installed a moment ago gets the test alert, too. */
+	if (ev->command->body_case == HV__COMMAND__BODY_ALERT_TEST && alert_service_scan(d->alerts))
+		reconcile_alerts(d);
 	return driver_propose(d->driver, ev, type, fenced);
 }
 
@@ -102,23 +120,6 @@ static void to_client(void *user, uint64_t client, const uint8_t *payload, size_
 
 /* ---- from the driver */
 
-/* After a restart entries of an earlier epoch are applied again: they go to the blackbox only. */
-static void log_journal_line(struct clusterd *d, uint64_t id)
-{
-	static const uint8_t levels[] = {[SEV_INFO] = LOG_INFO,
-					 [SEV_NOTICE] = LOG_NOTICE,
-					 [SEV_WARNING] = LOG_WARNING,
-					 [SEV_ERROR] = LOG_ERR};
-	const struct journal_line *l = cluster_journal(driver_cluster(d->driver), id);
-	uint8_t level;
-
-	if (!l)
-		return;
-	level = driver_current(d->driver) ? levels[l->severity] : LOG_DEBUG;
-	qb_log(level, "%s: %s -> %s: %s", l->object, l->from && *l->from ? l->from : "-",
-	       l->to && *l->to ? l->to : "-", l->cause ? l->cause : "");
-}
-
 static void on_action(struct clusterd *d, uint64_t index, const struct action *a)
 {
 	switch (a->kind) {
@@ -133,7 +134,7 @@ static void on_action(struct clusterd *d, uint64_t index, const struct action *a
 		executor_hint(d->executor, a->op);
 		break;
 	case ACTION_JOURNAL:
-		log_journal_line(d, a->op);
+		event_log(driver_cluster(d->driver), a, !driver_current(d->driver));
 		break;
 	}
 }
@@ -253,6 +254,7 @@ static void on_settled(void *user)
 		intake_reconcile(d->intake, c, mono_us());
 		at_us = sooner(at_us, intake_next_us(d->intake));
 		at_us = sooner(at_us, reconcile_ticker(d));
+		at_us = sooner(at_us, reconcile_alerts(d));
 	}
 	if (current && hv_client_up(d->hv))
 		at_us = sooner(
@@ -522,6 +524,8 @@ const struct executor_ops clusterd_executor_ops = {
     .wake = wake,
     .xml = vm_xml,
 };
+const struct alert_service_ops clusterd_alert_ops = {
+    .propose = propose_tick, .pending = pending, .wake = wake, .inactive = why_inactive};
 const struct list_keeper_ops clusterd_list_keeper_ops = {
     .propose = propose_plain, .pending = pending, .wake = wake};
 const struct watchlist_ops clusterd_watchlist_ops = {.request = to_hypervisord};

@@ -35,6 +35,7 @@
 #include "hypervisor/tell.h"
 #include "proto/child.h"
 #include "proto/clock.h"
+#include "proto/journald.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -481,12 +482,14 @@ static int32_t on_signal(int32_t sig, void *data _unused_)
 
 static void start_logging(int level)
 {
+	int target;
+
 	qb_log_init("hypervisord", LOG_DAEMON, LOG_INFO);
+	target = journald_target("hypervisord", QB_LOG_STDERR);
 	qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
-	qb_log_filter_ctl(QB_LOG_STDERR, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*",
-			  (uint8_t)level);
+	qb_log_filter_ctl(target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*", (uint8_t)level);
 	qb_log_format_set(QB_LOG_STDERR, "%t hypervisord[%P] %7p %b");
-	qb_log_ctl(QB_LOG_STDERR, QB_LOG_CONF_ENABLED, QB_TRUE);
+	qb_log_ctl(target, QB_LOG_CONF_ENABLED, QB_TRUE);
 }
 
 static void add_signals(struct hypervisord *h)

@@ -25,6 +25,8 @@ typedef uint64_t hv_op_id;
 #define HV_MAX_JOURNAL 1024	 /* lines that `hvcluster events` can look back on */
 #define HV_MAX_FAILOVERS 16	 /* failovers that `report failover` can show */
 #define HV_MAX_FAILOVER_VMS 1000 /* VMs listed in one of them; the rest is counted */
+#define HV_MAX_ALERTS 4096	 /* not yet delivered: two for each VM of a lost host */
+#define HV_MAX_ALERT_PROGRAMS 16 /* all of them may run at the same time */
 #define HV_MAX_SETTINGS 64
 #define HV_MAX_TOKENS 16 /* for hosts that join; one joins at a time */
 #define HV_MAX_RULES 1024
@@ -58,6 +60,7 @@ typedef uint64_t hv_op_id;
 	(8U << 20) /* one frame between clusterd and hypervisord (inventory of 10,000 domains) */
 
 #define HV_LAST_WORDS "ended" /* in clusterd's state directory: why it ended (last_words.h) */
+#define HV_ALERT_DIR "/etc/hvcluster/alerts.d"
 
 /* Name rule of the lists above. Pure. */
 _Bool hv_name_valid(const char *s);

@@ -11,6 +11,7 @@
 #include "resource/brain.h"
 
 #include "resource/controller/admin.h"
+#include "resource/controller/alert_delivery.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/definition.h"
 #include "resource/controller/drain.h"
@@ -23,6 +24,7 @@
 #include "resource/controller/moves.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_shutdown.h"
+#include "resource/controller/outage.h"
 #include "resource/controller/storage_loss.h"
 #include "resource/controller/unfence.h"
 #include "resource/controller/upgrade.h"
@@ -115,6 +117,12 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 		return;
 	case HV__EVENT__BODY_NODE_WATCHDOG:
 		watchdog_said(c, ev->node_watchdog);
+		return;
+	case HV__EVENT__BODY_ALERT_PROGRAMS:
+		alert_programs_announced(c, ev->proposer, ev->alert_programs);
+		return;
+	case HV__EVENT__BODY_ALERT_RESULT:
+		alert_result(c, ev->proposer, ev->alert_result);
 		return;
 	case HV__EVENT__BODY_GUEST_HEALTH:
 		guest_seen(c, ev->guest_health);
@@ -253,6 +261,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 	if (!valid) {
 		journal(c, SEV_ERROR, "cluster", "", "event", "skipped", why);
 	} else if (event_is_new(c, ev)) {
+		outage_advance_clock(c, ev);
 		if (ev->at_us > c->now_us)
 			c->now_us = ev->at_us;
 		if (ev->wall_ms > c->wall_ms)
@@ -264,6 +273,8 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		apply(c, ev);
 		settle(c);
 		upgrade_settle(c);
+		outage_settle(c, ev);
+		alert_settle(c);
 	}
 	close_books(c);
 	c->out = NULL;

@@ -368,6 +368,14 @@ static bool command_valid(const Hv__Command *cmd, const char **ret_why)
 	return false;
 }
 
+static bool alert_programs_valid(const Hv__AlertPrograms *p, const char **ret_why)
+{
+	TRY(p->n_names <= HV_MAX_ALERT_PROGRAMS, "alert programs: too many");
+	for (size_t i = 0; i < p->n_names; i++)
+		TRY(hv_name_valid(p->names[i]), "alert programs: bad name");
+	return true;
+}
+
 bool event_valid(const Hv__Event *ev, const char **ret_why)
 {
 	TRY(ev && ev->proposer, "event: no proposer");
@@ -409,6 +417,11 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 		return true;
 	case HV__EVENT__BODY_NODE_WATCHDOG:
 		return watchdog_valid(ev->node_watchdog, ret_why);
+	case HV__EVENT__BODY_ALERT_PROGRAMS:
+		return alert_programs_valid(ev->alert_programs, ret_why);
+	case HV__EVENT__BODY_ALERT_RESULT:
+		TRY(text_clean(ev->alert_result->problem, HV_TEXT_MAX), "alert result: bad text");
+		return true;
 	case HV__EVENT__BODY_GUEST_HEALTH:
 		return guest_valid(ev->guest_health, ret_why);
 	case HV__EVENT__BODY_VM_DEFINITION:

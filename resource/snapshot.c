@@ -28,6 +28,8 @@ enum {
 	PART_SETTING = 15,
 	PART_NEXT_JOURNAL = 16,
 	PART_RULE = 17,
+	PART_DOWNTIME_PAGE = 440,
+	PART_ALERT = 441,
 	PART_SUM = 2000, /* the last one: of all bytes before it; not in format 1 */
 };
 
@@ -56,6 +58,12 @@ struct image *brain_encode(const struct cluster *c)
 	record_put_number(&w, PART_NEXT_JOURNAL, c->journal_next);
 	for (size_t i = 0; i < c->n_rules; i++)
 		record_put_item(&w, PART_RULE, &record_rule, c->rules[i]);
+	for (uint32_t i = 0; i < DOWNTIME_PAGES; i++)
+		if (c->downtime_pages[i])
+			record_put_item(&w, PART_DOWNTIME_PAGE, &record_downtime_page,
+					&(struct downtime_page){i, c->downtime_pages[i]});
+	for (size_t i = 0; i < c->alert_queue.count; i++)
+		record_put_item(&w, PART_ALERT, &record_alert, c->alert_queue.items[i]);
 	record_put_number(&w, PART_SUM, record_hash_bytes(0, w.data, w.len) | 1);
 	image = image_new(hv_xrealloc(w.data, w.len, 1), w.len, w.contents, w.n_contents);
 	snapshot_written(c, image);
@@ -178,6 +186,31 @@ static const char *get_setting(struct cluster *c, struct record_reader *r, struc
 	return why;
 }
 
+static const char *get_downtime_page(struct cluster *c, struct record_reader *r,
+				     struct record_bytes in)
+{
+	struct downtime_page page = {0};
+	const char *why = record_get(r, &record_downtime_page, in, &page);
+
+	if (!why && (c->downtime_pages[page.place] || !downtime_page_valid(page.outages)))
+		why = record_downtime_page.what;
+	if (!why)
+		c->downtime_pages[page.place] = steal_ptr(page.outages);
+	record_clear(&record_downtime_page, &page);
+	return why;
+}
+
+static const char *get_alert(struct cluster *c, struct record_reader *r, struct record_bytes in)
+{
+	struct alert *a = hv_xcalloc(1, sizeof(*a));
+	const char *why = record_get(r, &record_alert, in, a);
+
+	if (!why && a->id && a->id <= c->alerts.last_id && set_add(&c->alert_queue, a))
+		return NULL;
+	alert_free(a);
+	return record_alert.what;
+}
+
 /* ---- decode: the whole */
 
 /* In this order: what is spoken of is there. */
@@ -186,10 +219,15 @@ static const struct part {
 	size_t most;
 	const char *(*get)(struct cluster *c, struct record_reader *r, struct record_bytes in);
 } parts[] = {
-    {PART_NODE, HV_MAX_NODES, get_node},	  {PART_VM, HV_MAX_VMS, get_vm},
-    {PART_RULE, HV_MAX_RULES, get_rule},	  {PART_OP, HV_MAX_OPS + HV_MAX_ENDED_OPS, get_op},
-    {PART_JOURNAL, HV_MAX_JOURNAL, get_journal},  {PART_FAILOVER, HV_MAX_FAILOVERS, get_failover},
+    {PART_NODE, HV_MAX_NODES, get_node},
+    {PART_VM, HV_MAX_VMS, get_vm},
+    {PART_RULE, HV_MAX_RULES, get_rule},
+    {PART_OP, HV_MAX_OPS + HV_MAX_ENDED_OPS, get_op},
+    {PART_JOURNAL, HV_MAX_JOURNAL, get_journal},
+    {PART_FAILOVER, HV_MAX_FAILOVERS, get_failover},
     {PART_SETTING, HV_MAX_SETTINGS, get_setting},
+    {PART_DOWNTIME_PAGE, DOWNTIME_PAGES, get_downtime_page},
+    {PART_ALERT, HV_MAX_ALERTS, get_alert},
 };
 
 struct head {

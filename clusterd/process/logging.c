@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/process/logging.h"
 
+#include "proto/journald.h"
+
 #include <signal.h>
 #include <stdio.h>
 #include <syslog.h>
@@ -40,10 +42,11 @@ static void catch_fatal_signals(void)
 
 void logging_init(bool to_stderr, int level, const char *dir)
 {
-	int target = to_stderr ? QB_LOG_STDERR : QB_LOG_SYSLOG;
+	int target;
 
 	snprintf(dump_path, sizeof(dump_path), "%s/clusterd.blackbox", dir);
 	qb_log_init("clusterd", LOG_DAEMON, level);
+	target = to_stderr ? QB_LOG_STDERR : journald_target("clusterd", QB_LOG_SYSLOG);
 	qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
 	qb_log_filter_ctl(target, QB_LOG_FILTER_CLEAR_ALL, QB_LOG_FILTER_FILE, "*", LOG_TRACE);
 	qb_log_filter_ctl(target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*", (uint8_t)level);

@@ -2,9 +2,10 @@
 /*
  * logging.h - the daemon's log and its blackbox.
  *
- * libqb does both: lines go to stderr or to syslog, and everything, debug included, into a ring in
- * memory (the blackbox), which is written to DIR/clusterd.blackbox when an assertion of ours fails,
- * when a fatal signal arrives, and on SIGUSR1. Read it with qb-blackbox(8).
+ * libqb does both: lines go to stderr, the systemd journal or syslog, and everything, debug
+ * included, into a ring in memory (the blackbox), which is written to DIR/clusterd.blackbox when an
+ * assertion of ours fails, when a fatal signal arrives, and on SIGUSR1. Read it with
+ * qb-blackbox(8).
  *
  * One line for each change of state: object, old, new, cause. No line ever holds a fence secret.
  */

@@ -54,6 +54,9 @@ void view_devices_of(const struct view *v, const struct node *n, struct view_bud
 /* Hands a malloc'ed list of strings over to a message. */
 void view_take_strings(char **strings, size_t n, char ***ret_list, size_t *ret_count);
 
+/* view_alert.c: adds a line for each alert program that fails or is missing on a host. */
+void view_alert_warnings(const struct view *v, char ***list, size_t *count);
+
 /* ---- view_fence.c */
 /* One word: could the node be fenced now? */
 const char *view_fencing_word(const struct view *v, const struct node *n);

@@ -79,6 +79,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 	if (list)
 		add_string(&s->warnings, &s->n_warnings, list);
 	add_upgrade(v, s);
+	view_alert_warnings(v, &s->warnings, &s->n_warnings);
 	if (!cluster_migration_tls(v->c))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));

@@ -212,7 +212,7 @@ static bool is_member_of(const Hv__View *view, hv_node_id id)
  * Every member is newly started: the whole site was off, and some hosts boot more slowly than
  * others. They are given time before they are fenced for not being here.
  */
-static bool is_cold_start(struct cluster *c, const Hv__View *view)
+bool is_cold_start(struct cluster *c, const Hv__View *view)
 {
 	for (size_t i = 0; i < view->n_members; i++) {
 		const struct node *n = node_get(c, view->members[i]->node);

@@ -4,6 +4,7 @@
 #include "resource/controller/guest_health.h"
 #include "resource/controller/moves.h"
 #include "resource/controller/node_shutdown.h"
+#include "resource/controller/outage.h"
 #include "resource/controller/overlay.h"
 #include "resource/state/failover.h"
 #include "resource/state/guest_facts.h"
@@ -73,6 +74,7 @@ void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 	vm->given_up = false;
 	if (to == VM_RUNNING)
 		overlay_settled(vm);
+	outage_update(c, vm);
 	/* Whoever waits for room may have it from this one, now that it can be moved. */
 	if (to == VM_RUNNING && c->tuning.preemption && c->blocked.count)
 		c->freed = true;

@@ -37,9 +37,9 @@ void action_op(struct action_list *l, enum action_kind kind, const struct operat
 	*action_add(l) = (struct action){.kind = kind, .op = op->id, .node = op->node};
 }
 
-void action_journal(struct action_list *l, uint64_t line)
+void action_journal(struct action_list *l, uint64_t line, hv_node_id node)
 {
-	*action_add(l) = (struct action){.kind = ACTION_JOURNAL, .op = line};
+	*action_add(l) = (struct action){.kind = ACTION_JOURNAL, .op = line, .node = node};
 }
 
 void action_reply(struct action_list *l, const Hv__Event *ev, enum hv_rc rc, char *text, char *hint,

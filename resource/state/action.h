@@ -31,7 +31,8 @@ void action_list_done(struct action_list *l);
 
 /* ---- for the brain alone */
 void action_op(struct action_list *l, enum action_kind kind, const struct operation *op);
-void action_journal(struct action_list *l, uint64_t line);
+/* `node`: the host that the line concerns, 0 for none. */
+void action_journal(struct action_list *l, uint64_t line, hv_node_id node);
 /* Takes over text and hint. */
 void action_reply(struct action_list *l, const Hv__Event *ev, enum hv_rc rc, char *text, char *hint,
 		  hv_op_id op);

@@ -64,6 +64,7 @@ struct cluster *cluster_new(void)
 	set_init(&c->ops, op_cmp);
 	set_init(&c->stale, op_cmp);
 	set_init(&c->due, due_cmp);
+	set_init(&c->alert_queue, alert_cmp);
 	set_init(&c->ended[0], ended_cmp);
 	set_init(&c->ended[1], ended_cmp);
 	c->journal = hv_xcalloc(HV_MAX_JOURNAL, sizeof(*c->journal));
@@ -110,6 +111,12 @@ void cluster_free(struct cluster *c)
 		rule_free(c->rules[i]);
 	for (size_t i = 0; i < c->n_groups; i++)
 		vm_group_free(c->groups[i]);
+	for (size_t i = 0; i < DOWNTIME_PAGES; i++)
+		content_unref(c->downtime_pages[i]);
+	for (size_t i = 0; i < c->alert_queue.count; i++)
+		alert_free(c->alert_queue.items[i]);
+	set_done(&c->alert_queue);
+	record_clear(&record_alerts, &c->alerts);
 	record_clear(&record_host_list, &c->list);
 	free(c->groups);
 	sets_done(c);

@@ -16,6 +16,7 @@
 #include "proto/image.h"
 #include "proto/log.pb-c.h"
 #include "proto/rc.h"
+#include "resource/state/downtime.h"
 #include "resource/state/guest.h"
 #include "resource/state/host_list.h"
 #include "resource/state/op_kind.h"
@@ -179,6 +180,10 @@ struct node {
 	hv_op_id unfence_op;	/* a device of it is being told `on` */
 	uint64_t unfence_us;	/* when that is tried again, 0 at once */
 	uint32_t unfence_tries;
+	uint64_t
+	    unobserved_ms; /* the cluster was down, and the node's VMs are not accounted for yet */
+	char **alert_programs; /* installed there (alert.h) */
+	size_t n_alert_programs;
 	struct reason reason;
 	/* in corosync's node list (host_list.h) */
 	bool listed;	       /* the cluster wants it there */
@@ -302,6 +307,7 @@ struct vm {
 	size_t n_sought;
 	uint64_t sought_index, sought_us; /* when it was added */
 	enum sought_wish sought_wish;
+	struct vm_downtime downtime;
 	struct reason reason;
 	/* derived, rebuilt on decode, never encoded: */
 	hv_op_id request;   /* the VM_REQUEST in progress, 0 none */

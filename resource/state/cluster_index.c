@@ -222,6 +222,7 @@ bool vm_index(struct cluster *c, struct vm *vm)
 void vm_delete(struct cluster *c, struct vm *vm)
 {
 	rules_forget_vm(c, vm);
+	downtime_forget_vm(c, vm);
 	vm_count_node(c, vm, false);
 	set_remove(&c->timers, vm);
 	set_remove(&c->blocked, vm);

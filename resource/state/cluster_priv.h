@@ -13,6 +13,7 @@
 #define HV_RESOURCE_STATE_CLUSTER_PRIV_H
 
 #include "resource/state/action.h"
+#include "resource/state/alert.h"
 #include "resource/state/cluster.h"
 
 #include <string.h>
@@ -60,6 +61,10 @@ struct cluster {
 	uint64_t journal_first, journal_next;
 	struct failover *failovers[HV_MAX_FAILOVERS]; /* ascending id */
 	size_t n_failovers;
+	struct downtime downtime;
+	struct content *downtime_pages[DOWNTIME_PAGES]; /* NULL: empty */
+	struct alerts alerts;
+	struct set alert_queue;			 /* by id */
 	struct option settings[HV_MAX_SETTINGS]; /* those that were set, ascending key */
 	size_t n_settings;
 	struct rule *rules[HV_MAX_RULES]; /* ascending name */

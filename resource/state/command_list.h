@@ -44,6 +44,7 @@
 	X(FENCE_TEST,     fence_test,     FenceTest,     any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \
 	X(FENCE_CONFIRM,  fence_confirm,  FenceConfirm,  any_valid,          prepare_fence_confirm, GATE_NONE,           false, true) \
 	X(OP_CANCEL,      op_cancel,      OpCancel,      any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
+	X(ALERT_TEST,     alert_test,     AlertTest,     any_valid,          prepare_nothing,       GATE_ALERTS,         false, false) \
 	X(SETTING_SET,    setting_set,    SettingSet,    setting_set_valid,  prepare_nothing,       GATE_NONE,           false, false) \
 	X(ARM,            arm,            Arm,           any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
 	X(UPGRADE_FINISH, upgrade_finish, UpgradeFinish, any_valid,          prepare_nothing,       GATE_UPGRADE_FINISH, false, false) \

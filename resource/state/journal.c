@@ -29,6 +29,44 @@ void journal_keep(struct cluster *c, const struct journal_line *line)
 	c->journal_next++;
 }
 
+struct journal_subject journal_subject(const char *object)
+{
+	static const struct {
+		const char *prefix, *kind;
+		bool vm, node; /* what the last word names */
+	} kinds[] = {
+	    {"vm ", "vm", true, false},
+	    {"node list ", "node-list", false, true},
+	    {"node ", "node", false, true},
+	    {"fence ", "fence-device", false, true},
+	    {"watchdog ", "watchdog", false, true},
+	    {"rule ", "rule", false, false},
+	    {"setting ", "setting", false, false},
+	    {"test", "test", false, false},
+	};
+	const char *space = strrchr(object, ' '), *name = space ? space + 1 : "";
+
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+		if (strncmp(object, kinds[i].prefix, strlen(kinds[i].prefix)) == 0)
+			return (struct journal_subject){kinds[i].kind, kinds[i].vm ? name : "",
+							kinds[i].node ? name : ""};
+	return (struct journal_subject){"cluster", "", ""};
+}
+
+hv_node_id journal_vm_node(const struct vm *vm)
+{
+	return vm->node ? vm->node : vm->downtime.node;
+}
+
+static hv_node_id node_concerned(struct cluster *c, const char *object)
+{
+	struct journal_subject subject = journal_subject(object);
+	const struct vm *vm = *subject.vm ? vm_find_name(c, subject.vm) : NULL;
+	const struct node *n = *subject.node ? node_find_name(c, subject.node) : NULL;
+
+	return vm ? journal_vm_node(vm) : n ? n->id : 0;
+}
+
 void journal(struct cluster *c, enum severity sev, const char *what, const char *name,
 	     const char *from, const char *to, const char *cause)
 {
@@ -42,9 +80,11 @@ void journal(struct cluster *c, enum severity sev, const char *what, const char 
 				 .to = (char *)to,
 				 .cause = (char *)(cause ? cause : ""),
 				 .severity = sev};
+	hv_node_id node = node_concerned(c, object);
 
 	journal_keep(c, &l);
-	action_journal(c->out, l.id);
+	action_journal(c->out, l.id, node);
+	alert_from_journal(c, &l, node);
 }
 
 void journal_why(struct cluster *c, enum severity sev, const char *what, const char *name,

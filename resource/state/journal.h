@@ -16,4 +16,13 @@ void journal_why(struct cluster *c, enum severity sev, const char *what, const c
 /* As it is, in the place of the oldest one; its texts are copied. */
 void journal_keep(struct cluster *c, const struct journal_line *line);
 
+/* What a line is about. The names point into its object, or are "". */
+struct journal_subject {
+	const char *kind; /* for filters in alert programs and journalctl: never renamed */
+	const char *vm, *node;
+};
+struct journal_subject journal_subject(const char *object);
+/* The host that an event of this VM concerns: the owner, else where the VM ran last. */
+hv_node_id journal_vm_node(const struct vm *vm);
+
 #endif

@@ -231,6 +231,8 @@ static const struct field node_fields[] = {
 	NUMBER(346, never_online),
 	NUMBER(347, in_ring),
 	NUMBER(348, said_goodbye),
+	NUMBER(440, unobserved_ms),
+	TEXTS(441, alert_programs, HV_MAX_ALERT_PROGRAMS),
 	NUMBER(460, link_checked),
 	TEXT(461, replaces),
 };
@@ -339,6 +341,7 @@ static const struct field vm_fields[] = {
 	UPTO(233, sought_wish, SOUGHT_STOPPED),
 	UPTO(330, pages, PAGES_HUGE),
 	NUMBER(400, restored),
+	RECORD(440, downtime, vm_downtime),
 };
 static bool vm_valid(const void *item)
 {
@@ -452,6 +455,92 @@ static const struct field failover_fields[] = {
 TABLE(failover, "a fail-over is damaged");
 #undef OF
 
+#define OF struct outage
+static const struct field outage_fields[] = {
+	NUMBER(1, began_wall_ms),
+	NUMBER(2, planned),
+	RECORD(3, reason, reason),
+	TEXT(4, node),
+	NUMBER(5, unobserved_ms),
+	WORD(6, phase, outage_phase_name),
+	NUMBER(7, phase_began_ms),
+#define X(phase, text) NUMBER(100 + OUTAGE_##phase, phase_ms[OUTAGE_##phase]),
+	OUTAGE_PHASE_LIST(X)
+#undef X
+};
+TABLE(outage, "an outage is damaged");
+#undef OF
+
+#define OF struct vm_downtime
+static const struct field vm_downtime_fields[] = {
+	NUMBER(1, number),
+	NUMBER(2, since_wall_ms),
+	NUMBER(3, finished),
+	NUMBER(4, node),
+	OWNED(5, ongoing, outage, 1),
+};
+TABLE(vm_downtime, "a VM's downtime is damaged");
+#undef OF
+
+#define OF struct downtime
+static const struct field downtime_fields[] = {
+	NUMBER(1, last_number),
+	NUMBER(2, wall_ms),
+	NUMBER(3, standstill_ms),
+};
+TABLE(downtime, "the downtime ledger is damaged");
+#undef OF
+
+#define OF struct downtime_page
+static const struct field downtime_page_fields[] = {
+	UPTO(1, place, DOWNTIME_PAGES - 1),
+	SIZED(2, outages, CONTENT, ),
+};
+TABLE(downtime_page, "a page of the downtime ledger is damaged");
+#undef OF
+
+#define OF struct alert
+static const struct field alert_fields[] = {
+	NUMBER(1, id),
+	NUMBER(2, index),
+	NUMBER(3, wall_ms),
+	WORD(4, severity, severity_name),
+	NAME(5, node),
+	NAME(6, object),
+	NAME(7, from),
+	NAME(8, to),
+	NAME(9, cause),
+};
+TABLE(alert, "an alert is damaged");
+#undef OF
+
+#define OF struct alert_program
+static const struct field alert_program_fields[] = {
+	NAME(1, name),
+	NUMBER(2, sender),
+	NUMBER(3, done_id),
+	NUMBER(4, tries),
+	NUMBER(5, retry_us),
+	NUMBER(6, delivered),
+	NUMBER(7, errors),
+	NUMBER(8, dropped),
+	SENTENCE(9, problem),
+};
+static bool alert_program_valid(const void *item)
+{
+	return hv_name_valid(((const struct alert_program *)item)->name);
+}
+TABLE(alert_program, "an alert program is damaged", .valid = alert_program_valid);
+#undef OF
+
+#define OF struct alerts
+static const struct field alerts_fields[] = {
+	NUMBER(1, last_id),
+	HERE(2, programs, alert_program),
+};
+TABLE(alerts, "the list of alert programs is damaged");
+#undef OF
+
 #define OF struct join_token
 static const struct field join_token_fields[] = {
 	NAME(1, id),
@@ -488,7 +577,7 @@ static const struct field host_list_fields[] = {
 TABLE(host_list, "the node list is damaged");
 #undef OF
 
-/* The cluster's own; its lists are in snapshot.c. Numbers 1, 6, 10 to 17 are used there. */
+/* The cluster's own; its lists are in snapshot.c. Numbers 1, 6, 10 to 17, 440, 441 are used there. */
 #define OF struct cluster
 static const struct field cluster_fields[] = {
 	NUMBER(2, index),
@@ -504,6 +593,8 @@ static const struct field cluster_fields[] = {
 	NUMBER(72, duel),
 	NUMBER(180, restless_us),
 	NUMBER(190, trial_us),
+	RECORD(200, downtime, downtime),
+	RECORD(201, alerts, alerts),
 	SIZED(330, list, RECORD, .record = &record_host_list, .flags = FIELD_OPTIONAL),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");

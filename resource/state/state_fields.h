@@ -18,6 +18,13 @@
 	X(journal_line)                                                                            \
 	X(failover)                                                                                \
 	X(failover_vm)                                                                             \
+	X(outage)                                                                                  \
+	X(vm_downtime)                                                                             \
+	X(downtime)                                                                                \
+	X(downtime_page)                                                                           \
+	X(alert)                                                                                   \
+	X(alert_program)                                                                           \
+	X(alerts)                                                                                  \
 	X(rule)                                                                                    \
 	X(rule_node)                                                                               \
 	X(reason)                                                                                  \

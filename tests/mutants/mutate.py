@@ -30,6 +30,7 @@ HUNTS: dict[str, list[str]] = {
     "vms": [],                      # hosts with VMs, hypervisors and administrators
     "pair": ["--nodes", "2"],       # the same with two hosts
     "stacks": ["--stacks"],         # the same with VMs that rules tie to each other
+    "alerts": ["--alerts"],         # the same with alert programs
     "lists": ["--node-list", "--nodes", "3"],       # hosts that join and leave
     "duel": ["--duel"],             # two hosts that lose each other
     "witness": ["--witness"],       # two hosts and a quorum device whose vote moves

@@ -79,6 +79,7 @@ enum sim_stream {
 	STREAM_UPGRADE,	   /* which release a process is of */
 	STREAM_DEVICES,	   /* disks that change while their VM runs */
 	STREAM_LISTS,	   /* who joins and leaves */
+	STREAM_ALERTS,	   /* calls of alert programs */
 	STREAM_COUNT
 };
 struct prng *sim_stream(struct sim *s, enum sim_stream which);
@@ -505,6 +506,7 @@ struct sim_options {
 	const struct mind_ops *mind;
 	bool storm, calm; /* each seed, not only some */
 	bool stacks;	  /* VMs that rules tie to each other in each seed (vms_stack.c) */
+	bool alerts;	  /* every host has alert programs (vms_alerts.c) */
 	bool lossy;	  /* nothing but lost messages and pauses below the token time */
 	bool duel;	  /* two hosts whose network is parted again and again, and nothing else */
 	bool witness;	  /* a quorum device whose vote moves; without a storm nothing else */

@@ -29,6 +29,8 @@
  *   vms_wishes.c   those about VMs: attributes, locks, rules; and what they promise
  *   vms_brakes.c   delays, brakes, unfencing, self-tests, duels: what is promised
  *   vms_garbage.c  entries that make no sense
+ *   vms_alerts.c   alert programs and their receivers
+ *   vms_downtime.c the downtime ledger
  *   vms_list.c     hosts that join and leave, and their corosync.conf
  *   vms_check.c    what must be true after every step, and when all is healed
  *
@@ -38,6 +40,7 @@
 #ifndef HV_TESTS_SIM_VMS_H
 #define HV_TESTS_SIM_VMS_H
 
+#include "clusterd/alert_sender.h"
 #include "clusterd/cluster_time.h"
 #include "clusterd/intake.h"
 #include "clusterd/proposer.h"
@@ -135,7 +138,17 @@ struct vain_watch {
 	unsigned times;
 };
 
+/* The latest delivery of an alert to one receiver. */
+#define SIM_ALERT_PROGRAMS 2
+#define SIM_ALERTS 2048
+struct alert_receipt {
+	uint64_t id, index, epoch;
+	hv_node_id sender;
+};
+
 struct vms_world {
+	struct alert_receipt receipts[SIM_ALERT_PROGRAMS][SIM_ALERTS]; /* by id, a ring */
+	uint64_t alert_runs;
 	unsigned endings; /* permille of the chance steps */
 	struct ending ending[VMS];
 	uint32_t crashes[SIM_HOSTS][VMS]; /* there, since it last ran elsewhere */
@@ -262,6 +275,8 @@ struct mind {
 	struct proposer *proposer;
 	struct intake *intake;
 	struct ticker ticker;
+	struct alert_sender alerts;
+	uint64_t alert_run; /* tells the calls of this process from those of earlier ones */
 	struct nodelist list;
 	struct job *jobs;
 	size_t n_jobs, cap_jobs;
@@ -300,6 +315,14 @@ void mind_wake(struct mind *m);
 void mind_list(struct mind *m); /* corosync has read another node list */
 uint64_t mind_propose(struct mind *m, const Hv__Event *ev, enum rl_entry_type type,
 		      hv_node_id fenced);
+
+/* ---- vms_alerts.c */
+void mind_alerts_start(struct mind *m);
+void mind_alerts_look(struct mind *m); /* when all is settled */
+const char *alerts_wrong(struct sim *s, const struct cluster *c, char *buf, size_t size);
+
+/* ---- vms_downtime.c */
+void vms_downtime_check(struct sim *s, const struct cluster *c);
 
 /* ---- vms_guard.c */
 void mind_guard_start(struct mind *m);

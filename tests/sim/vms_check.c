@@ -549,6 +549,8 @@ const char *vms_check_unsettled(struct sim *s, char *buf, size_t size)
 			return buf;
 		}
 	}
+	if (alerts_wrong(s, c, buf, size))
+		return buf;
 	/* One that was moved too often goes on an hour after: no seed with VMs lasts as long. */
 	if (due && due != c->trial_us &&
 	    (due != c->restless_us || due < cluster_now_us(c) + RESTLESS_US)) {
@@ -566,6 +568,7 @@ void vms_check_settled(struct sim *s)
 	uint64_t calls = w->asked_calls, index = cluster_index(state_of_all(s));
 	char buf[256];
 
+	vms_downtime_check(s, state_of_all(s));
 	sim_run_until(s, s->now_us + SETTLED_US);
 	if (s->failed)
 		return;

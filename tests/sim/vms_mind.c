@@ -123,6 +123,7 @@ static struct mind *vms_new(struct sim *s, struct host *h)
 	intake_set_self(m->intake, h->id, h->proc.incarnation);
 	mind_guard_start(m);
 	mind_watch_start(m);
+	mind_alerts_start(m);
 	mind_list(m);
 	return m;
 }
@@ -263,6 +264,7 @@ static bool vms_settled(struct mind *m)
 			m->due_us =
 			    ticker_reconcile(&m->ticker, m->c, &m->list, rl_status(m->h->proc.log),
 					     mind_cluster_us(m), &ops, m);
+		mind_alerts_look(m);
 	}
 	mind_guard_look(m);
 	mind_watch_look(m);

@@ -228,6 +228,16 @@ void fence_confirm_seen(struct world *w, const char *name, uint64_t incarnation,
 		_m.node = (char *)name; _m.incarnation = incarnation; _m.member = member);
 }
 
+void alert_test(struct world *w)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__AlertTest test = HV__ALERT_TEST__INIT;
+
+	cmd.body_case = HV__COMMAND__BODY_ALERT_TEST;
+	cmd.alert_test = &test;
+	command(w, &cmd);
+}
+
 void op_cancel_cmd(struct world *w, hv_op_id id)
 {
 	COMMAND(w, op_cancel, OP_CANCEL, Hv__OpCancel _m = HV__OP_CANCEL__INIT; _m.op = id);

@@ -83,7 +83,7 @@ void step(struct world *w, Hv__Event *ev, hv_node_id proposer)
 
 	replica_prepare(w);
 	ev->at_us = w->now_us;
-	ev->wall_ms = 1700000000000 + w->now_us / 1000;
+	ev->wall_ms = 1700000000000 + w->now_us / 1000 + w->wall_offset_ms;
 	ev->proposer = proposer;
 	ev->incarnation = w->incarnation[proposer];
 	ev->seq = ev->body_case == HV__EVENT__BODY_VIEW ? 0 : ++w->seq[proposer];

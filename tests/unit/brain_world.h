@@ -14,6 +14,7 @@
 struct world {
 	struct cluster *c;
 	uint64_t index, now_us;
+	uint64_t wall_offset_ms; /* the wall clock is ahead of cluster time */
 	uint64_t seq[HV_MAX_NODES + 1], incarnation[HV_MAX_NODES + 1];
 	unsigned boots[HV_MAX_NODES + 1]; /* a host that comes back from power off has the next */
 	uint32_t level[HV_MAX_NODES + 1]; /* that it speaks; 0: this release's */
@@ -116,6 +117,7 @@ void fence_confirm(struct world *w, const char *node);
 void fenced_and_back(struct world *w, hv_node_id id, const char *others, const char *all);
 void fence_confirm_seen(struct world *w, const char *node, uint64_t incarnation, bool member);
 void op_cancel_cmd(struct world *w, hv_op_id op);
+void alert_test(struct world *w);
 void set(struct world *w, const char *key, const char *value);
 /* VMs: "web1 web2". Nodes with priorities: "host1=2 host2", a missing one is 0. */
 void rule_add(struct world *w, const char *name, Hv__RuleKind kind, const char *vms,

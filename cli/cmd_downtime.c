@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `vm history` and `report availability`. */
+#include "cli/cli.h"
+#include "cli/format.h"
+#include "proto/clock.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+
+#define PERIOD_HINT "hvcluster report availability --since 2026-11 --until 2026-12"
+
+/* Local time, always with the year: reports are filed. */
+static const char *format_date(char buf[FORMAT_LEN], uint64_t ms)
+{
+	time_t seconds = (time_t)(ms / 1000);
+	struct tm tm;
+
+	return localtime_r(&seconds, &tm) && strftime(buf, FORMAT_LEN, "%F %T", &tm) ? buf : "?";
+}
+
+/* Failovers take seconds, so tenths matter. */
+static const char *format_span(char buf[FORMAT_LEN], uint64_t ms)
+{
+	if (ms < 1000 || ms >= 60000)
+		return ms ? format_duration(buf, ms) : "-";
+	snprintf(buf, FORMAT_LEN, "%" PRIu64 ".%" PRIu64 " s", ms / 1000, ms % 1000 / 100);
+	return buf;
+}
+
+/* ---- history */
+
+static char *phases_text(const Hv__OutageInfo *o)
+{
+	char *text = hv_xstrdup(""), span[FORMAT_LEN];
+
+	for (size_t i = 0; i < o->n_phases; i++) {
+		_cleanup_free_ char *before = text;
+
+		text = hv_xasprintf("%s%s%s %s", before, i ? ", " : "", o->phases[i]->name,
+				    format_span(span, o->phases[i]->duration_ms));
+	}
+	return text;
+}
+
+static void show_history(const struct out *out, const Hv__VmHistoryResponse *h)
+{
+	_cleanup_(table_done) struct table t = {0};
+	char buf[FORMAT_LEN];
+
+	if (!h->since_wall_ms) {
+		out_printf(out, PLAIN, "%s has no history: recording begins when the VM runs.\n",
+			   h->vm);
+		return;
+	}
+	out_printf(out, BOLD, "%s: %zu outage%s since %s\n", h->vm, h->n_outages,
+		   h->n_outages == 1 ? "" : "s", format_date(buf, h->since_wall_ms));
+	if (!h->n_outages)
+		return;
+	table_init(&t, 0, "BEGAN|>DURATION|>UNOBSERVED|KIND|NODE|PHASES|CAUSE");
+	for (size_t i = 0; i < h->n_outages; i++) {
+		const Hv__OutageInfo *o = h->outages[i];
+		_cleanup_free_ char *phases = phases_text(o);
+
+		table_cell(&t, PLAIN, "%s", format_date(buf, o->began_wall_ms));
+		table_cell(&t, PLAIN, "%s%s", format_span(buf, o->duration_ms),
+			   o->ongoing ? " so far" : "");
+		table_cell(&t, YELLOW, "%s",
+			   o->unobserved_ms ? format_span(buf, o->unobserved_ms) : "");
+		table_cell(&t, o->planned ? DIM : RED, "%s", o->planned ? "planned" : "unplanned");
+		table_cell(&t, PLAIN, "%s", o->node);
+		table_cell(&t, PLAIN, "%s", phases);
+		table_cell(&t, PLAIN, "%s", o->cause);
+	}
+	table_print(&t, out);
+	if (h->dropped)
+		out_printf(out, DIM, "Older outages that are no longer kept: %u\n", h->dropped);
+}
+
+enum hv_rc cmd_vm_history(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+
+	if (rc == HV_OK)
+		rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_VM_HISTORY, &response);
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json) {
+		json_show(cli, response, json_of(response_body(response)), false);
+		return HV_OK;
+	}
+	show_stale(cli, response);
+	show_history(&cli->out, response->vm_history);
+	return HV_OK;
+}
+
+/* ---- availability */
+
+/* The first moment of a year, month, day or minute, in local time. */
+static bool parse_date(const char *text, uint64_t *ret_ms)
+{
+	static const char *const forms[] = {"%Y",    "%Y-%m", "%F",   "%F %R",
+					    "%F %T", "%FT%R", "%FT%T"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+		struct tm tm = {.tm_mday = 1, .tm_isdst = -1};
+		const char *rest = strptime(text, forms[i], &tm);
+		int day = tm.tm_mday; /* mktime() turns 30 February into March */
+		time_t seconds = rest && !*rest ? mktime(&tm) : -1;
+
+		if (seconds >= 0 && tm.tm_mday == day) {
+			*ret_ms = (uint64_t)seconds * 1000;
+			return true;
+		}
+	}
+	return false;
+}
+
+static enum hv_rc read_date(struct cli *cli, const char *option, const char *text, uint64_t *ret_ms)
+{
+	if (!text || parse_date(text, ret_ms))
+		return HV_OK;
+	return cli_fail(
+	    cli, HV_BAD_INPUT, PERIOD_HINT,
+	    "%s: '%s' is not a date such as 2026, 2026-11, 2026-11-05 or 2026-11-05T14:30", option,
+	    text);
+}
+
+static enum hv_rc read_period(struct cli *cli, Hv__AvailabilityRequest *query)
+{
+	uint64_t now = wall_ms(), until = now;
+	enum hv_rc rc = read_date(cli, "--since", cli->options.since, &query->since_wall_ms);
+
+	if (rc == HV_OK)
+		rc = read_date(cli, "--until", cli->options.until_date, &until);
+	if (rc != HV_OK)
+		return rc;
+	query->until_wall_ms = until < now ? until : now;
+	if (query->since_wall_ms < query->until_wall_ms)
+		return HV_OK;
+	return cli_fail(cli, HV_BAD_INPUT, PERIOD_HINT, "the period is empty: --since %s",
+			until < now ? "is not before --until" : "is in the future");
+}
+
+static void percent_cell(struct table *t, enum colour colour, uint64_t ppm)
+{
+	if (ppm == FORMAT_NEVER)
+		table_cell(t, DIM, "-");
+	else
+		table_cell(t, colour, "%" PRIu64 ".%04" PRIu64 " %%", ppm / 10000, ppm % 10000);
+}
+
+static void outages_cell(struct table *t, enum colour colour, uint32_t count, uint64_t ms)
+{
+	char span[FORMAT_LEN];
+
+	if (count)
+		table_cell(t, colour, "%s (%u)", format_span(span, ms), count);
+	else
+		table_cell(t, DIM, "-");
+}
+
+static void show_availability(const struct out *out, const Hv__AvailabilityResponse *report)
+{
+	_cleanup_(table_done) struct table t = {0};
+	char buf[FORMAT_LEN], until[FORMAT_LEN];
+
+	if (!report->n_vms) {
+		out_printf(out, PLAIN, "The cluster has no VM.\n");
+		return;
+	}
+	out_printf(out, BOLD, "Availability from %s until %s\n",
+		   report->since_wall_ms ? format_date(buf, report->since_wall_ms)
+					 : "the first record",
+		   format_date(until, report->until_wall_ms));
+	table_init(
+	    &t, 0,
+	    "VM|>AVAILABILITY|>UNPLANNED|>LONGEST|>PLANNED|>UNOBSERVED|>UPTIME|>RECORDED|REMARK");
+	for (size_t i = 0; i < report->n_vms; i++) {
+		const Hv__VmAvailability *a = report->vms[i];
+
+		table_cell(&t, PLAIN, "%s", a->name);
+		percent_cell(&t, BOLD, a->availability_ppm);
+		outages_cell(&t, RED, a->unplanned_outages, a->unplanned_ms);
+		table_cell(&t, PLAIN, "%s", format_span(buf, a->longest_unplanned_ms));
+		outages_cell(&t, PLAIN, a->planned_outages, a->planned_ms);
+		table_cell(&t, YELLOW, "%s",
+			   a->unobserved_ms ? format_span(buf, a->unobserved_ms) : "");
+		percent_cell(&t, PLAIN, a->uptime_ppm);
+		table_cell(&t, PLAIN, "%s", format_span(buf, a->recorded_ms));
+		table_cell(&t, YELLOW, "%s",
+			   a->truncated ? "older outages are no longer kept" : "");
+	}
+	table_print(&t, out);
+	out_printf(out, DIM,
+		   "AVAILABILITY leaves planned outages out; UPTIME counts them as downtime.\n");
+}
+
+enum hv_rc cmd_report_availability(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__AvailabilityRequest query = HV__AVAILABILITY_REQUEST__INIT;
+	enum hv_rc rc = read_period(cli, &query);
+
+	if (rc == HV_OK && cli->n_args) {
+		rc = cli_check_name(cli, "VM", cli->args[0]);
+		query.vm = (char *)cli->args[0];
+	}
+	if (rc == HV_OK)
+		rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_AVAILABILITY, &query.base,
+				  &response);
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json) {
+		json_show(cli, response, json_of(response_body(response)), false);
+		return HV_OK;
+	}
+	show_stale(cli, response);
+	show_availability(&cli->out, response->availability);
+	return HV_OK;
+}

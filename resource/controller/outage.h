@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * outage.h - decides when an outage of a VM begins and ends, and whether it is planned.
+ *
+ * PURE. Fills the downtime ledger (resource/state/downtime.h); no decision about a VM depends on
+ * it. doc/monitoring.md has the rules.
+ */
+#ifndef HV_RESOURCE_CONTROLLER_OUTAGE_H
+#define HV_RESOURCE_CONTROLLER_OUTAGE_H
+
+#include "resource/state/cluster_priv.h"
+
+/* Call before the cluster's clock takes the event's time. */
+void outage_advance_clock(struct cluster *c, const Hv__Event *ev);
+/* Call at each change of state: the next one in the same step overwrites the VM's reason. */
+void outage_update(struct cluster *c, struct vm *vm);
+/* Call at the end of a step. */
+void outage_settle(struct cluster *c, const Hv__Event *ev);
+
+#endif

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/state/alert.h"
+
+#include "resource/state/journal.h"
+#include "resource/state/state_fields.h"
+
+#define REPEAT_ALERTS 64 /* the latest alerts, among which a repetition is recognized */
+#define REPEAT_MS 3600000
+
+const struct alerts *cluster_alerts(const struct cluster *c)
+{
+	return &c->alerts;
+}
+
+const struct alert *cluster_alert(const struct cluster *c, uint64_t id)
+{
+	return set_find(&c->alert_queue, &(struct alert){.id = id});
+}
+
+const struct alert_program *cluster_alert_program(const struct cluster *c, const char *name)
+{
+	for (size_t i = 0; i < c->alerts.n_programs; i++)
+		if (strcmp(c->alerts.programs[i].name, name) == 0)
+			return &c->alerts.programs[i];
+	return NULL;
+}
+
+bool node_has_alert_program(const struct node *n, const char *name)
+{
+	for (size_t i = 0; i < n->n_alert_programs; i++)
+		if (strcmp(n->alert_programs[i], name) == 0)
+			return true;
+	return false;
+}
+
+int alert_cmp(const void *a, const void *b)
+{
+	const struct alert *x = a, *y = b;
+
+	return x->id < y->id ? -1 : x->id > y->id;
+}
+
+void alert_free(struct alert *a)
+{
+	record_clear(&record_alert, a);
+	free(a);
+}
+
+/* ---- the queue */
+
+void alert_advance(struct alert_program *p)
+{
+	p->done_id++;
+	p->tries = 0;
+	p->retry_us = 0;
+}
+
+static void drop_oldest(struct cluster *c)
+{
+	struct alert *a = c->alert_queue.items[0];
+
+	for (size_t i = 0; i < c->alerts.n_programs; i++) {
+		struct alert_program *p = &c->alerts.programs[i];
+
+		if (p->done_id < a->id) {
+			alert_advance(p);
+			p->dropped++;
+		}
+	}
+	set_remove(&c->alert_queue, a);
+	alert_free(a);
+}
+
+void alert_trim(struct cluster *c)
+{
+	uint64_t keep = c->alerts.n_programs ? REPEAT_ALERTS : 0;
+
+	for (size_t i = 0; i < c->alerts.n_programs; i++)
+		if (c->alerts.last_id - c->alerts.programs[i].done_id > keep)
+			keep = c->alerts.last_id - c->alerts.programs[i].done_id;
+	while (c->alert_queue.count > keep)
+		drop_oldest(c);
+}
+
+void alert_raise(struct cluster *c, const struct journal_line *line, hv_node_id node)
+{
+	struct alert *a = hv_xcalloc(1, sizeof(*a));
+
+	hv_assert(c->alerts.n_programs);
+	if (c->alert_queue.count == HV_MAX_ALERTS)
+		drop_oldest(c);
+	*a = (struct alert){.id = ++c->alerts.last_id,
+			    .index = c->index,
+			    .wall_ms = c->downtime.wall_ms,
+			    .severity = line->severity,
+			    .node = hv_xstrdup(node ? node_name(c, node) : ""),
+			    .object = hv_xstrndup(line->object, HV_TEXT_MAX),
+			    .from = hv_xstrndup(line->from, HV_TEXT_MAX),
+			    .to = hv_xstrndup(line->to, HV_TEXT_MAX),
+			    .cause = hv_xstrndup(line->cause, HV_TEXT_MAX)};
+	set_add(&c->alert_queue, a);
+}
+
+void alert_vm(struct cluster *c, const struct vm *vm, enum severity severity, const char *from,
+	      const char *to, const char *cause)
+{
+	_cleanup_free_ char *object = hv_xasprintf("vm %s", vm->name);
+	const struct journal_line line = {.severity = severity,
+					  .object = object,
+					  .from = (char *)from,
+					  .to = (char *)to,
+					  .cause = (char *)cause};
+
+	alert_raise(c, &line, journal_vm_node(vm));
+}
+
+/* ---- which lines of the journal raise an alert */
+
+enum policy { NEVER, ALWAYS, HOURLY };
+
+/* Exceptions to the rule that warnings and errors do. */
+static const struct {
+	const char *kind, *to;
+	enum policy policy;
+} exceptions[] = {
+    /* steps of a recovery; "down" and "lost" have announced it */
+    {"vm", "recovering", NEVER},
+    {"vm", "checking", NEVER},
+    {"node", "fencing", NEVER},
+    /* a malformed log entry must not change the state */
+    {"cluster", "skipped", NEVER},
+    /* retried without end */
+    {"vm", "failed", HOURLY},
+    {"vm", "blocked", HOURLY},
+    {"node", "lost", HOURLY},
+    {"node", "not unfenced", HOURLY},
+    /* the end of a problem */
+    {"vm", "heartbeat ok", ALWAYS},
+    {"node", "offline", ALWAYS},
+    {"node", "online", ALWAYS},
+    {"node", "in service", ALWAYS},
+    {"node", "hypervisor up", ALWAYS},
+    {"node", "storage good", ALWAYS},
+};
+
+static enum policy policy_of(const struct journal_line *line)
+{
+	const char *kind = journal_subject(line->object).kind;
+
+	for (size_t i = 0; i < ARRAY_SIZE(exceptions); i++)
+		if (strcmp(exceptions[i].to, line->to) == 0 &&
+		    strcmp(exceptions[i].kind, kind) == 0)
+			return exceptions[i].policy;
+	return line->severity >= SEV_WARNING ? ALWAYS : NEVER;
+}
+
+/* Does the object's latest alert say the same? */
+static bool is_repetition(const struct cluster *c, const struct journal_line *line)
+{
+	for (size_t i = 1; i <= c->alert_queue.count && i <= REPEAT_ALERTS; i++) {
+		const struct alert *a = c->alert_queue.items[c->alert_queue.count - i];
+
+		if (strcmp(a->object, line->object) == 0)
+			return strcmp(a->from, line->from) == 0 && strcmp(a->to, line->to) == 0 &&
+			       c->downtime.wall_ms < a->wall_ms + REPEAT_MS;
+	}
+	return false;
+}
+
+void alert_from_journal(struct cluster *c, const struct journal_line *line, hv_node_id node)
+{
+	enum policy policy = c->alerts.n_programs ? policy_of(line) : NEVER;
+
+	if (policy == ALWAYS || (policy == HOURLY && !is_repetition(c, line)))
+		alert_raise(c, line, node);
+}
