@@ -421,18 +421,47 @@ static void put_own(struct writer *w, const struct ring_conf *r, enum section s)
 		say(w, "    two_node: 1\n");
 }
 
+/* Where the `interface` section that is being written began (0: none), and its link. */
+struct interface {
+	size_t begin;
+	int64_t link;
+};
+
+/* Call after each line, which began at `at`. corosync refuses options for a link without addresses. */
+static void drop_unused_interface(struct writer *w, const struct ring_conf *r, struct interface *in,
+				  size_t at)
+{
+	_cleanup_free_ char *line = hv_xstrndup(w->text + at, w->len - at - 1);
+	char *key, *value;
+	enum kind kind = cut(line, &key, &value);
+
+	if (kind == OPENS && strcmp(key, "interface") == 0)
+		*in = (struct interface){.begin = at};
+	if (kind == SETS && (strcmp(key, "linknumber") == 0 || strcmp(key, "ringnumber") == 0) &&
+	    !hv_parse_number(value, 0, RING_LINKS - 1, &in->link))
+		in->begin = 0;
+	if (kind != CLOSES || !in->begin)
+		return;
+	if (!r->nodes[0].address[in->link])
+		w->len = in->begin;
+	in->begin = 0;
+}
+
 static void put_base(struct writer *w, const struct ring_conf *r)
 {
 	_cleanup_free_ char *text = hv_xstrdup(r->base);
 	bool done[N_SECTIONS] = {false};
+	struct interface interface = {0};
 	char *rest = text, *line;
 	unsigned depth = 0;
 
 	while ((line = next_line(&rest))) {
 		char *key, *value;
+		size_t at = w->len;
 		enum kind kind;
 
 		say(w, "%s\n", line);
+		drop_unused_interface(w, r, &interface, at);
 		kind = cut(line, &key, &value);
 		depth -= kind == CLOSES && depth;
 		if (kind != OPENS || depth++)

@@ -35,7 +35,8 @@ struct ring_conf {
 	char *strings;	/* of a file that was read: what names and addresses point into */
 };
 
-/* The file's text; the caller frees. Nothing is checked. */
+/* The file's text; the caller frees. Nothing is checked. The `interface` section of a link without
+ * addresses is left out. */
 char *ring_conf_write(const struct ring_conf *r);
 /*
  * HV_BAD_INPUT: *ret_why (the caller frees) names the line and what to write there; *ret stays as it

@@ -65,6 +65,7 @@ def test_one_link(lab: Lab, cluster: Cluster) -> None:
 
 @pytest.mark.drill
 @pytest.mark.hosts(2)
+@pytest.mark.watchdog("1", None)
 def test_both_links_of_a_pair(lab: Lab, cluster: Cluster) -> None:
     """With options for link 0, which is missing for a while."""
     text = re.sub(r"ring0_addr: 10.77.0.(\d)", r"\g<0>\nring1_addr: 10.77.1.\1", node_list(lab, "host1"))

@@ -70,6 +70,17 @@ static void comes_back(const struct ring_conf *was)
 	ring_conf_done(&conf);
 }
 
+Test(corosync_conf, options_of_a_missing_link_are_left_out)
+{
+	struct ring_conf r = {.base = (char *)"totem {\ninterface {\nknet_link_priority: 5\n}\n"
+					      "interface {\nlinknumber: 1\n}\n}\n",
+			      .nodes = {{.id = 1, .address = {NULL, "10.0.1.1"}}},
+			      .n_nodes = 1};
+	_cleanup_free_ char *text = ring_conf_write(&r);
+
+	cr_assert(strstr(text, "totem {\ninterface {\nlinknumber: 1\n}\n}\nnodelist"), "%s", text);
+}
+
 Test(corosync_conf, what_is_written_is_read_as_it_was)
 {
 	struct ring_conf r = {
