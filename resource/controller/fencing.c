@@ -46,7 +46,7 @@ hv_node_id fencing_executor(const struct cluster *c, hv_node_id victim, uint32_t
 		size_t count = 0;
 
 		for (size_t i = 0; i < c->n_nodes; i++)
-			if (c->nodes[i]->state == order[pass])
+			if (c->nodes[i]->state == order[pass] && !list_is_dropping(c->nodes[i]))
 				ids[count++] = c->nodes[i]->id;
 		found = fence_plan_executor(ids, count, victim, attempt);
 	}

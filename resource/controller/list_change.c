@@ -219,10 +219,10 @@ static void undo(struct cluster *c, struct node *n, const char *why)
 	if (l->change == LIST_JOIN) {
 		unlist(c, n);
 		next_version(c);
-	} else if (l->phase == PHASE_PREPARING) {
+	} else if (l->phase == PHASE_PREPARING) { /* no file has changed yet */
 		drop_op(c, &n->list_op);
-		node_touch(c, n);
-		l->retry_us = 0;
+		over(c, n, why);
+		return;
 	} else if (l->phase == PHASE_ADDING_SPARE) {
 		list_address_drop_spare(c);
 		next_version(c);
@@ -313,6 +313,7 @@ static bool leave_step(struct cluster *c, struct node *n)
 	/* Without a vote it does no harm where it still runs. */
 	if (off || (l->phase == PHASE_STOPPING && is_late(c))) {
 		l->deadline_us = 0;
+		n->in_transit = true;
 		unlist(c, n);
 		next_version(c);
 		enter(c, PHASE_UNLISTING, off ? NULL : "its clusterd or corosync still runs");
@@ -342,7 +343,7 @@ static bool address_step(struct cluster *c, struct node *n)
 		undo(c, n, why);
 		return true;
 	}
-	if (!spread(c) || !list_address_checked(c, n))
+	if ((c->list.phase != PHASE_PREPARING && !spread(c)) || !list_address_checked(c, n))
 		return false;
 	next = list_address_advance(c);
 	if (next == PHASE_NONE) {
@@ -581,6 +582,11 @@ bool list_is_ours(const struct operation *op)
 bool list_lets_go(const struct node *n)
 {
 	return (n->in_transit || n->never_online) && is_empty(n) && !n->barrier && !n->fence_wanted;
+}
+
+bool list_is_dropping(const struct node *n)
+{
+	return n->in_transit && !n->listed;
 }
 
 bool list_is_known(const struct cluster *c)

@@ -41,6 +41,11 @@ void list_executor_lost(struct cluster *c, struct operation *op);
 
 /* It is no member any more: as the change wants it, or it was never more than a name. */
 bool list_lets_go(const struct node *n);
+/*
+ * The node is being taken out of the list. If it boots meanwhile, its old file may have two_node and
+ * give it a quorum alone, so it must not fence the host that stays.
+ */
+bool list_is_dropping(const struct node *n);
 /* corosync has told a list before, and the cluster has the level at which this matters. */
 bool list_is_known(const struct cluster *c);
 /*

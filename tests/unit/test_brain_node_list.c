@@ -70,6 +70,23 @@ Test(brain_node_list, a_lost_host_is_removed_when_it_is_proven_off)
 	world_free(w);
 }
 
+Test(brain_node_list, a_host_of_two_that_boots_during_its_removal_fences_nobody)
+{
+	struct world *w = world_with_web1(2, 1);
+
+	view(w, "1", "", true);
+	fence_result(w, 2, HV_OK);
+	all_succeed(w);
+	node_remove(w, "host2");
+	view(w, "12", "", false);
+	report(w, 2, "");
+	view(w, "2", "", true); /* host1 has read the list without host2 */
+	tick(w, 60000);
+	cr_assert_eq(running_count(w, OP_FENCE), 0);
+	assert_vm(w, "web1", VM_RECOVERING, 1);
+	world_free(w);
+}
+
 Test(brain_node_list, a_host_that_keeps_a_vm_stays)
 {
 	struct world *w = world_new(2);
