@@ -21,6 +21,11 @@ def file_held_back(lab: Lab, host: str) -> Iterator[None]:
     lab.exec(host, "rmdir", f"{CONF}.new")
 
 
+def drop_address(lab: Lab, host: str, address: str) -> None:
+    """Without promote_secondaries, Linux would delete the subnet's other addresses, too."""
+    lab.exec(host, "sh", "-c", f"echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries && ip address del {address}/24 dev eth0")
+
+
 def break_network(lab: Lab, hosts: list[str]) -> None:
     """Pulls the hosts' cables until each has formed a ring of its own."""
     for host in hosts:

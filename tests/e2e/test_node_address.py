@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from labkit import Cluster, Lab, wait_until
-from node_lists import CONF, assert_one_cluster, break_network, node_list
+from node_lists import CONF, assert_one_cluster, break_network, drop_address, node_list
 from support import add_guests, assert_once, boots, names
 
 CA = Path(os.environ.get("XDG_CACHE_HOME", "/var/cache")) / "hvlab" / "pki"  # the lab's
@@ -42,7 +42,7 @@ def assert_moved(lab: Lab, cluster: Cluster) -> None:
     """Without the old address the guest migrates to host2 and away from it."""
     assert_one_cluster(lab, cluster, lab.hosts)
     assert f"ring0_addr: {NEW}\n" in node_list(lab, "host1") and node_list(lab, "host1").count(NEW) == 1
-    lab.exec("host2", "sh", "-c", f"echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries && ip address del {OLD}/24 dev eth0")
+    drop_address(lab, "host2", OLD)
     for _ in range(2):
         cluster.run("vm", "migrate", "vm01", "--to", "host1" if cluster.vms()["vm01"]["node"] == "host2" else "host2", "--wait")
     assert_once(lab, cluster, names(1))

@@ -4,7 +4,7 @@ import pytest
 
 from labkit import Cluster, Lab, wait_until
 from machines import add_guests, install
-from node_lists import assert_one_cluster
+from node_lists import assert_one_cluster, drop_address
 from support import assert_once
 
 pytestmark = [pytest.mark.machines, pytest.mark.plain, pytest.mark.drill]
@@ -52,11 +52,22 @@ def test_a_dead_host_of_two_is_replaced_and_the_new_one_readdressed(lab: Lab) ->
     cluster.run("rule", "remove", "pin")
     lab.exec("host3", "ip", "address", "add", "10.77.0.33/24", "dev", "eth0")
     cluster.run("node", "set", "host3", "address=10.77.0.33", timeout=240)
-    lab.exec("host3", "ip", "address", "del", "10.77.0.3/24", "dev", "eth0")
+    drop_address(lab, "host3", "10.77.0.3")
     for target in ("host1", "host3"):
         cluster.run("vm", "migrate", "web1", "--to", target, "--wait")
     assert_once(lab, cluster, ["web1"])
     assert "10.77.0.33:5420" in lab.exec("host3", "ss", "-ltn").stdout, "the join server follows"
+
+
+def test_the_new_machine_has_the_old_name_and_address(lab: Lab) -> None:
+    """Without a fence device the administrator gives the proof."""
+    cluster = pair(lab)
+    lab.off("host2")
+    cluster.wait_node("host2", "lost")
+    cluster.run("fence", "confirm", "host2", "--yes")
+    lab.exec("host3", "sh", "-c", "hostname host2 && ip address flush dev eth0 && ip address add 10.77.0.2/24 dev eth0")
+    cluster.run("node", "replace", "host2", cluster.json("token")["token"], "--yes", host="host3", timeout=300)
+    assert [(name, node["id"], node["state"]) for name, node in cluster.nodes().items()] == [("host1", 1, "online"), ("host2", 3, "online")]
 
 
 @pytest.mark.hosts(2)
