@@ -384,8 +384,7 @@ static bool is_outdated(const struct cluster *c)
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		const struct node *n = c->nodes[i];
 
-		if (n->listed && n->state == NODE_ONLINE && n->list_version &&
-		    n->list_version < c->list.version)
+		if (n->listed && n->state == NODE_ONLINE && n->list_version < c->list.version)
 			return true;
 	}
 	return c->list.loaded != c->list.version;

@@ -87,6 +87,20 @@ Test(brain_node_list, a_host_of_two_that_boots_during_its_removal_fences_nobody)
 	world_free(w);
 }
 
+Test(brain_node_list, a_host_that_missed_the_first_change_gets_the_file)
+{
+	struct world *w = world_new(5); /* without config_version */
+
+	view(w, "123", "", false);
+	node_remove(w, "host5");
+	list_spreads(w, 3);
+	assert_phase(w, NONE);
+	view(w, "1234", "", false);
+	report(w, 4, "");
+	cr_assert_eq(running_count(w, OP_RING_FILE), 1);
+	world_free(w);
+}
+
 Test(brain_node_list, a_host_that_keeps_a_vm_stays)
 {
 	struct world *w = world_new(2);
