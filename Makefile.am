@@ -25,7 +25,7 @@ CLEANFILES =
 DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 
 # ---------------------------------------------------------------- proto: the vocabulary
-PROTOS = proto/log.proto proto/backup.proto proto/hypervisor.proto proto/control.proto proto/join.proto
+PROTOS = proto/log.proto proto/backup.proto proto/check.proto proto/hypervisor.proto proto/control.proto proto/join.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -72,6 +72,18 @@ libclient_a_SOURCES = \
 noinst_LIBRARIES += libcorosync_conf.a
 libcorosync_conf_a_SOURCES = \
 	setup/corosync_conf.c setup/corosync_conf.h
+
+# judge: the findings of `hvcluster check`
+noinst_LIBRARIES += libjudge.a
+libjudge_a_SOURCES = \
+	setup/check/codes.h \
+	setup/check/judge.c setup/check/judge.h \
+	setup/check/judge_corosync.c \
+	setup/check/judge_network.c \
+	setup/check/judge_priv.h \
+	setup/check/judge_storage.c \
+	setup/check/message.h \
+	setup/check/report.c setup/check/report.h
 
 # quorum: the replicated log
 noinst_LIBRARIES += libreplog.a
@@ -245,6 +257,15 @@ libpki_a_SOURCES = \
 noinst_LIBRARIES += libsetup.a
 libsetup_a_SOURCES = \
 	setup/address.c setup/address.h \
+	setup/check/gather.c setup/check/gather.h \
+	setup/check/parallel.c setup/check/parallel.h \
+	setup/check/probe.h \
+	setup/check/probe_corosync.c \
+	setup/check/probe_ping.c \
+	setup/check/probe_port.c \
+	setup/check/probe_storage.c \
+	setup/check/probe_system.c \
+	setup/check/survey.c setup/check/survey.h \
 	setup/command.c setup/command.h \
 	setup/first_member.c \
 	setup/host.c setup/host.h \
@@ -414,6 +435,8 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/snapshots.c clusterd/requests/snapshots.h \
 	clusterd/requests/view_alert.c \
+	clusterd/requests/view_capacity.c \
+	clusterd/requests/view_check.c \
 	clusterd/requests/view_downtime.c \
 	clusterd/requests/view_fence.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \
@@ -480,9 +503,12 @@ libcli_a_SOURCES = \
 	cli/backup.c cli/backup.h \
 	cli/backup_file.c cli/backup_file.h \
 	cli/bundle.c cli/bundle.h \
+	cli/check.h \
+	cli/check_html.c \
 	cli/cli.c cli/cli.h \
 	cli/cmd_alert.c \
 	cli/cmd_backup.c \
+	cli/cmd_check.c \
 	cli/cmd_debug.c \
 	cli/cmd_downtime.c \
 	cli/cmd_events.c \
@@ -527,7 +553,7 @@ libcli_a_SOURCES = \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
 	cli/wait.c
-CLI_LDADD = libcli.a libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(RESOURCE_LDADD) $(GNUTLS_LIBS) $(QB_LIBS) $(JANSSON_LIBS)
+CLI_LDADD = libcli.a libjudge.a libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(RESOURCE_LDADD) $(GNUTLS_LIBS) $(QB_LIBS) $(JANSSON_LIBS)
 
 sbin_PROGRAMS += cli/hvcluster
 cli_hvcluster_SOURCES = cli/main.c
@@ -550,7 +576,7 @@ uninstall-local:
 # ---------------------------------------------------------------- tests
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
 LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libjournald.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
-	libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
+	libjudge.a libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(CRITERION_LIBS) -lpthread
 
 # One program each, made of tests/unit/test_NAME.c.
@@ -601,6 +627,8 @@ UNIT_TESTS = \
 	tests/unit/test_brain_vm \
 	tests/unit/test_brain_watchdog \
 	tests/unit/test_brain_whereabouts \
+	tests/unit/test_check_gather \
+	tests/unit/test_check_judge \
 	tests/unit/test_child \
 	tests/unit/test_cli \
 	tests/unit/test_cli_downtime \
@@ -665,6 +693,7 @@ UNIT_TESTS = \
 	tests/unit/test_timing \
 	tests/unit/test_token \
 	tests/unit/test_unpack \
+	tests/unit/test_view_check \
 	tests/unit/test_view_storage \
 	tests/unit/test_views \
 	tests/unit/test_watchdog \
@@ -672,6 +701,7 @@ UNIT_TESTS = \
 	tests/unit/test_wire
 tests_unit_test_access_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=getgrnam_r,--wrap=getpwuid_r
 tests_unit_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DSAMPLE='"$(abs_srcdir)/tests/compat/format1.backup"'
+tests_unit_test_check_judge_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/doc/check.md"'
 tests_unit_test_guest_health_CPPFLAGS = $(AM_CPPFLAGS) -DEVIDENCE='"$(abs_builddir)/hypervisor/guest-evidence"'
 tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hvcluster.8"'
 tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c
@@ -971,7 +1001,7 @@ EXTRA_DIST = \
 	debian/source/format \
 	.ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md cli/hvcluster.bash-completion \
 	clusterd/corosync-goodbye.conf.in \
-	clusterd/clusterd.service.in demo doc proto/backup.proto proto/control.proto proto/hypervisor.proto proto/join.proto proto/log.proto \
+	clusterd/clusterd.service.in demo doc proto/backup.proto proto/check.proto proto/control.proto proto/hypervisor.proto proto/join.proto proto/log.proto \
 	tests/bench/cluster tests/bench/commit tests/bench/figures.py tests/bench/guests tests/bench/large \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
 	tests/compat/format1.backup \

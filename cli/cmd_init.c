@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster init: this host becomes the first one of a new cluster. */
+#include "cli/check.h"
 #include "cli/setting_up.h"
 #include "setup/host.h"
 
@@ -119,5 +120,7 @@ enum hv_rc cmd_init(struct cli *cli)
 	member_done(&m);
 	if (rc == HV_OK)
 		rc = setup_await(cli);
+	if (rc == HV_OK)
+		check_after_setup(cli);
 	return rc == HV_OK ? say_done(cli, &m) : rc;
 }

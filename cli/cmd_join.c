@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster join, node replace: this host becomes a member of a cluster that exists. */
+#include "cli/check.h"
 #include "cli/replace_offer.h"
 #include "cli/setting_up.h"
 #include "proto/clock.h"
@@ -285,6 +286,7 @@ static enum hv_rc join(struct joining *j)
 	if (rc != HV_OK)
 		return rc;
 	describe(j);
+	check_before_join(j->cli, j->m.name, &j->members, &j->token);
 	runs = j->begun && setup_takes_part(j->cli);
 	rc = j->replaces && !runs ? confirm_replacement(j) : setup_confirm(j->cli);
 	if (rc == HV_OK && !runs)
@@ -328,6 +330,8 @@ static enum hv_rc run(struct cli *cli, const char *replaces)
 		rc = join(&j);
 	if (rc == HV_OK)
 		say_done(&j);
+	if (rc == HV_OK)
+		check_after_setup(cli);
 	member_done(&j.m);
 	return rc;
 }

@@ -18,6 +18,10 @@
 /* clang-format off */
 COMMAND("", "status", "", "the cluster on one screen: who is there, what needs attention",
 	NULL, 0, 0, SHOWS, cmd_status)
+COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, from each host to each",
+	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
+	"is tested, or each PATH instead. The exit status is 1 if there are errors.",
+	0, CLI_ARGS_MAX, OPTION(JSON) | OPTION(HTML), cmd_check)
 
 COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster",
 	"Says what it is going to do, and asks once. A cluster of one host works; the others join it. After a\n"

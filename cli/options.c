@@ -51,6 +51,8 @@ static const struct option_row {
 		"how long the guest may take to shut down before it is switched off"},
 	[OPT_XML] = {"xml", 0, FLAG, FIELD(xml), 0, 0, NULL,
 		"print the domain XML that the cluster keeps"},
+	[OPT_HTML] = {"html", 0, TEXT, FIELD(html), 0, 0, "FILE",
+		"also write the report, with the measurements, as one HTML file"},
 	[OPT_NODE] = {"node", 0, TEXT, FIELD(node), 0, 0, "NODE",
 		"only what is on NODE"},
 	[OPT_AGENT] = {"agent", 'a', TEXT, FIELD(agent), 0, 0, "AGENT",

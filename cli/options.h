@@ -30,6 +30,7 @@ enum option_id {
 	OPT_STOP_FIRST,
 	OPT_GRACE, /* vm stop --timeout */
 	OPT_XML,
+	OPT_HTML,
 	OPT_NODE,
 	OPT_AGENT,
 	OPT_LEVEL,
@@ -95,6 +96,7 @@ struct options {
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
 	bool overwrite, stale, dry_run, start, same_fencing;
 	const char *from_cluster;
+	const char *html;
 	int32_t priority;
 	const char *since, *until_date;
 	struct option_list option, secret_file, secret_stdin;

@@ -6,6 +6,7 @@
 #include "proto/client.h"
 #include "proto/clock.h"
 #include "proto/control.pb-c.h"
+#include "setup/check/gather.h"
 #include "setup/corosync_conf.h"
 #include "setup/token.h"
 
@@ -413,6 +414,44 @@ static enum hv_rc send_text(struct call *c, const char *path, char **field)
 	return join_wire_send(c->wire, &c->response.base, &why);
 }
 
+/* ---------------------------------------------------------------- facts (setup/check/) */
+
+static enum hv_rc measure(struct call *c, const Hv__CheckPlan *plan)
+{
+	enum hv_rc rc = check_member(c);
+
+	if (rc != HV_OK)
+		return rc;
+	if (!gather_plan_valid(plan))
+		return no(c, HV_BAD_INPUT, NULL, "the plan of the check is malformed");
+	c->response.facts = gather_facts(plan);
+	return HV_OK;
+}
+
+static enum hv_rc preview(struct call *c, const Hv__JoinPreview *p)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__CheckRequest check = HV__CHECK_REQUEST__INIT;
+	uint8_t hash[SHA256_DIGEST_SIZE];
+	enum hv_rc rc;
+
+	token_hash(p->secret.data, p->secret.len, hash);
+	check.secret_hash = (ProtobufCBinaryData){sizeof(hash), hash};
+	request.body_case = HV__CONTROL_REQUEST__BODY_CHECK;
+	request.check = &check;
+	rc = ask(c, &request, ASK_MS, &r);
+	if (rc != HV_OK)
+		return rc;
+	if (r->body_case != HV__CONTROL_RESPONSE__BODY_CHECK || !r->check->token_valid ||
+	    !r->check->plan)
+		return no(c, HV_REFUSED, "hvcluster token", "the token is not valid");
+	if (!r->check->plan->n_storage) /* no VM tells yet which storage matters */
+		gather_plan_add_mounts(r->check->plan);
+	c->response.facts = gather_facts(r->check->plan);
+	return HV_OK;
+}
+
 /* ---------------------------------------------------------------- the request */
 
 static enum hv_rc handle(struct call *c, const Hv__JoinRequest *r)
@@ -425,6 +464,10 @@ static enum hv_rc handle(struct call *c, const Hv__JoinRequest *r)
 		return hello(c);
 	case HV__JOIN_REQUEST__BODY_HOST:
 		return host(c, r->host);
+	case HV__JOIN_REQUEST__BODY_PREVIEW:
+		return preview(c, r->preview);
+	case HV__JOIN_REQUEST__BODY_CHECK:
+		return measure(c, r->check);
 	case HV__JOIN_REQUEST__BODY_RING:
 		return send_text(c, COROSYNC_CONF, &c->response.corosync_conf);
 	case HV__JOIN_REQUEST__BODY_CA:
@@ -453,6 +496,7 @@ void join_answer(struct join_wire *w, const struct join_place *place)
 		join_wire_send(w, &c.response.base, &why);
 	client_done(&c.client);
 	protobuf_c_message_free_unpacked(request, NULL);
+	message_freep(&c.response.facts);
 	free(c.text);
 	free(c.hint);
 }

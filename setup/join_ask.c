@@ -37,7 +37,7 @@ static int connect_for(int fd, const struct addrinfo *a)
 	return err;
 }
 
-static int open_socket(const char *address, unsigned port, char **ret_why)
+int join_connect(const char *address, unsigned port, char **ret_why)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *a = NULL;
@@ -69,7 +69,7 @@ bool join_listens(const char *address, unsigned ms)
 	do {
 		_cleanup_free_ char *why = NULL;
 
-		fd = open_socket(address, JOIN_PORT, &why);
+		fd = join_connect(address, JOIN_PORT, &why);
 		if (fd < 0)
 			nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
 	} while (fd < 0 && mono_ms() < end);
@@ -95,7 +95,7 @@ static enum hv_rc ask_one(const struct join_members *m, const char *address,
 			  const Hv__JoinRequest *request, unsigned timeout_ms,
 			  Hv__JoinResponse **ret, struct join_answered *ret_who, char **ret_why)
 {
-	int fd = open_socket(address, m->port ? m->port : JOIN_PORT, ret_why);
+	int fd = join_connect(address, m->port ? m->port : JOIN_PORT, ret_why);
 	struct join_wire *wire = NULL;
 	ProtobufCMessage *answer = NULL;
 	char name[HV_NAME_MAX + 1];

@@ -27,9 +27,9 @@
 #define HANDSHAKE_MS 10000
 #define LIST_MS 120000
 #define CALL_S 240   /* of one process: longer than all that it waits for */
-#define CALLS_MAX 16 /* at a time; further ones are closed */
+#define CALLS_MAX 48 /* at a time, as all hosts connect in a check; further ones are closed */
 #define RETRY_S 2    /* an address may come later than the service, or change */
-#define BACKLOG 8
+#define BACKLOG CALLS_MAX
 
 static struct {
 	struct pollfd listening[RING_LINKS];
@@ -72,6 +72,13 @@ static const struct ring_node *find_self(const struct ring_conf *conf)
 	return NULL;
 }
 
+static void stop_listening(void)
+{
+	while (server.n_listening)
+		close(server.listening[--server.n_listening].fd);
+}
+
+/* With a damaged file the former addresses stay, so that `hvcluster check` can learn of it. */
 static void listen_to_links(void)
 {
 	_cleanup_datum_ gnutls_datum_t text = {0};
@@ -84,6 +91,7 @@ static void listen_to_links(void)
 		fprintf(stderr, "join-server: " COROSYNC_CONF ": %s\n", why);
 		return;
 	}
+	stop_listening();
 	self = find_self(&conf);
 	for (size_t i = 0; self && i < RING_LINKS; i++) {
 		int fd = self->address[i] ? listen_on(self->address[i]) : -1;
@@ -93,12 +101,6 @@ static void listen_to_links(void)
 			    (struct pollfd){.fd = fd, .events = POLLIN};
 	}
 	ring_conf_done(&conf);
-}
-
-static void stop_listening(void)
-{
-	while (server.n_listening)
-		close(server.listening[--server.n_listening].fd);
 }
 
 static bool conf_has_changed(void)
@@ -156,9 +158,8 @@ int main(void)
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	for (;;) {
 		/* Closing a socket would reset the connections that wait on it. */
-		if (poll(server.listening, server.n_listening, 0) == 0 && conf_has_changed())
-			stop_listening();
-		if (!server.n_listening)
+		if ((poll(server.listening, server.n_listening, 0) == 0 && conf_has_changed()) ||
+		    !server.n_listening)
 			listen_to_links();
 		reap();
 		/* Woken from time to time, for connections that have ended. */

@@ -33,6 +33,7 @@ enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it
 	ANSWER(SETTINGS,        settings,        SettingsRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(RULE_LIST,       rule_list,       RuleListRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(STORAGE,         storage,         StorageRequest,   ANY_NODE,    VIEWER) \
+	ANSWER(CHECK,           check,           CheckRequest,     ANY_NODE,    ADMIN) \
 	ANSWER(QUORUM,          quorum,          QuorumRequest,    ANY_NODE,    VIEWER) \
 	ANSWER(UPGRADE,         upgrade,         UpgradeRequest,   ANY_NODE,    VIEWER) \
 	ANSWER(RING,            ring,            RingRequest,      ANY_NODE,    VIEWER) \

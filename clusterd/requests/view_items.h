@@ -7,6 +7,7 @@
 #define HV_CLUSTERD_REQUESTS_VIEW_ITEMS_H
 
 #include "clusterd/requests/views.h"
+#include "setup/check/codes.h"
 
 /* A copy that protobuf-c's free understands: NULL and "" become its own empty string. */
 char *view_str(const char *s);
@@ -33,6 +34,11 @@ struct view_budget {
 /* Faults in a host's configuration, for an administrator; the caller frees each. */
 #define VIEW_SETUP_MAX (5 + HV_MAX_NODES)
 size_t view_setup_lines(const struct view *v, const struct node *n, char *ret[VIEW_SETUP_MAX]);
+/* The same, with the code that `hvcluster check` has for each. */
+size_t view_setup_faults(const struct view *v, const struct node *n, char *ret[VIEW_SETUP_MAX],
+			 enum check_code ret_codes[VIEW_SETUP_MAX]);
+/* view_capacity.c: which VMs find no room if the node fails; NULL: all do. The caller frees. */
+char *view_capacity_text(const struct view *v, const struct node *n);
 
 #define VIEW_LIST_LIMIT 500 /* items of a list in one answer */
 /*

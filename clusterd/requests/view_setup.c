@@ -74,41 +74,61 @@ static char *same_uuid(const struct node *n, const struct node *before)
 	    before->name, n->setup.host_uuid);
 }
 
-static size_t between_hosts(const struct view *v, const struct node *n, char **ret)
+struct faults {
+	char **texts;
+	enum check_code *codes;
+	size_t count;
+};
+
+/* Takes the text. False: it is NULL. */
+static bool add(struct faults *f, enum check_code code, char *text)
 {
-	size_t count = 0;
-
-	for (size_t i = 0; i < cluster_node_count(v->c) && count < HV_MAX_NODES; i++) {
-		const struct node *other = cluster_node_at(v->c, i);
-		char *text = NULL;
-
-		if (other != n && other->configured && other->setup.hook)
-			text = same_uuid(n, other);
-		if (!text && other != n && other->configured)
-			text = cannot_find(v, n, other);
-		if (text)
-			ret[count++] = text;
-	}
-	return count;
+	if (!text)
+		return false;
+	f->codes[f->count] = code;
+	f->texts[f->count++] = text;
+	return true;
 }
 
-size_t view_setup_lines(const struct view *v, const struct node *n, char *ret[VIEW_SETUP_MAX])
+static void between_hosts(const struct view *v, const struct node *n, struct faults *f)
+{
+	for (size_t i = 0; i < cluster_node_count(v->c) && f->count < VIEW_SETUP_MAX; i++) {
+		const struct node *other = cluster_node_at(v->c, i);
+
+		if (other == n || !other->configured || !other->setup.hook)
+			continue;
+		if (!add(f, CHECK_SAME_UUID, same_uuid(n, other)))
+			add(f, CHECK_NAME_UNKNOWN, cannot_find(v, n, other));
+	}
+}
+
+size_t view_setup_faults(const struct view *v, const struct node *n, char *ret[VIEW_SETUP_MAX],
+			 enum check_code ret_codes[VIEW_SETUP_MAX])
 {
 	const char *wanted = cluster_setting(v->c, "disk_lock");
 	const struct host_setup *s = &n->setup;
-	size_t count = 0;
+	struct faults f = {.texts = ret, .codes = ret_codes};
 
 	if (!s->hook)
 		return 0;
 	if (*s->hook)
-		ret[count++] = hv_xstrdup(s->hook);
+		add(&f, strstr(s->hook, "AppArmor") ? CHECK_APPARMOR : CHECK_HOOK,
+		    hv_xstrdup(s->hook));
 	if (*s->certificate && cluster_migration_tls(v->c))
-		ret[count++] = hv_xstrdup(s->certificate);
+		add(&f, CHECK_CERTIFICATE, hv_xstrdup(s->certificate));
 	if (*s->listener && cluster_migration_tls(v->c))
-		ret[count++] = hv_xstrdup(s->listener);
+		add(&f, CHECK_LISTENER, hv_xstrdup(s->listener));
 	if (*s->disk_lock && strcmp(s->disk_lock, wanted) != 0)
-		ret[count++] = lock_differs(n, wanted);
+		add(&f, CHECK_DISK_LOCK, lock_differs(n, wanted));
 	else if (*s->disk_lock_text && strcmp(wanted, "none") != 0)
-		ret[count++] = hv_xstrdup(s->disk_lock_text);
-	return count + between_hosts(v, n, ret + count);
+		add(&f, CHECK_DISK_LOCK, hv_xstrdup(s->disk_lock_text));
+	between_hosts(v, n, &f);
+	return f.count;
+}
+
+size_t view_setup_lines(const struct view *v, const struct node *n, char *ret[VIEW_SETUP_MAX])
+{
+	enum check_code codes[VIEW_SETUP_MAX];
+
+	return view_setup_faults(v, n, ret, codes);
 }

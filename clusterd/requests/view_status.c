@@ -51,6 +51,17 @@ static void add_storage(const struct node *n, Hv__StatusResponse *s)
 					n->n_bad_storage - k, n->name));
 }
 
+/* Only the first such host is named: `hvcluster check` lists all. */
+static void add_capacity(const struct view *v, Hv__StatusResponse *s)
+{
+	char *text = NULL;
+
+	for (size_t i = 0; i < cluster_node_count(v->c) && !text; i++)
+		text = view_capacity_text(v, cluster_node_at(v->c, i));
+	if (text)
+		add_string(&s->warnings, &s->n_warnings, text);
+}
+
 static void add_upgrade(const struct view *v, Hv__StatusResponse *s)
 {
 	_cleanup_free_ char *text = view_upgrade_text(v);
@@ -80,6 +91,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 		add_string(&s->warnings, &s->n_warnings, list);
 	add_upgrade(v, s);
 	view_alert_warnings(v, &s->warnings, &s->n_warnings);
+	add_capacity(v, s);
 	if (!cluster_migration_tls(v->c))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));

@@ -408,6 +408,37 @@ Test(join, only_hosts_of_the_list_get_the_list_and_the_ca)
 	cr_expect_eq(r->requests, 0);
 }
 
+static int asks_for_facts(const char *service, FILE *out)
+{
+	Hv__JoinRequest request = HV__JOIN_REQUEST__INIT;
+	Hv__JoinPreview preview = HV__JOIN_PREVIEW__INIT;
+	Hv__CheckPlan plan = HV__CHECK_PLAN__INIT;
+	struct join_members m;
+
+	serve(service);
+	m = members(NULL);
+	request.body_case = HV__JOIN_REQUEST__BODY_PREVIEW;
+	request.preview = &preview;
+	ask(&m, &request, out);
+	request.body_case = HV__JOIN_REQUEST__BODY_CHECK;
+	request.check = &plan;
+	ask(&m, &request, out);
+	give_certificate(guest, "host2");
+	m.root = guest;
+	plan.run = 1; /* without nodes */
+	ask(&m, &request, out);
+	return end_server();
+}
+
+Test(join, facts_need_a_token_or_a_certificate)
+{
+	const struct run *r = run(asks_for_facts);
+
+	must_have(r->out, "REFUSED: the token is not valid");
+	must_have(r->out, "REFUSED: only hosts of the cluster are answered");
+	must_have(r->out, "BAD_INPUT: the plan of the check is malformed");
+}
+
 /* ---------------------------------------------------------------- garbage */
 
 static void babble(const char *bytes, size_t len)

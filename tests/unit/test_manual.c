@@ -170,6 +170,12 @@ static unsigned keys_missing(const ProtobufCMessageDescriptor *m, const char *en
 	return missing;
 }
 
+/* `check` prints a report that it makes of clusterd's answer. */
+static const ProtobufCMessageDescriptor *printed(const ProtobufCMessageDescriptor *m)
+{
+	return m == &hv__check_response__descriptor ? &hv__check_report__descriptor : m;
+}
+
 Test(manual, every_key_of_json_is_there)
 {
 	const ProtobufCMessageDescriptor *answer = &hv__control_response__descriptor;
@@ -178,6 +184,7 @@ Test(manual, every_key_of_json_is_there)
 	read_page();
 	for (unsigned i = 0; i < answer->n_fields; i++)
 		if (answer->fields[i].type == PROTOBUF_C_TYPE_MESSAGE)
-			missing += keys_missing(answer->fields[i].descriptor, NULL, NULL, 0);
+			missing +=
+			    keys_missing(printed(answer->fields[i].descriptor), NULL, NULL, 0);
 	cr_assert_eq(missing, 0, "%u keys of --json are not in man/hvcluster.8", missing);
 }

@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * clusterd's part of `hvcluster check`: the findings that follow from the replicated state, and the
+ * plan of what the hosts are to measure (setup/check/survey.h).
+ */
+#include "clusterd/requests/view_items.h"
+
+#include "setup/check/message.h"
+
+#include <nettle/base16.h>
+#include <nettle/memops.h>
+#include <nettle/sha2.h>
+#include <string.h>
+
+#define RESERVE_BYTES 2048 /* for the finding that says that the list was cut */
+
+struct findings {
+	Hv__CheckResponse *response;
+	struct view_budget budget;
+	bool cut;
+};
+
+/* Takes `text` and `fix`. */
+static void add(struct findings *all, enum check_code code, const char *node, char *text, char *fix)
+{
+	Hv__CheckFinding *f = MESSAGE_NEW(check_finding);
+
+	f->code = view_str(check_code_name(code));
+	f->node = view_str(node);
+	f->text = text;
+	f->fix = fix;
+	if (!view_add(&all->budget, &all->response->findings, &all->response->n_findings, f))
+		all->cut = true;
+}
+
+/* Hosts report "FAULT; FIX", or "FAULT: FIX". */
+static void add_setup(struct findings *all, const struct view *v, const struct node *n)
+{
+	enum check_code codes[VIEW_SETUP_MAX];
+	char *lines[VIEW_SETUP_MAX];
+	size_t count = view_setup_faults(v, n, lines, codes);
+
+	for (size_t i = 0; i < count; i++) {
+		char *end = strstr(lines[i], "; ");
+
+		if (!end)
+			end = strstr(lines[i], ": ");
+		if (end)
+			*end = '\0';
+		add(all, codes[i], n->name, lines[i],
+		    end && codes[i] == CHECK_CERTIFICATE
+			? hv_xstrdup(end + 2) /* names its hosts */
+			: hv_xasprintf("on %s: %s", n->name,
+				       end ? end + 2 : "journalctl -u clusterd"));
+	}
+}
+
+/* The first other host whose latest test of the device failed. */
+static const struct node *failed_tester(const struct view *v, const struct node *n,
+					const struct fence_device *d)
+{
+	for (size_t i = 0; i < d->n_paths; i++) {
+		const struct node *by = cluster_node(v->c, d->paths[i].node);
+
+		if (by && by != n && by->configured && d->paths[i].rc != HV_OK)
+			return by;
+	}
+	return NULL;
+}
+
+static void add_device(struct findings *all, const struct view *v, const struct node *n,
+		       const struct fence_device *d)
+{
+	const struct node *tester = failed_tester(v, n, d);
+	enum check_code code = CHECK_FENCE_WRONG;
+	char *text;
+
+	if (d->other || d->doubt) {
+		text = hv_xasprintf("the fence device %s %s to %s", d->name,
+				    d->other ? "belongs" : "may belong",
+				    view_node_name(v, d->other ? d->other : d->doubt));
+	} else if (d->said == SAID_OFF) {
+		text =
+		    hv_xasprintf("the fence device %s reported the running host as off", d->name);
+	} else if (d->said == SAID_NOTHING || (d->said == SAID_UNKNOWN && !d->tested)) {
+		code = CHECK_FENCE_UNVERIFIED;
+		text = hv_xasprintf("the fence device %s has never seen the host on", d->name);
+	} else if (tester) {
+		code = CHECK_FENCE_FAILS;
+		text = hv_xasprintf("the latest test of the fence device %s from %s failed",
+				    d->name, tester->name);
+	} else {
+		return;
+	}
+	add(all, code, n->name, text,
+	    hv_xasprintf("check address, login and plug in 'hvcluster fence list %s'; hvcluster "
+			 "fence test %s %s",
+			 n->name, n->name, d->name));
+}
+
+static void add_fencing(struct findings *all, const struct view *v, const struct node *n)
+{
+	bool provable = cluster_watchdog_proves(v->c, n);
+
+	for (size_t i = 0; i < n->n_devices; i++) {
+		const struct fence_device *d = n->devices[i];
+
+		add_device(all, v, n, d);
+		provable = provable || !d->waited || !cluster_must_see(v->c, n, d->level);
+	}
+	if (!provable)
+		add(all, CHECK_FENCE_MISSING, n->name,
+		    hv_xstrdup(
+			"neither a fence device nor a watchdog can prove that the host is off"),
+		    hv_xasprintf("hvcluster fence add %s ipmi --agent fence_ipmilan -o ip=BMC -o "
+				 "username=USER -o lanplus=1 --secret-file password=FILE",
+				 n->name));
+}
+
+/* Why the host takes no VMs although no administrator has drained it; NULL: it takes them. */
+static char *not_ready(const struct node *n)
+{
+	if (n->state != NODE_ONLINE)
+		return hv_xasprintf("the host is %s", node_state_name(n->state));
+	if (n->quarantined)
+		return hv_xstrdup("the host is in quarantine");
+	if (n->log_lost_us)
+		return hv_xstrdup("the host cannot write the cluster's log");
+	return n->hypervisor_ok ? NULL : hv_xstrdup("libvirt does not answer");
+}
+
+static void add_node(struct findings *all, const struct view *v, const struct node *n)
+{
+	char *state = not_ready(n), *capacity = view_capacity_text(v, n);
+
+	if (state)
+		add(all, CHECK_HOST_NOT_READY, n->name, state,
+		    hv_xasprintf("hvcluster node show %s; on %s: systemctl status corosync "
+				 "clusterd libvirtd",
+				 n->name, n->name));
+	if (capacity)
+		add(all, CHECK_MEMORY, n->name, capacity,
+		    hv_xstrdup("add memory or a host (hvcluster token), or stop a VM (hvcluster vm "
+			       "stop VM)"));
+	if (n->state != NODE_ONLINE)
+		return;
+	add_setup(all, v, n);
+	if (all->response->plan->n_nodes > 1)
+		add_fencing(all, v, n);
+}
+
+static void add_cluster(struct findings *all, const struct view *v)
+{
+	if (!v->current)
+		add(all, CHECK_NO_QUORUM, view_node_name(v, v->self),
+		    view_str(v->local_reason ? v->local_reason : hv_rc_text(HV_NO_QUORUM)),
+		    hv_xstrdup("hvcluster quorum"));
+	if (cluster_arm(v->c) != ARMED)
+		add(all, CHECK_DISARMED, "", hv_xstrdup("the cluster is disarmed"),
+		    hv_xstrdup("hvcluster arm"));
+	if (!cluster_migration_tls(v->c))
+		add(all, CHECK_TLS_OFF, "", hv_xstrdup("live migrations are not encrypted"),
+		    hv_xstrdup("hvcluster set migration_tls required"));
+	if (!all->response->join_servers && all->response->plan->n_nodes > 1)
+		add(all, CHECK_INCOMPLETE, "",
+		    hv_xstrdup("only this host has measured: a cluster that was made by hand does "
+			       "not listen at TCP port 5420 before its first token"),
+		    hv_xstrdup("on the host that has the CA: hvcluster token"));
+	for (size_t i = 0; i < cluster_node_count(v->c); i++)
+		if (cluster_node_at(v->c, i)->configured)
+			add_node(all, v, cluster_node_at(v->c, i));
+}
+
+/* ---- the plan */
+
+static void plan_nodes(const struct view *v, Hv__CheckPlan *plan)
+{
+	plan->self = HV_MAX_NODES;
+	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+		const char *address = plan->tls ? n->setup.tls_address : n->setup.tcp_address;
+		Hv__CheckNode *node;
+
+		if (!n->configured)
+			continue;
+		if (n->id == v->self)
+			plan->self = (uint32_t)plan->n_nodes;
+		node = MESSAGE_NEW(check_node);
+		node->name = view_str(n->name);
+		node->id = n->id;
+		node->up = n->state == NODE_ONLINE || n->state == NODE_JOINING ||
+			   n->state == NODE_MANAGER_DOWN;
+		node->libvirt_address = view_str(address && !*address ? n->name : address);
+		node->migration_address = view_str(n->setup.memory_address);
+		MESSAGE_APPEND(plan, nodes, node);
+	}
+}
+
+static bool planned(const Hv__CheckPlan *plan, const char *path)
+{
+	for (size_t i = plan->n_storage; i > 0; i--)
+		if (strcmp(plan->storage[i - 1]->path, path) == 0)
+			return true;
+	return false;
+}
+
+/* False: the VMs have more storage than a plan holds. */
+static bool plan_storage(const struct view *v, Hv__CheckPlan *plan)
+{
+	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
+		const struct vm *vm = cluster_vm_at(v->c, i);
+
+		for (size_t k = 0; k < vm->n_storage; k++) {
+			Hv__CheckStorage *storage;
+
+			if (planned(plan, vm->storage[k]))
+				continue;
+			if (plan->n_storage == CHECK_STORAGE_MAX)
+				return false;
+			storage = MESSAGE_NEW(check_storage);
+			storage->path = view_str(vm->storage[k]);
+			storage->vm = view_str(vm->name);
+			MESSAGE_APPEND(plan, storage, storage);
+		}
+	}
+	return true;
+}
+
+/* Is there an unused, unexpired token with this hash of its secret? */
+static bool token_valid(const struct view *v, const ProtobufCBinaryData *hash)
+{
+	const struct host_list *list = cluster_host_list(v->c);
+	char hex[BASE16_ENCODE_LENGTH(SHA256_DIGEST_SIZE)];
+
+	if (hash->len != SHA256_DIGEST_SIZE || !v->current)
+		return false;
+	base16_encode_update(hex, hash->len, hash->data);
+	for (size_t i = 0; i < list->n_tokens; i++) {
+		const struct join_token *t = &list->tokens[i];
+
+		if (!t->key && t->until_us > v->now_us && strlen(t->secret) == sizeof(hex) &&
+		    memeql_sec(t->secret, hex, sizeof(hex)))
+			return true;
+	}
+	return false;
+}
+
+enum hv_rc view_check(const struct view *v, const Hv__CheckRequest *req, Hv__ControlResponse *r)
+{
+	Hv__CheckResponse *check = MESSAGE_NEW(check_response);
+	struct findings all = {.response = check};
+	bool all_storage;
+
+	r->body_case = HV__CONTROL_RESPONSE__BODY_CHECK;
+	r->check = check;
+	check->cluster = view_str(v->cluster_name);
+	check->join_servers = cluster_host_list(v->c)->base != NULL;
+	check->token_valid = req && token_valid(v, &req->secret_hash);
+	check->plan = MESSAGE_NEW(check_plan);
+	check->plan->tls = cluster_migration_tls(v->c);
+	plan_nodes(v, check->plan);
+	all_storage = (req && req->without_storage) || plan_storage(v, check->plan);
+	all.budget.left = VIEW_BYTES - RESERVE_BYTES - hv__check_response__get_packed_size(check);
+	if (!all_storage)
+		add(&all, CHECK_INCOMPLETE, "",
+		    hv_xasprintf("only the first %d folders and devices were checked",
+				 CHECK_STORAGE_MAX),
+		    hv_xstrdup("hvcluster check PATH..."));
+	add_cluster(&all, v);
+	all.budget.left = RESERVE_BYTES;
+	if (all.cut)
+		add(&all, CHECK_INCOMPLETE, "",
+		    hv_xstrdup("there are more findings than fit in a report"),
+		    hv_xstrdup("fix these, then: hvcluster check"));
+	return HV_OK;
+}

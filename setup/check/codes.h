@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * codes.h - the findings of `hvcluster check`: code, severity, and what the finding means for VMs.
+ *
+ * Scripts match on the codes: none is renamed or used again. doc/check.md lists each.
+ */
+#ifndef HV_SETUP_CHECK_CODES_H
+#define HV_SETUP_CHECK_CODES_H
+
+#define CHECK_STORAGE_MAX 128 /* folders and devices of one check: their facts fit in one message */
+
+/* clang-format off */
+#define CHECK_CODE_LIST(X) \
+	X(HOST_UNREACHABLE, "host-unreachable", error, "The host's own configuration was not checked.") \
+	X(HOST_NOT_READY, "host-not-ready", error, "The host cannot take over VMs.") \
+	X(NO_QUORUM, "no-quorum", error, "This host decides nothing, and its view of the cluster may be old.") \
+	X(DISARMED, "disarmed", error, "No VM is recovered when a host fails.") \
+	X(INCOMPLETE, "check-incomplete", warning, "There may be faults that this report does not show.") \
+	X(VERSION, "version-differs", warning, "New features stay off until all hosts run the same release.") \
+	X(SERVICE, "service-disabled", warning, "The host does not return to the cluster after a reboot.") \
+	X(CLOCK, "clock-differs", warning, "Logs cannot be compared, and a guest's clock jumps when it moves.") \
+	X(NAME_UNKNOWN, "name-unknown", error, "Live migrations to the unknown host fail.") \
+	X(NAME_WRONG, "name-wrong", warning, "Connections by name reach another machine, or none.") \
+	X(PORT_JOIN, "port-join", warning, "New hosts, and hosts that missed a change of the node list, get no answer there.") \
+	X(PORT_LIBVIRT, "port-libvirt", error, "Live migrations to the host fail.") \
+	X(PORT_MIGRATION, "port-migration", error, "Live migrations to the host begin and then time out.") \
+	X(MTU_DIFFERS, "mtu-differs", warning, "Large packets may be dropped between the hosts.") \
+	X(MTU_PATH, "mtu-path", error, "Migrations and storage traffic stall, although ping works.") \
+	X(LOSS, "packet-loss", warning, "corosync may lose a healthy host, which is then fenced.") \
+	X(LINK_DOWN, "corosync-link-down", error, "When its last link fails, a host is fenced.") \
+	X(CONF_INVALID, "corosync-conf-invalid", error, "corosync may not start after the next reboot.") \
+	X(CONF_DIFFERS, "corosync-conf-differs", error, "The next reload or reboot may split the cluster.") \
+	X(KEY_DIFFERS, "corosync-key-differs", error, "After the next reload or reboot the host is cut off from the others.") \
+	X(KEY_EXPOSED, "corosync-key-exposed", warning, "A user who can read the key can control the cluster.") \
+	X(UNENCRYPTED, "corosync-unencrypted", warning, "Fence passwords and commands cross the network in clear text.") \
+	X(CERTIFICATE, "tls-certificate", error, "Live migrations need a valid certificate on both hosts.") \
+	X(LISTENER, "tls-listener", error, "Live migrations to the host fail.") \
+	X(HANDSHAKE, "tls-handshake", error, "Live migrations between these hosts fail.") \
+	X(TLS_OFF, "tls-off", warning, "The memory of guests crosses the network in clear text.") \
+	X(HOOK, "hook-missing", error, "A VM that is started by hand can run twice and destroy its disks.") \
+	X(APPARMOR, "hook-apparmor", error, "libvirt refuses to start any VM on the host.") \
+	X(DISK_LOCK, "disk-lock", error, "Disk locks protect a VM only if they work on every host.") \
+	X(SAME_UUID, "host-uuid-same", error, "libvirt takes the two hosts for one.") \
+	X(STORAGE_MISSING, "storage-missing", error, "VMs with disks there cannot start on the host.") \
+	X(STORAGE_HANGS, "storage-hangs", error, "VMs with disks there freeze on the host.") \
+	X(STORAGE_READ_ONLY, "storage-read-only", error, "VMs on the host cannot write to their disks there.") \
+	X(STORAGE_DIFFERS, "storage-differs", error, "After a failover a VM finds no disk, or another one.") \
+	X(STORAGE_SLOW, "storage-slow", warning, "Guests are slow, and may time out when many start at once.") \
+	X(DISK_LOCAL, "disk-local", error, "VMs with disks there do not survive the loss of their host.") \
+	X(CPU, "cpu-differs", warning, "VMs that use the host's CPU model may not migrate live.") \
+	X(KVM, "kvm-missing", error, "KVM guests cannot start on the host.") \
+	X(FENCE_MISSING, "fence-missing", error, "When the host fails, its VMs wait for 'hvcluster fence confirm'.") \
+	X(FENCE_UNVERIFIED, "fence-unverified", error, "A device counts only after it has seen its host on.") \
+	X(FENCE_WRONG, "fence-wrong-host", error, "The device would power off another machine, so it proves nothing.") \
+	X(FENCE_FAILS, "fence-test-failed", error, "Fencing may fail, and the host's VMs then stay down.") \
+	X(MEMORY, "failover-capacity", warning, "Some VMs stay down when the host fails.")
+/* clang-format on */
+
+enum check_code {
+#define X(id, name, severity, meaning) CHECK_##id,
+	CHECK_CODE_LIST(X)
+#undef X
+};
+
+static inline const char *check_code_name(enum check_code code)
+{
+	static const char *const names[] = {
+#define X(id, name, severity, meaning) name,
+	    CHECK_CODE_LIST(X)
+#undef X
+	};
+
+	return names[code];
+}
+
+#endif

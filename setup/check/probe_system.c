@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* This host's CPU, addresses and services. */
+#include "setup/check/probe.h"
+
+#include "pki/conf.h"
+#include "setup/address.h"
+#include "setup/command.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define MIGRATION_PORT_MAX 49215 /* libvirt's default */
+
+static bool begins(const char *line, const char *key)
+{
+	return strncmp(line, key, strlen(key)) == 0;
+}
+
+/* The first processor, with the keys of x86 and of ARM. */
+static void read_cpu(Hv__SystemFacts *f)
+{
+	FILE *file = fopen("/proc/cpuinfo", "re");
+	char line[8192];
+
+	while (file && fgets(line, sizeof(line), file) && *line != '\n') {
+		char *value = strstr(line, ": ");
+
+		if (!value)
+			continue;
+		value += 2;
+		value[strcspn(value, "\n")] = '\0';
+		if (begins(line, "vendor_id") || begins(line, "CPU implementer"))
+			message_set(&f->cpu_vendor, value);
+		else if (begins(line, "model name") || begins(line, "CPU part"))
+			message_set(&f->cpu_model, value);
+		else if (begins(line, "flags") || begins(line, "Features"))
+			message_set(&f->cpu_flags, value);
+	}
+	if (file)
+		fclose(file);
+}
+
+static uint32_t last_migration_port(void)
+{
+	char word[16];
+	int64_t port;
+
+	if (conf_word("", CONF_QEMU, "migration_port_max", word, sizeof(word)) &&
+	    hv_parse_number(word, 1, UINT16_MAX, &port))
+		return (uint32_t)port;
+	return MIGRATION_PORT_MAX;
+}
+
+void probe_system(void *system_facts, const void *unused _unused_)
+{
+	static const char *const units[] = {"corosync", "clusterd"};
+	Hv__SystemFacts *f = system_facts;
+	struct own_address addresses[ADDRESSES_MAX];
+	size_t count = own_addresses(addresses);
+	bool systemd = access("/run/systemd/system", F_OK) == 0;
+	struct stat st;
+
+	message_set(&f->error, "");
+	message_set(&f->version, HV_VERSION);
+	read_cpu(f);
+	f->kvm = stat("/dev/kvm", &st) == 0 && S_ISCHR(st.st_mode);
+	f->migration_port = last_migration_port();
+	for (size_t i = 0; i < count; i++)
+		MESSAGE_APPEND(f, addresses, hv_xstrdup(addresses[i].text));
+	for (size_t i = 0; systemd && i < ARRAY_SIZE(units); i++)
+		if (!unit_is("enabled", units[i]))
+			MESSAGE_APPEND(f, disabled_units, hv_xstrdup(units[i]));
+}
