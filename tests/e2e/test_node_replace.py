@@ -4,7 +4,7 @@ import pytest
 
 from labkit import Cluster, Lab, wait_until
 from machines import add_guests, install
-from node_lists import assert_one_cluster, drop_address
+from node_lists import assert_one_cluster
 from support import assert_once
 
 pytestmark = [pytest.mark.machines, pytest.mark.plain, pytest.mark.drill]
@@ -50,9 +50,9 @@ def test_a_dead_host_of_two_is_replaced_and_the_new_one_readdressed(lab: Lab) ->
     assert cluster.wait_running(["web1"])["web1"]["node"] == "host3"
 
     cluster.run("rule", "remove", "pin")
-    lab.exec("host3", "ip", "address", "add", "10.77.0.33/24", "dev", "eth0")
+    lab.exec("host3", "ip", "address", "add", "10.77.0.33/25", "dev", "eth0")  # with /24 it would be deleted along with the old one
     cluster.run("node", "set", "host3", "address=10.77.0.33", timeout=240)
-    drop_address(lab, "host3", "10.77.0.3")
+    lab.exec("host3", "ip", "address", "del", "10.77.0.3/24", "dev", "eth0")
     for target in ("host1", "host3"):
         cluster.run("vm", "migrate", "web1", "--to", target, "--wait")
     assert_once(lab, cluster, ["web1"])
