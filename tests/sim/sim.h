@@ -272,6 +272,7 @@ struct host {
 	struct sim_list file, loaded; /* on its disk; that its corosync has read */
 	bool met;		      /* others, since corosync has started */
 	bool outdated;		      /* corosync has ended: another one has a later file */
+	uint64_t quorate_us;	      /* when it was last seen not to wait for a quorum */
 	uint32_t speaks;	      /* the level of its program; 0: it has not been started */
 	bool left_behind;	      /* has heard that this was too low: gets the new release */
 	struct disk disk;

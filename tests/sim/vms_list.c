@@ -16,7 +16,8 @@
 #include <string.h>
 
 #define LOOK_US (700 * MS)
-#define HOSTS_MAX 12 /* with those that have left */
+#define ALONE_US (5 * SEC) /* as in clusterd/join_service.c */
+#define HOSTS_MAX 12	   /* with those that have left */
 #define BIT(id) (1U << ((id)-1))
 
 static struct prng *chance(struct sim *s)
@@ -441,7 +442,7 @@ static struct host *newest(struct sim *s)
 	return best;
 }
 
-/* Its corosync has ended because another one has a later file: that is what it gets. */
+/* ring-fetch: a host whose corosync has ended, or has no quorum, gets a later file from another one. */
 static void fetch(struct sim *s, struct host *h)
 {
 	const struct host *from = NULL;
@@ -462,7 +463,19 @@ static void fetch(struct sim *s, struct host *h)
 	}
 	h->file = from->file;
 	coverage_add(&s->result->coverage, "node list: fetched from another host", 1);
+	if (net_alive(h) && h->ring && !changes_link_in_use(&h->loaded, &h->file)) {
+		reload(s, h);
+		return;
+	}
+	net_corosync(s, h, true);
 	net_corosync(s, h, false);
+}
+
+static bool fetches(struct sim *s, struct host *h)
+{
+	if (!process_runs(h) || !net_alive(h) || rl_status(h->proc.log)->phase != RL_NO_QUORUM)
+		h->quorate_us = s->now_us;
+	return (h->outdated && h->power) || s->now_us > h->quorate_us + ALONE_US;
 }
 
 static void look(struct sim *s, struct host *unused, uint64_t arg)
@@ -476,7 +489,7 @@ static void look(struct sim *s, struct host *unused, uint64_t arg)
 	x = prng_range(&r, 0, 999);
 	sim_at(s, LOOK_US, look, NULL, 0);
 	for (size_t i = 0; i < s->n; i++)
-		if (s->hosts[i].outdated && s->hosts[i].power)
+		if (fetches(s, &s->hosts[i]))
 			fetch(s, &s->hosts[i]);
 	if (!h)
 		return;
