@@ -4,6 +4,7 @@
  * runs, and the snapshot. Nothing but brain_step() is between the two readings of the clock.
  */
 #include "resource/brain.h"
+#include "resource/state/level.h"
 #include "tests/bench/bench.h"
 
 #include <linux/perf_event.h>
@@ -21,10 +22,13 @@
 static const struct size {
 	const char *name;
 	unsigned vms, nodes;
+	bool full_ledger; /* of downtime */
 } sizes[] = {
-    {"brain_100_vms_3_nodes", 100, 3},
-    {"brain_1000_vms_16_nodes", 1000, 16},
-    {"brain_10000_vms_32_nodes", 10000, 32},
+    {"brain_100_vms_3_nodes", 100, 3, false},
+    {"brain_1000_vms_16_nodes", 1000, 16, false},
+    {"brain_10000_vms_32_nodes", 10000, 32, false},
+    {"brain_20000_vms_32_nodes", 20000, 32, false},
+    {"brain_20000_vms_32_nodes_full_ledger", 20000, 32, true},
 };
 
 struct rack {
@@ -34,6 +38,7 @@ struct rack {
 	uint64_t index, now_us, incarnation;
 	uint64_t seq[HV_MAX_NODES + 1];
 	hv_node_id away; /* not a member */
+	uint32_t level;
 	/* the steps measured: how long, how many instructions (perf_fd) */
 	uint64_t *ns, *instructions;
 	size_t n;
@@ -114,7 +119,7 @@ static void view(struct rack *r)
 		hv__member__init(&m[v.n_members]);
 		m[v.n_members].node = id;
 		m[v.n_members].incarnation = r->incarnation;
-		m[v.n_members].feature = 1;
+		m[v.n_members].feature = r->level;
 		mp[v.n_members] = &m[v.n_members];
 		v.n_members++;
 	}
@@ -265,6 +270,23 @@ static void all_succeed(struct rack *r)
 
 /* ---- the rack */
 
+/* Every VM crashes until no page has room left. */
+static void fill_ledger(struct rack *r)
+{
+	unsigned rounds = DOWNTIME_PAGE_OUTAGES / (r->size->vms / DOWNTIME_PAGES) + 1;
+
+	r->level = HV_LEVEL;
+	view(r);
+	for (unsigned i = 0; i < rounds * r->size->vms; i++) {
+		const struct vm *vm = cluster_vm_at(r->c, i % r->size->vms);
+
+		observed(r, vm, HV__OBSERVED__OBSERVED_ABSENT, HV__CAUSE__CAUSE_CRASHED);
+		r->now_us += HV_US_PER_S;
+		result(r, cluster_op(r->c, vm->op));
+	}
+	hv_assert(cluster_vm_at(r->c, 0)->downtime.finished == rounds);
+}
+
 static struct rack *rack_new(const struct size *size)
 {
 	struct rack *r = hv_xcalloc(1, sizeof(*r));
@@ -275,6 +297,7 @@ static struct rack *rack_new(const struct size *size)
 	r->size = size;
 	r->c = cluster_new();
 	r->incarnation = 1;
+	r->level = 1;
 	action_list_init(&r->out);
 	names(r);
 	view(r);
@@ -286,6 +309,8 @@ static struct rack *rack_new(const struct size *size)
 		vm_add(r, i, VM_MIB, xml);
 		all_succeed(r);
 	}
+	if (size->full_ledger)
+		fill_ledger(r);
 	return r;
 }
 
@@ -360,6 +385,7 @@ static void measure_crashes(struct rack *r, const char *crash, const char *start
 		op = cluster_op(r->c, vm->op);
 		if (!op)
 			continue;
+		r->now_us += HV_US_PER_MS; /* a shorter outage is not recorded */
 		result(r, op);
 		ends[n_ends++] = r->ns[r->n - 1];
 	}
@@ -527,7 +553,7 @@ bool bench_brain(void)
 			measure_crashes(r, "step_vm_crashed_and_placed", "step_start_result");
 		}
 		ok = ok && measure_losses(r) && measure_snapshot(r);
-		if (ok)
+		if (ok && sizes[i].vms < HV_MAX_VMS)
 			measure_blocked(r);
 		rack_free(r);
 	}
