@@ -1,5 +1,7 @@
 """Our units under a real systemd: what a host's own shutdown does to its VMs."""
 
+import json
+
 import pytest
 
 from labkit import wait_until
@@ -12,6 +14,30 @@ pytestmark = [pytest.mark.machines, pytest.mark.plain]
 def placed(cluster, name, host):
     return wait_until(lambda: cluster.vms()[name]["node"] == host and cluster.vms()[name]["state"] == "running", 60,
                       f"{name} runs on {host}")
+
+
+def journal(lab, *matches):
+    lines = lab.exec("host1", "journalctl", "--quiet", "--output=json", "--unit=clusterd", *matches).stdout.splitlines()
+    return [json.loads(line) for line in lines]
+
+
+def assert_journal_has_fields(lab, vm):
+    """After the VM has moved to host2, and host3 has gone down."""
+    arrived = journal(lab, f"HVCLUSTER_VM={vm}", "HVCLUSTER_TO=running", "HVCLUSTER_NODE=host2")[-1]
+    assert (arrived["HVCLUSTER_KIND"], arrived["PRIORITY"], arrived["SYSLOG_IDENTIFIER"]) == ("vm", "5", "clusterd")
+    assert arrived["MESSAGE"] == f"vm {vm}: {arrived['HVCLUSTER_FROM']} -> running: {arrived['HVCLUSTER_CAUSE']}"
+    off = wait_until(lambda: journal(lab, "HVCLUSTER_KIND=node", "HVCLUSTER_NODE=host3", "HVCLUSTER_TO=offline"), 30, "the event")
+    assert "HVCLUSTER_VM" not in off[-1]
+    assert journal(lab, "SYSLOG_IDENTIFIER=hypervisord", "_TRANSPORT=journal")
+
+
+def assert_packaged_mail_program_works(lab, cluster):
+    lab.exec("host1", "sh", "-ec", r"""
+        printf '#!/bin/sh\ncat >/root/mail\n' >/root/sendmail; chmod +x /root/sendmail
+        mkdir -p /etc/hvcluster/alerts.d; cd /etc/hvcluster/alerts.d
+        echo SENDMAIL=/root/sendmail >mail.conf; ln -s /usr/libexec/hvcluster/alerts/mail .""")
+    cluster.run("alert", "test", host="host1")
+    assert "notice: test sent" in lab.exec("host1", "cat", "/root/mail").stdout
 
 
 def test_reboot_and_power_off_with_vms(lab):
@@ -35,3 +61,5 @@ def test_reboot_and_power_off_with_vms(lab):
     assert_once(lab, cluster, guests)
     assert [len(boots(lab, name)) for name in guests] == [1, 1], "they moved live"
     assert_nobody_was_reset(lab)
+    assert_journal_has_fields(lab, guests[0])
+    assert_packaged_mail_program_works(lab, cluster)
