@@ -134,4 +134,4 @@ def test_the_history_survives_a_snapshot_a_blackout_and_a_lost_disk(lab, cluster
     blackout, *older = outages = history(cluster, name, "host3")
     assert older == before and not blackout["planned"] and blackout["unobserved_ms"] >= 4000
     assert history(cluster, name, "host1") == outages
-    cluster.run("replay", "--local", host="host3")
+    lab.exec("host3", "env", "HVCLUSTER_STATE_DIR=/var/lib/hvcluster", "hvcluster", "replay", "--local")
