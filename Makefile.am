@@ -169,6 +169,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/admin_list.c \
 	resource/controller/admin_node.c \
 	resource/controller/admin_op.c \
+	resource/controller/admin_quorum_device.c \
 	resource/controller/admin_rule.c \
 	resource/controller/admin_vm.c \
 	resource/controller/admin_vm_set.c \
@@ -190,6 +191,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/guest_shutdown.c \
 	resource/controller/list_address.c resource/controller/list_address.h \
 	resource/controller/list_change.c resource/controller/list_change.h \
+	resource/controller/list_steps.h \
 	resource/controller/log_loss.c resource/controller/log_loss.h \
 	resource/controller/maintenance_return.c resource/controller/maintenance_return.h \
 	resource/controller/move_budget.c resource/controller/move_budget.h \
@@ -204,6 +206,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/overlay.c resource/controller/overlay.h \
 	resource/controller/placement_settle.c \
 	resource/controller/preempt.c resource/controller/preempt.h \
+	resource/controller/quorum_device.c resource/controller/quorum_device.h \
 	resource/controller/request.c \
 	resource/controller/storage_loss.c resource/controller/storage_loss.h \
 	resource/controller/unfence.c resource/controller/unfence.h \
@@ -257,6 +260,7 @@ libpki_a_SOURCES = \
 noinst_LIBRARIES += libsetup.a
 libsetup_a_SOURCES = \
 	setup/address.c setup/address.h \
+	setup/adoption.c setup/adoption.h \
 	setup/check/gather.c setup/check/gather.h \
 	setup/check/parallel.c setup/check/parallel.h \
 	setup/check/probe.h \
@@ -274,8 +278,10 @@ libsetup_a_SOURCES = \
 	setup/join_wire.c setup/join_wire.h \
 	setup/member.c setup/member.h \
 	setup/new_member.c setup/new_member.h \
+	setup/qdevice.c setup/qdevice.h \
 	setup/token.c setup/token.h \
-	setup/watchdog_device.c setup/watchdog_device.h
+	setup/watchdog_device.c setup/watchdog_device.h \
+	setup/witness.c setup/witness.h
 
 # The store: SQLite, a thread, libqb's loop.
 noinst_LIBRARIES += liblog_store.a
@@ -441,6 +447,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_fence.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \
 	clusterd/requests/view_list.c \
+	clusterd/requests/view_protection.c \
 	clusterd/requests/view_quorum.c \
 	clusterd/requests/view_report.c \
 	clusterd/requests/view_ring.c \
@@ -473,6 +480,9 @@ setup_join_server_SOURCES = setup/join_server.c
 setup_join_server_LDADD = $(SETUP_LDADD)
 setup_ring_fetch_SOURCES = setup/ring_fetch.c
 setup_ring_fetch_LDADD = $(SETUP_LDADD)
+pkglibexec_PROGRAMS += setup/qdevice-control
+setup_qdevice_control_SOURCES = setup/qdevice_control.c
+setup_qdevice_control_LDADD = $(SETUP_LDADD)
 
 # address-prepare: corosync-control runs it for 'hvcluster node set'
 pkglibexec_PROGRAMS += setup/address-prepare
@@ -514,6 +524,7 @@ libcli_a_SOURCES = \
 	cli/cmd_events.c \
 	cli/cmd_fence.c \
 	cli/cmd_host.c \
+	cli/cmd_adopt.c \
 	cli/cmd_init.c \
 	cli/cmd_join.c \
 	cli/cmd_node.c \
@@ -521,6 +532,7 @@ libcli_a_SOURCES = \
 	cli/cmd_op.c \
 	cli/cmd_pki.c \
 	cli/cmd_quorum.c \
+	cli/cmd_quorum_device.c \
 	cli/cmd_replay.c \
 	cli/cmd_report.c \
 	cli/cmd_restore.c \
@@ -603,6 +615,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_join \
 	tests/unit/test_brain_limits \
 	tests/unit/test_brain_log_loss \
+	tests/unit/test_brain_quorum_device \
 	tests/unit/test_brain_migrate \
 	tests/unit/test_brain_node_address \
 	tests/unit/test_brain_node_list \
@@ -643,6 +656,7 @@ UNIT_TESTS = \
 	tests/unit/test_contents \
 	tests/unit/test_control \
 	tests/unit/test_corosync_conf \
+	tests/unit/test_corosync_device \
 	tests/unit/test_definition \
 	tests/unit/test_definition_mirror \
 	tests/unit/test_domain_guest \

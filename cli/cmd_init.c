@@ -26,14 +26,13 @@ static enum hv_rc has_other(struct cli *cli, const struct host_found *f)
 		    COROSYNC_CONF " is there already and cannot be used: %s; nothing "
 				  "was changed",
 		    f->why);
-	return cli_fail(
-	    cli, HV_REFUSED,
-	    "if that cluster is gone: mv " COROSYNC_CONF " /root/, and this command "
-	    "again; if hvcluster shall manage its VMs: systemctl enable --now clusterd, "
-	    "on each of its hosts",
-	    "corosync has a cluster%s%s%s already (%s); nothing was changed",
-	    f->cluster ? " '" : "", f->cluster ? f->cluster : "", f->cluster ? "'" : "",
-	    f->members);
+	return cli_fail(cli, HV_REFUSED,
+			"if that cluster is gone: mv " COROSYNC_CONF " /root/, and this command "
+			"again; if hvcluster shall manage its VMs: hvcluster init --adopt, "
+			"on each of its hosts",
+			"corosync has a cluster%s%s%s already (%s); nothing was changed",
+			f->cluster ? " '" : "", f->cluster ? f->cluster : "", f->cluster ? "'" : "",
+			f->members);
 }
 
 /* Refuses a host that has a cluster. The new cluster's name is the typed one, an earlier try's, or the default. */
@@ -102,6 +101,8 @@ enum hv_rc cmd_init(struct cli *cli)
 	struct member m = {.root = ""};
 	enum hv_rc rc = cli->args[0] ? cli_check_name(cli, "cluster", cli->args[0]) : HV_OK;
 
+	if (rc == HV_OK && cli->options.adopt)
+		return setup_adopt(cli);
 	if (rc == HV_OK)
 		rc = setup_allowed(cli);
 	if (rc == HV_OK)

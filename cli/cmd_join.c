@@ -6,9 +6,11 @@
 #include "proto/clock.h"
 #include "resource/state/level.h"
 #include "setup/address.h"
+#include "setup/adoption.h"
 #include "setup/host.h"
 #include "setup/join_ask.h"
 #include "setup/new_member.h"
+#include "setup/qdevice.h"
 #include "setup/token.h"
 
 #include <jansson.h>
@@ -29,13 +31,6 @@ struct joining {
 	const char *replaces; /* the node whose place this host takes; NULL: none */
 	bool keep_devices;
 };
-
-static void answer_freep(Hv__JoinResponse **r)
-{
-	if (*r)
-		hv__join_response__free_unpacked(*r, NULL);
-}
-#define _cleanup_answer_ _cleanup_(answer_freep)
 
 /* ---------------------------------------------------------------- what was typed */
 
@@ -73,7 +68,7 @@ static enum hv_rc check_host(struct joining *j)
 	struct host_found f;
 	enum hv_rc rc = HV_OK;
 
-	j->begun = new_member_begun(j->m.root);
+	j->begun = new_member_begun(j->m.root) && !adoption_begun(j->m.root);
 	host_look(j->m.root, &f);
 	if (!j->begun && f.before == HOST_MEMBER)
 		rc = cli_fail(j->cli, HV_EXISTS, "hvcluster status",
@@ -150,6 +145,10 @@ static enum hv_rc meet(struct joining *j)
 		return rc;
 	if (r->rc != HV_OK)
 		return refused(j, r);
+	if (r->has_device && !qdevice_installed(j->m.root))
+		return cli_fail(j->cli, HV_REFUSED, QDEVICE_INSTALL,
+				"the cluster has a quorum device, and corosync-qdevice is not "
+				"installed here; nothing was changed");
 	snprintf(j->m.cluster, sizeof(j->m.cluster), "%s", r->cluster);
 	snprintf(j->m.address[0], sizeof(j->m.address[0]), "%s", j->who.own);
 	if (r->links > 1 && !j->cli->options.link2)
@@ -313,7 +312,7 @@ static void say_done(struct joining *j)
 	}
 	out_printf(&cli->out, GREEN, "\n%s is a host of the cluster '%s'.\n", j->m.name,
 		   j->m.cluster);
-	setup_say_protection(cli, &j->m);
+	setup_say_protection(cli, member_has_watchdog(&j->m));
 	setup_offer_bmc(cli, &j->m);
 }
 

@@ -22,7 +22,9 @@ static void show_votes(const struct out *o, const Hv__QuorumResponse *q)
 	out_printf(o, q->quorate ? GREEN : RED, "%s", q->quorate ? "Quorate" : "NOT QUORATE");
 	out_printf(o, PLAIN, ": %u of %u votes, %u needed; mode %s\n", q->votes, q->votes_expected,
 		   q->votes_needed, q->mode);
-	if (*q->device)
+	if (strcmp(q->device_state, "standby") == 0)
+		out_printf(o, PLAIN, "Quorum device: no vote while the number of hosts is odd\n");
+	else if (*q->device)
 		out_printf(o, strcmp(q->device_state, "votes") == 0 ? PLAIN : RED,
 			   "Quorum device %s: %u vote%s, %s\n", q->device, q->device_votes,
 			   q->device_votes == 1 ? "" : "s",

@@ -73,6 +73,17 @@ static void show_fencing(const struct out *o, const Hv__StatusResponse *s)
 		out_printf(o, YELLOW, ", never checked: hvcluster fence test --all\n");
 }
 
+void show_protection(const struct out *o, const Hv__StatusResponse *s)
+{
+	if (s->vms_protected) {
+		out_printf(o, GREEN,
+			   "VMs are protected: when a host fails, they start on another one.\n");
+	} else if (*s->unprotected_reason) {
+		out_printf(o, RED, "VMs are NOT PROTECTED:\n");
+		out_wrapped(o, 2, s->unprotected_reason);
+	}
+}
+
 /* A shorter table than that of `vm list`: it only shows what is wrong, and why. */
 static void show_attention(struct cli *cli, const Hv__StatusResponse *s)
 {
@@ -183,6 +194,7 @@ enum hv_rc cmd_status(struct cli *cli)
 	fputc('\n', cli->out.file);
 	show_counts(&cli->out, s);
 	show_fencing(&cli->out, s);
+	show_protection(&cli->out, s);
 	show_attention(cli, s);
 	show_running(cli, s);
 	show_warnings(&cli->out, s);

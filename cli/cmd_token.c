@@ -13,6 +13,11 @@
 
 #define LISTENS_MS 5000
 
+static uint32_t valid_s(const struct cli *cli)
+{
+	return cli->options.valid_s ? cli->options.valid_s : TOKEN_VALID_S;
+}
+
 /* Addresses of this host come first in the token: this host certainly works. */
 static void add_addresses(struct token *t, const struct ring_conf *conf, bool own)
 {
@@ -66,7 +71,7 @@ static enum hv_rc send_token(struct cli *cli, const struct token *t)
 	token_hash(t->secret, sizeof(t->secret), hash);
 	add.id = (char *)t->id;
 	add.secret_hash = (ProtobufCBinaryData){sizeof(hash), hash};
-	add.valid_s = TOKEN_VALID_S;
+	add.valid_s = valid_s(cli);
 	command.body_case = HV__COMMAND__BODY_TOKEN_ADD;
 	command.token_add = &add;
 	request.body_case = HV__CONTROL_REQUEST__BODY_COMMAND;
@@ -96,8 +101,11 @@ enum hv_rc setup_make_token(struct cli *cli, char **ret_address, char **ret_toke
 
 void setup_say_token(struct cli *cli, const char *address, const char *token)
 {
+	_cleanup_free_ char *seconds = hv_xasprintf("%u s", valid_s(cli));
+
 	out_printf(&cli->out, PLAIN,
-		   "\nTo add a host, install hvcluster there and run this within an hour:\n\n");
+		   "\nTo add a host, install hvcluster there and run this within %s:\n\n",
+		   valid_s(cli) == TOKEN_VALID_S ? "an hour" : seconds);
 	/* The command is never wrapped, so that it can be copied. */
 	fprintf(cli->out.file, "  hvcluster join %s %s\n\n", address, token);
 	out_printf(&cli->out, PLAIN, "It is for one host. 'hvcluster token' makes the next.\n");
@@ -116,7 +124,7 @@ enum hv_rc cmd_token(struct cli *cli)
 		return HV_OK;
 	}
 	o = json_pack("{s:s, s:s, s:i}", "address", address, "token", token, "valid_s",
-		      TOKEN_VALID_S);
+		      (int)valid_s(cli));
 	json_dumpf(o, cli->out.file, JSON_INDENT(2));
 	fputc('\n', cli->out.file);
 	json_decref(o);

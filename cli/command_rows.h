@@ -25,12 +25,13 @@ COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, fro
 
 COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster",
 	"Says what it is going to do, and asks once. A cluster of one host works; the others join it. After a\n"
-	"failure or a crash the same command goes on. A host with another cluster on it is left as it is.",
-	0, 1, OPTION(JSON) | OPTION(YES) | OPTION(ADDRESS) | OPTION(LINK2) | OPTION(WATCHDOG), cmd_init)
+	"failure or a crash the same command goes on. A host with another cluster on it is left as it is.\n"
+	"To take over an existing corosync cluster, run 'hvcluster init --adopt' on each of its hosts.",
+	0, 1, OPTION(JSON) | OPTION(YES) | OPTION(ADDRESS) | OPTION(LINK2) | OPTION(WATCHDOG) | OPTION(ADOPT), cmd_init)
 COMMAND("", "token", "", "print the command with which one more host joins the cluster",
 	"The token in it is for one host and for an hour. Any host of the cluster can make one, and any can answer\n"
 	"the host that joins.",
-	0, 0, SHOWS, cmd_token)
+	0, 0, SHOWS | OPTION(VALID), cmd_token)
 COMMAND("", "join", "[ADDRESS] TOKEN", "make this host a member of a cluster that exists",
 	"'hvcluster token', on a host of the cluster, prints the whole command. With '-' for TOKEN it is read from\n"
 	"standard input. Says what it is going to do, and asks once. After a failure or a crash the same command\n"
@@ -194,6 +195,11 @@ COMMAND("fence", "node", "NODE", "switch a node off now, whether it works or not
 
 COMMAND("", "quorum", "", "the votes, how many more nodes may be lost, and what each loss would mean",
 	NULL, 0, 0, SHOWS, cmd_quorum)
+COMMAND("quorum", "device", "add|remove [HOST]", "add or remove a witness, which breaks ties between two hosts",
+	"HOST is a machine outside of the cluster with the package corosync-qnetd; the cluster's hosts need\n"
+	"corosync-qdevice. 'add' logs in there once by ssh to get a certificate: as root, or as USER@HOST with\n"
+	"sudo. All hosts must be online. VMs keep running, and a change that fails is undone.",
+	1, 2, ACTS | OPTION(CERTIFICATE), cmd_quorum_device)
 COMMAND("quorum", "force", "", "go on without a quorum, when the missing nodes are gone for good",
 	"For when most of the nodes are destroyed, or one of two that were both down. Run it on a node\n"
 	"that is left. It asks for the name of each missing node: you confirm that it is off and stays\n"

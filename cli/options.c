@@ -129,6 +129,12 @@ static const struct option_row {
 		"this host's address for the other hosts (default: the one of its default route)"},
 	[OPT_LINK2] = {"link2", 0, TEXT, FIELD(link2), 0, 0, "IP",
 		"its address in a second network, by which the hosts hear each other when the first one fails"},
+	[OPT_ADOPT] = {"adopt", 0, FLAG, FIELD(adopt), 0, 0, NULL,
+		"use the corosync cluster that runs on this host, without restarting it"},
+	[OPT_VALID] = {"valid", 0, U32, FIELD(valid_s), 1, 604800, "S",
+		"the token expires after S seconds (default 3600)"},
+	[OPT_CERTIFICATE] = {"certificate", 0, TEXT, FIELD(certificate), 0, 0, "FILE",
+		"without ssh: the output of /etc/hvcluster/witness.sh on the witness"},
 	[OPT_WATCHDOG] = {"watchdog", 0, TEXT, FIELD(watchdog), 0, 0, "PATH|none",
 		"the watchdog that resets this host when it is cut off (default: the hardware's, else softdog)"},
     /* clang-format on */

@@ -69,6 +69,9 @@ enum option_id {
 	OPT_FENCE_DEVICES,
 	OPT_ADDRESS,
 	OPT_LINK2,
+	OPT_ADOPT,
+	OPT_VALID,
+	OPT_CERTIFICATE,
 	OPT_WATCHDOG,
 	N_OPTIONS,
 };
@@ -99,6 +102,9 @@ struct options {
 	const char *html;
 	int32_t priority;
 	const char *since, *until_date;
+	bool adopt;
+	uint32_t valid_s;
+	const char *certificate;
 	struct option_list option, secret_file, secret_stdin;
 };
 

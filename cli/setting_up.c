@@ -15,7 +15,7 @@
 #define AWAIT_MS 90000
 #define LOOK_NS 200000000L
 #define COLUMN 16
-#define PROTECTION_MS 10000
+#define PROTECTION_MS 5000
 
 /* ---------------------------------------------------------------- may it be done? */
 
@@ -34,7 +34,9 @@ enum hv_rc setup_allowed(struct cli *cli)
 		    "started by it");
 	if (!host_rival(&name, &unit))
 		return HV_OK;
-	hint = hv_xasprintf("systemctl disable --now %s, if nothing here needs it", unit);
+	hint = hv_xasprintf("systemctl disable --now %s, if nothing here needs it. That may stop "
+			    "its VMs: see doc/setup.md",
+			    unit);
 	return cli_fail(cli, HV_REFUSED, hint,
 			"%s is set up on this host and may start and stop VMs, too; nothing was "
 			"changed",
@@ -106,7 +108,7 @@ static bool keep_watchdog(struct member *m)
 	return device && watchdog_device_look(m->root, device, &m->watchdog) == HV_OK;
 }
 
-static enum hv_rc choose_watchdog(struct cli *cli, struct member *m)
+enum hv_rc setup_choose_watchdog(struct cli *cli, struct member *m)
 {
 	const char *typed = cli->options.watchdog;
 
@@ -128,7 +130,7 @@ enum hv_rc setup_choose(struct cli *cli, struct member *m)
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "hostnamectl set-hostname NAME", "%s", why);
 	rc = choose_addresses(cli, m);
-	return rc == HV_OK ? choose_watchdog(cli, m) : rc;
+	return rc == HV_OK ? setup_choose_watchdog(cli, m) : rc;
 }
 
 /* ---------------------------------------------------------------- saying */
@@ -168,7 +170,7 @@ static void describe_second_link(struct cli *cli, const struct member *m)
 	setup_line(cli, "second link", "none: when this network fails, the hosts lose each other");
 }
 
-static void describe_watchdog(struct cli *cli, const struct watchdog_device *w)
+void setup_describe_watchdog(struct cli *cli, const struct watchdog_device *w)
 {
 	if (w->software)
 		setup_line(cli, "watchdog",
@@ -192,7 +194,7 @@ void setup_describe(struct cli *cli, const struct member *m)
 		       ? " (assigned by DHCP or a router: make it permanent, the cluster needs it)"
 		       : "");
 	describe_second_link(cli, m);
-	describe_watchdog(cli, &m->watchdog);
+	setup_describe_watchdog(cli, &m->watchdog);
 }
 
 enum hv_rc setup_confirm(struct cli *cli)
@@ -313,6 +315,20 @@ static char *reason(const Hv__ControlResponse *r, const struct steady *s)
 	return hv_xstrdup(r ? r->text : s->why ? s->why : "");
 }
 
+/* After a host has got its vote, the hosts still reconnect to the witness. */
+static bool join_in_progress(struct cli *cli, struct steady *s)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__RingRequest ring = HV__RING_REQUEST__INIT;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_RING;
+	request.ring = &ring;
+	return steady_ask(s, cli, &request, 0, &r) == STEADY_ANSWERED &&
+	       r->body_case == HV__CONTROL_RESPONSE__BODY_RING &&
+	       strcmp(r->ring->phase, "voting") == 0;
+}
+
 enum hv_rc setup_await(struct cli *cli)
 {
 	_cleanup_free_ char *why = hv_xstrdup("");
@@ -333,6 +349,8 @@ enum hv_rc setup_await(struct cli *cli)
 		else
 			break;
 	}
+	while (there && mono_ms() < s.deadline_ms && join_in_progress(cli, &s))
+		pause_briefly();
 	steady_end(&s);
 	return there ? HV_OK
 		     : cli_fail(cli, HV_TIMEOUT,
@@ -343,45 +361,24 @@ enum hv_rc setup_await(struct cli *cli)
 
 /* ---------------------------------------------------------------- afterwards */
 
-static bool is_protected(const Hv__StatusResponse *s)
-{
-	return s->fence_hosts > 1 && s->fence_able == s->fence_hosts;
-}
-
-void setup_say_protection(struct cli *cli, const struct member *m)
+void setup_say_protection(struct cli *cli, bool wait)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	uint64_t end = mono_ms() + (wait ? PROTECTION_MS : 0);
 	const Hv__StatusResponse *now = NULL;
 	struct steady s;
 
-	/* The cluster hears of this host's watchdog a moment after it joined. */
-	begin_looking(&s, *m->watchdog.path || m->watchdog.load ? PROTECTION_MS : 1);
+	begin_looking(&s, AWAIT_MS);
 	do {
 		if (r)
 			pause_briefly();
 		response_freep(&r);
 		r = look(cli, &s);
 		now = r ? r->status : NULL;
-	} while (now && !is_protected(now) && mono_ms() < s.deadline_ms);
+	} while (now && !now->vms_protected && mono_ms() < end);
 	steady_end(&s);
-	if (!now)
-		return;
-	if (is_protected(now))
-		out_printf(&cli->out, GREEN,
-			   "VMs are protected: when a host fails, they start on another one.\n");
-	else if (now->fence_hosts == 2)
-		out_paragraphs(
-		    &cli->out,
-		    "VMs are NOT PROTECTED yet. With two hosts a watchdog is no proof that the "
-		    "other host is off, since each goes on without the other. Either a third host "
-		    "joins "
-		    "('hvcluster token'), or each host gets a fence device, such as its BMC "
-		    "('hvcluster help fence add').\n");
-	else
-		out_paragraphs(
-		    &cli->out,
-		    "VMs are NOT PROTECTED yet: not every host can be fenced. 'hvcluster fence "
-		    "list' names those without a fence device and without a watchdog.\n");
+	if (now)
+		show_protection(&cli->out, now);
 }
 
 void setup_offer_bmc(struct cli *cli, const struct member *m)

@@ -14,10 +14,12 @@ enum hv_rc setup_allowed(struct cli *cli);
 /* Fills in the host's name, its addresses and its watchdog: what was typed, else what is there
  * already, else a good guess. */
 enum hv_rc setup_choose(struct cli *cli, struct member *m);
+enum hv_rc setup_choose_watchdog(struct cli *cli, struct member *m);
 /* Print one line of the plan before set-up, such as "  watchdog     softdog: ...". */
 void setup_line(struct cli *cli, const char *what, const char *fmt, ...) _printf_(3, 4);
 /* The lines for what setup_choose() has chosen. */
 void setup_describe(struct cli *cli, const struct member *m);
+void setup_describe_watchdog(struct cli *cli, const struct watchdog_device *w);
 /* Asks whether to go on, unless --yes was given. */
 enum hv_rc setup_confirm(struct cli *cli);
 /* Runs the steps. A failure names the step, and `again`: the command that continues. */
@@ -27,10 +29,14 @@ enum hv_rc setup_run(struct cli *cli, const struct member *m, const struct membe
 bool setup_takes_part(struct cli *cli);
 /* Waits until this host takes part in the cluster, with a vote. Then reports faults of its setup. */
 enum hv_rc setup_await(struct cli *cli);
-/* Do VMs survive the loss of a host now? If not: what is missing, and the command. */
-void setup_say_protection(struct cli *cli, const struct member *m);
+/* Do VMs survive the loss of a host now? If not: what is missing, and the command. `wait`: for a
+ * few seconds, because the cluster hears of a new watchdog or vote a moment later. */
+void setup_say_protection(struct cli *cli, bool wait);
 /* The command that makes a fence device of this host's BMC, if it has one. */
 void setup_offer_bmc(struct cli *cli, const struct member *m);
+
+/* ---- cmd_adopt.c: init --adopt */
+enum hv_rc setup_adopt(struct cli *cli);
 
 /* ---- cmd_token.c. The caller frees both. */
 enum hv_rc setup_make_token(struct cli *cli, char **ret_address, char **ret_token);

@@ -4,11 +4,13 @@
 #include "clusterd/process/logging.h"
 #include "proto/child.h"
 #include "proto/clock.h"
+#include "setup/corosync_conf.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #define LOOK_US (2 * HV_US_PER_S)
 #define AGAIN_US (20 * HV_US_PER_S) /* a program that has ended is not started again before */
@@ -23,7 +25,8 @@ struct program {
 
 struct join_service {
 	qb_loop_t *loop;
-	bool answer; /* hosts that join */
+	bool answer;  /* hosts that join */
+	bool adopted; /* the other hosts need certificates before there is a quorum */
 	struct join_service_ops ops;
 	void *user;
 	struct program server, fetch;
@@ -65,7 +68,7 @@ static void stop(struct program *p)
 
 void join_service_look(struct join_service *s)
 {
-	if (s && s->answer && !s->server.pid && s->ops.keeps_list(s->user))
+	if (s && s->answer && !s->server.pid && (s->adopted || s->ops.keeps_list(s->user)))
 		start(&s->server);
 }
 
@@ -103,6 +106,7 @@ struct join_service *join_service_new(qb_loop_t *loop, const char *hypervisord, 
 	s->ops = *ops;
 	s->user = user;
 	s->answer = answer;
+	s->adopted = access(ADOPTED_MARK, F_OK) == 0;
 	s->server.path = beside(hypervisord, "join-server");
 	s->fetch.path = beside(hypervisord, "ring-fetch");
 	look(s);

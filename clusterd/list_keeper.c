@@ -51,12 +51,14 @@ static struct ring_node ring_node_of(const struct node *n)
 char *list_keeper_file(const struct cluster *c)
 {
 	const struct host_list *l = cluster_host_list(c);
+	_cleanup_free_ char *base = NULL;
 	struct ring_conf conf = {
 	    .version = l->version, .base = l->base, .two_node = list_two_node(c)};
 
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		if (cluster_node_at(c, i)->listed)
 			conf.nodes[conf.n_nodes++] = ring_node_of(cluster_node_at(c, i));
+	conf.base = base = ring_device_fit_votes(&conf);
 	return ring_conf_write(&conf);
 }
 
@@ -129,6 +131,24 @@ static void on_late(void *user)
 	kill(k->child, SIGKILL);
 }
 
+/* The program's arguments for OP_RING_DEVICE. The caller frees the result, which is one of them. */
+static char *device_arguments(const struct cluster *c, const char *argv[4])
+{
+	const struct host_list *l = cluster_host_list(c);
+	const struct node *source = cluster_node(c, l->device_source);
+	char *witness;
+
+	argv[0] = "device";
+	if (l->phase != PHASE_DISTRIBUTING) {
+		argv[1] = l->phase == PHASE_DISCONNECTING ? "stop" : "start";
+		return NULL;
+	}
+	argv[1] = "prepare";
+	argv[2] = source && source->n_addresses ? source->addresses[0] : "";
+	argv[3] = witness = ring_device_value(l->other_base, "host");
+	return witness;
+}
+
 static const char *verb_of(enum op_kind kind)
 {
 	if (kind == OP_RING_PREPARE || kind == OP_RING_CHECK)
@@ -156,7 +176,9 @@ static char *input_of(enum op_kind kind, const struct cluster *c)
 static void run(struct list_keeper *k, const struct cluster *c)
 {
 	_cleanup_free_ char *text = input_of(k->kind, c);
-	const char *const argv[] = {k->program, verb_of(k->kind), NULL};
+	const char *argv[6] = {k->program, verb_of(k->kind)};
+	_cleanup_free_ char *witness _unused_ =
+	    k->kind == OP_RING_DEVICE ? device_arguments(c, argv + 1) : NULL;
 	struct child_files files = {.in = text ? file_to_read(text) : CHILD_NOTHING};
 	int err;
 

@@ -8,6 +8,7 @@
  * (clusterd's option --corosync-control):
  *
  *   PROGRAM write   the new corosync.conf on standard input
+ *   PROGRAM device  with the arguments of setup/qdevice_control.c
  *   PROGRAM reload  every corosync of the ring reads its file
  *   PROGRAM prepare reads "OLD NEW": this host gets ready for its new address
  *   PROGRAM check   reads "VERSION LINK HOSTS": corosync has that file, and the link connects the hosts

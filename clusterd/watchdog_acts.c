@@ -165,9 +165,12 @@ enum hv_rc clusterd_watch_start(struct clusterd *d)
 
 void clusterd_watch_recheck(struct clusterd *d)
 {
-	if (d->feeder)
-		feeder_set_both_go_on(d->feeder, d->list.two_node);
-	if (d->feeder && !figures_hold(d, d->timing.watchdog_ms))
+	if (!d->feeder)
+		return;
+	d->timing.device_ms = d->list.device_ms;
+	feeder_set_device_ms(d->feeder, d->list.device_ms);
+	feeder_set_both_go_on(d->feeder, d->list.two_node);
+	if (!figures_hold(d, d->timing.watchdog_ms))
 		log_error("corosync's timeouts were changed, and the watchdog may reset healthy "
 			  "hosts: restart clusterd, which then chooses a lease that fits");
 }

@@ -376,6 +376,9 @@ static cs_error_t initialise(struct nodelist_watch *w)
 		err = cmap_track_add(w->handle, "nodelist.", all | CMAP_TRACK_PREFIX, on_key, w,
 				     &track);
 	if (err == CS_OK)
+		err = cmap_track_add(w->handle, "quorum.", all | CMAP_TRACK_PREFIX, on_key, w,
+				     &track);
+	if (err == CS_OK)
 		err =
 		    cmap_track_add(w->handle, "runtime.config.totem.token", all, on_key, w, &track);
 	if (err == CS_OK)

@@ -119,6 +119,13 @@ static void keep_info(struct vote_link *l, const struct votequorum_info *i)
 		 i->qdevice_name);
 }
 
+static bool differs(const struct vote_link *l, const struct votequorum_info *i)
+{
+	return device_votes(i) != l->told_device || i->qdevice_votes != l->info.device_has ||
+	       i->quorum != l->info.quorum ||
+	       !(i->flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != !l->info.device;
+}
+
 static void tell(struct vote_link *l);
 
 /*
@@ -132,7 +139,7 @@ static void on_poll(void *data)
 
 	l->poll = 0;
 	if (COROSYNC_CALL(votequorum_getinfo(l->handle, VOTEQUORUM_QDEVICE_NODEID, &info)) == CS_OK)
-		l->changed = l->changed || device_votes(&info) != l->told_device;
+		l->changed = l->changed || differs(l, &info);
 	tell(l);
 	if (l->up && !l->poll)
 		qb_loop_timer_add(l->loop, QB_LOOP_MED, DEVICE_POLL_NS, l, on_poll, &l->poll);
@@ -141,7 +148,8 @@ static void on_poll(void *data)
 static void watch_device(struct vote_link *l, const struct votequorum_info *info)
 {
 	l->told_device = device_votes(info);
-	if (l->info.device && !l->poll)
+	/* A configured device has its votes before its client registers, which is not reported. */
+	if ((l->info.device || l->info.device_has) && !l->poll)
 		qb_loop_timer_add(l->loop, QB_LOOP_MED, DEVICE_POLL_NS, l, on_poll, &l->poll);
 }
 

@@ -313,6 +313,14 @@ static bool ring_valid(const Hv__RingText *r, const char **ret_why)
 	return true;
 }
 
+static bool quorum_device_valid(const Hv__QuorumDevice *d, const char **ret_why)
+{
+	TRY(!*d->witness || hv_address_valid(d->witness), "quorum device: bad address");
+	TRY((!d->ring || *d->rest) && text_fits(d->rest, LIST_BASE_MAX),
+	    "corosync.conf: empty or too large");
+	return ring_valid(d->ring, ret_why);
+}
+
 #define HASH_LEN 32 /* SHA-256 */
 
 static bool token_add_valid(const Hv__TokenAdd *t, const char **ret_why)

@@ -18,6 +18,8 @@
 #define COROSYNC_CONF "/etc/corosync/corosync.conf"
 #define RING_LINKS 8		/* of corosync's knet */
 #define RING_CONF_MAX (1 << 16) /* bytes of a file */
+/* An empty file: corosync.conf was there before hvcluster (adoption.h). */
+#define ADOPTED_MARK "/etc/hvcluster/adopted"
 
 struct ring_node {
 	hv_node_id id;
@@ -48,5 +50,25 @@ void ring_conf_done(struct ring_conf *r);
 /* The value of a key of `base` ("totem", "cluster_name"): the last one, as corosync takes it. The
  * caller frees; NULL: not set. */
 char *ring_conf_value(const struct ring_conf *r, const char *section, const char *key);
+
+/* ---- the quorum device in `base`. The caller frees each result. */
+
+#define WITNESS_PORT 5403
+/* With corosync-qdevice's defaults (10 s, 30 s) the survivor's watchdog expires before it gets the vote. */
+#define DEVICE_TIMEOUT_MS 1300
+#define DEVICE_SYNC_TIMEOUT_MS 3000
+
+bool ring_has_device(const char *base);
+/* A key of the device section or of its subsection `net` ("model", "host"); NULL: not set. */
+char *ring_device_value(const char *base, const char *key);
+/* Why a device with this witness cannot be added; NULL: it can. */
+char *ring_device_refusal(const struct ring_conf *r, const char *witness);
+/* `base` with a device for this witness in place of the one that it has; "": without a device. */
+char *ring_device_set(const char *base, const char *witness);
+/*
+ * `r->base` with the device's votes fitted to the nodes. ffsplit has one vote for an even number of
+ * node votes, else none: it would only raise the quorum. lms has one less than the nodes.
+ */
+char *ring_device_fit_votes(const struct ring_conf *r);
 
 #endif

@@ -2,12 +2,16 @@
 #include "setup/host.h"
 
 #include "pki/files.h"
+#include "proto/child.h"
 #include "setup/command.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+#define CPG_LIST_MAX 65536
+#define CPG_LIST_MS 10000
 
 /* ---------------------------------------------------------------- corosync.conf */
 
@@ -46,18 +50,36 @@ static bool is_begun(const struct ring_conf *r)
 	       strcmp(r->nodes[0].name, name) == 0;
 }
 
-void host_look(const char *root, struct host_found *ret)
+enum hv_rc host_read_conf(const char *root, struct ring_conf *ret, char **ret_why)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s" COROSYNC_CONF, root);
 	_cleanup_datum_ gnutls_datum_t text = {0};
+	enum hv_rc rc = pki_file_read(path, &text, ret_why);
+
+	return rc == HV_OK ? ring_conf_read((const char *)text.data, ret, ret_why) : rc;
+}
+
+uint32_t host_corosync_number(const char *key, uint32_t fallback)
+{
+	char line[256];
+	const char *is = command_ask(ARGV("corosync-cmapctl", "-g", key), line, sizeof(line))
+			     ? strstr(line, " = ")
+			     : NULL;
+	int64_t n;
+
+	return is && hv_parse_number(is + 3, 0, UINT32_MAX, &n) ? (uint32_t)n : fallback;
+}
+
+void host_look(const char *root, struct host_found *ret)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s" COROSYNC_CONF, root);
 	struct ring_conf conf = {0};
 
 	memset(ret, 0, sizeof(*ret));
 	if (access(path, F_OK) != 0)
 		return;
 	ret->before = HOST_OTHER;
-	if (pki_file_read(path, &text, &ret->why) != HV_OK ||
-	    ring_conf_read((const char *)text.data, &conf, &ret->why) != HV_OK)
+	if (host_read_conf(root, &conf, &ret->why) != HV_OK)
 		return;
 	ret->cluster = ring_conf_value(&conf, "totem", "cluster_name");
 	ret->members = names_of(&conf);
@@ -118,6 +140,32 @@ bool host_rival(const char **ret_name, const char **ret_unit)
 		*ret_name = rivals[i].name;
 		*ret_unit = rivals[i].unit;
 		return true;
+	}
+	return false;
+}
+
+/* corosync-cpgtool prints a line "GROUP,PID,NODEID" for each process. */
+bool host_rival_in_ring(const char **ret_name, hv_node_id *ret_node)
+{
+	static const struct {
+		const char *prefix, *name;
+	} groups[] = {{"crmd", "Pacemaker"}, {"pacemaker", "Pacemaker"}, {"pve_", "Proxmox VE"}};
+	_cleanup_free_ char *text = hv_xcalloc(1, CPG_LIST_MAX);
+	char *rest = text, *line, node[16];
+	int64_t id;
+
+	child_ask(ARGV("corosync-cpgtool", "-d", ","), CPG_LIST_MS, text, CPG_LIST_MAX);
+	while ((line = strsep(&rest, "\n"))) {
+		if (sscanf(line, "%*[^,],%*[^,],%15[0-9]", node) != 1 ||
+		    !hv_parse_number(node, 1, UINT32_MAX, &id))
+			continue;
+		for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
+			if (strncmp(line, groups[i].prefix, strlen(groups[i].prefix)) != 0)
+				continue;
+			*ret_name = groups[i].name;
+			*ret_node = (hv_node_id)id;
+			return true;
+		}
 	}
 	return false;
 }

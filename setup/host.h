@@ -27,12 +27,17 @@ struct host_found {
 };
 void host_look(const char *root, struct host_found *ret);
 void host_found_done(struct host_found *f);
+enum hv_rc host_read_conf(const char *root, struct ring_conf *ret, char **ret_why);
+/* A number in the running corosync's cmap, or `fallback`. */
+uint32_t host_corosync_number(const char *key, uint32_t fallback);
 
 /* This host's name up to the first dot. HV_REFUSED: no cluster can know it by that. */
 enum hv_rc host_name(char ret[HV_NAME_MAX + 1], char **ret_why);
 
 /* Another manager of VMs that runs here, or will after a boot ("Pacemaker"), with its unit. False: none. */
 bool host_rival(const char **ret_name, const char **ret_unit);
+/* The same on any host of corosync's ring, found by its process group. */
+bool host_rival_in_ring(const char **ret_name, hv_node_id *ret_node);
 
 /* The address of this host's BMC. False: it has none, or none that can be asked. */
 bool host_bmc(const char *root, char ret[64]);

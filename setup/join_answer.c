@@ -6,8 +6,10 @@
 #include "proto/client.h"
 #include "proto/clock.h"
 #include "proto/control.pb-c.h"
+#include "setup/adoption.h"
 #include "setup/check/gather.h"
 #include "setup/corosync_conf.h"
+#include "setup/qdevice.h"
 #include "setup/token.h"
 
 #include <inttypes.h>
@@ -142,6 +144,7 @@ static enum hv_rc hello(struct call *c)
 	c->response.cluster = c->text = hv_xstrdup(status->status->cluster);
 	c->response.level = status->status->feature;
 	c->response.links = count_links(&conf);
+	c->response.has_device = ring_has_device(conf.base);
 	c->response.wall_ms = wall_ms();
 	ring_conf_done(&conf);
 	return HV_OK;
@@ -274,6 +277,7 @@ static enum hv_rc await_list(struct call *c, const Hv__JoinHost *h)
 /* What the host needs to take part. Sent from here, where it is cleared afterwards. */
 static enum hv_rc send_keys(struct call *c, const Hv__JoinHost *h)
 {
+	_cleanup_qdevice_db_ Hv__QdeviceDb *qdevice = qdevice_db_read(c->place->root);
 	_cleanup_datum_ gnutls_datum_t conf = {0}, key = {0}, ca = {0};
 	_cleanup_free_ char *dir = hv_xasprintf("%s" PKI_DIR, c->place->root), *cert = NULL,
 			    *why = NULL;
@@ -297,6 +301,7 @@ static enum hv_rc send_keys(struct call *c, const Hv__JoinHost *h)
 	c->response.authkey = (ProtobufCBinaryData){key.size, key.data};
 	c->response.ca_certificate = (char *)ca.data;
 	c->response.certificate = cert;
+	c->response.qdevice = ring_has_device((char *)conf.data) ? qdevice : NULL;
 	c->sent = true;
 	free(why);
 	why = NULL;
@@ -414,6 +419,74 @@ static enum hv_rc send_text(struct call *c, const char *path, char **field)
 	return join_wire_send(c->wire, &c->response.base, &why);
 }
 
+static enum hv_rc send_qdevice(struct call *c)
+{
+	_cleanup_qdevice_db_ Hv__QdeviceDb *db = qdevice_db_read(c->place->root);
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = check_member(c);
+
+	if (rc != HV_OK)
+		return rc;
+	if (!db)
+		return no(c, HV_NOT_FOUND, NULL,
+			  "the member that was asked cannot read " QDEVICE_DB);
+	c->response.qdevice = db;
+	c->sent = true;
+	return join_wire_send(c->wire, &c->response.base, &why);
+}
+
+/* ---------------------------------------------------------------- a host is adopted */
+
+static enum hv_rc send_adopted(struct call *c, const Hv__JoinAdopt *a, const struct ring_node *n,
+			       const char *key_file)
+{
+	_cleanup_free_ char *dir = hv_xasprintf("%s" PKI_DIR, c->place->root), *cert = NULL,
+			    *why = NULL;
+	_cleanup_datum_ gnutls_datum_t ca = {0};
+	const char *addresses[RING_LINKS];
+	uint8_t mac[ADOPTION_MAC_LEN];
+	size_t count = 0;
+	enum hv_rc rc = read_text(c, PKI_DIR "/ca-cert.pem", &ca);
+
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < RING_LINKS; i++)
+		if (n->address[i])
+			addresses[count++] = n->address[i];
+	rc = pki_request_sign(dir, a->request, n->name, addresses, count, PKI_HOST_DAYS,
+			      pki_now_s(), &cert, &why);
+	if (rc == HV_OK)
+		rc = adoption_mac(key_file, a, (char *)ca.data, mac, &why);
+	if (rc != HV_OK)
+		return no(c, rc, NULL, "%s", why);
+	c->response.ca_certificate = (char *)ca.data;
+	c->response.certificate = cert;
+	c->response.mac = (ProtobufCBinaryData){sizeof(mac), mac};
+	c->sent = true;
+	return join_wire_send(c->wire, &c->response.base, &why);
+}
+
+static enum hv_rc adopt(struct call *c, const Hv__JoinAdopt *a)
+{
+	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
+	_cleanup_free_ char *key_file = NULL, *why = NULL;
+	uint8_t mac[ADOPTION_MAC_LEN];
+	enum hv_rc rc = read_conf(c, &conf);
+
+	if (rc != HV_OK)
+		return rc;
+	if (!adoption_begun(c->place->root))
+		return no(c, HV_REFUSED, NULL,
+			  "this cluster was not adopted: hosts join it with a token");
+	key_file = adoption_key_file(c->place->root, &conf);
+	if (adoption_mac(key_file, a, "", mac, &why) != HV_OK || !adoption_mac_equal(&a->mac, mac))
+		return no(c, HV_REFUSED, NULL, "the two hosts do not have the same corosync key");
+	for (size_t i = 0; i < conf.n_nodes; i++)
+		if (conf.nodes[i].name && strcmp(conf.nodes[i].name, a->name) == 0)
+			return send_adopted(c, a, &conf.nodes[i], key_file);
+	return no(c, HV_NOT_FOUND, NULL, "corosync.conf has no node of that name");
+}
+
 /* ---------------------------------------------------------------- facts (setup/check/) */
 
 static enum hv_rc measure(struct call *c, const Hv__CheckPlan *plan)
@@ -472,6 +545,10 @@ static enum hv_rc handle(struct call *c, const Hv__JoinRequest *r)
 		return send_text(c, COROSYNC_CONF, &c->response.corosync_conf);
 	case HV__JOIN_REQUEST__BODY_CA:
 		return send_text(c, PKI_DIR "/ca-key.pem", &c->response.ca_key);
+	case HV__JOIN_REQUEST__BODY_QDEVICE:
+		return send_qdevice(c);
+	case HV__JOIN_REQUEST__BODY_ADOPT:
+		return adopt(c, r->adopt);
 	case HV__JOIN_REQUEST__BODY__NOT_SET:
 	case _HV__JOIN_REQUEST__BODY__CASE_IS_INT_SIZE:
 		break;

@@ -61,21 +61,27 @@ int join_connect(const char *address, unsigned port, char **ret_why)
 	return -1;
 }
 
+bool tcp_reachable(const char *address, unsigned port, char **ret_why)
+{
+	int fd = join_connect(address, port, ret_why);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
 bool join_listens(const char *address, unsigned ms)
 {
 	uint64_t end = mono_ms() + ms;
-	int fd;
 
 	do {
 		_cleanup_free_ char *why = NULL;
 
-		fd = join_connect(address, JOIN_PORT, &why);
-		if (fd < 0)
-			nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-	} while (fd < 0 && mono_ms() < end);
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0;
+		if (tcp_reachable(address, JOIN_PORT, &why))
+			return true;
+		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+	} while (mono_ms() < end);
+	return false;
 }
 
 static void own_address(int fd, char ret[HV_NAME_MAX + 1])
@@ -106,7 +112,7 @@ static enum hv_rc ask_one(const struct join_members *m, const char *address,
 	own_address(fd, ret_who->own);
 	snprintf(ret_who->address, sizeof(ret_who->address), "%s", address);
 	rc = join_wire_open(fd, true, m->root, HANDSHAKE_MS, &wire, ret_why);
-	if (rc == HV_OK) /* before anything is said */
+	if (rc == HV_OK && !m->unverified) /* before anything is said */
 		rc = join_wire_peer(wire, m->ca, name, ret_why);
 	if (rc == HV_OK)
 		rc = join_wire_send(wire, &request->base, ret_why);

@@ -13,13 +13,21 @@ struct join_members {
 	uint8_t ca[PKI_ID_LEN];	 /* by which they are known */
 	const char *const *list; /* addresses */
 	size_t n_list;
-	unsigned port; /* 0: JOIN_PORT */
+	unsigned port;	 /* 0: JOIN_PORT */
+	bool unverified; /* `ca` is not known yet: send no secret, and authenticate the answer */
 };
 
 struct join_answered {
 	char address[HV_NAME_MAX + 1]; /* of the member that has answered */
 	char own[HV_NAME_MAX + 1];     /* of this host, by which it was reached */
 };
+
+static inline void join_response_freep(Hv__JoinResponse **r)
+{
+	if (*r)
+		hv__join_response__free_unpacked(*r, NULL);
+}
+#define _cleanup_answer_ _cleanup_(join_response_freep)
 
 /*
  * HV_OK: `*ret` is the answer, which may be a no; the caller frees it with
@@ -34,5 +42,7 @@ enum hv_rc join_ask(const struct join_members *members, const Hv__JoinRequest *r
 int join_connect(const char *address, unsigned port, char **ret_why);
 /* Does somebody listen at this address within `ms`? */
 bool join_listens(const char *address, unsigned ms);
+/* One try to connect to any port. */
+bool tcp_reachable(const char *address, unsigned port, char **ret_why);
 
 #endif

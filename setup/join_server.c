@@ -61,14 +61,20 @@ static int listen_on(const char *address)
 	return fd;
 }
 
-/* The node that has an address of this host. */
+/* The node that has an address of this host; else, since pcs writes host names there, its name. */
 static const struct ring_node *find_self(const struct ring_conf *conf)
 {
+	char name[HV_NAME_MAX + 1];
+
 	for (size_t i = 0; i < conf->n_nodes; i++)
 		for (size_t k = 0; k < RING_LINKS; k++)
 			if (conf->nodes[i].address[k] &&
 			    pki_address_is_own(conf->nodes[i].address[k]))
 				return &conf->nodes[i];
+	pki_self_name("", name);
+	for (size_t i = 0; i < conf->n_nodes; i++)
+		if (conf->nodes[i].name && strcmp(conf->nodes[i].name, name) == 0)
+			return &conf->nodes[i];
 	return NULL;
 }
 

@@ -21,6 +21,11 @@ void member_done(struct member *m)
 	m->corosync_conf = NULL;
 }
 
+bool member_has_watchdog(const struct member *m)
+{
+	return *m->watchdog.path || m->watchdog.load;
+}
+
 static enum hv_rc write_text(const char *path, const char *text, mode_t mode, char **ret_why)
 {
 	const gnutls_datum_t data = {(unsigned char *)text, (unsigned)strlen(text)};

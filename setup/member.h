@@ -24,6 +24,7 @@ struct member {
 	uint32_t version;    /* its config_version */
 };
 void member_done(struct member *m);
+bool member_has_watchdog(const struct member *m);
 
 struct member_step {
 	const char *what; /* "corosync's key" */

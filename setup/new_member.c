@@ -6,6 +6,7 @@
 #include "setup/command.h"
 #include "setup/corosync_conf.h"
 #include "setup/host.h"
+#include "setup/qdevice.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -45,6 +46,16 @@ static enum hv_rc keep(const struct member *m, const char *name, const void *dat
 	return pki_file_write(path, &d, 0600, (gid_t)-1, ret_why);
 }
 
+static enum hv_rc keep_certificates(const struct member *m, const Hv__JoinResponse *r,
+				    char **ret_why)
+{
+	enum hv_rc rc = keep(m, "cert.pem", r->certificate, strlen(r->certificate), ret_why);
+
+	return rc == HV_OK
+		   ? keep(m, "ca-cert.pem", r->ca_certificate, strlen(r->ca_certificate), ret_why)
+		   : rc;
+}
+
 enum hv_rc new_member_receive(struct member *m, const Hv__JoinResponse *r, char **ret_why)
 {
 	struct ring_conf conf = {0};
@@ -61,9 +72,9 @@ enum hv_rc new_member_receive(struct member *m, const Hv__JoinResponse *r, char 
 	m->corosync_conf = hv_xstrdup(r->corosync_conf);
 	rc = keep(m, "authkey", r->authkey.data, r->authkey.len, ret_why);
 	if (rc == HV_OK)
-		rc = keep(m, "cert.pem", r->certificate, strlen(r->certificate), ret_why);
-	if (rc == HV_OK)
-		rc = keep(m, "ca-cert.pem", r->ca_certificate, strlen(r->ca_certificate), ret_why);
+		rc = keep_certificates(m, r, ret_why);
+	if (rc == HV_OK && r->qdevice)
+		rc = qdevice_db_write(m->root, r->qdevice, ret_why);
 	return rc;
 }
 
@@ -90,6 +101,14 @@ static enum hv_rc take_certificate(const struct member *m, char **ret_why)
 	_cleanup_free_ char *dir = hv_xasprintf("%s" JOINING_DIR, m->root);
 
 	return pki_install(dir, m->root, m->name, pki_now_s(), ret_why);
+}
+
+enum hv_rc new_member_install_certificate(const struct member *m, const Hv__JoinResponse *r,
+					  char **ret_why)
+{
+	enum hv_rc rc = keep_certificates(m, r, ret_why);
+
+	return rc == HV_OK ? take_certificate(m, ret_why) : rc;
 }
 
 const struct member_step new_member_steps[] = {
@@ -153,6 +172,7 @@ void new_member_undo(const char *root)
 	}
 	command_run(ARGV("systemctl", "disable", "--quiet", "--now", "clusterd"), &why);
 	free(steal_ptr(why));
+	qdevice_db_delete(root);
 	command_run(ARGV("systemctl", "stop", "corosync"), &why);
 	free(steal_ptr(why));
 	if (access(former, F_OK) == 0 && rename(former, conf) == 0)

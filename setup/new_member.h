@@ -18,6 +18,9 @@ bool new_member_begun(const char *root);
 enum hv_rc new_member_request(const struct member *m, char **ret_request, char **ret_why);
 /* Keeps what the member has answered, for the steps. */
 enum hv_rc new_member_receive(struct member *m, const Hv__JoinResponse *r, char **ret_why);
+/* For an adopted host, which needs nothing else of the answer. */
+enum hv_rc new_member_install_certificate(const struct member *m, const Hv__JoinResponse *r,
+					  char **ret_why);
 /* In this order. The list ends with a NULL. */
 extern const struct member_step new_member_steps[];
 /* The host takes part, and can now sign certificates itself: the end of the join. */

@@ -8,9 +8,11 @@
  */
 #include "pki/files.h"
 #include "pki/nodes.h"
+#include "setup/adoption.h"
 #include "setup/command.h"
 #include "setup/corosync_conf.h"
 #include "setup/join_ask.h"
+#include "setup/qdevice.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -91,6 +93,17 @@ static enum hv_rc put(const char *text, const gnutls_datum_t *former, char **ret
 		   : HV_OK;
 }
 
+/* The quorum device may have got or lost its vote meanwhile. */
+static enum hv_rc update_qdevice(char **ret_why)
+{
+	enum hv_rc rc;
+
+	if (!qdevice_wanted(""))
+		return qdevice_stop("", ret_why);
+	rc = qdevice_enable(ret_why);
+	return rc == HV_OK && unit_is("active", "corosync") ? qdevice_start(ret_why) : rc;
+}
+
 int main(void)
 {
 	_cleanup_datum_ gnutls_datum_t former = {0};
@@ -107,7 +120,7 @@ int main(void)
 	if (pki_file_read(COROSYNC_CONF, &former, &why) != HV_OK ||
 	    ring_conf_read((const char *)former.data, &conf, &why) != HV_OK)
 		return fail(COROSYNC_CONF, why);
-	if (!conf.version) /* it is kept by hand */
+	if (!conf.version && !adoption_begun("")) /* it is kept by hand */
 		return 1;
 	if (pki_crt_id(ca, members.ca, &why) != HV_OK)
 		return fail("nobody is asked", why);
@@ -122,5 +135,5 @@ int main(void)
 	if (put(text, &former, &why) != HV_OK)
 		return fail("today's corosync.conf", why);
 	free(text);
-	return 0;
+	return update_qdevice(&why) == HV_OK ? 0 : fail("corosync-qdevice", why);
 }

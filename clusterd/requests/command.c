@@ -9,6 +9,7 @@
 #include "hypervisor/domain_xml.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
+#include "setup/corosync_conf.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -331,6 +332,19 @@ static enum hv_rc prepare_node_fence(const struct cluster *c, const Hv__NodeFenc
 
 	if (n && cluster_barrier(c) && (n->state == NODE_LOST || n->state == NODE_FENCING))
 		plan->type = RL_FENCE;
+	return HV_OK;
+}
+
+static enum hv_rc prepare_quorum_device(const struct cluster *c, Hv__QuorumDevice *device,
+					struct command_plan *plan)
+{
+	enum hv_rc rc = ring_text_fill(&device->ring, plan);
+
+	if (rc != HV_OK)
+		return rc;
+	if (device->rest != protobuf_c_empty_string)
+		free(device->rest);
+	device->rest = ring_device_set(device->ring->rest, device->witness);
 	return HV_OK;
 }
 

@@ -38,17 +38,6 @@ static char *read_file(void)
 	return NULL;
 }
 
-/* The section stands in quorum, and in no other. */
-static bool has_device(const char *base)
-{
-	for (const char *line = base; line; line = strchr(line, '\n')) {
-		line += strspn(line, " \t\r\n");
-		if (strncmp(line, "device", 6) == 0 && line[6 + strspn(line + 6, " \t")] == '{')
-			return true;
-	}
-	return false;
-}
-
 static Hv__RingNode *node_out(const struct ring_node *from)
 {
 	Hv__RingNode *n = hv_xcalloc(1, sizeof(*n));
@@ -86,7 +75,7 @@ enum hv_rc ring_text_fill(Hv__RingText **field, struct command_plan *plan)
 	hv__ring_text__init(ring);
 	ring->version = conf.version;
 	ring->rest = hv_xstrdup(conf.base);
-	ring->device = has_device(conf.base);
+	ring->device = ring_has_device(conf.base);
 	ring->nodes = hv_xcalloc(conf.n_nodes, sizeof(*ring->nodes));
 	for (; ring->n_nodes < conf.n_nodes; ring->n_nodes++)
 		ring->nodes[ring->n_nodes] = node_out(&conf.nodes[ring->n_nodes]);

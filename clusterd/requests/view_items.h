@@ -68,6 +68,8 @@ void view_alert_warnings(const struct view *v, char ***list, size_t *count);
 const char *view_fencing_word(const struct view *v, const struct node *n);
 Hv__FencePathInfo *view_path_info(const struct view *v, const struct fence_path *p);
 void view_fence_summary(const struct view *v, Hv__StatusResponse *s);
+/* `s` has the votes and the fencing summary already. */
+void view_protection(const struct view *v, Hv__StatusResponse *s);
 /* Brakes, quarantine, devices that fail their tests; at most about `most` in all. */
 void view_fence_warnings(const struct view *v, size_t most, char ***list, size_t *count);
 

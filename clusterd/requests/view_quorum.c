@@ -76,8 +76,9 @@ static const char *without_quorum(const struct cluster *c)
 
 static char *loss_text(const struct view *v, const struct node *n, const struct forecast *f)
 {
-	const char *device =
-	    n->n_devices ? "" : "; it has no fence device: 'hvcluster fence confirm' is needed";
+	const char *device = n->n_devices || cluster_watchdog_proves(v->c, n)
+				 ? ""
+				 : "; it has no fence device: 'hvcluster fence confirm' is needed";
 
 	if (!f->quorate)
 		return hv_xasprintf("QUORUM IS LOST: %s", without_quorum(v->c));
@@ -186,10 +187,12 @@ enum hv_rc view_quorum(const struct view *v, const Hv__QuorumRequest *req _unuse
 	q->votes_needed = v->status->votes_needed;
 	q->votes_expected = w.info.expected;
 	q->mode = mode_text(&w.info);
-	if (w.info.device) {
-		q->device = view_str(w.info.device_name);
+	if (w.info.device || (v->list && v->list->device_ms)) {
+		q->device = view_str(w.info.device ? w.info.device_name : "(client not running)");
 		q->device_votes = w.info.device_has;
-		q->device_state = view_str(w.info.device_votes ? "votes" : "silent");
+		q->device_state = view_str(w.info.device_votes ? "votes"
+					   : w.info.device_has ? "silent"
+							       : "standby");
 	}
 	q->may_lose = view_may_lose(v, &q->may_lose_text);
 	add_nodes(v, &w, q);

@@ -247,6 +247,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 		view_add(&budget, &s->nodes, &s->n_nodes,
 			 view_node_info(v, cluster_node_at(v->c, i)));
 	view_fence_summary(v, s);
+	view_protection(v, s);
 	add_warnings(v, s);
 	add_counts(v, s);
 	add_ops(v, &budget, s);

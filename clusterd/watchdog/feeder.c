@@ -40,6 +40,11 @@ void feeder_set_both_go_on(struct feeder *f, bool both_go_on)
 	f->cfg.both_go_on = both_go_on;
 }
 
+void feeder_set_device_ms(struct feeder *f, uint32_t device_ms)
+{
+	f->cfg.timing.device_ms = device_ms;
+}
+
 void feeder_set_self(struct feeder *f, hv_node_id self, uint64_t incarnation)
 {
 	f->self = self;
@@ -106,6 +111,7 @@ static void tell(struct feeder *f, const struct cluster *c, const struct node *n
 {
 	Hv__Event ev = HV__EVENT__INIT;
 	Hv__NodeWatchdog w = HV__NODE_WATCHDOG__INIT;
+	const struct timing *t = &f->cfg.timing;
 	bool counts = f->open && !f->retiring;
 
 	if (in_flight(f))
@@ -113,7 +119,8 @@ static void tell(struct feeder *f, const struct cluster *c, const struct node *n
 	w.node = f->self;
 	w.incarnation_seen = f->incarnation;
 	w.generation = cluster_watchdog_generation(c);
-	if (counts) {
+	if (counts &&
+	    TIMING_FIGURES_MS(t->watchdog_ms, t->lease_ms, t->device_ms) <= TIMING_LONGEST_MS) {
 		w.watchdog_ms = f->cfg.timing.watchdog_ms;
 		w.lease_ms = f->cfg.timing.lease_ms;
 		w.device_ms = f->cfg.timing.device_ms;

@@ -24,4 +24,7 @@ struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct opera
 /* May a VM get these attributes? */
 struct answer admin_check_attributes(const struct cluster *c, Hv__KeyValue *const *pairs, size_t n);
 
+/* Before a change of corosync.conf: refuses during another one, else takes over the present file. */
+struct answer admin_list_prepare(struct cluster *c, const Hv__RingText *ring);
+
 #endif

@@ -6,6 +6,7 @@
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_replace.h"
 #include "resource/controller/node_shutdown.h"
+#include "resource/controller/quorum_device.h"
 #include "resource/state/journal.h"
 
 #include <stdio.h>
@@ -133,6 +134,11 @@ static struct answer refuse_no_quorum(const struct node *n)
 			 "without node '%s' the cluster would have no quorum: more than half "
 			 "of the other hosts must be online",
 			 n->name);
+}
+
+struct answer admin_list_prepare(struct cluster *c, const Hv__RingText *ring)
+{
+	return c->list.change == LIST_STILL ? take_ring(c, ring) : refuse_busy(c);
 }
 
 /* ---- tokens */
@@ -320,6 +326,10 @@ static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd,
 		return a;
 	if (list_out_of_reach(c))
 		return refuse_out_of_reach(list_out_of_reach(c));
+	if (!(old && old->listed) && quorum_device_blocks_join(c))
+		return answer_no(HV_TRY_AGAIN, "start or remove the hosts that are off",
+				 "the quorum depends on the witness, which would withdraw its vote "
+				 "if a host joined now");
 	if (old && old->listed && !others_go_on(c, old))
 		return refuse_no_quorum(old);
 	if (off && off != old)

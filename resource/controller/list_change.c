@@ -3,7 +3,9 @@
 
 #include "resource/controller/drain.h"
 #include "resource/controller/list_address.h"
+#include "resource/controller/list_steps.h"
 #include "resource/controller/node_shutdown.h"
+#include "resource/controller/quorum_device.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
@@ -77,6 +79,7 @@ static void drop_op(struct cluster *c, hv_op_id *id)
 static void next_version(struct cluster *c)
 {
 	c->list.version++;
+	c->list.device_done = 0;
 	c->list.retry_us = 0;
 	drop_op(c, &c->list.op);
 	for (size_t i = 0; i < c->n_nodes; i++) {
@@ -118,7 +121,7 @@ static bool watchdogs_said(const struct cluster *c)
 
 bool list_distrusts_time(const struct cluster *c)
 {
-	return c->list.change != LIST_STILL && list_two_node(c);
+	return c->list.change != LIST_STILL && (list_two_node(c) || quorum_device_unsettled(c));
 }
 
 /* True when corosync has the list on every host. */
@@ -138,7 +141,8 @@ static bool spread(struct cluster *c)
 	}
 	if (all && first && l->loaded != l->version && !l->op && c->now_us >= l->retry_us)
 		l->op = begin(c, OP_RING_RELOAD, first);
-	return all && l->loaded == l->version && list_agrees(c) && watchdogs_said(c);
+	return all && l->loaded == l->version && list_agrees(c) && watchdogs_said(c) &&
+	       quorum_device_reconnect(c);
 }
 
 /* ---- phases */
@@ -188,6 +192,7 @@ static void over(struct cluster *c, struct node *n, const char *problem)
 	journal(c, problem ? SEV_WARNING : SEV_NOTICE, "node list for", l->name,
 		list_phase_name(l->phase), problem ? "undone" : "done",
 		problem			    ? problem
+		: l->change == LIST_DEVICE  ? "every host has the new corosync.conf"
 		: l->change == LIST_JOIN    ? "the host is a member with a vote"
 		: l->change == LIST_ADDRESS ? "the host has its new address"
 					    : "the host is no longer in the node list");
@@ -210,6 +215,8 @@ static void over(struct cluster *c, struct node *n, const char *problem)
 	l->deadline_us = l->retry_us = 0;
 	c->freed = true;
 }
+
+const struct list_steps list_steps = {enter, next_version, spread, begin, drop_op, over};
 
 static void undo(struct cluster *c, struct node *n, const char *why)
 {
@@ -360,6 +367,8 @@ static bool next_step(struct cluster *c)
 	struct host_list *l = &c->list;
 	struct node *n = l->phase == PHASE_NONE ? NULL : node_get(c, l->node);
 
+	if (l->change == LIST_DEVICE)
+		return quorum_device_step(c);
 	if (l->phase == PHASE_UNDOING) {
 		_cleanup_free_ char *why = l->problem ? hv_xstrdup(l->problem) : NULL;
 
@@ -548,6 +557,8 @@ void list_result(struct cluster *c, struct operation *op, const Hv__OpResult *re
 		l->op = 0;
 		if (op->kind == OP_RING_RELOAD)
 			reload_result(c, n, res);
+		else if (op->kind == OP_RING_DEVICE)
+			quorum_device_result(c, n, res);
 		else if (res->rc != HV_OK)
 			failed(c, "corosync and clusterd could not be stopped", n->name, res->text);
 	}
@@ -575,7 +586,7 @@ bool list_is_ours(const struct operation *op)
 {
 	return op->kind == OP_RING_FILE || op->kind == OP_RING_RELOAD ||
 	       op->kind == OP_RING_LEAVE || op->kind == OP_RING_PREPARE ||
-	       op->kind == OP_RING_CHECK;
+	       op->kind == OP_RING_CHECK || op->kind == OP_RING_DEVICE;
 }
 
 bool list_lets_go(const struct node *n)
@@ -612,6 +623,8 @@ char *list_text(const struct cluster *c)
 			   : l->change == LIST_ADDRESS ? "gets another address"
 						       : "is being removed";
 
+	if (l->change == LIST_DEVICE)
+		verb = "is being changed";
 	for (size_t i = 0; i < c->n_nodes && l->change == LIST_STILL && !l->problem; i++)
 		if (c->nodes[i]->replaces)
 			return hv_xasprintf(

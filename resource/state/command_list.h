@@ -49,6 +49,7 @@
 	X(ARM,            arm,            Arm,           any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
 	X(UPGRADE_FINISH, upgrade_finish, UpgradeFinish, any_valid,          prepare_nothing,       GATE_UPGRADE_FINISH, false, false) \
 	X(QUORUM_FORCE,   quorum_force,   QuorumForce,   quorum_force_valid, prepare_refused,       GATE_NONE,           false, true) \
+	X(QUORUM_DEVICE,  quorum_device,  QuorumDevice,  quorum_device_valid, prepare_quorum_device, GATE_NODE_LIST,     false, false) \
 	X(TOKEN_ADD,      token_add,      TokenAdd,      token_add_valid,    prepare_token_add,     GATE_NODE_LIST,      false, false) \
 	X(NODE_JOIN,      node_join,      NodeJoin,      node_join_valid,    prepare_node_join,     GATE_NODE_LIST,      false, false) \
 	X(NODE_ADDRESS,   node_address,   NodeAddress,   node_address_valid, prepare_node_address,  GATE_NODE_LIST,      false, false) \

@@ -17,7 +17,7 @@
 #define LIST_LINKS 8	    /* of corosync's knet */
 #define LIST_BASE_MAX 16384 /* bytes of corosync.conf without its nodes; usual are 500 */
 
-enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE, LIST_ADDRESS };
+enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE, LIST_ADDRESS, LIST_DEVICE };
 
 /* name, word, what happens */
 #define LIST_PHASE_LIST(X)                                                                         \
@@ -35,7 +35,12 @@ enum list_change { LIST_STILL, LIST_JOIN, LIST_LEAVE, LIST_ADDRESS };
 	X(ADDING_SPARE, "adding-spare", "every host gets a spare link with the new address")       \
 	X(UNLINKING, "unlinking", "every host drops the link with the old address")                \
 	X(RELINKING, "relinking", "every host gets the link back, with the new address")           \
-	X(DROPPING_SPARE, "dropping-spare", "every host drops the spare link")
+	X(DROPPING_SPARE, "dropping-spare", "every host drops the spare link")                     \
+	X(DISTRIBUTING, "distributing", "every host gets the certificate for the witness")         \
+	X(CONFIGURING, "configuring", "every host gets corosync.conf with the device")             \
+	X(CONNECTING, "connecting", "every host connects to the witness")                          \
+	X(DISCONNECTING, "disconnecting", "every host disconnects from the witness")               \
+	X(UNCONFIGURING, "unconfiguring", "every host gets corosync.conf without the device")
 enum list_phase {
 #define X(name, text, meaning) PHASE_##name,
 	LIST_PHASE_LIST(X)
@@ -68,6 +73,12 @@ struct host_list {
 	size_t n_tokens;
 	uint32_t link;			 /* LIST_ADDRESS: the link that changes */
 	char *old_address, *new_address; /* of `node` on that link */
+	/* LIST_DEVICE (resource/controller/quorum_device.h) */
+	char *other_base;	  /* `base` with the device if that has none, else without */
+	hv_node_id device_source; /* the node that has the certificate */
+	hv_node_id device_done;	  /* nodes up to this id have done the phase's job */
+	bool device_undoing;
+	char *device_failure; /* why the change is being undone */
 };
 
 #endif

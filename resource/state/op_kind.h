@@ -95,6 +95,10 @@ enum op_success {
 	X(RING_PREPARE,  "ring-prepare",  "address check",   OP_HAS_NODE | OP_URGENT, 0, \
 	  NONE, 0, 0, NULL, refuse_cancel_list) \
 	X(RING_CHECK,    "ring-check",    "link check",      OP_HAS_NODE | OP_URGENT, 0, \
+	  NONE, 0, 0, NULL, refuse_cancel_list) \
+	X(QUORUM_DEVICE, "quorum-device", "quorum device change", OP_WAITABLE | OP_URGENT, 0, \
+	  NONE, 0, 0, NULL, refuse_cancel_list) \
+	X(RING_DEVICE,   "ring-device",   "quorum device setup", OP_HAS_NODE | OP_URGENT, 0, \
 	  NONE, 0, 0, NULL, refuse_cancel_list)
 /* clang-format on */
 

@@ -573,6 +573,11 @@ static const struct field host_list_fields[] = {
 	UPTO(460, link, LIST_LINKS - 1),
 	TEXT(461, old_address),
 	TEXT(462, new_address),
+	SIZED(480, other_base, TEXT, .flags = FIELD_SECRET),
+	NUMBER(481, device_source),
+	NUMBER(482, device_done),
+	NUMBER(483, device_undoing),
+	SENTENCE(484, device_failure),
 };
 TABLE(host_list, "the node list is damaged");
 #undef OF

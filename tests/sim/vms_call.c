@@ -265,6 +265,8 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_RING_PREPARE:
 	case OP_RING_CHECK:
 	case OP_RING_FILE:
+	case OP_QUORUM_DEVICE:
+	case OP_RING_DEVICE:
 	case OP_RING_RELOAD:
 	case OP_RING_LEAVE:
 		break;

@@ -245,6 +245,8 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 	case OP_RING_PREPARE:
 	case OP_RING_CHECK:
 	case OP_RING_FILE:
+	case OP_QUORUM_DEVICE:
+	case OP_RING_DEVICE:
 	case OP_RING_RELOAD:
 	case OP_RING_LEAVE:
 		break;

@@ -493,6 +493,8 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_RING_PREPARE:
 	case OP_RING_CHECK:
 	case OP_RING_FILE:
+	case OP_QUORUM_DEVICE:
+	case OP_RING_DEVICE:
 	case OP_RING_RELOAD:
 	case OP_RING_LEAVE:
 	case OP_NONE:

@@ -29,6 +29,7 @@ static inline Hv__RingText *present(const struct world *w, struct ring_text *r)
 	r->text.rest = (char *)BASE;
 	r->text.version = cluster_host_list(w->c)->version;
 	r->text.nodes = r->pointers;
+	r->text.device = cluster_host_list(w->c)->device;
 	for (size_t i = 0; i < cluster_node_count(w->c); i++) {
 		const struct node *n = cluster_node_at(w->c, i);
 		size_t k = r->text.n_nodes;

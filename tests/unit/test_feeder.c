@@ -115,6 +115,18 @@ static void at_work(void)
 	look(1000500, 1000400, true);
 }
 
+Test(feeder, reports_a_quorum_device_that_is_added_at_runtime, .fini = done)
+{
+	at_work();
+	feeder_set_device_ms(f, 6500);
+	look(1000600, 1000400, true);
+	cr_assert(said.watchdog_ms == 5000 && said.device_ms == 6500);
+	commit();
+	feeder_set_device_ms(f, 90000);
+	look(1000700, 1000400, true);
+	cr_assert_eq(said.watchdog_ms, 0, "the former, shorter deadline must not stay in force");
+}
+
 Test(feeder, opens_with_a_lease_and_says_so, .fini = done)
 {
 	make(5000);

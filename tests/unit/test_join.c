@@ -6,6 +6,8 @@
 #include "pki/files.h"
 #include "proto/clock.h"
 #include "resource/state/level.h"
+#include "setup/adoption.h"
+#include "setup/qdevice.h"
 #include "setup/corosync_conf.h"
 #include "setup/join_answer.h"
 #include "setup/join_ask.h"
@@ -474,4 +476,84 @@ Test(join, nonsense_ends_a_connection_and_no_more)
 
 	must_have(r->out, "PROTOCOL: hvcluster " HV_VERSION " does not know this request");
 	must_have(r->out, "taken (OK)");
+}
+
+/* ---------------------------------------------------------------- adoption, quorum device */
+
+#define RING_KEY "a key for corosync that is long enough to be one"
+
+static void ask_for_adoption(const char *name, const char *key, FILE *out)
+{
+	_cleanup_free_ char *key_file = hv_xasprintf("%s/key", guest), *csr = NULL;
+	const gnutls_datum_t data = {(unsigned char *)key, (unsigned)strlen(key)};
+	_cleanup_answer_ Hv__JoinResponse *answer = NULL;
+	Hv__JoinRequest request = HV__JOIN_REQUEST__INIT;
+	Hv__JoinAdopt adopt = HV__JOIN_ADOPT__INIT;
+	struct join_members m = members(NULL);
+	uint8_t mac[ADOPTION_MAC_LEN];
+	struct join_answered who;
+
+	pki_file_write(key_file, &data, 0600, (gid_t)-1, &why);
+	pki_request_make(guest, name, &csr, &why);
+	adopt.name = (char *)name;
+	adopt.request = csr;
+	adopt.mac = (ProtobufCBinaryData){sizeof(mac), mac};
+	adoption_mac(key_file, &adopt, "", mac, &why);
+	request.version = JOIN_VERSION;
+	request.body_case = HV__JOIN_REQUEST__BODY_ADOPT;
+	request.adopt = &adopt;
+	if (join_ask(&m, &request, 30000, &answer, &who, &why) != HV_OK)
+		return;
+	adoption_mac(key_file, &adopt, answer->ca_certificate, mac, &why);
+	fprintf(out, "%s: %s\n", name,
+		*answer->certificate && adoption_mac_equal(&answer->mac, mac) ? "signed"
+									      : answer->text);
+}
+
+static int hosts_ask_for_adoption(const char *service, FILE *out)
+{
+	serve(service);
+	ask_for_adoption("host1", "not " RING_KEY, out);
+	ask_for_adoption("host2", RING_KEY, out);
+	ask_for_adoption("host9", RING_KEY, out);
+	return end_server();
+}
+
+Test(join, adoption_needs_corosyncs_key_and_a_listed_name)
+{
+	const struct run *r;
+
+	put(member, "/etc/corosync/authkey", RING_KEY);
+	put(member, ADOPTED_MARK, "");
+	r = run(hosts_ask_for_adoption);
+	must_have(r->out, "host1: the two hosts do not have the same corosync key");
+	must_have(r->out, "host2: signed");
+	must_have(r->out, "host9: corosync.conf has no node of that name");
+}
+
+static int asks_without_a_certificate(const char *service, FILE *out)
+{
+	Hv__JoinRequest request = HV__JOIN_REQUEST__INIT;
+	Hv__JoinQdevice qdevice = HV__JOIN_QDEVICE__INIT;
+	struct join_members m;
+
+	serve(service);
+	m = members(NULL);
+	request.body_case = HV__JOIN_REQUEST__BODY_QDEVICE;
+	request.qdevice = &qdevice;
+	ask(&m, &request, out);
+	ask_for_adoption("host2", RING_KEY, out);
+	return end_server();
+}
+
+Test(join, a_host_without_a_token_gets_no_keys_from_a_cluster_made_by_init)
+{
+	const struct run *r;
+
+	put(member, "/etc/corosync/authkey", RING_KEY);
+	put(member, QDEVICE_DB "/cert9.db", "certificates");
+	put(member, QDEVICE_DB "/key4.db", "keys");
+	r = run(asks_without_a_certificate);
+	must_have(r->out, "only hosts of the cluster are answered");
+	must_have(r->out, "host2: this cluster was not adopted");
 }
