@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import subprocess
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -43,6 +44,27 @@ def install(lab, *hosts, commit=None):
     for host in hosts:
         said = lab.install(host, *packages(commit).glob("hvcluster_*.deb"), timeout=120)
     return said
+
+
+def install_from_debian(lab, names, *hosts):
+    """Packages that the machines' Debian lacks. Machines reach no package server, so this one downloads them."""
+    with tempfile.TemporaryDirectory() as folder:
+        made_by("apt-get", "-qq", "-y", "--download-only", "--no-install-recommends", "-o", "Debug::NoLocking=1",
+                "-o", f"Dir::State::status={debian()}/var/lib/dpkg/status", "-o", f"Dir::Cache={folder}",
+                "-o", f"Dir::Cache::archives={folder}", "install", *names)
+        for host in hosts:
+            lab.install(host, *Path(folder).glob("*.deb"), timeout=600)
+
+
+def use_lab_watchdog(lab, *hosts):
+    """The lab's watchdog is a file, not a device."""
+    for host in hosts:
+        lab.exec(host, "sh", "-c", "echo CLUSTERD_OPTIONS=--watchdog-any-file >/etc/default/hvcluster")
+
+
+def corosync_runs(lab, *hosts):
+    """Changes when corosync is restarted on one of the hosts."""
+    return [lab.exec(host, "systemctl", "show", "-p", "InvocationID", "corosync").stdout for host in hosts]
 
 
 def make_install(lab, commit):

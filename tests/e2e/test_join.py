@@ -1,6 +1,7 @@
 """What goes wrong while hosts join: one consistent cluster, or what was before, and one command that goes on."""
 
 import re
+import time
 
 import pytest
 
@@ -45,6 +46,20 @@ def test_tokens(lab):
     assert_refused(lab, "host2", other, "token")
     join(lab, "host2", token)
     assert_refused(lab, "host4", token, "host2")
+    assert set(cluster.nodes()) == {"host1", "host2"}
+
+
+@pytest.mark.drill
+@pytest.mark.hosts(2)
+def test_an_expired_token(lab):
+    install(lab, *lab.hosts)
+    cluster = Cluster(lab)
+    cluster.run("init", "lab", "--yes")
+    token = cluster.json("token", "--valid", "1")
+    time.sleep(token["valid_s"] + 1)  # the time is what is tested
+    assert_refused(lab, "host2", token["token"], "the token expired", "hvcluster token")
+    assert set(cluster.nodes()) == {"host1"}
+    join(lab, "host2", cluster.json("token", "--valid", "600")["token"])
     assert set(cluster.nodes()) == {"host1", "host2"}
 
 
