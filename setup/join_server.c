@@ -34,6 +34,7 @@
 static struct {
 	struct pollfd listening[RING_LINKS];
 	nfds_t n_listening;
+	char address[RING_LINKS][NI_MAXHOST]; /* listened on, by link; "": none */
 	unsigned calls;
 	struct timespec conf_changed; /* of the corosync.conf that the addresses are from */
 } server;
@@ -82,6 +83,15 @@ static void stop_listening(void)
 {
 	while (server.n_listening)
 		close(server.listening[--server.n_listening].fd);
+	memset(server.address, 0, sizeof(server.address));
+}
+
+static bool listens_as(const struct ring_node *self)
+{
+	for (size_t i = 0; i < RING_LINKS; i++)
+		if (strcmp(server.address[i], self->address[i] ? self->address[i] : "") != 0)
+			return false;
+	return true;
 }
 
 /* With a damaged file the former addresses stay, so that `hvcluster check` can learn of it. */
@@ -97,14 +107,21 @@ static void listen_to_links(void)
 		fprintf(stderr, "join-server: " COROSYNC_CONF ": %s\n", why);
 		return;
 	}
-	stop_listening();
 	self = find_self(&conf);
+	/* Binding again would fail while a child that was just forked still has the socket. */
+	if (self && listens_as(self)) {
+		ring_conf_done(&conf);
+		return;
+	}
+	stop_listening();
 	for (size_t i = 0; self && i < RING_LINKS; i++) {
 		int fd = self->address[i] ? listen_on(self->address[i]) : -1;
 
-		if (fd >= 0)
-			server.listening[server.n_listening++] =
-			    (struct pollfd){.fd = fd, .events = POLLIN};
+		if (fd < 0)
+			continue;
+		snprintf(server.address[i], sizeof(server.address[i]), "%s", self->address[i]);
+		server.listening[server.n_listening++] =
+		    (struct pollfd){.fd = fd, .events = POLLIN};
 	}
 	ring_conf_done(&conf);
 }
