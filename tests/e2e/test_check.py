@@ -12,6 +12,8 @@ from support import assert_once, boots
 from test_clock import LIBRARY
 from test_join import join, new_token
 
+pytestmark = pytest.mark.plain      # thousands of short processes, and libfaketime
+
 CONF = "/etc/corosync/corosync.conf"
 KEY = "/etc/corosync/authkey"
 LIBVIRTD = "/etc/libvirt/libvirtd.conf"
@@ -159,7 +161,6 @@ def test_misconfigurations(lab, sound):
 
 
 @pytest.mark.drill
-@pytest.mark.plain
 @pytest.mark.luns(1)
 def test_misconfigurations_that_take_time(lab, sound):
     login = " ".join(f"-o {key}={value}" for key, value in lab.bmc("host3").items() if key != "password")
@@ -170,7 +171,8 @@ def test_misconfigurations_that_take_time(lab, sound):
     for host in ALL:
         lab.exec(host, "ln", "-s", "/tmp" if host == "host2" else "/dev/lun1", "/dev/data")
     assert "storage-differs: host2" in sound.run("check", "/dev/data", check=False).stdout
-    try_each(lab, SLOW)
+    for fault in SLOW:  # libvirtd must be back before the next one
+        try_each(lab, [fault])
     sound.run("fence", "remove", "host2", "ipmi")
     expect(lab, "fence-missing", "host2")
     lab.off("host3")
@@ -179,7 +181,6 @@ def test_misconfigurations_that_take_time(lab, sound):
 
 @pytest.mark.drill
 @pytest.mark.machines
-@pytest.mark.plain
 def test_init_and_join_check(lab):
     """A host with another CPU and without the storage is told so before it joins."""
     install(lab, *lab.hosts)
