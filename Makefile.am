@@ -191,7 +191,8 @@ libcontroller_a_SOURCES = \
 	resource/controller/guest_shutdown.c \
 	resource/controller/list_address.c resource/controller/list_address.h \
 	resource/controller/list_change.c resource/controller/list_change.h \
-	resource/controller/list_steps.h \
+	resource/controller/list_query.c \
+	resource/controller/list_steps.c resource/controller/list_steps.h \
 	resource/controller/log_loss.c resource/controller/log_loss.h \
 	resource/controller/maintenance_return.c resource/controller/maintenance_return.h \
 	resource/controller/move_budget.c resource/controller/move_budget.h \

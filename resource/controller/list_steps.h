@@ -1,20 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* list_steps.h - the steps of list_change.c, for a kind of change that has its phases in another file. PURE. */
+/* list_steps.h - the steps that all changes of corosync.conf share (list_change.h). PURE. */
 #ifndef HV_RESOURCE_CONTROLLER_LIST_STEPS_H
 #define HV_RESOURCE_CONTROLLER_LIST_STEPS_H
 
 #include "resource/state/cluster_priv.h"
 
-struct list_steps {
-	void (*enter)(struct cluster *c, enum list_phase phase, const char *cause);
-	/* corosync.conf has changed; spread() returns true when every corosync has read it. */
-	void (*next_version)(struct cluster *c);
-	bool (*spread)(struct cluster *c);
-	hv_op_id (*begin_op)(struct cluster *c, enum op_kind kind, const struct node *n);
-	void (*drop_op)(struct cluster *c, hv_op_id *id);
-	/* Ends the change. `problem`: why it was undone, or NULL. */
-	void (*over)(struct cluster *c, struct node *n, const char *problem);
-};
-extern const struct list_steps list_steps;
+void list_enter(struct cluster *c, enum list_phase phase, const char *cause);
+/* Ends the change. `problem`: why it was undone, or NULL. */
+void list_finish(struct cluster *c, struct node *n, const char *problem);
+void list_set_problem(struct host_list *l, const char *text);
+
+/* corosync.conf has changed: cancels the operations for the former version. */
+void list_next_version(struct cluster *c);
+/* Brings the file to every host, then has it reloaded. True when every corosync has read it. */
+bool list_spread(struct cluster *c);
+
+hv_op_id list_begin_op(struct cluster *c, enum op_kind kind, const struct node *n);
+void list_drop_op(struct cluster *c, hv_op_id *id);
+
+static inline bool list_node_empty(const struct node *n)
+{
+	return !n->owned.count && !n->incoming.count && !n->stale_ops;
+}
 
 #endif

@@ -39,16 +39,16 @@ static void enter(struct cluster *c, enum list_phase phase, const char *cause)
 	struct host_list *l = &c->list;
 
 	l->device_done = 0;
-	list_steps.drop_op(c, &l->op);
+	list_drop_op(c, &l->op);
 	if (phase == PHASE_CONFIGURING || phase == PHASE_UNCONFIGURING) {
 		char *former = l->base;
 
 		l->base = l->other_base;
 		l->other_base = former;
 		l->device = phase == PHASE_CONFIGURING;
-		list_steps.next_version(c);
+		list_next_version(c);
 	}
-	list_steps.enter(c, phase, cause);
+	list_enter(c, phase, cause);
 }
 
 static void finish(struct cluster *c)
@@ -59,7 +59,7 @@ static void finish(struct cluster *c)
 	free(steal_ptr(l->other_base));
 	l->device_source = l->device_done = 0;
 	l->device_undoing = false;
-	list_steps.over(c, NULL, failure);
+	list_finish(c, NULL, failure);
 	free(steal_ptr(l->problem)); /* the command, which waits, has reported the failure */
 }
 
@@ -95,7 +95,7 @@ static bool run_on_each_host(struct cluster *c)
 		if (n->state == NODE_OFFLINE && !n->in_ring)
 			continue; /* its client starts with its corosync */
 		if (n->state == NODE_ONLINE)
-			l->op = list_steps.begin_op(c, OP_RING_DEVICE, n);
+			l->op = list_begin_op(c, OP_RING_DEVICE, n);
 		return false;
 	}
 	return true;
@@ -128,7 +128,7 @@ static bool file_step(struct cluster *c)
 
 	if (l->retry_us && !l->device_undoing)
 		undo(c, l->problem ? l->problem : "corosync.conf could not be changed");
-	else if (!list_steps.spread(c) || !watchdogs_updated(c))
+	else if (!list_spread(c) || !watchdogs_updated(c))
 		return false;
 	else if (l->device)
 		enter(c, PHASE_CONNECTING, NULL);
