@@ -71,7 +71,9 @@ libclient_a_SOURCES = \
 # corosync_conf: corosync.conf as text
 noinst_LIBRARIES += libcorosync_conf.a
 libcorosync_conf_a_SOURCES = \
-	setup/corosync_conf.c setup/corosync_conf.h
+	setup/corosync_conf.c setup/corosync_conf.h \
+	setup/corosync_device.c \
+	setup/corosync_text.c setup/corosync_text.h
 
 # judge: the findings of `hvcluster check`
 noinst_LIBRARIES += libjudge.a

@@ -1,57 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/corosync_conf.h"
 
+#include "setup/corosync_text.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #define BOM "\xef\xbb\xbf"
-#define BLANKS " \t\r\v\f"
 #define DEPTH_MAX 8
 
 enum section { OTHER, TOTEM, QUORUM, NODELIST, N_SECTIONS };
 static const char *const section_names[N_SECTIONS] = {
     [TOTEM] = "totem", [QUORUM] = "quorum", [NODELIST] = "nodelist"};
-
-/* ---------------------------------------------------------------- lines, as corosync reads them */
-
-enum kind { NOTHING, OPENS, SETS, CLOSES, STRANGE };
-
-/* Cuts blanks off both ends, in place. */
-static char *trim(char *s)
-{
-	size_t len;
-
-	s += strspn(s, BLANKS);
-	len = strlen(s);
-	while (len && strchr(BLANKS, s[len - 1]))
-		s[--len] = '\0';
-	return s;
-}
-
-/* What the line says; cut into a key (a section's name) and a value (what follows a brace). */
-static enum kind cut(char *line, char **ret_key, char **ret_value)
-{
-	char *text = trim(line), *at = NULL;
-	enum kind kind = STRANGE;
-
-	*ret_key = text;
-	*ret_value = text;
-	if (*text == '\0' || *text == '#')
-		return NOTHING;
-	if ((at = strchr(text, '{')))
-		kind = OPENS;
-	else if ((at = strchr(text, ':')))
-		kind = SETS;
-	else if (strcmp(text, "}") == 0)
-		return CLOSES;
-	if (at) {
-		*at = '\0';
-		*ret_key = trim(text);
-		*ret_value = trim(at + 1);
-	}
-	return kind;
-}
 
 /* The next line of `*rest`, cut off there; NULL: there is none. */
 static char *next_line(char **rest)
@@ -272,7 +233,7 @@ static bool read_line(struct reader *r, char *line, bool *ret_ours)
 	bool listed = r->depth > 0 && r->section == NODELIST;
 
 	*ret_ours = listed;
-	switch (cut(line, &key, &value)) {
+	switch (line_split(line, &key, &value)) {
 	case NOTHING:
 		return true;
 	case OPENS:
@@ -371,7 +332,7 @@ char *ring_conf_value(const struct ring_conf *r, const char *section, const char
 
 	while ((line = next_line(&rest))) {
 		char *k, *v;
-		enum kind kind = cut(line, &k, &v);
+		enum line_kind kind = line_split(line, &k, &v);
 
 		if (kind == OPENS && depth++ == 0)
 			inside = strcmp(k, section) == 0;
@@ -387,41 +348,13 @@ char *ring_conf_value(const struct ring_conf *r, const char *section, const char
 
 /* ---------------------------------------------------------------- writing */
 
-struct writer {
-	char *text;
-	size_t len, cap;
-};
-
-static void put(struct writer *w, const char *s, size_t len)
-{
-	if (w->len + len + 1 > w->cap) {
-		w->cap = 2 * (w->len + len + 1);
-		w->text = hv_xrealloc(w->text, w->cap, 1);
-	}
-	memcpy(w->text + w->len, s, len);
-	w->len += len;
-	w->text[w->len] = '\0';
-}
-
-static void say(struct writer *w, const char *fmt, ...) _printf_(2, 3);
-static void say(struct writer *w, const char *fmt, ...)
-{
-	_cleanup_free_ char *s = NULL;
-	va_list ap;
-
-	va_start(ap, fmt);
-	s = hv_xvasprintf(fmt, ap);
-	va_end(ap);
-	put(w, s, strlen(s));
-}
-
 /* The keys that `base` lacks, in the first section of that name. */
 static void put_own(struct writer *w, const struct ring_conf *r, enum section s)
 {
 	if (s == TOTEM && r->version)
-		say(w, "    config_version: %" PRIu32 "\n", r->version);
+		writer_printf(w, "    config_version: %" PRIu32 "\n", r->version);
 	if (s == QUORUM && r->two_node)
-		say(w, "    two_node: 1\n");
+		writer_printf(w, "    two_node: 1\n");
 }
 
 /* Where the `interface` section that is being written began (0: none), and its link. */
@@ -436,7 +369,7 @@ static void drop_unused_interface(struct writer *w, const struct ring_conf *r, s
 {
 	_cleanup_free_ char *line = hv_xstrndup(w->text + at, w->len - at - 1);
 	char *key, *value;
-	enum kind kind = cut(line, &key, &value);
+	enum line_kind kind = line_split(line, &key, &value);
 
 	if (kind == OPENS && strcmp(key, "interface") == 0)
 		*in = (struct interface){.begin = at};
@@ -461,11 +394,11 @@ static void put_base(struct writer *w, const struct ring_conf *r)
 	while ((line = next_line(&rest))) {
 		char *key, *value;
 		size_t at = w->len;
-		enum kind kind;
+		enum line_kind kind;
 
-		say(w, "%s\n", line);
+		writer_printf(w, "%s\n", line);
 		drop_unused_interface(w, r, &interface, at);
-		kind = cut(line, &key, &value);
+		kind = line_split(line, &key, &value);
 		depth -= kind == CLOSES && depth;
 		if (kind != OPENS || depth++)
 			continue;
@@ -480,15 +413,15 @@ static void put_base(struct writer *w, const struct ring_conf *r)
 
 static void put_node(struct writer *w, const struct ring_node *n)
 {
-	say(w, "    node {\n        nodeid: %" PRIu32 "\n", n->id);
+	writer_printf(w, "    node {\n        nodeid: %" PRIu32 "\n", n->id);
 	if (n->name)
-		say(w, "        name: %s\n", n->name);
+		writer_printf(w, "        name: %s\n", n->name);
 	for (size_t i = 0; i < RING_LINKS; i++)
 		if (n->address[i])
-			say(w, "        ring%zu_addr: %s\n", i, n->address[i]);
+			writer_printf(w, "        ring%zu_addr: %s\n", i, n->address[i]);
 	if (n->votes != 1)
-		say(w, "        quorum_votes: %" PRIu32 "\n", n->votes);
-	say(w, "    }\n");
+		writer_printf(w, "        quorum_votes: %" PRIu32 "\n", n->votes);
+	writer_printf(w, "    }\n");
 }
 
 char *ring_conf_write(const struct ring_conf *r)
@@ -496,158 +429,9 @@ char *ring_conf_write(const struct ring_conf *r)
 	struct writer w = {0};
 
 	put_base(&w, r);
-	say(&w, "nodelist {\n");
+	writer_printf(&w, "nodelist {\n");
 	for (size_t i = 0; i < r->n_nodes; i++)
 		put_node(&w, &r->nodes[i]);
-	say(&w, "}\n");
-	return w.text;
-}
-
-/* ---------------------------------------------------------------- the quorum device */
-
-/* Goes through a text line by line, and knows the sections that the line is in. */
-struct cursor {
-	const char *line; /* with its newline; set it to the text to begin */
-	size_t len;
-	char *copy, *key, *value;
-	enum kind kind;
-	unsigned depth; /* a section's first and last line count as inside */
-	bool in_quorum, in_device, in_net;
-};
-
-/* False at the end of the text, where the cursor holds no memory any more. */
-static bool advance(struct cursor *c)
-{
-	free(steal_ptr(c->copy));
-	c->line += c->len;
-	if (!*c->line)
-		return false;
-	c->depth -= c->kind == CLOSES && c->depth;
-	c->in_quorum = c->in_quorum && c->depth >= 1;
-	c->in_device = c->in_device && c->depth >= 2;
-	c->in_net = c->in_net && c->depth >= 3;
-	c->len = strcspn(c->line, "\n");
-	c->copy = hv_xstrndup(c->line, c->len);
-	c->len += c->line[c->len] == '\n';
-	c->kind = cut(c->copy, &c->key, &c->value);
-	if (c->kind != OPENS)
-		return true;
-	c->depth++;
-	if (c->depth == 1)
-		c->in_quorum = strcmp(c->key, "quorum") == 0;
-	else if (c->depth == 2)
-		c->in_device = c->in_quorum && strcmp(c->key, "device") == 0;
-	else if (c->depth == 3)
-		c->in_net = c->in_device && strcmp(c->key, "net") == 0;
-	return true;
-}
-
-static bool sets_device_key(const struct cursor *c, const char *key)
-{
-	return c->kind == SETS && c->in_device && (c->depth == 2 || c->in_net) &&
-	       strcmp(c->key, key) == 0;
-}
-
-char *ring_device_value(const char *base, const char *key)
-{
-	char *found = NULL;
-
-	for (struct cursor c = {.line = base}; advance(&c);) {
-		if (!sets_device_key(&c, key))
-			continue;
-		free(found);
-		found = hv_xstrdup(c.value);
-	}
-	return found;
-}
-
-bool ring_has_device(const char *base)
-{
-	_cleanup_free_ char *model = ring_device_value(base, "model");
-
-	return model != NULL;
-}
-
-static bool is_known_as(const struct ring_node *n, const char *host)
-{
-	for (size_t i = 0; i < RING_LINKS; i++)
-		if (n->address[i] && strcmp(n->address[i], host) == 0)
-			return true;
-	return n->name && strcmp(n->name, host) == 0;
-}
-
-char *ring_device_refusal(const struct ring_conf *r, const char *witness)
-{
-	/* With one of these and a device, corosync would not start again. */
-	static const char *const excluded[] = {"last_man_standing", "auto_tie_breaker",
-					       "allow_downscale"};
-
-	for (size_t i = 0; i < ARRAY_SIZE(excluded); i++) {
-		_cleanup_free_ char *value = ring_conf_value(r, "quorum", excluded[i]);
-
-		if (value && strcmp(value, "0") != 0)
-			return hv_xasprintf("corosync.conf has %s, which excludes a quorum device",
-					    excluded[i]);
-	}
-	for (size_t i = 0; i < r->n_nodes; i++)
-		if (is_known_as(&r->nodes[i], witness))
-			return hv_xasprintf(
-			    "%s is a host of the cluster: the witness must be another machine",
-			    witness);
-	return NULL;
-}
-
-static void put_device(struct writer *w, const char *witness)
-{
-	say(w,
-	    "    device {\n"
-	    "        votes: 1\n"
-	    "        model: net\n"
-	    "        timeout: %d\n"
-	    "        sync_timeout: %d\n"
-	    "        net {\n"
-	    "            host: %s\n"
-	    "            tls: required\n"
-	    "            algorithm: ffsplit\n"
-	    "            tie_breaker: lowest\n"
-	    "        }\n"
-	    "    }\n",
-	    DEVICE_TIMEOUT_MS, DEVICE_SYNC_TIMEOUT_MS, witness);
-}
-
-char *ring_device_set(const char *base, const char *witness)
-{
-	struct writer w = {0};
-	bool missing = *witness;
-
-	put(&w, "", 0);
-	for (struct cursor c = {.line = base}; advance(&c);) {
-		if (missing && c.kind == CLOSES && c.in_quorum && c.depth == 1) {
-			put_device(&w, witness);
-			missing = false;
-		}
-		if (!c.in_device)
-			put(&w, c.line, c.len);
-	}
-	return w.text;
-}
-
-char *ring_device_fit_votes(const struct ring_conf *r)
-{
-	_cleanup_free_ char *algorithm = ring_device_value(r->base, "algorithm");
-	bool lms = algorithm && strcmp(algorithm, "lms") == 0;
-	struct writer w = {0};
-	uint32_t votes = 0;
-
-	for (size_t i = 0; i < r->n_nodes; i++)
-		votes += r->nodes[i].votes;
-	put(&w, "", 0);
-	for (struct cursor c = {.line = r->base}; advance(&c);) {
-		if (!sets_device_key(&c, "votes"))
-			put(&w, c.line, c.len);
-		if (c.kind == OPENS && c.in_device && c.depth == 2)
-			say(&w, "        votes: %" PRIu32 "\n",
-			    lms && votes ? votes - 1 : 1 - votes % 2);
-	}
+	writer_printf(&w, "}\n");
 	return w.text;
 }

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* corosync_text.h - reads and writes lines of corosync.conf, for corosync_conf.c and corosync_device.c. PURE. */
+#ifndef HV_SETUP_COROSYNC_TEXT_H
+#define HV_SETUP_COROSYNC_TEXT_H
+
+#include "proto/base.h"
+
+enum line_kind { NOTHING, OPENS, SETS, CLOSES, STRANGE };
+
+/* Cuts a line, in place, into a key (or a section's name) and a value (or what follows the brace). */
+enum line_kind line_split(char *line, char **ret_key, char **ret_value);
+
+/* A growing text; the caller frees `text`. */
+struct writer {
+	char *text;
+	size_t len, cap;
+};
+void writer_put(struct writer *w, const char *s, size_t len);
+void writer_printf(struct writer *w, const char *fmt, ...) _printf_(2, 3);
+
+#endif
