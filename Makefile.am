@@ -434,7 +434,8 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/access.c clusterd/requests/access.h \
 	clusterd/requests/clash.c clusterd/requests/clash.h \
 	clusterd/requests/command.c clusterd/requests/command.h \
-	clusterd/requests/control.c clusterd/requests/control.h \
+	clusterd/requests/control.c clusterd/requests/control.h clusterd/requests/control_priv.h \
+	clusterd/requests/control_admit.c \
 	clusterd/requests/ipc_server.c clusterd/requests/ipc_server.h \
 	clusterd/requests/name_lookup.c clusterd/requests/name_lookup.h \
 	clusterd/requests/peer.c clusterd/requests/peer.h \

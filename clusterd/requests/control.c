@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/control.h"
 
-#include "clusterd/process/logging.h"
 #include "clusterd/requests/command.h"
-#include "clusterd/requests/snapshots.h"
+#include "clusterd/requests/control_priv.h"
 #include "proto/clock.h"
 #include "proto/ipc.h"
 
-#include <qb/qblist.h>
 #include <string.h>
 
 enum wait_kind { WAIT_COMMAND, WAIT_OP, WAIT_EVENTS, WAIT_FORCE };
@@ -27,34 +25,9 @@ struct wait {
 	Hv__EventsRequest events;
 };
 
-/* A request that waits for the name service. */
-struct held_request {
-	struct qb_list_head link;
-	struct control *ctl;
-	uint64_t client;
-	const struct peer *peer;
-	Hv__ControlRequest *req;
-	struct name_lookup *lookup;
-};
-
-struct control {
-	qb_loop_t *loop;
-	struct control_ops ops;
-	void *user;
-	struct wait *waits;
-	size_t count, cap;
-	uint64_t followers[CONTROL_FOLLOWERS]; /* clients; 0: a free place */
-	uint64_t next_request;
-	struct qb_list_head held;
-	struct snapshots snapshots;
-	uint64_t quiet_until_us; /* no refusal is logged before */
-	qb_loop_timer_handle timer;
-	uint64_t timer_us;
-};
-
 /* ---- answers */
 
-static Hv__ControlResponse *response_new(void)
+Hv__ControlResponse *control_response_new(void)
 {
 	Hv__ControlResponse *r = hv_xcalloc(1, sizeof(*r));
 
@@ -62,9 +35,8 @@ static Hv__ControlResponse *response_new(void)
 	return r;
 }
 
-/* Takes `r`. */
-static void respond(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
-		    Hv__ControlResponse *r)
+void control_respond(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
+		     Hv__ControlResponse *r)
 {
 	size_t len;
 	uint8_t *data;
@@ -85,28 +57,13 @@ static void respond(struct control *ctl, uint64_t client, const struct view *v, 
 	free(data);
 }
 
-static void refuse(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
-		   const char *hint, const char *why)
+void control_refuse(struct control *ctl, uint64_t client, const struct view *v, enum hv_rc rc,
+		    const char *hint, const char *why)
 {
-	Hv__ControlResponse *r = response_new();
+	Hv__ControlResponse *r = control_response_new();
 
 	view_fail(r, rc, hint, "%s", why);
-	respond(ctl, client, v, rc, r);
-}
-
-/* At most one line a second, because any local user can cause them. */
-static void log_refusal(struct control *ctl, const char *who, const char *why)
-{
-	if (mono_us() < ctl->quiet_until_us)
-		return;
-	ctl->quiet_until_us = mono_us() + HV_US_PER_S;
-	log_warning("control socket: refused a request of %s: %s", who, why);
-}
-
-void control_malformed(struct control *ctl, uint64_t client, enum hv_rc rc, const char *why)
-{
-	log_refusal(ctl, "a client", why);
-	refuse(ctl, client, NULL, rc, NULL, why);
+	control_respond(ctl, client, v, rc, r);
 }
 
 /* ---- waits */
@@ -158,25 +115,10 @@ static void wait_remove(struct control *ctl, struct wait *w)
 	*w = ctl->waits[--ctl->count];
 }
 
-static void held_free(struct held_request *held)
-{
-	qb_list_del(&held->link);
-	name_lookup_free(held->lookup);
-	hv__control_request__free_unpacked(held->req, NULL);
-	free(held);
-}
-
 void control_gone(struct control *ctl, uint64_t client)
 {
 	snapshots_drop(&ctl->snapshots, client);
-	for (struct qb_list_head *l = ctl->held.next; l != &ctl->held; l = l->next) {
-		struct held_request *held = qb_list_entry(l, struct held_request, link);
-
-		if (held->client == client) {
-			held_free(held);
-			break;
-		}
-	}
+	control_drop_held(ctl, client);
 	for (size_t i = 0; i < CONTROL_FOLLOWERS; i++)
 		if (ctl->followers[i] == client)
 			ctl->followers[i] = 0;
@@ -213,8 +155,8 @@ static bool follow(struct control *ctl, uint64_t client, const struct view *v)
 	why = hv_xasprintf("%d programs follow events or wait for operations on this node already, "
 			   "which is the maximum",
 			   CONTROL_FOLLOWERS);
-	refuse(ctl, client, v, HV_LIMIT,
-	       "end some of them (pgrep -af hvcluster), or ask another node", why);
+	control_refuse(ctl, client, v, HV_LIMIT,
+		       "end some of them (pgrep -af hvcluster), or ask another node", why);
 	return false;
 }
 
@@ -227,8 +169,9 @@ size_t control_waiting(const struct control *ctl)
 
 static void refuse_not_current(struct control *ctl, uint64_t client, const struct view *v)
 {
-	refuse(ctl, client, v, HV_NO_QUORUM, "hvcluster status",
-	       v->local_reason ? v->local_reason : "this node is not part of the active cluster");
+	control_refuse(ctl, client, v, HV_NO_QUORUM, "hvcluster status",
+		       v->local_reason ? v->local_reason
+				       : "this node is not part of the active cluster");
 }
 
 static void propose_command(struct control *ctl, uint64_t client, const struct view *v,
@@ -244,13 +187,14 @@ static void propose_command(struct control *ctl, uint64_t client, const struct v
 	ev.proposer = v->self;
 	ev.at_us = v->now_us;
 	if (!event_valid(&ev, &why)) {
-		refuse(ctl, client, v, HV_BAD_INPUT, NULL, why ? why : "the command is malformed");
+		control_refuse(ctl, client, v, HV_BAD_INPUT, NULL,
+			       why ? why : "the command is malformed");
 		return;
 	}
 	mark = ctl->ops.propose(ctl->user, &ev, plan->type, plan->fenced);
 	if (!mark) {
-		refuse(ctl, client, v, HV_LIMIT, "try again in a moment",
-		       "too many requests are waiting to be committed");
+		control_refuse(ctl, client, v, HV_LIMIT, "try again in a moment",
+			       "too many requests are waiting to be committed");
 		return;
 	}
 	w = wait_add(ctl, client, WAIT_COMMAND, CONTROL_COMMAND_MS);
@@ -282,13 +226,14 @@ static void do_command(struct control *ctl, uint64_t client, const struct view *
 	if (rc == HV_OK)
 		propose_command(ctl, client, v, cmd, &plan);
 	else
-		refuse(ctl, client, v, rc, plan.hint, plan.text ? plan.text : hv_rc_text(rc));
+		control_refuse(ctl, client, v, rc, plan.hint,
+			       plan.text ? plan.text : hv_rc_text(rc));
 	command_plan_done(&plan);
 }
 
 static Hv__ControlResponse *command_answer(const struct action *a, uint64_t index, struct wait *w)
 {
-	Hv__ControlResponse *r = response_new();
+	Hv__ControlResponse *r = control_response_new();
 
 	r->rc = a->rc;
 	view_fail(r, a->rc, a->hint, "%s", a->text ? a->text : "");
@@ -324,7 +269,7 @@ void control_dropped(struct control *ctl, uint64_t mark, enum hv_rc rc)
 
 		if (w->kind != WAIT_COMMAND || w->mark != mark || w->answer)
 			continue;
-		r = response_new();
+		r = control_response_new();
 		r->rc = rc;
 		view_fail(r, rc, "hvcluster status", "%s", hv_rc_text(rc));
 		w->answer = r;
@@ -353,8 +298,8 @@ static void do_op(struct control *ctl, uint64_t client, const struct view *v,
 		w->fingerprint = fingerprint;
 		return;
 	}
-	r = response_new();
-	respond(ctl, client, v, view_op(v, req->op->id, r), r);
+	r = control_response_new();
+	control_respond(ctl, client, v, view_op(v, req->op->id, r), r);
 }
 
 static void do_events(struct control *ctl, uint64_t client, const struct view *v,
@@ -370,8 +315,8 @@ static void do_events(struct control *ctl, uint64_t client, const struct view *v
 			wait_add(ctl, client, WAIT_EVENTS, wait_ms)->events = *req->events;
 		return;
 	}
-	r = response_new();
-	respond(ctl, client, v, view_events(v, req->events, r), r);
+	r = control_response_new();
+	control_respond(ctl, client, v, view_events(v, req->events, r), r);
 }
 
 /* ---- quorum force: answered when the cluster works again */
@@ -386,7 +331,7 @@ static void do_quorum_force(struct control *ctl, uint64_t client, const struct v
 	if (rc == HV_OK)
 		wait_add(ctl, client, WAIT_FORCE, CONTROL_FORCE_MS);
 	else
-		refuse(ctl, client, v, rc, hint, text ? text : hv_rc_text(rc));
+		control_refuse(ctl, client, v, rc, hint, text ? text : hv_rc_text(rc));
 }
 
 static Hv__ControlResponse *force_result(const struct view *v, bool expired, enum hv_rc *ret_rc)
@@ -396,7 +341,7 @@ static Hv__ControlResponse *force_result(const struct view *v, bool expired, enu
 
 	if (!works && !expired)
 		return NULL;
-	r = response_new();
+	r = control_response_new();
 	*ret_rc = HV_OK;
 	if (!works)
 		*ret_rc = view_fail(r, HV_UNCERTAIN, "hvcluster quorum; hvcluster status",
@@ -424,7 +369,7 @@ static Hv__ControlResponse *wait_result(struct wait *w, const struct view *v, bo
 		}
 		if (!expired)
 			return NULL;
-		r = response_new();
+		r = control_response_new();
 		*ret_rc = view_fail(r, HV_UNCERTAIN, "hvcluster events; hvcluster status",
 				    "the cluster has not committed the request within %d s; it may "
 				    "still take effect",
@@ -433,13 +378,13 @@ static Hv__ControlResponse *wait_result(struct wait *w, const struct view *v, bo
 	case WAIT_OP:
 		if (!expired && view_op_fingerprint(v, w->op, &ended) == w->fingerprint && !ended)
 			return NULL;
-		r = response_new();
+		r = control_response_new();
 		*ret_rc = view_op(v, w->op, r);
 		return r;
 	case WAIT_EVENTS:
 		if (!expired && w->events.since >= cluster_journal_next(v->c))
 			return NULL;
-		r = response_new();
+		r = control_response_new();
 		*ret_rc = view_events(v, &w->events, r);
 		return r;
 	case WAIT_FORCE:
@@ -468,7 +413,7 @@ void control_settled(struct control *ctl)
 			continue;
 		}
 		wait_remove(ctl, w);
-		respond(ctl, client, &v, rc, r);
+		control_respond(ctl, client, &v, rc, r);
 	}
 	arm_timer(ctl);
 }
@@ -493,10 +438,10 @@ typedef void (*handler_fn)(struct control *ctl, uint64_t client, const struct vi
 	static void do_##name(struct control *ctl, uint64_t client, const struct view *v,          \
 			      Hv__ControlRequest *req)                                             \
 	{                                                                                          \
-		Hv__ControlResponse *r = response_new();                                           \
+		Hv__ControlResponse *r = control_response_new();                                   \
 		enum hv_rc rc = view_##name(v, req->name, r);                                      \
                                                                                                    \
-		respond(ctl, client, v, rc, r);                                                    \
+		control_respond(ctl, client, v, rc, r);                                            \
 	}
 #define HAS_HANDLER(...)
 REQUEST_LIST(VIEW_HANDLER, HAS_HANDLER)
@@ -504,9 +449,10 @@ REQUEST_LIST(VIEW_HANDLER, HAS_HANDLER)
 static void do_snapshot(struct control *ctl, uint64_t client, const struct view *v,
 			Hv__ControlRequest *req)
 {
-	Hv__ControlResponse *r = response_new();
+	Hv__ControlResponse *r = control_response_new();
 
-	respond(ctl, client, v, snapshots_read(&ctl->snapshots, client, v, req->snapshot, r), r);
+	control_respond(ctl, client, v,
+			snapshots_read(&ctl->snapshots, client, v, req->snapshot, r), r);
 }
 
 static const struct request_row {
@@ -526,93 +472,20 @@ static const struct request_row *request_row(Hv__ControlRequest__BodyCase body)
 	return NULL;
 }
 
-/* False: there is no view yet, and the client was told so. */
-static bool get_view(struct control *ctl, uint64_t client, struct view *ret)
-{
-	enum hv_rc rc = HV_INTERNAL;
-	const char *why = "";
-
-	if (ctl->ops.view(ctl->user, ret, &rc, &why))
-		return true;
-	refuse(ctl, client, NULL, rc,
-	       rc == HV_COROSYNC_DOWN ? "systemctl start corosync; corosync-cfgtool -s" : NULL,
-	       why);
-	return false;
-}
-
-static void refuse_role(struct control *ctl, uint64_t client, const struct view *v,
-			enum role needed, const struct names *names)
-{
-	Hv__ControlResponse *r = response_new();
-	enum hv_rc rc = access_refuse(v, needed, names, r);
-
-	log_refusal(ctl, v->actor, r->text);
-	respond(ctl, client, NULL, rc, r);
-}
-
-static void dispatch(struct control *ctl, uint64_t client, const struct peer *peer,
-		     const struct names *names, Hv__ControlRequest *req)
+void control_handle(struct control *ctl, uint64_t client, const struct view *v,
+		    Hv__ControlRequest *req)
 {
 	const struct request_row *row = request_row(req->body_case);
-	enum role needed = access_needed(req);
-	_cleanup_free_ char *actor = NULL;
-	struct view v;
 
-	if (!get_view(ctl, client, &v))
-		return;
-	v.role = access_role(v.c, peer, names);
-	v.actor = actor = access_actor(&v, names);
-	if (v.role < needed)
-		refuse_role(ctl, client, &v, needed, names);
-	else if (!row)
-		refuse(ctl, client, &v, HV_PROTOCOL,
-		       "use the hvcluster program of the same version",
-		       "this request is not known to this version of clusterd");
-	else if (row->node == ACTIVE_NODE && !v.current)
-		refuse_not_current(ctl, client, &v);
+	if (!row)
+		control_refuse(ctl, client, v, HV_PROTOCOL,
+			       "use the hvcluster program of the same version",
+			       "this request is not known to this version of clusterd");
+	else if (row->node == ACTIVE_NODE && !v->current)
+		refuse_not_current(ctl, client, v);
 	else
-		row->handle(ctl, client, &v, req);
+		row->handle(ctl, client, v, req);
 	arm_timer(ctl);
-}
-
-static void on_names(void *user, const struct names *names)
-{
-	struct held_request *held = user;
-
-	dispatch(held->ctl, held->client, held->peer, names, held->req);
-	held_free(held);
-}
-
-/* Takes `req`. */
-static void hold(struct control *ctl, uint64_t client, const struct peer *peer,
-		 const struct names *question, Hv__ControlRequest *req)
-{
-	struct held_request *held = hv_xcalloc(1, sizeof(*held));
-	uint32_t timeout_ms = peer->uid == 0 ? ACCESS_ROOT_LOOKUP_MS : ACCESS_LOOKUP_MS;
-
-	*held = (struct held_request){.ctl = ctl, .client = client, .peer = peer, .req = req};
-	held->lookup = name_lookup_new(ctl->loop, question, timeout_ms, on_names, held);
-	qb_list_add(&held->link, &ctl->held);
-}
-
-void control_request(struct control *ctl, uint64_t client, const struct peer *peer,
-		     const uint8_t *payload, size_t len)
-{
-	Hv__ControlRequest *req;
-	struct names names;
-	struct view v;
-
-	if (!get_view(ctl, client, &v))
-		return;
-	req = hv__control_request__unpack(NULL, len, payload);
-	if (!req) {
-		control_malformed(ctl, client, HV_BAD_INPUT, "the request is not a message");
-	} else if (access_question(v.c, peer, req, &names)) {
-		hold(ctl, client, peer, &names, req);
-	} else {
-		dispatch(ctl, client, peer, &names, req);
-		hv__control_request__free_unpacked(req, NULL);
-	}
 }
 
 /* ---- life */
@@ -633,8 +506,7 @@ void control_free(struct control *ctl)
 {
 	if (!ctl)
 		return;
-	while (!qb_list_empty(&ctl->held))
-		held_free(qb_list_first_entry(&ctl->held, struct held_request, link));
+	control_drop_all_held(ctl);
 	while (ctl->count)
 		wait_remove(ctl, &ctl->waits[0]);
 	if (ctl->timer)
