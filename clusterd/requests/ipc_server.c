@@ -130,6 +130,7 @@ static int32_t on_connect(int32_t listener, int32_t revents, void *user)
 	struct ipc_server *s = user;
 	int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	struct connection *c;
+	uint8_t greeting;
 	bool taken;
 
 	if (fd < 0)
@@ -139,7 +140,8 @@ static int32_t on_connect(int32_t listener, int32_t revents, void *user)
 	taken =
 	    peer_init(&c->peer, fd) && has_room(s, c->peer.uid) &&
 	    qb_loop_poll_add(s->loop, priority(c->peer.uid == 0), fd, POLLIN, c, on_readable) == 0;
-	send(fd, &(uint8_t){taken ? IPC_READY : IPC_FULL}, 1, MSG_NOSIGNAL);
+	greeting = taken ? IPC_READY : IPC_FULL;
+	send(fd, &greeting, 1, MSG_NOSIGNAL);
 	if (taken) {
 		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){HV_IPC_MAX}, sizeof(int));
 		s->connections[s->count++] = c;

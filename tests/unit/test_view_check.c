@@ -7,12 +7,13 @@
 /* The first finding with this code as "TEXT => FIX"; "": there is none. */
 static const char *finding(const struct small *s, const char *code)
 {
+	Hv__CheckRequest request = HV__CHECK_REQUEST__INIT;
 	_cleanup_message_ Hv__ControlResponse *r = response();
 	const struct view v = view_of(s);
 	static char text[1024];
 
 	*text = '\0';
-	cr_assert_eq(view_check(&v, NULL, r), HV_OK);
+	cr_assert_eq(view_check(&v, &request, r), HV_OK);
 	for (size_t i = 0; i < r->check->n_findings && !*text; i++)
 		if (strcmp(r->check->findings[i]->code, code) == 0)
 			snprintf(text, sizeof(text), "%s => %s", r->check->findings[i]->text,
