@@ -12,9 +12,9 @@ struct planner {
 	const Hv__Backup *backup;
 	const struct cluster *c;
 	const struct restore_options *options;
-	json_t *
-	    restored; /* set of names: VMs that this restore adds, or an earlier one added and that have not run since */
-	json_t *lacks_rule; /* set of names: VMs of the rules that are skipped */
+	/* Sets of VM names. */
+	json_t *restored;   /* added by this restore, or by an earlier one and not run since */
+	json_t *lacks_rule; /* in a rule that is skipped */
 };
 
 static void set_put(json_t *set, const char *name)
