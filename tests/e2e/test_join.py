@@ -86,3 +86,27 @@ def test_the_first_host_dies_while_the_second_joins(lab):
         cluster.wait_node(host, "online")
         assert set(cluster.nodes(host)) == {"host1", "host2"}
     assert len({lab.exec(host, "cat", CONF).stdout for host in lab.hosts}) == 1
+
+
+@pytest.mark.drill
+def test_the_network_breaks_while_the_third_host_joins(lab):
+    """The two members keep their quorum, and the join ends when the network is back."""
+    install(lab, *lab.hosts)
+    cluster = Cluster(lab)
+    join(lab, "host2", new_token(cluster.run("init", "lab", "--yes").stdout))
+    token = cluster.json("token")["token"]
+    joining = lab.start("host3", "hvcluster", "join", "10.77.0.1", token, "--yes")
+    wait_until(lambda: "host3" in lab.exec("host1", "cat", CONF).stdout, 60, "host3 is in the node list", step=0.02)
+    lab.run("cut", "host3")
+    for _ in range(15):
+        assert cluster.status()["quorate"]
+        time.sleep(1)
+    assert joining.poll() != 0, "the join ended before the network broke"
+    lab.run("join", "host3")
+    if joining.wait(300) != 0:
+        join(lab, "host3", token)
+    for host in lab.hosts:
+        cluster.wait_node(host, "online")
+        assert set(cluster.nodes(host)) == set(lab.hosts)
+    [conf] = {lab.exec(host, "cat", CONF).stdout for host in lab.hosts}
+    assert "quorum_votes" not in conf and "two_node" not in conf
