@@ -51,8 +51,10 @@ void control_drop_held(struct control *ctl, uint64_t client)
 
 void control_drop_all_held(struct control *ctl)
 {
-	while (!qb_list_empty(&ctl->held))
-		held_free(qb_list_first_entry(&ctl->held, struct held_request, link));
+	for (struct qb_list_head *l = ctl->held.next, *next; l != &ctl->held; l = next) {
+		next = l->next;
+		held_free(qb_list_entry(l, struct held_request, link));
+	}
 }
 
 /* False: there is no view yet, and the client was told so. */
