@@ -14,9 +14,6 @@ NOT_FOUND, CONFLICT, UNAVAILABLE, BAD_INPUT, CAPACITY = 3, 4, 5, 7, 9
 @pytest.fixture
 def refused(lab, cluster):
     """Runs a command that must fail with that status and say that word, and change nothing."""
-    wait_until(lambda: all(device["tested"] for device in cluster.json("fence", "list")["devices"]), 60,
-               "the first test of each fence device, which changes the list")
-
     def check(status, word, *command):
         before = cluster.vms(), cluster.json("fence", "list")
         done = cluster.run(*command, check=False)

@@ -251,6 +251,9 @@ class Cluster:
             words = [word for pair in options.items() for word in ("-o", "=".join(pair))]
             self.run("fence", "add", host, "ipmi", "--agent", "fence_ipmilan", *words,
                      "--secret-file", "password=/root/bmc-password")
+        # A device is no proof before it has answered once, and a test may kill the daemon that is asking it.
+        wait_until(lambda: all(op["kind"] != "fence-test" for op in self.status().get("ops", [])), 90,
+                   "the first test of each fence device has ended")
 
     def add(self, *paths):
         for path in paths:
