@@ -257,6 +257,7 @@ class FromBareHosts(Demo):
     def set_up(self) -> None:
         self.tell.chapter("One host makes the cluster, the others join it")
         self.join("host2", self.hv("init", "demo", "--yes"))
+        self.tell.say("These two errors are expected: two hosts need BMCs or a witness. The third host fixes both.")
         self.join("host3", self.hv("token"))
         self.tell.say("""A host that loses the others is now reset by its watchdog, so they may start its VMs once that
             time has passed. A BMC gives the same proof in a second: ./demo --lab shows it.""")
