@@ -10,6 +10,7 @@
 #include "resource/controller/node_off.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/node_state.h"
+#include "resource/controller/outage.h"
 #include "resource/controller/unfence.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/watchdog.h"
@@ -209,21 +210,6 @@ static bool is_member_of(const Hv__View *view, hv_node_id id)
 }
 
 /*
- * Every member is newly started: the whole site was off, and some hosts boot more slowly than
- * others. They are given time before they are fenced for not being here.
- */
-bool is_cold_start(struct cluster *c, const Hv__View *view)
-{
-	for (size_t i = 0; i < view->n_members; i++) {
-		const struct node *n = node_get(c, view->members[i]->node);
-
-		if (n && n->incarnation == view->members[i]->incarnation)
-			return false;
-	}
-	return true;
-}
-
-/*
  * No member had a quorum just now: their switch has restarted. Hosts whose ports are up first are
  * no better than the others, who are on their way. The members are a majority, so the others had no
  * quorum either. Members with a reduced quorum cannot know that: a quorum device may have voted for
@@ -290,6 +276,7 @@ static void node_leaves(struct cluster *c, struct node *n, const Hv__View *view,
 void node_view(struct cluster *c, const Hv__View *view)
 {
 	bool barrier = cluster_barrier(c);
+	/* After the whole site was off, hosts that boot slowly get time before they are fenced. */
 	bool patient = is_cold_start(c, view) || is_after_outage(view);
 
 	c->minority = view->minority;

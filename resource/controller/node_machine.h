@@ -11,8 +11,6 @@
 #include "resource/state/cluster_priv.h"
 
 void node_view(struct cluster *c, const Hv__View *view);
-/* Is every member's clusterd newly started? Ask before the view is applied. */
-bool is_cold_start(struct cluster *c, const Hv__View *view);
 void nodes_configured(struct cluster *c, const Hv__NodesConfigured *ev);
 /* Nodes that left corosync.conf are forgotten as soon as nothing depends on them. */
 void nodes_forget_gone(struct cluster *c);

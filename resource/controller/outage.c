@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/outage.h"
 
-#include "resource/controller/node_machine.h"
 #include "resource/state/guest_facts.h"
 #include "resource/state/level.h"
 #include "resource/state/state_fields.h"
@@ -276,4 +275,15 @@ void outage_settle(struct cluster *c, const Hv__Event *ev)
 			node_touch(c, n);
 		}
 	}
+}
+
+bool is_cold_start(struct cluster *c, const Hv__View *view)
+{
+	for (size_t i = 0; i < view->n_members; i++) {
+		const struct node *n = node_get(c, view->members[i]->node);
+
+		if (n && n->incarnation == view->members[i]->incarnation)
+			return false;
+	}
+	return true;
 }

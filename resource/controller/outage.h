@@ -16,5 +16,7 @@ void outage_advance_clock(struct cluster *c, const Hv__Event *ev);
 void outage_update(struct cluster *c, struct vm *vm);
 /* Call at the end of a step. */
 void outage_settle(struct cluster *c, const Hv__Event *ev);
+/* Is every member's clusterd newly started? Ask before the view is applied. */
+bool is_cold_start(struct cluster *c, const Hv__View *view);
 
 #endif

@@ -204,22 +204,6 @@ const struct node *cluster_node_at(const struct cluster *c, size_t i)
 	return i < c->n_nodes ? c->nodes[i] : NULL;
 }
 
-const struct node *cluster_node(const struct cluster *c, hv_node_id id)
-{
-	for (size_t i = 0; i < c->n_nodes; i++)
-		if (c->nodes[i]->id == id)
-			return c->nodes[i];
-	return NULL;
-}
-
-const struct node *cluster_node_by_name(const struct cluster *c, const char *name)
-{
-	for (size_t i = 0; i < c->n_nodes; i++)
-		if (strcmp(c->nodes[i]->name, name) == 0)
-			return c->nodes[i];
-	return NULL;
-}
-
 size_t cluster_vm_count(const struct cluster *c)
 {
 	return c->vms.count;
@@ -228,20 +212,6 @@ size_t cluster_vm_count(const struct cluster *c)
 const struct vm *cluster_vm_at(const struct cluster *c, size_t i)
 {
 	return i < c->vms.count ? c->vms.items[i] : NULL;
-}
-
-const struct vm *cluster_vm(const struct cluster *c, const char *uuid)
-{
-	struct vm key = {.uuid = (char *)uuid};
-
-	return uuid ? set_find(&c->by_uuid, &key) : NULL;
-}
-
-const struct vm *cluster_vm_by_name(const struct cluster *c, const char *name)
-{
-	struct vm key = {.name = (char *)name};
-
-	return name ? set_find(&c->vms, &key) : NULL;
 }
 
 size_t cluster_vm_lower_bound(const struct cluster *c, const char *name)
@@ -275,13 +245,6 @@ size_t cluster_op_count(const struct cluster *c)
 const struct operation *cluster_op_at(const struct cluster *c, size_t i)
 {
 	return i < c->ops.count ? c->ops.items[i] : NULL;
-}
-
-const struct operation *cluster_op(const struct cluster *c, hv_op_id id)
-{
-	struct operation key = {.id = id};
-
-	return set_find(&c->ops, &key);
 }
 
 uint64_t cluster_journal_first(const struct cluster *c)
