@@ -18,7 +18,7 @@ enum hv_rc replace_check_typed(struct cli *cli)
 	return cli_check_name(cli, "node", cli->args[0]);
 }
 
-/* There is no default: an outlet reports "on" also when the new machine is plugged in elsewhere. */
+/* The question has no default: an outlet reports "on" whichever machine is plugged in. */
 static enum hv_rc ask_keep(struct cli *cli, const char *first, bool *ret_keep)
 {
 	char line[16];

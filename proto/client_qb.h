@@ -2,7 +2,7 @@
 /*
  * client_qb.h - the connection to a clusterd of release 0.2.0 or earlier, which an upgrade leaves running.
  *
- * Those releases use libqb's IPC: the frames of proto/ipc.h, each behind libqb's own header. The
+ * Releases up to 0.2.0 use libqb's IPC: the frames of proto/ipc.h, each behind libqb's own header. The
  * service's name is the last part of HV_IPC_NAME. For client.c only.
  */
 #ifndef HV_PROTO_CLIENT_QB_H

@@ -42,7 +42,7 @@ enum hv_rc join_ask(const struct join_members *members, const Hv__JoinRequest *r
 int join_connect(const char *address, unsigned port, char **ret_why);
 /* Does somebody listen at this address within `ms`? */
 bool join_listens(const char *address, unsigned ms);
-/* One try to connect to any port. */
+/* Tries a TCP connection to `port`, without a retry. */
 bool tcp_reachable(const char *address, unsigned port, char **ret_why);
 
 #endif

@@ -18,7 +18,7 @@
 const char *role_name(enum role role);
 /* ADMIN for whatever this release does not know. */
 enum role access_needed(const Hv__ControlRequest *req);
-/* What to ask the name service for this request. False: nothing; *ret is complete as it is. */
+/* Fills *ret with the users and groups to look up. False: the request needs no look-up. */
 bool access_question(const struct cluster *c, const struct peer *peer,
 		     const Hv__ControlRequest *req, struct names *ret);
 enum role access_role(const struct cluster *c, const struct peer *peer, const struct names *names);

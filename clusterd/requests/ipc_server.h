@@ -27,7 +27,7 @@
 
 struct ipc_server;
 struct ipc_server_ops {
-	/* One checked frame, valid during the call; `peer` is valid until gone(). Answer with
+	/* The payload is checked, and valid during the call; `peer` until gone(). Answer with
 	 * ipc_server_reply(), now or later. */
 	void (*request)(void *user, uint64_t client, const struct peer *peer,
 			const uint8_t *payload, size_t len);

@@ -16,7 +16,7 @@ void journal_why(struct cluster *c, enum severity sev, const char *what, const c
 /* As it is, in the place of the oldest one; its texts are copied. */
 void journal_keep(struct cluster *c, const struct journal_line *line);
 
-/* What a line is about. The names point into its object, or are "". */
+/* The subject of a journal line. The names point into the line's object, or are "". */
 struct journal_subject {
 	const char *kind; /* for filters in alert programs and journalctl: never renamed */
 	const char *vm, *node;

@@ -12,7 +12,7 @@ struct pair {
 	const Hv__PeerFacts *facts;
 };
 
-/* One finding for the target, however many hosts have the same trouble with it. */
+/* The target gets a single finding, however many hosts see the same fault. */
 #define PAIR_ADD(p, code, ...) seen(p, report_add((p)->report, code, (p)->to, __VA_ARGS__))
 
 static Hv__CheckFinding *seen(const struct pair *p, Hv__CheckFinding *f)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* One storage as one host sees it. */
+/* A host's view of a storage path. */
 struct mount {
 	const Hv__StorageFacts *facts;
 	uint32_t marker; /* this host's bit, if it has written its marker */

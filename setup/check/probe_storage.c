@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One folder, device or pool on this host.
+ * Probes a folder, device or pool on this host.
  *
  * Mount sources do not tell whether two hosts share a folder, so each host writes a marker file and
  * looks for those of the others. Marker names are new in each run, which defeats NFS's lookup cache.
