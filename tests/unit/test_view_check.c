@@ -42,7 +42,7 @@ Test(view_check, one_vm_more_than_a_single_host_holds)
 	cr_expect_str_eq(finding(&s, "failover-capacity"), "");
 	run_vm(&s, 17);
 	cr_expect(strstr(finding(&s, "failover-capacity"), "no room for 1 of its VMs (512 MiB"));
-	view_status(&v, NULL, r);
+	view_status(&v, &(Hv__StatusRequest)HV__STATUS_REQUEST__INIT, r);
 	for (size_t i = 0; i < r->status->n_warnings; i++)
 		warned = warned || strstr(r->status->warnings[i], "if host1 fails");
 	cr_expect(warned);
