@@ -28,7 +28,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HV_LEVEL 3	  /* the highest that this program speaks */
+#define HV_LEVEL 4	  /* the highest that this program speaks */
 #define HV_LEVEL_LOWEST 1 /* the lowest level of a cluster that this program decides for */
 
 /* name, level, what changes */

@@ -167,7 +167,7 @@ def test_host_by_host(lab, cluster):
     lab.signal("host2", "clusterd", "TERM")
     said = wait_until(lambda: "too old" in cluster.run("status", host="host2", check=False).stdout and
                       cluster.status("host2")["local_reason"], 20, "the former release says that it is too old")
-    assert "level 4" in said and "0.4.0" in said, said
+    assert "level 5" in said and "0.5.0" in said, said
     assert cluster.status("host1")["active"]
     lab.install("host2", newer)
     lab.signal("host2", "clusterd", "TERM")
