@@ -75,9 +75,9 @@ enum option_id {
 	OPT_WATCHDOG,
 	N_OPTIONS,
 };
-typedef uint64_t option_set;
+typedef unsigned __int128 option_set;
 #define OPTION(id) ((option_set)1 << OPT_##id)
-_Static_assert(N_OPTIONS <= 64, "a set of options has 64 bits");
+_Static_assert(N_OPTIONS <= 128, "a set of options has 128 bits");
 
 /* Of every command. */
 #define OPTIONS_COMMON (OPTION(JSON) | OPTION(COLOR) | OPTION(HELP))
