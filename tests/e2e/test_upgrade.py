@@ -162,7 +162,7 @@ def test_host_by_host(lab, cluster):
     # No way back: what would restart it refuses, and so does the daemon itself.
     lab.install("host2", bindir())
     refused = restart(lab, "host2", check=False)
-    assert refused.returncode != 0 and "level 4" in refused.stderr, refused.stderr
+    assert refused.returncode != 0 and "level 5" in refused.stderr, refused.stderr
     cluster.run("disarm")
     lab.signal("host2", "clusterd", "TERM")
     said = wait_until(lambda: "too old" in cluster.run("status", host="host2", check=False).stdout and
