@@ -59,7 +59,7 @@ static ssize_t read_input(char *buf, size_t size)
 /* A file that holds the password, or -1. */
 static int password_file(char *input, size_t len)
 {
-	char *line = input, *end;
+	char *line = input, *end = NULL;
 	int fd;
 
 	for (; line && line < input + len; line = end ? end + 1 : NULL) {
