@@ -46,6 +46,7 @@ libproto_a_SOURCES = \
 	proto/image.c proto/image.h \
 	proto/ipc.h \
 	proto/rc.c proto/rc.h \
+	proto/size.c proto/size.h \
 	proto/unpack.c proto/unpack.h \
 	proto/wire.c proto/wire.h
 nodist_libproto_a_SOURCES = $(PB_C) $(PB_H)
@@ -319,6 +320,8 @@ libfence_agent_a_SOURCES = \
 noinst_LIBRARIES += libhvjobs.a libhypervisor.a
 libhvjobs_a_SOURCES = \
 	hypervisor/beat.c hypervisor/beat.h \
+	hypervisor/disk/program.c hypervisor/disk/program.h \
+	hypervisor/disk/qemu_img.c hypervisor/disk/qemu_img.h \
 	hypervisor/facts.c hypervisor/facts.h \
 	hypervisor/guest_marks.c hypervisor/guest_marks.h \
 	hypervisor/job.c hypervisor/job.h \
@@ -362,7 +365,7 @@ libhypervisor_a_SOURCES = \
 pkglibexec_PROGRAMS += hypervisor/hypervisord
 hypervisor_hypervisord_SOURCES = hypervisor/hypervisord.c hypervisor/options.c hypervisor/options.h
 hypervisor_hypervisord_LDADD = libhypervisor.a libhvjobs.a libjournald.a libchild.a libdomainxml.a libpki.a $(PROTO_LDADD) \
-	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(SYSTEMD_LIBS) $(QB_LIBS) -lpthread
+	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(QB_LIBS) -lpthread
 
 # qemu-hook: libvirt calls it before it starts a domain. AppArmor lets libvirtd run what is in /usr/sbin;
 # links to the earlier place still lead to it.
@@ -593,7 +596,7 @@ uninstall-local:
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
 LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libjournald.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
 	libjudge.a libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
-	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(CRITERION_LIBS) -lpthread
+	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(CRITERION_LIBS) -lpthread
 
 # One program each, made of tests/unit/test_NAME.c.
 UNIT_TESTS = \
@@ -663,6 +666,7 @@ UNIT_TESTS = \
 	tests/unit/test_corosync_device \
 	tests/unit/test_definition \
 	tests/unit/test_definition_mirror \
+	tests/unit/test_disk \
 	tests/unit/test_domain_guest \
 	tests/unit/test_domain_log \
 	tests/unit/test_domain_xml \

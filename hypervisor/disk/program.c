@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/disk/program.h"
+
+#include "hypervisor/job.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define OUTPUT_MAX (4U << 20)
+#define POLL_MS 100
+#define KILL_WAIT_MS 200 /* a child that hangs on storage is left to its thread */
+
+/*
+ * The kernel sends PR_SET_PDEATHSIG's signal when the parent *thread* ends, and workers come and
+ * go. So each child has a thread of its own, which also reads the output and reaps the child.
+ */
+struct program {
+	atomic_int references; /* the caller and the thread */
+	char **argv;
+	int input, errors; /* files in memory */
+	int stop, ended;   /* eventfds */
+	atomic_bool done;  /* the members below `permille` are final */
+	atomic_uint permille;
+	int status;
+	char *output, *error;
+	size_t output_len;
+};
+
+static void release(struct program *p)
+{
+	const int fds[] = {p->input, p->errors, p->stop, p->ended};
+
+	if (atomic_fetch_sub(&p->references, 1) > 1)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+		if (fds[i] >= 0)
+			close(fds[i]);
+	for (char **arg = p->argv; *arg; arg++)
+		free(*arg);
+	free(p->argv);
+	free(p->output);
+	free(p->error);
+	free(p);
+}
+
+static _noreturn_ void exec_child(const struct program *p, pid_t parent, int output)
+{
+	sigset_t none;
+
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || dup2(p->input, 0) < 0 ||
+	    dup2(output, 1) < 0 || dup2(p->errors, 2) < 0)
+		_exit(126);
+	closefrom(3);
+	umask(077);
+	execvp(p->argv[0], p->argv);
+	_exit(127);
+}
+
+/* A carriage return ends a progress line, which is not kept. */
+static void take_output(struct program *p, const char *chunk, size_t len)
+{
+	p->output = hv_xrealloc(p->output, p->output_len + len + 1, 1);
+	for (size_t i = 0; i < len && p->output_len < OUTPUT_MAX; i++) {
+		const char *number = chunk[i] == '\r' ? strrchr(p->output, '(') : NULL;
+
+		if (number) {
+			double percent = strtod(number + 1, NULL);
+
+			if (percent >= 0 && percent <= 100)
+				atomic_store(&p->permille, (unsigned)(percent * 10));
+			p->output_len = 0;
+		} else {
+			p->output[p->output_len++] = chunk[i];
+		}
+		p->output[p->output_len] = '\0';
+	}
+}
+
+static void read_output(struct program *p, pid_t child, int output)
+{
+	struct pollfd fds[] = {{.fd = output, .events = POLLIN}, {.fd = p->stop, .events = POLLIN}};
+	char chunk[4096];
+
+	for (;;) {
+		ssize_t n;
+
+		if (poll(fds, 2, -1) < 0)
+			continue;
+		if (fds[1].revents) {
+			kill(child, SIGKILL);
+			return;
+		}
+		n = read(output, chunk, sizeof(chunk));
+		if (n > 0)
+			take_output(p, chunk, (size_t)n);
+		else if (n == 0 || errno != EINTR)
+			return;
+	}
+}
+
+static char *error_text(const struct program *p)
+{
+	char text[2 * HV_TEXT_MAX];
+	ssize_t n = pread(p->errors, text, sizeof(text), 0);
+
+	while (n > 0 && text[n - 1] == '\n')
+		n--;
+	for (ssize_t i = 0; i < n; i++) /* messages quote bytes of untrusted images */
+		if (text[i] < ' ' || text[i] > '~')
+			text[i] = text[i] == '\n' ? ' ' : '?';
+	if (n > 0)
+		return hv_xstrndup(text, (size_t)n);
+	if (p->status == 127)
+		return hv_xasprintf("%s is not installed", p->argv[0]);
+	return hv_xasprintf("%s %s", p->argv[0], p->status < 0 ? "was killed" : "failed");
+}
+
+/* Returns 0, or errno if the child could not be started. */
+static int run_child(struct program *p)
+{
+	pid_t parent = getpid(), child;
+	int pipe_fds[2], status = -1, err;
+
+	if (pipe2(pipe_fds, O_CLOEXEC) != 0)
+		return errno;
+	child = fork();
+	err = child < 0 ? errno : 0;
+	if (child == 0)
+		exec_child(p, parent, pipe_fds[1]);
+	close(pipe_fds[1]);
+	if (child > 0) {
+		read_output(p, child, pipe_fds[0]);
+		if (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && WIFEXITED(status))
+			p->status = WEXITSTATUS(status);
+	}
+	close(pipe_fds[0]);
+	return err;
+}
+
+static void conclude(struct program *p, int err)
+{
+	if (err)
+		p->error = hv_xasprintf("%s cannot be started: %s", p->argv[0], strerror(err));
+	else if (p->status)
+		p->error = error_text(p);
+	atomic_store(&p->done, true);
+	eventfd_write(p->ended, 1);
+}
+
+static void *supervise(void *program)
+{
+	conclude(program, run_child(program));
+	release(program);
+	return NULL;
+}
+
+/* Returns 0 or errno. */
+static int open_files(struct program *p, const void *input, size_t len)
+{
+	p->input = memfd_create("input", MFD_CLOEXEC);
+	p->errors = memfd_create("errors", MFD_CLOEXEC);
+	p->stop = eventfd(0, EFD_CLOEXEC);
+	p->ended = eventfd(0, EFD_CLOEXEC);
+	if (p->input < 0 || p->errors < 0 || p->stop < 0 || p->ended < 0)
+		return errno;
+	return len && pwrite(p->input, input, len, 0) != (ssize_t)len ? ENOMEM : 0;
+}
+
+struct program *program_start(const char *const argv[], const void *input, size_t input_len)
+{
+	struct program *p = hv_xcalloc(1, sizeof(*p));
+	pthread_t thread;
+	size_t n = 0;
+	int err;
+
+	while (argv[n])
+		n++;
+	p->argv = hv_xcalloc(n + 1, sizeof(char *));
+	while (n--)
+		p->argv[n] = hv_xstrdup(argv[n]);
+	p->output = hv_xstrdup("");
+	p->status = -1;
+	p->references = 2;
+	err = open_files(p, input, input_len);
+	if (!err)
+		err = pthread_create(&thread, NULL, supervise, p);
+	if (err) {
+		p->references = 1;
+		conclude(p, err);
+	} else {
+		pthread_detach(thread);
+	}
+	return p;
+}
+
+bool program_wait(struct program *p, uint32_t ms)
+{
+	struct pollfd ended = {.fd = p->ended, .events = POLLIN};
+
+	if (!atomic_load(&p->done))
+		TEMP_FAILURE_RETRY(poll(&ended, 1, (int)ms));
+	return atomic_load(&p->done);
+}
+
+uint32_t program_permille(struct program *p)
+{
+	return atomic_load(&p->permille);
+}
+
+void program_free(struct program *p)
+{
+	if (!p)
+		return;
+	eventfd_write(p->stop, 1);
+	program_wait(p, KILL_WAIT_MS);
+	release(p);
+}
+
+void program_freep(struct program **p)
+{
+	program_free(*p);
+}
+
+const char *program_error(const struct program *p)
+{
+	return p->error;
+}
+
+const char *program_output(const struct program *p)
+{
+	return p->output;
+}
+
+int program_status(const struct program *p)
+{
+	return p->status;
+}
+
+enum hv_rc program_run(struct program *p, uint32_t ms, char **ret_why)
+{
+	enum hv_rc rc = !program_wait(p, ms) ? HV_TIMEOUT : p->error ? HV_IO : HV_OK;
+
+	if (rc == HV_TIMEOUT)
+		*ret_why = hv_xasprintf("%s took more than %u s: check the storage", p->argv[0],
+					ms / 1000);
+	else if (rc == HV_IO)
+		*ret_why = hv_xstrdup(p->error);
+	program_free(p);
+	return rc;
+}
+
+bool program_poll(struct program *p, struct job *j, const char *doing)
+{
+	bool cancelled = atomic_load(&j->cancel), expired = job_expired(j);
+
+	if (cancelled || expired)
+		eventfd_write(p->stop, 1);
+	/* The job ends only after the child, so that an undo does not race with the child. */
+	if (!program_wait(p, cancelled || expired ? KILL_WAIT_MS : 0)) {
+		j->permille = program_permille(p);
+		snprintf(j->progress, sizeof(j->progress), "%s", doing);
+		job_wait(j, POLL_MS);
+		return false;
+	}
+	if (p->error && cancelled)
+		job_finish(j, HV_CANCELLED, "cancelled while %s", doing);
+	else if (p->error && expired)
+		job_finish(j, HV_TIMEOUT, "%s took too long", doing);
+	else if (p->error)
+		job_finish(j, HV_IO, "%s", p->error);
+	return true;
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * program.h - a child program that works on files in the background, such as qemu-img.
+ *
+ * The child dies with this process, so a repeated job never writes beside its predecessor.
+ * Progress is read from the child's output in qemu-img's form: "(12.50/100%)\r".
+ * One thread at a time may use a program; the thread may differ from call to call.
+ */
+#ifndef HV_HYPERVISOR_DISK_PROGRAM_H
+#define HV_HYPERVISOR_DISK_PROGRAM_H
+
+#include "proto/base.h"
+#include "proto/rc.h"
+
+struct program;
+struct job;
+
+/* `input` is the child's standard input, or NULL. Never fails: errors are in the result. */
+struct program *program_start(const char *const argv[], const void *input, size_t input_len);
+/* Waits up to `ms`. True: the child has ended. */
+bool program_wait(struct program *p, uint32_t ms);
+uint32_t program_permille(struct program *p);
+/* Kills a child that still runs. NULL is fine. */
+void program_free(struct program *p);
+void program_freep(struct program **p);
+#define _cleanup_program_ _cleanup_(program_freep)
+
+/* After the end: NULL for exit status 0, else the child's error messages in one line. */
+const char *program_error(const struct program *p);
+/* After the end: the standard output without progress, zero-terminated. */
+const char *program_output(const struct program *p);
+/* After the end: the exit status; -1 if the child was killed or never ran. */
+int program_status(const struct program *p);
+
+/*
+ * For quick programs: waits up to `ms`, then frees `p`.
+ * Returns HV_OK, or HV_IO or HV_TIMEOUT with *ret_why (malloc'ed).
+ */
+enum hv_rc program_run(struct program *p, uint32_t ms, char **ret_why);
+
+/*
+ * For long programs in a job's step; keep `p` in job.state, and free it in the job's release.
+ * False: the child is at work, the job's progress (`doing`) and wait_ms are set: return JOB_WAIT.
+ * True: the child has ended. After a failure, a cancel or the job's deadline, job.rc and job.text
+ * are set. Files that the child has begun are the caller's to delete.
+ */
+bool program_poll(struct program *p, struct job *j, const char *doing);
+
+#endif

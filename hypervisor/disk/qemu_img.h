@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * qemu_img.h - runs qemu-img. The caller finishes each program with program_run() or program_poll().
+ *
+ * Paths must be absolute: qemu-img takes others for options or protocols ("nbd:..."). Formats are
+ * always given, because a guest can write any header into a raw disk. New files are qcow2, readable
+ * by their owner only, and replace a file of the same name. Data is on disk when a program succeeds.
+ */
+#ifndef HV_HYPERVISOR_DISK_QEMU_IMG_H
+#define HV_HYPERVISOR_DISK_QEMU_IMG_H
+
+#include "hypervisor/disk/program.h"
+
+#include <limits.h>
+
+#define QEMU_IMG_QUICK_MS 30000 /* enough for all but convert, commit and a safe rebase */
+
+struct program *qemu_img_create(const char *path, uint64_t bytes);
+/* The base may be in use by a running VM. */
+struct program *qemu_img_create_overlay(const char *path, const char *base,
+					const char *base_format);
+/* Copies a disk with its whole backing chain into one file. */
+struct program *qemu_img_convert(const char *from, const char *from_format, const char *to);
+/* Refuses to shrink. */
+struct program *qemu_img_resize(const char *path, const char *format, uint64_t bytes);
+/* Merges an overlay into its base. The overlay keeps its data, so the call can be repeated. */
+struct program *qemu_img_commit(const char *overlay);
+/*
+ * Gives an overlay another base (NULL: none), and copies the differences between the two bases into
+ * the overlay. With `header_only` nothing is copied: both bases must have the same content.
+ */
+struct program *qemu_img_rebase(const char *overlay, const char *base, const char *base_format,
+				bool header_only);
+
+struct disk_image {
+	char format[16];
+	uint64_t virtual_bytes, allocated_bytes;
+	char backing[PATH_MAX], backing_format[16]; /* "": none */
+};
+/*
+ * Reads an image's header, also while a VM uses the image. Blocks for up to QEMU_IMG_QUICK_MS.
+ * Returns HV_OK, or HV_IO or HV_TIMEOUT with *ret_why (malloc'ed).
+ */
+enum hv_rc qemu_img_info(const char *path, const char *format, struct disk_image *ret,
+			 char **ret_why);
+
+#endif
