@@ -311,6 +311,7 @@ static uint32_t starts_at_work(const struct job_table *t)
 static bool start_fits(const struct job_private *p)
 {
 	struct job_table *t = p->table;
+	bool first_runs = t->started_us && mono_us() - t->started_us < START_SLOW_US;
 	uint32_t others;
 
 	if (p->job->kind != HV_JOB_START)
@@ -324,9 +325,9 @@ static bool start_fits(const struct job_private *p)
 		return true;
 	}
 	/* Once the first VM runs, a second start may use the time in which the first waits. */
-	if (others < 2 && t->started_us && mono_us() - t->started_us < START_SLOW_US)
+	if (first_runs && others < 2)
 		return true;
-	if (!t->idle_cpus)
+	if (t->idle_cpus <= (first_runs ? 0 : START_FIRST_CPUS))
 		return false;
 	t->idle_cpus--;
 	return true;

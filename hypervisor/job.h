@@ -20,8 +20,9 @@
  *  - a job that only looks (PROBE) runs beside those that take minutes (STOP, MIGRATE);
  *  - one that supersedes (DESTROY) asks every earlier job of the VM to end: HV_SUPERSEDED;
  *  - a START waits while others are at work, so that the first VMs run sooner. It begins when a
- *    processor is idle, or beside one other as soon as the first VM runs, or when the administrator
- *    allows so many. A start that takes longer than START_SLOW_US is not counted;
+ *    processor is idle that the first start does not need, or beside one other as soon as the first
+ *    VM runs, or when the administrator allows so many. A start that takes longer than
+ *    START_SLOW_US is not counted;
  *  - an abandoned job holds nobody up. The backend must not take "not there" for proven while it
  *    lasts.
  *
@@ -44,6 +45,8 @@
 /* A step that began just before the deadline gets this much time. */
 #define JOB_STUCK_US (2 * HV_US_PER_S)
 #define START_SLOW_US (3 * HV_US_PER_S)
+/* Kept for the first start: libvirtd and QEMU are idle for moments, then need a processor each. */
+#define START_FIRST_CPUS 2
 /* How often processors are looked at while a start waits. */
 #define START_LOOK_US (50 * HV_US_PER_MS)
 

@@ -560,9 +560,10 @@ static void assert_starts_at_a_time(unsigned starts)
 
 Test(hv_job, a_vm_starts_beside_others_when_a_processor_is_idle, .init = setup)
 {
-	w.idle_cpus = 0;
+	w.idle_cpus = START_FIRST_CPUS;
 	start_many(1, 6, "hang");
 	assert_starts_at_a_time(1);
+	w.idle_cpus = 0;
 	sem_post(&w.go);
 	run_until(1);
 	cr_assert_eq(w.answers[0].id, 1);
