@@ -23,14 +23,14 @@ die() {
         "1 to 16 lower-case letters, digits and dashes"
 
 # The root of the version-2 cgroups, which a machine may have beside the old ones.
-cgroup_root() {
-    awk '$3 == "cgroup2" { print $2; exit }' /proc/mounts
-}
-CGROUP_ROOT=$(cgroup_root)
+CGROUP_ROOT=
+while read -r _ mount_point mount_type _; do
+    [ "$mount_type" != cgroup2 ] || CGROUP_ROOT=${CGROUP_ROOT:-$mount_point}
+done </proc/mounts
 CGROUP=$CGROUP_ROOT/$PREFIX
 
 need_lab() {
-    [ "$(id -u)" = 0 ] || die "a lab needs root" "run it with sudo"
+    [ "$EUID" = 0 ] || die "a lab needs root" "run it with sudo"
     [ -e "$STATE/settings" ] || die "lab '$LAB_NAME' is not up" "lab up 3"
 }
 

@@ -10,11 +10,12 @@
 # shellcheck shell=bash
 
 host_power() {
-    local group
+    local group populated='' frozen=''
     group=$(host_cgroup "$1")
-    if ! grep -qs '^populated 1' "$group/cgroup.events"; then
+    { read -r populated <"$group/cgroup.events" && read -r frozen <"$group/cgroup.freeze"; } 2>/dev/null
+    if [ "$populated" != 'populated 1' ]; then
         echo off
-    elif grep -qs '^1' "$group/cgroup.freeze"; then
+    elif [ "$frozen" = 1 ]; then
         echo hung
     else
         echo on
@@ -171,7 +172,7 @@ host_exec() {
     off)  die "host$i is off" "lab on host$i" ;;
     hung) die "host$i is hung, it would never answer" "lab unhang host$i" ;;
     esac
-    pid=$(cat "$STATE/hosts/host$i.pid")
+    read -r pid <"$STATE/hosts/host$i.pid"
     host_enter "$i" "$pid" "$@"
 }
 

@@ -28,13 +28,17 @@ host_quorum() {
 
 # The VMs whose QEMU runs, by the kernel's word: one line "HOST NAME PID" each.
 lab_guests() {
-    local i pid args
+    local i pid args arg
     for i in $(host_numbers); do
         [ "$(host_power "$i")" != off ] || continue
         while read -r pid; do
-            args=$(tr '\0' '\n' 2>/dev/null <"/proc/$pid/cmdline" | grep -m1 '^guest=') || continue
-            args=${args#guest=}
-            echo "host$i ${args%%,*} $pid"
+            mapfile -d '' args 2>/dev/null <"/proc/$pid/cmdline" || continue
+            for arg in "${args[@]}"; do
+                [[ $arg == guest=* ]] || continue
+                arg=${arg#guest=}
+                echo "host$i ${arg%%,*} $pid"
+                break
+            done
         done < <(host_pids "$i")
     done
 }
@@ -83,7 +87,7 @@ host_ready() {
 wait_host_ready() {
     local deadline=$3
     until host_ready "$1" "$2"; do
-        [ "$(date +%s)" -lt "$deadline" ] || return 1
+        [ "$EPOCHSECONDS" -lt "$deadline" ] || return 1
         sleep 0.1
     done
 }
@@ -91,7 +95,7 @@ wait_host_ready() {
 # wait_ready SECONDS
 wait_ready() {
     local i on=() pids=() deadline late=()
-    deadline=$(($(date +%s) + $1))
+    deadline=$((EPOCHSECONDS + $1))
     for i in $(host_numbers); do [ "$(host_power "$i")" != on ] || on+=("$i"); done
     for i in "${on[@]}"; do wait_host_ready "$i" ${#on[@]} "$deadline" & pids+=($!); done
     for i in "${!on[@]}"; do wait "${pids[$i]}" || late+=("host${on[$i]}"); done
