@@ -26,6 +26,7 @@ DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 
 # ---------------------------------------------------------------- proto: the vocabulary
 PROTOS = proto/log.proto proto/backup.proto proto/check.proto proto/hypervisor.proto proto/control.proto proto/join.proto
+PROTOS += proto/change.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -131,6 +132,7 @@ libstate_a_SOURCES = \
 	resource/state/digest.c \
 	resource/state/downtime.c resource/state/downtime.h \
 	resource/state/failover.c resource/state/failover.h \
+	resource/state/field_rows.h \
 	resource/state/format1.c resource/state/format1.h \
 	resource/state/guest.c resource/state/guest.h \
 	resource/state/guest_facts.c resource/state/guest_facts.h \
@@ -155,6 +157,8 @@ libstate_a_SOURCES = \
 	resource/state/sought.c resource/state/sought.h \
 	resource/state/state_fields.c resource/state/state_fields.h \
 	resource/state/storage_list.c resource/state/storage_list.h \
+	resource/state/vm_task.h \
+	resource/state/vm_task_fields.c \
 	resource/state/value.c resource/state/value.h
 libplacement_a_SOURCES = \
 	resource/placement/followers.c resource/placement/followers.h \
@@ -213,6 +217,12 @@ libcontroller_a_SOURCES = \
 	resource/controller/quorum_device.c resource/controller/quorum_device.h \
 	resource/controller/request.c \
 	resource/controller/storage_loss.c resource/controller/storage_loss.h \
+	resource/controller/task/admin_task.c \
+	resource/controller/task/change.c \
+	resource/controller/task/task.c resource/controller/task/task.h \
+	resource/controller/task/task_data.c \
+	resource/controller/task/task_kind.c resource/controller/task/task_kind.h \
+	resource/controller/task/task_settle.c \
 	resource/controller/unfence.c resource/controller/unfence.h \
 	resource/controller/upgrade.c resource/controller/upgrade.h \
 	resource/controller/vm_attribute.c resource/controller/vm_attribute.h \
@@ -360,6 +370,8 @@ libhypervisor_a_SOURCES = \
 	hypervisor/sever.c hypervisor/sever.h \
 	hypervisor/storage.c hypervisor/storage.h \
 	hypervisor/stuck.c hypervisor/stuck.h \
+	hypervisor/task/step.c hypervisor/task/step.h \
+	hypervisor/task/step_list.h \
 	hypervisor/tell.c hypervisor/tell.h
 
 pkglibexec_PROGRAMS += hypervisor/hypervisord
@@ -425,6 +437,7 @@ libclusterd_a_SOURCES = \
 	clusterd/state_reader.c clusterd/state_reader.h \
 	clusterd/storage_told.c clusterd/storage_told.h \
 	clusterd/ticker.c clusterd/ticker.h \
+	clusterd/vm_job.c clusterd/vm_job.h \
 	clusterd/vm_search.c clusterd/vm_search.h \
 	clusterd/watchdog_acts.c \
 	clusterd/watchlist.c clusterd/watchlist.h \
@@ -447,6 +460,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/request_list.h \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/snapshots.c clusterd/requests/snapshots.h \
+	clusterd/requests/task_prepare.c clusterd/requests/task_prepare.h \
 	clusterd/requests/view_alert.c \
 	clusterd/requests/view_capacity.c \
 	clusterd/requests/view_check.c \
@@ -571,6 +585,7 @@ libcli_a_SOURCES = \
 	cli/snapshot.c cli/snapshot.h \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
+	cli/vm/task.c cli/vm/task.h \
 	cli/wait.c
 CLI_LDADD = libcli.a libjudge.a libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(RESOURCE_LDADD) $(GNUTLS_LIBS) $(QB_LIBS) $(JANSSON_LIBS)
 
@@ -641,6 +656,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_storage \
 	tests/unit/test_brain_tables \
 	tests/unit/test_brain_tangle \
+	tests/unit/test_brain_task \
 	tests/unit/test_brain_tries \
 	tests/unit/test_brain_trust \
 	tests/unit/test_brain_upgrade \
@@ -913,6 +929,8 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_sought.c \
 	tests/sim/vms_stack.c \
 	tests/sim/vms_storage.c \
+	tests/sim/vms_task.c tests/sim/vms_task.h \
+	tests/sim/vms_task_change.c \
 	tests/sim/vms_turn.c \
 	tests/sim/vms_watch.c \
 	tests/sim/vms_wishes.c \

@@ -89,6 +89,21 @@ static void show_attributes(const struct out *o, const Hv__VmShowResponse *r)
 	}
 }
 
+static void show_task(const struct out *o, const Hv__VmShowResponse *r)
+{
+	const Hv__TaskInfo *t = r->task;
+	char buf[FORMAT_LEN];
+
+	if (r->next_mem_mib)
+		out_printf(o, PLAIN, "  from its next start: memory %s, %u vCPU%s\n",
+			   format_mib(buf, r->next_mem_mib), r->next_vcpus,
+			   r->next_vcpus == 1 ? "" : "s");
+	if (t)
+		out_printf(o, YELLOW, "  task: %s; %sstep %s%s%s (operation %" PRIu64 ")\n",
+			   t->summary, t->undoing ? "failed, at " : "", t->step,
+			   *t->node ? " on " : "", t->node, t->op);
+}
+
 static void show_changed(const struct out *o, const Hv__VmShowResponse *r)
 {
 	if (r->n_changed)
@@ -132,6 +147,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 		out_printf(o, PLAIN, ", has %u s to shut down", r->stop_timeout_s);
 	out_printf(o, PLAIN, "\n  uuid %s, had %" PRIu64 " owner%s so far\n", vm->uuid, vm->epoch,
 		   vm->epoch == 1 ? "" : "s");
+	show_task(o, r);
 	show_attributes(o, r);
 	show_changed(o, r);
 	show_guest(o, r);

@@ -89,8 +89,9 @@ static void drop_unknown(ProtobufCMessage *m)
 	}
 }
 
-/* Removes the value of passwd='...' (graphics) in place. Returns the new length. */
-static size_t strip_xml(char *xml, size_t len, struct secrets *s)
+/* Removes the value of passwd='...' (graphics) in place. Returns the new length.
+ * In a packed message the value is overwritten instead, because lengths must stay. */
+static size_t strip_xml(char *xml, size_t len, bool packed, struct secrets *s)
 {
 	static const char mark[] = "passwd=";
 	char *at = xml, *end = xml + len;
@@ -108,10 +109,27 @@ static size_t strip_xml(char *xml, size_t len, struct secrets *s)
 		copy = hv_xstrndup(value, (size_t)(stop - value));
 		secrets_add(s, copy);
 		explicit_bzero(copy, strlen(copy));
+		if (packed) {
+			memset(value, '*', (size_t)(stop - value));
+			continue;
+		}
 		memmove(value, stop, (size_t)(end - stop));
 		end -= stop - value;
 	}
 	return (size_t)(end - xml);
+}
+
+static void strip_definition(char *xml, struct secrets *s)
+{
+	if (xml && *xml) /* "" is read-only */
+		xml[strip_xml(xml, strlen(xml), false, s)] = '\0';
+}
+
+static void strip_task(ProtobufCBinaryData *data, char *xml, struct secrets *s)
+{
+	if (data->len)
+		strip_xml((char *)data->data, data->len, true, s);
+	strip_definition(xml, s);
 }
 
 /* Returns the event without secrets, packed again. The caller frees. */
@@ -128,8 +146,16 @@ static uint8_t *strip_event(const ProtobufCBinaryData *in, struct secrets *s, si
 	drop_unknown(&ev->base);
 	if (c && c->body_case == HV__COMMAND__BODY_FENCE_ADD)
 		strip_pairs(c->fence_add->secrets, c->fence_add->n_secrets, s);
-	if (c && c->body_case == HV__COMMAND__BODY_VM_ADD && *c->vm_add->xml) /* "" is read-only */
-		c->vm_add->xml[strip_xml(c->vm_add->xml, strlen(c->vm_add->xml), s)] = '\0';
+	if (c && c->body_case == HV__COMMAND__BODY_VM_ADD)
+		strip_definition(c->vm_add->xml, s);
+	if (c && c->body_case == HV__COMMAND__BODY_VM_TASK)
+		strip_task(&c->vm_task->data, c->vm_task->create ? c->vm_task->create->xml : NULL,
+			   s);
+	if (ev->body_case == HV__EVENT__BODY_OP_RESULT && ev->op_result->step) {
+		Hv__StepResult *step = ev->op_result->step;
+
+		strip_task(&step->data, step->definition ? step->definition->xml : NULL, s);
+	}
 	*ret_len = hv__event__get_packed_size(ev);
 	out = hv_xcalloc(1, *ret_len + 1);
 	hv__event__pack(ev, out);
@@ -142,7 +168,7 @@ static void learn_passwords(const struct vm *vm, struct secrets *s)
 {
 	_cleanup_free_ char *xml = hv_xmemdup(vm->xml->data, vm->xml->len);
 
-	strip_xml(xml, vm->xml->len, s);
+	strip_xml(xml, vm->xml->len, false, s);
 	explicit_bzero(xml, vm->xml->len);
 }
 

@@ -87,6 +87,10 @@ void definition_mirror_set(struct definition_mirror *m, const char *uuid, const 
 
 	if (!hv_uuid_valid(uuid) || strlen(devices) > HV_XML_MAX)
 		return;
+	if (!*devices) {
+		definition_mirror_forget(m, uuid);
+		return;
+	}
 	it = find(m, uuid);
 	if (!it) {
 		it = hv_xcalloc(1, sizeof(*it));
@@ -186,6 +190,10 @@ static uint64_t reconcile_one(struct definition_mirror *m, struct item *it, cons
 			      hv_node_id self, unsigned *budget, uint64_t now_us)
 {
 	if (!know_run(it, vm, self))
+		return 0;
+	if (vm->task)
+		return now_us + HV_US_PER_S;
+	if (it->epoch <= vm->defined_epoch)
 		return 0;
 	if (!compare(m, it, vm, budget))
 		return now_us + HV_US_PER_MS;

@@ -4,6 +4,7 @@
 #include "clusterd/fence_job.h"
 #include "clusterd/overlay_facts.h"
 #include "clusterd/process/logging.h"
+#include "clusterd/vm_job.h"
 #include "clusterd/watchdog/absence.h"
 #include "hypervisor/job_kind.h"
 #include "resource/controller/guest_plan.h"
@@ -14,8 +15,6 @@ static_assert((int)RESET_ASKED == HV__HV_RESET_IF__HV_RESET_ASKED &&
 		  (int)RESET_PANICKED == HV__HV_RESET_IF__HV_RESET_PANICKED &&
 		  (int)RESET_WATCHDOG == HV__HV_RESET_IF__HV_RESET_WATCHDOG,
 	      "why a guest is reset has the same numbers in the state and in a job");
-
-#define DEFAULT_JOB_MS 300000
 
 enum phase { PHASE_WAITING, PHASE_RUNNING, PHASE_DONE };
 
@@ -33,7 +32,7 @@ struct job {
 	enum hv_rc rc;
 	char *text;
 	char *evidence;	     /* RESET: folder of the evidence; NULL: none */
-	Hv__HvResult *found; /* START: the overlays that were found; NULL: none */
+	Hv__HvResult *found; /* overlays that START found, or a STEP's changes; NULL: none */
 	Hv__Observed observed;
 	Hv__Power power;  /* the host's power state before, as the fence device reported it */
 	char machine[33]; /* in which the fence device is (fence/fence_agent.h) */
@@ -174,18 +173,6 @@ static enum hv_job job_kind(enum op_kind kind)
 	return jobs[kind];
 }
 
-static uint32_t job_timeout_ms(const struct operation *op, uint64_t now_us)
-{
-	uint64_t left_ms;
-
-	if (op->timeout_s || op->kind == OP_VM_STOP)
-		return op->timeout_s * 1000;
-	if (!op->deadline_us)
-		return DEFAULT_JOB_MS;
-	left_ms = op->deadline_us > now_us ? (op->deadline_us - now_us) / HV_US_PER_MS : 1;
-	return left_ms > UINT32_MAX ? UINT32_MAX : (uint32_t)left_ms;
-}
-
 /*
  * Storage that answers with errors here looks local to libvirt, which would refuse the migration.
  * The target was chosen because the storage works there.
@@ -215,6 +202,7 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	bool tls = cluster_migration_tls(c);
 	_cleanup_free_ char *uri = target ? migration_uri(target, tls) : NULL;
 	_cleanup_free_ char *xml = NULL, *why = NULL, **places = NULL;
+	_cleanup_(vm_job_task_freep) Hv__HvTask *task = vm_job_task(c, op, e->ops.xml);
 	Hv__HvJob job = HV__HV_JOB__INIT;
 	Hv__HvRequest req = HV__HV_REQUEST__INIT;
 
@@ -222,16 +210,17 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	job.attempt = op->attempt;
 	job.kind = job_kind(op->kind);
 	job.uuid = op->vm;
-	job.timeout_ms = job_timeout_ms(op, cluster_now_us(c));
+	job.timeout_ms = vm_job_timeout_ms(op, cluster_now_us(c));
 	if (vm) {
 		job.name = vm->name;
 		job.paused_ok = op->flags & OP_F_PAUSED;
 	}
-	if (vm && op->kind == OP_VM_START && !e->ops.xml(vm, &xml, &job.xml.len, &why)) {
+	if (vm && (op->kind == OP_VM_START || task) && !e->ops.xml(vm, &xml, &job.xml.len, &why)) {
 		job_done(j, HV_BAD_XML, why, HV__OBSERVED__OBSERVED_UNKNOWN);
 		return;
 	}
 	job.xml.data = (uint8_t *)xml;
+	job.task = task;
 	if (vm && op->kind == OP_VM_START)
 		places = overlay_wishes(c, vm, &job);
 	job.starts_at_a_time = cluster_start_parallel(c);
@@ -392,6 +381,9 @@ static void propose_result(struct executor *e, const struct cluster *c, struct j
 	if (op && op->kind == OP_VM_DESTROY && op->deadline_us &&
 	    j->observed != HV__OBSERVED__OBSERVED_ABSENT)
 		return;
+	if (op && op->kind == OP_TASK_STEP && op->deadline_us)
+		return;
+	r.step = j->found ? j->found->step : NULL;
 	r.op = j->id;
 	r.attempt = j->attempt;
 	r.node = e->self;

@@ -49,7 +49,7 @@ void overlay_keep(Hv__HvResult **kept, const Hv__HvResult *r)
 
 	if (*kept)
 		hv__hv_result__free_unpacked(steal_ptr(*kept), NULL);
-	if (!r || !r->n_overlays)
+	if (!r || (!r->n_overlays && !r->step))
 		return;
 	len = hv__hv_result__get_packed_size(r);
 	bytes = hv_xcalloc(1, len);

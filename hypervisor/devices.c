@@ -24,6 +24,7 @@ struct devices {
 	devices_fn tell;
 	void *user;
 	bool looking, given_up, again;
+	bool outdated; /* the reports of the look in progress are dropped */
 	atomic_bool forget;
 	uint64_t began_us;
 	qb_loop_timer_handle timer;
@@ -41,23 +42,26 @@ static struct devices *the_one; /* for jobs on other threads */
 struct news {
 	char uuid[HV_UUID_LEN + 1];
 	char *devices;
+	bool of_look;
 };
 
 static void deliver(void *data)
 {
 	struct news *n = data;
 
-	the_one->tell(n->uuid, n->devices, the_one->user);
+	if (!n->of_look || !the_one->outdated)
+		the_one->tell(n->uuid, n->devices, the_one->user);
 	free(n->devices);
 	free(n);
 }
 
-static void post(const char *uuid, const char *devices)
+static void post(const char *uuid, const char *devices, bool of_look)
 {
 	struct news *n = hv_xcalloc(1, sizeof(*n));
 
 	memcpy(n->uuid, uuid, sizeof(n->uuid));
 	n->devices = hv_xstrdup(devices);
+	n->of_look = of_look;
 	mailbox_post(the_one->mailbox, deliver, n);
 }
 
@@ -112,7 +116,7 @@ static void look_at(struct devices *d, virDomainPtr dom)
 	s->xml = steal_ptr(xml);
 	if (!devices || (same_run && s->devices && strcmp(s->devices, devices) == 0))
 		return;
-	post(uuid, devices);
+	post(uuid, devices, true);
 	free(s->devices);
 	s->devices = steal_ptr(devices);
 }
@@ -154,14 +158,20 @@ static void look_run(struct pool_task *task)
 		drop_others(d);
 }
 
+char *devices_read(virDomainPtr dom)
+{
+	_cleanup_free_ char *xml = xml_of(dom);
+
+	return xml ? definition_devices(xml) : NULL;
+}
+
 void devices_tell_now(virDomainPtr dom)
 {
 	char uuid[VIR_UUID_STRING_BUFLEN];
-	_cleanup_free_ char *xml = xml_of(dom);
-	_cleanup_free_ char *devices = xml ? definition_devices(xml) : NULL;
+	_cleanup_free_ char *devices = devices_read(dom);
 
 	if (the_one && devices && virDomainGetUUIDString(dom, uuid) == 0)
-		post(uuid, devices);
+		post(uuid, devices, false);
 }
 
 /* ---- when */
@@ -205,7 +215,9 @@ static void on_due(void *data)
 		return;
 	}
 	d->looking = true;
-	d->given_up = d->again = false;
+	if (d->outdated)
+		atomic_store(&d->forget, true);
+	d->given_up = d->again = d->outdated = false;
 	d->began_us = now;
 	pool_submit(d->pool, &d->task);
 }
@@ -235,6 +247,13 @@ void devices_use(struct devices *d, struct conn *conn)
 void devices_soon(struct devices *d)
 {
 	arm(d, DEVICES_SOON_MS);
+}
+
+void devices_outdated(struct devices *d, const char *uuid)
+{
+	d->tell(uuid, "", d->user);
+	d->outdated = true;
+	devices_soon(d);
 }
 
 void devices_tell_all(struct devices *d)

@@ -32,6 +32,10 @@ void devices_use(struct devices *d, struct conn *conn);
 void devices_soon(struct devices *d);
 /* The devices of all VMs are told again. */
 void devices_tell_all(struct devices *d);
+/* A task may have changed the VM: withdraws its last report, and those of a look in progress. */
+void devices_outdated(struct devices *d, const char *uuid);
+/* Called on a worker. As definition_devices(); NULL: libvirt does not answer. */
+char *devices_read(virDomainPtr d);
 /* Called on a worker: reports the devices of this VM now, even if they have not changed. */
 void devices_tell_now(virDomainPtr d);
 

@@ -221,6 +221,14 @@ void domain_disks_change(const void *changes, size_t len, struct domain_disks *d
 	read_macs(root, d);
 }
 
+void domain_disks_add_file(const char *path, struct domain_disks *d)
+{
+	char *source = path_name(path);
+
+	d->disks = hv_xrealloc(d->disks, d->n_disks + 1, sizeof(*d->disks));
+	d->disks[d->n_disks++] = (struct domain_disk){.source = source, .word = word_of(source)};
+}
+
 void domain_disks_done(struct domain_disks *d)
 {
 	for (size_t i = 0; i < d->n_disks; i++) {

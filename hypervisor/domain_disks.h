@@ -35,6 +35,8 @@ void domain_disks_read(const void *xml, size_t len, struct domain_disks *ret);
  * detached. A disk that was replaced stays, because it may be the base of the new one.
  */
 void domain_disks_change(const void *changes, size_t len, struct domain_disks *d);
+/* Adds a file or device that is written to. */
+void domain_disks_add_file(const char *path, struct domain_disks *d);
 void domain_disks_done(struct domain_disks *d);
 #define _cleanup_disks_ _cleanup_(domain_disks_done)
 

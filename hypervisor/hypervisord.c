@@ -315,6 +315,8 @@ static void on_answer(const struct job *j, void *user)
 		add_process(j, text);
 	if (job_kind_has(j->kind, JOB_BOOTS_GUEST))
 		guest_health_reset_ended(h->guest_health, j->uuid, j->rc == HV_OK);
+	if (job_kind_has(j->kind, JOB_OF_TASK))
+		devices_outdated(h->devices, j->uuid);
 	tell_result(h->link, j, observed, text);
 	qb_log(j->rc == HV_OK ? LOG_INFO : LOG_WARNING, "job %llu, VM %s: %s%s%s",
 	       (unsigned long long)j->id, j->name[0] ? j->name : j->uuid, hv_rc_text(j->rc),

@@ -95,6 +95,13 @@ static void free_texts(char **texts)
 	free(texts);
 }
 
+static Hv__HvTask *copy_task(const Hv__HvTask *task)
+{
+	_cleanup_free_ uint8_t *bytes = hv_xcalloc(1, hv__hv_task__get_packed_size(task) + 1);
+
+	return hv__hv_task__unpack(NULL, hv__hv_task__pack(task, bytes), bytes);
+}
+
 void job_forget_found(struct job *j)
 {
 	for (size_t i = 0; i < j->n_found; i++)
@@ -109,6 +116,7 @@ static void job_freep(struct job **j)
 		return;
 	free((*j)->xml);
 	free((*j)->target_uri);
+	hv__hv_task__free_unpacked((*j)->task, NULL);
 	free_texts((*j)->overlays);
 	free_texts((*j)->places);
 	job_forget_found(*j);
@@ -283,7 +291,11 @@ static void on_timer(void *data)
 
 static bool excludes(const struct job_private *earlier, const struct job_private *later)
 {
-	if (earlier->phase == ABANDONED || strcmp(earlier->job->uuid, later->job->uuid) != 0)
+	if (strcmp(earlier->job->uuid, later->job->uuid) != 0)
+		return false;
+	if (job_kind_has(earlier->job->kind, JOB_OF_TASK))
+		return job_kind_has(later->job->kind, JOB_OF_TASK);
+	if (earlier->phase == ABANDONED)
 		return false;
 	return !job_kind_has(later->job->kind, JOB_LOOKS) ||
 	       !job_kind_has(earlier->job->kind, JOB_LONG);
@@ -379,7 +391,8 @@ static void supersede(struct job_private *by)
 {
 	for (struct job_private *p = by->table->first; p != by; p = p->next) {
 		if (p->phase == ABANDONED || strcmp(p->job->uuid, by->job->uuid) != 0 ||
-		    job_kind_has(p->job->kind, JOB_SUPERSEDES))
+		    job_kind_has(p->job->kind, JOB_SUPERSEDES) ||
+		    job_kind_has(p->job->kind, JOB_OF_TASK))
 			continue;
 		atomic_store(&p->job->superseded, true);
 		end_early(p);
@@ -447,6 +460,7 @@ static struct job_private *append(struct job_table *t, const Hv__HvJob *r)
 
 	j->xml = hv_xmemdup(r->xml.data, r->xml.len);
 	j->xml_len = r->xml.len;
+	j->task = r->task ? copy_task(r->task) : NULL;
 	j->target_uri = hv_xstrdup(r->target_uri);
 	j->find_overlays = r->find_overlays;
 	j->starts_at_a_time = r->starts_at_a_time;

@@ -69,6 +69,8 @@ struct job {
 	size_t n_overlays, n_places;
 	Hv__Overlay **found; /* part of the answer */
 	size_t n_found;
+	Hv__HvTask *task;	 /* NULL: the job is no step of a task */
+	Hv__StepResult *changes; /* STEP: part of the answer, owned by `state` */
 	uint32_t timeout_ms;
 	uint32_t starts_at_a_time; /* START; 0: as many as the processors allow */
 	bool paused_ok, unsafe, clear_text;

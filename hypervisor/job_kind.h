@@ -33,6 +33,8 @@ enum job_trait {
 	JOB_GOES_ON = 1 << 7,
 	/* the guest boots because of the job, and not by itself */
 	JOB_BOOTS_GUEST = 1 << 8,
+	/* holds up only later steps of a task, and those even when it is abandoned */
+	JOB_OF_TASK = 1 << 12,
 };
 
 #define JOB_SEES(what) (1U << HV__OBSERVED__OBSERVED_##what)
@@ -53,6 +55,8 @@ enum job_trait {
 	  JOB_PLAIN, JOB_SEES(PAUSED) | JOB_SEES(INCOMING)) \
 	X(PROBE, 7, "probe", lifecycle_probe, job_keeps_nothing, 10000, \
 	  JOB_LOOKS, JOB_SEES(ABSENT) | JOB_SEES(RUNNING) | JOB_SEES(PAUSED) | JOB_SEES(INCOMING)) \
+	X(STEP, 500, "step", step_run, step_release, 120000, \
+	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_OF_TASK, 0) \
 	X(RESET, 100, "reset", reset_step, reset_release, 60000, \
 	  JOB_BOOTS_GUEST, JOB_SEES(RUNNING)) \
 	X(REBOOT, 101, "reboot", reboot_step, reset_release, 180000, \

@@ -62,6 +62,8 @@ const char *job_request_fault(const Hv__HvJob *r)
 		return "there is no domain XML";
 	if (!protobuf_c_enum_descriptor_get_value(&hv__hv_reset_if__descriptor, (int)r->reset_if))
 		return "the condition of the reset is not known";
+	if ((k->traits & JOB_OF_TASK) && !r->task)
+		return "the step names no task";
 	if (r->xml.len > HV_XML_MAX)
 		return "the domain XML is too large";
 	return k->traits & JOB_NEEDS_TARGET ? target_fault(r) : NULL;

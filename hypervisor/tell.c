@@ -169,6 +169,7 @@ void tell_result(struct link *l, const struct job *j, Hv__Observed observed, con
 	r.began_us = j->began_us;
 	r.ended_us = j->ended_us;
 	r.evidence = (char *)j->evidence;
+	r.step = j->changes;
 	r.overlays = j->found;
 	r.n_overlays = j->n_found;
 	m.result = &r;

@@ -26,6 +26,7 @@
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/outage.h"
 #include "resource/controller/storage_loss.h"
+#include "resource/controller/task/task.h"
 #include "resource/controller/unfence.h"
 #include "resource/controller/upgrade.h"
 #include "resource/controller/vm_machine.h"
@@ -75,6 +76,8 @@ static void apply_result(struct cluster *c, const Hv__OpResult *res)
 		fencing_result(c, op, res);
 	else if (op->kind == OP_FENCE_TEST)
 		fence_test_result(c, op, res);
+	else if (op->kind == OP_TASK_STEP)
+		task_step_result(c, op, res);
 	else if (list_is_ours(op))
 		list_result(c, op, res);
 	else
@@ -224,7 +227,10 @@ static void settle(struct cluster *c)
 	do {
 		hv_assert(rounds++ < SETTLE_ROUNDS_MAX);
 		rules_look(c);
-		settle_vms(c);
+		do {
+			settle_vms(c);
+			tasks_settle(c);
+		} while (c->dirty.count);
 		if (is_armed(c))
 			settle_places(c);
 		else
@@ -308,6 +314,7 @@ uint64_t brain_next_deadline_us(const struct cluster *c)
 	if (cluster_barrier(c))
 		return deadline;
 	earlier(&deadline, c->trial_us);
+	earlier(&deadline, tasks_deadline_us(c));
 	earlier(&deadline, list_deadline_us(c));
 	earlier(&deadline, fence_test_deadline_us(c));
 	if (c->timers.count && is_armed(c))

@@ -110,6 +110,21 @@ static bool absent_valid(const Hv__VmsAbsent *ev, const char **ret_why)
 	return true;
 }
 
+static bool step_valid(const Hv__StepResult *r, const char **ret_why)
+{
+	const Hv__StepDefinition *d = r->definition;
+
+	TRY(r->data.len <= TASK_DATA_MAX && text_clean(r->next, HV_NAME_MAX), "step: bad result");
+	if (!d)
+		return true;
+	TRY(*d->xml && text_fits(d->xml, HV_XML_MAX), "step: no domain XML, or too large");
+	TRY(d->mem_mib && d->mem_mib <= UINT32_MAX && d->pages < PAGES_COUNT && d->vcpus &&
+		d->vcpus <= HV_MAX_CPUS,
+	    "step: size out of range");
+	TRY(storage_paths_valid(d->storage, d->n_storage), "step: bad list of storage");
+	return true;
+}
+
 static bool result_valid(const Hv__OpResult *r, const char **ret_why)
 {
 	TRY(r->op && r->attempt && r->node, "result: no operation, attempt or node");
@@ -119,7 +134,7 @@ static bool result_valid(const Hv__OpResult *r, const char **ret_why)
 	TRY(text_clean(r->evidence, HV_PATH_MAX), "result: bad path of the evidence");
 	TRY(text_clean(r->machine, HV_UUID_LEN), "result: bad UUID of a machine");
 	TRY(overlays_valid(r->overlays, r->n_overlays), "result: bad list of overlays");
-	return true;
+	return !r->step || step_valid(r->step, ret_why);
 }
 
 static bool watchdog_valid(const Hv__NodeWatchdog *ev, const char **ret_why)
@@ -179,6 +194,18 @@ static bool vm_add_valid(const Hv__VmAdd *a, const char **ret_why)
 		strcmp(a->live_migration, "off") == 0,
 	    "vm add: live migration is neither on nor off");
 	return attributes_valid(a->attributes, a->n_attributes, ret_why);
+}
+
+static bool vm_task_valid(const Hv__VmTask *t, const char **ret_why)
+{
+	TRY(hv_name_valid(t->kind), "task: bad kind");
+	TRY(t->data.len <= TASK_DATA_MAX, "task: too much data");
+	TRY(text_clean(t->summary, HV_TEXT_MAX), "task: bad summary");
+	TRY(t->n_claims <= TASK_CLAIMS_MAX, "task: too many files");
+	for (size_t i = 0; i < t->n_claims; i++)
+		TRY(t->claims[i][0] == '/' && text_clean(t->claims[i], HV_OPTION_MAX),
+		    "task: a path is not absolute, too long or not printable");
+	return !t->create || vm_add_valid(t->create, ret_why);
 }
 
 static bool pairs_valid(Hv__KeyValue **kv, size_t count, const char **ret_why)

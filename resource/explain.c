@@ -12,7 +12,7 @@
 
 #include <stdio.h>
 
-#define LINES_MAX 24
+#define LINES_MAX 32
 
 struct lines {
 	char **line;
@@ -83,6 +83,27 @@ static void add_wait(struct lines *l, const struct cluster *c, const struct vm *
 				    arm_state_name(c->arm)));
 	if (cluster_barrier(c))
 		add(l, hv_xstrdup("no VM starts before each lost node is proven off"));
+}
+
+static void add_task(struct lines *l, const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_task *t = vm->task;
+
+	if (vm->held_by_task)
+		add(l, hv_xasprintf(
+			   "the VM does not start while another VM's task uses it (operation %llu)",
+			   (unsigned long long)vm->held_by_task));
+	if (!t)
+		return;
+	add(l, hv_xasprintf("moves, starts and shutdowns wait for the task '%s', which is at step "
+			    "%s (operation %llu)",
+			    t->summary, t->step, (unsigned long long)t->op));
+	if (t->step_op && !node_reachable(cluster_node(c, t->node)))
+		add(l, hv_xasprintf("the step waits until %s answers or is proven off",
+				    node_name(c, t->node)));
+	if (t->last_error || t->rc)
+		add(l,
+		    hv_xasprintf("a step has failed: %s", t->last_error ? t->last_error : t->text));
 }
 
 static void add_placement(struct lines *l, const struct cluster *c, const struct vm *vm)
@@ -199,6 +220,7 @@ char **brain_explain_vm(const struct cluster *c, const struct vm *vm, size_t *re
 				 node_name(c, op->node), op_kind_name(op->kind),
 				 (unsigned long long)((c->now_us - op->began_us) / HV_US_PER_MS),
 				 (unsigned long long)op->id, op->attempt));
+	add_task(&l, c, vm);
 	add_wait(&l, c, vm);
 	add_guest(&l, c, vm);
 	add_placement(&l, c, vm);

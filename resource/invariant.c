@@ -4,6 +4,7 @@
 #include "resource/brain.h"
 
 #include "resource/controller/guest_plan.h"
+#include "resource/controller/task/task_kind.h"
 #include "resource/controller/watchdog.h"
 #include "resource/placement/rule.h"
 #include "resource/state/cluster_priv.h"
@@ -118,6 +119,26 @@ static const char *check_vm(const struct cluster *c, const struct vm *vm)
 	return check_guest(vm) ? check_guest(vm) : check_vm_op(c, vm);
 }
 
+static const char *check_task(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_task *t = vm->task;
+	const struct task_kind *kind = task_kind_find(t->kind);
+	const struct operation *op = cluster_op(c, t->op), *step = cluster_op(c, t->step_op);
+	const struct vm *other = cluster_vm(c, t->other);
+
+	MUST(kind && task_step_find(kind, t->step), "a task's kind or step is not known");
+	MUST(op && op->state == OP_RUNNING && op->kind == OP_VM_TASK, "a task has no operation");
+	MUST(!t->step_op || (step && step->state == OP_RUNNING && step->kind == OP_TASK_STEP &&
+			     step->node == t->node),
+	     "a task's step is not in progress");
+	MUST(!t->other || (other && other->held_by_task == t->op),
+	     "a task's second VM is not held");
+	MUST(!vm_held_outside(vm) && !vm->removing && !vm->target,
+	     "a VM with a task is locked, removed or migrated");
+	MUST(!step || vm->state != VM_STARTING, "a VM starts while a step works on it");
+	return NULL;
+}
+
 static const char *check_node(const struct cluster *c, const struct node *n)
 {
 	const struct operation *fence = cluster_op(c, n->fence_op),
@@ -156,7 +177,7 @@ static const char *check_node(const struct cluster *c, const struct node *n)
 	MUST(!n->barrier || n->state == NODE_LOST || n->state == NODE_FENCING ||
 		 n->state == NODE_MANAGER_DOWN,
 	     "a barrier of a node that is not lost");
-	MUST(n->state != NODE_OFFLINE || (!n->owned.count && !n->stale_ops),
+	MUST(n->state != NODE_OFFLINE || (!n->owned.count && !n->stale_ops && !n->task_steps),
 	     "a node that is proven off may run something");
 	for (size_t i = 0; i < n->owned.count; i++)
 		mem += ((const struct vm *)n->owned.items[i])->mem_mib;
@@ -188,6 +209,10 @@ static const char *check_op(const struct cluster *c, const struct operation *op)
 	MUST(op->kind != OP_VM_REQUEST || (vm && vm->request == op->id),
 	     "a request is not its VM's");
 	MUST(op->kind != OP_VM_REQUEST || op->deadline_us, "a request may be waited for for ever");
+	MUST(op->kind != OP_VM_TASK || (vm && vm->task && vm->task->op == op->id),
+	     "a task is not its VM's");
+	MUST(op->kind != OP_TASK_STEP || (vm && vm->task && vm->task->step_op == op->id),
+	     "a step is not its task's");
 	MUST(op->kind != OP_VM_DESTROY || vm, "a copy of a VM that is not there is destroyed");
 	MUST(op->kind != OP_VM_DESTROY || vm->op == op->id || vm->node != op->node,
 	     "an owner's copy is destroyed as a stale one");
@@ -271,6 +296,8 @@ const char *brain_check_quick(const struct cluster *c)
 		bad = check_node(c, c->nodes[i]);
 	for (size_t i = 0; !bad && i < c->vms.count; i++)
 		bad = check_vm(c, c->vms.items[i]);
+	for (size_t i = 0; !bad && i < c->tasks.count; i++)
+		bad = check_task(c, c->tasks.items[i]);
 	for (size_t i = 0; !bad && i < c->ops.count; i++)
 		bad = check_op(c, c->ops.items[i]);
 	return bad;

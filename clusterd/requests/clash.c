@@ -22,6 +22,8 @@ static void read_vm(const struct vm *vm, struct domain_disks *ret)
 	domain_disks_read(vm->xml->data, vm->xml->len, ret);
 	if (vm->changes)
 		domain_disks_change(vm->changes->data, vm->changes->len, ret);
+	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
+		domain_disks_add_file(vm->task->claims[i], ret);
 }
 
 static bool names_a_disk_of(const struct domain_disks *mine, const struct vm *vm)
@@ -54,7 +56,7 @@ static char *find_disk(const struct cluster *c, const char *uuid, const struct d
 		_cleanup_disks_ struct domain_disks others = {0};
 		const char *source;
 
-		if (strcmp(vm->uuid, uuid) == 0 || !names_a_disk_of(mine, vm))
+		if (strcmp(vm->uuid, uuid) == 0 || (!vm->task && !names_a_disk_of(mine, vm)))
 			continue;
 		read_vm(vm, &others);
 		source = common_disk(mine, &others);
@@ -70,6 +72,15 @@ char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, siz
 
 	domain_disks_read(xml, len, &mine);
 	return find_disk(c, uuid, &mine);
+}
+
+char *clash_files(const struct cluster *c, const char *uuid, char *const *paths, size_t n)
+{
+	_cleanup_disks_ struct domain_disks mine = {0};
+
+	for (size_t i = 0; i < n; i++)
+		domain_disks_add_file(paths[i], &mine);
+	return n ? find_disk(c, uuid, &mine) : NULL;
 }
 
 char *clash_disk_of(const struct cluster *c, const struct vm *vm)

@@ -23,5 +23,7 @@ char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, siz
 char *clash_disk_of(const struct cluster *c, const struct vm *vm);
 /* "MAC address 52:54:00:00:00:01 is that of VM db1", the same way. */
 char *clash_mac(const struct cluster *c, const char *uuid, const void *xml, size_t len);
+/* As clash_disk(), for files that are to be written. */
+char *clash_files(const struct cluster *c, const char *uuid, char *const *paths, size_t n);
 
 #endif

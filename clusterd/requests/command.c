@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/ring_text.h"
+#include "clusterd/requests/task_prepare.h"
 #include "fence/fence_agent.h"
 #include "hypervisor/definition.h"
 #include "hypervisor/domain_guest.h"
@@ -208,6 +209,20 @@ static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct
 	plan->hint = NULL;
 	rc = check_clash(c, add, plan);
 	return rc == HV_OK ? judge_live_migration(c, add, &info, plan) : rc;
+}
+
+static enum hv_rc prepare_vm_task(const struct cluster *c, Hv__VmTask *task,
+				  struct command_plan *plan)
+{
+	struct domain_info info;
+	enum hv_rc rc = task_prepare(c, task, plan);
+	Hv__VmAdd *add = task->create;
+
+	if (rc != HV_OK || !add)
+		return rc;
+	if (domain_xml_parse(add->xml, strlen(add->xml), &info, NULL) == HV_OK && !info.uuid[0])
+		task->new_uuid = true;
+	return prepare_vm_add(c, add, plan);
 }
 
 /* ---- vm set */

@@ -177,6 +177,11 @@ static const struct progress_item *progress_of(const struct view *v, const struc
 {
 	const struct vm *vm = op->kind == OP_VM_REQUEST && op->vm ? cluster_vm(v->c, op->vm) : NULL;
 
+	if (op->kind == OP_VM_TASK && op->state == OP_RUNNING) {
+		hv_op_id step = cluster_vm(v->c, op->vm)->task->step_op;
+
+		return step ? progress_find(v->progress, step) : NULL;
+	}
 	return progress_find(v->progress, vm && vm->op ? vm->op : op->id);
 }
 

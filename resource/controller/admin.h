@@ -19,6 +19,11 @@ void admin_command(struct cluster *c, const Hv__Event *ev);
 	struct answer admin_##member(struct cluster *c, const char *actor, const Hv__##Type *cmd);
 COMMAND_LIST(X)
 #undef X
+/* Adds a VM without a request. `seek`: hosts are asked whether they run it (whereabouts.h). */
+struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__VmAdd *cmd,
+			      bool seek);
+/* The largest node's memory; 0 when not every node has told its size. */
+uint64_t largest_node_mib(const struct cluster *c);
 /* Cancels a VM_REQUEST. */
 struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct operation *op);
 /* May a VM get these attributes? */

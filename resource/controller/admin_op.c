@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/drain.h"
 #include "resource/controller/node_shutdown.h"
+#include "resource/controller/task/task.h"
 #include "resource/state/operation.h"
 
 typedef struct answer cancel_fn(struct cluster *c, const char *actor, struct operation *op);

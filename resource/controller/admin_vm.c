@@ -45,8 +45,7 @@ static struct answer ask(struct cluster *c, struct vm *vm, enum vm_request r, ui
 	return answer_ok(op->id);
 }
 
-/* The largest node's memory; 0 when not every node has told its size. */
-static uint64_t largest_node_mib(const struct cluster *c)
+uint64_t largest_node_mib(const struct cluster *c)
 {
 	uint64_t max = 0;
 
@@ -69,7 +68,7 @@ static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 		vm_attribute_set(c, vm, cmd->attributes[i]->key, cmd->attributes[i]->value);
 }
 
-struct answer admin_vm_add(struct cluster *c, const char *actor, const Hv__VmAdd *cmd)
+struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__VmAdd *cmd, bool seek)
 {
 	uint64_t largest = largest_node_mib(c);
 	bool restored = cmd->restored && gate_open(c, GATE_VM_RESTORE);
@@ -109,29 +108,26 @@ struct answer admin_vm_add(struct cluster *c, const char *actor, const Hv__VmAdd
 	vm->state = VM_STOPPED;
 	vm->since_us = c->now_us;
 	reason_copy(&vm->reason, asked(actor), c->now_us);
-	whereabouts_seek(c, vm);
+	if (seek)
+		whereabouts_seek(c, vm);
 	hv_assert(vm_index(c, vm));
 	if (restored)
 		restore(c, vm, cmd);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "new", vm_state_name(VM_STOPPED), asked(actor));
+	return a;
+}
+
+struct answer admin_vm_add(struct cluster *c, const char *actor, const Hv__VmAdd *cmd)
+{
+	struct answer a = admin_vm_insert(c, actor, cmd, true);
+	struct vm *vm = vm_get(c, cmd->uuid);
+
+	if (a.rc != HV_OK)
+		return a;
 	if (cmd->started)
 		return ask(c, vm, REQ_START, 0, 0, 0);
 	/* A client that waits is told if the VM runs already. */
 	return vm->n_sought ? ask(c, vm, REQ_STOP, 0, 0, 0) : answer_ok(0);
-}
-
-/* Hands off: someone else is at work on it. */
-static struct answer refuse_held(const struct vm *vm)
-{
-	char hint[128];
-
-	if (!vm->managed) {
-		snprintf(hint, sizeof(hint), "hvcluster vm set %s managed=on", vm->name);
-		return answer_no(HV_REFUSED, hint, "VM '%s' is not managed by the cluster",
-				 vm->name);
-	}
-	snprintf(hint, sizeof(hint), "hvcluster vm unlock %s", vm->name);
-	return answer_no(HV_REFUSED, hint, "VM '%s' is locked: %s", vm->name, vm->lock);
 }
 
 /* A guest that does not run cannot shut itself down: it would only be waited for. */
@@ -152,8 +148,8 @@ struct answer admin_vm_remove(struct cluster *c, const char *actor, const Hv__Vm
 
 	if (!vm)
 		return answer_no_vm(cmd->name);
-	if (vm->lock)
-		return refuse_held(vm);
+	if (vm->lock || vm_in_task(vm))
+		return answer_held(vm);
 	if (vm->state != VM_STOPPED && !cmd->stop_first && vm->managed) {
 		snprintf(hint, sizeof(hint),
 			 "hvcluster vm stop %s --wait, or hvcluster vm remove %s --stop", vm->name,
@@ -175,7 +171,7 @@ static struct answer refuse_removing(const struct vm *vm)
 }
 
 /* The VM that something is asked of: not about to go, and not in someone else's hands. */
-static struct answer find_free(struct cluster *c, const char *name, struct vm **ret)
+static struct answer find_ours(struct cluster *c, const char *name, struct vm **ret)
 {
 	struct vm *vm = vm_find_name(c, name);
 
@@ -183,10 +179,18 @@ static struct answer find_free(struct cluster *c, const char *name, struct vm **
 		return answer_no_vm(name);
 	if (vm->removing)
 		return refuse_removing(vm);
-	if (vm_held(vm))
-		return refuse_held(vm);
+	if (vm_held_outside(vm))
+		return answer_held(vm);
 	*ret = vm;
 	return answer_ok(0);
+}
+
+/* The same for requests that cannot wait for a task. */
+static struct answer find_free(struct cluster *c, const char *name, struct vm **ret)
+{
+	struct answer a = find_ours(c, name, ret);
+
+	return *ret && vm_in_task(*ret) ? answer_held(*ret) : a;
 }
 
 /* May it be started on this node, if one is named? NULL rc: yes. */
@@ -217,7 +221,7 @@ static struct answer check_start_node(struct cluster *c, const struct vm *vm, co
 struct answer admin_vm_start(struct cluster *c, const char *actor, const Hv__VmStart *cmd)
 {
 	struct vm *vm = NULL;
-	struct answer a = find_free(c, cmd->name, &vm);
+	struct answer a = find_ours(c, cmd->name, &vm);
 	hv_node_id node = 0;
 	char hint[128];
 
@@ -248,7 +252,7 @@ struct answer admin_vm_start(struct cluster *c, const char *actor, const Hv__VmS
 struct answer admin_vm_stop(struct cluster *c, const char *actor, const Hv__VmStop *cmd)
 {
 	struct vm *vm = NULL;
-	struct answer a = find_free(c, cmd->name, &vm);
+	struct answer a = find_ours(c, cmd->name, &vm);
 
 	if (a.rc != HV_OK)
 		return a;
@@ -269,7 +273,7 @@ static struct answer check_migrate(struct cluster *c, const struct vm *vm)
 	if (vm->removing)
 		return refuse_removing(vm);
 	if (vm_held(vm))
-		return refuse_held(vm);
+		return answer_held(vm);
 	snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	if (vm->state == VM_STOPPED)
 		return answer_no(HV_REFUSED, "hvcluster vm start NAME NODE",

@@ -46,6 +46,9 @@ struct answer admin_vm_set(struct cluster *c, const char *actor, const Hv__VmSet
 	a = admin_check_attributes(c, cmd->attributes, cmd->n_attributes);
 	if (a.rc != HV_OK)
 		return a;
+	for (size_t i = 0; vm_in_task(vm) && i < cmd->n_attributes; i++)
+		if (strcmp(cmd->attributes[i]->key, "managed") == 0)
+			return answer_held(vm);
 	for (size_t i = 0; i < cmd->n_attributes; i++)
 		set_pair(c, actor, vm, cmd->attributes[i]);
 	c->freed = true;
@@ -76,6 +79,8 @@ struct answer admin_vm_lock(struct cluster *c, const char *actor, const Hv__VmLo
 		vm_unlock(c, vm, WHY(ADMIN, .subject = actor));
 		return answer_ok(0);
 	}
+	if (vm_in_task(vm))
+		return answer_held(vm);
 	if (!lockable(vm))
 		return answer_no(HV_BUSY, "hvcluster vm explain NAME",
 				 "VM '%s' is %s: it can be locked when that is over", vm->name,

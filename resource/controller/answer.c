@@ -48,3 +48,33 @@ struct answer answer_closed(uint32_t level, const char *what)
 			 "%s needs level %u: upgrade every host, then finish the upgrade", what,
 			 level);
 }
+
+struct answer answer_held(const struct vm *vm)
+{
+	char hint[128];
+
+	if (vm_in_task(vm)) {
+		snprintf(hint, sizeof(hint), "hvcluster op show %llu --wait",
+			 (unsigned long long)(vm->task ? vm->task->op : vm->held_by_task));
+		return answer_no(HV_BUSY, hint, "VM '%s' is busy: %s", vm->name,
+				 vm->task ? vm->task->summary : "another VM's task uses it");
+	}
+	if (!vm->managed) {
+		snprintf(hint, sizeof(hint), "hvcluster vm set %s managed=on", vm->name);
+		return answer_no(HV_REFUSED, hint, "VM '%s' is not managed by the cluster",
+				 vm->name);
+	}
+	snprintf(hint, sizeof(hint), "hvcluster vm unlock %s", vm->name);
+	return answer_no(HV_REFUSED, hint, "VM '%s' is locked: %s", vm->name, vm->lock);
+}
+
+struct answer answer_disks_in_doubt(const struct vm *vm)
+{
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "hvcluster vm start %s, or hvcluster vm overlay %s none", vm->name, vm->name);
+
+	return answer_no(HV_REFUSED, hint,
+			 "VM '%s' has not run since its host was lost or it was restored, so its "
+			 "latest disks are not certain",
+			 vm->name);
+}

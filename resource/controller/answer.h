@@ -16,6 +16,8 @@ struct answer answer_ok(hv_op_id op);
 struct answer answer_no(enum hv_rc rc, const char *hint, const char *fmt, ...) _printf_(3, 4);
 struct answer answer_no_vm(const char *name);
 struct answer answer_no_node(const char *name);
+struct answer answer_held(const struct vm *vm);		  /* see vm_held() */
+struct answer answer_disks_in_doubt(const struct vm *vm); /* see overlay.h */
 struct answer answer_disarmed(void);
 /* The cluster does not have that level yet. */
 struct answer answer_closed(uint32_t level, const char *what);

@@ -12,14 +12,6 @@ static bool is_known(const struct vm *vm, const char *changes)
 	return len == strlen(changes) && (!len || memcmp(vm->changes->data, changes, len) == 0);
 }
 
-static void need_storage(struct vm *vm, char *const *paths, size_t count)
-{
-	for (size_t i = 0; i < vm->n_storage; i++)
-		free(vm->storage[i]);
-	free(vm->storage);
-	storage_needs(vm, paths, count);
-}
-
 void definition_seen(struct cluster *c, const Hv__VmDefinition *ev)
 {
 	struct vm *vm = vm_get(c, ev->uuid);
@@ -29,10 +21,12 @@ void definition_seen(struct cluster *c, const Hv__VmDefinition *ev)
 		return;
 	if (vm->epoch != ev->epoch || (vm->node && vm->node != ev->node))
 		return;
+	if (vm->task || ev->epoch <= vm->defined_epoch)
+		return;
 	vm_touch(c, vm);
 	content_unref(vm->changes);
 	vm->changes = len ? content_new(ev->changes, len) : NULL;
-	need_storage(vm, ev->storage, ev->n_storage);
+	storage_needs(vm, ev->storage, ev->n_storage);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "devices", len ? "devices changed" : "as given",
 		    WHY(DEVICES, .subject = node_name(c, ev->node), .text = ev->text));
 }

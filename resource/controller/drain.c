@@ -32,7 +32,7 @@ enum drain_item drain_item(const struct cluster *c, const struct node *n, const 
 	hv_node_id target;
 
 	*ret_why = NULL;
-	if (vm->op)
+	if (vm->op || (vm_in_task(vm) && n->hypervisor_ok))
 		return ITEM_MOVING;
 	if (vm_held(vm))
 		return stuck(ret_why, why_sentence(vm_held_why(vm)));
@@ -186,7 +186,7 @@ void drain_one(struct cluster *c, struct node *n, struct vm *vm, hv_op_id parent
 /* Begin what may begin; true if anything is, or soon will be, on its way. */
 static bool drain_move(struct cluster *c, struct node *n)
 {
-	bool moving = n->incoming.count > 0;
+	bool moving = n->incoming.count || n->task_steps;
 
 	if (n->migrations_running >= c->tuning.migrate_parallel)
 		return true;
@@ -213,7 +213,7 @@ void drain_settle(struct cluster *c, struct node *n)
 	if (op)
 		op_progress(c, op, op->total > left ? op->total - left : 0,
 			    op->total > left ? op->total : left);
-	if (!n->owned.count && !n->incoming.count) {
+	if (!n->owned.count && !n->incoming.count && !n->task_steps) {
 		drain_done(c, n);
 		return;
 	}

@@ -32,7 +32,7 @@ bool fencing_needed(const struct cluster *c, const struct node *n)
 	if (list_lets_go(n))
 		return false;
 	return c->tuning.fence_always || n->barrier || n->fence_wanted || n->incoming.count ||
-	       n->stale_ops || owns_managed(n) ||
+	       n->stale_ops || n->task_steps || owns_managed(n) ||
 	       (fence_trusts_any(n) && fence_trust_waits_for(c, n));
 }
 

@@ -59,6 +59,8 @@ static const char *not_free(const struct cluster *c, const struct vm *vm)
 		return "it is not managed by the cluster";
 	if (vm->lock)
 		return "it is locked";
+	if (vm_in_task(vm))
+		return "a task is in progress for it";
 	if (vm->intent != INTENT_STARTED || vm->removing)
 		return "it is about to stop";
 	if (vm->want_paused)

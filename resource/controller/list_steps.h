@@ -20,7 +20,7 @@ void list_drop_op(struct cluster *c, hv_op_id *id);
 
 static inline bool list_node_empty(const struct node *n)
 {
-	return !n->owned.count && !n->incoming.count && !n->stale_ops;
+	return !node_has_work(n);
 }
 
 #endif

@@ -16,7 +16,7 @@ bool moves_free(struct cluster *c, const struct vm *vm)
 	return !vm->op && !vm->stale_ops && !vm_rests(vm) && !vm->request && !rules_awaited(vm) &&
 	       !vm->lock && vm->managed && vm->intent == INTENT_STARTED && node_reachable(n) &&
 	       (vm->state == VM_RUNNING || (vm->state == VM_PAUSED && vm->live_migration)) &&
-	       vm->reason.code != REASON_UNKNOWN;
+	       vm->reason.code != REASON_UNKNOWN && !vm_in_task(vm);
 }
 
 void moves_begin(struct cluster *c, struct vm *vm, hv_node_id target, struct why why)
@@ -83,7 +83,7 @@ static void move_to(struct cluster *c, struct vm *vm, hv_node_id target, struct 
 /* By stop and start, or not at all for now: graceful, and its node must be able to. */
 static bool stop(struct cluster *c, struct vm *vm, struct why why)
 {
-	bool free = vm->state == VM_RUNNING && !vm->op && !vm->lock && vm->managed &&
+	bool free = vm->state == VM_RUNNING && !vm->op && !vm_held(vm) &&
 		    vm->intent == INTENT_STARTED && node_reachable(node_get(c, vm->node));
 
 	if (free)

@@ -102,7 +102,7 @@ static void node_gone(struct cluster *c, struct node *n, struct why why, uint64_
 	}
 	node_lose(c, n, why, detected_us);
 	/* Announced, and everything has left it: it may take its time to go down. */
-	if (n->leaving != NODE_STAYS && !n->owned.count && !n->incoming.count && !n->stale_ops)
+	if (n->leaving != NODE_STAYS && !node_has_work(n))
 		n->deadline_us = c->now_us + c->tuning.startup_grace_us;
 }
 

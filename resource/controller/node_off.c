@@ -41,6 +41,19 @@ static void end_its_copies(struct cluster *c, struct node *n)
 			op_end(c, ops[i], HV_OK, "the node is off");
 }
 
+static void end_its_steps(struct cluster *c, const struct node *n)
+{
+	for (size_t i = 0; i < c->tasks.count; i++) {
+		struct vm_task *t = ((struct vm *)c->tasks.items[i])->task;
+
+		if (!t->step_op || t->node != n->id || (t->flags & STEP_ON_EVERY_HOST))
+			continue;
+		op_end(c, op_get(c, t->step_op), HV_NODE_LOST, "the node is off");
+		t->step_op = 0;
+		t->host_lost = true;
+	}
+}
+
 static void free_its_vms(struct cluster *c, struct node *n)
 {
 	size_t count = n->owned.count;
@@ -70,6 +83,7 @@ void node_proven_off(struct cluster *c, struct node *n, struct why why, const ch
 		node_reason(c, n, why);
 	whereabouts_node_off(c, n);
 	end_its_copies(c, n);
+	end_its_steps(c, n);
 	free_its_vms(c, n);
 	node_touch(c, n);
 	if (barrier && !cluster_barrier(c))

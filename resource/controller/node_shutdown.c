@@ -192,6 +192,8 @@ static enum drain_item shut_down(struct cluster *c, struct node *n, struct vm *v
 	free(steal_ptr(*ret_why));
 	if (vm->op || vm->intent == INTENT_STOPPED || vm->stale_ops || vm->retry_us)
 		return ITEM_MOVING;
+	if (vm_in_task(vm) && n->hypervisor_ok)
+		return ITEM_MOVING;
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED && vm->tries < DRAIN_STUCK_TRIES)
 		return ITEM_MOVING;
 	if (vm->lock || !n->hypervisor_ok || (vm->state != VM_RUNNING && vm->state != VM_PAUSED)) {
@@ -231,7 +233,7 @@ static void finish(struct cluster *c, struct node *n, uint32_t left, uint32_t st
 	if (op->total < left)
 		op_progress(c, op, 0, left);
 	op_progress(c, op, op->total - left, op->total);
-	if (left == 0 && !n->incoming.count && !n->stale_ops) {
+	if (left == 0 && !n->incoming.count && !n->stale_ops && !n->task_steps) {
 		leaving_op_end(c, n, HV_OK, NULL);
 	} else if (left && left == stuck) {
 		held =
@@ -282,8 +284,7 @@ void node_goodbye(struct cluster *c, const Hv__NodeGoodbye *ev)
 	struct node *n = node_get(c, ev->node);
 
 	if (!gate_open(c, GATE_NODE_LIST) || !node_is_member(n) ||
-	    n->incarnation != ev->incarnation || n->admin == NODE_ACTIVE || n->owned.count ||
-	    n->incoming.count || n->stale_ops)
+	    n->incarnation != ev->incarnation || n->admin == NODE_ACTIVE || node_has_work(n))
 		return;
 	n->said_goodbye = true;
 	node_touch(c, n);
@@ -300,7 +301,7 @@ static void freeze_owned(struct cluster *c, struct node *n)
 
 bool node_shutdown_left(struct cluster *c, struct node *n)
 {
-	bool empty = !n->owned.count && !n->incoming.count && !n->stale_ops;
+	bool empty = !node_has_work(n);
 
 	if (n->fence_wanted || n->leaving == NODE_STAYS)
 		return false;

@@ -96,7 +96,7 @@ static bool has_failed(struct cluster *c, const struct vm *vm)
 		return code == REASON_PREEMPTED || code == REASON_STORAGE_LEFT ||
 		       code == REASON_LOG_LOST || code == REASON_MIGRATION_FAILED;
 	if (vm->state == VM_PAUSED)
-		return !vm->want_paused && !vm->arriving;
+		return !vm->want_paused && !vm->arriving && code != REASON_TASK;
 	if (vm->state == VM_PENDING)
 		return code == REASON_CRASHED || code == REASON_START_FAILED ||
 		       code == REASON_MIGRATION_FAILED;

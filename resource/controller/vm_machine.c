@@ -219,6 +219,8 @@ void vm_absent(struct cluster *c, struct vm *vm, struct why why)
 		overlay_doubt(c, vm);
 	vm_set_target(c, vm, 0);
 	vm_set_node(c, vm, 0);
+	if (vm->next_size.mem_mib)
+		vm_set_size(c, vm, vm->next_size);
 	if (target)
 		vm_destroy_copy(c, vm, target);
 	vm->arriving = false;
@@ -226,7 +228,7 @@ void vm_absent(struct cluster *c, struct vm *vm, struct why why)
 	vm->migrate_attempts = 0;
 	vm->n_refused = 0;
 	vm_touch(c, vm);
-	if (vm->relocating && why.code != REASON_PREEMPTED && why.code != REASON_NEEDS)
+	if (vm->relocating && !vm->task && why.code != REASON_PREEMPTED && why.code != REASON_NEEDS)
 		why = WHY(OFFLINE_MOVE, .subject = node_name(c, was));
 	if (vm->intent == INTENT_STARTED) {
 		vm_waits(c, vm, was, why);
@@ -240,6 +242,8 @@ void vm_absent(struct cluster *c, struct vm *vm, struct why why)
 
 struct why vm_held_why(const struct vm *vm)
 {
+	if (vm_in_task(vm))
+		return WHY(TASK, .text = vm->task ? vm->task->summary : "copy to another VM");
 	return vm->managed ? WHY(LOCKED, .text = vm->lock) : WHY(UNMANAGED);
 }
 

@@ -37,7 +37,7 @@ static void owner_runs(struct cluster *c, struct vm *vm)
 		return;
 	}
 	forget_seen(c, vm);
-	if (vm->state == VM_STOPPING && vm->intent == INTENT_STOPPED && !vm_held(vm))
+	if (vm->state == VM_STOPPING && vm->intent == INTENT_STOPPED && !vm_held_outside(vm))
 		return;
 	if (vm->state == VM_RUNNING && vm->reason.code != REASON_UNKNOWN)
 		return;
@@ -70,6 +70,8 @@ static void owner_has_it_paused(struct cluster *c, struct vm *vm, const char *te
 		return;
 	if (vm->want_paused) {
 		vm_move(c, vm, VM_PAUSED, why_known(c, vm));
+	} else if (vm->task && vm->task->paused && !text) {
+		vm_move(c, vm, VM_PAUSED, vm_held_why(vm));
 	} else if (vm->arriving) {
 		/* Ownership has come to it by a committed migration: it is the only copy. What was
 		 * paused before it came stays so, though it has never run there. */

@@ -70,7 +70,7 @@ static void cannot_stop(struct cluster *c, const struct vm *vm, hv_node_id node,
 {
 	struct node *n = node_get(c, node);
 
-	if (c->tuning.fence_on_stop_failure && !vm_held(vm) && !n->fence_wanted)
+	if (c->tuning.fence_on_stop_failure && !vm_held_outside(vm) && !n->fence_wanted)
 		node_want_fence(c, n, WHY(STOP_FAILED_FENCE, .subject = vm->name, .text = text));
 }
 

@@ -113,7 +113,7 @@ static void vm_settle_busy(struct cluster *c, struct vm *vm)
 	bool back = !stop && !vm->relocating; /* it was to stop, and is to run again */
 
 	hv_assert(op && op->state == OP_RUNNING);
-	if (vm_held(vm))
+	if (vm_held_outside(vm))
 		return;
 	if (stop && (op_kind_info(op->kind)->traits & OP_YIELDS))
 		op_cancel(c, op);
@@ -137,7 +137,7 @@ static void vm_settle_stopped(struct cluster *c, struct vm *vm)
 {
 	if (vm->removing)
 		vm_settle_removed(c, vm);
-	else if (vm->intent == INTENT_STARTED && !vm_held(vm))
+	else if (vm->intent == INTENT_STARTED && !vm_held_outside(vm))
 		vm_move(c, vm, VM_PENDING, why_same(&vm->reason));
 }
 
@@ -148,7 +148,10 @@ static void vm_settle_down(struct cluster *c, struct vm *vm)
 		vm_absent(c, vm, why_same(&vm->reason));
 	else if (vm->state == VM_FAILED && vm->retry_us == 0 && !vm->given_up)
 		vm_move(c, vm, VM_PENDING, why_same(&vm->reason));
-	else if (vm->state == VM_PENDING && vm_held(vm))
+	else if (vm->state == VM_PENDING && vm->task && (vm->task->flags & STEP_START) &&
+		 !vm->n_sought)
+		return; /* the task reports why the start has failed */
+	else if (vm->state == VM_PENDING && vm_start_held(vm) && !(vm->task && vm->n_sought))
 		vm_reason(c, vm, vm_held_why(vm));
 	else if (vm->state == VM_PENDING && vm->n_sought)
 		whereabouts_settle(c, vm);
@@ -162,9 +165,17 @@ static bool must_wait_to_stop(struct cluster *c, const struct vm *vm)
 	return vm->n_rules && !(req && (req->flags & OP_F_FORCE)) && rules_hold_stop(vm);
 }
 
+/* A task survives the end of QEMU in any step, so a forced stop does not wait for it. */
+static bool stop_held(struct cluster *c, const struct vm *vm)
+{
+	const struct operation *req = request_of(c, vm);
+
+	return req && (req->flags & OP_F_FORCE) ? vm_held_outside(vm) : vm_held(vm);
+}
+
 static void vm_settle_up(struct cluster *c, struct vm *vm)
 {
-	bool stop = vm->intent == INTENT_STOPPED && !vm_held(vm);
+	bool stop = vm->intent == INTENT_STOPPED && !stop_held(c, vm);
 	bool doubtful = vm->reason.code == REASON_UNKNOWN && vm->state != VM_RESUMING;
 
 	if (doubtful && node_reachable(node_get(c, vm->node)))
@@ -222,7 +233,8 @@ void vm_settle(struct cluster *c, struct vm *vm)
 		vm_settle_up(c, vm);
 		return;
 	case VM_STOPPING:
-		if (!vm_held(vm) && (!vm->relocating || vm->tries || !rules_hold_restart(c, vm)))
+		if (!vm_held_outside(vm) &&
+		    (!vm->relocating || vm->tries || !rules_hold_restart(c, vm)))
 			vm_begin_stop(c, vm);
 		return;
 	case VM_CHECKING:

@@ -43,6 +43,13 @@ static int due_cmp(const void *a, const void *b)
 	return op_cmp(a, b);
 }
 
+static int vm_cmp_task(const void *a, const void *b)
+{
+	hv_op_id x = ((const struct vm *)a)->task->op, y = ((const struct vm *)b)->task->op;
+
+	return (x > y) - (x < y);
+}
+
 struct cluster *cluster_new(void)
 {
 	struct cluster *c = hv_xcalloc(1, sizeof(*c));
@@ -58,6 +65,7 @@ struct cluster *cluster_new(void)
 	set_init(&c->noticed, vm_cmp_name);
 	set_init(&c->uneasy, vm_cmp_name);
 	set_init(&c->ailing, vm_cmp_name);
+	set_init(&c->tasks, vm_cmp_task);
 	set_init(&c->sought, vm_cmp_name);
 	set_init(&c->relocating, vm_cmp_name);
 	set_init(&c->timers, timer_cmp);
@@ -81,10 +89,10 @@ static void failover_free(struct failover *f)
 
 static void sets_done(struct cluster *c)
 {
-	struct set *sets[] = {&c->vms,	    &c->by_uuid, &c->ready,	&c->blocked, &c->movers,
-			      &c->dirty,    &c->timers,	 &c->ops,	&c->stale,   &c->ended[0],
-			      &c->ended[1], &c->due,	 &c->away,	&c->noticed, &c->uneasy,
-			      &c->ailing,   &c->sought,	 &c->relocating};
+	struct set *sets[] = {&c->vms,	    &c->by_uuid, &c->ready,	 &c->blocked, &c->movers,
+			      &c->dirty,    &c->timers,	 &c->ops,	 &c->stale,   &c->ended[0],
+			      &c->ended[1], &c->due,	 &c->away,	 &c->noticed, &c->uneasy,
+			      &c->ailing,   &c->sought,	 &c->relocating, &c->tasks};
 
 	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
 		set_done(sets[i]);

@@ -21,6 +21,7 @@
 #include "resource/state/host_list.h"
 #include "resource/state/op_kind.h"
 #include "resource/state/set.h"
+#include "resource/state/vm_task.h"
 
 /* ---- reasons: why, as data; reason_sentence() makes the text */
 #include "resource/state/reason.h"
@@ -205,6 +206,7 @@ struct node {
 	uint32_t migrations_running;	 /* counted at both ends */
 	uint32_t stale_ops;		 /* copies that may be here and are to be destroyed */
 	uint64_t stale_mem_mib;		 /* what they hold until then */
+	uint32_t task_steps;		 /* steps of VM tasks that may be writing here */
 	uint64_t pages_mib[PAGES_COUNT]; /* all of that, by kind */
 	struct set by_rank;		 /* the same as owned, by priority descending, then name */
 	struct set owned;		 /* VMs whose owner this is, by name */
@@ -308,6 +310,11 @@ struct vm {
 	uint64_t sought_index, sought_us; /* when it was added */
 	enum sought_wish sought_wish;
 	struct vm_downtime downtime;
+	struct vm_task *task;	  /* NULL: none */
+	size_t n_task;		  /* 0 or 1 */
+	hv_op_id held_by_task;	  /* of another VM; 0: none */
+	uint64_t defined_epoch;	  /* a task has outdated the devices of runs up to this epoch */
+	struct vm_size next_size; /* once the present run has ended; all 0: unchanged */
 	struct reason reason;
 	/* derived, rebuilt on decode, never encoded: */
 	hv_op_id request;   /* the VM_REQUEST in progress, 0 none */
@@ -391,9 +398,10 @@ enum vm_request {
 #define X(name, text) +1
 enum { REQ_COUNT = VM_REQUEST_LIST(X) };
 #undef X
-#define OP_F_VACANT 0x20000   /* FENCE: nothing is done, since the victim runs nothing */
-#define OP_F_WATCHDOG 0x10000 /* FENCE: no agent; wait for wait_us since the victim left */
-#define OP_RESET_SHIFT 20     /* VM_RESET: enum reset_if, 2 bits */
+#define OP_F_READ_ONLY 0x40000 /* TASK_STEP: its host need not be fenced for it */
+#define OP_F_VACANT 0x20000    /* FENCE: nothing is done, since the victim runs nothing */
+#define OP_F_WATCHDOG 0x10000  /* FENCE: no agent; wait for wait_us since the victim left */
+#define OP_RESET_SHIFT 20      /* VM_RESET: enum reset_if, 2 bits */
 #define OP_F_RESET(i) ((uint32_t)(i) << OP_RESET_SHIFT)
 /* Why a guest is reset, and what its host makes sure of right before: as HvResetIf. */
 enum reset_if { RESET_ASKED, RESET_LOST, RESET_PANICKED, RESET_WATCHDOG };

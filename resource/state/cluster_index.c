@@ -158,8 +158,8 @@ void vm_dirty(struct cluster *c, struct vm *vm)
 /* In the sets that depend on state and retry_us: what must be, is made so. */
 static void vm_queue(struct cluster *c, struct vm *vm)
 {
-	bool ready = !vm->gone && vm->state == VM_PENDING && vm->retry_us == 0 && !vm_held(vm) &&
-		     !vm->n_sought;
+	bool ready = !vm->gone && vm->state == VM_PENDING && vm->retry_us == 0 &&
+		     !vm_start_held(vm) && !vm->n_sought;
 
 	if (ready == vm->ready)
 		return;
@@ -211,6 +211,8 @@ bool vm_index(struct cluster *c, struct vm *vm)
 		set_add(&c->sought, vm);
 	if (vm->relocating)
 		set_add(&c->relocating, vm);
+	if (vm->task)
+		set_add(&c->tasks, vm);
 	guest_index(c, vm);
 	vm_queue(c, vm);
 	vm_count_node(c, vm, true);
@@ -339,6 +341,11 @@ void vm_set_lock(struct cluster *c, struct vm *vm, const char *reason)
 		return;
 	free(vm->lock);
 	vm->lock = copy;
+	vm_hold_changed(c, vm);
+}
+
+void vm_hold_changed(struct cluster *c, struct vm *vm)
+{
 	c->freed = true;
 	rules_notice(c, vm); /* who leads it does not go where it cannot come */
 	vm_queue(c, vm);
@@ -353,6 +360,25 @@ void vm_set_managed(struct cluster *c, struct vm *vm, bool managed)
 	vm_queue(c, vm);
 	vm_touch(c, vm);
 	vm_dirty(c, vm);
+}
+
+void vm_set_size(struct cluster *c, struct vm *vm, struct vm_size size)
+{
+	size_t n = vm->stale_ops ? c->stale.count : 0;
+	_cleanup_free_ struct operation **copies = hv_xmemdup(c->stale.items, n * sizeof(*copies));
+
+	for (size_t i = 0; i < n; i++)
+		op_index(c, copies[i], -1);
+	vm_count_node(c, vm, false);
+	vm->mem_mib = size.mem_mib;
+	vm->vcpus = size.vcpus;
+	vm->pages = (enum vm_pages)size.pages;
+	vm->next_size = (struct vm_size){0};
+	vm_count_node(c, vm, true);
+	for (size_t i = 0; i < n; i++)
+		op_index(c, copies[i], +1);
+	c->freed = true;
+	vm_touch(c, vm);
 }
 
 void vm_set_relocating(struct cluster *c, struct vm *vm, bool relocating)
@@ -447,6 +473,8 @@ void op_index(struct cluster *c, struct operation *op, int sign)
 			n->pages_mib[vm->pages] += sign > 0 ? vm->mem_mib : -vm->mem_mib;
 		}
 	}
+	if (op->kind == OP_TASK_STEP && n && !(op->flags & OP_F_READ_ONLY))
+		count(&n->task_steps, sign);
 	if (op->kind == OP_VM_START && n)
 		count(&n->starts_running, sign);
 	if (op->kind == OP_VM_MIGRATE && n)

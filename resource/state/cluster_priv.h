@@ -89,6 +89,7 @@ struct cluster {
 	struct set stale;      /* operations that destroy a copy that is nobody's, by id */
 	struct set sought;     /* VMs that are looked for, by name (whereabouts.h) */
 	struct set relocating; /* VMs that stop to be started elsewhere, by name */
+	struct set tasks;      /* VMs that have a task, by the id of its operation */
 	struct set ailing;     /* VMs whose guest does, by name */
 	struct set uneasy;     /* VMs that their rules want elsewhere, or not to run now, by name */
 	struct vm_group **groups;
@@ -149,6 +150,11 @@ static inline bool node_is_member(const struct node *n)
 {
 	return n && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
 }
+/* May something of the cluster's be at work on the node? */
+static inline bool node_has_work(const struct node *n)
+{
+	return n->owned.count || n->incoming.count || n->stale_ops || n->task_steps;
+}
 /* May its executor be given new work on VMs? */
 static inline bool node_reachable(const struct node *n)
 {
@@ -166,10 +172,32 @@ static inline bool node_takes_vms(const struct node *n)
 void fence_device_free(struct fence_device *d);
 
 /* ---- VMs: every member that an index depends on has its setter */
+/* Somebody outside the cluster is at work on the VM. */
+static inline bool vm_held_outside(const struct vm *vm)
+{
+	return !vm->managed || vm->lock;
+}
+static inline bool vm_in_task(const struct vm *vm)
+{
+	return vm->task || vm->held_by_task;
+}
+/* A task lets its VM start where a step asks for that, and after a crash. */
+static inline bool vm_start_held(const struct vm *vm)
+{
+	const struct vm_task *t = vm->task;
+
+	if (vm_held_outside(vm) || vm->held_by_task)
+		return true;
+	if (!t)
+		return false;
+	if (t->flags & STEP_START)
+		return vm->epoch != t->epoch;
+	return t->step_op || !t->recovering || !(t->flags & STEP_YIELDS);
+}
 /* Hands off: not started, stopped or moved by the cluster. What it began before goes on. */
 static inline bool vm_held(const struct vm *vm)
 {
-	return !vm->managed || vm->lock;
+	return vm_held_outside(vm) || vm_in_task(vm);
 }
 /* The VM's migration to this node has failed. */
 static inline bool vm_refused(const struct vm *vm, hv_node_id node)
@@ -197,6 +225,9 @@ void vm_dirty(struct cluster *c, struct vm *vm); /* to be looked at before the s
 void vm_set_state(struct cluster *c, struct vm *vm, enum vm_state state);
 void vm_set_node(struct cluster *c, struct vm *vm, hv_node_id node);
 void vm_set_target(struct cluster *c, struct vm *vm, hv_node_id target);
+/* After a change of anything that vm_held() or vm_start_held() reads. */
+void vm_hold_changed(struct cluster *c, struct vm *vm);
+void vm_set_size(struct cluster *c, struct vm *vm, struct vm_size size); /* clears next_size */
 void vm_set_retry(struct cluster *c, struct vm *vm, uint64_t retry_us);
 void vm_set_lock(struct cluster *c, struct vm *vm, const char *reason); /* NULL: unlocked */
 void vm_set_managed(struct cluster *c, struct vm *vm, bool managed);

@@ -67,6 +67,7 @@
 	X(SOUGHT_OVERLAY, 3,                                                                       \
 	  "overlays are looked for when a host is lost before it has said whether it runs a new "  \
 	  "VM")                                                                                    \
+	X(VM_TASK, 4, "creating and changing VMs")                                                 \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {

@@ -99,7 +99,11 @@ enum op_success {
 	X(QUORUM_DEVICE, "quorum-device", "quorum device change", OP_WAITABLE | OP_URGENT, 0, \
 	  NONE, 0, 0, NULL, refuse_cancel_list) \
 	X(RING_DEVICE,   "ring-device",   "quorum device setup", OP_HAS_NODE | OP_URGENT, 0, \
-	  NONE, 0, 0, NULL, refuse_cancel_list)
+	  NONE, 0, 0, NULL, refuse_cancel_list) \
+	X(VM_TASK,       "vm-task",       "task",            OP_VM_PLAN,   0, \
+	  NONE, 0, 0, NULL, admin_task_cancel) \
+	X(TASK_STEP,     "task-step",     "task step",       OP_VM_JOB,    120, \
+	  STEP, 0, 0, NULL, admin_task_cancel)
 /* clang-format on */
 
 enum op_kind {

@@ -7,6 +7,9 @@ void overlay_doubt(struct cluster *c, struct vm *vm)
 {
 	if (!gate_open(c, GATE_VM_OVERLAY))
 		return;
+	/* The overlays that a search would find are the task's own. */
+	if (vm->task && (vm->task->flags & TASK_OWNS_DISKS))
+		return;
 	vm->find_overlays = true;
 	vm_touch(c, vm);
 }

@@ -141,6 +141,8 @@
 	  "FILE' starts it with that file, 'hvcluster vm overlay %s none' with the disks that "    \
 	  "the cluster knows")                                                                     \
 	X(212, OVERLAY_USED, "started with %t, a snapshot that its lost host had not reported")    \
+	X(500, TASK, "a task is in progress: %t")                                                  \
+	X(501, TASK_ENDED, "after the task: %t")                                                   \
 	X(330, LEFT_LIST, "node %s is not fenced: it was joining or leaving, and runs no VM")      \
 	X(331, VACANT,                                                                             \
 	  "node %s is not fenced: it runs no VM, and cannot go on alone before it joins")          \

@@ -109,6 +109,7 @@ static void copy_ahead(const struct written *last, struct record_writer *w, cons
 	record_copy_bytes(w, last->ahead.data + one->at, one->len);
 	record_name_content(w, vm->xml);
 	record_name_content(w, vm->changes);
+	record_name_content(w, vm->task ? vm->task->data : NULL);
 }
 
 /* How many VMs from this one on stand side by side in the last image, as they are now. */

@@ -3,60 +3,7 @@
 
 #include "fence/fence_plan.h"
 #include "resource/state/cluster_priv.h"
-
-/*
- * The rows, each with its number in the snapshot:
- *
- *   NUMBER(n, member)                 also bool; 0 is the default
- *   DEFAULT(n, member, value)         another default
- *   WAS(n, member, value, was)        and what a missing field meant in format 1
- *   UPTO(n, member, greatest)         with a bound
- *   WORD(n, member, word)             an enum; its word tells which values there are
- *   TEXT, NAME, SENTENCE              text that may be missing; that never is; for people, and not
- *                                     compared
- *   RECORD(n, member, record)         a struct; HERE, OWNED, POINTERS: lists of them (record.h)
- */
-#define MEMBER(m) ((OF *)0)->m
-#define ROW(n, m, k, ...)                                                                          \
-	{                                                                                          \
-		.number = n, .name = #m, .kind = FIELD_##k, .at = offsetof(OF, m), __VA_ARGS__     \
-	}
-#define SIZED(n, m, k, ...) ROW(n, m, k, .size = sizeof(MEMBER(m)), __VA_ARGS__)
-#define NUMBER(n, m) SIZED(n, m, NUMBER, )
-#define SIGNED(n, m) SIZED(n, m, SIGNED, )
-#define DEFAULT(n, m, value) WAS(n, m, value, value)
-#define WAS(n, m, value, was) SIZED(n, m, NUMBER, .standard = value, .standard_1 = was)
-#define UPTO(n, m, greatest) SIZED(n, m, NUMBER, .last = greatest)
-#define WORD(n, m, fn) SIZED(n, m, NUMBER, .word = (const char *(*)(unsigned))(fn))
-#define TEXT(n, m) SIZED(n, m, TEXT, )
-#define NAME(n, m) SIZED(n, m, TEXT, .flags = FIELD_FILLED)
-#define SENTENCE(n, m) SIZED(n, m, TEXT, .flags = FIELD_SENTENCE)
-#define RECORD(n, m, r) SIZED(n, m, RECORD, .record = &record_##r)
-#define COUNT(m) .count_at = offsetof(OF, n_##m)
-#define HERE(n, m, r)                                                                              \
-	ROW(n, m, RECORDS, .items = ITEMS_HERE, .size = sizeof(MEMBER(m)[0]),                      \
-	    .most = ARRAY_SIZE(MEMBER(m)), .record = &record_##r, COUNT(m))
-#define OWNED(n, m, r, bound, ...)                                                                 \
-	ROW(n, m, RECORDS, .items = ITEMS_OWNED, .size = sizeof(MEMBER(m)[0]), .most = bound,      \
-	    .record = &record_##r, COUNT(m), __VA_ARGS__)
-#define POINTERS(n, m, r)                                                                          \
-	ROW(n, m, RECORDS, .items = ITEMS_POINTERS, .size = sizeof(*MEMBER(m)[0]),                 \
-	    .most = ARRAY_SIZE(MEMBER(m)), .record = &record_##r, COUNT(m))
-#define NUMBERS(n, m, counter)                                                                     \
-	ROW(n, m, NUMBERS, .items = ITEMS_HERE, .size = sizeof(MEMBER(m)[0]),                      \
-	    .most = ARRAY_SIZE(MEMBER(m)), .count_at = offsetof(OF, counter))
-#define NODES(n, m)                                                                                \
-	ROW(n, m, NUMBERS, .items = ITEMS_OWNED, .size = sizeof(MEMBER(m)[0]),                     \
-	    .most = HV_MAX_NODES, COUNT(m))
-#define TEXTS(n, m, bound)                                                                         \
-	ROW(n, m, TEXTS, .items = ITEMS_OWNED, .size = sizeof(char *), .most = bound, COUNT(m))
-
-#define TABLE(name, sentence, ...)                                                                 \
-	const struct record record_##name = {.what = "snapshot: " sentence,                        \
-					     .size = sizeof(OF),                                   \
-					     .fields = name##_fields,                              \
-					     .n_fields = ARRAY_SIZE(name##_fields),                \
-					     __VA_ARGS__}
+#include "resource/state/field_rows.h"
 
 /* clang-format off */
 
@@ -342,6 +289,10 @@ static const struct field vm_fields[] = {
 	UPTO(330, pages, PAGES_HUGE),
 	NUMBER(400, restored),
 	RECORD(440, downtime, vm_downtime),
+	OWNED(500, task, vm_task, 1),
+	NUMBER(501, held_by_task),
+	NUMBER(502, defined_epoch),
+	RECORD(503, next_size, vm_size),
 };
 static bool vm_valid(const void *item)
 {

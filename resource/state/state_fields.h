@@ -14,6 +14,8 @@
 	X(cluster)                                                                                 \
 	X(node)                                                                                    \
 	X(vm)                                                                                      \
+	X(vm_task)                                                                                 \
+	X(vm_size)                                                                                 \
 	X(operation)                                                                               \
 	X(journal_line)                                                                            \
 	X(failover)                                                                                \

@@ -47,6 +47,9 @@ bool storage_faults_ascend(const struct node *n)
 
 void storage_needs(struct vm *vm, char *const *paths, size_t count)
 {
+	for (size_t i = 0; i < vm->n_storage; i++)
+		free(vm->storage[i]);
+	free(vm->storage);
 	vm->storage = count ? hv_xcalloc(count, sizeof(char *)) : NULL;
 	vm->n_storage = count;
 	for (size_t i = 0; i < count; i++)

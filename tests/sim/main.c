@@ -31,6 +31,7 @@ static const char usage[] =
     "below the\n"
     "                   token time: nobody may be fenced for it\n"
     "  --stacks         VMs that rules tie to each other in each seed, not in one of five\n"
+    "  --tasks          administrators begin VM tasks, and hosts die in their steps\n"
     "  --alerts         every host has alert programs: no alert may be lost\n"
     "  --duel           two hosts whose network is parted again and again: never may both be off\n"
     "  --witness        a quorum device whose vote moves from one part to the other; with --storm "
@@ -118,6 +119,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.calm = o->sim.lossy = true;
 	else if (strcmp(word, "--stacks") == 0)
 		o->sim.stacks = true;
+	else if (strcmp(word, "--tasks") == 0)
+		o->sim.tasks = true;
 	else if (strcmp(word, "--alerts") == 0)
 		o->sim.alerts = true;
 	else if (strcmp(word, "--duel") == 0)

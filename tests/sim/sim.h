@@ -80,6 +80,7 @@ enum sim_stream {
 	STREAM_DEVICES,	   /* disks that change while their VM runs */
 	STREAM_LISTS,	   /* who joins and leaves */
 	STREAM_ALERTS,	   /* calls of alert programs */
+	STREAM_TASKS,	   /* VM tasks */
 	STREAM_COUNT
 };
 struct prng *sim_stream(struct sim *s, enum sim_stream which);
@@ -507,6 +508,7 @@ struct sim_options {
 	const struct mind_ops *mind;
 	bool storm, calm; /* each seed, not only some */
 	bool stacks;	  /* VMs that rules tie to each other in each seed (vms_stack.c) */
+	bool tasks;	  /* administrators begin VM tasks (vms_task.h) */
 	bool alerts;	  /* every host has alert programs (vms_alerts.c) */
 	bool lossy;	  /* nothing but lost messages and pauses below the token time */
 	bool duel;	  /* two hosts whose network is parted again and again, and nothing else */

@@ -20,6 +20,7 @@
  *   vms_stack.c    VMs that need and follow each other, some of which cannot be migrated live
  *   vms_sought.c   VMs that run when they are added
  *   vms_devices.c  disks that change while their VM runs
+ *   vms_task.c     VM tasks; vms_task_*.c: the steps of each kind
  *   vms_storage.c  storage that fails or hangs on some hosts
  *   vms_outage.c   a site without quorum for long, and who is waited for then
  *   vms_chance.c   what guests, libvirt, storage and people at a host's console do by themselves
@@ -147,6 +148,8 @@ struct alert_receipt {
 };
 
 struct vms_world {
+	struct sim_step *steps; /* the latest of each host and VM (vms_task.h) */
+	bool new_file[VMS];	/* of a change task: made, and not attached */
 	struct alert_receipt receipts[SIM_ALERT_PROGRAMS][SIM_ALERTS]; /* by id, a ring */
 	uint64_t alert_runs;
 	unsigned endings; /* permille of the chance steps */
@@ -480,6 +483,8 @@ void vms_sought_begun(struct mind *m, uint64_t index, const struct operation *op
 
 /* ---- vms_devices.c */
 Hv__VmDefinition *vms_devices_compare(const struct vm *vm, const char *devices);
+unsigned vms_devices_of(const struct vm *vm);	  /* the disks of its definition */
+void vms_devices_outdated(struct mind *m, int k); /* by a step of a task */
 void vms_devices_setup(struct sim *s);
 void vms_devices_new_host(struct sim *s, struct host *h);
 void vms_devices_step(struct sim *s);
@@ -494,6 +499,15 @@ void vms_devices_started(struct sim *s, hv_node_id host, int k);
 void vms_devices_applied(struct mind *m, uint64_t index, const Hv__Event *ev);
 /* The cluster does not know what it has. */
 bool vms_devices_wrong(struct sim *s, const struct cluster *c, const struct vm *vm, int k);
+
+/* ---- vms_task.c */
+void vms_task_ask(struct sim *s);
+void vms_task_sent(struct mind *m, const struct operation *op, int k);
+void vms_task_carry_out(struct sim *s, struct host *h, size_t call);
+Hv__StepResult *vms_task_result(struct mind *m, const struct operation *op);
+void vms_task_started(struct sim *s, const struct host *h, int k);
+const char *vms_task_wrong(struct sim *s, const struct vm *vm, int k, char *buf, size_t size);
+void vms_task_free(struct sim *s);
 
 /* ---- vms_storage.c */
 /* What VM k needs: static. */

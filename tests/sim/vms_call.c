@@ -149,6 +149,8 @@ static bool must_wait(struct sim *s, size_t n)
 		    o->phase == CALL_ANSWERS || o->asked_us > call->asked_us ||
 		    (o->asked_us == call->asked_us && i > n))
 			continue;
+		if (o->kind == OP_TASK_STEP && call->kind != OP_TASK_STEP)
+			continue;
 		if (call->kind == OP_VM_PROBE &&
 		    (o->kind == OP_VM_STOP || o->kind == OP_VM_MIGRATE || o->kind == OP_VM_REBOOT))
 			continue;
@@ -260,6 +262,8 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_NODE_DRAIN:
 	case OP_NODE_SHUTDOWN:
 	case OP_VM_REQUEST:
+	case OP_VM_TASK:
+	case OP_TASK_STEP:
 	case OP_NODE_REMOVE:
 	case OP_NODE_ADDRESS:
 	case OP_RING_PREPARE:
@@ -343,6 +347,7 @@ void vms_call(struct mind *m, const struct operation *op)
 		vms_devices_start(m, cluster_vm(m->c, op->vm), call->vm);
 		vms_chance_start(s, m->h);
 	}
+	vms_task_sent(m, op, call->vm);
 	sim_trace(s, "host %u: op %llu.%u %s %s", m->h->id, (unsigned long long)op->id, op->attempt,
 		  op_kind_name(op->kind), call->vm >= 0 ? w->name[call->vm] : "");
 	vms_check_call(m, call);

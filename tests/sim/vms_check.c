@@ -486,7 +486,8 @@ static const char *vms_wrong(struct sim *s, const struct cluster *c, char *buf, 
 	for (int k = 0; k < VMS; k++) {
 		const struct vm *vm = cluster_vm(c, w->uuid[k]);
 
-		if (vm && vm_state_wrong(s, c, vm, k, buf, size))
+		if (vm &&
+		    (vm_state_wrong(s, c, vm, k, buf, size) || vms_task_wrong(s, vm, k, buf, size)))
 			return buf;
 		if (vm && vms_devices_wrong(s, c, vm, k)) {
 			snprintf(buf, size, "the cluster does not know which disks %s has",

@@ -19,9 +19,15 @@
 #define LOOK_US (5 * SEC)
 #define OVERLAY "/disks-"
 
-static unsigned disks_of(const struct vm *vm)
+/* The XML that a task has committed is such a number, too. */
+static unsigned number_in(const struct content *text)
 {
-	return vm->changes ? (unsigned)strtoul((const char *)vm->changes->data, NULL, 10) : 0;
+	return (unsigned)strtoul((const char *)text->data, NULL, 10);
+}
+
+unsigned vms_devices_of(const struct vm *vm)
+{
+	return number_in(vm->changes ? vm->changes : vm->xml);
 }
 
 Hv__VmDefinition *vms_devices_compare(const struct vm *vm, const char *devices)
@@ -29,7 +35,7 @@ Hv__VmDefinition *vms_devices_compare(const struct vm *vm, const char *devices)
 	Hv__VmDefinition *d = hv_xcalloc(1, sizeof(*d));
 
 	hv__vm_definition__init(d);
-	d->changes = hv_xstrdup(strcmp(devices, "0") == 0 ? "" : devices);
+	d->changes = hv_xstrdup(strtoul(devices, NULL, 10) == number_in(vm->xml) ? "" : devices);
 	d->text = hv_xasprintf("disks %s", devices);
 	d->storage = vm->n_storage ? hv_xcalloc(vm->n_storage, sizeof(char *)) : NULL;
 	d->n_storage = vm->n_storage;
@@ -57,6 +63,12 @@ void vms_devices_tell(struct sim *s, struct host *h, int k)
 	m->devices_told[k] = d->disks + 1;
 	intake_devices(m->intake, &seen);
 	m->unsettled = true;
+}
+
+void vms_devices_outdated(struct mind *m, int k)
+{
+	intake_devices(m->intake, &(Hv__HvDevices){.uuid = vms_of(m->s)->uuid[k], .devices = ""});
+	m->devices_told[k] = 0;
 }
 
 /* A new run: hypervisord tells of it even if nothing differs. */
@@ -140,7 +152,7 @@ void vms_devices_start(struct mind *m, const struct vm *vm, int k)
 		return;
 	vms_dom(m->s, m->h->id, k)->start_disks =
 	    vm->n_overlays ? (unsigned)strtoul(vm->overlays[0] + strlen(OVERLAY), NULL, 10)
-			   : disks_of(vm);
+			   : vms_devices_of(vm);
 	vms_dom(m->s, m->h->id, k)->finds_overlays = vm->find_overlays;
 	m->devices_told[k] = 0; /* as hypervisord: what runs already is told of again */
 }
@@ -199,6 +211,15 @@ static void note_adopted(struct mind *m)
 	}
 }
 
+static void note_step(struct mind *m, const Hv__OpResult *res)
+{
+	const struct operation *op = cluster_op(m->c, res->op);
+	const struct vm *vm = op ? cluster_vm(m->c, op->vm) : NULL;
+
+	if (vm && res->step && res->step->definition)
+		vms_of(m->s)->disks_known[vms_find(m->s, vm->uuid)] = vms_devices_of(vm);
+}
+
 /* Called by each node; the first one counts. An entry behind a barrier may be undone. */
 void vms_devices_applied(struct mind *m, uint64_t index, const Hv__Event *ev)
 {
@@ -211,6 +232,8 @@ void vms_devices_applied(struct mind *m, uint64_t index, const Hv__Event *ev)
 		return;
 	w->disks_index = index;
 	note_adopted(m);
+	if (ev->body_case == HV__EVENT__BODY_OP_RESULT)
+		note_step(m, ev->op_result);
 	if (ev->body_case == HV__EVENT__BODY_VM_DEFINITION)
 		uuid = ev->vm_definition->uuid;
 	else if (ev->body_case == HV__EVENT__BODY_COMMAND &&
@@ -221,10 +244,11 @@ void vms_devices_applied(struct mind *m, uint64_t index, const Hv__Event *ev)
 	if (k < 0)
 		return;
 	if (ev->body_case == HV__EVENT__BODY_COMMAND)
-		w->disks_known[k] = disks_of(vm);
-	else if (disks_of(vm) > w->disks_known[k] && !vms_dom(m->s, ev->vm_definition->node, k)
-							  ->unplanned) /* nor a person's own copy */
-		w->disks_known[k] = disks_of(vm);
+		w->disks_known[k] = vms_devices_of(vm);
+	else if (vms_devices_of(vm) > w->disks_known[k] &&
+		 !vms_dom(m->s, ev->vm_definition->node, k)
+		      ->unplanned) /* nor a person's own copy */
+		w->disks_known[k] = vms_devices_of(vm);
 }
 
 bool vms_devices_wrong(struct sim *s, const struct cluster *c, const struct vm *vm, int k)
@@ -232,5 +256,5 @@ bool vms_devices_wrong(struct sim *s, const struct cluster *c, const struct vm *
 	const struct domain *d = vm->node ? vms_dom(s, vm->node, k) : NULL;
 
 	return vms_of(s)->disks_change && gate_open(c, GATE_VM_DEFINITION) && d &&
-	       vm->state == VM_RUNNING && d->state == DOM_RUNNING && disks_of(vm) != d->disks;
+	       vm->state == VM_RUNNING && d->state == DOM_RUNNING && vms_devices_of(vm) != d->disks;
 }

@@ -117,6 +117,10 @@ static void propose_result(struct mind *m, struct job *j)
 	if (op && op->kind == OP_VM_DESTROY && op->deadline_us &&
 	    j->observed != HV__OBSERVED__OBSERVED_ABSENT)
 		return;
+	if (op && op->kind == OP_TASK_STEP && op->deadline_us)
+		return;
+	if (op && op->kind == OP_TASK_STEP)
+		r.step = vms_task_result(m, op);
 	r.op = j->op;
 	r.attempt = j->attempt;
 	r.node = m->h->id;
@@ -206,6 +210,8 @@ void exec_result(struct mind *m, const struct call *call, const struct outcome *
 	j->power = out->power;
 	j->began_us = call->began_us;
 	j->ended_us = mind_mono(m);
+	if (call->kind == OP_TASK_STEP)
+		vms_devices_outdated(m, call->vm);
 	if (call->kind == OP_VM_RESET && out->rc == HV_OK)
 		intake_guest_reset(m->intake, vms_of(m->s)->uuid[call->vm]);
 	if (call->vm >= 0 && out->observed != HV__OBSERVED__OBSERVED_UNKNOWN)

@@ -37,6 +37,7 @@ void job_register_keeps(struct sim *s, struct host *h, int k)
 static void create(struct sim *s, struct host *h, int k, enum dom to)
 {
 	vms_of(s)->starts++;
+	vms_task_started(s, h, k);
 	vms_check_takeover(s, h->id, k);
 	vms_set(s, h, k, to, HV__CAUSE__CAUSE_ADMIN);
 	vms_devices_started(s, h->id, k);
@@ -234,6 +235,10 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 	case OP_VM_REBOOT:
 		job_reboot(s, h, n);
 		return;
+	case OP_TASK_STEP:
+		vms_task_carry_out(s, h, n);
+		return;
+	case OP_VM_TASK:
 	case OP_FENCE:
 	case OP_FENCE_TEST:
 	case OP_NONE:

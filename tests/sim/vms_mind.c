@@ -338,6 +338,7 @@ static void chance(struct sim *s, struct host *h, uint64_t arg)
 	vms_guest_step(s);
 	vms_crash_step(s);
 	vms_devices_step(s);
+	vms_task_ask(s);
 	sim_at(s,
 	       prng_range(sim_stream(s, STREAM_ADMIN), 10 * MS, 400 * MS) * s->swarm.pace *
 		   (lossy(s) ? 3 : 1),
@@ -386,6 +387,7 @@ static void vms_stop(struct sim *s)
 {
 	struct vms_world *w = vms_of(s);
 
+	vms_task_free(s);
 	free(w->calls);
 	free(w->moves);
 	free(w->requests);

@@ -302,6 +302,9 @@ void vms_check_wishes(struct mind *m, uint64_t index, const struct operation *op
 		why = "is not managed";
 	else if (vm->lock)
 		why = "is locked";
+	else if (vm->task && op->kind != OP_VM_START && op->kind != OP_VM_STOP &&
+		 op->kind != OP_VM_RESUME)
+		why = "has a task";
 	else if (op->kind == OP_VM_MIGRATE && !vm->live_migration && !(op->flags & OP_F_PAUSED))
 		why = "is not to be migrated live";
 	else if (n && (n->state != NODE_ONLINE || n->admin != NODE_ACTIVE || !n->hypervisor_ok ||

@@ -4,12 +4,14 @@
 What is behind a comment that begins with "derived" is rebuilt, and needs none. A list's counter belongs to the
 list's row. Lists of struct cluster are encoded in resource/snapshot*.c.
 """
+import glob
 import os
 import re
 from collections.abc import Iterator
 
 HEADERS = ("resource/state/cluster.h", "resource/state/cluster_priv.h", "resource/state/guest.h", "resource/state/host_list.h",
-           "resource/state/reason.h", "resource/state/downtime.h", "resource/state/alert.h")
+           "resource/state/reason.h", "resource/state/downtime.h", "resource/state/alert.h",
+           "resource/state/vm_task.h")
 TABLES = "resource/state/state_fields.c"
 LISTS = ("resource/snapshot.c", "resource/state/snapshot_vms.c")
 
@@ -47,7 +49,8 @@ def rule_fields(src: str, _build: str) -> Iterator[str]:
     """The rule."""
     headers = "\n".join(read(src, path) for path in HEADERS)
     lists = set(re.findall(r"(?:c->|cluster_)(\w+)", "".join(read(src, path) for path in LISTS)))
-    for struct, rows in tables(read(src, TABLES)):
+    files = sorted(glob.glob("resource/state/*_fields.c", root_dir=src))
+    for struct, rows in tables("".join(read(src, path) for path in files)):
         covered = rows | lists if struct == "cluster" else rows
         for name in members(headers, struct):
             if name not in covered and not (name.startswith("n_") and name[2:] in covered):

@@ -488,6 +488,8 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_NODE_DRAIN:
 	case OP_NODE_SHUTDOWN:
 	case OP_VM_REQUEST:
+	case OP_VM_TASK:
+	case OP_TASK_STEP:
 	case OP_NODE_REMOVE:
 	case OP_NODE_ADDRESS:
 	case OP_RING_PREPARE:

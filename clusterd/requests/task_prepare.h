@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* task_prepare.h - checks of a VM task that need XML, made before the task is proposed. */
+#ifndef HV_CLUSTERD_REQUESTS_TASK_PREPARE_H
+#define HV_CLUSTERD_REQUESTS_TASK_PREPARE_H
+
+#include "clusterd/requests/command.h"
+
+/* clang-format off */
+/* Optional for a kind. The function may change the command, as command_prepare() may. */
+#define TASK_PREPARE_LIST(X) \
+	/* end of the list */
+/* clang-format on */
+
+#define X(kind, function)                                                                          \
+	enum hv_rc function(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan);
+TASK_PREPARE_LIST(X)
+#undef X
+
+/* Calls the kind's function, and refuses claims of another VM's disks. */
+enum hv_rc task_prepare(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan);
+
+#endif

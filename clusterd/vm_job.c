@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/vm_job.h"
+
+#define DEFAULT_JOB_MS 300000
+
+uint32_t vm_job_timeout_ms(const struct operation *op, uint64_t now_us)
+{
+	uint64_t left_ms;
+
+	if (op->timeout_s || op->kind == OP_VM_STOP)
+		return op->timeout_s * 1000;
+	if (!op->deadline_us)
+		return DEFAULT_JOB_MS;
+	left_ms = op->deadline_us > now_us ? (op->deadline_us - now_us) / HV_US_PER_MS : 1;
+	return left_ms > UINT32_MAX ? UINT32_MAX : (uint32_t)left_ms;
+}
+
+Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_xml_fn *xml)
+{
+	const struct vm *vm = cluster_vm(c, op->vm);
+	const struct vm_task *t = vm ? vm->task : NULL;
+	_cleanup_free_ char *why = NULL;
+	Hv__HvTask *task;
+	size_t len;
+
+	if (!t || op->kind != ((t->flags & STEP_START) ? OP_VM_START : OP_TASK_STEP))
+		return NULL;
+	task = hv_xcalloc(1, sizeof(*task));
+	hv__hv_task__init(task);
+	task->id = t->op;
+	task->kind = t->kind;
+	task->step = t->step;
+	if (t->data)
+		task->data = (ProtobufCBinaryData){t->data->len, t->data->data};
+	task->first = !t->begun;
+	task->live = t->live;
+	task->want_paused = vm->want_paused;
+	task->read_only = op->flags & OP_F_READ_ONLY;
+	task->undoing = t->rc != HV_OK;
+	if (!t->other || !xml(cluster_vm(c, t->other), &task->other_xml, &len, &why))
+		task->other_xml = hv_xstrdup("");
+	return task;
+}
+
+void vm_job_task_freep(Hv__HvTask **task)
+{
+	if (*task)
+		free((*task)->other_xml);
+	free(*task);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm_job.h - parts of a job for hypervisord that follow from the state. */
+#ifndef HV_CLUSTERD_VM_JOB_H
+#define HV_CLUSTERD_VM_JOB_H
+
+#include "proto/hypervisor.pb-c.h"
+#include "resource/state/cluster.h"
+
+uint32_t vm_job_timeout_ms(const struct operation *op, uint64_t now_us);
+
+typedef bool vm_xml_fn(const struct vm *vm, char **ret, size_t *ret_len, char **ret_why);
+/* NULL: the operation is no step of a task. The result borrows from the state. */
+Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_xml_fn *xml);
+void vm_job_task_freep(Hv__HvTask **task);
+
+#endif

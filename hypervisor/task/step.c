@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/task/step.h"
+
+#include "hypervisor/definition.h"
+#include "hypervisor/devices.h"
+#include "hypervisor/domain_log.h"
+#include "hypervisor/domain_xml.h"
+#include "hypervisor/lifecycle.h"
+
+#include <string.h>
+
+/* As enum vm_pages of the cluster's state. */
+enum { SMALL_PAGES = 1, HUGE_PAGES = 2 };
+
+static const struct {
+	const char *name;
+	enum job_step (*run)(struct step *s);
+} rows[] = {
+#define X(name, function) {name, function},
+    STEP_LIST(X)
+#undef X
+	{NULL, NULL},
+};
+
+/* ---- for step functions */
+
+void *step_data(struct step *s, const ProtobufCMessageDescriptor *type)
+{
+	if (!s->data)
+		s->data =
+		    protobuf_c_message_unpack(type, NULL, s->task->data.len, s->task->data.data);
+	if (!s->data)
+		s->data = protobuf_c_message_unpack(type, NULL, 0, NULL);
+	hv_assert(s->data);
+	return s->data;
+}
+
+bool step_cancelled(const struct step *s)
+{
+	return atomic_load(&s->job->cancel);
+}
+
+static Hv__StepResult *changes_of(struct step *s)
+{
+	if (!s->job->changes) {
+		s->job->changes = hv_xcalloc(1, sizeof(Hv__StepResult));
+		hv__step_result__init(s->job->changes);
+	}
+	return s->job->changes;
+}
+
+bool step_set_definition(struct step *s, const char *xml)
+{
+	_cleanup_free_ char *why = NULL;
+	struct domain_info info;
+	enum hv_rc rc = domain_xml_parse(xml, strlen(xml), &info, &why);
+	Hv__StepDefinition *d;
+
+	if (rc != HV_OK) {
+		job_finish(s->job, rc, "%s", why);
+		return false;
+	}
+	d = hv_xcalloc(1, sizeof(*d));
+	hv__step_definition__init(d);
+	d->xml = hv_xstrdup(xml);
+	d->mem_mib = info.mem_mib;
+	d->vcpus = info.vcpus;
+	d->pages = info.huge_pages ? HUGE_PAGES : SMALL_PAGES;
+	d->storage = hv_xcalloc(info.n_storage + 1, sizeof(char *));
+	for (; d->n_storage < info.n_storage; d->n_storage++)
+		d->storage[d->n_storage] = hv_xstrdup(info.storage[d->n_storage]);
+	hv__step_definition__free_unpacked(changes_of(s)->definition, NULL);
+	changes_of(s)->definition = d;
+	return true;
+}
+
+void step_set_data(struct step *s, const ProtobufCMessage *data)
+{
+	ProtobufCBinaryData *packed = &changes_of(s)->data;
+
+	packed->data = hv_xrealloc(packed->data, 1, protobuf_c_message_get_packed_size(data) + 1);
+	packed->len = protobuf_c_message_pack(data, packed->data);
+}
+
+void step_set_next(struct step *s, const char *step)
+{
+	Hv__StepResult *r = changes_of(s);
+
+	if (r->next != protobuf_c_empty_string)
+		free(r->next);
+	r->next = hv_xstrdup(step);
+}
+
+enum job_step step_done(struct step *s)
+{
+	return job_finish(s->job, HV_OK, "%s", "");
+}
+
+enum job_step step_libvirt_failed(struct step *s, const char *what)
+{
+	return job_finish(s->job, HV_HYPERVISOR, "%s: %s", what, conn_error());
+}
+
+/* ---- the job */
+
+static enum job_step call(struct step *s)
+{
+	for (size_t i = 0; rows[i].name; i++)
+		if (strcmp(rows[i].name, s->task->step) == 0) {
+			atomic_store(&s->job->doing, rows[i].name);
+			return rows[i].run(s);
+		}
+	return job_finish(s->job, HV_BAD_INPUT, "hypervisord does not know the step '%s'",
+			  s->task->step);
+}
+
+static void look(struct step *s, struct sight *ret)
+{
+	observe(s->v, s->job->uuid, ret);
+	s->job->observed = ret->observed;
+	if (ret->observed == HV__OBSERVED__OBSERVED_ABSENT && s->task->live)
+		s->job->cause = domain_log_cause(s->job->name);
+}
+
+static enum job_step call_and_look(struct step *s)
+{
+	struct job *j = s->job;
+	struct sight sight;
+
+	if (call(s) == JOB_WAIT) {
+		if (!job_expired(j))
+			return JOB_WAIT;
+		job_finish(j, HV_TIMEOUT, "step %s did not end in time", s->task->step);
+	}
+	look(s, &sight);
+	if (j->rc == HV_OK || sight.observed != HV__OBSERVED__OBSERVED_UNKNOWN)
+		return JOB_DONE;
+	/* The call may have taken effect, or QEMU is ending. The brain sends the step again. */
+	return job_finish(j, HV_HYPERVISOR_DOWN, "step %s was interrupted: %s", s->task->step,
+			  sight.text);
+}
+
+/* A task begins with the disks that the VM has now, reported or not. False: libvirt is away. */
+static bool catch_up(struct step *s)
+{
+	_cleanup_free_ char *devices = NULL, *changes = NULL, *why = NULL;
+	size_t len = strlen(s->xml);
+	char *xml;
+
+	if (!s->task->first || !s->task->live)
+		return true;
+	devices = devices_read(s->domain);
+	if (!devices)
+		return false;
+	s->job->task->first = false;
+	if (definition_changes(s->xml, len, devices, &changes, &why) == HV_OK && changes &&
+	    definition_join(s->xml, len, changes, strlen(changes), &xml, &len, &why) == HV_OK) {
+		free((char *)s->xml);
+		s->xml = xml;
+		step_set_definition(s, xml);
+	}
+	return true;
+}
+
+enum job_step step_run(struct job *j, struct conn *c)
+{
+	_cleanup_lease_ struct conn_lease lease = {0};
+	_cleanup_domain_ virDomainPtr domain = NULL;
+	struct step *s = j->state;
+	struct sight sight;
+	bool absent;
+
+	if (!s) {
+		j->state = s = hv_xcalloc(1, sizeof(*s));
+		*s = (struct step){.job = j,
+				   .task = j->task,
+				   .xml = hv_xstrndup((const char *)j->xml, j->xml_len)};
+	}
+	conn_lease(c, &lease);
+	s->v = lease.v;
+	look(s, &sight);
+	if (sight.observed == HV__OBSERVED__OBSERVED_UNKNOWN)
+		return lifecycle_again(j, 2 * LIFECYCLE_AGAIN_MS, sight.text);
+	absent = sight.observed == HV__OBSERVED__OBSERVED_ABSENT;
+	if (!s->task->read_only && absent == s->task->live)
+		return job_finish(j, HV_REFUSED,
+				  absent ? "the VM has ended"
+					 : "the VM was started outside the cluster");
+	s->domain = domain = absent ? NULL : virDomainLookupByUUIDString(s->v, j->uuid);
+	if (!absent && (!domain || !catch_up(s)))
+		return job_wait(j, LIFECYCLE_AGAIN_MS);
+	return call_and_look(s);
+}
+
+void step_release(struct job *j)
+{
+	struct step *s = j->state;
+
+	if (!s)
+		return;
+	if (s->release && s->state)
+		s->release(s->state);
+	protobuf_c_message_free_unpacked(s->data, NULL);
+	hv__step_result__free_unpacked(j->changes, NULL);
+	free((char *)s->xml);
+	free(s);
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * step.h - the job STEP: one step of a VM task (resource/controller/task/task.h).
+ *
+ * A step function runs on a worker, and returns step_done(), job_finish() or job_wait(); after
+ * job_wait() it is called again. It looks first and does what is missing, because the step is sent
+ * again after each crash. Before each call the VM is looked up:
+ *
+ *  - a step of a live VM that has ended is not called, and the brain hears of an interruption;
+ *  - a step that fails while libvirt is away is sent again;
+ *  - a step that still waits at its deadline fails with HV_TIMEOUT.
+ *
+ * A cancellable step watches step_cancelled(). Progress goes into job.permille and job.progress.
+ */
+#ifndef HV_HYPERVISOR_TASK_STEP_H
+#define HV_HYPERVISOR_TASK_STEP_H
+
+#include "hypervisor/conn.h"
+#include "hypervisor/job.h"
+#include "hypervisor/task/step_list.h"
+
+struct step {
+	struct job *job;
+	const Hv__HvTask *task;
+	const char *xml; /* the VM's definition in the cluster */
+	/* Valid during one call: */
+	virConnectPtr v;
+	virDomainPtr domain; /* NULL: the VM does not run here */
+	/* Kept between calls, but not across a crash: */
+	void *data;		      /* see step_data() */
+	void *state;		      /* the step's own */
+	void (*release)(void *state); /* called in the main loop when the job ends; may be NULL */
+};
+
+#define X(name, function) enum job_step function(struct step *s);
+STEP_LIST(X)
+#undef X
+
+/* The task's data, unpacked and owned by the step. The brain has checked that it is of this type. */
+void *step_data(struct step *s, const ProtobufCMessageDescriptor *type);
+bool step_cancelled(const struct step *s);
+
+/* Parts of the result. The brain takes them also from a step that fails. All are copied. */
+/* False: the XML is not usable, and the job has failed. */
+bool step_set_definition(struct step *s, const char *xml);
+void step_set_data(struct step *s, const ProtobufCMessage *data);
+void step_set_next(struct step *s, const char *step);
+
+/* Success without a text. The latest text of a step is shown when the task ends. */
+enum job_step step_done(struct step *s);
+/* Fails with "WHAT: libvirt's message". */
+enum job_step step_libvirt_failed(struct step *s, const char *what);
+
+#endif

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* step_list.h - the steps of all VM tasks: name and function (step.h). Kinds may share a step. */
+#ifndef HV_HYPERVISOR_TASK_STEP_LIST_H
+#define HV_HYPERVISOR_TASK_STEP_LIST_H
+
+/* clang-format off */
+#define STEP_LIST(X) \
+	/* end of the list */
+/* clang-format on */
+
+#endif

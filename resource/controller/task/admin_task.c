@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Requests to begin and to cancel a VM task. */
+#include "resource/controller/admin.h"
+#include "resource/controller/task/task.h"
+#include "resource/state/journal.h"
+#include "resource/state/operation.h"
+
+/* `needs`: TASK_* of the kind. */
+static struct answer check_vm(const struct cluster *c, const char *name, uint32_t needs)
+{
+	const struct vm *vm = cluster_vm_by_name(c, name);
+	const struct operation *req = vm ? cluster_op(c, vm->request) : NULL;
+	_cleanup_free_ char *explain = hv_xasprintf("hvcluster vm explain %s", name);
+	_cleanup_free_ char *start = hv_xasprintf("hvcluster vm start %s --wait", name);
+	_cleanup_free_ char *stop = hv_xasprintf("hvcluster vm stop %s --wait", name);
+
+	if (!vm)
+		return answer_no_vm(name);
+	if (vm_held(vm))
+		return answer_held(vm);
+	if (vm->node && vm->state != VM_RUNNING && vm->state != VM_PAUSED)
+		return answer_no(HV_BUSY, explain, "VM '%s' is %s", name, vm_state_name(vm->state));
+	if (vm->op || vm->removing || (req && vm->node))
+		return answer_no(HV_BUSY, explain, "VM '%s' is busy with another request", name);
+	if (vm->node && !node_reachable(cluster_node(c, vm->node)))
+		return answer_no(HV_TRY_AGAIN, explain,
+				 "%s, where VM '%s' runs, does not answer now",
+				 node_name(c, vm->node), name);
+	if ((needs & TASK_NEEDS_STOPPED) && vm->state != VM_STOPPED)
+		return answer_no(HV_REFUSED, stop, "VM '%s' is %s, not stopped", name,
+				 vm_state_name(vm->state));
+	if ((needs & TASK_NEEDS_RUNNING) && !vm->node)
+		return answer_no(HV_REFUSED, start, "VM '%s' is %s, not running", name,
+				 vm_state_name(vm->state));
+	if ((needs & TASK_OWNS_DISKS) && (vm->find_overlays || vm->n_overlays))
+		return answer_disks_in_doubt(vm);
+	return answer_ok(0);
+}
+
+static struct answer check_claims(const struct cluster *c, const Hv__VmTask *cmd)
+{
+	for (size_t i = 0; i < c->tasks.count; i++) {
+		const struct vm *vm = c->tasks.items[i];
+
+		for (size_t k = 0; k < vm->task->n_claims; k++)
+			for (size_t n = 0; n < cmd->n_claims; n++)
+				if (strcmp(vm->task->claims[k], cmd->claims[n]) == 0)
+					return answer_no(HV_BUSY, "hvcluster status",
+							 "a task of VM '%s' uses %s", vm->name,
+							 cmd->claims[n]);
+	}
+	return answer_ok(0);
+}
+
+static struct answer admit(const struct cluster *c, const struct task_kind *kind,
+			   const Hv__VmTask *cmd)
+{
+	_cleanup_task_data_ void *data =
+	    kind->data ? protobuf_c_message_unpack(kind->data, NULL, cmd->data.len, cmd->data.data)
+		       : NULL;
+	bool creates = kind->flags & TASK_CREATES;
+	struct answer a;
+
+	if ((kind->data && !data) || creates != (cmd->create != NULL) ||
+	    (!creates && *cmd->other && strcmp(cmd->name, cmd->other) == 0))
+		return answer_no(HV_BAD_INPUT, NULL, "the request for task '%s' is malformed",
+				 kind->name);
+	if (*cmd->node && !cluster_node_by_name(c, cmd->node))
+		return answer_no_node(cmd->node);
+	if (c->tasks.count >= TASKS_MAX || !op_room(c))
+		return answer_no(HV_LIMIT, "hvcluster status", "too many tasks are in progress");
+	a = creates ? answer_ok(0) : check_vm(c, cmd->name, kind->flags);
+	if (a.rc == HV_OK && *cmd->other)
+		a = check_vm(c, cmd->other, TASK_NEEDS_STOPPED | TASK_OWNS_DISKS);
+	if (a.rc == HV_OK)
+		a = check_claims(c, cmd);
+	if (a.rc == HV_OK && kind->admit)
+		a = kind->admit(c, creates ? NULL : cluster_vm_by_name(c, cmd->name), cmd, data);
+	return a;
+}
+
+static struct vm_task *task_new(struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd)
+{
+	struct vm_task *t = hv_xcalloc(1, sizeof(*t));
+	const struct node *named = node_find_name(c, cmd->node);
+	struct vm *other = vm_find_name(c, cmd->other);
+
+	t->kind = hv_xstrdup(cmd->kind);
+	t->step = hv_xstrdup("");
+	t->summary = hv_xstrdup(*cmd->summary ? cmd->summary : cmd->kind);
+	t->data = cmd->data.len ? content_new(cmd->data.data, cmd->data.len) : NULL;
+	t->op = op_begin(c, &(struct op_spec){.kind = OP_VM_TASK, .vm = vm}, NULL)->id;
+	t->named = named ? named->id : 0;
+	t->live = vm->node;
+	t->epoch = vm->epoch;
+	t->provisional = cmd->create;
+	t->claims = cmd->n_claims ? hv_xcalloc(cmd->n_claims, sizeof(char *)) : NULL;
+	for (; t->n_claims < cmd->n_claims; t->n_claims++)
+		t->claims[t->n_claims] = hv_xstrdup(cmd->claims[t->n_claims]);
+	if (other) {
+		t->other = hv_xstrdup(other->uuid);
+		other->held_by_task = t->op;
+		vm_hold_changed(c, other);
+	}
+	return t;
+}
+
+struct answer admin_vm_task(struct cluster *c, const char *actor, const Hv__VmTask *cmd)
+{
+	const struct task_kind *kind = task_kind_find(cmd->kind);
+	struct answer a;
+	struct vm *vm;
+
+	if (!kind)
+		return answer_no(HV_BAD_INPUT, "hvcluster upgrade", "there is no task '%s'",
+				 cmd->kind);
+	a = admit(c, kind, cmd);
+	if (a.rc == HV_OK && cmd->create)
+		a = admin_vm_insert(c, actor, cmd->create, !cmd->new_uuid);
+	if (a.rc != HV_OK)
+		return a;
+	vm = vm_find_name(c, cmd->create ? cmd->create->name : cmd->name);
+	if (cmd->create)
+		task_set_intent(c, vm, INTENT_STOPPED);
+	vm->task = task_new(c, vm, cmd);
+	vm->n_task = 1;
+	set_add(&c->tasks, vm);
+	a.op = vm->task->op;
+	journal_why(c, SEV_NOTICE, "vm", vm->name, "task", vm->task->summary,
+		    WHY(ADMIN, .subject = actor));
+	task_enter(c, vm,
+		   kind->begin ? kind->begin(c, vm, kind->steps[0].name) : kind->steps[0].name);
+	return a;
+}
+
+struct answer admin_task_cancel(struct cluster *c, const char *actor, struct operation *op)
+{
+	struct vm *vm = vm_get(c, op->vm);
+	const struct vm_task *t = vm->task;
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)t->op);
+
+	if (t->rc || !(t->flags & STEP_CANCELLABLE))
+		return answer_no(HV_REFUSED, hint,
+				 "task '%s' of VM '%s' cannot be cancelled at step %s", t->summary,
+				 vm->name, t->step);
+	journal_why(c, SEV_NOTICE, "vm", vm->name, t->kind, "cancelling",
+		    WHY(ADMIN, .subject = actor));
+	op_cancel(c, op_get(c, t->op));
+	return answer_ok(t->op);
+}

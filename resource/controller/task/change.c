@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The tasks that change a VM's definition, and the size of a disk (hypervisor/change/). */
+#include "proto/change.pb-c.h"
+#include "resource/controller/admin.h"
+#include "resource/controller/task/task_kind.h"
+
+static struct answer need_known_disks(const struct vm *vm)
+{
+	return vm->find_overlays || vm->n_overlays ? answer_disks_in_doubt(vm) : answer_ok(0);
+}
+
+/* ---- change */
+
+/*
+ * A start waits for change-apply, because the guest may have written to a disk that this step
+ * attached. A file is deleted only after the definition without it is committed.
+ */
+static const struct task_step change_steps[] = {
+    {"change-check", STEP_CANCELLABLE, .next = "change-hosts"},
+    {"change-hosts", STEP_CANCELLABLE | STEP_ON_EVERY_HOST, .next = "change-create",
+     .timeout_s = 30},
+    {"change-create", STEP_CANCELLABLE, .next = "change-apply", .on_error = "change-undo"},
+    {"change-apply", 0, .next = "change-delete", .on_error = "change-undo", .timeout_s = 300},
+    {"change-delete", STEP_YIELDS, .next = TASK_END},
+    {"change-undo", STEP_YIELDS, .next = TASK_END},
+};
+
+static struct answer change_admit(const struct cluster *c, const struct vm *vm,
+				  const Hv__VmTask *cmd, const void *data)
+{
+	const Hv__VmChange *change = data;
+	uint64_t largest = largest_node_mib(c);
+
+	if (largest && change->mem_mib > largest && change->mem_mib > vm->mem_mib)
+		return answer_no(HV_NO_CAPACITY, "hvcluster node list",
+				 "'%s' would need %llu MiB, the largest node has %llu MiB",
+				 vm->name, (unsigned long long)change->mem_mib,
+				 (unsigned long long)largest);
+	return *change->old_file ? need_known_disks(vm) : answer_ok(0);
+}
+
+static bool is(const char *step, const char *name)
+{
+	return step && strcmp(step, name) == 0;
+}
+
+/* Skips the steps that this change does not need. */
+static const char *change_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
+{
+	_cleanup_task_data_ Hv__VmChange *change = task_data(vm, &hv__vm_change__descriptor);
+
+	if (is(next, "change-hosts") && change->skip_hosts)
+		next = "change-create";
+	if (is(next, "change-create") && !*change->new_file)
+		next = "change-apply";
+	if ((is(next, "change-delete") && !*change->old_file) ||
+	    (is(next, "change-undo") && !*change->new_file))
+		next = TASK_END;
+	return next;
+}
+
+/* A fail-over does not wait for a change that has not touched the VM. */
+static const char *change_interrupted(struct cluster *c, struct vm *vm, const char *next)
+{
+	if (!vm->task->recovering || !(vm->task->flags & STEP_CANCELLABLE))
+		return next;
+	task_fail(vm, HV_TRY_AGAIN, "the VM ended before it was changed");
+	return task_at(vm, "change-create") ? "change-undo" : TASK_END;
+}
+
+const struct task_kind task_change = {
+    .name = "change",
+    .data = &hv__vm_change__descriptor,
+    .steps = change_steps,
+    .n_steps = ARRAY_SIZE(change_steps),
+    .admit = change_admit,
+    .result = change_result,
+    .interrupted = change_interrupted,
+};
+
+/* ---- resize */
+
+static const struct task_step resize_steps[] = {
+    {"resize-measure", STEP_CANCELLABLE | STEP_YIELDS, .next = "resize-grow"},
+    {"resize-grow", STEP_YIELDS, .next = TASK_END},
+};
+
+static struct answer resize_admit(const struct cluster *c, const struct vm *vm,
+				  const Hv__VmTask *cmd, const void *data)
+{
+	return need_known_disks(vm);
+}
+
+const struct task_kind task_resize = {
+    .name = "resize",
+    .data = &hv__disk_resize__descriptor,
+    .steps = resize_steps,
+    .n_steps = ARRAY_SIZE(resize_steps),
+    .admit = resize_admit,
+};

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * task.h - VM tasks: changes of a VM that take several steps and survive any crash.
+ *
+ * PURE. A VM has at most one task. Each step is an idempotent job for hypervisord: on the VM's owner,
+ * or on a host that sees its storage if it has none. A step's result is committed, with the new
+ * definition and data, before the next step is sent.
+ *
+ *  - A step stays with its host until that host answers for certain or is proven off.
+ *  - The VM's state follows its host's reports as always. Moves, starts and graceful stops wait for
+ *    the task (vm_held()). `vm stop --force` does not: for the task it is a crash of QEMU.
+ *  - After a crash the kind chooses the next step. The VM starts again before the first step that
+ *    has STEP_YIELDS, else after the task.
+ *  - Reports of the running domain's devices are ignored during a task, because a step may commit a
+ *    definition ahead of the domain. At the task's end both must have the same disks and interfaces.
+ */
+#ifndef HV_RESOURCE_CONTROLLER_TASK_TASK_H
+#define HV_RESOURCE_CONTROLLER_TASK_TASK_H
+
+#include "resource/controller/task/task_kind.h"
+
+/* ---- task.c: from one step to the next */
+/* Makes `step` the present step of the VM's task, or ends the task. */
+void task_enter(struct cluster *c, struct vm *vm, const char *step);
+/* The present step is over. `next` NULL: the successor is that of its row. */
+void task_step_ended(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *text,
+		     const char *next);
+void task_interrupted(struct cluster *c, struct vm *vm);
+void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResult *res);
+const struct task_step *task_step_of(const struct vm *vm);
+
+/* ---- task_settle.c */
+/* Sends the steps that are due, and carries out those without a job. */
+void tasks_settle(struct cluster *c);
+uint64_t tasks_deadline_us(const struct cluster *c);
+
+/* ---- admin_task.c */
+struct answer admin_task_cancel(struct cluster *c, const char *actor, struct operation *op);
+
+#endif

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads and changes a task's data, its outcome and its VM's definition. */
+#include "resource/controller/task/task_kind.h"
+#include "resource/state/storage_list.h"
+
+void *task_data(const struct vm *vm, const ProtobufCMessageDescriptor *type)
+{
+	const struct content *data = vm->task->data;
+	void *message = data ? protobuf_c_message_unpack(type, NULL, data->len, data->data) : NULL;
+
+	if (!message)
+		message = protobuf_c_message_unpack(type, NULL, 0, (const uint8_t *)"");
+	hv_assert(message);
+	return message;
+}
+
+void task_data_freep(void *message)
+{
+	protobuf_c_message_free_unpacked(*(void **)message, NULL);
+}
+
+void task_set_data(struct vm *vm, const ProtobufCMessage *data)
+{
+	size_t len = protobuf_c_message_get_packed_size(data);
+	_cleanup_free_ uint8_t *bytes = hv_xcalloc(1, len + 1);
+
+	protobuf_c_message_pack(data, bytes);
+	content_unref(vm->task->data);
+	vm->task->data = len ? content_new(bytes, len) : NULL;
+}
+
+void task_fail(struct vm *vm, enum hv_rc rc, const char *text)
+{
+	struct vm_task *t = vm->task;
+
+	if (t->rc)
+		return;
+	t->rc = rc;
+	free(t->text);
+	t->text = hv_xstrndup(text && *text ? text : hv_rc_text(rc), HV_TEXT_MAX);
+}
+
+void task_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent)
+{
+	vm->intent = intent;
+	rules_notice(c, vm);
+	vm_touch(c, vm);
+	vm_dirty(c, vm);
+}
+
+void task_set_definition(struct cluster *c, struct vm *vm, const Hv__StepDefinition *d)
+{
+	struct vm_size size = {(uint32_t)d->mem_mib, d->vcpus, d->pages};
+	struct content *xml = content_new(d->xml, strlen(d->xml));
+
+	content_unref(vm->xml);
+	content_unref(steal_ptr(vm->changes));
+	vm->xml = xml;
+	storage_needs(vm, d->storage, d->n_storage);
+	vm->next_size = size;
+	if (!vm->node ||
+	    (size.mem_mib == vm->mem_mib && size.vcpus == vm->vcpus && size.pages == vm->pages))
+		vm_set_size(c, vm, size);
+	vm_touch(c, vm);
+}

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * task_kind.h - the kinds of VM tasks: a table of steps and optional hooks for each.
+ *
+ * PURE. Names of kinds and steps are stored and sent to hypervisord, so they never change.
+ * HACKING.md says how to add a kind.
+ */
+#ifndef HV_RESOURCE_CONTROLLER_TASK_TASK_KIND_H
+#define HV_RESOURCE_CONTROLLER_TASK_TASK_KIND_H
+
+#include "resource/controller/answer.h"
+
+/* clang-format off */
+/* A row NAME stands for `const struct task_kind task_NAME`, in a file of its own. */
+#define TASK_KINDS(X) \
+	X(change) \
+	X(resize) \
+	/* end of the list */
+/* clang-format on */
+
+#define TASK_END "end"		/* in place of a step's name; NULL means the same */
+#define STEP_LONG_S (7 * 86400) /* timeout of a step that copies disks */
+
+struct task_step {
+	const char *name;	  /* of the job in hypervisor/task/step_list.h */
+	uint32_t flags;		  /* STEP_* (resource/state/vm_task.h) */
+	const char *next;	  /* after success */
+	const char *on_error;	  /* the step's own name: repeated after a pause, and no failure */
+	const char *on_interrupt; /* after QEMU or the step's host died; NULL: this step again */
+	uint32_t timeout_s;	  /* 0: two minutes */
+};
+
+/*
+ * A hook that returns a step gets the table's choice as `next`; vm->task->step is still the old
+ * step. Hooks may change the VM's replicated fields.
+ */
+struct task_kind {
+	const char *name;
+	uint32_t flags;				/* TASK_* */
+	const ProtobufCMessageDescriptor *data; /* NULL: the kind has no data */
+	const struct task_step *steps;		/* the task begins with the first */
+	size_t n_steps;
+	/* Refuses or accepts, and changes nothing. `vm` is NULL with TASK_CREATES. */
+	struct answer (*admit)(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
+			       const void *data);
+	const char *(*begin)(struct cluster *c, struct vm *vm, const char *next);
+	/* A step has ended with `rc`. Its definition and data are in the state already. */
+	const char *(*result)(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next);
+	/* QEMU or the step's host has died. Nothing, a part or all of the step was done. */
+	const char *(*interrupted)(struct cluster *c, struct vm *vm, const char *next);
+};
+
+#define X(name) extern const struct task_kind task_##name;
+TASK_KINDS(X)
+#undef X
+
+/* NULL: not known. */
+const struct task_kind *task_kind_find(const char *name);
+const struct task_step *task_step_find(const struct task_kind *kind, const char *name);
+
+/* ---- for hooks (task_data.c) */
+
+/* The task's data, unpacked. Never NULL. */
+void *task_data(const struct vm *vm, const ProtobufCMessageDescriptor *type);
+void task_data_freep(void *message);
+#define _cleanup_task_data_ _cleanup_(task_data_freep)
+void task_set_data(struct vm *vm, const ProtobufCMessage *data);
+/* Sets the task's outcome, unless a step has failed before. The steps go on. */
+void task_fail(struct vm *vm, enum hv_rc rc, const char *text);
+void task_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent);
+/* Replaces the VM's definition. A VM that runs keeps its present size until it ends. */
+void task_set_definition(struct cluster *c, struct vm *vm, const Hv__StepDefinition *d);
+static inline bool task_at(const struct vm *vm, const char *step)
+{
+	return strcmp(vm->task->step, step) == 0;
+}
+
+#endif

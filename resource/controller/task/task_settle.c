@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Decides when and where the present step of each task is carried out. */
+#include "resource/controller/arm.h"
+#include "resource/controller/task/task.h"
+#include "resource/controller/vm_machine.h"
+#include "resource/placement/storage.h"
+#include "resource/state/operation.h"
+
+static void send_step(struct cluster *c, struct vm *vm, hv_node_id node)
+{
+	struct vm_task *t = vm->task;
+	bool read_only = t->flags & STEP_ON_EVERY_HOST;
+	const struct op_spec spec = {.kind = OP_TASK_STEP,
+				     .vm = vm,
+				     .node = node,
+				     .timeout_s = task_step_of(vm)->timeout_s,
+				     .parent = t->op,
+				     .flags = read_only ? OP_F_READ_ONLY : 0};
+	const struct operation *op = op_begin(c, &spec, NULL);
+
+	if (!op)
+		return;
+	t->step_op = op->id;
+	t->node = node;
+	t->visited = read_only ? node : 0;
+	t->live = vm->node;
+	t->epoch = vm->epoch;
+	t->paused |= (t->flags & STEP_PAUSES) && vm->state == VM_RUNNING;
+	if (t->live || (t->flags & STEP_YIELDS))
+		t->recovering = false;
+	vm_hold_changed(c, vm);
+}
+
+/* ---- the host */
+
+/* Lower is better. A host without the storage comes last: the step fails there and says why. */
+static uint32_t host_cost(const struct vm *vm, const struct node *n)
+{
+	return (storage_fault_of(vm, n) ? 8 * TASKS_MAX : 0) +
+	       (node_takes_vms(n) ? 0 : 4 * TASKS_MAX) +
+	       (n->id == vm->task->node ? 0 : 1 + n->task_steps);
+}
+
+static const struct node *best_host(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *best = NULL;
+
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if (node_reachable(n) && !n->in_transit && !n->said_goodbye &&
+		    n->leaving == NODE_STAYS && (!best || host_cost(vm, n) < host_cost(vm, best)))
+			best = n;
+	}
+	return best;
+}
+
+static void send_to_next_host(struct cluster *c, struct vm *vm)
+{
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (c->nodes[i]->id > vm->task->visited && node_reachable(c->nodes[i])) {
+			send_step(c, vm, c->nodes[i]->id);
+			return;
+		}
+	if (vm->task->visited)
+		task_step_ended(c, vm, HV_OK, "", NULL);
+}
+
+static void send_to_named_host(struct cluster *c, struct vm *vm)
+{
+	const struct node *n = node_get(c, vm->task->named);
+
+	if (!n || n->state == NODE_OFFLINE || n->state == NODE_LOST || n->in_transit ||
+	    n->said_goodbye)
+		task_step_ended(c, vm, HV_NODE_LOST, "the host that the task needs is away", NULL);
+	else if (node_reachable(n))
+		send_step(c, vm, n->id);
+}
+
+/* ---- steps */
+
+static bool is_up(const struct vm *vm)
+{
+	return vm->state == VM_RUNNING || vm->state == VM_PAUSED;
+}
+
+/* Is it certain where the VM runs, or that it runs nowhere? */
+static bool is_steady(const struct vm *vm)
+{
+	return !vm->op && !vm->stale_ops && !vm->n_sought && (!vm->node || is_up(vm));
+}
+
+static void settle_job(struct cluster *c, struct vm *vm)
+{
+	const struct node *n = vm->node ? node_get(c, vm->node) : best_host(c, vm);
+
+	/* While the cluster is disarmed, somebody may start a stopped VM by hand. */
+	if (!is_steady(vm) || (!vm->node && !is_armed(c)))
+		return;
+	if (vm->state == VM_PENDING && !vm_start_held(vm))
+		return;
+	if (vm->task->flags & STEP_ON_EVERY_HOST)
+		send_to_next_host(c, vm);
+	else if ((vm->task->flags & STEP_ON_NAMED_HOST) && !vm->node)
+		send_to_named_host(c, vm);
+	else if (node_reachable(n))
+		send_step(c, vm, n->id);
+}
+
+static void settle_stop(struct cluster *c, struct vm *vm)
+{
+	bool at_once = (vm->task->flags & STEP_DESTROY) || vm->state == VM_PAUSED;
+
+	if (!is_steady(vm))
+		return;
+	if (!vm->node) {
+		task_step_ended(c, vm, HV_OK, "", NULL);
+	} else if (is_armed(c)) {
+		vm_move(c, vm, VM_STOPPING, vm_held_why(vm));
+		vm_set_relocating(c, vm, true);
+		vm_prefer(c, vm, vm->node);
+		vm->tries = at_once;
+	}
+}
+
+static void settle_start(struct cluster *c, struct vm *vm)
+{
+	_cleanup_free_ char *why = reason_sentence(&vm->reason);
+
+	if (is_up(vm))
+		task_step_ended(c, vm, HV_OK, "", NULL);
+	else if (vm->state == VM_BLOCKED)
+		task_step_ended(c, vm, HV_NO_CAPACITY, why, NULL);
+	else if (!vm->node && vm->intent == INTENT_STOPPED)
+		task_step_ended(c, vm, HV_CANCELLED, "the VM was stopped meanwhile", NULL);
+	else if (!vm->node && (vm->epoch != vm->task->epoch || vm->state == VM_FAILED))
+		task_step_ended(c, vm, HV_FAILED, why, NULL);
+}
+
+static bool is_cancelled(struct cluster *c, const struct vm_task *t)
+{
+	return op_get(c, t->op)->cancel && !t->rc && (t->flags & STEP_CANCELLABLE);
+}
+
+static void settle_sent(struct cluster *c, struct vm *vm, struct operation *op)
+{
+	if ((op->flags & OP_F_READ_ONLY) && !node_reachable(node_get(c, op->node))) {
+		op_end(c, op, HV_NODE_LOST, "the host does not answer, and is left out");
+		vm->task->step_op = 0;
+		return;
+	}
+	if (op->deadline_us && op->deadline_us <= c->now_us)
+		op_again(c, op);
+	if (is_cancelled(c, vm->task))
+		op_cancel(c, op);
+}
+
+/* Each change makes the VM dirty, so the brain's loop comes back for the next one. */
+static void settle(struct cluster *c, struct vm *vm)
+{
+	struct vm_task *t = vm->task;
+
+	if (t->retry_us && t->retry_us <= c->now_us) {
+		t->retry_us = 0;
+		vm_touch(c, vm);
+	}
+	if (t->step_op)
+		settle_sent(c, vm, op_get(c, t->step_op));
+	else if (t->host_lost || (t->live && (!vm->node || vm->epoch != t->epoch)))
+		task_interrupted(c, vm);
+	else if (is_cancelled(c, t))
+		task_step_ended(c, vm, HV_CANCELLED, "cancelled", NULL);
+	else if (t->retry_us)
+		return;
+	else if (t->flags & (STEP_SHUT_DOWN | STEP_DESTROY))
+		settle_stop(c, vm);
+	else if (t->flags & STEP_START)
+		settle_start(c, vm);
+	else
+		settle_job(c, vm);
+}
+
+void tasks_settle(struct cluster *c)
+{
+	/* Backwards, because a task that ends leaves the set. */
+	for (size_t i = c->tasks.count; i-- > 0;)
+		settle(c, c->tasks.items[i]);
+}
+
+uint64_t tasks_deadline_us(const struct cluster *c)
+{
+	uint64_t first = 0;
+
+	for (size_t i = 0; i < c->tasks.count; i++) {
+		const struct vm_task *t = ((const struct vm *)c->tasks.items[i])->task;
+		uint64_t at = t->step_op ? cluster_op(c, t->step_op)->deadline_us : t->retry_us;
+
+		if (at && (!first || at < first))
+			first = at;
+	}
+	return first;
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm_task.h - the replicated part of a VM task (resource/controller/task/task.h). PURE. */
+#ifndef HV_RESOURCE_STATE_VM_TASK_H
+#define HV_RESOURCE_STATE_VM_TASK_H
+
+#include "proto/ids.h"
+#include "proto/image.h"
+
+#define TASKS_MAX 256 /* in a cluster; each is looked at after every event */
+#define TASK_CLAIMS_MAX 64
+#define TASK_DATA_MAX (HV_XML_MAX + 8192) /* a domain XML and some paths */
+
+/* Stored as numbers. */
+enum task_flag {
+	/* Of a step that the brain carries out itself, without a job: */
+	STEP_SHUT_DOWN = 1 << 0, /* stops the VM gracefully; the intent stays */
+	STEP_DESTROY = 1 << 1,	 /* the same at once */
+	STEP_START = 1 << 2,	 /* one attempt to start the VM; the intent becomes "started" */
+	/* Of a job: */
+	STEP_CANCELLABLE = 1 << 3,   /* `op cancel` makes the step fail with HV_CANCELLED */
+	STEP_YIELDS = 1 << 4,	     /* a VM that has died starts again before this step */
+	STEP_PAUSES = 1 << 5,	     /* a pause of the VM is the task's own, and no failure */
+	STEP_ON_EVERY_HOST = 1 << 7, /* changes nothing; runs on each host that answers, in turn */
+	STEP_ON_NAMED_HOST = 1 << 8, /* runs on VmTask.node; fails if that host is off */
+	/* Of a kind: */
+	TASK_CREATES = 1 << 16, /* adds the VM, and removes it if the task fails */
+	TASK_NEEDS_STOPPED = 1 << 17,
+	TASK_NEEDS_RUNNING = 1 << 18, /* or paused */
+	/* Refused while the VM's disks are in doubt. No overlay search follows a host's loss. */
+	TASK_OWNS_DISKS = 1 << 19,
+};
+
+struct vm_task {
+	char *kind, *step;
+	uint32_t flags;	      /* of both: enum task_flag */
+	struct content *data; /* NULL: empty */
+	char *summary;
+	hv_op_id op;	    /* clients wait for this operation */
+	hv_op_id step_op;   /* 0: no host works on the step */
+	hv_node_id node;    /* of the latest step */
+	hv_node_id named;   /* VmTask.node */
+	hv_node_id visited; /* STEP_ON_EVERY_HOST: hosts up to this id are done */
+	char *other;	    /* UUID of the second VM; NULL: none */
+	char **claims;
+	size_t n_claims;
+	bool live;	   /* the VM had an owner when the latest step began */
+	uint64_t epoch;	   /* the VM's at that time */
+	bool begun;	   /* a step has ended */
+	uint32_t repeats;  /* failures of the present step, in a row */
+	char *last_error;  /* the latest of them */
+	bool host_lost;	   /* the step's host is proven off, and the kind has not been told */
+	bool recovering;   /* the VM has died, and has not had its turn to start again */
+	bool paused;	   /* by a step */
+	bool provisional;  /* the VM is removed if the task fails; a hook may clear this */
+	uint64_t retry_us; /* a failed step is repeated then */
+	uint32_t rc;	   /* of the first step that failed: the task's outcome */
+	char *text;	   /* of that step, else the latest text of a step */
+};
+
+/* Memory and vCPUs of a definition. */
+struct vm_size {
+	uint32_t mem_mib, vcpus;
+	uint32_t pages; /* enum vm_pages */
+};
+
+#endif
