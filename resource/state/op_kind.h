@@ -103,7 +103,7 @@ enum op_success {
 	X(VM_TASK,       "vm-task",       "task",            OP_VM_PLAN,   0, \
 	  NONE, 0, 0, NULL, admin_task_cancel) \
 	X(TASK_STEP,     "task-step",     "task step",       OP_VM_JOB,    120, \
-	  STEP, 0, 0, NULL, admin_task_cancel)
+	  STEP, SEEN_AT_ALL | AND_RC_OK, 0, NULL, admin_task_cancel)
 /* clang-format on */
 
 enum op_kind {
