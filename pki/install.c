@@ -39,6 +39,34 @@ static enum hv_rc copy(const char *from, const char *root, const char *to, mode_
 	return rc == HV_OK ? pki_file_write(path, &data, mode, gid, ret_why) : rc;
 }
 
+/*
+ * Without dh-params.pem beside its certificate, QEMU searches for a prime before each incoming
+ * migration, which takes seconds. The group is RFC 7919's. An administrator's own file stays.
+ */
+static enum hv_rc install_dh_params(const char *root, const char *cert, char **ret_why)
+{
+	_cleanup_free_ char *path =
+	    hv_xasprintf("%s%.*s/dh-params.pem", root, (int)(strrchr(cert, '/') - cert), cert);
+	_cleanup_datum_ gnutls_datum_t pem = {0};
+	gnutls_dh_params_t params = NULL;
+	int error;
+
+	if (access(path, F_OK) == 0)
+		return HV_OK;
+	error = gnutls_dh_params_init(&params);
+	if (!error)
+		error = gnutls_dh_params_import_raw2(params, &gnutls_ffdhe_3072_group_prime,
+						     &gnutls_ffdhe_3072_group_generator,
+						     gnutls_ffdhe_3072_key_bits);
+	if (!error)
+		error = gnutls_dh_params_export2_pkcs3(params, GNUTLS_X509_FMT_PEM, &pem);
+	gnutls_dh_params_deinit(params);
+	if (!error)
+		return pki_file_write(path, &pem, 0644, (gid_t)-1, ret_why);
+	*ret_why = hv_xasprintf("cannot make %s: %s", path, gnutls_strerror(error));
+	return HV_FAILED;
+}
+
 enum hv_rc pki_install(const char *from, const char *root, const char *host, uint64_t now_s,
 		       char **ret_why)
 {
@@ -62,5 +90,5 @@ enum hv_rc pki_install(const char *from, const char *root, const char *host, uin
 		if (rc == HV_OK)
 			rc = copy(cert, root, use->cert, 0644, (gid_t)-1, ret_why);
 	}
-	return rc;
+	return rc == HV_OK ? install_dh_params(root, uses.at[PKI_QEMU_SERVER].cert, ret_why) : rc;
 }

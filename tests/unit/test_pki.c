@@ -194,6 +194,25 @@ Test(pki, installed_files_are_all_that_a_host_needs_and_keys_are_nobodys_else)
 	cr_assert_eq(mode_of(in(dir, "host1/key.pem")), 0600);
 }
 
+Test(pki, qemu_gets_dh_parameters_unless_it_has_some)
+{
+	_cleanup_free_ char *path = hv_xstrdup(in(root, "etc/pki/qemu/dh-params.pem"));
+	_cleanup_datum_ gnutls_datum_t made = {0}, kept = {0};
+	const gnutls_datum_t own = {(unsigned char *)"own", 3};
+	gnutls_dh_params_t params;
+
+	issue("host1", NULL, 0, 10);
+	install("host1");
+	cr_assert_eq(pki_file_read(path, &made, &why), HV_OK, "%s", why);
+	cr_assert_eq(gnutls_dh_params_init(&params), 0);
+	cr_assert_eq(gnutls_dh_params_import_pkcs3(params, &made, GNUTLS_X509_FMT_PEM), 0);
+	gnutls_dh_params_deinit(params);
+	cr_assert_eq(pki_file_write(path, &own, 0644, (gid_t)-1, &why), HV_OK);
+	install("host1");
+	cr_assert_eq(pki_file_read(path, &kept, &why), HV_OK);
+	cr_assert_str_eq((char *)kept.data, "own");
+}
+
 Test(pki, a_missing_file_is_named_with_the_next_step)
 {
 	struct pki_uses uses;
