@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-/* Who would be asked to fence it, as the documentation has it: members that are online, else those
- * that join. */
+/* The nodes that may fence the victim: members that are online, else those that join. A host that is
+ * being dropped from the node list fences nobody. */
 static uint32_t able_to_fence(const struct cluster *c, hv_node_id victim)
 {
 	uint32_t online = 0, joining = 0;
@@ -17,9 +17,11 @@ static uint32_t able_to_fence(const struct cluster *c, hv_node_id victim)
 	for (size_t i = 0; i < cluster_node_count(c); i++) {
 		const struct node *n = cluster_node_at(c, i);
 
-		if (n->id != victim && n->state == NODE_ONLINE)
+		if (n->id == victim || (n->in_transit && !n->listed))
+			continue;
+		if (n->state == NODE_ONLINE)
 			online |= 1U << (n->id - 1);
-		if (n->id != victim && n->state == NODE_JOINING)
+		if (n->state == NODE_JOINING)
 			joining |= 1U << (n->id - 1);
 	}
 	return online ? online : joining;
