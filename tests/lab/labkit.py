@@ -6,6 +6,7 @@ beats()  what the guests say of themselves. `lineage` judges it: a guest that wa
          or ran on two hosts at once, contradicts itself there.
 """
 
+import base64
 import json
 import os
 import re
@@ -129,6 +130,31 @@ class Lab:
         order = {"execute": "guest-exec", "arguments": {"path": "/bin/sh", "arg": ["-c", script]}}
         return self.exec(host, "virsh", "-q", "qemu-agent-command", "--timeout", 10, name, json.dumps(order),
                          check=check)
+
+    def ask_agent(self, host: str, name: str, command: str, **arguments: object) -> object:
+        """The result of a command of the guest's agent; None if it fails."""
+        order = json.dumps({"execute": command, "arguments": arguments})
+        done = self.exec(host, "virsh", "-q", "qemu-agent-command", "--timeout", 10, name, order, check=False)
+        return json.loads(done.stdout)["return"] if done.returncode == 0 else None
+
+    def wait_agent(self, host: str, name: str) -> None:
+        wait_until(lambda: self.ask_agent(host, name, "guest-ping") is not None, 300, f"{name}'s agent", step=0.5)
+
+    def guest_output(self, host: str, name: str, script: str) -> str:
+        """Runs a shell script in a guest to its end, and returns its output."""
+        started = self.ask_agent(host, name, "guest-exec", path="/bin/sh", arg=["-c", f"exec 2>&1; {script}"],
+                                 **{"capture-output": True})
+        if not started:
+            raise LabError(f"{name}# {script}\nthe agent does not run it")
+
+        def ended() -> object:
+            status = self.ask_agent(host, name, "guest-exec-status", **started)
+            return status if status and status["exited"] else None
+        status = wait_until(ended, 120, f"{name}# {script}")
+        output = base64.b64decode(status.get("out-data", "")).decode(errors="replace")
+        if status.get("exitcode") != 0:
+            raise LabError(f"{name}# {script}\nexit status {status.get('exitcode')}\n{output}")
+        return output
 
     def guests(self):
         """{name: [host, ...]}: whose QEMU runs where, by the kernel's word."""
