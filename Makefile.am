@@ -27,6 +27,7 @@ DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 # ---------------------------------------------------------------- proto: the vocabulary
 PROTOS = proto/log.proto proto/backup.proto proto/check.proto proto/hypervisor.proto proto/control.proto proto/join.proto
 PROTOS += proto/change.proto
+PROTOS += proto/guest.proto proto/query.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -46,17 +47,22 @@ libproto_a_SOURCES = \
 	proto/ids.c proto/ids.h \
 	proto/image.c proto/image.h \
 	proto/ipc.h \
+	proto/message.h \
+	proto/query_kind.c proto/query_kind.h \
 	proto/rc.c proto/rc.h \
 	proto/size.c proto/size.h \
 	proto/unpack.c proto/unpack.h \
+	proto/utf8.h \
 	proto/wire.c proto/wire.h
 nodist_libproto_a_SOURCES = $(PB_C) $(PB_H)
 PROTO_LDADD = libproto.a $(PROTOBUF_C_LIBS) $(NETTLE_LIBS)
 
-# child: starting other programs. Not in libproto, so that pure code cannot.
+# child: starting other programs and threads, and talking to them. Not in libproto, so that pure code cannot.
 noinst_LIBRARIES += libchild.a
 libchild_a_SOURCES = \
-	proto/child.c proto/child.h
+	proto/child.c proto/child.h \
+	proto/frame_io.c proto/frame_io.h \
+	proto/thread.h
 
 # journald: the daemons' log in the systemd journal
 noinst_LIBRARIES += libjournald.a
@@ -86,7 +92,6 @@ libjudge_a_SOURCES = \
 	setup/check/judge_network.c \
 	setup/check/judge_priv.h \
 	setup/check/judge_storage.c \
-	setup/check/message.h \
 	setup/check/report.c setup/check/report.h
 
 # quorum: the replicated log
@@ -173,6 +178,7 @@ libplacement_a_SOURCES = \
 libcontroller_a_SOURCES = \
 	resource/controller/admin.c resource/controller/admin.h \
 	resource/controller/admin_cluster.c \
+	resource/controller/admin_guest_access.c \
 	resource/controller/admin_list.c \
 	resource/controller/admin_node.c \
 	resource/controller/admin_op.c \
@@ -289,10 +295,12 @@ libsetup_a_SOURCES = \
 	setup/host.c setup/host.h \
 	setup/join_answer.c setup/join_answer.h \
 	setup/join_ask.c setup/join_ask.h \
+	setup/join_peer.c setup/join_peer.h \
 	setup/join_wire.c setup/join_wire.h \
 	setup/member.c setup/member.h \
 	setup/new_member.c setup/new_member.h \
 	setup/qdevice.c setup/qdevice.h \
+	setup/query/tunnel.c setup/query/tunnel.h \
 	setup/token.c setup/token.h \
 	setup/watchdog_device.c setup/watchdog_device.h \
 	setup/witness.c setup/witness.h
@@ -349,6 +357,10 @@ libhypervisor_a_SOURCES = \
 	hypervisor/devices.c hypervisor/devices.h \
 	hypervisor/domain_log.c hypervisor/domain_log.h \
 	hypervisor/events.c hypervisor/events.h \
+	hypervisor/guest/agent.c hypervisor/guest/agent.h \
+	hypervisor/guest/freeze.c hypervisor/guest/freeze.h \
+	hypervisor/guest/terminal_filter.c hypervisor/guest/terminal_filter.h \
+	hypervisor/guest/text.c hypervisor/guest/text.h \
 	hypervisor/guest_health.c hypervisor/guest_health.h \
 	hypervisor/guest_health_events.c \
 	hypervisor/guest_health_priv.h \
@@ -363,6 +375,14 @@ libhypervisor_a_SOURCES = \
 	hypervisor/observe.c hypervisor/observe.h \
 	hypervisor/overlays.c hypervisor/overlays.h \
 	hypervisor/qemu_proc.c hypervisor/qemu_proc.h \
+	hypervisor/query/console.c \
+	hypervisor/query/guest_call.c hypervisor/query/guest_call.h \
+	hypervisor/query/guest_exec.c \
+	hypervisor/query/guest_info.c \
+	hypervisor/query/guest_time.c \
+	hypervisor/query/query.c hypervisor/query/query.h \
+	hypervisor/query/screenshot.c \
+	hypervisor/query/server.c hypervisor/query/server.h \
 	hypervisor/reach.c hypervisor/reach.h \
 	hypervisor/refresh.c hypervisor/refresh.h \
 	hypervisor/reset.c hypervisor/reset.h \
@@ -402,6 +422,11 @@ hypervisor_storage_probe_LDADD = libproto.a
 pkglibexec_PROGRAMS += hypervisor/guest-evidence
 hypervisor_guest_evidence_SOURCES = hypervisor/programs/guest_evidence.c
 hypervisor_guest_evidence_LDADD = libdomainxml.a libproto.a $(LIBVIRT_LIBS) $(LIBXML_LIBS)
+
+# guest-thaw: hypervisord runs one for each guest that it freezes.
+pkglibexec_PROGRAMS += hypervisor/guest-thaw
+hypervisor_guest_thaw_SOURCES = hypervisor/programs/guest_thaw.c
+hypervisor_guest_thaw_LDADD = libhypervisor.a libproto.a $(LIBVIRT_LIBS) $(JANSSON_LIBS)
 
 # ---------------------------------------------------------------- clusterd: the composition; it alone may use everything
 noinst_LIBRARIES += libclusterd.a
@@ -452,11 +477,14 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/command.c clusterd/requests/command.h \
 	clusterd/requests/control.c clusterd/requests/control.h clusterd/requests/control_priv.h \
 	clusterd/requests/control_admit.c \
+	clusterd/requests/control_query.c \
 	clusterd/requests/ipc_server.c clusterd/requests/ipc_server.h \
 	clusterd/requests/name_lookup.c clusterd/requests/name_lookup.h \
 	clusterd/requests/peer.c clusterd/requests/peer.h \
 	clusterd/requests/progress.c clusterd/requests/progress.h \
+	clusterd/requests/query_plan.c clusterd/requests/query_plan.h \
 	clusterd/requests/quorum_force.c clusterd/requests/quorum_force.h \
+	clusterd/requests/relay.c clusterd/requests/relay.h \
 	clusterd/requests/request_list.h \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/snapshots.c clusterd/requests/snapshots.h \
@@ -505,6 +533,11 @@ pkglibexec_PROGRAMS += setup/qdevice-control
 setup_qdevice_control_SOURCES = setup/qdevice_control.c
 setup_qdevice_control_LDADD = $(SETUP_LDADD)
 
+# query-relay: clusterd runs one for each host query
+pkglibexec_PROGRAMS += setup/query-relay
+setup_query_relay_SOURCES = setup/query/relay.c
+setup_query_relay_LDADD = $(SETUP_LDADD) -lpthread
+
 # address-prepare: corosync-control runs it for 'hvcluster node set'
 pkglibexec_PROGRAMS += setup/address-prepare
 setup_address_prepare_SOURCES = setup/address_prepare.c
@@ -514,7 +547,8 @@ dist_pkglibexec_SCRIPTS = clusterd/corosync-control
 nodist_systemdsystemunit_DATA = clusterd/clusterd.service
 clusterd/clusterd.service: clusterd/clusterd.service.in
 	@$(MKDIR_P) $(@D)
-	$(AM_V_GEN)$(SED) -e 's|@sbindir[@]|$(sbindir)|' -e 's|@sysconfdir[@]|$(sysconfdir)|' $< >$@
+	$(AM_V_GEN)$(SED) -e 's|@sbindir[@]|$(sbindir)|' -e 's|@sysconfdir[@]|$(sysconfdir)|' \
+		-e 's|@pkglibexecdir[@]|$(pkglibexecdir)|' $< >$@
 CLEANFILES += clusterd/clusterd.service
 alertsdir = $(pkglibexecdir)/alerts
 dist_alerts_SCRIPTS = clusterd/alerts/mail clusterd/alerts/webhook
@@ -578,6 +612,7 @@ libcli_a_SOURCES = \
 	cli/options.c cli/options.h \
 	cli/output.c cli/output.h \
 	cli/progress.c cli/progress.h \
+	cli/query.c cli/query.h \
 	cli/replace_offer.c cli/replace_offer.h \
 	cli/restore_plan.c cli/restore_plan.h \
 	cli/setting_up.c cli/setting_up.h \
@@ -586,6 +621,9 @@ libcli_a_SOURCES = \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
 	cli/vm/task.c cli/vm/task.h \
+	cli/vm/console.c \
+	cli/vm/guest.c \
+	cli/vm/raw_terminal.c cli/vm/raw_terminal.h \
 	cli/wait.c
 CLI_LDADD = libcli.a libjudge.a libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(RESOURCE_LDADD) $(GNUTLS_LIBS) $(QB_LIBS) $(JANSSON_LIBS)
 
@@ -695,6 +733,7 @@ UNIT_TESTS = \
 	tests/unit/test_fence_plan \
 	tests/unit/test_forecast \
 	tests/unit/test_guest_health \
+	tests/unit/test_guest_text \
 	tests/unit/test_history \
 	tests/unit/test_hv_facts \
 	tests/unit/test_hv_job \
@@ -777,6 +816,10 @@ tests_integration_corosync_links_SOURCES = tests/integration/corosync_links.c \
 # Plays clusterd for a hypervisord, by hand and in tests.
 noinst_PROGRAMS += tests/hvdrive/hvdrive
 tests_hvdrive_hvdrive_LDADD = libhvjobs.a libdomainxml.a $(PROTO_LDADD) $(LIBXML_LIBS)
+# Built beside guest-thaw, which it starts.
+noinst_PROGRAMS += hypervisor/freeze-drive
+hypervisor_freeze_drive_SOURCES = tests/integration/freeze_drive.c
+hypervisor_freeze_drive_LDADD = libhypervisor.a libchild.a libproto.a $(LIBVIRT_LIBS) $(JANSSON_LIBS) -lpthread
 
 # What earlier releases stored.
 check_PROGRAMS += tests/compat/opens
@@ -842,7 +885,8 @@ FUZZED = $(libproto_a_SOURCES) $(libjournald_a_SOURCES) $(PB_C) $(libreplog_a_SO
 	clusterd/storage_told.c \
 	clusterd/vm_search.c \
 	clusterd/words.c \
-	clusterd/process/logging.c
+	clusterd/process/logging.c \
+	proto/child.c
 fuzzers: $(BUILT_SOURCES)
 	FUZZ_FLAGS='$(PLAIN_CPPFLAGS) $(AM_CFLAGS)' \
 	FUZZ_LIBS='$(JANSSON_LIBS) $(LIBXML_LIBS) $(QB_LIBS) $(PROTOBUF_C_LIBS) $(SYSTEMD_LIBS) -lpthread' \

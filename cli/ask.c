@@ -158,6 +158,13 @@ static enum hv_rc check_response(struct cli *cli, const Hv__ControlResponse *res
 	return HV_OK;
 }
 
+enum hv_rc cli_check_answer(struct cli *cli, enum client_result result,
+			    const Hv__ControlResponse *response, int expected)
+{
+	return result == CLIENT_ANSWERED ? check_response(cli, response, expected)
+					 : fail_harmless(cli, result);
+}
+
 enum hv_rc cli_ask(struct cli *cli, Hv__ControlRequest *request, int expected,
 		   Hv__ControlResponse **ret)
 {
@@ -167,9 +174,7 @@ enum hv_rc cli_ask(struct cli *cli, Hv__ControlRequest *request, int expected,
 
 	request->version = HV_IPC_VERSION;
 	result = client_ask(&cli->client, cli->service, request, ANSWER_MS, &response);
-	if (result != CLIENT_ANSWERED)
-		return fail_harmless(cli, result);
-	rc = check_response(cli, response, expected);
+	rc = cli_check_answer(cli, result, response, expected);
 	if (rc == HV_OK)
 		*ret = steal_ptr(response);
 	return rc;

@@ -155,7 +155,7 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 
 	rc = options_parse(&cli->options, c->options | OPTIONS_COMMON, false, argc, argv, words,
 			   &cli->n_args, &why);
-	for (size_t i = 0; i < cli->n_args && i < CLI_ARGS_MAX; i++)
+	for (size_t i = 0; i < cli->n_args && i < ARRAY_SIZE(cli->args); i++)
 		cli->args[i] = words[i];
 	free(words);
 	if (rc != HV_OK)

@@ -18,6 +18,7 @@
 #include "proto/control.pb-c.h"
 
 #define CLI_ARGS_MAX 8
+#define CLI_EXEC_ARGS_MAX 64 /* of `vm exec`, which has the most */
 
 struct cli;
 struct json_t;
@@ -52,7 +53,7 @@ struct cli {
 	const char *service; /* HV_IPC_NAME, or a test's */
 	const struct command *command;
 	struct options options;
-	const char *args[CLI_ARGS_MAX]; /* those that were not given are NULL */
+	const char *args[CLI_EXEC_ARGS_MAX + 1]; /* those that were not given are NULL */
 	size_t n_args;
 	struct out out, err;
 	FILE *in;
@@ -94,6 +95,9 @@ const char *cli_state_dir(void);
 /* Asks a question; the answer's body is `expected` (enum Hv__ControlResponse__BodyCase). */
 enum hv_rc cli_ask(struct cli *cli, Hv__ControlRequest *request, int expected,
 		   Hv__ControlResponse **ret);
+/* The second half of cli_ask(), for a caller of client_ask(). */
+enum hv_rc cli_check_answer(struct cli *cli, enum client_result result,
+			    const Hv__ControlResponse *response, int expected);
 /*
  * A command, as the row of the table says: --wait waits for its operation, --json prints what came
  * of it. `subject` names the object ("vm web1"), `done` says it in the past ("started"), `look` is

@@ -83,8 +83,9 @@ enum hv_rc cmd_op_cancel(struct cli *cli)
 /* No error, because the group may exist on other hosts only. */
 static void note_unknown_group(struct cli *cli, const char *key, const char *value)
 {
-	if ((strcmp(key, "viewers") == 0 || strcmp(key, "operators") == 0) && *value &&
-	    !getgrnam(value))
+	if ((strcmp(key, "viewers") == 0 || strcmp(key, "operators") == 0 ||
+	     strcmp(key, "guest_admins") == 0) &&
+	    *value && !getgrnam(value))
 		cli_note(cli, "there is no group '%s' on this host yet: groupadd makes it", value);
 }
 

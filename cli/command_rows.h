@@ -105,6 +105,20 @@ COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another node; the gu
 	NULL, 1, 2, ACTS | OPTION(TO), cmd_vm_migrate)
 VM_ASK("pause", "pause a VM: its processors stop", NULL, VM_PAUSE, "paused")
 VM_ASK("resume", "let a paused VM run again", NULL, VM_RESUME, "resumed")
+COMMAND("vm", "console", "VM", "connect to a VM's serial console; Ctrl-] leaves",
+	"Several users may watch, and the first has the keyboard. The console follows the VM to another host.",
+	1, 1, OPTION(JSON) | OPTION(READ_ONLY) | OPTION(CONSOLE_FORCE), cmd_vm_console)
+COMMAND("vm", "screenshot", "VM [FILE]", "save a picture of a VM's screen",
+	"FILE is VM.png by default; '-' is standard output.",
+	1, 2, OPTION(JSON) | OPTION(OVERWRITE), cmd_vm_screenshot)
+COMMAND("vm", "info", "VM", "a guest's system, addresses and file systems, from its agent",
+	NULL, 1, 1, OPTION(JSON), cmd_vm_info)
+COMMAND("vm", "time", "VM", "compare a guest's clock with its host's, or set it",
+	NULL, 1, 1, OPTION(JSON) | OPTION(SYNC), cmd_vm_time)
+COMMAND("vm", "exec", "VM PROGRAM...", "run a program in a guest, through its agent",
+	"Write '--' before a program with options: hvcluster vm exec web1 -- df -h. The exit status is 1 if the\n"
+	"program fails. The command line appears in 'hvcluster events', so pass secrets with --input.",
+	2, CLI_EXEC_ARGS_MAX, OPTION(JSON) | OPTION(EXEC_TIMEOUT) | OPTION(INPUT), cmd_vm_exec)
 VM_ASK("reboot", "ask a VM's guest to restart",
 	"Its agent is asked if it answers, else the power button is pressed. With --wait the command returns\n"
 	"when the guest has restarted, or says why not. A guest that does not restart within its\n"

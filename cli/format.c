@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/format.h"
 
+#include "proto/utf8.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -145,50 +147,22 @@ const char *format_step_us(char buf[FORMAT_LEN], uint64_t from_us, uint64_t to_u
 
 /* ---------------------------------------------------------------- text */
 
-/* Length of the valid UTF-8 character at `p`, 0 if there is none (RFC 3629: no surrogates, nothing
- * overlong). */
-static size_t utf8_length(const uint8_t *p)
-{
-	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-	size_t n = p[0] < 0x80	     ? 1
-		   : p[0] >> 5 == 6  ? 2
-		   : p[0] >> 4 == 14 ? 3
-		   : p[0] >> 3 == 30 ? 4
-				     : 0;
-	uint32_t c = n > 1 ? p[0] & (0x7fU >> n) : p[0];
-
-	for (size_t i = 1; i < n; i++) {
-		if (p[i] >> 6 != 2)
-			return 0;
-		c = c << 6 | (p[i] & 0x3f);
-	}
-	if (n > 1 && (c < least[n] || c > 0x10ffff || (c >= 0xd800 && c < 0xe000)))
-		return 0;
-	return n;
-}
-
-/* The C1 controls, U+0080 to U+009F, count too: some terminals obey them. */
-static bool is_control(const uint8_t *p, size_t n)
-{
-	return (n == 1 && (p[0] < 0x20 || p[0] == 0x7f)) || (n == 2 && p[0] == 0xc2 && p[1] < 0xa0);
-}
-
 char *format_clean(const char *text, bool keep_lines)
 {
-	static const char unknown[] = "\xef\xbf\xbd"; /* U+FFFD */
 	const uint8_t *p = (const uint8_t *)text;
 	char *clean = hv_xcalloc(3, strlen(text) + 1), *q = clean;
 
 	while (*p) {
-		size_t n = utf8_length(p);
+		uint32_t c = 0;
+		size_t n = utf8_decode(p, &c);
 
 		if (n == 0) {
-			memcpy(q, unknown, 3);
+			memcpy(q, UTF8_REPLACEMENT, 3);
 			q += 3;
 			p++;
 			continue;
 		}
-		if (is_control(p, n) && !(keep_lines && (*p == '\n' || *p == '\t')))
+		if (unicode_is_control(c) && !(keep_lines && (*p == '\n' || *p == '\t')))
 			*q++ = ' ';
 		else
 			q = (char *)memcpy(q, p, n) + n;

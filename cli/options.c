@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/options.h"
 
+#include "proto/query_kind.h"
+
 #include <getopt.h>
 #include <inttypes.h>
 #include <string.h>
@@ -71,6 +73,16 @@ static const struct option_row {
 		"do not ask"},
 	[OPT_FOLLOW] = {"follow", 'f', FLAG, FIELD(follow), 0, 0, NULL,
 		"go on and print what happens"},
+	[OPT_READ_ONLY] = {"read-only", 0, FLAG, FIELD(read_only), 0, 0, NULL,
+		"only watch, and leave the keyboard to others"},
+	[OPT_CONSOLE_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
+		"take the keyboard from the user who has it"},
+	[OPT_EXEC_TIMEOUT] = {"timeout", 0, U32, FIELD(timeout_s), 1, GUEST_EXEC_MAX_S, "S",
+		"wait no longer than S seconds (default 60); the program goes on"},
+	[OPT_INPUT] = {"input", 0, TEXT, FIELD(input), 0, 0, "FILE",
+		"the program's standard input, at most 64 KiB; '-' is this command's own"},
+	[OPT_SYNC] = {"sync", 0, FLAG, FIELD(sync), 0, 0, NULL,
+		"first set the guest's clock to its host's"},
 	[OPT_LINES] = {"lines", 'n', U32, FIELD(lines), 0, HV_MAX_JOURNAL, "N",
 		"the last N lines (default 50; with --follow 10)"},
 	[OPT_SOFT] = {"soft", 0, FLAG, FIELD(soft), 0, 0, NULL,

@@ -40,6 +40,11 @@ enum option_id {
 	OPT_SECRET_STDIN,
 	OPT_YES,
 	OPT_FOLLOW,
+	OPT_READ_ONLY,
+	OPT_CONSOLE_FORCE, /* vm console --force */
+	OPT_EXEC_TIMEOUT,  /* vm exec --timeout */
+	OPT_INPUT,
+	OPT_SYNC,
 	OPT_LINES,
 	OPT_SOFT,
 	OPT_VM,
@@ -100,6 +105,8 @@ struct options {
 	bool overwrite, stale, dry_run, start, same_fencing;
 	const char *from_cluster;
 	const char *html;
+	bool read_only, sync;
+	const char *input;
 	int32_t priority;
 	const char *since, *until_date;
 	bool adopt;

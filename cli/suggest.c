@@ -54,7 +54,7 @@ static const struct {
 static const char *const harmless[] = {
     "status",	 "node list", "node show",	 "vm list", "vm show", "vm explain", "storage",
     "rule list", "quorum",    "fence list",	 "upgrade", "events",  "op list",    "op show",
-    "settings",	 "pki show",  "report failover", "replay",  "help",    "check",
+    "settings",	 "pki show",  "report failover", "replay",  "help",    "check",	     "vm info",
 };
 
 bool command_is_harmless(const struct command *command)

@@ -4,6 +4,7 @@
 #include "clusterd/identity.h"
 #include "clusterd/process/last_words.h"
 #include "clusterd/process/logging.h"
+#include "clusterd/requests/relay.h"
 #include "clusterd/process/loop_watch.h"
 #include "proto/clock.h"
 #include "proto/ipc.h"
@@ -302,6 +303,7 @@ static enum hv_rc start(struct clusterd *d)
 						    .boot_id = boot_id});
 	d->watchlist = watchlist_new(&clusterd_watchlist_ops, d);
 	find_ipmitool(d->options->hypervisord);
+	relay_set_program(d->options->hypervisord);
 	d->hv = hv_client_new(d->loop, d->options->hypervisord, d->options->libvirt_uri,
 			      d->options->state_dir, &clusterd_hv_ops, d);
 	notify_ready(d->notify);

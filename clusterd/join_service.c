@@ -18,7 +18,8 @@
 
 struct program {
 	char *path;
-	pid_t pid; /* 0: it does not run */
+	const char *option; /* NULL: none */
+	pid_t pid;	    /* 0: it does not run */
 	uint64_t began_us;
 	bool missed; /* it could not be started, which is said once */
 };
@@ -36,7 +37,7 @@ struct join_service {
 
 static void start(struct program *p)
 {
-	const char *const argv[] = {p->path, NULL};
+	const char *const argv[] = {p->path, p->option, NULL};
 	uint64_t now = mono_us();
 	int r;
 
@@ -68,7 +69,14 @@ static void stop(struct program *p)
 
 void join_service_look(struct join_service *s)
 {
-	if (s && s->answer && !s->server.pid && (s->adopted || s->ops.keeps_list(s->user)))
+	if (!s || !s->answer)
+		return;
+	if (s->server.option && (s->adopted || s->ops.keeps_list(s->user))) {
+		stop(&s->server);
+		s->server.option = NULL;
+		s->server.began_us = 0;
+	}
+	if (!s->server.pid && (!s->server.option || s->ops.quorate(s->user)))
 		start(&s->server);
 }
 
@@ -108,6 +116,7 @@ struct join_service *join_service_new(qb_loop_t *loop, const char *hypervisord, 
 	s->answer = answer;
 	s->adopted = access(ADOPTED_MARK, F_OK) == 0;
 	s->server.path = beside(hypervisord, "join-server");
+	s->server.option = "--queries-only";
 	s->fetch.path = beside(hypervisord, "ring-fetch");
 	look(s);
 	return s;

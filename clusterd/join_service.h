@@ -2,7 +2,7 @@
 /*
  * join_service.h - the two programs that connect this host with hosts outside of corosync's reach.
  *
- * join-server answers hosts that join. It runs while the cluster keeps the node list itself.
+ * join-server carries host queries. Once the cluster keeps the node list, it answers hosts that join.
  * ring-fetch gets today's corosync.conf from another host. It runs while this host has no quorum: with
  * a node list from before a change corosync ends, or hears nobody.
  */

@@ -70,7 +70,7 @@ static const struct argp_option option_table[] = {
     {"watchdog-any-file", KEY_WATCHDOG_ANY_FILE, NULL, 0,
      "DEVICE need not be a character device: for tests", 0},
     {"no-join-server", KEY_NO_JOIN, NULL, 0,
-     "Do not answer hosts that join the cluster (TCP port 5420); other hosts do", 0},
+     "Do not answer hosts that join, nor queries of other hosts (TCP port 5420)", 0},
     {"libvirt-uri", KEY_LIBVIRT_URI, "URI", 0, "What hypervisord connects to", 0},
     {0},
 };

@@ -118,6 +118,11 @@ static void to_client(void *user, uint64_t client, const uint8_t *payload, size_
 	ipc_server_reply(d->ipc, client, payload, len);
 }
 
+static void attach(void *user, uint64_t client, int fd)
+{
+	ipc_server_attach(((struct clusterd *)user)->ipc, client, fd);
+}
+
 /* ---- from the driver */
 
 static void on_action(struct clusterd *d, uint64_t index, const struct action *a)
@@ -533,7 +538,8 @@ const struct control_ops clusterd_control_ops = {.view = clusterd_view,
 						 .propose = propose_command,
 						 .wake = wake,
 						 .force = on_force,
-						 .reply = to_client};
+						 .reply = to_client,
+						 .attach = attach};
 const struct hv_client_ops clusterd_hv_ops = {
     .up = on_hv_up, .down = on_hv_down, .message = on_hv_message};
 const struct ipc_server_ops clusterd_ipc_ops = {

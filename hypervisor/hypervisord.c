@@ -17,6 +17,7 @@
 #include "hypervisor/devices.h"
 #include "hypervisor/events.h"
 #include "hypervisor/facts.h"
+#include "hypervisor/guest/freeze.h"
 #include "hypervisor/guest_health.h"
 #include "hypervisor/guest_marks.h"
 #include "hypervisor/health.h"
@@ -28,6 +29,7 @@
 #include "hypervisor/options.h"
 #include "hypervisor/permit.h"
 #include "hypervisor/qemu_proc.h"
+#include "hypervisor/query/server.h"
 #include "hypervisor/refresh.h"
 #include "hypervisor/reset.h"
 #include "hypervisor/setup.h"
@@ -559,6 +561,10 @@ static const char *compose(struct hypervisord *h)
 	refresh_use(h->refresh, h->conn);
 	guest_health_use(h->guest_health, h->conn);
 	devices_use(h->devices, h->conn);
+	if (!freeze_init(h->opt.uri, h->opt.run_dir))
+		qb_log(LOG_WARNING, "guests cannot be frozen: %s", strerror(errno));
+	if (h->conn && !query_server_start(h->opt.run_dir, h->mailbox, h->conn))
+		qb_log(LOG_WARNING, "host queries cannot be answered: %s", strerror(errno));
 	return h->conn ? NULL : "the thread of the connection";
 }
 

@@ -2,6 +2,7 @@
 #include "hypervisor/migrate.h"
 
 #include "hypervisor/domain_log.h"
+#include "hypervisor/guest/freeze.h"
 #include "hypervisor/lifecycle.h"
 #include "hypervisor/migrate_hint.h"
 #include "hypervisor/pool.h"
@@ -433,6 +434,9 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 		return lifecycle_cancelled(j);
 	if (job_expired(j))
 		return job_finish(j, HV_TIMEOUT, "the migration did not begin in time");
+	if (freeze_pending(j->uuid))
+		return job_finish(j, HV_BUSY,
+				  "the guest may be frozen: its agent has not confirmed the thaw");
 	fault = tls_fault(j);
 	if (fault)
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);

@@ -26,8 +26,16 @@ static void disconnect(struct client *c)
 	c->connected = false;
 }
 
+static void close_attached(struct client *c)
+{
+	if (c->has_attached)
+		close(c->attached);
+	c->has_attached = false;
+}
+
 void client_done(struct client *c)
 {
+	close_attached(c);
 	disconnect(c);
 	free(c->buffer);
 	c->buffer = NULL;
@@ -132,6 +140,21 @@ static enum client_result send_request(struct client *c, Hv__ControlRequest requ
 	return sent < 0 ? client_not_sent((int)-sent) : CLIENT_ANSWERED;
 }
 
+static ssize_t receive_packet(struct client *c)
+{
+	union ipc_attachment attachment = {0};
+	struct msghdr packet = {.msg_iov = &(struct iovec){c->buffer, HV_IPC_MAX},
+				.msg_iovlen = 1,
+				.msg_control = &attachment,
+				.msg_controllen = sizeof(attachment)};
+	ssize_t n = recvmsg(c->fd, &packet, MSG_CMSG_CLOEXEC);
+
+	c->has_attached = n > 0 && attachment.header.cmsg_type == SCM_RIGHTS;
+	if (c->has_attached)
+		memcpy(&c->attached, CMSG_DATA(&attachment.header), sizeof(int));
+	return n;
+}
+
 /* The length of the frame that is in c->buffer then, or -errno. */
 static ssize_t receive_frame(struct client *c, int timeout_ms)
 {
@@ -140,7 +163,7 @@ static ssize_t receive_frame(struct client *c, int timeout_ms)
 	if (c->qb)
 		return client_qb_receive(c, timeout_ms);
 	poll(&(struct pollfd){.fd = c->fd, .events = POLLIN}, 1, timeout_ms);
-	n = recv(c->fd, c->buffer, HV_IPC_MAX, 0);
+	n = receive_packet(c);
 	if (n == 0)
 		return -ENOTCONN;
 	return n < 0 ? -errno : n;
@@ -175,6 +198,7 @@ enum client_result client_ask(struct client *c, const char *service,
 {
 	enum client_result result;
 
+	close_attached(c);
 	if (!c->buffer)
 		c->buffer = hv_xcalloc(1, HV_IPC_MAX);
 	if (!c->connected) {

@@ -38,6 +38,8 @@ struct client {
 	qb_ipcc_connection_t *qb; /* instead of `fd`, to an older clusterd (client_qb.h) */
 	pid_t daemon;
 	uint8_t *buffer;
+	bool has_attached;
+	int attached; /* a socket that came with the latest answer; closed by the next request */
 };
 
 void client_init(struct client *c);

@@ -28,6 +28,12 @@ enum ipc_greeting {
 	IPC_FULL = 2, /* the connection is closed */
 };
 
+/* Ancillary data of a response that carries a descriptor. */
+union ipc_attachment {
+	char room[CMSG_SPACE(sizeof(int))];
+	struct cmsghdr header;
+};
+
 static inline struct sockaddr_un ipc_address(const char *service, bool for_root)
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};

@@ -145,3 +145,8 @@ int wire_reader_next(struct wire_reader *r, const uint8_t **ret_payload, size_t 
 	*ret_len = len;
 	return 1;
 }
+
+size_t wire_reader_missing(const struct wire_reader *r)
+{
+	return WIRE_HEADER_LEN + (r->len < WIRE_HEADER_LEN ? 0 : get_le32(r->buf + 4)) - r->len;
+}

@@ -47,5 +47,7 @@ void wire_reader_added(struct wire_reader *r, size_t n);
  * needed, -1 if the stream is broken (bad magic, length or checksum).
  */
 int wire_reader_next(struct wire_reader *r, const uint8_t **ret_payload, size_t *ret_len);
+/* After wire_reader_next() has returned 0: the bytes missing in the header, or else in the frame. */
+size_t wire_reader_missing(const struct wire_reader *r);
 
 #endif

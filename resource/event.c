@@ -289,6 +289,12 @@ static bool vm_lock_valid(const Hv__VmLock *l, const char **ret_why)
 	return true;
 }
 
+static bool guest_access_valid(const Hv__GuestAccess *a, const char **ret_why)
+{
+	TRY(hv_name_valid(a->name) && text_clean(a->what, HV_TEXT_MAX), "guest access: bad text");
+	return true;
+}
+
 static bool vm_overlay_valid(const Hv__VmOverlay *o, const char **ret_why)
 {
 	TRY(o->n_files <= HV_MAX_OVERLAYS, "vm overlay: too many files");

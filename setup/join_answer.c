@@ -9,7 +9,9 @@
 #include "setup/adoption.h"
 #include "setup/check/gather.h"
 #include "setup/corosync_conf.h"
+#include "setup/join_peer.h"
 #include "setup/qdevice.h"
+#include "setup/query/tunnel.h"
 #include "setup/token.h"
 
 #include <inttypes.h>
@@ -17,6 +19,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #define REQUEST_MS 10000
 #define ASK_MS 10000
@@ -375,33 +378,35 @@ static enum hv_rc host(struct call *c, const Hv__JoinHost *h)
 
 /* ---------------------------------------------------------------- for members */
 
-/* By its certificate, and the node list of today: one that has left may still have a certificate. */
 static enum hv_rc check_member(struct call *c)
 {
-	_cleanup_free_ char *ca = NULL, *why = NULL;
-	char name[HV_NAME_MAX + 1];
-	uint8_t id[PKI_ID_LEN];
-	struct ring_conf conf = {0};
-	struct pki_uses uses;
-	bool listed = false;
-	enum hv_rc rc;
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = join_peer_check(c->wire, c->place->root, &why);
 
-	pki_uses_find(c->place->root, &uses);
-	ca = hv_xasprintf("%s%s", c->place->root, uses.at[PKI_LIBVIRT_SERVER].ca);
-	rc = pki_crt_id(ca, id, &why);
 	if (rc == HV_OK)
-		rc = join_wire_peer(c->wire, id, name, &why);
-	if (rc != HV_OK)
-		return no(c, rc, NULL, "only hosts of the cluster are answered: %s", why);
-	rc = read_conf(c, &conf);
+		return rc;
+	return no(c, rc, rc == HV_NOT_FOUND ? "hvcluster token, on a host of the cluster" : NULL,
+		  "%s", why);
+}
+
+static enum hv_rc tunnel(struct call *c)
+{
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = check_member(c);
+	int fd;
+
 	if (rc != HV_OK)
 		return rc;
-	for (size_t i = 0; i < conf.n_nodes; i++)
-		listed = listed || (conf.nodes[i].name && strcmp(conf.nodes[i].name, name) == 0);
-	ring_conf_done(&conf);
-	return listed ? HV_OK
-		      : no(c, HV_NOT_FOUND, "hvcluster token, on a host of the cluster",
-			   "%s is no host of the cluster any more", name);
+	rc = tunnel_open_local(c->place->root, &fd, &why);
+	if (rc != HV_OK)
+		return no(c, rc, NULL, "%s", why);
+	c->sent = true;
+	alarm(0); /* a console stays open for as long as its peer is a member */
+	rc = join_wire_send(c->wire, &c->response.base, &why);
+	while (rc == HV_OK && join_wire_forward(c->wire, fd))
+		rc = check_member(c);
+	close(fd);
+	return rc;
 }
 
 static enum hv_rc send_text(struct call *c, const char *path, char **field)
@@ -532,7 +537,14 @@ static enum hv_rc handle(struct call *c, const Hv__JoinRequest *r)
 	if (r->version != JOIN_VERSION)
 		return no(c, HV_PROTOCOL, "install the release of the other hosts",
 			  "this host's release of hvcluster cannot join hosts of " HV_VERSION);
+	c->response.queries_only =
+	    c->place->queries_only && r->body_case != HV__JOIN_REQUEST__BODY_TUNNEL;
+	if (c->response.queries_only)
+		return no(c, HV_NO_DAEMON, "hvcluster token",
+			  "the cluster has not made a token yet");
 	switch (r->body_case) {
+	case HV__JOIN_REQUEST__BODY_TUNNEL:
+		return tunnel(c);
 	case HV__JOIN_REQUEST__BODY_HELLO:
 		return hello(c);
 	case HV__JOIN_REQUEST__BODY_HOST:

@@ -17,6 +17,7 @@ struct join_place {
 	const char *root;    /* the host's files are below it; "": this host */
 	const char *service; /* clusterd's: HV_IPC_NAME */
 	unsigned list_ms;    /* how long the members may take for the new node list */
+	bool queries_only;   /* the cluster has not asked for hosts to join */
 };
 
 /* One request, read and answered. */

@@ -70,20 +70,6 @@ bool tcp_reachable(const char *address, unsigned port, char **ret_why)
 	return fd >= 0;
 }
 
-bool join_listens(const char *address, unsigned ms)
-{
-	uint64_t end = mono_ms() + ms;
-
-	do {
-		_cleanup_free_ char *why = NULL;
-
-		if (tcp_reachable(address, JOIN_PORT, &why))
-			return true;
-		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-	} while (mono_ms() < end);
-	return false;
-}
-
 static void own_address(int fd, char ret[HV_NAME_MAX + 1])
 {
 	struct sockaddr_storage sa;
@@ -123,6 +109,33 @@ static enum hv_rc ask_one(const struct join_members *m, const char *address,
 	if (rc == HV_OK)
 		*ret = (Hv__JoinResponse *)answer;
 	return rc;
+}
+
+static bool takes_only_queries(const char *address)
+{
+	_cleanup_answer_ Hv__JoinResponse *answer = NULL;
+	Hv__JoinRequest empty = HV__JOIN_REQUEST__INIT;
+	_cleanup_free_ char *why = NULL;
+	struct join_answered who;
+
+	empty.version = JOIN_VERSION;
+	ask_one(&(struct join_members){.unverified = true}, address, &empty, CONNECT_MS, &answer,
+		&who, &why);
+	return answer && answer->queries_only;
+}
+
+bool join_listens(const char *address, unsigned ms)
+{
+	uint64_t end = mono_ms() + ms;
+
+	do {
+		_cleanup_free_ char *why = NULL;
+
+		if (tcp_reachable(address, JOIN_PORT, &why) && !takes_only_queries(address))
+			return true;
+		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+	} while (mono_ms() < end);
+	return false;
 }
 
 static bool asked_before(const struct join_members *m, size_t i)

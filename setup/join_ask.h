@@ -40,7 +40,7 @@ enum hv_rc join_ask(const struct join_members *members, const Hv__JoinRequest *r
 
 /* A TCP connection, or -1 after a few seconds at most. */
 int join_connect(const char *address, unsigned port, char **ret_why);
-/* Does somebody listen at this address within `ms`? */
+/* Does somebody listen for joining hosts at this address within `ms`? */
 bool join_listens(const char *address, unsigned ms);
 /* Tries a TCP connection to `port`, without a retry. */
 bool tcp_reachable(const char *address, unsigned port, char **ret_why);

@@ -3,9 +3,11 @@
  * join-server - answers hosts that join the cluster, or come back to it (setup/join_answer.h).
  *
  * clusterd starts one on each host. It listens on the host's own addresses in corosync.conf, and has
- * a process for each connection, which ends by itself after a time.
+ * a process for each connection, which ends by itself after a time unless it carries a host query.
+ * With --queries-only it refuses every other request.
  */
 #include "proto/ipc.h"
+#include "proto/query_kind.h"
 #include "setup/corosync_conf.h"
 #include "setup/join_answer.h"
 
@@ -26,9 +28,10 @@
 
 #define HANDSHAKE_MS 10000
 #define LIST_MS 120000
-#define CALL_S 240   /* of one process: longer than all that it waits for */
-#define CALLS_MAX 48 /* at a time, as all hosts connect in a check; further ones are closed */
-#define RETRY_S 2    /* an address may come later than the service, or change */
+#define CALL_S 240 /* of one process: longer than all that it waits for */
+/* At a time: all hosts in a check, and queries. Further calls are closed. */
+#define CALLS_MAX (48 + 2 * QUERY_MAX_CALLS)
+#define RETRY_S 2 /* an address may come later than the service, or change */
 #define BACKLOG CALLS_MAX
 
 static struct {
@@ -36,6 +39,7 @@ static struct {
 	nfds_t n_listening;
 	char address[RING_LINKS][NI_MAXHOST]; /* listened on, by link; "": none */
 	unsigned calls;
+	bool queries_only, complained;
 	struct timespec conf_changed; /* of the corosync.conf that the addresses are from */
 } server;
 
@@ -104,9 +108,12 @@ static void listen_to_links(void)
 
 	if (pki_file_read(COROSYNC_CONF, &text, &why) != HV_OK ||
 	    ring_conf_read((const char *)text.data, &conf, &why) != HV_OK) {
-		fprintf(stderr, "join-server: " COROSYNC_CONF ": %s\n", why);
+		if (!server.complained)
+			fprintf(stderr, "join-server: " COROSYNC_CONF ": %s\n", why);
+		server.complained = true;
 		return;
 	}
+	server.complained = false;
 	self = find_self(&conf);
 	/* Binding again would fail while a child that was just forked still has the socket. */
 	if (self && listens_as(self)) {
@@ -147,7 +154,10 @@ static void reap(void)
 
 static _noreturn_ void serve(int fd)
 {
-	const struct join_place place = {.root = "", .service = HV_IPC_NAME, .list_ms = LIST_MS};
+	const struct join_place place = {.root = "",
+					 .service = HV_IPC_NAME,
+					 .list_ms = LIST_MS,
+					 .queries_only = server.queries_only};
 	_cleanup_free_ char *why = NULL;
 	struct join_wire *wire;
 
@@ -175,10 +185,21 @@ static void take_call(int listening)
 	close(fd);
 }
 
-int main(void)
+static bool has_certificate(void)
+{
+	struct pki_uses uses;
+
+	pki_uses_find("", &uses);
+	return access(uses.at[PKI_LIBVIRT_SERVER].cert, R_OK) == 0;
+}
+
+int main(int argc, char **argv)
 {
 	signal(SIGPIPE, SIG_IGN);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
+	server.queries_only = argc > 1 && strcmp(argv[1], "--queries-only") == 0;
+	while (server.queries_only && !has_certificate())
+		sleep(RETRY_S);
 	for (;;) {
 		/* Closing a socket would reset the connections that wait on it. */
 		if ((poll(server.listening, server.n_listening, 0) == 0 && conf_has_changed()) ||

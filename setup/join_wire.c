@@ -3,15 +3,21 @@
 
 #include "pki/files.h"
 #include "proto/clock.h"
+#include "proto/frame_io.h"
 #include "proto/wire.h"
 
 #include <gnutls/x509.h>
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #define ROOM 16384 /* a record of TLS */
+#define FORWARD_MS 5000
+#define DEAD_PEER_MS 10000
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3"
 
 struct join_wire {
@@ -102,6 +108,7 @@ enum hv_rc join_wire_open(int fd, bool client, const char *root, unsigned timeou
 	w->fd = fd;
 	wire_reader_init(&w->reader);
 	set_timeout(fd, timeout_ms);
+	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
 	r = gnutls_certificate_allocate_credentials(&w->credentials);
 	if (r == 0 && root)
 		rc = load(w, root, ret_why);
@@ -248,4 +255,47 @@ enum hv_rc join_wire_receive(struct join_wire *w, const ProtobufCMessageDescript
 		return HV_OK;
 	*ret_why = hv_xstrdup("the other side does not speak hvcluster's language");
 	return HV_PROTOCOL;
+}
+
+/* ---------------------------------------------------------------- forwarding */
+
+/* A host that loses power closes nothing, and a console may be silent for days. */
+static void detect_dead_peer(int fd)
+{
+	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){2}, sizeof(int));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){2}, sizeof(int));
+	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){DEAD_PEER_MS}, sizeof(int));
+}
+
+/* Reads a whole record, so that GnuTLS keeps nothing that poll() does not see. */
+static bool forward_in(struct join_wire *w, int fd)
+{
+	char data[ROOM];
+	ssize_t n = gnutls_record_recv(w->session, data, sizeof(data));
+
+	if (n < 0)
+		return !gnutls_error_is_fatal((int)n);
+	return n > 0 && socket_send(fd, data, (size_t)n, FRAME_SEND_MS);
+}
+
+static bool forward_out(struct join_wire *w, int fd)
+{
+	char data[ROOM / 2]; /* fits into one record */
+	ssize_t n = read(fd, data, sizeof(data));
+
+	return n > 0 && gnutls_record_send(w->session, data, (size_t)n) == n;
+}
+
+bool join_wire_forward(struct join_wire *w, int fd)
+{
+	struct pollfd ends[] = {{.fd = fd, .events = POLLIN}, {.fd = w->fd, .events = POLLIN}};
+	uint64_t end = mono_ms() + FORWARD_MS;
+
+	detect_dead_peer(w->fd);
+	while (mono_ms() < end && poll(ends, ARRAY_SIZE(ends), FORWARD_MS) > 0)
+		if ((ends[0].revents && !forward_out(w, fd)) ||
+		    (ends[1].revents && !forward_in(w, fd)))
+			return false;
+	return true;
 }

@@ -36,4 +36,7 @@ enum hv_rc join_wire_send(struct join_wire *w, const ProtobufCMessage *message, 
 enum hv_rc join_wire_receive(struct join_wire *w, const ProtobufCMessageDescriptor *type,
 			     unsigned timeout_ms, ProtobufCMessage **ret, char **ret_why);
 
+/* Copies bytes between `w` and a socket, both ways, for some seconds. False: one side has ended. */
+bool join_wire_forward(struct join_wire *w, int fd);
+
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/access.h"
 
+#include "proto/query_kind.h"
 #include "resource/state/value.h"
 
 #include <stdio.h>
@@ -35,6 +36,12 @@ static enum role command_needs(const Hv__Command *cmd)
 										    : OPERATOR;
 }
 
+static bool is_query_with(const Hv__ControlRequest *req, enum query_flag flag)
+{
+	return req->body_case == HV__CONTROL_REQUEST__BODY_QUERY &&
+	       query_kind_has(req->query->kind, flag);
+}
+
 enum role access_needed(const Hv__ControlRequest *req)
 {
 	if (req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
@@ -42,6 +49,11 @@ enum role access_needed(const Hv__ControlRequest *req)
 	/* Domain XML may hold passwords, of a VNC console for example. */
 	if (req->body_case == HV__CONTROL_REQUEST__BODY_VM_SHOW && req->vm_show->xml)
 		return ADMIN;
+#define X(number, NAME, name, Request, request, Reply, reply, role, ...)                           \
+	if (req->body_case == HV__CONTROL_REQUEST__BODY_QUERY && req->query->kind == (number))     \
+		return role;
+	QUERY_KINDS(X)
+#undef X
 #define HANDLE(body, handler, node, role)                                                          \
 	if (req->body_case == HV__CONTROL_REQUEST__BODY_##body)                                    \
 		return role;
@@ -62,7 +74,8 @@ static void set_name(char to[HV_NAME_MAX + 1], const char *name)
 static bool is_audited(const Hv__ControlRequest *req)
 {
 	return req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND ||
-	       req->body_case == HV__CONTROL_REQUEST__BODY_QUORUM_FORCE;
+	       req->body_case == HV__CONTROL_REQUEST__BODY_QUORUM_FORCE ||
+	       is_query_with(req, QUERY_AUDITED);
 }
 
 bool access_question(const struct cluster *c, const struct peer *peer,
@@ -74,7 +87,11 @@ bool access_question(const struct cluster *c, const struct peer *peer,
 	if (peer->uid != 0) {
 		set_name(ret->viewers.name, cluster_setting(c, "viewers"));
 		set_name(ret->operators.name, cluster_setting(c, "operators"));
-		ret->answered = !*ret->viewers.name && !*ret->operators.name;
+		ret->guest_access = is_query_with(req, QUERY_GUEST_ADMINS);
+		if (ret->guest_access)
+			set_name(ret->guest_admins.name, cluster_setting(c, "guest_admins"));
+		ret->answered =
+		    !*ret->viewers.name && !*ret->operators.name && !*ret->guest_admins.name;
 		return !ret->answered;
 	}
 	set_name(ret->user.name, "root");
@@ -98,6 +115,13 @@ enum role access_role(const struct cluster *c, const struct peer *peer, const st
 	if (is_member(peer, &names->operators, cluster_setting(c, "operators")))
 		return OPERATOR;
 	return is_member(peer, &names->viewers, cluster_setting(c, "viewers")) ? VIEWER : NO_ROLE;
+}
+
+bool access_as_guest_admin(const struct cluster *c, const struct peer *peer,
+			   const struct names *names)
+{
+	return names->guest_access &&
+	       is_member(peer, &names->guest_admins, cluster_setting(c, "guest_admins"));
 }
 
 static char *user_text(const struct user_name *user)
@@ -126,13 +150,17 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 	    "the same command as root; root can allow it with 'hvcluster set %ss=GROUP'",
 	    role_name(needed));
 
-	if (needed == ADMIN)
+	if (needed == ADMIN && !names->guest_access)
 		return view_fail(r, HV_NOT_PERMITTED, "the same command as root",
 				 "only root may do this");
 	if (!names->answered)
 		return view_fail(r, HV_TRY_AGAIN, "getent group, or the same command as root",
 				 "the name service does not answer, so the role of %s is not known",
 				 v->actor);
+	if (needed == ADMIN)
+		return view_fail(r, HV_NOT_PERMITTED,
+				 "id; root names the group with 'hvcluster set guest_admins=GROUP'",
+				 "only root and the group in the setting guest_admins may do this");
 	if (!*group->name)
 		return view_fail(r, HV_NOT_PERMITTED, set,
 				 "this needs the role %s, which no group has", role_name(needed));

@@ -5,6 +5,7 @@
 #include "clusterd/requests/control_priv.h"
 #include "proto/clock.h"
 #include "proto/ipc.h"
+#include "proto/message.h"
 
 #include <string.h>
 
@@ -119,6 +120,7 @@ void control_gone(struct control *ctl, uint64_t client)
 {
 	snapshots_drop(&ctl->snapshots, client);
 	control_drop_held(ctl, client);
+	control_query_drop(ctl, client);
 	for (size_t i = 0; i < CONTROL_FOLLOWERS; i++)
 		if (ctl->followers[i] == client)
 			ctl->followers[i] = 0;
@@ -229,6 +231,17 @@ static void do_command(struct control *ctl, uint64_t client, const struct view *
 		control_refuse(ctl, client, v, rc, plan.hint,
 			       plan.text ? plan.text : hv_rc_text(rc));
 	command_plan_done(&plan);
+}
+
+static void do_query(struct control *ctl, uint64_t client, const struct view *v,
+		     Hv__ControlRequest *req)
+{
+	_cleanup_message_ Hv__Command *audit = control_query(ctl, client, v, req->query);
+
+	if (audit && !v->current)
+		refuse_not_current(ctl, client, v);
+	else if (audit)
+		do_command(ctl, client, v, &(Hv__ControlRequest){.command = audit});
 }
 
 static Hv__ControlResponse *command_answer(const struct action *a, uint64_t index, struct wait *w)
@@ -413,7 +426,10 @@ void control_settled(struct control *ctl)
 			continue;
 		}
 		wait_remove(ctl, w);
-		control_respond(ctl, client, &v, rc, r);
+		if (rc == HV_OK && control_query_start(ctl, client, &v))
+			message_freep(&r);
+		else
+			control_respond(ctl, client, &v, rc, r);
 	}
 	arm_timer(ctl);
 }
@@ -477,6 +493,7 @@ void control_handle(struct control *ctl, uint64_t client, const struct view *v,
 {
 	const struct request_row *row = request_row(req->body_case);
 
+	control_query_drop(ctl, client);
 	if (!row)
 		control_refuse(ctl, client, v, HV_PROTOCOL,
 			       "use the hvcluster program of the same version",
@@ -507,6 +524,7 @@ void control_free(struct control *ctl)
 	if (!ctl)
 		return;
 	control_drop_all_held(ctl);
+	control_query_drop_all(ctl);
 	while (ctl->count)
 		wait_remove(ctl, &ctl->waits[0]);
 	if (ctl->timer)

@@ -42,6 +42,8 @@ struct control_ops {
 	enum hv_rc (*force)(void *user, const struct view *v, const Hv__QuorumForceRequest *req,
 			    char **ret_text, const char **ret_hint);
 	void (*reply)(void *user, uint64_t client, const uint8_t *payload, size_t len);
+	/* Takes `fd`, which goes to the client with the next reply. */
+	void (*attach)(void *user, uint64_t client, int fd);
 };
 struct control *control_new(qb_loop_t *loop, const struct control_ops *ops, void *user);
 void control_free(struct control *ctl);

@@ -18,6 +18,7 @@ struct control {
 	uint64_t next_request;
 	struct qb_list_head held;
 	struct snapshots snapshots;
+	struct client_query *queries;
 	uint64_t quiet_until_us; /* no refusal is logged before */
 	qb_loop_timer_handle timer;
 	uint64_t timer_us;
@@ -32,6 +33,17 @@ void control_refuse(struct control *ctl, uint64_t client, const struct view *v, 
 /* Runs the handler of a request that the client's role allows. */
 void control_handle(struct control *ctl, uint64_t client, const struct view *v,
 		    Hv__ControlRequest *req);
+
+/*
+ * control_query.c. NULL: the client has its answer. Otherwise the query waits for this audit entry:
+ * the caller proposes and frees it, and calls control_query_start() after the commit.
+ */
+Hv__Command *control_query(struct control *ctl, uint64_t client, const struct view *v,
+			   const Hv__QueryRequest *req);
+/* Answers the client. False: its request is no query. */
+bool control_query_start(struct control *ctl, uint64_t client, const struct view *v);
+void control_query_drop(struct control *ctl, uint64_t client);
+void control_query_drop_all(struct control *ctl);
 
 /* Forgets requests that wait for the name service. */
 void control_drop_held(struct control *ctl, uint64_t client);

@@ -28,6 +28,8 @@ struct listener {
 };
 
 struct ipc_server {
+	uint64_t attached_client; /* gets attached_fd with the next reply; 0: none */
+	int attached_fd;
 	qb_loop_t *loop;
 	struct ipc_server_ops ops;
 	void *user;
@@ -90,14 +92,34 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *user)
 	return 0;
 }
 
+void ipc_server_attach(struct ipc_server *s, uint64_t client, int fd)
+{
+	hv_assert(client && !s->attached_client);
+	s->attached_client = client;
+	s->attached_fd = fd;
+}
+
+static void add_descriptor(struct msghdr *packet, union ipc_attachment *attachment, int fd)
+{
+	attachment->header.cmsg_len = CMSG_LEN(sizeof(fd));
+	attachment->header.cmsg_level = SOL_SOCKET;
+	attachment->header.cmsg_type = SCM_RIGHTS;
+	memcpy(CMSG_DATA(&attachment->header), &fd, sizeof(fd));
+	packet->msg_control = attachment;
+	packet->msg_controllen = sizeof(*attachment);
+}
+
 void ipc_server_reply(struct ipc_server *s, uint64_t client, const uint8_t *payload, size_t len)
 {
 	uint8_t header[WIRE_HEADER_LEN];
 	struct iovec parts[] = {{header, sizeof(header)}, {(void *)payload, len}};
-	const struct msghdr packet = {.msg_iov = parts, .msg_iovlen = ARRAY_SIZE(parts)};
+	struct msghdr packet = {.msg_iov = parts, .msg_iovlen = ARRAY_SIZE(parts)};
+	union ipc_attachment attachment = {0};
 
 	hv_assert(len <= HV_IPC_MAX - WIRE_HEADER_LEN);
 	wire_header_put(header, payload, len);
+	if (s->attached_client == client)
+		add_descriptor(&packet, &attachment, s->attached_fd);
 	for (size_t i = 0; i < s->count; i++) {
 		struct connection *c = s->connections[i];
 
@@ -108,6 +130,9 @@ void ipc_server_reply(struct ipc_server *s, uint64_t client, const uint8_t *payl
 		else /* on_readable() disconnects: the caller does not expect gone() now */
 			shutdown(c->fd, SHUT_RDWR);
 	}
+	if (s->attached_client)
+		close(s->attached_fd);
+	s->attached_client = 0;
 }
 
 /* ---- new connections */

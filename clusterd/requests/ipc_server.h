@@ -40,6 +40,8 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, const char *name,
 				  const struct ipc_server_ops *ops, void *user, char **ret_text);
 /* The client may be gone: then nothing happens. `len` is at most HV_IPC_MAX minus the headers. */
 void ipc_server_reply(struct ipc_server *s, uint64_t client, const uint8_t *payload, size_t len);
+/* Takes `fd`, and sends it with the reply to this client that must follow at once. */
+void ipc_server_attach(struct ipc_server *s, uint64_t client, int fd);
 size_t ipc_server_clients(const struct ipc_server *s);
 void ipc_server_free(struct ipc_server *s);
 

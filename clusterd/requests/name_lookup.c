@@ -63,6 +63,7 @@ static void *look_up(void *arg)
 	if (recv(fd, &names, sizeof(names), 0) == sizeof(names)) {
 		names.answered = find_group(&names.viewers);
 		names.answered &= find_group(&names.operators);
+		names.answered &= find_group(&names.guest_admins);
 		find_user(&names.user);
 		find_user(&names.login);
 		send(fd, &names, sizeof(names), MSG_NOSIGNAL);

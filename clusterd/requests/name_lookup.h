@@ -27,7 +27,8 @@ struct group_id {
 };
 struct names {
 	struct user_name user, login;
-	struct group_id viewers, operators;
+	struct group_id viewers, operators, guest_admins;
+	bool guest_access; /* the request is open to guest_admins */
 	bool
 	    answered; /* false: the name service failed or was late, so a group may exist that was not found */
 };

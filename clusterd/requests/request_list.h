@@ -10,7 +10,7 @@
  *   asked of   ANY_NODE: also of one that is not part of the active cluster; its answer is marked
  *              as stale. ACTIVE_NODE: any other refuses.
  *   role       the least that may ask (doc/access.md). A view for VIEWER shows no secret, and
- *              starts no program.
+ *              starts no program. The role for a known kind of QUERY is in proto/query_kind.h.
  */
 #ifndef HV_CLUSTERD_REQUESTS_REQUEST_LIST_H
 #define HV_CLUSTERD_REQUESTS_REQUEST_LIST_H
@@ -40,6 +40,7 @@ enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it
 	HANDLE(OP,              do_op,                             ANY_NODE,    VIEWER) \
 	HANDLE(EVENTS,          do_events,                         ANY_NODE,    VIEWER) \
 	HANDLE(SNAPSHOT,        do_snapshot,                       ANY_NODE,    ADMIN) \
+	HANDLE(QUERY,           do_query,                          ANY_NODE,    ADMIN) \
 	HANDLE(COMMAND,         do_command,                        ACTIVE_NODE, OPERATOR) \
 	HANDLE(QUORUM_FORCE,    do_quorum_force,                   ANY_NODE,    ADMIN)
 

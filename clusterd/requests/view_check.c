@@ -5,7 +5,7 @@
  */
 #include "clusterd/requests/view_items.h"
 
-#include "setup/check/message.h"
+#include "proto/message.h"
 
 #include <nettle/base16.h>
 #include <nettle/memops.h>
@@ -164,7 +164,7 @@ static void add_cluster(struct findings *all, const struct view *v)
 	if (!all->response->join_servers && all->response->plan->n_nodes > 1)
 		add(all, CHECK_INCOMPLETE, "",
 		    hv_xstrdup("only this host has measured: a cluster that was made by hand does "
-			       "not listen at TCP port 5420 before its first token"),
+			       "not answer checks before its first token"),
 		    hv_xstrdup("on the host that has the CA: hvcluster token"));
 	for (size_t i = 0; i < cluster_node_count(v->c); i++)
 		if (cluster_node_at(v->c, i)->configured)

@@ -61,6 +61,7 @@
 	X(HUGE_PAGES, 3, "reserved huge pages are no room for other VMs")                          \
 	X(DOWNTIME, 3, "the downtime ledger")                                                      \
 	X(ALERTS, 3, "calling alert programs")                                                     \
+	X(GUEST_ACCESS, 4, "audited access to guests")                                             \
 	X(FENCE_MACHINE, 3, "a BMC that says that it is in another host's machine is no proof")    \
 	X(VM_RESTORE, 3, "restoring a VM from a backup")                                           \
 	X(RELOCATE_ROOM, 3, "room is kept for a VM that stops to be started on another node")      \

@@ -26,11 +26,11 @@ struct setting {
 			.min = least, .max = most                                                  \
 		}                                                                                  \
 	}
-#define GROUP(key, meaning)                                                                        \
+#define GROUP(key, since, meaning)                                                                 \
 	{                                                                                          \
 		{#key, "", meaning ": the name of one UNIX group, or empty"},                      \
 		{                                                                                  \
-			.group = true, .level = 3                                                  \
+			.group = true, .level = (since)                                            \
 		}                                                                                  \
 	}
 
@@ -60,6 +60,7 @@ static const struct setting table[] = {
     NUMBER(frozen_timeout_s, "1800", 0, 604800,
 	   "how long VMs wait for a node that went down as announced, before it counts as lost; 0: "
 	   "for ever"),
+    GROUP(guest_admins, 4, "users who may run programs in guests and type on their consoles"),
     NUMBER(join_timeout_ms, "60000", 1000, 3600000,
 	   "how long a node that joined may take to report what it runs, before it is fenced"),
     SWITCH(maintenance_return, "on", "VMs go back to a node when its maintenance is over"),
@@ -78,7 +79,7 @@ static const struct setting table[] = {
     WORDS(on_stop_failure, "block", "block, fence",
 	  "a VM that cannot be stopped: stays and is tried again (block), or its node is fenced "
 	  "(fence)"),
-    GROUP(operators, "users who may look, start, stop and move VMs, and drain nodes"),
+    GROUP(operators, 3, "users who may look, start, stop and move VMs, and drain nodes"),
     WORDS(placement, "balanced", "balanced, count, capacity, pack",
 	  "where a VM is started among the nodes that fit: fewest vCPUs per CPU (balanced), fewest "
 	  "VMs (count), most room left (capacity), least room left (pack)"),
@@ -117,7 +118,7 @@ static const struct setting table[] = {
     NUMBER(stop_timeout_s, "180", 0, 86400,
 	   "how long a guest may take to shut down before its VM is switched off"),
     NUMBER(vcpus_per_cpu, "0", 0, 64, "vCPUs that may run on each CPU of a node, 0: no limit"),
-    GROUP(viewers, "users who may look at the cluster"),
+    GROUP(viewers, 3, "users who may look at the cluster"),
 };
 
 size_t setting_count(void)

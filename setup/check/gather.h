@@ -3,7 +3,8 @@
 #ifndef HV_SETUP_CHECK_GATHER_H
 #define HV_SETUP_CHECK_GATHER_H
 
-#include "setup/check/message.h"
+#include "proto/check.pb-c.h"
+#include "proto/message.h"
 
 #define GATHER_MS 10000 /* the longest that a round takes on a host */
 

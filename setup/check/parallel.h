@@ -9,7 +9,8 @@
 #ifndef HV_SETUP_CHECK_PARALLEL_H
 #define HV_SETUP_CHECK_PARALLEL_H
 
-#include "setup/check/message.h"
+#include "proto/check.pb-c.h"
+#include "proto/message.h"
 
 #define PARALLEL_NO_ANSWER "no answer in time"
 

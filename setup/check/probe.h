@@ -6,7 +6,8 @@
 #ifndef HV_SETUP_CHECK_PROBE_H
 #define HV_SETUP_CHECK_PROBE_H
 
-#include "setup/check/message.h"
+#include "proto/check.pb-c.h"
+#include "proto/message.h"
 
 void probe_system(void *system_facts, const void *unused);
 void probe_corosync(void *corosync_facts, const void *plan);

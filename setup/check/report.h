@@ -8,7 +8,8 @@
 #define HV_SETUP_CHECK_REPORT_H
 
 #include "setup/check/codes.h"
-#include "setup/check/message.h"
+#include "proto/check.pb-c.h"
+#include "proto/message.h"
 
 /* Returns the finding, which the report owns. The same code, node and text are listed once. */
 Hv__CheckFinding *report_add(Hv__CheckReport *r, enum check_code code, const char *node,

@@ -3,6 +3,7 @@
 #include "proto/base.h"
 #include "proto/control.pb-c.h"
 #include "proto/hypervisor.pb-c.h"
+#include "proto/query_kind.h"
 #include "proto/wire.h"
 
 #include "tests/fuzz/seeds.h"
@@ -64,6 +65,9 @@ static void control_seeds(void)
 	REQUEST(REPORT_FAILOVER, report_failover, ReportRequest, HV__REPORT_REQUEST__INIT, (void)0);
 	REQUEST(FENCE_LIST, fence_list, FenceListRequest, HV__FENCE_LIST_REQUEST__INIT, (void)0);
 	REQUEST(SETTINGS, settings, SettingsRequest, HV__SETTINGS_REQUEST__INIT, (void)0);
+	REQUEST(QUERY, query, QueryRequest, HV__QUERY_REQUEST__INIT, body_.vm = "web",
+		body_.kind = HV_QUERY_GUEST_EXEC,
+		body_.body = (ProtobufCBinaryData){4, (uint8_t *)"\n\2id"});
 	add.name = "new";
 	add.xml =
 	    "<domain type='kvm'><name>new</name><memory>262144</memory><vcpu>1</vcpu></domain>";

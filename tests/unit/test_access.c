@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Every request with every role, and the names in the audit trail. Only the name service is faked. */
 #include "clusterd/requests/control.h"
+#include "proto/query_kind.h"
+#include "resource/state/cluster_priv.h"
+#include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>
@@ -309,4 +312,68 @@ Test(access, the_actor_is_the_person_behind_sudo)
 	req.sudo_user = "two\nlines";
 	ask(&peers[ADMIN], &req);
 	cr_assert_str_eq(actor, "root@host1");
+}
+
+/* ---- host queries */
+
+Test(access, queries_about_guests)
+{
+	static const struct {
+		uint32_t kind;
+		enum role least;
+		bool guest_admins, audited;
+	} rows[] = {
+	    {HV_QUERY_GUEST_INFO, VIEWER, false, false},
+	    {HV_QUERY_GUEST_TIME, VIEWER, false, false},
+	    {HV_QUERY_GUEST_TIME_SYNC, OPERATOR, false, true},
+	    {HV_QUERY_SCREENSHOT, OPERATOR, true, false},
+	    {HV_QUERY_CONSOLE_WATCH, OPERATOR, true, false},
+	    {HV_QUERY_CONSOLE_WRITE, ADMIN, true, true},
+	    {HV_QUERY_GUEST_EXEC, ADMIN, true, true},
+	};
+	REQUEST("query");
+
+	req.query->vm = "web1";
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		req.query->kind = rows[i].kind;
+		assert_needs(&req, rows[i].least, "a query");
+		cr_assert_eq(*actor != '\0', rows[i].audited);
+		/* propose() fails here, and so does the start of a relay. */
+		cr_assert_eq(answer->rc, rows[i].audited ? HV_LIMIT : HV_FAILED, "%s",
+			     answer->text);
+	}
+	set(w, "viewers", "");
+	set(w, "guest_admins", "look");
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		req.query->kind = rows[i].kind;
+		cr_assert_eq(ask(&peers[VIEWER], &req) != HV_NOT_PERMITTED, rows[i].guest_admins);
+	}
+	cr_assert_eq(ask(&peers[OPERATOR], &req), HV_NOT_PERMITTED);
+}
+
+Test(access, malformed_queries_are_refused)
+{
+	REQUEST("query");
+
+	req.query->kind = HV_QUERY_GUEST_EXEC;
+	cr_assert_eq(ask(&peers[ADMIN], &req), HV_BAD_INPUT, "no VM");
+	req.query->vm = "web1";
+	req.query->all = true;
+	cr_assert_eq(ask(&peers[ADMIN], &req), HV_BAD_INPUT, "all hosts");
+	req.query->all = false;
+	req.query->body = (ProtobufCBinaryData){2, (uint8_t[]){15 << 3, 1}};
+	cr_assert_eq(ask(&peers[ADMIN], &req), HV_BAD_INPUT, "an unknown field");
+	req.query->body.len = 1;
+	cr_assert_eq(ask(&peers[ADMIN], &req), HV_BAD_INPUT, "half a field");
+}
+
+Test(access, exec_waits_for_the_level_that_audits_it)
+{
+	REQUEST("query");
+
+	req.query->kind = HV_QUERY_GUEST_EXEC;
+	req.query->vm = "web1";
+	w->c->feature = gate_level(GATE_GUEST_ACCESS) - 1;
+	cr_assert_eq(ask(&peers[ADMIN], &req), HV_REFUSED);
+	cr_assert_str_empty(actor);
 }

@@ -32,6 +32,7 @@
 
 static char dir[32], member[64], guest[64]; /* a member's files, and those of the new host */
 static unsigned port;
+static bool queries_only;
 static pid_t server_pid;
 static char *why;
 
@@ -88,7 +89,8 @@ TestSuite(join, .init = setup, .fini = teardown, .timeout = 120);
 /* Answers one connection after the other, as the join server does. */
 static void serve(const char *service)
 {
-	const struct join_place place = {.root = member, .service = service, .list_ms = 3000};
+	const struct join_place place = {
+	    .root = member, .service = service, .list_ms = 3000, .queries_only = queries_only};
 	struct sockaddr_in sa = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 	socklen_t len = sizeof(sa);
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
@@ -408,6 +410,38 @@ Test(join, only_hosts_of_the_list_get_the_list_and_the_ca)
 	must_have(r->out, CONF);
 	must_have(r->out, "CA key");
 	cr_expect_eq(r->requests, 0);
+}
+
+static int asks_for_a_tunnel(const char *service, FILE *out)
+{
+	Hv__JoinRequest request = HV__JOIN_REQUEST__INIT;
+	struct join_members m;
+
+	queries_only = true;
+	serve(service);
+	m = members(NULL);
+	request.body_case = HV__JOIN_REQUEST__BODY_TUNNEL;
+	request.tunnel = &(Hv__JoinTunnel)HV__JOIN_TUNNEL__INIT;
+	ask(&m, &request, out);
+	give_certificate(guest, "host9");
+	m.root = guest;
+	ask(&m, &request, out);
+	m.root = member;
+	ask(&m, &request, out);
+	request.body_case = HV__JOIN_REQUEST__BODY_CA;
+	request.ca = &(Hv__JoinCa)HV__JOIN_CA__INIT;
+	ask(&m, &request, out);
+	return end_server();
+}
+
+Test(join, only_hosts_of_the_list_reach_hypervisord)
+{
+	const struct run *r = run(asks_for_a_tunnel);
+
+	must_have(r->out, "it shows no certificate");
+	must_have(r->out, "NOT_FOUND: host9 is no host of the cluster any more");
+	must_have(r->out, "TRY_AGAIN: hypervisord does not listen");
+	must_have(r->out, "the cluster has not made a token yet");
 }
 
 static int asks_for_facts(const char *service, FILE *out)

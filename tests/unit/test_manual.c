@@ -7,6 +7,7 @@
  * part.
  */
 #include "cli/commands.h"
+#include "proto/guest.pb-c.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -140,7 +141,7 @@ static bool is_no_key(const ProtobufCFieldDescriptor *f, const ProtobufCMessageD
 	if (m == &hv__ring_response__descriptor ||
 	    (m == &hv__control_response__descriptor && strcmp(f->name, "ring") == 0))
 		return true;
-	if (m == &hv__snapshot_response__descriptor)
+	if (m == &hv__snapshot_response__descriptor || m == &hv__query_response__descriptor)
 		return true;
 	return m == &hv__events_response__descriptor && strcmp(f->name, "gap") == 0;
 }
@@ -186,5 +187,8 @@ Test(manual, every_key_of_json_is_there)
 		if (answer->fields[i].type == PROTOBUF_C_TYPE_MESSAGE)
 			missing +=
 			    keys_missing(printed(answer->fields[i].descriptor), NULL, NULL, 0);
+	missing += keys_missing(&hv__guest_info__descriptor, NULL, NULL, 0);
+	missing += keys_missing(&hv__guest_time__descriptor, NULL, NULL, 0);
+	missing += keys_missing(&hv__guest_exec_result__descriptor, NULL, NULL, 0);
 	cr_assert_eq(missing, 0, "%u keys of --json are not in man/hvcluster.8", missing);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* clusterd's part of `hvcluster check`. */
-#include "setup/check/message.h"
+#include "proto/message.h"
 #include "tests/unit/node_list_world.h"
 #include "tests/unit/small_view.h"
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* message.h - builds messages on the heap, so that protobuf_c_message_free_unpacked() frees them. */
-#ifndef HV_SETUP_CHECK_MESSAGE_H
-#define HV_SETUP_CHECK_MESSAGE_H
+#ifndef HV_PROTO_MESSAGE_H
+#define HV_PROTO_MESSAGE_H
 
 #include "proto/base.h"
-#include "proto/check.pb-c.h"
+
+#include <protobuf-c/protobuf-c.h>
 
 static inline void *message_new(const ProtobufCMessageDescriptor *type)
 {
@@ -28,6 +29,21 @@ static inline void message_set(char **field, const char *text)
 	if (*field != protobuf_c_empty_string)
 		free(*field);
 	*field = hv_xstrdup(text);
+}
+
+/* The caller frees `data`. */
+static inline ProtobufCBinaryData message_pack(const ProtobufCMessage *message)
+{
+	uint8_t *data = hv_xcalloc(1, protobuf_c_message_get_packed_size(message) + 1);
+
+	return (ProtobufCBinaryData){protobuf_c_message_pack(message, data), data};
+}
+
+/* NULL: malformed. */
+static inline void *message_unpack(const ProtobufCMessageDescriptor *type,
+				   ProtobufCBinaryData packed)
+{
+	return protobuf_c_message_unpack(type, NULL, packed.len, packed.data);
 }
 
 static inline void message_freep(void *message)

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/query_plan.h"
+
+#include "clusterd/requests/view_items.h"
+#include "clusterd/requests/vm_xml.h"
+#include "proto/message.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define AUDIT_ARGV_MAX 320 /* leaves room in HV_TEXT_MAX for the user's name */
+
+static void add_target(const struct view *v, const struct node *n, Hv__QueryPlan *plan)
+{
+	Hv__QueryTarget *target = MESSAGE_NEW(query_target);
+
+	target->node = hv_xstrdup(n->name);
+	target->self = n->id == v->self;
+	if (n->state != NODE_ONLINE && n->state != NODE_JOINING)
+		target->down = hv_xstrdup(node_state_name(n->state));
+	MESSAGE_APPEND(plan, targets, target);
+}
+
+static enum hv_rc add_targets(const struct view *v, const Hv__QueryRequest *req,
+			      Hv__QueryPlan *plan, Hv__ControlResponse *r)
+{
+	for (size_t i = 0; i < cluster_node_count(v->c) && plan->n_targets < HV_MAX_NODES; i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+		bool named = *req->node ? strcmp(n->name, req->node) == 0 : n->id == v->self;
+
+		if (req->all ? n->configured : named)
+			add_target(v, n, plan);
+	}
+	if (plan->n_targets)
+		return HV_OK;
+	if (*req->node)
+		return view_no_node(r, req->node);
+	return view_fail(r, HV_NO_QUORUM, NULL, "this node knows no nodes yet");
+}
+
+static enum hv_rc add_owner(const struct view *v, const struct vm *vm, Hv__QueryPlan *plan,
+			    Hv__ControlResponse *r)
+{
+	const struct node *owner = cluster_node(v->c, vm->node);
+	_cleanup_free_ char *hint = hv_xasprintf("hvcluster vm explain %s", vm->name);
+
+	if (!owner)
+		return view_fail(r, vm->state == VM_PENDING ? HV_TRY_AGAIN : HV_REFUSED, hint,
+				 "VM '%s' does not run: it is %s", vm->name,
+				 vm_state_name(vm->state));
+	add_target(v, owner, plan);
+	return HV_OK;
+}
+
+static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,
+			 Hv__ControlResponse *r)
+{
+	const struct vm *vm = cluster_vm_by_name(v->c, req->vm);
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	if (!vm)
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%s'",
+				 req->vm);
+	plan->query->vm = hv_xstrdup(vm->name);
+	plan->query->uuid = hv_xstrdup(vm->uuid);
+	if (query_kind_has(req->kind, QUERY_XML)) {
+		if (!vm_xml(vm, &xml, &len, &why))
+			return view_fail(r, HV_BAD_XML, NULL, "%s", why);
+		plan->query->xml = hv_xstrndup(xml, len);
+	}
+	return req->all || *req->node ? add_targets(v, req, plan, r) : add_owner(v, vm, plan, r);
+}
+
+static bool request_valid(const struct query_kind *kind, const Hv__QueryRequest *req)
+{
+	_cleanup_message_ ProtobufCMessage *body = message_unpack(kind->request, req->body);
+
+	/* A host of a later release would obey unknown fields, and the audit trail lack them. */
+	if (!body || ((kind->flags & QUERY_AUDITED) && body->n_unknown_fields))
+		return false;
+	if ((kind->flags & QUERY_GUEST) && (!*req->vm || *req->node || req->all))
+		return false;
+	return (!*req->vm || hv_name_valid(req->vm)) && (!*req->node || hv_name_valid(req->node));
+}
+
+enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,
+			   Hv__ControlResponse *r)
+{
+	const struct query_kind *kind = query_kind_find(req->kind);
+
+	if (!kind)
+		return view_fail(r, HV_PROTOCOL, "use the hvcluster program of the same version",
+				 "this query is not known to this version of clusterd");
+	if (!request_valid(kind, req))
+		return view_fail(r, HV_BAD_INPUT, NULL, "the query is malformed");
+	plan->query = MESSAGE_NEW(query);
+	plan->query->kind = req->kind;
+	plan->query->actor = view_str(v->actor);
+	if (req->body.len)
+		plan->query->body =
+		    (ProtobufCBinaryData){req->body.len, hv_xmemdup(req->body.data, req->body.len)};
+	return *req->vm ? add_vm(v, req, plan, r) : add_targets(v, req, plan, r);
+}
+
+/* ---- the audit trail */
+
+/* Printable ASCII only, and the borders of arguments stay visible. */
+static void put_argument(FILE *out, const char *argument)
+{
+	const char *quote = !*argument || strchr(argument, ' ') ? "'" : "";
+
+	fprintf(out, " %s", quote);
+	for (const unsigned char *p = (const unsigned char *)argument; *p; p++)
+		if (*p < ' ' || *p > '~' || *p == '\'' || *p == '\\')
+			fprintf(out, "\\x%02x", *p);
+		else
+			fputc(*p, out);
+	fputs(quote, out);
+}
+
+static char *describe_exec(const Hv__Query *query)
+{
+	_cleanup_message_ Hv__GuestExec *exec =
+	    message_unpack(&hv__guest_exec__descriptor, query->body);
+	_cleanup_free_ char *words = NULL;
+	size_t len = 0;
+	FILE *out = open_memstream(&words, &len);
+
+	hv_assert(exec && out);
+	for (size_t i = 0; i < exec->n_argv; i++)
+		put_argument(out, exec->argv[i]);
+	fclose(out);
+	return hv_xasprintf("exec%s:%.*s%s", exec->input.len ? " with input" : "", AUDIT_ARGV_MAX,
+			    words, len > AUDIT_ARGV_MAX ? " (truncated)" : "");
+}
+
+static char *describe(const Hv__Query *query)
+{
+	if (query->kind == HV_QUERY_GUEST_EXEC)
+		return describe_exec(query);
+	if (query->kind == HV_QUERY_CONSOLE_WRITE)
+		return hv_xstrdup("console with keyboard");
+	hv_assert(query->kind == HV_QUERY_GUEST_TIME_SYNC);
+	return hv_xstrdup("clock synchronisation");
+}
+
+Hv__Command *query_plan_audit(const Hv__QueryPlan *plan)
+{
+	Hv__Command *cmd = MESSAGE_NEW(command);
+
+	cmd->body_case = HV__COMMAND__BODY_GUEST_ACCESS;
+	cmd->guest_access = MESSAGE_NEW(guest_access);
+	cmd->guest_access->name = hv_xstrdup(plan->query->vm);
+	cmd->guest_access->what = describe(plan->query);
+	return cmd;
+}

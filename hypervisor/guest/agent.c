@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/guest/agent.h"
+
+#include "hypervisor/guest/text.h"
+#include "proto/clock.h"
+
+#include <libvirt/libvirt-qemu.h>
+#include <libvirt/virterror.h>
+#include <stdio.h>
+#include <string.h>
+
+#define AGENT_HINT "in the guest: systemctl status qemu-guest-agent"
+
+static struct agent_error quote_libvirt(void)
+{
+	static const char prefix[] = "internal error: unable to execute QEMU agent command ";
+	struct agent_error error = {.rc = HV_FAILED};
+	const char *message = virGetLastErrorMessage();
+	bool refused = strncmp(message, prefix, strlen(prefix)) == 0;
+	_cleanup_free_ char *text =
+	    guest_text(message + (refused ? strlen(prefix) : 0), HV_TEXT_MAX / 2);
+
+	snprintf(error.text, sizeof(error.text), "the guest's agent %s %s",
+		 refused ? "failed in" : "cannot be asked:", text);
+	error.hint = refused ? "in the guest: journalctl -u qemu-guest-agent" : NULL;
+	return error;
+}
+
+static struct agent_error last_error(void)
+{
+	switch (virGetLastErrorCode()) {
+	case VIR_ERR_OK:
+		return (struct agent_error){
+		    HV_FAILED, "the answer of the guest's agent is malformed", AGENT_HINT};
+	case VIR_ERR_AGENT_UNRESPONSIVE:
+	case VIR_ERR_AGENT_UNSYNCED:
+	case VIR_ERR_OPERATION_TIMEOUT:
+		return (struct agent_error){HV_TIMEOUT, "the guest's agent does not answer",
+					    AGENT_HINT};
+	case VIR_ERR_ARGUMENT_UNSUPPORTED:
+		return (struct agent_error){
+		    HV_REFUSED, "the VM has no channel for a guest agent",
+		    "add a <channel> named org.qemu.guest_agent.0 to its XML"};
+	case VIR_ERR_OPERATION_INVALID:
+	case VIR_ERR_NO_DOMAIN:
+		return (struct agent_error){HV_REFUSED, "the VM is paused, or has left its host",
+					    "hvcluster vm list"};
+	default:
+		return quote_libvirt();
+	}
+}
+
+json_t *agent_call(virDomainPtr d, const char *command, json_t *arguments,
+		   struct agent_error *ret_error)
+{
+	json_auto_t *request = json_pack("{s:s,s:o*}", "execute", command, "arguments", arguments);
+	_cleanup_free_ char *text = json_dumps(request, JSON_COMPACT);
+	_cleanup_free_ char *said = virDomainQemuAgentCommand(d, text, AGENT_TIMEOUT_S, 0);
+	json_auto_t *answer = said ? json_loads(said, 0, NULL) : NULL;
+	json_t *result = json_incref(json_object_get(answer, "return"));
+
+	if (!result && ret_error)
+		*ret_error = last_error();
+	return result;
+}
+
+json_t *agent_time_now(void)
+{
+	return json_pack("{s:I}", "time", (json_int_t)clock_us(CLOCK_REALTIME) * 1000);
+}
+
+bool agent_set_time(virDomainPtr d)
+{
+	json_auto_t *result = agent_call(d, "guest-set-time", agent_time_now(), NULL);
+
+	return result != NULL;
+}
+
+bool agent_is_thawed(virDomainPtr d, struct agent_error *ret_error)
+{
+	json_auto_t *status = agent_call(d, "guest-fsfreeze-status", NULL, ret_error);
+
+	if (json_is_string(status) && strcmp(json_string_value(status), "thawed") == 0)
+		return true;
+	if (status && ret_error)
+		*ret_error =
+		    (struct agent_error){HV_BUSY, "another program has frozen the guest", NULL};
+	return false;
+}
+
+bool agent_thaw(virDomainPtr d)
+{
+	json_auto_t *count = agent_call(d, "guest-fsfreeze-thaw", NULL, NULL);
+
+	return json_integer_value(count) > 0;
+}

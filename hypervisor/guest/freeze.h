@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * freeze.h - freezes a guest's file systems, so that the freeze ends whichever process dies.
+ *
+ * Before the freeze, a *mark* is written to /run and a *guard* is started: a process of guest-thaw.
+ * At the deadline, or when hypervisord dies, the guard thaws the guest, and tries until the agent
+ * says "thawed" or the VM is gone. Only then is the mark removed. hypervisord starts a guard for each
+ * mark that has none, at its start and every few seconds. systemd does so when clusterd has stopped.
+ */
+#ifndef HV_HYPERVISOR_GUEST_FREEZE_H
+#define HV_HYPERVISOR_GUEST_FREEZE_H
+
+#include "proto/base.h"
+#include "proto/ids.h"
+
+#include <libvirt/libvirt.h>
+
+#define FREEZE_DEADLINE_S 10 /* for the freeze to take effect, and again for the work under it */
+
+/* Call once. False: errno says why, and every freeze will fail. */
+bool freeze_init(const char *uri, const char *run_dir);
+
+struct freeze;
+/*
+ * Blocks. NULL: the guest is not frozen (no agent, no answer, paused, nothing to freeze), and
+ * `ret_why` has the cause. `domain` must stay valid until freeze_end().
+ */
+struct freeze *freeze_begin(virDomainPtr domain, char ret_why[HV_TEXT_MAX]);
+/* Thaws the guest and frees `f`, which may be NULL. True: the guest was frozen all the time. */
+bool freeze_end(struct freeze *f);
+/* May the guest still be frozen? Such a VM must not leave this host, where its guard is. */
+bool freeze_pending(const char *uuid);
+
+#endif

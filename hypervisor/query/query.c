@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/query/query.h"
+
+#include "hypervisor/guest/text.h"
+#include "proto/frame_io.h"
+
+#include <poll.h>
+
+#define ENVELOPE_BYTES 4096
+
+enum hv_rc query_fail(struct query *q, enum hv_rc rc, const char *hint, const char *fmt, ...)
+{
+	_cleanup_free_ char *raw = NULL, *clean = NULL;
+	va_list ap;
+
+	va_start(ap, fmt);
+	raw = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+	hv_text_flatten(raw);
+	clean = guest_text(raw, HV_TEXT_MAX); /* libvirt's errors quote the guest's agent */
+	message_set(&q->reply->text, clean);
+	message_set(&q->reply->hint, hint ? hint : "");
+	return rc;
+}
+
+virConnectPtr query_libvirt(struct query *q)
+{
+	if (!q->lease.v)
+		conn_lease(q->conn, &q->lease);
+	return q->lease.v;
+}
+
+bool query_abandoned(const struct query *q)
+{
+	return poll(&(struct pollfd){.fd = q->fd, .events = POLLRDHUP}, 1, 0) > 0;
+}
+
+bool query_reply(struct query *q, enum hv_rc rc, const ProtobufCMessage *body)
+{
+	if (q->replied)
+		return false;
+	q->replied = true;
+	if (rc == HV_OK &&
+	    protobuf_c_message_get_packed_size(body) > HV_HV_FRAME_MAX - ENVELOPE_BYTES)
+		rc = query_fail(q, HV_TOO_LARGE, NULL, "the answer is larger than %u MiB",
+				HV_HV_FRAME_MAX >> 20);
+	q->reply->rc = rc;
+	if (rc == HV_OK)
+		q->reply->body = message_pack(body);
+	return frame_send(q->fd, &q->reply->base, FRAME_SEND_MS);
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * query_kind.h - the table of host queries: questions to hypervisord whose answers are not replicated.
+ *
+ *   hvcluster --> clusterd (role, hosts) --starts--> query-relay --TLS--> join-server --> hypervisord
+ *       ^------------------- replies ---------------------+-------------(own host)------------^
+ *
+ *   number          travels between releases, and is never used again
+ *   name            the handler is query_<name>() (hypervisor/query/query.h)
+ *   request, reply  messages, each as protobuf-c spells its type and its descriptor
+ *   role            the least that may ask (clusterd/requests/request_list.h)
+ *   seconds         how long a host may take to reply
+ */
+#ifndef HV_PROTO_QUERY_KIND_H
+#define HV_PROTO_QUERY_KIND_H
+
+#include "proto/base.h"
+#include "proto/guest.pb-c.h"
+#include "proto/query.pb-c.h"
+
+#define QUERY_SOCKET "query.sock" /* hypervisord's, in its run directory; for root only */
+#define QUERY_MAX_CALLS 96	  /* that one hypervisord serves at a time */
+#define QUERY_CONNECT_S 15	  /* added to a kind's time, for reaching the host */
+#define GUEST_EXEC_MAX_S 3600
+#define GUEST_EXEC_MARGIN_S 45 /* for a slow agent, beside the program's own time */
+
+enum query_flag {
+	QUERY_GUEST = 1 << 0,	/* needs a running VM, and goes to its host only */
+	QUERY_XML = 1 << 1,	/* clusterd adds the definition of the VM that is named */
+	QUERY_STREAM = 1 << 2,	/* the connection stays open after the reply; with QUERY_GUEST */
+	QUERY_AUDITED = 1 << 3, /* sent after its audit entry is committed; with QUERY_GUEST */
+	QUERY_GUEST_ADMINS = 1 << 4, /* the group `guest_admins` may ask, whatever its role */
+	QUERY_MAIN_LOOP = 1 << 5,    /* the handler runs in the main loop, and must not block */
+};
+
+/* clang-format off */
+/*        number, NAME, name, request, reply, role, seconds, flags */
+#define QUERY_KINDS(X) \
+	X(560, GUEST_INFO, guest_info, NoArguments, no_arguments, GuestInfo, guest_info, VIEWER, 30, QUERY_GUEST) \
+	X(561, GUEST_TIME, guest_time, NoArguments, no_arguments, GuestTime, guest_time, VIEWER, 20, QUERY_GUEST) \
+	X(562, GUEST_TIME_SYNC, guest_time_sync, NoArguments, no_arguments, GuestTime, guest_time, OPERATOR, 30, QUERY_GUEST | QUERY_AUDITED) \
+	X(563, GUEST_EXEC, guest_exec, GuestExec, guest_exec, GuestExecResult, guest_exec_result, ADMIN, GUEST_EXEC_MAX_S + GUEST_EXEC_MARGIN_S, QUERY_GUEST | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
+	X(564, SCREENSHOT, screenshot, NoArguments, no_arguments, Screenshot, screenshot, OPERATOR, 20, QUERY_GUEST | QUERY_GUEST_ADMINS) \
+	X(565, CONSOLE_WATCH, console_watch, NoArguments, no_arguments, ConsoleOutput, console_output, OPERATOR, 20, QUERY_GUEST | QUERY_STREAM | QUERY_GUEST_ADMINS) \
+	X(566, CONSOLE_WRITE, console_write, ConsoleOpen, console_open, ConsoleOutput, console_output, ADMIN, 20, QUERY_GUEST | QUERY_STREAM | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
+	/* end of the table */
+/* clang-format on */
+
+enum query_number {
+#define X(number, NAME, ...) HV_QUERY_##NAME = (number),
+	QUERY_KINDS(X)
+#undef X
+};
+
+struct query_kind {
+	const ProtobufCMessageDescriptor *request, *reply;
+	uint32_t number, timeout_ms;
+	unsigned flags;
+};
+
+/* NULL: this release has no such kind. */
+const struct query_kind *query_kind_find(uint32_t number);
+bool query_kind_has(uint32_t number, enum query_flag flag);
+
+#endif

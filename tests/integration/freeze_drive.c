@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * freeze-drive VM - freezes a guest as a job of hypervisord does, until standard input ends. Tests
+ * can so kill processes in the middle of a freeze.
+ */
+#include "hypervisor/guest/freeze.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#define URI "qemu:///system"
+
+int main(int argc, char **argv)
+{
+	virDomainPtr domain =
+	    argc == 2 ? virDomainLookupByName(virConnectOpen(URI), argv[1]) : NULL;
+	char why[HV_TEXT_MAX];
+	struct freeze *f;
+
+	if (!domain || !freeze_init(URI, HV_RUN_DIR))
+		return 2;
+	f = freeze_begin(domain, why);
+	if (!f) {
+		puts(why);
+		return 1;
+	}
+	printf("frozen by %d\n", (int)getpid());
+	fflush(stdout);
+	while (getchar() != EOF)
+		;
+	puts(freeze_end(f) ? "held" : "ended early");
+	return 0;
+}
