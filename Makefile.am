@@ -26,6 +26,7 @@ DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 
 # ---------------------------------------------------------------- proto: the vocabulary
 PROTOS = proto/log.proto proto/backup.proto proto/check.proto proto/hypervisor.proto proto/control.proto proto/join.proto
+PROTOS += proto/compat.proto
 PROTOS += proto/change.proto
 PROTOS += proto/guest.proto proto/query.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
@@ -44,6 +45,7 @@ libproto_a_SOURCES = \
 	proto/base.c proto/base.h \
 	proto/clock.h \
 	proto/content_set.c proto/content_set.h \
+	proto/cpu_features.h \
 	proto/ids.c proto/ids.h \
 	proto/image.c proto/image.h \
 	proto/ipc.h \
@@ -131,6 +133,7 @@ libstate_a_SOURCES = \
 	resource/state/action.c resource/state/action.h \
 	resource/state/alert.c resource/state/alert.h \
 	resource/state/cluster.c resource/state/cluster.h \
+	resource/state/cluster_cpu.c resource/state/cluster_cpu.h \
 	resource/state/cluster_index.c \
 	resource/state/cluster_priv.h \
 	resource/state/command_list.h \
@@ -353,6 +356,9 @@ libhvjobs_a_SOURCES = \
 libhypervisor_a_SOURCES = \
 	hypervisor/addresses.c hypervisor/addresses.h \
 	hypervisor/apparmor.c hypervisor/apparmor.h \
+	hypervisor/compat/can_run.c hypervisor/compat/can_run.h \
+	hypervisor/compat/host_cpu.c hypervisor/compat/host_cpu.h \
+	hypervisor/compat/xpath.c hypervisor/compat/xpath.h \
 	hypervisor/conn.c hypervisor/conn.h \
 	hypervisor/devices.c hypervisor/devices.h \
 	hypervisor/domain_log.c hypervisor/domain_log.h \
@@ -492,6 +498,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_alert.c \
 	clusterd/requests/view_capacity.c \
 	clusterd/requests/view_check.c \
+	clusterd/requests/view_cpu.c \
 	clusterd/requests/view_downtime.c \
 	clusterd/requests/view_fence.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \
@@ -574,6 +581,7 @@ libcli_a_SOURCES = \
 	cli/cmd_alert.c \
 	cli/cmd_backup.c \
 	cli/cmd_check.c \
+	cli/cmd_cpu.c \
 	cli/cmd_debug.c \
 	cli/cmd_downtime.c \
 	cli/cmd_events.c \

@@ -144,6 +144,10 @@ COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other nodes c
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
 	NULL, 1, 1, SHOWS, cmd_vm_history)
 
+COMMAND("", "cpu", "", "the CPU model that every host can give its guests",
+	"New VMs get this CPU, so that they can move to any host. It is computed again when a host joins, leaves\n"
+	"or changes; VMs that exist keep theirs. --xml prints it as an element for a domain XML.",
+	0, 0, SHOWS | OPTION(XML), cmd_cpu)
 LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and where it cannot be used",
 	"With PATH only that folder or device and what is below it, and the VMs that need it: for example\n"
 	"those that the restart of an NFS server would stop. Hosts look at storage every few seconds.",

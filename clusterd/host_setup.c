@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/host_setup.h"
 
+#include "resource/state/setup.h"
+
 #include <string.h>
 
 static char *line(const char *from, size_t max)
@@ -24,13 +26,15 @@ Hv__HostSetup *host_setup_copy(const Hv__HostSetup *from)
 
 bool host_setup_same(const Hv__HostSetup *said, const struct host_setup *known)
 {
+	Hv__HostSetup merged;
 	bool same = true;
 
 	if (!said)
 		return true;
 	if (!known->hook)
 		return false;
-#define X(name, max) same = same && strcmp(said->name, known->name) == 0;
+	merged = setup_with_known_cpu(said, known);
+#define X(name, max) same = same && strcmp(merged.name, known->name) == 0;
 	HOST_SETUP_TEXTS(X)
 #undef X
 	return same;

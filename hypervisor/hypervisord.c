@@ -63,6 +63,7 @@ struct hypervisord {
 	struct refresh *refresh;
 	struct managed *managed;
 	struct storage *storage;
+	struct setup *setup;
 	struct guest_health *guest_health;
 	struct devices *devices;
 	/* health */
@@ -213,6 +214,7 @@ static void on_up(void *user)
 	check_health(h);
 	refresh_all(h->refresh, true);
 	job_wake(h->jobs, NULL);
+	setup_read_cpu(h->setup, h->conn);
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, INVENTORY_AFTER_UP_MS * 1000000ULL, h, on_settled,
 			  &t);
 }
@@ -546,7 +548,7 @@ static const char *compose(struct hypervisord *h)
 	if (!h->link)
 		return "the socket to clusterd (--fd)";
 	h->storage = storage_new(h->loop, probe, &storage_hooks);
-	setup_new(h->loop, h->pool, on_setup, h);
+	h->setup = setup_new(h->loop, h->pool, on_setup, h);
 	add_signals(h);
 	open_register(h);
 	migrate_init(wake_from_thread);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/lifecycle.h"
 
+#include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/devices.h"
 #include "hypervisor/domain_log.h"
 #include "hypervisor/domain_xml.h"
@@ -9,12 +10,9 @@
 #include "hypervisor/start_register.h"
 #include "proto/clock.h"
 
-#include <fcntl.h>
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
-#include <linux/kvm.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 /* Flags in job.phase, kept between steps. */
@@ -131,17 +129,6 @@ static void undefine_running(virConnectPtr v, struct job *j, const struct sight 
 
 /* ---- START */
 
-static bool kvm_usable(void)
-{
-	int fd = open("/dev/kvm", O_RDWR | O_CLOEXEC), version;
-
-	if (fd < 0)
-		return false;
-	version = ioctl(fd, KVM_GET_API_VERSION, 0);
-	close(fd);
-	return version == KVM_API_VERSION;
-}
-
 /* The XML must be that of the job's VM: otherwise another VM's state would be reported. */
 static enum hv_rc start_xml(struct job *j, char **ret_xml, char **ret_note)
 {
@@ -150,7 +137,8 @@ static enum hv_rc start_xml(struct job *j, char **ret_xml, char **ret_note)
 	enum hv_rc rc = domain_xml_parse(j->xml, j->xml_len, &info, &why);
 
 	if (rc == HV_OK)
-		rc = domain_xml_prepare(j->xml, j->xml_len, kvm_usable(), ret_xml, ret_note, &why);
+		rc =
+		    domain_xml_prepare(j->xml, j->xml_len, host_has_kvm(), ret_xml, ret_note, &why);
 	if (rc != HV_OK) {
 		job_finish(j, rc, "%s", why);
 	} else if (strcmp(info.uuid, j->uuid) != 0 || strcmp(info.name, j->name) != 0) {

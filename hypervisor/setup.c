@@ -337,6 +337,11 @@ struct setup {
 	void *user;
 	struct setup_seen seen, told;
 	bool ever;
+	/* A task of its own, because libvirt may hang. */
+	struct pool_task cpu_task;
+	struct conn *conn;
+	struct host_cpu cpu;
+	bool cpu_busy, cpu_known;
 };
 
 /* The hook program, or a link to it, is installed beside this program. */
@@ -376,11 +381,49 @@ static void look_again(void *data)
 	pool_submit(s->pool, &s->task);
 }
 
+static struct setup *of_cpu_task(struct pool_task *task)
+{
+	return (struct setup *)((char *)task - offsetof(struct setup, cpu_task));
+}
+
+static void cpu_run(struct pool_task *task)
+{
+	struct setup *s = of_cpu_task(task);
+	_cleanup_lease_ struct conn_lease lease = {0};
+
+	conn_lease(s->conn, &lease);
+	s->cpu_known = lease.v && host_cpu_read(lease.v, &s->cpu);
+}
+
+static void cpu_done(struct pool_task *task)
+{
+	struct setup *s = of_cpu_task(task);
+	bool changed = memcmp(&s->cpu, &s->told.cpu, sizeof(s->cpu)) != 0;
+
+	s->cpu_busy = false;
+	s->told.cpu = s->cpu;
+	if (changed && s->ever)
+		s->changed(&s->told, s->user);
+}
+
+void setup_read_cpu(struct setup *s, struct conn *conn)
+{
+	if (s->cpu_busy)
+		return;
+	s->cpu_busy = true;
+	s->conn = conn;
+	s->cpu_task = (struct pool_task){.run = cpu_run, .done = cpu_done};
+	pool_submit(s->pool, &s->cpu_task);
+}
+
 static void look_done(struct pool_task *task)
 {
 	struct setup *s = (struct setup *)task;
 	qb_loop_timer_handle timer;
 
+	if (s->conn && !s->cpu_busy && !s->cpu_known)
+		setup_read_cpu(s, s->conn);
+	s->seen.cpu = s->told.cpu;
 	if (!s->ever || memcmp(&s->seen, &s->told, sizeof(s->seen)) != 0) {
 		s->told = s->seen;
 		s->ever = true;

@@ -23,6 +23,7 @@
 #define HV_HYPERVISOR_SETUP_H
 
 #include "hypervisor/addresses.h"
+#include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/pool.h"
 #include "proto/ids.h"
 
@@ -35,6 +36,7 @@ struct setup_seen {
 	char disk_lock[16], disk_lock_text[HV_TEXT_MAX];
 	struct addresses at;
 	char host_uuid[HV_UUID_LEN + 1], unknown_names[HV_TEXT_MAX];
+	struct host_cpu cpu; /* from libvirt: setup_look() leaves it empty */
 };
 struct setup_place {
 	const char *root; /* "": this host */
@@ -51,5 +53,7 @@ struct setup;
 /* `changed` is called from the main loop, first after the first look. Borrows all arguments. */
 struct setup *setup_new(qb_loop_t *loop, struct pool *pool,
 			void (*changed)(const struct setup_seen *seen, void *user), void *user);
+/* Reads the host's CPU. Call after each new connection to libvirt. */
+void setup_read_cpu(struct setup *s, struct conn *conn);
 
 #endif

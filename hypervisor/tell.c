@@ -150,6 +150,8 @@ void tell_setup(struct link *l, const struct setup_seen *s)
 	body.memory_address = (char *)s->at.memory;
 	body.host_uuid = (char *)s->host_uuid;
 	body.unknown_names = (char *)s->unknown_names;
+	body.cpu_models = (char *)s->cpu.models;
+	body.cpu_features = (char *)s->cpu.features;
 	m.setup = &body;
 	send_body(l, &m, HV__HV_MESSAGE__BODY_SETUP);
 }

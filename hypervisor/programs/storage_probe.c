@@ -12,6 +12,8 @@
  * by? A device that has run out of space behind our back (a thin LUN) cannot be asked:
  * STORAGE_PROBE_BLIND.
  *
+ * storage-probe --exists PATH - is it there? Nothing is read or written.
+ *
  * storage-probe --overlays DISK... --in PLACE... - which overlays lie on these disks? A line for
  * each (overlay_scan.h).
  */
@@ -137,6 +139,18 @@ static int probe(const char *what, const char *path, void *block)
 	return probe_device(path, block);
 }
 
+/* A path that root may not look at (NFS with root_squash) may still be open to QEMU. */
+static int probe_exists(const char *path)
+{
+	if (access(path, F_OK) == 0 || errno == EACCES)
+		return 0;
+	if (errno == ENOENT)
+		printf("does not exist");
+	else
+		printf("cannot be used: %s", strerror(errno));
+	return 1;
+}
+
 static int find_overlays(int argc, char **argv)
 {
 	int in = 0;
@@ -156,10 +170,13 @@ int main(int argc, char **argv)
 
 	if (argc > 1 && strcmp(argv[1], "--overlays") == 0)
 		return find_overlays(argc - 2, argv + 2);
+	if (strcmp(what, "--exists") == 0)
+		return probe_exists(argv[2]);
 	if (argc < 2 || argc > 3 ||
 	    (argc == 3 && strcmp(what, "--disk") != 0 && strcmp(what, "--room") != 0)) {
-		fprintf(stderr, "usage: storage-probe [--disk|--room] PATH   (hypervisord calls "
-				"it)\n");
+		fprintf(stderr,
+			"usage: storage-probe [--disk|--room|--exists] PATH   (hypervisord calls "
+			"it)\n");
 		return 2;
 	}
 	if (posix_memalign(&block, BLOCK, BLOCK) != 0)

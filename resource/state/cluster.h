@@ -108,6 +108,7 @@ struct host_setup {
 	char *host_uuid;		  /* of its libvirt */
 	char *unknown_names;		  /* of other nodes, with a space between them */
 	char *listener;			  /* why its libvirtd takes no connections by TLS */
+	char *cpu_models, *cpu_features;  /* (cluster_cpu.h) */
 };
 /* The texts of a host_setup, each with its greatest length. */
 #define HOST_SETUP_TEXTS(X)                                                                        \
@@ -120,6 +121,8 @@ struct host_setup {
 	X(memory_address, HV_NAME_MAX)                                                             \
 	X(host_uuid, HV_NAME_MAX)                                                                  \
 	X(unknown_names, HV_TEXT_MAX)                                                              \
+	X(cpu_models, HV_OPTION_MAX)                                                               \
+	X(cpu_features, HV_TEXT_MAX)                                                               \
 	X(listener, HV_TEXT_MAX)
 
 /* What a VM's memory is made of. Stored as numbers. */

@@ -33,12 +33,28 @@ void setup_forget(struct node *n)
 	n->setup = (struct host_setup){0};
 }
 
+Hv__HostSetup setup_with_known_cpu(const Hv__HostSetup *s, const struct host_setup *known)
+{
+	Hv__HostSetup merged = *s;
+
+	if (!*s->cpu_features && known->cpu_features) {
+		merged.cpu_models = known->cpu_models;
+		merged.cpu_features = known->cpu_features;
+	}
+	return merged;
+}
+
 void setup_set(struct node *n, const Hv__HostSetup *s)
 {
+	struct host_setup copy;
+	Hv__HostSetup merged;
+
 	if (!s)
 		return;
-	setup_forget(n);
-#define X(name, max) n->setup.name = hv_xstrdup(s->name);
+	merged = setup_with_known_cpu(s, &n->setup);
+#define X(name, max) copy.name = hv_xstrdup(merged.name);
 	HOST_SETUP_TEXTS(X)
 #undef X
+	setup_forget(n);
+	n->setup = copy;
 }

@@ -14,6 +14,8 @@
 bool setup_valid(const Hv__HostSetup *s); /* NULL is */
 /* NULL: as before. */
 void setup_set(struct node *n, const Hv__HostSetup *s);
+/* A host whose libvirt has not answered yet keeps the CPU that it reported last. Borrows the texts. */
+Hv__HostSetup setup_with_known_cpu(const Hv__HostSetup *s, const struct host_setup *known);
 void setup_forget(struct node *n);
 
 #endif

@@ -110,6 +110,8 @@ static const struct field host_setup_fields[] = {
 	NAME(303, host_uuid),
 	NAME(304, unknown_names),
 	SIZED(305, listener, TEXT, .flags = FIELD_FILLED | FIELD_SENTENCE),
+	SIZED(600, cpu_models, TEXT, .flags = FIELD_FILLED | FIELD_SENTENCE),
+	SIZED(601, cpu_features, TEXT, .flags = FIELD_FILLED | FIELD_SENTENCE),
 };
 TABLE(host_setup, "what a host said of its configuration is damaged");
 #undef OF

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* host_cpu.h - the CPUs that this host can give its guests. Calls libvirt: not for the main loop. */
+#ifndef HV_HYPERVISOR_COMPAT_HOST_CPU_H
+#define HV_HYPERVISOR_COMPAT_HOST_CPU_H
+
+#include "hypervisor/conn.h"
+
+/* As in HostSetup (proto/log.proto). */
+struct host_cpu {
+	char models[HV_OPTION_MAX], features[HV_TEXT_MAX];
+};
+
+bool host_has_kvm(void);
+/* False: libvirt did not tell, and `ret` is unchanged. */
+bool host_cpu_read(virConnectPtr v, struct host_cpu *ret);
+/* The host's own CPU with all features that migrate, as a <cpu> element, or NULL. The caller frees. */
+char *host_cpu_xml(virConnectPtr v, const char *domain_type);
+
+#endif
