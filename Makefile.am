@@ -63,6 +63,7 @@ PROTO_LDADD = libproto.a $(PROTOBUF_C_LIBS) $(NETTLE_LIBS)
 noinst_LIBRARIES += libchild.a
 libchild_a_SOURCES = \
 	proto/child.c proto/child.h \
+	proto/relay_spawn.c proto/relay_spawn.h \
 	proto/frame_io.c proto/frame_io.h \
 	proto/thread.h
 
@@ -167,6 +168,7 @@ libstate_a_SOURCES = \
 	resource/state/storage_list.c resource/state/storage_list.h \
 	resource/state/vm_task.h \
 	resource/state/vm_task_fields.c \
+	resource/state/vm_move.h \
 	resource/state/value.c resource/state/value.h
 libplacement_a_SOURCES = \
 	resource/placement/followers.c resource/placement/followers.h \
@@ -219,14 +221,18 @@ libcontroller_a_SOURCES = \
 	resource/controller/node_report.c \
 	resource/controller/node_shutdown.c resource/controller/node_shutdown.h \
 	resource/controller/node_state.c resource/controller/node_state.h \
+	resource/controller/obstacle.c resource/controller/obstacle.h \
 	resource/controller/outage.c resource/controller/outage.h \
 	resource/controller/overlay.c resource/controller/overlay.h \
 	resource/controller/placement_settle.c \
 	resource/controller/preempt.c resource/controller/preempt.h \
 	resource/controller/quorum_device.c resource/controller/quorum_device.h \
 	resource/controller/request.c \
+	resource/controller/save_result.c \
+	resource/controller/saved.c resource/controller/saved.h \
 	resource/controller/storage_loss.c resource/controller/storage_loss.h \
 	resource/controller/task/admin_task.c \
+	resource/controller/task/discard.c \
 	resource/controller/task/change.c \
 	resource/controller/task/task.c resource/controller/task/task.h \
 	resource/controller/task/task_data.c \
@@ -358,6 +364,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/apparmor.c hypervisor/apparmor.h \
 	hypervisor/compat/can_run.c hypervisor/compat/can_run.h \
 	hypervisor/compat/host_cpu.c hypervisor/compat/host_cpu.h \
+	hypervisor/compat/target.c hypervisor/compat/target.h \
 	hypervisor/compat/xpath.c hypervisor/compat/xpath.h \
 	hypervisor/conn.c hypervisor/conn.h \
 	hypervisor/devices.c hypervisor/devices.h \
@@ -392,6 +399,8 @@ libhypervisor_a_SOURCES = \
 	hypervisor/reach.c hypervisor/reach.h \
 	hypervisor/refresh.c hypervisor/refresh.h \
 	hypervisor/reset.c hypervisor/reset.h \
+	hypervisor/save.c hypervisor/save.h \
+	hypervisor/save_file.c \
 	hypervisor/setup.c hypervisor/setup.h \
 	hypervisor/sever.c hypervisor/sever.h \
 	hypervisor/storage.c hypervisor/storage.h \
@@ -461,6 +470,7 @@ libclusterd_a_SOURCES = \
 	clusterd/intake.c clusterd/intake.h \
 	clusterd/join_service.c clusterd/join_service.h \
 	clusterd/list_keeper.c clusterd/list_keeper.h \
+	clusterd/move_job.c clusterd/move_job.h \
 	clusterd/options.c clusterd/options.h \
 	clusterd/overlay_facts.c clusterd/overlay_facts.h \
 	clusterd/proposer.c clusterd/proposer.h \
@@ -503,6 +513,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_fence.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \
 	clusterd/requests/view_list.c \
+	clusterd/requests/view_move.c \
 	clusterd/requests/view_protection.c \
 	clusterd/requests/view_quorum.c \
 	clusterd/requests/view_report.c \
@@ -604,6 +615,7 @@ libcli_a_SOURCES = \
 	cli/cmd_token.c \
 	cli/cmd_upgrade.c \
 	cli/cmd_vm.c \
+	cli/vm/move_plan.c cli/vm/move_plan.h \
 	cli/cmd_vm_set.c \
 	cli/cmd_vm_show.c \
 	cli/command_rows.h \
@@ -685,6 +697,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_log_loss \
 	tests/unit/test_brain_quorum_device \
 	tests/unit/test_brain_migrate \
+	tests/unit/test_brain_moves \
 	tests/unit/test_brain_node_address \
 	tests/unit/test_brain_node_list \
 	tests/unit/test_brain_node_replace \
@@ -978,6 +991,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_policy.c \
 	tests/sim/vms_qemu.c \
 	tests/sim/vms_room.c \
+	tests/sim/vms_save.c \
 	tests/sim/vms_sought.c \
 	tests/sim/vms_stack.c \
 	tests/sim/vms_storage.c \

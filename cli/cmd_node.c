@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/vm/move_plan.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -46,6 +47,19 @@ static void show_node(struct cli *cli, const Hv__NodeShowResponse *r)
 		out_printf(o, BOLD, "\nWhat happened\n");
 		show_events(cli, r->events, r->n_events, 2);
 	}
+}
+
+enum hv_rc cmd_node_drain(struct cli *cli)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__NodeDrain drain = HV__NODE_DRAIN__INIT;
+
+	if (cli->options.dry_run)
+		return drain_dry_run(cli);
+	drain.node = (char *)cli->args[0];
+	command.body_case = HV__COMMAND__BODY_NODE_DRAIN;
+	command.node_drain = &drain;
+	return cli_change(cli, &command, "show", "drained");
 }
 
 enum hv_rc cli_ask_node(struct cli *cli, Hv__ControlResponse **ret)

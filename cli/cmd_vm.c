@@ -2,6 +2,8 @@
 /* Commands that change VMs; cmd_vm_show.c shows them. */
 #include "cli/cli.h"
 #include "cli/file.h"
+#include "cli/vm/move_plan.h"
+#include "cli/vm/task.h"
 
 #include <string.h>
 
@@ -107,6 +109,16 @@ enum hv_rc cmd_vm_stop(struct cli *cli)
 	return cli_change(cli, &command, "explain", "stopped");
 }
 
+enum hv_rc cmd_vm_discard(struct cli *cli)
+{
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	task.name = (char *)cli->args[0];
+	task.kind = (char *)"discard";
+	task.summary = (char *)"discard saved memory";
+	return cli_task(cli, &task, NULL, "cleared of its saved memory");
+}
+
 enum hv_rc cmd_vm_migrate(struct cli *cli)
 {
 	Hv__Command command = HV__COMMAND__INIT;
@@ -116,6 +128,9 @@ enum hv_rc cmd_vm_migrate(struct cli *cli)
 
 	if (rc != HV_OK)
 		return rc;
+	if (cli->options.dry_run)
+		return migrate_dry_run(cli, node);
+	migrate.save = cli->options.save;
 	migrate.name = (char *)cli->args[0];
 	migrate.node = (char *)(node ? node : "");
 	command.body_case = HV__COMMAND__BODY_VM_MIGRATE;

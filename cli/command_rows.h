@@ -42,10 +42,10 @@ COMMAND("node", "list", "", "the nodes",
 	NULL, 0, 0, SHOWS, cmd_node_list)
 COMMAND("node", "show", "NODE", "one node: its VMs, its fence devices, and its latest events",
 	NULL, 1, 1, SHOWS, cmd_node_show)
-NODE_ASK("drain", "move every VM off a node by live migration, and keep the node empty",
+COMMAND("node", "drain", "NODE", "move every VM off a node by live migration, and keep the node empty",
 	"The node stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
 	"done. With --wait the command shows the progress and what holds the drain.",
-	ACTS, NODE_DRAIN, "drained")
+	1, 1, ACTS | OPTION(DRY_RUN), cmd_node_drain)
 NODE_ASK("resume", "let a drained node hold VMs again",
 	"VMs that the drain has moved go back, live, unless they were moved by hand meanwhile or the\n"
 	"setting maintenance_return is off. This command also takes back an announced shutdown.",
@@ -102,7 +102,14 @@ COMMAND("vm", "stop", "VM", "shut a VM down, and keep it stopped",
 	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.",
 	1, 1, OPTION(JSON) | OPTION(WAIT) | OPTION(FORCE) | OPTION(GRACE), cmd_vm_stop)
 COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another node; the guest does not notice",
-	NULL, 1, 2, ACTS | OPTION(TO), cmd_vm_migrate)
+	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
+	"would stop the move, for each node.",
+	1, 2, ACTS | OPTION(TO) | OPTION(SAVE) | OPTION(DRY_RUN), cmd_vm_migrate)
+VM_ASK("save", "write a VM's memory to a file, and stop it",
+	"'hvcluster vm start' lets the guest go on where it was, on any node. The file is beside the VM's first\n"
+	"disk. Until then the VM's hardware and disks cannot be changed.", VM_SAVE, "saved")
+COMMAND("vm", "discard", "VM", "delete a saved VM's memory: it boots as after a power cut",
+	NULL, 1, 1, ACTS, cmd_vm_discard)
 VM_ASK("pause", "pause a VM: its processors stop", NULL, VM_PAUSE, "paused")
 VM_ASK("resume", "let a paused VM run again", NULL, VM_RESUME, "resumed")
 COMMAND("vm", "console", "VM", "connect to a VM's serial console; Ctrl-] leaves",

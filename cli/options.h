@@ -25,6 +25,7 @@ enum option_id {
 	OPT_STOP_TIMEOUT,
 	OPT_ON,
 	OPT_TO,
+	OPT_SAVE,
 	OPT_FORCE,
 	OPT_START_FORCE, /* vm start --force */
 	OPT_STOP_FIRST,
@@ -102,7 +103,7 @@ struct options {
 	const char *fence_devices;
 	uint32_t delay_s, delay_random_s;
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
-	bool overwrite, stale, dry_run, start, same_fencing;
+	bool overwrite, stale, dry_run, save, start, same_fencing;
 	const char *from_cluster;
 	const char *html;
 	bool read_only, sync;

@@ -2,6 +2,7 @@
 #include "clusterd/executor.h"
 
 #include "clusterd/fence_job.h"
+#include "clusterd/move_job.h"
 #include "clusterd/overlay_facts.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/vm_job.h"
@@ -184,16 +185,6 @@ static bool leaves_storage(const struct executor *e, const struct cluster *c, co
 	return self && storage_fault_of(vm, self);
 }
 
-/* The address that the target has reported (hypervisor/addresses.h), else its name. */
-static char *migration_uri(const struct node *target, bool tls)
-{
-	const char *address = tls ? target->setup.tls_address : target->setup.tcp_address;
-	const char *host = address && *address ? address : target->name;
-
-	return hv_xasprintf(strchr(host, ':') ? "qemu+%s://[%s]/system" : "qemu+%s://%s/system",
-			    tls ? "tls" : "tcp", host);
-}
-
 static void send_vm_job(struct executor *e, struct job *j, const struct cluster *c,
 			const struct operation *op)
 {
@@ -215,7 +206,8 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 		job.name = vm->name;
 		job.paused_ok = op->flags & OP_F_PAUSED;
 	}
-	if (vm && (op->kind == OP_VM_START || task) && !e->ops.xml(vm, &xml, &job.xml.len, &why)) {
+	if (vm && (move_job_fill(c, vm, op, &job) || task) &&
+	    !e->ops.xml(vm, &xml, &job.xml.len, &why)) {
 		job_done(j, HV_BAD_XML, why, HV__OBSERVED__OBSERVED_UNKNOWN);
 		return;
 	}

@@ -30,6 +30,8 @@ static bool seen(struct domain_event *ev, Hv__Observed observed, Hv__Cause cause
 
 static bool started(int detail, struct domain_event *ev)
 {
+	if (detail == VIR_DOMAIN_EVENT_STARTED_RESTORED)
+		return false; /* running or paused: the event that follows tells */
 	if (detail != VIR_DOMAIN_EVENT_STARTED_MIGRATED)
 		return RUNNING(ev, "started");
 	ev->arrived = true;

@@ -117,6 +117,8 @@ static void job_freep(struct job **j)
 	free((*j)->xml);
 	free((*j)->target_uri);
 	hv__hv_task__free_unpacked((*j)->task, NULL);
+	free((*j)->memory_file);
+	free((*j)->leftover);
 	free_texts((*j)->overlays);
 	free_texts((*j)->places);
 	job_forget_found(*j);
@@ -462,6 +464,11 @@ static struct job_private *append(struct job_table *t, const Hv__HvJob *r)
 	j->xml_len = r->xml.len;
 	j->task = r->task ? copy_task(r->task) : NULL;
 	j->target_uri = hv_xstrdup(r->target_uri);
+	j->check_target = r->check_target;
+	j->restarts = r->restarts;
+	j->memory_file = hv_xstrdup(r->memory_file);
+	j->leftover = hv_xstrdup(r->leftover);
+	j->set_clock = r->set_clock;
 	j->find_overlays = r->find_overlays;
 	j->starts_at_a_time = r->starts_at_a_time;
 	j->overlays = copy_texts(r->overlays, r->n_overlays);

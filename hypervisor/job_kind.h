@@ -57,6 +57,10 @@ enum job_trait {
 	  JOB_LOOKS, JOB_SEES(ABSENT) | JOB_SEES(RUNNING) | JOB_SEES(PAUSED) | JOB_SEES(INCOMING)) \
 	X(STEP, 500, "step", step_run, step_release, 120000, \
 	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_OF_TASK, 0) \
+	X(SAVE, 600, "save", save_step, save_release, 600000, \
+	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_LONG | JOB_GOES_ON, JOB_SEES(ABSENT)) \
+	X(RECHECK, 601, "recheck", target_recheck, job_keeps_nothing, 60000, \
+	  JOB_LOOKS, JOB_SEES(RUNNING) | JOB_SEES(PAUSED)) \
 	X(RESET, 100, "reset", reset_step, reset_release, 60000, \
 	  JOB_BOOTS_GUEST, JOB_SEES(RUNNING)) \
 	X(REBOOT, 101, "reboot", reboot_step, reset_release, 180000, \

@@ -2,11 +2,14 @@
 #include "hypervisor/lifecycle.h"
 
 #include "hypervisor/compat/host_cpu.h"
+#include "hypervisor/compat/target.h"
 #include "hypervisor/devices.h"
 #include "hypervisor/domain_log.h"
 #include "hypervisor/domain_xml.h"
+#include "hypervisor/guest/agent.h"
 #include "hypervisor/overlays.h"
 #include "hypervisor/qemu_proc.h"
+#include "hypervisor/save.h"
 #include "hypervisor/start_register.h"
 #include "proto/clock.h"
 
@@ -175,11 +178,12 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	if (start_xml(j, &xml, &note) != HV_OK)
 		return JOB_DONE;
 	start_register_begin(j->uuid);
-	doing(j, "virDomainCreateXML");
+	doing(j, *j->memory_file ? "virDomainRestoreFlags" : "virDomainCreateXML");
 	j->began_us = mono_us();
-	d = virDomainCreateXML(v, xml, 0);
+	d = *j->memory_file ? save_restore(j, v, xml, &text) : virDomainCreateXML(v, xml, 0);
 	j->ended_us = mono_us();
-	text = d ? NULL : hv_xstrdup(conn_error());
+	if (!d && !text)
+		text = hv_xstrdup(conn_error());
 	lost = !d && virConnectIsAlive(v) != 1;
 	start_register_end(j->uuid, lost);
 	if (lost)
@@ -200,6 +204,8 @@ static enum job_step start_absent(struct job *j, virConnectPtr v, const struct s
 		return lifecycle_cancelled(j);
 	if (job_expired(j))
 		return job_finish(j, HV_TIMEOUT, "the VM could not be started in time");
+	if (*j->leftover)
+		save_delete(j->xml, j->xml_len, j->leftover);
 	if (!overlays_settle(j))
 		return JOB_DONE;
 	undefine_if_defined(v, j, s);
@@ -238,6 +244,8 @@ static enum job_step start_step(struct job *j, virConnectPtr v, struct sight *s)
 	case HV__OBSERVED__OBSERVED_RUNNING:
 		return runs_already(j, v, s);
 	case HV__OBSERVED__OBSERVED_PAUSED:
+		if (*j->memory_file)
+			return job_finish(j, HV_OK, "the VM was restored already");
 		return job_finish(j, HV_REFUSED,
 				  "the VM is paused, and a start does not resume it");
 	case HV__OBSERVED__OBSERVED_INCOMING:
@@ -383,6 +391,8 @@ static enum job_step stop_step(struct job *j, virConnectPtr v, struct sight *s)
 	}
 	if (atomic_load(&j->cancel))
 		return lifecycle_cancelled(j);
+	if (s->observed == HV__OBSERVED__OBSERVED_RUNNING && !target_accepts(j, v))
+		return JOB_DONE;
 	if (s->observed == HV__OBSERVED__OBSERVED_RUNNING && mono_us() < grace_end_us(j))
 		return ask_in_time(j, v);
 	if (s->observed == HV__OBSERVED__OBSERVED_UNKNOWN && mono_us() < grace_end_us(j))
@@ -453,8 +463,18 @@ static enum job_step switch_vcpus(struct job *j, virConnectPtr v, const struct s
 
 static enum job_step resume_step(struct job *j, virConnectPtr v, struct sight *s)
 {
-	return switch_vcpus(j, v, s, HV__OBSERVED__OBSERVED_PAUSED, virDomainResume,
-			    "virDomainResume");
+	enum job_step step = switch_vcpus(j, v, s, HV__OBSERVED__OBSERVED_PAUSED, virDomainResume,
+					  "virDomainResume");
+	_cleanup_domain_ virDomainPtr d = NULL;
+
+	if (step != JOB_DONE || j->rc != HV_OK)
+		return step;
+	d = j->set_clock ? lookup(v, j) : NULL;
+	if (d && !agent_set_time(d))
+		job_finish(j, HV_OK, "the guest's agent did not set the clock");
+	if (*j->leftover)
+		save_delete(j->xml, j->xml_len, j->leftover);
+	return JOB_DONE;
 }
 
 enum job_step lifecycle_resume(struct job *j, struct conn *c)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migrate.h"
 
+#include "hypervisor/compat/target.h"
 #include "hypervisor/domain_log.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/lifecycle.h"
@@ -440,6 +441,8 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	fault = tls_fault(j);
 	if (fault)
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);
+	if (!target_accepts(j, virDomainGetConnect(d)))
+		return JOB_DONE;
 	m->call = call_start(j, c, s->defined, m->first_us > 0);
 	if (!m->call)
 		return job_finish(j, HV_LIMIT, "no thread could be made for the migration");

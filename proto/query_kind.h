@@ -15,6 +15,7 @@
 #define HV_PROTO_QUERY_KIND_H
 
 #include "proto/base.h"
+#include "proto/compat.pb-c.h"
 #include "proto/guest.pb-c.h"
 #include "proto/query.pb-c.h"
 
@@ -36,6 +37,8 @@ enum query_flag {
 /* clang-format off */
 /*        number, NAME, name, request, reply, role, seconds, flags */
 #define QUERY_KINDS(X) \
+	X(600, CAN_RUN, can_run, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, 0) \
+	X(601, MOVE_CHECK, move_check, MoveCheckQuery, move_check_query, MoveCheckAnswer, move_check_answer, OPERATOR, 30, QUERY_GUEST | QUERY_XML) \
 	X(560, GUEST_INFO, guest_info, NoArguments, no_arguments, GuestInfo, guest_info, VIEWER, 30, QUERY_GUEST) \
 	X(561, GUEST_TIME, guest_time, NoArguments, no_arguments, GuestTime, guest_time, VIEWER, 20, QUERY_GUEST) \
 	X(562, GUEST_TIME_SYNC, guest_time_sync, NoArguments, no_arguments, GuestTime, guest_time, OPERATOR, 30, QUERY_GUEST | QUERY_AUDITED) \

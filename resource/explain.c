@@ -34,8 +34,8 @@ static void add_state(struct lines *l, const struct cluster *c, const struct vm 
 		add(l, hv_xasprintf("%s is %s from %s to %s: %s", vm->name,
 				    vm_state_name(vm->state), node, node_name(c, vm->target), why));
 	else
-		add(l, hv_xasprintf("%s is %s%s%s%s%s", vm->name, vm_state_name(vm->state), at,
-				    node, *why ? ": " : "", why));
+		add(l, hv_xasprintf("%s is %s%s%s%s%s", vm->name, vm_state_shown(vm), at, node,
+				    *why ? ": " : "", why));
 }
 
 /* Time is at work for it. */
@@ -67,6 +67,10 @@ static void add_wait(struct lines *l, const struct cluster *c, const struct vm *
 		add(l,
 		    hv_xasprintf("the next try is in %llu ms",
 				 (unsigned long long)((vm->retry_us - c->now_us) / HV_US_PER_MS)));
+	if (vm_is_saved(vm))
+		add(l, hv_xasprintf("its next start restores the memory in %s; to boot it instead, "
+				    "stop it and run 'hvcluster vm discard %s'",
+				    vm->saved.file, vm->name));
 	if (vm->stale_ops)
 		add(l,
 		    hv_xasprintf("%u old copies must be destroyed before the VM can start or move",

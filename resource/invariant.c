@@ -112,6 +112,7 @@ static const char *check_vm(const struct cluster *c, const struct vm *vm)
 	MUST(vm->state != VM_FAILED || vm->retry_us || vm->given_up,
 	     "a failed VM is not tried again");
 	MUST(!vm->given_up || vm->state == VM_FAILED, "a VM is given up and has not failed");
+	MUST(!vm_is_saved(vm) || !vm_is_up(vm), "a VM may run and still has saved memory");
 	MUST(!vm->relocating || vm->state == VM_STOPPING,
 	     "a VM is moved by stop and start and does not stop");
 	MUST(vm->state == VM_RUNNING || vm->state == VM_STOPPED || vm->reason.code != REASON_NONE,

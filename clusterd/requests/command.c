@@ -350,6 +350,13 @@ static enum hv_rc prepare_node_fence(const struct cluster *c, const Hv__NodeFenc
 	return HV_OK;
 }
 
+static enum hv_rc prepare_vm_migrate(const struct cluster *c, const Hv__VmMigrate *move,
+				     struct command_plan *plan)
+{
+	return move->save && !gate_open(c, GATE_VM_SAVE) ? refuse_closed(c, GATE_VM_SAVE, plan)
+							 : HV_OK;
+}
+
 static enum hv_rc prepare_quorum_device(const struct cluster *c, Hv__QuorumDevice *device,
 					struct command_plan *plan)
 {

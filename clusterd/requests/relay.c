@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/relay.h"
 
-#include "proto/child.h"
-#include "proto/message.h"
+#include "proto/relay_spawn.h"
 
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -33,44 +30,20 @@ void relay_set_program(const char *hypervisord)
 		 slash ? (int)(slash + 1 - hypervisord) : 0, hypervisord);
 }
 
-/* Returns 0 or errno. The plan goes into a memory file, because a pipe could fill up. */
-static int spawn(const Hv__QueryPlan *plan, int client_fd, pid_t *ret_pid)
-{
-	const char *const argv[] = {program, NULL};
-	int error = ENOMEM, in = memfd_create("query", MFD_CLOEXEC);
-	ProtobufCBinaryData packed;
-
-	if (in < 0)
-		return errno;
-	packed = message_pack(&plan->base);
-	if (write(in, packed.data, packed.len) == (ssize_t)packed.len)
-		error =
-		    child_start(argv, &(struct child_files){.in = in, .fd3 = client_fd}, ret_pid);
-	free(packed.data);
-	close(in);
-	return error;
-}
-
 struct relay *relay_start(qb_loop_t *loop, const Hv__QueryPlan *plan, int *ret_fd)
 {
 	struct relay *r = NULL;
-	int ends[2], error;
 
 	for (size_t i = 0; !r && i < RELAY_MAX; i++)
 		if (!relays[i].pid)
 			r = &relays[i];
 	errno = EAGAIN;
-	if (!r || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+	if (!r)
 		return NULL;
 	*r = (struct relay){.loop = loop};
-	error = spawn(plan, ends[1], &r->pid);
-	close(ends[1]);
-	if (error) {
-		close(ends[0]);
-		errno = error;
+	errno = relay_spawn(program, plan, &r->pid, ret_fd);
+	if (errno)
 		return NULL;
-	}
-	*ret_fd = ends[0];
 	return r;
 }
 

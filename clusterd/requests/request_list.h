@@ -38,6 +38,7 @@ enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it
 	ANSWER(UPGRADE,         upgrade,         UpgradeRequest,   ANY_NODE,    VIEWER) \
 	ANSWER(RING,            ring,            RingRequest,      ANY_NODE,    VIEWER) \
 	ANSWER(CPU,             cpu,             CpuRequest,       ANY_NODE,    VIEWER) \
+	ANSWER(MOVE_PLAN,       move_plan,       MovePlanRequest,  ACTIVE_NODE, VIEWER) \
 	HANDLE(OP,              do_op,                             ANY_NODE,    VIEWER) \
 	HANDLE(EVENTS,          do_events,                         ANY_NODE,    VIEWER) \
 	HANDLE(SNAPSHOT,        do_snapshot,                       ANY_NODE,    ADMIN) \
@@ -50,7 +51,7 @@ enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it
  * or program, changes no configuration, and cannot make a VM run twice.
  */
 #define OPERATOR_COMMANDS(X) \
-	X(VM_START) X(VM_STOP) X(VM_MIGRATE) X(VM_PAUSE) X(VM_RESUME) X(VM_RESET) X(VM_REBOOT) X(VM_LOCK) \
+	X(VM_START) X(VM_STOP) X(VM_MIGRATE) X(VM_SAVE) X(VM_PAUSE) X(VM_RESUME) X(VM_RESET) X(VM_REBOOT) X(VM_LOCK) \
 	X(NODE_DRAIN) X(NODE_RESUME) X(NODE_RELEASE) X(FENCE_TEST) X(OP_CANCEL)
 /* clang-format on */
 

@@ -152,7 +152,7 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	hv__vm_info__init(i);
 	i->name = view_str(vm->name);
 	i->uuid = view_str(vm->uuid);
-	i->state = view_str(vm_state_name(vm->state));
+	i->state = view_str(vm_state_shown(vm));
 	i->intent = view_str(vm_intent_name(vm->intent));
 	i->node = view_str(view_node_name(v, vm->node));
 	i->target = view_str(view_node_name(v, vm->target));

@@ -177,8 +177,8 @@ static void check_needs(struct check *c)
 /* The CPU that the guest insists on, or NULL. With check='none' a start takes what the host has. */
 static char *wanted_cpu(const struct check *c)
 {
-	if (*c->query->cpu)
-		return hv_xstrdup(c->query->cpu);
+	if (c->query->running)
+		return *c->query->cpu ? hv_xstrdup(c->query->cpu) : NULL;
 	return xpath_xml(
 	    c->doc, "/domain/cpu[model and not(@check='none') and (@mode='custom' or not(@mode))]");
 }

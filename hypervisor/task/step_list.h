@@ -5,6 +5,7 @@
 
 /* clang-format off */
 #define STEP_LIST(X) \
+	X("discard-memory", discard_step) \
 	/* end of the list */
 /* clang-format on */
 

@@ -150,6 +150,8 @@ struct answer admin_vm_remove(struct cluster *c, const char *actor, const Hv__Vm
 		return answer_no_vm(cmd->name);
 	if (vm->lock || vm_in_task(vm))
 		return answer_held(vm);
+	if (vm_is_saved(vm))
+		return answer_saved(vm->name);
 	if (vm->state != VM_STOPPED && !cmd->stop_first && vm->managed) {
 		snprintf(hint, sizeof(hint),
 			 "hvcluster vm stop %s --wait, or hvcluster vm remove %s --stop", vm->name,
@@ -265,8 +267,7 @@ struct answer admin_vm_stop(struct cluster *c, const char *actor, const Hv__VmSt
 	return ask(c, vm, REQ_STOP, cmd->force ? OP_F_FORCE : 0, cmd->timeout_s, 0);
 }
 
-/* May it be migrated at all, now? */
-static struct answer check_migrate(struct cluster *c, const struct vm *vm)
+struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm)
 {
 	char hint[128];
 
@@ -291,11 +292,11 @@ static struct answer check_migrate(struct cluster *c, const struct vm *vm)
 	if (vm->state == VM_PAUSED && !vm->live_migration)
 		return answer_no(HV_REFUSED, hint,
 				 "VM '%s' is paused, and live migration is off for it", vm->name);
-	if (!node_reachable(node_get(c, vm->node)))
+	if (!node_reachable(cluster_node(c, vm->node)))
 		return answer_no(HV_HYPERVISOR_DOWN, "hvcluster node list",
 				 "%s, where it runs, cannot migrate it now: %s",
 				 node_name(c, vm->node),
-				 node_state_name(node_get(c, vm->node)->state));
+				 node_state_name(cluster_node(c, vm->node)->state));
 	return answer_ok(0);
 }
 
@@ -346,6 +347,7 @@ struct answer admin_vm_migrate(struct cluster *c, const char *actor, const Hv__V
 {
 	struct vm *vm = vm_find_name(c, cmd->name);
 	const struct node *n = *cmd->node ? node_find_name(c, cmd->node) : NULL;
+	uint32_t how = cmd->save && gate_open(c, GATE_VM_SAVE) ? OP_F_SAVE : 0;
 	hv_node_id placed = 0;
 	struct answer a;
 	enum fit fit;
@@ -354,7 +356,7 @@ struct answer admin_vm_migrate(struct cluster *c, const char *actor, const Hv__V
 		return answer_no_vm(cmd->name);
 	if (*cmd->node && !n)
 		return answer_no_node(cmd->node);
-	a = check_migrate(c, vm);
+	a = admin_check_migrate(c, vm);
 	if (a.rc != HV_OK)
 		return a;
 	if (n)
@@ -373,7 +375,33 @@ struct answer admin_vm_migrate(struct cluster *c, const char *actor, const Hv__V
 		n = n ? n : node_get(c, placed);
 		migrate_group(c, vm, n->id);
 	}
-	return ask(c, vm, REQ_MIGRATE, n ? OP_F_NAMED : 0, 0, n ? n->id : 0);
+	return ask(c, vm, REQ_MIGRATE, (n ? OP_F_NAMED : 0) | how, 0, n ? n->id : 0);
+}
+
+struct answer admin_vm_save(struct cluster *c, const char *actor, const Hv__VmSave *cmd)
+{
+	struct vm *vm = NULL;
+	struct answer a = find_free(c, cmd->name, &vm);
+
+	if (a.rc != HV_OK || (vm->state == VM_STOPPED && vm_is_saved(vm)))
+		return a;
+	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED)
+		return answer_no(HV_REFUSED, "hvcluster vm list",
+				 "VM '%s' is %s: only a running or paused VM can be saved",
+				 vm->name, vm_state_name(vm->state));
+	if (vm->op || vm->request || vm->stale_ops || vm->intent == INTENT_STOPPED ||
+	    !node_reachable(node_get(c, vm->node)))
+		return answer_no(HV_BUSY, "hvcluster status",
+				 "VM '%s' is busy, or its host does not answer", vm->name);
+	a = ask(c, vm, REQ_SAVE, 0, 0, 0);
+	if (a.rc != HV_OK)
+		return a;
+	/* The intent changes when the file is complete: until then a failure brings the VM back. */
+	vm_move(c, vm, VM_STOPPING, asked(actor));
+	vm_set_relocating(c, vm, true);
+	vm->departure = DEPART_SAVE;
+	vm->prefer = 0;
+	return a;
 }
 
 static struct answer want_paused(struct cluster *c, struct vm *vm, const char *actor, bool paused)
@@ -493,7 +521,9 @@ struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct opera
 		vm->want_paused = false;
 		break;
 	case REQ_MIGRATE:
-		if (vm->op && op_get(c, vm->op)->kind == OP_VM_MIGRATE)
+	case REQ_SAVE:
+		if (vm->op && (op_get(c, vm->op)->kind == OP_VM_MIGRATE ||
+			       op_get(c, vm->op)->kind == OP_VM_SAVE))
 			op_cancel(c, op_get(c, vm->op));
 		break;
 	case REQ_RESET:

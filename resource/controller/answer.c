@@ -78,3 +78,13 @@ struct answer answer_disks_in_doubt(const struct vm *vm)
 			 "latest disks are not certain",
 			 vm->name);
 }
+
+struct answer answer_saved(const char *name)
+{
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("hvcluster vm start %s, or hvcluster vm discard %s", name, name);
+
+	return answer_no(HV_REFUSED, hint,
+			 "VM '%s' is saved: its memory fits only its present hardware and disks",
+			 name);
+}

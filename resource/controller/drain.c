@@ -3,6 +3,7 @@
 
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_state.h"
+#include "resource/controller/obstacle.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
@@ -55,7 +56,7 @@ enum drain_item drain_item(const struct cluster *c, const struct node *n, const 
 	case FIT_BUSY:
 		return ITEM_MOVING;
 	case FIT_AVOIDED:
-		if (vm->retry_us)
+		if (vm->retry_us && !obstacles_hold(vm))
 			return rests(c, vm, ret_why);
 		break;
 	case FIT_HERE:

@@ -4,6 +4,7 @@
 #include "resource/controller/drain.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_state.h"
+#include "resource/controller/obstacle.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/failover.h"
 #include "resource/state/journal.h"
@@ -190,7 +191,8 @@ static void stop_away(struct cluster *c, struct node *n, struct vm *vm)
 static enum drain_item shut_down(struct cluster *c, struct node *n, struct vm *vm, char **ret_why)
 {
 	free(steal_ptr(*ret_why));
-	if (vm->op || vm->intent == INTENT_STOPPED || vm->stale_ops || vm->retry_us)
+	if (vm->op || vm->intent == INTENT_STOPPED || vm->stale_ops ||
+	    (vm->retry_us && !obstacles_hold(vm)))
 		return ITEM_MOVING;
 	if (vm_in_task(vm) && n->hypervisor_ok)
 		return ITEM_MOVING;

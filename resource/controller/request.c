@@ -35,6 +35,7 @@ static uint64_t request_limit_us(const struct cluster *c, const struct vm *vm, e
 		s += stop_s;
 		break;
 	case REQ_MIGRATE:
+	case REQ_SAVE:
 		s += c->tuning.migrate_timeout_s + stop_s;
 		break;
 	case REQ_PAUSE:
@@ -172,6 +173,10 @@ void request_settle(struct cluster *c, struct vm *vm)
 	case REQ_RESUME:
 		settle_resume(c, vm);
 		break;
+	case REQ_SAVE:
+		if (vm->state != VM_STOPPING)
+			end_with_reason(c, vm, vm_is_saved(vm) ? HV_OK : HV_FAILED);
+		break;
 	case REQ_RESET: /* ended by its result, or when there is nothing to be reset any more */
 		if (!vm->guest.asked && (!vm->op || op_get(c, vm->op)->kind != OP_VM_RESET))
 			end_with_reason(c, vm, HV_FAILED);
@@ -207,6 +212,8 @@ static const char *goes_on(const struct vm *vm, enum vm_request r)
 		return "the cluster does not try to pause it again";
 	case REQ_RESUME:
 		return "it is resumed as soon as that is possible";
+	case REQ_SAVE:
+		return "it runs again afterwards";
 	case REQ_RESET:
 		return "the cluster does not try to reset it again";
 	case REQ_NONE:
@@ -246,6 +253,11 @@ static void begin_move(struct cluster *c, struct vm *vm, struct operation *req)
 {
 	bool live = vm->live_migration;
 
+	if (req->flags & OP_F_SAVE) {
+		if (vm_move_offline(c, vm, req->target, true, why_same(&vm->reason)))
+			req->flags |= OP_F_OFFLINE;
+		return;
+	}
 	if (vm_move_to(c, vm, req->target, req->id, why_same(&vm->reason)) && !live)
 		req->flags |= OP_F_OFFLINE;
 }
@@ -269,6 +281,10 @@ static void move_one(struct cluster *c, struct vm *vm, struct operation *req)
 		_cleanup_free_ char *text = why_sentence(vm_held_why(vm));
 
 		request_end(c, vm, HV_REFUSED, text);
+		return;
+	}
+	if ((req->flags & OP_F_SAVE) && (vm->state == VM_PAUSED || vm->intent == INTENT_STOPPED)) {
+		request_end(c, vm, HV_REFUSED, "only a running VM is moved by save and restore");
 		return;
 	}
 	if (cannot_move(vm)) {

@@ -29,6 +29,7 @@ struct attribute {
 PLAIN(failback, failback, bool)
 PLAIN(guest_shutdown, stays_off, bool)
 PLAIN(live_migration, live_migration, bool)
+PLAIN(offline_move, saved.for_moves, bool)
 PLAIN(stop_timeout_s, stop_timeout_s, uint32_t)
 
 /* Another limit is another chance for what was given up. */
@@ -128,6 +129,10 @@ static const struct attribute table[] = {
 	"how many other nodes a failed start is tried on before the VM is given up: 0 to 32, or "
 	"unlimited",
 	.max = HV_MAX_NODES, .unlimited = VM_RELOCATE_UNLIMITED),
+    ROW(offline_move,
+	"with live_migration=off the VM is moved by a shutdown and a start, or by save and "
+	"restore: restart, save",
+	.words = "restart, save", .level = 4),
     NUMBER(priority, -1000000, 1000000, "VMs of higher priority are recovered first"),
     NUMBER(reset_limit, 1, 10,
 	   "how many times the guest is reset within reset_window_s, before it is left as it is"),

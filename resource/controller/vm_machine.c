@@ -6,6 +6,7 @@
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/outage.h"
 #include "resource/controller/overlay.h"
+#include "resource/controller/saved.h"
 #include "resource/state/failover.h"
 #include "resource/state/guest_facts.h"
 #include "resource/state/journal.h"
@@ -23,8 +24,8 @@ static const uint32_t vm_next[STATE_COUNT_VM] = {
 		   TO(PAUSED) | TO(STOPPING),
     [VM_FAILED] = TO(PENDING) | TO(STOPPED) | TO(RUNNING) | TO(STOPPING),
     [VM_BLOCKED] = TO(PENDING) | TO(STOPPED) | TO(RUNNING) | TO(STOPPING),
-    [VM_STARTING] = TO(RUNNING) | TO(PENDING) | TO(STOPPED) | TO(CHECKING) | TO(STOPPING) |
-		    TO(RECOVERING) | TO(FROZEN),
+    [VM_STARTING] = TO(RUNNING) | TO(RESUMING) | TO(PENDING) | TO(STOPPED) | TO(CHECKING) |
+		    TO(STOPPING) | TO(RECOVERING) | TO(FROZEN),
     [VM_RUNNING] = TO(STOPPING) | TO(MIGRATING) | TO(PAUSED) | TO(RESUMING) | TO(CHECKING) |
 		   TO(RECOVERING) | TO(FROZEN) | TO(PENDING) | TO(STOPPED),
     [VM_PAUSED] = TO(RUNNING) | TO(RESUMING) | TO(MIGRATING) | TO(STOPPING) | TO(CHECKING) |
@@ -65,6 +66,8 @@ void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 		    why);
 	reason_copy(&vm->reason, why, c->now_us);
 	guest_moves(c, vm, to);
+	saved_state_changes(c, vm, to);
+	vm->departure = DEPART_STOP;
 	vm_set_state(c, vm, to);
 	vm_set_retry(c, vm, 0);
 	vm->since_us = c->now_us;

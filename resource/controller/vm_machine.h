@@ -50,6 +50,9 @@ bool vm_start_on(struct cluster *c, struct vm *vm, hv_node_id node, const char *
  * it, and may vm_prefer() it. False: it is held.
  */
 bool vm_relocate(struct cluster *c, struct vm *vm, struct why why);
+/* The same, but only if `target` can run it; with `save` by save and restore. False: not begun. */
+bool vm_move_offline(struct cluster *c, struct vm *vm, hv_node_id target, bool save,
+		     struct why why);
 /* Live, RUNNING or PAUSED. False: it is held, or there are too many operations now. */
 bool vm_migrate_to(struct cluster *c, struct vm *vm, hv_node_id target, hv_op_id parent,
 		   struct why why);

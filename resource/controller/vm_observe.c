@@ -2,6 +2,7 @@
 /* What nodes say without being asked: a VM changed, or all that a node runs. */
 #include "resource/controller/arm.h"
 #include "resource/controller/overlay.h"
+#include "resource/controller/saved.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
 #include "resource/state/level.h"
@@ -163,6 +164,10 @@ void vm_copy_seen(struct cluster *c, struct vm *vm, hv_node_id node, Hv__Observe
 	/* What a rejoining node brings along is old: no need to ask the owner. */
 	bool ask = node_reachable(node_get(c, node)) && node_reachable(node_get(c, vm->node));
 
+	if (runs && vm_is_saved(vm)) { /* the copy has changed the disks */
+		saved_drop(c, vm);
+		vm->arriving = false;
+	}
 	if (whereabouts_seen(c, vm, node, observed))
 		return;
 	if (observed == HV__OBSERVED__OBSERVED_ABSENT && vm->seen_on == node) {

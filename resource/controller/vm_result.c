@@ -2,7 +2,9 @@
 /* What an executor answered. `observed` is believed first, the result code second. */
 #include "resource/controller/guest_health.h"
 #include "resource/controller/node_machine.h"
+#include "resource/controller/obstacle.h"
 #include "resource/controller/overlay.h"
+#include "resource/controller/saved.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/failover.h"
 #include "resource/state/operation.h"
@@ -22,6 +24,12 @@ static struct why unknown(struct cluster *c, const struct vm *vm)
 	return WHY(UNKNOWN, .subject = node_name(c, vm->node));
 }
 
+static bool is_restored(const struct vm *vm, const struct operation *op, const Hv__OpResult *res)
+{
+	return op->kind == OP_VM_START && vm_is_saved(vm) && res->rc == HV_OK &&
+	       res->observed == HV__OBSERVED__OBSERVED_PAUSED;
+}
+
 static void count_attempt(struct vm *vm)
 {
 	if (vm->attempts < UINT32_MAX)
@@ -32,6 +40,12 @@ static void start_result(struct cluster *c, struct vm *vm, const struct operatio
 			 const Hv__OpResult *res)
 {
 	failover_vm_tried(c, vm, res);
+	if (is_restored(vm, op, res)) {
+		bool resumes = vm->intent == INTENT_STARTED && !op->cancel;
+
+		vm_move(c, vm, resumes ? VM_RESUMING : VM_STOPPING, why_same(&vm->reason));
+		return;
+	}
 	switch (res->observed) {
 	case HV__OBSERVED__OBSERVED_RUNNING:
 		vm_running(c, vm, why_same(&vm->reason));
@@ -302,7 +316,11 @@ static void own_result(struct cluster *c, struct vm *vm, struct operation *op,
 {
 	enum hv_rc rc = result_good(op->kind, res) ? HV_OK : res->rc ? res->rc : HV_FAILED;
 
-	op_end(c, op, rc, res->text);
+	op_end(c, op, is_restored(vm, op, res) ? HV_OK : rc, res->text);
+	if (op->rc == HV_OK && (op->kind == OP_VM_START || op->kind == OP_VM_RESUME))
+		saved_cleaned_up(c, vm);
+	if (obstacle_result(c, vm, op, res))
+		return;
 	if (!was_to_go_on(op, res) || !vm_guest_left(c, vm, res->observed, res->cause))
 		on_results[op->kind](c, vm, op, res);
 }

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What is done with a VM next: operations are begun, and called off where they serve nothing. */
 #include "resource/controller/arm.h"
+#include "resource/controller/saved.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
 #include "resource/placement/rule.h"
 #include "resource/state/failover.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 bool vm_start_on(struct cluster *c, struct vm *vm, hv_node_id node, const char *text)
 {
 	struct why why = WHY(PLACED, .subject = node_name(c, node), .text = text);
+	struct op_spec spec = {.kind = OP_VM_START, .vm = vm, .node = node, .parent = vm->request};
 
 	hv_assert(vm->state == VM_PENDING && vm->node == 0 && vm->op == 0);
 	hv_assert(vm->stale_ops == 0);
@@ -25,11 +28,28 @@ bool vm_start_on(struct cluster *c, struct vm *vm, hv_node_id node, const char *
 	vm->epoch++;
 	vm->prefer = 0;
 	vm_move(c, vm, VM_STARTING, why);
-	op_begin(
-	    c,
-	    &(struct op_spec){.kind = OP_VM_START, .vm = vm, .node = node, .parent = vm->request},
-	    vm);
+	if (vm_is_saved(vm)) {
+		spec.timeout_s = c->tuning.migrate_timeout_s;
+		vm->arriving = true;
+	}
+	op_begin(c, &spec, vm);
 	failover_vm_placed(c, vm);
+	return true;
+}
+
+/* True: the target had an obstacle, and is asked again before the VM moves (obstacle.h). */
+static bool recheck(struct cluster *c, struct vm *vm, hv_node_id target, bool restarts)
+{
+	struct op_spec spec = {.kind = OP_VM_RECHECK,
+			       .vm = vm,
+			       .node = vm->node,
+			       .target = target,
+			       .flags = restarts ? OP_F_OFFLINE : 0};
+
+	if (!vm_obstacle(vm, target))
+		return false;
+	if (op_begin(c, &spec, vm) && vm_refused(vm, target))
+		vm->n_refused = 0;
 	return true;
 }
 
@@ -42,6 +62,8 @@ bool vm_migrate_to(struct cluster *c, struct vm *vm, hv_node_id target, hv_op_id
 	hv_assert((vm->state == VM_RUNNING || vm->state == VM_PAUSED) && vm->op == 0);
 	hv_assert(target != vm->node && vm->stale_ops == 0);
 	if (vm_held(vm) || !op_room(c))
+		return false;
+	if (recheck(c, vm, target, false))
 		return false;
 	if (vm_refused(vm, target))
 		vm->n_refused = 0; /* the next round */
@@ -63,15 +85,30 @@ bool vm_relocate(struct cluster *c, struct vm *vm, struct why why)
 	return true;
 }
 
+bool vm_move_offline(struct cluster *c, struct vm *vm, hv_node_id target, bool save, struct why why)
+{
+	if (!vm_held(vm) && recheck(c, vm, target, !save))
+		return false;
+	if (!vm_relocate(c, vm, why))
+		return false; /* and nothing is changed */
+	vm_prefer(c, vm, target);
+	if (gate_open(c, GATE_OBSTACLES))
+		vm->departure = save ? DEPART_SAVE : DEPART_CHECKED;
+	return true;
+}
+
 bool vm_move_to(struct cluster *c, struct vm *vm, hv_node_id target, hv_op_id parent,
 		struct why why)
 {
 	if (vm->live_migration)
 		return vm_migrate_to(c, vm, target, parent, why);
-	if (!vm_relocate(c, vm, why))
-		return false; /* and nothing is changed */
-	vm_prefer(c, vm, target);
-	return true;
+	return vm_move_offline(c, vm, target, vm->saved.for_moves && !vm->saved.failed, why);
+}
+
+static enum vm_departure departure_of(const struct vm *vm)
+{
+	return vm->relocating && vm->intent == INTENT_STARTED && !vm->tries ? vm->departure
+									    : DEPART_STOP;
 }
 
 /* The state's own operation, if its node can take it now; timeout_s 0: as usual. */
@@ -80,6 +117,7 @@ static void vm_begin(struct cluster *c, struct vm *vm, enum op_kind kind, uint32
 	struct op_spec spec = {.kind = kind,
 			       .vm = vm,
 			       .node = vm->node,
+			       .target = departure_of(vm) == DEPART_STOP ? 0 : vm->prefer,
 			       .timeout_s = timeout_s,
 			       .parent = vm->request};
 
@@ -87,6 +125,8 @@ static void vm_begin(struct cluster *c, struct vm *vm, enum op_kind kind, uint32
 		return;
 	if (!op_begin(c, &spec, vm))
 		vm_set_retry(c, vm, c->now_us + HV_US_PER_S);
+	else if (kind == OP_VM_SAVE)
+		saved_begin(c, vm);
 }
 
 static void vm_begin_stop(struct cluster *c, struct vm *vm)
@@ -100,6 +140,8 @@ static void vm_begin_stop(struct cluster *c, struct vm *vm)
 	/* Meant to run and yet stopping: a copy that its start left paused. */
 	if (force || vm->tries || (vm->intent == INTENT_STARTED && !vm->relocating))
 		vm_begin(c, vm, OP_VM_DESTROY, 0);
+	else if (departure_of(vm) == DEPART_SAVE)
+		vm_begin(c, vm, OP_VM_SAVE, 0);
 	else
 		vm_begin(c, vm, OP_VM_STOP, timeout_s);
 }
@@ -119,6 +161,8 @@ static void vm_settle_busy(struct cluster *c, struct vm *vm)
 		op_cancel(c, op);
 	if (vm->stale_ops && op->kind == OP_VM_START)
 		op_cancel(c, op); /* a copy turned up meanwhile: it goes first */
+	if (op->kind == OP_VM_SAVE && req && (req->flags & OP_F_FORCE))
+		op_cancel(c, op);
 	if (op->kind == OP_VM_STOP && (back || (req && (req->flags & OP_F_FORCE))))
 		op_cancel(c, op);
 }

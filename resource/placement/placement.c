@@ -271,6 +271,8 @@ enum fit placement_fit(const struct cluster *c, const struct vm *vm, const struc
 	}
 	if (fit != FIT_OK)
 		return fit;
+	if (vm->retry_us && vm_refused(vm, n->id) && vm_obstacle(vm, n->id))
+		return FIT_AVOIDED;
 	if (migrate ? vm->retry_us && vm_refused(vm, n->id) : avoided(vm, n->id))
 		return FIT_AVOIDED;
 	if (migrate ? n->migrations_running >= c->tuning.migrate_parallel

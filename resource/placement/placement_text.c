@@ -110,6 +110,34 @@ static void put_rules(struct text *t, const struct cluster *c, const struct vm *
 	}
 }
 
+/* Names each obstacle, and takes its node out of `fits`. */
+static void put_obstacles(struct text *t, const struct cluster *c, const struct vm *vm,
+			  struct fits *fits)
+{
+	for (size_t i = 0; vm->node && i < c->n_nodes; i++) {
+		const char *obstacle = vm_obstacle(vm, c->nodes[i]->id);
+
+		if (fits->fit[i] != FIT_AVOIDED || !obstacle)
+			continue;
+		put(t, t->len ? "; " : "");
+		put(t, c->nodes[i]->name);
+		put(t, ": ");
+		put(t, obstacle);
+		fits->fit[i] = FIT_OK;
+	}
+}
+
+static void describe_avoided(const struct vm *vm, const struct node *n, char *buf, size_t len)
+{
+	const char *obstacle = vm->node ? vm_obstacle(vm, n->id) : NULL;
+
+	if (obstacle)
+		snprintf(buf, len, "%s", obstacle);
+	else
+		snprintf(buf, len, "its %s failed there; other nodes are tried first",
+			 vm->node ? "migration" : "start");
+}
+
 static void cause_of(const struct vm *vm, enum fit fit, char *buf, size_t len)
 {
 	if (fit == FIT_MEMORY)
@@ -128,6 +156,7 @@ char *placement_why_none(const struct cluster *c, const struct vm *vm, bool migr
 	char cause[96];
 
 	fits_of(c, vm, migrate, &fits);
+	put_obstacles(&t, c, vm, &fits);
 	if (fits.any[FIT_RULE])
 		put_rules(&t, c, vm, migrate, &fits);
 	for (enum fit fit = FIT_BUSY; fit <= FIT_NODE_LAST; fit++) {
@@ -192,8 +221,7 @@ void placement_describe(const struct cluster *c, const struct vm *vm, const stru
 			 fit == FIT_BUSY ? "; busy with other starts now" : "");
 		return;
 	case FIT_AVOIDED:
-		snprintf(buf, len, "its %s failed there; other nodes are tried first",
-			 vm->node ? "migration" : "start");
+		describe_avoided(vm, n, buf, len);
 		return;
 	case FIT_HERE:
 		snprintf(buf, len, "it is on this node");

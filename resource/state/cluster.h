@@ -22,6 +22,7 @@
 #include "resource/state/op_kind.h"
 #include "resource/state/set.h"
 #include "resource/state/vm_task.h"
+#include "resource/state/vm_move.h"
 
 /* ---- reasons: why, as data; reason_sentence() makes the text */
 #include "resource/state/reason.h"
@@ -278,6 +279,10 @@ struct vm {
 	hv_node_id *refused; /* nodes to which its migration failed (vm_limits.c) */
 	size_t n_refused;
 	uint64_t refused_us; /* the latest of them */
+	struct obstacle *obstacles;
+	size_t n_obstacles;
+	enum vm_departure departure;
+	struct vm_saved saved;
 	uint64_t retry_us;
 	uint64_t since_us;
 	hv_node_id *avoid; /* where its start failed since it last ran */
@@ -392,7 +397,8 @@ enum op_state { OP_RUNNING, OP_DONE, OP_FAILED };
 	X(MIGRATE, "migrate")                                                                      \
 	X(PAUSE, "pause")                                                                          \
 	X(RESUME, "resume")                                                                        \
-	X(RESET, "reset")
+	X(RESET, "reset")                                                                          \
+	X(SAVE, "save")
 enum vm_request {
 #define X(name, text) REQ_##name,
 	VM_REQUEST_LIST(X)
@@ -403,6 +409,7 @@ enum { REQ_COUNT = VM_REQUEST_LIST(X) };
 #undef X
 #define OP_F_READ_ONLY 0x40000 /* TASK_STEP: its host need not be fenced for it */
 #define OP_F_VACANT 0x20000    /* FENCE: nothing is done, since the victim runs nothing */
+#define OP_F_SAVE 0x80000      /* VM_REQUEST to migrate: by save and restore */
 #define OP_F_WATCHDOG 0x10000  /* FENCE: no agent; wait for wait_us since the victim left */
 #define OP_RESET_SHIFT 20      /* VM_RESET: enum reset_if, 2 bits */
 #define OP_F_RESET(i) ((uint32_t)(i) << OP_RESET_SHIFT)
@@ -534,6 +541,7 @@ const char *node_state_name(enum node_state s);
 const char *node_state_meaning(enum node_state s); /* a sentence */
 const char *node_admin_name(enum node_admin a);
 const char *vm_state_name(enum vm_state s);
+const char *vm_state_shown(const struct vm *vm); /* the same, or "saved" */
 const char *vm_state_meaning(enum vm_state s);
 const char *vm_intent_name(enum vm_intent i);
 const char *fence_said_name(enum fence_said s);

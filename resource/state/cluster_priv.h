@@ -207,6 +207,18 @@ static inline bool vm_refused(const struct vm *vm, hv_node_id node)
 			return true;
 	return false;
 }
+/* Why the node could not run the VM when it was checked last; NULL: nothing is known. */
+static inline const char *vm_obstacle(const struct vm *vm, hv_node_id node)
+{
+	for (size_t i = 0; i < vm->n_obstacles; i++)
+		if (vm->obstacles[i].node == node)
+			return vm->obstacles[i].text;
+	return NULL;
+}
+static inline bool vm_is_saved(const struct vm *vm)
+{
+	return vm->saved.file != NULL;
+}
 /* The VM pauses before it is moved again. After a failed migration other nodes are tried first. */
 static inline bool vm_rests(const struct vm *vm)
 {

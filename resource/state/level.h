@@ -64,6 +64,8 @@
 	X(GUEST_ACCESS, 4, "audited access to guests")                                             \
 	X(FENCE_MACHINE, 3, "a BMC that says that it is in another host's machine is no proof")    \
 	X(VM_RESTORE, 3, "restoring a VM from a backup")                                           \
+	X(VM_SAVE, 4, "saving a VM's memory to a file")                                            \
+	X(OBSTACLES, 4, "the target of a move is checked before the move begins")                  \
 	X(RELOCATE_ROOM, 3, "room is kept for a VM that stops to be started on another node")      \
 	X(SOUGHT_OVERLAY, 3,                                                                       \
 	  "overlays are looked for when a host is lost before it has said whether it runs a new "  \

@@ -76,6 +76,11 @@ const char *vm_state_name(enum vm_state s)
 	return WORD(vm_states, s);
 }
 
+const char *vm_state_shown(const struct vm *vm)
+{
+	return vm->state == VM_STOPPED && vm->saved.file ? "saved" : vm_state_name(vm->state);
+}
+
 const char *vm_state_meaning(enum vm_state s)
 {
 	return WORD(vm_meanings, s);

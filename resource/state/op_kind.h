@@ -103,7 +103,11 @@ enum op_success {
 	X(VM_TASK,       "vm-task",       "task",            OP_VM_PLAN,   0, \
 	  NONE, 0, 0, NULL, admin_task_cancel) \
 	X(TASK_STEP,     "task-step",     "task step",       OP_VM_JOB,    120, \
-	  STEP, SEEN_AT_ALL | AND_RC_OK, 0, NULL, admin_task_cancel)
+	  STEP, SEEN_AT_ALL | AND_RC_OK, 0, NULL, admin_task_cancel) \
+	X(VM_SAVE,       "vm-save",       "saving",          OP_VM_JOB,    t->migrate_timeout_s, \
+	  SAVE, SEEN_ABSENT | AND_RC_OK, IN(STOPPING), save_result, cancel_job) \
+	X(VM_RECHECK,    "vm-recheck",    "target check",    OP_VM_JOB,    t->start_timeout_s, \
+	  RECHECK, SEEN_AT_ALL | AND_RC_OK, IN(RUNNING) | IN(PAUSED), recheck_result, refuse_cancel)
 /* clang-format on */
 
 enum op_kind {

@@ -135,6 +135,10 @@
 	X(133, NOT_ITS_DEVICE,                                                                     \
 	  "node %s is lost, and its fence devices cannot prove that it is off: %t. Check that it " \
 	  "is off, then run 'hvcluster fence confirm %s'")                                         \
+	X(600, SAVED, "its memory is in %t")                                                       \
+	X(601, SAVE_FAILED, "saving on %s failed: %t")                                             \
+	X(602, OBSTACLE, "not moved to %s: %t")                                                    \
+	X(603, DISCARDED, "its saved memory was discarded")                                        \
 	X(210, DEVICES, "changed on %s: %t")                                                       \
 	X(211, OVERLAY_HELD,                                                                       \
 	  "not started, because its latest disks are not certain: %t. 'hvcluster vm overlay %s "   \

@@ -230,6 +230,14 @@ static const struct field guest_fields[] = {
 TABLE(guest, "the health of a guest is damaged");
 #undef OF
 
+#define OF struct obstacle
+static const struct field obstacle_fields[] = {
+	NUMBER(1, node),
+	SIZED(2, text, TEXT, .flags = FIELD_FILLED | FIELD_SENTENCE),
+};
+TABLE(obstacle, "an obstacle to a VM's move is damaged");
+#undef OF
+
 #define OF struct vm
 static const struct field vm_fields[] = {
 	NAME(1, uuid),
@@ -295,6 +303,14 @@ static const struct field vm_fields[] = {
 	NUMBER(501, held_by_task),
 	NUMBER(502, defined_epoch),
 	RECORD(503, next_size, vm_size),
+	TEXT(600, saved.file),
+	UPTO(601, saved.kind, SAVED_SNAPSHOT),
+	TEXT(602, saved.leftover),
+	NUMBER(603, saved.set_clock),
+	NUMBER(604, saved.for_moves),
+	NUMBER(605, saved.failed),
+	UPTO(606, departure, DEPART_SAVE),
+	OWNED(607, obstacles, obstacle, HV_MAX_NODES),
 };
 static bool vm_valid(const void *item)
 {

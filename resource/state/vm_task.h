@@ -28,6 +28,7 @@ enum task_flag {
 	TASK_NEEDS_RUNNING = 1 << 18, /* or paused */
 	/* Refused while the VM's disks are in doubt. No overlay search follows a host's loss. */
 	TASK_OWNS_DISKS = 1 << 19,
+	TASK_ALLOWS_SAVED = 1 << 24, /* other kinds are refused for a saved VM */
 };
 
 struct vm_task {

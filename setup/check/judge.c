@@ -138,13 +138,12 @@ static void judge_cpu(const char *name, const Hv__SystemFacts *f, const char *re
 	extra_flags(ref->cpu_flags, f->cpu_flags, lacks);
 	extra_flags(f->cpu_flags, ref->cpu_flags, adds);
 	if (*lacks || *adds || strcmp(f->cpu_vendor, ref->cpu_vendor) != 0)
-		finding_fix(
-		    report_add(r, CHECK_CPU, name,
-			       "the CPU (%s) differs from that of %s (%s)%s%s%s%s", f->cpu_model,
-			       ref_name, ref->cpu_model, *lacks ? "; missing flags:" : "", lacks,
-			       *adds ? "; extra flags:" : "", adds),
-		    "collect 'virsh domcapabilities' of all hosts in FILE, and give the VMs the "
-		    "<cpu> that 'virsh hypervisor-cpu-baseline FILE --migratable' prints");
+		finding_fix(report_add(r, CHECK_CPU, name,
+				       "the CPU (%s) differs from that of %s (%s)%s%s%s%s",
+				       f->cpu_model, ref_name, ref->cpu_model,
+				       *lacks ? "; missing flags:" : "", lacks,
+				       *adds ? "; extra flags:" : "", adds),
+			    "give the VMs the <cpu> that 'hvcluster cpu --xml' prints");
 }
 
 static void report_kvm(const char *name, Hv__CheckReport *r)

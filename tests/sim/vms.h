@@ -196,6 +196,8 @@ struct vms_world {
 	unsigned disks_change; /* how often, in permille; 0: never */
 	unsigned disks[VMS], disks_known[VMS], disks_made;
 	bool host_died[VMS]; /* and the VM with it: the next start finds its latest disks */
+	struct memory_file memory[VMS];
+	bool saves; /* administrators do, and targets may have obstacles */
 	uint64_t disks_index;
 	uint64_t must_go_us[SIM_HOSTS];	       /* since when it is to reset itself (vms_guard.c) */
 	uint64_t view_index, view_us;	       /* the latest view, and when it was applied first */
@@ -438,6 +440,7 @@ void admin_heal(struct sim *s);
 
 /* ---- vms_wishes.c */
 void vms_wish(struct sim *s, struct host *h, struct prng *r, int k);
+void vms_save_wish(struct sim *s, struct host *h, struct prng *r, int k);
 void vms_wishes_over(struct sim *s, struct host *h);
 /* The step has begun it: may it? */
 void vms_check_wishes(struct mind *m, uint64_t index, const struct operation *op);

@@ -523,6 +523,8 @@ void admin_step(struct sim *s)
 			admin_policy(s, a.h, &s->hosts[(size_t)a.k % s->n]);
 		else if (x < 60 + w->swarm.wishes)
 			vms_wish(s, a.h, &a.r, a.k);
+		else if (x >= 750 && s->seed % 4 == 1)
+			vms_save_wish(s, a.h, &a.r, a.k);
 		return;
 	}
 	kinds[i].fn(&a);

@@ -258,6 +258,8 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_VM_PROBE:
 	case OP_VM_RESET:
 	case OP_VM_REBOOT:
+	case OP_VM_SAVE:
+	case OP_VM_RECHECK:
 	case OP_NONE:
 	case OP_NODE_DRAIN:
 	case OP_NODE_SHUTDOWN:
@@ -341,6 +343,7 @@ void vms_call(struct mind *m, const struct operation *op)
 	call->asked_us = s->now_us;
 	call->deadline_us = s->now_us + (op->timeout_s ? op->timeout_s * SEC : JOB_DEADLINE_US) +
 			    (op->kind == OP_VM_STOP ? JOB_DEADLINE_US : 0);
+	vms_save_job_sent(m, call, op);
 	if (op->kind == OP_VM_START) {
 		call->handed_over = w->swarm.start_slow && prng_chance(chance(s), 700);
 		intake_starting(m->intake, op->vm);

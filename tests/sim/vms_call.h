@@ -20,6 +20,10 @@ void job_carry_out(struct sim *s, struct host *h, size_t n);
 void job_start_in_doubt(struct sim *s, struct host *h, size_t n); /* its deadline is over */
 void job_reset(struct sim *s, struct host *h, size_t n);	  /* vms_guest.c */
 void job_reboot(struct sim *s, struct host *h, size_t n);	  /* vms_guest.c */
+/* vms_save.c */
+void vms_save_job_sent(struct mind *m, struct call *call, const struct operation *op);
+bool job_finds_obstacle(struct sim *s, struct host *h, size_t n); /* true: the job is answered */
+void job_save(struct sim *s, struct host *h, size_t n);
 /* For a while hypervisord does not take its absence for proven. */
 void job_register_keeps(struct sim *s, struct host *h, int k);
 

@@ -60,7 +60,14 @@ struct domain {
 	bool rebooted;	    /* the guest has, since it was asked */
 	unsigned disks, start_disks; /* has now; is to be started with (vms_devices.c) */
 	bool finds_overlays;	     /* before it is started */
+	bool restores;		     /* its start reads the memory file */
 	uint64_t register_until_us;  /* hypervisord does not yet take its absence for proven */
+};
+
+/* A VM's latest complete memory file. */
+struct memory_file {
+	hv_op_id op;   /* which wrote it; 0: there is none */
+	bool outdated; /* the guest has run since */
 };
 
 #define STORAGES 2 /* that VMs have their disks on */
@@ -111,6 +118,7 @@ struct outcome {
 };
 struct call {
 	bool used, cancelled, superseded, orphan;
+	bool checks_target;
 	bool handed_over; /* a start that libvirtd works on: it is too late to cancel it */
 	enum call_phase phase;
 	uint32_t gen; /* of the slot: timers of an earlier use are void */

@@ -36,6 +36,12 @@ void job_register_keeps(struct sim *s, struct host *h, int k)
 
 static void create(struct sim *s, struct host *h, int k, enum dom to)
 {
+	struct domain *d = vms_dom(s, h->id, k);
+
+	if (d->restores) {
+		to = DOM_PAUSED;
+		d->outdated = vms_of(s)->memory[k].outdated;
+	}
 	vms_of(s)->starts++;
 	vms_task_started(s, h, k);
 	vms_check_takeover(s, h->id, k);
@@ -86,7 +92,9 @@ static void do_start(struct sim *s, struct host *h, size_t n)
 	bool fails = prng_chance(chance(s), w->swarm.start_fails) && sim_inject(s, "start-fails");
 
 	if (here != DOM_ABSENT) {
-		call_done_seen(s, h, n, here == DOM_RUNNING ? HV_OK : HV_REFUSED);
+		bool restored = here == DOM_PAUSED && vms_dom(s, h->id, k)->restores;
+
+		call_done_seen(s, h, n, here == DOM_RUNNING || restored ? HV_OK : HV_REFUSED);
 		return;
 	}
 	vms_note(s, VMS_START_TRIED, k, h->id, 0, !fails && !hooked);
@@ -209,6 +217,8 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 	struct call *call = &vms_of(s)->calls[n];
 
 	call->phase = CALL_BEGUN;
+	if (job_finds_obstacle(s, h, n))
+		return;
 	switch (call->kind) {
 	case OP_VM_START:
 		do_start(s, h, n);
@@ -226,6 +236,10 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 	case OP_VM_PAUSE:
 		do_vcpus(s, h, n, DOM_PAUSED);
 		return;
+	case OP_VM_SAVE:
+		job_save(s, h, n);
+		return;
+	case OP_VM_RECHECK:
 	case OP_VM_PROBE:
 		do_probe(s, h, n);
 		return;

@@ -170,6 +170,7 @@ void vms_tell(struct sim *s, struct host *h, int k, Hv__Cause cause)
 /* It runs on `host`: what had arrived elsewhere is of before that. */
 void vms_runs_on(struct sim *s, hv_node_id host, int k)
 {
+	vms_of(s)->memory[k].outdated = true;
 	for (size_t i = 0; i < s->n; i++) {
 		struct domain *d = vms_dom(s, s->hosts[i].id, k);
 

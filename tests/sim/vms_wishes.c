@@ -170,7 +170,7 @@ static bool acts_on_vm(enum op_kind kind)
 {
 	return kind == OP_VM_START || kind == OP_VM_STOP || kind == OP_VM_MIGRATE ||
 	       kind == OP_VM_PAUSE || kind == OP_VM_RESUME || kind == OP_VM_RESET ||
-	       kind == OP_VM_REBOOT;
+	       kind == OP_VM_REBOOT || kind == OP_VM_SAVE;
 }
 
 /* Where the operation puts it: 0 nowhere new. */

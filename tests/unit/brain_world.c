@@ -469,12 +469,14 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_VM_START:
 	case OP_VM_RESUME:
 	case OP_VM_PROBE:
+	case OP_VM_RECHECK:
 	case OP_VM_RESET:
 	case OP_VM_REBOOT:
 		result_of(w, o, HV_OK, RUNNING, "");
 		return true;
 	case OP_VM_STOP:
 	case OP_VM_DESTROY:
+	case OP_VM_SAVE:
 	case OP_VM_MIGRATE:
 		result_of(w, o, HV_OK, ABSENT, "");
 		return true;

@@ -26,6 +26,8 @@ static struct answer check_vm(const struct cluster *c, const char *name, uint32_
 		return answer_no(HV_TRY_AGAIN, explain,
 				 "%s, where VM '%s' runs, does not answer now",
 				 node_name(c, vm->node), name);
+	if (vm_is_saved(vm) && !(needs & TASK_ALLOWS_SAVED))
+		return answer_saved(name);
 	if ((needs & TASK_NEEDS_STOPPED) && vm->state != VM_STOPPED)
 		return answer_no(HV_REFUSED, stop, "VM '%s' is %s, not stopped", name,
 				 vm_state_name(vm->state));

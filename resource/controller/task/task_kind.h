@@ -13,6 +13,7 @@
 /* clang-format off */
 /* A row NAME stands for `const struct task_kind task_NAME`, in a file of its own. */
 #define TASK_KINDS(X) \
+	X(discard) \
 	X(change) \
 	X(resize) \
 	/* end of the list */

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/move_plan.h"
+
+#include "cli/query.h"
+#include "proto/message.h"
+
+#include <string.h>
+
+static void merge(Hv__MoveTarget *to, Hv__MoveTarget *from)
+{
+	message_set(&to->unchecked, from->unchecked);
+	for (size_t i = 0; i < from->n_obstacles; i++)
+		MESSAGE_APPEND(to, obstacles, from->obstacles[i]);
+	from->n_obstacles = 0;
+}
+
+static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan)
+{
+	_cleanup_replies_ struct host_replies replies = {0};
+	Hv__MoveCheckQuery check = HV__MOVE_CHECK_QUERY__INIT;
+	const struct host_query query = {
+	    .kind = HV_QUERY_MOVE_CHECK, .request = &check.base, .vm = plan->vm};
+	const Hv__MoveCheckAnswer *answer;
+	Hv__MoveTarget *asked[HV_MAX_NODES];
+	char *nodes[HV_MAX_NODES];
+	size_t count = 0;
+	enum hv_rc rc;
+
+	for (size_t i = 0; i < plan->n_targets && i < HV_MAX_NODES; i++) {
+		if (*plan->targets[i]->unchecked)
+			continue;
+		asked[count] = plan->targets[i];
+		nodes[count++] = plan->targets[i]->node;
+	}
+	if (!count)
+		return HV_OK;
+	check.nodes = nodes;
+	check.n_nodes = count;
+	check.method = plan->method;
+	rc = cli_query(cli, &query, &replies);
+	if (rc != HV_OK)
+		return rc;
+	answer = replies.at[0].body;
+	if (replies.at[0].rc == HV_OBSTACLE)
+		message_set(&plan->refusal, replies.at[0].text);
+	for (size_t i = 0; i < count; i++) {
+		if (answer && i < answer->n_targets)
+			merge(asked[i], answer->targets[i]);
+		else
+			message_set(&asked[i]->unchecked, replies.at[0].text);
+	}
+	return HV_OK;
+}
+
+static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, Hv__ControlResponse **ret)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	enum hv_rc rc;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_MOVE_PLAN;
+	request.move_plan = body;
+	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_MOVE_PLAN, ret);
+	return rc == HV_OK ? add_host_obstacles(cli, (*ret)->move_plan) : rc;
+}
+
+/* Counts the VM on the possible target with the most free memory. `taken_mib`: by earlier VMs. */
+static void place(Hv__MovePlan *plan, uint64_t taken_mib[HV_MAX_NODES])
+{
+	size_t best = 0;
+
+	for (size_t i = 0; !*plan->refusal && i < plan->n_targets && i < HV_MAX_NODES; i++) {
+		Hv__MoveTarget *t = plan->targets[i];
+
+		t->free_mib -= taken_mib[i] < t->free_mib ? taken_mib[i] : t->free_mib;
+		if (!t->n_obstacles && t->free_mib < plan->mem_mib) {
+			MESSAGE_APPEND(t, obstacles, MESSAGE_NEW(obstacle));
+			message_set(&t->obstacles[0]->kind, "cluster");
+			message_set(&t->obstacles[0]->text,
+				    "not enough memory after the VMs that move before it");
+		}
+		if (t->n_obstacles)
+			continue;
+		if (!plan->possible || t->free_mib > plan->targets[best]->free_mib)
+			best = i;
+		plan->possible = true;
+	}
+	if (plan->possible)
+		taken_mib[best] += plan->mem_mib;
+}
+
+static void begin_row(struct table *t, const Hv__MovePlan *plan, const char *node)
+{
+	table_cell(t, plan->possible ? PLAIN : RED, "%s", plan->vm);
+	table_cell(t, PLAIN, "%s", plan->method);
+	table_cell(t, PLAIN, "%s", node);
+}
+
+static void add_rows(struct table *t, const Hv__MovePlan *plan)
+{
+	if (*plan->refusal || !plan->n_targets) {
+		begin_row(t, plan, "any");
+		table_cell(t, RED, "%s", *plan->refusal ? plan->refusal : "there is no other node");
+		return;
+	}
+	for (size_t i = 0; i < plan->n_targets; i++) {
+		const Hv__MoveTarget *target = plan->targets[i];
+
+		for (size_t k = 0; k < target->n_obstacles; k++) {
+			begin_row(t, plan, target->node);
+			table_cell(t, RED, "%s", target->obstacles[k]->text);
+		}
+		if (target->n_obstacles)
+			continue;
+		begin_row(t, plan, target->node);
+		if (*target->unchecked)
+			table_cell(t, YELLOW, "not checked: %s", target->unchecked);
+		else
+			table_cell(t, GREEN, "none");
+	}
+}
+
+static void show_plans(struct cli *cli, Hv__MovePlan *const *plans, size_t count)
+{
+	size_t possible = 0;
+	struct table t;
+
+	table_init(&t, 0, "VM|METHOD|TO|OBSTACLE");
+	for (size_t i = 0; i < count; i++) {
+		add_rows(&t, plans[i]);
+		possible += plans[i]->possible;
+	}
+	if (count)
+		table_print(&t, &cli->out);
+	table_done(&t);
+	if (count == 1)
+		out_printf(&cli->out, PLAIN, "%s %s move.", plans[0]->vm,
+			   possible ? "can" : "cannot");
+	else
+		out_printf(&cli->out, PLAIN, "%zu of %zu VMs can move.", possible, count);
+	out_printf(&cli->out, PLAIN, " Nothing was changed.\n");
+}
+
+enum hv_rc migrate_dry_run(struct cli *cli, const char *node)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
+	uint64_t taken_mib[HV_MAX_NODES] = {0};
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+
+	request.vm = (char *)cli->args[0];
+	request.node = (char *)(node ? node : "");
+	request.save = cli->options.save;
+	if (rc == HV_OK)
+		rc = ask_plan(cli, &request, &r);
+	if (rc != HV_OK)
+		return rc;
+	place(r->move_plan, taken_mib);
+	if (cli->options.json)
+		json_show(cli, r, json_of(&r->move_plan->base), false);
+	else
+		show_plans(cli, &r->move_plan, 1);
+	return r->move_plan->possible ? HV_OK : HV_OBSTACLE;
+}
+
+static int drain_order(const void *a, const void *b)
+{
+	const Hv__VmInfo *x = *(Hv__VmInfo *const *)a, *y = *(Hv__VmInfo *const *)b;
+
+	if (x->priority != y->priority)
+		return x->priority > y->priority ? -1 : 1;
+	return strcmp(x->name, y->name);
+}
+
+enum hv_rc drain_dry_run(struct cli *cli)
+{
+	_cleanup_message_ Hv__DrainPlan *drain = MESSAGE_NEW(drain_plan);
+	_cleanup_response_ Hv__ControlResponse *list = NULL;
+	uint64_t taken_mib[HV_MAX_NODES] = {0};
+	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_VM_LIST, &list);
+
+	if (rc != HV_OK)
+		return rc;
+	if (list->vm_list->n_vms)
+		qsort(list->vm_list->vms, list->vm_list->n_vms, sizeof(void *), drain_order);
+	drain->possible = true;
+	for (size_t i = 0; i < list->vm_list->n_vms; i++) {
+		_cleanup_response_ Hv__ControlResponse *r = NULL;
+		Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
+
+		request.vm = list->vm_list->vms[i]->name;
+		request.drain = true;
+		rc = ask_plan(cli, &request, &r);
+		if (rc != HV_OK)
+			return rc;
+		place(r->move_plan, taken_mib);
+		drain->possible = drain->possible && r->move_plan->possible;
+		MESSAGE_APPEND(drain, vms, steal_ptr(r->move_plan));
+	}
+	if (cli->options.json)
+		json_show(cli, list, json_of(&drain->base), false);
+	else
+		show_plans(cli, drain->vms, drain->n_vms);
+	return drain->possible ? HV_OK : HV_OBSTACLE;
+}

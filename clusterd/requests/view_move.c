@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the cluster's state has against moving a VM, for each node. */
+#include "clusterd/requests/view_items.h"
+
+#include "proto/message.h"
+#include "resource/controller/admin.h"
+#include "resource/placement/placement.h"
+#include "resource/placement/rule.h"
+
+static void add_obstacle(Hv__MoveTarget *target, const char *kind, const char *text)
+{
+	Hv__Obstacle *obstacle = MESSAGE_NEW(obstacle);
+
+	obstacle->kind = view_str(kind);
+	obstacle->text = view_str(text);
+	MESSAGE_APPEND(target, obstacles, obstacle);
+}
+
+static void check_transport(const struct cluster *c, const struct vm *vm, const struct node *n,
+			    Hv__MoveTarget *target)
+{
+	const struct host_setup *from = &cluster_node(c, vm->node)->setup, *to = &n->setup;
+
+	if (!from->hook || !to->hook)
+		return;
+	if (cluster_migration_tls(c) && *to->listener)
+		add_obstacle(target, "migration", to->listener);
+	if (*from->disk_lock && *to->disk_lock && strcmp(from->disk_lock, to->disk_lock) != 0)
+		add_obstacle(target, "migration", "libvirt uses another lock manager there");
+}
+
+/* A drain moves a leader first, and its followers after it. */
+static bool leader_leaves_too(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	const struct vm *leader = rules_leader(vm);
+
+	return leader && leader->node == vm->node && !rule_excludes(vm, n->id) &&
+	       placement_rule(c, vm, n, true)->kind == HV__RULE_KIND__RULE_FOLLOW;
+}
+
+static Hv__MoveTarget *target_of(const struct cluster *c, const struct vm *vm, const struct node *n,
+				 const Hv__MovePlanRequest *req)
+{
+	Hv__MoveTarget *target = MESSAGE_NEW(move_target);
+	enum fit fit = placement_fit(c, vm, n, true);
+	char text[HV_TEXT_MAX];
+
+	target->node = view_str(n->name);
+	target->free_mib = placement_free_mib(n);
+	if (fit == FIT_RULE && req->drain && leader_leaves_too(c, vm, n))
+		fit = FIT_OK;
+	if (fit != FIT_OK && fit != FIT_BUSY && fit != FIT_AVOIDED) {
+		placement_describe(c, vm, n, fit, text, sizeof(text));
+		add_obstacle(target, "cluster", text);
+	}
+	if (!node_reachable(n))
+		target->unchecked = view_str("the node does not answer");
+	else if (vm->live_migration && !req->save)
+		check_transport(c, vm, n, target);
+	return target;
+}
+
+static const char *method_of(const struct vm *vm, bool save)
+{
+	if (!save && vm->live_migration)
+		return "live";
+	return save || (vm->saved.for_moves && !vm->saved.failed) ? "save" : "restart";
+}
+
+enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
+			  Hv__ControlResponse *r)
+{
+	const struct vm *vm = cluster_vm_by_name(v->c, req->vm);
+	const struct node *named = cluster_node_by_name(v->c, req->node);
+	struct load load = {0};
+	struct answer allowed;
+	Hv__MovePlan *plan;
+
+	if (!vm)
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
+				 req->vm);
+	if (*req->node && !named)
+		return view_no_node(r, req->node);
+	r->body_case = HV__CONTROL_RESPONSE__BODY_MOVE_PLAN;
+	r->move_plan = plan = MESSAGE_NEW(move_plan);
+	load_add(&load, vm, 1);
+	plan->vm = view_str(vm->name);
+	plan->mem_mib = (uint64_t)load.mem_mib;
+	plan->method = view_str(method_of(vm, req->save));
+	allowed = admin_check_migrate(v->c, vm);
+	plan->refusal =
+	    view_str(cluster_arm(v->c) == ARMED ? allowed.text : "the cluster is disarmed");
+	free(allowed.text);
+	free(allowed.hint);
+	for (size_t i = 0; !*plan->refusal && i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+
+		if (named ? n == named : n->configured && n->id != vm->node)
+			MESSAGE_APPEND(plan, targets, target_of(v->c, vm, n, req));
+	}
+	return HV_OK;
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/compat/target.h"
+
+#include "hypervisor/compat/can_run.h"
+#include "hypervisor/compat/host_cpu.h"
+#include "hypervisor/compat/xpath.h"
+#include "hypervisor/domain_xml.h"
+#include "hypervisor/lifecycle.h"
+#include "hypervisor/query/query.h"
+#include "hypervisor/save.h"
+#include "proto/clock.h"
+#include "proto/frame_io.h"
+#include "proto/relay_spawn.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define ANSWER_MS 15000
+#define CANCEL_POLL_MS 100
+
+/* ---- what the VM needs */
+
+/* NULL also for a CPU that libvirt rejects on this very host: the comparison is of no use then. */
+static char *running_cpu(virConnectPtr v, const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = xpath_read(xml);
+	_cleanup_free_ char *type = xpath_first(doc, "/domain/@type");
+	_cleanup_free_ char *cpu =
+	    xpath_node(doc, "/domain/cpu[@mode='host-passthrough' or @mode='maximum']")
+		? host_cpu_xml(v, type)
+		: xpath_xml(doc, "/domain/cpu[model]");
+
+	if (!cpu || virConnectCompareHypervisorCPU(v, NULL, NULL, NULL, type, cpu, 0) <= 0)
+		return NULL;
+	return steal_ptr(cpu);
+}
+
+/* `d`: the guest that is to go on at the target; NULL: the VM boots there from `definition`. */
+static Hv__CanRunQuery *needs_of(virDomainPtr d, const char *definition, bool saves)
+{
+	_cleanup_free_ char *xml = d ? virDomainGetXMLDesc(d, 0) : NULL;
+	_cleanup_free_ char *cpu = xml ? running_cpu(virDomainGetConnect(d), xml) : NULL;
+	Hv__CanRunQuery *needs = MESSAGE_NEW(can_run_query);
+
+	needs->running = d != NULL;
+	message_set(&needs->xml, xml ? xml : definition);
+	message_set(&needs->cpu, cpu ? cpu : "");
+	if (saves)
+		MESSAGE_APPEND(needs, new_files,
+			       save_path(definition, strlen(definition), "memory"));
+	return needs;
+}
+
+/* ---- asking */
+
+static void take_reply(const Hv__QueryReply *reply, Hv__MoveTarget *target)
+{
+	_cleanup_message_ Hv__CanRunAnswer *answer =
+	    message_unpack(&hv__can_run_answer__descriptor, reply->body);
+
+	if (reply->rc != HV_OK || !answer) {
+		message_set(&target->unchecked, *reply->text ? reply->text : "no usable answer");
+		return;
+	}
+	message_set(&target->unchecked, "");
+	for (size_t i = 0; i < answer->n_obstacles; i++)
+		MESSAGE_APPEND(target, obstacles, answer->obstacles[i]);
+	answer->n_obstacles = 0;
+}
+
+static void read_replies(int fd, Hv__MoveCheckAnswer *answer, const atomic_bool *cancel)
+{
+	uint64_t end_us = mono_us() + ANSWER_MS * HV_US_PER_MS;
+
+	while (mono_us() < end_us && !(cancel && atomic_load(cancel))) {
+		_cleanup_message_ Hv__QueryReply *reply = NULL;
+
+		if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, CANCEL_POLL_MS) <= 0)
+			continue;
+		if (frame_receive(fd, &hv__query_reply__descriptor, ANSWER_MS, &reply) != HV_OK)
+			return;
+		for (size_t i = 0; i < answer->n_targets; i++)
+			if (strcmp(answer->targets[i]->node, reply->node) == 0)
+				take_reply(reply, answer->targets[i]);
+	}
+}
+
+static void ask_nodes(const Hv__CanRunQuery *needs, char *const *nodes, size_t count,
+		      const atomic_bool *cancel, Hv__MoveCheckAnswer *answer)
+{
+	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
+	/* Beside the path by which clusterd has started this program, as clusterd finds it. */
+	_cleanup_free_ char *self = hv_xstrdup(program_invocation_name);
+	_cleanup_free_ char *program = hv_xasprintf("%s/query-relay", dirname(self));
+	pid_t pid;
+	int fd;
+
+	plan->query = MESSAGE_NEW(query);
+	plan->query->kind = HV_QUERY_CAN_RUN;
+	plan->query->body = message_pack(&needs->base);
+	for (size_t i = 0; i < count; i++) {
+		MESSAGE_APPEND(plan, targets, MESSAGE_NEW(query_target));
+		message_set(&plan->targets[i]->node, nodes[i]);
+		MESSAGE_APPEND(answer, targets, MESSAGE_NEW(move_target));
+		message_set(&answer->targets[i]->node, nodes[i]);
+		message_set(&answer->targets[i]->unchecked, "no answer");
+	}
+	if (!count || relay_spawn(program, plan, &pid, &fd) != 0)
+		return;
+	read_replies(fd, answer, cancel);
+	close(fd);
+	kill(pid, SIGKILL);
+	waitpid(pid, NULL, 0);
+}
+
+/* ---- before a move */
+
+static void refuse(struct job *j, const Hv__MoveTarget *target)
+{
+	char text[HV_TEXT_MAX] = "";
+
+	for (size_t i = 0; i < target->n_obstacles; i++) {
+		size_t len = strlen(text);
+
+		snprintf(text + len, sizeof(text) - len, "%s%s", i ? ", and " : "",
+			 target->obstacles[i]->text);
+	}
+	job_finish(j, HV_OBSTACLE, "%s", text);
+}
+
+bool target_accepts(struct job *j, virConnectPtr v)
+{
+	_cleanup_message_ Hv__MoveCheckAnswer *answer = MESSAGE_NEW(move_check_answer);
+	_cleanup_message_ Hv__CanRunQuery *needs = NULL;
+	_cleanup_domain_ virDomainPtr d = NULL;
+	_cleanup_free_ char *definition = NULL;
+	char *node = j->target_name;
+
+	if (!j->check_target)
+		return true;
+	j->check_target = false;
+	d = virDomainLookupByUUIDString(v, j->uuid);
+	if (!d)
+		return true;
+	atomic_store(&j->doing, "checking the target");
+	definition = hv_xstrndup(j->xml_len ? (char *)j->xml : "", j->xml_len);
+	needs = needs_of(j->restarts ? NULL : d, definition, *j->memory_file);
+	ask_nodes(needs, &node, 1, &j->cancel, answer);
+	if (atomic_load(&j->cancel))
+		lifecycle_cancelled(j);
+	else if (answer->targets[0]->n_obstacles)
+		refuse(j, answer->targets[0]);
+	return j->rc == HV_OK;
+}
+
+static enum job_step recheck_step(struct job *j, virConnectPtr v, struct sight *s _unused_)
+{
+	target_accepts(j, v);
+	return JOB_DONE;
+}
+
+enum job_step target_recheck(struct job *j, struct conn *c)
+{
+	return lifecycle_after_look(j, c, recheck_step);
+}
+
+/* ---- host queries */
+
+enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__CanRunAnswer *reply)
+{
+	virConnectPtr v = query_libvirt(q);
+
+	if (!v)
+		return HV_HYPERVISOR_DOWN;
+	can_run(v, request, reply);
+	return HV_OK;
+}
+
+enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
+			    Hv__MoveCheckAnswer *reply)
+{
+	bool restarts = strcmp(request->method, "restart") == 0;
+	_cleanup_message_ Hv__CanRunQuery *needs = NULL;
+	struct domain_info info;
+
+	for (size_t i = 0; i < request->n_nodes; i++)
+		if (i == HV_MAX_NODES || !hv_name_valid(request->nodes[i]))
+			return query_fail(q, HV_BAD_INPUT, NULL, "the list of nodes is malformed");
+	if (!restarts &&
+	    domain_xml_parse(q->head->xml, strlen(q->head->xml), &info, NULL) == HV_OK &&
+	    *info.fixed)
+		return query_fail(q, HV_OBSTACLE, NULL,
+				  "libvirt neither migrates nor saves a VM with %s", info.fixed);
+	needs = needs_of(restarts ? NULL : q->domain, q->head->xml,
+			 strcmp(request->method, "save") == 0);
+	ask_nodes(needs, request->nodes, request->n_nodes, NULL, reply);
+	return HV_OK;
+}

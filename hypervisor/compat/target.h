@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * target.h - asks the target of a move whether it can run the VM (can_run.h), from the VM's host.
+ *
+ * A target that does not answer is no obstacle: its query port may be closed while migrations work.
+ */
+#ifndef HV_HYPERVISOR_COMPAT_TARGET_H
+#define HV_HYPERVISOR_COMPAT_TARGET_H
+
+#include "hypervisor/conn.h"
+#include "hypervisor/job.h"
+
+/* Asks once, and only if the job says so. False: the job is finished, and the VM untouched. */
+bool target_accepts(struct job *j, virConnectPtr v);
+
+#endif

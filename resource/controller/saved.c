@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/controller/saved.h"
+
+#include <inttypes.h>
+
+static void set_leftover(struct cluster *c, struct vm *vm, char *file)
+{
+	free(vm->saved.leftover);
+	vm->saved.leftover = file;
+	vm_touch(c, vm);
+}
+
+void saved_drop(struct cluster *c, struct vm *vm)
+{
+	if (!vm_is_saved(vm))
+		return;
+	if (vm->saved.kind != SAVED_SNAPSHOT)
+		set_leftover(c, vm, steal_ptr(vm->saved.file));
+	free(steal_ptr(vm->saved.file));
+	vm->saved.kind = SAVED_BY_ADMIN;
+	vm_touch(c, vm);
+}
+
+void saved_set(struct cluster *c, struct vm *vm, const char *file, enum saved_kind kind)
+{
+	saved_drop(c, vm);
+	vm->saved.file = hv_xstrdup(file);
+	vm->saved.kind = kind;
+	vm_touch(c, vm);
+}
+
+void saved_state_changes(struct cluster *c, struct vm *vm, enum vm_state to)
+{
+	bool may_run = to == VM_RUNNING || to == VM_RESUMING || to == VM_PAUSED;
+
+	if (to == VM_STARTING)
+		vm->saved.failed = false;
+	if (!vm_is_saved(vm))
+		return;
+	vm->saved.set_clock = may_run;
+	if (may_run || (to == VM_FAILED && vm->saved.kind == SAVED_TO_MOVE))
+		saved_drop(c, vm);
+}
+
+void saved_begin(struct cluster *c, struct vm *vm)
+{
+	set_leftover(c, vm, hv_xasprintf("%s-%" PRIu64 ".save", vm->name, vm->op));
+	vm->saved.set_clock = true;
+	vm->arriving = !vm->want_paused;
+}
+
+void saved_cleaned_up(struct cluster *c, struct vm *vm)
+{
+	set_leftover(c, vm, NULL);
+	vm->saved.set_clock = false;
+}
