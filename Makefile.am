@@ -1108,7 +1108,7 @@ EXTRA_DIST = \
 	.ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md cli/hvcluster.bash-completion \
 	clusterd/corosync-goodbye.conf.in \
 	clusterd/clusterd.service.in demo doc proto/backup.proto proto/check.proto proto/control.proto proto/hypervisor.proto proto/join.proto proto/log.proto \
-	tests/bench/cluster tests/bench/commit tests/bench/figures.py tests/bench/guests tests/bench/large \
+	tests/bench/cluster tests/bench/commit tests/bench/figures.py tests/bench/guests tests/bench/large tests/bench/migration \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
 	tests/compat/format1.backup \
 	tests/compat/level3-snapshot.tar.xz tests/compat/level3.tar.xz \
