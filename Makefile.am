@@ -379,6 +379,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/guest_health_priv.h \
 	hypervisor/guest_health_schedule.c \
 	hypervisor/guest_query.c hypervisor/guest_query.h \
+	hypervisor/handover.c hypervisor/handover.h \
 	hypervisor/health.c hypervisor/health.h \
 	hypervisor/inventory.c hypervisor/inventory.h \
 	hypervisor/lifecycle.c hypervisor/lifecycle.h \

@@ -4,6 +4,7 @@
 #include "hypervisor/compat/target.h"
 #include "hypervisor/domain_log.h"
 #include "hypervisor/guest/freeze.h"
+#include "hypervisor/handover.h"
 #include "hypervisor/lifecycle.h"
 #include "hypervisor/migrate_hint.h"
 #include "hypervisor/pool.h"
@@ -20,7 +21,7 @@
 
 enum { LOOK, CALLING, WATCH, SETTLE };
 
-/* One call to libvirt, shared by its thread and its job; the last user frees it. */
+/* One call to libvirt, shared by its threads and its job; the last user frees it. */
 struct call {
 	atomic_uint users;
 	struct conn *conn;
@@ -31,7 +32,8 @@ struct call {
 	char *memory; /* the URI to which QEMU sends the guest; NULL: libvirt chooses it */
 	bool clear_text, repeat;
 	unsigned int flags;
-	char uuid[HV_UUID_LEN + 1];
+	char uuid[HV_UUID_LEN + 1], vm_name[HV_NAME_MAX + 1];
+	atomic_bool handed_over; /* handover.h */
 	/* written by the thread, valid once `ended` is set */
 	atomic_bool ended;
 	bool ok, rpc; /* rpc: a libvirtd has ended or could not be reached */
@@ -137,10 +139,31 @@ static void migrate(struct call *call)
 	add_hint(call);
 }
 
+static void on_handover(void *user)
+{
+	struct call *call = user;
+
+	atomic_store(&call->handed_over, true);
+	wake_job(call->uuid);
+}
+
+static void *run_watch(void *data)
+{
+	struct call *call = data;
+
+	handover_watch(
+	    &(struct handover){call->vm_name, call->uuid, &call->ended, on_handover, call});
+	call_put(call);
+	return NULL;
+}
+
 static void *run_call(void *data)
 {
 	struct call *call = data;
 
+	atomic_fetch_add(&call->users, 1);
+	if (!thread_start(run_watch, call))
+		atomic_fetch_sub(&call->users, 1);
 	migrate(call);
 	atomic_store(&call->ended, true);
 	wake_job(call->uuid);
@@ -164,6 +187,7 @@ static struct call *call_start(struct job *j, struct conn *c, bool defined, bool
 	call->conn = c;
 	call->uri = hv_xstrdup(j->target_uri);
 	memcpy(call->uuid, j->uuid, sizeof(call->uuid));
+	memcpy(call->vm_name, j->name, sizeof(call->vm_name));
 	call->flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
 		      VIR_MIGRATE_ABORT_ON_ERROR | VIR_MIGRATE_AUTO_CONVERGE;
 	if (j->unsafe)
@@ -446,6 +470,7 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	m->call = call_start(j, c, s->defined, m->first_us > 0);
 	if (!m->call)
 		return job_finish(j, HV_LIMIT, "no thread could be made for the migration");
+	j->began_us = mono_us();
 	j->phase = CALLING;
 	return job_wait(j, MIGRATE_PROGRESS_MS);
 }
@@ -490,6 +515,12 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 		m->watch = stuck_begin(j->uuid, j->target_uri, &j->cancel);
 	}
 	m = j->state;
+	if (m->call && atomic_load(&m->call->handed_over)) {
+		m->left = true;
+		j->ended_us = mono_us();
+		j->observed = HV__OBSERVED__OBSERVED_ABSENT;
+		return gone(j, m);
+	}
 	if (m->call && atomic_load(&m->call->ended))
 		call_ended(j, m);
 	conn_lease(c, &lease);

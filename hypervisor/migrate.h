@@ -11,6 +11,7 @@
  *     |  \---> a migration under way in libvirt --> [watch] --> left: HV_OK; still here: failed
  *     v
  *   [calling] -- the call ended --> [settle]: until libvirt says running, paused or absent
+ *       \----> handed over (handover.h): HV_OK
  *
  * VIR_MIGRATE_PAUSED: the destination never runs before its RESUME. libvirt documents that when the
  * last message of a migration is lost the source goes on while the destination may run; paused, it

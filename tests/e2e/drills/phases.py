@@ -11,7 +11,8 @@ arrived is told to run) pass in well under a second. They are held from outside,
     Finish    the target's libvirtd is stopped when the       the source is paused for the migration, all data has gone,
               source's QEMU pauses                            nobody has said that it arrived
     Answer    the same, then its answers are lost             as before, and the target's libvirtd has said that it arrived
-    Confirm   a hook of the source's libvirtd (release)       the source's QEMU has ended; the target's is paused
+    Confirm   a hook of the source's libvirtd (release),      the source's QEMU has ended; the target's is paused
+              whose hypervisord is stopped
     Resume    the target's hypervisord is stopped             the source has confirmed, the cluster has given the VM to the
                                                               target, whose copy is paused
 
@@ -31,7 +32,7 @@ from labkit import LabError, wait_until
 
 PHASES = ("Begin", "Prepare", "Perform", "Finish", "Answer", "Confirm", "Resume")
 HOOKS = {"Begin": ("target", "migrate.begin"), "Prepare": ("target", "started.begin"),
-         "Confirm": ("source", "release.end"), "Resume": ("source", "release.end")}
+         "Confirm": ("target", "started.begin"), "Resume": ("target", "started.begin")}
 SPEED = 4           # MiB/s: the guest has some 32 MiB that are not zero
 HOOK = """#!/bin/sh
 # Stands still in the operation that a test has asked for: see tests/e2e/phases.py.
@@ -202,6 +203,11 @@ class Hold:
             if self.phase == "Answer":
                 self._lose_the_answer(timeout)
         elif self.phase == "Confirm":
+            self._stop(self.source, "hypervisord")      # or it would report the end before libvirt does
+            prepare = self._files[0]
+            released = self._hold_file(self.source, "release.end")
+            prepare.unlink()
+            wait_until(released.exists, timeout, "Confirm: the hook is called", step=0.005)
             must(not source() and target(), "the source's QEMU is there, or the target's is not")
             must((self._state(self.target) or "").startswith("paused"), "the target's copy is not paused")
         elif self.phase == "Resume":
