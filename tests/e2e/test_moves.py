@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Save and restore, pause, and moves between hosts that differ in CPU, bridges and files."""
+
+import json
+import time
+
+import pytest
+
+from labkit import Cluster, wait_until
+from support import assert_alive, assert_once, boots
+
+pytestmark = pytest.mark.hosts(2)
+
+
+def add(lab, cluster, name, *options, changes=()):
+    [path] = lab.mkguest(name, options=options)
+    file = lab.shared / f"{name}.xml"
+    for old, new in changes:
+        assert old in file.read_text()
+        file.write_text(file.read_text().replace(old, new))
+    cluster.run("vm", "add", path, "--stopped")
+    cluster.run("vm", "start", name, "host1", "--wait")
+
+
+def refusal(cluster, *words):
+    done = cluster.run(*words, check=False)
+    assert done.returncode != 0, done.stdout
+    return done.stdout + done.stderr
+
+
+def obstacles(cluster, name):
+    done = cluster.run("vm", "migrate", name, "--dry-run", "--json", check=False)
+    [target] = json.loads(done.stdout)["targets"]
+    assert not target["unchecked"]
+    assert done.returncode == (4 if target["obstacles"] else 0)
+    return {found["kind"]: found["text"] for found in target["obstacles"]}
+
+
+def hide_cpu_feature(lab, cluster, host, feature):
+    """libvirtd knows the host's CPU from its cache of QEMU's capabilities."""
+    lab.exec(host, "sh", "-c", f"sed -i \"/property name='{feature}'/s/true/false/\" /var/cache/libvirt/qemu/capabilities/*.xml")
+    lab.signal(host, "libvirtd")
+    wait_until(lambda: feature in cluster.json("cpu")["disabled"], 90, f"a CPU without {feature}")
+    wait_until(lambda: cluster.nodes()[host]["hypervisor_ok"], 60, f"libvirt on {host}")
+
+
+def saved_guest_goes_on(lab, cluster):
+    lab.wait_agent("host1", "web")
+    lab.guest_output("host1", "web", "echo kept >/in-memory; date -s 2001-01-01")
+    cluster.run("vm", "pause", "web", "--wait")
+    assert lab.exec("host1", "virsh", "-q", "domstate", "web").stdout.strip() == "paused"
+    cluster.run("vm", "resume", "web", "--wait")
+    cluster.run("vm", "save", "web", "--wait", host="host2")
+    assert cluster.vms()["web"]["state"] == "saved" and "web" not in lab.guests()
+    [file] = lab.shared.glob("web-*.save")
+    assert "is saved" in refusal(cluster, "vm", "remove", "web")
+
+    cluster.run("vm", "start", "web", "host2", "--wait")
+    word, clock = lab.guest_output("host2", "web", "cat /in-memory; date +%s").split()
+    assert word == "kept" and abs(int(clock) - time.time()) < 600
+    assert not file.exists() and len(boots(lab, "web")) == 1
+    cluster.run("vm", "stop", "web", "--force", "--wait")
+
+
+def obstacles_hold_a_drain(lab, cluster):
+    lab.exec("host1", "sh", "-c", "ip link add br7 type bridge && truncate -s 1M /root/local.iso")
+    add(lab, cluster, "picky", "--tiny", "--accel", "qemu", changes=[("</devices>", """
+        <interface type='bridge'><source bridge='br7'/><model type='virtio'/><rom enabled='no'/></interface>
+        <disk type='file' device='cdrom'><source file='/root/local.iso'/><target dev='hda'/></disk></devices>""")])
+    assert obstacles(cluster, "picky") == {"network": "bridge br7 does not exist", "file": "file /root/local.iso does not exist"}
+    assert "bridge br7" in refusal(cluster, "node", "drain", "host1", "--dry-run")
+    assert cluster.nodes()["host1"]["admin"] == "active"
+    assert "host2: bridge br7 does not exist" in refusal(cluster, "node", "drain", "host1", "--wait")
+    assert "migration" not in lab.exec("host1", "cat", "/var/log/libvirt/qemu/picky.log").stdout
+
+    lab.exec("host2", "sh", "-c", "ip link add br7 type bridge && truncate -s 1M /root/local.iso")
+    assert not obstacles(cluster, "picky")
+    cluster.run("node", "drain", "host1", "--wait")
+    cluster.run("settings", "set", "maintenance_return", "off")
+    cluster.run("node", "resume", "host1")
+
+
+def move_by_save(lab, cluster):
+    assert "link this path" in refusal(cluster, "vm", "save", "picky", "--wait")
+    cluster.wait_running(["picky"])
+    for host in lab.hosts:
+        lab.exec(host, "ln", "-s", "/srv/vms", "/var/lib/hvcluster/saved")
+    cluster.run("vm", "migrate", "picky", "host1", "--save", "--wait")
+    assert "reason=saved" in lab.exec("host2", "cat", "/var/log/libvirt/qemu/picky.log").stdout
+    assert_alive(lab, ["picky"], 60)
+    assert_once(lab, cluster, ["picky"])
+    assert len(boots(lab, "picky")) == 1
+
+
+def older_host_lowers_the_cpu(lab, cluster):
+    wait_until(lambda: all(host["known"] for host in cluster.json("cpu")["hosts"]), 60, "both CPUs")
+    before = cluster.json("cpu")["xml"]
+    hide_cpu_feature(lab, cluster, "host2", "cx16")
+
+    def accepts(host, xml):
+        script = "cat >/tmp/cpu.xml; virsh hypervisor-cpu-compare /tmp/cpu.xml $([ -w /dev/kvm ] && echo kvm || echo qemu) --error"
+        return lab.exec(host, "sh", "-c", script, stdin=xml, check=False).returncode == 0
+    assert [accepts(host, before) for host in lab.hosts] == [True, False]
+    assert all(accepts(host, cluster.run("cpu", "--xml").stdout) for host in lab.hosts)
+    assert obstacles(cluster, "picky") == {"cpu": "the CPU lacks cx16"}
+    assert "host2: the CPU lacks cx16" in refusal(cluster, "vm", "migrate", "picky", "host2", "--wait")
+
+
+def test_save_restore_and_checked_moves(lab):
+    cluster = Cluster(lab)
+    add(lab, cluster, "web", "--rich")
+    saved_guest_goes_on(lab, cluster)
+    obstacles_hold_a_drain(lab, cluster)
+    move_by_save(lab, cluster)
+    older_host_lowers_the_cpu(lab, cluster)
