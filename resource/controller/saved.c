@@ -18,6 +18,8 @@ void saved_drop(struct cluster *c, struct vm *vm)
 		set_leftover(c, vm, steal_ptr(vm->saved.file));
 	free(steal_ptr(vm->saved.file));
 	vm->saved.kind = SAVED_BY_ADMIN;
+	if (!vm->node && vm->next_size.mem_mib)
+		vm_set_size(c, vm, vm->next_size);
 	vm_touch(c, vm);
 }
 

@@ -222,7 +222,7 @@ void vm_absent(struct cluster *c, struct vm *vm, struct why why)
 		overlay_doubt(c, vm);
 	vm_set_target(c, vm, 0);
 	vm_set_node(c, vm, 0);
-	if (vm->next_size.mem_mib)
+	if (vm->next_size.mem_mib && !vm_is_saved(vm)) /* a restored guest has its former size */
 		vm_set_size(c, vm, vm->next_size);
 	if (target)
 		vm_destroy_copy(c, vm, target);

@@ -76,7 +76,7 @@ def obstacles_hold_a_drain(lab, cluster):
     lab.exec("host2", "sh", "-c", "ip link add br7 type bridge && truncate -s 1M /root/local.iso")
     assert not obstacles(cluster, "picky")
     cluster.run("node", "drain", "host1", "--wait")
-    cluster.run("settings", "set", "maintenance_return", "off")
+    cluster.run("set", "maintenance_return", "off")
     cluster.run("node", "resume", "host1")
 
 
@@ -106,10 +106,23 @@ def older_host_lowers_the_cpu(lab, cluster):
     assert "host2: the CPU lacks cx16" in refusal(cluster, "vm", "migrate", "picky", "host2", "--wait")
 
 
+def damaged_file_is_discarded(lab, cluster):
+    cluster.run("vm", "save", "picky", "--wait")
+    [file] = lab.shared.glob("picky-*.save")
+    lab.exec("host1", "truncate", "-s", "10", f"/srv/vms/{file.name}")
+    assert "vm discard" in refusal(cluster, "vm", "start", "picky", "--wait")
+    cluster.run("vm", "stop", "picky", "--wait")
+    cluster.run("vm", "discard", "picky", "--wait")
+    assert cluster.vms()["picky"]["state"] == "stopped" and not file.exists()
+    cluster.run("vm", "start", "picky", "host1", "--wait")
+    wait_until(lambda: len(boots(lab, "picky")) == 2, 60, "a new boot")
+
+
 def test_save_restore_and_checked_moves(lab):
     cluster = Cluster(lab)
     add(lab, cluster, "web", "--rich")
     saved_guest_goes_on(lab, cluster)
     obstacles_hold_a_drain(lab, cluster)
     move_by_save(lab, cluster)
+    damaged_file_is_discarded(lab, cluster)
     older_host_lowers_the_cpu(lab, cluster)
