@@ -159,7 +159,7 @@ enum hv_rc migrate_dry_run(struct cli *cli, const char *node)
 		json_show(cli, r, json_of(&r->move_plan->base), false);
 	else
 		show_plans(cli, &r->move_plan, 1);
-	return r->move_plan->possible ? HV_OK : HV_OBSTACLE;
+	return r->move_plan->possible ? HV_OK : HV_REFUSED;
 }
 
 static int drain_order(const void *a, const void *b)
@@ -200,5 +200,5 @@ enum hv_rc drain_dry_run(struct cli *cli)
 		json_show(cli, list, json_of(&drain->base), false);
 	else
 		show_plans(cli, drain->vms, drain->n_vms);
-	return drain->possible ? HV_OK : HV_OBSTACLE;
+	return drain->possible ? HV_OK : HV_REFUSED;
 }

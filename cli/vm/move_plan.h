@@ -5,7 +5,7 @@
 
 #include "cli/cli.h"
 
-/* `node`: the only target to check, or NULL. HV_OBSTACLE: the VM could not move. */
+/* `node`: the only target to check, or NULL. HV_REFUSED: the VM could not move. */
 enum hv_rc migrate_dry_run(struct cli *cli, const char *node);
 enum hv_rc drain_dry_run(struct cli *cli);
 
