@@ -58,6 +58,7 @@ settings_save() {
         printf 'LAB_HOSTS=%q\nLAB_BINDIR=%q\n' "$LAB_HOSTS" "$LAB_BINDIR"
         printf 'LAB_WITNESS=%q\nLAB_QUORUM=%q\n' "$LAB_WITNESS" "$LAB_QUORUM"
         printf 'LAB_TOKEN=%q\nLAB_ENV=%q\n' "$LAB_TOKEN" "$LAB_ENV"
+        printf 'LAB_NO_KVM=%q\n' "${LAB_NO_KVM:-}"
         printf 'LAB_WATCHDOG=%q\nLAB_SBD=%q\n' "$LAB_WATCHDOG" "$LAB_SBD"
         printf 'LAB_LUNS=%q\nLAB_STOCK=%q\nLAB_ROOT=%q\n' "$LAB_LUNS" "$LAB_STOCK" "$LAB_ROOT"
     } >"$STATE/settings"

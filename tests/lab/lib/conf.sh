@@ -34,15 +34,17 @@ conf_users() {
 # libvirt asks each QEMU what it can do, which takes a second at a host's first boot, and writes it
 # down. It sees by itself when that is out of date, so a new host may have an earlier one's notes.
 qemu_capabilities_restore() {
+    local kept=$CACHE/capabilities${LAB_NO_KVM:+-no-kvm}
     mkdir -p "$1/cache/libvirt/qemu"
-    [ ! -d "$CACHE/capabilities" ] || cp -pr "$CACHE/capabilities" "$1/cache/libvirt/qemu/"
+    [ ! -d "$kept" ] || cp -prT "$kept" "$1/cache/libvirt/qemu/capabilities"
 }
 
 qemu_capabilities_keep() {
+    local kept=$CACHE/capabilities${LAB_NO_KVM:+-no-kvm}
     local notes=$DISKS/host1/var/cache/libvirt/qemu/capabilities work
-    [ -d "$notes" ] && [ ! -d "$CACHE/capabilities" ] || return 0
+    [ -d "$notes" ] && [ ! -d "$kept" ] || return 0
     mkdir -p "$CACHE" && work=$(mktemp -d "$CACHE/capabilities.XXXXXX") || return 0
-    cp -pr "$notes/." "$work/" && mv -T "$work" "$CACHE/capabilities" 2>/dev/null || rm -rf "$work"
+    cp -pr "$notes/." "$work/" && mv -T "$work" "$kept" 2>/dev/null || rm -rf "$work"
 }
 
 conf_names() {
