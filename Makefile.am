@@ -3,7 +3,7 @@
 # A module is a line in its library's _SOURCES, a unit test one in UNIT_TESTS.
 ACLOCAL_AMFLAGS = -I build-aux
 DEPENDENCY_CFLAGS = $(sort $(PROTOBUF_C_CFLAGS) $(NETTLE_CFLAGS) $(QB_CFLAGS) $(COROSYNC_CFLAGS) $(SQLITE_CFLAGS) $(ZLIB_CFLAGS) \
-	$(LIBVIRT_CFLAGS) $(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(SYSTEMD_CFLAGS) $(CRITERION_CFLAGS))
+	$(LIBVIRT_CFLAGS) $(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(SYSTEMD_CFLAGS) $(LIBARCHIVE_CFLAGS) $(CRITERION_CFLAGS))
 AM_CFLAGS = $(HV_CFLAGS) $(DEPENDENCY_CFLAGS)
 AM_LDFLAGS = $(HV_LDFLAGS) -Wl,--as-needed
 # $(builddir) first: the generated protobuf headers.
@@ -29,6 +29,7 @@ PROTOS = proto/log.proto proto/backup.proto proto/check.proto proto/hypervisor.p
 PROTOS += proto/compat.proto
 PROTOS += proto/change.proto
 PROTOS += proto/guest.proto proto/query.proto
+PROTOS += proto/vmfiles.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -232,6 +233,9 @@ libcontroller_a_SOURCES = \
 	resource/controller/saved.c resource/controller/saved.h \
 	resource/controller/storage_loss.c resource/controller/storage_loss.h \
 	resource/controller/task/admin_task.c \
+	resource/controller/task/create.c \
+	resource/controller/task/delete.c \
+	resource/controller/task/rename.c \
 	resource/controller/task/discard.c \
 	resource/controller/task/change.c \
 	resource/controller/task/task.c resource/controller/task/task.h \
@@ -389,6 +393,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/observe.c hypervisor/observe.h \
 	hypervisor/overlays.c hypervisor/overlays.h \
 	hypervisor/qemu_proc.c hypervisor/qemu_proc.h \
+	hypervisor/query/find_domain.c \
 	hypervisor/query/console.c \
 	hypervisor/query/guest_call.c hypervisor/query/guest_call.h \
 	hypervisor/query/guest_exec.c \
@@ -406,6 +411,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/sever.c hypervisor/sever.h \
 	hypervisor/storage.c hypervisor/storage.h \
 	hypervisor/stuck.c hypervisor/stuck.h \
+	hypervisor/task/files.c \
 	hypervisor/task/step.c hypervisor/task/step.h \
 	hypervisor/task/step_list.h \
 	hypervisor/tell.c hypervisor/tell.h
@@ -433,6 +439,29 @@ hypervisor_storage_probe_SOURCES = \
 	hypervisor/programs/overlay_scan.c hypervisor/programs/overlay_scan.h \
 	hypervisor/programs/storage_probe.c
 hypervisor_storage_probe_LDADD = libproto.a
+
+# vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
+pkglibexec_PROGRAMS += hypervisor/vm-files
+hypervisor_vm_files_SOURCES = \
+	hypervisor/programs/overlay_scan.c \
+	hypervisor/vm_files/delete.c \
+	hypervisor/vm_files/export.c \
+	hypervisor/vm_files/folder.c \
+	hypervisor/vm_files/import.c \
+	hypervisor/vm_files/main.c \
+	hypervisor/vm_files/make.c \
+	hypervisor/vm_files/pack.c \
+	hypervisor/vm_files/pack.h \
+	hypervisor/vm_files/plan.c \
+	hypervisor/vm_files/portable.c \
+	hypervisor/vm_files/seed.c \
+	hypervisor/vm_files/template.c \
+	hypervisor/vm_files/untrusted.c \
+	hypervisor/vm_files/util.c \
+	hypervisor/vm_files/util.h \
+	hypervisor/vm_files/vm_files.h \
+	hypervisor/vm_files/xml.c
+hypervisor_vm_files_LDADD = libhvjobs.a libdomainxml.a $(PROTO_LDADD) $(LIBARCHIVE_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(QB_LIBS) -lpthread
 
 # guest-evidence: hypervisord runs one for each guest that it resets.
 pkglibexec_PROGRAMS += hypervisor/guest-evidence
@@ -498,6 +527,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/ipc_server.c clusterd/requests/ipc_server.h \
 	clusterd/requests/name_lookup.c clusterd/requests/name_lookup.h \
 	clusterd/requests/peer.c clusterd/requests/peer.h \
+	clusterd/requests/prepare_files.c \
 	clusterd/requests/progress.c clusterd/requests/progress.h \
 	clusterd/requests/query_plan.c clusterd/requests/query_plan.h \
 	clusterd/requests/quorum_force.c clusterd/requests/quorum_force.h \
@@ -642,6 +672,11 @@ libcli_a_SOURCES = \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
 	cli/vm/task.c cli/vm/task.h \
+	cli/vm/adopt.c \
+	cli/vm/cloud_init.c \
+	cli/vm/create.c \
+	cli/vm/files.c \
+	cli/vm/new_vm.c cli/vm/new_vm.h \
 	cli/vm/console.c \
 	cli/vm/guest.c \
 	cli/vm/raw_terminal.c cli/vm/raw_terminal.h \
@@ -795,6 +830,7 @@ UNIT_TESTS = \
 	tests/unit/test_view_check \
 	tests/unit/test_view_storage \
 	tests/unit/test_views \
+	tests/unit/test_vm_files \
 	tests/unit/test_watchdog \
 	tests/unit/test_watchlist \
 	tests/unit/test_wire
@@ -805,6 +841,9 @@ tests_unit_test_guest_health_CPPFLAGS = $(AM_CPPFLAGS) -DEVIDENCE='"$(abs_buildd
 tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hvcluster.8"'
 tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c
 tests_unit_test_permit_CPPFLAGS = $(AM_CPPFLAGS) -DHOOK='"$(abs_builddir)/hypervisor/qemu-hook"'
+tests_unit_test_vm_files_SOURCES = tests/unit/test_vm_files.c tests/unit/test_vm_files_tasks.c
+tests_unit_test_vm_files_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"' \
+	-DSAMPLE='"$(abs_srcdir)/tests/compat/format1.export.xz"'
 tests_unit_test_watchdog_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ioctl
 # What they share: the brain in a test's hand, logs in a rack, a command line with its answers.
 libtest_a_SOURCES = \
@@ -1108,11 +1147,11 @@ EXTRA_DIST = \
 	debian/source/format \
 	.ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md cli/hvcluster.bash-completion \
 	clusterd/corosync-goodbye.conf.in \
-	clusterd/clusterd.service.in demo doc proto/backup.proto proto/check.proto proto/control.proto proto/hypervisor.proto proto/join.proto proto/log.proto \
+	clusterd/clusterd.service.in demo doc $(PROTOS) \
 	tests/bench/cluster tests/bench/commit tests/bench/figures.py tests/bench/guests tests/bench/large tests/bench/migration \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
-	tests/compat/format1.backup \
 	tests/compat/level3-snapshot.tar.xz tests/compat/level3.tar.xz \
+	tests/compat/format1.backup tests/compat/format1.export.xz \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \

@@ -215,7 +215,9 @@ static enum hv_rc finish(struct cli *cli, const Hv__ControlResponse *response,
 
 	if (*r->object) { /* clusterd has chosen the name of the new object */
 		named.subject = subject = hv_xasprintf("vm %s", r->object);
-		named.look = look = hv_xasprintf("hvcluster vm explain %s", r->object);
+		look = hv_xasprintf("hvcluster vm explain %s", r->object);
+		if (strcmp(subject, words->subject) != 0) /* else the caller's hint fits */
+			named.look = look;
 	}
 	if (*r->warning)
 		cli_note(cli, "%s: warning: %s", named.subject, r->warning);

@@ -152,6 +152,12 @@ static void add_node(Hv__Backup *b, const struct node *n)
 		APPEND(b, commands, backup_device(n, n->devices[i]));
 }
 
+/* A VM whose disks are still being written must not come back from a backup. */
+static bool is_complete(const struct vm *vm)
+{
+	return !vm->task || !vm->task->provisional;
+}
+
 static int by_priority(const void *left, const void *right)
 {
 	const struct vm *a = *(const struct vm *const *)left, *b = *(const struct vm *const *)right;
@@ -169,7 +175,7 @@ static void add_starts(Hv__Backup *b, const struct cluster *c)
 		vms[i] = cluster_vm_at(c, i);
 	qsort(vms, n, sizeof(*vms), by_priority);
 	for (size_t i = 0; i < n; i++)
-		if (vms[i]->intent == INTENT_STARTED && vms[i]->managed)
+		if (vms[i]->intent == INTENT_STARTED && vms[i]->managed && is_complete(vms[i]))
 			add_command(b, HV__COMMAND__BODY_VM_START)->vm_start->name =
 			    hv_xstrdup(vms[i]->name);
 }
@@ -186,7 +192,8 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 		if (cluster_node_at(c, i)->configured)
 			add_node(b, cluster_node_at(c, i));
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		APPEND(b, commands, backup_vm(cluster_vm_at(c, i)));
+		if (is_complete(cluster_vm_at(c, i)))
+			APPEND(b, commands, backup_vm(cluster_vm_at(c, i)));
 	for (size_t i = 0; i < cluster_rule_count(c); i++)
 		APPEND(b, commands, backup_rule(c, cluster_rule_at(c, i)));
 	add_starts(b, c);

@@ -115,6 +115,10 @@ enum hv_rc cli_change(struct cli *cli, Hv__Command *command, const char *view, c
 enum hv_rc cmd_ask(struct cli *cli);
 /* cmd_node.c: asks for the node that was typed; the answer has one. */
 enum hv_rc cli_ask_node(struct cli *cli, Hv__ControlResponse **ret);
+/* cmd_vm_show.c: asks for the VM that was typed. */
+enum hv_rc cli_ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlResponse **ret);
+/* vm/files.c: removes the VM that was typed, with its disks. */
+enum hv_rc cli_delete_vm(struct cli *cli);
 /*
  * Waits for an operation that is known by id, showing its progress. Success is told here, too,
  * unless it is to be told as JSON: then that is up to the caller, from *ret (an OpInfo).

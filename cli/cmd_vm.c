@@ -54,6 +54,8 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmRemove remove = HV__VM_REMOVE__INIT;
 
+	if (cli->options.delete_disks)
+		return cli_delete_vm(cli);
 	remove.name = (char *)cli->args[0];
 	remove.stop_first = cli->options.stop_first;
 	command.body_case = HV__COMMAND__BODY_VM_REMOVE;

@@ -35,7 +35,7 @@ enum hv_rc cmd_vm_list(struct cli *cli)
 
 /* ---------------------------------------------------------------- vm show, vm explain */
 
-static enum hv_rc ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlResponse **ret)
+enum hv_rc cli_ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__VmShowRequest show = HV__VM_SHOW_REQUEST__INIT;
@@ -172,7 +172,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 enum hv_rc cmd_vm_show(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	enum hv_rc rc = ask_vm(cli, cli->options.xml, false, &response);
+	enum hv_rc rc = cli_ask_vm(cli, cli->options.xml, false, &response);
 
 	if (rc != HV_OK || cli->options.json)
 		return rc;
@@ -213,7 +213,7 @@ static void show_placement(const struct out *o, const Hv__VmShowResponse *r)
 enum hv_rc cmd_vm_explain(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	enum hv_rc rc = ask_vm(cli, false, true, &response);
+	enum hv_rc rc = cli_ask_vm(cli, false, true, &response);
 	const Hv__VmShowResponse *r;
 
 	if (rc != HV_OK || cli->options.json)

@@ -81,6 +81,26 @@ COMMAND("node", "set", "NODE address=IP|link2=IP", "change a host's address whil
 	"address, the change is undone.",
 	2, 2, OPTION(JSON) | OPTION(TIMEOUT), cmd_node_set)
 
+COMMAND("vm", "create", "NAME", "make a new VM with its disks, and start it",
+	"hvcluster vm create web1 --memory 4G --vcpus 2 --disk 40G --net br0 --image cloud.qcow2 \\\n"
+	"    --user admin --ssh-key ~/.ssh/id_ed25519.pub --wait\n\n"
+	"All hosts are asked first whether they can run the VM. --dry-run prints its definition.",
+	1, 1, MAKES_VM | OPTION(MEMORY_SIZE) | OPTION(MAX_MEMORY) | OPTION(VCPUS) | OPTION(MAX_VCPUS) | OPTION(DISKS) |
+		OPTION(CDROM) | OPTION(IMAGE) | OPTION(CLOUD_INIT) | OPTION(USER) | OPTION(SSH_KEYS) | OPTION(UEFI) |
+		OPTION(NEW_STOPPED) | OPTION(PRIORITY), cmd_vm_create)
+COMMAND("vm", "clone", "VM NAME", "copy a stopped VM with its disks",
+	"The copy has a new UUID and new MAC addresses. Snapshots and rules are not copied.",
+	2, 2, MAKES_VM | OPTION(NEW_START), cmd_vm_clone)
+COMMAND("vm", "rename", "VM NAME", "give a stopped VM another name",
+	NULL, 2, 2, ACTS, cmd_vm_rename)
+COMMAND("vm", "export", "VM FILE", "write a stopped VM with its disks into one file",
+	NULL, 2, 2, ACTS, cmd_vm_export)
+COMMAND("vm", "import", "FILE [NAME]", "add a VM from a file of 'vm export'",
+	"Without NAME the VM keeps its name, UUID and MAC addresses. With NAME it is a copy with new ones.",
+	1, 2, MAKES_VM | OPTION(NEW_START) | OPTION(TRUST) | OPTION(PRIORITY), cmd_vm_import)
+COMMAND("vm", "adopt", "NAME [NODE]", "add a VM that libvirt, virt-install or virt-manager made on a host",
+	"A running VM keeps running. Its disks must be on shared storage.",
+	1, 2, ACTS | OPTION(NEW_FORCE) | OPTION(PRIORITY), cmd_vm_adopt)
 COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it running",
 	"FILE.xml is a libvirt domain XML ('-': standard input). Its disks must lie on storage that\n"
 	"every node sees. The XML is kept by the cluster; libvirt knows the VM only while it runs.\n\n"
@@ -88,8 +108,8 @@ COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it runnin
 	"started only when every host has reported that it does not run it, or is proven off.",
 	1, 1, ACTS | OPTION(NAME) | OPTION(PRIORITY) | OPTION(STOPPED) | OPTION(STOP_TIMEOUT) |
 		OPTION(LIVE_MIGRATION), cmd_vm_add)
-COMMAND("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks are left alone",
-	NULL, 1, 1, ACTS | OPTION(STOP_FIRST), cmd_vm_remove)
+COMMAND("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
+	NULL, 1, 1, ACTS | OPTION(STOP_FIRST) | OPTION(DELETE_DISKS) | OPTION(YES), cmd_vm_remove)
 COMMAND("vm", "start", "VM [NODE]", "start a VM, and keep it running",
 	NULL, 1, 2, ACTS | OPTION(ON) | OPTION(START_FORCE), cmd_vm_start)
 COMMAND("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",

@@ -5,6 +5,9 @@
 
 #define SHOWS (OPTION(JSON))
 #define ACTS (OPTION(JSON) | OPTION(WAIT) | OPTION(TIMEOUT))
+#define MAKES_VM                                                                                   \
+	(ACTS | OPTION(FOLDER) | OPTION(NETS) | OPTION(NETWORK_CONFIG) | OPTION(NEW_FORCE) |       \
+	 OPTION(DRY_RUN))
 
 /* clang-format off */
 #define COMMAND(group, name, words, summary, details, least, most, options, run) \

@@ -3,6 +3,7 @@
 #include "cli/history.h"
 #include "proto/content_set.h"
 #include "proto/wire.h"
+#include "proto/vmfiles.pb-c.h"
 #include "resource/brain.h"
 
 #include <errno.h>
@@ -132,6 +133,21 @@ static void strip_task(ProtobufCBinaryData *data, char *xml, struct secrets *s)
 	strip_definition(xml, s);
 }
 
+/* Input for cloud-init may hold passwords and keys. Its length is part of the digest. */
+static void strip_cloud_init(Hv__VmTask *task)
+{
+	Hv__VmFiles *files =
+	    task->create ? hv__vm_files__unpack(NULL, task->data.len, task->data.data) : NULL;
+
+	if (!files)
+		return;
+	memset(files->user_data, '*', strlen(files->user_data));
+	memset(files->network_config, '*', strlen(files->network_config));
+	task->data.data = hv_xrealloc(task->data.data, hv__vm_files__get_packed_size(files) + 1, 1);
+	task->data.len = hv__vm_files__pack(files, task->data.data);
+	hv__vm_files__free_unpacked(files, NULL);
+}
+
 /* Returns the event without secrets, packed again. The caller frees. */
 static uint8_t *strip_event(const ProtobufCBinaryData *in, struct secrets *s, size_t *ret_len)
 {
@@ -151,6 +167,8 @@ static uint8_t *strip_event(const ProtobufCBinaryData *in, struct secrets *s, si
 	if (c && c->body_case == HV__COMMAND__BODY_VM_TASK)
 		strip_task(&c->vm_task->data, c->vm_task->create ? c->vm_task->create->xml : NULL,
 			   s);
+	if (c && c->body_case == HV__COMMAND__BODY_VM_TASK)
+		strip_cloud_init(c->vm_task);
 	if (ev->body_case == HV__EVENT__BODY_OP_RESULT && ev->op_result->step) {
 		Hv__StepResult *step = ev->op_result->step;
 

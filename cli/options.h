@@ -17,6 +17,25 @@ enum option_id {
 	OPT_JSON,
 	OPT_COLOR,
 	OPT_HELP,
+	OPT_MEMORY_SIZE,
+	OPT_MAX_MEMORY,
+	OPT_VCPUS,
+	OPT_MAX_VCPUS,
+	OPT_DISKS,
+	OPT_NETS,
+	OPT_CDROM,
+	OPT_IMAGE,
+	OPT_CLOUD_INIT,
+	OPT_USER,
+	OPT_SSH_KEYS,
+	OPT_NETWORK_CONFIG,
+	OPT_UEFI,
+	OPT_FOLDER,
+	OPT_NEW_STOPPED,
+	OPT_NEW_START,
+	OPT_NEW_FORCE,
+	OPT_TRUST,
+	OPT_DELETE_DISKS,
 	OPT_WAIT,
 	OPT_TIMEOUT, /* of --wait */
 	OPT_NAME,
@@ -96,6 +115,11 @@ struct option_list {
 
 struct options {
 	option_set given; /* set of OPTION() */
+	const char *memory_size, *max_memory, *cdrom, *image, *cloud_init, *user, *network_config,
+	    *folder;
+	uint32_t vcpus, max_vcpus;
+	struct option_list disks, nets, ssh_keys;
+	bool uefi, trust, delete_disks;
 	bool json, help, wait, stopped, force, stop_first, xml, yes, soft, follow;
 	bool execute, cancel, ignore, local, unfence, all;
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,

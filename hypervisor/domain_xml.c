@@ -272,6 +272,9 @@ static void note_storage(xmlNodePtr disk, struct domain_info *info)
 
 	if (is_optional(source))
 		return;
+	/* The parent stands for a VM's own folder, or hosts would probe a folder for each VM. */
+	if (slash && strstr(file, VM_FOLDER_SUFFIX "/") == slash - strlen(VM_FOLDER_SUFFIX))
+		slash = memrchr(file, '/', (size_t)(slash - file));
 	if (slash)
 		add_storage(info, file, slash > file ? (size_t)(slash - file) : 1);
 	if (dev)

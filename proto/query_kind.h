@@ -18,6 +18,7 @@
 #include "proto/compat.pb-c.h"
 #include "proto/guest.pb-c.h"
 #include "proto/query.pb-c.h"
+#include "proto/vmfiles.pb-c.h"
 
 #define QUERY_SOCKET "query.sock" /* hypervisord's, in its run directory; for root only */
 #define QUERY_MAX_CALLS 96	  /* that one hypervisord serves at a time */
@@ -37,6 +38,8 @@ enum query_flag {
 /* clang-format off */
 /*        number, NAME, name, request, reply, role, seconds, flags */
 #define QUERY_KINDS(X) \
+	X(540, VM_PLAN, vm_plan, VmSpec, vm_spec, VmPlan, vm_plan, ADMIN, 60, 0) \
+	X(541, FIND_DOMAIN, find_domain, DomainQuery, domain_query, DomainFound, domain_found, ADMIN, 20, 0) \
 	X(600, CAN_RUN, can_run, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, 0) \
 	X(601, MOVE_CHECK, move_check, MoveCheckQuery, move_check_query, MoveCheckAnswer, move_check_answer, OPERATOR, 30, QUERY_GUEST | QUERY_XML) \
 	X(560, GUEST_INFO, guest_info, NoArguments, no_arguments, GuestInfo, guest_info, VIEWER, 30, QUERY_GUEST) \

@@ -8,6 +8,8 @@
 /* clang-format off */
 /* Optional for a kind. The function may change the command, as command_prepare() may. */
 #define TASK_PREPARE_LIST(X) \
+	X("rename", prepare_rename) \
+	X("delete", prepare_delete) \
 	/* end of the list */
 /* clang-format on */
 

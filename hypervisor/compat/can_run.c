@@ -87,9 +87,14 @@ static void need_folder_of(struct check *c, const char *path)
 
 static void need_file(struct check *c, const char *path)
 {
-	for (size_t i = 0; i < c->query->n_new_files; i++)
-		if (strcmp(c->query->new_files[i], path) == 0)
+	for (size_t i = 0; i < c->query->n_new_files; i++) {
+		size_t len = strlen(c->query->new_files[i]);
+
+		/* A new folder stands for the files in it. */
+		if (strncmp(c->query->new_files[i], path, len) == 0 &&
+		    (!path[len] || path[len] == '/'))
 			return;
+	}
 	need_path(c, "file", "file", path);
 }
 

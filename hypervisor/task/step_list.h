@@ -5,6 +5,13 @@
 
 /* clang-format off */
 #define STEP_LIST(X) \
+	X("files-begin", files_step) \
+	X("files-check-shared", files_step) \
+	X("files-make", files_step) \
+	X("files-export", files_step) \
+	X("files-undo", files_step) \
+	X("files-check-delete", files_step) \
+	X("files-delete", files_step) \
 	X("discard-memory", discard_step) \
 	/* end of the list */
 /* clang-format on */

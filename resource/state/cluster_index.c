@@ -353,6 +353,27 @@ void vm_hold_changed(struct cluster *c, struct vm *vm)
 	vm_dirty(c, vm);
 }
 
+void vm_set_name(struct cluster *c, struct vm *vm, const char *name)
+{
+	/* Every set whose order depends on names. */
+	struct set *sets[] = {&c->vms,	  &c->ready,  &c->blocked,    &c->movers,
+			      &c->away,	  &c->dirty,  &c->noticed,    &c->uneasy,
+			      &c->ailing, &c->sought, &c->relocating, &c->timers};
+	bool member[ARRAY_SIZE(sets)];
+
+	hv_assert(!vm->node && !vm->target);
+	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
+		member[i] = set_remove(sets[i], vm);
+	free(vm->name);
+	vm->name = hv_xstrdup(name);
+	for (size_t i = 0; i < ARRAY_SIZE(sets); i++)
+		if (member[i])
+			set_add(sets[i], vm);
+	if (vm->group)
+		rules_group(c);
+	vm_touch(c, vm);
+}
+
 void vm_set_managed(struct cluster *c, struct vm *vm, bool managed)
 {
 	vm->managed = managed;

@@ -242,6 +242,8 @@ void vm_hold_changed(struct cluster *c, struct vm *vm);
 void vm_set_size(struct cluster *c, struct vm *vm, struct vm_size size); /* clears next_size */
 void vm_set_retry(struct cluster *c, struct vm *vm, uint64_t retry_us);
 void vm_set_lock(struct cluster *c, struct vm *vm, const char *reason); /* NULL: unlocked */
+/* The VM has no owner, and the name is free. */
+void vm_set_name(struct cluster *c, struct vm *vm, const char *name);
 void vm_set_managed(struct cluster *c, struct vm *vm, bool managed);
 void vm_set_priority(struct cluster *c, struct vm *vm, int32_t priority);
 void vm_set_home(struct cluster *c, struct vm *vm, hv_node_id home);

@@ -119,6 +119,9 @@ static const struct setting table[] = {
 	   "how long a guest may take to shut down before its VM is switched off"),
     NUMBER(vcpus_per_cpu, "0", 0, 64, "vCPUs that may run on each CPU of a node, 0: no limit"),
     GROUP(viewers, 3, "users who may look at the cluster"),
+    {{"vm_folder", "",
+      "the folder on shared storage for the disks of new VMs: an absolute path, or empty"},
+     {.folder = true, .level = 4}},
 };
 
 size_t setting_count(void)
@@ -304,7 +307,7 @@ enum hv_rc setting_set(struct cluster *c, const char *key, const char *value, co
 		*ret_why = s->info.help;
 		return HV_BAD_INPUT;
 	}
-	text = s->kind.group ? hv_xstrdup(value) : value_text(&s->kind, v);
+	text = s->kind.group || s->kind.folder ? hv_xstrdup(value) : value_text(&s->kind, v);
 	if (!*value && gate_open(c, GATE_SETTING_UNSET))
 		setting_forget(c, key);
 	else

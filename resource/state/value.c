@@ -3,6 +3,7 @@
 
 #include "proto/base.h"
 #include "proto/ids.h"
+#include "resource/state/storage_list.h"
 
 #include <string.h>
 
@@ -45,6 +46,8 @@ bool value_parse(const struct value_kind *k, const char *text, int64_t *ret)
 {
 	int64_t v = 0;
 
+	if (k->folder)
+		return !*text || (*text == '/' && storage_path_valid(text));
 	if (k->group)
 		return !*text || value_is_account(text);
 	if (k->words)

@@ -16,6 +16,7 @@ struct value_kind {
 	bool group;	     /* neither: the name of a UNIX group, or "" */
 	int64_t least_but_0; /* a number is 0, or at least this */
 	int64_t unlimited;   /* what that word stands for; 0: it is not taken */
+	bool folder;	     /* an absolute path, or "" */
 	uint32_t level;	     /* until the cluster has it (level.h), nobody may set it */
 };
 /* "0 to 32", for help texts. */

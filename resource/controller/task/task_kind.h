@@ -13,6 +13,12 @@
 /* clang-format off */
 /* A row NAME stands for `const struct task_kind task_NAME`, in a file of its own. */
 #define TASK_KINDS(X) \
+	X(create) \
+	X(clone) \
+	X(import) \
+	X(export) \
+	X(rename) \
+	X(delete) \
 	X(discard) \
 	X(change) \
 	X(resize) \

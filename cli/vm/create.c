@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm create, clone and import. */
+#include "cli/vm/new_vm.h"
+#include "proto/size.h"
+
+#define DEFAULT_MEMORY "2G"
+#define MEMORY_MIN_MIB 16
+#define VCPUS_MAX 255 /* more need an IOMMU in the guest */
+
+/* Rounds up to whole MiB. */
+static enum hv_rc read_mib(struct cli *cli, const char *option, const char *text, unsigned least,
+			   uint64_t *ret)
+{
+	_cleanup_free_ char *why = NULL;
+	uint64_t bytes;
+
+	if (!hv_parse_size(text, &bytes, &why))
+		return cli_fail(cli, HV_BAD_INPUT, NULL, "%s: %s", option, why);
+	if (bytes < least * HV_MIB)
+		return cli_fail(cli, HV_BAD_INPUT, NULL, "%s must be at least %uM, not %s", option,
+				least, text);
+	*ret = (bytes + HV_MIB - 1) / HV_MIB;
+	return HV_OK;
+}
+
+static enum hv_rc read_resources(struct cli *cli, Hv__VmSpec *spec)
+{
+	const struct options *o = &cli->options;
+	const char *memory = o->memory_size ? o->memory_size : DEFAULT_MEMORY;
+	enum hv_rc rc = read_mib(cli, "--memory", memory, MEMORY_MIN_MIB, &spec->memory_mib);
+
+	if (rc == HV_OK)
+		rc = read_mib(cli, "--max-memory", o->max_memory ? o->max_memory : memory,
+			      (unsigned)spec->memory_mib, &spec->max_memory_mib);
+	spec->vcpus = o->vcpus ? o->vcpus : 1;
+	spec->max_vcpus = o->max_vcpus ? o->max_vcpus : 2 * spec->vcpus;
+	if (spec->max_vcpus > VCPUS_MAX)
+		spec->max_vcpus = VCPUS_MAX;
+	if (rc == HV_OK && spec->max_vcpus < spec->vcpus)
+		return cli_fail(cli, HV_BAD_INPUT, NULL, "--max-vcpus must be at least %u",
+				spec->vcpus);
+	return rc;
+}
+
+static enum hv_rc read_disks(struct cli *cli, Hv__VmSpec *spec)
+{
+	const struct options *o = &cli->options;
+	enum hv_rc rc = HV_OK;
+
+	if (!o->disks.count && !o->image && !o->cdrom && !o->nets.count)
+		return cli_fail(cli, HV_USAGE, "--image FILE, or --disk 40G --cdrom ISO",
+				"the VM has nothing to boot from");
+	spec->disk_bytes = hv_xcalloc(o->disks.count + 1, sizeof(uint64_t));
+	for (size_t i = 0; rc == HV_OK && i < o->disks.count; i++) {
+		uint64_t mib = 0;
+
+		rc = read_mib(cli, "--disk", o->disks.items[i], 1, &mib);
+		spec->disk_bytes[spec->n_disk_bytes++] = mib * HV_MIB;
+	}
+	if (rc == HV_OK)
+		rc = new_vm_path(cli, o->image, &spec->image);
+	return rc == HV_OK ? new_vm_path(cli, o->cdrom, &spec->cdrom) : rc;
+}
+
+static enum hv_rc read_cluster_cpu(struct cli *cli, Hv__VmSpec *spec)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__CpuRequest cpu = HV__CPU_REQUEST__INIT;
+	enum hv_rc rc;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_CPU;
+	request.cpu = &cpu;
+	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_CPU, &response);
+	if (rc != HV_OK)
+		return rc;
+	message_set(&spec->cpu_xml, response->cpu->xml);
+	if (!*spec->cpu_xml)
+		cli_note(cli, "warning: the cluster has no common CPU model ('hvcluster cpu'): the "
+			      "VM gets QEMU's default");
+	return HV_OK;
+}
+
+static enum hv_rc read_name(struct cli *cli, const char *name, Hv__VmSpec *spec)
+{
+	message_set(&spec->name, name);
+	return cli_check_name(cli, "VM", name);
+}
+
+enum hv_rc cmd_vm_create(struct cli *cli)
+{
+	static enum hv_rc (*const readers[])(struct cli *, Hv__VmSpec *) = {
+	    read_resources, read_disks, cloud_init_read, read_cluster_cpu};
+	const struct new_vm vm = {"create", "created", .start = !cli->options.stopped};
+	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
+	enum hv_rc rc = read_name(cli, cli->args[0], spec);
+
+	spec->uefi = cli->options.uefi;
+	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(readers); i++)
+		rc = readers[i](cli, spec);
+	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
+}
+
+enum hv_rc cmd_vm_clone(struct cli *cli)
+{
+	const struct new_vm vm = {"clone", "cloned", cli->args[0], cli->options.start};
+	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
+	enum hv_rc rc = read_name(cli, cli->args[1], spec);
+
+	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
+}
+
+enum hv_rc cmd_vm_import(struct cli *cli)
+{
+	const struct new_vm vm = {"import", "imported", .start = cli->options.start};
+	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
+	enum hv_rc rc = cli->args[1] ? read_name(cli, cli->args[1], spec) : HV_OK;
+
+	if (!cli->args[1] && cli->options.network_config)
+		return cli_fail(cli, HV_USAGE, "hvcluster vm import FILE NAME",
+				"--network-config applies only to a VM with a new name");
+	spec->trust = cli->options.trust;
+	if (rc == HV_OK)
+		rc = new_vm_path(cli, cli->args[0], &spec->archive);
+	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
+}

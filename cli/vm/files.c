@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm export, vm rename and vm remove --delete-disks. */
+#include "cli/vm/new_vm.h"
+#include "cli/vm/task.h"
+#include "proto/clock.h"
+
+#include <inttypes.h>
+#include <libgen.h>
+#include <string.h>
+#include <unistd.h>
+
+static Hv__VmTask task_of(const struct cli *cli, const char *kind, const char *summary)
+{
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	task.name = (char *)cli->args[0];
+	task.kind = (char *)kind;
+	task.summary = (char *)summary;
+	return task;
+}
+
+static enum hv_rc name_archive(struct cli *cli, const char *path, Hv__VmFiles *files)
+{
+	_cleanup_free_ char *head = hv_xstrdup(path), *tail = hv_xstrdup(path), *folder = NULL;
+	enum hv_rc rc;
+
+	if (!*path || strcmp(path, "-") == 0)
+		return cli_fail(cli, HV_USAGE, "hvcluster vm export VM FILE",
+				"an export needs the name of a file");
+	if (access(path, F_OK) == 0)
+		return cli_fail(cli, HV_EXISTS, "another file name", "%s exists already", path);
+	rc = new_vm_path(cli, dirname(head), &folder);
+	if (rc != HV_OK)
+		return rc;
+	files->archive = hv_xasprintf("%s/%s", folder, basename(tail));
+	files->folder = hv_xasprintf("%s.%" PRIx64 ".partial", files->archive, mono_us());
+	return HV_OK;
+}
+
+enum hv_rc cmd_vm_export(struct cli *cli)
+{
+	_cleanup_message_ Hv__VmFiles *files = MESSAGE_NEW(vm_files);
+	_cleanup_response_ Hv__ControlResponse *shown = NULL;
+	enum hv_rc rc = name_archive(cli, cli->args[1], files);
+	_cleanup_free_ char *summary = hv_xasprintf("export to %s", files->archive);
+	_cleanup_free_ char *done = hv_xasprintf("exported to %s", files->archive);
+	Hv__VmTask task = task_of(cli, "export", summary);
+
+	if (rc == HV_OK)
+		rc = cli_ask_vm(cli, false, false, &shown);
+	if (rc != HV_OK)
+		return rc;
+	task.node = shown->node; /* this host */
+	task.claims = &files->archive;
+	task.n_claims = 1;
+	return cli_task(cli, &task, &files->base, done);
+}
+
+enum hv_rc cmd_vm_rename(struct cli *cli)
+{
+	_cleanup_free_ char *summary = hv_xasprintf("rename %s to %s", cli->args[0], cli->args[1]);
+	_cleanup_free_ char *done = hv_xasprintf("renamed to %s", cli->args[1]);
+	Hv__VmTask task = task_of(cli, "rename", summary);
+	Hv__VmRename data = HV__VM_RENAME__INIT;
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[1]);
+
+	data.name = (char *)cli->args[1];
+	cli->options.wait = true; /* the task ends in the entry that begins it */
+	return rc == HV_OK ? cli_task(cli, &task, &data.base, done) : rc;
+}
+
+static enum hv_rc confirm_deletion(struct cli *cli)
+{
+	char typed[HV_NAME_MAX + 3] = "";
+
+	if (!isatty(fileno(cli->in)))
+		return cli_fail(cli, HV_USAGE, "the same command with --yes",
+				"there is no terminal to ask on; nothing was deleted");
+	out_printf(&cli->err, RED, "The disks and snapshots of %s will be deleted for good.\n",
+		   cli->args[0]);
+	out_printf(&cli->err, PLAIN, "Type the VM's name to go on: ");
+	fflush(cli->err.file);
+	if (fgets(typed, sizeof(typed), cli->in))
+		typed[strcspn(typed, "\n")] = '\0';
+	return strcmp(typed, cli->args[0]) == 0
+		   ? HV_OK
+		   : cli_fail(cli, HV_CANCELLED, NULL, "nothing was deleted");
+}
+
+enum hv_rc cli_delete_vm(struct cli *cli)
+{
+	Hv__VmTask task = task_of(cli, "delete", "remove with its disks");
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	enum hv_rc rc = cli->options.yes ? HV_OK : confirm_deletion(cli);
+
+	files.stop_first = cli->options.stop_first;
+	return rc == HV_OK ? cli_task(cli, &task, &files.base, "removed") : rc;
+}

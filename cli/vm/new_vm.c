@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/new_vm.h"
+
+#include "cli/file.h"
+#include "cli/query.h"
+#include "cli/vm/task.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <string.h>
+#include <unistd.h>
+
+#define TEXT_MAX 32768 /* user data and network configuration fit in a task's data together */
+
+/* Links in an absolute path stay: they may lead to another place on each host. */
+enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
+{
+	_cleanup_free_ char *real = path ? realpath(path, NULL) : NULL;
+
+	if (!path)
+		return HV_OK;
+	if (!real)
+		return cli_fail(cli, HV_NOT_FOUND,
+				"check the path, and that its storage is mounted", "%s: %s", path,
+				strerror(errno));
+	message_set(field, *path == '/' ? path : real);
+	for (size_t len = strlen(*field); len && (*field)[len - 1] == '/'; len--)
+		(*field)[len - 1] = '\0';
+	return HV_OK;
+}
+
+enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field)
+{
+	_cleanup_free_ char *text = NULL, *why = NULL;
+	enum hv_rc rc;
+	size_t len;
+
+	if (!path)
+		return HV_OK;
+	rc = file_read(path, cli->in, TEXT_MAX, &text, &len, &why);
+	if (rc != HV_OK)
+		return cli_fail(cli, rc, NULL, "%s", why);
+	if (!len || strlen(text) != len)
+		return cli_fail(cli, HV_BAD_INPUT, NULL, "%s is %s", path,
+				len ? "not a text file" : "empty");
+	message_set(field, text);
+	return HV_OK;
+}
+
+static enum hv_rc ask_settings(struct cli *cli, Hv__ControlResponse **ret)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__SettingsRequest settings = HV__SETTINGS_REQUEST__INIT;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_SETTINGS;
+	request.settings = &settings;
+	return cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_SETTINGS, ret);
+}
+
+static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	const char *folder = cli->options.folder;
+	enum hv_rc rc = ask_settings(cli, &response);
+
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; !folder && i < response->settings->n_settings; i++)
+		if (strcmp(response->settings->settings[i]->key, "vm_folder") == 0)
+			folder = response->settings->settings[i]->value;
+	if (!folder || !*folder)
+		return cli_fail(cli, HV_USAGE,
+				"hvcluster set vm_folder /srv/vms, or --folder /srv/vms",
+				"no folder on shared storage is named for the VM's disks");
+	return new_vm_path(cli, folder, &spec->parent_folder);
+}
+
+/* ---- the hosts */
+
+/* Returns the number of obstacles. */
+static size_t list_obstacles(struct cli *cli, const struct host_reply *host, FILE *out)
+{
+	const Hv__CanRunAnswer *answer = host->body;
+
+	if (!answer) {
+		cli_note(cli, "warning: %s was not checked: %s", host->node, host->text);
+		return 0;
+	}
+	for (size_t i = 0; i < answer->n_obstacles; i++)
+		fprintf(out, "%son %s %s", ftell(out) ? "; " : "", host->node,
+			answer->obstacles[i]->text);
+	return answer->n_obstacles;
+}
+
+enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files)
+{
+	_cleanup_message_ Hv__CanRunQuery *request = MESSAGE_NEW(can_run_query);
+	const struct host_query query = {
+	    .kind = HV_QUERY_CAN_RUN, .request = &request->base, .all = true};
+	_cleanup_replies_ struct host_replies hosts = {0};
+	_cleanup_free_ char *text = NULL;
+	size_t len, unable = 0;
+	enum hv_rc rc;
+	FILE *out;
+
+	message_set(&request->xml, xml);
+	if (files)
+		MESSAGE_APPEND(request, new_files, hv_xstrdup(files->folder));
+	rc = cli_query(cli, &query, &hosts);
+	if (rc != HV_OK)
+		return rc;
+	out = open_memstream(&text, &len);
+	hv_assert(out);
+	for (size_t i = 0; i < hosts.count; i++)
+		unable += list_obstacles(cli, &hosts.at[i], out) > 0;
+	fclose(out);
+	if (unable && !cli->options.force)
+		return cli_fail(
+		    cli, HV_REFUSED, "fix that, or add --force to go on without those hosts",
+		    "%s host can run the VM: %s", unable == hosts.count ? "no" : "not every", text);
+	if (unable)
+		cli_note(cli, "warning: %s", text);
+	return HV_OK;
+}
+
+/* ---- the task */
+
+static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const Hv__VmSpec *spec,
+			    const struct host_reply *planner)
+{
+	const Hv__VmPlan *plan = planner->body;
+	const char *from = vm->original ? vm->original : *spec->image ? spec->image : spec->archive;
+	_cleanup_free_ char *summary = hv_xasprintf("%s%s%s in %s", vm->kind, *from ? " from " : "",
+						    from, plan->files->folder);
+	_cleanup_free_ char *done = hv_xasprintf("%s%s", vm->done, vm->start ? " and started" : "");
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+
+	plan->files->start = vm->start;
+	plan->files->force = cli->options.force;
+	add.xml = plan->xml;
+	add.priority = cli->options.priority;
+	task.name = plan->name;
+	task.kind = (char *)vm->kind;
+	task.summary = summary;
+	task.create = &add;
+	task.new_uuid = !plan->files->keeps_identity;
+	task.node = (char *)planner->node;
+	if (vm->original)
+		task.other = (char *)vm->original;
+	return cli_task(cli, &task, &plan->files->base, done);
+}
+
+static enum hv_rc complete_spec(struct cli *cli, Hv__VmSpec *spec)
+{
+	enum hv_rc rc = new_vm_text(cli, cli->options.network_config, &spec->network_config);
+
+	for (size_t i = 0; i < cli->options.nets.count; i++)
+		MESSAGE_APPEND(spec, networks, hv_xstrdup(cli->options.nets.items[i]));
+	return rc == HV_OK ? choose_folder(cli, spec) : rc;
+}
+
+static enum hv_rc ask_for_plan(struct cli *cli, const char *original, Hv__VmSpec *spec,
+			       struct host_replies *ret)
+{
+	_cleanup_response_ Hv__ControlResponse *shown = NULL;
+	enum hv_rc rc = original ? cli_ask_vm(cli, true, false, &shown) : HV_OK;
+
+	if (rc != HV_OK)
+		return rc;
+	if (shown)
+		message_set(&spec->source_xml, shown->vm_show->xml);
+	return cli_query_one(
+	    cli, &(struct host_query){.kind = HV_QUERY_VM_PLAN, .request = &spec->base}, ret);
+}
+
+enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *spec)
+{
+	_cleanup_replies_ struct host_replies planned = {0};
+	enum hv_rc rc = complete_spec(cli, spec);
+	const Hv__VmPlan *plan;
+
+	if (rc == HV_OK)
+		rc = ask_for_plan(cli, vm->original, spec, &planned);
+	if (rc != HV_OK)
+		return rc;
+	plan = planned.at[0].body;
+	rc = new_vm_check_hosts(cli, plan->xml, plan->files);
+	if (rc != HV_OK)
+		return rc;
+	if (!cli->options.dry_run)
+		return send_task(cli, vm, spec, &planned.at[0]);
+	if (cli->options.json)
+		json_show(cli, planned.response,
+			  json_pack("{ss ss}", "name", plan->name, "xml", plan->xml), false);
+	else
+		fprintf(cli->out.file, "%s\n", plan->xml);
+	return HV_OK;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* new_vm.h - shared by create, clone, import and adopt. Failures are reported before they return. */
+#ifndef HV_CLI_VM_NEW_VM_H
+#define HV_CLI_VM_NEW_VM_H
+
+#include "cli/cli.h"
+#include "proto/message.h"
+#include "proto/vmfiles.pb-c.h"
+
+struct new_vm {
+	const char *kind;     /* of the task */
+	const char *done;     /* "cloned" */
+	const char *original; /* of a clone */
+	bool start;
+};
+/*
+ * Completes `spec`, a message on the heap, from --folder, --net and --network-config. Has this host
+ * plan the VM, asks all hosts whether they can run it, and begins the task.
+ */
+enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *spec);
+/* With --force an obstacle is only a warning. `files` are still to be made; may be NULL. */
+enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files);
+/* Sets a message's field to the absolute path of an existing file or folder. NULL is skipped. */
+enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field);
+/* Sets a message's field to a file's text. NULL is skipped. */
+enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field);
+
+/* cloud_init.c: sets the user data from --cloud-init, or from --user and --ssh-key. */
+enum hv_rc cloud_init_read(struct cli *cli, Hv__VmSpec *spec);
+
+#endif

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Completes the data of the tasks rename and delete from the cluster's state. */
+#include "clusterd/requests/clash.h"
+#include "clusterd/requests/task_prepare.h"
+#include "hypervisor/domain_xml.h"
+#include "proto/message.h"
+#include "proto/vmfiles.pb-c.h"
+
+#include <string.h>
+
+#define OTHER_FOLDERS_BYTES 16384 /* the rest of a task's data is for the files of snapshots */
+
+static void repack(Hv__VmTask *task, const ProtobufCMessage *data)
+{
+	task->data.data =
+	    hv_xrealloc(task->data.data, protobuf_c_message_get_packed_size(data) + 1, 1);
+	task->data.len = protobuf_c_message_pack(data, task->data.data);
+}
+
+enum hv_rc prepare_rename(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
+{
+	_cleanup_message_ Hv__VmRename *asked =
+	    hv__vm_rename__unpack(NULL, task->data.len, task->data.data);
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	Hv__VmRename rename = HV__VM_RENAME__INIT;
+	enum hv_rc rc;
+	size_t len;
+
+	if (!vm || !asked || !hv_name_valid(asked->name))
+		return HV_OK; /* the brain refuses */
+	rc = domain_xml_set_name(vm->xml->data, vm->xml->len, asked->name, &rename.xml, &len,
+				 &plan->text);
+	if (rc != HV_OK)
+		return rc;
+	rename.name = asked->name;
+	rename.former_xml_sum = (ProtobufCBinaryData){CONTENT_NAME_LEN, vm->xml->name};
+	repack(task, &rename.base);
+	free(rename.xml);
+	return HV_OK;
+}
+
+/* Returns the bytes added. */
+static size_t add_folder(Hv__VmFiles *files, const char *folder)
+{
+	if (*folder != '/' || strncmp(folder, "/dev/", strlen("/dev/")) == 0)
+		return 0;
+	for (size_t i = 0; i < files->n_other_folders; i++)
+		if (strcmp(files->other_folders[i], folder) == 0)
+			return 0;
+	MESSAGE_APPEND(files, other_folders, hv_xstrdup(folder));
+	return strlen(folder);
+}
+
+static void add_other_folders(const struct cluster *c, Hv__VmFiles *files)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < cluster_vm_count(c) && bytes < OTHER_FOLDERS_BYTES; i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		for (size_t k = 0; k < vm->n_storage; k++)
+			bytes += add_folder(files, vm->storage[k]);
+	}
+}
+
+enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
+{
+	_cleanup_message_ Hv__VmFiles *files =
+	    hv__vm_files__unpack(NULL, task->data.len, task->data.data);
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+
+	if (!vm || !files)
+		return HV_OK; /* the brain refuses */
+	plan->text = clash_disk_of(c, vm);
+	if (plan->text) {
+		plan->hint = "the same command without --delete-disks";
+		return HV_REFUSED;
+	}
+	if (vm->saved.file)
+		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.file));
+	if (vm->saved.leftover)
+		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.leftover));
+	add_other_folders(c, files);
+	repack(task, &files->base);
+	return HV_OK;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds a domain by name, for `vm adopt`. */
+#include "hypervisor/query/query.h"
+
+#include <libvirt/virterror.h>
+
+enum hv_rc query_find_domain(struct query *q, const Hv__DomainQuery *request,
+			     Hv__DomainFound *reply)
+{
+	virConnectPtr v = query_libvirt(q);
+	_cleanup_domain_ virDomainPtr domain = v ? virDomainLookupByName(v, request->name) : NULL;
+	char *xml;
+
+	if (!v)
+		return HV_HYPERVISOR_DOWN;
+	if (!domain && virGetLastErrorCode() == VIR_ERR_NO_DOMAIN)
+		return HV_OK;
+	/* The inactive XML is the next start's: it lacks the kernel of a running virt-install. */
+	xml = domain ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE)
+		     : NULL;
+	if (!xml)
+		return query_fail(q, HV_HYPERVISOR, NULL, "%s", conn_error());
+	reply->xml = xml;
+	reply->running = virDomainIsActive(domain) == 1;
+	reply->managed_save = virDomainHasManagedSaveImage(domain, 0) != 0;
+	reply->snapshots = virDomainSnapshotNum(domain, 0) != 0;
+	return HV_OK;
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Deletes the files that only this VM uses. Media, shared disks, devices and templates stay. */
+#include "hypervisor/programs/overlay_scan.h"
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+struct own_files {
+	char **paths, **folders;
+	size_t n_paths, n_folders;
+};
+
+static void own_files_done(struct own_files *own)
+{
+	for (size_t i = 0; i < own->n_paths; i++)
+		free(own->paths[i]);
+	for (size_t i = 0; i < own->n_folders; i++)
+		free(own->folders[i]);
+	free(own->paths);
+	free(own->folders);
+}
+
+static bool contains(char *const *list, size_t count, const char *text)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(list[i], text) == 0)
+			return true;
+	return false;
+}
+
+static void add(struct own_files *own, const char *path)
+{
+	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL;
+	struct stat st;
+
+	if (!folder || !file_exists(folder))
+		return;
+	if (!contains(own->folders, own->n_folders, folder))
+		MESSAGE_APPEND(own, folders, steal_ptr(folder));
+	if (stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+	    !contains(own->paths, own->n_paths, path))
+		MESSAGE_APPEND(own, paths, hv_xstrdup(path));
+}
+
+static struct own_files own_files_of(const Hv__VmPlan *plan)
+{
+	_cleanup_doc_ xmlDocPtr doc = xml_read(plan->xml);
+	struct own_files own = {0};
+
+	FOR_CHILDREN(disk, xml_section(doc, "devices"), "disk")
+	{
+		const char *path = xml_get(doc_child(disk, "source"), "file");
+
+		if (xml_disk_is_private(disk) || seed_belongs_to(path, plan->uuid))
+			add(&own, path);
+	}
+	add(&own, xml_nvram(doc));
+	for (size_t i = 0; i < plan->files->n_more_files; i++)
+		add(&own, plan->files->more_files[i]);
+	return own;
+}
+
+/* A linked clone would lose its data together with its backing file. */
+static void check_overlays(const struct own_files *own)
+{
+	_cleanup_free_ char *lines = NULL;
+	size_t len;
+	FILE *out = open_memstream(&lines, &len);
+	bool scanned;
+
+	hv_assert(out);
+	scanned = overlay_scan(own->paths, own->n_paths, own->folders, own->n_folders, out);
+	fclose(out);
+	if (!scanned)
+		fail(HV_IO, "nothing was deleted: %s", lines);
+	for (char *rest = lines; strsep(&rest, "\t") && rest;) {
+		const char *overlay = strsep(&rest, "\t"), *base = strsep(&rest, "\n");
+
+		if (base && !contains(own->paths, own->n_paths, overlay))
+			fail(HV_REFUSED, "%s is the backing file of %s: leave out --delete-disks",
+			     base, overlay);
+	}
+}
+
+void delete_check(const Hv__VmPlan *plan)
+{
+	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
+
+	if (!own.n_paths)
+		fail(HV_NOT_FOUND, "no disk file of the VM was found: check its storage, or leave "
+				   "out --delete-disks");
+	for (size_t i = 0; i < plan->files->n_other_folders; i++) {
+		const char *folder = plan->files->other_folders[i];
+
+		if (file_exists(folder) && !contains(own.folders, own.n_folders, folder))
+			MESSAGE_APPEND(&own, folders, hv_xstrdup(folder));
+	}
+	check_overlays(&own);
+}
+
+void delete_files(const Hv__VmPlan *plan)
+{
+	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
+
+	for (size_t i = 0; i < own.n_paths; i++)
+		file_delete(own.paths[i]);
+	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");
+	for (size_t i = 0; i < own.n_folders; i++) {
+		path_sync(own.folders[i]);
+		if (!folder_belongs_to(own.folders[i], plan->uuid))
+			continue;
+		if (folder_is_empty(own.folders[i]))
+			folder_discard(own.folders[i], plan->uuid);
+		else
+			printf("; %s is kept, because it holds other files", own.folders[i]);
+	}
+}

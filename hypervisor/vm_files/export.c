@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes a VM into an archive, which gets its name only when it is complete. */
+#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/vm_files/pack.h"
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <string.h>
+#include <unistd.h>
+
+static void add_text(struct pack *tar, FILE *sums, const char *name, const char *text)
+{
+	_cleanup_free_ char *sum = sum_of_text(text);
+
+	pack_write_text(tar, name, text);
+	fprintf(sums, "%s  %s\n", sum, name);
+}
+
+static void add_file(struct pack *tar, FILE *sums, const Hv__NewFile *file, const char *path)
+{
+	static uint8_t chunk[1 << 20];
+	_cleanup_free_ char *sum = NULL;
+	int fd = file_open(path);
+	off_t size = lseek(fd, 0, SEEK_END);
+	struct sha256_ctx hash;
+
+	sha256_init(&hash);
+	pack_begin_member(tar, file->name, (uint64_t)size);
+	for (off_t done = 0; done < size;) {
+		ssize_t n = pread(fd, chunk, sizeof(chunk), done);
+
+		if (n <= 0)
+			fail_errno("read", path);
+		sha256_update(&hash, (size_t)n, chunk);
+		pack_write(tar, chunk, (size_t)n);
+		done += n;
+		if (file->kind == HV__NEW_FILE__KIND__DISK)
+			progress((uint64_t)done, (uint64_t)size);
+	}
+	close(fd);
+	sum = sum_finish(&hash);
+	fprintf(sums, "%s  %s\n", sum, file->name);
+}
+
+/* Converting merges a disk's backing chain and leaves unused space out. */
+static void add_files(struct pack *tar, FILE *sums, const Hv__VmFiles *files, const char *folder)
+{
+	size_t part = 0, parts = 2 * files_count(files, HV__NEW_FILE__KIND__DISK);
+
+	for (size_t i = 0; i < files->n_files; i++) {
+		const Hv__NewFile *file = files->files[i];
+		_cleanup_free_ char *copy = path_join(folder, file->name);
+
+		if (file->kind == HV__NEW_FILE__KIND__DISK) {
+			progress_part(part++, parts);
+			finish_program(qemu_img_convert(file->source, file->source_format, copy),
+				       copy);
+			progress_part(part++, parts);
+			add_file(tar, sums, file, copy);
+			file_delete(copy);
+		} else if (file->kind == HV__NEW_FILE__KIND__SEED || file_exists(file->source)) {
+			add_file(tar, sums, file, file->source);
+		}
+	}
+}
+
+static void write_archive(const Hv__VmPlan *plan, const char *path, const char *id)
+{
+	Hv__VmFiles *files = MESSAGE_NEW(vm_files);
+	_cleanup_doc_ xmlDocPtr doc = portable_make(plan->xml, true, files);
+	_cleanup_free_ char *xml = xml_text(doc), *sums_text = NULL;
+	_cleanup_free_ char *manifest =
+	    hv_xasprintf("{\"format\": %d, \"id\": \"%s\"}\n", EXPORT_FORMAT, id);
+	struct pack tar = pack_create(path, "paxr", NULL);
+	size_t len;
+	FILE *sums = open_memstream(&sums_text, &len);
+
+	hv_assert(sums);
+	add_text(&tar, sums, EXPORT_MANIFEST, manifest);
+	add_text(&tar, sums, EXPORT_XML, xml);
+	add_files(&tar, sums, files, plan->files->folder);
+	fclose(sums);
+	pack_write_text(&tar, EXPORT_SUMS, sums_text);
+	pack_finish(&tar);
+	hv__vm_files__free_unpacked(files, NULL);
+}
+
+void export_vm(const Hv__VmPlan *plan)
+{
+	const char *folder = plan->files->folder, *archive = plan->files->archive;
+	_cleanup_free_ char *partial = path_join(folder, "archive"), *id = sum_of_text(folder);
+
+	if (!file_exists(archive)) {
+		folder_begin(folder, plan->uuid);
+		write_archive(plan, partial, id);
+		/* link() never replaces a file, but not every file system has it. */
+		if (link(partial, archive) != 0 && !file_exists(archive) &&
+		    rename(partial, archive) != 0)
+			fail_errno("create", archive);
+	}
+	/* The id tells a repeated run that its predecessor had finished. */
+	if (!import_has_id(archive, id))
+		fail(HV_EXISTS, "%s exists already: choose another name", archive);
+	folder_discard(folder, plan->uuid);
+}

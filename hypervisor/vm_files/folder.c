@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define RMDIR_TRIES 30
+
+/* The UUID is in the marker's name, so a full disk cannot leave half a marker. */
+static char *marker_of(const char *folder, const char *uuid)
+{
+	return hv_xasprintf("%s/.hvcluster-%s", folder, uuid);
+}
+
+bool folder_belongs_to(const char *folder, const char *uuid)
+{
+	_cleanup_free_ char *marker = marker_of(folder, uuid);
+
+	return file_exists(marker);
+}
+
+/* Hidden files are the marker, and those that NFS keeps for open, deleted files. */
+static int is_visible(const struct dirent *entry)
+{
+	return entry->d_name[0] != '.';
+}
+
+/* Returns the number of files. `visit` may be NULL. */
+static int each_file(const char *folder, void (*visit)(const char *path))
+{
+	struct dirent **entries;
+	int count = scandir(folder, &entries, is_visible, NULL);
+
+	if (count < 0)
+		fail_errno("read", folder);
+	for (int i = 0; i < count; i++) {
+		_cleanup_free_ char *path = path_join(folder, entries[i]->d_name);
+
+		if (visit)
+			visit(path);
+		free(entries[i]);
+	}
+	free(entries);
+	return count;
+}
+
+bool folder_is_empty(const char *folder)
+{
+	return each_file(folder, NULL) == 0;
+}
+
+void folder_discard(const char *folder, const char *uuid)
+{
+	_cleanup_free_ char *marker = marker_of(folder, uuid), *parent = path_folder(folder);
+
+	if (file_exists(marker)) {
+		each_file(folder, file_delete);
+		file_delete(marker);
+	}
+	/* A killed qemu-img may hold a file for another moment. */
+	for (int i = 0; i < RMDIR_TRIES && rmdir(folder) != 0 && errno == ENOTEMPTY; i++)
+		usleep(100000);
+	if (file_exists(parent))
+		path_sync(parent);
+}
+
+void folder_begin(const char *folder, const char *uuid)
+{
+	_cleanup_free_ char *marker = marker_of(folder, uuid), *parent = path_folder(folder);
+
+	if (file_exists(marker)) {
+		each_file(folder, file_delete);
+		return;
+	}
+	rmdir(folder); /* empty after a crash before the marker */
+	if (mkdir(folder, 0755) != 0)
+		fail_errno("create", folder);
+	file_finish(file_create(marker), marker);
+	path_sync(folder);
+	path_sync(parent);
+}

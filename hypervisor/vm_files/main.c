@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm-files - makes, copies and deletes the files of a VM. A process of its own, because storage may
+ * hang and archives are untrusted. The messages are in proto/vmfiles.proto.
+ *
+ *   vm-files plan <VmSpec    prints a VmPlan in hexadecimal, and changes nothing
+ *   vm-files VERB <VmPlan    carries out the step "files-VERB" of a task; may be repeated
+ *
+ * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
+ */
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static void *read_message(const ProtobufCMessageDescriptor *type)
+{
+	static uint8_t input[4 * HV_EVENT_MAX];
+	size_t len = fread(input, 1, sizeof(input), stdin);
+	void *message =
+	    len < sizeof(input) ? protobuf_c_message_unpack(type, NULL, len, input) : NULL;
+
+	if (!message)
+		fail(HV_PROTOCOL, "the input is not a %s", type->short_name);
+	return message;
+}
+
+static int print_plan(void)
+{
+	Hv__VmSpec *spec = read_message(&hv__vm_spec__descriptor);
+	Hv__VmPlan *plan = plan_make(spec);
+	_cleanup_free_ uint8_t *packed = hv_xcalloc(hv__vm_plan__get_packed_size(plan), 1);
+	size_t len = hv__vm_plan__pack(plan, packed);
+
+	for (size_t i = 0; i < len; i++)
+		printf("%02x", packed[i]);
+	hv__vm_plan__free_unpacked(plan, NULL);
+	hv__vm_spec__free_unpacked(spec, NULL);
+	return HV_OK;
+}
+
+static void undo(const Hv__VmPlan *plan)
+{
+	if (*plan->files->folder == '/')
+		folder_discard(plan->files->folder, plan->uuid);
+}
+
+static int carry_out(void (*verb)(const Hv__VmPlan *plan))
+{
+	Hv__VmPlan *plan = read_message(&hv__vm_plan__descriptor);
+
+	if (!plan->files || !hv_uuid_valid(plan->uuid))
+		fail(HV_PROTOCOL, "the plan is incomplete");
+	umask(022); /* QEMU's user must be able to enter the folder */
+	verb(plan);
+	hv__vm_plan__free_unpacked(plan, NULL);
+	return HV_OK;
+}
+
+int main(int argc, char **argv)
+{
+	const char *verb = argc == 2 ? argv[1] : "";
+
+	if (strcmp(verb, "plan") == 0)
+		return print_plan();
+	if (strcmp(verb, "begin") == 0)
+		return carry_out(make_folder);
+	if (strcmp(verb, "check-shared") == 0)
+		return carry_out(make_check_shared);
+	if (strcmp(verb, "make") == 0)
+		return carry_out(make_files);
+	if (strcmp(verb, "export") == 0)
+		return carry_out(export_vm);
+	if (strcmp(verb, "undo") == 0)
+		return carry_out(undo);
+	if (strcmp(verb, "check-delete") == 0)
+		return carry_out(delete_check);
+	if (strcmp(verb, "delete") == 0)
+		return carry_out(delete_files);
+	fail(HV_USAGE, "vm-files is a helper of hypervisord: see 'hvcluster help vm'");
+}

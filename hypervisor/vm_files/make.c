@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes the files of a new VM. A repeated run begins again from nothing. */
+#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <string.h>
+
+/* qemu-img convert reads zeros beyond the end of a qcow2 file whose download was cut short. */
+static void check_complete(const char *path)
+{
+	const char *const argv[] = {"qemu-img", "check", "-q", "-f", "qcow2", path, NULL};
+	const int corrupt = 2;
+	_cleanup_program_ struct program *p = program_start(argv, NULL, 0);
+
+	while (!program_wait(p, QEMU_IMG_QUICK_MS))
+		continue;
+	if (program_status(p) == corrupt)
+		fail(HV_CORRUPT,
+		     "%s is damaged or incomplete, says 'qemu-img check': copy it again", path);
+}
+
+static void make_disk(const Hv__NewFile *file, const char *path)
+{
+	const char *format = file->source_format;
+
+	if (!*file->source) {
+		finish_program(qemu_img_create(path, file->bytes), path);
+		return;
+	}
+	if (!*format) {
+		format = untrusted_image_format(file->source);
+		if (strcmp(format, "qcow2") == 0)
+			check_complete(file->source);
+	}
+	finish_program(qemu_img_convert(file->source, format, path), path);
+	if (file->bytes)
+		finish_program(qemu_img_resize(path, "qcow2", file->bytes), path);
+}
+
+static void make_each(const Hv__VmPlan *plan)
+{
+	const Hv__VmFiles *files = plan->files;
+	size_t disks_done = 0;
+
+	for (size_t i = 0; i < files->n_files; i++) {
+		const Hv__NewFile *file = files->files[i];
+		_cleanup_free_ char *path = path_join(files->folder, file->name);
+
+		if (file->kind == HV__NEW_FILE__KIND__DISK) {
+			progress_part(disks_done++, files_count(files, file->kind));
+			make_disk(file, path);
+			path_sync(path);
+		} else if (file->kind == HV__NEW_FILE__KIND__NVRAM) {
+			if (file_exists(
+				file->source)) /* else libvirt makes it at the first start */
+				file_copy(file->source, path);
+		} else if (*file->source) {
+			seed_renew(file->source, path, plan);
+		} else {
+			seed_write(path, plan, files->user_data);
+		}
+	}
+}
+
+void make_folder(const Hv__VmPlan *plan)
+{
+	if (plan->files->n_files)
+		folder_begin(plan->files->folder, plan->uuid);
+}
+
+void make_check_shared(const Hv__VmPlan *plan)
+{
+	_cleanup_free_ char *parent = path_folder(plan->files->folder);
+
+	if (plan->files->n_files && !plan->files->force &&
+	    !folder_belongs_to(plan->files->folder, plan->uuid))
+		fail(HV_REFUSED,
+		     "%s is not shared with the other hosts: mount the shared storage there",
+		     parent);
+}
+
+void make_files(const Hv__VmPlan *plan)
+{
+	const Hv__VmFiles *files = plan->files;
+	_cleanup_free_ char *sum = sum_of_text(plan->source_xml);
+
+	if (*plan->source_xml && strcmp(sum, files->source_sum) != 0)
+		fail(HV_TRY_AGAIN, "the original was changed meanwhile: repeat the command");
+	if (!files->n_files)
+		return;
+	folder_begin(files->folder, plan->uuid);
+	if (*files->archive)
+		import_files(plan);
+	else
+		make_each(plan);
+	path_sync(files->folder);
+}

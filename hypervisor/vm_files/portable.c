@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Turns the definition of an existing VM into that of its copy. */
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <string.h>
+
+static void set_source(xmlNodePtr disk, const char *name, const char *format)
+{
+	xmlNodePtr driver = xml_ensure(disk, "driver"), source;
+
+	xml_drop(disk, "source");
+	xml_drop(disk, "backingStore");
+	doc_set_attribute(disk, "type", "file");
+	doc_set_attribute(driver, "type", format);
+	if (!name)
+		return;
+	source = xmlAddNextSibling(driver, xml_ensure(disk, "source"));
+	doc_set_attribute(source, "file", name);
+	xmlAddPrevSibling(source, xmlNewDocText(disk->doc, BAD_CAST "\n      "));
+}
+
+static char *disk_file_name(xmlNodePtr disk)
+{
+	const char *target = xml_get(doc_child(disk, "target"), "dev");
+
+	if (!hv_name_valid(target))
+		fail(HV_BAD_XML, "a disk has the invalid target '%.40s'", target);
+	return hv_xasprintf("%s.qcow2", target);
+}
+
+static void copy_disk(xmlNodePtr disk, Hv__VmFiles *files)
+{
+	xmlNodePtr source = doc_child(disk, "source");
+	const char *path = xml_get(source, xml_is(disk, "type", "block") ? "dev" : "file");
+	const char *format = xml_get(doc_child(disk, "driver"), "type");
+	const char *target = xml_get(doc_child(disk, "target"), "dev");
+	_cleanup_free_ char *name = disk_file_name(disk);
+
+	if (*path != '/' || xml_is(disk, "device", "lun") || doc_child(source, "slices"))
+		fail(HV_REFUSED, "disk %s cannot be copied: only whole files and block devices can",
+		     target);
+	if (doc_child(disk, "encryption") || doc_child(source, "encryption"))
+		fail(HV_REFUSED, "disk %s cannot be copied: it is encrypted", target);
+	files_add(files, HV__NEW_FILE__KIND__DISK, name, path)->source_format =
+	    hv_xstrdup(*format ? format : "raw");
+	xml_drop(disk, "shareable"); /* libvirt shares only raw disks */
+	set_source(disk, name, "qcow2");
+}
+
+static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
+{
+	const char *path = xml_get(doc_child(disk, "source"), "file");
+	bool medium = xml_is(disk, "device", "cdrom") || xml_is(disk, "device", "floppy");
+
+	if (seed_belongs_to(path, xml_content(xml_section(disk->doc, "uuid")))) {
+		files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, path);
+		set_source(disk, SEED_NAME, "raw");
+	} else if (medium && for_export) {
+		set_source(disk, NULL, "raw");
+	} else if (for_export || xml_disk_is_private(disk)) {
+		copy_disk(disk, files);
+	}
+}
+
+static void take_nvram(xmlDocPtr doc, Hv__VmFiles *files)
+{
+	xmlNodePtr nvram = doc_child(xml_section(doc, "os"), "nvram");
+
+	if (!*xml_nvram(doc))
+		return;
+	files_add(files, HV__NEW_FILE__KIND__NVRAM, NVRAM_NAME, xml_nvram(doc));
+	xmlUnsetProp(nvram, BAD_CAST "type");
+	xml_set_content(nvram, NVRAM_NAME);
+}
+
+/* A copy must not write to the original's log files and sockets. */
+static void detach_port(xmlNodePtr port)
+{
+	if (xml_is(port, "type", "file") ||
+	    (xml_is(port, "type", "unix") && !doc_is_element(port, "channel")))
+		doc_set_attribute(port, "type", "pty");
+	if (xml_is(port, "type", "pty") || xml_is(port, "type", "unix"))
+		xml_drop(port, "source");
+	xml_drop(port, "log");
+	xmlUnsetProp(port, BAD_CAST "tty");
+}
+
+static void detach_graphics(xmlNodePtr graphics)
+{
+	if (*xml_get(graphics, "port"))
+		doc_set_attribute(graphics, "autoport", "yes");
+	xmlUnsetProp(graphics, BAD_CAST "port");
+	xmlUnsetProp(graphics, BAD_CAST "tlsPort");
+	if (xmlUnsetProp(graphics, BAD_CAST "socket") == 0)
+		doc_set_attribute(xml_ensure(graphics, "listen"), "type", "socket");
+	xmlUnsetProp(doc_child(graphics, "listen"), BAD_CAST "socket");
+}
+
+static void detach_interface(xmlNodePtr interface)
+{
+	xml_drop(interface, "target");
+	xmlUnsetProp(doc_child(interface, "source"), BAD_CAST "portid");
+}
+
+xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
+{
+	xmlDocPtr doc = xml_read(xml);
+	xmlNodePtr root = xmlDocGetRootElement(doc), devices = doc_child(root, "devices");
+
+	for (xmlNodePtr n = xmlFirstElementChild(devices); n; n = xmlNextElementSibling(n)) {
+		if (doc_is_element(n, "disk"))
+			take_disk(n, for_export, files);
+		else if (doc_is_element(n, "interface"))
+			detach_interface(n);
+		else if (doc_is_element(n, "graphics"))
+			detach_graphics(n);
+		else if (doc_is_element(n, "serial") || doc_is_element(n, "console") ||
+			 doc_is_element(n, "channel"))
+			detach_port(n);
+	}
+	take_nvram(doc, files);
+	xmlUnsetProp(root, BAD_CAST "id");
+	if (for_export) {
+		xml_drop(root, "seclabel");
+		xml_drop(root, "resource");
+		xml_drop(devices, "emulator");
+	}
+	return doc;
+}
+
+/* Sources and formats are written again: a seed declared as qcow2 could have a backing file. */
+void portable_list(xmlDocPtr doc, Hv__VmFiles *files)
+{
+	FOR_CHILDREN(disk, xml_section(doc, "devices"), "disk")
+	{
+		xmlNodePtr source = doc_child(disk, "source");
+		_cleanup_free_ char *name = disk_file_name(disk);
+
+		if (!source) {
+			set_source(disk, NULL, "raw");
+		} else if (xml_is(source, "file", SEED_NAME)) {
+			files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, "");
+			set_source(disk, SEED_NAME, "raw");
+		} else if (xml_is(source, "file", name)) {
+			files_add(files, HV__NEW_FILE__KIND__DISK, name, "");
+			set_source(disk, name, "qcow2");
+		} else {
+			fail(HV_BAD_INPUT,
+			     "a disk of the VM is outside the archive: its source must be %s",
+			     name);
+		}
+	}
+	if (*xml_nvram(doc) && strcmp(xml_nvram(doc), NVRAM_NAME) != 0)
+		fail(HV_BAD_INPUT, "the VM's NVRAM is outside the archive");
+	take_nvram(doc, files);
+}

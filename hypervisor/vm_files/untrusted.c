@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks of archives and images from elsewhere, whose guest must not get at the host. */
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <string.h>
+#include <unistd.h>
+
+/* ---- definitions */
+
+#define PORT_CHILDREN "target address alias"
+#define PORT_TYPES "pty null vc spicevmc qemu-vdagent"
+
+/* The children and types that an element may have. NULL: any. */
+static const struct {
+	const char *parent, *element, *children, *types;
+} rules[] = {
+    {"", "domain",
+     "name uuid genid title description metadata memory currentMemory maxMemory vcpu vcpus cpu "
+     "cputune numatune memtune blkiotune memoryBacking iothreads os sysinfo features clock pm "
+     "on_poweroff on_reboot on_crash devices",
+     NULL},
+    {"domain", "os", "type boot bootmenu bios smbios firmware loader nvram", NULL},
+    {"domain", "sysinfo", NULL, "smbios"},
+    {"domain", "cputune", "shares period quota global_period global_quota vcpupin emulatorpin",
+     NULL},
+    {"domain", "blkiotune", "weight", NULL},
+    {"domain", "devices",
+     "disk controller interface serial console channel input graphics video sound audio "
+     "watchdog memballoon rng panic redirdev hub tpm",
+     NULL},
+    {"devices", "disk",
+     "driver source target readonly transient boot serial wwn iotune blockio address alias",
+     "file"},
+    {"devices", "interface",
+     "mac source model driver link mtu vlan virtualport bandwidth boot rom address alias",
+     "bridge network"},
+    {"devices", "serial", PORT_CHILDREN, PORT_TYPES},
+    {"devices", "console", PORT_CHILDREN, PORT_TYPES},
+    {"devices", "channel", PORT_CHILDREN, PORT_TYPES " unix"},
+    {"devices", "redirdev", PORT_CHILDREN, "spicevmc"},
+    {"devices", "input", "address alias", "tablet mouse keyboard"},
+    {"devices", "graphics", "listen image", "vnc spice"},
+    {"graphics", "listen", "", "none socket address"},
+    {"devices", "video", "model address alias", NULL},
+    {"devices", "audio", "", "none spice"},
+    {"tpm", "backend", "active_pcr_banks", "emulator"},
+};
+
+static bool in_list(const char *list, const char *word)
+{
+	_cleanup_free_ char *all = hv_xasprintf(" %s ", list), *one = hv_xasprintf(" %s ", word);
+
+	return *word && !strchr(word, ' ') && strstr(all, one);
+}
+
+static const char *name_of(xmlNodePtr n)
+{
+	return n->type == XML_ELEMENT_NODE ? (const char *)n->name : "";
+}
+
+static _noreturn_ void refuse(xmlNodePtr n)
+{
+	fail(HV_REFUSED,
+	     "<%.40s> in <%.40s> may give the guest access to the host: read " EXPORT_XML
+	     " in the archive (tar -xO), and use --trust to accept it",
+	     name_of(n), name_of(n->parent));
+}
+
+static bool is_firmware(const char *path)
+{
+	return !*path ||
+	       (strncmp(path, "/usr/share/", strlen("/usr/share/")) == 0 && !strstr(path, ".."));
+}
+
+static bool attribute_is_safe(xmlNodePtr n, const char *name)
+{
+	const char *value = xml_get(n, name);
+
+	if (doc_is_element(n, "source") && doc_is_element(n->parent, "disk"))
+		return true; /* portable_list() has written it */
+	if (strcmp(name, "template") == 0)
+		return is_firmware(value);
+	if (in_list("graphics listen", name_of(n)) && in_list("listen address", name))
+		return in_list("127.0.0.1 ::1", value);
+	return !in_list("file path dir socket tty rendernode", name);
+}
+
+static bool content_is_safe(xmlNodePtr n)
+{
+	if (doc_is_element(n, "loader"))
+		return is_firmware(xml_content(n)) &&
+		       (!*xml_content(n) || xml_is(n, "readonly", "yes"));
+	if (doc_is_element(n, "backend") && doc_is_element(n->parent, "rng"))
+		return xml_is(n, "model", "builtin") ||
+		       (xml_is(n, "model", "random") &&
+			in_list("/dev/urandom /dev/random", xml_content(n)));
+	/* libvirt reads all elements of these names, portable_list() only the first. */
+	return !in_list("os devices nvram driver", name_of(n)) ||
+	       !doc_next_element(n->next, name_of(n));
+}
+
+static void check_element(xmlNodePtr n)
+{
+	const char *children = NULL;
+
+	if (n->ns || !content_is_safe(n))
+		refuse(n);
+	for (xmlAttrPtr a = n->properties; a; a = a->next)
+		if (a->ns || !attribute_is_safe(n, (const char *)a->name))
+			refuse(n);
+	for (size_t i = 0; i < ARRAY_SIZE(rules); i++) {
+		if (!doc_is_element(n, rules[i].element) ||
+		    strcmp(name_of(n->parent), rules[i].parent) != 0)
+			continue;
+		if (rules[i].types && !in_list(rules[i].types, xml_get(n, "type")))
+			refuse(n);
+		children = rules[i].children;
+	}
+	for (xmlNodePtr child = xmlFirstElementChild(n); child;
+	     child = xmlNextElementSibling(child)) {
+		if (children && !in_list(children, name_of(child)))
+			refuse(child);
+		if (!doc_is_element(child, "metadata"))
+			check_element(child);
+	}
+}
+
+void untrusted_check_xml(xmlDocPtr doc)
+{
+	check_element(xmlDocGetRootElement(doc));
+}
+
+/* ---- images. The header is read here, because qemu-img may open the files that it names. */
+
+#define CONVERT_FIRST "if you trust it, run 'qemu-img convert -O qcow2' on it first"
+
+/* Offsets: docs/interop/qcow2.txt of QEMU. Numbers are big-endian. */
+static void check_qcow2(const char *path, const uint8_t *header)
+{
+	static const uint8_t zeros[8];
+	uint8_t version = header[7], incompatible_features = header[79];
+
+	if (memcmp(header + 8, zeros, 8) != 0)
+		fail(HV_BAD_INPUT, "%s has a backing file: " CONVERT_FIRST, basename(path));
+	if (version >= 3 && (incompatible_features & 4))
+		fail(HV_BAD_INPUT, "%s has an external data file: " CONVERT_FIRST, basename(path));
+	if (memcmp(header + 32, zeros, 4) != 0)
+		fail(HV_BAD_INPUT, "%s is encrypted", basename(path));
+}
+
+const char *untrusted_image_format(const char *path)
+{
+	static const struct {
+		size_t offset;
+		const char *magic, *format, *refusal;
+	} kinds[] = {
+	    {0, "QFI\xfb", "qcow2", NULL},
+	    {0, "vhdxfile", "vhdx", NULL},
+	    {0, "conectix", "vpc", NULL},
+	    {64, "\x7f\x10\xda\xbe", "vdi", NULL},
+	    {0, "KDMV", NULL, "a VMDK, which can refer to other files: " CONVERT_FIRST},
+	    {0, "# Disk Desc", NULL, "a VMDK, which can refer to other files: " CONVERT_FIRST},
+	    {0, "\x1f\x8b", NULL, "compressed: run gunzip first"},
+	    {0, "\3757zXZ", NULL, "compressed: run unxz first"},
+	    {0, "\x28\xb5\x2f\xfd", NULL, "compressed: run unzstd first"},
+	    {0, "PK\3\4", NULL, "compressed: run unzip first"},
+	    {257, "ustar", NULL,
+	     "a tar archive: unpack it, or use 'hvcluster vm import' for an export"},
+	};
+	uint8_t header[512] = {0};
+	int fd = file_open(path);
+	off_t size = lseek(fd, 0, SEEK_END);
+
+	if (pread(fd, header, sizeof(header), 0) < 0)
+		fail_errno("read", path);
+	close(fd);
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+		if (memcmp(header + kinds[i].offset, kinds[i].magic, strlen(kinds[i].magic)) != 0)
+			continue;
+		if (kinds[i].refusal)
+			fail(HV_BAD_INPUT, "%s is %s", path, kinds[i].refusal);
+		if (strcmp(kinds[i].format, "qcow2") == 0)
+			check_qcow2(path, header);
+		return kinds[i].format;
+	}
+	if (size <= 0 || size % 512)
+		fail(HV_BAD_INPUT, "%s is not a disk image (qcow2, raw, VHDX, VHD or VDI)", path);
+	return "raw";
+}

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/vm_files/util.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <nettle/base16.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+void fail(enum hv_rc rc, const char *fmt, ...)
+{
+	va_list ap;
+	char *text;
+
+	va_start(ap, fmt);
+	text = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+	for (char *c = text; *c; c++) /* messages quote untrusted archives */
+		if (*c < ' ' || *c > '~')
+			*c = '?';
+	fprintf(stderr, "%s%s\n", text,
+		strstr(text, strerror(ENOSPC)) ? "; free some space or choose another folder" : "");
+	_exit((int)rc);
+}
+
+void fail_errno(const char *verb, const char *path)
+{
+	fail(HV_IO, "cannot %s %s: %s", verb, path, strerror(errno));
+}
+
+static size_t part_index, part_count = 1;
+
+void progress_part(size_t index, size_t count)
+{
+	part_index = index;
+	part_count = count;
+}
+
+void progress(uint64_t done, uint64_t total)
+{
+	static unsigned shown;
+	unsigned percent =
+	    (unsigned)((part_index * 100 + (done < total ? done * 100 / total : 100)) / part_count);
+
+	if (percent > shown) {
+		shown = percent;
+		dprintf(STDOUT_FILENO, "(%u/100%%)\r", percent);
+	}
+}
+
+void finish_program(struct program *p, const char *path)
+{
+	while (!program_wait(p, 200))
+		progress(program_permille(p), 1000);
+	if (program_error(p))
+		fail(HV_IO, "cannot make %s: %s", path, program_error(p));
+	program_free(p);
+}
+
+char *path_join(const char *folder, const char *name)
+{
+	return hv_xasprintf("%s/%s", folder, name);
+}
+
+char *path_folder(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	if (*path != '/')
+		fail(HV_BAD_INPUT, "'%s' is not an absolute path", path);
+	return hv_xstrndup(path, slash > path ? (size_t)(slash - path) : 1);
+}
+
+char *random_hex(size_t digits)
+{
+	char *text = hv_xcalloc(digits + 1, 1);
+	ssize_t got = getrandom(text, digits, 0);
+
+	hv_assert(got == (ssize_t)digits);
+	for (size_t i = 0; i < digits; i++)
+		text[i] = "0123456789abcdef"[text[i] & 15];
+	return text;
+}
+
+/* RFC 4122, version 4. */
+char *random_uuid(void)
+{
+	_cleanup_free_ char *x = random_hex(30);
+
+	return hv_xasprintf("%.8s-%.4s-4%.3s-a%.3s-%.12s", x, x + 8, x + 12, x + 15, x + 18);
+}
+
+/* Locally administered. The 24 bits after QEMU's 52:54:00 would collide among thousands of VMs. */
+char *random_mac(void)
+{
+	_cleanup_free_ char *x = random_hex(10);
+
+	return hv_xasprintf("52:%.2s:%.2s:%.2s:%.2s:%.2s", x, x + 2, x + 4, x + 6, x + 8);
+}
+
+char *sum_finish(struct sha256_ctx *sum)
+{
+	uint8_t digest[SHA256_DIGEST_SIZE];
+	char *text = hv_xcalloc(2 * sizeof(digest) + 1, 1);
+
+	sha256_digest(sum, sizeof(digest), digest);
+	base16_encode_update(text, sizeof(digest), digest);
+	return text;
+}
+
+char *sum_of_text(const char *text)
+{
+	struct sha256_ctx sum;
+
+	sha256_init(&sum);
+	sha256_update(&sum, strlen(text), (const uint8_t *)text);
+	return sum_finish(&sum);
+}
+
+int file_open(const char *path)
+{
+	struct stat st;
+	int fd;
+
+	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode))
+		fail(HV_BAD_INPUT, "%s is not a regular file", path);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		fail_errno("read", path);
+	return fd;
+}
+
+bool file_exists(const char *path)
+{
+	struct stat st;
+
+	if (lstat(path, &st) == 0)
+		return true;
+	if (errno != ENOENT && errno != ENOTDIR)
+		fail_errno("look for", path);
+	return false;
+}
+
+int file_create(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		fail_errno("create", path);
+	return fd;
+}
+
+void file_write(int fd, const char *path, const void *data, size_t len)
+{
+	for (size_t done = 0; done < len;) {
+		ssize_t n = write(fd, (const char *)data + done, len - done);
+
+		if (n < 0)
+			fail_errno("write", path);
+		done += (size_t)n;
+	}
+}
+
+void file_finish(int fd, const char *path)
+{
+	if ((fsync(fd) != 0 && errno != EINVAL) || close(fd) != 0)
+		fail_errno("write", path);
+}
+
+void file_copy(const char *from, const char *to)
+{
+	int in = file_open(from), out = file_create(to);
+	char chunk[65536];
+	ssize_t n;
+
+	while ((n = read(in, chunk, sizeof(chunk))) > 0)
+		file_write(out, to, chunk, (size_t)n);
+	if (n < 0)
+		fail_errno("read", from);
+	close(in);
+	file_finish(out, to);
+}
+
+void file_delete(const char *path)
+{
+	if (unlink(path) != 0 && errno != ENOENT)
+		fail_errno("delete", path);
+}
+
+void path_sync(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		fail_errno("open", path);
+	file_finish(fd, path);
+}
+
+Hv__NewFile *files_add(Hv__VmFiles *files, Hv__NewFile__Kind kind, const char *name,
+		       const char *source)
+{
+	Hv__NewFile *file = MESSAGE_NEW(new_file);
+
+	if (files->n_files == FILES_MAX)
+		fail(HV_LIMIT, "the VM has more than %d disks", FILES_MAX);
+	for (size_t i = 0; i < files->n_files; i++)
+		if (strcmp(files->files[i]->name, name) == 0)
+			fail(HV_BAD_XML, "two devices of the VM would use the file %s", name);
+	file->kind = kind;
+	file->name = hv_xstrdup(name);
+	file->source = hv_xstrdup(source);
+	MESSAGE_APPEND(files, files, file);
+	return file;
+}
+
+size_t files_count(const Hv__VmFiles *files, Hv__NewFile__Kind kind)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < files->n_files; i++)
+		count += files->files[i]->kind == kind;
+	return count;
+}

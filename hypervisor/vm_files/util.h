@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * util.h - errors, progress and files for the parts of vm-files.
+ *
+ * Every error ends the program: the task's undo step cleans up, as it must after a crash anyway.
+ */
+#ifndef HV_HYPERVISOR_VM_FILES_UTIL_H
+#define HV_HYPERVISOR_VM_FILES_UTIL_H
+
+#include "hypervisor/disk/program.h"
+#include "proto/message.h"
+#include "proto/vmfiles.pb-c.h"
+
+#include <nettle/sha2.h>
+
+#define SEED_NAME "seed.iso"
+#define NVRAM_NAME "nvram.fd"
+#define FILES_MAX 64 /* of one VM */
+
+/* Prints the message; the exit status is `rc`. */
+_noreturn_ void fail(enum hv_rc rc, const char *fmt, ...) _printf_(2, 3);
+/* Fails with "cannot VERB PATH" and errno. */
+_noreturn_ void fail_errno(const char *verb, const char *path);
+
+/* The work has `count` parts of equal weight, and part `index` begins. */
+void progress_part(size_t index, size_t count);
+void progress(uint64_t done, uint64_t total);
+/* Waits for qemu-img, which writes `path`, and passes its progress on. Frees `p`. */
+void finish_program(struct program *p, const char *path);
+
+/* Texts are malloc'ed. */
+char *path_join(const char *folder, const char *name);
+char *path_folder(const char *path);
+char *random_hex(size_t digits);
+char *random_uuid(void);
+char *random_mac(void);
+char *sum_finish(struct sha256_ctx *sum);
+char *sum_of_text(const char *text);
+
+/* Only a regular file or a block device: a pipe would block for ever. */
+int file_open(const char *path);
+bool file_exists(const char *path);
+int file_create(const char *path);
+void file_write(int fd, const char *path, const void *data, size_t len);
+/* Syncs and closes. */
+void file_finish(int fd, const char *path);
+void file_copy(const char *from, const char *to);
+/* A missing file is no error. */
+void file_delete(const char *path);
+void path_sync(const char *path);
+
+Hv__NewFile *files_add(Hv__VmFiles *files, Hv__NewFile__Kind kind, const char *name,
+		       const char *source);
+size_t files_count(const Hv__VmFiles *files, Hv__NewFile__Kind kind);
+
+#endif

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm_files.h - the parts of the program vm-files (main.c). Returned texts are malloc'ed. */
+#ifndef HV_HYPERVISOR_VM_FILES_VM_FILES_H
+#define HV_HYPERVISOR_VM_FILES_VM_FILES_H
+
+#include "hypervisor/domain_doc.h"
+#include "hypervisor/vm_files/util.h"
+
+/* ---- xml.c. A node may be NULL. */
+#define FOR_CHILDREN(n, parent, name)                                                              \
+	for (xmlNodePtr n = doc_child(parent, name); n; n = doc_next_element(n->next, name))
+xmlDocPtr xml_read(const char *xml);
+char *xml_text(xmlDocPtr doc);
+/* An attribute's value, owned by the node; "" if there is none. */
+const char *xml_get(xmlNodePtr n, const char *attribute);
+bool xml_is(xmlNodePtr n, const char *attribute, const char *value);
+/* The text in an element, likewise. */
+const char *xml_content(xmlNodePtr n);
+void xml_set_content(xmlNodePtr n, const char *text);
+/* The first child of that name, which is added if there is none. */
+xmlNodePtr xml_ensure(xmlNodePtr parent, const char *name);
+/* Removes all children of that name. */
+void xml_drop(xmlNodePtr parent, const char *name);
+xmlNodePtr xml_section(xmlDocPtr doc, const char *name);
+/* The path of the firmware's variables; "" if the XML names none. */
+const char *xml_nvram(xmlDocPtr doc);
+/* Is this a hard disk that only this VM writes to? */
+bool xml_disk_is_private(xmlNodePtr disk);
+
+/*
+ * A portable definition names the VM's own files without a folder, and has nothing that libvirt
+ * generates for one run. template.c and portable.c make one and list its files; plan.c places it.
+ */
+xmlDocPtr template_make(const Hv__VmSpec *spec, Hv__VmFiles *files);
+/* An export also takes shared disks along, and ejects media. */
+xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files);
+/* Lists the files that an archive's definition names. */
+void portable_list(xmlDocPtr doc, Hv__VmFiles *files);
+Hv__VmPlan *plan_make(const Hv__VmSpec *spec);
+
+/* ---- untrusted.c */
+/* Refuses a portable definition that gives the guest files, devices or sockets of the host. */
+void untrusted_check_xml(xmlDocPtr doc);
+/* Returns an image's format (static). Refuses an image that refers to other files. */
+const char *untrusted_image_format(const char *path);
+
+/* ---- folder.c: a folder that belongs to one VM, as a marker file with its UUID says */
+/* Discards the files of an earlier attempt. */
+void folder_begin(const char *folder, const char *uuid);
+bool folder_belongs_to(const char *folder, const char *uuid);
+bool folder_is_empty(const char *folder);
+/* Another VM's folder is left alone. */
+void folder_discard(const char *folder, const char *uuid);
+
+/* ---- seed.c: cloud-init's NoCloud volume */
+bool seed_belongs_to(const char *path, const char *uuid);
+void seed_write(const char *path, const Hv__VmPlan *plan, const char *user_data);
+/* Copies a seed with the plan's instance id and host name. The paths may be the same. */
+void seed_renew(const char *from, const char *to, const Hv__VmPlan *plan);
+
+/* ---- export.c and import.c. HACKING.md describes the format. */
+#define EXPORT_FORMAT 1
+#define EXPORT_MANIFEST "hvcluster-vm.json"
+#define EXPORT_XML "domain.xml"
+#define EXPORT_SUMS "SHA256SUMS"
+void export_vm(const Hv__VmPlan *plan);
+char *import_definition(const char *archive);
+void import_files(const Hv__VmPlan *plan);
+/* Was the archive written by the export that has this id? */
+bool import_has_id(const char *archive, const char *id);
+
+/* ---- make.c, delete.c */
+void make_folder(const Hv__VmPlan *plan);
+/* Fails on a host that does not see the new folder. */
+void make_check_shared(const Hv__VmPlan *plan);
+void make_files(const Hv__VmPlan *plan);
+void delete_check(const Hv__VmPlan *plan);
+void delete_files(const Hv__VmPlan *plan);
+
+#endif

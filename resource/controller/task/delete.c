@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `vm remove --delete-disks`: the VM goes after its files, so a crash leaves no orphans. */
+#include "proto/vmfiles.pb-c.h"
+#include "resource/controller/task/task_kind.h"
+
+static const struct task_step steps[] = {
+    {"files-check-delete", STEP_CANCELLABLE, .next = "stop"},
+    {"stop", STEP_SHUT_DOWN, .next = "files-delete"},
+    {"files-delete", .timeout_s = STEP_LONG_S},
+};
+
+static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
+			   const void *data)
+{
+	const Hv__VmFiles *files = data;
+
+	if (vm->state != VM_STOPPED && !files->stop_first)
+		return answer_no(HV_REFUSED, "the same command with --stop",
+				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));
+	return answer_ok(0);
+}
+
+static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
+{
+	if (task_at(vm, "files-check-delete"))
+		return next;
+	task_set_intent(c, vm, INTENT_STOPPED);
+	if (task_at(vm, "files-delete") && rc == HV_OK)
+		vm->removing = true;
+	return next;
+}
+
+const struct task_kind task_delete = {
+    .name = "delete",
+    .flags = TASK_ALLOWS_SAVED,
+    .data = &hv__vm_files__descriptor,
+    .steps = steps,
+    .n_steps = ARRAY_SIZE(steps),
+    .admit = admit,
+    .result = take_result,
+};

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The program vm-files with damaged and foreign input. */
+#include "hypervisor/disk/program.h"
+#include "proto/message.h"
+#include "proto/vmfiles.pb-c.h"
+
+#include <criterion/criterion.h>
+#include <nettle/base16.h>
+#include <stdio.h>
+#include <unistd.h>
+
+static char folder[] = "/tmp/test_vm_files.XXXXXX";
+static char said[1 << 17]; /* by the latest program */
+
+static int finish(struct program *p)
+{
+	int status;
+
+	cr_assert(program_wait(p, 120000));
+	status = program_status(p);
+	snprintf(said, sizeof(said), "%s", status ? program_error(p) : program_output(p));
+	program_free(p);
+	return status;
+}
+
+static void shell(const char *script)
+{
+	int status =
+	    finish(program_start((const char *const[]){"sh", "-ec", script, NULL}, NULL, 0));
+
+	cr_assert_eq(status, 0, "%s: %s", script, said);
+}
+
+static void enter(void)
+{
+	cr_assert(mkdtemp(folder) && chdir(folder) == 0);
+	shell("xz -dc " SAMPLE " >vm.tar");
+}
+
+static void leave(void)
+{
+	finish(program_start((const char *const[]){"rm", "-r", folder, NULL}, NULL, 0));
+}
+
+TestSuite(vm_files, .init = enter, .fini = leave);
+
+static int run(const char *verb, const void *message)
+{
+	static uint8_t packed[1 << 17];
+
+	return finish(program_start((const char *const[]){VM_FILES, verb, NULL}, packed,
+				    protobuf_c_message_pack(message, packed)));
+}
+
+/* Plans a VM and makes its files, as a task does. NULL: refused, and undone. */
+static Hv__VmPlan *make(Hv__VmSpec *spec)
+{
+	static uint8_t packed[1 << 16];
+	_cleanup_message_ Hv__VmPlan *plan = NULL;
+	_cleanup_free_ char *why = NULL;
+	struct base16_decode_ctx hex;
+	size_t len;
+
+	spec->base.descriptor = &hv__vm_spec__descriptor;
+	spec->parent_folder = folder;
+	if (run("plan", spec) != HV_OK)
+		return NULL;
+	base16_decode_init(&hex);
+	cr_assert(base16_decode_update(&hex, &len, packed, strlen(said), said));
+	plan = hv__vm_plan__unpack(NULL, len, packed);
+	if (run("make", plan) == HV_OK)
+		return steal_ptr(plan);
+	why = hv_xstrdup(said);
+	cr_assert_eq(run("undo", plan), HV_OK);
+	cr_assert_neq(access(plan->files->folder, F_OK), 0);
+	snprintf(said, sizeof(said), "%s", why);
+	return NULL;
+}
+#define MAKE(...) make(&(Hv__VmSpec){__VA_ARGS__})
+
+Test(vm_files, an_export_of_format_1_is_imported)
+{
+	_cleanup_message_ Hv__VmPlan *same = MAKE(.archive = "vm.tar"),
+				     *other = MAKE(.archive = "vm.tar", .name = "other");
+
+	cr_assert(same && other, "%s", said);
+	cr_assert_str_eq(same->name, "sample");
+	cr_assert_str_neq(same->uuid, other->uuid);
+	cr_assert_eq(run("make", same), HV_OK, "a repeated step: %s", said);
+	shell("qemu-io -c 'read -P 7 0 64k' sample-*/vda.qcow2; test -s sample-*/nvram.fd;"
+	      "grep -q 'hostname: .sample' sample-*/seed.iso; grep -q 'hostname: .other' "
+	      "other-*/seed.iso");
+}
+
+Test(vm_files, an_export_may_be_repeated_but_replaces_nothing)
+{
+	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
+	_cleanup_free_ char *partial = hv_xasprintf("%s/partial", folder);
+
+	message_set(&plan->files->folder, partial);
+	cr_assert_eq(run("export", plan), HV_EXISTS);
+	message_set(&plan->files->archive, "new.tar");
+	cr_assert_eq(run("export", plan), HV_OK, "%s", said);
+	cr_assert_eq(run("export", plan), HV_OK, "%s", said);
+	shell("test ! -e partial; tar xf new.tar; sha256sum -c SHA256SUMS");
+}
+
+#define MEMBERS " hvcluster-vm.json domain.xml nvram.fd vda.qcow2 seed.iso"
+#define PACK "; tar cf bad.tar" MEMBERS " SHA256SUMS"
+#define SEAL "; sha256sum" MEMBERS " >SHA256SUMS" PACK
+#define EDIT(from, to) "sed -i \"s|" from "|" to "|\" domain.xml" SEAL
+#define DEVICE(xml) EDIT("</devices>", xml "&")
+
+Test(vm_files, bad_archives_are_refused)
+{
+	static const char *const cases[][2] = {
+	    {"cp vda.qcow2 bad.tar", "was not written by"},
+	    {"head -c 700000 vm.tar >bad.tar", "incomplete"},
+	    {"echo '{\"format\": 2}' >hvcluster-vm.json" SEAL, "has format 2"},
+	    {"echo >>vda.qcow2" PACK, "wrong checksum"},
+	    {":" PACK "; tar --delete -f bad.tar nvram.fd", "nvram.fd is missing"},
+	    {":" PACK " -P --transform s,^vda,../vda,", "no file of the VM"},
+	    {"ln -sf $PWD/private vda.qcow2" SEAL, "not a plain file"},
+	    {"qemu-img rebase -u -b $PWD/private -F raw vda.qcow2" SEAL, "backing file"},
+	    {"qemu-img create -f qcow2 -o data_file=$PWD/private vda.qcow2 1M" SEAL, "data file"},
+	    {EDIT("vda.qcow2", "$PWD/private"), "outside the archive"},
+	    {EDIT("nvram.fd", "../private"), "outside the archive"},
+	    {EDIT(">sample<", ">a/b<"), "not usable"},
+	    {EDIT("</os>", "<initrd>$PWD/private</initrd>&"), "<initrd>"},
+	    {EDIT("/dev/urandom", "$PWD/private"), "<backend>"},
+	    {EDIT("/usr/share/OVMF/OVMF_CODE_4M.fd", "$PWD/private"), "<loader>"},
+	    {EDIT("</domain>", "<devices/>&"), "<devices>"},
+	    {EDIT("</domain>", "<q:commandline xmlns:q='urn:q'/>&"), "<commandline>"},
+	    {DEVICE("<serial type='file'><source path='$PWD/private'/></serial>"), "<serial>"},
+	    {DEVICE("<filesystem><source dir='$PWD'/></filesystem>"), "<filesystem>"},
+	};
+	_cleanup_message_ Hv__VmPlan *trusted = NULL;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		shell("tar xf vm.tar; touch private");
+		shell(cases[i][0]);
+		cr_assert_null(MAKE(.archive = "bad.tar"), "%s", cases[i][0]);
+		cr_assert(strstr(said, cases[i][1]), "%s: %s", cases[i][0], said);
+	}
+	trusted = MAKE(.archive = "bad.tar", .trust = true);
+	cr_assert(trusted, "%s", said);
+}
+
+Test(vm_files, images)
+{
+	static const char *const cases[][2] = {
+	    {"qemu-img convert -O raw vda.qcow2 image", NULL},
+	    {"qemu-img convert -O vhdx vda.qcow2 image", NULL},
+	    {"qemu-img convert -O vpc vda.qcow2 image", NULL},
+	    {"qemu-img convert -O vdi vda.qcow2 image", NULL},
+	    {"qemu-img convert -O vmdk vda.qcow2 image", "a VMDK"},
+	    {"qemu-img create -f qcow2 -b vda.qcow2 -F qcow2 image", "backing file"},
+	    {"head -c -65536 vda.qcow2 >image", "incomplete"},
+	    {"xz <vda.qcow2 >image", "unxz"},
+	    {"echo 404 Not Found >image", "not a disk image"},
+	    {"rm image; mkfifo image", "not a regular file"},
+	};
+
+	shell("tar xf vm.tar");
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_message_ Hv__VmPlan *plan = NULL;
+
+		shell(cases[i][0]);
+		plan = MAKE(.name = "new", .image = "image", .memory_mib = 64, .max_memory_mib = 64,
+			    .vcpus = 1, .max_vcpus = 1);
+		cr_assert(cases[i][1] ? !plan && strstr(said, cases[i][1]) : !!plan, "%s: %s",
+			  cases[i][0], said);
+		if (plan)
+			shell("qemu-img compare vda.qcow2 new-*/vda.qcow2; rm -r new-*");
+	}
+}
+
+Test(vm_files, deleting_spares_linked_clones_and_other_files)
+{
+	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
+
+	MESSAGE_APPEND(plan->files, other_folders, hv_xstrdup(folder));
+	shell("qemu-img create -f qcow2 -F qcow2 -b $PWD/sample-*/vda.qcow2 linked");
+	cr_assert_eq(run("check-delete", plan), HV_REFUSED);
+	shell("rm linked; mv vm.tar sample-*");
+	cr_assert_eq(run("check-delete", plan), HV_OK, "%s", said);
+	cr_assert_eq(run("delete", plan), HV_OK);
+	shell("test $(ls sample-*) = vm.tar; rm sample-*/vm.tar");
+	cr_assert_eq(run("delete", plan), HV_OK);
+	cr_assert_neq(access(plan->files->folder, F_OK), 0);
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The brain's part of create, clone, rename and delete: BEFORE / EVENT / AFTER. */
+#include "tests/unit/brain_world.h"
+
+#include "proto/vmfiles.pb-c.h"
+
+#include <criterion/criterion.h>
+
+static struct world *w;
+
+static void three_hosts(void)
+{
+	w = world_new(3);
+	vm_add(w, "web1", 1024, 7, false);
+}
+
+static void free_world(void)
+{
+	world_free(w);
+}
+
+TestSuite(files_tasks, .init = three_hosts, .fini = free_world);
+
+static Hv__VmTask task_of(const char *kind, const char *name)
+{
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	task.kind = (char *)kind;
+	task.name = (char *)name;
+	task.node = "host1";
+	return task;
+}
+
+static hv_op_id send_task(Hv__VmTask task)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	command(w, &cmd);
+	return w->op;
+}
+
+static void step_ends(const char *name, const char *step_name, enum hv_rc rc)
+{
+	cr_assert_str_eq(vm(w, name)->task->step, step_name);
+	result_of(w, running(w, OP_TASK_STEP, 0), rc, ABSENT, "");
+}
+
+/* Returns while host1 copies the disks. */
+static hv_op_id make_web2(const char *kind, const char *original)
+{
+	Hv__VmTask task = task_of(kind, "web2");
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+
+	add.name = "web2";
+	add.uuid = (char *)uuid_of("web2");
+	add.xml = "<domain/>";
+	add.mem_mib = add.vcpus = 1;
+	task.create = &add;
+	task.new_uuid = true;
+	task.other = (char *)original;
+	send_task(task);
+	step_ends("web2", "files-begin", HV_OK);
+	for (int host = 1; host <= 3; host++)
+		step_ends("web2", "files-check-shared", HV_OK);
+	return vm(w, "web2")->task->op;
+}
+
+static void rename_web1(const char *name, const struct content *former_xml)
+{
+	Hv__VmTask task = task_of("rename", "web1");
+	Hv__VmRename data = HV__VM_RENAME__INIT;
+	uint8_t packed[128];
+
+	data.name = (char *)name;
+	data.xml = "<renamed/>";
+	data.former_xml_sum = (ProtobufCBinaryData){CONTENT_NAME_LEN, (uint8_t *)former_xml->name};
+	task.data = (ProtobufCBinaryData){hv__vm_rename__pack(&data, packed), packed};
+	send_task(task);
+}
+
+static void host1_dies(void)
+{
+	view(w, "23", "", false);
+	cr_assert_eq(running(w, OP_TASK_STEP, 0)->node, 1, "no other host writes before the proof");
+	fence_result(w, 1, HV_OK);
+}
+
+Test(files_tasks, a_create_whose_host_dies_is_undone)
+{
+	hv_op_id id = make_web2("create", "");
+
+	host1_dies();
+	step_ends("web2", "files-undo", HV_OK);
+	cr_assert_eq(op(w, id)->rc, HV_NODE_LOST);
+	cr_assert_null(vm(w, "web2"));
+}
+
+Test(files_tasks, a_clone_goes_on_elsewhere_and_holds_its_original)
+{
+	make_web2("clone", "web1");
+	vm_start(w, "web1", "");
+	host1_dies();
+	cr_assert_eq(vm(w, "web1")->node, 0);
+	step_ends("web2", "files-make", HV_OK);
+	cr_assert_eq(vm(w, "web1")->state, VM_STARTING);
+	assert_vm(w, "web2", VM_STOPPED, 0);
+	cr_assert_eq(vm(w, "web2")->priority, 7);
+}
+
+Test(files_tasks, a_renamed_vm_keeps_its_rules)
+{
+	running_vm(w, "db1", 2);
+	rule_add(w, "pair", HV__RULE_KIND__RULE_TOGETHER, "db1 web1", "", true);
+	rename_web1("db1", vm(w, "web1")->xml);
+	cr_assert_eq(w->rc, HV_EXISTS);
+	rename_web1("app1", &(struct content){0});
+	cr_assert_eq(w->rc, HV_TRY_AGAIN);
+	rename_web1("app1", vm(w, "web1")->xml);
+	cr_assert_null(vm(w, "web1"));
+	vm_start(w, "app1", "");
+	assert_vm(w, "app1", VM_STARTING, 2);
+}
+
+Test(files_tasks, a_vm_is_removed_only_after_its_files)
+{
+	send_task(task_of("delete", "web1"));
+	step_ends("web1", "files-check-delete", HV_OK);
+	step_ends("web1", "files-delete", HV_IO);
+	assert_vm(w, "web1", VM_STOPPED, 0);
+	send_task(task_of("delete", "web1"));
+	step_ends("web1", "files-check-delete", HV_OK);
+	vm_start(w, "web1", "");
+	step_ends("web1", "files-delete", HV_OK);
+	cr_assert_null(vm(w, "web1"));
+}
