@@ -43,7 +43,7 @@ def login_screen(lab, name, hostname=None, timeout=300):
 
 def folders(lab):
     """The names of the VMs that have a folder."""
-    return sorted(path.name.rsplit("-", 1)[0] for path in (lab.shared / "new").iterdir())
+    return sorted(path.name.rsplit("-", 1)[0] for path in (lab.shared / "new").glob("[!.]*"))
 
 
 def file_of(lab, name, file="vda.qcow2"):
