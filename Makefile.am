@@ -56,6 +56,8 @@ libproto_a_SOURCES = \
 	proto/size.c proto/size.h \
 	proto/unpack.c proto/unpack.h \
 	proto/utf8.h \
+	proto/resource_keys.h \
+	proto/text_digest.h \
 	proto/wire.c proto/wire.h
 nodist_libproto_a_SOURCES = $(PB_C) $(PB_H)
 PROTO_LDADD = libproto.a $(PROTOBUF_C_LIBS) $(NETTLE_LIBS)
@@ -267,6 +269,12 @@ RESOURCE_LDADD = $(RESOURCE_LIBS) $(PROTO_LDADD)
 # domainxml: reads and adjusts domain XML, no libvirt connection (hypervisord, clusterd)
 noinst_LIBRARIES += libdomainxml.a
 libdomainxml_a_SOURCES = \
+	hypervisor/change/plan.c hypervisor/change/plan.h \
+	hypervisor/change/plan_disk.c \
+	hypervisor/change/plan_nic.c \
+	hypervisor/change/plan_resources.c \
+	hypervisor/change/plan_values.c \
+	hypervisor/change/tree.c hypervisor/change/tree.h \
 	hypervisor/definition.c hypervisor/definition.h \
 	hypervisor/domain_disks.c hypervisor/domain_disks.h \
 	hypervisor/domain_doc.c hypervisor/domain_doc.h \
@@ -353,6 +361,7 @@ libhvjobs_a_SOURCES = \
 	hypervisor/beat.c hypervisor/beat.h \
 	hypervisor/disk/program.c hypervisor/disk/program.h \
 	hypervisor/disk/qemu_img.c hypervisor/disk/qemu_img.h \
+	hypervisor/disk/sync.h \
 	hypervisor/facts.c hypervisor/facts.h \
 	hypervisor/guest_marks.c hypervisor/guest_marks.h \
 	hypervisor/job.c hypervisor/job.h \
@@ -365,6 +374,12 @@ libhvjobs_a_SOURCES = \
 	hypervisor/start_register.c hypervisor/start_register.h
 libhypervisor_a_SOURCES = \
 	hypervisor/addresses.c hypervisor/addresses.h \
+	hypervisor/change/apply.c hypervisor/change/apply.h \
+	hypervisor/change/apply_devices.c \
+	hypervisor/change/apply_resources.c \
+	hypervisor/change/apply_words.c \
+	hypervisor/change/check.c \
+	hypervisor/change/files.c \
 	hypervisor/apparmor.c hypervisor/apparmor.h \
 	hypervisor/compat/can_run.c hypervisor/compat/can_run.h \
 	hypervisor/compat/host_cpu.c hypervisor/compat/host_cpu.h \
@@ -535,11 +550,13 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/request_list.h \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/snapshots.c clusterd/requests/snapshots.h \
+	clusterd/requests/task_change.c \
 	clusterd/requests/task_prepare.c clusterd/requests/task_prepare.h \
 	clusterd/requests/view_alert.c \
 	clusterd/requests/view_capacity.c \
 	clusterd/requests/view_check.c \
 	clusterd/requests/view_cpu.c \
+	clusterd/requests/view_devices.c \
 	clusterd/requests/view_downtime.c \
 	clusterd/requests/view_fence.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \
@@ -553,6 +570,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_setup.c \
 	clusterd/requests/view_show.c \
 	clusterd/requests/view_status.c \
+	clusterd/requests/view_task.c \
 	clusterd/requests/view_upgrade.c \
 	clusterd/requests/views.h \
 	clusterd/requests/vm_xml.c clusterd/requests/vm_xml.h \
@@ -671,6 +689,8 @@ libcli_a_SOURCES = \
 	cli/snapshot.c cli/snapshot.h \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
+	cli/vm/change.c cli/vm/change.h \
+	cli/vm/edit.c \
 	cli/vm/task.c cli/vm/task.h \
 	cli/vm/adopt.c \
 	cli/vm/cloud_init.c \
@@ -758,6 +778,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_vm \
 	tests/unit/test_brain_watchdog \
 	tests/unit/test_brain_whereabouts \
+	tests/unit/test_change_plan \
 	tests/unit/test_check_gather \
 	tests/unit/test_check_judge \
 	tests/unit/test_child \

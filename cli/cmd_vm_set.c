@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Attributes and locks of VMs. clusterd knows which keys there are. */
 #include "cli/cli.h"
+#include "cli/vm/change.h"
 
 #include <string.h>
 
@@ -34,7 +35,7 @@ static enum hv_rc add_pair(struct cli *cli, struct pairs *p, const char *given)
 	return HV_OK;
 }
 
-enum hv_rc cmd_vm_set(struct cli *cli)
+static enum hv_rc set_attributes(struct cli *cli)
 {
 	_cleanup_(pairs_done) struct pairs p = {.n = 0};
 	Hv__Command command = HV__COMMAND__INIT;
@@ -51,6 +52,20 @@ enum hv_rc cmd_vm_set(struct cli *cli)
 	command.body_case = HV__COMMAND__BODY_VM_SET;
 	command.vm_set = &set;
 	return cli_change(cli, &command, "show", "set");
+}
+
+enum hv_rc cmd_vm_set(struct cli *cli)
+{
+	const Hv__VmChange change = HV__VM_CHANGE__INIT;
+	bool resources = change_is_resource(cli->args[1]);
+
+	/* Attributes are set at once, resources by a task: "all or none" cannot hold for both. */
+	for (size_t i = 2; i < cli->n_args; i++)
+		if (change_is_resource(cli->args[i]) != resources)
+			return cli_fail(cli, HV_BAD_INPUT, "one 'hvcluster vm set' for each",
+					"'%.80s' and '%.80s' cannot be set together", cli->args[1],
+					cli->args[i]);
+	return resources ? change_send(cli, &change, 1, "set") : set_attributes(cli);
 }
 
 static enum hv_rc set_lock(struct cli *cli, const char *reason, const char *done)

@@ -89,6 +89,23 @@ static void show_attributes(const struct out *o, const Hv__VmShowResponse *r)
 	}
 }
 
+static void show_resources(const struct out *o, const Hv__VmResources *r)
+{
+	char buf[FORMAT_LEN];
+
+	if (r->memory_mib < r->max_memory_mib)
+		out_printf(o, PLAIN, "  the guest starts with %s of its memory\n",
+			   format_mib(buf, r->memory_mib));
+	if (r->vcpus < r->max_vcpus)
+		out_printf(o, PLAIN, "  max_vcpus %u\n", r->max_vcpus);
+	if (r->cpu_weight)
+		out_printf(o, PLAIN, "  cpu_weight %u\n", r->cpu_weight);
+	if (r->cpu_limit)
+		out_printf(o, PLAIN, "  cpu_limit %u %% of one CPU\n", r->cpu_limit);
+	if (r->io_weight)
+		out_printf(o, PLAIN, "  io_weight %u\n", r->io_weight);
+}
+
 static void show_task(const struct out *o, const Hv__VmShowResponse *r)
 {
 	const Hv__TaskInfo *t = r->task;
@@ -147,6 +164,8 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 		out_printf(o, PLAIN, ", has %u s to shut down", r->stop_timeout_s);
 	out_printf(o, PLAIN, "\n  uuid %s, had %" PRIu64 " owner%s so far\n", vm->uuid, vm->epoch,
 		   vm->epoch == 1 ? "" : "s");
+	if (r->resources)
+		show_resources(o, r->resources);
 	show_task(o, r);
 	show_attributes(o, r);
 	show_changed(o, r);

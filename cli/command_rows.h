@@ -154,9 +154,13 @@ VM_ASK("reset", "press a VM's reset button; a screenshot is saved first",
 	"The guest is not asked. The cluster's count of resets within reset_window_s begins again at 0, so\n"
 	"the cluster also resets a guest again that had reached its limit.",
 	VM_RESET, "reset")
-COMMAND("vm", "set", "VM KEY=VALUE...", "change attributes of a VM",
+COMMAND("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, limits or attributes of a VM",
 	"'hvcluster vm show' shows what they are. KEY is one of:",
-	2, CLI_ARGS_MAX, SHOWS, cmd_vm_set)
+	2, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_vm_set)
+COMMAND("vm", "edit", "VM [FILE.xml]", "change a VM's domain XML, in an editor or from a file",
+	"Says what applies now and what at the next start. The editor is $VISUAL or $EDITOR. A text that is\n"
+	"refused is kept in a file.",
+	1, 2, ACTS | OPTION(SKIP_HOST_CHECK), cmd_vm_edit)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example during a backup",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's node is lost.",
 	2, 2, SHOWS, cmd_vm_lock)
@@ -170,6 +174,45 @@ COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other nodes c
 	NULL, 1, 1, SHOWS, cmd_vm_explain)
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
 	NULL, 1, 1, SHOWS, cmd_vm_history)
+
+LIST("disk", "list", "VM", "a VM's disks and drives",
+	NULL, 1, 1, SHOWS, DISK_LIST, "DISK=*target|KIND=device|BUS=bus|ADDRESS=-address|FORMAT=format|LIMITS=limits|SOURCE=source",
+	"The VM has no disk.")
+COMMAND("disk", "add", "VM SIZE [SETTING=VALUE]...", "create an empty disk, and attach it",
+	"SIZE has a unit: 40G. The qcow2 file lies beside the VM's first disk, or at file=PATH. The other\n"
+	"settings are those of 'disk set'.",
+	2, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_device_add)
+COMMAND("disk", "attach", "VM FILE [SETTING=VALUE]...", "attach an existing image or block device",
+	"Settings: format=qcow2 or raw, where the name does not tell it; readonly=on; those of 'disk set'.",
+	2, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_device_add)
+COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk",
+	"iops=500 limits requests a second, throughput=100M bytes a second. 'unlimited' removes a limit.",
+	3, CLI_ARGS_MAX, ACTS, cmd_device_change)
+COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
+	NULL, 3, 3, ACTS, cmd_disk_resize)
+COMMAND("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept",
+	"Unmount the disk in the guest first.",
+	2, 2, ACTS | OPTION(DELETE_FILE), cmd_device_change)
+
+LIST("nic", "list", "VM", "a VM's network interfaces",
+	NULL, 1, 1, SHOWS, NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|MODEL=model|ADDRESS=-address|LINK=link|LIMITS=limits",
+	"The VM has no network interface.")
+COMMAND("nic", "add", "VM BRIDGE [SETTING=VALUE]...", "add a network interface",
+	"BRIDGE is a bridge of the hosts, or network:NAME for one of libvirt's networks. Settings: mac=ADDRESS;\n"
+	"model=virtio (the default), e1000e, e1000 or rtl8139; link, inbound and outbound as in 'nic set'.",
+	2, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_device_add)
+COMMAND("nic", "set", "VM NIC SETTING=VALUE...", "change an interface's bridge, link or limits",
+	"NIC is a MAC address, or a number of 'nic list'. Settings: bridge=BRIDGE; link=up or down; inbound=10M\n"
+	"and outbound=10M in bytes a second, or unlimited.",
+	3, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_device_change)
+COMMAND("nic", "remove", "VM NIC", "remove a network interface",
+	NULL, 2, 2, ACTS, cmd_device_change)
+
+COMMAND("media", "insert", "VM FILE [DRIVE]", "put an ISO image into a VM's CD drive",
+	"A VM without a drive gets one.",
+	2, 3, ACTS | OPTION(EJECT_FORCE) | OPTION(SKIP_HOST_CHECK), cmd_media_insert)
+COMMAND("media", "eject", "VM [DRIVE]", "empty a VM's CD drive",
+	NULL, 1, 2, ACTS | OPTION(EJECT_FORCE), cmd_device_change)
 
 COMMAND("", "cpu", "", "the CPU model that every host can give its guests",
 	"New VMs get this CPU, so that they can move to any host. It is computed again when a host joins, leaves\n"

@@ -7,6 +7,7 @@
  * ":files" and ":folders" leave it to the shell.
  */
 #include "cli/commands.h"
+#include "proto/resource_keys.h"
 #include "resource/state/cluster.h"
 
 #include <glob.h>
@@ -71,9 +72,13 @@ static void offer_keys(struct cli *cli, const char *name)
 		for (size_t i = 0; i < setting_count(); i++)
 			offer(cli, setting_at(i)->key);
 	/* The keys of -o KEY=VALUE are the fence agent's, so none are offered. */
-	if (strcmp(name, "KEY=VALUE") == 0 && strstr(cli->command->words, name))
+	if (strcmp(name, "KEY=VALUE") == 0 && strstr(cli->command->words, name)) {
 		for (size_t i = 0; i < vm_attribute_count(); i++)
 			out_printf(&cli->out, PLAIN, "%s=\n", vm_attribute_at(i)->key);
+#define X(key, help) #key "=\n"
+		fputs(RESOURCE_KEYS(X), cli->out.file);
+#undef X
+	}
 }
 
 static void offer_agents(struct cli *cli)

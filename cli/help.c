@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/commands.h"
+#include "proto/resource_keys.h"
 #include "resource/state/cluster.h"
 
 #include <string.h>
@@ -74,6 +75,13 @@ static void put_keys(const struct out *o, const struct command *c)
 		table_cell(&t, PLAIN, "%s",
 			   settings ? setting_at(i)->help : vm_attribute_at(i)->help);
 	}
+#define X(key, help)                                                                               \
+	table_cell(&t, BOLD, #key);                                                                \
+	table_cell(&t, PLAIN, help);
+	if (!settings) {
+		RESOURCE_KEYS(X)
+	}
+#undef X
 	table_print(&t, o);
 }
 

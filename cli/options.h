@@ -50,6 +50,9 @@ enum option_id {
 	OPT_STOP_FIRST,
 	OPT_GRACE, /* vm stop --timeout */
 	OPT_XML,
+	OPT_DELETE_FILE,
+	OPT_EJECT_FORCE, /* media --force */
+	OPT_SKIP_HOST_CHECK,
 	OPT_HTML,
 	OPT_NODE,
 	OPT_AGENT,
@@ -125,6 +128,7 @@ struct options {
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,
 	    *live_migration, *address, *link2, *watchdog;
 	const char *fence_devices;
+	bool delete_file, skip_host_check;
 	uint32_t delay_s, delay_random_s;
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
 	bool overwrite, stale, dry_run, save, start, same_fencing;

@@ -213,13 +213,16 @@ static bool check_vcpus(xmlNodePtr root, struct domain_info *info, struct verdic
 {
 	xmlNodePtr n = doc_only_child(root, "vcpu", v);
 	_cleanup_xml_ char *number = n ? doc_element_text(n) : NULL;
+	_cleanup_xml_ char *current = n ? doc_attribute(n, "current") : NULL;
 	uint64_t vcpus = 1;
 
 	if (n && (!number || !parse_u64(number, &vcpus)))
 		return bad(v, "<vcpu> is not a whole number");
 	if (vcpus == 0 || vcpus > DOMAIN_XML_VCPUS_MAX)
 		return bad(v, "<vcpu> must be 1 to %d", DOMAIN_XML_VCPUS_MAX);
-	info->vcpus = (uint32_t)vcpus;
+	info->vcpus = info->current_vcpus = (uint32_t)vcpus;
+	if (current && parse_u64(current, &vcpus) && vcpus && vcpus < info->vcpus)
+		info->current_vcpus = (uint32_t)vcpus;
 	return v->rc == HV_OK;
 }
 

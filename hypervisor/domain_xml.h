@@ -41,6 +41,7 @@ struct domain_info {
 	uint64_t current_mem_mib;   /* after ballooning (currentMemory); mem_mib when not given */
 	bool huge_pages;	    /* its memory needs them */
 	uint32_t vcpus;		    /* the maximum that may be online */
+	uint32_t current_vcpus;	    /* online at the start */
 	/* Folders of its disks' files, and devices, absolute, and libvirt's pools (HV_POOL):
 	 * ascending. Of more than fit the rest is left out; disks on the network are QEMU's own
 	 * affair. */

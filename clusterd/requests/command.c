@@ -201,7 +201,7 @@ static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct
 	replace(&add->name, info.name);
 	replace(&add->uuid, info.uuid);
 	add->mem_mib = info.mem_mib;
-	add->vcpus = info.vcpus;
+	add->vcpus = info.current_vcpus;
 	if (gate_open(c, GATE_HUGE_PAGES))
 		add->pages = info.huge_pages ? PAGES_HUGE : PAGES_SMALL;
 	give_storage(c, add, &info);
@@ -265,8 +265,7 @@ static enum hv_rc prepare_vm_set(const struct cluster *c, const Hv__VmSet *set,
 			continue;
 		plan->text =
 		    hv_xasprintf("%s of VM %s: %s", set->attributes[i]->key, vm->name, missing);
-		plan->hint = "hvcluster vm show NAME --xml >FILE; add it there; then 'vm remove "
-			     "NAME' and 'vm add FILE'";
+		plan->hint = "hvcluster vm edit NAME; add it there, then stop and start the VM";
 		return HV_BAD_INPUT;
 	}
 	return HV_OK;

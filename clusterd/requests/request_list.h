@@ -24,6 +24,8 @@ enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it
 	ANSWER(STATUS,          status,          StatusRequest,    ANY_NODE,    VIEWER) \
 	ANSWER(VM_LIST,         vm_list,         VmListRequest,    ANY_NODE,    VIEWER) \
 	ANSWER(VM_SHOW,         vm_show,         VmShowRequest,    ANY_NODE,    VIEWER) \
+	ANSWER(DISK_LIST,       disk_list,       DeviceListRequest, ANY_NODE,   VIEWER) \
+	ANSWER(NIC_LIST,        nic_list,        DeviceListRequest, ANY_NODE,   VIEWER) \
 	ANSWER(NODE_SHOW,       node_show,       NodeShowRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(REPORT_FAILOVER, report_failover, ReportRequest,    ANY_NODE,    VIEWER) \
 	ANSWER(VM_HISTORY,      vm_history,      VmHistoryRequest, ANY_NODE,    VIEWER) \

@@ -10,6 +10,7 @@
 #define TASK_PREPARE_LIST(X) \
 	X("rename", prepare_rename) \
 	X("delete", prepare_delete) \
+	X("change", prepare_change) \
 	/* end of the list */
 /* clang-format on */
 

@@ -60,6 +60,13 @@ void view_devices_of(const struct view *v, const struct node *n, struct view_bud
 /* Hands a malloc'ed list of strings over to a message. */
 void view_take_strings(char **strings, size_t n, char ***ret_list, size_t *ret_count);
 
+/* ---- view_task.c */
+Hv__TaskInfo *view_task_info(const struct view *v, const struct vm_task *t);
+/* Adds a line for each task that does not get on. */
+void view_task_warnings(const struct view *v, Hv__StatusResponse *s);
+/* view_devices.c */
+Hv__VmResources *view_vm_resources(const struct vm *vm);
+
 /* view_alert.c: adds a line for each alert program that fails or is missing on a host. */
 void view_alert_warnings(const struct view *v, char ***list, size_t *count);
 

@@ -97,21 +97,6 @@ static void add_changed(const struct vm *vm, Hv__VmShowResponse *show)
 	view_take_strings(lines, n, &show->changed, &show->n_changed);
 }
 
-static Hv__TaskInfo *task_info(const struct view *v, const struct vm_task *t)
-{
-	Hv__TaskInfo *info = hv_xcalloc(1, sizeof(*info));
-
-	hv__task_info__init(info);
-	info->kind = view_str(t->kind);
-	info->step = view_str(t->step);
-	info->node = view_str(view_node_name(v, t->step_op ? t->node : 0));
-	info->op = t->op;
-	info->summary = view_str(t->summary);
-	info->undoing = t->rc != HV_OK;
-	info->permille = view_op_permille(v, cluster_op(v->c, t->op));
-	return info;
-}
-
 enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__ControlResponse *r)
 {
 	struct view_budget budget = {.left = VIEW_BYTES};
@@ -130,7 +115,8 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	add_attributes(vm, &budget, show);
 	add_resets(v, vm, show);
 	add_changed(vm, show);
-	show->task = vm->task ? task_info(v, vm->task) : NULL;
+	show->task = vm->task ? view_task_info(v, vm->task) : NULL;
+	show->resources = view_vm_resources(vm);
 	show->next_mem_mib = vm->next_size.mem_mib;
 	show->next_vcpus = vm->next_size.vcpus;
 	view_rules_of(v, vm, &budget, &show->rules, &show->n_rules);

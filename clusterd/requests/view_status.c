@@ -89,6 +89,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 				      "that they are off and run 'hvcluster fence confirm NODE'"));
 	if (list)
 		add_string(&s->warnings, &s->n_warnings, list);
+	view_task_warnings(v, s);
 	add_upgrade(v, s);
 	view_alert_warnings(v, &s->warnings, &s->n_warnings);
 	add_capacity(v, s);

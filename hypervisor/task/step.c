@@ -64,7 +64,7 @@ bool step_set_definition(struct step *s, const char *xml)
 	hv__step_definition__init(d);
 	d->xml = hv_xstrdup(xml);
 	d->mem_mib = info.mem_mib;
-	d->vcpus = info.vcpus;
+	d->vcpus = info.current_vcpus;
 	d->pages = info.huge_pages ? HUGE_PAGES : SMALL_PAGES;
 	d->storage = hv_xcalloc(info.n_storage + 1, sizeof(char *));
 	for (; d->n_storage < info.n_storage; d->n_storage++)

@@ -13,6 +13,14 @@
 	X("files-check-delete", files_step) \
 	X("files-delete", files_step) \
 	X("discard-memory", discard_step) \
+	X("change-check", change_check) \
+	X("change-hosts", change_hosts) \
+	X("change-create", change_create) \
+	X("change-apply", change_apply) \
+	X("change-delete", change_delete) \
+	X("change-undo", change_undo) \
+	X("resize-measure", resize_measure) \
+	X("resize-grow", resize_grow) \
 	/* end of the list */
 /* clang-format on */
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Seeds of fuzz_control and fuzz_hv_message. */
 #include "proto/base.h"
+#include "proto/change.pb-c.h"
 #include "proto/control.pb-c.h"
 #include "proto/hypervisor.pb-c.h"
 #include "proto/query_kind.h"
@@ -29,6 +30,26 @@ static void save_request(const char *name, Hv__ControlRequest *r)
 		save_request(#field, &r_);                                                         \
 	} while (0)
 
+static void task_request(void)
+{
+	Hv__ControlRequest r = HV__CONTROL_REQUEST__INIT;
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__VmChange change = HV__VM_CHANGE__INIT;
+	uint8_t data[64];
+
+	change.verb = "nic add";
+	change.source = "br0";
+	task.name = "web";
+	task.kind = "change";
+	task.data = (ProtobufCBinaryData){hv__vm_change__pack(&change, data), data};
+	command.body_case = HV__COMMAND__BODY_VM_TASK;
+	command.vm_task = &task;
+	r.body_case = HV__CONTROL_REQUEST__BODY_COMMAND;
+	r.command = &command;
+	save_request("vm_task", &r);
+}
+
 /* Each request with nothing in it; those below say more. */
 static void empty_requests(void)
 {
@@ -52,6 +73,7 @@ static void control_seeds(void)
 {
 	Hv__VmAdd add = HV__VM_ADD__INIT;
 
+	task_request();
 	empty_requests();
 	REQUEST(STATUS, status, StatusRequest, HV__STATUS_REQUEST__INIT, (void)0);
 	REQUEST(VM_LIST, vm_list, VmListRequest, HV__VM_LIST_REQUEST__INIT, body_.limit = 10);

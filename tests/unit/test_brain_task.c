@@ -2,7 +2,9 @@
 /* VM tasks, with the kind "change": BEFORE / EVENT / AFTER. */
 #include "tests/unit/brain_world.h"
 
+#include "clusterd/requests/view_items.h"
 #include "proto/change.pb-c.h"
+#include "proto/message.h"
 
 #include <criterion/criterion.h>
 
@@ -116,6 +118,20 @@ Test(brain_task, an_uncertain_step_is_repeated_on_its_host)
 	tick_due(w);
 	assert_step("change-apply");
 	cr_assert(job()->attempt == 2 && job()->node == 1);
+}
+
+Test(brain_task, status_names_a_task_that_is_stuck)
+{
+	_cleanup_message_ Hv__StatusResponse *status = MESSAGE_NEW(status_response);
+
+	at_apply();
+	for (size_t warnings = 0; warnings < 2; warnings++) {
+		result_of(w, job(), HV_TIMEOUT, UNKNOWN, "the call hangs");
+		tick_due(w);
+		view_task_warnings(&(struct view){.c = w->c}, status);
+		cr_assert_eq(status->n_warnings, warnings);
+	}
+	cr_assert(strstr(status->warnings[0], "at step change-apply on host1: the call hangs"));
 }
 
 Test(brain_task, a_failover_waits_for_the_step_that_changes_disks)

@@ -44,11 +44,27 @@ static bool is(const char *step, const char *name)
 	return step && strcmp(step, name) == 0;
 }
 
+/* vCPUs that were plugged in count at once. */
+static void count_vcpus(struct cluster *c, struct vm *vm, uint32_t vcpus)
+{
+	struct vm_size now = {(uint32_t)vm->mem_mib, vm->vcpus, vm->pages};
+	struct vm_size next = vm->next_size.mem_mib ? vm->next_size : now;
+
+	if (!vm->node || !vcpus || vcpus > HV_MAX_CPUS)
+		return;
+	now.vcpus = vcpus;
+	vm_set_size(c, vm, now);
+	if (next.mem_mib != now.mem_mib || next.vcpus != now.vcpus || next.pages != now.pages)
+		vm->next_size = next;
+}
+
 /* Skips the steps that this change does not need. */
 static const char *change_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
 {
 	_cleanup_task_data_ Hv__VmChange *change = task_data(vm, &hv__vm_change__descriptor);
 
+	if (rc == HV_OK && task_at(vm, "change-apply"))
+		count_vcpus(c, vm, change->live_vcpus);
 	if (is(next, "change-hosts") && change->skip_hosts)
 		next = "change-create";
 	if (is(next, "change-create") && !*change->new_file)

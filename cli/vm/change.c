@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/change.h"
+
+#include "cli/commands.h"
+#include "cli/vm/task.h"
+#include "proto/message.h"
+#include "proto/resource_keys.h"
+#include "proto/size.h"
+
+#include <string.h>
+
+bool change_is_resource(const char *word)
+{
+#define X(key, help) strncmp(word, #key "=", sizeof(#key)) == 0 ||
+	return RESOURCE_KEYS(X) false;
+#undef X
+}
+
+/* The summary is the command as typed, without the VM. */
+static enum hv_rc run_task(struct cli *cli, const char *kind, const ProtobufCMessage *data,
+			   const char *done)
+{
+	_cleanup_free_ char *summary = command_title(cli->command);
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	for (size_t i = 1; i < cli->n_args + cli->options.delete_file; i++) {
+		_cleanup_free_ char *shorter = summary;
+
+		summary =
+		    hv_xasprintf("%s %s", shorter, i < cli->n_args ? cli->args[i] : "--delete");
+	}
+	task.name = (char *)cli->args[0];
+	task.kind = (char *)kind;
+	task.summary = summary;
+	cli->options.wait = true;
+	return cli_task(cli, &task, data, done);
+}
+
+enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t settings,
+		       const char *done)
+{
+	_cleanup_message_ Hv__VmChange *owner = MESSAGE_NEW(vm_change);
+	_cleanup_free_ char *verb = command_title(cli->command),
+			    *help = hv_xasprintf("hvcluster help %s", verb);
+	Hv__VmChange request = *change;
+
+	for (size_t i = settings; i < cli->n_args; i++) {
+		const char *word = cli->args[i], *value = strchr(word, '=');
+		Hv__KeyValue *pair;
+
+		if (!value)
+			return cli_fail(cli, HV_BAD_INPUT, help,
+					"'%s' takes SETTING=VALUE, not '%.80s'", verb, word);
+		pair = MESSAGE_NEW(key_value);
+		pair->key = hv_xstrndup(word, (size_t)(value - word));
+		pair->value = hv_xstrdup(value + 1);
+		MESSAGE_APPEND(owner, settings, pair);
+	}
+	request.verb = verb;
+	request.settings = owner->settings;
+	request.n_settings = owner->n_settings;
+	request.delete_file = cli->options.delete_file;
+	request.force = cli->options.force;
+	request.skip_hosts =
+	    cli->options.skip_host_check || !(cli->command->options & OPTION(SKIP_HOST_CHECK));
+	return run_task(cli, "change", &request.base, done);
+}
+
+static enum hv_rc change_device(struct cli *cli, const char *device, const char *source)
+{
+	Hv__VmChange change = HV__VM_CHANGE__INIT;
+
+	change.device = (char *)(device ? device : "");
+	change.source = (char *)(source ? source : "");
+	return change_send(cli, &change, device && source ? 3 : 2, "changed");
+}
+
+enum hv_rc cmd_device_add(struct cli *cli)
+{
+	return change_device(cli, NULL, cli->args[1]);
+}
+
+enum hv_rc cmd_device_change(struct cli *cli)
+{
+	return change_device(cli, cli->args[1], NULL);
+}
+
+enum hv_rc cmd_media_insert(struct cli *cli)
+{
+	return change_device(cli, cli->args[2], cli->args[1]);
+}
+
+enum hv_rc cmd_disk_resize(struct cli *cli)
+{
+	Hv__DiskResize resize = HV__DISK_RESIZE__INIT;
+	_cleanup_free_ char *why = NULL;
+
+	resize.device = (char *)cli->args[1];
+	resize.relative = cli->args[2][0] == '+';
+	if (!hv_parse_size(cli->args[2] + resize.relative, &resize.bytes, &why))
+		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help disk resize", "%s", why);
+	return run_task(cli, "resize", &resize.base, "changed");
+}

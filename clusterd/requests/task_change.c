@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Plans the task "change", and checks the new definition against the other VMs. */
+#include "clusterd/requests/clash.h"
+#include "clusterd/requests/task_prepare.h"
+#include "clusterd/requests/vm_xml.h"
+#include "hypervisor/change/plan.h"
+#include "hypervisor/domain_disks.h"
+#include "hypervisor/domain_xml.h"
+#include "proto/message.h"
+
+#include <string.h>
+
+static bool has_disk(const struct domain_disks *d, const struct domain_disk *like)
+{
+	for (size_t i = 0; i < d->n_disks; i++)
+		if (strcmp(d->disks[i].source, like->source) == 0 &&
+		    d->disks[i].shared == like->shared)
+			return true;
+	return false;
+}
+
+/* Claims the files that the VM will write to. Returns whether it gets any new disk. */
+static bool claim_disks(Hv__VmTask *task, const char *old_xml, const Hv__VmChange *change)
+{
+	_cleanup_disks_ struct domain_disks old = {0};
+	_cleanup_disks_ struct domain_disks new = {0};
+	bool any = false;
+
+	domain_disks_read(old_xml, strlen(old_xml), &old);
+	domain_disks_read(change->xml, strlen(change->xml), &new);
+	for (size_t i = 0; i < new.n_disks; i++) {
+		if (has_disk(&old, &new.disks[i]))
+			continue;
+		any = true;
+		if (!new.disks[i].shared &&new.disks[i].source[0] == '/')
+			MESSAGE_APPEND(task, claims, hv_xstrdup(new.disks[i].source));
+	}
+	if (*change->old_file)
+		MESSAGE_APPEND(task, claims, hv_xstrdup(change->old_file));
+	return any;
+}
+
+static char *warning_of(const struct cluster *c, const struct vm *vm, const char *xml)
+{
+	struct domain_info info;
+
+	if (vm->live_migration && domain_xml_parse(xml, strlen(xml), &info, NULL) == HV_OK &&
+	    *info.fixed)
+		return hv_xasprintf(
+		    "%s cannot be migrated live: 'hvcluster vm set %s live_migration=off'",
+		    info.fixed, vm->name);
+	return clash_mac(c, vm->uuid, xml, strlen(xml));
+}
+
+static const char *hint_of(const Hv__VmChange *change, enum hv_rc rc)
+{
+	if (rc != HV_NOT_FOUND && rc != HV_REFUSED && rc != HV_EXISTS)
+		return NULL;
+	if (strncmp(change->verb, "vm ", 3) == 0)
+		return "hvcluster vm show VM --xml";
+	return strncmp(change->verb, "nic ", 4) == 0 ? "hvcluster nic list VM"
+						     : "hvcluster disk list VM";
+}
+
+/* The brain refuses a VM that does not exist, and malformed data. */
+enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
+{
+	_cleanup_message_ Hv__VmChange *change =
+	    message_unpack(&hv__vm_change__descriptor, task->data);
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	_cleanup_free_ char *xml = NULL;
+	enum hv_rc rc;
+	size_t len;
+
+	if (!vm || !change)
+		return HV_OK;
+	if (!vm_xml(vm, &xml, &len, &plan->text))
+		return HV_BAD_XML;
+	rc = change_plan(change, xml, vm->node, &plan->text);
+	plan->hint = hint_of(change, rc);
+	if (rc != HV_OK)
+		return rc;
+	if (claim_disks(task, xml, change))
+		plan->text = clash_disk(c, vm->uuid, change->xml, strlen(change->xml));
+	if (plan->text) {
+		plan->hint = "another file, or 'hvcluster disk remove' for that VM first";
+		return HV_REFUSED;
+	}
+	plan->warning = warning_of(c, vm, change->xml);
+	free(task->data.data);
+	task->data = message_pack(&change->base);
+	return HV_OK;
+}

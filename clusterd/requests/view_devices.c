@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `disk list`, `nic list`, and the resources in `vm show`: all from the VM's definition. */
+#include "clusterd/requests/view_items.h"
+#include "clusterd/requests/vm_xml.h"
+#include "hypervisor/change/plan.h"
+#include "proto/message.h"
+#include "proto/size.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static xmlDocPtr definition_of(const struct vm *vm)
+{
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	return vm && vm_xml(vm, &xml, &len, &why) ? tree_read(xml) : NULL;
+}
+
+static unsigned long address_part(xmlNodePtr n, const char *name)
+{
+	return strtoul(tree_get(n, "address", name), NULL, 0);
+}
+
+static char *address_of(xmlNodePtr n)
+{
+	if (tree_is(n, "address", "type", "pci"))
+		return hv_xasprintf("%02lx:%02lx.%lx", address_part(n, "bus"),
+				    address_part(n, "slot"), address_part(n, "function"));
+	if (tree_is(n, "address", "type", "drive"))
+		return hv_xasprintf("%lu:%lu:%lu:%lu", address_part(n, "controller"),
+				    address_part(n, "bus"), address_part(n, "target"),
+				    address_part(n, "unit"));
+	return view_str("");
+}
+
+static void add_limit(char **limits, const char *key, uint64_t value, bool bytes)
+{
+	_cleanup_free_ char *number = hv_xasprintf("%llu", (unsigned long long)value);
+	_cleanup_free_ char *text =
+	    hv_xasprintf("%s%s%s %s%s", *limits, **limits ? ", " : "", key,
+			 bytes ? HV_SIZE_TEXT(value) : number, bytes ? "/s" : "");
+
+	if (value)
+		message_set(limits, text);
+}
+
+static Hv__DiskInfo *disk_info(xmlNodePtr n)
+{
+	Hv__DiskInfo *d = MESSAGE_NEW(disk_info);
+
+	d->target = view_str(device_key(n));
+	d->device = view_str(*tree_get(n, NULL, "device") ? tree_get(n, NULL, "device") : "disk");
+	d->bus = view_str(tree_get(n, "target", "bus"));
+	d->address = address_of(n);
+	d->format = view_str(tree_get(n, "driver", "type"));
+	d->source = view_str(device_source(n));
+	d->readonly = doc_child(n, "readonly") != NULL;
+	d->iops = tree_number(doc_child(doc_child(n, "iotune"), "total_iops_sec"));
+	d->throughput = tree_number(doc_child(doc_child(n, "iotune"), "total_bytes_sec"));
+	message_set(&d->limits, d->readonly ? "read-only" : "");
+	add_limit(&d->limits, "iops", d->iops, false);
+	add_limit(&d->limits, "throughput", d->throughput, true);
+	return d;
+}
+
+static Hv__NicInfo *nic_info(xmlNodePtr n, size_t number)
+{
+	Hv__NicInfo *nic = MESSAGE_NEW(nic_info);
+	xmlNodePtr bandwidth = doc_child(n, "bandwidth");
+
+	nic->number = (uint32_t)number;
+	nic->mac = view_str(device_key(n));
+	nic->type = view_str(tree_get(n, NULL, "type"));
+	nic->source = view_str(device_source(n));
+	nic->model = view_str(tree_get(n, "model", "type"));
+	nic->address = address_of(n);
+	nic->link = view_str(tree_is(n, "link", "state", "down") ? "down" : "up");
+	nic->inbound = strtoull(tree_get(bandwidth, "inbound", "average"), NULL, 10) * 1024;
+	nic->outbound = strtoull(tree_get(bandwidth, "outbound", "average"), NULL, 10) * 1024;
+	add_limit(&nic->limits, "inbound", nic->inbound, true);
+	add_limit(&nic->limits, "outbound", nic->outbound, true);
+	return nic;
+}
+
+enum hv_rc view_disk_list(const struct view *v, const Hv__DeviceListRequest *req,
+			  Hv__ControlResponse *r)
+{
+	const struct vm *vm = cluster_vm_by_name(v->c, req->vm);
+	_cleanup_doc_ xmlDocPtr doc = definition_of(vm);
+	struct view_budget budget = {.left = VIEW_BYTES};
+
+	if (!vm)
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
+				 req->vm);
+	r->body_case = HV__CONTROL_RESPONSE__BODY_DISK_LIST;
+	r->disk_list = MESSAGE_NEW(disk_list_response);
+	TREE_EACH (n, tree_section(doc, "devices")) {
+		if (doc_is_element(n, "disk"))
+			view_add(&budget, &r->disk_list->disks, &r->disk_list->n_disks,
+				 disk_info(n));
+	}
+	return HV_OK;
+}
+
+enum hv_rc view_nic_list(const struct view *v, const Hv__DeviceListRequest *req,
+			 Hv__ControlResponse *r)
+{
+	const struct vm *vm = cluster_vm_by_name(v->c, req->vm);
+	_cleanup_doc_ xmlDocPtr doc = definition_of(vm);
+	struct view_budget budget = {.left = VIEW_BYTES};
+
+	if (!vm)
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
+				 req->vm);
+	r->body_case = HV__CONTROL_RESPONSE__BODY_NIC_LIST;
+	r->nic_list = MESSAGE_NEW(nic_list_response);
+	TREE_EACH (n, tree_section(doc, "devices")) {
+		if (doc_is_element(n, "interface"))
+			view_add(&budget, &r->nic_list->nics, &r->nic_list->n_nics,
+				 nic_info(n, r->nic_list->n_nics + 1));
+	}
+	return HV_OK;
+}
+
+Hv__VmResources *view_vm_resources(const struct vm *vm)
+{
+	_cleanup_doc_ xmlDocPtr doc = definition_of(vm);
+	struct resources r = resources_of(doc);
+	Hv__VmResources *info = MESSAGE_NEW(vm_resources);
+
+	info->memory_mib = r.memory;
+	info->max_memory_mib = r.max_memory;
+	info->vcpus = (uint32_t)r.vcpus;
+	info->max_vcpus = (uint32_t)r.max_vcpus;
+	info->cpu_weight = (uint32_t)r.cpu_weight;
+	info->cpu_limit = (uint32_t)r.cpu_limit;
+	info->io_weight = (uint32_t)r.io_weight;
+	return info;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/change/apply.h"
+
+#define LOOK_AGAIN_MS 200
+
+static enum apply_result (*const parts[])(struct apply *a) = {
+    apply_weights, apply_update, apply_detach, apply_attach, apply_vcpus, apply_memory,
+};
+
+static void release(void *state)
+{
+	struct apply *a = state;
+
+	xmlFreeDoc(a->old);
+	xmlFreeDoc(a->new);
+	xmlFreeDoc(a->live);
+	free(a);
+}
+
+static struct apply *state_of(struct step *s, const Hv__VmChange *change)
+{
+	struct apply *a = s->state;
+
+	if (a)
+		return a;
+	s->state = a = hv_xcalloc(1, sizeof(*a));
+	s->release = release;
+	*a = (struct apply){
+	    .step = s, .change = change, .old = tree_read(s->xml), .new = tree_read(change->xml)};
+	return a;
+}
+
+/* The addresses are left out if they conflict with a change that waits for the next start. */
+static char *definition_of(struct apply *a)
+{
+	_cleanup_free_ char *xml = NULL, *objection = NULL, *without = NULL;
+
+	if (!a->plugged)
+		return hv_xstrdup(a->change->xml);
+	apply_keep_addresses(a);
+	xml = tree_text(xmlDocGetRootElement(a->new));
+	objection = change_objection(a->step->v, xml);
+	without = objection ? change_objection(a->step->v, a->change->xml) : NULL;
+	return objection && !without ? hv_xstrdup(a->change->xml) : steal_ptr(xml);
+}
+
+static void report_vcpus(const struct apply *a)
+{
+	Hv__VmChange rest = *a->change;
+
+	rest.xml = ""; /* the result has the definition, and no room for a second one */
+	rest.live_vcpus = (uint32_t)resources_of(a->live).vcpus;
+	step_set_data(a->step, &rest.base);
+}
+
+static enum job_step finish(struct apply *a)
+{
+	_cleanup_free_ char *xml = NULL;
+
+	apply_say_rest(a);
+	xml = definition_of(a);
+	if (!step_set_definition(a->step, xml))
+		return JOB_DONE;
+	report_vcpus(a);
+	if (*a->change->note)
+		return job_finish(a->step->job, HV_OK, "%s", a->change->note);
+	return job_finish(a->step->job, HV_OK, "%s%s%s%s%s", *a->now ? "now: " : "", a->now,
+			  *a->now && *a->later ? "; " : "", *a->later ? "at the next start: " : "",
+			  a->later);
+}
+
+enum job_step change_apply(struct step *s)
+{
+	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
+	struct apply *a;
+
+	if (!s->domain)
+		return step_set_definition(s, change->xml)
+			   ? job_finish(s->job, HV_OK, "%s", change->note)
+			   : JOB_DONE;
+	for (a = state_of(s, change); a->part < ARRAY_SIZE(parts); a->part++, a->asked_us = 0) {
+		enum apply_result result;
+
+		xmlFreeDoc(a->live);
+		a->live = change_read_live(s->domain);
+		result = a->live ? parts[a->part](a) : APPLY_WAIT;
+		if (result != APPLY_DONE)
+			return result == APPLY_WAIT ? job_wait(s->job, LOOK_AGAIN_MS) : JOB_DONE;
+	}
+	return finish(a);
+}

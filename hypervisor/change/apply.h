@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * apply.h - applies the difference between two definitions to the running VM.
+ *
+ * Each part compares with the live domain first, so the step may be repeated. Parts that libvirt may
+ * refuse come first, and fail the step. Memory and vCPUs depend on the guest, and never fail it.
+ */
+#ifndef HV_HYPERVISOR_CHANGE_APPLY_H
+#define HV_HYPERVISOR_CHANGE_APPLY_H
+
+#include "hypervisor/change/plan.h"
+#include "hypervisor/task/step.h"
+
+struct apply {
+	struct step *step;
+	const Hv__VmChange *change;
+	xmlDocPtr old, new;
+	xmlDocPtr live; /* read before each part */
+	size_t part;
+	uint64_t asked_us;   /* when the present part asked the guest; 0: not yet */
+	uint64_t memory_kib; /* the balloon's latest size */
+	bool plugged;	     /* a device was added or removed */
+	char now[HV_TEXT_MAX], later[HV_TEXT_MAX]; /* the result in words */
+};
+enum apply_result { APPLY_DONE, APPLY_WAIT, APPLY_FAILED };
+
+/* ---- apply_words.c */
+/* Appends to `now` or `later`, unless the list has the same words. */
+void apply_say(char list[HV_TEXT_MAX], const char *fmt, ...) _printf_(2, 3);
+/* Fails the job with "WHAT: libvirt's message". */
+enum apply_result apply_failed(struct apply *a, const char *fmt, ...) _printf_(2, 3);
+/* Adds to `later` the differences that no part applies. */
+void apply_say_rest(struct apply *a);
+
+/* ---- apply_devices.c */
+enum apply_result apply_detach(struct apply *a);
+enum apply_result apply_attach(struct apply *a);
+enum apply_result apply_update(struct apply *a);
+/* Copies the addresses of the live domain's disks and interfaces into `new`. */
+void apply_keep_addresses(struct apply *a);
+
+/* ---- apply_resources.c */
+enum apply_result apply_weights(struct apply *a);
+enum apply_result apply_vcpus(struct apply *a);
+enum apply_result apply_memory(struct apply *a);
+
+/* ---- check.c: libvirt's objection to a definition, or NULL. Malloc'ed. */
+char *change_objection(virConnectPtr v, const char *xml);
+/* NULL: libvirt does not answer. */
+xmlDocPtr change_read_live(virDomainPtr domain);
+
+#endif

@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Plugs, unplugs and updates the disks, media and interfaces of a running VM. */
+#include "hypervisor/change/apply.h"
+#include "proto/clock.h"
+
+#include <string.h>
+
+#define RELEASE_S 30 /* for the guest to let go of a device */
+
+static bool ask_to_release(struct apply *a, xmlNodePtr live)
+{
+	if (a->step->job->observed != HV__OBSERVED__OBSERVED_RUNNING) {
+		job_finish(a->step->job, HV_REFUSED,
+			   "a paused guest cannot release %s: resume or stop the VM first",
+			   device_key(live));
+		return false;
+	}
+	if (virDomainDetachDeviceAlias(a->step->domain, tree_get(live, "alias", "name"),
+				       VIR_DOMAIN_AFFECT_LIVE) == 0 ||
+	    strstr(conn_error(), "in the process of unplug"))
+		return true;
+	apply_failed(a, "%s cannot be detached", device_key(live));
+	return false;
+}
+
+/* libvirt's success only means that the guest was asked. */
+enum apply_result apply_detach(struct apply *a)
+{
+	const char *held = NULL;
+
+	TREE_EACH (n, tree_section(a->old, "devices")) {
+		xmlNodePtr live = device_find(a->live, device_key(n));
+
+		if (!*device_key(n) || device_find(a->new, device_key(n)))
+			continue;
+		a->plugged = true;
+		if (live && !a->asked_us && !ask_to_release(a, live))
+			return APPLY_FAILED;
+		if (live)
+			held = device_key(n);
+		else
+			apply_say(a->now, "%s detached", device_key(n));
+	}
+	if (!held)
+		return APPLY_DONE;
+	if (!a->asked_us)
+		a->asked_us = mono_us();
+	if (mono_us() - a->asked_us < RELEASE_S * HV_US_PER_S)
+		return APPLY_WAIT;
+	job_finish(a->step->job, HV_HELD,
+		   "the guest has not released %s within %d s. The device stays until the guest "
+		   "does, and no file is deleted. Stop the VM and repeat the command",
+		   held, RELEASE_S);
+	return APPLY_FAILED;
+}
+
+static bool is_attached(xmlDocPtr live, xmlNodePtr device)
+{
+	xmlNodePtr n = device_find(live, device_key(device));
+
+	return n && strcmp(device_source(n), device_source(device)) == 0;
+}
+
+static bool attach(struct apply *a, xmlNodePtr device)
+{
+	_cleanup_free_ char *xml = tree_text(device);
+	_cleanup_doc_ xmlDocPtr after = NULL;
+
+	if (virDomainAttachDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0)
+		return true;
+	apply_failed(a, "%s cannot be attached", device_key(device));
+	/* The call of an earlier hypervisord may have been ahead of this one. */
+	after = change_read_live(a->step->domain);
+	return is_attached(after, device);
+}
+
+enum apply_result apply_attach(struct apply *a)
+{
+	TREE_EACH (n, tree_section(a->new, "devices")) {
+		if (!*device_key(n) || device_find(a->old, device_key(n)))
+			continue;
+		if (!is_attached(a->live, n) && !attach(a, n))
+			return APPLY_FAILED;
+		a->plugged = true;
+		apply_say(a->now, "%s attached", device_key(n));
+	}
+	return APPLY_DONE;
+}
+
+/* ---- devices that stay */
+
+static bool update(const struct apply *a, xmlNodePtr live, unsigned flags)
+{
+	_cleanup_free_ char *xml = tree_text(live);
+
+	return virDomainUpdateDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE | flags) ==
+	       0;
+}
+
+static void copy_source(xmlNodePtr live, xmlNodePtr new)
+{
+	if (*tree_get(new, NULL, "type"))
+		tree_set(live, NULL, "type", tree_get(new, NULL, "type"));
+	tree_copy_child(live, new, "source");
+}
+
+static bool change_medium(const struct apply *a, xmlNodePtr live, xmlNodePtr new)
+{
+	const char *format = tree_get(new, "driver", "type");
+
+	tree_drop(doc_child(live, "source"));
+	tree_drop(doc_child(live, "backingStore"));
+	if (a->change->force && !update(a, live, VIR_DOMAIN_DEVICE_MODIFY_FORCE))
+		return false;
+	copy_source(live, new);
+	tree_set(live, "driver", "type", *format ? format : "raw");
+	return update(a, live, a->change->force ? VIR_DOMAIN_DEVICE_MODIFY_FORCE : 0);
+}
+
+/* The children of <iotune> have the names of libvirt's parameters. */
+static bool change_limits(const struct apply *a, xmlNodePtr old, xmlNodePtr new)
+{
+	xmlNodePtr both[] = {doc_child(new, "iotune"), doc_child(old, "iotune")};
+	virTypedParameterPtr list = NULL;
+	int n = 0, max = 0;
+	bool ok;
+
+	for (size_t i = 0; i < ARRAY_SIZE(both); i++)
+		TREE_EACH (limit, both[i]) {
+			const char *name = (const char *)limit->name;
+
+			if (!virTypedParamsGet(list, n, name) && strcmp(name, "group_name") != 0)
+				virTypedParamsAddULLong(&list, &n, &max, name,
+							tree_number(doc_child(both[0], name)));
+		}
+	ok = virDomainSetBlockIoTune(a->step->domain, device_key(new), list, n,
+				     VIR_DOMAIN_AFFECT_LIVE) == 0;
+	free(list); /* virTypedParamsFree() would clear libvirt's error */
+	return ok;
+}
+
+static bool change_nic(const struct apply *a, xmlNodePtr live, xmlNodePtr new)
+{
+	copy_source(live, new);
+	tree_copy_child(live, new, "link");
+	tree_copy_child(live, new, "bandwidth");
+	return update(a, live, 0);
+}
+
+enum apply_result apply_update(struct apply *a)
+{
+	TREE_EACH (n, tree_section(a->new, "devices")) {
+		const char *key = device_key(n);
+		xmlNodePtr old = device_find(a->old, key), live = device_find(a->live, key);
+		bool moved = !tree_child_equal(old, n, "source");
+		bool nic =
+		    doc_is_element(n, "interface") &&
+		    (moved || !tree_is(old, NULL, "type", tree_get(n, NULL, "type")) ||
+		     !tree_child_equal(old, n, "link") || !tree_child_equal(old, n, "bandwidth"));
+		bool medium = moved && device_is_drive(n),
+		     limits = !tree_child_equal(old, n, "iotune");
+
+		if (!old || !live || !(nic || medium || limits))
+			continue;
+		if ((nic && !change_nic(a, live, n)) ||
+		    (medium && !is_attached(a->live, n) && !change_medium(a, live, n)) ||
+		    (limits && !change_limits(a, old, n)))
+			return apply_failed(a, "%s cannot be changed", key);
+		apply_say(a->now, "%s changed", key);
+	}
+	return APPLY_DONE;
+}
+
+/* ---- addresses */
+
+static bool is_pci_controller(xmlNodePtr n)
+{
+	return doc_is_element(n, "controller") && tree_is(n, NULL, "type", "pci");
+}
+
+/* A PCI address names the controller's index, which libvirt may have chosen. */
+static void keep_controller(xmlNodePtr devices, xmlNodePtr live)
+{
+	xmlNodePtr same = NULL;
+
+	TREE_EACH (n, devices) {
+		if (!is_pci_controller(n))
+			continue;
+		if (tree_is(n, NULL, "index", tree_get(live, NULL, "index")))
+			return;
+		if (!same && tree_is(n, NULL, "index", "") &&
+		    tree_is(n, NULL, "model", tree_get(live, NULL, "model")))
+			same = n;
+	}
+	same = same ? same : tree_add(devices, "controller");
+	tree_set(same, NULL, "type", "pci");
+	tree_set(same, NULL, "index", tree_get(live, NULL, "index"));
+	tree_set(same, NULL, "model", tree_get(live, NULL, "model"));
+	tree_copy_child(same, live, "address");
+}
+
+void apply_keep_addresses(struct apply *a)
+{
+	xmlNodePtr devices = tree_ensure(xmlDocGetRootElement(a->new), "devices");
+
+	TREE_EACH (live, tree_section(a->live, "devices")) {
+		xmlNodePtr n = device_find(a->new, device_key(live));
+
+		if (is_pci_controller(live))
+			keep_controller(devices, live);
+		else if (n && !doc_child(n, "address"))
+			tree_copy_child(n, live, "address");
+	}
+}

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The steps that create, delete and grow the files of disks. */
+#include "hypervisor/change/apply.h"
+#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/disk/sync.h"
+#include "proto/size.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum job_step change_create(struct step *s)
+{
+	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
+	_cleanup_free_ char *why = NULL;
+
+	if (program_run(qemu_img_create(change->new_file, change->new_bytes), QEMU_IMG_QUICK_MS,
+			&why) != HV_OK)
+		return job_finish(s->job, HV_IO, "%s", why);
+	if (!sync_folder_of(change->new_file))
+		return job_finish(s->job, HV_IO, "the folder of %s cannot be synced: %m",
+				  change->new_file);
+	return step_cancelled(s) ? job_finish(s->job, HV_CANCELLED, "cancelled") : step_done(s);
+}
+
+/* Every QEMU locks some bytes of its images, also of backing files. */
+static bool is_locked(const char *path)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	bool locked = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+	if (fd >= 0)
+		close(fd);
+	return locked;
+}
+
+static enum job_step delete_file(struct step *s, const char *path)
+{
+	_cleanup_doc_ xmlDocPtr live = s->domain ? change_read_live(s->domain) : NULL;
+	const char *obstacle = NULL;
+	struct stat st;
+
+	if (s->domain && !live)
+		return job_wait(s->job, 200);
+	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		obstacle = "it is not a regular file";
+	else if (device_find_source(live, path) || is_locked(path))
+		obstacle = "it is still in use";
+	else if ((unlink(path) != 0 && errno != ENOENT) || !sync_folder_of(path))
+		obstacle = strerror(errno);
+	if (obstacle)
+		return job_finish(s->job, HV_IO, "the disk is detached, but %s is not deleted: %s",
+				  path, obstacle);
+	return job_finish(s->job, HV_OK, "%s is deleted", path);
+}
+
+enum job_step change_delete(struct step *s)
+{
+	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
+
+	return delete_file(s, change->old_file);
+}
+
+enum job_step change_undo(struct step *s)
+{
+	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
+
+	return delete_file(s, change->new_file);
+}
+
+/* ---- resize */
+
+static const char *format_of(xmlNodePtr disk)
+{
+	return *tree_get(disk, "driver", "type") ? tree_get(disk, "driver", "type") : "raw";
+}
+
+/* False: the job has failed. */
+static bool measure(struct step *s, xmlNodePtr disk, uint64_t *ret_bytes)
+{
+	_cleanup_free_ char *why = NULL;
+	virDomainBlockInfo info = {0};
+	struct disk_image image = {0};
+
+	if (s->domain && virDomainGetBlockInfo(s->domain, device_key(disk), &info, 0) != 0)
+		why = hv_xstrdup(conn_error());
+	else if (!s->domain && *device_source(disk) != '/')
+		why = hv_xstrdup("a disk that is no file grows only while the VM runs");
+	else if (!s->domain)
+		qemu_img_info(device_source(disk), format_of(disk), &image, &why);
+	*ret_bytes = s->domain ? info.capacity : image.virtual_bytes;
+	if (why)
+		job_finish(s->job, HV_IO, "%s: %s", device_key(disk), why);
+	return !why;
+}
+
+enum job_step resize_measure(struct step *s)
+{
+	Hv__DiskResize *resize = step_data(s, &hv__disk_resize__descriptor);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(s->xml);
+	xmlNodePtr disk = device_find(doc, resize->device);
+	uint64_t bytes;
+
+	if (!disk || !doc_is_element(disk, "disk"))
+		return job_finish(s->job, HV_NOT_FOUND,
+				  "the VM has no disk '%.64s': see 'hvcluster disk list %s'",
+				  resize->device, s->job->name);
+	if (device_is_drive(disk) || doc_child(disk, "readonly") || doc_child(disk, "shareable"))
+		return job_finish(s->job, HV_REFUSED, "%s is read-only or shared", resize->device);
+	if (!measure(s, disk, &bytes))
+		return JOB_DONE;
+	resize->bytes = (resize->bytes + (resize->relative ? bytes : 0) + 4095) / 4096 * 4096;
+	resize->relative = false;
+	if (resize->bytes < bytes)
+		return job_finish(
+		    s->job, HV_REFUSED,
+		    "%s has %s, and shrinking would destroy data: give a larger size, or +SIZE",
+		    resize->device, HV_SIZE_TEXT(bytes));
+	step_set_data(s, &resize->base);
+	return step_done(s);
+}
+
+enum job_step resize_grow(struct step *s)
+{
+	const Hv__DiskResize *resize = step_data(s, &hv__disk_resize__descriptor);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(s->xml);
+	xmlNodePtr disk = device_find(doc, resize->device);
+	_cleanup_free_ char *why = NULL;
+	uint64_t bytes;
+
+	if (!measure(s, disk, &bytes))
+		return JOB_DONE;
+	if (bytes < resize->bytes && s->domain &&
+	    virDomainBlockResize(s->domain, device_key(disk), resize->bytes,
+				 VIR_DOMAIN_BLOCK_RESIZE_BYTES) != 0)
+		return step_libvirt_failed(s, resize->device);
+	if (bytes < resize->bytes && !s->domain &&
+	    program_run(qemu_img_resize(device_source(disk), format_of(disk), resize->bytes),
+			QEMU_IMG_QUICK_MS, &why) != HV_OK)
+		return job_finish(s->job, HV_IO, "%s", why);
+	return job_finish(s->job, HV_OK,
+			  "%s has %s; grow the partition and file system in the guest",
+			  resize->device, HV_SIZE_TEXT(resize->bytes));
+}

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/change/plan.h"
+
+#include "hypervisor/domain_disks.h"
+#include "hypervisor/domain_xml.h"
+#include "proto/message.h"
+#include "proto/resource_keys.h"
+#include "proto/text_digest.h"
+
+#include <string.h>
+
+static bool plan_edit(struct plan *p)
+{
+	xmlFreeDoc(p->doc);
+	p->doc = domain_doc_read(p->change->xml, strlen(p->change->xml), &p->verdict);
+	return p->doc;
+}
+
+#define KEY(key, help) #key " "
+static const struct {
+	const char *verb, *keys;
+	bool (*plan)(struct plan *p);
+} verbs[] = {
+    {"vm edit", "", plan_edit},
+    {"vm set", RESOURCE_KEYS(KEY), plan_resources},
+    {"disk add", "file iops throughput", plan_disk_add},
+    {"disk attach", "format readonly iops throughput", plan_disk_attach},
+    {"disk remove", "", plan_disk_remove},
+    {"disk set", "iops throughput", plan_disk_set},
+    {"media insert", "", plan_media_insert},
+    {"media eject", "", plan_media_eject},
+    {"nic add", "mac model link inbound outbound", plan_nic_add},
+    {"nic remove", "", plan_nic_remove},
+    {"nic set", "bridge link inbound outbound", plan_nic_set},
+};
+
+static bool plan_verb(struct plan *p)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (strcmp(verbs[i].verb, p->change->verb) == 0)
+			return plan_keys(p, verbs[i].keys) && verbs[i].plan(p);
+	return plan_refuse(p, HV_BAD_INPUT, "there is no change '%.64s'", p->change->verb);
+}
+
+bool change_is_current(const Hv__VmChange *change, const char *xml)
+{
+	_cleanup_free_ char *digest = text_digest(xml);
+
+	return strcmp(change->origin, digest) == 0;
+}
+
+/* The next start uses the disks that the VM ran on (definition.h), so such a change cannot wait. */
+static bool check_devices(struct plan *p, xmlDocPtr old)
+{
+	TREE_EACH (n, tree_section(p->doc, "devices")) {
+		xmlNodePtr was = device_find(old, device_key(n));
+
+		if (*device_key(n) && device_find(p->doc, device_key(n)) != n)
+			return plan_refuse(p, HV_EXISTS, "VM %s would have %s %s twice", p->vm,
+					   n->name, device_key(n));
+		if (p->running && was && doc_is_element(n, "disk") && !device_is_drive(n) &&
+		    !tree_child_equal(was, n, "source"))
+			return plan_refuse(p, HV_REFUSED,
+					   "the source of disk %s cannot change while the VM runs: "
+					   "stop the VM first",
+					   device_key(n));
+	}
+	return true;
+}
+
+static bool check_sources(struct plan *p, const char *xml)
+{
+	_cleanup_disks_ struct domain_disks d = {0};
+
+	domain_disks_read(xml, strlen(xml), &d);
+	if (*p->change->old_file)
+		domain_disks_add_file(p->change->old_file, &d);
+	for (size_t i = 0; i < d.n_disks; i++)
+		for (size_t k = 0; k < i; k++)
+			if (strcmp(d.disks[i].source, d.disks[k].source) == 0 &&
+			    !(d.disks[i].shared && d.disks[k].shared))
+				return plan_refuse(p, HV_REFUSED,
+						   "%s is another disk of VM %s already",
+						   d.disks[i].source, p->vm);
+	return true;
+}
+
+static bool finish(struct plan *p, const struct domain_info *old)
+{
+	_cleanup_free_ char *text = tree_text(xmlDocGetRootElement(p->doc));
+	_cleanup_doc_ xmlDocPtr typed = tree_read(p->change->xml);
+	struct domain_info info;
+
+	/* An edit keeps its layout, and errors their line numbers. */
+	if (!tree_equal(xmlDocGetRootElement(typed), xmlDocGetRootElement(p->doc)))
+		message_set(&p->change->xml, text);
+	p->verdict.rc =
+	    domain_xml_parse(p->change->xml, strlen(p->change->xml), &info, &p->verdict.why);
+	if (p->verdict.rc != HV_OK)
+		return false;
+	if (strcmp(info.name, old->name) != 0)
+		return plan_refuse(p, HV_BAD_XML,
+				   "<name> must stay '%s': 'hvcluster vm rename' changes it",
+				   old->name);
+	if (strcmp(info.uuid, old->uuid) != 0)
+		return plan_refuse(p, HV_BAD_XML, "<uuid> must stay %s", old->uuid);
+	p->change->mem_mib = info.mem_mib;
+	return check_sources(p, text);
+}
+
+enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char **ret_why)
+{
+	_cleanup_doc_ xmlDocPtr old = tree_read(xml);
+	_cleanup_free_ char *digest = text_digest(xml);
+	struct domain_info info;
+	struct plan p = {.change = change, .vm = info.name, .running = running};
+	enum hv_rc rc = domain_xml_parse(xml, strlen(xml), &info, ret_why);
+
+	if (rc != HV_OK)
+		return rc;
+	if (!*change->origin)
+		message_set(&change->origin, digest);
+	message_set(&change->new_file, "");
+	message_set(&change->old_file, "");
+	p.doc = tree_read(xml);
+	if (!change_is_current(change, xml))
+		plan_refuse(&p, HV_REFUSED, CHANGE_STALE);
+	else if (plan_verb(&p) && plan_nic_addresses(&p, old) && check_devices(&p, old))
+		finish(&p, &info);
+	xmlFreeDoc(p.doc);
+	return domain_doc_verdict(&p.verdict, ret_why);
+}

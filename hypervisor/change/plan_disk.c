@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The commands `disk` and `media` in the domain XML. */
+#include "hypervisor/change/plan.h"
+#include "proto/message.h"
+#include "proto/size.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static xmlNodePtr named_disk(struct plan *p)
+{
+	xmlNodePtr n = device_find(p->doc, p->change->device);
+
+	if (n && doc_is_element(n, "disk"))
+		return n;
+	plan_refuse(p, HV_NOT_FOUND, "VM %s has no disk '%.64s'", p->vm, p->change->device);
+	return NULL;
+}
+
+static bool is_block_device(const char *path)
+{
+	return strncmp(path, "/dev/", strlen("/dev/")) == 0;
+}
+
+static bool set_source(struct plan *p, xmlNodePtr disk, const char *path, const char *format)
+{
+	if (*path != '/' || strlen(path) > HV_PATH_MAX || !xmlCheckUTF8(BAD_CAST path))
+		return plan_refuse(p, HV_BAD_INPUT,
+				   "'%.80s' is not an absolute path of at most %d bytes", path,
+				   HV_PATH_MAX);
+	tree_drop(doc_child(disk, "source"));
+	tree_drop(doc_child(disk, "backingStore"));
+	tree_set(disk, NULL, "type", is_block_device(path) ? "block" : "file");
+	tree_set(disk, "driver", "name", "qemu");
+	tree_set(disk, "driver", "type", format);
+	tree_set(disk, "source", is_block_device(path) ? "dev" : "file", path);
+	return true;
+}
+
+/* With the first free target from `prefix`a to `prefix`z. */
+static xmlNodePtr new_disk(struct plan *p, const char *device, const char *prefix, const char *bus)
+{
+	for (int letter = 'a'; letter <= 'z'; letter++) {
+		_cleanup_free_ char *target = hv_xasprintf("%s%c", prefix, letter);
+		xmlNodePtr disk = device_find(p->doc, target) ? NULL : plan_add_device(p, "disk");
+
+		if (!disk)
+			continue;
+		tree_set(disk, NULL, "device", device);
+		tree_set(disk, "target", "dev", target);
+		tree_set(disk, "target", "bus", bus);
+		return disk;
+	}
+	plan_refuse(p, HV_LIMIT,
+		    "VM %s has all disks from %sa to %sz: add more with 'hvcluster vm edit'", p->vm,
+		    prefix, prefix);
+	return NULL;
+}
+
+static bool set_limits(struct plan *p, xmlNodePtr disk)
+{
+	uint64_t iops = tree_number(doc_child(doc_child(disk, "iotune"), "total_iops_sec"));
+	uint64_t bytes = tree_number(doc_child(doc_child(disk, "iotune"), "total_bytes_sec"));
+
+	if (!plan_number(p, "iops", 1, INT32_MAX, "unlimited", &iops) ||
+	    !plan_rate(p, "throughput", &bytes))
+		return false;
+	tree_set_tuning(disk, "iotune", "total_iops_sec", iops);
+	tree_set_tuning(disk, "iotune", "total_bytes_sec", bytes);
+	return true;
+}
+
+static bool complete_disk(struct plan *p, xmlNodePtr disk, const char *path, const char *format)
+{
+	if (!set_source(p, disk, path, format))
+		return false;
+	tree_set(disk, "driver", "cache",
+		 "none"); /* libvirt refuses to migrate with a host cache */
+	tree_set(disk, "driver", "discard", "unmap");
+	plan_note(p, "%s is %s", device_key(disk), path);
+	return set_limits(p, disk);
+}
+
+/* Beside the first disk. The random part avoids files that `disk remove` has left. */
+static char *default_file(const struct plan *p, const char *target)
+{
+	TREE_EACH (n, tree_section(p->doc, "devices")) {
+		const char *file = tree_get(n, "source", "file");
+
+		if (doc_is_element(n, "disk") && !device_is_drive(n) && *file == '/')
+			return hv_xasprintf("%.*s/%s-%s-%06x.qcow2",
+					    (int)(strrchr(file, '/') - file), file, p->vm, target,
+					    plan_random24());
+	}
+	return NULL;
+}
+
+bool plan_disk_add(struct plan *p)
+{
+	xmlNodePtr disk = new_disk(p, "disk", "vd", "virtio");
+	const char *given = change_setting(p->change, "file");
+	_cleanup_free_ char *file = NULL;
+
+	if (!disk || !plan_size(p, p->change->source, &p->change->new_bytes))
+		return false;
+	if (p->change->new_bytes < HV_MIB)
+		return plan_refuse(p, HV_BAD_INPUT, "a disk has at least 1M");
+	file = given ? hv_xstrdup(given) : default_file(p, device_key(disk));
+	if (!file)
+		return plan_refuse(
+		    p, HV_BAD_INPUT,
+		    "VM %s has no disk file to put the new one beside: give file=PATH", p->vm);
+	if (is_block_device(file))
+		return plan_refuse(p, HV_BAD_INPUT,
+				   "a block device is added with 'hvcluster disk attach'");
+	message_set(&p->change->new_file, file);
+	return complete_disk(p, disk, file, "qcow2");
+}
+
+/* Never by the content, which a guest may have written. */
+static const char *format_by_name(const char *path)
+{
+	const char *suffix = strrchr(path, '.');
+
+	if (suffix && strcmp(suffix, ".qcow2") == 0)
+		return "qcow2";
+	return is_block_device(path) || (suffix && strcmp(suffix, ".raw") == 0) ? "raw" : NULL;
+}
+
+bool plan_disk_attach(struct plan *p)
+{
+	xmlNodePtr disk = new_disk(p, "disk", "vd", "virtio");
+	const char *format = format_by_name(p->change->source), *readonly = "off";
+
+	if (!disk || !plan_word(p, "format", "qcow2 raw", &format) ||
+	    !plan_word(p, "readonly", "on off", &readonly))
+		return false;
+	if (!format)
+		return plan_refuse(
+		    p, HV_BAD_INPUT,
+		    "the name of %.256s does not tell its format: give format=qcow2 or format=raw",
+		    p->change->source);
+	if (strcmp(readonly, "on") == 0)
+		tree_add(disk, "readonly");
+	return complete_disk(p, disk, p->change->source, format);
+}
+
+bool plan_disk_remove(struct plan *p)
+{
+	xmlNodePtr disk = named_disk(p);
+	const char *file = tree_get(disk, "source", "file");
+
+	if (!disk)
+		return false;
+	if (p->change->delete_file) {
+		if (*file != '/' || device_is_drive(disk) || doc_child(disk, "readonly") ||
+		    doc_child(disk, "shareable") || doc_child(disk, "transient"))
+			return plan_refuse(p, HV_REFUSED,
+					   "%s is not a file of this VM alone: leave out --delete",
+					   device_key(disk));
+		message_set(&p->change->old_file, file);
+	} else if (*device_source(disk)) {
+		plan_note(p, "%s is kept", device_source(disk));
+	}
+	tree_drop(disk);
+	return true;
+}
+
+bool plan_disk_set(struct plan *p)
+{
+	xmlNodePtr disk = named_disk(p);
+
+	return disk && set_limits(p, disk);
+}
+
+/* ---- media */
+
+/* The named drive, or the only one. *ret stays NULL if the VM has none. */
+static bool find_drive(struct plan *p, xmlNodePtr *ret)
+{
+	if (*p->change->device) {
+		*ret = named_disk(p);
+		return *ret && (device_is_drive(*ret) ||
+				plan_refuse(p, HV_REFUSED, "%s is a disk, and takes no media",
+					    device_key(*ret)));
+	}
+	TREE_EACH (n, tree_section(p->doc, "devices")) {
+		if (!tree_is(n, NULL, "device", "cdrom"))
+			continue;
+		if (*ret)
+			return plan_refuse(p, HV_BAD_INPUT,
+					   "VM %s has several drives: name one, such as %s or %s",
+					   p->vm, device_key(*ret), device_key(n));
+		*ret = n;
+	}
+	return true;
+}
+
+/* Installers have a driver for SATA, but only SCSI drives can be plugged into a running VM. */
+static xmlNodePtr new_drive(struct plan *p)
+{
+	bool scsi = false;
+	xmlNodePtr drive;
+
+	TREE_EACH (n, tree_section(p->doc, "devices")) {
+		scsi |= doc_is_element(n, "controller") && tree_is(n, NULL, "type", "scsi");
+	}
+	if (p->running && !scsi) {
+		plan_refuse(p, HV_REFUSED,
+			    "VM %s has no CD drive, and no SCSI controller to plug one into: stop "
+			    "the VM first",
+			    p->vm);
+		return NULL;
+	}
+	drive = new_disk(p, "cdrom", "sd", scsi ? "scsi" : "sata");
+	if (drive)
+		tree_add(drive, "readonly");
+	return drive;
+}
+
+bool plan_media_insert(struct plan *p)
+{
+	xmlNodePtr drive = NULL;
+
+	if (!find_drive(p, &drive))
+		return false;
+	drive = drive ? drive : new_drive(p);
+	return drive && set_source(p, drive, p->change->source, "raw");
+}
+
+bool plan_media_eject(struct plan *p)
+{
+	xmlNodePtr drive = NULL;
+
+	if (!find_drive(p, &drive))
+		return false;
+	if (!drive)
+		return plan_refuse(p, HV_NOT_FOUND, "VM %s has no CD drive", p->vm);
+	tree_set(drive, NULL, "type", "file");
+	tree_drop(doc_child(drive, "source"));
+	tree_drop(doc_child(drive, "backingStore"));
+	return true;
+}

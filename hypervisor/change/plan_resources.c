@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `vm set`: memory, vCPUs, weights and limits in the domain XML. */
+#include "hypervisor/change/plan.h"
+#include "hypervisor/domain_xml.h"
+#include "proto/size.h"
+
+#include <string.h>
+
+#define MEMORY_MIN_MIB 16
+
+struct resources resources_of(xmlDocPtr doc)
+{
+	_cleanup_free_ char *xml = doc ? tree_text(xmlDocGetRootElement(doc)) : hv_xstrdup("");
+	xmlNodePtr cpu = tree_section(doc, "cputune");
+	uint64_t period = tree_number(doc_child(cpu, "global_period"));
+	struct domain_info info;
+
+	if (domain_xml_parse(xml, strlen(xml), &info, NULL) != HV_OK)
+		return (struct resources){0};
+	return (struct resources){
+	    .memory = info.current_mem_mib,
+	    .max_memory = info.mem_mib,
+	    .vcpus = info.current_vcpus,
+	    .max_vcpus = info.vcpus,
+	    .cpu_weight = tree_number(doc_child(cpu, "shares")),
+	    .cpu_limit = tree_number(doc_child(cpu, "global_quota")) * 100 /
+			 (period ? period : CPU_PERIOD_US),
+	    .io_weight = tree_number(doc_child(tree_section(doc, "blkiotune"), "weight")),
+	};
+}
+
+static bool read_memory(struct plan *p, const char *key, uint64_t *mib)
+{
+	const char *text = change_setting(p->change, key);
+	uint64_t bytes;
+
+	if (!text)
+		return true;
+	if (!plan_size(p, text, &bytes))
+		return false;
+	*mib = bytes / HV_MIB;
+	return *mib >= MEMORY_MIN_MIB ||
+	       plan_refuse(p, HV_BAD_INPUT, "%s must be at least %dM", key, MEMORY_MIN_MIB);
+}
+
+/* A maximum without headroom follows the value both ways. Another one only rises with it. */
+static bool fit_maximum(struct plan *p, const char *key, bool headroom, uint64_t value,
+			uint64_t *max)
+{
+	if (!change_setting(p->change, key) && (!headroom || value > *max))
+		*max = value;
+	return value <= *max || plan_refuse(p, HV_BAD_INPUT, "%s cannot be below %s: set both", key,
+					    key + strlen("max_"));
+}
+
+/* Sockets and threads stay, because licences of guests count sockets. */
+static bool fit_cores(struct plan *p, xmlNodePtr topology, uint64_t old_vcpus, uint64_t vcpus)
+{
+	uint64_t product = strtoull(tree_get(topology, NULL, "cores"), NULL, 10) * vcpus;
+	_cleanup_free_ char *cores = NULL;
+
+	if (!old_vcpus || product % old_vcpus)
+		return plan_refuse(p, HV_REFUSED,
+				   "%llu vCPUs do not fit the <topology> of VM %s: change both "
+				   "with 'hvcluster vm edit'",
+				   (unsigned long long)vcpus, p->vm);
+	cores = hv_xasprintf("%llu", (unsigned long long)(product / old_vcpus));
+	tree_set(topology, NULL, "cores", cores);
+	return true;
+}
+
+static void write_mib(xmlNodePtr n, uint64_t mib)
+{
+	tree_set(n, NULL, "unit", "MiB");
+	tree_set_number(n, mib);
+}
+
+static void write_changed(xmlNodePtr root, const struct resources *old, const struct resources *r)
+{
+	_cleanup_free_ char *online = hv_xasprintf("%llu", (unsigned long long)r->vcpus);
+
+	if (r->memory != old->memory || r->max_memory != old->max_memory) {
+		write_mib(tree_ensure(root, "memory"), r->max_memory);
+		write_mib(xmlAddNextSibling(doc_child(root, "memory"),
+					    tree_ensure(root, "currentMemory")),
+			  r->memory);
+	}
+	if (r->vcpus != old->vcpus || r->max_vcpus != old->max_vcpus) {
+		tree_set(root, "vcpu", "current", online);
+		tree_set_number(doc_child(root, "vcpu"), r->max_vcpus);
+		tree_drop(doc_child(root, "vcpus")); /* the state of each one */
+	}
+	if (r->cpu_limit != old->cpu_limit) {
+		tree_set_tuning(root, "cputune", "global_period", 0);
+		tree_set_tuning(root, "cputune", "global_quota",
+				r->cpu_limit * CPU_PERIOD_US / 100);
+	}
+	tree_set_tuning(root, "cputune", "shares", r->cpu_weight);
+	tree_set_tuning(root, "blkiotune", "weight", r->io_weight);
+}
+
+bool plan_resources(struct plan *p)
+{
+	struct resources old = resources_of(p->doc), r = old;
+	xmlNodePtr cpu = tree_section(p->doc, "cpu");
+	bool numa = doc_child(cpu, "numa"), topology = doc_child(cpu, "topology");
+
+	if (!read_memory(p, "memory", &r.memory) || !read_memory(p, "max_memory", &r.max_memory) ||
+	    !plan_number(p, "vcpus", 1, DOMAIN_XML_VCPUS_MAX, NULL, &r.vcpus) ||
+	    !plan_number(p, "max_vcpus", 1, DOMAIN_XML_VCPUS_MAX, NULL, &r.max_vcpus) ||
+	    !plan_number(p, "cpu_weight", 2, 10000, "default", &r.cpu_weight) ||
+	    !plan_number(p, "cpu_limit", 1, 100L * DOMAIN_XML_VCPUS_MAX, "unlimited",
+			 &r.cpu_limit) ||
+	    !plan_number(p, "io_weight", 100, 1000, "default", &r.io_weight) ||
+	    !fit_maximum(p, "max_memory", numa || old.memory < old.max_memory, r.memory,
+			 &r.max_memory) ||
+	    !fit_maximum(p, "max_vcpus", old.vcpus < old.max_vcpus || numa, r.vcpus, &r.max_vcpus))
+		return false;
+	if (numa && (r.max_memory != old.max_memory || r.max_vcpus != old.max_vcpus))
+		return plan_refuse(
+		    p, HV_REFUSED,
+		    "the NUMA cells of VM %s fix its size: change them with 'hvcluster vm edit'",
+		    p->vm);
+	if (topology && r.max_vcpus != old.max_vcpus &&
+	    !fit_cores(p, doc_child(cpu, "topology"), old.max_vcpus, r.max_vcpus))
+		return false;
+	write_changed(xmlDocGetRootElement(p->doc), &old, &r);
+	return true;
+}

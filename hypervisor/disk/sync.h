@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* sync.h - makes files and their names durable. False: errno has the cause. */
+#ifndef HV_HYPERVISOR_DISK_SYNC_H
+#define HV_HYPERVISOR_DISK_SYNC_H
+
+#include "proto/base.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <unistd.h>
+
+/* A file or a folder. Some file systems cannot sync folders (EINVAL), and need not. */
+static inline bool sync_path(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool ok = fd >= 0 && (fsync(fd) == 0 || errno == EINVAL);
+	int cause = errno;
+
+	if (fd >= 0)
+		close(fd);
+	errno = cause;
+	return ok;
+}
+
+/* After the file was created, renamed or deleted. */
+static inline bool sync_folder_of(const char *path)
+{
+	_cleanup_free_ char *copy = hv_xstrdup(path);
+
+	return sync_path(dirname(copy));
+}
+
+#endif

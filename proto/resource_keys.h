@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* resource_keys.h - the keys of `vm set` that change the domain XML, with their help. */
+#ifndef HV_PROTO_RESOURCE_KEYS_H
+#define HV_PROTO_RESOURCE_KEYS_H
+
+/* clang-format off */
+#define RESOURCE_KEYS(X) \
+	X(memory, "memory of the guest, such as 4G; live up to max_memory, by its balloon") \
+	X(max_memory, "the most memory that the guest can get without a restart") \
+	X(vcpus, "virtual CPUs; more are added live up to max_vcpus") \
+	X(max_vcpus, "the most vCPUs that the guest can get without a restart") \
+	X(cpu_weight, "share of a busy host's CPU time: 2 to 10000, or default (100)") \
+	X(cpu_limit, "CPU time of the VM in per cent of one CPU, or unlimited") \
+	X(io_weight, "share of a busy local disk: 100 to 1000, or default (100)")
+/* clang-format on */
+
+#endif

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* From a request to the new definition, and the words for its difference. */
+#include "hypervisor/change/apply.h"
+#include "proto/message.h"
+
+#include <criterion/criterion.h>
+
+#define DOMAIN(more, devices)                                                                      \
+	"<domain type='kvm'><name>web</name><uuid>11111111-1111-4111-8111-111111111111</uuid>"     \
+	"<memory unit='GiB'>2</memory><vcpu>2</vcpu><os><type>hvm</type></os>" more                \
+	"<devices>" devices "</devices></domain>"
+#define DISK(file, more)                                                                           \
+	"<disk type='file'><source file='" file "'/><target dev='vda'/>" more "</disk>"
+#define WEB DOMAIN("", DISK("/srv/a.qcow2", "") "<interface type='user'/>")
+
+struct request {
+	const char *xml, *verb, *word, *key, *value, *edited;
+	bool stopped, delete_file;
+};
+
+/* The new XML or the refusal must contain `expected`. */
+static void check(enum hv_rc rc, const char *expected, struct request r)
+{
+	_cleanup_message_ Hv__VmChange *change = MESSAGE_NEW(vm_change);
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc got;
+
+	message_set(&change->verb, r.verb);
+	message_set(&change->source, r.word ? r.word : "");
+	message_set(&change->device, r.word && *r.word != '/' ? r.word : "");
+	message_set(&change->xml, r.edited ? r.edited : "");
+	change->delete_file = r.delete_file;
+	if (r.key) {
+		MESSAGE_APPEND(change, settings, MESSAGE_NEW(key_value));
+		message_set(&change->settings[0]->key, r.key);
+		message_set(&change->settings[0]->value, r.value);
+	}
+	got = change_plan(change, r.xml ? r.xml : WEB, !r.stopped, &why);
+	cr_expect(got == rc && strstr(why ? why : change->xml, expected), "%s: no '%s' in: %s",
+		  hv_rc_name(got), expected, why ? why : change->xml);
+}
+#define CHECK(rc, expected, ...) check(HV_##rc, expected, (struct request){.verb = __VA_ARGS__})
+
+Test(change_plan, resources)
+{
+	CHECK(OK, "1024</memory>", "vm set", NULL, "memory", "1G");
+	CHECK(OK, "2048</memory>", "vm set", NULL, "memory", "512M",
+	      .xml = DOMAIN("<currentMemory unit='GiB'>1</currentMemory>", ""));
+	CHECK(OK, "current=\"2\">8<", "vm set", NULL, "max_vcpus", "8");
+	CHECK(OK, "cores=\"3\"", "vm set", NULL, "vcpus", "6",
+	      .xml = DOMAIN("<cpu><topology sockets='2' cores='1' threads='1'/></cpu>", ""));
+	CHECK(OK, "<global_quota>150000<", "vm set", NULL, "cpu_limit", "150");
+	CHECK(BAD_INPUT, "unit", "vm set", NULL, "memory", "4096");
+	CHECK(BAD_INPUT, "set both", "vm set", NULL, "max_memory", "1G");
+	CHECK(BAD_INPUT, "from 1 to", "vm set", NULL, "vcpus", "0");
+}
+
+Test(change_plan, disks)
+{
+	CHECK(OK, "/srv/web-vdb-", "disk add", "1G");
+	CHECK(OK, "/srv/a&amp;&lt;b.raw", "disk attach", "/srv/a&<b.raw");
+	CHECK(OK, "<source dev=", "disk attach", "/dev/vg/data");
+	CHECK(BAD_INPUT, "format=", "disk attach", "/srv/b.img");
+	CHECK(BAD_INPUT, "absolute", "disk add", "1G", "file", "b.qcow2");
+	CHECK(BAD_INPUT, "no setting", "disk set", "vda", "speed", "1");
+	CHECK(REFUSED, "another disk", "disk attach", "/srv//a.qcow2");
+	CHECK(NOT_FOUND, "no disk", "disk remove", "vdb");
+	CHECK(REFUSED, "--delete", "disk remove", "vda", .delete_file = true,
+	      .xml = DOMAIN("", DISK("/a", "<shareable/>")));
+}
+
+Test(change_plan, media_and_interfaces)
+{
+	CHECK(REFUSED, "no CD drive", "media insert", "/a.iso");
+	CHECK(OK, "sata", "media insert", "/a.iso", .stopped = true);
+	CHECK(REFUSED, "takes no media", "media eject", "vda");
+	CHECK(OK, "network=\"lan\"", "nic add", "network:lan");
+	CHECK(OK, "<inbound average=\"1024\"", "nic add", "br0", "inbound", "1M");
+	CHECK(BAD_INPUT, "unicast", "nic add", "br0", "mac", "01:00:00:00:00:01");
+	CHECK(REFUSED, "without a MAC", "nic remove", "1");
+	CHECK(OK, "down", "nic set", "1", "link", "down", .stopped = true);
+}
+
+Test(change_plan, edits)
+{
+	const char *old = DOMAIN("", DISK("/a", "")), *moved = DOMAIN("<!-- x -->", DISK("/b", ""));
+
+	CHECK(REFUSED, "stop the VM", "vm edit", .xml = old, .edited = moved);
+	CHECK(OK, moved, "vm edit", .xml = old, .edited = moved, .stopped = true);
+	CHECK(BAD_XML, "line 1", "vm edit", .edited = "<domain><name></domain>");
+	CHECK(EXISTS, "vda twice", "vm edit", .xml = old,
+	      .edited = DOMAIN("", DISK("/a", "") DISK("/b", "")));
+}
+
+Test(change_plan, the_rest_waits_for_the_next_start)
+{
+	_cleanup_doc_ xmlDocPtr old = tree_read(DOMAIN("", DISK("/a", "") "<rng/>"));
+	_cleanup_doc_ xmlDocPtr new = tree_read(DOMAIN(
+	    "<clock/><cputune><shares>5</shares></cputune>", DISK("/a", "<serial>1</serial>")));
+	struct apply a = {.old = old, .new = new};
+
+	apply_say_rest(&a);
+	cr_assert_str_eq(a.later, "<clock>, <disk> vda, <rng>");
+}
