@@ -5,6 +5,7 @@
  */
 #include "hypervisor/guest/terminal_filter.h"
 #include "hypervisor/query/query.h"
+#include "proto/clock.h"
 #include "proto/frame_io.h"
 
 #include <fcntl.h>
@@ -18,6 +19,8 @@
 #define CHUNK 16384
 #define POLL_MS 20 /* libvirt's streams have no descriptor to wait on */
 #define STREAM_EMPTY (-2)
+/* QEMU looks for a reader of its pty once a second, and input is lost if the pty is closed before. */
+#define LINGER_MS 3000
 
 enum keyboard { KEYBOARD_NO, KEYBOARD_IF_FREE, KEYBOARD_TAKE };
 
@@ -25,6 +28,7 @@ struct console {
 	const char *uuid; /* NULL: the slot is free */
 	bool open;	  /* false: being opened or closed */
 	struct viewer *writer;
+	uint64_t linger_until_ms; /* stays open until then, also without viewers */
 };
 
 struct viewer {
@@ -141,6 +145,8 @@ static bool copy_input(struct viewer *v, virStreamPtr stream)
 
 	pthread_mutex_lock(&lock);
 	writes = n > 0 && v->console->writer == v;
+	if (writes)
+		v->console->linger_until_ms = mono_ms() + LINGER_MS;
 	if (n <= 0)
 		remove_viewer(v);
 	pthread_mutex_unlock(&lock);
@@ -151,7 +157,7 @@ static bool copy_input(struct viewer *v, virStreamPtr stream)
 static bool serve_viewers(struct console *c, virStreamPtr stream, int wait_ms)
 {
 	struct pollfd fds[VIEWERS_MAX];
-	bool alive = false;
+	bool alive = mono_ms() < c->linger_until_ms;
 
 	pthread_mutex_lock(&lock);
 	for (size_t i = 0; i < VIEWERS_MAX; i++) {
