@@ -61,7 +61,7 @@ static void reap(struct program *p)
 
 static void stop(struct program *p)
 {
-	if (p->pid && kill(p->pid, SIGTERM) == 0)
+	if (p->pid && kill(p->pid, SIGKILL) == 0)
 		while (waitpid(p->pid, NULL, 0) < 0 && errno == EINTR)
 			;
 	p->pid = 0;

@@ -80,7 +80,8 @@ static enum hv_rc load(struct join_wire *w, const char *root, char **ret_why)
 
 static int shake_hands(struct join_wire *w, bool client, unsigned timeout_ms)
 {
-	int r = gnutls_init(&w->session, client ? GNUTLS_CLIENT : GNUTLS_SERVER);
+	int r =
+	    gnutls_init(&w->session, (client ? GNUTLS_CLIENT : GNUTLS_SERVER) | GNUTLS_NO_SIGNAL);
 
 	if (r == 0)
 		r = gnutls_priority_set_direct(w->session, PRIORITY, NULL);
