@@ -246,6 +246,8 @@ static void on_event(const struct domain_event *ev, void *user)
 		devices_soon(h->devices);
 	if (ev->guest == GUEST_EVENT_REBOOTED)
 		job_guest_booted(h->jobs, ev->uuid);
+	if (gone || ev->guest == GUEST_EVENT_REBOOTED)
+		freeze_forget(ev->uuid);
 	if (!ev->known && !ev->look)
 		return;
 	if (!ev->known || (gone && start_register_holds(ev->uuid))) {

@@ -460,8 +460,7 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	if (job_expired(j))
 		return job_finish(j, HV_TIMEOUT, "the migration did not begin in time");
 	if (freeze_pending(j->uuid))
-		return job_finish(j, HV_BUSY,
-				  "the guest may be frozen: its agent has not confirmed the thaw");
+		return job_finish(j, HV_BUSY, FREEZE_PENDING_TEXT);
 	fault = tls_fault(j);
 	if (fault)
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);

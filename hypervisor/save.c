@@ -3,6 +3,7 @@
 
 #include "hypervisor/compat/target.h"
 #include "hypervisor/devices.h"
+#include "hypervisor/guest/freeze.h"
 #include "hypervisor/lifecycle.h"
 #include "proto/clock.h"
 
@@ -109,6 +110,8 @@ static enum job_step begin(struct job *j, virConnectPtr v, virDomainPtr d, struc
 {
 	bool runs = j->observed == HV__OBSERVED__OBSERVED_RUNNING;
 
+	if (freeze_pending(j->uuid))
+		return job_finish(j, HV_BUSY, FREEZE_PENDING_TEXT);
 	if (!has_room(j, d, save->path) || (runs && !target_accepts(j, v)))
 		return JOB_DONE;
 	devices_tell_now(d);

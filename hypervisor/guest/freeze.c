@@ -62,9 +62,23 @@ bool freeze_init(const char *uri, const char *run_dir)
 	       thread_start_detached(sweep, NULL);
 }
 
+/* NULL before freeze_init(). */
+static char *mark_path(const char *uuid)
+{
+	return marks.dir ? hv_xasprintf("%s/%s", marks.dir, uuid) : NULL;
+}
+
+void freeze_forget(const char *uuid)
+{
+	_cleanup_free_ char *mark = mark_path(uuid);
+
+	if (mark)
+		unlink(mark);
+}
+
 bool freeze_pending(const char *uuid)
 {
-	_cleanup_free_ char *mark = marks.dir ? hv_xasprintf("%s/%s", marks.dir, uuid) : NULL;
+	_cleanup_free_ char *mark = mark_path(uuid);
 
 	return mark && access(mark, F_OK) == 0;
 }
@@ -118,7 +132,8 @@ struct freeze *freeze_begin(virDomainPtr domain, char ret_why[HV_TEXT_MAX])
 		return not_frozen(error.text, ret_why);
 	virDomainGetUUIDString(domain, uuid);
 	f = hv_xcalloc(1, sizeof(*f));
-	*f = (struct freeze){domain, hv_xasprintf("%s/%s", marks.dir, uuid), -1};
+	*f = (struct freeze){domain, mark_path(uuid), -1};
+	hv_assert(f->mark);
 	pthread_mutex_lock(&marks.lock);
 	why = arm(f, uuid);
 	pthread_mutex_unlock(&marks.lock);

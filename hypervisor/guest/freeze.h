@@ -4,7 +4,8 @@
  *
  * Before the freeze, a *mark* is written to /run and a *guard* is started: a process of guest-thaw.
  * At the deadline, or when hypervisord dies, the guard thaws the guest, and tries until the agent
- * says "thawed" or the VM is gone. Only then is the mark removed. hypervisord starts a guard for each
+ * says "thawed" or the guest has rebooted or ended.
+ * Only then is the mark removed. hypervisord starts a guard for each
  * mark that has none, at its start and every few seconds. systemd does so when clusterd has stopped.
  */
 #ifndef HV_HYPERVISOR_GUEST_FREEZE_H
@@ -30,5 +31,10 @@ struct freeze *freeze_begin(virDomainPtr domain, char ret_why[HV_TEXT_MAX]);
 bool freeze_end(struct freeze *f);
 /* May the guest still be frozen? Such a VM must not leave this host, where its guard is. */
 bool freeze_pending(const char *uuid);
+#define FREEZE_PENDING_TEXT                                                                        \
+	"the guest may be frozen, as its agent has not confirmed the thaw; if that lasts, reset "  \
+	"or stop the VM"
+/* The guest has rebooted or ended, and so has its freeze. Does not block. */
+void freeze_forget(const char *uuid);
 
 #endif

@@ -105,6 +105,16 @@ def test_inside_a_guest(lab):
     check_console(lab, cluster)
 
 
+def check_reset_ends_the_mark(lab, cluster):
+    freeze = Freeze(lab)
+    cluster.run("vm", "pause", "web", "--wait")  # so no agent can confirm a thaw, also after the reset
+    assert freeze.end() == "ended early"
+    lab.exec("host2", "virsh", "reset", "web")
+    wait_until(lambda: not lab.exec("host2", "ls", MARKS).stdout, PATIENCE, "the mark is gone")
+    cluster.run("vm", "resume", "web", "--wait")
+    lab.wait_agent("host2", "web")
+
+
 def check_kills_during_a_freeze(lab, cluster):
     freeze = Freeze(lab)  # the caller, its guard and hypervisord die; the next hypervisord thaws
     kill(lab, "host2", "guest-thaw", "hypervisord", "freeze-drive")
@@ -140,16 +150,18 @@ def test_a_freeze_always_ends(lab):
     assert freeze.end() == "held" and not is_frozen(lab)
 
     freeze = Freeze(lab)  # the caller hangs beyond the deadline
-    assert "may be frozen" in vm(cluster, "migrate", "web", "--wait").stderr
     assert_thaws(lab)
     assert freeze.end() == "ended early"
 
     console, freeze = Console(lab, "host1"), Freeze(lab)  # the agent hangs when it should thaw
     signal_agent(console, "STOP")
     assert freeze.end() == "ended early" and lab.exec("host2", "ls", MARKS).stdout
+    for command in ("migrate", "save"):
+        assert "may be frozen" in vm(cluster, command, "web", "--wait").stderr
     signal_agent(console, "CONT")
     console.leave()
     assert_thaws(lab)
+    check_reset_ends_the_mark(lab, cluster)
     check_kills_during_a_freeze(lab, cluster)
 
 
