@@ -2,28 +2,7 @@
 #include "hypervisor/pool.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <string.h>
-
-#define STACK_SIZE (512 * 1024) /* libvirt's client needs some tens of KiB, libxml2 less */
-
-bool thread_start(void *(*run)(void *), void *data)
-{
-	pthread_attr_t attr;
-	sigset_t all, old;
-	pthread_t thread;
-	int err;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	pthread_attr_init(&attr);
-	pthread_attr_setstacksize(&attr, STACK_SIZE);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	err = pthread_create(&thread, &attr, run, data);
-	pthread_attr_destroy(&attr);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	return err == 0;
-}
 
 struct pool {
 	struct mailbox *mailbox;

@@ -11,9 +11,7 @@
 #define HV_HYPERVISOR_POOL_H
 
 #include "hypervisor/mailbox.h"
-
-/* Starts a detached thread with a small stack. It gets no signals, which are the main loop's. */
-bool thread_start(void *(*run)(void *), void *data);
+#include "proto/thread.h"
 
 struct pool;
 struct pool_task {

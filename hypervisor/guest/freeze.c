@@ -58,8 +58,7 @@ bool freeze_init(const char *uri, const char *run_dir)
 	marks.uri = hv_xstrdup(uri);
 	marks.dir = hv_xasprintf("%s/frozen", run_dir);
 	marks.program = child_program("guest-thaw");
-	return (mkdir(marks.dir, 0700) == 0 || errno == EEXIST) &&
-	       thread_start_detached(sweep, NULL);
+	return (mkdir(marks.dir, 0700) == 0 || errno == EEXIST) && thread_start(sweep, NULL);
 }
 
 /* NULL before freeze_init(). */

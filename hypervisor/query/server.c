@@ -115,7 +115,7 @@ static void start_call(int fd)
 	struct call *c = hv_xcalloc(1, sizeof(*c));
 
 	c->query = (struct query){.conn = server.conn, .fd = fd, .reply = MESSAGE_NEW(query_reply)};
-	if (atomic_fetch_add(&server.calls, 1) < QUERY_MAX_CALLS && thread_start_detached(serve, c))
+	if (atomic_fetch_add(&server.calls, 1) < QUERY_MAX_CALLS && thread_start(serve, c))
 		return;
 	query_fail(&c->query, HV_LIMIT, "the same command later",
 		   "the host is busy with too many queries");
@@ -149,5 +149,5 @@ bool query_server_start(const char *run_dir, struct mailbox *mailbox, struct con
 	return server.fd >= 0 &&
 	       bind(server.fd, (const struct sockaddr *)&address, sizeof(address)) == 0 &&
 	       chmod(address.sun_path, 0600) == 0 && listen(server.fd, QUERY_MAX_CALLS) == 0 &&
-	       thread_start_detached(accept_calls, NULL);
+	       thread_start(accept_calls, NULL);
 }

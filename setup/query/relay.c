@@ -122,7 +122,7 @@ int main(void)
 	}
 	alarm(kind->timeout_ms / 1000 + QUERY_CONNECT_S);
 	for (size_t i = 0; i < plan->n_targets; i++)
-		if (!thread_start_detached(serve_target, plan->targets[i]))
+		if (!thread_start(serve_target, plan->targets[i]))
 			_exit(1);
 	poll(&(struct pollfd){.fd = CLIENT_FD}, 1, -1); /* until the client hangs up */
 	_exit(0);

@@ -112,7 +112,7 @@ static enum hv_rc start_forwarding(struct join_wire *wire, int *ret_fd, char **r
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0) {
 		struct tunnel *t = hv_xmemdup(&(struct tunnel){wire, ends[1]}, sizeof(*t));
 
-		if (thread_start_detached(forward, t)) {
+		if (thread_start(forward, t)) {
 			*ret_fd = ends[0];
 			return HV_OK;
 		}
