@@ -56,7 +56,7 @@ enum job_trait {
 	X(PROBE, 7, "probe", lifecycle_probe, job_keeps_nothing, 10000, \
 	  JOB_LOOKS, JOB_SEES(ABSENT) | JOB_SEES(RUNNING) | JOB_SEES(PAUSED) | JOB_SEES(INCOMING)) \
 	X(STEP, 500, "step", step_run, step_release, 120000, \
-	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_OF_TASK, 0) \
+	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_OF_TASK, JOB_SEES(ABSENT) | JOB_SEES(RUNNING) | JOB_SEES(PAUSED)) \
 	X(SAVE, 600, "save", save_step, save_release, 600000, \
 	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_LONG | JOB_GOES_ON, JOB_SEES(ABSENT)) \
 	X(RECHECK, 601, "recheck", target_recheck, job_keeps_nothing, 60000, \

@@ -201,7 +201,7 @@ static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct
 	replace(&add->name, info.name);
 	replace(&add->uuid, info.uuid);
 	add->mem_mib = info.mem_mib;
-	add->vcpus = info.current_vcpus;
+	add->vcpus = gate_open(c, GATE_VM_TASK) ? info.current_vcpus : info.vcpus;
 	if (gate_open(c, GATE_HUGE_PAGES))
 		add->pages = info.huge_pages ? PAGES_HUGE : PAGES_SMALL;
 	give_storage(c, add, &info);
