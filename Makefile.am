@@ -30,6 +30,7 @@ PROTOS += proto/compat.proto
 PROTOS += proto/change.proto
 PROTOS += proto/guest.proto proto/query.proto
 PROTOS += proto/vmfiles.proto
+PROTOS += proto/stats.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -172,6 +173,7 @@ libstate_a_SOURCES = \
 	resource/state/vm_task.h \
 	resource/state/vm_task_fields.c \
 	resource/state/vm_move.h \
+	resource/state/vm_memory.h \
 	resource/state/value.c resource/state/value.h
 libplacement_a_SOURCES = \
 	resource/placement/followers.c resource/placement/followers.h \
@@ -216,6 +218,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/list_steps.c resource/controller/list_steps.h \
 	resource/controller/log_loss.c resource/controller/log_loss.h \
 	resource/controller/maintenance_return.c resource/controller/maintenance_return.h \
+	resource/controller/memory_bounds.c resource/controller/memory_bounds.h \
 	resource/controller/move_budget.c resource/controller/move_budget.h \
 	resource/controller/moves.c resource/controller/moves.h \
 	resource/controller/node_machine.c resource/controller/node_machine.h \
@@ -369,6 +372,7 @@ libhvjobs_a_SOURCES = \
 	hypervisor/job_request.c \
 	hypervisor/mailbox.c hypervisor/mailbox.h \
 	hypervisor/managed.c hypervisor/managed.h \
+	hypervisor/memory/policy.c hypervisor/memory/policy.h \
 	hypervisor/permit.c hypervisor/permit.h \
 	hypervisor/pool.c hypervisor/pool.h \
 	hypervisor/start_register.c hypervisor/start_register.h
@@ -403,6 +407,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/inventory.c hypervisor/inventory.h \
 	hypervisor/lifecycle.c hypervisor/lifecycle.h \
 	hypervisor/link.c hypervisor/link.h \
+	hypervisor/memory/steering.c hypervisor/memory/steering.h \
 	hypervisor/migrate.c hypervisor/migrate.h \
 	hypervisor/migrate_hint.c hypervisor/migrate_hint.h \
 	hypervisor/observe.c hypervisor/observe.h \
@@ -424,6 +429,12 @@ libhypervisor_a_SOURCES = \
 	hypervisor/save_file.c \
 	hypervisor/setup.c hypervisor/setup.h \
 	hypervisor/sever.c hypervisor/sever.h \
+	hypervisor/stats/collector.c hypervisor/stats/collector.h \
+	hypervisor/stats/host_sample.c hypervisor/stats/host_sample.h \
+	hypervisor/stats/report.c \
+	hypervisor/stats/table.c hypervisor/stats/table.h \
+	hypervisor/stats/series.c hypervisor/stats/series.h \
+	hypervisor/stats/vm_sample.c hypervisor/stats/vm_sample.h \
 	hypervisor/storage.c hypervisor/storage.h \
 	hypervisor/stuck.c hypervisor/stuck.h \
 	hypervisor/task/files.c \
@@ -516,6 +527,7 @@ libclusterd_a_SOURCES = \
 	clusterd/join_service.c clusterd/join_service.h \
 	clusterd/list_keeper.c clusterd/list_keeper.h \
 	clusterd/move_job.c clusterd/move_job.h \
+	clusterd/memory_budget.c clusterd/memory_budget.h \
 	clusterd/options.c clusterd/options.h \
 	clusterd/overlay_facts.c clusterd/overlay_facts.h \
 	clusterd/proposer.c clusterd/proposer.h \
@@ -687,6 +699,11 @@ libcli_a_SOURCES = \
 	cli/setting_up.c cli/setting_up.h \
 	cli/show.c \
 	cli/snapshot.c cli/snapshot.h \
+	cli/stats/cmd_top.c \
+	cli/stats/figures.c cli/stats/figures.h \
+	cli/stats/screen.c cli/stats/screen.h \
+	cli/stats/section.c cli/stats/section.h \
+	cli/stats/top_tables.c cli/stats/top_tables.h \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
 	cli/vm/change.c cli/vm/change.h \
@@ -751,6 +768,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_join \
 	tests/unit/test_brain_limits \
 	tests/unit/test_brain_log_loss \
+	tests/unit/test_brain_memory \
 	tests/unit/test_brain_quorum_device \
 	tests/unit/test_brain_migrate \
 	tests/unit/test_brain_moves \
@@ -842,6 +860,7 @@ UNIT_TESTS = \
 	tests/unit/test_selfguard \
 	tests/unit/test_setup \
 	tests/unit/test_state_fields \
+	tests/unit/test_stats \
 	tests/unit/test_storage \
 	tests/unit/test_storage_told \
 	tests/unit/test_stuck \
@@ -1111,12 +1130,13 @@ mutants: tests/sim/hvsim-mutants
 	$(srcdir)/tests/mutants/hunt --seeds $(MUTANT_SEEDS) --jobs $(MUTANT_JOBS) $(MUTANTS)
 
 # ---------------------------------------------------------------- benchmarks: JSON lines (make bench)
-BENCHMARKS = tests/bench/hvbench tests/bench/hvload tests/bench/hvlogbench
+BENCHMARKS = tests/bench/hvbench tests/bench/hvload tests/bench/hvlogbench tests/bench/hvstatsbench
 EXTRA_PROGRAMS += $(BENCHMARKS)
 CLEANFILES += $(BENCHMARKS)
 tests_bench_hvbench_SOURCES = tests/bench/hvbench.c tests/bench/bench.h tests/bench/bench_brain.c tests/bench/bench_contents.c \
 	tests/bench/bench_log_store.c
 tests_bench_hvbench_LDADD = $(LOG_STORE_LDADD) $(RESOURCE_LDADD)
+tests_bench_hvstatsbench_LDADD = $(hypervisor_hypervisord_LDADD)
 tests_bench_hvload_LDADD = $(CLI_LDADD) -lpthread
 tests_bench_hvlogbench_LDADD = $(clusterd_clusterd_LDADD)
 # Some of them need a lab (root); where there can be none they say so. BENCH=--short is what ./check runs; BENCH="cluster" is one of them.
@@ -1173,6 +1193,7 @@ EXTRA_DIST = \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
 	tests/compat/level3-snapshot.tar.xz tests/compat/level3.tar.xz \
 	tests/compat/format1.backup tests/compat/format1.export.xz \
+	tests/bench/stats \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \

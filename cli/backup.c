@@ -57,7 +57,8 @@ Hv__Command *backup_vm(const struct vm *vm)
 	for (size_t i = 0; i < vm_attribute_count(); i++) {
 		_cleanup_free_ char *value = vm_attribute_text(vm, i);
 
-		APPEND(add, attributes, pair(vm_attribute_at(i)->key, value));
+		if (vm_attribute_in_backup(vm, i))
+			APPEND(add, attributes, pair(vm_attribute_at(i)->key, value));
 	}
 	return cmd;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/stats/section.h"
 #include "cli/vm/move_plan.h"
 
 #include <inttypes.h>
@@ -29,6 +30,7 @@ static void show_node(struct cli *cli, const Hv__NodeShowResponse *r)
 	if (n->proof_in_ms)
 		out_printf(o, PLAIN, "proven off by that in %" PRIu64 " s\n",
 			   n->proof_in_ms / 1000 + 1);
+	stats_section_show(cli, n->name, NULL);
 	if (r->n_fence) {
 		out_printf(o, BOLD, "\nFence devices\n");
 		show_devices(cli, r->fence, r->n_fence, 2);
@@ -92,7 +94,10 @@ enum hv_rc cmd_node_show(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {
-		json_show(cli, response, json_of(&response->node_show->base), false);
+		json_show(cli, response,
+			  stats_section_json(cli, cli->args[0], NULL,
+					     json_of(&response->node_show->base)),
+			  false);
 		return HV_OK;
 	}
 	show_stale(cli, response);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/stats/section.h"
 #include "proto/clock.h"
 
 #include <inttypes.h>
@@ -35,6 +36,13 @@ enum hv_rc cmd_vm_list(struct cli *cli)
 
 /* ---------------------------------------------------------------- vm show, vm explain */
 
+static json_t *vm_json(struct cli *cli, const Hv__VmShowResponse *r, bool statistics)
+{
+	json_t *object = json_of(&r->base);
+
+	return statistics ? stats_section_json(cli, r->vm->node, r->vm->name, object) : object;
+}
+
 enum hv_rc cli_ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
@@ -55,7 +63,7 @@ enum hv_rc cli_ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlRespon
 		return cli_fail(cli, HV_PROTOCOL, "hvcluster --version",
 				"clusterd's answer has no VM in it");
 	if (cli->options.json)
-		json_show(cli, *ret, json_of(&(*ret)->vm_show->base), false);
+		json_show(cli, *ret, vm_json(cli, (*ret)->vm_show, !explain), false);
 	else
 		show_stale(cli, *ret);
 	return HV_OK;
@@ -178,6 +186,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 			   format_duration(buf, vm->retry_in_ms));
 	if (vm->op)
 		out_printf(o, PLAIN, "  operation %" PRIu64 " is at work on it\n", vm->op);
+	stats_section_show(cli, vm->node, vm->name);
 	if (r->n_rules) {
 		out_printf(o, BOLD, "\nRules\n");
 		show_rules(cli, r->rules, r->n_rules, 2);

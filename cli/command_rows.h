@@ -18,6 +18,10 @@
 /* clang-format off */
 COMMAND("", "status", "", "the cluster on one screen: who is there, what needs attention",
 	NULL, 0, 0, SHOWS, cmd_status)
+COMMAND("", "top", "[NODE]", "CPU, memory, disk and network of each host and VM",
+	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is one processor; rates are bytes a\n"
+	"second. 'vm show' and 'node show' have the last hour of every figure.",
+	0, 1, SHOWS | OPTION(NODE) | OPTION(SORT) | OPTION(ONCE), cmd_top)
 COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, from each host to each",
 	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
 	"is tested, or each PATH instead. The exit status is 1 if there are errors.",

@@ -69,6 +69,8 @@ enum option_id {
 	OPT_INPUT,
 	OPT_SYNC,
 	OPT_LINES,
+	OPT_SORT,
+	OPT_ONCE,
 	OPT_SOFT,
 	OPT_VM,
 	OPT_EXECUTE,
@@ -134,6 +136,8 @@ struct options {
 	bool overwrite, stale, dry_run, save, start, same_fencing;
 	const char *from_cluster;
 	const char *html;
+	const char *sort;
+	bool once;
 	bool read_only, sync;
 	const char *input;
 	int32_t priority;

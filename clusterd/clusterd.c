@@ -339,6 +339,7 @@ static void stop(struct clusterd *d)
 	hv_client_free(d->hv);
 	intake_free(d->intake);
 	watchlist_free(d->watchlist);
+	memory_budget_forget(&d->memory);
 	notify_free(d->notify);
 	free(d->waiting_for);
 }

@@ -19,6 +19,7 @@
 #include "clusterd/intake.h"
 #include "clusterd/join_service.h"
 #include "clusterd/list_keeper.h"
+#include "clusterd/memory_budget.h"
 #include "clusterd/process/notify.h"
 #include "clusterd/requests/control.h"
 #include "clusterd/requests/ipc_server.h"
@@ -48,6 +49,7 @@ struct clusterd {
 	struct alert_service *alerts;
 	struct list_keeper *list_keeper;
 	struct watchlist *watchlist;
+	struct memory_budget memory;
 	struct quorum_loss *quorum_loss;
 	struct corosync_hold *hold;
 	struct join_service *join;

@@ -251,6 +251,8 @@ static void on_settled(void *user)
 		d->stuck_us = mono_us();
 	if (current)
 		intake_definitions(d->intake, c, mono_us());
+	if (current && hv_client_up(d->hv)) /* first: a start may have to wait for memory */
+		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
 	at_us = executor_reconcile(d->executor, c, current, hv_client_up(d->hv), mono_us());
 	list_keeper_look(d->list_keeper, c, current);
 	if (current) {
@@ -384,6 +386,7 @@ static void on_hv_up(void *user)
 	if (d->executor)
 		executor_hypervisor_up(d->executor);
 	watchlist_forget(d->watchlist);
+	memory_budget_forget(&d->memory);
 	wake(d);
 }
 

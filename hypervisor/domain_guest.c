@@ -46,13 +46,26 @@ static enum domain_watchdog watchdog(xmlNodePtr devices)
 								   : DOMAIN_WATCHDOG_ACTS;
 }
 
+static bool has_pinned_memory(xmlNodePtr root, xmlNodePtr devices)
+{
+	for (xmlNodePtr n = devices ? devices->children : NULL; n; n = n->next)
+		if ((doc_is_element(n, "hostdev") &&
+		     (is(n, "type", "pci") || is(n, "type", "mdev"))) ||
+		    (doc_is_element(n, "interface") && is(n, "type", "hostdev")))
+			return true;
+	return doc_child(doc_child(root, "memoryBacking"), "locked") != NULL;
+}
+
 void domain_guest_note(xmlNodePtr root, struct domain_info *info)
 {
 	xmlNodePtr devices = doc_child(root, "devices");
+	xmlNodePtr balloon = doc_child(devices, "memballoon");
 
 	info->agent = has_agent(devices);
 	info->panic = has_panic(devices);
 	info->watchdog = watchdog(devices);
+	info->autodeflate = !is(balloon, "model", "none") && is(balloon, "autodeflate", "on");
+	info->pinned_memory = has_pinned_memory(root, devices);
 }
 
 const char *domain_guest_missing(const struct domain_info *info, enum domain_guest_need need)
@@ -69,6 +82,14 @@ const char *domain_guest_missing(const struct domain_info *info, enum domain_gue
 			return NULL;
 		return "its XML has no panic device: add <panic model='isa'/> to <devices>, and "
 		       "<on_crash>preserve</on_crash> to <domain>";
+	case DOMAIN_NEEDS_BALLOON:
+		if (info->huge_pages || info->pinned_memory)
+			return "a balloon frees nothing in a VM with huge pages, locked memory or "
+			       "a PCI device of the host";
+		if (info->autodeflate)
+			return NULL;
+		return "its XML has no balloon that deflates by itself: put <memballoon "
+		       "model='virtio' autodeflate='on'/> into <devices>";
 	case DOMAIN_NEEDS_WATCHDOG:
 		if (info->watchdog == DOMAIN_WATCHDOG_TELLS)
 			return NULL;

@@ -20,6 +20,7 @@ enum domain_guest_need {
 	DOMAIN_NEEDS_AGENT,    /* a heartbeat is asked for */
 	DOMAIN_NEEDS_PANIC,    /* a panic is to be acted on */
 	DOMAIN_NEEDS_WATCHDOG, /* the cluster is to act when the guest's watchdog fires */
+	DOMAIN_NEEDS_BALLOON,  /* dynamic memory */
 };
 /* NULL: the device is there. Else a sentence with the element to add; static. Pure. */
 const char *domain_guest_missing(const struct domain_info *info, enum domain_guest_need need);

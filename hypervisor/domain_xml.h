@@ -50,7 +50,9 @@ struct domain_info {
 	/* devices for the guest's health: domain_guest.h */
 	bool agent, panic; /* the devices are there */
 	enum domain_watchdog watchdog;
-	char fixed[96]; /* the device that prevents live migration (domain_fixed.h), "": none */
+	bool autodeflate;   /* has a virtio balloon that deflates when the guest is out of memory */
+	bool pinned_memory; /* locked, or mapped for a device of the host */
+	char fixed[96];	    /* the device that prevents live migration (domain_fixed.h), "": none */
 };
 
 enum hv_rc domain_xml_parse(const void *xml, size_t len, struct domain_info *ret_info,

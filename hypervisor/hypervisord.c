@@ -25,6 +25,7 @@
 #include "hypervisor/lifecycle.h"
 #include "hypervisor/link.h"
 #include "hypervisor/managed.h"
+#include "hypervisor/memory/steering.h"
 #include "hypervisor/migrate.h"
 #include "hypervisor/options.h"
 #include "hypervisor/permit.h"
@@ -34,6 +35,7 @@
 #include "hypervisor/reset.h"
 #include "hypervisor/setup.h"
 #include "hypervisor/start_register.h"
+#include "hypervisor/stats/collector.h"
 #include "hypervisor/tell.h"
 #include "proto/child.h"
 #include "proto/clock.h"
@@ -446,6 +448,9 @@ static void on_request(const Hv__HvRequest *r, void *user)
 	case HV__HV_REQUEST__BODY_MANAGED:
 		managed_set(h->managed, r->managed->uuids, r->managed->n_uuids);
 		break;
+	case HV__HV_REQUEST__BODY_MEMORY:
+		steering_configure(r->memory);
+		break;
 	case HV__HV_REQUEST__BODY_STORAGES:
 		storage_watch(h->storage, r->storages->paths, r->storages->n_paths);
 		break;
@@ -562,6 +567,7 @@ static const char *compose(struct hypervisord *h)
 		return "libvirt's event loop";
 	h->down_since_us = mono_us();
 	h->conn = conn_start(h->mailbox, h->opt.uri, &conn_hooks);
+	stats_start(h->loop, h->mailbox, h->conn, h->facts, h->opt.stats_ms);
 	refresh_use(h->refresh, h->conn);
 	guest_health_use(h->guest_health, h->conn);
 	devices_use(h->devices, h->conn);

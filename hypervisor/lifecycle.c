@@ -7,6 +7,7 @@
 #include "hypervisor/domain_log.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/guest/agent.h"
+#include "hypervisor/memory/steering.h"
 #include "hypervisor/overlays.h"
 #include "hypervisor/qemu_proc.h"
 #include "hypervisor/save.h"
@@ -206,6 +207,8 @@ static enum job_step start_absent(struct job *j, virConnectPtr v, const struct s
 		return job_finish(j, HV_TIMEOUT, "the VM could not be started in time");
 	if (*j->leftover)
 		save_delete(j->xml, j->xml_len, j->leftover);
+	if (steering_delays(j->accepted_us) && j->deadline_us > mono_us() + STEERING_START_WAIT_US)
+		return job_wait(j, LIFECYCLE_AGAIN_MS);
 	if (!overlays_settle(j))
 		return JOB_DONE;
 	undefine_if_defined(v, j, s);

@@ -43,6 +43,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case 'r':
 		o->reserve_mib = (uint64_t)number(arg, 0, INT64_MAX, "reserve-mib", state);
 		return 0;
+	case 'i':
+		o->stats_ms = (uint32_t)number(arg, 10, 10000, "stats-ms", state);
+		return 0;
 	case 'd':
 		o->run_dir = arg;
 		return 0;
@@ -71,6 +74,7 @@ static const struct argp_option option_table[] = {
     {"uri", 'u', "URI", 0, "libvirt's URI (qemu:///system)", 0},
     {"workers", 'w', "N", 0, "Calls to libvirt at a time (6)", 0},
     {"reserve-mib", 'r', "N", 0, "Memory kept for the host itself (5 %, at least 512)", 0},
+    {"stats-ms", 'i', "N", 0, "Interval of statistics (10000)", 0},
     {"run-dir", 'd', "DIR", 0, "Where starts under way are noted (" HV_RUN_DIR ")", 0},
     {"state-dir", 's', "DIR", 0, "Where the list of the cluster's VMs is (" HV_STATE_DIR ")", 0},
     {"log-level", 'l', "LEVEL", 0, "err, warning, notice, info (default) or debug", 0},

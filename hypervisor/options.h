@@ -10,6 +10,7 @@ struct options {
 	int fd;				       /* the socket to clusterd */
 	int log_level;			       /* LOG_*, as syslog.h has them */
 	const char *uri, *run_dir, *state_dir; /* borrowed from argv, or constants */
+	uint32_t stats_ms;		       /* 0: the default */
 	unsigned workers;		       /* 1 to 64 */
 	uint64_t reserve_mib;		       /* 0: calculated from the host's memory (health.h) */
 };

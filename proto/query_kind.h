@@ -19,6 +19,7 @@
 #include "proto/guest.pb-c.h"
 #include "proto/query.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
+#include "proto/stats.pb-c.h"
 
 #define QUERY_SOCKET "query.sock" /* hypervisord's, in its run directory; for root only */
 #define QUERY_MAX_CALLS 96	  /* that one hypervisord serves at a time */
@@ -49,6 +50,7 @@ enum query_flag {
 	X(564, SCREENSHOT, screenshot, NoArguments, no_arguments, Screenshot, screenshot, OPERATOR, 20, QUERY_GUEST | QUERY_GUEST_ADMINS) \
 	X(565, CONSOLE_WATCH, console_watch, NoArguments, no_arguments, ConsoleOutput, console_output, OPERATOR, 20, QUERY_GUEST | QUERY_STREAM | QUERY_GUEST_ADMINS) \
 	X(566, CONSOLE_WRITE, console_write, ConsoleOpen, console_open, ConsoleOutput, console_output, ADMIN, 20, QUERY_GUEST | QUERY_STREAM | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
+	X(580, STATS, stats, StatsQuery, stats_query, HostStats, host_stats, VIEWER, 5, QUERY_MAIN_LOOP) \
 	/* end of the table */
 /* clang-format on */
 

@@ -9,6 +9,7 @@
 #include "resource/placement/rule.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/guest_facts.h"
+#include "resource/state/vm_memory.h"
 
 #define MUST(cond, what)                                                                           \
 	do {                                                                                       \
@@ -181,14 +182,14 @@ static const char *check_node(const struct cluster *c, const struct node *n)
 	MUST(n->state != NODE_OFFLINE || (!n->owned.count && !n->stale_ops && !n->task_steps),
 	     "a node that is proven off may run something");
 	for (size_t i = 0; i < n->owned.count; i++)
-		mem += ((const struct vm *)n->owned.items[i])->mem_mib;
+		mem += vm_guaranteed_mib(n->owned.items[i]);
 	for (size_t i = 0; i < n->incoming.count; i++)
-		mem += ((const struct vm *)n->incoming.items[i])->mem_mib;
+		mem += vm_guaranteed_mib(n->incoming.items[i]);
 	for (size_t i = 0; i < c->stale.count; i++) {
 		const struct operation *op = c->stale.items[i];
 		const struct vm *vm = cluster_vm(c, op->vm);
 
-		stale_mem += op->node == n->id && vm ? vm->mem_mib : 0;
+		stale_mem += op->node == n->id && vm ? vm_guaranteed_mib(vm) : 0;
 	}
 	MUST(mem == n->mem_used_mib && stale_mem == n->stale_mem_mib &&
 		 n->pages_mib[PAGES_UNKNOWN] + n->pages_mib[PAGES_SMALL] +

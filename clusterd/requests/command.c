@@ -227,7 +227,7 @@ static enum hv_rc prepare_vm_task(const struct cluster *c, Hv__VmTask *task,
 
 /* ---- vm set */
 
-/* An attribute about the guest's health needs a device in the XML. */
+/* Some attributes need a device in the XML. */
 static const char *missing_device(const struct domain_info *info, const Hv__KeyValue *kv)
 {
 	static const struct {
@@ -237,6 +237,7 @@ static const char *missing_device(const struct domain_info *info, const Hv__KeyV
 	    {"heartbeat_s", "0", DOMAIN_NEEDS_AGENT},
 	    {"guest_panic", "report", DOMAIN_NEEDS_PANIC},
 	    {"guest_watchdog", "report", DOMAIN_NEEDS_WATCHDOG},
+	    {"memory_floor", "off", DOMAIN_NEEDS_BALLOON},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needs); i++)

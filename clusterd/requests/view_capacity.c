@@ -3,6 +3,7 @@
 #include "clusterd/requests/view_items.h"
 
 #include "resource/placement/placement.h"
+#include "resource/state/vm_memory.h"
 
 #include <inttypes.h>
 
@@ -61,7 +62,7 @@ char *view_capacity_text(const struct view *v, const struct node *n)
 			continue;
 		first = first ? first : vm;
 		left++;
-		left_mib += vm->mem_mib;
+		left_mib += vm_guaranteed_mib(vm);
 	}
 	if (!first)
 		return NULL;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Attributes of VMs: administrators' requests. */
 #include "resource/controller/admin.h"
+#include "resource/controller/memory_bounds.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 
 /* All or none: every pair is looked at before the first is stored. */
 struct answer admin_check_attributes(const struct cluster *c, Hv__KeyValue *const *pairs, size_t n)
@@ -44,6 +46,8 @@ struct answer admin_vm_set(struct cluster *c, const char *actor, const Hv__VmSet
 	if (!vm)
 		return answer_no_vm(cmd->name);
 	a = admin_check_attributes(c, cmd->attributes, cmd->n_attributes);
+	if (a.rc == HV_OK && gate_open(c, GATE_DYNAMIC_MEMORY))
+		a = memory_bounds_check(c, vm, cmd);
 	if (a.rc != HV_OK)
 		return a;
 	for (size_t i = 0; vm_in_task(vm) && i < cmd->n_attributes; i++)

@@ -6,6 +6,7 @@
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/state/level.h"
+#include "resource/state/vm_memory.h"
 
 /* Who would have to leave a node. */
 struct eviction {
@@ -39,8 +40,8 @@ static struct load room_of(const struct cluster *c, const struct node *n)
 
 static bool enough(const struct load *r, const struct vm *vm)
 {
-	return r->mem_mib >= (int64_t)vm->mem_mib && r->vcpus >= vm->vcpus &&
-	       r->pages_mib[vm->pages] >= (int64_t)vm->mem_mib;
+	return r->mem_mib >= (int64_t)vm_guaranteed_mib(vm) && r->vcpus >= vm->vcpus &&
+	       r->pages_mib[vm->pages] >= (int64_t)vm_guaranteed_mib(vm);
 }
 
 /* Another node can take it. */

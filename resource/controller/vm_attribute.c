@@ -5,6 +5,7 @@
 #include "resource/controller/guest_health.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/guest_facts.h"
+#include "resource/state/level.h"
 #include "resource/state/value.h"
 
 struct attribute {
@@ -29,6 +30,8 @@ struct attribute {
 PLAIN(failback, failback, bool)
 PLAIN(guest_shutdown, stays_off, bool)
 PLAIN(live_migration, live_migration, bool)
+PLAIN(memory_ceiling, memory_ceiling_mib, uint32_t)
+PLAIN(memory_priority, memory_priority, int32_t)
 PLAIN(offline_move, saved.for_moves, bool)
 PLAIN(stop_timeout_s, stop_timeout_s, uint32_t)
 
@@ -57,6 +60,18 @@ static int64_t get_managed(const struct vm *vm)
 static void set_managed(struct cluster *c, struct vm *vm, int64_t value)
 {
 	vm_set_managed(c, vm, value);
+}
+
+static int64_t get_memory_floor(const struct vm *vm)
+{
+	return vm->memory_floor_mib;
+}
+
+static void set_memory_floor(struct cluster *c, struct vm *vm, int64_t value)
+{
+	vm_count_memory(c, vm, false);
+	vm->memory_floor_mib = (uint32_t)value;
+	vm_count_memory(c, vm, true);
 }
 
 static int64_t get_priority(const struct vm *vm)
@@ -99,6 +114,9 @@ GUEST(io_error, io_resume, bool)
 #define SWITCH(name, meaning) WORDS(name, "off, on", meaning)
 #define NUMBER(name, least, most, meaning)                                                         \
 	ROW(name, meaning ": " VALUE_RANGE(least, most), .min = least, .max = most)
+#define MEMORY(name, meaning)                                                                      \
+	ROW(name, meaning ": a size with a unit, 32M to 16T, or off", .mib = true,                 \
+	    .least_but_0 = 32, .max = 1 << 24, .level = 4)
 
 static const struct attribute table[] = {
     SWITCH(failback,
@@ -129,6 +147,11 @@ static const struct attribute table[] = {
 	"how many other nodes a failed start is tried on before the VM is given up: 0 to 32, or "
 	"unlimited",
 	.max = HV_MAX_NODES, .unlimited = VM_RELOCATE_UNLIMITED),
+    MEMORY(memory_ceiling, "for memory_floor: the most memory that the guest is given"),
+    MEMORY(memory_floor, "turns dynamic memory on; the guest is guaranteed this much"),
+    ROW(memory_priority,
+	"for memory_floor: guests of higher priority grow first and shrink last: -100 to 100",
+	.min = -100, .max = 100, .level = 4),
     ROW(offline_move,
 	"with live_migration=off the VM is moved by a shutdown and a start, or by save and "
 	"restore: restart, save",
@@ -165,6 +188,11 @@ char *vm_attribute_text(const struct vm *vm, size_t i)
 	return value_text(&a->kind, a->get(vm));
 }
 
+bool vm_attribute_in_backup(const struct vm *vm, size_t i)
+{
+	return table[i].kind.level <= gate_level(GATE_VM_RESTORE) || table[i].get(vm) != 0;
+}
+
 static const struct attribute *find(const char *key)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(table); i++)
@@ -189,12 +217,20 @@ enum hv_rc vm_attribute_check(const char *key, const char *value, const char **r
 	return value_parse(&a->kind, value, &v) ? HV_OK : HV_BAD_INPUT;
 }
 
-bool vm_attribute_set(struct cluster *c, struct vm *vm, const char *key, const char *value)
+int64_t vm_attribute_value(const char *key, const char *value)
 {
 	const struct attribute *a = find(key);
 	int64_t v = 0;
 
 	hv_assert(a && value_parse(&a->kind, value, &v));
+	return v;
+}
+
+bool vm_attribute_set(struct cluster *c, struct vm *vm, const char *key, const char *value)
+{
+	const struct attribute *a = find(key);
+	int64_t v = vm_attribute_value(key, value);
+
 	if (a->get(vm) == v)
 		return false;
 	a->set(c, vm, v);

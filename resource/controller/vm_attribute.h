@@ -15,6 +15,8 @@
 enum hv_rc vm_attribute_check(const char *key, const char *value, const char **ret_help);
 /* Of the cluster, at least, that takes it (level.h); there is such a key. */
 uint32_t vm_attribute_level(const char *key);
+/* The number that a checked value stands for. */
+int64_t vm_attribute_value(const char *key, const char *value);
 /* Key and value were checked. False: it was so already. */
 bool vm_attribute_set(struct cluster *c, struct vm *vm, const char *key, const char *value);
 

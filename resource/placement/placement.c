@@ -5,6 +5,7 @@
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
+#include "resource/state/vm_memory.h"
 
 /* ---- filter */
 
@@ -25,9 +26,9 @@ uint64_t placement_free_mib(const struct node *n)
 
 void load_add(struct load *l, const struct vm *vm, int sign)
 {
-	l->mem_mib += sign * (int64_t)vm->mem_mib;
+	l->mem_mib += sign * (int64_t)vm_guaranteed_mib(vm);
 	l->vcpus += sign * (int64_t)vm->vcpus;
-	l->pages_mib[vm->pages] += sign * (int64_t)vm->mem_mib;
+	l->pages_mib[vm->pages] += sign * (int64_t)vm_guaranteed_mib(vm);
 }
 
 int64_t placement_pages_free(const struct node *n, enum vm_pages pages)

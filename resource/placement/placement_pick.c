@@ -5,6 +5,7 @@
 #include "resource/placement/rivals.h"
 #include "resource/placement/rule.h"
 #include "resource/state/operation.h"
+#include "resource/state/vm_memory.h"
 
 #define PARTS 1000000 /* of a node's size, in scores */
 
@@ -20,7 +21,7 @@ static int64_t part_of(uint64_t used, uint64_t size)
 int64_t placement_score(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	bool there = vm_goes_to(vm) == n->id;
-	uint64_t mem = n->mem_used_mib + (there ? 0 : vm->mem_mib);
+	uint64_t mem = n->mem_used_mib + (there ? 0 : vm_guaranteed_mib(vm));
 	uint64_t vcpus = (uint64_t)n->vcpus_used + (there ? 0 : vm->vcpus);
 
 	switch (c->tuning.placement) {

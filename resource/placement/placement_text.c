@@ -3,6 +3,7 @@
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
+#include "resource/state/vm_memory.h"
 
 #include <stdio.h>
 
@@ -142,7 +143,7 @@ static void cause_of(const struct vm *vm, enum fit fit, char *buf, size_t len)
 {
 	if (fit == FIT_MEMORY)
 		snprintf(buf, len, "%s for %llu MiB", fit_cause(fit),
-			 (unsigned long long)vm->mem_mib);
+			 (unsigned long long)vm_guaranteed_mib(vm));
 	else if (fit == FIT_CPU)
 		snprintf(buf, len, "%s for %u vCPUs", fit_cause(fit), vm->vcpus);
 	else
@@ -183,10 +184,10 @@ static void describe_rule(const struct cluster *c, const struct vm *vm, const st
 
 static void describe_memory(const struct vm *vm, const struct node *n, char *buf, size_t len)
 {
-	unsigned long long need = vm->mem_mib, huge = n->huge_mib, all = n->mem_mib;
+	unsigned long long need = vm_guaranteed_mib(vm), huge = n->huge_mib, all = n->mem_mib;
 	int64_t pages = placement_pages_free(n, vm->pages);
 
-	if (pages >= (int64_t)vm->mem_mib)
+	if (pages >= (int64_t)vm_guaranteed_mib(vm))
 		snprintf(buf, len, "not enough memory: needs %llu MiB, %llu of %llu MiB free", need,
 			 (unsigned long long)placement_free_mib(n), all);
 	else if (vm->pages == PAGES_HUGE)

@@ -255,6 +255,8 @@ struct vm {
 	char **overlays;	 /* its next start puts these on its disks */
 	size_t n_overlays;
 	uint64_t mem_mib;
+	uint32_t memory_floor_mib, memory_ceiling_mib; /* dynamic memory (vm_memory.h); 0: off */
+	int32_t memory_priority;
 	enum vm_pages pages;
 	uint32_t vcpus;
 	int32_t priority;
@@ -581,5 +583,7 @@ size_t vm_attribute_count(void);
 const struct vm_attribute_info *vm_attribute_at(size_t i);
 /* "on", "3", "unlimited": of attribute i. Caller frees. */
 char *vm_attribute_text(const struct vm *vm, size_t i);
+/* False for a newer attribute at its default: a cluster of a lower level would refuse it. */
+bool vm_attribute_in_backup(const struct vm *vm, size_t i);
 
 #endif

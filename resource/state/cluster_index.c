@@ -4,6 +4,7 @@
 
 #include "resource/state/guest_facts.h"
 #include "resource/state/state_fields.h"
+#include "resource/state/vm_memory.h"
 
 int vm_cmp_name(const void *a, const void *b)
 {
@@ -174,8 +175,8 @@ static void node_count(struct node *n, const struct vm *vm, bool add)
 {
 	if (!n)
 		return;
-	n->mem_used_mib = add ? n->mem_used_mib + vm->mem_mib : n->mem_used_mib - vm->mem_mib;
-	n->pages_mib[vm->pages] += add ? vm->mem_mib : -vm->mem_mib;
+	n->mem_used_mib += add ? vm_guaranteed_mib(vm) : -vm_guaranteed_mib(vm);
+	n->pages_mib[vm->pages] += add ? vm_guaranteed_mib(vm) : -vm_guaranteed_mib(vm);
 	n->vcpus_used = add ? n->vcpus_used + vm->vcpus : n->vcpus_used - vm->vcpus;
 	n->vm_count = add ? n->vm_count + 1 : n->vm_count - 1;
 }
@@ -192,6 +193,27 @@ void vm_count_node(struct cluster *c, struct vm *vm, bool add)
 		add ? set_add(&owner->by_rank, vm) : set_remove(&owner->by_rank, vm);
 	if (target)
 		add ? set_add(&target->incoming, vm) : set_remove(&target->incoming, vm);
+}
+
+static void count_stale_copy(struct node *n, const struct vm *vm, bool add)
+{
+	uint64_t mib = add ? vm_guaranteed_mib(vm) : -vm_guaranteed_mib(vm);
+
+	n->stale_mem_mib += mib;
+	n->pages_mib[vm->pages] += mib;
+}
+
+void vm_count_memory(struct cluster *c, struct vm *vm, bool add)
+{
+	node_count(node_get(c, vm->node), vm, add);
+	node_count(node_get(c, vm->target), vm, add);
+	for (size_t i = 0; vm->stale_ops && i < c->stale.count; i++) {
+		const struct operation *op = c->stale.items[i];
+		struct node *n = node_get(c, op->node);
+
+		if (n && strcmp(op->vm, vm->uuid) == 0)
+			count_stale_copy(n, vm, add);
+	}
 }
 
 bool vm_index(struct cluster *c, struct vm *vm)
@@ -385,19 +407,12 @@ void vm_set_managed(struct cluster *c, struct vm *vm, bool managed)
 
 void vm_set_size(struct cluster *c, struct vm *vm, struct vm_size size)
 {
-	size_t n = vm->stale_ops ? c->stale.count : 0;
-	_cleanup_free_ struct operation **copies = hv_xmemdup(c->stale.items, n * sizeof(*copies));
-
-	for (size_t i = 0; i < n; i++)
-		op_index(c, copies[i], -1);
-	vm_count_node(c, vm, false);
+	vm_count_memory(c, vm, false);
 	vm->mem_mib = size.mem_mib;
 	vm->vcpus = size.vcpus;
 	vm->pages = (enum vm_pages)size.pages;
 	vm->next_size = (struct vm_size){0};
-	vm_count_node(c, vm, true);
-	for (size_t i = 0; i < n; i++)
-		op_index(c, copies[i], +1);
+	vm_count_memory(c, vm, true);
 	c->freed = true;
 	vm_touch(c, vm);
 }
@@ -488,11 +503,8 @@ void op_index(struct cluster *c, struct operation *op, int sign)
 			count(&vm->stale_ops, sign);
 		if (n)
 			count(&n->stale_ops, sign);
-		if (n && vm) {
-			n->stale_mem_mib = sign > 0 ? n->stale_mem_mib + vm->mem_mib
-						    : n->stale_mem_mib - vm->mem_mib;
-			n->pages_mib[vm->pages] += sign > 0 ? vm->mem_mib : -vm->mem_mib;
-		}
+		if (n && vm)
+			count_stale_copy(n, vm, sign > 0);
 	}
 	if (op->kind == OP_TASK_STEP && n && !(op->flags & OP_F_READ_ONLY))
 		count(&n->task_steps, sign);

@@ -251,6 +251,8 @@ void vm_set_home(struct cluster *c, struct vm *vm, hv_node_id home);
 void vm_nodes_add(hv_node_id **list, size_t *count, hv_node_id node);
 void vm_set_relocating(struct cluster *c, struct vm *vm, bool relocating);
 void vm_sought_changed(struct cluster *c, struct vm *vm); /* vm->sought */
+/* Takes the VM's size out of its nodes' sums, or adds it: before and after a change of size. */
+void vm_count_memory(struct cluster *c, struct vm *vm, bool add);
 void vm_count_node(struct cluster *c, struct vm *vm,
 		   bool add); /* owner's and target's books, for decode */
 

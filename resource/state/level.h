@@ -59,6 +59,7 @@
 	  "a fence device is doubted, too, when another host vanishes right after the device "     \
 	  "failed")                                                                                \
 	X(HUGE_PAGES, 3, "reserved huge pages are no room for other VMs")                          \
+	X(DYNAMIC_MEMORY, 4, "dynamic memory")                                                     \
 	X(DOWNTIME, 3, "the downtime ledger")                                                      \
 	X(ALERTS, 3, "calling alert programs")                                                     \
 	X(GUEST_ACCESS, 4, "audited access to guests")                                             \

@@ -4,6 +4,7 @@
 #include "proto/base.h"
 #include "proto/ids.h"
 #include "resource/state/storage_list.h"
+#include "proto/size.h"
 
 #include <string.h>
 
@@ -32,6 +33,27 @@ static bool parse_word(const char *words, const char *text, int64_t *ret)
 	return false;
 }
 
+static bool parse_mib(const struct value_kind *k, const char *text, int64_t *ret)
+{
+	_cleanup_free_ char *why = NULL;
+	uint64_t bytes = 0;
+
+	if (strcmp(text, "off") != 0 && !hv_parse_size(text, &bytes, &why))
+		return false;
+	if (bytes > (uint64_t)k->max * HV_MIB ||
+	    (bytes && bytes < (uint64_t)k->least_but_0 * HV_MIB))
+		return false;
+	*ret = (int64_t)((bytes + HV_MIB - 1) / HV_MIB);
+	return true;
+}
+
+static char *mib_text(long long mib)
+{
+	if (!mib)
+		return hv_xstrdup("off");
+	return mib % 1024 ? hv_xasprintf("%lldM", mib) : hv_xasprintf("%lldG", mib / 1024);
+}
+
 bool value_is_account(const char *text)
 {
 	size_t len = strlen(text);
@@ -50,6 +72,8 @@ bool value_parse(const struct value_kind *k, const char *text, int64_t *ret)
 		return !*text || (*text == '/' && storage_path_valid(text));
 	if (k->group)
 		return !*text || value_is_account(text);
+	if (k->mib)
+		return parse_mib(k, text, ret);
 	if (k->words)
 		return parse_word(k->words, text, ret);
 	if (k->unlimited && strcmp(text, UNLIMITED) == 0) {
@@ -71,6 +95,8 @@ char *value_text(const struct value_kind *k, int64_t value)
 
 	if (k->unlimited && value == k->unlimited)
 		return hv_xstrdup(UNLIMITED);
+	if (k->mib)
+		return mib_text(value);
 	if (!k->words)
 		return hv_xasprintf("%lld", (long long)value);
 	w = next_word(k->words, &len);

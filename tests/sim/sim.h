@@ -81,6 +81,7 @@ enum sim_stream {
 	STREAM_LISTS,	   /* who joins and leaves */
 	STREAM_ALERTS,	   /* calls of alert programs */
 	STREAM_TASKS,	   /* VM tasks */
+	STREAM_MEMORY,	   /* floors of dynamic memory */
 	STREAM_COUNT
 };
 struct prng *sim_stream(struct sim *s, enum sim_stream which);

@@ -164,6 +164,7 @@ struct vms_world {
 	struct duel_view duel[2];
 	char uuid[VMS][HV_UUID_LEN + 1], name[VMS][HV_NAME_MAX + 1];
 	uint64_t mem_mib[VMS];
+	uint64_t floor_mib[VMS], floor_index[VMS]; /* as last granted, and in which entry */
 	struct domain dom[SIM_HOSTS][VMS];
 	struct hyper hyper[SIM_HOSTS];
 	uint64_t host_mem_mib[SIM_HOSTS];
@@ -553,6 +554,9 @@ const char *vms_guest_wrong(struct sim *s, const struct vm *vm, int k, char *buf
 /* ---- vms_room.c */
 /* `unplanned`: also what nobody could reckon with. */
 uint64_t vms_used_mib(struct sim *s, hv_node_id host, bool unplanned);
+uint64_t vms_guaranteed_mib(struct sim *s, int k);
+void vms_room_setup(struct sim *s);
+void vms_room_follow(struct mind *m, const Hv__Command *granted);
 void vms_check_room(struct sim *s, hv_node_id host, int k); /* a start has succeeded */
 /* The cluster has forgotten it: what runs of it is nobody's, and not reckoned with. */
 void vms_left_behind(struct sim *s, int k);

@@ -11,6 +11,7 @@
 #include "fence/fence_plan.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
+#include "resource/state/vm_memory.h"
 #include "tests/sim/vms.h"
 
 #include <stdlib.h>
@@ -399,7 +400,7 @@ static void check_worth(struct mind *m, uint64_t index, const struct node *n,
 
 		others = others || (o != n && o->state == NODE_ONLINE && o->hypervisor_ok &&
 				    o->admin == NODE_ACTIVE && vm && !storage_fault_of(vm, o) &&
-				    o->mem_mib >= vm->mem_mib);
+				    o->mem_mib >= vm_guaranteed_mib(vm));
 	}
 	if (!vm || vm->lock || !vm->managed || !others)
 		sim_fail(m->s, "node %u, entry %llu: node %u is to be fenced for %s, which %s",

@@ -205,6 +205,7 @@ static void follow_command(struct mind *m, const Hv__Command *cmd)
 {
 	const struct operation *op;
 
+	vms_room_follow(m, cmd);
 	switch ((int)cmd->body_case) {
 	case HV__COMMAND__BODY_VM_ADD:
 		want(m, vms_find(m->s, cmd->vm_add->uuid), cmd->vm_add->started);
@@ -401,7 +402,7 @@ static hv_node_id host_with_room(struct sim *s, const struct cluster *c, int k)
 		const struct node *n = cluster_node(c, s->hosts[i].id);
 
 		if (n && n->admin == NODE_ACTIVE && n->hypervisor_ok && !n->quarantined &&
-		    vms_used_mib(s, n->id, true) + w->mem_mib[k] <= w->host_mem_mib[i])
+		    vms_used_mib(s, n->id, true) + vms_guaranteed_mib(s, k) <= w->host_mem_mib[i])
 			return n->id;
 	}
 	return 0;

@@ -10,6 +10,7 @@
  * all were there that the state or the host itself knows of, and of VMs without rules only.
  */
 #include "resource/placement/storage.h"
+#include "resource/state/vm_memory.h"
 #include "tests/sim/vms.h"
 
 #include <stdlib.h>
@@ -151,14 +152,14 @@ static bool takes_vms(const struct node *n)
 /* With all that is, comes, or was there, and this one beside them. */
 static bool has_room(struct mind *m, const struct node *n, const struct vm *vm)
 {
-	uint64_t mib = vms_used_mib(m->s, n->id, true) + n->stale_mem_mib + vm->mem_mib;
+	uint64_t mib = vms_used_mib(m->s, n->id, true) + n->stale_mem_mib + vm_guaranteed_mib(vm);
 	const struct operation *op;
 
 	for (size_t i = 0; i < cluster_vm_count(m->c); i++) {
 		const struct vm *o = cluster_vm_at(m->c, i);
 
 		if (o != vm && (o->node == n->id || o->target == n->id || o->prefer == n->id))
-			mib += o->mem_mib;
+			mib += vm_guaranteed_mib(o);
 	}
 	for (size_t i = 0; i < cluster_op_count(m->c); i++) {
 		op = cluster_op_at(m->c, i);

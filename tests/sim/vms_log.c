@@ -6,6 +6,7 @@
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_priv.h"
 
+#include "resource/state/vm_memory.h"
 #include "tests/sim/vms.h"
 
 #include <stdlib.h>
@@ -40,7 +41,7 @@ static bool takes(const struct cluster *c, const struct node *n, const struct vm
 		if (n->devices[i]->unfence && !n->devices[i]->unfenced)
 			return false;
 	/* Room that one of higher rank waits for is not given away. */
-	return n->mem_used_mib + n->stale_mem_mib + vm->mem_mib <= n->mem_mib &&
+	return n->mem_used_mib + n->stale_mem_mib + vm_guaranteed_mib(vm) <= n->mem_mib &&
 	       n->vcpus_used + vm->vcpus <= n->cpus && !c->vms_in_state[VM_BLOCKED];
 }
 

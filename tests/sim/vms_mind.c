@@ -375,6 +375,7 @@ static void vms_start(struct sim *s)
 	vms_chance_setup(s);
 	vms_guest_setup(s);
 	vms_crash_setup(s);
+	vms_room_setup(s);
 	vms_stack_setup(s);
 	vms_storage_setup(s);
 	vms_devices_setup(s);

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* figures.h - statistics as text and sparklines. A series may be NULL, and is unknown then. */
+#ifndef HV_CLI_STATS_FIGURES_H
+#define HV_CLI_STATS_FIGURES_H
+
+#include "cli/format.h"
+#include "proto/stats.pb-c.h"
+
+#define SPARKLINE_MINUTES 60
+#define SPARKLINE_LEN (3 * SPARKLINE_MINUTES + 1)
+
+enum figure_unit { UNIT_PERMILLE, UNIT_MIB, UNIT_BYTES_PER_S };
+
+/* Never NULL. */
+const Hv__Figures *figures_or_none(const Hv__Figures *figures);
+/* Both return FORMAT_NEVER if nothing is known. */
+uint64_t figure_now(const Hv__Series *s);
+uint64_t figure_peak(const Hv__Series *s);
+/* "12.5%", "512M", "1.2G", or "-" for FORMAT_NEVER. Rates are a second. */
+const char *figure_text(char buf[FORMAT_LEN], uint64_t value, enum figure_unit unit);
+/*
+ * The last hour in `width` characters, a divisor of 60, with the present at the right. The tallest
+ * bar is the peak, or `full` if that is more. Unknown minutes are dots.
+ */
+const char *sparkline(char buf[SPARKLINE_LEN], const Hv__Series *s, unsigned width, uint64_t full,
+		      bool utf8);
+
+#endif

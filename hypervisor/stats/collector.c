@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/stats/collector.h"
+
+#include "hypervisor/memory/steering.h"
+#include "hypervisor/pool.h"
+#include "hypervisor/stats/host_sample.h"
+#include "proto/clock.h"
+
+#include <qb/qblog.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#define TICK_MS 1000
+
+struct collector {
+	qb_loop_t *loop;
+	struct pool *pool;
+	struct conn *conn;
+	const struct facts *facts;
+	uint32_t interval_ms, tick_ms;
+	uint64_t round_ms; /* when the latest tick began */
+	uint64_t host_ms;  /* when the host was sampled */
+	unsigned host_samples;
+	size_t cursor; /* VMs take turns, also if a round outlasts its tick */
+	unsigned long long samples;
+	struct sample_task *current; /* NULL: none, or only those that were left behind */
+};
+
+struct sample_task {
+	struct pool_task task; /* first */
+	struct collector *collector;
+	struct stats_vm *vm; /* the worker reads only its uuid */
+	uint64_t began_ms;
+	struct vm_sample_request request;
+	struct vm_sample sample;
+};
+
+static void sample_next(struct collector *c, struct stats_table *t);
+
+static void sample_run(struct pool_task *task)
+{
+	struct sample_task *s = (struct sample_task *)task;
+	_cleanup_lease_ struct conn_lease lease = {0};
+
+	conn_lease(s->collector->conn, &lease);
+	vm_sample(lease.v, s->vm->uuid, &s->request, &s->sample);
+}
+
+static void begin_run(struct stats_vm *vm, unsigned run)
+{
+	vm->run = run;
+	vm->samples = 0;
+	figures_restart(&vm->figures);
+	steering_restart(vm);
+}
+
+static void store(struct stats_vm *vm, const struct sample_task *s)
+{
+	if (s->sample.run != vm->run)
+		begin_run(vm, s->sample.run);
+	if (s->sample.vcpus)
+		vm->vcpus = s->sample.vcpus;
+	vm->samples += s->request.counters;
+	figures_add(&vm->figures, &s->sample.readings);
+	steering_observe(vm, &s->request, &s->sample);
+}
+
+static void sample_done(struct pool_task *task)
+{
+	_cleanup_free_ struct sample_task *s = (struct sample_task *)task;
+	struct stats_table *t = stats_table();
+	struct collector *c = s->collector;
+
+	s->vm->sampling = false;
+	s->vm->hung = s->sample.hung;
+	if (s->sample.run && s->vm->present) {
+		store(s->vm, s);
+		c->samples++;
+	}
+	if (c->current != s)
+		return;
+	c->current = NULL;
+	sample_next(c, t);
+	if (!c->current)
+		qb_log(LOG_DEBUG, "statistics: %llu samples", c->samples);
+}
+
+static bool is_due(const struct collector *c, uint64_t last_ms, uint64_t interval_ms)
+{
+	return c->round_ms + c->tick_ms / 2 >= last_ms + MIN(interval_ms, c->interval_ms);
+}
+
+/* A rate takes two samples, so the first two come quickly. */
+static uint64_t counter_interval_ms(const struct collector *c, const struct stats_table *t,
+				    unsigned samples)
+{
+	return samples < 2 || c->round_ms < t->quick_until_ms ? STATS_QUICK_MS : c->interval_ms;
+}
+
+static bool balloon_is_due(const struct collector *c, const struct stats_vm *vm)
+{
+	bool moving = vm->order_mib || c->round_ms < vm->memory.stepped_ms + MEMORY_SETTLE_MS;
+
+	return (vm->dynamic || vm->order_mib) &&
+	       is_due(c, vm->sampled_ms, moving ? TICK_MS : STATS_QUICK_MS);
+}
+
+static void submit(struct collector *c, struct stats_vm *vm, bool counters)
+{
+	struct sample_task *s = hv_xcalloc(1, sizeof(*s));
+
+	s->task = (struct pool_task){.run = sample_run, .done = sample_done};
+	s->collector = c;
+	s->vm = vm;
+	s->began_ms = mono_ms();
+	s->request = (struct vm_sample_request){
+	    .counters = counters,
+	    .ask_qemu = pool_stuck(c->pool) < STATS_HUNG_MAX,
+	    .dynamic = vm->dynamic,
+	    .checked_run = vm->checked_run,
+	    .target_mib = vm->order_mib,
+	};
+	vm->sampling = true;
+	vm->sampled_ms = c->round_ms;
+	if (counters)
+		vm->counted_ms = c->round_ms;
+	c->current = s;
+	pool_submit(c->pool, &s->task);
+}
+
+static void sample_next(struct collector *c, struct stats_table *t)
+{
+	for (size_t i = 0; i < t->count && !c->current; i++) {
+		struct stats_vm *vm = t->vms[c->cursor++ % t->count];
+		bool counters = is_due(c, vm->counted_ms, counter_interval_ms(c, t, vm->samples));
+
+		if (vm->present && !vm->sampling && (counters || balloon_is_due(c, vm)))
+			submit(c, vm, counters);
+	}
+}
+
+static void leave_behind(struct collector *c)
+{
+	struct sample_task *s = steal_ptr(c->current);
+
+	if (pool_give_up(c->pool, &s->task)) {
+		s->vm->sampling = false;
+		free(s);
+	} else {
+		s->vm->hung = true;
+	}
+}
+
+static void follow_facts(const struct collector *c, struct stats_table *t)
+{
+	const struct fact *f;
+
+	for (size_t i = 0; (f = facts_at(c->facts, i)); i++) {
+		struct stats_vm *vm;
+
+		if (f->observed != HV__OBSERVED__OBSERVED_RUNNING &&
+		    f->observed != HV__OBSERVED__OBSERVED_PAUSED)
+			continue;
+		vm = stats_vm_get(t, f->uuid);
+		if (!vm->present) { /* the first sample waits: other VMs may be starting */
+			vm->sampled_ms = vm->counted_ms = c->round_ms;
+			snprintf(vm->name, sizeof(vm->name), "%.*s", HV_NAME_MAX, f->name);
+		}
+		vm->paused = f->observed == HV__OBSERVED__OBSERVED_PAUSED;
+		vm->present_ms = c->round_ms;
+	}
+	for (size_t i = 0; i < t->count; i++) {
+		struct stats_vm *vm = t->vms[i];
+
+		vm->present = vm->present_ms == c->round_ms;
+		if (!vm->present && vm->run)
+			begin_run(vm, 0);
+	}
+	stats_expire(t, c->round_ms);
+}
+
+static void sample_host(struct collector *c, struct stats_table *t)
+{
+	struct readings readings;
+
+	host_sample(&readings);
+	figures_add(&t->host, &readings);
+	c->host_ms = c->round_ms;
+	c->host_samples++;
+}
+
+static void on_tick(void *data)
+{
+	struct collector *c = data;
+	struct stats_table *t = stats_table();
+	qb_loop_timer_handle timer;
+
+	c->round_ms = mono_ms();
+	qb_loop_timer_add(c->loop, QB_LOOP_LOW, c->tick_ms * 1000000ULL, c, on_tick, &timer);
+	if (c->current && c->round_ms - c->current->began_ms >= STATS_PATIENCE_MS)
+		leave_behind(c);
+	follow_facts(c, t);
+	if (is_due(c, c->host_ms, counter_interval_ms(c, t, c->host_samples)))
+		sample_host(c, t);
+	steering_plan(t);
+	sample_next(c, t);
+}
+
+void stats_start(qb_loop_t *loop, struct mailbox *mailbox, struct conn *conn,
+		 const struct facts *facts, uint32_t interval_ms)
+{
+	struct collector *c = hv_xcalloc(1, sizeof(*c));
+
+	c->loop = loop;
+	c->pool = pool_new(mailbox, STATS_HUNG_MAX);
+	c->conn = conn;
+	c->facts = facts;
+	c->interval_ms = interval_ms ? interval_ms : STATS_INTERVAL_MS;
+	c->tick_ms = MIN(c->interval_ms, TICK_MS);
+	on_tick(c);
+}
