@@ -238,6 +238,8 @@ static uint64_t duration(struct sim *s, const struct call *call)
 
 	switch (call->kind) {
 	case OP_VM_START: /* hypervisord looks first, and answers at once if the VM is there */
+		if (slow && vms_dom(s, call->host, call->vm)->restores && call->timeout_s > 60)
+			return prng_range(r, SEC, 60 * SEC); /* its deadline may outlast the run */
 		return slow && prng_chance(r, slow) &&
 			       vms_dom(s, call->host, call->vm)->state == DOM_ABSENT
 			   ? prng_range(r, SEC, call->deadline_us - s->now_us)

@@ -72,7 +72,7 @@ void job_save(struct sim *s, struct host *h, size_t n)
 		file->op = 0;
 		vms_devices_tell(s, h, k);
 		vms_set(s, h, k, DOM_PAUSED, HV__CAUSE__CAUSE_ADMIN);
-	} else if (file->op != call->op) {
+	} else if (file->op != call->op && !happens(s, 100, "save-crashes")) {
 		*file = (struct memory_file){.op = call->op};
 	} else {
 		vms_set(s, h, k, DOM_ABSENT, HV__CAUSE__CAUSE_ADMIN);
