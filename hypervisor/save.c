@@ -3,12 +3,12 @@
 
 #include "hypervisor/compat/target.h"
 #include "hypervisor/devices.h"
+#include "hypervisor/disk/sync.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/lifecycle.h"
 #include "proto/clock.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
@@ -58,17 +58,6 @@ static void *run_call(void *data)
 	return NULL;
 }
 
-/* libvirt syncs the memory, but not the header that marks the file as complete. */
-static void sync_file(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	fsync(fd);
-	close(fd);
-}
-
 static enum job_step vm_gone(struct job *j, virConnectPtr v, const struct save *save)
 {
 	_cleanup_free_ char *xml = virDomainSaveImageGetXMLDesc(v, save->path, 0);
@@ -77,7 +66,12 @@ static enum job_step vm_gone(struct job *j, virConnectPtr v, const struct save *
 		return lifecycle_again(j, POLL_MS, "the connection to libvirt was lost");
 	if (!xml)
 		return job_finish(j, HV_NOT_FOUND, "the VM ended before its memory was saved");
-	sync_file(save->path);
+	/*
+ * libvirt syncs the memory, but not the header that marks the file as complete. The file counts
+ * even if this fails: the guest has ended, and a restore refuses a file without that mark.
+ */
+	if (!sync_path(save->path) || !sync_folder_of(save->path))
+		return job_finish(j, HV_OK, "%s (not synced: %s)", save->path, strerror(errno));
 	return job_finish(j, HV_OK, "%s", save->path);
 }
 

@@ -54,6 +54,7 @@ def saved_guest_goes_on(lab, cluster):
     assert cluster.vms()["web"]["state"] == "saved" and "web" not in lab.guests()
     [file] = lab.shared.glob("web-*.save")
     assert "is saved" in refusal(cluster, "vm", "remove", "web")
+    assert "is saved" in refusal(cluster, "vm", "set", "web", "vcpus=2")
 
     cluster.run("vm", "start", "web", "host2", "--wait")
     word, clock = lab.guest_output("host2", "web", "cat /in-memory; date +%s").split()
