@@ -62,6 +62,16 @@ enum hv_rc cli_ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlRespon
 	if (!(*ret)->vm_show->vm)
 		return cli_fail(cli, HV_PROTOCOL, "hvcluster --version",
 				"clusterd's answer has no VM in it");
+	return HV_OK;
+}
+
+/* Also prints the answer with --json, or else a warning if the answer is stale. */
+static enum hv_rc ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlResponse **ret)
+{
+	enum hv_rc rc = cli_ask_vm(cli, xml, explain, ret);
+
+	if (rc != HV_OK)
+		return rc;
 	if (cli->options.json)
 		json_show(cli, *ret, vm_json(cli, (*ret)->vm_show, !explain), false);
 	else
@@ -200,7 +210,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 enum hv_rc cmd_vm_show(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	enum hv_rc rc = cli_ask_vm(cli, cli->options.xml, false, &response);
+	enum hv_rc rc = ask_vm(cli, cli->options.xml, false, &response);
 
 	if (rc != HV_OK || cli->options.json)
 		return rc;
@@ -241,7 +251,7 @@ static void show_placement(const struct out *o, const Hv__VmShowResponse *r)
 enum hv_rc cmd_vm_explain(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	enum hv_rc rc = cli_ask_vm(cli, false, true, &response);
+	enum hv_rc rc = ask_vm(cli, false, true, &response);
 	const Hv__VmShowResponse *r;
 
 	if (rc != HV_OK || cli->options.json)

@@ -59,7 +59,7 @@ def test_from_a_cloud_image_to_a_login_prompt_and_copies_of_it(lab, cluster):
     cluster.run("vm", "migrate", "web", "--wait", timeout=180)
     cluster.run("vm", "stop", "web", "--force", "--wait")
 
-    cluster.run("vm", "clone", "web", "copy", "--wait", host="host2")
+    cluster.json("vm", "clone", "web", "copy", "--wait", host="host2", timeout=90)
     copy = identity(cluster, "copy")
     assert len(copy) == 2 and not copy & identity(cluster, "web")
     assert len(cluster.json("storage")["storages"]) == 1
@@ -111,6 +111,9 @@ def test_debian_with_the_real_cloud_init(lab, cluster):
 @pytest.mark.skipif(not shutil.which("virt-install"), reason="needs the package virtinst")
 def test_a_vm_of_virt_install_is_adopted(lab, cluster):
     prepare(lab, cluster)
+    # libosinfo reads this file, and a host of the lab has a /var of its own.
+    shutil.copy("/var/lib/usbutils/usb.ids", lab.shared)
+    lab.exec("host2", "install", "-D", "/srv/vms/usb.ids", "/var/lib/usbutils/usb.ids")
     lab.exec("host2", "/usr/bin/python3", "/usr/bin/virt-install", "--connect", "qemu:///system", "--name", "shop", "--memory", 256,
              "--osinfo", "debian11", "--import", "--disk", cloud_image(lab, "small"), "--network", "bridge=br0", "--graphics", "vnc",
              "--autostart", "--noautoconsole", timeout=240)
