@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/util.h"
 
+#include "hypervisor/disk/sync.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <nettle/base16.h>
@@ -166,7 +168,7 @@ void file_write(int fd, const char *path, const void *data, size_t len)
 
 void file_finish(int fd, const char *path)
 {
-	if ((fsync(fd) != 0 && errno != EINVAL) || close(fd) != 0)
+	if (fsync(fd) != 0 || close(fd) != 0)
 		fail_errno("write", path);
 }
 
@@ -192,11 +194,8 @@ void file_delete(const char *path)
 
 void path_sync(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		fail_errno("open", path);
-	file_finish(fd, path);
+	if (!sync_path(path))
+		fail_errno("write", path);
 }
 
 Hv__NewFile *files_add(Hv__VmFiles *files, Hv__NewFile__Kind kind, const char *name,

@@ -120,7 +120,7 @@ static const struct setting table[] = {
     NUMBER(vcpus_per_cpu, "0", 0, 64, "vCPUs that may run on each CPU of a node, 0: no limit"),
     GROUP(viewers, 3, "users who may look at the cluster"),
     {{"vm_folder", "",
-      "the folder on shared storage for the disks of new VMs: an absolute path, or empty"},
+      "the folder on shared storage for the disks of new VMs: a path such as /srv/vms, or empty"},
      {.folder = true, .level = 4}},
 };
 
