@@ -31,6 +31,7 @@ PROTOS += proto/change.proto
 PROTOS += proto/guest.proto proto/query.proto
 PROTOS += proto/vmfiles.proto
 PROTOS += proto/stats.proto
+PROTOS += proto/snapshot.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -166,6 +167,8 @@ libstate_a_SOURCES = \
 	resource/state/set.c resource/state/set.h \
 	resource/state/setting.c \
 	resource/state/setup.c resource/state/setup.h \
+	resource/state/snapshot_tree.c resource/state/snapshot_tree.h \
+	resource/state/snapshot_tree_fields.c \
 	resource/state/snapshot_vms.c resource/state/snapshot_vms.h \
 	resource/state/sought.c resource/state/sought.h \
 	resource/state/state_fields.c resource/state/state_fields.h \
@@ -243,6 +246,8 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/rename.c \
 	resource/controller/task/discard.c \
 	resource/controller/task/change.c \
+	resource/controller/task/snapshot.c \
+	resource/controller/task/snapshot_plan.c resource/controller/task/snapshot_plan.h \
 	resource/controller/task/task.c resource/controller/task/task.h \
 	resource/controller/task/task_data.c \
 	resource/controller/task/task_kind.c resource/controller/task/task_kind.h \
@@ -438,6 +443,11 @@ libhypervisor_a_SOURCES = \
 	hypervisor/storage.c hypervisor/storage.h \
 	hypervisor/stuck.c hypervisor/stuck.h \
 	hypervisor/task/files.c \
+	hypervisor/snapshot/snapshot_files.c \
+	hypervisor/snapshot/snapshot_merge.c \
+	hypervisor/snapshot/snapshot_step.c hypervisor/snapshot/snapshot_step.h \
+	hypervisor/snapshot/snapshot_take.c \
+	hypervisor/snapshot/snapshot_xml.c hypervisor/snapshot/snapshot_xml.h \
 	hypervisor/task/step.c hypervisor/task/step.h \
 	hypervisor/task/step_list.h \
 	hypervisor/tell.c hypervisor/tell.h
@@ -584,6 +594,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_status.c \
 	clusterd/requests/view_task.c \
 	clusterd/requests/view_upgrade.c \
+	clusterd/requests/view_vm_snapshots.c \
 	clusterd/requests/views.h \
 	clusterd/requests/vm_xml.c clusterd/requests/vm_xml.h \
 	clusterd/watchdog/absence.c clusterd/watchdog/absence.h \
@@ -717,6 +728,7 @@ libcli_a_SOURCES = \
 	cli/vm/console.c \
 	cli/vm/guest.c \
 	cli/vm/raw_terminal.c cli/vm/raw_terminal.h \
+	cli/vm/cmd_snapshot.c \
 	cli/wait.c
 CLI_LDADD = libcli.a libjudge.a libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(RESOURCE_LDADD) $(GNUTLS_LIBS) $(QB_LIBS) $(JANSSON_LIBS)
 
@@ -859,6 +871,7 @@ UNIT_TESTS = \
 	tests/unit/test_ringwatch \
 	tests/unit/test_selfguard \
 	tests/unit/test_setup \
+	tests/unit/test_snapshot_tree \
 	tests/unit/test_state_fields \
 	tests/unit/test_stats \
 	tests/unit/test_storage \
@@ -1062,6 +1075,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_guest.c \
 	tests/sim/vms_guest_check.c \
 	tests/sim/vms_host.h \
+	tests/sim/vms_images.c tests/sim/vms_images.h \
 	tests/sim/vms_job.c \
 	tests/sim/vms_list.c \
 	tests/sim/vms_log.c \
@@ -1077,6 +1091,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_storage.c \
 	tests/sim/vms_task.c tests/sim/vms_task.h \
 	tests/sim/vms_task_change.c \
+	tests/sim/vms_task_snapshot.c \
 	tests/sim/vms_turn.c \
 	tests/sim/vms_watch.c \
 	tests/sim/vms_wishes.c \
@@ -1106,6 +1121,7 @@ TESTS += tests/sim/seeds tests/sim/scenarios
 MUTANT_SEEDS = 10000
 MUTANT_JOBS = 2
 MUTANT_LISTS = tests/mutants/quorum.list tests/mutants/proof.list tests/mutants/vms.list tests/mutants/placement.list \
+	tests/mutants/snapshots.list \
 	tests/mutants/guests.list tests/mutants/fencing.list tests/mutants/watchdogs.list tests/mutants/clusterd.list \
 	tests/mutants/node_list.list
 TESTS += tests/mutants/mutate.py

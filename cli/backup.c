@@ -2,6 +2,7 @@
 #include "cli/backup.h"
 
 #include "fence/fence_plan.h"
+#include "resource/state/state_fields.h"
 
 #include <string.h>
 
@@ -44,6 +45,7 @@ Hv__Command *backup_vm(const struct vm *vm)
 {
 	Hv__Command *cmd = command_new(HV__COMMAND__BODY_VM_ADD);
 	Hv__VmAdd *add = cmd->vm_add;
+	struct record_writer tree = {0};
 
 	add->restored = true;
 	add->name = hv_xstrdup(vm->name);
@@ -51,6 +53,8 @@ Hv__Command *backup_vm(const struct vm *vm)
 	add->xml = hv_xstrdup((const char *)vm->xml->data);
 	if (vm->changes)
 		add->changes = hv_xstrdup((const char *)vm->changes->data);
+	record_put(&tree, &record_snapshot_tree, &vm->snapshots);
+	add->snapshots = (ProtobufCBinaryData){tree.len, tree.data};
 	add->mem_mib = vm->mem_mib;
 	add->vcpus = vm->vcpus;
 	add->live_migration = hv_xstrdup(vm->live_migration ? "on" : "off");

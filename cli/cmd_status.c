@@ -49,6 +49,16 @@ static void show_counts(const struct out *o, const Hv__StatusResponse *s)
 	fputc('\n', o->file);
 }
 
+static void show_snapshots(const struct out *o, const Hv__StatusResponse *s)
+{
+	char ago[FORMAT_LEN];
+
+	if (s->snapshots)
+		out_printf(o, PLAIN, "snapshots: %u, the oldest taken %s (VM %s)\n", s->snapshots,
+			   format_ago(ago, s->oldest_snapshot_wall_ms, wall_ms()),
+			   s->oldest_snapshot_vm);
+}
+
 /* "fencing: 3 of 3 hosts can be fenced, checked 4 min ago" */
 static void show_fencing(const struct out *o, const Hv__StatusResponse *s)
 {
@@ -193,6 +203,7 @@ enum hv_rc cmd_status(struct cli *cli)
 	show_nodes(cli, s->nodes, s->n_nodes, 0);
 	fputc('\n', cli->out.file);
 	show_counts(&cli->out, s);
+	show_snapshots(&cli->out, s);
 	show_fencing(&cli->out, s);
 	show_protection(&cli->out, s);
 	show_attention(cli, s);

@@ -165,6 +165,20 @@ COMMAND("vm", "edit", "VM [FILE.xml]", "change a VM's domain XML, in an editor o
 	"Says what applies now and what at the next start. The editor is $VISUAL or $EDITOR. A text that is\n"
 	"refused is kept in a file.",
 	1, 2, ACTS | OPTION(SKIP_HOST_CHECK), cmd_vm_edit)
+COMMAND("vm", "snapshot-create", "VM NAME", "take a snapshot of a VM's disks and definition",
+	"The VM may run or be stopped. If the guest's agent answers, the file systems are frozen for the snapshot.",
+	2, 2, ACTS | OPTION(WITH_MEMORY) | OPTION(DESCRIPTION), cmd_vm_snapshot_create)
+COMMAND("vm", "snapshot-list", "VM", "a VM's snapshots as a tree",
+	NULL, 1, 1, SHOWS, cmd_vm_snapshot_list)
+COMMAND("vm", "snapshot-revert", "VM SNAPSHOT", "put a VM back to a snapshot; its present state is lost",
+	"The VM is switched off, and starts again if it ran or the snapshot has memory. All snapshots stay. To keep\n"
+	"the present state, take a snapshot first.",
+	2, 2, ACTS | OPTION(WITHOUT_MEMORY), cmd_vm_snapshot_revert)
+COMMAND("vm", "snapshot-delete", "VM [SNAPSHOT]", "delete a snapshot and merge its files; the VM may run",
+	"The VM's present state and its other snapshots stay as they are.",
+	1, 2, ACTS | OPTION(ALL_SNAPSHOTS), cmd_vm_snapshot_delete)
+COMMAND("vm", "snapshot-merge", "VM", "finish a merge that has failed or was cancelled",
+	NULL, 1, 1, ACTS, cmd_vm_snapshot_merge)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example during a backup",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's node is lost.",
 	2, 2, SHOWS, cmd_vm_lock)

@@ -27,6 +27,7 @@ static const struct {
     {"ID", HV__CONTROL_REQUEST__BODY_STATUS, "ops", "id"},
     {"VM", HV__CONTROL_REQUEST__BODY_VM_LIST, "vms", "name"},
     {"RULE", HV__CONTROL_REQUEST__BODY_RULE_LIST, "rules", "name"},
+    {"SNAPSHOT", HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, "snapshots", "name"},
     {"DEVICE", HV__CONTROL_REQUEST__BODY_FENCE_LIST, "devices", "device"},
 };
 

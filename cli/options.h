@@ -87,6 +87,10 @@ enum option_id {
 	OPT_REQUIRE,
 	OPT_UNFENCE,
 	OPT_ALL,
+	OPT_ALL_SNAPSHOTS,
+	OPT_DESCRIPTION,
+	OPT_WITH_MEMORY,
+	OPT_WITHOUT_MEMORY,
 	OPT_OFF,
 	OPT_OVERWRITE,
 	OPT_STALE,
@@ -131,6 +135,8 @@ struct options {
 	    *live_migration, *address, *link2, *watchdog;
 	const char *fence_devices;
 	bool delete_file, skip_host_check;
+	const char *description;
+	bool with_memory, without_memory;
 	uint32_t delay_s, delay_random_s;
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
 	bool overwrite, stale, dry_run, save, start, same_fencing;

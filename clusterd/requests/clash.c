@@ -11,6 +11,9 @@ static bool has_word(const struct vm *vm, const char *word)
 	const struct content *given = vm->xml, *changes = vm->changes;
 	size_t len = strlen(word);
 
+	for (size_t i = 0; i < vm->snapshots.n_files; i++)
+		if (strstr(vm->snapshots.files[i].path, word))
+			return true;
 	return memmem(given->data, given->len, word, len) ||
 	       (changes && memmem(changes->data, changes->len, word, len));
 }
@@ -24,6 +27,8 @@ static void read_vm(const struct vm *vm, struct domain_disks *ret)
 		domain_disks_change(vm->changes->data, vm->changes->len, ret);
 	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
 		domain_disks_add_file(vm->task->claims[i], ret);
+	for (size_t i = 0; i < vm->snapshots.n_files; i++)
+		domain_disks_add_file(vm->snapshots.files[i].path, ret);
 }
 
 static bool names_a_disk_of(const struct domain_disks *mine, const struct vm *vm)
@@ -81,6 +86,21 @@ char *clash_files(const struct cluster *c, const char *uuid, char *const *paths,
 	for (size_t i = 0; i < n; i++)
 		domain_disks_add_file(paths[i], &mine);
 	return n ? find_disk(c, uuid, &mine) : NULL;
+}
+
+char *clash_snapshot_files(const struct vm *vm, char *const *paths, size_t n)
+{
+	_cleanup_disks_ struct domain_disks mine = {0};
+	_cleanup_disks_ struct domain_disks kept = {0};
+	const char *source;
+
+	for (size_t i = 0; i < n; i++)
+		domain_disks_add_file(paths[i], &mine);
+	for (size_t i = 0; i < vm->snapshots.n_files; i++)
+		if (!vm->snapshots.files[i].top)
+			domain_disks_add_file(vm->snapshots.files[i].path, &kept);
+	source = common_disk(&mine, &kept);
+	return source ? hv_xasprintf("%s belongs to a snapshot of VM %s", source, vm->name) : NULL;
 }
 
 char *clash_disk_of(const struct cluster *c, const struct vm *vm)

@@ -25,5 +25,7 @@ char *clash_disk_of(const struct cluster *c, const struct vm *vm);
 char *clash_mac(const struct cluster *c, const char *uuid, const void *xml, size_t len);
 /* As clash_disk(), for files that are to be written. */
 char *clash_files(const struct cluster *c, const char *uuid, char *const *paths, size_t n);
+/* The same for files that the VM's own snapshots need unchanged. */
+char *clash_snapshot_files(const struct vm *vm, char *const *paths, size_t n);
 
 #endif

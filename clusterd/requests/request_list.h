@@ -29,6 +29,7 @@ enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it
 	ANSWER(NODE_SHOW,       node_show,       NodeShowRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(REPORT_FAILOVER, report_failover, ReportRequest,    ANY_NODE,    VIEWER) \
 	ANSWER(VM_HISTORY,      vm_history,      VmHistoryRequest, ANY_NODE,    VIEWER) \
+	ANSWER(VM_SNAPSHOTS,    vm_snapshots,    VmSnapshotsRequest, ANY_NODE,  VIEWER) \
 	ANSWER(AVAILABILITY,    availability,    AvailabilityRequest, ANY_NODE, VIEWER) \
 	ANSWER(ALERT_LIST,      alert_list,      AlertListRequest, ANY_NODE,    VIEWER) \
 	ANSWER(FENCE_LIST,      fence_list,      FenceListRequest, ANY_NODE,    VIEWER) \

@@ -25,6 +25,11 @@ enum hv_rc task_prepare(const struct cluster *c, Hv__VmTask *task, struct comman
 			rc = rows[i].prepare(c, task, plan);
 	if (rc != HV_OK)
 		return rc;
+	plan->text = vm ? clash_snapshot_files(vm, task->claims, task->n_claims) : NULL;
+	if (plan->text) {
+		plan->hint = "'hvcluster vm snapshot-revert', or delete the snapshots first";
+		return HV_REFUSED;
+	}
 	plan->text = clash_files(c, vm ? vm->uuid : "", task->claims, task->n_claims);
 	if (!plan->text)
 		return HV_OK;

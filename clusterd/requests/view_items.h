@@ -70,6 +70,9 @@ Hv__VmResources *view_vm_resources(const struct vm *vm);
 /* view_alert.c: adds a line for each alert program that fails or is missing on a host. */
 void view_alert_warnings(const struct view *v, char ***list, size_t *count);
 
+/* view_vm_snapshots.c: number and age of snapshots, with warnings. */
+void view_snapshot_summary(const struct view *v, Hv__StatusResponse *s);
+
 /* ---- view_fence.c */
 /* One word: could the node be fenced now? */
 const char *view_fencing_word(const struct view *v, const struct node *n);

@@ -253,5 +253,6 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	add_counts(v, s);
 	add_ops(v, &budget, s);
 	add_vms(v, &budget, s);
+	view_snapshot_summary(v, s);
 	return HV_OK;
 }

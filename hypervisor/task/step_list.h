@@ -21,6 +21,17 @@
 	X("change-undo", change_undo) \
 	X("resize-measure", resize_measure) \
 	X("resize-grow", resize_grow) \
+	X("snapshot-inspect", snapshot_inspect_step) \
+	X("snapshot-prepare", snapshot_prepare_step) \
+	X("snapshot-take", snapshot_take_step) \
+	X("snapshot-branch", snapshot_branch_step) \
+	X("snapshot-switch", snapshot_switch_step) \
+	X("snapshot-remove", snapshot_remove_step) \
+	X("snapshot-commit", snapshot_commit_step) \
+	X("snapshot-pivot", snapshot_pivot_step) \
+	X("snapshot-resume", snapshot_resume_step) \
+	X("snapshot-rebase", snapshot_rebase_step) \
+	X("snapshot-abort", snapshot_abort_step) \
 	/* end of the list */
 /* clang-format on */
 

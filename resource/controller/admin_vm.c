@@ -63,6 +63,10 @@ uint64_t largest_node_mib(const struct cluster *c)
 static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 {
 	vm->restored = true;
+	if (gate_open(c, GATE_VM_TASK) &&
+	    !snapshot_tree_decode(cmd->snapshots.data, cmd->snapshots.len, &vm->snapshots))
+		journal(c, SEV_NOTICE, "vm", vm->name, "snapshots", "not restored",
+			"the list in the backup is damaged");
 	overlay_doubt(c, vm);
 	for (size_t i = 0; i < cmd->n_attributes; i++)
 		vm_attribute_set(c, vm, cmd->attributes[i]->key, cmd->attributes[i]->value);
@@ -152,6 +156,12 @@ struct answer admin_vm_remove(struct cluster *c, const char *actor, const Hv__Vm
 		return answer_held(vm);
 	if (vm_is_saved(vm))
 		return answer_saved(vm->name);
+	/* The VM's original XML names a base, which lacks all writes since the first snapshot. */
+	if (vm->snapshots.n_files && vm->managed) {
+		snprintf(hint, sizeof(hint), "hvcluster vm snapshot-delete %s --all --wait",
+			 vm->name);
+		return answer_no(HV_REFUSED, hint, "VM '%s' has snapshots", vm->name);
+	}
 	if (vm->state != VM_STOPPED && !cmd->stop_first && vm->managed) {
 		snprintf(hint, sizeof(hint),
 			 "hvcluster vm stop %s --wait, or hvcluster vm remove %s --stop", vm->name,

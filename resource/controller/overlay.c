@@ -125,6 +125,9 @@ void overlay_found(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
 		const char *why = "";
 		enum verdict v = IGNORED;
 
+		/* A merged overlay that could not be removed yet. */
+		if (!vm->restored && snapshot_file_find(&vm->snapshots, o->path))
+			continue;
 		if (lies_on_disk(res, o))
 			v = vm->restored ? judge_restored(res, o, &why) : judge(res, o, &why);
 		if (v == DOUBTFUL) {

@@ -21,6 +21,7 @@
 #include "resource/state/host_list.h"
 #include "resource/state/op_kind.h"
 #include "resource/state/set.h"
+#include "resource/state/snapshot_tree.h"
 #include "resource/state/vm_task.h"
 #include "resource/state/vm_move.h"
 
@@ -254,6 +255,7 @@ struct vm {
 	struct content *changes; /* what its disks and interfaces became since; NULL: nothing */
 	char **overlays;	 /* its next start puts these on its disks */
 	size_t n_overlays;
+	struct snapshot_tree snapshots;
 	uint64_t mem_mib;
 	uint32_t memory_floor_mib, memory_ceiling_mib; /* dynamic memory (vm_memory.h); 0: off */
 	int32_t memory_priority;

@@ -98,6 +98,12 @@ static const struct setting table[] = {
     NUMBER(restart_window_s, "600", 0, 86400,
 	   "a VM that ends by itself sooner than this after its start is restarted with growing "
 	   "pauses"),
+    {{"snapshot_warn_count", "8",
+      "'status' warns of a VM with this many snapshots, 0: never: 0 to 24"},
+     {.max = VM_SNAPSHOTS_MAX, .level = 4}},
+    {{"snapshot_warn_days", "7",
+      "'status' warns of a snapshot that is this old, 0: never: 0 to 3650"},
+     {.max = 3650, .level = 4}},
     NUMBER(start_parallel, "8", 1, 64,
 	   "how many VMs a node starts at a time; if not set, fewer while its processors are busy"),
     NUMBER(start_retry_max_ms, "60000", 100, 3600000,

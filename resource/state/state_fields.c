@@ -303,6 +303,7 @@ static const struct field vm_fields[] = {
 	NUMBER(501, held_by_task),
 	NUMBER(502, defined_epoch),
 	RECORD(503, next_size, vm_size),
+	RECORD(520, snapshots, snapshot_tree),
 	NUMBER(580, memory_floor_mib),
 	NUMBER(581, memory_ceiling_mib),
 	SIGNED(582, memory_priority),
@@ -320,7 +321,7 @@ static bool vm_valid(const void *item)
 	const struct vm *vm = item;
 
 	return hv_name_valid(vm->name) && hv_uuid_valid(vm->uuid) && vm->xml &&
-	       vm->xml->len <= HV_XML_MAX &&
+	       vm->xml->len <= HV_XML_MAX && snapshot_tree_valid(&vm->snapshots) &&
 	       (!vm->changes || (vm->changes->len && vm->changes->len <= HV_XML_MAX));
 }
 TABLE(vm, "a VM's field is damaged or out of range", .valid = vm_valid);

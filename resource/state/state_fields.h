@@ -31,6 +31,10 @@
 	X(rule_node)                                                                               \
 	X(reason)                                                                                  \
 	X(guest)                                                                                   \
+	X(snapshot_tree)                                                                           \
+	X(vm_snapshot)                                                                             \
+	X(snapshot_disk)                                                                           \
+	X(snapshot_file)                                                                           \
 	X(fence_device)                                                                            \
 	X(fence_path)                                                                              \
 	X(storage_fault)                                                                           \

@@ -110,6 +110,12 @@ def sanitizer_reports(made):
     return "\n".join(found)
 
 
+@pytest.fixture(name="build", scope="session")
+def build_folder():
+    """For tests that make a lab of their own."""
+    return bindir()
+
+
 @pytest.fixture
 def cluster(lab):
     """A cluster that may fence: every host's BMC is known to it."""

@@ -32,6 +32,7 @@ static const char usage[] =
     "                   token time: nobody may be fenced for it\n"
     "  --stacks         VMs that rules tie to each other in each seed, not in one of five\n"
     "  --tasks          administrators begin VM tasks, and hosts die in their steps\n"
+    "  --snapshots      the same with snapshots, on disks that remember what was written\n"
     "  --alerts         every host has alert programs: no alert may be lost\n"
     "  --duel           two hosts whose network is parted again and again: never may both be off\n"
     "  --witness        a quorum device whose vote moves from one part to the other; with --storm "
@@ -121,6 +122,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.stacks = true;
 	else if (strcmp(word, "--tasks") == 0)
 		o->sim.tasks = true;
+	else if (strcmp(word, "--snapshots") == 0)
+		o->sim.tasks = o->sim.snapshots = true;
 	else if (strcmp(word, "--alerts") == 0)
 		o->sim.alerts = true;
 	else if (strcmp(word, "--duel") == 0)

@@ -510,6 +510,7 @@ struct sim_options {
 	bool storm, calm; /* each seed, not only some */
 	bool stacks;	  /* VMs that rules tie to each other in each seed (vms_stack.c) */
 	bool tasks;	  /* administrators begin VM tasks (vms_task.h) */
+	bool snapshots;	  /* of this kind only (vms_images.h) */
 	bool alerts;	  /* every host has alert programs (vms_alerts.c) */
 	bool lossy;	  /* nothing but lost messages and pauses below the token time */
 	bool duel;	  /* two hosts whose network is parted again and again, and nothing else */

@@ -55,6 +55,8 @@ bool admin_ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confi
 	bool add = cmd->body_case == HV__COMMAND__BODY_VM_ADD;
 	int added = -1;
 
+	if (s->options->snapshots && cmd->body_case == HV__COMMAND__BODY_VM_REMOVE)
+		return false; /* the simulated images last for the whole run */
 	cmd->actor = "root@sim";
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;

@@ -37,7 +37,7 @@ void vms_chance_setup(struct sim *s)
 	    .libvirt_ends = weight(s, 25),
 	    .hvd_ends = weight(s, 25),
 	    .move_fails = weight(s, 80),
-	    .outside = weight(s, 20),
+	    .outside = s->options->snapshots ? 0 : weight(s, 20), /* a second copy ruins any disk */
 	    .fence_breaks = weight(s, 40),
 	    .fence_cut = weight(s, 40),
 	    .foolish = weight(s, 200),

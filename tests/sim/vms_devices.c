@@ -10,7 +10,7 @@
  * the disks of each VM (vms_devices_wrong()).
  */
 #include "resource/state/level.h"
-#include "tests/sim/vms.h"
+#include "tests/sim/vms_images.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -135,9 +135,9 @@ void vms_devices_step(struct sim *s)
 	int k = (int)prng_range(r, 0, w->max_vms - 1);
 	const struct domain *d = vms_dom(s, h->id, k);
 
-	if (!w->disks_change || !prng_chance(r, 10 * w->disks_change) || !h->power || h->hung ||
-	    d->state != DOM_RUNNING || d->stray || d->stalled || w->hyper[h->id - 1].hung ||
-	    w->hyper[h->id - 1].down || vms_move_active(s, h->id, k) ||
+	if (s->options->snapshots || !w->disks_change || !prng_chance(r, 10 * w->disks_change) ||
+	    !h->power || h->hung || d->state != DOM_RUNNING || d->stray || d->stalled ||
+	    w->hyper[h->id - 1].hung || w->hyper[h->id - 1].down || vms_move_active(s, h->id, k) ||
 	    !sim_inject(s, "disks-change"))
 		return;
 	vms_devices_change(s, h, k);
@@ -161,7 +161,7 @@ bool vms_devices_held(struct sim *s, hv_node_id host, int k)
 {
 	const struct domain *d = vms_dom(s, host, k);
 
-	return d->finds_overlays && d->start_disks < vms_of(s)->disks[k];
+	return !s->options->snapshots && d->finds_overlays && d->start_disks < vms_of(s)->disks[k];
 }
 
 void vms_devices_found(struct mind *m, const struct operation *op, Hv__OpResult *ret)
@@ -186,6 +186,12 @@ void vms_devices_started(struct sim *s, hv_node_id host, int k)
 	struct vms_world *w = vms_of(s);
 	struct domain *d = vms_dom(s, host, k);
 
+	if (s->options->snapshots) { /* the disks' numbers do not rise, so their data is checked */
+		d->disks = w->disks[k] = d->start_disks;
+		images_of(s, k)->mirrors = false;
+		images_check(s, k, d->disks, "start");
+		return;
+	}
 	if ((s->scenario || (w->host_died[k] && !s->options->upgrade)) &&
 	    d->start_disks != w->disks[k])
 		sim_fail(s, "D1: %s starts on host %u with disks %u, it had %u", w->name[k], host,

@@ -8,7 +8,7 @@
  * A copy that a person started at a host's console is not the cluster's sin; it is exempt until
  * the cluster has taken it over, and must be gone, or taken over, in the end.
  */
-#include "tests/sim/vms.h"
+#include "tests/sim/vms_images.h"
 
 #include <string.h>
 
@@ -191,7 +191,9 @@ void vms_set(struct sim *s, struct host *h, int k, enum dom to, Hv__Cause cause)
 	sim_trace(s, "host %u: %s %s -> %s%s", h->id, vms_of(s)->name[k], dom_name(from),
 		  dom_name(to), d->stray ? " (stray)" : "");
 	d->unplanned = to != DOM_ABSENT && (d->unplanned || d->stray);
+	images_write(s, h->id, k);
 	d->state = to;
+	images_write(s, h->id, k);
 	d->left = to == DOM_ABSENT && cause == HV__CAUSE__CAUSE_MIGRATED;
 	d->stalled = d->stalled && to != DOM_ABSENT;
 	d->reboot_op = to == DOM_ABSENT ? 0 : d->reboot_op;

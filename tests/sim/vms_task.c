@@ -58,7 +58,8 @@ void vms_task_ask(struct sim *s)
 	struct prng *r = sim_stream(s, STREAM_TASKS);
 	struct host *h = s->options->tasks ? admin_host(s) : NULL;
 	int k = (int)prng_range(r, 0, vms_of(s)->max_vms - 1);
-	const struct sim_task *kind = kinds[prng_range(r, 0, ARRAY_SIZE(kinds) - 1)];
+	const struct sim_task *kind =
+	    kinds[s->options->snapshots ? 0 : prng_range(r, 1, ARRAY_SIZE(kinds) - 1)];
 	const struct vm *vm = h ? cluster_vm(h->proc.mind->c, vms_of(s)->uuid[k]) : NULL;
 
 	if (vm && vm->task && happens(s, 100, "task cancel"))
@@ -92,6 +93,7 @@ void vms_task_free(struct sim *s)
 	for (size_t i = 0; vms_of(s)->steps && i < (size_t)SIM_HOSTS * VMS; i++)
 		step_clear(&vms_of(s)->steps[i]);
 	free(vms_of(s)->steps);
+	free(vms_of(s)->images);
 }
 
 void vms_task_sent(struct mind *m, const struct operation *op, int k)

@@ -16,6 +16,7 @@
 /* clang-format off */
 /* A row NAME stands for `const struct sim_task sim_task_NAME`, in vms_task_NAME.c. */
 #define SIM_TASKS(X) \
+	X(snapshot) /* first: only with --snapshots */ \
 	X(change) \
 	/* end of the list */
 /* clang-format on */

@@ -36,6 +36,10 @@ static struct answer change_admit(const struct cluster *c, const struct vm *vm,
 				 "'%s' would need %llu MiB, the largest node has %llu MiB",
 				 vm->name, (unsigned long long)change->mem_mib,
 				 (unsigned long long)largest);
+	if (snapshot_file_find(&vm->snapshots, change->old_file))
+		return answer_no(HV_REFUSED,
+				 "the same command without --delete, or delete the snapshots first",
+				 "the disk is part of the snapshots of VM '%s'", vm->name);
 	return *change->old_file ? need_known_disks(vm) : answer_ok(0);
 }
 

@@ -14,6 +14,9 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 {
 	const Hv__VmFiles *files = data;
 
+	if (vm->snapshots.n_files)
+		return answer_no(HV_REFUSED, "hvcluster vm snapshot-delete VM --all --wait",
+				 "VM '%s' has snapshots", vm->name);
 	if (vm->state != VM_STOPPED && !files->stop_first)
 		return answer_no(HV_REFUSED, "the same command with --stop",
 				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));

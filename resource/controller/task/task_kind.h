@@ -22,6 +22,7 @@
 	X(discard) \
 	X(change) \
 	X(resize) \
+	X(snapshot) \
 	/* end of the list */
 /* clang-format on */
 

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The snapshot steps that merge an overlay into its base: commit, pivot, resume, abort.
+ *
+ * A commit only copies data that the overlay hides, so it may be interrupted and repeated.
+ */
+#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/snapshot/snapshot_step.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define COMMIT_TRIES 2 /* a restart of libvirtd may cost one */
+#define NEXT_STEP "'hvcluster vm snapshot-merge %s' continues the merge"
+
+struct merge_state {
+	struct program *program;
+	unsigned tries;
+};
+
+/* The merge as libvirt has it now. All false for a VM that does not run. */
+struct merge {
+	const Hv__SnapshotDisk *disk;
+	struct chain_place overlay, base;
+	bool committing;
+	virDomainBlockJobInfo job;
+};
+
+static void release(void *state)
+{
+	program_free(((struct merge_state *)state)->program);
+	free(state);
+}
+
+static struct merge_state *state_of(struct step *s)
+{
+	if (!s->state) {
+		s->state = hv_xcalloc(1, sizeof(struct merge_state));
+		s->release = release;
+	}
+	return s->state;
+}
+
+static bool locate(struct step *s, struct merge *m)
+{
+	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
+
+	if (!xml)
+		return false;
+	m->overlay = snapshot_xml_locate(xml, m->disk->overlay);
+	m->base = snapshot_xml_locate(xml, m->disk->image);
+	return true;
+}
+
+/* The chain is read again after the block job, because the job's end changes it. */
+static bool ask_libvirt(struct step *s, struct merge *m)
+{
+	int jobs;
+
+	if (!locate(s, m))
+		return false;
+	if (!m->base.found)
+		return true;
+	jobs = virDomainGetBlockJobInfo(s->domain, m->base.target, &m->job, 0);
+	m->committing = jobs > 0 && (m->job.type == VIR_DOMAIN_BLOCK_JOB_TYPE_COMMIT ||
+				     m->job.type == VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT);
+	return jobs >= 0 && locate(s, m);
+}
+
+/* False: the job has failed. */
+static bool look(struct step *s, struct merge *ret)
+{
+	const Hv__SnapshotTask *d = snapshot_data(s);
+
+	*ret = (struct merge){.disk = d->n_disks ? d->disks[0] : NULL};
+	if (!ret->disk)
+		job_finish(s->job, HV_PROTOCOL, "the merge names no disk");
+	else if (s->domain && !ask_libvirt(s, ret))
+		step_libvirt_failed(s, "reading the VM's disks");
+	else
+		return true;
+	return false;
+}
+
+static enum job_step go_to(struct step *s, const char *step)
+{
+	step_set_next(s, step);
+	return step_done(s);
+}
+
+/* ---- commit */
+
+static enum job_step commit_offline(struct step *s, const struct merge *m)
+{
+	struct merge_state *state = state_of(s);
+	_cleanup_free_ char *why = NULL;
+
+	if (!state->program) {
+		struct disk_image image;
+		enum hv_rc rc = qemu_img_info(m->disk->overlay, "qcow2", &image, &why);
+
+		if (rc != HV_OK)
+			return job_finish(s->job, rc, "%s", why);
+		/* qemu-img writes to the file that the header names. */
+		if (strcmp(image.backing, m->disk->image) != 0)
+			return job_finish(
+			    s->job, HV_CORRUPT,
+			    "%s was changed outside the cluster: its backing file must be %s",
+			    m->disk->overlay, m->disk->image);
+		state->program = qemu_img_commit(m->disk->overlay);
+	}
+	if (!program_poll(state->program, s->job, "merging"))
+		return JOB_WAIT;
+	return s->job->rc == HV_OK ? snapshot_done(s) : JOB_DONE;
+}
+
+static enum job_step commit_live(struct step *s, const struct merge *m)
+{
+	const char *target = m->overlay.target;
+
+	if (m->committing && m->overlay.top && m->overlay.ready)
+		return snapshot_done(s);
+	if (m->committing) {
+		/* A libvirtd that died while it began the job cannot pivot. */
+		if (m->overlay.top && !m->overlay.mirrored)
+			virDomainBlockJobAbort(s->domain, target, 0);
+		s->job->permille = m->job.end ? (uint32_t)(m->job.cur * 1000 / m->job.end) : 0;
+		snprintf(s->job->progress, sizeof(s->job->progress), "merging %s", target);
+		return job_wait(s->job, 2 * SNAPSHOT_POLL_MS);
+	}
+	if (state_of(s)->tries++ >= COMMIT_TRIES)
+		return job_finish(
+		    s->job, HV_IO,
+		    "QEMU could not merge into %s: check the storage's free space; " NEXT_STEP,
+		    m->disk->image, s->job->name);
+	if (virDomainBlockCommit(s->domain, target, m->disk->image, m->disk->overlay, 0,
+				 m->overlay.top ? VIR_DOMAIN_BLOCK_COMMIT_ACTIVE : 0) != 0)
+		return step_libvirt_failed(s, "beginning the merge");
+	return job_wait(s->job, SNAPSHOT_POLL_MS);
+}
+
+enum job_step snapshot_commit_step(struct step *s)
+{
+	struct merge m;
+
+	if (!look(s, &m))
+		return JOB_DONE;
+	snapshot_data(s)->running = s->domain != NULL;
+	/* Merged already, or the overlay of a failed snapshot was never used. */
+	if (m.base.found && !m.overlay.found)
+		return !m.base.top || snapshot_confirm_unused(s, m.disk->overlay) ? snapshot_done(s)
+										  : JOB_DONE;
+	if (step_cancelled(s))
+		return job_finish(s->job, HV_CANCELLED, "cancelled; " NEXT_STEP, s->job->name);
+	return m.overlay.found ? commit_live(s, &m) : commit_offline(s, &m);
+}
+
+/* ---- pivot, resume, abort */
+
+enum job_step snapshot_pivot_step(struct step *s)
+{
+	struct merge m;
+
+	if (!look(s, &m))
+		return JOB_DONE;
+	if (s->domain ? m.base.top : !snapshot_data(s)->running)
+		return snapshot_done_with(s, snapshot_xml_on_base(s->xml, m.disk));
+	if (!m.committing && state_of(s)->tries)
+		return job_finish(s->job, HV_IO, "QEMU could not switch to %s; " NEXT_STEP,
+				  m.disk->image, s->job->name);
+	if (!m.committing) {
+		snapshot_unpause(s);
+		return go_to(s, "snapshot-commit");
+	}
+	if (!m.overlay.ready) /* an earlier pivot is under way */
+		return job_wait(s->job, SNAPSHOT_POLL_MS);
+	if (virDomainSuspend(s->domain) != 0)
+		return step_libvirt_failed(s, "pausing the VM");
+	state_of(s)->tries++;
+	if (virDomainBlockJobAbort(s->domain, m.overlay.target, VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT) !=
+	    0)
+		return step_libvirt_failed(s, "switching to the merged disk");
+	return job_wait(s->job, 1);
+}
+
+enum job_step snapshot_resume_step(struct step *s)
+{
+	return snapshot_unpause(s) ? step_done(s) : step_libvirt_failed(s, "resuming the VM");
+}
+
+enum job_step snapshot_abort_step(struct step *s)
+{
+	struct merge m;
+
+	if (!look(s, &m))
+		return JOB_DONE;
+	if (m.committing) {
+		virDomainBlockJobAbort(s->domain, m.base.target, 0);
+		return job_wait(s->job, SNAPSHOT_POLL_MS);
+	}
+	/* The pivot has happened after all: the guest stays paused until the definition follows. */
+	if (m.base.top)
+		return snapshot_confirm_unused(s, m.disk->overlay) ? go_to(s, "snapshot-pivot")
+								   : JOB_DONE;
+	return snapshot_resume_step(s);
+}

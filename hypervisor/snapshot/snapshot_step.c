@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/snapshot/snapshot_step.h"
+
+#include <jansson.h>
+#include <libvirt/libvirt-qemu.h>
+#include <string.h>
+
+enum job_step snapshot_done(struct step *s)
+{
+	step_set_data(s, &snapshot_data(s)->base);
+	return step_done(s);
+}
+
+enum job_step snapshot_done_with(struct step *s, char *xml)
+{
+	_cleanup_free_ char *taken = xml;
+
+	if (!taken)
+		return job_finish(
+		    s->job, HV_BAD_XML,
+		    "the VM's definition lacks a disk of the snapshot, or is too large");
+	return step_set_definition(s, taken) ? snapshot_done(s) : JOB_DONE;
+}
+
+bool snapshot_unpause(struct step *s)
+{
+	int state;
+
+	if (!s->domain || s->task->want_paused)
+		return true;
+	if (virDomainGetState(s->domain, &state, NULL, 0) != 0)
+		return false;
+	return state != VIR_DOMAIN_PAUSED || virDomainResume(s->domain) == 0;
+}
+
+bool snapshot_confirm_unused(struct step *s, const char *overlay)
+{
+	_cleanup_free_ char *text = NULL;
+	json_auto_t *reply = NULL;
+	const json_t *disks;
+
+	if (virDomainQemuMonitorCommand(s->domain, "{\"execute\":\"query-block\"}", &text, 0) == 0)
+		reply = json_loads(text, 0, NULL);
+	disks = json_object_get(reply, "return");
+	if (!disks) {
+		step_libvirt_failed(s, "asking QEMU for its disks");
+		return false;
+	}
+	for (size_t i = 0; i < json_array_size(disks); i++) {
+		const json_t *medium = json_object_get(json_array_get(disks, i), "inserted");
+		const char *file = json_string_value(json_object_get(medium, "file"));
+
+		/* The file may be given as "json:{...}". */
+		if (!file || !strstr(file, basename(overlay)))
+			continue;
+		virDomainDestroy(s->domain);
+		job_finish(s->job, HV_HYPERVISOR,
+			   "libvirt has lost track of the VM's disks, so the VM is restarted");
+		return false;
+	}
+	return true;
+}

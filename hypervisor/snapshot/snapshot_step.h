@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * snapshot_step.h - helpers for the steps of the task "snapshot". The order of the steps is in
+ * resource/controller/task/snapshot.c.
+ */
+#ifndef HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_STEP_H
+#define HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_STEP_H
+
+#include "hypervisor/snapshot/snapshot_xml.h"
+#include "hypervisor/task/step.h"
+
+#define SNAPSHOT_POLL_MS 100
+
+static inline Hv__SnapshotTask *snapshot_data(struct step *s)
+{
+	return step_data(s, &hv__snapshot_task__descriptor);
+}
+
+/* Ends the step with the data as it is now. */
+enum job_step snapshot_done(struct step *s);
+/* The same with a new definition; NULL fails the step. Takes `xml`. */
+enum job_step snapshot_done_with(struct step *s, char *xml);
+/* Lets the guest run, unless an administrator has paused it. False: libvirt has failed. */
+bool snapshot_unpause(struct step *s);
+/*
+ * Call before relying on libvirt's word that the guest does not write to an overlay. A libvirtd that
+ * dies within a snapshot call may not know that QEMU has switched. Such a VM is destroyed, and the
+ * cluster starts it on the overlay. False: the job has failed.
+ */
+bool snapshot_confirm_unused(struct step *s, const char *overlay);
+
+#endif

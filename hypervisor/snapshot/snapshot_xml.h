@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* snapshot_xml.h - reads and changes the disks in a domain XML, for snapshots. Texts are malloc'ed. */
+#ifndef HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_XML_H
+#define HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_XML_H
+
+#include "proto/base.h"
+#include "proto/ids.h"
+#include "proto/snapshot.pb-c.h"
+
+/*
+ * Appends the writable disks that are files to ret->disks. Returns why a snapshot of the VM is not
+ * possible, or NULL.
+ */
+char *snapshot_xml_disks(const char *xml, Hv__SnapshotTask *ret);
+
+/* The place of a file in the backing chains of a running domain. */
+struct chain_place {
+	bool found;
+	bool top; /* the guest writes to the file */
+	char target[HV_NAME_MAX + 1];
+	bool mirrored, ready; /* the disk has an active commit; both files have the same data */
+};
+struct chain_place snapshot_xml_locate(const char *xml, const char *path);
+
+/* The XML of the VM `name` with each of d->disks on its overlay. NULL: a disk is missing. */
+char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__SnapshotTask *d);
+/* The XML with the base in place of the overlay. NULL: no disk is on the overlay. */
+char *snapshot_xml_on_base(const char *xml, const Hv__SnapshotDisk *disk);
+/* The <domainsnapshot> that puts a running domain on the overlays. */
+char *snapshot_xml_request(const char *xml, const Hv__SnapshotTask *d);
+
+#endif

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * snapshot_plan.h - between the snapshot tree and the task's data: snapshot_plan_*() fill in a step's
+ * arguments, snapshot_record_*() enter a step's result into the tree.
+ *
+ * PURE. The data comes back from hosts, so it is checked before each use. False: the task has failed.
+ */
+#ifndef HV_RESOURCE_CONTROLLER_TASK_SNAPSHOT_PLAN_H
+#define HV_RESOURCE_CONTROLLER_TASK_SNAPSHOT_PLAN_H
+
+#include "proto/snapshot.pb-c.h"
+#include "resource/controller/task/task_kind.h"
+
+void snapshot_plan_inspect(const struct vm *vm, Hv__SnapshotTask *d);
+bool snapshot_record_disks(struct vm *vm, const Hv__SnapshotTask *d);
+
+/* Both list the new files in the tree. */
+bool snapshot_plan_create(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d);
+bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d);
+/* The VM's definition names the new overlays now. */
+bool snapshot_record_overlays(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d);
+bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d);
+
+/* For these two, false means that there is nothing to do. */
+bool snapshot_plan_remove(const struct vm *vm, Hv__SnapshotTask *d);
+bool snapshot_plan_merge(const struct vm *vm, Hv__SnapshotTask *d);
+void snapshot_record_removed(struct vm *vm);
+void snapshot_record_merged(struct vm *vm);
+
+#endif

@@ -1,0 +1,142 @@
+"""Snapshot, merge and revert, with a kill in each step: the guest's synced files are all there afterwards.
+
+All cases share one lab and one guest. Choose with -k, for example -k "libvirtd and merge".
+"""
+
+import itertools
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+
+from labkit import Cluster, Lab, LabError, wait_until
+from snapshots import NAME, SLOW, Guest
+
+pytestmark = pytest.mark.drill
+
+COMMANDS = {"create": "create new", "memory": "create new --with-memory", "merge": "delete old", "middle": "delete old",
+            "revert": "revert old"}
+# An operation, and the jobs and moments (job_relay.py) at which the victim dies, one after the other. Capitals: no step's own job.
+# Where the guest dies, it has fresh writes only at the first point, because waiting for each boot would double the time.
+CASES = [line.split() for line in """
+    create inspect:after,prepare:after
+    create take:before
+    create take:during
+    create take:after
+    memory take:during
+    memory take:after
+    merge inspect:after,remove:after,commit:after
+    merge commit:during,pivot:before
+    merge pivot:during
+    merge pivot:after,resume:after
+    merge resume:before,remove:before
+    middle commit:during
+    middle commit:after,rebase:after
+    revert inspect:after,branch:after,switch:after
+    revert DESTROY:before,START:after
+    revert RESUME:after,remove:after
+""".strip().splitlines()]
+VICTIMS = ("host", "qemu", "libvirtd", "hypervisord", "clusterd")
+STEMS = (f"w{number}" for number in itertools.count())
+
+
+@pytest.fixture(name="lab", scope="module")
+def lab_with_relay(tmp_path_factory, build):
+    folder = tmp_path_factory.mktemp("build")
+    for part in ("cli", "clusterd", "fence", "hypervisor", "setup"):
+        shutil.copytree(build / part, folder / part, ignore=shutil.ignore_patterns("*.o", ".deps"))
+    shutil.copytree(folder / "hypervisor", folder / "real")
+    shutil.copy(Path(__file__).with_name("job_relay.py"), folder / "hypervisor/hypervisord")
+    folder.chmod(0o755)
+    lab = Lab(os.environ.get("LAB_NAME", "e2e") + os.environ.get("PYTEST_XDIST_WORKER", ""), bindir=folder, token=3000)
+    lab.down()
+    lab.up(3)
+    yield lab
+    lab.down()
+
+
+@pytest.fixture(name="db", scope="module")
+def guest(lab):
+    cluster = Cluster(lab)
+    cluster.protect()
+    for setting in ("fence_window_s", "quarantine_fences", "restart_window_s"):
+        cluster.run("set", setting, 0)
+    return Guest(cluster)
+
+
+def all_online(db):
+    def online():
+        try:
+            return all(node["state"] == "online" and node["hypervisor_ok"] for node in db.cluster.nodes().values())
+        except LabError:
+            return False
+    wait_until(online, SLOW, "all hosts online", step=0.3)
+
+
+def arm(lab, point):
+    job, moment = point.split(":")
+    (lab.shared / "hold").write_text(f"{job.lower() if job.isupper() else 'snapshot-' + job} {moment}")
+
+
+def kill(db, host, victim):
+    if victim == "host":
+        db.cluster.host = next(other for other in db.lab.hosts if other != host)
+        db.lab.off(host)
+    else:
+        pid = f"cat /run/libvirt/qemu/{NAME}.pid" if victim == "qemu" else f"pgrep -o -x {victim}"
+        db.lab.exec(host, "sh", "-c", f"kill -KILL $({pid})")
+
+
+def run_with_kills(db, command, victim, points, stem):
+    lab = db.lab
+    arm(lab, points[0])
+    db.cluster.run("vm", f"snapshot-{command[0]}", NAME, *command[1:])
+    for point, following in itertools.zip_longest(points, points[1:]):
+        held = wait_until(lambda: list(lab.shared.glob("held-*")), SLOW, f"the task reaches {point}", step=0.02)[0]
+        host = held.name.split("-")[1]
+        # Writes at the critical moment are the ones that a wrong order loses.
+        if stem and "during" not in point and "running" in lab.exec(host, "virsh", "domstate", NAME).stdout:
+            db.wait_synced(stem)
+        if following:
+            arm(lab, following)
+        kill(db, host, victim)
+        held.unlink()
+        stem = None if victim in ("qemu", "host") else stem
+        if victim == "host":
+            db.cluster.wait_node(host, "offline", timeout=SLOW)
+            lab.on(host)
+        all_online(db)
+
+
+@pytest.mark.parametrize("operation, points", CASES)
+@pytest.mark.parametrize("victim", VICTIMS)
+def test_a_kill_in_a_step(lab, db, victim, operation, points):
+    stem = next(STEMS)
+    db.cluster.host = next(host for host in lab.hosts if host != db.host)
+    db.write(stem)
+    expected = db.files()
+    if operation in ("merge", "middle", "revert"):
+        db.snapshot("create", "old", *(["--with-memory"] if operation == "revert" else []))
+        db.write(stem + "-later")
+    if operation != "revert":
+        db.start_writer(stem)
+    if operation == "middle":
+        db.snapshot("create", "new")
+
+    kills = [point for point in points.split(",") if (victim, point) != ("qemu", "switch:after")]     # no QEMU runs there
+    run_with_kills(db, COMMANDS[operation].split(), victim, kills, stem if operation != "revert" else None)
+    db.wait()
+    db.run("rm -f /writing")
+    merges = operation in ("merge", "middle")
+    expected |= db.synced(stem) | ({stem + "-later"} if merges else set())
+    found, names = db.files(), set(db.snapshots())
+    db.snapshot("delete", "--all")
+
+    assert expected <= found and (operation != "revert" or expected == found)
+    assert found <= db.files() and db.second_disk() == stem + ("-later" if merges else "")
+    assert lab.guests()[NAME] == [db.host] and not db.snapshot_files()
+    # The death of libvirtd may fail a snapshot; so may the VM's, if its memory is wanted. Everything else is finished.
+    may_fail = (victim, points) == ("libvirtd", "take:during") or (operation == "memory" and victim in ("qemu", "host"))
+    assert names == {"merge": set(), "revert": {"old"}}.get(operation, {"new"}) or (may_fail and not names)
+    db.run("rm -f /data/f/*-*")
