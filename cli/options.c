@@ -64,7 +64,7 @@ static const struct option_row {
 	[OPT_TRUST] = {"trust", 0, FLAG, FIELD(trust), 0, 0, NULL,
 		"accept a definition that uses files, devices or sockets of the host"},
 	[OPT_DELETE_DISKS] = {"delete-disks", 0, FLAG, FIELD(delete_disks), 0, 0, NULL,
-		"delete the VM's disks and snapshots, too"},
+		"delete the VM's disks, too"},
 	[OPT_WAIT] = {"wait", 'w', FLAG, FIELD(wait), 0, 0, NULL,
 		"return when the operation has ended, and show its progress"},
 	[OPT_TIMEOUT] = {"timeout", 0, U32, FIELD(timeout_s), 1, 604800, "S",

@@ -76,8 +76,7 @@ static enum hv_rc confirm_deletion(struct cli *cli)
 	if (!isatty(fileno(cli->in)))
 		return cli_fail(cli, HV_USAGE, "the same command with --yes",
 				"there is no terminal to ask on; nothing was deleted");
-	out_printf(&cli->err, RED, "The disks and snapshots of %s will be deleted for good.\n",
-		   cli->args[0]);
+	out_printf(&cli->err, RED, "The disks of %s will be deleted for good.\n", cli->args[0]);
 	out_printf(&cli->err, PLAIN, "Type the VM's name to go on: ");
 	fflush(cli->err.file);
 	if (fgets(typed, sizeof(typed), cli->in))

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#define OTHER_FOLDERS_BYTES 16384 /* the rest of a task's data is for the files of snapshots */
+#define OTHER_FOLDERS_BYTES 16384 /* well below TASK_DATA_MAX */
 
 static void repack(Hv__VmTask *task, const ProtobufCMessage *data)
 {
