@@ -81,8 +81,6 @@ static void sample_done(struct pool_task *task)
 		return;
 	c->current = NULL;
 	sample_next(c, t);
-	if (!c->current)
-		qb_log(LOG_DEBUG, "statistics: %llu samples", c->samples);
 }
 
 static bool is_due(const struct collector *c, uint64_t last_ms, uint64_t interval_ms)
@@ -199,6 +197,7 @@ static void on_tick(void *data)
 	qb_loop_timer_add(c->loop, QB_LOOP_LOW, c->tick_ms * 1000000ULL, c, on_tick, &timer);
 	if (c->current && c->round_ms - c->current->began_ms >= STATS_PATIENCE_MS)
 		leave_behind(c);
+	qb_log(LOG_DEBUG, "statistics: %llu samples", c->samples); /* for tests/bench/stats */
 	follow_facts(c, t);
 	if (is_due(c, c->host_ms, counter_interval_ms(c, t, c->host_samples)))
 		sample_host(c, t);
