@@ -29,7 +29,10 @@ enum apply_result apply_failed(struct apply *a, const char *fmt, ...)
 	va_end(ap);
 	if (strstr(conn_error(), "PCI slots") || strstr(conn_error(), "plugged"))
 		hint = "; stop the VM and repeat the command";
-	else if (strcasestr(conn_error(), "tray") || strstr(conn_error(), "is locked"))
+	else if (strstr(conn_error(),
+			"is not open")) /* libvirt 9.0 never opens a hotplugged drive */
+		hint = "; take the drive out with 'hvcluster disk remove', then insert the medium";
+	else if (strstr(conn_error(), "tray") || strstr(conn_error(), "is locked"))
 		hint = "; unmount the medium in the guest, or give --force";
 	job_finish(a->step->job, HV_HYPERVISOR, "%s: %s%s%s%s", what, conn_error(), hint,
 		   *a->now ? "; done before: " : "", a->now);

@@ -104,7 +104,7 @@ def check_resources(web):
     web.sees("grep -c ^processor /proc/cpuinfo", "2")
     wait_until(lambda: "actual 245760" in web.lab.exec("host2", "virsh", "dommemstat", "web").stdout, PATIENCE, "the balloon")
     assert "at the next start: vcpus 1 (now 2), max_memory 320 MiB" in web.run("vm set web vcpus=1 memory=320M")
-    assert web.cluster.vms()["web"]["mem_mib"] == 256
+    assert [web.cluster.vms()["web"][key] for key in ("mem_mib", "vcpus")] == [256, 2]
 
 
 def check_edit(web):
@@ -177,13 +177,16 @@ def test_changes_go_with_snapshots_of_other_tools_and_migration(lab):
     web.sees("ls /sys/class/net", "lo")
     for name in "one", "two":
         (lab.shared / f"{name}.iso").write_bytes(name.encode().ljust(1 << 20))
-    web.run("disk remove web sda")
     web.run("media insert web /srv/vms/one.iso")
     web.sees("head -qc3 /dev/sr*", "one")
     web.shell("sleep 999 <$(ls /dev/sr*) >/dev/null 2>&1 &")
     web.refused("media insert web /srv/vms/two.iso", FAILED, "--force")
     web.run("media insert web /srv/vms/two.iso --force")
     web.sees("killall -q sleep; head -qc3 /dev/sr*", "two")
+    web.run("disk remove web sda")
+    web.run("media insert web /srv/vms/one.iso")
+    web.sees("head -qc3 /dev/sr*", "one")
+    web.refused("media eject web", FAILED, "disk remove")
 
 
 @pytest.mark.drill
