@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_xml.h"
 
-#include "hypervisor/domain_doc.h"
+#include "hypervisor/change/tree.h"
 #include "proto/message.h"
 
 #include <libxml/parser.h>
@@ -27,7 +27,7 @@ static char *text_of(xmlDocPtr doc)
 
 static xmlNodePtr first_disk(xmlDocPtr doc)
 {
-	return doc_child(doc_child(xmlDocGetRootElement(doc), "devices"), "disk");
+	return doc_child(tree_section(doc, "devices"), "disk");
 }
 
 static xmlNodePtr next_disk(xmlNodePtr disk)
@@ -40,19 +40,12 @@ static char *child_value(xmlNodePtr n, const char *child, const char *attribute)
 	return doc_child(n, child) ? doc_attribute(doc_child(n, child), attribute) : NULL;
 }
 
-static bool child_has(xmlNodePtr n, const char *child, const char *attribute, const char *wanted)
-{
-	_cleanup_xml_ char *value = child_value(n, child, attribute);
-
-	return value && strcmp(value, wanted) == 0;
-}
-
 static xmlNodePtr find_disk(xmlDocPtr doc, const char *child, const char *attribute,
 			    const char *wanted)
 {
-	xmlNodePtr n = first_disk(doc);
+	xmlNodePtr n = *wanted ? first_disk(doc) : NULL;
 
-	while (n && !child_has(n, child, attribute, wanted))
+	while (n && !tree_is(n, child, attribute, wanted))
 		n = next_disk(n);
 	return n;
 }
@@ -60,9 +53,8 @@ static xmlNodePtr find_disk(xmlDocPtr doc, const char *child, const char *attrib
 static xmlNodePtr add_child(xmlNodePtr parent, const char *name, const char *attribute,
 			    const char *value)
 {
-	xmlNodePtr n = xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
+	xmlNodePtr n = tree_add(parent, name);
 
-	hv_assert(n);
 	doc_set_attribute(n, attribute, value);
 	return n;
 }
@@ -71,11 +63,8 @@ static xmlNodePtr add_child(xmlNodePtr parent, const char *name, const char *att
 
 static bool is_writable(xmlNodePtr disk)
 {
-	_cleanup_xml_ char *device = doc_attribute(disk, "device");
-
-	if (device && (strcmp(device, "cdrom") == 0 || strcmp(device, "floppy") == 0))
-		return false;
-	return !doc_child(disk, "readonly") && !doc_child(disk, "transient");
+	return !device_is_drive(disk) && !doc_child(disk, "readonly") &&
+	       !doc_child(disk, "transient");
 }
 
 static const char *obstacle_of(xmlNodePtr disk, const char *path, const char *format)
@@ -129,14 +118,14 @@ struct chain_place snapshot_xml_locate(const char *xml, const char *path)
 		_cleanup_xml_ char *target = child_value(disk, "target", "dev");
 		xmlNodePtr n = disk;
 
-		while (n && !child_has(n, "source", "file", path))
+		while (n && !tree_is(n, "source", "file", path))
 			n = doc_child(n, "backingStore");
-		if (!n || !target || !is_writable(disk))
+		if (!n || !*path || !target || !is_writable(disk))
 			continue;
 		place.found = true;
 		place.top = n == disk;
-		place.mirrored = child_has(disk, "mirror", "job", "active-commit");
-		place.ready = place.mirrored && child_has(disk, "mirror", "ready", "yes");
+		place.mirrored = tree_is(disk, "mirror", "job", "active-commit");
+		place.ready = place.mirrored && tree_is(disk, "mirror", "ready", "yes");
 		snprintf(place.target, sizeof(place.target), "%s", target);
 	}
 	return place;
@@ -154,8 +143,7 @@ static bool set_source(xmlNodePtr disk, const char *path, const char *format)
 	doc_set_attribute(doc_child(disk, "source"), "file", path);
 	doc_set_attribute(driver ? driver : add_child(disk, "driver", "name", "qemu"), "type",
 			  format);
-	xmlUnlinkNode(chain);
-	xmlFreeNode(chain);
+	tree_drop(chain);
 	return true;
 }
 
@@ -167,7 +155,7 @@ char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__Snap
 		if (!set_source(find_disk(doc, "target", "dev", d->disks[i]->target),
 				d->disks[i]->overlay, "qcow2"))
 			return NULL;
-	xmlNodeSetContent(doc_child(xmlDocGetRootElement(doc), "name"), (const xmlChar *)name);
+	xmlNodeSetContent(tree_section(doc, "name"), (const xmlChar *)name);
 	return text_of(doc);
 }
 

@@ -48,7 +48,7 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 	_cleanup_doc_ xmlDocPtr doc = xml_read(plan->xml);
 	struct own_files own = {0};
 
-	FOR_CHILDREN(disk, xml_section(doc, "devices"), "disk")
+	FOR_CHILDREN(disk, tree_section(doc, "devices"), "disk")
 	{
 		const char *path = xml_get(doc_child(disk, "source"), "file");
 

@@ -13,7 +13,7 @@ static void connect_interface(xmlNodePtr interface, const char *network)
 	bool is_bridge = strncmp(network, NETWORK_PREFIX, strlen(NETWORK_PREFIX)) != 0;
 	const char *name = is_bridge ? network : network + strlen(NETWORK_PREFIX);
 	const char *type = is_bridge ? "bridge" : "network";
-	xmlNodePtr source = xml_ensure(interface, "source");
+	xmlNodePtr source = tree_ensure(interface, "source");
 
 	if (!hv_name_valid(name))
 		fail(HV_BAD_INPUT,
@@ -30,7 +30,7 @@ static void connect_interfaces(xmlDocPtr doc, const Hv__VmSpec *spec)
 {
 	size_t n = 0;
 
-	FOR_CHILDREN(interface, xml_section(doc, "devices"), "interface")
+	FOR_CHILDREN(interface, tree_section(doc, "devices"), "interface")
 	{
 		if (n < spec->n_networks)
 			connect_interface(interface, spec->networks[n++]);
@@ -45,8 +45,8 @@ static void give_identity(xmlDocPtr doc, const char *name)
 	xmlNodePtr root = xmlDocGetRootElement(doc);
 	_cleanup_free_ char *uuid = random_uuid();
 
-	xml_set_content(xml_ensure(root, "name"), name);
-	xml_set_content(xml_ensure(root, "uuid"), uuid);
+	xml_set_content(tree_ensure(root, "name"), name);
+	xml_set_content(tree_ensure(root, "uuid"), uuid);
 	FOR_CHILDREN(entry, doc_child(doc_child(root, "sysinfo"), "system"), "entry")
 	{
 		if (xml_is(entry, "name", "uuid"))
@@ -56,7 +56,7 @@ static void give_identity(xmlDocPtr doc, const char *name)
 	{
 		_cleanup_free_ char *mac = random_mac();
 
-		doc_set_attribute(xml_ensure(interface, "mac"), "address", mac);
+		doc_set_attribute(tree_ensure(interface, "mac"), "address", mac);
 		xmlUnsetProp(doc_child(doc_child(interface, "virtualport"), "parameters"),
 			     BAD_CAST "interfaceid");
 	}
@@ -66,7 +66,7 @@ static void place_files(xmlDocPtr doc, const char *folder)
 {
 	_cleanup_free_ char *nvram = path_join(folder, NVRAM_NAME);
 
-	FOR_CHILDREN(disk, xml_section(doc, "devices"), "disk")
+	FOR_CHILDREN(disk, tree_section(doc, "devices"), "disk")
 	{
 		xmlNodePtr source = doc_child(disk, "source");
 		const char *name = xml_get(source, "file");
@@ -76,7 +76,7 @@ static void place_files(xmlDocPtr doc, const char *folder)
 			doc_set_attribute(source, "file", path);
 	}
 	if (*xml_nvram(doc))
-		xml_set_content(doc_child(xml_section(doc, "os"), "nvram"), nvram);
+		xml_set_content(doc_child(tree_section(doc, "os"), "nvram"), nvram);
 }
 
 static xmlDocPtr portable_of(const Hv__VmSpec *spec, Hv__VmFiles *files)
@@ -132,8 +132,8 @@ Hv__VmPlan *plan_make(const Hv__VmSpec *spec)
 		untrusted_check_xml(doc);
 	if (*spec->name)
 		give_identity(doc, spec->name);
-	if (xml_section(doc, "genid")) /* tells a Windows guest that it was copied */
-		xml_set_content(xml_section(doc, "genid"), generation);
+	if (tree_section(doc, "genid")) /* tells a Windows guest that it was copied */
+		xml_set_content(tree_section(doc, "genid"), generation);
 	name_plan(plan, doc, spec->parent_folder);
 	place_files(doc, plan->files->folder);
 	plan->xml = xml_text(doc);

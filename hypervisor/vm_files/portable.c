@@ -6,7 +6,7 @@
 
 static void set_source(xmlNodePtr disk, const char *name, const char *format)
 {
-	xmlNodePtr driver = xml_ensure(disk, "driver"), source;
+	xmlNodePtr driver = tree_ensure(disk, "driver"), source;
 
 	xml_drop(disk, "source");
 	xml_drop(disk, "backingStore");
@@ -14,7 +14,7 @@ static void set_source(xmlNodePtr disk, const char *name, const char *format)
 	doc_set_attribute(driver, "type", format);
 	if (!name)
 		return;
-	source = xmlAddNextSibling(driver, xml_ensure(disk, "source"));
+	source = xmlAddNextSibling(driver, tree_ensure(disk, "source"));
 	doc_set_attribute(source, "file", name);
 	xmlAddPrevSibling(source, xmlNewDocText(disk->doc, BAD_CAST "\n      "));
 }
@@ -52,7 +52,7 @@ static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
 	const char *path = xml_get(doc_child(disk, "source"), "file");
 	bool medium = xml_is(disk, "device", "cdrom") || xml_is(disk, "device", "floppy");
 
-	if (seed_belongs_to(path, xml_content(xml_section(disk->doc, "uuid")))) {
+	if (seed_belongs_to(path, xml_content(tree_section(disk->doc, "uuid")))) {
 		files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, path);
 		set_source(disk, SEED_NAME, "raw");
 	} else if (medium && for_export) {
@@ -64,7 +64,7 @@ static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
 
 static void take_nvram(xmlDocPtr doc, Hv__VmFiles *files)
 {
-	xmlNodePtr nvram = doc_child(xml_section(doc, "os"), "nvram");
+	xmlNodePtr nvram = doc_child(tree_section(doc, "os"), "nvram");
 
 	if (!*xml_nvram(doc))
 		return;
@@ -92,7 +92,7 @@ static void detach_graphics(xmlNodePtr graphics)
 	xmlUnsetProp(graphics, BAD_CAST "port");
 	xmlUnsetProp(graphics, BAD_CAST "tlsPort");
 	if (xmlUnsetProp(graphics, BAD_CAST "socket") == 0)
-		doc_set_attribute(xml_ensure(graphics, "listen"), "type", "socket");
+		doc_set_attribute(tree_ensure(graphics, "listen"), "type", "socket");
 	xmlUnsetProp(doc_child(graphics, "listen"), BAD_CAST "socket");
 }
 
@@ -131,7 +131,7 @@ xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
 /* Sources and formats are written again: a seed declared as qcow2 could have a backing file. */
 void portable_list(xmlDocPtr doc, Hv__VmFiles *files)
 {
-	FOR_CHILDREN(disk, xml_section(doc, "devices"), "disk")
+	FOR_CHILDREN(disk, tree_section(doc, "devices"), "disk")
 	{
 		xmlNodePtr source = doc_child(disk, "source");
 		_cleanup_free_ char *name = disk_file_name(disk);

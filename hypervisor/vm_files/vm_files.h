@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_VM_FILES_VM_FILES_H
 #define HV_HYPERVISOR_VM_FILES_VM_FILES_H
 
-#include "hypervisor/domain_doc.h"
+#include "hypervisor/change/tree.h"
 #include "hypervisor/vm_files/util.h"
 
 /* ---- xml.c. A node may be NULL. */
@@ -17,11 +17,8 @@ bool xml_is(xmlNodePtr n, const char *attribute, const char *value);
 /* The text in an element, likewise. */
 const char *xml_content(xmlNodePtr n);
 void xml_set_content(xmlNodePtr n, const char *text);
-/* The first child of that name, which is added if there is none. */
-xmlNodePtr xml_ensure(xmlNodePtr parent, const char *name);
 /* Removes all children of that name. */
 void xml_drop(xmlNodePtr parent, const char *name);
-xmlNodePtr xml_section(xmlDocPtr doc, const char *name);
 /* The path of the firmware's variables; "" if the XML names none. */
 const char *xml_nvram(xmlDocPtr doc);
 /* Is this a hard disk that only this VM writes to? */

@@ -55,31 +55,18 @@ void xml_set_content(xmlNodePtr n, const char *text)
 	xmlNodeAddContent(n, BAD_CAST text); /* unlike xmlNodeSetContent(), escapes '&' */
 }
 
-xmlNodePtr xml_ensure(xmlNodePtr parent, const char *name)
-{
-	xmlNodePtr n = doc_child(parent, name);
-
-	return n ? n : xmlNewChild(parent, NULL, BAD_CAST name, NULL);
-}
-
 void xml_drop(xmlNodePtr parent, const char *name)
 {
 	for (xmlNodePtr n; (n = doc_child(parent, name));) {
 		if (xmlIsBlankNode(n->prev))
 			xmlNodeSetContent(n->prev, BAD_CAST "");
-		xmlUnlinkNode(n);
-		xmlFreeNode(n);
+		tree_drop(n);
 	}
-}
-
-xmlNodePtr xml_section(xmlDocPtr doc, const char *name)
-{
-	return doc_child(xmlDocGetRootElement(doc), name);
 }
 
 const char *xml_nvram(xmlDocPtr doc)
 {
-	xmlNodePtr nvram = doc_child(xml_section(doc, "os"), "nvram"),
+	xmlNodePtr nvram = doc_child(tree_section(doc, "os"), "nvram"),
 		   source = doc_child(nvram, "source");
 
 	if (source && !*xml_get(source, "file"))
