@@ -65,7 +65,7 @@ def test_branches_survive_merges_and_a_failover(lab, cluster):
     assert "has snapshots" in cluster.run("vm", "remove", NAME, check=False).stderr
     assert "has snapshots" in cluster.run("vm", "remove", NAME, "--delete-disks", "--yes", check=False).stderr
     assert "snapshots of VM" in cluster.run("disk", "remove", NAME, "vdb", "--delete", check=False).stderr
-    assert "belongs to a snapshot" in cluster.run("disk", "attach", NAME, SECOND, check=False).stderr
+    assert "belongs to a snapshot" in cluster.run("disk", "attach", NAME, SECOND, "format=raw", check=False).stderr
     cluster.run("set", "snapshot_warn_count", 2)
     assert "db has 2 snapshots, up to 0 days old" in " ".join(cluster.status()["warnings"])
 
