@@ -47,6 +47,7 @@ struct migration {
 	struct stuck_watch *watch;
 	enum hv_rc why;	     /* why the migration is to end early; HV_OK: it is not */
 	uint64_t aborted_us; /* when virDomainAbortJob() was last called */
+	uint64_t poll_us;    /* when libvirt is next asked for the progress of `call` */
 	char error[HV_TEXT_MAX];
 	bool rpc;	   /* the error's `rpc`, see struct call */
 	bool left;	   /* libvirt has answered that the VM is at the target */
@@ -507,6 +508,7 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 	_cleanup_domain_ virDomainPtr d = NULL;
 	struct migration *m;
 	enum job_step step = JOB_DONE;
+	uint64_t now_us = mono_us();
 	struct sight s;
 
 	if (!j->state) {
@@ -522,6 +524,10 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 	}
 	if (m->call && atomic_load(&m->call->ended))
 		call_ended(j, m);
+	/* Events come just before the handover, when a question could block for all of it. */
+	if (m->call && !atomic_load(&j->cancel) && now_us < m->poll_us)
+		return job_wait(j, (uint32_t)((m->poll_us - now_us) / HV_US_PER_MS) + 1);
+	m->poll_us = now_us + MIGRATE_PROGRESS_MS * HV_US_PER_MS;
 	conn_lease(c, &lease);
 	if (!lifecycle_look(j, lease.v, &s, &step))
 		return step;
