@@ -277,6 +277,7 @@ RESOURCE_LDADD = $(RESOURCE_LIBS) $(PROTO_LDADD)
 # domainxml: reads and adjusts domain XML, no libvirt connection (hypervisord, clusterd)
 noinst_LIBRARIES += libdomainxml.a
 libdomainxml_a_SOURCES = \
+	hypervisor/compat/xpath.c hypervisor/compat/xpath.h \
 	hypervisor/change/plan.c hypervisor/change/plan.h \
 	hypervisor/change/plan_disk.c \
 	hypervisor/change/plan_nic.c \
@@ -289,6 +290,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/domain_fixed.c hypervisor/domain_fixed.h \
 	hypervisor/domain_guest.c hypervisor/domain_guest.h \
 	hypervisor/domain_xml.c hypervisor/domain_xml.h \
+	hypervisor/save_path.c hypervisor/save_path.h \
 	hypervisor/pool_place.c hypervisor/pool_place.h
 
 # pki: the CA and hosts' certificates: files and GnuTLS (hvcluster makes them, hypervisord looks at them)
@@ -393,7 +395,6 @@ libhypervisor_a_SOURCES = \
 	hypervisor/compat/can_run.c hypervisor/compat/can_run.h \
 	hypervisor/compat/host_cpu.c hypervisor/compat/host_cpu.h \
 	hypervisor/compat/target.c hypervisor/compat/target.h \
-	hypervisor/compat/xpath.c hypervisor/compat/xpath.h \
 	hypervisor/conn.c hypervisor/conn.h \
 	hypervisor/devices.c hypervisor/devices.h \
 	hypervisor/domain_log.c hypervisor/domain_log.h \

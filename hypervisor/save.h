@@ -13,12 +13,9 @@
 
 #include "hypervisor/conn.h"
 #include "hypervisor/job.h"
-
-#define SAVE_DIR "/var/lib/hvcluster/saved"
+#include "hypervisor/save_path.h"
 
 /* ---- save_file.c. `xml` is the VM's definition. */
-/* The caller frees. */
-char *save_path(const void *xml, size_t len, const char *file);
 /* False: errno says why. */
 bool save_delete(const void *xml, size_t len, const char *file);
 /* Restores the job's memory file, paused, on the disks of `xml`. NULL: *ret_why, which the caller frees. */

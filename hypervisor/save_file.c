@@ -1,28 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds, restores and deletes memory files. */
+/* Restores and deletes memory files. */
 #include "hypervisor/compat/xpath.h"
 #include "hypervisor/save.h"
 #include "hypervisor/task/step.h"
 #include "proto/compat.pb-c.h"
 
 #include <errno.h>
-#include <libgen.h>
 #include <string.h>
 #include <unistd.h>
 
 #define DISKS "/domain/devices/disk"
-
-char *save_path(const void *xml, size_t len, const char *file)
-{
-	_cleanup_free_ char *text = hv_xstrndup(len ? xml : "", len);
-	_cleanup_doc_ xmlDocPtr doc = xpath_read(text);
-	_cleanup_free_ char *disk =
-	    xpath_first(doc, DISKS "[not(readonly or @device='cdrom')]/source/@file");
-
-	if (*file == '/')
-		return hv_xstrdup(file);
-	return hv_xasprintf("%s/%s", disk ? dirname(disk) : SAVE_DIR, file);
-}
 
 bool save_delete(const void *xml, size_t len, const char *file)
 {

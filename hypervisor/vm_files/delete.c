@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Deletes the files that only this VM uses. Media, shared disks, devices and templates stay. */
 #include "hypervisor/programs/overlay_scan.h"
+#include "hypervisor/save_path.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>
@@ -56,8 +57,12 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 			add(&own, path);
 	}
 	add(&own, xml_nvram(doc));
-	for (size_t i = 0; i < plan->files->n_more_files; i++)
-		add(&own, plan->files->more_files[i]);
+	for (size_t i = 0; i < plan->files->n_more_files; i++) {
+		_cleanup_free_ char *path =
+		    save_path(plan->xml, strlen(plan->xml), plan->files->more_files[i]);
+
+		add(&own, path);
+	}
 	return own;
 }
 

@@ -60,7 +60,9 @@ def saved_guest_goes_on(lab, cluster):
     word, clock = lab.guest_output("host2", "web", "cat /in-memory; date +%s").split()
     assert word == "kept" and abs(int(clock) - time.time()) < 600
     assert not file.exists() and len(boots(lab, "web")) == 1
-    cluster.run("vm", "stop", "web", "--force", "--wait")
+    cluster.run("vm", "save", "web", "--wait")
+    cluster.run("vm", "remove", "web", "--delete-disks", "--yes", "--wait")
+    assert not list(lab.shared.glob("web-*.save"))
 
 
 def obstacles_hold_a_drain(lab, cluster):
