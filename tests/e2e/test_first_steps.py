@@ -1,11 +1,13 @@
 """The documents' own commands, typed on three machines as Debian's installer leaves them."""
 
+import re
 import time
 
 import pytest
 
 from labkit import Cluster, wait_until
 from machines import Reader, by_hand, install, packages
+from new_vms import KEY, cloud_image, login_screen
 from support import assert_once
 
 pytestmark = [pytest.mark.machines, pytest.mark.plain]
@@ -42,6 +44,29 @@ def test_the_readmes_commands(lab):
     reader.type("first steps")
     survives(lab, Cluster(lab), "web1")
     assert time.monotonic() - began < 300
+
+
+@pytest.mark.hosts(2)
+def test_the_readmes_new_vm(lab):
+    """The commands together, where QEMU has a user of its own and systemd confines the daemons."""
+    install(lab, *lab.hosts)
+    invitation = lab.exec("host1", "hvcluster", "init", "lab", "--yes", "--watchdog", "none", timeout=120).stdout
+    lab.exec("host2", *re.findall(r"hvcluster join \S+ \S+", invitation)[-1].split(), "--yes", "--watchdog", "none", timeout=120)
+    cluster = Cluster(lab)
+    for host in lab.hosts:
+        cluster.wait_node(host, "online")
+        lab.exec(host, "ip", "link", "add", "br0", "up", "type", "bridge")
+    lab.exec("host1", "sh", "-c", f"mv {cloud_image(lab, 'small')} ~; mkdir -p ~/.ssh; echo {KEY} >~/.ssh/id_ed25519.pub")
+    Reader(lab, "README.md", {"--memory 1G": "--memory 256M"}).type("new vm")
+    assert "boot 1, BIOS, 20480 MiB" in login_screen(lab, "web2")
+    cluster.run("disk", "add", "web2", "1G", timeout=120)
+    for command in ("snapshot-create web2 warm --with-memory", "migrate web2", "snapshot-revert web2 warm", "save web2",
+                    "start web2", "snapshot-delete web2 warm"):
+        cluster.run("vm", *command.split(), "--wait", timeout=180)
+    assert "boot 1, BIOS" in login_screen(lab, "web2")
+    for command in ("stop web2 --force", "export web2 /root/web2.tar", "remove web2 --delete-disks --yes"):
+        cluster.run("vm", *command.split(), "--wait", timeout=180)
+    assert not list(lab.shared.glob("web2*"))
 
 
 def test_setup_by_hand(lab):

@@ -210,6 +210,22 @@ class Demo:
                    f"up {before.up:.1f} s before and {boot.last_up:.1f} s now, "
                    f"{boot.beats} heartbeats without a gap")
 
+    def managed(self) -> None:
+        self.cluster.host = next(host for host in self.lab.hosts if host != self.cluster.vms()["db"]["node"])
+        self.tell.chapter("Managing VMs from any host")
+        self.tell.say("db runs on another host. It gets a snapshot, which is merged again while the guest writes.")
+        before = self.lab.beats("db")[-1]
+        self.hv("vm", "snapshot-create", "db", "before-upgrade", "--wait")
+        self.hv("vm", "snapshot-list", "db")
+        self.hv("vm", "snapshot-delete", "db", "before-upgrade", "--wait")
+        beats = len(self.lab.beats("db"))
+        wait_until(lambda: len(self.lab.beats("db")) > beats, 30, "another heartbeat of db")
+        self.check(self.lab.beats("db")[-1].boot == before.boot, f"db: still boot {before.boot}")
+        self.tell.say("A new VM needs no XML.")
+        self.hv("vm", "create", "test", "--memory", "256M", "--disk", "10G", "--folder", "/srv/vms", "--wait")
+        self.hv("disk", "resize", "test", "vda", "+5G")
+        self.hv("top")
+
     def summing_up(self):
         self.tell.chapter("Summing up")
         copies = self.lab.guests()
@@ -227,6 +243,7 @@ class Demo:
         victim = self.power_cut()
         self.comes_back(victim)
         self.drained()
+        self.managed()
         self.summing_up()
         return 1 if self.failures else 0
 
