@@ -40,7 +40,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "stock: hosts as Debian's packages leave them")
     config.addinivalue_line("markers", "machines: hosts are machines with Debian and systemd (machines.py)")
     config.addinivalue_line("markers", "sbd: each host runs sbd's watcher on /dev/lun1")
-    config.addinivalue_line("markers", "former: the lab begins with the former release (releases.py)")
+    config.addinivalue_line("markers", "former(commit): the lab begins with a former release (releases.py)")
     config.addinivalue_line("markers", "drill: takes minutes; ./check leaves it out (pytest -m drill runs them)")
     config.addinivalue_line("markers", "timing: measures, and is left out for a sanitized build")
     config.addinivalue_line("markers", "plain: a sanitized build cannot do it, or not in time; ./check runs it with the figures")
@@ -85,7 +85,8 @@ def lab(request):
     luns, sbd, locks = (request.node.get_closest_marker(name) for name in ("luns", "sbd", "locks"))
     if (dog or sbd) and not (bindir() / "tests/lab/labdog").exists():
         pytest.skip("tests/lab/labdog is not built: it needs libfuse3-dev")
-    build = former_build() if request.node.get_closest_marker("former") else bindir()
+    former = request.node.get_closest_marker("former")
+    build = former_build(*former.args) if former else bindir()
     made = Lab(lab_name(), bindir="/nonexistent" if bare else build,
                witness=bool(request.node.get_closest_marker("witness")), quorum=quorum_of(request),
                env=SANITIZERS if sanitized() else "", watchdog=dog.args[0] if dog else "",

@@ -1,6 +1,6 @@
 """Other releases of hvcluster, built for the tests of upgrades and kept between runs.
 
-former_build()  the former release, from the history of this repository: build-former/
+former_build()  a former release, from the history of this repository: build-former-COMMIT/
 next_build()    this source with next.patch: a release with a new level, built in build-next/
 this_level()    of this source
 
@@ -20,6 +20,7 @@ import pytest
 
 TOP = Path(__file__).resolve().parents[2]
 FORMER = "dd12675"  # HACKING.md has the list of releases
+LEVEL_3 = "d0d89cf"
 PATCH = Path(__file__).with_name("next.patch")
 
 
@@ -52,20 +53,20 @@ def build(folder, key, unpack):
     return src / "build"
 
 
-def former_build():
-    if "HV_FORMER_BUILD" in os.environ:
+def former_build(commit=FORMER):
+    if commit == FORMER and "HV_FORMER_BUILD" in os.environ:
         return Path(os.environ["HV_FORMER_BUILD"])
     git = ["git", "-C", str(TOP)]
-    known = subprocess.run([*git, "cat-file", "-e", f"{FORMER}^{{commit}}"], capture_output=True, check=False)
+    known = subprocess.run([*git, "cat-file", "-e", f"{commit}^{{commit}}"], capture_output=True, check=False)
     if known.returncode != 0:
-        pytest.skip(f"the former release is built from the history of this repository, and commit {FORMER} is not here")
+        pytest.skip(f"the former release is built from the history of this repository, and commit {commit} is not here")
 
     def unpack(src):
         src.mkdir()
-        tar = subprocess.run([*git, "archive", FORMER], capture_output=True, check=True)
+        tar = subprocess.run([*git, "archive", commit], capture_output=True, check=True)
         subprocess.run(["tar", "-x", "-C", src], input=tar.stdout, check=True)
 
-    return build(TOP / "build-former", FORMER, unpack)
+    return build(TOP / f"build-former-{commit}", commit, unpack)
 
 
 def source_key():

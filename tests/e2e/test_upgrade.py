@@ -6,7 +6,7 @@ import pytest
 
 from conftest import bindir
 from labkit import Cluster, wait_until
-from releases import next_build, this_level
+from releases import LEVEL_3, next_build, this_level
 from support import add_guests, assert_alive, assert_once, names
 
 
@@ -176,3 +176,39 @@ def test_host_by_host(lab, cluster):
     assert_once(lab, cluster, guests)
     assert {name: qemu(lab)[name] for name in guests[:2]} == {name: processes[name] for name in guests[:2]}
     assert len(lab.seen_off("host3")) == 1 and not lab.seen_off("host1") and not lab.seen_off("host2")
+
+
+@pytest.mark.drill
+@pytest.mark.former(LEVEL_3)
+def test_from_the_release_of_level_3(lab, cluster):
+    """Hosts of both releases migrate, fail over and agree. VM tasks wait for the end of the upgrade."""
+    guests = names(2)
+    add_guests(lab, cluster, guests, on="host3")
+    lab.install("host1", bindir())
+    restart(lab, "host1")
+    for host in lab.hosts:
+        cluster.wait_node(host, "online")
+        cluster.run("vm", "migrate", guests[0], "--to", host, "--wait")
+    change = "vm", "set", guests[0], "max_vcpus=2"
+    for words in change, ("vm", "save", guests[0]), ("vm", "snapshot-create", guests[0], "early"):
+        refused = cluster.run(*words, check=False)
+        assert refused.returncode != 0 and "level 4" in refused.stderr, refused.stderr
+    assert guests[0] in cluster.run("vm", "show", guests[0]).stdout
+    same_state(cluster, lab.hosts)
+
+    lab.off("host3")
+    cluster.wait_node("host3", "offline")
+    cluster.wait_running(guests)
+    processes = qemu(lab)
+    lab.on("host3")
+    cluster.wait_node("host3", "online")
+    same_state(cluster, lab.hosts)
+    for host in ("host2", "host3"):
+        lab.install(host, bindir())
+        restart(lab, host)
+        cluster.wait_node(host, "online")
+    cluster.run("upgrade", "finish")
+    cluster.run(*change)
+    wait_until(lambda: len({cluster.run("cpu", "--xml", host=host).stdout for host in lab.hosts}) == 1, 30, "one CPU on all hosts")
+    same_state(cluster, lab.hosts)
+    assert qemu(lab) == processes
