@@ -34,6 +34,8 @@ AC_PATH_PROG([PROTOC_C], [protoc-c])
 AS_IF([test -z "$PROTOC_C"], [AC_MSG_ERROR([protoc-c not found: install protobuf-c-compiler])])
 AC_PATH_PROG([CLANG_FORMAT], [clang-format], [clang-format])
 
+AC_CHECK_TYPE([unsigned __int128], [], [AC_MSG_ERROR([hvcluster needs a 64-bit host])])
+
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize], [build with address and undefined-behaviour sanitizers])])
 AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [build for gcov])])
 AC_ARG_WITH([systemdsystemunitdir], [AS_HELP_STRING([--with-systemdsystemunitdir=DIR], [where the service file goes (PREFIX/lib/systemd/system)])],

@@ -21,7 +21,7 @@
 
 enum { LOOK, CALLING, WATCH, SETTLE };
 
-/* One call to libvirt, shared by its threads and its job; the last user frees it. */
+/* A call to libvirt, shared by its threads and its job; the last user frees it. */
 struct call {
 	atomic_uint users;
 	struct conn *conn;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the cluster's state has against moving a VM, for each node. */
+/* Obstacles in the cluster's state to moving a VM, for each node. */
 #include "clusterd/requests/view_items.h"
 
 #include "proto/message.h"

@@ -38,7 +38,7 @@ struct plan {
 #define plan_refuse(p, ...) domain_doc_refuse(&(p)->verdict, __VA_ARGS__)
 
 bool plan_size(struct plan *p, const char *text, uint64_t *ret_bytes);
-/* These leave *value alone if the request lacks the key. The word `zero`, if any, stands for 0. */
+/* *value stays if the request lacks the key. The word `zero`, if any, stands for 0. */
 bool plan_number(struct plan *p, const char *key, int64_t min, int64_t max, const char *zero,
 		 uint64_t *value);
 bool plan_rate(struct plan *p, const char *key, uint64_t *value); /* bytes a second */

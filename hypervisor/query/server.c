@@ -145,7 +145,7 @@ bool query_server_start(const char *run_dir, struct mailbox *mailbox, struct con
 	server.fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s/" QUERY_SOCKET, run_dir);
 	unlink(address.sun_path);
-	/* Nobody can connect before listen(), and by then the mode is set. */
+	/* No client can connect before listen(), and by then the mode is set. */
 	return server.fd >= 0 &&
 	       bind(server.fd, (const struct sockaddr *)&address, sizeof(address)) == 0 &&
 	       chmod(address.sun_path, 0600) == 0 && listen(server.fd, QUERY_MAX_CALLS) == 0 &&

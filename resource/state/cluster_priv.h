@@ -172,7 +172,7 @@ static inline bool node_takes_vms(const struct node *n)
 void fence_device_free(struct fence_device *d);
 
 /* ---- VMs: every member that an index depends on has its setter */
-/* Somebody outside the cluster is at work on the VM. */
+/* The VM is locked or not managed. */
 static inline bool vm_held_outside(const struct vm *vm)
 {
 	return !vm->managed || vm->lock;

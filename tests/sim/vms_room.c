@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a host's VMs hold of its memory, seen from the QEMUs. Balloons yield down to their floors. */
+/* The memory that a host's VMs hold, seen from the QEMUs. Balloons yield down to their floors. */
 #include "tests/sim/vms.h"
 
 #include <string.h>

@@ -207,7 +207,7 @@ void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResul
 	/* tasks_settle() tells the kind, once the VM's own operation has ended, too. */
 	if (res->rc != HV_OK && t->live && res->observed == HV__OBSERVED__OBSERVED_ABSENT)
 		return;
-	/* Somebody has started the VM by hand: the step is repeated once that is sorted out. */
+	/* The VM was started by hand: the step is repeated once that is sorted out. */
 	if (res->rc == HV_REFUSED && !t->live && res->observed != HV__OBSERVED__OBSERVED_ABSENT) {
 		t->retry_us = c->now_us + RETRY_US;
 		return;
