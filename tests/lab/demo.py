@@ -331,6 +331,7 @@ def main():
         signal.signal(number, lambda *_: sys.exit(143))
     teller = Teller(options.quick)
     debian, package = options.machines
+    os.environ["LAB_NO_KVM"] = "1"  # nested KVM may be there and fail, so all guests are emulated
     lab = Lab("demo", bindir=os.path.abspath(options.bindir), root=debian, watchdog="1" if debian else "")
     if os.path.exists("/run/hvlab/demo"):
         print("demo: a lab of that name is still there, from an earlier --keep\n"
