@@ -182,3 +182,18 @@ def test_a_failover_and_figures_beside_many_hung_qemus(lab, cluster):
     hung = [line.split()[0] for line in cluster.run("top").stdout.splitlines() if "unresponsive" in line]
     assert len(hung) == 4
     cluster.run("vm", "stop", hung[0], "--force", "--wait")
+
+
+@pytest.mark.drill
+def test_figures_of_a_guest_with_an_interface_and_an_empty_drive(lab, cluster):
+    path, = lab.mkguest("web", options=["--rich"])
+    xml = lab.shared / "web.xml"
+    xml.write_text(xml.read_text().replace("</devices>", "<interface type='ethernet'><model type='virtio'/></interface></devices>"))
+    start_on(cluster, path, "web", "host2")
+    lab.wait_agent("host2", "web")
+    lab.in_guest("host2", "web", "ifconfig eth0 192.0.2.1 up; ping -c 120 -s 1400 192.0.2.255 >/dev/null & "
+                 "for i in $(seq 120); do dd if=/dev/zero of=/data/f bs=1M count=1 conv=fsync; sleep 1; done")
+    web = wait_stats(cluster, "web", lambda s: now(s, "net_out_bytes_per_s") > 1000 and now(s, "disk_write_bytes_per_s") > 200_000,
+                     "the guest's traffic", timeout=90)
+    assert now(web, "net_in_bytes_per_s") < 1000 < now(web, "net_out_bytes_per_s") < 2000
+    assert now(web, "memory_used_mib") and web["dynamic_memory"] is None
