@@ -38,6 +38,9 @@ CASES = [line.split() for line in """
     revert RESUME:after,remove:after
 """.strip().splitlines()]
 VICTIMS = ("host", "qemu", "libvirtd", "hypervisord", "clusterd")
+# QEMU dies once in a case, because the next step may find none. No QEMU runs in the step "switch".
+MATRIX = [(victim, operation, part) for victim in VICTIMS for operation, points in CASES
+          for part in (points.split(",") if victim == "qemu" else [points]) if part != "switch:after"]
 STEMS = (f"w{number}" for number in itertools.count())
 
 
@@ -109,8 +112,7 @@ def run_with_kills(db, command, victim, points, stem):
         all_online(db)
 
 
-@pytest.mark.parametrize("operation, points", CASES)
-@pytest.mark.parametrize("victim", VICTIMS)
+@pytest.mark.parametrize("victim, operation, points", MATRIX)
 def test_a_kill_in_a_step(lab, db, victim, operation, points):
     stem = next(STEMS)
     db.cluster.host = next(host for host in lab.hosts if host != db.host)
@@ -124,8 +126,7 @@ def test_a_kill_in_a_step(lab, db, victim, operation, points):
     if operation == "middle":
         db.snapshot("create", "new")
 
-    kills = [point for point in points.split(",") if (victim, point) != ("qemu", "switch:after")]     # no QEMU runs there
-    run_with_kills(db, COMMANDS[operation].split(), victim, kills, stem if operation != "revert" else None)
+    run_with_kills(db, COMMANDS[operation].split(), victim, points.split(","), stem if operation != "revert" else None)
     db.wait()
     db.run("rm -f /writing")
     merges = operation in ("merge", "middle")
