@@ -315,6 +315,16 @@ void conn_lease_end(struct conn_lease *l)
 		virConnectClose(v);
 }
 
+virConnectPtr conn_open_unwatched(struct conn *c)
+{
+	bool up;
+
+	pthread_mutex_lock(&c->lock);
+	up = c->up;
+	pthread_mutex_unlock(&c->lock);
+	return up ? virConnectOpen(c->uri) : NULL;
+}
+
 uint64_t conn_pending_us(struct conn *c)
 {
 	uint64_t since = atomic_load(&c->pending_since_us);

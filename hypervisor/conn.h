@@ -71,6 +71,12 @@ void conn_lease(struct conn *c, struct conn_lease *ret);
 void conn_lease_end(struct conn_lease *l);
 #define _cleanup_lease_ _cleanup_(conn_lease_end)
 
+/*
+ * Opens a connection without keepalive, or returns NULL. Its calls are cheaper, but hang for as long
+ * as libvirtd does. The caller closes it.
+ */
+virConnectPtr conn_open_unwatched(struct conn *c);
+
 static inline void conn_domain_freep(virDomainPtr *d)
 {
 	if (*d)

@@ -6,11 +6,14 @@
 #include "hypervisor/stats/host_sample.h"
 #include "proto/clock.h"
 
+#include <stdatomic.h>
 #include <qb/qblog.h>
 #include <stdio.h>
 #include <sys/param.h>
 
 #define TICK_MS 1000
+#define BATCH_MAX 32 /* VMs for one change of threads, which costs as much as a call to libvirt */
+#define LEFT_BEHIND (2 * BATCH_MAX) /* in batch.claimed */
 
 struct collector {
 	qb_loop_t *loop;
@@ -23,27 +26,46 @@ struct collector {
 	unsigned host_samples;
 	size_t cursor; /* VMs take turns, also if a round outlasts its tick */
 	unsigned long long samples;
-	struct sample_task *current; /* NULL: none, or only those that were left behind */
+	struct batch *current; /* NULL: none, or only those that were left behind */
+	virConnectPtr libvirt; /* for the next batch, or NULL */
 };
 
-struct sample_task {
-	struct pool_task task; /* first */
-	struct collector *collector;
+struct batch_item {
 	struct stats_vm *vm; /* the worker reads only its uuid */
-	uint64_t began_ms;
 	struct vm_sample_request request;
 	struct vm_sample sample;
 };
 
+struct batch {
+	struct pool_task task; /* first */
+	struct collector *collector;
+	virConnectPtr libvirt;
+	atomic_size_t claimed;	   /* items that the worker has begun; count + 1 at its end */
+	_Atomic uint64_t began_ms; /* of the latest of them */
+	size_t count;
+	size_t first, end; /* the main loop still waits for these items */
+	struct batch_item items[BATCH_MAX];
+};
+
 static void sample_next(struct collector *c, struct stats_table *t);
 
-static void sample_run(struct pool_task *task)
+static void batch_run(struct pool_task *task)
 {
-	struct sample_task *s = (struct sample_task *)task;
-	_cleanup_lease_ struct conn_lease lease = {0};
+	struct batch *b = (struct batch *)task;
+	size_t i;
 
-	conn_lease(s->collector->conn, &lease);
-	vm_sample(lease.v, s->vm->uuid, &s->request, &s->sample);
+	if (b->libvirt && virConnectIsAlive(b->libvirt) != 1)
+		virConnectClose(steal_ptr(b->libvirt));
+	if (!b->libvirt)
+		b->libvirt = conn_open_unwatched(b->collector->conn);
+	while ((i = atomic_fetch_add(&b->claimed, 1)) < b->count) {
+		struct batch_item *s = &b->items[i];
+
+		vm_sample(b->libvirt, s->vm->uuid, &s->request, &s->sample);
+		b->began_ms = mono_ms();
+	}
+	if (i == LEFT_BEHIND && b->libvirt)
+		virConnectClose(b->libvirt);
 }
 
 static void begin_run(struct stats_vm *vm, unsigned run)
@@ -54,7 +76,7 @@ static void begin_run(struct stats_vm *vm, unsigned run)
 	steering_restart(vm);
 }
 
-static void store(struct stats_vm *vm, const struct sample_task *s)
+static void store(struct stats_vm *vm, const struct batch_item *s)
 {
 	if (s->sample.run != vm->run)
 		begin_run(vm, s->sample.run);
@@ -65,22 +87,32 @@ static void store(struct stats_vm *vm, const struct sample_task *s)
 	steering_observe(vm, &s->request, &s->sample);
 }
 
-static void sample_done(struct pool_task *task)
+static void store_until(struct batch *b, size_t end)
 {
-	_cleanup_free_ struct sample_task *s = (struct sample_task *)task;
-	struct stats_table *t = stats_table();
-	struct collector *c = s->collector;
+	for (; b->first < end; b->first++) {
+		const struct batch_item *s = &b->items[b->first];
 
-	s->vm->sampling = false;
-	s->vm->hung = s->sample.hung;
-	if (s->sample.run && s->vm->present) {
-		store(s->vm, s);
-		c->samples++;
+		s->vm->sampling = false;
+		s->vm->hung = s->sample.hung;
+		if (s->sample.run && s->vm->present) {
+			store(s->vm, s);
+			b->collector->samples++;
+		}
 	}
-	if (c->current != s)
+}
+
+static void batch_done(struct pool_task *task)
+{
+	_cleanup_free_ struct batch *b = (struct batch *)task;
+	struct collector *c = b->collector;
+
+	store_until(b, b->end);
+	if (c->current != b)
 		return;
 	c->current = NULL;
-	sample_next(c, t);
+	c->libvirt = b->libvirt;
+	qb_log(LOG_DEBUG, "statistics: %llu samples", c->samples); /* for tests/bench/stats */
+	sample_next(c, stats_table());
 }
 
 static bool is_due(const struct collector *c, uint64_t last_ms, uint64_t interval_ms)
@@ -103,14 +135,14 @@ static bool balloon_is_due(const struct collector *c, const struct stats_vm *vm)
 	       is_due(c, vm->sampled_ms, moving ? TICK_MS : STATS_QUICK_MS);
 }
 
-static void submit(struct collector *c, struct stats_vm *vm, bool counters)
+static void add_item(struct collector *c, struct stats_vm *vm, bool counters)
 {
-	struct sample_task *s = hv_xcalloc(1, sizeof(*s));
+	struct batch_item *s;
 
-	s->task = (struct pool_task){.run = sample_run, .done = sample_done};
-	s->collector = c;
+	if (!c->current)
+		c->current = hv_xcalloc(1, sizeof(*c->current));
+	s = &c->current->items[c->current->count++];
 	s->vm = vm;
-	s->began_ms = mono_ms();
 	s->request = (struct vm_sample_request){
 	    .counters = counters,
 	    .ask_qemu = pool_stuck(c->pool) < STATS_HUNG_MAX,
@@ -122,30 +154,57 @@ static void submit(struct collector *c, struct stats_vm *vm, bool counters)
 	vm->sampled_ms = c->round_ms;
 	if (counters)
 		vm->counted_ms = c->round_ms;
-	c->current = s;
-	pool_submit(c->pool, &s->task);
+}
+
+static void submit(struct collector *c, struct batch *b)
+{
+	b->task = (struct pool_task){.run = batch_run, .done = batch_done};
+	b->collector = c;
+	b->libvirt = steal_ptr(c->libvirt);
+	b->began_ms = mono_ms();
+	b->end = b->count;
+	pool_submit(c->pool, &b->task);
 }
 
 static void sample_next(struct collector *c, struct stats_table *t)
 {
-	for (size_t i = 0; i < t->count && !c->current; i++) {
+	if (c->current)
+		return;
+	for (size_t i = 0, added = 0; i < t->count && added < BATCH_MAX; i++) {
 		struct stats_vm *vm = t->vms[c->cursor++ % t->count];
 		bool counters = is_due(c, vm->counted_ms, counter_interval_ms(c, t, vm->samples));
 
-		if (vm->present && !vm->sampling && (counters || balloon_is_due(c, vm)))
-			submit(c, vm, counters);
+		if (vm->present && !vm->sampling && (counters || balloon_is_due(c, vm))) {
+			add_item(c, vm, counters);
+			added++;
+		}
 	}
+	if (c->current)
+		submit(c, c->current);
 }
 
+/* Only the item that hangs stays with the worker. The items behind it are due again. */
 static void leave_behind(struct collector *c)
 {
-	struct sample_task *s = steal_ptr(c->current);
+	struct batch *b = c->current;
+	size_t claimed = atomic_exchange(&b->claimed, LEFT_BEHIND);
 
-	if (pool_give_up(c->pool, &s->task)) {
-		s->vm->sampling = false;
-		free(s);
-	} else {
-		s->vm->hung = true;
+	if (claimed > b->count) /* the worker has just finished */
+		return;
+	c->current = NULL;
+	while (b->end > claimed) {
+		struct stats_vm *vm = b->items[--b->end].vm;
+
+		vm->sampling = false;
+		vm->sampled_ms = vm->counted_ms = 0;
+	}
+	if (claimed) {
+		store_until(b, claimed - 1);
+		b->items[claimed - 1].vm->hung = true;
+	}
+	if (pool_give_up(c->pool, &b->task)) {
+		c->libvirt = b->libvirt;
+		free(b);
 	}
 }
 
@@ -195,9 +254,8 @@ static void on_tick(void *data)
 
 	c->round_ms = mono_ms();
 	qb_loop_timer_add(c->loop, QB_LOOP_LOW, c->tick_ms * 1000000ULL, c, on_tick, &timer);
-	if (c->current && c->round_ms - c->current->began_ms >= STATS_PATIENCE_MS)
+	if (c->current && c->round_ms >= c->current->began_ms + STATS_PATIENCE_MS)
 		leave_behind(c);
-	qb_log(LOG_DEBUG, "statistics: %llu samples", c->samples); /* for tests/bench/stats */
 	follow_facts(c, t);
 	if (is_due(c, c->host_ms, counter_interval_ms(c, t, c->host_samples)))
 		sample_host(c, t);
