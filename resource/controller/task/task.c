@@ -155,9 +155,10 @@ static bool is_uncertain(const Hv__OpResult *res)
 static void take_observation(struct cluster *c, const struct vm *vm, const Hv__OpResult *res)
 {
 	Hv__DomainSeen domain = {.uuid = vm->uuid, .observed = res->observed, .cause = res->cause};
+	const Hv__VmObserved seen = {.node = res->node, .domain = &domain};
 
 	if (vm->node == res->node && res->observed != HV__OBSERVED__OBSERVED_UNKNOWN)
-		vm_observed(c, &(Hv__VmObserved){.node = res->node, .domain = &domain});
+		vm_observed(c, &seen);
 }
 
 /* Returns the successor that the step has named, or NULL. */
