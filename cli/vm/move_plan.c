@@ -119,11 +119,13 @@ static void add_rows(struct table *t, const Hv__MovePlan *plan)
 	}
 }
 
-static void show_plans(struct cli *cli, Hv__MovePlan *const *plans, size_t count)
+static void show_plans(struct cli *cli, const Hv__ControlResponse *response,
+		       Hv__MovePlan *const *plans, size_t count)
 {
 	size_t possible = 0;
 	struct table t;
 
+	show_stale(cli, response);
 	table_init(&t, 0, "VM|METHOD|TO|OBSTACLE");
 	for (size_t i = 0; i < count; i++) {
 		add_rows(&t, plans[i]);
@@ -158,7 +160,7 @@ enum hv_rc migrate_dry_run(struct cli *cli, const char *node)
 	if (cli->options.json)
 		json_show(cli, r, json_of(&r->move_plan->base), false);
 	else
-		show_plans(cli, &r->move_plan, 1);
+		show_plans(cli, r, &r->move_plan, 1);
 	return r->move_plan->possible ? HV_OK : HV_REFUSED;
 }
 
@@ -199,6 +201,6 @@ enum hv_rc drain_dry_run(struct cli *cli)
 	if (cli->options.json)
 		json_show(cli, list, json_of(&drain->base), false);
 	else
-		show_plans(cli, drain->vms, drain->n_vms);
+		show_plans(cli, list, drain->vms, drain->n_vms);
 	return drain->possible ? HV_OK : HV_REFUSED;
 }

@@ -41,7 +41,7 @@ enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it
 	ANSWER(UPGRADE,         upgrade,         UpgradeRequest,   ANY_NODE,    VIEWER) \
 	ANSWER(RING,            ring,            RingRequest,      ANY_NODE,    VIEWER) \
 	ANSWER(CPU,             cpu,             CpuRequest,       ANY_NODE,    VIEWER) \
-	ANSWER(MOVE_PLAN,       move_plan,       MovePlanRequest,  ACTIVE_NODE, VIEWER) \
+	ANSWER(MOVE_PLAN,       move_plan,       MovePlanRequest,  ANY_NODE,    VIEWER) \
 	HANDLE(OP,              do_op,                             ANY_NODE,    VIEWER) \
 	HANDLE(EVENTS,          do_events,                         ANY_NODE,    VIEWER) \
 	HANDLE(SNAPSHOT,        do_snapshot,                       ANY_NODE,    ADMIN) \
