@@ -67,7 +67,9 @@ void vms_devices_tell(struct sim *s, struct host *h, int k)
 
 void vms_devices_outdated(struct mind *m, int k)
 {
-	intake_devices(m->intake, &(Hv__HvDevices){.uuid = vms_of(m->s)->uuid[k], .devices = ""});
+	const Hv__HvDevices none = {.uuid = vms_of(m->s)->uuid[k], .devices = ""};
+
+	intake_devices(m->intake, &none);
 	m->devices_told[k] = 0;
 }
 
