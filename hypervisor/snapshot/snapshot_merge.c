@@ -148,14 +148,21 @@ enum job_step snapshot_commit_step(struct step *s)
 	snapshot_data(s)->running = s->domain != NULL;
 	/* Merged already, or the overlay of a failed snapshot was never used. */
 	if (m.base.found && !m.overlay.found)
-		return !m.base.top || snapshot_confirm_unused(s, m.disk->overlay) ? snapshot_done(s)
-										  : JOB_DONE;
+		return !m.base.top || snapshot_confirm_use(s, m.disk->overlay, false)
+			   ? snapshot_done(s)
+			   : JOB_DONE;
 	if (step_cancelled(s))
 		return job_finish(s->job, HV_CANCELLED, "cancelled; " NEXT_STEP, s->job->name);
 	return m.overlay.found ? commit_live(s, &m) : commit_offline(s, &m);
 }
 
 /* ---- pivot, resume, abort */
+
+/* A guest must not be resumed on the base while its definition names the overlay. */
+static bool confirm_no_pivot(struct step *s, const struct merge *m)
+{
+	return !m->overlay.top || snapshot_confirm_use(s, m->disk->overlay, true);
+}
 
 enum job_step snapshot_pivot_step(struct step *s)
 {
@@ -165,6 +172,8 @@ enum job_step snapshot_pivot_step(struct step *s)
 		return JOB_DONE;
 	if (s->domain ? m.base.top : !snapshot_data(s)->running)
 		return snapshot_done_with(s, snapshot_xml_on_base(s->xml, m.disk));
+	if (!m.committing && !confirm_no_pivot(s, &m))
+		return JOB_DONE;
 	if (!m.committing && state_of(s)->tries)
 		return job_finish(s->job, HV_IO, "QEMU could not switch to %s; " NEXT_STEP,
 				  m.disk->image, s->job->name);
@@ -200,7 +209,7 @@ enum job_step snapshot_abort_step(struct step *s)
 	}
 	/* The pivot has happened after all: the guest stays paused until the definition follows. */
 	if (m.base.top)
-		return snapshot_confirm_unused(s, m.disk->overlay) ? go_to(s, "snapshot-pivot")
-								   : JOB_DONE;
-	return snapshot_resume_step(s);
+		return snapshot_confirm_use(s, m.disk->overlay, false) ? go_to(s, "snapshot-pivot")
+								       : JOB_DONE;
+	return confirm_no_pivot(s, &m) ? snapshot_resume_step(s) : JOB_DONE;
 }

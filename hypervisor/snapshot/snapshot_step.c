@@ -33,11 +33,12 @@ bool snapshot_unpause(struct step *s)
 	return state != VIR_DOMAIN_PAUSED || virDomainResume(s->domain) == 0;
 }
 
-bool snapshot_confirm_unused(struct step *s, const char *overlay)
+bool snapshot_confirm_use(struct step *s, const char *overlay, bool expected)
 {
 	_cleanup_free_ char *text = NULL;
 	json_auto_t *reply = NULL;
 	const json_t *disks;
+	bool used = false;
 
 	if (virDomainQemuMonitorCommand(s->domain, "{\"execute\":\"query-block\"}", &text, 0) == 0)
 		reply = json_loads(text, 0, NULL);
@@ -51,12 +52,12 @@ bool snapshot_confirm_unused(struct step *s, const char *overlay)
 		const char *file = json_string_value(json_object_get(medium, "file"));
 
 		/* The file may be given as "json:{...}". */
-		if (!file || !strstr(file, basename(overlay)))
-			continue;
-		virDomainDestroy(s->domain);
-		job_finish(s->job, HV_HYPERVISOR,
-			   "libvirt has lost track of the VM's disks, so the VM is restarted");
-		return false;
+		used |= file && strstr(file, basename(overlay));
 	}
-	return true;
+	if (used == expected)
+		return true;
+	virDomainDestroy(s->domain);
+	job_finish(s->job, HV_HYPERVISOR,
+		   "libvirt has lost track of the VM's disks, so the VM is restarted");
+	return false;
 }

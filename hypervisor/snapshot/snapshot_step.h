@@ -23,10 +23,10 @@ enum job_step snapshot_done_with(struct step *s, char *xml);
 /* Lets the guest run, unless an administrator has paused it. False: libvirt has failed. */
 bool snapshot_unpause(struct step *s);
 /*
- * Call before relying on libvirt's word that the guest does not write to an overlay. A libvirtd that
- * dies within a snapshot call may not know that QEMU has switched. Such a VM is destroyed, and the
- * cluster starts it on the overlay. False: the job has failed.
+ * Asks QEMU whether the guest writes to an overlay; libvirt says `expected`. A libvirtd that dies
+ * within a snapshot or a pivot may not know that QEMU has switched. Such a VM is destroyed, and the
+ * cluster starts it on the overlay, which has all writes in both cases. False: the job has failed.
  */
-bool snapshot_confirm_unused(struct step *s, const char *overlay);
+bool snapshot_confirm_use(struct step *s, const char *overlay, bool expected);
 
 #endif

@@ -141,3 +141,22 @@ def test_a_kill_in_a_step(lab, db, victim, operation, points):
     may_fail = (victim, points) == ("libvirtd", "take:during") or (operation == "memory" and victim in ("qemu", "host"))
     assert names == {"merge": set(), "revert": {"old"}}.get(operation, {"new"}) or (may_fail and not names)
     db.run("rm -f /data/f/*-*")
+
+
+def test_libvirtd_dies_before_it_has_recorded_a_pivot(lab, db):
+    """QEMU is on the base, and the next libvirtd says that it is on the overlay. A kill rarely hits that moment."""
+    status = f"/run/libvirt/qemu/{NAME}.xml"
+    db.snapshot("create", "old")
+    db.write("before-pivot")
+    arm(lab, "pivot:before")
+    db.cluster.run("vm", "snapshot-delete", NAME, "old")
+    [held] = wait_until(lambda: list(lab.shared.glob("held-*")), SLOW, "the task reaches the pivot")
+    lab.exec(db.host, "sh", "-ec", f"virsh suspend {NAME}; cp {status} /run/status; virsh blockjob {NAME} vda --pivot;"
+             f"pid=$(pgrep -o -x libvirtd); kill -STOP $pid; cp /run/status {status}; kill -KILL $pid")
+    held.unlink()
+    db.wait()
+    db.write("after-pivot")
+    db.cluster.run("vm", "stop", NAME, "--force", "--wait")
+    db.cluster.run("vm", "start", NAME, "--wait")
+    db.wait()
+    assert {"before-pivot", "after-pivot"} <= db.files() and not db.snapshot_files()
