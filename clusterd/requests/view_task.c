@@ -31,7 +31,7 @@ static char *warning_of(const struct view *v, const struct vm *vm)
 		return NULL;
 	return hv_xasprintf("VM %s is %s, and its task '%s' is stuck at step %s on %s: %s. The "
 			    "step is repeated until that is repaired; "
-			    "'hvcluster node fence %s' moves it to another host",
+			    "as a last resort, 'hvcluster fence node %s' powers that host off",
 			    vm->name, vm_state_name(vm->state), t->summary, t->step, n->name,
 			    silent ? "the host or its libvirt does not answer" : t->last_error,
 			    n->name);

@@ -8,7 +8,7 @@ from labkit import wait_until
 
 TESTS = Path(__file__).resolve().parents[1]
 FOLDER = "/srv/vms/new"
-KEY = "ssh-ed25519 AAAAtestkey ann@example"
+KEY = "ssh-ed25519 AAAAtestkey tester@example"
 
 
 def prepare(lab, cluster):

@@ -53,7 +53,7 @@ def test_from_a_cloud_image_to_a_login_prompt_and_copies_of_it(lab, cluster):
     prepare(lab, cluster)
     image = cloud_image(lab, "small")
     cluster.run("vm", "create", "web", *SMALL, "--disk", "1G", "--net", "br0", "--image", image,
-                "--user", "ann", "--ssh-key", KEY, "--wait", timeout=180)
+                "--user", "tester", "--ssh-key", KEY, "--wait", timeout=180)
     check_bad_input(lab, cluster, image)
     assert "boot 1, BIOS, 1024 MiB, key AAAAtestkey" in login_screen(lab, "web")
     cluster.run("vm", "migrate", "web", "--wait", timeout=180)
@@ -100,11 +100,11 @@ def test_debian_with_the_real_cloud_init(lab, cluster):
     """The guest has no network interface, and its cloud-init knows only the NoCloud source."""
     prepare(lab, cluster)
     cluster.run("vm", "create", "deb", "--memory", "768M", "--disk", "2G", "--image", cloud_image(lab, "debian"),
-                "--user", "ann", "--ssh-key", KEY, "--wait", timeout=180)
+                "--user", "tester", "--ssh-key", KEY, "--wait", timeout=180)
     assert "Debian GNU/Linux 12" in login_screen(lab, "deb", timeout=900)
     [host] = lab.guests()["deb"]
     lab.wait_agent(host, "deb")
-    assert lab.guest_output(host, "deb", "cat ~ann/.ssh/authorized_keys; sudo -u ann sudo -n whoami").split() == [*KEY.split(), "root"]
+    assert lab.guest_output(host, "deb", "cat ~tester/.ssh/authorized_keys; sudo -u tester sudo -n whoami").split() == [*KEY.split(), "root"]
 
 
 @pytest.mark.drill

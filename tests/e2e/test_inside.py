@@ -56,17 +56,17 @@ def check_time_and_screenshot(lab, cluster):
 
 
 def check_rights(lab, cluster):
-    def as_otto(*words):
-        return lab.exec("host1", "setpriv", "--reuid", "otto", "--regid", "otto", "--init-groups", "/tmp/hvcluster", "vm", *words,
+    def as_oper(*words):
+        return lab.exec("host1", "setpriv", "--reuid", "oper", "--regid", "oper", "--init-groups", "/tmp/hvcluster", "vm", *words,
                         check=False, stdin="touch /by-watcher\r\x1d")
 
-    lab.exec("host1", "sh", "-ec", "install -m 755 $(command -v hvcluster) /tmp/hvcluster; useradd -U otto")
-    cluster.run("set", "operators=otto")
-    fails(as_otto("exec", "web", "true"), NOT_PERMITTED, "guest_admins")
-    assert "read-only" in as_otto("console", "web").stderr
-    cluster.run("set", "guest_admins=otto")
-    assert as_otto("exec", "web", "echo", "hello").stdout == "hello\n"
-    assert "otto@host1 requested exec: echo hello" in cluster.run("events").stdout
+    lab.exec("host1", "sh", "-ec", "install -m 755 $(command -v hvcluster) /tmp/hvcluster; useradd -U oper")
+    cluster.run("set", "operators=oper")
+    fails(as_oper("exec", "web", "true"), NOT_PERMITTED, "guest_admins")
+    assert "read-only" in as_oper("console", "web").stderr
+    cluster.run("set", "guest_admins=oper")
+    assert as_oper("exec", "web", "echo", "hello").stdout == "hello\n"
+    assert "oper@host1 requested exec: echo hello" in cluster.run("events").stdout
     assert lab.exec("host2", "stat", "-c", "%U %a", "/run/hvcluster/query.sock").stdout == "root 600\n"
 
 
