@@ -104,7 +104,7 @@ def test_debian_with_the_real_cloud_init(lab, cluster):
     assert "Debian GNU/Linux 12" in login_screen(lab, "deb", timeout=900)
     [host] = lab.guests()["deb"]
     lab.wait_agent(host, "deb")
-    assert lab.guest_output(host, "deb", "cat ~tester/.ssh/authorized_keys; sudo -u tester sudo -n whoami").split() == [*KEY.split(), "root"]
+    assert lab.guest_output(host, "deb", "cat ~tester/.ssh/authorized_keys; sudo -utester sudo -n whoami").split() == [*KEY.split(), "root"]
 
 
 @pytest.mark.drill
