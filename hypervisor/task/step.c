@@ -6,8 +6,12 @@
 #include "hypervisor/domain_log.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/lifecycle.h"
+#include "hypervisor/qemu_proc.h"
+#include "proto/clock.h"
 
 #include <string.h>
+
+#define ORPHAN_WAIT_US (10 * HV_US_PER_S) /* a new libvirtd may still be finding its QEMUs */
 
 /* As enum vm_pages of the cluster's state. */
 enum { SMALL_PAGES = 1, HUGE_PAGES = 2 };
@@ -162,6 +166,23 @@ static bool catch_up(struct step *s)
 	return true;
 }
 
+/*
+ * libvirt 9.0 cannot read the status file that it writes in the middle of a pivot, so its death there
+ * loses the domain. Nothing could resume that guest: QEMU is killed, and the cluster starts the VM.
+ */
+static void end_paused_orphan(struct step *s, pid_t orphan)
+{
+	static const char *const pausing[] = {PAUSING_STEPS};
+
+	if (!orphan || !s->orphan_us)
+		s->orphan_us = orphan ? mono_us() : 0;
+	if (!orphan || !s->task->live || mono_us() - s->orphan_us < ORPHAN_WAIT_US)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(pausing); i++)
+		if (strcmp(pausing[i], s->task->step) == 0)
+			qemu_proc_kill(orphan, s->job->uuid);
+}
+
 enum job_step step_run(struct job *j, struct conn *c)
 {
 	_cleanup_lease_ struct conn_lease lease = {0};
@@ -179,6 +200,7 @@ enum job_step step_run(struct job *j, struct conn *c)
 	conn_lease(c, &lease);
 	s->v = lease.v;
 	look(s, &sight);
+	end_paused_orphan(s, sight.orphan ? sight.pid : 0);
 	if (sight.observed == HV__OBSERVED__OBSERVED_UNKNOWN)
 		return lifecycle_again(j, 2 * LIFECYCLE_AGAIN_MS, sight.text);
 	absent = sight.observed == HV__OBSERVED__OBSERVED_ABSENT;

@@ -27,6 +27,7 @@ struct step {
 	virConnectPtr v;
 	virDomainPtr domain; /* NULL: the VM does not run here */
 	/* Kept between calls, but not across a crash: */
+	uint64_t orphan_us;	      /* since when libvirt does not know the QEMU; 0: it does */
 	void *data;		      /* see step_data() */
 	void *state;		      /* the step's own */
 	void (*release)(void *state); /* called in the main loop when the job ends; may be NULL */

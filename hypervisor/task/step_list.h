@@ -35,4 +35,7 @@
 	/* end of the list */
 /* clang-format on */
 
+/* The steps that may leave the guest paused: STEP_PAUSES in their kind's table. */
+#define PAUSING_STEPS "snapshot-take", "snapshot-pivot", "snapshot-resume", "snapshot-abort"
+
 #endif

@@ -143,8 +143,9 @@ def test_a_kill_in_a_step(lab, db, victim, operation, points):
     db.run("rm -f /data/f/*-*")
 
 
-def test_libvirtd_dies_before_it_has_recorded_a_pivot(lab, db):
-    """QEMU is on the base, and the next libvirtd says that it is on the overlay. A kill rarely hits that moment."""
+@pytest.mark.parametrize("damage", ["", "s/ job=.active-commit./ job=\"\"/"], ids=["stale", "unreadable"])
+def test_libvirtd_dies_before_it_has_recorded_a_pivot(lab, db, damage):
+    """QEMU is on the base. The next libvirtd names the overlay, or loses the domain. A kill rarely hits these moments."""
     status = f"/run/libvirt/qemu/{NAME}.xml"
     db.snapshot("create", "old")
     db.write("before-pivot")
@@ -152,7 +153,7 @@ def test_libvirtd_dies_before_it_has_recorded_a_pivot(lab, db):
     db.cluster.run("vm", "snapshot-delete", NAME, "old")
     [held] = wait_until(lambda: list(lab.shared.glob("held-*")), SLOW, "the task reaches the pivot")
     lab.exec(db.host, "sh", "-ec", f"virsh suspend {NAME}; cp {status} /run/status; virsh blockjob {NAME} vda --pivot;"
-             f"pid=$(pgrep -o -x libvirtd); kill -STOP $pid; cp /run/status {status}; kill -KILL $pid")
+             f"pid=$(pgrep -o -x libvirtd); kill -STOP $pid; sed '{damage}' /run/status >{status}; kill -KILL $pid")
     held.unlink()
     db.wait()
     db.write("after-pivot")
@@ -160,3 +161,4 @@ def test_libvirtd_dies_before_it_has_recorded_a_pivot(lab, db):
     db.cluster.run("vm", "start", NAME, "--wait")
     db.wait()
     assert {"before-pivot", "after-pivot"} <= db.files() and not db.snapshot_files()
+    db.run("rm -f /data/f/*-pivot; sync")
