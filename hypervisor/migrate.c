@@ -525,7 +525,8 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 	if (m->call && atomic_load(&m->call->ended))
 		call_ended(j, m);
 	/* Events come just before the handover, when a question could block for all of it. */
-	if (m->call && !atomic_load(&j->cancel) && now_us < m->poll_us)
+	if (m->call && !atomic_load(&j->cancel) && now_us < m->poll_us &&
+	    m->poll_us < j->deadline_us)
 		return job_wait(j, (uint32_t)((m->poll_us - now_us) / HV_US_PER_MS) + 1);
 	m->poll_us = now_us + MIGRATE_PROGRESS_MS * HV_US_PER_MS;
 	conn_lease(c, &lease);
