@@ -52,7 +52,7 @@ def guest(lab):
     name = f"slow{next(NUMBERS)}"
     [path] = lab.mkguest(name, mem=256)
     drive(lab, "host1", f"start {path}", "wait 1", "expect 1 OK RUNNING", "sleep 2000")
-    lab.exec("host1", "virsh", "-q", "migrate-setspeed", name, "30")
+    lab.exec("host1", "virsh", "-q", "migrate-setspeed", name, "20")
     uuid = re.search("<uuid>(.*)</uuid>", lab.exec("host1", "cat", path).stdout).group(1)
     yield name, uuid
     for host in lab.hosts:
@@ -67,6 +67,12 @@ def states(lab, name):
         if text.returncode == 0:
             found[host] = text.stdout.strip()
     return found
+
+
+def assert_arrived(lab, name):
+    """The job ends with the source's QEMU, a moment before libvirt drops the domain (hypervisor/handover.h)."""
+    assert lab.guests()[name] == ["host2"] and states(lab, name)["host2"] == "paused"
+    wait_until(lambda: states(lab, name) == {"host2": "paused"}, 10, "the source's libvirt has dropped the domain")
 
 
 def later(seconds, call, *args):
@@ -118,7 +124,7 @@ def test_libvirtd_killed_in_a_migration(lab, guest, host):
     out = drive(lab, "host1", f"migrate {uuid} {name} {URI}", "wait 1")
     timer.join()
     if "result 1 attempt 1 OK ABSENT" in out:
-        assert states(lab, name) == {"host2": "paused"}
+        assert_arrived(lab, name)
     else:
         assert "result 1 attempt 1 HYPERVISOR RUNNING" in out, out
         wait_until(lambda: states(lab, name) == {"host1": "running"}, 10, "the guest on its host only")
@@ -134,7 +140,7 @@ def test_libvirtd_frozen_in_a_migration(lab, guest, host):
         timer.join()
     assert "result 1 attempt 1 OK ABSENT" in out, out
     assert ("health ill" in out) == (host == "host1")
-    assert states(lab, name) == {"host2": "paused"}
+    assert_arrived(lab, name)
 
 
 def test_libvirtd_frozen_in_a_migration_that_outlived_hypervisord(lab, guest):
@@ -148,4 +154,4 @@ def test_libvirtd_frozen_in_a_migration_that_outlived_hypervisord(lab, guest):
         timer.join()
     assert "health ill" in out, "it was not frozen for long enough, or the migration was over"
     assert "result 1 attempt 1 OK ABSENT" in out, out
-    assert states(lab, name) == {"host2": "paused"}
+    assert_arrived(lab, name)
