@@ -44,7 +44,7 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 			    *help = hv_xasprintf("hvcluster help %s", verb);
 	Hv__VmChange request = *change;
 
-	for (size_t i = settings; i < cli->n_args; i++) {
+	for (size_t i = settings; i < cli->n_args && cli->args[i]; i++) {
 		const char *word = cli->args[i], *value = strchr(word, '=');
 		Hv__KeyValue *pair;
 
