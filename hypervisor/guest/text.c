@@ -22,7 +22,7 @@ static char *clean(const char *raw, size_t len, size_t max, bool lines, bool *cu
 		uint32_t c = 0;
 		size_t n = utf8_decode((const uint8_t *)raw + at, &c);
 		bool keep = n && (guest_char_safe(c) || (lines && (c == '\n' || c == '\t')));
-		size_t size = keep ? n : strlen(UTF8_REPLACEMENT);
+		size_t size = keep ? n : sizeof(UTF8_REPLACEMENT) - 1;
 
 		if (lines && c == '\r' && raw[at + 1] == '\n')
 			size = 0;
