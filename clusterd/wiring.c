@@ -269,6 +269,7 @@ static void on_settled(void *user)
 	at_us = sooner(at_us, clusterd_watch_look(d));
 	at_us = sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, current, mono_us()));
 	arm_due(d, at_us);
+	control_set_current(d->control, current);
 	control_settled(d->control);
 	say_status(d, current);
 	join_service_look(d->join);

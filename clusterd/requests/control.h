@@ -23,6 +23,11 @@
 	15000 /* a command is committed within that, or the client is told that it is not known */
 #define CONTROL_FORCE_MS                                                                           \
 	9000 /* corosync has answered and the barrier is lifted, or something is wrong */
+/*
+ * Every change of members or votes makes a node inactive for a moment. Requests wait at most this
+ * long from then on, so that a healthy cluster neither refuses them nor reports a loss of quorum.
+ */
+#define CONTROL_EPOCH_CHANGE_MS 1000
 #define CONTROL_WAIT_MAX_MS 60000
 /* Root's clients that have waited for events or for an operation keep their connection: so many at
  * most. The control socket takes more clients (IPC_SERVER_MAX_CLIENTS), so that 'hvcluster status'
@@ -61,6 +66,7 @@ void control_gone(struct control *ctl, uint64_t client);
 void control_answer(struct control *ctl, const struct action *reply, uint64_t index);
 void control_dropped(struct control *ctl, uint64_t mark, enum hv_rc rc);
 void control_settled(struct control *ctl);
+void control_set_current(struct control *ctl, bool current);
 size_t control_waiting(const struct control *ctl);
 
 #endif

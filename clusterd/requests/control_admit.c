@@ -4,7 +4,9 @@
 #include "clusterd/requests/control_priv.h"
 #include "proto/clock.h"
 
-/* A request that waits for the name service. */
+#define EPOCH_POLL_MS 10
+
+/* A request that waits for the name service, or for the next epoch. */
 struct held_request {
 	struct qb_list_head link;
 	struct control *ctl;
@@ -12,6 +14,8 @@ struct held_request {
 	const struct peer *peer;
 	Hv__ControlRequest *req;
 	struct name_lookup *lookup;
+	struct names names;
+	qb_loop_timer_handle retry;
 };
 
 /* At most one line a second, because any local user can cause them. */
@@ -33,6 +37,8 @@ static void held_free(struct held_request *held)
 {
 	qb_list_del(&held->link);
 	name_lookup_free(held->lookup);
+	if (held->retry)
+		qb_loop_timer_del(held->ctl->loop, held->retry);
 	hv__control_request__free_unpacked(held->req, NULL);
 	free(held);
 }
@@ -81,48 +87,61 @@ static void refuse_role(struct control *ctl, uint64_t client, const struct view 
 	control_respond(ctl, client, NULL, rc, r);
 }
 
-static void dispatch(struct control *ctl, uint64_t client, const struct peer *peer,
-		     const struct names *names, Hv__ControlRequest *req)
+void control_set_current(struct control *ctl, bool current)
 {
-	enum role needed = access_needed(req);
+	if (ctl->was_current && !current)
+		ctl->hold_until_us = mono_us() + CONTROL_EPOCH_CHANGE_MS * HV_US_PER_MS;
+	ctl->was_current = current;
+}
+
+/* False: the epoch is changing, and the request has to be tried again. */
+static bool dispatch(struct held_request *held)
+{
+	struct control *ctl = held->ctl;
+	enum role needed = access_needed(held->req);
 	_cleanup_free_ char *actor = NULL;
 	struct view v;
 
-	if (!get_view(ctl, client, &v))
-		return;
-	v.role = access_role(v.c, peer, names);
-	v.actor = actor = access_actor(&v, names);
-	if (v.role < needed && !access_as_guest_admin(v.c, peer, names))
-		refuse_role(ctl, client, &v, needed, names);
+	if (!get_view(ctl, held->client, &v))
+		return true;
+	control_set_current(ctl, v.current);
+	if (!v.current && mono_us() < ctl->hold_until_us)
+		return false;
+	v.role = access_role(v.c, held->peer, &held->names);
+	v.actor = actor = access_actor(&v, &held->names);
+	if (v.role < needed && !access_as_guest_admin(v.c, held->peer, &held->names))
+		refuse_role(ctl, held->client, &v, needed, &held->names);
 	else
-		control_handle(ctl, client, &v, req);
+		control_handle(ctl, held->client, &v, held->req);
+	return true;
+}
+
+static void try_dispatch(void *user)
+{
+	struct held_request *held = user;
+
+	held->retry = 0;
+	if (dispatch(held))
+		held_free(held);
+	else
+		qb_loop_timer_add(held->ctl->loop, QB_LOOP_MED, EPOCH_POLL_MS * QB_TIME_NS_IN_MSEC,
+				  held, try_dispatch, &held->retry);
 }
 
 static void on_names(void *user, const struct names *names)
 {
 	struct held_request *held = user;
 
-	dispatch(held->ctl, held->client, held->peer, names, held->req);
-	held_free(held);
-}
-
-/* Takes `req`. */
-static void hold(struct control *ctl, uint64_t client, const struct peer *peer,
-		 const struct names *question, Hv__ControlRequest *req)
-{
-	struct held_request *held = hv_xcalloc(1, sizeof(*held));
-	uint32_t timeout_ms = peer->uid == 0 ? ACCESS_ROOT_LOOKUP_MS : ACCESS_LOOKUP_MS;
-
-	*held = (struct held_request){.ctl = ctl, .client = client, .peer = peer, .req = req};
-	held->lookup = name_lookup_new(ctl->loop, question, timeout_ms, on_names, held);
-	qb_list_add(&held->link, &ctl->held);
+	held->names = *names;
+	try_dispatch(held);
 }
 
 void control_request(struct control *ctl, uint64_t client, const struct peer *peer,
 		     const uint8_t *payload, size_t len)
 {
+	uint32_t lookup_ms = peer->uid == 0 ? ACCESS_ROOT_LOOKUP_MS : ACCESS_LOOKUP_MS;
+	struct held_request *held;
 	Hv__ControlRequest *req;
-	struct names names;
 	struct view v;
 
 	if (!get_view(ctl, client, &v))
@@ -130,10 +149,13 @@ void control_request(struct control *ctl, uint64_t client, const struct peer *pe
 	req = hv__control_request__unpack(NULL, len, payload);
 	if (!req) {
 		control_malformed(ctl, client, HV_BAD_INPUT, "the request is not a message");
-	} else if (access_question(v.c, peer, req, &names)) {
-		hold(ctl, client, peer, &names, req);
-	} else {
-		dispatch(ctl, client, peer, &names, req);
-		hv__control_request__free_unpacked(req, NULL);
+		return;
 	}
+	held = hv_xcalloc(1, sizeof(*held));
+	*held = (struct held_request){.ctl = ctl, .client = client, .peer = peer, .req = req};
+	qb_list_add(&held->link, &ctl->held);
+	if (access_question(v.c, peer, req, &held->names))
+		held->lookup = name_lookup_new(ctl->loop, &held->names, lookup_ms, on_names, held);
+	else
+		try_dispatch(held);
 }

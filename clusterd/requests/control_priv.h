@@ -17,6 +17,8 @@ struct control {
 	uint64_t followers[CONTROL_FOLLOWERS]; /* clients; 0: a free place */
 	uint64_t next_request;
 	struct qb_list_head held;
+	bool was_current;
+	uint64_t hold_until_us; /* requests wait for the next epoch until then */
 	struct snapshots snapshots;
 	struct client_query *queries;
 	uint64_t quiet_until_us; /* no refusal is logged before */
@@ -45,7 +47,7 @@ bool control_query_start(struct control *ctl, uint64_t client, const struct view
 void control_query_drop(struct control *ctl, uint64_t client);
 void control_query_drop_all(struct control *ctl);
 
-/* Forgets requests that wait for the name service. */
+/* Forgets requests that wait for the name service or the next epoch. */
 void control_drop_held(struct control *ctl, uint64_t client);
 void control_drop_all_held(struct control *ctl);
 

@@ -55,6 +55,7 @@ static void reply(void *user, uint64_t client, const uint8_t *payload, size_t le
 	cr_assert(d->last);
 	d->client = client;
 	d->answers++;
+	qb_loop_stop(d->loop);
 }
 
 static void desk_open(struct desk *d, bool current)
@@ -137,6 +138,58 @@ static void is_marked(struct desk *d, const ProtobufCFieldDescriptor *field)
 Test(control, a_node_without_quorum_shows_what_it_knew_and_takes_no_command)
 {
 	every_request(false, is_marked);
+}
+
+/* ---- a change of the epoch */
+
+static void ask_status(struct desk *d)
+{
+	ask_empty(d, protobuf_c_message_descriptor_get_field_by_name(
+			 &hv__control_request__descriptor, "status"));
+}
+
+static void ask_during_epoch_change(struct desk *d)
+{
+	desk_open(d, true);
+	ask_status(d);
+	d->current = false;
+	ask_status(d);
+	cr_assert_eq(d->answers, 1);
+}
+
+Test(control, a_request_waits_for_the_next_epoch)
+{
+	struct desk d;
+
+	ask_during_epoch_change(&d);
+	d.current = true;
+	qb_loop_run(d.loop);
+	cr_assert(!d.last->stale && d.last->status->active);
+	desk_close(&d);
+}
+
+Test(control, a_lasting_loss_of_quorum_delays_requests_only_once)
+{
+	struct desk d;
+
+	ask_during_epoch_change(&d);
+	qb_loop_run(d.loop);
+	cr_assert(d.last->stale);
+	ask_status(&d);
+	cr_assert_eq(d.answers, 3);
+	desk_close(&d);
+}
+
+Test(control, a_client_that_leaves_during_an_epoch_change_gets_no_answer)
+{
+	struct desk d;
+
+	ask_during_epoch_change(&d);
+	control_gone(d.ctl, 1);
+	ask_status(&d);
+	qb_loop_run(d.loop);
+	cr_assert_eq(d.answers, 2);
+	desk_close(&d);
 }
 
 /* ---- followers */
