@@ -4,6 +4,7 @@
 #include <libvirt/virterror.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -251,15 +252,25 @@ void events_register(virConnectPtr c)
 		virConnectDomainEventRegisterAny(c, NULL, wanted[i].id, wanted[i].fn, NULL, NULL);
 }
 
+static atomic_bool coalescing;
+
+void events_coalesce(void)
+{
+	coalescing = true;
+}
+
 static void *run(void *data _unused_)
 {
-	const struct timespec breath = {.tv_nsec = 10000000};
+	const struct timespec after_error = {.tv_nsec = 10000000};
+	const struct timespec batch = {.tv_nsec = EVENTS_COALESCE_MS * 1000000L};
 
 	for (;;) {
-		if (virEventRunDefaultImpl() == 0)
-			continue;
-		virResetLastError();
-		nanosleep(&breath, NULL);
+		if (virEventRunDefaultImpl() != 0) {
+			virResetLastError();
+			nanosleep(&after_error, NULL);
+		} else if (atomic_exchange(&coalescing, false)) {
+			nanosleep(&batch, NULL);
+		}
 	}
 	return NULL;
 }

@@ -51,4 +51,11 @@ bool events_translate(int event, int detail, struct domain_event *ret);
  */
 enum guest_event events_watchdog(int action);
 
+/*
+ * Every call to libvirt wakes the event thread twice, for nothing. Before a series of calls, from
+ * any thread: the event thread sleeps once for EVENTS_COALESCE_MS.
+ */
+#define EVENTS_COALESCE_MS 5
+void events_coalesce(void);
+
 #endif

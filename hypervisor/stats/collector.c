@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/stats/collector.h"
 
+#include "hypervisor/events.h"
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/pool.h"
 #include "hypervisor/stats/host_sample.h"
@@ -61,6 +62,7 @@ static void batch_run(struct pool_task *task)
 	while ((i = atomic_fetch_add(&b->claimed, 1)) < b->count) {
 		struct batch_item *s = &b->items[i];
 
+		events_coalesce();
 		vm_sample(b->libvirt, s->vm->uuid, &s->request, &s->sample);
 		b->began_ms = mono_ms();
 	}
