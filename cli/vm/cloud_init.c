@@ -29,7 +29,9 @@ static enum hv_rc add_keys(struct cli *cli, const char *given, json_t *keys)
 /* JSON is YAML, and needs no quoting rules of our own. */
 static void set_user_data(Hv__VmSpec *spec, const char *user, json_t *keys)
 {
-	json_auto_t *config = json_pack("{sO}", "ssh_authorized_keys", keys);
+	/* sudo complains and waits if the host name does not resolve. */
+	json_auto_t *config =
+	    json_pack("{sO ss}", "ssh_authorized_keys", keys, "manage_etc_hosts", "localhost");
 	_cleanup_free_ char *text = NULL;
 
 	if (user && strcmp(user, "root") == 0)
