@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Headless Chromium, driven as a user would: elements are found by role and accessible name, and every step waits."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from selenium import webdriver
+from selenium.common import exceptions
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+from selenium.webdriver.remote.webelement import WebElement
+from selenium.webdriver.support.select import Select
+
+from labkit import LabError, wait_until
+
+PAGE = "/cockpit/@localhost/hvcluster/index.html"
+FRAME = "iframe[name='cockpit1:localhost/hvcluster']"
+WIDE, NARROW = (1440, 900), (390, 844)
+OPTIONS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+           "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--no-proxy-server", "--hide-scrollbars",
+           "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
+# A refresh may replace or cover an element between finding and using it.
+TRANSIENT = (exceptions.StaleElementReferenceException, exceptions.NoSuchElementException,
+             exceptions.ElementClickInterceptedException, exceptions.ElementNotInteractableException)
+# Elements with an implicit role; "field" stands for every role of a form control.
+TAGS = {"button": "button, summary", "link": "a[href]", "heading": "h1, h2, h3, h4", "dialog": "dialog", "table": "table", "row": "tr",
+        "region": "section", "article": "article", "listitem": "li", "navigation": "nav", "main": "main", "img": "img",
+        "checkbox": "[type=checkbox]", "radio": "[type=radio]", "field": "input, select, textarea"}
+# Asking Chromium for an accessible name takes a round trip, so unlikely elements are dropped first.
+CANDIDATES = """
+const [selector, name, root] = arguments;
+const texts = e => [e, ...e.labels ?? [], ...e.ariaLabelledByElements ?? []].flatMap(x => [x.textContent, x.ariaLabel, x.title, x.alt]);
+return [...(root ?? document).querySelectorAll(selector)].filter(e => e.checkVisibility() && texts(e).join().includes(name));
+"""
+
+
+class Browser:
+    """A fresh profile for the Cockpit at `url`. `driver` is Selenium's."""
+
+    def __init__(self, url: str, timeout: float = 90, record_requests: bool = True) -> None:
+        self.url, self.timeout = url, timeout
+        chromium, chromedriver = shutil.which("chromium"), shutil.which("chromedriver")
+        if not chromium or not chromedriver:
+            raise LabError("chromium or chromedriver is missing (try: tests/packages/install browser)")
+        options = webdriver.ChromeOptions()
+        options.binary_location = chromium
+        for option in OPTIONS + (("--no-sandbox",) if os.geteuid() == 0 else ()):
+            options.add_argument(option)
+        options.add_experimental_option("prefs", {"credentials_enable_service": False})
+        options.set_capability("goog:loggingPrefs", {"browser": "WARNING", "performance": "ALL" if record_requests else "OFF"})
+        self.driver = webdriver.Chrome(service=Service(chromedriver), options=options)
+        self.driver.set_script_timeout(timeout)
+        self.appearance()
+
+    def __enter__(self) -> Browser:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.driver.quit()
+
+    def wait(self, condition: Callable[[], Any], what: str) -> Any:
+        """The first true value of condition(). The error after the timeout has the page's text."""
+        def attempt() -> Any:
+            try:
+                return condition()
+            except TRANSIENT:
+                return None
+        try:
+            return wait_until(attempt, self.timeout, what)
+        except LabError as error:
+            raise LabError(f"{error}\n--- the page\n{self.text()[:4000]}\n--- the console\n{self.errors()}") from None
+
+    def login(self, user: str, password: str, administrative: bool = False, framed: bool = False) -> None:
+        """Opens the page, alone or in Cockpit's frame. administrative: as if the user's last session had that access."""
+        self.driver.get("about:blank")
+        self.driver.execute_cdp_cmd("Network.clearBrowserCookies", {})
+        self.driver.get(self.url + ("/hvcluster" if framed else PAGE))
+        self.script("localStorage.setItem(...arguments)", f"superuser:{user}", "any" if administrative else "none")
+        self.fill("User name", user)
+        self.fill("Password", password)
+        self.click("button", "Log in")
+        if framed:
+            self.enter_frame()
+        self.wait(lambda: self.script("return !!window.cockpit && document.readyState == 'complete'"), "the page after the login")
+
+    def enter_frame(self) -> None:
+        self.leave_frame()
+        self.driver.switch_to.frame(self.wait(lambda: self.driver.find_element(By.CSS_SELECTOR, f"{FRAME}[data-loaded]"), "the frame"))
+
+    def leave_frame(self) -> None:
+        self.driver.switch_to.default_content()
+
+    def go(self, route: str) -> None:
+        """Follows a bookmark such as "/vms/web1"."""
+        self.script("location.hash = arguments[0]", route)
+
+    def script(self, source: str, *arguments: object) -> Any:
+        return self.driver.execute_script(source, *arguments)
+
+    def all(self, role: str, name: str = "", within: WebElement | None = None) -> list[WebElement]:
+        """The visible elements of that role and name, without waiting."""
+        selector = f"[role={role}]" + (f", :is({TAGS[role]}):not([role])" if role in TAGS else "")
+        found = self.script(CANDIDATES, selector, name, within)
+        return [element for element in found if not name or element.accessible_name.strip(" *…") == name]
+
+    def find(self, role: str, name: str = "", within: WebElement | None = None) -> WebElement:
+        return self.wait(lambda: self.all(role, name, within), f"{role} '{name}'")[0]
+
+    def use(self, role: str, name: str, within: WebElement | None, action: Callable[[WebElement], object]) -> None:
+        def attempt() -> bool:
+            for element in self.all(role, name, within):
+                if element.is_enabled():
+                    self.script("arguments[0].scrollIntoViewIfNeeded()", element)
+                    action(element)
+                    return True
+            return False
+        self.wait(attempt, f"a usable {role} '{name}'")
+
+    def click(self, role: str, name: str, within: WebElement | None = None) -> None:
+        self.use(role, name, within, WebElement.click)
+
+    def fill(self, label: str, value: str) -> None:
+        """Replaces a field's text, or chooses an option by its text."""
+        def enter(field: WebElement) -> None:
+            if field.tag_name == "select":
+                Select(field).select_by_visible_text(value)
+            else:
+                field.send_keys(webdriver.Keys.CONTROL, "a", webdriver.Keys.NULL, webdriver.Keys.DELETE, value)
+        self.use("field", label, None, enter)
+
+    def text(self, role: str = "", name: str = "") -> str:
+        """The visible text of the page, or of the elements of that role and name."""
+        return self.script("return (arguments[0] ?? [document.body]).map(e => e?.innerText).join('\\n')",
+                           self.all(role, name) if role else None)
+
+    def wait_text(self, text: str, role: str = "", name: str = "") -> None:
+        self.wait(lambda: text in self.text(role, name), f"'{text}' in {role or 'the page'} {name}")
+
+    def wait_no_text(self, text: str, role: str = "", name: str = "") -> None:
+        self.wait(lambda: text not in self.text(role, name), f"no '{text}' in {role or 'the page'} {name}")
+
+    def appearance(self, dark: bool = False, size: tuple[int, int] = WIDE) -> None:
+        scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
+        self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [scheme]})
+        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
+                                    {"width": size[0], "height": size[1], "deviceScaleFactor": 1, "mobile": False})
+
+    def screenshot(self, path: Path | str) -> None:
+        self.script("return document.fonts.ready.then(() => new Promise(requestAnimationFrame))")
+        Path(path).write_bytes(self.driver.get_screenshot_as_png())
+
+    def errors(self) -> list[str]:
+        """Console errors and warnings since the last call, without those of Cockpit's login and frame, which misses D-Bus."""
+        foreign = re.compile(r"\S+/(cockpit/login|favicon\.ico|shell/\S+) |\S+ - .* status of 401 |\S+/base1/.*Could not connect")
+        return [entry["message"] for entry in self.driver.get_log("browser") if not foreign.match(entry["message"])]
+
+    def requests(self) -> set[str]:
+        """The network URLs that were requested since the last call, with or without success."""
+        events = (json.loads(entry["message"])["message"] for entry in self.driver.get_log("performance"))
+        urls = (event["params"].get("request", event["params"])["url"] for event in events
+                if event["method"] in ("Network.requestWillBeSent", "Network.webSocketCreated"))
+        return {url for url in urls if url.startswith(("http", "ws"))}

@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A lab's cluster with something to see on every page."""
+
+from labkit import Cluster, Lab
+
+# MiB of memory; a tiny guest touches almost none of it.
+TINY_GUESTS = {4096: ("db1", "db2", "erp"), 2048: ("web1", "web2", "web3", "mail"), 1024: ("dns", "wiki", "staging")}
+LINUX_GUEST = "app1"
+
+
+def populate(lab: Lab) -> None:
+    """Fence devices, VMs, rules, a snapshot, a lock and a past failover."""
+    cluster = Cluster(lab)
+    cluster.protect()
+    cluster.run("set", "vm_folder", "/srv/vms")
+    for memory, names in TINY_GUESTS.items():
+        cluster.add(*lab.mkguest(*names, tiny=True, mem=memory))
+    cluster.add(*lab.mkguest(LINUX_GUEST))
+    everything = list(cluster.vms())
+    cluster.wait_running(everything, timeout=180)
+    cluster.run("rule", "add", "databases", "apart", "db1,db2")
+    cluster.run("rule", "add", "web-spread", "apart", "web1,web2,web3", "--soft")
+    cluster.run("rule", "add", "erp-licence", "nodes", "erp", "host2,host3")
+    cluster.run("rule", "add", "wiki-needs-db", "after", "wiki", "db1", "--soft")
+    cluster.wait_running(everything, timeout=180)
+    displaced = [name for name, vm in cluster.vms().items() if vm["node"] == "host3"]
+    lab.off("host3")
+    cluster.wait_node("host3", "offline")
+    cluster.wait_running(everything, timeout=180)
+    lab.on("host3")
+    cluster.wait_node("host3", "online")
+    for name in displaced:
+        cluster.run("vm", "migrate", name, "host3", "--wait", check=False)  # a rule may have moved the VM already
+    cluster.run("vm", "stop", "staging", "--force", "--wait")
+    cluster.run("vm", "lock", "db1", "nightly backup")
+    cluster.run("vm", "snapshot-create", LINUX_GUEST, "before-upgrade", "--wait")
