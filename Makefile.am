@@ -745,10 +745,10 @@ install-user-link:
 
 dist_man_MANS = man/clusterd.8 man/hvcluster.8
 bashcompdir = $(datadir)/bash-completion/completions
-install-data-local:
+install-data-local: install-cockpit
 	$(MKDIR_P) $(DESTDIR)$(bashcompdir)
 	$(INSTALL_DATA) $(srcdir)/cli/hvcluster.bash-completion $(DESTDIR)$(bashcompdir)/hvcluster
-uninstall-local:
+uninstall-local: uninstall-cockpit
 	rm -f $(DESTDIR)$(bashcompdir)/hvcluster
 
 # ---------------------------------------------------------------- tests
@@ -1215,6 +1215,7 @@ EXTRA_DIST = \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
+include cockpit/cockpit.am
 # ./check has the name of a target, which would be made if it stood in EXTRA_DIST.
 dist-hook:
 	cp -p $(srcdir)/check $(distdir)/check
