@@ -114,7 +114,7 @@ void vms_sought_look(struct mind *m, const struct vm *vm, int k)
 void vms_sought_gone(struct mind *m, int k)
 {
 	m->sought[k] = false;
-	if (mind_current(m) && vms_of(m->s)->seek[k].copy)
+	if (vms_of(m->s)->seek[k].copy && mind_current(m))
 		to_the_person(m->s, &vms_of(m->s)->seek[k], k);
 }
 
