@@ -44,6 +44,7 @@ settings_save() {
     LAB_HOSTS=$1
     LAB_BINDIR=$(readlink -m "${LAB_BINDIR:-$top}")
     LAB_TOKEN=${LAB_TOKEN:-1000}
+    LAB_IDLE_ROTATIONS=${LAB_IDLE_ROTATIONS:-}
     LAB_ENV=${LAB_ENV:-}
     LAB_WITNESS=${LAB_WITNESS:-}
     LAB_QUORUM=${LAB_QUORUM:-}
@@ -57,6 +58,7 @@ settings_save() {
     {
         printf 'LAB_HOSTS=%q\nLAB_BINDIR=%q\n' "$LAB_HOSTS" "$LAB_BINDIR"
         printf 'LAB_WITNESS=%q\nLAB_QUORUM=%q\n' "$LAB_WITNESS" "$LAB_QUORUM"
+        printf 'LAB_IDLE_ROTATIONS=%q\n' "$LAB_IDLE_ROTATIONS"
         printf 'LAB_TOKEN=%q\nLAB_ENV=%q\n' "$LAB_TOKEN" "$LAB_ENV"
         printf 'LAB_NO_KVM=%q\n' "${LAB_NO_KVM:-}"
         printf 'LAB_WATCHDOG=%q\nLAB_SBD=%q\n' "$LAB_WATCHDOG" "$LAB_SBD"

@@ -102,6 +102,8 @@ conf_corosync() {
         knet_ping_interval: 200
         knet_ping_timeout: 500
     }"
+    [ -z "${LAB_IDLE_ROTATIONS:-}" ] || timers+="
+    seqno_unchanged_const: $LAB_IDLE_ROTATIONS"
     cat <<TEXT
 totem {
     version: 2
