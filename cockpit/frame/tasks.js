@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The running operations, at the bottom of every page.
+import { confirmAction } from "../lib/actions.js";
+import { h } from "../lib/dom.js";
+import { age, percent } from "../lib/format.js";
+import { may } from "../lib/store.js";
+import { button, iconText, prose, spinner } from "../lib/widgets.js";
+
+/** @typedef {import("../lib/types.js").Operation} Operation */
+
+const FOLDED_TASKS = 2;
+/** The kinds of resource/state/op_kind.h that `op cancel` accepts. */
+const CANCELLABLE = [
+    "node-drain", "node-shutdown", "node-remove", "fence-test",
+    "vm-migrate", "vm-reboot", "vm-request", "vm-save", "vm-task", "task-step",
+];
+
+let unfolded = false;
+
+/** @param {Operation} operation */
+export function progressView({ title, done, total, permille }) {
+    const share = total > 1 ? done / total : permille / 1000;
+    const text = total > 1 ? `${done} of ${total}` : permille > 0 && percent(permille);
+    return h("div.progress", { role: "progressbar", "aria-label": title, "aria-valuenow": text ? Math.round(100 * share) : null },
+        h("div.bar.tone-info", { class: !text && "indeterminate" }, h("div", { style: { width: text ? `${100 * share}%` : "" } })), text);
+}
+
+/** @param {Operation} operation */
+function taskView(operation) {
+    const { id, title, node, device, attempt, held_by: heldBy } = operation;
+    const details = [operation.summary, node && `by ${node}`, device && `with ${device}`, attempt > 1 && `attempt ${attempt}`];
+    const cancel = () => confirmAction({
+        title: `Cancel ${title}`,
+        text: "The task stops. Whatever it has done so far stays.",
+        label: "Cancel task",
+        command: { verb: "op cancel", args: [String(id)] },
+    });
+    return h("li", { key: id },
+        h("strong", {}, title),
+        progressView(operation),
+        h("span.task-details.muted", {}, heldBy.length
+            ? iconText("warning", "held by ", prose(heldBy[0]))
+            : [...details, operation.text].filter(Boolean).join(", ")),
+        h("span.row", {}, h("time.muted", {}, age(operation.age_ms)),
+            may("operator") && CANCELLABLE.includes(operation.kind) &&
+                button("Cancel", cancel, "link", { "aria-label": `Cancel ${title}` })));
+}
+
+/** @param {import("../lib/types.js").Status} status */
+export function tasksView({ ops, ops_total: total }) {
+    const shown = unfolded ? ops : ops.filter((operation) => operation.headline).slice(0, FOLDED_TASKS);
+    const toggle = () => (unfolded = !unfolded);
+    return h("section.tasks", { "aria-label": "Tasks" },
+        h("div.row", {},
+            h("h2", {}, "Tasks"),
+            total > 0 && spinner(),
+            h("span.muted", {}, total ? `${total} in progress` : "Nothing is in progress."),
+            total > (unfolded ? 0 : shown.length) && button(unfolded ? "Show fewer" : "Show more", toggle, "link")),
+        h("ul", {}, shown.map(taskView)));
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The actions on one host.
+import { act, confirmAction, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, selectField, textField } from "../lib/form.js";
+import { menu } from "../lib/menu.js";
+import { may, query } from "../lib/store.js";
+import { toast } from "../lib/toasts.js";
+import { button, loaded } from "../lib/widgets.js";
+import { drain } from "./drain.js";
+import { confirmOff, fenceNow, setProof, testFencing } from "./fence-actions.js";
+
+/** @typedef {import("../lib/types.js").Host} Host */
+
+/** @param {string} name */
+export function resume(name) {
+    return act(`Resume ${name}`, { verb: "node resume", args: [name] });
+}
+
+/** @param {string} name */
+export function release(name) {
+    return act(`Release ${name}`, { verb: "node release", args: [name] });
+}
+
+/** @param {{settings: {key: string, value: string, help: string}[]}} answer */
+function shutdownPolicy({ settings }) {
+    const setting = settings.find(({ key }) => key === "node_shutdown");
+    return setting && h("p.muted", {}, h("code", {}, `${setting.key}=${setting.value}`), " ", setting.help);
+}
+
+/** @param {Host} host @param {"shutdown" | "reboot"} kind */
+function announce({ name, self }, kind) {
+    const title = `Prepare ${name} for ${kind}`;
+    const verb = kind === "reboot" ? "reboot" : "power off";
+    openDialog({
+        title,
+        label: "Prepare",
+        danger: true,
+        body: () => [
+            h("p", {}, `The VMs of ${name} are shut down or moved, and the host is not fenced for going down. `,
+                `You can ${verb} the host when this task has ended.`),
+            loaded(query({ verb: "settings" }), shutdownPolicy),
+            self && checkField("execute", `Then ${verb} ${name}`, { help: "Keep this page open until then. Its connection will end." }),
+        ],
+        submit: async ({ execute }) => {
+            await submit(title, { verb: `node ${kind}`, args: [name], options: { execute: Boolean(execute) } });
+            toast("ok", `${name} may go down now`);
+        },
+    });
+}
+
+/** @param {string} name */
+function changeAddress(name) {
+    const title = `Change the address of ${name}`;
+    openDialog({
+        title,
+        label: "Change",
+        body: () => [
+            h("p", {}, "Give the host the new address first, and keep the old one until the change has ended. VMs keep running."),
+            selectField("link", "Link", [["address", "First link"], ["link2", "Second link"]]),
+            textField("address", "New IP address", { required: true }),
+        ],
+        submit: async ({ link, address }) => {
+            await submit(title, { verb: "node set", args: [name, `${link}=${address.trim()}`] });
+            toast("ok", `${name} has the address ${address}`);
+        },
+    });
+}
+
+/** @param {string} name */
+function remove(name) {
+    confirmAction({
+        title: `Remove ${name}`,
+        text: `The VMs of ${name} leave by live migration. Then the host loses its vote and leaves the cluster for good.`,
+        label: "Remove",
+        typed: name,
+        command: { verb: "node remove", args: [name] },
+    });
+}
+
+/** @param {Host} host */
+function mainAction({ name, admin, leaving, quarantined, state }) {
+    if (!may("operator")) return null;
+    if (quarantined) return { label: "Release", run: () => release(name) };
+    if (admin !== "active" || leaving) return { label: "Resume", run: () => resume(name) };
+    return state === "online" ? { label: "Drain", run: () => drain(name) } : null;
+}
+
+/** @param {Host} host */
+export function hostButton(host) {
+    const action = mainAction(host);
+    return action && button(action.label, action.run, "secondary", { "aria-label": `${action.label} ${host.name}` });
+}
+
+/** @param {Host} host */
+function administratorActions(host) {
+    const { name, state } = host;
+    const online = state === "online";
+    return [
+        online && { label: "Prepare for reboot", run: () => announce(host, "reboot") },
+        online && { label: "Prepare for shutdown", run: () => announce(host, "shutdown") },
+        online && { label: "Change address", run: () => changeAddress(name) },
+        host.watchdog_ms > 0 && { label: "Set the watchdog's proof", run: () => setProof(name, "watchdog") },
+        (state === "lost" || state === "fencing") && { label: "Confirm that it is off", danger: true, run: () => confirmOff(name) },
+        state !== "offline" && { label: "Fence now", danger: true, run: () => fenceNow(host) },
+        !host.self && { label: "Remove from cluster", danger: true, run: () => remove(name) },
+    ];
+}
+
+/** @param {Host} host */
+export function hostMenu(host) {
+    return menu(`Actions for ${host.name}`, [
+        mainAction(host),
+        may("operator") && host.fence_devices > 0 && { label: "Test fencing", run: () => testFencing(host.name) },
+        ...(may("administrator") ? administratorActions(host) : []),
+    ]);
+}

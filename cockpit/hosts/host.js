@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The page of one host.
+import { figureCharts } from "../lib/chart.js";
+import { h } from "../lib/dom.js";
+import { eventList } from "../lib/event-list.js";
+import { events } from "../lib/events.js";
+import { count, duration, mib } from "../lib/format.js";
+import { href } from "../lib/router.js";
+import { query, status } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { ago, alertBox, card, empty, facts, loaded, pageHeader, prose, stateBadge, vmLink } from "../lib/widgets.js";
+import { hostButton, hostMenu } from "./actions.js";
+import { fencingCard } from "./fencing.js";
+import { SAMPLE_MS, fencingState, hostBadges } from "./parts.js";
+
+/** @typedef {import("../lib/types.js").Host} Host */
+
+const LISTED = 10;
+
+/** @type {import("../lib/table.js").Column<import("../lib/types.js").Vm>[]} */
+const VM_COLUMNS = [
+    { title: "VM", cell: (vm) => vmLink(vm.name) },
+    { title: "State", cell: (vm) => stateBadge(vm.state) },
+    { title: "Memory", cell: (vm) => mib(vm.mem_mib) },
+    { title: "vCPUs", class: "wide-only", cell: (vm) => vm.vcpus },
+    { title: "Since", class: "wide-only", cell: (vm) => ago(vm.since_wall_ms) },
+];
+
+/** @param {Host} host */
+function detailsCard(host) {
+    return card("Details", facts([
+        ["State", [host.state, host.since_wall_ms > 0 && ", changed ", ago(host.since_wall_ms)]],
+        ["Remark", host.remark],
+        ["Memory assigned", `${mib(host.mem_used_mib)} of ${mib(host.mem_mib)}`],
+        ["Processors", `${count(host.vcpus_used, "vCPU")} on ${count(host.cpus, "CPU")}`],
+        ["Fencing", fencingState(host)],
+        ["Watchdog", host.watchdog],
+        ["Proven off in", host.proof_in_ms > 0 && duration(host.proof_in_ms)],
+        ["Hypervisor", host.health],
+        ["Lock manager", host.disk_lock],
+        ["Membership", `id ${host.id}, ${count(host.votes, "vote")}${host.coordinator ? ", coordinator" : ""}`],
+        ["Version", host.version],
+    ]));
+}
+
+/** @param {string} name */
+function loadCard(name) {
+    /** @type {import("../lib/store.js").Answer<import("../lib/types.js").HostStatistics>} */
+    const answer = query({ verb: "node show", args: [name] }, { everyMs: SAMPLE_MS, onEvents: false });
+    return card("Load", loaded(answer, ({ statistics, statistics_error: error }) =>
+        (statistics ? figureCharts(statistics.figures, statistics.cpus) : empty(error))));
+}
+
+/** @param {Host} host */
+function vmsCard({ name, vms: total }) {
+    return card("VMs",
+        loaded(query({ verb: "vm list", args: [name] }), ({ vms }) =>
+            table({ label: `VMs on ${name}`, columns: VM_COLUMNS, rows: vms.slice(0, LISTED), key: (vm) => vm.name, empty: "No VMs." })),
+        total > LISTED && h("a", { href: href(["vms"], { host: name }) }, `All ${count(total, "VM")}`));
+}
+
+/** @param {string} name */
+export function hostPage(name) {
+    const host = status().nodes.find((node) => node.name === name);
+    if (!host) return empty(`The cluster has no host ${name}.`);
+    const object = `node ${name}`;
+    return [
+        pageHeader(h("a", { href: href(["hosts"]) }, "Hosts"), name, hostBadges(host), [hostButton(host), hostMenu(host)]),
+        host.setup.map((text) => alertBox("warning", "To be fixed", prose(text))),
+        host.bad_storage.map((text) => alertBox("error", "Storage cannot be used", text)),
+        h("div.columns", { key: "summary" }, detailsCard(host), vmsCard(host)),
+        loadCard(name),
+        fencingCard(name),
+        card("Latest events", eventList(events().filter((event) => event.object === object).slice(0, LISTED)),
+            h("a", { href: href(["events"], { object }) }, "All events")),
+    ];
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A host's state and load, for the overview and the pages of hosts.
+import { mib, percent } from "../lib/format.js";
+import { query } from "../lib/store.js";
+import { badge, iconText, meter, stateBadge, stateTone } from "../lib/widgets.js";
+
+/** @typedef {import("../lib/types.js").Host} Host */
+
+/** hypervisord samples at this interval. */
+export const SAMPLE_MS = 10000;
+
+/** @param {Host} host */
+function restrictions(host) {
+    const change = { join: "joins", leave: "is being removed" }[host.list_change];
+    return [host.admin !== "active" && host.admin, host.leaving, host.quarantined && "quarantined", change].filter(Boolean);
+}
+
+/** @param {Host} host */
+export function hostTone(host) {
+    if (host.state !== "online") return stateTone(host.state);
+    if (!host.hypervisor_ok || host.log_lost) return "error";
+    return restrictions(host).length ? "warning" : "ok";
+}
+
+/** @param {Host} host */
+export function hostBadges(host) {
+    return [stateBadge(host.state), restrictions(host).map((word) => badge("warning", word))];
+}
+
+/** @param {Host} host */
+export function fencingState({ fencing }) {
+    return iconText(fencing === "ready" || fencing === "watchdog" ? "ok" : "error", fencing);
+}
+
+/** @param {Host} host */
+export function memoryMeter({ mem_used_mib: used, mem_mib: total }) {
+    return meter("Memory", used / total, total ? `${mib(used)} of ${mib(total)}` : "–");
+}
+
+/** @param {Host} host */
+export function cpuMeter({ name, state, cpus }) {
+    /** @type {(import("../lib/types.js").HostStatistics & {name: string})[]} */
+    const hosts = query({ verb: "top", options: { hosts: true } }, { everyMs: SAMPLE_MS, onEvents: false }).data?.nodes ?? [];
+    const statistics = hosts.find((host) => host.name === name)?.statistics;
+    const permille = statistics?.figures.cpu_permille?.now;
+    if (state !== "online" || typeof permille !== "number") return meter("CPU", 0, "–");
+    const load = permille / (statistics?.cpus || cpus);
+    return meter("CPU", load / 1000, percent(load));
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Runs hvcluster on the host: as root with Cockpit's administrative access, otherwise as the user.
+
+/**
+ * @typedef {object} Command
+ * @property {string} verb as "node drain"; never from a user's input
+ * @property {string[]} [args]
+ * @property {Record<string, string | number | boolean | string[] | undefined>} [options] false and "" are left out
+ * @property {string} [input] standard input, the place for secrets
+ */
+
+/** Cockpit's problem codes, as codes of a CliError. Any other problem is a lost connection. @type {Record<string, string[]>} */
+const PROBLEMS = {
+    "not-found": ["NOT_INSTALLED", "The program hvcluster was not found on this host."],
+    "access-denied": ["NOT_PERMITTED", "Cockpit was not permitted to run hvcluster."],
+};
+
+export class CliError extends Error {
+    /** @param {string} code a name of proto/rc.h, NOT_INSTALLED or DISCONNECTED @param {string} text @param {string} [hint] */
+    constructor(code, text, hint = "") {
+        super(text);
+        this.code = code;
+        this.hint = hint;
+    }
+}
+
+/** Values stand behind "=" or "--", so none can become an option. @param {Command} command */
+export function argv({ verb, args = [], options = {} }) {
+    const flags = Object.entries({ json: true, ...options }).flatMap(([name, given]) => {
+        const values = /** @type {unknown[]} */ ([given].flat()).filter((value) => value || value === 0);
+        return values.map((value) => (value === true ? `--${name}` : `--${name}=${value}`));
+    });
+    return ["hvcluster", ...verb.split(" "), ...flags, ...(args.length ? ["--", ...args] : [])];
+}
+
+/** @template [T=string] @param {Command} command @param {object} [channelOptions] @returns {CockpitProcess<T>} */
+export function spawn(command, channelOptions = {}) {
+    return cockpit.spawn(argv(command), { superuser: "try", err: "message", ...channelOptions });
+}
+
+/** `fence test` prints a document for each device: the first error counts, or else the last document. @param {string} output */
+function parse(output) {
+    try {
+        const documents = output.split(/\n(?=\{)/).map((text) => JSON.parse(text));
+        return documents.find((item) => item.error) ?? documents[documents.length - 1];
+    } catch {
+        return null;
+    }
+}
+
+/** @param {CockpitFailure} failure @param {string} [output] */
+export function errorOf(failure, output = "") {
+    const error = parse(output)?.error;
+    if (error) return new CliError(error.code, error.text, error.hint);
+    if (!failure.problem) return new CliError("FAILED", failure.message || `hvcluster ended with exit status ${failure.exit_status}.`);
+    const [code, text] = PROBLEMS[failure.problem] ?? ["DISCONNECTED", "The connection to the host was lost."];
+    return new CliError(code, text);
+}
+
+/**
+ * Resolves to the command's JSON, or rejects with a CliError. A result with an exit status other than 0 is a result too, such as
+ * that of a dry run that finds obstacles.
+ * @param {Command} command @returns {Promise<any>}
+ */
+export function run(command) {
+    return new Promise((resolve, reject) => {
+        const process = spawn(command);
+        process.input(command.input ?? "");
+        process.done((output) => {
+            const result = output ? parse(output) : {};
+            if (result) resolve(result);
+            else reject(new CliError("PROTOCOL", `The output of 'hvcluster ${command.verb}' is not JSON.`));
+        });
+        process.fail((failure, output = "") => {
+            const result = failure.problem ? null : parse(output);
+            if (result && !result.error) resolve(result);
+            else reject(errorOf(failure, output));
+        });
+    });
+}
+
+/** Runs a command that prints a JSON object on each line. @param {Command} command @param {(line: any) => void} onLine */
+export function followLines(command, onLine) {
+    let rest = "";
+    const process = spawn(command);
+    process.stream((chunk) => {
+        const lines = (rest + chunk).split("\n");
+        rest = lines.pop() ?? "";
+        lines.map(parse).filter(Boolean).forEach((line) => onLine(line));
+    });
+    return process;
+}

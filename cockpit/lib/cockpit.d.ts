@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The parts of Cockpit's API (base1/cockpit.js) that the page uses.
+
+interface CockpitFailure {
+    problem: string | null;
+    exit_status: number | null;
+    message: string;
+}
+
+interface CockpitProcess<T = string> {
+    done(callback: (output: T) => void): this;
+    fail(callback: (failure: CockpitFailure, output?: T) => void): this;
+    always(callback: () => void): this;
+    stream(callback: (chunk: T) => void): this;
+    input(data: T, more?: boolean): this;
+    close(problem?: string): void;
+}
+
+declare const cockpit: {
+    hidden: boolean;
+    spawn<T = string>(argv: string[], options: object): CockpitProcess<T>;
+    dbus(name: null, options: object): EventTarget & { proxy(iface: string, path: string): EventTarget };
+    addEventListener(type: string, listener: () => void): void;
+};

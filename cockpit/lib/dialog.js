@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The modal dialog. After a refusal it stays open, with the cause and with everything that the user has typed.
+import { h, redraw } from "./dom.js";
+import { icon } from "./icons.js";
+import { toast } from "./toasts.js";
+import { button, errorBox, errorText, spinner } from "./widgets.js";
+
+/** @typedef {Record<string, string>} Values the fields by name: none at the first drawing, and no unchecked box */
+/**
+ * @typedef {object} Dialog
+ * @property {string} title
+ * @property {(values: Values) => import("./dom.js").Child} body drawn like a page, so it may call query()
+ * @property {string} [label] of the submit button
+ * @property {(values: Values) => unknown} [submit] the dialog closes when its promise resolves
+ * @property {(values: Values) => boolean} [ready] false disables the submit button
+ * @property {boolean} [danger]
+ * @property {boolean} [wide]
+ */
+/** @typedef {Dialog & {key: number, form?: HTMLFormElement | null, busy?: boolean, error?: unknown}} OpenDialog */
+
+/** @type {OpenDialog | null} */
+let current = null;
+let lastKey = 0;
+
+/** @param {Dialog} dialog */
+export function openDialog(dialog) {
+    current = { ...dialog, key: ++lastKey };
+    redraw();
+}
+
+export function closeDialog() {
+    current = null;
+    redraw();
+}
+
+/** @param {OpenDialog} dialog */
+function valuesOf({ form }) {
+    /** @type {Values} */
+    const values = {};
+    if (form) new FormData(form).forEach((value, name) => (values[name] = String(value)));
+    return values;
+}
+
+/** @param {OpenDialog} dialog @param {Event} event */
+async function onSubmit(dialog, event) {
+    event.preventDefault();
+    if (dialog.busy || dialog.ready?.(valuesOf(dialog)) === false) return;
+    dialog.busy = true;
+    dialog.error = null;
+    try {
+        await dialog.submit?.(valuesOf(dialog));
+        if (current === dialog) closeDialog();
+    } catch (error) {
+        dialog.error = error;
+        if (current !== dialog) toast("error", `${dialog.title}: not done`, errorText(error));
+    }
+    dialog.busy = false;
+    redraw();
+}
+
+/** @param {OpenDialog} dialog @param {HTMLDialogElement} element */
+function show(dialog, element) {
+    dialog.form = element.querySelector("form");
+    element.showModal();
+    // Without a field the focus goes to Cancel, so that a stray Enter destroys nothing.
+    /** @type {HTMLElement} */ (element.querySelector("input:not([readonly]), select, textarea, footer .link")).focus();
+    redraw();
+    return () => element.close();
+}
+
+export function dialogView() {
+    const dialog = current;
+    if (!dialog) return null;
+    const values = valuesOf(dialog);
+    const disabled = Boolean(dialog.busy) || dialog.ready?.(values) === false;
+    const props = {
+        key: dialog.key,
+        class: dialog.wide && "wide",
+        "aria-label": dialog.title,
+        onmount: (/** @type {HTMLDialogElement} */ element) => show(dialog, element),
+        onclose: () => current === dialog && closeDialog(),
+    };
+    return h("dialog", props, h("form", { oninput: redraw, onsubmit: (/** @type {Event} */ event) => onSubmit(dialog, event) },
+        h("h2.tone-warning", {}, dialog.danger && icon("warning"), dialog.title),
+        h("div.dialog-body.stack", {}, dialog.body(values)),
+        Boolean(dialog.error) && errorBox("Not done", dialog.error),
+        h("footer.row", {},
+            dialog.submit && h(`button.button.${dialog.danger ? "danger" : "primary"}`, { disabled },
+                dialog.busy && spinner(), dialog.label),
+            button(dialog.submit && !dialog.busy ? "Cancel" : "Close", closeDialog, "link"))));
+}

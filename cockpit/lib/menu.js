@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A button with a menu of actions. The open menu is drawn above the page, so that no table clips it.
+import { h, redraw } from "./dom.js";
+import { icon } from "./icons.js";
+
+/** @typedef {{label: string, run: () => unknown, danger?: boolean}} MenuItem */
+
+const MARGIN_PX = 8;
+
+/** @type {{label: string, items: MenuItem[], opener: HTMLElement} | null} */
+let open = null;
+
+function close() {
+    open?.opener.focus({ preventScroll: true });
+    open = null;
+    redraw();
+}
+
+document.addEventListener("pointerdown", ({ target }) => {
+    if (open && target instanceof Element && !target.closest("[role=menu]") && !open.opener.contains(target)) close();
+});
+
+/** Draws nothing if no item is left.
+ * @param {string} label unique on the page @param {(MenuItem | false | "" | null | undefined)[]} candidates
+ * @param {string} [text] on the button, instead of three dots */
+export function menu(label, candidates, text) {
+    const items = candidates.flatMap((item) => item || []);
+    const expanded = open?.label === label;
+    if (open && expanded) open.items = items;
+    const onclick = (/** @type {{currentTarget: HTMLElement}} */ event) => {
+        open = open?.label === label ? null : { label, items, opener: event.currentTarget };
+    };
+    const props = { type: "button", "aria-label": label, "aria-haspopup": "menu", "aria-expanded": expanded, onclick };
+    return items.length > 0 && h(`button.button.${text ? "secondary" : "plain"}`, props, text, icon(text ? "down" : "more"));
+}
+
+/** @param {KeyboardEvent & {currentTarget: HTMLElement}} event */
+function onkeydown(event) {
+    const items = Array.from(event.currentTarget.querySelectorAll("button"));
+    const at = items.findIndex((item) => item === document.activeElement);
+    const next = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];
+    if (event.key === "Escape" || event.key === "Tab") close();
+    if (next === undefined) return;
+    event.preventDefault();
+    items[(next + items.length) % items.length].focus();
+}
+
+/** @param {HTMLElement} element @param {HTMLElement} opener */
+function show(element, opener) {
+    const place = () => {
+        const { right, top, bottom } = opener.getBoundingClientRect();
+        const fitsBelow = bottom + element.offsetHeight + MARGIN_PX <= innerHeight;
+        element.style.left = `${Math.max(MARGIN_PX, right - element.offsetWidth)}px`;
+        element.style.top = `${fitsBelow ? bottom : Math.max(MARGIN_PX, top - element.offsetHeight)}px`;
+    };
+    place();
+    element.querySelector("button")?.focus();
+    document.addEventListener("scroll", place, true);
+    return () => document.removeEventListener("scroll", place, true);
+}
+
+/** @param {MenuItem} item */
+function itemView({ label, run, danger }) {
+    const onclick = () => {
+        close();
+        run();
+    };
+    return h("button", { key: label, role: "menuitem", tabindex: -1, class: danger && "tone-error", onclick }, label);
+}
+
+export function menuView() {
+    if (!open?.opener.isConnected || !open.items.length) open = null;
+    if (!open) return null;
+    const { label, items, opener } = open;
+    const onmount = (/** @type {HTMLElement} */ element) => show(element, opener);
+    return h("div.menu", { key: label, role: "menu", "aria-label": label, onkeydown, onmount }, items.map(itemView));
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The answers of hvcluster that the page shows. A view calls query() while it draws. The command is then repeated after events and
+// at an interval, until no view asks for it any more.
+import { argv, run } from "./cli.js";
+import { redraw } from "./dom.js";
+
+/** @template T @typedef {{data: T | null, error: import("./cli.js").CliError | null, answeredAt: number, askedAt: number}} Answer */
+/** @typedef {{everyMs?: number, onEvents?: boolean}} Freshness everyMs may be Infinity */
+/** @typedef {import("./types.js").Status} Status */
+
+const MIN_PAUSE_MS = 400;
+const MAX_PAUSE_MS = 3000;
+const RETRY_MS = 2000;
+
+class Query {
+    /** @type {any} */
+    data = null;
+    /** @type {import("./cli.js").CliError | null} */
+    error = null;
+    answeredAt = 0;
+    /** The start of the running command; 0 if none runs. */
+    askedAt = 0;
+    endedAt = 0;
+    pauseMs = 0;
+    everyMs = 0;
+    onEvents = true;
+    outdated = true;
+    used = true;
+    timer = 0;
+
+    /** @param {import("./cli.js").Command} command */
+    constructor(command) {
+        this.command = command;
+    }
+
+    schedule() {
+        clearTimeout(this.timer);
+        if (this.askedAt || !this.used || (cockpit.hidden && this.endedAt)) return;
+        const interval = this.error ? RETRY_MS : this.everyMs;
+        const wait = this.endedAt + Math.max(this.pauseMs, this.outdated ? 0 : interval) - Date.now();
+        if (wait <= 0) this.ask();
+        else if (wait < Infinity) this.timer = setTimeout(() => this.schedule(), wait);
+    }
+
+    async ask() {
+        this.outdated = false;
+        this.askedAt = Date.now();
+        try {
+            this.data = await run(this.command);
+            this.error = null;
+            this.answeredAt = Date.now();
+        } catch (error) {
+            this.error = /** @type {import("./cli.js").CliError} */ (error);
+            if (["NOT_FOUND", "NOT_PERMITTED"].includes(this.error.code)) this.data = null;
+        }
+        this.endedAt = Date.now();
+        // A slow command gets a longer pause, so that a burst of events cannot keep clusterd busy.
+        this.pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, 2 * (this.endedAt - this.askedAt)));
+        this.askedAt = 0;
+        this.schedule();
+        redraw();
+    }
+}
+
+/** @type {Map<string, Query>} */
+const queries = new Map();
+
+/** @param {import("./cli.js").Command} command @param {Freshness} [freshness] @returns {Answer<any>} */
+export function query(command, { everyMs = 30000, onEvents = true } = {}) {
+    const key = JSON.stringify(argv(command));
+    const entry = queries.get(key) ?? new Query(command);
+    queries.set(key, Object.assign(entry, { everyMs, onEvents, used: true }));
+    return entry;
+}
+
+/** Calls the page's view, starts the queries that it has made, and drops all others. @template T @param {() => T} view */
+export function withQueries(view) {
+    queries.forEach((entry) => (entry.used = false));
+    const result = view();
+    for (const [key, entry] of queries) {
+        entry.schedule();
+        if (!entry.used) queries.delete(key);
+    }
+    return result;
+}
+
+/** Asks again, because the cluster has changed. */
+export function refresh() {
+    for (const entry of queries.values()) {
+        if (!entry.onEvents || entry.outdated) continue;
+        entry.outdated = true;
+        entry.schedule();
+    }
+}
+
+const statusQuery = new Query({ verb: "status" });
+queries.set("status", statusQuery);
+
+/** The progress of operations and the loss of quorum raise no event, so the status is also polled. @returns {Answer<Status>} */
+export function statusAnswer() {
+    statusQuery.used = true;
+    statusQuery.everyMs = statusQuery.data?.ops_total ? 1000 : 3000;
+    return statusQuery;
+}
+
+/** For pages and dialogs, which are drawn only when there is a status. @returns {Status} */
+export function status() {
+    return statusQuery.data;
+}
+
+/** @returns {Answer<{vms: import("./types.js").Vm[]}>} */
+export function vmList() {
+    return query({ verb: "vm list" });
+}
+
+/** Whether to offer an action: the user has the right, and the cluster can be changed from this host.
+ * @param {"operator" | "administrator" | "guest_admin"} right */
+export function may(right) {
+    if (statusQuery.error || !statusQuery.data?.active) return false;
+    const { role, guest_admin: guestAdmin } = status();
+    return role === "administrator" || role === right || (right === "guest_admin" && Boolean(guestAdmin));
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Sortable tables. A virtual table has rows of one line, and draws only those near the window.
+import { h, redraw } from "./dom.js";
+import { icon } from "./icons.js";
+import { empty } from "./widgets.js";
+
+/** @typedef {import("./dom.js").Child} Child */
+/**
+ * @template R
+ * @typedef {object} Column
+ * @property {string} title
+ * @property {(row: R) => Child} cell
+ * @property {(row: R) => string | number} [sort]
+ * @property {Child} [header] instead of the title
+ * @property {string} [class] "number", "actions", or "wide-only" for a column that phones leave out
+ * @property {string} [width]
+ */
+/** @typedef {{sortBy?: string, descending?: boolean, source?: unknown, sorted: any[], body?: HTMLElement}} TableState */
+
+/** The height of `.virtual td` in css/table.css. */
+const ROW_REM = 2.5;
+const SPARE_ROWS = 10;
+const collator = new Intl.Collator(undefined, { numeric: true });
+
+/** By the table's label. @type {Map<string, TableState>} */
+const states = new Map();
+
+/** @template R @param {TableState} state @param {Column<R>[]} columns @param {R[]} rows @returns {R[]} */
+function sortedRows(state, columns, rows) {
+    const value = columns.find((column) => column.title === state.sortBy)?.sort;
+    if (!value) return rows;
+    if (state.source !== rows) {
+        state.source = rows;
+        state.sorted = [...rows].sort((left, right) => {
+            const [a, b] = state.descending ? [value(right), value(left)] : [value(left), value(right)];
+            return typeof a === "number" ? a - Number(b) : collator.compare(a, String(b));
+        });
+    }
+    return state.sorted;
+}
+
+/** @template R @param {TableState} state @param {Column<R>} column */
+function headerCell(state, column) {
+    const active = state.sortBy === column.title;
+    const descending = active && state.descending;
+    const order = descending ? "descending" : "ascending";
+    const onclick = () => Object.assign(state, { sortBy: column.title, descending: active && !descending, source: null });
+    const title = column.header ?? h("span", {}, column.title);
+    return h("th", { scope: "col", class: column.class, style: { width: column.width }, "aria-sort": active ? order : null },
+        column.sort ? h("button", { type: "button", onclick }, title, icon(descending ? "down" : "up")) : title);
+}
+
+/** @param {TableState} state @param {number} total */
+function visibleRange({ body }, total) {
+    const rowPx = ROW_REM * parseFloat(getComputedStyle(document.documentElement).fontSize);
+    const length = Math.ceil(innerHeight / rowPx) + 2 * SPARE_ROWS;
+    const above = Math.floor(-(body?.getBoundingClientRect().top ?? 0) / rowPx);
+    const first = Math.max(0, Math.min(above - SPARE_ROWS, total - length));
+    return [first, Math.min(total, first + length)];
+}
+
+/** @param {TableState} state @param {HTMLElement} body */
+function followScrolling(state, body) {
+    const onScroll = () => redraw();
+    state.body = body;
+    document.addEventListener("scroll", onScroll, true);
+    return () => document.removeEventListener("scroll", onScroll, true);
+}
+
+/** @param {number} rows */
+function spacer(rows) {
+    return rows > 0 && h("tr", { "aria-hidden": true, style: { height: `${rows * ROW_REM}rem` } });
+}
+
+/** @template R
+ * @param {{label: string, columns: Column<R>[], rows: R[], key: (row: R) => string | number, empty?: Child, virtual?: boolean}} spec */
+export function table({ label, columns, rows, key, empty: emptyText, virtual }) {
+    if (!rows.length) return empty(emptyText);
+    const state = states.get(label) ?? { sorted: [] };
+    states.set(label, state);
+    const [first, end] = virtual ? visibleRange(state, rows.length) : [0, rows.length];
+    const onmount = virtual && ((/** @type {HTMLElement} */ body) => followScrolling(state, body));
+    const rowViews = sortedRows(state, columns, rows).slice(first, end).map((row, i) =>
+        h("tr", { key: key(row), "aria-rowindex": first + i + 2 },
+            columns.map((column) => h("td", { class: column.class, "data-label": column.title }, column.cell(row)))));
+    return h(`table.table.${virtual ? "virtual" : "stacking"}`, { key: label, "aria-label": label, "aria-rowcount": rows.length + 1 },
+        h("thead", {}, h("tr", {}, columns.map((column) => headerCell(state, column)))),
+        h("tbody", { onmount }, spacer(first), rowViews, spacer(rows.length - end)));
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The keys of `hvcluster --json` that the page reads. proto/control.proto explains them.
+
+/**
+ * @typedef {{
+ *   remark: string,
+ *   name: string, state: string, admin: string, health: string, reason: string, fencing: string, version: string,
+ *   watchdog: string, disk_lock: string, leaving: string, list_change: string, id: number, votes: number, vms: number,
+ *   mem_mib: number, mem_used_mib: number, cpus: number, vcpus_used: number, fence_devices: number, since_wall_ms: number,
+ *   proof_in_ms: number, watchdog_ms: number, self: boolean, coordinator: boolean, hypervisor_ok: boolean, quarantined: boolean,
+ *   log_lost: boolean, unfencing: boolean, setup: string[], bad_storage: string[]
+ * }} Host
+ */
+
+/**
+ * @typedef {{
+ *   attention: boolean, stopped_by: string, stop_reason: string, stopped_wall_ms: number, lock: string, task: string, snapshots: number,
+ *   name: string, uuid: string, state: string, intent: string, node: string, target: string, reason: string, guest: string,
+ *   guest_text: string, mem_mib: number, vcpus: number, priority: number, since_wall_ms: number, op: number, attempts: number,
+ *   retry_in_ms: number
+ * }} Vm
+ */
+
+/**
+ * @typedef {{
+ *   headline: boolean, summary: string,
+ *   title: string, kind: string, state: string, vm: string, node: string, target: string, victim: string, device: string,
+ *   text: string, id: number, parent: number, attempt: number, rc: number, done: number, total: number, permille: number,
+ *   age_ms: number, ended: boolean, held_by: string[]
+ * }} Operation
+ */
+
+/** @typedef {{id: number, wall_ms: number, object: string, from: string, to: string, cause: string, severity: string}} ClusterEvent */
+
+/** @typedef {{severity: "ok" | "warning" | "error", text: string, command: string}} Health */
+
+/**
+ * @typedef {{
+ *   cluster: string, answered_by: string, role: string, arm: string, local_reason: string, may_lose_text: string,
+ *   unprotected_reason: string, stale: boolean, quorate: boolean, active: boolean, guest_admin: boolean, vms_protected: boolean,
+ *   votes: number, votes_needed: number, votes_total: number, may_lose: number, vms: number, ops_total: number,
+ *   attention_total: number, fence_hosts: number, fence_able: number, fence_checked_wall_ms: number, health: Health | null,
+ *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: {name: string, count: number}[]
+ * }} Status
+ */
+
+/** @typedef {{lost: string, text: string, harm: string, device: boolean, quorate: boolean}} Loss */
+
+/**
+ * @typedef {{
+ *   device: string, device_state: string, force_text: string, can_force: boolean, missing: string[], losses: Loss[]
+ * }} Quorum
+ */
+
+/** @typedef {{now: number | null, minutes: (number | null)[]}} Series */
+
+/**
+ * @typedef {{
+ *   cpu_permille: Series | null, memory_mib: Series | null, memory_used_mib: Series | null, memory_resident_mib: Series | null,
+ *   disk_read_bytes_per_s: Series | null, disk_write_bytes_per_s: Series | null, net_in_bytes_per_s: Series | null,
+ *   net_out_bytes_per_s: Series | null
+ * }} Figures
+ */
+
+/** @typedef {{statistics: {cpus: number, figures: Figures} | null, statistics_error: string}} HostStatistics */
+
+/**
+ * @typedef {{
+ *   node: string, device: string, agent: string, test_text: string, proof: string, require: string, level: number,
+ *   timeout_s: number, test_rc: number, test_wall_ms: number, delay_s: number, delay_random_s: number, tested: boolean,
+ *   shared: boolean, unfence: boolean, unfenced: boolean, options: {key: string, value: string}[], secret_names: string[],
+ *   paths: {node: string, ok: boolean}[]
+ * }} FenceDevice
+ */
+
+/**
+ * @typedef {{
+ *   name: string, kind: string, hard: boolean, mandatory: boolean, vms: string[], broken_by: string[],
+ *   nodes: {node: string, priority: number}[]
+ * }} Rule
+ */
+
+/** @typedef {{node: string, unchecked: string, free_mib: number, obstacles: {kind: string, text: string}[]}} MoveTarget */
+
+/**
+ * @typedef {{
+ *   vm: string, method: string, refusal: string, target: string, mem_mib: number, possible: boolean, targets: MoveTarget[]
+ * }} MovePlan
+ */
+
+/**
+ * @typedef {{
+ *   name: string, node: string, result: string, decided_us: number | null, began_us: number | null, ended_us: number | null,
+ *   running_us: number | null
+ * }} FailoverVm
+ */
+
+/**
+ * @typedef {{
+ *   phases: {name: string, at_us: number, text: string}[],
+ *   id: number, wall_ms: number, victim: string, proof: string, done: boolean, vms: FailoverVm[], view_us: number | null,
+ *   fence_began_us: number | null, fence_ended_us: number | null, fenced_us: number | null, own_first_us: number | null,
+ *   own_last_us: number | null
+ * }} Failover
+ */
+
+export {};

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The cluster's health in one sentence, with its remedy and the main figures.
+import { release, resume } from "../hosts/actions.js";
+import { addHost, arm } from "../hosts/cluster-actions.js";
+import { confirmOff, testFencing } from "../hosts/fence-actions.js";
+import { h } from "../lib/dom.js";
+import { mib } from "../lib/format.js";
+import { icon } from "../lib/icons.js";
+import { href } from "../lib/router.js";
+import { may, status } from "../lib/store.js";
+import { button, prose } from "../lib/widgets.js";
+
+/** @param {string} label @param {string[]} path */
+function linkButton(label, path) {
+    return h("a.button.secondary", { href: href(path) }, label);
+}
+
+/** The button for a command that the cluster suggests. The command's text is never run. @param {string} command */
+function remedy(command) {
+    const words = command.split(" ");
+    const name = words[3];
+    switch (words.slice(1, 3).join(" ")) {
+        case "arm": return may("administrator") && button("Arm the cluster", arm, "primary");
+        case "token": return may("administrator") && button("Add host", addHost, "primary");
+        case "fence confirm": return may("administrator") && button(`Confirm that ${name} is off`, () => confirmOff(name), "danger");
+        case "fence test": return may("operator") && button("Test fencing", () => testFencing(), "primary");
+        case "node resume": return may("operator") && button(`Resume ${name}`, () => resume(name), "primary");
+        case "node release": return may("operator") && button(`Release ${name}`, () => release(name), "primary");
+        case "node show": return linkButton(`Show ${name}`, ["hosts", name]);
+        case "vm explain": return linkButton(`Explain ${name}`, ["vms", name]);
+        case "fence list": return linkButton("Show fencing", ["hosts"]);
+        default: return null;
+    }
+}
+
+/** @param {string} label @param {string | number} value @param {string | number} total @param {string} page */
+function figure(label, value, total, page) {
+    return h("a.figure", { href: href([page]) },
+        h("span.muted", {}, label), h("span", {}, h("strong", {}, value.toLocaleString("en")), ` of ${total.toLocaleString("en")}`));
+}
+
+function figures() {
+    const cluster = status();
+    const online = cluster.nodes.filter((host) => host.state === "online");
+    const memory = (/** @type {"mem_mib" | "mem_used_mib"} */ key) => mib(online.reduce((sum, host) => sum + host[key], 0));
+    return h("div.figures", {},
+        figure("Hosts online", online.length, cluster.nodes.length, "hosts"),
+        figure("VMs running", cluster.vm_states.find((state) => state.name === "running")?.count ?? 0, cluster.vms, "vms"),
+        figure("Memory assigned", memory("mem_used_mib"), memory("mem_mib"), "hosts"),
+        figure(`Votes (${cluster.votes_needed} needed)`, cluster.votes, cluster.votes_total, "hosts"),
+        figure("Fencing ready", cluster.fence_able, cluster.fence_hosts, "hosts"));
+}
+
+export function healthView() {
+    const { health } = status();
+    return h("section.card", { "aria-label": "Health" },
+        health && h(`div.health.tone-${health.severity}`, {},
+            icon(health.severity),
+            h("p", { role: "status" }, prose(health.text)),
+            health.command && h("div.row", {}, h("code", {}, health.command), remedy(health.command))),
+        figures());
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The picture of the cluster: a box for each host, with its VMs.
+import { progressView } from "../frame/tasks.js";
+import { hostMenu } from "../hosts/actions.js";
+import { cpuMeter, hostBadges, hostTone, memoryMeter } from "../hosts/parts.js";
+import { h } from "../lib/dom.js";
+import { count, mib } from "../lib/format.js";
+import { icon } from "../lib/icons.js";
+import { memo } from "../lib/memo.js";
+import { href } from "../lib/router.js";
+import { status, vmList } from "../lib/store.js";
+import { hostLink, prose, stateTone } from "../lib/widgets.js";
+
+/** @typedef {import("../lib/types.js").Vm} Vm */
+
+/** A larger cluster gets smaller boxes. A box with more VMs than it can name counts them by state. */
+const ROOMY_HOSTS = 8;
+const NAMED_VMS = { roomy: 24, dense: 4 };
+
+/** A migrating VM is on both of its hosts; "" has the VMs without a host. */
+const vmsByHost = memo((/** @type {Vm[] | undefined} */ vms) => {
+    /** @type {Map<string, Vm[]>} */
+    const groups = new Map();
+    for (const vm of vms ?? []) {
+        for (const host of vm.target && vm.target !== vm.node ? [vm.node, vm.target] : [vm.node]) {
+            if (!groups.has(host)) groups.set(host, []);
+            groups.get(host)?.push(vm);
+        }
+    }
+    return groups;
+});
+
+/** @param {Vm} vm @param {string} host */
+function vmChip(vm, host) {
+    const arriving = vm.node !== host;
+    const move = vm.target && (arriving ? `from ${vm.node}` : `to ${vm.target}`);
+    const title = `${vm.state}, ${mib(vm.mem_mib)}, ${count(vm.vcpus, "vCPU")}\n${vm.guest_text || vm.reason}`;
+    return h(`a.chip.tone-${vm.guest_text ? "warning" : stateTone(vm.state)}`,
+        { key: vm.name, href: href(["vms", vm.name]), class: arriving && "arriving", title },
+        h("span", {}, vm.name), vm.state !== "running" && h("small", {}, move || vm.state));
+}
+
+/** @param {Vm[]} vms @param {string} host @param {number} most */
+function vmChips(vms, host, most) {
+    if (vms.length <= most) return vms.map((vm) => vmChip(vm, host));
+    /** @type {Record<string, number>} */
+    const counts = {};
+    for (const { state } of vms) counts[state] = (counts[state] ?? 0) + 1;
+    return Object.keys(counts).sort().map((state) =>
+        h(`a.chip.tone-${stateTone(state)}`, { key: state, href: href(["vms"], { host, state }) }, `${counts[state]} ${state}`));
+}
+
+/** @param {import("../lib/types.js").Host} host @param {import("../lib/dom.js").View[]} chips */
+function hostBox(host, chips) {
+    const operation = status().ops.find(({ kind, victim, target }) =>
+        (kind === "fence" && victim === host.name) || (kind.startsWith("node-") && target === host.name));
+    return h(`div.card.host-box.tone-${hostTone(host)}`, { key: host.name, role: "group", "aria-label": host.name },
+        h("div.host-title", {}, h("div.row", {}, icon("host"), h("h3", {}, hostLink(host.name)), hostBadges(host)), hostMenu(host)),
+        h("div.host-meters", {}, memoryMeter(host), cpuMeter(host)),
+        h("div.chips", {}, chips.length ? chips : h("span.muted", {}, host.vms ? count(host.vms, "VM") : "No VMs")),
+        (host.remark || operation) && h("div.host-remark", {}, prose(host.remark ?? ""), operation && progressView(operation)));
+}
+
+export function hostBoxes() {
+    const { nodes } = status();
+    const size = nodes.length > ROOMY_HOSTS ? "dense" : "roomy";
+    const vms = vmsByHost(vmList().data?.vms);
+    const unplaced = vms.get("");
+    return h("section.stack", { "aria-label": "Hosts and their VMs" },
+        h(`div.host-boxes.${size}`, {}, nodes.map((host) => hostBox(host, vmChips(vms.get(host.name) ?? [], host.name, NAMED_VMS[size])))),
+        unplaced && h("div.chips.unplaced", { role: "group", "aria-label": "On no host" },
+            h("span.muted", {}, "On no host"), vmChips(unplaced, "", NAMED_VMS.roomy)));
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The dialog that adds or changes a rule.
+import { submit } from "../lib/actions.js";
+import { run } from "../lib/cli.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, selectField, textField } from "../lib/form.js";
+import { status, vmList } from "../lib/store.js";
+import { KINDS, isHard } from "./kinds.js";
+
+/** @typedef {import("../lib/types.js").Rule} Rule */
+/** @typedef {import("../lib/dialog.js").Values} Values */
+
+const SUGGESTIONS = 20;
+
+/** A field for names of VMs, which suggests completions of the last name.
+ * @param {string} name @param {string} label @param {Values} values @param {import("../lib/form.js").FieldOptions} options */
+function vmField(name, label, values, options) {
+    const typed = values[name] ?? "";
+    const earlier = typed.split(/[\s,]+/);
+    const last = earlier.pop() ?? "";
+    const found = (vmList().data?.vms ?? []).filter((vm) => vm.name.startsWith(last) && !earlier.includes(vm.name)).slice(0, SUGGESTIONS);
+    return h("div", {},
+        textField(name, label, { required: true, list: `${name}-names`, ...options }),
+        h("datalist", { id: `${name}-names` }, found.map((vm) => h("option", { value: typed + vm.name.slice(last.length) }))));
+}
+
+/** @param {Values} values @param {Rule} [rule] */
+function hostFields(values, rule) {
+    const ranked = values.kind === "nodes";
+    const rows = status().nodes.map(({ name }) => {
+        const entry = rule?.nodes.find(({ node }) => node === name);
+        const priority = { type: "number", name: `priority:${name}`, placeholder: "Priority", defaultValue: String(entry?.priority || "") };
+        return h("div.choice", { key: name },
+            checkField(`host:${name}`, name, { checked: Boolean(entry) }),
+            ranked && values[`host:${name}`] && h("input", { ...priority, "aria-label": `Priority of ${name}` }));
+    });
+    return h("fieldset", {}, h("legend", {}, "Hosts"), rows, ranked && h("small", {}, "The host with the highest priority is preferred."));
+}
+
+/** @param {Values} values @param {Rule} [rule] */
+function fields(values, rule) {
+    const kind = values.kind ?? rule?.kind ?? "apart";
+    const { takes } = KINDS[kind];
+    return [
+        h("div.fields", {},
+            textField("name", "Name", { required: true, value: rule?.name, readonly: Boolean(rule) }),
+            selectField("kind", "Kind", Object.entries(KINDS).map(([value, { label }]) => [value, label]), { value: rule?.kind })),
+        takes === "vm"
+            ? vmField("vms", "VM", values, { value: rule?.vms[0] })
+            : vmField("vms", "VMs", values, { value: rule?.vms.join(", "), help: "Names, separated by commas." }),
+        takes === "vm" && vmField("other", "Other VM", values, { value: rule?.vms[1] }),
+        takes === "hosts" && hostFields(values, rule),
+        kind !== "follow" && checkField("soft", "Soft rule", {
+            checked: rule && !isHard(rule),
+            help: "A soft rule is a preference. A hard rule can move running VMs, or keep a VM from running.",
+        }),
+    ];
+}
+
+/** @param {Values} values @returns {import("../lib/cli.js").Command} */
+function commandOf(values) {
+    const { name, kind, vms, other, soft } = values;
+    const hosts = status().nodes.filter((host) => values[`host:${host.name}`])
+        .map((host) => [host.name, values[`priority:${host.name}`]].filter(Boolean).join("="));
+    const last = other?.trim() ?? hosts.join();
+    const args = [name, kind, vms.split(/[\s,]+/).filter(Boolean).join(), ...(last ? [last] : [])];
+    return { verb: "rule add", args, options: { soft: Boolean(soft) } };
+}
+
+/** `rule add` replaces a rule of the same name without asking. @param {string} name */
+async function checkUnused(name) {
+    /** @type {{rules: Rule[]}} */
+    const { rules } = await run({ verb: "rule list" });
+    if (rules.some((rule) => rule.name === name)) throw new Error(`The rule ${name} exists already. Choose another name, or edit it.`);
+}
+
+/** @param {Rule} [rule] none for a new rule */
+export function editRule(rule) {
+    const title = rule ? `Edit rule ${rule.name}` : "Add rule";
+    openDialog({
+        title,
+        label: rule ? "Save" : "Add",
+        body: (values) => fields(values, rule),
+        submit: async (values) => {
+            if (!rule) await checkUnused(values.name);
+            await submit(title, commandOf(values));
+        },
+    });
+}
