@@ -25,4 +25,8 @@ export default [js.configs.recommended, {
             { object: "cockpit", property: "script", message: cliOnly }],
         "no-restricted-syntax": ["error", { selector: `Identifier[name=${markupSinks}], Literal[value=${markupSinks}]`, message: textOnly }],
     },
+}, {
+    // After a lost connection only a request to Cockpit's web server can tell that the host is back.
+    files: ["cockpit/frame/session.js"],
+    rules: { "no-restricted-globals": ["error", "eval", "Function"] },
 }];
