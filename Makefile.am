@@ -239,6 +239,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/request.c \
 	resource/controller/save_result.c \
 	resource/controller/saved.c resource/controller/saved.h \
+	resource/controller/stop_note.c resource/controller/stop_note.h \
 	resource/controller/storage_loss.c resource/controller/storage_loss.h \
 	resource/controller/task/admin_task.c \
 	resource/controller/task/create.c \
@@ -582,6 +583,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_devices.c \
 	clusterd/requests/view_downtime.c \
 	clusterd/requests/view_fence.c \
+	clusterd/requests/view_health.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \
 	clusterd/requests/view_list.c \
 	clusterd/requests/view_move.c \
@@ -704,6 +706,7 @@ libcli_a_SOURCES = \
 	cli/near.c \
 	cli/options.c cli/options.h \
 	cli/output.c cli/output.h \
+	cli/permitted.c \
 	cli/progress.c cli/progress.h \
 	cli/query.c cli/query.h \
 	cli/replace_offer.c cli/replace_offer.h \
@@ -882,6 +885,7 @@ UNIT_TESTS = \
 	tests/unit/test_token \
 	tests/unit/test_unpack \
 	tests/unit/test_view_check \
+	tests/unit/test_view_health \
 	tests/unit/test_view_storage \
 	tests/unit/test_views \
 	tests/unit/test_vm_files \
@@ -910,7 +914,8 @@ libtest_a_SOURCES = \
 	tests/unit/node_list_world.h tests/unit/small_cluster.h \
 	tests/unit/small_view.h \
 	tests/unit/store_box.h \
-	tests/unit/store_format_1.h
+	tests/unit/store_format_1.h \
+	tests/unit/world_server.h
 if HAVE_CRITERION
 TEST_HELPERS = libtest.a
 check_LIBRARIES += $(TEST_HELPERS)

@@ -152,6 +152,10 @@ void show_protection(const struct out *o, const Hv__StatusResponse *s);
 void show_stale(struct cli *cli, const Hv__ControlResponse *response);
 /* "drain of host2", "migration of web1 to host3" */
 char *op_title(const Hv__OpInfo *op);
+/* Everything unusual about a node, or "". The caller frees. */
+char *node_remark(const Hv__NodeInfo *n);
+/* permitted.c: the commands that the user who asked may run, as a JSON array. */
+struct json_t *permitted_commands(const Hv__StatusResponse *s);
 
 /* ---- list.c: answers that are lists */
 /*

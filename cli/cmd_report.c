@@ -4,6 +4,7 @@
 #include "proto/clock.h"
 
 #include <inttypes.h>
+#include <jansson.h>
 #include <string.h>
 
 /* The VM with the least time at `offset`, or with `latest` the greatest; NULL if none has one. */
@@ -23,50 +24,72 @@ static const Hv__FailoverVm *extreme_vm(const Hv__FailoverReport *r, size_t offs
 	return found;
 }
 
-/*
- * A row of the timeline, unless the event has not happened; `last` is the time of the row before.
- */
-static void phase(struct table *t, uint64_t us, uint64_t *last, const char *text)
+/* Adds a row to the timeline, unless the event has not happened. */
+static void add_phase(json_t *phases, const char *name, uint64_t us, const char *text)
 {
-	char at[FORMAT_LEN], step[FORMAT_LEN];
-
-	if (us == FORMAT_NEVER)
-		return;
-	table_cell(t, PLAIN, "%s", format_us(at, us));
-	table_cell(t, DIM, "%s", *last == FORMAT_NEVER ? "" : format_step_us(step, *last, us));
-	table_cell(t, PLAIN, "%s", text);
-	*last = us;
+	if (us != FORMAT_NEVER)
+		json_array_append_new(phases, json_pack("{ss sI ss}", "name", name, "at_us",
+							(json_int_t)us, "text", text));
 }
 
-static void vm_phase(struct table *t, const Hv__FailoverVm *vm, uint64_t us, uint64_t *last,
-		     const char *what)
+static void add_vm_phase(json_t *phases, const char *name, uint64_t us, const char *what,
+			 const Hv__FailoverVm *vm)
 {
-	_cleanup_free_ char *text = NULL;
+	_cleanup_free_ char *text = hv_xasprintf("%s: %s on %s", what, vm->name, vm->node);
 
-	if (!vm)
-		return;
-	text = hv_xasprintf("%s: %s on %s", what, vm->name, vm->node);
-	phase(t, us, last, text);
+	add_phase(phases, name, us, text);
+}
+
+static bool by_watchdog(const Hv__FailoverReport *r)
+{
+	return strcmp(r->fence_outcome, "watchdog") == 0;
+}
+
+static const char *fence_end_text(const Hv__FailoverReport *r)
+{
+	if (strcmp(r->fence_outcome, "none") == 0)
+		return "fence ended without proof that it is off";
+	return by_watchdog(r) ? "watchdog: its timeout has passed" : "fence agent: it is off";
+}
+
+static json_t *timeline(const Hv__FailoverReport *r)
+{
+	const Hv__FailoverVm *began = extreme_vm(r, offsetof(Hv__FailoverVm, began_us), false);
+	const Hv__FailoverVm *first = extreme_vm(r, offsetof(Hv__FailoverVm, running_us), false);
+	const Hv__FailoverVm *last = extreme_vm(r, offsetof(Hv__FailoverVm, running_us), true);
+	json_t *phases = json_array();
+
+	add_phase(phases, "detected", 0, "detected: corosync reported the loss");
+	add_phase(phases, "view", r->view_us, "view committed: every node knows");
+	add_phase(phases, "fence-began", r->fence_began_us, "fence started");
+	add_phase(phases, "fence-ended", r->fence_ended_us, fence_end_text(r));
+	add_phase(phases, "fenced", r->fenced_us, "fenced: the proof is committed");
+	if (began)
+		add_vm_phase(phases, "first-start", began->began_us, "first start", began);
+	if (first)
+		add_vm_phase(phases, "first-running", first->running_us, "first VM running", first);
+	if (last && last != first)
+		add_vm_phase(phases, "last-running", last->running_us, "last VM running", last);
+	return phases;
 }
 
 static void show_timeline(const struct out *o, const Hv__FailoverReport *r)
 {
 	_cleanup_(table_done) struct table t = {0};
-	const Hv__FailoverVm *began = extreme_vm(r, offsetof(Hv__FailoverVm, began_us), false);
-	const Hv__FailoverVm *first = extreme_vm(r, offsetof(Hv__FailoverVm, running_us), false);
-	const Hv__FailoverVm *final = extreme_vm(r, offsetof(Hv__FailoverVm, running_us), true);
-	uint64_t last = FORMAT_NEVER;
+	json_auto_t *phases = timeline(r);
+	uint64_t before_us = FORMAT_NEVER;
+	char buf[FORMAT_LEN];
 
 	table_init(&t, 2, ">AFTER|>STEP|PHASE");
-	phase(&t, 0, &last, "detected: corosync reported the loss");
-	phase(&t, r->view_us, &last, "view committed: every node knows");
-	phase(&t, r->fence_began_us, &last, "fence started");
-	phase(&t, r->fence_ended_us, &last, "fence agent: it is off");
-	phase(&t, r->fenced_us, &last, "fenced: the proof is committed");
-	vm_phase(&t, began, began ? began->began_us : 0, &last, "first start");
-	vm_phase(&t, first, first ? first->running_us : 0, &last, "first VM running");
-	if (final != first)
-		vm_phase(&t, final, final ? final->running_us : 0, &last, "last VM running");
+	for (size_t i = 0; i < json_array_size(phases); i++) {
+		const json_t *phase = json_array_get(phases, i);
+		uint64_t us = (uint64_t)json_integer_value(json_object_get(phase, "at_us"));
+
+		table_cell(&t, PLAIN, "%s", format_us(buf, us));
+		table_cell(&t, DIM, "%s", format_step_us(buf, before_us, us));
+		table_cell(&t, PLAIN, "%s", json_string_value(json_object_get(phase, "text")));
+		before_us = us;
+	}
 	table_print(&t, o);
 }
 
@@ -116,29 +139,76 @@ static void show_report(const struct out *o, const Hv__FailoverReport *r)
 		out_printf(o, PLAIN, ", %s for the last",
 			   format_step_us(moment, 0, r->own_last_us) + 1);
 	out_printf(o, DIM,
-		   "\n  (all but the fence agent's run and libvirt's work; corosync noticed the "
-		   "loss before 0)\n");
+		   "\n  (all but %s and libvirt's work; corosync noticed the loss before 0)\n",
+		   by_watchdog(r) ? "the wait for the watchdog" : "the fence agent's run");
+}
+
+static json_t *report_json(const Hv__FailoverReport *r)
+{
+	json_t *object = json_of(&r->base);
+
+	json_object_set_new(object, "phases", timeline(r));
+	return object;
+}
+
+static enum hv_rc ask_report(struct cli *cli, uint64_t id, Hv__ControlResponse **ret)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__ReportRequest report = HV__REPORT_REQUEST__INIT;
+
+	report.id = id;
+	request.body_case = HV__CONTROL_REQUEST__BODY_REPORT_FAILOVER;
+	request.report_failover = &report;
+	return cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_REPORT_FAILOVER, ret);
+}
+
+static enum hv_rc show_all_reports(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *status = NULL;
+	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_STATUS, &status);
+	json_auto_t *reports = json_array();
+
+	if (rc != HV_OK)
+		return rc;
+	show_stale(cli, status);
+	for (uint64_t i = 0; i < status->status->failovers && i < HV_MAX_FAILOVERS; i++) {
+		_cleanup_response_ Hv__ControlResponse *response = NULL;
+
+		rc = ask_report(cli, status->status->failovers - i, &response);
+		if (rc != HV_OK)
+			return rc;
+		if (cli->options.json) {
+			json_array_append_new(reports, report_json(response->report_failover));
+		} else {
+			fputs(i ? "\n" : "", cli->out.file);
+			show_report(&cli->out, response->report_failover);
+		}
+	}
+	if (cli->options.json)
+		json_show(cli, status, json_pack("{sO}", "reports", reports), false);
+	else if (!status->status->failovers)
+		out_printf(&cli->out, PLAIN, "No failover has happened yet.\n");
+	return HV_OK;
 }
 
 enum hv_rc cmd_report_failover(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
-	Hv__ReportRequest report = HV__REPORT_REQUEST__INIT;
 	int64_t id = 0;
 	enum hv_rc rc;
 
+	if (cli->options.all && cli->n_args)
+		return cli_fail(cli, HV_USAGE, "one of them", "--all does not take a number");
+	if (cli->options.all)
+		return show_all_reports(cli);
 	if (cli->n_args && !hv_parse_number(cli->args[0], 1, INT64_MAX, &id))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster report failover, for the latest",
 				"'%s' is not the number of a failover", cli->args[0]);
-	report.id = (uint64_t)id;
-	request.body_case = HV__CONTROL_REQUEST__BODY_REPORT_FAILOVER;
-	request.report_failover = &report;
-	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_REPORT_FAILOVER, &response);
+	rc = ask_report(cli, (uint64_t)id, &response);
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {
-		json_show(cli, response, json_of(&response->report_failover->base), false);
+		json_show(cli, response, report_json(response->report_failover), false);
 		return HV_OK;
 	}
 	show_stale(cli, response);

@@ -4,6 +4,7 @@
 #include "proto/clock.h"
 
 #include <inttypes.h>
+#include <jansson.h>
 #include <string.h>
 
 static void show_cluster(const struct out *o, const Hv__ControlResponse *response,
@@ -32,6 +33,25 @@ static void show_cluster(const struct out *o, const Hv__ControlResponse *respons
 		out_printf(o, YELLOW, "What follows is what this node knew last; it may be old.\n");
 }
 
+static void show_health(const struct out *o, const Hv__Health *h)
+{
+	enum colour colour = strcmp(h->severity, "error") == 0 ? RED : YELLOW;
+
+	out_printf(o, PLAIN, "Health: ");
+	out_printf(o, strcmp(h->severity, "ok") == 0 ? GREEN : colour, "%s\n", h->text);
+	if (*h->command)
+		out_printf(o, PLAIN, "  try: %s\n", h->command);
+}
+
+static void show_count(const struct out *o, uint32_t count, const char *state, bool *first)
+{
+	if (!count)
+		return;
+	out_printf(o, PLAIN, "%s%u ", *first ? ": " : ", ", count);
+	out_text(o, colour_of_state(state), state);
+	*first = false;
+}
+
 static void show_counts(const struct out *o, const Hv__StatusResponse *s)
 {
 	bool first = true;
@@ -39,12 +59,10 @@ static void show_counts(const struct out *o, const Hv__StatusResponse *s)
 	out_printf(o, BOLD, "%u VM%s", s->vms, s->vms == 1 ? "" : "s");
 	for (size_t i = 0; i < s->n_vm_states; i++) {
 		const Hv__Count *c = s->vm_states[i];
+		uint32_t saved = strcmp(c->name, "stopped") == 0 ? s->vms_saved : 0;
 
-		if (!c->count)
-			continue;
-		out_printf(o, PLAIN, "%s%u ", first ? ": " : ", ", c->count);
-		out_text(o, colour_of_state(c->name), c->name);
-		first = false;
+		show_count(o, c->count - saved, c->name, &first);
+		show_count(o, saved, "saved", &first);
 	}
 	fputc('\n', o->file);
 }
@@ -175,6 +193,17 @@ static void show_warnings(const struct out *o, const Hv__StatusResponse *s)
 	}
 }
 
+static json_t *status_json(const Hv__StatusResponse *s)
+{
+	json_t *object = json_of(&s->base), *ops = json_object_get(object, "ops");
+
+	for (size_t i = 0; i < s->n_ops; i++)
+		json_object_set_new(json_array_get(ops, i), "headline",
+				    json_boolean(tells(s, s->ops[i])));
+	json_object_set_new(object, "permitted", permitted_commands(s));
+	return object;
+}
+
 static enum hv_rc ask_status(struct cli *cli, Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
@@ -195,10 +224,12 @@ enum hv_rc cmd_status(struct cli *cli)
 		return rc;
 	s = response->status;
 	if (cli->options.json) {
-		json_show(cli, response, json_of(&s->base), false);
+		json_show(cli, response, status_json(s), false);
 		return HV_OK;
 	}
 	show_cluster(&cli->out, response, s);
+	if (s->health)
+		show_health(&cli->out, s->health);
 	fputc('\n', cli->out.file);
 	show_nodes(cli, s->nodes, s->n_nodes, 0);
 	fputc('\n', cli->out.file);
@@ -222,7 +253,7 @@ static enum hv_rc show_part(struct cli *cli, const char *key,
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {
-		json_show_part(cli, response, json_of(&response->status->base), key);
+		json_show_part(cli, response, status_json(response->status), key);
 		return HV_OK;
 	}
 	show_stale(cli, response);

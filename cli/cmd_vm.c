@@ -104,6 +104,8 @@ enum hv_rc cmd_vm_stop(struct cli *cli)
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm stop",
 				"--force does not wait, so it does not take --timeout");
 	stop.name = (char *)cli->args[0];
+	if (cli->options.reason)
+		stop.reason = (char *)cli->options.reason;
 	stop.force = cli->options.force;
 	stop.timeout_s = cli->options.grace_s;
 	command.body_case = HV__COMMAND__BODY_VM_STOP;

@@ -2,7 +2,9 @@
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/stats/section.h"
+#include "cli/vm/change.h"
 #include "proto/clock.h"
+#include "resource/state/cluster.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -38,8 +40,14 @@ enum hv_rc cmd_vm_list(struct cli *cli)
 
 static json_t *vm_json(struct cli *cli, const Hv__VmShowResponse *r, bool statistics)
 {
-	json_t *object = json_of(&r->base);
+	json_t *object = json_of(&r->base), *help = json_object();
+	_cleanup_free_ char *mark = *r->xml ? edit_mark(r->xml) : NULL;
 
+	for (size_t i = 0; i < vm_attribute_count(); i++)
+		json_object_set_new(help, vm_attribute_at(i)->key,
+				    json_string(vm_attribute_at(i)->help));
+	json_object_set_new(object, "attribute_help", help);
+	json_object_set_new(object, "edit_mark", json_string(mark ? mark : ""));
 	return statistics ? stats_section_json(cli, r->vm->node, r->vm->name, object) : object;
 }
 
@@ -93,6 +101,10 @@ static void show_headline(const struct out *o, const Hv__VmInfo *vm)
 	if (vm->since_wall_ms)
 		out_printf(o, PLAIN, ", since %s", format_ago(ago, vm->since_wall_ms, wall_ms()));
 	fputc('\n', o->file);
+	if (*vm->stopped_by)
+		out_printf(o, PLAIN, "  by %s, %s%s%s\n", vm->stopped_by,
+			   format_ago(ago, vm->stopped_wall_ms, wall_ms()),
+			   *vm->stop_reason ? ": " : "", vm->stop_reason);
 }
 
 static void show_attributes(const struct out *o, const Hv__VmShowResponse *r)

@@ -21,7 +21,7 @@ COMMAND("", "status", "", "the cluster on one screen: who is there, what needs a
 COMMAND("", "top", "[NODE]", "CPU, memory, disk and network of each host and VM",
 	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is one processor; rates are bytes a\n"
 	"second. 'vm show' and 'node show' have the last hour of every figure.",
-	0, 1, SHOWS | OPTION(NODE) | OPTION(SORT) | OPTION(ONCE), cmd_top)
+	0, 1, SHOWS | OPTION(NODE) | OPTION(SORT) | OPTION(ONCE) | OPTION(HOSTS), cmd_top)
 COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, from each host to each",
 	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
 	"is tested, or each PATH instead. The exit status is 1 if there are errors.",
@@ -124,7 +124,7 @@ COMMAND("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts
 	2, 8, SHOWS, cmd_vm_overlay)
 COMMAND("vm", "stop", "VM", "shut a VM down, and keep it stopped",
 	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.",
-	1, 1, OPTION(JSON) | OPTION(WAIT) | OPTION(FORCE) | OPTION(GRACE), cmd_vm_stop)
+	1, 1, OPTION(JSON) | OPTION(WAIT) | OPTION(FORCE) | OPTION(GRACE) | OPTION(REASON), cmd_vm_stop)
 COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another node; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
 	"would stop the move, for each node.",
@@ -335,7 +335,7 @@ COMMAND("upgrade", "finish", "", "end an upgrade: what is new is used from now o
 COMMAND("", "events", "", "the latest events, oldest first",
 	NULL, 0, 0, SHOWS | OPTION(FOLLOW) | OPTION(LINES), cmd_events)
 COMMAND("report", "failover", "[N]", "the phases of a failover with their times (default: the latest)",
-	NULL, 0, 1, SHOWS, cmd_report_failover)
+	NULL, 0, 1, SHOWS | OPTION(ALL_FAILOVERS), cmd_report_failover)
 COMMAND("report", "availability", "[VM]", "planned and unplanned downtime of each VM in a period",
 	"Dates are in local time. November alone:\n\n"
 	"  hvcluster report availability --since 2026-11 --until 2026-12",

@@ -100,6 +100,20 @@ static json_t *json_list(const ProtobufCFieldDescriptor *field, const char *base
 	return list;
 }
 
+/* Adds the words that the tables make from a message. */
+static void add_words(json_t *object, const ProtobufCMessage *message)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (message->descriptor == &hv__op_info__descriptor) {
+		text = op_title((const Hv__OpInfo *)message);
+		json_object_set_new(object, "title", json_text(text));
+	} else if (message->descriptor == &hv__node_info__descriptor) {
+		text = node_remark((const Hv__NodeInfo *)message);
+		json_object_set_new(object, "remark", json_text(text));
+	}
+}
+
 json_t *json_of(const ProtobufCMessage *message)
 {
 	const ProtobufCMessageDescriptor *d = message->descriptor;
@@ -114,6 +128,7 @@ json_t *json_of(const ProtobufCMessage *message)
 					? json_list(f, base)
 					: json_value(f, base + f->offset));
 	}
+	add_words(object, message);
 	return object;
 }
 

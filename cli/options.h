@@ -49,6 +49,7 @@ enum option_id {
 	OPT_START_FORCE, /* vm start --force */
 	OPT_STOP_FIRST,
 	OPT_GRACE, /* vm stop --timeout */
+	OPT_REASON,
 	OPT_XML,
 	OPT_DELETE_FILE,
 	OPT_EJECT_FORCE, /* media --force */
@@ -71,6 +72,7 @@ enum option_id {
 	OPT_LINES,
 	OPT_SORT,
 	OPT_ONCE,
+	OPT_HOSTS,
 	OPT_SOFT,
 	OPT_VM,
 	OPT_EXECUTE,
@@ -87,6 +89,7 @@ enum option_id {
 	OPT_REQUIRE,
 	OPT_UNFENCE,
 	OPT_ALL,
+	OPT_ALL_FAILOVERS,
 	OPT_ALL_SNAPSHOTS,
 	OPT_DESCRIPTION,
 	OPT_WITH_MEMORY,
@@ -135,7 +138,7 @@ struct options {
 	    *live_migration, *address, *link2, *watchdog;
 	const char *fence_devices;
 	bool delete_file, skip_host_check;
-	const char *description;
+	const char *description, *reason;
 	bool with_memory, without_memory;
 	uint32_t delay_s, delay_random_s;
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
@@ -143,7 +146,7 @@ struct options {
 	const char *from_cluster;
 	const char *html;
 	const char *sort;
-	bool once;
+	bool once, hosts;
 	bool read_only, sync;
 	const char *input;
 	int32_t priority;

@@ -32,11 +32,15 @@ static void node_load(struct table *t, const Hv__NodeInfo *n)
 	table_cell(t, PLAIN, "%u/%u", n->vcpus_used, n->cpus);
 }
 
-/* The remarks cell of a node: everything unusual about it. */
-static void node_remark(struct table *t, const Hv__NodeInfo *n)
+static bool hypervisor_is_down(const Hv__NodeInfo *n)
+{
+	return strcmp(n->state, "online") == 0 && !n->hypervisor_ok;
+}
+
+char *node_remark(const Hv__NodeInfo *n)
 {
 	bool online = strcmp(n->state, "online") == 0;
-	bool down = online && !n->hypervisor_ok;
+	bool down = hypervisor_is_down(n);
 	const char *health = !down ? "" : *n->health ? n->health : "libvirt does not answer";
 	const char *reason = n->quarantined				 ? "gets no VMs"
 			     : n->log_lost				 ? "cannot write the log"
@@ -44,7 +48,7 @@ static void node_remark(struct table *t, const Hv__NodeInfo *n)
 			     : online && strcmp(n->admin, "active") == 0 ? ""
 									 : n->reason;
 
-	table_cell(t, down ? RED : PLAIN, "%s%s%s", health, *health && *reason ? "; " : "", reason);
+	return hv_xasprintf("%s%s%s", health, *health && *reason ? "; " : "", reason);
 }
 
 /* Is an upgrade under way? */
@@ -69,6 +73,7 @@ void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned 
 	for (size_t i = 0; i < n; i++) {
 		const Hv__NodeInfo *node = nodes[i];
 		bool active = strcmp(node->admin, "active") == 0 || !*node->admin;
+		_cleanup_free_ char *remark = node_remark(node);
 
 		table_cell(&t, node->self ? BOLD : PLAIN, "%s%s", node->name,
 			   node->coordinator ? " *" : "");
@@ -92,7 +97,7 @@ void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned 
 		table_cell(&t, DIM, "%s", format_ago(buf, node->since_wall_ms, now));
 		if (differ)
 			table_cell(&t, PLAIN, "%s", *node->version ? node->version : "-");
-		node_remark(&t, node);
+		table_cell(&t, hypervisor_is_down(node) ? RED : PLAIN, "%s", remark);
 	}
 	table_print(&t, &cli->out);
 }
@@ -103,6 +108,17 @@ static bool is_as_meant(const Hv__VmInfo *vm)
 	if (strcmp(vm->state, "saved") == 0)
 		return strcmp(vm->intent, "stopped") == 0;
 	return strcmp(vm->state, strcmp(vm->intent, "started") == 0 ? "running" : "stopped") == 0;
+}
+
+static void vm_why(struct table *t, const Hv__VmInfo *vm)
+{
+	if (*vm->guest_text)
+		table_cell(t, YELLOW, "%s", vm->guest_text);
+	else if (is_as_meant(vm) && *vm->stopped_by)
+		table_cell(t, PLAIN, "by %s%s%s", vm->stopped_by, *vm->stop_reason ? ": " : "",
+			   vm->stop_reason);
+	else
+		table_cell(t, PLAIN, "%s", is_as_meant(vm) ? "" : vm->reason);
 }
 
 void show_vms(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned indent)
@@ -126,10 +142,7 @@ void show_vms(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned indent
 		else
 			table_cell(&t, PLAIN, "%s", "");
 		table_cell(&t, DIM, "%s", format_ago(buf, vm->since_wall_ms, now));
-		table_cell(&t, *vm->guest_text ? YELLOW : PLAIN, "%s",
-			   *vm->guest_text   ? vm->guest_text
-			   : is_as_meant(vm) ? ""
-					     : vm->reason);
+		vm_why(&t, vm);
 	}
 	table_print(&t, &cli->out);
 }

@@ -44,9 +44,10 @@ typedef uint64_t hv_op_id;
 
 #define HV_NAME_MAX 63 /* ^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$ : node, VM and device names */
 #define HV_UUID_LEN 36
-#define HV_TEXT_MAX 512	   /* a cause in a result or reason */
-#define HV_OPTION_MAX 1024 /* one fence option's value */
-#define HV_XML_MAX 65536   /* domain XML; virt-manager's are 5 to 15 KiB */
+#define HV_STOP_REASON_MAX 200 /* of `vm stop --reason` */
+#define HV_TEXT_MAX 512	       /* a cause in a result or reason */
+#define HV_OPTION_MAX 1024     /* one fence option's value */
+#define HV_XML_MAX 65536       /* domain XML; virt-manager's are 5 to 15 KiB */
 
 #define HV_EVENT_MAX 131072	  /* one packed Event: XML + room */
 #define HV_CPG_MESSAGE_MAX 917504 /* corosync's own limit is 1 MiB - 1; chunks stay below */

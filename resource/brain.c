@@ -25,6 +25,7 @@
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/outage.h"
+#include "resource/controller/stop_note.h"
 #include "resource/controller/storage_loss.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/unfence.h"
@@ -280,6 +281,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		settle(c);
 		upgrade_settle(c);
 		outage_settle(c, ev);
+		stop_note_settle(c);
 		alert_settle(c);
 	}
 	close_books(c);

@@ -280,6 +280,8 @@ static bool fence_level_valid(const Hv__FenceLevel *f, const char **ret_why)
 static bool vm_stop_valid(const Hv__VmStop *s, const char **ret_why)
 {
 	TRY(s->timeout_s <= 86400, "vm stop: timeout out of range");
+	TRY(text_clean(s->reason, HV_STOP_REASON_MAX),
+	    "vm stop: the reason is one line of up to 200 bytes");
 	return true;
 }
 

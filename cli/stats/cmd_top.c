@@ -37,7 +37,7 @@ static enum hv_rc ask(struct top *t, bool quiet)
 					 .quiet = quiet,
 					 .timeout_ms = WAIT_MS};
 
-	request.vms = true;
+	request.vms = !t->cli->options.hosts;
 	request.brief = !t->cli->options.json;
 	request.watched = t->live;
 	host_replies_done(&t->hosts);

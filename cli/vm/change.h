@@ -11,5 +11,7 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 		       const char *done);
 /* Is this KEY=VALUE of `vm set` a key of proto/resource_keys.h? */
 bool change_is_resource(const char *word);
+/* edit.c: the last line of an edited XML, by which a stale edit is refused. The caller frees. */
+char *edit_mark(const char *xml);
 
 #endif

@@ -12,7 +12,13 @@
 
 /* Ends the editor's file, so that a kept file is refused once it is stale. */
 #define MARK "<!-- hvcluster: edited from definition "
-#define MARK_LINE MARK "%s -->\n"
+
+char *edit_mark(const char *xml)
+{
+	_cleanup_free_ char *origin = text_digest(xml);
+
+	return hv_xasprintf(MARK "%s -->\n", origin);
+}
 
 static enum hv_rc fetch(struct cli *cli, Hv__ControlResponse **ret)
 {
@@ -104,9 +110,9 @@ static enum hv_rc edit(struct cli *cli, const Hv__ControlResponse *shown)
 	const char *folder = getenv("TMPDIR"), *xml = shown->vm_show->xml;
 	_cleanup_free_ char *path = hv_xasprintf(
 	    "%s/hvcluster-%s-XXXXXX.xml", folder && *folder ? folder : "/var/tmp", cli->args[0]);
-	_cleanup_free_ char *origin = text_digest(xml);
+	_cleanup_free_ char *mark = edit_mark(xml);
 	int fd = mkstemps(path, (int)strlen(".xml"));
-	bool written = fd >= 0 && dprintf(fd, "%s" MARK_LINE, xml, origin) > 0;
+	bool written = fd >= 0 && dprintf(fd, "%s%s", xml, mark) > 0;
 	enum hv_rc rc;
 
 	if (fd < 0 || close(fd) != 0 || !written)

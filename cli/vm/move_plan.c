@@ -84,8 +84,10 @@ static void place(Hv__MovePlan *plan, uint64_t taken_mib[HV_MAX_NODES])
 			best = i;
 		plan->possible = true;
 	}
-	if (plan->possible)
-		taken_mib[best] += plan->mem_mib;
+	if (!plan->possible)
+		return;
+	taken_mib[best] += plan->mem_mib;
+	message_set(&plan->target, plan->targets[best]->node);
 }
 
 static void begin_row(struct table *t, const Hv__MovePlan *plan, const char *node)

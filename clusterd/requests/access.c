@@ -88,7 +88,7 @@ bool access_question(const struct cluster *c, const struct peer *peer,
 		set_name(ret->viewers.name, cluster_setting(c, "viewers"));
 		set_name(ret->operators.name, cluster_setting(c, "operators"));
 		ret->guest_access = is_query_with(req, QUERY_GUEST_ADMINS);
-		if (ret->guest_access)
+		if (ret->guest_access || req->body_case == HV__CONTROL_REQUEST__BODY_STATUS)
 			set_name(ret->guest_admins.name, cluster_setting(c, "guest_admins"));
 		ret->answered =
 		    !*ret->viewers.name && !*ret->operators.name && !*ret->guest_admins.name;
@@ -117,11 +117,17 @@ enum role access_role(const struct cluster *c, const struct peer *peer, const st
 	return is_member(peer, &names->viewers, cluster_setting(c, "viewers")) ? VIEWER : NO_ROLE;
 }
 
+bool access_is_guest_admin(const struct cluster *c, const struct peer *peer,
+			   const struct names *names)
+{
+	return peer->uid == 0 ||
+	       is_member(peer, &names->guest_admins, cluster_setting(c, "guest_admins"));
+}
+
 bool access_as_guest_admin(const struct cluster *c, const struct peer *peer,
 			   const struct names *names)
 {
-	return names->guest_access &&
-	       is_member(peer, &names->guest_admins, cluster_setting(c, "guest_admins"));
+	return names->guest_access && access_is_guest_admin(c, peer, names);
 }
 
 static char *user_text(const struct user_name *user)

@@ -22,6 +22,8 @@ enum role access_needed(const Hv__ControlRequest *req);
 bool access_question(const struct cluster *c, const struct peer *peer,
 		     const Hv__ControlRequest *req, struct names *ret);
 enum role access_role(const struct cluster *c, const struct peer *peer, const struct names *names);
+bool access_is_guest_admin(const struct cluster *c, const struct peer *peer,
+			   const struct names *names);
 /* Is the request allowed by the setting `guest_admins`, which is a right beside the roles? */
 bool access_as_guest_admin(const struct cluster *c, const struct peer *peer,
 			   const struct names *names);

@@ -357,6 +357,14 @@ static enum hv_rc prepare_vm_migrate(const struct cluster *c, const Hv__VmMigrat
 							 : HV_OK;
 }
 
+static enum hv_rc prepare_vm_stop(const struct cluster *c, const Hv__VmStop *stop,
+				  struct command_plan *plan)
+{
+	if (*stop->reason && !gate_open(c, GATE_STOP_NOTE))
+		return refuse_closed(c, GATE_STOP_NOTE, plan);
+	return HV_OK;
+}
+
 static enum hv_rc prepare_quorum_device(const struct cluster *c, Hv__QuorumDevice *device,
 					struct command_plan *plan)
 {

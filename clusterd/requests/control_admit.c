@@ -108,6 +108,7 @@ static bool dispatch(struct held_request *held)
 	if (!v.current && mono_us() < ctl->hold_until_us)
 		return false;
 	v.role = access_role(v.c, held->peer, &held->names);
+	v.guest_admin = access_is_guest_admin(v.c, held->peer, &held->names);
 	v.actor = actor = access_actor(&v, &held->names);
 	if (v.role < needed && !access_as_guest_admin(v.c, held->peer, &held->names))
 		refuse_role(ctl, held->client, &v, needed, &held->names);

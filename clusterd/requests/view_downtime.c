@@ -30,7 +30,7 @@ static Hv__OutageInfo *outage_info(const struct outage *o, bool ongoing)
 	info->duration_ms = outage_duration_ms(o);
 	info->ongoing = ongoing;
 	info->planned = o->planned;
-	info->node = view_str(o->node);
+	info->node = view_str(reason_name_shown(o->node));
 	info->cause = reason_sentence(&o->reason);
 	info->code = view_str(reason_code_name(o->reason.code));
 	info->unobserved_ms = o->unobserved_ms;

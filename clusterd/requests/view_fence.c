@@ -71,6 +71,11 @@ static enum ability node_ability(const struct view *v, const struct node *n)
 	return best;
 }
 
+bool view_can_be_fenced(const struct view *v, const struct node *n)
+{
+	return node_ability(v, n) >= WAITS || cluster_watchdog_proves(v->c, n);
+}
+
 const char *view_fencing_word(const struct view *v, const struct node *n)
 {
 	enum ability is = node_ability(v, n);

@@ -79,6 +79,7 @@ static void bad_storage_info(Hv__NodeInfo *i, const struct node *n)
 {
 	size_t shown = n->n_bad_storage > BAD_STORAGE_SHOWN ? BAD_STORAGE_SHOWN : n->n_bad_storage;
 
+	i->storage_faults = (uint32_t)n->n_bad_storage;
 	i->bad_storage = hv_xcalloc(shown + 1, sizeof(char *));
 	for (size_t k = 0; k < shown; k++)
 		i->bad_storage[i->n_bad_storage++] =
@@ -86,6 +87,23 @@ static void bad_storage_info(Hv__NodeInfo *i, const struct node *n)
 	if (shown < n->n_bad_storage)
 		i->bad_storage[i->n_bad_storage++] =
 		    hv_xasprintf("and %zu more: hvcluster storage", n->n_bad_storage - shown);
+}
+
+static void failure_info(const struct view *v, Hv__NodeInfo *i, const struct node *n)
+{
+	_cleanup_free_ char *no_room = view_capacity_text(v, n);
+
+	i->failed = view_node_failed(n);
+	i->can_be_fenced = view_can_be_fenced(v, n);
+	i->no_room = view_str(no_room);
+	i->lost_ago_ms = UINT64_MAX;
+	for (size_t k = 0; k < cluster_failover_count(v->c); k++) {
+		const struct failover *f = cluster_failover_at(v->c, k);
+		uint64_t ago_us = v->now_us > f->detected_us ? v->now_us - f->detected_us : 0;
+
+		if (f->victim == n->id && (f->n_vms || f->fenced_us))
+			i->lost_ago_ms = ago_us / HV_US_PER_MS;
+	}
 }
 
 Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n)
@@ -117,6 +135,7 @@ Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n)
 	i->leaving = view_str(n->leaving == NODE_STAYS ? "" : node_leaving_name(n->leaving));
 	watchdog_info(v, i, n);
 	bad_storage_info(i, n);
+	failure_info(v, i, n);
 	i->setup = hv_xcalloc(VIEW_SETUP_MAX, sizeof(char *));
 	i->n_setup = view_setup_lines(v, n, i->setup);
 	i->disk_lock = view_str(n->setup.disk_lock);
@@ -169,6 +188,13 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->guest = view_str(guest_word(&vm->guest));
 	text = guest_trouble_text(v->c, vm);
 	i->guest_text = view_str(text);
+	i->stopped_by = view_str(vm->stopped_by);
+	i->stopped_wall_ms = vm->stopped_wall_ms;
+	i->stop_reason = view_str(vm->stop_reason);
+	i->attention = view_vm_needs_attention(vm);
+	i->lock = view_str(vm->lock);
+	i->task = view_str(vm->task ? vm->task->summary : NULL);
+	i->snapshots = (uint32_t)vm->snapshots.n_items;
 	return i;
 }
 
@@ -223,6 +249,8 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op)
 	i->device = view_str(op->device);
 	i->parent = op->parent;
 	i->ended = op->state != OP_RUNNING;
+	if (vm && vm->task && vm->task->op == op->id)
+		i->summary = view_str(vm->task->summary);
 	return i;
 }
 

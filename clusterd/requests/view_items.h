@@ -19,6 +19,8 @@ uint64_t view_wall_of(const struct view *v, uint64_t at_us);
 Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n);
 Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm);
 Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op);
+/* view_show.c: adds up to `most` of the VMs that a drain waits for. */
+void view_held_by(const struct view *v, const struct operation *op, size_t most, Hv__OpInfo *info);
 uint32_t view_op_permille(const struct view *v, const struct operation *op);
 Hv__EventInfo *view_event_info(const struct journal_line *line);
 Hv__FenceDeviceInfo *view_fence_info(const struct view *v, const struct node *n,
@@ -62,7 +64,7 @@ void view_take_strings(char **strings, size_t n, char ***ret_list, size_t *ret_c
 
 /* ---- view_task.c */
 Hv__TaskInfo *view_task_info(const struct view *v, const struct vm_task *t);
-/* Adds a line for each task that does not get on. */
+/* Counts the tasks, and adds a line for each that does not get on. */
 void view_task_warnings(const struct view *v, Hv__StatusResponse *s);
 /* view_devices.c */
 Hv__VmResources *view_vm_resources(const struct vm *vm);
@@ -73,7 +75,18 @@ void view_alert_warnings(const struct view *v, char ***list, size_t *count);
 /* view_vm_snapshots.c: number and age of snapshots, with warnings. */
 void view_snapshot_summary(const struct view *v, Hv__StatusResponse *s);
 
+/* ---- view_health.c */
+/* Is the host away without an announcement or a drain? */
+bool view_node_failed(const struct node *n);
+/* Does a failure keep the VM from running? */
+bool view_vm_is_down(const struct vm *vm);
+bool view_vm_needs_attention(const struct vm *vm);
+/* `s` is complete but for its health. */
+Hv__Health *view_health(const struct view *v, const Hv__StatusResponse *s);
+
 /* ---- view_fence.c */
+/* Would a device or the watchdog prove the node off? */
+bool view_can_be_fenced(const struct view *v, const struct node *n);
 /* One word: could the node be fenced now? */
 const char *view_fencing_word(const struct view *v, const struct node *n);
 Hv__FencePathInfo *view_path_info(const struct view *v, const struct fence_path *p);

@@ -88,16 +88,34 @@ static char *loss_text(const struct view *v, const struct node *n, const struct 
 	return hv_xasprintf("goes on; its VMs start elsewhere when it is proven off%s", device);
 }
 
-static void add_loss(Hv__QuorumResponse *q, const char *name, bool device, const struct forecast *f,
-		     char *text)
+/* NULL: every VM would run again by itself. */
+static char *harm_text(const struct view *v, const struct node *n, const struct forecast *f)
 {
+	if (!f->quorate)
+		return hv_xstrdup("the cluster would lose its quorum");
+	if (!n || (!n->vm_count && !f->minority))
+		return NULL;
+	if (cluster_arm(v->c) != ARMED)
+		return hv_xstrdup("the cluster is disarmed, and would start no VM");
+	if (!view_can_be_fenced(v, n))
+		return hv_xasprintf("%s cannot be fenced, so VMs would wait for an administrator",
+				    n->name);
+	return view_capacity_text(v, n);
+}
+
+/* `n` is NULL for the quorum device. */
+static void add_loss(const struct view *v, Hv__QuorumResponse *q, const struct node *n,
+		     const struct forecast *f, char *text)
+{
+	_cleanup_free_ char *harm = harm_text(v, n, f);
 	Hv__QuorumLoss *l = hv_xcalloc(1, sizeof(*l));
 
 	hv__quorum_loss__init(l);
-	l->lost = view_str(name);
-	l->device = device;
+	l->lost = view_str(n ? n->name : "quorum device");
+	l->device = !n;
+	l->harm = view_str(harm);
 	l->quorate = f->quorate;
-	l->proof_first = f->quorate && f->minority && !device;
+	l->proof_first = f->quorate && f->minority && n;
 	l->text = text;
 	q->losses = hv_xrealloc(q->losses, q->n_losses + 1, sizeof(*q->losses));
 	q->losses[q->n_losses++] = l;
@@ -113,7 +131,7 @@ static void add_device_loss(const struct view *v, const struct voters *w, Hv__Qu
 		return;
 	without.info.device_votes = false;
 	may = forecast_may_lose(&without.info, &w->nodes, &w->holders);
-	add_loss(q, "quorum device", true, &f,
+	add_loss(v, q, NULL, &f,
 		 f.quorate ? hv_xasprintf("goes on, and may then lose %u node%s", may,
 					  may == 1 ? "" : "s")
 			   : hv_xasprintf("QUORUM IS LOST: %s", without_quorum(v->c)));
@@ -128,7 +146,7 @@ static void add_losses(const struct view *v, const struct voters *w, Hv__QuorumR
 		if (!n)
 			continue;
 		f = forecast_loss(&w->info, &w->nodes, &w->holders, n->id);
-		add_loss(q, n->name, false, &f, loss_text(v, n, &f));
+		add_loss(v, q, n, &f, loss_text(v, n, &f));
 	}
 	add_device_loss(v, w, q);
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/view_items.h"
 
+#include "resource/state/failover.h"
+
 #include <string.h>
 
 #define EVENTS_LIMIT 200
@@ -94,6 +96,23 @@ static uint64_t since_detected(const struct failover *f, uint64_t at_us)
 	return at_us > f->detected_us ? at_us - f->detected_us : 0;
 }
 
+/* A report outlives the hosts that it names. */
+static char *name_or_number(const struct view *v, hv_node_id id)
+{
+	if (id && !cluster_node(v->c, id))
+		return hv_xasprintf("removed node %u", id);
+	return view_str(view_node_name(v, id));
+}
+
+static const char *fence_outcome(const struct failover *f)
+{
+	const char *proof = f->proof ? f->proof : "";
+
+	if (strncmp(proof, PROOF_WATCHDOG, strlen(PROOF_WATCHDOG)) == 0)
+		return "watchdog";
+	return strncmp(proof, PROOF_DEVICE, strlen(PROOF_DEVICE)) == 0 ? "agent" : "none";
+}
+
 static Hv__FailoverVm *failover_vm(const struct view *v, const struct failover *f,
 				   const struct failover_vm *vm)
 {
@@ -101,7 +120,7 @@ static Hv__FailoverVm *failover_vm(const struct view *v, const struct failover *
 
 	hv__failover_vm__init(i);
 	i->name = view_str(vm->name);
-	i->node = view_str(view_node_name(v, vm->node));
+	i->node = name_or_number(v, vm->node);
 	i->decided_us = since_detected(f, vm->decided_us);
 	i->began_us = since_detected(f, vm->began_us);
 	i->ended_us = since_detected(f, vm->ended_us);
@@ -121,13 +140,14 @@ static void fill_report(const struct view *v, const struct failover *f, Hv__Fail
 	uint64_t first = 0, last = 0;
 
 	rep->id = f->id;
-	rep->victim = view_str(view_node_name(v, f->victim));
+	rep->victim = f->victim_name ? view_str(f->victim_name) : name_or_number(v, f->victim);
 	rep->wall_ms = f->wall_ms;
 	rep->view_us = since_detected(f, f->view_us);
 	rep->fence_began_us = since_detected(f, f->fence_began_us);
 	rep->fence_ended_us = since_detected(f, f->fence_ended_us);
 	rep->fenced_us = since_detected(f, f->fenced_us);
 	rep->proof = view_str(f->proof);
+	rep->fence_outcome = view_str(fence_outcome(f));
 	rep->done = f->done;
 	for (size_t i = 0; i < f->n_vms; i++) {
 		uint64_t running = f->vms[i].running_us;

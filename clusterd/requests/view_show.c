@@ -178,8 +178,7 @@ enum hv_rc view_node_show(const struct view *v, const Hv__NodeShowRequest *req,
 	return HV_OK;
 }
 
-/* A drain names the VMs that it waits for. */
-static void add_held_by(const struct view *v, const struct operation *op, Hv__OpInfo *info)
+void view_held_by(const struct view *v, const struct operation *op, size_t most, Hv__OpInfo *info)
 {
 	for (size_t i = 0; op->state == OP_RUNNING && i < cluster_node_count(v->c); i++) {
 		const struct node *n = cluster_node_at(v->c, i);
@@ -189,6 +188,8 @@ static void add_held_by(const struct view *v, const struct operation *op, Hv__Op
 		if (n->drain_op != op->id)
 			continue;
 		lines = brain_drain_held_by(v->c, n, &count);
+		while (count > most)
+			free(lines[--count]);
 		view_take_strings(lines, count, &info->held_by, &info->n_held_by);
 		return;
 	}
@@ -204,7 +205,7 @@ enum hv_rc view_op(const struct view *v, hv_op_id id, Hv__ControlResponse *r)
 	r->body_case = HV__CONTROL_RESPONSE__BODY_OP;
 	r->op = view_op_info(v, op);
 	if (op->kind == OP_NODE_DRAIN)
-		add_held_by(v, op, r->op);
+		view_held_by(v, op, SIZE_MAX, r->op);
 	return HV_OK;
 }
 

@@ -12,6 +12,7 @@
 
 #define MAX_ATTENTION 50
 #define MAX_OPS 50
+#define MAX_HELD_BY 3
 #define MAX_WARNINGS 64
 #define MAX_STORAGE 8 /* storages of a node that are named */
 
@@ -52,14 +53,14 @@ static void add_storage(const struct node *n, Hv__StatusResponse *s)
 }
 
 /* Only the first such host is named: `hvcluster check` lists all. */
-static void add_capacity(const struct view *v, Hv__StatusResponse *s)
+static void add_capacity(Hv__StatusResponse *s)
 {
-	char *text = NULL;
-
-	for (size_t i = 0; i < cluster_node_count(v->c) && !text; i++)
-		text = view_capacity_text(v, cluster_node_at(v->c, i));
-	if (text)
-		add_string(&s->warnings, &s->n_warnings, text);
+	for (size_t i = 0; i < s->n_nodes; i++) {
+		if (*s->nodes[i]->no_room) {
+			add_string(&s->warnings, &s->n_warnings, view_str(s->nodes[i]->no_room));
+			return;
+		}
+	}
 }
 
 static void add_upgrade(const struct view *v, Hv__StatusResponse *s)
@@ -92,7 +93,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 	view_task_warnings(v, s);
 	add_upgrade(v, s);
 	view_alert_warnings(v, &s->warnings, &s->n_warnings);
-	add_capacity(v, s);
+	add_capacity(s);
 	if (!cluster_migration_tls(v->c))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));
@@ -110,13 +111,6 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 				"elsewhere by themselves; see 'hvcluster fence add --help'",
 				n->name));
 	}
-}
-
-static bool needs_attention(const struct vm *vm)
-{
-	bool up = vm->state == VM_RUNNING || (vm->state == VM_PAUSED && vm->want_paused);
-
-	return vm->intent == INTENT_STARTED ? !up : vm->state != VM_STOPPED;
 }
 
 /*
@@ -153,7 +147,9 @@ static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusRespo
 		if (vm->seen_on)
 			add_copy(v, vm, vm->seen_on,
 				 "was seen, and the cluster asks the VM's own node", s);
-		if (!needs_attention(vm))
+		s->vms_saved += vm->state == VM_STOPPED && vm->saved.file;
+		s->vms_down += view_vm_is_down(vm);
+		if (!view_vm_needs_attention(vm))
 			continue;
 		if (s->attention_total++ < MAX_ATTENTION)
 			view_add(b, &s->attention, &s->n_attention, view_vm_info(v, vm));
@@ -183,6 +179,14 @@ static void add_counts(const struct view *v, Hv__StatusResponse *s)
 	}
 }
 
+static Hv__OpInfo *running_op(const struct view *v, const struct operation *op)
+{
+	Hv__OpInfo *info = view_op_info(v, op);
+
+	view_held_by(v, op, MAX_HELD_BY, info);
+	return info;
+}
+
 static void add_ops(const struct view *v, struct view_budget *b, Hv__StatusResponse *s)
 {
 	size_t n = cluster_op_count(v->c);
@@ -196,7 +200,7 @@ static void add_ops(const struct view *v, struct view_budget *b, Hv__StatusRespo
 		    cluster_vm(v->c, op->vm)->op != op->id)
 			add_copy(v, cluster_vm(v->c, op->vm), op->node, "is being destroyed", s);
 		if (s->ops_total++ < MAX_OPS)
-			view_add(b, &s->ops, &s->n_ops, view_op_info(v, op));
+			view_add(b, &s->ops, &s->n_ops, running_op(v, op));
 	}
 }
 
@@ -241,6 +245,10 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	view_awaited(v, &s->awaited, &s->n_awaited);
 	s->local_reason = view_str(v->local_reason);
 	s->role = view_str(role_name(v->role));
+	s->guest_admin = v->guest_admin;
+	s->arm = view_str(arm_state_name(cluster_arm(v->c)));
+	if (cluster_failover_count(v->c))
+		s->failovers = cluster_failover_at(v->c, cluster_failover_count(v->c) - 1)->id;
 	s->may_lose = view_may_lose(v, &s->may_lose_text);
 	add_log(v, s);
 	add_turns(v, s);
@@ -254,5 +262,6 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	add_ops(v, &budget, s);
 	add_vms(v, &budget, s);
 	view_snapshot_summary(v, s);
+	s->health = view_health(v, s);
 	return HV_OK;
 }

@@ -39,15 +39,15 @@ static char *warning_of(const struct view *v, const struct vm *vm)
 
 void view_task_warnings(const struct view *v, Hv__StatusResponse *s)
 {
-	size_t limit = s->n_warnings + WARNINGS_MAX;
-
-	for (size_t i = 0; i < cluster_op_count(v->c) && s->n_warnings < limit; i++) {
+	for (size_t i = 0; i < cluster_op_count(v->c); i++) {
 		const struct operation *op = cluster_op_at(v->c, i);
-		char *text = op->kind == OP_VM_TASK && op->state == OP_RUNNING
-				 ? warning_of(v, cluster_vm(v->c, op->vm))
-				 : NULL;
+		_cleanup_free_ char *text = NULL;
 
-		if (text)
-			MESSAGE_APPEND(s, warnings, text);
+		if (op->kind != OP_VM_TASK || op->state != OP_RUNNING)
+			continue;
+		s->tasks++;
+		text = warning_of(v, cluster_vm(v->c, op->vm));
+		if (text && s->tasks_stuck++ < WARNINGS_MAX)
+			MESSAGE_APPEND(s, warnings, steal_ptr(text));
 	}
 }

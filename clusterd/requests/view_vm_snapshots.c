@@ -89,17 +89,13 @@ static char *warning_of(const struct view *v, const struct vm *vm)
 
 void view_snapshot_summary(const struct view *v, Hv__StatusResponse *s)
 {
-	size_t warned = 0;
-
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
 		const struct snapshot_tree *t = &vm->snapshots;
-		char *warning = t->n_files && warned < VMS_WARNED_MAX ? warning_of(v, vm) : NULL;
+		_cleanup_free_ char *warning = t->n_files ? warning_of(v, vm) : NULL;
 
-		if (warning) {
-			MESSAGE_APPEND(s, warnings, warning);
-			warned++;
-		}
+		if (warning && s->snapshot_warnings++ < VMS_WARNED_MAX)
+			MESSAGE_APPEND(s, warnings, steal_ptr(warning));
 		if (t->n_items &&
 		    (!s->snapshots || t->items->wall_ms < s->oldest_snapshot_wall_ms)) {
 			s->oldest_snapshot_wall_ms = t->items->wall_ms;

@@ -31,6 +31,7 @@ struct view {
 	const struct progress *progress;
 	hv_node_id self;
 	enum role role;	   /* of the client that asks */
+	bool guest_admin;  /* known for `status`, and for queries that need the right */
 	const char *actor; /* its name for the audit trail (access.h) */
 	bool
 	    current; /* this node is part of the active cluster, and its state is the present one */

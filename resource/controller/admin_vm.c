@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/moves.h"
+#include "resource/controller/stop_note.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
@@ -270,6 +271,7 @@ struct answer admin_vm_stop(struct cluster *c, const char *actor, const Hv__VmSt
 		return a;
 	if (vm->state == VM_PAUSED && !cmd->force)
 		return refuse_paused(vm);
+	stop_note_set(c, vm, actor, cmd->reason);
 	if (vm->state != VM_RECOVERING && vm->state != VM_CHECKING)
 		vm_reason(c, vm, asked(actor));
 	whereabouts_wish(c, vm, SOUGHT_STOPPED);
@@ -406,6 +408,7 @@ struct answer admin_vm_save(struct cluster *c, const char *actor, const Hv__VmSa
 	a = ask(c, vm, REQ_SAVE, 0, 0, 0);
 	if (a.rc != HV_OK)
 		return a;
+	stop_note_set(c, vm, actor, "");
 	/* The intent changes when the file is complete: until then a failure brings the VM back. */
 	vm_move(c, vm, VM_STOPPING, asked(actor));
 	vm_set_relocating(c, vm, true);
@@ -436,6 +439,7 @@ struct answer admin_vm_pause(struct cluster *c, const char *actor, const Hv__VmP
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED)
 		return answer_no(HV_REFUSED, "hvcluster vm list", "VM '%s' is %s, not running",
 				 vm->name, vm_state_name(vm->state));
+	stop_note_set(c, vm, actor, "");
 	return want_paused(c, vm, actor, true);
 }
 

@@ -322,6 +322,8 @@ struct vm {
 	uint64_t sought_index, sought_us; /* when it was added */
 	enum sought_wish sought_wish;
 	struct vm_downtime downtime;
+	char *stopped_by, *stop_reason; /* (stop_note.h) */
+	uint64_t stopped_wall_ms;
 	struct vm_task *task;	  /* NULL: none */
 	size_t n_task;		  /* 0 or 1 */
 	hv_op_id held_by_task;	  /* of another VM; 0: none */
@@ -466,7 +468,7 @@ struct failover {
 	uint64_t id;
 	hv_node_id victim;
 	uint64_t wall_ms, detected_us, view_us, fence_began_us, fence_ended_us, fenced_us;
-	char *proof;
+	char *proof, *victim_name;
 	bool done;
 	struct failover_vm *vms; /* ascending name */
 	size_t n_vms;

@@ -86,7 +86,7 @@ const char *node_name(const struct cluster *c, hv_node_id id)
 {
 	const struct node *n = cluster_node(c, id);
 
-	return n ? n->name : "(none)";
+	return n ? n->name : NO_NODE_NAME;
 }
 
 void node_touch(struct cluster *c, struct node *n)

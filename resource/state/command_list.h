@@ -22,7 +22,7 @@
 	X(VM_ADD,         vm_add,         VmAdd,         vm_add_valid,       prepare_vm_add,        GATE_NONE,           false, false) \
 	X(VM_REMOVE,      vm_remove,      VmRemove,      any_valid,          prepare_nothing,       GATE_NONE,           cmd->vm_remove->stop_first, false) \
 	X(VM_START,       vm_start,       VmStart,       any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(VM_STOP,        vm_stop,        VmStop,        vm_stop_valid,      prepare_nothing,       GATE_NONE,           false, false) \
+	X(VM_STOP,        vm_stop,        VmStop,        vm_stop_valid,      prepare_vm_stop,       GATE_NONE,           false, false) \
 	X(VM_MIGRATE,     vm_migrate,     VmMigrate,     any_valid,          prepare_vm_migrate,    GATE_NONE,           true,  false) \
 	X(VM_PAUSE,       vm_pause,       VmPause,       any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \
 	X(VM_RESUME,      vm_resume,      VmResume,      any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/failover.h"
 
+#include "resource/state/level.h"
 #include "resource/state/state_fields.h"
 
 static struct failover *failover_of(struct cluster *c, hv_node_id victim)
@@ -31,6 +32,8 @@ void failover_open(struct cluster *c, const struct node *victim, uint64_t detect
 		failover_drop_first(c);
 	f->id = last + 1;
 	f->victim = victim->id;
+	if (gate_open(c, GATE_VICTIM_NAME))
+		f->victim_name = hv_xstrdup(victim->name);
 	f->wall_ms = c->wall_ms;
 	f->detected_us = detected_us && detected_us < c->now_us ? detected_us : c->now_us;
 	f->n_vms =

@@ -11,6 +11,10 @@
 
 #include "resource/state/cluster_priv.h"
 
+/* Beginnings of a failover's `proof`, by which reports tell its kind, also in stored state. */
+#define PROOF_WATCHDOG "its watchdog has reset it"
+#define PROOF_DEVICE "fence device"
+
 /* The node is lost: a record with all VMs it owns. detected_us 0: now. */
 void failover_open(struct cluster *c, const struct node *victim, uint64_t detected_us);
 /* The first event after the view was committed tells when that was. */

@@ -71,6 +71,8 @@
 	X(SOUGHT_OVERLAY, 3,                                                                       \
 	  "overlays are looked for when a host is lost before it has said whether it runs a new "  \
 	  "VM")                                                                                    \
+	X(STOP_NOTE, 4, "recording who stopped a VM and why")                                      \
+	X(VICTIM_NAME, 4, "a failover's report keeps the name of the lost host")                   \
 	X(VM_TASK, 4, "creating and changing VMs")                                                 \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 

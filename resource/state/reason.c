@@ -51,6 +51,11 @@ static size_t form_len(const char *form, const char *text)
 	return len;
 }
 
+const char *reason_name_shown(const char *name)
+{
+	return name && strcmp(name, NO_NODE_NAME) == 0 ? "(removed)" : name;
+}
+
 char *why_sentence(struct why why)
 {
 	char buf[2 * HV_TEXT_MAX + 256], number[24];
@@ -62,7 +67,7 @@ char *why_sentence(struct why why)
 		const char *part = NULL;
 
 		if (form[i] == '%' && form[i + 1] == 's')
-			part = why.subject ? why.subject : "?";
+			part = why.subject ? reason_name_shown(why.subject) : "?";
 		else if (form[i] == '%' && form[i + 1] == 't')
 			part = why.text ? why.text : "no cause given";
 		else if (form[i] == '%' && form[i + 1] == 'n')

@@ -166,6 +166,11 @@ struct reason {
 	uint64_t since_us;
 };
 
+/* Stored in place of the name of a node that the cluster has forgotten. */
+#define NO_NODE_NAME "(none)"
+/* A stored name as people read it. */
+const char *reason_name_shown(const char *name);
+
 /* Owned copy of the strings; NULL allowed. */
 void reason_set(struct reason *r, enum reason_code code, const char *subject, const char *text,
 		uint64_t number, uint64_t since_us);

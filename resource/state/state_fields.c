@@ -315,6 +315,9 @@ static const struct field vm_fields[] = {
 	NUMBER(605, saved.failed),
 	UPTO(606, departure, DEPART_SAVE),
 	OWNED(607, obstacles, obstacle, HV_MAX_NODES),
+	TEXT(620, stopped_by),
+	TEXT(621, stop_reason),
+	NUMBER(622, stopped_wall_ms),
 };
 static bool vm_valid(const void *item)
 {
@@ -424,6 +427,7 @@ static const struct field failover_fields[] = {
 	OWNED(9, vms, failover_vm, HV_MAX_FAILOVER_VMS, .flags = FIELD_HASHED),
 	SENTENCE(10, proof),
 	NUMBER(11, done),
+	SENTENCE(620, victim_name),
 };
 TABLE(failover, "a fail-over is damaged");
 #undef OF

@@ -8,6 +8,20 @@ NOT_PERMITTED = 8
 PROGRAM = "/tmp/hvcluster"  # a copy, because other users may not be able to read the build
 
 
+def assert_permitted_is_true(run, user):
+    """`permitted` of the status agrees with clusterd, for commands about objects that do not exist."""
+    permitted = json.loads(run(user, PROGRAM, "status", "--json").stdout)["permitted"]
+    everything = json.loads(run("root", PROGRAM, "status", "--json").stdout)["permitted"]
+    assert set(permitted) < set(everything)
+    arguments = {"vm lock": ["9", "why"], "vm exec": ["9", "true"], "vm screenshot": ["9", "-"], "fence test": ["9", "9"],
+                 "op list": [], "node list": []}
+    script = ""
+    for title in {*permitted, "vm start", "vm start --force", "vm show --xml", "vm exec", "vm remove", "node drain"}:
+        rest = arguments.get(title, ["9"] if title.startswith(("vm ", "node ", "disk ", "nic ", "op ")) else [])
+        script += f"{PROGRAM} {title} {' '.join(rest)} >&2; [ $? = {NOT_PERMITTED} ] || echo {title}\n"
+    assert set(run(user, "sh", "-c", script).stdout.splitlines()) == set(permitted)
+
+
 def test_roles_of_real_users(lab, cluster):
     def run(user, *words):
         # The user's login, so that the login of whoever runs the tests is not inherited.
@@ -45,6 +59,13 @@ def test_roles_of_real_users(lab, cluster):
     for words in (["vm", "show", "web", "--xml"], ["vm", "add", "/srv/vms/web.xml"], ["set", "operators=sam"],
                   ["fence", "confirm", "host2", "--yes"], ["upgrade", "restart"]):
         refused("otto", "only root", *words)
+
+    cluster.run("set", "guest_admins=hv-look")
+    assert json.loads(allowed("vera", "status", "--json"))["guest_admin"]
+    for user in ("vera", "otto"):
+        assert_permitted_is_true(run, user)
+    allowed("otto", "vm", "stop", "web", "--force", "--wait", "--reason", "ticket 42")
+    assert "otto@host1: ticket 42" in allowed("vera", "vm", "list")
 
     done = run("sam", "sudo", "-n", PROGRAM, "set", "operators=")
     assert done.returncode == 0, done.stderr

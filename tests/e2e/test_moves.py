@@ -52,6 +52,7 @@ def saved_guest_goes_on(lab, cluster):
     cluster.run("vm", "resume", "web", "--wait")
     cluster.run("vm", "save", "web", "--wait", host="host2")
     assert cluster.vms()["web"]["state"] == "saved" and "web" not in lab.guests()
+    assert cluster.vms()["web"]["stopped_by"].endswith("root@host2") and "1 saved" in cluster.run("status").stdout
     [file] = lab.shared.glob("web-*.save")
     assert "is saved" in refusal(cluster, "vm", "remove", "web")
     assert "is saved" in refusal(cluster, "vm", "set", "web", "vcpus=2")

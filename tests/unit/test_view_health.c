@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Health, stop notes and failover reports, from the brain's state to the command's output. */
+#include "tests/unit/world_server.h"
+
+static void expect_health(const char *code, const char *command)
+{
+	json_auto_t *status = json(ask("status --json"));
+	json_t *health = json_object_get(status, "health");
+
+	cr_assert_str_eq(text_at(health, "code"), code, "%s: %s", code, text_at(health, "text"));
+	cr_assert_str_eq(text_at(health, "command"), command);
+	must_have(ask("status")->out, text_at(health, "text"));
+}
+
+Test(view_health, follows_a_failover)
+{
+	struct world *w = serve(world_with_web1(3, 3));
+
+	expect_health("ok", "");
+	view(w, "12", "", false);
+	expect_health("node-lost", "hvcluster node show host3");
+	must_have(ask("op list --json")->out, "\"title\": \"fencing of host3\"");
+	fence_result(w, 3, HV_FAILED);
+	expect_health("fencing-failed", "hvcluster fence confirm host3");
+	fence_confirm(w, "host3");
+	expect_health("vm-down", "hvcluster vm explain web1");
+	all_succeed(w);
+	expect_health("node-offline", "hvcluster node show host3");
+	must_lack(ask("report failover")->out, "fence agent: it is off");
+	served_log.quorate = false;
+	expect_health("no-quorum", "hvcluster quorum");
+	world_free(w);
+}
+
+Test(view_health, names_the_worst_problem)
+{
+	struct world *w = serve(world_with_web1(3, 3));
+
+	set(w, "migration_tls", "off");
+	expect_health("warnings", "");
+	node_drain(w, "host2");
+	expect_health("drained", "hvcluster node resume host2");
+	must_lack(ask("quorum --json")->out, "cannot be fenced");
+	fence_remove(w, "host3", "bmc");
+	expect_health("unprotected", "hvcluster check");
+	must_have(ask("quorum --json")->out, "\"harm\": \"host3 cannot be fenced");
+	disarm(w, false);
+	expect_health("disarmed", "hvcluster arm");
+	health(w, 1, false);
+	expect_health("node-fault", "hvcluster node show host1");
+	view(w, "12", "", false);
+	expect_health("lost-disarmed", "hvcluster arm");
+	world_free(w);
+}
+
+static void stop_web1(struct world *w, const char *reason)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmStop stop = HV__VM_STOP__INIT;
+
+	stop.name = S("web1");
+	stop.reason = S(reason);
+	cmd.body_case = HV__COMMAND__BODY_VM_STOP;
+	cmd.vm_stop = &stop;
+	command(w, &cmd);
+}
+
+Test(stop_note, outlasts_a_second_stop_and_a_lost_host_but_not_a_start)
+{
+	struct world *w = serve(world_with_web1(3, 3));
+
+	stop_web1(w, "ticket 42");
+	vm_stop(w, "web1", true);
+	view(w, "12", "", false);
+	all_succeed(w);
+	must_have(ask("vm list")->out, "by root@host1: ticket 42");
+	cr_assert(vm(w, "web1")->stopped_wall_ms);
+	vm_start(w, "web1", "");
+	cr_assert(!vm(w, "web1")->stopped_by && !vm(w, "web1")->stop_reason);
+	all_succeed(w);
+	vm_pause(w, "web1");
+	all_succeed(w);
+	cr_assert_str_eq(vm(w, "web1")->stopped_by, "root@host1");
+	vm_resume(w, "web1");
+	cr_assert_null(vm(w, "web1")->stopped_by);
+	world_free(w);
+}
+
+Test(stop_note, is_not_kept_before_the_upgrade_has_ended)
+{
+	struct world *w = world_of_level(3, 3);
+
+	running_vm(w, "web1", 1);
+	stop_web1(w, "ticket 42");
+	assert_vm(w, "web1", VM_STOPPING, 1);
+	cr_assert_null(vm(w, "web1")->stopped_by);
+	world_free(w);
+}
+
+Test(status, counts_saved_vms_apart_from_stopped_ones)
+{
+	struct world *w = serve(world_new(3));
+
+	vm_add(w, "db1", 512, 0, false);
+	vm_add(w, "db2", 512, 0, false);
+	((struct vm *)vm(w, "db2"))->saved.file = hv_xstrdup("/srv/db2.save");
+	must_have(ask("status")->out, "2 VMs: 1 stopped, 1 saved\n");
+	must_have(ask("status --json")->out, "\"stopped\",\n      \"count\": 2");
+	world_free(w);
+}
+
+Test(report, names_the_watchdog_and_a_removed_host)
+{
+	struct world *w = serve(world_with_web1(3, 3));
+	struct failover *f;
+
+	must_have(ask("report failover --all --json")->out, "\"reports\": []");
+	fence_remove(w, "host3", "bmc");
+	watchdog(w, 3, true);
+	view(w, "12", "", false);
+	all_succeed(w);
+	must_have(ask("report failover --all --json")->out, "watchdog: its timeout has passed");
+	must_lack(ask("report failover")->out, "fence agent");
+	f = (struct failover *)cluster_failover_at(w->c, 0);
+	f->victim = 9; /* no node has this id, as after a removal */
+	must_have(ask("report failover")->out, "host3 was lost");
+	free(steal_ptr(f->victim_name)); /* as an earlier release has stored it */
+	must_have(ask("report failover")->out, "removed node 9 was lost");
+	world_free(w);
+}
