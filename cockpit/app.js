@@ -17,9 +17,11 @@ import { toastsView } from "./lib/toasts.js";
 import { badge, empty, errorBox, spinner } from "./lib/widgets.js";
 import { overviewPage } from "./overview/index.js";
 import { rulesPage } from "./rules/index.js";
+import { vmsPage } from "./vms/index.js";
 
 const PAGES = [
     { path: "", title: "Overview", view: overviewPage },
+    { path: "vms", title: "VMs", view: vmsPage },
     { path: "hosts", title: "Hosts", view: hostsPage },
     { path: "rules", title: "Rules", view: rulesPage },
     { path: "events", title: "Events", view: eventsPage },

@@ -40,7 +40,8 @@
  *   unprotected_reason: string, stale: boolean, quorate: boolean, active: boolean, guest_admin: boolean, vms_protected: boolean,
  *   votes: number, votes_needed: number, votes_total: number, may_lose: number, vms: number, ops_total: number,
  *   attention_total: number, fence_hosts: number, fence_able: number, fence_checked_wall_ms: number, health: Health | null,
- *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: {name: string, count: number}[]
+ *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: {name: string, count: number}[],
+ *   permitted: string[]
  * }} Status
  */
 

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Actions that go through the guest agent.
+
+/** @typedef {import("./action.js").Action} Action */
+
+/** @type {Action} */
+export const syncClock = { command: "vm time", options: { sync: true }, permission: "vm time --sync", label: "Set clock" };
+
+/** @type {Action} */
+export const exec = {
+    command: "vm exec", label: "Run program", submit: "Run", states: ["running"],
+    text: "The program runs as the agent's user, usually root, without a shell. Program and arguments appear in the events.",
+    fields: [
+        { arg: "PROGRAM", label: "Program", required: true, placeholder: "df" },
+        { arg: "ARGUMENT", label: "Arguments", type: "textarea", separator: /\n/, help: "An argument on each line." },
+        { arg: "--input", label: "Standard input", type: "textarea", stdin: true, help: "Not recorded: use it for secrets." },
+        { arg: "--timeout", label: "Seconds to wait", type: "number", placeholder: "60", advanced: true },
+    ],
+};

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Actions that change a VM's definition and attributes.
+
+/** @typedef {import("./action.js").Action} Action */
+/** @typedef {import("./action.js").Field} Field */
+
+/** @type {Field} */
+const SKIP_HOST_CHECK = { arg: "--skip-host-check", label: "Go on if hosts lack a file or bridge", type: "checkbox", advanced: true };
+/** @type {Field} */
+const DISK = { arg: "DISK", label: "Disk", type: "hidden" };
+/** @type {Field} */
+const DRIVE = { arg: "DRIVE", label: "Drive", type: "hidden" };
+/** @type {Field} */
+const NIC = { arg: "NIC", label: "Interface", type: "hidden" };
+/** @type {Field} */
+const UNLOCK_DRIVE = { arg: "--force", label: "Also if the guest has locked the drive", type: "checkbox" };
+
+const RATE = "Bytes a second, such as 100M, or unlimited.";
+const BRIDGE = "A bridge of the hosts, or network:NAME for a network of libvirt.";
+
+/** @type {Field[]} */
+const DISK_LIMITS = [
+    { arg: "iops=", label: "Requests a second", help: "A number, or unlimited." },
+    { arg: "throughput=", label: "Throughput", help: RATE },
+];
+
+/** @type {Field[]} */
+const LINK = [
+    { arg: "link=", label: "Link", choices: ["up", "down"] },
+    { arg: "inbound=", label: "Inbound limit", help: RATE },
+    { arg: "outbound=", label: "Outbound limit", help: RATE },
+];
+
+/** @param {Field[]} fields */
+const advanced = (fields) => fields.map((field) => ({ ...field, advanced: true }));
+
+/** @type {Action} */
+export const resources = {
+    command: "vm set", label: "Edit resources", submit: "Apply",
+    fields: [
+        { arg: "memory=", label: "Memory", help: "Applies at once, up to the maximum." },
+        { arg: "max_memory=", label: "Maximum memory", help: "Applies at the next start." },
+        { arg: "vcpus=", label: "vCPUs", type: "number", help: "More apply at once, up to the maximum; fewer at the next start." },
+        { arg: "max_vcpus=", label: "Maximum vCPUs", type: "number", help: "Applies at the next start." },
+        { arg: "cpu_weight=", label: "CPU weight", help: "2 to 10000, or default.", advanced: true },
+        { arg: "cpu_limit=", label: "CPU limit", help: "Per cent of one CPU, or unlimited.", advanced: true },
+        { arg: "io_weight=", label: "I/O weight", help: "100 to 1000, or default.", advanced: true },
+        SKIP_HOST_CHECK,
+    ],
+};
+
+/** @type {Action} */
+export const editXml = {
+    command: "vm edit", label: "Edit XML", submit: "Apply",
+    text: "Keep the last line: with it, the edit is refused if the definition has changed meanwhile.",
+    fields: [{ arg: "FILE", label: "Domain XML", type: "textarea", stdin: true, required: true }, SKIP_HOST_CHECK],
+};
+
+/** @type {Action} */
+export const addDisk = {
+    command: "disk add", label: "Add disk",
+    fields: [
+        { arg: "SIZE", label: "Size", required: true, placeholder: "40G" },
+        { arg: "file=", label: "File", placeholder: "Beside the first disk" },
+        ...advanced(DISK_LIMITS),
+        SKIP_HOST_CHECK,
+    ],
+};
+
+/** @type {Action} */
+export const attachDisk = {
+    command: "disk attach", label: "Attach image",
+    fields: [
+        { arg: "FILE", label: "File", required: true, help: "An image or a block device on shared storage." },
+        { arg: "format=", label: "Format", choices: ["", "qcow2", "raw"] },
+        { arg: "readonly=", label: "Read-only", choices: ["off", "on"] },
+        ...advanced(DISK_LIMITS),
+        SKIP_HOST_CHECK,
+    ],
+};
+
+/** @type {Action} */
+export const limitDisk = { command: "disk set", label: "Limit", submit: "Apply", fields: [DISK, ...DISK_LIMITS] };
+
+/** @type {Action} */
+export const growDisk = {
+    command: "disk resize", label: "Grow", text: "A disk cannot shrink again. Afterwards grow the file system in the guest.",
+    fields: [DISK, { arg: "SIZE", label: "Size", required: true, help: "To 60G, or by +20G." }],
+};
+
+/** @type {Action} */
+export const detachDisk = {
+    command: "disk remove", label: "Detach", danger: true, text: "The guest loses the disk. Unmount it there first.",
+    fields: [DISK, { arg: "--delete", label: "Delete the file for good", type: "checkbox" }],
+};
+
+/** @type {Action} */
+export const insertMedia = {
+    command: "media insert", label: "Insert ISO",
+    fields: [{ arg: "FILE", label: "File", required: true, help: "A path on shared storage." }, DRIVE, UNLOCK_DRIVE, SKIP_HOST_CHECK],
+};
+
+/** @type {Action} */
+export const ejectMedia = { command: "media eject", label: "Eject", fields: [DRIVE, UNLOCK_DRIVE] };
+
+/** @type {Action} */
+export const addNic = {
+    command: "nic add", label: "Add interface",
+    fields: [
+        { arg: "BRIDGE", label: "Bridge", required: true, help: BRIDGE },
+        { arg: "model=", label: "Model", choices: ["virtio", "e1000e", "e1000", "rtl8139"] },
+        { arg: "mac=", label: "MAC address", placeholder: "Random" },
+        ...advanced(LINK),
+        SKIP_HOST_CHECK,
+    ],
+};
+
+/** @type {Action} */
+export const editNic = {
+    command: "nic set", label: "Edit", submit: "Apply",
+    fields: [NIC, { arg: "bridge=", label: "Bridge", help: BRIDGE }, ...LINK, SKIP_HOST_CHECK],
+};
+
+/** @type {Action} */
+export const removeNic = {
+    command: "nic remove", label: "Remove", danger: true, text: "The guest loses the interface and its connections.", fields: [NIC],
+};

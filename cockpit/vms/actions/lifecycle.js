@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Actions that add, copy and remove VMs.
+
+/** @typedef {import("./action.js").Action} Action */
+/** @typedef {import("./action.js").Field} Field */
+
+const LIST = /[\s,]+/;
+const ON_THIS_HOST = "A path on the host that you are logged in to.";
+
+/** @type {Field} */
+const NEW_NAME = { arg: "NAME", label: "New name", required: true };
+/** @type {Field} */
+const START = { arg: "--start", label: "Start the new VM", type: "checkbox" };
+/** @type {Field} */
+const STOPPED = { arg: "--stopped", label: "Do not start the VM", type: "checkbox" };
+/** @type {Field} */
+const PRIORITY = { arg: "--priority", label: "Priority", type: "number", advanced: true, help: "Higher priorities are recovered first." };
+/** @type {Field} */
+const FORCE = { arg: "--force", label: "Go on although some hosts cannot run the VM", type: "checkbox", advanced: true };
+/** @type {Field} */
+const NETWORKS = { arg: "--net", label: "Networks", separator: LIST, help: "A bridge or network:NAME for each interface: br0, br1" };
+/** @type {Field[]} */
+const NEW_VM = [
+    { arg: "--network-config", label: "cloud-init network file", placeholder: "DHCP", help: ON_THIS_HOST, advanced: true },
+    { arg: "--folder", label: "Folder", placeholder: "The setting vm_folder", help: "On shared storage.", advanced: true },
+    FORCE,
+];
+
+/** @type {Action} */
+export const create = {
+    command: "vm create", label: "Create VM", submit: "Create", dryRun: true,
+    fields: [
+        { arg: "NAME", label: "Name", required: true },
+        { arg: "--memory", label: "Memory", value: "2G" },
+        { arg: "--vcpus", label: "vCPUs", type: "number", value: "1" },
+        { arg: "--disk", label: "Disks", value: "20G", separator: LIST, help: "A size for each disk: 20G, 1.5T" },
+        NETWORKS,
+        { arg: "--image", label: "Disk image", help: `Copied to the first disk. ${ON_THIS_HOST}` },
+        { arg: "--cdrom", label: "Installation ISO", help: "A path on shared storage." },
+        STOPPED,
+        { arg: "--user", label: "cloud-init user", advanced: true },
+        { arg: "--ssh-key", label: "Public SSH keys", type: "textarea", separator: /\n/, help: "A key on each line.", advanced: true },
+        {
+            arg: "--cloud-init", label: "cloud-init user data", type: "textarea", stdin: true, advanced: true,
+            placeholder: "#cloud-config", help: "Instead of user and keys.",
+        },
+        { arg: "--uefi", label: "Boot by UEFI", type: "checkbox", advanced: true },
+        { arg: "--max-memory", label: "Maximum memory", help: "The limit of growth without a restart.", advanced: true },
+        { arg: "--max-vcpus", label: "Maximum vCPUs", type: "number", placeholder: "Twice the vCPUs", advanced: true },
+        PRIORITY,
+        ...NEW_VM,
+    ],
+};
+
+/** @type {Action} */
+export const importVm = {
+    command: "vm import", label: "Import an export", submit: "Import", dryRun: true,
+    fields: [
+        { arg: "FILE", label: "File", required: true, help: ON_THIS_HOST },
+        { ...NEW_NAME, required: false, help: "With a name the VM is a copy, with a new UUID and new MAC addresses." },
+        { ...NETWORKS, placeholder: "As exported" },
+        START,
+        {
+            arg: "--trust", label: "Trust the definition", type: "checkbox", advanced: true,
+            help: "The guest may then use files, devices and sockets of its host.",
+        },
+        PRIORITY,
+        ...NEW_VM,
+    ],
+};
+
+/** @type {Action} */
+export const adopt = {
+    command: "vm adopt", label: "Adopt from libvirt", submit: "Adopt",
+    text: "Adds a VM that libvirt has on one of the hosts. A running VM keeps running. Its disks must be on shared storage.",
+    fields: [{ arg: "NAME", label: "Name", required: true }, { arg: "NODE", label: "Host", type: "host" }, PRIORITY, FORCE],
+};
+
+/** @type {Action} */
+export const add = {
+    command: "vm add", label: "Add from XML", submit: "Add",
+    fields: [
+        { arg: "FILE", label: "Domain XML", type: "textarea", stdin: true, required: true, help: "Disks must be on shared storage." },
+        { arg: "--name", label: "Name", placeholder: "As in the XML" },
+        STOPPED,
+        PRIORITY,
+        { arg: "--stop-timeout", label: "Seconds to shut down", type: "number", advanced: true },
+        { arg: "--live-migration", label: "Live migration", choices: ["", "on", "off"], advanced: true },
+    ],
+};
+
+/** @type {Action} */
+export const clone = {
+    command: "vm clone", label: "Clone", states: ["stopped"], dryRun: true,
+    text: "The copy gets disks, a UUID and MAC addresses of its own. Snapshots and rules are not copied.",
+    fields: [NEW_NAME, { ...NETWORKS, placeholder: "As the original" }, START, ...NEW_VM],
+};
+
+/** @type {Action} */
+export const rename = { command: "vm rename", label: "Rename", states: ["stopped"], fields: [NEW_NAME] };
+
+/** @type {Action} */
+export const exportVm = {
+    command: "vm export", label: "Export", states: ["stopped"],
+    text: "Definition and disks are written into one archive. Snapshots, attributes and rules are left out.",
+    fields: [{ arg: "FILE", label: "File", required: true, help: ON_THIS_HOST }],
+};
+
+/** @type {Field} */
+const STOP_FIRST = { arg: "--stop", label: "Shut down first if running", type: "checkbox" };
+
+/** @type {Action} */
+export const remove = {
+    command: "vm remove", label: "Remove", bulk: true, danger: true, fields: [STOP_FIRST],
+    text: "The cluster forgets the VM's definition and attributes. The disks stay.",
+};
+
+/** @type {Action} */
+export const deleteVm = {
+    command: "vm remove", options: { "delete-disks": true, yes: true }, label: "Delete with disks", danger: true, typeName: true,
+    text: "The VM is removed, and its disks are deleted for good.",
+    fields: [STOP_FIRST],
+};

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The order of a VM's actions in menus.
+import { clone, deleteVm, exportVm, remove, rename } from "./lifecycle.js";
+import { discard, lock, migrate, overlay, pause, powerOff, reboot, reset, resume, save, start, startOn, stop, unlock } from "./power.js";
+import { take } from "./snapshots.js";
+
+/** Buttons of their own, where there is room. */
+export const MAIN_ACTIONS = [start, resume, migrate, stop];
+
+export const OTHER_ACTIONS = [
+    startOn, pause, save, take, lock, unlock, clone, rename, exportVm, reboot, reset, powerOff, discard, overlay, remove, deleteVm,
+];

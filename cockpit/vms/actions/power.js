@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Actions that start, stop and move a VM.
+
+/** @typedef {import("./action.js").Action} Action */
+
+const DOWN = ["stopped", "saved", "failed", "blocked", "pending", "frozen"];
+const UP = ["running", "paused"];
+
+/** @type {import("./action.js").Field} */
+const REASON = { arg: "--reason", label: "Reason", help: "Shown with your name in the list of VMs." };
+
+/** @type {Action} */
+export const start = { command: "vm start", label: "Start", states: DOWN, bulk: true };
+
+/** @type {Action} */
+export const startOn = {
+    command: "vm start", label: "Start on host", submit: "Start", states: DOWN, bulk: true,
+    fields: [
+        { arg: "--on", label: "Host", type: "host" },
+        {
+            arg: "--force", label: "Do not wait for missing hosts", type: "checkbox", advanced: true, permission: "vm start --force",
+            help: "For a new VM. If a missing host runs it already, the VM runs twice and destroys its disks.",
+        },
+    ],
+};
+
+/** @type {Action} */
+export const stop = {
+    command: "vm stop", label: "Shut down", when: (vm) => vm.intent === "started", bulk: true, danger: true,
+    text: "The guest is asked to shut down, and is switched off if it takes too long. The VM stays off until somebody starts it.",
+    fields: [REASON, { arg: "--timeout", label: "Seconds to wait", type: "number", placeholder: "The VM's stop timeout", advanced: true }],
+};
+
+/** @type {Action} */
+export const powerOff = {
+    command: "vm stop", options: { force: true }, label: "Power off", when: (vm) => Boolean(vm.node), bulk: true, danger: true,
+    text: "The VM is switched off at once. The guest loses data that it has not written yet.",
+    fields: [REASON],
+};
+
+/** @type {Action} */
+export const migrate = {
+    command: "vm migrate", label: "Migrate", states: UP, bulk: true, dryRun: true,
+    fields: [
+        { arg: "--to", label: "Host", type: "host" },
+        { arg: "--save", label: "Move by save and restore", type: "checkbox", help: "The guest is paused during the move." },
+    ],
+};
+
+/** @type {Action} */
+export const reboot = {
+    command: "vm reboot", label: "Reboot", states: ["running"], bulk: true, danger: true,
+    text: "The guest is asked to restart. Its services are down meanwhile.",
+};
+
+/** @type {Action} */
+export const reset = {
+    command: "vm reset", label: "Reset", states: UP, bulk: true, danger: true,
+    text: "The guest restarts at once, and loses data that it has not written yet. A screenshot is saved first.",
+};
+
+/** @type {Action} */
+export const pause = {
+    command: "vm pause", label: "Pause", states: ["running"], bulk: true,
+    text: "The guest does not answer until it is resumed.",
+};
+
+/** @type {Action} */
+export const resume = { command: "vm resume", label: "Resume", states: ["paused"], bulk: true };
+
+/** @type {Action} */
+export const save = {
+    command: "vm save", label: "Save and stop", states: UP, bulk: true,
+    text: "The VM's memory is written to a file, and the VM stops. At its next start the guest goes on where it was.",
+};
+
+/** @type {Action} */
+export const discard = {
+    command: "vm discard", label: "Discard saved memory", states: ["saved"], bulk: true, danger: true,
+    text: "The saved memory is deleted. The guest will boot as after a power cut.",
+};
+
+/** @type {Action} */
+export const lock = {
+    command: "vm lock", label: "Lock", when: (vm) => !vm.lock, bulk: true,
+    text: "The cluster neither moves nor stops a locked VM. The lock ends when the VM's host is lost.",
+    fields: [{ arg: "REASON", label: "Reason", required: true, placeholder: "backup" }],
+};
+
+/** @type {Action} */
+export const unlock = { command: "vm unlock", label: "Unlock", when: (vm) => Boolean(vm.lock), bulk: true };
+
+/** @type {Action} */
+export const overlay = {
+    command: "vm overlay", label: "Choose overlay", states: ["failed"], danger: true,
+    text: "For a VM that is held because its lost host left an unreported snapshot. The wrong choice loses the guest's latest writes.",
+    fields: [{
+        arg: "FILE", label: "Overlay files", type: "textarea", separator: /\n/, required: true,
+        help: "A path on each line, or the word none for the disks that the cluster knows.",
+    }],
+};

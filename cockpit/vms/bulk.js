@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Actions on several VMs. A refusal for one VM does not stop the others.
+import { submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h, redraw } from "../lib/dom.js";
+import { count } from "../lib/format.js";
+import { menu } from "../lib/menu.js";
+import { toast } from "../lib/toasts.js";
+import { button, errorText, facts, meter } from "../lib/widgets.js";
+import { appliesTo, commandOf } from "./actions/action.js";
+import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
+import { formView } from "./form.js";
+import { offered } from "./perform.js";
+
+/** @typedef {import("./actions/action.js").Action} Action */
+/** @typedef {import("../lib/types.js").Vm} Vm */
+
+/** clusterd gives a user 16 connections, and the page needs some of them itself. */
+const PARALLEL = 4;
+const NAMES_SHOWN = 20;
+
+/** @param {Vm[]} vms */
+function names(vms) {
+    const first = vms.slice(0, NAMES_SHOWN).map((vm) => vm.name).join(", ");
+    return vms.length > NAMES_SHOWN ? `${first} and ${vms.length - NAMES_SHOWN} more` : first;
+}
+
+/** Empties the queue. @param {Action} action @param {Vm[]} queue @param {Record<string, string>} values */
+async function submitAll(action, queue, values) {
+    const total = count(queue.length, "VM");
+    /** @type {[string, import("../lib/dom.js").Child][]} */
+    const failures = [];
+    let accepted = 0;
+    async function work() {
+        for (let vm = queue.shift(); vm; vm = queue.shift()) {
+            try {
+                await submit(`${action.label}: ${vm.name}`, commandOf(action, vm, values));
+                accepted++;
+            } catch (error) {
+                failures.push([vm.name, errorText(error)]);
+            }
+            redraw();
+        }
+    }
+    await Promise.all(Array.from({ length: PARALLEL }, work));
+    const title = `${action.label}: accepted for ${accepted} of ${total}`;
+    if (failures.length) toast("error", title, h("div.vm-failures", { tabindex: 0 }, facts(failures)));
+    else toast("ok", title);
+}
+
+/** @param {Action} action @param {Vm[]} selected */
+function performAll(action, selected) {
+    const vms = selected.filter((vm) => appliesTo(action, vm));
+    const skipped = selected.filter((vm) => !appliesTo(action, vm));
+    const queue = [...vms];
+    openDialog({
+        title: `${action.label}: ${count(vms.length, "VM")}`,
+        label: action.submit ?? action.label,
+        danger: action.danger,
+        body: () => [
+            h("p", {}, h("strong", {}, names(vms))),
+            skipped.length > 0 && h("p.muted", {}, `Skipped because of their state: ${names(skipped)}`),
+            action.text && h("p", {}, action.text),
+            formView(action.fields ?? [], {}),
+            queue.length < vms.length && queue.length > 0 && [
+                meter("Requests", 1 - queue.length / vms.length, `${queue.length} left`),
+                h("div", {}, button("Skip the rest", () => queue.splice(0))),
+            ],
+        ],
+        submit: (values) => submitAll(action, queue, values),
+    });
+}
+
+/** @param {Vm[]} selected */
+export function bulkButtons(selected) {
+    const items = (/** @type {Action[]} */ actions) => actions
+        .filter((action) => action.bulk && offered(action) && selected.some((vm) => appliesTo(action, vm)))
+        .map((action) => ({ label: action.label, danger: action.danger, run: () => performAll(action, selected) }));
+    return [
+        items(MAIN_ACTIONS).map(({ label, run }) => button(label, run, "secondary", { key: label, class: "vm-shortcut" })),
+        menu("Actions for the selection", items([...MAIN_ACTIONS, ...OTHER_ACTIONS]), "Actions"),
+    ];
+}

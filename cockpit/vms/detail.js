@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The page of one VM: its heading, actions and tabs.
+import { h } from "../lib/dom.js";
+import { menu } from "../lib/menu.js";
+import { href } from "../lib/router.js";
+import { query } from "../lib/store.js";
+import { alertBox, badge, hostLink, loaded, pageHeader, prose, stateBadge } from "../lib/widgets.js";
+import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
+import { resume, start } from "./actions/power.js";
+import { permitted } from "./form.js";
+import { actionButton, actionItem } from "./perform.js";
+import { consoleTab } from "./tabs/console.js";
+import { downtimeTab } from "./tabs/downtime.js";
+import { guestTab } from "./tabs/guest.js";
+import { hardwareTab } from "./tabs/hardware.js";
+import { policyTab } from "./tabs/policy.js";
+import { snapshotsTab } from "./tabs/snapshots.js";
+import { summaryTab } from "./tabs/summary.js";
+
+/** hypervisord samples at this interval. */
+const STATISTICS_MS = 10000;
+
+const TABS = [
+    { id: "summary", label: "Summary", view: summaryTab },
+    { id: "console", label: "Console", view: consoleTab, permission: "vm console --read-only" },
+    { id: "snapshots", label: "Snapshots", view: snapshotsTab },
+    { id: "hardware", label: "Hardware", view: hardwareTab },
+    { id: "guest", label: "Guest", view: guestTab },
+    { id: "downtime", label: "Downtime", view: downtimeTab },
+    { id: "policy", label: "Policy", view: policyTab },
+];
+
+/** @param {string} name @param {import("./types.js").Details | null} details */
+function heading(name, details) {
+    const vm = details?.vm;
+    const badges = vm && [
+        stateBadge(vm.state),
+        vm.node && h("span", {}, "on ", hostLink(vm.node), vm.target && [" → ", hostLink(vm.target)]),
+        vm.lock && badge("warning", `locked: ${vm.lock}`),
+        details.task && badge(details.task.undoing ? "warning" : "info", `${details.task.summary}: ${details.task.step}`),
+    ];
+    return pageHeader(h("a", { href: href(["vms"]) }, "All VMs"), name, badges, vm && [
+        MAIN_ACTIONS.map((action) => actionButton(action, vm, {}, [start, resume].includes(action) ? "primary" : "secondary")),
+        menu(`More actions for ${name}`, OTHER_ACTIONS.map((action) => actionItem(action, vm)), "More"),
+    ]);
+}
+
+/** @param {string} name @param {string} tabId */
+export function vmDetail(name, tabId) {
+    /** @type {import("../lib/store.js").Answer<import("./types.js").Details>} */
+    const answer = query({ verb: "vm show", args: [name] }, { everyMs: STATISTICS_MS });
+    const tabs = TABS.filter(({ permission }) => !permission || permitted(permission));
+    const current = tabs.find(({ id }) => id === tabId) ?? tabs[0];
+    return h("div.stack", { key: `vm ${name}` }, heading(name, answer.data), loaded(answer, (details) => [
+        h("nav.tabs.vm-tabs", { "aria-label": "VM" }, tabs.map(({ id, label }) =>
+            h("a", { key: id, href: href(["vms", name, id]), "aria-current": id === current.id ? "page" : null }, label))),
+        details.vm.guest_text && alertBox("warning", `Guest: ${details.vm.guest}`, prose(details.vm.guest_text)),
+        h("div.stack", { key: current.id }, current.view(details)),
+    ]));
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The table of all VMs.
+import { h } from "../lib/dom.js";
+import { filterSelect, searchBox } from "../lib/form.js";
+import { count, matches, mib } from "../lib/format.js";
+import { memo } from "../lib/memo.js";
+import { menu } from "../lib/menu.js";
+import { href } from "../lib/router.js";
+import { may, status, vmList } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { ago, button, hostLink, loaded, stateBadge, vmLink } from "../lib/widgets.js";
+import { add, adopt, create, importVm } from "./actions/lifecycle.js";
+import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
+import { bulkButtons } from "./bulk.js";
+import { actionButton, actionItem } from "./perform.js";
+
+/** @typedef {import("../lib/types.js").Vm} Vm */
+/** @typedef {import("../lib/table.js").Column<Vm>} Column */
+
+/** UUIDs. The set is replaced at each change, for memo(). @type {Set<string>} */
+let selection = new Set();
+
+/** @param {Vm} vm */
+function remark(vm) {
+    const stopped = vm.stopped_by && [`by ${vm.stopped_by}`, vm.stop_reason].filter(Boolean).join(": ");
+    return [vm.task, vm.guest_text, stopped, vm.reason, vm.lock && `locked: ${vm.lock}`].filter(Boolean).join(" · ");
+}
+
+/** @param {Vm} vm */
+function since(vm) {
+    return vm.stopped_wall_ms || vm.since_wall_ms;
+}
+
+/** @param {Vm} vm @param {string} selector */
+function remarkView(vm, selector) {
+    return h(selector, { class: vm.attention ? "vm-attention tone-error" : "muted", title: remark(vm) }, remark(vm));
+}
+
+/** @type {Column[]} */
+const COLUMNS = [
+    { title: "Name", class: "vm-name", cell: (vm) => [vmLink(vm.name), remarkView(vm, "small")], sort: (vm) => vm.name },
+    { title: "State", class: "vm-state", cell: (vm) => stateBadge(vm.state), sort: (vm) => vm.state },
+    { title: "Host", class: "vm-host", cell: (vm) => [hostLink(vm.node), vm.target && ` → ${vm.target}`], sort: (vm) => vm.node },
+    { title: "Since", class: "wide-only", width: "6.5rem", cell: (vm) => ago(since(vm)), sort: (vm) => -since(vm) },
+    { title: "Why", class: "wide-only", cell: (vm) => remarkView(vm, "span"), sort: remark },
+    { title: "vCPUs", class: "number vm-extra", width: "5.5rem", cell: (vm) => vm.vcpus, sort: (vm) => vm.vcpus },
+    { title: "Memory", class: "number vm-extra", width: "6.5rem", cell: (vm) => mib(vm.mem_mib), sort: (vm) => vm.mem_mib },
+    { title: "Priority", class: "number vm-extra", width: "6rem", cell: (vm) => vm.priority, sort: (vm) => vm.priority },
+];
+
+/** @type {Column} */
+const MENU_COLUMN = {
+    title: "Actions",
+    class: "actions vm-menu",
+    cell: (vm) => menu(`Actions for ${vm.name}`, [...MAIN_ACTIONS, ...OTHER_ACTIONS].map((action) => actionItem(action, vm))),
+};
+
+/** @param {Vm[]} vms @param {string} search @param {string} state @param {string} host */
+function filter(vms, search, state, host) {
+    return vms.filter((vm) => (!state || vm.state === state || (state === "attention" && vm.attention))
+        && (!host || vm.node === host)
+        && (!search || vm.uuid === search.trim() || matches(`${vm.name} ${vm.state} ${vm.node} ${remark(vm)}`, search)));
+}
+
+const filtered = memo(filter);
+
+/** A VM that a filter hides is never acted on. */
+const selectedOf = memo((/** @type {Vm[]} */ rows, /** @type {Set<string>} */ uuids) => rows.filter((vm) => uuids.has(vm.uuid)));
+
+const stateChoices = memo((/** @type {Vm[]} */ vms) => [
+    ["", "All states"],
+    ["attention", `Needs attention (${vms.filter((vm) => vm.attention).length})`],
+    ...[...new Set(vms.map((vm) => vm.state))].sort().map((state) => [state, `${state} (${filter(vms, "", state, "").length})`]),
+]);
+
+/** @param {string} label @param {Vm[]} vms @param {number} selected how many of them */
+function checkbox(label, vms, selected) {
+    const checked = selected === vms.length;
+    const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => {
+        selection = new Set(selection);
+        vms.forEach((vm) => (target.checked ? selection.add(vm.uuid) : selection.delete(vm.uuid)));
+    };
+    return h("input", { type: "checkbox", "aria-label": label, checked, indeterminate: selected > 0 && !checked, onchange });
+}
+
+/** @param {Vm[]} rows @param {Vm[]} selected @returns {Column} */
+function selectColumn(rows, selected) {
+    return {
+        title: "Selected",
+        class: "vm-select",
+        header: checkbox("Select all", rows, selected.length),
+        cell: (vm) => checkbox(`Select ${vm.name}`, [vm], Number(selection.has(vm.uuid))),
+    };
+}
+
+function clearSelection() {
+    selection = new Set();
+}
+
+/** @param {Vm[]} vms @param {Vm[]} rows */
+function toolbar(vms, rows) {
+    return h("div.toolbar", {},
+        searchBox("search", "Search VMs"),
+        filterSelect("state", "State", stateChoices(vms)),
+        filterSelect("host", "Host", [["", "All hosts"], ...status().nodes.map((host) => host.name)]),
+        h("span.muted", { role: "status" }, rows.length < vms.length && `${rows.length} of `, count(vms.length, "VM")),
+        h("div.row.vm-end", {},
+            menu("Add existing VM", [importVm, adopt, add].map((action) => actionItem(action)), "Add existing"),
+            actionButton(create, undefined, {}, "primary")));
+}
+
+/** @param {Record<string, string>} params */
+export function vmTable({ search, state, host }) {
+    return loaded(vmList(), ({ vms }) => {
+        const rows = filtered(vms, search, state, host);
+        const selected = selectedOf(rows, selection);
+        const columns = may("operator") ? [selectColumn(rows, selected), ...COLUMNS, MENU_COLUMN] : COLUMNS;
+        const empty = vms.length ? ["No VM matches. ", h("a", { href: href(["vms"]) }, "Clear filters")] : "The cluster has no VMs yet.";
+        return h("section.card.vm-list", { key: "vm-list", onmount: () => clearSelection },
+            toolbar(vms, rows),
+            selected.length > 0 && h("div.vm-selection", { role: "group", "aria-label": "Selection" }, h("div.row", {},
+                h("strong", {}, `${count(selected.length, "VM")} selected`),
+                bulkButtons(selected),
+                button("Clear", clearSelection, "link"))),
+            table({ label: "VMs", columns, rows, key: (vm) => vm.uuid, empty, virtual: true }));
+    });
+}

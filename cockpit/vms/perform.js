@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Offers an action for one VM, asks for its fields, and runs its command.
+import { act, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { textField } from "../lib/form.js";
+import { go, route } from "../lib/router.js";
+import { may } from "../lib/store.js";
+import { toast } from "../lib/toasts.js";
+import { button, iconText, prose } from "../lib/widgets.js";
+import { appliesTo, commandOf } from "./actions/action.js";
+import { DefinitionPreview, movePlan } from "./dry-run.js";
+import { formView, permitted } from "./form.js";
+
+/** @typedef {import("./actions/action.js").Action} Action */
+/** @typedef {import("./actions/action.js").Values} Values */
+/** @typedef {import("../lib/types.js").Vm} Vm */
+
+/** @param {Action} action @param {Vm} [vm] */
+export function offered(action, vm) {
+    return (may("operator") || may("guest_admin")) && permitted(action.permission ?? action.command) && (!vm || appliesTo(action, vm));
+}
+
+/** @param {string} title @param {import("./types.js").ExecResult} result */
+function showOutput(title, { exit_status: status, signal, output, error_output: errors, truncated }) {
+    const body = () => [
+        iconText(status ? "error" : "ok", signal ? `Ended by signal ${signal}` : `Exit status ${status}`),
+        output && h("pre.vm-output", { tabindex: 0 }, output),
+        errors && [h("strong", {}, "Standard error"), h("pre.vm-output", { tabindex: 0 }, errors)],
+        truncated && iconText("warning", "The output is truncated."),
+    ];
+    openDialog({ title, wide: true, body });
+}
+
+/** @param {string} title @param {import("../lib/cli.js").Command} command */
+async function runAndReport(title, command) {
+    const result = await submit(title, command);
+    const [name, newName] = command.args ?? [];
+    if (command.verb === "vm exec") showOutput(`Output from ${name}`, result);
+    if (result.operation?.text) toast("ok", title, prose(result.operation.text));
+    if (route().path[1] !== name) return;
+    if (command.verb === "vm rename") go(["vms", newName]);
+    if (command.verb === "vm remove") go(["vms"]);
+}
+
+/** "Detach: vdb of web1" @param {Action} action @param {Vm | undefined} vm @param {Values} initial */
+function titleOf({ label, fields = [] }, vm, initial) {
+    const parts = fields.filter((field) => field.type === "hidden").map((field) => initial[field.arg]).filter(Boolean);
+    return vm ? `${label}: ${[...parts, vm.name].join(" of ")}` : label;
+}
+
+/** @param {Action} action @param {Vm} [vm] @param {Values} [initial] present and hidden values */
+export function perform(action, vm, initial = {}) {
+    const { text, fields = [], typeName, dryRun } = action;
+    const title = titleOf(action, vm, initial);
+    const command = (/** @type {Values} */ values) => commandOf(action, vm, values, initial);
+    if (!text && !fields.length) {
+        act(title, command({}));
+        return;
+    }
+    const preview = new DefinitionPreview();
+    const needsSetting = action.command.endsWith(" set");
+    openDialog({
+        title,
+        label: action.submit ?? action.label,
+        danger: action.danger,
+        wide: fields.length > 7 || fields.some((field) => field.stdin),
+        body: (values) => [
+            text && h("p", {}, text),
+            formView(fields, initial),
+            typeName && textField("typed", `Type ${vm?.name} to confirm`),
+            dryRun && (action.command === "vm migrate" ? movePlan(command(values)) : preview.view(command(values))),
+        ],
+        ready(values) {
+            if (needsSetting) return Boolean(command(values).args?.some((word) => word.includes("=")));
+            return !typeName || values.typed?.trim() === vm?.name;
+        },
+        submit: (values) => runAndReport(title, command(values)),
+    });
+}
+
+/** @param {Action} action @param {Vm} [vm] @param {Values} [initial] */
+export function actionItem(action, vm, initial) {
+    return offered(action, vm) && { label: action.label, danger: action.danger, run: () => perform(action, vm, initial) };
+}
+
+/** @param {Action} action @param {Vm} [vm] @param {Values} [initial] @param {"primary" | "secondary" | "link"} [kind] */
+export function actionButton(action, vm, initial, kind) {
+    return offered(action, vm) && button(action.label, () => perform(action, vm, initial), kind);
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A picture of a VM's screen, which is taken again while it is shown.
+import { spawn } from "../lib/cli.js";
+import { h, redraw } from "../lib/dom.js";
+import { ago, card, empty, prose, spinner } from "../lib/widgets.js";
+
+const EVERY_MS = 5000;
+
+/** @type {{url?: string, wallMs?: number, error?: string}} */
+let latest = {};
+
+/** Cockpit's content security policy allows images from data: URLs, but not from blob: URLs. @param {Uint8Array} png */
+function dataUrl(png) {
+    return `data:image/png;base64,${btoa(Array.from(png, (byte) => String.fromCharCode(byte)).join(""))}`;
+}
+
+/** Returns the function that stops. @param {string} name */
+function watch(name) {
+    /** @type {CockpitProcess<Uint8Array> | null} */
+    let process = null;
+    let stopped = false;
+    /** @param {typeof latest} result */
+    function show(result) {
+        process = null;
+        if (!stopped) latest = result;
+        redraw();
+    }
+    function take() {
+        if (process || cockpit.hidden) return;
+        process = spawn({ verb: "vm screenshot", args: [name, "-"], options: { json: false } }, { binary: true });
+        process.done((png) => show({ url: dataUrl(png), wallMs: Date.now() }));
+        process.fail(({ message }) => show({ error: message.replace(/^hvcluster: /, "") }));
+    }
+    const timer = setInterval(take, EVERY_MS);
+    take();
+    return () => {
+        stopped = true;
+        latest = {};
+        clearInterval(timer);
+    };
+}
+
+/** @param {string} name */
+export function screenCard(name) {
+    const { url, wallMs = 0, error } = latest;
+    const picture = url && h("img.vm-screenshot", { src: url, alt: `Screen of ${name}` });
+    return card("Screen",
+        h("div", { onmount: () => watch(name) }, picture || empty(error ? h("p.lines", {}, prose(error)) : spinner())),
+        url && [h("span.muted", {}, ago(wallMs)), h("a", { href: url, download: `${name}.png` }, "Download")]);
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A VM's resources, disks and network interfaces.
+import { act } from "../../lib/actions.js";
+import { h } from "../../lib/dom.js";
+import { count, mib } from "../../lib/format.js";
+import { menu } from "../../lib/menu.js";
+import { query } from "../../lib/store.js";
+import { table } from "../../lib/table.js";
+import { alertBox, badge, button, card, loaded } from "../../lib/widgets.js";
+import * as actions from "../actions/hardware.js";
+import { actionButton, actionItem, offered, perform } from "../perform.js";
+import { tiles } from "../tiles.js";
+
+/** @typedef {import("../../lib/types.js").Vm} Vm */
+/** @typedef {import("../types.js").Disk} Disk */
+/** @typedef {import("../types.js").Nic} Nic */
+
+/** A size as the CLI takes it, without rounding. @param {number} bytes 0: no limit */
+function sizeWord(bytes) {
+    const power = [4, 3, 2, 1].find((candidate) => bytes % 1024 ** candidate === 0) ?? 0;
+    return bytes ? `${bytes / 1024 ** power}${"BKMGT"[power]}` : "unlimited";
+}
+
+/** @param {Vm} vm */
+async function editXml(vm) {
+    const shown = await act(`Edit XML: ${vm.name}`, { verb: "vm show", args: [vm.name], options: { xml: true } });
+    if (shown) perform(actions.editXml, vm, { FILE: shown.xml + shown.edit_mark });
+}
+
+/** @param {Vm} vm @param {import("../types.js").Resources} resources */
+function resourcesCard(vm, resources) {
+    const values = {
+        "memory=": sizeWord(resources.memory_mib * 2 ** 20),
+        "max_memory=": sizeWord(resources.max_memory_mib * 2 ** 20),
+        "vcpus=": String(resources.vcpus),
+        "max_vcpus=": String(resources.max_vcpus),
+        "cpu_weight=": String(resources.cpu_weight || "default"),
+        "cpu_limit=": String(resources.cpu_limit || "unlimited"),
+        "io_weight=": String(resources.io_weight || "default"),
+    };
+    return card("Resources", tiles([
+        ["Memory", mib(resources.memory_mib), `at most ${mib(resources.max_memory_mib)}`],
+        ["vCPUs", values["vcpus="], `at most ${resources.max_vcpus}`],
+        ["CPU limit", resources.cpu_limit ? `${resources.cpu_limit}%` : "none"],
+        ["CPU weight", values["cpu_weight="]],
+        ["I/O weight", values["io_weight="]],
+    ]), [actionButton(actions.resources, vm, values), offered(actions.editXml) && button(actions.editXml.label, () => editXml(vm))]);
+}
+
+/** @param {Vm} vm @param {Disk} disk */
+function diskMenu(vm, { target, device, source, iops, throughput }) {
+    const values = { DISK: target, DRIVE: target, "iops=": String(iops || "unlimited"), "throughput=": sizeWord(throughput) };
+    const ofDrive = source ? [actions.insertMedia, actions.ejectMedia] : [actions.insertMedia];
+    const ofKind = device === "cdrom" ? ofDrive : [actions.growDisk, actions.limitDisk];
+    return menu(`Actions for ${target}`, [...ofKind, actions.detachDisk].map((action) => actionItem(action, vm, values)));
+}
+
+/** @param {Vm} vm @param {Disk[]} disks */
+function diskTable(vm, disks) {
+    return table({
+        label: "Disks",
+        rows: disks,
+        key: (disk) => disk.target,
+        empty: "The VM has no disk.",
+        columns: [
+            { title: "Disk", cell: (disk) => h("strong", {}, disk.target) },
+            { title: "Kind", cell: (disk) => [disk.device, disk.readonly && ", read-only"] },
+            { title: "Bus", cell: (disk) => disk.bus },
+            { title: "Format", cell: (disk) => disk.format },
+            { title: "Source", cell: (disk) => disk.source || h("span.muted", {}, "empty") },
+            { title: "Limits", cell: (disk) => disk.limits },
+            { title: "Actions", class: "actions", cell: (disk) => diskMenu(vm, disk) },
+        ],
+    });
+}
+
+/** @param {Vm} vm @param {Nic} nic */
+function nicMenu(vm, { mac, type, source, link, inbound, outbound }) {
+    const bridge = type === "network" ? `network:${source}` : source;
+    const values = { NIC: mac, "bridge=": bridge, "link=": link, "inbound=": sizeWord(inbound), "outbound=": sizeWord(outbound) };
+    return menu(`Actions for ${mac}`, [actions.editNic, actions.removeNic].map((action) => actionItem(action, vm, values)));
+}
+
+/** @param {Vm} vm @param {Nic[]} nics */
+function nicTable(vm, nics) {
+    return table({
+        label: "Network interfaces",
+        rows: nics,
+        key: (nic) => nic.mac,
+        empty: "The VM has no network interface.",
+        columns: [
+            { title: "MAC address", cell: (nic) => h("strong", {}, nic.mac) },
+            { title: "Source", cell: (nic) => `${nic.type} ${nic.source}` },
+            { title: "Model", cell: (nic) => nic.model },
+            { title: "Link", cell: (nic) => badge(nic.link === "up" ? "ok" : "warning", nic.link) },
+            { title: "Limits", cell: (nic) => nic.limits },
+            { title: "Actions", class: "actions", cell: (nic) => nicMenu(vm, nic) },
+        ],
+    });
+}
+
+/** @param {import("../types.js").Details} details */
+export function hardwareTab({ vm, resources, changed, next_mem_mib: nextMib, next_vcpus: nextVcpus }) {
+    return [
+        nextMib > 0 && alertBox("info", `From the next start: ${count(nextVcpus, "vCPU")}, ${mib(nextMib)}`),
+        changed.length > 0 && alertBox("info", "Changed while the VM ran", changed.map((sentence) => h("p", {}, sentence))),
+        resources && resourcesCard(vm, resources),
+        card("Disks", loaded(query({ verb: "disk list", args: [vm.name] }), ({ disks }) => diskTable(vm, disks)),
+            [actions.addDisk, actions.attachDisk, actions.insertMedia].map((action) => actionButton(action, vm))),
+        card("Network interfaces", loaded(query({ verb: "nic list", args: [vm.name] }), ({ nics }) => nicTable(vm, nics)),
+            actionButton(actions.addNic, vm)),
+    ];
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A VM at a glance: `vm show` and `vm explain`.
+import { figureCharts } from "../../lib/chart.js";
+import { h } from "../../lib/dom.js";
+import { eventList } from "../../lib/event-list.js";
+import { count, dateTime, duration, mib } from "../../lib/format.js";
+import { href } from "../../lib/router.js";
+import { query } from "../../lib/store.js";
+import { ago, badge, card, commaList, empty, facts, iconText, loaded, prose } from "../../lib/widgets.js";
+
+/** @typedef {import("../types.js").Details} Details */
+/** @typedef {import("../types.js").Explanation} Explanation */
+
+/** @param {Details} details */
+function factsView({ vm, rules, statistics, reset_wall_ms: resetMs, evidence, evidence_node: evidenceHost }) {
+    const dynamic = statistics?.dynamic_memory;
+    const ruleLinks = rules.map(({ name }) => h("a", { href: href(["rules"], { search: name }) }, name));
+    return facts([
+        ["Meant to be", vm.intent],
+        ["Last change", ago(vm.since_wall_ms)],
+        ["Stopped by", vm.stopped_by && `${vm.stopped_by}, ${dateTime(vm.stopped_wall_ms)}`],
+        ["Reason", vm.stop_reason],
+        ["Failed starts", vm.attempts || ""],
+        ["Next try", vm.retry_in_ms > 0 && `in ${duration(vm.retry_in_ms)}`],
+        ["Size", `${count(vm.vcpus, "vCPU")}, ${mib(vm.mem_mib)}`],
+        ["Dynamic memory", dynamic && [`${mib(dynamic.floor_mib)} to ${mib(dynamic.ceiling_mib)}`, h("p.muted", {}, dynamic.problem)]],
+        ["Priority", vm.priority],
+        ["Rules", rules.length ? commaList(ruleLinks) : "none"],
+        ["Snapshots", vm.snapshots || "none"],
+        ["Heartbeat", vm.guest !== "off" && vm.guest],
+        ["Last reset", ago(resetMs)],
+        ["Evidence", evidence && `${evidence} on ${evidenceHost}`],
+        ["UUID", vm.uuid],
+    ]);
+}
+
+/** @param {Explanation} explanation @param {string} host the present one */
+function placementView({ placement }, host) {
+    return facts(placement.map(({ node, fits, why, chosen }) => [node, [
+        iconText(fits ? "ok" : "error", fits ? "fits" : "does not fit", why && [": ", prose(why)]),
+        node === host ? [" ", badge("neutral", "present host")] : chosen && [" ", badge("info", "first choice")],
+    ]]));
+}
+
+/** @param {Details} details */
+function loadView({ statistics, statistics_error: error }) {
+    if (!statistics?.figures) return empty(error || "No figures yet.");
+    return [statistics.unresponsive && iconText("error", "QEMU does not answer"), figureCharts(statistics.figures, statistics.vcpus)];
+}
+
+/** @param {Details} details */
+export function summaryTab(details) {
+    const { name, node } = details.vm;
+    /** @type {import("../../lib/store.js").Answer<Explanation>} */
+    const explanation = query({ verb: "vm explain", args: [name] });
+    return [
+        h("div.vm-split", {},
+            h("div.stack", {},
+                card("Why", loaded(explanation, ({ explain }) => explain.map((sentence) => h("p", {}, prose(sentence))))),
+                card("Where the VM could run", loaded(explanation, (data) => placementView(data, node)))),
+            card("Details", factsView(details))),
+        node && card("Last hour", loadView(details)),
+        card("Latest events", eventList([...details.events].reverse()),
+            h("a", { href: href(["events"], { object: `vm ${name}` }) }, "All events")),
+    ];
+}
