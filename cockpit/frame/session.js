@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cockpit's session: administrative access, visibility, and the connection to the host.
 import { redraw } from "../lib/dom.js";
-import { refresh, statusAnswer } from "../lib/store.js";
+import { refresh } from "../lib/store.js";
+
+const PROBE_MS = 2000;
 
 /** A change of administrative access also ends commands, so only a channel that stays open shows a lost connection. */
 let disconnected = false;
@@ -10,12 +12,22 @@ export function isDisconnected() {
     return disconnected;
 }
 
+/** Cockpit cannot open its WebSocket again, so the window is reloaded when the web server answers and this page is in view. */
+async function reloadWhenReachable() {
+    const response = await fetch("manifest.json", { cache: "no-store", signal: AbortSignal.timeout(2 * PROBE_MS) }).catch(() => null);
+    if (response && response.status < 500 && !cockpit.hidden) window.top?.location.reload();
+    else setTimeout(reloadWhenReachable, PROBE_MS);
+}
+
 export function watchSession() {
-    const bus = cockpit.dbus(null, { bus: "internal" });
-    bus.proxy("cockpit.Superuser", "/superuser").addEventListener("changed", () => statusAnswer().askedAt || refresh());
-    bus.addEventListener("close", () => {
+    cockpit.dbus(null, { bus: "internal" }).proxy("cockpit.Superuser", "/superuser").addEventListener("changed", refresh);
+    // Cockpit's shell owns the WebSocket, and does not tell its frames when it closes.
+    /** @type {typeof cockpit} */
+    const shell = Reflect.get(window.parent, "cockpit") ?? cockpit;
+    shell.channel({ payload: "null" }).addEventListener("close", () => {
         disconnected = true;
         redraw();
+        setTimeout(reloadWhenReachable, PROBE_MS);
     });
     cockpit.addEventListener("visibilitychange", redraw);
 }

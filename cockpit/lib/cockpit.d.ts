@@ -19,6 +19,7 @@ interface CockpitProcess<T = string> {
 declare const cockpit: {
     hidden: boolean;
     spawn<T = string>(argv: string[], options: object): CockpitProcess<T>;
-    dbus(name: null, options: object): EventTarget & { proxy(iface: string, path: string): EventTarget };
+    channel(options: object): EventTarget;
+    dbus(name: null, options: object): { proxy(iface: string, path: string): EventTarget };
     addEventListener(type: string, listener: () => void): void;
 };

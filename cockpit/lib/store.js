@@ -21,6 +21,7 @@ class Query {
     /** The start of the running command; 0 if none runs. */
     askedAt = 0;
     endedAt = 0;
+    failures = 0;
     pauseMs = 0;
     everyMs = 0;
     onEvents = true;
@@ -36,7 +37,7 @@ class Query {
     schedule() {
         clearTimeout(this.timer);
         if (this.askedAt || !this.used || (cockpit.hidden && this.endedAt)) return;
-        const interval = this.error ? RETRY_MS : this.everyMs;
+        const interval = this.error ? Math.min(this.everyMs, RETRY_MS * this.failures) : this.everyMs;
         const wait = this.endedAt + Math.max(this.pauseMs, this.outdated ? 0 : interval) - Date.now();
         if (wait <= 0) this.ask();
         else if (wait < Infinity) this.timer = setTimeout(() => this.schedule(), wait);
@@ -47,12 +48,15 @@ class Query {
         this.askedAt = Date.now();
         try {
             this.data = await run(this.command);
+            // Other queries have failed for the same cause, or have missed changes.
+            if (this.error && this === statusQuery) refresh();
             this.error = null;
             this.answeredAt = Date.now();
         } catch (error) {
             this.error = /** @type {import("./cli.js").CliError} */ (error);
             if (["NOT_FOUND", "NOT_PERMITTED"].includes(this.error.code)) this.data = null;
         }
+        this.failures = this.error ? this.failures + 1 : 0;
         this.endedAt = Date.now();
         // A slow command gets a longer pause, so that a burst of events cannot keep clusterd busy.
         this.pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, 2 * (this.endedAt - this.askedAt)));

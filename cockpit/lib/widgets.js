@@ -107,8 +107,9 @@ export function spinner() {
 
 /** Draws an answer once it is there.
  * @template T @param {import("./store.js").Answer<T>} answer @param {(data: T) => Child} view @returns {Child} */
-export function loaded({ data, error }, view) {
-    if (data) return view(data);
+export function loaded({ data, error, answeredAt }, view) {
+    const oldNote = error && h("div.old-answer", {}, iconText("warning", "Last read ", ago(answeredAt), errorText(error)));
+    if (data) return [oldNote, view(data)];
     return error ? empty(errorText(error)) : empty(spinner(), " Loading…");
 }
 

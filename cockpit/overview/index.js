@@ -14,6 +14,7 @@ import { hostBoxes } from "./host-boxes.js";
 
 const LATEST_EVENTS = 7;
 const LISTED = 5;
+const ALTERNATIVES = new Intl.ListFormat("en-GB", { type: "disjunction" });
 
 function attentionCard() {
     const { attention, attention_total: total } = status();
@@ -38,9 +39,9 @@ function lossLines(losses) {
     const groups = new Map();
     for (const loss of losses) groups.set(loss.harm || loss.text, [...(groups.get(loss.harm || loss.text) ?? []), loss]);
     return [...groups].map(([text, group]) => {
-        const names = group.map((loss) => loss.lost).join(", ");
+        const names = ALTERNATIVES.format(group.map((loss) => loss.lost));
         return iconText(group[0].harm || !group[0].quorate ? "warning" : "ok",
-            h("strong", { title: names }, group.length > LISTED ? `Any one of ${group.length} hosts` : names),
+            h("strong", { title: names }, "The cluster without ", group.length > LISTED ? `any one of ${group.length} hosts` : names),
             h("p.muted", {}, prose(text)));
     });
 }
