@@ -6,6 +6,7 @@ import { h } from "../lib/dom.js";
 import { checkField } from "../lib/form.js";
 import { menu } from "../lib/menu.js";
 import { status } from "../lib/store.js";
+import { checkCluster } from "./check.js";
 
 export function arm() {
     return act("Arm the cluster", { verb: "arm" });
@@ -56,6 +57,7 @@ export function forceQuorum(missing) {
 
 export function clusterMenu() {
     return menu("Actions for the cluster", [
+        { label: "Check the cluster", run: checkCluster },
         status().arm === "armed" ? { label: "Disarm the cluster", danger: true, run: disarm } : { label: "Arm the cluster", run: arm },
     ]);
 }

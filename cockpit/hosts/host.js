@@ -19,10 +19,10 @@ const LISTED = 10;
 
 /** @type {import("../lib/table.js").Column<import("../lib/types.js").Vm>[]} */
 const VM_COLUMNS = [
-    { title: "VM", cell: (vm) => vmLink(vm.name) },
+    { title: "VM", width: "30%", cell: (vm) => vmLink(vm.name) },
     { title: "State", cell: (vm) => stateBadge(vm.state) },
     { title: "Memory", cell: (vm) => mib(vm.mem_mib) },
-    { title: "vCPUs", class: "wide-only", cell: (vm) => vm.vcpus },
+    { title: "vCPUs", width: "4rem", class: "wide-only", cell: (vm) => vm.vcpus },
     { title: "Since", class: "wide-only", cell: (vm) => ago(vm.since_wall_ms) },
 ];
 
@@ -54,8 +54,9 @@ function loadCard(name) {
 /** @param {Host} host */
 function vmsCard({ name, vms: total }) {
     return card("VMs",
-        loaded(query({ verb: "vm list", args: [name] }), ({ vms }) =>
-            table({ label: `VMs on ${name}`, columns: VM_COLUMNS, rows: vms.slice(0, LISTED), key: (vm) => vm.name, empty: "No VMs." })),
+        loaded(query({ verb: "vm list", args: [name] }), ({ vms }) => table({
+            label: `VMs on ${name}`, columns: VM_COLUMNS, rows: vms.slice(0, LISTED), key: (vm) => vm.name, empty: "No VMs.", virtual: true,
+        })),
         total > LISTED && h("a", { href: href(["vms"], { host: name }) }, `All ${count(total, "VM")}`));
 }
 

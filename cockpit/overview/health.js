@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The cluster's health in one sentence, with its remedy and the main figures.
 import { release, resume } from "../hosts/actions.js";
-import { addHost, arm } from "../hosts/cluster-actions.js";
-import { confirmOff, testFencing } from "../hosts/fence-actions.js";
+import { checkCluster } from "../hosts/check.js";
+import { arm } from "../hosts/cluster-actions.js";
+import { confirmOff } from "../hosts/fence-actions.js";
 import { h } from "../lib/dom.js";
 import { mib } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
@@ -21,14 +22,12 @@ function remedy(command) {
     const name = words[3];
     switch (words.slice(1, 3).join(" ")) {
         case "arm": return may("administrator") && button("Arm the cluster", arm, "primary");
-        case "token": return may("administrator") && button("Add host", addHost, "primary");
+        case "check": return may("administrator") && button("Check the cluster", checkCluster, "primary");
         case "fence confirm": return may("administrator") && button(`Confirm that ${name} is off`, () => confirmOff(name), "danger");
-        case "fence test": return may("operator") && button("Test fencing", () => testFencing(), "primary");
         case "node resume": return may("operator") && button(`Resume ${name}`, () => resume(name), "primary");
         case "node release": return may("operator") && button(`Release ${name}`, () => release(name), "primary");
         case "node show": return linkButton(`Show ${name}`, ["hosts", name]);
         case "vm explain": return linkButton(`Explain ${name}`, ["vms", name]);
-        case "fence list": return linkButton("Show fencing", ["hosts"]);
         default: return null;
     }
 }
