@@ -25,7 +25,7 @@ export function movePlan(command) {
         if (plan.refusal) return iconText("error", prose(plan.refusal));
         return [
             plan.method === "restart" && alertBox("warning", "The VM is shut down, and started on the other host."),
-            facts(plan.targets.map((target) => [target.node, targetView(target)])),
+            h("div.vm-hosts", {}, facts(plan.targets.map((target) => [target.node, targetView(target)]))),
         ];
     });
 }

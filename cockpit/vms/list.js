@@ -8,7 +8,7 @@ import { menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
 import { may, status, vmList } from "../lib/store.js";
 import { table } from "../lib/table.js";
-import { ago, button, hostLink, loaded, stateBadge, vmLink } from "../lib/widgets.js";
+import { ago, button, hostLink, loaded, stateBadge, stateTone, vmLink } from "../lib/widgets.js";
 import { add, adopt, create, importVm } from "./actions/lifecycle.js";
 import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
 import { bulkButtons } from "./bulk.js";
@@ -20,10 +20,15 @@ import { actionButton, actionItem } from "./perform.js";
 /** UUIDs. The set is replaced at each change, for memo(). @type {Set<string>} */
 let selection = new Set();
 
+/** As in `vm list`: a VM that runs as it should needs no reason. @param {Vm} vm */
+function why(vm) {
+    if (vm.stopped_by && !vm.attention) return [`by ${vm.stopped_by}`, vm.stop_reason].filter(Boolean).join(": ");
+    return vm.state === "running" && !vm.attention ? "" : vm.reason;
+}
+
 /** @param {Vm} vm */
 function remark(vm) {
-    const stopped = vm.stopped_by && [`by ${vm.stopped_by}`, vm.stop_reason].filter(Boolean).join(": ");
-    return [vm.task, vm.guest_text, stopped, vm.reason, vm.lock && `locked: ${vm.lock}`].filter(Boolean).join(" · ");
+    return [vm.guest_text || why(vm), vm.task, vm.lock && `locked: ${vm.lock}`].filter(Boolean).join(" · ");
 }
 
 /** @param {Vm} vm */
@@ -33,7 +38,8 @@ function since(vm) {
 
 /** @param {Vm} vm @param {string} selector */
 function remarkView(vm, selector) {
-    return h(selector, { class: vm.attention ? "vm-attention tone-error" : "muted", title: remark(vm) }, remark(vm));
+    const tone = vm.state === "running" ? "warning" : stateTone(vm.state);
+    return h(selector, { class: vm.attention && `vm-attention tone-${tone}`, title: remark(vm) }, remark(vm));
 }
 
 /** @type {Column[]} */
@@ -41,11 +47,11 @@ const COLUMNS = [
     { title: "Name", class: "vm-name", cell: (vm) => [vmLink(vm.name), remarkView(vm, "small")], sort: (vm) => vm.name },
     { title: "State", class: "vm-state", cell: (vm) => stateBadge(vm.state), sort: (vm) => vm.state },
     { title: "Host", class: "vm-host", cell: (vm) => [hostLink(vm.node), vm.target && ` → ${vm.target}`], sort: (vm) => vm.node },
-    { title: "Since", class: "wide-only", width: "6.5rem", cell: (vm) => ago(since(vm)), sort: (vm) => -since(vm) },
-    { title: "Why", class: "wide-only", cell: (vm) => remarkView(vm, "span"), sort: remark },
-    { title: "vCPUs", class: "number vm-extra", width: "5.5rem", cell: (vm) => vm.vcpus, sort: (vm) => vm.vcpus },
     { title: "Memory", class: "number vm-extra", width: "6.5rem", cell: (vm) => mib(vm.mem_mib), sort: (vm) => vm.mem_mib },
-    { title: "Priority", class: "number vm-extra", width: "6rem", cell: (vm) => vm.priority, sort: (vm) => vm.priority },
+    { title: "vCPUs", class: "number vm-extra", width: "5.5rem", cell: (vm) => vm.vcpus, sort: (vm) => vm.vcpus },
+    { title: "Priority", class: "number vm-priority", width: "6rem", cell: (vm) => vm.priority || "", sort: (vm) => vm.priority },
+    { title: "Since", class: "wide-only vm-since", cell: (vm) => ago(since(vm)), sort: (vm) => -since(vm) },
+    { title: "Why", class: "wide-only", cell: (vm) => remarkView(vm, "span"), sort: remark },
 ];
 
 /** @type {Column} */

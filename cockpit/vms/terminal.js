@@ -6,6 +6,11 @@ import { h, redraw } from "../lib/dom.js";
 /** A serial line cannot tell the guest a size, so guests assume this one. */
 const SIZE = { cols: 80, rows: 24, scrollback: 1000 };
 const [BOLD, UNDERLINE, INVERSE, INVISIBLE] = [1, 2, 8, 16];
+/** term.js repeats these as often as the guest says. The VM's host drops the other sequences with counts, and all strings (OSC, DCS). */
+const PARAMETER_LIMITS = {
+    insertChars: SIZE.cols, deleteChars: SIZE.cols, cursorBackwardTab: SIZE.cols,
+    insertLines: SIZE.rows, deleteLines: SIZE.rows, scrollUp: SIZE.rows, scrollDown: SIZE.rows, setScrollRegion: SIZE.rows,
+};
 
 /** @type {Promise<unknown> | undefined} */
 let library;
@@ -63,6 +68,10 @@ export class TerminalView {
     constructor(send) {
         this.emulator.refresh = redraw;
         this.emulator.handler = send;
+        for (const [name, limit] of Object.entries(PARAMETER_LIMITS)) {
+            const method = Reflect.get(this.emulator, name).bind(this.emulator);
+            Reflect.set(this.emulator, name, (/** @type {number[]} */ counts) => method(counts.map((count) => Math.min(count, limit))));
+        }
     }
 
     /** @param {string} text */
@@ -70,7 +79,7 @@ export class TerminalView {
         try {
             this.emulator.write(text);
         } catch {
-            // term.js throws when a guest scrolls a region that is larger than the screen.
+            // term.js does not check every position, so garbage on the line can make it throw.
             this.emulator.reset();
         }
     }

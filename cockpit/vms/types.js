@@ -28,8 +28,7 @@
 
 /**
  * @typedef {{
- *   target: string, device: string, bus: string, format: string, source: string, limits: string, readonly: boolean, iops: number,
- *   throughput: number
+ *   target: string, device: string, bus: string, format: string, source: string, limits: string, iops: number, throughput: number
  * }} Disk
  */
 

@@ -5,7 +5,7 @@
 /** @typedef {import("./action.js").Field} Field */
 
 const LIST = /[\s,]+/;
-const ON_THIS_HOST = "A path on the host that you are logged in to.";
+const ON_THIS_HOST = "A path on this host.";
 
 /** @type {Field} */
 const NEW_NAME = { arg: "NAME", label: "New name", required: true };
@@ -22,7 +22,7 @@ const NETWORKS = { arg: "--net", label: "Networks", separator: LIST, help: "A br
 /** @type {Field[]} */
 const NEW_VM = [
     { arg: "--network-config", label: "cloud-init network file", placeholder: "DHCP", help: ON_THIS_HOST, advanced: true },
-    { arg: "--folder", label: "Folder", placeholder: "The setting vm_folder", help: "On shared storage.", advanced: true },
+    { arg: "--folder", label: "Folder", placeholder: "The setting vm_folder", help: "On shared storage." },
     FORCE,
 ];
 
@@ -37,7 +37,6 @@ export const create = {
         NETWORKS,
         { arg: "--image", label: "Disk image", help: `Copied to the first disk. ${ON_THIS_HOST}` },
         { arg: "--cdrom", label: "Installation ISO", help: "A path on shared storage." },
-        STOPPED,
         { arg: "--user", label: "cloud-init user", advanced: true },
         { arg: "--ssh-key", label: "Public SSH keys", type: "textarea", separator: /\n/, help: "A key on each line.", advanced: true },
         {
@@ -49,6 +48,7 @@ export const create = {
         { arg: "--max-vcpus", label: "Maximum vCPUs", type: "number", placeholder: "Twice the vCPUs", advanced: true },
         PRIORITY,
         ...NEW_VM,
+        STOPPED,
     ],
 };
 
@@ -59,13 +59,13 @@ export const importVm = {
         { arg: "FILE", label: "File", required: true, help: ON_THIS_HOST },
         { ...NEW_NAME, required: false, help: "With a name the VM is a copy, with a new UUID and new MAC addresses." },
         { ...NETWORKS, placeholder: "As exported" },
-        START,
         {
             arg: "--trust", label: "Trust the definition", type: "checkbox", advanced: true,
             help: "The guest may then use files, devices and sockets of its host.",
         },
         PRIORITY,
         ...NEW_VM,
+        START,
     ],
 };
 
@@ -93,7 +93,7 @@ export const add = {
 export const clone = {
     command: "vm clone", label: "Clone", states: ["stopped"], dryRun: true,
     text: "The copy gets disks, a UUID and MAC addresses of its own. Snapshots and rules are not copied.",
-    fields: [NEW_NAME, { ...NETWORKS, placeholder: "As the original" }, START, ...NEW_VM],
+    fields: [NEW_NAME, { ...NETWORKS, placeholder: "As the original" }, ...NEW_VM, START],
 };
 
 /** @type {Action} */

@@ -21,6 +21,7 @@ class Session {
     error = null;
     /** @type {TerminalView | null} */
     terminal = null;
+    wasConnected = false;
 
     /** @param {string} name */
     constructor(name) {
@@ -47,6 +48,7 @@ class Session {
         if (line.event === "output") this.terminal?.write(line.text);
         if (line.event === "connected") this.link = line;
         if (line.event === "disconnected") this.link = null;
+        this.wasConnected ||= Boolean(this.link);
         this.error = line.error && new CliError(line.error.code, line.error.text, line.error.hint);
         redraw();
     }
@@ -96,10 +98,10 @@ function sessionView(current) {
     const keepFocus = { onmousedown: (/** @type {Event} */ event) => event.preventDefault() };
     return [
         Boolean(current.error) && errorBox("Not connected", current.error),
-        current.terminal?.view(writable),
+        current.wasConnected && current.terminal?.view(writable),
         writable && h("div.row.vm-keys", {},
             Object.entries(KEYS).map(([label, keys]) => button(label, () => current.send(keys), "secondary", keepFocus))),
-        h("small.muted", {}, "Earlier output is not shown. ",
+        current.link && h("small.muted", {}, "Earlier output is not shown. ",
             writable && "Press Enter for a prompt, Ctrl-Shift-V to paste, and Ctrl-] to leave the terminal."),
     ];
 }

@@ -39,7 +39,8 @@ function timeline({ since_wall_ms: since, outages }, until) {
     }));
     return [
         h("div.vm-timeline.tone-ok", { role: "img", "aria-label": `${count(outages.length, "outage")} since ${dateTime(since)}` }, marks),
-        h("small.row.muted", {}, dateTime(since), h("span.vm-end", {}, "now")),
+        h("small.row.muted", {}, dateTime(since),
+            h("span.row.vm-end", {}, badge("ok", "up"), badge("info", "planned"), badge("error", "unplanned"), "now")),
     ];
 }
 

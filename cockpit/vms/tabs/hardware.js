@@ -64,7 +64,7 @@ function diskTable(vm, disks) {
         empty: "The VM has no disk.",
         columns: [
             { title: "Disk", cell: (disk) => h("strong", {}, disk.target) },
-            { title: "Kind", cell: (disk) => [disk.device, disk.readonly && ", read-only"] },
+            { title: "Kind", cell: (disk) => disk.device },
             { title: "Bus", cell: (disk) => disk.bus },
             { title: "Format", cell: (disk) => disk.format },
             { title: "Source", cell: (disk) => disk.source || h("span.muted", {}, "empty") },

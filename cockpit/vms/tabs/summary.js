@@ -36,10 +36,10 @@ function factsView({ vm, rules, statistics, reset_wall_ms: resetMs, evidence, ev
 
 /** @param {Explanation} explanation @param {string} host the present one */
 function placementView({ placement }, host) {
-    return facts(placement.map(({ node, fits, why, chosen }) => [node, [
-        iconText(fits ? "ok" : "error", fits ? "fits" : "does not fit", why && [": ", prose(why)]),
-        node === host ? [" ", badge("neutral", "present host")] : chosen && [" ", badge("info", "first choice")],
-    ]]));
+    const others = placement.filter(({ node }) => node !== host);
+    if (!others.length) return empty("There is no other host.");
+    return h("div.vm-hosts", {}, facts(others.map(({ node, fits, why, chosen }) =>
+        [node, iconText(fits ? "ok" : "error", fits ? "yes: " : "no: ", prose(why), " ", chosen && badge("info", "first choice"))])));
 }
 
 /** @param {Details} details */
