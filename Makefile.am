@@ -703,6 +703,9 @@ libcli_a_SOURCES = \
 	cli/history_export.c \
 	cli/json.c \
 	cli/list.c \
+	cli/metrics/cluster_metrics.c cli/metrics/cluster_metrics.h \
+	cli/metrics/cmd_metrics.c \
+	cli/metrics/exposition.c cli/metrics/exposition.h \
 	cli/near.c \
 	cli/options.c cli/options.h \
 	cli/output.c cli/output.h \
@@ -753,6 +756,20 @@ install-data-local: install-cockpit
 	$(INSTALL_DATA) $(srcdir)/cli/hvcluster.bash-completion $(DESTDIR)$(bashcompdir)/hvcluster
 uninstall-local: uninstall-cockpit
 	rm -f $(DESTDIR)$(bashcompdir)/hvcluster
+
+# ---------------------------------------------------------------- monitoring: for Prometheus and Grafana
+monitoringdir = $(pkgdatadir)/monitoring
+dist_monitoring_DATA = monitoring/alerts.yml monitoring/dashboard.json
+dist_systemdsystemunit_DATA = monitoring/hvcluster-metrics.timer
+exporterdropindir = $(systemdsystemunitdir)/prometheus-node-exporter.service.d
+dist_exporterdropin_DATA = monitoring/hvcluster-metrics.conf
+nodist_systemdsystemunit_DATA += monitoring/hvcluster-metrics.service
+monitoring/hvcluster-metrics.service: monitoring/hvcluster-metrics.service.in
+	@$(MKDIR_P) $(@D)
+	$(AM_V_GEN)$(SED) -e 's|@sbindir[@]|$(sbindir)|' -e 's|@sysconfdir[@]|$(sysconfdir)|' \
+		-e 's|@localstatedir[@]|$(localstatedir)|' $< >$@
+CLEANFILES += monitoring/hvcluster-metrics.service
+TESTS += tests/monitoring/rules
 
 # ---------------------------------------------------------------- tests
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
@@ -820,6 +837,7 @@ UNIT_TESTS = \
 	tests/unit/test_cli_downtime \
 	tests/unit/test_cli_fence \
 	tests/unit/test_cli_format \
+	tests/unit/test_cli_metrics \
 	tests/unit/test_cli_rows \
 	tests/unit/test_cli_rule \
 	tests/unit/test_cli_wait \
@@ -1210,6 +1228,7 @@ EXTRA_DIST = \
 	debian/source/format \
 	.ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md cli/hvcluster.bash-completion \
 	clusterd/corosync-goodbye.conf.in \
+	monitoring/hvcluster-metrics.service.in tests/monitoring \
 	clusterd/clusterd.service.in demo doc $(PROTOS) \
 	tests/bench/cluster tests/bench/commit tests/bench/figures.py tests/bench/guests tests/bench/large tests/bench/migration \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \

@@ -22,6 +22,10 @@ COMMAND("", "top", "[NODE]", "CPU, memory, disk and network of each host and VM"
 	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is one processor; rates are bytes a\n"
 	"second. 'vm show' and 'node show' have the last hour of every figure.",
 	0, 1, SHOWS | OPTION(NODE) | OPTION(SORT) | OPTION(ONCE) | OPTION(HOSTS), cmd_top)
+COMMAND("", "metrics", "", "the cluster's state in Prometheus' text format",
+	"Prints 'hvcluster_up 0' if clusterd does not answer. On hosts with prometheus-node-exporter,\n"
+	"hvcluster-metrics.timer writes the metrics for its textfile collector every 15 s.",
+	0, 0, OPTION(OUTPUT), cmd_metrics)
 COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, from each host to each",
 	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
 	"is tested, or each PATH instead. The exit status is 1 if there are errors.",

@@ -101,6 +101,8 @@ static const struct option_row {
 		"also if the guest has locked the drive"},
 	[OPT_SKIP_HOST_CHECK] = {"skip-host-check", 0, FLAG, FIELD(skip_host_check), 0, 0, NULL,
 		"also if some hosts lack a new file or bridge"},
+	[OPT_OUTPUT] = {"output", 0, TEXT, FIELD(output), 0, 0, "FILE",
+		"replace FILE atomically instead of printing"},
 	[OPT_HTML] = {"html", 0, TEXT, FIELD(html), 0, 0, "FILE",
 		"also write the report, with the measurements, as one HTML file"},
 	[OPT_NODE] = {"node", 0, TEXT, FIELD(node), 0, 0, "NODE",

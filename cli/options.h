@@ -55,6 +55,7 @@ enum option_id {
 	OPT_EJECT_FORCE, /* media --force */
 	OPT_SKIP_HOST_CHECK,
 	OPT_HTML,
+	OPT_OUTPUT,
 	OPT_NODE,
 	OPT_AGENT,
 	OPT_LEVEL,
@@ -144,7 +145,7 @@ struct options {
 	uint32_t timeout_s, stop_timeout_s, grace_s, level, agent_timeout_s, lines, until;
 	bool overwrite, stale, dry_run, save, start, same_fencing;
 	const char *from_cluster;
-	const char *html;
+	const char *html, *output;
 	const char *sort;
 	bool once, hosts;
 	bool read_only, sync;

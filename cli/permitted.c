@@ -11,7 +11,7 @@
 /* A command is named with an option where that option changes the role that it needs. */
 /* clang-format off */
 static const char *const for_viewers[] = {
-	"status", "top", "node list", "node show", "vm list", "vm show", "vm explain", "vm history", "vm info", "vm time",
+	"status", "top", "metrics", "node list", "node show", "vm list", "vm show", "vm explain", "vm history", "vm info", "vm time",
 	"vm snapshot-list", "disk list", "nic list", "cpu", "storage", "rule list", "fence list", "quorum", "upgrade",
 	"events", "report failover", "report availability", "alert list", "op list", "op show", "settings", "help", NULL};
 static const char *const for_operators[] = {

@@ -55,7 +55,7 @@ static const char *const harmless[] = {
     "status",  "node list", "node show", "vm list",    "vm show",	  "vm explain",
     "storage", "rule list", "quorum",	 "fence list", "upgrade",	  "events",
     "op list", "op show",   "settings",	 "pki show",   "report failover", "replay",
-    "help",    "check",	    "top",	 "vm info",
+    "help",    "check",	    "top",	 "vm info",    "metrics",
 };
 
 bool command_is_harmless(const struct command *command)

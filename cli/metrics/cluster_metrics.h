@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * cluster_metrics.h - the metrics of the whole cluster, which every active host reports alike.
+ *
+ * The number of series does not grow with the VMs. Every state has a series, also at 0, because a
+ * series that vanishes breaks alerts. doc/metrics.md lists the names, which are never changed.
+ */
+#ifndef HV_CLI_METRICS_CLUSTER_METRICS_H
+#define HV_CLI_METRICS_CLUSTER_METRICS_H
+
+#include "cli/metrics/exposition.h"
+#include "proto/control.pb-c.h"
+
+void metrics_of_status(struct exposition *e, const Hv__StatusResponse *s);
+void metrics_of_quorum(struct exposition *e, const Hv__QuorumResponse *q);
+void metrics_of_alerts(struct exposition *e, const Hv__AlertListResponse *list);
+
+#endif

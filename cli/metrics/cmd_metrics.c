@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `hvcluster metrics`. A clusterd that is dead, hangs or has no quorum is a result, not an error. */
+#include "cli/cli.h"
+#include "cli/metrics/cluster_metrics.h"
+#include "pki/pki.h"
+#include "proto/message.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define ANSWER_MS 4000 /* three requests fit into the timer's 15 s */
+
+struct answers {
+	enum client_result result; /* of the latest request */
+	Hv__ControlResponse *status, *quorum, *alerts;
+	bool complete; /* all three are there and current */
+};
+
+static void answers_done(struct answers *a)
+{
+	response_freep(&a->status);
+	response_freep(&a->quorum);
+	response_freep(&a->alerts);
+}
+
+/* Sends a request without arguments. False: there is no current answer. */
+static bool ask(struct cli *cli, struct answers *a, Hv__ControlRequest__BodyCase body,
+		Hv__ControlResponse **ret)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	_cleanup_message_ void *query = message_new(
+	    protobuf_c_message_descriptor_get_field(request.base.descriptor, body)->descriptor);
+
+	request.version = HV_IPC_VERSION;
+	request.body_case = body;
+	request.status = query; /* a union of pointers */
+	a->result = client_ask(&cli->client, cli->service, &request, ANSWER_MS, ret);
+	return a->result == CLIENT_ANSWERED && (int)(*ret)->body_case == (int)body &&
+	       !(*ret)->stale;
+}
+
+static void put_expiry(struct exposition *e, const char *use, const struct pki_use *files,
+		       const char *certificate)
+{
+	_cleanup_free_ char *why = NULL;
+	struct pki_facts facts = {0};
+
+	/* The verdict is ignored, because only root can read the key. */
+	pki_look(files->ca, certificate, files->key, NULL, pki_now_s(), &facts, &why);
+	if (facts.expires_s)
+		exposition_sample(e, LABELS("use", use), facts.expires_s);
+}
+
+static void put_certificates(struct exposition *e)
+{
+	struct pki_uses uses;
+
+	pki_uses_find("", &uses);
+	exposition_begin(e, "certificate_expiry_timestamp_seconds",
+			 "When a certificate of this host expires.");
+	put_expiry(e, "CA", uses.at, uses.at->ca);
+	for (size_t i = 0; i < PKI_USES; i++)
+		put_expiry(e, uses.at[i].name, &uses.at[i], uses.at[i].cert);
+}
+
+static void put_metrics(FILE *file, const struct answers *a)
+{
+	bool has_status = a->status && a->status->body_case == HV__CONTROL_RESPONSE__BODY_STATUS;
+	const Hv__StatusResponse *s = has_status ? a->status->status : NULL;
+	struct exposition e = {.file = file};
+
+	/* Without the label `cluster`, which only a working clusterd can tell. */
+	exposition_single(&e, "up", a->result == CLIENT_ANSWERED,
+			  "Whether clusterd on this host answers.");
+	exposition_single(&e, "active", s && s->active,
+			  "Whether this host takes part in the cluster.");
+	if (!s)
+		return;
+	e.cluster = s->cluster;
+	exposition_begin(&e, "info", "Name and release of this host.");
+	exposition_sample(&e, LABELS("node", a->status->node, "version", s->version), 1);
+	exposition_single(&e, "quorate", s->quorate, "Whether this host has a quorum.");
+	put_certificates(&e);
+	/* Old state would contradict the other hosts, and an older clusterd lacks many figures. */
+	if (!a->complete || !s->health)
+		return;
+	metrics_of_status(&e, s);
+	metrics_of_quorum(&e, a->quorum->quorum);
+	metrics_of_alerts(&e, a->alerts->alert_list);
+}
+
+/* Closes `fd`. */
+static bool write_metrics(int fd, const struct answers *a)
+{
+	FILE *file = fdopen(fd, "w");
+	bool written;
+
+	hv_assert(file);
+	put_metrics(file, a);
+	written = !ferror(file) && fchmod(fd, 0644) == 0;
+	return fclose(file) == 0 && written;
+}
+
+static enum hv_rc replace_file(struct cli *cli, const char *path, const struct answers *a)
+{
+	/* node_exporter reads only *.prom, so it never sees this file. */
+	_cleanup_free_ char *temporary = hv_xasprintf("%s.XXXXXX", path);
+	int fd = mkostemp(temporary, O_CLOEXEC), error;
+
+	if (fd >= 0 && write_metrics(fd, a) && rename(temporary, path) == 0)
+		return HV_OK;
+	error = errno;
+	if (fd >= 0)
+		unlink(temporary);
+	return cli_fail(cli, HV_IO, "a folder that exists, is writable and has room",
+			"%s cannot be written: %s", path, strerror(error));
+}
+
+enum hv_rc cmd_metrics(struct cli *cli)
+{
+	_cleanup_(answers_done) struct answers a = {0};
+	const char *path = cli->options.output;
+	struct stat st;
+
+	if (path && strcmp(path, "-") == 0)
+		path = NULL;
+	if (path && (!*path || (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))))
+		return cli_fail(cli, HV_BAD_INPUT,
+				"hvcluster metrics --output FOLDER/hvcluster.prom",
+				"'%s' is not a regular file", path);
+	a.complete = ask(cli, &a, HV__CONTROL_REQUEST__BODY_STATUS, &a.status) &&
+		     ask(cli, &a, HV__CONTROL_REQUEST__BODY_QUORUM, &a.quorum) &&
+		     ask(cli, &a, HV__CONTROL_REQUEST__BODY_ALERT_LIST, &a.alerts);
+	if (a.result == CLIENT_DENIED || (a.status && a.status->rc == HV_NOT_PERMITTED))
+		return cli_check_answer(cli, a.result, a.status, HV__CONTROL_RESPONSE__BODY_STATUS);
+	if (path)
+		return replace_file(cli, path, &a);
+	put_metrics(cli->out.file, &a);
+	return HV_OK;
+}

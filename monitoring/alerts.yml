@@ -1,0 +1,180 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Prometheus alert rules for hvcluster. Every active host reports the whole cluster, so the rules aggregate over the hosts.
+groups:
+  - name: hvcluster
+    rules:
+      - alert: HvclusterDaemonDown
+        expr: hvcluster_up == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "clusterd on {{ $labels.instance }} does not answer"
+          description: "Run 'systemctl status clusterd' there."
+
+      - alert: HvclusterMetricsStale
+        expr: max by (instance) (time() - node_textfile_mtime_seconds{file=~"(.*/)?hvcluster.prom"}) > 90
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The metrics of {{ $labels.instance }} are not renewed"
+          description: "Run 'systemctl status hvcluster-metrics.timer hvcluster-metrics.service' there."
+
+      - alert: HvclusterClusterSilent
+        expr: group by (cluster) (last_over_time(hvcluster_info[1d])) unless group by (cluster) (hvcluster_info)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No host of cluster {{ $labels.cluster }} reports"
+          description: "Check the hosts' power and network, and corosync, clusterd and node_exporter on them."
+
+      - alert: HvclusterNoQuorum
+        expr: max by (cluster) (hvcluster_quorate) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has no quorum"
+          description: "No VM is started or moved. Run 'hvcluster quorum'."
+
+      - alert: HvclusterNodeInactive
+        expr: hvcluster_active == 0 and hvcluster_up == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not take part in its cluster"
+          description: "'hvcluster status' there says why."
+
+      # A host can be fenced and back between two samples, so the time of its loss counts, too.
+      - alert: HvclusterNodeLost
+        expr: group by (cluster, node) (hvcluster_node_failed == 1 or time() - (hvcluster_node_last_loss_timestamp_seconds > 0) < 600)
+        labels: {severity: critical}
+        annotations:
+          summary: "Host {{ $labels.node }} of cluster {{ $labels.cluster }} was lost"
+          description: "Run 'hvcluster node show {{ $labels.node }}' and 'hvcluster report failover'."
+
+      - alert: HvclusterFencingStuck
+        expr: max by (cluster, node) (hvcluster_node_state{state=~"lost|fencing"} and ignoring (state) hvcluster_node_failed == 1) == 1
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Lost host {{ $labels.node }} is not proven off"
+          description: "Its VMs cannot start elsewhere. 'hvcluster status' says what is missing."
+
+      - alert: HvclusterHypervisorDown
+        expr: max by (cluster, node) (hvcluster_node_hypervisor_failed) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "libvirt on {{ $labels.node }} does not answer"
+          description: "Run 'systemctl status libvirtd' there."
+
+      - alert: HvclusterLogUnwritable
+        expr: max by (cluster, node) (hvcluster_node_log_failed) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Host {{ $labels.node }} cannot write the cluster's log"
+          description: "Its disk is full, fails or hangs. Run 'journalctl -u clusterd' there."
+
+      - alert: HvclusterStorageUnusable
+        expr: max by (cluster, node) (hvcluster_node_storage_faults) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Host {{ $labels.node }} cannot use storage of VMs"
+          description: "Run 'hvcluster storage'."
+
+      - alert: HvclusterVMsDown
+        expr: max by (cluster) (hvcluster_vms_down) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has VMs down ({{ $value }})"
+          description: "Run 'hvcluster status'."
+
+      - alert: HvclusterVMNeedsAttention
+        expr: max by (cluster, vm) (hvcluster_vm_attention{state!="migrating"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "VM {{ $labels.vm }} is not in the requested state"
+          description: "Run 'hvcluster vm explain {{ $labels.vm }}'."
+
+      - alert: HvclusterQuorumAtRisk
+        expr: min by (cluster) (hvcluster_spare_nodes) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} cannot lose another host"
+          description: "Run 'hvcluster quorum'."
+
+      - alert: HvclusterQuorumDeviceSilent
+        expr: min by (cluster) (hvcluster_quorum_device_voting) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The witness of cluster {{ $labels.cluster }} gives no vote"
+          description: "Check corosync-qnetd on the witness, and corosync-qdevice on the hosts."
+
+      - alert: HvclusterNodeCannotBeFenced
+        expr: min by (cluster, node) (hvcluster_node_fencing_ready) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Host {{ $labels.node }} cannot be fenced"
+          description: "If the host fails, its VMs stay down. Run 'hvcluster fence test {{ $labels.node }}'."
+
+      - alert: HvclusterNoFailoverCapacity
+        expr: min by (cluster, node) (hvcluster_node_failover_fits) == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The VMs of {{ $labels.node }} would not fit on the other hosts"
+          description: "Run 'hvcluster check'."
+
+      - alert: HvclusterNodeQuarantined
+        expr: max by (cluster, node) (hvcluster_node_quarantined) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Host {{ $labels.node }} was fenced too often and gets no VMs"
+          description: "Find the cause, then run 'hvcluster node release {{ $labels.node }}'."
+
+      - alert: HvclusterDisarmed
+        expr: min by (cluster) (hvcluster_armed) == 0
+        for: 60m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} is disarmed"
+          description: "Nothing is fenced, started or moved before 'hvcluster arm'."
+
+      - alert: HvclusterTaskStuck
+        expr: max by (cluster) (hvcluster_tasks_stuck) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A VM task in cluster {{ $labels.cluster }} is stuck"
+          description: "'hvcluster status' names the step and its error."
+
+      - alert: HvclusterSnapshotsOverdue
+        expr: max by (cluster) (hvcluster_snapshot_warnings) > 0
+        for: 60m
+        labels: {severity: warning}
+        annotations:
+          summary: "VMs of cluster {{ $labels.cluster }} have old, many or unmerged snapshots"
+          description: "'hvcluster status' names the VMs."
+
+      - alert: HvclusterCertificateExpires
+        expr: min by (cluster, instance) (hvcluster_certificate_expiry_timestamp_seconds) - time() < 30 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within 30 days"
+          description: "Run 'hvcluster pki show' there."
+
+      - alert: HvclusterAlertProgramFails
+        expr: max by (cluster, program) (hvcluster_alert_program_failed) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Alert program {{ $labels.program }} fails"
+          description: "Run 'hvcluster alert list', and 'hvcluster alert test' after the repair."

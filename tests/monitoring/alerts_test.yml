@@ -1,0 +1,271 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# For `promtool test rules`. Each fault begins in minute 10: its alert is silent a minute before its time, and then fires.
+rule_files: [../../monitoring/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: DaemonDown
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_up{instance="host1"}', values: 1x9 0x70}
+    alert_rule_test:
+      - {alertname: HvclusterDaemonDown, eval_time: 10m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterDaemonDown", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{instance="host1", severity="critical"}', value: 1}]
+
+  - name: MetricsStale
+    interval: 1m
+    input_series:
+      - series: 'node_textfile_mtime_seconds{instance="host1", file="/var/lib/prometheus/node-exporter/hvcluster.prom"}'
+        values: 0+60x8 480x70
+    alert_rule_test:
+      - {alertname: HvclusterMetricsStale, eval_time: 10m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterMetricsStale", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{instance="host1", severity="warning"}', value: 1}]
+
+  - name: ClusterSilent
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_info{cluster="lab", node="host1"}', values: 1x2 stale}
+      - {series: 'hvcluster_info{cluster="lab", node="host2"}', values: 1x9 stale}
+    alert_rule_test:
+      - {alertname: HvclusterClusterSilent, eval_time: 11m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterClusterSilent", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{cluster="lab", severity="critical"}', value: 1}]
+
+  - name: NoQuorum
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_quorate{cluster="lab", instance="host2"}', values: 0x80}
+      - {series: 'hvcluster_quorate{cluster="lab", instance="host1"}', values: 1x9 0x70}
+    alert_rule_test:
+      - {alertname: HvclusterNoQuorum, eval_time: 10m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterNoQuorum", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{cluster="lab", severity="critical"}', value: 1}]
+
+  - name: NodeInactive
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_active{instance="host1"}', values: 0x80}
+      - {series: 'hvcluster_up{instance="host1"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterNodeInactive, eval_time: 11m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterNodeInactive", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="host1", severity="warning"}', value: 1}]
+
+  - name: NodeLost
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_failed{cluster="lab", node="host3"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterNodeLost, eval_time: 9m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterNodeLost", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{cluster="lab", node="host3", severity="critical"}', value: 1}]
+
+  - name: FencingStuck
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_failed{cluster="lab", node="host3"}', values: 0x9 1x70}
+      - {series: 'hvcluster_node_state{cluster="lab", node="host3", state="lost"}', values: 1x10 0 1 0}
+      - {series: 'hvcluster_node_state{cluster="lab", node="host3", state="fencing"}', values: 0x10 1 0 1}
+    alert_rule_test:
+      - {alertname: HvclusterFencingStuck, eval_time: 12m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterFencingStuck", alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{cluster="lab", node="host3", severity="critical"}', value: 1}]
+
+  - name: HypervisorDown
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_hypervisor_failed{cluster="lab", node="host3"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterHypervisorDown, eval_time: 11m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterHypervisorDown", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{cluster="lab", node="host3", severity="critical"}', value: 1}]
+
+  - name: LogUnwritable
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_log_failed{cluster="lab", node="host3"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterLogUnwritable, eval_time: 10m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterLogUnwritable", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{cluster="lab", node="host3", severity="critical"}', value: 1}]
+
+  - name: StorageUnusable
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_storage_faults{cluster="lab", node="host3"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterStorageUnusable, eval_time: 10m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterStorageUnusable", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{cluster="lab", node="host3", severity="critical"}', value: 1}]
+
+  - name: VMsDown
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_vms_down{cluster="lab"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterVMsDown, eval_time: 11m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterVMsDown", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{cluster="lab", severity="critical"}', value: 1}]
+
+  - name: VMNeedsAttention
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_vm_attention{cluster="lab", vm="db1", state="migrating"}', values: 1x80}
+      - {series: 'hvcluster_vm_attention{cluster="lab", vm="web1", state="starting"}', values: _x10 1 1 stale}
+      - {series: 'hvcluster_vm_attention{cluster="lab", vm="web1", state="failed"}', values: _x12 1x60}
+    alert_rule_test:
+      - {alertname: HvclusterVMNeedsAttention, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterVMNeedsAttention", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", vm="web1", severity="warning"}', value: 1}]
+
+  - name: QuorumAtRisk
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_spare_nodes{cluster="lab"}', values: 1x9 0x70}
+    alert_rule_test:
+      - {alertname: HvclusterQuorumAtRisk, eval_time: 24m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterQuorumAtRisk", alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
+
+  - name: QuorumDeviceSilent
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_quorum_device_voting{cluster="lab"}', values: 1x9 0x70}
+    alert_rule_test:
+      - {alertname: HvclusterQuorumDeviceSilent, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterQuorumDeviceSilent", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
+
+  - name: NodeCannotBeFenced
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_fencing_ready{cluster="lab", node="host3"}', values: 1x9 0x70}
+    alert_rule_test:
+      - {alertname: HvclusterNodeCannotBeFenced, eval_time: 24m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterNodeCannotBeFenced", alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{cluster="lab", node="host3", severity="warning"}', value: 1}]
+
+  - name: NoFailoverCapacity
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_failover_fits{cluster="lab", node="host3"}', values: 1x9 0x70}
+    alert_rule_test:
+      - {alertname: HvclusterNoFailoverCapacity, eval_time: 39m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterNoFailoverCapacity", alertstate="firing"})
+        eval_time: 40m
+        exp_samples: [{labels: '{cluster="lab", node="host3", severity="warning"}', value: 1}]
+
+  - name: NodeQuarantined
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_quarantined{cluster="lab", node="host3"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterNodeQuarantined, eval_time: 10m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterNodeQuarantined", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{cluster="lab", node="host3", severity="warning"}', value: 1}]
+
+  - name: Disarmed
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_armed{cluster="lab"}', values: 1x9 0x70}
+    alert_rule_test:
+      - {alertname: HvclusterDisarmed, eval_time: 69m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterDisarmed", alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
+
+  - name: TaskStuck
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_tasks_stuck{cluster="lab"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterTaskStuck, eval_time: 19m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterTaskStuck", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
+
+  - name: SnapshotsOverdue
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_snapshot_warnings{cluster="lab"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterSnapshotsOverdue, eval_time: 69m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterSnapshotsOverdue", alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
+
+  - name: CertificateExpires
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_certificate_expiry_timestamp_seconds{cluster="lab", instance="host1", use="CA"}', values: 2592570x80}
+    alert_rule_test:
+      - {alertname: HvclusterCertificateExpires, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterCertificateExpires", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", instance="host1", severity="warning"}', value: 1}]
+
+  - name: AlertProgramFails
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_alert_program_failed{cluster="lab", program="mail"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterAlertProgramFails, eval_time: 24m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterAlertProgramFails", alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{cluster="lab", program="mail", severity="warning"}', value: 1}]
+
+  - name: a host that is fenced and back between two samples raises one alert, for ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_node_failed{cluster="lab", node="host3", instance="host1"}', values: 0x30}
+      - {series: 'hvcluster_node_last_loss_timestamp_seconds{cluster="lab", node="host3", instance="host1"}', values: 0x9 550x20}
+      - {series: 'hvcluster_node_last_loss_timestamp_seconds{cluster="lab", node="host3", instance="host2"}', values: 0x9 551x20}
+    alert_rule_test:
+      - {alertname: HvclusterNodeLost, eval_time: 9m, exp_alerts: []}
+      - alertname: HvclusterNodeLost
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {cluster: lab, node: host3, severity: critical}
+            exp_annotations:
+              summary: Host host3 of cluster lab was lost
+              description: Run 'hvcluster node show host3' and 'hvcluster report failover'.
+      - {alertname: HvclusterNodeLost, eval_time: 20m, exp_alerts: []}
