@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/view_items.h"
 
+#include "proto/message.h"
+#include "resource/controller/admin.h"
 #include "resource/controller/guest_health.h"
 
 #include <stdarg.h>
@@ -89,6 +91,28 @@ static void bad_storage_info(Hv__NodeInfo *i, const struct node *n)
 		    hv_xasprintf("and %zu more: hvcluster storage", n->n_bad_storage - shown);
 }
 
+Hv__Count *view_state_count(enum vm_state state, uint32_t count)
+{
+	Hv__Count *item = MESSAGE_NEW(count);
+
+	item->name = view_str(vm_state_name(state));
+	item->count = count;
+	return item;
+}
+
+static void vm_states_info(Hv__NodeInfo *i, const struct node *n)
+{
+#define X(name, text, meaning) [VM_##name] = 0,
+	uint32_t counts[] = {VM_STATE_LIST(X)};
+#undef X
+
+	for (size_t k = 0; k < n->owned.count; k++)
+		counts[((const struct vm *)n->owned.items[k])->state]++;
+	for (enum vm_state state = 0; state < ARRAY_SIZE(counts); state++)
+		if (counts[state])
+			MESSAGE_APPEND(i, vm_states, view_state_count(state, counts[state]));
+}
+
 static void failure_info(const struct view *v, Hv__NodeInfo *i, const struct node *n)
 {
 	_cleanup_free_ char *no_room = view_capacity_text(v, n);
@@ -136,6 +160,7 @@ Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n)
 	watchdog_info(v, i, n);
 	bad_storage_info(i, n);
 	failure_info(v, i, n);
+	vm_states_info(i, n);
 	i->setup = hv_xcalloc(VIEW_SETUP_MAX, sizeof(char *));
 	i->n_setup = view_setup_lines(v, n, i->setup);
 	i->disk_lock = view_str(n->setup.disk_lock);
@@ -247,6 +272,7 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op)
 	i->age_ms = end > op->began_us ? (end - op->began_us) / HV_US_PER_MS : 0;
 	i->victim = view_str(view_node_name(v, op->victim));
 	i->device = view_str(op->device);
+	i->cancellable = admin_op_cancellable(v->c, op);
 	i->parent = op->parent;
 	i->ended = op->state != OP_RUNNING;
 	if (vm && vm->task && vm->task->op == op->id)

@@ -17,6 +17,7 @@ enum hv_rc view_no_node(Hv__ControlResponse *r, const char *name);
 uint64_t view_wall_of(const struct view *v, uint64_t at_us);
 
 Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n);
+Hv__Count *view_state_count(enum vm_state state, uint32_t count);
 Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm);
 Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op);
 /* view_show.c: adds up to `most` of the VMs that a drain waits for. */

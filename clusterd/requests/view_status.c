@@ -167,15 +167,9 @@ static void add_counts(const struct view *v, Hv__StatusResponse *s)
 	s->vm_states = hv_xcalloc(ARRAY_SIZE(states), sizeof(*s->vm_states));
 	for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
 		uint32_t count = cluster_vms_in_state(v->c, states[i]);
-		Hv__Count *item;
 
-		if (!count)
-			continue;
-		item = hv_xcalloc(1, sizeof(*item));
-		hv__count__init(item);
-		item->name = view_str(vm_state_name(states[i]));
-		item->count = count;
-		s->vm_states[s->n_vm_states++] = item;
+		if (count)
+			s->vm_states[s->n_vm_states++] = view_state_count(states[i], count);
 	}
 }
 

@@ -26,6 +26,8 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 uint64_t largest_node_mib(const struct cluster *c);
 /* Cancels a VM_REQUEST. */
 struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct operation *op);
+/* Does `op cancel` apply to the operation now? */
+bool admin_op_cancellable(const struct cluster *c, const struct operation *op);
 /* May the VM be moved now, wherever to? */
 struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm);
 /* May a VM get these attributes? */

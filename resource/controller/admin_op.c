@@ -71,6 +71,21 @@ static cancel_fn *const on_cancels[] = {
 #undef X
 };
 
+bool admin_op_cancellable(const struct cluster *c, const struct operation *op)
+{
+	cancel_fn *cancel = on_cancels[op->kind];
+
+	if (op->state != OP_RUNNING || op->cancel)
+		return false;
+	if (cancel == admin_task_cancel) {
+		const struct vm *vm = cluster_vm(c, op->vm);
+
+		return vm && vm->task && !vm->task->rc && (vm->task->flags & STEP_CANCELLABLE);
+	}
+	return cancel != refuse_cancel && cancel != refuse_cancel_fence &&
+	       cancel != refuse_cancel_list;
+}
+
 struct answer admin_op_cancel(struct cluster *c, const char *actor, const Hv__OpCancel *cmd)
 {
 	struct operation *op = op_get(c, cmd->op);

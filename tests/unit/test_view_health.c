@@ -53,6 +53,19 @@ Test(view_health, names_the_worst_problem)
 	world_free(w);
 }
 
+Test(status, has_the_vms_of_each_node_and_what_can_be_cancelled)
+{
+	struct world *w = serve(world_with_web1(3, 3));
+
+	node_drain(w, "host3");
+	must_have(ask("node list --json")->out, "\"migrating\",\n          \"count\": 1");
+	must_have(ask("op list --json")->out, "\"cancellable\": true");
+	all_succeed(w);
+	node_fence(w, "host3");
+	must_have(ask("op list --json")->out, "\"cancellable\": false");
+	world_free(w);
+}
+
 static void stop_web1(struct world *w, const char *reason)
 {
 	Hv__Command cmd = HV__COMMAND__INIT;
