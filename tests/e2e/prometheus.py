@@ -1,9 +1,12 @@
 """A real Prometheus with the shipped rules, and a node_exporter for each of some hosts; all on the loopback of the lab's host1."""
 
 import json
+import re
 import subprocess
 import urllib.parse
 from pathlib import Path
+
+from labkit import wait_until
 
 MONITORING = Path(__file__).resolve().parents[2] / "monitoring"
 ADDRESS = "127.0.0.1:9090"
@@ -36,10 +39,13 @@ class Prometheus:
         for process in self.processes:
             process.wait(60)
 
-    def sample(self, host):
-        """Does the timer's work once; returns the text, which promtool has accepted."""
-        self.lab.exec(host, "hvcluster", "metrics", "--output", f"{FOLDER}/{host}/hvcluster.prom")
-        text = (self.folder / host / "hvcluster.prom").read_text()
+    def sample(self, host, pattern):
+        """Does the timer's work until the metrics match; returns their text, which promtool has accepted."""
+        def match():
+            self.lab.exec(host, "hvcluster", "metrics", "--output", f"{FOLDER}/{host}/hvcluster.prom")
+            return re.search(f"^hvcluster_{pattern}$", (self.folder / host / "hvcluster.prom").read_text(), re.MULTILINE)
+
+        text = wait_until(match, 60, f"{pattern} on {host}").string
         subprocess.run(["promtool", "check", "metrics"], input=text, text=True, check=True)
         return text
 

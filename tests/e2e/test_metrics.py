@@ -49,8 +49,7 @@ def test_a_power_cut_fires_node_lost(lab, prometheus, cluster):
     add_guests(lab, cluster, ["web", "pinned"], on="host3")
     cluster.run("rule", "add", "pin", "nodes", "pinned", "host3")
     for host in SURVIVORS:
-        wait_until(lambda: re.search(r"_health_status{.*} 0", prometheus.sample(host)), 60, "a healthy cluster")
-    assert_names_agree(prometheus.sample("host1"))
+        assert_names_agree(prometheus.sample(host, "health_status{.*} 0"))
     wait_until(lambda: prometheus.query("sum(hvcluster_active) == 2"), 120, "both hosts are scraped")
     assert prometheus.query('absent(ALERTS{alertname="HvclusterNodeLost"})')
 
@@ -59,7 +58,7 @@ def test_a_power_cut_fires_node_lost(lab, prometheus, cluster):
     cluster.wait_node("host3", "offline")
     for host in SURVIVORS:
         cluster.wait_running(["web"], host=host)
-        prometheus.sample(host)
+        prometheus.sample(host, "vms_down{.*} 1")
     [alert] = wait_until(lambda: prometheus.query('ALERTS{alertname="HvclusterNodeLost", alertstate="firing"}'), 60, "the alert")
     assert alert["metric"]["node"] == "host3"
     wait_until(lambda: prometheus.query("abs(time() - hvcluster_node_last_loss_timestamp_seconds) < 300"), 60, "the time of the loss")
@@ -67,10 +66,9 @@ def test_a_power_cut_fires_node_lost(lab, prometheus, cluster):
                                         "Failovers in range": [1], "Hosts": [0, 0, 3]})
 
     lab.off("host2")
-    wait_until(lambda: re.search(r"_quorate{.*} 0", prometheus.sample("host1")), 60, "no quorum")
-    assert "hvcluster_node_" not in prometheus.sample("host1")
+    assert "hvcluster_node_" not in prometheus.sample("host1", "quorate{.*} 0")
     lab.signal("host1", "clusterd", "STOP")
-    assert "\nhvcluster_up 0\n" in prometheus.sample("host1")
+    assert "cluster=" not in prometheus.sample("host1", "up 0")
 
 
 @pytest.mark.drill
