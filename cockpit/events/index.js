@@ -22,7 +22,7 @@ let shownLength = PAGE_LENGTH;
 /** The kinds of objects, then each object. */
 const objectChoices = memo((/** @type {ClusterEvent[]} */ all) => {
     const objects = [...new Set(all.map((event) => event.object))].sort();
-    const kinds = new Set(objects.map((object) => object.split(" ")[0]));
+    const kinds = new Set(objects.map((object) => object.replace(/( of)? \S+$/, "")));
     return [["", "Any object"], ...[...kinds].map((kind) => [kind, `Any ${kind}`]), ...objects.filter((object) => !kinds.has(object))];
 });
 

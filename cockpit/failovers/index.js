@@ -43,6 +43,8 @@ function figure(label, value) {
 
 /** @param {Failover} report */
 function reportView(report) {
+    // After `fence node` the fencing begins before the view changes.
+    const phases = [...report.phases].sort((a, b) => a.at_us - b.at_us);
     return [
         card(`Failover ${report.id}: ${report.victim} was lost`, [
             h("div.figures", {},
@@ -53,7 +55,7 @@ function reportView(report) {
             timeline(report),
         ], [h("span.muted", {}, dateTime(report.wall_ms)), progressBadge(report)]),
         card("Phases", [
-            h("ol.phases", {}, report.phases.map((phase) => h("li", {}, h("strong", {}, elapsed(phase.at_us)), h("span", {}, phase.text)))),
+            h("ol.phases", {}, phases.map((phase) => h("li", {}, h("strong", {}, elapsed(phase.at_us)), h("span", {}, phase.text)))),
             report.proof && h("p.muted", {}, `Proof that it was off: ${report.proof}`),
         ]),
     ];

@@ -12,7 +12,8 @@ const MOST_TICKS = 5;
 
 /** @param {number | null} us */
 export function elapsed(us) {
-    return us === null ? "–" : duration(us / 1000);
+    if (us === null) return "–";
+    return us >= 1e6 && us < 60e6 ? `${Number((us / 1e6).toFixed(2))} s` : duration(us / 1000);
 }
 
 /** A round distance between the marks of the axis. @param {number} totalUs */

@@ -9,11 +9,6 @@ import { button, iconText, prose, spinner } from "../lib/widgets.js";
 /** @typedef {import("../lib/types.js").Operation} Operation */
 
 const FOLDED_TASKS = 2;
-/** The kinds of resource/state/op_kind.h that `op cancel` accepts. */
-const CANCELLABLE = [
-    "node-drain", "node-shutdown", "node-remove", "fence-test",
-    "vm-migrate", "vm-reboot", "vm-request", "vm-save", "vm-task", "task-step",
-];
 
 let unfolded = false;
 
@@ -42,8 +37,7 @@ function taskView(operation) {
             ? iconText("warning", "held by ", prose(heldBy[0]))
             : [...details, operation.text].filter(Boolean).join(", ")),
         h("span.row", {}, h("time.muted", {}, age(operation.age_ms)),
-            may("operator") && CANCELLABLE.includes(operation.kind) &&
-                button("Cancel", cancel, "link", { "aria-label": `Cancel ${title}` })));
+            may("op cancel") && operation.cancellable && button("Cancel", cancel, "link", { "aria-label": `Cancel ${title}` })));
 }
 
 /** @param {import("../lib/types.js").Status} status */

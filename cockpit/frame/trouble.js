@@ -33,7 +33,7 @@ function inactiveView(status) {
     return alertBox("error", status.quorate ? `${status.answered_by} is not active in the cluster` : `No quorum: ${votes}`, [
         h("p", {}, prose(status.local_reason)),
         h("p", {}, `The state below is what ${status.answered_by} knew last, and may be old. Nothing can be changed from this host now.`),
-    ], quorum?.can_force && status.role === "administrator" && button("Force quorum", () => forceQuorum(quorum.missing)));
+    ], quorum?.can_force && status.permitted.includes("quorum force") && button("Force quorum", () => forceQuorum(quorum.missing)));
 }
 
 /** Null if the page is up to date. */

@@ -81,10 +81,9 @@ function remove(name) {
 
 /** @param {Host} host */
 function mainAction({ name, admin, leaving, quarantined, state }) {
-    if (!may("operator")) return null;
-    if (quarantined) return { label: "Release", run: () => release(name) };
-    if (admin !== "active" || leaving) return { label: "Resume", run: () => resume(name) };
-    return state === "online" ? { label: "Drain", run: () => drain(name) } : null;
+    if (quarantined) return may("node release") && { label: "Release", run: () => release(name) };
+    if (admin !== "active" || leaving) return may("node resume") && { label: "Resume", run: () => resume(name) };
+    return may("node drain") && state === "online" && { label: "Drain", run: () => drain(name) };
 }
 
 /** @param {Host} host */
@@ -94,25 +93,19 @@ export function hostButton(host) {
 }
 
 /** @param {Host} host */
-function administratorActions(host) {
+export function hostMenu(host) {
     const { name, state } = host;
     const online = state === "online";
-    return [
-        online && { label: "Prepare for reboot", run: () => announce(host, "reboot") },
-        online && { label: "Prepare for shutdown", run: () => announce(host, "shutdown") },
-        online && { label: "Change address", run: () => changeAddress(name) },
-        host.watchdog_ms > 0 && { label: "Set the watchdog's proof", run: () => setProof(name, "watchdog") },
-        (state === "lost" || state === "fencing") && { label: "Confirm that it is off", danger: true, run: () => confirmOff(name) },
-        state !== "offline" && { label: "Fence now", danger: true, run: () => fenceNow(host) },
-        !host.self && { label: "Remove from cluster", danger: true, run: () => remove(name) },
-    ];
-}
-
-/** @param {Host} host */
-export function hostMenu(host) {
-    return menu(`Actions for ${host.name}`, [
+    const lost = state === "lost" || state === "fencing";
+    return menu(`Actions for ${name}`, [
         mainAction(host),
-        may("operator") && host.fence_devices > 0 && { label: "Test fencing", run: () => testFencing(host.name) },
-        ...(may("administrator") ? administratorActions(host) : []),
+        may("fence test") && host.fence_devices > 0 && { label: "Test fencing", run: () => testFencing(name) },
+        may("node reboot") && online && { label: "Prepare for reboot", run: () => announce(host, "reboot") },
+        may("node shutdown") && online && { label: "Prepare for shutdown", run: () => announce(host, "shutdown") },
+        may("node set") && online && { label: "Change address", run: () => changeAddress(name) },
+        may("fence level") && host.watchdog_ms > 0 && { label: "Set the watchdog's proof", run: () => setProof(name, "watchdog") },
+        may("fence confirm") && lost && { label: "Confirm that it is off", danger: true, run: () => confirmOff(name) },
+        may("fence node") && state !== "offline" && { label: "Fence now", danger: true, run: () => fenceNow(host) },
+        may("node remove") && !host.self && { label: "Remove from cluster", danger: true, run: () => remove(name) },
     ]);
 }

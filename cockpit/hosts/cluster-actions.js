@@ -5,7 +5,7 @@ import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField } from "../lib/form.js";
 import { menu } from "../lib/menu.js";
-import { status } from "../lib/store.js";
+import { may, status } from "../lib/store.js";
 import { checkCluster } from "./check.js";
 
 export function arm() {
@@ -56,8 +56,10 @@ export function forceQuorum(missing) {
 }
 
 export function clusterMenu() {
+    const armed = status().arm === "armed";
     return menu("Actions for the cluster", [
-        { label: "Check the cluster", run: checkCluster },
-        status().arm === "armed" ? { label: "Disarm the cluster", danger: true, run: disarm } : { label: "Arm the cluster", run: arm },
+        may("check") && { label: "Check the cluster", run: checkCluster },
+        may("disarm") && armed && { label: "Disarm the cluster", danger: true, run: disarm },
+        may("arm") && !armed && { label: "Arm the cluster", run: arm },
     ]);
 }

@@ -36,16 +36,16 @@ function agentView(device) {
 /** @param {string} text @param {string} label @param {string[]} scope as for testFencing() */
 function testButton(text, label, scope) {
     const busy = isTesting(scope);
-    return may("operator") && button([busy && spinner(), text], () => testFencing(...scope), "secondary", { "aria-label": label });
+    return may("fence test") && button([busy && spinner(), text], () => testFencing(...scope), "secondary", { "aria-label": label });
 }
 
 /** @param {FenceDevice} row */
 function deviceActions({ node, device, level, require }) {
     return [
         testButton("Test", `Test ${device} of ${node}`, [node, device]),
-        may("administrator") && menu(`Actions for ${device} of ${node}`, [
-            { label: "Set the level's proof", run: () => setProof(node, String(level), require) },
-            { label: "Remove", danger: true, run: () => removeDevice(node, device) },
+        menu(`Actions for ${device} of ${node}`, [
+            may("fence level") && { label: "Set the level's proof", run: () => setProof(node, String(level), require) },
+            may("fence remove") && { label: "Remove", danger: true, run: () => removeDevice(node, device) },
         ]),
     ];
 }
@@ -76,6 +76,6 @@ export function fencingCard(host) {
     const answer = query({ verb: "fence list", args: scope });
     return card("Fencing", loaded(answer, devicesView), [
         answer.data?.devices.length > 1 && testButton("Test all", "Test all", scope),
-        may("administrator") && button("Add fence device", () => addDevice(host)),
+        may("fence add") && button("Add fence device", () => addDevice(host)),
     ]);
 }

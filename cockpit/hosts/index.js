@@ -32,7 +32,7 @@ export function hostsPage({ path: [, name] }) {
     if (name) return hostPage(name);
     return [
         card("Hosts", table({ label: "Hosts", columns: COLUMNS, rows: status().nodes, key: (host) => host.name, empty: "No hosts." }),
-            may("administrator") && [button("Add host", addHost), clusterMenu()]),
+            [may("token") && button("Add host", addHost), clusterMenu()]),
         fencingCard(),
     ];
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Commands that change the cluster, and how their results reach the user.
-import { run } from "./cli.js";
+import { outcome, run } from "./cli.js";
 import { openDialog } from "./dialog.js";
 import { h } from "./dom.js";
 import { textField } from "./form.js";
@@ -11,6 +11,7 @@ import { errorText, prose } from "./widgets.js";
 /** @typedef {import("./cli.js").Command} Command */
 
 const POLL_MS = 1000;
+/** The numbers of proto/rc.h are part of the JSON, and never change. */
 const RC_CANCELLED = 19;
 
 /** The titles of the running operations that this page has started, by id. @type {Map<number, string>} */
@@ -34,8 +35,11 @@ async function pollOperations() {
 }
 pollOperations();
 
-/** Runs a command, and rejects if it is refused. A later failure of its operation is shown as a toast.
- * @param {string} title as "Drain host1" @param {Command} command */
+/**
+ * Runs a command, and rejects if it is refused. A later failure of its operation is shown as a toast.
+ * @param {string} title as "Drain host1"
+ * @param {Command} command
+ */
 export async function submit(title, command) {
     const result = await run(command).finally(refresh);
     if (result.warning) toast("warning", title, prose(result.warning));
@@ -43,21 +47,27 @@ export async function submit(title, command) {
     return result;
 }
 
-/** Like submit(), but shows a refusal as a toast and then resolves to null.
- * @param {string} title @param {Command} command @param {string} [success] a toast, if the page would show no change */
+/**
+ * Like submit(), but shows a refusal as a toast and then resolves to null.
+ * @param {string} title
+ * @param {Command} command
+ * @param {string} [success] a toast, if the page would show no change
+ */
 export async function act(title, command, success) {
     try {
         const result = await submit(title, command);
         if (success) toast("ok", success);
         return result;
     } catch (error) {
-        toast("error", `${title}: not done`, errorText(error));
+        toast("error", `${title}: ${outcome(error).toLowerCase()}`, errorText(error));
         return null;
     }
 }
 
-/** Asks before a destructive command. `text` names the consequence; `typed` is a name that the user must type.
- * @param {{title: string, text: import("./dom.js").Child, label: string, command: Command, typed?: string}} question */
+/**
+ * Asks before a destructive command. `text` names the consequence; `typed` is a name that the user must type.
+ * @param {{title: string, text: import("./dom.js").Child, label: string, command: Command, typed?: string}} question
+ */
 export function confirmAction({ title, text, label, command, typed }) {
     openDialog({
         title,

@@ -5,7 +5,11 @@ import { bytes, mib, percent } from "./format.js";
 
 const MINUTES = 60;
 
-/** Each minute is a step; unknown minutes leave gaps. @param {(number | null)[]} minutes @param {number} top */
+/**
+ * Each minute is a step; unknown minutes leave gaps.
+ * @param {(number | null)[]} minutes
+ * @param {number} top
+ */
 function paths(minutes, top) {
     let line = "";
     let area = "";
@@ -18,8 +22,12 @@ function paths(minutes, top) {
     return [h("path.chart-area", { d: area }), h("path.chart-line", { d: line })];
 }
 
-/** @param {string} title @param {import("./types.js").Series | null | undefined} series @param {(value: number) => string} format
- * @param {number} [full] the top of the scale, unless the peak is higher */
+/**
+ * @param {string} title
+ * @param {import("./types.js").Series | null | undefined} series
+ * @param {(value: number) => string} format
+ * @param {number} [full] the top of the scale, unless the peak is higher
+ */
 export function chart(title, series, format, full = 1) {
     const minutes = series?.minutes ?? [];
     const peak = Math.max(0, ...minutes.map(Number));
@@ -33,7 +41,11 @@ export function chart(title, series, format, full = 1) {
         h("small.chart-axis", {}, h("span", {}, "1 h ago"), h("span", {}, "now")));
 }
 
-/** All figures of a host or VM. @param {import("./types.js").Figures} figures @param {number} cpus */
+/**
+ * All figures of a host or VM.
+ * @param {import("./types.js").Figures} figures
+ * @param {number} cpus
+ */
 export function figureCharts(figures, cpus) {
     const rate = (/** @type {number} */ value) => `${bytes(value)}/s`;
     return h("div.charts", {},

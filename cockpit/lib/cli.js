@@ -24,6 +24,14 @@ export class CliError extends Error {
     }
 }
 
+/** After these errors the cluster may have accepted the command. clusterd can also go away while a command waits. */
+const UNCERTAIN_CODES = ["DISCONNECTED", "UNCERTAIN", "TIMEOUT", "NO_DAEMON", "PROTOCOL"];
+
+/** The heading for an action's error. @param {unknown} error */
+export function outcome(error) {
+    return error instanceof CliError && UNCERTAIN_CODES.includes(error.code) ? "Result unknown, check before trying again" : "Not done";
+}
+
 /** Values stand behind "=" or "--", so none can become an option. @param {Command} command */
 export function argv({ verb, args = [], options = {} }) {
     const flags = Object.entries({ json: true, ...options }).flatMap(([name, given]) => {
@@ -60,7 +68,8 @@ export function errorOf(failure, output = "") {
 /**
  * Resolves to the command's JSON, or rejects with a CliError. A result with an exit status other than 0 is a result too, such as
  * that of a dry run that finds obstacles.
- * @param {Command} command @returns {Promise<any>}
+ * @param {Command} command
+ * @returns {Promise<any>}
  */
 export function run(command) {
     return new Promise((resolve, reject) => {
@@ -79,7 +88,11 @@ export function run(command) {
     });
 }
 
-/** Runs a command that prints a JSON object on each line. @param {Command} command @param {(line: any) => void} onLine */
+/**
+ * Runs a command that prints a JSON object on each line.
+ * @param {Command} command
+ * @param {(line: any) => void} onLine
+ */
 export function followLines(command, onLine) {
     let rest = "";
     const process = spawn(command);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The modal dialog. After a refusal it stays open, with the cause and with everything that the user has typed.
+import { outcome } from "./cli.js";
 import { h, redraw } from "./dom.js";
 import { icon } from "./icons.js";
 import { toast } from "./toasts.js";
@@ -52,7 +53,7 @@ async function onSubmit(dialog, event) {
         if (current === dialog) closeDialog();
     } catch (error) {
         dialog.error = error;
-        if (current !== dialog) toast("error", `${dialog.title}: not done`, errorText(error));
+        if (current !== dialog) toast("error", `${dialog.title}: ${outcome(error).toLowerCase()}`, errorText(error));
     }
     dialog.busy = false;
     redraw();
@@ -80,10 +81,11 @@ export function dialogView() {
         onmount: (/** @type {HTMLDialogElement} */ element) => show(dialog, element),
         onclose: () => current === dialog && closeDialog(),
     };
-    return h("dialog", props, h("form", { oninput: redraw, onsubmit: (/** @type {Event} */ event) => onSubmit(dialog, event) },
+    const onsubmit = (/** @type {Event} */ event) => onSubmit(dialog, event);
+    return h("dialog", props, h("form", { oninput: redraw, onchange: redraw, onsubmit },
         h("h2.tone-warning", {}, dialog.danger && icon("warning"), dialog.title),
         h("div.dialog-body.stack", {}, dialog.body(values)),
-        Boolean(dialog.error) && errorBox("Not done", dialog.error),
+        Boolean(dialog.error) && errorBox(outcome(dialog.error), dialog.error),
         h("footer.row", {},
             dialog.submit && h(`button.button.${dialog.danger ? "danger" : "primary"}`, { disabled },
                 dialog.busy && spinner(), dialog.label),

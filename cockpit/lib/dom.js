@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Views describe elements with h(), and the document is patched to match. Elements that stay keep their focus, selection and
 // scroll position. A string always becomes a text node, never markup.
+// Debian 12 has no library that fits: Preact 8, Mithril 1 and Vue 2 are no longer maintained, and its React is 850 kB to load.
 
 /** @typedef {Record<string, any>} Props */
 /** @typedef {{tag: string, props: Props, children: View[], text?: string}} View */
@@ -25,8 +26,11 @@ export function h(selector, props = {}, ...children) {
     return { tag, props: { ...props, class: classes.join(" ") || null }, children: flatten(children, []) };
 }
 
-/** An absent child becomes an empty text, so that its siblings keep their positions.
- * @param {Child} child @param {View[]} views */
+/**
+ * An absent child becomes an empty text, so that its siblings keep their positions.
+ * @param {Child} child
+ * @param {View[]} views
+ */
 function flatten(child, views) {
     if (Array.isArray(child)) child.forEach((item) => flatten(item, views));
     else if (child && typeof child === "object") views.push(/** @type {View} */ (child));

@@ -8,8 +8,8 @@ import { empty, hostLink, iconText, prose, vmLink } from "./widgets.js";
 
 /** @param {string} object as "vm web1" */
 function objectView(object) {
-    const [kind, ...words] = object.split(" ");
-    const name = words.join(" ");
+    const [kind, name, ...rest] = object.split(" ");
+    if (!name || rest.length) return object;
     const link = { vm: vmLink, node: hostLink }[kind];
     return [h("span.muted", {}, kind, " "), link ? link(name) : name];
 }

@@ -6,8 +6,13 @@ import { route, setParams } from "./router.js";
 /** @typedef {{value?: string, help?: import("./dom.js").Child, [attribute: string]: any}} FieldOptions `value` is the initial one */
 /** @typedef {string | string[]} Choice a value, or a value and its label */
 
-/** @param {string} tag @param {string} name @param {string} label @param {FieldOptions} options
- * @param {import("./dom.js").Child} [children] */
+/**
+ * @param {string} tag
+ * @param {string} name
+ * @param {string} label
+ * @param {FieldOptions} options
+ * @param {import("./dom.js").Child} [children]
+ */
 function field(tag, name, label, { help, ...props }, children = []) {
     const id = `field-${name}`;
     return h("div.field", { key: name },
@@ -46,10 +51,14 @@ export function checkField(name, label, { checked = false, help } = {}) {
         help && h("small", {}, help));
 }
 
-/** The props that tie a control to a parameter of the URL. @param {string} param @param {string} label */
+/**
+ * The props that tie a control to a parameter of the URL.
+ * @param {string} param
+ * @param {string} label
+ */
 export function filterProps(param, label) {
     const oninput = (/** @type {{target: HTMLInputElement}} */ event) => setParams({ [param]: event.target.value });
-    return { "aria-label": label, value: route().params[param] ?? "", oninput };
+    return { "aria-label": label, value: route().params[param] ?? "", oninput, onchange: oninput };
 }
 
 /** @param {string} param @param {string} label */

@@ -54,12 +54,20 @@ export function moment(wallMs) {
     return new Date(wallMs).toDateString() === new Date().toDateString() ? TIME.format(wallMs) : dateTime(wallMs);
 }
 
-/** "1 VM", "5,000 VMs" @param {number} number @param {string} noun */
+/**
+ * "1 VM", "5,000 VMs"
+ * @param {number} number
+ * @param {string} noun
+ */
 export function count(number, noun) {
     return `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
 }
 
-/** Whether the text has every word of a search. @param {string} text @param {string} [search] */
+/**
+ * Whether the text has every word of a search.
+ * @param {string} text
+ * @param {string} [search]
+ */
 export function matches(text, search = "") {
     return search.toLowerCase().split(/\s+/).every((word) => text.toLowerCase().includes(word));
 }

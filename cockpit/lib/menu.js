@@ -20,9 +20,12 @@ document.addEventListener("pointerdown", ({ target }) => {
     if (open && target instanceof Element && !target.closest("[role=menu]") && !open.opener.contains(target)) close();
 });
 
-/** Draws nothing if no item is left.
- * @param {string} label unique on the page @param {(MenuItem | false | "" | null | undefined)[]} candidates
- * @param {string} [text] on the button, instead of three dots */
+/**
+ * Draws nothing if no item is left.
+ * @param {string} label unique on the page
+ * @param {(MenuItem | false | "" | null | undefined)[]} candidates
+ * @param {string} [text] on the button, instead of three dots
+ */
 export function menu(label, candidates, text) {
     const items = candidates.flatMap((item) => item || []);
     const expanded = open?.label === label;

@@ -77,7 +77,11 @@ export function query(command, { everyMs = 30000, onEvents = true } = {}) {
     return entry;
 }
 
-/** Calls the page's view, starts the queries that it has made, and drops all others. @template T @param {() => T} view */
+/**
+ * Calls the page's view, starts the queries that it has made, and drops all others.
+ * @template T
+ * @param {() => T} view
+ */
 export function withQueries(view) {
     queries.forEach((entry) => (entry.used = false));
     const result = view();
@@ -117,10 +121,10 @@ export function vmList() {
     return query({ verb: "vm list" });
 }
 
-/** Whether to offer an action: the user has the right, and the cluster can be changed from this host.
- * @param {"operator" | "administrator" | "guest_admin"} right */
-export function may(right) {
-    if (statusQuery.error || !statusQuery.data?.active) return false;
-    const { role, guest_admin: guestAdmin } = status();
-    return role === "administrator" || role === right || (right === "guest_admin" && Boolean(guestAdmin));
+/**
+ * Whether to offer a command: the user may run it, and the cluster can be changed from this host.
+ * @param {string} command as "node drain"
+ */
+export function may(command) {
+    return !statusQuery.error && status().active && status().permitted.includes(command);
 }

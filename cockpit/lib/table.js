@@ -72,8 +72,10 @@ function spacer(rows) {
     return rows > 0 && h("tr", { "aria-hidden": true, style: { height: `${rows * ROW_REM}rem` } });
 }
 
-/** @template R
- * @param {{label: string, columns: Column<R>[], rows: R[], key: (row: R) => string | number, empty?: Child, virtual?: boolean}} spec */
+/**
+ * @template R
+ * @param {{label: string, columns: Column<R>[], rows: R[], key: (row: R) => string | number, empty?: Child, virtual?: boolean}} spec
+ */
 export function table({ label, columns, rows, key, empty: emptyText, virtual }) {
     if (!rows.length) return empty(emptyText);
     const state = states.get(label) ?? { sorted: [] };

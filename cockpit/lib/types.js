@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The keys of `hvcluster --json` that the page reads. proto/control.proto explains them.
 
+/** @typedef {{name: string, count: number}} Count */
+
 /**
  * @typedef {{
- *   remark: string,
+ *   remark: string, vm_states: Count[],
  *   name: string, state: string, admin: string, health: string, reason: string, fencing: string, version: string,
  *   watchdog: string, disk_lock: string, leaving: string, list_change: string, id: number, votes: number, vms: number,
  *   mem_mib: number, mem_used_mib: number, cpus: number, vcpus_used: number, fence_devices: number, since_wall_ms: number,
@@ -23,7 +25,7 @@
 
 /**
  * @typedef {{
- *   headline: boolean, summary: string,
+ *   headline: boolean, cancellable: boolean, summary: string,
  *   title: string, kind: string, state: string, vm: string, node: string, target: string, victim: string, device: string,
  *   text: string, id: number, parent: number, attempt: number, rc: number, done: number, total: number, permille: number,
  *   age_ms: number, ended: boolean, held_by: string[]
@@ -40,7 +42,7 @@
  *   unprotected_reason: string, stale: boolean, quorate: boolean, active: boolean, guest_admin: boolean, vms_protected: boolean,
  *   votes: number, votes_needed: number, votes_total: number, may_lose: number, vms: number, ops_total: number,
  *   attention_total: number, fence_hosts: number, fence_able: number, fence_checked_wall_ms: number, health: Health | null,
- *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: {name: string, count: number}[],
+ *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: Count[],
  *   permitted: string[]
  * }} Status
  */

@@ -37,8 +37,12 @@ export function iconText(tone, ...text) {
     return h(`span.icon-text.tone-${tone}`, {}, icon(tone), h("span", {}, text));
 }
 
-/** @param {Child} label @param {() => unknown} onclick
- * @param {"primary" | "secondary" | "danger" | "link" | "plain"} [kind] @param {import("./dom.js").Props} [props] */
+/**
+ * @param {Child} label
+ * @param {() => unknown} onclick
+ * @param {"primary" | "secondary" | "danger" | "link" | "plain"} [kind]
+ * @param {import("./dom.js").Props} [props]
+ */
 export function button(label, onclick, kind = "secondary", props = {}) {
     return h(`button.button.${kind}`, { type: "button", onclick: () => onclick(), ...props }, label);
 }
@@ -50,7 +54,13 @@ export function card(title, body, actions) {
         h("div.card-body", {}, body));
 }
 
-/** The heading of one object's page. @param {Child} parent a link @param {string} title @param {Child} badges @param {Child} [actions] */
+/**
+ * The heading of one object's page.
+ * @param {Child} parent a link
+ * @param {string} title
+ * @param {Child} badges
+ * @param {Child} [actions]
+ */
 export function pageHeader(parent, title, badges, actions) {
     return h("div.page-header", {},
         h("div.row", {}, parent, h("span.muted", { "aria-hidden": true }, "›"), h("h2", {}, title), badges),
@@ -105,8 +115,13 @@ export function spinner() {
     return h("span.spinner", { "aria-hidden": true });
 }
 
-/** Draws an answer once it is there.
- * @template T @param {import("./store.js").Answer<T>} answer @param {(data: T) => Child} view @returns {Child} */
+/**
+ * Draws an answer once it is there.
+ * @template T
+ * @param {import("./store.js").Answer<T>} answer
+ * @param {(data: T) => Child} view
+ * @returns {Child}
+ */
 export function loaded({ data, error, answeredAt }, view) {
     const oldNote = error && h("div.old-answer", {}, iconText("warning", "Last read ", ago(answeredAt), errorText(error)));
     if (data) return [oldNote, view(data)];

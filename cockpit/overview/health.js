@@ -21,11 +21,11 @@ function remedy(command) {
     const words = command.split(" ");
     const name = words[3];
     switch (words.slice(1, 3).join(" ")) {
-        case "arm": return may("administrator") && button("Arm the cluster", arm, "primary");
-        case "check": return may("administrator") && button("Check the cluster", checkCluster, "primary");
-        case "fence confirm": return may("administrator") && button(`Confirm that ${name} is off`, () => confirmOff(name), "danger");
-        case "node resume": return may("operator") && button(`Resume ${name}`, () => resume(name), "primary");
-        case "node release": return may("operator") && button(`Release ${name}`, () => release(name), "primary");
+        case "arm": return may("arm") && button("Arm the cluster", arm, "primary");
+        case "check": return may("check") && button("Check the cluster", checkCluster, "primary");
+        case "fence confirm": return may("fence confirm") && button(`Confirm that ${name} is off`, () => confirmOff(name), "danger");
+        case "node resume": return may("node resume") && button(`Resume ${name}`, () => resume(name), "primary");
+        case "node release": return may("node release") && button(`Release ${name}`, () => release(name), "primary");
         case "node show": return linkButton(`Show ${name}`, ["hosts", name]);
         case "vm explain": return linkButton(`Explain ${name}`, ["vms", name]);
         default: return null;
@@ -41,10 +41,11 @@ function figure(label, value, total, page) {
 function figures() {
     const cluster = status();
     const online = cluster.nodes.filter((host) => host.state === "online");
+    const inState = (/** @type {string} */ name) => cluster.vm_states.find((state) => state.name === name)?.count ?? 0;
     const memory = (/** @type {"mem_mib" | "mem_used_mib"} */ key) => mib(online.reduce((sum, host) => sum + host[key], 0));
     return h("div.figures", {},
         figure("Hosts online", online.length, cluster.nodes.length, "hosts"),
-        figure("VMs running", cluster.vm_states.find((state) => state.name === "running")?.count ?? 0, cluster.vms, "vms"),
+        figure("VMs running", inState("running") + inState("migrating"), cluster.vms, "vms"),
         figure("Memory assigned", memory("mem_used_mib"), memory("mem_mib"), "hosts"),
         figure(`Votes (${cluster.votes_needed} needed)`, cluster.votes, cluster.votes_total, "hosts"),
         figure("Fencing ready", cluster.fence_able, cluster.fence_hosts, "hosts"));

@@ -13,9 +13,10 @@ import { hostLink, prose, stateTone } from "../lib/widgets.js";
 
 /** @typedef {import("../lib/types.js").Vm} Vm */
 
-/** A larger cluster gets smaller boxes. A box with more VMs than it can name counts them by state. */
+/** A larger cluster gets smaller boxes. */
 const ROOMY_HOSTS = 8;
-const NAMED_VMS = { roomy: 24, dense: 4 };
+/** With more VMs on a host, all boxes count their VMs by state. The status has these counts, so the list of VMs is not read. */
+const NAMED_VMS = { roomy: 30, dense: 6 };
 
 /** A migrating VM is on both of its hosts; "" has the VMs without a host. */
 const vmsByHost = memo((/** @type {Vm[] | undefined} */ vms) => {
@@ -37,17 +38,22 @@ function vmChip(vm, host) {
     const title = `${vm.state}, ${mib(vm.mem_mib)}, ${count(vm.vcpus, "vCPU")}\n${vm.guest_text || vm.reason}`;
     return h(`a.chip.tone-${vm.guest_text ? "warning" : stateTone(vm.state)}`,
         { key: vm.name, href: href(["vms", vm.name]), class: arriving && "arriving", title },
-        h("span", {}, vm.name), vm.state !== "running" && h("small", {}, move || vm.state));
+        h("span", {}, vm.name), h("small", {}, vm.state === "running" ? mib(vm.mem_mib) : move || vm.state));
 }
 
-/** @param {Vm[]} vms @param {string} host @param {number} most */
-function vmChips(vms, host, most) {
-    if (vms.length <= most) return vms.map((vm) => vmChip(vm, host));
-    /** @type {Record<string, number>} */
-    const counts = {};
-    for (const { state } of vms) counts[state] = (counts[state] ?? 0) + 1;
-    return Object.keys(counts).sort().map((state) =>
-        h(`a.chip.tone-${stateTone(state)}`, { key: state, href: href(["vms"], { host, state }) }, `${counts[state]} ${state}`));
+/** @param {import("../lib/types.js").Count[]} counts @param {string} host */
+function countChips(counts, host) {
+    return counts.map(({ name: state, count: number }) =>
+        h(`a.chip.tone-${stateTone(state)}`, { key: state, href: href(["vms"], { host, state }) }, `${number} ${state}`));
+}
+
+/** The cluster's counts, less those of its hosts. */
+function unplacedCounts() {
+    // During an upgrade an older clusterd sends no counts for its hosts.
+    if (status().nodes.some((host) => host.vms && !host.vm_states.length)) return [];
+    const placed = status().nodes.flatMap((host) => host.vm_states);
+    const onHosts = (/** @type {string} */ state) => placed.reduce((sum, item) => sum + (item.name === state ? item.count : 0), 0);
+    return status().vm_states.map(({ name, count: total }) => ({ name, count: total - onHosts(name) })).filter((item) => item.count > 0);
 }
 
 /** @param {import("../lib/types.js").Host} host @param {import("../lib/dom.js").View[]} chips */
@@ -64,10 +70,15 @@ function hostBox(host, chips) {
 export function hostBoxes() {
     const { nodes } = status();
     const size = nodes.length > ROOMY_HOSTS ? "dense" : "roomy";
-    const vms = vmsByHost(vmList().data?.vms);
-    const unplaced = vms.get("");
+    const named = nodes.every((host) => host.vms <= NAMED_VMS[size]);
+    const vms = vmsByHost(named ? vmList().data?.vms : undefined);
+    const chips = (/** @type {string} */ host, /** @type {import("../lib/types.js").Count[]} */ counts) => {
+        const own = vms.get(host);
+        return own && own.length <= NAMED_VMS.roomy ? own.map((vm) => vmChip(vm, host)) : countChips(counts, host);
+    };
+    const unplaced = chips("", unplacedCounts());
     return h("section.stack", { "aria-label": "Hosts and their VMs" },
-        h(`div.host-boxes.${size}`, {}, nodes.map((host) => hostBox(host, vmChips(vms.get(host.name) ?? [], host.name, NAMED_VMS[size])))),
-        unplaced && h("div.chips.unplaced", { role: "group", "aria-label": "On no host" },
-            h("span.muted", {}, "On no host"), vmChips(unplaced, "", NAMED_VMS.roomy)));
+        h(`div.host-boxes.${size}`, {}, nodes.map((host) => hostBox(host, chips(host.name, host.vm_states)))),
+        unplaced.length > 0 &&
+            h("div.chips.unplaced", { role: "group", "aria-label": "On no host" }, h("span.muted", {}, "On no host"), unplaced));
 }

@@ -13,8 +13,13 @@ import { KINDS, isHard } from "./kinds.js";
 
 const SUGGESTIONS = 20;
 
-/** A field for names of VMs, which suggests completions of the last name.
- * @param {string} name @param {string} label @param {Values} values @param {import("../lib/form.js").FieldOptions} options */
+/**
+ * A field for names of VMs, which suggests completions of the last name.
+ * @param {string} name
+ * @param {string} label
+ * @param {Values} values
+ * @param {import("../lib/form.js").FieldOptions} options
+ */
 function vmField(name, label, values, options) {
     const typed = values[name] ?? "";
     const earlier = typed.split(/[\s,]+/);

@@ -43,8 +43,10 @@ function ruleMenu(rule) {
         label: "Remove",
         command: { verb: "rule remove", args: [rule.name] },
     });
-    return may("administrator") &&
-        menu(`Actions for ${rule.name}`, [{ label: "Edit", run: () => editRule(rule) }, { label: "Remove", danger: true, run: remove }]);
+    return menu(`Actions for ${rule.name}`, [
+        may("rule add") && { label: "Edit", run: () => editRule(rule) },
+        may("rule remove") && { label: "Remove", danger: true, run: remove },
+    ]);
 }
 
 /** @type {import("../lib/table.js").Column<Rule>[]} */
@@ -72,5 +74,5 @@ export function rulesPage({ params }) {
             searchBox("search", "Search rules"),
             filterSelect("state", "State", [["", "All rules"], ["broken", "Broken"]])),
         loaded(query({ verb: "rule list" }), ({ rules }) => rulesTable(rules, params)),
-    ], may("administrator") && button("Add rule", () => editRule(), "primary"));
+    ], may("rule add") && button("Add rule", () => editRule(), "primary"));
 }

@@ -120,7 +120,7 @@ export function vmTable({ search, state, host }) {
     return loaded(vmList(), ({ vms }) => {
         const rows = filtered(vms, search, state, host);
         const selected = selectedOf(rows, selection);
-        const columns = may("operator") ? [selectColumn(rows, selected), ...COLUMNS, MENU_COLUMN] : COLUMNS;
+        const columns = may("vm start") ? [selectColumn(rows, selected), ...COLUMNS, MENU_COLUMN] : COLUMNS;
         const empty = vms.length ? ["No VM matches. ", h("a", { href: href(["vms"]) }, "Clear filters")] : "The cluster has no VMs yet.";
         return h("section.card.vm-list", { key: "vm-list", onmount: () => clearSelection },
             toolbar(vms, rows),

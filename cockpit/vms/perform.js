@@ -10,7 +10,7 @@ import { toast } from "../lib/toasts.js";
 import { button, iconText, prose } from "../lib/widgets.js";
 import { appliesTo, commandOf } from "./actions/action.js";
 import { DefinitionPreview, movePlan } from "./dry-run.js";
-import { formView, permitted } from "./form.js";
+import { formView } from "./form.js";
 
 /** @typedef {import("./actions/action.js").Action} Action */
 /** @typedef {import("./actions/action.js").Values} Values */
@@ -18,7 +18,7 @@ import { formView, permitted } from "./form.js";
 
 /** @param {Action} action @param {Vm} [vm] */
 export function offered(action, vm) {
-    return (may("operator") || may("guest_admin")) && permitted(action.permission ?? action.command) && (!vm || appliesTo(action, vm));
+    return may(action.permission ?? action.command) && (!vm || appliesTo(action, vm));
 }
 
 /** @param {string} title @param {import("./types.js").ExecResult} result */
