@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The frame of the page: navigation, the present page, and what is shown on all pages.
-import { eventsPage } from "./events/index.js";
-import { failoversPage } from "./failovers/index.js";
 import { watchSession } from "./frame/session.js";
 import { tasksView } from "./frame/tasks.js";
 import { followTheme } from "./frame/theme.js";
 import { roleView, troubleView } from "./frame/trouble.js";
-import { hostsPage } from "./hosts/index.js";
 import { closeDialog, dialogView } from "./lib/dialog.js";
 import { h, mount, redraw } from "./lib/dom.js";
 import { followEvents } from "./lib/events.js";
@@ -15,17 +12,33 @@ import { href, route } from "./lib/router.js";
 import { statusAnswer, withQueries } from "./lib/store.js";
 import { toastsView } from "./lib/toasts.js";
 import { badge, empty, errorBox, spinner } from "./lib/widgets.js";
-import { overviewPage } from "./overview/index.js";
-import { rulesPage } from "./rules/index.js";
-import { vmsPage } from "./vms/index.js";
+
+/** @typedef {(route: import("./lib/router.js").Route) => import("./lib/dom.js").Child} PageView */
+
+/**
+ * A page's modules are loaded when it is first shown, so the first picture does not wait for the other pages.
+ * @param {() => Promise<PageView>} load
+ * @returns {() => PageView}
+ */
+function lazy(load) {
+    /** @type {PageView | undefined} */
+    let view;
+    return () => {
+        if (!view) {
+            view = () => empty(spinner(), " Loading…");
+            load().then((loaded) => (view = loaded), (error) => (view = () => errorBox("Reload the page", error))).then(redraw);
+        }
+        return view;
+    };
+}
 
 const PAGES = [
-    { path: "", title: "Overview", view: overviewPage },
-    { path: "vms", title: "VMs", view: vmsPage },
-    { path: "hosts", title: "Hosts", view: hostsPage },
-    { path: "rules", title: "Rules", view: rulesPage },
-    { path: "events", title: "Events", view: eventsPage },
-    { path: "failovers", title: "Failovers", view: failoversPage },
+    { path: "", title: "Overview", load: lazy(async () => (await import("./overview/index.js")).overviewPage) },
+    { path: "vms", title: "VMs", load: lazy(async () => (await import("./vms/index.js")).vmsPage) },
+    { path: "hosts", title: "Hosts", load: lazy(async () => (await import("./hosts/index.js")).hostsPage) },
+    { path: "rules", title: "Rules", load: lazy(async () => (await import("./rules/index.js")).rulesPage) },
+    { path: "events", title: "Events", load: lazy(async () => (await import("./events/index.js")).eventsPage) },
+    { path: "failovers", title: "Failovers", load: lazy(async () => (await import("./failovers/index.js")).failoversPage) },
 ];
 const HEALTH_LABELS = { ok: "Healthy", warning: "Warning", error: "Error" };
 
@@ -37,7 +50,7 @@ function presentPage() {
 /** A page that throws leaves the navigation working. */
 function pageView() {
     try {
-        return presentPage()?.view(route()) ?? empty("There is no such page.");
+        return presentPage()?.load()(route()) ?? empty("There is no such page.");
     } catch (error) {
         reportError(error);
         return errorBox("The page cannot be drawn", error);
@@ -85,6 +98,8 @@ function onNavigation() {
 
 followTheme();
 mount(/** @type {Element} */ (document.getElementById("app")), () => withQueries(appView));
+// The modules load while the first status is on its way.
+presentPage()?.load();
 followEvents();
 watchSession();
 addEventListener("hashchange", onNavigation);

@@ -74,18 +74,19 @@ function spacer(rows) {
 
 /**
  * @template R
- * @param {{label: string, columns: Column<R>[], rows: R[], key: (row: R) => string | number, empty?: Child, virtual?: boolean}} spec
+ * @param {{label: string, columns: Column<R>[], rows: R[], key: (row: R) => string | number,
+ *   empty?: Child, virtual?: boolean, limit?: number}} spec
  */
-export function table({ label, columns, rows, key, empty: emptyText, virtual }) {
+export function table({ label, columns, rows, key, empty: emptyText, virtual, limit }) {
     if (!rows.length) return empty(emptyText);
     const state = states.get(label) ?? { sorted: [] };
     states.set(label, state);
-    const [first, end] = virtual ? visibleRange(state, rows.length) : [0, rows.length];
+    const [first, end] = virtual ? visibleRange(state, rows.length) : [0, limit ?? rows.length];
     const onmount = virtual && ((/** @type {HTMLElement} */ body) => followScrolling(state, body));
     const rowViews = sortedRows(state, columns, rows).slice(first, end).map((row, i) =>
         h("tr", { key: key(row), "aria-rowindex": first + i + 2 },
             columns.map((column) => h("td", { class: column.class, "data-label": column.title }, column.cell(row)))));
     return h(`table.table.${virtual ? "virtual" : "stacking"}`, { key: label, "aria-label": label, "aria-rowcount": rows.length + 1 },
         h("thead", {}, h("tr", {}, columns.map((column) => headerCell(state, column)))),
-        h("tbody", { onmount }, spacer(first), rowViews, spacer(rows.length - end)));
+        h("tbody", { onmount }, spacer(first), rowViews, virtual && spacer(rows.length - end)));
 }

@@ -14,6 +14,9 @@ import { KINDS, isHard } from "./kinds.js";
 /** @typedef {import("../lib/types.js").Rule} Rule */
 
 const NAMED_VMS = 8;
+const PAGE_LENGTH = 100;
+
+let limit = PAGE_LENGTH;
 
 /** @param {string[]} names */
 function vmNames(names) {
@@ -64,7 +67,10 @@ function rulesTable(rules, { search, state }) {
     const rows = rules.filter((rule) => (!state || rule.broken_by.length) &&
         matches([rule.name, rule.kind, ...rule.vms, ...rule.nodes.map(({ node }) => node)].join(" "), search));
     const empty = rules.length ? "No rule matches." : "No rules. A rule keeps VMs apart, together or on certain hosts.";
-    return table({ label: "Rules", columns: COLUMNS, rows, key: (rule) => rule.name, empty });
+    return [
+        table({ label: "Rules", columns: COLUMNS, rows, key: (rule) => rule.name, empty, limit }),
+        rows.length > limit && h("p.list-end", {}, button("Show more rules", () => (limit += PAGE_LENGTH), "link")),
+    ];
 }
 
 /** @param {import("../lib/router.js").Route} route */
