@@ -73,7 +73,8 @@ export function errorOf(failure, output = "") {
  */
 export function run(command) {
     return new Promise((resolve, reject) => {
-        const process = spawn(command);
+        // Few large messages: the list of 5,000 VMs has 3 MB.
+        const process = spawn(command, { batch: 2 ** 18, latency: 10 });
         process.input(command.input ?? "");
         process.done((output) => {
             const result = output ? parse(output) : {};
