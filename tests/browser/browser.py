@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from selenium import webdriver
-from selenium.common import exceptions
+from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.remote.webelement import WebElement
@@ -25,10 +25,11 @@ FRAME = "iframe[name='cockpit1:localhost/hvcluster']"
 WIDE, NARROW = (1440, 900), (390, 844)
 OPTIONS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
            "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--no-proxy-server", "--hide-scrollbars",
+           "--force-prefers-reduced-motion", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI",
            "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
-# A refresh may replace or cover an element between finding and using it.
-TRANSIENT = (exceptions.StaleElementReferenceException, exceptions.NoSuchElementException,
-             exceptions.ElementClickInterceptedException, exceptions.ElementNotInteractableException)
+# Cockpit's login answers with 401, its frame misses D-Bus in a lab host, and its dialogs hide the focused button.
+COCKPIT_NOISE = re.compile(r"\S+/(cockpit/login|favicon\.ico|shell/\S+) |\S+ - .* status of 401 |\S+/base1/.*Could not connect"
+                           r"|\S+/hvcluster(#\S*)? - Blocked aria-hidden")
 # Elements with an implicit role; "field" stands for every role of a form control.
 TAGS = {"button": "button, summary", "link": "a[href]", "heading": "h1, h2, h3, h4", "dialog": "dialog", "table": "table", "row": "tr",
         "region": "section", "article": "article", "listitem": "li", "navigation": "nav", "main": "main", "img": "img",
@@ -70,10 +71,10 @@ class Browser:
         def attempt() -> Any:
             try:
                 return condition()
-            except TRANSIENT:
+            except WebDriverException:  # a refresh or a reload has replaced or covered the element
                 return None
         try:
-            return wait_until(attempt, self.timeout, what)
+            return wait_until(attempt, self.timeout, what, step=0.2)
         except LabError as error:
             raise LabError(f"{error}\n--- the page\n{self.text()[:4000]}\n--- the console\n{self.errors()}") from None
 
@@ -100,6 +101,10 @@ class Browser:
     def go(self, route: str) -> None:
         """Follows a bookmark such as "/vms/web1"."""
         self.script("location.hash = arguments[0]", route)
+        self.wait_drawn()
+
+    def wait_drawn(self) -> None:
+        self.script("const frame = () => new Promise(requestAnimationFrame); return document.fonts.ready.then(frame).then(frame)")
 
     def script(self, source: str, *arguments: object) -> Any:
         return self.driver.execute_script(source, *arguments)
@@ -135,10 +140,12 @@ class Browser:
                 field.send_keys(webdriver.Keys.CONTROL, "a", webdriver.Keys.NULL, webdriver.Keys.DELETE, value)
         self.use("field", label, None, enter)
 
+    def texts(self, role: str, name: str = "") -> list[str]:
+        return self.script("return arguments[0].map(e => e.innerText)", self.all(role, name))
+
     def text(self, role: str = "", name: str = "") -> str:
         """The visible text of the page, or of the elements of that role and name."""
-        return self.script("return (arguments[0] ?? [document.body]).map(e => e?.innerText).join('\\n')",
-                           self.all(role, name) if role else None)
+        return "\n".join(self.texts(role, name)) if role else self.script("return document.body?.innerText ?? ''")
 
     def wait_text(self, text: str, role: str = "", name: str = "") -> None:
         self.wait(lambda: text in self.text(role, name), f"'{text}' in {role or 'the page'} {name}")
@@ -153,13 +160,12 @@ class Browser:
                                     {"width": size[0], "height": size[1], "deviceScaleFactor": 1, "mobile": False})
 
     def screenshot(self, path: Path | str) -> None:
-        self.script("return document.fonts.ready.then(() => new Promise(requestAnimationFrame))")
+        self.wait_drawn()
         Path(path).write_bytes(self.driver.get_screenshot_as_png())
 
     def errors(self) -> list[str]:
-        """Console errors and warnings since the last call, without those of Cockpit's login and frame, which misses D-Bus."""
-        foreign = re.compile(r"\S+/(cockpit/login|favicon\.ico|shell/\S+) |\S+ - .* status of 401 |\S+/base1/.*Could not connect")
-        return [entry["message"] for entry in self.driver.get_log("browser") if not foreign.match(entry["message"])]
+        """Console errors and warnings since the last call, without those of Cockpit's login and frame."""
+        return [entry["message"] for entry in self.driver.get_log("browser") if not COCKPIT_NOISE.match(entry["message"])]
 
     def requests(self) -> set[str]:
         """The network URLs that were requested since the last call, with or without success."""

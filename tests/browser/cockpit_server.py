@@ -46,8 +46,8 @@ mount -n -t tmpfs -o mode=0755 tmpfs /usr/local
 mkdir -p /usr/local/bin /usr/local/share/cockpit
 cp -a "$1" /usr/local/share/cockpit/hvcluster
 chmod -R a+rX /usr/local
-ln -s "$2" /usr/local/bin/hvcluster
-exec /usr/lib/cockpit/cockpit-ws --no-tls --address 127.0.0.1 --port "$3"
+ln -s /run/lab/bin/hvcluster /usr/local/bin/hvcluster
+exec /usr/lib/cockpit/cockpit-ws --no-tls --address 127.0.0.1 --port "$2"
 """
 
 
@@ -66,6 +66,7 @@ class Forwarder(socketserver.ThreadingTCPServer):
     def __init__(self, lab: Lab, host: str, port: int = 0, host_port: int = 0) -> None:
         super().__init__(("127.0.0.1", port), socketserver.BaseRequestHandler)
         self.port = self.server_address[1]
+        self.url = f"http://127.0.0.1:{self.port}"
         self.host_port = host_port or self.port
         self.namespace = f"/run/netns/hvlab-{lab.name}-{host}"
         self.connected = True  # False closes every connection, old or new
@@ -98,17 +99,16 @@ class Forwarder(socketserver.ThreadingTCPServer):
 
 
 class CockpitServer:
-    """Serves this source's page as `make install` installs it. `program` is the page's hvcluster, as the host sees its path."""
+    """Serves this source's page as `make install` installs it."""
 
-    def __init__(self, lab: Lab, host: str = "host1", port: int = 0, program: str = "/run/lab/bin/hvcluster") -> None:
+    def __init__(self, lab: Lab, host: str = "host1", port: int = 0) -> None:
         self.password = add_users(lab, host)
         self.forwarder = Forwarder(lab, host, port)
-        port = self.forwarder.port
-        self.url = f"http://127.0.0.1:{port}"
+        self.url, port = self.forwarder.url, self.forwarder.port
         with tempfile.TemporaryDirectory(dir=lab.shared) as folder:
             subprocess.run([TOP / "cockpit/install-page", folder], check=True)
             self.process = lab.start(host, "unshare", "--mount", "sh", "-ec", f"exec 2>>/var/log/cockpit.log; {START_SERVER}", "sh",
-                                     f"/srv/vms/{Path(folder).name}", program, port, start_new_session=True, stdout=subprocess.DEVNULL)
+                                     f"/srv/vms/{Path(folder).name}", port, start_new_session=True, stdout=subprocess.DEVNULL)
             wait_until(lambda: lab.exec(host, "ss", "-Hltn", f"sport = {port}").stdout, 60,
                        f"cockpit-ws listens (see /var/log/cockpit.log on {host})")
 

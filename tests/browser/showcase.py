@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A lab's cluster with something to see on every page."""
 
+from cockpit_server import add_users
 from labkit import Cluster, Lab
 
 # MiB of memory; a tiny guest touches almost none of it.
@@ -9,13 +10,14 @@ LINUX_GUEST = "app1"
 
 
 def populate(lab: Lab) -> None:
-    """Fence devices, VMs, rules, a snapshot, a lock and a past failover."""
+    """Users, fence devices, VMs, rules, a snapshot, a lock and a past failover."""
     cluster = Cluster(lab)
+    add_users(lab, "host1")
     cluster.protect()
     cluster.run("set", "vm_folder", "/srv/vms")
     for memory, names in TINY_GUESTS.items():
         cluster.add(*lab.mkguest(*names, tiny=True, mem=memory))
-    cluster.add(*lab.mkguest(LINUX_GUEST))
+    cluster.add(*lab.mkguest(LINUX_GUEST, options=("--rich",)))
     everything = list(cluster.vms())
     cluster.wait_running(everything, timeout=180)
     cluster.run("rule", "add", "databases", "apart", "db1,db2")
@@ -31,6 +33,6 @@ def populate(lab: Lab) -> None:
     cluster.wait_node("host3", "online")
     for name in displaced:
         cluster.run("vm", "migrate", name, "host3", "--wait", check=False)  # a rule may have moved the VM already
-    cluster.run("vm", "stop", "staging", "--force", "--wait")
+    cluster.run("vm", "stop", "staging", "--force", "--reason", "not needed until the next release", "--wait")
     cluster.run("vm", "lock", "db1", "nightly backup")
     cluster.run("vm", "snapshot-create", LINUX_GUEST, "before-upgrade", "--wait")

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 TOP = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TOP / "tests" / "lab"))
+sys.path[:0] = [str(TOP / "tests" / "lab"), str(TOP / "tests" / "browser")]
 
 # pylint: disable=wrong-import-position
 from labkit import Cluster, Lab, LabError  # noqa: E402

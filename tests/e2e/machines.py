@@ -4,7 +4,6 @@ import os
 import re
 import shutil
 import subprocess
-import tempfile
 from pathlib import Path
 
 import pytest
@@ -47,13 +46,7 @@ def install(lab, *hosts, commit=None):
 
 
 def install_from_debian(lab, names, *hosts):
-    """Packages that the machines' Debian lacks. Machines reach no package server, so this one downloads them."""
-    with tempfile.TemporaryDirectory() as folder:
-        made_by("apt-get", "-qq", "-y", "--download-only", "--no-install-recommends", "-o", "Debug::NoLocking=1",
-                "-o", f"Dir::State::status={debian()}/var/lib/dpkg/status", "-o", f"Dir::Cache={folder}",
-                "-o", f"Dir::Cache::archives={folder}", "install", *names)
-        for host in hosts:
-            lab.install(host, *Path(folder).glob("*.deb"), timeout=600)
+    lab.install_from_debian(debian(), names, *hosts)
 
 
 def use_lab_watchdog(lab, *hosts):

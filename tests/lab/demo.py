@@ -315,6 +315,7 @@ def farewell(lab, teller, keep):
         for what, command in (("enter a host", "shell host1"), ("ask the cluster", "exec host1 hvcluster status"),
                               ("pull a plug", "off host2"), ("remove it all", "down")):
             teller.line(f"{what:16} {enter} {command}")
+        teller.line(f"{'open the web UI':16} LAB_NAME={lab.name} tests/browser/serve")
     else:
         lab.down()
         teller.good("all of it is gone: hosts, networks, disks")

@@ -11,6 +11,7 @@ import json
 import os
 import re
 import subprocess
+import tempfile
 import time
 from dataclasses import dataclass
 from pathlib import Path
@@ -113,6 +114,17 @@ class Lab:
     def install(self, host, *what, **kwargs):
         """Puts another build on a host, or packages on a machine; what runs there goes on."""
         return self.run("install", host, *what, **kwargs)
+
+    def install_from_debian(self, root: Path, names: list[str], *hosts: str) -> None:
+        """Packages that the machines' Debian in `root` lacks. Machines reach no package server, so this one downloads them."""
+        with tempfile.TemporaryDirectory() as folder:
+            done = subprocess.run(["apt-get", "-qq", "-y", "--download-only", "--no-install-recommends", "-o", "Debug::NoLocking=1",
+                                   "-o", f"Dir::State::status={root}/var/lib/dpkg/status", "-o", f"Dir::Cache={folder}",
+                                   "-o", f"Dir::Cache::archives={folder}", "install", *names], capture_output=True, text=True, check=False)
+            if done.returncode != 0:
+                raise LabError(f"cannot download {' '.join(names)}: {done.stderr}")
+            for host in hosts:
+                self.install(host, *Path(folder).glob("*.deb"), timeout=600)
 
     def bmc(self, host):
         """Options of a host's BMC, as a dict."""
