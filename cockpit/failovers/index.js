@@ -5,6 +5,7 @@ import { dateTime } from "../lib/format.js";
 import { href } from "../lib/router.js";
 import { query } from "../lib/store.js";
 import { table } from "../lib/table.js";
+import { tiles } from "../lib/tiles.js";
 import { badge, card, empty, hostLink, loaded } from "../lib/widgets.js";
 import { elapsed, timeline } from "./timeline.js";
 
@@ -36,22 +37,18 @@ const REPORT_COLUMNS = [
     { title: "State", cell: progressBadge },
 ];
 
-/** @param {string} label @param {string} value */
-function figure(label, value) {
-    return h("div.figure", {}, h("span.muted", {}, label), h("strong", {}, value));
-}
-
 /** @param {Failover} report */
 function reportView(report) {
     // After `fence node` the fencing begins before the view changes.
     const phases = [...report.phases].sort((a, b) => a.at_us - b.at_us);
     return [
         card(`Failover ${report.id}: ${report.victim} was lost`, [
-            h("div.figures", {},
-                figure("VMs running again", `${runningTimes(report).length} of ${report.vms.length}`),
-                figure("Host proven off after", elapsed(report.fenced_us)),
-                figure("Last VM running after", lastRunning(report)),
-                figure("hvcluster's own share", elapsed(report.vms.length ? report.own_last_us : null))),
+            tiles([
+                ["VMs running again", `${runningTimes(report).length} of ${report.vms.length}`],
+                ["Host proven off after", elapsed(report.fenced_us)],
+                ["Last VM running after", lastRunning(report)],
+                ["hvcluster's own share", elapsed(report.vms.length ? report.own_last_us : null)],
+            ]),
             timeline(report),
         ], [h("span.muted", {}, dateTime(report.wall_ms)), progressBadge(report)]),
         card("Phases", [

@@ -48,9 +48,11 @@ export function chart(title, series, format, full = 1) {
  */
 export function figureCharts(figures, cpus) {
     const rate = (/** @type {number} */ value) => `${bytes(value)}/s`;
+    const { memory_used_mib: used, memory_resident_mib: resident } = figures;
+    const unreported = !used?.now && resident?.now; // a guest without balloon statistics
     return h("div.charts", {},
         chart("CPU", figures.cpu_permille, (value) => percent(value / cpus), 1000 * cpus),
-        chart("Memory in use", figures.memory_used_mib, mib, figures.memory_mib?.now ?? 1),
+        chart(unreported ? "Memory resident" : "Memory in use", unreported ? resident : used, mib, figures.memory_mib?.now ?? 1),
         chart("Disk read", figures.disk_read_bytes_per_s, rate, 1024),
         chart("Disk write", figures.disk_write_bytes_per_s, rate, 1024),
         chart("Network in", figures.net_in_bytes_per_s, rate, 1024),

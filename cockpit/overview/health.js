@@ -9,6 +9,7 @@ import { mib } from "../lib/format.js";
 import { icon } from "../lib/icons.js";
 import { href } from "../lib/router.js";
 import { may, status } from "../lib/store.js";
+import { tiles } from "../lib/tiles.js";
 import { button, prose } from "../lib/widgets.js";
 
 /** @param {string} label @param {string[]} path */
@@ -32,10 +33,15 @@ function remedy(command) {
     }
 }
 
-/** @param {string} label @param {string | number} value @param {string | number} total @param {string} page */
+/**
+ * @param {string} label
+ * @param {string | number} value
+ * @param {string | number} total
+ * @param {string} page
+ * @returns {import("../lib/tiles.js").Tile}
+ */
 function figure(label, value, total, page) {
-    return h("a.figure", { href: href([page]) },
-        h("span.muted", {}, label), h("span", {}, h("strong", {}, value.toLocaleString("en")), ` of ${total.toLocaleString("en")}`));
+    return [label, value.toLocaleString("en"), { total: total.toLocaleString("en"), href: href([page]) }];
 }
 
 function figures() {
@@ -43,12 +49,13 @@ function figures() {
     const online = cluster.nodes.filter((host) => host.state === "online");
     const inState = (/** @type {string} */ name) => cluster.vm_states.find((state) => state.name === name)?.count ?? 0;
     const memory = (/** @type {"mem_mib" | "mem_used_mib"} */ key) => mib(online.reduce((sum, host) => sum + host[key], 0));
-    return h("div.figures", {},
+    return tiles([
         figure("Hosts online", online.length, cluster.nodes.length, "hosts"),
         figure("VMs running", inState("running") + inState("migrating"), cluster.vms, "vms"),
         figure("Memory assigned", memory("mem_used_mib"), memory("mem_mib"), "hosts"),
         figure(`Votes (${cluster.votes_needed} needed)`, cluster.votes, cluster.votes_total, "hosts"),
-        figure("Fencing ready", cluster.fence_able, cluster.fence_hosts, "hosts"));
+        figure("Fencing ready", cluster.fence_able, cluster.fence_hosts, "hosts"),
+    ]);
 }
 
 export function healthView() {

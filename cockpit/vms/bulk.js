@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions on several VMs. A refusal for one VM does not stop the others.
 import { submit } from "../lib/actions.js";
+import { outcome } from "../lib/cli.js";
 import { openDialog } from "../lib/dialog.js";
 import { h, redraw } from "../lib/dom.js";
 import { count } from "../lib/format.js";
@@ -25,7 +26,12 @@ function names(vms) {
     return vms.length > NAMES_SHOWN ? `${first} and ${vms.length - NAMES_SHOWN} more` : first;
 }
 
-/** Empties the queue. @param {Action} action @param {Vm[]} queue @param {Record<string, string>} values */
+/**
+ * Empties the queue.
+ * @param {Action} action
+ * @param {Vm[]} queue
+ * @param {Record<string, string>} values
+ */
 async function submitAll(action, queue, values) {
     const total = count(queue.length, "VM");
     /** @type {[string, import("../lib/dom.js").Child][]} */
@@ -37,7 +43,7 @@ async function submitAll(action, queue, values) {
                 await submit(`${action.label}: ${vm.name}`, commandOf(action, vm, values));
                 accepted++;
             } catch (error) {
-                failures.push([vm.name, errorText(error)]);
+                failures.push([`${vm.name}: ${outcome(error)}`, errorText(error)]);
             }
             redraw();
         }

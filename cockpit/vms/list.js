@@ -22,7 +22,8 @@ let selection = new Set();
 
 /** As in `vm list`: a VM that runs as it should needs no reason. @param {Vm} vm */
 function why(vm) {
-    if (vm.stopped_by && !vm.attention) return [`by ${vm.stopped_by}`, vm.stop_reason].filter(Boolean).join(": ");
+    const halted = ["stopped", "saved", "paused"].includes(vm.state);
+    if (halted && vm.stopped_by) return [`by ${vm.stopped_by}`, vm.stop_reason].filter(Boolean).join(": ");
     return vm.state === "running" && !vm.attention ? "" : vm.reason;
 }
 

@@ -43,7 +43,12 @@ async function runAndReport(title, command) {
     if (command.verb === "vm remove") go(["vms"]);
 }
 
-/** "Detach: vdb of web1" @param {Action} action @param {Vm | undefined} vm @param {Values} initial */
+/**
+ * "Detach: vdb of web1"
+ * @param {Action} action
+ * @param {Vm | undefined} vm
+ * @param {Values} initial
+ */
 function titleOf({ label, fields = [] }, vm, initial) {
     const parts = fields.filter((field) => field.type === "hidden").map((field) => initial[field.arg]).filter(Boolean);
     return vm ? `${label}: ${[...parts, vm.name].join(" of ")}` : label;

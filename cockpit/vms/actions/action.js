@@ -41,9 +41,13 @@ function wordsOf(field, text) {
     return (field.separator ? text.split(field.separator) : [text]).map((part) => part.trim()).filter(Boolean);
 }
 
-/** @param {Action} action @param {Vm | undefined} vm none for a command that makes a VM @param {Values} values
+/**
+ * @param {Action} action
+ * @param {Vm | undefined} vm none for a command that makes a VM
+ * @param {Values} values
  * @param {Values} [initial] settings that still have these values are left out
- * @returns {import("../../lib/cli.js").Command} */
+ * @returns {import("../../lib/cli.js").Command}
+ */
 export function commandOf(action, vm, values, initial = {}) {
     /** @type {Record<string, true | string[]>} */
     const options = { ...action.options };
@@ -60,7 +64,11 @@ export function commandOf(action, vm, values, initial = {}) {
     return { verb: action.command, args, options, input };
 }
 
-/** Only hides pointless menu items: the cluster decides whether it accepts a command. @param {Action} action @param {Vm} vm */
+/**
+ * Only hides pointless menu items: the cluster decides whether it accepts a command.
+ * @param {Action} action
+ * @param {Vm} vm
+ */
 export function appliesTo(action, vm) {
     return (action.states?.includes(vm.state) ?? true) && (action.when?.(vm) ?? true);
 }

@@ -4,8 +4,8 @@ import { h } from "../../lib/dom.js";
 import { count, dateTime, duration, moment } from "../../lib/format.js";
 import { query } from "../../lib/store.js";
 import { table } from "../../lib/table.js";
+import { tiles } from "../../lib/tiles.js";
 import { badge, card, empty, hostLink, loaded, prose } from "../../lib/widgets.js";
-import { tiles } from "../tiles.js";
 
 /** @typedef {import("../types.js").History} History */
 /** @typedef {import("../types.js").Outage} Outage */
@@ -18,10 +18,10 @@ function share(ppm) {
 /** @param {import("../types.js").Availability} report */
 function totalsView(report) {
     return tiles([
-        ["Availability", share(report.availability_ppm), "counts unplanned outages"],
-        ["Uptime", share(report.uptime_ppm), "counts all outages"],
-        ["Unplanned", duration(report.unplanned_ms), count(report.unplanned_outages, "outage")],
-        ["Planned", duration(report.planned_ms), count(report.planned_outages, "outage")],
+        ["Availability", share(report.availability_ppm), { note: "counts unplanned outages" }],
+        ["Uptime", share(report.uptime_ppm), { note: "counts all outages" }],
+        ["Unplanned", duration(report.unplanned_ms), { note: count(report.unplanned_outages, "outage") }],
+        ["Planned", duration(report.planned_ms), { note: count(report.planned_outages, "outage") }],
     ]);
 }
 

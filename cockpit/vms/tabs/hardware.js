@@ -6,10 +6,10 @@ import { count, mib } from "../../lib/format.js";
 import { menu } from "../../lib/menu.js";
 import { query } from "../../lib/store.js";
 import { table } from "../../lib/table.js";
+import { tiles } from "../../lib/tiles.js";
 import { alertBox, badge, button, card, loaded } from "../../lib/widgets.js";
 import * as actions from "../actions/hardware.js";
 import { actionButton, actionItem, offered, perform } from "../perform.js";
-import { tiles } from "../tiles.js";
 
 /** @typedef {import("../../lib/types.js").Vm} Vm */
 /** @typedef {import("../types.js").Disk} Disk */
@@ -39,8 +39,8 @@ function resourcesCard(vm, resources) {
         "io_weight=": String(resources.io_weight || "default"),
     };
     return card("Resources", tiles([
-        ["Memory", mib(resources.memory_mib), `at most ${mib(resources.max_memory_mib)}`],
-        ["vCPUs", values["vcpus="], `at most ${resources.max_vcpus}`],
+        ["Memory", mib(resources.memory_mib), { note: `at most ${mib(resources.max_memory_mib)}` }],
+        ["vCPUs", values["vcpus="], { note: `at most ${resources.max_vcpus}` }],
         ["CPU limit", resources.cpu_limit ? `${resources.cpu_limit}%` : "none"],
         ["CPU weight", values["cpu_weight="]],
         ["I/O weight", values["io_weight="]],
