@@ -135,7 +135,9 @@ struct json_t *json_of(const ProtobufCMessage *message);
  * line. */
 void json_show(struct cli *cli, const Hv__ControlResponse *response, struct json_t *object,
 	       bool lines);
-/* The same for one key of the object. */
+/* Prints a line for each VM, in one write: a tree of thousands of VMs takes too long. */
+void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response);
+/* As json_show(), for one key of the object. */
 void json_show_part(struct cli *cli, const Hv__ControlResponse *response, struct json_t *object,
 		    const char *key);
 

@@ -25,7 +25,7 @@ enum hv_rc cmd_vm_list(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {
-		json_show(cli, response, json_of(&response->vm_list->base), false);
+		json_show_vm_list(cli, response);
 		return HV_OK;
 	}
 	show_stale(cli, response);

@@ -132,13 +132,48 @@ json_t *json_of(const ProtobufCMessage *message)
 	return object;
 }
 
-void json_show(struct cli *cli, const Hv__ControlResponse *response, json_t *object, bool lines)
+/* Frees the object. The caller frees the text. */
+static char *answer_text(const Hv__ControlResponse *response, json_t *object, size_t flags)
 {
+	char *text;
+
 	json_object_set_new(object, "answered_by", json_text(response->node));
 	json_object_set_new(object, "stale", json_boolean(response->stale));
-	json_dumpf(object, cli->out.file, lines ? JSON_COMPACT : JSON_INDENT(2));
-	fputc('\n', cli->out.file);
+	text = json_dumps(object, flags);
+	hv_assert(text);
 	json_decref(object);
+	return text;
+}
+
+void json_show(struct cli *cli, const Hv__ControlResponse *response, json_t *object, bool lines)
+{
+	_cleanup_free_ char *text =
+	    answer_text(response, object, lines ? JSON_COMPACT : JSON_INDENT(2));
+
+	fprintf(cli->out.file, "%s\n", text);
+}
+
+void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response)
+{
+	const Hv__VmListResponse *list = response->vm_list;
+	_cleanup_free_ char *rest = answer_text(response, json_pack("{sb}", "more", list->more),
+						JSON_INDENT(2) | JSON_EMBED);
+	_cleanup_free_ char *text = NULL;
+	size_t len;
+	FILE *f = open_memstream(&text, &len);
+
+	hv_assert(f);
+	fputs("{\n  \"vms\": [", f);
+	for (size_t i = 0; i < list->n_vms; i++) {
+		json_auto_t *vm = json_of(&list->vms[i]->base);
+		_cleanup_free_ char *line = json_dumps(vm, 0);
+
+		hv_assert(line);
+		fprintf(f, "%s\n    %s", i ? "," : "", line);
+	}
+	fprintf(f, "%s],%s}\n", list->n_vms ? "\n  " : "", rest);
+	hv_assert(fclose(f) == 0);
+	fwrite(text, 1, len, cli->out.file);
 }
 
 void json_show_part(struct cli *cli, const Hv__ControlResponse *response, json_t *object,
