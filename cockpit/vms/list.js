@@ -43,9 +43,14 @@ function remarkView(vm, selector) {
     return h(selector, { class: vm.attention && `vm-attention tone-${tone}`, title: remark(vm) }, remark(vm));
 }
 
+/** A long name is cut off, and a phone has no column for the remark. @param {Vm} vm */
+function nameCell(vm) {
+    return [h("span", { title: vm.name }, vmLink(vm.name)), remarkView(vm, "small")];
+}
+
 /** @type {Column[]} */
 const COLUMNS = [
-    { title: "Name", class: "vm-name", cell: (vm) => [vmLink(vm.name), remarkView(vm, "small")], sort: (vm) => vm.name },
+    { title: "Name", class: "vm-name", cell: nameCell, sort: (vm) => vm.name },
     { title: "State", class: "vm-state", cell: (vm) => stateBadge(vm.state), sort: (vm) => vm.state },
     { title: "Host", class: "vm-host", cell: (vm) => [hostLink(vm.node), vm.target && ` → ${vm.target}`], sort: (vm) => vm.node },
     { title: "Memory", class: "number vm-extra", width: "6.5rem", cell: (vm) => mib(vm.mem_mib), sort: (vm) => vm.mem_mib },

@@ -37,6 +37,7 @@ const advanced = (fields) => fields.map((field) => ({ ...field, advanced: true }
 /** @type {Action} */
 export const resources = {
     command: "vm set", label: "Edit resources", submit: "Apply",
+    text: "A maximum that equals its value follows the value.",
     fields: [
         { arg: "memory=", label: "Memory", help: "Applies at once, up to the maximum." },
         { arg: "max_memory=", label: "Maximum memory", help: "Applies at the next start." },

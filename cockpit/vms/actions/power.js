@@ -41,6 +41,7 @@ export const powerOff = {
 /** @type {Action} */
 export const migrate = {
     command: "vm migrate", label: "Migrate", states: UP, bulk: true, dryRun: true,
+    text: "The guest keeps running, unless its policy has live_migration=off.",
     fields: [
         { arg: "--to", label: "Host", type: "host" },
         { arg: "--save", label: "Move by save and restore", type: "checkbox", help: "The guest is paused during the move." },

@@ -109,7 +109,7 @@ function sessionView(current) {
 /** @param {import("../types.js").Details} details */
 export function consoleTab({ vm }) {
     const current = session?.name === vm.name ? session : null;
-    // A session that is still trying survives a failover, and so keeps the guest's last words.
+    // A session that is still trying survives a failover, and so keeps the guest's last output.
     const alive = current?.process || (vm.node && vm.state !== "starting");
     if (!alive) return card("Serial console", empty(`${vm.name} is ${vm.state}. The console opens when the VM runs.`));
     return h("div.vm-consoles", { onmount: () => open(vm.name) },
