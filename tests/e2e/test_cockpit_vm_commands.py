@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The Cockpit page offers every VM command and option of the CLI, and no others. Needs neither lab nor browser."""
+
+import json
+import re
+import shutil
+import subprocess
+from collections import defaultdict
+
+import pytest
+
+from labkit import TOP
+
+GROUPS = ("vm", "disk", "nic", "media")
+COMMON_OPTIONS = {"--json", "--color", "--help", "--wait"}
+# Commands whose output the page shows, with the options that need no form.
+VIEWS = {
+    "vm list": {"--node"}, "vm show": {"--xml"}, "vm explain": set(), "vm history": set(), "vm snapshot-list": set(),
+    "vm info": set(), "vm console": {"--read-only", "--force"}, "vm screenshot": {"--overwrite"}, "disk list": set(), "nic list": set(),
+}
+DUMP_ACTIONS = """
+const modules = await Promise.all(process.argv.slice(1).map((path) => import(path)));
+console.log(JSON.stringify(modules.flatMap(Object.values).filter((value) => value.command)));
+"""
+
+
+@pytest.fixture(scope="module")
+def offered(tmp_path_factory):
+    """{command: the words, options and settings of its actions}"""
+    folder = shutil.copytree(TOP / "cockpit/vms/actions", tmp_path_factory.mktemp("actions"), dirs_exist_ok=True)
+    (folder / "package.json").write_text('{"type": "module"}')
+    found = defaultdict(set)
+    for action in json.loads(subprocess.check_output(["node", "--input-type=module", "-e", DUMP_ACTIONS, *folder.glob("*.js")])):
+        found[action["command"]].update([field["arg"] for field in action.get("fields", [])],
+                                        [f"--{name}" for name in action.get("options", {})],
+                                        ["--dry-run"] if action.get("dryRun") else [])
+    return dict(found)
+
+
+@pytest.fixture(scope="module")
+def helps(build):
+    """{command: its help}"""
+    def cli(*words):
+        return subprocess.check_output([build / "cli/hvcluster", *words], text=True, env={"ASAN_OPTIONS": "detect_leaks=0"})
+    return {f"{group} {name}": cli("help", group, name) for group in GROUPS for name in cli("__complete", group, "").split()}
+
+
+def test_commands(offered, helps):
+    assert {*offered, *VIEWS} == set(helps), "add an action to cockpit/vms/actions/"
+    source = "".join(path.read_text() for path in (TOP / "cockpit").rglob("*.js"))
+    assert [view for view in VIEWS if f'verb: "{view}"' not in source] == []
+
+
+def test_options(offered, helps):
+    for command, args in (offered | VIEWS).items():
+        lines = re.findall(r"^  (?:-\w,|   ) (--[\w-]+)(.*)", helps[command], re.MULTILINE)
+        options = {option for option, meaning in lines if "with --wait" not in meaning} - COMMON_OPTIONS
+        assert {arg for arg in args if arg.startswith("--")} == options, command
+
+
+def test_settings(offered, helps):
+    for command, args in offered.items():
+        if "SETTING=VALUE" in helps[command]:
+            assert set(re.findall(r"\b[a-z_]+=", helps[command])) <= args, command
+    # The other keys of `vm set` are attributes, whose forms the page makes from `vm show`.
+    resources = re.findall(r"\tX\((\w+),", (TOP / "proto/resource_keys.h").read_text())
+    assert {arg[:-1] for arg in offered["vm set"] if arg.endswith("=")} == set(resources)
