@@ -1170,14 +1170,16 @@ mutants: tests/sim/hvsim-mutants
 	$(srcdir)/tests/mutants/hunt --seeds $(MUTANT_SEEDS) --jobs $(MUTANT_JOBS) $(MUTANTS)
 
 # ---------------------------------------------------------------- benchmarks: JSON lines (make bench)
-BENCHMARKS = tests/bench/hvbench tests/bench/hvload tests/bench/hvlogbench tests/bench/hvstatsbench
+BENCHMARKS = tests/bench/hvbench tests/bench/hvload tests/bench/hvlogbench tests/bench/hvrack tests/bench/hvstatsbench
 EXTRA_PROGRAMS += $(BENCHMARKS)
 CLEANFILES += $(BENCHMARKS)
 tests_bench_hvbench_SOURCES = tests/bench/hvbench.c tests/bench/bench.h tests/bench/bench_brain.c tests/bench/bench_contents.c \
-	tests/bench/bench_log_store.c
+	tests/bench/bench_log_store.c tests/bench/rack.c tests/bench/rack.h
 tests_bench_hvbench_LDADD = $(LOG_STORE_LDADD) $(RESOURCE_LDADD)
 tests_bench_hvstatsbench_LDADD = $(hypervisor_hypervisord_LDADD)
 tests_bench_hvload_LDADD = $(CLI_LDADD) -lpthread
+tests_bench_hvrack_SOURCES = tests/bench/hvrack.c tests/bench/rack.c
+tests_bench_hvrack_LDADD = $(clusterd_clusterd_LDADD)
 tests_bench_hvlogbench_LDADD = $(clusterd_clusterd_LDADD)
 # Some of them need a lab (root); where there can be none they say so. BENCH=--short is what ./check runs; BENCH="cluster" is one of them.
 BENCH =
@@ -1234,7 +1236,7 @@ EXTRA_DIST = \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
 	tests/compat/level3-snapshot.tar.xz tests/compat/level3.tar.xz \
 	tests/compat/format1.backup tests/compat/format1.export.xz \
-	tests/bench/stats \
+	tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \

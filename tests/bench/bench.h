@@ -11,6 +11,8 @@
 
 #include "proto/base.h"
 
+#include <time.h>
+
 struct bench {
 	const char *name;
 	const char *about;
@@ -22,7 +24,14 @@ extern const char *bench_dir;
 /* --short: a tenth of the measurements and the smallest sizes, to show that the figures come out. */
 extern bool bench_short;
 
-uint64_t bench_now_ns(void);
+static inline uint64_t bench_now_ns(void)
+{
+	struct timespec ts;
+
+	clock_gettime(CLOCK_MONOTONIC, &ts);
+	return (uint64_t)ts.tv_sec * 1000000000ULL + (uint64_t)ts.tv_nsec;
+}
+
 void bench_emit(const char *bench, const char *metric, double value, const char *unit, size_t n);
 /* Sorts the samples and emits NAME_min, _p50, _p99 and _max, in microseconds. */
 void bench_emit_latency(const char *bench, const char *metric, uint64_t *samples_ns, size_t n);

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 static const struct bench benches[] = {
     {"log_store", "the durable log of one node: commit latency, entries a second, reading at boot",
@@ -17,14 +16,6 @@ static const struct bench benches[] = {
 
 const char *bench_dir = "/var/tmp";
 bool bench_short;
-
-uint64_t bench_now_ns(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000000000ULL + (uint64_t)ts.tv_nsec;
-}
 
 void bench_emit(const char *bench, const char *metric, double value, const char *unit, size_t n)
 {
