@@ -2,10 +2,11 @@
 
 import re
 import subprocess
+from xml.etree import ElementTree
 
 import pytest
 
-from machines import (BEFORE_PACKAGES, FIRST_PACKAGE, add_guests, assert_nobody_was_reset, bring, by_hand, install, make_install,
+from machines import (BEFORE_PACKAGES, FIRST_PACKAGE, TOP, add_guests, assert_nobody_was_reset, bring, by_hand, install, make_install,
                       packages, qemu)
 from support import assert_alive, assert_once, names
 
@@ -52,6 +53,16 @@ def test_install_starts_nothing_and_purge_leaves_nothing(lab):
 def test_lintian_finds_no_error():
     found = subprocess.run(["lintian", "--fail-on=error", *packages().glob("*.deb")], capture_output=True, text=True, check=False)
     assert found.returncode == 0, found.stdout + found.stderr
+
+
+def test_cockpit_package_holds_the_page_that_the_browser_tests_load(tmp_path):
+    package, = packages().glob("hvcluster-cockpit_*.deb")
+    subprocess.run(["dpkg-deb", "-x", package, tmp_path], check=True)
+    subprocess.run([TOP / "cockpit/install-page", tmp_path / "tested"], check=True)
+    (tmp_path / "usr/share/javascript").symlink_to("/usr/share/javascript")  # the package's links are relative
+    subprocess.run(["diff", "-r", tmp_path / "tested", tmp_path / "usr/share/cockpit/hvcluster"], check=True)
+    metainfo = ElementTree.parse(tmp_path / "usr/share/metainfo/org.hvcluster.cockpit.metainfo.xml")
+    assert (tmp_path / "usr/share/cockpit" / metainfo.findtext("launchable") / "manifest.json").is_file()
 
 
 # --- a cluster
