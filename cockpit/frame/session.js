@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cockpit's session: administrative access, visibility, and the connection to the host.
+import { connection } from "../lib/cli.js";
 import { redraw } from "../lib/dom.js";
 import { refresh } from "../lib/store.js";
 
 const PROBE_MS = 2000;
-
-/** A change of administrative access also ends commands, so only a channel that stays open shows a lost connection. */
-let disconnected = false;
-
-export function isDisconnected() {
-    return disconnected;
-}
 
 /** Cockpit cannot open its WebSocket again, so the window is reloaded when the web server answers and this page is in view. */
 async function reloadWhenReachable() {
@@ -25,7 +19,7 @@ export function watchSession() {
     /** @type {typeof cockpit} */
     const shell = Reflect.get(window.parent, "cockpit") ?? cockpit;
     shell.channel({ payload: "null" }).addEventListener("close", () => {
-        disconnected = true;
+        connection.lost = true;
         redraw();
         setTimeout(reloadWhenReachable, PROBE_MS);
     });

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Banners for the times when the page cannot show the cluster's present state.
 import { forceQuorum } from "../hosts/cluster-actions.js";
+import { connection } from "../lib/cli.js";
 import { h } from "../lib/dom.js";
 import { age, moment } from "../lib/format.js";
 import { query, statusAnswer } from "../lib/store.js";
 import { alertBox, button, errorText, prose } from "../lib/widgets.js";
-import { isDisconnected } from "./session.js";
 
 /** @typedef {import("../lib/types.js").Status} Status */
 
@@ -31,7 +31,7 @@ function inactiveView(status) {
     const quorum = query({ verb: "quorum" }, { everyMs: 5000 }).data;
     const votes = `${status.votes} of ${status.votes_total} votes, ${status.votes_needed} needed`;
     return alertBox("error", status.quorate ? `${status.answered_by} is not active in the cluster` : `No quorum: ${votes}`, [
-        h("p", {}, prose(status.local_reason)),
+        h("p", {}, prose(status.local_reason), Boolean(quorum?.missing.length) && `; missing: ${quorum?.missing.join(", ")}`),
         h("p", {}, `The state below is what ${status.answered_by} knew last, and may be old. Nothing can be changed from this host now.`),
     ], quorum?.can_force && status.permitted.includes("quorum force") && button("Force quorum", () => forceQuorum(quorum.missing)));
 }
@@ -39,7 +39,7 @@ function inactiveView(status) {
 /** Null if the page is up to date. */
 export function troubleView() {
     const { data, error, askedAt } = statusAnswer();
-    if (isDisconnected()) return alertBox("error", "The connection to the host is lost", retryNote());
+    if (connection.lost) return alertBox("error", "The connection to the host is lost", retryNote());
     if (error?.code === "NOT_PERMITTED") {
         return alertBox("warning", "You need administrative access or a role in the cluster",
             [h("p", {}, TURN_ON_ACCESS, ", or ask an administrator for a role."), errorText(error)]);

@@ -15,8 +15,11 @@ const PROBLEMS = {
     "access-denied": ["NOT_PERMITTED", "Cockpit was not permitted to run hvcluster."],
 };
 
+/** Once the WebSocket has closed, Cockpit neither runs nor refuses a command. Set by frame/session.js. */
+export const connection = { lost: false };
+
 export class CliError extends Error {
-    /** @param {string} code a name of proto/rc.h, NOT_INSTALLED or DISCONNECTED @param {string} text @param {string} [hint] */
+    /** @param {string} code a name of proto/rc.h, NOT_INSTALLED, NOT_SENT or DISCONNECTED @param {string} text @param {string} [hint] */
     constructor(code, text, hint = "") {
         super(text);
         this.code = code;
@@ -72,6 +75,7 @@ export function errorOf(failure, output = "") {
  * @returns {Promise<any>}
  */
 export function run(command) {
+    if (connection.lost) return Promise.reject(new CliError("NOT_SENT", "There is no connection to the host."));
     return new Promise((resolve, reject) => {
         // Few large messages: the list of 5,000 VMs has 3 MB.
         const process = spawn(command, { batch: 2 ** 18, latency: 10 });

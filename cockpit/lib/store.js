@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The answers of hvcluster that the page shows. A view calls query() while it draws. The command is then repeated after events and
 // at an interval, until no view asks for it any more.
-import { argv, run } from "./cli.js";
+import { argv, connection, run } from "./cli.js";
 import { redraw } from "./dom.js";
 
 /** @template T @typedef {{data: T | null, error: import("./cli.js").CliError | null, answeredAt: number, askedAt: number}} Answer */
@@ -126,5 +126,5 @@ export function vmList() {
  * @param {string} command as "node drain"
  */
 export function may(command) {
-    return !statusQuery.error && status().active && status().permitted.includes(command);
+    return !connection.lost && !statusQuery.error && status().active && status().permitted.includes(command);
 }

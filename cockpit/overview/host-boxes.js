@@ -64,7 +64,7 @@ function hostBox(host, chips) {
         h("div.host-title", {}, h("div.row", {}, icon("host"), h("h3", {}, hostLink(host.name)), hostBadges(host)), hostMenu(host)),
         h("div.host-meters", {}, memoryMeter(host), cpuMeter(host)),
         h("div.chips", {}, chips.length ? chips : h("span.muted", {}, host.vms ? count(host.vms, "VM") : "No VMs")),
-        (host.remark || operation) && h("div.host-remark", {}, prose(host.remark ?? ""), operation && progressView(operation)));
+        (host.remark || operation) && h("div.host-remark", {}, h("p", {}, prose(host.remark)), operation && progressView(operation)));
 }
 
 export function hostBoxes() {

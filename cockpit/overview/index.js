@@ -41,7 +41,8 @@ function lossLines(losses) {
     return [...groups].map(([text, group]) => {
         const names = ALTERNATIVES.format(group.map((loss) => loss.lost));
         return iconText(group[0].harm || !group[0].quorate ? "warning" : "ok",
-            h("strong", { title: names }, "The cluster without ", group.length > LISTED ? `any one of ${group.length} hosts` : names),
+            h("strong", { title: names }, group[0].harm ? "Without " : "The cluster without ",
+                group.length > LISTED ? `any one of ${group.length} hosts` : names),
             h("p.muted", {}, prose(text)));
     });
 }
