@@ -26,10 +26,10 @@ def unpin_libvirt(lab: Lab) -> None:
     wait_until(lambda: "0.0.0.0:16514" in lab.exec("host2", "ss", "-ltn").stdout, 60, "libvirtd listens on all addresses")
 
 
-def give_ca(lab: Lab) -> None:
+def give_ca(lab: Lab, host: str = "host2") -> None:
     """As `join` does."""
     for name in ("ca-cert.pem", "ca-key.pem"):
-        lab.exec("host2", "sh", "-c", f"umask 077; cat >/etc/hvcluster/pki/{name}", stdin=(CA / name).read_text())
+        lab.exec(host, "sh", "-c", f"umask 077; cat >/etc/hvcluster/pki/{name}", stdin=(CA / name).read_text())
 
 
 def prepare(lab: Lab) -> None:

@@ -1,0 +1,297 @@
+"""The Cockpit page's hosts, fencing, rules, events and failovers, its roles, and its banners when things are not well."""
+
+from collections.abc import Iterator
+
+import pytest
+from selenium.webdriver import Keys
+
+from browser import NARROW, Browser
+from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
+from labkit import Cluster, Lab
+from support import add_guests, names
+from test_node_address import NEW, give_ca, prepare
+
+MARKUP = "<img src=x onerror=alert(1)>"
+
+
+@pytest.fixture(name="server")
+def cockpit_server(lab: Lab, cluster: Cluster) -> Iterator[CockpitServer]:
+    add_guests(lab, cluster, names(2), on="host2")
+    with CockpitServer(lab) as server:
+        yield server
+
+
+@pytest.fixture(name="page")
+def administrator_page(server: CockpitServer) -> Iterator[Browser]:
+    with Browser(server.url, record_requests=False) as page:
+        page.login(ADMINISTRATOR, server.password, administrative=True)
+        yield page
+
+
+def choose(page: Browser, subject: str, item: str) -> None:
+    page.click("button", f"Actions for {subject}")
+    page.click("menuitem", item)
+
+
+def press(page: Browser, label: str) -> None:
+    page.click("button", label, page.find("dialog"))
+
+
+def finish(page: Browser, label: str, typed: str = "") -> None:
+    """Submits the dialog, which must then close."""
+    if typed:
+        assert not page.find("button", label, page.find("dialog")).is_enabled()
+        page.fill(f"Type {typed} to confirm", typed)
+    press(page, label)
+    page.wait(lambda: not page.all("dialog"), "the dialog closes")
+
+
+def wait_no_alert(page: Browser) -> None:
+    page.wait(lambda: page.all("region", "Tasks") and not page.all("alert"), "the banner goes away")
+
+
+def check_rules(page: Browser, cluster: Cluster) -> None:
+    page.click("link", "Rules")
+    page.click("button", "Add rule")
+    page.fill("Name", "--help")
+    page.fill("Kind", "Run on these hosts")
+    page.fill("VMs", "vm01, vm02")
+    page.click("checkbox", "host2")
+    page.fill("Priority of host2", "5")
+    press(page, "Add")
+    page.wait_text("'--help' is not the name of a rule", "dialog")
+    page.fill("Name", "home")
+    finish(page, "Add")
+    page.wait_text("vm01, vm02 on host2 (priority 5)", "table", "Rules")
+    choose(page, "home", "Edit")
+    page.click("checkbox", "Soft rule")
+    finish(page, "Save")
+    [rule] = cluster.json("rule", "list")["rules"]
+    assert (rule["hard"], rule["vms"], rule["nodes"]) == (False, names(2), [{"node": "host2", "priority": 5}])
+    choose(page, "home", "Remove")
+    finish(page, "Remove")
+    page.wait_text("No rules.")
+
+
+def check_events(page: Browser, cluster: Cluster) -> None:
+    page.click("link", "Events")
+    page.fill("Search events", "onerror")
+    page.wait_text("No event matches.")
+    cluster.run("vm", "lock", "vm01", MARKUP)
+    page.wait_text(MARKUP, "region", "Events")
+    assert not page.all("img")
+    assert page.driver.switch_to.active_element == page.find("field", "Search events")
+    for label, excluding, including in (("Object", "vm vm02", "Any vm"), ("Severity", "Errors", "Any severity")):
+        page.fill(label, excluding)
+        page.wait_text("No event matches.")
+        page.fill(label, including)
+        page.wait_text(MARKUP)
+    page.go("/events?time=range&until=2001-01-01T00:00")
+    page.wait_text("No event matches.")
+    page.fill("Time", "Last hour")
+    page.wait_text(MARKUP)
+
+
+def check_keyboard(page: Browser, cluster: Cluster) -> None:
+    """A menu stays open and keeps its focus while the page changes."""
+    page.click("link", "Hosts")
+    opener = page.find("button", "Actions for host2")
+    opener.send_keys(Keys.ENTER)
+    page.find("menuitem", "Drain").send_keys(Keys.ARROW_DOWN)
+    cluster.run("node", "drain", "host3")
+    page.find("button", "Resume host3")
+    assert page.driver.switch_to.active_element.text == "Test fencing"
+    page.driver.switch_to.active_element.send_keys(Keys.ARROW_UP, Keys.ENTER)
+    page.wait_text("cannot move", "dialog")
+    page.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
+    page.wait(lambda: page.driver.switch_to.active_element == opener, "the focus returns to the menu's button")
+
+
+def test_rules_events_and_keyboard(cluster: Cluster, page: Browser) -> None:
+    check_rules(page, cluster)
+    check_events(page, cluster)
+    check_keyboard(page, cluster)
+    assert not page.errors()
+
+
+@pytest.mark.drill
+@pytest.mark.watchdog("1", None)
+def test_proof_of_a_watchdog(cluster: Cluster, page: Browser) -> None:
+    choose(page, "host3", "Test fencing")
+    page.wait_text("Fence test of host3: passed")
+    before = cluster.json("fence", "list", "host3")["watchdogs"]
+    choose(page, "host3", "Set the watchdog's proof")
+    page.fill("Required proof", "The host must be seen off")
+    finish(page, "Save")
+    assert cluster.json("fence", "list", "host3")["watchdogs"] != before
+
+
+@pytest.mark.drill
+def test_a_burst_of_events(lab: Lab, page: Browser) -> None:
+    """The page pauses between its commands, however many events come; long lists come in parts."""
+    page.click("link", "Rules")
+    page.wait_text("No rules.")
+    page.script("""window.asked = [];
+        const spawn = cockpit.spawn;
+        cockpit.spawn = (argv, options) => (argv[1] == 'rule' && asked.push(Date.now()), spawn(argv, options));""")
+    lab.exec("host1", "sh", "-ec", "for i in $(seq 100 219); do hvcluster rule add r$i ban vm01 host3 --soft; done", timeout=240)
+    page.click("button", "Show more rules")
+    page.wait_text("r219", "table", "Rules")
+    asked = page.script("return asked")
+    assert min(later - earlier for earlier, later in zip(asked, asked[1:])) >= 400
+    page.click("link", "Events")
+    page.click("button", "Show older events")
+    page.wait_text("rule r100")
+
+
+@pytest.mark.drill
+def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitServer, page: Browser) -> None:
+    page.login(VIEWER, server.password)
+    page.appearance(size=NARROW)
+    for route, text in (("/", "vm01"), ("/hosts", "ipmi"), ("/hosts/host2", "Network in"), ("/rules", "No rules"), ("/events", "vm01")):
+        page.go(route)
+        page.wait_text(text)
+        assert not page.all("button") and page.script("return document.documentElement.scrollWidth") <= NARROW[0], route
+    page.appearance()
+    page.login(OPERATOR, server.password)
+    page.click("button", "Actions for host3")
+    assert page.find("menu").text.splitlines() == ["Drain", "Test fencing"]
+    page.click("menuitem", "Drain")
+    finish(page, "Drain")
+    page.wait_text("oscar@host1", "region", "Latest events")
+    choose(page, "host2", "Drain")
+    page.wait_text("can move", "dialog")
+    lab.signal("host1", "clusterd", "STOP")
+    press(page, "Drain")
+    server.forwarder.connected = False
+    page.wait_text("Result unknown", "dialog")
+    lab.signal("host1", "clusterd", "CONT")
+    page.wait_text("The connection to the host is lost", "alert")
+    press(page, "Drain")
+    page.wait_text("Not done", "dialog")
+    finish(page, "Cancel")
+    assert not page.all("button")
+    server.forwarder.connected = True
+    wait_no_alert(page)
+
+    page.login(ADMINISTRATOR, server.password, framed=True)
+    page.wait_text("You need administrative access", "alert")
+    page.leave_frame()
+    page.click("button", "Limited access")
+    page.wait(lambda: page.script("return document.querySelector('[type=password]')"), "the prompt").send_keys(server.password, Keys.ENTER)
+    page.enter_frame()
+    page.wait_text("oscar@host1", "region", "Latest events")
+    page.leave_frame()
+    server.forwarder.connected = False
+    page.wait_text("Disconnected")
+    cluster.run("node", "resume", "host2", check=False)  # its drain may not have begun
+    cluster.run("node", "resume", "host3")
+    server.forwarder.connected = True
+    page.wait_no_text("Disconnected")
+    page.enter_frame()
+    page.wait_text("Healthy")
+
+
+@pytest.mark.drill
+def test_fencing(lab: Lab, cluster: Cluster, page: Browser) -> None:
+    page.go("/hosts/host2")
+    choose(page, "ipmi of host2", "Remove")
+    finish(page, "Remove")
+    page.wait_text("No fence device: host2")
+    options = lab.bmc("host2")
+    password = options.pop("password")
+    page.click("button", "Add fence device")
+    for label, value in (("Name", "bmc"), ("Agent", "fence_ipmilan"), ("Options", "password=x"), ("Password", password)):
+        page.fill(label, value)
+    press(page, "Add")
+    page.wait_text("The option password is a secret", "dialog")
+    page.fill("Options", "\n".join(f"{key}={value}" for key, value in options.items()))
+    finish(page, "Add")
+    page.wait_text("good", "table", "Fence devices")
+    page.click("button", "Test bmc of host2")
+    page.wait_text("Fence test of host2, bmc: passed")
+    choose(page, "bmc of host2", "Set the level's proof")
+    page.fill("Required proof", "The host must be seen off")
+    finish(page, "Save")
+    page.wait_text("must see the host off")
+    page.go("/hosts")
+    page.click("button", "Test all")
+    page.wait_text("Fence test of all hosts: passed")
+
+    cluster.run("set", "quarantine_fences", "1")
+    choose(page, "host2", "Fence now")
+    finish(page, "Switch off", typed="host2")
+    page.click("link", "Failovers")
+    page.wait_text("2 of 2", "table", "Failovers")
+    for phase in cluster.report()["phases"]:
+        page.wait_text(phase["text"], "region", "Phases")
+    lab.on("host2")
+    page.click("link", "Overview")
+    page.click("button", "Release host2")
+    page.wait_no_text("quarantined", "group", "host2")
+    assert not page.errors()
+
+
+@pytest.mark.drill
+def test_maintenance(lab: Lab, cluster: Cluster, page: Browser) -> None:
+    cluster.run("vm", "lock", "vm01", "backup")
+    choose(page, "host2", "Drain")
+    page.wait_text("1 of 2 VMs can move", "dialog")
+    finish(page, "Drain")
+    page.wait_text("held by", "region", "Tasks")
+    page.click("button", "Cancel drain of host2")
+    finish(page, "Cancel task")
+    page.wait_text("Nothing is in progress.")
+    page.go("/hosts")
+    for kind, leaving in (("reboot", "reboots"), ("shutdown", "shuts-down")):
+        choose(page, "host3", f"Prepare for {kind}")
+        finish(page, "Prepare")
+        page.wait_text(leaving, "table", "Hosts")
+        page.click("button", "Resume host3")
+        page.find("button", "Drain host3")
+    choose(page, "host2", "Change address")
+    page.fill("New IP address", NEW)
+    press(page, "Change")
+    page.wait_text("no interface has", "dialog")
+    prepare(lab)
+    finish(page, "Change")
+    choose(page, "the cluster", "Check the cluster")
+    page.wait_text(" error", "dialog")
+    finish(page, "Close")
+    give_ca(lab, "host1")
+    page.click("button", "Add host")
+    press(page, "Create token")
+    page.wait_text("hvcluster join 10.77.0.1 ", "dialog")
+    finish(page, "Close")
+    choose(page, "host3", "Remove from cluster")
+    finish(page, "Remove", typed="host3")
+    page.wait_no_text("host3", "table", "Hosts")
+    assert not page.errors()
+
+
+@pytest.mark.drill
+def test_old_answer_and_no_quorum(lab: Lab, cluster: Cluster, page: Browser) -> None:
+    page.wait_text("vm01", "group", "host2")
+    page.click("link", "Hosts")
+    choose(page, "the cluster", "Disarm the cluster")
+    finish(page, "Disarm")
+    page.click("link", "Overview")
+    lab.signal("host1", "clusterd", "STOP")
+    page.wait_text("The state below is from", "alert")
+    lab.signal("host1", "clusterd", "CONT")
+    page.click("button", "Arm the cluster")
+    page.wait_text("Healthy")
+
+    cluster.run("fence", "remove", "host2", "ipmi")
+    lab.off("host2")
+    page.wait_text("recovering", "group", "host2")
+    page.click("button", "Confirm that host2 is off")
+    finish(page, "The host is off", typed="host2")
+    cluster.wait_running(names(2))
+    lab.off("host3")
+    page.wait_text("No quorum: 1 of 3 votes, 2 needed", "alert")
+    assert not page.all("button", "Actions for host1")
+    page.click("button", "Force quorum")
+    finish(page, "Force quorum", typed="host2,host3")
+    wait_no_alert(page)
+    assert not page.errors()
