@@ -180,7 +180,7 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     page.click("button", "Limited access")
     page.wait(lambda: page.script("return document.querySelector('[type=password]')"), "the prompt").send_keys(server.password, Keys.ENTER)
     page.enter_frame()
-    page.wait_text("oscar@host1", "region", "Latest events")
+    page.wait_text("drained", "region", "Latest events")
     page.leave_frame()
     server.forwarder.connected = False
     page.wait_text("Disconnected")
