@@ -7,7 +7,7 @@
 /** @typedef {{tag: string, props: Props, children: View[], text?: string}} View */
 /** @typedef {View | string | number | false | null | undefined} Leaf */
 /** @typedef {Leaf | {[index: number]: Child, length: number}} Child */
-/** @typedef {{id: string, node: Element | Text, props: Props, children: Mounted[], cleanup?: () => void}} Mounted */
+/** @typedef {{id: string, node: Element | Text, props: Props, children: Mounted[], view?: View, cleanup?: () => void}} Mounted */
 
 const SVG_TAGS = new Set(["svg", "path", "line", "rect", "circle", "g", "polyline"]);
 const PROPERTIES = new Set(["value", "checked", "indeterminate", "defaultValue", "defaultChecked", "defaultSelected"]);
@@ -80,6 +80,8 @@ function dispose(mounted) {
 
 /** @param {Mounted} mounted @param {View} view */
 function patch(mounted, view) {
+    if (mounted.view === view) return;
+    mounted.view = view;
     if (mounted.node instanceof Text) {
         if (mounted.node.data !== view.text) mounted.node.data = view.text ?? "";
         return;
@@ -117,8 +119,17 @@ function patchChildren(parent, before, views) {
 let draw = () => {};
 let scheduled = false;
 
+/** Counts the calls of redraw(). A view may be reused while this number stays the same. */
+export let revision = 0;
+
 /** Draws the page again before the browser's next frame. */
 export function redraw() {
+    revision++;
+    redrawScrolled();
+}
+
+/** Like redraw(), when only the scroll position has changed. */
+export function redrawScrolled() {
     if (scheduled) return;
     scheduled = true;
     requestAnimationFrame(() => {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Sortable tables. A virtual table has rows of one line, and draws only those near the window.
-import { h, redraw } from "./dom.js";
+import { h, redrawScrolled, revision } from "./dom.js";
 import { icon } from "./icons.js";
 import { empty } from "./widgets.js";
 
@@ -15,7 +15,10 @@ import { empty } from "./widgets.js";
  * @property {string} [class] "number", "actions", or "wide-only" for a column that phones leave out
  * @property {string} [width]
  */
-/** @typedef {{sortBy?: string, descending?: boolean, source?: unknown, sorted: any[], body?: HTMLElement}} TableState */
+/**
+ * @typedef {{sortBy?: string, descending?: boolean, source?: unknown, sorted: any[], body?: HTMLElement,
+ *   drawn?: {revision: number, first: number, views: import("./dom.js").View[]}}} TableState
+ */
 
 /** The height of `.virtual td` in css/table.css. */
 const ROW_REM = 2.5;
@@ -61,7 +64,7 @@ function visibleRange({ body }, total) {
 
 /** @param {TableState} state @param {HTMLElement} body */
 function followScrolling(state, body) {
-    const onScroll = () => redraw();
+    const onScroll = () => redrawScrolled();
     state.body = body;
     document.addEventListener("scroll", onScroll, true);
     return () => document.removeEventListener("scroll", onScroll, true);
@@ -83,9 +86,12 @@ export function table({ label, columns, rows, key, empty: emptyText, virtual, li
     states.set(label, state);
     const [first, end] = virtual ? visibleRange(state, rows.length) : [0, limit ?? rows.length];
     const onmount = virtual && ((/** @type {HTMLElement} */ body) => followScrolling(state, body));
+    // Scrolling builds only the rows that come into view.
+    const drawn = state.drawn?.revision === revision ? state.drawn : null;
     const rowViews = sortedRows(state, columns, rows).slice(first, end).map((row, i) =>
-        h("tr", { key: key(row), "aria-rowindex": first + i + 2 },
+        drawn?.views[first + i - drawn.first] ?? h("tr", { key: key(row), "aria-rowindex": first + i + 2 },
             columns.map((column) => h("td", { class: column.class, "data-label": column.title }, column.cell(row)))));
+    state.drawn = { revision, first, views: rowViews };
     return h(`table.table.${virtual ? "virtual" : "stacking"}`, { key: label, "aria-label": label, "aria-rowcount": rows.length + 1 },
         h("thead", {}, h("tr", {}, columns.map((column) => headerCell(state, column)))),
         h("tbody", { onmount }, spacer(first), rowViews, virtual && spacer(rows.length - end)));
