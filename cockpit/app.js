@@ -104,5 +104,8 @@ followEvents();
 watchSession();
 addEventListener("hashchange", onNavigation);
 addEventListener("resize", redraw);
-// Texts such as "5 s ago" change without an answer.
-setInterval(() => cockpit.hidden || redraw(), 1000);
+
+// Texts such as "5 s ago" change without an answer. Redrawing them during a scroll would drop a frame.
+let scrolledAt = 0;
+addEventListener("scroll", () => (scrolledAt = Date.now()));
+setInterval(() => cockpit.hidden || Date.now() - scrolledAt < 200 || redraw(), 1000);

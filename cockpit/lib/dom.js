@@ -14,7 +14,8 @@ const PROPERTIES = new Set(["value", "checked", "indeterminate", "defaultValue",
 
 /**
  * Props are attributes, except for: `key`, the identity among siblings; `style`, an object; `onEVENT`, a handler; PROPERTIES;
- * and `onmount(element)`, which may return a function to call when the element is removed.
+ * and `onmount(element, update)`, which may return a function to call when the element is removed. `update(children)` redraws only
+ * that element.
  * @param {string} selector a tag with classes, as "span.badge"
  * @param {Props} [props]
  * @param {...Child} children
@@ -68,7 +69,8 @@ function create(id, { tag, props }) {
     const node = SVG_TAGS.has(tag) ? document.createElementNS("http://www.w3.org/2000/svg", tag) : document.createElement(tag);
     /** @type {Mounted} */
     const mounted = { id, node, props: {}, children: [] };
-    if (props.onmount) queueMicrotask(() => (mounted.cleanup = props.onmount(node)));
+    const update = (/** @type {Child} */ children) => (mounted.children = patchChildren(node, mounted.children, flatten(children, [])));
+    if (props.onmount) queueMicrotask(() => (mounted.cleanup = props.onmount(node, update)));
     return mounted;
 }
 
@@ -119,17 +121,8 @@ function patchChildren(parent, before, views) {
 let draw = () => {};
 let scheduled = false;
 
-/** Counts the calls of redraw(). A view may be reused while this number stays the same. */
-export let revision = 0;
-
 /** Draws the page again before the browser's next frame. */
 export function redraw() {
-    revision++;
-    redrawScrolled();
-}
-
-/** Like redraw(), when only the scroll position has changed. */
-export function redrawScrolled() {
     if (scheduled) return;
     scheduled = true;
     requestAnimationFrame(() => {

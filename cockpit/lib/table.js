@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Sortable tables. A virtual table has rows of one line, and draws only those near the window.
-import { h, redrawScrolled, revision } from "./dom.js";
+import { h } from "./dom.js";
 import { icon } from "./icons.js";
 import { empty } from "./widgets.js";
 
@@ -17,7 +17,7 @@ import { empty } from "./widgets.js";
  */
 /**
  * @typedef {{sortBy?: string, descending?: boolean, source?: unknown, sorted: any[], body?: HTMLElement,
- *   drawn?: {revision: number, first: number, views: import("./dom.js").View[]}}} TableState
+ *   rowsInView?: () => Child}} TableState
  */
 
 /** The height of `.virtual td` in css/table.css. */
@@ -53,6 +53,11 @@ function headerCell(state, column) {
         column.sort ? h("button", { type: "button", onclick }, title, icon(descending ? "down" : "up")) : title);
 }
 
+/** @template R @param {Column<R>} column @param {R} row @param {boolean} [virtual] such rows do not share the header's widths */
+function bodyCell({ title, cell, width, class: classes }, row, virtual) {
+    return h("td", { class: classes, "data-label": title, style: virtual && width ? { width } : undefined }, cell(row));
+}
+
 /** @param {TableState} state @param {number} total */
 function visibleRange({ body }, total) {
     const rowPx = ROW_REM * parseFloat(getComputedStyle(document.documentElement).fontSize);
@@ -62,9 +67,9 @@ function visibleRange({ body }, total) {
     return [first, Math.min(total, first + length)];
 }
 
-/** @param {TableState} state @param {HTMLElement} body */
-function followScrolling(state, body) {
-    const onScroll = () => redrawScrolled();
+/** @param {TableState} state @param {HTMLElement} body @param {(rows: Child) => void} update */
+function followScrolling(state, body, update) {
+    const onScroll = () => update(state.rowsInView?.());
     state.body = body;
     document.addEventListener("scroll", onScroll, true);
     return () => document.removeEventListener("scroll", onScroll, true);
@@ -84,15 +89,17 @@ export function table({ label, columns, rows, key, empty: emptyText, virtual, li
     if (!rows.length) return empty(emptyText);
     const state = states.get(label) ?? { sorted: [] };
     states.set(label, state);
-    const [first, end] = virtual ? visibleRange(state, rows.length) : [0, limit ?? rows.length];
-    const onmount = virtual && ((/** @type {HTMLElement} */ body) => followScrolling(state, body));
-    // Scrolling builds only the rows that come into view.
-    const drawn = state.drawn?.revision === revision ? state.drawn : null;
-    const rowViews = sortedRows(state, columns, rows).slice(first, end).map((row, i) =>
-        drawn?.views[first + i - drawn.first] ?? h("tr", { key: key(row), "aria-rowindex": first + i + 2 },
-            columns.map((column) => h("td", { class: column.class, "data-label": column.title }, column.cell(row)))));
-    state.drawn = { revision, first, views: rowViews };
+    const sorted = sortedRows(state, columns, rows);
+    /** Scrolling builds only the rows that come into view. @type {Child[]} */
+    const built = [];
+    state.rowsInView = () => {
+        const [first, end] = virtual ? visibleRange(state, rows.length) : [0, limit ?? rows.length];
+        const views = sorted.slice(first, end).map((row, i) => (built[first + i] ??=
+            h("tr", { key: key(row), "aria-rowindex": first + i + 2 }, columns.map((column) => bodyCell(column, row, virtual)))));
+        return [spacer(first), views, virtual && spacer(rows.length - end)];
+    };
+    const onmount = virtual && followScrolling.bind(null, state);
     return h(`table.table.${virtual ? "virtual" : "stacking"}`, { key: label, "aria-label": label, "aria-rowcount": rows.length + 1 },
         h("thead", {}, h("tr", {}, columns.map((column) => headerCell(state, column)))),
-        h("tbody", { onmount }, spacer(first), rowViews, virtual && spacer(rows.length - end)));
+        h("tbody", { onmount }, state.rowsInView()));
 }
