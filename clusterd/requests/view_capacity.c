@@ -41,17 +41,19 @@ char *view_capacity_text(const struct view *v, const struct node *n)
 {
 	struct target targets[HV_MAX_NODES];
 	const struct vm *first = NULL;
-	size_t count = 0, left = 0;
+	size_t count = 0, online = 0, left = 0;
 	uint64_t left_mib = 0;
 
 	for (size_t i = 0; i < cluster_node_count(v->c) && count < HV_MAX_NODES; i++) {
 		const struct node *other = cluster_node_at(v->c, i);
 
-		if (other != n && other->state == NODE_ONLINE && other->admin == NODE_ACTIVE &&
-		    !other->quarantined)
+		if (other == n || other->state != NODE_ONLINE)
+			continue;
+		online++;
+		if (other->admin == NODE_ACTIVE && !other->quarantined)
 			targets[count++] = (struct target){.node = other};
 	}
-	if (!count || n->state != NODE_ONLINE)
+	if (!online || n->state != NODE_ONLINE)
 		return NULL;
 	for (size_t i = 0; i < n->by_rank.count; i++) {
 		const struct vm *vm = n->by_rank.items[i];

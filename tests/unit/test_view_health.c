@@ -32,6 +32,18 @@ Test(view_health, follows_a_failover)
 	world_free(w);
 }
 
+Test(view_health, vms_that_no_other_host_would_take_are_not_protected)
+{
+	struct world *w = serve(world_with_web1(3, 3));
+
+	node_drain(w, "host1");
+	must_have(ask("status --json")->out, "\"vms_protected\": true");
+	node_drain(w, "host2");
+	expect_health("unprotected", "hvcluster check");
+	must_have(ask("quorum --json")->out, "\"harm\": \"if host3 fails");
+	world_free(w);
+}
+
 Test(view_health, names_the_worst_problem)
 {
 	struct world *w = serve(world_with_web1(3, 3));
