@@ -24,12 +24,23 @@ static const Hv__FailoverVm *extreme_vm(const Hv__FailoverReport *r, size_t offs
 	return found;
 }
 
-/* Adds a row to the timeline, unless the event has not happened. */
+static uint64_t phase_us(const json_t *phase)
+{
+	return (uint64_t)json_integer_value(json_object_get(phase, "at_us"));
+}
+
+/* Adds a row, unless the event has not happened. Fencing may begin before every node has the view. */
 static void add_phase(json_t *phases, const char *name, uint64_t us, const char *text)
 {
-	if (us != FORMAT_NEVER)
-		json_array_append_new(phases, json_pack("{ss sI ss}", "name", name, "at_us",
-							(json_int_t)us, "text", text));
+	size_t at = json_array_size(phases);
+
+	if (us == FORMAT_NEVER)
+		return;
+	while (at && phase_us(json_array_get(phases, at - 1)) > us)
+		at--;
+	json_array_insert_new(
+	    phases, at,
+	    json_pack("{ss sI ss}", "name", name, "at_us", (json_int_t)us, "text", text));
 }
 
 static void add_vm_phase(json_t *phases, const char *name, uint64_t us, const char *what,
@@ -83,7 +94,7 @@ static void show_timeline(const struct out *o, const Hv__FailoverReport *r)
 	table_init(&t, 2, ">AFTER|>STEP|PHASE");
 	for (size_t i = 0; i < json_array_size(phases); i++) {
 		const json_t *phase = json_array_get(phases, i);
-		uint64_t us = (uint64_t)json_integer_value(json_object_get(phase, "at_us"));
+		uint64_t us = phase_us(phase);
 
 		table_cell(&t, PLAIN, "%s", format_us(buf, us));
 		table_cell(&t, DIM, "%s", format_step_us(buf, before_us, us));

@@ -39,8 +39,7 @@ const REPORT_COLUMNS = [
 
 /** @param {Failover} report */
 function reportView(report) {
-    // After `fence node` the fencing begins before the view changes.
-    const phases = [...report.phases].sort((a, b) => a.at_us - b.at_us);
+    const { phases } = report;
     return [
         card(`Failover ${report.id}: ${report.victim} was lost`, [
             tiles([

@@ -153,3 +153,16 @@ Test(report, names_the_watchdog_and_a_removed_host)
 	must_have(ask("report failover")->out, "removed node 9 was lost");
 	world_free(w);
 }
+
+Test(report, has_its_phases_in_the_order_of_time)
+{
+	struct world *w = serve(world_with_web1(3, 3));
+	struct failover *f;
+
+	view(w, "12", "", false);
+	all_succeed(w);
+	f = (struct failover *)cluster_failover_at(w->c, 0);
+	f->view_us = f->fence_began_us + 1;
+	must_have(strstr(ask("report failover")->out, "fence started"), "view committed");
+	world_free(w);
+}
