@@ -6,11 +6,10 @@ import pytest
 
 from browser import NARROW, Browser
 from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
+from cockpit_steps import MARKUP, held_migration, submit, wait_no_trouble
 from labkit import TOP, Cluster, wait_until
 from machines import by_hand, install
 from support import assert_once, boots
-
-MARKUP = "<img id=injected src=x>&lt;"
 
 
 @pytest.fixture(autouse=True)
@@ -46,11 +45,6 @@ def open_page(browser, title):
     browser.wait_drawn()
 
 
-def submit(browser, label):
-    browser.click("button", label, within=browser.find("dialog"))
-    browser.wait(lambda: not browser.all("dialog"), "the dialog closes")
-
-
 def wait_row(browser, *words):
     browser.wait(lambda: any(all(word in row for word in words) for row in browser.texts("row")), f"a row with {words}")
 
@@ -61,10 +55,6 @@ def wait_quoted(browser, region, sentences):
         shown, expected = browser.text("region", region).replace("'", "").lower(), sentences()
         return expected and all(sentence.replace("'", "").lower() in shown for sentence in expected)
     browser.wait(quoted, f"{sentences()} in {region}")
-
-
-def wait_no_trouble(browser):
-    browser.wait(lambda: browser.all("region", "Tasks") and not browser.all("alert"), "the page without an alert")
 
 
 def controls(browser):
@@ -126,11 +116,13 @@ def drain_host(lab, cluster, browser):
     browser.click("button", "Drain host2")
     wait_row(browser, "db1", "cannot move", "nightly backup")
     wait_row(browser, "mail", "live migration")
-    submit(browser, "Drain")
-    open_page(browser, "VMs")
-    browser.wait_text("drain of host2", "region", "Tasks")
-    browser.click("button", "Actions for db1")
-    browser.click("menuitem", "Unlock")
+    with held_migration(lab, "mail", "host2"):
+        submit(browser, "Drain")
+        open_page(browser, "VMs")
+        browser.wait_text("drain of host2", "region", "Tasks")
+        browser.click("button", "Actions for db1")
+        browser.click("menuitem", "Unlock")
+        browser.wait_no_text("nightly backup", "table", "VMs")
     open_page(browser, "Overview")
     browser.wait_text("No VMs", "group", "host2")
     browser.wait_no_text("drain of host2", "region", "Tasks")

@@ -7,11 +7,10 @@ from selenium.webdriver import Keys
 
 from browser import NARROW, Browser
 from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
+from cockpit_steps import MARKUP, held_migration, press, submit, wait_no_trouble
 from labkit import Cluster, Lab
 from support import add_guests, names
 from test_node_address import NEW, give_ca, prepare
-
-MARKUP = "<img src=x onerror=alert(1)>"
 
 
 @pytest.fixture(name="server")
@@ -33,23 +32,6 @@ def choose(page: Browser, subject: str, item: str) -> None:
     page.click("menuitem", item)
 
 
-def press(page: Browser, label: str) -> None:
-    page.click("button", label, page.find("dialog"))
-
-
-def finish(page: Browser, label: str, typed: str = "") -> None:
-    """Submits the dialog, which must then close."""
-    if typed:
-        assert not page.find("button", label, page.find("dialog")).is_enabled()
-        page.fill(f"Type {typed} to confirm", typed)
-    press(page, label)
-    page.wait(lambda: not page.all("dialog"), "the dialog closes")
-
-
-def wait_no_alert(page: Browser) -> None:
-    page.wait(lambda: page.all("region", "Tasks") and not page.all("alert"), "the banner goes away")
-
-
 def check_rules(page: Browser, cluster: Cluster) -> None:
     page.click("link", "Rules")
     page.click("button", "Add rule")
@@ -61,21 +43,21 @@ def check_rules(page: Browser, cluster: Cluster) -> None:
     press(page, "Add")
     page.wait_text("'--help' is not the name of a rule", "dialog")
     page.fill("Name", "home")
-    finish(page, "Add")
+    submit(page, "Add")
     page.wait_text("vm01, vm02 on host2 (priority 5)", "table", "Rules")
     choose(page, "home", "Edit")
     page.click("checkbox", "Soft rule")
-    finish(page, "Save")
+    submit(page, "Save")
     [rule] = cluster.json("rule", "list")["rules"]
     assert (rule["hard"], rule["vms"], rule["nodes"]) == (False, names(2), [{"node": "host2", "priority": 5}])
     choose(page, "home", "Remove")
-    finish(page, "Remove")
+    submit(page, "Remove")
     page.wait_text("No rules.")
 
 
 def check_events(page: Browser, cluster: Cluster) -> None:
     page.click("link", "Events")
-    page.fill("Search events", "onerror")
+    page.fill("Search events", "injected")
     page.wait_text("No event matches.")
     cluster.run("vm", "lock", "vm01", MARKUP)
     page.wait_text(MARKUP, "region", "Events")
@@ -122,7 +104,7 @@ def test_proof_of_a_watchdog(cluster: Cluster, page: Browser) -> None:
     before = cluster.json("fence", "list", "host3")["watchdogs"]
     choose(page, "host3", "Set the watchdog's proof")
     page.fill("Required proof", "The host must be seen off")
-    finish(page, "Save")
+    submit(page, "Save")
     assert cluster.json("fence", "list", "host3")["watchdogs"] != before
 
 
@@ -157,7 +139,7 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     page.click("button", "Actions for host3")
     assert page.find("menu").text.splitlines() == ["Drain", "Test fencing"]
     page.click("menuitem", "Drain")
-    finish(page, "Drain")
+    submit(page, "Drain")
     page.wait_text("oscar@host1", "region", "Latest events")
     choose(page, "host2", "Drain")
     page.wait_text("can move", "dialog")
@@ -169,10 +151,10 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     page.wait_text("The connection to the host is lost", "alert")
     press(page, "Drain")
     page.wait_text("Not done", "dialog")
-    finish(page, "Cancel")
+    submit(page, "Cancel")
     assert not page.all("button")
     server.forwarder.connected = True
-    wait_no_alert(page)
+    wait_no_trouble(page)
 
     page.login(ADMINISTRATOR, server.password, framed=True)
     page.wait_text("You need administrative access", "alert")
@@ -196,7 +178,7 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
 def test_fencing(lab: Lab, cluster: Cluster, page: Browser) -> None:
     page.go("/hosts/host2")
     choose(page, "ipmi of host2", "Remove")
-    finish(page, "Remove")
+    submit(page, "Remove")
     page.wait_text("No fence device: host2")
     options = lab.bmc("host2")
     password = options.pop("password")
@@ -206,13 +188,13 @@ def test_fencing(lab: Lab, cluster: Cluster, page: Browser) -> None:
     press(page, "Add")
     page.wait_text("The option password is a secret", "dialog")
     page.fill("Options", "\n".join(f"{key}={value}" for key, value in options.items()))
-    finish(page, "Add")
+    submit(page, "Add")
     page.wait_text("good", "table", "Fence devices")
     page.click("button", "Test bmc of host2")
     page.wait_text("Fence test of host2, bmc: passed")
     choose(page, "bmc of host2", "Set the level's proof")
     page.fill("Required proof", "The host must be seen off")
-    finish(page, "Save")
+    submit(page, "Save")
     page.wait_text("must see the host off")
     page.go("/hosts")
     page.click("button", "Test all")
@@ -220,7 +202,7 @@ def test_fencing(lab: Lab, cluster: Cluster, page: Browser) -> None:
 
     cluster.run("set", "quarantine_fences", "1")
     choose(page, "host2", "Fence now")
-    finish(page, "Switch off", typed="host2")
+    submit(page, "Switch off", typed="host2")
     page.click("link", "Failovers")
     page.wait_text("2 of 2", "table", "Failovers")
     for phase in cluster.report()["phases"]:
@@ -237,15 +219,16 @@ def test_maintenance(lab: Lab, cluster: Cluster, page: Browser) -> None:
     cluster.run("vm", "lock", "vm01", "backup")
     choose(page, "host2", "Drain")
     page.wait_text("1 of 2 VMs can move", "dialog")
-    finish(page, "Drain")
-    page.wait_text("held by", "region", "Tasks")
-    page.click("button", "Cancel drain of host2")
-    finish(page, "Cancel task")
+    with held_migration(lab, "vm02", "host2"):
+        submit(page, "Drain")
+        page.wait_text("held by", "region", "Tasks")
+        page.click("button", "Cancel drain of host2")
+        submit(page, "Cancel task")
     page.wait_text("Nothing is in progress.")
     page.go("/hosts")
     for kind, leaving in (("reboot", "reboots"), ("shutdown", "shuts-down")):
         choose(page, "host3", f"Prepare for {kind}")
-        finish(page, "Prepare")
+        submit(page, "Prepare")
         page.wait_text(leaving, "table", "Hosts")
         page.click("button", "Resume host3")
         page.find("button", "Drain host3")
@@ -254,17 +237,17 @@ def test_maintenance(lab: Lab, cluster: Cluster, page: Browser) -> None:
     press(page, "Change")
     page.wait_text("no interface has", "dialog")
     prepare(lab)
-    finish(page, "Change")
+    submit(page, "Change")
     choose(page, "the cluster", "Check the cluster")
     page.wait_text(" error", "dialog")
-    finish(page, "Close")
+    submit(page, "Close")
     give_ca(lab, "host1")
     page.click("button", "Add host")
     press(page, "Create token")
     page.wait_text("hvcluster join 10.77.0.1 ", "dialog")
-    finish(page, "Close")
+    submit(page, "Close")
     choose(page, "host3", "Remove from cluster")
-    finish(page, "Remove", typed="host3")
+    submit(page, "Remove", typed="host3")
     page.wait_no_text("host3", "table", "Hosts")
     assert not page.errors()
 
@@ -274,7 +257,7 @@ def test_old_answer_and_no_quorum(lab: Lab, cluster: Cluster, page: Browser) -> 
     page.wait_text("vm01", "group", "host2")
     page.click("link", "Hosts")
     choose(page, "the cluster", "Disarm the cluster")
-    finish(page, "Disarm")
+    submit(page, "Disarm")
     page.click("link", "Overview")
     lab.signal("host1", "clusterd", "STOP")
     page.wait_text("The state below is from", "alert")
@@ -286,12 +269,12 @@ def test_old_answer_and_no_quorum(lab: Lab, cluster: Cluster, page: Browser) -> 
     lab.off("host2")
     page.wait_text("recovering", "group", "host2")
     page.click("button", "Confirm that host2 is off")
-    finish(page, "The host is off", typed="host2")
+    submit(page, "The host is off", typed="host2")
     cluster.wait_running(names(2))
     lab.off("host3")
     page.wait_text("No quorum: 1 of 3 votes, 2 needed", "alert")
     assert not page.all("button", "Actions for host1")
     page.click("button", "Force quorum")
-    finish(page, "Force quorum", typed="host2,host3")
-    wait_no_alert(page)
+    submit(page, "Force quorum", typed="host2,host3")
+    wait_no_trouble(page)
     assert not page.errors()
