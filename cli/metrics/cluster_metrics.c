@@ -97,7 +97,7 @@ void metrics_of_status(struct exposition *e, const Hv__StatusResponse *s)
 			  "0 ok, 1 warning, 2 error.");
 	exposition_single(e, "warnings", s->n_warnings, "Warnings in hvcluster status.");
 	exposition_single(e, "protected", s->vms_protected,
-			  "Whether quorum, fencing and room suffice for the loss of any host.");
+			  "Whether quorum and fencing would survive the loss of any one host.");
 	exposition_single(e, "armed", is(s->arm, "armed"), "Whether the cluster may act.");
 	exposition_single(e, "failovers_total", s->failovers, "Failovers that have begun.");
 	exposition_single(e, "operations", s->ops_total, "Operations in progress.");

@@ -32,10 +32,6 @@ static const char *missing(const struct view *v, const Hv__StatusResponse *s)
 		       "See 'hvcluster fence list'";
 	if (s->fence_by_watchdog && list_distrusts_time(v->c))
 		return "a watchdog is no proof while the votes are being changed";
-	for (size_t i = 0; i < s->n_nodes; i++)
-		if (*s->nodes[i]->no_room)
-			return "the other hosts are too full or take no VMs. See 'hvcluster node "
-			       "list'";
 	return NULL;
 }
 

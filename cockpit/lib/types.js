@@ -5,7 +5,7 @@
 
 /**
  * @typedef {{
- *   remark: string, vm_states: Count[],
+ *   remark: string, no_room: string, vm_states: Count[],
  *   name: string, state: string, admin: string, health: string, reason: string, fencing: string, version: string,
  *   watchdog: string, disk_lock: string, leaving: string, list_change: string, id: number, votes: number, vms: number,
  *   mem_mib: number, mem_used_mib: number, cpus: number, vcpus_used: number, fence_devices: number, since_wall_ms: number,

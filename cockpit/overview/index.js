@@ -49,8 +49,10 @@ function lossLines(losses) {
 
 function failureCard() {
     const { vms_protected: isProtected, unprotected_reason: reason, may_lose: mayLose, may_lose_text: mayLoseText } = status();
+    // `vms_protected` ignores free memory. The lines of the losses name a lack of it.
+    const misleading = isProtected && status().nodes.some((host) => host.no_room);
     return card("If a host fails", loaded(query({ verb: "quorum" }), (quorum) => foldedList([
-        iconText(isProtected ? "ok" : "warning",
+        !misleading && iconText(isProtected ? "ok" : "warning",
             h("strong", {}, isProtected ? "VMs are protected" : "VMs are not protected"),
             h("p.muted", {}, isProtected ? "when a host fails, they start on another one" : prose(reason))),
         mayLoseText && iconText(mayLose ? "ok" : "warning", h("strong", {}, "Quorum"), h("p.muted", {}, mayLoseText)),

@@ -32,14 +32,16 @@ Test(view_health, follows_a_failover)
 	world_free(w);
 }
 
-Test(view_health, vms_that_no_other_host_would_take_are_not_protected)
+Test(view_health, warns_of_vms_that_no_other_host_would_take)
 {
 	struct world *w = serve(world_with_web1(3, 3));
 
 	node_drain(w, "host1");
-	must_have(ask("status --json")->out, "\"vms_protected\": true");
+	must_lack(ask("status")->out, "no room");
 	node_drain(w, "host2");
-	expect_health("unprotected", "hvcluster check");
+	must_have(ask("status")->out, "if host3 fails, the other hosts have no room");
+	/* The key is only about quorum and fencing. */
+	must_have(ask("status --json")->out, "\"vms_protected\": true");
 	must_have(ask("quorum --json")->out, "\"harm\": \"if host3 fails");
 	world_free(w);
 }
