@@ -912,7 +912,7 @@ UNIT_TESTS = \
 	tests/unit/test_wire
 tests_unit_test_access_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=getgrnam_r,--wrap=getpwuid_r
 tests_unit_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DSAMPLE='"$(abs_srcdir)/tests/compat/format1.backup"'
-tests_unit_test_check_judge_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/doc/check.md"'
+tests_unit_test_check_judge_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/doc/setup/check.md"'
 tests_unit_test_guest_health_CPPFLAGS = $(AM_CPPFLAGS) -DEVIDENCE='"$(abs_builddir)/hypervisor/guest-evidence"'
 tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hvcluster.8"'
 tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c

@@ -338,7 +338,8 @@ static void on_ring(void *user, struct rl_ring ring, const hv_node_id *members, 
 {
 	struct clusterd *d = user;
 
-	/* A new clusterd does not go on alone (doc/protocol.md, "Caught up"), so it fences nobody. */
+	/* A new clusterd does not go on alone (doc/internals/protocol.md, "Caught up"), so it
+	 * fences nobody. */
 	if (n == 1 && d->watch && nodelist_watch_left_out(d->watch)) {
 		log_error("the other host vanished right after a reload of corosync.conf, and may "
 			  "no longer list this one: starting again, to wait for it. If it is off: "

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An activate is delivered: follow it or not, promise, open the epoch (doc/protocol.md, "View
- * change"). */
+/* An activate is delivered: follow it or not, promise, open the epoch (doc/internals/protocol.md,
+ * "View change"). */
 #include "quorum/replog_priv.h"
 
 #include <string.h>

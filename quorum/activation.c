@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who activates an epoch, when, with which members and which donor (doc/protocol.md, "View
- * change"). */
+/* Who activates an epoch, when, with which members and which donor (doc/internals/protocol.md,
+ * "View change"). */
 #include "quorum/replog_priv.h"
 
 #include <string.h>

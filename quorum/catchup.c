@@ -3,7 +3,8 @@
  * How a laggard gets what it lacks. It asks (SyncRequest: where its epochs end, which contents it
  * holds); the donor sends the entries after the last common one, or its snapshot and all entries,
  * in chunks that everyone hears. The laggard puts them aside and replaces its log in one write when
- * all are there: what it acked before stays durable until then (doc/protocol.md, "Catching up").
+ * all are there: what it acked before stays durable until then (doc/internals/protocol.md,
+ * "Catching up").
  *
  * Contents are good whatever becomes of the transfer that brought them: they are kept, and written
  * at once, until we have caught up. Where many are missing the donor sends a part of them, and we

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An entry's way (doc/protocol.md): append, durable, ack, commit, apply; digests; who is silent. */
+/* An entry's way (doc/internals/protocol.md): append, durable, ack, commit, apply; digests; who is
+ * silent. */
 #include "quorum/replog_priv.h"
 
 #include <string.h>

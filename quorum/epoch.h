@@ -2,7 +2,7 @@
 /*
  * epoch.h - identity and order of epochs, when votes suffice, and whose log is the best.
  *
- * PURE. doc/protocol.md says why each rule is as it is.
+ * PURE. doc/internals/protocol.md says why each rule is as it is.
  */
 #ifndef HV_QUORUM_EPOCH_H
 #define HV_QUORUM_EPOCH_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Hello: the message by which a node describes its log when it looks for an epoch (doc/protocol.md,
- * "View change").
+ * Hello: the message by which a node describes its log when it looks for an epoch
+ * (doc/internals/protocol.md, "View change").
  */
 #include "quorum/replog_priv.h"
 

@@ -3,8 +3,8 @@
  * replog.h - the replicated log, pure: events in; messages, writes and commits out.
  *
  * PURE. No clock (the time comes in), no I/O, no randomness. The simulator and clusterd run this
- * object code. The rules are in doc/protocol.md. A driver (clusterd, the simulator) feeds inputs
- * one at a time and carries out the outputs in order before the next input:
+ * object code. The rules are in doc/internals/protocol.md. A driver (clusterd, the simulator) feeds
+ * inputs one at a time and carries out the outputs in order before the next input:
  *
  *     rl_input(log, &in);
  *     while (rl_next_output(log, &out)) carry_out(&out);

@@ -3,7 +3,8 @@
  * cluster_metrics.h - the metrics of the whole cluster, which every active host reports alike.
  *
  * The number of series does not grow with the VMs. Every state has a series, also at 0, because a
- * series that vanishes breaks alerts. doc/metrics.md lists the names, which are never changed.
+ * series that vanishes breaks alerts. doc/operate/monitoring.md lists the names, which are never
+ * changed.
  */
 #ifndef HV_CLI_METRICS_CLUSTER_METRICS_H
 #define HV_CLI_METRICS_CLUSTER_METRICS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * policy.h - decides the next balloon size of each guest with dynamic memory. doc/memory.md has
- * the rules with their numbers.
+ * policy.h - decides the next balloon size of each guest with dynamic memory. doc/operate/memory.md
+ * has the rules with their numbers.
  *
  * Pure. A guest's *minimum* is the memory that it uses plus a small reserve, its *goal* has room
  * for caches as well. Guests grow to their goal at once and shrink to it slowly. A host that is

@@ -2,10 +2,10 @@
 /*
  * log_loss.h - members whose disk does not take the log, and what becomes of their VMs.
  *
- * PURE. Such a node follows the others without a vote (doc/protocol.md, "Learners"): its executor
- * works, its VMs run, and only what it writes is not kept. From the first moment it gets no VM;
- * when its disk has not come back within manager_grace_ms, its VMs leave live, as many at a time as
- * elsewhere. What cannot leave stays and runs on: nothing is stopped or fenced for it.
+ * PURE. Such a node follows the others without a vote (doc/internals/protocol.md, "Learners"): its
+ * executor works, its VMs run, and only what it writes is not kept. From the first moment it gets
+ * no VM; when its disk has not come back within manager_grace_ms, its VMs leave live, as many at a
+ * time as elsewhere. What cannot leave stays and runs on: nothing is stopped or fenced for it.
  */
 #ifndef HV_RESOURCE_CONTROLLER_LOG_LOSS_H
 #define HV_RESOURCE_CONTROLLER_LOG_LOSS_H

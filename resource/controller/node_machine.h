@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * node_machine.h - the life of a node: the declared table, the one function that moves it, and what
- * membership, reports and proofs do to it. The diagram is in doc/states.md.
+ * membership, reports and proofs do to it. The diagram is in doc/internals/states.md.
  *
  * PURE.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * node_state.h - the states of a node: the table of moves, and the one function that makes them. The
- * diagram is in doc/states.md.
+ * diagram is in doc/internals/states.md.
  *
  * PURE.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * vm_machine.h - the life of a VM: the declared table, the one function that moves it, and what it
- * does next. The diagram is in doc/states.md.
+ * does next. The diagram is in doc/internals/states.md.
  *
  * PURE. Facts come in through vm_owner_says(), vm_copy_seen(), vm_op_result(), vm_owner_lost() and
  * vm_absent(); each brings the state up to date. vm_settle() then looks at state and intent, never

@@ -130,8 +130,8 @@ class Reader:
 
 
 def by_hand(lab, words=None):
-    """A cluster as doc/setup.md makes it, without its fence devices."""
-    reader = Reader(lab, "doc/setup.md", {"10.0.0.": "10.77.0.", **(words or {})})
+    """A cluster as doc/setup/by-hand.md makes it, without its fence devices."""
+    reader = Reader(lab, "doc/setup/by-hand.md", {"10.0.0.": "10.77.0.", **(words or {})})
     reader.write("/etc/corosync/corosync.conf", *lab.hosts)
     for block in ("corosync", "certificates", "services"):
         reader.type(block)

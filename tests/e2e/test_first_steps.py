@@ -70,7 +70,7 @@ def test_the_readmes_new_vm(lab):
 
 
 def test_setup_by_hand(lab):
-    """doc/setup.md, from the first step to the last."""
+    """doc/setup/by-hand.md, from the first step to the last."""
     guest(lab)
     install(lab, *lab.hosts)
     cluster = by_hand(lab)
@@ -78,7 +78,7 @@ def test_setup_by_hand(lab):
     for host in lab.hosts:
         lab.exec("host1", "sh", "-c", f"umask 077; cat >/root/bmc{host[-1]}", stdin=secret)
     # What the lab's BMCs want, and real ones do not.
-    reader = Reader(lab, "doc/setup.md", {"10.9.0.": "10.77.1.10", "lanplus=1": "lanplus=1 -o cipher=3 -o power_wait=0"})
+    reader = Reader(lab, "doc/setup/by-hand.md", {"10.9.0.": "10.77.1.10", "lanplus=1": "lanplus=1 -o cipher=3 -o power_wait=0"})
     reader.type("fencing")
     reader.type("vm")
     wait_until(lambda: not cluster.status()["warnings"], 40, "nothing is left to be mended")

@@ -1,4 +1,4 @@
-"""A witness is added and removed under running VMs (doc/two-hosts.md). host3 runs corosync-qnetd."""
+"""A witness is added and removed under running VMs (doc/setup/two-hosts.md). host3 runs corosync-qnetd."""
 
 import pytest
 
@@ -29,7 +29,7 @@ def make_pair(lab):
 
 
 def manual(lab):
-    return Reader(lab, "doc/two-hosts.md", {"10.0.0.": "10.77.0."})
+    return Reader(lab, "doc/setup/two-hosts.md", {"10.0.0.": "10.77.0."})
 
 
 def assert_not_added(cluster, words, *arguments):

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Whose log a view goes on with when some have more of a reduced-quorum epoch than others: what was
- * answered there is not taken away (doc/protocol.md, "Donor").
+ * answered there is not taken away (doc/internals/protocol.md, "Donor").
  */
 #include "tests/unit/rack.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A member whose disk does not take the log: it follows without a vote beside a majority of the
- * others, and is left out where they are none (doc/protocol.md, "Learners").
+ * others, and is left out where they are none (doc/internals/protocol.md, "Learners").
  */
 #include "tests/unit/rack.h"
 
