@@ -11,16 +11,14 @@
  *
  * A changed decision, or a new command, field of a command or attribute:
  *
- *   1. Add a row to GATE_LIST, with level HV_LEVEL. If the former release, which HACKING.md names,
- *      has that level already, add 1 to HV_LEVEL first.
+ *   1. Add a row to GATE_LIST, with level HV_LEVEL.
  *   2. if (gate_open(c, GATE_THAT_ROW)) decides the new way, else exactly the former one.
  *   3. What an older daemon cannot read must not be in the log: clusterd proposes a new command
  *      only when its gate is open, and the brain refuses it before.
  *   4. A new replicated field has a default that encodes as zero, and keeps it while the gate is
  *      closed.
  *
- * A gate is deleted, with the former way, when the release that brought it is no longer the former
- * one but the one before: then HV_LEVEL_LOWEST rises to the level of that release.
+ * A gate and its former way stay for good, so that any release can follow any earlier one.
  */
 #ifndef HV_RESOURCE_STATE_LEVEL_H
 #define HV_RESOURCE_STATE_LEVEL_H
@@ -28,8 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HV_LEVEL 4	  /* the highest that this program speaks */
-#define HV_LEVEL_LOWEST 1 /* the lowest level of a cluster that this program decides for */
+#define HV_LEVEL 5 /* the highest that this program speaks */
 
 /* name, level, what changes */
 #define GATE_LIST(X)                                                                               \

@@ -162,12 +162,12 @@ def test_host_by_host(lab, cluster):
     # No way back: what would restart it refuses, and so does the daemon itself.
     lab.install("host2", bindir())
     refused = restart(lab, "host2", check=False)
-    assert refused.returncode != 0 and "level 5" in refused.stderr, refused.stderr
+    assert refused.returncode != 0 and f"level {this_level() + 1}" in refused.stderr, refused.stderr
     cluster.run("disarm")
     lab.signal("host2", "clusterd", "TERM")
     said = wait_until(lambda: "too old" in cluster.run("status", host="host2", check=False).stdout and
                       cluster.status("host2")["local_reason"], 20, "the former release says that it is too old")
-    assert "level 5" in said and "0.5.0" in said, said
+    assert f"level {this_level() + 1}" in said and version(cluster, "host1") in said, said
     assert cluster.status("host1")["active"]
     lab.install("host2", newer)
     lab.signal("host2", "clusterd", "TERM")

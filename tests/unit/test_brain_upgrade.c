@@ -226,7 +226,7 @@ Test(brain_upgrade, gates_open_with_their_level)
 	struct world *w = world_new(1);
 
 	for (int gate = GATE_NONE + 1; gate < GATE_COUNT; gate++) {
-		cr_assert(gate_level((enum gate)gate) > HV_LEVEL_LOWEST &&
+		cr_assert(gate_level((enum gate)gate) > 1 &&
 			  gate_level((enum gate)gate) <= HV_LEVEL);
 		w->c->feature = gate_level((enum gate)gate) - 1;
 		cr_assert_not(gate_open(w->c, (enum gate)gate));
