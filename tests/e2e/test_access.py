@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from support import add_guests, assert_once
 
 NOT_PERMITTED = 8
@@ -22,6 +24,7 @@ def assert_permitted_is_true(run, user):
     assert set(run(user, "sh", "-c", script).stdout.splitlines()) == set(permitted)
 
 
+@pytest.mark.telling
 def test_roles_of_real_users(lab, cluster):
     def run(user, *words):
         # The user's login, so that the login of whoever runs the tests is not inherited.

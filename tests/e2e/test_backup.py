@@ -1,5 +1,7 @@
 """Backup and restore of the cluster's configuration."""
 
+import pytest
+
 from labkit import wait_until
 from support import add_guests, assert_once
 
@@ -39,6 +41,7 @@ def lose_all_hosts(lab, cluster):
     assert not cluster.vms()
 
 
+@pytest.mark.telling
 def test_restore_after_a_mistake_and_after_the_loss_of_all_hosts(lab, cluster):
     add_guests(lab, cluster, ["web"])
     add_db(lab, cluster)

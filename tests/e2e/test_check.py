@@ -145,10 +145,11 @@ def sound(lab, cluster):
     return cluster
 
 
-def test_misconfigurations(lab, sound):
+@pytest.mark.telling
+def test_a_sound_cluster_one_fault_and_the_report(lab, sound):
     wait_until(lambda: sound.run("check", check=False).stdout == "Checked 3 hosts and 1 storage path: no findings.\n", 60, "one line")
     assert not list((lab.shared / "disks").glob(".hvcluster-check-*"))
-    try_each(lab, QUICK)
+    try_each(lab, QUICK[:1])
 
     said = sound.run("check", "/srv/<b>", "--html", "/srv/vms/report.html", host="host2", check=False)
     assert said.returncode == 1 and "error storage-missing: host1\n  found: /srv/<b>: No such file" in said.stdout
@@ -156,6 +157,10 @@ def test_misconfigurations(lab, sound):
     assert "/srv/&#60;b&#62;" in page and "host3 (10.77.1.3)" in page and not re.search("<b>|<script|src=|href=", page)
     assert "/nowhere/x cannot be written" in sound.run("check", "--html", "/nowhere/x", check=False).stderr
     assert sound.run("check", "relative", check=False).returncode == 7
+
+
+def test_misconfigurations(lab, sound):
+    try_each(lab, QUICK)
     assert_once(lab, sound, ["web1"])
     assert len(boots(lab, "web1")) == 1
 

@@ -154,6 +154,7 @@ def create_and_snapshot_vm(lab, cluster, browser):
     assert f"{ADMINISTRATOR} as root@host1" in cluster.run("events").stdout
 
 
+@pytest.mark.telling
 def test_failover_explain_drain_create_and_snapshot(lab, cluster, server, browser):
     start_guests(lab, cluster, web1="host3", erp="host3", db1="host2", mail="host2")
     cluster.run("rule", "add", "licence", "nodes", "erp", "host3")

@@ -97,7 +97,7 @@ def test_rules_events_and_keyboard(cluster: Cluster, page: Browser) -> None:
 
 
 @pytest.mark.drill
-@pytest.mark.watchdog("1", None)
+@pytest.mark.watchdog("1", 3000)
 def test_proof_of_a_watchdog(cluster: Cluster, page: Browser) -> None:
     choose(page, "host3", "Test fencing")
     page.wait_text("Fence test of host3: passed")

@@ -45,12 +45,14 @@ def helps(build):
     return {f"{group} {name}": cli("help", group, name) for group in GROUPS for name in cli("__complete", group, "").split()}
 
 
+@pytest.mark.telling
 def test_commands(offered, helps):
     assert {*offered, *VIEWS} == set(helps), "add an action to cockpit/vms/actions/"
     source = "".join(path.read_text() for path in (TOP / "cockpit").rglob("*.js"))
     assert [view for view in VIEWS if f'verb: "{view}"' not in source] == []
 
 
+@pytest.mark.telling
 def test_options(offered, helps):
     for command, args in (offered | VIEWS).items():
         lines = re.findall(r"^  (?:-\w,|   ) (--[\w-]+)(.*)", helps[command], re.MULTILINE)
@@ -58,6 +60,7 @@ def test_options(offered, helps):
         assert {arg for arg in args if arg.startswith("--")} == options, command
 
 
+@pytest.mark.telling
 def test_settings(offered, helps):
     for command, args in offered.items():
         if "SETTING=VALUE" in helps[command]:

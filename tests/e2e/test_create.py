@@ -49,6 +49,7 @@ def check_bad_input(lab, cluster, image):
     refuse("not stopped", "remove", "web", "--delete-disks", "--yes")
 
 
+@pytest.mark.telling
 def test_from_a_cloud_image_to_a_login_prompt_and_copies_of_it(lab, cluster):
     prepare(lab, cluster)
     image = cloud_image(lab, "small")

@@ -4,6 +4,8 @@
 import json
 import time
 
+import pytest
+
 from labkit import lineage, wait_until
 
 BASE, OVERLAY, MOVED = "/srv/vms/db.qcow2", "/srv/vms/db.backup.qcow2", "/srv/vms/db.moved.qcow2"
@@ -35,6 +37,7 @@ def last_boot(lab):
     return lineage(lab.beats("db"))[-1]
 
 
+@pytest.mark.telling
 def test_a_snapshot_outlives_the_host(lab, cluster):
     """The guest's writes since the snapshot are there after a fail-over; so they are after a stop."""
     cluster.run("vm", "add", *lab.mkguest("db"), "--wait")
@@ -65,6 +68,7 @@ def test_a_snapshot_outlives_the_host(lab, cluster):
     assert changed == [f"disk vda is on {OVERLAY}", f"disk vdb is on {EXTRA}", f"interface {MAC} is attached"]
 
 
+@pytest.mark.harmless
 def test_a_disk_that_was_moved_and_a_medium_that_was_ejected(lab, cluster):
     """As after `blockcopy --pivot` and `change-media --eject`; a live migration takes them along."""
     path = lab.mkguest("db")[0]

@@ -11,8 +11,10 @@ from labkit import wait_until
 from support import add_guests, assert_alive, assert_once, boots, names
 
 
+@pytest.mark.harmless
+@pytest.mark.telling
 def test_drain_of_ten_running_guests(lab, cluster):
-    wanted = names(10)
+    wanted = names(10, "drained")
     add_guests(lab, cluster, wanted, on="host2")
     out = cluster.run("node", "drain", "host2", "--wait", timeout=180).stdout
     assert re.search(r"\b10\b", out), f"no progress shown: {out}"
@@ -25,6 +27,7 @@ def test_drain_of_ten_running_guests(lab, cluster):
     assert cluster.nodes()["host2"]["admin"] != "drained"
 
 
+@pytest.mark.harmless
 def test_a_linux_guest_keeps_its_uptime(lab, cluster):
     add_guests(lab, cluster, ["linux"], on="host1", tiny=False)
     wait_until(lambda: len(lab.beats("linux")) > 3, 20, "heartbeats")
@@ -61,14 +64,17 @@ def test_killed_twenty_times_during_a_drain(lab, cluster, program):
     assert not any(lab.seen_off(host) for host in lab.hosts), "a host was fenced"
 
 
+@pytest.mark.harmless
 def test_a_drain_that_cannot_end_says_what_holds_it(lab, cluster):
     """No other host may hold the VM: the drain does not hang in silence."""
-    add_guests(lab, cluster, names(1), on="host2")
+    add_guests(lab, cluster, ["held"], on="host2")
     for host in ("host1", "host3"):
         cluster.run("node", "drain", host, "--wait")
     done = cluster.run("node", "drain", "host2", "--wait", "--timeout", "10", check=False)
     assert done.returncode not in (0, 2)
-    assert "vm01" in done.stdout + done.stderr
+    assert "held" in done.stdout + done.stderr
     cluster.run("node", "resume", "host1")
-    wait_until(lambda: lab.guests() == {"vm01": ["host1"]}, 60, "vm01 on host1")
-    assert len(boots(lab, "vm01")) == 1
+    wait_until(lambda: lab.guests() == {"held": ["host1"]}, 60, "held on host1")
+    assert len(boots(lab, "held")) == 1
+    for host in ("host2", "host3"):
+        cluster.run("node", "resume", host)

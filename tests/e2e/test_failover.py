@@ -8,6 +8,7 @@ from labkit import wait_until
 from support import add_guests, assert_alive, assert_once, assert_proof_before_starts, boots, names
 
 
+@pytest.mark.telling
 def test_power_cut_of_a_host_with_ten_vms(lab, cluster):
     wanted = names(10)
     add_guests(lab, cluster, wanted, on="host3")
@@ -86,16 +87,17 @@ def test_the_whole_cluster_loses_power_and_starts_again(lab, cluster):
     assert all(len(boots(lab, name)) == 2 for name in wanted[:3])
 
 
+@pytest.mark.harmless
 def test_a_vm_that_cannot_start_says_why_and_starts_when_it_can(lab, cluster):
     """Its disk is not there; nothing else suffers, and there is no error to be cleared."""
     [path] = lab.mkguest("lame")
     disk = lab.shared / "lame.img"
     disk.rename(lab.shared / "lame.away")
-    add_guests(lab, cluster, names(1))
+    add_guests(lab, cluster, ["sound"])
     cluster.run("vm", "add", path)
     wait_until(lambda: cluster.vms()["lame"]["state"] in ("failed", "blocked"), 30, "lame failed")
     assert "lame.img" in cluster.run("vm", "explain", "lame").stdout
     assert cluster.vms()["lame"]["reason"]
     (lab.shared / "lame.away").rename(disk)
     cluster.wait_running(["lame"], timeout=120)
-    assert_once(lab, cluster, ["lame", "vm01"])
+    assert_once(lab, cluster, ["lame", "sound"])

@@ -35,6 +35,7 @@ def fence_and_return(lab, cluster, host):
     cluster.wait_node(host, "online")
 
 
+@pytest.mark.telling
 @pytest.mark.hosts(2)
 def test_of_two_hosts_that_lose_each_other_one_stays_on(lab, cluster):
     """Both reach both BMCs. Whose VMs matter more shoots first; the other's shot is never fired."""

@@ -30,6 +30,8 @@ def guest(lab):
         lab.exec(host, "cp", path, "/web1.xml")
 
 
+@pytest.mark.alone  # `init` sets a token of 1 s, and the watchdog's timeout follows it
+@pytest.mark.telling
 @pytest.mark.watchdog("1", None)
 def test_the_readmes_commands(lab):
     """From nothing to a VM that survives its host: at most five different commands, and five minutes."""
@@ -46,6 +48,7 @@ def test_the_readmes_commands(lab):
     assert time.monotonic() - began < 300
 
 
+@pytest.mark.alone  # `init` sets a token of 1 s
 @pytest.mark.hosts(2)
 def test_the_readmes_new_vm(lab):
     """The commands together, where QEMU has a user of its own and systemd confines the daemons."""

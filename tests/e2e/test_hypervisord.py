@@ -81,6 +81,7 @@ def later(seconds, call, *args):
     return timer
 
 
+@pytest.mark.telling
 def test_a_migration_that_outlives_hypervisord_is_waited_for(lab, guest):
     name, uuid = guest
     drive(lab, "host1", f"migrate {uuid} {name} {URI}", "until progress", "sleep 1000", "kill", "quit")

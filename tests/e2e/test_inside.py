@@ -94,6 +94,7 @@ def check_console(lab, cluster):
     assert watcher.process.wait(PATIENCE) == REFUSED
 
 
+@pytest.mark.telling
 def test_inside_a_guest(lab):
     cluster = boot(lab)
     check_exec(lab, cluster)
@@ -141,6 +142,7 @@ def check_kills_during_a_freeze(lab, cluster):
     assert_thaws(lab)
 
 
+@pytest.mark.alone  # its steps must fit into the fixed deadline of a freeze
 @pytest.mark.drill
 def test_a_freeze_always_ends(lab):
     cluster = boot(lab)

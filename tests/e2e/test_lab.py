@@ -109,6 +109,7 @@ def test_labs_do_not_see_each_other_and_leave_nothing(lab):
     lab.run("wait-ready")
 
 
+@pytest.mark.telling
 def test_a_guest_that_contradicts_itself_is_found_out(tmp_path):
     log = tmp_path / "log"
 

@@ -37,6 +37,7 @@ def restart_libvirtd(lab, host):
                20, "libvirtd is back")
 
 
+@pytest.mark.telling
 @pytest.mark.luns(1)
 @pytest.mark.locks("lockd")
 def test_virtlockd_refuses_a_copy_that_the_hook_does_not(lab, cluster):

@@ -45,6 +45,7 @@ def assert_dashboard_shows(prometheus, expected):
             wait_until(lambda: shows(panel["title"], expression), 60, f"{panel['title']}: {expression}")
 
 
+@pytest.mark.telling
 def test_a_power_cut_fires_node_lost(lab, prometheus, cluster):
     add_guests(lab, cluster, ["web", "pinned"], on="host3")
     cluster.run("rule", "add", "pin", "nodes", "pinned", "host3")

@@ -122,6 +122,7 @@ def damaged_file_is_discarded(lab, cluster):
     wait_until(lambda: len(boots(lab, "picky")) == 2, 60, "a new boot")
 
 
+@pytest.mark.telling
 def test_save_restore_and_checked_moves(lab):
     cluster = Cluster(lab)
     add(lab, cluster, "web", "--rich")

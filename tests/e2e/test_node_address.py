@@ -49,6 +49,7 @@ def assert_moved(lab: Lab, cluster: Cluster) -> None:
     assert len(boots(lab, "vm01")) == 1 and not lab.run("presses")
 
 
+@pytest.mark.telling
 def test_one_link(lab: Lab, cluster: Cluster) -> None:
     """Each missing precondition is named and changes nothing; then the address changes."""
     before = node_list(lab, "host1")
@@ -65,7 +66,7 @@ def test_one_link(lab: Lab, cluster: Cluster) -> None:
 
 @pytest.mark.drill
 @pytest.mark.hosts(2)
-@pytest.mark.watchdog("1", None)
+@pytest.mark.watchdog("1", 3000)
 def test_both_links_of_a_pair(lab: Lab, cluster: Cluster) -> None:
     """With options for link 0, which is missing for a while."""
     text = re.sub(r"ring0_addr: 10.77.0.(\d)", r"\g<0>\nring1_addr: 10.77.1.\1", node_list(lab, "host1"))

@@ -20,6 +20,7 @@ def assert_same_list(lab: Lab, hosts: list[str], version: int, gone: str) -> Non
         assert keys.split()[-1] == str(version), f"{host}: {keys}"
 
 
+@pytest.mark.telling
 def test_a_host_is_removed_and_its_guests_run_on(lab: Lab, cluster: Cluster) -> None:
     """Its guests leave live, it is not fenced, and the two that stay survive the loss of one."""
     wanted = names(2)

@@ -22,6 +22,7 @@ def without_hook(lab):
         lab.exec(host, "rm", "/etc/libvirt/hooks/qemu.d/hvcluster")
 
 
+@pytest.mark.telling
 def test_a_copy_is_refused_where_the_hook_is(lab, cluster):
     """create, define and start, restore, migrate by hand: on the owner and on others."""
     add_guests(lab, cluster, VM, on="host1")
@@ -60,13 +61,14 @@ def test_others_vms_and_hands_off_are_let_through(lab, cluster):
     assert cluster.vms()["vm01"]["node"] == "host2"
 
 
+@pytest.mark.harmless
 def test_destroyed_from_outside(lab, cluster):
     """It is meant to run: it runs again, once."""
-    add_guests(lab, cluster, VM, on="host1")
-    virsh(lab, "host1", "destroy", "vm01")
-    wait_until(lambda: len(boots(lab, "vm01")) == 2, 30, "it was started again")
-    assert_once(lab, cluster, VM)
-    assert any("not by the cluster" in event["cause"]
+    add_guests(lab, cluster, ["victim"], on="host1")
+    virsh(lab, "host1", "destroy", "victim")
+    wait_until(lambda: len(boots(lab, "victim")) == 2, 30, "it was started again")
+    assert_once(lab, cluster, ["victim"])
+    assert any(event["object"] == "vm victim" and "not by the cluster" in event["cause"]
                for event in cluster.json("events")["events"])
     assert not any(lab.seen_off(host) for host in lab.hosts)
 

@@ -33,6 +33,7 @@ def services(lab, host):
     return {unit: lab.exec(host, "systemctl", "show", "--value", "--property=MainPID", unit).stdout for unit in found}
 
 
+@pytest.mark.telling
 @pytest.mark.hosts(1)
 def test_install_starts_nothing_and_purge_leaves_nothing(lab):
     before, ran = files(lab, "host1"), services(lab, "host1")

@@ -51,6 +51,7 @@ def wait_votes(cluster, hosts, *expected):
     assert len({cluster.lab.exec(host, "cat", "/etc/corosync/corosync.conf").stdout for host in hosts}) == 1
 
 
+@pytest.mark.telling
 def test_add_and_remove(lab):
     cluster = make_pair(lab)
     add_guests(lab, cluster, ["web1"])
@@ -70,6 +71,7 @@ def test_add_and_remove(lab):
     assert (qemu(lab), corosync_runs(lab, *PAIR)) == before
 
 
+@pytest.mark.alone  # the watchdog's figures are those of the token that `init` sets
 @pytest.mark.drill
 @pytest.mark.watchdog("1", None)
 def test_added_by_ssh_then_a_power_cut(lab):

@@ -23,6 +23,8 @@ def refused(lab, cluster):
     return check
 
 
+@pytest.mark.harmless
+@pytest.mark.telling
 def test_each_kind_of_bad_input(lab, cluster, refused):
     add_guests(lab, cluster, names(1))
     xml = (lab.shared / "vm01.xml").read_text()
@@ -47,6 +49,7 @@ def test_each_kind_of_bad_input(lab, cluster, refused):
     assert_once(lab, cluster, names(1))
 
 
+@pytest.mark.harmless
 def test_an_xml_was_copied_and_its_disk_forgotten(lab, cluster, refused):
     """Refused, unless both VMs share the disk on purpose. A MAC address that was forgotten is a warning."""
     nic = "<interface type='user'><mac address='52:54:00:00:00:01'/></interface></devices>"
@@ -66,6 +69,7 @@ def test_an_xml_was_copied_and_its_disk_forgotten(lab, cluster, refused):
     assert "warning: MAC address 52:54:00:00:00:01 is that of VM own" in done.stderr
 
 
+@pytest.mark.harmless
 def test_a_vm_larger_than_any_node(lab, cluster):
     """Refused, or accepted and blocked with a reason: in no case half started."""
     [path] = lab.mkguest("huge", tiny=True, mem=4 * 1024 * 1024)
@@ -89,6 +93,7 @@ def test_no_daemon_no_corosync_no_quorum(lab, cluster):
     assert done.returncode in (UNAVAILABLE, NOT_FOUND)
 
 
+@pytest.mark.harmless
 def test_followers_leave_room_for_the_administrator(lab, cluster):
     """70 programs follow events: 64 may, 6 are told why not, and everything else works."""
     script = """for i in $(seq 70); do hvcluster events --follow >/dev/null 2>/srv/vms/told.$i & done
@@ -101,10 +106,12 @@ def test_followers_leave_room_for_the_administrator(lab, cluster):
     wait_until(lambda: len(told()) == 6, 60, "those too many were told")
     assert cluster.status()["quorate"]
     cluster.run("set", "migrate_parallel", "2")
+    cluster.run("set", "migrate_parallel", "")
     assert len(told()) == 6
     crowd.communicate("end\n", timeout=30)
 
 
+@pytest.mark.harmless
 def test_secrets_are_seen_nowhere(lab, cluster):
     secret = lab.bmc("host1")["password"]
     for words in (["fence", "list"], ["fence", "list", "--json"], ["node", "show", "host1"],
@@ -115,6 +122,7 @@ def test_secrets_are_seen_nowhere(lab, cluster):
         assert secret not in lab.run("logs", host, "clusterd")
 
 
+@pytest.mark.harmless
 def test_an_answer_for_programs_is_json(cluster):
     for words in (["status"], ["vm", "list"], ["node", "list"], ["fence", "list"], ["events"]):
         cluster.json(*words)

@@ -7,6 +7,8 @@ import os
 import subprocess
 import tarfile
 
+import pytest
+
 from conftest import bindir
 from labkit import wait_until
 from support import add_guests, names
@@ -39,6 +41,7 @@ def unpack(data, folder):
     return {path.name: path for path in folder.rglob("*") if path.is_file()}
 
 
+@pytest.mark.telling
 def test_a_failover_is_decided_the_same_again(lab, cluster, tmp_path):
     wanted = names(2)
     add_guests(lab, cluster, wanted, on="host3")
@@ -66,9 +69,10 @@ def test_a_failover_is_decided_the_same_again(lab, cluster, tmp_path):
     assert here[:-1] == there[:-1]
 
 
+@pytest.mark.harmless
 def test_a_bundle_holds_what_is_needed_and_no_secret(lab, cluster, tmp_path):
     secret = lab.bmc("host1")["password"].encode()
-    add_guests(lab, cluster, names(1))
+    add_guests(lab, cluster, ["bundled"])
     assert secret in fetch(lab, "host1", f"cat {HISTORY}/*"), "else nothing is shown below"
     said = lab.exec("host1", "env", "HVCLUSTER_STATE_DIR=/var/lib/hvcluster", "hvcluster", "debug",
                     "bundle", "/root/bundle.tar.gz", "--json").stdout

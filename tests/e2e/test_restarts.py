@@ -30,7 +30,7 @@ def still_works(lab, cluster, host):
     assert lab.guests()["probe"] == [host]
 
 
-@pytest.mark.parametrize("host", ["host1", "host2"], ids=["coordinator", "other"])
+@pytest.mark.parametrize("host", [pytest.param("host1", marks=pytest.mark.telling), "host2"], ids=["coordinator", "other"])
 def test_clusterd_is_killed(lab, cluster, guests, host):
     lab.signal(host, "clusterd")
     wait_until(lambda: cluster.run("status", host=host, check=False).returncode == 0, 30, "an answer")

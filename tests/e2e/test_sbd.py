@@ -49,6 +49,7 @@ def assert_off_before_starts(lab, wanted, victim, since):
         assert name not in wanted or when > off[0] - 0.05, f"{name} started {off[0] - when:.2f} s early"
 
 
+@pytest.mark.telling
 def test_a_host_that_is_cut_off_drinks_the_poison(lab, poisoned):
     """The network is gone, the storage is not: its watcher reads the slot and resets the host."""
     status = poisoned.status()
@@ -88,6 +89,7 @@ def test_a_host_that_hangs_is_reset_by_its_watchdog_within_msgwait(lab, poisoned
     assert_once(lab, poisoned, wanted)
 
 
+@pytest.mark.alone  # the fencing must begin before the host has booted again and cleared its slot
 def test_poison_that_is_there_already_is_waited_for_anew(lab, poisoned):
     """A fencer wrote it and was killed at once. fence_sbd's `off` would call that "Already OFF"."""
     wanted = names(1)

@@ -9,6 +9,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from labkit import TOP
 
 FENCES = int(os.environ.get("HV_FENCES", "2"))
@@ -48,6 +50,7 @@ def test_the_spy_finds_what_it_is_to_find():
     assert any("ipmitool" in what for what in seen["found"]), seen
 
 
+@pytest.mark.telling
 def test_no_secret_is_to_be_seen_while_hosts_are_fenced(lab, cluster, tmp_path):
     cluster.run("set", "fence_window_s", "0")
     cluster.run("set", "quarantine_fences", "0")

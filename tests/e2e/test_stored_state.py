@@ -7,6 +7,8 @@ import tarfile
 import time
 from pathlib import Path
 
+import pytest
+
 from conftest import TOP
 from labkit import wait_until
 
@@ -61,6 +63,7 @@ def is_present(lab):
     return answer.returncode == 0 and not json.loads(answer.stdout)["stale"]
 
 
+@pytest.mark.telling
 def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path):
     with tarfile.open(ARCHIVE) as archive:
         archive.extractall(tmp_path)

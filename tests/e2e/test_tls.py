@@ -34,6 +34,7 @@ def migrate(cluster, name, to, check=True):
     return cluster.run("vm", "migrate", name, "--to", to, "--wait", check=check, timeout=120)
 
 
+@pytest.mark.telling
 @pytest.mark.hosts(2)
 def test_a_migration_is_encrypted(lab, cluster):
     add_guests(lab, cluster, ["vm01"], on="host1")

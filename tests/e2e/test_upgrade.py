@@ -178,6 +178,7 @@ def test_host_by_host(lab, cluster):
     assert len(lab.seen_off("host3")) == 1 and not lab.seen_off("host1") and not lab.seen_off("host2")
 
 
+@pytest.mark.telling
 @pytest.mark.drill
 @pytest.mark.former(LEVEL_3)
 def test_from_the_release_of_level_3(lab, cluster):

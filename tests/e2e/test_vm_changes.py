@@ -118,6 +118,7 @@ def check_edit(web):
     assert "unchanged" in web.edit("true").stdout
 
 
+@pytest.mark.telling
 @pytest.mark.hosts(2)
 def test_changes_apply_live_and_outlive_a_restart(lab):
     web = Web(lab)

@@ -9,6 +9,7 @@ from snapshots import NAME, SECOND, SLOW, Guest
 pytestmark = pytest.mark.hosts(2)
 
 
+@pytest.mark.telling
 def test_snapshots_are_taken_reverted_and_merged_across_a_migration(lab, cluster):
     db = Guest(cluster)
     db.write("a")
