@@ -13,7 +13,7 @@ from support import names
 from .oracle import Expected, Power, downtimes, judge, read_record, read_stamps
 
 HERE = Path(__file__).resolve().parent
-SETTLE = 180    # a VM has so long to run after a fault: a Linux guest boots for a minute on a machine that does much else
+SETTLE = 300    # a VM has so long to run after a fault: a Linux guest boots for minutes on a machine that does much else
 
 
 class Drill:
@@ -31,6 +31,9 @@ class Drill:
         self.out = Path(folder) / "observed"
         self.linux = []
         self.notes = []
+        # In seconds. A fault that is to be noticed, or just not, lasts a multiple of these: labs differ in their token.
+        self.token = int(lab.exec("host1", "sed", "-n", "s/^ *token: //p", "/etc/corosync/corosync.conf").stdout) / 1000
+        self.detection = 2.2 * self.token       # token and consensus: then a silent host has left the ring
         self.observer = subprocess.Popen([sys.executable, str(HERE / "observer.py"), lab.name, str(self.out)],
                                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
         if self.observer.stdout.readline().strip() != "ready":
@@ -65,8 +68,8 @@ class Drill:
             self.cluster.run("vm", "add", path, *(["--stopped"] if on else []))
             if on:
                 self.cluster.run("vm", "start", name, "--on", on)
-        self.cluster.wait_running(made, timeout=120)
-        wait_until(lambda: all(self.lab.beats(name) for name in made), 120, "a heartbeat from each guest")
+        self.cluster.wait_running(made, timeout=SETTLE)
+        wait_until(lambda: all(self.lab.beats(name) for name in made), SETTLE, "a heartbeat from each guest")
         self.mark()
         return made
 
@@ -88,7 +91,7 @@ class Drill:
         """These hosts get power again, and are members again."""
         self.lab.on(*hosts)
         for host in hosts if wait else ():
-            self.cluster.wait_node(host, "online", timeout=90)
+            self.cluster.wait_node(host, "online", timeout=SETTLE)
 
     def signal(self, host, program, name="KILL"):
         self.lab.signal(host, program, name)
@@ -102,7 +105,7 @@ class Drill:
         self.lab.exec(host, "pkill", "-CONT", "-x", program[:15], check=False)  # it may lose its power just now
         return host not in self.dark()
 
-    def all_online(self, timeout=120):
+    def all_online(self, timeout=SETTLE):
         """Every host that has power is a member whose hypervisor layer works."""
         def good():
             dark = self.dark()
@@ -210,7 +213,7 @@ class Drill:
     def close(self):
         if self.observer.poll() is None:
             self.observer.terminate()
-        self.observer.wait(10)
+        self.observer.wait(60)
 
     def summary(self):
         """(the longest silence of a VM and its name, how often hosts were fenced), for the table."""

@@ -154,10 +154,11 @@ def read_stamps(image):
     return sorted(found, key=lambda stamp: stamp.seq)
 
 
-def hosts_about(record, vm, t):
-    """Where a QEMU of this VM lived just then or a moment before: a guest may ask where it is, migrate, and say it."""
+def hosts_about(record, vm, t, former):
+    """Where a QEMU of this VM lived at t or since the guest's former word: it may ask where it is, migrate, and say it."""
+    since = min(t - MOMENT, former.t) if former else t - MOMENT
     return {qemu.host for qemu in record.qemus
-            if qemu.vm == vm and qemu.began <= t + SLACK and (qemu.last is None or qemu.last >= t - MOMENT)}
+            if qemu.vm == vm and qemu.began <= t + SLACK and (qemu.last is None or qemu.last >= since)}
 
 
 def judge_stamps(record, vm, stamps):
@@ -187,7 +188,7 @@ def judge_stamps(record, vm, stamps):
         elif when.t > first.get(stamp.boots + 1, when.t) + SLACK:
             yield f"{vm} twice: its disk has {stamp}, which was written after a newer boot began"
             return
-        elif stamp.host != "-" and stamp.host not in hosts_about(record, vm, when.t):
+        elif stamp.host != "-" and stamp.host not in hosts_about(record, vm, when.t, heard.get((stamp.boot, stamp.n - 1))):
             yield f"{vm} twice: its disk has {stamp}, and no QEMU of its was seen there then"
             return
 

@@ -147,15 +147,18 @@ class Hold:
 
     def _watch_events(self):
         """Stops the target's libvirtd as soon as the source's QEMU pauses: before it can say that all has arrived."""
-        self._events = self.lab.start(self.source, "virsh", "event", "--domain", self.guest, "--event", "lifecycle",
-                                      "--loop", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        wait_until(lambda: processes(self.lab, self.source, "virsh"), 5, "virsh event")
-        time.sleep(1)       # until it has asked libvirtd
+        self._events = self.lab.start(self.source, "nice", "-n", -20, "virsh", "event", "--domain", self.guest,
+                                      "--event", "lifecycle", "--loop", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        wait_until(lambda: processes(self.lab, self.source, "virsh"), 60, "virsh event")
+        time.sleep(2)       # until it has asked libvirtd
+        daemons = processes(self.lab, self.target, "libvirtd")
 
         def watch():
+            os.setpriority(os.PRIO_PROCESS, threading.get_native_id(), -20)     # it races with the migration's end
             for line in self._events.stdout:
                 if "Suspended" in line:
-                    self._stop(self.target, "libvirtd")
+                    send(daemons, signal.SIGSTOP)
+                    self._stopped += daemons
                     self._paused.set()
                     return
         threading.Thread(target=watch, daemon=True).start()
@@ -167,16 +170,16 @@ class Hold:
 
     # What libvirt says of the guest in a host: "running", "paused migrating", ..., or None
     def _state(self, host):
-        done = self.lab.exec(host, "timeout", 2, "virsh", "-q", "domstate", "--reason", self.guest, check=False)
+        done = self.lab.exec(host, "timeout", 20, "virsh", "-q", "domstate", "--reason", self.guest, check=False)
         return re.sub(r"[^a-z -]", "", done.stdout.strip().lower()) if done.returncode == 0 else None
 
     def _copied(self):
         """MiB that have gone and that have not, of memory."""
-        text = self.lab.exec(self.source, "timeout", 2, "virsh", "-q", "domjobinfo", self.guest, check=False).stdout
+        text = self.lab.exec(self.source, "timeout", 20, "virsh", "-q", "domjobinfo", self.guest, check=False).stdout
         found = dict(re.findall(r"Memory (processed|remaining): +([0-9.]+) MiB", text))
         return float(found.get("processed", 0)), float(found.get("remaining", 0))
 
-    def until_there(self, timeout=40):
+    def until_there(self, timeout=120):
         """Returns what is seen: a sentence for the table."""
         source, target = (lambda: qemus(self.lab, self.source, self.guest)), (lambda: qemus(self.lab, self.target, self.guest))
 
@@ -198,7 +201,7 @@ class Hold:
             must(source() and target(), "both QEMUs are not there")
         elif self.phase in ("Finish", "Answer"):
             must(self._paused.wait(timeout), "the source's QEMU did not pause")
-            wait_until(lambda: (self._state(self.source) or "").startswith("paused"), 2, "the source is paused")
+            must((self._state(self.source) or "").startswith("paused"), "the source's copy is not paused")
             must(source() and target(), "both QEMUs are not there")
             if self.phase == "Answer":
                 self._lose_the_answer(timeout)
@@ -233,7 +236,7 @@ class Hold:
         wait_until(lambda: self._has_arrived(), timeout, "the target's libvirtd has finished", step=0.02)
 
     def _has_arrived(self):
-        text = self.lab.exec(self.target, "timeout", 2, "virsh", "-q", "domjobinfo", self.guest, check=False).stdout
+        text = self.lab.exec(self.target, "timeout", 20, "virsh", "-q", "domjobinfo", self.guest, check=False).stdout
         return "None" in text.split("\n")[0]
 
     def _given(self):

@@ -3,9 +3,9 @@
 from labkit import wait_until
 
 
-def commits(lab, host, value):
-    """Does a change get committed there, within two seconds?"""
-    return lab.exec(host, "timeout", "2", "hvcluster", "set", "restart_window_s", str(value),
+def commits(lab, host, value, within=30):
+    """Does a change get committed there, within so many seconds?"""
+    return lab.exec(host, "timeout", within, "hvcluster", "set", "restart_window_s", str(value),
                     check=False).returncode == 0
 
 
@@ -24,5 +24,5 @@ def one(cluster):
                                     for n in status["nodes"])
 
 
-def wait_one(cluster, timeout, what="one cluster again, without help"):
-    wait_until(lambda: one(cluster), timeout, what, step=0.3)
+def wait_one(cluster, what="one cluster again, without help"):
+    wait_until(lambda: one(cluster), 300, what, step=0.3)

@@ -16,7 +16,6 @@ def settle(drill, vms):
     drill.untouched(vms)
 
 
-@pytest.mark.telling
 def test_clusterd_is_killed_on_all_hosts_at_once(drill):
     """kill -9 of clusterd on all three hosts at once"""
     vms = drill.guests(3)
@@ -134,10 +133,11 @@ def test_libvirtd_is_killed_under_load(drill):
     """kill -9 of libvirtd on both hosts that start ten VMs, three times meanwhile"""
     vms = drill.guests(10, on="host3", linux=0)
     drill.cut("host3")
+    wait_until(lambda: any(set(drill.where(vm)) - {"host3"} for vm in vms), 120, "the first start")
     for _ in range(3):
-        time.sleep(1.5)
         for host in ("host1", "host2"):
             drill.lab.exec(host, "pkill", "-KILL", "-x", "libvirtd", check=False)
+        time.sleep(1.5)
     drill.speak(vms, elsewhere_than=["host3"])
 
 
@@ -146,16 +146,16 @@ def test_corosync_is_killed(drill):
     vms = drill.guests(3, on="host3")
     drill.may_fence("host3")
     drill.signal("host3", "corosync")
-    time.sleep(5)
+    time.sleep(drill.detection + 3)
     drill.speak(vms)
     drill.all_online()
 
 
-def test_corosync_stands_still_for_a_second(drill):
-    """corosync is stopped for 1 s on a host with VMs, below the token and consensus: nobody notices"""
+def test_corosync_stands_still_for_a_token_time(drill):
+    """corosync is stopped for one token time on a host with VMs, below the token and consensus: nobody notices"""
     vms = drill.guests(3, on="host3")
-    assert drill.stand_still("host3", "corosync", 1)
-    time.sleep(5)
+    assert drill.stand_still("host3", "corosync", drill.token)
+    time.sleep(drill.detection + 3)
     settle(drill, vms)
 
 
@@ -176,7 +176,7 @@ def small_disk(drill, host):
 
 def write_something(drill, count=3):
     for value in range(count):
-        drill.cluster.run("set", "restart_window_s", str(601 + value), timeout=30)
+        drill.cluster.run("set", "restart_window_s", str(601 + value))
 
 
 def test_clusterds_disk_is_full(drill):
@@ -217,7 +217,7 @@ def fuse_disk(drill, host):
     drill.signal(host, "clusterd")
     drill.lab.exec(host, "sh", "-ec", f"mkdir -p /run/real; mount --bind {STATE} /run/real")
     drill.lab.start(host, "bindfs", "-f", "-o", "nonempty", "/run/real", STATE)
-    wait_until(lambda: "fuse" in drill.lab.exec(host, "findmnt", "-no", "FSTYPE", STATE, check=False).stdout, 10,
+    wait_until(lambda: "fuse" in drill.lab.exec(host, "findmnt", "-no", "FSTYPE", STATE, check=False).stdout, 60,
                "the disk is mounted")
     drill.lab.allow_restart(host, "clusterd")
     drill.all_online()

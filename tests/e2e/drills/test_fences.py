@@ -76,7 +76,7 @@ def test_a_device_that_lies_beside_one_that_is_broken(drill):
                       "mode=refuse")
     vms = drill.guests(2, on="host3")
     hang(drill, "host3")
-    drill.cluster.wait_node("host3", "lost", timeout=20)
+    drill.cluster.wait_node("host3", "lost")
     time.sleep(20)
     assert all(drill.where(vm) == ["host3"] for vm in vms), "started on a lie"
     drill.cut("host3")
@@ -91,7 +91,7 @@ def test_who_runs_the_agent_dies(drill):
     drill.must_fence("host3")
     drill.may_fence("host1")
     hang(drill, "host3")
-    time.sleep(2.2)
+    time.sleep(drill.detection)
     drill.lab.exec("host1", "pkill", "-KILL", "-x", "clusterd", check=False)
     drill.cluster.host = "host2"
     drill.speak(vms, elsewhere_than=["host3"])
@@ -112,7 +112,7 @@ def test_an_administrator_gives_his_word(drill):
     vms = drill.guests(2, on="host3")
     drill.cluster.run("fence", "remove", "host3", "ipmi")
     drill.cut("host3")
-    wait_until(lambda: drill.cluster.vms()[vms[0]]["state"] == "recovering", 20, "recovering")
+    wait_until(lambda: drill.cluster.vms()[vms[0]]["state"] == "recovering", 90, "recovering")
     time.sleep(8)
     assert not any(drill.where(vm) for vm in vms), "started without proof"
     assert "hvcluster fence confirm host3" in drill.cluster.run("vm", "explain", vms[0]).stdout

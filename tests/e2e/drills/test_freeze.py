@@ -24,11 +24,11 @@ def test_corosync_freezes_on_two_of_three_hosts(drill):
         for host in pair:
             drill.lab.signal(host, "corosync", "STOP")
         time.sleep(length)
-        drill.speak(wanted, timeout=10)
+        drill.speak(wanted)
         for host in pair:
             drill.lab.signal(host, "corosync", "CONT")
         began = time.monotonic()
-        wait_one(drill.cluster, 60, f"one cluster after freeze {turn + 1} ({length} s of {pair})")
+        wait_one(drill.cluster, f"one cluster after freeze {turn + 1} ({length} s of {pair})")
         drill.note(f"freeze {turn + 1}: {length} s of {' and '.join(pair)}, one cluster {time.monotonic() - began:.1f} s later")
         drill.untouched(wanted)
 
@@ -44,8 +44,8 @@ def test_last_man_standing_and_wait_for_all(drill):
     assert report["mode"] == "majority, last_man_standing, wait_for_all" and report["may_lose"] == 2
     for victim in ("host4", "host3"):
         drill.cut(victim)
-        cluster.wait_node(victim, "offline", timeout=40)
-        wait_until(lambda: cluster.json("quorum")["quorate"], 10, "quorum")
+        cluster.wait_node(victim, "offline", timeout=120)
+        wait_until(lambda: cluster.json("quorum")["quorate"], 60, "quorum")
         time.sleep(5)   # its window: what is left is what is expected
     report = cluster.json("quorum")
     assert report["votes"] == 2 and report["may_lose"] == 0
@@ -55,10 +55,11 @@ def test_last_man_standing_and_wait_for_all(drill):
 
     drill.cut("host1", "host2")
     drill.lab.on("host1", "host2", "host3")
+    wait_until(lambda: "wait_for_all" in cluster.run("status", "--json", check=False).stdout, 120, "host1 waits for all")
     time.sleep(10)
     status = cluster.status()
     assert not status["quorate"] and "wait_for_all" in status["local_reason"]
     assert not drill.where(vm)
     drill.lab.on("host4")
-    wait_until(lambda: cluster.status()["active"], 30, "all were seen")
+    wait_until(lambda: cluster.status()["active"], 120, "all were seen")
     drill.speak([vm])

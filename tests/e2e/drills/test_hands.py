@@ -6,6 +6,8 @@ import pytest
 
 from labkit import wait_until
 
+from .drill import SETTLE
+
 
 def virsh(drill, host, *words):
     return drill.lab.exec(host, "virsh", *words, check=False)
@@ -23,7 +25,7 @@ def test_virsh_destroys_and_starts(drill):
     for host in drill.lab.hosts:
         for vm in vms[1:]:
             assert virsh(drill, host, "create", f"/srv/vms/{vm}.xml").returncode != 0
-    wait_until(lambda: len(drill.boots(vms[0])) == 2, 120, "it was started again")
+    wait_until(lambda: len(drill.boots(vms[0])) == 2, SETTLE, "it was started again")
     drill.speak(vms)
     drill.untouched(vms[1:])
 
@@ -58,7 +60,7 @@ def test_a_second_copy(drill):
                    f"sed '/<disk/,/<\\/disk>/d; /<serial/,/<\\/serial>/d' /srv/vms/{vms[0]}.xml >/root/copy.xml")
     with drill.copy_of(vms[0], "host2"):
         assert virsh(drill, "host2", "create", "/root/copy.xml").returncode == 0
-        wait_until(lambda: drill.where(vms[0]) == ["host1"], 30, "the copy is gone")
+        wait_until(lambda: drill.where(vms[0]) == ["host1"], 90, "the copy is gone")
     drill.speak(vms, elsewhere_than=["host2", "host3"])
     drill.untouched(vms)
 
@@ -81,7 +83,7 @@ def test_the_kernel_kills_qemu(drill):
     for vm in vms[:3]:
         [host] = drill.where(vm)
         drill.lab.exec(host, "pkill", "-KILL", "-f", f"guest={vm},")
-    wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in vms[:3]), 120, "second boots")
+    wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in vms[:3]), SETTLE, "second boots")
     drill.speak(vms)
     drill.untouched(vms[3:])
 
@@ -98,6 +100,7 @@ def test_qemu_stands_still(drill):
     drill.untouched(vms)
 
 
+@pytest.mark.alone      # on a busy machine the time of a start hides the pauses
 def test_a_guest_that_crashes_again_and_again(drill):
     """SIGKILL of a QEMU as soon as it speaks, for 40 s: restarts get growing pauses; then it runs"""
     vms = drill.guests(2, linux=0)
@@ -119,11 +122,10 @@ def test_a_guest_that_ends_by_itself(drill):
     """the guest's power button is pressed by virsh shutdown: it is meant to run, and is started again"""
     vms = drill.guests(2, on="host1")
     assert virsh(drill, "host1", "shutdown", vms[1]).returncode == 0
-    wait_until(lambda: len(drill.boots(vms[1])) == 2, 120, "a second boot")
+    wait_until(lambda: len(drill.boots(vms[1])) == 2, SETTLE, "a second boot")
     drill.speak(vms)
 
 
-@pytest.mark.telling
 @pytest.mark.parametrize("still", [0, 25], ids=["", "libvirtd-stands-still"])
 def test_a_running_vm_is_added(drill, still):
     """a VM that somebody runs under libvirt on host3 is added; also while libvirtd there stands still, for 25 s"""

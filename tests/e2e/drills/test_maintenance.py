@@ -21,9 +21,9 @@ def test_the_target_of_a_drain_loses_its_power(drill):
     """a host with six VMs is drained, power cut of one of the hosts they go to"""
     vms = drill.guests(6, on="host2", linux=0)
     drain = begin(drill, "node", "drain", "host2", "--wait")
-    wait_until(lambda: any(drill.where(vm) == ["host3"] for vm in vms), 60, "one is on host3")
+    wait_until(lambda: any(drill.where(vm) == ["host3"] for vm in vms), 180, "one is on host3")
     drill.cut("host3")
-    drain.wait(180)
+    drain.wait(300)
     drill.speak(vms, elsewhere_than=["host2", "host3"])
 
 
@@ -31,9 +31,9 @@ def test_the_host_that_is_drained_loses_its_power(drill):
     """a host with six VMs is drained, and loses its power in the middle of it"""
     vms = drill.guests(6, on="host2", linux=0)
     drain = begin(drill, "node", "drain", "host2", "--wait")
-    wait_until(lambda: any(drill.where(vm) == ["host3"] for vm in vms), 60, "one is on host3")
+    wait_until(lambda: any(drill.where(vm) == ["host3"] for vm in vms), 180, "one is on host3")
     drill.cut("host2")
-    drain.wait(180)
+    drain.wait(300)
     drill.speak(vms, elsewhere_than=["host2"])
 
 
@@ -41,14 +41,15 @@ def test_the_coordinator_is_lost_during_a_drain(drill):
     """a host is drained, and the coordinator loses its power"""
     vms = drill.guests(6, on="host2", linux=0)
     drain = begin(drill, "node", "drain", "host2")
-    drain.wait(30)
+    drain.wait(90)
     time.sleep(1)
     drill.cut("host1")
     drill.cluster.host = "host3"
     drill.speak(vms, elsewhere_than=["host1", "host2"])
 
 
-@pytest.mark.parametrize("phase", ["Prepare", pytest.param("Greet", marks=pytest.mark.telling)])
+@pytest.mark.alone      # the loss must be noticed well before libvirt's keepalive notices it
+@pytest.mark.parametrize("phase", ["Prepare", "Greet"])
 def test_the_target_is_lost_and_the_drain_goes_on(drill, phase):
     """power cut of a migration's target, in a phase in which libvirt cannot abort it; then the source is drained"""
     for host in drill.lab.hosts:
@@ -96,7 +97,7 @@ def test_a_host_in_maintenance_loses_its_power(drill):
     vms = drill.guests(3)
     drill.cluster.run("node", "drain", "host3", "--wait", timeout=180)
     drill.cut("host3")
-    time.sleep(8)
+    time.sleep(drill.detection + 6)
     drill.speak(vms, elsewhere_than=["host3"])
     drill.untouched(vms)
     drill.on("host3")
@@ -108,7 +109,7 @@ def test_a_host_is_shut_down_with_its_vms(drill):
     vms = drill.guests(3, on="host2")
     drill.cluster.run("node", "shutdown", "host2", timeout=180)
     drill.cut("host2")
-    time.sleep(5)
+    time.sleep(drill.detection + 3)
     drill.speak(vms, elsewhere_than=["host2"])
     drill.untouched(vms)
 
@@ -146,7 +147,7 @@ def test_hands_off_while_the_network_is_gone(drill):
     time.sleep(20)
     for host in drill.lab.hosts:
         drill.lab.run("join", host, "cluster")
-    wait_until(lambda: drill.cluster.run("arm", check=False).returncode == 0, 60, "armed")
+    wait_until(lambda: drill.cluster.run("arm", check=False).returncode == 0, 120, "armed")
     drill.all_online()
     drill.speak(vms)
     drill.untouched(vms)
@@ -158,7 +159,7 @@ def test_vms_come_and_go_while_a_host_dies(drill):
     drill.cut("host3")
     late = drill.lab.mkguest("late1", "late2", tiny=True)
     for name, path in zip(("late1", "late2"), late):
-        wait_until(lambda path=path: drill.cluster.run("vm", "add", path, check=False).returncode == 0, 20, "added")
+        wait_until(lambda path=path: drill.cluster.run("vm", "add", path, check=False).returncode == 0, 90, "added")
         drill.running(name)
     drill.cluster.run("vm", "remove", vms[0], "--stop", check=False)
     drill.cluster.run("vm", "stop", vms[1], "--force", check=False)

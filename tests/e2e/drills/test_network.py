@@ -35,7 +35,7 @@ def test_a_host_is_cut_off(drill, nets):
     drill.note(f"cut off ({nets[0]}): fenced after {lab.seen_off('host3')[0] - began:.1f} s")
     lab.run("join", "host3")
     lab.on("host3")
-    wait_one(drill.cluster, 60)
+    wait_one(drill.cluster)
 
 
 def test_the_management_network_of_a_host_is_cut(drill):
@@ -61,6 +61,7 @@ def lose(lab, host, silent, between, times):
     return max(int(line) for line in out.split()) / 1e9
 
 
+@pytest.mark.alone
 def test_a_link_is_silent_below_the_token_time(drill):
     """all that a host sends and is sent is lost for 0.3 s every 1.5 s, twenty times: nobody is fenced, no VM notices"""
     wanted = drill.guests(3, linux=0)
@@ -68,30 +69,30 @@ def test_a_link_is_silent_below_the_token_time(drill):
     if longest > 0.45:      # corosync's transport calls a link dead after half a token of 1 s, and is slow to trust it again
         drill.may_fence("host3")
         pytest.skip(f"this machine is too slow: a link was silent for {longest:.1f} s, not for 0.3")
-    wait_one(drill.cluster, 30)
+    wait_one(drill.cluster)
     drill.speak(wanted)
     drill.untouched(wanted)
     assert all(commits(drill.lab, host, 601) for host in drill.lab.hosts)
 
 
 def test_a_link_flaps(drill):
-    """the cable of a host with two VMs is pulled for 4 s every 8 s, five times: it alone is fenced, and not for ever"""
+    """the cable of a host with two VMs is pulled for 4 token times in 8, five times: it alone is fenced, and not for ever"""
     drill.set(after_fence="on")
     wanted = drill.guests(2, on="host3", linux=0)
     drill.may_fence("host3")
-    flap(drill.lab, "host3", 4, 4, 5)
+    flap(drill.lab, "host3", 4 * drill.token, 4 * drill.token, 5)
     times = len(drill.lab.seen_off("host3"))
     drill.note(f"a link flaps 5 times: host3 was fenced {times} times")
     assert 1 <= times <= 2, "its VMs are elsewhere, nothing depends on it"
     drill.speak(wanted)
-    wait_one(drill.cluster, 90)
+    wait_one(drill.cluster)
 
 
 def test_the_link_of_a_host_without_vms_flaps(drill):
-    """the cable of a host without VMs is pulled for 4 s every 8 s, four times: nobody is fenced"""
+    """the cable of a host without VMs is pulled for 4 token times in 8, four times: nobody is fenced"""
     wanted = drill.guests(2, on="host1", linux=0)
-    flap(drill.lab, "host3", 4, 4, 4)
-    wait_one(drill.cluster, 90)
+    flap(drill.lab, "host3", 4 * drill.token, 4 * drill.token, 4)
+    wait_one(drill.cluster)
     drill.untouched(wanted)
 
 
@@ -101,11 +102,11 @@ def test_the_switch_is_restarted(drill):
     for host in drill.lab.hosts:
         drill.lab.run("cut", host)
     time.sleep(12)
-    drill.speak(wanted, timeout=10)
+    drill.speak(wanted)
     for host in drill.lab.hosts:
         drill.lab.run("join", host)
     began = time.monotonic()
-    wait_one(drill.cluster, 60)
+    wait_one(drill.cluster)
     drill.note(f"the switch is restarted: one cluster {time.monotonic() - began:.1f} s after its ports came up")
     drill.untouched(wanted)
 
@@ -119,7 +120,7 @@ def test_the_ports_of_a_restarted_switch_come_up_one_by_one(drill):
     for host in drill.lab.hosts:
         drill.lab.run("join", host)
         time.sleep(3)
-    wait_one(drill.cluster, 60)
+    wait_one(drill.cluster)
     drill.speak(wanted)
     drill.untouched(wanted)
 
@@ -132,7 +133,7 @@ def test_work_on_the_network(drill):
     time.sleep(15)
     assert "DISARMED" in drill.cluster.run("status").stdout.upper()
     drill.lab.run("join", "host3")
-    wait_one(drill.cluster, 60)
+    wait_one(drill.cluster)
     drill.cluster.run("arm")
     time.sleep(3)
     drill.speak(wanted)
@@ -154,9 +155,9 @@ def test_two_hosts_lose_each_other(drill):
     lab.run("cut", loser, "cluster")
     drill.speak(wanted, elsewhere_than=[loser])
     drill.untouched(wanted[:1])
-    wait_until(lambda: lab.run("power", loser).strip() == "on", 30, f"{loser} is switched on again")
+    wait_until(lambda: lab.run("power", loser).strip() == "on", 120, f"{loser} is switched on again")
     time.sleep(10)      # it boots into a network that is still cut
     assert commits(lab, winner, 601)
     lab.run("join", loser)
-    wait_one(cluster, 60)
+    wait_one(cluster)
     assert len(lab.seen_off(winner)) == 0

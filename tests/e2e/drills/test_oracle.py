@@ -7,7 +7,7 @@ import pytest
 
 from labkit import Beat, wait_until
 
-from .drill import Drill
+from .drill import SETTLE, Drill
 from .liar import install_liar
 from .oracle import SILENCE, Expected, Heard, Power, Qemu, Record, Stamp, downtimes, judge, judge_stamps, read_stamps
 
@@ -28,6 +28,10 @@ def complaints(made):
                  {vm: read_stamps(made.lab.shared / f"{vm}.img") for vm in made.linux})
 
 
+def turns(made, vm):
+    """How often one boot of the guest spoke after another."""
+    boots = [heard.beat.boot for heard in made.record().heard[vm]]
+    return sum(a != b for a, b in zip(boots, boots[1:]))
 
 
 def start_outside(made, vm, tmp_path):
@@ -46,18 +50,19 @@ def start_outside(made, vm, tmp_path):
     return subprocess.Popen(words, stdin=subprocess.DEVNULL)
 
 
+@pytest.mark.telling
 def test_a_second_copy_of_a_vm_is_found_by_process_by_word_and_by_disk(watched, tmp_path):
     [vm] = watched.guests(1)
-    wait_until(lambda: len(watched.record().heard.get(vm, [])) > 3, 30, "it speaks")
+    wait_until(lambda: len(watched.record().heard.get(vm, [])) > 3, SETTLE, "it speaks")
     copy = start_outside(watched, vm, tmp_path)
     try:
-        wait_until(lambda: len(watched.record().alive(vm)) == 2, 10, "two copies seen")
-        wait_until(lambda: len(watched.boots(vm)) == 2, 150, "both speak")
-        time.sleep(4)
+        wait_until(lambda: len(watched.record().alive(vm)) == 2, 60, "two copies seen")
+        wait_until(lambda: len(watched.boots(vm)) == 2, SETTLE, "both speak")
+        wait_until(lambda: turns(watched, vm) > 8, SETTLE, "they speak in turn")
     finally:
         copy.kill()
         copy.wait()
-    time.sleep(3)
+    watched.speak([vm])
     found = complaints(watched)
     assert any("a QEMU was started on outside while that on host1 lived" in text for text in found), found
     assert any("spoke after a newer one" in text for text in found), found
@@ -94,7 +99,7 @@ def test_a_vm_that_is_killed_or_stands_still_is_lost(watched):
 def test_a_button_that_nobody_was_to_press_is_a_needless_fence(watched):
     assert not complaints(watched)
     watched.lab.run("press", "host1", "off")
-    wait_until(lambda: watched.dark() == ["host1"], 10, "host1 off")
+    wait_until(lambda: watched.dark() == ["host1"], 60, "host1 off")
     found = judge(watched.record(), watched.power(), watched.expected)
     assert "needless fence: the BMC or the watchdog of host1 was at work" in found, found
 
@@ -120,8 +125,8 @@ def test_what_comes_of_a_lying_fence_device_is_found(watched):
     watched.cluster.run("fence", "add", "host3", "liar", "--agent", "fence_liar", "-o", "plug=host3")
     vms = watched.guests(2, on="host3")
     watched.lab.run("hang", "host3")
-    wait_until(lambda: all(len(watched.where(vm)) == 2 for vm in vms), 120, "two copies of each")
-    wait_until(lambda: all(len(watched.boots(vm)) == 2 for vm in vms), 120, "the second ones speak")
+    wait_until(lambda: all(len(watched.where(vm)) == 2 for vm in vms), SETTLE, "two copies of each")
+    wait_until(lambda: all(len(watched.boots(vm)) == 2 for vm in vms), SETTLE, "the second ones speak")
     watched.lab.run("unhang", "host3")
     time.sleep(2)
     found = complaints(watched)
@@ -148,6 +153,7 @@ def asked(seen, power=Power(), **expected):
     return judge(seen, power, Expected(**expected))
 
 
+@pytest.mark.telling
 def test_judged_on_paper():
     one = qemu("host1", 1, 50)
     assert not asked(record([one, qemu("host2", 50.05, None)]))
@@ -165,6 +171,7 @@ def test_judged_on_paper():
     assert "blind" in asked(record([one], gap=9.0))[0]
 
 
+@pytest.mark.telling
 def test_fences_judged_on_paper():
     off = Power(off=[(10.0, "host2"), (20.0, "host2")])
     seen = record([])
@@ -176,6 +183,7 @@ def test_fences_judged_on_paper():
     assert asked(seen, Power(bitten=[(1.0, "host1")]))[0].endswith("host1 was at work")
 
 
+@pytest.mark.telling
 def test_disks_judged_on_paper():
     spoken = [heard(10, "a", 0, 10), heard(11, "a", 1, 10), heard(12, "a", 2, 10), heard(70, "b", 0, 600),
               heard(71, "b", 1, 600), heard(75, "a", 3, 10)]
@@ -190,6 +198,10 @@ def test_disks_judged_on_paper():
     assert "its disk has" in told(*good, ("c", 0, 2, 102, "host2"))[0], "the same number of boots"
     assert "its disk has" in told(*good, ("b", 5, 2, 102, "host2"))[0], "numbers left out"
     assert "no QEMU of its was seen there then" in told(*good, ("b", 1, 2, 102, "host3"))[0]
+    moved = record([qemu("host1", 1, 11), qemu("host2", 9, None, incoming=True)],
+                   [heard(10, "a", 0, 10), heard(20, "a", 1, 90), heard(21, "a", 2, 90)])
+    assert not list(judge_stamps(moved, "vm01", [Stamp("a", 1, 1, 0, 1, "host1")])), "a slow guest asked before it was moved"
+    assert list(judge_stamps(moved, "vm01", [Stamp("a", 2, 1, 0, 2, "host1")])), "but only once"
     assert not told(*good, ("b", 1, 2, 102, "host2"), ("b", 2, 2, 103, "host2")), "its last word was lost"
     assert not told(*good, ("b", 1, 2, 102, "host2"), ("b", 2, 2, 103, "host2"), ("b", 3, 2, 104, "host2")), "too late"
     hidden = [("c", n, 3, 200 + n, "host2") for n in range(4)]
@@ -198,6 +210,7 @@ def test_disks_judged_on_paper():
     assert "written after a newer boot began" in late[0], late
 
 
+@pytest.mark.telling
 def test_silences_are_measured_from_the_first_fault_to_the_last_word():
     spoken = [heard(t, "a", n, 1) for n, t in enumerate((1, 2, 3, 9, 10))]
     seen = record([], spoken, end=10.5)

@@ -8,7 +8,6 @@ from labkit import wait_until
 from support import assert_proof_before_starts
 
 
-@pytest.mark.telling
 def test_a_host_with_vms_loses_its_power(drill):
     """power cut of a host with four VMs, and back"""
     vms = drill.guests(4, on="host3")
@@ -66,7 +65,7 @@ def test_two_of_five_one_after_the_other_and_then_the_brake(drill):
         drill.cluster.wait_node(host, "offline")
     drill.on("host4", "host5")
     drill.lab.run("hang", "host3")
-    wait_until(lambda: drill.cluster.nodes()["host3"]["braked"], 30, "the brake holds host3")
+    wait_until(lambda: drill.cluster.nodes()["host3"]["braked"], 90, "the brake holds host3")
     time.sleep(3)
     assert drill.where("host301") == ["host3"], "started without proof"
     drill.must_fence("host3")
@@ -122,44 +121,44 @@ def test_a_second_host_while_the_first_ones_vms_start(drill):
     drill.brakes_off()
     vms = drill.guests(8, on="host3", linux=0)
     drill.cut("host3")
-    wait_until(lambda: any(drill.where(vm) == ["host2"] for vm in vms), 40, "first starts on host2")
+    wait_until(lambda: any(drill.where(vm) == ["host2"] for vm in vms), 120, "first starts on host2")
     drill.on("host3", wait=False)
     drill.cut("host2")
     drill.speak(vms, elsewhere_than=["host2"])
 
 
-def test_a_host_stands_still_for_a_second(drill):
-    """every process of a host is stopped for 1 s: nobody is fenced, no VM is touched"""
+def test_a_host_stands_still_for_a_token_time(drill):
+    """every process of a host is stopped for one token time: nobody is fenced, no VM is touched"""
     vms = drill.guests(3, on="host2")
     drill.lab.run("hang", "host2")
-    time.sleep(1)
+    time.sleep(drill.token)
     drill.lab.run("unhang", "host2")
-    time.sleep(10)
+    time.sleep(drill.detection + 8)
     drill.all_online()
     drill.speak(vms)
     drill.untouched(vms)
 
 
-def test_the_coordinator_stands_still_for_a_second_again_and_again(drill):
-    """every process of the coordinator is stopped for 1 s, five times"""
+def test_the_coordinator_stands_still_for_a_token_time_again_and_again(drill):
+    """every process of the coordinator is stopped for one token time, five times"""
     vms = drill.guests(3, on="host1")
     for _ in range(5):
         drill.lab.run("hang", "host1")
-        time.sleep(1)
+        time.sleep(drill.token)
         drill.lab.run("unhang", "host1")
-        time.sleep(1.5)
-    time.sleep(5)
+        time.sleep(1.5 * drill.token)
+    time.sleep(drill.detection + 3)
     drill.all_online()
     drill.speak(vms)
     drill.untouched(vms)
 
 
-def test_a_host_stands_still_for_ten_seconds(drill):
-    """every process of a host with VMs is stopped for 10 s: it is off before its VMs start elsewhere"""
+def test_a_host_stands_still_for_ten_token_times(drill):
+    """every process of a host with VMs is stopped for ten token times: it is off before its VMs start elsewhere"""
     vms = drill.guests(3, on="host2")
     drill.must_fence("host2")
     drill.lab.run("hang", "host2")
-    time.sleep(10)
+    time.sleep(10 * drill.token)
     drill.lab.run("unhang", "host2", check=False)
     drill.speak(vms, elsewhere_than=["host2"])
 

@@ -41,10 +41,10 @@ def test_two_of_three_hosts_are_destroyed(drill):
     wanted = drill.guests(3, linux=0)
     assert force(cluster, "host2", check=False).returncode == REFUSED, "the cluster works"
     drill.cut("host2", "host3")
-    wait_until(lambda: not cluster.status()["quorate"], 20, "quorum lost")
+    wait_until(lambda: not cluster.status()["quorate"], 90, "quorum lost")
     done = force(cluster, "host2", "host3", check=False)
     assert done.returncode == REFUSED and "10 seconds" in done.stderr
-    wait_until(lambda: cluster.json("quorum")["can_force"], 30, "somebody may force it")
+    wait_until(lambda: cluster.json("quorum")["can_force"], 90, "somebody may force it")
     assert cluster.json("quorum")["missing"] == ["host2", "host3"]
     done = force(cluster, "host2", check=False)
     assert done.returncode == REFUSED and "host3" in done.stderr
@@ -76,7 +76,7 @@ def test_one_of_two_hosts_that_were_both_down(drill):
     cluster.host = "host1"
     lab.on("host1")
     wait_until(lambda: cluster.run("quorum", check=False).returncode == 0 and
-               cluster.json("quorum")["can_force"], 40, "somebody may force it")
+               cluster.json("quorum")["can_force"], 120, "somebody may force it")
     assert not any(drill.where(vm) for vm in wanted)
     force(cluster, "host2")
     drill.speak(wanted)

@@ -5,6 +5,7 @@ import subprocess
 
 from labkit import wait_until
 
+from .drill import SETTLE
 from .phases import inside, install_hook, processes, qemus, send
 
 VM = "sleeper"
@@ -26,7 +27,7 @@ def prepare(drill):
 
 def settle(drill):
     drill.all_online()
-    drill.cluster.wait_running([VM], 120)
+    drill.cluster.wait_running([VM], SETTLE)
     drill.speak([VM])
     assert not list(drill.lab.shared.glob("*.save"))
 
@@ -48,7 +49,7 @@ def kill_in_save(drill, actor):
         send(writers, signal.SIGSTOP)
         kill(drill, host, actor)
         send(writers, signal.SIGCONT)
-        return command.wait(150) == 0
+        return command.wait(SETTLE) == 0
 
 
 def test_deaths_in_a_save(drill):
@@ -87,5 +88,5 @@ def test_deaths_in_a_restore(drill):
         assert drill.boots(VM) == boots, actor
     drill.on("host1")
     kill(drill, "host2", "QEMU")
-    wait_until(lambda: drill.boots(VM) != boots, 90, "the guest boots")
+    wait_until(lambda: drill.boots(VM) != boots, SETTLE, "the guest boots")
     settle(drill)

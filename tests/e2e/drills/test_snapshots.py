@@ -7,6 +7,8 @@ import time
 
 from labkit import wait_until
 
+from .drill import SETTLE
+
 ROUNDS = 6
 
 
@@ -22,7 +24,7 @@ def test_the_power_goes_right_after_a_snapshot(drill):
     chance = random.Random()
     drill.cluster.run("vm", "add", *drill.lab.mkguest("db"), "--wait")
     drill.running("db")
-    drill.speak(["db"], timeout=90)
+    drill.speak(["db"])
     drill.mark()
     for count in range(ROUNDS):
         host = drill.where("db")[0]
@@ -34,7 +36,7 @@ def test_the_power_goes_right_after_a_snapshot(drill):
         drill.cut(host)
         before = written(drill.lab, "db")
         boot, last = before[-1]
-        wait_until(lambda: written(drill.lab, "db")[-1][0] != boot, 90, "db runs again")
+        wait_until(lambda: written(drill.lab, "db")[-1][0] != boot, SETTLE, "db runs again")
         first = next(seq for other, seq in written(drill.lab, "db")[len(before):] if other != boot)
         assert first - 100 >= last - 1, f"{pause:.2f} s after a snapshot: the guest lost {last - (first - 100)} writes"
         drill.speak(["db"], elsewhere_than=[host])

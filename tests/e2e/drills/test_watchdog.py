@@ -8,11 +8,13 @@ import pytest
 from labkit import wait_until
 from support import qemu_starts
 
-OPTIONS = "--watchdog-timeout 5 --watchdog-lease 2000"
-TOKEN = 500
-DEADLINE_S = 19.4           # fence/timing.h's worked example; from the loss that is seen
+from .drill import SETTLE
+
+TOKEN = 3000
+LEASE_S, TIMEOUT_S = 7.5, 9     # about the shortest that this token allows
+OPTIONS = f"--watchdog-timeout {TIMEOUT_S} --watchdog-lease {LEASE_S * 1000:.0f}"
+DEADLINE_S = 38.8               # (lease + 3 T) * 1.11 + 0.5 s (fence/timing.h), from the loss that is seen
 MOST_S = 1.2 * DEADLINE_S
-STARTS_S = 15               # libvirt and QEMU, on a busy machine
 
 pytestmark = [pytest.mark.watchdog(OPTIONS, TOKEN), pytest.mark.unprotected]
 
@@ -25,7 +27,7 @@ def guarded(drill):
 
 
 def wait_known(cluster):
-    wait_until(lambda: all(node.get("watchdog_ms") == 5000 for node in cluster.nodes().values()), 30,
+    wait_until(lambda: all(node.get("watchdog_ms") == TIMEOUT_S * 1000 for node in cluster.nodes().values()), 90,
                "every host's watchdog is known")
 
 
@@ -49,7 +51,7 @@ def test_power_cut(guarded, drill):
     """watchdogs only: power cut of a host with three VMs, and back"""
     wanted = drill.guests(3, on="host3", linux=0)
     drill.cut("host3")
-    drill.speak(wanted, MOST_S + STARTS_S, elsewhere_than=["host3"])
+    drill.speak(wanted, elsewhere_than=["host3"])
     assert_proven_in_time(drill, "host3")
     drill.lab.on("host3")
     drill.cluster.wait_node("host3", "online")
@@ -63,9 +65,9 @@ def test_network_cut(guarded, drill):
     drill.must_fence("host3")
     began = time.time()
     lab.run("cut", "host3")
-    wait_until(lambda: lab.bitten("host3"), 15, "host3's watchdog runs out")
+    wait_until(lambda: lab.bitten("host3"), 90, "host3's watchdog runs out")
     assert lab.bitten("host3")[0] - began < DEADLINE_S
-    drill.speak(wanted, MOST_S + STARTS_S, elsewhere_than=["host3"])
+    drill.speak(wanted, elsewhere_than=["host3"])
     assert_reset_before_starts(lab, wanted, "host3")
     assert_proven_in_time(drill, "host3")
     lab.run("join", "host3")
@@ -79,9 +81,8 @@ def test_clusterd_stands_still(guarded, drill):
     wanted = drill.guests(3, on="host3", linux=0)
     drill.must_fence("host3")
     lab.signal("host3", "clusterd", "STOP")
-    wait_until(lambda: lab.bitten("host3"), 12, "host3's watchdog runs out")
-    wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in wanted), MOST_S + STARTS_S + 10,
-               "every guest has booted anew")
+    wait_until(lambda: lab.bitten("host3"), 2 * TIMEOUT_S + 2, "host3's watchdog runs out")
+    wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in wanted), SETTLE, "every guest has booted anew")
     drill.speak(wanted)
     assert_reset_before_starts(lab, wanted, "host3")
 
@@ -93,9 +94,9 @@ def test_clusterd_is_killed_and_back(guarded, drill):
         drill.lab.signal("host3", "clusterd", "KILL")
         time.sleep(1)
         drill.cluster.wait_node("host3", "online")
-        wait_until(lambda: drill.cluster.nodes()["host3"].get("watchdog_ms") == 5000, 15,
+        wait_until(lambda: drill.cluster.nodes()["host3"].get("watchdog_ms") == TIMEOUT_S * 1000, 90,
                    "host3's watchdog is known again")
-    time.sleep(6)
+    time.sleep(TIMEOUT_S + 1)
     drill.untouched(wanted)
 
 
@@ -106,20 +107,20 @@ def test_clusterd_that_stays_dead(guarded, drill):
     drill.must_fence("host3")
     lab.forbid_restart("host3", "clusterd")
     lab.signal("host3", "clusterd", "KILL")
-    wait_until(lambda: lab.bitten("host3"), 8, "host3's watchdog runs out")
-    wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in wanted), 50, "every guest has booted anew")
+    wait_until(lambda: lab.bitten("host3"), TIMEOUT_S + 5, "host3's watchdog runs out")
+    wait_until(lambda: all(len(drill.boots(vm)) == 2 for vm in wanted), SETTLE, "every guest has booted anew")
 
 
 def test_disarmed_watchdogs_bite_nobody(guarded, drill):
-    """watchdogs only: disarm, a host with two VMs is cut off for 9 s, back, arm: nobody is reset"""
+    """watchdogs only: disarm, a host with two VMs is cut off for longer than lease and timeout, back, arm: nobody is reset"""
     cluster, lab = drill.cluster, drill.lab
     wanted = drill.guests(2, on="host3", linux=0)
     cluster.run("disarm")
-    wait_until(lambda: not any(node.get("watchdog_ms") for node in cluster.nodes().values()), 10,
+    wait_until(lambda: not any(node.get("watchdog_ms") for node in cluster.nodes().values()), 60,
                "no watchdog counts")
     time.sleep(1)
     lab.run("cut", "host3")
-    time.sleep(9)
+    time.sleep(LEASE_S + TIMEOUT_S + 2)
     lab.run("join", "host3")
     cluster.wait_node("host3", "online")
     cluster.run("arm")
@@ -135,7 +136,7 @@ def test_figures_that_cannot_hold_are_refused(guarded, drill):
     drill.lab.signal("host3", "clusterd", "KILL")
 
     def start(*words):
-        return drill.lab.exec("host3", "timeout", 10, "clusterd", "--foreground", "--state-dir",
+        return drill.lab.exec("host3", "timeout", 50, "clusterd", "--foreground", "--state-dir",
                               "/var/lib/hvcluster", "--hypervisord", "/run/lab/bin/hypervisord",
                               "--watchdog", "/dev/watchdog", *words, check=False)
     short = start("--watchdog-any-file", "--watchdog-lease", 1000)

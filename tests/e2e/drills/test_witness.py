@@ -18,7 +18,7 @@ def votes(cluster, host):
 @pytest.fixture
 def pair(drill):
     """A VM on each of the two hosts; the device votes."""
-    wait_until(lambda: votes(drill.cluster, "host1").get("device_state") == "votes", 20, "the device's vote")
+    wait_until(lambda: votes(drill.cluster, "host1").get("device_state") == "votes", 90, "the device's vote")
     drill.pair = drill.guests(2, linux=0)
     assert {drill.where(vm)[0] for vm in drill.pair} == {"host1", "host2"}
     return drill
@@ -37,7 +37,7 @@ def quorate_again(lab, host, began):
 
 
 # host1 breaks ties: its loss must not leave the other without quorum for long.
-@pytest.mark.parametrize("victim", [pytest.param("host1", marks=pytest.mark.telling), "host2"])
+@pytest.mark.parametrize("victim", [pytest.param("host1", marks=pytest.mark.alone), "host2"])
 def test_power_cut_of_either_host(pair, drill, victim):
     """two hosts and a witness: power cut of one, and back"""
     other = "host2" if victim == "host1" else "host1"
@@ -49,7 +49,7 @@ def test_power_cut_of_either_host(pair, drill, victim):
     drill.speak(pair.pair, elsewhere_than=[victim])
     took = quorate_again(drill.lab, other, began)
     drill.note(f"power cut of {victim} of two with a witness: {other} at work after {took:.1f} s")
-    assert took < 6
+    assert took < 6 * drill.token
     assert votes(drill.cluster, other)["votes"] == 2 and votes(drill.cluster, other)["may_lose"] == 0
     drill.lab.on(victim)
     drill.cluster.wait_node(victim, "online")
@@ -59,23 +59,24 @@ def test_loss_of_the_witness_stops_nothing(pair, drill):
     """two hosts and a witness: the witness is lost, and back"""
     cluster, lab = drill.cluster, drill.lab
     drill.cut(lab.witness)
-    wait_until(lambda: votes(cluster, "host1").get("device_state") == "silent", 30, "the device silent")
+    wait_until(lambda: votes(cluster, "host1").get("device_state") == "silent", 90, "the device silent")
     assert cluster.status()["quorate"] and cluster.status()["may_lose"] == 0
     assert "MAY LOSE NO MORE NODE" in cluster.run("status").stdout
     drill.speak(pair.pair)
     drill.untouched(pair.pair)
     lab.on(lab.witness)
-    wait_until(lambda: votes(cluster, "host1")["device_state"] == "votes", 30, "the device's vote")
+    wait_until(lambda: votes(cluster, "host1")["device_state"] == "votes", 90, "the device's vote")
     assert cluster.status()["may_lose"] == 1
 
 
+@pytest.mark.telling
 def test_a_cut_between_the_hosts(pair, drill):
     """two hosts and a witness: the two lose each other, both reach the witness, which votes for one"""
     lab = drill.lab
     drill.must_fence("host2")
     lab.run("drop", "host1", "host2")
     lab.run("drop", "host2", "host1")
-    wait_until(lambda: lab.seen_off("host2"), 40, "host2 fenced")
+    wait_until(lambda: lab.seen_off("host2"), 120, "host2 fenced")
     drill.speak(pair.pair, elsewhere_than=["host2"])
     lab.run("undrop")
     lab.on("host2")

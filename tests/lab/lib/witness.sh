@@ -16,12 +16,13 @@ node_numbers() {
 # breaks ties is lost: the device must answer before corosync's token and consensus are over.
 conf_device() {
     [ -n "$LAB_WITNESS" ] || return 0
+    local token=$((LAB_TOKEN > 1000 ? LAB_TOKEN : 1000))    # qdevice's shortest heartbeat is a second
     cat <<TEXT
     device {
         model: net
         votes: 1
-        timeout: 1300
-        sync_timeout: 3000
+        timeout: $((token * 13 / 10))
+        sync_timeout: $((token * 3))
         net {
             host: 10.77.0.$LAB_HOSTS
             tls: required
