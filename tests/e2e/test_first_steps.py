@@ -6,28 +6,35 @@ import time
 import pytest
 
 from labkit import Cluster, wait_until
-from machines import Reader, by_hand, install, packages
+from machines import Reader, bring, by_hand, install, packages
 from new_vms import KEY, cloud_image, login_screen
 from support import assert_once
 
 pytestmark = [pytest.mark.machines, pytest.mark.plain]
 
 
-def survives(lab, cluster, name):
-    """The VM's host loses its power: the VM starts on another one."""
-    victim = cluster.vms()[name]["node"]
+def survives(lab, cluster, *names):
+    """The VMs' host loses its power: they start on other ones."""
+    [victim] = {cluster.vms()[name]["node"] for name in names}
     cluster.host = next(host for host in lab.hosts if host != victim)
     lab.off(victim)
-    wait_until(lambda: cluster.vms()[name]["state"] == "running" and cluster.vms()[name]["node"] != victim, 60,
-               f"{name} runs elsewhere")
-    assert_once(lab, cluster, [name])
+    wait_until(lambda: all(vm["state"] == "running" and vm["node"] != victim for vm in map(cluster.vms().get, names)), 60,
+               f"{', '.join(names)} running elsewhere")
+    assert_once(lab, cluster, names)
 
 
-def guest(lab):
-    """web1.xml, which an administrator has."""
-    path = lab.mkguest("web1", tiny=True, options=("--accel", "qemu"))[0]
+def guest(lab, name):
+    """The XML of an existing VM, which an administrator has."""
+    path = lab.mkguest(name, tiny=True, options=("--accel", "qemu"))[0]
     for host in lab.hosts:
-        lab.exec(host, "cp", path, "/web1.xml")
+        lab.exec(host, "cp", path, f"/{name}.xml")
+
+
+def prepare_for_create(lab):
+    """What a newcomer brings: a bridge on each host, a cloud image and an SSH key."""
+    for host in lab.hosts:
+        lab.exec(host, "ip", "link", "add", "br0", "up", "type", "bridge")
+    lab.exec("host1", "sh", "-c", f"mv {cloud_image(lab, 'small')} ~; mkdir -p ~/.ssh; echo {KEY} >~/.ssh/id_ed25519.pub")
 
 
 @pytest.mark.alone  # `init` sets a token of 1 s, and the watchdog's timeout follows it
@@ -35,22 +42,26 @@ def guest(lab):
 @pytest.mark.watchdog("1", None)
 def test_the_readmes_commands(lab):
     """From nothing to a VM that survives its host: at most five different commands, and five minutes."""
-    guest(lab)
+    guest(lab, "db1")
+    prepare_for_create(lab)
     packages()
     began = time.monotonic()
     install(lab, *lab.hosts)
     for host in lab.hosts:  # the lab's watchdog is no device
         lab.exec(host, "sh", "-c", "echo CLUSTERD_OPTIONS=--watchdog-any-file >/etc/default/hvcluster")
-    reader = Reader(lab, "README.md", {"10.0.0.": "10.77.0."})
+    reader = Reader(lab, "README.md", {"10.0.0.": "10.77.0.", "--memory 1G": "--memory 256M"})
     assert len({" ".join(command.split()[:2]) for _, command in reader.commands("first steps")}) <= 4, "beside apt-get"
     reader.type("first steps")
-    survives(lab, Cluster(lab), "web1")
+    reader.type("existing vm")
+    cluster = Cluster(lab)
+    bring(cluster, "db1", cluster.vms()["web1"]["node"])
+    survives(lab, cluster, "web1", "db1")
     assert time.monotonic() - began < 300
 
 
 @pytest.mark.alone  # `init` sets a token of 1 s
 @pytest.mark.hosts(2)
-def test_the_readmes_new_vm(lab):
+def test_the_manuals_new_vm(lab):
     """The commands together, where QEMU has a user of its own and systemd confines the daemons."""
     install(lab, *lab.hosts)
     invitation = lab.exec("host1", "hvcluster", "init", "lab", "--yes", "--watchdog", "none", timeout=120).stdout
@@ -58,9 +69,8 @@ def test_the_readmes_new_vm(lab):
     cluster = Cluster(lab)
     for host in lab.hosts:
         cluster.wait_node(host, "online")
-        lab.exec(host, "ip", "link", "add", "br0", "up", "type", "bridge")
-    lab.exec("host1", "sh", "-c", f"mv {cloud_image(lab, 'small')} ~; mkdir -p ~/.ssh; echo {KEY} >~/.ssh/id_ed25519.pub")
-    Reader(lab, "README.md", {"--memory 1G": "--memory 256M"}).type("new vm")
+    prepare_for_create(lab)
+    Reader(lab, "doc/operate/vms.md", {"--memory 1G": "--memory 256M"}).type("new vm")
     assert "boot 1, BIOS, 20480 MiB" in login_screen(lab, "web2")
     cluster.run("disk", "add", "web2", "1G", timeout=120)
     for command in ("snapshot-create web2 warm --with-memory", "migrate web2", "snapshot-revert web2 warm", "save web2",
@@ -74,7 +84,7 @@ def test_the_readmes_new_vm(lab):
 
 def test_setup_by_hand(lab):
     """doc/setup/by-hand.md, from the first step to the last."""
-    guest(lab)
+    guest(lab, "web1")
     install(lab, *lab.hosts)
     cluster = by_hand(lab)
     secret = lab.bmc("host1")["password"]
