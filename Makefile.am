@@ -964,7 +964,7 @@ check_PROGRAMS += tests/compat/opens
 TESTS += tests/compat/stored
 
 # What the compiler does not see.
-TESTS += tests/structure/check tests/structure/units
+TESTS += tests/structure/check tests/structure/manual tests/structure/units
 
 # ---------------------------------------------------------------- fuzzers
 # make check runs them over their seeds and damaged copies of them; with clang and libFuzzer see tests/fuzz/fuzzers.
