@@ -18,6 +18,8 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 TOP = HERE.parent.parent
+# Seconds to wait for something that must happen: more than any load explains. Only a failing test waits so long.
+PATIENCE = 120
 
 
 class LabError(Exception):
@@ -51,6 +53,7 @@ class Lab:
         self._env["LAB_QUORUM"] = quorum
         if token:
             self._env["LAB_TOKEN"] = str(token)
+        self.token_ms = int(self._env.get("LAB_TOKEN") or 1000)
         self._env["LAB_WATCHDOG"] = watchdog
         self._env["LAB_LOCKS"] = locks
         self._env["LAB_STOCK"] = "1" if stock else ""
@@ -59,7 +62,7 @@ class Lab:
         self._env["LAB_LUNS"] = str(luns or int(sbd))
         self.shared = Path(f"/var/lib/hvlab/{name}/shared")
 
-    def run(self, *words, check=True, timeout=60, **kwargs):
+    def run(self, *words, check=True, timeout=PATIENCE, **kwargs):
         """Runs the lab program and returns what it prints."""
         done = subprocess.run([str(HERE / "lab"), *map(str, words)], env=self._env, text=True,
                               stdin=subprocess.DEVNULL, capture_output=True, timeout=timeout,
@@ -81,7 +84,7 @@ class Lab:
         """The words that run a command in a host, for subprocess."""
         return [str(HERE / "lab"), "exec", host, *map(str, words)]
 
-    def exec(self, host, *words, timeout=60, check=True, stdin=None):
+    def exec(self, host, *words, timeout=PATIENCE, check=True, stdin=None):
         """Runs a command in a host; returns the CompletedProcess."""
         done = subprocess.run(self.command(host, *words), env=self._env, text=True, input=stdin,
                               capture_output=True, timeout=timeout, check=False)
@@ -162,7 +165,7 @@ class Lab:
         def ended() -> object:
             status = self.ask_agent(host, name, "guest-exec-status", **started)
             return status if status and status["exited"] else None
-        status = wait_until(ended, 120, f"{name}# {script}")
+        status = wait_until(ended, PATIENCE, f"{name}# {script}")
         output = base64.b64decode(status.get("out-data", "")).decode(errors="replace")
         if status.get("exitcode") != 0:
             raise LabError(f"{name}# {script}\nexit status {status.get('exitcode')}\n{output}")
@@ -250,6 +253,16 @@ def lineage(beats):
 
 # --- what the cluster says
 
+PASSING_VM_STATES = {"starting", "migrating", "resuming", "stopping", "recovering", "checking", "pending"}
+
+
+def in_progress(status: dict) -> list[str]:
+    """What a status shows that will change without an administrator. Each task has an operation."""
+    found = [f"operation {op['id']}, {op['kind']}" for op in status.get("ops", [])]
+    found += [f"{count['count']} VMs {count['name']}" for count in status.get("vm_states", []) if count["name"] in PASSING_VM_STATES]
+    return found + [f"{node['name']} {node['state']}" for node in status["nodes"]
+                    if node["state"] in ("joining", "fencing") or node["state"] == "manager-down" and node["vms"]]
+
 
 class Cluster:
     """The hvcluster program, asked on `host` (which a test may change)."""
@@ -258,10 +271,10 @@ class Cluster:
         self.lab = lab
         self.host = host
 
-    def run(self, *words, host=None, check=True, timeout=90):
+    def run(self, *words, host=None, check=True, timeout=2 * PATIENCE):
         return self.lab.exec(host or self.host, "hvcluster", *words, check=check, timeout=timeout)
 
-    def json(self, *words, host=None, timeout=30):
+    def json(self, *words, host=None, timeout=PATIENCE):
         """The answer to a command with --json."""
         return json.loads(self.run(*words, "--json", host=host, timeout=timeout).stdout)
 
@@ -290,14 +303,13 @@ class Cluster:
             self.run("fence", "add", host, "ipmi", "--agent", "fence_ipmilan", *words,
                      "--secret-file", "password=/root/bmc-password")
         # A device is no proof before it has answered once, and a test may kill the daemon that is asking it.
-        wait_until(lambda: all(op["kind"] != "fence-test" for op in self.status().get("ops", [])), 90,
-                   "the first test of each fence device has ended")
+        self.wait_settled()
 
     def add(self, *paths):
         for path in paths:
             self.run("vm", "add", path)
 
-    def wait_running(self, names, timeout=60, host=None):
+    def wait_running(self, names, timeout=PATIENCE, host=None):
         """Waits until these VMs are running by the cluster's word; returns {name: vm}."""
         def running():
             vms = self.vms(host)
@@ -307,6 +319,53 @@ class Cluster:
         except LabError as error:
             raise LabError(f"{error}\n{self.run('status', host=host, check=False).stdout}") from None
 
-    def wait_node(self, name, state, timeout=60, host=None):
+    def wait_node(self, name, state, timeout=PATIENCE, host=None):
         return wait_until(lambda: self.nodes(host)[name]["state"] == state, timeout,
                           f"{name} {state}")
+
+    def wait_settled(self, timeout: float = PATIENCE, host: str | None = None) -> None:
+        """Waits until the cluster is at rest, as `host` sees it.
+
+        At rest: nothing is in progress, each online node answers with the same state, and that state is the same
+        in two looks in a row. A fault that no host has noticed yet, such as a pulled cable, is not waited for.
+        """
+        last, why = None, ""
+
+        def settled() -> bool:
+            nonlocal last, why
+            before, last = last, None
+            try:
+                last, why = self._state_at_rest(host or self.host), "the log still grows"
+            except LabError as error:
+                why = str(error)
+            return last is not None and last == before
+        try:
+            wait_until(settled, timeout, "the cluster at rest", step=0.25)
+        except LabError as error:
+            raise LabError(f"{error}: {why}") from None
+
+    def _state_at_rest(self, host: str) -> tuple[str, int, str]:
+        """(epoch, entry, digest) of all online nodes. Raises LabError with the reason if the cluster is not at rest."""
+        def state(status: dict) -> tuple[str, int, str]:
+            return status["epoch"], int(status["applied"]), status["digest"]
+
+        first = self._active_status(host)
+        if not first:
+            raise LabError(f"{host} does not answer as an active member")
+        if busy := in_progress(first):
+            raise LabError("; ".join(busy))
+        # A node's name need not be that of its lab host.
+        missing = {node["name"] for node in first["nodes"] if node["state"] == "online" and not node["self"]}
+        for other in self.lab.hosts:
+            status = self._active_status(other) if missing and other != host else None
+            if status and state(status) == state(first):
+                missing -= {node["name"] for node in status["nodes"] if node["self"]}
+        if missing:
+            raise LabError(f"{', '.join(sorted(missing))}: online, but without the state of {host}")
+        return state(first)
+
+    def _active_status(self, host: str) -> dict | None:
+        """None if the host is off or hung, has no clusterd that answers, or is not an active member."""
+        done = self.lab.exec(host, "timeout", 10, "hvcluster", "status", "--json", check=False)
+        status = json.loads(done.stdout) if done.returncode == 0 else {}
+        return status if status.get("active") else None
