@@ -829,6 +829,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_vm \
 	tests/unit/test_brain_watchdog \
 	tests/unit/test_brain_whereabouts \
+	tests/unit/test_can_run \
 	tests/unit/test_change_plan \
 	tests/unit/test_check_gather \
 	tests/unit/test_check_judge \
@@ -1239,7 +1240,7 @@ EXTRA_DIST = \
 	tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
-	tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
+	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
 include cockpit/cockpit.am
 # ./check has the name of a target, which would be made if it stood in EXTRA_DIST.

@@ -18,6 +18,7 @@
 
 #define FILE_PROBE_MS 8000
 #define OBSTACLES_MAX 32
+#define LIBVIRT_WITH_WATCHDOGS 9001000
 
 #define DISK_SOURCE                                                                                \
 	"/domain/devices/disk//source[not(@startupPolicy='optional' or "                           \
@@ -224,6 +225,17 @@ static void check_machine(struct check *c)
 	check_cpu(c, emulator, arch, type);
 }
 
+/* A newer libvirt adds the chipset's watchdog to a q35 guest that has one of its own. */
+static void check_watchdogs(struct check *c)
+{
+	unsigned long version;
+
+	if (xpath_node(c->doc, "/domain/devices/watchdog[2]") &&
+	    virConnectGetLibVersion(c->v, &version) == 0 && version < LIBVIRT_WITH_WATCHDOGS)
+		can_run_add(c->answer, "machine",
+			    "the VM has two watchdog devices, and libvirt before 9.1 takes one");
+}
+
 void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 {
 	_cleanup_free_ char *xml = NULL, *note = NULL, *why = NULL;
@@ -237,6 +249,7 @@ void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 	}
 	c.doc = xpath_read(q->running ? q->xml : xml);
 	check_machine(&c);
+	check_watchdogs(&c);
 	check_needs(&c);
 	xmlFreeDoc(c.doc);
 }
