@@ -15,6 +15,7 @@ from labkit import Cluster, Lab, LabError, lineage, wait_until
 VMS = ["web", "mail", "db"]
 HOSTS = 3
 WIDTH = 110
+PATIENCE = 600  # seconds for any one step: emulated guests are slow on a busy machine
 
 
 class Teller:
@@ -129,9 +130,9 @@ class Demo:
             what the cluster claims.""")
         for path in self.lab.mkguest(*VMS, options=self.guest_options):
             self.hv("vm", "add", path)
-        self.cluster.wait_running(VMS)
-        wait_until(lambda: all(self.lab.beats(name) for name in VMS), 120,
-                   "a heartbeat from each guest")
+        self.cluster.wait_running(VMS, PATIENCE)
+        wait_until(lambda: all(self.lab.beats(name) for name in VMS), PATIENCE, "a heartbeat from each guest")
+        self.cluster.wait_settled(PATIENCE)
         self.hv("status")
         self.heartbeats()
 
@@ -153,9 +154,9 @@ class Demo:
         began = time.monotonic()
         self.lab.off(victim)
         wait_until(lambda: all(len(lineage(self.lab.beats(name))) > boots[name] for name in lost),
-                   180, f"{', '.join(lost)} alive elsewhere")
+                   PATIENCE, f"{', '.join(lost)} alive elsewhere")
         alive = time.monotonic() - began
-        self.cluster.wait_running(lost)
+        self.cluster.wait_running(lost, PATIENCE)
         events.stop()
         self.tell.good(f"{', '.join(lost)}: running Linux again {alive:.1f} s after the power cut")
         self.hv("report", "failover")
@@ -168,7 +169,8 @@ class Demo:
             runs (nothing), gets what it missed of the log, and is a member again.""")
         self.tell.prompt("machine", ["tests/lab/lab", "on", victim])
         self.lab.on(victim)
-        self.cluster.wait_node(victim, "online")
+        self.cluster.wait_node(victim, "online", PATIENCE)
+        self.cluster.wait_settled(PATIENCE)
         self.hv("node", "list")
 
     def drained(self):
@@ -182,7 +184,7 @@ class Demo:
         self.hv("node", "drain", host, "--wait")
         self.tell.pause(2)
         wait_until(lambda: all(self.lab.beats(name)[-1].n >= before[name].n + 3 for name in load[host]),
-                   30, "three more heartbeats of each")
+                   PATIENCE, "three more heartbeats of each")
         self.hv("status")
         self.tell.say("What the guests say:")
         now = self.lab.guests()
@@ -197,7 +199,7 @@ class Demo:
         def home():
             vms = self.cluster.vms()
             return all(vms[name]["node"] == host and vms[name]["state"] == "running" for name in names)
-        wait_until(home, 60, f"{', '.join(names)} back on {host}")
+        wait_until(home, PATIENCE, f"{', '.join(names)} back on {host}")
         copies = self.lab.guests()
         for name in names:
             boot = lineage(self.lab.beats(name))[-1]
@@ -219,7 +221,7 @@ class Demo:
         self.hv("vm", "snapshot-list", "db")
         self.hv("vm", "snapshot-delete", "db", "before-upgrade", "--wait")
         beats = len(self.lab.beats("db"))
-        wait_until(lambda: len(self.lab.beats("db")) > beats, 30, "another heartbeat of db")
+        wait_until(lambda: len(self.lab.beats("db")) > beats, PATIENCE, "another heartbeat of db")
         self.check(self.lab.beats("db")[-1].boot == before.boot, f"db: still boot {before.boot}")
         self.tell.say("A new VM needs no XML.")
         self.hv("vm", "create", "test", "--memory", "256M", "--disk", "10G", "--folder", "/srv/vms", "--wait")
@@ -265,7 +267,7 @@ class FromBareHosts(Demo):
         self.lab.up(HOSTS)
         for host in self.lab.hosts:
             self.tell.prompt(host, ["apt-get", "install", f"./{os.path.basename(self.package)}"])
-            for line in self.lab.install(host, self.package, timeout=120).splitlines():
+            for line in self.lab.install(host, self.package, timeout=PATIENCE).splitlines():
                 if line.startswith("Setting up"):
                     self.tell.line(line)
             # The emulated watchdog is a file, not a device.
@@ -333,10 +335,11 @@ def main():
     teller = Teller(options.quick)
     debian, package = options.machines
     os.environ["LAB_NO_KVM"] = "1"  # nested KVM may be there and fail, so all guests are emulated
-    lab = Lab("demo", bindir=os.path.abspath(options.bindir), root=debian, watchdog="1" if debian else "")
-    if os.path.exists("/run/hvlab/demo"):
-        print("demo: a lab of that name is still there, from an earlier --keep\n"
-              "  try: LAB_NAME=demo tests/lab/lab down", file=sys.stderr)
+    name = os.environ.get("LAB_NAME", "demo")
+    lab = Lab(name, bindir=os.path.abspath(options.bindir), token=3000, root=debian, watchdog="1" if debian else "")
+    if os.path.exists(f"/run/hvlab/{name}"):
+        print(f"demo: the lab '{name}' is still there, perhaps from an earlier --keep\n"
+              f"  try: LAB_NAME={name} tests/lab/lab down", file=sys.stderr)
         return 1
     status = 1
     keep = False
