@@ -359,7 +359,7 @@ static enum hv_rc try_start(struct fence_agent_run *run)
 	path = fence_agent_find(run->call->agent);
 	if (!path)
 		return refuse(run, HV_NO_AGENT,
-			      hv_xasprintf("there is no %s in %s: install the package fence-agents",
+			      hv_xasprintf("there is no %s in %s: install its fence-agents package",
 					   run->call->agent, fence_agent_dirs[0]));
 	return spawn_run(run, path);
 }

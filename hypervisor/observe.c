@@ -55,6 +55,9 @@ static void paused_state(int reason, struct sight *s)
 	case VIR_DOMAIN_PAUSED_FROM_SNAPSHOT:
 	case VIR_DOMAIN_PAUSED_SHUTTING_DOWN:
 	case VIR_DOMAIN_PAUSED_SNAPSHOT:
+#if LIBVIR_CHECK_VERSION(9, 2, 0)
+	case VIR_DOMAIN_PAUSED_API_ERROR:
+#endif
 		break;
 	}
 	see(s, HV__OBSERVED__OBSERVED_PAUSED, cause);

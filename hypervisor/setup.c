@@ -281,9 +281,11 @@ static void look_at_lockd(const struct setup_place *place, struct setup_seen *s)
 
 	if (!listens(place, "/run/libvirt/virtlockd-sock") &&
 	    !listens(place, "/var/run/libvirt/virtlockd-sock"))
-		SAY(s->disk_lock_text, "virtlockd does not run: nothing can be started here, and "
-				       "what runs is not locked; "
-				       "systemctl enable --now virtlockd.socket");
+		SAY(s->disk_lock_text,
+		    "virtlockd does not run: nothing can be started here, and "
+		    "what runs is not locked; "
+		    "systemctl enable --now virtlockd.socket (Debian 13: package "
+		    "libvirt-daemon-plugin-lockd)");
 	else if (!conf_word(place->root, LOCKD_CONF, "file_lockspace_dir", word, sizeof(word)))
 		SAY(s->disk_lock_text,
 		    "virtlockd's locks on block devices are this host's alone: set "

@@ -313,7 +313,8 @@ static enum hv_rc prepare_fence_add(const struct cluster *c, Hv__FenceAdd *add,
 	if (!path) {
 		plan->text =
 		    hv_xasprintf("there is no fence agent '%.64s' in /usr/sbin", add->agent);
-		plan->hint = "apt-get install fence-agents; ls /usr/sbin/fence_*";
+		plan->hint = "ls /usr/sbin/fence_*; apt-get install fence-agents, or on Debian 13 "
+			     "the agent's own package, such as fence-agents-sbd";
 		return HV_NO_AGENT;
 	}
 	set_secrets_apart(add);

@@ -101,7 +101,10 @@ def check_media(web):
 def check_resources(web):
     web.refused("vm set web memory=9T", NO_CAPACITY, "largest node")
     assert "now: vcpus 2" in web.run("vm set web vcpus=2 memory=240M")
-    web.sees("grep -c ^processor /proc/cpuinfo", "2")
+    assert web.lab.exec("host2", "virsh", "vcpucount", "web", "--active", "--live").stdout.strip() == "2"
+    # Linux 6.12 keeps no room for further CPUs when it is emulated.
+    if web.shell("cat /sys/devices/system/cpu/possible") != "0":
+        web.sees("grep -c ^processor /proc/cpuinfo", "2")
     wait_until(lambda: "actual 245760" in web.lab.exec("host2", "virsh", "dommemstat", "web").stdout, PATIENCE, "the balloon")
     assert "at the next start: vcpus 1 (now 2), max_memory 320 MiB" in web.run("vm set web vcpus=1 memory=320M")
     assert [web.cluster.vms()["web"][key] for key in ("mem_mib", "vcpus")] == [256, 2]
