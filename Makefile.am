@@ -777,6 +777,12 @@ LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libjournald.a libhypervisor.a lib
 	libjudge.a libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(CRITERION_LIBS) -lpthread
 
+LOG_COMPILER = $(srcdir)/tests/unit/run
+.PHONY: list-tests
+list-tests:
+	@echo $(TESTS)
+TESTS += tests/runner/self-test
+
 # One program each, made of tests/unit/test_NAME.c.
 UNIT_TESTS = \
 	tests/unit/test_access \
@@ -1182,25 +1188,21 @@ tests_bench_hvload_LDADD = $(CLI_LDADD) -lpthread
 tests_bench_hvrack_SOURCES = tests/bench/hvrack.c tests/bench/rack.c
 tests_bench_hvrack_LDADD = $(clusterd_clusterd_LDADD)
 tests_bench_hvlogbench_LDADD = $(clusterd_clusterd_LDADD)
-# Some of them need a lab (root); where there can be none they say so. BENCH=--short is what ./check runs; BENCH="cluster" is one of them.
+# Some of them need a lab (root); where there can be none they say so. BENCH=--short takes seconds; BENCH="cluster" is one of them.
 BENCH =
-.PHONY: bench
-bench: all $(BENCHMARKS)
+.PHONY: bench benchmarks
+benchmarks: all $(BENCHMARKS)
+bench: benchmarks
 	@PYTHONDONTWRITEBYTECODE=1 $(srcdir)/tests/bench/run $(filter --short,$(BENCH)) $(builddir) $(filter-out --short,$(BENCH))
 
-# ---------------------------------------------------------------- the lab, drills, the model, what takes hours
+# ---------------------------------------------------------------- the lab, the model, what takes hours
 if HAVE_FUSE
 noinst_PROGRAMS += tests/lab/labdog
 endif
 tests_lab_labdog_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
 tests_lab_labdog_LDADD = $(FUSE_LIBS) -lpthread
 
-# The drills: faults of real hosts, judged by an oracle (root). DRILLS="-k power" for some of them.
-.PHONY: drills model check-long
-DRILL_LABS = 2
-drills: all
-	@LAB_BINDIR=$(abs_builddir) PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest -q -p no:cacheprovider \
-		-n $(DRILL_LABS) $(srcdir)/tests/e2e/drills $(DRILLS)
+.PHONY: model check-long
 # The model of the log, checked by spin; and what takes hours: PARTS="simulator model" for some of it.
 model:
 	@$(srcdir)/tests/model/run || test $$? -eq 77
@@ -1241,7 +1243,7 @@ EXTRA_DIST = \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
-	tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
+	tests/runner tests/times tests/unit/run tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
 include cockpit/cockpit.am
 # ./check has the name of a target, which would be made if it stood in EXTRA_DIST.
 dist-hook:

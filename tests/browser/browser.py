@@ -76,7 +76,7 @@ class Browser:
         try:
             return wait_until(attempt, self.timeout, what, step=0.2)
         except LabError as error:
-            raise LabError(f"{error}\n--- the page\n{self.text()[:4000]}\n--- the console\n{self.errors()}") from None
+            raise type(error)(f"{error}\n--- the page\n{self.text()[:4000]}\n--- the console\n{self.errors()}") from None
 
     def login(self, user: str, password: str, administrative: bool = False, framed: bool = False) -> None:
         """Opens the page, alone or in Cockpit's frame. administrative: as if the user's last session had that access."""

@@ -1,10 +1,12 @@
 """Fixtures of the end-to-end tests: real hosts, real corosync, libvirt, QEMU and fence agent.
 
 Needs root and a build: LAB_BINDIR says where (default: build-check, build or the source folder,
-whichever has clusterd). Every test has a lab of its own, so that it starts from nothing.
+whichever has clusterd). A test has a lab of its own, so that it starts from nothing, unless it is marked harmless.
 """
 
+import contextlib
 import os
+import subprocess
 import sys
 from pathlib import Path
 
@@ -14,9 +16,15 @@ TOP = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TOP / "tests" / "lab"), str(TOP / "tests" / "browser")]
 
 # pylint: disable=wrong-import-position
-from labkit import Cluster, Lab, LabError  # noqa: E402
+from labkit import Cluster, Lab, LabError, wait_until  # noqa: E402
 from machines import debian  # noqa: E402
 from releases import former_build  # noqa: E402
+
+os.environ.setdefault("LAB_NAME", "e2e")
+# A token that outlasts the pauses of a busy machine. Tests of detection have the short one.
+os.environ.setdefault("LAB_TOKEN", "3000")
+DETECTION_TOKEN = 1000
+PASSED = pytest.StashKey()
 
 # A crash must not look like an orderly end, and leaks are the unit tests' business.
 SANITIZERS = ("ASAN_OPTIONS=abort_on_error=1:detect_leaks=0 "
@@ -41,9 +49,12 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "machines: hosts are machines with Debian and systemd (machines.py)")
     config.addinivalue_line("markers", "sbd: each host runs sbd's watcher on /dev/lun1")
     config.addinivalue_line("markers", "former(commit): the lab begins with a former release (releases.py)")
-    config.addinivalue_line("markers", "drill: takes minutes; ./check leaves it out (pytest -m drill runs them)")
-    config.addinivalue_line("markers", "timing: measures, and is left out for a sanitized build")
-    config.addinivalue_line("markers", "plain: a sanitized build cannot do it, or not in time; ./check runs it with the figures")
+    config.addinivalue_line("markers", "needs(build, ...): other builds that ./check makes first, such as packages-COMMIT")
+    config.addinivalue_line("markers", "telling: the one test of its feature that plain ./check runs")
+    config.addinivalue_line("markers", "harmless: changes nothing but VMs of its own, so it shares a lab with other such tests")
+    config.addinivalue_line("markers", "alone: a test of detection: a token of 1 s, and nothing else runs meanwhile")
+    config.addinivalue_line("markers", "timing: measures; runs alone, on the ordinary build")
+    config.addinivalue_line("markers", "plain: runs on the ordinary build, because a sanitized one cannot do it, or not in time")
 
 
 def pytest_collection_modifyitems(items):
@@ -68,8 +79,7 @@ def sanitized():
 
 
 def lab_name():
-    """Tests that run at the same time have labs of their own."""
-    return os.environ.get("LAB_NAME", "e2e") + os.environ.get("PYTEST_XDIST_WORKER", "")
+    return os.environ["LAB_NAME"]
 
 
 def quorum_of(request):
@@ -77,9 +87,62 @@ def quorum_of(request):
     return ";".join(marker.args) if marker else ""
 
 
+@contextlib.contextmanager
+def running(made, hosts):
+    """The lab is up meanwhile. A report of a sanitizer in it is a failure."""
+    made.down()
+    try:
+        made.up(hosts)
+        yield made
+        crashes = sanitizer_reports(made)
+    finally:
+        made.down()
+    assert not crashes, crashes
+
+
+class SharedLab(contextlib.ExitStack):
+    """The lab of the harmless tests. A test that fails, or whose VMs cannot be removed, costs the next one a new lab."""
+    cluster = None
+
+    @contextlib.contextmanager
+    def lend(self, test):
+        cluster, self.cluster = self.cluster, None
+        if not cluster:
+            self.close()
+            made = Lab(lab_name() + "-all", bindir=bindir(), env=SANITIZERS if sanitized() else "")
+            cluster = Cluster(self.enter_context(running(made, 3)))
+            cluster.protect()
+        yield cluster.lab
+        crashes = sanitizer_reports(cluster.lab)
+        assert not crashes, crashes
+        if test.stash.get(PASSED, False):
+            with contextlib.suppress(LabError):
+                remove_vms(cluster)
+                self.cluster = cluster
+
+
+def remove_vms(cluster):
+    for name in cluster.vms():
+        cluster.run("vm", "stop", name, "--force", "--wait")
+        cluster.run("vm", "remove", name)
+    wait_until(lambda: not cluster.vms() and not cluster.lab.guests(), 60, "no VM is left")
+
+
+@pytest.fixture(scope="session")
+def shared_lab():
+    with SharedLab() as made:
+        yield made
+
+
 @pytest.fixture
-def lab(request):
+def lab(request, shared_lab):
+    with shared_lab.lend(request.node) if request.node.get_closest_marker("harmless") else own_lab(request) as made:
+        yield made
+
+
+def own_lab(request):
     marker = request.node.get_closest_marker("hosts")
+    alone = request.node.get_closest_marker("alone") or request.node.get_closest_marker("timing")
     bare = request.node.get_closest_marker("bare")
     dog = request.node.get_closest_marker("watchdog")
     luns, sbd, locks = (request.node.get_closest_marker(name) for name in ("luns", "sbd", "locks"))
@@ -90,15 +153,10 @@ def lab(request):
     made = Lab(lab_name(), bindir="/nonexistent" if bare else build,
                witness=bool(request.node.get_closest_marker("witness")), quorum=quorum_of(request),
                env=SANITIZERS if sanitized() else "", watchdog=dog.args[0] if dog else "",
-               token=dog.args[1] if dog else None, sbd=bool(sbd), luns=luns.args[0] if luns else 0,
+               token=dog and dog.args[1] or alone and DETECTION_TOKEN, sbd=bool(sbd), luns=luns.args[0] if luns else 0,
                locks=locks.args[0] if locks else "", stock=bool(request.node.get_closest_marker("stock")),
                root=debian() if request.node.get_closest_marker("machines") else "")
-    made.down()
-    made.up(marker.args[0] if marker else 3)
-    yield made
-    crashes = sanitizer_reports(made)
-    made.down()
-    assert not crashes, crashes
+    return running(made, marker.args[0] if marker else 3)
 
 
 def sanitizer_reports(made):
@@ -118,10 +176,11 @@ def build_folder():
 
 
 @pytest.fixture
-def cluster(lab):
+def cluster(request, lab):
     """A cluster that may fence: every host's BMC is known to it."""
     made = Cluster(lab)
-    made.protect()
+    if not request.node.get_closest_marker("harmless"):
+        made.protect()
     return made
 
 
@@ -131,6 +190,8 @@ def pytest_runtest_makereport(item, call):
     outcome = yield
     report = outcome.get_result()
     made = getattr(item, "funcargs", {}).get("lab")
+    if report.when == "call":
+        item.stash[PASSED] = report.passed
     if report.when == "call" and report.failed and made:
         report.sections.append(("lab", describe(made)))
 
@@ -141,7 +202,7 @@ def describe(made):
     def add(title, call):
         try:
             parts.append(f"--- {title}\n{call()}")
-        except (LabError, OSError, ValueError) as error:
+        except (LabError, OSError, ValueError, subprocess.TimeoutExpired) as error:
             parts.append(f"--- {title}: {error}")
 
     def tail(text, lines):

@@ -31,7 +31,7 @@ def packages(commit=None):
 
 def made_by(*words):
     done = subprocess.run(words, capture_output=True, text=True, check=False)
-    if done.returncode == 3:
+    if done.returncode == 77:
         pytest.skip(done.stderr.strip())
     assert done.returncode == 0, done.stderr
     return Path(done.stdout.strip())

@@ -1,24 +1,27 @@
 """Other releases of hvcluster, built for the tests of upgrades and kept between runs.
 
-former_build()  a former release, from the history of this repository: build-former-COMMIT/
+former_build()  a former release, from the history of this repository; kept in the machine's cache by its commit
 next_build()    this source with next.patch: a release with a new level, built in build-next/
 this_level()    of this source
 
-HV_FORMER_BUILD and HV_NEXT_BUILD may name builds that are there.
+HV_FORMER_BUILD and HV_NEXT_BUILD may name builds that are there. As a program: releases.py COMMIT|next
 """
 
 import fcntl
 import hashlib
 import os
+import platform
 import re
 import shutil
 import subprocess
+import sys
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
 TOP = Path(__file__).resolve().parents[2]
+CACHE = Path(os.environ.get("XDG_CACHE_HOME", "/var/cache")) / "hvlab"
 FORMER = "dd12675"  # HACKING.md has the list of releases
 LEVEL_3 = "d0d89cf"
 PATCH = Path(__file__).with_name("next.patch")
@@ -32,7 +35,7 @@ def this_level():
 @contextmanager
 def alone(folder):
     """Two tests may want the same build at the same time."""
-    folder.mkdir(exist_ok=True)
+    folder.mkdir(parents=True, exist_ok=True)
     with open(folder / "lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
@@ -66,7 +69,8 @@ def former_build(commit=FORMER):
         tar = subprocess.run([*git, "archive", commit], capture_output=True, check=True)
         subprocess.run(["tar", "-x", "-C", src], input=tar.stdout, check=True)
 
-    return build(TOP / f"build-former-{commit}", commit, unpack)
+    # Another Debian has other libraries.
+    return build(CACHE / f"release-{commit}", platform.freedesktop_os_release()["PRETTY_NAME"], unpack)
 
 
 def source_key():
@@ -97,3 +101,11 @@ def next_build():
         assert patched.returncode == 0, f"{PATCH} does not fit this source any more:\n{patched.stdout}"
 
     return build(TOP / "build-next", source_key(), unpack)
+
+
+if __name__ == "__main__":
+    try:
+        print(next_build() if sys.argv[1] == "next" else former_build(sys.argv[1]))
+    except pytest.skip.Exception as skipped:
+        print(skipped)
+        sys.exit(77)

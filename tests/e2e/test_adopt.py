@@ -66,7 +66,6 @@ def test_two_hosts_with_a_running_vm(lab):
     cluster.run("vm", "migrate", "web1", "--to", "host1.example.org", "--wait")
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(4)
 @pytest.mark.watchdog("1", None)
 def test_three_hosts_from_pacemaker_and_a_fourth_joins(lab):

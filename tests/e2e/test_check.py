@@ -165,7 +165,6 @@ def test_misconfigurations(lab, sound):
     assert len(boots(lab, "web1")) == 1
 
 
-@pytest.mark.drill
 @pytest.mark.luns(1)
 def test_misconfigurations_that_take_time(lab, sound):
     login = " ".join(f"-o {key}={value}" for key, value in lab.bmc("host3").items() if key != "password")
@@ -184,7 +183,6 @@ def test_misconfigurations_that_take_time(lab, sound):
     expect(lab, "host-not-ready", "host3", also=("fence-missing", "host-unreachable"))
 
 
-@pytest.mark.drill
 @pytest.mark.machines
 def test_init_and_join_check(lab):
     """A host with another CPU and without the storage is told so before it joins."""

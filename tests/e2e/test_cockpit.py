@@ -252,7 +252,6 @@ def test_roles_limit_buttons_and_markup_stays_text(lab, cluster, server, browser
     visit_as_viewer(browser)
 
 
-@pytest.mark.drill
 @pytest.mark.machines
 def test_package_on_a_machine_as_the_demo_serves_it(lab, monkeypatch):
     install(lab, *lab.hosts)

@@ -96,7 +96,6 @@ def test_rules_events_and_keyboard(cluster: Cluster, page: Browser) -> None:
     assert not page.errors()
 
 
-@pytest.mark.drill
 @pytest.mark.watchdog("1", 3000)
 def test_proof_of_a_watchdog(cluster: Cluster, page: Browser) -> None:
     choose(page, "host3", "Test fencing")
@@ -108,7 +107,6 @@ def test_proof_of_a_watchdog(cluster: Cluster, page: Browser) -> None:
     assert cluster.json("fence", "list", "host3")["watchdogs"] != before
 
 
-@pytest.mark.drill
 def test_a_burst_of_events(lab: Lab, page: Browser) -> None:
     """The page pauses between its commands, however many events come; long lists come in parts."""
     page.click("link", "Rules")
@@ -126,7 +124,6 @@ def test_a_burst_of_events(lab: Lab, page: Browser) -> None:
     page.wait_text("rule r100")
 
 
-@pytest.mark.drill
 def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitServer, page: Browser) -> None:
     page.login(VIEWER, server.password)
     page.appearance(size=NARROW)
@@ -174,7 +171,6 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     page.wait_text("Healthy")
 
 
-@pytest.mark.drill
 def test_fencing(lab: Lab, cluster: Cluster, page: Browser) -> None:
     page.go("/hosts/host2")
     choose(page, "ipmi of host2", "Remove")
@@ -214,7 +210,6 @@ def test_fencing(lab: Lab, cluster: Cluster, page: Browser) -> None:
     assert not page.errors()
 
 
-@pytest.mark.drill
 def test_maintenance(lab: Lab, cluster: Cluster, page: Browser) -> None:
     cluster.run("vm", "lock", "vm01", "backup")
     choose(page, "host2", "Drain")
@@ -252,7 +247,6 @@ def test_maintenance(lab: Lab, cluster: Cluster, page: Browser) -> None:
     assert not page.errors()
 
 
-@pytest.mark.drill
 def test_old_answer_and_no_quorum(lab: Lab, cluster: Cluster, page: Browser) -> None:
     page.wait_text("vm01", "group", "host2")
     page.click("link", "Hosts")

@@ -9,7 +9,7 @@ from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
 from inside import boot
 from new_vms import KEY, file_of, folders, prepare
 
-pytestmark = [pytest.mark.drill, pytest.mark.hosts(2)]
+pytestmark = pytest.mark.hosts(2)
 MARKUP = "--help <img src=x>"
 MAC = "52:54:00:00:00:42"
 

@@ -76,7 +76,6 @@ def test_from_a_cloud_image_to_a_login_prompt_and_copies_of_it(lab, cluster):
     assert "boot 2, BIOS, 1024 MiB, key AAAAtestkey" in login_screen(lab, "zoo", hostname="copy")
 
 
-@pytest.mark.drill
 @pytest.mark.skipif(not os.path.exists("/usr/share/OVMF"), reason="needs the package ovmf")
 def test_uefi_settings_are_on_shared_storage(lab, cluster):
     prepare(lab, cluster)
@@ -96,7 +95,6 @@ def test_uefi_settings_are_on_shared_storage(lab, cluster):
     assert folders(lab) == ["efi", "third"] and not lab.guests()
 
 
-@pytest.mark.drill
 def test_debian_with_the_real_cloud_init(lab, cluster):
     """The guest has no network interface, and its cloud-init knows only the NoCloud source."""
     prepare(lab, cluster)
@@ -108,7 +106,6 @@ def test_debian_with_the_real_cloud_init(lab, cluster):
     assert lab.guest_output(host, "deb", "cat ~tester/.ssh/authorized_keys; sudo -utester sudo -n whoami").split() == [*KEY.split(), "root"]
 
 
-@pytest.mark.drill
 @pytest.mark.skipif(not shutil.which("virt-install"), reason="needs the package virtinst")
 def test_a_vm_of_virt_install_is_adopted(lab, cluster):
     prepare(lab, cluster)
@@ -148,7 +145,6 @@ def succeeds(cluster, op):
     return done.returncode == 0
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(3)
 def test_nothing_half_made_is_left_whoever_dies(lab, cluster):
     prepare(lab, cluster)

@@ -62,7 +62,6 @@ def test_of_two_hosts_that_lose_each_other_one_stays_on(lab, cluster):
             cluster.run("vm", "migrate", name, "--to", loser, "--wait")
 
 
-@pytest.mark.drill
 def test_self_tests_find_the_way_that_is_broken(lab, cluster):
     settings(cluster, fence_test_interval_s=6)
     wait_until(lambda: cluster.status()["fence_able"] == 3, 30, "three hosts can be fenced")
@@ -89,7 +88,6 @@ def test_self_tests_find_the_way_that_is_broken(lab, cluster):
     assert "3 of 3 fence devices answer" in done.stdout
 
 
-@pytest.mark.drill
 def test_a_host_fenced_too_often_gets_no_vms_until_it_is_released(lab, cluster):
     settings(cluster, quarantine_fences=2, fence_window_s=0, fence_lost="always")
     [path] = lab.mkguest("vm01", tiny=True)
@@ -113,7 +111,6 @@ def test_a_host_fenced_too_often_gets_no_vms_until_it_is_released(lab, cluster):
     assert again.returncode and "not in quarantine" in again.stderr
 
 
-@pytest.mark.drill
 def test_the_brake_lets_go_of_a_second_host_when_the_first_is_back(lab, cluster):
     """Within the window: what is away counts, not what was fenced."""
     wanted = names(1)
@@ -141,7 +138,6 @@ def test_a_bmc_says_in_whose_machine_it_is(lab, cluster):
     assert tested.returncode and "machine of host2" in tested.stderr, tested.stderr
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(5)
 def test_the_device_of_another_host_is_no_proof(lab, cluster):
     """host3 has inherited the BMC of host4, which is off: it says so of host3, too."""
@@ -170,7 +166,6 @@ def test_the_device_of_another_host_is_no_proof(lab, cluster):
     assert_once(lab, cluster, wanted)
 
 
-@pytest.mark.drill
 def test_when_the_first_level_fails_the_second_one_proves_it(lab, cluster):
     """Level 1 has a wrong password and was never answered: it is left out. The login of level 2 may ask
     for the power, but not switch it: another executor tries level 3, and succeeds."""

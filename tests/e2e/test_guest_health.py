@@ -139,7 +139,6 @@ def test_a_panic_is_reset_and_a_full_disk_waited_for(lab, cluster):
     assert "no space left" not in cluster.run("status").stdout
 
 
-@pytest.mark.drill
 def test_a_guest_that_hangs_again_and_again_is_left_alone(lab, cluster):
     add(lab, cluster, "panic", ("guest_panic=reset", "reset_limit=2"), options=("--panic",))
     for boot in (1, 2, 3):
@@ -154,7 +153,6 @@ def test_a_guest_that_hangs_again_and_again_is_left_alone(lab, cluster):
     wait_until(lambda: len(boots(lab, "panic")) == 4, BOOT, "an administrator's reset counts anew")
 
 
-@pytest.mark.drill
 def test_a_libvirtd_that_hangs_resets_nobody(lab, cluster):
     add(lab, cluster, "quiet", QUICK)
     wait_up(lab, cluster, "quiet")
@@ -172,7 +170,6 @@ def test_a_libvirtd_that_hangs_resets_nobody(lab, cluster):
     assert cluster.vms()["quiet"]["state"] == "running"
 
 
-@pytest.mark.drill
 def test_hypervisord_dies_while_a_guest_is_reset(lab, cluster):
     """Whenever it dies: the guest is reset, and boots no more often than it must."""
     add(lab, cluster, "panic", ("guest_panic=reset", "reset_limit=10"), options=("--panic",))
@@ -189,7 +186,6 @@ def test_hypervisord_dies_while_a_guest_is_reset(lab, cluster):
     cluster.wait_running(["panic"])
 
 
-@pytest.mark.drill
 def test_a_watchdog_that_fires(lab, cluster):
     """Told to do nothing: the cluster resets. Told to reset: QEMU does, which is an event, and no more."""
     add(lab, cluster, "told", ("guest_watchdog=reset",), options=("--watchdog", "none"))

@@ -184,7 +184,6 @@ def test_a_guest_that_hangs_is_lost_idle_and_reset_once(lab, drive, guest):
     assert len([name for name in folders if name.startswith(vm.name + "-")]) == 1
 
 
-@pytest.mark.drill
 def test_a_guest_without_its_agent_is_not_reset_while_it_works(lab, drive, guest):
     one = drive()
     vm = guest(one)
@@ -199,7 +198,6 @@ def test_a_guest_without_its_agent_is_not_reset_while_it_works(lab, drive, guest
     assert len(vm.boots()) == 1
 
 
-@pytest.mark.drill
 def test_a_libvirtd_that_hangs_says_nothing_of_guests(lab, drive, guest):
     one = drive()
     vm = guest(one)
@@ -219,7 +217,6 @@ def test_a_libvirtd_that_hangs_says_nothing_of_guests(lab, drive, guest):
     assert len(vm.boots()) == 1
 
 
-@pytest.mark.drill
 def test_a_panic_is_told_and_the_guest_reset(lab, drive, guest):
     one = drive()
     vm = guest(one, "--panic")
@@ -236,7 +233,6 @@ def test_a_panic_is_told_and_the_guest_reset(lab, drive, guest):
     assert len(vm.boots()) == 2
 
 
-@pytest.mark.drill
 def test_a_watchdog_that_only_tells(lab, drive, guest):
     """action=none: the next hypervisord knows it too; action=pause: the guest stands still until it is reset."""
     one = drive()
@@ -260,7 +256,6 @@ def test_a_watchdog_that_only_tells(lab, drive, guest):
     two.until(f"{other.uuid} .*trouble none", 20, at)
 
 
-@pytest.mark.drill
 def test_what_its_own_devices_reset_is_counted(lab, drive, guest):
     one = drive()
     vm = guest(one, "--panic", "--watchdog", "reset",
@@ -282,7 +277,6 @@ def small_disk(xml):
     return xml.replace("</devices>", f"{disk}</devices>")
 
 
-@pytest.mark.drill
 def test_a_disk_that_is_full(lab, drive, guest):
     """QEMU pauses the guest; it is said which disk; when there is room again that is said, and it goes on."""
     lab.exec("host1", "sh", "-c", f"mkdir -p {SMALL}; mount -t tmpfs -o size=8m small {SMALL};"

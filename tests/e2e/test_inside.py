@@ -143,7 +143,6 @@ def check_kills_during_a_freeze(lab, cluster):
 
 
 @pytest.mark.alone  # its steps must fit into the fixed deadline of a freeze
-@pytest.mark.drill
 def test_a_freeze_always_ends(lab):
     cluster = boot(lab)
     freeze = Freeze(lab)
@@ -200,7 +199,6 @@ def check_limits(lab, cluster):
         fails(vm(cluster, command, "bare"), REFUSED, device)
 
 
-@pytest.mark.drill
 def test_guests_and_hosts_that_do_not_answer(lab):
     cluster = boot(lab)
     check_limits(lab, cluster)

@@ -49,7 +49,6 @@ def test_tokens(lab):
     assert set(cluster.nodes()) == {"host1", "host2"}
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(2)
 def test_an_expired_token(lab):
     install(lab, *lab.hosts)
@@ -63,7 +62,6 @@ def test_an_expired_token(lab):
     assert set(cluster.nodes()) == {"host1", "host2"}
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(2)
 def test_the_first_host_dies_while_the_second_joins(lab):
     """When it is back, the same command goes on."""
@@ -88,7 +86,6 @@ def test_the_first_host_dies_while_the_second_joins(lab):
     assert len({lab.exec(host, "cat", CONF).stdout for host in lab.hosts}) == 1
 
 
-@pytest.mark.drill
 def test_the_network_breaks_while_the_third_host_joins(lab):
     """The two members keep their quorum, and the join ends when the network is back."""
     install(lab, *lab.hosts)

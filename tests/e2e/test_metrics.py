@@ -72,7 +72,6 @@ def test_a_power_cut_fires_node_lost(lab, prometheus, cluster):
     assert "cluster=" not in prometheus.sample("host1", "up 0")
 
 
-@pytest.mark.drill
 @pytest.mark.machines
 @pytest.mark.plain
 @pytest.mark.hosts(2)

@@ -98,7 +98,6 @@ def test_power_cut_of_the_sending_host(lab, cluster, inbox):
         assert (row["unplanned_ms"], row["planned_ms"]) == (lost["duration_ms"], paused["duration_ms"])
 
 
-@pytest.mark.drill
 def test_a_failing_webhook_is_reported_and_mail_goes_by_smtp(lab, cluster, inbox):
     install(lab, cluster, chat=("webhook", "URL=http://host3:8080/wrong"),
             mail=("mail", "SMTP_URL=smtp://host3:2525 MAIL_TO='a@lab.invalid, b@lab.invalid' MIN_SEVERITY=error"))
@@ -116,7 +115,6 @@ def test_a_failing_webhook_is_reported_and_mail_goes_by_smtp(lab, cluster, inbox
     wait_until(lambda: "error: node host3 inactive" in (inbox / "smtp").read_text(), 90, "the loss of quorum is told")
 
 
-@pytest.mark.drill
 def test_the_history_survives_a_snapshot_a_blackout_and_a_lost_disk(lab, cluster):
     name, = names(1)
     add_guests(lab, cluster, [name], on="host1")

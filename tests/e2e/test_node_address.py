@@ -64,7 +64,6 @@ def test_one_link(lab: Lab, cluster: Cluster) -> None:
     assert_moved(lab, cluster)
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(2)
 @pytest.mark.watchdog("1", 3000)
 def test_both_links_of_a_pair(lab: Lab, cluster: Cluster) -> None:
@@ -83,7 +82,6 @@ def test_both_links_of_a_pair(lab: Lab, cluster: Cluster) -> None:
     assert_moved(lab, cluster)
 
 
-@pytest.mark.drill
 def test_an_unreachable_address_is_undone(lab: Lab, cluster: Cluster) -> None:
     prepare(lab)
     lab.exec("host2", "ip", "address", "add", "10.77.9.2/24", "dev", "eth0")
@@ -92,7 +90,6 @@ def test_an_unreachable_address_is_undone(lab: Lab, cluster: Cluster) -> None:
     assert "ring1_addr" not in node_list(lab, "host1") and f"ring0_addr: {OLD}\n" in node_list(lab, "host1")
 
 
-@pytest.mark.drill
 @pytest.mark.parametrize("cut, moment", [("host3", f"grep -q ring1_addr {CONF}"), ("host2", f"! grep -q ring0_addr {CONF}")],
                          ids=["adding-spare", "unlinking"])
 def test_the_network_breaks_meanwhile(lab: Lab, cluster: Cluster, cut: str, moment: str) -> None:

@@ -83,7 +83,6 @@ def without_host2(text: str) -> str:
     return re.sub(r"node \{\s*nodeid: 2[^}]*\}|two_node: 1", "", text)
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(2)
 def test_a_host_of_two_is_dropped_by_a_reload_on_the_other_only(lab: Lab, cluster: Cluster) -> None:
     """host2 still has two_node, and must not fence the host with the VMs. Afterwards it can be forgotten."""
@@ -97,7 +96,6 @@ def test_a_host_of_two_is_dropped_by_a_reload_on_the_other_only(lab: Lab, cluste
     assert set(cluster.nodes()) == {"host1"}
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(2)
 def test_a_host_with_a_fence_device_on_record_is_added_by_hand(lab: Lab, cluster: Cluster) -> None:
     """two_node comes into force before the host's corosync runs, and the host is not fenced."""
@@ -121,7 +119,6 @@ def test_a_host_with_a_fence_device_on_record_is_added_by_hand(lab: Lab, cluster
     assert_alive(lab, names(1))
 
 
-@pytest.mark.drill
 @pytest.mark.parametrize("cut", [["host2"], ["host3"], ["host1", "host2", "host3"]], ids="+".join)
 def test_the_network_breaks_during_a_removal(lab: Lab, cluster: Cluster, cut: list[str]) -> None:
     """Some hosts have the new file and one has not. The same command finishes the removal."""

@@ -7,7 +7,7 @@ from machines import add_guests, install
 from node_lists import assert_one_cluster
 from support import assert_once
 
-pytestmark = [pytest.mark.machines, pytest.mark.plain, pytest.mark.drill]
+pytestmark = [pytest.mark.machines, pytest.mark.plain]
 
 
 def pair(lab: Lab) -> Cluster:

@@ -89,6 +89,7 @@ def assert_purged(lab, host):
 
 
 @pytest.mark.watchdog("1", None)
+@pytest.mark.needs(f"packages-{FIRST_PACKAGE}")
 def test_upgrade_then_removal(lab):
     """From the first package, while VMs run and watchdogs are armed."""
     guests = names(3)
@@ -122,6 +123,7 @@ def test_upgrade_then_removal(lab):
     assert_nobody_was_reset(lab)
 
 
+@pytest.mark.needs(f"packages-{BEFORE_PACKAGES}")
 def test_from_make_install(lab):
     """From release 0.1.0, which had no packages: disarm, install, arm."""
     guests = names(3)

@@ -72,7 +72,6 @@ def test_add_and_remove(lab):
 
 
 @pytest.mark.alone  # the watchdog's figures are those of the token that `init` sets
-@pytest.mark.drill
 @pytest.mark.watchdog("1", None)
 def test_added_by_ssh_then_a_power_cut(lab):
     """The host that breaks ties loses power, and its watchdog is the only proof."""
@@ -101,7 +100,6 @@ def test_added_by_ssh_then_a_power_cut(lab):
     assert corosync_runs(lab, "host2") == survivor
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(4)
 def test_failures_are_undone_and_hosts_come_and_go(lab):
     cluster = make_pair(lab)

@@ -146,7 +146,6 @@ def test_figures_and_dynamic_memory_beside_a_hung_qemu(lab, cluster):
     check_dead_host(lab, cluster)
 
 
-@pytest.mark.drill
 def test_an_idle_guest_shrinks_slowly_and_at_once_for_a_migration(lab, cluster):
     start_linux(lab, cluster)
     start_on(cluster, lab.mkguest("mover", tiny=True, mem=256)[0], "mover", "host1")
@@ -169,7 +168,6 @@ def test_an_idle_guest_shrinks_slowly_and_at_once_for_a_migration(lab, cluster):
     wait_until(lambda: size_mib(lab, "host1") == 400, 60, "the new host steers")
 
 
-@pytest.mark.drill
 def test_a_failover_and_figures_beside_many_hung_qemus(lab, cluster):
     add_guests(lab, cluster, names(7), on="host2")
     start_on(cluster, lab.mkguest("db", tiny=True)[0], "db", "host1")
@@ -185,7 +183,6 @@ def test_a_failover_and_figures_beside_many_hung_qemus(lab, cluster):
     cluster.run("vm", "stop", hung[0], "--force", "--wait")
 
 
-@pytest.mark.drill
 def test_figures_of_a_guest_with_an_interface_and_an_empty_drive(lab, cluster):
     path, = lab.mkguest("web", options=["--rich"])
     xml = lab.shared / "web.xml"

@@ -6,7 +6,7 @@ import pytest
 
 from conftest import bindir
 from labkit import Cluster, wait_until
-from releases import LEVEL_3, next_build, this_level
+from releases import FORMER, LEVEL_3, next_build, this_level
 from support import add_guests, assert_alive, assert_once, names
 
 
@@ -54,7 +54,7 @@ def administrated(cluster, guests):
     return vms, devices, rules, values
 
 
-@pytest.mark.former
+@pytest.mark.former(FORMER)
 def test_from_the_release_of_level_1(lab):
     """Disarm, the new version on all hosts in any order, arm. No VM stops, and nothing is lost."""
     cluster, guests = Cluster(lab), names(3)
@@ -116,6 +116,7 @@ def same_state(cluster, hosts):
         assert not any("differed" in warning for warning in status["warnings"]), status["warnings"]
 
 
+@pytest.mark.needs("release-next")
 def test_host_by_host(lab, cluster):
     """While VMs run: a host dies half-way, one goes back, and at the end the former release is refused."""
     guests, newer = names(3), next_build()
@@ -179,7 +180,6 @@ def test_host_by_host(lab, cluster):
 
 
 @pytest.mark.telling
-@pytest.mark.drill
 @pytest.mark.former(LEVEL_3)
 def test_from_the_release_of_level_3(lab, cluster):
     """Hosts of both releases migrate, fail over and agree. VM tasks wait for the end of the upgrade."""

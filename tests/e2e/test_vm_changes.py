@@ -137,7 +137,6 @@ def test_changes_apply_live_and_outlive_a_restart(lab):
     assert web.cluster.vms()["web"]["mem_mib"] == 320
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(2)
 def test_failed_changes_leave_nothing_and_delete_nothing(lab):
     web = Web(lab)
@@ -163,7 +162,6 @@ def test_failed_changes_leave_nothing_and_delete_nothing(lab):
     web.refused("disk add web 1M", FAILED, "stop the VM")
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(2)
 def test_changes_go_with_snapshots_of_other_tools_and_migration(lab):
     web = Web(lab)
@@ -193,7 +191,6 @@ def test_changes_go_with_snapshots_of_other_tools_and_migration(lab):
     web.refused("media eject web", FAILED, "disk remove")
 
 
-@pytest.mark.drill
 def test_a_disk_is_added_once_whoever_dies(lab):
     """A stopped QEMU holds the task in the step that attaches the disk."""
     web = Web(lab)

@@ -42,7 +42,6 @@ def test_snapshots_are_taken_reverted_and_merged_across_a_migration(lab, cluster
     assert (lab.shared / "db.second.img").read_bytes().startswith(b"d\n")
 
 
-@pytest.mark.drill
 def test_branches_survive_merges_and_a_failover(lab, cluster):
     db = Guest(cluster)
     for name in "abc":
@@ -86,7 +85,6 @@ def test_branches_survive_merges_and_a_failover(lab, cluster):
     assert (db.files(), db.second_disk()) == ({"a", "b", "c"}, "c")
 
 
-@pytest.mark.drill
 def test_a_disk_grows_and_the_storage_fills_up(lab, cluster):
     db = Guest(cluster, second_disk=False)
     lab.exec(db.host, "sh", "-c", "mkdir /run/small && mount -t tmpfs -o size=12m tmpfs /run/small"

@@ -26,6 +26,10 @@ class LabError(Exception):
     """A command failed; the text has its words."""
 
 
+class LabTimeout(LabError, TimeoutError):
+    """A wait ran out. ./check runs such a test once more, alone."""
+
+
 def wait_until(condition, timeout, what, step=0.1):
     """Returns the first true value of condition(), or raises after `timeout` seconds."""
     deadline = time.monotonic() + timeout
@@ -34,7 +38,7 @@ def wait_until(condition, timeout, what, step=0.1):
         if value:
             return value
         if time.monotonic() > deadline:
-            raise LabError(f"not within {timeout} s: {what}")
+            raise LabTimeout(f"not within {timeout} s: {what}")
         time.sleep(step)
 
 
@@ -317,7 +321,7 @@ class Cluster:
         try:
             return wait_until(running, timeout, f"{', '.join(names)} running")
         except LabError as error:
-            raise LabError(f"{error}\n{self.run('status', host=host, check=False).stdout}") from None
+            raise type(error)(f"{error}\n{self.run('status', host=host, check=False).stdout}") from None
 
     def wait_node(self, name, state, timeout=PATIENCE, host=None):
         return wait_until(lambda: self.nodes(host)[name]["state"] == state, timeout,

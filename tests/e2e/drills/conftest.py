@@ -1,13 +1,9 @@
 """Fixtures of the drills, and the table at the end of the run.
 
 A drill takes `drill` (see drill.py), does something terrible and returns; then the oracle judges, whatever the
-drill itself found. Only those marked `telling` are part of ./check: each other one gets the mark `drill`.
-DRILLS_TABLE=FILE holds the table as JSON, with what was found, while the run goes on.
-With pytest-xdist (-n 2) each worker has a lab of its own, and the table is the first process's.
+drill itself found.
 """
 
-import json
-import os
 import time
 
 import pytest
@@ -15,19 +11,10 @@ import pytest
 from .drill import Drill
 
 ROWS = []
-ROW = "row of the table"
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "telling: a drill that ./check runs")
     config.addinivalue_line("markers", "unprotected: without fence devices")
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items):
-    for item in items:
-        if "drill" in getattr(item, "fixturenames", ()) and not item.get_closest_marker("telling"):
-            item.add_marker("drill")
 
 
 @pytest.fixture
@@ -61,29 +48,14 @@ def pytest_pyfunc_call(pyfuncitem):
         row["silence"], row["fences"] = made.summary()
     finally:
         row["took"], row["notes"] = time.time() - row["began"], made.notes
-    row["why"] = complaints + ([f"{type(failure).__name__}: {failure}"[:2000]] if failure else [])
-    if not row["why"]:
+    if not complaints and not failure:
         row["verdict"] = "ok"
-    pyfuncitem.user_properties.append((ROW, row))
+    ROWS.append(row)
     if complaints:
         raise AssertionError("the oracle: " + "; ".join(complaints)) from failure
     if failure:
         raise failure
     return True
-
-
-def pytest_runtest_logreport(report):
-    """After each drill, so that a long run can be watched; of a worker, too."""
-    if report.when == "call":
-        ROWS.extend(value for name, value in report.user_properties if name == ROW)
-        ROWS.sort(key=lambda row: row["began"])
-        write_table()
-
-
-def write_table():
-    if os.environ.get("DRILLS_TABLE") and not os.environ.get("PYTEST_XDIST_WORKER"):
-        with open(os.environ["DRILLS_TABLE"], "w", encoding="utf-8") as file:
-            json.dump(ROWS, file, indent=1)
 
 
 def table():

@@ -70,7 +70,6 @@ def test_a_second_copy_of_a_vm_is_found_by_process_by_word_and_by_disk(watched, 
     assert not any("lost" in text for text in found), found
 
 
-@pytest.mark.drill
 def test_a_power_cut_that_nobody_declared_is_a_needless_fence_and_a_lost_vm(watched):
     [vm] = watched.guests(1, linux=0)
     watched.lab.off("host1")
@@ -80,7 +79,6 @@ def test_a_power_cut_that_nobody_declared_is_a_needless_fence_and_a_lost_vm(watc
     assert any(text.startswith(f"{vm} lost: ") for text in found), found
 
 
-@pytest.mark.drill
 def test_a_vm_that_is_killed_or_stands_still_is_lost(watched):
     dead, still, fine = watched.guests(3, linux=0)
     watched.lab.forbid_restart("host1", "clusterd")     # nobody is to mend it
@@ -95,7 +93,6 @@ def test_a_vm_that_is_killed_or_stands_still_is_lost(watched):
     assert not any(fine in text for text in found), found
 
 
-@pytest.mark.drill
 def test_a_button_that_nobody_was_to_press_is_a_needless_fence(watched):
     assert not complaints(watched)
     watched.lab.run("press", "host1", "off")
@@ -104,7 +101,6 @@ def test_a_button_that_nobody_was_to_press_is_a_needless_fence(watched):
     assert "needless fence: the BMC or the watchdog of host1 was at work" in found, found
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(2)
 def test_a_live_migration_is_no_second_copy(watched):
     vms = watched.guests(2, on="host1")
@@ -117,7 +113,6 @@ def test_a_live_migration_is_no_second_copy(watched):
     assert not complaints(watched)
 
 
-@pytest.mark.drill
 @pytest.mark.hosts(3)
 def test_what_comes_of_a_lying_fence_device_is_found(watched):
     """It says that a hung host is off; the cluster can but believe it, and the host thaws."""

@@ -13,7 +13,6 @@ import pytest
 from labkit import Cluster, Lab, LabError, wait_until
 from snapshots import NAME, SLOW, Guest
 
-pytestmark = pytest.mark.drill
 
 COMMANDS = {"create": "create new", "memory": "create new --with-memory", "merge": "delete old", "middle": "delete old",
             "revert": "revert old"}
@@ -52,7 +51,7 @@ def lab_with_relay(tmp_path_factory, build):
     shutil.copytree(folder / "hypervisor", folder / "real")
     shutil.copy(Path(__file__).with_name("job_relay.py"), folder / "hypervisor/hypervisord")
     folder.chmod(0o755)
-    lab = Lab(os.environ.get("LAB_NAME", "e2e") + os.environ.get("PYTEST_XDIST_WORKER", ""), bindir=folder, token=3000)
+    lab = Lab(os.environ["LAB_NAME"], bindir=folder, token=3000)
     lab.down()
     lab.up(3)
     yield lab

@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Every test of the project, and the builds that the tests need."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from job import TOP, Pool, Test
+
+SANITIZED, ORDINARY = "build-check", "build"
+CONFIGURE = {SANITIZED: ("--enable-werror", "--enable-sanitize", "CFLAGS=-O2 -g1"), ORDINARY: ("--enable-werror",)}
+BUILD_OF = {SANITIZED: "build/sanitized", ORDINARY: "build/ordinary"}
+PYTEST = (sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "pytest_plugin", f"--rootdir={TOP}")
+PYTEST_ENV = {"PYTHONPATH": str(TOP / "tests/runner")}
+# tests/sim/seeds has the first hundred.
+SEEDS, SHORT_SEEDS, SEEDS_A_TEST = range(101, 2001), 300, 100
+
+
+class CatalogError(Exception):
+    """The tests cannot be listed."""
+
+
+def output(*command: str, env: dict[str, str] | None = None) -> str:
+    try:
+        done = subprocess.run(command, cwd=TOP, env=os.environ | (env or {}), capture_output=True, text=True, check=False, timeout=900)
+    except subprocess.TimeoutExpired as error:
+        raise CatalogError(str(error)) from None
+    if done.returncode != 0:
+        raise CatalogError(f"{' '.join(command)}\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def make(name: str, folder: str, *words: str, short: bool = False) -> Test:
+    return Test(f"build/{name}", Pool.BUILD, ("make", f"-j{os.cpu_count()}", *words), short, (BUILD_OF[folder],), folder)
+
+
+def builds() -> list[Test]:
+    return [*(Test(name, Pool.BUILD, ("tests/build", folder, *CONFIGURE[folder]), short=True) for folder, name in BUILD_OF.items()),
+            # The product is built already. Optimizing the tests' own code takes longer than running it.
+            make("unit-tests", SANITIZED, "check", "TESTS=", "CFLAGS=-O0 -g1", short=True),
+            make("benchmarks", ORDINARY, "benchmarks", short=True),
+            make("mutants", ORDINARY, "tests/sim/hvsim-mutants"),
+            make("fuzzers", ORDINARY, "fuzzers"),
+            # These two wait for the network, mostly.
+            Test("build/guests", Pool.PROGRAM, ("tests/lab/guest/build",)),
+            Test("build/debian", Pool.PROGRAM, ("tests/machines/root",)),
+            Test("build/packages", Pool.BUILD, ("tests/machines/release",))]
+
+
+def release_build(name: str) -> Test:
+    """build/release-COMMIT, build/release-next or build/packages-COMMIT"""
+    kind, _, commit = name.removeprefix("build/").partition("-")
+    tool = {"release": (sys.executable, "-B", "tests/e2e/releases.py"), "packages": ("tests/machines/release",)}
+    if kind not in tool or not commit:
+        raise CatalogError(f"a test needs {name}, which nothing builds")
+    return Test(name, Pool.BUILD, (*tool[kind], commit))
+
+
+def programs() -> list[Test]:
+    """The tests of `make check`."""
+    output("tests/build", SANITIZED, *CONFIGURE[SANITIZED], env={"MAKE_GOAL": "Makefile"})
+    found = []
+    for path in output("make", "-s", "--no-print-directory", "-C", SANITIZED, "list-tests").split():
+        program = f"../{path}" if (TOP / path).exists() else path
+        found.append(Test(path.removeprefix("tests/"), Pool.PROGRAM, ("../tests/unit/run", program), True, ("build/unit-tests",),
+                          SANITIZED, {"srcdir": ".."}))
+    return found
+
+
+def simulator() -> list[Test]:
+    # Recording whole stacks of allocations takes a tenth of the time; a failed seed shows them when run again.
+    seeds = [Test(f"sim/seeds-{first}..{last}", Pool.IDLE, ("tests/sim/hvsim", "run", "--seeds", f"{first}..{last}"), last <= SHORT_SEEDS,
+                  (BUILD_OF[SANITIZED],), SANITIZED, {"ASAN_OPTIONS": "malloc_context_size=2"})
+             for first in SEEDS[::SEEDS_A_TEST] for last in [first + SEEDS_A_TEST - 1]]
+    mutants = [Test(f"mutants/{path.stem}", Pool.IDLE, ("../tests/mutants/hunt", "--jobs", "1", *names), False,
+                    ("build/mutants",), ORDINARY)
+               for path in sorted((TOP / "tests/mutants").glob("*.list"))
+               for names in [re.findall(r"^mutant (\S+)", path.read_text(), re.M)]]
+    return seeds + mutants
+
+
+def others() -> list[Test]:
+    lint = Test("lint/all", Pool.IDLE, ("make", "-s", "lint"), True, (BUILD_OF[ORDINARY],), ORDINARY, {"LINT_ALL": "1"})
+    fuzz = Test("fuzz/libfuzzer", Pool.IDLE, ("../tests/fuzz/fuzzers", "run", "10000"), False, ("build/fuzzers",), ORDINARY)
+    model = [Test("model/" + re.sub(r"\W+", "-", name), Pool.IDLE, ("tests/model/run", name))
+             for name in output("tests/model/run", "--list").splitlines()]
+    bench = [Test(f"bench/{name}", Pool.ALONE, ("tests/bench/run", "--short", ORDINARY, name), False, ("build/benchmarks",))
+             for name in output("tests/bench/run", "--list").split()]
+    return [lint, fuzz, *model, *bench]
+
+
+def end_to_end_test(node: str, marks: dict[str, list[str]], batch: str) -> Test:
+    folder = ORDINARY if marks.keys() & {"plain", "timing"} else SANITIZED
+    needs = [BUILD_OF[folder]]
+    if os.geteuid() == 0:
+        needs += ["build/guests", *(f"build/{name}" for name in marks.get("needs", []))]
+        needs += [f"build/release-{commit}" for commit in marks.get("former", [])]
+        needs += ["build/debian", "build/packages"] if "machines" in marks else []
+    alone = bool(marks.keys() & {"alone", "timing"})
+    # After each message corosync passes an idle token 30 times, which costs a lab a quarter of a core.
+    env = PYTEST_ENV | {"LAB_BINDIR": str(TOP / folder)} | ({} if alone else {"LAB_IDLE_ROTATIONS": "4"})
+    return Test(re.sub(r"^tests/|test_|\.py", "", node).replace("::", "/"), Pool.ALONE if alone else Pool.LAB, (node,),
+                "telling" in marks, tuple(needs), env=env, batch=batch)
+
+
+def end_to_end() -> list[Test]:
+    with tempfile.TemporaryDirectory() as folder:
+        listed = Path(folder) / "tests"
+        output(*PYTEST, "--collect-only", "--strict-markers", f"--list-to={listed}", "tests/e2e", env=PYTEST_ENV)
+        return [end_to_end_test(**item) for item in json.loads(listed.read_text())]
+
+
+def everything() -> dict[str, Test]:
+    tests = [*builds(), *programs(), *simulator(), *others(), *end_to_end()]
+    found = {test.name: test for test in tests}
+    if len(found) != len(tests):
+        raise CatalogError("two tests have one name: " + " ".join(test.name for test in tests if found[test.name] is not test))
+    return found | {name: release_build(name) for test in tests for name in test.needs if name not in found}

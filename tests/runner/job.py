@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What the runner's parts share: a test, and how it ended."""
+
+from dataclasses import dataclass, field
+from enum import Enum
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+RESULTS = TOP / "build-results"
+
+
+class Pool(Enum):
+    """Each pool runs some tests at a time, beside the other pools."""
+    BUILD = "build"         # uses all processors
+    PROGRAM = "program"     # has time-outs of its own
+    LAB = "lab"             # waits most of the time
+    IDLE = "idle"           # only computes, in the time that the others leave
+    ALONE = "alone"         # measures or detects: nothing else runs meanwhile
+
+
+class Outcome(str, Enum):
+    PASSED = "passed"
+    FLAKY = "flaky"         # ran into a time-out, then passed alone
+    SKIPPED = "skipped"
+    TIMED_OUT = "timed out"
+    FAILED = "FAILED"
+    NOT_REACHED = "not reached"
+
+    @property
+    def bad(self) -> bool:
+        return self in (Outcome.TIMED_OUT, Outcome.FAILED, Outcome.NOT_REACHED)
+
+
+@dataclass(frozen=True)
+class Test:
+    """A test, or a build that tests need."""
+    name: str                       # PART/NAME
+    pool: Pool
+    command: tuple[str, ...]        # of an end-to-end test: pytest's name for it
+    short: bool = False             # plain ./check runs it
+    needs: tuple[str, ...] = ()
+    folder: str = "."
+    env: dict[str, str] = field(default_factory=dict, compare=False)
+    batch: str = ""                 # end-to-end tests with the same word can share a lab
+
+    @property
+    def part(self) -> str:
+        return self.name.split("/")[0]
+
+    @property
+    def pytest(self) -> bool:
+        return self.part == "e2e"
+
+
+@dataclass(frozen=True)
+class Result:
+    outcome: Outcome
+    seconds: float = 0.0
+    note: str = ""                  # why it failed or was skipped
+    log: str = ""

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One process of a run: a program, or pytest with a batch of tests. It has a time limit, and leaves no lab behind."""
+
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+from catalog import PYTEST
+from job import TOP, Outcome, Pool, Result, Test
+
+SKIP_STATUS = 77
+GRACE_SECONDS = 60      # to clean up after the limit
+# A session is a scheduling group of its own (autogroup), which needs a low priority, too.
+IDLE = ("sh", "-c", '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"', "idle")
+
+
+class Process:
+    def __init__(self, tests: list[Test], limit: float, lab: str, logs: Path, suffix: str = "") -> None:
+        """`limit`: seconds for each test. `lab`: what the names of its labs begin with."""
+        self.tests, self.lab, self.limit = tests, lab, limit
+        first = tests[0]
+        self.log = logs / (re.sub(r"[^\w.]+", "-", first.name)[:200] + suffix + ".log")
+        self.report = self.log.with_suffix(".report")
+        self.report.unlink(missing_ok=True)
+        command = first.command
+        if first.pytest:
+            command = (*PYTEST, "-rP", f"--limit={limit:.0f}", f"--report-to={self.report}", *(test.command[0] for test in tests))
+        self.began = time.monotonic()
+        self.deadline = self.began + ((limit + GRACE_SECONDS) * len(tests) if first.pytest else limit)
+        self.interrupted = False
+        with self.log.open("w") as log:
+            self.child = subprocess.Popen((IDLE if first.pool == Pool.IDLE else ("env",)) + command, cwd=TOP / first.folder,
+                                          env=os.environ | first.env | {"LAB_NAME": lab}, stdin=subprocess.DEVNULL, stdout=log,
+                                          stderr=subprocess.STDOUT, start_new_session=True)
+
+    def send(self, number: int) -> None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.child.pid, number)
+
+    def interrupt(self) -> None:
+        self.interrupted = True
+        self.deadline = time.monotonic() + min(GRACE_SECONDS, self.limit)
+        self.send(signal.SIGINT)
+
+    def ended(self) -> bool:
+        if self.child.poll() is None:
+            if time.monotonic() < self.deadline:
+                return False
+            if not self.interrupted:
+                self.interrupt()
+                return False
+        self.send(signal.SIGKILL)
+        self.child.wait()
+        self.remove_labs()
+        return True
+
+    def remove_labs(self) -> None:
+        for lab in Path("/run/hvlab").glob(f"{self.lab}*"):
+            subprocess.run(["timeout", "120", TOP / "tests/lab/lab", "down"], env=os.environ | {"LAB_NAME": lab.name}, check=False)
+
+    def results(self) -> dict[str, Result]:
+        status, seconds, log = self.child.returncode, time.monotonic() - self.began, str(self.log)
+        last = (self.log.read_text(errors="replace").strip().splitlines() or [""])[-1][:200]
+        if self.interrupted:
+            whole = Result(Outcome.TIMED_OUT, seconds, f"no end within {self.limit:.0f} s", log)
+        elif self.tests[0].pytest:
+            whole = Result(Outcome.FAILED, seconds, f"pytest ended with status {status} and did not report it", log)
+        else:
+            whole = Result({0: Outcome.PASSED, SKIP_STATUS: Outcome.SKIPPED}.get(status, Outcome.FAILED), seconds, last, log)
+        lines = self.report.read_text().splitlines() if self.report.exists() else []
+        self.report.unlink(missing_ok=True)
+        reported = {row["node"]: Result(Outcome(row["outcome"]), row["seconds"], row["note"], log) for row in map(json.loads, lines)}
+        return {test.name: reported.get(test.command[0], whole) for test in self.tests}
