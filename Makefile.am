@@ -54,6 +54,7 @@ libproto_a_SOURCES = \
 	proto/ipc.h \
 	proto/message.h \
 	proto/query_kind.c proto/query_kind.h \
+	proto/request_list.h proto/role.c proto/role.h \
 	proto/rc.c proto/rc.h \
 	proto/size.c proto/size.h \
 	proto/unpack.c proto/unpack.h \
@@ -571,7 +572,6 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/query_plan.c clusterd/requests/query_plan.h \
 	clusterd/requests/quorum_force.c clusterd/requests/quorum_force.h \
 	clusterd/requests/relay.c clusterd/requests/relay.h \
-	clusterd/requests/request_list.h \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/snapshots.c clusterd/requests/snapshots.h \
 	clusterd/requests/task_change.c \

@@ -34,7 +34,9 @@ AC_PATH_PROG([PROTOC_C], [protoc-c])
 AS_IF([test -z "$PROTOC_C"], [AC_MSG_ERROR([protoc-c not found: install protobuf-c-compiler])])
 AC_PATH_PROG([CLANG_FORMAT], [clang-format], [clang-format])
 
-AC_CHECK_TYPE([unsigned __int128], [], [AC_MSG_ERROR([hvcluster needs a 64-bit host])])
+# Disk images are larger than 2 GiB. Not AC_SYS_LARGEFILE: most files do not include config.h.
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <sys/types.h>]], [[_Static_assert(sizeof(off_t) >= 8, "");]])],
+	[], [CPPFLAGS="$CPPFLAGS -D_FILE_OFFSET_BITS=64"])
 
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize], [build with address and undefined-behaviour sanitizers])])
 AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [build for gcov])])

@@ -16,6 +16,7 @@
 #include "proto/client.h"
 #include "cli/options.h"
 #include "proto/control.pb-c.h"
+#include "proto/role.h"
 
 #define CLI_ARGS_MAX 8
 #define CLI_EXEC_ARGS_MAX 64 /* of `vm exec`, which has the most */
@@ -43,7 +44,8 @@ struct command {
 	const char *summary; /* one line */
 	const char *details; /* for help; may be NULL */
 	unsigned min_args, max_args;
-	option_set options; /* set of OPTION() */
+	const enum option_id *options; /* OPTIONS(), or NULL */
+	struct request_kind sends;     /* the request that decides who may run it (permitted.c) */
 	enum hv_rc (*run)(struct cli *cli);
 	struct list_view list; /* for cmd_list() */
 	struct ask ask;	       /* for cmd_ask() */
@@ -181,7 +183,7 @@ enum hv_rc cmd_list(struct cli *cli);
 enum hv_rc complete(struct cli *cli, int argc, char **argv);
 
 /* ---- the commands */
-#define COMMAND(group, name, words, summary, details, least, most, options, run)                   \
+#define COMMAND(group, name, words, summary, details, least, most, options, sends, run)            \
 	enum hv_rc run(struct cli *cli);
 #define LIST(...)
 #define VM_ASK(...)

@@ -120,7 +120,7 @@ enum hv_rc cmd_events(struct cli *cli)
 	uint64_t since = 0;
 	enum hv_rc rc;
 
-	if (cli->options.given & OPTION(LINES))
+	if (cli->options.given[OPT_LINES])
 		lines = cli->options.lines;
 	rc = find_start(cli, lines, &since, &response);
 	if (rc != HV_OK)

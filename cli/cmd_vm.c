@@ -100,7 +100,7 @@ enum hv_rc cmd_vm_stop(struct cli *cli)
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmStop stop = HV__VM_STOP__INIT;
 
-	if (cli->options.force && (cli->options.given & OPTION(GRACE)))
+	if (cli->options.force && cli->options.given[OPT_GRACE])
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm stop",
 				"--force does not wait, so it does not take --timeout");
 	stop.name = (char *)cli->args[0];

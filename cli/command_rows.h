@@ -3,7 +3,7 @@
  * command_rows.h - the table of commands: one row for each, in the order of the help. No include
  * guard: cli.h makes declarations of it, commands.c the table.
  *
- *   COMMAND(group, name, words, summary, details, least and most words, options, function)
+ *   COMMAND(group, name, words, summary, details, least and most words, options, sends, function)
  *   LIST(group, name, words, summary, details, least and most words, options, request, columns, empty)
  *   VM_ASK(name, summary, details, request, what the VM is then): "vm NAME VM", without options
  *   NODE_ASK(name, summary, details, options, request, what the node is then): "node NAME NODE"
@@ -12,148 +12,152 @@
  * a function: the others have list.c and ask.c. A command that changes nothing is also listed in
  * suggest.c: it may be proposed for words that are only near to it.
  *
+ * `sends` is the request that decides who may run the command: of several, the one that needs the
+ * highest role. LOCAL_ROOT: the command works on this host's files and services, which needs root.
+ * The roles themselves are in proto/request_list.h and proto/query_kind.h.
+ *
  * `words` says what stands after the command. What the shell offers for a word goes by its name
  * (complete.c): NODE, VM, FILE.
  */
 /* clang-format off */
 COMMAND("", "status", "", "the cluster on one screen: who is there, what needs attention",
-	NULL, 0, 0, SHOWS, cmd_status)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status)
 COMMAND("", "top", "[NODE]", "CPU, memory, disk and network of each host and VM",
 	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is one processor; rates are bytes a\n"
 	"second. 'vm show' and 'node show' have the last hour of every figure.",
-	0, 1, SHOWS | OPTION(NODE) | OPTION(SORT) | OPTION(ONCE) | OPTION(HOSTS), cmd_top)
+	0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_SORT, OPT_ONCE, OPT_HOSTS), SENDS_QUERY(STATS), cmd_top)
 COMMAND("", "metrics", "", "the cluster's state in Prometheus' text format",
 	"Prints 'hvcluster_up 0' if clusterd does not answer. On hosts with prometheus-node-exporter,\n"
 	"hvcluster-metrics.timer writes the metrics for its textfile collector every 15 s.",
-	0, 0, OPTION(OUTPUT), cmd_metrics)
+	0, 0, OPTIONS(OPT_OUTPUT), SENDS_REQUEST(STATUS), cmd_metrics)
 COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, from each host to each",
 	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
 	"is tested, or each PATH instead. The exit status is 1 if there are errors.",
-	0, CLI_ARGS_MAX, OPTION(JSON) | OPTION(HTML), cmd_check)
+	0, CLI_ARGS_MAX, OPTIONS(OPT_JSON, OPT_HTML), SENDS_REQUEST(CHECK), cmd_check)
 
 COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster",
 	"Says what it is going to do, and asks once. A cluster of one host works; the others join it. After a\n"
 	"failure or a crash the same command goes on. A host with another cluster on it is left as it is.\n"
 	"To take over an existing corosync cluster, run 'hvcluster init --adopt' on each of its hosts.",
-	0, 1, OPTION(JSON) | OPTION(YES) | OPTION(ADDRESS) | OPTION(LINK2) | OPTION(WATCHDOG) | OPTION(ADOPT), cmd_init)
+	0, 1, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_ADOPT), LOCAL_ROOT, cmd_init)
 COMMAND("", "token", "", "print the command with which one more host joins the cluster",
 	"The token in it is for one host and for an hour. Any host of the cluster can make one, and any can answer\n"
 	"the host that joins.",
-	0, 0, SHOWS | OPTION(VALID), cmd_token)
+	0, 0, OPTIONS(SHOWS, OPT_VALID), SENDS_COMMAND(TOKEN_ADD), cmd_token)
 COMMAND("", "join", "[ADDRESS] TOKEN", "make this host a member of a cluster that exists",
 	"'hvcluster token', on a host of the cluster, prints the whole command. With '-' for TOKEN it is read from\n"
 	"standard input. Says what it is going to do, and asks once. After a failure or a crash the same command\n"
 	"goes on; what the cluster refuses is undone.",
-	1, 2, OPTION(JSON) | OPTION(YES) | OPTION(ADDRESS) | OPTION(LINK2) | OPTION(WATCHDOG), cmd_join)
+	1, 2, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG), LOCAL_ROOT, cmd_join)
 
 COMMAND("node", "list", "", "the nodes",
-	NULL, 0, 0, SHOWS, cmd_node_list)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_node_list)
 COMMAND("node", "show", "NODE", "one node: its VMs, its fence devices, and its latest events",
-	NULL, 1, 1, SHOWS, cmd_node_show)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NODE_SHOW), cmd_node_show)
 COMMAND("node", "drain", "NODE", "move every VM off a node by live migration, and keep the node empty",
 	"The node stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
 	"done. With --wait the command shows the progress and what holds the drain.",
-	1, 1, ACTS | OPTION(DRY_RUN), cmd_node_drain)
+	1, 1, OPTIONS(ACTS, OPT_DRY_RUN), SENDS_COMMAND(NODE_DRAIN), cmd_node_drain)
 NODE_ASK("resume", "let a drained node hold VMs again",
 	"VMs that the drain has moved go back, live, unless they were moved by hand meanwhile or the\n"
 	"setting maintenance_return is off. This command also takes back an announced shutdown.",
-	ACTS, NODE_RESUME, "resumed")
+	OPTIONS(ACTS), NODE_RESUME, "resumed")
 NODE_ASK("release", "let a node out of quarantine: it may hold VMs again",
 	"A node that is fenced quarantine_fences times within an hour may be a member and gets no VMs until\n"
 	"it is released, or quarantine_s has passed. Find out first why it was fenced.",
-	SHOWS, NODE_RELEASE, "released: it may hold VMs again")
+	OPTIONS(SHOWS), NODE_RELEASE, "released: it may hold VMs again")
 COMMAND("node", "shutdown", "NODE", "announce that a host will be powered off, and wait until that is safe",
 	"Its VMs are shut down and started elsewhere, leave live, or wait for the host: see the setting\n"
 	"node_shutdown. The host is not fenced for going down. Without --execute, power it off yourself\n"
 	"when the command has ended.",
-	1, 1, OPTION(JSON) | OPTION(TIMEOUT) | OPTION(EXECUTE) | OPTION(CANCEL), cmd_node_shutdown)
+	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_shutdown)
 COMMAND("node", "reboot", "NODE", "announce that a host will be rebooted, and wait until that is safe",
 	"As 'node shutdown'; with node_shutdown=conditional its VMs are shut down and wait for it, up to\n"
 	"frozen_timeout_s.",
-	1, 1, OPTION(JSON) | OPTION(TIMEOUT) | OPTION(EXECUTE) | OPTION(CANCEL), cmd_node_reboot)
+	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_reboot)
 COMMAND("node", "remove", "NODE", "take a host out of the cluster for good",
 	"Its VMs leave by live migration. Then it loses its vote, clusterd and corosync stop there, and every\n"
 	"other host gets a corosync.conf without it. A host that is lost must be proven off before. Run this\n"
 	"command on another host. 'hvcluster node list' shows how far it is, and 'hvcluster node resume' calls\n"
 	"it off while VMs leave.",
-	1, 1, ACTS, cmd_node_remove)
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_REMOVE), cmd_node_remove)
 COMMAND("node", "replace", "OLD [ADDRESS] TOKEN", "make this new machine a member in the place of a node that is off",
 	"Run it on the new machine, with ADDRESS and TOKEN from 'hvcluster token'. OLD must be proven off. The new\n"
 	"machine may have OLD's name and addresses, and takes its place in rules. OLD's BMC is dropped; its other\n"
 	"fence devices are offered. After a failure or a crash the same command goes on.",
-	2, 3, OPTION(JSON) | OPTION(YES) | OPTION(ADDRESS) | OPTION(LINK2) | OPTION(WATCHDOG) | OPTION(FENCE_DEVICES),
-	cmd_node_replace)
+	2, 3, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_FENCE_DEVICES),
+	LOCAL_ROOT, cmd_node_replace)
 COMMAND("node", "set", "NODE address=IP|link2=IP", "change a host's address while its VMs run",
 	"Give the host the new address first, and keep the old one until the command has ended. All hosts must be\n"
 	"online. corosync's link and the host's certificate are changed. If the other hosts do not reach the new\n"
 	"address, the change is undone.",
-	2, 2, OPTION(JSON) | OPTION(TIMEOUT), cmd_node_set)
+	2, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT), SENDS_COMMAND(NODE_ADDRESS), cmd_node_set)
 
 COMMAND("vm", "create", "NAME", "make a new VM with its disks, and start it",
 	"hvcluster vm create web1 --memory 4G --vcpus 2 --disk 40G --net br0 --image cloud.qcow2 \\\n"
 	"    --user admin --ssh-key ~/.ssh/id_ed25519.pub --wait\n\n"
 	"All hosts are asked first whether they can run the VM. --dry-run prints its definition.",
-	1, 1, MAKES_VM | OPTION(MEMORY_SIZE) | OPTION(MAX_MEMORY) | OPTION(VCPUS) | OPTION(MAX_VCPUS) | OPTION(DISKS) |
-		OPTION(CDROM) | OPTION(IMAGE) | OPTION(CLOUD_INIT) | OPTION(USER) | OPTION(SSH_KEYS) | OPTION(UEFI) |
-		OPTION(NEW_STOPPED) | OPTION(PRIORITY), cmd_vm_create)
+	1, 1, OPTIONS(MAKES_VM, OPT_MEMORY_SIZE, OPT_MAX_MEMORY, OPT_VCPUS, OPT_MAX_VCPUS, OPT_DISKS, OPT_CDROM,
+		OPT_IMAGE, OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_UEFI, OPT_NEW_STOPPED, OPT_PRIORITY),
+	SENDS_COMMAND(VM_TASK), cmd_vm_create)
 COMMAND("vm", "clone", "VM NAME", "copy a stopped VM with its disks",
 	"The copy has a new UUID and new MAC addresses. Snapshots and rules are not copied.",
-	2, 2, MAKES_VM | OPTION(NEW_START), cmd_vm_clone)
+	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START), SENDS_COMMAND(VM_TASK), cmd_vm_clone)
 COMMAND("vm", "rename", "VM NAME", "give a stopped VM another name",
-	NULL, 2, 2, ACTS, cmd_vm_rename)
+	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_rename)
 COMMAND("vm", "export", "VM FILE", "write a stopped VM with its disks into one file",
-	NULL, 2, 2, ACTS, cmd_vm_export)
+	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_export)
 COMMAND("vm", "import", "FILE [NAME]", "add a VM from a file of 'vm export'",
 	"Without NAME the VM keeps its name, UUID and MAC addresses. With NAME it is a copy with new ones.",
-	1, 2, MAKES_VM | OPTION(NEW_START) | OPTION(TRUST) | OPTION(PRIORITY), cmd_vm_import)
+	1, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_TRUST, OPT_PRIORITY), SENDS_COMMAND(VM_TASK), cmd_vm_import)
 COMMAND("vm", "adopt", "NAME [NODE]", "add a VM that libvirt, virt-install or virt-manager made on a host",
 	"A running VM keeps running. Its disks must be on shared storage.",
-	1, 2, ACTS | OPTION(NEW_FORCE) | OPTION(PRIORITY), cmd_vm_adopt)
+	1, 2, OPTIONS(ACTS, OPT_NEW_FORCE, OPT_PRIORITY), SENDS_COMMAND(VM_ADD), cmd_vm_adopt)
 COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it running",
 	"FILE.xml is a libvirt domain XML ('-': standard input). Its disks must lie on storage that\n"
 	"every node sees. The XML is kept by the cluster; libvirt knows the VM only while it runs.\n\n"
 	"If the VM runs on one of the hosts already, it goes on running: do not stop it. A new VM is\n"
 	"started only when every host has reported that it does not run it, or is proven off.",
-	1, 1, ACTS | OPTION(NAME) | OPTION(PRIORITY) | OPTION(STOPPED) | OPTION(STOP_TIMEOUT) |
-		OPTION(LIVE_MIGRATION), cmd_vm_add)
+	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION),
+	SENDS_COMMAND(VM_ADD), cmd_vm_add)
 COMMAND("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
-	NULL, 1, 1, ACTS | OPTION(STOP_FIRST) | OPTION(DELETE_DISKS) | OPTION(YES), cmd_vm_remove)
+	NULL, 1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove)
 COMMAND("vm", "start", "VM [NODE]", "start a VM, and keep it running",
-	NULL, 1, 2, ACTS | OPTION(ON) | OPTION(START_FORCE), cmd_vm_start)
+	NULL, 1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE), SENDS_COMMAND(VM_START), cmd_vm_start)
 COMMAND("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
 	"overlay: a file that names the VM's disk as its base. If it is not certain that the guest wrote to\n"
 	"it, the VM is not started before this command. With FILE the VM starts with that overlay, with\n"
 	"'none' with the disks that the cluster knows.",
-	2, 8, SHOWS, cmd_vm_overlay)
+	2, 8, OPTIONS(SHOWS), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay)
 COMMAND("vm", "stop", "VM", "shut a VM down, and keep it stopped",
 	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.",
-	1, 1, OPTION(JSON) | OPTION(WAIT) | OPTION(FORCE) | OPTION(GRACE) | OPTION(REASON), cmd_vm_stop)
+	1, 1, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_REASON), SENDS_COMMAND(VM_STOP), cmd_vm_stop)
 COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another node; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
 	"would stop the move, for each node.",
-	1, 2, ACTS | OPTION(TO) | OPTION(SAVE) | OPTION(DRY_RUN), cmd_vm_migrate)
+	1, 2, OPTIONS(ACTS, OPT_TO, OPT_SAVE, OPT_DRY_RUN), SENDS_COMMAND(VM_MIGRATE), cmd_vm_migrate)
 VM_ASK("save", "write a VM's memory to a file, and stop it",
 	"'hvcluster vm start' lets the guest go on where it was, on any node. The file is beside the VM's first\n"
 	"disk. Until then the VM's hardware and disks cannot be changed.", VM_SAVE, "saved")
 COMMAND("vm", "discard", "VM", "delete a saved VM's memory: it boots as after a power cut",
-	NULL, 1, 1, ACTS, cmd_vm_discard)
+	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_discard)
 VM_ASK("pause", "pause a VM: its processors stop", NULL, VM_PAUSE, "paused")
 VM_ASK("resume", "let a paused VM run again", NULL, VM_RESUME, "resumed")
 COMMAND("vm", "console", "VM", "connect to a VM's serial console; Ctrl-] leaves",
 	"Several users may watch, and the first has the keyboard. The console follows the VM to another host.",
-	1, 1, OPTION(JSON) | OPTION(READ_ONLY) | OPTION(CONSOLE_FORCE), cmd_vm_console)
+	1, 1, OPTIONS(OPT_JSON, OPT_READ_ONLY, OPT_CONSOLE_FORCE), SENDS_QUERY(CONSOLE_WRITE), cmd_vm_console)
 COMMAND("vm", "screenshot", "VM [FILE]", "save a picture of a VM's screen",
 	"FILE is VM.png by default; '-' is standard output.",
-	1, 2, OPTION(JSON) | OPTION(OVERWRITE), cmd_vm_screenshot)
+	1, 2, OPTIONS(OPT_JSON, OPT_OVERWRITE), SENDS_QUERY(SCREENSHOT), cmd_vm_screenshot)
 COMMAND("vm", "info", "VM", "a guest's system, addresses and file systems, from its agent",
-	NULL, 1, 1, OPTION(JSON), cmd_vm_info)
+	NULL, 1, 1, OPTIONS(OPT_JSON), SENDS_QUERY(GUEST_INFO), cmd_vm_info)
 COMMAND("vm", "time", "VM", "compare a guest's clock with its host's, or set it",
-	NULL, 1, 1, OPTION(JSON) | OPTION(SYNC), cmd_vm_time)
+	NULL, 1, 1, OPTIONS(OPT_JSON, OPT_SYNC), SENDS_QUERY(GUEST_TIME), cmd_vm_time)
 COMMAND("vm", "exec", "VM PROGRAM...", "run a program in a guest, through its agent",
 	"Write '--' before a program with options: hvcluster vm exec web1 -- df -h. The exit status is 1 if the\n"
 	"program fails. The command line appears in 'hvcluster events', so pass secrets with --input.",
-	2, CLI_EXEC_ARGS_MAX, OPTION(JSON) | OPTION(EXEC_TIMEOUT) | OPTION(INPUT), cmd_vm_exec)
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_EXEC_TIMEOUT, OPT_INPUT), SENDS_QUERY(GUEST_EXEC), cmd_vm_exec)
 VM_ASK("reboot", "ask a VM's guest to restart",
 	"Its agent is asked if it answers, else the power button is pressed. With --wait the command returns\n"
 	"when the guest has restarted, or says why not. A guest that does not restart within its\n"
@@ -164,86 +168,86 @@ VM_ASK("reset", "press a VM's reset button; a screenshot is saved first",
 	VM_RESET, "reset")
 COMMAND("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, limits or attributes of a VM",
 	"'hvcluster vm show' shows what they are. KEY is one of:",
-	2, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_vm_set)
+	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_SET), cmd_vm_set)
 COMMAND("vm", "edit", "VM [FILE.xml]", "change a VM's domain XML, in an editor or from a file",
 	"Says what applies now and what at the next start. The editor is $VISUAL or $EDITOR. A text that is\n"
 	"refused is kept in a file.",
-	1, 2, ACTS | OPTION(SKIP_HOST_CHECK), cmd_vm_edit)
+	1, 2, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_vm_edit)
 COMMAND("vm", "snapshot-create", "VM NAME", "take a snapshot of a VM's disks and definition",
 	"The VM may run or be stopped. If the guest's agent answers, the file systems are frozen for the snapshot.",
-	2, 2, ACTS | OPTION(WITH_MEMORY) | OPTION(DESCRIPTION), cmd_vm_snapshot_create)
+	2, 2, OPTIONS(ACTS, OPT_WITH_MEMORY, OPT_DESCRIPTION), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_create)
 COMMAND("vm", "snapshot-list", "VM", "a VM's snapshots as a tree",
-	NULL, 1, 1, SHOWS, cmd_vm_snapshot_list)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SNAPSHOTS), cmd_vm_snapshot_list)
 COMMAND("vm", "snapshot-revert", "VM SNAPSHOT", "put a VM back to a snapshot; its present state is lost",
 	"The VM is switched off, and starts again if it ran or the snapshot has memory. All snapshots stay. To keep\n"
 	"the present state, take a snapshot first.",
-	2, 2, ACTS | OPTION(WITHOUT_MEMORY), cmd_vm_snapshot_revert)
+	2, 2, OPTIONS(ACTS, OPT_WITHOUT_MEMORY), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_revert)
 COMMAND("vm", "snapshot-delete", "VM [SNAPSHOT]", "delete a snapshot and merge its files; the VM may run",
 	"The VM's present state and its other snapshots stay as they are.",
-	1, 2, ACTS | OPTION(ALL_SNAPSHOTS), cmd_vm_snapshot_delete)
+	1, 2, OPTIONS(ACTS, OPT_ALL_SNAPSHOTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_delete)
 COMMAND("vm", "snapshot-merge", "VM", "finish a merge that has failed or was cancelled",
-	NULL, 1, 1, ACTS, cmd_vm_snapshot_merge)
+	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example during a backup",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's node is lost.",
-	2, 2, SHOWS, cmd_vm_lock)
+	2, 2, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_lock)
 COMMAND("vm", "unlock", "VM", "let the cluster move and stop a VM again",
-	NULL, 1, 1, SHOWS, cmd_vm_unlock)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_unlock)
 COMMAND("vm", "list", "[NODE]", "the VMs, or those of a node",
-	NULL, 0, 1, SHOWS | OPTION(NODE), cmd_vm_list)
+	NULL, 0, 1, OPTIONS(SHOWS, OPT_NODE), SENDS_REQUEST(VM_LIST), cmd_vm_list)
 COMMAND("vm", "show", "VM", "one VM: its size, its node, and its latest events",
-	NULL, 1, 1, SHOWS | OPTION(XML), cmd_vm_show)
+	NULL, 1, 1, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(VM_SHOW), cmd_vm_show)
 COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other nodes could run it",
-	NULL, 1, 1, SHOWS, cmd_vm_explain)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_vm_explain)
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
-	NULL, 1, 1, SHOWS, cmd_vm_history)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_HISTORY), cmd_vm_history)
 
 LIST("disk", "list", "VM", "a VM's disks and drives",
-	NULL, 1, 1, SHOWS, DISK_LIST, "DISK=*target|KIND=device|BUS=bus|ADDRESS=-address|FORMAT=format|LIMITS=limits|SOURCE=source",
+	NULL, 1, 1, OPTIONS(SHOWS), DISK_LIST, "DISK=*target|KIND=device|BUS=bus|ADDRESS=-address|FORMAT=format|LIMITS=limits|SOURCE=source",
 	"The VM has no disk.")
 COMMAND("disk", "add", "VM SIZE [SETTING=VALUE]...", "create an empty disk, and attach it",
 	"SIZE has a unit: 40G. The qcow2 file lies beside the VM's first disk, or at file=PATH. The other\n"
 	"settings are those of 'disk set'.",
-	2, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_device_add)
+	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
 COMMAND("disk", "attach", "VM FILE [SETTING=VALUE]...", "attach an existing image or block device",
 	"Settings: format=qcow2 or raw, where the name does not tell it; readonly=on; those of 'disk set'.",
-	2, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_device_add)
+	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
 COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk",
 	"iops=500 limits requests a second, throughput=100M bytes a second. 'unlimited' removes a limit.",
-	3, CLI_ARGS_MAX, ACTS, cmd_device_change)
+	3, CLI_ARGS_MAX, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)
 COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
-	NULL, 3, 3, ACTS, cmd_disk_resize)
+	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize)
 COMMAND("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept",
 	"Unmount the disk in the guest first.",
-	2, 2, ACTS | OPTION(DELETE_FILE), cmd_device_change)
+	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE), SENDS_COMMAND(VM_TASK), cmd_device_change)
 
 LIST("nic", "list", "VM", "a VM's network interfaces",
-	NULL, 1, 1, SHOWS, NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|MODEL=model|ADDRESS=-address|LINK=link|LIMITS=limits",
+	NULL, 1, 1, OPTIONS(SHOWS), NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|MODEL=model|ADDRESS=-address|LINK=link|LIMITS=limits",
 	"The VM has no network interface.")
 COMMAND("nic", "add", "VM BRIDGE [SETTING=VALUE]...", "add a network interface",
 	"BRIDGE is a bridge of the hosts, or network:NAME for one of libvirt's networks. Settings: mac=ADDRESS;\n"
 	"model=virtio (the default), e1000e, e1000 or rtl8139; link, inbound and outbound as in 'nic set'.",
-	2, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_device_add)
+	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
 COMMAND("nic", "set", "VM NIC SETTING=VALUE...", "change an interface's bridge, link or limits",
 	"NIC is a MAC address, or a number of 'nic list'. Settings: bridge=BRIDGE; link=up or down; inbound=10M\n"
 	"and outbound=10M in bytes a second, or unlimited.",
-	3, CLI_ARGS_MAX, ACTS | OPTION(SKIP_HOST_CHECK), cmd_device_change)
+	3, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_change)
 COMMAND("nic", "remove", "VM NIC", "remove a network interface",
-	NULL, 2, 2, ACTS, cmd_device_change)
+	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)
 
 COMMAND("media", "insert", "VM FILE [DRIVE]", "put an ISO image into a VM's CD drive",
 	"A VM without a drive gets one.",
-	2, 3, ACTS | OPTION(EJECT_FORCE) | OPTION(SKIP_HOST_CHECK), cmd_media_insert)
+	2, 3, OPTIONS(ACTS, OPT_EJECT_FORCE, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_media_insert)
 COMMAND("media", "eject", "VM [DRIVE]", "empty a VM's CD drive",
-	NULL, 1, 2, ACTS | OPTION(EJECT_FORCE), cmd_device_change)
+	NULL, 1, 2, OPTIONS(ACTS, OPT_EJECT_FORCE), SENDS_COMMAND(VM_TASK), cmd_device_change)
 
 COMMAND("", "cpu", "", "the CPU model that every host can give its guests",
 	"New VMs get this CPU, so that they can move to any host. It is computed again when a host joins, leaves\n"
 	"or changes; VMs that exist keep theirs. --xml prints it as an element for a domain XML.",
-	0, 0, SHOWS | OPTION(XML), cmd_cpu)
+	0, 0, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(CPU), cmd_cpu)
 LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and where it cannot be used",
 	"With PATH only that folder or device and what is below it, and the VMs that need it: for example\n"
 	"those that the restart of an NFS server would stop. Hosts look at storage every few seconds.",
-	0, 1, SHOWS | OPTION(NODE), STORAGE, "STORAGE=path|>VMS=vms|NEEDED BY=names|CANNOT BE USED ON=!unusable",
+	0, 1, OPTIONS(SHOWS, OPT_NODE), STORAGE, "STORAGE=path|>VMS=vms|NEEDED BY=names|CANNOT BE USED ON=!unusable",
 	"No VM of the cluster has a disk in such a folder or device.")
 
 COMMAND("rule", "add", "NAME KIND VM[,VM...] [NODE[=PRIORITY],...|VM]",
@@ -259,11 +263,11 @@ COMMAND("rule", "add", "NAME KIND VM[,VM...] [NODE[=PRIORITY],...|VM]",
 	"  hvcluster rule add home nodes db1,db2 host1=2,host2=1 --soft\n"
 	"  hvcluster rule add spread apart web1,web2,web3\n"
 	"  hvcluster rule add app-needs-db after app1 db1",
-	3, 4, SHOWS | OPTION(SOFT), cmd_rule_add)
+	3, 4, OPTIONS(SHOWS, OPT_SOFT), SENDS_COMMAND(RULE_ADD), cmd_rule_add)
 COMMAND("rule", "remove", "RULE", "remove a rule; running VMs stay where they are",
-	NULL, 1, 1, SHOWS, cmd_rule_remove)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(RULE_REMOVE), cmd_rule_remove)
 COMMAND("rule", "list", "", "the rules, and the VMs that are where they should not be",
-	NULL, 0, 0, SHOWS | OPTION(VM), cmd_rule_list)
+	NULL, 0, 0, OPTIONS(SHOWS, OPT_VM), SENDS_REQUEST(RULE_LIST), cmd_rule_list)
 
 COMMAND("fence", "add", "[NODE] DEVICE", "add a device that powers a node off",
 	"AGENT is a fence agent (see 'ls /usr/sbin/fence_*' and its man page); its options are given\n"
@@ -275,75 +279,75 @@ COMMAND("fence", "add", "[NODE] DEVICE", "add a device that powers a node off",
 	"One device for several nodes, each on an outlet of its own: with --map, and without NODE.\n\n"
 	"  hvcluster fence add pdu --map host1=3,host2=4 --level 2 --agent fence_apc -o ip=10.0.9.9 \\\n"
 	"      --secret-file password=/root/pdu",
-	1, 2, OPTION(JSON) | OPTION(AGENT) | OPTION(LEVEL) | OPTION(AGENT_TIMEOUT) | OPTION(OPTION) |
-		OPTION(SECRET_FILE) | OPTION(SECRET_STDIN) | OPTION(MAP) | OPTION(DELAY) | OPTION(DELAY_RANDOM) |
-		OPTION(PROOF) | OPTION(REQUIRE) | OPTION(UNFENCE), cmd_fence_add)
+	1, 2, OPTIONS(OPT_JSON, OPT_AGENT, OPT_LEVEL, OPT_AGENT_TIMEOUT, OPT_OPTION, OPT_SECRET_FILE, OPT_SECRET_STDIN,
+		OPT_MAP, OPT_DELAY, OPT_DELAY_RANDOM, OPT_PROOF, OPT_REQUIRE, OPT_UNFENCE),
+	SENDS_COMMAND(FENCE_ADD), cmd_fence_add)
 COMMAND("fence", "level", "NODE LEVEL", "whether a level of devices must see the node off, or may wait",
 	"Some devices only wait until the node must be off: fence_sbd, and the node's own watchdog (LEVEL\n"
 	"watchdog). With --require seen this is no proof: the next level is tried, and if none can see the\n"
 	"node off, its VMs wait for 'hvcluster fence confirm'. The setting fence_proof is for all nodes.\n\n"
 	"  hvcluster fence level host1 1 --require seen\n"
 	"  hvcluster fence level host1 watchdog --require any",
-	2, 2, SHOWS | OPTION(REQUIRE), cmd_fence_level)
+	2, 2, OPTIONS(SHOWS, OPT_REQUIRE), SENDS_COMMAND(FENCE_LEVEL), cmd_fence_level)
 COMMAND("fence", "remove", "NODE DEVICE", "remove a fence device",
-	NULL, 2, 2, SHOWS, cmd_fence_remove)
+	NULL, 2, 2, OPTIONS(SHOWS), SENDS_COMMAND(FENCE_REMOVE), cmd_fence_remove)
 COMMAND("fence", "list", "[NODE]", "the fence devices, and the nodes that have none",
-	NULL, 0, 1, SHOWS, cmd_fence_list)
+	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(FENCE_LIST), cmd_fence_list)
 COMMAND("fence", "test", "[NODE [DEVICE]]", "ask a fence device for the node's power state; nothing is switched off",
 	"Without DEVICE all of the node's devices, with --all those of every node. Each test of a device is run\n"
 	"by the next host, so that every host's connection to it is tried. The cluster also tests by itself:\n"
 	"setting fence_test_interval_s.",
-	0, 2, OPTION(JSON) | OPTION(TIMEOUT) | OPTION(ALL), cmd_fence_test)
+	0, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_ALL), SENDS_COMMAND(FENCE_TEST), cmd_fence_test)
 COMMAND("fence", "confirm", "NODE", "confirm that a lost node is off, when no device can prove it",
 	"The cluster then starts the node's VMs elsewhere at once. If the node is not off, they run\n"
 	"twice and destroy their disks. Look at the machine itself: its power LED, its cable.",
-	1, 1, OPTION(JSON) | OPTION(YES), cmd_fence_confirm)
+	1, 1, OPTIONS(OPT_JSON, OPT_YES), SENDS_COMMAND(FENCE_CONFIRM), cmd_fence_confirm)
 
 COMMAND("fence", "node", "NODE", "switch a node off now, whether it works or not",
 	"Its VMs are started elsewhere when it is proven off.",
-	1, 1, ACTS | OPTION(YES), cmd_fence_node)
+	1, 1, OPTIONS(ACTS, OPT_YES), SENDS_COMMAND(NODE_FENCE), cmd_fence_node)
 
 COMMAND("", "quorum", "", "the votes, how many more nodes may be lost, and what each loss would mean",
-	NULL, 0, 0, SHOWS, cmd_quorum)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(QUORUM), cmd_quorum)
 COMMAND("quorum", "device", "add|remove [HOST]", "add or remove a witness, which breaks ties between two hosts",
 	"HOST is a machine outside of the cluster with the package corosync-qnetd; the cluster's hosts need\n"
 	"corosync-qdevice. 'add' logs in there once by ssh to get a certificate: as root, or as USER@HOST with\n"
 	"sudo. All hosts must be online. VMs keep running, and a change that fails is undone.",
-	1, 2, ACTS | OPTION(CERTIFICATE), cmd_quorum_device)
+	1, 2, OPTIONS(ACTS, OPT_CERTIFICATE), SENDS_COMMAND(QUORUM_DEVICE), cmd_quorum_device)
 COMMAND("quorum", "force", "", "go on without a quorum, when the missing nodes are gone for good",
 	"For when most of the nodes are destroyed, or one of two that were both down. Run it on a node\n"
 	"that is left. It asks for the name of each missing node: you confirm that it is off and stays\n"
 	"off. If one of them still runs, VMs run twice and destroy their disks. Refused while the\n"
 	"cluster has a quorum, or a majority may still be at work.",
-	0, 0, OPTION(JSON) | OPTION(YES) | OPTION(OFF), cmd_quorum_force)
+	0, 0, OPTIONS(OPT_JSON, OPT_YES, OPT_OFF), SENDS_REQUEST(QUORUM_FORCE), cmd_quorum_force)
 
 COMMAND("", "disarm", "", "fence, start, stop and move nothing until 'hvcluster arm'",
 	"For work on the network, the storage or the fence devices. The cluster goes on watching the VMs. A\n"
 	"node that is lost meanwhile is fenced when the cluster is armed. With --ignore you may start, stop\n"
 	"and move VMs by hand; when the cluster is armed, it takes them over where they are.",
-	0, 0, SHOWS | OPTION(IGNORE), cmd_disarm)
+	0, 0, OPTIONS(SHOWS, OPT_IGNORE), SENDS_COMMAND(ARM), cmd_disarm)
 COMMAND("", "arm", "", "let the cluster act again",
-	NULL, 0, 0, SHOWS, cmd_arm)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ARM), cmd_arm)
 
 COMMAND("", "upgrade", "", "which host runs which release, and what the upgrade waits for",
 	"Host by host: install the new release, which restarts nothing, then 'hvcluster upgrade restart'.",
-	0, 0, SHOWS, cmd_upgrade)
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(UPGRADE), cmd_upgrade)
 COMMAND("upgrade", "restart", "", "restart this host's clusterd with the installed release; VMs go on running",
 	"From release 0.1.0 on: 'hvcluster disarm' before the first host, 'hvcluster arm' after the last, because\n"
 	"0.1.0 does not work together with later releases. Later releases are upgraded host by host.",
-	0, 0, 0, cmd_upgrade_restart)
+	0, 0, NULL, LOCAL_ROOT, cmd_upgrade_restart)
 COMMAND("upgrade", "finish", "", "end an upgrade: what is new is used from now on, and no host can go back",
 	"Without this command the upgrade ends a day after every host runs the new release.",
-	0, 0, SHOWS, cmd_upgrade_finish)
+	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(UPGRADE_FINISH), cmd_upgrade_finish)
 
 COMMAND("", "events", "", "the latest events, oldest first",
-	NULL, 0, 0, SHOWS | OPTION(FOLLOW) | OPTION(LINES), cmd_events)
+	NULL, 0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES), SENDS_REQUEST(EVENTS), cmd_events)
 COMMAND("report", "failover", "[N]", "the phases of a failover with their times (default: the latest)",
-	NULL, 0, 1, SHOWS | OPTION(ALL_FAILOVERS), cmd_report_failover)
+	NULL, 0, 1, OPTIONS(SHOWS, OPT_ALL_FAILOVERS), SENDS_REQUEST(REPORT_FAILOVER), cmd_report_failover)
 COMMAND("report", "availability", "[VM]", "planned and unplanned downtime of each VM in a period",
 	"Dates are in local time. November alone:\n\n"
 	"  hvcluster report availability --since 2026-11 --until 2026-12",
-	0, 1, SHOWS | OPTION(SINCE) | OPTION(UNTIL_DATE), cmd_report_availability)
+	0, 1, OPTIONS(SHOWS, OPT_SINCE, OPT_UNTIL_DATE), SENDS_REQUEST(AVAILABILITY), cmd_report_availability)
 
 LIST("alert", "list", "", "the alert programs, and what each has delivered",
 	"One host calls each program in " HV_ALERT_DIR " for each alert. Programs for mail\n"
@@ -351,60 +355,61 @@ LIST("alert", "list", "", "the alert programs, and what each has delivered",
 	"  mkdir -p " HV_ALERT_DIR " && cd " HV_ALERT_DIR "\n"
 	"  echo MAIL_TO=ops@example.org >mail.conf\n"
 	"  ln -s " HV_LIBEXEC_DIR "/alerts/mail .",
-	0, 0, SHOWS, ALERT_LIST,
+	0, 0, OPTIONS(SHOWS), ALERT_LIST,
 	"PROGRAM=name|ON=nodes|SENDER=sender|>WAITING=waiting|>DELIVERED=delivered|>DROPPED=dropped|PROBLEM=!problem",
 	"No host has an alert program; see 'hvcluster alert list --help'.")
 COMMAND("alert", "test", "", "send a test alert, and wait for each program's result",
-	NULL, 0, 0, SHOWS, cmd_alert_test)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test)
 
 COMMAND("op", "list", "", "the operations in progress",
-	NULL, 0, 0, SHOWS, cmd_op_list)
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_op_list)
 COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
-	NULL, 1, 1, ACTS, cmd_op_show)
+	NULL, 1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show)
 COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stays",
-	NULL, 1, 1, SHOWS, cmd_op_cancel)
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel)
 
 COMMAND("", "set", "KEY VALUE", "change a setting of the cluster",
 	"KEY=VALUE works, too. An empty value means the default. 'hvcluster settings' shows what they are now.\n"
-	"KEY is one of:", 1, 2, SHOWS, cmd_set)
+	"KEY is one of:", 1, 2, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set)
 LIST("", "settings", "", "the settings, and what they mean",
-	NULL, 0, 0, SHOWS, SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
+	NULL, 0, 0, OPTIONS(SHOWS), SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
 COMMAND("", "backup", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
 	"disks of VMs are not in it.",
-	1, 1, SHOWS | OPTION(OVERWRITE) | OPTION(STALE), cmd_backup)
+	1, 1, OPTIONS(SHOWS, OPT_OVERWRITE, OPT_STALE), SENDS_REQUEST(SNAPSHOT), cmd_backup)
 COMMAND("", "restore", "FILE [VM...]", "add from a backup what the cluster lacks, or only these VMs",
 	"Shows what it is going to do, and asks once. Nothing is removed or replaced, so the command can be\n"
 	"repeated. VMs come back stopped, unless a host runs them already or --start is given. After the loss\n"
 	"of all hosts, first make the cluster again with 'init' and 'join'.",
-	1, CLI_ARGS_MAX - 1, SHOWS | OPTION(YES) | OPTION(DRY_RUN) | OPTION(START) | OPTION(OLD_HOSTS_OFF) |
-		OPTION(SAME_FENCING) | OPTION(FROM_CLUSTER), cmd_restore)
+	1, CLI_ARGS_MAX - 1, OPTIONS(SHOWS, OPT_YES, OPT_DRY_RUN, OPT_START, OPT_OLD_HOSTS_OFF, OPT_SAME_FENCING,
+		OPT_FROM_CLUSTER),
+	SENDS_COMMAND(VM_ADD), cmd_restore)
 COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the hosts' certificates",
 	"In /etc/hvcluster/pki, or the folder in HVCLUSTER_PKI_DIR. Do this once, on one host or on another\n"
 	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.",
-	0, 1, SHOWS, cmd_pki_init)
+	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_init)
 COMMAND("pki", "issue", "HOST [NAME,...]", "make or renew a host's certificate",
 	"HOST is the node's name; NAMEs are further host names and addresses that it is reached by. Those\n"
 	"in /etc/corosync/corosync.conf are added. Then copy the folder HOST, beside the CA, to that host\n"
 	"over a safe connection, and run 'hvcluster pki install' there.",
-	1, 2, SHOWS, cmd_pki_issue)
+	1, 2, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_issue)
 COMMAND("pki", "install", "[FOLDER]", "install this host's certificate for libvirt and QEMU",
 	"FOLDER is what 'pki issue' made (default: the one of this host beside the CA).",
-	0, 1, SHOWS, cmd_pki_install)
+	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_install)
 COMMAND("pki", "show", "", "this host's certificates, and whether other hosts would accept them",
-	NULL, 0, 0, SHOWS, cmd_pki_show)
+	NULL, 0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show)
 COMMAND("", "replay", "[FILE]", "what the cluster decided, entry by entry, and why",
 	"FILE is a history that clusterd kept (DIR/history of its state directory, or one file of it),\n"
 	"or the one of a debug bundle. It runs through the same code that decided then, on any machine.\n"
 	"The last line compares the digest of the state with the recorded one: if they differ, this program\n"
 	"decides differently. Nothing is changed, and clusterd may run. --json: one line for each decision.",
-	0, 1, SHOWS | OPTION(LOCAL) | OPTION(UNTIL), cmd_replay)
+	0, 1, OPTIONS(SHOWS, OPT_LOCAL, OPT_UNTIL), LOCAL_ROOT, cmd_replay)
 COMMAND("debug", "bundle", "[FILE]", "collect what a bug report needs, without secrets",
 	"FILE ends with .tar.zst or .tar.gz; without it, one is named after the host and the time. It holds\n"
 	"clusterd's history for 'hvcluster replay', its logs and blackbox, what it says of the cluster,\n"
 	"corosync's configuration without keys, and versions. Passwords are taken out of the history, and\n"
 	"then each is looked for in every file.",
-	0, 1, SHOWS, cmd_debug_bundle)
+	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle)
 COMMAND("", "help", "[COMMAND]", "explain a command",
-	NULL, 0, 2, 0, cmd_help)
+	NULL, 0, 2, NULL, ANY_USER, cmd_help)
 /* clang-format on */

@@ -3,23 +3,21 @@
 
 #include <string.h>
 
-#define SHOWS (OPTION(JSON))
-#define ACTS (OPTION(JSON) | OPTION(WAIT) | OPTION(TIMEOUT))
-#define MAKES_VM                                                                                   \
-	(ACTS | OPTION(FOLDER) | OPTION(NETS) | OPTION(NETWORK_CONFIG) | OPTION(NEW_FORCE) |       \
-	 OPTION(DRY_RUN))
+#define SHOWS OPT_JSON
+#define ACTS OPT_JSON, OPT_WAIT, OPT_TIMEOUT
+#define MAKES_VM ACTS, OPT_FOLDER, OPT_NETS, OPT_NETWORK_CONFIG, OPT_NEW_FORCE, OPT_DRY_RUN
 
 /* clang-format off */
-#define COMMAND(group, name, words, summary, details, least, most, options, run) \
-	{group, name, words, summary, details, least, most, options, run, {0}, {0}},
+#define COMMAND(group, name, words, summary, details, least, most, options, sends, run) \
+	{group, name, words, summary, details, least, most, options, {sends}, run, {0}, {0}},
 #define LIST(group, name, words, summary, details, least, most, options, request, columns, empty) \
-	{group, name, words, summary, details, least, most, options, cmd_list, \
+	{group, name, words, summary, details, least, most, options, {SENDS_REQUEST(request)}, cmd_list, \
 	 {HV__CONTROL_REQUEST__BODY_##request, columns, empty}, {0}},
 #define VM_ASK(name, summary, details, request, done) \
-	{"vm", name, "VM", summary, details, 1, 1, ACTS, cmd_ask, \
+	{"vm", name, "VM", summary, details, 1, 1, OPTIONS(ACTS), {SENDS_COMMAND(request)}, cmd_ask, \
 	 {0}, {HV__COMMAND__BODY_##request, done}},
 #define NODE_ASK(name, summary, details, options, request, done) \
-	{"node", name, "NODE", summary, details, 1, 1, options, cmd_ask, \
+	{"node", name, "NODE", summary, details, 1, 1, options, {SENDS_COMMAND(request)}, cmd_ask, \
 	 {0}, {HV__COMMAND__BODY_##request, done}},
 /* clang-format on */
 static const struct command commands[] = {

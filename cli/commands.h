@@ -6,6 +6,14 @@
 #define HV_CLI_COMMANDS_H
 
 #include "cli/cli.h"
+#include "proto/query_kind.h"
+
+/* Members of a struct request_kind, for the column `sends` of command_rows.h. */
+#define SENDS_REQUEST(body) .request = HV__CONTROL_REQUEST__BODY_##body
+#define SENDS_COMMAND(body) SENDS_REQUEST(COMMAND), .command = HV__COMMAND__BODY_##body
+#define SENDS_QUERY(kind) SENDS_REQUEST(QUERY), .query = HV_QUERY_##kind
+#define LOCAL_ROOT .request = HV__CONTROL_REQUEST__BODY__NOT_SET
+#define ANY_USER SENDS_REQUEST(STATUS) /* whoever is told `permitted` has asked for the status */
 
 size_t command_count(void);
 const struct command *command_at(size_t i);

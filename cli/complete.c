@@ -197,7 +197,7 @@ enum hv_rc complete(struct cli *cli, int argc, char **argv)
 	if (value)
 		offer_for(cli, value);
 	else if (*unfinished == '-')
-		options_names(cli->command ? cli->command->options : 0, &cli->out);
+		options_names(cli->command ? cli->command->options : NULL, &cli->out);
 	else if (cli->n_args == 0)
 		offer_commands(cli, NULL);
 	else if (cli->n_args == 1 && command_group(cli->args[0]))

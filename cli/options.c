@@ -261,13 +261,26 @@ static enum hv_rc store(struct options *o, const struct option_row *row, const c
 	return HV_INTERNAL;
 }
 
+bool options_have(const enum option_id *list, enum option_id id)
+{
+	for (; list && *list != N_OPTIONS; list++)
+		if (*list == id)
+			return true;
+	return false;
+}
+
+static bool is_accepted(const enum option_id *list, enum option_id id)
+{
+	return id == OPT_JSON || id == OPT_COLOR || id == OPT_HELP || options_have(list, id);
+}
+
 /* The two tables of getopt(3). */
 struct getopt_tables {
 	struct option longs[N_OPTIONS + 1];
 	char letters[3 * N_OPTIONS + 3];
 };
 
-static void make_tables(struct getopt_tables *t, option_set allowed, bool stop_at_word)
+static void make_tables(struct getopt_tables *t, const enum option_id *allowed, bool stop_at_word)
 {
 	size_t n = 0, m = 0;
 
@@ -279,7 +292,7 @@ static void make_tables(struct getopt_tables *t, option_set allowed, bool stop_a
 	for (int id = 0; id < N_OPTIONS; id++) {
 		const struct option_row *row = &rows[id];
 
-		if (!(allowed & ((option_set)1 << id)))
+		if (!is_accepted(allowed, id))
 			continue;
 		t->longs[n].name = row->name;
 		t->longs[n].has_arg = row->kind == FLAG ? no_argument : required_argument;
@@ -292,19 +305,19 @@ static void make_tables(struct getopt_tables *t, option_set allowed, bool stop_a
 	}
 }
 
-static int id_of(int c, option_set allowed)
+static int id_of(int c, const enum option_id *allowed)
 {
 	if (c >= 256)
 		return c - 256;
 	for (int id = 0; id < N_OPTIONS; id++) {
-		if ((allowed & ((option_set)1 << id)) && rows[id].letter == c)
+		if (is_accepted(allowed, id) && rows[id].letter == c)
 			return id;
 	}
 	return -1;
 }
 
-enum hv_rc options_parse(struct options *o, option_set allowed, bool stop_at_word, int argc,
-			 char **argv, const char **args, size_t *ret_n, char **ret_why)
+enum hv_rc options_parse(struct options *o, const enum option_id *allowed, bool stop_at_word,
+			 int argc, char **argv, const char **args, size_t *ret_n, char **ret_why)
 {
 	struct getopt_tables tables;
 	size_t n = 0;
@@ -334,7 +347,7 @@ enum hv_rc options_parse(struct options *o, option_set allowed, bool stop_at_wor
 		rc = store(o, &rows[id], optarg, ret_why);
 		if (rc != HV_OK)
 			return rc;
-		o->given |= (option_set)1 << id;
+		o->given[id] = true;
 	}
 	for (int i = optind; i < argc; i++)
 		args[n++] = argv[i];
@@ -363,22 +376,22 @@ const char *options_value(const char *word)
 	return NULL;
 }
 
-void options_names(option_set set, const struct out *o)
+void options_names(const enum option_id *list, const struct out *o)
 {
 	for (int id = 0; id < N_OPTIONS; id++)
-		if ((set | OPTIONS_COMMON) & ((option_set)1 << id))
+		if (is_accepted(list, id))
 			fprintf(o->file, "--%s\n", rows[id].name);
-	if (!set)
+	if (!list)
 		fprintf(o->file, "--version\n");
 }
 
-void options_describe(option_set set, const struct out *o)
+void options_describe(const enum option_id *list, const struct out *o)
 {
 	for (int id = 0; id < N_OPTIONS; id++) {
 		const struct option_row *row = &rows[id];
 		char letter[8] = "    ", name[64];
 
-		if (!(set & ((option_set)1 << id)))
+		if (!options_have(list, id))
 			continue;
 		if (row->letter)
 			snprintf(letter, sizeof(letter), "-%c, ", row->letter);

@@ -2,9 +2,9 @@
 /*
  * options.h - every option of every command in one table, and the reader of a command line.
  *
- * A command says which options it takes (a set of enum option_id); the same name may mean different
- * things in different commands (--timeout), which then are different ids. The forms are those of
- * getopt_long(3): --name value, --name=value, -n value, options anywhere, "--" ends them.
+ * A command says which options it takes (a list of enum option_id); the same name may mean
+ * different things in different commands (--timeout), which then are different ids. The forms are
+ * those of getopt_long(3): --name value, --name=value, -n value, options anywhere, "--" ends them.
  */
 #ifndef HV_CLI_OPTIONS_H
 #define HV_CLI_OPTIONS_H
@@ -113,12 +113,10 @@ enum option_id {
 	OPT_WATCHDOG,
 	N_OPTIONS,
 };
-typedef unsigned __int128 option_set;
-#define OPTION(id) ((option_set)1 << OPT_##id)
-_Static_assert(N_OPTIONS <= 128, "a set of options has 128 bits");
 
-/* Of every command. */
-#define OPTIONS_COMMON (OPTION(JSON) | OPTION(COLOR) | OPTION(HELP))
+/* A list of options ends with N_OPTIONS, and NULL is the empty one. Its order has no meaning. */
+#define OPTIONS(...) ((const enum option_id[]){__VA_ARGS__, N_OPTIONS})
+bool options_have(const enum option_id *list, enum option_id id);
 
 /* Values given more than once. */
 struct option_list {
@@ -127,7 +125,7 @@ struct option_list {
 };
 
 struct options {
-	option_set given; /* set of OPTION() */
+	bool given[N_OPTIONS];
 	const char *memory_size, *max_memory, *cdrom, *image, *cloud_init, *user, *network_config,
 	    *folder;
 	uint32_t vcpus, max_vcpus;
@@ -159,13 +157,14 @@ struct options {
 };
 
 /*
- * Reads `argv` (argv[0] is skipped), of which the options in `allowed` are known. The other words
- * are moved to the front of `args` (room for argc), *ret_n of them; all point into argv. With
- * `stop_at_word` the first word that is no option ends the options: it and all after it are words.
+ * Reads `argv` (argv[0] is skipped). The options in `allowed` are known, and --json, --color and
+ * --help. The other words are moved to the front of `args` (room for argc), *ret_n of them; all
+ * point into argv. With `stop_at_word` the first word that is no option ends the options: it and all
+ * after it are words.
  * On failure HV_USAGE or HV_BAD_INPUT and a sentence in *ret_why (the caller frees).
  */
-enum hv_rc options_parse(struct options *o, option_set allowed, bool stop_at_word, int argc,
-			 char **argv, const char **args, size_t *ret_n, char **ret_why);
+enum hv_rc options_parse(struct options *o, const enum option_id *allowed, bool stop_at_word,
+			 int argc, char **argv, const char **args, size_t *ret_n, char **ret_why);
 
 /* The value of the text option --name, NULL if it was not given or does not exist. */
 const char *options_text(const struct options *o, const char *name);
@@ -175,9 +174,9 @@ const char *options_text(const struct options *o, const char *name);
  * already ("--on=host1") or does not exist.
  */
 const char *options_value(const char *word);
-/* Writes the options of the set, and those that all commands take, one a line: "--on". */
-void options_names(option_set set, const struct out *o);
-/* Writes one line for each option of the set: "  --timeout S    ...". */
-void options_describe(option_set set, const struct out *o);
+/* Writes the options of the list, and those that all commands take, one a line: "--on". */
+void options_names(const enum option_id *list, const struct out *o);
+/* Writes one line for each option of the list: "  --timeout S    ...". */
+void options_describe(const enum option_id *list, const struct out *o);
 
 #endif

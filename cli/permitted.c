@@ -1,57 +1,52 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The commands of each role, for user interfaces that hide what would be refused. clusterd enforces
- * roles by request (clusterd/requests/request_list.h); tests/e2e/test_access.py compares the two.
+ * The commands that a user may run, for user interfaces that hide what would be refused. A command's
+ * row says which request it sends, and proto/role.h which role clusterd demands for that.
  */
 #include "cli/commands.h"
 
 #include <jansson.h>
 #include <string.h>
 
-/* A command is named with an option where that option changes the role that it needs. */
-/* clang-format off */
-static const char *const for_viewers[] = {
-	"status", "top", "metrics", "node list", "node show", "vm list", "vm show", "vm explain", "vm history", "vm info", "vm time",
-	"vm snapshot-list", "disk list", "nic list", "cpu", "storage", "rule list", "fence list", "quorum", "upgrade",
-	"events", "report failover", "report availability", "alert list", "op list", "op show", "settings", "help", NULL};
-static const char *const for_operators[] = {
-	"vm start", "vm stop", "vm migrate", "vm save", "vm pause", "vm resume", "vm reboot", "vm reset", "vm lock",
-	"vm unlock", "vm time --sync", "node drain", "node resume", "node release", "fence test", "op cancel", NULL};
-/* clang-format on */
-static const char *const for_watchers[] = {"vm screenshot", "vm console --read-only", NULL};
-static const char *const for_guest_admins[] = {"vm console", "vm exec", NULL};
-static const char *const for_root[] = {"vm start --force", "vm show --xml", NULL};
+/* With these options a command sends another request than its row says. */
+static const struct {
+	const char *title;
+	struct request_kind sends;
+} variants[] = {
+    {"vm time --sync", {SENDS_QUERY(GUEST_TIME_SYNC)}},
+    {"vm console --read-only", {SENDS_QUERY(CONSOLE_WATCH)}},
+    {"vm start --force", {SENDS_COMMAND(VM_START), .force = true}},
+    {"vm show --xml", {SENDS_REQUEST(VM_SHOW), .xml = true}},
+};
 
-static void add(json_t *list, const char *title)
+static enum role role_of(const Hv__StatusResponse *s)
 {
-	for (size_t i = 0; i < json_array_size(list); i++)
-		if (strcmp(json_string_value(json_array_get(list, i)), title) == 0)
-			return;
-	json_array_append_new(list, json_string(title));
+	if (!*s->role) /* a clusterd without roles answers root only */
+		return ADMIN;
+	for (enum role role = ADMIN; role > VIEWER; role--)
+		if (strcmp(s->role, role_name(role)) == 0)
+			return role;
+	return VIEWER; /* the least that gets a status */
 }
 
-static void add_if(json_t *list, bool permitted, const char *const *titles)
+static bool may_send(const Hv__StatusResponse *s, const struct request_kind *kind)
 {
-	for (; permitted && *titles; titles++)
-		add(list, *titles);
+	return role_of(s) >= role_needed(kind) ||
+	       (s->guest_admin && query_kind_has(kind->query, QUERY_GUEST_ADMINS));
 }
 
 json_t *permitted_commands(const Hv__StatusResponse *s)
 {
-	/* A clusterd without roles answers root only. */
-	bool root = !*s->role || strcmp(s->role, "administrator") == 0;
-	bool operates = root || strcmp(s->role, "operator") == 0;
 	json_t *list = json_array();
 
-	for (size_t i = 0; root && i < command_count(); i++) {
+	for (size_t i = 0; i < command_count(); i++) {
 		_cleanup_free_ char *title = command_title(command_at(i));
 
-		add(list, title);
+		if (may_send(s, &command_at(i)->sends))
+			json_array_append_new(list, json_string(title));
 	}
-	add_if(list, true, for_viewers);
-	add_if(list, operates, for_operators);
-	add_if(list, operates || s->guest_admin, for_watchers);
-	add_if(list, s->guest_admin, for_guest_admins);
-	add_if(list, root, for_root);
+	for (size_t i = 0; i < ARRAY_SIZE(variants); i++)
+		if (may_send(s, &variants[i].sends))
+			json_array_append_new(list, json_string(variants[i].title));
 	return list;
 }

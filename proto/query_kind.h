@@ -8,7 +8,7 @@
  *   number          travels between releases, and is never used again
  *   name            the handler is query_<name>() (hypervisor/query/query.h)
  *   request, reply  messages, each as protobuf-c spells its type and its descriptor
- *   role            the least that may ask (clusterd/requests/request_list.h)
+ *   role            the least that may ask (proto/request_list.h)
  *   seconds         how long a host may take to reply
  */
 #ifndef HV_PROTO_QUERY_KIND_H

@@ -61,8 +61,8 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 	request.n_settings = owner->n_settings;
 	request.delete_file = cli->options.delete_file;
 	request.force = cli->options.force;
-	request.skip_hosts =
-	    cli->options.skip_host_check || !(cli->command->options & OPTION(SKIP_HOST_CHECK));
+	request.skip_hosts = cli->options.skip_host_check ||
+			     !options_have(cli->command->options, OPT_SKIP_HOST_CHECK);
 	return run_task(cli, "change", &request.base, done);
 }
 

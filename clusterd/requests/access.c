@@ -7,33 +7,15 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *role_name(enum role role)
-{
-	static const char *const names[] = {[NO_ROLE] = "none",
-					    [VIEWER] = "viewer",
-					    [OPERATOR] = "operator",
-					    [ADMIN] = "administrator"};
-
-	return names[role];
-}
-
 /* ---- what a request needs */
 
-static enum role command_needs(const Hv__Command *cmd)
+/* Unknown fields would travel in the log, and a host of a later release would obey them. */
+static bool has_unknown_fields(const Hv__Command *cmd)
 {
-	const ProtobufCMessage *body = NULL;
+	/* The bodies are a union of pointers. */
+	const ProtobufCMessage *body = (const ProtobufCMessage *)cmd->vm_start;
 
-#define X(BODY)                                                                                    \
-	if (cmd->body_case == HV__COMMAND__BODY_##BODY)                                            \
-		body = (const ProtobufCMessage *)cmd->vm_start; /* a union of pointers */
-	OPERATOR_COMMANDS(X)
-#undef X
-	/* Unknown fields would travel in the log, and a host of a later release would obey them. */
-	if (!body || body->n_unknown_fields || cmd->base.n_unknown_fields)
-		return ADMIN;
-	/* A forced start does not wait for hosts that may run the VM. */
-	return cmd->body_case == HV__COMMAND__BODY_VM_START && cmd->vm_start->force ? ADMIN
-										    : OPERATOR;
+	return cmd->base.n_unknown_fields || (body && body->n_unknown_fields);
 }
 
 static bool is_query_with(const Hv__ControlRequest *req, enum query_flag flag)
@@ -44,24 +26,20 @@ static bool is_query_with(const Hv__ControlRequest *req, enum query_flag flag)
 
 enum role access_needed(const Hv__ControlRequest *req)
 {
-	if (req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
-		return command_needs(req->command);
-	/* Domain XML may hold passwords, of a VNC console for example. */
-	if (req->body_case == HV__CONTROL_REQUEST__BODY_VM_SHOW && req->vm_show->xml)
-		return ADMIN;
-#define X(number, NAME, name, Request, request, Reply, reply, role, ...)                           \
-	if (req->body_case == HV__CONTROL_REQUEST__BODY_QUERY && req->query->kind == (number))     \
-		return role;
-	QUERY_KINDS(X)
-#undef X
-#define HANDLE(body, handler, node, role)                                                          \
-	if (req->body_case == HV__CONTROL_REQUEST__BODY_##body)                                    \
-		return role;
-#define ANSWER(body, name, type, node, role) HANDLE(body, name, node, role)
-	REQUEST_LIST(ANSWER, HANDLE)
-#undef ANSWER
-#undef HANDLE
-	return ADMIN;
+	struct request_kind kind = {.request = req->body_case};
+
+	if (req->body_case == HV__CONTROL_REQUEST__BODY_COMMAND) {
+		if (has_unknown_fields(req->command))
+			return ADMIN;
+		kind.command = req->command->body_case;
+		kind.force =
+		    kind.command == HV__COMMAND__BODY_VM_START && req->command->vm_start->force;
+	} else if (req->body_case == HV__CONTROL_REQUEST__BODY_QUERY) {
+		kind.query = req->query->kind;
+	} else if (req->body_case == HV__CONTROL_REQUEST__BODY_VM_SHOW) {
+		kind.xml = req->vm_show->xml;
+	}
+	return role_needed(&kind);
 }
 
 /* ---- who asks */

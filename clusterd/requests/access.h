@@ -2,7 +2,7 @@
 /*
  * access.h - the role that a request needs, the role that a client has, and its name in the audit trail.
  *
- * No I/O. The tables are in request_list.h. Root is the administrator; the settings `viewers` and
+ * No I/O. The tables are behind proto/role.h. Root is the administrator; the settings `viewers` and
  * `operators` name the UNIX groups of the other roles.
  */
 #ifndef HV_CLUSTERD_REQUESTS_ACCESS_H
@@ -15,7 +15,6 @@
 #define ACCESS_LOOKUP_MS 5000
 #define ACCESS_ROOT_LOOKUP_MS 250 /* only for the audit trail: after that it shows a number */
 
-const char *role_name(enum role role);
 /* ADMIN for whatever this release does not know. */
 enum role access_needed(const Hv__ControlRequest *req);
 /* Fills *ret with the users and groups to look up. False: the request needs no look-up. */

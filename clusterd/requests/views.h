@@ -12,7 +12,7 @@
 
 #include "clusterd/process/loop_watch.h"
 #include "clusterd/requests/progress.h"
-#include "clusterd/requests/request_list.h"
+#include "proto/request_list.h"
 #include "proto/control.pb-c.h"
 #include "quorum/forecast.h"
 #include "quorum/nodelist.h"

@@ -4,6 +4,7 @@
 #include "resource/state/cluster.h"
 #include "tests/unit/cli_check.h"
 
+#include <jansson.h>
 #include <string.h>
 
 TestSuite(cli_rows, .timeout = 30);
@@ -161,7 +162,7 @@ Test(cli_rows, the_shell_offers_every_command_and_its_options)
 		offers(NULL, "hvcluster __complete x", *c->group ? c->group : c->name);
 		if (*c->group)
 			offers(NULL, second, c->name);
-		if (c->options & OPTION(WAIT))
+		if (options_have(c->options, OPT_WAIT))
 			offers(NULL, option, "--wait");
 	}
 }
@@ -275,6 +276,62 @@ Test(cli_rows, a_name_that_does_not_exist_yields_the_nearest_to_look_at)
 	not_found("hvcluster vm migrate db1 hots2", "try: hvcluster node show host2\n");
 	not_found("hvcluster node show HOST2", "try: hvcluster node show host2\n");
 	not_found("hvcluster vm stop mail", "try: hvcluster vm list\n");
+}
+
+/* ---------------------------------------------------------------- roles */
+
+/* `expected` has each title between commas. */
+static void assert_permitted(const char *role, bool guest_admin, const char *expected)
+{
+	Hv__StatusResponse status = HV__STATUS_RESPONSE__INIT;
+	size_t commas = 0;
+	json_t *list;
+
+	status.role = (char *)role;
+	status.guest_admin = guest_admin;
+	list = permitted_commands(&status);
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		_cleanup_free_ char *title =
+		    hv_xasprintf(",%s,", json_string_value(json_array_get(list, i)));
+
+		cr_assert(strstr(expected, title), "%s is told that it may run %s", role, title);
+	}
+	for (const char *p = expected; *p; p++)
+		commas += *p == ',';
+	cr_assert_eq(json_array_size(list), commas - 1, "%s lacks a command", role);
+	json_decref(list);
+}
+
+/* Written out again, so that a row that names the wrong request is noticed. */
+#define OF_VIEWERS                                                                                 \
+	",status,top,metrics,node list,node show,vm list,vm show,vm explain,vm history,vm info,"   \
+	"vm time,vm snapshot-list,disk list,nic list,cpu,storage,rule list,fence list,quorum,"     \
+	"upgrade,events,report failover,report availability,alert list,op list,op "                \
+	"show,settings,help,"
+#define OF_OPERATORS                                                                               \
+	"vm start,vm stop,vm migrate,vm save,vm pause,vm resume,vm reboot,vm reset,vm lock,"       \
+	"vm unlock,vm time --sync,node drain,node resume,node release,fence test,op cancel,"
+#define OF_WATCHERS "vm screenshot,vm console --read-only,"
+#define OF_GUEST_ADMINS "vm console,vm exec,"
+
+Test(cli_rows, each_role_is_told_its_commands)
+{
+	char *all =
+	    hv_xstrdup(",vm time --sync,vm console --read-only,vm start --force,vm show --xml,");
+
+	assert_permitted("viewer", false, OF_VIEWERS);
+	assert_permitted("viewer", true, OF_VIEWERS OF_WATCHERS OF_GUEST_ADMINS);
+	assert_permitted("operator", false, OF_VIEWERS OF_OPERATORS OF_WATCHERS);
+	assert_permitted("operator", true, OF_VIEWERS OF_OPERATORS OF_WATCHERS OF_GUEST_ADMINS);
+	assert_permitted("of a later release", false, OF_VIEWERS);
+	for (size_t i = 0; i < command_count(); i++) {
+		_cleanup_free_ char *title = command_title(command_at(i)), *before = all;
+
+		all = hv_xasprintf("%s%s,", before, title);
+	}
+	assert_permitted("administrator", true, all);
+	assert_permitted("", false, all);
+	free(all);
 }
 
 /* ---------------------------------------------------------------- help */

@@ -118,7 +118,7 @@ static void is_known(struct desk *d, const ProtobufCFieldDescriptor *field)
 {
 	cr_assert_eq(d->answers, 1, "%s: no answer", field->name);
 	cr_assert_null(strstr(d->last->text, "this request is not known"),
-		       "%s has no row in clusterd/requests/request_list.h", field->name);
+		       "%s has no row in proto/request_list.h", field->name);
 }
 
 Test(control, every_request_of_the_protocol_has_its_row)

@@ -3,6 +3,8 @@
  * request_list.h - the table of what clients may ask (proto/control.proto): one row for each
  * request.
  *
+ * clusterd dispatches by it (clusterd/requests/), and role.c reads the roles.
+ *
  * ANSWER rows are views: view_NAME() fills the response from the state, at once; its declaration
  * (views.h) and its dispatch (control.c) follow from the row. NAME is also the request's field in
  * ControlRequest. HANDLE rows change something or let the client wait: a handler in control.c.
@@ -12,11 +14,12 @@
  *   role       the least that may ask (doc/setup/access.md). A view for VIEWER shows no secret, and
  *              starts no program. The role for a known kind of QUERY is in proto/query_kind.h.
  */
-#ifndef HV_CLUSTERD_REQUESTS_REQUEST_LIST_H
-#define HV_CLUSTERD_REQUESTS_REQUEST_LIST_H
+#ifndef HV_PROTO_REQUEST_LIST_H
+#define HV_PROTO_REQUEST_LIST_H
+
+#include "proto/role.h"
 
 enum request_node { ANY_NODE, ACTIVE_NODE };
-enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it */
 
 /* clang-format off */
 /*             request          name             type              asked of     role */

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * role.h - the role that a request needs, by the rows of request_list.h and query_kind.h.
+ *
+ * clusterd refuses by it, and hvcluster tells by it which commands a user may run.
+ */
+#ifndef HV_PROTO_ROLE_H
+#define HV_PROTO_ROLE_H
+
+#include "proto/control.pb-c.h"
+
+#include <stdbool.h>
+
+enum role { NO_ROLE, VIEWER, OPERATOR, ADMIN }; /* each includes those before it */
+
+/* All of a request that its role depends on. */
+struct request_kind {
+	Hv__ControlRequest__BodyCase request;
+	Hv__Command__BodyCase command; /* of a COMMAND */
+	uint32_t query;		       /* of a QUERY: enum query_number */
+	bool force;		       /* of the command VM_START */
+	bool xml;		       /* of VM_SHOW */
+};
+
+const char *role_name(enum role role);
+/* ADMIN for whatever this release does not know. */
+enum role role_needed(const struct request_kind *kind);
+
+#endif
