@@ -67,6 +67,18 @@ const char *conn_error(void)
 	return e && e->message ? e->message : "no reason given";
 }
 
+/*
+ * virDomainObjListAdd() says "domain 'NAME' is already active", "being started" or "being removed",
+ * perhaps translated. "domain is not running" has the same codes, but no name.
+ */
+bool conn_domain_exists(const char *name)
+{
+	const virError *e = virGetLastError();
+
+	return e && e->code == VIR_ERR_OPERATION_INVALID && e->domain == VIR_FROM_DOMAIN &&
+	       strstr(conn_error(), name);
+}
+
 /* ---- the thread */
 
 static const char *close_reason(int reason)

@@ -174,7 +174,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	_cleanup_free_ char *xml = NULL, *note = NULL, *text = NULL;
 	_cleanup_domain_ virDomainPtr d = NULL;
 	struct sight s;
-	bool lost;
+	bool exists, lost;
 
 	if (start_xml(j, &xml, &note) != HV_OK)
 		return JOB_DONE;
@@ -183,12 +183,15 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	j->began_us = mono_us();
 	d = *j->memory_file ? save_restore(j, v, xml, &text) : virDomainCreateXML(v, xml, 0);
 	j->ended_us = mono_us();
+	exists = !d && conn_domain_exists(j->name);
 	if (!d && !text)
 		text = hv_xstrdup(conn_error());
 	lost = !d && virConnectIsAlive(v) != 1;
 	start_register_end(j->uuid, lost);
 	if (lost)
 		return lifecycle_again(j, LIFECYCLE_AGAIN_MS, "the connection to libvirt was lost");
+	if (exists) /* the next look tells a running copy from remains */
+		return lifecycle_again(j, LIFECYCLE_AGAIN_MS, text);
 	if (!d) {
 		observe(v, j->uuid, &s);
 		return create_failed(j, &s, text);

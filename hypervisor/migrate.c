@@ -37,6 +37,7 @@ struct call {
 	/* written by the thread, valid once `ended` is set */
 	atomic_bool ended;
 	bool ok, rpc; /* rpc: a libvirtd has ended or could not be reached */
+	bool exists;  /* the target's libvirt still has a domain of this VM */
 	char error[HV_TEXT_MAX];
 	uint64_t began_us, ended_us;
 };
@@ -49,9 +50,9 @@ struct migration {
 	uint64_t aborted_us; /* when virDomainAbortJob() was last called */
 	uint64_t poll_us;    /* when libvirt is next asked for the progress of `call` */
 	char error[HV_TEXT_MAX];
-	bool rpc;	   /* the error's `rpc`, see struct call */
+	bool rpc, exists;  /* of the error, see struct call */
 	bool left;	   /* libvirt has answered that the VM is at the target */
-	uint64_t first_us; /* when a call first failed because of a libvirtd */
+	uint64_t first_us; /* when a call first failed for one of these two reasons */
 };
 
 static void (*wake_job)(const char *uuid);
@@ -135,6 +136,7 @@ static void migrate(struct call *call)
 		return;
 	e = virGetLastError();
 	call->rpc = !lease.v || (e && e->domain == VIR_FROM_RPC);
+	call->exists = conn_domain_exists(call->vm_name);
 	snprintf(call->error, sizeof(call->error), "%s%s",
 		 call->rpc ? "a libvirtd ended during the migration: " : "", conn_error());
 	add_hint(call);
@@ -297,22 +299,22 @@ static void end_early(struct job *j, struct migration *m, virDomainPtr d)
 /*
  * A restarted libvirtd is back in a moment, so the call is repeated here instead of costing one of
  * the cluster's attempts. The next call may also fail because the target has not yet cleared away
- * its part of the first one.
+ * its part of the first one. A target that the VM has just left needs time for the same.
  */
 static bool once_more(const struct job *j, struct migration *m)
 {
-	uint64_t now = mono_us();
+	uint64_t now = mono_us(), limit_ms = m->exists ? MIGRATE_REMAINS_MS : MIGRATE_RETRY_MS;
 
-	if ((!m->rpc && !m->first_us) || m->why != HV_OK || atomic_load(&j->cancel))
+	if ((!m->rpc && !m->exists && !m->first_us) || m->why != HV_OK || atomic_load(&j->cancel))
 		return false;
 	if (!m->first_us)
 		m->first_us = now;
-	return now - m->first_us < MIGRATE_RETRY_MS * HV_US_PER_MS;
+	return now - m->first_us < limit_ms * HV_US_PER_MS;
 }
 
 static enum job_step again(struct job *j, struct migration *m)
 {
-	m->rpc = false;
+	m->rpc = m->exists = false;
 	j->phase = LOOK;
 	return job_wait(j, MIGRATE_PAUSE_MS);
 }
@@ -422,6 +424,7 @@ static void call_ended(struct job *j, struct migration *m)
 	if (!call->ok)
 		snprintf(m->error, sizeof(m->error), "%s", call->error);
 	m->rpc = call->rpc;
+	m->exists = call->exists;
 	m->left = call->ok;
 	call_put(call);
 	j->phase = WATCH;

@@ -22,6 +22,10 @@
  * guest that dirties its memory too fast is slowed down (auto-converge). A QEMU that the target's
  * silence has brought to a standstill is freed (stuck.h). At the deadline the
  * migration is aborted, and MIGRATE_SETTLE_MS are given for the domain to become definite again.
+ *
+ * A target that the VM has just left refuses it until libvirt has removed the former copy. This
+ * happens before any memory is sent, so the guest does not notice, and the call is repeated for
+ * MIGRATE_REMAINS_MS. Nothing is destroyed for it: a copy that runs there makes the job fail.
  */
 #ifndef HV_HYPERVISOR_MIGRATE_H
 #define HV_HYPERVISOR_MIGRATE_H
@@ -33,6 +37,7 @@
 #define MIGRATE_AGAIN_MS 1 /* no migration is under way: the next look decides */
 #define MIGRATE_SETTLE_MS 20000
 #define MIGRATE_RETRY_MS 5000
+#define MIGRATE_REMAINS_MS 30000 /* the kernel needs seconds to free a large guest's memory */
 #define MIGRATE_PAUSE_MS 300
 
 /* Other threads call `wake` when a call has ended: it must lead to job_wake(uuid). */

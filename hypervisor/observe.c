@@ -2,6 +2,7 @@
 #include "hypervisor/observe.h"
 
 #include "hypervisor/conn.h"
+#include "hypervisor/domain_log.h"
 #include "hypervisor/qemu_proc.h"
 #include "hypervisor/start_register.h"
 #include "proto/clock.h"
@@ -147,6 +148,15 @@ static void tell_ends_apart(virDomainPtr d, struct sight *s)
 		unknown(s, "libvirt has stopped the VM for a migration that it does not report");
 }
 
+/* The same two proofs as in handover.h. A copy that can still run has a QEMU. */
+static bool has_left(virDomainPtr d)
+{
+	char uuid[VIR_UUID_STRING_BUFLEN];
+
+	return domain_log_left(virDomainGetName(d)) && virDomainGetUUIDString(d, uuid) == 0 &&
+	       qemu_proc_find(uuid) == 0;
+}
+
 void observe_domain(virDomainPtr d, struct sight *ret)
 {
 	int state, reason, persistent;
@@ -162,6 +172,8 @@ void observe_domain(virDomainPtr d, struct sight *ret)
 		return;
 	}
 	observe_state(state, reason, ret);
+	if (state == VIR_DOMAIN_PAUSED && has_left(d))
+		unknown(ret, "libvirt is removing the copy that has left by migration");
 	if (ret->observed == HV__OBSERVED__OBSERVED_INCOMING)
 		tell_ends_apart(d, ret);
 	persistent = virDomainIsPersistent(d);

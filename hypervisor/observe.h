@@ -7,6 +7,7 @@
  *    and knows no domain of this UUID that is not shut off; /proc shows no QEMU of this UUID; and
  *    no start of ours may still be on its way inside libvirtd (start_register.h).
  *  - A domain that is being created ("starting up") is UNKNOWN: it may yet fail or run.
+ *  - So is one that has left by migration and whose QEMU is gone, while libvirt still lists it.
  *  - A domain in any other active state is there: RUNNING if its vCPUs may run, also while libvirt
  *    stops it for the last moment of an outgoing migration or shuts it down; PAUSED if they do not;
  *    INCOMING while libvirt fills it from another host.

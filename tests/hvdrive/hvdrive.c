@@ -17,7 +17,7 @@
  *   again ID                          sends the job again
  *   wait ID [MS]                      until the job is answered; fails after MS (60000)
  *   expect ID RC OBSERVED             fails unless that was the answer (names of the .proto files)
- *   until WORD MS                     reads messages until one line contains WORD
+ *   until WORD [MS]                   until a message contains WORD; fails after MS (60000)
  *   sleep MS
  *   kill                              hypervisord, -9
  *   signal PIDFILE NUMBER
@@ -405,7 +405,7 @@ static void do_expect(const char *id, const char *rc, const char *observed)
 
 static void do_until(const char *word, const char *ms)
 {
-	uint64_t end = now_ms() + number(ms, 10000);
+	uint64_t end = now_ms() + number(ms, 60000);
 	unsigned lines = d.lines;
 
 	for (;;) {

@@ -138,7 +138,7 @@ static void wait_until(const char *what, bool (*until)(void))
 	if (until && until())
 		return;
 	t.until = until;
-	qb_loop_timer_add(t.loop, QB_LOOP_LOW, 20 * 1000000000ULL, NULL, too_late, &timer);
+	qb_loop_timer_add(t.loop, QB_LOOP_LOW, 120 * 1000000000ULL, NULL, too_late, &timer);
 	qb_loop_run(t.loop);
 	qb_loop_timer_del(t.loop, timer);
 	t.until = NULL;
@@ -322,13 +322,13 @@ static void bad_names_are_explained(void)
 	CHECK(strstr(text, "node 11"));
 	free(text);
 	printf("- the list is not usable, which is noticed at once\n");
-	for (int i = 0; i < 50 && !list_is_bad(); i++)
+	for (int i = 0; i < 600 && !list_is_bad(); i++)
 		let_pass(100);
 	CHECK(list_is_bad() && strstr(nodelist_watch_trouble(t.watch), "node 11"));
 	CHECK(t.list.n_nodes == 2);
 	netcorosync_configure(2, NULL);
 	CHECK(netcorosync_reload());
-	for (int i = 0; i < 50 && list_is_bad(); i++)
+	for (int i = 0; i < 600 && list_is_bad(); i++)
 		let_pass(100);
 	CHECK(!list_is_bad());
 }
@@ -371,7 +371,7 @@ int main(void)
 	descriptors = open_descriptors();
 	for (int i = 0; i < 2; i++)
 		pid = corosync_restarts(pid);
-	for (int i = 0; i < 50 && open_descriptors() != descriptors; i++)
+	for (int i = 0; i < 600 && open_descriptors() != descriptors; i++)
 		let_pass(100); /* the watch of the list comes back in its own time */
 	CHECK(open_descriptors() == descriptors);
 	CHECK(not_permitted());

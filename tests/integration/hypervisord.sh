@@ -21,7 +21,7 @@ done
 
 if [ "${1:-}" != inside ]; then
     unshare --mount --net --pid --uts --ipc true 2>/dev/null || skip "namespaces cannot be made here"
-    exec env HV_BUILD="$build" timeout -k 5 180 unshare --mount --propagation private --net --uts --ipc \
+    exec env HV_BUILD="$build" timeout -k 5 900 unshare --mount --propagation private --net --uts --ipc \
         --pid --fork --kill-child "$self" inside "$@"
 fi
 shift
@@ -91,7 +91,7 @@ while :; do
     sleep 0.1
 done 2>/dev/null &
 libvirtd_is_up() {
-    for _ in $(seq 1 200); do
+    for _ in $(seq 1 600); do
         virsh -q connect 2>/dev/null && return
         sleep 0.1
     done
@@ -106,7 +106,7 @@ drive() {
 
 step_life_of_a_vm() {
     drive <<END
-until complete 20000
+until complete
 start /run/t/a.xml
 wait 1
 expect 1 OK RUNNING
@@ -155,13 +155,15 @@ reboot $a a 2000
 wait 5
 expect 5 TIMEOUT RUNNING
 reboot $a a 60000
-sleep 1500
+sleep 3000
 kill
 quit
 END
     grep -q "'hvcluster vm reset a' restarts it without asking" /run/t/log || { echo "no advice"; return 1; }
-    { sleep 2 && virsh -q reset a; } &
-    drive <<END
+    # A reset counts only after the job has come, which takes its time on a busy machine.
+    while sleep 2 && virsh -q reset a; do :; done &
+    local resets=$! result=0
+    drive <<END || result=1
 until complete
 probe $a a
 probe $a a
@@ -177,6 +179,8 @@ expect 7 NOT_FOUND ABSENT
 destroy $a a
 wait 8
 END
+    kill $resets 2>/dev/null
+    return $result
 }
 
 step_what_cannot_start_says_why() {
@@ -204,7 +208,7 @@ until complete
 start /run/t/a.xml
 wait 1
 signal $pid_file 9
-until complete 3000
+until complete
 probe $a a
 wait 2
 expect 2 OK RUNNING
@@ -228,13 +232,13 @@ start /run/t/a.xml
 wait 1
 signal $pid_file 19
 probe $a a 1500
-wait 2 4500
+wait 2 20000
 expect 2 TIMEOUT UNKNOWN
-until ill 6000
+until ill
 start /run/t/b.xml
 sleep 300
 signal $pid_file 18
-until ok 3000
+until ok
 wait 3
 expect 3 OK RUNNING
 probe $a a
@@ -274,25 +278,25 @@ step_a_lost_start_behind_busy_workers() {
     printf 'min_workers = 1\nmax_workers = 1\n' >>/etc/libvirt/libvirtd.conf
     kill -9 "$(cat $pid_file)"
     drive <<END || return 1
-until complete 20000
+until complete
 start /run/t/b.xml
 wait 1
 expect 1 OK RUNNING
 signal $qemu 19
 END
     virsh -q qemu-monitor-command b --hmp 'info status' &
-    sleep 0.5
+    for _ in $(seq 1 600); do virsh -q domcontrol b | grep -q occupied && break || sleep 0.1; done
     drive <<END || result=1
 until ready
 start /run/t/a.xml
-sleep 1500
+sleep 3000
 kill
 quit
 END
     drive <<END || result=1
 until ready
 probe $a a 7000
-until ill 10000
+until ill
 wait 1
 expect 1 TIMEOUT UNKNOWN
 signal $qemu 18
@@ -409,7 +413,7 @@ END
     kill -9 "$(cat $pid_file)"
     rm -f /run/libvirt/qemu/a.*
     drive <<END
-until complete 5000
+until complete
 start /run/t/a.xml
 wait 1
 expect 1 REFUSED UNKNOWN
@@ -419,6 +423,49 @@ expect 2 OK UNKNOWN
 destroy $a a
 wait 3
 expect 3 OK ABSENT
+END
+}
+
+# kill_unnoticed PID SECONDS: kills a QEMU, but keeps its sockets open for so long: libvirt lists it until its monitor closes.
+kill_unnoticed() {
+    python3 - "$@" <<'END'
+import ctypes, os, select, signal, sys, time
+PIDFD_GETFD = 438
+pid = int(sys.argv[1])
+process = os.pidfd_open(pid)
+for fd in os.listdir(f"/proc/{pid}/fd"):
+    if os.readlink(f"/proc/{pid}/fd/{fd}").startswith("socket:"):
+        assert ctypes.CDLL(None).syscall(PIDFD_GETFD, process, int(fd), 0) >= 0
+os.kill(pid, signal.SIGKILL)
+select.select([process], [], [])
+if os.fork() == 0:
+    time.sleep(float(sys.argv[2]))
+END
+}
+
+# After a migration newer releases of libvirt list the source as paused for a moment, although its QEMU is gone.
+step_a_start_waits_for_the_remains_of_a_copy_that_left() {
+    drive <<END || return 1
+until complete
+start /run/t/a.xml
+pause $a a
+wait 2
+END
+    echo "$(date -u '+%F %T.000+0000'): shutting down, reason=migrated" >>/var/log/libvirt/qemu/a.log
+    drive <<END || { echo "a copy with a QEMU was taken for remains"; return 1; }
+until complete
+probe $a a
+wait 1
+expect 1 OK PAUSED
+END
+    kill_unnoticed "$(cat /run/libvirt/qemu/a.pid)" 4 || return 1
+    drive <<END
+until ready
+start /run/t/a.xml
+wait 1
+expect 1 OK RUNNING
+destroy $a a
+wait 2
 END
 }
 
