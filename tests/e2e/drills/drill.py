@@ -69,6 +69,7 @@ class Drill:
             if on:
                 self.cluster.run("vm", "start", name, "--on", on)
         self.cluster.wait_running(made, timeout=SETTLE)
+        self.cluster.wait_settled()
         wait_until(lambda: all(self.lab.beats(name) for name in made), SETTLE, "a heartbeat from each guest")
         self.mark()
         return made
@@ -106,7 +107,7 @@ class Drill:
         return host not in self.dark()
 
     def all_online(self, timeout=SETTLE):
-        """Every host that has power is a member whose hypervisor layer works."""
+        """Every host that has power is a member whose hypervisor layer works, and the cluster is at rest."""
         def good():
             dark = self.dark()
             done = self.cluster.run("status", "--json", check=False)
@@ -116,6 +117,7 @@ class Drill:
             return all(nodes.get(host, {}).get("state") == "online" and nodes[host]["hypervisor_ok"]
                        for host in self.lab.hosts if host not in dark)
         wait_until(good, timeout, "every host with power online", step=0.3)
+        self.cluster.wait_settled(timeout)
 
     def dark(self):
         """The hosts that are off now."""

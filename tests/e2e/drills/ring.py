@@ -1,5 +1,7 @@
 """What drills about rings and votes ask: does a host work, are all one cluster again, who took its corosync down."""
 
+import json
+
 from labkit import wait_until
 
 
@@ -17,12 +19,11 @@ def gone(lab):
 
 def one(cluster):
     """Is every node in one cluster that works, by the words of the host that is asked?"""
-    if cluster.run("status", check=False).returncode:
-        return False
-    status = cluster.status()
-    return status["active"] and all(n["state"] == "online" and n["hypervisor_ok"]
-                                    for n in status["nodes"])
+    done = cluster.run("status", "--json", check=False)
+    status = json.loads(done.stdout) if done.returncode == 0 else {}
+    return status.get("active") and all(n["state"] == "online" and n["hypervisor_ok"] for n in status["nodes"])
 
 
 def wait_one(cluster, what="one cluster again, without help"):
     wait_until(lambda: one(cluster), 300, what, step=0.3)
+    cluster.wait_settled()

@@ -4,7 +4,6 @@ A drill is a row: one actor, all phases, one after the other in one lab. Besides
 the command ends and says what is true, the VM speaks again, and no host is fenced for a daemon's or a QEMU's death.
 """
 
-import json
 import signal
 import subprocess
 import time
@@ -15,6 +14,7 @@ from labkit import wait_until
 from support import qemu_starts
 
 from .phases import PHASES, Hold, Missed, found, install_hook, lose, processes, qemus, send
+from .ring import wait_one
 
 # source host and target host (power), both libvirtds, both hypervisords, both clusterds (one of the two is the
 # coordinator, in turn), both QEMUs, the network between the two libvirtds and QEMUs; and, to compare with, nobody.
@@ -51,13 +51,8 @@ class Matrix:
         drill.running(self.mover)
         drill.speak([self.mover])
 
-    def whole(self):
-        done = self.cluster.run("status", "--json", check=False)
-        nodes = json.loads(done.stdout)["nodes"] if done.returncode == 0 else []
-        return len(nodes) == 3 and all(n["state"] == "online" and n["hypervisor_ok"] for n in nodes)
-
     def place(self, host):
-        wait_until(self.whole, 120, "three hosts, all well")
+        wait_one(self.cluster)
         if self.drill.where(self.mover) != [host]:
             self.cluster.run("vm", "migrate", self.mover, "--to", host, "--wait")
         self.drill.speak([self.mover])
@@ -149,7 +144,7 @@ def test_migration_matrix(drill, actor, phases):
     for turn, phase in enumerate(phases):
         source, target = ("host1", "host2") if turn % 2 else ("host2", "host1")
         drill.note("MATRIX | " + matrix.hit(actor, phase, source, target))
-    wait_until(matrix.whole, 120, "three hosts, all well")
+    wait_one(drill.cluster)
     drill.untouched([matrix.stayer])
 
 
@@ -173,4 +168,4 @@ def test_a_half_arrived_copy_does_not_delay_the_failover(drill, phase, stuck):
     waited = (report["vms"][0]["decided_us"] - report["fenced_us"]) / 1e6
     drill.note(f"the start was decided {waited:.1f} s after the proof")
     assert waited < 9, "libvirt's own patience with QEMU is 10 s"
-    wait_until(matrix.whole, 120, "three hosts, all well")
+    wait_one(drill.cluster)

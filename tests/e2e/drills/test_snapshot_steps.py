@@ -10,9 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from labkit import Cluster, Lab, LabError, wait_until
+from labkit import Cluster, Lab, wait_until
 from snapshots import NAME, SLOW, Guest
 
+from .ring import one
 
 COMMANDS = {"create": "create new", "memory": "create new --with-memory", "merge": "delete old", "middle": "delete old",
             "revert": "revert old"}
@@ -67,15 +68,6 @@ def guest(lab):
     return Guest(cluster)
 
 
-def all_online(db):
-    def online():
-        try:
-            return all(node["state"] == "online" and node["hypervisor_ok"] for node in db.cluster.nodes().values())
-        except LabError:
-            return False
-    wait_until(online, SLOW, "all hosts online", step=0.3)
-
-
 def arm(lab, point):
     job, moment = point.split(":")
     (lab.shared / "hold").write_text(f"{job.lower() if job.isupper() else 'snapshot-' + job} {moment}")
@@ -108,7 +100,7 @@ def run_with_kills(db, command, victim, points, stem):
         if victim == "host":
             db.cluster.wait_node(host, "offline", timeout=SLOW)
             lab.on(host)
-        all_online(db)
+        wait_until(lambda: one(db.cluster), SLOW, "all hosts online", step=0.3)     # not at rest: the task goes on
 
 
 @pytest.mark.parametrize("victim, operation, points", MATRIX)
