@@ -12,8 +12,6 @@ import pytest
 from conftest import TOP
 from labkit import wait_until
 
-ARCHIVE = TOP / "tests/compat/format1-snapshot.tar.xz"
-
 # What belongs to the administrator: command, list, what names an item, what must be equal.
 EQUAL = {
     "vms": (("vm", "list"), "vms", ("name",), ("uuid", "intent", "mem_mib", "vcpus", "priority")),
@@ -63,17 +61,19 @@ def is_present(lab):
     return answer.returncode == 0 and not json.loads(answer.stdout)["stale"]
 
 
-@pytest.mark.telling
-def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path):
-    with tarfile.open(ARCHIVE) as archive:
+@pytest.mark.parametrize("stored", [pytest.param("format1", marks=pytest.mark.telling), "level4"])
+def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored):
+    with tarfile.open(TOP / f"tests/compat/{stored}-snapshot.tar.xz") as archive:
         archive.extractall(tmp_path)
     says = json.loads((tmp_path / "says.json").read_text(encoding="utf-8"))
     lab.mkguest(*says["xml"], tiny=True)
     restore(lab, tmp_path)
     wait_until(lambda: is_present(lab), 60, "a cluster that is quorate")
     # A lock ends with the loss of its host, so the locked VM is started again, too.
+    # The VM with a task in progress has a disk, which this lab lacks, and the task may still change its XML.
+    in_task = {name for name, shown in says["show"].items() if shown.get("task")}
     wanted = [vm["name"] for vm in says["vms"]["vms"]
-              if vm["intent"] == "started" and not says["show"][vm["name"]]["lock"]]
+              if vm["intent"] == "started" and not says["show"][vm["name"]]["lock"] and vm["name"] not in in_task]
     cluster.wait_running(wanted, timeout=90)
 
     for what, (words, items, names, fields) in EQUAL.items():
@@ -85,9 +85,16 @@ def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path):
             assert {f: item[f] for f in fields} == {f: new[name][f] for f in fields}, f"{what}: {name}"
     for name, old in says["show"].items():
         now = cluster.json("vm", "show", name)
-        assert not list(missing_keys(old, now, f"vm {name}"))
+        assert name in in_task or not list(missing_keys(old, now, f"vm {name}"))
+        assert (now["vm"]["state"] == "saved") == (old["vm"]["state"] == "saved")
         attributes = {a["key"]: a["value"] for a in now["attributes"]}
         for attribute in old["attributes"]:
             assert attributes[attribute["key"]] == attribute["value"], (name, attribute)
-        assert cluster.run("vm", "show", name, "--xml").stdout == says["xml"][name]
+        assert name in in_task or cluster.run("vm", "show", name, "--xml").stdout == says["xml"][name]
+    for name, old in says.get("snapshots", {}).items():
+        now = cluster.json("vm", "snapshot-list", name)
+        assert now["current"] == old["current"]
+        assert [{key: new[key] for key in item} for item, new in zip(old["snapshots"], now["snapshots"], strict=True)] == old["snapshots"]
+    for name in in_task:
+        wait_until(lambda: not cluster.json("vm", "show", name).get("task"), 60, "the former release's task has ended")
     assert not list(missing_keys(says["status"], cluster.status(), "status"))
