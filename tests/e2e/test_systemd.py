@@ -16,6 +16,13 @@ def placed(cluster, name, host):
                       f"{name} runs on {host}")
 
 
+def known_boot(lab, cluster, host):
+    """The boot id by which the cluster tells a reboot from a restart of clusterd. It is the machine's own."""
+    known = cluster.nodes()[host]["boot_id"]
+    assert known == lab.exec(host, "cat", "/proc/sys/kernel/random/boot_id").stdout.strip()
+    return known
+
+
 def journal(lab, *matches):
     lines = lab.exec("host1", "journalctl", "--quiet", "--output=json", "--unit=clusterd", *matches).stdout.splitlines()
     return [json.loads(line) for line in lines]
@@ -52,10 +59,12 @@ def test_reboot_and_power_off_with_vms(lab):
     for name, host in zip(guests, ("host2", "host3")):
         bring(cluster, name, host)
 
+    first_boot = known_boot(lab, cluster, "host2")
     lab.exec("host2", "systemctl", "reboot", check=False)
     wait_until(lambda: len(lab.seen_off("host2")) == 1, 60, "host2 goes down")
     cluster.wait_node("host2", "online")
     placed(cluster, guests[0], "host2")
+    assert known_boot(lab, cluster, "host2") != first_boot
     lab.exec("host3", "systemctl", "poweroff", check=False)
     wait_until(lambda: lab.run("power", "host3").strip() == "off", 60, "host3 is off")
     cluster.wait_node("host3", "offline")

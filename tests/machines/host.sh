@@ -9,6 +9,21 @@ conf_write() {
     local disk=$DISKS/host$1
     mkdir -p "$disk"/{changes/etc,work,root} || die "cannot create the disk $disk"
     LAB_STOCK=1 conf_names "$1" "$disk/changes/etc"
+    conf_boot_id "$disk/changes/etc"
+}
+
+# systemd-nspawn mounts a new boot id over the kernel's at each boot. But ProtectKernelTunables gives clusterd a fresh /proc,
+# which shows the kernel's again. So a copy is mounted there: nspawn's own file is deleted, and cannot be mounted again.
+conf_boot_id() {
+    mkdir -p "$1/tmpfiles.d"
+    cat >"$1/tmpfiles.d/boot-id.conf" <<'TEXT'
+C /run/boot-id - - - - /proc/sys/kernel/random/boot_id
+TEXT
+    mkdir -p "$1/systemd/system/clusterd.service.d"
+    cat >"$1/systemd/system/clusterd.service.d/boot-id.conf" <<'TEXT'
+[Service]
+BindReadOnlyPaths=/run/boot-id:/proc/sys/kernel/random/boot_id
+TEXT
 }
 
 # The exit status becomes the one of a host that has called reboot(2) (host_went).
