@@ -32,7 +32,7 @@ PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.10], [have_fuse=yes], [have_fuse=no])
 AM_CONDITIONAL([HAVE_FUSE], [test "x$have_fuse" = xyes])
 AC_PATH_PROG([PROTOC_C], [protoc-c])
 AS_IF([test -z "$PROTOC_C"], [AC_MSG_ERROR([protoc-c not found: install protobuf-c-compiler])])
-AC_PATH_PROG([CLANG_FORMAT], [clang-format], [clang-format])
+AC_PATH_PROG([CLANG_FORMAT], [clang-format-19], [clang-format-19])
 
 # Disk images are larger than 2 GiB. Not AC_SYS_LARGEFILE: most files do not include config.h.
 AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <sys/types.h>]], [[_Static_assert(sizeof(off_t) >= 8, "");]])],

@@ -61,7 +61,7 @@ struct table {
 	struct table_cell {
 		char *text;
 		enum colour colour;
-	} * cells;
+	} *cells;
 	size_t n_cells, cap;
 };
 

@@ -100,8 +100,8 @@
  * heartbeat (token + 500 ms) are subtracted.
  */
 #define TIMING_STAND_MS(watchdog_ms, lease_ms, token_ms)                                           \
-	((lease_ms) + (watchdog_ms) - (watchdog_ms) / TIMING_FEEDS -                               \
-	 (token_ms)-TIMING_LEASE_MARGIN_MS)
+	((lease_ms) + (watchdog_ms) - (watchdog_ms) / TIMING_FEEDS - (token_ms) -                  \
+	 TIMING_LEASE_MARGIN_MS)
 
 _Static_assert(TIMING_DEADLINE_MS(5000, 2000, 0) == 19370, "the worked example");
 _Static_assert(TIMING_LEFT_MS(5000, 2000, 0) == 17000, "the worked example");

@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-#define PEER_NO_LOGIN ((uid_t)-1)
+#define PEER_NO_LOGIN ((uid_t) - 1)
 
 struct peer {
 	uid_t uid;

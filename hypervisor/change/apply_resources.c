@@ -12,7 +12,7 @@
 #define BALLOON_STILL_US (5 * HV_US_PER_S) /* without movement: the guest gives no more */
 #define BALLOON_MAX_US (90 * HV_US_PER_S)
 #define VCPUS_ONLINE_US (3 * HV_US_PER_S)
-#define MIB_TEXT(mib) HV_SIZE_TEXT((mib)*HV_MIB)
+#define MIB_TEXT(mib) HV_SIZE_TEXT((mib) * HV_MIB)
 
 static uint64_t weight(uint64_t value)
 {

@@ -62,7 +62,7 @@ void figures_add(struct figures *f, const struct readings *r)
 {
 #define X(name, field, scale)                                                                      \
 	series_add(&f->series[FIGURE_##name], r->value[FIGURE_##name], scale, r->at_ms);
-	FIGURE_LIST(X)
+	FIGURE_LIST(X);
 #undef X
 }
 

@@ -106,10 +106,7 @@ GUEST(guest_panic, panic_reset, bool)
 GUEST(guest_watchdog, watchdog_reset, bool)
 GUEST(io_error, io_resume, bool)
 
-#define ROW(name, help, ...)                                                                       \
-	{                                                                                          \
-		{#name, help}, {__VA_ARGS__}, get_##name, set_##name                               \
-	}
+#define ROW(name, help, ...) {{#name, help}, {__VA_ARGS__}, get_##name, set_##name}
 #define WORDS(name, list, meaning) ROW(name, meaning ": " list, .words = list)
 #define SWITCH(name, meaning) WORDS(name, "off, on", meaning)
 #define NUMBER(name, least, most, meaning)                                                         \

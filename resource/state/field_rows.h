@@ -19,9 +19,7 @@
  */
 #define MEMBER(m) ((OF *)0)->m
 #define ROW(n, m, k, ...)                                                                          \
-	{                                                                                          \
-		.number = n, .name = #m, .kind = FIELD_##k, .at = offsetof(OF, m), __VA_ARGS__     \
-	}
+	{.number = n, .name = #m, .kind = FIELD_##k, .at = offsetof(OF, m), __VA_ARGS__}
 #define SIZED(n, m, k, ...) ROW(n, m, k, .size = sizeof(MEMBER(m)), __VA_ARGS__)
 #define NUMBER(n, m) SIZED(n, m, NUMBER, )
 #define SIGNED(n, m) SIZED(n, m, SIGNED, )

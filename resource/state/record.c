@@ -14,7 +14,7 @@ uint64_t field_number(const struct field *f, const void *item)
 		return *(const bool *)at;
 	if (f->size == sizeof(uint64_t))
 		return *(const uint64_t *)at;
-	return f->kind == FIELD_SIGNED ? (uint64_t)(int64_t) * (const int32_t *)at
+	return f->kind == FIELD_SIGNED ? (uint64_t)(int64_t)*(const int32_t *)at
 				       : *(const uint32_t *)at;
 }
 

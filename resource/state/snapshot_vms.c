@@ -17,7 +17,7 @@ struct written {
 	struct record_writer ahead;
 	struct ahead_vm {
 		size_t at, len;
-	} * ahead_vms;
+	} *ahead_vms;
 	size_t n_ahead, cap_ahead;
 };
 

@@ -41,7 +41,7 @@ static size_t damage(uint8_t *p, size_t len)
 		return len;
 	case 2: /* a byte of meaning */
 		if (at < len)
-			p[at] = (uint8_t) "<>&'\"/=! \0\xff-0"[random_below(14)];
+			p[at] = (uint8_t)"<>&'\"/=! \0\xff-0"[random_below(14)];
 		return len;
 	case 3: /* a piece out */
 		n = at + n > len ? len - at : n;

@@ -6,7 +6,7 @@
 
 #define VM_NAME(r, k) ((r)->sc->vms[k].name)
 #define NODE_NAME(r, i) ((r)->sc->nodes[i].name)
-#define HOST_NAME(r, id) ((r)->s.hosts[(id)-1].name)
+#define HOST_NAME(r, id) ((r)->s.hosts[(id) - 1].name)
 
 static const char *const state_words[] = {"any",     "running",		 "stopped",
 					  "failed",  "pending_recovery", "frozen",

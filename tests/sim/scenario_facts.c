@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define VM_NAME(r, k) ((r)->sc->vms[k].name)
-#define HOST_NAME(r, id) ((r)->s.hosts[(id)-1].name)
+#define HOST_NAME(r, id) ((r)->s.hosts[(id) - 1].name)
 
 static bool within(const struct scenario_run *r, const struct fact *f, const struct sc_span *span)
 {

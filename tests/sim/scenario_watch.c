@@ -17,7 +17,7 @@
 #define STILL_US (100 * SEC)
 
 #define VM_NAME(r, k) ((r)->sc->vms[k].name)
-#define HOST_NAME(r, id) ((r)->s.hosts[(id)-1].name)
+#define HOST_NAME(r, id) ((r)->s.hosts[(id) - 1].name)
 
 /* ---- quorum, counted from outside */
 

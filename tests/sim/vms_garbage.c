@@ -239,7 +239,7 @@ static void propose(struct sim *s, struct host *h, struct junk *j)
 
 void vms_garbage_step(struct sim *s)
 {
-	static void (*const kinds[])(struct junk * j) = {
+	static void (*const kinds[])(struct junk *j) = {
 	    result,   result, report, observed, old_event, health, guest, malformed_command,
 	    malformed};
 	struct junk j = {.hosts = s->n};

@@ -34,7 +34,7 @@ static uint64_t some_number(void)
 static void *keep[200000];
 static size_t n_keep;
 
-static void *new (size_t size)
+static void *new(size_t size)
 {
 	cr_assert(n_keep < ARRAY_SIZE(keep));
 	return keep[n_keep++] = hv_xcalloc(1, size);
