@@ -159,7 +159,8 @@ static enum hv_rc hello(struct call *c)
 static enum hv_rc check_host(struct call *c, const Hv__JoinHost *h)
 {
 	_cleanup_response_ Hv__ControlResponse *status = NULL;
-	int64_t ahead_ms = (int64_t)h->wall_ms - (int64_t)wall_ms();
+	uint64_t now_ms = wall_ms();
+	uint64_t apart_ms = h->wall_ms > now_ms ? h->wall_ms - now_ms : now_ms - h->wall_ms;
 	struct ring_conf conf = {0};
 	uint32_t links;
 	enum hv_rc rc = ask_status(c, &status);
@@ -174,10 +175,10 @@ static enum hv_rc check_host(struct call *c, const Hv__JoinHost *h)
 		return no(c, HV_REFUSED, "install the release of the other hosts",
 			  "the cluster has level %u, and this host's release speaks up to level %u",
 			  status->status->feature, h->level);
-	if (llabs(ahead_ms) > JOIN_CLOCK_MS)
+	if (apart_ms > JOIN_CLOCK_MS)
 		return no(c, HV_REFUSED, "timedatectl set-ntp true, on both hosts",
-			  "this host's clock is %lld s %s the cluster's", llabs(ahead_ms) / 1000,
-			  ahead_ms > 0 ? "ahead of" : "behind");
+			  "this host's clock is %" PRIu64 " s %s the cluster's", apart_ms / 1000,
+			  h->wall_ms > now_ms ? "ahead of" : "behind");
 	if (h->n_addresses != links)
 		return no(c, HV_BAD_INPUT,
 			  links > h->n_addresses ? "the same command with --link2 IP"
