@@ -278,7 +278,8 @@ static bool read_all(struct reader *r)
 		bool ours;
 
 		r->line++;
-		len -= len && line[len - 1] == '\r';
+		while (len && line[len - 1] == '\r')
+			len--;
 		memcpy(base, line, len);
 		base[len] = '\n';
 		if (!read_line(r, line, &ours))
@@ -357,10 +358,12 @@ static void put_own(struct writer *w, const struct ring_conf *r, enum section s)
 		writer_printf(w, "    two_node: 1\n");
 }
 
-/* Where the `interface` section that is being written began (0: none), and its link. */
+/* Where the `interface` section that is being written began (0: none), its link, and how many sections
+ * are open inside it. */
 struct interface {
 	size_t begin;
 	int64_t link;
+	unsigned inner;
 };
 
 /* Call after each line, which began at `at`. corosync refuses options for a link without addresses. */
@@ -371,6 +374,11 @@ static void drop_unused_interface(struct writer *w, const struct ring_conf *r, s
 	char *key, *value;
 	enum line_kind kind = line_split(line, &key, &value);
 
+	if (in->begin && (kind == OPENS || in->inner)) {
+		in->inner += kind == OPENS;
+		in->inner -= kind == CLOSES;
+		return;
+	}
 	if (kind == OPENS && strcmp(key, "interface") == 0)
 		*in = (struct interface){.begin = at};
 	if (kind == SETS && (strcmp(key, "linknumber") == 0 || strcmp(key, "ringnumber") == 0) &&
