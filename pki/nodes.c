@@ -9,14 +9,15 @@
 #include <unistd.h>
 
 #define COROSYNC_CONF "/etc/corosync/corosync.conf"
+#define BOM "\xef\xbb\xbf"
 
-/* ---- reading, as corosync.conf(5) describes the file */
+/* ---- reading. A file that setup/corosync_conf.c accepts must have the same nodes here. */
 
 static char *trim(char *s)
 {
 	size_t len;
 
-	s += strspn(s, " \t");
+	s += strspn(s, " \t\r\v\f");
 	len = strlen(s);
 	while (len && isspace((unsigned char)s[len - 1]))
 		s[--len] = '\0';
@@ -49,7 +50,7 @@ static void read_line(char *line, struct pki_nodes *ret, unsigned *depth, bool *
 		else if (*depth == 1 && *listed && ret->count < HV_MAX_NODES)
 			ret->count++;
 		(*depth)++;
-	} else if (*line == '}') {
+	} else if (*line == '}' && !colon) {
 		*depth -= *depth > 0;
 	} else if (colon && *depth == 2 && *listed && ret->count) {
 		*colon = '\0';
@@ -63,11 +64,13 @@ void pki_nodes_read(const char *root, struct pki_nodes *ret)
 	FILE *f = fopen(path, "re");
 	unsigned depth = 0;
 	bool listed = false;
-	char line[512];
+	_cleanup_free_ char *line = NULL;
+	size_t room = 0;
 
 	memset(ret, 0, sizeof(*ret));
-	while (f && fgets(line, sizeof(line), f)) {
-		char *text = trim(line);
+	for (bool first = true; f && getline(&line, &room, f) > 0; first = false) {
+		bool marked = first && strncmp(line, BOM, strlen(BOM)) == 0;
+		char *text = trim(marked ? line + strlen(BOM) : line);
 
 		if (*text && *text != '#')
 			read_line(text, ret, &depth, &listed);
