@@ -481,13 +481,13 @@ hypervisor_storage_probe_LDADD = libproto.a
 
 # vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-files
-hypervisor_vm_files_SOURCES = \
+hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c $(VM_FILES_PARTS)
+VM_FILES_PARTS = \
 	hypervisor/programs/overlay_scan.c \
 	hypervisor/vm_files/delete.c \
 	hypervisor/vm_files/export.c \
 	hypervisor/vm_files/folder.c \
 	hypervisor/vm_files/import.c \
-	hypervisor/vm_files/main.c \
 	hypervisor/vm_files/make.c \
 	hypervisor/vm_files/pack.c \
 	hypervisor/vm_files/pack.h \
@@ -974,36 +974,37 @@ TESTS += tests/compat/stored
 TESTS += tests/structure/check tests/structure/manual tests/structure/units
 
 # ---------------------------------------------------------------- fuzzers
-# make check runs them over their seeds and damaged copies of them; with clang and libFuzzer see tests/fuzz/fuzzers.
+# make check runs them over their seeds and damaged copies of them. A fuzzer is a line here, and a folder in tests/fuzz/seeds.
 FUZZ_TESTS = \
 	tests/fuzz/fuzz_agent_text \
+	tests/fuzz/fuzz_archive \
+	tests/fuzz/fuzz_backup \
 	tests/fuzz/fuzz_boot \
+	tests/fuzz/fuzz_console \
 	tests/fuzz/fuzz_control \
+	tests/fuzz/fuzz_corosync_conf \
 	tests/fuzz/fuzz_domain_xml \
 	tests/fuzz/fuzz_event \
+	tests/fuzz/fuzz_guest_agent \
 	tests/fuzz/fuzz_history \
 	tests/fuzz/fuzz_hv_message \
 	tests/fuzz/fuzz_hv_request \
+	tests/fuzz/fuzz_image \
+	tests/fuzz/fuzz_join \
 	tests/fuzz/fuzz_peer \
+	tests/fuzz/fuzz_query \
 	tests/fuzz/fuzz_scenario \
-	tests/fuzz/fuzz_snapshot
+	tests/fuzz/fuzz_snapshot \
+	tests/fuzz/fuzz_token
 check_PROGRAMS += $(FUZZ_TESTS) tests/fuzz/write_seeds
 TESTS += $(FUZZ_TESTS)
 check_LIBRARIES += libfuzz.a
-libfuzz_a_SOURCES = tests/fuzz/standalone.c tests/fuzz/fuzz.h tests/fuzz/arena.h
+libfuzz_a_SOURCES = tests/fuzz/standalone.c tests/fuzz/fuzz.c tests/fuzz/fuzz.h tests/fuzz/arena.h
 libfuzz_a_CPPFLAGS = $(AM_CPPFLAGS) -DFUZZ_SEEDS='"$(abs_srcdir)/tests/fuzz/seeds"'
-FUZZ_LDADD = libfuzz.a $(LDADD)
-tests_fuzz_fuzz_agent_text_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_boot_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_control_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_domain_xml_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_event_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_history_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_hv_message_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_hv_request_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_peer_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_scenario_LDADD = $(FUZZ_LDADD)
-tests_fuzz_fuzz_snapshot_LDADD = $(FUZZ_LDADD)
+# Where a fuzzer defines __wrap_NAME(), that is called instead of NAME() (FUZZ_WRAP in tests/fuzz/fuzz.h).
+FUZZ_WRAPS = $$(nm $(filter %.o,$^) | $(SED) -n 's/.* T __wrap_/-Wl,--wrap=/p')
+$(FUZZ_TESTS): libfuzz.a
+$(FUZZ_TESTS): TEST_HELPERS = $(FUZZ_WRAPS) libfuzz.a $(LIBARCHIVE_LIBS)
 SCENARIO_READER = \
 	tests/sim/scenario_events.c \
 	tests/sim/scenario_expect.c \
@@ -1012,30 +1013,47 @@ SCENARIO_READER = \
 	tests/sim/scenario_read.c \
 	tests/sim/scenario_steps.c
 tests_fuzz_fuzz_scenario_SOURCES = tests/fuzz/fuzz_scenario.c $(SCENARIO_READER)
-tests_fuzz_write_seeds_SOURCES = tests/fuzz/write_seeds.c tests/fuzz/seeds_brain.c tests/fuzz/seeds_ipc.c tests/fuzz/seeds_log.c \
-	tests/fuzz/seeds.h
+tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_run.h $(VM_FILES_PARTS)
+tests_fuzz_fuzz_image_SOURCES = tests/fuzz/fuzz_image.c $(VM_FILES_PARTS)
+tests_fuzz_write_seeds_SOURCES = tests/fuzz/write_seeds.c tests/fuzz/seeds_brain.c tests/fuzz/seeds_hosts.c tests/fuzz/seeds_ipc.c \
+	tests/fuzz/seeds_log.c tests/fuzz/seeds.h
 fuzz-seeds: tests/fuzz/write_seeds
 	tests/fuzz/write_seeds $(srcdir)/tests/fuzz/seeds
-# What the fuzzers are made of, for tests/fuzz/fuzzers.
-FUZZED = $(libproto_a_SOURCES) $(libjournald_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_SOURCES) $(RESOURCE_FILES) \
-	$(libdomainxml_a_SOURCES) $(libhvjobs_a_SOURCES) $(libfence_agent_a_SOURCES) $(SCENARIO_READER) \
-	$(filter clusterd/requests/%,$(libclusterd_a_SOURCES)) \
-	cli/history.c \
-	cli/history_export.c \
-	clusterd/definition_mirror.c \
-	clusterd/domain_mirror.c \
-	clusterd/guest_mirror.c \
-	clusterd/host_setup.c \
-	clusterd/intake.c \
-	clusterd/storage_told.c \
-	clusterd/vm_search.c \
-	clusterd/words.c \
-	clusterd/process/logging.c \
-	proto/child.c
-fuzzers: $(BUILT_SOURCES)
-	FUZZ_FLAGS='$(PLAIN_CPPFLAGS) $(AM_CFLAGS)' \
-	FUZZ_LIBS='$(JANSSON_LIBS) $(LIBXML_LIBS) $(QB_LIBS) $(PROTOBUF_C_LIBS) $(SYSTEMD_LIBS) -lpthread' \
-		$(srcdir)/tests/fuzz/fuzzers build $(filter %.c,$(FUZZED))
+
+# make fuzzers: the same with clang and libFuzzer, as tests/fuzz/NAME.fuzzer, for tests/fuzz/fuzzers to run.
+# FUZZED is instrumented. What else a fuzzer needs comes from the ordinary libraries.
+FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_SOURCES) $(RESOURCE_FILES) \
+	$(libdomainxml_a_SOURCES) $(libhvjobs_a_SOURCES) $(libfence_agent_a_SOURCES) $(libcorosync_conf_a_SOURCES) \
+	$(SCENARIO_READER) $(VM_FILES_PARTS) \
+	$(filter clusterd/requests/% clusterd/%_mirror.c,$(libclusterd_a_SOURCES)) \
+	$(filter hypervisor/compat/% hypervisor/guest/% hypervisor/query/%,$(libhypervisor_a_SOURCES)) \
+	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \
+	clusterd/host_setup.c clusterd/intake.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
+	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
+	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
+	tests/fuzz/fuzz.c
+FUZZED_OBJECTS = $(patsubst %.c,tests/fuzz/obj/%.o,$(filter %.c,$(FUZZED)))
+FUZZERS = $(FUZZ_TESTS:tests/fuzz/fuzz_%=tests/fuzz/%.fuzzer)
+FUZZ_CC = clang -g -O2
+FUZZ_COMPILE = $(FUZZ_CC) -w $(AM_CPPFLAGS) $(DEPENDENCY_CFLAGS) -std=gnu17 -fno-strict-aliasing -DFUZZ_ARENA -MMD -MP
+FUZZ_SANITIZE = -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined $(FUZZ_UNTRACED)
+# Tracing comparisons is slow, and helps only where a number lies in the input as it lies in memory. Strings are always traced.
+FUZZ_UNTRACED = -fno-sanitize-coverage=trace-cmp
+tests/fuzz/obj/proto/wire.o: FUZZ_UNTRACED =
+tests/fuzz/obj/tests/fuzz/arena.o: FUZZ_SANITIZE = -fno-builtin
+tests/fuzz/obj/%.o: %.c | $(BUILT_SOURCES)
+	@$(MKDIR_P) $(@D)
+	$(AM_V_CC)$(FUZZ_COMPILE) $(FUZZ_SANITIZE) -c -o $@ $<
+-include $(FUZZED_OBJECTS:.o=.d) $(FUZZ_TESTS:%=tests/fuzz/obj/%.d)
+tests/fuzz/libfuzzed.a: $(FUZZED_OBJECTS)
+	$(AM_V_AR)rm -f $@ && $(AR) rcs $@ $^
+# Static, so that the arena also has what these two allocate.
+FUZZ_LDADD = $(subst -ljansson,-l:libjansson.a,$(subst -lprotobuf-c,-l:libprotobuf-c.a,$(filter-out $(TEST_HELPERS),$(LDADD))))
+$(FUZZERS): tests/fuzz/%.fuzzer: tests/fuzz/obj/tests/fuzz/fuzz_%.o tests/fuzz/obj/tests/fuzz/arena.o tests/fuzz/libfuzzed.a \
+		$(noinst_LIBRARIES)
+	$(AM_V_CCLD)$(FUZZ_CC) -fsanitize=fuzzer,address,undefined -Wl,--as-needed $(FUZZ_WRAPS) -o $@ $(filter %.o,$^) \
+		-Wl,--start-group tests/fuzz/libfuzzed.a $(FUZZ_LDADD) -Wl,--end-group $(LIBARCHIVE_LIBS)
+fuzzers: $(FUZZERS)
 .PHONY: fuzz-seeds fuzzers
 
 # ---------------------------------------------------------------- the simulator

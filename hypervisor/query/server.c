@@ -84,6 +84,15 @@ static enum hv_rc handle(struct call *c)
 	return c->rc;
 }
 
+static struct call *call_new(int fd)
+{
+	struct call *c = hv_xcalloc(1, sizeof(*c));
+
+	c->query = (struct query){.conn = server.conn, .fd = fd, .reply = MESSAGE_NEW(query_reply)};
+	atomic_fetch_add(&server.calls, 1);
+	return c;
+}
+
 static void call_free(struct call *c)
 {
 	close(c->query.fd);
@@ -110,12 +119,16 @@ static void *serve(void *arg)
 	return NULL;
 }
 
+void query_server_answer(int fd)
+{
+	serve(call_new(fd));
+}
+
 static void start_call(int fd)
 {
-	struct call *c = hv_xcalloc(1, sizeof(*c));
+	struct call *c = call_new(fd);
 
-	c->query = (struct query){.conn = server.conn, .fd = fd, .reply = MESSAGE_NEW(query_reply)};
-	if (atomic_fetch_add(&server.calls, 1) < QUERY_MAX_CALLS && thread_start(serve, c))
+	if (atomic_load(&server.calls) <= QUERY_MAX_CALLS && thread_start(serve, c))
 		return;
 	query_fail(&c->query, HV_LIMIT, "the same command later",
 		   "the host is busy with too many queries");

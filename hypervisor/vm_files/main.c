@@ -10,9 +10,17 @@
  */
 #include "hypervisor/vm_files/vm_files.h"
 
+#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+void fail_exit(enum hv_rc rc, const char *text)
+{
+	fprintf(stderr, "%s%s\n", text,
+		strstr(text, strerror(ENOSPC)) ? "; free some space or choose another folder" : "");
+	_exit((int)rc);
+}
 
 static void *read_message(const ProtobufCMessageDescriptor *type)
 {

@@ -23,9 +23,7 @@ void fail(enum hv_rc rc, const char *fmt, ...)
 	for (char *c = text; *c; c++) /* messages quote untrusted archives */
 		if (*c < ' ' || *c > '~')
 			*c = '?';
-	fprintf(stderr, "%s%s\n", text,
-		strstr(text, strerror(ENOSPC)) ? "; free some space or choose another folder" : "");
-	_exit((int)rc);
+	fail_exit(rc, text);
 }
 
 void fail_errno(const char *verb, const char *path)

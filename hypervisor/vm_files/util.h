@@ -19,6 +19,8 @@
 
 /* Prints the message; the exit status is `rc`. */
 _noreturn_ void fail(enum hv_rc rc, const char *fmt, ...) _printf_(2, 3);
+/* The end of fail(), with the cleaned message. In main.c; a fuzzer has its own. */
+_noreturn_ void fail_exit(enum hv_rc rc, const char *text);
 /* Fails with "cannot VERB PATH" and errno. */
 _noreturn_ void fail_errno(const char *verb, const char *path);
 

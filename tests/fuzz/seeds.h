@@ -8,11 +8,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The first byte of fuzz_join's input, and the word that stands for a right secret. */
+enum { JOIN_FROM_MEMBER = 1, JOIN_QUERIES_ONLY = 2 };
+#define JOIN_RIGHT "right"
+
 /* DIR/folder/name */
 void seed_save(const char *folder, const char *name, const void *data, size_t len);
 
 void seeds_of_log(void);   /* peer, boot */
-void seeds_of_brain(void); /* event, snapshot, history */
+void seeds_of_brain(void); /* event, snapshot, history, backup */
+void seeds_of_hosts(void); /* join, query, image */
 void seeds_of_ipc(void);   /* control, hv_message */
 
 #endif

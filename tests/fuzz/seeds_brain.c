@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Seeds of fuzz_event, fuzz_snapshot and fuzz_history: a small cluster's events, states, history.
- */
+/* Seeds of fuzz_event, fuzz_snapshot, fuzz_history and fuzz_backup, all of a small cluster. */
+#include "cli/backup.h"
+#include "proto/message.h"
+
 #include "tests/fuzz/seeds.h"
 #include "tests/unit/small_cluster.h"
 
@@ -385,9 +387,34 @@ static void history_seeds(void)
 	cluster_free(c);
 }
 
+/* ---- backups, without their first line */
+
+/* Of the row's events the last is left out: it removes what the others have added. */
+static void backup_seed(const char *name, void (*events)(void))
+{
+	_cleanup_small_ struct small s = world_new();
+	_cleanup_backup_ Hv__Backup *b = NULL;
+	ProtobufCBinaryData packed;
+
+	row_len = 0;
+	events();
+	for (size_t at = 0, n; at + 2 + (n = row[at] | (size_t)row[at + 1] << 8) < row_len;
+	     at += 2 + n) {
+		_cleanup_message_ Hv__Event *ev = hv__event__unpack(NULL, n, row + at + 2);
+
+		brain_step(s.c, ++s.index, ev, &s.actions);
+	}
+	b = backup_of(s.c, "fuzz", 1700000000000);
+	packed = message_pack(&b->base);
+	seed_save("backup", name, packed.data, packed.len);
+	free(packed.data);
+}
+
 void seeds_of_brain(void)
 {
 	event_seeds();
 	snapshot_seeds();
 	history_seeds();
+	backup_seed("rule", rule_commands);
+	backup_seed("fence", fence_commands);
 }

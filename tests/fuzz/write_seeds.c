@@ -33,6 +33,7 @@ int main(int argc, char **argv)
 	top = argv[1];
 	seeds_of_log();
 	seeds_of_brain();
+	seeds_of_hosts();
 	seeds_of_ipc();
 	return 0;
 }

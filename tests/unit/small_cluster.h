@@ -37,7 +37,7 @@ static inline void small_step(struct small *s, Hv__Event *ev)
 }
 
 /* Both nodes are members; each has yet to report. */
-static inline void small_view(struct small *s)
+static inline void small_view_of_level(struct small *s, uint32_t level)
 {
 	Hv__Event ev = HV__EVENT__INIT;
 	Hv__View view = HV__VIEW__INIT;
@@ -47,13 +47,18 @@ static inline void small_view(struct small *s)
 		hv__member__init(&m[i]);
 		m[i].node = i + 1;
 		m[i].incarnation = SMALL_INCARNATION;
-		m[i].feature = 1;
+		m[i].feature = level;
 	}
 	view.members = members;
 	view.n_members = 2;
 	ev.body_case = HV__EVENT__BODY_VIEW;
 	ev.view = &view;
 	small_step(s, &ev);
+}
+
+static inline void small_view(struct small *s)
+{
+	small_view_of_level(s, 1);
 }
 
 static inline void small_names(struct small *s)

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Seeds of fuzz_join, fuzz_query and fuzz_image. */
+#include "proto/join.pb-c.h"
+#include "proto/message.h"
+#include "proto/query_kind.h"
+#include "proto/wire.h"
+#include "setup/join_wire.h"
+
+#include "tests/fuzz/seeds.h"
+
+#include <string.h>
+
+/* ---- requests to the join server */
+
+static const ProtobufCBinaryData right = {sizeof(JOIN_RIGHT) - 1, (uint8_t *)JOIN_RIGHT};
+
+static void save_join(const char *name, uint8_t flags, const char *field, void *body)
+{
+	Hv__JoinRequest r = HV__JOIN_REQUEST__INIT;
+	const ProtobufCFieldDescriptor *f =
+	    protobuf_c_message_descriptor_get_field_by_name(r.base.descriptor, field);
+	_cleanup_message_ void *empty = message_new(f->descriptor);
+	uint8_t buf[1024] = {flags};
+
+	r.version = JOIN_VERSION;
+	r.body_case = (Hv__JoinRequest__BodyCase)f->id;
+	r.host = body ? body : empty; /* a union of pointers */
+	seed_save("join", name, buf, 1 + hv__join_request__pack(&r, buf + 1));
+}
+
+static void host_seeds(void)
+{
+	Hv__JoinHost host = HV__JOIN_HOST__INIT;
+
+	host.token = "12345678";
+	host.secret = right;
+	host.name = "host2";
+	host.addresses = (char *[]){"192.0.2.2"};
+	host.n_addresses = 1;
+	host.request = JOIN_RIGHT;
+	host.level = 2;
+	host.wall_ms = 1;
+	save_join("host", 0, "host", &host);
+	host.replaces = "host1";
+	save_join("host-replaces", 0, "host", &host);
+	host.dry_run = true;
+	save_join("host-dry-run", 0, "host", &host);
+	host.wall_ms = (1ULL << 63) - 1; /* no signed number holds the difference */
+	save_join("host-absurd-clock", 0, "host", &host);
+}
+
+static void check_seed(void)
+{
+	Hv__CheckPlan plan = HV__CHECK_PLAN__INIT;
+	Hv__CheckNode node = HV__CHECK_NODE__INIT;
+	Hv__CheckStorage storage = HV__CHECK_STORAGE__INIT;
+
+	node.name = "host2";
+	node.up = true;
+	node.links = (char *[]){"192.0.2.2"};
+	node.n_links = 1;
+	node.libvirt_address = node.migration_address = "192.0.2.2";
+	node.migration_port = 49215;
+	storage.path = "/srv/vms";
+	storage.sample = "web.qcow2";
+	plan.round = HV__CHECK_ROUND__CHECK_ROUND_PEERS;
+	plan.run = 1;
+	plan.nodes = (Hv__CheckNode *[]){&node, &node};
+	plan.n_nodes = 2;
+	plan.storage = (Hv__CheckStorage *[]){&storage};
+	plan.n_storage = 1;
+	save_join("check", JOIN_FROM_MEMBER, "check", &plan);
+}
+
+static void join_seeds(void)
+{
+	static const char *const empty[] = {"hello", "tunnel", "ring", "ca", "qdevice"};
+	Hv__JoinPreview preview = HV__JOIN_PREVIEW__INIT;
+	Hv__JoinAdopt adopt = HV__JOIN_ADOPT__INIT;
+
+	for (size_t i = 0; i < ARRAY_SIZE(empty); i++) {
+		_cleanup_free_ char *name = hv_xasprintf("%s-from-stranger", empty[i]);
+
+		save_join(empty[i], JOIN_FROM_MEMBER, empty[i], NULL);
+		save_join(name, 0, empty[i], NULL);
+	}
+	preview.secret = right;
+	save_join("preview", 0, "preview", &preview);
+	adopt.name = "host1";
+	adopt.request = JOIN_RIGHT;
+	adopt.mac = right;
+	save_join("adopt", 0, "adopt", &adopt);
+	host_seeds();
+	check_seed();
+}
+
+/* ---- host queries */
+
+#define TEST_DOMAIN_UUID "6695eb01-f6a4-8304-79aa-97f2502e193f" /* of libvirt's test driver */
+#define XML                                                                                        \
+	"<domain type='kvm'><name>web</name><memory>262144</memory><vcpu>1</vcpu><devices>"        \
+	"<disk type='file'><source file='/srv/web.qcow2'/></disk>"                                 \
+	"<interface type='network'><source network='default'/></interface></devices></domain>"
+
+static void save_query(const char *name, uint32_t kind, const ProtobufCMessage *body, bool framed)
+{
+	Hv__Query q = HV__QUERY__INIT;
+	uint8_t buf[1024], *packed = buf + WIRE_HEADER_LEN;
+	size_t len;
+
+	q.kind = kind;
+	q.actor = "root@host1";
+	q.vm = "test";
+	q.uuid = TEST_DOMAIN_UUID;
+	q.xml = query_kind_has(kind, QUERY_XML) ? XML : "";
+	if (body)
+		q.body = message_pack(body);
+	len = hv__query__pack(&q, packed);
+	wire_header_put(buf, packed, len);
+	seed_save("query", name, framed ? buf : packed, framed ? WIRE_HEADER_LEN + len : len);
+	free(q.body.data);
+}
+
+static void query_seeds(void)
+{
+	Hv__CanRunQuery can_run = HV__CAN_RUN_QUERY__INIT;
+	Hv__MoveCheckQuery move = HV__MOVE_CHECK_QUERY__INIT;
+	Hv__DomainQuery domain = HV__DOMAIN_QUERY__INIT;
+	Hv__GuestExec exec = HV__GUEST_EXEC__INIT;
+
+#define X(number, NAME, name, ...) save_query(#name, number, NULL, false);
+	QUERY_KINDS(X)
+#undef X
+	save_query("framed", HV_QUERY_STATS, NULL, true);
+	can_run.xml = XML;
+	can_run.new_files = can_run.files = (char *[]){"/srv/new"};
+	can_run.n_new_files = can_run.n_files = 1;
+	save_query("can_run", HV_QUERY_CAN_RUN, &can_run.base, false);
+	move.nodes = (char *[]){"host2"};
+	move.n_nodes = 1;
+	move.method = "save";
+	save_query("move_check", HV_QUERY_MOVE_CHECK, &move.base, false);
+	domain.name = "test";
+	save_query("find_domain", HV_QUERY_FIND_DOMAIN, &domain.base, false);
+	exec.argv = (char *[]){"id", "-u"};
+	exec.n_argv = 2;
+	exec.input = right;
+	exec.timeout_s = 1;
+	save_query("guest_exec", HV_QUERY_GUEST_EXEC, &exec.base, false);
+}
+
+/* ---- images. Offsets: docs/interop/qcow2.txt of QEMU; numbers are big-endian. */
+
+static void save_qcow2(const char *name, const char *base, uint8_t features)
+{
+	uint8_t image[256] = {'Q', 'F', 'I', 0xfb, [7] = 3, [23] = 16, [39] = 2, [47] = 104};
+
+	image[15] = *base ? 128 : 0;
+	image[19] = (uint8_t)strlen(base);
+	image[79] = features;
+	memcpy(image + 128, base, strlen(base) + 1);
+	seed_save("image", name, image, 128 + strlen(base));
+}
+
+static void image_seeds(void)
+{
+	save_qcow2("qcow2", "", 0);
+	save_qcow2("data-file", "", 4);
+	save_qcow2("overlay", "disk", 0);
+	save_qcow2("overlay-file", "file:disk", 0);
+	save_qcow2("overlay-json", "json:{\"file\":{\"filename\":\"/srv/disk\"}}", 0);
+	seed_save("image", "raw", (uint8_t[512]){[510] = 0x55, 0xaa}, 512);
+	seed_save("image", "vhdx", "vhdxfile", 8);
+	seed_save("image", "vmdk", "# Disk DescriptorFile\n", 22);
+}
+
+void seeds_of_hosts(void)
+{
+	join_seeds();
+	query_seeds();
+	image_seeds();
+}
