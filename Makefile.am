@@ -1048,11 +1048,11 @@ tests/fuzz/obj/%.o: %.c | $(BUILT_SOURCES)
 tests/fuzz/libfuzzed.a: $(FUZZED_OBJECTS)
 	$(AM_V_AR)rm -f $@ && $(AR) rcs $@ $^
 # Static, so that the arena also has what these two allocate.
-FUZZ_LDADD = $(subst -ljansson,-l:libjansson.a,$(subst -lprotobuf-c,-l:libprotobuf-c.a,$(filter-out $(TEST_HELPERS),$(LDADD))))
+FUZZ_LIBS = $(subst -ljansson,-l:libjansson.a,$(subst -lprotobuf-c,-l:libprotobuf-c.a,$(filter-out $(TEST_HELPERS),$(LDADD))))
 $(FUZZERS): tests/fuzz/%.fuzzer: tests/fuzz/obj/tests/fuzz/fuzz_%.o tests/fuzz/obj/tests/fuzz/arena.o tests/fuzz/libfuzzed.a \
 		$(noinst_LIBRARIES)
 	$(AM_V_CCLD)$(FUZZ_CC) -fsanitize=fuzzer,address,undefined -Wl,--as-needed $(FUZZ_WRAPS) -o $@ $(filter %.o,$^) \
-		-Wl,--start-group tests/fuzz/libfuzzed.a $(FUZZ_LDADD) -Wl,--end-group $(LIBARCHIVE_LIBS)
+		-Wl,--start-group tests/fuzz/libfuzzed.a $(FUZZ_LIBS) -Wl,--end-group $(LIBARCHIVE_LIBS)
 fuzzers: $(FUZZERS)
 .PHONY: fuzz-seeds fuzzers
 
