@@ -185,7 +185,8 @@ static void put_member(FILE *tar, char type, const char *name, const char *conte
 	snprintf(header + 124, 12, "%011o", (unsigned)len);
 	memset(header + 148, ' ', 8);
 	header[156] = type;
-	memcpy(header + 257, "ustar\00000", 8);
+	snprintf(header + 257, 6, "ustar");
+	memset(header + 263, '0', 2);
 	for (size_t i = 0; i < BLOCK; i++)
 		sum += (uint8_t)header[i];
 	snprintf(header + 148, 8, "%06o", sum & 0777777);
