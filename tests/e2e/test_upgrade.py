@@ -179,10 +179,32 @@ def test_host_by_host(lab, cluster):
     assert len(lab.seen_off("host3")) == 1 and not lab.seen_off("host1") and not lab.seen_off("host2")
 
 
-@pytest.mark.telling
-@pytest.mark.former(LEVEL_3)
-def test_from_the_release_of_level_3(lab, cluster):
-    """Hosts of both releases migrate, fail over and agree. VM tasks wait for the end of the upgrade."""
+# --- from former releases, host by host
+
+
+FORMER_RELEASES = [pytest.param(3, marks=[pytest.mark.former(LEVEL_3), pytest.mark.telling]),
+                   pytest.param(4, marks=pytest.mark.former("1632118"))]
+
+
+def assert_tasks_wait(cluster, name):
+    for words in ("set", name, "max_vcpus=2"), ("save", name), ("snapshot-create", name, "early"):
+        refused = cluster.run("vm", *words, check=False)
+        assert refused.returncode != 0 and "level 4" in refused.stderr, refused.stderr
+
+
+def run_tasks_across_releases(cluster):
+    """host1 has this release and host2 the former one. Each asks for tasks that the other one carries out."""
+    cluster.run("vm", "create", "made", "--memory", "64M", "--disk", "8M", "--folder", "/srv/vms", "--stopped", "--wait", host="host2")
+    for asks, runs in ("host1", "host2"), ("host2", "host1"):
+        cluster.run("vm", "start", "made", runs, "--wait", host=asks)
+        cluster.run("vm", "snapshot-create", "made", f"on-{runs}", "--wait", host=asks)
+        cluster.run("vm", "save", "made", "--wait", host=asks)
+    assert [one["name"] for one in cluster.json("vm", "snapshot-list", "made")["snapshots"]] == ["on-host2", "on-host1"]
+
+
+@pytest.mark.parametrize("level", FORMER_RELEASES)
+def test_from_the_release_of_level(lab, cluster, level):
+    """Hosts of both releases migrate, fail over and agree. VM tasks work from level 4 on."""
     guests = names(2)
     add_guests(lab, cluster, guests, on="host3")
     lab.install("host1", bindir())
@@ -190,10 +212,11 @@ def test_from_the_release_of_level_3(lab, cluster):
     for host in lab.hosts:
         cluster.wait_node(host, "online")
         cluster.run("vm", "migrate", guests[0], "--to", host, "--wait")
-    change = "vm", "set", guests[0], "max_vcpus=2"
-    for words in change, ("vm", "save", guests[0]), ("vm", "snapshot-create", guests[0], "early"):
-        refused = cluster.run(*words, check=False)
-        assert refused.returncode != 0 and "level 4" in refused.stderr, refused.stderr
+    assert cluster.json("upgrade")["level"] == level
+    if level < 4:
+        assert_tasks_wait(cluster, guests[0])
+    else:
+        run_tasks_across_releases(cluster)
     assert guests[0] in cluster.run("vm", "show", guests[0]).stdout
     same_state(cluster, lab.hosts)
 
@@ -209,7 +232,8 @@ def test_from_the_release_of_level_3(lab, cluster):
         restart(lab, host)
         cluster.wait_node(host, "online")
     cluster.run("upgrade", "finish")
-    cluster.run(*change)
+    assert cluster.json("upgrade")["level"] == this_level()
+    cluster.run("vm", "set", guests[0], "max_vcpus=2")
     wait_until(lambda: len({cluster.run("cpu", "--xml", host=host).stdout for host in lab.hosts}) == 1, 30, "one CPU on all hosts")
     same_state(cluster, lab.hosts)
     assert qemu(lab) == processes
