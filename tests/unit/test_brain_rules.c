@@ -218,19 +218,31 @@ Test(brain_rules, apart_refuses_a_migration_to_a_partner_also_to_where_one_is_co
 	world_free(w);
 }
 
-Test(brain_rules, apart_that_comes_later_moves_the_one_of_lower_rank_only)
+static void assert_later_apart_moves(const char *members, const char *priority_of_b,
+				     const char *stays, const char *moves)
 {
 	struct world *w = count_world(3);
 
 	running_vm(w, "a", 1);
 	running_vm(w, "b", 1);
-	rule_add(w, "r", APART, "a b", "", true);
+	vm_set(w, "b", "priority", priority_of_b);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	rule_add(w, "r", APART, members, "", true);
 	cr_assert_eq(running_count(w, OP_VM_MIGRATE), 1);
 	all_succeed(w);
-	assert_vm(w, "a", VM_RUNNING, 1);
-	assert_vm(w, "b", VM_RUNNING, 2);
+	assert_vm(w, stays, VM_RUNNING, 1);
+	assert_vm(w, moves, VM_RUNNING, 2);
 	assert_quiet(w);
 	world_free(w);
+}
+
+/* The rank is the priority, then the name. The order in the rule does not count. */
+Test(brain_rules, apart_that_comes_later_moves_the_one_of_lower_rank_only)
+{
+	assert_later_apart_moves("a b", "5", "b", "a");
+	assert_later_apart_moves("b a", "5", "b", "a");
+	assert_later_apart_moves("a b", "-5", "a", "b");
+	assert_later_apart_moves("b a", "0", "a", "b");
 }
 
 Test(brain_rules, a_copy_that_is_not_proven_gone_keeps_its_partner_away)
