@@ -5,9 +5,8 @@ import pty
 import select
 import subprocess
 
-from labkit import Cluster, wait_until
+from labkit import PATIENCE, Cluster, wait_until
 
-PATIENCE = 120
 MARKS = "/run/hvcluster/frozen"
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from labkit import Cluster, wait_until
+from labkit import PATIENCE, Cluster, wait_until
 
 TOP = Path(__file__).resolve().parents[2]
 TOOLS = TOP / "tests" / "machines"
@@ -41,7 +41,7 @@ def install(lab, *hosts, commit=None):
     """hvcluster's package, as an administrator installs it; returns what apt said on the last host."""
     said = ""
     for host in hosts:
-        said = lab.install(host, *packages(commit).glob("hvcluster_*.deb"), timeout=120)
+        said = lab.install(host, *packages(commit).glob("hvcluster_*.deb"))
     return said
 
 
@@ -104,7 +104,7 @@ class Reader:
         return [(host, line[2]) for line in found
                 for host in (self.lab.hosts if line[1] == "each" else [line[1]])]
 
-    def type(self, name, timeout=120):
+    def type(self, name, timeout=2 * PATIENCE):
         """Runs the commands of a block, one after the other."""
         for host, command in self.commands(name):
             command = re.sub(r"^hvcluster (init|join) .*", r"\g<0> --yes", command)  # they ask once
@@ -130,22 +130,32 @@ class Reader:
 
 
 def by_hand(lab, words=None):
-    """A cluster as doc/setup/by-hand.md makes it, without its fence devices."""
-    reader = Reader(lab, "doc/setup/by-hand.md", {"10.0.0.": "10.77.0.", **(words or {})})
+    """A cluster as doc/setup/by-hand.md makes it, without its fence devices, and with the lab's token."""
+    reader = Reader(lab, "doc/setup/by-hand.md", {"10.0.0.": "10.77.0.", "token: 1000": f"token: {lab.token_ms}", **(words or {})})
     reader.write("/etc/corosync/corosync.conf", *lab.hosts)
     for block in ("corosync", "certificates", "services"):
         reader.type(block)
     cluster = Cluster(lab)
     for host in lab.hosts:
         cluster.wait_node(host, "online")
+    cluster.wait_settled()
     return cluster
+
+
+def init(lab, name="lab", host="host1"):
+    """`hvcluster init`, and then the lab's token in place of its 1 s. Returns what it printed."""
+    said = Cluster(lab).run("init", name, "--yes", host=host).stdout
+    lab.exec(host, "sh", "-ec", f"sed -i 's/ token: .*/ token: {lab.token_ms}/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
+    Cluster(lab).wait_settled(host=host)
+    return said
 
 
 def add_guests(lab, cluster, wanted):
     """Small guests; a machine has no /dev/kvm."""
     cluster.add(*lab.mkguest(*wanted, tiny=True, options=("--accel", "qemu")))
     cluster.wait_running(wanted)
-    wait_until(lambda: all(lab.beats(name) for name in wanted), 30, "a heartbeat from each guest")
+    wait_until(lambda: all(lab.beats(name) for name in wanted), PATIENCE, "a heartbeat from each guest")
+    cluster.wait_settled()
 
 
 def bring(cluster, name, host):

@@ -3,7 +3,7 @@
 from contextlib import contextmanager
 from typing import Iterator
 
-from labkit import Cluster, Lab, wait_until
+from labkit import PATIENCE, Cluster, Lab, wait_until
 
 CONF = "/etc/corosync/corosync.conf"
 
@@ -31,7 +31,7 @@ def break_network(lab: Lab, hosts: list[str]) -> None:
     for host in hosts:
         lab.run("cut", host, "cluster")
     wait_until(lambda: all(lab.exec(host, "corosync-cmapctl", "runtime.members").stdout.count("= joined") == 1 for host in hosts),
-               60, "the ring breaks")
+               PATIENCE, "the ring breaks")
     for host in hosts:
         lab.run("join", host, "cluster")
 
@@ -44,4 +44,5 @@ def assert_one_cluster(lab: Lab, cluster: Cluster, hosts: list[str]) -> None:
         return (bool(version) and f"config_version: {version}" in text and text == node_list(lab, hosts[0])
                 and {name: (node["state"], node["votes"]) for name, node in cluster.nodes(host).items()}
                 == dict.fromkeys(hosts, ("online", 1)))
-    wait_until(lambda: all(agrees(host) for host in hosts), 120, "one cluster with one node list", step=0.5)
+    wait_until(lambda: all(agrees(host) for host in hosts), PATIENCE, "one cluster with one node list", step=0.5)
+    cluster.wait_settled()

@@ -6,7 +6,7 @@ import subprocess
 import urllib.parse
 from pathlib import Path
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 
 MONITORING = Path(__file__).resolve().parents[2] / "monitoring"
 ADDRESS = "127.0.0.1:9090"
@@ -37,7 +37,7 @@ class Prometheus:
     def stop(self):
         self.lab.off("host1")
         for process in self.processes:
-            process.wait(60)
+            process.wait(PATIENCE)
 
     def sample(self, host, pattern):
         """Does the timer's work until the metrics match; returns their text, which promtool has accepted."""
@@ -45,7 +45,7 @@ class Prometheus:
             self.lab.exec(host, "hvcluster", "metrics", "--output", f"{FOLDER}/{host}/hvcluster.prom")
             return re.search(f"^hvcluster_{pattern}$", (self.folder / host / "hvcluster.prom").read_text(), re.MULTILINE)
 
-        text = wait_until(match, 60, f"{pattern} on {host}").string
+        text = wait_until(match, PATIENCE, f"{pattern} on {host}").string
         subprocess.run(["promtool", "check", "metrics"], input=text, text=True, check=True)
         return text
 

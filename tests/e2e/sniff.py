@@ -1,13 +1,13 @@
-"""sniff.py SECONDS: what goes over this host's network, as one JSON document.
+"""sniff.py: what goes over this host's network until standard input is closed, as one JSON document.
 
 {"ports": {PORT: bytes}, "tls": [PORT, ...], "clear": [WORD, ...]}: TCP ports below 60000 that something
 was sent to; those whose stream begins as TLS does; which of the tell-tale words were seen in the clear.
 """
 
 import json
+import select
 import socket
 import sys
-import time
 
 WORDS = {b"QEVM": "QEMU's migration stream", b"<domain": "domain XML"}
 
@@ -27,15 +27,10 @@ def main():
     wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))
     wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUFFORCE if hasattr(socket, "SO_RCVBUFFORCE") else 33,
                     64 << 20)
-    wire.settimeout(0.2)
     ports, first, clear = {}, {}, set()
-    end = time.monotonic() + float(sys.argv[1])
     print("ready", flush=True)
-    while time.monotonic() < end:
-        try:
-            found = tcp(wire.recv(1 << 17))
-        except socket.timeout:
-            continue
+    while wire in select.select([wire, sys.stdin], [], [])[0]:
+        found = tcp(wire.recv(1 << 17))
         if not found or not found[2]:
             continue
         source, port, data = found

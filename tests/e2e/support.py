@@ -3,7 +3,7 @@
 import os
 import time
 
-from labkit import LabError, lineage, wait_until
+from labkit import PATIENCE, LabError, lineage, wait_until
 
 
 def names(count, stem="vm"):
@@ -23,23 +23,51 @@ def add_guests(lab, cluster, wanted, on=None, **kinds):
     cluster.wait_running(wanted)
     for host in others:
         cluster.run("node", "resume", host)
-    wait_until(lambda: all(lab.beats(name) for name in wanted), 30, "a heartbeat from each guest")
+    wait_until(lambda: all(lab.beats(name) for name in wanted), PATIENCE, "a heartbeat from each guest")
     wait_until(lambda: all((vm["state"], vm["node"]) == ("running", places[name])
-                           for name, vm in cluster.vms().items() if name in places), 60, "the guests are back")
+                           for name, vm in cluster.vms().items() if name in places), PATIENCE, "the guests are back")
+    cluster.wait_settled()
 
 
-def assert_once(lab, cluster, wanted, settle=10):
-    """Each guest runs exactly once, where the cluster says it does, and never ran twice."""
+def assert_once(lab, cluster, wanted):
+    """At rest each guest runs exactly once, where the cluster says it does, and never ran twice."""
     def agreed():
-        real = lab.guests()
-        return all(real.get(name) == [vm["node"]] and vm["state"] == "running"
-                   for name, vm in ((name, cluster.vms()[name]) for name in wanted))
+        real, vms = lab.guests(), cluster.vms()
+        return all(real.get(name) == [vms[name]["node"]] and vms[name]["state"] == "running" for name in wanted)
     try:
-        wait_until(agreed, settle, "the cluster's word and the kernel's agree")
+        wait_until(agreed, PATIENCE, "the cluster's word and the kernel's agree")
+        cluster.wait_settled()
     except LabError as error:
-        raise AssertionError(f"{error}\ncluster: {cluster.vms()}\nkernel: {lab.guests()}") from None
+        raise LabError(f"{error}\ncluster: {cluster.vms()}\nkernel: {lab.guests()}") from None
+    assert agreed(), f"cluster: {cluster.vms()}\nkernel: {lab.guests()}"
     for name in wanted:
         lineage(lab.beats(name))
+
+
+def restart_daemon(lab, host, program, signal="KILL"):
+    """Ends a daemon, and waits until the host has started another one."""
+    def processes():
+        return set(lab.exec(host, "pgrep", "-x", program, check=False).stdout.split())
+
+    def replaced():
+        now = processes()
+        return now and not now & before
+    before = processes()
+    lab.signal(host, program, signal)
+    wait_until(replaced, PATIENCE, f"a new {program} on {host}")
+
+
+def restart_libvirtd(lab, cluster, host, signal="TERM"):
+    """Returns when the new one answers, and the cluster uses it."""
+    restart_daemon(lab, host, "libvirtd", signal)
+    wait_until(lambda: lab.exec(host, "virsh", "-c", "qemu:///system", "list", check=False).returncode == 0, PATIENCE, "libvirtd answers")
+    wait_until(lambda: all(node["hypervisor_ok"] for node in cluster.nodes(host).values() if node["self"]), PATIENCE,
+               f"{host} uses its new libvirtd")
+
+
+def allow_slow_restarts(cluster):
+    """On a busy machine a clusterd that a test kills or stops can be away for longer than the default grace."""
+    cluster.run("set", "manager_grace_ms", PATIENCE * 1000)
 
 
 def boots(lab, name):
@@ -47,10 +75,10 @@ def boots(lab, name):
     return [boot.name for boot in lineage(lab.beats(name))]
 
 
-def assert_alive(lab, wanted, timeout=15):
+def assert_alive(lab, wanted):
     """Each guest goes on talking."""
     before = {name: len(lab.beats(name)) for name in wanted}
-    wait_until(lambda: all(len(lab.beats(name)) >= before[name] + 2 for name in wanted), timeout,
+    wait_until(lambda: all(len(lab.beats(name)) >= before[name] + 2 for name in wanted), PATIENCE,
                "two more heartbeats from each guest")
 
 
@@ -90,7 +118,7 @@ def mount_extra(lab, host):
     """The same folder on each host, by a FUSE process of that host, which can be stopped."""
     lab.exec(host, "mkdir", "-p", "/srv/vms/extra", EXTRA)
     lab.start(host, "bindfs", "-f", "-o", "subtype=glusterfs,direct_io,nonempty", "/srv/vms/extra", EXTRA)
-    wait_until(lambda: lab.exec(host, "mountpoint", "-q", EXTRA, check=False).returncode == 0, 10,
+    wait_until(lambda: lab.exec(host, "mountpoint", "-q", EXTRA, check=False).returncode == 0, PATIENCE,
                f"{EXTRA} on {host}")
 
 
@@ -113,4 +141,5 @@ def guests_on_extra(lab, cluster, wanted, on="host1"):
     for name, path in zip(wanted, paths):
         cluster.run("vm", "add", path, "--stopped")
         cluster.run("vm", "start", name, "--on", on, "--wait")
-    wait_until(lambda: all(lab.beats(name) for name in wanted), 30, "a heartbeat from each guest")
+    wait_until(lambda: all(lab.beats(name) for name in wanted), PATIENCE, "a heartbeat from each guest")
+    cluster.wait_settled()

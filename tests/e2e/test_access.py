@@ -47,7 +47,7 @@ def test_roles_of_real_users(lab, cluster):
     refused("vera", "set viewers=GROUP", "status")
     cluster.run("set", "viewers=hv-look")
     assert "no group 'hv-ops' on this host" in cluster.run("set", "operators", "hv-ops", host="host2").stderr
-    cluster.run("vm", "set", "web", "priority=1")  # host1 has applied host2's command when this one returns
+    cluster.wait_settled()
 
     refused("sam", "not in the group 'hv-look'", "status")
     assert json.loads(allowed("vera", "status", "--json"))["role"] == "viewer"

@@ -3,8 +3,8 @@
 
 import pytest
 
-from labkit import wait_until
-from support import add_guests, assert_alive, assert_once, boots, names
+from labkit import PATIENCE, wait_until
+from support import add_guests, assert_alive, assert_once, boots, names, restart_daemon
 
 
 @pytest.fixture
@@ -12,7 +12,7 @@ def shop(lab, cluster):
     """A guest that somebody started on host3, speaking; the path of its XML."""
     [path] = lab.mkguest("shop", tiny=True)
     lab.exec("host3", "virsh", "create", path)
-    wait_until(lambda: len(lab.beats("shop")) > 2, 30, "shop speaks")
+    wait_until(lambda: len(lab.beats("shop")) > 2, PATIENCE, "shop speaks")
     return path
 
 
@@ -39,7 +39,7 @@ def test_one_that_libvirt_defines_is_taken_over_too(lab, cluster):
     [path] = lab.mkguest("shop", tiny=True)
     for words in (("define", path), ("autostart", "shop"), ("start", "shop")):
         lab.exec("host2", "virsh", *words)
-    wait_until(lambda: len(lab.beats("shop")) > 2, 30, "shop speaks")
+    wait_until(lambda: len(lab.beats("shop")) > 2, PATIENCE, "shop speaks")
     cluster.run("vm", "add", path, "--wait")
     cluster.run("vm", "migrate", "shop", "--to", "host1", "--wait")
     assert_once(lab, cluster, ["shop"])
@@ -51,16 +51,17 @@ def test_a_libvirtd_that_hangs_is_waited_for(lab, cluster, shop):
     """The new VM is not started meanwhile; another one is, when that is asked for."""
     add_guests(lab, cluster, names(1), on="host1")
     lab.signal("host3", "libvirtd", "STOP")
-    lab.signal("host3", "clusterd")     # which knows what runs from libvirt's events
+    restart_daemon(lab, "host3", "clusterd")    # which knows what runs from libvirt's events
+    cluster.wait_settled(host="host3")
     cluster.wait_node("host3", "online")
     done = cluster.run("vm", "add", shop, "--wait", "--timeout", 12, check=False)
     assert done.returncode != 0
-    assert "host3" in cluster.run("status").stdout
+    assert [vm["name"] for vm in cluster.status()["attention"] if "host3" in vm["reason"]] == ["shop"]
     assert "not answered yet: host3" in cluster.run("vm", "explain", "shop").stdout
     [path] = lab.mkguest("other", tiny=True)
     cluster.run("vm", "add", path, "--stopped")
     cluster.run("vm", "start", "other", "--force", "--wait")
     lab.signal("host3", "libvirtd", "CONT")
-    wait_until(lambda: cluster.vms()["shop"]["state"] == "running", 20, "shop is found")
+    wait_until(lambda: cluster.vms()["shop"]["state"] == "running", PATIENCE, "shop is found")
     assert_once(lab, cluster, ["shop", "other", "vm01"])
     assert len(boots(lab, "shop")) == 1

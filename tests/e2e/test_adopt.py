@@ -2,7 +2,7 @@
 
 import pytest
 
-from labkit import Cluster, wait_until
+from labkit import PATIENCE, Cluster, wait_until
 from machines import Reader, assert_nobody_was_reset, corosync_runs, install, install_from_debian, qemu, use_lab_watchdog
 
 pytestmark = [pytest.mark.machines, pytest.mark.plain]
@@ -22,7 +22,7 @@ def start_corosync(lab, hosts, quorum, address):
     for host in hosts:
         lab.exec(host, "sh", "-c", "cat >>/etc/hosts", stdin=names)
         lab.exec(host, "sh", "-c", f"cat >{CONF}; cp /srv/vms/authkey /etc/corosync; systemctl restart corosync", stdin=text)
-    wait_until(lambda: lab.exec("host1", "corosync-quorumtool", "-s", check=False).returncode == 0, 60, "corosync has quorum")
+    wait_until(lambda: lab.exec("host1", "corosync-quorumtool", "-s", check=False).returncode == 0, PATIENCE, "corosync has quorum")
 
 
 def must_stay(lab, hosts):
@@ -75,7 +75,7 @@ def test_three_hosts_from_pacemaker_and_a_fourth_joins(lab):
     start_corosync(lab, hosts, "expected_votes: 3\ntwo_node: 0", "10.77.0.{}")
     install_from_debian(lab, ["pacemaker"], "host2")
     lab.exec("host2", "systemctl", "enable", "--now", "pacemaker")
-    wait_until(lambda: "crmd" in lab.exec("host1", "corosync-cpgtool").stdout, 60, "Pacemaker runs")
+    wait_until(lambda: "crmd" in lab.exec("host1", "corosync-cpgtool").stdout, PATIENCE, "Pacemaker runs")
     xml = guest(lab)
     lab.exec("host3", "virsh", "create", xml)
     before = must_stay(lab, hosts)
@@ -84,18 +84,18 @@ def test_three_hosts_from_pacemaker_and_a_fourth_joins(lab):
     lab.exec("host2", "systemctl", "disable", "--now", "pacemaker", timeout=300)
 
     cluster = Cluster(lab)
-    assert cluster.json("init", "--adopt", "--yes", timeout=120)["pending"] == ["host2.example.org", "host3.example.org"]
+    assert cluster.json("init", "--adopt", "--yes")["pending"] == ["host2.example.org", "host3.example.org"]
     lab.exec("host2", "corosync-keygen")
     assert "same corosync key" in " ".join(cluster.run("init", "--adopt", "--yes", host="host2", check=False).stderr.split())
     lab.exec("host2", "cp", "/srv/vms/authkey", "/etc/corosync")
     for host in hosts[1:]:
         cluster.run("init", "--adopt", "--yes", host=host)
     take_over(lab, xml)
-    wait_until(lambda: cluster.status()["vms_protected"], 60, "protected by the watchdogs")
+    wait_until(lambda: cluster.status()["vms_protected"], PATIENCE, "protected by the watchdogs")
     assert must_stay(lab, hosts) == before
 
     cluster.run("join", cluster.json("token", host="host3")["token"], "--yes", host="host4", timeout=300)
-    wait_until(lambda: cluster.json("quorum")["votes_needed"] == 3, 60, "four votes")
+    wait_until(lambda: cluster.json("quorum")["votes_needed"] == 3, PATIENCE, "four votes")
     assert "expected_votes" not in lab.exec("host1", "cat", CONF).stdout
     cluster.run("vm", "migrate", "web1", "--to", "host4", "--wait")
     assert_nobody_was_reset(lab)

@@ -2,8 +2,9 @@
 
 import pytest
 
-from labkit import Cluster, wait_until
+from labkit import PATIENCE, Cluster, wait_until
 from support import add_guests, assert_once, names
+
 
 def devices(cluster):
     return {d["node"]: d for d in cluster.json("fence", "list")["devices"] if d["device"] == "sbd"}
@@ -22,15 +23,15 @@ def test_one_lun_is_the_device_of_all_hosts(lab):
     assert {host: [o["value"] for o in d["options"] if o["key"] == "plug"] for host, d in found.items()} == \
         {host: [host] for host in lab.hosts}
     assert all(d["shared"] for d in found.values())
-    wait_until(lambda: cluster.status()["fence_able"] == 3, 60, "every slot has answered its test")
-    wait_until(lambda: all(d["unfenced"] for d in devices(cluster).values()), 60, "every host is unfenced")
+    wait_until(lambda: cluster.status()["fence_able"] == 3, PATIENCE, "every slot has answered its test")
+    wait_until(lambda: all(d["unfenced"] for d in devices(cluster).values()), PATIENCE, "every host is unfenced")
     wanted = names(1)
     add_guests(lab, cluster, wanted, on="host3")
     lab.run("cut", "host3")
-    wait_until(lambda: lab.guests().get("vm01", ["host3"]) != ["host3"], 90, "vm01 elsewhere")
+    wait_until(lambda: lab.guests().get("vm01", ["host3"]) != ["host3"], PATIENCE, "vm01 elsewhere")
     cluster.wait_running(wanted)
     assert not devices(cluster)["host3"].get("unfenced")
     lab.run("join", "host3")
     cluster.wait_node("host3", "online")
-    wait_until(lambda: devices(cluster)["host3"].get("unfenced"), 60, "host3 is unfenced again")
+    wait_until(lambda: devices(cluster)["host3"].get("unfenced"), PATIENCE, "host3 is unfenced again")
     assert_once(lab, cluster, wanted)

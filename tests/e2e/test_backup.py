@@ -2,7 +2,7 @@
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from support import add_guests, assert_once
 
 FILE = "/srv/vms/lab.backup"
@@ -27,7 +27,7 @@ def add_db(lab, cluster):
     cluster.run("vm", "add", path, "--wait")
     lab.exec(cluster.vms()["db"]["node"], "virsh", "snapshot-create-as", "db", "--disk-only", "--no-metadata",
              "--diskspec", f"vdz,file={OVERLAY}")
-    wait_until(lambda: OVERLAY in cluster.run("vm", "show", "db", "--xml").stdout, 60, "the cluster knows the overlay")
+    wait_until(lambda: OVERLAY in cluster.run("vm", "show", "db", "--xml").stdout, PATIENCE, "the cluster knows the overlay")
 
 
 def lose_all_hosts(lab, cluster):
@@ -36,8 +36,9 @@ def lose_all_hosts(lab, cluster):
         lab.exec(host, "mv", "/var/lib/hvcluster", "/var/lib/hvcluster.lost")
     lab.off(*lab.hosts)
     lab.on(*lab.hosts)
-    wait_until(lambda: cluster.run("node", "list", check=False).stdout.count(" online ") == len(lab.hosts), 120,
+    wait_until(lambda: cluster.run("node", "list", check=False).stdout.count(" online ") == len(lab.hosts), PATIENCE,
                "all hosts are online")
+    cluster.wait_settled()
     assert not cluster.vms()
 
 
@@ -66,13 +67,13 @@ def test_restore_after_a_mistake_and_after_the_loss_of_all_hosts(lab, cluster):
     lose_all_hosts(lab, cluster)
     lab.exec("host1", "qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", OVERLAY, LATER_OVERLAY)
     lab.exec("host1", "qemu-io", "-c", "write 0 64k", LATER_OVERLAY)
-    wait_until(lambda: cluster.run("restore", FILE, "--dry-run", check=False).returncode == 0, 60,
+    wait_until(lambda: cluster.run("restore", FILE, "--dry-run", check=False).returncode == 0, PATIENCE,
                "the hosts have told which machines they are")
     print(cluster.run("restore", FILE, "--yes").stdout)
     assert configuration(cluster) == before and not lab.guests()
     cluster.run("fence", "test", "host2")  # with the restored password
     cluster.run("restore", FILE, "--yes", "--start")
-    wait_until(lambda: LATER_OVERLAY in cluster.vms()["db"]["reason"], 60, "db is held")
+    wait_until(lambda: LATER_OVERLAY in cluster.vms()["db"]["reason"], PATIENCE, "db is held")
     assert "db" not in lab.guests()
     cluster.run("vm", "overlay", "db", LATER_OVERLAY)
     host = cluster.wait_running(["db", "web"])["db"]["node"]

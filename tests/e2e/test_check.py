@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 import pytest
 
-from labkit import Cluster, LabError, wait_until
-from machines import install
+from labkit import PATIENCE, Cluster, LabError, wait_until
+from machines import init, install
 from support import assert_once, boots
 from test_clock import LIBRARY
 from test_join import join, new_token
@@ -93,7 +93,7 @@ SLOW = [
 
 
 def findings(lab, *before):
-    done = lab.exec("host1", *before, "hvcluster", "check", "--json", check=False, timeout=90)
+    done = lab.exec("host1", *before, "hvcluster", "check", "--json", check=False)
     report = json.loads(done.stdout)
     assert done.returncode == (1 if report["errors"] else 0), done.stderr
     return report["findings"]
@@ -108,12 +108,20 @@ def expect(lab, code=None, node=None, also=(), before=()):
         return (all(f["code"] in (code, *also) for f in found) and
                 (not code or any((f["code"], f["node"]) == (code, node) for f in found)))
     try:
-        wait_until(fits, 60, f"{code or 'no finding'}", step=0.5)
+        wait_until(fits, PATIENCE, f"{code or 'no finding'}", step=0.5)
     except LabError as error:
-        raise AssertionError(f"{error}: {json.dumps(found, indent=1)}") from None
+        raise LabError(f"{error}: {json.dumps(found, indent=1)}") from None
     for f in found:
         assert f["text"] and f["meaning"] and f["fix"], f
         print(f["code"], f["node"], f["seen_from"], f["text"], "=>", f["fix"])
+
+
+def wait_no_findings(cluster, *storage):
+    """On a busy machine a single check can rightly find the storage slow."""
+    def clean():
+        done = cluster.run("check", *storage, check=False)
+        return done.returncode == 0 and "no findings" in done.stdout
+    wait_until(clean, PATIENCE, f"no findings for {storage}", step=0.5)
 
 
 def try_each(lab, faults):
@@ -147,7 +155,7 @@ def sound(lab, cluster):
 
 @pytest.mark.telling
 def test_a_sound_cluster_one_fault_and_the_report(lab, sound):
-    wait_until(lambda: sound.run("check", check=False).stdout == "Checked 3 hosts and 1 storage path: no findings.\n", 60, "one line")
+    wait_until(lambda: sound.run("check", check=False).stdout == "Checked 3 hosts and 1 storage path: no findings.\n", PATIENCE, "one line")
     assert not list((lab.shared / "disks").glob(".hvcluster-check-*"))
     try_each(lab, QUICK[:1])
 
@@ -171,7 +179,7 @@ def test_misconfigurations_that_take_time(lab, sound):
     lab.exec("host3", "sh", "-c", f"umask 077; echo {login} >/root/login; echo wrong >/root/wrong")
     lab.mkguest("big1", "big2", "big3", tiny=True, mem=sound.nodes()["host1"]["mem_mib"] * 6 // 10, options=("--accel", "qemu"))
     expect(lab, "clock-differs", "host1", before=("env", f"LD_PRELOAD={LIBRARY}", "FAKETIME=+90", "DONT_FAKE_MONOTONIC=1"))
-    assert "no findings" in sound.run("check", "/dev/lun1").stdout
+    wait_no_findings(sound, "/dev/lun1")
     for host in ALL:
         lab.exec(host, "ln", "-s", "/tmp" if host == "host2" else "/dev/lun1", "/dev/data")
     assert "storage-differs: host2" in sound.run("check", "/dev/data", check=False).stdout
@@ -188,7 +196,7 @@ def test_init_and_join_check(lab):
     """A host with another CPU and without the storage is told so before it joins."""
     install(lab, *lab.hosts)
     cluster = Cluster(lab)
-    said = cluster.run("init", "lab", "--yes").stdout
+    said = init(lab)
     assert "Checked 1 host and 0 storage paths: no findings." in said, said
     said = join(lab, "host2", new_token(said)).stdout
     assert "differs" not in said and set(re.findall(r"(?m)^(?:error|warning) (\S+):", said)) == {"fence-missing"}, said
@@ -205,7 +213,7 @@ def test_init_and_join_check(lab):
     for host in ALL:
         lab.exec(host, "virsh", "pool-create-as", "vms", "dir", "--target", "/srv/vms")
     expect(lab)
-    assert "no findings" in cluster.run("check", "pool:vms", "/srv/vms").stdout
+    wait_no_findings(cluster, "pool:vms", "/srv/vms")
     lab.exec("host3", "virsh", "pool-destroy", "vms")
     assert "on host3: virsh pool-start vms" in cluster.run("check", "pool:vms", check=False).stdout
     try_each(lab, [Fault("service-disabled", "systemctl disable clusterd", "systemctl enable clusterd")])

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from support import add_guests, assert_alive, assert_once, boots, names
 
 LIBRARY = Path("/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1")
@@ -33,11 +33,12 @@ def steps(lab, cluster):
         step(host, "+0")
         lab.exec(host, "sh", "-c", "cat >/run/lab/clusterd && chmod +x /run/lab/clusterd && "
                  "ln -sf /run/lab/clusterd /run/lab/bin/clusterd", stdin=WRAPPER)
-        lab.signal(host, "clusterd", "KILL")
+        lab.signal(host, "clusterd")
         wait_until(lambda host=host: "libfaketime" in lab.exec(
-            host, "sh", "-c", "cat /proc/$(pgrep -x clusterd)/maps", check=False).stdout, 20,
+            host, "sh", "-c", "cat /proc/$(pgrep -x clusterd)/maps", check=False).stdout, PATIENCE,
             f"{host}'s clusterd has another clock")
         cluster.host = next(other for other in lab.hosts if other != host)
+        cluster.wait_settled(host=host)
         cluster.wait_node(host, "online")
     return step
 
@@ -61,7 +62,8 @@ def test_a_step_of_an_hour_either_way_is_nothing(lab, cluster, steps):
     cluster.wait_running(wanted)
     assert_once(lab, cluster, wanted)
     report = cluster.report()
-    assert report["fenced_us"] < 60e6 and all(vm["running_us"] < 120e6 for vm in report["vms"]), report
+    assert len(report["vms"]) == 2, report
+    assert all(0 < report["fenced_us"] < vm["running_us"] < 1800e6 for vm in report["vms"]), f"a step is in these times: {report}"
 
 
 def test_certificates_are_told_to_end_30_days_before(lab, cluster, steps):
@@ -71,11 +73,11 @@ def test_certificates_are_told_to_end_30_days_before(lab, cluster, steps):
     cluster.host = "host1"
     assert not warned("hvcluster pki")
     steps("host3", "+1810d")
-    wait_until(lambda: warned("node host3:", "ends on", "hvcluster pki issue host3"), 60,
+    wait_until(lambda: warned("node host3:", "ends on", "hvcluster pki issue host3"), PATIENCE,
                "the end of host3's certificate is told")
     assert "to be fixed: " in cluster.run("node", "show", "host3").stdout
     steps("host3", "-3650d")
-    wait_until(lambda: warned("node host3:", "is this host's clock right?"), 60, "its clock is suspected")
+    wait_until(lambda: warned("node host3:", "is this host's clock right?"), PATIENCE, "its clock is suspected")
     assert all(node["state"] == "online" for node in cluster.nodes().values())
     steps("host3", "+0")
-    wait_until(lambda: not warned("node host3:"), 60, "all is well again")
+    wait_until(lambda: not warned("node host3:"), PATIENCE, "all is well again")

@@ -7,7 +7,7 @@ import pytest
 from browser import NARROW, Browser
 from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
 from cockpit_steps import MARKUP, held_migration, submit, wait_no_trouble
-from labkit import TOP, Cluster, wait_until
+from labkit import PATIENCE, TOP, Cluster, wait_until
 from machines import by_hand, install
 from support import assert_once, boots
 
@@ -37,7 +37,7 @@ def start_guests(lab, cluster, **hosts):
     for (name, host), path in zip(hosts.items(), lab.mkguest(*hosts, tiny=True)):
         cluster.run("vm", "add", path, "--stopped")
         cluster.run("vm", "start", name, "--on", host, "--wait")
-    wait_until(lambda: all(lab.beats(name) for name in hosts), 60, "a heartbeat from each guest")
+    wait_until(lambda: all(lab.beats(name) for name in hosts), PATIENCE, "a heartbeat from each guest")
 
 
 def open_page(browser, title):
@@ -126,7 +126,7 @@ def drain_host(lab, cluster, browser):
     open_page(browser, "Overview")
     browser.wait_text("No VMs", "group", "host2")
     browser.wait_no_text("drain of host2", "region", "Tasks")
-    assert_once(lab, cluster, ["web1", "erp", "db1", "mail"], settle=60)
+    assert_once(lab, cluster, ["web1", "erp", "db1", "mail"])
     assert ["host2"] not in lab.guests().values()
     assert len(boots(lab, "db1")) == len(boots(lab, "mail")) == 1
 
@@ -191,7 +191,8 @@ def test_trouble_is_named_and_ends_without_a_click(lab, server, browser):
     assert not controls(browser)
     lab.run("join", "host1")
     wait_no_trouble(browser)
-    wait_until(lambda: Cluster(lab).run("set", "vm_folder", "/srv/vms", check=False).returncode == 0, 60, "a command is accepted")
+    Cluster(lab).wait_settled()
+    Cluster(lab).run("set", "vm_folder", "/srv/vms")
     open_page(browser, "Events")
     browser.wait_text("vm_folder", "main")
 

@@ -9,7 +9,7 @@ from browser import NARROW, Browser
 from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
 from cockpit_steps import MARKUP, held_migration, press, submit, wait_no_trouble
 from labkit import Cluster, Lab
-from support import add_guests, names
+from support import add_guests, allow_slow_restarts, names
 from test_node_address import NEW, give_ca, prepare
 
 
@@ -125,6 +125,7 @@ def test_a_burst_of_events(lab: Lab, page: Browser) -> None:
 
 
 def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitServer, page: Browser) -> None:
+    allow_slow_restarts(cluster)
     page.login(VIEWER, server.password)
     page.appearance(size=NARROW)
     for route, text in (("/", "vm01"), ("/hosts", "ipmi"), ("/hosts/host2", "Network in"), ("/rules", "No rules"), ("/events", "vm01")):

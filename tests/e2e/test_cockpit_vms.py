@@ -51,7 +51,8 @@ class Page(Browser):
             self.click("button", "Cancel")
         else:
             assert not self.text("dialog")
-        self.wait(lambda: not self.all("dialog") and not self.cluster.status()["ops"], f"the end of {label}")
+        self.wait(lambda: not self.all("dialog"), f"the dialog of {label} closes")
+        self.cluster.wait_settled()
 
     def expect(self, name, **wanted):
         self.wait(lambda: wanted.items() <= self.cluster.vms().get(name, {}).items(), f"{name} has {wanted}")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from support import add_guests, assert_once, names
 
 SAMPLE = """totem {
@@ -50,9 +50,9 @@ def test_a_host_whose_corosync_hangs_does_not_keep_its_guests(lab, cluster):
         cluster.run("fence", "remove", host, "ipmi")
     add_guests(lab, cluster, names(1), on="host1")
     lab.signal("host1", "corosync", "STOP")
-    wait_until(lambda: not lab.guests(), 40, "no guest is left on the host")
+    wait_until(lambda: not lab.guests(), PATIENCE, "no guest is left on the host")
     lab.signal("host1", "clusterd", "KILL")
-    wait_until(lambda: "does not answer" in said(cluster, "host1", "status"), 20, "a new clusterd says what it waits for")
+    wait_until(lambda: "does not answer" in said(cluster, "host1", "status"), PATIENCE, "a new clusterd says what it waits for")
     lab.signal("host1", "corosync", "CONT")
     cluster.wait_node("host1", "online", host="host2")
     cluster.wait_running(names(1), host="host2")
@@ -70,11 +70,11 @@ def test_a_host_that_was_alone_joins_the_cluster(lab, cluster, alone):
     configure(lab, "host3", alone)
     lab.exec("host3", "pkill", "-KILL", "-x", "clusterd", check=False)  # it may have ended by itself: it is another node
     if alone == SAMPLE:
-        wait_until(lambda: "sample configuration" in said(cluster, "host3", "status"), 20, "the sample file is named")
+        wait_until(lambda: "sample configuration" in said(cluster, "host3", "status"), PATIENCE, "the sample file is named")
     else:
-        wait_until(lambda: active(cluster, "host3"), 20, "a cluster of one")
+        wait_until(lambda: active(cluster, "host3"), PATIENCE, "a cluster of one")
     configure(lab, "host3", ours)
-    wait_until(lambda: "host1" in said(cluster, "host3", "node", "list"), 30, "host3 knows the cluster")
+    wait_until(lambda: "host1" in said(cluster, "host3", "node", "list"), PATIENCE, "host3 knows the cluster")
     cluster.wait_node("host3", "online")
     cluster.run("arm")
     assert_once(lab, cluster, names(1))

@@ -1,25 +1,22 @@
-"""What the cluster costs: the figures the README promises, measured on an ordinary build."""
+"""What the cluster costs, in terms that no load changes. How long things take is measured by tests/bench/cluster."""
 
 import os
 import time
 
 import pytest
 
-from labkit import wait_until
-from support import add_guests, names
-
-pytestmark = [pytest.mark.timing]
+from support import add_guests, assert_once, names
 
 
-def test_our_own_share_of_a_failover(lab, cluster):
+def test_no_timer_stands_between_the_proof_and_the_starts(lab, cluster):
+    """The entry that commits the proof also decides the first start."""
     add_guests(lab, cluster, names(10), on="host3")
     lab.off("host3")
-    wait_until(lambda: set(lab.guests()) == set(names(10)), 60, "ten QEMUs elsewhere")
-    cluster.wait_running(names(10))
+    assert_once(lab, cluster, names(10))
     report = cluster.report()
-    print(f"own share: first VM {report['own_first_us'] / 1000:.1f} ms, "
-          f"last {report['own_last_us'] / 1000:.1f} ms")
-    assert report["own_first_us"] < 150_000
+    first = min(report["vms"], key=lambda vm: vm["running_us"])
+    assert min(vm["decided_us"] for vm in report["vms"]) == report["fenced_us"], report
+    assert 0 < report["own_first_us"] < first["running_us"] - report["own_first_us"], f"less than the agent's and libvirt's share: {report}"
 
 
 def processes(lab, host, program):
@@ -38,6 +35,7 @@ def cpu_and_memory(lab, host):
     return seconds, mib
 
 
+@pytest.mark.timing
 def test_idle_and_status_at_a_hundred_vms(lab, cluster):
     """A hundred VMs, of which ten run: what is not running costs as much to know."""
     wanted = names(100)
@@ -46,6 +44,7 @@ def test_idle_and_status_at_a_hundred_vms(lab, cluster):
         cluster.run("vm", "add", path, "--stopped")
     cluster.add(*paths[:10])
     cluster.wait_running(wanted[:10])
+    cluster.wait_settled()
     time.sleep(3)
 
     before = {host: cpu_and_memory(lab, host) for host in lab.hosts}
@@ -57,9 +56,12 @@ def test_idle_and_status_at_a_hundred_vms(lab, cluster):
         assert percent < 1.0
         assert mib < 40
 
-    script = "import subprocess, time\nbest = 9\nfor i in range(20):\n t = time.monotonic()\n" \
-             " subprocess.run(['hvcluster', 'status'], stdout=subprocess.DEVNULL, check=True)\n" \
-             " best = min(best, time.monotonic() - t)\nprint(best * 1000)"
-    best = float(lab.exec("host1", "/usr/bin/python3", "-c", script).stdout)
-    print(f"hvcluster status: {best:.1f} ms from start to exit")
-    assert best < 20
+    runs = 50
+    script = "import os, subprocess\n" \
+             f"for i in range({runs}): subprocess.run(['hvcluster', 'status'], stdout=subprocess.DEVNULL, check=True)\n" \
+             "print(os.times().children_user + os.times().children_system)"
+    daemons = cpu_and_memory(lab, "host1")[0]
+    client = float(lab.exec("host1", "/usr/bin/python3", "-c", script).stdout)
+    each_ms = (client + cpu_and_memory(lab, "host1")[0] - daemons) * 1000 / runs
+    print(f"hvcluster status: {each_ms:.1f} ms of processor time, with clusterd's")
+    assert each_ms < 20

@@ -10,6 +10,7 @@ from functools import partial
 import pytest
 
 from new_vms import KEY, cloud_image, file_of, folders, login_screen, prepare, refused
+from support import allow_slow_restarts
 
 pytestmark = pytest.mark.hosts(2)
 SMALL = "--memory", "256M"
@@ -54,13 +55,13 @@ def test_from_a_cloud_image_to_a_login_prompt_and_copies_of_it(lab, cluster):
     prepare(lab, cluster)
     image = cloud_image(lab, "small")
     cluster.run("vm", "create", "web", *SMALL, "--disk", "1G", "--net", "br0", "--image", image,
-                "--user", "tester", "--ssh-key", KEY, "--wait", timeout=180)
+                "--user", "tester", "--ssh-key", KEY, "--wait")
     check_bad_input(lab, cluster, image)
     assert "boot 1, BIOS, 1024 MiB, key AAAAtestkey" in login_screen(lab, "web")
-    cluster.run("vm", "migrate", "web", "--wait", timeout=180)
+    cluster.run("vm", "migrate", "web", "--wait")
     cluster.run("vm", "stop", "web", "--force", "--wait")
 
-    cluster.json("vm", "clone", "web", "copy", "--wait", host="host2", timeout=90)
+    cluster.json("vm", "clone", "web", "copy", "--wait", host="host2")
     copy = identity(cluster, "copy")
     assert len(copy) == 2 and not copy & identity(cluster, "web")
     assert len(cluster.json("storage")["storages"]) == 1
@@ -71,7 +72,7 @@ def test_from_a_cloud_image_to_a_login_prompt_and_copies_of_it(lab, cluster):
     cluster.run("vm", "remove", "zoo", "--delete-disks", "--yes", "--wait")
     assert folders(lab) == sorted(cluster.vms()) == ["web"]
 
-    cluster.run("vm", "import", "/run/zoo.tar", "--start", "--wait", host="host2", timeout=180)
+    cluster.run("vm", "import", "/run/zoo.tar", "--start", "--wait", host="host2")
     assert identity(cluster, "zoo") == copy
     assert "boot 2, BIOS, 1024 MiB, key AAAAtestkey" in login_screen(lab, "zoo", hostname="copy")
 
@@ -99,7 +100,7 @@ def test_debian_with_the_real_cloud_init(lab, cluster):
     """The guest has no network interface, and its cloud-init knows only the NoCloud source."""
     prepare(lab, cluster)
     cluster.run("vm", "create", "deb", "--memory", "768M", "--disk", "2G", "--image", cloud_image(lab, "debian"),
-                "--user", "tester", "--ssh-key", KEY, "--wait", timeout=180)
+                "--user", "tester", "--ssh-key", KEY, "--wait")
     assert "Debian GNU/Linux 12" in login_screen(lab, "deb", timeout=900)
     [host] = lab.guests()["deb"]
     lab.wait_agent(host, "deb")
@@ -134,13 +135,13 @@ def freeze_copy(lab, cluster, *words):
     watcher = lab.start("host1", "timeout", 120, "sh", "-c", "echo; until pkill -STOP -f '^qemu-img convert'; do :; done",
                         stdout=subprocess.PIPE)
     watcher.stdout.readline()
-    op = cluster.json("vm", *words, host="host1", timeout=90)["op"]
+    op = cluster.json("vm", *words, host="host1")["op"]
     assert watcher.wait() == 0
     return op
 
 
 def succeeds(cluster, op):
-    done = cluster.run("op", "show", op, "--wait", check=False, timeout=180)
+    done = cluster.run("op", "show", op, "--wait", check=False)
     print(done.stdout, done.stderr)
     return done.returncode == 0
 
@@ -148,6 +149,7 @@ def succeeds(cluster, op):
 @pytest.mark.hosts(3)
 def test_nothing_half_made_is_left_whoever_dies(lab, cluster):
     prepare(lab, cluster)
+    allow_slow_restarts(cluster)
     cluster.host = "host3"
     image = lab.shared / "data.raw"
     image.write_bytes(os.urandom(1 << 20) * 200)
@@ -169,7 +171,7 @@ def test_nothing_half_made_is_left_whoever_dies(lab, cluster):
                              (("clone", "clusterd", "copy"), True)):
         if cluster.nodes()["host1"]["state"] != "online":
             lab.on("host1")
-            cluster.wait_node("host1", "online", timeout=120)
+            cluster.wait_node("host1", "online")
         op = freeze_copy(lab, cluster, *words)
         lab.off("host1")
         assert succeeds(cluster, op) == ends_well

@@ -6,7 +6,8 @@ import time
 
 import pytest
 
-from labkit import lineage, wait_until
+from labkit import PATIENCE, lineage, wait_until
+from support import allow_slow_restarts
 
 BASE, OVERLAY, MOVED = "/srv/vms/db.qcow2", "/srv/vms/db.backup.qcow2", "/srv/vms/db.moved.qcow2"
 EXTRA = "/srv/vms/db.extra.img"
@@ -30,7 +31,7 @@ def known(cluster, *words):
     def says():
         xml = cluster.run("vm", "show", "db", "--xml").stdout
         return all(word in xml for word in words)
-    wait_until(says, 20, f"the cluster knows of {words}")
+    wait_until(says, PATIENCE, f"the cluster knows of {words}")
 
 
 def last_boot(lab):
@@ -41,16 +42,16 @@ def last_boot(lab):
 def test_a_snapshot_outlives_the_host(lab, cluster):
     """The guest's writes since the snapshot are there after a fail-over; so they are after a stop."""
     cluster.run("vm", "add", *lab.mkguest("db"), "--wait")
-    wait_until(lambda: len(lab.beats("db")) > 3, 90, "db speaks")
+    wait_until(lambda: len(lab.beats("db")) > 3, PATIENCE, "db speaks")
     host = cluster.vms()["db"]["node"]
     snapshot(lab, host, OVERLAY)
     known(cluster, OVERLAY)
     before = len(lab.beats("db"))
-    wait_until(lambda: len(lab.beats("db")) > before + 3, 30, "db writes to its overlay")
+    wait_until(lambda: len(lab.beats("db")) > before + 3, PATIENCE, "db writes to its overlay")
     cluster.host = next(other for other in lab.hosts if other != host)
     lab.off(host)
-    cluster.wait_running(["db"], timeout=90)
-    wait_until(lambda: len(lineage(lab.beats("db"))) == 2, 90, "db speaks again")
+    cluster.wait_running(["db"])
+    wait_until(lambda: len(lineage(lab.beats("db"))) == 2, PATIENCE, "db speaks again")
     host = cluster.vms()["db"]["node"]
     assert disks(lab, host)["vda"] == OVERLAY
 
@@ -77,12 +78,12 @@ def test_a_disk_that_was_moved_and_a_medium_that_was_ejected(lab, cluster):
         "<target dev='sdc' bus='sata'/><readonly/></disk>"
     lab.exec("host1", "sed", "-i", f"s|</devices>|{cdrom}</devices>|", path)
     cluster.run("vm", "add", path, "--wait")
-    wait_until(lambda: len(lab.beats("db")) > 1, 90, "db speaks")
+    wait_until(lambda: len(lab.beats("db")) > 1, PATIENCE, "db speaks")
     host = cluster.vms()["db"]["node"]
     lab.exec(host, "virsh", "blockcopy", "db", "vda", MOVED, "--transient-job", "--wait", "--pivot")
     lab.exec(host, "virsh", "change-media", "db", "sdc", "--eject", "--live")
     known(cluster, MOVED)
-    wait_until(lambda: "db.iso" not in cluster.run("vm", "show", "db", "--xml").stdout, 20, "the medium is out")
+    wait_until(lambda: "db.iso" not in cluster.run("vm", "show", "db", "--xml").stdout, PATIENCE, "the medium is out")
     to = next(other for other in lab.hosts if other != host)
     cluster.run("vm", "migrate", "db", "--to", to, "--wait")
     time.sleep(7)  # it is looked at there, too
@@ -94,17 +95,18 @@ def test_a_disk_that_was_moved_and_a_medium_that_was_ejected(lab, cluster):
 def test_in_doubt_the_vm_is_held_until_somebody_decides(lab, cluster):
     """Two overlays that its host had no time to report: none is taken for the right one."""
     cluster.run("vm", "add", *lab.mkguest("db"), "--wait")
-    wait_until(lambda: len(lab.beats("db")) > 3, 90, "db speaks")
+    wait_until(lambda: len(lab.beats("db")) > 3, PATIENCE, "db speaks")
     host = cluster.vms()["db"]["node"]
     cluster.host = next(other for other in lab.hosts if other != host)
+    allow_slow_restarts(cluster)
     lab.signal(host, "clusterd", "STOP")
     snapshot(lab, host, OVERLAY)
     before = len(lab.beats("db"))
-    wait_until(lambda: len(lab.beats("db")) > before + 2, 30, "db writes to its overlay")
+    wait_until(lambda: len(lab.beats("db")) > before + 2, PATIENCE, "db writes to its overlay")
     lab.exec(host, "cp", OVERLAY, MOVED)
     lab.off(host)
-    wait_until(lambda: cluster.vms()["db"]["state"] == "failed", 60, "db is held")
+    wait_until(lambda: cluster.vms()["db"]["state"] == "failed", PATIENCE, "db is held")
     assert "hvcluster vm overlay db none" in cluster.vms()["db"]["reason"]
     cluster.run("vm", "overlay", "db", OVERLAY)
-    cluster.wait_running(["db"], timeout=60)
+    cluster.wait_running(["db"])
     assert disks(lab, cluster.vms()["db"]["node"])["vda"] == OVERLAY

@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from support import add_guests, assert_once, names
 
 
@@ -33,6 +33,7 @@ def fence_and_return(lab, cluster, host):
     cluster.wait_node(host, "offline")
     lab.on(host)
     cluster.wait_node(host, "online")
+    cluster.wait_settled()
 
 
 @pytest.mark.telling
@@ -40,7 +41,7 @@ def fence_and_return(lab, cluster, host):
 def test_of_two_hosts_that_lose_each_other_one_stays_on(lab, cluster):
     """Both reach both BMCs. Whose VMs matter more shoots first; the other's shot is never fired."""
     # The machine of a test may be slow: an agent may need longer than the default's 3 s.
-    settings(cluster, fence_priority_delay_ms=10000, fence_window_s=0, quarantine_fences=0)
+    settings(cluster, fence_priority_delay_ms=60000, fence_window_s=0, quarantine_fences=0)
     wanted = names(2)
     add_guests(lab, cluster, wanted, on="host2")
     cluster.run("vm", "set", "vm01", "priority=10")
@@ -48,7 +49,7 @@ def test_of_two_hosts_that_lose_each_other_one_stays_on(lab, cluster):
         winner = "host2" if loser == "host1" else "host1"
         before = count_off(lab)
         lab.run("cut", loser, "cluster")
-        wait_until(lambda: off_since(lab, loser, before), 40, f"{loser} fenced")
+        wait_until(lambda: off_since(lab, loser, before), PATIENCE, f"{loser} fenced")
         cluster.host = winner
         cluster.wait_running(wanted)
         assert off_since(lab, winner, before) == 0, "both were switched off"
@@ -56,6 +57,7 @@ def test_of_two_hosts_that_lose_each_other_one_stays_on(lab, cluster):
         lab.run("join", loser)
         lab.on(loser)
         cluster.wait_node(loser, "online")
+        cluster.wait_settled()
         assert off_since(lab, winner, before) == 0 and off_since(lab, loser, before) == 1, \
             "the host that came back was fenced for it"
         for name in wanted:     # now the other side has what matters
@@ -64,17 +66,17 @@ def test_of_two_hosts_that_lose_each_other_one_stays_on(lab, cluster):
 
 def test_self_tests_find_the_way_that_is_broken(lab, cluster):
     settings(cluster, fence_test_interval_s=6)
-    wait_until(lambda: cluster.status()["fence_able"] == 3, 30, "three hosts can be fenced")
+    wait_until(lambda: cluster.status()["fence_able"] == 3, PATIENCE, "three hosts can be fenced")
     assert "fencing: 3 of 3 hosts can be fenced, checked " in cluster.run("status").stdout
 
     def paths():
         return {(d["node"], p["node"]): p["ok"] for d in cluster.json("fence", "list")["devices"]
                 for p in d.get("paths", [])}
-    wait_until(lambda: len(paths()) == 6 and all(paths().values()), 60, "each way has been tried")
+    wait_until(lambda: len(paths()) == 6 and all(paths().values()), PATIENCE, "each way has been tried")
 
     lab.run("cut", "host3", "mgmt")
     failing = {("host1", "host3"), ("host2", "host3")}
-    wait_until(lambda: {way for way, ok in paths().items() if not ok} == failing, 120,
+    wait_until(lambda: {way for way, ok in paths().items() if not ok} == failing, PATIENCE,
                "host3's two ways fail")
     status = cluster.status()
     assert status["fence_able"] == 3, "others can still fence host1 and host2"
@@ -82,7 +84,7 @@ def test_self_tests_find_the_way_that_is_broken(lab, cluster):
     assert "ipmi test failed" in cluster.run("events", "-n", "200").stdout
 
     lab.run("join", "host3", "mgmt")
-    wait_until(lambda: all(paths().values()), 120, "the ways work again")
+    wait_until(lambda: all(paths().values()), PATIENCE, "the ways work again")
     assert not any("CANNOT BE FENCED" in w for w in cluster.status().get("warnings", []))
     done = cluster.run("fence", "test", "--all")
     assert "3 of 3 fence devices answer" in done.stdout
@@ -105,7 +107,7 @@ def test_a_host_fenced_too_often_gets_no_vms_until_it_is_released(lab, cluster):
 
     cluster.run("node", "release", "host3")
     wait_until(lambda: cluster.vms()["vm01"]["node"] == "host3" and
-               cluster.vms()["vm01"]["state"] == "running", 60, "vm01 goes where its rule wants it")
+               cluster.vms()["vm01"]["state"] == "running", PATIENCE, "vm01 goes where its rule wants it")
     assert_once(lab, cluster, ["vm01"])
     again = cluster.run("node", "release", "host3", check=False)
     assert again.returncode and "not in quarantine" in again.stderr
@@ -119,7 +121,7 @@ def test_the_brake_lets_go_of_a_second_host_when_the_first_is_back(lab, cluster)
     fence_and_return(lab, cluster, "host3")
     before = count_off(lab)
     lab.run("hang", "host2")
-    wait_until(lambda: off_since(lab, "host2", before), 40, "host2 is fenced")
+    wait_until(lambda: off_since(lab, "host2", before), PATIENCE, "host2 is fenced")
     cluster.wait_running(wanted)
     assert_once(lab, cluster, wanted)
 
@@ -133,7 +135,7 @@ def test_a_bmc_says_in_whose_machine_it_is(lab, cluster):
         cluster.run("fence", "add", host, "swapped", "--agent", "fence_ipmilan", *words(options),
                     "--secret-file", "password=/root/bmc-password")
     for host, owner in (("host1", "host2"), ("host2", "host1")):
-        wait_until(lambda text=f"OF NODE {host} IS THAT OF {owner}": text in cluster.run("status").stdout, 30, f"status names {host}")
+        wait_until(lambda text=f"OF NODE {host} IS THAT OF {owner}": text in cluster.run("status").stdout, PATIENCE, f"status names {host}")
     tested = cluster.run("fence", "test", "host1", check=False)
     assert tested.returncode and "machine of host2" in tested.stderr, tested.stderr
 
@@ -148,16 +150,17 @@ def test_the_device_of_another_host_is_no_proof(lab, cluster):
     cluster.run("fence", "remove", "host4", "ipmi")
     cluster.run("fence", "remove", "host3", "ipmi")
     lab.off("host4")
+    cluster.wait_settled()
     cluster.run("fence", "add", "host3", "inherited", "--agent", "fence_ipmilan", *words(options),
                 "--secret-file", "password=/root/bmc-password")
-    wait_until(lambda: "OF NODE host3 IS THAT OF host4" in cluster.run("status").stdout, 30, "status says so")
+    wait_until(lambda: "OF NODE host3 IS THAT OF host4" in cluster.run("status").stdout, PATIENCE, "status says so")
     tested = cluster.run("fence", "test", "host3", check=False)
     assert tested.returncode and "another host" in tested.stderr, tested.stderr
 
     wanted = names(1)
     add_guests(lab, cluster, wanted, on="host3")
     lab.run("cut", "host3", "cluster")
-    wait_until(lambda: cluster.vms()["vm01"]["state"] == "recovering", 30, "host3 is missed")
+    wait_until(lambda: cluster.vms()["vm01"]["state"] == "recovering", PATIENCE, "host3 is missed")
     time.sleep(10)
     assert lab.guests() and list(lab.guests()["vm01"]) == ["host3"], "it runs there, and nowhere else"
     lab.off("host3")
@@ -183,7 +186,7 @@ def test_when_the_first_level_fails_the_second_one_proves_it(lab, cluster):
     wanted = names(1)
     add_guests(lab, cluster, wanted, on="host3")
     lab.run("hang", "host3")
-    wait_until(lambda: lab.guests().get("vm01", ["host3"]) != ["host3"], 60, "vm01 elsewhere")
+    wait_until(lambda: lab.guests().get("vm01", ["host3"]) != ["host3"], PATIENCE, "vm01 elsewhere")
     cluster.wait_running(wanted)
     report = cluster.report()
     assert "fence device right, run by host2" in report["proof"], report["proof"]

@@ -10,7 +10,7 @@ import time
 import pytest
 
 import image
-from labkit import Cluster, LabError, lineage, wait_until
+from labkit import PATIENCE, Cluster, LabError, lineage, wait_until
 
 BOOT = 240      # seconds that a guest may take to boot and its agent to answer, on a busy machine
 QUICK = ("heartbeat_s=10", "heartbeat_idle_s=10", "heartbeat_uptime_s=0")
@@ -81,10 +81,8 @@ def test_a_hung_guest_is_reset_once_and_one_without_agent_is_not(lab, cluster):
     time.sleep(12)      # each was asked, and has answered: only then is silence a loss
     lab.in_guest("host1", "mute", "killall -9 qemu-ga")
     lab.in_guest("host1", "hung", "touch /hang")
-    wait_until(lambda: "last words" in words(lab, "hung"), 30, "its last words")
-    began = time.monotonic()
-    wait_until(lambda: len(evidence(lab, "hung")) == 1, 120, "it is reset")
-    print(f"hung guest: evidence after {time.monotonic() - began:.1f} s")
+    wait_until(lambda: "last words" in words(lab, "hung"), PATIENCE, "its last words")
+    wait_until(lambda: len(evidence(lab, "hung")) == 1, PATIENCE, "it is reset")
     wait_until(lambda: len(boots(lab, "hung")) == 2, BOOT, "its second boot")
     wait_up(lab, cluster, "hung")
 
@@ -125,14 +123,14 @@ def test_a_panic_is_reset_and_a_full_disk_waited_for(lab, cluster):
     wait_up(lab, cluster, "panic", "full")
     lab.in_guest("host1", "full", "dd if=/dev/zero of=/dev/vdb bs=64k count=96")
     lab.in_guest("host1", "panic", "sleep 1; echo c >/proc/sysrq-trigger")
-    wait_until(lambda: "no space left" in cluster.run("status").stdout, 60, "the full disk in status")
+    wait_until(lambda: "no space left" in cluster.run("status").stdout, PATIENCE, "the full disk in status")
     assert "vdb" in cluster.run("vm", "explain", "full").stdout
-    wait_until(lambda: len(evidence(lab, "panic")) == 1, 60, "the panicked guest is reset")
+    wait_until(lambda: len(evidence(lab, "panic")) == 1, PATIENCE, "the panicked guest is reset")
     assert b"sysrq: Trigger a crash" in evidence(lab, "panic")[0]["serial.txt"]
     time.sleep(5)
     assert cluster.vms()["full"]["state"] == "paused"
     lab.exec("host1", "rm", f"{SMALL}/ballast")
-    wait_until(lambda: cluster.vms()["full"]["state"] == "running", 60, "it goes on by itself")
+    wait_until(lambda: cluster.vms()["full"]["state"] == "running", PATIENCE, "it goes on by itself")
     wait_until(lambda: len(boots(lab, "panic")) == 2, BOOT, "the panicked guest's second boot")
     cluster.wait_running(["panic", "full"])
     assert len(boots(lab, "full")) == 1
@@ -145,10 +143,10 @@ def test_a_guest_that_hangs_again_and_again_is_left_alone(lab, cluster):
         wait_until(lambda boot=boot: len(boots(lab, "panic")) == boot, BOOT, f"boot {boot}")
         wait_up(lab, cluster, "panic")
         lab.in_guest("host1", "panic", "sleep 1; echo c >/proc/sysrq-trigger")
-        wait_until(lambda: "sysrq: Trigger a crash" in words(lab, "panic"), 30, "the panic")
+        wait_until(lambda boot=boot: words(lab, "panic").count("sysrq: Trigger a crash") == boot, PATIENCE, "the panic")
     time.sleep(30)
     assert len(evidence(lab, "panic")) == 2 and len(boots(lab, "panic")) == 3
-    assert "panic" in cluster.run("status").stdout
+    assert [(vm["name"], vm["guest"]) for vm in cluster.status()["attention"]] == [("panic", "panicked")]
     cluster.run("vm", "reset", "panic", "--wait")
     wait_until(lambda: len(boots(lab, "panic")) == 4, BOOT, "an administrator's reset counts anew")
 
@@ -160,11 +158,11 @@ def test_a_libvirtd_that_hangs_resets_nobody(lab, cluster):
     lab.in_guest("host1", "quiet", "touch /quiet")
     lab.signal("host1", "libvirtd", "STOP")
     try:
-        wait_until(lambda: not cluster.nodes()["host1"]["hypervisor_ok"], 30, "libvirtd hangs")
+        wait_until(lambda: not cluster.nodes()["host1"]["hypervisor_ok"], PATIENCE, "libvirtd hangs")
         time.sleep(40)
     finally:
         lab.signal("host1", "libvirtd", "CONT")
-    wait_until(lambda: cluster.nodes()["host1"]["hypervisor_ok"], 30, "libvirtd answers")
+    wait_until(lambda: cluster.nodes()["host1"]["hypervisor_ok"], PATIENCE, "libvirtd answers")
     time.sleep(25)
     assert len(boots(lab, "quiet")) == 1 and not evidence(lab, "quiet")
     assert cluster.vms()["quiet"]["state"] == "running"
@@ -193,11 +191,11 @@ def test_a_watchdog_that_fires(lab, cluster):
     wait_up(lab, cluster, "told", "self")
     for name in ("told", "self"):
         lab.in_guest("host1", name, "dog")
-    wait_until(lambda: len(evidence(lab, "told")) == 1, 60, "the cluster resets it")
+    wait_until(lambda: len(evidence(lab, "told")) == 1, PATIENCE, "the cluster resets it")
     for name in ("told", "self"):
         wait_until(lambda name=name: len(boots(lab, name)) == 2, BOOT, f"the second boot of {name}")
     assert not evidence(lab, "self"), "QEMU was faster"
-    wait_until(lambda: any("reset" in str(event) for event in events(cluster, "self")), 10, "it is an event")
+    wait_until(lambda: any("reset" in str(event) for event in events(cluster, "self")), PATIENCE, "it is an event")
     with pytest.raises(LabError):
         cluster.run("vm", "set", "self", "guest_watchdog=reset")
 
@@ -222,7 +220,7 @@ def test_a_guest_restarts_where_it_is_by_its_agent_or_its_power_button(lab, clus
     wait_until(lambda: agent_answers(lab, "agent"), BOOT, "its agent")
     before = {name: qemu(lab, name) for name in ("agent", "button")}
     for name, word in (("agent", "agent: shutdown"), ("button", "power button: off")):
-        done = cluster.run("vm", "reboot", name, "--wait", timeout=120)
+        done = cluster.run("vm", "reboot", name, "--wait")
         assert "rebooted" in done.stdout, done.stdout
         assert word in words(lab, name)
         wait_until(lambda name=name: len(boots(lab, name)) == 2, BOOT, f"the second boot of {name}")
@@ -233,19 +231,18 @@ def test_nobody_restarts_twice_though_the_daemons_die_and_who_ignores_it_is_left
     up(lab, cluster, "web", "--agent")
     wait_until(lambda: agent_answers(lab, "web"), BOOT, "its agent")
     cluster.run("vm", "reboot", "web")
-    wait_until(lambda: "agent: shutdown" in words(lab, "web"), 30, "the agent was asked")
+    wait_until(lambda: "agent: shutdown" in words(lab, "web"), PATIENCE, "the agent was asked")
     lab.signal("host1", "clusterd")     # and hypervisord with it
     wait_until(lambda: len(boots(lab, "web")) == 2, BOOT, "its second boot")
-    wait_until(lambda: not [op for op in cluster.status().get("ops", []) if op["kind"] == "vm-reboot"],
-               BOOT, "the cluster knows of it")
+    cluster.wait_settled(BOOT)
     wait_until(lambda: agent_answers(lab, "web"), BOOT, "its agent")
     time.sleep(10)
     assert len(boots(lab, "web")) == 2
 
     cluster.run("vm", "set", "web", "stop_timeout_s=15")
     lab.in_guest("host1", "web", "touch /hang")
-    wait_until(lambda: "last words" in words(lab, "web"), 30, "its last words")
-    done = cluster.run("vm", "reboot", "web", "--wait", check=False, timeout=120)
+    wait_until(lambda: "last words" in words(lab, "web"), PATIENCE, "its last words")
+    done = cluster.run("vm", "reboot", "web", "--wait", check=False)
     assert done.returncode == 6 and "hvcluster vm reset web" in done.stdout + done.stderr, done
     assert cluster.vms()["web"]["state"] == "running" and len(boots(lab, "web")) == 2
     cluster.run("vm", "reset", "web", "--wait")

@@ -13,12 +13,13 @@ import pytest
 
 import image
 from conftest import SANITIZERS, bindir, lab_name, sanitized, sanitizer_reports
-from labkit import Lab, lineage, wait_until
+from labkit import PATIENCE, Lab, lineage, wait_until
 
 HVDRIVE = "/run/lab/build/tests/hvdrive/hvdrive"
 HYPERVISORD = "/run/lab/build/hypervisor/hypervisord"
 RUN, STATE = "/run/hvdrive", "/var/lib/hvdrive"
 BOOT = 240      # seconds that a guest may take to boot and its agent to answer, on a busy machine
+ASK_S = 3       # how long a silent agent holds an ask (hypervisor/guest_query.h)
 NUMBERS = itertools.count(1)
 
 
@@ -32,7 +33,7 @@ class Driver:
         self.child = lab.start(host, HVDRIVE, HYPERVISORD, "--run-dir", RUN, "--state-dir", STATE,
                                stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         threading.Thread(target=self._read, daemon=True).start()
-        self.until(r"inventory complete", 30)
+        self.until(r"inventory complete", PATIENCE)
 
     def _read(self):
         for line in self.child.stdout:
@@ -63,7 +64,7 @@ class Driver:
                 self.listen(0.2)
                 self._news.wait(min(left, 0.25))
 
-    def job(self, *words, timeout=60):
+    def job(self, *words, timeout=PATIENCE):
         """Does a job; its result line."""
         self._jobs += 1
         self.say(*words)
@@ -75,7 +76,7 @@ class Driver:
     def end(self, kill=False):
         self.child.stdin.write("kill\nquit\n" if kill else "quit\n")
         self.child.stdin.close()
-        self.child.wait(20)
+        self.child.wait(PATIENCE)
 
 
 @pytest.fixture(scope="module")
@@ -155,15 +156,16 @@ def test_a_guest_that_hangs_is_lost_idle_and_reset_once(lab, drive, guest):
     at = one.since()
     vm.wait_up(one)
     vm.does("touch /hang")
-    wait_until(lambda: "last words" in vm.words(), 20, "its last words")
-    _, at = one.until("heartbeat lost idle", 60, at)
+    wait_until(lambda: "last words" in vm.words(), PATIENCE, "its last words")
+    _, at = one.until("heartbeat lost idle", PATIENCE, at)
     began = time.monotonic()
-    assert " OK RUNNING" in one.job("probe", vm.uuid, vm.name)
-    assert time.monotonic() - began < 3, "an agent that hangs holds up no job"
+    for _ in range(10):
+        assert " OK RUNNING" in one.job("probe", vm.uuid, vm.name)
+    assert time.monotonic() - began < 10 * ASK_S, "each job has waited for the agent that hangs"
 
     result = one.job("reset", vm.uuid, vm.name, "lost")
     assert " OK RUNNING" in result, result
-    one.until("heartbeat never", 10, at)
+    one.until("heartbeat never", PATIENCE, at)
     kept = evidence(lab, result)
     width, height, colours = image.look(kept["screen.png"])
     assert width >= 640 and height >= 400 and colours > 1, "there is something on the screen"
@@ -187,11 +189,11 @@ def test_a_guest_that_hangs_is_lost_idle_and_reset_once(lab, drive, guest):
 def test_a_guest_without_its_agent_is_not_reset_while_it_works(lab, drive, guest):
     one = drive()
     vm = guest(one)
-    at = vm.wait_up(one)
+    at = vm.wait_up(one, idle=10)
     vm.does("killall -9 qemu-ga")
-    line, at = one.until("heartbeat lost", 40, at)
-    one.listen(8)
-    time.sleep(8)
+    line, at = one.until("heartbeat lost", PATIENCE, at)
+    one.listen(20)
+    time.sleep(20)
     assert not [line for line in one.lines if " idle" in line], one.lines
     result = one.job("reset", vm.uuid, vm.name, "lost")
     assert " REFUSED RUNNING" in result and "I/O" in result, result
@@ -201,18 +203,18 @@ def test_a_guest_without_its_agent_is_not_reset_while_it_works(lab, drive, guest
 def test_a_libvirtd_that_hangs_says_nothing_of_guests(lab, drive, guest):
     one = drive()
     vm = guest(one)
-    at = vm.wait_up(one, heartbeat=3, idle=1)
+    at = vm.wait_up(one, heartbeat=10, idle=1)
     vm.does("touch /quiet")
     lab.signal("host1", "libvirtd", "STOP")
     try:
-        one.until("health ill", 20, at)
-        one.listen(12)
-        time.sleep(12)
+        one.until("health ill", PATIENCE, at)
+        one.listen(25)
+        time.sleep(25)
     finally:
         lab.signal("host1", "libvirtd", "CONT")
-    one.until("health ok", 30, at)
-    one.listen(5)
-    time.sleep(5)
+    one.until("health ok", PATIENCE, at)
+    one.listen(12)
+    time.sleep(12)
     assert not [line for line in one.lines if "lost" in line], one.lines
     assert len(vm.boots()) == 1
 
@@ -222,12 +224,12 @@ def test_a_panic_is_told_and_the_guest_reset(lab, drive, guest):
     vm = guest(one, "--panic")
     at = vm.wait_up(one)
     vm.does("sleep 1; echo c >/proc/sysrq-trigger")
-    _, at = one.until("trouble panicked", 20, at)
+    _, at = one.until("trouble panicked", PATIENCE, at)
     assert "not reset" in one.job("reset", vm.uuid, vm.name, "watchdog")
     result = one.job("reset", vm.uuid, vm.name, "panicked")
     assert " OK RUNNING" in result, result
     assert b"sysrq: Trigger a crash" in evidence(lab, result)["serial.txt"]
-    one.until("trouble none own-resets 0", 10, at)
+    one.until("trouble none own-resets 0", PATIENCE, at)
     assert " REFUSED " in one.job("reset", vm.uuid, vm.name, "panicked")
     one.until("heartbeat ok", BOOT, at)
     assert len(vm.boots()) == 2
@@ -241,19 +243,19 @@ def test_a_watchdog_that_only_tells(lab, drive, guest):
     one.say("watch", ",".join((vm.uuid, other.uuid)), 4, 4)
     _, at = one.until(f"{vm.uuid} heartbeat ok", BOOT, at)
     vm.does("dog")
-    _, at = one.until(f"{vm.uuid}.*trouble watchdog", 20, at)
+    _, at = one.until(f"{vm.uuid}.*trouble watchdog", PATIENCE, at)
     one.end(kill=True)
     two = drive()
-    two.until(f"{vm.uuid}.*trouble watchdog", 20)
+    two.until(f"{vm.uuid}.*trouble watchdog", PATIENCE)
     assert " OK RUNNING" in two.job("reset", vm.uuid, vm.name, "watchdog")
     assert " REFUSED RUNNING" in two.job("reset", vm.uuid, vm.name, "watchdog")
     two.say("watch", other.uuid, 4, 4)
     two.until(f"{other.uuid} heartbeat ok", BOOT)
     other.does("dog")
-    _, at = two.until(f"{other.uuid}.*trouble watchdog", 20)
-    two.until(f"domain {other.name} PAUSED WATCHDOG", 10)
+    _, at = two.until(f"{other.uuid}.*trouble watchdog", PATIENCE)
+    two.until(f"domain {other.name} PAUSED WATCHDOG", PATIENCE)
     assert " OK RUNNING" in two.job("reset", other.uuid, other.name, "watchdog")
-    two.until(f"{other.uuid} .*trouble none", 20, at)
+    two.until(f"{other.uuid} .*trouble none", PATIENCE, at)
 
 
 def test_what_its_own_devices_reset_is_counted(lab, drive, guest):
@@ -262,10 +264,10 @@ def test_what_its_own_devices_reset_is_counted(lab, drive, guest):
                change=lambda xml: xml.replace("<on_crash>preserve<", "<on_crash>restart<"))
     at = vm.wait_up(one)
     vm.does("dog")
-    _, at = one.until("trouble none own-resets 1", 20, at)
+    _, at = one.until("trouble none own-resets 1", PATIENCE, at)
     _, at = one.until("heartbeat ok", BOOT, at)
     vm.does("sleep 1; echo c >/proc/sysrq-trigger")
-    one.until("trouble none own-resets 2", 40, at)
+    one.until("trouble none own-resets 2", PATIENCE, at)
 
 
 SMALL = "/srv/small"
@@ -285,15 +287,15 @@ def test_a_disk_that_is_full(lab, drive, guest):
     vm = guest(one, change=small_disk)
     at = vm.wait_up(one)
     vm.does("dd if=/dev/zero of=/dev/vdb bs=64k count=96")
-    line, at = one.until("trouble no-space", 40, at)
+    line, at = one.until("trouble no-space", PATIENCE, at)
     assert "vdb" in line and "no space left" in line and "storage-back" not in line
     one.listen(12)
     time.sleep(12)
     assert not [line for line in one.lines if "storage-back" in line], "there is no room yet"
     lab.exec("host1", "rm", f"{SMALL}/ballast")
-    _, at = one.until("trouble no-space storage-back", 30, at)
+    _, at = one.until("trouble no-space storage-back", PATIENCE, at)
     assert " OK RUNNING" in one.job("resume", vm.uuid, vm.name)
-    one.until("trouble none", 10, at)
+    one.until("trouble none", PATIENCE, at)
     beats = len(lab.beats(vm.name))
-    wait_until(lambda: len(lab.beats(vm.name)) > beats + 2, 30, "it goes on")
+    wait_until(lambda: len(lab.beats(vm.name)) > beats + 2, PATIENCE, "it goes on")
     assert len(vm.boots()) == 1

@@ -5,8 +5,8 @@ import termios
 
 import pytest
 
-from inside import MARKS, PATIENCE, Console, Freeze, assert_thaws, boot, fails, is_frozen, kill
-from labkit import wait_until
+from inside import MARKS, Console, Freeze, assert_thaws, boot, fails, is_frozen, kill
+from labkit import PATIENCE, wait_until
 
 pytestmark = pytest.mark.hosts(2)
 FAILED, NOT_FOUND, REFUSED, TIMED_OUT, BAD_INPUT, NOT_PERMITTED = 1, 3, 4, 6, 7, 8

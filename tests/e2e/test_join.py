@@ -5,8 +5,8 @@ import time
 
 import pytest
 
-from labkit import Cluster, LabError, wait_until
-from machines import install
+from labkit import PATIENCE, Cluster, LabError, wait_until
+from machines import init, install
 
 pytestmark = [pytest.mark.machines, pytest.mark.plain]
 
@@ -39,8 +39,8 @@ def test_tokens(lab):
     """A part of one, one of another cluster, and one that was used: refused with the reason, and the host is as before."""
     install(lab, *lab.hosts)
     cluster = Cluster(lab)
-    other = new_token(cluster.run("init", "other", "--yes", host="host3").stdout)
-    token = new_token(cluster.run("init", "lab", "--yes").stdout)
+    other = new_token(init(lab, "other", "host3"))
+    token = new_token(init(lab))
     assert_refused(lab, "host2", token[:-9], "token")
     lab.off("host3")
     assert_refused(lab, "host2", other, "token")
@@ -53,7 +53,7 @@ def test_tokens(lab):
 def test_an_expired_token(lab):
     install(lab, *lab.hosts)
     cluster = Cluster(lab)
-    cluster.run("init", "lab", "--yes")
+    init(lab)
     token = cluster.json("token", "--valid", "1")
     time.sleep(token["valid_s"] + 1)  # the time is what is tested
     assert_refused(lab, "host2", token["token"], "the token expired", "hvcluster token")
@@ -67,9 +67,9 @@ def test_the_first_host_dies_while_the_second_joins(lab):
     """When it is back, the same command goes on."""
     install(lab, *lab.hosts)
     cluster = Cluster(lab)
-    token = new_token(cluster.run("init", "lab", "--yes").stdout)
+    token = new_token(init(lab))
     joining = lab.start("host2", "hvcluster", "join", "10.77.0.1", token, "--yes")
-    wait_until(lambda: "host2" in lab.exec("host1", "cat", CONF).stdout, 60, "host2 is in the node list", step=0.02)
+    wait_until(lambda: "host2" in lab.exec("host1", "cat", CONF).stdout, PATIENCE, "host2 is in the node list", step=0.02)
     lab.off("host1")
     assert joining.wait(300) != 0, "nobody is there who could take it in"
     lab.on("host1")
@@ -79,7 +79,7 @@ def test_the_first_host_dies_while_the_second_joins(lab):
             return join(lab, "host2", token, check=False).returncode == 0
         except LabError:
             return False
-    wait_until(joined, 120, "the same command goes on", step=2)
+    wait_until(joined, PATIENCE, "the same command goes on", step=2)
     for host in lab.hosts:
         cluster.wait_node(host, "online")
         assert set(cluster.nodes(host)) == {"host1", "host2"}
@@ -90,10 +90,10 @@ def test_the_network_breaks_while_the_third_host_joins(lab):
     """The two members keep their quorum, and the join ends when the network is back."""
     install(lab, *lab.hosts)
     cluster = Cluster(lab)
-    join(lab, "host2", new_token(cluster.run("init", "lab", "--yes").stdout))
+    join(lab, "host2", new_token(init(lab)))
     token = cluster.json("token")["token"]
     joining = lab.start("host3", "hvcluster", "join", "10.77.0.1", token, "--yes")
-    wait_until(lambda: "host3" in lab.exec("host1", "cat", CONF).stdout, 60, "host3 is in the node list", step=0.02)
+    wait_until(lambda: "host3" in lab.exec("host1", "cat", CONF).stdout, PATIENCE, "host3 is in the node list", step=0.02)
     lab.run("cut", "host3")
     for _ in range(15):
         assert cluster.status()["quorate"]

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from labkit import Lab, LabError, lineage, read_beats, wait_until
+from labkit import PATIENCE, Lab, LabError, lineage, read_beats, wait_until
 
 pytestmark = [pytest.mark.bare]
 
@@ -14,6 +14,10 @@ def fence(lab, host, victim, action):
     options = dict(lab.bmc(victim), action=action)
     text = "".join(f"{key}={value}\n" for key, value in options.items())
     return lab.exec(host, "fence_ipmilan", stdin=text, check=False).returncode
+
+
+def wait_ready(lab):
+    lab.run("wait-ready", PATIENCE, timeout=2 * PATIENCE)
 
 
 def power(lab, host):
@@ -28,7 +32,7 @@ def test_fence_agent_switches_a_host(lab):
     assert fence(lab, "host1", "host3", "status") == 2
     assert fence(lab, "host1", "host3", "off") == 0, "a host that is off is a success"
     assert fence(lab, "host1", "host3", "on") == 0
-    lab.run("wait-ready")
+    wait_ready(lab)
 
 
 def test_a_hung_host_can_be_fenced_and_returns(lab):
@@ -36,7 +40,7 @@ def test_a_hung_host_can_be_fenced_and_returns(lab):
     with pytest.raises(LabError, match="hung"):
         lab.exec("host2", "true")
     assert fence(lab, "host3", "host2", "reboot") == 0
-    lab.run("wait-ready")
+    wait_ready(lab)
 
 
 @pytest.mark.hosts(2)
@@ -51,15 +55,15 @@ def test_a_disk_survives_a_power_cut_and_run_does_not(lab):
 
 
 def talks(lab, source, target):
-    """Does one datagram get through?"""
-    catch = "import socket; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); " \
-            "s.bind(('0.0.0.0', 9)); s.settimeout(1.5); print(s.recv(9))"
+    """Does one of ten datagrams get through? The target looks when all have been sent."""
+    catch = "import select, socket, sys; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(('0.0.0.0', 9)); " \
+            "print(flush=True); sys.stdin.read(); print(len(select.select([s], [], [], 0.5)[0]))"
     throw = "import socket, time; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)\n" \
             f"for i in range(10): s.sendto(b'x', ('{target}', 9)); time.sleep(0.1)"
-    catcher = lab.start(target, "/usr/bin/python3", "-c", catch, stdout=subprocess.PIPE,
-                        stderr=subprocess.DEVNULL)
+    catcher = lab.start(target, "/usr/bin/python3", "-c", catch, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    catcher.stdout.readline()
     lab.exec(source, "/usr/bin/python3", "-c", throw, check=False)
-    return catcher.communicate()[0] != ""
+    return int(catcher.communicate(timeout=PATIENCE)[0]) == 1
 
 
 @pytest.mark.hosts(2)
@@ -81,13 +85,14 @@ def test_loss_is_one_way_and_cables_can_be_pulled(lab):
 def test_guests_migrate_live_and_obey_the_power_button(lab, tiny):
     [path] = lab.mkguest("g", tiny=tiny)
     lab.exec("host1", "virsh", "create", path)
-    wait_until(lambda: len(lab.beats("g")) > 2, 20, "heartbeats")
+    wait_until(lambda: len(lab.beats("g")) > 2, PATIENCE, "heartbeats")
     lab.exec("host1", "virsh", "migrate", "--live", "--p2p", "g", "qemu+tcp://host2/system")
     assert lab.guests() == {"g": ["host2"]}
-    wait_until(lambda: len(lab.beats("g")) > 6, 20, "heartbeats on the other host")
+    before = len(lab.beats("g"))
+    wait_until(lambda: len(lab.beats("g")) > before + 3, PATIENCE, "heartbeats on the other host")
     assert len(lineage(lab.beats("g"))) == 1
     lab.exec("host2", "virsh", "shutdown", "g")
-    wait_until(lambda: not lab.guests(), 20, "the guest off")
+    wait_until(lambda: not lab.guests(), PATIENCE, "the guest off")
 
 
 @pytest.mark.hosts(1)
@@ -106,7 +111,7 @@ def test_labs_do_not_see_each_other_and_leave_nothing(lab):
                     ["ps", "-eo", "args"], ["find", "/sys/fs/cgroup", "-maxdepth", "2"]):
         seen = subprocess.run(command, capture_output=True, text=True, check=False).stdout
         assert not any(trace in seen for trace in traces), (command, seen)
-    lab.run("wait-ready")
+    wait_ready(lab)
 
 
 @pytest.mark.telling

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from machines import install, install_from_debian
 from prometheus import MONITORING, Prometheus
 from support import add_guests
@@ -32,7 +32,7 @@ def assert_dashboard_shows(prometheus, expected):
     """Every query has data; `expected` has the sorted values of some panels."""
     dashboard = json.loads((MONITORING / "dashboard.json").read_text())
     metric, label = re.fullmatch(r"label_values\((\w+), (\w+)\)", dashboard["templating"]["list"][1]["query"]).groups()
-    name = wait_until(lambda: prometheus.query(metric), 60, "the cluster's name")[0]["metric"][label]
+    name = wait_until(lambda: prometheus.query(metric), PATIENCE, "the cluster's name")[0]["metric"][label]
     assert set(expected) <= {panel["title"] for panel in dashboard["panels"]}
 
     def shows(title, expression):
@@ -42,7 +42,7 @@ def assert_dashboard_shows(prometheus, expected):
     for panel in dashboard["panels"]:
         for target in panel["targets"]:
             expression = target["expr"].replace("$cluster", name).replace("$__range", "1h")
-            wait_until(lambda: shows(panel["title"], expression), 60, f"{panel['title']}: {expression}")
+            wait_until(lambda: shows(panel["title"], expression), PATIENCE, f"{panel['title']}: {expression}")
 
 
 @pytest.mark.telling
@@ -51,7 +51,7 @@ def test_a_power_cut_fires_node_lost(lab, prometheus, cluster):
     cluster.run("rule", "add", "pin", "nodes", "pinned", "host3")
     for host in SURVIVORS:
         assert_names_agree(prometheus.sample(host, "health_status{.*} 0"))
-    wait_until(lambda: prometheus.query("sum(hvcluster_active) == 2"), 120, "both hosts are scraped")
+    wait_until(lambda: prometheus.query("sum(hvcluster_active) == 2"), PATIENCE, "both hosts are scraped")
     assert prometheus.query('absent(ALERTS{alertname="HvclusterNodeLost"})')
 
     # No sample is taken before the fencing is over.
@@ -60,9 +60,9 @@ def test_a_power_cut_fires_node_lost(lab, prometheus, cluster):
     for host in SURVIVORS:
         cluster.wait_running(["web"], host=host)
         prometheus.sample(host, "vms_down{.*} 1")
-    [alert] = wait_until(lambda: prometheus.query('ALERTS{alertname="HvclusterNodeLost", alertstate="firing"}'), 60, "the alert")
+    [alert] = wait_until(lambda: prometheus.query('ALERTS{alertname="HvclusterNodeLost", alertstate="firing"}'), PATIENCE, "the alert")
     assert alert["metric"]["node"] == "host3"
-    wait_until(lambda: prometheus.query("abs(time() - hvcluster_node_last_loss_timestamp_seconds) < 300"), 60, "the time of the loss")
+    wait_until(lambda: prometheus.query("abs(time() - hvcluster_node_last_loss_timestamp_seconds) < 300"), PATIENCE, "the time of the loss")
     assert_dashboard_shows(prometheus, {"Health": [2], "Hosts online": [2], "Hosts to spare": [0], "VMs running": [1], "VMs down": [1],
                                         "Failovers in range": [1], "Hosts": [0, 0, 3]})
 
@@ -89,11 +89,11 @@ def test_the_timer_follows_the_exporter(lab):
     install_from_debian(lab, ["prometheus-node-exporter"], "host2")
     assert timer("host2") == "active"
     lab.exec("host1", "hvcluster", "init", "lab", "--yes", timeout=180)
-    wait_until(lambda: "\nhvcluster_active 1\n" in served("host1"), 60, "metrics of the new cluster", step=1)
+    wait_until(lambda: "\nhvcluster_active 1\n" in served("host1"), PATIENCE, "metrics of the new cluster", step=1)
     lab.exec("host1", "systemctl", "restart", "prometheus-node-exporter")
     lab.exec("host1", "systemctl", "stop", "clusterd")
-    wait_until(lambda: "\nhvcluster_up 0\n" in served("host1"), 60, "the stopped clusterd", step=1)
-    assert "hvcluster_up" not in wait_until(lambda: served("host2"), 60, "the exporter"), "host2 is in no cluster"
+    wait_until(lambda: "\nhvcluster_up 0\n" in served("host1"), PATIENCE, "the stopped clusterd", step=1)
+    assert "hvcluster_up" not in wait_until(lambda: served("host2"), PATIENCE, "the exporter"), "host2 is in no cluster"
     for host in lab.hosts:
         assert lab.exec(host, "journalctl", "-q", "-u", "hvcluster-metrics.service").stdout == ""
     lab.exec("host1", "apt-get", "-q", "-y", "remove", "hvcluster")

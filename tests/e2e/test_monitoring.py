@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from support import add_guests, names
 
 HERE = Path(__file__).resolve().parent
@@ -25,10 +25,10 @@ def inbox(lab):
     (folder / "sendmail").write_text(f"#!/bin/sh\ncat >>{INBOX}/mails\n")
     (folder / "sendmail").chmod(0o755)
     receiver = lab.start("host3", "/usr/bin/python3", f"{INBOX}/alert_receiver.py", "host3", INBOX, stderr=subprocess.DEVNULL)
-    wait_until((folder / "posts").exists, 60, "the receiver listens")
+    wait_until((folder / "posts").exists, PATIENCE, "the receiver listens")
     yield folder
     lab.off("host3")
-    receiver.wait(60)
+    receiver.wait(PATIENCE)
 
 
 def install(lab, cluster, **programs):
@@ -38,7 +38,7 @@ def install(lab, cluster, **programs):
         script += f'echo "{settings}" >{name}.conf; ln -sf {INBOX}/{program} {name}\n'
     for host in lab.hosts:
         lab.exec(host, "sh", "-c", script)
-    wait_until(lambda: all(listed(cluster).get(name, {}).get("nodes") == lab.hosts for name in programs), 60, "programs known")
+    wait_until(lambda: all(listed(cluster).get(name, {}).get("nodes") == lab.hosts for name in programs), PATIENCE, "programs known")
 
 
 def listed(cluster):
@@ -67,13 +67,13 @@ def test_power_cut_of_the_sending_host(lab, cluster, inbox):
 
     (inbox / "stall").touch()
     test = lab.start("host2", "hvcluster", "alert", "test", stdout=subprocess.PIPE)
-    wait_until(lambda: len(posts(inbox)) == 2, 60, "host1 calls the webhook")
+    wait_until(lambda: len(posts(inbox)) == 2, PATIENCE, "host1 calls the webhook")
     cut = time.time()
     lab.off("host1")
-    assert "webhook: delivered by host2" in test.communicate(timeout=90)[0]
-    wait_until(lambda: sum(post["to"] == "up" for post in posts(inbox)) == 2, 90, "both VMs are told to be up")
+    assert "webhook: delivered by host2" in test.communicate(timeout=PATIENCE)[0]
+    wait_until(lambda: sum(post["to"] == "up" for post in posts(inbox)) == 2, PATIENCE, "both VMs are told to be up")
     back = time.time()
-    wait_until(lambda: not any(program["waiting"] for program in listed(cluster).values()), 60, "all is delivered")
+    wait_until(lambda: not any(program["waiting"] for program in listed(cluster).values()), PATIENCE, "all is delivered")
 
     got = posts(inbox)
     assert [(post["id"], post["sender"]) for post in got[:3]] == [(1, "host1"), (2, "host1"), (2, "host2")]
@@ -92,6 +92,7 @@ def test_power_cut_of_the_sending_host(lab, cluster, inbox):
     assert "node host1 was lost" in cluster.run("vm", "history", guests[0]).stdout
     lab.on("host1")
     cluster.wait_node("host1", "online")
+    cluster.wait_settled()
     for host in lab.hosts:
         assert history(cluster, guests[0], host) == outages
         row = cluster.json("report", "availability", "--since", "2020-11", host=host)["vms"][0]
@@ -108,11 +109,11 @@ def test_a_failing_webhook_is_reported_and_mail_goes_by_smtp(lab, cluster, inbox
     assert mail.count("RCPT TO") == 2 and "notice: test sent" in mail
 
     install(lab, cluster, chat=("webhook", "URL=http://host3:8080/hook"))
-    wait_until(lambda: listed(cluster)["chat"]["delivered"] == 1, 90, "the call is repeated")
+    wait_until(lambda: listed(cluster)["chat"]["delivered"] == 1, PATIENCE, "the call is repeated")
     assert not any("alert" in warning for warning in cluster.status()["warnings"])
 
     lab.off("host1", "host2")
-    wait_until(lambda: "error: node host3 inactive" in (inbox / "smtp").read_text(), 90, "the loss of quorum is told")
+    wait_until(lambda: "error: node host3 inactive" in (inbox / "smtp").read_text(), PATIENCE, "the loss of quorum is told")
 
 
 def test_the_history_survives_a_snapshot_a_blackout_and_a_lost_disk(lab, cluster):
@@ -127,10 +128,11 @@ def test_the_history_survives_a_snapshot_a_blackout_and_a_lost_disk(lab, cluster
     time.sleep(4)  # the blackout
     shutil.rmtree(Path(lab.run("path", "host3").strip()) / "var/lib/hvcluster")
     lab.on(*lab.hosts)
-    lab.run("wait-ready", 60, timeout=90)
+    lab.run("wait-ready", PATIENCE, timeout=2 * PATIENCE)
     cluster.wait_node("host3", "online")
-    wait_until(lambda: [outage["ongoing"] for outage in history(cluster, name, "host3")] == [False, False], 90, "the VM is back")
+    wait_until(lambda: [outage["ongoing"] for outage in history(cluster, name, "host3")] == [False, False], PATIENCE, "the VM is back")
     blackout, *older = outages = history(cluster, name, "host3")
     assert older == before and not blackout["planned"] and blackout["unobserved_ms"] >= 4000
+    cluster.wait_settled()
     assert history(cluster, name, "host1") == outages
     lab.exec("host3", "env", "HVCLUSTER_STATE_DIR=/var/lib/hvcluster", "hvcluster", "replay", "--local")

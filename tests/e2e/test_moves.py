@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from labkit import Cluster, wait_until
+from labkit import PATIENCE, Cluster, wait_until
 from support import assert_alive, assert_once, boots
 
 pytestmark = pytest.mark.hosts(2)
@@ -40,8 +40,8 @@ def hide_cpu_feature(lab, cluster, host, feature):
     """libvirtd knows the host's CPU from its cache of QEMU's capabilities."""
     lab.exec(host, "sh", "-c", f"sed -i \"/property name='{feature}'/s/true/false/\" /var/cache/libvirt/qemu/capabilities/*.xml")
     lab.signal(host, "libvirtd")
-    wait_until(lambda: feature in cluster.json("cpu")["disabled"], 90, f"a CPU without {feature}")
-    wait_until(lambda: cluster.nodes()[host]["hypervisor_ok"], 60, f"libvirt on {host}")
+    wait_until(lambda: feature in cluster.json("cpu")["disabled"], PATIENCE, f"a CPU without {feature}")
+    wait_until(lambda: cluster.nodes()[host]["hypervisor_ok"], PATIENCE, f"libvirt on {host}")
 
 
 def saved_guest_goes_on(lab, cluster):
@@ -91,13 +91,13 @@ def move_by_save(lab, cluster):
         lab.exec(host, "ln", "-s", "/srv/vms", "/var/lib/hvcluster/saved")
     cluster.run("vm", "migrate", "picky", "host1", "--save", "--wait")
     assert "reason=saved" in lab.exec("host2", "cat", "/var/log/libvirt/qemu/picky.log").stdout
-    assert_alive(lab, ["picky"], 60)
+    assert_alive(lab, ["picky"])
     assert_once(lab, cluster, ["picky"])
     assert len(boots(lab, "picky")) == 1
 
 
 def older_host_lowers_the_cpu(lab, cluster):
-    wait_until(lambda: all(host["known"] for host in cluster.json("cpu")["hosts"]), 60, "both CPUs")
+    wait_until(lambda: all(host["known"] for host in cluster.json("cpu")["hosts"]), PATIENCE, "both CPUs")
     before = cluster.json("cpu")["xml"]
     hide_cpu_feature(lab, cluster, "host2", "cx16")
 
@@ -119,7 +119,7 @@ def damaged_file_is_discarded(lab, cluster):
     cluster.run("vm", "discard", "picky", "--wait")
     assert cluster.vms()["picky"]["state"] == "stopped" and not file.exists()
     cluster.run("vm", "start", "picky", "host1", "--wait")
-    wait_until(lambda: len(boots(lab, "picky")) == 2, 60, "a new boot")
+    wait_until(lambda: len(boots(lab, "picky")) == 2, PATIENCE, "a new boot")
 
 
 @pytest.mark.telling

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from labkit import Cluster, Lab, wait_until
+from labkit import PATIENCE, Cluster, Lab, wait_until
 from node_lists import CONF, assert_one_cluster, break_network, drop_address, node_list
 from support import add_guests, assert_once, boots, names
 
@@ -23,7 +23,7 @@ def unpin_libvirt(lab: Lab) -> None:
     """The lab names each host's address in libvirt's configuration."""
     lab.exec("host2", "sed", "-i", f'/"{OLD}"/d', "/etc/libvirt/libvirtd.conf", "/etc/libvirt/qemu.conf")
     lab.signal("host2", "libvirtd", "TERM")
-    wait_until(lambda: "0.0.0.0:16514" in lab.exec("host2", "ss", "-ltn").stdout, 60, "libvirtd listens on all addresses")
+    wait_until(lambda: "0.0.0.0:16514" in lab.exec("host2", "ss", "-ltn").stdout, PATIENCE, "libvirtd listens on all addresses")
 
 
 def give_ca(lab: Lab, host: str = "host2") -> None:
@@ -60,7 +60,7 @@ def test_one_link(lab: Lab, cluster: Cluster) -> None:
         assert words in cluster.run(*COMMAND, check=False).stderr
         assert node_list(lab, "host1") == before
         remedy(lab)
-    cluster.run(*COMMAND, timeout=240)
+    cluster.run(*COMMAND)
     assert_moved(lab, cluster)
 
 
@@ -76,8 +76,8 @@ def test_both_links_of_a_pair(lab: Lab, cluster: Cluster) -> None:
     add_guests(lab, cluster, names(1), on="host2")
     prepare(lab)
     lab.exec("host2", "ip", "address", "add", "10.77.1.22/24", "dev", "eth1")
-    cluster.run("node", "set", "host2", "link2=10.77.1.22", timeout=240)
-    cluster.run(*COMMAND, timeout=240)
+    cluster.run("node", "set", "host2", "link2=10.77.1.22")
+    cluster.run(*COMMAND)
     assert "ring1_addr: 10.77.1.22\n" in node_list(lab, "host1")
     assert_moved(lab, cluster)
 
@@ -100,5 +100,5 @@ def test_the_network_breaks_meanwhile(lab: Lab, cluster: Cluster, cut: str, mome
     lab.exec(cut, "sh", "-c", f"until {moment}; do sleep 0.02; done")
     break_network(lab, [cut])
     first.wait(240)
-    wait_until(lambda: cluster.run(*COMMAND, check=False, timeout=240).returncode == 0, 240, "the same command", step=1)
+    wait_until(lambda: cluster.run(*COMMAND, check=False).returncode == 0, 240, "the same command", step=1)
     assert_moved(lab, cluster)

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from labkit import Cluster, Lab, LabError, wait_until
+from labkit import PATIENCE, Cluster, Lab, LabError, wait_until
 from node_lists import assert_one_cluster, break_network, file_held_back, node_list
 from support import add_guests, assert_alive, assert_once, boots, names
 
@@ -26,7 +26,7 @@ def test_a_host_is_removed_and_its_guests_run_on(lab: Lab, cluster: Cluster) -> 
     wanted = names(2)
     add_guests(lab, cluster, wanted, on="host3")
     assert "another host" in cluster.run("node", "remove", "host3", host="host3", check=False).stderr
-    cluster.run("node", "remove", "host3", "--wait", timeout=180)
+    cluster.run("node", "remove", "host3", "--wait")
     assert set(cluster.nodes()) == {"host1", "host2"}
     assert_same_list(lab, ["host1", "host2"], 2, "host3")
     assert_once(lab, cluster, wanted)
@@ -36,14 +36,14 @@ def test_a_host_is_removed_and_its_guests_run_on(lab: Lab, cluster: Cluster) -> 
     assert lab.exec("host3", "pgrep", "-x", "corosync", check=False).returncode == 1
 
     lab.off("host2")
-    wait_until(lambda: all(lab.guests().get(name) == ["host1"] for name in wanted), 60, "guests on host1")
+    wait_until(lambda: all(lab.guests().get(name) == ["host1"] for name in wanted), PATIENCE, "guests on host1")
 
 
 def test_a_dead_host_is_removed_and_does_no_harm_when_it_boots(lab: Lab, cluster: Cluster) -> None:
     """It still has the former list."""
     lab.off("host3")
-    wait_until(lambda: cluster.nodes()["host3"]["state"] == "offline", 60, "host3 offline")
-    cluster.run("node", "remove", "host3", "--wait", timeout=60)
+    wait_until(lambda: cluster.nodes()["host3"]["state"] == "offline", PATIENCE, "host3 offline")
+    cluster.run("node", "remove", "host3", "--wait")
     assert set(cluster.nodes()) == {"host1", "host2"}
     assert_same_list(lab, ["host1", "host2"], 1, "host3")
 
@@ -51,7 +51,7 @@ def test_a_dead_host_is_removed_and_does_no_harm_when_it_boots(lab: Lab, cluster
     off = len(lab.seen_off("host3"))
     lab.on("host3")
     with pytest.raises(LabError):
-        wait_until(lambda: len(cluster.nodes()) != 2 or len(lab.seen_off("host3")) > off, 15, "nothing happens")
+        wait_until(lambda: len(cluster.nodes()) != 2 or len(lab.seen_off("host3")) > off, 20, "nothing happens")
     assert_alive(lab, names(1))
     assert not lab.seen_off("host1") and not lab.seen_off("host2"), "a host was fenced"
 
@@ -64,8 +64,8 @@ def test_a_drained_host_of_two_is_stopped_by_hand_and_not_fenced(lab: Lab, clust
     for program in ("clusterd", "corosync"):
         lab.forbid_restart("host2", program)
         lab.signal("host2", program, "TERM")
-        wait_until(lambda name=program: lab.exec("host2", "pgrep", "-x", name, check=False).returncode == 1, 20, program)
-    wait_until(lambda: cluster.nodes()["host2"]["state"] == "offline", 20, "host2 offline")
+        wait_until(lambda name=program: lab.exec("host2", "pgrep", "-x", name, check=False).returncode == 1, PATIENCE, program)
+    wait_until(lambda: cluster.nodes()["host2"]["state"] == "offline", PATIENCE, "host2 offline")
     cluster.run("vm", "set", "vm01", "priority=1")     # no barrier is left
     cluster.run("node", "remove", "host2", "--wait")
     assert set(cluster.nodes()) == {"host1"}
@@ -89,7 +89,7 @@ def test_a_host_of_two_is_dropped_by_a_reload_on_the_other_only(lab: Lab, cluste
     add_guests(lab, cluster, names(1), on="host1")
     reload_by_hand(lab, "host1", without_host2(node_list(lab, "host1")))
     with pytest.raises(LabError):
-        wait_until(lambda: lab.run("presses"), 30, "nobody is fenced")
+        wait_until(lambda: lab.run("presses"), 40, "nobody is fenced")
     assert not cluster.status("host2")["active"]
     assert_once(lab, cluster, names(1))
     cluster.run("node", "remove", "host2")
@@ -104,14 +104,14 @@ def test_a_host_with_a_fence_device_on_record_is_added_by_hand(lab: Lab, cluster
     for program in ("clusterd", "corosync"):
         lab.forbid_restart("host2", program)
         lab.signal("host2", program, "TERM")
-        wait_until(lambda name=program: lab.exec("host2", "pgrep", "-x", name, check=False).returncode == 1, 20, program)
+        wait_until(lambda name=program: lab.exec("host2", "pgrep", "-x", name, check=False).returncode == 1, PATIENCE, program)
     reload_by_hand(lab, "host1", without_host2(pair))
-    wait_until(lambda: cluster.nodes()["host2"]["votes"] == 0, 30, "host2 is out of the list")
+    wait_until(lambda: cluster.nodes()["host2"]["votes"] == 0, PATIENCE, "host2 is out of the list")
     add_guests(lab, cluster, names(1))
 
     reload_by_hand(lab, "host1", pair)
     with pytest.raises(LabError):
-        wait_until(lambda: lab.run("presses"), 10, "nobody is fenced")
+        wait_until(lambda: lab.run("presses"), 20, "nobody is fenced")
     for program in ("corosync", "clusterd"):
         lab.allow_restart("host2", program)
     cluster.wait_node("host2", "online")
@@ -125,9 +125,9 @@ def test_the_network_breaks_during_a_removal(lab: Lab, cluster: Cluster, cut: li
     add_guests(lab, cluster, names(1), on="host1")
     with file_held_back(lab, cut[0]):
         cluster.run("node", "remove", "host3")
-        wait_until(lambda: all("quorum_votes: 0" in node_list(lab, host) for host in lab.hosts if host != cut[0]), 30, "the file")
+        wait_until(lambda: all("quorum_votes: 0" in node_list(lab, host) for host in lab.hosts if host != cut[0]), PATIENCE, "the file")
         break_network(lab, cut)
-    wait_until(lambda: cluster.run("node", "remove", "host3", "--wait", check=False, timeout=240).returncode == 0
+    wait_until(lambda: cluster.run("node", "remove", "host3", "--wait", check=False).returncode == 0
                or "host3" not in cluster.nodes(), 240, "the removal ends", step=1)
     assert_one_cluster(lab, cluster, ["host1", "host2"])
     assert_once(lab, cluster, names(1))

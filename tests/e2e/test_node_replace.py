@@ -2,8 +2,8 @@
 
 import pytest
 
-from labkit import Cluster, Lab, wait_until
-from machines import add_guests, install
+from labkit import PATIENCE, Cluster, Lab, wait_until
+from machines import add_guests, init, install
 from node_lists import assert_one_cluster
 from support import assert_once
 
@@ -14,8 +14,9 @@ def pair(lab: Lab) -> Cluster:
     """A cluster of host1 and host2."""
     install(lab, *lab.hosts)
     cluster = Cluster(lab)
-    cluster.run("init", "lab", "--yes", timeout=300)
+    init(lab)
     cluster.run("join", cluster.json("token")["token"], "--yes", host="host2", timeout=300)
+    cluster.wait_settled()
     return cluster
 
 
@@ -30,7 +31,7 @@ def test_a_dead_host_of_two_is_replaced_and_the_new_one_readdressed(lab: Lab) ->
     cluster.run("set", "after_fence", "off")
     add_guests(lab, cluster, ["web1"])
     cluster.run("rule", "add", "pin", "nodes", "web1", "host2")
-    wait_until(lambda: lab.guests().get("web1") == ["host2"], 90, "web1 on host2")
+    wait_until(lambda: lab.guests().get("web1") == ["host2"], PATIENCE, "web1 on host2")
     token = cluster.json("token")["token"]
 
     def replace(*options: str, check: bool = False) -> str:
@@ -39,7 +40,7 @@ def test_a_dead_host_of_two_is_replaced_and_the_new_one_readdressed(lab: Lab) ->
 
     assert "is running" in replace()
     lab.off("host2")
-    cluster.wait_node("host2", "offline", timeout=120)
+    cluster.wait_node("host2", "offline")
     assert "'host2' is off" in cluster.run("join", token, "--yes", host="host3", check=False).stderr
     assert "--fence-devices keep" in replace()
     assert lab.exec("host3", "test", "-e", "/etc/hvcluster/joining", check=False).returncode == 1
@@ -51,7 +52,7 @@ def test_a_dead_host_of_two_is_replaced_and_the_new_one_readdressed(lab: Lab) ->
 
     cluster.run("rule", "remove", "pin")
     lab.exec("host3", "ip", "address", "add", "10.77.0.33/25", "dev", "eth0")  # with /24 it would be deleted along with the old one
-    cluster.run("node", "set", "host3", "address=10.77.0.33", timeout=240)
+    cluster.run("node", "set", "host3", "address=10.77.0.33")
     lab.exec("host3", "ip", "address", "del", "10.77.0.3/24", "dev", "eth0")
     for target in ("host1", "host3"):
         cluster.run("vm", "migrate", "web1", "--to", target, "--wait")
@@ -78,7 +79,7 @@ def test_a_drained_host_of_two_stops_corosync_and_is_not_fenced(lab: Lab) -> Non
     cluster.run("node", "drain", "host2", "--wait")
     lab.exec("host2", "systemctl", "stop", "corosync")
     cluster.wait_node("host2", "offline")
-    wait_until(lambda: cluster.run("set", "after_fence", "off", check=False).returncode == 0, 30, "no barrier is left")
+    wait_until(lambda: cluster.run("set", "after_fence", "off", check=False).returncode == 0, PATIENCE, "no barrier is left")
     lab.exec("host2", "systemctl", "start", "corosync")
     cluster.wait_node("host2", "online")
     assert not lab.run("presses")

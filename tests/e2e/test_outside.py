@@ -2,7 +2,7 @@
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from support import add_guests, assert_alive, assert_once, boots
 
 VM = ["vm01"]
@@ -54,10 +54,10 @@ def test_others_vms_and_hands_off_are_let_through(lab, cluster):
     virsh(lab, "host2", "destroy", "private")
     cluster.run("disarm", "--ignore")
     assert virsh(lab, "host1", "destroy", "vm01").returncode == 0
-    wait_until(lambda: virsh(lab, "host2", "create", "/srv/vms/vm01.xml").returncode == 0, 10,
+    wait_until(lambda: virsh(lab, "host2", "create", "/srv/vms/vm01.xml").returncode == 0, PATIENCE,
                "the hook knows that hands are at work")
     cluster.run("arm")
-    assert_once(lab, cluster, VM, settle=20)
+    assert_once(lab, cluster, VM)
     assert cluster.vms()["vm01"]["node"] == "host2"
 
 
@@ -66,7 +66,7 @@ def test_destroyed_from_outside(lab, cluster):
     """It is meant to run: it runs again, once."""
     add_guests(lab, cluster, ["victim"], on="host1")
     virsh(lab, "host1", "destroy", "victim")
-    wait_until(lambda: len(boots(lab, "victim")) == 2, 30, "it was started again")
+    wait_until(lambda: len(boots(lab, "victim")) == 2, PATIENCE, "it was started again")
     assert_once(lab, cluster, ["victim"])
     assert any(event["object"] == "vm victim" and "not by the cluster" in event["cause"]
                for event in cluster.json("events")["events"])
@@ -81,8 +81,8 @@ def test_migrated_from_outside_where_nobody_refuses_it(lab, cluster):
                  "--tls-destination", "host3", "vm01", "qemu+tls://host3/system")
     where = "host3" if done.returncode == 0 else "host1"
     wait_until(lambda: cluster.vms()["vm01"]["node"] == where and
-               cluster.vms()["vm01"]["state"] == "running", 30, f"the cluster knows it on {where}")
-    assert_once(lab, cluster, VM, settle=20)
+               cluster.vms()["vm01"]["state"] == "running", PATIENCE, f"the cluster knows it on {where}")
+    assert_once(lab, cluster, VM)
     assert_alive(lab, VM)
     assert len(boots(lab, "vm01")) == 1
     assert not any(lab.seen_off(host) for host in lab.hosts)
@@ -100,9 +100,9 @@ def test_a_second_copy_where_nobody_refuses_it(lab, cluster):
     def told():
         return [event for event in cluster.json("events")["events"]
                 if event["object"] == "vm vm01" and event["to"] == "destroying"]
-    wait_until(told, 20, "an event says that a copy is destroyed")
+    wait_until(told, PATIENCE, "an event says that a copy is destroyed")
     assert told()[-1]["severity"] in ("warning", "error") and "host2" in told()[-1]["cause"]
-    wait_until(lambda: lab.guests() == {"vm01": ["host1"]}, 30, "one copy is left")
+    wait_until(lambda: lab.guests() == {"vm01": ["host1"]}, PATIENCE, "one copy is left")
     assert_once(lab, cluster, VM)
     assert len(boots(lab, "vm01")) == 1
     assert not any(lab.seen_off(host) for host in lab.hosts)
@@ -118,6 +118,6 @@ def test_the_hook_holds_before_clusterd_is_up(lab, cluster):
     lab.off("host2")
     cluster.wait_node("host2", "offline")   # fenced: not while it boots
     lab.on("host2")
-    wait_until(lambda: virsh(lab, "host2", "list").returncode == 0, 20, "libvirtd on host2")
+    wait_until(lambda: virsh(lab, "host2", "list").returncode == 0, PATIENCE, "libvirtd on host2")
     assert_refused(virsh(lab, "host2", "create", "/srv/vms/vm01.xml"))
     assert_once(lab, cluster, VM)

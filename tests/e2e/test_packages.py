@@ -88,7 +88,7 @@ def assert_purged(lab, host):
     lab.exec(host, "virsh", "list")
 
 
-@pytest.mark.watchdog("1", None)
+@pytest.mark.watchdog("1", 3000)
 @pytest.mark.needs(f"packages-{FIRST_PACKAGE}")
 def test_upgrade_then_removal(lab):
     """From the first package, while VMs run and watchdogs are armed."""

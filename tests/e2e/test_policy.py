@@ -1,15 +1,16 @@
 """Hosts that go down on purpose, and the whole cluster's hands off."""
 
+import json
 import time
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from support import add_guests, assert_alive, assert_once, boots, names
 
 
 def fences(cluster):
-    return [event for event in cluster.json("events")["events"] if event["to"] == "fencing"]
+    return [event for event in cluster.json("events", "-n", 1000)["events"] if event["to"] == "fencing"]
 
 
 @pytest.mark.telling
@@ -17,7 +18,7 @@ def test_a_host_that_is_to_go_down_is_left_live(lab, cluster):
     wanted = names(2)
     cluster.run("set", "node_shutdown", "migrate")
     add_guests(lab, cluster, wanted, on="host2")
-    cluster.run("node", "shutdown", "host2", timeout=120)
+    cluster.run("node", "shutdown", "host2")
     assert "host2" not in {host for hosts in lab.guests().values() for host in hosts}
     lab.off("host2")
     cluster.wait_node("host2", "offline")
@@ -31,12 +32,17 @@ def test_a_host_that_is_to_go_down_hands_its_guests_over(lab, cluster):
     wanted = names(2)
     cluster.run("set", "node_shutdown", "failover")
     add_guests(lab, cluster, wanted, on="host2")
-    cluster.run("node", "shutdown", "host2", timeout=240)
+    cluster.run("node", "shutdown", "host2")
     lab.off("host2")
-    cluster.wait_running(wanted, timeout=60)
+    cluster.wait_running(wanted)
     assert_once(lab, cluster, wanted)
     assert "host2" not in {host for hosts in lab.guests().values() for host in hosts}
     assert not fences(cluster), "who goes as announced is not fenced"
+
+
+def is_active(cluster):
+    done = cluster.run("status", "--json", check=False)
+    return done.returncode == 0 and json.loads(done.stdout)["active"]
 
 
 @pytest.mark.parametrize("policy", ["stop", "self-fence"])
@@ -46,7 +52,11 @@ def test_a_host_without_quorum_does_not_keep_its_guests(lab, cluster, policy):
     cluster.run("set", "quorum_loss_grace_ms", "3000")
     cluster.run("set", "stop_timeout_s", "3")
     add_guests(lab, cluster, names(1), on="host1")
+    still_active = time.monotonic()
     lab.off("host2", "host3")
-    began = time.monotonic()
-    wait_until(lambda: not lab.guests(), 40, "no guest is left")
-    assert time.monotonic() - began >= 3, "the grace is granted"
+    deadline = still_active + PATIENCE
+    while (asked := time.monotonic()) < deadline and is_active(cluster):
+        still_active = asked
+        time.sleep(0.1)
+    wait_until(lambda: not lab.guests(), PATIENCE, "no guest is left")
+    assert time.monotonic() - still_active >= 3, "the grace is granted"

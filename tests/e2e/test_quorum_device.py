@@ -2,9 +2,9 @@
 
 import pytest
 
-from labkit import Cluster, wait_until
-from machines import (Reader, add_guests, assert_nobody_was_reset, bring, corosync_runs, install, install_from_debian, qemu,
-                      use_lab_watchdog)
+from labkit import PATIENCE, Cluster, wait_until
+from machines import (Reader, add_guests, assert_nobody_was_reset, bring, corosync_runs, init, install, install_from_debian,
+                      qemu, use_lab_watchdog)
 from support import assert_once
 
 pytestmark = [pytest.mark.machines, pytest.mark.plain]
@@ -18,11 +18,14 @@ def join(cluster, host):
     return " ".join(said.stdout.split())
 
 
-def make_pair(lab):
+def make_pair(lab, watchdog=False):
     install(lab, *PAIR)
     use_lab_watchdog(lab, *PAIR)
     cluster = Cluster(lab)
-    cluster.run("init", "lab", "--yes")
+    if watchdog:  # its timeout follows from the token that `init` sets
+        cluster.run("init", "lab", "--yes")
+    else:
+        init(lab)
     for said in (join(cluster, "host2"), " ".join(cluster.run("status").stdout.split())):
         assert all(words in said for words in ("NOT PROTECTED", "watchdog is no proof", "quorum device add", "BMC")), said
     return cluster
@@ -47,7 +50,7 @@ def wait_votes(cluster, hosts, *expected):
     def seen(host):
         quorum = cluster.json("quorum", host=host)
         return quorum["votes"], quorum["votes_needed"], quorum["device_state"]
-    wait_until(lambda: all(seen(host) == expected for host in hosts), 60, f"votes {expected}")
+    wait_until(lambda: all(seen(host) == expected for host in hosts), PATIENCE, f"votes {expected}")
     assert len({cluster.lab.exec(host, "cat", "/etc/corosync/corosync.conf").stdout for host in hosts}) == 1
 
 
@@ -60,7 +63,7 @@ def test_add_and_remove(lab):
     add_without_ssh(lab, cluster)
     wait_votes(cluster, PAIR, 3, 2, "votes")
     wait_until(lambda: lab.exec("host3", "corosync-qnetd-tool", "-l", "-v").stdout.count("client certificate verified") == 2,
-               60, "both hosts use TLS")
+               PATIENCE, "both hosts use TLS")
     assert not cluster.status()["vms_protected"], "these hosts have no watchdog"
     assert_not_added(cluster, "already", WITNESS)
     lab.off("host3")
@@ -80,18 +83,18 @@ def test_added_by_ssh_then_a_power_cut(lab):
              f"ssh-keyscan {WITNESS} >known_hosts")
     lab.exec("host3", "sh", "-c", "mkdir -p ~/.ssh; cat >~/.ssh/authorized_keys",
              stdin=lab.exec("host1", "cat", "/root/.ssh/id_ed25519.pub").stdout)
-    cluster = make_pair(lab)
+    cluster = make_pair(lab, watchdog=True)
     add_guests(lab, cluster, ["web1"])
     bring(cluster, "web1", "host1")
     manual(lab).type("add")
-    wait_until(lambda: "VMs are protected" in cluster.run("status").stdout, 30, "protected")
+    wait_until(lambda: "VMs are protected" in cluster.run("status").stdout, PATIENCE, "protected")
     assert "proven off 27.3 s after" in " ".join(cluster.run("node", "show", "host1").stdout.split()), "with the device's timeouts"
     assert_nobody_was_reset(lab)
 
     cluster.host = "host2"
     survivor = corosync_runs(lab, "host2")
     lab.off("host1")
-    wait_until(lambda: (cluster.vms()["web1"]["state"], cluster.vms()["web1"]["node"]) == ("running", "host2"), 120, "failover")
+    wait_until(lambda: (cluster.vms()["web1"]["state"], cluster.vms()["web1"]["node"]) == ("running", "host2"), PATIENCE, "failover")
     assert_once(lab, cluster, ["web1"])
     assert not cluster.status()["vms_protected"]
     lab.on("host1")
@@ -128,7 +131,7 @@ def test_failures_are_undone_and_hosts_come_and_go(lab):
     wait_votes(cluster, ("host1", "host4"), 3, 2, "votes")
     lab.off("host4")
     cluster.wait_node("host4", "lost")
-    wait_until(lambda: cluster.run("fence", "confirm", "host4", "--yes", check=False).returncode == 0, 60, "confirmed")
+    wait_until(lambda: cluster.run("fence", "confirm", "host4", "--yes", check=False).returncode == 0, PATIENCE, "confirmed")
     cluster.run("node", "remove", "host4", "--wait")
     wait_votes(cluster, ["host1"], 1, 1, "standby")
     assert (qemu(lab), corosync_runs(lab, "host1")) == before

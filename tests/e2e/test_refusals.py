@@ -5,21 +5,27 @@ import subprocess
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, Cluster, wait_until
 from support import add_guests, assert_once, names
 
 NOT_FOUND, CONFLICT, UNAVAILABLE, BAD_INPUT, CAPACITY = 3, 4, 5, 7, 9
+SELF_TEST = ("test_wall_ms", "paths")  # the cluster tests its fence devices whenever they are due
 
 
 @pytest.fixture
 def refused(lab, cluster):
     """Runs a command that must fail with that status and say that word, and change nothing."""
+    def state():
+        devices = cluster.json("fence", "list")["devices"]
+        return cluster.vms(), [{key: value for key, value in device.items() if key not in SELF_TEST} for device in devices]
+
     def check(status, word, *command):
-        before = cluster.vms(), cluster.json("fence", "list")
+        cluster.wait_settled()
+        before = state()
         done = cluster.run(*command, check=False)
         assert done.returncode == status, (command, done.stdout, done.stderr)
         assert word in done.stderr, (command, done.stderr)
-        assert (cluster.vms(), cluster.json("fence", "list")) == before
+        assert state() == before
     return check
 
 
@@ -35,7 +41,7 @@ def test_each_kind_of_bad_input(lab, cluster, refused):
 
     refused(BAD_INPUT, "XML", "vm", "add", variant("broken.xml", xml[:200]))
     refused(BAD_INPUT, "XML", "vm", "add", variant("empty.xml", ""))
-    refused(BAD_INPUT, "", "vm", "add",
+    refused(BAD_INPUT, "DOCTYPE", "vm", "add",
             variant("entity.xml", '<!DOCTYPE a [<!ENTITY x "y">]>' + xml.replace("vm01", "&x;")))
     refused(CONFLICT, "vm01", "vm", "add", "/srv/vms/vm01.xml")
     same_uuid = variant("same.xml", xml.replace("<name>vm01", "<name>other"))
@@ -45,7 +51,7 @@ def test_each_kind_of_bad_input(lab, cluster, refused):
     refused(NOT_FOUND, "host9", "node", "drain", "host9")
     refused(BAD_INPUT, "fence_nothing", "fence", "add", "host1", "x", "--agent", "fence_nothing")
     refused(NOT_FOUND, "host9", "fence", "add", "host9", "x", "--agent", "fence_ipmilan")
-    refused(2, "", "vm", "frobnicate")
+    refused(2, "frobnicate", "vm", "frobnicate")
     assert_once(lab, cluster, names(1))
 
 
@@ -79,18 +85,40 @@ def test_a_vm_larger_than_any_node(lab, cluster):
     assert not lab.guests()
 
 
-def test_no_daemon_no_corosync_no_quorum(lab, cluster):
-    lab.forbid_restart("host3", "clusterd")
-    lab.signal("host3", "clusterd")
-    done = cluster.run("status", host="host3", check=False)
-    assert done.returncode == UNAVAILABLE and "clusterd" in done.stderr
-    lab.allow_restart("host3", "clusterd")
-    cluster.wait_node("host3", "online")
+def test_no_daemon_no_corosync_no_quorum(lab):
+    """Each is named, and the refused command is not carried out later. Without fence devices host3 stays on."""
+    cluster = Cluster(lab)
+    cluster.run("vm", "add", *lab.mkguest("idle", tiny=True), "--stopped")
+    cluster.wait_settled()
 
-    lab.run("cut", "host3", "cluster")
-    lab.run("cut", "host3", "mgmt")
-    done = cluster.run("vm", "start", "any", host="host3", check=False, timeout=60)
-    assert done.returncode in (UNAVAILABLE, NOT_FOUND)
+    def assert_unavailable(cause):
+        done = cluster.run("vm", "start", "idle", host="host3", check=False)
+        assert done.returncode == UNAVAILABLE and cause in done.stderr, done
+
+    def wait_inactive(cause):
+        def says():
+            done = cluster.run("status", host="host3", check=False)
+            return cause in " ".join((done.stdout + done.stderr).split())
+        wait_until(says, PATIENCE, f"host3 says: {cause}")
+
+    def assert_back_and_unchanged():
+        cluster.wait_settled(host="host3")
+        assert (cluster.vms("host3")["idle"]["intent"], lab.guests()) == ("stopped", {})
+
+    for program in ("clusterd", "corosync"):
+        cause = f"{program} is not running on this node"
+        lab.forbid_restart("host3", program)
+        lab.signal("host3", program)
+        wait_inactive(cause)
+        assert_unavailable(cause)
+        lab.allow_restart("host3", program)
+        assert_back_and_unchanged()
+
+    lab.run("cut", "host3")
+    wait_inactive("sees 1 of 3 votes")
+    assert_unavailable("sees 1 of 3 votes, 2 are needed")
+    lab.run("join", "host3")
+    assert_back_and_unchanged()
 
 
 @pytest.mark.harmless
@@ -103,12 +131,12 @@ def test_followers_leave_room_for_the_administrator(lab, cluster):
     def told():
         texts = [path.read_text() for path in lab.shared.glob("told.*")]
         return [text for text in texts if "64 programs follow events" in text and "another node" in text]
-    wait_until(lambda: len(told()) == 6, 60, "those too many were told")
+    wait_until(lambda: len(told()) == 6, PATIENCE, "those too many were told")
     assert cluster.status()["quorate"]
     cluster.run("set", "migrate_parallel", "2")
     cluster.run("set", "migrate_parallel", "")
     assert len(told()) == 6
-    crowd.communicate("end\n", timeout=30)
+    crowd.communicate("end\n", timeout=PATIENCE)
 
 
 @pytest.mark.harmless
@@ -119,7 +147,8 @@ def test_secrets_are_seen_nowhere(lab, cluster):
         assert secret not in cluster.run(*words).stdout
     cluster.run("fence", "test", "host2", check=False)
     for host in lab.hosts:
-        assert secret not in lab.run("logs", host, "clusterd")
+        log = lab.run("logs", host, "clusterd")
+        assert "ipmi" in log and secret not in log
 
 
 @pytest.mark.harmless

@@ -10,7 +10,7 @@ import tarfile
 import pytest
 
 from conftest import bindir
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from support import add_guests, names
 
 HISTORY = "/var/lib/hvcluster/history"
@@ -19,7 +19,7 @@ HISTORY = "/var/lib/hvcluster/history"
 def replay_here(path, *words):
     """hvcluster replay on this machine, which is no host of the cluster: the lines of --json."""
     done = subprocess.run([bindir() / "cli" / "hvcluster", "replay", path, *words, "--json"],
-                          text=True, capture_output=True, timeout=60, check=False,
+                          text=True, capture_output=True, timeout=PATIENCE, check=False,
                           env=dict(os.environ, ASAN_OPTIONS="detect_leaks=0"))
     assert done.returncode == 0, done.stderr
     return [json.loads(line) for line in done.stdout.splitlines()]
@@ -46,8 +46,9 @@ def test_a_failover_is_decided_the_same_again(lab, cluster, tmp_path):
     wanted = names(2)
     add_guests(lab, cluster, wanted, on="host3")
     lab.off("host3")
-    wait_until(lambda: set(lab.guests()) == set(wanted), 60, "two QEMUs elsewhere")
+    wait_until(lambda: set(lab.guests()) == set(wanted), PATIENCE, "two QEMUs elsewhere")
     cluster.wait_running(wanted)
+    cluster.wait_settled()
 
     last = min(replay_on(lab, host)[-1]["end"]["index"] for host in ("host1", "host2"))
     there = replay_on(lab, "host1", "--until", str(last))

@@ -7,10 +7,10 @@ import time
 
 import pytest
 
-from labkit import Cluster, wait_until
+from labkit import PATIENCE, Cluster, wait_until
 from support import add_guests, assert_alive, assert_once, names, qemu_starts
 
-MSGWAIT_S = 6
+MSGWAIT_S = 10  # tests/lab/lib/lun.sh
 
 pytestmark = pytest.mark.sbd
 
@@ -26,12 +26,13 @@ def poisoned(lab):
     made = Cluster(lab)
     for host in lab.hosts:
         add_sbd(made, host)
-    wait_until(lambda: made.status()["fence_able"] == 3, 40, "every slot has answered its test")
+    wait_until(lambda: made.status()["fence_able"] == 3, PATIENCE, "every slot has answered its test")
+    made.wait_settled()
     return made
 
 
-def wait_elsewhere(lab, wanted, victim, timeout):
-    wait_until(lambda: all(lab.guests().get(name, [victim]) != [victim] for name in wanted), timeout,
+def wait_elsewhere(lab, wanted, victim):
+    wait_until(lambda: all(lab.guests().get(name, [victim]) != [victim] for name in wanted), PATIENCE,
                "every VM elsewhere")
 
 
@@ -59,7 +60,7 @@ def test_a_host_that_is_cut_off_drinks_the_poison(lab, poisoned):
     add_guests(lab, poisoned, wanted, on="host3")
     began = time.time()
     lab.run("cut", "host3")
-    wait_elsewhere(lab, wanted, "host3", 60)
+    wait_elsewhere(lab, wanted, "host3")
     poisoned.wait_running(wanted)
     assert_waited_for(poisoned, "host3")
     assert_off_before_starts(lab, wanted, "host3", began)
@@ -79,7 +80,7 @@ def test_a_host_that_hangs_is_reset_by_its_watchdog_within_msgwait(lab, poisoned
     began = time.time()
     lab.run("hang", "host3")
     lab.run("cut", "host3")     # it boots within msgwait, and would say itself that nothing runs there
-    wait_elsewhere(lab, wanted, "host3", 60)
+    wait_elsewhere(lab, wanted, "host3")
     assert lab.bitten("host3")
     assert_waited_for(poisoned, "host3")
     assert_off_before_starts(lab, wanted, "host3", began)
@@ -98,9 +99,9 @@ def test_poison_that_is_there_already_is_waited_for_anew(lab, poisoned):
     lab.run("hang", "host3")
     lab.run("cut", "host3")
     lab.exec("host1", "sh", "-c", "setsid sbd -d /dev/lun1 message host3 off >/dev/null 2>&1 &"
-             " until sbd -d /dev/lun1 list | grep -q 'host3.off'; do sleep 0.05; done; kill -KILL -$!", timeout=30)
+             " until sbd -d /dev/lun1 list | grep -q 'host3.off'; do sleep 0.05; done; kill -KILL -$!")
     poisoned.wait_running(wanted)
-    wait_elsewhere(lab, wanted, "host3", 60)
+    wait_elsewhere(lab, wanted, "host3")
     assert_waited_for(poisoned, "host3")
     assert_off_before_starts(lab, wanted, "host3", began)
     assert_once(lab, poisoned, wanted)
@@ -112,6 +113,7 @@ def test_a_level_that_demands_a_seen_death_leaves_it_to_the_bmc(lab, poisoned):
     secret = options.pop("password")
     lab.exec("host1", "sh", "-c", "umask 077; cat >/root/pw", stdin=secret)
     poisoned.run("fence", "level", "host3", "1", "--require", "seen")
+
     def warned():
         return any("fence devices of host3 only wait" in w for w in poisoned.status().get("warnings", []))
     assert warned()
@@ -124,7 +126,7 @@ def test_a_level_that_demands_a_seen_death_leaves_it_to_the_bmc(lab, poisoned):
     wanted = names(1)
     add_guests(lab, poisoned, wanted, on="host3")
     lab.run("cut", "host3", "cluster")
-    wait_elsewhere(lab, wanted, "host3", 90)
+    wait_elsewhere(lab, wanted, "host3")
     poisoned.wait_running(wanted)
     report = poisoned.report()
     assert "fence device ipmi" in report["proof"] and "not seen" not in report["proof"], report

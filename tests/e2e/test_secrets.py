@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from labkit import TOP
+from labkit import PATIENCE, TOP, wait_until
 
 FENCES = int(os.environ.get("HV_FENCES", "2"))
 
@@ -27,7 +27,7 @@ class Spy:
         self.process.stdin.flush()
 
     def end(self):
-        out, _ = self.process.communicate(timeout=60)
+        out, _ = self.process.communicate(timeout=PATIENCE)
         return json.loads(out)
 
 
@@ -42,12 +42,14 @@ def files_with(secret, folder):
 def test_the_spy_finds_what_it_is_to_find():
     """ipmitool blanks its password as soon as it runs: that moment is what has to be seen."""
     secret = "no-lab-has-this"
-    spy = Spy(secret)
-    for _ in range(300):
-        subprocess.run(["ipmitool", "-P", secret, "-V"], check=False, stdout=subprocess.DEVNULL,
-                       stderr=subprocess.DEVNULL, timeout=30)
-    seen = spy.end()
-    assert any("ipmitool" in what for what in seen["found"]), seen
+
+    def found():
+        spy = Spy(secret)
+        for _ in range(100):
+            subprocess.run(["ipmitool", "-P", secret, "-V"], check=False, stdout=subprocess.DEVNULL,
+                           stderr=subprocess.DEVNULL, timeout=PATIENCE)
+        return any("ipmitool" in what for what in spy.end()["found"])
+    wait_until(found, PATIENCE, "the spy sees ipmitool's password")
 
 
 @pytest.mark.telling

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from labkit import wait_until
-from support import add_guests, assert_once, boots
+from labkit import PATIENCE, wait_until
+from support import add_guests, assert_once, boots, restart_libvirtd
 
 PKI = "/etc/hvcluster/pki"
 # What the lab has instead of systemd: libvirtd is started again when it ends.
@@ -33,7 +33,7 @@ def warning(cluster, host, text):
 
 
 def wait_said(cluster, host, text):
-    return wait_until(lambda: warning(cluster, host, text), 40, f"status says of {host}: {text}")
+    return wait_until(lambda: warning(cluster, host, text), PATIENCE, f"status says of {host}: {text}")
 
 
 def do_as_told(lab, host, said):
@@ -53,9 +53,9 @@ def test_a_cluster_of_stock_hosts_is_mended_as_status_says(lab, cluster):
     for host in lab.hosts:
         assert "listen_tls = 1" in wait_said(cluster, host, "libvirtd takes no connections by TLS")
         lab.exec(host, "sed", "-i", "s/^listen_tls.*/listen_tls = 1/", "/etc/libvirt/libvirtd.conf")
-        lab.signal(host, "libvirtd", "TERM")
-    wait_until(lambda: not cluster.status()["warnings"], 40, "nothing is left to be mended")
+        restart_libvirtd(lab, cluster, host)
+    wait_until(lambda: not cluster.status()["warnings"], PATIENCE, "nothing is left to be mended")
     for target in ("host2", "host1"):
-        cluster.run("vm", "migrate", "vm01", "--to", target, "--wait", timeout=120)
+        cluster.run("vm", "migrate", "vm01", "--to", target, "--wait")
     assert_once(lab, cluster, ["vm01"])
     assert len(boots(lab, "vm01")) == 1

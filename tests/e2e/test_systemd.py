@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from machines import add_guests, assert_nobody_was_reset, bring, by_hand, install
 from support import assert_once, boots, names
 
@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.machines, pytest.mark.plain]
 
 
 def placed(cluster, name, host):
-    return wait_until(lambda: cluster.vms()[name]["node"] == host and cluster.vms()[name]["state"] == "running", 60,
+    return wait_until(lambda: cluster.vms()[name]["node"] == host and cluster.vms()[name]["state"] == "running", PATIENCE,
                       f"{name} runs on {host}")
 
 
@@ -33,7 +33,7 @@ def assert_journal_has_fields(lab, vm):
     arrived = journal(lab, f"HVCLUSTER_VM={vm}", "HVCLUSTER_TO=running", "HVCLUSTER_NODE=host2")[-1]
     assert (arrived["HVCLUSTER_KIND"], arrived["PRIORITY"], arrived["SYSLOG_IDENTIFIER"]) == ("vm", "5", "clusterd")
     assert arrived["MESSAGE"] == f"vm {vm}: {arrived['HVCLUSTER_FROM']} -> running: {arrived['HVCLUSTER_CAUSE']}"
-    off = wait_until(lambda: journal(lab, "HVCLUSTER_KIND=node", "HVCLUSTER_NODE=host3", "HVCLUSTER_TO=offline"), 30, "the event")
+    off = wait_until(lambda: journal(lab, "HVCLUSTER_KIND=node", "HVCLUSTER_NODE=host3", "HVCLUSTER_TO=offline"), PATIENCE, "the event")
     assert "HVCLUSTER_VM" not in off[-1]
     assert journal(lab, "SYSLOG_IDENTIFIER=hypervisord", "_TRANSPORT=journal")
 
@@ -61,12 +61,12 @@ def test_reboot_and_power_off_with_vms(lab):
 
     first_boot = known_boot(lab, cluster, "host2")
     lab.exec("host2", "systemctl", "reboot", check=False)
-    wait_until(lambda: len(lab.seen_off("host2")) == 1, 60, "host2 goes down")
+    wait_until(lambda: len(lab.seen_off("host2")) == 1, PATIENCE, "host2 goes down")
     cluster.wait_node("host2", "online")
     placed(cluster, guests[0], "host2")
     assert known_boot(lab, cluster, "host2") != first_boot
     lab.exec("host3", "systemctl", "poweroff", check=False)
-    wait_until(lambda: lab.run("power", "host3").strip() == "off", 60, "host3 is off")
+    wait_until(lambda: lab.run("power", "host3").strip() == "off", PATIENCE, "host3 is off")
     cluster.wait_node("host3", "offline")
     assert_once(lab, cluster, guests)
     assert [len(boots(lab, name)) for name in guests] == [1, 1], "they moved live"

@@ -6,21 +6,21 @@ from pathlib import Path
 
 import pytest
 
-from labkit import wait_until
-from support import add_guests, assert_alive, assert_once, boots
+from labkit import PATIENCE, wait_until
+from support import add_guests, assert_alive, assert_once, boots, restart_libvirtd
 
 QEMU_PORTS = range(49152, 49216)     # libvirt's default for incoming migrations
 LIBVIRT_TLS, LIBVIRT_TCP = 16514, 16509
 
 
-def watched(lab, host, action, seconds=8):
+def watched(lab, host, action):
     """What sniff.py sees on `host` while `action` goes on."""
     text = (Path(__file__).parent / "sniff.py").read_text()
     lab.exec(host, "sh", "-c", "cat >/tmp/sniff.py", stdin=text)
-    sniffer = lab.start(host, "python3", "/tmp/sniff.py", seconds, stdout=subprocess.PIPE)
+    sniffer = lab.start(host, "python3", "/tmp/sniff.py", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert sniffer.stdout.readline().strip() == "ready"
     action()
-    seen = json.loads(sniffer.communicate(timeout=seconds + 30)[0])
+    seen = json.loads(sniffer.communicate(timeout=PATIENCE)[0])
     seen["ports"] = {int(port): size for port, size in seen["ports"].items()}
     return seen
 
@@ -31,7 +31,7 @@ def qemu_ports(seen):
 
 
 def migrate(cluster, name, to, check=True):
-    return cluster.run("vm", "migrate", name, "--to", to, "--wait", check=check, timeout=120)
+    return cluster.run("vm", "migrate", name, "--to", to, "--wait", check=check)
 
 
 @pytest.mark.telling
@@ -47,16 +47,16 @@ def test_a_migration_is_encrypted(lab, cluster):
     assert len(boots(lab, "vm01")) == 1
 
 
-def allow_clear_text(lab):
+def allow_clear_text(lab, cluster):
     """What an administrator would have to do on every host, beside the cluster's setting."""
     for host in lab.hosts:
         lab.exec(host, "sed", "-i", "s/^listen_tcp.*/listen_tcp = 1/; $ a auth_tcp = \"none\"",
                  "/etc/libvirt/libvirtd.conf")
         lab.exec(host, "sed", "-i", "s/^migrate_tls_force.*/migrate_tls_force = 0/",
                  "/etc/libvirt/qemu.conf")
-        lab.signal(host, "libvirtd")
+        restart_libvirtd(lab, cluster, host, "KILL")
     for host in lab.hosts:
-        wait_until(lambda host=host: f":{LIBVIRT_TCP}" in lab.exec(host, "ss", "-ltn").stdout, 20,
+        wait_until(lambda host=host: f":{LIBVIRT_TCP}" in lab.exec(host, "ss", "-ltn").stdout, PATIENCE,
                    "libvirtd listens again")
 
 
@@ -70,7 +70,7 @@ def test_clear_text_only_when_it_was_asked_for(lab, cluster):
                        (by_hand, "VIR_MIGRATE_TLS")):
         done = lab.exec("host1", "virsh", *words, check=False)
         assert done.returncode != 0 and why in done.stderr, done.stderr
-    allow_clear_text(lab)
+    allow_clear_text(lab, cluster)
     # the hosts would take it now; the cluster's setting still stands
     seen = watched(lab, "host2", lambda: migrate(cluster, "vm01", "host2"))
     assert not seen["clear"] and qemu_ports(seen), seen

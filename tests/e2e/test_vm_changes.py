@@ -6,8 +6,9 @@ import subprocess
 
 import pytest
 
-from inside import PATIENCE, boot, fails, kill
-from labkit import wait_until
+from inside import boot, fails, kill
+from labkit import PATIENCE, wait_until
+from support import allow_slow_restarts
 
 FAILED, NOT_FOUND, REFUSED, BAD_INPUT, NO_CAPACITY = 1, 3, 4, 7, 9
 MAC = "52:54:00:00:00:42"
@@ -195,6 +196,7 @@ def test_a_disk_is_added_once_whoever_dies(lab):
     """A stopped QEMU holds the task in the step that attaches the disk."""
     web = Web(lab)
     web.cluster.protect()
+    allow_slow_restarts(web.cluster)
     for count, victim in enumerate(["hypervisord", "clusterd", "libvirtd", "qemu-system-x86_64", "host"], 2):
         host = web.host()
         web.cluster.host = next(other for other in lab.hosts if other != host)

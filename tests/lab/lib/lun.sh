@@ -3,8 +3,8 @@
 # shellcheck shell=bash
 
 LUN_MIB=16
-SBD_WATCHDOG_S=3
-SBD_MSGWAIT_S=6     # twice the watchdog, as sbd(8) wants it
+SBD_WATCHDOG_S=5
+SBD_MSGWAIT_S=10    # twice the watchdog, as sbd(8) wants it
 
 lun_numbers() {
     seq 1 "$LAB_LUNS"
