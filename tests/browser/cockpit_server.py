@@ -38,7 +38,9 @@ cat /root/cockpit-password
 
 # A lab host's /usr is read-only: each server gets a /usr/local of its own. /run/lab/env has the sanitizers' options.
 # Cockpit's pages for systemd cannot work there, and are not preloaded.
+# Without systemd's socket for sessions, Cockpit 337 has to be told to start them itself.
 START_SERVER = """
+printf '[Basic]\\nCommand = /usr/lib/cockpit/cockpit-session\\n' >/etc/cockpit/cockpit.conf
 echo '{"preload": []}' >/etc/cockpit/systemd.override.json
 cp /run/lab/env /etc/environment
 echo 'Defaults env_file=/run/lab/env' >/etc/sudoers.d/lab
