@@ -99,7 +99,7 @@ const char *domain_guest_missing(const struct domain_info *info, enum domain_gue
 		return "its XML has no watchdog: add <watchdog model='i6300esb' action='none'/> to "
 		       "<devices>, and feed it in the guest";
 	}
-	hv_assert(!"a need that is not known");
+	hv_assert(false); /* a need that is not known */
 	return NULL;
 }
 

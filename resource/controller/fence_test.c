@@ -13,7 +13,7 @@
 static hv_node_id tester(const struct cluster *c, const struct node *n,
 			 const struct fence_device *d)
 {
-	hv_node_id ids[HV_MAX_NODES];
+	hv_node_id ids[HV_MAX_NODES] = {0};
 	size_t count = 0;
 
 	for (size_t i = 0; i < c->n_nodes; i++)

@@ -40,7 +40,7 @@ bool fencing_needed(const struct cluster *c, const struct node *n)
 hv_node_id fencing_executor(const struct cluster *c, hv_node_id victim, uint32_t attempt)
 {
 	static const enum node_state order[] = {NODE_ONLINE, NODE_JOINING};
-	hv_node_id ids[HV_MAX_NODES], found = 0;
+	hv_node_id ids[HV_MAX_NODES] = {0}, found = 0;
 
 	for (size_t pass = 0; pass < ARRAY_SIZE(order) && !found; pass++) {
 		size_t count = 0;
@@ -286,7 +286,7 @@ static const char *why_no_proof(const struct node *n)
 
 void fencing_settle(struct cluster *c, struct node *n)
 {
-	struct fence_plan_device devices[HV_MAX_FENCE_DEVICES + 1];
+	struct fence_plan_device devices[HV_MAX_FENCE_DEVICES + 1] = {0};
 	const struct fence_plan_device *d;
 	bool final = false;
 

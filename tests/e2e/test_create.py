@@ -111,8 +111,9 @@ def test_debian_with_the_real_cloud_init(lab, cluster):
 def test_a_vm_of_virt_install_is_adopted(lab, cluster):
     prepare(lab, cluster)
     # libosinfo reads this file, and a host of the lab has a /var of its own.
-    shutil.copy("/var/lib/usbutils/usb.ids", lab.shared)
-    lab.exec("host2", "install", "-D", "/srv/vms/usb.ids", "/var/lib/usbutils/usb.ids")
+    if os.path.exists("/var/lib/usbutils/usb.ids"):
+        shutil.copy("/var/lib/usbutils/usb.ids", lab.shared)
+        lab.exec("host2", "install", "-D", "/srv/vms/usb.ids", "/var/lib/usbutils/usb.ids")
     lab.exec("host2", "/usr/bin/python3", "/usr/bin/virt-install", "--connect", "qemu:///system", "--name", "shop", "--memory", 256,
              "--osinfo", "debian11", "--import", "--disk", cloud_image(lab, "small"), "--network", "bridge=br0", "--graphics", "vnc",
              "--autostart", "--noautoconsole", timeout=240)

@@ -30,7 +30,7 @@ static void device_add(struct sim *s, size_t host, enum device_kind kind, uint32
 	d->waited = prng_chance(chance(s), 60);
 	d->require_seen = d->waited && prng_chance(chance(s), 300);
 	d->unfence = kind == DEVICE_BMC && prng_chance(chance(s), 150);
-	snprintf(d->name, sizeof(d->name), "%s%zu", names[kind], host + 1);
+	snprintf(d->name, sizeof(d->name), "%s%u", names[kind], (uint8_t)(host + 1));
 }
 
 /* Both are good, and neither waits by itself: all that decides is what matters more. */
