@@ -30,16 +30,20 @@ class LabTimeout(LabError, TimeoutError):
     """A wait ran out. ./check runs such a test once more, alone."""
 
 
-def wait_until(condition, timeout, what, step=0.1):
-    """Returns the first true value of condition(), or raises after `timeout` seconds."""
+def wait_until(condition, timeout, what, step=None):
+    """Returns the first true value of condition(), or raises after `timeout` seconds.
+
+    A look starts several processes. Without a `step`, the pause grows with the time that a look takes, which spares a busy machine.
+    """
     deadline = time.monotonic() + timeout
     while True:
+        began = time.monotonic()
         value = condition()
         if value:
             return value
         if time.monotonic() > deadline:
             raise LabTimeout(f"not within {timeout} s: {what}")
-        time.sleep(step)
+        time.sleep(step or min(max(0.1, 3 * (time.monotonic() - began)), 0.7))
 
 
 class Lab:
@@ -346,7 +350,7 @@ class Cluster:
         try:
             wait_until(settled, timeout, "the cluster at rest", step=0.25)
         except LabError as error:
-            raise LabError(f"{error}: {why}") from None
+            raise type(error)(f"{error}: {why}") from None
 
     def _state_at_rest(self, host: str) -> tuple[str, int, str]:
         """(epoch, entry, digest) of all online nodes. Raises LabError with the reason if the cluster is not at rest."""

@@ -15,8 +15,9 @@ from job import TOP, Outcome, Pool, Result, Test
 
 SKIP_STATUS = 77
 GRACE_SECONDS = 60      # to clean up after the limit
-# A session is a scheduling group of its own (autogroup), which needs a low priority, too.
-IDLE = ("sh", "-c", '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"', "idle")
+# The kernel shares processors between sessions (autogroup), and each host of a lab is one. A build would starve among them.
+PRIORITY = {Pool.BUILD: '{ echo -5 >/proc/self/autogroup; } 2>/dev/null; exec "$@"',
+            Pool.IDLE: '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"'}
 
 
 class Process:
@@ -34,9 +35,9 @@ class Process:
         self.deadline = self.began + ((limit + GRACE_SECONDS) * len(tests) if first.pytest else limit)
         self.interrupted = False
         with self.log.open("w") as log:
-            self.child = subprocess.Popen((IDLE if first.pool == Pool.IDLE else ("env",)) + command, cwd=TOP / first.folder,
-                                          env=os.environ | first.env | {"LAB_NAME": lab}, stdin=subprocess.DEVNULL, stdout=log,
-                                          stderr=subprocess.STDOUT, start_new_session=True)
+            self.child = subprocess.Popen(("sh", "-c", PRIORITY.get(first.pool, 'exec "$@"'), "check", *command),
+                                          cwd=TOP / first.folder, env=os.environ | first.env | {"LAB_NAME": lab},
+                                          stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT, start_new_session=True)
 
     def send(self, number: int) -> None:
         with contextlib.suppress(ProcessLookupError):
