@@ -173,7 +173,7 @@ void vms_devices_found(struct mind *m, const struct operation *op, Hv__OpResult 
 	int k = vms_find(m->s, op->vm);
 
 	hv__overlay__init(&overlay);
-	snprintf(path, sizeof(path), OVERLAY "%u", k < 0 ? 0 : vms_of(m->s)->disks[k]);
+	snprintf(path, sizeof(path), OVERLAY "%u", k < 0 ? 0U : vms_of(m->s)->disks[k]);
 	overlay.path = path;
 	overlay.lies_on = (char *)"/disks";
 	overlay.written_us = 2;

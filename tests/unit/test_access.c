@@ -118,7 +118,7 @@ TestSuite(access, .init = begin, .fini = end, .timeout = 120);
 
 static void submit(uint64_t client, const struct peer *peer, const Hv__ControlRequest *req)
 {
-	uint8_t packed[256];
+	uint8_t packed[256] = {0};
 
 	forget_answer();
 	control_request(ctl, client, peer, packed, hv__control_request__pack(req, packed));

@@ -86,10 +86,12 @@ TestSuite(alert_service, .init = setup, .fini = teardown, .timeout = 120);
 static void script(const char *name, const char *body)
 {
 	FILE *f = fopen(name, "w");
+	int closed;
 
 	cr_assert(f);
 	fprintf(f, "#!/bin/sh\n%s\n", body);
-	cr_assert(fclose(f) == 0 && chmod(name, 0700) == 0);
+	closed = fclose(f);
+	cr_assert(closed == 0 && chmod(name, 0700) == 0);
 }
 
 static const char *file_text(const char *name)

@@ -78,7 +78,7 @@ static void desk_close(struct desk *d)
 
 static void ask(struct desk *d, uint64_t client, const Hv__ControlRequest *request)
 {
-	uint8_t buf[256];
+	uint8_t buf[256] = {0};
 
 	cr_assert_leq(hv__control_request__get_packed_size(request), sizeof(buf));
 	control_request(d->ctl, client, &root, buf, hv__control_request__pack(request, buf));
