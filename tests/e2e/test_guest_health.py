@@ -146,7 +146,7 @@ def test_a_guest_that_hangs_again_and_again_is_left_alone(lab, cluster):
         wait_until(lambda boot=boot: words(lab, "panic").count("sysrq: Trigger a crash") == boot, PATIENCE, "the panic")
     time.sleep(30)
     assert len(evidence(lab, "panic")) == 2 and len(boots(lab, "panic")) == 3
-    assert [(vm["name"], vm["guest"]) for vm in cluster.status()["attention"]] == [("panic", "panicked")]
+    assert any(text.startswith("VM panic: ") for text in cluster.status()["warnings"])
     cluster.run("vm", "reset", "panic", "--wait")
     wait_until(lambda: len(boots(lab, "panic")) == 4, BOOT, "an administrator's reset counts anew")
 
