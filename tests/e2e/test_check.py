@@ -110,7 +110,7 @@ def expect(lab, code=None, node=None, also=(), before=()):
     try:
         wait_until(fits, PATIENCE, f"{code or 'no finding'}", step=0.5)
     except LabError as error:
-        raise LabError(f"{error}: {json.dumps(found, indent=1)}") from None
+        raise type(error)(f"{error}: {json.dumps(found, indent=1)}") from None
     for f in found:
         assert f["text"] and f["meaning"] and f["fix"], f
         print(f["code"], f["node"], f["seen_from"], f["text"], "=>", f["fix"])
