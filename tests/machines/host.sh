@@ -14,7 +14,9 @@ conf_write() {
 
 # systemd-nspawn mounts a new boot id over the kernel's at each boot. But ProtectKernelTunables gives clusterd a fresh /proc,
 # which shows the kernel's again. So a copy is mounted there: nspawn's own file is deleted, and cannot be mounted again.
+# The systemd of Debian 13 keeps nspawn's mount, and nothing can be mounted over a deleted file.
 conf_boot_id() {
+    grep -qx VERSION_CODENAME=bookworm "$LAB_ROOT/usr/lib/os-release" || return 0
     mkdir -p "$1/tmpfiles.d"
     cat >"$1/tmpfiles.d/boot-id.conf" <<'TEXT'
 C /run/boot-id - - - - /proc/sys/kernel/random/boot_id
