@@ -1,7 +1,5 @@
 """Upgrades of a cluster while its VMs run."""
 
-import time
-
 import pytest
 
 from conftest import bindir
@@ -83,7 +81,7 @@ def test_from_the_release_of_level_1(lab):
         cluster.wait_node(host, "online")
     cluster.run("arm")
 
-    time.sleep(1)  # what it would do now, it begins at once
+    cluster.wait_settled()
     now = administrated(cluster, guests)
     assert {key: now[3][key] for key in before[3]} == before[3]
     assert now[:3] == before[:3]
