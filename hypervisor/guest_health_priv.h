@@ -82,5 +82,6 @@ uint64_t guest_jitter_us(const char *uuid, uint64_t every_us);
 void guest_begin_again(struct guest *g);
 /* The guest boots. */
 void guest_rebooted(struct guest *g);
+bool guest_is_asked(const struct guest *g);
 
 #endif

@@ -139,6 +139,15 @@ uint64_t guest_jitter_us(const char *uuid, uint64_t every_us)
 	return (h >> 16) % every_us;
 }
 
+/*
+ * A RESET job asks the agent itself. libvirt lets two asks wait for each other, so both would take
+ * longer than GUEST_ASK_MOST_US, each time, and a hung guest would never be reset.
+ */
+bool guest_is_asked(const struct guest *g)
+{
+	return g->watched && g->observed == HV__OBSERVED__OBSERVED_RUNNING && !g->resetting;
+}
+
 static void look_if_due(struct guest *g, uint64_t now)
 {
 	if (g->looking)
@@ -147,7 +156,7 @@ static void look_if_due(struct guest *g, uint64_t now)
 		return;
 	else if (g->stopped_by == HV__CAUSE__CAUSE_IO_ERROR)
 		look_begin(g, LOOK_DISKS);
-	else if (g->watched && g->observed == HV__OBSERVED__OBSERVED_RUNNING)
+	else if (guest_is_asked(g))
 		look_begin(g, LOOK_ASK);
 }
 

@@ -255,6 +255,17 @@ Test(guests, a_reset_of_ours_is_not_its_own)
 	cr_assert_eq(b.last.trouble, HV__GUEST_TROUBLE__TROUBLE_NONE);
 }
 
+Test(guests, no_heartbeat_is_asked_for_while_a_reset_asks_the_agent)
+{
+	watch(VM, true);
+	fact(VM, RUNNING, HV__CAUSE__CAUSE_NONE);
+	cr_assert(guest_is_asked(guest_health_find(b.guests, VM)));
+	guest_health_reset_begins(b.guests, VM);
+	cr_assert_not(guest_is_asked(guest_health_find(b.guests, VM)));
+	guest_health_reset_ended(b.guests, VM, false);
+	cr_assert(guest_is_asked(guest_health_find(b.guests, VM)));
+}
+
 Test(guests, a_watched_guest_is_told_of_when_it_reboots)
 {
 	watch(VM, true);
