@@ -106,6 +106,9 @@ def run(tests: list[Test], seconds: dict[str, float], results: dict[str, Result]
     running = Run(tests, seconds, width, lab, RESULTS, tell)
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    # The tests have sessions of their own, so a closed terminal does not reach them.
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, signal.default_int_handler)
     try:
         running.run()
     except KeyboardInterrupt:

@@ -32,7 +32,8 @@ class Process:
         if first.pytest:
             command = (*PYTEST, "-rP", f"--limit={limit:.0f}", f"--report-to={self.report}", *(test.command[0] for test in tests))
         self.began = time.monotonic()
-        self.deadline = self.began + ((limit + GRACE_SECONDS) * len(tests) if first.pytest else limit)
+        # pytest keeps the limit itself. After it the oracle may still wait for minutes, and must get to its verdict.
+        self.deadline = self.began + ((2 * limit + GRACE_SECONDS) * len(tests) if first.pytest else limit)
         self.interrupted = False
         with self.log.open("w") as log:
             self.child = subprocess.Popen(("sh", "-c", PRIORITY.get(first.pool, 'exec "$@"'), "check", *command),
@@ -55,10 +56,13 @@ class Process:
             if not self.interrupted:
                 self.interrupt()
                 return False
+        self.kill()
+        return True
+
+    def kill(self) -> None:
         self.send(signal.SIGKILL)
         self.child.wait()
         self.remove_labs()
-        return True
 
     def remove_labs(self) -> None:
         for lab in Path("/run/hvlab").glob(f"{self.lab}*"):

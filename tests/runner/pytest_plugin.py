@@ -67,7 +67,8 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
                      note=call.excinfo.exconly().splitlines()[0][:200] if call.excinfo else "")
     if report.when == "teardown":
         signal.alarm(0)
-        path = item.config.getoption("report_to")
-        if path:
-            with path.open("a") as file:
-                print(json.dumps(ended), file=file)
+    # A failure is written at once: if the clean-up hangs, it must not count as a time-out.
+    path = item.config.getoption("report_to")
+    if path and (report.when == "teardown" or ended["outcome"] == Outcome.FAILED):
+        with path.open("a") as file:
+            print(json.dumps(ended), file=file)

@@ -72,12 +72,19 @@ class Run:
         first = self.results.get(test.name)
         if first and result.outcome == Outcome.PASSED:
             result = replace(first, outcome=Outcome.FLAKY, seconds=result.seconds)
+        elif first and result.outcome == Outcome.SKIPPED:
+            result = first
         self.results[test.name] = result
         self.tell(test, result)
 
     def stop(self) -> None:
-        for process in self.running:
-            process.interrupt()
-        while self.running:
-            time.sleep(0.1)
-            self.running = [process for process in self.running if not process.ended()]
+        """A second interrupt does not wait for the tests to clean up."""
+        try:
+            for process in self.running:
+                process.interrupt()
+            while self.running:
+                time.sleep(0.1)
+                self.running = [process for process in self.running if not process.ended()]
+        finally:
+            for process in self.running:
+                process.kill()

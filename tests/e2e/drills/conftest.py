@@ -4,6 +4,7 @@ A drill takes `drill` (see drill.py), does something terrible and returns; then 
 drill itself found.
 """
 
+import subprocess
 import time
 
 import pytest
@@ -46,6 +47,8 @@ def pytest_pyfunc_call(pyfuncitem):
     try:
         complaints = made.judge()
         row["silence"], row["fences"] = made.summary()
+    except (TimeoutError, subprocess.TimeoutExpired) as error:
+        raise AssertionError("the oracle came to no verdict") from error    # a second run could hide one
     finally:
         row["took"], row["notes"] = time.time() - row["began"], made.notes
     if not complaints and not failure:

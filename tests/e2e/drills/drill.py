@@ -196,7 +196,7 @@ class Drill:
 
     def judge(self):
         """Waits until what is to run runs, ends the observer, and returns every complaint."""
-        with contextlib.suppress(LabError):     # the oracle says it better
+        with contextlib.suppress(LabError, TimeoutError):   # the oracle says it better, also when the test's time is over
             self.speak(sorted(self.expected.running))
         self.close()
         complaints = judge(self.record(), self.power(), self.expected,
