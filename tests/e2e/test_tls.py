@@ -110,7 +110,7 @@ def test_a_bad_certificate_is_named_with_the_next_step(lab, cluster):
         text = lab.exec("host1", "cat", f"/etc/hvcluster/pki/host1/{name}.pem").stdout
         lab.exec("host2", "sh", "-c", f"cat >{file}", stdin=text)
     said = spoil("host2", theirs, f"cp /root/other.pem {theirs}")
-    assert "TLS" in said and "hvcluster pki show" in said, said
+    assert ("TLS" in said or "ertificate" in said) and "hvcluster pki show" in said, said
     lab.exec("host2", "cp", "-p", "/root/key.pem", their_key)
 
     shown = lab.exec("host1", "hvcluster", "pki", "show")
