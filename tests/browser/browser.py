@@ -28,7 +28,8 @@ OPTIONS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "-
            "--force-prefers-reduced-motion", "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI",
            "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
 # Cockpit's login answers with 401, its frame misses D-Bus in a lab host, and its dialogs hide the focused button.
-COCKPIT_NOISE = re.compile(r"\S+/(cockpit/login|favicon\.ico|shell/\S+) |\S+ - .* status of 401 |\S+/base1/.*(Could not connect|failed to connect to \w+ bus)"
+COCKPIT_NOISE = re.compile(r"\S+/(cockpit/login|favicon\.ico|shell/\S+) |\S+ - .* status of 401 "
+                           r"|\S+/base1/.*(Could not connect|failed to connect to \w+ bus)"
                            r"|\S+/hvcluster(#\S*)? - Blocked aria-hidden")
 # Elements with an implicit role; "field" stands for every role of a form control.
 TAGS = {"button": "button, summary", "link": "a[href]", "heading": "h1, h2, h3, h4", "dialog": "dialog", "table": "table", "row": "tr",
