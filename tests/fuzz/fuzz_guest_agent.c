@@ -8,6 +8,7 @@
  */
 #include "hypervisor/query/guest_call.h"
 
+#include "tests/fuzz/arena.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <libvirt/libvirt-qemu.h>
@@ -119,7 +120,7 @@ static enum hv_rc ask(struct query *q, uint8_t which, void **ret_reply)
 	}
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void check_query(const uint8_t *data, size_t size)
 {
 	uint8_t which = fuzz_take_byte(&data, &size);
 	_cleanup_free_ char *text = hv_xstrndup((const char *)data, size);
@@ -134,5 +135,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_message(&envelope->base);
 	if (reply)
 		check_message(reply);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	arena_enter();
+	check_query(data, size);
+	hv_assert(arena_live() == 0);
+	arena_reset();
 	return 0;
 }
