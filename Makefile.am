@@ -777,7 +777,7 @@ LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libjournald.a libhypervisor.a lib
 	libjudge.a libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(CRITERION_LIBS) -lpthread
 
-LOG_COMPILER = $(srcdir)/tests/unit/run
+LOG_COMPILER = $(srcdir)/tests/unit/with-limit
 .PHONY: list-tests
 list-tests:
 	@echo $(TESTS)
@@ -1262,7 +1262,7 @@ EXTRA_DIST = \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
-	tests/runner tests/times tests/unit/run tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
+	tests/runner tests/times tests/unit/with-limit tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
 include cockpit/cockpit.am
 # ./check has the name of a target, which would be made if it stood in EXTRA_DIST.
 dist-hook:

@@ -66,7 +66,7 @@ def programs() -> list[Test]:
     found = []
     for path in output("make", "-s", "--no-print-directory", "-C", SANITIZED, "list-tests").split():
         program = f"../{path}" if (TOP / path).exists() else path
-        found.append(Test(path.removeprefix("tests/"), Pool.PROGRAM, ("../tests/unit/run", program), True, ("build/unit-tests",),
+        found.append(Test(path.removeprefix("tests/"), Pool.PROGRAM, ("../tests/unit/with-limit", program), True, ("build/unit-tests",),
                           SANITIZED, {"srcdir": ".."}))
     return found
 

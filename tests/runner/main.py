@@ -15,7 +15,7 @@ from pathlib import Path
 
 import catalog
 import choice
-import record
+import history
 from job import RESULTS, TOP, Outcome, Pool, Result, Test
 from schedule import Run
 
@@ -94,12 +94,12 @@ def run(tests: list[Test], seconds: dict[str, float], results: dict[str, Result]
 
     def tell(test: Test, result: Result) -> None:
         results[test.name] = result
-        record.write_results(results)
+        history.write_results(results)
         minutes, rest = divmod(int(time.monotonic() - began), 60)
         show(test, result, f"{minutes:3}:{rest:02} {len(running.results):4}/{len(tests)}")
 
     results.update({test.name: Result(Outcome.NOT_REACHED) for test in tests})
-    record.write_results(results)
+    history.write_results(results)
     width = {Pool.BUILD: 1, Pool.PROGRAM: cores(), Pool.LAB: labs, Pool.IDLE: cores(), Pool.ALONE: 1}
     # Checks in two folders do not take each other's labs.
     lab = os.environ.get("LAB_NAME", f"check{zlib.crc32(bytes(TOP)) % 1000:03}")[:8]
@@ -128,9 +128,9 @@ def main() -> int:
         sys.exit("check: another check runs in this folder")
     except catalog.CatalogError as error:
         sys.exit(f"check: the tests cannot be listed: {error}")
-    seconds, results = record.usual_seconds(every.values()), record.read_results()
+    seconds, results = history.usual_seconds(every.values()), history.read_results()
     if args.keep_times:
-        record.keep_times(every.values(), results)
+        history.keep_times(every.values(), results)
         return 0
     tests = choice.with_needs(choose(args, every, seconds, results), every)
     if args.list:
