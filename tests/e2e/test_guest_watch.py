@@ -149,7 +149,6 @@ def evidence(lab, result):
                                  capture_output=True, check=True).stdout for name in names}
 
 
-@pytest.mark.telling
 def test_a_guest_that_hangs_is_lost_idle_and_reset_once(lab, drive, guest):
     one = drive()
     vm = guest(one)

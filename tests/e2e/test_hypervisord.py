@@ -128,7 +128,6 @@ def assert_arrived(lab, name):
     wait_until(lambda: states(lab, name) == {"host2": "paused"}, PATIENCE, "the source's libvirt has dropped the domain")
 
 
-@pytest.mark.telling
 def test_a_migration_that_outlives_hypervisord_is_waited_for(lab, guest):
     name, uuid = guest
     source = outlive_hypervisord(lab, name, uuid)

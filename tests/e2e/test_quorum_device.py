@@ -54,7 +54,6 @@ def wait_votes(cluster, hosts, *expected):
     assert len({cluster.lab.exec(host, "cat", "/etc/corosync/corosync.conf").stdout for host in hosts}) == 1
 
 
-@pytest.mark.telling
 def test_add_and_remove(lab):
     cluster = make_pair(lab)
     add_guests(lab, cluster, ["web1"])

@@ -11,7 +11,7 @@ from pathlib import Path
 from job import RESULTS, TOP, Outcome, Pool, Result, Test
 
 TIMES = TOP / "tests/times"
-UNKNOWN_SECONDS = {Pool.BUILD: 60, Pool.PROGRAM: 2, Pool.LAB: 45, Pool.IDLE: 60, Pool.ALONE: 30}
+UNKNOWN_SECONDS = {Pool.BUILD: 60, Pool.PROGRAM: 2, Pool.LAB: 90, Pool.IDLE: 120, Pool.ALONE: 60}
 
 
 def rows(path: Path) -> list[list[str]]:

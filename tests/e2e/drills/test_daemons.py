@@ -71,7 +71,6 @@ def test_clusterd_stays_dead(drill):
     drill.speak(vms, elsewhere_than=["host3"])
 
 
-@pytest.mark.telling
 def test_everything_but_the_vms_is_killed(drill):
     """kill -9 of clusterd, hypervisord and libvirtd on all hosts, three times"""
     vms = drill.guests(4)

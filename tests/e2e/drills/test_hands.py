@@ -51,7 +51,6 @@ def test_virsh_migrates(drill):
     drill.untouched(vms)
 
 
-@pytest.mark.telling
 def test_a_second_copy(drill):
     """without the hook: virsh create of a second copy of a VM on another host; the cluster destroys that copy"""
     vms = drill.guests(2, on="host1", linux=0)

@@ -16,7 +16,6 @@ def begin(drill, *words):
     return drill.lab.start("host1", "hvcluster", *words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
-@pytest.mark.telling
 def test_the_target_of_a_drain_loses_its_power(drill):
     """a host with six VMs is drained, power cut of one of the hosts they go to"""
     vms = drill.guests(6, on="host2", linux=0)

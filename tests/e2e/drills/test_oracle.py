@@ -50,7 +50,6 @@ def start_outside(made, vm, tmp_path):
     return subprocess.Popen(words, stdin=subprocess.DEVNULL)
 
 
-@pytest.mark.telling
 def test_a_second_copy_of_a_vm_is_found_by_process_by_word_and_by_disk(watched, tmp_path):
     [vm] = watched.guests(1)
     wait_until(lambda: len(watched.record().heard.get(vm, [])) > 3, SETTLE, "it speaks")

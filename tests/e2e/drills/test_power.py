@@ -16,7 +16,6 @@ def test_a_host_with_vms_loses_its_power(drill):
     drill.on("host3")
 
 
-@pytest.mark.telling
 def test_the_coordinator_loses_its_power(drill):
     """power cut of the coordinator with two VMs, and back"""
     vms = drill.guests(2, on="host1")
