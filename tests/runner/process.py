@@ -20,6 +20,12 @@ PRIORITY = {Pool.BUILD: '{ echo -5 >/proc/self/autogroup; } 2>/dev/null; exec "$
             Pool.IDLE: '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"'}
 
 
+def children_seconds() -> float:
+    """Processor time of the children that were waited for."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
 class Process:
     def __init__(self, tests: list[Test], limit: float, lab: str, logs: Path, suffix: str = "") -> None:
         """`limit`: seconds for each test. `lab`: what the names of its labs begin with."""
@@ -35,6 +41,7 @@ class Process:
         # pytest keeps the limit itself. After it the oracle may still wait for minutes, and must get to its verdict.
         self.deadline = self.began + ((2 * limit + GRACE_SECONDS) * len(tests) if first.pytest else limit)
         self.interrupted = False
+        self.computed = 0.0
         with self.log.open("w") as log:
             self.child = subprocess.Popen(("sh", "-c", PRIORITY.get(first.pool, 'exec "$@"'), "check", *command),
                                           cwd=TOP / first.folder, env=os.environ | first.env | {"LAB_NAME": lab},
@@ -50,12 +57,14 @@ class Process:
         self.send(signal.SIGINT)
 
     def ended(self) -> bool:
+        before = children_seconds()
         if self.child.poll() is None:
             if time.monotonic() < self.deadline:
                 return False
             if not self.interrupted:
                 self.interrupt()
                 return False
+        self.computed = children_seconds() - before
         self.kill()
         return True
 
@@ -70,6 +79,8 @@ class Process:
 
     def results(self) -> dict[str, Result]:
         status, seconds, log = self.child.returncode, time.monotonic() - self.began, str(self.log)
+        if self.tests[0].pool == Pool.IDLE:     # its wait for a processor says nothing about it
+            seconds = self.computed
         last = (self.log.read_text(errors="replace").strip().splitlines() or [""])[-1][:200]
         if self.interrupted:
             whole = Result(Outcome.TIMED_OUT, seconds, f"no end within {self.limit:.0f} s", log)
