@@ -103,6 +103,7 @@ static enum hv_rc ask_freeze(struct query *q)
 
 static enum hv_rc ask(struct query *q, uint8_t which, void **ret_reply)
 {
+	const Hv__NoArguments none = HV__NO_ARGUMENTS__INIT;
 	Hv__GuestExec exec = HV__GUEST_EXEC__INIT;
 
 	exec.argv = (char *[]){"id"};
@@ -110,11 +111,11 @@ static enum hv_rc ask(struct query *q, uint8_t which, void **ret_reply)
 	exec.timeout_s = GUEST_EXEC_MAX_S;
 	switch (which % 4) {
 	case 0:
-		return query_guest_info(q, NULL, *ret_reply = MESSAGE_NEW(guest_info));
+		return query_guest_info(q, &none, *ret_reply = MESSAGE_NEW(guest_info));
 	case 1:
 		return query_guest_exec(q, &exec, *ret_reply = MESSAGE_NEW(guest_exec_result));
 	case 2:
-		return query_guest_time_sync(q, NULL, *ret_reply = MESSAGE_NEW(guest_time));
+		return query_guest_time_sync(q, &none, *ret_reply = MESSAGE_NEW(guest_time));
 	default:
 		return ask_freeze(q);
 	}
