@@ -59,6 +59,10 @@ def test_reboot_and_power_off_with_vms(lab):
     for name, host in zip(guests, ("host2", "host3")):
         bring(cluster, name, host)
 
+    # Whether a guest loses serial output without this depends on how long its migration takes.
+    outlasting = lab.exec("host2", "systemctl", "show", "--value", "--property=After", "clusterd").stdout.split()
+    assert {"virtlogd.service", "virtlockd.service"} <= set(outlasting)
+
     first_boot = known_boot(lab, cluster, "host2")
     lab.exec("host2", "systemctl", "reboot", check=False)
     wait_until(lambda: len(lab.seen_off("host2")) == 1, PATIENCE, "host2 goes down")
