@@ -66,8 +66,9 @@ def programs() -> list[Test]:
     found = []
     for path in output("make", "-s", "--no-print-directory", "-C", SANITIZED, "list-tests").split():
         program = f"../{path}" if (TOP / path).exists() else path
+        # The runner's own limit follows the usual time, and comes first.
         found.append(Test(path.removeprefix("tests/"), Pool.PROGRAM, ("../tests/unit/with-limit", program), True, ("build/unit-tests",),
-                          SANITIZED, {"srcdir": ".."}))
+                          SANITIZED, {"srcdir": "..", "TEST_LIMIT": "86400"}))
     return found
 
 
