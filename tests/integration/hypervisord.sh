@@ -458,8 +458,10 @@ probe $a a
 wait 1
 expect 1 OK PAUSED
 END
+    # libvirt adds "reason=crashed" to this log, but not to that of a real migration. So hypervisord gets a copy.
+    cp /var/log/libvirt/qemu/a.log /run/t/left.log
     kill_unnoticed "$(cat /run/libvirt/qemu/a.pid)" 4 || return 1
-    drive <<END
+    build=$build unshare --mount bash -c "$(declare -f drive); mount -n --bind /run/t/left.log /var/log/libvirt/qemu/a.log && drive" <<END
 until ready
 start /run/t/a.xml
 wait 1
