@@ -64,7 +64,7 @@ void pki_nodes_read(const char *root, struct pki_nodes *ret)
 	FILE *f = fopen(path, "re");
 	unsigned depth = 0;
 	bool listed = false;
-	_cleanup_free_ char *line = NULL;
+	char *line = NULL;
 	size_t room = 0;
 
 	memset(ret, 0, sizeof(*ret));
@@ -75,6 +75,7 @@ void pki_nodes_read(const char *root, struct pki_nodes *ret)
 		if (*text && *text != '#')
 			read_line(text, ret, &depth, &listed);
 	}
+	free(line);
 	if (f)
 		fclose(f);
 }

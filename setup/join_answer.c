@@ -449,7 +449,7 @@ static enum hv_rc send_adopted(struct call *c, const Hv__JoinAdopt *a, const str
 	_cleanup_free_ char *dir = hv_xasprintf("%s" PKI_DIR, c->place->root), *cert = NULL,
 			    *why = NULL;
 	_cleanup_datum_ gnutls_datum_t ca = {0};
-	const char *addresses[RING_LINKS];
+	const char *addresses[RING_LINKS] = {0};
 	uint8_t mac[ADOPTION_MAC_LEN];
 	size_t count = 0;
 	enum hv_rc rc = read_text(c, PKI_DIR "/ca-cert.pem", &ca);
