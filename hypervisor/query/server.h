@@ -9,7 +9,7 @@
 
 /* Call once. False: errno says why. */
 bool query_server_start(const char *run_dir, struct mailbox *mailbox, struct conn *conn);
-/* What the thread of a connection does, in the caller's thread. Closes `fd`. For the fuzzer. */
+/* Answers the query on `fd` in the caller's thread, and closes `fd`. For the fuzzer. */
 void query_server_answer(int fd);
 
 #endif

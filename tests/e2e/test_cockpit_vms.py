@@ -20,14 +20,14 @@ class Page(Browser):
         self.password, self.cluster = server.password, cluster
 
     def press(self, label, menu=None, within=None):
-        self.wait_no_toasts()
+        self.use("button", menu or label, None if menu else within, self.click_below_toasts)
         if menu:
-            self.click("button", menu)
-        self.click("menuitem" if menu else "button", label, within)
+            self.click("menuitem", label, within)
 
-    def wait_no_toasts(self):
-        """Toasts cover the buttons below them."""
-        self.wait(lambda: not [button.click() for button in self.all("button", "Dismiss")], "the toasts are dismissed")
+    def click_below_toasts(self, button):
+        """Toasts cover the buttons below them, and one may come between two tries."""
+        self.wait(lambda: not [dismiss.click() for dismiss in self.all("button", "Dismiss")], "the toasts are dismissed")
+        button.click()
 
     def answer(self, fields):
         """Fills in the dialog; True ticks a box."""
