@@ -147,6 +147,8 @@ static enum hv_rc check_response(struct cli *cli, const Hv__ControlResponse *res
 	_cleanup_free_ char *usual = usual_hint(cli, response->rc);
 	_cleanup_free_ char *near = response->rc == HV_NOT_FOUND ? near_hint(cli) : NULL;
 
+	if (response->rc == HV_NOT_FOUND || response->rc == HV_REFUSED)
+		show_stale(cli, response);
 	if (response->rc != HV_OK)
 		return cli_fail(cli, (enum hv_rc)response->rc,
 				near		  ? near

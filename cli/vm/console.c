@@ -138,6 +138,14 @@ static enum hv_rc attach(struct session *s, bool keyboard, bool force)
 	return cli_query_one(s->cli, &query, &s->link);
 }
 
+/* A clusterd that has just started does not know the VM yet, or knows it as it was long ago. */
+static bool refused_for_good(const struct session *s, enum hv_rc rc)
+{
+	if (rc == HV_REFUSED || rc == HV_NOT_FOUND)
+		return !s->link.response->stale;
+	return rc == HV_NOT_PERMITTED;
+}
+
 static enum hv_rc reconnect(struct session *s)
 {
 	uint64_t end = mono_ms() + RECONNECT_MS;
@@ -153,8 +161,7 @@ static enum hv_rc reconnect(struct session *s)
 		/* With force, because the host may still hold this session's old connection. */
 		if (rc == HV_OK && s->writable)
 			rc = attach(s, true, true);
-	} while (rc != HV_OK && rc != HV_REFUSED && rc != HV_NOT_FOUND && rc != HV_NOT_PERMITTED &&
-		 mono_ms() < end);
+	} while (rc != HV_OK && !refused_for_good(s, rc) && mono_ms() < end);
 	tcflush(s->input, TCIFLUSH); /* the guest may have booted since these keys were typed */
 	return rc;
 }

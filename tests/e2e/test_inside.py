@@ -2,6 +2,7 @@
 
 import json
 import termios
+import time
 
 import pytest
 
@@ -199,6 +200,16 @@ def check_limits(lab, cluster):
         fails(vm(cluster, command, "bare"), REFUSED, device)
 
 
+def restart_without_state(lab, cluster):
+    """The new clusterd of host1 cannot catch up while that of host2 stands still."""
+    other = lab.exec("host2", "pidof", "clusterd").stdout.split()
+    lab.exec("host2", "kill", "-STOP", *other)
+    kill(lab, "host1", "clusterd")
+    wait_until(lambda: "may be old" in vm(cluster, "show", "web").stderr, PATIENCE, "the new clusterd answers")
+    time.sleep(2)       # longer than the console's pause between two tries
+    lab.exec("host2", "kill", "-CONT", *other)
+
+
 def test_guests_and_hosts_that_do_not_answer(lab):
     cluster = boot(lab)
     check_limits(lab, cluster)
@@ -208,7 +219,10 @@ def test_guests_and_hosts_that_do_not_answer(lab):
     console = Console(lab, "host1")
     check_hung_agent(lab, cluster, console)
     for host, program in (("host2", "hypervisord"), ("host2", "libvirtd"), ("host2", "join-server"), ("host1", "clusterd")):
-        kill(lab, host, program)
+        if program == "clusterd":
+            restart_without_state(lab, cluster)
+        else:
+            kill(lab, host, program)
         console.expect("console of web on host2")
         console.type("echo back-$((6 * 7))")
         console.expect("back-42")

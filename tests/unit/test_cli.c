@@ -233,6 +233,29 @@ Test(cli, a_node_without_quorum_says_so_and_shows_what_it_knew)
 	must_have(r->err, "this may be old");
 }
 
+static enum server_act knows_nothing_yet(const Hv__ControlRequest *request, unsigned n,
+					 Hv__ControlResponse *ret)
+{
+	ret->rc = HV_NOT_FOUND;
+	ret->text = S("there is no VM 'web'");
+	ret->stale = true;
+	return SERVER_ANSWER;
+}
+
+Test(cli, a_node_that_has_not_caught_up_says_so_when_it_misses_a_vm)
+{
+	static const char *const lines[] = {"hvcluster vm show web", "hvcluster vm info web",
+					    "hvcluster vm snapshot-list web",
+					    "hvcluster disk list web"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
+		struct run *r = cli_run(&(struct server){.answer = knows_nothing_yet}, lines[i]);
+
+		must_have(r->err, "there is no VM 'web'");
+		must_have(r->err, "this may be old");
+	}
+}
+
 static enum server_act give_hostile_status(const Hv__ControlRequest *request, unsigned n,
 					   Hv__ControlResponse *ret)
 {
