@@ -224,7 +224,7 @@ def test_a_panic_is_told_and_the_guest_reset(lab, drive, guest):
     at = vm.wait_up(one)
     vm.does("sleep 1; echo c >/proc/sysrq-trigger")
     _, at = one.until("trouble panicked", PATIENCE, at)
-    assert "not reset" in one.job("reset", vm.uuid, vm.name, "watchdog")
+    assert "watchdog has not fired" in one.job("reset", vm.uuid, vm.name, "watchdog")
     result = one.job("reset", vm.uuid, vm.name, "panicked")
     assert " OK RUNNING" in result, result
     assert b"sysrq: Trigger a crash" in evidence(lab, result)["serial.txt"]

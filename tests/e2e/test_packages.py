@@ -81,6 +81,7 @@ def use_watchdogs(lab):
 
 def assert_purged(lab, host):
     """Nothing has our name, and libvirt works without our certificates."""
+    lab.exec(host, "sh", "-ec", "cd /etc/systemd/system; rm clusterd.service.d/boot-id.conf; rmdir clusterd.service.d")  # the lab's own
     found = lab.exec(host, "find", "/", "-xdev", "(", "-path", "/srv", "-o", "-path", "/var/log", ")", "-prune", "-o",
                      "(", "-name", "*hvcluster*", "-o", "-name", "clusterd*", ")", "-print").stdout
     assert not found, found
