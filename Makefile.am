@@ -279,21 +279,21 @@ RESOURCE_LDADD = $(RESOURCE_LIBS) $(PROTO_LDADD)
 # domainxml: reads and adjusts domain XML, no libvirt connection (hypervisord, clusterd)
 noinst_LIBRARIES += libdomainxml.a
 libdomainxml_a_SOURCES = \
-	hypervisor/compat/xpath.c hypervisor/compat/xpath.h \
+	hypervisor/xml/xpath.c hypervisor/xml/xpath.h \
 	hypervisor/change/plan.c hypervisor/change/plan.h \
 	hypervisor/change/plan_disk.c \
 	hypervisor/change/plan_nic.c \
 	hypervisor/change/plan_resources.c \
 	hypervisor/change/plan_values.c \
-	hypervisor/change/tree.c hypervisor/change/tree.h \
-	hypervisor/definition.c hypervisor/definition.h \
-	hypervisor/domain_disks.c hypervisor/domain_disks.h \
-	hypervisor/domain_doc.c hypervisor/domain_doc.h \
-	hypervisor/domain_fixed.c hypervisor/domain_fixed.h \
-	hypervisor/domain_guest.c hypervisor/domain_guest.h \
-	hypervisor/domain_xml.c hypervisor/domain_xml.h \
-	hypervisor/save_path.c hypervisor/save_path.h \
-	hypervisor/pool_place.c hypervisor/pool_place.h
+	hypervisor/xml/tree.c hypervisor/xml/tree.h \
+	hypervisor/definition/changes.c hypervisor/definition/changes.h \
+	hypervisor/definition/domain_disks.c hypervisor/definition/domain_disks.h \
+	hypervisor/xml/domain_doc.c hypervisor/xml/domain_doc.h \
+	hypervisor/definition/domain_fixed.c hypervisor/definition/domain_fixed.h \
+	hypervisor/definition/domain_guest.c hypervisor/definition/domain_guest.h \
+	hypervisor/definition/domain_xml.c hypervisor/definition/domain_xml.h \
+	hypervisor/storage/save_path.c hypervisor/storage/save_path.h \
+	hypervisor/storage/pool_place.c hypervisor/storage/pool_place.h
 
 # pki: the CA and hosts' certificates: files and GnuTLS (hvcluster makes them, hypervisord looks at them)
 noinst_LIBRARIES += libpki.a
@@ -370,57 +370,57 @@ libfence_agent_a_SOURCES = \
 # hvjobs knows no libvirt, so that its tests need none.
 noinst_LIBRARIES += libhvjobs.a libhypervisor.a
 libhvjobs_a_SOURCES = \
-	hypervisor/beat.c hypervisor/beat.h \
+	hypervisor/guest/beat.c hypervisor/guest/beat.h \
 	hypervisor/disk/program.c hypervisor/disk/program.h \
 	hypervisor/disk/qemu_img.c hypervisor/disk/qemu_img.h \
 	hypervisor/disk/sync.h \
-	hypervisor/facts.c hypervisor/facts.h \
-	hypervisor/guest_marks.c hypervisor/guest_marks.h \
-	hypervisor/job.c hypervisor/job.h \
-	hypervisor/job_kind.c hypervisor/job_kind.h \
-	hypervisor/job_request.c \
-	hypervisor/mailbox.c hypervisor/mailbox.h \
-	hypervisor/managed.c hypervisor/managed.h \
+	hypervisor/running/facts.c hypervisor/running/facts.h \
+	hypervisor/guest/guest_marks.c hypervisor/guest/guest_marks.h \
+	hypervisor/job/job.c hypervisor/job/job.h \
+	hypervisor/job/job_kind.c hypervisor/job/job_kind.h \
+	hypervisor/job/job_request.c \
+	hypervisor/job/mailbox.c hypervisor/job/mailbox.h \
+	hypervisor/running/managed.c hypervisor/running/managed.h \
 	hypervisor/memory/policy.c hypervisor/memory/policy.h \
-	hypervisor/permit.c hypervisor/permit.h \
-	hypervisor/pool.c hypervisor/pool.h \
-	hypervisor/start_register.c hypervisor/start_register.h
+	hypervisor/running/permit.c hypervisor/running/permit.h \
+	hypervisor/job/pool.c hypervisor/job/pool.h \
+	hypervisor/running/start_register.c hypervisor/running/start_register.h
 libhypervisor_a_SOURCES = \
-	hypervisor/addresses.c hypervisor/addresses.h \
+	hypervisor/migration/addresses.c hypervisor/migration/addresses.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
 	hypervisor/change/apply_devices.c \
 	hypervisor/change/apply_resources.c \
 	hypervisor/change/apply_words.c \
 	hypervisor/change/check.c \
 	hypervisor/change/files.c \
-	hypervisor/apparmor.c hypervisor/apparmor.h \
+	hypervisor/host/apparmor.c hypervisor/host/apparmor.h \
 	hypervisor/compat/can_run.c hypervisor/compat/can_run.h \
 	hypervisor/compat/host_cpu.c hypervisor/compat/host_cpu.h \
 	hypervisor/compat/target.c hypervisor/compat/target.h \
 	hypervisor/conn.c hypervisor/conn.h \
-	hypervisor/devices.c hypervisor/devices.h \
-	hypervisor/domain_log.c hypervisor/domain_log.h \
-	hypervisor/events.c hypervisor/events.h \
+	hypervisor/running/devices.c hypervisor/running/devices.h \
+	hypervisor/running/domain_log.c hypervisor/running/domain_log.h \
+	hypervisor/running/events.c hypervisor/running/events.h \
 	hypervisor/guest/agent.c hypervisor/guest/agent.h \
 	hypervisor/guest/freeze.c hypervisor/guest/freeze.h \
 	hypervisor/guest/terminal_filter.c hypervisor/guest/terminal_filter.h \
 	hypervisor/guest/text.c hypervisor/guest/text.h \
-	hypervisor/guest_health.c hypervisor/guest_health.h \
-	hypervisor/guest_health_events.c \
-	hypervisor/guest_health_priv.h \
-	hypervisor/guest_health_schedule.c \
-	hypervisor/guest_query.c hypervisor/guest_query.h \
-	hypervisor/handover.c hypervisor/handover.h \
-	hypervisor/health.c hypervisor/health.h \
-	hypervisor/inventory.c hypervisor/inventory.h \
-	hypervisor/lifecycle.c hypervisor/lifecycle.h \
+	hypervisor/guest/guest_health.c hypervisor/guest/guest_health.h \
+	hypervisor/guest/guest_health_events.c \
+	hypervisor/guest/guest_health_priv.h \
+	hypervisor/guest/guest_health_schedule.c \
+	hypervisor/guest/guest_query.c hypervisor/guest/guest_query.h \
+	hypervisor/migration/handover.c hypervisor/migration/handover.h \
+	hypervisor/host/health.c hypervisor/host/health.h \
+	hypervisor/running/inventory.c hypervisor/running/inventory.h \
+	hypervisor/running/lifecycle.c hypervisor/running/lifecycle.h \
 	hypervisor/link.c hypervisor/link.h \
 	hypervisor/memory/steering.c hypervisor/memory/steering.h \
-	hypervisor/migrate.c hypervisor/migrate.h \
-	hypervisor/migrate_hint.c hypervisor/migrate_hint.h \
-	hypervisor/observe.c hypervisor/observe.h \
-	hypervisor/overlays.c hypervisor/overlays.h \
-	hypervisor/qemu_proc.c hypervisor/qemu_proc.h \
+	hypervisor/migration/migrate.c hypervisor/migration/migrate.h \
+	hypervisor/migration/migrate_hint.c hypervisor/migration/migrate_hint.h \
+	hypervisor/running/observe.c hypervisor/running/observe.h \
+	hypervisor/storage/overlays.c hypervisor/storage/overlays.h \
+	hypervisor/running/qemu_proc.c hypervisor/running/qemu_proc.h \
 	hypervisor/query/find_domain.c \
 	hypervisor/query/console.c \
 	hypervisor/query/guest_call.c hypervisor/query/guest_call.h \
@@ -430,21 +430,21 @@ libhypervisor_a_SOURCES = \
 	hypervisor/query/query.c hypervisor/query/query.h \
 	hypervisor/query/screenshot.c \
 	hypervisor/query/server.c hypervisor/query/server.h \
-	hypervisor/reach.c hypervisor/reach.h \
-	hypervisor/refresh.c hypervisor/refresh.h \
-	hypervisor/reset.c hypervisor/reset.h \
-	hypervisor/save.c hypervisor/save.h \
-	hypervisor/save_file.c \
-	hypervisor/setup.c hypervisor/setup.h \
-	hypervisor/sever.c hypervisor/sever.h \
+	hypervisor/migration/reach.c hypervisor/migration/reach.h \
+	hypervisor/running/refresh.c hypervisor/running/refresh.h \
+	hypervisor/guest/reset.c hypervisor/guest/reset.h \
+	hypervisor/running/save.c hypervisor/running/save.h \
+	hypervisor/running/save_file.c \
+	hypervisor/host/setup.c hypervisor/host/setup.h \
+	hypervisor/migration/sever.c hypervisor/migration/sever.h \
 	hypervisor/stats/collector.c hypervisor/stats/collector.h \
 	hypervisor/stats/host_sample.c hypervisor/stats/host_sample.h \
 	hypervisor/stats/report.c \
 	hypervisor/stats/table.c hypervisor/stats/table.h \
 	hypervisor/stats/series.c hypervisor/stats/series.h \
 	hypervisor/stats/vm_sample.c hypervisor/stats/vm_sample.h \
-	hypervisor/storage.c hypervisor/storage.h \
-	hypervisor/stuck.c hypervisor/stuck.h \
+	hypervisor/storage/storage.c hypervisor/storage/storage.h \
+	hypervisor/migration/stuck.c hypervisor/migration/stuck.h \
 	hypervisor/task/files.c \
 	hypervisor/snapshot/snapshot_files.c \
 	hypervisor/snapshot/snapshot_merge.c \

@@ -7,7 +7,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/vm_job.h"
 #include "clusterd/watchdog/absence.h"
-#include "hypervisor/job_kind.h"
+#include "hypervisor/job/job_kind.h"
 #include "resource/controller/guest_plan.h"
 #include "resource/placement/storage.h"
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-/* The address that the target has reported (hypervisor/addresses.h), else its name. */
+/* The address that the target has reported (hypervisor/migration/addresses.h), else its name. */
 char *migration_uri(const struct node *target, bool tls)
 {
 	const char *address = tls ? target->setup.tls_address : target->setup.tcp_address;

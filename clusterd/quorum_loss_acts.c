@@ -3,7 +3,7 @@
 #include "clusterd/clusterd_priv.h"
 
 #include "clusterd/process/logging.h"
-#include "hypervisor/job_kind.h"
+#include "hypervisor/job/job_kind.h"
 
 #include <errno.h>
 #include <pthread.h>

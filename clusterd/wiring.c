@@ -5,7 +5,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/proposer.h"
 #include "clusterd/requests/vm_xml.h"
-#include "hypervisor/job_kind.h"
+#include "hypervisor/job/job_kind.h"
 #include "proto/clock.h"
 
 /* ---- between the parts and the driver */

@@ -23,7 +23,7 @@
 #ifndef HV_HYPERVISOR_CONN_H
 #define HV_HYPERVISOR_CONN_H
 
-#include "hypervisor/mailbox.h"
+#include "hypervisor/job/mailbox.h"
 #include "proto/ids.h"
 
 #include <libvirt/libvirt.h>

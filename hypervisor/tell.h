@@ -5,13 +5,13 @@
 #ifndef HV_HYPERVISOR_TELL_H
 #define HV_HYPERVISOR_TELL_H
 
-#include "hypervisor/facts.h"
-#include "hypervisor/inventory.h"
-#include "hypervisor/job.h"
-#include "hypervisor/health.h"
+#include "hypervisor/running/facts.h"
+#include "hypervisor/running/inventory.h"
+#include "hypervisor/job/job.h"
+#include "hypervisor/host/health.h"
 #include "hypervisor/link.h"
-#include "hypervisor/setup.h"
-#include "hypervisor/storage.h"
+#include "hypervisor/host/setup.h"
+#include "hypervisor/storage/storage.h"
 
 void tell_ready(struct link *l);
 void tell_pong(struct link *l, uint64_t seq);

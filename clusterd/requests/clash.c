@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/clash.h"
 
-#include "hypervisor/domain_disks.h"
+#include "hypervisor/definition/domain_disks.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* Completes the data of the tasks rename and delete from the cluster's state. */
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/task_prepare.h"
-#include "hypervisor/domain_xml.h"
+#include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
 

@@ -4,8 +4,8 @@
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
-#include "hypervisor/domain_disks.h"
-#include "hypervisor/domain_xml.h"
+#include "hypervisor/definition/domain_disks.h"
+#include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 
 #include <string.h>

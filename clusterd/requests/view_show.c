@@ -4,7 +4,7 @@
 #include "clusterd/requests/view_items.h"
 
 #include "clusterd/requests/vm_xml.h"
-#include "hypervisor/definition.h"
+#include "hypervisor/definition/changes.h"
 
 #include "resource/controller/guest_plan.h"
 

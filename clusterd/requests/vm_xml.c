@@ -2,8 +2,8 @@
 #include "clusterd/requests/vm_xml.h"
 
 #include "clusterd/process/logging.h"
-#include "hypervisor/definition.h"
-#include "hypervisor/domain_xml.h"
+#include "hypervisor/definition/changes.h"
+#include "hypervisor/definition/domain_xml.h"
 
 #include <string.h>
 

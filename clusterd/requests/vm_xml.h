@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * vm_xml.h - a VM's domain XML as its administrator gave it, joined with the disks and interfaces
- * that it has got since (hypervisor/definition.h).
+ * that it has got since (hypervisor/definition/changes.h).
  */
 #ifndef HV_CLUSTERD_REQUESTS_VM_XML_H
 #define HV_CLUSTERD_REQUESTS_VM_XML_H

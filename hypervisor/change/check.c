@@ -7,7 +7,7 @@
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/disk/qemu_img.h"
-#include "hypervisor/domain_xml.h"
+#include "hypervisor/definition/domain_xml.h"
 
 #include <errno.h>
 #include <libxml/relaxng.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/change/plan.h"
 
-#include "hypervisor/domain_disks.h"
-#include "hypervisor/domain_xml.h"
+#include "hypervisor/definition/domain_disks.h"
+#include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
 #include "proto/text_digest.h"
@@ -49,7 +49,7 @@ bool change_is_current(const Hv__VmChange *change, const char *xml)
 	return strcmp(change->origin, digest) == 0;
 }
 
-/* The next start uses the disks that the VM ran on (definition.h), so such a change cannot wait. */
+/* Such a change cannot wait: the next start uses the disks that the VM ran on (changes.h). */
 static bool check_devices(struct plan *p, xmlDocPtr old)
 {
 	TREE_EACH (n, tree_section(p->doc, "devices")) {

@@ -8,7 +8,7 @@
 #ifndef HV_HYPERVISOR_CHANGE_PLAN_H
 #define HV_HYPERVISOR_CHANGE_PLAN_H
 
-#include "hypervisor/change/tree.h"
+#include "hypervisor/xml/tree.h"
 #include "proto/change.pb-c.h"
 
 /* Completes `change`, whose fields are on the heap. On failure *ret_why is malloc'ed. */

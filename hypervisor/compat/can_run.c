@@ -2,9 +2,9 @@
 #include "hypervisor/compat/can_run.h"
 
 #include "hypervisor/compat/host_cpu.h"
-#include "hypervisor/compat/xpath.h"
-#include "hypervisor/domain_xml.h"
-#include "hypervisor/pool_place.h"
+#include "hypervisor/xml/xpath.h"
+#include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/storage/pool_place.h"
 #include "proto/child.h"
 #include "proto/message.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/compat/host_cpu.h"
 
-#include "hypervisor/compat/xpath.h"
+#include "hypervisor/xml/xpath.h"
 #include "proto/cpu_features.h"
 
 #include <fcntl.h>

@@ -8,7 +8,7 @@
 #define HV_HYPERVISOR_COMPAT_TARGET_H
 
 #include "hypervisor/conn.h"
-#include "hypervisor/job.h"
+#include "hypervisor/job/job.h"
 
 /* Asks once, and only if the job says so. False: the job is finished, and the VM untouched. */
 bool target_accepts(struct job *j, virConnectPtr v);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/disk/program.h"
 
-#include "hypervisor/job.h"
+#include "hypervisor/job/job.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/memory/steering.h"
 
-#include "hypervisor/health.h"
+#include "hypervisor/host/health.h"
 #include "hypervisor/stats/host_sample.h"
 #include "proto/clock.h"
 

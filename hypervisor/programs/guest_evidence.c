@@ -14,7 +14,7 @@
  *
  * Of what is kept here only the text of the XML is read; the guest's screen and words are copied.
  */
-#include "hypervisor/domain_guest.h"
+#include "hypervisor/definition/domain_guest.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -11,7 +11,7 @@
  */
 #include "config.h"
 
-#include "hypervisor/permit.h"
+#include "hypervisor/running/permit.h"
 #include "proto/clock.h"
 
 #include <stdio.h>

@@ -18,7 +18,7 @@
  * each (overlay_scan.h).
  */
 #include "hypervisor/programs/overlay_scan.h"
-#include "hypervisor/storage.h"
+#include "hypervisor/storage/storage.h"
 #include "proto/base.h"
 
 #include <dirent.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_xml.h"
 
-#include "hypervisor/change/tree.h"
+#include "hypervisor/xml/tree.h"
 #include "proto/message.h"
 
 #include <libxml/parser.h>

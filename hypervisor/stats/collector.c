@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/stats/collector.h"
 
-#include "hypervisor/events.h"
+#include "hypervisor/running/events.h"
 #include "hypervisor/memory/steering.h"
-#include "hypervisor/pool.h"
+#include "hypervisor/job/pool.h"
 #include "hypervisor/stats/host_sample.h"
 #include "proto/clock.h"
 

@@ -11,7 +11,7 @@
 #define HV_HYPERVISOR_STATS_COLLECTOR_H
 
 #include "hypervisor/conn.h"
-#include "hypervisor/facts.h"
+#include "hypervisor/running/facts.h"
 
 #define STATS_PATIENCE_MS 1000
 #define STATS_HUNG_MAX 4

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Answers the host query for statistics from table.h, without asking libvirt. */
-#include "hypervisor/health.h"
+#include "hypervisor/host/health.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/stats/table.h"
 #include "proto/clock.h"

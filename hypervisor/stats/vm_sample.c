@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/stats/vm_sample.h"
 
-#include "hypervisor/domain_guest.h"
+#include "hypervisor/definition/domain_guest.h"
 #include "proto/clock.h"
 
 #include <string.h>

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/task/step.h"
 
-#include "hypervisor/definition.h"
-#include "hypervisor/devices.h"
-#include "hypervisor/domain_log.h"
-#include "hypervisor/domain_xml.h"
-#include "hypervisor/lifecycle.h"
-#include "hypervisor/qemu_proc.h"
+#include "hypervisor/definition/changes.h"
+#include "hypervisor/running/devices.h"
+#include "hypervisor/running/domain_log.h"
+#include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/running/lifecycle.h"
+#include "hypervisor/running/qemu_proc.h"
 #include "proto/clock.h"
 
 #include <string.h>

@@ -16,7 +16,7 @@
 #define HV_HYPERVISOR_TASK_STEP_H
 
 #include "hypervisor/conn.h"
-#include "hypervisor/job.h"
+#include "hypervisor/job/job.h"
 #include "hypervisor/task/step_list.h"
 
 struct step {

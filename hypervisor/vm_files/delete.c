@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Deletes the files that only this VM uses. Media, shared disks, devices and templates stay. */
 #include "hypervisor/programs/overlay_scan.h"
-#include "hypervisor/save_path.h"
+#include "hypervisor/storage/save_path.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>

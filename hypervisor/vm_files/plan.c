@@ -2,7 +2,7 @@
 /* Plans a new VM: its definition, its folder and the files to make. Changes nothing. */
 #include "hypervisor/vm_files/vm_files.h"
 
-#include "hypervisor/domain_xml.h"
+#include "hypervisor/definition/domain_xml.h"
 
 #include <string.h>
 

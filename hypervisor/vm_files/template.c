@@ -3,7 +3,7 @@
 #include "hypervisor/vm_files/vm_files.h"
 
 #include "hypervisor/disk/qemu_img.h"
-#include "hypervisor/domain_guest.h"
+#include "hypervisor/definition/domain_guest.h"
 #include "proto/size.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_VM_FILES_VM_FILES_H
 #define HV_HYPERVISOR_VM_FILES_VM_FILES_H
 
-#include "hypervisor/change/tree.h"
+#include "hypervisor/xml/tree.h"
 #include "hypervisor/vm_files/util.h"
 
 /* ---- xml.c. A node may be NULL. */

@@ -4,7 +4,8 @@
  *
  * PURE. The host that runs a VM says how these differ from its XML (VmDefinition). The XML stays as
  * the administrator gave it; the difference is kept beside it, and every later start uses both
- * (hypervisor/definition.h joins them). What the brain reads of it is the storage that the VM needs.
+ * (hypervisor/definition/changes.h joins them). What the brain reads of it is the storage that the
+ * VM needs.
  *
  * Each report is about one run of the VM: one that comes after the VM has got another owner, or was
  * started anew, is ignored.

@@ -3,8 +3,8 @@
  * storage.h - which of the storage that a VM needs cannot be used on a node.
  *
  * PURE. A VM needs the folders and devices that its disks are in. Each host probes them
- * (hypervisor/storage.h) and tells which ones fail there; storage that no host has named counts as
- * good. What becomes of VMs on a node where their storage fails: storage_loss.h.
+ * (hypervisor/storage/storage.h) and tells which ones fail there; storage that no host has named
+ * counts as good. What becomes of VMs on a node where their storage fails: storage_loss.h.
  */
 #ifndef HV_RESOURCE_PLACEMENT_STORAGE_H
 #define HV_RESOURCE_PLACEMENT_STORAGE_H

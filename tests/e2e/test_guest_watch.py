@@ -19,7 +19,7 @@ HVDRIVE = "/run/lab/build/tests/hvdrive/hvdrive"
 HYPERVISORD = "/run/lab/build/hypervisor/hypervisord"
 RUN, STATE = "/run/hvdrive", "/var/lib/hvdrive"
 BOOT = 240      # seconds that a guest may take to boot and its agent to answer, on a busy machine
-ASK_S = 3       # how long a silent agent holds an ask (hypervisor/guest_query.h)
+ASK_S = 3       # how long a silent agent holds an ask (hypervisor/guest/guest_query.h)
 NUMBERS = itertools.count(1)
 
 

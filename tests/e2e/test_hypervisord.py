@@ -123,7 +123,7 @@ def states(lab, name):
 
 
 def assert_arrived(lab, name):
-    """The job ends with the source's QEMU, a moment before libvirt drops the domain (hypervisor/handover.h)."""
+    """The job ends with the source's QEMU, a moment before libvirt drops the domain (hypervisor/migration/handover.h)."""
     assert lab.guests()[name] == ["host2"] and states(lab, name)["host2"] == "paused"
     wait_until(lambda: states(lab, name) == {"host2": "paused"}, PATIENCE, "the source's libvirt has dropped the domain")
 

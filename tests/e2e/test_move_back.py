@@ -1,6 +1,6 @@
 """A VM returns to a host whose libvirt has not yet removed the copy that left it.
 
-A migration is done when the source's QEMU is gone (hypervisor/handover.h), and libvirt clears up after that.
+A migration is done when the source's QEMU is gone (hypervisor/migration/handover.h), and libvirt clears up after that.
 """
 
 import contextlib

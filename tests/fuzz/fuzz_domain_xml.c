@@ -4,8 +4,8 @@
  * what it is when it is completed and prepared. Entry of libFuzzer; standalone.c runs it over
  * seeds.
  */
-#include "hypervisor/definition.h"
-#include "hypervisor/domain_xml.h"
+#include "hypervisor/definition/changes.h"
+#include "hypervisor/definition/domain_xml.h"
 
 #include "tests/fuzz/fuzz.h"
 

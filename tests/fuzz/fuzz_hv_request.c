@@ -3,7 +3,7 @@
  * Any bytes on hypervisord's socket: frames come out as they went in, however they are cut, and a
  * request is answered or ignored, never more. The jobs' steps do nothing here.
  */
-#include "hypervisor/job.h"
+#include "hypervisor/job/job.h"
 #include "proto/wire.h"
 
 #include "tests/fuzz/fuzz.h"

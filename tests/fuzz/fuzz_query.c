@@ -8,7 +8,7 @@
  * handlers ask libvirt's own test driver, which has one running domain. None may start a program.
  */
 #include "hypervisor/compat/host_cpu.h"
-#include "hypervisor/pool_place.h"
+#include "hypervisor/storage/pool_place.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/query/server.h"
 #include "proto/child.h"

@@ -8,7 +8,8 @@
  * start. Jobs get the ids 1, 2, 3 ... in the order given.
  *
  *   start FILE
- *   JOB UUID NAME [MS] [CONDITION]    any other job of hypervisor/job_kind.h, with its timeout_ms;
+ *   JOB UUID NAME [MS] [CONDITION]    any other job of hypervisor/job/job_kind.h, with its
+ * timeout_ms;
  *                                     of a reset: lost, panicked or watchdog
  *   migrate UUID NAME URI [MS] [paused_ok] [unsafe] [clear_text]
  *   watch UUID[,UUID...] HEARTBEAT_S IDLE_S [answered]
@@ -23,8 +24,8 @@
  *   signal PIDFILE NUMBER
  *   quit
  */
-#include "hypervisor/domain_xml.h"
-#include "hypervisor/job_kind.h"
+#include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/job/job_kind.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 #include "proto/wire.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * hypervisord's jobs, as hypervisor/job.h has them. Each takes a while, waits for what is in its
- * way (an earlier job of the VM, libvirt, the storage) until its deadline, has its effect
+ * hypervisord's jobs, as hypervisor/job/job.h has them. Each takes a while, waits for what is in
+ * its way (an earlier job of the VM, libvirt, the storage) until its deadline, has its effect
  * (vms_job.c), and is answered, if whoever asked is still there. One that was begun goes on
  * without.
  */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What hypervisord's jobs do when nothing is in their way any more, as hypervisor/lifecycle.h has
- * it: each may fail, or lose its answer after it had its effect. vms_call.c says when.
+ * What hypervisord's jobs do when nothing is in their way any more, as
+ * hypervisor/running/lifecycle.h has it: each may fail, or lose its answer after it had its effect.
+ * vms_call.c says when.
  */
 #include "tests/sim/vms_call.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which programs a profile of AppArmor lets libvirtd run. */
-#include "hypervisor/apparmor.h"
+#include "hypervisor/host/apparmor.h"
 
 #include <criterion/criterion.h>
 

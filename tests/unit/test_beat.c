@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The heartbeat of one guest: when it is lost, when it is idle, and what counts for neither. */
-#include "hypervisor/beat.h"
+#include "hypervisor/guest/beat.h"
 
 #include <criterion/criterion.h>
 

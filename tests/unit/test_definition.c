@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Disks and interfaces that a VM got while it ran, and its next start. */
-#include "hypervisor/definition.h"
+#include "hypervisor/definition/changes.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sizes, background programs, and the real qemu-img. */
 #include "hypervisor/disk/qemu_img.h"
-#include "hypervisor/job.h"
+#include "hypervisor/job/job.h"
 #include "proto/size.h"
 
 #include <criterion/criterion.h>

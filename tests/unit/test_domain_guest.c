@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a domain XML has for the health of its guest, and what is said when it is missing. */
-#include "hypervisor/domain_guest.h"
+#include "hypervisor/definition/domain_guest.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

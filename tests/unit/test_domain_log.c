@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* How a domain's latest life ended, by libvirt's log of it. */
-#include "hypervisor/domain_log.h"
+#include "hypervisor/running/domain_log.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/domain_xml.h"
-#include "hypervisor/pool_place.h"
+#include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/storage/pool_place.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 /* What clusterd's executor makes of the operations in the state: jobs, agents, results, proofs. */
 #include "clusterd/executor.h"
 #include "fence/fence_agent_dirs.h"
-#include "hypervisor/job_kind.h"
+#include "hypervisor/job/job_kind.h"
 #include "tests/unit/small_cluster.h"
 
 #include <criterion/criterion.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The order, waiting and deadlines of jobs, with steps made for the purpose instead of libvirt's.
  */
-#include "hypervisor/job.h"
+#include "hypervisor/job/job.h"
 
 #include "proto/clock.h"
 

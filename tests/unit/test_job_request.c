@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Destinations of migrations that hypervisord takes, and those that it refuses. */
-#include "hypervisor/job.h"
+#include "hypervisor/job/job.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

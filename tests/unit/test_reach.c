@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Whether a libvirtd takes connections, and where it is by its URI. */
-#include "hypervisor/reach.h"
+#include "hypervisor/migration/reach.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a host's own configuration is said to lack, in a folder that plays the host. */
-#include "hypervisor/setup.h"
+#include "hypervisor/host/setup.h"
 #include "pki/pki.h"
 
 #include <criterion/criterion.h>

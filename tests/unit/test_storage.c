@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which storage is probed, and when. A script in place of the probe writes down its arguments. */
-#include "hypervisor/storage.h"
+#include "hypervisor/storage/storage.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Who waits for another host, and what ends that. A child stands for QEMU, or for libvirtd. */
-#include "hypervisor/sever.h"
-#include "hypervisor/stuck.h"
+#include "hypervisor/migration/sever.h"
+#include "hypervisor/migration/stuck.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>

@@ -18,7 +18,7 @@ from pathlib import Path
 
 REAL = "/run/lab/build/real/hypervisord"
 HOLD, HELD = Path("/srv/vms/hold"), Path(f"/srv/vms/held-{socket.gethostname()}-{os.getpid()}")
-KINDS = {1: "start", 3: "destroy", 5: "resume"}     # hypervisor/job_kind.h
+KINDS = {1: "start", 3: "destroy", 5: "resume"}     # hypervisor/job/job_kind.h
 HEADER = 12                                         # proto/wire.h
 
 

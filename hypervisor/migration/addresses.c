@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/migration/addresses.h"
+
+#include "hypervisor/job/job.h"
+#include "pki/conf.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#define LISTENING 0x0A /* include/net/tcp_states.h */
+#define WORDS 4	       /* words of an IPv6 address, 8 digits each in /proc/net/tcp6 */
+
+/* ---- who listens */
+
+/*
+ * The address as /proc/net/tcp (1 word) and tcp6 (4 words) write it. False: it is no such address.
+ */
+static bool in_hex(const char *address, size_t words, char ret[WORDS * 8 + 1])
+{
+	uint32_t raw[WORDS] = {0};
+
+	if (inet_pton(words == 1 ? AF_INET : AF_INET6, address, raw) != 1)
+		return false;
+	for (size_t i = 0; i < words; i++)
+		snprintf(ret + 8 * i, 9, "%08X", raw[i]);
+	return true;
+}
+
+static bool listens_in(const char *net, size_t words, const char *address, unsigned port)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/%s", net, words == 1 ? "tcp" : "tcp6");
+	char line[512], on[WORDS * 8 + 1], wanted[WORDS * 8 + 1] = "";
+	bool numeric = in_hex(address, words, wanted), found = false;
+	unsigned at, state;
+	FILE *f = fopen(path, "re");
+
+	while (f && !found && fgets(line, sizeof(line), f))
+		found =
+		    sscanf(line, " %*u: %32[0-9A-F]:%x %*[0-9A-F]:%*x %x", on, &at, &state) == 3 &&
+		    at == port && state == LISTENING &&
+		    (!*address || strspn(on, "0") == strlen(on) ||
+		     (numeric && strcmp(on, wanted) == 0));
+	if (f)
+		fclose(f);
+	return found;
+}
+
+bool addresses_listens(const char *net, const char *address, unsigned port)
+{
+	return listens_in(net, 1, address, port) || listens_in(net, WORDS, address, port);
+}
+
+/* ---- addresses */
+
+static bool of_qemu_conf(const char *root, const char *key, char ret[HV_NAME_MAX + 1])
+{
+	char word[256] = "";
+
+	if (!conf_word(root, CONF_QEMU, key, word, sizeof(word)) || !job_address_valid(word) ||
+	    strspn(word, "0.:") == strlen(word))
+		return false;
+	memcpy(ret, word, strlen(word) + 1);
+	return true;
+}
+
+/* While an address changes, link 0 is missing and the last link stands in for it. */
+static const char *ring_address(const struct pki_node *self)
+{
+	const char *address = self->addresses[0];
+
+	for (size_t i = PKI_LINKS - 1; !*address && i > 0; i--)
+		address = self->addresses[i];
+	return job_address_valid(address) ? address : "";
+}
+
+void addresses_find(const char *root, const char *net, const struct pki_node *self,
+		    struct addresses *ret)
+{
+	const char *ring = self ? ring_address(self) : "";
+
+	memset(ret, 0, sizeof(*ret));
+	if (*ring && addresses_listens(net, ring, ADDRESSES_TCP_PORT))
+		snprintf(ret->tcp, sizeof(ret->tcp), "%s", ring);
+	if (*ring && addresses_listens(net, ring, ADDRESSES_TLS_PORT) && pki_covers(root, ring))
+		snprintf(ret->tls, sizeof(ret->tls), "%s", ring);
+	if (!of_qemu_conf(root, "migration_host", ret->memory) &&
+	    !of_qemu_conf(root, "migration_address", ret->memory))
+		snprintf(ret->memory, sizeof(ret->memory), "%s", ring);
+}
+
+/* ---- names */
+
+static bool is_loopback(const struct sockaddr *a)
+{
+	const struct sockaddr_in *in = (const struct sockaddr_in *)(const void *)a;
+	const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)(const void *)a;
+
+	if (a->sa_family == AF_INET6)
+		return IN6_IS_ADDR_LOOPBACK(&in6->sin6_addr);
+	return ntohl(in->sin_addr.s_addr) >> 24 == 127;
+}
+
+bool addresses_known(const char *name)
+{
+	struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *list = NULL;
+	bool known = false;
+
+	if (getaddrinfo(name, NULL, &hints, &list) != 0)
+		return false;
+	for (const struct addrinfo *a = list; a && !known; a = a->ai_next)
+		known = !is_loopback(a->ai_addr);
+	freeaddrinfo(list);
+	return known;
+}
+
+/* ---- the host's UUID (libvirtd.conf: host_uuid, host_uuid_source) */
+
+/* Lower case, with dashes; libvirt takes no UUID whose digits are all the same. */
+static bool take_uuid(const char *text, char ret[HV_UUID_LEN + 1])
+{
+	char digits[33];
+	size_t n = 0;
+
+	for (; *text && n < 32; text++)
+		if (isxdigit((unsigned char)*text))
+			digits[n++] = (char)tolower((unsigned char)*text);
+		else if (*text != '-')
+			return false;
+	digits[n] = '\0';
+	if (n != 32 || strspn(digits, (char[]){digits[0], '\0'}) == 32)
+		return false;
+	snprintf(ret, HV_UUID_LEN + 1, "%.8s-%.4s-%.4s-%.4s-%.12s", digits, digits + 8, digits + 12,
+		 digits + 16, digits + 20);
+	return true;
+}
+
+void addresses_host_uuid(const char *root, char ret[HV_UUID_LEN + 1])
+{
+	char word[64] = "";
+	_cleanup_free_ char *path = NULL;
+	FILE *f;
+
+	ret[0] = '\0';
+	if (conf_word(root, CONF_LIBVIRTD, "host_uuid", word, sizeof(word)) && take_uuid(word, ret))
+		return;
+	word[0] = '\0';
+	conf_word(root, CONF_LIBVIRTD, "host_uuid_source", word, sizeof(word));
+	path = hv_xasprintf("%s%s", root,
+			    strcmp(word, "machine-id") == 0 ? "/etc/machine-id"
+							    : "/sys/class/dmi/id/product_uuid");
+	f = fopen(path, "re");
+	if (f && fgets(word, sizeof(word), f)) {
+		word[strcspn(word, "\n")] = '\0';
+		take_uuid(word, ret);
+	}
+	if (f)
+		fclose(f);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/migration/handover.h"
+
+#include "hypervisor/running/domain_log.h"
+#include "hypervisor/running/qemu_proc.h"
+
+#include <poll.h>
+#include <sys/inotify.h>
+#include <unistd.h>
+
+#define GIVE_UP_POLL_MS 250
+#define EXIT_POLL_MS 1
+
+static bool wait_for_line(int watch, const char *name, const atomic_bool *give_up)
+{
+	char events[1024];
+
+	/* A line that is there already may be of an earlier run. */
+	if (domain_log_left(name))
+		return false;
+	while (!atomic_load(give_up))
+		if (poll(&(struct pollfd){.fd = watch, .events = POLLIN}, 1, GIVE_UP_POLL_MS) > 0 &&
+		    read(watch, events, sizeof(events)) > 0 && domain_log_left(name))
+			return true;
+	return false;
+}
+
+static bool end_qemu(pid_t pid, const char *uuid, const atomic_bool *give_up)
+{
+	while (qemu_proc_kill(pid, uuid) && !atomic_load(give_up))
+		poll(NULL, 0, EXIT_POLL_MS);
+	return qemu_proc_find(uuid) == 0;
+}
+
+void handover_watch(const struct handover *h)
+{
+	_cleanup_free_ char *log = hv_xasprintf(DOMAIN_LOG_DIR "/%s.log", h->name);
+	pid_t pid = qemu_proc_find(h->uuid);
+	int watch = pid > 0 ? inotify_init1(IN_CLOEXEC) : -1;
+
+	if (watch < 0)
+		return;
+	if (inotify_add_watch(watch, log, IN_MODIFY) >= 0 &&
+	    wait_for_line(watch, h->name, h->give_up) && end_qemu(pid, h->uuid, h->give_up))
+		h->left(h->user);
+	close(watch); /* takes milliseconds, so it comes last */
+}

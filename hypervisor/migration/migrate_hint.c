@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/migration/migrate_hint.h"
+
+#include <string.h>
+
+#define SEE_PKI "; see 'hvcluster pki show' on both hosts"
+#define GO_COLD                                                                                    \
+	"; with 'hvcluster vm set NAME live_migration=off' it is shut down and started elsewhere"
+
+const char *migrate_hint(const char *error, bool encrypted)
+{
+	static const struct {
+		const char *said, *hint;
+		bool encrypted; /* applies to encrypted migrations only */
+	} rows[] = {
+	    {"ertificate", SEE_PKI, true},
+	    {"TLS", SEE_PKI, true},
+	    {"x509", SEE_PKI, true},
+	    {".pem", SEE_PKI, true},
+	    {"cannot migrate domain: ", GO_COLD, false}, /* QEMU's messages about its devices */
+	    {"cannot migrate a domain with", GO_COLD, false},
+	    {"cannot be migrated", GO_COLD, false},
+	    {"device is not supported", GO_COLD, false},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if ((encrypted || !rows[i].encrypted) && strstr(error, rows[i].said))
+			return rows[i].hint;
+	return "";
+}

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/running/save.h"
+
+#include "hypervisor/compat/target.h"
+#include "hypervisor/running/devices.h"
+#include "hypervisor/disk/sync.h"
+#include "hypervisor/guest/freeze.h"
+#include "hypervisor/running/lifecycle.h"
+#include "proto/clock.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define POLL_MS 200
+#define ABORT_US (20 * HV_US_PER_S)
+
+/* Shared by the job and the thread of its call to libvirt; the last user frees it. */
+struct save {
+	atomic_uint users;
+	struct conn *conn;
+	char *path;
+	char uuid[HV_UUID_LEN + 1];
+	atomic_bool calling;
+	char error[HV_TEXT_MAX]; /* the thread's while `calling` */
+	bool called, timed_out;
+};
+
+static void save_put(struct save *save)
+{
+	if (!save || atomic_fetch_sub(&save->users, 1) > 1)
+		return;
+	free(save->path);
+	free(save);
+}
+
+void save_release(struct job *j)
+{
+	save_put(steal_ptr(j->state));
+}
+
+static void *run_call(void *data)
+{
+	struct save *save = data;
+	_cleanup_lease_ struct conn_lease lease = {0};
+	_cleanup_domain_ virDomainPtr d = NULL;
+
+	conn_lease(save->conn, &lease);
+	d = lease.v ? virDomainLookupByUUIDString(lease.v, save->uuid) : NULL;
+	if (!d || virDomainSaveFlags(d, save->path, NULL, VIR_DOMAIN_SAVE_PAUSED) != 0)
+		snprintf(save->error, sizeof(save->error), "%s", conn_error());
+	atomic_store(&save->calling, false);
+	save_put(save);
+	return NULL;
+}
+
+static enum job_step vm_gone(struct job *j, virConnectPtr v, const struct save *save)
+{
+	_cleanup_free_ char *xml = virDomainSaveImageGetXMLDesc(v, save->path, 0);
+
+	if (!xml && virConnectIsAlive(v) != 1)
+		return lifecycle_again(j, POLL_MS, "the connection to libvirt was lost");
+	if (!xml)
+		return job_finish(j, HV_NOT_FOUND, "the VM ended before its memory was saved");
+	/*
+ * libvirt syncs the memory, but not the header that marks the file as complete. The file counts
+ * even if this fails: the guest has ended, and a restore refuses a file without that mark.
+ */
+	if (!sync_path(save->path) || !sync_folder_of(save->path))
+		return job_finish(j, HV_OK, "%s (not synced: %s)", save->path, strerror(errno));
+	return job_finish(j, HV_OK, "%s", save->path);
+}
+
+/* A full file system would also pause the other guests on it. False: the job is finished. */
+static bool has_room(struct job *j, virDomainPtr d, const char *path)
+{
+	_cleanup_free_ char *copy = hv_xstrdup(path);
+	const char *folder = dirname(copy);
+	struct statvfs fs;
+	virDomainInfo info;
+	uint64_t free_kib;
+
+	if (statvfs(folder, &fs) != 0) {
+		job_finish(j, HV_IO, "folder %s: %s%s", folder, strerror(errno),
+			   strcmp(folder, SAVE_DIR) == 0
+			       ? "; the VM has no disk file, so link this path to a shared folder "
+				 "on every host"
+			       : "");
+		return false;
+	}
+	free_kib = (uint64_t)fs.f_bavail * fs.f_frsize / 1024;
+	if (virDomainGetInfo(d, &info) != 0 || info.memory <= free_kib)
+		return true;
+	job_finish(j, HV_IO, "the memory needs up to %lu MiB, and %s has %" PRIu64 " MiB free",
+		   info.memory / 1024, folder, free_kib / 1024);
+	return false;
+}
+
+static enum job_step begin(struct job *j, virConnectPtr v, virDomainPtr d, struct save *save)
+{
+	bool runs = j->observed == HV__OBSERVED__OBSERVED_RUNNING;
+
+	if (freeze_pending(j->uuid))
+		return job_finish(j, HV_BUSY, FREEZE_PENDING_TEXT);
+	if (!has_room(j, d, save->path) || (runs && !target_accepts(j, v)))
+		return JOB_DONE;
+	devices_tell_now(d);
+	atomic_store(&j->doing, "virDomainSuspend");
+	if (runs && virDomainSuspend(d) != 0)
+		return job_finish(j, HV_HYPERVISOR, "%s", conn_error());
+	save->called = true;
+	atomic_store(&save->calling, true);
+	atomic_store(&save->users, 2);
+	if (thread_start(run_call, save))
+		return job_wait(j, POLL_MS);
+	atomic_store(&save->users, 1);
+	return job_finish(j, HV_LIMIT, "no thread could be made for saving the VM");
+}
+
+static enum job_step watch(struct job *j, virDomainPtr d, struct save *save,
+			   const virDomainJobInfo *info)
+{
+	if (job_expired(j) && !save->timed_out) {
+		save->timed_out = true;
+		j->deadline_us = mono_us() + ABORT_US;
+	}
+	if (save->timed_out || atomic_load(&j->cancel))
+		virDomainAbortJob(d);
+	if (info->dataTotal && info->dataRemaining <= info->dataTotal) {
+		j->permille = (uint32_t)(999 - info->dataRemaining * 999 / info->dataTotal);
+		snprintf(j->progress, sizeof(j->progress), "%llu of %llu MiB to go",
+			 info->dataRemaining >> 20, info->dataTotal >> 20);
+	}
+	return lifecycle_again(j, POLL_MS, "saving took too long, and could not be aborted");
+}
+
+static enum job_step step(struct job *j, virConnectPtr v, struct sight *s)
+{
+	struct save *save = j->state;
+	bool calling = atomic_load(&save->calling);
+	_cleanup_domain_ virDomainPtr d = virDomainLookupByUUIDString(v, j->uuid);
+	virDomainJobInfo info;
+
+	if (s->observed == HV__OBSERVED__OBSERVED_ABSENT)
+		return vm_gone(j, v, save);
+	/* The query fails for a domain that has ended since the look. */
+	if (!d || s->observed == HV__OBSERVED__OBSERVED_UNKNOWN ||
+	    virDomainGetJobInfo(d, &info) != 0)
+		return lifecycle_again(j, POLL_MS, "libvirt does not report the VM's state");
+	if (calling ||
+	    (info.type != VIR_DOMAIN_JOB_NONE && s->observed == HV__OBSERVED__OBSERVED_PAUSED))
+		return watch(j, d, save, &info);
+	unlink(save->path);
+	if (atomic_load(&j->cancel))
+		return lifecycle_cancelled(j);
+	if (save->timed_out || job_expired(j))
+		return job_finish(j, HV_TIMEOUT, "saving took longer than migrate_timeout_s");
+	if (save->called)
+		return job_finish(j, HV_HYPERVISOR, "%s", save->error);
+	return begin(j, v, d, save);
+}
+
+enum job_step save_step(struct job *j, struct conn *c)
+{
+	if (!*j->memory_file)
+		return job_finish(j, HV_BAD_INPUT, "the job names no memory file");
+	if (!j->state) {
+		struct save *save = hv_xcalloc(1, sizeof(*save));
+
+		atomic_store(&save->users, 1);
+		save->conn = c;
+		save->path = save_path(j->xml, j->xml_len, j->memory_file);
+		memcpy(save->uuid, j->uuid, sizeof(save->uuid));
+		j->state = save;
+	}
+	return lifecycle_after_look(j, c, step);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * save.h - memory files: the steps of SAVE, and what START and RESUME do with such a file.
+ *
+ * SAVE pauses the guest first and never resumes it. libvirt resumes only guests that it has paused
+ * itself, so a complete file proves that the guest has not run since, also to a job that is sent
+ * again after a crash. resource/controller/saved.h has the cluster's side.
+ *
+ * A file name without a folder is beside the VM's first disk file, or in SAVE_DIR if it has none.
+ */
+#ifndef HV_HYPERVISOR_RUNNING_SAVE_H
+#define HV_HYPERVISOR_RUNNING_SAVE_H
+
+#include "hypervisor/conn.h"
+#include "hypervisor/job/job.h"
+#include "hypervisor/storage/save_path.h"
+
+/* ---- save_file.c. `xml` is the VM's definition. */
+/* False: errno says why. */
+bool save_delete(const void *xml, size_t len, const char *file);
+/* Restores the job's memory file, paused, on the disks of `xml`. NULL: *ret_why, which the caller frees. */
+virDomainPtr save_restore(const struct job *j, virConnectPtr v, const char *xml, char **ret_why);
+
+#endif

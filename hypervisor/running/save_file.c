@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Restores and deletes memory files. */
+#include "hypervisor/xml/xpath.h"
+#include "hypervisor/running/save.h"
+#include "hypervisor/task/step.h"
+#include "proto/compat.pb-c.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#define DISKS "/domain/devices/disk"
+
+bool save_delete(const void *xml, size_t len, const char *file)
+{
+	_cleanup_free_ char *path = save_path(xml, len, file);
+
+	return unlink(path) == 0 || errno == ENOENT;
+}
+
+enum job_step discard_step(struct step *s)
+{
+	const Hv__DiscardTask *data = step_data(s, &hv__discard_task__descriptor);
+
+	if (save_delete(s->xml, strlen(s->xml), data->file))
+		return step_done(s);
+	return job_finish(s->job, HV_IO, "the memory is given up, but %s was not deleted: %s",
+			  data->file, strerror(errno));
+}
+
+static void copy_type(xmlNodePtr to, xmlNodePtr from)
+{
+	_cleanup_xml_ char *type = from ? doc_attribute(from, "type") : NULL;
+
+	if (to && type)
+		doc_set_attribute(to, "type", type);
+}
+
+static void replace_child(xmlNodePtr to, xmlNodePtr from, const char *name)
+{
+	xmlNodePtr old = doc_child(to, name), new = doc_child(from, name);
+
+	xmlUnlinkNode(old);
+	xmlFreeNode(old);
+	if (new)
+		xmlAddChild(to, xmlDocCopyNode(new, to->doc, 1));
+}
+
+/* The hardware must be the file's, but after a revert to a snapshot the disks are other files. */
+static void use_disks(xmlDocPtr saved, xmlDocPtr defined)
+{
+	_cleanup_values_ struct xpath_values targets = xpath_all(saved, DISKS "/target/@dev");
+
+	for (size_t i = 0; i < targets.count; i++) {
+		_cleanup_free_ char *path = hv_xasprintf(DISKS "[target/@dev='%s']", targets.at[i]);
+		xmlNodePtr to = xpath_node(saved, path), from = xpath_node(defined, path);
+
+		if (!to || !from)
+			continue;
+		copy_type(to, from);
+		copy_type(doc_child(to, "driver"), doc_child(from, "driver"));
+		replace_child(to, from, "source");
+		replace_child(to, from, "backingStore");
+	}
+}
+
+virDomainPtr save_restore(const struct job *j, virConnectPtr v, const char *xml, char **ret_why)
+{
+	_cleanup_free_ char *path = save_path(j->xml, j->xml_len, j->memory_file);
+	_cleanup_free_ char *stored =
+	    virDomainSaveImageGetXMLDesc(v, path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+	_cleanup_doc_ xmlDocPtr saved = xpath_read(stored), defined = xpath_read(xml);
+	_cleanup_free_ char *uuid = xpath_first(saved, "/domain/uuid"), *joined = NULL;
+	bool foreign = uuid && strcmp(uuid, j->uuid) != 0;
+	virDomainPtr d = NULL;
+
+	if (*j->memory_file == '/') /* a snapshot's */
+		use_disks(saved, defined);
+	joined = xpath_xml(saved, "/domain");
+	if (joined && !foreign &&
+	    virDomainRestoreFlags(v, path, joined, VIR_DOMAIN_SAVE_PAUSED) == 0)
+		d = virDomainLookupByUUIDString(v, j->uuid);
+	if (!d)
+		*ret_why = hv_xasprintf("%s cannot be restored: %.250s; 'hvcluster vm stop' and "
+					"'vm discard' give the saved memory up",
+					path, foreign ? "the file is of another VM" : conn_error());
+	return d;
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/storage/pool_place.h"
+
+#include "hypervisor/xml/domain_doc.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+static ssize_t read_file(const char *dir, const char *name, char text[HV_XML_MAX])
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/%s.xml", dir, name);
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t n = fd < 0 ? -1 : read(fd, text, HV_XML_MAX);
+	int error = errno;
+
+	if (fd >= 0)
+		close(fd);
+	errno = error;
+	return n;
+}
+
+static bool has_files(xmlNodePtr pool)
+{
+	static const char *const types[] = {"dir", "fs", "netfs", "gluster", "vstorage"};
+	_cleanup_xml_ char *type = doc_attribute(pool, "type");
+
+	for (size_t i = 0; type && i < ARRAY_SIZE(types); i++)
+		if (strcmp(types[i], type) == 0)
+			return true;
+	return false;
+}
+
+static char *folder_of(const char *text, size_t len)
+{
+	struct verdict v = {.rc = HV_OK};
+	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(text, len, &v);
+	xmlNodePtr root = doc ? xmlDocGetRootElement(doc) : NULL;
+	xmlNodePtr pool = root && doc_is_element(root, "pool") ? root : doc_child(root, "pool");
+	xmlNodePtr path = doc_child(doc_child(pool, "target"), "path");
+	_cleanup_xml_ char *folder = path && has_files(pool) ? doc_element_text(path) : NULL;
+
+	free(v.why);
+	return folder && *folder == '/' ? hv_xstrdup(folder) : NULL;
+}
+
+bool pool_place(const char *dir, const char *name, char **ret)
+{
+	_cleanup_free_ char *text = hv_xcalloc(1, HV_XML_MAX);
+	ssize_t n = strchr(name, '/') ? (errno = ENOENT, -1) : read_file(dir, name, text);
+
+	if (n < 0 && errno == ENOENT) {
+		*ret =
+		    hv_xasprintf("libvirt's pool is not active there: virsh pool-start %s; virsh "
+				 "pool-autostart %s",
+				 name, name);
+		return false;
+	}
+	/* An unreadable file does not count as a fault of the pool. */
+	*ret = n > 0 ? folder_of(text, (size_t)n) : NULL;
+	return true;
+}
