@@ -55,9 +55,9 @@ static Hv__DiskInfo *disk_info(xmlNodePtr n)
 	d->address = address_of(n);
 	d->format = view_str(tree_get(n, "driver", "type"));
 	d->source = view_str(device_source(n));
-	d->readonly = doc_child(n, "readonly") != NULL;
-	d->iops = tree_number(doc_child(doc_child(n, "iotune"), "total_iops_sec"));
-	d->throughput = tree_number(doc_child(doc_child(n, "iotune"), "total_bytes_sec"));
+	d->readonly = tree_child(n, "readonly") != NULL;
+	d->iops = tree_number(tree_child(tree_child(n, "iotune"), "total_iops_sec"));
+	d->throughput = tree_number(tree_child(tree_child(n, "iotune"), "total_bytes_sec"));
 	message_set(&d->limits, d->readonly ? "read-only" : "");
 	add_limit(&d->limits, "iops", d->iops, false);
 	add_limit(&d->limits, "throughput", d->throughput, true);
@@ -67,7 +67,7 @@ static Hv__DiskInfo *disk_info(xmlNodePtr n)
 static Hv__NicInfo *nic_info(xmlNodePtr n, size_t number)
 {
 	Hv__NicInfo *nic = MESSAGE_NEW(nic_info);
-	xmlNodePtr bandwidth = doc_child(n, "bandwidth");
+	xmlNodePtr bandwidth = tree_child(n, "bandwidth");
 
 	nic->number = (uint32_t)number;
 	nic->mac = view_str(device_key(n));
@@ -96,7 +96,7 @@ enum hv_rc view_disk_list(const struct view *v, const Hv__DeviceListRequest *req
 	r->body_case = HV__CONTROL_RESPONSE__BODY_DISK_LIST;
 	r->disk_list = MESSAGE_NEW(disk_list_response);
 	TREE_EACH (n, tree_section(doc, "devices")) {
-		if (doc_is_element(n, "disk"))
+		if (tree_is_element(n, "disk"))
 			view_add(&budget, &r->disk_list->disks, &r->disk_list->n_disks,
 				 disk_info(n));
 	}
@@ -116,7 +116,7 @@ enum hv_rc view_nic_list(const struct view *v, const Hv__DeviceListRequest *req,
 	r->body_case = HV__CONTROL_RESPONSE__BODY_NIC_LIST;
 	r->nic_list = MESSAGE_NEW(nic_list_response);
 	TREE_EACH (n, tree_section(doc, "devices")) {
-		if (doc_is_element(n, "interface"))
+		if (tree_is_element(n, "interface"))
 			view_add(&budget, &r->nic_list->nics, &r->nic_list->n_nics,
 				 nic_info(n, r->nic_list->n_nics + 1));
 	}

@@ -108,8 +108,8 @@ static bool change_medium(const struct apply *a, xmlNodePtr live, xmlNodePtr new
 {
 	const char *format = tree_get(new, "driver", "type");
 
-	tree_drop(doc_child(live, "source"));
-	tree_drop(doc_child(live, "backingStore"));
+	tree_drop(tree_child(live, "source"));
+	tree_drop(tree_child(live, "backingStore"));
 	if (a->change->force && !update(a, live, VIR_DOMAIN_DEVICE_MODIFY_FORCE))
 		return false;
 	copy_source(live, new);
@@ -120,7 +120,7 @@ static bool change_medium(const struct apply *a, xmlNodePtr live, xmlNodePtr new
 /* The children of <iotune> have the names of libvirt's parameters. */
 static bool change_limits(const struct apply *a, xmlNodePtr old, xmlNodePtr new)
 {
-	xmlNodePtr both[] = {doc_child(new, "iotune"), doc_child(old, "iotune")};
+	xmlNodePtr both[] = {tree_child(new, "iotune"), tree_child(old, "iotune")};
 	virTypedParameterPtr list = NULL;
 	int n = 0, max = 0;
 	bool ok;
@@ -131,7 +131,7 @@ static bool change_limits(const struct apply *a, xmlNodePtr old, xmlNodePtr new)
 
 			if (!virTypedParamsGet(list, n, name) && strcmp(name, "group_name") != 0)
 				virTypedParamsAddULLong(&list, &n, &max, name,
-							tree_number(doc_child(both[0], name)));
+							tree_number(tree_child(both[0], name)));
 		}
 	ok = virDomainSetBlockIoTune(a->step->domain, device_key(new), list, n,
 				     VIR_DOMAIN_AFFECT_LIVE) == 0;
@@ -154,7 +154,7 @@ enum apply_result apply_update(struct apply *a)
 		xmlNodePtr old = device_find(a->old, key), live = device_find(a->live, key);
 		bool moved = !tree_child_equal(old, n, "source");
 		bool nic =
-		    doc_is_element(n, "interface") &&
+		    tree_is_element(n, "interface") &&
 		    (moved || !tree_is(old, NULL, "type", tree_get(n, NULL, "type")) ||
 		     !tree_child_equal(old, n, "link") || !tree_child_equal(old, n, "bandwidth"));
 		bool medium = moved && device_is_drive(n),
@@ -175,7 +175,7 @@ enum apply_result apply_update(struct apply *a)
 
 static bool is_pci_controller(xmlNodePtr n)
 {
-	return doc_is_element(n, "controller") && tree_is(n, NULL, "type", "pci");
+	return tree_is_element(n, "controller") && tree_is(n, NULL, "type", "pci");
 }
 
 /* A PCI address names the controller's index, which libvirt may have chosen. */
@@ -208,7 +208,7 @@ void apply_keep_addresses(struct apply *a)
 
 		if (is_pci_controller(live))
 			keep_controller(devices, live);
-		else if (n && !doc_child(n, "address"))
+		else if (n && !tree_child(n, "address"))
 			tree_copy_child(n, live, "address");
 	}
 }

@@ -49,7 +49,7 @@ static xmlDocPtr rest_of(xmlDocPtr doc, xmlDocPtr other)
 	xmlNodePtr root = xmlDocGetRootElement(rest);
 
 	for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
-		tree_drop(doc_child(root, sections[i]));
+		tree_drop(tree_child(root, sections[i]));
 	tree_set_tuning(root, "cputune", "shares", 0);
 	tree_set_tuning(root, "cputune", "global_quota", 0);
 	tree_set_tuning(root, "blkiotune", "weight", 0);
@@ -57,10 +57,10 @@ static xmlDocPtr rest_of(xmlDocPtr doc, xmlDocPtr other)
 		xmlNodePtr n = device_find(rest, device_key(original));
 
 		for (size_t i = 0; i < ARRAY_SIZE(updated); i++)
-			tree_drop(doc_child(n, updated[i]));
+			tree_drop(tree_child(n, updated[i]));
 		xmlUnsetProp(n, BAD_CAST "type");
 		if (device_is_drive(n))
-			tree_drop(doc_child(n, "driver"));
+			tree_drop(tree_child(n, "driver"));
 		if (!device_find(other, device_key(original)))
 			tree_drop(n);
 	}
@@ -80,8 +80,8 @@ static size_t count_equal(xmlNodePtr parent, xmlNodePtr like)
 static void say_differing(struct apply *a, xmlNodePtr parent, xmlNodePtr other)
 {
 	TREE_EACH (n, parent) {
-		if (doc_is_element(n, "devices"))
-			say_differing(a, n, doc_child(other, "devices"));
+		if (tree_is_element(n, "devices"))
+			say_differing(a, n, tree_child(other, "devices"));
 		else if (count_equal(parent, n) != count_equal(other, n))
 			apply_say(a->later, "<%s>%s%s", n->name, *device_key(n) ? " " : "",
 				  device_key(n));

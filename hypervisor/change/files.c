@@ -104,11 +104,11 @@ enum job_step resize_measure(struct step *s)
 	xmlNodePtr disk = device_find(doc, resize->device);
 	uint64_t bytes;
 
-	if (!disk || !doc_is_element(disk, "disk"))
+	if (!disk || !tree_is_element(disk, "disk"))
 		return job_finish(s->job, HV_NOT_FOUND,
 				  "the VM has no disk '%.64s': see 'hvcluster disk list %s'",
 				  resize->device, s->job->name);
-	if (device_is_drive(disk) || doc_child(disk, "readonly") || doc_child(disk, "shareable"))
+	if (device_is_drive(disk) || tree_child(disk, "readonly") || tree_child(disk, "shareable"))
 		return job_finish(s->job, HV_REFUSED, "%s is read-only or shared", resize->device);
 	if (!measure(s, disk, &bytes))
 		return JOB_DONE;

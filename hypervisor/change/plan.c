@@ -58,7 +58,7 @@ static bool check_devices(struct plan *p, xmlDocPtr old)
 		if (*device_key(n) && device_find(p->doc, device_key(n)) != n)
 			return plan_refuse(p, HV_EXISTS, "VM %s would have %s %s twice", p->vm,
 					   n->name, device_key(n));
-		if (p->running && was && doc_is_element(n, "disk") && !device_is_drive(n) &&
+		if (p->running && was && tree_is_element(n, "disk") && !device_is_drive(n) &&
 		    !tree_child_equal(was, n, "source"))
 			return plan_refuse(p, HV_REFUSED,
 					   "the source of disk %s cannot change while the VM runs: "

@@ -11,7 +11,7 @@ static xmlNodePtr named_disk(struct plan *p)
 {
 	xmlNodePtr n = device_find(p->doc, p->change->device);
 
-	if (n && doc_is_element(n, "disk"))
+	if (n && tree_is_element(n, "disk"))
 		return n;
 	plan_refuse(p, HV_NOT_FOUND, "VM %s has no disk '%.64s'", p->vm, p->change->device);
 	return NULL;
@@ -28,8 +28,8 @@ static bool set_source(struct plan *p, xmlNodePtr disk, const char *path, const 
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "'%.80s' is not an absolute path of at most %d bytes", path,
 				   HV_PATH_MAX);
-	tree_drop(doc_child(disk, "source"));
-	tree_drop(doc_child(disk, "backingStore"));
+	tree_drop(tree_child(disk, "source"));
+	tree_drop(tree_child(disk, "backingStore"));
 	tree_set(disk, NULL, "type", is_block_device(path) ? "block" : "file");
 	tree_set(disk, "driver", "name", "qemu");
 	tree_set(disk, "driver", "type", format);
@@ -59,8 +59,8 @@ static xmlNodePtr new_disk(struct plan *p, const char *device, const char *prefi
 
 static bool set_limits(struct plan *p, xmlNodePtr disk)
 {
-	uint64_t iops = tree_number(doc_child(doc_child(disk, "iotune"), "total_iops_sec"));
-	uint64_t bytes = tree_number(doc_child(doc_child(disk, "iotune"), "total_bytes_sec"));
+	uint64_t iops = tree_number(tree_child(tree_child(disk, "iotune"), "total_iops_sec"));
+	uint64_t bytes = tree_number(tree_child(tree_child(disk, "iotune"), "total_bytes_sec"));
 
 	if (!plan_number(p, "iops", 1, INT32_MAX, "unlimited", &iops) ||
 	    !plan_rate(p, "throughput", &bytes))
@@ -87,7 +87,7 @@ static char *default_file(const struct plan *p, const char *target)
 	TREE_EACH (n, tree_section(p->doc, "devices")) {
 		const char *file = tree_get(n, "source", "file");
 
-		if (doc_is_element(n, "disk") && !device_is_drive(n) && *file == '/')
+		if (tree_is_element(n, "disk") && !device_is_drive(n) && *file == '/')
 			return hv_xasprintf("%.*s/%s-%s-%06x.qcow2",
 					    (int)(strrchr(file, '/') - file), file, p->vm, target,
 					    plan_random24());
@@ -153,8 +153,8 @@ bool plan_disk_remove(struct plan *p)
 	if (!disk)
 		return false;
 	if (p->change->delete_file) {
-		if (*file != '/' || device_is_drive(disk) || doc_child(disk, "readonly") ||
-		    doc_child(disk, "shareable") || doc_child(disk, "transient"))
+		if (*file != '/' || device_is_drive(disk) || tree_child(disk, "readonly") ||
+		    tree_child(disk, "shareable") || tree_child(disk, "transient"))
 			return plan_refuse(p, HV_REFUSED,
 					   "%s is not a file of this VM alone: leave out --delete",
 					   device_key(disk));
@@ -203,7 +203,7 @@ static xmlNodePtr new_drive(struct plan *p)
 	xmlNodePtr drive;
 
 	TREE_EACH (n, tree_section(p->doc, "devices")) {
-		scsi |= doc_is_element(n, "controller") && tree_is(n, NULL, "type", "scsi");
+		scsi |= tree_is_element(n, "controller") && tree_is(n, NULL, "type", "scsi");
 	}
 	if (p->running && !scsi) {
 		plan_refuse(p, HV_REFUSED,
@@ -237,7 +237,7 @@ bool plan_media_eject(struct plan *p)
 	if (!drive)
 		return plan_refuse(p, HV_NOT_FOUND, "VM %s has no CD drive", p->vm);
 	tree_set(drive, NULL, "type", "file");
-	tree_drop(doc_child(drive, "source"));
-	tree_drop(doc_child(drive, "backingStore"));
+	tree_drop(tree_child(drive, "source"));
+	tree_drop(tree_child(drive, "backingStore"));
 	return true;
 }

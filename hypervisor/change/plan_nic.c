@@ -18,7 +18,7 @@ static xmlNodePtr named_nic(struct plan *p)
 
 	hv_parse_number(p->change->device, 1, INT32_MAX, &number);
 	TREE_EACH (n, tree_section(p->doc, "devices")) {
-		if (doc_is_element(n, "interface") && (n == by_mac || --number == 0))
+		if (tree_is_element(n, "interface") && (n == by_mac || --number == 0))
 			return n;
 	}
 	plan_refuse(p, HV_NOT_FOUND, "VM %s has no interface '%.64s'", p->vm, p->change->device);
@@ -50,7 +50,7 @@ static bool connect_to(struct plan *p, xmlNodePtr nic, const char *source)
 
 	if (!hv_name_valid(name))
 		return plan_refuse(p, HV_BAD_INPUT, "'%.64s' is not the name of a %s", name, type);
-	tree_drop(doc_child(nic, "source"));
+	tree_drop(tree_child(nic, "source"));
 	tree_set(nic, NULL, "type", type);
 	tree_set(nic, "source", type, name);
 	return true;
@@ -124,7 +124,7 @@ bool plan_nic_set(struct plan *p)
 /* _private marks the interfaces that are paired with an old one. */
 static bool lacks_mac(xmlNodePtr n)
 {
-	return doc_is_element(n, "interface") && !*device_key(n) && !n->_private;
+	return tree_is_element(n, "interface") && !*device_key(n) && !n->_private;
 }
 
 static bool pair_unchanged(const struct plan *p, xmlNodePtr old)

@@ -12,7 +12,7 @@ struct resources resources_of(xmlDocPtr doc)
 {
 	_cleanup_free_ char *xml = doc ? tree_text(xmlDocGetRootElement(doc)) : hv_xstrdup("");
 	xmlNodePtr cpu = tree_section(doc, "cputune");
-	uint64_t period = tree_number(doc_child(cpu, "global_period"));
+	uint64_t period = tree_number(tree_child(cpu, "global_period"));
 	struct domain_info info;
 
 	if (domain_xml_parse(xml, strlen(xml), &info, NULL) != HV_OK)
@@ -22,10 +22,10 @@ struct resources resources_of(xmlDocPtr doc)
 	    .max_memory = info.mem_mib,
 	    .vcpus = info.current_vcpus,
 	    .max_vcpus = info.vcpus,
-	    .cpu_weight = tree_number(doc_child(cpu, "shares")),
-	    .cpu_limit = tree_number(doc_child(cpu, "global_quota")) * 100 /
+	    .cpu_weight = tree_number(tree_child(cpu, "shares")),
+	    .cpu_limit = tree_number(tree_child(cpu, "global_quota")) * 100 /
 			 (period ? period : CPU_PERIOD_US),
-	    .io_weight = tree_number(doc_child(tree_section(doc, "blkiotune"), "weight")),
+	    .io_weight = tree_number(tree_child(tree_section(doc, "blkiotune"), "weight")),
 	};
 }
 
@@ -81,14 +81,14 @@ static void write_changed(xmlNodePtr root, const struct resources *old, const st
 
 	if (r->memory != old->memory || r->max_memory != old->max_memory) {
 		write_mib(tree_ensure(root, "memory"), r->max_memory);
-		write_mib(xmlAddNextSibling(doc_child(root, "memory"),
+		write_mib(xmlAddNextSibling(tree_child(root, "memory"),
 					    tree_ensure(root, "currentMemory")),
 			  r->memory);
 	}
 	if (r->vcpus != old->vcpus || r->max_vcpus != old->max_vcpus) {
 		tree_set(root, "vcpu", "current", online);
-		tree_set_number(doc_child(root, "vcpu"), r->max_vcpus);
-		tree_drop(doc_child(root, "vcpus")); /* the state of each one */
+		tree_set_number(tree_child(root, "vcpu"), r->max_vcpus);
+		tree_drop(tree_child(root, "vcpus")); /* the state of each one */
 	}
 	if (r->cpu_limit != old->cpu_limit) {
 		tree_set_tuning(root, "cputune", "global_period", 0);
@@ -103,7 +103,7 @@ bool plan_resources(struct plan *p)
 {
 	struct resources old = resources_of(p->doc), r = old;
 	xmlNodePtr cpu = tree_section(p->doc, "cpu");
-	bool numa = doc_child(cpu, "numa"), topology = doc_child(cpu, "topology");
+	bool numa = tree_child(cpu, "numa"), topology = tree_child(cpu, "topology");
 
 	if (!read_memory(p, "memory", &r.memory) || !read_memory(p, "max_memory", &r.max_memory) ||
 	    !plan_number(p, "vcpus", 1, DOMAIN_XML_VCPUS_MAX, NULL, &r.vcpus) ||
@@ -122,7 +122,7 @@ bool plan_resources(struct plan *p)
 		    "the NUMA cells of VM %s fix its size: change them with 'hvcluster vm edit'",
 		    p->vm);
 	if (topology && r.max_vcpus != old.max_vcpus &&
-	    !fit_cores(p, doc_child(cpu, "topology"), old.max_vcpus, r.max_vcpus))
+	    !fit_cores(p, tree_child(cpu, "topology"), old.max_vcpus, r.max_vcpus))
 		return false;
 	write_changed(xmlDocGetRootElement(p->doc), &old, &r);
 	return true;

@@ -213,7 +213,7 @@ static void check_machine(struct check *c)
 	_cleanup_free_ char *type = xpath_first(c->doc, "/domain/@type");
 	_cleanup_free_ char *xml =
 	    virConnectGetDomainCapabilities(c->v, emulator, arch, machine, type, 0);
-	_cleanup_doc_ xmlDocPtr caps = xpath_read(xml);
+	_cleanup_doc_ xmlDocPtr caps = tree_read(xml);
 
 	if (!xml && virGetLastErrorCode() == VIR_ERR_INVALID_ARG)
 		can_run_add(c->answer, "machine", "%s", conn_error());
@@ -247,7 +247,7 @@ void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 		can_run_add(ret, "definition", "%s", why);
 		return;
 	}
-	c.doc = xpath_read(q->running ? q->xml : xml);
+	c.doc = tree_read(q->running ? q->xml : xml);
 	check_machine(&c);
 	check_watchdogs(&c);
 	check_needs(&c);

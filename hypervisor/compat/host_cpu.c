@@ -42,14 +42,14 @@ char *host_cpu_xml(virConnectPtr v, const char *domain_type)
 {
 	_cleanup_free_ char *caps =
 	    virConnectGetDomainCapabilities(v, NULL, NULL, NULL, domain_type, 0);
-	_cleanup_doc_ xmlDocPtr doc = xpath_read(caps);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(caps);
 	xmlNodePtr cpu = xpath_node(doc, "//cpu/mode[@name='host-model' and model]");
 	xmlNodePtr clock = xpath_node(doc, "//cpu/mode/feature[@name='invtsc']");
 
 	if (!cpu)
 		return NULL;
 	if (clock)
-		doc_set_attribute(clock, "policy", "disable");
+		tree_set(clock, NULL, "policy", "disable");
 	xmlNodeSetName(cpu, (const xmlChar *)"cpu");
 	return xpath_xml(doc, "//cpu/cpu");
 }
@@ -71,7 +71,7 @@ static size_t count_features(virConnectPtr v, const char *type, const char *mode
 			 model);
 	bool accepted = virConnectCompareHypervisorCPU(v, NULL, NULL, NULL, type, xml, 0) > 0;
 	_cleanup_free_ char *expanded = accepted ? expand(v, type, xml) : NULL;
-	_cleanup_doc_ xmlDocPtr doc = xpath_read(expanded);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(expanded);
 	_cleanup_values_ struct xpath_values features = xpath_all(doc, FEATURES);
 
 	return xpath_node(doc, FEATURES "[.='lm']") ? features.count : 0;
@@ -88,7 +88,7 @@ static int best_first(const void *a, const void *b)
 
 static void read_models(virConnectPtr v, const char *type, const char *caps, struct host_cpu *cpu)
 {
-	_cleanup_doc_ xmlDocPtr doc = xpath_read(caps);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(caps);
 	_cleanup_values_ struct xpath_values names = xpath_all(doc, USABLE_MODELS);
 	_cleanup_free_ struct model *models = hv_xcalloc(names.count + 1, sizeof(*models));
 

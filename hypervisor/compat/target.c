@@ -29,7 +29,7 @@
 /* NULL also for a CPU that libvirt rejects on this very host: the comparison is of no use then. */
 static char *running_cpu(virConnectPtr v, const char *xml)
 {
-	_cleanup_doc_ xmlDocPtr doc = xpath_read(xml);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 	_cleanup_free_ char *type = xpath_first(doc, "/domain/@type");
 	_cleanup_free_ char *cpu =
 	    xpath_node(doc, "/domain/cpu[@mode='host-passthrough' or @mode='maximum']")

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/changes.h"
 
-#include "hypervisor/xml/domain_doc.h"
+#include "hypervisor/xml/tree.h"
 
 #include <string.h>
 #include <strings.h>
@@ -14,54 +14,21 @@ static xmlNodePtr devices_of(xmlDocPtr doc)
 {
 	xmlNodePtr root = xmlDocGetRootElement(doc);
 
-	return doc_is_element(root, "domain") ? doc_child(root, "devices") : root;
-}
-
-/* An empty attribute is as good as none. Freed by xmlFree(). */
-static char *value(xmlNodePtr n, const char *name)
-{
-	char *text = n ? doc_attribute(n, name) : NULL;
-
-	if (text && !*text)
-		xmlFree(steal_ptr(text));
-	return text;
+	return tree_is_element(root, "domain") ? tree_child(root, "devices") : root;
 }
 
 static bool same_value(xmlNodePtr a, xmlNodePtr b, const char *name)
 {
-	_cleanup_xml_ char *x = value(a, name), *y = value(b, name);
-
-	return x && y ? strcmp(x, y) == 0 : x == y;
-}
-
-/* The name of a disk in the guest, or the MAC address of an interface, if it has one. */
-static char *key_of(xmlNodePtr n)
-{
-	if (doc_is_element(n, "disk"))
-		return value(doc_child(n, "target"), "dev");
-	return value(doc_child(n, "mac"), "address");
-}
-
-static bool has_key(xmlNodePtr n)
-{
-	_cleanup_xml_ char *key = key_of(n);
-
-	return key;
+	return tree_is(a, NULL, name, tree_get(b, NULL, name));
 }
 
 static xmlNodePtr find_same(xmlNodePtr devices, xmlNodePtr like)
 {
-	const char *kind = (const char *)like->name;
-	_cleanup_xml_ char *key = key_of(like);
-	xmlNodePtr n = key ? doc_child(devices, kind) : NULL;
-
-	for (; n; n = doc_next_element(n->next, kind)) {
-		_cleanup_xml_ char *other = key_of(n);
-
-		if (other && strcasecmp(other, key) == 0)
-			break;
+	TREE_NAMED (n, devices, (const char *)like->name) {
+		if (*device_key(like) && strcasecmp(device_key(n), device_key(like)) == 0)
+			return n;
 	}
-	return n;
+	return NULL;
 }
 
 /* ---- where a device's data is */
@@ -71,46 +38,32 @@ static bool same_source(xmlNodePtr a, xmlNodePtr b)
 {
 	static const char *const sources[] = {"file", "dev",	"dir",	"protocol", "name",
 					      "pool", "volume", "path", "bridge"};
-	xmlNodePtr x = doc_child(a, "source"), y = doc_child(b, "source");
-	_cleanup_xml_ char *network = value(x, "network");
+	xmlNodePtr x = tree_child(a, "source"), y = tree_child(b, "source");
+	const char *network = tree_get(x, NULL, "network");
 
 	if (!same_value(x, y, "network"))
 		return false;
-	for (size_t i = 0; !network && i < ARRAY_SIZE(sources); i++)
+	for (size_t i = 0; !*network && i < ARRAY_SIZE(sources); i++)
 		if (!same_value(x, y, sources[i]))
 			return false;
-	if (doc_is_element(a, "interface") && !same_value(a, b, "type"))
+	if (tree_is_element(a, "interface") && !same_value(a, b, "type"))
 		return false;
-	return same_value(doc_child(x, "host"), doc_child(y, "host"), "name");
+	return same_value(tree_child(x, "host"), tree_child(y, "host"), "name");
 }
 
 static bool is_transient(xmlNodePtr disk)
 {
-	return doc_child(disk, "transient");
+	return tree_child(disk, "transient");
 }
 
 /* ---- copying a device */
-
-static void drop(xmlNodePtr n)
-{
-	xmlUnlinkNode(n);
-	xmlFreeNode(n);
-}
-
-static void drop_children(xmlNodePtr parent, const char *name)
-{
-	xmlNodePtr n;
-
-	while ((n = doc_child(parent, name)))
-		drop(n);
-}
 
 static void drop_blanks(xmlNodePtr parent)
 {
 	for (xmlNodePtr n = parent->children, next; n; n = next) {
 		next = n->next;
 		if (xmlIsBlankNode(n) || n->type == XML_COMMENT_NODE)
-			drop(n);
+			tree_drop(n);
 		else if (n->type == XML_ELEMENT_NODE)
 			drop_blanks(n);
 	}
@@ -127,9 +80,9 @@ static xmlNodePtr copy_device(xmlNodePtr n, xmlDocPtr to)
 
 	hv_assert(copy);
 	for (size_t i = 0; i < ARRAY_SIZE(running); i++)
-		drop_children(copy, running[i]);
-	if (doc_child(copy, "source"))
-		xmlUnsetProp(doc_child(copy, "source"), (const xmlChar *)"index");
+		tree_drop_all(copy, running[i]);
+	if (tree_child(copy, "source"))
+		xmlUnsetProp(tree_child(copy, "source"), (const xmlChar *)"index");
 	drop_blanks(copy);
 	return copy;
 }
@@ -152,9 +105,9 @@ char *definition_devices(const char *domain_xml)
 	size_t len;
 
 	for (size_t i = 0; doc && i < ARRAY_SIZE(kinds); i++) {
-		xmlNodePtr n = doc_child(devices_of(doc), kinds[i]);
+		xmlNodePtr n = tree_child(devices_of(doc), kinds[i]);
 
-		for (; n; n = doc_next_element(n->next, kinds[i]))
+		for (; n; n = tree_next(n->next, kinds[i]))
 			xmlAddChild(xmlDocGetRootElement(out), copy_device(n, out));
 	}
 	if (doc)
@@ -168,12 +121,11 @@ char *definition_devices(const char *domain_xml)
 /* An interface that was given without a MAC address gets another one at each start. */
 static xmlNodePtr pair_unnamed(xmlNodePtr given, xmlNodePtr now)
 {
-	xmlNodePtr n = doc_child(now, "interface");
-
-	for (; n; n = doc_next_element(n->next, "interface"))
+	TREE_NAMED (n, now, "interface") {
 		if (!n->_private && same_source(given, n))
-			break;
-	return n;
+			return n;
+	}
+	return NULL;
 }
 
 /* Sets _private of both to one another. */
@@ -181,12 +133,12 @@ static void pair(xmlNodePtr given, xmlNodePtr now)
 {
 	for (int unnamed = 0; unnamed < 2; unnamed++)
 		for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-			xmlNodePtr n = doc_child(given, kinds[i]);
+			xmlNodePtr n = tree_child(given, kinds[i]);
 
-			for (; n; n = doc_next_element(n->next, kinds[i])) {
+			for (; n; n = tree_next(n->next, kinds[i])) {
 				xmlNodePtr other = NULL;
 
-				if (has_key(n) != unnamed)
+				if ((*device_key(n) == '\0') == unnamed)
 					other = unnamed ? pair_unnamed(n, now) : find_same(now, n);
 				if (!other || n->_private)
 					continue;
@@ -198,12 +150,10 @@ static void pair(xmlNodePtr given, xmlNodePtr now)
 
 static void add_gone(xmlNodePtr out, xmlNodePtr n, size_t place)
 {
-	_cleanup_xml_ char *key = key_of(n);
 	_cleanup_free_ char *number = hv_xasprintf("%zu", place);
-	xmlNodePtr gone = xmlNewChild(out, NULL, (const xmlChar *)"gone", NULL);
 
-	hv_assert(gone);
-	doc_set_attribute(gone, (const char *)n->name, key ? key : number);
+	tree_set(tree_add(out, "gone"), NULL, (const char *)n->name,
+		 *device_key(n) ? device_key(n) : number);
 }
 
 /* A disk that stays where it is in the guest keeps the address that it was given, or none. */
@@ -211,15 +161,15 @@ static void add_changes(xmlNodePtr given, xmlNodePtr now, xmlNodePtr out, const 
 {
 	size_t place = 0;
 
-	for (xmlNodePtr n = doc_child(now, kind); n; n = doc_next_element(n->next, kind)) {
+	for (xmlNodePtr n = tree_child(now, kind); n; n = tree_next(n->next, kind)) {
 		xmlNodePtr was = n->_private;
 		bool same = was && (same_source(was, n) || is_transient(was) || is_transient(n));
 		xmlNodePtr copy = same ? NULL : xmlAddChild(out, copy_device(n, out->doc));
 
 		if (copy && was)
-			drop_children(copy, "address");
+			tree_drop_all(copy, "address");
 	}
-	for (xmlNodePtr n = doc_child(given, kind); n; n = doc_next_element(n->next, kind), place++)
+	for (xmlNodePtr n = tree_child(given, kind); n; n = tree_next(n->next, kind), place++)
 		if (!n->_private)
 			add_gone(out, n, place);
 }
@@ -251,14 +201,13 @@ enum hv_rc definition_changes(const void *given, size_t len, const char *devices
 
 static xmlNodePtr find_gone(xmlNodePtr devices, xmlNodePtr gone, const char *kind)
 {
-	_cleanup_xml_ char *which = value(gone, kind);
-	xmlNodePtr n = which ? doc_child(devices, kind) : NULL;
+	const char *which = tree_get(gone, NULL, kind);
+	xmlNodePtr n = *which ? tree_child(devices, kind) : NULL;
 
-	for (size_t place = 0; n; n = doc_next_element(n->next, kind), place++) {
+	for (size_t place = 0; n; n = tree_next(n->next, kind), place++) {
 		_cleanup_free_ char *number = hv_xasprintf("%zu", place);
-		_cleanup_xml_ char *key = key_of(n);
 
-		if (strcasecmp(key ? key : number, which) == 0)
+		if (strcasecmp(*device_key(n) ? device_key(n) : number, which) == 0)
 			break;
 	}
 	return n;
@@ -267,9 +216,9 @@ static xmlNodePtr find_gone(xmlNodePtr devices, xmlNodePtr gone, const char *kin
 /* Places count all interfaces that were given, so all are found before any is taken out. */
 static void take_out(xmlNodePtr devices, xmlNodePtr changes)
 {
-	xmlNodePtr gone = doc_child(changes, "gone");
+	xmlNodePtr gone = tree_child(changes, "gone");
 
-	for (; gone; gone = doc_next_element(gone->next, "gone"))
+	for (; gone; gone = tree_next(gone->next, "gone"))
 		for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
 			xmlNodePtr n = find_gone(devices, gone, kinds[i]);
 
@@ -277,10 +226,10 @@ static void take_out(xmlNodePtr devices, xmlNodePtr changes)
 				n->_private = gone;
 		}
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-		for (xmlNodePtr n = doc_child(devices, kinds[i]), next; n; n = next) {
-			next = doc_next_element(n->next, kinds[i]);
+		for (xmlNodePtr n = tree_child(devices, kinds[i]), next; n; n = next) {
+			next = tree_next(n->next, kinds[i]);
 			if (n->_private)
-				drop(n);
+				tree_drop(n);
 		}
 }
 
@@ -288,7 +237,7 @@ static void put_in(xmlNodePtr devices, xmlNodePtr device)
 {
 	xmlNodePtr was = find_same(devices, device);
 	xmlNodePtr copy = xmlDocCopyNode(device, devices->doc, 1);
-	xmlNodePtr address = was ? doc_child(was, "address") : NULL;
+	xmlNodePtr address = was ? tree_child(was, "address") : NULL;
 
 	hv_assert(copy);
 	if (!was) {
@@ -306,14 +255,12 @@ static void join(xmlDocPtr doc, xmlNodePtr changes)
 	xmlNodePtr devices = devices_of(doc);
 
 	if (!devices)
-		devices =
-		    xmlNewChild(xmlDocGetRootElement(doc), NULL, (const xmlChar *)"devices", NULL);
-	hv_assert(devices);
+		devices = tree_add(xmlDocGetRootElement(doc), "devices");
 	take_out(devices, changes);
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-		xmlNodePtr n = doc_child(changes, kinds[i]);
+		xmlNodePtr n = tree_child(changes, kinds[i]);
 
-		for (; n; n = doc_next_element(n->next, kinds[i]))
+		for (; n; n = tree_next(n->next, kinds[i]))
 			put_in(devices, n);
 	}
 }
@@ -340,34 +287,30 @@ enum hv_rc definition_join(const void *given, size_t len, const void *changes, s
 
 /* ---- overlays */
 
-/* The file or device that a disk writes to. Freed by xmlFree(); NULL: there is none. */
-static char *written_path(xmlNodePtr disk)
+/* The file or device that a disk writes to; "": there is none. */
+static const char *written_path(xmlNodePtr disk)
 {
-	_cleanup_xml_ char *kind = value(disk, "device");
-	xmlNodePtr source = doc_child(disk, "source");
-	char *path = value(source, "file");
+	const char *kind = tree_get(disk, NULL, "device"), *file = tree_get(disk, "source", "file");
 
-	if (!path)
-		path = value(source, "dev");
-	if (path && ((kind && strcmp(kind, "disk") != 0) || doc_child(disk, "readonly") ||
-		     is_transient(disk)))
-		xmlFree(steal_ptr(path));
-	return path;
+	if ((*kind && strcmp(kind, "disk") != 0) || tree_child(disk, "readonly") ||
+	    is_transient(disk))
+		return "";
+	return *file ? file : tree_get(disk, "source", "dev");
 }
 
 size_t definition_disks(const void *given, size_t len, char ***ret)
 {
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(given, len, &v);
-	xmlNodePtr n = doc ? doc_child(devices_of(doc), "disk") : NULL;
+	xmlNodePtr n = doc ? tree_child(devices_of(doc), "disk") : NULL;
 	char **paths = NULL;
 	size_t count = 0;
 
 	free(v.why);
-	for (; n; n = doc_next_element(n->next, "disk")) {
-		_cleanup_xml_ char *path = written_path(n);
+	for (; n; n = tree_next(n->next, "disk")) {
+		const char *path = written_path(n);
 
-		if (!path)
+		if (!*path)
 			continue;
 		paths = hv_xrealloc(paths, count + 1, sizeof(char *));
 		paths[count++] = hv_xstrdup(path);
@@ -379,18 +322,15 @@ size_t definition_disks(const void *given, size_t len, char ***ret)
 /* libvirt finds the chain below the overlay by itself. */
 static void put_on(xmlNodePtr disk, const char *overlay, bool is_device)
 {
-	xmlNodePtr source = doc_child(disk, "source"), driver = doc_child(disk, "driver");
+	xmlNodePtr source = tree_child(disk, "source");
 
-	if (!driver)
-		driver = xmlNewChild(disk, NULL, (const xmlChar *)"driver", NULL);
-	hv_assert(driver);
-	doc_set_attribute(driver, "name", "qemu");
-	doc_set_attribute(driver, "type", "qcow2");
-	drop_children(disk, "backingStore");
+	tree_set(disk, "driver", "name", "qemu");
+	tree_set(disk, "driver", "type", "qcow2");
+	tree_drop_all(disk, "backingStore");
 	xmlUnsetProp(source, (const xmlChar *)"file");
 	xmlUnsetProp(source, (const xmlChar *)"dev");
-	doc_set_attribute(disk, "type", is_device ? "block" : "file");
-	doc_set_attribute(source, is_device ? "dev" : "file", overlay);
+	tree_set(disk, NULL, "type", is_device ? "block" : "file");
+	tree_set(source, NULL, is_device ? "dev" : "file", overlay);
 }
 
 enum hv_rc definition_put_on(const void *given, size_t len, const char *disk, const char *overlay,
@@ -398,16 +338,13 @@ enum hv_rc definition_put_on(const void *given, size_t len, const char *disk, co
 {
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(given, len, &v);
-	xmlNodePtr n = doc ? doc_child(devices_of(doc), "disk") : NULL;
+	xmlNodePtr n = doc ? tree_child(devices_of(doc), "disk") : NULL;
 	char *text = NULL;
 	size_t text_len = 0;
 
-	for (; n; n = doc_next_element(n->next, "disk")) {
-		_cleanup_xml_ char *path = written_path(n);
-
-		if (path && strcmp(path, disk) == 0)
+	for (; n; n = tree_next(n->next, "disk"))
+		if (*disk && strcmp(written_path(n), disk) == 0)
 			break;
-	}
 	if (n) {
 		put_on(n, overlay, is_device);
 		text = domain_doc_text(doc, &text_len, &v);
@@ -423,38 +360,22 @@ enum hv_rc definition_put_on(const void *given, size_t len, const char *disk, co
 
 /* ---- changes in words */
 
-static char *source_words(xmlNodePtr device)
-{
-	static const char *const places[] = {"file", "dev",	"dir",	  "volume",
-					     "name", "network", "bridge", "path"};
-	xmlNodePtr source = doc_child(device, "source");
-
-	for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
-		_cleanup_xml_ char *text = value(source, places[i]);
-
-		if (text)
-			return hv_xstrdup(text);
-	}
-	return NULL;
-}
-
 static char *device_words(xmlNodePtr n)
 {
-	_cleanup_xml_ char *name = key_of(n);
-	_cleanup_free_ char *where = source_words(n);
+	const char *name = *device_key(n) ? device_key(n) : "?";
 
-	if (!where)
-		return hv_xasprintf("%s %s is %s", n->name, name ? name : "?",
-				    doc_is_element(n, "disk") ? "empty" : "attached");
-	return hv_xasprintf("%s %s is on %s", n->name, name ? name : "?", where);
+	if (!*device_source(n))
+		return hv_xasprintf("%s %s is %s", n->name, name,
+				    tree_is_element(n, "disk") ? "empty" : "attached");
+	return hv_xasprintf("%s %s is on %s", n->name, name, device_source(n));
 }
 
 static char *gone_words(xmlNodePtr n)
 {
-	_cleanup_xml_ char *disk = value(n, "disk"), *nic = value(n, "interface");
+	const char *disk = tree_get(n, NULL, "disk"), *nic = tree_get(n, NULL, "interface");
 
-	return disk ? hv_xasprintf("disk %s is detached", disk)
-		    : hv_xasprintf("interface %s is detached", nic ? nic : "?");
+	return *disk ? hv_xasprintf("disk %s is detached", disk)
+		     : hv_xasprintf("interface %s is detached", *nic ? nic : "?");
 }
 
 size_t definition_words(const void *changes, size_t len, char ***ret)
@@ -470,7 +391,7 @@ size_t definition_words(const void *changes, size_t len, char ***ret)
 		if (n->type != XML_ELEMENT_NODE)
 			continue;
 		lines = hv_xrealloc(lines, count + 1, sizeof(char *));
-		lines[count] = doc_is_element(n, "gone") ? gone_words(n) : device_words(n);
+		lines[count] = tree_is_element(n, "gone") ? gone_words(n) : device_words(n);
 		hv_text_flatten(lines[count++]);
 	}
 	*ret = lines;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/domain_disks.h"
 
-#include "hypervisor/xml/domain_doc.h"
+#include "hypervisor/xml/tree.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -95,25 +95,23 @@ static char *word_of(const char *source)
 
 static bool network_source(xmlNodePtr source, struct domain_disk *d)
 {
-	_cleanup_xml_ char *protocol = doc_attribute(source, "protocol"),
-			   *name = doc_attribute(source, "name");
-	xmlNodePtr host = doc_child(source, "host");
-	_cleanup_xml_ char *where = host ? doc_attribute(host, "name") : NULL;
+	const char *protocol = tree_get(source, NULL, "protocol"),
+		   *name = tree_get(source, NULL, "name");
+	const char *where = tree_get(source, "host", "name");
 
-	if (!protocol || !name)
+	if (!*protocol || !*name)
 		return false;
-	d->source =
-	    hv_xasprintf("%s %s%s%s", protocol, name, where ? " on " : "", where ? where : "");
+	d->source = hv_xasprintf("%s %s%s%s", protocol, name, *where ? " on " : "", where);
 	d->word = word_of(name);
 	return true;
 }
 
 static bool volume_source(xmlNodePtr source, struct domain_disk *d)
 {
-	_cleanup_xml_ char *pool = doc_attribute(source, "pool"),
-			   *volume = doc_attribute(source, "volume");
+	const char *pool = tree_get(source, NULL, "pool"),
+		   *volume = tree_get(source, NULL, "volume");
 
-	if (!pool || !volume)
+	if (!*pool || !*volume)
 		return false;
 	d->source = hv_xasprintf("volume %s of pool %s", volume, pool);
 	d->word = word_of(volume);
@@ -122,13 +120,10 @@ static bool volume_source(xmlNodePtr source, struct domain_disk *d)
 
 static bool read_source(xmlNodePtr source, struct domain_disk *d)
 {
-	_cleanup_xml_ char *file = source ? doc_attribute(source, "file") : NULL;
-	_cleanup_xml_ char *dev = source ? doc_attribute(source, "dev") : NULL;
-	const char *path = file ? file : dev;
+	const char *file = tree_get(source, NULL, "file");
+	const char *path = *file ? file : tree_get(source, NULL, "dev");
 
-	if (!source)
-		return false;
-	if (!path || !*path)
+	if (!*path)
 		return network_source(source, d) || volume_source(source, d);
 	d->source = path_name(path);
 	d->word = word_of(d->source);
@@ -137,32 +132,20 @@ static bool read_source(xmlNodePtr source, struct domain_disk *d)
 
 static bool is_shared(xmlNodePtr disk)
 {
-	_cleanup_xml_ char *device = doc_attribute(disk, "device");
-
-	return doc_child(disk, "shareable") || doc_child(disk, "readonly") ||
-	       doc_child(disk, "transient") || (device && strcmp(device, "cdrom") == 0);
-}
-
-static char *target_of(xmlNodePtr disk)
-{
-	xmlNodePtr target = doc_child(disk, "target");
-	_cleanup_xml_ char *dev = target ? doc_attribute(target, "dev") : NULL;
-
-	return dev ? hv_xstrdup(dev) : NULL;
+	return tree_child(disk, "shareable") || tree_child(disk, "readonly") ||
+	       tree_child(disk, "transient") || tree_is(disk, NULL, "device", "cdrom");
 }
 
 /* ---- all of them */
 
 static void read_disks(xmlNodePtr devices, struct domain_disks *ret)
 {
-	xmlNodePtr n = doc_child(devices, "disk");
-
-	for (; n; n = doc_next_element(n->next, "disk")) {
+	TREE_NAMED (n, devices, "disk") {
 		struct domain_disk d = {.shared = is_shared(n)};
 
-		if (!read_source(doc_child(n, "source"), &d))
+		if (!read_source(tree_child(n, "source"), &d))
 			continue;
-		d.target = target_of(n);
+		d.target = *device_key(n) ? hv_xstrdup(device_key(n)) : NULL;
 		ret->disks = hv_xrealloc(ret->disks, ret->n_disks + 1, sizeof(*ret->disks));
 		ret->disks[ret->n_disks++] = d;
 	}
@@ -170,13 +153,10 @@ static void read_disks(xmlNodePtr devices, struct domain_disks *ret)
 
 static void read_macs(xmlNodePtr devices, struct domain_disks *ret)
 {
-	xmlNodePtr n = doc_child(devices, "interface");
+	TREE_NAMED (n, devices, "interface") {
+		_cleanup_free_ char *address = hv_xstrdup(device_key(n));
 
-	for (; n; n = doc_next_element(n->next, "interface")) {
-		xmlNodePtr mac = doc_child(n, "mac");
-		_cleanup_xml_ char *address = mac ? doc_attribute(mac, "address") : NULL;
-
-		if (!address)
+		if (!*address)
 			continue;
 		for (char *p = address; *p; p++)
 			*p = (char)tolower((unsigned char)*p);
@@ -189,7 +169,7 @@ void domain_disks_read(const void *xml, size_t len, struct domain_disks *ret)
 {
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(xml, len, &v);
-	xmlNodePtr devices = doc ? doc_child(xmlDocGetRootElement(doc), "devices") : NULL;
+	xmlNodePtr devices = doc ? tree_child(xmlDocGetRootElement(doc), "devices") : NULL;
 
 	*ret = (struct domain_disks){0};
 	free(v.why);
@@ -208,15 +188,11 @@ void domain_disks_change(const void *changes, size_t len, struct domain_disks *d
 {
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(changes, len, &v);
-	xmlNodePtr root = doc ? xmlDocGetRootElement(doc) : NULL, gone = doc_child(root, "gone");
+	xmlNodePtr root = doc ? xmlDocGetRootElement(doc) : NULL, gone = tree_child(root, "gone");
 
 	free(v.why);
-	for (; gone; gone = doc_next_element(gone->next, "gone")) {
-		_cleanup_xml_ char *target = doc_attribute(gone, "disk");
-
-		if (target)
-			detach(d, target);
-	}
+	for (; gone; gone = tree_next(gone->next, "gone"))
+		detach(d, tree_get(gone, NULL, "disk"));
 	read_disks(root, d);
 	read_macs(root, d);
 }

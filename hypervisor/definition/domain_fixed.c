@@ -1,22 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/domain_fixed.h"
 
-#include "hypervisor/xml/domain_doc.h"
+#include "hypervisor/xml/tree.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static bool is(xmlNodePtr n, const char *attribute, const char *value)
-{
-	_cleanup_xml_ char *text = n ? doc_attribute(n, attribute) : NULL;
-
-	return text && strcmp(text, value) == 0;
-}
-
 /* QEMU unplugs a card with a failover partner for the time of a migration. */
 static bool unplugs(xmlNodePtr device)
 {
-	return is(doc_child(device, "teaming"), "type", "transient");
+	return tree_is(device, "teaming", "type", "transient");
 }
 
 /* ---- kinds of devices */
@@ -24,17 +17,18 @@ static bool unplugs(xmlNodePtr device)
 /* USB devices are attached again at the target. */
 static bool hostdev(xmlNodePtr n)
 {
-	return !is(n, "type", "usb") && !unplugs(n);
+	return !tree_is(n, NULL, "type", "usb") && !unplugs(n);
 }
 
 static bool interface(xmlNodePtr n)
 {
-	return (is(n, "type", "hostdev") && !unplugs(n)) || is(n, "type", "vdpa");
+	return (tree_is(n, NULL, "type", "hostdev") && !unplugs(n)) ||
+	       tree_is(n, NULL, "type", "vdpa");
 }
 
 static bool shmem(xmlNodePtr n)
 {
-	return !is(n, "role", "master");
+	return !tree_is(n, NULL, "role", "master");
 }
 
 /*
@@ -43,12 +37,12 @@ static bool shmem(xmlNodePtr n)
  */
 static bool filesystem(xmlNodePtr n)
 {
-	return !is(n, "type", "ram") && !is(n, "type", "template");
+	return !tree_is(n, NULL, "type", "ram") && !tree_is(n, NULL, "type", "template");
 }
 
 static bool disk(xmlNodePtr n)
 {
-	return doc_child(n, "transient") != NULL;
+	return tree_child(n, "transient") != NULL;
 }
 
 static const struct {
@@ -65,9 +59,9 @@ static const struct {
 static const char *fixed_device(xmlNodePtr devices)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-		xmlNodePtr n = doc_child(devices, kinds[i].element);
+		xmlNodePtr n = tree_child(devices, kinds[i].element);
 
-		for (; n; n = doc_next_element(n->next, kinds[i].element))
+		for (; n; n = tree_next(n->next, kinds[i].element))
 			if (kinds[i].stays(n))
 				return kinds[i].words;
 	}
@@ -79,24 +73,26 @@ static const char *fixed_device(xmlNodePtr devices)
 /* Hosts' clocks run at different speeds, unless the guest's is set. */
 static bool needs_this_clock(xmlNodePtr root)
 {
-	xmlNodePtr n = doc_child(doc_child(root, "cpu"), "feature");
-	xmlNodePtr timer = doc_child(doc_child(root, "clock"), "timer");
+	xmlNodePtr n = tree_child(tree_child(root, "cpu"), "feature");
+	xmlNodePtr timer = tree_child(tree_child(root, "clock"), "timer");
 	bool invariant = false;
 
-	for (; n; n = doc_next_element(n->next, "feature"))
-		invariant |= is(n, "name", "invtsc") && !is(n, "policy", "disable") &&
-			     !is(n, "policy", "forbid");
-	for (; invariant && timer; timer = doc_next_element(timer->next, "timer"))
-		if (is(timer, "name", "tsc") && xmlHasProp(timer, (const xmlChar *)"frequency"))
+	for (; n; n = tree_next(n->next, "feature"))
+		invariant |= tree_is(n, NULL, "name", "invtsc") &&
+			     !tree_is(n, NULL, "policy", "disable") &&
+			     !tree_is(n, NULL, "policy", "forbid");
+	for (; invariant && timer; timer = tree_next(timer->next, "timer"))
+		if (tree_is(timer, NULL, "name", "tsc") &&
+		    xmlHasProp(timer, (const xmlChar *)"frequency"))
 			return false;
 	return invariant;
 }
 
 void domain_fixed_note(xmlNodePtr root, struct domain_info *info)
 {
-	const char *words = fixed_device(doc_child(root, "devices"));
+	const char *words = fixed_device(tree_child(root, "devices"));
 
-	if (!words && doc_child(root, "launchSecurity"))
+	if (!words && tree_child(root, "launchSecurity"))
 		words = "encrypted memory (<launchSecurity>)";
 	if (!words && needs_this_clock(root))
 		words = "the CPU feature invtsc without a <timer name='tsc' frequency=...>";

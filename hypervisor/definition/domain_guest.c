@@ -1,29 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/domain_guest.h"
 
-#include "hypervisor/xml/domain_doc.h"
+#include "hypervisor/xml/tree.h"
 
 #include <string.h>
-
-static bool is(xmlNodePtr n, const char *attribute, const char *value)
-{
-	_cleanup_xml_ char *text = n ? doc_attribute(n, attribute) : NULL;
-
-	return text && strcmp(text, value) == 0;
-}
 
 /* ---- devices */
 
 static bool has_agent(xmlNodePtr devices)
 {
-	xmlNodePtr n = doc_child(devices, "channel");
-
-	for (; n; n = doc_next_element(n->next, "channel")) {
-		xmlNodePtr target = doc_child(n, "target");
+	TREE_NAMED (n, devices, "channel") {
+		xmlNodePtr target = tree_child(n, "target");
 
 		/* libvirt talks to the agent only if the other end is its own socket */
-		if (is(n, "type", "unix") && is(target, "type", "virtio") &&
-		    is(target, "name", DOMAIN_AGENT_CHANNEL))
+		if (tree_is(n, NULL, "type", "unix") && tree_is(target, NULL, "type", "virtio") &&
+		    tree_is(target, NULL, "name", DOMAIN_AGENT_CHANNEL))
 			return true;
 	}
 	return false;
@@ -32,39 +23,41 @@ static bool has_agent(xmlNodePtr devices)
 /* Every model counts, also "hyperv", to which Linux guests report nothing. */
 static bool has_panic(xmlNodePtr devices)
 {
-	return doc_child(devices, "panic") != NULL;
+	return tree_child(devices, "panic") != NULL;
 }
 
 /* libvirt's default action is "reset". QEMU has one action for all watchdogs, the first one's. */
 static enum domain_watchdog watchdog(xmlNodePtr devices)
 {
-	xmlNodePtr n = doc_child(devices, "watchdog");
+	xmlNodePtr n = tree_child(devices, "watchdog");
 
 	if (!n)
 		return DOMAIN_WATCHDOG_NONE;
-	return is(n, "action", "none") || is(n, "action", "pause") ? DOMAIN_WATCHDOG_TELLS
-								   : DOMAIN_WATCHDOG_ACTS;
+	return tree_is(n, NULL, "action", "none") || tree_is(n, NULL, "action", "pause")
+		   ? DOMAIN_WATCHDOG_TELLS
+		   : DOMAIN_WATCHDOG_ACTS;
 }
 
 static bool has_pinned_memory(xmlNodePtr root, xmlNodePtr devices)
 {
 	for (xmlNodePtr n = devices ? devices->children : NULL; n; n = n->next)
-		if ((doc_is_element(n, "hostdev") &&
-		     (is(n, "type", "pci") || is(n, "type", "mdev"))) ||
-		    (doc_is_element(n, "interface") && is(n, "type", "hostdev")))
+		if ((tree_is_element(n, "hostdev") &&
+		     (tree_is(n, NULL, "type", "pci") || tree_is(n, NULL, "type", "mdev"))) ||
+		    (tree_is_element(n, "interface") && tree_is(n, NULL, "type", "hostdev")))
 			return true;
-	return doc_child(doc_child(root, "memoryBacking"), "locked") != NULL;
+	return tree_child(tree_child(root, "memoryBacking"), "locked") != NULL;
 }
 
 void domain_guest_note(xmlNodePtr root, struct domain_info *info)
 {
-	xmlNodePtr devices = doc_child(root, "devices");
-	xmlNodePtr balloon = doc_child(devices, "memballoon");
+	xmlNodePtr devices = tree_child(root, "devices");
+	xmlNodePtr balloon = tree_child(devices, "memballoon");
 
 	info->agent = has_agent(devices);
 	info->panic = has_panic(devices);
 	info->watchdog = watchdog(devices);
-	info->autodeflate = !is(balloon, "model", "none") && is(balloon, "autodeflate", "on");
+	info->autodeflate =
+	    !tree_is(balloon, NULL, "model", "none") && tree_is(balloon, NULL, "autodeflate", "on");
 	info->pinned_memory = has_pinned_memory(root, devices);
 }
 
@@ -107,15 +100,11 @@ const char *domain_guest_missing(const struct domain_info *info, enum domain_gue
 
 static char *kept_in(xmlNodePtr port)
 {
-	_cleanup_xml_ char *log = NULL, *path = NULL;
+	const char *path = tree_get(port, "log", "file");
 
-	if (doc_child(port, "log"))
-		log = doc_attribute(doc_child(port, "log"), "file");
-	if (log)
-		return hv_xstrdup(log);
-	if (is(port, "type", "file") && doc_child(port, "source"))
-		path = doc_attribute(doc_child(port, "source"), "path");
-	return path ? hv_xstrdup(path) : NULL;
+	if (!*path && tree_is(port, NULL, "type", "file"))
+		path = tree_get(port, "source", "path");
+	return *path ? hv_xstrdup(path) : NULL;
 }
 
 char *domain_guest_serial(const void *xml, size_t len)
@@ -123,13 +112,13 @@ char *domain_guest_serial(const void *xml, size_t len)
 	static const char *const ports[] = {"serial", "console"};
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(xml, len, &v);
-	xmlNodePtr devices = doc ? doc_child(xmlDocGetRootElement(doc), "devices") : NULL;
+	xmlNodePtr devices = doc ? tree_child(xmlDocGetRootElement(doc), "devices") : NULL;
 	char *path = NULL;
 
 	for (size_t i = 0; i < ARRAY_SIZE(ports); i++) {
-		xmlNodePtr n = doc_child(devices, ports[i]);
+		xmlNodePtr n = tree_child(devices, ports[i]);
 
-		for (; n && !path; n = doc_next_element(n->next, ports[i]))
+		for (; n && !path; n = tree_next(n->next, ports[i]))
 			path = kept_in(n);
 	}
 	free(v.why);

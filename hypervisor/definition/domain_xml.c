@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/domain_xml.h"
 
-#include "hypervisor/xml/domain_doc.h"
+#include "hypervisor/xml/tree.h"
 #include "hypervisor/definition/domain_fixed.h"
 #include "hypervisor/definition/domain_guest.h"
 
@@ -55,14 +55,16 @@ static bool unit_bytes(const char *unit, uint64_t *ret)
 }
 
 /* Whole MiB, rounded up: a guest must not get more memory than the cluster has counted. */
-static bool parse_size(const char *what, const char *number, const char *unit, uint64_t *ret_mib,
+static bool parse_size(const char *what, const char *number, xmlNodePtr element, uint64_t *ret_mib,
 		       struct verdict *v)
 {
+	const char *unit =
+	    xmlHasProp(element, BAD_CAST "unit") ? tree_get(element, NULL, "unit") : "KiB";
 	uint64_t n, scale, bytes;
 
 	if (!number || !parse_u64(number, &n))
 		return bad(v, "%s is not a whole number", what);
-	if (!unit_bytes(unit ? unit : "KiB", &scale))
+	if (!unit_bytes(unit, &scale))
 		return bad(v, "%s has an unknown unit '%s'", what, unit);
 	if (__builtin_mul_overflow(n, scale, &bytes) || bytes > (uint64_t)DOMAIN_XML_MEM_MAX_MIB
 								    << 20)
@@ -75,12 +77,11 @@ static bool parse_size(const char *what, const char *number, const char *unit, u
 
 static bool check_type(xmlNodePtr root, struct domain_info *info, struct verdict *v)
 {
-	_cleanup_xml_ char *type = NULL;
+	const char *type = tree_get(root, NULL, "type");
 
-	if (!doc_is_element(root, "domain"))
+	if (!tree_is_element(root, "domain"))
 		return bad(v, "the outermost element is <%s>, not <domain>", root->name);
-	type = doc_attribute(root, "type");
-	if (!type)
+	if (!*type)
 		return bad(v, "<domain> has no type: it must be 'kvm' or 'qemu'");
 	if (strcmp(type, "kvm") != 0 && strcmp(type, "qemu") != 0)
 		return bad(v, "domain type '%s' is not supported: it must be 'kvm' or 'qemu'",
@@ -91,8 +92,8 @@ static bool check_type(xmlNodePtr root, struct domain_info *info, struct verdict
 
 static bool check_name(xmlNodePtr root, struct domain_info *info, struct verdict *v)
 {
-	xmlNodePtr n = doc_only_child(root, "name", v);
-	_cleanup_xml_ char *name = n ? doc_element_text(n) : NULL;
+	xmlNodePtr n = tree_only_child(root, "name", v);
+	_cleanup_xml_ char *name = n ? tree_content(n) : NULL;
 
 	if (!n)
 		return bad(v, "there is no <name>");
@@ -127,12 +128,8 @@ static bool normalise_uuid(const char *s, char out[HV_UUID_LEN + 1])
 /* The mainboard's UUID, as the guest reads it: libvirt takes it where <uuid> is missing. */
 static xmlNodePtr sysinfo_uuid(xmlNodePtr root)
 {
-	xmlNodePtr n = doc_child(doc_child(doc_child(root, "sysinfo"), "system"), "entry");
-
-	for (; n; n = doc_next_element(n->next, "entry")) {
-		_cleanup_xml_ char *name = doc_attribute(n, "name");
-
-		if (name && strcmp(name, "uuid") == 0)
+	TREE_NAMED (n, tree_child(tree_child(root, "sysinfo"), "system"), "entry") {
+		if (tree_is(n, NULL, "name", "uuid"))
 			return n;
 	}
 	return NULL;
@@ -140,8 +137,8 @@ static xmlNodePtr sysinfo_uuid(xmlNodePtr root)
 
 static bool check_uuid(xmlNodePtr root, struct domain_info *info, struct verdict *v)
 {
-	xmlNodePtr own = doc_only_child(root, "uuid", v), n = own ? own : sysinfo_uuid(root);
-	_cleanup_xml_ char *uuid = n ? doc_element_text(n) : NULL;
+	xmlNodePtr own = tree_only_child(root, "uuid", v), n = own ? own : sysinfo_uuid(root);
+	_cleanup_xml_ char *uuid = n ? tree_content(n) : NULL;
 
 	if (n && (!uuid || !normalise_uuid(uuid, info->uuid)))
 		return bad(v, "the UUID '%.80s' is malformed", uuid ? uuid : "");
@@ -151,37 +148,34 @@ static bool check_uuid(xmlNodePtr root, struct domain_info *info, struct verdict
 /* An optional size element. */
 static bool check_size(xmlNodePtr root, const char *name, uint64_t *ret_mib, struct verdict *v)
 {
-	xmlNodePtr n = doc_only_child(root, name, v);
-	_cleanup_xml_ char *number = NULL, *unit = NULL;
+	xmlNodePtr n = tree_only_child(root, name, v);
+	_cleanup_xml_ char *number = NULL;
 	char what[40];
 
 	if (!n)
 		return true;
-	number = doc_element_text(n);
-	unit = doc_attribute(n, "unit");
+	number = tree_content(n);
 	snprintf(what, sizeof(what), "<%s>", name);
-	return parse_size(what, number, unit, ret_mib, v) && v->rc == HV_OK;
+	return parse_size(what, number, n, ret_mib, v) && v->rc == HV_OK;
 }
 
 /* NUMA cells override <memory>, and pluggable modules present from the start come on top. */
 static bool check_numa(xmlNodePtr root, uint64_t *mem_mib, struct verdict *v)
 {
-	xmlNodePtr n = doc_child(doc_child(doc_child(root, "cpu"), "numa"), "cell");
+	xmlNodePtr n = tree_child(tree_child(tree_child(root, "cpu"), "numa"), "cell");
 	uint64_t sum = 0, one;
 
 	if (!n)
 		return true;
-	for (; n; n = doc_next_element(n->next, "cell")) {
-		_cleanup_xml_ char *number = doc_attribute(n, "memory"),
-				   *unit = doc_attribute(n, "unit");
-
-		if (!parse_size("the memory of a NUMA cell", number, unit, &one, v))
+	for (; n; n = tree_next(n->next, "cell")) {
+		if (!parse_size("the memory of a NUMA cell", tree_get(n, NULL, "memory"), n, &one,
+				v))
 			return false;
 		sum += one;
 	}
-	for (n = doc_child(doc_child(root, "devices"), "memory"); n;
-	     n = doc_next_element(n->next, "memory")) {
-		if (!check_size(doc_child(n, "target"), "size", (one = 0, &one), v))
+	for (n = tree_child(tree_child(root, "devices"), "memory"); n;
+	     n = tree_next(n->next, "memory")) {
+		if (!check_size(tree_child(n, "target"), "size", (one = 0, &one), v))
 			return false;
 		sum += one;
 	}
@@ -204,16 +198,15 @@ static bool check_memory(xmlNodePtr root, struct domain_info *info, struct verdi
 		return bad(v, "<currentMemory> (%llu MiB) is more than <memory> (%llu MiB)",
 			   (unsigned long long)current, (unsigned long long)mem);
 	info->mem_mib = mem;
-	info->huge_pages = doc_child(doc_child(root, "memoryBacking"), "hugepages");
+	info->huge_pages = tree_child(tree_child(root, "memoryBacking"), "hugepages");
 	info->current_mem_mib = current ? current : mem;
 	return true;
 }
 
 static bool check_vcpus(xmlNodePtr root, struct domain_info *info, struct verdict *v)
 {
-	xmlNodePtr n = doc_only_child(root, "vcpu", v);
-	_cleanup_xml_ char *number = n ? doc_element_text(n) : NULL;
-	_cleanup_xml_ char *current = n ? doc_attribute(n, "current") : NULL;
+	xmlNodePtr n = tree_only_child(root, "vcpu", v);
+	_cleanup_xml_ char *number = n ? tree_content(n) : NULL;
 	uint64_t vcpus = 1;
 
 	if (n && (!number || !parse_u64(number, &vcpus)))
@@ -221,7 +214,7 @@ static bool check_vcpus(xmlNodePtr root, struct domain_info *info, struct verdic
 	if (vcpus == 0 || vcpus > DOMAIN_XML_VCPUS_MAX)
 		return bad(v, "<vcpu> must be 1 to %d", DOMAIN_XML_VCPUS_MAX);
 	info->vcpus = info->current_vcpus = (uint32_t)vcpus;
-	if (current && parse_u64(current, &vcpus) && vcpus && vcpus < info->vcpus)
+	if (parse_u64(tree_get(n, NULL, "current"), &vcpus) && vcpus && vcpus < info->vcpus)
 		info->current_vcpus = (uint32_t)vcpus;
 	return v->rc == HV_OK;
 }
@@ -249,51 +242,35 @@ static void add_storage(struct domain_info *info, const char *path, size_t len)
 	info->n_storage++;
 }
 
-/* A medium that the VM can start without does not tie it to a storage. */
-static bool is_optional(xmlNodePtr source)
+static void note_pool(const char *pool, struct domain_info *info)
 {
-	_cleanup_xml_ char *policy = source ? doc_attribute(source, "startupPolicy") : NULL;
+	_cleanup_free_ char *name = hv_xasprintf(HV_POOL "%s", pool);
 
-	return policy && strcmp(policy, "optional") == 0;
-}
-
-static void note_pool(xmlNodePtr source, struct domain_info *info)
-{
-	_cleanup_xml_ char *pool = source ? doc_attribute(source, "pool") : NULL;
-	_cleanup_free_ char *name = pool ? hv_xasprintf(HV_POOL "%s", pool) : NULL;
-
-	if (name)
+	if (*pool)
 		add_storage(info, name, strlen(name));
 }
 
 static void note_storage(xmlNodePtr disk, struct domain_info *info)
 {
-	xmlNodePtr source = doc_child(disk, "source");
-	_cleanup_xml_ char *file = source ? doc_attribute(source, "file") : NULL;
-	_cleanup_xml_ char *dev = source ? doc_attribute(source, "dev") : NULL;
-	const char *slash = file ? strrchr(file, '/') : NULL;
+	const char *file = tree_get(disk, "source", "file"), *dev = tree_get(disk, "source", "dev");
+	const char *slash = strrchr(file, '/');
 
-	if (is_optional(source))
+	/* A medium that the VM can start without does not tie it to a storage. */
+	if (tree_is(disk, "source", "startupPolicy", "optional"))
 		return;
 	/* The parent stands for a VM's own folder, or hosts would probe a folder for each VM. */
 	if (slash && strstr(file, VM_FOLDER_SUFFIX "/") == slash - strlen(VM_FOLDER_SUFFIX))
 		slash = memrchr(file, '/', (size_t)(slash - file));
 	if (slash)
 		add_storage(info, file, slash > file ? (size_t)(slash - file) : 1);
-	if (dev)
-		add_storage(info, dev, strlen(dev));
-	note_pool(source, info);
+	add_storage(info, dev, strlen(dev));
+	note_pool(tree_get(disk, "source", "pool"), info);
 }
 
 static bool check_disks(xmlNodePtr root, struct domain_info *info, struct verdict *v)
 {
-	xmlNodePtr n = doc_child(doc_child(root, "devices"), "disk");
-
-	for (; n; n = doc_next_element(n->next, "disk")) {
-		xmlNodePtr driver = doc_child(n, "driver");
-		_cleanup_xml_ char *type = driver ? doc_attribute(driver, "type") : NULL;
-
-		if (type && strcmp(type, "auto") == 0)
+	TREE_NAMED (n, tree_child(root, "devices"), "disk") {
+		if (tree_is(n, "driver", "type", "auto"))
 			return bad(v, "a disk has driver type 'auto': say what the image is, for "
 				      "example 'raw' or 'qcow2' (formats are never guessed)");
 		note_storage(n, info);
@@ -345,7 +322,7 @@ static enum hv_rc hand_over(xmlDocPtr doc, struct verdict *v, char **ret_xml, si
 
 static void put_uuid(xmlNodePtr root, const char *uuid)
 {
-	xmlNodePtr n = doc_child(root, "uuid");
+	xmlNodePtr n = tree_child(root, "uuid");
 
 	if (n) {
 		xmlNodeSetContent(n, (const xmlChar *)uuid);
@@ -353,7 +330,7 @@ static void put_uuid(xmlNodePtr root, const char *uuid)
 	}
 	n = xmlNewDocNode(root->doc, NULL, (const xmlChar *)"uuid", (const xmlChar *)uuid);
 	hv_assert(n);
-	xmlAddNextSibling(doc_child(root, "name"), n);
+	xmlAddNextSibling(tree_child(root, "name"), n);
 }
 
 enum hv_rc domain_xml_set_uuid(const void *xml, size_t len, const char *uuid, char **ret_xml,
@@ -372,7 +349,7 @@ enum hv_rc domain_xml_set_uuid(const void *xml, size_t len, const char *uuid, ch
 
 static void put_name(xmlNodePtr root, const char *name)
 {
-	xmlNodePtr n = doc_child(root, "name");
+	xmlNodePtr n = tree_child(root, "name");
 
 	if (!n) {
 		n = xmlNewDocNode(root->doc, NULL, (const xmlChar *)"name", NULL);
@@ -404,13 +381,12 @@ enum hv_rc domain_xml_set_name(const void *xml, size_t len, const char *name, ch
 /* host-passthrough hands the real CPU to the guest; only KVM can. 'maximum' is TCG's best. */
 static bool emulate(xmlNodePtr root)
 {
-	xmlNodePtr cpu = doc_child(root, "cpu");
-	_cleanup_xml_ char *mode = cpu ? doc_attribute(cpu, "mode") : NULL;
+	xmlNodePtr cpu = tree_child(root, "cpu");
 
-	doc_set_attribute(root, "type", "qemu");
-	if (!mode || strcmp(mode, "host-passthrough") != 0)
+	tree_set(root, NULL, "type", "qemu");
+	if (!tree_is(cpu, NULL, "mode", "host-passthrough"))
 		return false;
-	doc_set_attribute(cpu, "mode", "maximum");
+	tree_set(cpu, NULL, "mode", "maximum");
 	xmlUnsetProp(cpu, (const xmlChar *)"check");
 	xmlUnsetProp(cpu, (const xmlChar *)"migratable");
 	return true;
@@ -418,35 +394,20 @@ static bool emulate(xmlNodePtr root)
 
 static void disks_say_raw(xmlNodePtr root)
 {
-	xmlNodePtr n = doc_child(doc_child(root, "devices"), "disk");
-
-	for (; n; n = doc_next_element(n->next, "disk")) {
-		xmlNodePtr driver = doc_child(n, "driver");
-		_cleanup_xml_ char *type = doc_attribute(n, "type");
-
-		if (type && strcmp(type, "dir") == 0) /* QEMU's FAT view of a folder */
-			continue;
-		if (!driver)
-			driver = xmlNewChild(n, NULL, (const xmlChar *)"driver", NULL);
-		hv_assert(driver);
-		if (!xmlHasProp(driver, (const xmlChar *)"type"))
-			doc_set_attribute(driver, "type", "raw");
+	TREE_NAMED (n, tree_child(root, "devices"), "disk") {
+		/* "dir" is QEMU's FAT view of a folder. */
+		if (!tree_is(n, NULL, "type", "dir") && !*tree_get(n, "driver", "type"))
+			tree_set(n, "driver", "type", "raw");
 	}
 }
 
 /* The first emulated TPM whose state libvirt deletes when a transient domain ends: its backend. */
 static xmlNodePtr forgetful_tpm(xmlNodePtr root)
 {
-	xmlNodePtr n = doc_child(doc_child(root, "devices"), "tpm");
-
-	for (; n; n = doc_next_element(n->next, "tpm")) {
-		xmlNodePtr backend = doc_child(n, "backend");
-		_cleanup_xml_ char *type = backend ? doc_attribute(backend, "type") : NULL;
-		_cleanup_xml_ char *stays =
-		    backend ? doc_attribute(backend, "persistent_state") : NULL;
-
-		if (type && strcmp(type, "emulator") == 0 && (!stays || strcmp(stays, "yes") != 0))
-			return backend;
+	TREE_NAMED (n, tree_child(root, "devices"), "tpm") {
+		if (tree_is(n, "backend", "type", "emulator") &&
+		    !tree_is(n, "backend", "persistent_state", "yes"))
+			return tree_child(n, "backend");
 	}
 	return NULL;
 }
@@ -480,7 +441,7 @@ enum hv_rc domain_xml_prepare(const void *xml, size_t len, bool kvm, char **ret_
 							  : "");
 		disks_say_raw(root);
 		for (xmlNodePtr tpm; (tpm = forgetful_tpm(root));)
-			doc_set_attribute(tpm, "persistent_state", "yes");
+			tree_set(tpm, NULL, "persistent_state", "yes");
 		xmlUnsetProp(root, (const xmlChar *)"id");
 		text = domain_doc_text(doc, &text_len, &v);
 	}

@@ -30,20 +30,8 @@ enum job_step discard_step(struct step *s)
 
 static void copy_type(xmlNodePtr to, xmlNodePtr from)
 {
-	_cleanup_xml_ char *type = from ? doc_attribute(from, "type") : NULL;
-
-	if (to && type)
-		doc_set_attribute(to, "type", type);
-}
-
-static void replace_child(xmlNodePtr to, xmlNodePtr from, const char *name)
-{
-	xmlNodePtr old = doc_child(to, name), new = doc_child(from, name);
-
-	xmlUnlinkNode(old);
-	xmlFreeNode(old);
-	if (new)
-		xmlAddChild(to, xmlDocCopyNode(new, to->doc, 1));
+	if (to && *tree_get(from, NULL, "type"))
+		tree_set(to, NULL, "type", tree_get(from, NULL, "type"));
 }
 
 /* The hardware must be the file's, but after a revert to a snapshot the disks are other files. */
@@ -58,9 +46,9 @@ static void use_disks(xmlDocPtr saved, xmlDocPtr defined)
 		if (!to || !from)
 			continue;
 		copy_type(to, from);
-		copy_type(doc_child(to, "driver"), doc_child(from, "driver"));
-		replace_child(to, from, "source");
-		replace_child(to, from, "backingStore");
+		copy_type(tree_child(to, "driver"), tree_child(from, "driver"));
+		tree_copy_child(to, from, "source");
+		tree_copy_child(to, from, "backingStore");
 	}
 }
 
@@ -69,7 +57,7 @@ virDomainPtr save_restore(const struct job *j, virConnectPtr v, const char *xml,
 	_cleanup_free_ char *path = save_path(j->xml, j->xml_len, j->memory_file);
 	_cleanup_free_ char *stored =
 	    virDomainSaveImageGetXMLDesc(v, path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
-	_cleanup_doc_ xmlDocPtr saved = xpath_read(stored), defined = xpath_read(xml);
+	_cleanup_doc_ xmlDocPtr saved = tree_read(stored), defined = tree_read(xml);
 	_cleanup_free_ char *uuid = xpath_first(saved, "/domain/uuid"), *joined = NULL;
 	bool foreign = uuid && strcmp(uuid, j->uuid) != 0;
 	virDomainPtr d = NULL;

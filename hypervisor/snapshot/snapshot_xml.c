@@ -27,17 +27,12 @@ static char *text_of(xmlDocPtr doc)
 
 static xmlNodePtr first_disk(xmlDocPtr doc)
 {
-	return doc_child(tree_section(doc, "devices"), "disk");
+	return tree_child(tree_section(doc, "devices"), "disk");
 }
 
 static xmlNodePtr next_disk(xmlNodePtr disk)
 {
-	return doc_next_element(disk->next, "disk");
-}
-
-static char *child_value(xmlNodePtr n, const char *child, const char *attribute)
-{
-	return doc_child(n, child) ? doc_attribute(doc_child(n, child), attribute) : NULL;
+	return tree_next(disk->next, "disk");
 }
 
 static xmlNodePtr find_disk(xmlDocPtr doc, const char *child, const char *attribute,
@@ -55,7 +50,7 @@ static xmlNodePtr add_child(xmlNodePtr parent, const char *name, const char *att
 {
 	xmlNodePtr n = tree_add(parent, name);
 
-	doc_set_attribute(n, attribute, value);
+	tree_set(n, NULL, attribute, value);
 	return n;
 }
 
@@ -63,19 +58,19 @@ static xmlNodePtr add_child(xmlNodePtr parent, const char *name, const char *att
 
 static bool is_writable(xmlNodePtr disk)
 {
-	return !device_is_drive(disk) && !doc_child(disk, "readonly") &&
-	       !doc_child(disk, "transient");
+	return !device_is_drive(disk) && !tree_child(disk, "readonly") &&
+	       !tree_child(disk, "transient");
 }
 
 static const char *obstacle_of(xmlNodePtr disk, const char *path, const char *format)
 {
-	if (!path)
+	if (!*path)
 		return "is not given as a file";
-	if (doc_child(disk, "shareable"))
+	if (tree_child(disk, "shareable"))
 		return "is shared with other VMs";
-	if (doc_child(disk, "encryption") || doc_child(doc_child(disk, "source"), "encryption"))
+	if (tree_child(disk, "encryption") || tree_child(tree_child(disk, "source"), "encryption"))
 		return "is encrypted";
-	if (format && strcmp(format, "raw") != 0 && strcmp(format, "qcow2") != 0)
+	if (*format && strcmp(format, "raw") != 0 && strcmp(format, "qcow2") != 0)
 		return "is neither raw nor qcow2";
 	return NULL;
 }
@@ -86,24 +81,24 @@ char *snapshot_xml_disks(const char *xml, Hv__SnapshotTask *ret)
 	char *why = NULL;
 
 	for (xmlNodePtr n = first_disk(doc); n; n = next_disk(n)) {
-		_cleanup_xml_ char *target = child_value(n, "target", "dev");
-		_cleanup_xml_ char *path = child_value(n, "source", "file");
-		_cleanup_xml_ char *format = child_value(n, "driver", "type");
+		const char *target = device_key(n);
+		const char *path = tree_get(n, "source", "file");
+		const char *format = tree_get(n, "driver", "type");
 		const char *obstacle = obstacle_of(n, path, format);
 		Hv__SnapshotDisk *disk;
 
-		if (!target || !is_writable(n))
+		if (!*target || !is_writable(n))
 			continue;
 		if (obstacle && !why)
 			why = hv_xasprintf("disk %s %s, so the VM cannot have snapshots: detach "
 					   "the disk, or use the storage's own snapshots",
 					   target, obstacle);
-		if (!path)
+		if (!*path)
 			continue;
 		disk = MESSAGE_NEW(snapshot_disk);
 		message_set(&disk->target, target);
 		message_set(&disk->image, path);
-		message_set(&disk->format, format ? format : "raw");
+		message_set(&disk->format, *format ? format : "raw");
 		MESSAGE_APPEND(ret, disks, disk);
 	}
 	return why;
@@ -115,12 +110,12 @@ struct chain_place snapshot_xml_locate(const char *xml, const char *path)
 	struct chain_place place = {0};
 
 	for (xmlNodePtr disk = first_disk(doc); disk && !place.found; disk = next_disk(disk)) {
-		_cleanup_xml_ char *target = child_value(disk, "target", "dev");
+		const char *target = device_key(disk);
 		xmlNodePtr n = disk;
 
 		while (n && !tree_is(n, "source", "file", path))
-			n = doc_child(n, "backingStore");
-		if (!n || !*path || !target || !is_writable(disk))
+			n = tree_child(n, "backingStore");
+		if (!n || !*path || !*target || !is_writable(disk))
 			continue;
 		place.found = true;
 		place.top = n == disk;
@@ -136,13 +131,12 @@ struct chain_place snapshot_xml_locate(const char *xml, const char *path)
 /* libvirt finds the chain by itself, unless the XML has a <backingStore>. */
 static bool set_source(xmlNodePtr disk, const char *path, const char *format)
 {
-	xmlNodePtr driver = doc_child(disk, "driver"), chain = doc_child(disk, "backingStore");
+	xmlNodePtr driver = tree_child(disk, "driver"), chain = tree_child(disk, "backingStore");
 
-	if (!doc_child(disk, "source"))
+	if (!tree_child(disk, "source"))
 		return false;
-	doc_set_attribute(doc_child(disk, "source"), "file", path);
-	doc_set_attribute(driver ? driver : add_child(disk, "driver", "name", "qemu"), "type",
-			  format);
+	tree_set(tree_child(disk, "source"), NULL, "file", path);
+	tree_set(driver ? driver : add_child(disk, "driver", "name", "qemu"), NULL, "type", format);
 	tree_drop(chain);
 	return true;
 }
@@ -175,17 +169,17 @@ char *snapshot_xml_request(const char *xml, const Hv__SnapshotTask *d)
 	xmlNodePtr root = xmlDocGetRootElement(doc);
 
 	if (*d->memory_file)
-		doc_set_attribute(add_child(root, "memory", "snapshot", "external"), "file",
-				  d->memory_file);
+		tree_set(add_child(root, "memory", "snapshot", "external"), NULL, "file",
+			 d->memory_file);
 	for (xmlNodePtr n = first_disk(domain); n; n = next_disk(n)) {
-		_cleanup_xml_ char *target = child_value(n, "target", "dev");
-		xmlNodePtr disk = add_child(doc_child(root, "disks"), "disk", "name", target);
+		const char *target = device_key(n);
+		xmlNodePtr disk = add_child(tree_child(root, "disks"), "disk", "name", target);
 
-		doc_set_attribute(disk, "snapshot", "no");
-		for (size_t i = 0; target && i < d->n_disks; i++) {
+		tree_set(disk, NULL, "snapshot", "no");
+		for (size_t i = 0; i < d->n_disks; i++) {
 			if (strcmp(d->disks[i]->target, target) != 0)
 				continue;
-			doc_set_attribute(disk, "snapshot", "external");
+			tree_set(disk, NULL, "snapshot", "external");
 			add_child(disk, "driver", "type", "qcow2");
 			add_child(disk, "source", "file", d->disks[i]->overlay);
 		}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/pool_place.h"
 
-#include "hypervisor/xml/domain_doc.h"
+#include "hypervisor/xml/tree.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -24,10 +24,9 @@ static ssize_t read_file(const char *dir, const char *name, char text[HV_XML_MAX
 static bool has_files(xmlNodePtr pool)
 {
 	static const char *const types[] = {"dir", "fs", "netfs", "gluster", "vstorage"};
-	_cleanup_xml_ char *type = doc_attribute(pool, "type");
 
-	for (size_t i = 0; type && i < ARRAY_SIZE(types); i++)
-		if (strcmp(types[i], type) == 0)
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++)
+		if (tree_is(pool, NULL, "type", types[i]))
 			return true;
 	return false;
 }
@@ -37,9 +36,9 @@ static char *folder_of(const char *text, size_t len)
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(text, len, &v);
 	xmlNodePtr root = doc ? xmlDocGetRootElement(doc) : NULL;
-	xmlNodePtr pool = root && doc_is_element(root, "pool") ? root : doc_child(root, "pool");
-	xmlNodePtr path = doc_child(doc_child(pool, "target"), "path");
-	_cleanup_xml_ char *folder = path && has_files(pool) ? doc_element_text(path) : NULL;
+	xmlNodePtr pool = root && tree_is_element(root, "pool") ? root : tree_child(root, "pool");
+	xmlNodePtr path = tree_child(tree_child(pool, "target"), "path");
+	_cleanup_xml_ char *folder = path && has_files(pool) ? tree_content(path) : NULL;
 
 	free(v.why);
 	return folder && *folder == '/' ? hv_xstrdup(folder) : NULL;

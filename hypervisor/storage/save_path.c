@@ -8,7 +8,7 @@
 char *save_path(const void *xml, size_t len, const char *file)
 {
 	_cleanup_free_ char *text = hv_xstrndup(len ? xml : "", len);
-	_cleanup_doc_ xmlDocPtr doc = xpath_read(text);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(text);
 	_cleanup_free_ char *disk =
 	    xpath_first(doc, "/domain/devices/disk[not(readonly or @device='cdrom')]/source/@file");
 

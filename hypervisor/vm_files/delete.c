@@ -49,9 +49,8 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 	_cleanup_doc_ xmlDocPtr doc = xml_read(plan->xml);
 	struct own_files own = {0};
 
-	FOR_CHILDREN(disk, tree_section(doc, "devices"), "disk")
-	{
-		const char *path = xml_get(doc_child(disk, "source"), "file");
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		const char *path = tree_get(disk, "source", "file");
 
 		if (xml_disk_is_private(disk) || seed_belongs_to(path, plan->uuid))
 			add(&own, path);

@@ -22,16 +22,15 @@ static void connect_interface(xmlNodePtr interface, const char *network)
 		     network);
 	while (source->properties)
 		xmlRemoveProp(source->properties);
-	doc_set_attribute(interface, "type", type);
-	doc_set_attribute(source, type, name);
+	tree_set(interface, NULL, "type", type);
+	tree_set(source, NULL, type, name);
 }
 
 static void connect_interfaces(xmlDocPtr doc, const Hv__VmSpec *spec)
 {
 	size_t n = 0;
 
-	FOR_CHILDREN(interface, tree_section(doc, "devices"), "interface")
-	{
+	TREE_NAMED (interface, tree_section(doc, "devices"), "interface") {
 		if (n < spec->n_networks)
 			connect_interface(interface, spec->networks[n++]);
 	}
@@ -45,19 +44,17 @@ static void give_identity(xmlDocPtr doc, const char *name)
 	xmlNodePtr root = xmlDocGetRootElement(doc);
 	_cleanup_free_ char *uuid = random_uuid();
 
-	xml_set_content(tree_ensure(root, "name"), name);
-	xml_set_content(tree_ensure(root, "uuid"), uuid);
-	FOR_CHILDREN(entry, doc_child(doc_child(root, "sysinfo"), "system"), "entry")
-	{
-		if (xml_is(entry, "name", "uuid"))
-			xml_set_content(entry, uuid);
+	tree_set_content(tree_ensure(root, "name"), name);
+	tree_set_content(tree_ensure(root, "uuid"), uuid);
+	TREE_NAMED (entry, tree_child(tree_child(root, "sysinfo"), "system"), "entry") {
+		if (tree_is(entry, NULL, "name", "uuid"))
+			tree_set_content(entry, uuid);
 	}
-	FOR_CHILDREN(interface, doc_child(root, "devices"), "interface")
-	{
+	TREE_NAMED (interface, tree_child(root, "devices"), "interface") {
 		_cleanup_free_ char *mac = random_mac();
 
-		doc_set_attribute(tree_ensure(interface, "mac"), "address", mac);
-		xmlUnsetProp(doc_child(doc_child(interface, "virtualport"), "parameters"),
+		tree_set(tree_ensure(interface, "mac"), NULL, "address", mac);
+		xmlUnsetProp(tree_child(tree_child(interface, "virtualport"), "parameters"),
 			     BAD_CAST "interfaceid");
 	}
 }
@@ -66,17 +63,16 @@ static void place_files(xmlDocPtr doc, const char *folder)
 {
 	_cleanup_free_ char *nvram = path_join(folder, NVRAM_NAME);
 
-	FOR_CHILDREN(disk, tree_section(doc, "devices"), "disk")
-	{
-		xmlNodePtr source = doc_child(disk, "source");
-		const char *name = xml_get(source, "file");
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		xmlNodePtr source = tree_child(disk, "source");
+		const char *name = tree_get(source, NULL, "file");
 		_cleanup_free_ char *path = path_join(folder, name);
 
 		if (*name && *name != '/')
-			doc_set_attribute(source, "file", path);
+			tree_set(source, NULL, "file", path);
 	}
 	if (*xml_nvram(doc))
-		xml_set_content(doc_child(tree_section(doc, "os"), "nvram"), nvram);
+		tree_set_content(tree_child(tree_section(doc, "os"), "nvram"), nvram);
 }
 
 static xmlDocPtr portable_of(const Hv__VmSpec *spec, Hv__VmFiles *files)
@@ -133,7 +129,7 @@ Hv__VmPlan *plan_make(const Hv__VmSpec *spec)
 	if (*spec->name)
 		give_identity(doc, spec->name);
 	if (tree_section(doc, "genid")) /* tells a Windows guest that it was copied */
-		xml_set_content(tree_section(doc, "genid"), generation);
+		tree_set_content(tree_section(doc, "genid"), generation);
 	name_plan(plan, doc, spec->parent_folder);
 	place_files(doc, plan->files->folder);
 	plan->xml = xml_text(doc);

@@ -8,20 +8,20 @@ static void set_source(xmlNodePtr disk, const char *name, const char *format)
 {
 	xmlNodePtr driver = tree_ensure(disk, "driver"), source;
 
-	xml_drop(disk, "source");
-	xml_drop(disk, "backingStore");
-	doc_set_attribute(disk, "type", "file");
-	doc_set_attribute(driver, "type", format);
+	tree_drop_all(disk, "source");
+	tree_drop_all(disk, "backingStore");
+	tree_set(disk, NULL, "type", "file");
+	tree_set(driver, NULL, "type", format);
 	if (!name)
 		return;
 	source = xmlAddNextSibling(driver, tree_ensure(disk, "source"));
-	doc_set_attribute(source, "file", name);
+	tree_set(source, NULL, "file", name);
 	xmlAddPrevSibling(source, xmlNewDocText(disk->doc, BAD_CAST "\n      "));
 }
 
 static char *disk_file_name(xmlNodePtr disk)
 {
-	const char *target = xml_get(doc_child(disk, "target"), "dev");
+	const char *target = tree_get(disk, "target", "dev");
 
 	if (!hv_name_valid(target))
 		fail(HV_BAD_XML, "a disk has the invalid target '%.40s'", target);
@@ -30,27 +30,29 @@ static char *disk_file_name(xmlNodePtr disk)
 
 static void copy_disk(xmlNodePtr disk, Hv__VmFiles *files)
 {
-	xmlNodePtr source = doc_child(disk, "source");
-	const char *path = xml_get(source, xml_is(disk, "type", "block") ? "dev" : "file");
-	const char *format = xml_get(doc_child(disk, "driver"), "type");
-	const char *target = xml_get(doc_child(disk, "target"), "dev");
+	xmlNodePtr source = tree_child(disk, "source");
+	const char *path =
+	    tree_get(source, NULL, tree_is(disk, NULL, "type", "block") ? "dev" : "file");
+	const char *format = tree_get(disk, "driver", "type");
+	const char *target = tree_get(disk, "target", "dev");
 	_cleanup_free_ char *name = disk_file_name(disk);
 
-	if (*path != '/' || xml_is(disk, "device", "lun") || doc_child(source, "slices"))
+	if (*path != '/' || tree_is(disk, NULL, "device", "lun") || tree_child(source, "slices"))
 		fail(HV_REFUSED, "disk %s cannot be copied: only whole files and block devices can",
 		     target);
-	if (doc_child(disk, "encryption") || doc_child(source, "encryption"))
+	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
 		fail(HV_REFUSED, "disk %s cannot be copied: it is encrypted", target);
 	files_add(files, HV__NEW_FILE__KIND__DISK, name, path)->source_format =
 	    hv_xstrdup(*format ? format : "raw");
-	xml_drop(disk, "shareable"); /* libvirt shares only raw disks */
+	tree_drop_all(disk, "shareable"); /* libvirt shares only raw disks */
 	set_source(disk, name, "qcow2");
 }
 
 static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
 {
-	const char *path = xml_get(doc_child(disk, "source"), "file");
-	bool medium = xml_is(disk, "device", "cdrom") || xml_is(disk, "device", "floppy");
+	const char *path = tree_get(disk, "source", "file");
+	bool medium =
+	    tree_is(disk, NULL, "device", "cdrom") || tree_is(disk, NULL, "device", "floppy");
 
 	if (seed_belongs_to(path, xml_content(tree_section(disk->doc, "uuid")))) {
 		files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, path);
@@ -64,66 +66,66 @@ static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
 
 static void take_nvram(xmlDocPtr doc, Hv__VmFiles *files)
 {
-	xmlNodePtr nvram = doc_child(tree_section(doc, "os"), "nvram");
+	xmlNodePtr nvram = tree_child(tree_section(doc, "os"), "nvram");
 
 	if (!*xml_nvram(doc))
 		return;
 	files_add(files, HV__NEW_FILE__KIND__NVRAM, NVRAM_NAME, xml_nvram(doc));
 	xmlUnsetProp(nvram, BAD_CAST "type");
-	xml_set_content(nvram, NVRAM_NAME);
+	tree_set_content(nvram, NVRAM_NAME);
 }
 
 /* A copy must not write to the original's log files and sockets. */
 static void detach_port(xmlNodePtr port)
 {
-	if (xml_is(port, "type", "file") ||
-	    (xml_is(port, "type", "unix") && !doc_is_element(port, "channel")))
-		doc_set_attribute(port, "type", "pty");
-	if (xml_is(port, "type", "pty") || xml_is(port, "type", "unix"))
-		xml_drop(port, "source");
-	xml_drop(port, "log");
+	if (tree_is(port, NULL, "type", "file") ||
+	    (tree_is(port, NULL, "type", "unix") && !tree_is_element(port, "channel")))
+		tree_set(port, NULL, "type", "pty");
+	if (tree_is(port, NULL, "type", "pty") || tree_is(port, NULL, "type", "unix"))
+		tree_drop_all(port, "source");
+	tree_drop_all(port, "log");
 	xmlUnsetProp(port, BAD_CAST "tty");
 }
 
 static void detach_graphics(xmlNodePtr graphics)
 {
-	if (*xml_get(graphics, "port"))
-		doc_set_attribute(graphics, "autoport", "yes");
+	if (*tree_get(graphics, NULL, "port"))
+		tree_set(graphics, NULL, "autoport", "yes");
 	xmlUnsetProp(graphics, BAD_CAST "port");
 	xmlUnsetProp(graphics, BAD_CAST "tlsPort");
 	if (xmlUnsetProp(graphics, BAD_CAST "socket") == 0)
-		doc_set_attribute(tree_ensure(graphics, "listen"), "type", "socket");
-	xmlUnsetProp(doc_child(graphics, "listen"), BAD_CAST "socket");
+		tree_set(tree_ensure(graphics, "listen"), NULL, "type", "socket");
+	xmlUnsetProp(tree_child(graphics, "listen"), BAD_CAST "socket");
 }
 
 static void detach_interface(xmlNodePtr interface)
 {
-	xml_drop(interface, "target");
-	xmlUnsetProp(doc_child(interface, "source"), BAD_CAST "portid");
+	tree_drop_all(interface, "target");
+	xmlUnsetProp(tree_child(interface, "source"), BAD_CAST "portid");
 }
 
 xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
 {
 	xmlDocPtr doc = xml_read(xml);
-	xmlNodePtr root = xmlDocGetRootElement(doc), devices = doc_child(root, "devices");
+	xmlNodePtr root = xmlDocGetRootElement(doc), devices = tree_child(root, "devices");
 
 	for (xmlNodePtr n = xmlFirstElementChild(devices); n; n = xmlNextElementSibling(n)) {
-		if (doc_is_element(n, "disk"))
+		if (tree_is_element(n, "disk"))
 			take_disk(n, for_export, files);
-		else if (doc_is_element(n, "interface"))
+		else if (tree_is_element(n, "interface"))
 			detach_interface(n);
-		else if (doc_is_element(n, "graphics"))
+		else if (tree_is_element(n, "graphics"))
 			detach_graphics(n);
-		else if (doc_is_element(n, "serial") || doc_is_element(n, "console") ||
-			 doc_is_element(n, "channel"))
+		else if (tree_is_element(n, "serial") || tree_is_element(n, "console") ||
+			 tree_is_element(n, "channel"))
 			detach_port(n);
 	}
 	take_nvram(doc, files);
 	xmlUnsetProp(root, BAD_CAST "id");
 	if (for_export) {
-		xml_drop(root, "seclabel");
-		xml_drop(root, "resource");
-		xml_drop(devices, "emulator");
+		tree_drop_all(root, "seclabel");
+		tree_drop_all(root, "resource");
+		tree_drop_all(devices, "emulator");
 	}
 	return doc;
 }
@@ -131,17 +133,16 @@ xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
 /* Sources and formats are written again: a seed declared as qcow2 could have a backing file. */
 void portable_list(xmlDocPtr doc, Hv__VmFiles *files)
 {
-	FOR_CHILDREN(disk, tree_section(doc, "devices"), "disk")
-	{
-		xmlNodePtr source = doc_child(disk, "source");
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		xmlNodePtr source = tree_child(disk, "source");
 		_cleanup_free_ char *name = disk_file_name(disk);
 
 		if (!source) {
 			set_source(disk, NULL, "raw");
-		} else if (xml_is(source, "file", SEED_NAME)) {
+		} else if (tree_is(source, NULL, "file", SEED_NAME)) {
 			files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, "");
 			set_source(disk, SEED_NAME, "raw");
-		} else if (xml_is(source, "file", name)) {
+		} else if (tree_is(source, NULL, "file", name)) {
 			files_add(files, HV__NEW_FILE__KIND__DISK, name, "");
 			set_source(disk, name, "qcow2");
 		} else {

@@ -74,9 +74,9 @@ static bool is_firmware(const char *path)
 
 static bool attribute_is_safe(xmlNodePtr n, const char *name)
 {
-	const char *value = xml_get(n, name);
+	const char *value = tree_get(n, NULL, name);
 
-	if (doc_is_element(n, "source") && doc_is_element(n->parent, "disk"))
+	if (tree_is_element(n, "source") && tree_is_element(n->parent, "disk"))
 		return true; /* portable_list() has written it */
 	if (strcmp(name, "template") == 0)
 		return is_firmware(value);
@@ -87,16 +87,15 @@ static bool attribute_is_safe(xmlNodePtr n, const char *name)
 
 static bool content_is_safe(xmlNodePtr n)
 {
-	if (doc_is_element(n, "loader"))
+	if (tree_is_element(n, "loader"))
 		return is_firmware(xml_content(n)) &&
-		       (!*xml_content(n) || xml_is(n, "readonly", "yes"));
-	if (doc_is_element(n, "backend") && doc_is_element(n->parent, "rng"))
-		return xml_is(n, "model", "builtin") ||
-		       (xml_is(n, "model", "random") &&
+		       (!*xml_content(n) || tree_is(n, NULL, "readonly", "yes"));
+	if (tree_is_element(n, "backend") && tree_is_element(n->parent, "rng"))
+		return tree_is(n, NULL, "model", "builtin") ||
+		       (tree_is(n, NULL, "model", "random") &&
 			in_list("/dev/urandom /dev/random", xml_content(n)));
 	/* libvirt reads all elements of these names, portable_list() only the first. */
-	return !in_list("os devices nvram driver", name_of(n)) ||
-	       !doc_next_element(n->next, name_of(n));
+	return !in_list("os devices nvram driver", name_of(n)) || !tree_next(n->next, name_of(n));
 }
 
 static void check_element(xmlNodePtr n)
@@ -109,10 +108,10 @@ static void check_element(xmlNodePtr n)
 		if (a->ns || !attribute_is_safe(n, (const char *)a->name))
 			refuse(n);
 	for (size_t i = 0; i < ARRAY_SIZE(rules); i++) {
-		if (!doc_is_element(n, rules[i].element) ||
+		if (!tree_is_element(n, rules[i].element) ||
 		    strcmp(name_of(n->parent), rules[i].parent) != 0)
 			continue;
-		if (rules[i].types && !in_list(rules[i].types, xml_get(n, "type")))
+		if (rules[i].types && !in_list(rules[i].types, tree_get(n, NULL, "type")))
 			refuse(n);
 		children = rules[i].children;
 	}
@@ -120,7 +119,7 @@ static void check_element(xmlNodePtr n)
 	     child = xmlNextElementSibling(child)) {
 		if (children && !in_list(children, name_of(child)))
 			refuse(child);
-		if (!doc_is_element(child, "metadata"))
+		if (!tree_is_element(child, "metadata"))
 			check_element(child);
 	}
 }

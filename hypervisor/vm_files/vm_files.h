@@ -7,18 +7,10 @@
 #include "hypervisor/vm_files/util.h"
 
 /* ---- xml.c. A node may be NULL. */
-#define FOR_CHILDREN(n, parent, name)                                                              \
-	for (xmlNodePtr n = doc_child(parent, name); n; n = doc_next_element(n->next, name))
 xmlDocPtr xml_read(const char *xml);
 char *xml_text(xmlDocPtr doc);
-/* An attribute's value, owned by the node; "" if there is none. */
-const char *xml_get(xmlNodePtr n, const char *attribute);
-bool xml_is(xmlNodePtr n, const char *attribute, const char *value);
-/* The text in an element, likewise. */
+/* The text in an element, owned by the node. */
 const char *xml_content(xmlNodePtr n);
-void xml_set_content(xmlNodePtr n, const char *text);
-/* Removes all children of that name. */
-void xml_drop(xmlNodePtr parent, const char *name);
 /* The path of the firmware's variables; "" if the XML names none. */
 const char *xml_nvram(xmlDocPtr doc);
 /* Is this a hard disk that only this VM writes to? */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* XML for a program in which every error is the end. */
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>
@@ -25,58 +26,28 @@ char *xml_text(xmlDocPtr doc)
 }
 
 /* libvirt would join a text that a comment splits, and so see another path than we do. */
-static const char *only_text(xmlNodePtr first)
-{
-	if (first && (first->type != XML_TEXT_NODE || first->next))
-		fail(HV_BAD_XML, "<%s> must hold plain text", first->parent->name);
-	return first ? (const char *)first->content : "";
-}
-
-const char *xml_get(xmlNodePtr n, const char *attribute)
-{
-	xmlAttrPtr found = n ? xmlHasProp(n, BAD_CAST attribute) : NULL;
-
-	return only_text(found ? found->children : NULL);
-}
-
-bool xml_is(xmlNodePtr n, const char *attribute, const char *value)
-{
-	return strcmp(xml_get(n, attribute), value) == 0;
-}
-
 const char *xml_content(xmlNodePtr n)
 {
-	return only_text(n ? n->children : NULL);
-}
+	xmlNodePtr first = n ? n->children : NULL;
 
-void xml_set_content(xmlNodePtr n, const char *text)
-{
-	xmlNodeSetContent(n, NULL);
-	xmlNodeAddContent(n, BAD_CAST text); /* unlike xmlNodeSetContent(), escapes '&' */
-}
-
-void xml_drop(xmlNodePtr parent, const char *name)
-{
-	for (xmlNodePtr n; (n = doc_child(parent, name));) {
-		if (xmlIsBlankNode(n->prev))
-			xmlNodeSetContent(n->prev, BAD_CAST "");
-		tree_drop(n);
-	}
+	if (first && (first->type != XML_TEXT_NODE || first->next))
+		fail(HV_BAD_XML, "<%s> must hold plain text", n->name);
+	return first ? (const char *)first->content : "";
 }
 
 const char *xml_nvram(xmlDocPtr doc)
 {
-	xmlNodePtr nvram = doc_child(tree_section(doc, "os"), "nvram"),
-		   source = doc_child(nvram, "source");
+	xmlNodePtr nvram = tree_child(tree_section(doc, "os"), "nvram"),
+		   source = tree_child(nvram, "source");
 
-	if (source && !*xml_get(source, "file"))
+	if (source && !*tree_get(source, NULL, "file"))
 		fail(HV_REFUSED, "the VM's NVRAM is not in a file");
-	return source ? xml_get(source, "file") : xml_content(nvram);
+	return source ? tree_get(source, NULL, "file") : xml_content(nvram);
 }
 
 bool xml_disk_is_private(xmlNodePtr disk)
 {
-	return !xml_is(disk, "device", "cdrom") && !xml_is(disk, "device", "floppy") &&
-	       !doc_child(disk, "readonly") && !doc_child(disk, "shareable") &&
-	       !doc_child(disk, "transient");
+	return !tree_is(disk, NULL, "device", "cdrom") &&
+	       !tree_is(disk, NULL, "device", "floppy") && !tree_child(disk, "readonly") &&
+	       !tree_child(disk, "shareable") && !tree_child(disk, "transient");
 }

@@ -142,56 +142,10 @@ xmlDocPtr domain_doc_read(const void *xml, size_t len, struct verdict *v)
 	return check_depth(xmlDocGetRootElement(doc), v) ? steal_ptr(doc) : NULL;
 }
 
-bool doc_is_element(const xmlNode *n, const char *name)
-{
-	return n->type == XML_ELEMENT_NODE && !n->ns && strcmp((const char *)n->name, name) == 0;
-}
-
-xmlNodePtr doc_next_element(xmlNodePtr n, const char *name)
-{
-	for (; n; n = n->next)
-		if (doc_is_element(n, name))
-			return n;
-	return NULL;
-}
-
-xmlNodePtr doc_child(xmlNodePtr parent, const char *name)
-{
-	return parent ? doc_next_element(parent->children, name) : NULL;
-}
-
-xmlNodePtr doc_only_child(xmlNodePtr parent, const char *name, struct verdict *v)
-{
-	xmlNodePtr n = doc_child(parent, name);
-
-	if (n && doc_next_element(n->next, name))
-		bad(v, "<%s> is given more than once", name);
-	return n;
-}
-
-char *doc_element_text(xmlNodePtr n)
-{
-	for (xmlNodePtr c = n->children; c; c = c->next)
-		if (c->type != XML_TEXT_NODE && c->type != XML_CDATA_SECTION_NODE &&
-		    c->type != XML_COMMENT_NODE)
-			return NULL;
-	return (char *)xmlNodeGetContent(n);
-}
-
-char *doc_attribute(xmlNodePtr n, const char *name)
-{
-	return (char *)xmlGetNoNsProp(n, (const xmlChar *)name);
-}
-
 void doc_xml_freep(char **p)
 {
 	if (*p)
 		xmlFree(*p);
-}
-
-void doc_set_attribute(xmlNodePtr n, const char *name, const char *value)
-{
-	xmlSetProp(n, (const xmlChar *)name, (const xmlChar *)value);
 }
 
 char *domain_doc_text(xmlDocPtr doc, size_t *ret_len, struct verdict *v)

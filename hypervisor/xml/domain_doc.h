@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * domain_doc.h - private to domain_xml: reads an untrusted XML text into a tree, finds one's way in
- * it, and writes it out again. Knows the limits (domain_xml.h), nothing of what a domain is.
+ * domain_doc.h - reads an untrusted XML text into a tree (tree.h), and writes it out again. Knows
+ * the limits (domain_xml.h), nothing of what a domain is.
  */
 #ifndef HV_HYPERVISOR_XML_DOMAIN_DOC_H
 #define HV_HYPERVISOR_XML_DOMAIN_DOC_H
@@ -32,18 +32,8 @@ char *domain_doc_text(xmlDocPtr doc, size_t *ret_len, struct verdict *v);
 void domain_doc_freep(xmlDocPtr *doc);
 #define _cleanup_doc_ _cleanup_(domain_doc_freep)
 
-/* Elements without a namespace, by name. */
-bool doc_is_element(const xmlNode *n, const char *name);
-xmlNodePtr doc_next_element(xmlNodePtr n, const char *name); /* n itself, or after it */
-xmlNodePtr doc_child(xmlNodePtr parent, const char *name);   /* the first; parent may be NULL */
-/* NULL when there is none; more than one is refused: readers could disagree on which one counts. */
-xmlNodePtr doc_only_child(xmlNodePtr parent, const char *name, struct verdict *v);
-
-/* Freed by xmlFree(), that is by _cleanup_xml_. */
-char *doc_element_text(xmlNodePtr n); /* NULL: it holds more than text */
-char *doc_attribute(xmlNodePtr n, const char *name);
+/* For texts that libxml2 has allocated. */
 void doc_xml_freep(char **p);
 #define _cleanup_xml_ _cleanup_(doc_xml_freep)
-void doc_set_attribute(xmlNodePtr n, const char *name, const char *value);
 
 #endif

@@ -36,14 +36,53 @@ char *tree_text(xmlNodePtr n)
 	return text;
 }
 
+/* ---- reading */
+
+bool tree_is_element(const xmlNode *n, const char *name)
+{
+	return n && n->type == XML_ELEMENT_NODE && !n->ns &&
+	       strcmp((const char *)n->name, name) == 0;
+}
+
+xmlNodePtr tree_next(xmlNodePtr n, const char *name)
+{
+	for (; n; n = n->next)
+		if (tree_is_element(n, name))
+			return n;
+	return NULL;
+}
+
+xmlNodePtr tree_child(xmlNodePtr parent, const char *name)
+{
+	return parent ? tree_next(parent->children, name) : NULL;
+}
+
+xmlNodePtr tree_only_child(xmlNodePtr parent, const char *name, struct verdict *v)
+{
+	xmlNodePtr n = tree_child(parent, name);
+
+	if (n && tree_next(n->next, name))
+		bad(v, "<%s> is given more than once", name);
+	return n;
+}
+
+char *tree_content(xmlNodePtr n)
+{
+	for (xmlNodePtr c = n ? n->children : NULL; c; c = c->next)
+		if (c->type != XML_TEXT_NODE && c->type != XML_CDATA_SECTION_NODE &&
+		    c->type != XML_COMMENT_NODE)
+			return NULL;
+	return (char *)xmlNodeGetContent(n);
+}
+
 xmlNodePtr tree_section(xmlDocPtr doc, const char *name)
 {
-	return doc_child(xmlDocGetRootElement(doc), name);
+	return tree_child(xmlDocGetRootElement(doc), name);
 }
 
 const char *tree_get(xmlNodePtr n, const char *child, const char *attribute)
 {
-	xmlAttrPtr found = xmlHasProp(child ? doc_child(n, child) : n, BAD_CAST attribute);
+	xmlAttrPtr found = xmlHasProp(child ? tree_child(n, child) : n, BAD_CAST attribute);
 
 	return found && found->children && found->children->content
 		   ? (const char *)found->children->content
@@ -97,7 +136,7 @@ bool tree_equal(xmlNodePtr a, xmlNodePtr b)
 
 bool tree_child_equal(xmlNodePtr a, xmlNodePtr b, const char *child)
 {
-	return tree_equal(doc_child(a, child), doc_child(b, child));
+	return tree_equal(tree_child(a, child), tree_child(b, child));
 }
 
 /* ---- editing */
@@ -112,14 +151,20 @@ xmlNodePtr tree_add(xmlNodePtr parent, const char *name)
 
 xmlNodePtr tree_ensure(xmlNodePtr parent, const char *name)
 {
-	xmlNodePtr n = doc_child(parent, name);
+	xmlNodePtr n = tree_child(parent, name);
 
 	return n ? n : tree_add(parent, name);
 }
 
 void tree_set(xmlNodePtr n, const char *child, const char *attribute, const char *value)
 {
-	doc_set_attribute(child ? tree_ensure(n, child) : n, attribute, value);
+	xmlSetProp(child ? tree_ensure(n, child) : n, BAD_CAST attribute, BAD_CAST value);
+}
+
+void tree_set_content(xmlNodePtr n, const char *text)
+{
+	xmlNodeSetContent(n, NULL);
+	xmlNodeAddContent(n, BAD_CAST text); /* unlike xmlNodeSetContent(), escapes '&' */
 }
 
 void tree_set_number(xmlNodePtr n, uint64_t value)
@@ -136,16 +181,16 @@ void tree_set_tuning(xmlNodePtr parent, const char *group, const char *name, uin
 	if (value)
 		tree_set_number(tree_ensure(g, name), value);
 	else
-		tree_drop(doc_child(g, name));
+		tree_drop(tree_child(g, name));
 	if (!xmlFirstElementChild(g))
 		tree_drop(g);
 }
 
 void tree_copy_child(xmlNodePtr to, xmlNodePtr from, const char *child)
 {
-	tree_drop(doc_child(to, child));
-	if (doc_child(from, child))
-		xmlAddChild(to, xmlDocCopyNode(doc_child(from, child), to->doc, 1));
+	tree_drop(tree_child(to, child));
+	if (tree_child(from, child))
+		xmlAddChild(to, xmlDocCopyNode(tree_child(from, child), to->doc, 1));
 }
 
 void tree_drop(xmlNodePtr n)
@@ -154,13 +199,22 @@ void tree_drop(xmlNodePtr n)
 	xmlFreeNode(n);
 }
 
+void tree_drop_all(xmlNodePtr parent, const char *name)
+{
+	for (xmlNodePtr n; (n = tree_child(parent, name));) {
+		if (xmlIsBlankNode(n->prev))
+			xmlNodeSetContent(n->prev, BAD_CAST "");
+		tree_drop(n);
+	}
+}
+
 /* ---- devices */
 
 const char *device_key(xmlNodePtr device)
 {
-	if (doc_is_element(device, "disk"))
+	if (tree_is_element(device, "disk"))
 		return tree_get(device, "target", "dev");
-	return doc_is_element(device, "interface") ? tree_get(device, "mac", "address") : "";
+	return tree_is_element(device, "interface") ? tree_get(device, "mac", "address") : "";
 }
 
 const char *device_source(xmlNodePtr device)

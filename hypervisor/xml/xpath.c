@@ -2,16 +2,6 @@
 #include "hypervisor/xml/xpath.h"
 
 #include <libxml/xpath.h>
-#include <string.h>
-
-xmlDocPtr xpath_read(const char *xml)
-{
-	struct verdict v = {.rc = HV_OK};
-	xmlDocPtr doc = xml ? domain_doc_read(xml, strlen(xml), &v) : NULL;
-
-	domain_doc_verdict(&v, NULL);
-	return doc;
-}
 
 static xmlXPathObjectPtr evaluate(xmlDocPtr doc, const char *path)
 {

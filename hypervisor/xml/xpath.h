@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_XML_XPATH_H
 #define HV_HYPERVISOR_XML_XPATH_H
 
-#include "hypervisor/xml/domain_doc.h"
+#include "hypervisor/xml/tree.h"
 
 struct xpath_values {
 	char **at;
@@ -12,8 +12,8 @@ struct xpath_values {
 void xpath_values_done(struct xpath_values *values);
 #define _cleanup_values_ _cleanup_(xpath_values_done)
 
-/* NULL: `xml` is NULL or malformed. The functions below take that for an empty document. */
-xmlDocPtr xpath_read(const char *xml);
+/* A NULL document is an empty one. */
+
 /* The text of each node that matches. */
 struct xpath_values xpath_all(xmlDocPtr doc, const char *path);
 /* The text of the first match, or NULL. The caller frees. */

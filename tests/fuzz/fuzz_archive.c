@@ -120,9 +120,8 @@ void __wrap_progress(uint64_t done, uint64_t total)
 
 static void check_disk(xmlNodePtr disk)
 {
-	hv_assert(tree_is(disk, NULL, "type", "file") && !doc_child(disk, "backingStore"));
-	FOR_CHILDREN(source, disk, "source")
-	{
+	hv_assert(tree_is(disk, NULL, "type", "file") && !tree_child(disk, "backingStore"));
+	TREE_NAMED (source, disk, "source") {
 		const char *path = tree_get(source, NULL, "file");
 
 		hv_assert(is_planned(path) && !xmlFirstElementChild(source));
@@ -139,13 +138,13 @@ static void check_untrusted(xmlNodePtr section)
 
 	TREE_EACH (n, section) {
 		_cleanup_xml_ char *nvram =
-		    doc_is_element(n, "nvram") ? (char *)xmlNodeGetContent(n) : NULL;
+		    tree_is_element(n, "nvram") ? (char *)xmlNodeGetContent(n) : NULL;
 
 		for (size_t i = 0; i < ARRAY_SIZE(forbidden); i++)
 			hv_assert(strcmp((const char *)n->name, forbidden[i]) != 0);
 		hv_assert(!nvram || !*nvram || is_planned(nvram));
 		hv_assert(!*tree_get(n, "source", "path") && !*tree_get(n, "log", "file"));
-		if (doc_is_element(n, "disk"))
+		if (tree_is_element(n, "disk"))
 			check_disk(n);
 	}
 }
@@ -161,8 +160,8 @@ static void check_plan(void)
 	if (flags & TRUST)
 		return;
 	TREE_EACH (n, xmlDocGetRootElement(doc)) {
-		hv_assert(!n->ns && !doc_is_element(n, "seclabel"));
-		if (doc_is_element(n, "devices") || doc_is_element(n, "os"))
+		hv_assert(!n->ns && !tree_is_element(n, "seclabel"));
+		if (tree_is_element(n, "devices") || tree_is_element(n, "os"))
 			check_untrusted(n);
 	}
 }
