@@ -287,7 +287,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/change/plan_values.c \
 	hypervisor/xml/tree.c hypervisor/xml/tree.h \
 	hypervisor/definition/changes.c hypervisor/definition/changes.h \
-	hypervisor/definition/domain_disks.c hypervisor/definition/domain_disks.h \
+	hypervisor/definition/kept.c hypervisor/definition/kept.h \
 	hypervisor/xml/domain_doc.c hypervisor/xml/domain_doc.h \
 	hypervisor/definition/domain_fixed.c hypervisor/definition/domain_fixed.h \
 	hypervisor/definition/domain_guest.c hypervisor/definition/domain_guest.h \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/clash.h"
 
-#include "hypervisor/definition/domain_disks.h"
+#include "hypervisor/definition/kept.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -20,125 +20,133 @@ static bool has_word(const struct vm *vm, const char *word)
 
 /* ---- disks */
 
-static void read_vm(const struct vm *vm, struct domain_disks *ret)
+static void read_vm(const struct vm *vm, struct kept_list *ret)
 {
-	domain_disks_read(vm->xml->data, vm->xml->len, ret);
+	kept_read(vm->xml->data, vm->xml->len, ret);
 	if (vm->changes)
-		domain_disks_change(vm->changes->data, vm->changes->len, ret);
+		kept_read_changes(vm->changes->data, vm->changes->len, ret);
 	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
-		domain_disks_add_file(vm->task->claims[i], ret);
+		kept_add_disk(vm->task->claims[i], ret);
 	for (size_t i = 0; i < vm->snapshots.n_files; i++)
-		domain_disks_add_file(vm->snapshots.files[i].path, ret);
+		kept_add_disk(vm->snapshots.files[i].path, ret);
 }
 
-static bool names_a_disk_of(const struct domain_disks *mine, const struct vm *vm)
+static bool names_a_disk_of(const struct kept_list *mine, const struct vm *vm)
 {
-	for (size_t i = 0; i < mine->n_disks; i++)
-		if (has_word(vm, mine->disks[i].word))
+	for (size_t i = 0; i < mine->count; i++)
+		if (mine->at[i].kind != KEPT_BOOT_FILE && has_word(vm, mine->at[i].word))
 			return true;
 	return false;
 }
 
-static bool exclude_each_other(const struct domain_disk *a, const struct domain_disk *b)
+/* The place in `a` of the first that clashes; a->count: none does. */
+static size_t common(const struct kept_list *a, const struct kept_list *b, bool devices_only)
 {
-	return strcmp(a->source, b->source) == 0 && !(a->shared && b->shared) && !a->detached &&
-	       !b->detached;
+	for (size_t i = 0; i < a->count; i++)
+		for (size_t k = 0; k < b->count; k++)
+			if (kept_clash(&a->at[i], &b->at[k]) &&
+			    (!devices_only ||
+			     (kept_is_device(&a->at[i]) && kept_is_device(&b->at[k]))))
+				return i;
+	return a->count;
 }
 
-static const char *common_disk(const struct domain_disks *a, const struct domain_disks *b)
-{
-	for (size_t i = 0; i < a->n_disks; i++)
-		for (size_t k = 0; k < b->n_disks; k++)
-			if (exclude_each_other(&a->disks[i], &b->disks[k]))
-				return a->disks[i].source;
-	return NULL;
-}
-
-static char *find_disk(const struct cluster *c, const char *uuid, const struct domain_disks *mine)
+static char *find_disk(const struct cluster *c, const char *uuid, const struct kept_list *mine,
+		       bool devices_only)
 {
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
-		_cleanup_disks_ struct domain_disks others = {0};
-		const char *source;
+		_cleanup_kept_ struct kept_list others = {0};
+		size_t k;
 
 		if (strcmp(vm->uuid, uuid) == 0 || (!vm->task && !names_a_disk_of(mine, vm)))
 			continue;
 		read_vm(vm, &others);
-		source = common_disk(mine, &others);
-		if (source)
-			return hv_xasprintf("disk %s is that of VM %s", source, vm->name);
+		k = common(mine, &others, devices_only);
+		if (k < mine->count)
+			return hv_xasprintf("%s %s is that of VM %s",
+					    kept_is_device(&mine->at[k]) ? "disk" : "file",
+					    mine->at[k].name, vm->name);
 	}
 	return NULL;
 }
 
-char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, size_t len)
+char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, size_t len,
+		 bool devices_only)
 {
-	_cleanup_disks_ struct domain_disks mine = {0};
+	_cleanup_kept_ struct kept_list mine = {0};
 
-	domain_disks_read(xml, len, &mine);
-	return find_disk(c, uuid, &mine);
+	kept_read(xml, len, &mine);
+	return find_disk(c, uuid, &mine, devices_only);
 }
 
 char *clash_files(const struct cluster *c, const char *uuid, char *const *paths, size_t n)
 {
-	_cleanup_disks_ struct domain_disks mine = {0};
+	_cleanup_kept_ struct kept_list mine = {0};
 
 	for (size_t i = 0; i < n; i++)
-		domain_disks_add_file(paths[i], &mine);
-	return n ? find_disk(c, uuid, &mine) : NULL;
+		kept_add_disk(paths[i], &mine);
+	return n ? find_disk(c, uuid, &mine, false) : NULL;
 }
 
 char *clash_snapshot_files(const struct vm *vm, char *const *paths, size_t n)
 {
-	_cleanup_disks_ struct domain_disks mine = {0};
-	_cleanup_disks_ struct domain_disks kept = {0};
-	const char *source;
+	_cleanup_kept_ struct kept_list mine = {0};
+	_cleanup_kept_ struct kept_list kept = {0};
+	size_t k;
 
 	for (size_t i = 0; i < n; i++)
-		domain_disks_add_file(paths[i], &mine);
+		kept_add_disk(paths[i], &mine);
 	for (size_t i = 0; i < vm->snapshots.n_files; i++)
 		if (!vm->snapshots.files[i].top)
-			domain_disks_add_file(vm->snapshots.files[i].path, &kept);
-	source = common_disk(&mine, &kept);
-	return source ? hv_xasprintf("%s belongs to a snapshot of VM %s", source, vm->name) : NULL;
+			kept_add_disk(vm->snapshots.files[i].path, &kept);
+	k = common(&mine, &kept, false);
+	return k < mine.count
+		   ? hv_xasprintf("%s belongs to a snapshot of VM %s", mine.at[k].name, vm->name)
+		   : NULL;
 }
 
 char *clash_disk_of(const struct cluster *c, const struct vm *vm)
 {
-	_cleanup_disks_ struct domain_disks mine = {0};
+	_cleanup_kept_ struct kept_list mine = {0};
 
 	read_vm(vm, &mine);
-	return find_disk(c, vm->uuid, &mine);
+	return find_disk(c, vm->uuid, &mine, false);
 }
 
 /* ---- MAC addresses */
 
-/* An XML may have the address in small or in capital letters. */
-static bool has_mac(const struct vm *vm, const char *mac)
+static char *in_case(const char *text, int (*convert)(int))
 {
-	char capital[32];
-	size_t n = 0;
+	char *copy = hv_xstrdup(text);
 
-	for (; n < sizeof(capital) - 1 && mac[n]; n++)
-		capital[n] = (char)toupper((unsigned char)mac[n]);
-	capital[n] = '\0';
-	return has_word(vm, mac) || has_word(vm, capital);
+	for (char *p = copy; *p; p++)
+		*p = (char)convert((unsigned char)*p);
+	return copy;
 }
 
-char *clash_mac(const struct cluster *c, const char *uuid, const void *xml, size_t len)
+static char *find_mac(const struct cluster *c, const char *uuid, const char *mac)
 {
-	_cleanup_disks_ struct domain_disks mine = {0};
+	_cleanup_free_ char *small = in_case(mac, tolower), *capital = in_case(mac, toupper);
 
-	domain_disks_read(xml, len, &mine);
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+	for (size_t i = 0; *mac && i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
 
-		if (strcmp(vm->uuid, uuid) == 0)
-			continue;
-		for (size_t k = 0; k < mine.n_macs; k++)
-			if (has_mac(vm, mine.macs[k]))
-				return hv_xasprintf("MAC address %s is that of VM %s", mine.macs[k],
-						    vm->name);
+		if (strcmp(vm->uuid, uuid) != 0 && (has_word(vm, small) || has_word(vm, capital)))
+			return hv_xasprintf("MAC address %s is that of VM %s", small, vm->name);
+	}
+	return NULL;
+}
+
+char *clash_mac(const struct cluster *c, const char *uuid, const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	TREE_NAMED (n, tree_section(doc, "devices"), "interface") {
+		char *found = find_mac(c, uuid, device_key(n));
+
+		if (found)
+			return found;
 	}
 	return NULL;
 }

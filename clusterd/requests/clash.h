@@ -16,13 +16,15 @@
 
 /*
  * "disk /dev/lun1 is that of VM db1" for the VM with this UUID and XML, malloc'ed. NULL: no other
- * VM has one of its disks.
+ * VM has one of its files. With `devices_only` just disks and media count: earlier releases let VMs
+ * have one NVRAM file, and such a VM can still be restored and changed.
  */
-char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, size_t len);
+char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, size_t len,
+		 bool devices_only);
 /* The same for a VM of the cluster, with the disks that it has now. */
 char *clash_disk_of(const struct cluster *c, const struct vm *vm);
 /* "MAC address 52:54:00:00:00:01 is that of VM db1", the same way. */
-char *clash_mac(const struct cluster *c, const char *uuid, const void *xml, size_t len);
+char *clash_mac(const struct cluster *c, const char *uuid, const char *xml);
 /* As clash_disk(), for files that are to be written. */
 char *clash_files(const struct cluster *c, const char *uuid, char *const *paths, size_t n);
 /* The same for files that the VM's own snapshots need unchanged. */

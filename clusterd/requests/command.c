@@ -128,13 +128,13 @@ static enum hv_rc check_clash(const struct cluster *c, const Hv__VmAdd *add,
 {
 	if (cluster_vm_by_name(c, add->name))
 		return HV_OK;
-	plan->text = clash_disk(c, add->uuid, add->xml, strlen(add->xml));
+	plan->text = clash_disk(c, add->uuid, add->xml, strlen(add->xml), add->restored);
 	if (plan->text) {
-		plan->hint = "give this VM a disk of its own; if both are to use that one, say "
+		plan->hint = "give this VM a file of its own; if both are to use one disk, say "
 			     "<shareable/> or <readonly/> in both";
 		return HV_REFUSED;
 	}
-	plan->warning = clash_mac(c, add->uuid, add->xml, strlen(add->xml));
+	plan->warning = clash_mac(c, add->uuid, add->xml);
 	return HV_OK;
 }
 

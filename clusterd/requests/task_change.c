@@ -4,17 +4,16 @@
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
-#include "hypervisor/definition/domain_disks.h"
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 
 #include <string.h>
 
-static bool has_disk(const struct domain_disks *d, const struct domain_disk *like)
+static bool has_like(const struct kept_list *list, const struct kept *like)
 {
-	for (size_t i = 0; i < d->n_disks; i++)
-		if (strcmp(d->disks[i].source, like->source) == 0 &&
-		    d->disks[i].shared == like->shared)
+	for (size_t i = 0; i < list->count; i++)
+		if (strcmp(list->at[i].name, like->name) == 0 && list->at[i].use == like->use)
 			return true;
 	return false;
 }
@@ -22,18 +21,20 @@ static bool has_disk(const struct domain_disks *d, const struct domain_disk *lik
 /* Claims the files that the VM will write to. Returns whether it gets any new disk. */
 static bool claim_disks(Hv__VmTask *task, const char *old_xml, const Hv__VmChange *change)
 {
-	_cleanup_disks_ struct domain_disks old = {0};
-	_cleanup_disks_ struct domain_disks new = {0};
+	_cleanup_kept_ struct kept_list before = {0};
+	_cleanup_kept_ struct kept_list after = {0};
 	bool any = false;
 
-	domain_disks_read(old_xml, strlen(old_xml), &old);
-	domain_disks_read(change->xml, strlen(change->xml), &new);
-	for (size_t i = 0; i < new.n_disks; i++) {
-		if (has_disk(&old, &new.disks[i]))
+	kept_read(old_xml, strlen(old_xml), &before);
+	kept_read(change->xml, strlen(change->xml), &after);
+	for (size_t i = 0; i < after.count; i++) {
+		const struct kept *k = &after.at[i];
+
+		if (has_like(&before, k))
 			continue;
-		any = true;
-		if (!new.disks[i].shared &&new.disks[i].source[0] == '/')
-			MESSAGE_APPEND(task, claims, hv_xstrdup(new.disks[i].source));
+		any |= kept_is_device(k);
+		if (k->use == KEPT_OWN && *k->name == '/')
+			MESSAGE_APPEND(task, claims, hv_xstrdup(k->name));
 	}
 	if (*change->old_file)
 		MESSAGE_APPEND(task, claims, hv_xstrdup(change->old_file));
@@ -49,7 +50,7 @@ static char *warning_of(const struct cluster *c, const struct vm *vm, const char
 		return hv_xasprintf(
 		    "%s cannot be migrated live: 'hvcluster vm set %s live_migration=off'",
 		    info.fixed, vm->name);
-	return clash_mac(c, vm->uuid, xml, strlen(xml));
+	return clash_mac(c, vm->uuid, xml);
 }
 
 static const char *hint_of(const Hv__VmChange *change, enum hv_rc rc)
@@ -81,7 +82,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (rc != HV_OK)
 		return rc;
 	if (claim_disks(task, xml, change))
-		plan->text = clash_disk(c, vm->uuid, change->xml, strlen(change->xml));
+		plan->text = clash_disk(c, vm->uuid, change->xml, strlen(change->xml), true);
 	if (plan->text) {
 		plan->hint = "another file, or 'hvcluster disk remove' for that VM first";
 		return HV_REFUSED;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps that create, delete and grow the files of disks. */
 #include "hypervisor/change/apply.h"
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/disk/sync.h"
 #include "proto/size.h"
@@ -108,7 +109,7 @@ enum job_step resize_measure(struct step *s)
 		return job_finish(s->job, HV_NOT_FOUND,
 				  "the VM has no disk '%.64s': see 'hvcluster disk list %s'",
 				  resize->device, s->job->name);
-	if (device_is_drive(disk) || tree_child(disk, "readonly") || tree_child(disk, "shareable"))
+	if (!disk_is_own(disk) && !tree_child(disk, "transient"))
 		return job_finish(s->job, HV_REFUSED, "%s is read-only or shared", resize->device);
 	if (!measure(s, disk, &bytes))
 		return JOB_DONE;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/change/plan.h"
 
-#include "hypervisor/definition/domain_disks.h"
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
@@ -70,18 +70,16 @@ static bool check_devices(struct plan *p, xmlDocPtr old)
 
 static bool check_sources(struct plan *p, const char *xml)
 {
-	_cleanup_disks_ struct domain_disks d = {0};
+	_cleanup_kept_ struct kept_list kept = {0};
 
-	domain_disks_read(xml, strlen(xml), &d);
-	if (*p->change->old_file)
-		domain_disks_add_file(p->change->old_file, &d);
-	for (size_t i = 0; i < d.n_disks; i++)
+	kept_read(xml, strlen(xml), &kept);
+	kept_add_disk(p->change->old_file, &kept);
+	for (size_t i = 0; i < kept.count; i++)
 		for (size_t k = 0; k < i; k++)
-			if (strcmp(d.disks[i].source, d.disks[k].source) == 0 &&
-			    !(d.disks[i].shared && d.disks[k].shared))
+			if (kept_clash(&kept.at[i], &kept.at[k]))
 				return plan_refuse(p, HV_REFUSED,
 						   "%s is another disk of VM %s already",
-						   d.disks[i].source, p->vm);
+						   kept.at[i].name, p->vm);
 	return true;
 }
 

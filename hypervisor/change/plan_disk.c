@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands `disk` and `media` in the domain XML. */
 #include "hypervisor/change/plan.h"
+#include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "proto/size.h"
 
@@ -153,8 +154,7 @@ bool plan_disk_remove(struct plan *p)
 	if (!disk)
 		return false;
 	if (p->change->delete_file) {
-		if (*file != '/' || device_is_drive(disk) || tree_child(disk, "readonly") ||
-		    tree_child(disk, "shareable") || tree_child(disk, "transient"))
+		if (*file != '/' || !disk_is_own(disk))
 			return plan_refuse(p, HV_REFUSED,
 					   "%s is not a file of this VM alone: leave out --delete",
 					   device_key(disk));

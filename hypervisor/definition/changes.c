@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/changes.h"
 
-#include "hypervisor/xml/tree.h"
+#include "hypervisor/definition/kept.h"
 
 #include <string.h>
 #include <strings.h>
@@ -290,10 +290,9 @@ enum hv_rc definition_join(const void *given, size_t len, const void *changes, s
 /* The file or device that a disk writes to; "": there is none. */
 static const char *written_path(xmlNodePtr disk)
 {
-	const char *kind = tree_get(disk, NULL, "device"), *file = tree_get(disk, "source", "file");
+	const char *file = tree_get(disk, "source", "file");
 
-	if ((*kind && strcmp(kind, "disk") != 0) || tree_child(disk, "readonly") ||
-	    is_transient(disk))
+	if (!disk_is_written(disk) || tree_is(disk, NULL, "device", "lun"))
 		return "";
 	return *file ? file : tree_get(disk, "source", "dev");
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_xml.h"
 
-#include "hypervisor/xml/tree.h"
+#include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 
 #include <libxml/parser.h>
@@ -56,17 +56,11 @@ static xmlNodePtr add_child(xmlNodePtr parent, const char *name, const char *att
 
 /* ---- reading */
 
-static bool is_writable(xmlNodePtr disk)
-{
-	return !device_is_drive(disk) && !tree_child(disk, "readonly") &&
-	       !tree_child(disk, "transient");
-}
-
 static const char *obstacle_of(xmlNodePtr disk, const char *path, const char *format)
 {
 	if (!*path)
 		return "is not given as a file";
-	if (tree_child(disk, "shareable"))
+	if (disk_use(disk) == KEPT_SHARED)
 		return "is shared with other VMs";
 	if (tree_child(disk, "encryption") || tree_child(tree_child(disk, "source"), "encryption"))
 		return "is encrypted";
@@ -87,7 +81,7 @@ char *snapshot_xml_disks(const char *xml, Hv__SnapshotTask *ret)
 		const char *obstacle = obstacle_of(n, path, format);
 		Hv__SnapshotDisk *disk;
 
-		if (!*target || !is_writable(n))
+		if (!*target || !disk_is_written(n))
 			continue;
 		if (obstacle && !why)
 			why = hv_xasprintf("disk %s %s, so the VM cannot have snapshots: detach "
@@ -115,7 +109,7 @@ struct chain_place snapshot_xml_locate(const char *xml, const char *path)
 
 		while (n && !tree_is(n, "source", "file", path))
 			n = tree_child(n, "backingStore");
-		if (!n || !*path || !*target || !is_writable(disk))
+		if (!n || !*path || !*target || !disk_is_written(disk))
 			continue;
 		place.found = true;
 		place.top = n == disk;

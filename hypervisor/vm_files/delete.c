@@ -52,7 +52,7 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
 		const char *path = tree_get(disk, "source", "file");
 
-		if (xml_disk_is_private(disk) || seed_belongs_to(path, plan->uuid))
+		if (disk_is_own(disk) || seed_belongs_to(path, plan->uuid))
 			add(&own, path);
 	}
 	add(&own, xml_nvram(doc));

@@ -51,15 +51,13 @@ static void copy_disk(xmlNodePtr disk, Hv__VmFiles *files)
 static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
 {
 	const char *path = tree_get(disk, "source", "file");
-	bool medium =
-	    tree_is(disk, NULL, "device", "cdrom") || tree_is(disk, NULL, "device", "floppy");
 
 	if (seed_belongs_to(path, xml_content(tree_section(disk->doc, "uuid")))) {
 		files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, path);
 		set_source(disk, SEED_NAME, "raw");
-	} else if (medium && for_export) {
+	} else if (device_is_drive(disk) && for_export) {
 		set_source(disk, NULL, "raw");
-	} else if (for_export || xml_disk_is_private(disk)) {
+	} else if (for_export || disk_is_own(disk)) {
 		copy_disk(disk, files);
 	}
 }

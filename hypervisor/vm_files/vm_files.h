@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_VM_FILES_VM_FILES_H
 #define HV_HYPERVISOR_VM_FILES_VM_FILES_H
 
-#include "hypervisor/xml/tree.h"
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/vm_files/util.h"
 
 /* ---- xml.c. A node may be NULL. */
@@ -13,8 +13,6 @@ char *xml_text(xmlDocPtr doc);
 const char *xml_content(xmlNodePtr n);
 /* The path of the firmware's variables; "" if the XML names none. */
 const char *xml_nvram(xmlDocPtr doc);
-/* Is this a hard disk that only this VM writes to? */
-bool xml_disk_is_private(xmlNodePtr disk);
 
 /*
  * A portable definition names the VM's own files without a folder, and has nothing that libvirt

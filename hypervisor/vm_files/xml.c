@@ -44,10 +44,3 @@ const char *xml_nvram(xmlDocPtr doc)
 		fail(HV_REFUSED, "the VM's NVRAM is not in a file");
 	return source ? tree_get(source, NULL, "file") : xml_content(nvram);
 }
-
-bool xml_disk_is_private(xmlNodePtr disk)
-{
-	return !tree_is(disk, NULL, "device", "cdrom") &&
-	       !tree_is(disk, NULL, "device", "floppy") && !tree_child(disk, "readonly") &&
-	       !tree_child(disk, "shareable") && !tree_child(disk, "transient");
-}

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/definition/kept.h"
+
+#include <ctype.h>
+#include <string.h>
+
+/* ---- one name for each path */
+
+/* Without empty parts, "." and "..": in place. */
+static void shorten(char *path)
+{
+	char *to = path, *part = path;
+
+	while (*part) {
+		size_t len = strcspn(part + 1, "/") + 1;
+
+		if (len == 3 && memcmp(part, "/..", 3) == 0) {
+			while (to > path && *--to != '/')
+				;
+		} else if (len > 1 && !(len == 2 && part[1] == '.')) {
+			memmove(to, part, len);
+			to += len;
+		}
+		part += len;
+	}
+	*to = '\0';
+}
+
+/* The device mapper doubles a hyphen within the name of a volume group or a volume. */
+static char *add_doubled(char *to, const char *name, size_t len)
+{
+	for (size_t i = 0; i < len; i++) {
+		*to++ = name[i];
+		if (name[i] == '-')
+			*to++ = '-';
+	}
+	return to;
+}
+
+/* "/dev/VG/LV" is "/dev/mapper/VG-LV"; NULL: the path is no such volume. */
+static char *mapper_name(const char *path)
+{
+	const char *group = path + strlen("/dev/"), *volume = NULL;
+	char *name, *to;
+
+	if (strncmp(path, "/dev/", strlen("/dev/")) == 0)
+		volume = strchr(group, '/');
+	if (!volume || strchr(volume + 1, '/') || strncmp(group, "mapper/", 7) == 0)
+		return NULL;
+	name = hv_xcalloc(1, strlen("/dev/mapper/") + 2 * strlen(group) + 1);
+	to = stpcpy(name, "/dev/mapper/");
+	to = add_doubled(to, group, (size_t)(volume - group));
+	*to++ = '-';
+	add_doubled(to, volume + 1, strlen(volume + 1));
+	return name;
+}
+
+static char *path_name(const char *path)
+{
+	char *name = hv_xstrdup(path), *mapper;
+
+	if (*path != '/')
+		return name;
+	shorten(name);
+	mapper = mapper_name(name);
+	if (!mapper)
+		return name;
+	free(name);
+	return mapper;
+}
+
+/* The longest part of the last component that every XML spells in the same way. */
+static char *word_of(const char *source)
+{
+	const char *slash = strrchr(source, '/'), *at = slash ? slash + 1 : source, *best = at;
+	size_t best_len = 0;
+
+	while (*at) {
+		size_t len = 0;
+
+		while (isalnum((unsigned char)at[len]) || (at[len] && strchr("._+", at[len])))
+			len++;
+		if (len > best_len) {
+			best = at;
+			best_len = len;
+		}
+		at += len ? len : 1;
+	}
+	return hv_xstrndup(best, best_len);
+}
+
+/* ---- disks */
+
+enum kept_use disk_use(xmlNodePtr disk)
+{
+	if (tree_child(disk, "readonly") || tree_child(disk, "transient") ||
+	    tree_is(disk, NULL, "device", "cdrom"))
+		return KEPT_READ_ONLY;
+	return tree_child(disk, "shareable") ? KEPT_SHARED : KEPT_OWN;
+}
+
+bool disk_is_written(xmlNodePtr disk)
+{
+	return !device_is_drive(disk) && disk_use(disk) != KEPT_READ_ONLY;
+}
+
+bool disk_is_own(xmlNodePtr disk)
+{
+	return !device_is_drive(disk) && disk_use(disk) == KEPT_OWN;
+}
+
+/* ---- the list */
+
+/* `like` has borrowed texts, and takes its `name`. */
+static void add(struct kept_list *list, struct kept like, const char *last_part)
+{
+	like.word = word_of(last_part);
+	like.path = hv_xstrdup(like.path ? like.path : "");
+	like.pool = hv_xstrdup(like.pool ? like.pool : "");
+	like.target = hv_xstrdup(like.target ? like.target : "");
+	list->at = hv_xrealloc(list->at, list->count + 1, sizeof(*list->at));
+	list->at[list->count++] = like;
+}
+
+static void add_path(struct kept_list *list, struct kept like, const char *path)
+{
+	if (!path || !*path)
+		return;
+	like.name = path_name(path);
+	like.path = (char *)path;
+	add(list, like, like.name);
+}
+
+static void add_source(struct kept_list *list, struct kept like, xmlNodePtr source)
+{
+	const char *file = tree_get(source, NULL, "file"), *dev = tree_get(source, NULL, "dev");
+	const char *protocol = tree_get(source, NULL, "protocol"),
+		   *name = tree_get(source, NULL, "name");
+	const char *pool = tree_get(source, NULL, "pool"),
+		   *volume = tree_get(source, NULL, "volume");
+	const char *host = tree_get(source, "host", "name");
+
+	if (*file || *dev) {
+		add_path(list, like, *file ? file : dev);
+	} else if (*protocol && *name) {
+		like.name = hv_xasprintf("%s %s%s%s", protocol, name, *host ? " on " : "", host);
+		add(list, like, name);
+	} else if (*pool && *volume) {
+		like.name = hv_xasprintf("volume %s of pool %s", volume, pool);
+		like.pool = (char *)pool;
+		like.path = (char *)volume;
+		add(list, like, volume);
+	}
+}
+
+static void read_disk(xmlNodePtr disk, struct kept_list *list)
+{
+	struct kept like = {.kind = device_is_drive(disk) ? KEPT_MEDIUM : KEPT_DISK,
+			    .use = disk_use(disk),
+			    .target = (char *)device_key(disk),
+			    .raw = tree_is(disk, "driver", "type", "raw") ||
+				   tree_is(disk, "driver", "type", "")};
+
+	add_source(list, like, tree_child(disk, "source"));
+	like.kind = KEPT_BASE;
+	like.use = KEPT_READ_ONLY;
+	for (xmlNodePtr n = disk; (n = tree_child(n, "backingStore"));) {
+		like.raw = tree_is(n, "format", "type", "raw");
+		add_source(list, like, tree_child(n, "source"));
+	}
+}
+
+static void read_devices(xmlNodePtr devices, struct kept_list *list)
+{
+	const struct kept log = {.kind = KEPT_LOG, .use = KEPT_SHARED, .raw = true};
+
+	TREE_EACH (n, devices) {
+		if (tree_is_element(n, "disk")) {
+			read_disk(n, list);
+			continue;
+		}
+		add_path(list, log, tree_get(n, "log", "file"));
+		if (tree_is(n, NULL, "type", "file"))
+			add_path(list, log, tree_get(n, "source", "path"));
+	}
+}
+
+static void add_content(struct kept_list *list, struct kept like, xmlNodePtr n)
+{
+	_cleanup_xml_ char *path = tree_content(n);
+
+	add_path(list, like, path);
+}
+
+static void read_os(xmlNodePtr os, struct kept_list *list)
+{
+	static const char *const files[] = {"loader", "kernel", "initrd", "dtb"};
+	const struct kept boot = {.kind = KEPT_BOOT_FILE, .use = KEPT_READ_ONLY, .raw = true};
+	const struct kept variables = {.kind = KEPT_NVRAM, .use = KEPT_OWN, .raw = true};
+	xmlNodePtr nvram = tree_child(os, "nvram");
+
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+		add_content(list, boot, tree_child(os, files[i]));
+	add_path(list, boot, tree_get(nvram, NULL, "template"));
+	add_content(list, variables, nvram);
+	add_source(list, variables, tree_child(nvram, "source"));
+}
+
+void kept_read(const void *xml, size_t len, struct kept_list *list)
+{
+	struct verdict v = {.rc = HV_OK};
+	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(xml, len, &v);
+
+	free(v.why);
+	read_devices(tree_section(doc, "devices"), list);
+	read_os(tree_section(doc, "os"), list);
+}
+
+void kept_read_changes(const void *changes, size_t len, struct kept_list *list)
+{
+	struct verdict v = {.rc = HV_OK};
+	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(changes, len, &v);
+
+	free(v.why);
+	TREE_NAMED (gone, xmlDocGetRootElement(doc), "gone") {
+		for (size_t i = 0; i < list->count; i++)
+			list->at[i].detached |=
+			    *list->at[i].target && tree_is(gone, NULL, "disk", list->at[i].target);
+	}
+	read_devices(xmlDocGetRootElement(doc), list);
+}
+
+void kept_add_disk(const char *path, struct kept_list *list)
+{
+	add_path(list, (struct kept){.kind = KEPT_DISK, .use = KEPT_OWN}, path);
+}
+
+void kept_list_done(struct kept_list *list)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		free(list->at[i].name);
+		free(list->at[i].word);
+		free(list->at[i].path);
+		free(list->at[i].pool);
+		free(list->at[i].target);
+	}
+	free(list->at);
+	*list = (struct kept_list){0};
+}
+
+bool kept_is_device(const struct kept *k)
+{
+	return k->kind == KEPT_DISK || k->kind == KEPT_MEDIUM;
+}
+
+/* A stopped VM may be the template of linked clones, so a base clashes with nothing. */
+bool kept_clash(const struct kept *a, const struct kept *b)
+{
+	return strcmp(a->name, b->name) == 0 && (a->use == KEPT_OWN || b->use == KEPT_OWN) &&
+	       a->kind != KEPT_BASE && b->kind != KEPT_BASE && !a->detached && !b->detached;
+}

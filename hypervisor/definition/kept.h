@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * kept.h - what a VM keeps, as its definition says: disks, media, firmware variables, boot files and
+ * logs, and how it uses each.
+ *
+ * Nothing is read but the XML. So two paths have the same name if they differ in slashes, "." and
+ * ".." only, or are the two names of a logical volume (/dev/VG/LV and /dev/mapper/VG-LV). Links,
+ * pools and the chains in images are followed on a host: hypervisor/vm_files/need.c.
+ *
+ * Safe to call from several threads.
+ */
+#ifndef HV_HYPERVISOR_DEFINITION_KEPT_H
+#define HV_HYPERVISOR_DEFINITION_KEPT_H
+
+#include "hypervisor/xml/tree.h"
+
+enum kept_use {
+	KEPT_OWN,	/* the VM writes to it, and no other VM may use it */
+	KEPT_SHARED,	/* other VMs may write to it too */
+	KEPT_READ_ONLY, /* also a <transient/> disk, whose writes go elsewhere */
+};
+
+/* These take a <disk>. The last two are false for a drive of CDs or floppies. */
+enum kept_use disk_use(xmlNodePtr disk);
+bool disk_is_written(xmlNodePtr disk);
+bool disk_is_own(xmlNodePtr disk);
+
+enum kept_kind {
+	KEPT_DISK,
+	KEPT_MEDIUM,
+	KEPT_BASE, /* a <backingStore> */
+	KEPT_NVRAM,
+	KEPT_BOOT_FILE, /* firmware, kernel, initrd */
+	KEPT_LOG,	/* of a serial port */
+};
+
+/* Texts that do not apply are "". */
+struct kept {
+	enum kept_kind kind;
+	enum kept_use use;
+	char *name;    /* "/srv/web1.qcow2", "rbd pool/image on mon1", "volume web1 of pool vms" */
+	char *word;    /* occurs in each XML that names it, however the path is written */
+	char *path;    /* of a file or device, as it is written; with `pool` the volume */
+	char *pool;    /* of libvirt */
+	char *target;  /* "vda" */
+	bool raw;      /* its bytes are the guest's, even if they look like an image's header */
+	bool detached; /* since the XML was given */
+};
+struct kept_list {
+	struct kept *at;
+	size_t count;
+};
+
+/* Adds all that the XML names. One that cannot be read names nothing. */
+void kept_read(const void *xml, size_t len, struct kept_list *list);
+/*
+ * Adds the disks that the VM has got since (<changes>, changes.h), and marks those that were
+ * detached. A disk that was replaced stays, because it may be the base of the new one.
+ */
+void kept_read_changes(const void *changes, size_t len, struct kept_list *list);
+/* Adds a disk that is the VM's own. */
+void kept_add_disk(const char *path, struct kept_list *list);
+void kept_list_done(struct kept_list *list);
+#define _cleanup_kept_ _cleanup_(kept_list_done)
+
+/* Is it attached as a disk or a medium? */
+bool kept_is_device(const struct kept *k);
+/* Are they the same, and does one of them need it for itself? */
+bool kept_clash(const struct kept *a, const struct kept *b);
+
+#endif
