@@ -476,19 +476,21 @@ uninstall-hook:
 pkglibexec_PROGRAMS += hypervisor/storage-probe
 hypervisor_storage_probe_SOURCES = \
 	hypervisor/programs/overlay_scan.c hypervisor/programs/overlay_scan.h \
-	hypervisor/programs/storage_probe.c
+	hypervisor/programs/storage_probe.c \
+	hypervisor/storage/image.c hypervisor/storage/image.h
 hypervisor_storage_probe_LDADD = libproto.a
 
 # vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-files
 hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c $(VM_FILES_PARTS)
 VM_FILES_PARTS = \
-	hypervisor/programs/overlay_scan.c \
+	hypervisor/storage/image.c \
 	hypervisor/vm_files/delete.c \
 	hypervisor/vm_files/export.c \
 	hypervisor/vm_files/folder.c \
 	hypervisor/vm_files/import.c \
 	hypervisor/vm_files/make.c \
+	hypervisor/vm_files/need.c \
 	hypervisor/vm_files/pack.c \
 	hypervisor/vm_files/pack.h \
 	hypervisor/vm_files/plan.c \
@@ -599,6 +601,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_upgrade.c \
 	clusterd/requests/view_vm_snapshots.c \
 	clusterd/requests/views.h \
+	clusterd/requests/need_question.c clusterd/requests/need_question.h \
 	clusterd/requests/vm_xml.c clusterd/requests/vm_xml.h \
 	clusterd/watchdog/absence.c clusterd/watchdog/absence.h \
 	clusterd/watchdog/feeder.c clusterd/watchdog/feeder.h \
@@ -889,6 +892,7 @@ UNIT_TESTS = \
 	tests/unit/test_loop_watch \
 	tests/unit/test_manual \
 	tests/unit/test_member \
+	tests/unit/test_need \
 	tests/unit/test_overlay_scan \
 	tests/unit/test_permit \
 	tests/unit/test_pki \
@@ -922,9 +926,10 @@ tests_unit_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DSAMPLE='"$(abs_srcdir)/tests/
 tests_unit_test_check_judge_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/doc/setup/check.md"'
 tests_unit_test_guest_health_CPPFLAGS = $(AM_CPPFLAGS) -DEVIDENCE='"$(abs_builddir)/hypervisor/guest-evidence"'
 tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hvcluster.8"'
-tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c
+tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c hypervisor/storage/image.c
 tests_unit_test_permit_CPPFLAGS = $(AM_CPPFLAGS) -DHOOK='"$(abs_builddir)/hypervisor/qemu-hook"'
 tests_unit_test_vm_files_SOURCES = tests/unit/test_vm_files.c tests/unit/test_vm_files_tasks.c
+tests_unit_test_need_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"'
 tests_unit_test_vm_files_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"' \
 	-DSAMPLE='"$(abs_srcdir)/tests/compat/format1.export.xz"'
 tests_unit_test_watchdog_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ioctl
@@ -1014,7 +1019,7 @@ SCENARIO_READER = \
 	tests/sim/scenario_steps.c
 tests_fuzz_fuzz_scenario_SOURCES = tests/fuzz/fuzz_scenario.c $(SCENARIO_READER)
 tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_run.h $(VM_FILES_PARTS)
-tests_fuzz_fuzz_image_SOURCES = tests/fuzz/fuzz_image.c $(VM_FILES_PARTS)
+tests_fuzz_fuzz_image_SOURCES = tests/fuzz/fuzz_image.c hypervisor/programs/overlay_scan.c $(VM_FILES_PARTS)
 tests_fuzz_write_seeds_SOURCES = tests/fuzz/write_seeds.c tests/fuzz/seeds_brain.c tests/fuzz/seeds_hosts.c tests/fuzz/seeds_ipc.c \
 	tests/fuzz/seeds_log.c tests/fuzz/seeds.h
 fuzz-seeds: tests/fuzz/write_seeds
@@ -1024,7 +1029,7 @@ fuzz-seeds: tests/fuzz/write_seeds
 # FUZZED is instrumented. What else a fuzzer needs comes from the ordinary libraries.
 FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_SOURCES) $(RESOURCE_FILES) \
 	$(libdomainxml_a_SOURCES) $(libhvjobs_a_SOURCES) $(libfence_agent_a_SOURCES) $(libcorosync_conf_a_SOURCES) \
-	$(SCENARIO_READER) $(VM_FILES_PARTS) \
+	$(SCENARIO_READER) $(VM_FILES_PARTS) hypervisor/programs/overlay_scan.c \
 	$(filter clusterd/requests/% clusterd/%_mirror.c,$(libclusterd_a_SOURCES)) \
 	$(filter hypervisor/compat/% hypervisor/guest/% hypervisor/query/%,$(libhypervisor_a_SOURCES)) \
 	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \

@@ -213,6 +213,8 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	}
 	job.xml.data = (uint8_t *)xml;
 	job.task = task;
+	if (task && e->ops.question)
+		task->question = e->ops.question(c, vm);
 	if (vm && op->kind == OP_VM_START)
 		places = overlay_wishes(c, vm, &job);
 	job.starts_at_a_time = cluster_start_parallel(c);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/vm_job.h"
 
+#include "proto/message.h"
+
 #define DEFAULT_JOB_MS 300000
 
 uint32_t vm_job_timeout_ms(const struct operation *op, uint64_t now_us)
@@ -44,7 +46,9 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 
 void vm_job_task_freep(Hv__HvTask **task)
 {
-	if (*task)
-		free((*task)->other_xml);
+	if (!*task)
+		return;
+	free((*task)->other_xml);
+	message_freep(&(*task)->question);
 	free(*task);
 }

@@ -4,6 +4,7 @@
 #include "clusterd/event_log.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/proposer.h"
+#include "clusterd/requests/need_question.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/job/job_kind.h"
 #include "proto/clock.h"
@@ -533,6 +534,7 @@ const struct executor_ops clusterd_executor_ops = {
     .time_at = time_at,
     .wake = wake,
     .xml = vm_xml,
+    .question = need_question,
 };
 const struct alert_service_ops clusterd_alert_ops = {
     .propose = propose_tick, .pending = pending, .wake = wake, .inactive = why_inactive};

@@ -51,6 +51,7 @@ static size_t add_folder(Hv__VmFiles *files, const char *folder)
 	return strlen(folder);
 }
 
+/* A host of release 0.4.0 may run the task, and asks no question of need (need_question.h). */
 static void add_other_folders(const struct cluster *c, Hv__VmFiles *files)
 {
 	size_t bytes = 0;

@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/programs/overlay_scan.h"
 
+#include "hypervisor/storage/image.h"
+
 #include <dirent.h>
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-/* The identity of a file or device, however its path is spelled. */
-struct identity {
-	bool device;
-	dev_t dev;
-	ino_t ino;
-};
 
 struct image {
 	char *path;
@@ -30,32 +24,7 @@ struct scan {
 	size_t count, cap;
 };
 
-/* The start of the qcow2 header (QEMU, docs/interop/qcow2.txt); numbers are big-endian. */
-struct qcow2_header {
-	char magic[4];
-	uint32_t version;
-	uint64_t base_offset;
-	uint32_t base_len, cluster_bits;
-	uint64_t size;
-	uint32_t crypt, l1_count;
-	uint64_t l1_offset;
-};
-#define BASE_MAX 1023
-#define L1_MAX (32U << 20) /* bytes; QEMU's own limit */
-
 /* ---- files */
-
-static struct identity identity_of(const struct stat *st)
-{
-	if (S_ISBLK(st->st_mode))
-		return (struct identity){.device = true, .dev = st->st_rdev};
-	return (struct identity){.dev = st->st_dev, .ino = st->st_ino};
-}
-
-static bool same(const struct identity *a, const struct identity *b)
-{
-	return a->device == b->device && a->dev == b->dev && a->ino == b->ino;
-}
 
 static uint64_t usec(int64_t s, uint32_t ns)
 {
@@ -71,84 +40,17 @@ static uint64_t created_us(int fd)
 	return usec(x.stx_btime.tv_sec, x.stx_btime.tv_nsec);
 }
 
-/* Opens a file that root may not read (an NFS export with root_squash) as its owner. */
-static int open_for_reading(const char *path, const struct stat *st)
-{
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), error;
-
-	if (fd >= 0 || errno != EACCES || geteuid() != 0 || seteuid(st->st_uid) != 0)
-		return fd;
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	error = errno;
-	if (seteuid(0) != 0)
-		abort(); /* the rest would run as another user */
-	errno = error;
-	return fd;
-}
-
-/* ---- qcow2 */
-
-/* An overlay whose first table is empty has no data of its own: it reads like its base. */
-static bool has_data(int fd, const struct qcow2_header *h)
-{
-	uint64_t entries[512], at = be64toh(h->l1_offset);
-	uint64_t left = (uint64_t)be32toh(h->l1_count) * 8;
-
-	if (left > L1_MAX)
-		return true;
-	while (left) {
-		size_t len = left < sizeof(entries) ? left : sizeof(entries);
-
-		if (pread(fd, entries, len, (off_t)at) != (ssize_t)len)
-			return true;
-		for (size_t i = 0; i < len / 8; i++)
-			if (entries[i])
-				return true;
-		at += len;
-		left -= len;
-	}
-	return false;
-}
-
-/* libvirt may write the base as "json:{...,"filename":"PATH"...}", or with "file:" before it. */
-static char *base_path(const char *text, const char *overlay)
-{
-	static const char key[] = "\"filename\":";
-	const char *slash = strrchr(overlay, '/');
-
-	if (strncmp(text, "json:", 5) == 0) {
-		text = strstr(text, key);
-		text = text ? strchr(text + sizeof(key) - 1, '"') : NULL;
-		return text ? hv_xstrndup(text + 1, strcspn(text + 1, "\"")) : NULL;
-	}
-	if (strncmp(text, "file:", 5) == 0)
-		text += 5;
-	if (text[0] == '/' || !slash)
-		return hv_xstrdup(text);
-	return hv_xasprintf("%.*s/%s", (int)(slash - overlay), overlay, text);
-}
-
 /* False: the file is no overlay. */
 static bool read_overlay(int fd, const char *path, struct image *ret)
 {
-	char name[BASE_MAX + 1] = "";
-	_cleanup_free_ char *base = NULL;
-	struct qcow2_header h;
+	_cleanup_free_ char *base = image_base(fd, path);
 	struct stat st;
-	uint32_t len;
 
-	if (pread(fd, &h, sizeof(h), 0) != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0)
-		return false;
-	len = be32toh(h.base_len);
-	if (!h.base_offset || !len || len > BASE_MAX ||
-	    pread(fd, name, len, (off_t)be64toh(h.base_offset)) != (ssize_t)len)
-		return false;
-	base = base_path(name, path);
 	if (!base || stat(base, &st) != 0)
 		return false;
 	ret->base = identity_of(&st);
 	ret->base_written_us = usec(st.st_mtim.tv_sec, (uint32_t)st.st_mtim.tv_nsec);
-	ret->has_data = has_data(fd, &h);
+	ret->has_data = image_has_data(fd);
 	ret->created_us = created_us(fd);
 	return true;
 }
@@ -161,7 +63,7 @@ static void look_at(struct scan *s, const char *path)
 
 	if (stat(path, &st) != 0 || (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)))
 		return;
-	fd = open_for_reading(path, &st);
+	fd = image_open(path, &st);
 	if (fd < 0)
 		return;
 	if (read_overlay(fd, path, &image)) {
@@ -191,7 +93,7 @@ static bool look_in(struct scan *s, const char *place)
 		look_at(s, place);
 		return true;
 	}
-	fd = open_for_reading(place, &st);
+	fd = image_open(place, &st);
 	if (fd < 0)
 		return errno == EACCES;
 	d = fdopendir(fd);
@@ -222,7 +124,7 @@ static void find_bases(struct scan *s, char *const *disks, size_t n_disks)
 			continue;
 		disk = identity_of(&st);
 		for (size_t i = 0; i < s->count; i++)
-			if (same(&s->images[i].base, &disk))
+			if (identity_compare(&s->images[i].base, &disk) == 0)
 				s->images[i].lies_on = disks[k];
 	}
 	while (more) {
@@ -230,7 +132,7 @@ static void find_bases(struct scan *s, char *const *disks, size_t n_disks)
 		for (size_t i = 0; i < s->count; i++)
 			for (size_t k = 0; k < s->count && !s->images[i].lies_on; k++)
 				if (s->images[k].lies_on &&
-				    same(&s->images[i].base, &s->images[k].self)) {
+				    identity_compare(&s->images[i].base, &s->images[k].self) == 0) {
 					s->images[i].lies_on = s->images[k].path;
 					more = true;
 				}

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs the program vm-files: for the steps "files-VERB", and for the query that plans a new VM. */
+/* Runs the program vm-files: for the steps "files-VERB", questions of need, and plans of new VMs. */
 #include "hypervisor/disk/program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/step.h"
 #include "proto/child.h"
+#include "proto/clock.h"
 
 #include <nettle/base16.h>
 #include <string.h>
 
 #define PLAN_MS 50000 /* below the query's time limit */
+#define NEED_S 60
+#define NEED_POLL_MS 20
 
 static struct program *start(const char *verb, const ProtobufCMessage *input)
 {
@@ -43,6 +46,7 @@ enum job_step files_step(struct step *s)
 		plan.uuid = s->job->uuid;
 		plan.xml = (char *)s->xml;
 		plan.source_xml = s->task->other_xml;
+		plan.question = s->task->question;
 		plan.files = step_data(s, &hv__vm_files__descriptor);
 		s->state = start(verb, &plan.base);
 		s->release = release;
@@ -54,6 +58,34 @@ enum job_step files_step(struct step *s)
 	if (s->job->rc == HV_IO)
 		s->job->rc = failure_of(s->state);
 	return JOB_DONE;
+}
+
+bool files_are_free(struct step *s, enum job_step *ret)
+{
+	const Hv__NeedQuestion *question = s->task->question;
+
+	if (!question || !question->n_files)
+		return true;
+	if (!s->asking) {
+		s->asking = start("need", &question->base);
+		s->asked_us = mono_us();
+	}
+	if (program_wait(s->asking, NEED_POLL_MS) && !program_error(s->asking))
+		return true;
+	if (program_wait(s->asking, 0) && program_error(s->asking))
+		*ret = job_finish(s->job, failure_of(s->asking), "%s", program_error(s->asking));
+	else if (step_cancelled(s))
+		*ret = job_finish(s->job, HV_CANCELLED, "cancelled");
+	else if (mono_us() - s->asked_us > NEED_S * HV_US_PER_S)
+		*ret = job_finish(s->job, HV_TIMEOUT,
+				  "a storage does not answer, so it is not known whether another "
+				  "VM needs %s: see 'hvcluster storage'",
+				  question->files[0]);
+	else
+		*ret = job_wait(s->job, NEED_POLL_MS);
+	if (*ret == JOB_DONE)
+		program_free(steal_ptr(s->asking));
+	return false;
 }
 
 static Hv__VmPlan *decode_plan(const char *hex)

@@ -109,6 +109,10 @@ enum job_step step_libvirt_failed(struct step *s, const char *what)
 
 static enum job_step call(struct step *s)
 {
+	enum job_step instead;
+
+	if (!files_are_free(s, &instead))
+		return instead;
 	for (size_t i = 0; rows[i].name; i++)
 		if (strcmp(rows[i].name, s->task->step) == 0) {
 			atomic_store(&s->job->doing, rows[i].name);
@@ -222,6 +226,7 @@ void step_release(struct job *j)
 		return;
 	if (s->release && s->state)
 		s->release(s->state);
+	program_free(s->asking);
 	protobuf_c_message_free_unpacked(s->data, NULL);
 	hv__step_result__free_unpacked(j->changes, NULL);
 	free((char *)s->xml);

@@ -6,6 +6,7 @@
  * job_wait() it is called again. It looks first and does what is missing, because the step is sent
  * again after each crash. Before each call the VM is looked up:
  *
+ *  - a step whose files something else needs is not called, and fails (HvTask.question);
  *  - a step of a live VM that has ended is not called, and the brain hears of an interruption;
  *  - a step that fails while libvirt is away is sent again;
  *  - a step that still waits at its deadline fails with HV_TIMEOUT.
@@ -16,6 +17,7 @@
 #define HV_HYPERVISOR_TASK_STEP_H
 
 #include "hypervisor/conn.h"
+#include "hypervisor/disk/program.h"
 #include "hypervisor/job/job.h"
 #include "hypervisor/task/step_list.h"
 
@@ -27,7 +29,9 @@ struct step {
 	virConnectPtr v;
 	virDomainPtr domain; /* NULL: the VM does not run here */
 	/* Kept between calls, but not across a crash: */
-	uint64_t orphan_us;	      /* since when libvirt does not know the QEMU; 0: it does */
+	uint64_t orphan_us;	/* since when libvirt does not know the QEMU; 0: it does */
+	struct program *asking; /* answers the question; kept when it has */
+	uint64_t asked_us;
 	void *data;		      /* see step_data() */
 	void *state;		      /* the step's own */
 	void (*release)(void *state); /* called in the main loop when the job ends; may be NULL */
@@ -36,6 +40,9 @@ struct step {
 #define X(name, function) enum job_step function(struct step *s);
 STEP_LIST(X)
 #undef X
+
+/* files.c. False: the step may not begin, or not yet; *ret is what the job does instead. */
+bool files_are_free(struct step *s, enum job_step *ret);
 
 /* The task's data, unpacked and owned by the step. The brain has checked that it is of this type. */
 void *step_data(struct step *s, const ProtobufCMessageDescriptor *type);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Deletes the files that only this VM uses. Media, shared disks, devices and templates stay. */
-#include "hypervisor/programs/overlay_scan.h"
 #include "hypervisor/storage/save_path.h"
 #include "hypervisor/vm_files/vm_files.h"
 
@@ -65,26 +64,16 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 	return own;
 }
 
-/* A linked clone would lose its data together with its backing file. */
-static void check_overlays(const struct own_files *own)
+static void check_unneeded(const Hv__VmPlan *plan, const struct own_files *own)
 {
-	_cleanup_free_ char *lines = NULL;
-	size_t len;
-	FILE *out = open_memstream(&lines, &len);
-	bool scanned;
+	Hv__NeedQuestion question;
 
-	hv_assert(out);
-	scanned = overlay_scan(own->paths, own->n_paths, own->folders, own->n_folders, out);
-	fclose(out);
-	if (!scanned)
-		fail(HV_IO, "nothing was deleted: %s", lines);
-	for (char *rest = lines; strsep(&rest, "\t") && rest;) {
-		const char *overlay = strsep(&rest, "\t"), *base = strsep(&rest, "\n");
-
-		if (base && !contains(own->paths, own->n_paths, overlay))
-			fail(HV_REFUSED, "%s is the backing file of %s: leave out --delete-disks",
-			     base, overlay);
-	}
+	if (!plan->question)
+		fail(HV_PROTOCOL, "nothing was deleted: the plan does not say what other VMs keep");
+	question = *plan->question;
+	question.files = own->paths;
+	question.n_files = own->n_paths;
+	need_check(&question);
 }
 
 void delete_check(const Hv__VmPlan *plan)
@@ -94,19 +83,14 @@ void delete_check(const Hv__VmPlan *plan)
 	if (!own.n_paths)
 		fail(HV_NOT_FOUND, "no disk file of the VM was found: check its storage, or leave "
 				   "out --delete-disks");
-	for (size_t i = 0; i < plan->files->n_other_folders; i++) {
-		const char *folder = plan->files->other_folders[i];
-
-		if (file_exists(folder) && !contains(own.folders, own.n_folders, folder))
-			MESSAGE_APPEND(&own, folders, hv_xstrdup(folder));
-	}
-	check_overlays(&own);
+	check_unneeded(plan, &own);
 }
 
 void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 
+	check_unneeded(plan, &own); /* again: the shutdown may have taken minutes */
 	for (size_t i = 0; i < own.n_paths; i++)
 		file_delete(own.paths[i]);
 	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");

@@ -3,8 +3,9 @@
  * vm-files - makes, copies and deletes the files of a VM. A process of its own, because storage may
  * hang and archives are untrusted. The messages are in proto/vmfiles.proto.
  *
- *   vm-files plan <VmSpec    prints a VmPlan in hexadecimal, and changes nothing
- *   vm-files VERB <VmPlan    carries out the step "files-VERB" of a task; may be repeated
+ *   vm-files plan <VmSpec          prints a VmPlan in hexadecimal, and changes nothing
+ *   vm-files need <NeedQuestion    succeeds if nobody else needs the files
+ *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
  */
@@ -24,7 +25,7 @@ void fail_exit(enum hv_rc rc, const char *text)
 
 static void *read_message(const ProtobufCMessageDescriptor *type)
 {
-	static uint8_t input[4 * HV_EVENT_MAX];
+	static uint8_t input[2 * HV_HV_FRAME_MAX];
 	size_t len = fread(input, 1, sizeof(input), stdin);
 	void *message =
 	    len < sizeof(input) ? protobuf_c_message_unpack(type, NULL, len, input) : NULL;
@@ -45,6 +46,14 @@ static int print_plan(void)
 		printf("%02x", packed[i]);
 	hv__vm_plan__free_unpacked(plan, NULL);
 	hv__vm_spec__free_unpacked(spec, NULL);
+	return HV_OK;
+}
+
+static int answer(void)
+{
+	_cleanup_message_ Hv__NeedQuestion *question = read_message(&hv__need_question__descriptor);
+
+	need_check(question);
 	return HV_OK;
 }
 
@@ -72,6 +81,8 @@ int main(int argc, char **argv)
 
 	if (strcmp(verb, "plan") == 0)
 		return print_plan();
+	if (strcmp(verb, "need") == 0)
+		return answer();
 	if (strcmp(verb, "begin") == 0)
 		return carry_out(make_folder);
 	if (strcmp(verb, "check-shared") == 0)

@@ -56,6 +56,10 @@ void import_files(const Hv__VmPlan *plan);
 /* Was the archive written by the export that has this id? */
 bool import_has_id(const char *archive, const char *id);
 
+/* ---- need.c */
+/* Fails if something else needs one of the files, or if that cannot be told. */
+void need_check(const Hv__NeedQuestion *question);
+
 /* ---- make.c, delete.c */
 void make_folder(const Hv__VmPlan *plan);
 /* Fails on a host that does not see the new folder. */

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/storage/image.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+/* The start of the qcow2 header (QEMU, docs/interop/qcow2.txt); numbers are big-endian. */
+struct qcow2_header {
+	char magic[4];
+	uint32_t version;
+	uint64_t base_offset;
+	uint32_t base_len, cluster_bits;
+	uint64_t size;
+	uint32_t crypt, l1_count;
+	uint64_t l1_offset;
+};
+#define BASE_MAX 1023
+#define CLUSTER_MAX (2U << 20) /* the name of the base is in the first cluster */
+#define L1_MAX (32U << 20)     /* bytes; QEMU's own limit */
+
+/* ---- files */
+
+struct identity identity_of(const struct stat *st)
+{
+	if (S_ISBLK(st->st_mode))
+		return (struct identity){.device = true, .dev = st->st_rdev};
+	return (struct identity){.dev = st->st_dev, .ino = st->st_ino};
+}
+
+int identity_compare(const struct identity *a, const struct identity *b)
+{
+	if (a->device != b->device)
+		return a->device - b->device;
+	if (a->dev != b->dev)
+		return a->dev < b->dev ? -1 : 1;
+	return a->ino < b->ino ? -1 : a->ino > b->ino;
+}
+
+int image_open(const char *path, const struct stat *st)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), error;
+
+	if (fd >= 0 || errno != EACCES || geteuid() != 0 || seteuid(st->st_uid) != 0)
+		return fd;
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	error = errno;
+	if (seteuid(0) != 0)
+		abort(); /* the rest would run as another user */
+	errno = error;
+	return fd;
+}
+
+/* ---- qcow2 */
+
+/* An overlay without data has an empty first table. */
+bool image_has_data(int fd)
+{
+	uint64_t entries[512], at, left;
+	struct qcow2_header h;
+
+	if (pread(fd, &h, sizeof(h), 0) != sizeof(h))
+		return true;
+	at = be64toh(h.l1_offset);
+	left = (uint64_t)be32toh(h.l1_count) * 8;
+	if (left > L1_MAX)
+		return true;
+	while (left) {
+		size_t len = left < sizeof(entries) ? left : sizeof(entries);
+
+		if (pread(fd, entries, len, (off_t)at) != (ssize_t)len)
+			return true;
+		for (size_t i = 0; i < len / 8; i++)
+			if (entries[i])
+				return true;
+		at += len;
+		left -= len;
+	}
+	return false;
+}
+
+/* libvirt may write the base as "json:{...,"filename":"PATH"...}", or with "file:" before it. */
+static char *base_path(const char *text, const char *overlay)
+{
+	static const char key[] = "\"filename\":";
+	const char *slash = strrchr(overlay, '/');
+
+	if (strncmp(text, "json:", 5) == 0) {
+		text = strstr(text, key);
+		text = text ? strchr(text + sizeof(key) - 1, '"') : NULL;
+		return text ? hv_xstrndup(text + 1, strcspn(text + 1, "\"")) : NULL;
+	}
+	if (strncmp(text, "file:", 5) == 0)
+		text += 5;
+	if (text[0] == '/' || !slash)
+		return hv_xstrdup(text);
+	return hv_xasprintf("%.*s/%s", (int)(slash - overlay), overlay, text);
+}
+
+char *image_base(int fd, const char *path)
+{
+	char name[BASE_MAX + 1] = "";
+	struct qcow2_header h;
+	uint64_t at;
+	uint32_t len;
+
+	errno = 0;
+	if (pread(fd, &h, sizeof(h), 0) != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0)
+		return NULL;
+	at = be64toh(h.base_offset);
+	len = be32toh(h.base_len);
+	if (!at || at > CLUSTER_MAX || !len || len > BASE_MAX ||
+	    pread(fd, name, len, (off_t)at) != (ssize_t)len)
+		return NULL;
+	return base_path(name, path);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * image.h - the identity of a file, and the base (backing file) that a qcow2 image names.
+ *
+ * Reading may hang as long as the storage does, and changes the user for a moment: only for helper
+ * programs with one thread.
+ */
+#ifndef HV_HYPERVISOR_STORAGE_IMAGE_H
+#define HV_HYPERVISOR_STORAGE_IMAGE_H
+
+#include "proto/base.h"
+
+#include <sys/stat.h>
+
+/* Of a file or device, however its path is spelled. */
+struct identity {
+	bool device;
+	dev_t dev;
+	ino_t ino;
+};
+struct identity identity_of(const struct stat *st);
+/* As strcmp(). */
+int identity_compare(const struct identity *a, const struct identity *b);
+
+/* Opens a file or folder that root may not read (an NFS export with root_squash) as its owner. */
+int image_open(const char *path, const struct stat *st);
+/* The path of the base, malloc'ed. NULL with errno 0: the file is no qcow2 overlay. */
+char *image_base(int fd, const char *path);
+/* False: the overlay has no data of its own, and reads like its base. */
+bool image_has_data(int fd);
+
+#endif

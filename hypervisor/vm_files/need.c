@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Who else needs a file? Asked before a file is deleted, merged into or attached for writing.
+ *
+ * A file is needed if a VM keeps it under any name, or if it is anywhere in the chain of an image:
+ * of a VM's disk, or of any other image in the folders where the cluster's disks are. What cannot
+ * be read may need it too, and is a refusal as well.
+ */
+#include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/storage/image.h"
+#include "hypervisor/storage/pool_place.h"
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <search.h>
+#include <string.h>
+#include <unistd.h>
+
+#define CHAIN_MAX 200 /* libvirt's limit; it also ends a chain that names itself */
+
+struct search {
+	const Hv__NeedQuestion *question;
+	struct identity *targets; /* one for each of question->files; zero: it does not exist */
+	void *seen; /* for tsearch(): identities of files and folders that are dealt with */
+};
+
+_noreturn_ static void cannot_tell(const struct search *s, const char *path)
+{
+	fail(HV_IO,
+	     "%s cannot be read (%s), so it is not known whether another VM needs %s: try again "
+	     "when that storage works",
+	     path, strerror(errno), s->question->files[0]);
+}
+
+/* False: there is no such file. */
+static bool find(const struct search *s, const char *path, struct stat *ret)
+{
+	if (stat(path, ret) == 0)
+		return true;
+	if (errno != ENOENT && errno != ENOTDIR && errno != ELOOP && errno != ENAMETOOLONG)
+		cannot_tell(s, path);
+	return false;
+}
+
+static int compare(const void *a, const void *b)
+{
+	return identity_compare(a, b);
+}
+
+/* True only once for each file. */
+static bool is_new(struct search *s, const struct stat *st)
+{
+	_cleanup_free_ struct identity *id = hv_xcalloc(1, sizeof(*id));
+
+	*id = identity_of(st);
+	if (tfind(id, &s->seen, compare))
+		return false;
+	hv_assert(tsearch(steal_ptr(id), &s->seen, compare));
+	return true;
+}
+
+/* The file of the question that this one is, or NULL. */
+static const char *target(const struct search *s, const struct stat *st)
+{
+	struct identity id = identity_of(st);
+
+	for (size_t i = 0; i < s->question->n_files; i++)
+		if (identity_compare(&s->targets[i], &id) == 0)
+			return s->question->files[i];
+	return NULL;
+}
+
+/* ---- chains */
+
+static char *base_of(const struct search *s, const char *path, const struct stat *st)
+{
+	int fd, error;
+	char *base;
+
+	if (!S_ISREG(st->st_mode) && !S_ISBLK(st->st_mode))
+		return NULL;
+	fd = image_open(path, st);
+	base = fd >= 0 ? image_base(fd, path) : NULL;
+	error = errno;
+	if (fd >= 0)
+		close(fd);
+	errno = error;
+	/* A file may be deleted meanwhile, and a device be on other hosts only. */
+	if (!base && errno && errno != ENOENT && errno != ENOMEDIUM && errno != ENXIO)
+		cannot_tell(s, path);
+	return base;
+}
+
+/* `vm` is NULL for an image that no VM keeps. */
+static void check_chain(const struct search *s, const char *path, struct stat st, const char *vm)
+{
+	_cleanup_free_ char *base = base_of(s, path, &st);
+
+	for (int depth = 0; base && depth < CHAIN_MAX && find(s, base, &st); depth++) {
+		_cleanup_free_ char *above = steal_ptr(base);
+
+		if (target(s, &st) && vm)
+			fail(HV_REFUSED, "%s is a backing file of %s, a disk of VM %s: %s",
+			     target(s, &st), path, vm, s->question->way_out);
+		if (target(s, &st))
+			fail(
+			    HV_REFUSED,
+			    "%s is a backing file of %s, which no VM has: delete that image, or %s",
+			    target(s, &st), path, s->question->way_out);
+		base = base_of(s, above, &st);
+	}
+}
+
+/* ---- what VMs keep */
+
+/* NULL: no file of this host. */
+static char *path_of(const struct search *s, const Hv__KeptFile *kept)
+{
+	_cleanup_free_ char *folder = NULL;
+
+	if (!*kept->pool)
+		return hv_xstrdup(kept->path);
+	if (pool_place(POOL_PLACE_DIR, kept->pool, &folder))
+		return folder ? path_join(folder, kept->path) : NULL;
+	for (size_t i = 0; i < s->question->n_files; i++)
+		if (strcmp(basename(s->question->files[i]), kept->path) == 0)
+			fail(HV_REFUSED, "%s may be a volume of VM %s, and %s",
+			     s->question->files[i], kept->vm, folder);
+	return NULL;
+}
+
+static void check_kept(struct search *s, const Hv__KeptFile *kept)
+{
+	_cleanup_free_ char *path = path_of(s, kept);
+	struct stat st;
+
+	if (!path || !find(s, path, &st))
+		return;
+	if (target(s, &st) && strcmp(path, target(s, &st)) == 0)
+		fail(HV_REFUSED, "VM %s uses %s: %s", kept->vm, path, s->question->way_out);
+	if (target(s, &st))
+		fail(HV_REFUSED, "VM %s uses %s under the name %s: %s", kept->vm, target(s, &st),
+		     path, s->question->way_out);
+	if (!S_ISDIR(st.st_mode))
+		is_new(s, &st);
+	if (!kept->raw)
+		check_chain(s, path, st, kept->vm);
+}
+
+/* ---- other images */
+
+static bool is_vm_folder(const char *path)
+{
+	const char *dot = strrchr(path, '.');
+
+	return dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0;
+}
+
+/* Also the folders that `vm create` has made in it. */
+static void check_folder(struct search *s, const char *folder)
+{
+	struct dirent *entry;
+	struct stat st;
+	DIR *dir;
+
+	if (!find(s, folder, &st) || !S_ISDIR(st.st_mode) || !is_new(s, &st))
+		return;
+	dir = fdopendir(image_open(folder, &st));
+	if (!dir && stat(folder, &st) != 0 && errno == ENOENT)
+		return;
+	if (!dir)
+		cannot_tell(s, folder);
+	while (errno = 0, (entry = readdir(dir))) {
+		_cleanup_free_ char *path = path_join(folder, entry->d_name);
+
+		if (!find(s, path, &st))
+			continue;
+		if (S_ISDIR(st.st_mode) && is_vm_folder(path))
+			check_folder(s, path);
+		else if (S_ISREG(st.st_mode) && is_new(s, &st))
+			check_chain(s, path, st, NULL);
+	}
+	if (errno)
+		cannot_tell(s, folder);
+	closedir(dir);
+}
+
+static void check_beside(struct search *s, const char *path)
+{
+	_cleanup_free_ char *folder = NULL, *parent = NULL;
+
+	if (!path || *path != '/' || strncmp(path, "/dev/", strlen("/dev/")) == 0)
+		return;
+	folder = path_folder(path);
+	parent = is_vm_folder(folder) ? path_folder(folder) : NULL;
+	check_folder(s, parent ? parent : folder);
+}
+
+void need_check(const Hv__NeedQuestion *question)
+{
+	_cleanup_free_ struct identity *targets =
+	    hv_xcalloc(question->n_files + 1, sizeof(*targets));
+	struct search s = {.question = question, .targets = targets};
+	struct stat st;
+
+	for (size_t i = 0; i < question->n_files; i++)
+		if (find(&s, question->files[i], &st)) {
+			targets[i] = identity_of(&st);
+			is_new(&s, &st);
+		}
+	if (!s.seen)
+		return;
+	for (size_t i = 0; i < question->n_own; i++)
+		if (find(&s, question->own[i], &st))
+			is_new(&s, &st);
+	for (size_t i = 0; i < question->n_others; i++)
+		check_kept(&s, question->others[i]);
+	for (size_t i = 0; i < question->n_files; i++)
+		check_beside(&s, question->files[i]);
+	for (size_t i = 0; i < question->n_others; i++) {
+		_cleanup_free_ char *path =
+		    question->others[i]->disk ? path_of(&s, question->others[i]) : NULL;
+
+		check_beside(&s, path);
+	}
+	tdestroy(s.seen, free);
+}

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""No command deletes or changes a file that another VM needs. tests/unit/test_need.c has the ways in which a file can be needed."""
+
+import pytest
+
+pytestmark = pytest.mark.harmless
+REFUSED = 4
+
+
+class Site:
+    """Stopped VMs of `vm create`, whose names begin alike."""
+
+    def __init__(self, cluster, prefix):
+        self.cluster, self.prefix = cluster, prefix
+
+    def sh(self, script):
+        return self.cluster.lab.exec("host1", "sh", "-ec", script).stdout.strip()
+
+    def run(self, line, check=True):
+        return self.cluster.run(*line.replace("@", self.prefix).split(), "--wait", check=check)
+
+    def create(self, name):
+        self.run(f"vm create {name} --memory 32M --disk 8M --folder /srv/vms --stopped")
+        return self.sh(f"echo /srv/vms/{name.replace('@', self.prefix)}-*.hvm")
+
+    def top(self, name):
+        return self.cluster.json("disk", "list", name.replace("@", self.prefix))["disks"][0]["source"]
+
+    def contents(self):
+        vms = [name for name in sorted(self.cluster.vms()) if name.startswith(self.prefix)]
+        said = [self.cluster.run("vm", "show", name, "--xml").stdout for name in vms]
+        said += [[each["name"] for each in self.cluster.json("vm", "snapshot-list", name)["snapshots"]] for name in vms]
+        return said, self.sh(f"sha256sum /srv/vms/{self.prefix}*.hvm/*")
+
+    def refused(self, why, *lines):
+        before = self.contents()
+        for line in lines:
+            done = self.run(line, check=False)
+            assert done.returncode == REFUSED and why.replace("@", self.prefix) in done.stderr, (line, done)
+        assert self.contents() == before
+
+
+@pytest.mark.telling
+def test_the_base_of_a_linked_clone_is_neither_deleted_nor_merged_into(cluster):
+    site = Site(cluster, "linked-")
+    base, clone = site.create("@gold") + "/vda.qcow2", site.create("@kid") + "/clone.qcow2"
+    site.sh(f"qemu-img create -f qcow2 -F qcow2 -b {base} {clone}")
+    site.run(f"disk attach @kid {clone}")
+    site.refused("a disk of VM @kid", "vm remove @gold --delete-disks --yes", "disk remove @gold vda --delete")
+
+    site.run("vm snapshot-create @gold first")
+    site.run("vm snapshot-create @gold second")
+    site.sh(f"qemu-io -c 'write -P 2 0 64k' {site.top('@gold')}")
+    site.refused("a disk of VM @kid", "vm snapshot-delete @gold first", "vm snapshot-delete @gold --all")
+    site.run("vm snapshot-delete @gold second")
+    site.sh(f"qemu-io -r -c 'read -P 0 0 64k' {clone}; qemu-img rebase -b '' {clone}")
+    site.run("vm snapshot-delete @gold first")
+    site.sh(f"qemu-io -r -c 'read -P 2 0 64k' {base}")
+    site.run("vm remove @gold --delete-disks --yes")
+    site.sh(f"test ! -e {base}; qemu-io -r -c 'read -P 0 0 64k' {clone}")
+
+
+def test_a_revert_keeps_a_present_state_that_an_image_lies_on(cluster):
+    site = Site(cluster, "revert-")
+    folder = site.create("@gold")
+    site.run("vm snapshot-create @gold first")
+    site.sh(f"qemu-img create -f qcow2 -F qcow2 -b {site.top('@gold')} {folder}/trial.qcow2")
+    site.refused("trial.qcow2, which no VM has", "vm snapshot-revert @gold first")
+    site.sh(f"rm {folder}/trial.qcow2")
+    site.run("vm snapshot-revert @gold first")
+    site.run("vm snapshot-delete @gold --all")
+
+
+def test_another_name_is_no_other_disk(cluster):
+    site = Site(cluster, "alias-")
+    theirs, mine = site.create("@one") + "/vda.qcow2", site.create("@two")
+    site.sh(f"ln -s {theirs} {mine}/soft.qcow2; ln {theirs} {mine}/hard.qcow2")
+    site.refused("VM @one uses", f"disk attach @two {mine}/soft.qcow2", f"disk attach @two {mine}/hard.qcow2")
+    site.run(f"disk attach @two {mine}/soft.qcow2 readonly=on")
+    site.refused("VM @two uses", "vm remove @one --delete-disks --yes", "disk remove @one vda --delete")

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* "Who else needs this file?", asked of the program vm-files about real images. */
+#include "hypervisor/disk/program.h"
+#include "proto/message.h"
+#include "proto/vmfiles.pb-c.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+#include <unistd.h>
+
+static char folder[] = "/tmp/need-XXXXXX";
+
+static void shell(const char *script)
+{
+	_cleanup_free_ char *why = NULL;
+	_cleanup_free_ char *all = hv_xasprintf("on() { mkdir -p $(dirname $1); qemu-img create -q "
+						"-u -f qcow2 -F qcow2 -b $2 $1 1M; }; %s",
+						script);
+
+	cr_assert_eq(
+	    program_run(program_start((const char *const[]){"sh", "-ec", all, NULL}, NULL, 0),
+			120000, &why),
+	    HV_OK, "%s: %s", script, why);
+}
+
+static void enter(void)
+{
+	cr_assert(mkdtemp(folder) && chdir(folder) == 0);
+}
+
+static void leave(void)
+{
+	shell("rm -r $PWD");
+}
+
+/* The question is about vms/gold. The VM kid keeps `kept`, and vms/mine is the asker's own. */
+static const struct {
+	const char *files, *kept;
+	bool raw;
+	const char *refusal;
+} cases[] = {
+    {"touch vms/other", "vms/other", false, NULL},
+    {"", "vms/missing", false, NULL},
+    {"", "vms/gold", false, "VM kid uses"},
+    {"ln -s gold vms/link", "vms/link", false, "under the name"},
+    {"ln vms/gold far/link", "far/link", true, "under the name"},
+    {"ln -s vms alias", "alias/gold", false, "under the name"},
+    {"ln -s gold vms/unused", "vms/missing", false, NULL},
+    {"on vms/mine gold", "vms/missing", false, NULL},
+    {"on far/kid $PWD/vms/gold", "far/kid", false, "far/kid, a disk of VM kid"},
+    {"on far/kid ../vms/gold", "far/kid", false, "far/kid, a disk of VM kid"},
+    {"on far/kid ../templates/t; on templates/t ../vms/gold", "far/kid", false, "a disk of VM kid"},
+    {"on vms/mine gold; on far/kid ../vms/mine", "far/kid", false, "a disk of VM kid"},
+    {"on vms/kid gold", "vms/kid", true, NULL},
+    {"on vms/stray gold", "far/missing", false, "vms/stray, which no VM has"},
+    {"on vms/gone.hvm/vda ../gold", "far/missing", false, "gone.hvm/vda, which no VM has"},
+    {"on far/b.hvm/vda ../../vms/gold; mkdir far/a.hvm", "far/a.hvm/vda", false,
+     "b.hvm/vda, which no VM has"},
+    {"on far/a b; on far/b a; ln -s loop far/loop; mkfifo far/pipe", "far/a", false, NULL},
+    {"ln -s /proc/self/mem far/broken", "far/broken", false, "it is not known whether"},
+};
+
+Test(need, every_way_to_a_file_counts, .init = enter, .fini = leave)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+		_cleanup_free_ char *why = NULL;
+		Hv__KeptFile *kept = MESSAGE_NEW(kept_file);
+		ProtobufCBinaryData packed;
+
+		shell("rm -rf ./*; mkdir vms far; qemu-img create -q -f qcow2 vms/gold 1M");
+		shell(cases[i].files);
+		message_set(&kept->vm, "kid");
+		kept->path = hv_xasprintf("%s/%s", folder, cases[i].kept);
+		kept->raw = cases[i].raw;
+		kept->disk = true;
+		MESSAGE_APPEND(q, others, kept);
+		MESSAGE_APPEND(q, files, hv_xasprintf("%s/vms/gold", folder));
+		MESSAGE_APPEND(q, own, hv_xasprintf("%s/vms/mine", folder));
+		packed = message_pack(&q->base);
+		program_run(program_start((const char *const[]){VM_FILES, "need", NULL},
+					  packed.data, packed.len),
+			    120000, &why);
+		free(packed.data);
+		cr_expect(cases[i].refusal ? why && strstr(why, cases[i].refusal) : !why,
+			  "%s, kid keeps %s: %s", cases[i].files, cases[i].kept,
+			  why ? why : "no refusal");
+	}
+}
