@@ -712,6 +712,7 @@ libcli_a_SOURCES = \
 	cli/near.c \
 	cli/options.c cli/options.h \
 	cli/output.c cli/output.h \
+	cli/output_file.c cli/output_file.h \
 	cli/permitted.c \
 	cli/progress.c cli/progress.h \
 	cli/query.c cli/query.h \

@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MAGIC "hvcluster-backup "
 #define SUM_LEN (2 * SHA256_DIGEST_SIZE)
 #define LENGTH_MAX INT32_MAX /* protobuf's limit; more than HV_MAX_VMS * HV_XML_MAX */
 
@@ -46,7 +45,7 @@ static bool write_contents(int fd, const Hv__Backup *b)
 
 	hv__backup__pack(b, data);
 	checksum(data, len, sum);
-	return f && fprintf(f, MAGIC "%d %zu %s\n", BACKUP_FORMAT, len, sum) > 0 &&
+	return f && fprintf(f, BACKUP_MAGIC "%d %zu %s\n", BACKUP_FORMAT, len, sum) > 0 &&
 	       fwrite(data, 1, len, f) == len && fflush(f) == 0 && fsync(fd) == 0;
 }
 
@@ -100,12 +99,12 @@ static bool next_number(char **rest, int64_t *ret)
 
 static enum hv_rc read_header(FILE *f, int64_t *ret_len, char ret_sum[SUM_LEN], char **ret_why)
 {
-	char line[128] = "", *rest = line + strlen(MAGIC);
+	char line[128] = "", *rest = line + strlen(BACKUP_MAGIC);
 	int64_t format = 0;
 
 	if (!fgets(line, sizeof(line), f))
 		return fail(HV_BAD_INPUT, ferror(f) ? "cannot be read" : "is empty", ret_why);
-	if (strncmp(line, MAGIC, strlen(MAGIC)) != 0)
+	if (strncmp(line, BACKUP_MAGIC, strlen(BACKUP_MAGIC)) != 0)
 		return fail(HV_BAD_INPUT, "is not a backup of hvcluster", ret_why);
 	if (feof(f))
 		return fail(HV_BAD_INPUT, "is truncated in its first line", ret_why);

@@ -12,6 +12,8 @@
 
 #include "cli/backup.h"
 
+#define BACKUP_MAGIC "hvcluster-backup "
+
 #define BACKUP_FORMAT 1
 
 /* Mode 0600; whole and on disk, or not at all. Replaces a file of that name. */

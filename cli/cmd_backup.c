@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster backup */
 #include "cli/backup_file.h"
+#include "cli/output_file.h"
 #include "cli/snapshot.h"
 #include "proto/clock.h"
 
@@ -11,6 +12,7 @@
 /* 'backup' typed in place of 'restore' must not destroy the only backup. */
 static enum hv_rc check_target(struct cli *cli, const char *path)
 {
+	static const struct output_kind backup = {"a backup", {BACKUP_MAGIC}, {".backup"}};
 	struct stat st;
 	bool exists = lstat(path, &st) == 0;
 
@@ -20,7 +22,7 @@ static enum hv_rc check_target(struct cli *cli, const char *path)
 	if (exists && !cli->options.overwrite)
 		return cli_fail(cli, HV_EXISTS, "another name, or --overwrite", "%s exists already",
 				path);
-	return HV_OK;
+	return output_file_check(cli, path, &backup);
 }
 
 static void show_backup(struct cli *cli, const Hv__Backup *b, bool stale)

@@ -2,6 +2,7 @@
 /* hvcluster check: asks clusterd and all hosts, has the facts judged, and shows the findings. */
 #include "cli/check.h"
 
+#include "cli/output_file.h"
 #include "pki/nodes.h"
 #include "proto/clock.h"
 #include "setup/check/gather.h"
@@ -126,9 +127,14 @@ static void run(struct check *c)
 
 enum hv_rc cmd_check(struct cli *cli)
 {
+	static const struct output_kind report = {
+	    "a report", {"<!DOCTYPE html>"}, {".html", ".htm"}};
 	_cleanup_(check_done) struct check c = {0};
-	enum hv_rc rc;
+	enum hv_rc rc =
+	    cli->options.html ? output_file_check(cli, cli->options.html, &report) : HV_OK;
 
+	if (rc != HV_OK)
+		return rc;
 	for (size_t i = 0; i < cli->n_args; i++)
 		if (!gather_path_valid(cli->args[i]))
 			return cli_fail(

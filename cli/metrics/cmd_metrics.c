@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `hvcluster metrics`. A clusterd that is dead, hangs or has no quorum is a result, not an error. */
 #include "cli/cli.h"
+#include "cli/output_file.h"
 #include "cli/metrics/cluster_metrics.h"
 #include "pki/pki.h"
 #include "proto/message.h"
@@ -121,9 +122,12 @@ static enum hv_rc replace_file(struct cli *cli, const char *path, const struct a
 
 enum hv_rc cmd_metrics(struct cli *cli)
 {
+	static const struct output_kind metrics = {
+	    "a file of metrics", {"# HELP hvcluster_"}, {".prom"}};
 	_cleanup_(answers_done) struct answers a = {0};
 	const char *path = cli->options.output;
 	struct stat st;
+	enum hv_rc rc;
 
 	if (path && strcmp(path, "-") == 0)
 		path = NULL;
@@ -131,6 +135,9 @@ enum hv_rc cmd_metrics(struct cli *cli)
 		return cli_fail(cli, HV_BAD_INPUT,
 				"hvcluster metrics --output FOLDER/hvcluster.prom",
 				"'%s' is not a regular file", path);
+	rc = path ? output_file_check(cli, path, &metrics) : HV_OK;
+	if (rc != HV_OK)
+		return rc;
 	a.complete = ask(cli, &a, HV__CONTROL_REQUEST__BODY_STATUS, &a.status) &&
 		     ask(cli, &a, HV__CONTROL_REQUEST__BODY_QUORUM, &a.quorum) &&
 		     ask(cli, &a, HV__CONTROL_REQUEST__BODY_ALERT_LIST, &a.alerts);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm info`, `vm time`, `vm screenshot` and `vm exec`. The VM's host has cleaned the guest's text. */
 #include "cli/file.h"
+#include "cli/output_file.h"
 #include "cli/format.h"
 #include "cli/query.h"
 
@@ -159,6 +160,8 @@ static enum hv_rc save_image(struct cli *cli, const char *path, ProtobufCBinaryD
 
 enum hv_rc cmd_vm_screenshot(struct cli *cli)
 {
+	static const struct output_kind picture = {
+	    "a picture", {"\x89PNG", "P6\n"}, {".png", ".ppm"}};
 	_cleanup_replies_ struct host_replies r = {0};
 	_cleanup_free_ char *default_path = NULL, *shown = NULL;
 	const char *path = cli->args[1];
@@ -181,7 +184,9 @@ enum hv_rc cmd_vm_screenshot(struct cli *cli)
 		path = default_path =
 		    hv_xasprintf("%s.%s", cli->args[0],
 				 strcmp(shot->mime_type, "image/png") == 0 ? "png" : "ppm");
-	rc = save_image(cli, path, shot->image);
+	rc = cli->options.overwrite ? output_file_check(cli, path, &picture) : HV_OK;
+	if (rc == HV_OK)
+		rc = save_image(cli, path, shot->image);
 	if (rc != HV_OK)
 		return rc;
 	shown = format_clean(path, false);

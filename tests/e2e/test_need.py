@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """No command deletes or changes a file that another VM needs. tests/unit/test_need.c has the ways in which a file can be needed."""
 
+import re
+
 import pytest
+
+from labkit import PATIENCE
 
 pytestmark = pytest.mark.harmless
 REFUSED = 4
@@ -78,3 +82,20 @@ def test_another_name_is_no_other_disk(cluster):
     site.refused("VM @one uses", f"disk attach @two {mine}/soft.qcow2", f"disk attach @two {mine}/hard.qcow2")
     site.run(f"disk attach @two {mine}/soft.qcow2 readonly=on")
     site.refused("VM @two uses", "vm remove @one --delete-disks --yes", "disk remove @one vda --delete")
+
+
+def test_no_output_is_written_over_a_disk(cluster):
+    site = Site(cluster, "output-")
+    disk = site.create("@one") + "/vda.qcow2"
+    site.run("vm start @one")
+    site.sh("cd /tmp; truncate -s 1M raw; mknod device b 7 4000")
+    before = site.sh(f"sha256sum {disk} /tmp/raw; ls -l /tmp/device")
+    for command in ("check --html", "backup --overwrite", "metrics --output", "vm screenshot --overwrite output-one"):
+        for file in (disk, "/tmp/raw", "/tmp/device"):
+            done = cluster.lab.exec("host1", "hvcluster", *command.split(), file, check=False)
+            assert done.returncode != 0 and re.search("so it is not replaced|is a device|not a regular file", done.stderr), done
+        for _ in range(2):
+            done = cluster.lab.exec("host1", "hvcluster", *command.split(), "/tmp/output", check=False, timeout=PATIENCE)
+            assert "not replaced" not in done.stderr and site.sh("head -c 100 /tmp/output | wc -c") == "100", done
+        site.sh("rm /tmp/output")
+    assert site.sh(f"sha256sum {disk} /tmp/raw; ls -l /tmp/device; rm /tmp/raw /tmp/device") == before
