@@ -68,6 +68,47 @@ static bool check_devices(struct plan *p, xmlDocPtr old)
 	return true;
 }
 
+/* libvirt chooses a missing bus by the target's name. */
+static bool is_pluggable(xmlNodePtr disk)
+{
+	const char *bus = tree_get(disk, "target", "bus");
+
+	if (!*bus)
+		return strncmp(device_key(disk), "hd", 2) != 0 &&
+		       strncmp(device_key(disk), "fd", 2) != 0;
+	return strcmp(bus, "scsi") == 0 || strcmp(bus, "usb") == 0 || strcmp(bus, "virtio") == 0;
+}
+
+/* Of the disks that only `doc` has. */
+static bool check_pluggable(struct plan *p, xmlDocPtr doc, xmlDocPtr other)
+{
+	TREE_NAMED (n, tree_section(doc, "devices"), "disk") {
+		xmlNodePtr same =
+		    *device_source(n) ? device_find_source(other, device_source(n)) : NULL;
+
+		if (!*device_key(n) || device_find(other, device_key(n)))
+			continue;
+		if (same && disk_is_written(n))
+			return plan_refuse(p, HV_REFUSED,
+					   "disk %s cannot become %s while the VM runs, because "
+					   "the guest would lose it: stop the VM first",
+					   device_key(n), device_key(same));
+		if (!is_pluggable(n))
+			return plan_refuse(p, HV_REFUSED,
+					   "only virtio, SCSI and USB disks are plugged in and out "
+					   "while a VM runs, and %s is none: stop the VM first",
+					   device_key(n));
+	}
+	return true;
+}
+
+/* An edit unplugs first, so a later refusal of libvirt would leave the guest without a disk. */
+static bool check_plugs(struct plan *p, xmlDocPtr old)
+{
+	return !p->running || strcmp(p->change->verb, "vm edit") != 0 ||
+	       (check_pluggable(p, old, p->doc) && check_pluggable(p, p->doc, old));
+}
+
 static bool check_sources(struct plan *p, const char *xml)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
@@ -123,7 +164,8 @@ enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char
 	p.doc = tree_read(xml);
 	if (!change_is_current(change, xml))
 		plan_refuse(&p, HV_REFUSED, CHANGE_STALE);
-	else if (plan_verb(&p) && plan_nic_addresses(&p, old) && check_devices(&p, old))
+	else if (plan_verb(&p) && plan_nic_addresses(&p, old) && check_devices(&p, old) &&
+		 check_plugs(&p, old))
 		finish(&p, &info);
 	xmlFreeDoc(p.doc);
 	return domain_doc_verdict(&p.verdict, ret_why);

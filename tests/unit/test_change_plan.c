@@ -69,6 +69,24 @@ Test(change_plan, disks)
 	      .xml = DOMAIN("", DISK("/a", "<shareable/>")));
 }
 
+#define AT(file, target) "<disk type='file'><source file='" file "'/><target " target "/></disk>"
+#define ONE(target) DOMAIN("", AT("/srv/a.qcow2", target))
+
+Test(change_plan, an_edit_takes_no_disk_from_a_guest_that_it_cannot_give_back)
+{
+	CHECK(REFUSED, "vda cannot become sdb", "vm edit", .xml = ONE("dev='vda'"),
+	      .edited = ONE("dev='sdb' bus='sata'"));
+	CHECK(REFUSED, "vda cannot become vdb", "vm edit", .xml = ONE("dev='vda'"),
+	      .edited = ONE("dev='vdb'"));
+	CHECK(OK, "sata", "vm edit", .xml = ONE("dev='vda'"), .edited = ONE("dev='sdb' bus='sata'"),
+	      .stopped = true);
+	CHECK(REFUSED, "sdb is none", "vm edit", .xml = ONE("dev='vda'"),
+	      .edited = DOMAIN("", AT("/srv/b", "dev='sdb' bus='sata'")));
+	CHECK(REFUSED, "hda is none", "vm edit", .xml = ONE("dev='hda'"), .edited = DOMAIN("", ""));
+	CHECK(OK, "/srv/b", "vm edit", .xml = ONE("dev='vda'"),
+	      .edited = DOMAIN("", AT("/srv/b", "dev='sdb' bus='scsi'")));
+}
+
 Test(change_plan, media_and_interfaces)
 {
 	CHECK(REFUSED, "no CD drive", "media insert", "/a.iso");
