@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The snapshot steps that work on files only: inspect, prepare, branch, switch, rebase, remove. */
+#include "hypervisor/compat/can_run.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/disk/sync.h"
 #include "hypervisor/snapshot/snapshot_step.h"
@@ -194,6 +195,36 @@ enum job_step snapshot_prepare_step(struct step *s)
 	return snapshot_done_with(s, snapshot_xml_on_overlays(s->xml, s->job->name, d));
 }
 
+/* The definition after a revert. NULL: a disk is missing. */
+static char *reverted(const struct step *s, const Hv__SnapshotTask *d, const char *then,
+		      char **ret_lost)
+{
+	_cleanup_free_ char *xml = snapshot_xml_on_overlays(then, s->job->name, d);
+
+	return xml ? snapshot_xml_without_lost_media(xml, ret_lost) : NULL;
+}
+
+/* A stopped VM is reverted all the same: its definition can be mended before the next start. */
+static bool could_start(struct step *s, const Hv__SnapshotTask *d, const char *then)
+{
+	_cleanup_(can_run_done) Hv__CanRunAnswer answer = {0};
+	Hv__CanRunQuery query = HV__CAN_RUN_QUERY__INIT;
+	_cleanup_free_ char *lost = NULL;
+	_cleanup_free_ char *xml =
+	    s->domain || *d->memory_file ? reverted(s, d, then, &lost) : NULL;
+
+	if (!xml)
+		return true;
+	query.xml = xml;
+	can_run(s->v, &query, &answer);
+	if (answer.n_obstacles)
+		job_finish(s->job, HV_REFUSED,
+			   "the VM could not start as it was then: %s. Provide it; or stop the VM, "
+			   "revert --without-memory and use 'hvcluster vm edit'",
+			   answer.obstacles[0]->text);
+	return !answer.n_obstacles;
+}
+
 /* Checks the snapshot's files while the VM still runs. */
 enum job_step snapshot_branch_step(struct step *s)
 {
@@ -209,20 +240,23 @@ enum job_step snapshot_branch_step(struct step *s)
 			    s,
 			    "the snapshot's memory cannot be read (revert with --without-memory)");
 	}
-	return create_overlays(s, d) ? step_done(s) : JOB_DONE;
+	return create_overlays(s, d) && could_start(s, d, xml) ? step_done(s) : JOB_DONE;
 }
 
 enum job_step snapshot_switch_step(struct step *s)
 {
 	const Hv__SnapshotTask *d = snapshot_data(s);
-	_cleanup_free_ char *xml = read_definition(s, d);
+	_cleanup_free_ char *xml = read_definition(s, d), *lost = NULL;
 
 	if (!xml)
 		return JOB_DONE;
 	if (s->domain)
 		return job_finish(s->job, HV_REFUSED,
 				  "the VM was started outside the cluster: revert again");
-	return snapshot_done_with(s, snapshot_xml_on_overlays(xml, s->job->name, d));
+	snapshot_done_with(s, reverted(s, d, xml, &lost));
+	return s->job->rc == HV_OK && lost
+		   ? job_finish(s->job, HV_OK, "the medium %s is gone, so its drive is empty", lost)
+		   : JOB_DONE;
 }
 
 enum job_step snapshot_remove_step(struct step *s)

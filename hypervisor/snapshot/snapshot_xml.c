@@ -4,9 +4,11 @@
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 
+#include <errno.h>
 #include <libxml/parser.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Without the limits of domain_doc_read(): libvirt nests one element for each file of a chain. */
 static xmlDocPtr parse(const char *xml)
@@ -145,6 +147,23 @@ char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__Snap
 			return NULL;
 	xmlNodeSetContent(tree_section(doc, "name"), (const xmlChar *)name);
 	return text_of(doc);
+}
+
+char *snapshot_xml_without_lost_media(const char *xml, char **ret_lost)
+{
+	_cleanup_doc_ xmlDocPtr doc = parse(xml);
+
+	TREE_NAMED (n, tree_section(doc, "devices"), "disk") {
+		const char *file = tree_get(n, "source", "file");
+
+		if (!device_is_drive(n) || !*file || access(file, F_OK) == 0 || errno != ENOENT)
+			continue;
+		if (!*ret_lost)
+			*ret_lost = hv_xstrdup(file);
+		tree_drop_all(n, "source");
+		tree_drop_all(n, "backingStore");
+	}
+	return *ret_lost ? text_of(doc) : hv_xstrdup(xml);
 }
 
 char *snapshot_xml_on_base(const char *xml, const Hv__SnapshotDisk *disk)

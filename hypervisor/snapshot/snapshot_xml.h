@@ -24,6 +24,8 @@ struct chain_place snapshot_xml_locate(const char *xml, const char *path);
 
 /* The XML of the VM `name` with each of d->disks on its overlay. NULL: a disk is missing. */
 char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__SnapshotTask *d);
+/* The XML with empty drives where the media are gone. *ret_lost begins as NULL, and gets the first. */
+char *snapshot_xml_without_lost_media(const char *xml, char **ret_lost);
 /* The XML with the base in place of the overlay. NULL: no disk is on the overlay. */
 char *snapshot_xml_on_base(const char *xml, const Hv__SnapshotDisk *disk);
 /* The <domainsnapshot> that puts a running domain on the overlays. */

@@ -109,3 +109,30 @@ def test_a_disk_grows_and_the_storage_fills_up(lab, cluster):
     next(file for file in files if file.suffix == ".xml").write_text("<domain/>")
     assert "was changed" in db.snapshot("revert", "b", check=False).stderr
     assert db.run("ls /same-boot") and db.snapshot_files() == files
+
+
+def test_a_revert_checks_the_former_definition_before_it_destroys(lab, cluster):
+    def run(line, check=True):
+        return cluster.run(*line.split(), "--wait", check=check)
+
+    for name in ("setup.iso", "tools.raw"):
+        (lab.shared / name).write_bytes(bytes(102400))
+    run("vm create old --memory 32M --disk 8M --folder /srv/vms --cdrom /srv/vms/setup.iso --stopped")
+    run("disk attach old /srv/vms/tools.raw readonly=on")
+    run("vm snapshot-create old fresh")
+    run("media eject old")
+    run("disk remove old vdb")
+    run("vm start old")
+    (lab.shared / "setup.iso").unlink()
+    (lab.shared / "tools.raw").rename(lab.shared / "aside")
+
+    def now():
+        return cluster.run("vm", "show", "old", "--xml").stdout, sorted(lab.shared.glob("old-*/*")), lab.run("guests")
+    before = now()
+    refused = run("vm snapshot-revert old fresh", check=False)
+    assert refused.returncode == 4 and "tools.raw" in refused.stderr, refused
+    assert now() == before
+
+    (lab.shared / "aside").rename(lab.shared / "tools.raw")
+    assert "setup.iso is gone" in run("vm snapshot-revert old fresh").stdout
+    assert cluster.vms()["old"]["state"] == "running" and "tools.raw" in now()[0] and "setup.iso" not in now()[0]
