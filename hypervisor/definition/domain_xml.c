@@ -59,7 +59,7 @@ static bool parse_size(const char *what, const char *number, xmlNodePtr element,
 		       struct verdict *v)
 {
 	const char *unit =
-	    xmlHasProp(element, BAD_CAST "unit") ? tree_get(element, NULL, "unit") : "KiB";
+	    xmlHasNsProp(element, BAD_CAST "unit", NULL) ? tree_get(element, NULL, "unit") : "KiB";
 	uint64_t n, scale, bytes;
 
 	if (!number || !parse_u64(number, &n))

@@ -82,7 +82,7 @@ xmlNodePtr tree_section(xmlDocPtr doc, const char *name)
 
 const char *tree_get(xmlNodePtr n, const char *child, const char *attribute)
 {
-	xmlAttrPtr found = xmlHasProp(child ? tree_child(n, child) : n, BAD_CAST attribute);
+	xmlAttrPtr found = xmlHasNsProp(child ? tree_child(n, child) : n, BAD_CAST attribute, NULL);
 
 	return found && found->children && found->children->content
 		   ? (const char *)found->children->content
