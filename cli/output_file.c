@@ -7,22 +7,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define QCOW2 "QFI\xfb"
+
+/* The name of a link says nothing about the file. */
 static bool has_suffix(const char *path, const struct output_kind *kind)
 {
 	const char *dot = strrchr(path, '.');
+	struct stat st;
 
+	if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode) || st.st_nlink > 1)
+		return false;
 	for (size_t i = 0; dot && i < ARRAY_SIZE(kind->suffixes); i++)
 		if (kind->suffixes[i] && strcasecmp(dot, kind->suffixes[i]) == 0)
 			return true;
 	return false;
 }
 
-static bool has_beginning(int fd, const struct output_kind *kind)
+static bool has_beginning(const char *start, const struct output_kind *kind)
 {
-	char start[32] = "";
-
-	if (read(fd, start, sizeof(start) - 1) <= 0)
-		return false;
 	for (size_t i = 0; i < ARRAY_SIZE(kind->beginnings); i++)
 		if (kind->beginnings[i] &&
 		    strncmp(start, kind->beginnings[i], strlen(kind->beginnings[i])) == 0)
@@ -40,10 +42,16 @@ static bool is_null(const struct stat *st)
 static bool may_replace(const char *path, const struct stat *st, const struct output_kind *kind)
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-	bool may = S_ISCHR(st->st_mode) ? is_null(st) || (fd >= 0 && isatty(fd))
-					: !st->st_size || has_suffix(path, kind) ||
-					      (fd >= 0 && has_beginning(fd, kind));
+	char start[32] = "";
+	bool may;
 
+	if (S_ISCHR(st->st_mode))
+		may = is_null(st) || (fd >= 0 && isatty(fd));
+	else if (fd >= 0 && read(fd, start, sizeof(start) - 1) > 0 &&
+		 strncmp(start, QCOW2, strlen(QCOW2)) == 0)
+		may = false;
+	else
+		may = !st->st_size || has_beginning(start, kind) || has_suffix(path, kind);
 	if (fd >= 0)
 		close(fd);
 	return may;
