@@ -601,6 +601,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_upgrade.c \
 	clusterd/requests/view_vm_snapshots.c \
 	clusterd/requests/views.h \
+	clusterd/requests/kept_cache.c clusterd/requests/kept_cache.h \
 	clusterd/requests/need_question.c clusterd/requests/need_question.h \
 	clusterd/requests/vm_xml.c clusterd/requests/vm_xml.h \
 	clusterd/watchdog/absence.c clusterd/watchdog/absence.h \

@@ -329,6 +329,7 @@ static void stop(struct clusterd *d)
 	ipc_server_free(d->ipc);
 	control_free(d->control);
 	executor_free(d->executor);
+	kept_cache_done(&d->kept);
 	alert_service_free(d->alerts);
 	list_keeper_free(d->list_keeper);
 	quorum_loss_free(d->quorum_loss);

@@ -23,6 +23,7 @@
 #include "clusterd/process/notify.h"
 #include "clusterd/requests/control.h"
 #include "clusterd/requests/ipc_server.h"
+#include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/quorum_force.h"
 #include "clusterd/ticker.h"
 #include "clusterd/watchdog/feeder.h"
@@ -46,6 +47,7 @@ struct clusterd {
 	enum hv_rc waiting_rc;
 	struct intake *intake;
 	struct executor *executor;
+	struct kept_cache kept;
 	struct alert_service *alerts;
 	struct list_keeper *list_keeper;
 	struct watchlist *watchlist;

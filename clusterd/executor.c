@@ -53,6 +53,7 @@ struct executor {
 	hv_op_id *hints;
 	size_t n_hints, cap_hints;
 	bool rescan;
+	bool question_waits;	/* a job is to be tried again in the next turn */
 	uint64_t idle_since_us; /* since when this node is not current; 0: it is */
 	struct absence absence;
 	/* When the next wait for a watchdog is over; 0: none is known to end. */
@@ -185,6 +186,22 @@ static bool leaves_storage(const struct executor *e, const struct cluster *c, co
 	return self && storage_fault_of(vm, self);
 }
 
+/* False: the job is not to be sent now. */
+static bool add_question(struct executor *e, struct job *j, const struct cluster *c,
+			 const struct vm *vm, Hv__HvTask *task)
+{
+	if (e->ops.question && !e->ops.question(e->user, c, vm, &task->question)) {
+		e->question_waits = true;
+		return false;
+	}
+	if (hv__hv_task__get_packed_size(task) <= HV_HV_FRAME_MAX - 2 * HV_XML_MAX)
+		return true;
+	job_done(j, HV_TOO_LARGE,
+		 "the cluster's VMs have too many files to tell whether one of them needs these",
+		 HV__OBSERVED__OBSERVED_UNKNOWN);
+	return false;
+}
+
 static void send_vm_job(struct executor *e, struct job *j, const struct cluster *c,
 			const struct operation *op)
 {
@@ -213,8 +230,8 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	}
 	job.xml.data = (uint8_t *)xml;
 	job.task = task;
-	if (task && e->ops.question)
-		task->question = e->ops.question(c, vm);
+	if (task && !add_question(e, j, c, vm, task))
+		return;
 	if (vm && op->kind == OP_VM_START)
 		places = overlay_wishes(c, vm, &job);
 	job.starts_at_a_time = cluster_start_parallel(c);
@@ -566,18 +583,19 @@ uint64_t executor_reconcile(struct executor *e, const struct cluster *c, bool cu
 	if (e->idle_since_us)
 		forget_proofs(e);
 	e->idle_since_us = 0;
+	e->question_waits = false;
 	if (e->rescan)
 		scan(e, c, vm_jobs);
 	else
 		for (size_t i = 0; i < e->n_hints; i++)
 			look_at(e, c, e->hints[i], vm_jobs);
 	/* Operations that waited for the barrier or for the report are found by the next scan. */
-	e->rescan = barrier || is_joining(e, c);
+	e->rescan = barrier || is_joining(e, c) || e->question_waits;
 	e->n_hints = 0;
 	wait_for_watchdogs(e, c, now_us);
 	for (size_t i = 0; i < e->count; i++) {
 		if (e->jobs[i]->phase == PHASE_DONE)
 			propose_result(e, c, e->jobs[i], cluster_op(c, e->jobs[i]->id));
 	}
-	return e->proof_due_us;
+	return e->question_waits ? now_us + 1 : e->proof_due_us;
 }

@@ -103,6 +103,12 @@ static void wake(void *user)
 		driver_wake(d->driver);
 }
 
+static bool ask_need(void *user, const struct cluster *c, const struct vm *vm,
+		     Hv__NeedQuestion **ret)
+{
+	return need_question(&((struct clusterd *)user)->kept, c, vm, ret);
+}
+
 static void to_hypervisord(void *user, const Hv__HvRequest *req)
 {
 	struct clusterd *d = user;
@@ -534,7 +540,7 @@ const struct executor_ops clusterd_executor_ops = {
     .time_at = time_at,
     .wake = wake,
     .xml = vm_xml,
-    .question = need_question,
+    .question = ask_need,
 };
 const struct alert_service_ops clusterd_alert_ops = {
     .propose = propose_tick, .pending = pending, .wake = wake, .inactive = why_inactive};

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/need_question.h"
 
-#include "clusterd/requests/vm_xml.h"
-#include "hypervisor/definition/kept.h"
-#include "hypervisor/storage/save_path.h"
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 #include "proto/snapshot.pb-c.h"
 #include "resource/state/state_fields.h"
 
 #include <string.h>
+
+struct asking {
+	const struct vm *vm;
+	const struct kept_list *kept; /* by its present definition */
+	Hv__NeedQuestion *q;
+};
 
 static void *data_of(const struct vm *vm, const ProtobufCMessageDescriptor *type)
 {
@@ -24,46 +27,144 @@ static void add_file(Hv__NeedQuestion *q, const char *path)
 		MESSAGE_APPEND(q, files, hv_xstrdup(path));
 }
 
-/* ---- which files a step endangers. False: none. */
-
-/* The host knows which files go with the VM. */
-static bool of_delete(const struct vm *vm _unused_, Hv__NeedQuestion *q _unused_)
+static Hv__KeptFile *file_of(const struct vm *vm, const struct kept *k)
 {
-	return true;
+	Hv__KeptFile *file = MESSAGE_NEW(kept_file);
+
+	message_set(&file->vm, vm->name);
+	message_set(&file->path, k->path);
+	if (*k->pool)
+		message_set(&file->pool, k->pool);
+	file->raw = k->raw;
+	file->disk = k->kind == KEPT_DISK || k->kind == KEPT_BASE;
+	file->shared = k->use == KEPT_SHARED;
+	return file;
 }
 
-static bool of_change(const struct vm *vm, Hv__NeedQuestion *q)
+static bool is_file(const struct kept *k)
 {
-	for (size_t i = 0; i < vm->task->n_claims; i++)
-		add_file(q, vm->task->claims[i]);
-	return q->n_files;
+	return *k->path == '/' || *k->pool;
 }
 
-static bool of_detached(const struct vm *vm, Hv__NeedQuestion *q)
+static void add_other(Hv__NeedQuestion *q, const struct vm *vm, const struct kept *k)
 {
-	_cleanup_message_ Hv__VmChange *change = data_of(vm, &hv__vm_change__descriptor);
-
-	add_file(q, change ? change->old_file : "");
-	return q->n_files;
+	if (is_file(k))
+		MESSAGE_APPEND(q, others, file_of(vm, k));
 }
 
-static bool of_commit(const struct vm *vm, Hv__NeedQuestion *q)
+static void add_own(Hv__NeedQuestion *q, const struct vm *vm, const struct kept *k)
 {
-	const struct snapshot_file *overlay = snapshot_next_merge(&vm->snapshots);
+	if (is_file(k))
+		MESSAGE_APPEND(q, own, file_of(vm, k));
+}
 
-	if (overlay) {
-		add_file(q, snapshot_file_get(&vm->snapshots, overlay->backing)->path);
-		add_file(q, overlay->path);
+static struct kept snapshot_kept(const struct snapshot_file *f)
+{
+	return (struct kept){.kind = KEPT_DISK,
+			     .name = f->path,
+			     .path = f->path,
+			     .pool = (char *)"",
+			     .raw = !f->format || strcmp(f->format, "raw") == 0};
+}
+
+/* The files between a disk's first and latest one are reached through the chain. */
+static void add_snapshots(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *but)
+{
+	for (size_t i = 0; i < vm->snapshots.n_files; i++) {
+		const struct snapshot_file *f = &vm->snapshots.files[i];
+		const struct kept k = snapshot_kept(f);
+
+		if (f->format && (f->top || !f->backing) && !kept_find(but, f->path))
+			add_other(q, vm, &k);
 	}
-	return overlay;
 }
 
-static bool of_remove(const struct vm *vm, Hv__NeedQuestion *q)
+/* ---- the files that a step endangers, and the VM's own part in the question */
+
+/* The host adds the seed and the saved memory. */
+static void of_delete(const struct asking *a)
 {
-	for (size_t i = 0; i < vm->snapshots.n_files; i++)
-		if (snapshot_file_removable(&vm->snapshots, &vm->snapshots.files[i]))
-			add_file(q, vm->snapshots.files[i].path);
-	return q->n_files;
+	for (const struct kept *k = a->kept->at; k < a->kept->at + a->kept->count; k++) {
+		if (k->use == KEPT_OWN && k->kind != KEPT_MEDIUM &&
+		    strncmp(k->name, "/dev/", strlen("/dev/")) != 0)
+			add_file(a->q, k->path);
+		add_own(a->q, a->vm, k);
+	}
+}
+
+/* What the VM gives up is no obstacle: the new name may be that of the same file. */
+static void of_change(const struct asking *a)
+{
+	_cleanup_message_ Hv__VmChange *change = data_of(a->vm, &hv__vm_change__descriptor);
+	_cleanup_kept_ struct kept_list after = {0};
+
+	if (!change)
+		return;
+	add_file(a->q, change->old_file);
+	kept_read(change->xml, strlen(change->xml), &after);
+	for (const struct kept *k = after.at; k < after.at + after.count; k++)
+		if (k->use != KEPT_READ_ONLY && is_file(k) && !kept_has_like(a->kept, k))
+			MESSAGE_APPEND(a->q, attached, file_of(a->vm, k));
+	for (const struct kept *k = a->kept->at; k < a->kept->at + a->kept->count; k++)
+		(kept_has_like(&after, k) ? add_other : add_own)(a->q, a->vm, k);
+	add_snapshots(a->q, a->vm, &after);
+}
+
+static void of_detached(const struct asking *a)
+{
+	_cleanup_message_ Hv__VmChange *change = data_of(a->vm, &hv__vm_change__descriptor);
+
+	add_file(a->q, change ? change->old_file : "");
+	for (const struct kept *k = a->kept->at; k < a->kept->at + a->kept->count; k++)
+		add_other(a->q, a->vm, k);
+}
+
+/* The task takes care of the files of the tree. */
+static void add_own_tree(const struct asking *a)
+{
+	const struct snapshot_tree *t = &a->vm->snapshots;
+
+	for (size_t i = 0; i < t->n_files; i++) {
+		const struct kept k = snapshot_kept(&t->files[i]);
+
+		add_own(a->q, a->vm, &k);
+	}
+	for (const struct kept *k = a->kept->at; k < a->kept->at + a->kept->count; k++)
+		if (k->kind != KEPT_BASE && !snapshot_file_find(t, k->path))
+			add_other(a->q, a->vm, k);
+}
+
+static void of_commit(const struct asking *a)
+{
+	const struct snapshot_tree *t = &a->vm->snapshots;
+	const struct snapshot_file *overlay = snapshot_next_merge(t);
+
+	if (!overlay)
+		return;
+	add_file(a->q, snapshot_file_get(t, overlay->backing)->path);
+	add_file(a->q, overlay->path);
+	add_own_tree(a);
+}
+
+static void of_remove(const struct asking *a)
+{
+	const struct snapshot_tree *t = &a->vm->snapshots;
+
+	for (size_t i = 0; i < t->n_files; i++)
+		if (snapshot_file_removable(t, &t->files[i]))
+			add_file(a->q, t->files[i].path);
+	add_own_tree(a);
+}
+
+/* As the step itself will: another tool may have put a disk on an overlay. */
+static void play_inspect(struct snapshot_tree *t, const struct kept_list *kept)
+{
+	for (size_t i = 0; i < t->n_files; i++) {
+		const struct kept *k = kept_find(kept, t->files[i].path);
+
+		t->files[i].attached = k && k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
+		t->files[i].top |= t->files[i].attached;
+	}
 }
 
 /* The disks get new overlays on the snapshot's files, and lose their present ones. */
@@ -102,18 +203,19 @@ static void play_cleanup(struct snapshot_tree *t, Hv__NeedQuestion *q)
 }
 
 /* Plays the whole task on a copy of the tree, so that a refusal comes before the first change. */
-static bool of_snapshot_task(const struct vm *vm, Hv__NeedQuestion *q)
+static void of_snapshot_task(const struct asking *a)
 {
-	_cleanup_message_ Hv__SnapshotTask *d = data_of(vm, &hv__snapshot_task__descriptor);
+	_cleanup_message_ Hv__SnapshotTask *d = data_of(a->vm, &hv__snapshot_task__descriptor);
 	struct record_writer packed = {0};
 	struct snapshot_tree t = {0};
 	struct vm_snapshot *s;
 
 	if (!d || d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
-		return false;
-	record_put(&packed, &record_snapshot_tree, &vm->snapshots);
+		return;
+	record_put(&packed, &record_snapshot_tree, &a->vm->snapshots);
 	snapshot_tree_decode(packed.data, packed.len, &t);
 	free(packed.data);
+	play_inspect(&t, a->kept);
 	s = snapshot_find(&t, d->name);
 	if (s && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
 		play_revert(&t, s);
@@ -121,104 +223,61 @@ static bool of_snapshot_task(const struct vm *vm, Hv__NeedQuestion *q)
 		snapshot_drop(&t, s);
 	while (t.n_items && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE_ALL)
 		snapshot_drop(&t, t.items);
-	play_cleanup(&t, q);
+	play_cleanup(&t, a->q);
 	record_clear(&record_snapshot_tree, &t);
-	return q->n_files;
+	add_own_tree(a);
 }
 
 #define KEEP_SNAPSHOTS "leave the snapshots as they are while it is needed"
 
 static const struct row {
 	const char *step;
-	bool (*endangers)(const struct vm *vm, Hv__NeedQuestion *q);
-	enum { ITS_ALL, ITS_SNAPSHOTS, ITS_NONE } own; /* the VM's files that are no obstacle */
+	void (*fill)(const struct asking *a);
 	const char *way_out;
 } rows[] = {
-    {"files-check-delete", of_delete, ITS_ALL, "leave out --delete-disks"},
-    {"files-delete", of_delete, ITS_ALL, "leave out --delete-disks"},
-    {"change-check", of_change, ITS_NONE, "leave this file as it is"},
-    {"change-delete", of_detached, ITS_NONE, "keep the file, which is detached now"},
-    {"snapshot-inspect", of_snapshot_task, ITS_SNAPSHOTS, KEEP_SNAPSHOTS},
-    {"snapshot-commit", of_commit, ITS_SNAPSHOTS, KEEP_SNAPSHOTS},
-    {"snapshot-remove", of_remove, ITS_SNAPSHOTS, KEEP_SNAPSHOTS},
+    {"files-check-delete", of_delete, "leave out --delete-disks"},
+    {"files-delete", of_delete, "leave out --delete-disks"},
+    {"change-check", of_change, "leave this file as it is"},
+    {"change-delete", of_detached, "keep the file, which is detached now"},
+    {"snapshot-inspect", of_snapshot_task, KEEP_SNAPSHOTS},
+    {"snapshot-commit", of_commit, KEEP_SNAPSHOTS},
+    {"snapshot-remove", of_remove, KEEP_SNAPSHOTS},
 };
 
-/* ---- what the VMs keep */
+/* ---- the other VMs */
 
-static void read_vm(const struct vm *vm, struct kept_list *list)
+static void add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *kept)
 {
-	_cleanup_free_ char *joined = NULL, *why = NULL;
-	const char *const memory[] = {vm->saved.file, vm->saved.leftover};
-	size_t len = vm->xml->len;
-	const void *xml =
-	    vm->changes && vm_xml(vm, &joined, &len, &why) ? (void *)joined : vm->xml->data;
+	_cleanup_kept_ struct kept_list more = {0};
 
-	kept_read(xml, len, list);
-	for (size_t i = 0; i < vm->snapshots.n_files; i++)
-		kept_add_disk(vm->snapshots.files[i].path, list);
 	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
-		kept_add_disk(vm->task->claims[i], list);
-	for (size_t i = 0; i < ARRAY_SIZE(memory); i++) {
-		_cleanup_free_ char *path = memory[i] ? save_path(xml, len, memory[i]) : NULL;
-
-		kept_add_disk(path, list);
-	}
+		kept_add_disk(vm->task->claims[i], &more);
+	for (size_t i = 0; i < kept->count; i++)
+		add_other(q, vm, &kept->at[i]);
+	for (size_t i = 0; i < more.count; i++)
+		add_other(q, vm, &more.at[i]);
+	add_snapshots(q, vm, kept);
 }
 
-static void add_other(Hv__NeedQuestion *q, const struct vm *vm, const struct kept *k)
-{
-	Hv__KeptFile *file;
-
-	if (*k->path != '/' && !*k->pool)
-		return;
-	file = MESSAGE_NEW(kept_file);
-	message_set(&file->vm, vm->name);
-	message_set(&file->path, k->path);
-	message_set(&file->pool, k->pool);
-	file->raw = k->raw;
-	file->disk = k->kind == KEPT_DISK || k->kind == KEPT_BASE;
-	MESSAGE_APPEND(q, others, file);
-}
-
-static bool is_own(const struct row *row, const struct vm *vm, const Hv__NeedQuestion *q,
-		   const struct kept *k)
-{
-	if (row->own == ITS_ALL)
-		return true;
-	if (row->own == ITS_SNAPSHOTS)
-		return snapshot_file_find(&vm->snapshots, k->path) || k->kind == KEPT_BASE;
-	for (size_t i = 0; i < q->n_files; i++)
-		if (strcmp(q->files[i], k->name) == 0 || strcmp(q->files[i], k->path) == 0)
-			return true;
-	return false;
-}
-
-static void add_kept(const struct cluster *c, const struct vm *asker, const struct row *row,
-		     Hv__NeedQuestion *q)
-{
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
-		_cleanup_kept_ struct kept_list list = {0};
-
-		read_vm(vm, &list);
-		for (const struct kept *k = list.at; k < list.at + list.count; k++)
-			if (vm == asker && is_own(row, vm, q, k))
-				MESSAGE_APPEND(q, own, hv_xstrdup(k->path));
-			else
-				add_other(q, vm, k);
-	}
-}
-
-Hv__NeedQuestion *need_question(const struct cluster *c, const struct vm *vm)
+bool need_question(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
+		   Hv__NeedQuestion **ret)
 {
 	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+	const struct row *row = rows;
 
-	for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
-		if (strcmp(row->step, vm->task->step) != 0 || !row->endangers(vm, q))
-			continue;
-		message_set(&q->way_out, row->way_out);
-		add_kept(c, vm, row, q);
-		return steal_ptr(q);
-	}
-	return NULL;
+	*ret = NULL;
+	while (strcmp(row->step, vm->task->step) != 0)
+		if (++row == rows + ARRAY_SIZE(rows))
+			return true;
+	if (!kept_cache_fill(cache, c))
+		return false;
+	row->fill(&(struct asking){.vm = vm, .kept = kept_cache_of(cache, vm), .q = q});
+	if (!q->n_files && !q->n_attached && row->fill != of_delete)
+		return true;
+	message_set(&q->way_out, row->way_out);
+	for (size_t i = 0; i < cluster_vm_count(c); i++)
+		if (cluster_vm_at(c, i) != vm)
+			add_vm(q, cluster_vm_at(c, i), kept_cache_of(cache, cluster_vm_at(c, i)));
+	*ret = steal_ptr(q);
+	return true;
 }

@@ -8,10 +8,14 @@
 #ifndef HV_CLUSTERD_REQUESTS_NEED_QUESTION_H
 #define HV_CLUSTERD_REQUESTS_NEED_QUESTION_H
 
+#include "clusterd/requests/kept_cache.h"
 #include "proto/vmfiles.pb-c.h"
-#include "resource/state/cluster.h"
 
-/* For the present step of the VM's task; the caller frees it. NULL: the step endangers no file. */
-Hv__NeedQuestion *need_question(const struct cluster *c, const struct vm *vm);
+/*
+ * For the present step of the VM's task. The caller frees *ret, which is NULL if the step endangers
+ * no file. False: not yet, call again in the next turn.
+ */
+bool need_question(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
+		   Hv__NeedQuestion **ret);
 
 #endif

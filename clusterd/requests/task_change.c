@@ -10,14 +10,6 @@
 
 #include <string.h>
 
-static bool has_like(const struct kept_list *list, const struct kept *like)
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (strcmp(list->at[i].name, like->name) == 0 && list->at[i].use == like->use)
-			return true;
-	return false;
-}
-
 /* Claims the files that the VM will write to. Returns whether it gets any new disk. */
 static bool claim_disks(Hv__VmTask *task, const char *old_xml, const Hv__VmChange *change)
 {
@@ -30,7 +22,7 @@ static bool claim_disks(Hv__VmTask *task, const char *old_xml, const Hv__VmChang
 	for (size_t i = 0; i < after.count; i++) {
 		const struct kept *k = &after.at[i];
 
-		if (has_like(&before, k))
+		if (kept_has_like(&before, k))
 			continue;
 		any |= kept_is_device(k);
 		if (k->use == KEPT_OWN && *k->name == '/')

@@ -248,6 +248,22 @@ void kept_list_done(struct kept_list *list)
 	*list = (struct kept_list){0};
 }
 
+const struct kept *kept_find(const struct kept_list *list, const char *path)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (strcmp(list->at[i].path, path) == 0)
+			return &list->at[i];
+	return NULL;
+}
+
+bool kept_has_like(const struct kept_list *list, const struct kept *like)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (strcmp(list->at[i].name, like->name) == 0 && list->at[i].use == like->use)
+			return true;
+	return false;
+}
+
 bool kept_is_device(const struct kept *k)
 {
 	return k->kind == KEPT_DISK || k->kind == KEPT_MEDIUM;

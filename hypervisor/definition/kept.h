@@ -63,6 +63,10 @@ void kept_add_disk(const char *path, struct kept_list *list);
 void kept_list_done(struct kept_list *list);
 #define _cleanup_kept_ _cleanup_(kept_list_done)
 
+/* The first with this path, as it is written; or NULL. */
+const struct kept *kept_find(const struct kept_list *list, const char *path);
+/* Has the list the same, in the same use? */
+bool kept_has_like(const struct kept_list *list, const struct kept *like);
 /* Is it attached as a disk or a medium? */
 bool kept_is_device(const struct kept *k);
 /* Are they the same, and does one of them need it for itself? */

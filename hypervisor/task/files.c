@@ -64,7 +64,7 @@ bool files_are_free(struct step *s, enum job_step *ret)
 {
 	const Hv__NeedQuestion *question = s->task->question;
 
-	if (!question || !question->n_files)
+	if (!question)
 		return true;
 	if (!s->asking) {
 		s->asking = start("need", &question->base);
@@ -79,8 +79,7 @@ bool files_are_free(struct step *s, enum job_step *ret)
 	else if (mono_us() - s->asked_us > NEED_S * HV_US_PER_S)
 		*ret = job_finish(s->job, HV_TIMEOUT,
 				  "a storage does not answer, so it is not known whether another "
-				  "VM needs %s: see 'hvcluster storage'",
-				  question->files[0]);
+				  "VM needs these files: see 'hvcluster storage'");
 	else
 		*ret = job_wait(s->job, NEED_POLL_MS);
 	if (*ret == JOB_DONE)

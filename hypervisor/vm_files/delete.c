@@ -64,6 +64,7 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 	return own;
 }
 
+/* The step has asked about the disks. Only this program knows the seed. */
 static void check_unneeded(const Hv__VmPlan *plan, const struct own_files *own)
 {
 	Hv__NeedQuestion question;
@@ -90,7 +91,6 @@ void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 
-	check_unneeded(plan, &own); /* again: the shutdown may have taken minutes */
 	for (size_t i = 0; i < own.n_paths; i++)
 		file_delete(own.paths[i]);
 	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");

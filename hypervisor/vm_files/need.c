@@ -19,18 +19,28 @@
 
 #define CHAIN_MAX 200 /* libvirt's limit; it also ends a chain that names itself */
 
+/* A file of the question that exists. */
+struct target {
+	struct identity id;
+	char *path;
+	const Hv__KeptFile *attached; /* or NULL */
+};
+
 struct search {
 	const Hv__NeedQuestion *question;
-	struct identity *targets; /* one for each of question->files; zero: it does not exist */
+	struct target *targets;
+	size_t n_targets;
 	void *seen; /* for tsearch(): identities of files and folders that are dealt with */
 };
 
 _noreturn_ static void cannot_tell(const struct search *s, const char *path)
 {
+	if (!s->n_targets)
+		fail_errno("read", path);
 	fail(HV_IO,
 	     "%s cannot be read (%s), so it is not known whether another VM needs %s: try again "
 	     "when that storage works",
-	     path, strerror(errno), s->question->files[0]);
+	     path, strerror(errno), s->targets[0].path);
 }
 
 /* False: there is no such file. */
@@ -60,14 +70,13 @@ static bool is_new(struct search *s, const struct stat *st)
 	return true;
 }
 
-/* The file of the question that this one is, or NULL. */
-static const char *target(const struct search *s, const struct stat *st)
+static const struct target *target_of(const struct search *s, const struct stat *st)
 {
 	struct identity id = identity_of(st);
 
-	for (size_t i = 0; i < s->question->n_files; i++)
-		if (identity_compare(&s->targets[i], &id) == 0)
-			return s->question->files[i];
+	for (size_t i = 0; i < s->n_targets; i++)
+		if (identity_compare(&s->targets[i].id, &id) == 0)
+			return &s->targets[i];
 	return NULL;
 }
 
@@ -92,22 +101,18 @@ static char *base_of(const struct search *s, const char *path, const struct stat
 	return base;
 }
 
-/* `vm` is NULL for an image that no VM keeps. */
+/* `vm` is NULL for an image that was found in a folder. */
 static void check_chain(const struct search *s, const char *path, struct stat st, const char *vm)
 {
 	_cleanup_free_ char *base = base_of(s, path, &st);
 
 	for (int depth = 0; base && depth < CHAIN_MAX && find(s, base, &st); depth++) {
 		_cleanup_free_ char *above = steal_ptr(base);
+		const struct target *t = target_of(s, &st);
 
-		if (target(s, &st) && vm)
-			fail(HV_REFUSED, "%s is a backing file of %s, a disk of VM %s: %s",
-			     target(s, &st), path, vm, s->question->way_out);
-		if (target(s, &st))
-			fail(
-			    HV_REFUSED,
-			    "%s is a backing file of %s, which no VM has: delete that image, or %s",
-			    target(s, &st), path, s->question->way_out);
+		if (t)
+			fail(HV_REFUSED, "%s is a backing file of %s%s%s: %s", t->path, path,
+			     vm ? ", a disk of VM " : "", vm ? vm : "", s->question->way_out);
 		base = base_of(s, above, &st);
 	}
 }
@@ -123,25 +128,34 @@ static char *path_of(const struct search *s, const Hv__KeptFile *kept)
 		return hv_xstrdup(kept->path);
 	if (pool_place(POOL_PLACE_DIR, kept->pool, &folder))
 		return folder ? path_join(folder, kept->path) : NULL;
-	for (size_t i = 0; i < s->question->n_files; i++)
-		if (strcmp(basename(s->question->files[i]), kept->path) == 0)
-			fail(HV_REFUSED, "%s may be a volume of VM %s, and %s",
-			     s->question->files[i], kept->vm, folder);
+	for (size_t i = 0; i < s->n_targets; i++)
+		if (strcmp(basename(s->targets[i].path), kept->path) == 0)
+			fail(HV_REFUSED, "%s may be a volume of VM %s, and %s", s->targets[i].path,
+			     kept->vm, folder);
 	return NULL;
+}
+
+/* Two <shareable/> disks, or two logs. */
+static bool may_share(const Hv__KeptFile *a, const Hv__KeptFile *b)
+{
+	return a && a->shared && b->shared && a->disk == b->disk;
 }
 
 static void check_kept(struct search *s, const Hv__KeptFile *kept)
 {
 	_cleanup_free_ char *path = path_of(s, kept);
+	const struct target *t;
 	struct stat st;
 
 	if (!path || !find(s, path, &st))
 		return;
-	if (target(s, &st) && strcmp(path, target(s, &st)) == 0)
-		fail(HV_REFUSED, "VM %s uses %s: %s", kept->vm, path, s->question->way_out);
-	if (target(s, &st))
-		fail(HV_REFUSED, "VM %s uses %s under the name %s: %s", kept->vm, target(s, &st),
-		     path, s->question->way_out);
+	t = target_of(s, &st);
+	if (t && !may_share(t->attached, kept)) {
+		bool same = strcmp(path, t->path) == 0;
+
+		fail(HV_REFUSED, "VM %s uses %s%s%s: %s", kept->vm, t->path,
+		     same ? "" : " under the name ", same ? "" : path, s->question->way_out);
+	}
 	if (!S_ISDIR(st.st_mode))
 		is_new(s, &st);
 	if (!kept->raw)
@@ -197,32 +211,53 @@ static void check_beside(struct search *s, const char *path)
 	check_folder(s, parent ? parent : folder);
 }
 
-void need_check(const Hv__NeedQuestion *question)
+/* Takes `path`. Logs may go to /dev/null. */
+static void add_target(struct search *s, char *path, const Hv__KeptFile *attached)
 {
-	_cleanup_free_ struct identity *targets =
-	    hv_xcalloc(question->n_files + 1, sizeof(*targets));
-	struct search s = {.question = question, .targets = targets};
+	_cleanup_free_ char *taken = path;
 	struct stat st;
 
-	for (size_t i = 0; i < question->n_files; i++)
-		if (find(&s, question->files[i], &st)) {
-			targets[i] = identity_of(&st);
-			is_new(&s, &st);
-		}
-	if (!s.seen)
+	if (!path || !find(s, path, &st) || (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)))
 		return;
-	for (size_t i = 0; i < question->n_own; i++)
-		if (find(&s, question->own[i], &st))
-			is_new(&s, &st);
-	for (size_t i = 0; i < question->n_others; i++)
-		check_kept(&s, question->others[i]);
-	for (size_t i = 0; i < question->n_files; i++)
-		check_beside(&s, question->files[i]);
-	for (size_t i = 0; i < question->n_others; i++) {
-		_cleanup_free_ char *path =
-		    question->others[i]->disk ? path_of(&s, question->others[i]) : NULL;
+	is_new(s, &st);
+	s->targets = hv_xrealloc(s->targets, s->n_targets + 1, sizeof(*s->targets));
+	s->targets[s->n_targets++] = (struct target){identity_of(&st), steal_ptr(taken), attached};
+}
 
-		check_beside(&s, path);
+static void search(struct search *s)
+{
+	const Hv__NeedQuestion *q = s->question;
+
+	for (size_t i = 0; i < q->n_own; i++) {
+		_cleanup_free_ char *path = path_of(s, q->own[i]);
+		struct stat st;
+
+		if (path && find(s, path, &st) && !S_ISDIR(st.st_mode))
+			is_new(s, &st);
 	}
+	for (size_t i = 0; i < q->n_others; i++)
+		check_kept(s, q->others[i]);
+	for (size_t i = 0; i < s->n_targets; i++)
+		check_beside(s, s->targets[i].path);
+	for (size_t i = 0; i < q->n_others; i++) {
+		_cleanup_free_ char *path = q->others[i]->disk ? path_of(s, q->others[i]) : NULL;
+
+		check_beside(s, path);
+	}
+}
+
+void need_check(const Hv__NeedQuestion *question)
+{
+	struct search s = {.question = question};
+
+	for (size_t i = 0; i < question->n_attached; i++)
+		add_target(&s, path_of(&s, question->attached[i]), question->attached[i]);
+	for (size_t i = 0; i < question->n_files; i++)
+		add_target(&s, hv_xstrdup(question->files[i]), NULL);
+	if (s.n_targets)
+		search(&s);
+	while (s.n_targets)
+		free(s.targets[--s.n_targets].path);
+	free(s.targets);
 	tdestroy(s.seen, free);
 }

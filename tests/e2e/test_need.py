@@ -69,7 +69,7 @@ def test_a_revert_keeps_a_present_state_that_an_image_lies_on(cluster):
     folder = site.create("@gold")
     site.run("vm snapshot-create @gold first")
     site.sh(f"qemu-img create -f qcow2 -F qcow2 -b {site.top('@gold')} {folder}/trial.qcow2")
-    site.refused("trial.qcow2, which no VM has", "vm snapshot-revert @gold first")
+    site.refused("trial.qcow2: ", "vm snapshot-revert @gold first")
     site.sh(f"rm {folder}/trial.qcow2")
     site.run("vm snapshot-revert @gold first")
     site.run("vm snapshot-delete @gold --all")
@@ -82,6 +82,44 @@ def test_another_name_is_no_other_disk(cluster):
     site.refused("VM @one uses", f"disk attach @two {mine}/soft.qcow2", f"disk attach @two {mine}/hard.qcow2")
     site.run(f"disk attach @two {mine}/soft.qcow2 readonly=on")
     site.refused("VM @two uses", "vm remove @one --delete-disks --yes", "disk remove @one vda --delete")
+
+
+def test_an_edit_takes_no_disk_of_another_vm_and_may_rename_its_own(cluster):
+    site = Site(cluster, "edit-")
+    theirs, mine = site.create("@one") + "/vda.qcow2", site.create("@two")
+    site.sh(f"ln -s {theirs} /srv/vms/edit-theirs; ln -s {mine} /srv/vms/edit-mine")
+    xml, file = cluster.run("vm", "show", "edit-two", "--xml").stdout, cluster.lab.shared / "edit.xml"
+    for device in ("<serial type='file'><source path='/srv/vms/edit-theirs'/><target port='1'/></serial>",
+                   "<disk type='file'><source file='/srv/vms/edit-theirs'/><target dev='vdb'/><shareable/></disk>"):
+        file.write_text(xml.replace("</devices>", device + "</devices>"))
+        site.refused("VM @one uses", "vm edit @two /srv/vms/edit.xml")
+    file.write_text(xml.replace(mine, "/srv/vms/edit-mine"))
+    site.run("vm edit @two /srv/vms/edit.xml")
+
+
+def test_an_overlay_of_another_tool_keeps_no_snapshot_from_being_deleted(cluster):
+    site = Site(cluster, "tool-")
+    folder = site.create("@one")
+    site.run("vm snapshot-create @one first")
+    top = site.top("@one")
+    site.sh(f"qemu-io -c 'write -P 3 0 64k' {top}; qemu-img create -f qcow2 -F qcow2 -b {top} {folder}/tool.qcow2")
+    (cluster.lab.shared / "tool.xml").write_text(cluster.run("vm", "show", "tool-one", "--xml").stdout.replace(top, f"{folder}/tool.qcow2"))
+    site.run("vm edit @one /srv/vms/tool.xml")
+    site.run("vm snapshot-delete @one first")
+    site.sh(f"qemu-io -r -c 'read -P 3 0 64k' {folder}/tool.qcow2")
+
+
+def test_the_last_of_many_vms_is_asked_too(cluster):
+    """clusterd reads their definitions in several turns."""
+    site = Site(cluster, "many-")
+    base = site.create("@gold") + "/vda.qcow2"
+    site.sh(f"ln -s {base} /srv/vms/many-link")
+    for number in range(40):
+        disk = "<disk type='file'><source file='/srv/vms/many-link'/><target dev='vda'/><readonly/></disk>" if number == 39 else ""
+        (cluster.lab.shared / "many.xml").write_text(f"<domain type='qemu'><name>other{number:02}</name><memory>32768</memory>"
+                                                     f"<os><type>hvm</type></os><devices>{disk}</devices></domain>")
+        cluster.run("vm", "add", "/srv/vms/many.xml", "--stopped")
+    site.refused("VM other39 uses", "vm remove @gold --delete-disks --yes")
 
 
 def test_no_output_is_written_over_a_disk(cluster):

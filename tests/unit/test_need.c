@@ -52,10 +52,9 @@ static const struct {
     {"on far/kid ../templates/t; on templates/t ../vms/gold", "far/kid", false, "a disk of VM kid"},
     {"on vms/mine gold; on far/kid ../vms/mine", "far/kid", false, "a disk of VM kid"},
     {"on vms/kid gold", "vms/kid", true, NULL},
-    {"on vms/stray gold", "far/missing", false, "vms/stray, which no VM has"},
-    {"on vms/gone.hvm/vda ../gold", "far/missing", false, "gone.hvm/vda, which no VM has"},
-    {"on far/b.hvm/vda ../../vms/gold; mkdir far/a.hvm", "far/a.hvm/vda", false,
-     "b.hvm/vda, which no VM has"},
+    {"on vms/stray gold", "far/missing", false, "vms/stray:"},
+    {"on vms/gone.hvm/vda ../gold", "far/missing", false, "gone.hvm/vda:"},
+    {"on far/b.hvm/vda ../../vms/gold; mkdir far/a.hvm", "far/a.hvm/vda", false, "b.hvm/vda:"},
     {"on far/a b; on far/b a; ln -s loop far/loop; mkfifo far/pipe", "far/a", false, NULL},
     {"ln -s /proc/self/mem far/broken", "far/broken", false, "it is not known whether"},
 };
@@ -65,7 +64,7 @@ Test(need, every_way_to_a_file_counts, .init = enter, .fini = leave)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
 		_cleanup_free_ char *why = NULL;
-		Hv__KeptFile *kept = MESSAGE_NEW(kept_file);
+		Hv__KeptFile *kept = MESSAGE_NEW(kept_file), *mine = MESSAGE_NEW(kept_file);
 		ProtobufCBinaryData packed;
 
 		shell("rm -rf ./*; mkdir vms far; qemu-img create -q -f qcow2 vms/gold 1M");
@@ -76,7 +75,8 @@ Test(need, every_way_to_a_file_counts, .init = enter, .fini = leave)
 		kept->disk = true;
 		MESSAGE_APPEND(q, others, kept);
 		MESSAGE_APPEND(q, files, hv_xasprintf("%s/vms/gold", folder));
-		MESSAGE_APPEND(q, own, hv_xasprintf("%s/vms/mine", folder));
+		mine->path = hv_xasprintf("%s/vms/mine", folder);
+		MESSAGE_APPEND(q, own, mine);
 		packed = message_pack(&q->base);
 		program_run(program_start((const char *const[]){VM_FILES, "need", NULL},
 					  packed.data, packed.len),

@@ -182,7 +182,6 @@ Test(vm_files, deleting_spares_linked_clones_and_other_files)
 	plan->question = MESSAGE_NEW(need_question);
 	shell("qemu-img create -f qcow2 -F qcow2 -b $PWD/sample-*/vda.qcow2 linked");
 	cr_assert_eq(run("check-delete", plan), HV_REFUSED);
-	cr_assert_eq(run("delete", plan), HV_REFUSED);
 	shell("rm linked; mv vm.tar sample-*");
 	cr_assert_eq(run("check-delete", plan), HV_OK, "%s", said);
 	cr_assert_eq(run("delete", plan), HV_OK);

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/kept_cache.h"
+
+#include "clusterd/requests/vm_xml.h"
+
+#include <search.h>
+#include <string.h>
+
+#define READS_A_TURN 32
+
+struct definition {
+	uint8_t names[2][CONTENT_NAME_LEN]; /* of the XML and of its changes */
+	struct kept_list list;
+};
+
+static struct definition key_of(const struct vm *vm)
+{
+	struct definition key = {0};
+
+	memcpy(key.names[0], vm->xml->name, CONTENT_NAME_LEN);
+	if (vm->changes)
+		memcpy(key.names[1], vm->changes->name, CONTENT_NAME_LEN);
+	return key;
+}
+
+static int compare(const void *a, const void *b)
+{
+	const struct definition *x = a, *y = b;
+
+	return memcmp(x->names, y->names, sizeof(x->names));
+}
+
+const struct kept_list *kept_cache_of(const struct kept_cache *cache, const struct vm *vm)
+{
+	const struct definition key = key_of(vm);
+	struct definition **found = tfind(&key, &cache->entries, compare);
+
+	return found ? &(*found)->list : NULL;
+}
+
+static void read_vm(struct kept_cache *cache, const struct vm *vm)
+{
+	_cleanup_free_ char *joined = NULL, *why = NULL;
+	struct definition *entry = hv_xcalloc(1, sizeof(*entry));
+	size_t len;
+
+	*entry = key_of(vm);
+	if (vm_xml(vm, &joined, &len, &why)) {
+		kept_read(joined, len, &entry->list);
+	} else {
+		kept_read(vm->xml->data, vm->xml->len, &entry->list);
+		if (vm->changes)
+			kept_read_changes(vm->changes->data, vm->changes->len, &entry->list);
+	}
+	hv_assert(tsearch(entry, &cache->entries, compare));
+	cache->count++;
+}
+
+bool kept_cache_fill(struct kept_cache *cache, const struct cluster *c)
+{
+	size_t reads = 0;
+
+	/* Most entries are of former definitions then. */
+	if (cache->count > 2 * cluster_vm_count(c) + READS_A_TURN)
+		kept_cache_done(cache);
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		if (kept_cache_of(cache, cluster_vm_at(c, i)))
+			continue;
+		if (reads++ == READS_A_TURN)
+			return false;
+		read_vm(cache, cluster_vm_at(c, i));
+	}
+	return true;
+}
+
+static void entry_free(void *entry)
+{
+	kept_list_done(&((struct definition *)entry)->list);
+	free(entry);
+}
+
+void kept_cache_done(struct kept_cache *cache)
+{
+	tdestroy(cache->entries, entry_free);
+	*cache = (struct kept_cache){0};
+}
