@@ -347,7 +347,6 @@ liblog_store_a_SOURCES = \
 	quorum/log_store_files.c quorum/log_store_files.h \
 	quorum/log_store_load.c \
 	quorum/replog.h
-LOG_STORE_LDADD = liblog_store.a libreplog.a $(PROTO_LDADD) $(SQLITE_LIBS) $(ZLIB_LIBS) $(QB_LIBS) -lpthread
 
 # The corosync clients; they share corosync_client only.
 noinst_LIBRARIES += libquorum_link.a
@@ -1206,8 +1205,9 @@ BENCHMARKS = tests/bench/hvbench tests/bench/hvload tests/bench/hvlogbench tests
 EXTRA_PROGRAMS += $(BENCHMARKS)
 CLEANFILES += $(BENCHMARKS)
 tests_bench_hvbench_SOURCES = tests/bench/hvbench.c tests/bench/bench.h tests/bench/bench_brain.c tests/bench/bench_contents.c \
-	tests/bench/bench_log_store.c tests/bench/rack.c tests/bench/rack.h
-tests_bench_hvbench_LDADD = $(LOG_STORE_LDADD) $(RESOURCE_LDADD)
+	tests/bench/bench_log_store.c tests/bench/bench_need.c tests/bench/rack.c tests/bench/rack.h
+tests_bench_hvbench_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"'
+tests_bench_hvbench_LDADD = libhvjobs.a $(clusterd_clusterd_LDADD)
 tests_bench_hvstatsbench_LDADD = $(hypervisor_hypervisord_LDADD)
 tests_bench_hvload_LDADD = $(CLI_LDADD) -lpthread
 tests_bench_hvrack_SOURCES = tests/bench/hvrack.c tests/bench/rack.c

@@ -12,6 +12,7 @@ static const struct bench benches[] = {
      bench_contents},
     {"brain", "the mind: a step, the loss of a node, the snapshot, at 100, 1000 and 10000 VMs",
      bench_brain},
+    {"need", "who else needs a file, asked among 2000 VMs on one storage", bench_need},
 };
 
 const char *bench_dir = "/var/tmp";
