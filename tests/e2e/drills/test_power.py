@@ -54,8 +54,8 @@ def test_two_of_five_at_the_same_moment(drill):
 
 
 @pytest.mark.hosts(5)
-def test_two_of_five_one_after_the_other_and_then_the_brake(drill):
-    """power cut of two of five in turn, both back; a third hangs: the brake holds, an administrator does not"""
+def test_two_of_five_one_after_the_other_and_then_a_third(drill):
+    """power cut of two of five in turn, both back; a third hangs: hosts that are back do not count for the brake"""
     vms = {host: drill.guests(1, on=host, stem=host, linux=0) for host in ("host3", "host4", "host5")}
     drill.set(fence_lost="always")
     for host in ("host5", "host4"):
@@ -63,12 +63,8 @@ def test_two_of_five_one_after_the_other_and_then_the_brake(drill):
         drill.speak(vms[host], elsewhere_than=[host])
         drill.cluster.wait_node(host, "offline")
     drill.on("host4", "host5")
-    drill.lab.run("hang", "host3")
-    wait_until(lambda: drill.cluster.nodes()["host3"]["braked"], 90, "the brake holds host3")
-    time.sleep(3)
-    assert drill.where("host301") == ["host3"], "started without proof"
     drill.must_fence("host3")
-    drill.cluster.run("fence", "node", "host3", "--yes", "--wait")
+    drill.lab.run("hang", "host3")
     drill.speak(vms["host3"], elsewhere_than=["host3"])
 
 
