@@ -560,6 +560,7 @@ libclusterd_a_SOURCES = \
 	clusterd/process/loop_watch.c clusterd/process/loop_watch.h \
 	clusterd/process/notify.c clusterd/process/notify.h \
 	clusterd/requests/access.c clusterd/requests/access.h \
+	clusterd/requests/attribute_needs.c clusterd/requests/attribute_needs.h \
 	clusterd/requests/clash.c clusterd/requests/clash.h \
 	clusterd/requests/command.c clusterd/requests/command.h \
 	clusterd/requests/control.c clusterd/requests/control.h clusterd/requests/control_priv.h \

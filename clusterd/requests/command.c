@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/command.h"
 
+#include "clusterd/requests/attribute_needs.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/task_prepare.h"
 #include "fence/fence_agent.h"
 #include "hypervisor/definition/changes.h"
-#include "hypervisor/definition/domain_guest.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
@@ -227,25 +227,6 @@ static enum hv_rc prepare_vm_task(const struct cluster *c, Hv__VmTask *task,
 
 /* ---- vm set */
 
-/* Some attributes need a device in the XML. */
-static const char *missing_device(const struct domain_info *info, const Hv__KeyValue *kv)
-{
-	static const struct {
-		const char *key, *off;
-		enum domain_guest_need need;
-	} needs[] = {
-	    {"heartbeat_s", "0", DOMAIN_NEEDS_AGENT},
-	    {"guest_panic", "report", DOMAIN_NEEDS_PANIC},
-	    {"guest_watchdog", "report", DOMAIN_NEEDS_WATCHDOG},
-	    {"memory_floor", "off", DOMAIN_NEEDS_BALLOON},
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(needs); i++)
-		if (strcmp(kv->key, needs[i].key) == 0 && strcmp(kv->value, needs[i].off) != 0)
-			return domain_guest_missing(info, needs[i].need);
-	return NULL;
-}
-
 /* The brain checks the VM and the attributes. */
 static enum hv_rc prepare_vm_set(const struct cluster *c, const Hv__VmSet *set,
 				 struct command_plan *plan)
@@ -257,7 +238,7 @@ static enum hv_rc prepare_vm_set(const struct cluster *c, const Hv__VmSet *set,
 		return HV_OK;
 	for (size_t i = 0; i < set->n_attributes; i++) {
 		const Hv__KeyValue *kv = set->attributes[i];
-		const char *missing = missing_device(&info, kv);
+		const char *missing = attribute_lacks(&info, kv->key, kv->value);
 
 		if (*info.fixed && strcmp(kv->key, "live_migration") == 0 &&
 		    strcmp(kv->value, "on") == 0)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plans the task "change", and checks the new definition against the other VMs. */
+#include "clusterd/requests/attribute_needs.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
@@ -69,10 +70,16 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 		return HV_OK;
 	if (!vm_xml(vm, &xml, &len, &plan->text))
 		return HV_BAD_XML;
+	change->dynamic_memory = vm->memory_floor_mib != 0;
 	rc = change_plan(change, xml, vm->node, &plan->text);
 	plan->hint = hint_of(change, rc);
 	if (rc != HV_OK)
 		return rc;
+	plan->text = attribute_broken(vm, xml, change->xml);
+	if (plan->text) {
+		plan->hint = "'hvcluster vm set' for that attribute first";
+		return HV_REFUSED;
+	}
 	if (claim_disks(task, xml, change))
 		plan->text = clash_disk(c, vm->uuid, change->xml, strlen(change->xml), true);
 	if (plan->text) {

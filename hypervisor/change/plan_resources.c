@@ -112,7 +112,8 @@ bool plan_resources(struct plan *p)
 	    !plan_number(p, "cpu_limit", 1, 100L * DOMAIN_XML_VCPUS_MAX, "unlimited",
 			 &r.cpu_limit) ||
 	    !plan_number(p, "io_weight", 100, 1000, "default", &r.io_weight) ||
-	    !fit_maximum(p, "max_memory", numa || old.memory < old.max_memory, r.memory,
+	    !fit_maximum(p, "max_memory",
+			 numa || old.memory < old.max_memory || p->change->dynamic_memory, r.memory,
 			 &r.max_memory) ||
 	    !fit_maximum(p, "max_vcpus", old.vcpus < old.max_vcpus || numa, r.vcpus, &r.max_vcpus))
 		return false;

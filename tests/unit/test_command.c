@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A command before it is proposed: what the host that was asked finds wrong with it. */
 #include "clusterd/requests/command.h"
+#include "clusterd/requests/task_prepare.h"
+#include "proto/change.pb-c.h"
+#include "proto/message.h"
 #include "resource/state/level.h"
 
 #include "tests/unit/small_cluster.h"
@@ -12,25 +15,31 @@
 #define CHANNEL                                                                                    \
 	"<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>"
 
-static void add_vm(struct small *s, const char *devices)
+static void add_xml(struct small *s, const char *xml)
 {
 	Hv__Command cmd = HV__COMMAND__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;
-	char xml[1024];
 
-	snprintf(xml, sizeof(xml),
-		 "<domain type='kvm'><name>web1</name><uuid>" UUID "</uuid>"
-		 "<memory>1024</memory><devices>%s</devices></domain>",
-		 devices);
 	add.name = "web1";
 	add.uuid = UUID;
-	add.xml = xml;
+	add.xml = (char *)xml;
 	add.mem_mib = 1;
 	add.vcpus = 1;
 	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
 	cmd.vm_add = &add;
 	small_command(s, &cmd);
 	cr_assert(cluster_vm_by_name(s->c, "web1"));
+}
+
+static void add_vm(struct small *s, const char *devices)
+{
+	char xml[1024];
+
+	snprintf(xml, sizeof(xml),
+		 "<domain type='kvm'><name>web1</name><uuid>" UUID "</uuid>"
+		 "<memory>1024</memory><devices>%s</devices></domain>",
+		 devices);
+	add_xml(s, xml);
 }
 
 static enum hv_rc set(const struct small *s, const char *vm, const char *key, const char *value,
@@ -86,6 +95,60 @@ Test(command, health_needs_its_device_in_the_xml)
 			cr_assert(strstr(plan.text, "web1") && strstr(plan.text, sets[i].key));
 			cr_assert_not_null(plan.hint);
 		}
+		command_plan_done(&plan);
+	}
+}
+
+/* ---- a new definition, and the attributes that the VM has */
+
+#define BALLOON "<memballoon model='virtio' autodeflate='on'/>"
+#define WEB1(devices)                                                                              \
+	"<domain type='kvm'><name>web1</name><uuid>" UUID                                          \
+	"</uuid><memory unit='MiB'>512</memory><devices>" devices "</devices></domain>"
+
+static const struct {
+	const char *edited, *key, *value;
+	enum hv_rc rc;
+	const char *said; /* in the refusal, or in the new definition */
+} edits[] = {
+    {"", "memory", "320M", HV_OK, ">512</memory>"},
+    {"", "memory", "1G", HV_OK, ">1024</memory>"},
+    {"", "max_memory", "512M", HV_OK, ">512</memory>"},
+    {WEB1(CHANNEL), NULL, NULL, HV_REFUSED, "memory_floor="},
+    {WEB1(BALLOON), NULL, NULL, HV_REFUSED, "heartbeat_s=30"},
+    {"<domain type='kvm'><name>web1</name><uuid>" UUID
+     "</uuid><memory unit='MiB'>256</memory><devices>" CHANNEL BALLOON "</devices></domain>",
+     NULL, NULL, HV_REFUSED, "below its memory_floor"},
+};
+
+Test(command, a_change_leaves_the_attributes_what_they_need)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(edits); i++) {
+		_cleanup_small_ struct small s = small_online();
+		_cleanup_message_ Hv__VmChange *asked = MESSAGE_NEW(vm_change);
+		_cleanup_message_ Hv__VmTask *task = MESSAGE_NEW(vm_task);
+		struct command_plan plan = {0};
+		struct vm *vm;
+
+		add_xml(&s, WEB1(CHANNEL BALLOON));
+		vm = (struct vm *)cluster_vm_by_name(s.c, "web1");
+		vm->memory_floor_mib = 300;
+		vm->guest.heartbeat_s = 30;
+		message_set(&asked->verb, edits[i].key ? "vm set" : "vm edit");
+		message_set(&asked->xml, edits[i].edited);
+		if (edits[i].key) {
+			MESSAGE_APPEND(asked, settings, MESSAGE_NEW(key_value));
+			message_set(&asked->settings[0]->key, edits[i].key);
+			message_set(&asked->settings[0]->value, edits[i].value);
+		}
+		message_set(&task->name, "web1");
+		task->data = message_pack(&asked->base);
+		cr_expect_eq(prepare_change(s.c, task, &plan), edits[i].rc, "%zu: %s", i,
+			     plan.text);
+		cr_expect(plan.text ? strstr(plan.text, edits[i].said)
+				    : memmem(task->data.data, task->data.len, edits[i].said,
+					     strlen(edits[i].said)),
+			  "%zu: %s", i, plan.text);
 		command_plan_done(&plan);
 	}
 }
