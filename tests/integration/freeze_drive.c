@@ -5,6 +5,7 @@
  */
 #include "hypervisor/guest/freeze.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -17,6 +18,7 @@ int main(int argc, char **argv)
 	char why[HV_TEXT_MAX];
 	struct freeze *f;
 
+	signal(SIGPIPE, SIG_IGN); /* as hypervisord does: libvirtd may be killed */
 	if (!domain || !freeze_init(URI, HV_RUN_DIR))
 		return 2;
 	f = freeze_begin(domain, why);
