@@ -92,7 +92,7 @@ static void of_delete(const struct asking *a)
 	}
 }
 
-/* What the VM gives up is no obstacle: the new name may be that of the same file. */
+/* Files that the edit drops are no obstacle: the new name may be that of the same file. */
 static void of_change(const struct asking *a)
 {
 	_cleanup_message_ Hv__VmChange *change = data_of(a->vm, &hv__vm_change__descriptor);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who else needs a file? Asked before a file is deleted, merged into or attached for writing.
+ * The check for other users of a file, before it is deleted, merged into or attached for writing.
  *
  * A file is needed if a VM keeps it under any name, or if it is anywhere in the chain of an image:
  * of a VM's disk, or of any other image in the folders where the cluster's disks are. What cannot

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What hypervisord's jobs do when nothing is in their way any more, as
+ * The effects of hypervisord's jobs once nothing is in their way, as
  * hypervisor/running/lifecycle.h has it: each may fail, or lose its answer after it had its effect.
  * vms_call.c says when.
  */
