@@ -529,7 +529,7 @@ libclusterd_a_SOURCES = \
 	clusterd/driver_ask.c \
 	clusterd/driver_priv.h \
 	clusterd/event_log.c clusterd/event_log.h \
-	clusterd/executor.c clusterd/executor.h \
+	clusterd/executor.c clusterd/executor.h clusterd/executor_fence.c clusterd/executor_priv.h \
 	clusterd/farewell.c clusterd/farewell.h \
 	clusterd/fence_job.c clusterd/fence_job.h \
 	clusterd/guest_mirror.c clusterd/guest_mirror.h \

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/executor.h"
+#include "clusterd/executor_priv.h"
 
-#include "clusterd/fence_job.h"
 #include "clusterd/move_job.h"
 #include "clusterd/overlay_facts.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/vm_job.h"
-#include "clusterd/watchdog/absence.h"
 #include "hypervisor/job/job_kind.h"
 #include "resource/controller/guest_plan.h"
 #include "resource/placement/storage.h"
@@ -16,49 +14,6 @@ static_assert((int)RESET_ASKED == HV__HV_RESET_IF__HV_RESET_ASKED &&
 		  (int)RESET_PANICKED == HV__HV_RESET_IF__HV_RESET_PANICKED &&
 		  (int)RESET_WATCHDOG == HV__HV_RESET_IF__HV_RESET_WATCHDOG,
 	      "why a guest is reset has the same numbers in the state and in a job");
-
-enum phase { PHASE_WAITING, PHASE_RUNNING, PHASE_DONE };
-
-struct job {
-	struct executor *owner;
-	hv_op_id id;
-	uint32_t attempt;
-	enum op_kind kind;
-	enum phase phase;
-	bool cancelled;
-	bool proves; /* success is the proof: the last device of its level, and not a power-on */
-	bool waits;  /* until the victim's own watchdog has reset it; no agent runs */
-	struct fence_job *fence;
-	/* the result */
-	enum hv_rc rc;
-	char *text;
-	char *evidence;	     /* RESET: folder of the evidence; NULL: none */
-	Hv__HvResult *found; /* overlays that START found, or a STEP's changes; NULL: none */
-	Hv__Observed observed;
-	Hv__Power power;  /* the host's power state before, as the fence device reported it */
-	char machine[33]; /* in which the fence device is (fence/fence_agent.h) */
-	Hv__Cause cause;  /* why the VM is absent; NONE: not known */
-	uint64_t began_us, ended_us; /* CLOCK_MONOTONIC */
-	hv_node_id victim;
-	uint64_t mark;
-};
-
-struct executor {
-	qb_loop_t *loop;
-	hv_node_id self;
-	struct executor_ops ops;
-	void *user;
-	struct job **jobs; /* pointers, because agents' callbacks hold them */
-	size_t count, cap;
-	hv_op_id *hints;
-	size_t n_hints, cap_hints;
-	bool rescan;
-	bool question_waits;	/* a job is to be tried again in the next turn */
-	uint64_t idle_since_us; /* since when this node is not current; 0: it is */
-	struct absence absence;
-	/* When the next wait for a watchdog is over; 0: none is known to end. */
-	uint64_t proof_due_us;
-};
 
 struct executor *executor_new(qb_loop_t *loop, hv_node_id self, const struct executor_ops *ops,
 			      void *user)
@@ -114,7 +69,7 @@ bool executor_knows(const struct executor *e, hv_op_id op)
 	return job_find(e, op) != NULL;
 }
 
-static void job_remove(struct executor *e, struct job *j)
+void executor_job_remove(struct executor *e, struct job *j)
 {
 	for (size_t i = 0; i < e->count; i++) {
 		if (e->jobs[i] != j)
@@ -145,12 +100,7 @@ static struct job *job_add(struct executor *e, const struct operation *op)
 	return j;
 }
 
-static bool is_fence(enum op_kind kind)
-{
-	return kind == OP_FENCE || kind == OP_FENCE_TEST;
-}
-
-static void job_done(struct job *j, enum hv_rc rc, const char *text, Hv__Observed observed)
+void executor_job_done(struct job *j, enum hv_rc rc, const char *text, Hv__Observed observed)
 {
 	j->phase = PHASE_DONE;
 	j->rc = rc;
@@ -196,9 +146,10 @@ static bool add_question(struct executor *e, struct job *j, const struct cluster
 	}
 	if (hv__hv_task__get_packed_size(task) <= HV_HV_FRAME_MAX - 2 * HV_XML_MAX)
 		return true;
-	job_done(j, HV_TOO_LARGE,
-		 "the cluster's VMs have too many files to tell whether one of them needs these",
-		 HV__OBSERVED__OBSERVED_UNKNOWN);
+	executor_job_done(
+	    j, HV_TOO_LARGE,
+	    "the cluster's VMs have too many files to tell whether one of them needs these",
+	    HV__OBSERVED__OBSERVED_UNKNOWN);
 	return false;
 }
 
@@ -225,7 +176,7 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	}
 	if (vm && (move_job_fill(c, vm, op, &job) || task) &&
 	    !e->ops.xml(vm, &xml, &job.xml.len, &why)) {
-		job_done(j, HV_BAD_XML, why, HV__OBSERVED__OBSERVED_UNKNOWN);
+		executor_job_done(j, HV_BAD_XML, why, HV__OBSERVED__OBSERVED_UNKNOWN);
 		return;
 	}
 	job.xml.data = (uint8_t *)xml;
@@ -278,7 +229,7 @@ void executor_result(struct executor *e, const Hv__HvResult *r)
 	if (j->evidence)
 		hv_text_flatten(j->evidence);
 	overlay_keep(&j->found, r);
-	job_done(j, (enum hv_rc)r->rc, r->text, r->observed);
+	executor_job_done(j, (enum hv_rc)r->rc, r->text, r->observed);
 	log_info("op %llu: %s: %s%s%s", (unsigned long long)j->id, op_kind_name(j->kind),
 		 hv_rc_name(r->rc), j->text[0] ? ": " : "", j->text);
 }
@@ -294,88 +245,6 @@ void executor_hypervisor_up(struct executor *e)
 		j->cancelled = false;
 	}
 	e->rescan = true;
-}
-
-/* ---- fence jobs */
-
-static Hv__Power power_said(enum op_kind kind, const struct fence_result *r)
-{
-	bool test = kind == OP_FENCE_TEST;
-
-	if (test ? r->power_on : r->found_on)
-		return HV__POWER__POWER_ON;
-	return (test ? r->power_off : r->found_off) ? HV__POWER__POWER_OFF
-						    : HV__POWER__POWER_UNKNOWN;
-}
-
-static void fence_done(void *user, const struct fence_result *r)
-{
-	struct job *j = user;
-
-	j->began_us = r->began_us;
-	j->ended_us = r->ended_us;
-	j->power = power_said(j->kind, r);
-	memcpy(j->machine, r->machine, sizeof(j->machine));
-	job_done(j, r->rc, r->text, HV__OBSERVED__OBSERVED_UNKNOWN);
-	fence_job_free(steal_ptr(j->fence));
-	log_notice("op %llu: %s of node %u: %s%s%s", (unsigned long long)j->id,
-		   op_kind_name(j->kind), j->victim, hv_rc_name(r->rc), j->text[0] ? ": " : "",
-		   j->text);
-	j->owner->ops.wake(j->owner->user);
-}
-
-static void start_fence_job(struct executor *e, struct job *j, const struct cluster *c,
-			    const struct operation *op)
-{
-	const struct node *victim = cluster_node(c, op->victim);
-
-	j->phase = PHASE_RUNNING;
-	if (op->flags & OP_F_VACANT) {
-		job_done(j, HV_OK, NULL, HV__OBSERVED__OBSERVED_UNKNOWN);
-		return;
-	}
-	if (j->waits) {
-		log_notice("op %llu: %s is proven off by its watchdog %llu ms after its loss",
-			   (unsigned long long)op->id, victim ? victim->name : "?",
-			   (unsigned long long)(op->wait_us / HV_US_PER_MS));
-		return;
-	}
-	log_notice("op %llu: %s of %s with device %s, attempt %u", (unsigned long long)op->id,
-		   op_kind_name(op->kind), victim ? victim->name : "?",
-		   op->device ? op->device : "?", op->attempt);
-	j->fence = fence_job_start(e->loop, victim, op, fence_done, j);
-	if (!j->fence)
-		job_done(j, HV_NOT_FOUND, "this fence device does not exist any more",
-			 HV__OBSERVED__OBSERVED_UNKNOWN);
-}
-
-/*
- * No program runs for this job. It is over when the victim has been away for `wait_us`, by this
- * host's own clock.
- */
-static void wait_for_watchdog(struct executor *e, struct job *j, const struct cluster *c,
-			      const struct operation *op, uint64_t now_us)
-{
-	uint64_t at_us = absence_proof_us(&e->absence, c, op);
-
-	if (at_us && now_us >= at_us) {
-		j->began_us = at_us - op->wait_us;
-		j->ended_us = now_us;
-		job_done(j, HV_OK, NULL, HV__OBSERVED__OBSERVED_UNKNOWN);
-		log_notice("op %llu: node %u has been away for %llu ms: its watchdog has reset it",
-			   (unsigned long long)j->id, j->victim,
-			   (unsigned long long)((now_us - j->began_us) / HV_US_PER_MS));
-	} else if (at_us && (!e->proof_due_us || at_us < e->proof_due_us)) {
-		e->proof_due_us = at_us;
-	}
-}
-
-static void wait_for_watchdogs(struct executor *e, const struct cluster *c, uint64_t now_us)
-{
-	e->proof_due_us = 0;
-	for (size_t i = 0; i < e->count; i++)
-		if (e->jobs[i]->waits && e->jobs[i]->phase == PHASE_RUNNING)
-			wait_for_watchdog(e, e->jobs[i], c, cluster_op(c, e->jobs[i]->id), now_us);
 }
 
 /* ---- results */
@@ -450,7 +319,7 @@ static void drop_job(struct executor *e, struct job *j)
 {
 	if (!is_fence(j->kind) && j->phase == PHASE_RUNNING && !j->cancelled)
 		cancel_vm_job(e, j->id);
-	job_remove(e, j);
+	executor_job_remove(e, j);
 }
 
 /*
@@ -476,7 +345,7 @@ static void look_at(struct executor *e, const struct cluster *c, hv_op_id id, bo
 	}
 	if (j && j->attempt != op->attempt) {
 		/* hypervisord replaces the job of an id by its next attempt; an agent is killed. */
-		job_remove(e, j);
+		executor_job_remove(e, j);
 		j = NULL;
 	}
 	if (!j)
@@ -486,9 +355,9 @@ static void look_at(struct executor *e, const struct cluster *c, hv_op_id id, bo
 	 * may still switch the host off.
 	 */
 	if (j->phase == PHASE_WAITING && is_fence(j->kind) && op->cancel)
-		job_done(j, HV_CANCELLED, NULL, HV__OBSERVED__OBSERVED_UNKNOWN);
+		executor_job_done(j, HV_CANCELLED, NULL, HV__OBSERVED__OBSERVED_UNKNOWN);
 	else if (j->phase == PHASE_WAITING && is_fence(j->kind))
-		start_fence_job(e, j, c, op);
+		executor_start_fence(e, j, c, op);
 	else if (j->phase == PHASE_WAITING && hypervisor_up &&
 		 (op->kind == OP_VM_DESTROY || !is_joining(e, c)))
 		send_vm_job(e, j, c, op);
@@ -496,7 +365,7 @@ static void look_at(struct executor *e, const struct cluster *c, hv_op_id id, bo
 		j->cancelled = true;
 		log_info("op %llu: cancelling", (unsigned long long)id);
 		if (j->waits)
-			job_done(j, HV_CANCELLED, NULL, HV__OBSERVED__OBSERVED_UNKNOWN);
+			executor_job_done(j, HV_CANCELLED, NULL, HV__OBSERVED__OBSERVED_UNKNOWN);
 		else if (is_fence(j->kind))
 			fence_job_cancel(j->fence);
 		else
@@ -518,58 +387,6 @@ static void scan(struct executor *e, const struct cluster *c, bool hypervisor_up
 	}
 }
 
-static void stop_fencing(struct executor *e)
-{
-	for (size_t i = e->count; i > 0; i--) {
-		struct job *j = e->jobs[i - 1];
-
-		if (!is_fence(j->kind))
-			continue;
-		log_notice("op %llu: %s of node %u is given up: this node is not part of a quorate "
-			   "cluster",
-			   (unsigned long long)j->id, op_kind_name(j->kind), j->victim);
-		job_remove(e, j);
-	}
-}
-
-static bool is_fencing(const struct executor *e)
-{
-	for (size_t i = 0; i < e->count; i++)
-		if (is_fence(e->jobs[i]->kind))
-			return true;
-	return false;
-}
-
-static uint64_t wait_to_be_current(struct executor *e, uint64_t now_us)
-{
-	e->rescan = true;
-	if (!e->idle_since_us)
-		e->idle_since_us = now_us;
-	if (!is_fencing(e))
-		return 0;
-	if (now_us - e->idle_since_us < EXECUTOR_FENCE_GRACE_US)
-		return e->idle_since_us + EXECUTOR_FENCE_GRACE_US;
-	stop_fencing(e);
-	return 0;
-}
-
-/*
- * The log forgets the proofs of an earlier epoch (quorum/replog.h), so they are dropped here, too:
- * if the operation still exists, the agent runs again. An agent that has not ended yet proves what
- * is true at its end.
- */
-static void forget_proofs(struct executor *e)
-{
-	for (size_t i = e->count; i > 0; i--) {
-		struct job *j = e->jobs[i - 1];
-
-		if (j->phase != PHASE_DONE || !j->proves || j->rc != HV_OK)
-			continue;
-		log_info("op %llu: the proof is of an earlier epoch", (unsigned long long)j->id);
-		job_remove(e, j);
-	}
-}
-
 uint64_t executor_reconcile(struct executor *e, const struct cluster *c, bool current,
 			    bool hypervisor_up, uint64_t now_us)
 {
@@ -579,9 +396,9 @@ uint64_t executor_reconcile(struct executor *e, const struct cluster *c, bool cu
 
 	absence_look(&e->absence, c, now_us);
 	if (!current)
-		return wait_to_be_current(e, now_us);
+		return executor_wait_to_be_current(e, now_us);
 	if (e->idle_since_us)
-		forget_proofs(e);
+		executor_forget_proofs(e);
 	e->idle_since_us = 0;
 	e->question_waits = false;
 	if (e->rescan)
@@ -592,7 +409,7 @@ uint64_t executor_reconcile(struct executor *e, const struct cluster *c, bool cu
 	/* Operations that waited for the barrier or for the report are found by the next scan. */
 	e->rescan = barrier || is_joining(e, c) || e->question_waits;
 	e->n_hints = 0;
-	wait_for_watchdogs(e, c, now_us);
+	executor_wait_for_watchdogs(e, c, now_us);
 	for (size_t i = 0; i < e->count; i++) {
 		if (e->jobs[i]->phase == PHASE_DONE)
 			propose_result(e, c, e->jobs[i], cluster_op(c, e->jobs[i]->id));
