@@ -856,6 +856,7 @@ UNIT_TESTS = \
 	tests/unit/test_cli_words \
 	tests/unit/test_cluster_time \
 	tests/unit/test_command \
+	tests/unit/test_conn \
 	tests/unit/test_contents \
 	tests/unit/test_control \
 	tests/unit/test_corosync_conf \

@@ -2,9 +2,9 @@
 #include "hypervisor/conn.h"
 
 #include "proto/clock.h"
+#include "proto/ids.h"
 
 #include <errno.h>
-#include <libvirt/virterror.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -67,16 +67,31 @@ const char *conn_error(void)
 	return e && e->message ? e->message : "no reason given";
 }
 
+static bool has_uuid(const char *text)
+{
+	char part[HV_UUID_LEN + 1];
+
+	for (; *text; text++) {
+		snprintf(part, sizeof(part), "%s", text);
+		if (hv_uuid_valid(part))
+			return true;
+	}
+	return false;
+}
+
 /*
  * virDomainObjListAdd() says "domain 'NAME' is already active", "being started" or "being removed",
- * perhaps translated. "domain is not running" has the same codes, but no name.
+ * perhaps translated. "domain is not running" has the same codes, but no name. A clash with another
+ * domain has them too, and ends with a UUID.
  */
-bool conn_domain_exists(const char *name)
+bool conn_domain_exists(const virError *e, const char *name)
 {
-	const virError *e = virGetLastError();
+	const char *named = e && e->message ? strstr(e->message, name) : NULL;
 
-	return e && e->code == VIR_ERR_OPERATION_INVALID && e->domain == VIR_FROM_DOMAIN &&
-	       strstr(conn_error(), name);
+	if (!named || e->domain != VIR_FROM_DOMAIN)
+		return false;
+	return e->code == VIR_ERR_OPERATION_INVALID ||
+	       (e->code == VIR_ERR_OPERATION_FAILED && !has_uuid(named + strlen(name)));
 }
 
 /* ---- the thread */

@@ -27,6 +27,7 @@
 #include "proto/ids.h"
 
 #include <libvirt/libvirt.h>
+#include <libvirt/virterror.h>
 
 #define CONN_KEEPALIVE_S 1
 #define CONN_KEEPALIVE_COUNT 3
@@ -90,9 +91,9 @@ uint64_t conn_pending_us(struct conn *c);
 /* libvirt's message about this thread's last call. Never NULL; it may have several lines. */
 const char *conn_error(void);
 /*
- * Did this thread's last call fail because libvirt has a domain with the VM's UUID already? It may
+ * Did a call fail with `e` because libvirt has a domain with the VM's UUID already? It may
  * be the remains of a former copy, which libvirt removes some time after its QEMU has ended.
  */
-bool conn_domain_exists(const char *name);
+bool conn_domain_exists(const virError *e, const char *name);
 
 #endif

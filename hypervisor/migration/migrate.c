@@ -136,7 +136,7 @@ static void migrate(struct call *call)
 		return;
 	e = virGetLastError();
 	call->rpc = !lease.v || (e && e->domain == VIR_FROM_RPC);
-	call->exists = conn_domain_exists(call->vm_name);
+	call->exists = conn_domain_exists(e, call->vm_name);
 	snprintf(call->error, sizeof(call->error), "%s%s",
 		 call->rpc ? "a libvirtd ended during the migration: " : "", conn_error());
 	add_hint(call);

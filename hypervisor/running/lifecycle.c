@@ -183,7 +183,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	j->began_us = mono_us();
 	d = *j->memory_file ? save_restore(j, v, xml, &text) : virDomainCreateXML(v, xml, 0);
 	j->ended_us = mono_us();
-	exists = !d && conn_domain_exists(j->name);
+	exists = !d && conn_domain_exists(virGetLastError(), j->name);
 	if (!d && !text)
 		text = hv_xstrdup(conn_error());
 	lost = !d && virConnectIsAlive(v) != 1;
