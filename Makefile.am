@@ -700,6 +700,7 @@ libcli_a_SOURCES = \
 	cli/command_rows.h \
 	cli/commands.c cli/commands.h \
 	cli/complete.c \
+	cli/confirm.c cli/confirm.h cli/vm/losses.c \
 	cli/file.c cli/file.h \
 	cli/format.c cli/format.h \
 	cli/help.c \

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "cli/commands.h"
+#include "cli/confirm.h"
 #include "cli/format.h"
 
 #include <errno.h>
@@ -173,6 +174,8 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 		return cli_fail(cli, HV_USAGE, hint, "--timeout says how long to --wait");
 	cli->command = c;
 	rc = check_args(cli, c);
+	if (rc == HV_OK)
+		rc = confirm_loss(cli);
 	return rc == HV_OK ? c->run(cli) : rc;
 }
 

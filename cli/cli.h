@@ -23,6 +23,7 @@
 
 struct cli;
 struct json_t;
+struct loss;
 
 /* A command that shows a list (list.c). */
 struct list_view {
@@ -47,8 +48,9 @@ struct command {
 	const enum option_id *options; /* OPTIONS(), or NULL */
 	struct request_kind sends;     /* the request that decides who may run it (permitted.c) */
 	enum hv_rc (*run)(struct cli *cli);
-	struct list_view list; /* for cmd_list() */
-	struct ask ask;	       /* for cmd_ask() */
+	struct list_view list;					 /* for cmd_list() */
+	struct ask ask;						 /* for cmd_ask() */
+	enum hv_rc (*loses)(struct cli *cli, struct loss *loss); /* confirm.h; may be NULL */
 };
 
 struct cli {
@@ -185,11 +187,15 @@ enum hv_rc complete(struct cli *cli, int argc, char **argv);
 /* ---- the commands */
 #define COMMAND(group, name, words, summary, details, least, most, options, sends, run)            \
 	enum hv_rc run(struct cli *cli);
+#define DESTROYS(group, name, words, summary, details, least, most, options, sends, run, loses)    \
+	enum hv_rc run(struct cli *cli);                                                           \
+	enum hv_rc loses(struct cli *cli, struct loss *loss);
 #define LIST(...)
 #define VM_ASK(...)
 #define NODE_ASK(...)
 #include "cli/command_rows.h"
 #undef COMMAND
+#undef DESTROYS
 #undef LIST
 #undef VM_ASK
 #undef NODE_ASK

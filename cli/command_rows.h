@@ -4,12 +4,13 @@
  * guard: cli.h makes declarations of it, commands.c the table.
  *
  *   COMMAND(group, name, words, summary, details, least and most words, options, sends, function)
+ *   DESTROYS(the same, function that names what is lost): a person is asked first (confirm.h)
  *   LIST(group, name, words, summary, details, least and most words, options, request, columns, empty)
  *   VM_ASK(name, summary, details, request, what the VM is then): "vm NAME VM", without options
  *   NODE_ASK(name, summary, details, options, request, what the node is then): "node NAME NODE"
  *
- * Help, completion, did-you-mean and the check of the manual follow from a row. Only a COMMAND needs
- * a function: the others have list.c and ask.c. A command that changes nothing is also listed in
+ * Help, completion, did-you-mean and the check of the manual follow from a row. LIST and ASK rows
+ * need no function: they have list.c and ask.c. A command that changes nothing is also listed in
  * suggest.c: it may be proposed for words that are only near to it.
  *
  * `sends` is the request that decides who may run the command: of several, the one that needs the
@@ -120,16 +121,16 @@ COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it runnin
 	"started only when every host has reported that it does not run it, or is proven off.",
 	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION),
 	SENDS_COMMAND(VM_ADD), cmd_vm_add)
-COMMAND("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
-	NULL, 1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove)
+DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
+	NULL, 1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm)
 COMMAND("vm", "start", "VM [NODE]", "start a VM, and keep it running",
 	NULL, 1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE), SENDS_COMMAND(VM_START), cmd_vm_start)
-COMMAND("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",
+DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
 	"overlay: a file that names the VM's disk as its base. If it is not certain that the guest wrote to\n"
 	"it, the VM is not started before this command. With FILE the VM starts with that overlay, with\n"
 	"'none' with the disks that the cluster knows.",
-	2, 8, OPTIONS(SHOWS), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay)
+	2, 8, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay)
 COMMAND("vm", "stop", "VM", "shut a VM down, and keep it stopped",
 	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.",
 	1, 1, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_REASON), SENDS_COMMAND(VM_STOP), cmd_vm_stop)
@@ -140,8 +141,8 @@ COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another node; the gu
 VM_ASK("save", "write a VM's memory to a file, and stop it",
 	"'hvcluster vm start' lets the guest go on where it was, on any node. The file is beside the VM's first\n"
 	"disk. Until then the VM's hardware and disks cannot be changed.", VM_SAVE, "saved")
-COMMAND("vm", "discard", "VM", "delete a saved VM's memory: it boots as after a power cut",
-	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_discard)
+DESTROYS("vm", "discard", "VM", "delete a saved VM's memory: it boots as after a power cut",
+	NULL, 1, 1, OPTIONS(ACTS, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_discard, loss_of_memory)
 VM_ASK("pause", "pause a VM: its processors stop", NULL, VM_PAUSE, "paused")
 VM_ASK("resume", "let a paused VM run again", NULL, VM_RESUME, "resumed")
 COMMAND("vm", "console", "VM", "connect to a VM's serial console; Ctrl-] leaves",
@@ -178,13 +179,13 @@ COMMAND("vm", "snapshot-create", "VM NAME", "take a snapshot of a VM's disks and
 	2, 2, OPTIONS(ACTS, OPT_WITH_MEMORY, OPT_DESCRIPTION), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_create)
 COMMAND("vm", "snapshot-list", "VM", "a VM's snapshots as a tree",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SNAPSHOTS), cmd_vm_snapshot_list)
-COMMAND("vm", "snapshot-revert", "VM SNAPSHOT", "put a VM back to a snapshot; its present state is lost",
+DESTROYS("vm", "snapshot-revert", "VM SNAPSHOT", "put a VM back to a snapshot; its present state is lost",
 	"The VM is switched off, and starts again if it ran or the snapshot has memory. All snapshots stay. To keep\n"
 	"the present state, take a snapshot first.",
-	2, 2, OPTIONS(ACTS, OPT_WITHOUT_MEMORY), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_revert)
-COMMAND("vm", "snapshot-delete", "VM [SNAPSHOT]", "delete a snapshot and merge its files; the VM may run",
+	2, 2, OPTIONS(ACTS, OPT_WITHOUT_MEMORY, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_revert, loss_of_present)
+DESTROYS("vm", "snapshot-delete", "VM [SNAPSHOT]", "delete a snapshot and merge its files; the VM may run",
 	"The VM's present state and its other snapshots stay as they are.",
-	1, 2, OPTIONS(ACTS, OPT_ALL_SNAPSHOTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_delete)
+	1, 2, OPTIONS(ACTS, OPT_ALL_SNAPSHOTS, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_delete, loss_of_snapshots)
 COMMAND("vm", "snapshot-merge", "VM", "finish a merge that has failed or was cancelled",
 	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example during a backup",
@@ -216,9 +217,9 @@ COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk",
 	3, CLI_ARGS_MAX, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)
 COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
 	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize)
-COMMAND("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept",
+DESTROYS("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept",
 	"Unmount the disk in the guest first.",
-	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE), SENDS_COMMAND(VM_TASK), cmd_device_change)
+	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_device_change, loss_of_disk)
 
 LIST("nic", "list", "VM", "a VM's network interfaces",
 	NULL, 1, 1, OPTIONS(SHOWS), NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|MODEL=model|ADDRESS=-address|LINK=link|LIMITS=limits",

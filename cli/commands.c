@@ -9,16 +9,18 @@
 
 /* clang-format off */
 #define COMMAND(group, name, words, summary, details, least, most, options, sends, run) \
-	{group, name, words, summary, details, least, most, options, {sends}, run, {0}, {0}},
+	{group, name, words, summary, details, least, most, options, {sends}, run, {0}, {0}, NULL},
+#define DESTROYS(group, name, words, summary, details, least, most, options, sends, run, loses) \
+	{group, name, words, summary, details, least, most, options, {sends}, run, {0}, {0}, loses},
 #define LIST(group, name, words, summary, details, least, most, options, request, columns, empty) \
 	{group, name, words, summary, details, least, most, options, {SENDS_REQUEST(request)}, cmd_list, \
-	 {HV__CONTROL_REQUEST__BODY_##request, columns, empty}, {0}},
+	 {HV__CONTROL_REQUEST__BODY_##request, columns, empty}, {0}, NULL},
 #define VM_ASK(name, summary, details, request, done) \
 	{"vm", name, "VM", summary, details, 1, 1, OPTIONS(ACTS), {SENDS_COMMAND(request)}, cmd_ask, \
-	 {0}, {HV__COMMAND__BODY_##request, done}},
+	 {0}, {HV__COMMAND__BODY_##request, done}, NULL},
 #define NODE_ASK(name, summary, details, options, request, done) \
 	{"node", name, "NODE", summary, details, 1, 1, options, {SENDS_COMMAND(request)}, cmd_ask, \
-	 {0}, {HV__COMMAND__BODY_##request, done}},
+	 {0}, {HV__COMMAND__BODY_##request, done}, NULL},
 /* clang-format on */
 static const struct command commands[] = {
 #include "cli/command_rows.h"

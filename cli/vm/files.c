@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm export, vm rename and vm remove --delete-disks. */
+#include "cli/confirm.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 #include "proto/clock.h"
@@ -69,29 +70,15 @@ enum hv_rc cmd_vm_rename(struct cli *cli)
 	return rc == HV_OK ? cli_task(cli, &task, &data.base, done) : rc;
 }
 
-static enum hv_rc confirm_deletion(struct cli *cli)
-{
-	char typed[HV_NAME_MAX + 3] = "";
-
-	if (!isatty(fileno(cli->in)))
-		return cli_fail(cli, HV_USAGE, "the same command with --yes",
-				"there is no terminal to ask on; nothing was deleted");
-	out_printf(&cli->err, RED, "The disks of %s will be deleted for good.\n", cli->args[0]);
-	out_printf(&cli->err, PLAIN, "Type the VM's name to go on: ");
-	fflush(cli->err.file);
-	if (fgets(typed, sizeof(typed), cli->in))
-		typed[strcspn(typed, "\n")] = '\0';
-	return strcmp(typed, cli->args[0]) == 0
-		   ? HV_OK
-		   : cli_fail(cli, HV_CANCELLED, NULL, "nothing was deleted");
-}
-
 enum hv_rc cli_delete_vm(struct cli *cli)
 {
 	Hv__VmTask task = task_of(cli, "delete", "remove with its disks");
 	Hv__VmFiles files = HV__VM_FILES__INIT;
-	enum hv_rc rc = cli->options.yes ? HV_OK : confirm_deletion(cli);
 
+	/* A whole VM is too much to lose by a slip in a script. */
+	if (!cli->options.yes && !confirm_is_possible(cli))
+		return cli_fail(cli, HV_USAGE, "the same command with --yes",
+				"there is no terminal to ask on; nothing was deleted");
 	files.stop_first = cli->options.stop_first;
-	return rc == HV_OK ? cli_task(cli, &task, &files.base, "removed") : rc;
+	return cli_task(cli, &task, &files.base, "removed");
 }

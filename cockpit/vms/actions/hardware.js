@@ -91,7 +91,8 @@ export const growDisk = {
 
 /** @type {Action} */
 export const detachDisk = {
-    command: "disk remove", label: "Detach", danger: true, text: "The guest loses the disk. Unmount it there first.",
+    command: "disk remove", options: { yes: true }, label: "Detach", danger: true,
+    text: "The guest loses the disk. Unmount it there first.",
     fields: [DISK, { arg: "--delete", label: "Delete the file for good", type: "checkbox" }],
 };
 

@@ -77,7 +77,7 @@ export const save = {
 
 /** @type {Action} */
 export const discard = {
-    command: "vm discard", label: "Discard saved memory", states: ["saved"], bulk: true, danger: true,
+    command: "vm discard", options: { yes: true }, label: "Discard saved memory", states: ["saved"], bulk: true, danger: true,
     text: "The saved memory is deleted. The guest will boot as after a power cut.",
 };
 
@@ -93,7 +93,7 @@ export const unlock = { command: "vm unlock", label: "Unlock", when: (vm) => Boo
 
 /** @type {Action} */
 export const overlay = {
-    command: "vm overlay", label: "Choose overlay", states: ["failed"], danger: true,
+    command: "vm overlay", options: { yes: true }, label: "Choose overlay", states: ["failed"], danger: true,
     text: "For a VM that is held because its lost host left an unreported snapshot. The wrong choice loses the guest's latest writes.",
     fields: [{
         arg: "FILE", label: "Overlay files", type: "textarea", separator: /\n/, required: true,

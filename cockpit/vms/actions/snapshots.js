@@ -18,20 +18,20 @@ export const take = {
 
 /** @type {Action} */
 export const revert = {
-    command: "vm snapshot-revert", label: "Revert", danger: true,
+    command: "vm snapshot-revert", options: { yes: true }, label: "Revert", danger: true,
     text: "The VM is switched off, and its present state is lost. To keep that state, take a snapshot first. All snapshots stay.",
     fields: [SNAPSHOT, { arg: "--without-memory", label: "Use only the disks, and boot the guest", type: "checkbox" }],
 };
 
 /** @type {Action} */
 export const deleteOne = {
-    command: "vm snapshot-delete", label: "Delete", danger: true, fields: [SNAPSHOT],
+    command: "vm snapshot-delete", options: { yes: true }, label: "Delete", danger: true, fields: [SNAPSHOT],
     text: "The VM can no longer go back to this snapshot. Its present state and its other snapshots stay.",
 };
 
 /** @type {Action} */
 export const deleteAll = {
-    command: "vm snapshot-delete", options: { all: true }, label: "Delete all snapshots", danger: true,
+    command: "vm snapshot-delete", options: { all: true, yes: true }, label: "Delete all snapshots", danger: true,
     text: "The VM can no longer go back to any earlier state. Its present state stays.",
 };
 

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The data that each DESTROYS command loses (cli/confirm.h). A disk or snapshot that does not exist
+ * is no loss: the command then refuses by itself.
+ */
+#include "cli/confirm.h"
+#include "cli/format.h"
+#include "proto/clock.h"
+
+#include <string.h>
+
+static enum hv_rc ask_about_vm(struct cli *cli, int body, Hv__ControlResponse **ret)
+{
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+
+	return rc == HV_OK ? cli_ask_typed(cli, body, ret) : rc;
+}
+
+enum hv_rc loss_of_vm(struct cli *cli, struct loss *loss)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc;
+
+	if (!cli->options.delete_disks)
+		return HV_OK;
+	rc = ask_about_vm(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &r);
+	if (rc != HV_OK)
+		return rc;
+	loss->word = cli->args[0];
+	loss_add(loss,
+		 "VM %s is removed. Its own files are deleted for good, with all data on them:",
+		 cli->args[0]);
+	for (size_t i = 0; i < r->disk_list->n_disks; i++) {
+		const Hv__DiskInfo *d = r->disk_list->disks[i];
+
+		if (strcmp(d->device, "disk") == 0 && !d->readonly && *d->source == '/' &&
+		    strncmp(d->source, "/dev/", strlen("/dev/")) != 0)
+			loss_add(loss, "  %s: %s", d->target, d->source);
+	}
+	loss_add(loss, "  its firmware settings, TPM state and saved memory, if it has any");
+	return HV_OK;
+}
+
+enum hv_rc loss_of_disk(struct cli *cli, struct loss *loss)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc;
+
+	if (!cli->options.delete_file)
+		return HV_OK;
+	rc = ask_about_vm(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &r);
+	for (size_t i = 0; rc == HV_OK && i < r->disk_list->n_disks; i++) {
+		const Hv__DiskInfo *d = r->disk_list->disks[i];
+
+		if (strcasecmp(d->target, cli->args[1]) == 0 && *d->source)
+			loss_add(loss,
+				 "Disk %s of VM %s is deleted for good, with all data on it: %s",
+				 d->target, cli->args[0], d->source);
+	}
+	return rc;
+}
+
+enum hv_rc loss_of_memory(struct cli *cli, struct loss *loss)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = cli_ask_vm(cli, false, false, &r);
+
+	if (rc == HV_OK && strcmp(r->vm_show->vm->state, "saved") == 0)
+		loss_add(loss,
+			 "The saved memory of VM %s is deleted. All that the guest had not written "
+			 "to its disks is lost.",
+			 cli->args[0]);
+	return rc;
+}
+
+enum hv_rc loss_of_overlay(struct cli *cli, struct loss *loss)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = cli_ask_vm(cli, false, false, &r);
+
+	if (rc != HV_OK || *r->vm_show->vm->node)
+		return rc;
+	if (*r->vm_show->vm->reason)
+		loss_add(loss, "VM %s: %s", cli->args[0], r->vm_show->vm->reason);
+	loss_add(loss, "All that the guest wrote to %s is lost when the VM starts.",
+		 strcmp(cli->args[1], "none") == 0 ? "an overlay"
+						   : "other files than those that you have named");
+	return HV_OK;
+}
+
+/* ---- snapshots */
+
+static const Hv__VmSnapshotInfo *snapshot_named(const Hv__VmSnapshotsResponse *list,
+						const char *name)
+{
+	for (size_t i = 0; i < list->n_snapshots; i++)
+		if (strcmp(list->snapshots[i]->name, name) == 0)
+			return list->snapshots[i];
+	return NULL;
+}
+
+enum hv_rc loss_of_present(struct cli *cli, struct loss *loss)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = ask_about_vm(cli, HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, &r);
+	const Hv__VmSnapshotInfo *latest;
+	char ago[FORMAT_LEN];
+
+	if (rc != HV_OK || !snapshot_named(r->vm_snapshots, cli->args[1]))
+		return rc;
+	latest = snapshot_named(r->vm_snapshots, r->vm_snapshots->current);
+	loss_add(loss, "VM %s is switched off and goes back to snapshot %s.", cli->args[0],
+		 cli->args[1]);
+	if (latest)
+		loss_add(loss, "All changes on top of snapshot %s (taken %s) are lost.",
+			 latest->name, format_ago(ago, latest->wall_ms, wall_ms()));
+	else
+		loss_add(loss, "All changes that no snapshot holds are lost.");
+	return HV_OK;
+}
+
+enum hv_rc loss_of_snapshots(struct cli *cli, struct loss *loss)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	char ago[FORMAT_LEN];
+	enum hv_rc rc;
+
+	if (cli->options.all == (cli->args[1] != NULL))
+		return HV_OK;
+	rc = ask_about_vm(cli, HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, &r);
+	for (size_t i = 0; rc == HV_OK && i < r->vm_snapshots->n_snapshots; i++) {
+		const Hv__VmSnapshotInfo *s = r->vm_snapshots->snapshots[i];
+
+		if (!cli->options.all && strcmp(s->name, cli->args[1]) != 0)
+			continue;
+		if (!loss->text)
+			loss_add(loss, "VM %s keeps its present state, and can never go back to:",
+				 cli->args[0]);
+		loss_add(loss, "  snapshot %s, taken %s", s->name,
+			 format_ago(ago, s->wall_ms, wall_ms()));
+	}
+	return rc;
+}
