@@ -57,6 +57,8 @@ def test_virtlockd_refuses_a_copy_that_the_hook_does_not(lab, cluster):
 
     cluster.run("vm", "migrate", "vm01", "--to", other, "--wait")
     assert lab.guests() == {"vm01": [other]}
+    wait_until(lambda: "vm01" not in lab.exec(first, "virsh", "list", "--all").stdout, PATIENCE,
+               "the source has given its device back to root, and cannot take it from the copy")
     copy = lab.exec(first, "sh", "-c", f"sed 's/vm01/copy/; /<uuid>/d' {path} >/tmp/copy.xml; "
                     "virsh -c qemu:///system create /tmp/copy.xml", check=False)
     assert copy.returncode and "is locked" in copy.stderr, "the lock has come along: " + copy.stderr

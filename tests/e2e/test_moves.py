@@ -67,17 +67,17 @@ def saved_guest_goes_on(lab, cluster):
 
 
 def obstacles_hold_a_drain(lab, cluster):
-    lab.exec("host1", "sh", "-c", "ip link add br7 type bridge && truncate -s 1M /root/local.iso")
+    lab.exec("host1", "sh", "-c", "ip link add br7 type bridge && truncate -s 1M /var/local.iso")
     add(lab, cluster, "picky", "--tiny", "--accel", "qemu", changes=[("</devices>", """
         <interface type='bridge'><source bridge='br7'/><model type='virtio'/><rom enabled='no'/></interface>
-        <disk type='file' device='cdrom'><source file='/root/local.iso'/><target dev='hda'/></disk></devices>""")])
-    assert obstacles(cluster, "picky") == {"network": "bridge br7 does not exist", "file": "file /root/local.iso does not exist"}
+        <disk type='file' device='cdrom'><source file='/var/local.iso'/><target dev='hda'/></disk></devices>""")])
+    assert obstacles(cluster, "picky") == {"network": "bridge br7 does not exist", "file": "file /var/local.iso does not exist"}
     assert "bridge br7" in refusal(cluster, "node", "drain", "host1", "--dry-run")
     assert cluster.nodes()["host1"]["admin"] == "active"
     assert "host2: bridge br7 does not exist" in refusal(cluster, "node", "drain", "host1", "--wait")
     assert "migration" not in lab.exec("host1", "cat", "/var/log/libvirt/qemu/picky.log").stdout
 
-    lab.exec("host2", "sh", "-c", "ip link add br7 type bridge && truncate -s 1M /root/local.iso")
+    lab.exec("host2", "sh", "-c", "ip link add br7 type bridge && truncate -s 1M /var/local.iso")
     assert not obstacles(cluster, "picky")
     cluster.run("node", "drain", "host1", "--wait")
     cluster.run("set", "maintenance_return", "off")

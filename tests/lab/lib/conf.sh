@@ -20,8 +20,7 @@ conf_write() {
     conf_libvirt "$1" "$disk/etc/libvirt"
 }
 
-# libvirtd looks for this user before it reads that it is to use another one. Only a package that the
-# lab does without (libvirt-daemon-system) makes it.
+# QEMU's user. Only a package that the lab does without (libvirt-daemon-system) makes it.
 conf_users() {
     local file
     for file in passwd group; do
@@ -137,7 +136,9 @@ TEXT
 }
 
 # libvirt without the services of a whole machine: no cgroups, no security driver. Where there are
-# certificates, nothing goes from host to host in clear text.
+# certificates, nothing goes from host to host in clear text. As on Debian, QEMU has a user of its own,
+# and libvirt gives it a VM's files. As on NFS, which has no trusted.* attributes, their former owner
+# is not remembered: they go back to root.
 conf_libvirt() {
     local tls=0 tcp=1
     ! have_pki || tls=1
@@ -159,9 +160,9 @@ log_outputs = "3:file:/var/log/libvirt/libvirtd.log"
 TEXT
     cat >"$2/qemu.conf" <<TEXT
 security_driver = "none"
-user = "root"
-group = "root"
-dynamic_ownership = 0
+user = "libvirt-qemu"
+group = "libvirt-qemu"
+dynamic_ownership = 1
 remember_owner = 0
 namespaces = [ ]
 cgroup_controllers = [ ]
