@@ -500,6 +500,8 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/util.c \
 	hypervisor/vm_files/util.h \
 	hypervisor/vm_files/vm_files.h \
+	hypervisor/vm_files/walk.c \
+	hypervisor/vm_files/walk.h \
 	hypervisor/vm_files/xml.c
 hypervisor_vm_files_LDADD = libhvjobs.a libdomainxml.a $(PROTO_LDADD) $(LIBARCHIVE_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(QB_LIBS) -lpthread
 

@@ -6,18 +6,12 @@
  * of a VM's disk, or of any other image in the folders where the cluster's disks are. What cannot
  * be read may need it too, and is a refusal as well.
  */
-#include "hypervisor/definition/domain_xml.h"
-#include "hypervisor/storage/image.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "hypervisor/vm_files/walk.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <search.h>
 #include <string.h>
-#include <unistd.h>
-
-#define CHAIN_MAX 200 /* libvirt's limit; it also ends a chain that names itself */
 
 /* A file of the question that exists. */
 struct target {
@@ -27,47 +21,22 @@ struct target {
 };
 
 struct search {
+	struct walk walk;
 	const Hv__NeedQuestion *question;
 	struct target *targets;
 	size_t n_targets;
-	void *seen; /* for tsearch(): identities of files and folders that are dealt with */
 };
 
-_noreturn_ static void cannot_tell(const struct search *s, const char *path)
+_noreturn_ static void cannot_tell(struct walk *w, const char *path)
 {
+	const struct search *s = (struct search *)w;
+
 	if (!s->n_targets)
 		fail_errno("read", path);
 	fail(HV_IO,
 	     "%s cannot be read (%s), so it is not known whether another VM needs %s: try again "
 	     "when that storage works",
 	     path, strerror(errno), s->targets[0].path);
-}
-
-/* False: there is no such file. */
-static bool find(const struct search *s, const char *path, struct stat *ret)
-{
-	if (stat(path, ret) == 0)
-		return true;
-	if (errno != ENOENT && errno != ENOTDIR && errno != ELOOP && errno != ENAMETOOLONG)
-		cannot_tell(s, path);
-	return false;
-}
-
-static int compare(const void *a, const void *b)
-{
-	return identity_compare(a, b);
-}
-
-/* True only once for each file. */
-static bool is_new(struct search *s, const struct stat *st)
-{
-	_cleanup_free_ struct identity *id = hv_xcalloc(1, sizeof(*id));
-
-	*id = identity_of(st);
-	if (tfind(id, &s->seen, compare))
-		return false;
-	hv_assert(tsearch(steal_ptr(id), &s->seen, compare));
-	return true;
 }
 
 static const struct target *target_of(const struct search *s, const struct stat *st)
@@ -82,38 +51,17 @@ static const struct target *target_of(const struct search *s, const struct stat 
 
 /* ---- chains */
 
-static char *base_of(const struct search *s, const char *path, const struct stat *st)
-{
-	int fd, error;
-	char *base;
-
-	if (!S_ISREG(st->st_mode) && !S_ISBLK(st->st_mode))
-		return NULL;
-	fd = image_open(path, st);
-	base = fd >= 0 ? image_base(fd, path) : NULL;
-	error = errno;
-	if (fd >= 0)
-		close(fd);
-	errno = error;
-	/* A file may be deleted meanwhile, and a device be on other hosts only. */
-	if (!base && errno && errno != ENOENT && errno != ENOMEDIUM && errno != ENXIO)
-		cannot_tell(s, path);
-	return base;
-}
-
 /* `vm` is NULL for an image that was found in a folder. */
-static void check_chain(const struct search *s, const char *path, struct stat st, const char *vm)
+static void check_chain(struct search *s, const char *path, struct stat st, const char *vm)
 {
-	_cleanup_free_ char *base = base_of(s, path, &st);
+	_cleanup_chain_ struct chain c = {.path = path, .st = st};
 
-	for (int depth = 0; base && depth < CHAIN_MAX && find(s, base, &st); depth++) {
-		_cleanup_free_ char *above = steal_ptr(base);
-		const struct target *t = target_of(s, &st);
+	while (chain_next(&s->walk, &c)) {
+		const struct target *t = target_of(s, &c.st);
 
 		if (t)
 			fail(HV_REFUSED, "%s is a backing file of %s%s%s: %s", t->path, path,
 			     vm ? ", a disk of VM " : "", vm ? vm : "", s->question->way_out);
-		base = base_of(s, above, &st);
 	}
 }
 
@@ -147,7 +95,7 @@ static void check_kept(struct search *s, const Hv__KeptFile *kept)
 	const struct target *t;
 	struct stat st;
 
-	if (!path || !find(s, path, &st))
+	if (!path || !walk_find(&s->walk, path, &st))
 		return;
 	t = target_of(s, &st);
 	if (t && !may_share(t->attached, kept)) {
@@ -157,47 +105,16 @@ static void check_kept(struct search *s, const Hv__KeptFile *kept)
 		     same ? "" : " under the name ", same ? "" : path, s->question->way_out);
 	}
 	if (!S_ISDIR(st.st_mode))
-		is_new(s, &st);
+		walk_is_new(&s->walk, &st);
 	if (!kept->raw)
 		check_chain(s, path, st, kept->vm);
 }
 
 /* ---- other images */
 
-static bool is_vm_folder(const char *path)
+static void check_image(struct walk *w, const char *path, const struct stat *st)
 {
-	const char *dot = strrchr(path, '.');
-
-	return dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0;
-}
-
-/* Also the folders that `vm create` has made in it. */
-static void check_folder(struct search *s, const char *folder)
-{
-	struct dirent *entry;
-	struct stat st;
-	DIR *dir;
-
-	if (!find(s, folder, &st) || !S_ISDIR(st.st_mode) || !is_new(s, &st))
-		return;
-	dir = fdopendir(image_open(folder, &st));
-	if (!dir && stat(folder, &st) != 0 && errno == ENOENT)
-		return;
-	if (!dir)
-		cannot_tell(s, folder);
-	while (errno = 0, (entry = readdir(dir))) {
-		_cleanup_free_ char *path = path_join(folder, entry->d_name);
-
-		if (!find(s, path, &st))
-			continue;
-		if (S_ISDIR(st.st_mode) && is_vm_folder(path))
-			check_folder(s, path);
-		else if (S_ISREG(st.st_mode) && is_new(s, &st))
-			check_chain(s, path, st, NULL);
-	}
-	if (errno)
-		cannot_tell(s, folder);
-	closedir(dir);
+	check_chain((struct search *)w, path, *st, NULL);
 }
 
 static void check_beside(struct search *s, const char *path)
@@ -207,8 +124,8 @@ static void check_beside(struct search *s, const char *path)
 	if (!path || *path != '/' || strncmp(path, "/dev/", strlen("/dev/")) == 0)
 		return;
 	folder = path_folder(path);
-	parent = is_vm_folder(folder) ? path_folder(folder) : NULL;
-	check_folder(s, parent ? parent : folder);
+	parent = walk_is_vm_folder(folder) ? path_folder(folder) : NULL;
+	walk_folder(&s->walk, parent ? parent : folder, 0, check_image);
 }
 
 /* Takes `path`. Logs may go to /dev/null. */
@@ -217,9 +134,10 @@ static void add_target(struct search *s, char *path, const Hv__KeptFile *attache
 	_cleanup_free_ char *taken = path;
 	struct stat st;
 
-	if (!path || !find(s, path, &st) || (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)))
+	if (!path || !walk_find(&s->walk, path, &st) ||
+	    (!S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode)))
 		return;
-	is_new(s, &st);
+	walk_is_new(&s->walk, &st);
 	s->targets = hv_xrealloc(s->targets, s->n_targets + 1, sizeof(*s->targets));
 	s->targets[s->n_targets++] = (struct target){identity_of(&st), steal_ptr(taken), attached};
 }
@@ -232,8 +150,8 @@ static void search(struct search *s)
 		_cleanup_free_ char *path = path_of(s, q->own[i]);
 		struct stat st;
 
-		if (path && find(s, path, &st) && !S_ISDIR(st.st_mode))
-			is_new(s, &st);
+		if (path && walk_find(&s->walk, path, &st) && !S_ISDIR(st.st_mode))
+			walk_is_new(&s->walk, &st);
 	}
 	for (size_t i = 0; i < q->n_others; i++)
 		check_kept(s, q->others[i]);
@@ -248,7 +166,7 @@ static void search(struct search *s)
 
 void need_check(const Hv__NeedQuestion *question)
 {
-	struct search s = {.question = question};
+	struct search s = {.walk.unreadable = cannot_tell, .question = question};
 
 	for (size_t i = 0; i < question->n_attached; i++)
 		add_target(&s, path_of(&s, question->attached[i]), question->attached[i]);
@@ -259,5 +177,5 @@ void need_check(const Hv__NeedQuestion *question)
 	while (s.n_targets)
 		free(s.targets[--s.n_targets].path);
 	free(s.targets);
-	tdestroy(s.seen, free);
+	walk_done(&s.walk);
 }

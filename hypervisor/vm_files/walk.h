@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* walk.h - follows the chains of images, and goes through folders. Each file is met once. */
+#ifndef HV_HYPERVISOR_VM_FILES_WALK_H
+#define HV_HYPERVISOR_VM_FILES_WALK_H
+
+#include "hypervisor/storage/image.h"
+
+/* The first member of its user's struct. */
+struct walk {
+	/* Called with errno set. If it returns, the walk goes on without the file. */
+	void (*unreadable)(struct walk *w, const char *path);
+	/* May be NULL. True: the path is not touched, and counts as unreadable. */
+	bool (*avoids)(const struct walk *w, const char *path);
+	void *seen; /* private */
+};
+void walk_done(struct walk *w);
+
+/* stat(). False: there is no such file, or it is unreadable. */
+bool walk_find(struct walk *w, const char *path, struct stat *ret);
+/* True only once for each file or folder. */
+bool walk_is_new(struct walk *w, const struct stat *st);
+
+/* A place in the chain of an image. Begins as {.path = top, .st = its stat}. */
+struct chain {
+	const char *path;
+	struct stat st;
+	char *owned;
+	unsigned depth;
+};
+/* Goes down to the base. False: there is none. */
+bool chain_next(struct walk *w, struct chain *c);
+void chain_done(struct chain *c);
+#define _cleanup_chain_ _cleanup_(chain_done)
+
+/* Was it made by `vm create`? */
+bool walk_is_vm_folder(const char *path);
+/*
+ * Visits the regular files that are new: those of the folder, of the VM folders in it, and of other
+ * folders of the same file system down to `depth` levels.
+ */
+void walk_folder(struct walk *w, const char *folder, unsigned depth,
+		 void (*visit)(struct walk *w, const char *path, const struct stat *st));
+
+#endif
