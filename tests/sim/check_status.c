@@ -51,12 +51,22 @@ static void check_told_no(struct sim *s, const struct host *h, const struct rl_s
 			 (unsigned long long)st->epoch.number);
 }
 
+/* With half of its members as learners an epoch has no majority of disks, and never commits. */
+static void check_learners(struct sim *s, const struct host *h, const struct rl_status *st)
+{
+	if (st->n_learners && 2 * st->n_learners >= st->n_members)
+		sim_fail(s, "L1: node %u is in epoch %llu, of whose %zu members %zu are learners",
+			 h->id, (unsigned long long)st->epoch.number, st->n_members,
+			 st->n_learners);
+}
+
 void check_status(struct sim *s, struct host *h, const struct rl_status *st)
 {
 	struct process *p = &h->proc;
 
 	check_worked(s, h, st);
 	check_told_no(s, h, st);
+	check_learners(s, h, st);
 	if (p->behind_barrier && st->phase == RL_ACTIVE && st->minority &&
 	    rl_epoch_cmp(&st->epoch, &p->barrier_epoch) == 0)
 		check_lifted(s, h, st);
