@@ -288,6 +288,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/xml/tree.c hypervisor/xml/tree.h \
 	hypervisor/definition/changes.c hypervisor/definition/changes.h \
 	hypervisor/definition/kept.c hypervisor/definition/kept.h \
+	hypervisor/definition/media.c hypervisor/definition/media.h \
 	hypervisor/xml/domain_doc.c hypervisor/xml/domain_doc.h \
 	hypervisor/definition/domain_fixed.c hypervisor/definition/domain_fixed.h \
 	hypervisor/definition/domain_guest.c hypervisor/definition/domain_guest.h \
@@ -896,6 +897,7 @@ UNIT_TESTS = \
 	tests/unit/test_log_store_damage \
 	tests/unit/test_log_store_format \
 	tests/unit/test_loop_watch \
+	tests/unit/test_kept \
 	tests/unit/test_manual \
 	tests/unit/test_member \
 	tests/unit/test_need \

@@ -461,6 +461,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		guest_health_want(h->guest_health, r->guests);
 		guest_health_facts(h->guest_health, h->facts, false);
 		break;
+	case HV__HV_REQUEST__BODY_FIRMWARE:
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
 		qb_log(LOG_NOTICE, "a request was ignored: its kind is not known to this version");

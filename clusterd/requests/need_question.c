@@ -81,15 +81,22 @@ static void add_snapshots(Hv__NeedQuestion *q, const struct vm *vm, const struct
 
 /* ---- the files that a step endangers, and the VM's own part in the question */
 
-/* The host adds the seed and the saved memory. */
+static void add_memory(const struct asking *a, const char *file)
+{
+	_cleanup_free_ char *path = file ? kept_beside(a->kept, file) : NULL;
+
+	add_file(a->q, path ? path : "");
+}
+
 static void of_delete(const struct asking *a)
 {
 	for (const struct kept *k = a->kept->at; k < a->kept->at + a->kept->count; k++) {
-		if (k->use == KEPT_OWN && k->kind != KEPT_MEDIUM &&
-		    strncmp(k->name, "/dev/", strlen("/dev/")) != 0)
+		if (kept_dies_with_vm(k) || k->local)
 			add_file(a->q, k->path);
 		add_own(a->q, a->vm, k);
 	}
+	add_memory(a, a->vm->saved.file);
+	add_memory(a, a->vm->saved.leftover);
 }
 
 /* Files that the edit drops are no obstacle: the new name may be that of the same file. */
@@ -252,6 +259,11 @@ static void add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_l
 
 	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
 		kept_add_disk(vm->task->claims[i], &more);
+	if (vm->saved.file) {
+		_cleanup_free_ char *memory = kept_beside(kept, vm->saved.file);
+
+		kept_add_memory(memory, &more);
+	}
 	for (size_t i = 0; i < kept->count; i++)
 		add_other(q, vm, &kept->at[i]);
 	for (size_t i = 0; i < more.count; i++)
@@ -272,7 +284,7 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 	if (!kept_cache_fill(cache, c))
 		return false;
 	row->fill(&(struct asking){.vm = vm, .kept = kept_cache_of(cache, vm), .q = q});
-	if (!q->n_files && !q->n_attached && row->fill != of_delete)
+	if (!q->n_files && !q->n_attached)
 		return true;
 	message_set(&q->way_out, row->way_out);
 	for (size_t i = 0; i < cluster_vm_count(c); i++)

@@ -145,6 +145,14 @@ static bool check_uuid(xmlNodePtr root, struct domain_info *info, struct verdict
 	return v->rc == HV_OK;
 }
 
+bool domain_xml_uuid(struct _xmlNode *root, char ret[HV_UUID_LEN + 1])
+{
+	xmlNodePtr own = tree_child(root, "uuid");
+	_cleanup_xml_ char *uuid = tree_content(own ? own : sysinfo_uuid(root));
+
+	return uuid && normalise_uuid(uuid, ret);
+}
+
 /* An optional size element. */
 static bool check_size(xmlNodePtr root, const char *name, uint64_t *ret_mib, struct verdict *v)
 {

@@ -58,6 +58,10 @@ struct domain_info {
 enum hv_rc domain_xml_parse(const void *xml, size_t len, struct domain_info *ret_info,
 			    char **ret_why);
 
+/* The UUID of a <domain>, in lower case. False: it has none. */
+struct _xmlNode;
+bool domain_xml_uuid(struct _xmlNode *root, char ret[HV_UUID_LEN + 1]);
+
 /*
  * Returns the XML with this UUID: inserted where it had none, replaced where it had another.
  * *ret_xml is malloc'ed and zero-terminated, *ret_len does not count the zero.

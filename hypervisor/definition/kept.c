@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/kept.h"
 
+#include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/media.h"
+
 #include <ctype.h>
+#include <libgen.h>
 #include <string.h>
+
+#define QEMU_FOLDER "/var/lib/libvirt/qemu/"
+#define SWTPM_FOLDER "/var/lib/libvirt/swtpm/"
 
 /* ---- one name for each path */
 
@@ -153,14 +160,27 @@ static void add_source(struct kept_list *list, struct kept like, xmlNodePtr sour
 	}
 }
 
+static char *folder_of(const char *path)
+{
+	_cleanup_free_ char *copy = hv_xstrdup(path);
+
+	return hv_xstrdup(dirname(copy));
+}
+
 static void read_disk(xmlNodePtr disk, struct kept_list *list)
 {
+	const char *file = tree_get(disk, "source", "file");
 	struct kept like = {.kind = device_is_drive(disk) ? KEPT_MEDIUM : KEPT_DISK,
 			    .use = disk_use(disk),
 			    .target = (char *)device_key(disk),
+			    .optional = tree_is(disk, "source", "startupPolicy", "optional") ||
+					medium_is_spare(disk),
 			    .raw = tree_is(disk, "driver", "type", "raw") ||
 				   tree_is(disk, "driver", "type", "")};
 
+	if (!list->folder && *file && !tree_child(disk, "readonly") &&
+	    !tree_is(disk, NULL, "device", "cdrom"))
+		list->folder = folder_of(file);
 	add_source(list, like, tree_child(disk, "source"));
 	like.kind = KEPT_BASE;
 	like.use = KEPT_READ_ONLY;
@@ -196,24 +216,108 @@ static void read_os(xmlNodePtr os, struct kept_list *list)
 {
 	static const char *const files[] = {"loader", "kernel", "initrd", "dtb"};
 	const struct kept boot = {.kind = KEPT_BOOT_FILE, .use = KEPT_READ_ONLY, .raw = true};
-	const struct kept variables = {.kind = KEPT_NVRAM, .use = KEPT_OWN, .raw = true};
-	xmlNodePtr nvram = tree_child(os, "nvram");
 
 	for (size_t i = 0; i < ARRAY_SIZE(files); i++)
 		add_content(list, boot, tree_child(os, files[i]));
-	add_path(list, boot, tree_get(nvram, NULL, "template"));
-	add_content(list, variables, nvram);
-	add_source(list, variables, tree_child(nvram, "source"));
+	add_path(list, boot, tree_get(os, "nvram", "template"));
 }
+
+/* ---- the firmware's variables and the TPM */
+
+static bool has_variables(xmlNodePtr os)
+{
+	return !tree_is(os, "loader", "stateless", "yes") &&
+	       (tree_is(os, NULL, "firmware", "efi") || tree_is(os, "loader", "type", "pflash"));
+}
+
+/* Where the XML names no file, libvirt names one after the VM. */
+static void read_nvram(xmlNodePtr os, const char *vm, struct kept_list *list)
+{
+	const struct kept like = {.kind = KEPT_NVRAM, .use = KEPT_OWN, .raw = true};
+	xmlNodePtr nvram = tree_child(os, "nvram");
+	_cleanup_free_ char *usual =
+	    hv_xasprintf(QEMU_FOLDER "nvram/%s_VARS.%s", vm,
+			 tree_is(os, "loader", "format", "qcow2") ? "qcow2" : "fd");
+	size_t at = list->count;
+
+	add_content(list, like, nvram);
+	add_source(list, like, tree_child(nvram, "source"));
+	if (at == list->count && has_variables(os))
+		add_path(list, like, usual);
+	if (at < list->count && strncmp(list->at[at].name, QEMU_FOLDER, strlen(QEMU_FOLDER)) == 0)
+		list->at[at].local = list->at[at].optional = true;
+}
+
+static void read_tpm(xmlNodePtr devices, const char *uuid, struct kept_list *list)
+{
+	const struct kept like = {.kind = KEPT_TPM, .raw = true, .local = true, .optional = true};
+	_cleanup_free_ char *path = hv_xasprintf(SWTPM_FOLDER "%s", uuid);
+
+	TREE_NAMED (tpm, devices, "tpm") {
+		if (tree_is(tpm, "backend", "type", "emulator") && !kept_find(list, path))
+			add_path(list, like, path);
+	}
+}
+
+static void add_firmware(const char *uuid, struct kept_list *list)
+{
+	const struct kept like = {.kind = KEPT_FIRMWARE, .raw = true, .optional = true};
+	const struct kept *nvram = kept_first(list, KEPT_NVRAM);
+	_cleanup_free_ char *file = hv_xasprintf("%s" FIRMWARE_SUFFIX, uuid);
+	_cleanup_free_ char *path = kept_beside(list, file);
+
+	if (kept_first(list, KEPT_TPM) || (nvram && nvram->local))
+		add_path(list, like, path);
+}
+
+/* ---- the seed */
+
+/* The folder keeps its name when the VM is renamed, and may have no disk. */
+static bool is_own_folder(const struct kept_list *list, const char *folder, const char *vm)
+{
+	const char *name = strrchr(folder, '/'), *dot = strrchr(folder, '.');
+
+	if (!name || !dot || strcmp(dot, VM_FOLDER_SUFFIX) != 0)
+		return false;
+	for (size_t i = 0; i < list->count; i++) {
+		_cleanup_free_ char *other = folder_of(list->at[i].name);
+
+		if (list->at[i].use == KEPT_OWN && strcmp(other, folder) == 0)
+			return true;
+	}
+	return strncmp(name + 1, vm, strlen(vm)) == 0 &&
+	       name + 1 + strlen(vm) == strrchr(name, '-');
+}
+
+static void mark_seed(struct kept_list *list, const char *vm)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		struct kept *k = &list->at[i];
+		_cleanup_free_ char *folder =
+		    strcmp(k->word, SEED_NAME) == 0 ? folder_of(k->name) : NULL;
+
+		k->seed = folder && kept_is_device(k) && is_own_folder(list, folder, vm);
+	}
+}
+
+/* ---- reading */
 
 void kept_read(const void *xml, size_t len, struct kept_list *list)
 {
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(xml, len, &v);
+	_cleanup_xml_ char *name = tree_content(tree_section(doc, "name"));
+	char uuid[HV_UUID_LEN + 1];
 
 	free(v.why);
 	read_devices(tree_section(doc, "devices"), list);
 	read_os(tree_section(doc, "os"), list);
+	read_nvram(tree_section(doc, "os"), name ? name : "", list);
+	mark_seed(list, name ? name : "");
+	if (!domain_xml_uuid(xmlDocGetRootElement(doc), uuid))
+		return;
+	read_tpm(tree_section(doc, "devices"), uuid, list);
+	add_firmware(uuid, list);
 }
 
 void kept_read_changes(const void *changes, size_t len, struct kept_list *list)
@@ -235,6 +339,13 @@ void kept_add_disk(const char *path, struct kept_list *list)
 	add_path(list, (struct kept){.kind = KEPT_DISK, .use = KEPT_OWN}, path);
 }
 
+void kept_add_memory(const char *file, struct kept_list *list)
+{
+	_cleanup_free_ char *path = kept_beside(list, file);
+
+	add_path(list, (struct kept){.kind = KEPT_MEMORY, .use = KEPT_OWN, .raw = true}, path);
+}
+
 void kept_list_done(struct kept_list *list)
 {
 	for (size_t i = 0; i < list->count; i++) {
@@ -245,7 +356,29 @@ void kept_list_done(struct kept_list *list)
 		free(list->at[i].target);
 	}
 	free(list->at);
+	free(list->folder);
 	*list = (struct kept_list){0};
+}
+
+char *kept_beside(const struct kept_list *list, const char *file)
+{
+	if (*file == '/')
+		return hv_xstrdup(file);
+	return hv_xasprintf("%s/%s", list->folder ? list->folder : KEPT_SPARE_FOLDER, file);
+}
+
+const struct kept *kept_first(const struct kept_list *list, enum kept_kind kind)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->at[i].kind == kind)
+			return &list->at[i];
+	return NULL;
+}
+
+bool kept_dies_with_vm(const struct kept *k)
+{
+	return *k->path == '/' && !k->local && strncmp(k->name, "/dev/", strlen("/dev/")) != 0 &&
+	       (k->seed || (k->use == KEPT_OWN && k->kind != KEPT_MEDIUM));
 }
 
 const struct kept *kept_find(const struct kept_list *list, const char *path)

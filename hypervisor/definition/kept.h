@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * kept.h - what a VM keeps, as its definition says: disks, media, firmware variables, boot files and
- * logs, and how it uses each.
+ * kept.h - what a VM keeps, as its definition says: disks, media, firmware variables, TPM state,
+ * saved memory, boot files and logs, and how it uses each.
  *
  * Nothing is read but the XML. So two paths have the same name if they differ in slashes, "." and
  * ".." only, or are the two names of a logical volume (/dev/VG/LV and /dev/mapper/VG-LV). Links,
@@ -13,6 +13,12 @@
 #define HV_HYPERVISOR_DEFINITION_KEPT_H
 
 #include "hypervisor/xml/tree.h"
+
+/* Stands in for the folder of a VM that has no disk file. Administrators link it to shared storage. */
+#define KEPT_SPARE_FOLDER "/var/lib/hvcluster/saved"
+#define SEED_NAME "seed.iso"
+/* "UUID.firmware" beside the disks, and "FILE.firmware" beside a snapshot's definition FILE. */
+#define FIRMWARE_SUFFIX ".firmware"
 
 enum kept_use {
 	KEPT_OWN,	/* the VM writes to it, and no other VM may use it */
@@ -32,6 +38,9 @@ enum kept_kind {
 	KEPT_NVRAM,
 	KEPT_BOOT_FILE, /* firmware, kernel, initrd */
 	KEPT_LOG,	/* of a serial port */
+	KEPT_TPM,	/* the folder with the state of an emulated TPM */
+	KEPT_FIRMWARE,	/* the shared copy of what is `local` (hypervisor/vm_files/firmware.c) */
+	KEPT_MEMORY,	/* of a saved VM */
 };
 
 /* Texts that do not apply are "". */
@@ -45,10 +54,14 @@ struct kept {
 	char *target;  /* "vda" */
 	bool raw;      /* its bytes are the guest's, even if they look like an image's header */
 	bool detached; /* since the XML was given */
+	bool local;    /* NVRAM or TPM state in libvirt's folders: each host has its own */
+	bool seed;     /* the volume for cloud-init that `vm create` has made for this VM */
+	bool optional; /* the VM can start on a host that lacks it */
 };
 struct kept_list {
 	struct kept *at;
 	size_t count;
+	char *folder; /* of the first writable disk file; NULL: there is none */
 };
 
 /* Adds all that the XML names. One that cannot be read names nothing. */
@@ -60,9 +73,17 @@ void kept_read(const void *xml, size_t len, struct kept_list *list);
 void kept_read_changes(const void *changes, size_t len, struct kept_list *list);
 /* Adds a disk that is the VM's own. */
 void kept_add_disk(const char *path, struct kept_list *list);
+/* Adds a file of saved memory, which is named as for kept_beside(). */
+void kept_add_memory(const char *file, struct kept_list *list);
 void kept_list_done(struct kept_list *list);
 #define _cleanup_kept_ _cleanup_(kept_list_done)
 
+/* The path of a file that lies beside the VM's disks; an absolute `file` stays. Malloc'ed. */
+char *kept_beside(const struct kept_list *list, const char *file);
+/* The first of this kind, or NULL. */
+const struct kept *kept_first(const struct kept_list *list, enum kept_kind kind);
+/* Is it a file on a storage that `vm remove --delete-disks` deletes? */
+bool kept_dies_with_vm(const struct kept *k);
 /* The first with this path, as it is written; or NULL. */
 const struct kept *kept_find(const struct kept_list *list, const char *path);
 /* Has the list the same, in the same use? */

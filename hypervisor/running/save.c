@@ -86,7 +86,7 @@ static bool has_room(struct job *j, virDomainPtr d, const char *path)
 
 	if (statvfs(folder, &fs) != 0) {
 		job_finish(j, HV_IO, "folder %s: %s%s", folder, strerror(errno),
-			   strcmp(folder, SAVE_DIR) == 0
+			   strcmp(folder, KEPT_SPARE_FOLDER) == 0
 			       ? "; the VM has no disk file, so link this path to a shared folder "
 				 "on every host"
 			       : "");

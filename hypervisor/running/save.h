@@ -6,7 +6,7 @@
  * itself, so a complete file proves that the guest has not run since, also to a job that is sent
  * again after a crash. resource/controller/saved.h has the cluster's side.
  *
- * A file name without a folder is beside the VM's first disk file, or in SAVE_DIR if it has none.
+ * A file name without a folder is beside the VM's first disk file, or in KEPT_SPARE_FOLDER if it has none.
  */
 #ifndef HV_HYPERVISOR_RUNNING_SAVE_H
 #define HV_HYPERVISOR_RUNNING_SAVE_H

@@ -3,9 +3,7 @@
 #ifndef HV_HYPERVISOR_STORAGE_SAVE_PATH_H
 #define HV_HYPERVISOR_STORAGE_SAVE_PATH_H
 
-#include "proto/base.h"
-
-#define SAVE_DIR "/var/lib/hvcluster/saved"
+#include "hypervisor/definition/kept.h"
 
 /* `xml` is the VM's definition. The caller frees. */
 char *save_path(const void *xml, size_t len, const char *file);

@@ -46,7 +46,6 @@ enum job_step files_step(struct step *s)
 		plan.uuid = s->job->uuid;
 		plan.xml = (char *)s->xml;
 		plan.source_xml = s->task->other_xml;
-		plan.question = s->task->question;
 		plan.files = step_data(s, &hv__vm_files__descriptor);
 		s->state = start(verb, &plan.base);
 		s->release = release;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Deletes the files that only this VM uses. Media, shared disks, devices and templates stay. */
-#include "hypervisor/storage/save_path.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>
@@ -45,38 +44,22 @@ static void add(struct own_files *own, const char *path)
 
 static struct own_files own_files_of(const Hv__VmPlan *plan)
 {
-	_cleanup_doc_ xmlDocPtr doc = xml_read(plan->xml);
+	_cleanup_kept_ struct kept_list kept = {0};
 	struct own_files own = {0};
 
-	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
-		const char *path = tree_get(disk, "source", "file");
+	kept_read(plan->xml, strlen(plan->xml), &kept);
+	for (size_t i = 0; i < plan->files->n_more_files; i++)
+		kept_add_memory(plan->files->more_files[i], &kept);
+	for (size_t i = 0; i < kept.count; i++) {
+		const struct kept *k = &kept.at[i];
 
-		if (disk_is_own(disk) || seed_belongs_to(path, plan->uuid))
-			add(&own, path);
-	}
-	add(&own, xml_nvram(doc));
-	for (size_t i = 0; i < plan->files->n_more_files; i++) {
-		_cleanup_free_ char *path =
-		    save_path(plan->xml, strlen(plan->xml), plan->files->more_files[i]);
-
-		add(&own, path);
+		if (kept_dies_with_vm(k) && (!k->seed || seed_belongs_to(k->path, plan->uuid)))
+			add(&own, k->path);
 	}
 	return own;
 }
 
-/* The step has asked about the disks. Only this program knows the seed. */
-static void check_unneeded(const Hv__VmPlan *plan, const struct own_files *own)
-{
-	Hv__NeedQuestion question;
-
-	if (!plan->question)
-		fail(HV_PROTOCOL, "nothing was deleted: the plan does not say what other VMs keep");
-	question = *plan->question;
-	question.files = own->paths;
-	question.n_files = own->n_paths;
-	need_check(&question);
-}
-
+/* The step has asked who else needs the files. */
 void delete_check(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
@@ -84,7 +67,6 @@ void delete_check(const Hv__VmPlan *plan)
 	if (!own.n_paths)
 		fail(HV_NOT_FOUND, "no disk file of the VM was found: check its storage, or leave "
 				   "out --delete-disks");
-	check_unneeded(plan, &own);
 }
 
 void delete_files(const Hv__VmPlan *plan)

@@ -13,7 +13,6 @@
 
 #include <nettle/sha2.h>
 
-#define SEED_NAME "seed.iso"
 #define NVRAM_NAME "nvram.fd"
 #define FILES_MAX 64 /* of one VM */
 

@@ -111,6 +111,7 @@ struct host_setup {
 	char *unknown_names;		  /* of other nodes, with a space between them */
 	char *listener;			  /* why its libvirtd takes no connections by TLS */
 	char *cpu_models, *cpu_features;  /* (cluster_cpu.h) */
+	char *machines;			  /* QEMU's machine types */
 };
 /* The texts of a host_setup, each with its greatest length. */
 #define HOST_SETUP_TEXTS(X)                                                                        \
@@ -125,6 +126,7 @@ struct host_setup {
 	X(unknown_names, HV_TEXT_MAX)                                                              \
 	X(cpu_models, HV_OPTION_MAX)                                                               \
 	X(cpu_features, HV_TEXT_MAX)                                                               \
+	X(machines, HV_OPTION_MAX)                                                                 \
 	X(listener, HV_TEXT_MAX)
 
 /* What a VM's memory is made of. Stored as numbers. */

@@ -71,6 +71,8 @@
 	X(STOP_NOTE, 4, "recording who stopped a VM and why")                                      \
 	X(VICTIM_NAME, 4, "a failover's report keeps the name of the lost host")                   \
 	X(VM_TASK, 4, "creating and changing VMs")                                                 \
+	X(ALL_KEPT, 5,                                                                             \
+	  "NVRAM and TPM state are deleted on every host; a start's warning is an event")          \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {

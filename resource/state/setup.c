@@ -40,6 +40,7 @@ Hv__HostSetup setup_with_known_cpu(const Hv__HostSetup *s, const struct host_set
 	if (!*s->cpu_features && known->cpu_features) {
 		merged.cpu_models = known->cpu_models;
 		merged.cpu_features = known->cpu_features;
+		merged.machines = known->machines;
 	}
 	return merged;
 }

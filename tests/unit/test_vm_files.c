@@ -178,11 +178,13 @@ Test(vm_files, images)
 Test(vm_files, deleting_spares_linked_clones_and_other_files)
 {
 	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
+	_cleanup_message_ Hv__NeedQuestion *question = MESSAGE_NEW(need_question);
 
-	plan->question = MESSAGE_NEW(need_question);
+	MESSAGE_APPEND(question, files, hv_xasprintf("%s/vda.qcow2", plan->files->folder));
 	shell("qemu-img create -f qcow2 -F qcow2 -b $PWD/sample-*/vda.qcow2 linked");
-	cr_assert_eq(run("check-delete", plan), HV_REFUSED);
+	cr_assert_eq(run("need", question), HV_REFUSED);
 	shell("rm linked; mv vm.tar sample-*");
+	cr_assert_eq(run("need", question), HV_OK, "%s", said);
 	cr_assert_eq(run("check-delete", plan), HV_OK, "%s", said);
 	cr_assert_eq(run("delete", plan), HV_OK);
 	shell("test $(ls sample-*) = vm.tar; rm sample-*/vm.tar");

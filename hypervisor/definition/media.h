@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* media.h - CDs and floppies that a VM can start without. */
+#ifndef HV_HYPERVISOR_DEFINITION_MEDIA_H
+#define HV_HYPERVISOR_DEFINITION_MEDIA_H
+
+#include "hypervisor/xml/tree.h"
+
+/* Takes a <disk>. True for a drive with a medium that is not the only thing to boot from. */
+bool medium_is_spare(xmlNodePtr disk);
+void medium_eject(xmlNodePtr drive);
+
+#endif

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What a definition says that its VM keeps. */
+#include "hypervisor/storage/save_path.h"
+
+#include <criterion/criterion.h>
+
+#define UUID "0b7c1c2e-1e38-45ad-9a3c-0413e4fae211"
+#define TPM "<tpm><backend type='emulator'/></tpm>"
+#define DISK(file, more) "<disk><source file='" file "'/>" more "</disk>"
+#define CD(file, more) "<disk device='cdrom'><source file='" file "'/>" more "</disk>"
+#define VDA DISK("/srv/a/vda", "")
+
+static struct kept_list read_vm(const char *os, const char *devices)
+{
+	_cleanup_free_ char *xml =
+	    hv_xasprintf("<domain><name>web</name><uuid>0B7C1C2E1E3845AD9A3C0413E4FAE211</uuid>%s"
+			 "<devices>%s</devices></domain>",
+			 os, devices);
+	struct kept_list list = {0};
+
+	kept_read(xml, strlen(xml), &list);
+	return list;
+}
+
+static const char *path_of(const struct kept_list *list, enum kept_kind kind)
+{
+	return kept_first(list, kind) ? kept_first(list, kind)->path : "";
+}
+
+Test(kept, local_firmware_state_has_a_copy_beside_the_disks)
+{
+	static const struct {
+		const char *os, *devices, *nvram, *copy;
+	} cases[] = {
+	    {"", VDA, "", ""},
+	    {"", "<tpm><backend type='passthrough'/></tpm>" VDA, "", ""},
+	    {"", TPM CD("/iso/x", "") VDA, "", "/srv/a/" UUID ".firmware"},
+	    {"", TPM, "", KEPT_SPARE_FOLDER "/" UUID ".firmware"},
+	    {"<os firmware='efi'/>", VDA, "/var/lib/libvirt/qemu/nvram/web_VARS.fd",
+	     "/srv/a/" UUID ".firmware"},
+	    {"<os><loader type='pflash'>/c</loader><nvram template='/t'/></os>", VDA,
+	     "/var/lib/libvirt/qemu/nvram/web_VARS.fd", "/srv/a/" UUID ".firmware"},
+	    {"<os firmware='efi'><nvram>/var/lib/libvirt/qemu/nvram/old</nvram></os>", VDA,
+	     "/var/lib/libvirt/qemu/nvram/old", "/srv/a/" UUID ".firmware"},
+	    {"<os firmware='efi'><nvram>/srv/a/nvram.fd</nvram></os>", VDA, "/srv/a/nvram.fd", ""},
+	    {"<os firmware='efi'><loader stateless='yes'/></os>", VDA, "", ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_kept_ struct kept_list list = read_vm(cases[i].os, cases[i].devices);
+
+		cr_expect_str_eq(path_of(&list, KEPT_NVRAM), cases[i].nvram, "case %zu", i);
+		cr_expect_str_eq(path_of(&list, KEPT_FIRMWARE), cases[i].copy, "case %zu", i);
+	}
+}
+
+Test(kept, the_own_seed_and_saved_memory_die_with_the_vm)
+{
+	_cleanup_kept_ struct kept_list list = read_vm(
+	    "", DISK("/s/old-1.hvm/vda", "") DISK("/s/old-1.hvm/seed.iso", "<readonly/>")
+		    DISK("/s/web-2.hvm/seed.iso", "<readonly/>")
+			DISK("/s/web-db-3.hvm/seed.iso", "<readonly/>") CD("/s/seed.iso", "")
+			    DISK("/dev/lun", "") DISK("/s/both", "<shareable/>") TPM);
+	_cleanup_free_ char *dying = hv_xstrdup("");
+
+	kept_add_memory("web.save", &list);
+	for (size_t i = 0; i < list.count; i++) {
+		_cleanup_free_ char *before = dying;
+
+		dying = kept_dies_with_vm(&list.at[i])
+			    ? hv_xasprintf("%s %s", before, list.at[i].path)
+			    : hv_xstrdup(before);
+	}
+	cr_assert_str_eq(dying, " /s/old-1.hvm/vda /s/old-1.hvm/seed.iso /s/web-2.hvm/seed.iso "
+				"/s/old-1.hvm/" UUID ".firmware /s/old-1.hvm/web.save");
+}
+
+Test(kept, a_medium_is_optional_unless_it_is_the_only_thing_to_boot_from)
+{
+#define ISO CD("/iso", "")
+#define BOOT(dev) "<boot dev='" dev "'/>"
+	static const struct {
+		const char *os, *devices;
+		bool optional;
+	} cases[] = {
+	    {"", ISO, false},
+	    {"", ISO VDA, true},
+	    {"", ISO DISK("/s/seed.iso", "<readonly/>"), false},
+	    {"", CD("/live", "") ISO, true},
+	    {"<os><kernel>/k</kernel></os>", ISO, true},
+	    {"<os>" BOOT("cdrom") "</os>", ISO VDA, false},
+	    {"<os>" BOOT("cdrom") BOOT("hd") "</os>", ISO VDA, true},
+	    {"<os>" BOOT("network") "</os>", ISO "<interface/>", true},
+	    {"<os>" BOOT("hd") BOOT("cdrom") BOOT("network") "</os>", ISO "<interface/>", false},
+	    {"", CD("/iso", "<boot order='1'/>") VDA, false},
+	    {"", CD("/iso", "<boot order='1'/>") DISK("/d", "<boot order='2'/>"), true},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_kept_ struct kept_list list = read_vm(cases[i].os, cases[i].devices);
+
+		cr_expect_eq(kept_find(&list, "/iso")->optional, cases[i].optional, "case %zu", i);
+	}
+}
