@@ -31,6 +31,7 @@ PROTOS += proto/change.proto
 PROTOS += proto/guest.proto proto/query.proto
 PROTOS += proto/vmfiles.proto
 PROTOS += proto/stats.proto
+PROTOS += proto/usage.proto
 PROTOS += proto/snapshot.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
@@ -445,7 +446,8 @@ libhypervisor_a_SOURCES = \
 	hypervisor/stats/vm_sample.c hypervisor/stats/vm_sample.h \
 	hypervisor/storage/storage.c hypervisor/storage/storage.h \
 	hypervisor/migration/stuck.c hypervisor/migration/stuck.h \
-	hypervisor/task/files.c \
+	hypervisor/storage/usage_query.c \
+	hypervisor/task/files.c hypervisor/task/files.h \
 	hypervisor/snapshot/snapshot_files.c \
 	hypervisor/snapshot/snapshot_merge.c \
 	hypervisor/snapshot/snapshot_step.c hypervisor/snapshot/snapshot_step.h \
@@ -498,6 +500,9 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/seed.c \
 	hypervisor/vm_files/template.c \
 	hypervisor/vm_files/untrusted.c \
+	hypervisor/vm_files/unneeded.c \
+	hypervisor/vm_files/usage.c \
+	hypervisor/vm_files/usage.h \
 	hypervisor/vm_files/util.c \
 	hypervisor/vm_files/util.h \
 	hypervisor/vm_files/vm_files.h \
@@ -606,6 +611,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/views.h \
 	clusterd/requests/kept_cache.c clusterd/requests/kept_cache.h \
 	clusterd/requests/need_question.c clusterd/requests/need_question.h \
+	clusterd/requests/usage_question.c clusterd/requests/usage_question.h \
 	clusterd/requests/vm_xml.c clusterd/requests/vm_xml.h \
 	clusterd/watchdog/absence.c clusterd/watchdog/absence.h \
 	clusterd/watchdog/feeder.c clusterd/watchdog/feeder.h \
@@ -713,6 +719,7 @@ libcli_a_SOURCES = \
 	cli/list.c \
 	cli/metrics/cluster_metrics.c cli/metrics/cluster_metrics.h \
 	cli/metrics/cmd_metrics.c \
+	cli/metrics/storage_metrics.c \
 	cli/metrics/exposition.c cli/metrics/exposition.h \
 	cli/near.c \
 	cli/options.c cli/options.h \
@@ -730,6 +737,7 @@ libcli_a_SOURCES = \
 	cli/stats/figures.c cli/stats/figures.h \
 	cli/stats/screen.c cli/stats/screen.h \
 	cli/stats/section.c cli/stats/section.h \
+	cli/usage.c cli/usage.h \
 	cli/stats/top_tables.c cli/stats/top_tables.h \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
@@ -923,6 +931,7 @@ UNIT_TESTS = \
 	tests/unit/test_unpack \
 	tests/unit/test_view_check \
 	tests/unit/test_view_health \
+	tests/unit/test_usage \
 	tests/unit/test_view_storage \
 	tests/unit/test_views \
 	tests/unit/test_vm_files \
@@ -937,6 +946,7 @@ tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hv
 tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c hypervisor/storage/image.c
 tests_unit_test_permit_CPPFLAGS = $(AM_CPPFLAGS) -DHOOK='"$(abs_builddir)/hypervisor/qemu-hook"'
 tests_unit_test_vm_files_SOURCES = tests/unit/test_vm_files.c tests/unit/test_vm_files_tasks.c
+tests_unit_test_usage_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
 tests_unit_test_need_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"'
 tests_unit_test_vm_files_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"' \
 	-DSAMPLE='"$(abs_srcdir)/tests/compat/format1.export.xz"'

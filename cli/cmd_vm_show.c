@@ -2,6 +2,7 @@
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/stats/section.h"
+#include "cli/usage.h"
 #include "cli/vm/change.h"
 #include "proto/clock.h"
 #include "resource/state/cluster.h"
@@ -48,7 +49,10 @@ static json_t *vm_json(struct cli *cli, const Hv__VmShowResponse *r, bool statis
 				    json_string(vm_attribute_at(i)->help));
 	json_object_set_new(object, "attribute_help", help);
 	json_object_set_new(object, "edit_mark", json_string(mark ? mark : ""));
-	return statistics ? stats_section_json(cli, r->vm->node, r->vm->name, object) : object;
+	if (!statistics)
+		return object;
+	return usage_vm_json(cli, r->vm->name,
+			     stats_section_json(cli, r->vm->node, r->vm->name, object));
 }
 
 enum hv_rc cli_ask_vm(struct cli *cli, bool xml, bool explain, Hv__ControlResponse **ret)
@@ -208,6 +212,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 			   format_duration(buf, vm->retry_in_ms));
 	if (vm->op)
 		out_printf(o, PLAIN, "  operation %" PRIu64 " is at work on it\n", vm->op);
+	usage_show_vm(cli, vm->name);
 	stats_section_show(cli, vm->node, vm->name);
 	if (r->n_rules) {
 		out_printf(o, BOLD, "\nRules\n");

@@ -202,9 +202,9 @@ COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other nodes c
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_HISTORY), cmd_vm_history)
 
-LIST("disk", "list", "VM", "a VM's disks and drives",
-	NULL, 1, 1, OPTIONS(SHOWS), DISK_LIST, "DISK=*target|KIND=device|BUS=bus|ADDRESS=-address|FORMAT=format|LIMITS=limits|SOURCE=source",
-	"The VM has no disk.")
+COMMAND("disk", "list", "VM", "a VM's disks and drives, with their sizes",
+	"SIZE is what the guest sees. USED is what the disk's file and all files below it take on storage.",
+	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(DISK_LIST), cmd_disk_list)
 COMMAND("disk", "add", "VM SIZE [SETTING=VALUE]...", "create an empty disk, and attach it",
 	"SIZE has a unit: 40G. The qcow2 file lies beside the VM's first disk, or at file=PATH. The other\n"
 	"settings are those of 'disk set'.",

@@ -24,6 +24,7 @@ static enum client_result submit(struct cli *cli, const struct host_query *query
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__QueryRequest body = HV__QUERY_REQUEST__INIT;
+	uint32_t accept_ms = query->accept_ms ? query->accept_ms : ACCEPT_MS;
 	enum client_result result;
 
 	body.kind = query->kind;
@@ -35,7 +36,7 @@ static enum client_result submit(struct cli *cli, const struct host_query *query
 	request.version = HV_IPC_VERSION;
 	request.body_case = HV__CONTROL_REQUEST__BODY_QUERY;
 	request.query = &body;
-	result = client_ask(&cli->client, cli->service, &request, ACCEPT_MS, ret);
+	result = client_ask(&cli->client, cli->service, &request, accept_ms, ret);
 	free(body.body.data);
 	if (result == CLIENT_ANSWERED && (*ret)->rc == HV_OK &&
 	    ((*ret)->body_case != HV__CONTROL_RESPONSE__BODY_QUERY || !cli->client.has_attached ||

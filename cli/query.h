@@ -14,6 +14,7 @@ struct host_query {
 	bool all;
 	bool quiet;	     /* failures are not reported */
 	uint32_t timeout_ms; /* 0: as long as the kind may take */
+	uint32_t accept_ms;  /* for clusterd's own answer; 0: half a minute */
 };
 
 struct host_reply {

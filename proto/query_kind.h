@@ -18,6 +18,7 @@
 #include "proto/compat.pb-c.h"
 #include "proto/guest.pb-c.h"
 #include "proto/query.pb-c.h"
+#include "proto/usage.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
 #include "proto/stats.pb-c.h"
 
@@ -51,6 +52,7 @@ enum query_flag {
 	X(565, CONSOLE_WATCH, console_watch, NoArguments, no_arguments, ConsoleOutput, console_output, OPERATOR, 20, QUERY_GUEST | QUERY_STREAM | QUERY_GUEST_ADMINS) \
 	X(566, CONSOLE_WRITE, console_write, ConsoleOpen, console_open, ConsoleOutput, console_output, ADMIN, 20, QUERY_GUEST | QUERY_STREAM | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
 	X(580, STATS, stats, StatsQuery, stats_query, HostStats, host_stats, VIEWER, 5, QUERY_MAIN_LOOP) \
+	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \
 	/* end of the table */
 /* clang-format on */
 

@@ -11,9 +11,12 @@
 
 #include "cli/metrics/exposition.h"
 #include "proto/control.pb-c.h"
+#include "proto/usage.pb-c.h"
 
 void metrics_of_status(struct exposition *e, const Hv__StatusResponse *s);
 void metrics_of_quorum(struct exposition *e, const Hv__QuorumResponse *q);
 void metrics_of_alerts(struct exposition *e, const Hv__AlertListResponse *list);
+/* storage_metrics.c. `u` may be NULL. */
+void metrics_of_usage(struct exposition *e, const Hv__Usage *u);
 
 #endif

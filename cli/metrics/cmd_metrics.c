@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/output_file.h"
 #include "cli/metrics/cluster_metrics.h"
+#include "cli/usage.h"
 #include "pki/pki.h"
 #include "proto/message.h"
 
@@ -18,6 +19,7 @@ struct answers {
 	enum client_result result; /* of the latest request */
 	Hv__ControlResponse *status, *quorum, *alerts;
 	bool complete; /* all three are there and current */
+	struct usage usage;
 };
 
 static void answers_done(struct answers *a)
@@ -25,6 +27,7 @@ static void answers_done(struct answers *a)
 	response_freep(&a->status);
 	response_freep(&a->quorum);
 	response_freep(&a->alerts);
+	usage_done(&a->usage);
 }
 
 /* Sends a request without arguments. False: there is no current answer. */
@@ -91,6 +94,7 @@ static void put_metrics(FILE *file, const struct answers *a)
 	metrics_of_status(&e, s);
 	metrics_of_quorum(&e, a->quorum->quorum);
 	metrics_of_alerts(&e, a->alerts->alert_list);
+	metrics_of_usage(&e, a->usage.figures);
 }
 
 /* Closes `fd`. */
@@ -143,6 +147,8 @@ enum hv_rc cmd_metrics(struct cli *cli)
 		     ask(cli, &a, HV__CONTROL_REQUEST__BODY_ALERT_LIST, &a.alerts);
 	if (a.result == CLIENT_DENIED || (a.status && a.status->rc == HV_NOT_PERMITTED))
 		return cli_check_answer(cli, a.result, a.status, HV__CONTROL_RESPONSE__BODY_STATUS);
+	if (a.complete)
+		usage_ask(cli, NULL, NULL, &a.usage);
 	if (path)
 		return replace_file(cli, path, &a);
 	put_metrics(cli->out.file, &a);

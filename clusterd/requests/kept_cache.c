@@ -56,13 +56,27 @@ static void read_vm(struct kept_cache *cache, const struct vm *vm)
 	cache->count++;
 }
 
+/* Begins again when most entries are of former definitions. */
+static void trim(struct kept_cache *cache, const struct cluster *c)
+{
+	if (cache->count > 2 * cluster_vm_count(c) + READS_A_TURN)
+		kept_cache_done(cache);
+}
+
+const struct kept_list *kept_cache_read(struct kept_cache *cache, const struct cluster *c,
+					const struct vm *vm)
+{
+	trim(cache, c);
+	if (!kept_cache_of(cache, vm))
+		read_vm(cache, vm);
+	return kept_cache_of(cache, vm);
+}
+
 bool kept_cache_fill(struct kept_cache *cache, const struct cluster *c)
 {
 	size_t reads = 0;
 
-	/* Most entries are of former definitions then. */
-	if (cache->count > 2 * cluster_vm_count(c) + READS_A_TURN)
-		kept_cache_done(cache);
+	trim(cache, c);
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		if (kept_cache_of(cache, cluster_vm_at(c, i)))
 			continue;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/query_plan.h"
 
+#include "clusterd/requests/usage_question.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
@@ -52,6 +53,17 @@ static enum hv_rc add_owner(const struct view *v, const struct vm *vm, Hv__Query
 	return HV_OK;
 }
 
+static enum hv_rc add_usage(const struct view *v, const struct vm *vm, Hv__QueryPlan *plan,
+			    Hv__ControlResponse *r)
+{
+	const struct node *host = NULL;
+	enum hv_rc rc = usage_question(v, vm, plan->query, &host, r);
+
+	if (rc == HV_OK)
+		add_target(v, host, plan);
+	return rc;
+}
+
 static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,
 			 Hv__ControlResponse *r)
 {
@@ -64,6 +76,8 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 				 req->vm);
 	plan->query->vm = hv_xstrdup(vm->name);
 	plan->query->uuid = hv_xstrdup(vm->uuid);
+	if (req->kind == HV_QUERY_USAGE)
+		return add_usage(v, vm, plan, r);
 	if (query_kind_has(req->kind, QUERY_XML)) {
 		if (!vm_xml(vm, &xml, &len, &why))
 			return view_fail(r, HV_BAD_XML, NULL, "%s", why);
@@ -100,6 +114,8 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	if (req->body.len)
 		plan->query->body =
 		    (ProtobufCBinaryData){req->body.len, hv_xmemdup(req->body.data, req->body.len)};
+	if (req->kind == HV_QUERY_USAGE && !*req->vm)
+		return add_usage(v, NULL, plan, r);
 	return *req->vm ? add_vm(v, req, plan, r) : add_targets(v, req, plan, r);
 }
 

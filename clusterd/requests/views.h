@@ -45,6 +45,7 @@ struct view {
 	const char *local_reason;	/* why this node is not current; NULL: it is */
 	const char *const *warnings;	/* of this node; those of the cluster are added */
 	size_t n_warnings;
+	struct kept_cache *kept; /* kept_cache.h; NULL: there is none */
 };
 
 /* view_status() and its like, one for each ANSWER row: `req` may be NULL where the request is

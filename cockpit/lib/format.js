@@ -9,8 +9,9 @@ function rounded(value) {
     return Number(value.toFixed(value < 100 ? 1 : 0));
 }
 
-/** @param {number} value */
+/** @param {number | null} value null: not known */
 export function bytes(value) {
+    if (value === null) return "";
     const units = ["B", "KiB", "MiB", "GiB", "TiB"];
     const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));
     return `${rounded(value / 1024 ** power)} ${units[power]}`;

@@ -28,7 +28,8 @@
 
 /**
  * @typedef {{
- *   target: string, device: string, bus: string, format: string, source: string, limits: string, iops: number, throughput: number
+ *   target: string, device: string, bus: string, format: string, source: string, limits: string, iops: number, throughput: number,
+ *   usage: import("../storage/types.js").DiskUsage | null
  * }} Disk
  */
 

@@ -220,11 +220,16 @@ uint32_t program_permille(struct program *p)
 	return atomic_load(&p->permille);
 }
 
+void program_kill(struct program *p)
+{
+	eventfd_write(p->stop, 1);
+}
+
 void program_free(struct program *p)
 {
 	if (!p)
 		return;
-	eventfd_write(p->stop, 1);
+	program_kill(p);
 	program_wait(p, KILL_WAIT_MS);
 	release(p);
 }

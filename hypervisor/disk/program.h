@@ -20,6 +20,8 @@ struct program *program_start(const char *const argv[], const void *input, size_
 /* Waits up to `ms`. True: the child has ended. */
 bool program_wait(struct program *p, uint32_t ms);
 uint32_t program_permille(struct program *p);
+/* Does not wait: a child that hangs on storage ends later. */
+void program_kill(struct program *p);
 /* Kills a child that still runs. NULL is fine. */
 void program_free(struct program *p);
 void program_freep(struct program **p);

@@ -37,7 +37,7 @@ enum hv_rc query_fail(struct query *q, enum hv_rc rc, const char *hint, const ch
 virConnectPtr query_libvirt(struct query *q);
 /* For handlers that wait long: has the client left? */
 bool query_abandoned(const struct query *q);
-/* Sends the reply, once. Only a QUERY_STREAM handler calls this itself. */
+/* Sends the reply, once. Only a handler that goes on after its reply calls this itself. */
 bool query_reply(struct query *q, enum hv_rc rc, const ProtobufCMessage *body);
 
 #endif

@@ -55,6 +55,17 @@ int image_open(const char *path, const struct stat *st)
 
 /* ---- qcow2 */
 
+bool image_size(int fd, uint64_t *ret_bytes)
+{
+	struct qcow2_header h;
+
+	if (pread(fd, &h, sizeof(h), 0) != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0 ||
+	    be64toh(h.size) > INT64_MAX)
+		return false;
+	*ret_bytes = be64toh(h.size);
+	return true;
+}
+
 /* An overlay without data has an empty first table. */
 bool image_has_data(int fd)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs the program vm-files: for the steps "files-VERB", questions of need, and plans of new VMs. */
-#include "hypervisor/disk/program.h"
+#include "hypervisor/task/files.h"
+
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/step.h"
 #include "proto/child.h"
@@ -13,7 +14,7 @@
 #define NEED_S 60
 #define NEED_POLL_MS 20
 
-static struct program *start(const char *verb, const ProtobufCMessage *input)
+struct program *vm_files_start(const char *verb, const ProtobufCMessage *input)
 {
 	_cleanup_free_ char *path = child_program("vm-files");
 	_cleanup_free_ uint8_t *packed =
@@ -47,7 +48,7 @@ enum job_step files_step(struct step *s)
 		plan.xml = (char *)s->xml;
 		plan.source_xml = s->task->other_xml;
 		plan.files = step_data(s, &hv__vm_files__descriptor);
-		s->state = start(verb, &plan.base);
+		s->state = vm_files_start(verb, &plan.base);
 		s->release = release;
 	}
 	if (!program_poll(s->state, s->job, copies ? "writing the disks" : ""))
@@ -66,7 +67,7 @@ bool files_are_free(struct step *s, enum job_step *ret)
 	if (!question)
 		return true;
 	if (!s->asking) {
-		s->asking = start("need", &question->base);
+		s->asking = vm_files_start("need", &question->base);
 		s->asked_us = mono_us();
 	}
 	if (program_wait(s->asking, NEED_POLL_MS) && !program_error(s->asking))
@@ -86,8 +87,9 @@ bool files_are_free(struct step *s, enum job_step *ret)
 	return false;
 }
 
-static Hv__VmPlan *decode_plan(const char *hex)
+void *vm_files_output(const struct program *p, const ProtobufCMessageDescriptor *type)
 {
+	const char *hex = program_output(p);
 	size_t len = strlen(hex);
 	_cleanup_free_ uint8_t *packed = hv_xcalloc(len + 1, 1);
 	struct base16_decode_ctx decoder;
@@ -95,12 +97,12 @@ static Hv__VmPlan *decode_plan(const char *hex)
 	base16_decode_init(&decoder);
 	if (!base16_decode_update(&decoder, &len, packed, len, hex))
 		return NULL;
-	return hv__vm_plan__unpack(NULL, len, packed);
+	return protobuf_c_message_unpack(type, NULL, len, packed);
 }
 
 enum hv_rc query_vm_plan(struct query *q, const Hv__VmSpec *request, Hv__VmPlan *reply)
 {
-	_cleanup_program_ struct program *p = start("plan", &request->base);
+	_cleanup_program_ struct program *p = vm_files_start("plan", &request->base);
 	_cleanup_free_ Hv__VmPlan *plan = NULL; /* its members go to the reply */
 
 	if (!program_wait(p, PLAN_MS))
@@ -111,7 +113,7 @@ enum hv_rc query_vm_plan(struct query *q, const Hv__VmSpec *request, Hv__VmPlan 
 				  *request->archive ? "hvcluster help vm import"
 						    : "hvcluster help vm create",
 				  "%s", program_error(p));
-	plan = decode_plan(program_output(p));
+	plan = vm_files_output(p, &hv__vm_plan__descriptor);
 	if (!plan)
 		return query_fail(q, HV_PROTOCOL, NULL, "the output of vm-files is not understood");
 	*reply = *plan;

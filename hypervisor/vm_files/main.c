@@ -5,6 +5,7 @@
  *
  *   vm-files plan <VmSpec          prints a VmPlan in hexadecimal, and changes nothing
  *   vm-files need <NeedQuestion    succeeds if nobody else needs the files
+ *   vm-files usage <UsageQuestion  prints a Usage in hexadecimal, and changes nothing
  *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
@@ -35,18 +36,31 @@ static void *read_message(const ProtobufCMessageDescriptor *type)
 	return message;
 }
 
+/* Frees the message. */
+static int print_message(ProtobufCMessage *message)
+{
+	ProtobufCBinaryData packed = message_pack(message);
+
+	for (size_t i = 0; i < packed.len; i++)
+		printf("%02x", packed.data[i]);
+	free(packed.data);
+	message_freep(&message);
+	return HV_OK;
+}
+
 static int print_plan(void)
 {
-	Hv__VmSpec *spec = read_message(&hv__vm_spec__descriptor);
-	Hv__VmPlan *plan = plan_make(spec);
-	_cleanup_free_ uint8_t *packed = hv_xcalloc(hv__vm_plan__get_packed_size(plan), 1);
-	size_t len = hv__vm_plan__pack(plan, packed);
+	_cleanup_message_ Hv__VmSpec *spec = read_message(&hv__vm_spec__descriptor);
 
-	for (size_t i = 0; i < len; i++)
-		printf("%02x", packed[i]);
-	hv__vm_plan__free_unpacked(plan, NULL);
-	hv__vm_spec__free_unpacked(spec, NULL);
-	return HV_OK;
+	return print_message(&plan_make(spec)->base);
+}
+
+static int print_usage(void)
+{
+	_cleanup_message_ Hv__UsageQuestion *question =
+	    read_message(&hv__usage_question__descriptor);
+
+	return print_message(&usage_measure(question)->base);
 }
 
 static int answer(void)
@@ -83,6 +97,8 @@ int main(int argc, char **argv)
 		return print_plan();
 	if (strcmp(verb, "need") == 0)
 		return answer();
+	if (strcmp(verb, "usage") == 0)
+		return print_usage();
 	if (strcmp(verb, "begin") == 0)
 		return carry_out(make_folder);
 	if (strcmp(verb, "check-shared") == 0)

@@ -5,6 +5,7 @@
 
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/vm_files/util.h"
+#include "proto/usage.pb-c.h"
 
 /* ---- xml.c. A node may be NULL. */
 xmlDocPtr xml_read(const char *xml);
@@ -59,6 +60,9 @@ bool import_has_id(const char *archive, const char *id);
 /* ---- need.c */
 /* Fails if something else needs one of the files, or if that cannot be told. */
 void need_check(const Hv__NeedQuestion *question);
+
+/* ---- usage.c */
+Hv__Usage *usage_measure(const Hv__UsageQuestion *question);
 
 /* ---- make.c, delete.c */
 void make_folder(const Hv__VmPlan *plan);

@@ -33,14 +33,20 @@ static int compare(const void *a, const void *b)
 	return identity_compare(a, b);
 }
 
+bool walk_has_seen(const struct walk *w, const struct stat *st)
+{
+	const struct identity id = identity_of(st);
+
+	return tfind(&id, &w->seen, compare) != NULL;
+}
+
 bool walk_is_new(struct walk *w, const struct stat *st)
 {
-	_cleanup_free_ struct identity *id = hv_xcalloc(1, sizeof(*id));
+	const struct identity id = identity_of(st);
 
-	*id = identity_of(st);
-	if (tfind(id, &w->seen, compare))
+	if (walk_has_seen(w, st))
 		return false;
-	hv_assert(tsearch(steal_ptr(id), &w->seen, compare));
+	hv_assert(tsearch(hv_xmemdup(&id, sizeof(id)), &w->seen, compare));
 	return true;
 }
 

@@ -19,6 +19,7 @@ void walk_done(struct walk *w);
 bool walk_find(struct walk *w, const char *path, struct stat *ret);
 /* True only once for each file or folder. */
 bool walk_is_new(struct walk *w, const struct stat *st);
+bool walk_has_seen(const struct walk *w, const struct stat *st);
 
 /* A place in the chain of an image. Begins as {.path = top, .st = its stat}. */
 struct chain {
@@ -27,7 +28,7 @@ struct chain {
 	char *owned;
 	unsigned depth;
 };
-/* Goes down to the base. False: there is none. */
+/* Goes down to the base. False: there is none, or with `path` set it is not found. */
 bool chain_next(struct walk *w, struct chain *c);
 void chain_done(struct chain *c);
 #define _cleanup_chain_ _cleanup_(chain_done)

@@ -109,7 +109,7 @@ static void *serve_target(void *arg)
 
 int main(void)
 {
-	static uint8_t packed[4 * HV_IPC_MAX]; /* a request, a definition, and names */
+	static uint8_t packed[HV_HV_FRAME_MAX]; /* a query may name the files of all VMs */
 	ssize_t len = pread(STDIN_FILENO, packed, sizeof(packed), 0);
 
 	signal(SIGPIPE, SIG_IGN);

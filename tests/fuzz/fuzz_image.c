@@ -5,6 +5,7 @@
  */
 #include "hypervisor/programs/overlay_scan.h"
 
+#include "hypervisor/storage/image.h"
 #include "tests/fuzz/vm_files_run.h"
 
 #include <errno.h>
@@ -49,6 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static int fd = -1;
 	bool qcow2 = size >= 4 && memcmp(data, "QFI\xfb", 4) == 0, accepted;
+	uint64_t bytes;
 
 	if (fd < 0) {
 		fd = fuzz_file("/image");
@@ -64,6 +66,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		hv_assert(!qcow2 || !qcow2_names_files(data, size));
 		hv_assert(strcmp(format, "raw") != 0 || (size && size % 512 == 0));
 	}
+	if (image_size(fd, &bytes))
+		hv_assert(qcow2 && bytes <= INT64_MAX);
 	if (is_overlay_of_disk())
 		hv_assert(qcow2 && !accepted);
 	return 0;

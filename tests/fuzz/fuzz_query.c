@@ -72,7 +72,13 @@ int __wrap_relay_spawn(const char *program, const Hv__QueryPlan *plan, pid_t *re
 	return ENOENT;
 }
 
-/* vm_plan hands its request to the program vm-files. */
+/* These two hand their request to the program vm-files. */
+FUZZ_WRAP(query_usage);
+enum hv_rc __wrap_query_usage(struct query *q, const Hv__UsageQuery *request, Hv__Usage *reply)
+{
+	return HV_OK;
+}
+
 FUZZ_WRAP(query_vm_plan);
 enum hv_rc __wrap_query_vm_plan(struct query *q, const Hv__VmSpec *request, Hv__VmPlan *reply)
 {

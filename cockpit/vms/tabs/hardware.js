@@ -2,12 +2,12 @@
 // A VM's resources, disks and network interfaces.
 import { act } from "../../lib/actions.js";
 import { h } from "../../lib/dom.js";
-import { count, mib } from "../../lib/format.js";
+import { bytes, count, mib } from "../../lib/format.js";
 import { menu } from "../../lib/menu.js";
 import { query } from "../../lib/store.js";
 import { table } from "../../lib/table.js";
 import { tiles } from "../../lib/tiles.js";
-import { alertBox, badge, button, card, loaded } from "../../lib/widgets.js";
+import { alertBox, badge, button, card, iconText, loaded } from "../../lib/widgets.js";
 import * as actions from "../actions/hardware.js";
 import { actionButton, actionItem, offered, perform } from "../perform.js";
 
@@ -55,6 +55,13 @@ function diskMenu(vm, { target, device, source, iops, throughput }) {
     return menu(`Actions for ${target}`, [...ofKind, actions.detachDisk].map((action) => actionItem(action, vm, values)));
 }
 
+/** @param {Disk} disk */
+function usedCell({ usage }) {
+    if (!usage) return null;
+    const layers = usage.layers > 1 && h("small", {}, ` in ${usage.layers} layers`);
+    return h("div", {}, bytes(usage.used_bytes), layers, usage.error && h("div", {}, iconText("warning", usage.error)));
+}
+
 /** @param {Vm} vm @param {Disk[]} disks */
 function diskTable(vm, disks) {
     return table({
@@ -67,6 +74,8 @@ function diskTable(vm, disks) {
             { title: "Kind", cell: (disk) => disk.device },
             { title: "Bus", cell: (disk) => disk.bus },
             { title: "Format", cell: (disk) => disk.format },
+            { title: "Size", class: "number", cell: ({ usage }) => usage && bytes(usage.size_bytes) },
+            { title: "Used", class: "number", cell: usedCell },
             { title: "Source", cell: (disk) => disk.source || h("span.muted", {}, "empty") },
             { title: "Limits", cell: (disk) => disk.limits },
             { title: "Actions", class: "actions", cell: (disk) => diskMenu(vm, disk) },
@@ -105,8 +114,9 @@ export function hardwareTab({ vm, resources, changed, next_mem_mib: nextMib, nex
         nextMib > 0 && alertBox("info", `From the next start: ${count(nextVcpus, "vCPU")}, ${mib(nextMib)}`),
         changed.length > 0 && alertBox("info", "Changed while the VM ran", changed.map((sentence) => h("p", {}, sentence))),
         resources && resourcesCard(vm, resources),
-        card("Disks", loaded(query({ verb: "disk list", args: [vm.name] }), ({ disks }) => diskTable(vm, disks)),
-            [actions.addDisk, actions.attachDisk, actions.insertMedia].map((action) => actionButton(action, vm))),
+        card("Disks", loaded(query({ verb: "disk list", args: [vm.name] }), ({ disks, usage_error: error }) =>
+            [error && iconText("warning", `Sizes are not known: ${error}`), diskTable(vm, disks)]),
+        [actions.addDisk, actions.attachDisk, actions.insertMedia].map((action) => actionButton(action, vm))),
         card("Network interfaces", loaded(query({ verb: "nic list", args: [vm.name] }), ({ nics }) => nicTable(vm, nics)),
             actionButton(actions.addNic, vm)),
     ];

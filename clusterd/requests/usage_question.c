@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/usage_question.h"
+
+#include "clusterd/requests/kept_cache.h"
+#include "proto/message.h"
+
+#include <string.h>
+
+static Hv__KeptFile *add_file(Hv__UsageQuestion *q, const char *path, bool raw)
+{
+	Hv__KeptFile *file = MESSAGE_NEW(kept_file);
+
+	message_set(&file->path, path);
+	file->raw = raw;
+	MESSAGE_APPEND(q, kept, file);
+	return file;
+}
+
+/* A disk that was replaced while the VM ran stands before its successor. */
+static bool is_attached(const struct kept_list *list, const struct kept *k)
+{
+	for (const struct kept *later = k + 1; later < list->at + list->count; later++)
+		if (kept_is_device(later) && strcmp(later->target, k->target) == 0)
+			return false;
+	return kept_is_device(k) && !k->detached;
+}
+
+static void add_kept(Hv__UsageQuestion *q, const struct vm *vm, const struct kept_list *list,
+		     const struct kept *k)
+{
+	Hv__KeptFile *file = add_file(q, k->path, k->raw);
+
+	if (*k->pool)
+		message_set(&file->pool, k->pool);
+	if (!is_attached(list, k))
+		return;
+	message_set(&file->vm, vm->name);
+	message_set(&file->target, k->target);
+	file->disk = k->kind == KEPT_DISK;
+	file->written = file->disk && k->use != KEPT_READ_ONLY;
+}
+
+static void add_saved(Hv__UsageQuestion *q, const struct kept_list *list, const char *name)
+{
+	_cleanup_free_ char *path = name ? kept_beside(list, name) : NULL;
+
+	if (path)
+		add_file(q, path, true);
+}
+
+static void add_disks(Hv__UsageQuestion *q, const struct vm *vm, const struct kept_list *list)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (is_attached(list, &list->at[i]))
+			add_kept(q, vm, list, &list->at[i]);
+}
+
+static void add_vm(Hv__UsageQuestion *q, const struct vm *vm, const struct kept_list *list)
+{
+	for (size_t i = 0; i < list->count; i++)
+		add_kept(q, vm, list, &list->at[i]);
+	/* Each layer is named, so only the chain below the lowest has to be followed. */
+	for (size_t i = 0; i < vm->snapshots.n_files; i++) {
+		const struct snapshot_file *f = &vm->snapshots.files[i];
+
+		add_file(q, f->path, !f->format || f->backing || strcmp(f->format, "raw") == 0);
+	}
+	for (size_t i = 0; i < vm->n_overlays; i++)
+		add_file(q, vm->overlays[i], false);
+	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
+		add_file(q, vm->task->claims[i], false);
+	add_saved(q, list, vm->saved.file);
+	add_saved(q, list, vm->saved.leftover);
+}
+
+/* A running VM's host has the latest sizes. */
+static const struct node *host_for(const struct view *v, const struct vm *vm)
+{
+	const struct node *owner = vm ? cluster_node(v->c, vm->node) : NULL;
+
+	return owner && owner->state == NODE_ONLINE ? owner : cluster_node(v->c, v->self);
+}
+
+enum hv_rc usage_question(const struct view *v, const struct vm *vm, Hv__Query *query,
+			  const struct node **ret_host, Hv__ControlResponse *r)
+{
+	const struct node *host = host_for(v, vm);
+	Hv__UsageQuestion *q;
+
+	if (!host || !v->kept)
+		return view_fail(r, HV_NO_QUORUM, NULL, "this node knows no nodes yet");
+	if (!vm && !kept_cache_fill(v->kept, v->c))
+		return view_fail(r, HV_TRY_AGAIN, "the same command again",
+				 "clusterd is still reading the VMs' definitions");
+	q = query->usage = MESSAGE_NEW(usage_question);
+	if (vm)
+		add_disks(q, vm, kept_cache_read(v->kept, v->c, vm));
+	for (size_t i = 0; !vm && i < cluster_vm_count(v->c); i++)
+		add_vm(q, cluster_vm_at(v->c, i), kept_cache_of(v->kept, cluster_vm_at(v->c, i)));
+	for (size_t i = 0; i < host->n_bad_storage; i++)
+		MESSAGE_APPEND(q, failing, hv_xstrdup(host->bad_storage[i].path));
+	*ret_host = host;
+	return HV_OK;
+}

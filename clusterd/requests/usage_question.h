@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* usage_question.h - the files and storages that a host is to measure for the query USAGE. */
+#ifndef HV_CLUSTERD_REQUESTS_USAGE_QUESTION_H
+#define HV_CLUSTERD_REQUESTS_USAGE_QUESTION_H
+
+#include "clusterd/requests/views.h"
+#include "proto/query_kind.h"
+
+/*
+ * Sets `query->usage`, and chooses the host to ask. `vm` may be NULL. HV_TRY_AGAIN: not all
+ * definitions are read yet, and each call reads some more.
+ */
+enum hv_rc usage_question(const struct view *v, const struct vm *vm, Hv__Query *query,
+			  const struct node **ret_host, Hv__ControlResponse *r);
+
+#endif

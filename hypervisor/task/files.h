@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* files.h - runs the program vm-files (hypervisor/vm_files/main.c). */
+#ifndef HV_HYPERVISOR_TASK_FILES_H
+#define HV_HYPERVISOR_TASK_FILES_H
+
+#include "hypervisor/disk/program.h"
+
+#include <protobuf-c/protobuf-c.h>
+
+struct program *vm_files_start(const char *verb, const ProtobufCMessage *input);
+/* The message that the program has printed. NULL: it is not understood. */
+void *vm_files_output(const struct program *p, const ProtobufCMessageDescriptor *type);
+
+#endif
