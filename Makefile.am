@@ -55,6 +55,7 @@ libproto_a_SOURCES = \
 	proto/ipc.h \
 	proto/message.h \
 	proto/query_kind.c proto/query_kind.h \
+	proto/file_system.h proto/storage_kind.h \
 	proto/request_list.h proto/role.c proto/role.h \
 	proto/rc.c proto/rc.h \
 	proto/size.c proto/size.h \
@@ -174,6 +175,7 @@ libstate_a_SOURCES = \
 	resource/state/snapshot_vms.c resource/state/snapshot_vms.h \
 	resource/state/sought.c resource/state/sought.h \
 	resource/state/state_fields.c resource/state/state_fields.h \
+	resource/state/storage.c resource/state/storage.h \
 	resource/state/storage_list.c resource/state/storage_list.h \
 	resource/state/vm_task.h \
 	resource/state/vm_task_fields.c \
@@ -199,6 +201,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/admin_op.c \
 	resource/controller/admin_quorum_device.c \
 	resource/controller/admin_rule.c \
+	resource/controller/admin_storage.c \
 	resource/controller/admin_vm.c \
 	resource/controller/admin_vm_set.c \
 	resource/controller/alert_delivery.c resource/controller/alert_delivery.h \
@@ -242,6 +245,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/save_result.c \
 	resource/controller/saved.c resource/controller/saved.h \
 	resource/controller/stop_note.c resource/controller/stop_note.h \
+	resource/controller/storage_shown.c resource/controller/storage_shown.h \
 	resource/controller/storage_loss.c resource/controller/storage_loss.h \
 	resource/controller/task/admin_task.c \
 	resource/controller/task/create.c \
@@ -290,6 +294,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/definition/changes.c hypervisor/definition/changes.h \
 	hypervisor/definition/kept.c hypervisor/definition/kept.h \
 	hypervisor/definition/media.c hypervisor/definition/media.h \
+	hypervisor/definition/places.c hypervisor/definition/places.h \
 	hypervisor/xml/domain_doc.c hypervisor/xml/domain_doc.h \
 	hypervisor/definition/domain_fixed.c hypervisor/definition/domain_fixed.h \
 	hypervisor/definition/domain_guest.c hypervisor/definition/domain_guest.h \
@@ -478,9 +483,11 @@ uninstall-hook:
 pkglibexec_PROGRAMS += hypervisor/storage-probe
 hypervisor_storage_probe_SOURCES = \
 	hypervisor/programs/overlay_scan.c hypervisor/programs/overlay_scan.h \
-	hypervisor/programs/storage_probe.c \
+	hypervisor/programs/storage_probe.c hypervisor/programs/storage_probe.h \
+	hypervisor/programs/storage_marker.c \
+	hypervisor/programs/storage_nfs.c \
 	hypervisor/storage/image.c hypervisor/storage/image.h
-hypervisor_storage_probe_LDADD = libproto.a
+hypervisor_storage_probe_LDADD = libchild.a libproto.a
 
 # vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-files
@@ -602,6 +609,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_report.c \
 	clusterd/requests/view_ring.c \
 	clusterd/requests/view_rule.c \
+	clusterd/requests/view_storage.c \
 	clusterd/requests/view_setup.c \
 	clusterd/requests/view_show.c \
 	clusterd/requests/view_status.c \
@@ -699,6 +707,8 @@ libcli_a_SOURCES = \
 	cli/cmd_report.c \
 	cli/cmd_restore.c \
 	cli/cmd_rule.c \
+	cli/cmd_storage.c \
+	cli/storages.c cli/storages.h \
 	cli/cmd_status.c \
 	cli/cmd_token.c \
 	cli/cmd_upgrade.c \
@@ -843,6 +853,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_shutdown \
 	tests/unit/test_brain_state \
 	tests/unit/test_brain_storage \
+	tests/unit/test_brain_storages \
 	tests/unit/test_brain_tables \
 	tests/unit/test_brain_tangle \
 	tests/unit/test_brain_task \

@@ -88,6 +88,20 @@ Hv__Command *backup_rule(const struct cluster *c, const struct rule *r)
 	return cmd;
 }
 
+Hv__Command *backup_storage(const struct storage *s)
+{
+	Hv__Command *cmd = command_new(HV__COMMAND__BODY_STORAGE_ADD);
+	Hv__StorageAdd *add = cmd->storage_add;
+
+	add->name = hv_xstrdup(s->name);
+	add->kind = hv_xstrdup(storage_kind_name(s->kind));
+	add->place = hv_xstrdup(s->place);
+	add->source = hv_xstrdup(s->source ? s->source : "");
+	for (size_t i = 0; i < s->n_hosts; i++)
+		APPEND(add, hosts, hv_xstrdup(s->hosts[i]));
+	return cmd;
+}
+
 Hv__Command *backup_device(const struct node *n, const struct fence_device *d)
 {
 	Hv__Command *cmd = command_new(HV__COMMAND__BODY_FENCE_ADD);
@@ -196,6 +210,9 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		if (cluster_node_at(c, i)->configured)
 			add_node(b, cluster_node_at(c, i));
+	for (size_t i = 0; i < cluster_storage_count(c); i++)
+		if (!cluster_storage_at(c, i)->automatic) /* those come back with their VMs */
+			APPEND(b, commands, backup_storage(cluster_storage_at(c, i)));
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (is_complete(cluster_vm_at(c, i)))
 			APPEND(b, commands, backup_vm(cluster_vm_at(c, i)));

@@ -16,6 +16,7 @@ void backup_freep(Hv__Backup **b);
 /* The command for one object. The caller frees. */
 Hv__Command *backup_vm(const struct vm *vm);
 Hv__Command *backup_rule(const struct cluster *c, const struct rule *r);
+Hv__Command *backup_storage(const struct storage *s);
 Hv__Command *backup_device(const struct node *n, const struct fence_device *d);
 
 #endif

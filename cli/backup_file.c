@@ -128,6 +128,7 @@ static bool is_restorable(Hv__Command *cmd)
 	if (!event_valid(&ev, &why))
 		return false;
 	return kind == HV__COMMAND__BODY_SETTING_SET || kind == HV__COMMAND__BODY_RULE_ADD ||
+	       kind == HV__COMMAND__BODY_STORAGE_ADD ||
 	       (kind == HV__COMMAND__BODY_FENCE_LEVEL && cmd->fence_level->seen) ||
 	       (kind == HV__COMMAND__BODY_FENCE_ADD && cmd->fence_add->n_map <= 1) ||
 	       (kind == HV__COMMAND__BODY_VM_ADD && cmd->vm_add->restored &&

@@ -247,9 +247,23 @@ COMMAND("", "cpu", "", "the CPU model that every host can give its guests",
 	0, 0, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(CPU), cmd_cpu)
 LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and where it cannot be used",
 	"With PATH only that folder or device and what is below it, and the VMs that need it: for example\n"
-	"those that the restart of an NFS server would stop. Hosts look at storage every few seconds.",
+	"those that the restart of an NFS server would stop. Hosts look at storage every few seconds.\n"
+	"See also 'storage list', 'storage show', 'storage add' and 'storage remove'.",
 	0, 1, OPTIONS(SHOWS, OPT_NODE), STORAGE, "STORAGE=path|>VMS=vms|NEEDED BY=names|CANNOT BE USED ON=!unusable",
 	"No VM of the cluster has a disk in such a folder or device.")
+COMMAND("storage", "list", "", "the storages: size, free space, and the hosts that have shown that they have them",
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
+COMMAND("storage", "show", "STORAGE", "one storage: its VMs, and what each host sees of it",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
+COMMAND("storage", "add", "NAME PATH", "name a shared folder or device, or let the hosts mount an NFS export",
+	"PATH is the same on all hosts, and includes the folders below it. Folders of VMs that are in no storage\n"
+	"become storages by themselves. Adding the same NAME and PATH again replaces the storage.\n\n"
+	"  hvcluster storage add vms /srv/vms\n"
+	"  hvcluster storage add nas /srv/nas --nfs nas1:/export/vms\n"
+	"  hvcluster storage add fast /srv/fast --hosts host1,host2",
+	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_ONLY_HOSTS), SENDS_COMMAND(STORAGE_ADD), cmd_storage_add)
+COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
+	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove)
 
 COMMAND("rule", "add", "NAME KIND VM[,VM...] [NODE[=PRIORITY],...|VM]",
 	"say where VMs may run, and with which others",

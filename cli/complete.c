@@ -27,6 +27,7 @@ static const struct {
     {"ID", HV__CONTROL_REQUEST__BODY_STATUS, "ops", "id"},
     {"VM", HV__CONTROL_REQUEST__BODY_VM_LIST, "vms", "name"},
     {"RULE", HV__CONTROL_REQUEST__BODY_RULE_LIST, "rules", "name"},
+    {"STORAGE", HV__CONTROL_REQUEST__BODY_STORAGE_LIST, "storages", "name"},
     {"SNAPSHOT", HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, "snapshots", "name"},
     {"DEVICE", HV__CONTROL_REQUEST__BODY_FENCE_LIST, "devices", "device"},
 };
@@ -184,6 +185,12 @@ static void drop_words(struct cli *cli, size_t n)
 	cli->n_args -= n;
 }
 
+/* "storage" is a group, and a command that takes a place. */
+static bool is_place(const char *word)
+{
+	return *word == '/' || strncmp(word, HV_POOL, strlen(HV_POOL)) == 0;
+}
+
 enum hv_rc complete(struct cli *cli, int argc, char **argv)
 {
 	const char *unfinished = argc ? argv[argc - 1] : "", *value = NULL;
@@ -200,7 +207,8 @@ enum hv_rc complete(struct cli *cli, int argc, char **argv)
 		options_names(cli->command ? cli->command->options : NULL, &cli->out);
 	else if (cli->n_args == 0)
 		offer_commands(cli, NULL);
-	else if (cli->n_args == 1 && command_group(cli->args[0]))
+	else if (cli->n_args == 1 && command_group(cli->args[0]) &&
+		 !(cli->command && is_place(unfinished)))
 		offer_commands(cli, command_group(cli->args[0]));
 	else if (cli->command && !help) {
 		drop_words(cli, used);

@@ -74,6 +74,9 @@ enum option_id {
 	OPT_SORT,
 	OPT_ONCE,
 	OPT_HOSTS,
+	OPT_NFS,
+	OPT_ONLY_HOSTS,	   /* storage add --hosts */
+	OPT_STORAGE_FORCE, /* storage remove --force */
 	OPT_SOFT,
 	OPT_VM,
 	OPT_EXECUTE,
@@ -144,6 +147,7 @@ struct options {
 	bool overwrite, stale, dry_run, save, start, same_fencing;
 	const char *from_cluster;
 	const char *html, *output;
+	const char *nfs, *only_hosts;
 	const char *sort;
 	bool once, hosts;
 	bool read_only, sync;

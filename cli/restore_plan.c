@@ -142,6 +142,35 @@ static void plan_device(struct planner *p, Hv__Command *cmd)
 		    node);
 }
 
+/* ---- storages */
+
+/* A host that is missing is left out, since the others need the storage for their VMs. */
+static void plan_storage(struct planner *p, Hv__Command *cmd)
+{
+	Hv__StorageAdd *add = cmd->storage_add;
+	const struct storage *named = cluster_storage_by_name(p->c, add->name);
+	const struct storage *there = cluster_storage_by_place(p->c, add->place);
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("storage %s", add->name));
+	size_t kept = 0;
+
+	if (there && !there->automatic) {
+		compare(step, backup_storage(there));
+		return;
+	}
+	for (size_t i = 0; i < add->n_hosts; i++) {
+		if (need_node(p, step, add->hosts[i]))
+			add->hosts[kept++] = add->hosts[i];
+		else
+			free(add->hosts[i]);
+	}
+	if (named && named != there)
+		decide(step, RESTORE_SKIP, "another storage has this name now");
+	else if (kept || !add->n_hosts)
+		decide(step, RESTORE_ADD, "%s at %s%s", add->kind, add->place,
+		       kept < add->n_hosts ? ", without the hosts that have not joined" : "");
+	add->n_hosts = kept;
+}
+
 /* ---- VMs and rules */
 
 /* A restore merges the changes of devices into the XML, so the texts cannot be compared after one. */
@@ -275,6 +304,8 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			plan_level(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_FENCE_ADD && all)
 			plan_device(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_STORAGE_ADD && all)
+			plan_storage(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_VM_ADD && is_selected(&p, cmd->vm_add->name))
 			plan_vm(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_RULE_ADD)

@@ -52,10 +52,10 @@ static const struct {
 
 /* Commands that change nothing. One that is not here counts as one that does. */
 static const char *const harmless[] = {
-    "status",  "node list", "node show", "vm list",    "vm show",	  "vm explain",
-    "storage", "rule list", "quorum",	 "fence list", "upgrade",	  "events",
-    "op list", "op show",   "settings",	 "pki show",   "report failover", "replay",
-    "help",    "check",	    "top",	 "vm info",    "metrics",
+    "status",	 "node list", "node show",	 "vm list",	 "vm show", "vm explain", "storage",
+    "rule list", "quorum",    "fence list",	 "upgrade",	 "events",  "op list",	  "op show",
+    "settings",	 "pki show",  "report failover", "replay",	 "help",    "check",	  "top",
+    "vm info",	 "metrics",   "storage list",	 "storage show",
 };
 
 bool command_is_harmless(const struct command *command)

@@ -133,7 +133,7 @@ static bool leaves_storage(const struct executor *e, const struct cluster *c, co
 {
 	const struct node *self = cluster_node(c, e->self);
 
-	return self && storage_fault_of(vm, self);
+	return self && storage_lacking(c, vm, self, NULL);
 }
 
 /* False: the job is not to be sent now. */

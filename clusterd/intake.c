@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define REPORT_DOMAINS 800 /* so many fit an event with names of full length */
+#define MEDIA_VMS 32	   /* whose XML is read in one turn of the loop */
 
 struct intake {
 	hv_node_id self;
@@ -36,7 +37,7 @@ struct intake {
 	Hv__HostSetup *setup; /* NULL: not reported yet */
 	/* report */
 	uint64_t joining_since_us;
-	uint64_t report_mark, health_mark;
+	uint64_t report_mark, health_mark, shown_mark, media_mark;
 	struct vm_search search;
 	/* when to compare the VMs */
 	bool compare_now;
@@ -299,6 +300,38 @@ static void propose_report(struct intake *in, const struct cluster *c, const str
 	free(seen);
 }
 
+/* The first event of a boot makes the state forget this host's sights, and the next tells them. */
+static void reconcile_shown(struct intake *in, const struct cluster *c, const struct node *n)
+{
+	Hv__Event ev = HV__EVENT__INIT;
+	Hv__StorageShown shown = HV__STORAGE_SHOWN__INIT;
+
+	if (!gate_open(c, GATE_STORAGES) || !*in->boot_id || in_flight(in, in->shown_mark) ||
+	    (n->state != NODE_JOINING && n->state != NODE_ONLINE))
+		return;
+	shown.boot_id = in->boot_id;
+	shown.n_sights = storage_told_news(&in->storage, c, n, &shown.sights);
+	ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
+	ev.storage_shown = &shown;
+	if (shown.n_sights || !n->storage_boot || strcmp(n->storage_boot, in->boot_id) != 0)
+		in->shown_mark = in->ops.propose(in->user, &ev);
+	free(shown.sights);
+}
+
+/* A host that has booted shows its storages first, or the VMs that wait would all go to others. */
+static bool shows_first(struct intake *in, const struct cluster *c, const struct node *n,
+			uint64_t now_us)
+{
+	uint64_t until_us = in->joining_since_us + INTAKE_SHOW_US;
+
+	if (now_us >= until_us || !cluster_storage_count(c) ||
+	    (n->boot_id && strcmp(n->boot_id, in->boot_id) == 0) ||
+	    (storage_told_all(&in->storage, c, n) && !in_flight(in, in->shown_mark)))
+		return false;
+	look_again_at(in, until_us);
+	return true;
+}
+
 /*
  * A node that is not ready reports nevertheless after INTAKE_PATIENCE_US, because the others wait
  * for it.
@@ -321,7 +354,8 @@ static void reconcile_report(struct intake *in, const struct cluster *c, const s
 		look_again_at(in, in->joining_since_us + INTAKE_PATIENCE_US);
 		return;
 	}
-	propose_report(in, c, n);
+	if (!joining || !shows_first(in, c, n, now_us))
+		propose_report(in, c, n);
 }
 
 static void reconcile_health(struct intake *in, const struct cluster *c, const struct node *n,
@@ -493,6 +527,43 @@ static void reconcile_vms(struct intake *in, const struct cluster *c, uint64_t n
 	domain_mirror_forget_absent(in->mirror);
 }
 
+static bool is_first_online(const struct cluster *c, hv_node_id self)
+{
+	size_t i = 0;
+
+	while (cluster_node_at(c, i)->id != self && cluster_node_at(c, i)->state != NODE_ONLINE)
+		i++;
+	return cluster_node_at(c, i)->id == self;
+}
+
+/* Once after an upgrade, one host reads the XML of all VMs. */
+static void reconcile_media(struct intake *in, const struct cluster *c)
+{
+	Hv__VmMediaPlaces items[MEDIA_VMS], *list[MEDIA_VMS];
+	Hv__MediaPlaces body = HV__MEDIA_PLACES__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (!in->ops.media_places || !gate_open(c, GATE_STORAGES) ||
+	    in_flight(in, in->media_mark) || !is_first_online(c, in->self))
+		return;
+	for (size_t i = 0; i < cluster_vm_count(c) && body.n_vms < MEDIA_VMS; i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+		Hv__VmMediaPlaces *item = &items[body.n_vms];
+
+		if (vm->media_places || !vm->n_storage)
+			continue;
+		hv__vm_media_places__init(item);
+		item->uuid = vm->uuid;
+		item->media_places = in->ops.media_places(vm);
+		list[body.n_vms++] = item;
+	}
+	body.vms = list;
+	ev.body_case = HV__EVENT__BODY_MEDIA_PLACES;
+	ev.media_places = &body;
+	if (body.n_vms)
+		in->media_mark = in->ops.propose(in->user, &ev);
+}
+
 /* ---- when */
 
 void intake_state_changed(struct intake *in, uint64_t now_us, bool all)
@@ -530,6 +601,7 @@ void intake_reconcile(struct intake *in, const struct cluster *c, uint64_t now_u
 	/* The state still has the node of an earlier process, with another incarnation. */
 	if (!n || n->incarnation != in->incarnation)
 		return;
+	reconcile_shown(in, c, n);
 	reconcile_report(in, c, n, now_us);
 	if (n->state != NODE_ONLINE)
 		return;
@@ -542,6 +614,7 @@ void intake_reconcile(struct intake *in, const struct cluster *c, uint64_t now_u
 	in->compare_at_us = 0;
 	look_again_at(in, vm_search_reconcile(&in->search, c, in->self, in->mirror, now_us));
 	reconcile_vms(in, c, now_us);
+	reconcile_media(in, c);
 	look_again_at(in, guest_mirror_reconcile(in->guests, c, in->self, now_us));
 }
 

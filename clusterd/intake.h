@@ -26,6 +26,8 @@
 #include "resource/state/cluster.h"
 
 #define INTAKE_PATIENCE_US (5 * HV_US_PER_S)
+#define INTAKE_SHOW_US                                                                             \
+	(1000 * HV_US_PER_MS) /* a report waits so long for the first look at storage */
 #define INTAKE_DEBOUNCE_US (1 * HV_US_PER_S)
 #define INTAKE_REPEAT_US (10 * HV_US_PER_S)
 /* Changes of the state within this time are compared together. */
@@ -39,6 +41,7 @@ struct intake_ops {
 	void (*look)(void *user, uint64_t number);
 	/* definition_mirror.h; NULL: what VMs have is not looked at. */
 	Hv__VmDefinition *(*compare)(const struct vm *vm, const char *devices);
+	uint32_t (*media_places)(const struct vm *vm); /* vm_xml.h; NULL: they are not read */
 };
 /*
  * hypervisord's reports are taken from the start; set_self() follows when corosync has told the

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/storage_told.h"
 
+#include "proto/message.h"
+#include "resource/placement/storage.h"
 #include "resource/state/level.h"
 
 #include <string.h>
 
 #define EVENT_ROOM (HV_EVENT_MAX - 16384) /* the event has more to say of the host */
-#define ITEM_BYTES 16			  /* of each item, beside its texts */
+#define ITEM_BYTES 32			  /* of each item, beside its texts */
 
 static Hv__StorageSeen *copy_of(const Hv__StorageSeen *said)
 {
@@ -21,11 +23,28 @@ static Hv__StorageSeen *copy_of(const Hv__StorageSeen *said)
 	return seen;
 }
 
+static Hv__StorageSight *copy_sight(const Hv__StorageSight *said)
+{
+	Hv__StorageSight *sight = MESSAGE_NEW(storage_sight);
+
+	sight->place = hv_xstrdup(said->place);
+	sight->source = hv_xstrdup(said->source);
+	sight->marker = said->marker;
+	sight->remote = said->remote;
+	sight->empty = said->empty;
+	sight->text = hv_xstrndup(said->text, HV_TEXT_MAX - 1);
+	hv_text_flatten(sight->text);
+	return sight;
+}
+
 void storage_told_done(struct storage_told *t)
 {
 	for (size_t i = 0; i < t->n_bad; i++)
 		hv__storage_seen__free_unpacked(t->bad[i], NULL);
 	free(t->bad);
+	for (size_t i = 0; i < t->n_sights; i++)
+		hv__storage_sight__free_unpacked(t->sights[i], NULL);
+	free(t->sights);
 	*t = (struct storage_told){.known = false};
 }
 
@@ -35,6 +54,8 @@ void storage_told_take(struct storage_told *t, const Hv__HvStorage *said)
 
 	storage_told_done(t);
 	t->known = true;
+	for (size_t i = 0; i < said->n_sights; i++)
+		MESSAGE_APPEND(t, sights, copy_sight(said->sights[i]));
 	t->bad = hv_xcalloc(said->n_bad + 1, sizeof(*t->bad));
 	while (t->n_bad < said->n_bad && t->n_bad < HV_MAX_BAD_STORAGE) {
 		Hv__StorageSeen *seen = copy_of(said->bad[t->n_bad]);
@@ -70,4 +91,48 @@ bool storage_told_same(const struct storage_told *t, const struct cluster *c, co
 		    t->bad[i]->lasts != n->bad_storage[i].lasts)
 			return false;
 	return true;
+}
+
+/* A folder's first file is no news, or each empty storage would write to the log. */
+static bool is_news(const struct storage *s, const struct node *n, const Hv__StorageSight *seen)
+{
+	const struct storage_sight *known = storage_sight(s, n->id);
+
+	if (!known || !known->current || known->works != (seen->marker != 0))
+		return true;
+	return known->works && known->marker != seen->marker;
+}
+
+size_t storage_told_news(struct storage_told *t, const struct cluster *c, const struct node *n,
+			 Hv__StorageSight ***ret)
+{
+	size_t count = 0, room = EVENT_ROOM;
+
+	*ret = NULL;
+	if (t->agrees && t->inventory == cluster_inventory(c))
+		return 0;
+	*ret = hv_xcalloc(t->n_sights + 1, sizeof(**ret));
+	for (size_t i = 0; i < t->n_sights; i++) {
+		Hv__StorageSight *seen = t->sights[i];
+		const struct storage *s = storage_looked_at(c, n, seen);
+		size_t bytes =
+		    strlen(seen->place) + strlen(seen->source) + strlen(seen->text) + ITEM_BYTES;
+
+		if (bytes > room || !s || !is_news(s, n, seen))
+			continue;
+		room -= bytes;
+		(*ret)[count++] = seen;
+	}
+	t->agrees = !count;
+	t->inventory = cluster_inventory(c);
+	return count;
+}
+
+bool storage_told_all(const struct storage_told *t, const struct cluster *c, const struct node *n)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster_storage_count(c); i++)
+		count += storage_is_for(cluster_storage_at(c, i), n->name);
+	return t->n_sights >= count;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/watchlist.h"
 
+#include "proto/message.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,9 +23,8 @@ struct watchlist {
 	struct watchlist_ops ops;
 	void *user;
 	struct uuids managed, incoming; /* as sent */
-	char **storages;		/* as sent, ascending */
-	size_t n_storages;
-	struct watched *guests; /* as sent, ascending uuid */
+	Hv__HvStorages *storages;	/* as sent; NULL: none were */
+	struct watched *guests;		/* as sent, ascending uuid */
 	size_t n_guests;
 	bool sent;
 	uint64_t inventory; /* cluster_inventory() when `managed` and `storages` were made */
@@ -65,15 +66,6 @@ static char **pointers(const struct uuids *l)
 	return list;
 }
 
-static void drop_storages(struct watchlist *w)
-{
-	for (size_t i = 0; i < w->n_storages; i++)
-		free(w->storages[i]);
-	free(w->storages);
-	w->storages = NULL;
-	w->n_storages = 0;
-}
-
 struct watchlist *watchlist_new(const struct watchlist_ops *ops, void *user)
 {
 	struct watchlist *w = hv_xcalloc(1, sizeof(*w));
@@ -89,7 +81,7 @@ void watchlist_free(struct watchlist *w)
 		return;
 	free(w->managed.items);
 	free(w->incoming.items);
-	drop_storages(w);
+	message_freep(&w->storages);
 	free(w->guests);
 	free(w);
 }
@@ -160,11 +152,12 @@ static int by_path(const void *a, const void *b)
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* The storage of all VMs, each path once, ascending. The caller frees the list, not the paths. */
-static char **needed_storages(const struct cluster *c, size_t *ret_n)
+/* The places of all storages and VMs, ascending, some twice. The caller frees the list only. */
+static char **all_places(const struct cluster *c, size_t *ret_n)
 {
-	char **paths = hv_xcalloc(cluster_vm_count(c) * HV_MAX_VM_STORAGE + 1, sizeof(*paths));
-	size_t n = 0, kept = 0;
+	char **paths = hv_xcalloc(
+	    cluster_vm_count(c) * HV_MAX_VM_STORAGE + cluster_storage_count(c) + 1, sizeof(*paths));
+	size_t n = 0;
 
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *vm = vm_at(c, i);
@@ -175,42 +168,62 @@ static char **needed_storages(const struct cluster *c, size_t *ret_n)
 			n += !n || strcmp(paths[n - 1], paths[n]) != 0;
 		}
 	}
+	for (size_t i = 0; i < cluster_storage_count(c); i++)
+		paths[n++] = cluster_storage_at(c, i)->place;
 	qsort(paths, n, sizeof(*paths), by_path);
-	for (size_t i = 0; i < n && kept < HV_MAX_STORAGE; i++)
-		if (!kept || strcmp(paths[kept - 1], paths[i]) != 0)
-			paths[kept++] = paths[i];
-	*ret_n = kept;
+	*ret_n = n;
 	return paths;
 }
 
-static bool same_paths(const struct watchlist *w, char *const *paths, size_t n)
+static Hv__HvStorages *storages_of(const struct cluster *c, const struct node *self)
 {
-	if (n != w->n_storages)
-		return false;
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(paths[i], w->storages[i]) != 0)
-			return false;
-	return true;
+	Hv__HvStorages *list = MESSAGE_NEW(hv_storages);
+	size_t n, others = 0;
+	_cleanup_free_ char **paths = all_places(c, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct storage *s = cluster_storage_of(c, paths[i]);
+		bool own_place = s && strcmp(s->place, paths[i]) == 0;
+		Hv__StorageAdd *item;
+
+		if ((i && strcmp(paths[i - 1], paths[i]) == 0) ||
+		    (s && self && !storage_is_for(s, self->name)) ||
+		    (own_place ? list->n_storages : others++) >= HV_MAX_STORAGE)
+			continue;
+		MESSAGE_APPEND(list, paths, hv_xstrdup(paths[i]));
+		if (!own_place)
+			continue;
+		item = MESSAGE_NEW(storage_add);
+		item->kind = hv_xstrdup(storage_kind_name(s->kind));
+		item->place = hv_xstrdup(s->place);
+		item->source = hv_xstrdup(s->source ? s->source : "");
+		MESSAGE_APPEND(list, storages, item);
+	}
+	return list;
 }
 
-static void send_storages(struct watchlist *w, const struct cluster *c)
+static bool same_storages(const Hv__HvStorages *a, const Hv__HvStorages *b)
 {
-	Hv__HvStorages body = HV__HV_STORAGES__INIT;
-	Hv__HvRequest req = HV__HV_REQUEST__INIT;
-	size_t n;
-	_cleanup_free_ char **paths = needed_storages(c, &n);
+	bool same = a && a->n_paths == b->n_paths && a->n_storages == b->n_storages;
 
-	if (w->sent && same_paths(w, paths, n))
+	for (size_t i = 0; same && i < a->n_paths; i++)
+		same = strcmp(a->paths[i], b->paths[i]) == 0;
+	for (size_t i = 0; same && i < a->n_storages; i++)
+		same = strcmp(a->storages[i]->place, b->storages[i]->place) == 0 &&
+		       strcmp(a->storages[i]->source, b->storages[i]->source) == 0;
+	return same;
+}
+
+static void send_storages(struct watchlist *w, const struct cluster *c, hv_node_id self)
+{
+	_cleanup_message_ Hv__HvStorages *before = w->storages;
+	Hv__HvRequest req = HV__HV_REQUEST__INIT;
+
+	w->storages = storages_of(c, cluster_node(c, self));
+	if (w->sent && same_storages(before, w->storages))
 		return;
-	drop_storages(w);
-	w->storages = hv_xcalloc(n + 1, sizeof(*w->storages));
-	w->n_storages = n;
-	for (size_t i = 0; i < n; i++)
-		w->storages[i] = hv_xstrdup(paths[i]);
-	body.paths = w->storages;
-	body.n_paths = n;
 	req.body_case = HV__HV_REQUEST__BODY_STORAGES;
-	req.storages = &body;
+	req.storages = w->storages;
 	w->ops.request(w->user, &req);
 }
 
@@ -329,7 +342,7 @@ static uint64_t compare(struct watchlist *w, const struct cluster *c, hv_node_id
 			return now_us + 1;
 	}
 	if (w->storages_wait)
-		send_storages(w, c);
+		send_storages(w, c, self);
 	w->storages_wait = false;
 	send_guests(w, c, self);
 	return !w->sent || same_inventory(w, c) ? 0 : now_us + WATCHLIST_GATHER_US;

@@ -530,8 +530,11 @@ const struct driver_ops clusterd_driver_ops = {
     .stalled = on_stalled,
     .fatal = on_fatal,
 };
-const struct intake_ops clusterd_intake_ops = {
-    .propose = propose_plain, .pending = pending, .look = look, .compare = vm_xml_compare};
+const struct intake_ops clusterd_intake_ops = {.propose = propose_plain,
+					       .pending = pending,
+					       .look = look,
+					       .compare = vm_xml_compare,
+					       .media_places = vm_xml_media_places};
 const struct executor_ops clusterd_executor_ops = {
     .request = to_hypervisord,
     .propose = propose_result,

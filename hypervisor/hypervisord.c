@@ -64,7 +64,7 @@ struct hypervisord {
 	struct facts *facts;
 	struct refresh *refresh;
 	struct managed *managed;
-	struct storage *storage;
+	struct storage_watch *storage;
 	struct setup *setup;
 	struct guest_health *guest_health;
 	struct devices *devices;
@@ -452,7 +452,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		steering_configure(r->memory);
 		break;
 	case HV__HV_REQUEST__BODY_STORAGES:
-		storage_watch(h->storage, r->storages->paths, r->storages->n_paths);
+		storage_watch(h->storage, r->storages);
 		break;
 	case HV__HV_REQUEST__BODY_INCOMING:
 		permit_arrivals(h, r->incoming);
@@ -555,7 +555,7 @@ static const char *compose(struct hypervisord *h)
 	h->link = link_new(h->loop, h->opt.fd, &link_hooks);
 	if (!h->link)
 		return "the socket to clusterd (--fd)";
-	h->storage = storage_new(h->loop, probe, &storage_hooks);
+	h->storage = storage_watch_new(h->loop, probe, &storage_hooks);
 	h->setup = setup_new(h->loop, h->pool, on_setup, h);
 	add_signals(h);
 	open_register(h);

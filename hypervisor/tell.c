@@ -93,27 +93,13 @@ void tell_inventory(struct link *l, const struct inventory *inv, const struct fa
 	send_body(l, &m, HV__HV_MESSAGE__BODY_INVENTORY);
 }
 
-void tell_storage(struct link *l, const struct storage *s)
+void tell_storage(struct link *l, const struct storage_watch *s)
 {
 	Hv__HvMessage m = HV__HV_MESSAGE__INIT;
-	Hv__HvStorage body = HV__HV_STORAGE__INIT;
-	_cleanup_free_ Hv__StorageSeen *seen = hv_xcalloc(HV_MAX_BAD_STORAGE, sizeof(*seen));
-	_cleanup_free_ Hv__StorageSeen **list = hv_xcalloc(HV_MAX_BAD_STORAGE, sizeof(*list));
-	struct storage_trouble bad;
 
-	body.bad = list;
-	while (body.n_bad < HV_MAX_BAD_STORAGE && storage_bad_at(s, body.n_bad, &bad)) {
-		Hv__StorageSeen *one = &seen[body.n_bad];
-
-		hv__storage_seen__init(one);
-		one->path = (char *)bad.path;
-		one->text = (char *)bad.text;
-		one->hangs = bad.hangs;
-		one->lasts = bad.lasts;
-		list[body.n_bad++] = one;
-	}
-	m.storage = &body;
+	m.storage = storage_report(s);
 	send_body(l, &m, HV__HV_MESSAGE__BODY_STORAGE);
+	hv__hv_storage__free_unpacked(m.storage, NULL);
 }
 
 void tell_guest(struct link *l, const Hv__GuestSeen *seen)

@@ -37,7 +37,7 @@ typedef uint64_t hv_op_id;
 #define HV_MAX_STORAGE HV_MAX_VMS /* folders, devices and pools that hosts look at */
 #define HV_MAX_BAD_STORAGE 1024	  /* of them, those that fail on one host */
 #define HV_MAX_BAD_STORAGE_1 64	  /* the same for hosts of level 1 */
-#define HV_MAX_VM_STORAGE 16	  /* of one VM; disks beyond are not looked at */
+#define HV_MAX_VM_STORAGE 16	  /* of one VM; more are not looked at, with a warning */
 #define HV_POOL "pool:"		  /* "pool:images" is libvirt's pool of that name */
 #define HV_MAX_OVERLAYS 32	  /* of one VM's disks, that are looked at before its start */
 #define HV_PATH_MAX 255		  /* of such a folder or device */

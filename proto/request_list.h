@@ -39,6 +39,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(SETTINGS,        settings,        SettingsRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(RULE_LIST,       rule_list,       RuleListRequest,  ANY_NODE,    VIEWER) \
 	ANSWER(STORAGE,         storage,         StorageRequest,   ANY_NODE,    VIEWER) \
+	ANSWER(STORAGE_LIST,    storage_list,    StorageListRequest, ANY_NODE,  VIEWER) \
 	ANSWER(CHECK,           check,           CheckRequest,     ANY_NODE,    ADMIN) \
 	ANSWER(QUORUM,          quorum,          QuorumRequest,    ANY_NODE,    VIEWER) \
 	ANSWER(UPGRADE,         upgrade,         UpgradeRequest,   ANY_NODE,    VIEWER) \

@@ -27,6 +27,7 @@
 #include "resource/controller/outage.h"
 #include "resource/controller/stop_note.h"
 #include "resource/controller/storage_loss.h"
+#include "resource/controller/storage_shown.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/unfence.h"
 #include "resource/controller/upgrade.h"
@@ -90,6 +91,7 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 	switch (ev->body_case) {
 	case HV__EVENT__BODY_VIEW:
 		node_view(c, ev->view);
+		storages_judge(c);
 		return;
 	case HV__EVENT__BODY_NODES_CONFIGURED:
 		nodes_configured(c, ev->nodes_configured);
@@ -133,6 +135,12 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 		return;
 	case HV__EVENT__BODY_VM_DEFINITION:
 		definition_seen(c, ev->vm_definition);
+		return;
+	case HV__EVENT__BODY_STORAGE_SHOWN:
+		storage_shown(c, ev->proposer, ev->storage_shown);
+		return;
+	case HV__EVENT__BODY_MEDIA_PLACES:
+		definition_media_places(c, ev->media_places);
 		return;
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY__NOT_SET:
@@ -218,6 +226,7 @@ static void settle(struct cluster *c)
 	watchdog_settle(c);
 	for (size_t i = 0; i < c->n_nodes; i++)
 		node_settle(c, c->nodes[i]);
+	new_storages_settle(c);
 	if (cluster_barrier(c)) {
 		rules_look(c);
 		forget_dirty(c); /* barrier_lifted() looks at everything */
@@ -280,6 +289,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		apply(c, ev);
 		settle(c);
 		upgrade_settle(c);
+		storages_inherit(c);
 		outage_settle(c, ev);
 		stop_note_settle(c);
 		alert_settle(c);
@@ -316,6 +326,7 @@ uint64_t brain_next_deadline_us(const struct cluster *c)
 	if (cluster_barrier(c))
 		return deadline;
 	earlier(&deadline, c->trial_us);
+	earlier(&deadline, new_storages_deadline_us(c));
 	earlier(&deadline, tasks_deadline_us(c));
 	earlier(&deadline, list_deadline_us(c));
 	earlier(&deadline, fence_test_deadline_us(c));

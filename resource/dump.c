@@ -26,6 +26,8 @@ char *brain_dump(const struct cluster *c)
 		dump(&t, "vm", &record_vm, c->vms.items[i]);
 	for (size_t i = 0; i < c->n_rules; i++)
 		dump(&t, "rule", &record_rule, c->rules[i]);
+	for (size_t i = 0; i < c->storages.count; i++)
+		dump(&t, "storage", &record_storage, c->storages.items[i]);
 	for (size_t i = 0; i < c->ops.count; i++)
 		dump(&t, "op", &record_operation, c->ops.items[i]);
 	return t.s;

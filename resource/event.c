@@ -159,6 +159,20 @@ static bool guest_valid(const Hv__GuestHealth *ev, const char **ret_why)
 	return true;
 }
 
+static bool shown_valid(const Hv__StorageShown *s, const char **ret_why)
+{
+	TRY(*s->boot_id && text_clean(s->boot_id, HV_NAME_MAX), "storage shown: bad boot id");
+	TRY(storage_sights_valid(s->sights, s->n_sights), "storage shown: bad place or text");
+	return true;
+}
+
+static bool media_places_valid(const Hv__MediaPlaces *m, const char **ret_why)
+{
+	for (size_t i = 0; i < m->n_vms; i++)
+		TRY(hv_uuid_valid(m->vms[i]->uuid), "media places: bad uuid");
+	return true;
+}
+
 static bool definition_valid(const Hv__VmDefinition *d, const char **ret_why)
 {
 	TRY(d->node && d->epoch, "definition: no node, or of no run");
@@ -458,6 +472,10 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 		    "health: bad list of storage");
 		TRY(setup_valid(ev->host_health->setup), "health: bad words about the host");
 		return true;
+	case HV__EVENT__BODY_STORAGE_SHOWN:
+		return shown_valid(ev->storage_shown, ret_why);
+	case HV__EVENT__BODY_MEDIA_PLACES:
+		return media_places_valid(ev->media_places, ret_why);
 	case HV__EVENT__BODY_NODE_WATCHDOG:
 		return watchdog_valid(ev->node_watchdog, ret_why);
 	case HV__EVENT__BODY_ALERT_PROGRAMS:

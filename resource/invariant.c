@@ -288,12 +288,31 @@ static const char *check_rules(const struct cluster *c)
 	return NULL;
 }
 
+static const char *check_storages(const struct cluster *c)
+{
+	size_t places = 0, users = 0;
+
+	for (size_t i = 0; i < c->vms.count; i++)
+		places += ((const struct vm *)c->vms.items[i])->n_storage;
+	for (size_t i = 0; i < c->storages.count; i++) {
+		const struct storage *s = c->storages.items[i];
+
+		MUST(s->users || !s->automatic, "no VM needs an automatic storage");
+		users += s->users;
+	}
+	MUST(users == places || c->places_without_storage,
+	     "the users of storages are counted wrongly");
+	return NULL;
+}
+
 const char *brain_check_quick(const struct cluster *c)
 {
 	const char *bad = check_books(c);
 
 	if (!bad)
 		bad = check_rules(c);
+	if (!bad)
+		bad = check_storages(c);
 	for (size_t i = 0; !bad && i < c->n_nodes; i++)
 		bad = check_node(c, c->nodes[i]);
 	for (size_t i = 0; !bad && i < c->vms.count; i++)

@@ -30,6 +30,7 @@ enum {
 	PART_RULE = 17,
 	PART_DOWNTIME_PAGE = 440,
 	PART_ALERT = 441,
+	PART_STORAGE = 700,
 	PART_SUM = 2000, /* the last one: of all bytes before it; not in format 1 */
 };
 
@@ -64,6 +65,8 @@ struct image *brain_encode(const struct cluster *c)
 					&(struct downtime_page){i, c->downtime_pages[i]});
 	for (size_t i = 0; i < c->alert_queue.count; i++)
 		record_put_item(&w, PART_ALERT, &record_alert, c->alert_queue.items[i]);
+	for (size_t i = 0; i < c->storages.count; i++)
+		record_put_item(&w, PART_STORAGE, &record_storage, c->storages.items[i]);
 	record_put_number(&w, PART_SUM, record_hash_bytes(0, w.data, w.len) | 1);
 	image = image_new(hv_xrealloc(w.data, w.len, 1), w.len, w.contents, w.n_contents);
 	snapshot_written(c, image);
@@ -211,6 +214,21 @@ static const char *get_alert(struct cluster *c, struct record_reader *r, struct 
 	return record_alert.what;
 }
 
+static const char *get_storage(struct cluster *c, struct record_reader *r, struct record_bytes in)
+{
+	struct storage *s = hv_xcalloc(1, sizeof(*s));
+	bool good = !record_get(r, &record_storage, in, s) && hv_name_valid(s->name) &&
+		    storage_path_valid(s->place) && !s->source == !storage_kind_attached(s->kind);
+
+	for (size_t i = 0; good && i < s->n_sights; i++)
+		good = node_get(c, s->sights[i].node) &&
+		       (!i || s->sights[i - 1].node < s->sights[i].node);
+	if (good && storage_index(c, s))
+		return NULL;
+	storage_free(s);
+	return record_storage.what;
+}
+
 /* ---- decode: the whole */
 
 /* In this order: what is spoken of is there. */
@@ -228,6 +246,7 @@ static const struct part {
     {PART_SETTING, HV_MAX_SETTINGS, get_setting},
     {PART_DOWNTIME_PAGE, DOWNTIME_PAGES, get_downtime_page},
     {PART_ALERT, HV_MAX_ALERTS, get_alert},
+    {PART_STORAGE, HV_MAX_STORAGE + (size_t)HV_MAX_VMS *HV_MAX_VM_STORAGE, get_storage},
 };
 
 struct head {
@@ -327,6 +346,7 @@ static struct cluster *decode(const struct image *image, bool to_show, const cha
 
 	*ret_why = get_all(c, image, to_show, &head);
 	if (!*ret_why) {
+		storages_count(c);
 		rules_look(c);
 		forget_step(c);
 		digest_update(c);

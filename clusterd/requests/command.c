@@ -117,6 +117,7 @@ static void give_storage(const struct cluster *c, Hv__VmAdd *add, const struct d
 	free(add->storage);
 	add->storage = info->n_storage ? hv_xcalloc(info->n_storage, sizeof(char *)) : NULL;
 	add->n_storage = 0;
+	add->media_places = info->media_places;
 	for (size_t i = 0; i < info->n_storage; i++)
 		if (pools || info->storage[i][0] == '/')
 			add->storage[add->n_storage++] = hv_xstrdup(info->storage[i]);
@@ -208,6 +209,8 @@ static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct
 	plan->object = hv_xstrdup(info.name);
 	plan->hint = NULL;
 	rc = check_clash(c, add, plan);
+	if (rc == HV_OK && *info.unwatched)
+		warn(plan, hv_xstrdup(info.unwatched));
 	return rc == HV_OK ? judge_live_migration(c, add, &info, plan) : rc;
 }
 

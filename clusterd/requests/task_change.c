@@ -38,8 +38,11 @@ static char *warning_of(const struct cluster *c, const struct vm *vm, const char
 {
 	struct domain_info info;
 
-	if (vm->live_migration && domain_xml_parse(xml, strlen(xml), &info, NULL) == HV_OK &&
-	    *info.fixed)
+	if (domain_xml_parse(xml, strlen(xml), &info, NULL) != HV_OK)
+		return NULL;
+	if (*info.unwatched)
+		return hv_xstrdup(info.unwatched);
+	if (vm->live_migration && *info.fixed)
 		return hv_xasprintf(
 		    "%s cannot be migrated live: 'hvcluster vm set %s live_migration=off'",
 		    info.fixed, vm->name);

@@ -204,25 +204,39 @@ static bool planned(const Hv__CheckPlan *plan, const char *path)
 	return false;
 }
 
-/* False: the VMs have more storage than a plan holds. */
+/* False: the plan is full. */
+static bool plan_place(const struct view *v, const char *place, const char *vm, Hv__CheckPlan *plan)
+{
+	const struct storage *s = cluster_storage_of(v->c, place);
+	Hv__CheckStorage *storage;
+
+	if (planned(plan, place))
+		return true;
+	if (plan->n_storage == CHECK_STORAGE_MAX)
+		return false;
+	storage = MESSAGE_NEW(check_storage);
+	storage->path = view_str(place);
+	storage->vm = view_str(vm);
+	for (size_t i = 0; s && i < plan->n_nodes; i++)
+		if (!storage_is_for(s, plan->nodes[i]->name))
+			storage->excluded |= 1U << i;
+	MESSAGE_APPEND(plan, storage, storage);
+	return true;
+}
+
+/* False: there is more storage than a plan holds. */
 static bool plan_storage(const struct view *v, Hv__CheckPlan *plan)
 {
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
 
-		for (size_t k = 0; k < vm->n_storage; k++) {
-			Hv__CheckStorage *storage;
-
-			if (planned(plan, vm->storage[k]))
-				continue;
-			if (plan->n_storage == CHECK_STORAGE_MAX)
+		for (size_t k = 0; k < vm->n_storage; k++)
+			if (!plan_place(v, vm->storage[k], vm->name, plan))
 				return false;
-			storage = MESSAGE_NEW(check_storage);
-			storage->path = view_str(vm->storage[k]);
-			storage->vm = view_str(vm->name);
-			MESSAGE_APPEND(plan, storage, storage);
-		}
 	}
+	for (size_t i = 0; i < cluster_storage_count(v->c); i++)
+		if (!plan_place(v, cluster_storage_at(v->c, i)->place, "", plan))
+			return false;
 	return true;
 }
 

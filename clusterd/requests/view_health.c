@@ -109,17 +109,17 @@ static void check_lost_node(const struct view *v, const struct node *n, struct w
 		      n->state == NODE_FENCING ? "is being fenced" : "not yet proven off");
 }
 
-static void check_online_node(const struct node *n, struct worst *w)
+static void check_online_node(const struct cluster *c, const struct node *n, struct worst *w)
 {
 	const char *name = n->name;
+	struct storage_trouble bad;
 
 	if (!n->hypervisor_ok)
 		found(w, PROBLEM_NODE_FAULT, name, "libvirt on %s does not answer.", name);
 	if (n->log_lost_us)
 		found(w, PROBLEM_NODE_FAULT, name, "Host %s cannot write the cluster's log.", name);
-	if (n->n_bad_storage)
-		found(w, PROBLEM_STORAGE, "", "Storage %s cannot be used on %s.",
-		      n->bad_storage->path, name);
+	if (view_storage_trouble(c, n, 1, &bad))
+		found(w, PROBLEM_STORAGE, "", "Storage %s cannot be used on %s.", bad.place, name);
 	if (n->quarantined)
 		found(w, PROBLEM_QUARANTINED, name, "Host %s was fenced too often and gets no VMs.",
 		      name);
@@ -132,7 +132,7 @@ static void check_online_node(const struct node *n, struct worst *w)
 static void check_node(const struct view *v, const struct node *n, struct worst *w)
 {
 	if (n->state == NODE_ONLINE)
-		check_online_node(n, w);
+		check_online_node(v->c, n, w);
 	else if (n->state == NODE_MANAGER_DOWN)
 		found(w, PROBLEM_NODE_FAULT, n->name, "clusterd on %s does not answer.", n->name);
 	else if (n->state != NODE_OFFLINE && view_node_failed(n))

@@ -77,18 +77,20 @@ static void watchdog_info(const struct view *v, Hv__NodeInfo *i, const struct no
 }
 
 /* `hvcluster storage` shows the rest. */
-static void bad_storage_info(Hv__NodeInfo *i, const struct node *n)
+static void bad_storage_info(const struct view *v, Hv__NodeInfo *i, const struct node *n)
 {
-	size_t shown = n->n_bad_storage > BAD_STORAGE_SHOWN ? BAD_STORAGE_SHOWN : n->n_bad_storage;
+	struct storage_trouble bad[BAD_STORAGE_SHOWN];
+	size_t count = view_storage_trouble(v->c, n, BAD_STORAGE_SHOWN, bad);
+	size_t shown = count > BAD_STORAGE_SHOWN ? BAD_STORAGE_SHOWN : count;
 
-	i->storage_faults = (uint32_t)n->n_bad_storage;
+	i->storage_faults = (uint32_t)count;
 	i->bad_storage = hv_xcalloc(shown + 1, sizeof(char *));
 	for (size_t k = 0; k < shown; k++)
 		i->bad_storage[i->n_bad_storage++] =
-		    hv_xasprintf("%s: %s", n->bad_storage[k].path, n->bad_storage[k].text);
-	if (shown < n->n_bad_storage)
+		    hv_xasprintf("%s: %s", bad[k].place, bad[k].text);
+	if (shown < count)
 		i->bad_storage[i->n_bad_storage++] =
-		    hv_xasprintf("and %zu more: hvcluster storage", n->n_bad_storage - shown);
+		    hv_xasprintf("and %zu more: hvcluster storage", count - shown);
 }
 
 Hv__Count *view_state_count(enum vm_state state, uint32_t count)
@@ -158,7 +160,7 @@ Hv__NodeInfo *view_node_info(const struct view *v, const struct node *n)
 	i->version = view_str(n->version);
 	i->leaving = view_str(n->leaving == NODE_STAYS ? "" : node_leaving_name(n->leaving));
 	watchdog_info(v, i, n);
-	bad_storage_info(i, n);
+	bad_storage_info(v, i, n);
 	failure_info(v, i, n);
 	vm_states_info(i, n);
 	i->setup = hv_xcalloc(VIEW_SETUP_MAX, sizeof(char *));

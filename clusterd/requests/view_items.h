@@ -63,6 +63,13 @@ void view_devices_of(const struct view *v, const struct node *n, struct view_bud
 /* Hands a malloc'ed list of strings over to a message. */
 void view_take_strings(char **strings, size_t n, char ***ret_list, size_t *ret_count);
 
+/* view_storage.c: the places that the node cannot use, and why. Returns their number; `ret` gets `most`. */
+struct storage_trouble {
+	const char *place, *text;
+};
+size_t view_storage_trouble(const struct cluster *c, const struct node *n, size_t most,
+			    struct storage_trouble *ret);
+
 /* ---- view_task.c */
 Hv__TaskInfo *view_task_info(const struct view *v, const struct vm_task *t);
 /* Counts the tasks, and adds a line for each that does not get on. */

@@ -38,18 +38,19 @@ static void add_setup(const struct view *v, const struct node *n, Hv__StatusResp
 	}
 }
 
-static void add_storage(const struct node *n, Hv__StatusResponse *s)
+static void add_storage(const struct view *v, const struct node *n, Hv__StatusResponse *s)
 {
-	size_t k = 0;
+	struct storage_trouble bad[MAX_STORAGE];
+	size_t k = 0, count = view_storage_trouble(v->c, n, MAX_STORAGE, bad);
 
-	for (; k < n->n_bad_storage && k < MAX_STORAGE && s->n_warnings < MAX_WARNINGS; k++)
+	for (; k < count && k < MAX_STORAGE && s->n_warnings < MAX_WARNINGS; k++)
 		add_string(&s->warnings, &s->n_warnings,
-			   hv_xasprintf("storage %s cannot be used on %s: %s",
-					n->bad_storage[k].path, n->name, n->bad_storage[k].text));
-	if (k < n->n_bad_storage && s->n_warnings < MAX_WARNINGS)
+			   hv_xasprintf("storage %s cannot be used on %s: %s", bad[k].place,
+					n->name, bad[k].text));
+	if (k < count && s->n_warnings < MAX_WARNINGS)
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xasprintf("%zu more storages cannot be used on %s: hvcluster storage",
-					n->n_bad_storage - k, n->name));
+					count - k, n->name));
 }
 
 /* Only the first such host is named: `hvcluster check` lists all. */
@@ -97,12 +98,18 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 	if (!cluster_migration_tls(v->c))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));
+	if (cluster_storage_count(v->c) > HV_MAX_STORAGE)
+		add_string(
+		    &s->warnings, &s->n_warnings,
+		    hv_xasprintf("hosts look at %u storages only, and the VMs of the others do not "
+				 "start: 'hvcluster storage add' a folder above many of them",
+				 HV_MAX_STORAGE));
 	view_fence_warnings(v, MAX_WARNINGS, &s->warnings, &s->n_warnings);
 	for (size_t i = 0; i < cluster_node_count(v->c) && s->n_warnings < MAX_WARNINGS; i++) {
 		const struct node *n = cluster_node_at(v->c, i);
 
 		add_setup(v, n, s);
-		add_storage(n, s);
+		add_storage(v, n, s);
 		if (n->configured && !n->n_devices && !cluster_watchdog_proves(v->c, n))
 			add_string(
 			    &s->warnings, &s->n_warnings,

@@ -30,6 +30,7 @@ static void fill_storage(Hv__VmDefinition *d, const struct domain_info *info)
 {
 	d->storage = info->n_storage ? hv_xcalloc(info->n_storage, sizeof(char *)) : NULL;
 	d->n_storage = info->n_storage;
+	d->media_places = info->media_places;
 	for (size_t i = 0; i < info->n_storage; i++)
 		d->storage[i] = hv_xstrdup(info->storage[i]);
 }
@@ -71,10 +72,29 @@ Hv__VmDefinition *vm_xml_compare(const struct vm *vm, const char *devices)
 			  vm->name, why);
 		return NULL;
 	}
+	if (*info.unwatched)
+		log_error("VM %s: %s", vm->name, info.unwatched);
 	d = hv_xcalloc(1, sizeof(*d));
 	hv__vm_definition__init(d);
 	d->changes = hv_xstrdup(changes ? changes : "");
 	d->text = changes ? sentence(changes, strlen(changes)) : hv_xstrdup("as its XML says");
 	fill_storage(d, &info);
 	return d;
+}
+
+uint32_t vm_xml_media_places(const struct vm *vm)
+{
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	uint32_t bits = MEDIA_PLACES_KNOWN;
+	struct domain_info info;
+	size_t len;
+
+	if (!vm_xml(vm, &xml, &len, &why) || domain_xml_parse(xml, len, &info, NULL) != HV_OK)
+		return bits;
+	for (size_t i = 0; i < vm->n_storage; i++)
+		for (size_t k = 0; k < info.n_storage; k++)
+			if ((info.media_places & 1U << k) &&
+			    strcmp(vm->storage[i], info.storage[k]) == 0)
+				bits |= 1U << i;
+	return bits;
 }

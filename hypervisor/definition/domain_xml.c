@@ -4,6 +4,7 @@
 #include "hypervisor/xml/tree.h"
 #include "hypervisor/definition/domain_fixed.h"
 #include "hypervisor/definition/domain_guest.h"
+#include "hypervisor/definition/places.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -227,61 +228,12 @@ static bool check_vcpus(xmlNodePtr root, struct domain_info *info, struct verdic
 	return v->rc == HV_OK;
 }
 
-static void add_storage(struct domain_info *info, const char *path, size_t len)
-{
-	char text[HV_PATH_MAX + 1];
-	size_t i = 0;
-
-	if (!len || len > HV_PATH_MAX || info->n_storage == HV_MAX_VM_STORAGE ||
-	    (path[0] != '/' && strncmp(path, HV_POOL, strlen(HV_POOL)) != 0))
-		return;
-	memcpy(text, path, len);
-	text[len] = '\0';
-	for (size_t k = 0; k < len; k++)
-		if ((unsigned char)text[k] < ' ' || text[k] == 0x7f)
-			return;
-	while (i < info->n_storage && strcmp(info->storage[i], text) < 0)
-		i++;
-	if (i < info->n_storage && strcmp(info->storage[i], text) == 0)
-		return;
-	memmove(info->storage[i + 1], info->storage[i],
-		(info->n_storage - i) * sizeof(info->storage[0]));
-	memcpy(info->storage[i], text, len + 1);
-	info->n_storage++;
-}
-
-static void note_pool(const char *pool, struct domain_info *info)
-{
-	_cleanup_free_ char *name = hv_xasprintf(HV_POOL "%s", pool);
-
-	if (*pool)
-		add_storage(info, name, strlen(name));
-}
-
-static void note_storage(xmlNodePtr disk, struct domain_info *info)
-{
-	const char *file = tree_get(disk, "source", "file"), *dev = tree_get(disk, "source", "dev");
-	const char *slash = strrchr(file, '/');
-
-	/* A medium that the VM can start without does not tie it to a storage. */
-	if (tree_is(disk, "source", "startupPolicy", "optional"))
-		return;
-	/* The parent stands for a VM's own folder, or hosts would probe a folder for each VM. */
-	if (slash && strstr(file, VM_FOLDER_SUFFIX "/") == slash - strlen(VM_FOLDER_SUFFIX))
-		slash = memrchr(file, '/', (size_t)(slash - file));
-	if (slash)
-		add_storage(info, file, slash > file ? (size_t)(slash - file) : 1);
-	add_storage(info, dev, strlen(dev));
-	note_pool(tree_get(disk, "source", "pool"), info);
-}
-
-static bool check_disks(xmlNodePtr root, struct domain_info *info, struct verdict *v)
+static bool check_disks(xmlNodePtr root, struct verdict *v)
 {
 	TREE_NAMED (n, tree_child(root, "devices"), "disk") {
 		if (tree_is(n, "driver", "type", "auto"))
 			return bad(v, "a disk has driver type 'auto': say what the image is, for "
 				      "example 'raw' or 'qcow2' (formats are never guessed)");
-		note_storage(n, info);
 	}
 	return true;
 }
@@ -293,8 +245,9 @@ static bool check_doc(xmlDocPtr doc, struct domain_info *info, struct verdict *v
 	memset(info, 0, sizeof(*info));
 	if (!check_type(root, info, v) || !check_name(root, info, v) ||
 	    !check_uuid(root, info, v) || !check_memory(root, info, v) ||
-	    !check_vcpus(root, info, v) || !check_disks(root, info, v))
+	    !check_vcpus(root, info, v) || !check_disks(root, v))
 		return false;
+	places_note(doc, info);
 	domain_guest_note(root, info);
 	domain_fixed_note(root, info);
 	return true;

@@ -42,11 +42,11 @@ struct domain_info {
 	bool huge_pages;	    /* its memory needs them */
 	uint32_t vcpus;		    /* the maximum that may be online */
 	uint32_t current_vcpus;	    /* online at the start */
-	/* Folders of its disks' files, and devices, absolute, and libvirt's pools (HV_POOL):
-	 * ascending. Of more than fit the rest is left out; disks on the network are QEMU's own
-	 * affair. */
+	/* The places of what it keeps (places.h), ascending. */
 	char storage[HV_MAX_VM_STORAGE][HV_PATH_MAX + 1];
 	size_t n_storage;
+	uint32_t media_places;	     /* as in VmAdd */
+	char unwatched[HV_TEXT_MAX]; /* a warning that names the first place left out; "": none */
 	/* devices for the guest's health: domain_guest.h */
 	bool agent, panic; /* the devices are there */
 	enum domain_watchdog watchdog;

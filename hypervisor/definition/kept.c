@@ -148,6 +148,7 @@ static void add_source(struct kept_list *list, struct kept like, xmlNodePtr sour
 	const char *host = tree_get(source, "host", "name");
 
 	if (*file || *dev) {
+		like.device = !*file;
 		add_path(list, like, *file ? file : dev);
 	} else if (*protocol && *name) {
 		like.name = hv_xasprintf("%s %s%s%s", protocol, name, *host ? " on " : "", host);
@@ -170,11 +171,12 @@ static char *folder_of(const char *path)
 static void read_disk(xmlNodePtr disk, struct kept_list *list)
 {
 	const char *file = tree_get(disk, "source", "file");
+	bool by_policy = tree_is(disk, "source", "startupPolicy", "optional");
 	struct kept like = {.kind = device_is_drive(disk) ? KEPT_MEDIUM : KEPT_DISK,
 			    .use = disk_use(disk),
 			    .target = (char *)device_key(disk),
-			    .optional = tree_is(disk, "source", "startupPolicy", "optional") ||
-					medium_is_spare(disk),
+			    .optional = by_policy || medium_is_spare(disk),
+			    .spare = !by_policy && medium_is_spare(disk),
 			    .raw = tree_is(disk, "driver", "type", "raw") ||
 				   tree_is(disk, "driver", "type", "")};
 
@@ -302,14 +304,11 @@ static void mark_seed(struct kept_list *list, const char *vm)
 
 /* ---- reading */
 
-void kept_read(const void *xml, size_t len, struct kept_list *list)
+void kept_read_doc(xmlDocPtr doc, struct kept_list *list)
 {
-	struct verdict v = {.rc = HV_OK};
-	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(xml, len, &v);
 	_cleanup_xml_ char *name = tree_content(tree_section(doc, "name"));
 	char uuid[HV_UUID_LEN + 1];
 
-	free(v.why);
 	read_devices(tree_section(doc, "devices"), list);
 	read_os(tree_section(doc, "os"), list);
 	read_nvram(tree_section(doc, "os"), name ? name : "", list);
@@ -318,6 +317,15 @@ void kept_read(const void *xml, size_t len, struct kept_list *list)
 		return;
 	read_tpm(tree_section(doc, "devices"), uuid, list);
 	add_firmware(uuid, list);
+}
+
+void kept_read(const void *xml, size_t len, struct kept_list *list)
+{
+	struct verdict v = {.rc = HV_OK};
+	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(xml, len, &v);
+
+	free(v.why);
+	kept_read_doc(doc, list);
 }
 
 void kept_read_changes(const void *changes, size_t len, struct kept_list *list)

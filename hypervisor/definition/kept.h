@@ -53,9 +53,11 @@ struct kept {
 	char *pool;    /* of libvirt */
 	char *target;  /* "vda" */
 	bool raw;      /* its bytes are the guest's, even if they look like an image's header */
+	bool device;   /* `path` is that of a block device */
 	bool detached; /* since the XML was given */
 	bool local;    /* NVRAM or TPM state in libvirt's folders: each host has its own */
 	bool seed;     /* the volume for cloud-init that `vm create` has made for this VM */
+	bool spare;    /* a medium that is optional although the XML does not say so */
 	bool optional; /* the VM can start on a host that lacks it */
 };
 struct kept_list {
@@ -66,6 +68,7 @@ struct kept_list {
 
 /* Adds all that the XML names. One that cannot be read names nothing. */
 void kept_read(const void *xml, size_t len, struct kept_list *list);
+void kept_read_doc(xmlDocPtr doc, struct kept_list *list);
 /*
  * Adds the disks that the VM has got since (<changes>, changes.h), and marks those that were
  * detached. A disk that was replaced stays, because it may be the base of the new one.

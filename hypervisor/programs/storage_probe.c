@@ -7,6 +7,9 @@
  * A folder: a small file of our own is written past the page cache, and read again. A folder that
  * may only be read is listed. A device: its first block is read. A full disk is not a lost one.
  *
+ * storage-probe --show KIND PLACE SOURCE - the same of a storage, which is attached first. Prints
+ * "MARKER REMOTE EMPTY SIZE FREE" as numbers. storage-probe --detach KIND PLACE undoes the attaching.
+ *
  * storage-probe --disk PATH - the same of a disk's file or device: its first block is read, and its
  * folder probed. storage-probe --room PATH - is there room again for what this file wants to grow
  * by? A device that has run out of space behind our back (a thin LUN) cannot be asked:
@@ -17,13 +20,16 @@
  * storage-probe --overlays DISK... --in PLACE... - which overlays lie on these disks? A line for
  * each (overlay_scan.h).
  */
+#include "hypervisor/programs/storage_probe.h"
+
 #include "hypervisor/programs/overlay_scan.h"
 #include "hypervisor/storage/storage.h"
-#include "proto/base.h"
+#include "proto/storage_kind.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -33,12 +39,6 @@
 #define BLOCK 4096
 #define ROOM_BYTES (64ULL << 20) /* enough for a guest to go on for a moment ... */
 #define ROOM_PART 20		 /* ... or a 20th of a small file system */
-
-static int failed(const char *what)
-{
-	printf("%s: %s\n", what, strerror(errno));
-	return 1;
-}
 
 /*
  * Where O_DIRECT is not supported (tmpfs, some FUSE) the kernel's cache answers, which proves less.
@@ -151,6 +151,53 @@ static int probe_exists(const char *path)
 	return 1;
 }
 
+/* ---- kinds of storage */
+
+/* A host may have a device where the others have a folder, or a link to one. */
+static int show_path(const char *path, struct shown *ret)
+{
+	struct stat st;
+	off_t size;
+	int fd;
+
+	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+		return folder_show(path, ret);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return failed("it cannot be opened");
+	size = lseek(fd, 0, SEEK_END);
+	close(fd);
+	*ret = (struct shown){.marker = STORAGE_NO_MARKER,
+			      .remote = true,
+			      .size_bytes = size > 0 ? (uint64_t)size : 0};
+	return 0;
+}
+
+/* Each verb can be repeated, and may hang. hypervisord gives a pool's folder as its place. */
+static const struct verbs {
+	int (*attach)(const char *place, const char *source); /* NULL: the host has it anyway */
+	int (*show)(const char *place, struct shown *ret);
+	int (*detach)(const char *place);
+} kinds[STORAGE_KIND_COUNT] = {
+    [STORAGE_KIND_FOLDER] = {.show = show_path},
+    [STORAGE_KIND_DEVICE] = {.show = show_path},
+    [STORAGE_KIND_POOL] = {.show = folder_show},
+    [STORAGE_KIND_NFS] = {nfs_attach, folder_show, nfs_detach},
+};
+
+static int show(const struct verbs *kind, const char *place, const char *source, void *block)
+{
+	struct shown s = {0};
+
+	setpgid(0, 0); /* what a verb starts is killed with this process */
+	if ((kind->attach && kind->attach(place, source) != 0) || probe("", place, block) != 0 ||
+	    kind->show(place, &s) != 0)
+		return 1;
+	printf("%" PRIu64 " %d %d %" PRIu64 " %" PRIu64 "\n", s.marker, s.remote, s.empty,
+	       s.size_bytes, s.free_bytes);
+	return 0;
+}
+
 static int find_overlays(int argc, char **argv)
 {
 	int in = 0;
@@ -166,8 +213,15 @@ static int find_overlays(int argc, char **argv)
 int main(int argc, char **argv)
 {
 	const char *what = argc == 3 ? argv[1] : "";
-	void *block = NULL;
+	enum storage_kind kind =
+	    argc > 3 && *argv[3] == '/' ? storage_kind_find(argv[2]) : STORAGE_KIND_COUNT;
+	static _Alignas(BLOCK) char block[BLOCK];
 
+	memset(block, 'h', BLOCK);
+	if (argc == 5 && strcmp(argv[1], "--show") == 0 && kind != STORAGE_KIND_COUNT)
+		return show(&kinds[kind], argv[3], argv[4], block);
+	if (argc == 4 && strcmp(argv[1], "--detach") == 0 && kind != STORAGE_KIND_COUNT)
+		return kinds[kind].detach ? kinds[kind].detach(argv[3]) : 0;
 	if (argc > 1 && strcmp(argv[1], "--overlays") == 0)
 		return find_overlays(argc - 2, argv + 2);
 	if (strcmp(what, "--exists") == 0)
@@ -179,8 +233,5 @@ int main(int argc, char **argv)
 			"it)\n");
 		return 2;
 	}
-	if (posix_memalign(&block, BLOCK, BLOCK) != 0)
-		return failed("no memory");
-	memset(block, 'h', BLOCK);
 	return probe(what, argv[argc - 1], block);
 }

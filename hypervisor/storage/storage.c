@@ -1,44 +1,90 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/storage.h"
 
+#include "hypervisor/query/query.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/child.h"
 #include "proto/clock.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <qb/qblog.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#define GATHER_MS 10 /* changes of many places are told together */
+
+/* What a probe of a storage prints. */
+struct sight {
+	uint64_t marker, remote, empty, size_bytes, free_bytes;
+};
+
 struct place {
-	struct storage *owner;
+	struct storage_watch *owner;
 	struct place *next;
 	char *path;
 	bool wanted;
-	pid_t pid; /* the probe, 0: none runs */
-	int out;   /* the probe's output */
-	uint64_t began_us;
+	char *source;		/* NULL: no storage is at this place */
+	enum storage_kind kind; /* of that storage */
+	const char *to_detach;	/* the kind of a storage that was here; NULL: none */
+	pid_t pid;		/* the probe, 0: none runs */
+	int out;		/* the probe's output */
+	bool outdated;		/* the probe says nothing of what is wanted now */
+	uint64_t began_us;	/* 0: the first probe is due */
 	char said[HV_TEXT_MAX];
 	size_t said_len;
 	unsigned errors; /* failures in a row */
 	bool bad, hangs, lasts;
 	uint64_t bad_us; /* since when the storage fails */
 	char why[HV_TEXT_MAX];
+	bool looked;
+	struct sight sight; /* all 0: the look has failed */
 };
 
-struct storage {
+struct storage_watch {
 	qb_loop_t *loop;
 	char *program;
 	struct storage_hooks hooks;
 	/* Ascending path; an entry that is no longer wanted stays until its probe has ended. */
 	struct place *first;
 	unsigned turn;
+	bool telling;
 };
+
+static const struct storage_watch *the_one;
+
+/* ---- what is known */
+
+static void begin_due(struct storage_watch *s);
+
+static void tell_now(void *data)
+{
+	struct storage_watch *s = data;
+
+	s->telling = false;
+	s->hooks.changed(s->hooks.user);
+	begin_due(s);
+}
+
+static void tell_soon(struct storage_watch *s)
+{
+	qb_loop_timer_handle t;
+
+	if (!s->telling)
+		s->telling = qb_loop_timer_add(s->loop, QB_LOOP_LOW, GATHER_MS * 1000000ULL, s,
+					       tell_now, &t) == 0;
+}
+
+static void see(struct place *p, struct sight sight)
+{
+	if (!p->looked || p->sight.marker != sight.marker || p->sight.empty != sight.empty)
+		tell_soon(p->owner);
+	p->looked = true;
+	p->sight = sight;
+}
 
 static void judge(struct place *p, bool bad, bool hangs, const char *why)
 {
@@ -53,25 +99,42 @@ static void judge(struct place *p, bool bad, bool hangs, const char *why)
 	p->hangs = hangs;
 	p->lasts = lasts;
 	snprintf(p->why, sizeof(p->why), "%s", why);
-	if (same || !p->wanted)
+	if (bad)
+		see(p, (struct sight){0});
+	if (same)
 		return;
 	if (bad)
 		qb_log(LOG_WARNING, "storage %s: %s", p->path, why);
-	p->owner->hooks.changed(p->owner->hooks.user);
+	tell_soon(p->owner);
+}
+
+static void failed(struct place *p, bool hangs, const char *why)
+{
+	if (++p->errors >= STORAGE_ERRORS || p->bad) {
+		judge(p, true, hangs, why);
+	} else if (!p->looked) { /* VMs may be waiting for the first look */
+		snprintf(p->why, sizeof(p->why), "%s", why);
+		see(p, (struct sight){0});
+	}
+}
+
+static void succeeded(struct place *p, struct sight sight)
+{
+	p->errors = 0;
+	see(p, sight);
+	judge(p, false, false, "");
 }
 
 /* ---- a probe */
 
-static void failed(struct place *p, bool hangs, const char *why)
+static struct sight read_sight(char *text)
 {
-	if (++p->errors >= STORAGE_ERRORS || p->bad)
-		judge(p, true, hangs, why);
-}
+	struct sight s;
+	uint64_t *const numbers[] = {&s.marker, &s.remote, &s.empty, &s.size_bytes, &s.free_bytes};
 
-static void succeeded(struct place *p)
-{
-	p->errors = 0;
-	judge(p, false, false, "");
+	for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
+		*numbers[i] = strtoull(text, &text, 10);
+	return s;
 }
 
 static void ended(struct place *p)
@@ -87,8 +150,12 @@ static void ended(struct place *p)
 	p->pid = 0;
 	p->said[p->said_len] = '\0';
 	hv_text_flatten(p->said);
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
-		succeeded(p);
+	if (p->outdated && status != 0 && p->said[0])
+		qb_log(LOG_WARNING, "former storage %s: %s", p->path, p->said);
+	if (p->outdated)
+		tell_soon(p->owner);
+	else if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+		succeeded(p, read_sight(p->said));
 	else /* a probe that hung and was killed at last tells nothing new */
 		failed(p, p->hangs && WIFSIGNALED(status),
 		       p->said[0] ? p->said
@@ -108,48 +175,78 @@ static int32_t on_output(int32_t fd, int32_t revents, void *user)
 	return 0;
 }
 
-static void spawn(struct place *p, const char *path)
+static void spawn(struct place *p, const char *const argv[])
 {
-	const char *const argv[] = {p->owner->program, path, NULL};
-
 	/* A probe that cannot be started says nothing of the storage. */
 	if (child_start_piped(argv, &(struct child_files){0}, &p->pid, &p->out) != 0)
 		return;
 	p->said_len = 0;
-	p->began_us = mono_us();
 	qb_loop_poll_add(p->owner->loop, QB_LOOP_LOW, p->out, POLLIN, p, on_output);
+}
+
+static void probe(struct place *p, const char *path)
+{
+	const char *const plain[] = {p->owner->program, path, NULL};
+	const char *const show[] = {p->owner->program, "--show", storage_kind_name(p->kind), path,
+				    p->source,	       NULL};
+
+	spawn(p, p->source ? show : plain);
 }
 
 static void begin(struct place *p)
 {
+	const char *const detach[] = {p->owner->program, "--detach", p->to_detach, p->path, NULL};
 	_cleanup_free_ char *folder = NULL;
 
-	if (strncmp(p->path, HV_POOL, strlen(HV_POOL)) != 0)
-		spawn(p, p->path);
+	p->began_us = mono_us();
+	p->outdated = p->to_detach != NULL;
+	p->to_detach = NULL;
+	if (p->outdated)
+		spawn(p, detach);
+	else if (storage_kind_at(p->path) != STORAGE_KIND_POOL)
+		probe(p, p->path);
 	else if (!pool_place(POOL_PLACE_DIR, p->path + strlen(HV_POOL), &folder))
 		failed(p, false, folder);
 	else if (folder)
-		spawn(p, folder);
+		probe(p, folder);
 	else
-		succeeded(p);
+		succeeded(p, (struct sight){.marker = STORAGE_NO_MARKER, .remote = true});
 }
 
 static void look_after(struct place *p)
 {
 	if (mono_us() - p->began_us < STORAGE_HANG_MS * HV_US_PER_MS)
 		return;
-	judge(p, true, true, "it does not answer");
-	kill(p->pid, SIGKILL); /* once it is dead the next one begins */
+	if (p->wanted)
+		judge(p, true, true, "it does not answer");
+	/* Once it is dead the next one begins. A probe that attaches leads a process group. */
+	if (kill(-p->pid, SIGKILL) != 0)
+		kill(p->pid, SIGKILL);
 }
 
 /* ---- places */
 
-static void drop_unwanted(struct storage *s)
+/* First looks and detaching do not wait for their turn, only for room. */
+static void begin_due(struct storage_watch *s)
+{
+	unsigned running = 0;
+
+	for (const struct place *p = s->first; p; p = p->next)
+		running += p->pid && !p->looked;
+	for (struct place *p = s->first; p && running < STORAGE_AT_ONCE; p = p->next) {
+		if (p->pid || !(p->to_detach || (p->wanted && (p->outdated || !p->began_us))))
+			continue;
+		begin(p);
+		running++;
+	}
+}
+
+static void drop_unwanted(struct storage_watch *s)
 {
 	for (struct place **at = &s->first; *at;) {
 		struct place *p = *at;
 
-		if (p->wanted || p->pid) {
+		if (p->wanted || p->pid || p->to_detach) {
 			at = &p->next;
 			continue;
 		}
@@ -159,7 +256,7 @@ static void drop_unwanted(struct storage *s)
 	}
 }
 
-static unsigned count_turns(const struct storage *s)
+static unsigned count_turns(const struct storage_watch *s)
 {
 	unsigned n = 0;
 
@@ -170,7 +267,7 @@ static unsigned count_turns(const struct storage *s)
 
 static void on_timer(void *data)
 {
-	struct storage *s = data;
+	struct storage_watch *s = data;
 	qb_loop_timer_handle t;
 	unsigned turns, i = 0;
 
@@ -178,72 +275,135 @@ static void on_timer(void *data)
 	turns = count_turns(s);
 	s->turn++;
 	for (struct place *p = s->first; p; p = p->next) {
-		if (!p->wanted)
-			continue;
 		if (p->pid)
 			look_after(p);
-		else if (i % turns == s->turn % turns)
+		else if (p->wanted && i % turns == s->turn % turns)
 			begin(p);
-		i++;
+		i += p->wanted;
 	}
 	qb_loop_timer_add(s->loop, QB_LOOP_LOW, STORAGE_EVERY_MS * 1000000ULL, s, on_timer, &t);
 }
 
-/* Returns the place's position, after which the next path is looked for. */
-static struct place **want(struct storage *s, struct place **at, const char *path, bool now)
+/* `storage`: the one that is at the place now, or NULL. */
+static void set_storage(struct place *p, const Hv__StorageAdd *storage)
 {
-	struct place *p;
+	enum storage_kind kind = storage ? storage_kind_find(storage->kind) : STORAGE_KIND_FOLDER;
 
+	if (storage ? p->source && p->kind == kind && strcmp(p->source, storage->source) == 0
+		    : !p->source)
+		return;
+	if (p->source && p->kind != kind && storage_kind_attached(p->kind))
+		p->to_detach = storage_kind_name(p->kind);
+	free(p->source);
+	p->source = storage ? hv_xstrdup(storage->source) : NULL;
+	p->kind = kind;
+	p->looked = false;
+	p->outdated = true;
+}
+
+/* Returns the place's position, after which the next path is looked for. */
+static struct place **want(struct storage_watch *s, struct place **at, const char *path)
+{
 	while (*at && strcmp((*at)->path, path) < 0)
 		at = &(*at)->next;
 	if (!*at || strcmp((*at)->path, path) != 0) {
-		p = hv_xcalloc(1, sizeof(*p));
+		struct place *p = hv_xcalloc(1, sizeof(*p));
+
 		p->owner = s;
 		p->path = hv_xstrdup(path);
 		p->out = -1;
 		p->next = *at;
 		*at = p;
-		if (now)
-			begin(p);
 	}
 	(*at)->wanted = true;
 	return at;
 }
 
-struct storage *storage_new(qb_loop_t *loop, const char *program, const struct storage_hooks *hooks)
+struct storage_watch *storage_watch_new(qb_loop_t *loop, const char *program,
+					const struct storage_hooks *hooks)
 {
-	struct storage *s = hv_xcalloc(1, sizeof(*s));
+	struct storage_watch *s = hv_xcalloc(1, sizeof(*s));
 
 	s->loop = loop;
 	s->program = hv_xstrdup(program);
 	s->hooks = *hooks;
+	the_one = s;
 	on_timer(s);
 	return s;
 }
 
-void storage_watch(struct storage *s, char *const *paths, size_t n)
+void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted)
 {
+	char *const *paths = wanted->paths;
 	struct place **at = &s->first;
+	size_t k = 0;
 
 	for (struct place *p = s->first; p; p = p->next)
 		p->wanted = false;
-	for (size_t i = 0; i < n && i < HV_MAX_STORAGE; i++) {
-		if (i && strcmp(paths[i - 1], paths[i]) >= 0)
-			break; /* not sorted: no list of clusterd's */
-		if (strlen(paths[i]) <= HV_PATH_MAX)
-			at = want(s, at, paths[i], i < STORAGE_AT_ONCE);
+	for (size_t i = 0; i < wanted->n_paths; i++) {
+		bool is_storage =
+		    k < wanted->n_storages && strcmp(wanted->storages[k]->place, paths[i]) == 0;
+
+		if (strlen(paths[i]) > HV_PATH_MAX || (i && strcmp(paths[i - 1], paths[i]) >= 0))
+			break; /* no list of clusterd's */
+		at = want(s, at, paths[i]);
+		set_storage(*at, is_storage ? wanted->storages[k++] : NULL);
+	}
+	for (struct place *p = s->first; p; p = p->next) {
+		if (p->wanted)
+			continue;
+		set_storage(p, NULL);
+		p->outdated = true;
 	}
 	drop_unwanted(s);
-	s->hooks.changed(s->hooks.user);
+	tell_now(s);
 }
 
-bool storage_bad_at(const struct storage *s, size_t i, struct storage_trouble *ret)
+/* ---- telling */
+
+Hv__HvStorage *storage_report(const struct storage_watch *s)
 {
+	Hv__HvStorage *report = MESSAGE_NEW(hv_storage);
+
 	for (const struct place *p = s->first; p; p = p->next) {
-		if (!p->wanted || !p->bad || i-- > 0)
-			continue;
-		*ret = (struct storage_trouble){p->path, p->why, p->hangs, p->lasts};
-		return true;
+		if (p->wanted && p->bad && report->n_bad < HV_MAX_BAD_STORAGE) {
+			Hv__StorageSeen *fault = MESSAGE_NEW(storage_seen);
+
+			fault->path = hv_xstrdup(p->path);
+			fault->text = hv_xstrdup(p->why);
+			fault->hangs = p->hangs;
+			fault->lasts = p->lasts;
+			MESSAGE_APPEND(report, bad, fault);
+		}
+		if (p->source && p->looked) {
+			Hv__StorageSight *sight = MESSAGE_NEW(storage_sight);
+
+			sight->place = hv_xstrdup(p->path);
+			sight->source = hv_xstrdup(p->source);
+			sight->marker = p->sight.marker;
+			sight->remote = p->sight.remote;
+			sight->empty = p->sight.empty;
+			/* The texts of all storages would not fit in a frame. */
+			sight->text =
+			    hv_xstrdup(report->n_sights < HV_MAX_BAD_STORAGE ? p->why : "");
+			MESSAGE_APPEND(report, sights, sight);
+		}
 	}
-	return false;
+	return report;
+}
+
+enum hv_rc query_storage_space(struct query *q, const Hv__SpaceQuery *request, Hv__HostSpace *reply)
+{
+	for (const struct place *p = the_one ? the_one->first : NULL; p; p = p->next) {
+		Hv__StorageSpace *space;
+
+		if (!p->source || !p->looked || !p->sight.marker)
+			continue;
+		space = MESSAGE_NEW(storage_space);
+		space->place = hv_xstrdup(p->path);
+		space->size_bytes = p->sight.size_bytes;
+		space->free_bytes = p->sight.free_bytes;
+		MESSAGE_APPEND(reply, storages, space);
+	}
+	return HV_OK;
 }

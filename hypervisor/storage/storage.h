@@ -12,13 +12,16 @@
  *                        |
  *                        +--- STORAGE_HANG_MS ---> bad: "does not answer"; good when one ends well
  *
- * An error counts at its second time in a row: one may be a network that was just repaired. Main
- * loop.
+ * An error counts at its second time in a row: one may be a network that was just repaired.
+ *
+ * The probe of a storage's place also attaches the storage, and reads its marker, size and free
+ * space. A storage that is no longer wanted is detached, once. Main loop.
  */
 #ifndef HV_HYPERVISOR_STORAGE_STORAGE_H
 #define HV_HYPERVISOR_STORAGE_STORAGE_H
 
 #include "proto/base.h"
+#include "proto/hypervisor.pb-c.h"
 #include "proto/ids.h"
 
 #include <qb/qbloop.h>
@@ -32,25 +35,18 @@
 #define STORAGE_LASTS_MS 60000 /* a longer fault is no short interruption */
 
 struct storage_hooks {
-	/* Faults have changed; ask storage_bad_at(). */
+	/* Faults or sights have changed; ask storage_report(). */
 	void (*changed)(void *user);
 	void *user;
 };
 
-struct storage;
-/* `program`: the path of storage-probe. */
-struct storage *storage_new(qb_loop_t *loop, const char *program,
-			    const struct storage_hooks *hooks);
-/*
- * Sets the storage to probe: absolute paths and pools (HV_POOL), ascending. Others are forgotten.
- */
-void storage_watch(struct storage *s, char *const *paths, size_t n);
-struct storage_trouble {
-	const char *path, *text;
-	bool hangs; /* the storage does not answer; false: it answers with errors */
-	bool lasts;
-};
-/* The i-th storage that fails, ascending; false after the last. */
-bool storage_bad_at(const struct storage *s, size_t i, struct storage_trouble *ret);
+struct storage_watch;
+/* `program`: the path of storage-probe. There is one in a process, which answers STORAGE_SPACE. */
+struct storage_watch *storage_watch_new(qb_loop_t *loop, const char *program,
+					const struct storage_hooks *hooks);
+/* Sets what to probe. Other places are forgotten. */
+void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted);
+/* The caller frees the message. */
+Hv__HvStorage *storage_report(const struct storage_watch *s);
 
 #endif

@@ -71,6 +71,7 @@ bool step_set_definition(struct step *s, const char *xml)
 	d->vcpus = info.current_vcpus;
 	d->pages = info.huge_pages ? HUGE_PAGES : SMALL_PAGES;
 	d->storage = hv_xcalloc(info.n_storage + 1, sizeof(char *));
+	d->media_places = info.media_places;
 	for (; d->n_storage < info.n_storage; d->n_storage++)
 		d->storage[d->n_storage] = hv_xstrdup(info.storage[d->n_storage]);
 	hv__step_definition__free_unpacked(changes_of(s)->definition, NULL);

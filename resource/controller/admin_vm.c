@@ -15,7 +15,6 @@
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/overlay_list.h"
-#include "resource/state/storage_list.h"
 
 #include <stdio.h>
 
@@ -97,11 +96,14 @@ struct answer admin_vm_insert(struct cluster *c, const char *actor, const Hv__Vm
 	if (c->vms.count >= HV_MAX_VMS || !op_room(c))
 		return answer_no(HV_LIMIT, NULL, "the cluster has the maximum of %u VMs",
 				 HV_MAX_VMS);
+	for (size_t i = 0; c->storages.count >= HV_MAX_STORAGE && i < cmd->n_storage; i++)
+		if (!cluster_storage_of(c, cmd->storage[i]))
+			return answer_no_more_storages();
 	vm = vm_new();
 	vm->name = hv_xstrdup(cmd->name);
 	vm->uuid = hv_xstrdup(cmd->uuid);
 	vm->xml = content_new(cmd->xml, strlen(cmd->xml));
-	storage_needs(vm, cmd->storage, cmd->n_storage);
+	storage_needs(c, vm, cmd->storage, cmd->n_storage, cmd->media_places);
 	vm->mem_mib = cmd->mem_mib;
 	vm->pages = gate_open(c, GATE_HUGE_PAGES) ? (enum vm_pages)cmd->pages : PAGES_UNKNOWN;
 	vm->vcpus = cmd->vcpus;

@@ -3,7 +3,6 @@
 
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
-#include "resource/state/storage_list.h"
 
 static bool is_known(const struct vm *vm, const char *changes)
 {
@@ -26,7 +25,21 @@ void definition_seen(struct cluster *c, const Hv__VmDefinition *ev)
 	vm_touch(c, vm);
 	content_unref(vm->changes);
 	vm->changes = len ? content_new(ev->changes, len) : NULL;
-	storage_needs(vm, ev->storage, ev->n_storage);
+	storage_needs(c, vm, ev->storage, ev->n_storage, ev->media_places);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "devices", len ? "devices changed" : "as given",
 		    WHY(DEVICES, .subject = node_name(c, ev->node), .text = ev->text));
+}
+
+void definition_media_places(struct cluster *c, const Hv__MediaPlaces *ev)
+{
+	for (size_t i = 0; i < ev->n_vms && gate_open(c, GATE_STORAGES); i++) {
+		struct vm *vm = vm_get(c, ev->vms[i]->uuid);
+
+		/* A VM whose places have changed meanwhile has got the bits with them. */
+		if (!vm || vm->media_places)
+			continue;
+		vm->media_places = ev->vms[i]->media_places;
+		vm_touch(c, vm);
+		c->freed = true;
+	}
 }

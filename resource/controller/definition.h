@@ -16,5 +16,7 @@
 #include "resource/state/cluster_priv.h"
 
 void definition_seen(struct cluster *c, const Hv__VmDefinition *ev);
+/* Of VMs from before GATE_STORAGES: the brain cannot read their XML itself. */
+void definition_media_places(struct cluster *c, const Hv__MediaPlaces *ev);
 
 #endif

@@ -88,6 +88,7 @@ void node_replace_pass_on(struct cluster *c, struct node *old, struct node *succ
 	hv_assert(!old->listed && !successor->n_devices);
 	journal(c, SEV_NOTICE, "node", old->name, node_state_name(old->state), "replaced", cause);
 	rules_replace_node(c, old->id, successor->id);
+	storages_replace_host(c, old->name, cmd->name);
 	for (size_t i = 0; i < c->vms.count; i++) {
 		struct vm *vm = c->vms.items[i];
 

@@ -6,6 +6,7 @@
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/node_state.h"
 #include "resource/controller/storage_loss.h"
+#include "resource/controller/storage_shown.h"
 #include "resource/controller/unfence.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
@@ -83,6 +84,8 @@ void node_report(struct cluster *c, const Hv__NodeReport *ev)
 		whereabouts_rebooted(c, n);
 		storage_forget(n); /* it will say so anew */
 	}
+	if (n->storage_boot)
+		storage_boot(c, n, ev->boot_id);
 	set_text(&n->boot_id, ev->boot_id);
 	if (*ev->version)
 		set_text(&n->version, ev->version);

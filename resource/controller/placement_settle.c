@@ -4,6 +4,7 @@
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
+#include "resource/placement/storage.h"
 
 #include <stdio.h>
 
@@ -109,6 +110,14 @@ static void wait_turn(struct cluster *c, struct vm *vm)
 	vm_reason(c, vm, WHY(QUEUED, .text = text));
 }
 
+static const char *why_busy(const struct cluster *c, const struct vm *vm)
+{
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (node_reachable(c->nodes[i]) && storage_awaited(c, vm, c->nodes[i]))
+			return "the hosts have yet to show that they have its storage";
+	return QUEUE_TEXT;
+}
+
 /* One VM that is PENDING and not pausing. False: too many operations, no use to go on. */
 static bool place(struct cluster *c, struct vm *vm)
 {
@@ -120,7 +129,7 @@ static bool place(struct cluster *c, struct vm *vm)
 		placement_describe(c, vm, node_get(c, node), FIT_OK, text, sizeof(text));
 		return vm_start_on(c, vm, node, text);
 	case FIT_BUSY:
-		vm_reason(c, vm, WHY(QUEUED, .text = QUEUE_TEXT));
+		vm_reason(c, vm, WHY(QUEUED, .text = why_busy(c, vm)));
 		return true;
 	case FIT_AVOIDED:
 		if (vm_stays_after_all(c, vm))

@@ -2,10 +2,8 @@
 /*
  * storage_loss.h - what becomes of VMs on a node where their storage fails (setting storage_loss).
  *
- * PURE. A VM needs the folders and devices that its disks are in. Each host probes them
- * (hypervisor/storage/storage.h) and tells which ones do not work there; what it does not name is
- * good, or not known to be bad, which is the same here: only what was seen failing counts. A node
- * on which a storage fails gets no VM that needs it. Those that run there:
+ * PURE. Each host probes the places of all VMs (hypervisor/storage/storage.h) and tells its faults.
+ * It gets no VM that needs such a place (placement/storage.h). Those that run there:
  *  - errors: leave live, to a node where it works, with the bounds of every other migration;
  *  - it hangs: stay. A migration would hang with it: QEMU waits for its disks before it goes, and
  *    libvirtd looks at the file system (seen: the call did not return, nor did others after it).

@@ -74,11 +74,11 @@ static enum fit fit_node(const struct node *n)
 }
 
 /* The node, and what the VM needs of it wherever there is room. */
-static enum fit fit_place(const struct vm *vm, const struct node *n)
+static enum fit fit_place(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	enum fit fit = fit_node(n);
 
-	if (fit == FIT_OK && n->n_bad_storage && storage_fault_of_group(vm, n))
+	if (fit == FIT_OK && storage_lacking_group(c, vm, n, NULL))
 		return FIT_STORAGE;
 	return fit;
 }
@@ -232,7 +232,7 @@ static enum fit fit_with_group(const struct cluster *c, const struct vm *vm, con
 
 bool placement_but_for_room(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	return fit_place(vm, n) == FIT_OK && !placement_rule(c, vm, n, false) &&
+	return fit_place(c, vm, n) == FIT_OK && !placement_rule(c, vm, n, false) &&
 	       !avoided(vm, n->id);
 }
 
@@ -259,7 +259,7 @@ enum fit placement_fit(const struct cluster *c, const struct vm *vm, const struc
 
 	if (migrate && n->id == vm->node)
 		return FIT_HERE;
-	fit = fit_place(vm, n);
+	fit = fit_place(c, vm, n);
 	if (fit == FIT_OK && vm->n_rules && placement_rule(c, vm, n, migrate))
 		fit = FIT_RULE;
 	if (fit == FIT_OK)
@@ -279,14 +279,14 @@ enum fit placement_fit(const struct cluster *c, const struct vm *vm, const struc
 	if (migrate ? n->migrations_running >= c->tuning.migrate_parallel
 		    : n->starts_running >= c->tuning.start_parallel)
 		return FIT_BUSY;
-	return FIT_OK;
+	return storage_awaited(c, vm, n) ? FIT_BUSY : FIT_OK;
 }
 
 /* ---- groups */
 
 bool placement_fits_group(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	if (fit_place(vm, n) != FIT_OK ||
+	if (fit_place(c, vm, n) != FIT_OK ||
 	    (vm_goes_to(vm) != n->id && rule_forbids_later(c, vm, n->id)))
 		return false;
 	for (size_t i = 0; vm->group && i < vm->group->n_vms; i++) {
@@ -323,7 +323,7 @@ bool placement_called_back(const struct cluster *c, const struct vm *vm)
 		any = true;
 		goes_first |= m->live_migration;
 	}
-	return any && here && fit_place(vm, here) == FIT_OK && !rule_excludes(vm, here->id) &&
+	return any && here && fit_place(c, vm, here) == FIT_OK && !rule_excludes(vm, here->id) &&
 	       (goes_first || !(led_elsewhere(vm, here) || has_rival(c, vm)));
 }
 

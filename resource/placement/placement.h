@@ -19,7 +19,8 @@
 
 enum fit {
 	FIT_OK,
-	FIT_BUSY,	 /* fits, but the node starts or migrates as many as it may */
+	FIT_BUSY,	 /* fits, but the node starts or migrates as many as it may, or has yet to
+			    show a storage */
 	FIT_AVOIDED,	 /* would fit; its start failed there, or its migration just now */
 	FIT_HERE,	 /* its own node (migration) */
 	FIT_OFFLINE,	 /* not an online member */

@@ -4,6 +4,7 @@
 #include "resource/placement/placement.h"
 #include "resource/placement/rivals.h"
 #include "resource/placement/rule.h"
+#include "resource/placement/storage.h"
 #include "resource/state/operation.h"
 #include "resource/state/vm_memory.h"
 
@@ -35,6 +36,12 @@ int64_t placement_score(const struct cluster *c, const struct vm *vm, const stru
 		return n->mem_mib > mem ? (int64_t)(n->mem_mib - mem) : 0;
 	}
 	return 0;
+}
+
+/* A node that has the VM's media comes before all that lack one. */
+static int64_t score_with_media(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	return placement_score(c, vm, n) + (storage_lacks_medium(c, vm, n) ? INT64_MAX / 4 : 0);
 }
 
 /* ---- choice */
@@ -123,7 +130,7 @@ static void merit_of_group(const struct cluster *c, const struct vm *vm, const s
 static struct merit merit_of(const struct cluster *c, const struct vm *vm, const struct node *n,
 			     enum fit fit)
 {
-	struct merit m = {.n = n, .fit = fit, .score = placement_score(c, vm, n)};
+	struct merit m = {.n = n, .fit = fit, .score = score_with_media(c, vm, n)};
 
 	if (!vm->n_rules)
 		return m;
@@ -169,7 +176,7 @@ static enum fit pick_plain(const struct cluster *c, const struct vm *vm, bool mi
 		}
 		if (fit != FIT_OK)
 			continue;
-		score = placement_score(c, vm, n);
+		score = score_with_media(c, vm, n);
 		if (best && (score > least || (score == least && n->vm_count >= best->vm_count)))
 			continue; /* of equals the first one, by id */
 		best = n;

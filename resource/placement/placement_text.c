@@ -212,14 +212,16 @@ void placement_describe(const struct cluster *c, const struct vm *vm, const stru
 			enum fit fit, char *buf, size_t len)
 {
 	unsigned long long mem_free = placement_free_mib(n);
-	const struct storage_fault *fault;
+	const char *place, *why = "";
 
 	switch (fit) {
 	case FIT_OK:
 	case FIT_BUSY:
 		snprintf(buf, len, "%llu of %llu MiB free, %u vCPUs on %u CPUs, %u VMs%s", mem_free,
 			 (unsigned long long)n->mem_mib, n->vcpus_used, n->cpus, n->vm_count,
-			 fit == FIT_BUSY ? "; busy with other starts now" : "");
+			 fit != FIT_BUSY	     ? ""
+			 : storage_awaited(c, vm, n) ? "; it has yet to show the storage"
+						     : "; busy with other starts now");
 		return;
 	case FIT_AVOIDED:
 		describe_avoided(vm, n, buf, len);
@@ -251,9 +253,9 @@ void placement_describe(const struct cluster *c, const struct vm *vm, const stru
 			 n->health_text ? n->health_text : "no cause given");
 		return;
 	case FIT_STORAGE:
-		fault = storage_fault_of_group(vm, n);
+		place = storage_lacking_group(c, vm, n, &why);
 		snprintf(buf, len, "storage %.120s cannot be used there: %.120s",
-			 fault ? fault->path : "?", fault ? fault->text : "");
+			 place ? place : "?", why);
 		return;
 	case FIT_MEMORY:
 		describe_memory(vm, n, buf, len);

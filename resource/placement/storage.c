@@ -32,12 +32,145 @@ const struct storage_fault *storage_fault_of(const struct vm *vm, const struct n
 	return found;
 }
 
-const struct storage_fault *storage_fault_of_group(const struct vm *vm, const struct node *n)
+/* ---- a storage on a host */
+
+static const struct {
+	const char *word;
+	bool usable;
+	const char *text;
+} standings[] = {
+#define X(NAME, word, usable, text) {word, usable, text},
+    STORAGE_STANDINGS(X)
+#undef X
+};
+
+enum storage_standing storage_standing(const struct storage *s, const struct node *n)
 {
-	const struct storage_fault *found = storage_fault_of(vm, n);
+	const struct storage_sight *sight = storage_sight(s, n->id);
+
+	if (!storage_is_for(s, n->name))
+		return STANDING_EXCLUDED;
+	if (storage_fault_at(n, s->place))
+		return STANDING_FAILS;
+	/* The gate has just opened, and the host's first word is on its way. */
+	if (!n->storage_boot)
+		return STANDING_ASSUMED;
+	if (!sight || !sight->current)
+		return STANDING_WAITING;
+	if (!sight->works)
+		return STANDING_FAILS;
+	if (s->marker && sight->marker == s->marker)
+		return STANDING_SHOWN;
+	if (sight->inherited && (s->marker || s->look_us || !sight->marker))
+		return STANDING_ASSUMED;
+	if (s->look_us)
+		return STANDING_WAITING;
+	return s->marker ? STANDING_DIFFERS : STANDING_LOCAL;
+}
+
+bool storage_standing_usable(enum storage_standing standing)
+{
+	return standings[standing].usable;
+}
+
+const char *storage_standing_word(enum storage_standing standing)
+{
+	return standings[standing].word;
+}
+
+const char *storage_standing_text(const struct storage *s, const struct node *n)
+{
+	enum storage_standing standing = storage_standing(s, n);
+	const struct storage_fault *fault = storage_fault_at(n, s->place);
+	const struct storage_sight *sight = storage_sight(s, n->id);
+
+	if (standing != STANDING_FAILS)
+		return standings[standing].text;
+	return fault ? fault->text : sight->text ? sight->text : standings[standing].text;
+}
+
+const struct storage *storage_looked_at(const struct cluster *c, const struct node *n,
+					const Hv__StorageSight *seen)
+{
+	const struct storage *s = cluster_storage_by_place(c, seen->place);
+
+	if (!s || !storage_is_for(s, n->name))
+		return NULL;
+	return strcmp(s->source ? s->source : "", seen->source) == 0 ? s : NULL;
+}
+
+/* ---- a VM on a host */
+
+/* A VM starts with an empty drive, but a running one has the medium open. */
+static bool can_do_without(const struct vm *vm, size_t place)
+{
+	return !vm->node && (vm->media_places & 1U << place);
+}
+
+/* Why the node does not have the place; NULL: it has, or has yet to look. */
+static const char *why_lacking(const struct cluster *c, const char *place, const struct node *n)
+{
+	const struct storage_fault *fault = storage_fault_at(n, place);
+	const struct storage *s = fault ? NULL : cluster_storage_of(c, place);
+	enum storage_standing standing = s ? storage_standing(s, n) : STANDING_ASSUMED;
+
+	if (fault)
+		return fault->text;
+	return standing == STANDING_WAITING || storage_standing_usable(standing)
+		   ? NULL
+		   : storage_standing_text(s, n);
+}
+
+const char *storage_lacking(const struct cluster *c, const struct vm *vm, const struct node *n,
+			    const char **ret_why)
+{
+	for (size_t i = 0; i < vm->n_storage; i++) {
+		const char *why = can_do_without(vm, i) ? NULL : why_lacking(c, vm->storage[i], n);
+
+		if (!why)
+			continue;
+		if (ret_why)
+			*ret_why = why;
+		return vm->storage[i];
+	}
+	return NULL;
+}
+
+bool storage_lacks_medium(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	for (size_t i = 0; i < vm->n_storage; i++)
+		if (can_do_without(vm, i) && why_lacking(c, vm->storage[i], n))
+			return true;
+	return false;
+}
+
+const char *storage_lacking_group(const struct cluster *c, const struct vm *vm,
+				  const struct node *n, const char **ret_why)
+{
+	const char *found = storage_lacking(c, vm, n, ret_why);
 
 	for (size_t i = 0; !found && vm->group && i < vm->group->n_vms; i++)
 		if (placement_counts(vm->group->vms[i]))
-			found = storage_fault_of(vm->group->vms[i], n);
+			found = storage_lacking(c, vm->group->vms[i], n, ret_why);
+	return found;
+}
+
+static bool awaits(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	for (size_t i = 0; i < vm->n_storage; i++) {
+		const struct storage *s = cluster_storage_of(c, vm->storage[i]);
+
+		if (s && storage_standing(s, n) == STANDING_WAITING)
+			return true;
+	}
+	return false;
+}
+
+bool storage_awaited(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	bool found = awaits(c, vm, n);
+
+	for (size_t i = 0; !found && vm->group && i < vm->group->n_vms; i++)
+		found = placement_counts(vm->group->vms[i]) && awaits(c, vm->group->vms[i], n);
 	return found;
 }

@@ -75,6 +75,7 @@ struct cluster *cluster_new(void)
 	set_init(&c->alert_queue, alert_cmp);
 	set_init(&c->ended[0], ended_cmp);
 	set_init(&c->ended[1], ended_cmp);
+	storages_init(c);
 	c->journal = hv_xcalloc(HV_MAX_JOURNAL, sizeof(*c->journal));
 	c->journal_first = c->journal_next = 1;
 	settings_load(c);
@@ -127,6 +128,7 @@ void cluster_free(struct cluster *c)
 	record_clear(&record_alerts, &c->alerts);
 	record_clear(&record_host_list, &c->list);
 	free(c->groups);
+	storages_done(c);
 	sets_done(c);
 	written_free(c->written);
 	free(c->touched_vms);
@@ -151,6 +153,7 @@ void cluster_forget_secrets(struct cluster *c)
 void node_forget(struct cluster *c, struct node *n)
 {
 	rules_forget_node(c, n);
+	storages_forget_node(c, n->id);
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		if (c->nodes[i] != n)
 			continue;

@@ -22,6 +22,7 @@
 #include "resource/state/op_kind.h"
 #include "resource/state/set.h"
 #include "resource/state/snapshot_tree.h"
+#include "resource/state/storage.h"
 #include "resource/state/vm_task.h"
 #include "resource/state/vm_move.h"
 
@@ -159,6 +160,7 @@ struct node {
 	    log_lost_us; /* since when its disk does not take the log (log_loss.h), 0: it does */
 	struct storage_fault *bad_storage; /* ascending path (storage.h) */
 	size_t n_bad_storage;
+	char *storage_boot; /* the boot in which it has shown storages (storage.h); NULL: never */
 	struct host_setup setup; /* (setup.h) */
 	bool barrier;		 /* lost member of a reduced-quorum epoch, not yet proven off */
 	uint64_t seen_incarnation, seen_seq; /* highest event of this proposer that was applied */
@@ -304,8 +306,9 @@ struct vm {
 	uint32_t restart_limit; /* restarts on a node after crashes in a row (default: 3) */
 	uint32_t max_relocate;	/* other nodes that are tried before it is given up;
 				   VM_RELOCATE_UNLIMITED */
-	char **storage;		/* folders and devices that its disks are in, ascending */
+	char **storage;		/* the places of what it keeps, ascending (storage.h) */
 	size_t n_storage;
+	uint32_t media_places; /* as in VmAdd */
 	char *lock; /* a job outside needs it as it is: not moved, not stopped; NULL none */
 	/* what follows from them */
 	uint32_t local_tries;	  /* failed starts on its present node, in a row */
@@ -492,7 +495,7 @@ uint64_t cluster_index(const struct cluster *c); /* of the last entry applied */
 uint64_t cluster_now_us(const struct cluster *c);
 uint64_t cluster_wall_ms(const struct cluster *c);
 uint64_t cluster_digest(const struct cluster *c); /* O(1): kept up to date by each step */
-/* O(1). Changes when a VM comes or goes, or is managed or not, or its storage changes. */
+/* O(1). Changes when a VM comes or goes, or is managed or not, or a storage changes. */
 uint64_t cluster_inventory(const struct cluster *c);
 uint32_t cluster_feature(const struct cluster *c); /* its level (level.h) */
 /* The level that every host speaks; when the upgrade to it ends by itself, 0: it has not begun

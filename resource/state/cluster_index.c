@@ -247,6 +247,7 @@ void vm_delete(struct cluster *c, struct vm *vm)
 {
 	rules_forget_vm(c, vm);
 	downtime_forget_vm(c, vm);
+	storage_needs(c, vm, NULL, 0, 0);
 	vm_count_node(c, vm, false);
 	set_remove(&c->timers, vm);
 	set_remove(&c->blocked, vm);

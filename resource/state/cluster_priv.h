@@ -69,6 +69,7 @@ struct cluster {
 	size_t n_settings;
 	struct rule *rules[HV_MAX_RULES]; /* ascending name */
 	size_t n_rules;
+	struct set storages; /* by place */
 	enum arm_state arm;
 	bool duel;		      /* the lost nodes may have a reduced quorum, too */
 	uint64_t test_us;	      /* when the latest self-test of a fence device was begun */
@@ -81,6 +82,9 @@ struct cluster {
 	/* derived */
 	struct tuning tuning;
 	struct set by_uuid;
+	struct set storage_names; /* the storages, by name */
+	struct set new_storages;  /* those that have a look_us, by place */
+	bool places_without_storage;
 	struct set ready;      /* PENDING and not pausing, by rank */
 	struct set blocked;    /* BLOCKED, by rank */
 	struct set timers;     /* retry_us set, by time */
@@ -99,7 +103,7 @@ struct cluster {
 	uint32_t vms_in_state[STATE_COUNT_VM];
 	struct written *written; /* the last image that was made (snapshot_vms.c) */
 	uint64_t digest;	 /* sum of the hashes below */
-	uint64_t inventory;	 /* sum of the VMs' inventory_hash */
+	uint64_t inventory;	 /* sum of the VMs' inventory_hash and the storages' hash */
 	uint64_t globals_hash;
 
 	/* of the step in progress */
@@ -282,6 +286,31 @@ bool rule_counts_right(Hv__RuleKind kind, size_t vms, size_t nodes);
 void rule_free(struct rule *r);
 void vm_group_free(struct vm_group *g);
 void rule_touch(struct cluster *c, struct rule *r);
+
+/* ---- storages */
+void storages_init(struct cluster *c);
+void storages_done(struct cluster *c);
+struct storage *storage_new(const char *name, enum storage_kind kind, const char *place);
+void storage_free(struct storage *s);
+bool storage_index(struct cluster *c,
+		   struct storage *s); /* takes it in; false: name or place exists */
+void storage_delete(struct cluster *c, struct storage *s);
+uint64_t storage_hash(const struct storage *s); /* its part of the digest */
+/* After each change of a storage. */
+void storage_changed(struct cluster *c, struct storage *s);
+/* The node's sight, made if there is none. */
+struct storage_sight *storage_sight_make(struct storage *s, hv_node_id node);
+/* Sets the places of a VM, which are copied. Automatic storages come and go with them. */
+void storage_needs(struct cluster *c, struct vm *vm, char *const *places, size_t count,
+		   uint32_t media_places);
+/* Counts the users of each storage again, and changes nothing else. */
+void storages_count(struct cluster *c);
+/* After a storage was added or deleted: makes the automatic ones that VMs need, and deletes others. */
+void storages_renew(struct cluster *c);
+/* The gate has opened: the places of VMs become storages, which all hosts are assumed to have. */
+void storages_inherit(struct cluster *c);
+void storages_forget_node(struct cluster *c, hv_node_id node);
+void storages_replace_host(struct cluster *c, const char *from, const char *to);
 
 /* ---- digest */
 void digest_update(struct cluster *c); /* rehash what was touched */

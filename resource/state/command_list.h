@@ -36,6 +36,8 @@
 	X(GUEST_ACCESS,   guest_access,   GuestAccess,   guest_access_valid, prepare_nothing,       GATE_GUEST_ACCESS,   false, false) \
 	X(RULE_ADD,       rule_add,       RuleAdd,       rule_add_valid,     prepare_nothing,       GATE_NONE,           false, false) \
 	X(RULE_REMOVE,    rule_remove,    RuleRemove,    any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
+	X(STORAGE_ADD,    storage_add,    StorageAdd,    any_valid,          prepare_nothing,       GATE_STORAGES,       false, false) \
+	X(STORAGE_REMOVE, storage_remove, StorageRemove, any_valid,          prepare_nothing,       GATE_STORAGES,       false, false) \
 	X(NODE_DRAIN,     node_drain,     NodeDrain,     any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
 	X(NODE_RESUME,    node_resume,    NodeResume,    any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
 	X(NODE_SHUTDOWN,  node_shutdown,  NodeShutdown,  any_valid,          prepare_nothing,       GATE_NONE,           false, false) \

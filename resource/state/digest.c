@@ -135,5 +135,7 @@ uint64_t digest_full(const struct cluster *c)
 		sum += hash_failover(c->failovers[i]);
 	for (size_t i = 0; i < c->n_rules; i++)
 		sum += hash_rule(c->rules[i]);
+	for (size_t i = 0; i < c->storages.count; i++)
+		sum += storage_hash(c->storages.items[i]);
 	return sum;
 }

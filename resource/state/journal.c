@@ -41,6 +41,7 @@ struct journal_subject journal_subject(const char *object)
 	    {"fence ", "fence-device", false, true},
 	    {"watchdog ", "watchdog", false, true},
 	    {"rule ", "rule", false, false},
+	    {"storage ", "storage", false, false},
 	    {"setting ", "setting", false, false},
 	    {"test", "test", false, false},
 	};

@@ -73,6 +73,7 @@
 	X(VM_TASK, 4, "creating and changing VMs")                                                 \
 	X(ALL_KEPT, 5,                                                                             \
 	  "NVRAM and TPM state are deleted on every host; a start's warning is an event")          \
+	X(STORAGES, 5, "named storages, which each host has to show")                              \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {

@@ -185,6 +185,7 @@ static const struct field node_fields[] = {
 	TEXTS(441, alert_programs, HV_MAX_ALERT_PROGRAMS),
 	NUMBER(460, link_checked),
 	TEXT(461, replaces),
+	TEXT(700, storage_boot),
 };
 static bool node_valid(const void *item)
 {
@@ -319,6 +320,7 @@ static const struct field vm_fields[] = {
 	TEXT(620, stopped_by),
 	TEXT(621, stop_reason),
 	NUMBER(622, stopped_wall_ms),
+	NUMBER(700, media_places),
 };
 static bool vm_valid(const void *item)
 {
@@ -355,6 +357,39 @@ static bool rule_valid(const void *item)
 	return hv_name_valid(r->name) && rule_counts_right(r->kind, r->n_vms, r->n_nodes);
 }
 TABLE(rule, "a rule has no name, is of unknown kind, or has too few VMs or nodes", .valid = rule_valid);
+#undef OF
+
+/* ---- storages */
+
+#define OF struct storage_sight
+static const struct field storage_sight_fields[] = {
+	NUMBER(1, node),
+	NUMBER(2, current),
+	NUMBER(3, works),
+	SENTENCE(4, text),
+	NUMBER(5, marker),
+	NUMBER(6, remote),
+	NUMBER(7, empty),
+	NUMBER(8, inherited),
+	NUMBER(9, had),
+	NUMBER(10, differs),
+};
+TABLE(storage_sight, "what a host has seen of a storage is damaged");
+#undef OF
+
+#define OF struct storage
+static const struct field storage_fields[] = {
+	NAME(1, name),
+	NAME(2, place),
+	WORD(3, kind, storage_kind_name),
+	TEXT(4, source),
+	TEXTS(5, hosts, HV_MAX_NODES),
+	NUMBER(6, automatic),
+	NUMBER(7, marker),
+	NUMBER(8, look_us),
+	OWNED(9, sights, storage_sight, HV_MAX_NODES),
+};
+TABLE(storage, "a storage is damaged");
 #undef OF
 
 /* ---- what was begun, and what happened */
@@ -560,7 +595,7 @@ static const struct field host_list_fields[] = {
 TABLE(host_list, "the node list is damaged");
 #undef OF
 
-/* The cluster's own; its lists are in snapshot.c. Numbers 1, 6, 10 to 17, 440, 441 are used there. */
+/* The cluster's own; its lists are in snapshot.c. Numbers 1, 6, 10 to 17, 440, 441, 700 are used there. */
 #define OF struct cluster
 static const struct field cluster_fields[] = {
 	NUMBER(2, index),

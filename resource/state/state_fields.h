@@ -37,6 +37,8 @@
 	X(snapshot_file)                                                                           \
 	X(fence_device)                                                                            \
 	X(fence_path)                                                                              \
+	X(storage)                                                                                 \
+	X(storage_sight)                                                                           \
 	X(storage_fault)                                                                           \
 	X(host_setup)                                                                              \
 	X(join_token)                                                                              \

@@ -37,23 +37,21 @@ bool storage_list_valid(Hv__StorageSeen *const *list, size_t count)
 	return true;
 }
 
+bool storage_sights_valid(Hv__StorageSight *const *list, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (!storage_path_valid(list[i]->place) || strlen(list[i]->text) >= HV_TEXT_MAX ||
+		    !printable(list[i]->text))
+			return false;
+	return true;
+}
+
 bool storage_faults_ascend(const struct node *n)
 {
 	for (size_t i = 1; i < n->n_bad_storage; i++)
 		if (strcmp(n->bad_storage[i - 1].path, n->bad_storage[i].path) >= 0)
 			return false;
 	return true;
-}
-
-void storage_needs(struct vm *vm, char *const *paths, size_t count)
-{
-	for (size_t i = 0; i < vm->n_storage; i++)
-		free(vm->storage[i]);
-	free(vm->storage);
-	vm->storage = count ? hv_xcalloc(count, sizeof(char *)) : NULL;
-	vm->n_storage = count;
-	for (size_t i = 0; i < count; i++)
-		vm->storage[i] = hv_xstrdup(paths[i]);
 }
 
 void storage_forget(struct node *n)

@@ -13,10 +13,9 @@ bool storage_path_valid(const char *path);
 bool storage_paths_valid(char *const *paths, size_t count);
 bool storage_list_valid(Hv__StorageSeen *const *list, size_t count);
 bool storage_faults_ascend(const struct node *n);
+bool storage_sights_valid(Hv__StorageSight *const *list, size_t count);
 bool overlays_valid(Hv__Overlay *const *list, size_t count);
 
-/* What a new VM needs: copied. */
-void storage_needs(struct vm *vm, char *const *paths, size_t count);
 /* What fails on a node, instead of what was known: copied. */
 void storage_set(struct node *n, Hv__StorageSeen *const *list, size_t count);
 void storage_forget(struct node *n);

@@ -46,6 +46,11 @@
 	X(STORAGE_READ_ONLY, "storage-read-only", error, "VMs on the host cannot write to their disks there.") \
 	X(STORAGE_DIFFERS, "storage-differs", error, "After a failover a VM finds no disk, or another one.") \
 	X(STORAGE_SLOW, "storage-slow", warning, "Guests are slow, and may time out when many start at once.") \
+	X(NFS_VERSION, "nfs-version", error, "A dead host keeps its locks until it is back, so its VMs do not start elsewhere.") \
+	X(NFS_LOCAL_LOCKS, "nfs-local-locks", error, "No lock keeps a second QEMU off a disk.") \
+	X(NFS_SOFT, "nfs-soft", error, "A slow file server gives guests I/O errors, and writes may be lost.") \
+	X(NFS_LOOKUP_CACHE, "nfs-lookup-cache", warning, "A file that another host has made may stay invisible for half a minute.") \
+	X(ROOT_SQUASH, "root-squash", error, "Creating, cloning and snapshots fail, or leave files that QEMU cannot open.") \
 	X(DISK_LOCAL, "disk-local", error, "VMs with disks there do not survive the loss of their host.") \
 	X(CPU, "cpu-differs", warning, "VMs that use the host's CPU model may not migrate live.") \
 	X(KVM, "kvm-missing", error, "KVM guests cannot start on the host.") \

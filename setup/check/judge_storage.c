@@ -122,6 +122,53 @@ static void compare(const struct survey *s, const void *const all[HV_MAX_NODES],
 	}
 }
 
+/* ---- how it is mounted */
+
+static bool has_option(const Hv__StorageFacts *f, const char *beginning)
+{
+	_cleanup_free_ char *options = hv_xasprintf(",%s,", f->mount_options);
+	_cleanup_free_ char *wanted = hv_xasprintf(",%s", beginning);
+
+	return strstr(options, wanted) != NULL;
+}
+
+static void report_option(enum check_code code, const char *name, const Hv__StorageFacts *f,
+			  const char *what, Hv__CheckReport *r)
+{
+	finding_fix(
+	    report_add(r, code, name, "%s is mounted %s", f->path, what),
+	    "drain %s, and mount it there with the options hard,vers=4.2,lookupcache=pos only",
+	    name);
+}
+
+/* QEMU's locks are fcntl() locks, which local_lock=flock leaves on the server. */
+static void judge_nfs(const char *name, const Hv__StorageFacts *f, Hv__CheckReport *r)
+{
+	if (has_option(f, "nolock,") || has_option(f, "local_lock=all,") ||
+	    has_option(f, "local_lock=posix,"))
+		report_option(CHECK_NFS_LOCAL_LOCKS, name, f, "with locks that stay on this host",
+			      r);
+	else if (has_option(f, "vers=3,") || has_option(f, "vers=2,"))
+		report_option(CHECK_NFS_VERSION, name, f, "with an NFS version below 4", r);
+	if (has_option(f, "soft,") || has_option(f, "softerr,"))
+		report_option(CHECK_NFS_SOFT, name, f, "with 'soft'", r);
+	if (!has_option(f, "lookupcache=pos") && !has_option(f, "lookupcache=none,"))
+		report_option(CHECK_NFS_LOOKUP_CACHE, name, f, "without lookupcache=pos", r);
+}
+
+/* A folder that is only read, as one of ISO images, has no writer to lock out. */
+static void judge_mount(const char *name, const Hv__StorageFacts *f, Hv__CheckReport *r)
+{
+	if (*f->mount_options && !has_option(f, "ro,"))
+		judge_nfs(name, f, r);
+	if (f->squashed)
+		finding_fix(report_add(r, CHECK_ROOT_SQUASH, name, "%s treats root as another user",
+				       f->path),
+			    "on the file server: add no_root_squash to the export; exportfs -ra");
+}
+
+/* ---- all of it */
+
 static void judge_one(const struct survey *s, size_t index, Hv__CheckReport *r)
 {
 	const Hv__CheckStorage *storage = s->plan->storage[index];
@@ -134,10 +181,13 @@ static void judge_one(const struct survey *s, size_t index, Hv__CheckReport *r)
 		const Hv__StorageFacts *first = storage_of(s->own[i], index);
 		const Hv__StorageFacts *second = storage_of(s->peers[i], index);
 
+		if (storage->excluded & 1U << i)
+			continue;
 		answers += second != NULL;
 		if (!first || !judge_usable(node_name(s, i), first, r) || !second ||
 		    !judge_usable(node_name(s, i), second, r))
 			continue;
+		judge_mount(node_name(s, i), first, r);
 		mounts[i] =
 		    (struct mount){first, first->marked ? 1U << i : 0, second->markers_seen};
 		all[i] = &mounts[i];

@@ -9,14 +9,15 @@
 #include "setup/check/probe.h"
 
 #include "proto/clock.h"
-#include "proto/ids.h"
+#include "proto/file_system.h"
+#include "proto/storage_kind.h"
 #include "setup/command.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <linux/magic.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -30,19 +31,6 @@
 #define BLOCK 4096
 #define TRIES 5
 #define TRIES_US (2 * HV_US_PER_S)
-
-static const struct {
-	uint32_t magic;
-	bool local;
-	const char *name;
-} file_systems[] = {
-    {EXT4_SUPER_MAGIC, true, "ext4"},	{XFS_SUPER_MAGIC, true, "xfs"},
-    {BTRFS_SUPER_MAGIC, true, "btrfs"}, {0x2fc12fc1, true, "zfs"},
-    {TMPFS_MAGIC, true, "tmpfs"},	{OVERLAYFS_SUPER_MAGIC, true, "overlay"},
-    {NFS_SUPER_MAGIC, false, "nfs"},	{CEPH_SUPER_MAGIC, false, "ceph"},
-    {FUSE_SUPER_MAGIC, false, "fuse"},	{OCFS2_SUPER_MAGIC, false, "ocfs2"},
-    {0x01161970, false, "gfs2"},	{SMB2_SUPER_MAGIC, false, "smb"},
-};
 
 /* The fastest try counts, so that a busy moment is no finding. False: errno. */
 static bool measure(int fd, bool writes, Hv__StorageFacts *f)
@@ -118,7 +106,10 @@ static void write_marker(Hv__StorageFacts *f, DIR *dir, const Hv__CheckPlan *pla
 {
 	_cleanup_free_ char *name = marker_name(plan, plan->self);
 	int fd = openat(dirfd(dir), name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	struct stat st;
 
+	f->squashed = fd < 0 ? errno == EACCES && *f->mount_options
+			     : fstat(fd, &st) == 0 && st.st_uid != geteuid();
 	f->marked = fd >= 0 || errno == EEXIST; /* the plan may have the folder under two names */
 	if (!f->marked || (fd >= 0 && !measure(fd, true, f)))
 		message_set(&f->write_error, strerror(errno));
@@ -166,15 +157,28 @@ static void pick_sample(Hv__StorageFacts *f, DIR *dir)
 
 static void read_file_system(Hv__StorageFacts *f, DIR *dir)
 {
-	struct statfs fs = {0};
+	const struct file_system *type = NULL;
+	struct statfs fs;
 
-	fstatfs(dirfd(dir), &fs);
-	message_set(&f->file_system, "folder");
-	for (size_t i = 0; i < ARRAY_SIZE(file_systems); i++)
-		if (file_systems[i].magic == (uint32_t)fs.f_type) {
-			message_set(&f->file_system, file_systems[i].name);
-			f->local = file_systems[i].local;
-		}
+	if (fstatfs(dirfd(dir), &fs) == 0)
+		type = file_system_find((uint32_t)fs.f_type);
+	message_set(&f->file_system, type ? type->name : "folder");
+	f->local = type && type->local;
+}
+
+/* Of the mounts that contain the path, the last one hides the others. */
+static void read_nfs_options(Hv__StorageFacts *f, const char *path)
+{
+	_cleanup_free_ char *real = realpath(path, NULL);
+	FILE *mounts = real ? setmntent("/proc/self/mounts", "re") : NULL;
+
+	if (!mounts)
+		return;
+	for (const struct mntent *m; (m = getmntent(mounts));)
+		if (strncmp(m->mnt_type, "nfs", strlen("nfs")) == 0 &&
+		    storage_lies_in(real, m->mnt_dir))
+			message_set(&f->mount_options, m->mnt_opts);
+	endmntent(mounts);
 }
 
 static void probe_folder(Hv__StorageFacts *f, const char *path, const Hv__CheckPlan *plan)
@@ -186,6 +190,8 @@ static void probe_folder(Hv__StorageFacts *f, const char *path, const Hv__CheckP
 		return;
 	}
 	read_file_system(f, dir);
+	if (strcmp(f->file_system, "nfs") == 0)
+		read_nfs_options(f, path);
 	if (*f->sample)
 		f->sample_seen = exists(dir, f->sample);
 	else if (!plan->run)

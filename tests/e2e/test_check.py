@@ -67,6 +67,7 @@ QUICK = [
     Fault("storage-missing", *mount("mount -t tmpfs none", "/srv/vms")),
     Fault("storage-differs", *mount("mount -t tmpfs none", DISKS)),
     Fault("storage-read-only", *mount(f"mount --bind -o ro {DISKS}", DISKS)),
+    Fault("root-squash", *mount(f"bindfs --force-user=nobody -o direct_io,nonempty {DISKS}", DISKS)),
     Fault("disk-local", *mount("mount -t tmpfs none", DISKS), on=ALL, node=""),
     Fault("cpu-differs", *mount("sed 's/ sse2 / /' /proc/cpuinfo >/run/cpu; mount --bind /run/cpu", "/proc/cpuinfo")),
     Fault("tls-off", "hvcluster set migration_tls off", "hvcluster set migration_tls required", node="", also=("port-libvirt",)),

@@ -98,6 +98,10 @@ static void rule_commands(void)
 			body_.kind = (Hv__RuleKind)kind, body_.vms = vms, body_.n_vms = 2,
 			body_.nodes = rns, body_.n_nodes = 1, body_.hard = true);
 	COMMAND(RULE_REMOVE, rule_remove, RuleRemove, HV__RULE_REMOVE__INIT, body_.name = "r");
+	COMMAND(STORAGE_ADD, storage_add, StorageAdd, HV__STORAGE_ADD__INIT, body_.name = "nas",
+		body_.kind = "nfs", body_.place = "/srv/nas", body_.source = "nas1:/vms");
+	COMMAND(STORAGE_REMOVE, storage_remove, StorageRemove, HV__STORAGE_REMOVE__INIT,
+		body_.name = "nas");
 }
 
 static void fence_commands(void)

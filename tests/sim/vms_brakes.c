@@ -398,9 +398,10 @@ static void check_worth(struct mind *m, uint64_t index, const struct node *n,
 	for (size_t i = 0; i < cluster_node_count(m->c); i++) {
 		const struct node *o = cluster_node_at(m->c, i);
 
-		others = others || (o != n && o->state == NODE_ONLINE && o->hypervisor_ok &&
-				    o->admin == NODE_ACTIVE && vm && !storage_fault_of(vm, o) &&
-				    o->mem_mib >= vm_guaranteed_mib(vm));
+		others = others ||
+			 (o != n && o->state == NODE_ONLINE && o->hypervisor_ok &&
+			  o->admin == NODE_ACTIVE && vm && !storage_lacking(m->c, vm, o, NULL) &&
+			  o->mem_mib >= vm_guaranteed_mib(vm));
 	}
 	if (!vm || vm->lock || !vm->managed || !others)
 		sim_fail(m->s, "node %u, entry %llu: node %u is to be fenced for %s, which %s",

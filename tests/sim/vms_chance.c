@@ -360,7 +360,8 @@ void vms_chance_step(struct sim *s)
 		     {"hypervisord-end", w->swarm.hvd_ends, hvd_ends},
 		     {"outside", w->swarm.outside, outside},
 		     {"fence-breaks", w->swarm.fence_breaks, fence_breaks},
-		     {"fence-cut", w->swarm.fence_cut, fence_cut}};
+		     {"fence-cut", w->swarm.fence_cut, fence_cut},
+		     {"storage-unmounted", w->swarm.storage, vms_storage_bare}};
 	struct host *h = &s->hosts[prng_range(chance(s), 0, s->n - 1)];
 	int k = (int)prng_range(chance(s), 0, w->max_vms - 1);
 	uint64_t ms = prng_chance(chance(s), 700) ? prng_range(chance(s), 50, 3000)

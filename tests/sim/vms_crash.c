@@ -171,7 +171,8 @@ static bool has_room(struct mind *m, const struct node *n, const struct vm *vm)
 
 static bool could_hold(struct mind *m, const struct node *n, const struct vm *vm)
 {
-	return n->id <= m->s->n && takes_vms(n) && !storage_fault_of(vm, n) && has_room(m, n, vm);
+	return n->id <= m->s->n && takes_vms(n) && !storage_lacking(m->c, vm, n, NULL) &&
+	       has_room(m, n, vm);
 }
 
 static const struct node *another(struct mind *m, const struct vm *vm, hv_node_id but)
@@ -273,7 +274,8 @@ static void starts(struct mind *m, uint64_t index, const struct operation *op)
 
 	if (!w)
 		return;
-	ended_on = w->ended_on;
+	/* A task that starts the VM forgets its crashes, as `vm start` does. */
+	ended_on = vm->task && (vm->task->flags & STEP_START) ? 0 : w->ended_on;
 	w->ended_on = 0;
 	if (ended_on != op->node)
 		w->surely = 0; /* where it begins anew */

@@ -80,9 +80,10 @@ struct hyper {
 	uint64_t life; /* of libvirtd: calls and migrations of an earlier one are over */
 	bool bad;      /* hypervisord has said so */
 	bool storage_bad[STORAGES], storage_hangs[STORAGES], storage_lasts[STORAGES];
-	bool mains_lost;    /* its power went by itself, and with it what shares it */
-	bool outlet_off[2]; /* a host with two power supplies */
-	bool fence_cut;	    /* no agent that runs here reaches a fence device */
+	bool storage_bare[STORAGES]; /* not mounted: VMs that run have their files open */
+	bool mains_lost;	     /* its power went by itself, and with it what shares it */
+	bool outlet_off[2];	     /* a host with two power supplies */
+	bool fence_cut;		     /* no agent that runs here reaches a fence device */
 };
 
 enum device_kind {

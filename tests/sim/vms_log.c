@@ -35,7 +35,8 @@ static bool is_free(const struct node *n, const struct vm *vm)
 
 static bool takes(const struct cluster *c, const struct node *n, const struct vm *vm)
 {
-	if (!is_fine(n) || n->quarantined || n->in_transit || n->log_lost_us || n->n_bad_storage)
+	if (!is_fine(n) || n->quarantined || n->in_transit || n->log_lost_us || n->n_bad_storage ||
+	    storage_lacking(c, vm, n, NULL) || storage_awaited(c, vm, n))
 		return false;
 	for (size_t i = 0; i < n->n_devices; i++)
 		if (n->devices[i]->unfence && !n->devices[i]->unfenced)

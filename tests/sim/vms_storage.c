@@ -38,11 +38,31 @@ static void setup_tell(struct mind *m, const struct hyper *y)
 	intake_setup(m->intake, &said);
 }
 
+/* A bare mount point has a marker of its own, on the host's disk. */
+static void show_each(const struct mind *m, Hv__HvStorage *body, Hv__StorageSight *sights,
+		      Hv__StorageSight **list)
+{
+	const struct hyper *y = &vms_of(m->s)->hyper[m->h->id - 1];
+
+	body->sights = list;
+	for (size_t i = 0; i < STORAGES; i++) {
+		hv__storage_sight__init(&sights[i]);
+		sights[i].place = paths[i];
+		sights[i].marker = y->storage_bad[i]	? 0
+				   : y->storage_bare[i] ? 100 + m->h->id
+							: 10 + i;
+		sights[i].remote = !y->storage_bare[i];
+		sights[i].empty = y->storage_bare[i];
+		list[body->n_sights++] = &sights[i];
+	}
+}
+
 void vms_storage_tell(struct mind *m)
 {
 	const struct hyper *y = &vms_of(m->s)->hyper[m->h->id - 1];
 	Hv__HvStorage body = HV__HV_STORAGE__INIT;
 	Hv__StorageSeen seen[STORAGES], *list[STORAGES];
+	Hv__StorageSight sights[STORAGES], *shown[STORAGES];
 
 	body.bad = list;
 	for (size_t i = 0; i < STORAGES; i++) {
@@ -55,6 +75,7 @@ void vms_storage_tell(struct mind *m)
 		seen[i].lasts = y->storage_lasts[i];
 		list[body.n_bad++] = &seen[i];
 	}
+	show_each(m, &body, sights, shown);
 	intake_storage(m->intake, &body);
 	setup_tell(m, y);
 }
@@ -152,10 +173,76 @@ void vms_storage_bad(struct sim *s, struct host *h, int k, uint64_t ms)
 	sim_at(s, ms * 1000, well, h, i);
 }
 
+static void mounted(struct sim *s, struct host *h, uint64_t i)
+{
+	bool *bare = &vms_of(s)->hyper[h->id - 1].storage_bare[i];
+
+	if (!*bare)
+		return;
+	*bare = false;
+	sim_trace(s, "host %u: storage %s is mounted again", h->id, paths[i]);
+	tell(s, h);
+}
+
+void vms_storage_bare(struct sim *s, struct host *h, int k, uint64_t ms)
+{
+	uint64_t i = (uint64_t)k % STORAGES;
+
+	if (!h->power)
+		return;
+	vms_of(s)->hyper[h->id - 1].storage_bare[i] = true;
+	sim_trace(s, "host %u: storage %s is not mounted", h->id, paths[i]);
+	tell(s, h);
+	sim_at(s, ms * 1000, mounted, h, i);
+}
+
+/* ---- administrators' commands */
+
+/* Storages are for all hosts, so that every VM keeps a place to run. */
+void vms_storage_wish(struct sim *s, struct host *h, struct prng *r)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__StorageRemove gone = HV__STORAGE_REMOVE__INIT;
+	bool adds = prng_chance(r, 600);
+
+	add.name = gone.name = prng_chance(r, 500) ? "one" : "two";
+	add.kind = "folder";
+	add.place = paths[prng_range(r, 0, STORAGES - 1)];
+	gone.force = prng_chance(r, 700);
+	cmd.body_case = adds ? HV__COMMAND__BODY_STORAGE_ADD : HV__COMMAND__BODY_STORAGE_REMOVE;
+	if (adds)
+		cmd.storage_add = &add;
+	else
+		cmd.storage_remove = &gone;
+	if (sim_inject(s, adds ? "storage add" : "storage remove"))
+		admin_ask(s, h, &cmd, 0);
+}
+
+/* ---- the end, and what is checked */
+
 void vms_storage_good(struct sim *s, struct host *h)
 {
-	for (uint64_t i = 0; i < STORAGES; i++)
+	for (uint64_t i = 0; i < STORAGES; i++) {
 		well(s, h, i);
+		mounted(s, h, i);
+	}
+}
+
+/* By the state alone: what the host has seen last may be on its way. */
+static void check_shown(struct mind *m, uint64_t index, const struct vm *vm, const struct node *n)
+{
+	for (size_t i = 0; n->storage_boot && i < vm->n_storage; i++) {
+		const struct storage *st = cluster_storage_of(m->c, vm->storage[i]);
+		const struct storage_sight *sight = storage_sight(st, n->id);
+
+		if (!sight || !sight->current || !sight->works ||
+		    (!sight->inherited &&
+		     (st->look_us || (st->marker && st->marker != sight->marker))))
+			sim_fail(m->s,
+				 "node %u, entry %llu: %s goes to node %u, which has not shown %s",
+				 m->h->id, (unsigned long long)index, vm->name, n->id, st->place);
+	}
 }
 
 void vms_storage_check(struct mind *m, uint64_t index, const struct operation *op)
@@ -167,6 +254,8 @@ void vms_storage_check(struct mind *m, uint64_t index, const struct operation *o
 	const struct node *n = to ? cluster_node(m->c, to) : NULL;
 	const struct storage_fault *fault = vm && n ? storage_fault_of(vm, n) : NULL;
 
+	if (vm && n)
+		check_shown(m, index, vm, n);
 	if (fault)
 		sim_fail(m->s,
 			 "node %u, entry %llu: a %s of %s goes to node %u, where %s has failed",

@@ -150,6 +150,34 @@ Test(judge, a_folder_may_be_read_only_on_all_hosts)
 	expect("");
 }
 
+Test(judge, the_options_of_nfs)
+{
+	static const char *const cases[][2] = {
+	    {"rw,vers=4.2,hard,lookupcache=pos,local_lock=none", ""},
+	    {"rw,vers=4.1,hard,softreval,lookupcache=none,local_lock=flock", ""},
+	    {"rw,vers=4.2,hard,local_lock=none", "nfs-lookup-cache host2;"},
+	    {"rw,vers=4.2,soft,lookupcache=pos", "nfs-soft host2;"},
+	    {"rw,vers=4.2,softerr,lookupcache=pos", "nfs-soft host2;"},
+	    {"rw,vers=3,hard,mountvers=3,lookupcache=pos,local_lock=none", "nfs-version host2;"},
+	    {"rw,vers=3,hard,nolock,lookupcache=pos,local_lock=all", "nfs-local-locks host2;"},
+	    {"rw,vers=4.2,hard,lookupcache=pos,local_lock=posix", "nfs-local-locks host2;"},
+	    {"ro,vers=3,soft", ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		message_set(&s.own[1]->storage[0]->mount_options, cases[i][0]);
+		expect(cases[i][1]);
+	}
+}
+
+Test(judge, a_host_that_does_not_use_a_storage_is_not_judged_by_it)
+{
+	message_set(&s.own[2]->storage[0]->error, "No such file or directory");
+	expect("storage-missing host3;");
+	s.plan->storage[0]->excluded = 04;
+	expect("");
+}
+
 Test(judge, another_lun_at_the_same_path)
 {
 	for (size_t i = 0; i < 3; i++)

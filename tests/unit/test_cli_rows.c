@@ -305,7 +305,8 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 /* Written out again, so that a row that names the wrong request is noticed. */
 #define OF_VIEWERS                                                                                 \
 	",status,top,metrics,node list,node show,vm list,vm show,vm explain,vm history,vm info,"   \
-	"vm time,vm snapshot-list,disk list,nic list,cpu,storage,rule list,fence list,quorum,"     \
+	"vm time,vm snapshot-list,disk list,nic list,cpu,storage,storage list,storage show,rule "  \
+	"list,fence list,quorum,"                                                                  \
 	"upgrade,events,report failover,report availability,alert list,op list,op "                \
 	"show,settings,help,"
 #define OF_OPERATORS                                                                               \

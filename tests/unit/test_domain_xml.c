@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/storage/pool_place.h"
+#include "proto/storage_kind.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -492,6 +493,42 @@ Test(domain_xml, a_clock_that_is_this_hosts_keeps_it_too)
 }
 
 /* ---- disks in pools */
+
+Test(domain_xml, nvram_bases_and_media_have_places_too)
+{
+	struct domain_info info;
+	char *why;
+	const char *xml =
+	    OPEN MEM "<os><kernel>/boot/k</kernel><nvram>/vars/a.fd</nvram></os><devices>"
+		     "<disk type='file' device='cdrom'><source file='/iso/x'/></disk>"
+		     "<disk type='file' device='cdrom'><source file='/vms/x'/></disk>"
+		     "<disk type='file'><source file='/vms//./a-1.hvm/a'/>"
+		     "<backingStore type='file'><source "
+		     "file='/bases/b'/></backingStore></disk></devices></domain>";
+
+	cr_assert_eq(parse(xml, &info, &why), HV_OK, "%s", why);
+	cr_assert_eq(info.n_storage, 4);
+	cr_assert_str_eq(info.storage[0], "/bases");
+	cr_assert_str_eq(info.storage[1], "/iso");
+	cr_assert_str_eq(info.storage[2], "/vars");
+	cr_assert_str_eq(info.storage[3], "/vms");
+	cr_assert_eq(info.media_places, MEDIA_PLACES_KNOWN | 1U << 1);
+	cr_assert_str_empty(info.unwatched);
+}
+
+Test(domain_xml, a_place_beyond_the_limit_is_named)
+{
+	char xml[4096] = OPEN MEM "<devices>", *why;
+	struct domain_info info;
+
+	for (unsigned i = 0; i <= HV_MAX_VM_STORAGE; i++)
+		snprintf(xml + strlen(xml), sizeof(xml) - strlen(xml),
+			 "<disk><source file='/s%u/d'/></disk>%s", i,
+			 i == HV_MAX_VM_STORAGE ? "</devices></domain>" : "");
+	cr_assert_eq(parse(xml, &info, &why), HV_OK, "%s", why);
+	cr_assert_eq(info.n_storage, HV_MAX_VM_STORAGE);
+	cr_assert_not_null(strstr(info.unwatched, "/s16 is not watched"));
+}
 
 Test(domain_xml, a_pool_is_storage)
 {

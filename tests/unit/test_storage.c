@@ -60,16 +60,19 @@ Test(storage, of_many_places_each_has_its_turn, .timeout = 60)
 	static const struct storage_hooks hooks = {.changed = changed};
 	_cleanup_free_ char *program = NULL;
 	char *paths[COUNT];
-	struct storage *s;
+	Hv__HvStorages wanted = HV__HV_STORAGES__INIT;
+	struct storage_watch *s;
 
 	cr_assert(mkdtemp(dir));
 	program = probe();
 	loop = qb_loop_create();
-	s = storage_new(loop, program, &hooks);
+	s = storage_watch_new(loop, program, &hooks);
 	for (unsigned i = 0; i < COUNT; i++)
 		paths[i] = hv_xasprintf("/srv/%04u", i);
-	storage_watch(s, paths, COUNT);
-	run_for(STORAGE_EVERY_MS / 2);
+	wanted.paths = paths;
+	wanted.n_paths = COUNT;
+	storage_watch(s, &wanted);
+	usleep(STORAGE_EVERY_MS / 2 * 1000); /* without the loop no probe makes room for another */
 	cr_assert_leq(looked_at(), STORAGE_AT_ONCE);
 	run_for(STORAGE_EVERY_MS * 3);
 	cr_assert_eq(looked_at(), COUNT);

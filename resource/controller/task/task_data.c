@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads and changes a task's data, its outcome and its VM's definition. */
 #include "resource/controller/task/task_kind.h"
-#include "resource/state/storage_list.h"
 
 void *task_data(const struct vm *vm, const ProtobufCMessageDescriptor *type)
 {
@@ -56,7 +55,7 @@ void task_set_definition(struct cluster *c, struct vm *vm, const Hv__StepDefinit
 	content_unref(vm->xml);
 	content_unref(steal_ptr(vm->changes));
 	vm->xml = xml;
-	storage_needs(vm, d->storage, d->n_storage);
+	storage_needs(c, vm, d->storage, d->n_storage, d->media_places);
 	vm->next_size = size;
 	if (!vm->node ||
 	    (size.mem_mib == vm->mem_mib && size.vcpus == vm->vcpus && size.pages == vm->pages))

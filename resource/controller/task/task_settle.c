@@ -34,9 +34,9 @@ static void send_step(struct cluster *c, struct vm *vm, hv_node_id node)
 /* ---- the host */
 
 /* Lower is better. A host without the storage comes last: the step fails there and says why. */
-static uint32_t host_cost(const struct vm *vm, const struct node *n)
+static uint32_t host_cost(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	return (storage_fault_of(vm, n) ? 8 * TASKS_MAX : 0) +
+	return (storage_lacking(c, vm, n, NULL) ? 8 * TASKS_MAX : 0) +
 	       (node_takes_vms(n) ? 0 : 4 * TASKS_MAX) +
 	       (n->id == vm->task->node ? 0 : 1 + n->task_steps);
 }
@@ -49,7 +49,8 @@ static const struct node *best_host(const struct cluster *c, const struct vm *vm
 		const struct node *n = c->nodes[i];
 
 		if (node_reachable(n) && !n->in_transit && !n->said_goodbye &&
-		    n->leaving == NODE_STAYS && (!best || host_cost(vm, n) < host_cost(vm, best)))
+		    n->leaving == NODE_STAYS &&
+		    (!best || host_cost(c, vm, n) < host_cost(c, vm, best)))
 			best = n;
 	}
 	return best;

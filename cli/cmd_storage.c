@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Storages: added, removed, shown. */
+#include "cli/storages.h"
+
+#include "cli/format.h"
+#include "proto/message.h"
+#include "proto/storage_kind.h"
+
+static enum hv_rc storage_command(struct cli *cli, Hv__Command *command, const char *done)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("storage %s", cli->args[0]);
+
+	return cli_command(
+	    cli, command,
+	    &(struct request_words){subject, done, "hvcluster storage list", NULL, NULL});
+}
+
+static enum hv_rc take_hosts(struct cli *cli, Hv__StorageAdd *add)
+{
+	_cleanup_free_ char *list =
+	    cli->options.only_hosts ? hv_xstrdup(cli->options.only_hosts) : NULL;
+	enum hv_rc rc = HV_OK;
+
+	for (char *rest = list; rest && rc == HV_OK;) {
+		const char *name = strsep(&rest, ",");
+
+		rc = cli_check_name(cli, "node", name);
+		MESSAGE_APPEND(add, hosts, hv_xstrdup(name));
+	}
+	return rc;
+}
+
+enum hv_rc cmd_storage_add(struct cli *cli)
+{
+	_cleanup_message_ Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
+	Hv__Command command = HV__COMMAND__INIT;
+	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
+	const char *source = cli->options.nfs;
+
+	if (rc == HV_OK)
+		rc = take_hosts(cli, add);
+	if (rc != HV_OK)
+		return rc;
+	add->name = hv_xstrdup(cli->args[0]);
+	add->place = hv_xstrdup(cli->args[1]);
+	storage_place_tidy(add->place);
+	add->kind =
+	    hv_xstrdup(storage_kind_name(source ? STORAGE_KIND_NFS : storage_kind_at(add->place)));
+	add->source = hv_xstrdup(source ? source : "");
+	command.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	command.storage_add = add;
+	rc = storage_command(cli, &command, "added");
+	if (rc == HV_OK && !cli->options.json)
+		out_printf(&cli->out, PLAIN,
+			   "The hosts are looking at it now: hvcluster storage show %s\n",
+			   add->name);
+	return rc;
+}
+
+enum hv_rc cmd_storage_remove(struct cli *cli)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__StorageRemove body = HV__STORAGE_REMOVE__INIT;
+	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
+
+	if (rc != HV_OK)
+		return rc;
+	body.name = (char *)cli->args[0];
+	body.force = cli->options.force;
+	command.body_case = HV__COMMAND__BODY_STORAGE_REMOVE;
+	command.storage_remove = &body;
+	return storage_command(cli, &command, "removed");
+}
+
+/* ---- showing */
+
+static void append(char **text, const char *word, const char *remark)
+{
+	_cleanup_free_ char *before = *text;
+
+	*text = hv_xasprintf("%s%s%s%s%s%s", before, *before ? ", " : "", word, *remark ? " (" : "",
+			     remark, *remark ? ")" : "");
+}
+
+static void list_row(struct table *t, const Hv__StorageItem *s)
+{
+	_cleanup_free_ char *with = hv_xstrdup(""), *without = hv_xstrdup("");
+	bool has_space = s->size_bytes && storage_kind_find(s->kind) != STORAGE_KIND_DEVICE;
+	char buf[FORMAT_LEN];
+
+	for (size_t i = 0; i < s->n_hosts; i++) {
+		const Hv__StorageHost *h = s->hosts[i];
+
+		if (strcmp(h->state, "excluded") != 0)
+			append(h->usable ? &with : &without, h->node,
+			       strcmp(h->state, "shown") == 0 ? "" : h->state);
+	}
+	table_cell(t, BOLD, "%s", s->name);
+	table_cell(t, PLAIN, "%s", s->kind);
+	table_cell(t, PLAIN, "%s", s->place);
+	table_cell(t, PLAIN, "%s", s->source);
+	table_cell(t, PLAIN, "%s", s->size_bytes ? format_mib(buf, s->size_bytes >> 20) : "-");
+	table_cell(t, PLAIN, "%s", has_space ? format_mib(buf, s->free_bytes >> 20) : "-");
+	table_cell(t, PLAIN, "%u", s->vms);
+	table_cell(t, PLAIN, "%s", with);
+	table_cell(t, RED, "%s", without);
+}
+
+static void show_list(struct cli *cli, const Hv__StorageListResponse *list)
+{
+	_cleanup_(table_done) struct table t = {0};
+
+	table_init(&t, 0, "STORAGE|KIND|PLACE|SOURCE|>SIZE|>FREE|>VMS|HOSTS|NOT ON");
+	for (size_t i = 0; i < list->n_storages; i++)
+		list_row(&t, list->storages[i]);
+	table_print(&t, &cli->out);
+	if (list->upgrading)
+		out_printf(&cli->out, PLAIN,
+			   "Storages get names when the upgrade is finished. Until then: hvcluster "
+			   "storage\n");
+	else if (!list->n_storages)
+		out_printf(&cli->out, PLAIN, "No storages. Add one: hvcluster help storage add\n");
+}
+
+static void show_details(struct cli *cli, const Hv__StorageItem *s)
+{
+	_cleanup_(table_done) struct table t = {0};
+	_cleanup_free_ char *names = hv_xstrdup("");
+
+	fputc('\n', cli->out.file);
+	table_init(&t, 0, "HOST|STATE|WHY");
+	for (size_t i = 0; i < s->n_hosts; i++) {
+		table_cell(&t, PLAIN, "%s", s->hosts[i]->node);
+		table_cell(&t, s->hosts[i]->usable ? GREEN : RED, "%s", s->hosts[i]->state);
+		table_cell(&t, PLAIN, "%s", s->hosts[i]->text);
+	}
+	table_print(&t, &cli->out);
+	for (size_t i = 0; i < s->n_names; i++)
+		append(&names, s->names[i], "");
+	if (s->n_names)
+		out_printf(&cli->out, PLAIN, "\nNeeded by %s%s\n", names,
+			   s->vms > s->n_names ? " and more: 'hvcluster storage PLACE' lists all"
+					       : "");
+}
+
+enum hv_rc cmd_storage_list(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	const char *name = cli->args[0];
+	enum hv_rc rc = name ? cli_check_name(cli, "storage", name) : HV_OK;
+
+	if (rc == HV_OK)
+		rc = cli_storages(cli, name, &response);
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json) {
+		json_show(cli, response, json_of(&response->storage_list->base), false);
+		return HV_OK;
+	}
+	show_stale(cli, response);
+	show_list(cli, response->storage_list);
+	if (name && response->storage_list->n_storages)
+		show_details(cli, response->storage_list->storages[0]);
+	return HV_OK;
+}

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/storages.h"
+
+#include "cli/query.h"
+
+#include <string.h>
+
+#define SPACE_MS 3000 /* a silent host must not hold up the list */
+
+static bool is_usable_on(const Hv__StorageItem *s, const char *node)
+{
+	for (size_t i = 0; i < s->n_hosts; i++)
+		if (s->hosts[i]->usable && (!node || strcmp(s->hosts[i]->node, node) == 0))
+			return true;
+	return false;
+}
+
+static int by_place(const void *place, const void *space)
+{
+	return strcmp(place, (*(Hv__StorageSpace *const *)space)->place);
+}
+
+/* False: the host has not told the size. */
+static bool take_space(Hv__StorageItem *s, const struct host_reply *from)
+{
+	const Hv__HostSpace *host = from->body;
+	Hv__StorageSpace *const *space = NULL;
+
+	if (host && host->n_storages && is_usable_on(s, from->node))
+		space = bsearch(s->place, host->storages, host->n_storages, sizeof(*host->storages),
+				by_place);
+	if (!space)
+		return false;
+	s->size_bytes = (*space)->size_bytes;
+	s->free_bytes = (*space)->free_bytes;
+	return true;
+}
+
+/* False: another host may know more. */
+static bool ask_space(struct cli *cli, bool all, Hv__StorageListResponse *list)
+{
+	const struct host_query query = {
+	    .kind = HV_QUERY_STORAGE_SPACE, .all = all, .quiet = true, .timeout_ms = SPACE_MS};
+	_cleanup_replies_ struct host_replies replies = {0};
+	bool complete = true;
+
+	if (cli_query(cli, &query, &replies) != HV_OK)
+		return false;
+	for (size_t i = 0; i < list->n_storages; i++) {
+		Hv__StorageItem *s = list->storages[i];
+		bool known = s->size_bytes || !is_usable_on(s, NULL);
+
+		for (size_t k = 0; !known && k < replies.count; k++)
+			known = take_space(s, &replies.at[k]);
+		complete = complete && known;
+	}
+	return complete;
+}
+
+enum hv_rc cli_storages(struct cli *cli, const char *name, Hv__ControlResponse **ret)
+{
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	enum hv_rc rc;
+
+	query.name = (char *)(name ? name : "");
+	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, ret);
+	if (rc == HV_OK && (*ret)->storage_list->n_storages &&
+	    !ask_space(cli, false, (*ret)->storage_list))
+		ask_space(cli, true, (*ret)->storage_list);
+	return rc;
+}

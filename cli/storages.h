@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* storages.h - the cluster's storages, with their size and free space. */
+#ifndef HV_CLI_STORAGES_H
+#define HV_CLI_STORAGES_H
+
+#include "cli/cli.h"
+
+/*
+ * Asks for the storage of that name, or with NULL for all: (*ret)->storage_list. Size and free space
+ * are those of a host that has the storage, and stay 0 if none answers.
+ */
+enum hv_rc cli_storages(struct cli *cli, const char *name, Hv__ControlResponse **ret);
+
+#endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* storage_probe.h - the parts of storage-probe. A part that fails prints why, and returns 1. */
+#ifndef HV_HYPERVISOR_PROGRAMS_STORAGE_PROBE_H
+#define HV_HYPERVISOR_PROGRAMS_STORAGE_PROBE_H
+
+#include "proto/base.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+/* What a host sees at a storage's place: StorageSight and StorageSpace. */
+struct shown {
+	uint64_t marker, size_bytes, free_bytes;
+	bool remote, empty;
+};
+
+static inline int failed(const char *what)
+{
+	printf("%s: %s\n", what, strerror(errno));
+	return 1;
+}
+
+/* storage_marker.c: reads the folder's marker, and writes one if there is none. */
+int folder_show(const char *path, struct shown *ret);
+/* Has it no files but the cluster's own? */
+bool folder_is_empty(DIR *dir);
+
+/* storage_nfs.c */
+int nfs_attach(const char *place, const char *source);
+int nfs_detach(const char *place);
+
+#endif

@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* storage add, storage remove. */
+#include "resource/controller/admin.h"
+
+#include "resource/state/journal.h"
+#include "resource/state/storage_list.h"
+
+#define HELP "hvcluster help storage add"
+#define ALL_STORAGES "hvcluster storage list"
+
+struct answer answer_no_more_storages(void)
+{
+	return answer_no(HV_LIMIT,
+			 "hvcluster storage add NAME PATH, for a folder above many of them",
+			 "the cluster has the maximum of %u storages", HV_MAX_STORAGE);
+}
+
+/* ---- the request by itself */
+
+static bool place_valid(const char *place, enum storage_kind kind)
+{
+	_cleanup_free_ char *tidy = hv_xstrdup(place);
+	_cleanup_free_ char *ended = hv_xasprintf("%s/", place);
+
+	storage_place_tidy(tidy);
+	return storage_path_valid(place) && strcmp(tidy, place) == 0 && !strstr(ended, "/../") &&
+	       strcmp(place, "/") != 0 && strcmp(place, HV_POOL) != 0 &&
+	       storage_kind_at(place) == (storage_kind_attached(kind) ? STORAGE_KIND_FOLDER : kind);
+}
+
+/* SERVER:/EXPORT, where an IPv6 address stands in brackets. */
+static bool source_valid(const char *source)
+{
+	const char *path = strstr(source, ":/");
+	_cleanup_free_ char *server = NULL;
+	size_t len = path ? (size_t)(path - source) : 0;
+
+	if (!len || *source == '-' || strlen(source) > HV_PATH_MAX)
+		return false;
+	server = len > 2 && *source == '[' && source[len - 1] == ']'
+		     ? hv_xstrndup(source + 1, len - 2)
+		     : hv_xstrndup(source, len);
+	return hv_address_valid(server) && (*source == '[' || !strchr(server, ':')) &&
+	       storage_path_valid(path + 1);
+}
+
+static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
+{
+	enum storage_kind kind = storage_kind_find(cmd->kind);
+
+	if (!hv_name_valid(cmd->name))
+		return answer_no(HV_BAD_INPUT, HELP, "that is no name for a storage");
+	if (kind == STORAGE_KIND_COUNT)
+		return answer_no(HV_BAD_INPUT, HELP, "there is no such kind of storage");
+	if (!place_valid(cmd->place, kind))
+		return answer_no(
+		    HV_BAD_INPUT, HELP,
+		    "a storage needs the full path of a %s below /, without '..' and of at "
+		    "most %u bytes",
+		    storage_kind_attached(kind) ? "folder" : "folder or device", HV_PATH_MAX);
+	if (storage_kind_attached(kind) ? !source_valid(cmd->source) : *cmd->source != '\0')
+		return answer_no(HV_BAD_INPUT, HELP,
+				 "an NFS export is given as SERVER:/PATH, such as nas:/vms");
+	for (size_t i = 0; i < cmd->n_hosts; i++) {
+		if (!node_find_name(c, cmd->hosts[i]))
+			return answer_no_node(cmd->hosts[i]);
+		for (size_t k = 0; k < i; k++)
+			if (strcmp(cmd->hosts[i], cmd->hosts[k]) == 0)
+				return answer_no(HV_BAD_INPUT, HELP, "%s is named twice",
+						 cmd->hosts[i]);
+	}
+	return answer_ok(0);
+}
+
+/* ---- the request against the VMs and the other storages */
+
+static bool has_place_in(const struct vm *vm, const char *folder)
+{
+	for (size_t i = 0; i < vm->n_storage; i++)
+		if (storage_lies_in(vm->storage[i], folder))
+			return true;
+	return false;
+}
+
+/* Would a place of the VM belong to `s`, which is not in the cluster yet? */
+static bool would_use(const struct cluster *c, const struct vm *vm, const struct storage *s)
+{
+	for (size_t i = 0; i < vm->n_storage; i++) {
+		const struct storage *now = cluster_storage_of(c, vm->storage[i]);
+
+		if (storage_lies_in(vm->storage[i], s->place) &&
+		    (!now || now->automatic || storage_lies_in(s->place, now->place)))
+			return true;
+	}
+	return false;
+}
+
+static bool same_source(const struct storage *old, const struct storage *s)
+{
+	return strcmp(old && old->source ? old->source : "", s->source ? s->source : "") == 0;
+}
+
+static struct answer check_vms(const struct cluster *c, const struct storage *old,
+			       const struct storage *s)
+{
+	for (size_t i = 0; i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+		const hv_node_id at[] = {vm->node, vm->target};
+
+		if (!same_source(old, s) && (vm->node || vm_in_task(vm)) &&
+		    has_place_in(vm, s->place))
+			return answer_no(
+			    HV_REFUSED, "stop the VMs that 'hvcluster storage PATH' lists",
+			    "VM '%s' is using %s, so what is mounted there cannot change", vm->name,
+			    s->place);
+		for (size_t k = 0; k < ARRAY_SIZE(at); k++)
+			if (at[k] && !storage_is_for(s, node_name(c, at[k])) && would_use(c, vm, s))
+				return answer_no(
+				    HV_REFUSED, "hvcluster vm migrate VM NODE",
+				    "VM '%s' is using %s on %s, which is not among the hosts",
+				    vm->name, s->place, node_name(c, at[k]));
+	}
+	return answer_ok(0);
+}
+
+static struct answer check_others(const struct cluster *c, const struct storage *old,
+				  const struct storage *s)
+{
+	const struct storage *named = cluster_storage_by_name(c, s->name);
+
+	if (named && named != old)
+		return answer_no(HV_EXISTS, ALL_STORAGES, "there is a storage '%s' already, at %s",
+				 named->name, named->place);
+	if (old && !old->automatic && old != named)
+		return answer_no(HV_EXISTS, ALL_STORAGES, "%s is storage '%s' already", old->place,
+				 old->name);
+	if (!old && c->storages.count >= HV_MAX_STORAGE)
+		return answer_no_more_storages();
+	return check_vms(c, old, s);
+}
+
+/* ---- the commands */
+
+static struct storage *storage_from(const struct cluster *c, const Hv__StorageAdd *cmd)
+{
+	struct storage *s = storage_new(cmd->name, storage_kind_find(cmd->kind), cmd->place);
+
+	s->source = *cmd->source ? hv_xstrdup(cmd->source) : NULL;
+	s->hosts = cmd->n_hosts ? hv_xcalloc(cmd->n_hosts, sizeof(char *)) : NULL;
+	for (; s->n_hosts < cmd->n_hosts; s->n_hosts++)
+		s->hosts[s->n_hosts] = hv_xstrdup(cmd->hosts[s->n_hosts]);
+	s->look_us = c->now_us + STORAGE_LOOK_US;
+	return s;
+}
+
+/* The marker is chosen again, which is the way out when the storage has really become another. */
+static void keep_sights(const struct cluster *c, const struct storage *old, struct storage *s)
+{
+	for (size_t i = 0; i < old->n_sights; i++) {
+		const struct storage_sight *from = &old->sights[i];
+		struct storage_sight *to;
+
+		if (!from->works || !from->marker || !storage_is_for(s, node_name(c, from->node)))
+			continue;
+		to = storage_sight_make(s, from->node);
+		*to = *from;
+		to->text = NULL;
+		to->inherited = false;
+	}
+}
+
+struct answer admin_storage_add(struct cluster *c, const char *actor, const Hv__StorageAdd *cmd)
+{
+	struct answer a = check_request(c, cmd);
+	struct storage *old, *s;
+
+	if (a.rc != HV_OK)
+		return a;
+	old = (struct storage *)cluster_storage_by_place(c, cmd->place);
+	s = storage_from(c, cmd);
+	a = check_others(c, old, s);
+	if (a.rc != HV_OK) {
+		storage_free(s);
+		return a;
+	}
+	journal_why(c, SEV_NOTICE, "storage", s->name, old ? storage_kind_name(old->kind) : "new",
+		    cmd->kind, WHY(ADMIN, .subject = actor));
+	if (old && same_source(old, s))
+		keep_sights(c, old, s);
+	if (old)
+		storage_delete(c, old);
+	hv_assert(storage_index(c, s));
+	storages_renew(c);
+	c->freed = true;
+	return a;
+}
+
+static struct answer refuse_used(const struct storage *s)
+{
+	_cleanup_free_ char *hint = hv_xasprintf("hvcluster storage show %s", s->name);
+
+	return answer_no(HV_REFUSED, hint, "VMs have files in storage '%s'; %s", s->name,
+			 s->automatic ? "it goes by itself with the last of them"
+			 : s->source  ? "without it they would not be mounted"
+				      : "with --force their folders become storages of their own");
+}
+
+struct answer admin_storage_remove(struct cluster *c, const char *actor,
+				   const Hv__StorageRemove *cmd)
+{
+	struct storage *s = (struct storage *)cluster_storage_by_name(c, cmd->name);
+
+	if (!s)
+		return answer_no(HV_NOT_FOUND, ALL_STORAGES, "there is no storage '%s'",
+				 hv_name_valid(cmd->name) ? cmd->name : "?");
+	if (s->users && (!cmd->force || s->automatic || s->source))
+		return refuse_used(s);
+	journal_why(c, SEV_NOTICE, "storage", s->name, storage_kind_name(s->kind), "removed",
+		    WHY(ADMIN, .subject = actor));
+	storage_delete(c, s);
+	storages_renew(c);
+	c->freed = true;
+	return answer_ok(0);
+}

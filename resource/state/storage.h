@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * storage.h - the storages of the cluster, and what each host has shown of them.
+ *
+ * PURE. A *place* is a folder, a device or a pool of libvirt (HV_POOL); vm->storage has the places of
+ * what a VM keeps. The storage of a place is the one at that place, else the innermost added one
+ * above it. Where there is neither, an *automatic* storage is made, which goes with its last VM. So
+ * each place of a VM has exactly one storage, once GATE_STORAGES is open.
+ *
+ * A folder holds a *marker*: a random number in a file, which the first host writes that finds none.
+ * Hosts that read the same number have the same folder; one with the bare mount point reads another.
+ * controller/storage_shown.h decides which marker is the storage's, and placement/storage.h which
+ * hosts have it. Size and free space change all the time, and are not in the state.
+ */
+#ifndef HV_RESOURCE_STATE_STORAGE_H
+#define HV_RESOURCE_STATE_STORAGE_H
+
+#include "proto/base.h"
+#include "proto/storage_kind.h"
+
+/* So long a new storage waits for the first look of all hosts. One where it hangs takes 8 s. */
+#define STORAGE_LOOK_US (5 * HV_US_PER_S)
+
+/* What one host has seen at the storage's place. */
+struct storage_sight {
+	hv_node_id node;
+	bool current;	    /* it has looked since it booted */
+	bool works;	    /* that look has succeeded */
+	char *text;	    /* why not */
+	uint64_t marker;    /* of the latest look that succeeded; 0: none has */
+	bool remote, empty; /* as in StorageSight */
+	bool inherited;	    /* VMs could use this folder before the upgrade, whatever its marker */
+	bool had;	    /* it has shown the storage's marker at some time */
+	bool differs;	    /* the journal has said that it shows another */
+};
+
+struct storage {
+	char *name, *place;
+	enum storage_kind kind;
+	char *source; /* of a kind that is attached; else NULL */
+	char **hosts; /* names of the only hosts that use it; none: all */
+	size_t n_hosts;
+	bool automatic;
+	uint64_t marker;  /* 0: no host has shown that it is shared */
+	uint64_t look_us; /* it is new, and gets no VMs before all hosts have looked, or then */
+	struct storage_sight *sights; /* ascending node */
+	size_t n_sights;
+	/* derived: */
+	uint32_t users; /* places of VMs */
+	uint64_t hash;
+};
+
+struct cluster;
+size_t cluster_storage_count(const struct cluster *c);
+const struct storage *cluster_storage_at(const struct cluster *c, size_t i); /* ascending name */
+/* The first i whose name is above `name`. */
+size_t cluster_storage_after(const struct cluster *c, const char *name);
+const struct storage *cluster_storage_by_name(const struct cluster *c, const char *name);
+const struct storage *cluster_storage_by_place(const struct cluster *c, const char *place);
+/* The storage that a place belongs to; NULL: none. */
+const struct storage *cluster_storage_of(const struct cluster *c, const char *place);
+
+/* NULL: the node has never looked. */
+const struct storage_sight *storage_sight(const struct storage *s, hv_node_id node);
+bool storage_is_for(const struct storage *s, const char *host);
+
+#endif
