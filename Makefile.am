@@ -295,6 +295,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/definition/kept.c hypervisor/definition/kept.h \
 	hypervisor/definition/media.c hypervisor/definition/media.h \
 	hypervisor/definition/places.c hypervisor/definition/places.h \
+	hypervisor/migration/owner_label.c hypervisor/migration/owner_label.h \
 	hypervisor/xml/domain_doc.c hypervisor/xml/domain_doc.h \
 	hypervisor/definition/domain_fixed.c hypervisor/definition/domain_fixed.h \
 	hypervisor/definition/domain_guest.c hypervisor/definition/domain_guest.h \
@@ -471,7 +472,7 @@ hypervisor_hypervisord_LDADD = libhypervisor.a libhvjobs.a libjournald.a libchil
 # links to the earlier place still lead to it.
 noinst_PROGRAMS += hypervisor/qemu-hook
 hypervisor_qemu_hook_SOURCES = hypervisor/programs/qemu_hook.c
-hypervisor_qemu_hook_LDADD = libhvjobs.a libproto.a
+hypervisor_qemu_hook_LDADD = libhvjobs.a libdomainxml.a libproto.a $(LIBXML_LIBS)
 install-exec-hook: install-user-link
 	$(MKDIR_P) '$(DESTDIR)$(sbindir)' '$(DESTDIR)$(pkglibexecdir)'
 	$(INSTALL_PROGRAM) hypervisor/qemu-hook$(EXEEXT) '$(DESTDIR)$(sbindir)/hvcluster-qemu-hook'
@@ -921,6 +922,7 @@ UNIT_TESTS = \
 	tests/unit/test_member \
 	tests/unit/test_need \
 	tests/unit/test_overlay_scan \
+	tests/unit/test_owner_label \
 	tests/unit/test_permit \
 	tests/unit/test_pki \
 	tests/unit/test_proposer \

@@ -2,6 +2,7 @@
 #include "hypervisor/definition/changes.h"
 
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/migration/owner_label.h"
 
 #include <string.h>
 #include <strings.h>
@@ -168,6 +169,7 @@ static void add_changes(xmlNodePtr given, xmlNodePtr now, xmlNodePtr out, const 
 
 		if (copy && was)
 			tree_drop_all(copy, "address");
+		owner_label_drop(copy, was);
 	}
 	for (xmlNodePtr n = tree_child(given, kind); n; n = tree_next(n->next, kind), place++)
 		if (!n->_private)

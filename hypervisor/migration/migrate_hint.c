@@ -17,6 +17,7 @@ const char *migrate_hint(const char *error, bool encrypted)
 	    {"TLS", SEE_PKI, true},
 	    {"x509", SEE_PKI, true},
 	    {".pem", SEE_PKI, true},
+	    {"': Permission denied", "; QEMU's user needs the same uid on both hosts", false},
 	    {"cannot migrate domain: ", GO_COLD, false}, /* QEMU's messages about its devices */
 	    {"cannot migrate a domain with", GO_COLD, false},
 	    {"cannot be migrated", GO_COLD, false},

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * qemu-hook - called by libvirtd before it starts a domain (https://libvirt.org/hooks.html):
- * refuses a VM of the cluster's that clusterd has not asked for.
+ * refuses a VM of the cluster's that clusterd has not asked for, and labels the files of one that
+ * arrives by migration (owner_label.h).
  *
  *   ln -s /usr/sbin/hvcluster-qemu-hook /etc/libvirt/hooks/qemu.d/hvcluster   and restart libvirtd
  *   qemu-hook [--state-dir DIR] [--run-dir DIR] NAME OPERATION SUB-OPERATION EXTRA <XML
  *
- * It reads files (permit.h), waits a moment at most, and never calls libvirt, which waits for it.
- * What it says on stderr becomes libvirt's error message.
+ * It reads files (permit.h), and never calls libvirt, which waits for it. Its output replaces the
+ * XML of a migration; what it says on stderr becomes libvirt's error message.
  */
 #include "config.h"
 
+#include "hypervisor/migration/owner_label.h"
 #include "hypervisor/running/permit.h"
+#include "hypervisor/storage/pool_place.h"
 #include "proto/clock.h"
 
 #include <stdio.h>
@@ -19,7 +22,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define HEAD_MAX 65536 /* libvirt puts <name> and <uuid> first */
 /* the migration may begin before this host has heard of the decision */
 #define WAIT_US (5 * HV_US_PER_S)
 #define LOOK_EVERY_MS 20
@@ -61,25 +63,37 @@ static bool is_a_beginning(const char *operation)
 	return false;
 }
 
-/*
- * The domain's own name and UUID come first in libvirt's XML. The rest must be read, too: libvirtd
- * waits for it.
- */
-static bool read_uuid(char uuid[HV_UUID_LEN + 1])
+/* A longer XML is cut off. The rest must be read, too: libvirtd waits for that. */
+static const char *read_xml(void)
 {
-	static char head[HEAD_MAX + 1], rest[4096];
-	size_t n = fread(head, 1, HEAD_MAX, stdin);
-	const char *p;
+	static char xml[HV_XML_MAX + 1];
+	char rest[4096];
 
+	xml[fread(xml, 1, HV_XML_MAX, stdin)] = '\0';
 	while (fread(rest, 1, sizeof(rest), stdin) > 0)
 		;
-	head[n] = '\0';
-	p = strstr(head, "<uuid>");
+	return xml;
+}
+
+/* The domain's own name and UUID come first in libvirt's XML. */
+static bool find_uuid(const char *xml, char uuid[HV_UUID_LEN + 1])
+{
+	const char *p = strstr(xml, "<uuid>");
+
 	if (!p || strlen(p + 6) < HV_UUID_LEN)
 		return false;
 	memcpy(uuid, p + 6, HV_UUID_LEN);
 	uuid[HV_UUID_LEN] = '\0';
 	return hv_uuid_valid(uuid);
+}
+
+/* Without output libvirt keeps the XML as it is. */
+static void print_labelled(const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	if (doc && owner_label_add(doc, POOL_PLACE_DIR))
+		xmlDocDump(stdout, doc);
 }
 
 static bool permitted(const struct call *c, const char *uuid)
@@ -108,6 +122,7 @@ int main(int argc, char **argv)
 {
 	char uuid[HV_UUID_LEN + 1] = "";
 	enum permit_answer managed;
+	const char *xml;
 	struct call c;
 
 	if (!parse(argc, argv, &c)) {
@@ -115,11 +130,17 @@ int main(int argc, char **argv)
 				"SUB-OPERATION EXTRA <XML   (libvirt calls it)\n");
 		return 2;
 	}
-	if (!is_a_beginning(c.operation) || !read_uuid(uuid))
+	xml = is_a_beginning(c.operation) ? read_xml() : "";
+	if (!find_uuid(xml, uuid))
 		return 0;
 	managed = permit_is_managed(c.state_dir, uuid);
-	if (managed == PERMIT_NO || wait_for_permit(&c, uuid))
+	if (managed == PERMIT_NO)
 		return 0;
+	if (wait_for_permit(&c, uuid)) {
+		if (strcmp(c.operation, "migrate") == 0)
+			print_labelled(xml);
+		return 0;
+	}
 	if (managed == PERMIT_UNKNOWN)
 		fprintf(
 		    stderr,

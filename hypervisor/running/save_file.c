@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
 #include "hypervisor/xml/xpath.h"
+#include "hypervisor/migration/owner_label.h"
 #include "hypervisor/running/save.h"
 #include "hypervisor/task/step.h"
 #include "proto/compat.pb-c.h"
@@ -64,6 +65,7 @@ virDomainPtr save_restore(const struct job *j, virConnectPtr v, const char *xml,
 
 	if (*j->memory_file == '/') /* a snapshot's */
 		use_disks(saved, defined);
+	owner_label_drop_all(saved, defined);
 	joined = xpath_xml(saved, "/domain");
 	if (joined && !foreign &&
 	    virDomainRestoreFlags(v, path, joined, VIR_DOMAIN_SAVE_PAUSED) == 0)
