@@ -442,6 +442,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/guest/reset.c hypervisor/guest/reset.h \
 	hypervisor/running/save.c hypervisor/running/save.h \
 	hypervisor/running/save_file.c \
+	hypervisor/running/activate.c hypervisor/running/activate.h \
 	hypervisor/host/setup.c hypervisor/host/setup.h \
 	hypervisor/migration/sever.c hypervisor/migration/sever.h \
 	hypervisor/stats/collector.c hypervisor/stats/collector.h \

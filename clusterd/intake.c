@@ -414,8 +414,9 @@ static enum belief belief_here(const struct intake *in, const struct cluster *c,
 	switch (vm->state) {
 	case VM_RUNNING:
 		return BELIEF_RUNNING;
-	case VM_PAUSED:
-		return BELIEF_PAUSED;
+	case VM_PAUSED: /* a step may let it run for a moment (hypervisor/running/activate.h) */
+		return vm->want_paused && vm->task && vm->task->step_op ? BELIEF_NONE
+									: BELIEF_PAUSED;
 	case VM_STOPPED:
 	case VM_PENDING:
 	case VM_FAILED:

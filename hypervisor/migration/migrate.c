@@ -2,6 +2,7 @@
 #include "hypervisor/migration/migrate.h"
 
 #include "hypervisor/compat/target.h"
+#include "hypervisor/running/activate.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/migration/handover.h"
@@ -360,8 +361,8 @@ static enum job_step settle(struct job *j, struct migration *m, const struct sig
 		return gone(j, m);
 	case HV__OBSERVED__OBSERVED_RUNNING:
 		return once_more(j, m) ? again(j, m) : failed(j, m);
-	case HV__OBSERVED__OBSERVED_PAUSED: /* the VM must be resumed first */
-		return failed(j, m);
+	case HV__OBSERVED__OBSERVED_PAUSED: /* one that the migration has paused must be resumed first */
+		return j->paused_ok && m->exists && once_more(j, m) ? again(j, m) : failed(j, m);
 	case HV__OBSERVED__OBSERVED_INCOMING:
 	case HV__OBSERVED__OBSERVED_UNKNOWN:
 	case _HV__OBSERVED_IS_INT_SIZE:
@@ -468,7 +469,7 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	fault = tls_fault(j);
 	if (fault)
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);
-	if (!target_accepts(j, virDomainGetConnect(d)))
+	if (!target_accepts(j, virDomainGetConnect(d)) || !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;
 	m->call = call_start(j, c, s->defined, m->first_us > 0);
 	if (!m->call)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/events.h"
 
+#include "hypervisor/running/activate.h"
 #include <libvirt/virterror.h>
 #include <pthread.h>
 #include <signal.h>
@@ -163,6 +164,8 @@ static int on_lifecycle(virConnectPtr c _unused_, virDomainPtr d, int event, int
 
 	if (events_translate(event, detail, &ev))
 		post(d, &ev);
+	if (event == VIR_DOMAIN_EVENT_SUSPENDED && virDomainGetUUIDString(d, ev.uuid) == 0)
+		activate_saw_pause(ev.uuid);
 	return 0;
 }
 

@@ -2,6 +2,7 @@
 #include "hypervisor/running/save.h"
 
 #include "hypervisor/compat/target.h"
+#include "hypervisor/running/activate.h"
 #include "hypervisor/running/devices.h"
 #include "hypervisor/disk/sync.h"
 #include "hypervisor/guest/freeze.h"
@@ -106,7 +107,8 @@ static enum job_step begin(struct job *j, virConnectPtr v, virDomainPtr d, struc
 
 	if (freeze_pending(j->uuid))
 		return job_finish(j, HV_BUSY, FREEZE_PENDING_TEXT);
-	if (!has_room(j, d, save->path) || (runs && !target_accepts(j, v)))
+	if (!has_room(j, d, save->path) || (runs && !target_accepts(j, v)) ||
+	    !activate_disks(j, d, false))
 		return JOB_DONE;
 	devices_tell_now(d);
 	atomic_store(&j->doing, "virDomainSuspend");

@@ -2,6 +2,7 @@
 #include "hypervisor/task/step.h"
 
 #include "hypervisor/definition/changes.h"
+#include "hypervisor/running/activate.h"
 #include "hypervisor/running/devices.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -131,12 +132,31 @@ static void look(struct step *s, struct sight *ret)
 		s->job->cause = domain_log_cause(s->job->name);
 }
 
+static bool pauses_guest(const struct step *s)
+{
+	static const char *const pausing[] = {PAUSING_STEPS};
+
+	for (size_t i = 0; i < ARRAY_SIZE(pausing); i++)
+		if (strcmp(pausing[i], s->task->step) == 0)
+			return true;
+	return false;
+}
+
+/* Once for each job. A step that pauses the guest alone decides when it may run. */
+static bool activate(struct step *s)
+{
+	if (!s->domain || s->activated || s->task->read_only || pauses_guest(s))
+		return true;
+	s->activated = true;
+	return activate_disks(s->job, s->domain, s->task->want_paused);
+}
+
 static enum job_step call_and_look(struct step *s)
 {
 	struct job *j = s->job;
 	struct sight sight;
 
-	if (call(s) == JOB_WAIT) {
+	if (activate(s) && call(s) == JOB_WAIT) {
 		if (!job_expired(j))
 			return JOB_WAIT;
 		job_finish(j, HV_TIMEOUT, "step %s did not end in time", s->task->step);
@@ -177,15 +197,12 @@ static bool catch_up(struct step *s)
  */
 static void end_paused_orphan(struct step *s, pid_t orphan)
 {
-	static const char *const pausing[] = {PAUSING_STEPS};
-
 	if (!orphan || !s->orphan_us)
 		s->orphan_us = orphan ? mono_us() : 0;
 	if (!orphan || !s->task->live || mono_us() - s->orphan_us < ORPHAN_WAIT_US)
 		return;
-	for (size_t i = 0; i < ARRAY_SIZE(pausing); i++)
-		if (strcmp(pausing[i], s->task->step) == 0)
-			qemu_proc_kill(orphan, s->job->uuid);
+	if (pauses_guest(s))
+		qemu_proc_kill(orphan, s->job->uuid);
 }
 
 enum job_step step_run(struct job *j, struct conn *c)

@@ -29,6 +29,7 @@ struct step {
 	virConnectPtr v;
 	virDomainPtr domain; /* NULL: the VM does not run here */
 	/* Kept between calls, but not across a crash: */
+	bool activated;		/* activate.h was asked */
 	uint64_t orphan_us;	/* since when libvirt does not know the QEMU; 0: it does */
 	struct program *asking; /* answers the question; kept when it has */
 	uint64_t asked_us;
