@@ -925,6 +925,7 @@ UNIT_TESTS = \
 	tests/unit/test_overlay_scan \
 	tests/unit/test_owner_label \
 	tests/unit/test_permit \
+	tests/unit/test_qemu_proc \
 	tests/unit/test_pki \
 	tests/unit/test_proposer \
 	tests/unit/test_quorum_force \

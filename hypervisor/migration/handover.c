@@ -29,7 +29,7 @@ static bool end_qemu(pid_t pid, const char *uuid, const atomic_bool *give_up)
 {
 	while (qemu_proc_kill(pid, uuid) && !atomic_load(give_up))
 		poll(NULL, 0, EXIT_POLL_MS);
-	return qemu_proc_find(uuid) == 0;
+	return qemu_proc_cannot_run(uuid);
 }
 
 void handover_watch(const struct handover *h)

@@ -154,7 +154,7 @@ static bool has_left(virDomainPtr d)
 	char uuid[VIR_UUID_STRING_BUFLEN];
 
 	return domain_log_left(virDomainGetName(d)) && virDomainGetUUIDString(d, uuid) == 0 &&
-	       qemu_proc_find(uuid) == 0;
+	       qemu_proc_cannot_run(uuid);
 }
 
 void observe_domain(virDomainPtr d, struct sight *ret)

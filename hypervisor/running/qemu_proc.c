@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -75,8 +76,19 @@ static bool comm_is_qemu(pid_t pid)
 	return n >= 4 && (memcmp(comm, "qemu", 4) == 0 || (n >= 3 && memcmp(comm, "kvm", 3) == 0));
 }
 
+static pid_t to_pid(const char *s)
+{
+	long v = 0;
+
+	for (; isdigit((unsigned char)*s) && v < 100000000; s++)
+		v = v * 10 + (*s - '0');
+	return *s && *s != '\n' ? 0 : (pid_t)v;
+}
+
+/* A thread that has ended has no command line. After a kill, another may still hang in a write. */
 static bool read_proc(pid_t pid, struct qemu_proc *ret)
 {
+	_cleanup_(dir_closep) DIR *threads = NULL;
 	_cleanup_free_ char *buf = NULL;
 	char path[64];
 	ssize_t n;
@@ -86,19 +98,63 @@ static bool read_proc(pid_t pid, struct qemu_proc *ret)
 	buf = hv_xcalloc(1, CMDLINE_MAX + 1);
 	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
 	n = read_file(path, buf, CMDLINE_MAX);
+	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
+	threads = n > 0 ? NULL : opendir(path);
+	for (const struct dirent *d; n <= 0 && threads && (d = readdir(threads));) {
+		snprintf(path, sizeof(path), "/proc/%d/task/%d/cmdline", (int)pid,
+			 (int)to_pid(d->d_name));
+		n = read_file(path, buf, CMDLINE_MAX);
+	}
 	if (n <= 0 || !parse_cmdline(buf, (size_t)n, ret))
 		return false;
 	ret->pid = pid;
 	return true;
 }
 
-static pid_t to_pid(const char *s)
+/* Nothing is left of such a process but its exit status. */
+static bool has_ended(pid_t pid)
 {
-	long v = 0;
+	char path[64], text[4096];
+	ssize_t n;
 
-	for (; isdigit((unsigned char)*s) && v < 100000000; s++)
-		v = v * 10 + (*s - '0');
-	return *s && *s != '\n' ? 0 : (pid_t)v;
+	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
+	n = read_file(path, text, sizeof(text) - 1);
+	text[n > 0 ? n : 0] = '\0';
+	return n <= 0 || ((strstr(text, "\nState:\tZ") || strstr(text, "\nState:\tX")) &&
+			  strstr(text, "\nThreads:\t1\n"));
+}
+
+/*
+ * The latest list. A process closes its files after it has lost its command line, and NFS writes
+ * cached data then, so only this list tells whose QEMU hangs there.
+ */
+static struct {
+	struct qemu_proc *list;
+	size_t count;
+	pthread_mutex_t lock;
+} known = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+static bool recall(pid_t pid, struct qemu_proc *ret)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&known.lock);
+	for (size_t i = 0; i < known.count && !found; i++) {
+		found = known.list[i].pid == pid;
+		*ret = known.list[i];
+	}
+	pthread_mutex_unlock(&known.lock);
+	ret->closing = true;
+	return found && comm_is_qemu(pid) && !has_ended(pid);
+}
+
+static void remember(const struct qemu_proc *list, size_t count)
+{
+	pthread_mutex_lock(&known.lock);
+	free(known.list);
+	known.list = count ? hv_xmemdup(list, count * sizeof(*list)) : NULL;
+	known.count = count;
+	pthread_mutex_unlock(&known.lock);
 }
 
 bool qemu_proc_list(struct qemu_proc **ret_list, size_t *ret_count)
@@ -113,17 +169,18 @@ bool qemu_proc_list(struct qemu_proc **ret_list, size_t *ret_count)
 	while ((d = readdir(dir))) {
 		pid_t pid = to_pid(d->d_name);
 
-		if (pid <= 0 || !read_proc(pid, &one))
+		if (pid <= 0 || (!read_proc(pid, &one) && !recall(pid, &one)))
 			continue;
 		list = hv_xrealloc(list, count + 1, sizeof(*list));
 		list[count++] = one;
 	}
+	remember(list, count);
 	*ret_list = list;
 	*ret_count = count;
 	return true;
 }
 
-pid_t qemu_proc_find(const char *uuid)
+static pid_t find(const char *uuid, bool also_closing)
 {
 	_cleanup_free_ struct qemu_proc *list = NULL;
 	size_t count;
@@ -131,9 +188,19 @@ pid_t qemu_proc_find(const char *uuid)
 	if (!qemu_proc_list(&list, &count))
 		return -1;
 	for (size_t i = 0; i < count; i++)
-		if (strcmp(list[i].uuid, uuid) == 0)
+		if (strcmp(list[i].uuid, uuid) == 0 && (also_closing || !list[i].closing))
 			return list[i].pid;
 	return 0;
+}
+
+pid_t qemu_proc_find(const char *uuid)
+{
+	return find(uuid, true);
+}
+
+bool qemu_proc_cannot_run(const char *uuid)
+{
+	return find(uuid, false) == 0;
 }
 
 size_t qemu_proc_count(void)

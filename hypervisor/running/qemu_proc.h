@@ -4,9 +4,10 @@
  * cannot be asked, and what libvirt may have lost sight of.
  *
  * A QEMU that libvirt started carries "-name guest=NAME,..." and "-uuid UUID" on its command line.
- * A zombie (its command line is empty) does not run anything and is not listed. Reads files only;
- * some milliseconds for a few hundred processes. Safe from any thread, but reading the command line
- * of a process that hangs in the kernel may hang, too: in the main loop only what says "quick".
+ * A killed QEMU is listed until its last thread has ended, because one that hangs on the storage may
+ * still write. Reads files only; some milliseconds for a few hundred processes. Safe from any thread,
+ * but reading the command line of a process that hangs in the kernel may hang, too: in the main loop
+ * only what says "quick".
  */
 #ifndef HV_HYPERVISOR_RUNNING_QEMU_PROC_H
 #define HV_HYPERVISOR_RUNNING_QEMU_PROC_H
@@ -20,12 +21,15 @@ struct qemu_proc {
 	pid_t pid;
 	char uuid[HV_UUID_LEN + 1];
 	char name[HV_NAME_MAX + 1]; /* "": it has none that could be used */
+	bool closing;		    /* it has lost its memory, and may still have its files */
 };
 
 /* All QEMU processes. The caller frees *ret_list. False: /proc cannot be read, nothing is known. */
 bool qemu_proc_list(struct qemu_proc **ret_list, size_t *ret_count);
 /* The pid of the VM's QEMU; 0: there is none; -1: not known. */
 pid_t qemu_proc_find(const char *uuid);
+/* Is the VM's QEMU gone or closing? Enough after a migration, which has flushed the disks. */
+bool qemu_proc_cannot_run(const char *uuid);
 /* Quick: the number of QEMU processes. */
 size_t qemu_proc_count(void);
 /*
