@@ -262,6 +262,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/unfence.c resource/controller/unfence.h \
 	resource/controller/upgrade.c resource/controller/upgrade.h \
 	resource/controller/vm_attribute.c resource/controller/vm_attribute.h \
+	resource/controller/lock_wait.c resource/controller/lock_wait.h \
 	resource/controller/vm_limits.c \
 	resource/controller/vm_machine.c resource/controller/vm_machine.h \
 	resource/controller/vm_observe.c \
@@ -862,6 +863,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_tries \
 	tests/unit/test_brain_trust \
 	tests/unit/test_brain_upgrade \
+	tests/unit/test_brain_lock_wait \
 	tests/unit/test_brain_vm \
 	tests/unit/test_brain_watchdog \
 	tests/unit/test_brain_whereabouts \
@@ -923,6 +925,7 @@ UNIT_TESTS = \
 	tests/unit/test_member \
 	tests/unit/test_need \
 	tests/unit/test_overlay_scan \
+	tests/unit/test_agent_error \
 	tests/unit/test_owner_label \
 	tests/unit/test_permit \
 	tests/unit/test_qemu_proc \

@@ -36,7 +36,8 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 		task->data = (ProtobufCBinaryData){t->data->len, t->data->data};
 	task->first = !t->begun;
 	task->live = t->live;
-	task->want_paused = vm->want_paused;
+	task->want_paused = vm->want_paused || (vm->state == VM_PAUSED && !t->paused);
+	task->freeze_timeout_s = vm->freeze_timeout_s;
 	task->read_only = op->flags & OP_F_READ_ONLY;
 	task->undoing = t->rc != HV_OK;
 	if (!t->other || !xml(cluster_vm(c, t->other), &task->other_xml, &len, &why))

@@ -50,7 +50,7 @@ static const char *check_vm_op(const struct cluster *c, const struct vm *vm)
 	const struct operation *op = cluster_op(c, vm->op);
 
 	if (!vm->op) {
-		MUST(vm->state != VM_STARTING && vm->state != VM_MIGRATING,
+		MUST((vm->state != VM_STARTING || vm->lock_wait_us) && vm->state != VM_MIGRATING,
 		     "a VM that starts or migrates has no operation");
 		return NULL;
 	}

@@ -10,15 +10,23 @@
 #include <string.h>
 
 #define AGENT_HINT "in the guest: systemctl status qemu-guest-agent"
+#define REFUSED "unable to execute QEMU agent command "
 
-static struct agent_error quote_libvirt(void)
+/* Numbers of virterror.h in libvirt 11.3, which a build against an older one must know too. */
+enum { COMMAND_TIMEOUT = 112, COMMAND_FAILED = 113 };
+
+bool agent_was_silent(int code, const char *message)
 {
-	static const char prefix[] = "internal error: unable to execute QEMU agent command ";
+	return code == VIR_ERR_AGENT_UNRESPONSIVE || code == COMMAND_TIMEOUT ||
+	       (code == COMMAND_FAILED && !strstr(message, REFUSED));
+}
+
+static struct agent_error quote_libvirt(const char *message)
+{
 	struct agent_error error = {.rc = HV_FAILED};
-	const char *message = virGetLastErrorMessage();
-	bool refused = strncmp(message, prefix, strlen(prefix)) == 0;
+	const char *refused = strstr(message, REFUSED);
 	_cleanup_free_ char *text =
-	    guest_text(message + (refused ? strlen(prefix) : 0), HV_TEXT_MAX / 2);
+	    guest_text(refused ? refused + strlen(REFUSED) : message, HV_TEXT_MAX / 2);
 
 	snprintf(error.text, sizeof(error.text), "the guest's agent %s %s",
 		 refused ? "failed in" : "cannot be asked:", text);
@@ -26,9 +34,9 @@ static struct agent_error quote_libvirt(void)
 	return error;
 }
 
-static struct agent_error last_error(void)
+struct agent_error agent_error_of(int code, const char *message)
 {
-	switch (virGetLastErrorCode()) {
+	switch (agent_was_silent(code, message) ? VIR_ERR_AGENT_UNRESPONSIVE : code) {
 	case VIR_ERR_OK:
 		return (struct agent_error){
 		    HV_FAILED, "the answer of the guest's agent is malformed", AGENT_HINT};
@@ -46,22 +54,40 @@ static struct agent_error last_error(void)
 		return (struct agent_error){HV_REFUSED, "the VM is paused, or has left its host",
 					    "hvcluster vm list"};
 	default:
-		return quote_libvirt();
+		return quote_libvirt(message);
 	}
+}
+
+static json_t *call(virDomainPtr d, const char *command, json_t *arguments, int timeout_s,
+		    struct agent_error *ret_error)
+{
+	json_auto_t *request = json_pack("{s:s,s:o*}", "execute", command, "arguments", arguments);
+	_cleanup_free_ char *text = json_dumps(request, JSON_COMPACT);
+	_cleanup_free_ char *said = virDomainQemuAgentCommand(d, text, timeout_s, 0);
+	json_auto_t *answer = said ? json_loads(said, 0, NULL) : NULL;
+	json_t *result = json_incref(json_object_get(answer, "return"));
+
+	if (!result && ret_error)
+		*ret_error = agent_error_of(virGetLastErrorCode(), virGetLastErrorMessage());
+	return result;
 }
 
 json_t *agent_call(virDomainPtr d, const char *command, json_t *arguments,
 		   struct agent_error *ret_error)
 {
-	json_auto_t *request = json_pack("{s:s,s:o*}", "execute", command, "arguments", arguments);
-	_cleanup_free_ char *text = json_dumps(request, JSON_COMPACT);
-	_cleanup_free_ char *said = virDomainQemuAgentCommand(d, text, AGENT_TIMEOUT_S, 0);
-	json_auto_t *answer = said ? json_loads(said, 0, NULL) : NULL;
-	json_t *result = json_incref(json_object_get(answer, "return"));
+	return call(d, command, arguments, AGENT_TIMEOUT_S, ret_error);
+}
 
-	if (!result && ret_error)
-		*ret_error = last_error();
-	return result;
+json_t *agent_freeze(virDomainPtr d, uint8_t timeout_s, struct agent_error *ret_error)
+{
+	json_t *count = call(d, "guest-fsfreeze-freeze", NULL, timeout_s, ret_error);
+
+	if (!count && ret_error->rc == HV_TIMEOUT)
+		snprintf(ret_error->text, sizeof(ret_error->text),
+			 "the guest's agent does not answer within %u s; the VM's attribute "
+			 "freeze_timeout_s gives it longer",
+			 timeout_s);
+	return count;
 }
 
 json_t *agent_time_now(void)

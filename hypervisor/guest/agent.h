@@ -24,12 +24,18 @@ struct agent_error {
 	const char *hint;
 };
 
+/* Both take libvirt's error of a failed command, and are pure. Silent: no answer has come. */
+bool agent_was_silent(int code, const char *message);
+struct agent_error agent_error_of(int code, const char *message);
+
 /*
  * Returns the command's result, which may have any type and size; or NULL. Takes `arguments`.
  * `arguments` and `ret_error` may be NULL.
  */
 json_t *agent_call(virDomainPtr d, const char *command, json_t *arguments,
 		   struct agent_error *ret_error);
+/* The same for guest-fsfreeze-freeze. Only for freeze.h, which sees to the thaw. */
+json_t *agent_freeze(virDomainPtr d, uint8_t timeout_s, struct agent_error *ret_error);
 /* The arguments of guest-set-time for the present time of this host. */
 json_t *agent_time_now(void);
 /* Sets the guest's clock to this host's. */

@@ -20,7 +20,7 @@
 struct freeze {
 	virDomainPtr domain;
 	char *mark;
-	int guard; /* a byte renews the guard's deadline; closing makes it act */
+	int guard; /* a byte renews the guard's deadline (freeze.h); closing makes it act */
 };
 
 static struct {
@@ -119,8 +119,10 @@ static struct freeze *not_frozen(const char *why, char ret_why[HV_TEXT_MAX])
 	return NULL;
 }
 
-struct freeze *freeze_begin(virDomainPtr domain, char ret_why[HV_TEXT_MAX])
+struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, char ret_why[HV_TEXT_MAX])
 {
+	uint8_t seconds =
+	    timeout_s && timeout_s <= UINT8_MAX ? (uint8_t)timeout_s : FREEZE_DEADLINE_S;
 	char uuid[VIR_UUID_STRING_BUFLEN] = "";
 	json_auto_t *count = NULL;
 	struct agent_error error;
@@ -136,8 +138,10 @@ struct freeze *freeze_begin(virDomainPtr domain, char ret_why[HV_TEXT_MAX])
 	pthread_mutex_lock(&marks.lock);
 	why = arm(f, uuid);
 	pthread_mutex_unlock(&marks.lock);
-	if (!why)
-		count = agent_call(domain, "guest-fsfreeze-freeze", NULL, &error);
+	if (!why) {
+		send(f->guard, &seconds, 1, MSG_NOSIGNAL);
+		count = agent_freeze(domain, seconds, &error);
+	}
 	if (!count) {
 		freeze_free(f); /* a slow agent may still freeze, so the guard takes over */
 		return not_frozen(why ? why : error.text, ret_why);

@@ -16,7 +16,11 @@
 
 #include <libvirt/libvirt.h>
 
-#define FREEZE_DEADLINE_S 10 /* for the freeze to take effect, and again for the work under it */
+/*
+ * For the freeze to take effect, and again for the work under it. A byte to the guard sets the next
+ * deadline: so many seconds, or these for 0.
+ */
+#define FREEZE_DEADLINE_S 10
 
 /* Call once. False: errno says why, and every freeze will fail. */
 bool freeze_init(const char *uri, const char *run_dir);
@@ -24,9 +28,10 @@ bool freeze_init(const char *uri, const char *run_dir);
 struct freeze;
 /*
  * Blocks. NULL: the guest is not frozen (no agent, no answer, paused, nothing to freeze), and
- * `ret_why` has the cause. `domain` must stay valid until freeze_end().
+ * `ret_why` has the cause. `domain` must stay valid until freeze_end(). The guest has
+ * `timeout_s` to freeze; 0: FREEZE_DEADLINE_S.
  */
-struct freeze *freeze_begin(virDomainPtr domain, char ret_why[HV_TEXT_MAX]);
+struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, char ret_why[HV_TEXT_MAX]);
 /* Thaws the guest and frees `f`, which may be NULL. True: the guest was frozen all the time. */
 bool freeze_end(struct freeze *f);
 /* May the guest still be frozen? Such a VM must not leave this host, where its guard is. */

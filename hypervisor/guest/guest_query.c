@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/guest_query.h"
 
+#include "hypervisor/guest/agent.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/storage/storage.h"
 #include "proto/child.h"
@@ -45,9 +46,9 @@ static enum beat_answer ask_agent(virDomainPtr d)
 		return BEAT_ANSWERED;
 	}
 	e = virGetLastError();
+	if (e && agent_was_silent(e->code, virGetLastErrorMessage()))
+		return BEAT_SILENT; /* or the agent has not opened its channel */
 	switch (e ? e->code : VIR_ERR_OK) {
-	/* The agent has not opened its channel, or does not answer. */
-	case VIR_ERR_AGENT_UNRESPONSIVE:
 	case VIR_ERR_AGENT_UNSYNCED:
 	case VIR_ERR_ARGUMENT_UNSUPPORTED: /* the VM has no channel for an agent */
 		return BEAT_SILENT;

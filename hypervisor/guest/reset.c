@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/reset.h"
 
+#include "hypervisor/guest/agent.h"
 #include "hypervisor/guest/guest_marks.h"
 #include "hypervisor/guest/guest_query.h"
 #include "hypervisor/running/lifecycle.h"
@@ -301,7 +302,7 @@ static bool ask_agent_to_reboot(struct job *j, virDomainPtr d)
 	said = virDomainQemuAgentCommand(d, command, REBOOT_AGENT_S, 0);
 	e = said ? NULL : virGetLastError();
 	free(said);
-	return !e || e->code == VIR_ERR_AGENT_UNRESPONSIVE;
+	return !e || agent_was_silent(e->code, virGetLastErrorMessage());
 }
 
 static enum job_step ask_to_reboot(struct job *j, virConnectPtr v)

@@ -6,7 +6,7 @@
  *   guest-thaw --wait DIR    the same, and waits a moment for them
  *
  * A mark is a file that is named by the VM's UUID and holds libvirt's URI. Its guard locks it, and
- * acts when standard input ends or is silent for FREEZE_DEADLINE_S.
+ * acts when standard input ends or is silent until the deadline.
  */
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/guest/freeze.h"
@@ -64,11 +64,13 @@ static bool is_removed(int mark)
 static void guard(int mark, const char *uuid)
 {
 	struct pollfd caller = {.fd = STDIN_FILENO, .events = POLLIN};
-	char uri[HV_OPTION_MAX] = "", byte;
+	char uri[HV_OPTION_MAX] = "";
+	uint8_t seconds = 0;
 	/* The writer of an empty mark died before it froze anything. */
 	unsigned missing = read(mark, uri, sizeof(uri) - 1) > 0 ? CONFIRMATIONS : 0;
 
-	while (poll(&caller, 1, FREEZE_DEADLINE_S * 1000) > 0 && read(caller.fd, &byte, 1) == 1)
+	while (poll(&caller, 1, (seconds ? seconds : FREEZE_DEADLINE_S) * 1000) > 0 &&
+	       read(caller.fd, &seconds, 1) == 1)
 		;
 	virSetErrorFunc(NULL, ignore_error);
 	while (missing && !is_removed(mark)) {

@@ -20,7 +20,13 @@
 #include <unistd.h>
 
 /* Flags in job.phase, kept between steps. */
-enum { PHASE_DESTROYED = 1, PHASE_ASKED = 2, PHASE_ASKED_AGENT = 4, PHASE_FAILED = 8 };
+enum {
+	PHASE_DESTROYED = 1,
+	PHASE_ASKED = 2,
+	PHASE_ASKED_AGENT = 4,
+	PHASE_FAILED = 8,
+	PHASE_LOCKED = 16,
+};
 #define TRIES_SHIFT 8
 #define RESUME_TRIES 20
 
@@ -153,6 +159,14 @@ static enum hv_rc start_xml(struct job *j, char **ret_xml, char **ret_note)
 	return rc;
 }
 
+/* The words of QEMU (block/file-posix.c) and of virtlockd. */
+static bool is_lock_error(const char *text)
+{
+	return (strstr(text, "Failed to get ") && strstr(text, "\" lock")) ||
+	       strstr(text, "Failed to lock byte") ||
+	       (strstr(text, "Lockspace resource") && strstr(text, "is locked"));
+}
+
 /*
  * The call failed with `text`. The VM may have been started by hand meanwhile, or by an earlier
  * call that was lost: the next steps look until that is certain, and do not try again.
@@ -162,7 +176,7 @@ static enum job_step create_failed(struct job *j, const struct sight *s, const c
 	j->observed = s->observed;
 	if (s->observed == HV__OBSERVED__OBSERVED_RUNNING)
 		return job_finish(j, HV_OK, "something else has started the VM meanwhile");
-	job_finish(j, HV_HYPERVISOR, "%s", text);
+	job_finish(j, j->phase & PHASE_LOCKED ? HV_BUSY : HV_HYPERVISOR, "%s", text);
 	j->phase |= PHASE_FAILED;
 	if (s->observed == HV__OBSERVED__OBSERVED_UNKNOWN && !s->orphan && !job_expired(j))
 		return job_wait(j, LIFECYCLE_AGAIN_MS);
@@ -184,6 +198,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	d = *j->memory_file ? save_restore(j, v, xml, &text) : virDomainCreateXML(v, xml, 0);
 	j->ended_us = mono_us();
 	exists = !d && conn_domain_exists(virGetLastError(), j->name);
+	j->phase |= !d && is_lock_error(conn_error()) ? PHASE_LOCKED : 0;
 	if (!d && !text)
 		text = hv_xstrdup(conn_error());
 	lost = !d && virConnectIsAlive(v) != 1;
@@ -347,7 +362,7 @@ static bool ask_agent(virDomainPtr d)
 	const virError *e = said ? NULL : virGetLastError();
 
 	free(said);
-	return !e || e->code == VIR_ERR_AGENT_UNRESPONSIVE;
+	return !e || agent_was_silent(e->code, virGetLastErrorMessage());
 }
 
 /*

@@ -10,6 +10,7 @@
  *   START    Absent: it is created. Running: done. Paused or arriving: HV_REFUSED, START never
  *            resumes. A QEMU of this VM that libvirt does not know: HV_REFUSED, there is never a
  *            second one. The remains of a former copy: it waits until libvirt has removed them.
+ *            A disk that somebody else has locked: HV_BUSY.
  *   STOP     The guest is asked at once (ACPI), again with its agent, then every STOP_ASK_EVERY_MS.
  *            It is destroyed when timeout_ms is over, and at once if it is paused, since it could
  *            not hear.

@@ -48,7 +48,8 @@ static enum job_step take(struct step *s, Hv__SnapshotTask *d, const char *xml)
 {
 	_cleanup_free_ char *request = snapshot_xml_request(xml, d), *error = NULL;
 	char why[HV_TEXT_MAX] = "";
-	struct freeze *freeze = d->memory ? NULL : freeze_begin(s->domain, why);
+	struct freeze *freeze =
+	    d->memory ? NULL : freeze_begin(s->domain, s->task->freeze_timeout_s, why);
 	virDomainSnapshotPtr snapshot;
 
 	if (freeze)

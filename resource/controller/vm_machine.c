@@ -131,6 +131,7 @@ void vm_running(struct cluster *c, struct vm *vm, struct why why)
 	vm->n_avoid = 0;
 	vm->seen_on = 0;
 	vm->recover_from = 0;
+	vm->lock_wait_us = 0;
 	vm->prefer = 0;
 	vm_touch(c, vm);
 	if (vm->state != VM_RUNNING)
@@ -288,6 +289,7 @@ void vm_owner_lost(struct cluster *c, struct vm *vm)
 	}
 	vm->prefer = 0; /* what was asked for ends with its host */
 	vm->recover_from = owner;
+	vm->lock_wait_us = 0;
 	if (vm->state != VM_RECOVERING)
 		vm_move(c, vm, VM_RECOVERING, vm_why_recovering(c, vm));
 }

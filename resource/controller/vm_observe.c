@@ -115,6 +115,9 @@ void vm_owner_says(struct cluster *c, struct vm *vm, Hv__Observed observed, stru
 {
 	if (vm->op)
 		return; /* its result tells, in the right order */
+	/* Between two tries (lock_wait.h) somebody else may have started it. */
+	if (vm->state == VM_STARTING && observed != HV__OBSERVED__OBSERVED_ABSENT)
+		vm_move(c, vm, VM_CHECKING, WHY(UNKNOWN, .subject = node_name(c, vm->node)));
 	switch (observed) {
 	case HV__OBSERVED__OBSERVED_RUNNING:
 		owner_runs(c, vm);

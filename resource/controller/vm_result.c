@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What an executor answered. `observed` is believed first, the result code second. */
 #include "resource/controller/guest_health.h"
+#include "resource/controller/lock_wait.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/obstacle.h"
 #include "resource/controller/overlay.h"
@@ -40,6 +41,8 @@ static void start_result(struct cluster *c, struct vm *vm, const struct operatio
 			 const Hv__OpResult *res)
 {
 	failover_vm_tried(c, vm, res);
+	if (lock_wait_result(c, vm, res))
+		return;
 	if (is_restored(vm, op, res)) {
 		bool resumes = vm->intent == INTENT_STARTED && !op->cancel;
 

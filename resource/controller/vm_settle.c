@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What is done with a VM next: operations are begun, and called off where they serve nothing. */
 #include "resource/controller/arm.h"
+#include "resource/controller/lock_wait.h"
 #include "resource/controller/saved.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
@@ -10,10 +11,22 @@
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
 
+static void begin_start(struct cluster *c, struct vm *vm)
+{
+	struct op_spec spec = {
+	    .kind = OP_VM_START, .vm = vm, .node = vm->node, .parent = vm->request};
+
+	if (vm_is_saved(vm)) {
+		spec.timeout_s = c->tuning.migrate_timeout_s;
+		vm->arriving = true;
+	}
+	op_begin(c, &spec, vm);
+	failover_vm_placed(c, vm);
+}
+
 bool vm_start_on(struct cluster *c, struct vm *vm, hv_node_id node, const char *text)
 {
 	struct why why = WHY(PLACED, .subject = node_name(c, node), .text = text);
-	struct op_spec spec = {.kind = OP_VM_START, .vm = vm, .node = node, .parent = vm->request};
 
 	hv_assert(vm->state == VM_PENDING && vm->node == 0 && vm->op == 0);
 	hv_assert(vm->stale_ops == 0);
@@ -28,12 +41,7 @@ bool vm_start_on(struct cluster *c, struct vm *vm, hv_node_id node, const char *
 	vm->epoch++;
 	vm->prefer = 0;
 	vm_move(c, vm, VM_STARTING, why);
-	if (vm_is_saved(vm)) {
-		spec.timeout_s = c->tuning.migrate_timeout_s;
-		vm->arriving = true;
-	}
-	op_begin(c, &spec, vm);
-	failover_vm_placed(c, vm);
+	begin_start(c, vm);
 	return true;
 }
 
@@ -285,8 +293,11 @@ void vm_settle(struct cluster *c, struct vm *vm)
 		vm_begin(c, vm, OP_VM_PROBE, 0);
 		return;
 	case VM_STARTING:
+		if (lock_wait_settle(c, vm))
+			begin_start(c, vm);
+		return;
 	case VM_MIGRATING:
-		hv_panic(__FILE__, __LINE__, "a VM that starts or migrates has no operation");
+		hv_panic(__FILE__, __LINE__, "a VM that migrates has no operation");
 	case VM_FROZEN:
 		if (vm->intent == INTENT_STOPPED && vm->node == 0)
 			vm_absent(c, vm, why_same(&vm->reason));

@@ -296,8 +296,10 @@ struct vm {
 	hv_node_id *avoid; /* where its start failed since it last ran */
 	size_t n_avoid;
 	hv_node_id recover_from; /* the lost node, for the failover's report */
+	uint64_t lock_wait_us;	 /* when its start first met that node's lock (lock_wait.h) */
 	/* attributes that the administrator sets */
-	bool failback;	     /* goes back to a node that its rules prefer (default: yes) */
+	uint32_t freeze_timeout_s; /* for its guest to freeze its file systems; 0: the default */
+	bool failback;		   /* goes back to a node that its rules prefer (default: yes) */
 	bool live_migration; /* may be migrated live; else it is moved by stop and start (default:
 				   yes) */
 	bool managed;	     /* the cluster acts on it (default: yes) */

@@ -321,6 +321,8 @@ static const struct field vm_fields[] = {
 	TEXT(621, stop_reason),
 	NUMBER(622, stopped_wall_ms),
 	NUMBER(700, media_places),
+	NUMBER(800, lock_wait_us),
+	NUMBER(801, freeze_timeout_s),
 };
 static bool vm_valid(const void *item)
 {

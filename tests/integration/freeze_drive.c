@@ -21,7 +21,7 @@ int main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN); /* as hypervisord does: libvirtd may be killed */
 	if (!domain || !freeze_init(URI, HV_RUN_DIR))
 		return 2;
-	f = freeze_begin(domain, why);
+	f = freeze_begin(domain, 0, why);
 	if (!f) {
 		puts(why);
 		return 1;

@@ -7,12 +7,14 @@ beats()  what the guests say of themselves. `lineage` judges it: a guest that wa
 """
 
 import base64
+import contextlib
 import json
 import os
 import re
 import subprocess
 import tempfile
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -105,6 +107,27 @@ class Lab:
         """Starts a command in a host; returns the Popen."""
         kwargs.setdefault("stdin", subprocess.DEVNULL)
         return subprocess.Popen(self.command(host, *words), env=self._env, text=True, **kwargs)
+
+    @contextlib.contextmanager
+    def lock_kept(self, host: str, path: str) -> Iterator[None]:
+        """Keeps QEMU's write lock on an image also after that QEMU's end, as a file server does for a dead client.
+
+        QEMU's locks are shared locks on single bytes; byte 101 says "I write".
+        """
+        script = "import fcntl, sys; f = open(sys.argv[1]); fcntl.lockf(f, fcntl.LOCK_SH, 1, 101); print(flush=True); sys.stdin.read()"
+        with self.start(host, "/usr/bin/python3", "-c", script, path, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+            if not holder.stdout.readline():
+                raise LabError(f"{host} cannot lock {path}")
+            yield
+
+    def give_disk(self, name: str) -> str:
+        """Adds an empty disk vda to the XML of a tiny guest; returns its path as hosts see it."""
+        subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", self.shared / f"{name}.qcow2", "8M"], check=True)
+        (self.shared / f"{name}.qcow2").chmod(0o600)
+        path, xml = f"/srv/vms/{name}.qcow2", self.shared / f"{name}.xml"
+        disk = f"<disk type='file'><driver type='qcow2' cache='none'/><source file='{path}'/><target dev='vda' bus='virtio'/></disk>"
+        xml.write_text(xml.read_text().replace("</devices>", f"{disk}</devices>"))
+        return path
 
     def off(self, *hosts):
         self.run("off", *hosts)

@@ -198,6 +198,8 @@ struct vms_world {
 	unsigned disks_change; /* how often, in permille; 0: never */
 	unsigned disks[VMS], disks_known[VMS], disks_made;
 	bool host_died[VMS]; /* and the VM with it: the next start finds its latest disks */
+	uint64_t lease_us,
+	    locked_us[VMS]; /* the storage keeps a dead host's locks so long; until */
 	struct memory_file memory[VMS];
 	bool saves; /* administrators do, and targets may have obstacles */
 	uint64_t disks_index;

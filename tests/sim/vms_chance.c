@@ -22,6 +22,7 @@ static unsigned weight(struct sim *s, unsigned most)
 
 void vms_chance_setup(struct sim *s)
 {
+	vms_of(s)->lease_us = s->seed % 9 == 4 ? (10 + s->seed % 83) * SEC : 0;
 	vms_of(s)->swarm = (struct vms_swarm){
 	    .start_fails = weight(s, 200),
 	    .start_slow = weight(s, 400),
