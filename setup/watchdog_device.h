@@ -25,7 +25,7 @@ struct watchdog_device {
 void watchdog_device_find(const char *root, struct watchdog_device *ret);
 /* What `wanted` ("/dev/watchdog1") is. HV_NOT_FOUND: no watchdog has that name. */
 enum hv_rc watchdog_device_look(const char *root, const char *wanted, struct watchdog_device *ret);
-/* Loads softdog, now and at each boot. */
+/* Loads softdog, now and at each boot: clusterd.service reads the file that this writes. */
 enum hv_rc softdog_load(const char *root, char **ret_why);
 
 /*

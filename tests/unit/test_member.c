@@ -277,13 +277,26 @@ Test(member, the_hardwares_watchdog_comes_before_softdog)
 		     "a plain file is no watchdog");
 }
 
+/* Runs the unit's ExecStartPre on a host that has just booted. True: it has a watchdog then. */
+static bool unit_loads_softdog(void)
+{
+	static const char script[] = "rm -f $0/dev/watchdog0; "
+				     "eval \"$(sed -n \"s|/etc/|$0&|; s/^ExecStartPre=-+//p\" "
+				     "$1)\"; test -e $0/dev/watchdog0";
+	_cleanup_free_ char *ignored = NULL;
+
+	return command_run(ARGV("sh", "-c", script, root, UNIT), &ignored) == HV_OK;
+}
+
 Test(member, softdog_is_loaded_now_and_at_each_boot)
 {
+	cr_expect_not(unit_loads_softdog(), "not on a host that has not chosen it");
 	watchdog_device_find(root, &m.watchdog);
 	cr_assert_eq(member_set_watchdog(&m, &why), HV_OK, "%s", why);
 	cr_expect_str_eq(get("/etc/default/hvcluster"),
 			 "CLUSTERD_OPTIONS=\"--watchdog-any-file --watchdog=/dev/watchdog0\"\n");
 	cr_expect(strstr(get("/etc/modules-load.d/hvcluster.conf"), "\nsoftdog\n"));
+	cr_expect(unit_loads_softdog());
 }
 
 static void option(const char *before_it, const char *after)
