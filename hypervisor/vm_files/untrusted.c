@@ -147,6 +147,16 @@ static void check_qcow2(const char *path, const uint8_t *header)
 		fail(HV_BAD_INPUT, "%s is encrypted", basename(path));
 }
 
+/* The "disk type" of the footer, whose copy begins the file. QEMU reads type 4 without its parent. */
+static void check_vhd(const char *path, const uint8_t *header)
+{
+	if (memcmp(header + 60, "\0\0\0\4", 4) == 0)
+		fail(HV_BAD_INPUT,
+		     "%s is a differencing VHD, which lacks its parent's data: merge it first "
+		     "(Merge-VHD or Convert-VHD on Windows)",
+		     basename(path));
+}
+
 const char *untrusted_image_format(const char *path)
 {
 	static const struct {
@@ -180,6 +190,8 @@ const char *untrusted_image_format(const char *path)
 			fail(HV_BAD_INPUT, "%s is %s", path, kinds[i].refusal);
 		if (strcmp(kinds[i].format, "qcow2") == 0)
 			check_qcow2(path, header);
+		if (strcmp(kinds[i].format, "vpc") == 0)
+			check_vhd(path, header);
 		return kinds[i].format;
 	}
 	if (size <= 0 || size % 512)

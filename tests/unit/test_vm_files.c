@@ -152,6 +152,8 @@ Test(vm_files, images)
 	    {"qemu-img convert -O raw vda.qcow2 image", NULL},
 	    {"qemu-img convert -O vhdx vda.qcow2 image", NULL},
 	    {"qemu-img convert -O vpc vda.qcow2 image", NULL},
+	    {"printf '\\4' | dd of=image bs=1 seek=63 conv=notrunc status=none",
+	     "differencing VHD"},
 	    {"qemu-img convert -O vdi vda.qcow2 image", NULL},
 	    {"qemu-img convert -O vmdk vda.qcow2 image", "a VMDK"},
 	    {"qemu-img create -f qcow2 -b vda.qcow2 -F qcow2 image", "backing file"},
