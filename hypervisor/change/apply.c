@@ -53,6 +53,22 @@ static void report_vcpus(const struct apply *a)
 	step_set_data(a->step, &rest.base);
 }
 
+/* libvirt accepts the weight wherever the disks are. */
+static enum job_step done_with_caveat(struct step *s, const Hv__VmChange *change)
+{
+	_cleanup_doc_ xmlDocPtr old = tree_read(s->xml), new = tree_read(change->xml);
+	_cleanup_free_ char *said = hv_xstrdup(s->job->text);
+	uint64_t weight = resources_of(new).io_weight;
+
+	if (s->job->rc != HV_OK || !weight || weight == resources_of(old).io_weight)
+		return JOB_DONE;
+	return job_finish(
+	    s->job, HV_OK,
+	    "%s%sio_weight has no effect on NFS or network disks, only on block devices "
+	    "with BFQ or io.cost; 'hvcluster disk set' limits any disk",
+	    said, *said ? "; " : "");
+}
+
 static enum job_step finish(struct apply *a)
 {
 	_cleanup_free_ char *xml = NULL;
@@ -69,9 +85,8 @@ static enum job_step finish(struct apply *a)
 			  a->later);
 }
 
-enum job_step change_apply(struct step *s)
+static enum job_step apply(struct step *s, const Hv__VmChange *change)
 {
-	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
 	struct apply *a;
 
 	if (!s->domain)
@@ -88,4 +103,11 @@ enum job_step change_apply(struct step *s)
 			return result == APPLY_WAIT ? job_wait(s->job, LOOK_AGAIN_MS) : JOB_DONE;
 	}
 	return finish(a);
+}
+
+enum job_step change_apply(struct step *s)
+{
+	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
+
+	return apply(s, change) == JOB_WAIT ? JOB_WAIT : done_with_caveat(s, change);
 }
