@@ -141,7 +141,8 @@ static bool recall(pid_t pid, struct qemu_proc *ret)
 	pthread_mutex_lock(&known.lock);
 	for (size_t i = 0; i < known.count && !found; i++) {
 		found = known.list[i].pid == pid;
-		*ret = known.list[i];
+		if (found)
+			*ret = known.list[i];
 	}
 	pthread_mutex_unlock(&known.lock);
 	ret->closing = true;
