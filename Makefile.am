@@ -750,7 +750,7 @@ libcli_a_SOURCES = \
 	cli/stats/figures.c cli/stats/figures.h \
 	cli/stats/screen.c cli/stats/screen.h \
 	cli/stats/section.c cli/stats/section.h \
-	cli/usage.c cli/usage.h \
+	cli/storage_usage.c cli/usage.c cli/usage.h \
 	cli/stats/top_tables.c cli/stats/top_tables.h \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
@@ -949,6 +949,7 @@ UNIT_TESTS = \
 	tests/unit/test_unpack \
 	tests/unit/test_view_check \
 	tests/unit/test_view_health \
+	tests/unit/test_storage_full \
 	tests/unit/test_usage \
 	tests/unit/test_view_storage \
 	tests/unit/test_views \

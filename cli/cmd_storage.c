@@ -3,6 +3,7 @@
 #include "cli/storages.h"
 
 #include "cli/format.h"
+#include "cli/usage.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 
@@ -82,7 +83,7 @@ static void append(char **text, const char *word, const char *remark)
 			     remark, *remark ? ")" : "");
 }
 
-static void list_row(struct table *t, const Hv__StorageItem *s)
+static void list_row(struct table *t, const Hv__StorageItem *s, const Hv__StorageUsage *disks)
 {
 	_cleanup_free_ char *with = hv_xstrdup(""), *without = hv_xstrdup("");
 	bool has_space = s->size_bytes && storage_kind_find(s->kind) != STORAGE_KIND_DEVICE;
@@ -101,19 +102,30 @@ static void list_row(struct table *t, const Hv__StorageItem *s)
 	table_cell(t, PLAIN, "%s", s->source);
 	table_cell(t, PLAIN, "%s", s->size_bytes ? format_mib(buf, s->size_bytes >> 20) : "-");
 	table_cell(t, PLAIN, "%s", has_space ? format_mib(buf, s->free_bytes >> 20) : "-");
+	if (has_space)
+		table_cell(t, s->nearly_full ? RED : PLAIN, "%u%%", s->used_percent);
+	else
+		table_cell(t, PLAIN, "-");
+	usage_cell(t, PLAIN, disks ? disks->provisioned_bytes : FORMAT_NEVER);
+	usage_cell(t, YELLOW,
+		   disks && disks->overcommit_bytes ? disks->overcommit_bytes : FORMAT_NEVER);
 	table_cell(t, PLAIN, "%u", s->vms);
 	table_cell(t, PLAIN, "%s", with);
 	table_cell(t, RED, "%s", without);
 }
 
-static void show_list(struct cli *cli, const Hv__StorageListResponse *list)
+static void show_list(struct cli *cli, const Hv__StorageListResponse *list, const struct usage *u)
 {
 	_cleanup_(table_done) struct table t = {0};
 
-	table_init(&t, 0, "STORAGE|KIND|PLACE|SOURCE|>SIZE|>FREE|>VMS|HOSTS|NOT ON");
+	table_init(&t, 0,
+		   "STORAGE|KIND|PLACE|SOURCE|>SIZE|>FREE|>USE|>PROVISIONED|>OVERCOMMIT|>VMS|HOSTS|"
+		   "NOT ON");
 	for (size_t i = 0; i < list->n_storages; i++)
-		list_row(&t, list->storages[i]);
+		list_row(&t, list->storages[i],
+			 usage_of_storage(u->figures, list->storages[i]->name));
 	table_print(&t, &cli->out);
+	usage_show_error(&cli->out, 0, u);
 	if (list->upgrading)
 		out_printf(&cli->out, PLAIN,
 			   "Storages get names when the upgrade is finished. Until then: hvcluster "
@@ -146,6 +158,7 @@ static void show_details(struct cli *cli, const Hv__StorageItem *s)
 enum hv_rc cmd_storage_list(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	_cleanup_usage_ struct usage u = {.error = ""};
 	const char *name = cli->args[0];
 	enum hv_rc rc = name ? cli_check_name(cli, "storage", name) : HV_OK;
 
@@ -153,13 +166,18 @@ enum hv_rc cmd_storage_list(struct cli *cli)
 		rc = cli_storages(cli, name, &response);
 	if (rc != HV_OK)
 		return rc;
+	if (response->storage_list->n_storages)
+		usage_ask(cli, NULL, name, &u);
 	if (cli->options.json) {
-		json_show(cli, response, json_of(&response->storage_list->base), false);
+		json_show(cli, response,
+			  usage_storages_json(response->storage_list, &u, name != NULL), false);
 		return HV_OK;
 	}
 	show_stale(cli, response);
-	show_list(cli, response->storage_list);
-	if (name && response->storage_list->n_storages)
+	show_list(cli, response->storage_list, &u);
+	if (name && response->storage_list->n_storages) {
 		show_details(cli, response->storage_list->storages[0]);
+		usage_show_storage(&cli->out, &u, name);
+	}
 	return HV_OK;
 }

@@ -253,7 +253,7 @@ LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and
 	"No VM of the cluster has a disk in such a folder or device.")
 COMMAND("storage", "list", "", "the storages: size, free space, and the hosts that have shown that they have them",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
-COMMAND("storage", "show", "STORAGE", "one storage: its VMs, and what each host sees of it",
+COMMAND("storage", "show", "STORAGE", "one storage: what each host sees of it, its disks, and files that no VM needs",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
 COMMAND("storage", "add", "NAME PATH", "name a shared folder or device, or let the hosts mount an NFS export",
 	"PATH is the same on all hosts, and includes the folders below it. Folders of VMs that are in no storage\n"

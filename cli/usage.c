@@ -49,21 +49,33 @@ void usage_cell(struct table *t, enum colour colour, uint64_t bytes)
 	table_cell(t, colour, "%s", bytes == FORMAT_NEVER ? "" : HV_SIZE_TEXT(bytes));
 }
 
+void usage_show_error(const struct out *o, unsigned indent, const struct usage *u)
+{
+	if (*u->error)
+		out_printf(o, YELLOW, "%*sSizes of disks are not known: %s\n", (int)indent, "",
+			   u->error);
+}
+
 static void show_errors(const struct out *o, unsigned indent, const struct usage *u)
 {
-	if (!u->figures)
-		out_printf(o, YELLOW, "%*sSizes are not known: %s\n", (int)indent, "", u->error);
+	usage_show_error(o, indent, u);
 	for (size_t i = 0; u->figures && i < u->figures->n_disks; i++)
 		if (*u->figures->disks[i]->error)
 			out_printf(o, YELLOW, "%*s%s: %s\n", (int)indent, "",
 				   u->figures->disks[i]->target, u->figures->disks[i]->error);
 }
 
-static json_t *error_json(const struct usage *u)
+json_t *usage_add_json(const struct usage *u, bool disks, json_t *object)
 {
 	_cleanup_free_ char *clean = format_clean(u->error, false);
 
-	return json_string(clean);
+	if (disks)
+		json_object_set_new(object, "disks", json_array());
+	for (size_t i = 0; disks && u->figures && i < u->figures->n_disks; i++)
+		json_array_append_new(json_object_get(object, "disks"),
+				      json_of(&u->figures->disks[i]->base));
+	json_object_set_new(object, "usage_error", json_string(clean));
+	return object;
 }
 
 /* ---- vm show */
@@ -94,14 +106,9 @@ void usage_show_vm(struct cli *cli, const char *vm)
 json_t *usage_vm_json(struct cli *cli, const char *vm, json_t *object)
 {
 	_cleanup_usage_ struct usage u = {0};
-	json_t *disks = json_array();
 
 	usage_ask(cli, vm, NULL, &u);
-	for (size_t i = 0; u.figures && i < u.figures->n_disks; i++)
-		json_array_append_new(disks, json_of(&u.figures->disks[i]->base));
-	json_object_set_new(object, "disks", disks);
-	json_object_set_new(object, "usage_error", error_json(&u));
-	return object;
+	return usage_add_json(&u, true, object);
 }
 
 /* ---- disk list */
@@ -124,8 +131,7 @@ static json_t *disks_json(const Hv__DiskListResponse *list, const struct usage *
 		json_object_set_new(json_array_get(json_object_get(object, "disks"), i), "usage",
 				    d ? json_of(&d->base) : json_null());
 	}
-	json_object_set_new(object, "usage_error", error_json(u));
-	return object;
+	return usage_add_json(u, false, object);
 }
 
 static void show_disks(const struct out *o, const Hv__DiskListResponse *list, const struct usage *u)

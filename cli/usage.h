@@ -25,5 +25,17 @@ void usage_cell(struct table *t, enum colour colour, uint64_t bytes);
 /* The section "Disks" of `vm show`, and its keys in the JSON. Returns `object`. */
 void usage_show_vm(struct cli *cli, const char *vm);
 struct json_t *usage_vm_json(struct cli *cli, const char *vm, struct json_t *object);
+/* Adds `usage_error` and perhaps `disks`. Returns `object`. */
+struct json_t *usage_add_json(const struct usage *u, bool disks, struct json_t *object);
+/* Says why figures are missing, if they are. */
+void usage_show_error(const struct out *o, unsigned indent, const struct usage *u);
+
+/* ---- storage_usage.c */
+/* NULL: not known. `figures` may be NULL. */
+const Hv__StorageUsage *usage_of_storage(const Hv__Usage *figures, const char *name);
+struct json_t *usage_storages_json(const Hv__StorageListResponse *list, const struct usage *u,
+				   bool disks);
+/* The sums, the largest disks, and the files that no VM needs. */
+void usage_show_storage(const struct out *o, const struct usage *u, const char *name);
 
 #endif

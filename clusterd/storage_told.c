@@ -32,6 +32,7 @@ static Hv__StorageSight *copy_sight(const Hv__StorageSight *said)
 	sight->marker = said->marker;
 	sight->remote = said->remote;
 	sight->empty = said->empty;
+	sight->used_percent = said->used_percent < 100 ? said->used_percent : 100;
 	sight->text = hv_xstrndup(said->text, HV_TEXT_MAX - 1);
 	hv_text_flatten(sight->text);
 	return sight;
@@ -94,13 +95,16 @@ bool storage_told_same(const struct storage_told *t, const struct cluster *c, co
 }
 
 /* A folder's first file is no news, or each empty storage would write to the log. */
-static bool is_news(const struct storage *s, const struct node *n, const Hv__StorageSight *seen)
+static bool is_news(const struct cluster *c, const struct storage *s, const struct node *n,
+		    const Hv__StorageSight *seen)
 {
 	const struct storage_sight *known = storage_sight(s, n->id);
 
 	if (!known || !known->current || known->works != (seen->marker != 0))
 		return true;
-	return known->works && known->marker != seen->marker;
+	return known->works &&
+	       (known->marker != seen->marker ||
+		storage_sees_full(c, known, seen->used_percent) != (known->full_percent != 0));
 }
 
 size_t storage_told_news(struct storage_told *t, const struct cluster *c, const struct node *n,
@@ -109,7 +113,8 @@ size_t storage_told_news(struct storage_told *t, const struct cluster *c, const 
 	size_t count = 0, room = EVENT_ROOM;
 
 	*ret = NULL;
-	if (t->agrees && t->inventory == cluster_inventory(c))
+	if (t->agrees && t->inventory == cluster_inventory(c) &&
+	    t->warn_percent == cluster_storage_warn_percent(c))
 		return 0;
 	*ret = hv_xcalloc(t->n_sights + 1, sizeof(**ret));
 	for (size_t i = 0; i < t->n_sights; i++) {
@@ -118,13 +123,14 @@ size_t storage_told_news(struct storage_told *t, const struct cluster *c, const 
 		size_t bytes =
 		    strlen(seen->place) + strlen(seen->source) + strlen(seen->text) + ITEM_BYTES;
 
-		if (bytes > room || !s || !is_news(s, n, seen))
+		if (bytes > room || !s || !is_news(c, s, n, seen))
 			continue;
 		room -= bytes;
 		(*ret)[count++] = seen;
 	}
 	t->agrees = !count;
 	t->inventory = cluster_inventory(c);
+	t->warn_percent = cluster_storage_warn_percent(c);
 	return count;
 }
 

@@ -15,8 +15,9 @@ struct storage_told {
 	size_t n_bad;
 	Hv__StorageSight **sights; /* ascending place */
 	size_t n_sights;
-	bool agrees;	    /* the state had all of them ... */
-	uint64_t inventory; /* ... at this cluster_inventory() */
+	bool agrees;	       /* the state had all of them ... */
+	uint64_t inventory;    /* ... at this cluster_inventory() ... */
+	uint32_t warn_percent; /* ... and this setting */
 };
 
 void storage_told_take(struct storage_told *t, const Hv__HvStorage *said);

@@ -83,6 +83,24 @@ groups:
           summary: "Host {{ $labels.node }} cannot use storage of VMs"
           description: "Run 'hvcluster storage'."
 
+      - alert: HvclusterStorageNearlyFull
+        expr: max by (cluster, storage) (hvcluster_storage_nearly_full) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Storage {{ $labels.storage }} of cluster {{ $labels.cluster }} is nearly full"
+          description: "VMs pause when it is full. Run 'hvcluster storage show {{ $labels.storage }}'."
+
+      - alert: HvclusterStorageFillsUp
+        expr: >
+          min by (cluster, storage) (predict_linear(hvcluster_storage_free_bytes[1h], 4 * 3600)) < 0
+          and max by (cluster, storage) (hvcluster_storage_nearly_full) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "Storage {{ $labels.storage }} of cluster {{ $labels.cluster }} will be full within four hours"
+          description: "VMs pause when it is full. Run 'hvcluster storage show {{ $labels.storage }}'."
+
       - alert: HvclusterVMsDown
         expr: max by (cluster) (hvcluster_vms_down) > 0
         for: 2m

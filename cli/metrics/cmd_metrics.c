@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/output_file.h"
 #include "cli/metrics/cluster_metrics.h"
+#include "cli/storages.h"
 #include "cli/usage.h"
 #include "pki/pki.h"
 #include "proto/message.h"
@@ -13,12 +14,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ANSWER_MS 4000 /* three requests fit into the timer's 15 s */
+#define ANSWER_MS 4000	/* three requests fit into the timer's 15 s */
+#define STORAGE_LEVEL 5 /* an older clusterd would refuse the requests */
 
 struct answers {
 	enum client_result result; /* of the latest request */
 	Hv__ControlResponse *status, *quorum, *alerts;
 	bool complete; /* all three are there and current */
+	Hv__ControlResponse *storages;
 	struct usage usage;
 };
 
@@ -27,6 +30,7 @@ static void answers_done(struct answers *a)
 	response_freep(&a->status);
 	response_freep(&a->quorum);
 	response_freep(&a->alerts);
+	response_freep(&a->storages);
 	usage_done(&a->usage);
 }
 
@@ -94,6 +98,8 @@ static void put_metrics(FILE *file, const struct answers *a)
 	metrics_of_status(&e, s);
 	metrics_of_quorum(&e, a->quorum->quorum);
 	metrics_of_alerts(&e, a->alerts->alert_list);
+	if (a->storages)
+		metrics_of_storages(&e, a->storages->storage_list, a->usage.figures);
 	metrics_of_usage(&e, a->usage.figures);
 }
 
@@ -147,8 +153,11 @@ enum hv_rc cmd_metrics(struct cli *cli)
 		     ask(cli, &a, HV__CONTROL_REQUEST__BODY_ALERT_LIST, &a.alerts);
 	if (a.result == CLIENT_DENIED || (a.status && a.status->rc == HV_NOT_PERMITTED))
 		return cli_check_answer(cli, a.result, a.status, HV__CONTROL_RESPONSE__BODY_STATUS);
-	if (a.complete)
+	if (a.complete && a.status->status->level >= STORAGE_LEVEL) {
+		if (cli_storages(cli, NULL, &a.storages) != HV_OK)
+			hv__control_response__free_unpacked(steal_ptr(a.storages), NULL);
 		usage_ask(cli, NULL, NULL, &a.usage);
+	}
 	if (path)
 		return replace_file(cli, path, &a);
 	put_metrics(cli->out.file, &a);

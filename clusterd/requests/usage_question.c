@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/kept_cache.h"
 #include "proto/message.h"
+#include "resource/placement/storage.h"
 
 #include <string.h>
 
@@ -73,32 +74,95 @@ static void add_vm(Hv__UsageQuestion *q, const struct vm *vm, const struct kept_
 	add_saved(q, list, vm->saved.leftover);
 }
 
-/* A running VM's host has the latest sizes. */
-static const struct node *host_for(const struct view *v, const struct vm *vm)
-{
-	const struct node *owner = vm ? cluster_node(v->c, vm->node) : NULL;
+/* ---- storages, and the host */
 
-	return owner && owner->state == NODE_ONLINE ? owner : cluster_node(v->c, v->self);
+/* A new storage is worth a try before all hosts have looked at it. */
+static bool lacks(const struct node *n, const struct storage *s)
+{
+	enum storage_standing standing = storage_standing(s, n);
+
+	return (!storage_standing_usable(standing) && standing != STANDING_WAITING) ||
+	       storage_fault_at(n, s->place);
+}
+
+static bool can_measure(const struct cluster *c, const struct node *n, const struct vm *vm,
+			const struct storage *only)
+{
+	return n && n->state == NODE_ONLINE && !(vm && storage_lacking(c, vm, n, NULL)) &&
+	       !(only && lacks(n, only));
+}
+
+/* A running VM's host has the latest sizes. */
+static const struct node *host_for(const struct view *v, const struct vm *vm,
+				   const struct storage *only)
+{
+	const struct node *owner = vm ? cluster_node(v->c, vm->node) : NULL,
+			  *self = cluster_node(v->c, v->self);
+
+	if (can_measure(v->c, owner, vm, only))
+		return owner;
+	if ((!vm && !only) || can_measure(v->c, self, vm, only))
+		return self;
+	for (size_t i = 0; i < cluster_node_count(v->c); i++)
+		if (can_measure(v->c, cluster_node_at(v->c, i), vm, only))
+			return cluster_node_at(v->c, i);
+	return self;
+}
+
+static bool is_storage_of(const struct cluster *c, const struct vm *vm, const struct storage *s)
+{
+	for (size_t i = 0; i < vm->n_storage; i++)
+		if (storage_lies_in(vm->storage[i], s->place) &&
+		    cluster_storage_of(c, vm->storage[i]) == s)
+			return true;
+	return false;
+}
+
+/* The question about one VM touches no storage of others, which might hang. */
+static void add_storages(Hv__UsageQuestion *q, const struct cluster *c, const struct vm *vm,
+			 const struct node *host)
+{
+	for (size_t i = 0; i < host->n_bad_storage; i++)
+		MESSAGE_APPEND(q, failing, hv_xstrdup(host->bad_storage[i].path));
+	for (size_t i = 0; i < cluster_storage_count(c); i++) {
+		const struct storage *s = cluster_storage_at(c, i);
+		Hv__UsagePlace *place;
+
+		if (vm && !is_storage_of(c, vm, s))
+			continue;
+		if (lacks(host, s))
+			MESSAGE_APPEND(q, failing, hv_xstrdup(s->place));
+		place = MESSAGE_NEW(usage_place);
+		message_set(&place->name, s->name);
+		message_set(&place->place, s->place);
+		MESSAGE_APPEND(q, storages, place);
+	}
 }
 
 enum hv_rc usage_question(const struct view *v, const struct vm *vm, Hv__Query *query,
 			  const struct node **ret_host, Hv__ControlResponse *r)
 {
-	const struct node *host = host_for(v, vm);
+	_cleanup_message_ Hv__UsageQuery *asked =
+	    message_unpack(&hv__usage_query__descriptor, query->body);
+	const struct storage *only = cluster_storage_by_name(v->c, asked->storage);
+	const struct node *host = host_for(v, vm, only);
 	Hv__UsageQuestion *q;
 
+	if (*asked->storage && (!only || vm))
+		return view_fail(r, HV_NOT_FOUND, "hvcluster storage list",
+				 "there is no such storage");
 	if (!host || !v->kept)
 		return view_fail(r, HV_NO_QUORUM, NULL, "this node knows no nodes yet");
 	if (!vm && !kept_cache_fill(v->kept, v->c))
 		return view_fail(r, HV_TRY_AGAIN, "the same command again",
 				 "clusterd is still reading the VMs' definitions");
 	q = query->usage = MESSAGE_NEW(usage_question);
+	message_set(&q->only, asked->storage);
 	if (vm)
 		add_disks(q, vm, kept_cache_read(v->kept, v->c, vm));
 	for (size_t i = 0; !vm && i < cluster_vm_count(v->c); i++)
 		add_vm(q, cluster_vm_at(v->c, i), kept_cache_of(v->kept, cluster_vm_at(v->c, i)));
-	for (size_t i = 0; i < host->n_bad_storage; i++)
-		MESSAGE_APPEND(q, failing, hv_xstrdup(host->bad_storage[i].path));
+	add_storages(q, v->c, vm, host);
 	*ret_host = host;
 	return HV_OK;
 }

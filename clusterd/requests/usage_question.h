@@ -7,7 +7,7 @@
 #include "proto/query_kind.h"
 
 /*
- * Sets `query->usage`, and chooses the host to ask. `vm` may be NULL. HV_TRY_AGAIN: not all
+ * Sets `query->usage` from its valid body, and chooses the host to ask. `vm` may be NULL. HV_TRY_AGAIN: not all
  * definitions are read yet, and each call reads some more.
  */
 enum hv_rc usage_question(const struct view *v, const struct vm *vm, Hv__Query *query,

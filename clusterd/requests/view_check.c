@@ -171,6 +171,20 @@ static void add_cluster(struct findings *all, const struct view *v)
 			add_node(all, v, cluster_node_at(v->c, i));
 }
 
+static void add_full_storage(struct findings *all, const struct view *v)
+{
+	for (size_t i = 0; i < cluster_storage_count(v->c); i++) {
+		const struct storage *s = cluster_storage_at(v->c, i);
+
+		if (s->nearly_full)
+			add(all, CHECK_STORAGE_FULL, "",
+			    hv_xasprintf("storage %s (%s) is nearly full", s->name, s->place),
+			    hv_xasprintf("grow it, or delete snapshots and unneeded files: "
+					 "hvcluster storage show %s",
+					 s->name));
+	}
+}
+
 /* ---- the plan */
 
 static void plan_nodes(const struct view *v, Hv__CheckPlan *plan)
@@ -281,6 +295,7 @@ enum hv_rc view_check(const struct view *v, const Hv__CheckRequest *req, Hv__Con
 				 CHECK_STORAGE_MAX),
 		    hv_xstrdup("hvcluster check PATH..."));
 	add_cluster(&all, v);
+	add_full_storage(&all, v);
 	all.budget.left = RESERVE_BYTES;
 	if (all.cut)
 		add(&all, CHECK_INCOMPLETE, "",

@@ -56,6 +56,7 @@ static Hv__DiskInfo *disk_info(xmlNodePtr n)
 	d->format = view_str(tree_get(n, "driver", "type"));
 	d->source = view_str(device_source(n));
 	d->readonly = tree_child(n, "readonly") != NULL;
+	d->shareable = tree_child(n, "shareable") != NULL;
 	d->iops = tree_number(tree_child(tree_child(n, "iotune"), "total_iops_sec"));
 	d->throughput = tree_number(tree_child(tree_child(n, "iotune"), "total_bytes_sec"));
 	message_set(&d->limits, d->readonly ? "read-only" : "");

@@ -53,6 +53,26 @@ static void add_storage(const struct view *v, const struct node *n, Hv__StatusRe
 					count - k, n->name));
 }
 
+static void add_full_storage(const struct view *v, Hv__StatusResponse *s)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster_storage_count(v->c); i++) {
+		const struct storage *full = cluster_storage_at(v->c, i);
+
+		if (full->nearly_full && count++ < MAX_STORAGE)
+			add_string(&s->warnings, &s->n_warnings,
+				   hv_xasprintf("storage %s is nearly full, and VMs pause when it "
+						"is full: see 'hvcluster storage show %s'",
+						full->name, full->name));
+	}
+	if (count > MAX_STORAGE)
+		add_string(
+		    &s->warnings, &s->n_warnings,
+		    hv_xasprintf("%zu more storages are nearly full: see 'hvcluster storage list'",
+				 count - MAX_STORAGE));
+}
+
 /* Only the first such host is named: `hvcluster check` lists all. */
 static void add_capacity(Hv__StatusResponse *s)
 {
@@ -95,6 +115,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 	add_upgrade(v, s);
 	view_alert_warnings(v, &s->warnings, &s->n_warnings);
 	add_capacity(s);
+	add_full_storage(v, s);
 	if (!cluster_migration_tls(v->c))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));

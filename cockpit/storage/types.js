@@ -7,4 +7,18 @@
  * }} DiskUsage
  */
 
+/** @typedef {{path: string, kind: string, used_bytes: number, modified_wall_ms: number, backing_file: string}} UnneededFile */
+/** @typedef {{files: UnneededFile[], count: number, used_bytes: number, doubt: string}} UnneededFiles */
+/** @typedef {{used_bytes: number, provisioned_bytes: number, overcommit_bytes: number, unneeded: UnneededFiles | null}} StorageUsage */
+/** @typedef {{node: string, usable: boolean, state: string, text: string}} StorageHost */
+
+/**
+ * @typedef {{
+ *   name: string, kind: string, place: string, source: string, automatic: boolean, only_hosts: string[], vms: number,
+ *   size_bytes: number, free_bytes: number, used_percent: number, nearly_full: boolean, hosts: StorageHost[], usage: StorageUsage | null
+ * }} Storage
+ */
+
+/** @typedef {{storages: Storage[], upgrading: boolean, usage_error: string, disks: DiskUsage[]}} Storages only `show` has disks */
+
 export {};

@@ -13,6 +13,7 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define OWN_FILES ".hvcluster-"
@@ -107,6 +108,15 @@ bool folder_is_empty(DIR *dir)
 	return true;
 }
 
+/* As df: blocks that are reserved for root count as neither. A read-only file system never fills. */
+static unsigned used_percent(const struct statfs *fs)
+{
+	uint64_t used = fs->f_blocks > fs->f_bfree ? fs->f_blocks - fs->f_bfree : 0;
+	uint64_t all = used + fs->f_bavail;
+
+	return !all || (fs->f_flags & ST_RDONLY) ? 0 : (unsigned)((100 * used + all - 1) / all);
+}
+
 int folder_show(const char *path, struct shown *ret)
 {
 	DIR *dir = opendir(path);
@@ -121,6 +131,7 @@ int folder_show(const char *path, struct shown *ret)
 		ret->remote = type && !type->local;
 		ret->size_bytes = (uint64_t)fs.f_blocks * (uint64_t)fs.f_frsize;
 		ret->free_bytes = (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize;
+		ret->used_percent = used_percent(&fs);
 		ret->empty = folder_is_empty(dir);
 		status = find_marker(dirfd(dir), ret);
 	} else {

@@ -8,7 +8,8 @@
  * may only be read is listed. A device: its first block is read. A full disk is not a lost one.
  *
  * storage-probe --show KIND PLACE SOURCE - the same of a storage, which is attached first. Prints
- * "MARKER REMOTE EMPTY SIZE FREE" as numbers. storage-probe --detach KIND PLACE undoes the attaching.
+ * "MARKER REMOTE EMPTY SIZE FREE PERCENT" as numbers. storage-probe --detach KIND PLACE undoes the
+ * attaching.
  *
  * storage-probe --disk PATH - the same of a disk's file or device: its first block is read, and its
  * folder probed. storage-probe --room PATH - is there room again for what this file wants to grow
@@ -193,8 +194,8 @@ static int show(const struct verbs *kind, const char *place, const char *source,
 	if ((kind->attach && kind->attach(place, source) != 0) || probe("", place, block) != 0 ||
 	    kind->show(place, &s) != 0)
 		return 1;
-	printf("%" PRIu64 " %d %d %" PRIu64 " %" PRIu64 "\n", s.marker, s.remote, s.empty,
-	       s.size_bytes, s.free_bytes);
+	printf("%" PRIu64 " %d %d %" PRIu64 " %" PRIu64 " %u\n", s.marker, s.remote, s.empty,
+	       s.size_bytes, s.free_bytes, s.used_percent);
 	return 0;
 }
 

@@ -13,6 +13,7 @@
 /* What a host sees at a storage's place: StorageSight and StorageSpace. */
 struct shown {
 	uint64_t marker, size_bytes, free_bytes;
+	unsigned used_percent;
 	bool remote, empty;
 };
 

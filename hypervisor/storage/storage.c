@@ -19,7 +19,7 @@
 
 /* What a probe of a storage prints. */
 struct sight {
-	uint64_t marker, remote, empty, size_bytes, free_bytes;
+	uint64_t marker, remote, empty, size_bytes, free_bytes, used_percent;
 };
 
 struct place {
@@ -80,7 +80,8 @@ static void tell_soon(struct storage_watch *s)
 
 static void see(struct place *p, struct sight sight)
 {
-	if (!p->looked || p->sight.marker != sight.marker || p->sight.empty != sight.empty)
+	if (!p->looked || p->sight.marker != sight.marker || p->sight.empty != sight.empty ||
+	    p->sight.used_percent != sight.used_percent)
 		tell_soon(p->owner);
 	p->looked = true;
 	p->sight = sight;
@@ -130,7 +131,8 @@ static void succeeded(struct place *p, struct sight sight)
 static struct sight read_sight(char *text)
 {
 	struct sight s;
-	uint64_t *const numbers[] = {&s.marker, &s.remote, &s.empty, &s.size_bytes, &s.free_bytes};
+	uint64_t *const numbers[] = {&s.marker,	    &s.remote,	   &s.empty,
+				     &s.size_bytes, &s.free_bytes, &s.used_percent};
 
 	for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
 		*numbers[i] = strtoull(text, &text, 10);
@@ -383,6 +385,7 @@ Hv__HvStorage *storage_report(const struct storage_watch *s)
 			sight->marker = p->sight.marker;
 			sight->remote = p->sight.remote;
 			sight->empty = p->sight.empty;
+			sight->used_percent = (uint32_t)p->sight.used_percent;
 			/* The texts of all storages would not fit in a frame. */
 			sight->text =
 			    hv_xstrdup(report->n_sights < HV_MAX_BAD_STORAGE ? p->why : "");
@@ -403,6 +406,7 @@ enum hv_rc query_storage_space(struct query *q, const Hv__SpaceQuery *request, H
 		space->place = hv_xstrdup(p->path);
 		space->size_bytes = p->sight.size_bytes;
 		space->free_bytes = p->sight.free_bytes;
+		space->used_percent = (uint32_t)p->sight.used_percent;
 		MESSAGE_APPEND(reply, storages, space);
 	}
 	return HV_OK;

@@ -15,17 +15,6 @@
 
 #define UNKNOWN UINT64_MAX
 
-static void note_error(struct walk *w, const char *path)
-{
-	struct survey *s = (struct survey *)w;
-	char *error = hv_xasprintf("%s cannot be read: %s", path, strerror(errno));
-
-	free(s->error);
-	s->error = error;
-	if (!s->doubt)
-		s->doubt = hv_xstrdup(error);
-}
-
 static bool is_failing(const struct walk *w, const char *path)
 {
 	const struct survey *s = (const struct survey *)w;
@@ -37,6 +26,19 @@ static bool is_failing(const struct walk *w, const char *path)
 			return true;
 	}
 	return false;
+}
+
+static void note_error(struct walk *w, const char *path)
+{
+	struct survey *s = (struct survey *)w;
+	char *error = hv_xasprintf("%s cannot be read: %s", path,
+				   is_failing(w, path) ? "the host does not have its storage now"
+						       : strerror(errno));
+
+	free(s->error);
+	s->error = error;
+	if (!s->doubt)
+		s->doubt = hv_xstrdup(error);
 }
 
 /* ---- storages */

@@ -73,6 +73,34 @@ static void tell_difference(struct cluster *c, const struct storage *s, struct s
 	}
 }
 
+/* A host with the bare mount point has measured another file system. */
+static void tell_fullness(struct cluster *c, struct storage *s)
+{
+	_cleanup_free_ char *cause = NULL;
+	uint32_t percent = 0;
+	bool seen = false;
+
+	for (size_t i = 0; i < s->n_sights; i++) {
+		const struct storage_sight *sight = &s->sights[i];
+
+		if (!counts(c, sight) ||
+		    !storage_standing_usable(storage_standing(s, cluster_node(c, sight->node))))
+			continue;
+		seen = true;
+		percent = sight->full_percent > percent ? sight->full_percent : percent;
+	}
+	if (!seen || s->nearly_full == (percent != 0))
+		return;
+	s->nearly_full = percent != 0;
+	cause = percent ? hv_xasprintf("%u%% of %s is used, and VMs pause when it is full", percent,
+				       s->place)
+			: hv_xasprintf("the use of %s is below storage_warn_percent", s->place);
+	if (percent)
+		journal(c, SEV_WARNING, "storage", s->name, "has room", "nearly full", cause);
+	else
+		journal(c, SEV_NOTICE, "storage", s->name, "nearly full", "has room", cause);
+}
+
 static void judge(struct cluster *c, struct storage *s)
 {
 	uint64_t hash = s->hash;
@@ -85,6 +113,7 @@ static void judge(struct cluster *c, struct storage *s)
 		s->sights[i].had |= s->sights[i].marker == s->marker;
 		tell_difference(c, s, &s->sights[i]);
 	}
+	tell_fullness(c, s);
 	storage_changed(c, s);
 	c->freed |= s->hash != hash;
 }
@@ -114,7 +143,8 @@ void storage_boot(struct cluster *c, struct node *n, const char *boot_id)
 	node_touch(c, n);
 }
 
-static void take_sight(struct storage_sight *sight, const Hv__StorageSight *seen)
+static void take_sight(const struct cluster *c, struct storage_sight *sight,
+		       const Hv__StorageSight *seen)
 {
 	sight->current = true;
 	sight->works = seen->marker != 0;
@@ -128,6 +158,8 @@ static void take_sight(struct storage_sight *sight, const Hv__StorageSight *seen
 	sight->marker = seen->marker;
 	sight->remote = seen->remote;
 	sight->empty = seen->empty;
+	sight->full_percent =
+	    storage_sees_full(c, sight, seen->used_percent) ? seen->used_percent : 0;
 }
 
 void storage_shown(struct cluster *c, hv_node_id node, const Hv__StorageShown *ev)
@@ -142,7 +174,7 @@ void storage_shown(struct cluster *c, hv_node_id node, const Hv__StorageShown *e
 
 		if (!s)
 			continue;
-		take_sight(storage_sight_make(s, n->id), ev->sights[i]);
+		take_sight(c, storage_sight_make(s, n->id), ev->sights[i]);
 		judge(c, s);
 	}
 }

@@ -141,6 +141,7 @@ static const struct {
     {"node", "in service", ALWAYS},
     {"node", "hypervisor up", ALWAYS},
     {"node", "storage good", ALWAYS},
+    {"storage", "has room", ALWAYS},
 };
 
 static enum policy policy_of(const struct journal_line *line)

@@ -36,7 +36,7 @@ struct tuning {
 	enum storage_loss storage_loss;
 	enum node_shutdown node_shutdown;
 	enum placement_mode placement;
-	uint32_t vcpus_per_cpu;
+	uint32_t vcpus_per_cpu, storage_warn_percent;
 	uint64_t frozen_timeout_us, join_timeout_us;
 	uint64_t manager_grace_us, startup_grace_us, start_retry_us, start_retry_max_us,
 	    fence_retry_us, fence_retry_max_us, restart_window_us;

@@ -121,6 +121,9 @@ static const struct setting table[] = {
 	  "a node on which a storage cannot be used gets no VMs that need it; those that run there "
 	  "leave live while that works (evacuate), stay (stay), or leave, and the node is fenced "
 	  "when they cannot: the storage hangs for a minute, or migrations fail (fence)"),
+    {{"storage_warn_percent", "85",
+      "a storage that is this full raises an alert and a warning, 0: never: 0 to 100"},
+     {.max = 100, .level = 5}},
     NUMBER(stop_timeout_s, "180", 0, 86400,
 	   "how long a guest may take to shut down before its VM is switched off"),
     NUMBER(vcpus_per_cpu, "0", 0, 64, "vCPUs that may run on each CPU of a node, 0: no limit"),
@@ -199,6 +202,7 @@ void settings_load(struct cluster *c)
 	    .preemption = word_is(c, "preemption", "on"),
 	    .sticky = word_is(c, "stickiness", "on"),
 	    .storage_loss = (enum storage_loss)number(c, "storage_loss"),
+	    .storage_warn_percent = (uint32_t)number(c, "storage_warn_percent"),
 	    .node_shutdown = (enum node_shutdown)number(c, "node_shutdown"),
 	    .placement = (enum placement_mode)number(c, "placement"),
 	    .vcpus_per_cpu = (uint32_t)number(c, "vcpus_per_cpu"),

@@ -375,6 +375,7 @@ static const struct field storage_sight_fields[] = {
 	NUMBER(8, inherited),
 	NUMBER(9, had),
 	NUMBER(10, differs),
+	NUMBER(40, full_percent),
 };
 TABLE(storage_sight, "what a host has seen of a storage is damaged");
 #undef OF
@@ -390,6 +391,7 @@ static const struct field storage_fields[] = {
 	NUMBER(7, marker),
 	NUMBER(8, look_us),
 	OWNED(9, sights, storage_sight, HV_MAX_NODES),
+	NUMBER(40, nearly_full),
 };
 TABLE(storage, "a storage is damaged");
 #undef OF

@@ -81,6 +81,22 @@ const struct storage_sight *storage_sight(const struct storage *s, hv_node_id no
 	return NULL;
 }
 
+uint32_t cluster_storage_warn_percent(const struct cluster *c)
+{
+	return c->tuning.storage_warn_percent;
+}
+
+bool storage_sees_full(const struct cluster *c, const struct storage_sight *before,
+		       uint32_t used_percent)
+{
+	uint32_t limit = cluster_storage_warn_percent(c);
+
+	if (!limit || !used_percent)
+		return false;
+	return before->full_percent ? used_percent + STORAGE_WARN_BAND > limit
+				    : used_percent >= limit;
+}
+
 bool storage_is_for(const struct storage *s, const char *host)
 {
 	for (size_t i = 0; i < s->n_hosts; i++)

@@ -21,6 +21,9 @@
 /* So long a new storage waits for the first look of all hosts. One where it hangs takes 8 s. */
 #define STORAGE_LOOK_US (5 * HV_US_PER_S)
 
+/* A storage stays nearly full until its use is so many points below storage_warn_percent. */
+#define STORAGE_WARN_BAND 5
+
 /* What one host has seen at the storage's place. */
 struct storage_sight {
 	hv_node_id node;
@@ -32,6 +35,8 @@ struct storage_sight {
 	bool inherited;	    /* VMs could use this folder before the upgrade, whatever its marker */
 	bool had;	    /* it has shown the storage's marker at some time */
 	bool differs;	    /* the journal has said that it shows another */
+	uint32_t
+	    full_percent; /* the use when it saw the storage become nearly full; 0: it is not */
 };
 
 struct storage {
@@ -41,6 +46,7 @@ struct storage {
 	char **hosts; /* names of the only hosts that use it; none: all */
 	size_t n_hosts;
 	bool automatic;
+	bool nearly_full; /* a host that has it says so */
 	uint64_t marker;  /* 0: no host has shown that it is shared */
 	uint64_t look_us; /* it is new, and gets no VMs before all hosts have looked, or then */
 	struct storage_sight *sights; /* ascending node */
@@ -62,6 +68,10 @@ const struct storage *cluster_storage_of(const struct cluster *c, const char *pl
 
 /* NULL: the node has never looked. */
 const struct storage_sight *storage_sight(const struct storage *s, hv_node_id node);
+uint32_t cluster_storage_warn_percent(const struct cluster *c);
+/* Is the storage nearly full at this use, for a host that has had this sight? */
+bool storage_sees_full(const struct cluster *c, const struct storage_sight *before,
+		       uint32_t used_percent);
 bool storage_is_for(const struct storage *s, const char *host);
 
 #endif

@@ -41,7 +41,7 @@ bool storage_sights_valid(Hv__StorageSight *const *list, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		if (!storage_path_valid(list[i]->place) || strlen(list[i]->text) >= HV_TEXT_MAX ||
-		    !printable(list[i]->text))
+		    !printable(list[i]->text) || list[i]->used_percent > 100)
 			return false;
 	return true;
 }

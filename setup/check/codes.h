@@ -51,6 +51,7 @@
 	X(NFS_SOFT, "nfs-soft", error, "A slow file server gives guests I/O errors, and writes may be lost.") \
 	X(NFS_LOOKUP_CACHE, "nfs-lookup-cache", warning, "A file that another host has made may stay invisible for half a minute.") \
 	X(ROOT_SQUASH, "root-squash", error, "Creating, cloning and snapshots fail, or leave files that QEMU cannot open.") \
+	X(STORAGE_FULL, "storage-nearly-full", warning, "VMs with thin disks or snapshots pause when it is full.") \
 	X(DISK_LOCAL, "disk-local", error, "VMs with disks there do not survive the loss of their host.") \
 	X(CPU, "cpu-differs", warning, "VMs that use the host's CPU model may not migrate live.") \
 	X(KVM, "kvm-missing", error, "KVM guests cannot start on the host.") \

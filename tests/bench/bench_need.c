@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* "Who else needs this file?" among 2,000 linked clones on one storage, each in a folder of its own. */
+/*
+ * "Who else needs this file?" and the sizes of all disks, among 2,000 linked clones on one storage, each
+ * in a folder of its own.
+ */
 #include "clusterd/requests/need_question.h"
+#include "clusterd/requests/usage_question.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "proto/message.h"
 #include "tests/bench/bench.h"
@@ -84,10 +88,40 @@ static void ask(const struct rack *r, const char *folder, uint64_t *longest_turn
 	free(packed.data);
 }
 
+/* As `storage show`, which also reads every folder. */
+static void measure(const struct rack *r, const char *folder, struct kept_cache *cache,
+		    uint64_t *turn_ns, uint64_t *whole_ns)
+{
+	_cleanup_message_ Hv__ControlResponse *refusal = MESSAGE_NEW(control_response);
+	_cleanup_message_ Hv__Query *query = MESSAGE_NEW(query);
+	Hv__UsagePlace *place = MESSAGE_NEW(usage_place);
+	const struct view v = {.c = r->c, .self = 1, .kept = cache};
+	ProtobufCBinaryData packed;
+	const struct node *host;
+	uint64_t began;
+
+	while (!kept_cache_fill(cache, r->c))
+		;
+	began = bench_now_ns();
+	hv_assert(usage_question(&v, NULL, query, &host, refusal) == HV_OK);
+	/* The rack's VMs name no storage. */
+	message_set(&place->name, "bench");
+	message_set(&place->place, folder);
+	MESSAGE_APPEND(query->usage, storages, place);
+	message_set(&query->usage->only, "bench");
+	packed = message_pack(&query->usage->base);
+	*turn_ns = bench_now_ns() - began;
+	must(
+	    program_start((const char *const[]){VM_FILES, "usage", NULL}, packed.data, packed.len));
+	*whole_ns = bench_now_ns() - began;
+	free(packed.data);
+}
+
 bool bench_need(void)
 {
 	static const struct rack_size size = {.name = "need", .nodes = 3};
 	_cleanup_free_ char *folder = hv_xasprintf("%s/hvbench-XXXXXX", bench_dir);
+	_cleanup_(kept_cache_done) struct kept_cache cache = {0};
 	uint64_t turns[ROUNDS], whole[ROUNDS];
 	char header[HEADER_BYTES];
 	struct rack *r;
@@ -105,6 +139,10 @@ bool bench_need(void)
 		ask(r, folder, &turns[i], &whole[i]);
 	bench_emit_spread("need_2000_vms", "longest_turn", "ms", 1000000, turns, ROUNDS);
 	bench_emit_spread("need_2000_vms", "question_and_answer", "ms", 1000000, whole, ROUNDS);
+	for (size_t i = 0; i < ROUNDS; i++)
+		measure(r, folder, &cache, &turns[i], &whole[i]);
+	bench_emit_spread("usage_2000_vms", "question", "ms", 1000000, turns, ROUNDS);
+	bench_emit_spread("usage_2000_vms", "question_and_answer", "ms", 1000000, whole, ROUNDS);
 	rack_free(r);
 	must(program_start((const char *const[]){"rm", "-r", folder, NULL}, NULL, 0));
 	return true;

@@ -107,6 +107,29 @@ def test_proof_of_a_watchdog(cluster: Cluster, page: Browser) -> None:
     assert cluster.json("fence", "list", "host3")["watchdogs"] != before
 
 
+def test_storage(lab: Lab, cluster: Cluster, page: Browser) -> None:
+    lab.exec("host1", "sh", "-ec", "mkdir /srv/vms/fast; qemu-img create -f qcow2 /srv/vms/fast/left.qcow2 1M")
+    page.click("link", "Storage")
+    page.click("button", "Add storage")
+    page.fill("Name", "fast")
+    page.fill("Folder", "/srv/vms/fast")
+    page.click("checkbox", "host3")
+    submit(page, "Add")
+    assert cluster.json("storage", "show", "fast")["storages"][0]["only_hosts"] == ["host1", "host2"]
+    cluster.run(*"vm create big --memory 32M --disk 900T --folder /srv/vms/fast --stopped --force --wait".split())
+    page.wait_text("900 TiB", "table", "Storages")
+    page.click("link", "fast")
+    page.wait_text("/srv/vms/fast/left.qcow2", "table", "Files that no VM needs")
+    page.wait_text("excluded", "table", "Hosts")
+    page.wait_text("big", "table", "Disks")
+    page.go("/vms/big/hardware")
+    page.wait_text("900 TiB", "table", "Disks")
+    page.go("/storage")
+    choose(page, "fast", "Remove")
+    submit(page, "Remove", typed="fast")
+    assert "fast" not in [storage["name"] for storage in cluster.json("storage", "list")["storages"]]
+
+
 def test_a_burst_of_events(lab: Lab, page: Browser) -> None:
     """The page pauses between its commands, however many events come; long lists come in parts."""
     page.click("link", "Rules")

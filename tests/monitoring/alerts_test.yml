@@ -119,6 +119,31 @@ tests:
         eval_time: 11m
         exp_samples: [{labels: '{cluster="lab", node="host3", severity="critical"}', value: 1}]
 
+  - name: StorageNearlyFull
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_storage_nearly_full{cluster="lab", storage="nas"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterStorageNearlyFull, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterStorageNearlyFull", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", storage="nas", severity="warning"}', value: 1}]
+
+  - name: StorageFillsUp
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_storage_nearly_full{cluster="lab", storage="nas"}', values: 0x9 1x70}
+      - {series: 'hvcluster_storage_free_bytes{cluster="lab", storage="nas"}', values: 1000-10x80}
+      - {series: 'hvcluster_storage_nearly_full{cluster="lab", storage="steady"}', values: 1x80}
+      - {series: 'hvcluster_storage_free_bytes{cluster="lab", storage="steady"}', values: 1000-1x80}
+    alert_rule_test:
+      - {alertname: HvclusterStorageFillsUp, eval_time: 19m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterStorageFillsUp", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{cluster="lab", storage="nas", severity="critical"}', value: 1}]
+
   - name: VMsDown
     interval: 1m
     input_series:

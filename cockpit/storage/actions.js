@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Adding and removing a storage.
+import { confirmAction, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, textField } from "../lib/form.js";
+import { count } from "../lib/format.js";
+import { menu } from "../lib/menu.js";
+import { may, status } from "../lib/store.js";
+
+/** @typedef {import("./types.js").Storage} Storage */
+
+/** @param {Storage} [storage] an automatic one, which gets a name and stays */
+export function addStorage(storage) {
+    const hosts = () => status().nodes.map(({ name }) => name);
+    const chosen = (/** @type {import("../lib/dialog.js").Values} */ values) => hosts().filter((name) => values[`host:${name}`]);
+    openDialog({
+        title: "Add storage",
+        label: "Add",
+        body: () => [
+            textField("name", "Name", { required: true, value: storage?.name }),
+            textField("place", "Folder", { required: true, value: storage?.place, help: "The same path on every host, such as /srv/vms." }),
+            textField("nfs", "NFS export", { help: "SERVER:/EXPORT, if the cluster is to mount it. Empty for a folder that you mount." }),
+            h("fieldset", {}, h("legend", {}, "Hosts"), hosts().map((name) => checkField(`host:${name}`, name, { checked: true }))),
+        ],
+        ready: (values) => chosen(values).length > 0,
+        submit: (values) => submit("Add storage", {
+            verb: "storage add",
+            args: [values.name.trim(), values.place.trim()],
+            options: { nfs: values.nfs.trim(), hosts: chosen(values).length < hosts().length && chosen(values).join() },
+        }),
+    });
+}
+
+/** @param {Storage} storage */
+function removeStorage({ name, vms }) {
+    confirmAction({
+        title: `Remove storage ${name}`,
+        text: ["No file is deleted.", vms > 0 && ` It is needed by ${count(vms, "VM")}, whose folders become automatic storages.`],
+        label: "Remove",
+        typed: vms ? name : undefined,
+        command: { verb: "storage remove", args: [name], options: { force: vms > 0 } },
+    });
+}
+
+/** @param {Storage} storage */
+export function storageMenu(storage) {
+    return menu(`Actions for ${storage.name}`, [
+        storage.automatic && may("storage add") && { label: "Name it", run: () => addStorage(storage) },
+        !storage.automatic && may("storage remove") && { label: "Remove", danger: true, run: () => removeStorage(storage) },
+    ]);
+}
