@@ -254,6 +254,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/discard.c \
 	resource/controller/task/change.c \
 	resource/controller/task/snapshot.c \
+	resource/controller/task/snapshot_compare.c resource/controller/task/snapshot_compare.h \
 	resource/controller/task/snapshot_plan.c resource/controller/task/snapshot_plan.h \
 	resource/controller/task/task.c resource/controller/task/task.h \
 	resource/controller/task/task_data.c \
@@ -292,6 +293,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/change/plan_resources.c \
 	hypervisor/change/plan_values.c \
 	hypervisor/xml/tree.c hypervisor/xml/tree.h \
+	hypervisor/definition/attribute_needs.c hypervisor/definition/attribute_needs.h \
 	hypervisor/definition/changes.c hypervisor/definition/changes.h \
 	hypervisor/definition/kept.c hypervisor/definition/kept.h \
 	hypervisor/definition/media.c hypervisor/definition/media.h \
@@ -457,6 +459,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/storage/usage_query.c \
 	hypervisor/task/files.c hypervisor/task/files.h \
 	hypervisor/snapshot/snapshot_files.c \
+	hypervisor/snapshot/snapshot_inspect.c \
 	hypervisor/snapshot/snapshot_merge.c \
 	hypervisor/snapshot/snapshot_step.c hypervisor/snapshot/snapshot_step.h \
 	hypervisor/snapshot/snapshot_take.c \
@@ -494,7 +497,8 @@ hypervisor_storage_probe_LDADD = libchild.a libproto.a
 
 # vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-files
-hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c $(VM_FILES_PARTS)
+hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c $(VM_FILES_PARTS) \
+	hypervisor/vm_files/snapshot_room.c hypervisor/vm_files/snapshot_survey.c hypervisor/vm_files/snapshots.h
 VM_FILES_PARTS = \
 	hypervisor/storage/image.c \
 	hypervisor/vm_files/delete.c \
@@ -519,7 +523,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/walk.c \
 	hypervisor/vm_files/walk.h \
 	hypervisor/vm_files/xml.c
-hypervisor_vm_files_LDADD = libhvjobs.a libdomainxml.a $(PROTO_LDADD) $(LIBARCHIVE_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(QB_LIBS) -lpthread
+hypervisor_vm_files_LDADD = libhvjobs.a libchild.a libdomainxml.a $(PROTO_LDADD) $(LIBARCHIVE_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(QB_LIBS) -lpthread
 
 # guest-evidence: hypervisord runs one for each guest that it resets.
 pkglibexec_PROGRAMS += hypervisor/guest-evidence
@@ -578,7 +582,6 @@ libclusterd_a_SOURCES = \
 	clusterd/process/loop_watch.c clusterd/process/loop_watch.h \
 	clusterd/process/notify.c clusterd/process/notify.h \
 	clusterd/requests/access.c clusterd/requests/access.h \
-	clusterd/requests/attribute_needs.c clusterd/requests/attribute_needs.h \
 	clusterd/requests/clash.c clusterd/requests/clash.h \
 	clusterd/requests/command.c clusterd/requests/command.h \
 	clusterd/requests/control.c clusterd/requests/control.h clusterd/requests/control_priv.h \
@@ -745,6 +748,7 @@ libcli_a_SOURCES = \
 	cli/restore_plan.c cli/restore_plan.h \
 	cli/setting_up.c cli/setting_up.h \
 	cli/show.c \
+	cli/check_snapshots.c \
 	cli/snapshot.c cli/snapshot.h \
 	cli/stats/cmd_top.c \
 	cli/stats/figures.c cli/stats/figures.h \
@@ -854,6 +858,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_rules \
 	tests/unit/test_brain_rules_random \
 	tests/unit/test_brain_shutdown \
+	tests/unit/test_brain_snapshot \
 	tests/unit/test_brain_state \
 	tests/unit/test_brain_storage \
 	tests/unit/test_brain_storages \

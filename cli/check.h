@@ -14,6 +14,9 @@ void check_after_setup(struct cli *cli);
 void check_before_join(struct cli *cli, const char *name, const struct join_members *members,
 		       const struct token *token);
 
+/* check_snapshots.c: compares the records of snapshots with their files. `self` is this host. */
+void check_snapshots(struct cli *cli, const char *self, Hv__CheckReport *report);
+
 /* check_html.c: one page that loads nothing else. */
 void check_write_html(FILE *file, const Hv__CheckReport *report, const struct survey *survey);
 

@@ -108,7 +108,7 @@ static enum hv_rc ask_plan(struct cli *cli, bool without_storage, struct check *
 			"this host is not yet a node of a cluster");
 }
 
-static void run(struct check *c)
+static void run(struct cli *cli, struct check *c)
 {
 	const Hv__CheckResponse *known = c->response->check;
 	Hv__CheckReport *r = c->report = MESSAGE_NEW(check_report);
@@ -121,6 +121,8 @@ static void run(struct check *c)
 		MESSAGE_APPEND(r, storage, hv_xstrdup(known->plan->storage[i]->path));
 	for (size_t i = 0; i < known->n_findings; i++)
 		report_import(r, known->findings[i]);
+	if (known->snapshot_files)
+		check_snapshots(cli, known->plan->nodes[known->plan->self]->name, r);
 	survey_run(known->plan, known->join_servers, &c->survey);
 	judge_cluster(&c->survey, r);
 }
@@ -149,7 +151,7 @@ enum hv_rc cmd_check(struct cli *cli)
 		return rc;
 	for (size_t i = 0; i < cli->n_args; i++)
 		gather_plan_add(c.response->check->plan, cli->args[i]);
-	run(&c);
+	run(cli, &c);
 	rc = cli->options.html ? save_html(cli, &c) : HV_OK;
 	if (rc != HV_OK)
 		return rc;
@@ -192,7 +194,7 @@ void check_after_setup(struct cli *cli)
 		return;
 	if (c.response->check->join_servers)
 		await_join_server();
-	run(&c);
+	run(cli, &c);
 	if (json && !c.report->n_findings)
 		return;
 	fputc('\n', remarks(cli)->file);

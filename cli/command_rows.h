@@ -187,7 +187,7 @@ DESTROYS("vm", "snapshot-delete", "VM [SNAPSHOT]", "delete a snapshot and merge 
 	"The VM's present state and its other snapshots stay as they are.",
 	1, 2, OPTIONS(ACTS, OPT_ALL_SNAPSHOTS, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_delete, loss_of_snapshots)
 COMMAND("vm", "snapshot-merge", "VM", "finish a merge that has failed or was cancelled",
-	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge)
+	"Snapshots whose files are missing are taken off the list.", 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example during a backup",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's node is lost.",
 	2, 2, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_lock)

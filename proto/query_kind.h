@@ -19,6 +19,7 @@
 #include "proto/guest.pb-c.h"
 #include "proto/query.pb-c.h"
 #include "proto/usage.pb-c.h"
+#include "proto/snapshot.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
 #include "proto/stats.pb-c.h"
 
@@ -42,6 +43,7 @@ enum query_flag {
 #define QUERY_KINDS(X) \
 	X(540, VM_PLAN, vm_plan, VmSpec, vm_spec, VmPlan, vm_plan, ADMIN, 60, 0) \
 	X(541, FIND_DOMAIN, find_domain, DomainQuery, domain_query, DomainFound, domain_found, ADMIN, 20, 0) \
+	X(520, SNAPSHOT_FILES, snapshot_files, SnapshotSurvey, snapshot_survey, SnapshotSurvey, snapshot_survey, ADMIN, 20, QUERY_XML) \
 	X(600, CAN_RUN, can_run, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, 0) \
 	X(601, MOVE_CHECK, move_check, MoveCheckQuery, move_check_query, MoveCheckAnswer, move_check_answer, OPERATOR, 30, QUERY_GUEST | QUERY_XML) \
 	X(560, GUEST_INFO, guest_info, NoArguments, no_arguments, GuestInfo, guest_info, VIEWER, 30, QUERY_GUEST) \

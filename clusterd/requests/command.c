@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/command.h"
 
-#include "clusterd/requests/attribute_needs.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/task_prepare.h"
 #include "fence/fence_agent.h"
+#include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "resource/state/command_list.h"

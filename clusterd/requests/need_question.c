@@ -4,7 +4,6 @@
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 #include "proto/snapshot.pb-c.h"
-#include "resource/state/state_fields.h"
 
 #include <string.h>
 
@@ -185,43 +184,28 @@ static void play_revert(struct snapshot_tree *t, const struct vm_snapshot *s)
 			if (t->files[i].attached && snapshot_file_root(t, t->files[i].id) == root)
 				t->files[i].top = t->files[i].attached = false;
 		overlay = snapshot_file_add(t, "new", "qcow2", s->disks[k].file);
-		overlay->top = overlay->attached = true;
+		overlay->created = overlay->top = overlay->attached = true;
 	}
 }
 
-static void play_cleanup(struct snapshot_tree *t, Hv__NeedQuestion *q)
+static void add_endangered(void *q, const struct snapshot_file *f, const struct snapshot_file *base)
 {
-	while (snapshot_cleanup_due(t)) {
-		const struct snapshot_file *overlay;
-
-		for (size_t i = t->n_files; i--;)
-			if (snapshot_file_removable(t, &t->files[i])) {
-				add_file(q, t->files[i].path);
-				snapshot_file_drop(t, &t->files[i]);
-			}
-		overlay = snapshot_next_merge(t);
-		if (!overlay)
-			break;
-		add_file(q, snapshot_file_get(t, overlay->backing)->path);
-		if (!overlay->created)
-			break;
-		snapshot_merged(t, snapshot_file_get(t, overlay->id));
-	}
+	add_file(q, base ? base->path : f->path);
 }
 
 /* Plays the whole task on a copy of the tree, so that a refusal comes before the first change. */
 static void of_snapshot_task(const struct asking *a)
 {
 	_cleanup_message_ Hv__SnapshotTask *d = data_of(a->vm, &hv__snapshot_task__descriptor);
-	struct record_writer packed = {0};
-	struct snapshot_tree t = {0};
+	_cleanup_tree_ struct snapshot_tree t = {0};
 	struct vm_snapshot *s;
 
 	if (!d || d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
 		return;
-	record_put(&packed, &record_snapshot_tree, &a->vm->snapshots);
-	snapshot_tree_decode(packed.data, packed.len, &t);
-	free(packed.data);
+	/* Up to level 4 the task has no step "check". */
+	if (d->compares && strcmp(a->vm->task->step, "snapshot-inspect") == 0)
+		return;
+	t = snapshot_tree_copy(&a->vm->snapshots);
 	play_inspect(&t, a->kept);
 	s = snapshot_find(&t, d->name);
 	if (s && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
@@ -230,8 +214,7 @@ static void of_snapshot_task(const struct asking *a)
 		snapshot_drop(&t, s);
 	while (t.n_items && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE_ALL)
 		snapshot_drop(&t, t.items);
-	play_cleanup(&t, a->q);
-	record_clear(&record_snapshot_tree, &t);
+	snapshot_play_cleanup(&t, add_endangered, a->q);
 	add_own_tree(a);
 }
 
@@ -247,6 +230,7 @@ static const struct row {
     {"change-check", of_change, "leave this file as it is"},
     {"change-delete", of_detached, "keep the file, which is detached now"},
     {"snapshot-inspect", of_snapshot_task, KEEP_SNAPSHOTS},
+    {"snapshot-check", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-commit", of_commit, KEEP_SNAPSHOTS},
     {"snapshot-remove", of_remove, KEEP_SNAPSHOTS},
 };

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plans the task "change", and checks the new definition against the other VMs. */
-#include "clusterd/requests/attribute_needs.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
+#include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
+#include "resource/controller/task/task_kind.h"
 
 #include <string.h>
 
@@ -32,6 +33,27 @@ static bool claim_disks(Hv__VmTask *task, const char *old_xml, const Hv__VmChang
 	if (*change->old_file)
 		MESSAGE_APPEND(task, claims, hv_xstrdup(change->old_file));
 	return any;
+}
+
+/* The name of an overlay lasts only until the merge. */
+static char *detached_overlay(const struct vm *vm, const char *old_xml, const char *xml)
+{
+	const struct snapshot_tree *t = &vm->snapshots;
+	_cleanup_kept_ struct kept_list before = {0};
+	_cleanup_kept_ struct kept_list after = {0};
+
+	kept_read(old_xml, strlen(old_xml), &before);
+	kept_read(xml, strlen(xml), &after);
+	for (size_t i = 0; i < t->n_files; i++) {
+		const struct snapshot_file *f = &t->files[i];
+
+		if (f->backing && kept_find(&before, f->path) && !kept_find(&after, f->path))
+			return hv_xasprintf(
+			    "the disk has snapshots: its data is in %s until they are "
+			    "deleted, and is then merged into %s",
+			    f->path, snapshot_file_get(t, snapshot_file_root(t, f->id))->path);
+	}
+	return NULL;
 }
 
 static char *warning_of(const struct cluster *c, const struct vm *vm, const char *xml)
@@ -65,6 +87,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	_cleanup_message_ Hv__VmChange *change =
 	    message_unpack(&hv__vm_change__descriptor, task->data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	_cleanup_message_ Hv__VmAttributes *attributes = NULL;
 	_cleanup_free_ char *xml = NULL;
 	enum hv_rc rc;
 	size_t len;
@@ -78,7 +101,8 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	plan->hint = hint_of(change, rc);
 	if (rc != HV_OK)
 		return rc;
-	plan->text = attribute_broken(vm, xml, change->xml);
+	attributes = task_attributes(vm);
+	plan->text = attribute_broken(attributes, xml, change->xml);
 	if (plan->text) {
 		plan->hint = "'hvcluster vm set' for that attribute first";
 		return HV_REFUSED;
@@ -90,6 +114,8 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 		return HV_REFUSED;
 	}
 	plan->warning = warning_of(c, vm, change->xml);
+	if (!plan->warning && strcmp(change->verb, "disk remove") == 0)
+		plan->warning = detached_overlay(vm, xml, change->xml);
 	free(task->data.data);
 	task->data = message_pack(&change->base);
 	return HV_OK;

@@ -287,6 +287,8 @@ enum hv_rc view_check(const struct view *v, const Hv__CheckRequest *req, Hv__Con
 	check->plan = MESSAGE_NEW(check_plan);
 	check->plan->tls = cluster_migration_tls(v->c);
 	plan_nodes(v, check->plan);
+	for (size_t i = 0; i < cluster_vm_count(v->c) && !(req && req->without_storage); i++)
+		check->snapshot_files |= cluster_vm_at(v->c, i)->snapshots.n_files > 0;
 	all_storage = (req && req->without_storage) || plan_storage(v, check->plan);
 	all.budget.left = VIEW_BYTES - RESERVE_BYTES - hv__check_response__get_packed_size(check);
 	if (!all_storage)

@@ -88,7 +88,7 @@ static struct seen *seen_of(struct devices *d, const char *uuid)
  * The XML of the running domain: for a domain that is also defined, the inactive XML is the
  * definition.
  */
-static char *xml_of(virDomainPtr dom)
+char *devices_xml(virDomainPtr dom)
 {
 	return virDomainGetXMLDesc(dom, virDomainIsPersistent(dom) == 1 ? VIR_DOMAIN_XML_MIGRATABLE
 									: VIR_DOMAIN_XML_INACTIVE);
@@ -97,7 +97,7 @@ static char *xml_of(virDomainPtr dom)
 static void look_at(struct devices *d, virDomainPtr dom)
 {
 	char uuid[VIR_UUID_STRING_BUFLEN];
-	_cleanup_free_ char *xml = xml_of(dom);
+	_cleanup_free_ char *xml = devices_xml(dom);
 	_cleanup_free_ char *devices = NULL;
 	struct seen *s;
 	int id = (int)virDomainGetID(dom);
@@ -158,9 +158,9 @@ static void look_run(struct pool_task *task)
 		drop_others(d);
 }
 
-char *devices_read(virDomainPtr dom)
+static char *devices_read(virDomainPtr dom)
 {
-	_cleanup_free_ char *xml = xml_of(dom);
+	_cleanup_free_ char *xml = devices_xml(dom);
 
 	return xml ? definition_devices(xml) : NULL;
 }

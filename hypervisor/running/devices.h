@@ -34,8 +34,8 @@ void devices_soon(struct devices *d);
 void devices_tell_all(struct devices *d);
 /* A task may have changed the VM: withdraws its last report, and those of a look in progress. */
 void devices_outdated(struct devices *d, const char *uuid);
-/* Called on a worker. As definition_devices(); NULL: libvirt does not answer. */
-char *devices_read(virDomainPtr d);
+/* Called on a worker. The XML for definition_devices(), malloc'ed; NULL: libvirt does not answer. */
+char *devices_xml(virDomainPtr d);
 /* Called on a worker: reports the devices of this VM now, even if they have not changed. */
 void devices_tell_now(virDomainPtr d);
 

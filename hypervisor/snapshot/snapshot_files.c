@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The snapshot steps that work on files only: inspect, prepare, branch, switch, rebase, remove. */
+/* The snapshot steps that work on files only: prepare, branch, switch, rebase, remove. */
 #include "hypervisor/compat/can_run.h"
+#include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/disk/sync.h"
 #include "hypervisor/snapshot/snapshot_step.h"
@@ -12,10 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
-
-#define SPARE_MIB 64 /* stay free beside a memory file, for the guests' own writes */
 
 /* Functions that return false or NULL have failed the job. */
 static bool file_failed(struct step *s, const char *verb, const char *path)
@@ -34,71 +32,6 @@ static bool run(struct step *s, struct program *p)
 	return rc == HV_OK;
 }
 
-/* ---- inspect */
-
-/* Another tool may have changed a disk since the last report. */
-static bool runs_as_defined(struct step *s, const Hv__SnapshotTask *d)
-{
-	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
-	_cleanup_message_ Hv__SnapshotTask *live = MESSAGE_NEW(snapshot_task);
-	bool same;
-
-	if (!xml) {
-		step_libvirt_failed(s, "reading the VM's disks");
-		return false;
-	}
-	free(snapshot_xml_disks(xml, live));
-	same = live->n_disks == d->n_disks;
-	for (size_t i = 0; same && i < d->n_disks; i++)
-		same = snapshot_xml_locate(xml, d->disks[i]->image).top;
-	if (!same)
-		job_finish(s->job, HV_TRY_AGAIN,
-			   "the VM's disks have just been changed outside the cluster: try again "
-			   "in ten seconds");
-	return same;
-}
-
-static bool memory_fits(struct step *s, const char *beside)
-{
-	virDomainInfo info;
-	struct statvfs fs;
-	unsigned long free_mib, needed_mib;
-
-	if (virDomainGetInfo(s->domain, &info) != 0 || statvfs(beside, &fs) != 0)
-		return true; /* the snapshot itself reports these errors */
-	free_mib = fs.f_bavail * fs.f_frsize >> 20;
-	needed_mib = (info.memory >> 10) + SPARE_MIB;
-	if (free_mib < needed_mib)
-		job_finish(s->job, HV_IO,
-			   "the memory needs up to %lu MiB beside %s, and %lu MiB are free: make "
-			   "room, or leave out --with-memory",
-			   needed_mib, beside, free_mib);
-	return free_mib >= needed_mib;
-}
-
-enum job_step snapshot_inspect_step(struct step *s)
-{
-	Hv__SnapshotTask *d = snapshot_data(s);
-	bool creates = d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE;
-	_cleanup_free_ char *obstacle = NULL;
-
-	while (d->n_disks) /* of an earlier call */
-		hv__snapshot_disk__free_unpacked(d->disks[--d->n_disks], NULL);
-	obstacle = snapshot_xml_disks(s->xml, d);
-	if (creates && obstacle)
-		return job_finish(s->job, HV_REFUSED, "%s", obstacle);
-	if (s->domain && !runs_as_defined(s, d))
-		return JOB_DONE;
-	if (creates && d->memory && s->domain && d->n_disks && !memory_fits(s, d->disks[0]->image))
-		return JOB_DONE;
-	/* An image counts as deleted only if its backing file is there: the storage may be unmounted. */
-	for (size_t i = 0; i < d->n_tops; i++)
-		if (access(d->tops[i]->overlay, F_OK) != 0 && errno == ENOENT &&
-		    access(d->tops[i]->image, F_OK) == 0)
-			MESSAGE_APPEND(d, files, hv_xstrdup(d->tops[i]->overlay));
-	return snapshot_done(s);
-}
-
 /* ---- overlays */
 
 static bool is_overlay_of(const char *path, const char *base)
@@ -108,6 +41,23 @@ static bool is_overlay_of(const char *path, const char *base)
 
 	return access(path, F_OK) == 0 && qemu_img_info(path, "qcow2", &image, &why) == HV_OK &&
 	       strcmp(image.backing, base) == 0;
+}
+
+/* QEMU could not open an overlay that root_squash has left to the user nobody. */
+static bool copy_owner(struct step *s, const char *overlay, const struct stat *base)
+{
+	struct stat st;
+	int error = chown(overlay, base->st_uid, base->st_gid) == 0 ? 0 : errno;
+
+	chmod(overlay, (base->st_mode & 0666) | 0600);
+	if (stat(overlay, &st) != 0)
+		return file_failed(s, "find", overlay);
+	if (error && st.st_uid != base->st_uid)
+		job_finish(s->job, HV_IO,
+			   "%s cannot be given to the owner of its disk (%s): export the storage "
+			   "with no_root_squash",
+			   overlay, strerror(error));
+	return !error || st.st_uid == base->st_uid;
 }
 
 static bool create_overlays(struct step *s, const Hv__SnapshotTask *d)
@@ -127,9 +77,8 @@ static bool create_overlays(struct step *s, const Hv__SnapshotTask *d)
 		if (!is_overlay_of(disk->overlay, disk->image) &&
 		    !run(s, qemu_img_create_overlay(disk->overlay, disk->image, disk->format)))
 			return false;
-		/* For hosts on which libvirt does not hand files over to QEMU's user. */
-		if (chown(disk->overlay, st.st_uid, st.st_gid) == 0)
-			chmod(disk->overlay, (st.st_mode & 0666) | 0600);
+		if (!copy_owner(s, disk->overlay, &st))
+			return false;
 		if (!sync_path(disk->overlay) || !sync_folder_of(disk->overlay))
 			return file_failed(s, "write", disk->overlay);
 	}
@@ -195,25 +144,48 @@ enum job_step snapshot_prepare_step(struct step *s)
 	return snapshot_done_with(s, snapshot_xml_on_overlays(s->xml, s->job->name, d));
 }
 
-/* The definition after a revert. NULL: a disk is missing. */
-static char *reverted(const struct step *s, const Hv__SnapshotTask *d, const char *then,
-		      char **ret_lost)
-{
-	_cleanup_free_ char *xml = snapshot_xml_on_overlays(then, s->job->name, d);
+struct reverted {
+	char *xml;  /* NULL: a disk is missing */
+	char *lost; /* a medium that is gone */
+	char *gone; /* the target of a left-out disk that the VM no longer has */
+};
 
-	return xml ? snapshot_xml_without_lost_media(xml, ret_lost) : NULL;
+static void reverted_done(struct reverted *r)
+{
+	free(r->xml);
+	free(r->lost);
+	free(r->gone);
+}
+
+/* The definition after a revert. */
+static void revert_xml(const struct step *s, Hv__SnapshotTask *d, const char *then,
+		       struct reverted *ret)
+{
+	_cleanup_free_ char *moved = snapshot_xml_on_overlays(then, s->job->name, d);
+	_cleanup_free_ char *xml =
+	    moved ? snapshot_xml_with_present_disks(moved, s->xml, d, &ret->gone) : NULL;
+
+	ret->xml = xml ? snapshot_xml_without_lost_media(xml, &ret->lost) : NULL;
+}
+
+static bool attributes_hold(struct step *s, const Hv__SnapshotTask *d, const char *xml)
+{
+	_cleanup_free_ char *why =
+	    d->attributes ? attribute_broken(d->attributes, s->xml, xml) : NULL;
+
+	if (why)
+		job_finish(s->job, HV_REFUSED,
+			   "%s. Change that attribute with 'hvcluster vm set' first", why);
+	return !why;
 }
 
 /* A stopped VM is reverted all the same: its definition can be mended before the next start. */
-static bool could_start(struct step *s, const Hv__SnapshotTask *d, const char *then)
+static bool could_start(struct step *s, const Hv__SnapshotTask *d, char *xml)
 {
 	_cleanup_(can_run_done) Hv__CanRunAnswer answer = {0};
 	Hv__CanRunQuery query = HV__CAN_RUN_QUERY__INIT;
-	_cleanup_free_ char *lost = NULL;
-	_cleanup_free_ char *xml =
-	    s->domain || *d->memory_file ? reverted(s, d, then, &lost) : NULL;
 
-	if (!xml)
+	if (!s->domain && !*d->memory_file)
 		return true;
 	query.xml = xml;
 	can_run(s->v, &query, &answer);
@@ -225,11 +197,22 @@ static bool could_start(struct step *s, const Hv__SnapshotTask *d, const char *t
 	return !answer.n_obstacles;
 }
 
+static bool keep_former(struct step *s, Hv__SnapshotTask *d)
+{
+	_cleanup_free_ char *hash = text_digest(s->xml);
+
+	if (!*d->former_file)
+		return true;
+	message_set(&d->former_hash, hash);
+	return write_definition(s, d->former_file);
+}
+
 /* Checks the snapshot's files while the VM still runs. */
 enum job_step snapshot_branch_step(struct step *s)
 {
-	const Hv__SnapshotTask *d = snapshot_data(s);
+	Hv__SnapshotTask *d = snapshot_data(s);
 	_cleanup_free_ char *xml = read_definition(s, d), *saved = NULL;
+	_cleanup_(reverted_done) struct reverted r = {0};
 
 	if (!xml)
 		return JOB_DONE;
@@ -240,23 +223,36 @@ enum job_step snapshot_branch_step(struct step *s)
 			    s,
 			    "the snapshot's memory cannot be read (revert with --without-memory)");
 	}
-	return create_overlays(s, d) && could_start(s, d, xml) ? step_done(s) : JOB_DONE;
+	revert_xml(s, d, xml, &r);
+	if (!r.xml)
+		return snapshot_done_with(s, NULL);
+	if (!attributes_hold(s, d, r.xml) || !keep_former(s, d) || !create_overlays(s, d) ||
+	    !could_start(s, d, r.xml))
+		return JOB_DONE;
+	return snapshot_done(s);
 }
 
 enum job_step snapshot_switch_step(struct step *s)
 {
-	const Hv__SnapshotTask *d = snapshot_data(s);
-	_cleanup_free_ char *xml = read_definition(s, d), *lost = NULL;
+	Hv__SnapshotTask *d = snapshot_data(s);
+	_cleanup_free_ char *xml = read_definition(s, d);
+	_cleanup_(reverted_done) struct reverted r = {0};
 
 	if (!xml)
 		return JOB_DONE;
 	if (s->domain)
 		return job_finish(s->job, HV_REFUSED,
 				  "the VM was started outside the cluster: revert again");
-	snapshot_done_with(s, reverted(s, d, xml, &lost));
-	return s->job->rc == HV_OK && lost
-		   ? job_finish(s->job, HV_OK, "the medium %s is gone, so its drive is empty", lost)
-		   : JOB_DONE;
+	revert_xml(s, d, xml, &r);
+	snapshot_done_with(s, steal_ptr(r.xml));
+	if (s->job->rc == HV_OK && r.gone)
+		return job_finish(s->job, HV_OK,
+				  "disk %s is not part of the snapshot, and stays detached",
+				  r.gone);
+	if (s->job->rc == HV_OK && r.lost)
+		return job_finish(s->job, HV_OK, "the medium %s is gone, so its drive is empty",
+				  r.lost);
+	return JOB_DONE;
 }
 
 enum job_step snapshot_remove_step(struct step *s)

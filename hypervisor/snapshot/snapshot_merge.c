@@ -6,6 +6,7 @@
  */
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/snapshot/snapshot_step.h"
+#include "proto/message.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +15,7 @@
 #define NEXT_STEP "'hvcluster vm snapshot-merge %s' continues the merge"
 
 struct merge_state {
-	struct program *program;
+	struct program *measuring, *program;
 	unsigned tries;
 };
 
@@ -28,6 +29,7 @@ struct merge {
 
 static void release(void *state)
 {
+	program_free(((struct merge_state *)state)->measuring);
 	program_free(((struct merge_state *)state)->program);
 	free(state);
 }
@@ -90,6 +92,30 @@ static enum job_step go_to(struct step *s, const char *step)
 
 /* ---- commit */
 
+/* The task has checked the room when it began, but guests have written since. */
+static bool has_room(struct step *s, const struct merge *m, enum job_step *ret)
+{
+	Hv__SnapshotFile base = HV__SNAPSHOT_FILE__INIT, overlay = HV__SNAPSHOT_FILE__INIT;
+	Hv__SnapshotCleanup merge = HV__SNAPSHOT_CLEANUP__INIT;
+	Hv__SnapshotFile *files[] = {&overlay, &base};
+	Hv__SnapshotCleanup *cleanup[] = {&merge};
+	Hv__SnapshotSurvey survey = HV__SNAPSHOT_SURVEY__INIT;
+	_cleanup_message_ Hv__SnapshotSurvey *reply = NULL;
+
+	overlay.path = m->disk->overlay;
+	overlay.format = (char *)"qcow2";
+	base.path = m->disk->image;
+	base.format = m->disk->format;
+	merge.merge = true;
+	merge.backing = 1;
+	survey.files = files;
+	survey.n_files = ARRAY_SIZE(files);
+	survey.cleanup = cleanup;
+	survey.n_cleanup = ARRAY_SIZE(cleanup);
+	reply = snapshot_ask(s, &state_of(s)->measuring, &survey, ret);
+	return reply;
+}
+
 static enum job_step commit_offline(struct step *s, const struct merge *m)
 {
 	struct merge_state *state = state_of(s);
@@ -141,6 +167,7 @@ static enum job_step commit_live(struct step *s, const struct merge *m)
 
 enum job_step snapshot_commit_step(struct step *s)
 {
+	enum job_step instead;
 	struct merge m;
 
 	if (!look(s, &m))
@@ -153,6 +180,8 @@ enum job_step snapshot_commit_step(struct step *s)
 			   : JOB_DONE;
 	if (step_cancelled(s))
 		return job_finish(s->job, HV_CANCELLED, "cancelled; " NEXT_STEP, s->job->name);
+	if (!m.committing && !has_room(s, &m, &instead))
+		return instead;
 	return m.overlay.found ? commit_live(s, &m) : commit_offline(s, &m);
 }
 

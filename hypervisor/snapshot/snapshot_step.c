@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/task/files.h"
 
 #include <jansson.h>
 #include <libvirt/libvirt-qemu.h>
@@ -20,6 +21,29 @@ enum job_step snapshot_done_with(struct step *s, char *xml)
 		    s->job, HV_BAD_XML,
 		    "the VM's definition lacks a disk of the snapshot, or is too large");
 	return step_set_definition(s, taken) ? snapshot_done(s) : JOB_DONE;
+}
+
+Hv__SnapshotSurvey *snapshot_ask(struct step *s, struct program **program,
+				 const Hv__SnapshotSurvey *survey, enum job_step *ret)
+{
+	Hv__SnapshotSurvey request = *survey, *reply;
+
+	if (!*program) {
+		request.xml = (char *)s->xml;
+		request.uuid = s->job->uuid;
+		request.running = s->domain != NULL;
+		*program = vm_files_start("snapshots", &request.base);
+		program_wait(*program, SNAPSHOT_POLL_MS);
+	}
+	*ret = program_poll(*program, s->job, "looking at the files") ? JOB_DONE : JOB_WAIT;
+	if (*ret == JOB_DONE && s->job->rc == HV_IO)
+		s->job->rc = vm_files_failure(*program);
+	if (*ret == JOB_WAIT || program_error(*program))
+		return NULL;
+	reply = vm_files_output(*program, &hv__snapshot_survey__descriptor);
+	if (!reply)
+		job_finish(s->job, HV_PROTOCOL, "the output of vm-files is not understood");
+	return reply;
 }
 
 bool snapshot_unpause(struct step *s)

@@ -20,6 +20,12 @@ static inline Hv__SnapshotTask *snapshot_data(struct step *s)
 enum job_step snapshot_done(struct step *s);
 /* The same with a new definition; NULL fails the step. Takes `xml`. */
 enum job_step snapshot_done_with(struct step *s, char *xml);
+/*
+ * Has vm-files fill in a survey, and check its cleanup. *program is kept between the step's calls.
+ * Returns the reply. NULL: the job waits or has failed, and the step returns *ret.
+ */
+Hv__SnapshotSurvey *snapshot_ask(struct step *s, struct program **program,
+				 const Hv__SnapshotSurvey *survey, enum job_step *ret);
 /* Lets the guest run, unless an administrator has paused it. False: libvirt has failed. */
 bool snapshot_unpause(struct step *s);
 /*

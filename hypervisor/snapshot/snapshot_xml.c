@@ -71,33 +71,76 @@ static const char *obstacle_of(xmlNodePtr disk, const char *path, const char *fo
 	return NULL;
 }
 
+static bool is_left_out(xmlNodePtr disk)
+{
+	return tree_is(disk, NULL, "snapshot", "no") || tree_is(disk, NULL, "type", "block") ||
+	       strncmp(tree_get(disk, "source", "file"), "/dev/", strlen("/dev/")) == 0;
+}
+
+static void note_left_out(Hv__SnapshotTask *d, const char *target)
+{
+	_cleanup_free_ char *all =
+	    hv_xasprintf("%s%s%s", d->left_out, *d->left_out ? ", " : "", target);
+
+	message_set(&d->left_out, all);
+}
+
+static char *obstacle_of_left_out(const Hv__SnapshotTask *d)
+{
+	if (!*d->left_out)
+		return NULL;
+	if (d->memory)
+		return hv_xasprintf(
+		    "disks with snapshot='no' and LUNs are left out (%s), and would "
+		    "not fit the memory after a revert: leave out --with-memory",
+		    d->left_out);
+	for (size_t i = 0; i < d->n_disks; i++)
+		if (!d->disks[i]->left_out)
+			return NULL;
+	return hv_xasprintf(
+	    "disks with snapshot='no' and LUNs are left out (%s), and the VM has no "
+	    "other: use the storage's own snapshots",
+	    d->left_out);
+}
+
 char *snapshot_xml_disks(const char *xml, Hv__SnapshotTask *ret)
 {
 	_cleanup_doc_ xmlDocPtr doc = parse(xml);
 	char *why = NULL;
 
+	message_set(&ret->left_out, "");
 	for (xmlNodePtr n = first_disk(doc); n; n = next_disk(n)) {
 		const char *target = device_key(n);
 		const char *path = tree_get(n, "source", "file");
 		const char *format = tree_get(n, "driver", "type");
 		const char *obstacle = obstacle_of(n, path, format);
+		bool left_out = ret->compares && is_left_out(n);
 		Hv__SnapshotDisk *disk;
 
 		if (!*target || !disk_is_written(n))
 			continue;
-		if (obstacle && !why)
-			why = hv_xasprintf("disk %s %s, so the VM cannot have snapshots: detach "
-					   "the disk, or use the storage's own snapshots",
-					   target, obstacle);
+		if (left_out)
+			note_left_out(ret, target);
+		else if (obstacle && !why)
+			why = hv_xasprintf(
+			    "disk %s %s, so it cannot have snapshots: %s", target, obstacle,
+			    ret->compares ? "leave it out with snapshot='no' ('hvcluster vm edit')"
+					  : "detach it, or use the storage's own snapshots");
+		else if (!why && tree_is(n, NULL, "snapshot", "no"))
+			why = hv_xasprintf(
+			    "disk %s has snapshot='no', and can be left out only after "
+			    "'hvcluster upgrade finish'",
+			    target);
 		if (!*path)
 			continue;
 		disk = MESSAGE_NEW(snapshot_disk);
 		message_set(&disk->target, target);
 		message_set(&disk->image, path);
 		message_set(&disk->format, *format ? format : "raw");
+		disk->left_out = left_out;
 		MESSAGE_APPEND(ret, disks, disk);
 	}
-	return why;
+	return why ? why : obstacle_of_left_out(ret);
 }
 
 struct chain_place snapshot_xml_locate(const char *xml, const char *path)
@@ -146,6 +189,77 @@ char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__Snap
 				d->disks[i]->overlay, "qcow2"))
 			return NULL;
 	xmlNodeSetContent(tree_section(doc, "name"), (const xmlChar *)name);
+	return text_of(doc);
+}
+
+static bool has_target(Hv__SnapshotDisk *const *disks, size_t n, xmlNodePtr disk)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(disks[i]->target, device_key(disk)) == 0)
+			return true;
+	return false;
+}
+
+/* Sets _private of both to one another. */
+static void pair_disk(xmlNodePtr disk, xmlDocPtr present, const Hv__SnapshotTask *d, bool by_source)
+{
+	for (xmlNodePtr n = first_disk(present); n && !disk->_private; n = next_disk(n)) {
+		bool same = by_source ? *device_source(n) &&
+					    strcmp(device_source(n), device_source(disk)) == 0
+				      : strcmp(device_key(n), device_key(disk)) == 0;
+
+		if (same && !n->_private && disk_is_written(n) &&
+		    !has_target(d->replaced, d->n_replaced, n)) {
+			disk->_private = n;
+			n->_private = disk;
+		}
+	}
+}
+
+static void copy_source(xmlNodePtr to, xmlNodePtr from)
+{
+	static const char *const children[] = {"driver", "source",     "backingStore",
+					       "auth",	 "encryption", "shareable"};
+	static const char *const attributes[] = {"type", "device", "snapshot"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(children); i++)
+		tree_copy_child(to, from, children[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(attributes); i++)
+		if (*tree_get(from, NULL, attributes[i]))
+			tree_set(to, NULL, attributes[i], tree_get(from, NULL, attributes[i]));
+		else
+			xmlUnsetProp(to, (const xmlChar *)attributes[i]);
+}
+
+static bool is_outside(xmlNodePtr disk, const Hv__SnapshotTask *d)
+{
+	return *device_key(disk) && disk_is_written(disk) &&
+	       !has_target(d->disks, d->n_disks, disk);
+}
+
+char *snapshot_xml_with_present_disks(const char *xml, const char *present, Hv__SnapshotTask *d,
+				      char **ret_gone)
+{
+	_cleanup_doc_ xmlDocPtr doc = parse(xml);
+	_cleanup_doc_ xmlDocPtr now = parse(present);
+
+	while (d->n_staying)
+		free(d->staying[--d->n_staying]);
+	for (int by_source = 1; by_source >= 0; by_source--)
+		for (xmlNodePtr n = first_disk(doc); n; n = next_disk(n))
+			if (is_outside(n, d))
+				pair_disk(n, now, d, by_source);
+	for (xmlNodePtr n = first_disk(doc), next; n; n = next) {
+		next = next_disk(n);
+		if (n->_private) {
+			copy_source(n, n->_private);
+			MESSAGE_APPEND(d, staying, hv_xstrdup(device_source(n)));
+		} else if (is_outside(n, d)) {
+			if (!*ret_gone)
+				*ret_gone = hv_xstrdup(device_key(n));
+			tree_drop(n);
+		}
+	}
 	return text_of(doc);
 }
 

@@ -9,7 +9,7 @@
 
 /*
  * Appends the writable disks that are files to ret->disks. Returns why a snapshot of the VM is not
- * possible, or NULL.
+ * possible, or NULL. With ret->compares, disks with snapshot='no' and LUNs are left out.
  */
 char *snapshot_xml_disks(const char *xml, Hv__SnapshotTask *ret);
 
@@ -24,6 +24,13 @@ struct chain_place snapshot_xml_locate(const char *xml, const char *path);
 
 /* The XML of the VM `name` with each of d->disks on its overlay. NULL: a disk is missing. */
 char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__SnapshotTask *d);
+/*
+ * The XML of a revert, with each writable disk that is not in d->disks on its source in `present`:
+ * its former one may be the base of a later snapshot. Lists these in d->staying. A disk that was
+ * detached since is dropped; *ret_gone begins as NULL, and gets the first target.
+ */
+char *snapshot_xml_with_present_disks(const char *xml, const char *present, Hv__SnapshotTask *d,
+				      char **ret_gone);
 /* The XML with empty drives where the media are gone. *ret_lost begins as NULL, and gets the first. */
 char *snapshot_xml_without_lost_media(const char *xml, char **ret_lost);
 /* The XML with the base in place of the overlay. NULL: no disk is on the overlay. */

@@ -24,7 +24,7 @@ struct program *vm_files_start(const char *verb, const ProtobufCMessage *input)
 	return program_start(argv, packed, protobuf_c_message_pack(input, packed));
 }
 
-static enum hv_rc failure_of(const struct program *p)
+enum hv_rc vm_files_failure(const struct program *p)
 {
 	int status = program_status(p);
 
@@ -56,7 +56,7 @@ enum job_step files_step(struct step *s)
 	if (!program_error(s->state))
 		return job_finish(s->job, HV_OK, "%s", program_output(s->state));
 	if (s->job->rc == HV_IO)
-		s->job->rc = failure_of(s->state);
+		s->job->rc = vm_files_failure(s->state);
 	return JOB_DONE;
 }
 
@@ -73,7 +73,8 @@ bool files_are_free(struct step *s, enum job_step *ret)
 	if (program_wait(s->asking, NEED_POLL_MS) && !program_error(s->asking))
 		return true;
 	if (program_wait(s->asking, 0) && program_error(s->asking))
-		*ret = job_finish(s->job, failure_of(s->asking), "%s", program_error(s->asking));
+		*ret =
+		    job_finish(s->job, vm_files_failure(s->asking), "%s", program_error(s->asking));
 	else if (step_cancelled(s))
 		*ret = job_finish(s->job, HV_CANCELLED, "cancelled");
 	else if (mono_us() - s->asked_us > NEED_S * HV_US_PER_S)
@@ -109,7 +110,7 @@ enum hv_rc query_vm_plan(struct query *q, const Hv__VmSpec *request, Hv__VmPlan 
 		return query_fail(q, HV_TIMEOUT, "hvcluster storage",
 				  "the storage does not answer");
 	if (program_error(p))
-		return query_fail(q, failure_of(p),
+		return query_fail(q, vm_files_failure(p),
 				  *request->archive ? "hvcluster help vm import"
 						    : "hvcluster help vm create",
 				  "%s", program_error(p));

@@ -10,5 +10,7 @@
 struct program *vm_files_start(const char *verb, const ProtobufCMessage *input);
 /* The message that the program has printed. NULL: it is not understood. */
 void *vm_files_output(const struct program *p, const ProtobufCMessageDescriptor *type);
+/* After a failure: the result that its exit status stands for. */
+enum hv_rc vm_files_failure(const struct program *p);
 
 #endif

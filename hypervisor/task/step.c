@@ -169,18 +169,25 @@ static enum job_step call_and_look(struct step *s)
 			  sight.text);
 }
 
-/* A task begins with the disks that the VM has now, reported or not. False: libvirt is away. */
-static bool catch_up(struct step *s)
+/* A task begins with the disks that the VM has now, reported or not. False: see *ret. */
+static bool catch_up(struct step *s, enum job_step *ret)
 {
-	_cleanup_free_ char *devices = NULL, *changes = NULL, *why = NULL;
+	_cleanup_free_ char *live = NULL, *devices = NULL, *changes = NULL, *why = NULL;
 	size_t len = strlen(s->xml);
 	char *xml;
 
 	if (!s->task->first || !s->task->live)
 		return true;
-	devices = devices_read(s->domain);
-	if (!devices)
+	live = devices_xml(s->domain);
+	devices = live ? definition_devices(live) : NULL;
+	if (!devices) {
+		*ret = live ? job_finish(s->job, HV_BAD_XML,
+					 "the running VM's XML cannot be read, because it is too "
+					 "large or a disk has too many layers: stop the VM, and "
+					 "repeat the command")
+			    : job_wait(s->job, LIFECYCLE_AGAIN_MS);
 		return false;
+	}
 	s->job->task->first = false;
 	if (definition_changes(s->xml, len, devices, &changes, &why) == HV_OK && changes &&
 	    definition_join(s->xml, len, changes, strlen(changes), &xml, &len, &why) == HV_OK) {
@@ -210,6 +217,7 @@ enum job_step step_run(struct job *j, struct conn *c)
 	_cleanup_lease_ struct conn_lease lease = {0};
 	_cleanup_domain_ virDomainPtr domain = NULL;
 	struct step *s = j->state;
+	enum job_step instead;
 	struct sight sight;
 	bool absent;
 
@@ -231,8 +239,10 @@ enum job_step step_run(struct job *j, struct conn *c)
 				  absent ? "the VM has ended"
 					 : "the VM was started outside the cluster");
 	s->domain = domain = absent ? NULL : virDomainLookupByUUIDString(s->v, j->uuid);
-	if (!absent && (!domain || !catch_up(s)))
+	if (!absent && !domain)
 		return job_wait(j, LIFECYCLE_AGAIN_MS);
+	if (!absent && !catch_up(s, &instead))
+		return instead;
 	return call_and_look(s);
 }
 

@@ -22,6 +22,8 @@
 	X("resize-measure", resize_measure) \
 	X("resize-grow", resize_grow) \
 	X("snapshot-inspect", snapshot_inspect_step) \
+	X("snapshot-repoint", snapshot_repoint_step) \
+	X("snapshot-check", snapshot_check_step) \
 	X("snapshot-prepare", snapshot_prepare_step) \
 	X("snapshot-take", snapshot_take_step) \
 	X("snapshot-branch", snapshot_branch_step) \

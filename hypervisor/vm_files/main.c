@@ -6,10 +6,12 @@
  *   vm-files plan <VmSpec          prints a VmPlan in hexadecimal, and changes nothing
  *   vm-files need <NeedQuestion    succeeds if nobody else needs the files
  *   vm-files usage <UsageQuestion  prints a Usage in hexadecimal, and changes nothing
+ *   vm-files snapshots <SnapshotSurvey    prints it filled in, and changes nothing
  *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
  */
+#include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <errno.h>
@@ -63,6 +65,16 @@ static int print_usage(void)
 	return print_message(&usage_measure(question)->base);
 }
 
+static int print_survey(void)
+{
+	Hv__SnapshotSurvey *survey = read_message(&hv__snapshot_survey__descriptor);
+
+	snapshot_survey(survey);
+	snapshot_check_room(survey);
+	message_set(&survey->xml, "");
+	return print_message(&survey->base);
+}
+
 static int answer(void)
 {
 	_cleanup_message_ Hv__NeedQuestion *question = read_message(&hv__need_question__descriptor);
@@ -99,6 +111,8 @@ int main(int argc, char **argv)
 		return answer();
 	if (strcmp(verb, "usage") == 0)
 		return print_usage();
+	if (strcmp(verb, "snapshots") == 0)
+		return print_survey();
 	if (strcmp(verb, "begin") == 0)
 		return carry_out(make_folder);
 	if (strcmp(verb, "check-shared") == 0)

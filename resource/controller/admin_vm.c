@@ -67,6 +67,9 @@ static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 	    !snapshot_tree_decode(cmd->snapshots.data, cmd->snapshots.len, &vm->snapshots))
 		journal(c, SEV_NOTICE, "vm", vm->name, "snapshots", "not restored",
 			"the list in the backup is damaged");
+	for (size_t i = 0; i < vm->snapshots.n_files; i++)
+		vm->snapshots.files[i].loose = false;
+	vm->compare_snapshots = vm->snapshots.n_files && gate_open(c, GATE_SNAPSHOT_FILES);
 	overlay_doubt(c, vm);
 	for (size_t i = 0; i < cmd->n_attributes; i++)
 		vm_attribute_set(c, vm, cmd->attributes[i]->key, cmd->attributes[i]->value);

@@ -268,11 +268,12 @@ struct vm {
 	int32_t priority;
 	uint32_t stop_timeout_s;
 	enum vm_intent intent;
-	bool want_paused;   /* the administrator paused it */
-	bool removing;	    /* is deleted once stopped */
-	bool arriving;	    /* to be resumed by its owner when it is found paused there */
-	bool find_overlays; /* before its next start: its host was lost (overlay.h) */
-	bool restored;	    /* from a backup, and has not run since (overlay.h) */
+	bool want_paused;	/* the administrator paused it */
+	bool removing;		/* is deleted once stopped */
+	bool arriving;		/* to be resumed by its owner when it is found paused there */
+	bool find_overlays;	/* before its next start: its host was lost (overlay.h) */
+	bool restored;		/* from a backup, and has not run since (overlay.h) */
+	bool compare_snapshots; /* before its next start (task/snapshot_compare.h) */
 	enum vm_state state;
 	hv_node_id node;    /* owner: where it runs or may run; 0 only when proven to run nowhere */
 	hv_node_id target;  /* MIGRATING; CHECKING when a migration's outcome is not known */

@@ -160,7 +160,7 @@ void vm_dirty(struct cluster *c, struct vm *vm)
 static void vm_queue(struct cluster *c, struct vm *vm)
 {
 	bool ready = !vm->gone && vm->state == VM_PENDING && vm->retry_us == 0 &&
-		     !vm_start_held(vm) && !vm->n_sought;
+		     !vm_start_held(vm) && !vm->n_sought && !vm->compare_snapshots;
 
 	if (ready == vm->ready)
 		return;

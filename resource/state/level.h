@@ -71,6 +71,7 @@
 	  "VM")                                                                                    \
 	X(STOP_NOTE, 4, "recording who stopped a VM and why")                                      \
 	X(VICTIM_NAME, 4, "a failover's report keeps the name of the lost host")                   \
+	X(SNAPSHOT_FILES, 5, "snapshots are compared with their files, and may leave disks out")   \
 	X(VM_TASK, 4, "creating and changing VMs")                                                 \
 	X(ALL_KEPT, 5,                                                                             \
 	  "NVRAM and TPM state are deleted on every host; a start's warning is an event")          \

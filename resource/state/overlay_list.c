@@ -28,4 +28,5 @@ void overlay_settled(struct vm *vm)
 	overlays_forget(vm);
 	vm->find_overlays = false;
 	vm->restored = false;
+	vm->compare_snapshots = false;
 }

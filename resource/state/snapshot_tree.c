@@ -77,7 +77,7 @@ void snapshot_set_current(struct snapshot_tree *t, const char *name)
 
 struct vm_snapshot *snapshot_add(struct snapshot_tree *t, const char *name)
 {
-	hv_assert(t->n_items < VM_SNAPSHOTS_MAX && !snapshot_find(t, name));
+	hv_assert(t->n_items <= VM_SNAPSHOTS_MAX && !snapshot_find(t, name));
 	t->items = hv_xrealloc(t->items, t->n_items + 1, sizeof(*t->items));
 	t->items[t->n_items] = (struct vm_snapshot){.name = hv_xstrdup(name), .parent = t->current};
 	t->current = hv_xstrdup(name);
@@ -133,11 +133,12 @@ static size_t count_overlays(const struct snapshot_tree *t, uint32_t id)
 	return n;
 }
 
-/* Another VM or program may use a detached disk by now, so its chain is left as it is. */
-static bool backs_detached_disk(const struct snapshot_tree *t, uint32_t id)
+/* A top that is read-only now, or lies below another tool's overlay, keeps its name and chain. */
+static bool backs_pinned_top(const struct snapshot_tree *t, uint32_t id)
 {
 	for (size_t i = 0; i < t->n_files; i++) {
-		uint32_t below = t->files[i].top && !t->files[i].attached ? t->files[i].id : 0;
+		const struct snapshot_file *f = &t->files[i];
+		uint32_t below = f->top && !f->attached && !f->loose ? f->id : 0;
 
 		while (below > id)
 			below = snapshot_file_get(t, below)->backing;
@@ -162,7 +163,7 @@ const struct snapshot_file *snapshot_next_merge(const struct snapshot_tree *t)
 			continue;
 		if (f->attached && count_overlays(t, f->id)) /* the disk was changed by hand */
 			continue;
-		if (count_overlays(t, f->backing) == 1 && !backs_detached_disk(t, f->backing))
+		if (count_overlays(t, f->backing) == 1 && !backs_pinned_top(t, f->backing))
 			return f;
 	}
 	return NULL;
@@ -181,7 +182,8 @@ void snapshot_merged(struct snapshot_tree *t, struct snapshot_file *overlay)
 				t->items[i].disks[k].file = base->id;
 	base->top = overlay->top;
 	base->attached = overlay->attached;
-	overlay->top = overlay->attached = false;
+	base->loose = overlay->loose;
+	overlay->top = overlay->attached = overlay->loose = false;
 }
 
 bool snapshot_cleanup_due(const struct snapshot_tree *t)
@@ -203,6 +205,46 @@ void snapshot_forget_unused(struct snapshot_tree *t)
 	for (size_t i = t->n_files; i-- > 0;)
 		if (!used[snapshot_file_get(t, snapshot_file_root(t, t->files[i].id)) - t->files])
 			snapshot_file_drop(t, &t->files[i]);
+}
+
+void snapshot_play_cleanup(struct snapshot_tree *t,
+			   void (*tell)(void *user, const struct snapshot_file *f,
+					const struct snapshot_file *base),
+			   void *user)
+{
+	for (;;) {
+		const struct snapshot_file *overlay;
+
+		for (size_t i = t->n_files; i--;)
+			if (snapshot_file_removable(t, &t->files[i])) {
+				tell(user, &t->files[i], NULL);
+				snapshot_file_drop(t, &t->files[i]);
+			}
+		overlay = snapshot_next_merge(t);
+		if (!overlay)
+			return;
+		tell(user, overlay, snapshot_file_get(t, overlay->backing));
+		snapshot_merged(t, snapshot_file_get(t, overlay->id));
+	}
+}
+
+/* ---- copying */
+
+struct snapshot_tree snapshot_tree_copy(const struct snapshot_tree *t)
+{
+	struct record_writer packed = {0};
+	struct snapshot_tree copy = {0};
+
+	record_put(&packed, &record_snapshot_tree, t);
+	hv_assert(snapshot_tree_decode(packed.data, packed.len, &copy));
+	free(packed.data);
+	return copy;
+}
+
+void snapshot_tree_done(struct snapshot_tree *t)
+{
+	record_clear(&record_snapshot_tree, t);
+	*t = (struct snapshot_tree){0};
 }
 
 /* ---- validating */
@@ -269,7 +311,6 @@ bool snapshot_tree_decode(const uint8_t *data, size_t len, struct snapshot_tree 
 	if (!record_get(&r, &record_snapshot_tree, (struct record_bytes){data, data + len}, ret) &&
 	    snapshot_tree_valid(ret))
 		return true;
-	record_clear(&record_snapshot_tree, ret);
-	*ret = (struct snapshot_tree){0};
+	snapshot_tree_done(ret);
 	return false;
 }

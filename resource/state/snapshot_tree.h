@@ -19,7 +19,7 @@
 #include "proto/base.h"
 #include "resource/state/record.h"
 
-#define VM_SNAPSHOTS_MAX 24    /* libvirt's XML nests a chain: see DOMAIN_XML_DEPTH_MAX */
+#define VM_SNAPSHOTS_MAX 24    /* and one more, which holds the former state during a revert */
 #define SNAPSHOT_DISKS_MAX 16  /* of a snapshot */
 #define SNAPSHOT_FILES_MAX 200 /* of a VM; the tree and the XML fit in one entry of a restore */
 #define SNAPSHOT_DESCRIPTION_MAX 200
@@ -32,6 +32,7 @@ struct snapshot_file {
 	bool created;  /* by a snapshot task; no other file is ever removed */
 	bool top;      /* has the latest data of a disk, also of a detached one */
 	bool attached; /* named by the VM's definition, as of the latest snapshot task */
+	bool loose;    /* a top that the VM did not use in any way at that time: it may be merged */
 };
 
 struct snapshot_disk {
@@ -89,6 +90,16 @@ void snapshot_merged(struct snapshot_tree *t, struct snapshot_file *overlay);
 bool snapshot_cleanup_due(const struct snapshot_tree *t);
 /* Forgets the files of disks that no snapshot has. Called when no cleanup is due. */
 void snapshot_forget_unused(struct snapshot_tree *t);
+
+/* Removes and merges all that is due, and tells each beforehand. `base` is NULL for a removal. */
+void snapshot_play_cleanup(struct snapshot_tree *t,
+			   void (*tell)(void *user, const struct snapshot_file *f,
+					const struct snapshot_file *base),
+			   void *user);
+
+struct snapshot_tree snapshot_tree_copy(const struct snapshot_tree *t);
+void snapshot_tree_done(struct snapshot_tree *t);
+#define _cleanup_tree_ _cleanup_(snapshot_tree_done)
 
 bool snapshot_path_valid(const char *path);
 bool snapshot_tree_valid(const struct snapshot_tree *t);

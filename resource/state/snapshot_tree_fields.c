@@ -14,6 +14,7 @@ static const struct field snapshot_file_fields[] = {
 	NUMBER(5, created),
 	NUMBER(6, top),
 	NUMBER(7, attached),
+	NUMBER(8, loose),
 };
 TABLE(snapshot_file, "a file of a VM's snapshots is damaged");
 #undef OF
@@ -45,7 +46,7 @@ TABLE(vm_snapshot, "a VM's snapshot is damaged");
 
 #define OF struct snapshot_tree
 static const struct field snapshot_tree_fields[] = {
-	OWNED(1, items, vm_snapshot, VM_SNAPSHOTS_MAX),
+	OWNED(1, items, vm_snapshot, VM_SNAPSHOTS_MAX + 1),
 	OWNED(2, files, snapshot_file, SNAPSHOT_FILES_MAX),
 	TEXT(3, current),
 };

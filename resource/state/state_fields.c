@@ -306,6 +306,7 @@ static const struct field vm_fields[] = {
 	NUMBER(502, defined_epoch),
 	RECORD(503, next_size, vm_size),
 	RECORD(520, snapshots, snapshot_tree),
+	NUMBER(521, compare_snapshots),
 	NUMBER(580, memory_floor_mib),
 	NUMBER(581, memory_ceiling_mib),
 	SIGNED(582, memory_priority),

@@ -53,6 +53,7 @@
 	X(ROOT_SQUASH, "root-squash", error, "Creating, cloning and snapshots fail, or leave files that QEMU cannot open.") \
 	X(STORAGE_FULL, "storage-nearly-full", warning, "VMs with thin disks or snapshots pause when it is full.") \
 	X(DISK_LOCAL, "disk-local", error, "VMs with disks there do not survive the loss of their host.") \
+	X(SNAPSHOT_FILES, "snapshot-files", error, "The VM may not start, or a snapshot may be lost.") \
 	X(CPU, "cpu-differs", warning, "VMs that use the host's CPU model may not migrate live.") \
 	X(KVM, "kvm-missing", error, "KVM guests cannot start on the host.") \
 	X(FENCE_MISSING, "fence-missing", error, "When the host fails, its VMs wait for 'hvcluster fence confirm'.") \

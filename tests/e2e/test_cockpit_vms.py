@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Every VM action of the Cockpit page, clicked in a browser and checked with the CLI."""
 
+import fcntl
+
 import pytest
 from selenium.webdriver import Keys
 
@@ -260,13 +262,13 @@ def test_snapshots(lab, cluster, page):
     page.do("Delete", within=page.find("group", "b"))
     assert parents() == {"a": "", "c": "a"}
 
-    # The merge fails while the base image is away.
+    # The merge fails while another program holds a lock on the base image.
     cluster.run("vm", "stop", "db", "--force", "--wait")
     base = file_of(lab, "db")
-    hidden = base.rename(lab.shared / "hidden")
-    page.do("Delete all snapshots")
-    page.wait_text("Delete all snapshots: db: failed")
-    hidden.rename(base)
+    with base.open() as held:
+        fcntl.lockf(held, fcntl.LOCK_SH, 100, 200)
+        page.do("Delete all snapshots")
+        page.wait_text("Delete all snapshots: db: failed")
     page.press("Finish merge")
     page.wait(lambda: list(base.parent.glob("*.qcow2")) == [base], "the overlays are merged")
 

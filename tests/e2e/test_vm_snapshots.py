@@ -96,9 +96,14 @@ def test_a_disk_grows_and_the_storage_fills_up(lab, cluster):
     written = db.run("yes | head -c 8388608 >/dev/vdb; sync; md5sum </dev/vdb")
 
     assert "free space" in db.snapshot("delete", "a", check=False).stderr
+    assert list(db.snapshots()) == ["a"]
+    lab.exec(db.host, "mount", "-o", "remount,size=32m", "/run/small")
+
+    lab.exec(db.host, "chmod", "a-w", "/run/small/disk")
+    assert "Permission denied" in db.snapshot("delete", "a", check=False).stderr
     assert "snapshot-merge db" in " ".join(cluster.status()["warnings"])
     assert db.run("md5sum </dev/vdb") == written
-    lab.exec(db.host, "mount", "-o", "remount,size=32m", "/run/small")
+    lab.exec(db.host, "chmod", "u+w", "/run/small/disk")
     db.snapshot("merge")
     assert lab.exec(db.host, "sh", "-c", "ls /run/small; md5sum </run/small/disk").stdout == "disk\n" + written
 

@@ -17,6 +17,12 @@ struct work {
 	bool fails;
 };
 
+/* The snapshot that a revert leaves if the VM does not start. Its content is not modelled. */
+static bool is_former(const char *snapshot)
+{
+	return *snapshot > '9';
+}
+
 static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
 {
 	const struct snapshot_tree *t = &vm->snapshots;
@@ -35,6 +41,8 @@ static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
 		   : x < 65 ? HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT
 		   : x < 95 ? HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE
 			    : HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE_ALL;
+	if (x >= 40 && x < 65 && is_former(d.name))
+		d.action = HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE;
 	d.memory = vm->node && prng_chance(r, 500);
 	sim_task_begin(s, h, k, "snapshot", &d.base);
 }
@@ -61,10 +69,34 @@ static bool qemu_writes_to(const struct work *w, const struct sim_image *image)
 
 /* ---- create and revert */
 
+static void survey(const struct work *w, Hv__SnapshotSurvey *s)
+{
+	for (size_t i = 0; i < s->n_files; i++) {
+		Hv__SnapshotFile *file = s->files[i];
+		const struct sim_image *image = image_at(w->v, file->path);
+
+		file->state = image->exists ? HV__SNAPSHOT_FILE__STATE__PRESENT
+					    : HV__SNAPSHOT_FILE__STATE__GONE;
+		file->in_use = images_use(w->v, w->step->disks, image);
+		for (size_t disk = 0; disk < IMAGE_DISKS; disk++)
+			file->attached |= image_top(w->v, w->step->disks, disk) == image;
+		for (size_t k = 0; image->exists && k < s->n_files; k++)
+			if (image->backing == image_at(w->v, s->files[k]->path))
+				file->backing = (uint32_t)k + 1;
+	}
+}
+
+static enum hv_rc check(struct work *w)
+{
+	return w->fails ? HV_REFUSED : HV_OK;
+}
+
 static enum hv_rc inspect(struct work *w)
 {
 	if (w->fails || (w->step->live && w->dom->disks != w->step->disks))
 		return HV_TRY_AGAIN;
+	if (w->d->survey)
+		survey(w, w->d->survey);
 	for (size_t i = 0; i < IMAGE_DISKS; i++) {
 		Hv__SnapshotDisk *disk = MESSAGE_NEW(snapshot_disk);
 
@@ -132,6 +164,10 @@ static enum hv_rc branch(struct work *w)
 		if (!image_reads(image_at(w->v, w->d->disks[i]->image), taken))
 			sim_fail(w->step->s, "S2: %s has changed", w->d->disks[i]->image);
 		image_at(w->v, w->d->disks[i]->overlay)->reverts_to = taken;
+	}
+	if (*w->d->former_file) {
+		image_at(w->v, w->d->former_file)->exists = true;
+		message_set(&w->d->former_hash, "hash");
 	}
 	return create_overlays(w);
 }
@@ -222,7 +258,7 @@ static const struct {
     {"snapshot-switch", switch_disks}, {"snapshot-remove", remove_files},
     {"snapshot-commit", commit},       {"snapshot-rebase", rebase},
     {"snapshot-pivot", pivot},	       {"snapshot-resume", resume},
-    {"snapshot-abort", abort_merge},
+    {"snapshot-abort", abort_merge},   {"snapshot-check", check},
 };
 
 static enum hv_rc run(struct sim_step *step, bool fails)
@@ -256,7 +292,7 @@ static const char *wrong(struct sim *s, const struct vm *vm, int k)
 		return NULL;
 	images_check(s, k, vms_devices_of(vm), "in the end");
 	for (size_t i = 0; i < t->n_items; i++)
-		for (size_t disk = 0; disk < IMAGE_DISKS; disk++) {
+		for (size_t disk = 0; disk < IMAGE_DISKS && !is_former(t->items[i].name); disk++) {
 			const char *path = snapshot_file_get(t, t->items[i].disks[disk].file)->path;
 
 			if (!image_reads(image_at(v, path),

@@ -54,6 +54,11 @@ static struct answer check_claims(const struct cluster *c, const Hv__VmTask *cmd
 	return answer_ok(0);
 }
 
+bool task_room(const struct cluster *c)
+{
+	return c->tasks.count < TASKS_MAX && op_room(c);
+}
+
 static struct answer admit(const struct cluster *c, const struct task_kind *kind,
 			   const Hv__VmTask *cmd)
 {
@@ -69,7 +74,7 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 				 kind->name);
 	if (*cmd->node && !cluster_node_by_name(c, cmd->node))
 		return answer_no_node(cmd->node);
-	if (c->tasks.count >= TASKS_MAX || !op_room(c))
+	if (!task_room(c))
 		return answer_no(HV_LIMIT, "hvcluster status", "too many tasks are in progress");
 	a = creates ? answer_ok(0) : check_vm(c, cmd->name, kind->flags);
 	if (a.rc == HV_OK && *cmd->other)
@@ -107,6 +112,21 @@ static struct vm_task *task_new(struct cluster *c, const struct vm *vm, const Hv
 	return t;
 }
 
+hv_op_id task_begin(struct cluster *c, struct vm *vm, const Hv__VmTask *cmd, struct why why)
+{
+	const struct task_kind *kind = task_kind_find(cmd->kind);
+	hv_op_id op;
+
+	vm->task = task_new(c, vm, cmd);
+	vm->n_task = 1;
+	set_add(&c->tasks, vm);
+	op = vm->task->op;
+	journal_why(c, SEV_NOTICE, "vm", vm->name, "task", vm->task->summary, why);
+	task_enter(c, vm,
+		   kind->begin ? kind->begin(c, vm, kind->steps[0].name) : kind->steps[0].name);
+	return op;
+}
+
 struct answer admin_vm_task(struct cluster *c, const char *actor, const Hv__VmTask *cmd)
 {
 	const struct task_kind *kind = task_kind_find(cmd->kind);
@@ -124,14 +144,7 @@ struct answer admin_vm_task(struct cluster *c, const char *actor, const Hv__VmTa
 	vm = vm_find_name(c, cmd->create ? cmd->create->name : cmd->name);
 	if (cmd->create)
 		task_set_intent(c, vm, INTENT_STOPPED);
-	vm->task = task_new(c, vm, cmd);
-	vm->n_task = 1;
-	set_add(&c->tasks, vm);
-	a.op = vm->task->op;
-	journal_why(c, SEV_NOTICE, "vm", vm->name, "task", vm->task->summary,
-		    WHY(ADMIN, .subject = actor));
-	task_enter(c, vm,
-		   kind->begin ? kind->begin(c, vm, kind->steps[0].name) : kind->steps[0].name);
+	a.op = task_begin(c, vm, cmd, WHY(ADMIN, .subject = actor));
 	return a;
 }
 

@@ -4,24 +4,33 @@
  * that have all the guest's writes, so the VM may die in any step. (*): changes the definition.
  *
  *   create    inspect, prepare (*), take
- *   revert    inspect, branch, stop, switch (*), start, cleanup
- *   delete    inspect, cleanup
+ *   revert    inspect, check, branch, stop, switch (*), start, cleanup
+ *   delete    inspect, check, cleanup
+ *   compare   inspect
+ *   inspect   where a disk's file is no longer the latest (snapshot_compare.h): repoint (*), inspect
  *   cleanup   until nothing is left (snapshot_tree.h), also after a failure:
  *               remove                       unneeded files
  *               commit, pivot (*), resume    merges the overlay that the guest writes to
  *               commit, rebase               merges any other overlay
  *
  * Create: the definition names the overlay before QEMU does. An empty overlay reads like its base.
+ * Revert: the state that it replaces is a snapshot of its own, until the VM has started.
  * Merge: the guest is paused from before the pivot until the definition names the base. Both files
  * have the same data meanwhile.
  */
+#include "proto/message.h"
 #include "resource/controller/saved.h"
 #include "resource/controller/task/snapshot_plan.h"
+#include "resource/controller/task/task.h"
+#include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 
 #include <stdio.h>
 
 #define INSPECT "snapshot-inspect"
+#define REPOINT "snapshot-repoint"
+#define CHECK "snapshot-check"
 #define PREPARE "snapshot-prepare"
 #define TAKE "snapshot-take"
 #define BRANCH "snapshot-branch"
@@ -40,6 +49,8 @@
 /* clang-format off */
 static const struct task_step steps[] = {
 	{INSPECT, STEP_YIELDS, .next = CLEANUP},
+	{REPOINT, 0, .next = INSPECT},
+	{CHECK, STEP_YIELDS | STEP_CANCELLABLE, .next = CLEANUP, .timeout_s = 3600},
 	{PREPARE, STEP_YIELDS, .next = TAKE, .on_error = CLEANUP},
 	{TAKE, STEP_PAUSES, .on_error = CLEANUP, .timeout_s = STEP_LONG_S},
 	{BRANCH, 0, .next = STOP, .on_error = CLEANUP},
@@ -122,33 +133,83 @@ static const char *cleanup(struct vm *vm, Hv__SnapshotTask *d)
 	return TASK_END;
 }
 
-static const char *inspected(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
+static const char *checked(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
-	struct snapshot_tree *t = &vm->snapshots;
-
-	if (!snapshot_record_disks(vm, d))
-		return TASK_END;
-	if (d->action == ACTION(CREATE))
-		return snapshot_plan_create(c, vm, d) ? PREPARE : CLEANUP;
 	if (d->action == ACTION(REVERT))
 		return snapshot_plan_revert(c, vm, d) ? BRANCH : CLEANUP;
-	if (d->action == ACTION(DELETE) && snapshot_find(t, d->name))
-		snapshot_drop(t, snapshot_find(t, d->name));
-	while (d->action == ACTION(DELETE_ALL) && t->n_items)
-		snapshot_drop(t, t->items);
+	snapshot_drop_asked(&vm->snapshots, d);
 	return CLEANUP;
 }
 
-static const char *switched(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
+static const char *inspected(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
+	bool moves = false;
+
+	if (d->compares && !snapshot_record_survey(c, vm, d, &moves))
+		return TASK_END;
+	if (moves)
+		return REPOINT;
+	if (!snapshot_record_disks(vm, d) || d->action == ACTION(COMPARE))
+		return TASK_END;
+	if (d->action == ACTION(CREATE))
+		return snapshot_plan_create(c, vm, d) ? PREPARE : CLEANUP;
+	if (!d->compares)
+		return checked(c, vm, d);
+	if (d->action == ACTION(REVERT) && !snapshot_find(&vm->snapshots, d->name)) {
+		task_fail(
+		    vm, HV_NOT_FOUND,
+		    "the snapshot's files are gone, so it is off the list now: see 'hvcluster "
+		    "vm snapshot-list'");
+		return TASK_END;
+	}
+	snapshot_plan_check(vm, d);
+	return CHECK;
+}
+
+static void repointed(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
+{
+	for (size_t i = 0; i < d->n_disks; i++)
+		if (snapshot_path_valid(d->disks[i]->image))
+			journal(c, SEV_NOTICE, "vm", vm->name, "disk", "on its latest file",
+				d->disks[i]->image);
+	snapshot_plan_inspect(vm, d);
+}
+
+/* The end of a revert's start. */
+static void settle_former(struct vm *vm, const Hv__SnapshotTask *d, enum hv_rc rc)
+{
+	struct vm_snapshot *former = d->compares ? snapshot_find(&vm->snapshots, d->former) : NULL;
+	struct vm_task *t = vm->task;
+	_cleanup_free_ char *text = NULL;
+
+	if (former && rc == HV_OK)
+		snapshot_drop(&vm->snapshots, former);
+	if (!former || rc == HV_OK)
+		return;
+	text =
+	    hv_xasprintf("the VM has the disks of snapshot '%s' and did not start, so its former "
+			 "state is kept as snapshot '%s': %s",
+			 d->name, d->former, t->text ? t->text : hv_rc_text(rc));
+	free(t->text);
+	t->text = hv_xstrndup(text, HV_TEXT_MAX);
+}
+
+static const char *switched(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
+{
+	/* A `vm stop` that came after the revert has the last word. */
+	bool starts =
+	    vm->intent == INTENT_STARTED || (*d->memory_file && !(d->compares && d->was_started));
+
 	if (!snapshot_find(&vm->snapshots, d->name) || !snapshot_record_overlays(c, vm, d))
 		return TASK_END;
+	if (starts)
+		snapshot_record_former(c, vm, d);
 	snapshot_set_current(&vm->snapshots, d->name);
 	journal(c, SEV_NOTICE, "vm", vm->name, "disks", "reverted", d->name);
 	saved_drop(c, vm);
 	if (*d->memory_file && !vm->node)
 		saved_set(c, vm, d->memory_file, SAVED_SNAPSHOT);
-	return *d->memory_file || vm->intent == INTENT_STARTED ? START : CLEANUP;
+	return starts ? START : CLEANUP;
 }
 
 static const char *succeeded(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d,
@@ -156,6 +217,10 @@ static const char *succeeded(struct cluster *c, struct vm *vm, Hv__SnapshotTask 
 {
 	if (task_at(vm, INSPECT))
 		return inspected(c, vm, d);
+	if (task_at(vm, REPOINT))
+		repointed(c, vm, d);
+	if (task_at(vm, CHECK))
+		return checked(c, vm, d);
 	if (task_at(vm, PREPARE))
 		return snapshot_record_overlays(c, vm, d) ? next : TASK_END;
 	if (task_at(vm, TAKE))
@@ -171,14 +236,16 @@ static const char *succeeded(struct cluster *c, struct vm *vm, Hv__SnapshotTask 
 		snapshot_record_removed(vm);
 	/* A pivot that finds no finished commit asks for the commit again. */
 	if (task_at(vm, REBASE) || (task_at(vm, PIVOT) && !is_step(next, COMMIT)))
-		snapshot_record_merged(vm);
+		snapshot_record_merged(c, vm);
 	return next;
 }
 
-static const char *begin(struct cluster *c _unused_, struct vm *vm, const char *next)
+static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 {
 	_cleanup_task_data_ Hv__SnapshotTask *d = task_data(vm, &hv__snapshot_task__descriptor);
 
+	d->compares = gate_open(c, GATE_SNAPSHOT_FILES);
+	d->was_started = d->compares && vm->intent == INTENT_STARTED;
 	snapshot_plan_inspect(vm, d);
 	task_set_data(vm, &d->base);
 	return next;
@@ -190,6 +257,10 @@ static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const
 
 	if (rc == HV_OK)
 		next = succeeded(c, vm, d, next);
+	if (task_at(vm, START))
+		settle_former(vm, d, rc);
+	if (d->action == ACTION(COMPARE) && vm->task->rc && vm->state == VM_PENDING)
+		vm_give_up(c, vm, WHY(SNAPSHOTS_HELD, .text = vm->task->text));
 	if (is_step(next, CLEANUP))
 		next = cleanup(vm, d);
 	task_set_data(vm, &d->base);
@@ -199,6 +270,23 @@ static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const
 static const char *interrupted(struct cluster *c, struct vm *vm, const char *next)
 {
 	return result(c, vm, HV_NODE_LOST, next);
+}
+
+void snapshot_compare_begin(struct cluster *c, struct vm *vm)
+{
+	Hv__SnapshotTask d = HV__SNAPSHOT_TASK__INIT;
+	Hv__VmTask cmd = HV__VM_TASK__INIT;
+
+	if (!task_room(c)) {
+		vm_set_retry(c, vm, c->now_us + HV_US_PER_S);
+		return;
+	}
+	d.action = ACTION(COMPARE);
+	cmd.kind = (char *)task_snapshot.name;
+	cmd.summary = (char *)"compare the snapshots with their files";
+	cmd.data = message_pack(&d.base);
+	task_begin(c, vm, &cmd, why_same(&vm->reason));
+	free(cmd.data.data);
 }
 
 const struct task_kind task_snapshot = {

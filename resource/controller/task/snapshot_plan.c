@@ -2,11 +2,15 @@
 #include "resource/controller/task/snapshot_plan.h"
 
 #include "proto/message.h"
+#include "resource/controller/task/snapshot_compare.h"
 #include "resource/state/journal.h"
+#include "resource/state/overlay_list.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #define TOPS_MAX 64 /* fit in the task's data */
+#define FORMER "before-revert"
 #define MALFORMED "a host has sent a malformed result"
 
 _printf_(3, 4) static bool fail(struct vm *vm, enum hv_rc rc, const char *fmt, ...)
@@ -29,6 +33,7 @@ static void clear_lists(Hv__SnapshotTask *d)
 		hv__snapshot_disk__free_unpacked(d->tops[--d->n_tops], NULL);
 	while (d->n_files)
 		free(d->files[--d->n_files]);
+	hv__snapshot_survey__free_unpacked(steal_ptr(d->survey), NULL);
 }
 
 static Hv__SnapshotDisk *new_disk(const struct snapshot_tree *t, uint32_t base, const char *overlay)
@@ -51,9 +56,155 @@ void snapshot_plan_inspect(const struct vm *vm, Hv__SnapshotTask *d)
 	message_set(&d->memory_file, "");
 	d->running = vm->node != 0;
 	d->frozen = false;
-	for (size_t i = 0; i < t->n_files; i++)
+	if (d->compares)
+		d->survey = snapshot_survey_new(t);
+	for (size_t i = 0; i < t->n_files && !d->compares; i++)
 		if (t->files[i].top && t->files[i].backing && d->n_tops < TOPS_MAX)
 			MESSAGE_APPEND(d, tops, new_disk(t, t->files[i].backing, t->files[i].path));
+}
+
+/* Only a command that gives snapshots up may take a missing file for a deleted snapshot. */
+static bool may_differ(const struct vm *vm, const Hv__SnapshotTask *d,
+		       const struct snapshot_verdict *v)
+{
+	const struct snapshot_tree *t = &vm->snapshots;
+
+	if (vm->compare_snapshots || d->action > HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE)
+		return true;
+	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
+		return false;
+	for (size_t i = 0; i < t->n_items; i++)
+		if (!snapshot_find(&v->tree, t->items[i].name) &&
+		    (d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE ||
+		     strcmp(t->items[i].name, d->name) != 0))
+			return false;
+	return true;
+}
+
+static bool ask(struct vm *vm, const char *question)
+{
+	overlays_forget(vm);
+	vm->find_overlays = vm->compare_snapshots = true;
+	return fail(vm, HV_REFUSED, "%s", question);
+}
+
+static void plan_moves(Hv__SnapshotTask *d, const struct snapshot_verdict *v)
+{
+	clear_lists(d);
+	for (size_t i = 0; i < v->n_moves; i++) {
+		Hv__SnapshotDisk *disk = MESSAGE_NEW(snapshot_disk);
+
+		message_set(&disk->overlay, v->moves[i].from);
+		message_set(&disk->image, v->moves[i].to);
+		message_set(&disk->format, v->moves[i].format);
+		MESSAGE_APPEND(d, disks, disk);
+	}
+}
+
+/* The others are overlays of other tools, which the start puts on. */
+static void forget_answers(struct vm *vm)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < vm->n_overlays; i++) {
+		const struct snapshot_file *f = snapshot_file_find(&vm->snapshots, vm->overlays[i]);
+
+		if (f && f->attached)
+			free(vm->overlays[i]);
+		else
+			vm->overlays[left++] = vm->overlays[i];
+	}
+	vm->n_overlays = left;
+	if (!left)
+		overlays_forget(vm);
+}
+
+static void accept_tree(struct cluster *c, struct vm *vm, struct snapshot_verdict *v)
+{
+	struct snapshot_tree *t = &vm->snapshots;
+
+	for (size_t i = 0; i < t->n_items; i++)
+		if (!snapshot_find(&v->tree, t->items[i].name))
+			journal(c, SEV_NOTICE, "vm", vm->name, "snapshot", "without its files",
+				t->items[i].name);
+	if (v->difference)
+		task_note(vm, "the records now follow the files: %s", v->difference);
+	snapshot_tree_done(t);
+	*t = v->tree;
+	v->tree = (struct snapshot_tree){0};
+	vm->compare_snapshots = false;
+	forget_answers(vm);
+}
+
+bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d, bool *ret_moves)
+{
+	_cleanup_verdict_ struct snapshot_verdict v = {0};
+
+	if (!d->survey)
+		return fail(vm, HV_PROTOCOL, MALFORMED);
+	snapshot_compare(vm, d->survey, &v);
+	if (v.broken)
+		return fail(vm, HV_REFUSED, "%s", v.broken);
+	if (v.difference && !may_differ(vm, d, &v))
+		return fail(vm, HV_REFUSED,
+			    "%s: put the files back, or let the records follow them with "
+			    "'hvcluster vm snapshot-merge %s --wait'",
+			    v.difference, vm->name);
+	if (v.question)
+		return ask(vm, v.question);
+	*ret_moves = v.n_moves;
+	if (*ret_moves) {
+		plan_moves(d, &v);
+		return true;
+	}
+	accept_tree(c, vm, &v);
+	if (!v.lost || d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_COMPARE || !vm->snapshots.n_items)
+		return true;
+	overlay_settled(vm);
+	return fail(vm, HV_REFUSED,
+		    "its disk %s is missing: put it back, or 'hvcluster vm snapshot-revert %s %s'",
+		    v.lost, vm->name, vm->snapshots.items[vm->snapshots.n_items - 1].name);
+}
+
+void snapshot_drop_asked(struct snapshot_tree *t, const Hv__SnapshotTask *d)
+{
+	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE && snapshot_find(t, d->name))
+		snapshot_drop(t, snapshot_find(t, d->name));
+	while (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE_ALL && t->n_items)
+		snapshot_drop(t, t->items);
+}
+
+static uint32_t place_in(const Hv__SnapshotSurvey *survey, const struct snapshot_file *f)
+{
+	uint32_t i = 0;
+
+	while (strcmp(survey->files[i]->path, f->path) != 0)
+		i++;
+	return i;
+}
+
+static void add_cleanup(void *user, const struct snapshot_file *f, const struct snapshot_file *base)
+{
+	Hv__SnapshotCleanup *item = MESSAGE_NEW(snapshot_cleanup);
+	Hv__SnapshotSurvey *survey = user;
+
+	item->file = place_in(survey, f);
+	item->merge = base != NULL;
+	item->backing = base ? place_in(survey, base) : 0;
+	MESSAGE_APPEND(survey, cleanup, item);
+}
+
+/* A revert keeps the disks that inspect has found. Each of its merges is checked when it begins. */
+void snapshot_plan_check(const struct vm *vm, Hv__SnapshotTask *d)
+{
+	_cleanup_tree_ struct snapshot_tree t = snapshot_tree_copy(&vm->snapshots);
+
+	hv__snapshot_survey__free_unpacked(steal_ptr(d->survey), NULL);
+	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
+		return;
+	d->survey = snapshot_survey_new(&t);
+	snapshot_drop_asked(&t, d);
+	snapshot_play_cleanup(&t, add_cleanup, d->survey);
 }
 
 bool snapshot_record_disks(struct vm *vm, const Hv__SnapshotTask *d)
@@ -129,16 +280,30 @@ static bool plan_overlay(const struct cluster *c, struct vm *vm, Hv__SnapshotDis
 			 &disk->overlay);
 }
 
+static void leave_out(Hv__SnapshotTask *d)
+{
+	size_t taken = 0;
+
+	hv__snapshot_survey__free_unpacked(steal_ptr(d->survey), NULL);
+	for (size_t i = 0; i < d->n_disks; i++)
+		if (d->compares && d->disks[i]->left_out)
+			hv__snapshot_disk__free_unpacked(d->disks[i], NULL);
+		else
+			d->disks[taken++] = d->disks[i];
+	d->n_disks = taken;
+}
+
 bool snapshot_plan_create(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
 	const char *first;
 
+	leave_out(d);
 	if (!d->n_disks || d->n_disks > SNAPSHOT_DISKS_MAX)
 		return fail(vm, HV_REFUSED,
 			    "a snapshot needs 1 to %d writable disks, and the VM has %zu",
 			    SNAPSHOT_DISKS_MAX, d->n_disks);
 	/* A base and an overlay for each disk, and room for a later revert. */
-	if (!has_room(vm, 2 * d->n_disks + 2 + SNAPSHOT_DISKS_MAX))
+	if (!has_room(vm, 2 * d->n_disks + 2 + SNAPSHOT_DISKS_MAX + d->compares))
 		return false;
 	for (size_t i = 0; i < d->n_disks; i++)
 		if (!plan_overlay(c, vm, d->disks[i]))
@@ -150,19 +315,82 @@ bool snapshot_plan_create(const struct cluster *c, struct vm *vm, Hv__SnapshotTa
 	return plan_file(vm, new_path(c, vm, first, "domain", "xml"), 0, &d->definition_file);
 }
 
+/* The present disk that has come from this file; NULL: it is detached. */
+static const Hv__SnapshotDisk *present_disk(const struct snapshot_tree *t,
+					    const Hv__SnapshotTask *d, uint32_t id)
+{
+	for (size_t i = 0; d->compares && i < d->n_disks; i++) {
+		const struct snapshot_file *f = snapshot_file_find(t, d->disks[i]->image);
+
+		if (f && f->format && snapshot_file_root(t, f->id) == snapshot_file_root(t, id))
+			return d->disks[i];
+	}
+	return NULL;
+}
+
+/* Fills in d->replaced. A disk that has got snapshot='no' since is skipped. */
+static bool sort_disks(struct vm *vm, Hv__SnapshotTask *d, const struct vm_snapshot *s,
+		       bool *skipped)
+{
+	const struct snapshot_tree *t = &vm->snapshots;
+	size_t n_skipped = 0;
+
+	for (size_t i = 0; i < s->n_disks; i++) {
+		const Hv__SnapshotDisk *now = present_disk(t, d, s->disks[i].file);
+		Hv__SnapshotDisk *disk;
+
+		skipped[i] = now && now->left_out;
+		n_skipped += skipped[i];
+		if (skipped[i] && ((d->memory && s->memory) || n_skipped == s->n_disks))
+			return fail(
+			    vm, HV_REFUSED,
+			    "disk %.64s has snapshot='no' now, and snapshot '%s' needs it%s",
+			    now->target, s->name,
+			    n_skipped < s->n_disks ? " for its memory: revert with --without-memory"
+						   : ": take that out with 'hvcluster vm edit'");
+		if (!now || skipped[i])
+			continue;
+		disk = MESSAGE_NEW(snapshot_disk);
+		message_set(&disk->target, now->target);
+		message_set(&disk->image, now->image);
+		MESSAGE_APPEND(d, replaced, disk);
+	}
+	return true;
+}
+
+/* The present state stays until the VM runs from the snapshot. */
+static bool plan_former(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
+{
+	if (!d->n_replaced || (!*d->memory_file && vm->intent != INTENT_STARTED))
+		return true;
+	if (vm->snapshots.n_items > VM_SNAPSHOTS_MAX)
+		return fail(vm, HV_LIMIT,
+			    "the VM has more than %d snapshots: delete one, or stop the VM and "
+			    "revert with --without-memory",
+			    VM_SNAPSHOTS_MAX);
+	return has_room(vm, 1) &&
+	       plan_file(vm, new_path(c, vm, d->replaced[0]->image, "domain", "xml"), 0,
+			 &d->former_file);
+}
+
 bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
 	const struct snapshot_tree *t = &vm->snapshots;
 	const struct vm_snapshot *s = snapshot_find(t, d->name);
+	bool skipped[SNAPSHOT_DISKS_MAX] = {0};
 
 	if (!s)
 		return fail(vm, HV_PROTOCOL, MALFORMED);
-	if (!has_room(vm, s->n_disks))
+	if (!has_room(vm, s->n_disks) || !sort_disks(vm, d, s, skipped))
 		return false;
 	clear_lists(d);
+	if (d->compares && !d->attributes)
+		d->attributes = task_attributes(vm);
 	for (size_t i = 0; i < s->n_disks; i++) {
-		Hv__SnapshotDisk *disk = new_disk(t, s->disks[i].file, "");
+		Hv__SnapshotDisk *disk = skipped[i] ? NULL : new_disk(t, s->disks[i].file, "");
 
+		if (!disk)
+			continue;
 		MESSAGE_APPEND(d, disks, disk);
 		message_set(&disk->target, s->disks[i].target);
 		if (!plan_overlay(c, vm, disk))
@@ -172,7 +400,7 @@ bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTa
 	message_set(&d->definition_hash, s->definition_hash);
 	if (d->memory && s->memory)
 		message_set(&d->memory_file, snapshot_file_get(t, s->memory)->path);
-	return true;
+	return !d->compares || plan_former(c, vm, d);
 }
 
 /* ---- results of create and revert */
@@ -206,6 +434,16 @@ static bool is_replaced(const struct snapshot_tree *t, const Hv__SnapshotTask *d
 	return false;
 }
 
+static bool stays_attached(const Hv__SnapshotTask *d, const struct snapshot_file *f)
+{
+	if (d->compares && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
+		return true; /* it is left out */
+	for (size_t i = 0; d->compares && i < d->n_staying; i++)
+		if (strcmp(d->staying[i], f->path) == 0)
+			return true;
+	return false;
+}
+
 bool snapshot_record_overlays(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
 {
 	struct snapshot_tree *t = &vm->snapshots;
@@ -215,7 +453,7 @@ bool snapshot_record_overlays(struct cluster *c, struct vm *vm, const Hv__Snapsh
 	for (size_t i = 0; i < t->n_files; i++) {
 		struct snapshot_file *f = &t->files[i];
 
-		if (!f->attached)
+		if (!f->attached || (!is_replaced(t, d, f->id) && stays_attached(d, f)))
 			continue;
 		f->attached = false;
 		f->top = !is_replaced(t, d, f->id);
@@ -231,6 +469,53 @@ bool snapshot_record_overlays(struct cluster *c, struct vm *vm, const Hv__Snapsh
 	return true;
 }
 
+static struct vm_snapshot *add_snapshot(const struct cluster *c, struct vm *vm,
+					const Hv__SnapshotTask *d, const char *name, size_t n_disks)
+{
+	struct vm_snapshot *s = snapshot_add(&vm->snapshots, name);
+
+	s->wall_ms = c->wall_ms;
+	s->running = d->running;
+	s->vm_name = hv_xstrdup(vm->name);
+	s->n_disks = n_disks;
+	s->disks = hv_xcalloc(n_disks, sizeof(*s->disks));
+	return s;
+}
+
+static bool former_is_planned(const struct snapshot_tree *t, const Hv__SnapshotTask *d)
+{
+	for (size_t i = 0; i < d->n_replaced; i++) {
+		const struct snapshot_file *f = snapshot_file_find(t, d->replaced[i]->image);
+
+		if (!f || !f->format || !hv_name_valid(d->replaced[i]->target))
+			return false;
+	}
+	return d->compares && d->n_replaced && d->n_replaced <= SNAPSHOT_DISKS_MAX &&
+	       t->n_items <= VM_SNAPSHOTS_MAX && plain_file(t, d->former_file) &&
+	       hv_name_valid(d->former_hash);
+}
+
+void snapshot_record_former(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
+{
+	struct snapshot_tree *t = &vm->snapshots;
+	char name[sizeof(FORMER) + 12] = FORMER;
+	struct vm_snapshot *s;
+
+	if (!former_is_planned(t, d))
+		return;
+	for (unsigned n = 2; snapshot_find(t, name); n++)
+		snprintf(name, sizeof(name), FORMER "-%u", n);
+	message_set(&d->former, name);
+	s = add_snapshot(c, vm, d, name, d->n_replaced);
+	s->description = hv_xasprintf("the state before the revert to %s", d->name);
+	s->definition = plain_file(t, d->former_file);
+	s->definition_hash = hv_xstrdup(d->former_hash);
+	for (size_t i = 0; i < s->n_disks; i++) {
+		s->disks[i].target = hv_xstrdup(d->replaced[i]->target);
+		s->disks[i].file = snapshot_file_find(t, d->replaced[i]->image)->id;
+	}
+}
+
 bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
 {
 	struct snapshot_tree *t = &vm->snapshots;
@@ -239,22 +524,19 @@ bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__Sna
 	if (!is_planned(t, d) || !hv_name_valid(d->name) || snapshot_find(t, d->name) ||
 	    t->n_items >= VM_SNAPSHOTS_MAX || !hv_name_valid(d->definition_hash))
 		return fail(vm, HV_PROTOCOL, MALFORMED);
-	s = snapshot_add(t, d->name);
+	s = add_snapshot(c, vm, d, d->name, d->n_disks);
 	s->description =
 	    *d->description ? hv_xstrndup(d->description, SNAPSHOT_DESCRIPTION_MAX) : NULL;
-	s->wall_ms = c->wall_ms;
-	s->running = d->running;
 	s->frozen = d->frozen;
 	s->memory = plain_file(t, d->memory_file);
 	s->definition = plain_file(t, d->definition_file);
 	s->definition_hash = hv_xstrdup(d->definition_hash);
-	s->vm_name = hv_xstrdup(vm->name);
-	s->n_disks = d->n_disks;
-	s->disks = hv_xcalloc(s->n_disks, sizeof(*s->disks));
 	for (size_t i = 0; i < s->n_disks; i++) {
 		s->disks[i].target = hv_xstrdup(d->disks[i]->target);
 		s->disks[i].file = snapshot_file_find(t, d->disks[i]->overlay)->backing;
 	}
+	if (d->compares && *d->left_out)
+		task_note(vm, "left out, and not changed by a revert: %.200s", d->left_out);
 	return true;
 }
 
@@ -299,10 +581,18 @@ bool snapshot_plan_merge(const struct vm *vm, Hv__SnapshotTask *d)
 	return true;
 }
 
-void snapshot_record_merged(struct vm *vm)
+void snapshot_record_merged(struct cluster *c, struct vm *vm)
 {
-	const struct snapshot_file *overlay = snapshot_next_merge(&vm->snapshots);
+	struct snapshot_tree *t = &vm->snapshots;
+	const struct snapshot_file *overlay = snapshot_next_merge(t);
 
-	if (overlay)
-		snapshot_merged(&vm->snapshots, snapshot_file_get(&vm->snapshots, overlay->id));
+	if (!overlay)
+		return;
+	if (overlay->loose) {
+		const char *base = snapshot_file_get(t, overlay->backing)->path;
+
+		journal(c, SEV_NOTICE, "vm", vm->name, "detached disk", "merged", base);
+		task_note(vm, "the detached disk %s is %s now", overlay->path, base);
+	}
+	snapshot_merged(t, snapshot_file_get(t, overlay->id));
 }

@@ -12,11 +12,18 @@
 #include "resource/controller/task/task_kind.h"
 
 void snapshot_plan_inspect(const struct vm *vm, Hv__SnapshotTask *d);
+/* Compares the tree with the survey. With *ret_moves the definition is to be changed first. */
+bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d, bool *ret_moves);
+/* Takes the snapshots that the task deletes off the list. */
+void snapshot_drop_asked(struct snapshot_tree *t, const Hv__SnapshotTask *d);
+void snapshot_plan_check(const struct vm *vm, Hv__SnapshotTask *d);
 bool snapshot_record_disks(struct vm *vm, const Hv__SnapshotTask *d);
 
 /* Both list the new files in the tree. */
 bool snapshot_plan_create(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d);
 bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d);
+/* Lists the state that a revert replaces as the snapshot d->former. */
+void snapshot_record_former(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d);
 /* The VM's definition names the new overlays now. */
 bool snapshot_record_overlays(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d);
 bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d);
@@ -25,6 +32,6 @@ bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__Sna
 bool snapshot_plan_remove(const struct vm *vm, Hv__SnapshotTask *d);
 bool snapshot_plan_merge(const struct vm *vm, Hv__SnapshotTask *d);
 void snapshot_record_removed(struct vm *vm);
-void snapshot_record_merged(struct vm *vm);
+void snapshot_record_merged(struct cluster *c, struct vm *vm);
 
 #endif

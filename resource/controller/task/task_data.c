@@ -2,6 +2,8 @@
 /* Reads and changes a task's data, its outcome and its VM's definition. */
 #include "resource/controller/task/task_kind.h"
 
+#include "proto/message.h"
+
 void *task_data(const struct vm *vm, const ProtobufCMessageDescriptor *type)
 {
 	const struct content *data = vm->task->data;
@@ -37,6 +39,38 @@ void task_fail(struct vm *vm, enum hv_rc rc, const char *text)
 	t->rc = rc;
 	free(t->text);
 	t->text = hv_xstrndup(text && *text ? text : hv_rc_text(rc), HV_TEXT_MAX);
+}
+
+void task_note(struct vm *vm, const char *fmt, ...)
+{
+	_cleanup_free_ char *note = NULL, *all = NULL;
+	struct vm_task *t = vm->task;
+	va_list ap;
+
+	if (t->rc)
+		return;
+	va_start(ap, fmt);
+	note = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+	all = t->text ? hv_xasprintf("%s; %s", note, t->text) : hv_xstrdup(note);
+	free(t->text);
+	t->text = hv_xstrndup(all, HV_TEXT_MAX);
+}
+
+Hv__VmAttributes *task_attributes(const struct vm *vm)
+{
+	Hv__VmAttributes *a = MESSAGE_NEW(vm_attributes);
+
+	message_set(&a->vm, vm->name);
+	a->memory_floor_mib = vm->memory_floor_mib;
+	for (size_t i = 0; i < vm_attribute_count(); i++) {
+		/* Later releases have more attributes, and must make the same list. */
+		if (!vm_attribute_in_backup(vm, i))
+			continue;
+		MESSAGE_APPEND(a, keys, hv_xstrdup(vm_attribute_at(i)->key));
+		MESSAGE_APPEND(a, values, vm_attribute_text(vm, i));
+	}
+	return a;
 }
 
 void task_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent)

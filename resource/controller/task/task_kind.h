@@ -8,6 +8,7 @@
 #ifndef HV_RESOURCE_CONTROLLER_TASK_TASK_KIND_H
 #define HV_RESOURCE_CONTROLLER_TASK_TASK_KIND_H
 
+#include "proto/snapshot.pb-c.h"
 #include "resource/controller/answer.h"
 
 /* clang-format off */
@@ -75,6 +76,10 @@ void task_data_freep(void *message);
 void task_set_data(struct vm *vm, const ProtobufCMessage *data);
 /* Sets the task's outcome, unless a step has failed before. The steps go on. */
 void task_fail(struct vm *vm, enum hv_rc rc, const char *text);
+/* Adds to the text that is shown when the task has succeeded. A later step's text replaces it. */
+void task_note(struct vm *vm, const char *fmt, ...) _printf_(2, 3);
+/* The VM's attributes, for the check of a new definition. On the heap (proto/message.h). */
+Hv__VmAttributes *task_attributes(const struct vm *vm);
 void task_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent);
 /* Replaces the VM's definition. A VM that runs keeps its present size until it ends. */
 void task_set_definition(struct cluster *c, struct vm *vm, const Hv__StepDefinition *d);

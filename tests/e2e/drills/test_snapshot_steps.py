@@ -130,6 +130,8 @@ def test_a_kill_in_a_step(lab, db, victim, operation, points):
     assert lab.guests()[NAME] == [db.host] and not db.snapshot_files()
     # The death of libvirtd may fail a snapshot; so may the VM's, if its memory is wanted. Everything else is finished.
     may_fail = (victim, points) == ("libvirtd", "take:during") or (operation == "memory" and victim in ("qemu", "host"))
+    if "START" in points and victim != "clusterd":     # a revert whose start has failed keeps the former state
+        names.discard("before-revert")
     assert names == {"merge": set(), "revert": {"old"}}.get(operation, {"new"}) or (may_fail and not names)
     db.run("rm -f /data/f/*-*")
 

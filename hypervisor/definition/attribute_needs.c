@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/requests/attribute_needs.h"
+#include "hypervisor/definition/attribute_needs.h"
 
 #include "hypervisor/definition/domain_guest.h"
 
@@ -23,24 +23,23 @@ const char *attribute_lacks(const struct domain_info *info, const char *key, con
 	return NULL;
 }
 
-char *attribute_broken(const struct vm *vm, const char *old_xml, const char *new_xml)
+char *attribute_broken(const Hv__VmAttributes *a, const char *old_xml, const char *new_xml)
 {
 	struct domain_info before, after;
 
 	if (domain_xml_parse(old_xml, strlen(old_xml), &before, NULL) != HV_OK ||
 	    domain_xml_parse(new_xml, strlen(new_xml), &after, NULL) != HV_OK)
 		return NULL;
-	if (after.mem_mib < vm->memory_floor_mib && after.mem_mib < before.mem_mib)
+	if (after.mem_mib < a->memory_floor_mib && after.mem_mib < before.mem_mib)
 		return hv_xasprintf("max_memory of VM %s would be below its memory_floor of %u MiB",
-				    vm->name, vm->memory_floor_mib);
-	for (size_t i = 0; i < vm_attribute_count(); i++) {
-		_cleanup_free_ char *value = vm_attribute_text(vm, i);
-		const char *key = vm_attribute_at(i)->key,
-			   *missing = attribute_lacks(&after, key, value);
+				    a->vm, a->memory_floor_mib);
+	for (size_t i = 0; i < a->n_keys && i < a->n_values; i++) {
+		const char *key = a->keys[i], *value = a->values[i];
+		const char *missing = attribute_lacks(&after, key, value);
 
 		if (missing && !attribute_lacks(&before, key, value))
 			return hv_xasprintf("%s=%s of VM %s would no longer work: %s", key, value,
-					    vm->name, missing);
+					    a->vm, missing);
 	}
 	return NULL;
 }

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The snapshot steps that come before the first change of a file: inspect, repoint, check. */
+#include "hypervisor/query/query.h"
+#include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/task/files.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define SPARE_MIB 64	/* stay free beside a memory file, for the guests' own writes */
+#define SURVEY_MS 15000 /* below the query's time limit */
+
+static void release(void *program)
+{
+	program_free(program);
+}
+
+static Hv__SnapshotSurvey *ask(struct step *s, const Hv__SnapshotSurvey *survey, enum job_step *ret)
+{
+	struct program *program = s->state;
+	Hv__SnapshotSurvey *reply = snapshot_ask(s, &program, survey, ret);
+
+	s->state = program;
+	s->release = release;
+	return reply;
+}
+
+/* ---- inspect */
+
+/* Another tool may have changed a disk since the last report. */
+static bool runs_as_defined(struct step *s, const Hv__SnapshotTask *d)
+{
+	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
+	_cleanup_message_ Hv__SnapshotTask *live = MESSAGE_NEW(snapshot_task);
+	bool same;
+
+	if (!xml) {
+		step_libvirt_failed(s, "reading the VM's disks");
+		return false;
+	}
+	free(snapshot_xml_disks(xml, live));
+	same = live->n_disks == d->n_disks;
+	for (size_t i = 0; same && i < d->n_disks; i++)
+		same = snapshot_xml_locate(xml, d->disks[i]->image).top;
+	if (!same)
+		job_finish(s->job, HV_TRY_AGAIN,
+			   "the VM's disks have just been changed outside the cluster: try again "
+			   "in ten seconds");
+	return same;
+}
+
+static bool memory_fits(struct step *s, const char *beside)
+{
+	virDomainInfo info;
+	struct statvfs fs;
+	unsigned long free_mib, needed_mib;
+
+	if (virDomainGetInfo(s->domain, &info) != 0 || statvfs(beside, &fs) != 0)
+		return true; /* the snapshot itself reports these errors */
+	free_mib = fs.f_bavail * fs.f_frsize >> 20;
+	needed_mib = (info.memory >> 10) + SPARE_MIB;
+	if (free_mib < needed_mib)
+		job_finish(s->job, HV_IO,
+			   "the memory needs up to %lu MiB beside %s, and %lu MiB are free: make "
+			   "room, or leave out --with-memory",
+			   needed_mib, beside, free_mib);
+	return free_mib >= needed_mib;
+}
+
+/* Lists the VM's disks in `d`. False: the job has failed. */
+static bool read_disks(struct step *s, Hv__SnapshotTask *d)
+{
+	bool creates = d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE;
+	_cleanup_free_ char *obstacle = NULL;
+
+	while (d->n_disks) /* of an earlier call */
+		hv__snapshot_disk__free_unpacked(d->disks[--d->n_disks], NULL);
+	obstacle = snapshot_xml_disks(s->xml, d);
+	if (creates && obstacle) {
+		job_finish(s->job, HV_REFUSED, "%s", obstacle);
+		return false;
+	}
+	if (s->domain && !runs_as_defined(s, d))
+		return false;
+	return !creates || !d->memory || !s->domain || !d->n_disks ||
+	       memory_fits(s, d->disks[0]->image);
+}
+
+/* Up to level 4. An image counts as deleted only if its backing file is there. */
+static void list_missing_tops(Hv__SnapshotTask *d)
+{
+	for (size_t i = 0; i < d->n_tops; i++)
+		if (access(d->tops[i]->overlay, F_OK) != 0 && errno == ENOENT &&
+		    access(d->tops[i]->image, F_OK) == 0)
+			MESSAGE_APPEND(d, files, hv_xstrdup(d->tops[i]->overlay));
+}
+
+enum job_step snapshot_inspect_step(struct step *s)
+{
+	Hv__SnapshotTask *d = snapshot_data(s);
+	Hv__SnapshotSurvey *found;
+	enum job_step instead;
+
+	if (!s->state && !read_disks(s, d))
+		return JOB_DONE;
+	if (!d->survey)
+		d->survey = MESSAGE_NEW(snapshot_survey);
+	for (size_t i = 0; !s->state && i < d->n_disks; i++)
+		if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE && !d->disks[i]->left_out)
+			MESSAGE_APPEND(d->survey, covered, hv_xstrdup(d->disks[i]->image));
+	found = ask(s, d->survey, &instead);
+	if (!found)
+		return instead;
+	hv__snapshot_survey__free_unpacked(d->survey, NULL);
+	d->survey = found;
+	if (!d->compares) /* hosts of level 4 would store a field that they do not know otherwise */
+		hv__snapshot_survey__free_unpacked(steal_ptr(d->survey), NULL);
+	list_missing_tops(d);
+	return snapshot_done(s);
+}
+
+/* ---- repoint, check */
+
+enum job_step snapshot_repoint_step(struct step *s)
+{
+	const Hv__SnapshotTask *d = snapshot_data(s);
+	char *xml = hv_xstrdup(s->xml);
+
+	for (size_t i = 0; xml && i < d->n_disks; i++) {
+		_cleanup_free_ char *before = xml;
+
+		xml = snapshot_xml_on_base(before, d->disks[i]);
+	}
+	return snapshot_done_with(s, xml);
+}
+
+/* The check for other users of the files has come before (step.h). */
+enum job_step snapshot_check_step(struct step *s)
+{
+	const Hv__SnapshotTask *d = snapshot_data(s);
+	_cleanup_message_ Hv__SnapshotSurvey *found = NULL;
+	enum job_step instead;
+
+	if (!d->survey || !d->survey->n_cleanup)
+		return step_done(s);
+	found = ask(s, d->survey, &instead);
+	return found ? step_done(s) : instead;
+}
+
+/* ---- for `hvcluster check` */
+
+enum hv_rc query_snapshot_files(struct query *q, const Hv__SnapshotSurvey *request,
+				Hv__SnapshotSurvey *reply)
+{
+	Hv__SnapshotSurvey survey = HV__SNAPSHOT_SURVEY__INIT;
+	_cleanup_free_ Hv__SnapshotSurvey *found = NULL; /* its members go to the reply */
+	_cleanup_program_ struct program *p = NULL;
+
+	survey.files = request->files;
+	survey.n_files = request->n_files;
+	survey.xml = q->head->xml;
+	survey.uuid = q->head->uuid;
+	p = vm_files_start("snapshots", &survey.base);
+	if (!program_wait(p, SURVEY_MS))
+		return query_fail(q, HV_TIMEOUT, "hvcluster storage",
+				  "the storage does not answer");
+	if (program_error(p))
+		return query_fail(q, vm_files_failure(p), NULL, "%s", program_error(p));
+	found = vm_files_output(p, &hv__snapshot_survey__descriptor);
+	if (!found)
+		return query_fail(q, HV_PROTOCOL, NULL, "the output of vm-files is not understood");
+	*reply = *found;
+	return HV_OK;
+}

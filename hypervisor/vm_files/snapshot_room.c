@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Checks that the storage has room for merges. A base grows by the overlay's data that it has no
+ * place for yet, and the overlay's space comes back only after the merge.
+ *
+ * The overlays' sizes are a quick bound. Where that does not fit, the files' maps are compared:
+ * the merge of data that was only overwritten needs nothing, and is how a full storage is freed.
+ */
+#include "hypervisor/vm_files/snapshots.h"
+#include "proto/child.h"
+#include "proto/size.h"
+
+#include <jansson.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define MAP_MS 600000
+#define MAP_BYTES (256U << 20)	  /* two million extents; untouched pages cost nothing */
+#define SPARE_MAX (256 * HV_MIB)  /* stay free for the guests' own writes */
+#define TABLE_BYTES (64 << 10)	  /* a qcow2 table, */
+#define TABLE_SPAN (512 * HV_MIB) /* and the part of the disk that it describes */
+
+/* The ranges of a disk for which a file has space: ascending, and apart. */
+struct map {
+	struct range {
+		uint64_t from, to;
+	} *at;
+	size_t count, cap;
+};
+
+struct layer {
+	const Hv__SnapshotFile *file;
+	struct stat st;
+	uint64_t bytes; /* on the storage, after the merges so far */
+	uint64_t size;	/* of the disk */
+	int64_t gain;	/* in the first layer of each file system: free bytes since the beginning */
+	struct map map;
+	bool mapped;
+};
+
+/* ---- maps */
+
+/* `from` is not below that of the last range. */
+static void map_add(struct map *m, struct range r)
+{
+	if (m->count && r.from <= m->at[m->count - 1].to) {
+		if (r.to > m->at[m->count - 1].to)
+			m->at[m->count - 1].to = r.to;
+		return;
+	}
+	if (m->count == m->cap)
+		m->at = hv_xrealloc(m->at, m->cap = 2 * m->cap + 64, sizeof(*m->at));
+	m->at[m->count++] = r;
+}
+
+static uint64_t map_bytes(const struct map *m)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < m->count; i++)
+		sum += m->at[i].to - m->at[i].from;
+	return sum;
+}
+
+static uint64_t map_tables(const struct map *m)
+{
+	uint64_t tables = 0, next = 0;
+
+	for (size_t i = 0; i < m->count; i++) {
+		uint64_t first = m->at[i].from / TABLE_SPAN,
+			 end = (m->at[i].to - 1) / TABLE_SPAN + 1;
+
+		tables += end - (first > next ? first : next);
+		next = end;
+	}
+	return tables;
+}
+
+static void map_join(struct map *m, const struct map *other)
+{
+	struct map both = {0};
+
+	for (size_t i = 0, k = 0; i < m->count || k < other->count;)
+		if (k == other->count || (i < m->count && m->at[i].from < other->at[k].from))
+			map_add(&both, m->at[i++]);
+		else
+			map_add(&both, other->at[k++]);
+	free(m->at);
+	*m = both;
+}
+
+/* A compressed cluster has no offset, and is not overwritten in place. */
+static bool takes_space(const json_t *extent, bool is_base, bool zeros_too)
+{
+	if (json_is_true(json_object_get(extent, "zero")))
+		return zeros_too && json_is_true(json_object_get(extent, "present"));
+	return json_is_true(json_object_get(extent, "data")) &&
+	       (!is_base || json_object_get(extent, "offset"));
+}
+
+/* Without the backing files. The image may be in use. */
+static char *run_map(const Hv__SnapshotFile *file)
+{
+	json_auto_t *image = json_pack("{ss s{ss ss}}", "driver", file->format, "file", "driver",
+				       "file", "filename", file->path);
+	_cleanup_free_ char *text = NULL, *name = NULL, *out = hv_xcalloc(1, MAP_BYTES);
+
+	if (strcmp(file->format, "qcow2") == 0)
+		json_object_set_new(image, "backing", json_null());
+	text = json_dumps(image, 0);
+	name = hv_xasprintf("json:%s", text ? text : "");
+	if (child_ask_with(
+		(const char *const[]){"qemu-img", "map", "-U", "--output=json", name, NULL},
+		&(struct child_files){.err = CHILD_NOTHING}, MAP_MS, out, MAP_BYTES) != 0 ||
+	    !strchr(out, ']'))
+		return NULL;
+	return steal_ptr(out);
+}
+
+/* False: qemu-img has failed. */
+static bool read_map(struct layer *l, bool is_base, bool zeros_too)
+{
+	_cleanup_free_ char *out = l->mapped ? NULL : run_map(l->file);
+
+	for (const char *at = out; at && (at = strchr(at, '{')); at++) {
+		json_auto_t *extent = json_loadb(at, strcspn(at, "}") + 1, 0, NULL);
+		uint64_t from = (uint64_t)json_integer_value(json_object_get(extent, "start"));
+		uint64_t length = (uint64_t)json_integer_value(json_object_get(extent, "length"));
+
+		l->size = from + length;
+		if (length && takes_space(extent, is_base, zeros_too))
+			map_add(&l->map, (struct range){from, from + length});
+	}
+	l->mapped |= out != NULL;
+	return l->mapped;
+}
+
+/* ---- one merge */
+
+static uint64_t above(uint64_t a, uint64_t b)
+{
+	return a > b ? a - b : 0;
+}
+
+/* QEMU copies zeros like data when it merges a file from the middle of a running chain. */
+static bool copies_zeros(const Hv__SnapshotSurvey *s, const struct layer *overlay)
+{
+	return s->running && overlay->file->in_use && !overlay->file->attached;
+}
+
+static uint64_t growth_by_maps(const Hv__SnapshotSurvey *s, struct layer *overlay,
+			       struct layer *base)
+{
+	uint64_t bytes, tables, growth, limit;
+
+	if (!read_map(overlay, false, copies_zeros(s, overlay)) || !read_map(base, true, false))
+		return overlay->bytes;
+	bytes = map_bytes(&base->map);
+	tables = map_tables(&base->map);
+	map_join(&base->map, &overlay->map);
+	growth = map_bytes(&base->map) - bytes;
+	/* Writes that the guest has not flushed take space, and are not in the map yet. */
+	if (s->running && overlay->file->attached)
+		growth +=
+		    above(overlay->bytes, map_bytes(&overlay->map) + HV_MIB + overlay->size / 4096);
+	/* Space that was reserved by fallocate() looks like a hole. */
+	limit = above(overlay->size, base->bytes);
+	if (growth && strcmp(base->file->format, "qcow2") == 0) {
+		tables = (map_tables(&base->map) - tables) * TABLE_BYTES;
+		return tables + (limit ? growth : 0);
+	}
+	return growth < limit ? growth : limit;
+}
+
+static uint64_t with_spare(uint64_t growth)
+{
+	return growth + (growth / 8 < SPARE_MAX ? growth / 8 : SPARE_MAX);
+}
+
+/* ---- all of them, in their order */
+
+static int64_t *gain_of(struct layer *layers, const struct layer *l)
+{
+	while (layers->st.st_dev != l->st.st_dev)
+		layers++;
+	return &layers->gain;
+}
+
+/* Returns why there is no room, or NULL. */
+static char *play_merge(const Hv__SnapshotSurvey *s, struct layer *layers,
+			const Hv__SnapshotCleanup *item, bool exact)
+{
+	struct layer *overlay = &layers[item->file], *base = &layers[item->backing];
+	uint64_t growth = exact ? growth_by_maps(s, overlay, base) : overlay->bytes;
+	struct statvfs fs;
+	int64_t left;
+
+	if (!S_ISREG(base->st.st_mode) || statvfs(base->file->path, &fs) != 0 || !fs.f_blocks)
+		return NULL; /* the merge itself reports a missing file */
+	left = (int64_t)(fs.f_bavail * fs.f_frsize) + *gain_of(layers, base);
+	*gain_of(layers, base) -= (int64_t)growth;
+	base->bytes += growth;
+	if (!growth || left >= (int64_t)with_spare(growth))
+		return NULL;
+	return hv_xasprintf("the merge into %s needs %s of free space for a while, and would have "
+			    "%s: make room on that storage",
+			    base->file->path,
+			    HV_SIZE_TEXT((with_spare(growth) / HV_MIB + 1) * HV_MIB),
+			    HV_SIZE_TEXT(left > 0 ? (uint64_t)left / HV_MIB * HV_MIB : 0));
+}
+
+static char *play(const Hv__SnapshotSurvey *s, bool exact)
+{
+	_cleanup_free_ struct layer *layers = hv_xcalloc(s->n_files + 1, sizeof(*layers));
+	char *why = NULL;
+
+	for (size_t i = 0; i < s->n_files; i++) {
+		layers[i].file = s->files[i];
+		if (stat(s->files[i]->path, &layers[i].st) == 0)
+			layers[i].bytes = (uint64_t)layers[i].st.st_blocks * 512;
+	}
+	for (size_t i = 0; i < s->n_cleanup && !why; i++) {
+		const Hv__SnapshotCleanup *item = s->cleanup[i];
+
+		if (item->file >= s->n_files || item->backing >= s->n_files)
+			fail(HV_PROTOCOL, "the survey's cleanup names no file");
+		if (!item->merge)
+			*gain_of(layers, &layers[item->file]) += (int64_t)layers[item->file].bytes;
+		else if (!exact && copies_zeros(s, &layers[item->file]))
+			why = hv_xstrdup("only the maps can tell");
+		else
+			why = play_merge(s, layers, item, exact);
+	}
+	for (size_t i = 0; i < s->n_files; i++)
+		free(layers[i].map.at);
+	return why;
+}
+
+void snapshot_check_room(const Hv__SnapshotSurvey *survey)
+{
+	_cleanup_free_ char *doubt = play(survey, false), *why = doubt ? play(survey, true) : NULL;
+
+	if (why)
+		fail(HV_REFUSED, "%s", why);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* snapshots.h - the parts of vm-files that look at the files of a VM's snapshots. */
+#ifndef HV_HYPERVISOR_VM_FILES_SNAPSHOTS_H
+#define HV_HYPERVISOR_VM_FILES_SNAPSHOTS_H
+
+#include "hypervisor/vm_files/util.h"
+#include "proto/snapshot.pb-c.h"
+
+/* Files in a disk's chain. libvirt 11.3 cannot parse QEMU's description of a longer one. */
+#define SNAPSHOT_LAYERS_MAX 25
+
+/* Fills in what is there, and appends strangers. Fails if a disk of `covered` has no layer left. */
+void snapshot_survey(Hv__SnapshotSurvey *survey);
+/* Fails if a storage would fill up during the survey's cleanup. Needs the filled-in survey. */
+void snapshot_check_room(const Hv__SnapshotSurvey *survey);
+
+#endif

@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Snapshots and their files: disks that are left out or detached, room, layers, and records that are older than the files.
+
+The guests do not write: qemu-io does, while they are stopped. tests/unit/test_brain_snapshot.c has more ways in which files can differ.
+"""
+
+import json
+import re
+
+import pytest
+
+pytestmark = pytest.mark.hosts(2)
+REFUSED = 4
+
+
+class Site:
+    def __init__(self, cluster):
+        self.cluster, self.lab = cluster, cluster.lab
+
+    def sh(self, script):
+        return self.lab.exec("host1", "sh", "-ec", script).stdout.strip()
+
+    def run(self, *lines):
+        """Returns what the last command has said."""
+        for line in lines:
+            done = self.cluster.run(*line.split(), "--wait")
+        return done.stdout + done.stderr
+
+    def fails(self, line):
+        done = self.cluster.run(*line.split(), "--wait", check=False)
+        assert done.returncode, done
+        return done.stderr
+
+    def refused(self, why, line):
+        """A refusal changes nothing."""
+        def state():
+            return self.xml(), self.snapshots(), self.sh("ls -R /srv/vms/*.hvm"), self.lab.run("guests")
+        before = state()
+        assert why in self.fails(line)
+        assert state() == before
+
+    def create(self):
+        self.run("vm create db --memory 32M --disk 16M --folder /srv/vms --stopped")
+        return self.sh("echo /srv/vms/db-*.hvm")
+
+    def xml(self):
+        return self.cluster.run("vm", "show", "db", "--xml").stdout
+
+    def edit(self, pattern, new):
+        xml, count = re.subn(pattern, new, self.xml(), count=1, flags=re.S)
+        assert count, pattern
+        (self.lab.shared / "edit.xml").write_text(xml)
+        self.run("vm edit db /srv/vms/edit.xml")
+
+    def snapshots(self):
+        return [one["name"] for one in self.cluster.json("vm", "snapshot-list", "db")["snapshots"]]
+
+    def top(self, target="vda"):
+        return next((one["source"] for one in self.cluster.json("disk", "list", "db")["disks"] if one["target"] == target), None)
+
+    def write(self, byte, target="vda", where="0 64k"):
+        self.sh(f"qemu-io -c 'write -P {byte} {where}' {self.top(target)}")
+
+    def holds(self, path, byte):
+        return self.lab.exec("host1", "qemu-io", "-r", "-U", "-c", f"read -P {byte} 0 64k", path, check=False).returncode == 0
+
+    def findings(self):
+        report = json.loads(self.cluster.run("check", "--json", check=False).stdout)
+        return [one for one in report["findings"] if one["code"] == "snapshot-files"]
+
+    def restore(self):
+        self.cluster.run("vm", "set", "db", "managed=off")
+        self.run("vm remove db")
+        self.cluster.run("restore", "/srv/vms/night.backup", "db", "--yes")
+
+
+def hint(text):
+    return re.search(r"'hvcluster ([^']*)'", text)[1].replace(" --wait", "")
+
+
+def test_disks_that_are_left_out_or_detached(cluster):
+    site = Site(cluster)
+    folder = site.create()
+    data = f"{folder}/data.qcow2"
+    site.run(f"disk add db 8M file={data}")
+    site.edit(r"<disk ((?:(?!<disk ).)*data\.qcow2)", r"<disk snapshot='no' \1")
+    assert "left out, and not changed by a revert: vdb" in site.run("vm snapshot-create db one")
+    site.run("vm start db")
+    site.refused("leave out --with-memory", "vm snapshot-create db warm --with-memory")
+    assert "left out" in site.run("vm snapshot-create db live")
+    site.run("vm stop db --force", "vm snapshot-delete db live")
+    site.write(1, "vdb")
+
+    # The disk's file of then is the base of a later snapshot.
+    site.edit(r"snapshot=.no.", "")
+    site.run("vm snapshot-create db two")
+    site.write(2, "vdb")
+    overlay = site.top("vdb")
+    site.run("vm snapshot-revert db one")
+    assert site.top("vdb") == overlay != data and site.holds(overlay, 2) and site.holds(data, 1)
+
+    # The disk has got the mark since the snapshot.
+    site.edit(r"<disk ((?:(?!<disk ).)*\.vdb\.qcow2)", r"<disk snapshot='no' \1")
+    site.run("vm snapshot-revert db two")
+    assert site.top("vdb") == overlay and site.holds(overlay, 2)
+
+    assert f"merged into {data}" in site.run("disk remove db vdb")
+    assert "vdb is not part of the snapshot" in site.run("vm snapshot-revert db one")
+    assert site.top("vdb") is None
+    site.run("vm start db")
+    assert f"is {data} now" in site.run("vm snapshot-delete db --all")
+    assert site.holds(data, 2) and site.sh(f"ls {folder}").split() == ["data.qcow2", "vda.qcow2"]
+
+
+@pytest.mark.hosts(1)
+def test_a_merge_needs_room_only_for_data_that_the_base_lacks(lab, cluster):
+    site = Site(cluster)
+    site.create()
+    site.sh("mkdir /run/small; mount -t tmpfs -o size=21m small /run/small; qemu-img create -f qcow2 /run/small/db.qcow2 32M")
+    site.edit(r"</devices>", "<disk type='file'><driver type='qcow2'/><source file='/run/small/db.qcow2'/>"
+              "<target dev='vdb' bus='virtio'/></disk></devices>")
+    site.run("vm snapshot-create db one")
+    site.write(1, "vdb", "0 8M")
+    site.run("vm snapshot-create db two")
+    site.write(2, "vdb", "0 8M")
+    site.refused("free space", "vm snapshot-delete db --all")
+
+    # Room for the first merge is enough for both, because the second only overwrites.
+    site.sh("mount -o remount,size=27m /run/small")
+    site.run("vm snapshot-delete db --all", "vm snapshot-create db three")
+    site.write(3, "vdb", "0 8M")
+    site.run("vm start db")
+    site.sh("cat /dev/zero >/run/small/filler || true; truncate -s -256K /run/small/filler")
+    site.run("vm snapshot-delete db three")
+    assert site.top("vdb") == "/run/small/db.qcow2" and site.holds("/run/small/db.qcow2", 3)
+
+
+def test_layers_are_bounded(lab, cluster):
+    site = Site(cluster)
+    folder = site.create()
+    site.sh(f"cd {folder}; cp vda.qcow2 1.img; for n in $(seq 2 24); do qemu-img create -u -f qcow2 -F qcow2 -b $PWD/$((n-1)).img $n.img"
+            " 16M; done; chmod a+r *.img")
+    site.edit(r"vda\.qcow2", "24.img")
+    site.run("vm snapshot-create db last")
+    site.refused("has 25 layers", "vm snapshot-create db more")
+    site.run("vm snapshot-delete db last")
+
+    # Another tool is not bounded. The XML of the running VM nests one element for each of its snapshots.
+    site.edit(r"24\.img", "vda.qcow2")
+    site.run("vm start db host1")
+    tool = f"for n in $(seq 31); do virsh snapshot-create-as db --disk-only --no-metadata --diskspec vda,file={folder}/tool$n || exit; done"
+    if lab.exec("host1", "sh", "-c", tool, check=False).returncode == 0:    # libvirt 11.3 gives up earlier
+        assert "too many layers" in site.fails("vm snapshot-merge db")
+
+
+@pytest.mark.telling
+def test_a_restored_vm_starts_on_its_latest_data(lab, cluster):
+    site = Site(cluster)
+    folder = site.create()
+    site.run("vm snapshot-create db one")
+    site.write(1)
+    cluster.run("backup", "/srv/vms/night.backup")
+
+    # A later branch, while the recorded disk is whole.
+    site.run("vm snapshot-create db two", "vm snapshot-revert db one")
+    site.write(2)
+    latest = site.top()
+    site.restore()
+    assert latest in site.findings()[0]["text"]
+    cluster.run(*hint(site.fails("vm start db")).split())
+    site.run("vm start db")
+    assert site.top() == latest and site.holds(latest, 2) and not site.findings()
+
+    # The recorded disk was merged.
+    site.run("vm stop db --force")
+    site.sh(f"cd {folder}; rm $(ls *.vda.qcow2 | grep -v {latest.split('/')[-1]})")
+    site.run("vm snapshot-delete db one")
+    site.restore()
+    site.run("vm start db")
+    assert site.top() == f"{folder}/vda.qcow2" and site.holds(site.top(), 2) and not site.snapshots()
+
+    # A file was deleted by hand.
+    site.run("vm snapshot-create db three")
+    site.sh(f"rm {folder}/*.xml")
+    assert "snapshot-merge db" in site.findings()[0]["fix"]
+    site.run(hint(site.fails("vm snapshot-create db four")), "vm stop db --force", "vm remove db --delete-disks --yes")
+
+
+def test_a_revert_checks_attributes_and_keeps_the_former_state_until_the_vm_runs(lab, cluster):
+    site = Site(cluster)
+    site.create()
+    site.edit(r"</devices>", "<filesystem><source dir='/srv/vms/share'/><target dir='share'/></filesystem></devices>")
+    site.edit(r"<channel .*?</channel>", "")
+    site.run("vm snapshot-create db old")
+    site.edit(r"<filesystem.*?</filesystem>", "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>")
+    site.write(1)
+    cluster.run("vm", "set", "db", "heartbeat_s=600")
+    site.refused("heartbeat_s=600", "vm snapshot-revert db old")
+
+    cluster.run("vm", "set", "db", "heartbeat_s=0")
+    site.run("vm start db")
+    assert "kept as snapshot 'before-revert'" in site.fails("vm snapshot-revert db old")
+    site.run("vm stop db --force", "vm snapshot-revert db before-revert", "vm start db", "vm snapshot-delete db --all")
+    assert site.holds(site.top(), 1)

@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The task "snapshot" of a restored VM, whose files have changed since: BEFORE / EVENT / AFTER. */
+#include "tests/unit/brain_world.h"
+
+#include "proto/message.h"
+#include "resource/controller/task/snapshot_compare.h"
+#include "resource/state/level.h"
+#include "resource/state/state_fields.h"
+
+#include <criterion/criterion.h>
+
+#define ACTION(name) HV__SNAPSHOT_ACTION__SNAPSHOT_##name
+#define assert_step(name) cr_assert_str_eq(db()->task->step, "snapshot-" name)
+#define WHOLE "/a.xml /b.xml /0 /1:/0 /2:/1"
+
+static struct world *w;
+static bool with_memory; /* snapshot a */
+
+static void free_world(void)
+{
+	world_free(w);
+}
+
+TestSuite(brain_snapshot, .fini = free_world);
+
+static const struct vm *db(void)
+{
+	return vm(w, "db");
+}
+
+static const struct snapshot_file *file(const char *path)
+{
+	return snapshot_file_find(&db()->snapshots, path);
+}
+
+static void take(struct snapshot_tree *t, const char *name, uint32_t image, const char *xml)
+{
+	struct vm_snapshot *s = snapshot_add(t, name);
+
+	snapshot_file_add(t, xml, NULL, 0)->created = true;
+	s->definition = snapshot_file_find(t, xml)->id;
+	s->definition_hash = hv_xstrdup("00");
+	s->vm_name = hv_xstrdup("db");
+	s->disks = hv_xmemdup(&(struct snapshot_disk){hv_xstrdup("vda"), image}, sizeof(*s->disks));
+	s->n_disks = 1;
+}
+
+/* The backup has /0 (snapshot a) <- /1 (snapshot b) <- /2 (the VM). */
+static void restore(uint32_t level)
+{
+	_cleanup_tree_ struct snapshot_tree t = {0};
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+	struct record_writer packed = {0};
+
+	snapshot_file_add(&t, "/0", "qcow2", 0);
+	snapshot_file_add(&t, "/1", "qcow2", 1)->created = true;
+	snapshot_file_add(&t, "/2", "qcow2", 2)->created = true;
+	t.files[2].top = t.files[2].attached = true;
+	take(&t, "a", 1, "/a.xml");
+	take(&t, "b", 2, "/b.xml");
+	if (with_memory)
+		t.items[0].memory = snapshot_file_add(&t, "/a.save", NULL, 0)->id;
+	record_put(&packed, &record_snapshot_tree, &t);
+	add.name = "db";
+	add.uuid = (char *)uuid_of("db");
+	add.xml = "<domain/>";
+	add.mem_mib = add.vcpus = 1;
+	add.restored = true;
+	add.snapshots = (ProtobufCBinaryData){packed.len, packed.data};
+	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
+	cmd.vm_add = &add;
+	w = world_of_level(3, level);
+	command(w, &cmd);
+	free(packed.data);
+}
+
+/* NULL: none. */
+static void choose(const char *path)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmOverlay overlay = HV__VM_OVERLAY__INIT;
+
+	overlay.name = "db";
+	overlay.files = (char **)&path;
+	overlay.n_files = path != NULL;
+	cmd.body_case = HV__COMMAND__BODY_VM_OVERLAY;
+	cmd.vm_overlay = &overlay;
+	command(w, &cmd);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+static const struct operation *ask(Hv__SnapshotAction action, const char *name)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__SnapshotTask d = HV__SNAPSHOT_TASK__INIT;
+
+	d.action = action;
+	d.name = (char *)name;
+	d.memory = action == ACTION(REVERT);
+	task.name = "db";
+	task.kind = "snapshot";
+	task.data = message_pack(&d.base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	command(w, &cmd);
+	free(task.data.data);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	return op(w, w->op);
+}
+
+static Hv__SnapshotTask *data(void)
+{
+	return hv__snapshot_task__unpack(NULL, db()->task->data->len, db()->task->data->data);
+}
+
+static void succeed(const Hv__SnapshotTask *d)
+{
+	const struct operation *job = running(w, OP_TASK_STEP, 0);
+	Hv__Event ev = HV__EVENT__INIT;
+	Hv__OpResult r = HV__OP_RESULT__INIT;
+	Hv__StepResult changes = HV__STEP_RESULT__INIT;
+
+	changes.data = d ? message_pack(&d->base) : changes.data;
+	r.op = job->id;
+	r.attempt = job->attempt;
+	r.node = job->node;
+	r.observed = db()->node ? RUNNING : ABSENT;
+	r.step = &changes;
+	ev.body_case = HV__EVENT__BODY_OP_RESULT;
+	ev.op_result = &r;
+	step(w, &ev, r.node);
+	free(changes.data.data);
+}
+
+static void finish(void)
+{
+	for (all_succeed(w); db()->task; all_succeed(w))
+		succeed(NULL);
+}
+
+/* From 1. A new path becomes a stranger. */
+static uint32_t place_of(Hv__SnapshotSurvey *s, const char *path)
+{
+	for (size_t i = 0; i < s->n_files; i++)
+		if (strcmp(s->files[i]->path, path) == 0)
+			return (uint32_t)i + 1;
+	MESSAGE_APPEND(s, files, MESSAGE_NEW(snapshot_file));
+	message_set(&s->files[s->n_files - 1]->path, path);
+	return (uint32_t)s->n_files;
+}
+
+/* The storage has `files`, each as PATH or PATH:BASE, and the definition names `disk` (or NULL). */
+static void inspected(const char *files, const char *disk)
+{
+	_cleanup_message_ Hv__SnapshotTask *d = data();
+	_cleanup_free_ char *words = hv_xstrdup(files);
+	Hv__SnapshotSurvey *s = d->survey;
+
+	assert_step("inspect");
+	for (size_t i = 0; i < s->n_files; i++)
+		s->files[i]->state = HV__SNAPSHOT_FILE__STATE__GONE;
+	for (char *rest = words, *base; (base = strsep(&rest, " "));) {
+		uint32_t at = place_of(s, strsep(&base, ":")), below = base ? place_of(s, base) : 0;
+
+		s->files[at - 1]->state = HV__SNAPSHOT_FILE__STATE__PRESENT;
+		s->files[at - 1]->backing = below;
+	}
+	for (uint32_t at = disk ? place_of(s, disk) : 0; at; at = s->files[at - 1]->backing) {
+		s->files[at - 1]->in_use = true;
+		s->files[at - 1]->attached = strcmp(s->files[at - 1]->path, disk) == 0;
+	}
+	if (disk) {
+		MESSAGE_APPEND(d, disks, MESSAGE_NEW(snapshot_disk));
+		message_set(&d->disks[0]->target, "vda");
+		message_set(&d->disks[0]->image, disk);
+		message_set(&d->disks[0]->format, "qcow2");
+	}
+	succeed(d);
+}
+
+static void started_with(const char *files)
+{
+	restore(HV_LEVEL);
+	vm_start(w, "db", "");
+	inspected(files, "/2");
+}
+
+static void expect_move(const char *files, const char *to)
+{
+	_cleanup_message_ Hv__SnapshotTask *d = data();
+
+	assert_step("repoint");
+	cr_assert_str_eq(d->disks[0]->image, to);
+	succeed(NULL);
+	inspected(files, to);
+	cr_assert_eq(db()->state, VM_STARTING);
+	cr_assert(file(to)->attached && !db()->n_overlays);
+}
+
+static void expect_hold(const char *words)
+{
+	_cleanup_free_ char *why = reason_sentence(&db()->reason);
+
+	cr_assert_eq(db()->state, VM_FAILED);
+	cr_assert(strstr(why, words), "%s", why);
+}
+
+static void running_db(void)
+{
+	started_with(WHOLE);
+	all_succeed(w);
+	cr_assert_eq(db()->state, VM_RUNNING);
+}
+
+Test(brain_snapshot, level_4_starts_without_a_comparison)
+{
+	restore(4);
+	vm_start(w, "db", "");
+	cr_assert(!db()->task && db()->state == VM_STARTING);
+}
+
+Test(brain_snapshot, a_merge_in_the_middle_moves_the_later_snapshot)
+{
+	started_with("/b.xml /0 /2:/0");
+	cr_assert_eq(db()->state, VM_STARTING);
+	cr_assert_eq(db()->snapshots.n_items, 1);
+	cr_assert_str_eq(snapshot_of_file(&db()->snapshots, file("/0")->id)->name, "b");
+	cr_assert_not(snapshot_cleanup_due(&db()->snapshots));
+}
+
+Test(brain_snapshot, a_disk_that_was_merged_follows_its_data)
+{
+	started_with("/a.xml /0 /1:/0");
+	expect_move("/a.xml /0 /1:/0", "/1");
+	cr_assert_str_eq(db()->snapshots.current, "a");
+}
+
+Test(brain_snapshot, a_later_branch_is_a_question_although_the_recorded_disk_is_whole)
+{
+	started_with(WHOLE " /3:/0");
+	expect_hold("'hvcluster vm overlay db /3'");
+	choose("/3");
+	inspected(WHOLE " /3:/0", "/2");
+	expect_move(WHOLE " /3:/0", "/3");
+	cr_assert(file("/2")->top, "the other branch is kept");
+	cr_assert_str_eq(db()->snapshots.current, "a");
+}
+
+Test(brain_snapshot, none_keeps_the_recorded_disk_and_leaves_the_stranger_alone)
+{
+	started_with(WHOLE " /3:/0");
+	choose(NULL);
+	inspected(WHOLE " /3:/0", "/2");
+	cr_assert(db()->state == VM_STARTING && !file("/3"));
+}
+
+Test(brain_snapshot, a_disk_never_falls_back_to_the_image_of_a_snapshot)
+{
+	started_with("/a.xml /b.xml /0 /1:/0");
+	expect_hold("'hvcluster vm snapshot-revert db b'");
+	ask(ACTION(REVERT), "b");
+}
+
+Test(brain_snapshot, a_hole_in_a_chain_changes_no_record)
+{
+	started_with("/b.xml /0 /2:/1");
+	expect_hold("/1 is missing, and /2 lies on it");
+	cr_assert_eq(db()->snapshots.n_items, 2);
+}
+
+Test(brain_snapshot, a_missing_file_costs_only_the_snapshot_that_is_given_up)
+{
+	hv_op_id id;
+
+	running_db();
+	id = ask(ACTION(DELETE), "b")->id;
+	inspected("/b.xml /0 /1:/0 /2:/1", "/2");
+	cr_assert_eq(op(w, id)->rc, HV_REFUSED);
+	cr_assert_eq(db()->snapshots.n_items, 2);
+	ask(ACTION(DELETE), "a");
+	inspected("/b.xml /0 /1:/0 /2:/1", "/2");
+	assert_step("check");
+}
+
+Test(brain_snapshot, a_refused_check_keeps_the_snapshots)
+{
+	running_db();
+	ask(ACTION(DELETE_ALL), "");
+	inspected(WHOLE, "/2");
+	result_of(w, running(w, OP_TASK_STEP, 0), HV_REFUSED, RUNNING, "no room");
+	cr_assert(!db()->task && db()->snapshots.n_items == 2);
+}
+
+Test(brain_snapshot, a_detached_disk_is_merged)
+{
+	hv_op_id id;
+
+	running_db();
+	id = ask(ACTION(DELETE_ALL), "")->id;
+	inspected(WHOLE, NULL);
+	finish();
+	cr_assert_str_eq(op(w, id)->text, "the detached disk /2 is /0 now");
+	cr_assert_eq(db()->snapshots.n_files, 0);
+}
+
+static void revert_until_the_start(void)
+{
+	_cleanup_message_ Hv__SnapshotTask *d = NULL;
+
+	running_db();
+	ask(ACTION(REVERT), "a");
+	inspected(WHOLE, "/2");
+	succeed(NULL);
+	assert_step("branch");
+	d = data();
+	message_set(&d->former_hash, "00");
+	succeed(d);
+	result(w, "db", HV_OK, ABSENT);
+	succeed(NULL);
+	assert_step("start");
+}
+
+Test(brain_snapshot, a_revert_removes_the_former_state_when_the_vm_runs)
+{
+	revert_until_the_start();
+	finish();
+	cr_assert(db()->snapshots.n_items == 2 && !file("/2"));
+}
+
+Test(brain_snapshot, a_revert_keeps_the_former_state_if_the_vm_does_not_start)
+{
+	revert_until_the_start();
+	result(w, "db", HV_HYPERVISOR, ABSENT);
+	finish();
+	cr_assert_str_eq(snapshot_of_file(&db()->snapshots, file("/2")->id)->name, "before-revert");
+	cr_assert_str_eq(snapshot_find(&db()->snapshots, "before-revert")->parent, "b");
+	cr_assert_str_eq(db()->snapshots.current, "a");
+}
+
+Test(brain_snapshot, a_stop_during_a_revert_wins_over_the_snapshots_memory)
+{
+	with_memory = true;
+	started_with(WHOLE " /a.save");
+	all_succeed(w);
+	ask(ACTION(REVERT), "a");
+	vm_stop(w, "db", false);
+	inspected(WHOLE " /a.save", "/2");
+	finish();
+	cr_assert(db()->state == VM_STOPPED && db()->saved.file);
+}
+
+/* Each state of the five files and a stranger, with each base for the overlays. */
+Test(brain_snapshot, every_survey_gives_a_valid_tree_and_frees_no_recorded_top)
+{
+	restore(HV_LEVEL);
+	for (unsigned n = 0; n < 729 * 7 * 7 * 3; n++) {
+		_cleanup_message_ Hv__SnapshotSurvey *s = snapshot_survey_new(&db()->snapshots);
+		_cleanup_verdict_ struct snapshot_verdict v = {0};
+		const struct snapshot_file *top;
+		unsigned rest = n;
+
+		place_of(s, "/3");
+		for (size_t i = 0; i < s->n_files; i++, rest /= 3)
+			s->files[i]->state = rest % 3;
+		s->files[1]->backing = rest % 7;
+		s->files[2]->backing = rest / 7 % 7;
+		s->files[5]->backing = rest / 49 + 1;
+		s->files[2]->attached = s->files[2]->in_use = n % 2;
+		snapshot_compare(db(), s, &v);
+		top = snapshot_file_find(&v.tree, "/2");
+		if (v.broken || s->files[2]->state == HV__SNAPSHOT_FILE__STATE__GONE)
+			continue;
+		if (!snapshot_tree_valid(&v.tree) || !top || snapshot_file_removable(&v.tree, top))
+			cr_assert_fail("survey %u", n);
+	}
+}
