@@ -299,6 +299,8 @@ libdomainxml_a_SOURCES = \
 	hypervisor/definition/media.c hypervisor/definition/media.h \
 	hypervisor/definition/places.c hypervisor/definition/places.h \
 	hypervisor/migration/owner_label.c hypervisor/migration/owner_label.h \
+	hypervisor/definition/firmware_files.c hypervisor/definition/firmware_files.h \
+	hypervisor/definition/machine.c hypervisor/definition/machine.h \
 	hypervisor/xml/domain_doc.c hypervisor/xml/domain_doc.h \
 	hypervisor/definition/domain_fixed.c hypervisor/definition/domain_fixed.h \
 	hypervisor/definition/domain_guest.c hypervisor/definition/domain_guest.h \
@@ -411,6 +413,8 @@ libhypervisor_a_SOURCES = \
 	hypervisor/running/devices.c hypervisor/running/devices.h \
 	hypervisor/running/domain_log.c hypervisor/running/domain_log.h \
 	hypervisor/running/events.c hypervisor/running/events.h \
+	hypervisor/running/firmware_watch.c hypervisor/running/firmware_watch.h \
+	hypervisor/running/start_files.c hypervisor/running/start_files.h \
 	hypervisor/guest/agent.c hypervisor/guest/agent.h \
 	hypervisor/guest/freeze.c hypervisor/guest/freeze.h \
 	hypervisor/guest/terminal_filter.c hypervisor/guest/terminal_filter.h \
@@ -458,6 +462,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/migration/stuck.c hypervisor/migration/stuck.h \
 	hypervisor/storage/usage_query.c \
 	hypervisor/task/files.c hypervisor/task/files.h \
+	hypervisor/task/firmware.c \
 	hypervisor/snapshot/snapshot_files.c \
 	hypervisor/snapshot/snapshot_inspect.c \
 	hypervisor/snapshot/snapshot_merge.c \
@@ -503,8 +508,13 @@ VM_FILES_PARTS = \
 	hypervisor/storage/image.c \
 	hypervisor/vm_files/delete.c \
 	hypervisor/vm_files/export.c \
+	hypervisor/vm_files/firmware.c \
+	hypervisor/vm_files/firmware.h \
+	hypervisor/vm_files/firmware_carry.c \
+	hypervisor/vm_files/firmware_state.c \
 	hypervisor/vm_files/folder.c \
 	hypervisor/vm_files/import.c \
+	hypervisor/vm_files/leave.c \
 	hypervisor/vm_files/make.c \
 	hypervisor/vm_files/need.c \
 	hypervisor/vm_files/pack.c \
@@ -554,6 +564,7 @@ libclusterd_a_SOURCES = \
 	clusterd/executor.c clusterd/executor.h clusterd/executor_fence.c clusterd/executor_priv.h \
 	clusterd/farewell.c clusterd/farewell.h \
 	clusterd/fence_job.c clusterd/fence_job.h \
+	clusterd/firmware_list.c clusterd/firmware_list.h \
 	clusterd/guest_mirror.c clusterd/guest_mirror.h \
 	clusterd/history.c clusterd/history.h \
 	clusterd/host_setup.c clusterd/host_setup.h \
@@ -624,6 +635,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_vm_snapshots.c \
 	clusterd/requests/views.h \
 	clusterd/requests/kept_cache.c clusterd/requests/kept_cache.h \
+	clusterd/requests/machine_type.c clusterd/requests/machine_type.h \
 	clusterd/requests/need_question.c clusterd/requests/need_question.h \
 	clusterd/requests/usage_question.c clusterd/requests/usage_question.h \
 	clusterd/requests/vm_xml.c clusterd/requests/vm_xml.h \
@@ -765,6 +777,8 @@ libcli_a_SOURCES = \
 	cli/vm/cloud_init.c \
 	cli/vm/create.c \
 	cli/vm/files.c \
+	cli/vm/remove.c \
+	cli/vm/write_check.c cli/vm/write_check.h \
 	cli/vm/new_vm.c cli/vm/new_vm.h \
 	cli/vm/console.c \
 	cli/vm/guest.c \
@@ -925,7 +939,9 @@ UNIT_TESTS = \
 	tests/unit/test_log_store_damage \
 	tests/unit/test_log_store_format \
 	tests/unit/test_loop_watch \
+	tests/unit/test_firmware \
 	tests/unit/test_kept \
+	tests/unit/test_machine_type \
 	tests/unit/test_manual \
 	tests/unit/test_member \
 	tests/unit/test_need \
@@ -971,10 +987,12 @@ tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor
 tests_unit_test_member_CPPFLAGS = $(AM_CPPFLAGS) -DUNIT='"$(abs_srcdir)/clusterd/clusterd.service.in"'
 tests_unit_test_permit_CPPFLAGS = $(AM_CPPFLAGS) -DHOOK='"$(abs_builddir)/hypervisor/qemu-hook"'
 tests_unit_test_vm_files_SOURCES = tests/unit/test_vm_files.c tests/unit/test_vm_files_tasks.c
+tests_unit_test_firmware_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS) -DCOMPAT='"$(abs_srcdir)/tests/compat"'
 tests_unit_test_usage_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
 tests_unit_test_need_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"'
 tests_unit_test_vm_files_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"' \
-	-DSAMPLE='"$(abs_srcdir)/tests/compat/format1.export.xz"'
+	-DSAMPLE='"$(abs_srcdir)/tests/compat/format1.export.xz"' \
+	-DSAMPLE_2='"$(abs_srcdir)/tests/compat/format2.export.xz"'
 tests_unit_test_watchdog_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ioctl
 # What they share: the brain in a test's hand, logs in a rack, a command line with its answers.
 libtest_a_SOURCES = \
@@ -1037,6 +1055,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_history \
 	tests/fuzz/fuzz_hv_message \
 	tests/fuzz/fuzz_hv_request \
+	tests/fuzz/fuzz_firmware \
 	tests/fuzz/fuzz_image \
 	tests/fuzz/fuzz_join \
 	tests/fuzz/fuzz_peer \
@@ -1062,6 +1081,7 @@ SCENARIO_READER = \
 	tests/sim/scenario_steps.c
 tests_fuzz_fuzz_scenario_SOURCES = tests/fuzz/fuzz_scenario.c $(SCENARIO_READER)
 tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_run.h $(VM_FILES_PARTS)
+tests_fuzz_fuzz_firmware_SOURCES = tests/fuzz/fuzz_firmware.c $(VM_FILES_PARTS)
 tests_fuzz_fuzz_image_SOURCES = tests/fuzz/fuzz_image.c hypervisor/programs/overlay_scan.c $(VM_FILES_PARTS)
 tests_fuzz_write_seeds_SOURCES = tests/fuzz/write_seeds.c tests/fuzz/seeds_brain.c tests/fuzz/seeds_hosts.c tests/fuzz/seeds_ipc.c \
 	tests/fuzz/seeds_log.c tests/fuzz/seeds.h
@@ -1306,7 +1326,7 @@ EXTRA_DIST = \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
 	tests/compat/level3-snapshot.tar.xz tests/compat/level3.tar.xz \
 	tests/compat/level4-snapshot.tar.xz tests/compat/level4.tar.xz tests/compat/record \
-	tests/compat/format1.backup tests/compat/format1.export.xz \
+	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
 	tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \

@@ -2,6 +2,7 @@
 /* Commands that change VMs; cmd_vm_show.c shows them. */
 #include "cli/cli.h"
 #include "cli/file.h"
+#include "cli/vm/write_check.h"
 #include "cli/vm/move_plan.h"
 #include "cli/vm/task.h"
 
@@ -46,21 +47,8 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 	    (char *)(cli->options.live_migration ? cli->options.live_migration : "");
 	command.body_case = HV__COMMAND__BODY_VM_ADD;
 	command.vm_add = &add;
-	return cli_command(cli, &command, &words);
-}
-
-enum hv_rc cmd_vm_remove(struct cli *cli)
-{
-	Hv__Command command = HV__COMMAND__INIT;
-	Hv__VmRemove remove = HV__VM_REMOVE__INIT;
-
-	if (cli->options.delete_disks)
-		return cli_delete_vm(cli);
-	remove.name = (char *)cli->args[0];
-	remove.stop_first = cli->options.stop_first;
-	command.body_case = HV__COMMAND__BODY_VM_REMOVE;
-	command.vm_remove = &remove;
-	return cli_change(cli, &command, "explain", "removed");
+	rc = write_check_add(cli, &add, add.started);
+	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
 }
 
 enum hv_rc cmd_vm_start(struct cli *cli)
@@ -70,6 +58,8 @@ enum hv_rc cmd_vm_start(struct cli *cli)
 	const char *node = NULL;
 	enum hv_rc rc = cli_node(cli, 1, cli->options.on, &node);
 
+	if (rc == HV_OK)
+		rc = write_check_start(cli);
 	if (rc != HV_OK)
 		return rc;
 	start.name = (char *)cli->args[0];

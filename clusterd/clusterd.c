@@ -330,6 +330,7 @@ static void stop(struct clusterd *d)
 	control_free(d->control);
 	executor_free(d->executor);
 	kept_cache_done(&d->kept);
+	firmware_list_done(&d->firmware);
 	alert_service_free(d->alerts);
 	list_keeper_free(d->list_keeper);
 	quorum_loss_free(d->quorum_loss);

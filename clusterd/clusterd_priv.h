@@ -23,6 +23,7 @@
 #include "clusterd/process/notify.h"
 #include "clusterd/requests/control.h"
 #include "clusterd/requests/ipc_server.h"
+#include "clusterd/firmware_list.h"
 #include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/quorum_force.h"
 #include "clusterd/ticker.h"
@@ -48,6 +49,7 @@ struct clusterd {
 	struct intake *intake;
 	struct executor *executor;
 	struct kept_cache kept;
+	struct firmware_list firmware;
 	struct alert_service *alerts;
 	struct list_keeper *list_keeper;
 	struct watchlist *watchlist;

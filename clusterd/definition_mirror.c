@@ -23,6 +23,7 @@ struct definition_mirror {
 	struct definition_mirror_ops ops;
 	void *user;
 	struct set items;
+	uint32_t level; /* of the cluster: it decides what counts as a difference */
 };
 
 static int item_cmp(const void *a, const void *b)
@@ -143,8 +144,8 @@ static bool know_run(struct item *it, const struct vm *vm, hv_node_id self)
 }
 
 /* False: this call has compared enough VMs. */
-static bool compare(struct definition_mirror *m, struct item *it, const struct vm *vm,
-		    unsigned *budget)
+static bool compare(struct definition_mirror *m, const struct cluster *c, struct item *it,
+		    const struct vm *vm, unsigned *budget)
 {
 	if (same_xml(it, vm))
 		return true;
@@ -152,7 +153,7 @@ static bool compare(struct definition_mirror *m, struct item *it, const struct v
 		return false;
 	--*budget;
 	drop_found(it);
-	it->found = m->ops.compare(vm, it->devices);
+	it->found = m->ops.compare(c, vm, it->devices);
 	it->compared = true;
 	memcpy(it->given, vm->xml->name, CONTENT_NAME_LEN);
 	return true;
@@ -186,8 +187,9 @@ static uint64_t propose(struct definition_mirror *m, struct item *it, hv_node_id
 	return now_us + (it->mark ? DEFINITION_REPEAT_US : HV_US_PER_S);
 }
 
-static uint64_t reconcile_one(struct definition_mirror *m, struct item *it, const struct vm *vm,
-			      hv_node_id self, unsigned *budget, uint64_t now_us)
+static uint64_t reconcile_one(struct definition_mirror *m, const struct cluster *c, struct item *it,
+			      const struct vm *vm, hv_node_id self, unsigned *budget,
+			      uint64_t now_us)
 {
 	if (!know_run(it, vm, self))
 		return 0;
@@ -195,7 +197,7 @@ static uint64_t reconcile_one(struct definition_mirror *m, struct item *it, cons
 		return now_us + HV_US_PER_S;
 	if (it->epoch <= vm->defined_epoch)
 		return 0;
-	if (!compare(m, it, vm, budget))
+	if (!compare(m, c, it, vm, budget))
 		return now_us + HV_US_PER_MS;
 	return same(it, vm) ? 0 : propose(m, it, self, now_us);
 }
@@ -208,10 +210,14 @@ uint64_t definition_mirror_reconcile(struct definition_mirror *m, const struct c
 
 	if (!gate_open(c, GATE_VM_DEFINITION))
 		return 0;
+	for (size_t i = 0; m->level != cluster_feature(c) && i < m->items.count; i++)
+		if (!((struct item *)m->items.items[i])->ended)
+			drop_found(m->items.items[i]);
+	m->level = cluster_feature(c);
 	for (size_t i = m->items.count; i-- > 0;) {
 		struct item *it = m->items.items[i];
 		const struct vm *vm = cluster_vm(c, it->uuid);
-		uint64_t at = vm ? reconcile_one(m, it, vm, self, &budget, now_us) : 0;
+		uint64_t at = vm ? reconcile_one(m, c, it, vm, self, &budget, now_us) : 0;
 
 		if (at && (!next || at < next))
 			next = at;

@@ -24,7 +24,8 @@ struct definition_mirror_ops {
 	bool (*pending)(void *user, uint64_t mark);
 	/* The difference between these devices and the VM's XML: changes, storage and text are
 	 * filled in. The caller frees it as if it was unpacked. NULL: that cannot be told. */
-	Hv__VmDefinition *(*compare)(const struct vm *vm, const char *devices);
+	Hv__VmDefinition *(*compare)(const struct cluster *c, const struct vm *vm,
+				     const char *devices);
 };
 struct definition_mirror *definition_mirror_new(const struct definition_mirror_ops *ops,
 						void *user);

@@ -40,7 +40,8 @@ struct intake_ops {
 	/* vm_search.h */
 	void (*look)(void *user, uint64_t number);
 	/* definition_mirror.h; NULL: what VMs have is not looked at. */
-	Hv__VmDefinition *(*compare)(const struct vm *vm, const char *devices);
+	Hv__VmDefinition *(*compare)(const struct cluster *c, const struct vm *vm,
+				     const char *devices);
 	uint32_t (*media_places)(const struct vm *vm); /* vm_xml.h; NULL: they are not read */
 };
 /*

@@ -273,6 +273,10 @@ static void on_settled(void *user)
 	if (current && hv_client_up(d->hv))
 		at_us = sooner(
 		    at_us, watchlist_reconcile(d->watchlist, c, driver_self(d->driver), mono_us()));
+	if (current && hv_client_up(d->hv))
+		at_us =
+		    sooner(at_us, firmware_list_reconcile(&d->firmware, c, driver_self(d->driver),
+							  mono_us(), to_hypervisord, d));
 	at_us = sooner(at_us, clusterd_watch_look(d));
 	at_us = sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, current, mono_us()));
 	arm_due(d, at_us);
@@ -395,6 +399,7 @@ static void on_hv_up(void *user)
 	if (d->executor)
 		executor_hypervisor_up(d->executor);
 	watchlist_forget(d->watchlist);
+	firmware_list_done(&d->firmware);
 	memory_budget_forget(&d->memory);
 	wake(d);
 }

@@ -17,6 +17,7 @@
 #include "hypervisor/running/devices.h"
 #include "hypervisor/running/events.h"
 #include "hypervisor/running/facts.h"
+#include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/guest/guest_health.h"
 #include "hypervisor/guest/guest_marks.h"
@@ -36,10 +37,10 @@
 #include "hypervisor/host/setup.h"
 #include "hypervisor/running/start_register.h"
 #include "hypervisor/stats/collector.h"
+#include "hypervisor/task/files.h"
 #include "hypervisor/tell.h"
 #include "proto/child.h"
 #include "proto/clock.h"
-#include "proto/journald.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -462,6 +463,8 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		guest_health_facts(h->guest_health, h->facts, false);
 		break;
 	case HV__HV_REQUEST__BODY_FIRMWARE:
+		firmware_watch(r->firmware);
+		break;
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
 		qb_log(LOG_NOTICE, "a request was ignored: its kind is not known to this version");
@@ -493,18 +496,6 @@ static int32_t on_signal(int32_t sig, void *data _unused_)
 }
 
 /* ---- start */
-
-static void start_logging(int level)
-{
-	int target;
-
-	qb_log_init("hypervisord", LOG_DAEMON, LOG_INFO);
-	target = journald_target("hypervisord", QB_LOG_STDERR);
-	qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
-	qb_log_filter_ctl(target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*", (uint8_t)level);
-	qb_log_format_set(QB_LOG_STDERR, "%t hypervisord[%P] %7p %b");
-	qb_log_ctl(target, QB_LOG_CONF_ENABLED, QB_TRUE);
-}
 
 static void add_signals(struct hypervisord *h)
 {
@@ -560,6 +551,8 @@ static const char *compose(struct hypervisord *h)
 	add_signals(h);
 	open_register(h);
 	migrate_init(wake_from_thread);
+	vm_files_init(h->opt.state_dir);
+	firmware_watch_init(h->mailbox, h->opt.state_dir);
 	reset_init(h->opt.uri, h->opt.state_dir);
 	h->guest_health = guest_health_new(h->loop, h->mailbox, probe, &guest_health_hooks);
 	h->devices = devices_new(h->loop, h->mailbox, h->pool, on_devices, h);
@@ -587,7 +580,7 @@ int main(int argc, char **argv)
 	the_one = h;
 	options_parse(&h->opt, argc, argv);
 	mallopt(M_ARENA_MAX, 2); /* threads that mostly wait need no heaps of their own */
-	start_logging(h->opt.log_level);
+	options_start_logging(&h->opt);
 	failed = compose(h);
 	if (failed) {
 		qb_log(LOG_ERR, "%s could not be set up: %s", failed, strerror(errno));

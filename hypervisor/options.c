@@ -3,9 +3,11 @@
 
 #include "proto/base.h"
 #include "proto/ids.h"
+#include "proto/journald.h"
 
 #include <argp.h>
 #include <limits.h>
+#include <qb/qblog.h>
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
@@ -98,4 +100,17 @@ void options_parse(struct options *ret, int argc, char **argv)
 				.state_dir = HV_STATE_DIR,
 				.workers = 6};
 	argp_parse(&argp, argc, argv, 0, NULL, ret);
+}
+
+void options_start_logging(const struct options *opt)
+{
+	int target;
+
+	qb_log_init("hypervisord", LOG_DAEMON, LOG_INFO);
+	target = journald_target("hypervisord", QB_LOG_STDERR);
+	qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
+	qb_log_filter_ctl(target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*",
+			  (uint8_t)opt->log_level);
+	qb_log_format_set(QB_LOG_STDERR, "%t hypervisord[%P] %7p %b");
+	qb_log_ctl(target, QB_LOG_CONF_ENABLED, QB_TRUE);
 }

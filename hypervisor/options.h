@@ -17,5 +17,6 @@ struct options {
 
 /* Fills in defaults, too. Ends the program with a message if the command line is wrong. */
 void options_parse(struct options *ret, int argc, char **argv);
+void options_start_logging(const struct options *opt);
 
 #endif

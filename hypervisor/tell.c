@@ -138,6 +138,7 @@ void tell_setup(struct link *l, const struct setup_seen *s)
 	body.unknown_names = (char *)s->unknown_names;
 	body.cpu_models = (char *)s->cpu.models;
 	body.cpu_features = (char *)s->cpu.features;
+	body.machines = (char *)s->cpu.machines;
 	m.setup = &body;
 	send_body(l, &m, HV__HV_MESSAGE__BODY_SETUP);
 }

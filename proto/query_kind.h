@@ -36,6 +36,7 @@ enum query_flag {
 	QUERY_AUDITED = 1 << 3, /* sent after its audit entry is committed; with QUERY_GUEST */
 	QUERY_GUEST_ADMINS = 1 << 4, /* the group `guest_admins` may ask, whatever its role */
 	QUERY_MAIN_LOOP = 1 << 5,    /* the handler runs in the main loop, and must not block */
+	QUERY_HERE = 1 << 10,	     /* goes to the host that is asked, not to the VM's */
 };
 
 /* clang-format off */
@@ -44,6 +45,9 @@ enum query_flag {
 	X(540, VM_PLAN, vm_plan, VmSpec, vm_spec, VmPlan, vm_plan, ADMIN, 60, 0) \
 	X(541, FIND_DOMAIN, find_domain, DomainQuery, domain_query, DomainFound, domain_found, ADMIN, 20, 0) \
 	X(520, SNAPSHOT_FILES, snapshot_files, SnapshotSurvey, snapshot_survey, SnapshotSurvey, snapshot_survey, ADMIN, 20, QUERY_XML) \
+	X(740, LEAVE_DEFINITION, leave_definition, LeaveDefinition, leave_definition, DefinitionLeft, definition_left, ADMIN, 30, QUERY_XML | QUERY_HERE) \
+	X(741, ADD_CHECK, add_check, AddCheck, add_check, NoArguments, no_arguments, ADMIN, 15, QUERY_HERE) \
+	X(742, START_CHECK, start_check, NoArguments, no_arguments, NoArguments, no_arguments, OPERATOR, 15, QUERY_HERE) \
 	X(600, CAN_RUN, can_run, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, 0) \
 	X(601, MOVE_CHECK, move_check, MoveCheckQuery, move_check_query, MoveCheckAnswer, move_check_answer, OPERATOR, 30, QUERY_GUEST | QUERY_XML) \
 	X(560, GUEST_INFO, guest_info, NoArguments, no_arguments, GuestInfo, guest_info, VIEWER, 30, QUERY_GUEST) \

@@ -2,6 +2,7 @@
 /* vm adopt: `vm add` with the definition that libvirt has on one of the hosts. */
 #include "cli/query.h"
 #include "cli/vm/new_vm.h"
+#include "cli/vm/write_check.h"
 
 #include <string.h>
 
@@ -57,18 +58,15 @@ static enum hv_rc add(struct cli *cli, const struct host_reply *host)
 	const Hv__DomainFound *found = host->body;
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmAdd vm = HV__VM_ADD__INIT;
+	enum hv_rc rc;
 
-	if (strstr(found->xml, ">/var/lib/libvirt/qemu/nvram/"))
-		cli_note(cli,
-			 "warning: the UEFI settings are on %s only: copy the file of <nvram> to "
-			 "shared storage, and name it with 'hvcluster vm edit'",
-			 host->node);
 	vm.xml = found->xml;
 	vm.started = found->running;
 	vm.priority = cli->options.priority;
 	command.body_case = HV__COMMAND__BODY_VM_ADD;
 	command.vm_add = &vm;
-	return cli_change(cli, &command, "explain", done);
+	rc = write_check_add(cli, &vm, false);
+	return rc == HV_OK ? cli_change(cli, &command, "explain", done) : rc;
 }
 
 enum hv_rc cmd_vm_adopt(struct cli *cli)

@@ -2,12 +2,14 @@
 #include "clusterd/requests/command.h"
 
 #include "clusterd/requests/clash.h"
+#include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/task_prepare.h"
 #include "fence/fence_agent.h"
 #include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/firmware_files.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
 #include "setup/corosync_conf.h"
@@ -143,7 +145,10 @@ static void warn(struct command_plan *plan, char *text)
 {
 	_cleanup_free_ char *before = plan->warning, *more = text;
 
-	plan->warning = before ? hv_xasprintf("%s; %s", before, more) : steal_ptr(more);
+	if (!more)
+		plan->warning = steal_ptr(before);
+	else
+		plan->warning = before ? hv_xasprintf("%s; %s", before, more) : steal_ptr(more);
 }
 
 #define IS_MOVED_COLD "is shut down and started elsewhere when it has to leave its node"
@@ -199,6 +204,8 @@ static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct
 		rc = give_uuid(add, &info, &plan->text);
 	if (rc != HV_OK)
 		return rc;
+	if (!add->restored)
+		machine_type_pin(c, &add->xml, NULL);
 	replace(&add->name, info.name);
 	replace(&add->uuid, info.uuid);
 	add->mem_mib = info.mem_mib;
@@ -211,6 +218,7 @@ static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct
 	rc = check_clash(c, add, plan);
 	if (rc == HV_OK && *info.unwatched)
 		warn(plan, hv_xstrdup(info.unwatched));
+	warn(plan, firmware_without_folder(add->xml));
 	return rc == HV_OK ? judge_live_migration(c, add, &info, plan) : rc;
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/need_question.h"
 
+#include "clusterd/requests/clash.h"
+#include "hypervisor/definition/domain_xml.h"
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
 #include "proto/snapshot.pb-c.h"
@@ -274,6 +276,82 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (cluster_vm_at(c, i) != vm)
 			add_vm(q, cluster_vm_at(c, i), kept_cache_of(cache, cluster_vm_at(c, i)));
+	*ret = steal_ptr(q);
+	return true;
+}
+
+/* ---- before `vm add` and `vm start` */
+
+/* Earlier releases let VMs have one NVRAM file, and such a VM still starts. */
+static void add_written(Hv__NeedQuestion *q, const char *name, const struct kept_list *kept,
+			bool nvram)
+{
+	const struct vm vm = {.name = (char *)name};
+
+	for (const struct kept *k = kept->at; k < kept->at + kept->count; k++)
+		if (k->use != KEPT_READ_ONLY && is_file(k) && !k->local &&
+		    (k->kind == KEPT_DISK || (nvram && k->kind == KEPT_NVRAM)))
+			MESSAGE_APPEND(q, attached, file_of(&vm, k));
+}
+
+/* A stopped VM may be the template of linked clones. */
+static void add_vm_without_bases(Hv__NeedQuestion *q, const struct vm *vm,
+				 const struct kept_list *kept)
+{
+	size_t first = q->n_others;
+
+	for (const struct kept *k = kept->at; k < kept->at + kept->count; k++)
+		if (k->kind != KEPT_BASE)
+			add_other(q, vm, k);
+	add_snapshots(q, vm, kept);
+	for (size_t i = first; i < q->n_others; i++)
+		q->others[i]->raw = true;
+}
+
+/* False: the command itself refuses this XML, with a better message. */
+static bool of_new_vm(const struct cluster *c, const Hv__AddCheck *add, Hv__NeedQuestion *q)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *clash = NULL;
+	size_t len = strlen(add->xml);
+	struct domain_info info = {0};
+
+	domain_xml_parse(add->xml, len, &info, NULL);
+	clash = clash_disk(c, "", add->xml, len, false);
+	if (clash || cluster_vm_by_name(c, *add->name ? add->name : info.name) ||
+	    (*info.uuid && cluster_vm(c, info.uuid)))
+		return false;
+	kept_read(add->xml, len, &kept);
+	add_written(q, info.name, &kept, true);
+	message_set(&q->way_out,
+		    add->starts ? "give this VM a file of its own, or add a template with --stopped"
+				: "give this VM a file of its own");
+	return true;
+}
+
+bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
+			     const Hv__AddCheck *add, Hv__NeedQuestion **ret)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	*ret = NULL;
+	if (vm && !vm->node) {
+		add_written(q, vm->name, kept_cache_read(cache, c, vm), false);
+		message_set(&q->way_out, "a start would damage that VM's disk. Start a copy "
+					 "instead ('hvcluster vm clone')");
+	}
+	if ((add && !of_new_vm(c, add, q)) || !q->n_attached)
+		return true;
+	if (!kept_cache_fill(cache, c))
+		return false;
+	q->vms_only = true;
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct vm *other = cluster_vm_at(c, i);
+
+		if (other != vm)
+			(add && !add->starts ? add_vm_without_bases
+					     : add_vm)(q, other, kept_cache_of(cache, other));
+	}
 	*ret = steal_ptr(q);
 	return true;
 }

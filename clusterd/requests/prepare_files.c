@@ -3,6 +3,7 @@
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/task_prepare.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
 
@@ -69,6 +70,7 @@ enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct comm
 	_cleanup_message_ Hv__VmFiles *files =
 	    hv__vm_files__unpack(NULL, task->data.len, task->data.data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	_cleanup_kept_ struct kept_list kept = {0};
 
 	if (!vm || !files)
 		return HV_OK; /* the brain refuses */
@@ -81,6 +83,8 @@ enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct comm
 		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.file));
 	if (vm->saved.leftover)
 		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.leftover));
+	kept_read(vm->xml->data, vm->xml->len, &kept);
+	files->local_files = kept_first(&kept, KEPT_FIRMWARE) != NULL;
 	add_other_folders(c, files);
 	repack(task, &files->base);
 	return HV_OK;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/query_plan.h"
 
+#include "clusterd/requests/need_question.h"
 #include "clusterd/requests/usage_question.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
@@ -83,7 +84,25 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 			return view_fail(r, HV_BAD_XML, NULL, "%s", why);
 		plan->query->xml = hv_xstrndup(xml, len);
 	}
-	return req->all || *req->node ? add_targets(v, req, plan, r) : add_owner(v, vm, plan, r);
+	return req->all || *req->node || query_kind_has(req->kind, QUERY_HERE)
+		   ? add_targets(v, req, plan, r)
+		   : add_owner(v, vm, plan, r);
+}
+
+/* HV_NOT_FOUND spares the host a query that has nothing to ask. */
+static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,
+			   Hv__ControlResponse *r)
+{
+	_cleanup_message_ Hv__AddCheck *add =
+	    req->kind == HV_QUERY_ADD_CHECK ? message_unpack(&hv__add_check__descriptor, req->body)
+					    : NULL;
+	const struct vm *vm = add ? NULL : cluster_vm_by_name(v->c, req->vm);
+
+	if (v->kept && !need_question_of_writer(v->kept, v->c, vm, add, &plan->query->need))
+		return view_fail(r, HV_TRY_AGAIN, "the same command again",
+				 "clusterd is still reading the VMs' definitions");
+	return plan->query->need ? add_targets(v, req, plan, r)
+				 : view_fail(r, HV_NOT_FOUND, NULL, "there is no file to check");
 }
 
 static bool request_valid(const struct query_kind *kind, const Hv__QueryRequest *req)
@@ -114,6 +133,8 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	if (req->body.len)
 		plan->query->body =
 		    (ProtobufCBinaryData){req->body.len, hv_xmemdup(req->body.data, req->body.len)};
+	if (req->kind == HV_QUERY_ADD_CHECK || req->kind == HV_QUERY_START_CHECK)
+		return add_need(v, req, plan, r);
 	if (req->kind == HV_QUERY_USAGE && !*req->vm)
 		return add_usage(v, NULL, plan, r);
 	return *req->vm ? add_vm(v, req, plan, r) : add_targets(v, req, plan, r);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plans the task "change", and checks the new definition against the other VMs. */
 #include "clusterd/requests/clash.h"
+#include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/attribute_needs.h"
-#include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/firmware_files.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 #include "resource/controller/task/task_kind.h"
@@ -58,8 +59,11 @@ static char *detached_overlay(const struct vm *vm, const char *old_xml, const ch
 
 static char *warning_of(const struct cluster *c, const struct vm *vm, const char *xml)
 {
+	char *homeless = firmware_without_folder(xml);
 	struct domain_info info;
 
+	if (homeless)
+		return homeless;
 	if (domain_xml_parse(xml, strlen(xml), &info, NULL) != HV_OK)
 		return NULL;
 	if (*info.unwatched)
@@ -97,6 +101,8 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (!vm_xml(vm, &xml, &len, &plan->text))
 		return HV_BAD_XML;
 	change->dynamic_memory = vm->memory_floor_mib != 0;
+	if (strcmp(change->verb, "vm edit") == 0)
+		machine_type_pin(c, &change->xml, xml);
 	rc = change_plan(change, xml, vm->node, &plan->text);
 	plan->hint = hint_of(change, rc);
 	if (rc != HV_OK)

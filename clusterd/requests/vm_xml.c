@@ -2,6 +2,7 @@
 #include "clusterd/requests/vm_xml.h"
 
 #include "clusterd/process/logging.h"
+#include "clusterd/requests/machine_type.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
 
@@ -54,7 +55,7 @@ static char *sentence(const char *changes, size_t len)
 	return hv_xstrdup(text);
 }
 
-Hv__VmDefinition *vm_xml_compare(const struct vm *vm, const char *devices)
+Hv__VmDefinition *vm_xml_compare(const struct cluster *c, const struct vm *vm, const char *devices)
 {
 	_cleanup_free_ char *changes = NULL, *xml = NULL, *why = NULL;
 	struct domain_info info;
@@ -63,6 +64,8 @@ Hv__VmDefinition *vm_xml_compare(const struct vm *vm, const char *devices)
 	enum hv_rc rc;
 
 	rc = definition_changes(vm->xml->data, vm->xml->len, devices, &changes, &why);
+	if (rc == HV_OK)
+		machine_type_keep(c, vm, devices, &changes);
 	if (rc == HV_OK)
 		rc = join(vm, changes, changes ? strlen(changes) : 0, &xml, &len, &why);
 	if (rc == HV_OK)

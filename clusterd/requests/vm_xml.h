@@ -12,7 +12,7 @@
  * False: the texts cannot be joined; *ret_why says why. */
 bool vm_xml(const struct vm *vm, char **ret, size_t *ret_len, char **ret_why);
 /* The comparison for definition_mirror.h. */
-Hv__VmDefinition *vm_xml_compare(const struct vm *vm, const char *devices);
+Hv__VmDefinition *vm_xml_compare(const struct cluster *c, const struct vm *vm, const char *devices);
 /* VmAdd.media_places for the places that the VM has now. */
 uint32_t vm_xml_media_places(const struct vm *vm);
 

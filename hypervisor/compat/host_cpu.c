@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/compat/host_cpu.h"
 
+#include "hypervisor/definition/machine.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/cpu_features.h"
 
@@ -13,6 +14,7 @@
 
 #define FEATURES "/cpu/feature[@policy='require']/@name"
 #define USABLE_MODELS "//cpu/mode[@name='custom']/model[@usable='yes' and not(@deprecated='yes')]"
+#define MACHINES "//guest/arch[@name='x86_64']/machine"
 
 struct model {
 	const char *name;
@@ -116,6 +118,31 @@ static void read_features(virConnectPtr v, const char *type, struct host_cpu *cp
 	}
 }
 
+static int newest_first(const void *a, const void *b)
+{
+	return strverscmp(*(char *const *)b, *(char *const *)a);
+}
+
+/* What "q35" and "pc" stand for comes first: a distribution may name it after its release. */
+static void read_machines(virConnectPtr v, struct host_cpu *cpu)
+{
+	_cleanup_free_ char *caps = virConnectGetCapabilities(v);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(caps);
+	_cleanup_values_ struct xpath_values usual =
+	    xpath_all(doc, MACHINES "[.='q35' or .='pc']/@canonical");
+	_cleanup_values_ struct xpath_values all = xpath_all(
+	    doc, MACHINES
+	    "[not(@deprecated='yes') and contains(., '.') and (starts-with(., '" MACHINE_Q35
+	    "') or starts-with(., '" MACHINE_PC "'))]");
+
+	for (size_t i = 0; i < usual.count; i++)
+		append(cpu->machines, sizeof(cpu->machines), usual.at[i]);
+	if (all.count)
+		qsort(all.at, all.count, sizeof(*all.at), newest_first);
+	for (size_t i = 0; i < all.count; i++)
+		append(cpu->machines, sizeof(cpu->machines), all.at[i]);
+}
+
 bool host_cpu_read(virConnectPtr v, struct host_cpu *ret)
 {
 	const char *type = host_has_kvm() ? "kvm" : "qemu";
@@ -124,6 +151,7 @@ bool host_cpu_read(virConnectPtr v, struct host_cpu *ret)
 
 	if (!caps)
 		return false;
+	read_machines(v, &cpu);
 	read_features(v, type, &cpu);
 	read_models(v, type, caps, &cpu);
 	if (virConnectIsAlive(v) != 1)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* host_cpu.h - the CPUs that this host can give its guests. Calls libvirt: not for the main loop. */
+/* host_cpu.h - the CPUs and machine types for guests of this host. Not for the main loop. */
 #ifndef HV_HYPERVISOR_COMPAT_HOST_CPU_H
 #define HV_HYPERVISOR_COMPAT_HOST_CPU_H
 
@@ -7,7 +7,7 @@
 
 /* As in HostSetup (proto/log.proto). */
 struct host_cpu {
-	char models[HV_OPTION_MAX], features[HV_TEXT_MAX];
+	char models[HV_OPTION_MAX], features[HV_TEXT_MAX], machines[HV_OPTION_MAX];
 };
 
 bool host_has_kvm(void);

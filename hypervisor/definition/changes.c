@@ -3,6 +3,7 @@
 
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/migration/owner_label.h"
+#include "hypervisor/definition/machine.h"
 
 #include <string.h>
 #include <strings.h>
@@ -111,6 +112,9 @@ char *definition_devices(const char *domain_xml)
 		for (; n; n = tree_next(n->next, kinds[i]))
 			xmlAddChild(xmlDocGetRootElement(out), copy_device(n, out));
 	}
+	if (*machine_of(doc))
+		tree_set(tree_add(xmlDocGetRootElement(out), "machine"), NULL, "type",
+			 machine_of(doc));
 	if (doc)
 		text = domain_doc_text(out, &len, &v);
 	free(v.why);
@@ -259,6 +263,9 @@ static void join(xmlDocPtr doc, xmlNodePtr changes)
 	if (!devices)
 		devices = tree_add(xmlDocGetRootElement(doc), "devices");
 	take_out(devices, changes);
+	if (tree_child(changes, "machine") && machine_unversioned(doc))
+		tree_set(tree_section(doc, "os"), "type", "machine",
+			 tree_get(changes, "machine", "type"));
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
 		xmlNodePtr n = tree_child(changes, kinds[i]);
 
@@ -365,6 +372,8 @@ static char *device_words(xmlNodePtr n)
 {
 	const char *name = *device_key(n) ? device_key(n) : "?";
 
+	if (tree_is_element(n, "machine"))
+		return hv_xasprintf("the machine type is %s", tree_get(n, NULL, "type"));
 	if (!*device_source(n))
 		return hv_xasprintf("%s %s is %s", n->name, name,
 				    tree_is_element(n, "disk") ? "empty" : "attached");

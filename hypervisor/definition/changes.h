@@ -20,6 +20,9 @@
  * address by its place among the interfaces. Two disks are on the same source when they name the
  * same file, device, volume or image, whatever else is said of it.
  *
+ * The devices also have <machine type='pc-q35-7.2'/>. clusterd adds that to the changes of a VM that
+ * was given without a version (clusterd/requests/machine_type.h).
+ *
  * A disk with <transient/> is left as given: libvirt itself puts a file on it that ends with the
  * run. A medium that the guest has ejected is still that of the drive, as for libvirt.
  *

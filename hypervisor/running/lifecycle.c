@@ -10,7 +10,9 @@
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/storage/overlays.h"
 #include "hypervisor/running/qemu_proc.h"
+#include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/running/save.h"
+#include "hypervisor/running/start_files.h"
 #include "hypervisor/running/start_register.h"
 #include "proto/clock.h"
 
@@ -190,7 +192,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	struct sight s;
 	bool exists, lost;
 
-	if (start_xml(j, &xml, &note) != HV_OK)
+	if (start_xml(j, &xml, &note) != HV_OK || !start_files_ready(j, &xml, &note))
 		return JOB_DONE;
 	start_register_begin(j->uuid);
 	doing(j, *j->memory_file ? "virDomainRestoreFlags" : "virDomainCreateXML");
@@ -290,6 +292,7 @@ enum job_step lifecycle_start(struct job *j, struct conn *c)
 static enum job_step absent(struct job *j, virConnectPtr v, const struct sight *s)
 {
 	undefine_if_defined(v, j, s);
+	firmware_flush(j->uuid);
 	return job_finish(j, HV_OK, "%s",
 			  j->kind == HV_JOB_STOP && (j->phase & PHASE_DESTROYED)
 			      ? "the guest did not shut down in time and was destroyed"

@@ -2,6 +2,7 @@
 /* The snapshot steps that work on files only: prepare, branch, switch, rebase, remove. */
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/definition/attribute_needs.h"
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/disk/sync.h"
 #include "hypervisor/snapshot/snapshot_step.h"
@@ -138,7 +139,9 @@ enum job_step snapshot_prepare_step(struct step *s)
 	Hv__SnapshotTask *d = snapshot_data(s);
 	_cleanup_free_ char *hash = text_digest(s->xml);
 
-	if (!write_definition(s, d->definition_file) || !create_overlays(s, d))
+	if (!write_definition(s, d->definition_file) ||
+	    !step_firmware(s, "snapshot", s->xml, d->definition_file, NULL) ||
+	    !create_overlays(s, d))
 		return JOB_DONE;
 	message_set(&d->definition_hash, hash);
 	return snapshot_done_with(s, snapshot_xml_on_overlays(s->xml, s->job->name, d));
@@ -216,6 +219,8 @@ enum job_step snapshot_branch_step(struct step *s)
 
 	if (!xml)
 		return JOB_DONE;
+	if (!step_firmware(s, "check", xml, d->definition_file, NULL))
+		return JOB_DONE;
 	if (*d->memory_file) {
 		saved = virDomainSaveImageGetXMLDesc(s->v, d->memory_file, 0);
 		if (!saved)
@@ -235,7 +240,7 @@ enum job_step snapshot_branch_step(struct step *s)
 enum job_step snapshot_switch_step(struct step *s)
 {
 	Hv__SnapshotTask *d = snapshot_data(s);
-	_cleanup_free_ char *xml = read_definition(s, d);
+	_cleanup_free_ char *xml = read_definition(s, d), *said = NULL;
 	_cleanup_(reverted_done) struct reverted r = {0};
 
 	if (!xml)
@@ -243,7 +248,11 @@ enum job_step snapshot_switch_step(struct step *s)
 	if (s->domain)
 		return job_finish(s->job, HV_REFUSED,
 				  "the VM was started outside the cluster: revert again");
+	if (*d->former_file && !step_firmware(s, "former", s->xml, d->former_file, NULL))
+		return JOB_DONE;
 	revert_xml(s, d, xml, &r);
+	if (r.xml && !step_firmware(s, "revert", r.xml, d->definition_file, &said))
+		return JOB_DONE;
 	snapshot_done_with(s, steal_ptr(r.xml));
 	if (s->job->rc == HV_OK && r.gone)
 		return job_finish(s->job, HV_OK,
@@ -252,7 +261,7 @@ enum job_step snapshot_switch_step(struct step *s)
 	if (s->job->rc == HV_OK && r.lost)
 		return job_finish(s->job, HV_OK, "the medium %s is gone, so its drive is empty",
 				  r.lost);
-	return JOB_DONE;
+	return s->job->rc == HV_OK && said ? job_finish(s->job, HV_OK, "%s", said) : JOB_DONE;
 }
 
 enum job_step snapshot_remove_step(struct step *s)
@@ -260,6 +269,9 @@ enum job_step snapshot_remove_step(struct step *s)
 	const Hv__SnapshotTask *d = snapshot_data(s);
 
 	for (size_t i = 0; i < d->n_files; i++) {
+		_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, d->files[i]);
+
+		unlink(firmware); /* a definition file may have one */
 		if (unlink(d->files[i]) == 0 ? sync_folder_of(d->files[i]) : errno == ENOENT)
 			continue;
 		file_failed(s, "remove", d->files[i]);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs the program vm-files: for the steps "files-VERB", questions of need, and plans of new VMs. */
+/* Runs the program vm-files: for the steps "files-VERB", questions of need, and host queries. */
 #include "hypervisor/task/files.h"
 
 #include "hypervisor/query/query.h"
@@ -11,8 +11,17 @@
 #include <string.h>
 
 #define PLAN_MS 50000 /* below the query's time limit */
+#define WRITE_CHECK_MS 10000
+#define LEAVE_MS 10000
 #define NEED_S 60
 #define NEED_POLL_MS 20
+
+static const char *state_dir;
+
+void vm_files_init(const char *dir)
+{
+	state_dir = dir;
+}
 
 struct program *vm_files_start(const char *verb, const ProtobufCMessage *input)
 {
@@ -119,4 +128,67 @@ enum hv_rc query_vm_plan(struct query *q, const Hv__VmSpec *request, Hv__VmPlan 
 		return query_fail(q, HV_PROTOCOL, NULL, "the output of vm-files is not understood");
 	*reply = *plan;
 	return HV_OK;
+}
+
+/* An empty `folder` is that of the disks. Returns NULL, or the cause of a failure (malloc'ed). */
+static char *leave(const struct query *q, const char *verb, const char *folder,
+		   Hv__DefinitionLeft *reply)
+{
+	_cleanup_program_ struct program *p = NULL;
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__VmPlan plan = HV__VM_PLAN__INIT;
+
+	files.folder = (char *)folder;
+	plan.name = q->head->vm;
+	plan.uuid = q->head->uuid;
+	plan.xml = q->head->xml;
+	plan.files = &files;
+	p = vm_files_start(verb, &plan.base);
+	if (!program_wait(p, LEAVE_MS))
+		return hv_xstrdup("the storage does not answer");
+	if (program_error(p))
+		return hv_xstrdup(program_error(p));
+	reply->existed = *program_output(p) == '=';
+	if (*program_output(p))
+		message_set(&reply->path, program_output(p) + 1);
+	return NULL;
+}
+
+enum hv_rc query_leave_definition(struct query *q, const Hv__LeaveDefinition *request,
+				  Hv__DefinitionLeft *reply)
+{
+	_cleanup_free_ char *why = NULL, *spare = hv_xasprintf("%s/removed", state_dir);
+
+	if (!hv_name_valid(q->head->vm))
+		return query_fail(q, HV_BAD_INPUT, NULL, "the query names no VM");
+	why =
+	    leave(q, request->undo ? "leave-undo" : "leave", request->on_host ? spare : "", reply);
+	if (why && !request->undo) {
+		reply->trouble = steal_ptr(why);
+		why = leave(q, "leave", spare, reply);
+	}
+	return why ? query_fail(q, HV_IO, NULL, "%s", why) : HV_OK;
+}
+
+static enum hv_rc check_writing(struct query *q)
+{
+	_cleanup_program_ struct program *p =
+	    q->head->need ? vm_files_start("need", &q->head->need->base) : NULL;
+
+	if (p && !program_wait(p, WRITE_CHECK_MS))
+		return query_fail(q, HV_TIMEOUT, NULL, "a storage does not answer");
+	return p && program_error(p)
+		   ? query_fail(q, vm_files_failure(p), NULL, "%s", program_error(p))
+		   : HV_OK;
+}
+
+enum hv_rc query_add_check(struct query *q, const Hv__AddCheck *request, Hv__NoArguments *reply)
+{
+	return check_writing(q);
+}
+
+enum hv_rc query_start_check(struct query *q, const Hv__NoArguments *request,
+			     Hv__NoArguments *reply)
+{
+	return check_writing(q);
 }

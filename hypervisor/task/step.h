@@ -45,6 +45,13 @@ STEP_LIST(X)
 /* files.c. False: the step may not begin, or not yet; *ret is what the job does instead. */
 bool files_are_free(struct step *s, enum job_step *ret);
 
+/*
+ * firmware.c. Runs "vm-files firmware-VERB" for the VM as `xml` has it, and for the snapshot with this
+ * definition file. *ret_said (may be NULL) gets a remark, if there is one. False: the job has failed.
+ */
+bool step_firmware(struct step *s, const char *verb, const char *xml, const char *definition_file,
+		   char **ret_said);
+
 /* The task's data, unpacked and owned by the step. The brain has checked that it is of this type. */
 void *step_data(struct step *s, const ProtobufCMessageDescriptor *type);
 bool step_cancelled(const struct step *s);

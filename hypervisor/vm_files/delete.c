@@ -73,6 +73,7 @@ void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 
+	leave_undo(plan); /* the VM may have been removed and added again */
 	for (size_t i = 0; i < own.n_paths; i++)
 		file_delete(own.paths[i]);
 	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");

@@ -42,13 +42,15 @@ static void add_file(struct pack *tar, FILE *sums, const Hv__NewFile *file, cons
 }
 
 /* Converting merges a disk's backing chain and leaves unused space out. */
-static void add_files(struct pack *tar, FILE *sums, const Hv__VmFiles *files, const char *folder)
+static void add_files(struct pack *tar, FILE *sums, const Hv__VmPlan *plan,
+		      const Hv__VmFiles *files)
 {
+	_cleanup_message_ Hv__FirmwareState *firmware = firmware_latest(plan->xml);
 	size_t part = 0, parts = 2 * files_count(files, HV__NEW_FILE__KIND__DISK);
 
 	for (size_t i = 0; i < files->n_files; i++) {
 		const Hv__NewFile *file = files->files[i];
-		_cleanup_free_ char *copy = path_join(folder, file->name);
+		_cleanup_free_ char *copy = path_join(plan->files->folder, file->name);
 
 		if (file->kind == HV__NEW_FILE__KIND__DISK) {
 			progress_part(part++, parts);
@@ -57,10 +59,14 @@ static void add_files(struct pack *tar, FILE *sums, const Hv__VmFiles *files, co
 			progress_part(part++, parts);
 			add_file(tar, sums, file, copy);
 			file_delete(copy);
-		} else if (file->kind == HV__NEW_FILE__KIND__SEED || file_exists(file->source)) {
+		} else if (file->kind == HV__NEW_FILE__KIND__SEED) {
 			add_file(tar, sums, file, file->source);
+		} else if (firmware_extract(firmware, file, copy)) {
+			add_file(tar, sums, file, copy);
+			file_delete(copy);
 		}
 	}
+	firmware_tell_missing(firmware);
 }
 
 static void write_archive(const Hv__VmPlan *plan, const char *path, const char *id)
@@ -68,8 +74,10 @@ static void write_archive(const Hv__VmPlan *plan, const char *path, const char *
 	Hv__VmFiles *files = MESSAGE_NEW(vm_files);
 	_cleanup_doc_ xmlDocPtr doc = portable_make(plan->xml, true, files);
 	_cleanup_free_ char *xml = xml_text(doc), *sums_text = NULL;
+	/* Earlier releases can import a VM without a TPM. */
+	int format = files_count(files, HV__NEW_FILE__KIND__TPM) ? EXPORT_FORMAT : 1;
 	_cleanup_free_ char *manifest =
-	    hv_xasprintf("{\"format\": %d, \"id\": \"%s\"}\n", EXPORT_FORMAT, id);
+	    hv_xasprintf("{\"format\": %d, \"id\": \"%s\"}\n", format, id);
 	struct pack tar = pack_create(path, "paxr", NULL);
 	size_t len;
 	FILE *sums = open_memstream(&sums_text, &len);
@@ -77,7 +85,7 @@ static void write_archive(const Hv__VmPlan *plan, const char *path, const char *
 	hv_assert(sums);
 	add_text(&tar, sums, EXPORT_MANIFEST, manifest);
 	add_text(&tar, sums, EXPORT_XML, xml);
-	add_files(&tar, sums, files, plan->files->folder);
+	add_files(&tar, sums, plan, files);
 	fclose(sums);
 	pack_write_text(&tar, EXPORT_SUMS, sums_text);
 	pack_finish(&tar);

@@ -33,12 +33,12 @@ static char *open_definition(struct pack *tar, const char *path)
 	_cleanup_free_ char *text = open_manifest(tar, path);
 	json_auto_t *manifest = text ? json_loads(text, 0, NULL) : NULL;
 	long long format = json_integer_value(json_object_get(manifest, "format"));
-	char *xml = format == EXPORT_FORMAT ? next_text(tar, EXPORT_XML) : NULL;
+	char *xml = format >= 1 && format <= EXPORT_FORMAT ? next_text(tar, EXPORT_XML) : NULL;
 
 	if (format > EXPORT_FORMAT)
 		fail(HV_BAD_INPUT,
-		     "%s has format %lld, this release reads format %d: upgrade hvcluster", path,
-		     format, EXPORT_FORMAT);
+		     "%s has format %lld, this release reads formats up to %d: upgrade hvcluster",
+		     path, format, EXPORT_FORMAT);
 	if (!xml)
 		fail(HV_BAD_INPUT,
 		     "%s was not written by 'hvcluster vm export'; for a disk image use 'hvcluster "
@@ -133,9 +133,8 @@ void import_files(const Hv__VmPlan *plan)
 	for (size_t i = 0; i < files->n_files && i < FILES_MAX; i++) {
 		const Hv__NewFile *file = files->files[i];
 
-		/* A VM that never ran may have no NVRAM yet. */
-		if (sums[i] || file->kind != HV__NEW_FILE__KIND__NVRAM ||
-		    strstr(listed, file->name))
+		/* A VM that never ran may have no NVRAM or TPM state yet. */
+		if (sums[i] || !firmware_is_file(file) || strstr(listed, file->name))
 			check_sum(files->archive, listed, file->name, sums[i]);
 		accept_file(plan, file);
 		free(sums[i]);

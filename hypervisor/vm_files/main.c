@@ -8,6 +8,7 @@
  *   vm-files usage <UsageQuestion  prints a Usage in hexadecimal, and changes nothing
  *   vm-files snapshots <SnapshotSurvey    prints it filled in, and changes nothing
  *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
+ *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
  */
@@ -101,6 +102,27 @@ static int carry_out(void (*verb)(const Hv__VmPlan *plan))
 	return HV_OK;
 }
 
+static int keep_firmware(const char *verb)
+{
+	static const struct {
+		const char *verb;
+		void (*run)(const Hv__FirmwareJob *job);
+	} rows[] = {{"sync", firmware_sync},	     {"start", firmware_start},
+		    {"snapshot", firmware_snapshot}, {"former", firmware_former},
+		    {"check", firmware_check},	     {"revert", firmware_revert},
+		    {"delete", firmware_delete}};
+	_cleanup_message_ Hv__FirmwareJob *job = read_message(&hv__firmware_job__descriptor);
+
+	umask(022);
+	for (size_t i = 0; job->files && hv_uuid_valid(job->files->uuid) && i < ARRAY_SIZE(rows);
+	     i++)
+		if (strcmp(verb, rows[i].verb) == 0) {
+			rows[i].run(job);
+			return HV_OK;
+		}
+	fail(HV_PROTOCOL, "the job is not understood");
+}
+
 int main(int argc, char **argv)
 {
 	const char *verb = argc == 2 ? argv[1] : "";
@@ -113,6 +135,12 @@ int main(int argc, char **argv)
 		return print_usage();
 	if (strcmp(verb, "snapshots") == 0)
 		return print_survey();
+	if (strncmp(verb, "firmware-", strlen("firmware-")) == 0)
+		return keep_firmware(verb + strlen("firmware-"));
+	if (strcmp(verb, "leave") == 0)
+		return carry_out(leave_definition);
+	if (strcmp(verb, "leave-undo") == 0)
+		return carry_out(leave_undo);
 	if (strcmp(verb, "begin") == 0)
 		return carry_out(make_folder);
 	if (strcmp(verb, "check-shared") == 0)

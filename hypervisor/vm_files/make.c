@@ -40,6 +40,7 @@ static void make_disk(const Hv__NewFile *file, const char *path)
 static void make_each(const Hv__VmPlan *plan)
 {
 	const Hv__VmFiles *files = plan->files;
+	_cleanup_message_ Hv__FirmwareState *firmware = firmware_latest(plan->source_xml);
 	size_t disks_done = 0;
 
 	for (size_t i = 0; i < files->n_files; i++) {
@@ -50,16 +51,18 @@ static void make_each(const Hv__VmPlan *plan)
 			progress_part(disks_done++, files_count(files, file->kind));
 			make_disk(file, path);
 			path_sync(path);
-		} else if (file->kind == HV__NEW_FILE__KIND__NVRAM) {
-			if (file_exists(
-				file->source)) /* else libvirt makes it at the first start */
-				file_copy(file->source, path);
+		} else if (firmware_is_file(file) && *plan->source_xml) {
+			firmware_extract(firmware, file,
+					 path); /* else libvirt makes it at the first start */
+		} else if (firmware_is_file(file)) {
+			file_copy(file->source, path);
 		} else if (*file->source) {
 			seed_renew(file->source, path, plan);
 		} else {
 			seed_write(path, plan, files->user_data);
 		}
 	}
+	firmware_tell_missing(firmware);
 }
 
 void make_folder(const Hv__VmPlan *plan)
@@ -93,5 +96,6 @@ void make_files(const Hv__VmPlan *plan)
 		import_files(plan);
 	else
 		make_each(plan);
+	firmware_adopt(plan);
 	path_sync(files->folder);
 }

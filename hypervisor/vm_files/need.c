@@ -155,6 +155,8 @@ static void search(struct search *s)
 	}
 	for (size_t i = 0; i < q->n_others; i++)
 		check_kept(s, q->others[i]);
+	if (q->vms_only)
+		return;
 	for (size_t i = 0; i < s->n_targets; i++)
 		check_beside(s, s->targets[i].path);
 	for (size_t i = 0; i < q->n_others; i++) {

@@ -73,6 +73,15 @@ static void take_nvram(xmlDocPtr doc, Hv__VmFiles *files)
 	tree_set_content(nvram, NVRAM_NAME);
 }
 
+/* A VM whose XML names no NVRAM has one all the same. */
+static void name_nvram(xmlDocPtr doc, const char *xml)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(xml, strlen(xml));
+
+	if (files && *files->nvram && !*xml_nvram(doc))
+		tree_set_content(tree_ensure(tree_section(doc, "os"), "nvram"), files->nvram);
+}
+
 /* A copy must not write to the original's log files and sockets. */
 static void detach_port(xmlNodePtr port)
 {
@@ -118,7 +127,9 @@ xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
 			 tree_is_element(n, "channel"))
 			detach_port(n);
 	}
+	name_nvram(doc, xml);
 	take_nvram(doc, files);
+	firmware_list(doc, files);
 	xmlUnsetProp(root, BAD_CAST "id");
 	if (for_export) {
 		tree_drop_all(root, "seclabel");
@@ -152,4 +163,5 @@ void portable_list(xmlDocPtr doc, Hv__VmFiles *files)
 	if (*xml_nvram(doc) && strcmp(xml_nvram(doc), NVRAM_NAME) != 0)
 		fail(HV_BAD_INPUT, "the VM's NVRAM is outside the archive");
 	take_nvram(doc, files);
+	firmware_list(doc, files);
 }

@@ -3,8 +3,10 @@
 
 #include "hypervisor/disk/sync.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <nettle/base16.h>
 #include <stdio.h>
 #include <string.h>
@@ -168,6 +170,46 @@ void file_finish(int fd, const char *path)
 {
 	if (fsync(fd) != 0 || close(fd) != 0)
 		fail_errno("write", path);
+}
+
+/* Each host has a temporary name of its own, which its next attempt uses again. */
+void file_replace(const char *path, const void *data, size_t len, const struct stat *like)
+{
+	_cleanup_free_ char *folder = path_folder(path), *partial = NULL;
+	char host[HOST_NAME_MAX + 1] = "";
+	int fd, error;
+	bool ok;
+
+	gethostname(host, sizeof(host) - 1);
+	partial = hv_xasprintf("%s.%s.partial", path, host);
+	unlink(partial);
+	fd = open(partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0)
+		fail_errno("write", path);
+	/* libvirt changes the owner again, unless dynamic_ownership is off. */
+	if (like && fchown(fd, like->st_uid, like->st_gid) == 0 && S_ISREG(like->st_mode))
+		fchmod(fd, like->st_mode & 0666);
+	errno = ENOSPC; /* the cause of a short write */
+	ok = write(fd, data, len) == (ssize_t)len && fsync(fd) == 0 && rename(partial, path) == 0;
+	error = errno;
+	close(fd);
+	if (!ok) {
+		unlink(partial);
+		errno = error;
+		fail_errno("write", path);
+	}
+	path_sync(folder);
+}
+
+void folder_clear(const char *folder)
+{
+	DIR *dir = opendir(folder);
+
+	if (!dir)
+		fail_errno("read", folder);
+	for (struct dirent *entry; (entry = readdir(dir));)
+		unlinkat(dirfd(dir), entry->d_name, 0);
+	closedir(dir);
 }
 
 void file_copy(const char *from, const char *to)

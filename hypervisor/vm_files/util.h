@@ -45,6 +45,11 @@ int file_create(const char *path);
 void file_write(int fd, const char *path, const void *data, size_t len);
 /* Syncs and closes. */
 void file_finish(int fd, const char *path);
+/* Atomic and durable. The file gets the owner of `like`, if that is not NULL. */
+struct stat;
+void file_replace(const char *path, const void *data, size_t len, const struct stat *like);
+/* Deletes all files in it, hidden ones too. */
+void folder_clear(const char *folder);
 void file_copy(const char *from, const char *to);
 /* A missing file is no error. */
 void file_delete(const char *path);

@@ -3,8 +3,7 @@
 #ifndef HV_HYPERVISOR_VM_FILES_VM_FILES_H
 #define HV_HYPERVISOR_VM_FILES_VM_FILES_H
 
-#include "hypervisor/definition/kept.h"
-#include "hypervisor/vm_files/util.h"
+#include "hypervisor/vm_files/firmware.h"
 #include "proto/usage.pb-c.h"
 
 /* ---- xml.c. A node may be NULL. */
@@ -47,7 +46,7 @@ void seed_write(const char *path, const Hv__VmPlan *plan, const char *user_data)
 void seed_renew(const char *from, const char *to, const Hv__VmPlan *plan);
 
 /* ---- export.c and import.c. HACKING.md describes the format. */
-#define EXPORT_FORMAT 1
+#define EXPORT_FORMAT 2
 #define EXPORT_MANIFEST "hvcluster-vm.json"
 #define EXPORT_XML "domain.xml"
 #define EXPORT_SUMS "SHA256SUMS"
@@ -63,6 +62,13 @@ void need_check(const Hv__NeedQuestion *question);
 
 /* ---- usage.c */
 Hv__Usage *usage_measure(const Hv__UsageQuestion *question);
+
+/* ---- leave.c: the definition of a VM that leaves the cluster without its disks */
+/* Beside the disks, or in `folder` if that is not empty. */
+char *leave_path(const Hv__VmPlan *plan, const char *folder);
+/* Prints the path, after a "=" if it replaces an earlier file, else after a "+". */
+void leave_definition(const Hv__VmPlan *plan);
+void leave_undo(const Hv__VmPlan *plan);
 
 /* ---- make.c, delete.c */
 void make_folder(const Hv__VmPlan *plan);

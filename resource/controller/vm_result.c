@@ -8,6 +8,8 @@
 #include "resource/controller/saved.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/failover.h"
+#include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 #define RESUME_TRIES 8 /* of a copy that came by migration, before the VM is started afresh */
@@ -37,6 +39,18 @@ static void count_attempt(struct vm *vm)
 		vm->attempts++;
 }
 
+/* The VM runs, but without something that it had. */
+static void tell_warning(struct cluster *c, struct vm *vm, const char *text)
+{
+	const struct operation *req = op_get(c, vm->request);
+
+	if (strncmp(text, HV_WARNING, strlen(HV_WARNING)) != 0 || !gate_open(c, GATE_ALL_KEPT))
+		return;
+	journal(c, SEV_WARNING, "vm", vm->name, "start", "warning", text + strlen(HV_WARNING));
+	if (req && op_request(req) == REQ_START && vm->state == VM_RUNNING)
+		request_end(c, vm, HV_OK, text);
+}
+
 static void start_result(struct cluster *c, struct vm *vm, const struct operation *op,
 			 const Hv__OpResult *res)
 {
@@ -47,11 +61,13 @@ static void start_result(struct cluster *c, struct vm *vm, const struct operatio
 		bool resumes = vm->intent == INTENT_STARTED && !op->cancel;
 
 		vm_move(c, vm, resumes ? VM_RESUMING : VM_STOPPING, why_same(&vm->reason));
+		tell_warning(c, vm, res->text);
 		return;
 	}
 	switch (res->observed) {
 	case HV__OBSERVED__OBSERVED_RUNNING:
 		vm_running(c, vm, why_same(&vm->reason));
+		tell_warning(c, vm, res->text);
 		return;
 	case HV__OBSERVED__OBSERVED_ABSENT:
 		if (op->cancel && res->rc == HV_CANCELLED) {

@@ -41,7 +41,7 @@ static bool vm_files_run(void (*part)(void))
 }
 
 /* The fields of a qcow2 header (QEMU, docs/interop/qcow2.txt) by which QEMU opens further files. */
-static bool qcow2_names_files(const uint8_t *image, size_t size)
+static inline bool qcow2_names_files(const uint8_t *image, size_t size)
 {
 	uint8_t h[80] = {0};
 

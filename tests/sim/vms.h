@@ -489,7 +489,8 @@ void vms_sought_gone(struct mind *m, int k);
 void vms_sought_begun(struct mind *m, uint64_t index, const struct operation *op);
 
 /* ---- vms_devices.c */
-Hv__VmDefinition *vms_devices_compare(const struct vm *vm, const char *devices);
+Hv__VmDefinition *vms_devices_compare(const struct cluster *c, const struct vm *vm,
+				      const char *devices);
 unsigned vms_devices_of(const struct vm *vm);	  /* the disks of its definition */
 void vms_devices_outdated(struct mind *m, int k); /* by a step of a task */
 void vms_devices_setup(struct sim *s);

@@ -30,7 +30,8 @@ unsigned vms_devices_of(const struct vm *vm)
 	return number_in(vm->changes ? vm->changes : vm->xml);
 }
 
-Hv__VmDefinition *vms_devices_compare(const struct vm *vm, const char *devices)
+Hv__VmDefinition *vms_devices_compare(const struct cluster *c _unused_, const struct vm *vm,
+				      const char *devices)
 {
 	Hv__VmDefinition *d = hv_xcalloc(1, sizeof(*d));
 

@@ -4,6 +4,7 @@
 #include "cli/cli.h"
 #include "proto/client_qb.h"
 #include "proto/clock.h"
+#include "proto/query_kind.h"
 #include "proto/wire.h"
 
 #include <criterion/criterion.h>
@@ -103,6 +104,14 @@ static size_t pack_response(const Hv__ControlResponse *response, enum server_act
 	return act == SERVER_SHORT ? total - (n / 2 + 1) : total;
 }
 
+/* The VMs of these tests have no files, so there is nothing to check before an add or a start. */
+static bool is_check_of_files(const Hv__ControlRequest *request)
+{
+	return request->body_case == HV__CONTROL_REQUEST__BODY_QUERY &&
+	       (request->query->kind == HV_QUERY_ADD_CHECK ||
+		request->query->kind == HV_QUERY_START_CHECK);
+}
+
 /* Returns the length of the answer; 0: there is none. */
 static size_t serve(const uint8_t *frame, size_t size, uint8_t ret_answer[HV_IPC_MAX])
 {
@@ -118,7 +127,9 @@ static size_t serve(const uint8_t *frame, size_t size, uint8_t ret_answer[HV_IPC
 	cr_assert(request);
 	cr_assert_eq(request->version, HV_IPC_VERSION);
 	response.node = (char *)"host1";
-	act = script->answer(request, ++run.requests, &response);
+	if (is_check_of_files(request))
+		response.rc = HV_NOT_FOUND;
+	act = response.rc ? SERVER_ANSWER : script->answer(request, ++run.requests, &response);
 	if (act == SERVER_DIE)
 		qb_loop_timer_add(loop, QB_LOOP_MED, 0, &response, server_stop, &timer);
 	else if (act != SERVER_SILENCE)

@@ -37,7 +37,8 @@ static bool pending(void *user, uint64_t mark _unused_)
 }
 
 /* The devices "" are those of the XML. */
-static Hv__VmDefinition *compare(const struct vm *vm _unused_, const char *devices)
+static Hv__VmDefinition *compare(const struct cluster *c _unused_, const struct vm *vm _unused_,
+				 const char *devices)
 {
 	Hv__VmDefinition *d = hv_xcalloc(1, sizeof(*d));
 

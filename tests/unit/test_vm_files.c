@@ -92,6 +92,22 @@ Test(vm_files, an_export_of_format_1_is_imported)
 	      "other-*/seed.iso");
 }
 
+Test(vm_files, an_export_of_format_2_brings_its_tpm)
+{
+	_cleanup_message_ Hv__VmPlan *plan = NULL;
+	_cleanup_free_ char *partial = hv_xasprintf("%s/partial", folder);
+
+	shell("xz -dc " SAMPLE_2 " >tpm.tar");
+	plan = MAKE(.archive = "tpm.tar");
+	cr_assert(plan, "%s", said);
+	shell("grep -q 'state of a TPM' sample-*/*.firmware; test ! -e sample-*/tpm2.state");
+	message_set(&plan->files->folder, partial);
+	message_set(&plan->files->archive, "new.tar");
+	cr_assert_eq(run("export", plan), HV_OK, "%s", said);
+	shell(
+	    "tar xf new.tar; grep -q '\"format\": 2' *.json; grep -q 'state of a TPM' tpm2.state");
+}
+
 Test(vm_files, an_export_may_be_repeated_but_replaces_nothing)
 {
 	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
@@ -102,7 +118,8 @@ Test(vm_files, an_export_may_be_repeated_but_replaces_nothing)
 	message_set(&plan->files->archive, "new.tar");
 	cr_assert_eq(run("export", plan), HV_OK, "%s", said);
 	cr_assert_eq(run("export", plan), HV_OK, "%s", said);
-	shell("test ! -e partial; tar xf new.tar; sha256sum -c SHA256SUMS");
+	shell("test ! -e partial; tar xf new.tar; sha256sum -c SHA256SUMS; grep -q '\"format\": 1' "
+	      "*.json");
 }
 
 #define MEMBERS " hvcluster-vm.json domain.xml nvram.fd vda.qcow2 seed.iso"
@@ -116,7 +133,7 @@ Test(vm_files, bad_archives_are_refused)
 	static const char *const cases[][2] = {
 	    {"cp vda.qcow2 bad.tar", "was not written by"},
 	    {"head -c 700000 vm.tar >bad.tar", "incomplete"},
-	    {"echo '{\"format\": 2}' >hvcluster-vm.json" SEAL, "has format 2"},
+	    {"echo '{\"format\": 3}' >hvcluster-vm.json" SEAL, "has format 3"},
 	    {"echo >>vda.qcow2" PACK, "wrong checksum"},
 	    {":" PACK "; tar --delete -f bad.tar nvram.fd", "nvram.fd is missing"},
 	    {":" PACK " -P --transform s,^vda,../vda,", "no file of the VM"},

@@ -135,3 +135,49 @@ Test(files_tasks, a_vm_is_removed_only_after_its_files)
 	step_ends("web1", "files-delete", HV_OK);
 	cr_assert_null(vm(w, "web1"));
 }
+
+static void go_back_to_level_4(void)
+{
+	world_free(w);
+	w = world_of_level(3, 4);
+	vm_add(w, "web1", 1024, 7, false);
+}
+
+static void delete_with_local_files(void)
+{
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__VmTask task = task_of("delete", "web1");
+	uint8_t data[16];
+
+	files.local_files = true;
+	task.data = (ProtobufCBinaryData){hv__vm_files__pack(&files, data), data};
+	send_task(task);
+	step_ends("web1", "files-check-delete", HV_OK);
+	step_ends("web1", "files-delete", HV_OK);
+}
+
+Test(files_tasks, local_firmware_state_is_deleted_on_every_host_from_level_5)
+{
+	delete_with_local_files();
+	for (int host = 1; host <= 3; host++)
+		step_ends("web1", "firmware-delete", HV_OK);
+	cr_assert_null(vm(w, "web1"));
+	go_back_to_level_4();
+	delete_with_local_files();
+	cr_assert_null(vm(w, "web1"));
+}
+
+static bool warning_is_an_event(void)
+{
+	vm_start(w, "web1", "");
+	result_of(w, running(w, OP_VM_START, 0), HV_OK, RUNNING, HV_WARNING "drive sda is empty");
+	cr_assert_eq(vm(w, "web1")->state, VM_RUNNING);
+	return journal_has(w, "vm web1", "start", "warning");
+}
+
+Test(files_tasks, a_start_that_has_lost_something_says_so_from_level_5)
+{
+	cr_assert(warning_is_an_event());
+	go_back_to_level_4();
+	cr_assert_not(warning_is_an_event());
+}

@@ -112,7 +112,7 @@ const STOP_FIRST = { arg: "--stop", label: "Shut down first if running", type: "
 /** @type {Action} */
 export const remove = {
     command: "vm remove", label: "Remove", bulk: true, danger: true, fields: [STOP_FIRST],
-    text: "The cluster forgets the VM's definition and attributes. The disks stay.",
+    text: "The cluster forgets the VM and its attributes. The disks stay, and the definition is written beside them.",
 };
 
 /** @type {Action} */

@@ -2,11 +2,13 @@
 /* `vm remove --delete-disks`: the VM goes after its files, so a crash leaves no orphans. */
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/task/task_kind.h"
+#include "resource/state/level.h"
 
 static const struct task_step steps[] = {
     {"files-check-delete", STEP_CANCELLABLE, .next = "stop"},
     {"stop", STEP_SHUT_DOWN, .next = "files-delete"},
     {"files-delete", .timeout_s = STEP_LONG_S},
+    {"firmware-delete", .flags = STEP_ON_EVERY_HOST},
 };
 
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
@@ -25,10 +27,15 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 
 static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
 {
+	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
+
 	if (task_at(vm, "files-check-delete"))
 		return next;
 	task_set_intent(c, vm, INTENT_STOPPED);
-	if (task_at(vm, "files-delete") && rc == HV_OK)
+	if (task_at(vm, "files-delete") && rc == HV_OK && files->local_files &&
+	    gate_open(c, GATE_ALL_KEPT))
+		return "firmware-delete";
+	if ((task_at(vm, "files-delete") && rc == HV_OK) || task_at(vm, "firmware-delete"))
 		vm->removing = true;
 	return next;
 }

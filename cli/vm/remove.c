@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm remove. The definition is put beside the disks first, because the cluster has the only one. */
+#include "cli/query.h"
+
+static enum hv_rc ask_host(struct cli *cli, const Hv__LeaveDefinition *request,
+			   struct host_replies *ret)
+{
+	const struct host_query query = {.kind = HV_QUERY_LEAVE_DEFINITION,
+					 .request = &request->base,
+					 .vm = cli->args[0],
+					 .quiet = true};
+
+	return cli_query_one(cli, &query, ret);
+}
+
+static enum hv_rc send_removal(struct cli *cli)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmRemove remove = HV__VM_REMOVE__INIT;
+
+	remove.name = (char *)cli->args[0];
+	remove.stop_first = cli->options.stop_first;
+	command.body_case = HV__COMMAND__BODY_VM_REMOVE;
+	command.vm_remove = &remove;
+	return cli_change(cli, &command, "explain", "removed");
+}
+
+/* After other failures the VM may still go. */
+static bool is_refusal(enum hv_rc rc)
+{
+	return rc == HV_REFUSED || rc == HV_BUSY || rc == HV_LIMIT || rc == HV_NO_QUORUM;
+}
+
+static enum hv_rc remove_and_print(struct cli *cli, const struct host_reply *host)
+{
+	_cleanup_response_ Hv__ControlResponse *shown = NULL;
+	enum hv_rc rc = cli_ask_vm(cli, true, false, &shown);
+
+	if (rc != HV_OK)
+		return rc;
+	rc = send_removal(cli);
+	if (is_refusal(rc))
+		return rc;
+	cli_note(cli,
+		 "warning: the definition could not be stored (%s). Keep this XML, for "
+		 "'hvcluster vm add':",
+		 host->text);
+	fprintf(cli->err.file, "%s\n", shown->vm_show->xml);
+	return rc;
+}
+
+enum hv_rc cmd_vm_remove(struct cli *cli)
+{
+	Hv__LeaveDefinition request = HV__LEAVE_DEFINITION__INIT;
+	_cleanup_replies_ struct host_replies stored = {0};
+	_cleanup_replies_ struct host_replies undone = {0};
+	const Hv__DefinitionLeft *left;
+	enum hv_rc rc;
+
+	if (cli->options.delete_disks)
+		return cli_delete_vm(cli);
+	rc = cli_check_name(cli, "VM", cli->args[0]);
+	if (rc != HV_OK)
+		return rc;
+	if (ask_host(cli, &request, &stored) != HV_OK)
+		return stored.count ? remove_and_print(cli, &stored.at[0])
+				    : cli_query_report(cli, &stored);
+	left = stored.at[0].body;
+	rc = send_removal(cli);
+	request.undo = true;
+	request.on_host = *left->trouble;
+	if (is_refusal(rc) && !left->existed)
+		ask_host(cli, &request, &undone);
+	if (!is_refusal(rc) && *left->trouble)
+		cli_note(cli,
+			 "the definition is kept on %s (%s): 'hvcluster vm add %s' there adds the "
+			 "VM again",
+			 stored.at[0].node, left->trouble, left->path);
+	else if (!is_refusal(rc))
+		cli_note(cli,
+			 "the definition is kept beside the disks: 'hvcluster vm add %s' adds the "
+			 "VM again",
+			 left->path);
+	return rc;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* firmware_files.h - where a VM's NVRAM and TPM state are (hypervisor/vm_files/firmware.h). */
+#ifndef HV_HYPERVISOR_DEFINITION_FIRMWARE_FILES_H
+#define HV_HYPERVISOR_DEFINITION_FIRMWARE_FILES_H
+
+#include "hypervisor/definition/kept.h"
+#include "proto/vmfiles.pb-c.h"
+
+#define FIRMWARE_IN_PLACE "in place"
+/* In the state directory: a file for each VM, which is empty until its local files were offered. */
+#define FIRMWARE_MARKS "firmware"
+
+/* NULL: the VM has neither. The caller frees the message. */
+Hv__FirmwareFiles *firmware_files(const void *xml, size_t len);
+/* The file with this part; NULL: the VM has no such part. Malloc'ed. */
+char *firmware_path(const Hv__FirmwareFiles *files, Hv__FirmwarePart__Kind kind);
+bool firmware_is_local(const Hv__FirmwareFiles *files, Hv__FirmwarePart__Kind kind);
+/* "UEFI settings and TPM state": those that are local. */
+const char *firmware_words(const Hv__FirmwareFiles *files);
+/* A warning if the VM has local files and no folder for their copy, else NULL. Malloc'ed. */
+char *firmware_without_folder(const char *xml);
+
+#define FIRMWARE_EACH(kind)                                                                        \
+	for (Hv__FirmwarePart__Kind kind = 0; kind <= HV__FIRMWARE_PART__KIND__TPM12; kind++)
+
+#endif

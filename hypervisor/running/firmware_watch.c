@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/running/firmware_watch.h"
+
+#include "hypervisor/running/qemu_proc.h"
+#include "hypervisor/task/files.h"
+#include "proto/clock.h"
+#include "proto/message.h"
+#include "proto/thread.h"
+
+#include <qb/qblog.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define BUSY_LOOK_MS 20
+#define OFFERS_MAX 4 /* programs at a time for VMs that do not run here */
+/* A file's time may be too coarse to show a second change, and a host that the VM has left be late. */
+#define CONFIRM_US (2 * HV_US_PER_S)
+#define REPEAT_US (60 * HV_US_PER_S)
+#define RETRY_US (10 * HV_US_PER_S)
+
+struct watched {
+	struct watched *next;
+	/* Behind the lock: */
+	Hv__FirmwareFiles *files;
+	char *former; /* copy, until it is moved */
+	bool told;
+	/* The thread's: */
+	Hv__FirmwareFiles *own;
+	struct program *program;
+	uint64_t stamp; /* of the local files when the program began */
+	uint64_t began_us, due_us;
+	bool guest, confirming, failing;
+};
+
+static struct {
+	pthread_mutex_t lock;
+	pthread_cond_t news;
+	struct watched *list; /* only the thread takes an item out */
+	struct mailbox *mailbox;
+	const char *state_dir;
+	bool told;
+} watch = {.lock = PTHREAD_MUTEX_INITIALIZER, .news = PTHREAD_COND_INITIALIZER};
+
+static Hv__FirmwareFiles *copy_of(const Hv__FirmwareFiles *files)
+{
+	ProtobufCBinaryData packed = message_pack(&files->base);
+	_cleanup_free_ uint8_t *data = packed.data;
+
+	return hv__firmware_files__unpack(NULL, packed.len, data);
+}
+
+/* With the lock. */
+static struct watched *find(const char *uuid)
+{
+	struct watched *w = watch.list;
+
+	while (w && strcmp(w->files->uuid, uuid) != 0)
+		w = w->next;
+	return w;
+}
+
+/* ---- the program */
+
+/* A job may know of changed disks before clusterd has named the new copy here. */
+static char *former_copy(const Hv__FirmwareFiles *files)
+{
+	const struct watched *w;
+	const char *former = NULL;
+	char *copy;
+
+	pthread_mutex_lock(&watch.lock);
+	w = find(files->uuid);
+	if (w)
+		former = strcmp(w->files->copy, files->copy) != 0 ? w->files->copy : w->former;
+	copy = hv_xstrdup(former ? former : "");
+	pthread_mutex_unlock(&watch.lock);
+	return copy;
+}
+
+static struct program *start(const char *verb, Hv__FirmwareJob *job)
+{
+	_cleanup_free_ char *word = hv_xasprintf("firmware-%s", verb);
+
+	job->state_dir = (char *)watch.state_dir;
+	return vm_files_start(word, &job->base);
+}
+
+struct program *firmware_program(const char *verb, const Hv__FirmwareFiles *files,
+				 const char *snapshot)
+{
+	_cleanup_free_ char *former = former_copy(files);
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+
+	job.files = (Hv__FirmwareFiles *)files;
+	job.former_copy = former;
+	job.snapshot = (char *)(snapshot ? snapshot : "");
+	return start(verb, &job);
+}
+
+static void log_text(void *text)
+{
+	qb_log(LOG_WARNING, "%s", (char *)text);
+	free(text);
+}
+
+static void complain(const Hv__FirmwareFiles *files, const char *why)
+{
+	mailbox_post(watch.mailbox, log_text,
+		     hv_xasprintf("VM %s: a start on another host would miss changes of its %s: %s",
+				  files->name, firmware_words(files), why));
+}
+
+void firmware_flush(const char *uuid)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files = NULL;
+	_cleanup_free_ char *why = NULL;
+	const struct watched *w;
+
+	pthread_mutex_lock(&watch.lock);
+	w = find(uuid);
+	files = w && *w->files->copy ? copy_of(w->files) : NULL;
+	pthread_mutex_unlock(&watch.lock);
+	if (files &&
+	    program_run(firmware_program("sync", files, NULL), FIRMWARE_FLUSH_MS, &why) != HV_OK)
+		complain(files, why);
+}
+
+/* ---- the thread */
+
+/* Changes with each write. 0: this host has no file of the VM. */
+static uint64_t stamp_of(const Hv__FirmwareFiles *files)
+{
+	uint64_t stamp = 0;
+	struct stat st;
+
+	FIRMWARE_EACH (kind) {
+		_cleanup_free_ char *path = firmware_path(files, kind);
+
+		if (firmware_is_local(files, kind) && stat(path, &st) == 0)
+			stamp += st.st_ino + (uint64_t)st.st_mtim.tv_sec * 1000000000 +
+				 (uint64_t)st.st_mtim.tv_nsec;
+	}
+	return stamp;
+}
+
+static char *mark_of(const Hv__FirmwareFiles *files)
+{
+	return hv_xasprintf("%s/" FIRMWARE_MARKS "/%s", watch.state_dir, files->uuid);
+}
+
+static bool has_offered(const Hv__FirmwareFiles *files)
+{
+	_cleanup_free_ char *mark = mark_of(files);
+	struct stat st;
+
+	return stat(mark, &st) == 0 && st.st_size;
+}
+
+/* A guest that has arrived paused has not written its NVRAM here yet, hence `runs_here`. */
+static void begin(struct watched *w, uint64_t stamp)
+{
+	_cleanup_free_ char *former = former_copy(w->own);
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+	pid_t qemu = qemu_proc_by_pidfile(w->own->name);
+
+	w->confirming = stamp != w->stamp || !w->began_us;
+	w->stamp = stamp;
+	w->guest = qemu > 0;
+	w->began_us = mono_us();
+	w->due_us = 0;
+	job.files = w->own;
+	job.former_copy = former;
+	job.qemu = w->own->runs_here ? qemu : 0;
+	if (stamp || *former || !has_offered(w->own))
+		w->program = start("sync", &job);
+}
+
+static void finish(struct watched *w, const char *error)
+{
+	if (error && !w->failing)
+		complain(w->own, error);
+	w->failing = error;
+	if (error)
+		w->due_us = mono_us() + (w->guest ? RETRY_US : REPEAT_US);
+	else if (w->guest)
+		w->due_us = mono_us() + (w->confirming ? CONFIRM_US : REPEAT_US);
+	program_free(steal_ptr(w->program));
+	pthread_mutex_lock(&watch.lock);
+	if (!error && !w->told)
+		free(steal_ptr(w->former));
+	pthread_mutex_unlock(&watch.lock);
+}
+
+static void take_news(struct watched *w)
+{
+	pthread_mutex_lock(&watch.lock);
+	if (w->told) {
+		message_freep(&w->own);
+		w->own = copy_of(w->files);
+		w->told = false;
+		w->began_us = 0;
+		w->due_us = 1;
+	}
+	pthread_mutex_unlock(&watch.lock);
+}
+
+/* `offers` counts the programs of VMs that do not run here. Returns when to look again, 0: never. */
+static uint32_t look(struct watched *w, unsigned *offers)
+{
+	bool due;
+	uint64_t stamp;
+
+	if (w->program && program_wait(w->program, 0))
+		finish(w, program_error(w->program));
+	else if (w->program && mono_us() - w->began_us > FIRMWARE_COPY_MS * HV_US_PER_MS)
+		finish(w, "the storage does not answer");
+	if (w->program)
+		return BUSY_LOOK_MS;
+	take_news(w);
+	due = w->due_us && mono_us() >= w->due_us;
+	if (!*w->own->copy || (!due && !w->guest))
+		return *w->own->copy && w->due_us ? FIRMWARE_LOOK_MS : 0;
+	if (!w->guest && !w->own->runs_here && *offers >= OFFERS_MAX)
+		return BUSY_LOOK_MS;
+	stamp = stamp_of(w->own);
+	if (due || stamp != w->stamp)
+		begin(w, stamp);
+	*offers += w->program && !w->guest;
+	return w->program ? BUSY_LOOK_MS : FIRMWARE_LOOK_MS;
+}
+
+/* With the lock. Somebody else may run the VM now, so its files are offered again if it comes back. */
+static void drop_unwatched(void)
+{
+	for (struct watched **at = &watch.list, *w; (w = *at);) {
+		_cleanup_free_ char *mark = NULL;
+
+		if (w->told || w->program || *w->files->copy) {
+			at = &w->next;
+			continue;
+		}
+		mark = mark_of(w->files);
+		unlink(mark);
+		*at = w->next;
+		message_freep(&w->files);
+		message_freep(&w->own);
+		free(w->former);
+		free(w);
+	}
+}
+
+static void *run(void *data _unused_)
+{
+	for (uint32_t ms = 0;; usleep(ms * 1000)) {
+		struct watched *first;
+		unsigned offers = 0;
+
+		pthread_mutex_lock(&watch.lock);
+		drop_unwatched();
+		while (!ms && !watch.told)
+			pthread_cond_wait(&watch.news, &watch.lock);
+		watch.told = false;
+		first = watch.list;
+		pthread_mutex_unlock(&watch.lock);
+		ms = 0;
+		for (struct watched *w = first; w; w = w->next)
+			offers += w->program && !w->guest;
+		for (struct watched *w = first; w; w = w->next) {
+			uint32_t next = look(w, &offers);
+
+			ms = next && (!ms || next < ms) ? next : ms;
+		}
+	}
+	return NULL;
+}
+
+void firmware_watch_init(struct mailbox *mailbox, const char *state_dir)
+{
+	watch.mailbox = mailbox;
+	watch.state_dir = state_dir;
+	hv_assert(thread_start(run, NULL));
+}
+
+void firmware_watch(const Hv__FirmwareFiles *files)
+{
+	struct watched *w;
+
+	if (!hv_uuid_valid(files->uuid))
+		return;
+	pthread_mutex_lock(&watch.lock);
+	w = find(files->uuid);
+	if (!w) {
+		w = hv_xcalloc(1, sizeof(*w));
+		w->next = watch.list;
+		watch.list = w;
+	} else if (strcmp(w->files->copy, files->copy) != 0 && !w->former) {
+		w->former = hv_xstrdup(w->files->copy);
+	}
+	message_freep(&w->files);
+	w->files = copy_of(files);
+	w->told = watch.told = true;
+	pthread_cond_signal(&watch.news);
+	pthread_mutex_unlock(&watch.lock);
+}

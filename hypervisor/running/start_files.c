@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/running/start_files.h"
+
+#include "hypervisor/definition/media.h"
+#include "hypervisor/running/firmware_watch.h"
+#include "hypervisor/storage/pool_place.h"
+#include "proto/child.h"
+#include "proto/message.h"
+
+#include <string.h>
+
+#define MEDIUM_PROBE_MS 5000
+
+/* Takes `text`. */
+static void warn(char **note, char *text)
+{
+	_cleanup_free_ char *before = *note, *more = text;
+	const char *rest = before ? before : "";
+
+	if (strncmp(rest, HV_WARNING, strlen(HV_WARNING)) == 0)
+		*note = hv_xasprintf("%s; %s", rest, more);
+	else
+		*note = hv_xasprintf(HV_WARNING "%s%s%s", more, *rest ? "; " : "", rest);
+}
+
+static bool firmware_ready(struct job *j, char **note)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(j->xml, j->xml_len);
+	_cleanup_program_ struct program *p = NULL;
+
+	if (!files || !*files->copy)
+		return true;
+	atomic_store(&j->doing, "putting its UEFI settings and TPM state in place");
+	p = firmware_program("start", files, NULL);
+	if (!program_wait(p, FIRMWARE_COPY_MS))
+		job_finish(j, HV_IO, "the storage of %s does not answer", files->copy);
+	else if (strcmp(program_output(p), FIRMWARE_IN_PLACE) != 0)
+		job_finish(j, HV_IO, "%s", program_error(p));
+	else if (program_error(p))
+		warn(note, hv_xasprintf("a start on another host will miss this run's %s: %s",
+					firmware_words(files), program_error(p)));
+	return j->rc == HV_OK;
+}
+
+/* NULL: the medium is there, or is on the network. Else what is wrong. */
+static char *fault_of(xmlNodePtr drive)
+{
+	_cleanup_free_ char *probe = child_program("storage-probe"), *folder = NULL, *path = NULL;
+	const char *pool = tree_get(drive, "source", "pool"), *source = device_source(drive);
+	char cause[128] = "";
+	int status;
+
+	if (*pool && !pool_place(POOL_PLACE_DIR, pool, &folder))
+		return hv_xasprintf("storage pool %s is not active", pool);
+	path = folder ? hv_xasprintf("%s/%s", folder, source) : hv_xstrdup(source);
+	if (*path != '/' || *tree_get(drive, "source", "protocol"))
+		return NULL;
+	status = child_ask((const char *const[]){probe, "--exists", path, NULL}, MEDIUM_PROBE_MS,
+			   cause, sizeof(cause));
+	if (status == CHILD_HANGS)
+		return hv_xasprintf("the storage of %s does not answer", path);
+	return status == 1 ? hv_xasprintf("%s %s", path, cause) : NULL;
+}
+
+static void eject_missing(char **xml, char **note)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(*xml);
+	bool any = false;
+
+	TREE_NAMED (n, tree_section(doc, "devices"), "disk") {
+		_cleanup_free_ char *fault = medium_is_spare(n) ? fault_of(n) : NULL;
+
+		if (!fault)
+			continue;
+		warn(note, hv_xasprintf("drive %s is empty, because %s", device_key(n), fault));
+		medium_eject(n);
+		any = true;
+	}
+	if (!any)
+		return;
+	free(*xml);
+	*xml = tree_text(xmlDocGetRootElement(doc));
+}
+
+/* A guest that is restored from its memory has the media of that time. */
+bool start_files_ready(struct job *j, char **xml, char **note)
+{
+	if (!firmware_ready(j, note))
+		return false;
+	atomic_store(&j->doing, "looking for its media");
+	if (!*j->memory_file)
+		eject_missing(xml, note);
+	return true;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* start_files.h - what a start does about the VM's media, NVRAM and TPM state. Blocks. */
+#ifndef HV_HYPERVISOR_RUNNING_START_FILES_H
+#define HV_HYPERVISOR_RUNNING_START_FILES_H
+
+#include "hypervisor/job/job.h"
+
+/*
+ * Puts the firmware state in place, and takes missing media out of *xml, which is about to be
+ * started. A loss is put before *note, after HV_WARNING. False: the job is finished.
+ */
+bool start_files_ready(struct job *j, char **xml, char **note);
+
+#endif

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * firmware.h - a VM's firmware state: its NVRAM, and the state of its emulated TPM.
+ *
+ * libvirt keeps the TPM's state, and the NVRAM of most VMs, on the host's own disk, and swtpm before
+ * 0.8 cannot migrate a state that is shared. So these files stay local, and one file beside the VM's
+ * disks has a copy of them. Each host brings the copy up to date when its files change
+ * (hypervisor/running/firmware_watch.h), and puts it in place before each start.
+ *
+ * The copy counts, with these exceptions. A local file replaces its part of the copy
+ *  - while the guest runs with it;
+ *  - if the guest ran with it last, and has written to it since the copy;
+ *  - if it is newer, and this host sees the VM for the first time or the part was only found, too.
+ *    Files from before the VM was in the cluster, or from release 0.4.0, get in this way.
+ *
+ * A local file that is newer and loses all the same is kept as FILE.replaced.
+ */
+#ifndef HV_HYPERVISOR_VM_FILES_FIRMWARE_H
+#define HV_HYPERVISOR_VM_FILES_FIRMWARE_H
+
+#include "hypervisor/definition/firmware_files.h"
+#include "hypervisor/vm_files/util.h"
+
+#define FIRMWARE_KINDS 3
+
+/* ---- firmware_state.c: the file, which HACKING.md describes */
+/* NULL: there is no such file. */
+Hv__FirmwareState *firmware_state_read(const char *path);
+void firmware_state_write(const char *path, const Hv__FirmwareState *state);
+/* NULL if there is none. `state` may be NULL. */
+Hv__FirmwarePart *firmware_part(const Hv__FirmwareState *state, Hv__FirmwarePart__Kind kind);
+/* Replaces the part of this kind with one that has a copy of the data, as of now. */
+Hv__FirmwarePart *firmware_part_set(Hv__FirmwareState *state, Hv__FirmwarePart__Kind kind,
+				    ProtobufCBinaryData data);
+/* By the clock that dates files. */
+uint64_t firmware_now_s(void);
+/* A file of NVRAM or TPM state; `data` is NULL if it is missing. The caller frees `data`. */
+ProtobufCBinaryData firmware_file_read(const char *path);
+
+/* ---- firmware.c. Each carries out the verb of its name; what it prints is for the administrator. */
+void firmware_sync(const Hv__FirmwareJob *job);
+/* Prints FIRMWARE_IN_PLACE as soon as the VM may start, whether or not the rest succeeds. */
+void firmware_start(const Hv__FirmwareJob *job);
+void firmware_snapshot(const Hv__FirmwareJob *job);
+/* A snapshot right before a revert: a repeated step must not take the reverted state. */
+void firmware_former(const Hv__FirmwareJob *job);
+void firmware_check(const Hv__FirmwareJob *job);
+void firmware_revert(const Hv__FirmwareJob *job);
+void firmware_delete(const Hv__FirmwareJob *job);
+/* The latest state of a stopped VM, with a shared NVRAM too. A part that is missing has no data. */
+Hv__FirmwareState *firmware_latest(const char *xml);
+
+/* ---- firmware_carry.c: clone, export and import have each part as a plain file */
+void firmware_list(xmlDocPtr doc, Hv__VmFiles *files);
+bool firmware_is_file(const Hv__NewFile *file);
+/* Writes a part of this VM to `path`. False: nothing was written. */
+bool firmware_extract(const Hv__FirmwareState *state, const Hv__NewFile *file, const char *path);
+/* Prints which parts have no data. */
+void firmware_tell_missing(const Hv__FirmwareState *state);
+/* Turns the TPM's plain files in the new VM's folder into its copy. */
+void firmware_adopt(const Hv__VmPlan *plan);
+
+#endif

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/vm_files/firmware.h"
+
+#include "proto/clock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define HEAD "hvcluster-firmware 1 "
+#define HEAD_LEN (sizeof(HEAD) + 2 * SHA256_DIGEST_SIZE) /* with the sum and a newline */
+#define FILE_MAX (80 << 20)				 /* the NVRAM of an ARM guest has 64 MiB */
+
+uint64_t firmware_now_s(void)
+{
+	return clock_us(CLOCK_REALTIME_COARSE) / HV_US_PER_S;
+}
+
+ProtobufCBinaryData firmware_file_read(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	ProtobufCBinaryData bytes = {0};
+	struct stat st;
+
+	if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
+		return bytes;
+	if (fd < 0 || fstat(fd, &st) != 0)
+		fail_errno("read", path);
+	if (!S_ISREG(st.st_mode) || st.st_size > FILE_MAX)
+		fail(HV_BAD_INPUT, "%s is no file of a firmware or a TPM", path);
+	bytes.data = hv_xcalloc((size_t)st.st_size + 1, 1);
+	for (ssize_t n = 1; n && bytes.len < (size_t)st.st_size; bytes.len += (size_t)n)
+		if ((n = read(fd, bytes.data + bytes.len, (size_t)st.st_size - bytes.len)) < 0)
+			fail_errno("read", path);
+	close(fd);
+	return bytes;
+}
+
+static char *head_of(const uint8_t *packed, size_t len)
+{
+	_cleanup_free_ char *text = NULL;
+	struct sha256_ctx sum;
+
+	sha256_init(&sum);
+	sha256_update(&sum, len, packed);
+	text = sum_finish(&sum);
+	return hv_xasprintf(HEAD "%s\n", text);
+}
+
+Hv__FirmwareState *firmware_state_read(const char *path)
+{
+	ProtobufCBinaryData bytes = firmware_file_read(path);
+	_cleanup_free_ uint8_t *data = bytes.data;
+	_cleanup_free_ char *head = NULL;
+	Hv__FirmwareState *state = NULL;
+
+	if (!data)
+		return NULL;
+	if (bytes.len >= HEAD_LEN)
+		head = head_of(data + HEAD_LEN, bytes.len - HEAD_LEN);
+	if (head && memcmp(head, data, HEAD_LEN) == 0)
+		state = hv__firmware_state__unpack(NULL, bytes.len - HEAD_LEN, data + HEAD_LEN);
+	if (!state)
+		fail(HV_CORRUPT,
+		     "%s is damaged, or of a later release: restore it, or delete it to go on "
+		     "without the UEFI settings and TPM state in it",
+		     path);
+	return state;
+}
+
+void firmware_state_write(const char *path, const Hv__FirmwareState *state)
+{
+	size_t len = hv__firmware_state__get_packed_size(state);
+	_cleanup_free_ uint8_t *data = hv_xcalloc(HEAD_LEN + len, 1);
+	_cleanup_free_ char *head =
+	    head_of(data + HEAD_LEN, hv__firmware_state__pack(state, data + HEAD_LEN));
+
+	memcpy(data, head, HEAD_LEN);
+	file_replace(path, data, HEAD_LEN + len, NULL);
+}
+
+Hv__FirmwarePart *firmware_part(const Hv__FirmwareState *state, Hv__FirmwarePart__Kind kind)
+{
+	for (size_t i = 0; state && i < state->n_parts; i++)
+		if (state->parts[i]->kind == kind)
+			return state->parts[i];
+	return NULL;
+}
+
+Hv__FirmwarePart *firmware_part_set(Hv__FirmwareState *state, Hv__FirmwarePart__Kind kind,
+				    ProtobufCBinaryData data)
+{
+	Hv__FirmwarePart *part = firmware_part(state, kind);
+
+	if (!part) {
+		part = MESSAGE_NEW(firmware_part);
+		MESSAGE_APPEND(state, parts, part);
+	}
+	part->kind = kind;
+	free(part->data.data);
+	part->data =
+	    (ProtobufCBinaryData){data.len, data.len ? hv_xmemdup(data.data, data.len) : NULL};
+	message_set(&part->origin, "");
+	part->time_s = firmware_now_s();
+	part->found = false;
+	return part;
+}
