@@ -183,6 +183,7 @@ static void settle_vms(struct cluster *c)
 		if (vm->request)
 			vm_touch(c, vm); /* and its request is looked at */
 		vm_settle(c, vm);
+		task_compare_if_due(c, vm);
 	}
 }
 

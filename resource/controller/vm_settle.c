@@ -3,7 +3,6 @@
 #include "resource/controller/arm.h"
 #include "resource/controller/lock_wait.h"
 #include "resource/controller/saved.h"
-#include "resource/controller/task/task.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
 #include "resource/placement/rule.h"
@@ -208,8 +207,6 @@ static void vm_settle_down(struct cluster *c, struct vm *vm)
 		vm_reason(c, vm, vm_held_why(vm));
 	else if (vm->state == VM_PENDING && vm->n_sought)
 		whereabouts_settle(c, vm);
-	else if (vm->state == VM_PENDING && vm->compare_snapshots && !vm->task && !vm->retry_us)
-		snapshot_compare_begin(c, vm);
 }
 
 /* Those that need it are stopped first, unless it is to be destroyed at once. */

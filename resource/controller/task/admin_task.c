@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests to begin and to cancel a VM task. */
+#include "proto/message.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/journal.h"
@@ -54,7 +55,7 @@ static struct answer check_claims(const struct cluster *c, const Hv__VmTask *cmd
 	return answer_ok(0);
 }
 
-bool task_room(const struct cluster *c)
+static bool task_room(const struct cluster *c)
 {
 	return c->tasks.count < TASKS_MAX && op_room(c);
 }
@@ -112,7 +113,7 @@ static struct vm_task *task_new(struct cluster *c, const struct vm *vm, const Hv
 	return t;
 }
 
-hv_op_id task_begin(struct cluster *c, struct vm *vm, const Hv__VmTask *cmd, struct why why)
+static hv_op_id task_begin(struct cluster *c, struct vm *vm, const Hv__VmTask *cmd, struct why why)
 {
 	const struct task_kind *kind = task_kind_find(cmd->kind);
 	hv_op_id op;
@@ -146,6 +147,26 @@ struct answer admin_vm_task(struct cluster *c, const char *actor, const Hv__VmTa
 		task_set_intent(c, vm, INTENT_STOPPED);
 	a.op = task_begin(c, vm, cmd, WHY(ADMIN, .subject = actor));
 	return a;
+}
+
+void task_compare_if_due(struct cluster *c, struct vm *vm)
+{
+	Hv__SnapshotTask d = HV__SNAPSHOT_TASK__INIT;
+	Hv__VmTask cmd = HV__VM_TASK__INIT;
+
+	if (!vm->compare_snapshots || vm->gone || vm->state != VM_PENDING || vm->task ||
+	    vm->intent != INTENT_STARTED || vm->retry_us || vm->n_sought || vm_start_held(vm))
+		return;
+	if (!task_room(c)) {
+		vm_set_retry(c, vm, c->now_us + HV_US_PER_S);
+		return;
+	}
+	d.action = HV__SNAPSHOT_ACTION__SNAPSHOT_COMPARE;
+	cmd.kind = (char *)task_snapshot.name;
+	cmd.summary = (char *)"compare the snapshots with their files";
+	cmd.data = message_pack(&d.base);
+	task_begin(c, vm, &cmd, why_same(&vm->reason));
+	free(cmd.data.data);
 }
 
 struct answer admin_task_cancel(struct cluster *c, const char *actor, struct operation *op)

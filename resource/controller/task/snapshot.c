@@ -18,10 +18,8 @@
  * Merge: the guest is paused from before the pivot until the definition names the base. Both files
  * have the same data meanwhile.
  */
-#include "proto/message.h"
 #include "resource/controller/saved.h"
 #include "resource/controller/task/snapshot_plan.h"
-#include "resource/controller/task/task.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -270,23 +268,6 @@ static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const
 static const char *interrupted(struct cluster *c, struct vm *vm, const char *next)
 {
 	return result(c, vm, HV_NODE_LOST, next);
-}
-
-void snapshot_compare_begin(struct cluster *c, struct vm *vm)
-{
-	Hv__SnapshotTask d = HV__SNAPSHOT_TASK__INIT;
-	Hv__VmTask cmd = HV__VM_TASK__INIT;
-
-	if (!task_room(c)) {
-		vm_set_retry(c, vm, c->now_us + HV_US_PER_S);
-		return;
-	}
-	d.action = ACTION(COMPARE);
-	cmd.kind = (char *)task_snapshot.name;
-	cmd.summary = (char *)"compare the snapshots with their files";
-	cmd.data = message_pack(&d.base);
-	task_begin(c, vm, &cmd, why_same(&vm->reason));
-	free(cmd.data.data);
 }
 
 const struct task_kind task_snapshot = {

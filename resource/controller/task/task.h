@@ -34,14 +34,9 @@ const struct task_step *task_step_of(const struct vm *vm);
 void tasks_settle(struct cluster *c);
 uint64_t tasks_deadline_us(const struct cluster *c);
 
-/* ---- snapshot.c */
-/* Begins the task that a pending VM with `compare_snapshots` waits for. */
-void snapshot_compare_begin(struct cluster *c, struct vm *vm);
-
 /* ---- admin_task.c */
-/* Begins a task that was admitted. There must be room for it: task_room(). */
-hv_op_id task_begin(struct cluster *c, struct vm *vm, const Hv__VmTask *cmd, struct why why);
-bool task_room(const struct cluster *c);
+/* Begins the task that a pending VM with `compare_snapshots` waits for. Does nothing for others. */
+void task_compare_if_due(struct cluster *c, struct vm *vm);
 struct answer admin_task_cancel(struct cluster *c, const char *actor, struct operation *op);
 
 #endif
