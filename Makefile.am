@@ -433,6 +433,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/migration/migrate.c hypervisor/migration/migrate.h \
 	hypervisor/migration/migrate_hint.c hypervisor/migration/migrate_hint.h \
 	hypervisor/running/observe.c hypervisor/running/observe.h \
+	hypervisor/storage/file_call.c hypervisor/storage/file_call.h \
 	hypervisor/storage/overlays.c hypervisor/storage/overlays.h \
 	hypervisor/running/qemu_proc.c hypervisor/running/qemu_proc.h \
 	hypervisor/query/find_domain.c \
@@ -495,6 +496,7 @@ pkglibexec_PROGRAMS += hypervisor/storage-probe
 hypervisor_storage_probe_SOURCES = \
 	hypervisor/programs/overlay_scan.c hypervisor/programs/overlay_scan.h \
 	hypervisor/programs/storage_probe.c hypervisor/programs/storage_probe.h \
+	hypervisor/programs/storage_calls.c \
 	hypervisor/programs/storage_marker.c \
 	hypervisor/programs/storage_nfs.c \
 	hypervisor/storage/image.c hypervisor/storage/image.h

@@ -51,6 +51,9 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	command.body_case = HV__COMMAND__BODY_STORAGE_ADD;
 	command.storage_add = add;
 	rc = storage_command(cli, &command, "added");
+	if (rc == HV_OK && add->n_hosts == 1)
+		cli_note(cli, "warning: only %s has this storage, so its VMs cannot fail over",
+			 add->hosts[0]);
 	if (rc == HV_OK && !cli->options.json)
 		out_printf(&cli->out, PLAIN,
 			   "The hosts are looking at it now: hvcluster storage show %s\n",

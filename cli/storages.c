@@ -2,6 +2,7 @@
 #include "cli/storages.h"
 
 #include "cli/query.h"
+#include "proto/storage_kind.h"
 
 #include <string.h>
 
@@ -69,4 +70,26 @@ enum hv_rc cli_storages(struct cli *cli, const char *name, Hv__ControlResponse *
 	    !ask_space(cli, false, (*ret)->storage_list))
 		ask_space(cli, true, (*ret)->storage_list);
 	return rc;
+}
+
+bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node)
+{
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	const Hv__StorageItem *inner = NULL;
+
+	if (cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &response) !=
+	    HV_OK)
+		return false;
+	for (size_t i = 0; i < response->storage_list->n_storages; i++) {
+		const Hv__StorageItem *s = response->storage_list->storages[i];
+
+		if (!s->automatic && storage_lies_in(folder, s->place) &&
+		    (!inner || storage_lies_in(s->place, inner->place)))
+			inner = s;
+	}
+	for (size_t i = 0; inner && i < inner->n_only_hosts; i++)
+		if (strcmp(inner->only_hosts[i], node) == 0)
+			return false;
+	return inner && inner->n_only_hosts;
 }

@@ -10,5 +10,7 @@
  * are those of a host that has the storage, and stay 0 if none answers.
  */
 enum hv_rc cli_storages(struct cli *cli, const char *name, Hv__ControlResponse **ret);
+/* Is the folder in a storage that is only for other hosts? False if that cannot be found out. */
+bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node);
 
 #endif

@@ -4,6 +4,7 @@
 #include "cli/file.h"
 #include "cli/query.h"
 #include "cli/vm/task.h"
+#include "cli/storages.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -111,8 +112,13 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 		return rc;
 	out = open_memstream(&text, &len);
 	hv_assert(out);
-	for (size_t i = 0; i < hosts.count; i++)
-		unable += list_obstacles(cli, &hosts.at[i], out) > 0;
+	for (size_t i = 0; i < hosts.count; i++) {
+		const Hv__CanRunAnswer *answer = hosts.at[i].body;
+
+		if (!files || !answer || !answer->n_obstacles ||
+		    !cli_storage_excludes(cli, files->folder, hosts.at[i].node))
+			unable += list_obstacles(cli, &hosts.at[i], out) > 0;
+	}
 	fclose(out);
 	if (unable && !cli->options.force)
 		return cli_fail(

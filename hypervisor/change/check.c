@@ -8,11 +8,11 @@
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/storage/file_call.h"
 
 #include <errno.h>
 #include <libxml/relaxng.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define CGROUPS "/sys/fs/cgroup/"
@@ -81,7 +81,6 @@ enum job_step change_check(struct step *s)
 	_cleanup_free_ char *objection = change_objection(s->v, change->xml);
 	_cleanup_free_ char *before = objection ? change_objection(s->v, s->xml) : NULL;
 	char why[HV_TEXT_MAX] = "";
-	struct stat st;
 
 	if (!change_is_current(change, s->xml))
 		return job_finish(s->job, HV_REFUSED, CHANGE_STALE);
@@ -91,7 +90,7 @@ enum job_step change_check(struct step *s)
 	if (strcmp(change->verb, "vm edit") == 0 && breaks_schema(s->xml, change->xml, why))
 		return job_finish(s->job, HV_BAD_XML, "the XML does not match libvirt's schema: %s",
 				  why);
-	if (*change->new_file && lstat(change->new_file, &st) == 0)
+	if (*change->new_file && file_call(FILE_LINK_MODE, change->new_file, NULL))
 		return job_finish(s->job, HV_EXISTS,
 				  "%s exists already: 'hvcluster disk attach' adds such a file",
 				  change->new_file);

@@ -3,14 +3,12 @@
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/disk/qemu_img.h"
-#include "hypervisor/disk/sync.h"
+#include "hypervisor/storage/file_call.h"
 #include "proto/size.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 enum job_step change_create(struct step *s)
 {
@@ -20,38 +18,35 @@ enum job_step change_create(struct step *s)
 	if (program_run(qemu_img_create(change->new_file, change->new_bytes), QEMU_IMG_QUICK_MS,
 			&why) != HV_OK)
 		return job_finish(s->job, HV_IO, "%s", why);
-	if (!sync_folder_of(change->new_file))
-		return job_finish(s->job, HV_IO, "the folder of %s cannot be synced: %m",
-				  change->new_file);
+	if (!file_call(FILE_SYNC, change->new_file, NULL))
+		return job_finish(s->job, HV_IO, "%s cannot be synced: %m", change->new_file);
 	return step_cancelled(s) ? job_finish(s->job, HV_CANCELLED, "cancelled") : step_done(s);
 }
 
-/* Every QEMU locks some bytes of its images, also of backing files. */
-static bool is_locked(const char *path)
+/* NULL: it is deleted. */
+static const char *delete_unused(xmlDocPtr live, const char *path)
 {
-	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	bool locked = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+	uint64_t mode = S_IFREG, locked = 0;
 
-	if (fd >= 0)
-		close(fd);
-	return locked;
+	if (!file_call(FILE_LINK_MODE, path, &mode) && errno != ENOENT)
+		return strerror(errno);
+	if (!S_ISREG(mode))
+		return "it is not a regular file";
+	if (!file_call(FILE_LOCKED, path, &locked))
+		return strerror(errno);
+	if (locked || device_find_source(live, path))
+		return "it is still in use";
+	return file_call(FILE_DELETE, path, NULL) ? NULL : strerror(errno);
 }
 
 static enum job_step delete_file(struct step *s, const char *path)
 {
 	_cleanup_doc_ xmlDocPtr live = s->domain ? change_read_live(s->domain) : NULL;
-	const char *obstacle = NULL;
-	struct stat st;
+	const char *obstacle;
 
 	if (s->domain && !live)
 		return job_wait(s->job, 200);
-	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
-		obstacle = "it is not a regular file";
-	else if (device_find_source(live, path) || is_locked(path))
-		obstacle = "it is still in use";
-	else if ((unlink(path) != 0 && errno != ENOENT) || !sync_folder_of(path))
-		obstacle = strerror(errno);
+	obstacle = delete_unused(live, path);
 	if (obstacle)
 		return job_finish(s->job, HV_IO, "the disk is detached, but %s is not deleted: %s",
 				  path, obstacle);

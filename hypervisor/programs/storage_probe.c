@@ -18,6 +18,8 @@
  *
  * storage-probe --exists PATH - is it there? Nothing is read or written.
  *
+ * storage-probe --call WORD PATH - one call on a file (file_call.h).
+ *
  * storage-probe --overlays DISK... --in PLACE... - which overlays lie on these disks? A line for
  * each (overlay_scan.h).
  */
@@ -223,6 +225,8 @@ int main(int argc, char **argv)
 		return show(&kinds[kind], argv[3], argv[4], block);
 	if (argc == 4 && strcmp(argv[1], "--detach") == 0 && kind != STORAGE_KIND_COUNT)
 		return kinds[kind].detach ? kinds[kind].detach(argv[3]) : 0;
+	if (argc == 4 && strcmp(argv[1], "--call") == 0)
+		return call_on_file(argv[2], argv[3]);
 	if (argc > 1 && strcmp(argv[1], "--overlays") == 0)
 		return find_overlays(argc - 2, argv + 2);
 	if (strcmp(what, "--exists") == 0)

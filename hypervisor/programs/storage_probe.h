@@ -28,6 +28,9 @@ int folder_show(const char *path, struct shown *ret);
 /* Has it no files but the cluster's own? */
 bool folder_is_empty(DIR *dir);
 
+/* storage_calls.c: prints "ERRNO VALUE". */
+int call_on_file(const char *word, const char *path);
+
 /* storage_nfs.c */
 int nfs_attach(const char *place, const char *source);
 int nfs_detach(const char *place);

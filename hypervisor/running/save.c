@@ -4,7 +4,7 @@
 #include "hypervisor/compat/target.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/devices.h"
-#include "hypervisor/disk/sync.h"
+#include "hypervisor/storage/file_call.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/running/lifecycle.h"
 #include "proto/clock.h"
@@ -14,7 +14,6 @@
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define POLL_MS 200
@@ -71,7 +70,7 @@ static enum job_step vm_gone(struct job *j, virConnectPtr v, const struct save *
  * libvirt syncs the memory, but not the header that marks the file as complete. The file counts
  * even if this fails: the guest has ended, and a restore refuses a file without that mark.
  */
-	if (!sync_path(save->path) || !sync_folder_of(save->path))
+	if (!file_call(FILE_SYNC, save->path, NULL))
 		return job_finish(j, HV_OK, "%s (not synced: %s)", save->path, strerror(errno));
 	return job_finish(j, HV_OK, "%s", save->path);
 }
@@ -81,11 +80,10 @@ static bool has_room(struct job *j, virDomainPtr d, const char *path)
 {
 	_cleanup_free_ char *copy = hv_xstrdup(path);
 	const char *folder = dirname(copy);
-	struct statvfs fs;
 	virDomainInfo info;
-	uint64_t free_kib;
+	uint64_t free_bytes = 0;
 
-	if (statvfs(folder, &fs) != 0) {
+	if (!file_call(FILE_FREE_BYTES, folder, &free_bytes)) {
 		job_finish(j, HV_IO, "folder %s: %s%s", folder, strerror(errno),
 			   strcmp(folder, KEPT_SPARE_FOLDER) == 0
 			       ? "; the VM has no disk file, so link this path to a shared folder "
@@ -93,11 +91,10 @@ static bool has_room(struct job *j, virDomainPtr d, const char *path)
 			       : "");
 		return false;
 	}
-	free_kib = (uint64_t)fs.f_bavail * fs.f_frsize / 1024;
-	if (virDomainGetInfo(d, &info) != 0 || info.memory <= free_kib)
+	if (virDomainGetInfo(d, &info) != 0 || info.memory <= free_bytes >> 10)
 		return true;
 	job_finish(j, HV_IO, "the memory needs up to %lu MiB, and %s has %" PRIu64 " MiB free",
-		   info.memory / 1024, folder, free_kib / 1024);
+		   info.memory / 1024, folder, free_bytes >> 20);
 	return false;
 }
 
@@ -156,7 +153,9 @@ static enum job_step step(struct job *j, virConnectPtr v, struct sight *s)
 	if (calling ||
 	    (info.type != VIR_DOMAIN_JOB_NONE && s->observed == HV__OBSERVED__OBSERVED_PAUSED))
 		return watch(j, d, save, &info);
-	unlink(save->path);
+	/* A deletion that is still under way could hit the new file. */
+	if (!file_call(FILE_DELETE, save->path, NULL) && errno == ETIMEDOUT)
+		return job_finish(j, HV_TIMEOUT, "the storage of %s does not answer", save->path);
 	if (atomic_load(&j->cancel))
 		return lifecycle_cancelled(j);
 	if (save->timed_out || job_expired(j))

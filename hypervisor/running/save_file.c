@@ -3,12 +3,12 @@
 #include "hypervisor/xml/xpath.h"
 #include "hypervisor/migration/owner_label.h"
 #include "hypervisor/running/save.h"
+#include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/step.h"
 #include "proto/compat.pb-c.h"
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #define DISKS "/domain/devices/disk"
 
@@ -16,7 +16,7 @@ bool save_delete(const void *xml, size_t len, const char *file)
 {
 	_cleanup_free_ char *path = save_path(xml, len, file);
 
-	return unlink(path) == 0 || errno == ENOENT;
+	return file_call(FILE_DELETE, path, NULL) || errno == ENOENT;
 }
 
 enum job_step discard_step(struct step *s)

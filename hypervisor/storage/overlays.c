@@ -2,6 +2,7 @@
 #include "hypervisor/storage/overlays.h"
 
 #include "hypervisor/definition/changes.h"
+#include "hypervisor/storage/file_call.h"
 #include "proto/child.h"
 
 #include <stdio.h>
@@ -115,20 +116,22 @@ static bool look(struct job *j, const struct texts *disks, const struct texts *p
 
 static bool is_device(const char *path)
 {
-	struct stat st;
+	uint64_t mode = 0;
 
-	return strncmp(path, "/dev/", 5) == 0 || (stat(path, &st) == 0 && S_ISBLK(st.st_mode));
+	return strncmp(path, "/dev/", 5) == 0 ||
+	       (file_call(FILE_MODE, path, &mode) && S_ISBLK(mode));
 }
 
 static void places_of(const struct job *j, const struct texts *disks, struct texts *ret)
 {
 	for (size_t i = 0; i < disks->n; i++) {
 		const char *path = disks->items[i], *slash = strrchr(path, '/');
+		bool device = is_device(path);
 
-		if (!is_device(path) && slash)
+		if (!device && slash)
 			texts_add(ret, hv_xasprintf("%.*s", slash > path ? (int)(slash - path) : 1,
 						    path));
-		for (size_t k = 0; is_device(path) && k < j->n_places; k++)
+		for (size_t k = 0; device && k < j->n_places; k++)
 			texts_add(ret, hv_xstrdup(j->places[k]));
 	}
 }

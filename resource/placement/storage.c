@@ -136,6 +136,17 @@ const char *storage_lacking(const struct cluster *c, const struct vm *vm, const 
 	return NULL;
 }
 
+bool storage_excludes(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	for (size_t i = 0; i < vm->n_storage; i++) {
+		const struct storage *s = cluster_storage_of(c, vm->storage[i]);
+
+		if (s && !can_do_without(vm, i) && !storage_is_for(s, n->name))
+			return true;
+	}
+	return false;
+}
+
 bool storage_lacks_medium(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	for (size_t i = 0; i < vm->n_storage; i++)

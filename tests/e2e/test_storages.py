@@ -1,9 +1,11 @@
 """Storages in the cluster's state: hosts show them, administrators name them, and the cluster mounts NFS."""
 
+import json
+
 import pytest
 
 from labkit import PATIENCE, wait_until
-from support import EXTRA, EXTRA_DISK, bad_storage, mount_extra
+from support import EXTRA, EXTRA_DISK, bad_storage, bindfs, mount_extra
 
 MARKER = ".hvcluster-storage"
 NAS = "/srv/nas"
@@ -100,6 +102,30 @@ def test_read_only_and_local_folders_and_the_backup(lab, cluster):
     assert [s["name"] for s in cluster.json("storage", "list")["storages"]] == ["iso"]
     cluster.run("restore", "/root/all.backup", "--yes")
     wait_states(cluster, "own", "local local local")
+
+
+def test_a_storage_of_some_hosts_and_a_step_that_meets_it_hanging(lab, cluster):
+    for host in ("host1", "host2"):
+        mount_extra(lab, host)
+    lab.exec("host3", "mount", "-t", "tmpfs", "-o", "ro", "none", EXTRA)
+    assert "cannot fail over" in cluster.run("storage", "add", "extra", EXTRA, "--hosts", "host1").stderr
+    cluster.run("storage", "add", "extra", EXTRA, "--hosts", "host1,host2")
+    wait_states(cluster, "extra", "shown shown excluded")
+    cluster.run("vm", "create", "web", "--memory", "64M", "--disk", "1M", "--folder", EXTRA, "--stopped", "--wait")
+    assert storage(cluster, "extra")["names"] == ["web"]
+    assert not [f for f in json.loads(cluster.run("check", "--json", check=False).stdout)["findings"] if f["code"] == "storage-differs"]
+
+    cluster.run("disk", "add", "web", "1M", f"file={EXTRA}/second.qcow2")
+    cluster.run("disk", "remove", "web", "vdb", "--delete")
+    assert not (lab.shared / "extra" / "second.qcow2").exists()
+
+    cluster.run("vm", "start", "web", "--on", "host1", "--wait")
+    bindfs(lab, "host1", "STOP")
+    refused(cluster, "does not answer", "vm", "save", "web", "--wait")
+    bindfs(lab, "host1", "CONT")
+    wait_states(cluster, "extra", "shown shown excluded")
+    cluster.wait_running(["web"])
+    cluster.run("vm", "save", "web", "--wait")
 
 
 def test_the_cluster_mounts_an_export(lab, cluster):

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/storage_told.h"
+#include "proto/message.h"
 #include "resource/state/level.h"
 #include "tests/unit/small_cluster.h"
 
@@ -87,5 +88,78 @@ Test(storage_told, one_event_holds_what_is_told)
 	cr_assert_gt(cluster_node(s.c, 1)->n_bad_storage, 64);
 	many_fail(&t, HV_MAX_BAD_STORAGE + 1, "no");
 	cr_assert_eq(t.n_bad, HV_MAX_BAD_STORAGE);
+	storage_told_done(&t);
+}
+
+/* ---- sights */
+
+static void sees(struct storage_told *t, size_t count, uint64_t marker, bool empty)
+{
+	_cleanup_message_ Hv__HvStorage *storage = MESSAGE_NEW(hv_storage);
+
+	for (size_t i = 0; i < count; i++) {
+		Hv__StorageSight *sight = MESSAGE_NEW(storage_sight);
+
+		sight->place = hv_xasprintf("/srv/%0240zu", i);
+		sight->marker = marker;
+		sight->empty = empty;
+		MESSAGE_APPEND(storage, sights, sight);
+	}
+	storage_told_take(t, storage);
+}
+
+static void add_storages(struct small *s, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		_cleanup_message_ Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
+		Hv__Command cmd = HV__COMMAND__INIT;
+
+		add->name = hv_xasprintf("s%zu", i);
+		add->kind = hv_xstrdup("folder");
+		add->place = hv_xasprintf("/srv/%0240zu", i);
+		cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+		cmd.storage_add = add;
+		small_command(s, &cmd);
+	}
+}
+
+/* Returns the number of events that it takes. */
+static unsigned show_all(struct small *s, struct storage_told *t)
+{
+	for (unsigned events = 0;; events++) {
+		Hv__StorageShown shown = HV__STORAGE_SHOWN__INIT;
+		Hv__Event ev = HV__EVENT__INIT;
+
+		cr_assert_lt(events, 10);
+		shown.boot_id = "boot";
+		shown.n_sights = storage_told_news(t, s->c, cluster_node(s->c, 1), &shown.sights);
+		ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
+		ev.storage_shown = &shown;
+		cr_assert_lt(hv__event__get_packed_size(&ev), HV_EVENT_MAX - 8192);
+		if (shown.n_sights)
+			small_step(s, &ev);
+		free(shown.sights);
+		if (!shown.n_sights)
+			return events;
+	}
+}
+
+Test(storage_told, sights_take_as_many_events_as_they_need_and_then_none)
+{
+	_cleanup_small_ struct small s = small_online();
+	struct storage_told t = {0};
+
+	rise(&s);
+	add_storages(&s, 600);
+	cr_assert_not(storage_told_all(&t, s.c, cluster_node(s.c, 1)));
+	sees(&t, 601, 42, true);
+	cr_assert(storage_told_all(&t, s.c, cluster_node(s.c, 1)));
+	cr_assert_eq(show_all(&s, &t), 2);
+	cr_assert_eq(storage_sight(cluster_storage_by_name(s.c, "s599"), 1)->marker, 42);
+	sees(&t, 601, 42, false);
+	cr_assert_eq(show_all(&s, &t), 0);
+	sees(&t, 1, 0, false);
+	cr_assert_eq(show_all(&s, &t), 1);
+	cr_assert_not(storage_sight(cluster_storage_by_name(s.c, "s0"), 1)->works);
 	storage_told_done(&t);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `hvcluster storage`: who needs which folder or device, and where it cannot be used. */
+#include "resource/state/level.h"
 #include "tests/unit/small_view.h"
 
 #include <criterion/criterion.h>
@@ -166,4 +167,36 @@ Test(view_storage, storage_of_five_thousand_vms_comes_page_by_page)
 	count_all(&s, "/srv", &storages, &vms);
 	cr_assert_eq(storages, 351);
 	cr_assert_eq(vms, 5000);
+}
+
+Test(view_storage, storages_come_page_after_page_each_with_its_vms)
+{
+	_cleanup_small_ struct small s = small_online();
+	Hv__StorageListRequest req = HV__STORAGE_LIST_REQUEST__INIT;
+	char after[HV_NAME_MAX + 1] = "", path[32];
+	unsigned count = 0, pages = 0;
+
+	small_view_of_level(&s, HV_LEVEL);
+	for (unsigned i = 0; i < 250; i++) {
+		snprintf(path, sizeof(path), "/srv/%03u", i);
+		add_vm_on(&s, i, path, "/srv/all");
+	}
+	req.after = after;
+	for (bool more = true; more; pages++) {
+		struct view v = view_of(&s);
+		Hv__ControlResponse *r = response();
+
+		cr_assert_eq(view_storage_list(&v, &req, r), HV_OK);
+		cr_assert_lt(packed(r), HV_IPC_MAX - 64);
+		for (size_t i = 0; i < r->storage_list->n_storages; i++, count++) {
+			const Hv__StorageItem *item = r->storage_list->storages[i];
+
+			cr_assert_gt(strcmp(item->name, after), 0);
+			cr_assert_eq(item->vms, count < 250 ? 1 : 250);
+			snprintf(after, sizeof(after), "%s", item->name);
+		}
+		more = r->storage_list->more;
+		drop(r);
+	}
+	cr_assert(count == 251 && pages == 3, "%u in %u pages", count, pages);
 }

@@ -59,12 +59,16 @@ static const struct node *best_host(const struct cluster *c, const struct vm *vm
 static void send_to_next_host(struct cluster *c, struct vm *vm)
 {
 	for (size_t i = 0; i < c->n_nodes; i++)
-		if (c->nodes[i]->id > vm->task->visited && node_reachable(c->nodes[i])) {
+		if (c->nodes[i]->id > vm->task->visited && node_reachable(c->nodes[i]) &&
+		    !storage_excludes(c, vm, c->nodes[i])) {
 			send_step(c, vm, c->nodes[i]->id);
 			return;
 		}
 	if (vm->task->visited)
 		task_step_ended(c, vm, HV_OK, "", NULL);
+	else if (best_host(c,
+			   vm)) /* all hosts of its storage are away: the step fails and says why */
+		send_step(c, vm, best_host(c, vm)->id);
 }
 
 static void send_to_named_host(struct cluster *c, struct vm *vm)

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The calls of hypervisor/storage/file_call.h. */
+#include "hypervisor/programs/storage_probe.h"
+
+#include "hypervisor/disk/sync.h"
+#include "hypervisor/storage/file_call.h"
+
+#include <inttypes.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+/* Every QEMU locks some bytes of its images, also of backing files. */
+static bool is_locked(const char *path)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	bool locked = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+	if (fd >= 0)
+		close(fd);
+	return locked;
+}
+
+/* False: errno. */
+static bool make_call(enum file_call call, const char *path, uint64_t *ret)
+{
+	struct statvfs fs;
+	struct stat st;
+
+	switch (call) {
+	case FILE_LINK_MODE:
+	case FILE_MODE:
+		if ((call == FILE_MODE ? stat(path, &st) : lstat(path, &st)) != 0)
+			return false;
+		*ret = st.st_mode;
+		return true;
+	case FILE_LOCKED:
+		*ret = is_locked(path);
+		return true;
+	case FILE_FREE_BYTES:
+		if (statvfs(path, &fs) != 0)
+			return false;
+		*ret = (uint64_t)fs.f_bavail * fs.f_frsize;
+		return true;
+	case FILE_DELETE:
+		return (unlink(path) == 0 || errno == ENOENT) && sync_folder_of(path);
+	case FILE_SYNC:
+		return sync_path(path) && sync_folder_of(path);
+	}
+	return false;
+}
+
+int call_on_file(const char *word, const char *path)
+{
+#define X(NAME, word, seconds) word,
+	static const char *const words[] = {FILE_CALLS(X)};
+#undef X
+
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
+		uint64_t value = 0;
+		int error;
+
+		if (strcmp(words[i], word) != 0)
+			continue;
+		error = make_call((enum file_call)i, path, &value) ? 0 : errno;
+		printf("%d %" PRIu64 "\n", error, value);
+		return 0;
+	}
+	return 2;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * file_call.h - single calls on files of VMs, made by storage-probe.
+ *
+ * A thread of hypervisord that made them itself would hang as long as the storage does, and its job
+ * with it. Any thread but the main loop's.
+ */
+#ifndef HV_HYPERVISOR_STORAGE_FILE_CALL_H
+#define HV_HYPERVISOR_STORAGE_FILE_CALL_H
+
+#include "proto/base.h"
+
+/* NAME, word, seconds that it may take, and what it does or returns */
+#define FILE_CALLS(X)                                                                              \
+	X(LINK_MODE, "link-mode", 20) /* st_mode; a link is not followed */                        \
+	X(MODE, "mode", 20)	      /* st_mode */                                                \
+	X(LOCKED, "locked", 20)	      /* 1 if a process has locked a part of the file */           \
+	X(FREE_BYTES, "free", 20)     /* of its file system */                                     \
+	X(DELETE, "delete", 300) /* and syncs its folder; only a missing folder gives ENOENT */    \
+	X(SYNC, "sync", 300)	 /* the file and its folder */
+
+enum file_call {
+#define X(NAME, word, seconds) FILE_##NAME,
+	FILE_CALLS(X)
+#undef X
+};
+
+/*
+ * False: errno, which is ETIMEDOUT if the storage does not answer; the call may then still take
+ * effect. `ret` may be NULL.
+ */
+bool file_call(enum file_call call, const char *path, uint64_t *ret);
+
+#endif
