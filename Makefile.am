@@ -176,6 +176,7 @@ libstate_a_SOURCES = \
 	resource/state/sought.c resource/state/sought.h \
 	resource/state/state_fields.c resource/state/state_fields.h \
 	resource/state/storage.c resource/state/storage.h \
+	resource/state/storage_fields.c \
 	resource/state/storage_list.c resource/state/storage_list.h \
 	resource/state/vm_task.h \
 	resource/state/vm_task_fields.c \
@@ -582,6 +583,7 @@ libclusterd_a_SOURCES = \
 	clusterd/proposer.c clusterd/proposer.h \
 	clusterd/quorum_loss_acts.c \
 	clusterd/state_reader.c clusterd/state_reader.h \
+	clusterd/media_places.c clusterd/media_places.h \
 	clusterd/storage_told.c clusterd/storage_told.h \
 	clusterd/ticker.c clusterd/ticker.h \
 	clusterd/vm_job.c clusterd/vm_job.h \
@@ -1098,7 +1100,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	$(filter clusterd/requests/% clusterd/%_mirror.c,$(libclusterd_a_SOURCES)) \
 	$(filter hypervisor/compat/% hypervisor/guest/% hypervisor/query/%,$(libhypervisor_a_SOURCES)) \
 	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \
-	clusterd/host_setup.c clusterd/intake.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
+	clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
 	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
 	tests/fuzz/fuzz.c
@@ -1226,6 +1228,7 @@ nodist_tests_sim_hvsim_SOURCES = \
 	clusterd/host_setup.c \
 	clusterd/intake.c \
 	clusterd/proposer.c \
+	clusterd/media_places.c \
 	clusterd/storage_told.c \
 	clusterd/ticker.c \
 	clusterd/vm_search.c \

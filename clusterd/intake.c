@@ -5,6 +5,7 @@
 #include "clusterd/domain_mirror.h"
 #include "clusterd/guest_mirror.h"
 #include "clusterd/host_setup.h"
+#include "clusterd/media_places.h"
 #include "clusterd/storage_told.h"
 #include "clusterd/vm_search.h"
 #include "resource/state/level.h"
@@ -12,7 +13,6 @@
 #include <string.h>
 
 #define REPORT_DOMAINS 800 /* so many fit an event with names of full length */
-#define MEDIA_VMS 32	   /* whose XML is read in one turn of the loop */
 
 struct intake {
 	hv_node_id self;
@@ -528,43 +528,6 @@ static void reconcile_vms(struct intake *in, const struct cluster *c, uint64_t n
 	domain_mirror_forget_absent(in->mirror);
 }
 
-static bool is_first_online(const struct cluster *c, hv_node_id self)
-{
-	size_t i = 0;
-
-	while (cluster_node_at(c, i)->id != self && cluster_node_at(c, i)->state != NODE_ONLINE)
-		i++;
-	return cluster_node_at(c, i)->id == self;
-}
-
-/* Once after an upgrade, one host reads the XML of all VMs. */
-static void reconcile_media(struct intake *in, const struct cluster *c)
-{
-	Hv__VmMediaPlaces items[MEDIA_VMS], *list[MEDIA_VMS];
-	Hv__MediaPlaces body = HV__MEDIA_PLACES__INIT;
-	Hv__Event ev = HV__EVENT__INIT;
-
-	if (!in->ops.media_places || !gate_open(c, GATE_STORAGES) ||
-	    in_flight(in, in->media_mark) || !is_first_online(c, in->self))
-		return;
-	for (size_t i = 0; i < cluster_vm_count(c) && body.n_vms < MEDIA_VMS; i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
-		Hv__VmMediaPlaces *item = &items[body.n_vms];
-
-		if (vm->media_places || !vm->n_storage)
-			continue;
-		hv__vm_media_places__init(item);
-		item->uuid = vm->uuid;
-		item->media_places = in->ops.media_places(vm);
-		list[body.n_vms++] = item;
-	}
-	body.vms = list;
-	ev.body_case = HV__EVENT__BODY_MEDIA_PLACES;
-	ev.media_places = &body;
-	if (body.n_vms)
-		in->media_mark = in->ops.propose(in->user, &ev);
-}
-
 /* ---- when */
 
 void intake_state_changed(struct intake *in, uint64_t now_us, bool all)
@@ -615,7 +578,8 @@ void intake_reconcile(struct intake *in, const struct cluster *c, uint64_t now_u
 	in->compare_at_us = 0;
 	look_again_at(in, vm_search_reconcile(&in->search, c, in->self, in->mirror, now_us));
 	reconcile_vms(in, c, now_us);
-	reconcile_media(in, c);
+	if (!in_flight(in, in->media_mark))
+		in->media_mark = media_places_propose(c, in->self, &in->ops, in->user);
 	look_again_at(in, guest_mirror_reconcile(in->guests, c, in->self, now_us));
 }
 

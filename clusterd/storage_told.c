@@ -55,8 +55,9 @@ void storage_told_take(struct storage_told *t, const Hv__HvStorage *said)
 
 	storage_told_done(t);
 	t->known = true;
-	for (size_t i = 0; i < said->n_sights; i++)
-		MESSAGE_APPEND(t, sights, copy_sight(said->sights[i]));
+	t->sights = hv_xcalloc(said->n_sights + 1, sizeof(*t->sights));
+	for (t->n_sights = 0; t->n_sights < said->n_sights; t->n_sights++)
+		t->sights[t->n_sights] = copy_sight(said->sights[t->n_sights]);
 	t->bad = hv_xcalloc(said->n_bad + 1, sizeof(*t->bad));
 	while (t->n_bad < said->n_bad && t->n_bad < HV_MAX_BAD_STORAGE) {
 		Hv__StorageSeen *seen = copy_of(said->bad[t->n_bad]);

@@ -73,7 +73,7 @@ static void note(const struct kept *k, struct domain_info *info)
 		return;
 	snprintf(info->unwatched, sizeof(info->unwatched),
 		 "%.280s is not watched, so the VM may be placed on a host that lacks it: %s "
-		 "(at most %u, of %u bytes each)",
+		 "(at most %d, of %d bytes each)",
 		 place, why, HV_MAX_VM_STORAGE, HV_PATH_MAX);
 	hv_text_flatten(info->unwatched);
 }

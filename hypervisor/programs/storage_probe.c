@@ -67,13 +67,14 @@ static int probe_device(const char *path, void *block)
 static int probe_list(const char *path)
 {
 	DIR *d = opendir(path);
+	int status;
 
 	if (!d)
 		return failed("it cannot be opened");
 	errno = 0;
-	if (!readdir(d) && errno)
-		return failed("it cannot be listed");
-	return 0;
+	status = !readdir(d) && errno ? failed("it cannot be listed") : 0;
+	closedir(d);
+	return status;
 }
 
 static int probe_folder(const char *path, void *block)

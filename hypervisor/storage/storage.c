@@ -130,7 +130,7 @@ static void succeeded(struct place *p, struct sight sight)
 
 static struct sight read_sight(char *text)
 {
-	struct sight s;
+	struct sight s = {0};
 	uint64_t *const numbers[] = {&s.marker,	    &s.remote,	   &s.empty,
 				     &s.size_bytes, &s.free_bytes, &s.used_percent};
 

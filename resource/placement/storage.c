@@ -112,13 +112,14 @@ static const char *why_lacking(const struct cluster *c, const char *place, const
 {
 	const struct storage_fault *fault = storage_fault_at(n, place);
 	const struct storage *s = fault ? NULL : cluster_storage_of(c, place);
-	enum storage_standing standing = s ? storage_standing(s, n) : STANDING_ASSUMED;
+	enum storage_standing standing;
 
-	if (fault)
-		return fault->text;
-	return standing == STANDING_WAITING || storage_standing_usable(standing)
-		   ? NULL
-		   : storage_standing_text(s, n);
+	if (!s)
+		return fault ? fault->text : NULL;
+	standing = storage_standing(s, n);
+	if (standing == STANDING_WAITING || storage_standing_usable(standing))
+		return NULL;
+	return storage_standing_text(s, n);
 }
 
 const char *storage_lacking(const struct cluster *c, const struct vm *vm, const struct node *n,

@@ -362,41 +362,6 @@ static bool rule_valid(const void *item)
 TABLE(rule, "a rule has no name, is of unknown kind, or has too few VMs or nodes", .valid = rule_valid);
 #undef OF
 
-/* ---- storages */
-
-#define OF struct storage_sight
-static const struct field storage_sight_fields[] = {
-	NUMBER(1, node),
-	NUMBER(2, current),
-	NUMBER(3, works),
-	SENTENCE(4, text),
-	NUMBER(5, marker),
-	NUMBER(6, remote),
-	NUMBER(7, empty),
-	NUMBER(8, inherited),
-	NUMBER(9, had),
-	NUMBER(10, differs),
-	NUMBER(40, full_percent),
-};
-TABLE(storage_sight, "what a host has seen of a storage is damaged");
-#undef OF
-
-#define OF struct storage
-static const struct field storage_fields[] = {
-	NAME(1, name),
-	NAME(2, place),
-	WORD(3, kind, storage_kind_name),
-	TEXT(4, source),
-	TEXTS(5, hosts, HV_MAX_NODES),
-	NUMBER(6, automatic),
-	NUMBER(7, marker),
-	NUMBER(8, look_us),
-	OWNED(9, sights, storage_sight, HV_MAX_NODES),
-	NUMBER(40, nearly_full),
-};
-TABLE(storage, "a storage is damaged");
-#undef OF
-
 /* ---- what was begun, and what happened */
 
 #define OF struct operation

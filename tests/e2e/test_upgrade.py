@@ -232,6 +232,10 @@ def test_from_the_release_of_level(lab, cluster, level):
     cluster.run("upgrade", "finish")
     assert cluster.json("upgrade")["level"] == this_level()
     cluster.run("vm", "set", guests[0], "max_vcpus=2")
+    places = [one["path"] for one in cluster.json("storage")["storages"]]
+    assert places or level < 4
+    wait_until(lambda: sorted(one["place"] for one in cluster.json("storage", "list")["storages"]
+                              if all(host["state"] == "shown" for host in one["hosts"])) == places, 60, "the hosts' markers")
     wait_until(lambda: len({cluster.run("cpu", "--xml", host=host).stdout for host in lab.hosts}) == 1, 30, "one CPU on all hosts")
     same_state(cluster, lab.hosts)
     assert qemu(lab) == processes
