@@ -82,6 +82,10 @@ def test_a_host_has_a_storage_when_it_has_shown_so(lab, cluster):
     cluster.host = "host2"
     wait_until(lambda: (vm := cluster.vms()["web1"])["state"] == "running" and vm["node"] == "host3", PATIENCE, "the failover")
     assert storage(cluster, "extra")["size_bytes"], "host2 asks another host"
+    lab.on("host1")     # without its mount
+    cluster.wait_node("host1", "online")
+    assert not storage(cluster, "extra")["hosts"][0]["usable"], "what it has shown before its boot does not count"
+    wait_states(cluster, "extra", "differs excluded shown")
 
 
 def test_read_only_and_local_folders_and_the_backup(lab, cluster):
