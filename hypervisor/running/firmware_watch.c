@@ -219,7 +219,7 @@ static uint32_t look(struct watched *w, unsigned *offers)
 		return BUSY_LOOK_MS;
 	take_news(w);
 	due = w->due_us && mono_us() >= w->due_us;
-	if (!*w->own->copy || (!due && !w->guest))
+	if (!*w->own->copy || (!due && !w->guest && !w->own->runs_here))
 		return *w->own->copy && w->due_us ? FIRMWARE_LOOK_MS : 0;
 	if (!w->guest && !w->own->runs_here && *offers >= OFFERS_MAX)
 		return BUSY_LOOK_MS;

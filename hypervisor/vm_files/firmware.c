@@ -112,6 +112,7 @@ static void take_former(struct keeper *k, const Hv__FirmwareState *former)
 	}
 }
 
+/* -1: the host's own disk is full or failing, which must not keep a VM from starting. */
 static int open_mark(const Hv__FirmwareJob *job, struct stat *ret)
 {
 	_cleanup_free_ char *folder = path_join(job->state_dir, FIRMWARE_MARKS);
@@ -120,7 +121,8 @@ static int open_mark(const Hv__FirmwareJob *job, struct stat *ret)
 
 	mkdir(folder, 0700);
 	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0 || flock(fd, LOCK_EX) != 0 || fstat(fd, ret) != 0)
+	*ret = (struct stat){.st_size = 1};
+	if (fd >= 0 && (flock(fd, LOCK_EX) != 0 || fstat(fd, ret) != 0))
 		fail_errno("lock", path);
 	return fd;
 }
@@ -148,12 +150,13 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 	return k;
 }
 
-/* Two paths may lead to one folder. */
+/* Two paths or mounts may lead to one folder. Files may be replaced between two looks, folders not. */
 static void delete_former(const char *former, const char *copy)
 {
+	_cleanup_free_ char *from = path_folder(former), *to = path_folder(copy);
 	struct stat a, b;
 
-	if (stat(former, &a) == 0 && stat(copy, &b) == 0 && a.st_ino != b.st_ino)
+	if (stat(from, &a) == 0 && stat(to, &b) == 0 && a.st_ino != b.st_ino && file_exists(copy))
 		file_delete(former);
 }
 
@@ -161,7 +164,8 @@ static void keeper_save(const struct keeper *k, const Hv__FirmwareJob *job)
 {
 	if (k->changed)
 		firmware_state_write(k->files->copy, k->state);
-	delete_former(job->former_copy, k->files->copy);
+	if (*job->former_copy && *k->files->copy)
+		delete_former(job->former_copy, k->files->copy);
 	if (k->first_time)
 		file_write(k->mark, job->state_dir, "offered\n", strlen("offered\n"));
 }
@@ -219,8 +223,10 @@ static void put_local(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *pa
 static void wait_for_offers(const Hv__FirmwareJob *job)
 {
 	struct stat st;
+	int mark = open_mark(job, &st);
 
-	close(open_mark(job, &st));
+	if (mark >= 0)
+		close(mark);
 	if (firmware_now_s() <= (uint64_t)st.st_mtime + OFFER_S)
 		sleep(OFFER_S);
 }
@@ -264,7 +270,8 @@ void firmware_delete(const Hv__FirmwareJob *job)
 	}
 	rmdir(job->files->tpm);
 	unlink(job->files->copy); /* a late offer may have made it again */
-	close(mark);
+	if (mark >= 0)
+		close(mark);
 }
 
 /* ---- snapshots and copies of the VM */

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """All that a VM keeps goes with it. tests/unit/test_firmware.c has the rules by which a host's files and the copy compete."""
 
+import os
 import re
 import struct
 
@@ -127,6 +128,20 @@ def test_nvram_and_tpm_go_with_a_vm_and_its_copies(lab, cluster):
         for host in lab.hosts:
             assert not sh(lab, host, f"find /srv/vms /var/lib/libvirt -name '{each.uuid}*' -o -name '{name}[-_]*'")
     assert not list(lab.shared.rglob("keeper*.firmware")), "the snapshot's file has gone with it"
+
+
+@pytest.mark.harmless
+@pytest.mark.skipif(not os.path.exists("/usr/share/OVMF"), reason="needs the package ovmf")
+def test_the_clone_of_a_vm_whose_firmware_libvirt_chooses_has_its_nvram(lab, cluster):
+    efi = "<os firmware='efi'><type machine='q35'>hvm</type><firmware><feature enabled='no' name='secure-boot'/></firmware></os>"
+    run(cluster, f"vm add {guest(lab, 'chosen', disk(lab, 'chosen'), lambda xml: re.sub('(?s)<os>.*</os>', efi, xml))} --stopped")
+    assert "without UEFI settings" in run(cluster, "vm export chosen /srv/vms/chosen.tar")
+    run(cluster, "vm start chosen host2")
+    Firmware(cluster, "chosen").write("mine")
+    run(cluster, "vm stop chosen --force")
+    run(cluster, "vm clone chosen chosen2 --folder /srv/vms --start")
+    clone = Firmware(cluster, "chosen2")
+    assert clone.nvram().startswith("/srv/vms/chosen2-") and clone.word() == "mine"
 
 
 def tpm_command(lab, host, name, code, handles, parameters):

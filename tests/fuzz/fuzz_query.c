@@ -72,7 +72,18 @@ int __wrap_relay_spawn(const char *program, const Hv__QueryPlan *plan, pid_t *re
 	return ENOENT;
 }
 
-/* These two hand their request to the program vm-files. */
+/* These hand their request to the program vm-files. */
+#define SKIP_QUERY(name, Request, Reply)                                                           \
+	FUZZ_WRAP(query_##name);                                                                   \
+	enum hv_rc __wrap_query_##name(struct query *q, const Hv__##Request *request,              \
+				       Hv__##Reply *reply)                                         \
+	{                                                                                          \
+		return HV_OK;                                                                      \
+	}
+SKIP_QUERY(add_check, AddCheck, NoArguments)
+SKIP_QUERY(start_check, NoArguments, NoArguments)
+SKIP_QUERY(leave_definition, LeaveDefinition, DefinitionLeft)
+
 FUZZ_WRAP(query_usage);
 enum hv_rc __wrap_query_usage(struct query *q, const Hv__UsageQuery *request, Hv__Usage *reply)
 {

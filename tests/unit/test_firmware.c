@@ -169,6 +169,15 @@ Test(firmware, the_copy_follows_the_disks)
 	starts_with("b", "one");
 }
 
+Test(firmware, another_name_of_the_folder_is_no_former_place)
+{
+	shell("printf one >a/nvram; ln -s vms alias");
+	RUNS("a");
+	former = "alias/copy";
+	OK("sync", "b");
+	starts_with("b", "one");
+}
+
 Test(firmware, a_damaged_copy_stops_a_start_and_a_missing_folder_does_not)
 {
 	shell("printf one >a/nvram");
