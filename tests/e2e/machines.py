@@ -139,6 +139,7 @@ def by_hand(lab, words=None):
     for host in lab.hosts:
         cluster.wait_node(host, "online")
     cluster.wait_settled()
+    cluster.ignore_full_machine()
     return cluster
 
 

@@ -50,6 +50,7 @@ def test_a_small_storage_fills_up(lab, cluster):
         cd {SMALL}; qemu-img create -q -f qcow2 gold.qcow2 1G; qemu-io -c 'write 0 4M' gold.qcow2
         for name in a b left; do qemu-img create -q -f qcow2 -F qcow2 -b gold.qcow2 $name.qcow2; done""")
     wait_until(lambda: cluster.json("alert", "list")["programs"], PATIENCE, "the alert program")
+    cluster.run("set", "storage_warn_percent", 85)  # the default, but for ignore_full_machine()
     cluster.run("storage", "add", "small", SMALL, "--hosts", "host1")
     wait_until(lambda: show()["hosts"][0]["usable"], PATIENCE, "the first look")
     for name, path in zip("ab", lab.mkguest("a", "b", tiny=True)):

@@ -11,6 +11,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 import time
@@ -323,6 +324,12 @@ class Cluster:
     def report(self, host=None):
         return self.json("report", "failover", host=host)
 
+    def ignore_full_machine(self) -> None:
+        """/srv/vms has the figures of this machine's disk. Where that is near the limit of 85 %, no warning shall come of it."""
+        disk = shutil.disk_usage(self.lab.shared)
+        if disk.used > 0.7 * (disk.used + disk.free):
+            self.run("set", "storage_warn_percent", 0, check=False)  # a former release lacks the setting
+
     def protect(self):
         """Tells the cluster the BMC of each host."""
         for host in self.lab.hosts:
@@ -333,6 +340,7 @@ class Cluster:
             words = [word for pair in options.items() for word in ("-o", "=".join(pair))]
             self.run("fence", "add", host, "ipmi", "--agent", "fence_ipmilan", *words,
                      "--secret-file", "password=/root/bmc-password")
+        self.ignore_full_machine()
         # A device is no proof before it has answered once, and a test may kill the daemon that is asking it.
         self.wait_settled()
 
