@@ -34,7 +34,9 @@ def test_a_small_storage_fills_up(lab, cluster):
         return cluster.json("storage", "show", "small", host="host2")["storages"][0]
 
     def fill(percent):
-        sh(f"rm -f {SMALL}/filler; fallocate -l $((1024 * {percent} - $(df -k --output=used {SMALL} | tail -1) - 512))K {SMALL}/filler")
+        """The use goes straight to the new figure: a probe that saw the storage empty would end the warning."""
+        sh(f"""cd {SMALL}; touch filler; others=$(($(df -k --output=used . | tail -1) - $(du -k filler | cut -f1)))
+            size=$((1024 * {percent} - others - 512))K; truncate -s $size filler; fallocate -l $size filler""")
         wait_until(lambda: show()["used_percent"] == percent, PATIENCE, f"{percent} % used")
 
     def alerts():
