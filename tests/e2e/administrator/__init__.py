@@ -1,0 +1,1 @@
+"""The random administrator of test_administrator.py."""

@@ -1,0 +1,89 @@
+"""The random administrator: takes one action after the other, lets the guests write, and compares with the model after each step."""
+
+import collections
+import random
+
+from .actions import ACTIONS, FIRST_ACTIONS, NothingToDo
+from .look import FOLDER, batch, compare, look
+from .model import CELL, NVRAM, Model
+
+
+class Administrator:
+    def __init__(self, cluster, seed):
+        self.cluster, self.lab = cluster, cluster.lab
+        self.random = random.Random(seed)
+        self.model = Model()
+        self.number = 0
+        self.outcomes = collections.Counter()
+        self.refused = False
+        self.keeper = None      # see compare()
+        self.shell(("mkdir", FOLDER), ("hvcluster", "set", "vm_folder", FOLDER))
+        self.sight = look(cluster)
+
+    def pick(self, things):
+        things = list(things)
+        if not things:
+            raise NothingToDo
+        return self.random.choice(things)
+
+    def chance(self, share):
+        return self.random.random() < share
+
+    def fresh(self, stem):
+        self.number += 1
+        return f"{stem}{self.number}"
+
+    def shell(self, *commands):
+        return batch(self.cluster, commands)
+
+    def attempt(self, *words, must=True, never=False):
+        """Was the command carried out? Unless it `must` be, the cluster may refuse it."""
+        done = self.cluster.run(*words, check=False)
+        print(f"  {self.cluster.host}# hvcluster {' '.join(words)}: {done.returncode} {done.stderr.strip()}", flush=True)
+        self.refused = done.returncode != 0
+        assert self.refused or not never, f"not refused: {words}"
+        assert not self.refused or not must or never, f"refused: {words}: {done.stderr}"
+        return not self.refused
+
+    def write_command(self, disk):
+        """Changes a cell in the model. Returns the same as a command of qemu-io."""
+        cell, byte = self.random.randrange(len(disk.cells)), self.random.randrange(1, 256)
+        disk.cells[cell] = byte
+        return f"write -P {byte} {cell * CELL} {CELL}"
+
+    def guests_write(self):
+        """QEMU writes for the guest. It keeps the NVRAM in its memory, so that is written while the VM is stopped."""
+        for vm in self.model.vms:
+            if vm.state == "stopped" and NVRAM in vm.disks:
+                self.shell(("qemu-io", "-f", "raw", "-c", self.write_command(vm.disks[NVRAM]), self.sight.file(vm, NVRAM)))
+            if vm.state != "running":
+                continue
+            lines = [f"qemu-monitor-command {vm.name} --hmp 'qemu-io -d /machine/peripheral/virtio-disk{ord(target[-1]) - ord('a')}"
+                     f"/virtio-backend \"{command}\"'"
+                     for target, disk in vm.real_disks() for command in (self.write_command(disk), "flush")]
+            said = self.lab.exec(self.sight.host(vm), "virsh", ";".join(lines)).stdout
+            assert not said.strip(), said
+
+    def step(self, action):
+        self.refused, self.keeper = False, None
+        self.cluster.host = self.pick(self.lab.hosts)
+        action(self)
+        before, self.sight = self.sight, look(self.cluster)
+        if self.refused:
+            assert self.sight == before, "a refusal has changed something"
+        compare(self.cluster, self.model, self.sight, self.sight.files - before.files, self.keeper)
+        self.outcomes[action.__name__, "refused" if self.refused else "done"] += 1
+        self.guests_write()
+
+    def work(self, steps):
+        """Returns how often each action was done and refused."""
+        for action in FIRST_ACTIONS:
+            self.step(action)
+        while self.outcomes.total() < len(FIRST_ACTIONS) + steps:
+            [action] = self.random.choices(list(ACTIONS), weights=list(ACTIONS.values()))
+            try:
+                self.step(action)
+            except NothingToDo:
+                pass
+        compare(self.cluster, self.model, self.sight)
+        return self.outcomes
