@@ -4,22 +4,30 @@
 #include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/disk/qemu_img.h"
-#include "hypervisor/disk/sync.h"
 #include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/storage/file_call.h"
+#include "hypervisor/task/files.h"
 #include "proto/message.h"
 #include "proto/text_digest.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 /* Functions that return false or NULL have failed the job. */
-static bool file_failed(struct step *s, const char *verb, const char *path)
+static bool vm_files(struct step *s, const char *verb, const ProtobufCMessage *input,
+		     void *ret_output)
 {
-	job_finish(s->job, HV_IO, "cannot %s %s: %s", verb, path, strerror(errno));
+	_cleanup_program_ struct program *p = vm_files_start(verb, input);
+
+	if (!program_wait(p, 2 * QEMU_IMG_QUICK_MS))
+		job_finish(s->job, HV_TIMEOUT,
+			   "the storage does not answer: see 'hvcluster storage'");
+	else if (program_error(p))
+		job_finish(s->job, vm_files_failure(p), "%s", program_error(p));
+	else if (ret_output && !(*(void **)ret_output = vm_files_output(p, input->descriptor)))
+		job_finish(s->job, HV_PROTOCOL, "the output of vm-files is not understood");
+	else
+		return true;
 	return false;
 }
 
@@ -40,49 +48,15 @@ static bool is_overlay_of(const char *path, const char *base)
 	_cleanup_free_ char *why = NULL;
 	struct disk_image image;
 
-	return access(path, F_OK) == 0 && qemu_img_info(path, "qcow2", &image, &why) == HV_OK &&
+	return qemu_img_info(path, "qcow2", &image, &why) == HV_OK &&
 	       strcmp(image.backing, base) == 0;
-}
-
-/* QEMU could not open an overlay that root_squash has left to the user nobody. */
-static bool copy_owner(struct step *s, const char *overlay, const struct stat *base)
-{
-	struct stat st;
-	int error = chown(overlay, base->st_uid, base->st_gid) == 0 ? 0 : errno;
-
-	chmod(overlay, (base->st_mode & 0666) | 0600);
-	if (stat(overlay, &st) != 0)
-		return file_failed(s, "find", overlay);
-	if (error && st.st_uid != base->st_uid)
-		job_finish(s->job, HV_IO,
-			   "%s cannot be given to the owner of its disk (%s): export the storage "
-			   "with no_root_squash",
-			   overlay, strerror(error));
-	return !error || st.st_uid == base->st_uid;
 }
 
 static bool create_overlays(struct step *s, const Hv__SnapshotTask *d)
 {
-	for (size_t i = 0; i < d->n_disks; i++) {
-		const Hv__SnapshotDisk *disk = d->disks[i];
-		struct stat st;
-
-		if (stat(disk->image, &st) != 0)
-			return file_failed(s, "find", disk->image);
-		if (!S_ISREG(st.st_mode)) {
-			job_finish(s->job, HV_REFUSED,
-				   "%s is no regular file: use the storage's own snapshots",
-				   disk->image);
+	for (size_t i = 0; i < d->n_disks; i++)
+		if (!vm_files(s, "overlay", &d->disks[i]->base, NULL))
 			return false;
-		}
-		if (!is_overlay_of(disk->overlay, disk->image) &&
-		    !run(s, qemu_img_create_overlay(disk->overlay, disk->image, disk->format)))
-			return false;
-		if (!copy_owner(s, disk->overlay, &st))
-			return false;
-		if (!sync_path(disk->overlay) || !sync_folder_of(disk->overlay))
-			return file_failed(s, "write", disk->overlay);
-	}
 	return true;
 }
 
@@ -103,29 +77,25 @@ enum job_step snapshot_rebase_step(struct step *s)
 
 static bool write_definition(struct step *s, const char *path)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	bool ok = fd >= 0 && dprintf(fd, "%s", s->xml) >= 0 &&
-		  ftruncate(fd, (off_t)strlen(s->xml)) == 0 && fsync(fd) == 0;
+	Hv__SnapshotDefinition file = HV__SNAPSHOT_DEFINITION__INIT;
 
-	if (fd >= 0)
-		close(fd);
-	return ok || file_failed(s, "write", path);
+	file.path = (char *)path;
+	file.xml = (char *)s->xml;
+	return vm_files(s, "write-definition", &file.base, NULL);
 }
 
 static char *read_definition(struct step *s, const Hv__SnapshotTask *d)
 {
-	_cleanup_free_ char *xml = hv_xcalloc(1, HV_XML_MAX + 1), *hash = NULL;
-	FILE *file = fopen(d->definition_file, "re");
+	Hv__SnapshotDefinition file = HV__SNAPSHOT_DEFINITION__INIT;
+	_cleanup_message_ Hv__SnapshotDefinition *found = NULL;
+	_cleanup_free_ char *hash = NULL;
 
-	if (!file) {
-		file_failed(s, "read the snapshot's file", d->definition_file);
+	file.path = d->definition_file;
+	if (!vm_files(s, "read-definition", &file.base, &found))
 		return NULL;
-	}
-	xml[fread(xml, 1, HV_XML_MAX, file)] = '\0';
-	fclose(file);
-	hash = text_digest(xml);
+	hash = text_digest(found->xml);
 	if (strcmp(hash, d->definition_hash) == 0)
-		return steal_ptr(xml);
+		return hv_xstrdup(found->xml);
 	job_finish(s->job, HV_CORRUPT,
 		   "%s was changed after the snapshot: restore the file, or delete the snapshot",
 		   d->definition_file);
@@ -264,18 +234,23 @@ enum job_step snapshot_switch_step(struct step *s)
 	return s->job->rc == HV_OK && said ? job_finish(s->job, HV_OK, "%s", said) : JOB_DONE;
 }
 
+static bool delete_file(const char *path)
+{
+	return file_call(FILE_DELETE, path, NULL) || errno == ENOENT;
+}
+
 enum job_step snapshot_remove_step(struct step *s)
 {
 	const Hv__SnapshotTask *d = snapshot_data(s);
 
 	for (size_t i = 0; i < d->n_files; i++) {
 		_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, d->files[i]);
+		const char *suffix = strrchr(d->files[i], '.');
+		bool is_definition = suffix && strcmp(suffix, ".xml") == 0;
 
-		unlink(firmware); /* a definition file may have one */
-		if (unlink(d->files[i]) == 0 ? sync_folder_of(d->files[i]) : errno == ENOENT)
-			continue;
-		file_failed(s, "remove", d->files[i]);
-		return JOB_DONE;
+		if ((is_definition && !delete_file(firmware)) || !delete_file(d->files[i]))
+			return job_finish(s->job, HV_IO, "cannot remove %s: %s", d->files[i],
+					  strerror(errno));
 	}
 	return step_done(s);
 }

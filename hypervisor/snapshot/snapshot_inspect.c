@@ -2,12 +2,11 @@
 /* The snapshot steps that come before the first change of a file: inspect, repoint, check. */
 #include "hypervisor/query/query.h"
 #include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
 
 #include <errno.h>
 #include <string.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
 
 #define SPARE_MIB 64	/* stay free beside a memory file, for the guests' own writes */
 #define SURVEY_MS 15000 /* below the query's time limit */
@@ -54,12 +53,13 @@ static bool runs_as_defined(struct step *s, const Hv__SnapshotTask *d)
 static bool memory_fits(struct step *s, const char *beside)
 {
 	virDomainInfo info;
-	struct statvfs fs;
+	uint64_t free_bytes;
 	unsigned long free_mib, needed_mib;
 
-	if (virDomainGetInfo(s->domain, &info) != 0 || statvfs(beside, &fs) != 0)
+	if (virDomainGetInfo(s->domain, &info) != 0 ||
+	    !file_call(FILE_FREE_BYTES, beside, &free_bytes))
 		return true; /* the snapshot itself reports these errors */
-	free_mib = fs.f_bavail * fs.f_frsize >> 20;
+	free_mib = free_bytes >> 20;
 	needed_mib = (info.memory >> 10) + SPARE_MIB;
 	if (free_mib < needed_mib)
 		job_finish(s->job, HV_IO,
@@ -92,8 +92,8 @@ static bool read_disks(struct step *s, Hv__SnapshotTask *d)
 static void list_missing_tops(Hv__SnapshotTask *d)
 {
 	for (size_t i = 0; i < d->n_tops; i++)
-		if (access(d->tops[i]->overlay, F_OK) != 0 && errno == ENOENT &&
-		    access(d->tops[i]->image, F_OK) == 0)
+		if (!file_call(FILE_MODE, d->tops[i]->overlay, NULL) && errno == ENOENT &&
+		    file_call(FILE_MODE, d->tops[i]->image, NULL))
 			MESSAGE_APPEND(d, files, hv_xstrdup(d->tops[i]->overlay));
 }
 

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The snapshot step "take": switches a running VM to its overlays, and saves its memory. */
-#include "hypervisor/disk/sync.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/storage/file_call.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define FLAGS                                                                                      \
 	(VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC | VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA |              \
@@ -31,7 +30,7 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 	if (!snapshot_unpause(s))
 		return step_libvirt_failed(s, "resuming the VM");
 	/* libvirt marks the file as complete without a sync. */
-	if (d->memory && (!sync_path(d->memory_file) || !sync_folder_of(d->memory_file)))
+	if (d->memory && !file_call(FILE_SYNC, d->memory_file, NULL))
 		return job_finish(s->job, HV_IO, "cannot write %s: %s", d->memory_file,
 				  strerror(errno));
 	step_set_data(s, &d->base);
@@ -54,8 +53,8 @@ static enum job_step take(struct step *s, Hv__SnapshotTask *d, const char *xml)
 
 	if (freeze)
 		snprintf(why, sizeof(why), "the freeze ended too early");
-	if (d->memory)
-		unlink(d->memory_file); /* a writer of an earlier call may still have it open */
+	if (d->memory) /* a writer of an earlier call may still have it open */
+		file_call(FILE_DELETE, d->memory_file, NULL);
 	atomic_store(&s->job->doing, "virDomainSnapshotCreateXML");
 	snapshot = virDomainSnapshotCreateXML(
 	    s->domain, request, FLAGS | (d->memory ? 0 : VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY));

@@ -2,13 +2,13 @@
 #include "hypervisor/snapshot/snapshot_xml.h"
 
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/storage/file_call.h"
 #include "proto/message.h"
 
 #include <errno.h>
 #include <libxml/parser.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 /* Without the limits of domain_doc_read(): libvirt nests one element for each file of a chain. */
 static xmlDocPtr parse(const char *xml)
@@ -270,7 +270,8 @@ char *snapshot_xml_without_lost_media(const char *xml, char **ret_lost)
 	TREE_NAMED (n, tree_section(doc, "devices"), "disk") {
 		const char *file = tree_get(n, "source", "file");
 
-		if (!device_is_drive(n) || !*file || access(file, F_OK) == 0 || errno != ENOENT)
+		if (!device_is_drive(n) || !*file || file_call(FILE_MODE, file, NULL) ||
+		    errno != ENOENT)
 			continue;
 		if (!*ret_lost)
 			*ret_lost = hv_xstrdup(file);

@@ -7,6 +7,8 @@
  *   vm-files need <NeedQuestion    succeeds if nobody else needs the files
  *   vm-files usage <UsageQuestion  prints a Usage in hexadecimal, and changes nothing
  *   vm-files snapshots <SnapshotSurvey    prints it filled in, and changes nothing
+ *   vm-files overlay <SnapshotDisk        makes an overlay
+ *   vm-files write-definition, read-definition <SnapshotDefinition    the latter prints it filled in
  *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
  *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
  *
@@ -76,6 +78,31 @@ static int print_survey(void)
 	return print_message(&survey->base);
 }
 
+static int make_overlay(void)
+{
+	_cleanup_message_ Hv__SnapshotDisk *disk = read_message(&hv__snapshot_disk__descriptor);
+
+	snapshot_make_overlay(disk);
+	return HV_OK;
+}
+
+static int write_definition(void)
+{
+	_cleanup_message_ Hv__SnapshotDefinition *file =
+	    read_message(&hv__snapshot_definition__descriptor);
+
+	snapshot_write_definition(file);
+	return HV_OK;
+}
+
+static int print_definition(void)
+{
+	Hv__SnapshotDefinition *file = read_message(&hv__snapshot_definition__descriptor);
+
+	snapshot_read_definition(file);
+	return print_message(&file->base);
+}
+
 static int answer(void)
 {
 	_cleanup_message_ Hv__NeedQuestion *question = read_message(&hv__need_question__descriptor);
@@ -135,6 +162,12 @@ int main(int argc, char **argv)
 		return print_usage();
 	if (strcmp(verb, "snapshots") == 0)
 		return print_survey();
+	if (strcmp(verb, "overlay") == 0)
+		return make_overlay();
+	if (strcmp(verb, "write-definition") == 0)
+		return write_definition();
+	if (strcmp(verb, "read-definition") == 0)
+		return print_definition();
 	if (strncmp(verb, "firmware-", strlen("firmware-")) == 0)
 		return keep_firmware(verb + strlen("firmware-"));
 	if (strcmp(verb, "leave") == 0)

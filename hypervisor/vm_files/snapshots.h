@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* snapshots.h - the parts of vm-files that look at the files of a VM's snapshots. */
+/* snapshots.h - the parts of vm-files that make and look at the files of a VM's snapshots. */
 #ifndef HV_HYPERVISOR_VM_FILES_SNAPSHOTS_H
 #define HV_HYPERVISOR_VM_FILES_SNAPSHOTS_H
 
@@ -13,5 +13,11 @@
 void snapshot_survey(Hv__SnapshotSurvey *survey);
 /* Fails if a storage would fill up during the survey's cleanup. Needs the filled-in survey. */
 void snapshot_check_room(const Hv__SnapshotSurvey *survey);
+
+/* These may be repeated, and their files are durable afterwards. */
+void snapshot_make_overlay(const Hv__SnapshotDisk *disk);
+void snapshot_write_definition(const Hv__SnapshotDefinition *file);
+/* Fills in file->xml. */
+void snapshot_read_definition(Hv__SnapshotDefinition *file);
 
 #endif

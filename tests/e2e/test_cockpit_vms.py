@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Every VM action of the Cockpit page, clicked in a browser and checked with the CLI."""
 
-import fcntl
-
 import pytest
 from selenium.webdriver import Keys
 
@@ -265,8 +263,7 @@ def test_snapshots(lab, cluster, page):
     # The merge fails while another program holds a lock on the base image.
     cluster.run("vm", "stop", "db", "--force", "--wait")
     base = file_of(lab, "db")
-    with base.open() as held:
-        fcntl.lockf(held, fcntl.LOCK_SH, 100, 200)
+    with lab.lock_kept("host1", f"/srv/vms/{base.relative_to(lab.shared)}"):
         page.do("Delete all snapshots")
         page.wait_text("Delete all snapshots: db: failed")
     page.press("Finish merge")

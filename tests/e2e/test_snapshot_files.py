@@ -5,7 +5,9 @@ The guests do not write: qemu-io does, while they are stopped. tests/unit/test_b
 """
 
 import json
+import os
 import re
+import subprocess
 
 import pytest
 
@@ -110,6 +112,26 @@ def test_disks_that_are_left_out_or_detached(cluster):
     site.run("vm start db")
     assert f"is {data} now" in site.run("vm snapshot-delete db --all")
     assert site.holds(data, 2) and site.sh(f"ls {folder}").split() == ["data.qcow2", "vda.qcow2"]
+
+    # The definition alone says that a disk is a LUN.
+    site.run("vm stop db --force")
+    site.edit(r"</devices>", f"<disk type='block'><source dev='{data}'/><target dev='vdc' bus='virtio'/></disk></devices>")
+    assert "left out, and not changed by a revert: vdc" in site.run("vm snapshot-create db lun")
+    site.run("vm snapshot-revert db lun")
+    assert site.top("vdc") == data
+
+
+def test_an_overlay_that_cannot_get_its_bases_owner_is_a_failure(build, tmp_path):
+    base, overlay = tmp_path / "base", tmp_path / "overlay"
+    base.write_bytes(bytes(65536))
+    os.chown(base, 4711, 4711)
+    fields = {2: bytes(base), 3: b"raw", 4: bytes(overlay)}     # of a SnapshotDisk; each length takes two bytes
+    disk = b"".join(bytes([number << 3 | 2, len(text) % 128 | 128, len(text) // 128]) + text for number, text in fields.items())
+    make = [build / "hypervisor/vm-files", "overlay"]
+    squashed = subprocess.run(["setpriv", "--bounding-set=-chown", "--inh-caps=-chown", *make], input=disk, capture_output=True)
+    assert squashed.returncode and b"no_root_squash" in squashed.stderr
+    subprocess.run(make, input=disk, check=True)
+    assert overlay.stat().st_uid == 4711
 
 
 @pytest.mark.hosts(1)

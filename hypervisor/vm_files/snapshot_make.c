@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes the files of a snapshot: overlays, and the file with the definition. */
+#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/vm_files/snapshots.h"
+#include "proto/ids.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static void sync_with_folder(const char *path)
+{
+	_cleanup_free_ char *folder = path_folder(path);
+
+	path_sync(path);
+	path_sync(folder);
+}
+
+static bool is_made(const Hv__SnapshotDisk *disk)
+{
+	_cleanup_free_ char *why = NULL;
+	struct disk_image image;
+
+	return file_exists(disk->overlay) &&
+	       qemu_img_info(disk->overlay, "qcow2", &image, &why) == HV_OK &&
+	       strcmp(image.backing, disk->image) == 0;
+}
+
+/* QEMU could not open an overlay that root_squash has left to the user nobody. */
+static void copy_owner(const char *overlay, const struct stat *base)
+{
+	int error = chown(overlay, base->st_uid, base->st_gid) == 0 ? 0 : errno;
+	struct stat st;
+
+	chmod(overlay, (base->st_mode & 0666) | 0600);
+	if (stat(overlay, &st) != 0)
+		fail_errno("find", overlay);
+	if (error && st.st_uid != base->st_uid)
+		fail(HV_IO,
+		     "%s cannot be given to the owner of its disk (%s): export the storage with "
+		     "no_root_squash",
+		     overlay, strerror(error));
+}
+
+void snapshot_make_overlay(const Hv__SnapshotDisk *disk)
+{
+	struct stat base;
+
+	if (*disk->image != '/' || *disk->overlay != '/')
+		fail(HV_PROTOCOL, "an overlay and its base need absolute paths");
+	if (stat(disk->image, &base) != 0)
+		fail_errno("find", disk->image);
+	if (!S_ISREG(base.st_mode))
+		fail(HV_REFUSED,
+		     "%s is no regular file: leave it out with snapshot='no' ('hvcluster vm edit')",
+		     disk->image);
+	if (!is_made(disk))
+		finish_program(qemu_img_create_overlay(disk->overlay, disk->image, disk->format),
+			       disk->overlay);
+	copy_owner(disk->overlay, &base);
+	sync_with_folder(disk->overlay);
+}
+
+void snapshot_write_definition(const Hv__SnapshotDefinition *file)
+{
+	int fd = open(file->path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		fail_errno("write", file->path);
+	file_write(fd, file->path, file->xml, strlen(file->xml));
+	if (ftruncate(fd, (off_t)strlen(file->xml)) != 0)
+		fail_errno("write", file->path);
+	file_finish(fd, file->path);
+	sync_with_folder(file->path);
+}
+
+void snapshot_read_definition(Hv__SnapshotDefinition *file)
+{
+	_cleanup_free_ char *xml = hv_xcalloc(1, HV_XML_MAX + 1);
+	int fd = file_open(file->path);
+	size_t len = 0;
+	ssize_t n;
+
+	while ((n = read(fd, xml + len, HV_XML_MAX - len)) > 0)
+		len += (size_t)n;
+	if (n < 0)
+		fail_errno("read", file->path);
+	close(fd);
+	message_set(&file->xml, xml);
+}
