@@ -45,6 +45,14 @@ bool firmware_extract(const Hv__FirmwareState *state, const Hv__NewFile *file, c
 	return false;
 }
 
+/* Between the remarks of one run. */
+static const char *separator(void)
+{
+	static int count;
+
+	return count++ ? "; " : "";
+}
+
 void firmware_tell_missing(const Hv__FirmwareState *state)
 {
 	bool nvram = firmware_part(state, HV__FIRMWARE_PART__KIND__NVRAM) &&
@@ -54,9 +62,9 @@ void firmware_tell_missing(const Hv__FirmwareState *state)
 		   !part_with_data(state, HV__FIRMWARE_PART__KIND__TPM12);
 
 	if (nvram || tpm)
-		printf("without %s%s%s: the VM has never run, or they are only on another host%s",
-		       nvram ? "UEFI settings" : "", nvram && tpm ? " and " : "",
-		       tpm ? "the TPM's contents" : "", tpm ? "" : ". ");
+		printf("%swithout %s%s%s: the VM has never run, or they are only on another host",
+		       separator(), nvram ? "UEFI settings" : "", nvram && tpm ? " and " : "",
+		       tpm ? "the TPM's contents" : "");
 }
 
 void firmware_adopt(const Hv__VmPlan *plan)
@@ -76,10 +84,12 @@ void firmware_adopt(const Hv__VmPlan *plan)
 		free(bytes.data);
 		file_delete(path);
 	}
-	if (!state->n_parts)
+	if (!files || !state->n_parts)
 		return;
 	firmware_state_write(files->copy, state);
 	if (!plan->files->keeps_identity)
-		printf("its TPM is a copy, with the original's keys: clear it in the guest if the "
-		       "two must differ");
+		printf(
+		    "%sits TPM is a copy, with the original's keys: clear it in the guest if the "
+		    "two must differ",
+		    separator());
 }
