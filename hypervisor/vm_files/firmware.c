@@ -213,7 +213,9 @@ static void put_local(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *pa
 		mkdir(files->tpm, 0711);
 	}
 	mkdir(folder, 0700);
-	if (exists && (uint64_t)st.st_mtime > part->time_s && rename(path, aside) != 0)
+	/* A host that was down when the copy was begun may have the only file with the guest's keys. */
+	if (exists && ((uint64_t)st.st_mtime > part->time_s || !file_exists(aside)) &&
+	    rename(path, aside) != 0)
 		fail_errno("rename", path);
 	if (!exists && stat(folder, &st) != 0)
 		fail_errno("create", folder);

@@ -13,7 +13,7 @@
  *  - if it is newer, and this host sees the VM for the first time or the part was only found, too.
  *    Files from before the VM was in the cluster, or from release 0.4.0, get in this way.
  *
- * A local file that is newer and loses all the same is kept as FILE.replaced.
+ * A local file that loses is kept as FILE.replaced if it is newer, or the first that this host replaces.
  */
 #ifndef HV_HYPERVISOR_VM_FILES_FIRMWARE_H
 #define HV_HYPERVISOR_VM_FILES_FIRMWARE_H

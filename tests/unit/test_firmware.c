@@ -113,6 +113,19 @@ Test(firmware, a_file_of_an_earlier_stay_loses_whatever_its_date)
 	shell("test $(cat a/nvram.replaced) = stale");
 }
 
+Test(firmware, the_file_of_a_host_that_was_down_in_the_upgrade_is_kept)
+{
+	shell("printf keys >b/nvram; touch -d -1day b/nvram; printf blank >a/nvram");
+	RUNS("a");
+	OK("sync", "b");
+	starts_with("b", "blank");
+	starts_with("a", "blank");
+	shell("printf later >a/nvram");
+	RUNS("a");
+	starts_with("b", "later");
+	shell("test $(cat b/nvram.replaced) = keys");
+}
+
 Test(firmware, a_write_that_was_not_copied_counts_on_the_last_host)
 {
 	shell("printf one >a/nvram");
