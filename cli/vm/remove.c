@@ -31,7 +31,7 @@ static bool is_refusal(enum hv_rc rc)
 	return rc == HV_REFUSED || rc == HV_BUSY || rc == HV_LIMIT || rc == HV_NO_QUORUM;
 }
 
-static enum hv_rc remove_and_print(struct cli *cli, const struct host_reply *host)
+static enum hv_rc remove_and_print(struct cli *cli, const char *cause)
 {
 	_cleanup_response_ Hv__ControlResponse *shown = NULL;
 	enum hv_rc rc = cli_ask_vm(cli, true, false, &shown);
@@ -44,9 +44,19 @@ static enum hv_rc remove_and_print(struct cli *cli, const struct host_reply *hos
 	cli_note(cli,
 		 "warning: the definition could not be stored (%s). Keep this XML, for "
 		 "'hvcluster vm add':",
-		 host->text);
+		 cause);
 	fprintf(cli->err.file, "%s\n", shown->vm_show->xml);
 	return rc;
+}
+
+/* clusterd does not know the query between a package's installation and 'upgrade restart'. */
+static enum hv_rc remove_unstored(struct cli *cli, const struct host_replies *stored)
+{
+	if (stored->count)
+		return remove_and_print(cli, stored->at[0].text);
+	if (stored->result == CLIENT_ANSWERED && stored->response->rc == HV_PROTOCOL)
+		return remove_and_print(cli, "this host's clusterd is of an earlier release");
+	return cli_query_report(cli, stored);
 }
 
 enum hv_rc cmd_vm_remove(struct cli *cli)
@@ -63,8 +73,7 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	if (ask_host(cli, &request, &stored) != HV_OK)
-		return stored.count ? remove_and_print(cli, &stored.at[0])
-				    : cli_query_report(cli, &stored);
+		return remove_unstored(cli, &stored);
 	left = stored.at[0].body;
 	rc = send_removal(cli);
 	request.undo = true;

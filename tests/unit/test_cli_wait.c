@@ -198,3 +198,34 @@ Test(cli_wait, a_refusal_is_told_in_the_daemons_words)
 	    "hvcluster: line 3: Opening and ending tag mismatch\n  try: hvcluster help vm add\n");
 	cr_assert_str_empty(r->out);
 }
+
+static enum server_act knows_no_query(const Hv__ControlRequest *request, unsigned n,
+				      Hv__ControlResponse *ret)
+{
+	static Hv__VmShowResponse shown = HV__VM_SHOW_RESPONSE__INIT;
+	static Hv__CommandResponse done = HV__COMMAND_RESPONSE__INIT;
+	static Hv__VmInfo item = HV__VM_INFO__INIT;
+
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_QUERY) {
+		ret->rc = HV_PROTOCOL;
+	} else if (request->body_case == HV__CONTROL_REQUEST__BODY_VM_SHOW) {
+		shown.vm = &item;
+		shown.xml = (char *)"<domain/>";
+		ret->body_case = HV__CONTROL_RESPONSE__BODY_VM_SHOW;
+		ret->vm_show = &shown;
+	} else {
+		ret->body_case = HV__CONTROL_RESPONSE__BODY_COMMAND;
+		ret->command = &done;
+	}
+	return SERVER_ANSWER;
+}
+
+Test(cli_wait, a_clusterd_of_the_former_release_removes_a_vm)
+{
+	struct run *r =
+	    cli_run(&(struct server){.answer = knows_no_query}, "hvcluster vm remove web1");
+
+	cr_assert_eq(r->status, 0, "%s", r->err);
+	must_have(r->out, "removed");
+	must_have(r->err, "<domain/>");
+}
