@@ -23,6 +23,23 @@ void overlays_forget(struct vm *vm)
 	vm->n_overlays = 0;
 }
 
+void overlays_forget_attached(struct vm *vm)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < vm->n_overlays; i++) {
+		const struct snapshot_file *f = snapshot_file_find(&vm->snapshots, vm->overlays[i]);
+
+		if (f && f->attached)
+			free(vm->overlays[i]);
+		else
+			vm->overlays[left++] = vm->overlays[i];
+	}
+	vm->n_overlays = left;
+	if (!left)
+		overlays_forget(vm);
+}
+
 void overlay_settled(struct vm *vm)
 {
 	overlays_forget(vm);

@@ -263,6 +263,25 @@ Test(brain_snapshot, a_disk_never_falls_back_to_the_image_of_a_snapshot)
 	ask(ACTION(REVERT), "b");
 }
 
+Test(brain_snapshot, snapshots_are_not_merged_or_removed_while_a_disk_is_missing)
+{
+	static const char files[] = "/a.xml /b.xml /0 /1:/0";
+
+	started_with(files);
+	for (Hv__SnapshotAction action = ACTION(DELETE); action <= ACTION(MERGE); action++) {
+		hv_op_id id = ask(action, "b")->id;
+
+		inspected(files, "/2");
+		cr_assert_eq(op(w, id)->rc, HV_REFUSED);
+		cr_assert(db()->snapshots.n_items == 2 && file("/1"));
+	}
+	vm_stop(w, "db", false);
+	ask(ACTION(REVERT), "b");
+	inspected(files, "/2");
+	finish();
+	cr_assert(file("/1") && !file("/2") && !snapshot_cleanup_due(&db()->snapshots));
+}
+
 Test(brain_snapshot, a_hole_in_a_chain_changes_no_record)
 {
 	started_with("/b.xml /0 /2:/1");

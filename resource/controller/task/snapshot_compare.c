@@ -233,7 +233,7 @@ static void compare_base(struct comparison *c, struct snapshot_file *f)
 	const Hv__SnapshotFile *file = fact(c, f);
 	uint32_t real = file->backing ? c->t->files[file->backing - 1].id : 0;
 
-	if (!f->backing || file->state == GONE)
+	if (!f->backing || (file->state == GONE && !file->attached))
 		return;
 	f->backing = heir_of(c, f->backing);
 	if (file->state != PRESENT || c->waste[place_of(c, f)] || real == f->backing ||
@@ -351,16 +351,19 @@ static void mark_tops(struct comparison *c)
 		f->loose = f->top && fact(c, f)->state == PRESENT && !fact(c, f)->in_use;
 }
 
-/* Strangers that the VM does not use may be another's by now, so they are left alone. */
+/*
+ * Strangers that the VM does not use may be another's by now, so they are left alone. A lost disk
+ * stays on record, so that each later command sees the loss, too.
+ */
 static void drop_files(struct comparison *c)
 {
 	for (size_t i = c->t->n_files; i-- > 0;) {
 		struct snapshot_file *f = &c->t->files[i];
-		bool covered = false;
+		bool stays = f->attached && c->t->n_items;
 
 		EACH_FILE (above, c->t)
-			covered |= above->backing == f->id;
-		if (!covered && !snapshot_of_file(c->t, f->id) &&
+			stays |= above->backing == f->id;
+		if (!stays && !snapshot_of_file(c->t, f->id) &&
 		    (fact(c, f)->state == GONE || (is_stranger(c, f) && !fact(c, f)->in_use)))
 			snapshot_file_drop(c->t, f);
 	}

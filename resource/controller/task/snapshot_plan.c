@@ -101,24 +101,6 @@ static void plan_moves(Hv__SnapshotTask *d, const struct snapshot_verdict *v)
 	}
 }
 
-/* The others are overlays of other tools, which the start puts on. */
-static void forget_answers(struct vm *vm)
-{
-	size_t left = 0;
-
-	for (size_t i = 0; i < vm->n_overlays; i++) {
-		const struct snapshot_file *f = snapshot_file_find(&vm->snapshots, vm->overlays[i]);
-
-		if (f && f->attached)
-			free(vm->overlays[i]);
-		else
-			vm->overlays[left++] = vm->overlays[i];
-	}
-	vm->n_overlays = left;
-	if (!left)
-		overlays_forget(vm);
-}
-
 static void accept_tree(struct cluster *c, struct vm *vm, struct snapshot_verdict *v)
 {
 	struct snapshot_tree *t = &vm->snapshots;
@@ -133,7 +115,25 @@ static void accept_tree(struct cluster *c, struct vm *vm, struct snapshot_verdic
 	*t = v->tree;
 	v->tree = (struct snapshot_tree){0};
 	vm->compare_snapshots = false;
-	forget_answers(vm);
+	overlays_forget_attached(vm);
+}
+
+/* The snapshots have the newest data that is left of the disk, so no file is merged or removed. */
+static bool refuse_lost(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d,
+			struct snapshot_verdict *v)
+{
+	const char *back = v->tree.current ? v->tree.current : v->tree.items->name;
+
+	fail(vm, HV_REFUSED,
+	     "its disk %s is missing: put it back, or 'hvcluster vm snapshot-revert %s %s'",
+	     v->lost, vm->name, back);
+	if (d->action >= HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE && !v->n_moves)
+		accept_tree(c, vm, v);
+	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_COMPARE) {
+		overlays_forget(vm);
+		vm->find_overlays = false; /* or the revert would be refused */
+	}
+	return false;
 }
 
 bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d, bool *ret_moves)
@@ -145,6 +145,9 @@ bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *
 	snapshot_compare(vm, d->survey, &v);
 	if (v.broken)
 		return fail(vm, HV_REFUSED, "%s", v.broken);
+	if (v.lost && v.tree.n_items && !v.question &&
+	    d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
+		return refuse_lost(c, vm, d, &v);
 	if (v.difference && !may_differ(vm, d, &v))
 		return fail(vm, HV_REFUSED,
 			    "%s: put the files back, or let the records follow them with "
@@ -158,12 +161,7 @@ bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *
 		return true;
 	}
 	accept_tree(c, vm, &v);
-	if (!v.lost || d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_COMPARE || !vm->snapshots.n_items)
-		return true;
-	overlay_settled(vm);
-	return fail(vm, HV_REFUSED,
-		    "its disk %s is missing: put it back, or 'hvcluster vm snapshot-revert %s %s'",
-		    v.lost, vm->name, vm->snapshots.items[vm->snapshots.n_items - 1].name);
+	return true;
 }
 
 void snapshot_drop_asked(struct snapshot_tree *t, const Hv__SnapshotTask *d)
