@@ -467,6 +467,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/task/firmware.c \
 	hypervisor/snapshot/snapshot_files.c \
 	hypervisor/snapshot/snapshot_inspect.c \
+	hypervisor/snapshot/merge_apparmor.c hypervisor/snapshot/merge_apparmor.h \
 	hypervisor/snapshot/snapshot_merge.c \
 	hypervisor/snapshot/snapshot_step.c hypervisor/snapshot/snapshot_step.h \
 	hypervisor/snapshot/snapshot_take.c \
@@ -938,6 +939,7 @@ UNIT_TESTS = \
 	tests/unit/test_job_request \
 	tests/unit/test_join \
 	tests/unit/test_learner \
+	tests/unit/test_merge_apparmor \
 	tests/unit/test_level \
 	tests/unit/test_list_keeper \
 	tests/unit/test_log_store \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm screenshot`: the first screen, in the format that QEMU chooses. */
 #include "hypervisor/query/guest_call.h"
+#include "hypervisor/snapshot/merge_apparmor.h"
 
 #include <libvirt/virterror.h>
 
@@ -34,9 +35,15 @@ static enum hv_rc capture(struct query *q, virStreamPtr stream, Hv__Screenshot *
 enum hv_rc query_screenshot(struct query *q, const Hv__NoArguments *request _unused_,
 			    Hv__Screenshot *reply)
 {
-	virStreamPtr stream = virStreamNew(query_libvirt(q), 0);
+	virStreamPtr stream;
 	enum hv_rc rc;
 
+	if (merge_apparmor_under_way(q->domain, q->head->uuid))
+		return query_fail(
+		    q, HV_BUSY, "the same command when the merge has ended",
+		    "vm %s: a screenshot would make AppArmor stop the merge of its disk",
+		    q->head->vm);
+	stream = virStreamNew(query_libvirt(q), 0);
 	if (!stream)
 		return HV_HYPERVISOR;
 	rc = guest_call_begin(q);

@@ -5,6 +5,7 @@
  * A commit only copies data that the overlay hides, so it may be interrupted and repeated.
  */
 #include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/snapshot/merge_apparmor.h"
 #include "hypervisor/snapshot/snapshot_step.h"
 #include "proto/message.h"
 
@@ -140,6 +141,25 @@ static enum job_step commit_offline(struct step *s, const struct merge *m)
 	return s->job->rc == HV_OK ? snapshot_done(s) : JOB_DONE;
 }
 
+static enum job_step begin_commit(struct step *s, const struct merge *m)
+{
+	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
+	int err;
+
+	if (!xml)
+		return step_libvirt_failed(s, "reading the VM's disks");
+	err = merge_apparmor_prepare("", s->job->uuid, xml, m->disk->overlay);
+	if (err)
+		return job_finish(
+		    s->job, HV_IO,
+		    "the VM's profile in /etc/apparmor.d/libvirt cannot be changed: %s; " NEXT_STEP,
+		    strerror(err), s->job->name);
+	if (virDomainBlockCommit(s->domain, m->overlay.target, m->disk->image, m->disk->overlay, 0,
+				 m->overlay.top ? VIR_DOMAIN_BLOCK_COMMIT_ACTIVE : 0) != 0)
+		return step_libvirt_failed(s, "beginning the merge");
+	return job_wait(s->job, SNAPSHOT_POLL_MS);
+}
+
 static enum job_step commit_live(struct step *s, const struct merge *m)
 {
 	const char *target = m->overlay.target;
@@ -159,10 +179,7 @@ static enum job_step commit_live(struct step *s, const struct merge *m)
 		    s->job, HV_IO,
 		    "QEMU could not merge into %s: check the storage's free space; " NEXT_STEP,
 		    m->disk->image, s->job->name);
-	if (virDomainBlockCommit(s->domain, target, m->disk->image, m->disk->overlay, 0,
-				 m->overlay.top ? VIR_DOMAIN_BLOCK_COMMIT_ACTIVE : 0) != 0)
-		return step_libvirt_failed(s, "beginning the merge");
-	return job_wait(s->job, SNAPSHOT_POLL_MS);
+	return begin_commit(s, m);
 }
 
 enum job_step snapshot_commit_step(struct step *s)
