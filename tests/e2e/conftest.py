@@ -17,7 +17,7 @@ sys.path[:0] = [str(TOP / "tests" / "lab"), str(TOP / "tests" / "browser")]
 
 # pylint: disable=wrong-import-position
 from labkit import Cluster, Lab, LabError, wait_until  # noqa: E402
-from machines import debian  # noqa: E402
+from machines import debian, emulated_image  # noqa: E402
 from releases import former_build  # noqa: E402
 
 os.environ.setdefault("LAB_NAME", "e2e")
@@ -47,6 +47,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "locks(which): libvirt's lock manager, lockd")
     config.addinivalue_line("markers", "stock: hosts as Debian's packages leave them")
     config.addinivalue_line("markers", "machines: hosts are machines with Debian and systemd (machines.py)")
+    config.addinivalue_line("markers", "emulated: hosts are emulated machines with Debian's kernel, on NFS")
     config.addinivalue_line("markers", "sbd: each host runs sbd's watcher on /dev/lun1")
     config.addinivalue_line("markers", "former(commit): the lab begins with a former release (releases.py)")
     config.addinivalue_line("markers", "needs(build, ...): other builds that ./check makes first, such as packages-COMMIT")
@@ -140,6 +141,12 @@ def lab(request, shared_lab):
         yield made
 
 
+def root_of(test):
+    if test.get_closest_marker("emulated"):
+        return emulated_image()
+    return debian() if test.get_closest_marker("machines") else ""
+
+
 def own_lab(request):
     marker = request.node.get_closest_marker("hosts")
     alone = request.node.get_closest_marker("alone") or request.node.get_closest_marker("timing")
@@ -155,7 +162,7 @@ def own_lab(request):
                env=SANITIZERS if sanitized() else "", watchdog=dog.args[0] if dog else "",
                token=dog and dog.args[1] or alone and DETECTION_TOKEN, sbd=bool(sbd), luns=luns.args[0] if luns else 0,
                locks=locks.args[0] if locks else "", stock=bool(request.node.get_closest_marker("stock")),
-               root=debian() if request.node.get_closest_marker("machines") else "")
+               root=root_of(request.node))
     return running(made, marker.args[0] if marker else 3)
 
 

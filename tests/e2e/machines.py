@@ -22,6 +22,10 @@ def debian():
     return made_by(TOOLS / "machines", "root")
 
 
+def emulated_image():
+    return made_by(TOOLS / "image")
+
+
 def packages(commit=None):
     """The folder with the packages of this source (HV_PACKAGES may name another), or with what a commit builds."""
     if not commit and "HV_PACKAGES" in os.environ:

@@ -83,7 +83,7 @@ class Lab:
         return done.stdout
 
     def up(self, count):
-        self.run("up", count, timeout=180)
+        self.run("up", count, timeout=1000)     # the lab has a limit of its own
         self.hosts = [f"host{i}" for i in range(1, count + 1)]
         if self._env["LAB_WITNESS"]:
             self.witness = self.hosts.pop()

@@ -45,9 +45,10 @@ def builds() -> list[Test]:
             make("benchmarks", ORDINARY, "benchmarks", short=True),
             make("mutants", ORDINARY, "tests/sim/hvsim-mutants"),
             make("fuzzers", ORDINARY, "fuzzers"),
-            # These two wait for the network, mostly.
+            # These three wait for the network, mostly.
             Test("build/guests", Pool.PROGRAM, ("tests/lab/guest/build",)),
             Test("build/debian", Pool.PROGRAM, ("tests/machines/root",)),
+            Test("build/emulated", Pool.PROGRAM, ("tests/machines/image",)),
             Test("build/packages", Pool.BUILD, ("tests/machines/release",))]
 
 
@@ -101,7 +102,8 @@ def end_to_end_test(node: str, marks: dict[str, list[str]], batch: str) -> Test:
         needs += ["build/guests", *(f"build/{name}" for name in marks.get("needs", []))]
         needs += [f"build/release-{commit}" for commit in marks.get("former", [])]
         needs += ["build/debian", "build/packages"] if "machines" in marks else []
-    alone = bool(marks.keys() & {"alone", "timing"})
+        needs += ["build/emulated", "build/packages"] if "emulated" in marks else []
+    alone = bool(marks.keys() & {"alone", "timing", "emulated"})
     # After each message corosync passes an idle token 30 times, which costs a lab a quarter of a core.
     env = PYTEST_ENV | {"LAB_BINDIR": str(TOP / folder)} | ({} if alone else {"LAB_IDLE_ROTATIONS": "4"})
     return Test(re.sub(r"^tests/|test_|\.py", "", node).replace("::", "/"), Pool.ALONE if alone else Pool.LAB, (node,),

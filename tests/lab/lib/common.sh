@@ -10,6 +10,7 @@ STATE=$LAB_RUN/$LAB_NAME
 DISKS=$LAB_STORE/$LAB_NAME
 SHARED=$DISKS/shared                # what the hosts see as /srv/vms
 SWITCH=$PREFIX-sw
+READY_S=90                          # for `up`
 
 # die CAUSE [NEXT-STEP]
 die() {
@@ -71,6 +72,8 @@ settings_load() {
     [ ! -r "$STATE/settings" ] || . "$STATE/settings"
     # shellcheck disable=SC1091
     [ -z "${LAB_ROOT:-}" ] || . "$LAB_SRC/../machines/host.sh"
+    # shellcheck disable=SC1091
+    [ ! -e "${LAB_ROOT:-}/root.raw" ] || . "$LAB_SRC/../machines/emulated.sh"
 }
 
 # --- hosts by name and number

@@ -1,0 +1,143 @@
+"""Two emulated machines with Debian's own kernel: AppArmor confines QEMU, cgroups limit it, and its disks are on NFS."""
+
+import re
+
+import pytest
+
+from labkit import Cluster, LabError, wait_until
+from machines import packages
+
+pytestmark = [pytest.mark.emulated, pytest.mark.plain, pytest.mark.hosts(2)]
+
+VM = "web"
+SLOW = 900      # seconds
+TOKEN_MS = 20000
+DISKS = "vda", "vdb"
+
+
+class Site:
+    def __init__(self, lab):
+        self.lab, self.cluster = lab, Cluster(lab)
+        self.written = 0
+
+    def sh(self, host, script):
+        return self.lab.exec(host, "sh", "-ec", script, timeout=SLOW).stdout
+
+    def run(self, *words, **kwargs):
+        print("hvcluster", *words, flush=True)
+        return self.cluster.run(*words, timeout=SLOW, **kwargs)
+
+    def host(self):
+        [host] = self.lab.guests()[VM]
+        return host
+
+    def write(self):
+        """QEMU fills the next 64 KiB of each disk with their number."""
+        self.written += 1
+        lines = [f"qemu-monitor-command {VM} --hmp 'qemu-io -d /machine/peripheral/virtio-disk{i}/virtio-backend \"{command}\"'"
+                 for i in range(len(DISKS)) for command in (f"write -P {self.written} {self.written * 64}k 64k", "flush")]
+        assert not self.lab.exec(self.host(), "virsh", ";".join(lines), timeout=SLOW).stdout.strip()
+
+    def files(self):
+        return [disk["source"] for disk in self.cluster.json("disk", "list", VM)["disks"] if disk["target"] in DISKS]
+
+    def assert_data(self):
+        reads = [word for n in range(1, self.written + 1) for word in ("-c", f"read -q -P {n} {n * 64}k 64k")]
+        for file in self.files():
+            self.lab.exec(self.host(), "qemu-io", "-r", "-U", "-t", "none", *reads, file, timeout=SLOW)
+
+    def of_qemu(self, file):
+        return self.sh(self.host(), f"cat /proc/$(cat /run/libvirt/qemu/{VM}.pid)/{file}")
+
+    def denied(self):
+        """The files that the VM's profile forbids it to write. It is confined by that profile, and runs as libvirt-qemu."""
+        profile = re.fullmatch(r"(libvirt-\S+) \(enforce\)\n", self.of_qemu("attr/current"))[1]
+        assert "Uid:\t0\t" not in self.of_qemu("status")
+        return set(re.findall(r'deny "(.*)" w', self.sh(self.host(), f"cat /etc/apparmor.d/libvirt/{profile}.files")))
+
+
+def set_up(site):
+    lab, cluster = site.lab, site.cluster
+    for host in lab.hosts:
+        lab.install(host, *packages().glob("hvcluster_*.deb"), timeout=SLOW)
+        site.sh(host, "virsh capabilities >/dev/null")      # the first time takes longer than `join` waits
+        site.sh(host, "ip link add br7 up type bridge; ip link add link eth0 name eth0.7 up master br7 type vlan id 7")
+    site.run("init", "lab", "--yes", "--address", "10.77.0.1", "--watchdog", "none")
+    site.sh("host1", f"sed -i 's/ token: .*/ token: {TOKEN_MS}/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
+    site.run("set", "manager_grace_ms", "300000")
+    site.run("set", "start_timeout_s", str(SLOW))       # AppArmor's parser is slow by emulation
+    site.run("join", "10.77.0.1", cluster.json("token")["token"], "--yes", "--address", "10.77.0.2", "--watchdog", "none", host="host2")
+    cluster.wait_node("host2", "online", SLOW)
+    cluster.protect()
+
+
+def create_on_mounted_storage(site):
+    (site.lab.shared / "nas").mkdir()
+    site.run("storage", "add", "nas", "/srv/nas", "--nfs", "10.77.1.201:/vms/nas")
+
+    def shown():
+        return [host["state"] for host in site.cluster.json("storage", "show", "nas")["storages"][0]["hosts"]] == ["shown"] * 2
+    wait_until(shown, SLOW, "both hosts have the storage", step=3)
+    for host in site.lab.hosts:
+        assert {"hard", "vers=4.2", "lookupcache=pos"} <= set(site.sh(host, "findmnt -no OPTIONS /srv/nas").strip().split(","))
+    site.run("vm", "create", VM, "--memory", "32M", "--disk", "8M", "--disk", "8M", "--net", "br7", "--folder", "/srv/nas", "--wait")
+
+
+def limits_reach_the_kernel(site):
+    site.run("vm", "set", VM, "cpu_weight=300", "cpu_limit=80")
+    site.run("nic", "set", VM, "1", "inbound=1M")
+    scope = "/sys/fs/cgroup" + re.search(r"::(.*\.scope)", site.of_qemu("cgroup"))[1]
+    weight, quota, period = site.sh(site.host(), f"cd '{scope}'; cat cpu.weight libvirt/cpu.max").split()
+    assert (weight, int(quota) * 100 // int(period)) == ("300", 80)
+    assert "htb" in site.sh(site.host(), "tc qdisc show")
+    site.run("vm", "set", VM, "cpu_limit=unlimited")
+
+
+def snapshots_merge_while_it_runs(site):
+    originals = site.files()
+    for name in "one", "two", "three":
+        site.write()
+        site.run("vm", "snapshot-create", VM, name, "--wait")
+    source = site.host()
+    site.run("vm", "migrate", VM, "--wait")
+    assert site.host() != source
+    assert site.denied() >= set(originals), "the profile is written anew at the target"
+    process = site.lab.run("guests")
+    site.write()
+    site.run("vm", "snapshot-delete", VM, "one", "--wait")      # the file above is no longer the guest's
+    assert site.denied() >= set(originals)
+    site.write()
+    site.run("vm", "snapshot-delete", VM, "--all", "--wait")
+    site.write()
+    assert (site.files(), site.lab.run("guests")) == (originals, process)
+    assert not site.denied() & set(originals)
+    site.assert_data()
+
+
+def failover_waits_for_the_lease(site):
+    lab, cluster, victim = site.lab, site.cluster, site.host()
+    [cluster.host] = set(lab.hosts) - {victim}
+    lab.off(victim)
+
+    def runs():
+        try:
+            vm = cluster.vms()[VM]
+        except LabError:
+            return False
+        assert vm["state"] != "failed", vm
+        return (vm["state"], vm.get("node")) == ("running", cluster.host)
+    wait_until(runs, SLOW, "the failover", step=3)
+    events = site.run("events").stdout
+    print(events)
+    assert f"{victim}'s lock" in events
+    site.write()
+    site.assert_data()
+
+
+def test_a_vm_on_nfs_under_apparmor(lab):
+    site = Site(lab)
+    set_up(site)
+    create_on_mounted_storage(site)
+    limits_reach_the_kernel(site)
+    snapshots_merge_while_it_runs(site)
+    failover_waits_for_the_lease(site)
