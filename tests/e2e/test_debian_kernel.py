@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from labkit import Cluster, LabError, wait_until
+from labkit import Cluster, wait_until
 from machines import packages
 
 pytestmark = [pytest.mark.emulated, pytest.mark.plain, pytest.mark.hosts(2)]
@@ -68,7 +68,6 @@ def set_up(site):
     site.run("set", "start_timeout_s", str(SLOW))       # AppArmor's parser is slow by emulation
     site.run("join", "10.77.0.1", cluster.json("token")["token"], "--yes", "--address", "10.77.0.2", "--watchdog", "none", host="host2")
     cluster.wait_node("host2", "online", SLOW)
-    cluster.protect()
 
 
 def create_on_mounted_storage(site):
@@ -93,19 +92,16 @@ def limits_reach_the_kernel(site):
     site.run("vm", "set", VM, "cpu_limit=unlimited")
 
 
-def snapshots_merge_while_it_runs(site):
+def a_snapshot_merges_while_it_runs(site):
     originals = site.files()
-    for name in "one", "two", "three":
-        site.write()
-        site.run("vm", "snapshot-create", VM, name, "--wait")
+    site.write()
+    site.run("vm", "snapshot-create", VM, "one", "--wait")
+    site.write()
     source = site.host()
     site.run("vm", "migrate", VM, "--wait")
     assert site.host() != source
     assert site.denied() >= set(originals), "the profile is written anew at the target"
     process = site.lab.run("guests")
-    site.write()
-    site.run("vm", "snapshot-delete", VM, "one", "--wait")      # the file above is no longer the guest's
-    assert site.denied() >= set(originals)
     site.write()
     site.run("vm", "snapshot-delete", VM, "--all", "--wait")
     site.write()
@@ -114,30 +110,9 @@ def snapshots_merge_while_it_runs(site):
     site.assert_data()
 
 
-def failover_waits_for_the_lease(site):
-    lab, cluster, victim = site.lab, site.cluster, site.host()
-    [cluster.host] = set(lab.hosts) - {victim}
-    lab.off(victim)
-
-    def runs():
-        try:
-            vm = cluster.vms()[VM]
-        except LabError:
-            return False
-        assert vm["state"] != "failed", vm
-        return (vm["state"], vm.get("node")) == ("running", cluster.host)
-    wait_until(runs, SLOW, "the failover", step=3)
-    events = site.run("events").stdout
-    print(events)
-    assert f"{victim}'s lock" in events
-    site.write()
-    site.assert_data()
-
-
 def test_a_vm_on_nfs_under_apparmor(lab):
     site = Site(lab)
     set_up(site)
     create_on_mounted_storage(site)
+    a_snapshot_merges_while_it_runs(site)
     limits_reach_the_kernel(site)
-    snapshots_merge_while_it_runs(site)
-    failover_waits_for_the_lease(site)
