@@ -256,7 +256,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/change.c \
 	resource/controller/task/snapshot.c \
 	resource/controller/task/snapshot_compare.c resource/controller/task/snapshot_compare.h \
-	resource/controller/task/snapshot_plan.c resource/controller/task/snapshot_plan.h \
+	resource/controller/task/snapshot_cleanup.c resource/controller/task/snapshot_plan.c resource/controller/task/snapshot_plan.h \
 	resource/controller/task/task.c resource/controller/task/task.h \
 	resource/controller/task/task_data.c \
 	resource/controller/task/task_kind.c resource/controller/task/task_kind.h \

@@ -5,7 +5,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/change.pb-c.h"
 #include "proto/message.h"
-#include "proto/snapshot.pb-c.h"
+#include "resource/controller/task/snapshot_plan.h"
 
 #include <string.h>
 
@@ -145,7 +145,7 @@ static void add_own_tree(const struct asking *a)
 static void of_commit(const struct asking *a)
 {
 	const struct snapshot_tree *t = &a->vm->snapshots;
-	const struct snapshot_file *overlay = snapshot_next_merge(t);
+	const struct snapshot_file *overlay = snapshot_task_merge(a->vm);
 
 	if (!overlay)
 		return;

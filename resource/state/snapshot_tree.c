@@ -153,19 +153,21 @@ bool snapshot_file_removable(const struct snapshot_tree *t, const struct snapsho
 	return f->created && !is_needed(t, f) && !count_overlays(t, f->id);
 }
 
+bool snapshot_file_mergeable(const struct snapshot_tree *t, const struct snapshot_file *f)
+{
+	if (!f->backing || is_needed(t, snapshot_file_get(t, f->backing)))
+		return false;
+	if (f->attached && count_overlays(t, f->id)) /* the disk was changed by hand */
+		return false;
+	return count_overlays(t, f->backing) == 1 && !backs_pinned_top(t, f->backing);
+}
+
 /* Oldest first: the data of a chain of deleted snapshots is then copied once. */
 const struct snapshot_file *snapshot_next_merge(const struct snapshot_tree *t)
 {
-	for (size_t i = 0; i < t->n_files; i++) {
-		const struct snapshot_file *f = &t->files[i];
-
-		if (!f->backing || is_needed(t, snapshot_file_get(t, f->backing)))
-			continue;
-		if (f->attached && count_overlays(t, f->id)) /* the disk was changed by hand */
-			continue;
-		if (count_overlays(t, f->backing) == 1 && !backs_pinned_top(t, f->backing))
-			return f;
-	}
+	for (size_t i = 0; i < t->n_files; i++)
+		if (snapshot_file_mergeable(t, &t->files[i]))
+			return &t->files[i];
 	return NULL;
 }
 

@@ -82,6 +82,7 @@ struct snapshot_file *snapshot_file_add(struct snapshot_tree *t, const char *pat
 void snapshot_file_drop(struct snapshot_tree *t, struct snapshot_file *f);
 
 bool snapshot_file_removable(const struct snapshot_tree *t, const struct snapshot_file *f);
+bool snapshot_file_mergeable(const struct snapshot_tree *t, const struct snapshot_file *f);
 /* An overlay that is to be merged into its backing file, or NULL. */
 const struct snapshot_file *snapshot_next_merge(const struct snapshot_tree *t);
 /* The backing file takes the overlay's place. The overlay becomes removable. */

@@ -395,3 +395,33 @@ Test(brain_snapshot, every_survey_gives_a_valid_tree_and_frees_no_recorded_top)
 			cr_assert_fail("survey %u", n);
 	}
 }
+
+/* QEMU goes on writing to /2, although the definition names the new overlay above it. */
+Test(brain_snapshot, a_failed_snapshot_is_undone_before_an_unfinished_merge_goes_on)
+{
+	static const char files[] = "/a.xml /0 /1:/0 /2:/1";
+	_cleanup_message_ Hv__SnapshotTask *d = NULL;
+
+	running_db();
+	ask(ACTION(DELETE), "b");
+	inspected(WHOLE, "/2");
+	succeed(NULL);
+	assert_step("remove");
+	succeed(NULL);
+	assert_step("commit");
+	result_of(w, running(w, OP_TASK_STEP, 0), HV_IO, RUNNING, "full");
+	finish();
+	cr_assert(snapshot_cleanup_due(&db()->snapshots));
+
+	ask(ACTION(CREATE), "c");
+	inspected(files, "/2");
+	assert_step("prepare");
+	succeed(NULL);
+	assert_step("take");
+	result_of(w, running(w, OP_TASK_STEP, 0), HV_FAILED, RUNNING, "no");
+	assert_step("commit");
+	d = data();
+	cr_assert_str_eq(d->disks[0]->image, "/2");
+	finish();
+	cr_assert(file("/1")->attached && !snapshot_cleanup_due(&db()->snapshots));
+}

@@ -120,8 +120,11 @@ static bool is_step(const char *step, const char *name)
 
 static const char *cleanup(struct vm *vm, Hv__SnapshotTask *d)
 {
+	const struct snapshot_file *overlay = snapshot_task_merge(vm);
+	bool undoes = d->action == ACTION(CREATE) && overlay && (overlay->attached || !d->compares);
+
 	/* After a failed snapshot QEMU is not on the overlays that the definition names. */
-	if (d->action == ACTION(CREATE) && snapshot_plan_merge(vm, d))
+	if (undoes && snapshot_plan_merge(vm, d))
 		return COMMIT;
 	if (snapshot_plan_remove(vm, d))
 		return REMOVE;
@@ -226,7 +229,7 @@ static const char *succeeded(struct cluster *c, struct vm *vm, Hv__SnapshotTask 
 	if (task_at(vm, SWITCH))
 		return switched(c, vm, d);
 	if (task_at(vm, COMMIT)) {
-		const struct snapshot_file *overlay = snapshot_next_merge(&vm->snapshots);
+		const struct snapshot_file *overlay = snapshot_task_merge(vm);
 
 		return overlay && overlay->attached ? PIVOT : REBASE;
 	}

@@ -25,7 +25,7 @@ _printf_(3, 4) static bool fail(struct vm *vm, enum hv_rc rc, const char *fmt, .
 	return false;
 }
 
-static void clear_lists(Hv__SnapshotTask *d)
+void snapshot_clear_lists(Hv__SnapshotTask *d)
 {
 	while (d->n_disks)
 		hv__snapshot_disk__free_unpacked(d->disks[--d->n_disks], NULL);
@@ -36,7 +36,8 @@ static void clear_lists(Hv__SnapshotTask *d)
 	hv__snapshot_survey__free_unpacked(steal_ptr(d->survey), NULL);
 }
 
-static Hv__SnapshotDisk *new_disk(const struct snapshot_tree *t, uint32_t base, const char *overlay)
+Hv__SnapshotDisk *snapshot_new_disk(const struct snapshot_tree *t, uint32_t base,
+				    const char *overlay)
 {
 	Hv__SnapshotDisk *disk = MESSAGE_NEW(snapshot_disk);
 
@@ -52,7 +53,7 @@ void snapshot_plan_inspect(const struct vm *vm, Hv__SnapshotTask *d)
 {
 	const struct snapshot_tree *t = &vm->snapshots;
 
-	clear_lists(d);
+	snapshot_clear_lists(d);
 	message_set(&d->memory_file, "");
 	d->running = vm->node != 0;
 	d->frozen = false;
@@ -60,7 +61,8 @@ void snapshot_plan_inspect(const struct vm *vm, Hv__SnapshotTask *d)
 		d->survey = snapshot_survey_new(t);
 	for (size_t i = 0; i < t->n_files && !d->compares; i++)
 		if (t->files[i].top && t->files[i].backing && d->n_tops < TOPS_MAX)
-			MESSAGE_APPEND(d, tops, new_disk(t, t->files[i].backing, t->files[i].path));
+			MESSAGE_APPEND(d, tops,
+				       snapshot_new_disk(t, t->files[i].backing, t->files[i].path));
 }
 
 /* Only a command that gives snapshots up may take a missing file for a deleted snapshot. */
@@ -90,7 +92,7 @@ static bool ask(struct vm *vm, const char *question)
 
 static void plan_moves(Hv__SnapshotTask *d, const struct snapshot_verdict *v)
 {
-	clear_lists(d);
+	snapshot_clear_lists(d);
 	for (size_t i = 0; i < v->n_moves; i++) {
 		Hv__SnapshotDisk *disk = MESSAGE_NEW(snapshot_disk);
 
@@ -381,11 +383,12 @@ bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTa
 		return fail(vm, HV_PROTOCOL, MALFORMED);
 	if (!has_room(vm, s->n_disks) || !sort_disks(vm, d, s, skipped))
 		return false;
-	clear_lists(d);
+	snapshot_clear_lists(d);
 	if (d->compares && !d->attributes)
 		d->attributes = task_attributes(vm);
 	for (size_t i = 0; i < s->n_disks; i++) {
-		Hv__SnapshotDisk *disk = skipped[i] ? NULL : new_disk(t, s->disks[i].file, "");
+		Hv__SnapshotDisk *disk =
+		    skipped[i] ? NULL : snapshot_new_disk(t, s->disks[i].file, "");
 
 		if (!disk)
 			continue;
@@ -536,61 +539,4 @@ bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__Sna
 	if (d->compares && *d->left_out)
 		task_note(vm, "left out, and not changed by a revert: %.200s", d->left_out);
 	return true;
-}
-
-/* ---- cleaning up; the tree does not change between a plan and its record */
-
-bool snapshot_plan_remove(const struct vm *vm, Hv__SnapshotTask *d)
-{
-	const struct snapshot_tree *t = &vm->snapshots;
-
-	clear_lists(d);
-	for (size_t i = 0; i < t->n_files; i++)
-		if (snapshot_file_removable(t, &t->files[i]))
-			MESSAGE_APPEND(d, files, hv_xstrdup(t->files[i].path));
-	return d->n_files;
-}
-
-/* Ascending: a backing file that becomes removable here is left for the next round. */
-void snapshot_record_removed(struct vm *vm)
-{
-	struct snapshot_tree *t = &vm->snapshots;
-
-	for (size_t i = 0; i < t->n_files;) {
-		if (snapshot_file_removable(t, &t->files[i]))
-			snapshot_file_drop(t, &t->files[i]);
-		else
-			i++;
-	}
-}
-
-bool snapshot_plan_merge(const struct vm *vm, Hv__SnapshotTask *d)
-{
-	const struct snapshot_tree *t = &vm->snapshots;
-	const struct snapshot_file *overlay = snapshot_next_merge(t);
-
-	if (!overlay)
-		return false;
-	clear_lists(d);
-	MESSAGE_APPEND(d, disks, new_disk(t, overlay->backing, overlay->path));
-	for (size_t i = 0; i < t->n_files; i++)
-		if (t->files[i].backing == overlay->id)
-			MESSAGE_APPEND(d, files, hv_xstrdup(t->files[i].path));
-	return true;
-}
-
-void snapshot_record_merged(struct cluster *c, struct vm *vm)
-{
-	struct snapshot_tree *t = &vm->snapshots;
-	const struct snapshot_file *overlay = snapshot_next_merge(t);
-
-	if (!overlay)
-		return;
-	if (overlay->loose) {
-		const char *base = snapshot_file_get(t, overlay->backing)->path;
-
-		journal(c, SEV_NOTICE, "vm", vm->name, "detached disk", "merged", base);
-		task_note(vm, "the detached disk %s is %s now", overlay->path, base);
-	}
-	snapshot_merged(t, snapshot_file_get(t, overlay->id));
 }

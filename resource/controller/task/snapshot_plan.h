@@ -28,6 +28,12 @@ void snapshot_record_former(const struct cluster *c, struct vm *vm, Hv__Snapshot
 bool snapshot_record_overlays(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d);
 bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d);
 
+void snapshot_clear_lists(Hv__SnapshotTask *d);
+Hv__SnapshotDisk *snapshot_new_disk(const struct snapshot_tree *t, uint32_t base,
+				    const char *overlay);
+
+/* snapshot_cleanup.c. The overlay that the VM's snapshot task merges next, or NULL. */
+const struct snapshot_file *snapshot_task_merge(const struct vm *vm);
 /* For these two, false means that there is nothing to do. */
 bool snapshot_plan_remove(const struct vm *vm, Hv__SnapshotTask *d);
 bool snapshot_plan_merge(const struct vm *vm, Hv__SnapshotTask *d);
