@@ -36,6 +36,7 @@ def services(lab, host):
 @pytest.mark.telling
 @pytest.mark.hosts(1)
 def test_install_starts_nothing_and_purge_leaves_nothing(lab):
+    lab.exec("host1", "virsh", "nwfilter-list")     # libvirtd answers when its first start has rewritten the filters' files
     before, ran = files(lab, "host1"), services(lab, "host1")
     install(lab, "host1")
     after = files(lab, "host1")
