@@ -41,6 +41,7 @@ class Administrator:
         done = self.cluster.run(*words, check=False)
         print(f"  {self.cluster.host}# hvcluster {' '.join(words)}: {done.returncode} {done.stderr.strip()}", flush=True)
         self.refused = done.returncode != 0
+        assert not self.refused or "hvcluster: " in done.stderr and 0 < done.returncode < 128, f"crashed: {words}"
         assert self.refused or not never, f"not refused: {words}"
         assert not self.refused or not must or never, f"refused: {words}: {done.stderr}"
         return not self.refused
