@@ -208,12 +208,17 @@ def disk_remove(admin):
 
 def disk_attach(admin):
     vm = some_vm(admin, "running", "paused", "stopped", having=with_room)
-    loose = admin.pick(loose for loose in admin.model.loose if not loose.is_nvram)
+    loose = admin.pick(loose for loose in admin.model.loose if not loose.is_nvram and loose.disk not in vm.disks.values())
     free = admin.model.is_one_file(loose.former, loose.disk)
-    if admin.attempt("disk", "attach", vm.name, loose.file, must=free and vm.state != "saved"):
-        admin.model.loose.remove(loose)
-        loose.disk.branched = loose.disk.branched or bool(loose.former.snapshots)
-        attach_in_model(vm, loose.disk if free else Disk(loose.cells, loose.file, loose.disk, branched=True))
+    if not admin.attempt("disk", "attach", vm.name, loose.file, must=free and vm.state != "saved"):
+        return
+    admin.model.loose.remove(loose)
+    if free or loose.former is vm:      # the same disk again, also for the VM's snapshots
+        loose.disk.cells = loose.cells
+        attach_in_model(vm, loose.disk)
+    else:
+        loose.disk.branched = True
+        attach_in_model(vm, Disk(loose.cells, loose.file, loose.disk, branched=True))
 
 
 def edit_with(admin, vm, old, new, **expected):
