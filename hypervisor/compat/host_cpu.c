@@ -123,7 +123,7 @@ static int newest_first(const void *a, const void *b)
 	return strverscmp(*(char *const *)b, *(char *const *)a);
 }
 
-/* What "q35" and "pc" stand for comes first: a distribution may name it after its release. */
+/* The types behind "q35" and "pc" come first: a distribution may name them after its release. */
 static void read_machines(virConnectPtr v, struct host_cpu *cpu)
 {
 	_cleanup_free_ char *caps = virConnectGetCapabilities(v);

@@ -7,7 +7,7 @@
  *   ln -s /usr/sbin/hvcluster-qemu-hook /etc/libvirt/hooks/qemu.d/hvcluster   and restart libvirtd
  *   qemu-hook [--state-dir DIR] [--run-dir DIR] NAME OPERATION SUB-OPERATION EXTRA <XML
  *
- * It reads files (permit.h), and never calls libvirt, which waits for it. Its output replaces the
+ * The hook reads files (permit.h), and never calls the waiting libvirt. Its output replaces the
  * XML of a migration; what it says on stderr becomes libvirt's error message.
  */
 #include "config.h"

@@ -23,7 +23,7 @@
 /* retry=0: mount.nfs gives up at once, and hypervisord repeats the probe. */
 #define OPTIONS "hard,vers=4.2,lookupcache=pos,retry=0"
 
-/* What is mounted at a place. */
+/* The mounts at a place. */
 struct mounts {
 	bool covered;
 	char top[HV_PATH_MAX + 1]; /* the source of the last mount but the cover; "": none */

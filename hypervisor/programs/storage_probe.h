@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What a host sees at a storage's place: StorageSight and StorageSpace. */
+/* A host's view of a storage's place: StorageSight and StorageSpace. */
 struct shown {
 	uint64_t marker, size_bytes, free_bytes;
 	unsigned used_percent;

@@ -17,7 +17,7 @@
 
 #define GATHER_MS 10 /* changes of many places are told together */
 
-/* What a probe of a storage prints. */
+/* The numbers that a probe of a storage prints. */
 struct sight {
 	uint64_t marker, remote, empty, size_bytes, free_bytes, used_percent;
 };

@@ -14,7 +14,7 @@ void snapshot_survey(Hv__SnapshotSurvey *survey);
 /* Fails if a storage would fill up during the survey's cleanup. Needs the filled-in survey. */
 void snapshot_check_room(const Hv__SnapshotSurvey *survey);
 
-/* These may be repeated, and their files are durable afterwards. */
+/* Each function may be repeated, and its files are durable afterwards. */
 void snapshot_make_overlay(const Hv__SnapshotDisk *disk);
 void snapshot_write_definition(const Hv__SnapshotDefinition *file);
 /* Fills in file->xml. */

@@ -3,7 +3,7 @@
  * storage_loss.h - what becomes of VMs on a node where their storage fails (setting storage_loss).
  *
  * PURE. Each host probes the places of all VMs (hypervisor/storage/storage.h) and tells its faults.
- * It gets no VM that needs such a place (placement/storage.h). Those that run there:
+ * A host gets no VM that needs a failing place (placement/storage.h). VMs that run there:
  *  - errors: leave live, to a node where it works, with the bounds of every other migration;
  *  - it hangs: stay. A migration would hang with it: QEMU waits for its disks before it goes, and
  *    libvirtd looks at the file system (seen: the call did not return, nor did others after it).

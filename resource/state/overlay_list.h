@@ -8,7 +8,7 @@
 /* The VM's owner was lost, and the VM is proven absent: its next start looks for overlays. */
 void overlay_doubt(struct cluster *c, struct vm *vm);
 void overlays_forget(struct vm *vm);
-/* Those that the snapshot tree has as disks. The others, of other tools, wait for the start. */
+/* Overlays that the snapshot tree has as disks. Other tools' overlays wait for the start. */
 void overlays_forget_attached(struct vm *vm);
 /* The VM runs: its disks are reported again. */
 void overlay_settled(struct vm *vm);

@@ -18,13 +18,13 @@
 #include "proto/base.h"
 #include "proto/storage_kind.h"
 
-/* So long a new storage waits for the first look of all hosts. One where it hangs takes 8 s. */
+/* A new storage's wait for the first probe of all hosts. A probe that hangs takes 8 s. */
 #define STORAGE_LOOK_US (5 * HV_US_PER_S)
 
 /* A storage stays nearly full until its use is so many points below storage_warn_percent. */
 #define STORAGE_WARN_BAND 5
 
-/* What one host has seen at the storage's place. */
+/* One host's latest view of the storage's place. */
 struct storage_sight {
 	hv_node_id node;
 	bool current;	    /* it has looked since it booted */

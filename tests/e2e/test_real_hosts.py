@@ -1,4 +1,4 @@
-"""What QEMU's own user, QEMU 7.2 and a file server do to a VM: owners of files, inactive disks, locks of dead hosts."""
+"""VMs under QEMU's own user, on QEMU 7.2 and on a file server: owners of files, inactive disks, locks of dead hosts."""
 
 import re
 import xml.etree.ElementTree as tree

@@ -72,7 +72,7 @@ int __wrap_relay_spawn(const char *program, const Hv__QueryPlan *plan, pid_t *re
 	return ENOENT;
 }
 
-/* These hand their request to the program vm-files. */
+/* Queries that hand their request to the program vm-files. */
 #define SKIP_QUERY(name, Request, Reply)                                                           \
 	FUZZ_WRAP(query_##name);                                                                   \
 	enum hv_rc __wrap_query_##name(struct query *q, const Hv__##Request *request,              \

@@ -1,4 +1,4 @@
-# What is different where a lab's machines are emulated, with Debian's own kernel: AppArmor, cgroups and the NFS client are
+# Emulated machines for a lab, with Debian's own kernel: AppArmor, cgroups and the NFS client are
 # real. These functions replace those of host.sh and tests/lab/lib.
 #
 # A machine is a QEMU in the host's network namespace and cgroup, on an overlay of the image in LAB_ROOT. Commands go in by

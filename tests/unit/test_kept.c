@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a definition says that its VM keeps. */
+/* The files that a VM keeps, by its definition. */
 #include "hypervisor/storage/save_path.h"
 
 #include <criterion/criterion.h>
