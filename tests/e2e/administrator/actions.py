@@ -12,6 +12,8 @@ from .model import CELL, MIB, NVRAM, Disk, Loose, Snapshot, Vm
 
 NAMES = "ant", "bee", "cat", "dog"      # few, so that names are used again
 ROM = "/srv/vms/guest/tiny.rom"
+NVRAM_TEMPLATE = "/srv/vms/variables"
+TPM = "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>"
 MOST_DISKS = 3
 MOST_SNAPSHOTS = 4
 
@@ -32,7 +34,8 @@ def some_vm(admin, *states, having=lambda vm: True):
 
 def new_vm(admin, vm):
     admin.model.vms.append(vm)
-    admin.keeper = vm.files
+    if vm.variables or vm.tpm is not None:
+        admin.announce(vm.files, ".firmware")
 
 
 def become(admin, vm, *states):
@@ -43,20 +46,28 @@ def become(admin, vm, *states):
 
 # ---- new VMs
 
-def add_with(admin, name, disk, nvram):
-    """Adds a tiny guest with this disk."""
+def add_with(admin, name, disk, nvram=None, tpm=False):
+    """Adds a tiny guest with this disk. Its NVRAM is "shared" or "local"."""
     [path] = admin.lab.mkguest(name, tiny=True)
     xml = admin.lab.shared / f"{name}.xml"
     kind = "qcow2" if disk.origin.endswith(".qcow2") else "raw"
     text = xml.read_text().replace("</devices>", f"<disk type='file' device='disk'><driver name='qemu' type='{kind}' cache='none'/>"
                                                  f"<source file='{disk.origin}'/><target dev='vda' bus='virtio'/></disk></devices>")
     vm = Vm(name, {"vda": disk}, tiny=True, state="running")
-    if nvram:
+    if nvram == "shared":
         vm.disks[NVRAM] = variables = Disk([0, 0], f"{FOLDER}/{admin.fresh('vars')}.fd")
         admin.shell(("truncate", "-s", 2 * CELL, variables.origin))
-        text = text.replace("type='rom'", "type='pflash'").replace("</loader>", f"</loader><nvram>{variables.origin}</nvram>")
-    xml.write_text(text)
+        text = text.replace("</loader>", f"</loader><nvram>{variables.origin}</nvram>")
+    if nvram == "local":
+        vm.variables = 0, 0
+        text = text.replace("</loader>", f"</loader><nvram template='{NVRAM_TEMPLATE}'/>")
+    if tpm:
+        vm.tpm = ""
+        text = text.replace("</devices>", f"{TPM}</devices>")
+    xml.write_text(text.replace("type='rom'", "type='pflash'") if nvram else text)
     admin.attempt("vm", "add", path, "--wait")
+    if vm.variables or tpm:
+        admin.wait_copied(vm, admin.cluster.vms()[name]["uuid"])
     new_vm(admin, vm)
 
 
@@ -64,7 +75,7 @@ def add(admin):
     name, kind = free_name(admin), admin.pick(["qcow2", "qcow2", "raw"])
     disk = Disk([0] * MIB, f"{FOLDER}/{admin.fresh('disk')}.{kind}")
     admin.shell(("qemu-img", "create", "-q", "-f", kind, disk.origin, "1M"))
-    add_with(admin, name, disk, nvram=not admin.model.vms or admin.chance(0.5))
+    add_with(admin, name, disk, nvram=admin.pick([None, "shared", "local"]), tpm=admin.chance(0.25))
 
 
 def add_linked_clone(admin):
@@ -76,7 +87,7 @@ def add_linked_clone(admin):
     name, (base, cells, file) = free_name(admin), admin.pick(bases)
     disk = Disk(list(cells), f"{FOLDER}/{admin.fresh('linked')}.qcow2", base, file)
     admin.shell(("qemu-img", "create", "-q", "-f", "qcow2", "-b", file, "-F", "qcow2" if file.endswith(".qcow2") else "raw", disk.origin))
-    add_with(admin, name, disk, nvram=False)
+    add_with(admin, name, disk)
 
 
 def create(admin):
@@ -113,6 +124,7 @@ def start(admin):
 
 def stop(admin):
     vm = admin.pick(vm for vm in admin.model.vms if vm.active)
+    admin.guest_sets_a_variable(vm)
     admin.attempt("vm", "stop", vm.name, "--force", "--wait")
     vm.state = "stopped"
 
@@ -128,7 +140,7 @@ def save(admin):
     vm = admin.pick(vm for vm in admin.model.vms if vm.active)
     admin.attempt("vm", "save", vm.name, "--wait")
     vm.state, vm.saved_files = "saved", set()
-    admin.keeper = vm.saved_files
+    admin.announce(vm.saved_files, ".save")
 
 
 def discard(admin):
@@ -156,6 +168,10 @@ def power_cut(admin):
     host, cluster = busy_host(admin), admin.cluster
     victims = [vm for vm in admin.model.vms if admin.sight.host(vm) == host]
     cluster.host = next(other for other in admin.lab.hosts if other != host)
+    for vm in victims:
+        if vm.variables:
+            admin.guest_sets_a_variable(vm)
+            admin.wait_copied(vm, admin.sight.uuid(vm))
     print(f"  {host} loses its power")
     admin.lab.off(host)
     wait_until(lambda: all(set(admin.lab.guests().get(vm.name, [host])) != {host} for vm in victims), 2 * PATIENCE, "the failover")
@@ -243,8 +259,10 @@ def snapshot_create(admin):
     vm, name = some_vm(admin, having=lambda vm: len(vm.snapshots) < MOST_SNAPSHOTS), admin.fresh("s")
     memory = vm.active and admin.chance(0.3)
     if admin.attempt("vm", "snapshot-create", vm.name, name, *["--with-memory"] * memory, "--wait", must=vm.state != "saved"):
-        vm.snapshots[name] = Snapshot({target: (disk, list(disk.cells)) for target, disk in vm.disks.items()}, memory, vm.name)
-        admin.keeper = vm.snapshots[name].files
+        disks = {target: (disk, list(disk.cells)) for target, disk in vm.disks.items()}
+        vm.snapshots[name] = Snapshot(disks, memory, vm.name, vm.variables)
+        firmware = bool(vm.variables) or vm.tpm is not None or NVRAM in vm.disks
+        admin.announce(vm.snapshots[name].files, ".domain.xml", *[".memory.save"] * memory, *[".firmware"] * firmware)
 
 
 def snapshot_delete(admin):
@@ -263,6 +281,7 @@ def revert_in_model(admin, vm, snapshot):
         disk.branched = disk.branched or disk not in vm.disks.values()
         disk.cells = list(cells)
     vm.disks = {target: disk for target, (disk, _) in snapshot.disks.items()}
+    vm.variables = snapshot.variables
 
 
 def snapshot_revert(admin):
@@ -288,7 +307,7 @@ def remove(admin):
         for target in list(vm.disks):
             detach_in_model(admin, vm, target)
         admin.model.removed.append(vm)
-        admin.keeper = vm.files
+        admin.announce(vm.files, ".xml")
 
 
 def backup(admin):

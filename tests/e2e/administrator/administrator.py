@@ -3,8 +3,10 @@
 import collections
 import random
 
-from .actions import ACTIONS, FIRST_ACTIONS, NothingToDo
-from .look import FOLDER, batch, compare, look
+from labkit import PATIENCE, wait_until
+
+from .actions import ACTIONS, FIRST_ACTIONS, NVRAM_TEMPLATE, NothingToDo
+from .look import FOLDER, Images, batch, compare, look, shared_path
 from .model import CELL, NVRAM, Model
 
 
@@ -16,9 +18,12 @@ class Administrator:
         self.number = 0
         self.outcomes = collections.Counter()
         self.refused = False
-        self.keeper = None      # see compare()
-        self.shell(("mkdir", FOLDER), ("hvcluster", "set", "vm_folder", FOLDER))
+        self.announced = []     # see compare()
+        self.shell(("mkdir", FOLDER), ("hvcluster", "set", "vm_folder", FOLDER), ("truncate", "-s", 2 * CELL, NVRAM_TEMPLATE))
+        for host in self.lab.hosts:
+            self.lab.exec(host, "install", "-d", "-o", "tss", "-g", "tss", "/var/lib/swtpm-localca")
         self.sight = look(cluster)
+        self.images = Images(cluster)
 
     def pick(self, things):
         things = list(things)
@@ -35,6 +40,10 @@ class Administrator:
 
     def shell(self, *commands):
         return batch(self.cluster, commands)
+
+    def announce(self, keeper, *endings):
+        """This step may make one file with each ending. The set `keeper` of the model takes them."""
+        self.announced += [(keeper, ending) for ending in endings]
 
     def attempt(self, *words, must=True, never=False):
         """Was the command carried out? Unless it `must` be, the cluster may refuse it."""
@@ -65,14 +74,26 @@ class Administrator:
             said = self.lab.exec(self.sight.host(vm), "virsh", ";".join(lines)).stdout
             assert not said.strip(), said
 
+    def guest_sets_a_variable(self, vm):
+        """Writes to a host-local NVRAM. Only right before QEMU ends, because a migration would write the file again from memory."""
+        if vm.variables:
+            vm.variables = (vm.variables[-1], self.random.randrange(1, 256))
+            with self.sight.local_nvram(vm).open("r+b") as file:
+                file.write(b"".join(bytes([byte]) * CELL for byte in vm.variables))
+
+    def wait_copied(self, vm, uuid):
+        """A host copies local firmware state in the background."""
+        copy, data = shared_path(self.lab, f"{FOLDER}/{uuid}.firmware"), b"".join(bytes([byte]) * CELL for byte in vm.variables)
+        wait_until(lambda: copy.exists() and data in copy.read_bytes(), PATIENCE, f"the copy of {vm.name}'s firmware state")
+
     def step(self, action):
-        self.refused, self.keeper = False, None
+        self.refused, self.announced = False, []
         self.cluster.host = self.pick(self.lab.hosts)
         action(self)
         before, self.sight = self.sight, look(self.cluster)
         if self.refused:
             assert self.sight == before, "a refusal has changed something"
-        compare(self.cluster, self.model, self.sight, self.sight.files - before.files, self.keeper)
+        compare(self.images, self.model, self.sight, self.sight.files - before.files, self.announced)
         self.outcomes[action.__name__, "refused" if self.refused else "done"] += 1
         self.guests_write()
 
@@ -86,5 +107,5 @@ class Administrator:
                 self.step(action)
             except NothingToDo:
                 pass
-        compare(self.cluster, self.model, self.sight)
+        compare(self.images, self.model, self.sight)
         return self.outcomes

@@ -21,6 +21,7 @@ class Snapshot:
     disks: dict                     # {target: (Disk, its cells then)}
     memory: bool
     vm_name: str
+    variables: tuple
     files: set = field(default_factory=set)
 
 
@@ -33,6 +34,8 @@ class Vm:
     snapshots: dict = field(default_factory=dict)
     files: set = field(default_factory=set)
     saved_files: set = field(default_factory=set)
+    variables: tuple = ()           # the cells of an NVRAM that libvirt keeps on the host's own disk
+    tpm: str | None = None          # the TPM's key
 
     def real_disks(self):
         return [(target, disk) for target, disk in self.disks.items() if target != NVRAM]
@@ -41,7 +44,9 @@ class Vm:
         return [*self.disks.values(), *(disk for snapshot in self.snapshots.values() for disk, _ in snapshot.disks.values())]
 
     def copy(self, name):
-        return Vm(name, {target: Disk(list(disk.cells)) for target, disk in self.disks.items()}, self.tiny)
+        """A copy has its NVRAM beside its disks."""
+        nvram = {NVRAM: Disk(list(self.variables))} if self.variables else {}
+        return Vm(name, {target: Disk(list(disk.cells)) for target, disk in self.disks.items()} | nvram, self.tiny, tpm=self.tpm)
 
     @property
     def active(self):
