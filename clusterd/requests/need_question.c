@@ -239,6 +239,19 @@ static const struct row {
 
 /* ---- the other VMs */
 
+/*
+ * The cluster starts a VM that is meant to run without a question. So no linked clone may come to
+ * lie on its disks, even while it is down.
+ */
+static void add_current(Hv__NeedQuestion *q, const struct vm *vm, const struct kept *k)
+{
+	if (!is_file(k))
+		return;
+	add_other(q, vm, k);
+	q->others[q->n_others - 1]->written = (vm->node || vm->intent == INTENT_STARTED) &&
+					      k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
+}
+
 static void add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *kept)
 {
 	_cleanup_kept_ struct kept_list more = {0};
@@ -251,7 +264,7 @@ static void add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_l
 		kept_add_memory(memory, &more);
 	}
 	for (size_t i = 0; i < kept->count; i++)
-		add_other(q, vm, &kept->at[i]);
+		add_current(q, vm, &kept->at[i]);
 	for (size_t i = 0; i < more.count; i++)
 		add_other(q, vm, &more.at[i]);
 	add_snapshots(q, vm, kept);
@@ -302,7 +315,7 @@ static void add_vm_without_bases(Hv__NeedQuestion *q, const struct vm *vm,
 
 	for (const struct kept *k = kept->at; k < kept->at + kept->count; k++)
 		if (k->kind != KEPT_BASE)
-			add_other(q, vm, k);
+			add_current(q, vm, k);
 	add_snapshots(q, vm, kept);
 	for (size_t i = first; i < q->n_others; i++)
 		q->others[i]->raw = true;
@@ -344,7 +357,7 @@ bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, 
 		return true;
 	if (!kept_cache_fill(cache, c))
 		return false;
-	q->vms_only = true;
+	q->vms_only = !add || !add->starts;
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *other = cluster_vm_at(c, i);
 

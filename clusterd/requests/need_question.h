@@ -18,8 +18,9 @@
 bool need_question(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 		   Hv__NeedQuestion **ret);
 /*
- * The same for a VM that is about to write to its disks: `vm` before its start, or else `add`. Only
- * other VMs count. The cluster's own starts do not ask: a failover must not wait for other storage.
+ * The same for a VM that is about to write to its disks: `vm` before its start, or else `add`. Images
+ * that no VM has count only for a new VM that starts. The cluster's own starts do not ask: a
+ * failover must not wait for other storage.
  */
 bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 			     const Hv__AddCheck *add, Hv__NeedQuestion **ret);

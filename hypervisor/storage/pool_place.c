@@ -60,3 +60,16 @@ bool pool_place(const char *dir, const char *name, char **ret)
 	*ret = n > 0 ? folder_of(text, (size_t)n) : NULL;
 	return true;
 }
+
+char *pool_volume_path(const char *pool, const char *volume)
+{
+	static const char *const dirs[] = {POOL_PLACE_DIR, POOL_DEFINED_DIR};
+
+	for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
+		_cleanup_free_ char *folder = NULL;
+
+		if (pool_place(dirs[i], pool, &folder))
+			return folder ? hv_xasprintf("%s/%s", folder, volume) : NULL;
+	}
+	return NULL;
+}

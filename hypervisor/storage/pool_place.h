@@ -9,11 +9,14 @@
 #include "proto/base.h"
 
 #define POOL_PLACE_DIR "/run/libvirt/storage"
+#define POOL_DEFINED_DIR "/etc/libvirt/storage"
 
 /*
  * True: the pool is active; *ret is the folder in which its volumes are, NULL where they are no
  * files (LVM, Ceph). False: it is not, and *ret says so. Malloc'ed.
  */
 bool pool_place(const char *dir, const char *name, char **ret);
+/* The path of a volume, also if its pool is only defined. Malloc'ed; NULL: it is no file here. */
+char *pool_volume_path(const char *pool, const char *volume);
 
 #endif

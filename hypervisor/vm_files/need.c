@@ -4,7 +4,10 @@
  *
  * A file is needed if a VM keeps it under any name, or if it is anywhere in the chain of an image:
  * of a VM's disk, or of any other image in the folders where the cluster's disks are. What cannot
- * be read may need it too, and is a refusal as well.
+ * be read may need it too. That is a failure (HV_IO), but only if no user is found (HV_REFUSED):
+ * the start of a VM goes on after a failure.
+ *
+ * The other way round, a file is not attached if a VM writes to one of its bases.
  */
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/vm_files.h"
@@ -20,23 +23,34 @@ struct target {
 	const Hv__KeptFile *attached; /* or NULL */
 };
 
+/* A base of an attached target. */
+struct base {
+	struct identity id;
+	const char *image;
+};
+
 struct search {
 	struct walk walk;
 	const Hv__NeedQuestion *question;
 	struct target *targets;
-	size_t n_targets;
+	struct base *bases;
+	size_t n_targets, n_bases;
+	char *doubt; /* the first thing that could not be found out */
 };
 
-_noreturn_ static void cannot_tell(struct walk *w, const char *path)
+static void cannot_tell(struct walk *w, const char *path)
 {
-	const struct search *s = (struct search *)w;
+	struct search *s = (struct search *)w;
 
+	if (s->doubt)
+		return;
 	if (!s->n_targets)
-		fail_errno("read", path);
-	fail(HV_IO,
-	     "%s cannot be read (%s), so it is not known whether another VM needs %s: try again "
-	     "when that storage works",
-	     path, strerror(errno), s->targets[0].path);
+		s->doubt = hv_xasprintf("cannot read %s: %s", path, strerror(errno));
+	else
+		s->doubt =
+		    hv_xasprintf("%s cannot be read (%s), so it is not known whether another "
+				 "VM needs %s: try again when that storage works",
+				 path, strerror(errno), s->targets[0].path);
 }
 
 static const struct target *target_of(const struct search *s, const struct stat *st)
@@ -68,19 +82,36 @@ static void check_chain(struct search *s, const char *path, struct stat st, cons
 /* ---- what VMs keep */
 
 /* NULL: no file of this host. */
-static char *path_of(const struct search *s, const Hv__KeptFile *kept)
+static char *path_of(const Hv__KeptFile *kept)
 {
-	_cleanup_free_ char *folder = NULL;
+	return *kept->pool ? pool_volume_path(kept->pool, kept->path) : hv_xstrdup(kept->path);
+}
 
-	if (!*kept->pool)
-		return hv_xstrdup(kept->path);
-	if (pool_place(POOL_PLACE_DIR, kept->pool, &folder))
-		return folder ? path_join(folder, kept->path) : NULL;
-	for (size_t i = 0; i < s->n_targets; i++)
+/* An inactive pool may lack its mount, and be a target's folder under another name. */
+static void check_missing_volume(struct search *s, const Hv__KeptFile *kept)
+{
+	_cleanup_free_ char *place = NULL;
+
+	if (!*kept->pool || pool_place(POOL_PLACE_DIR, kept->pool, &place))
+		return;
+	for (size_t i = 0; !s->doubt && i < s->n_targets; i++)
 		if (strcmp(basename(s->targets[i].path), kept->path) == 0)
-			fail(HV_REFUSED, "%s may be a volume of VM %s, and %s", s->targets[i].path,
-			     kept->vm, folder);
-	return NULL;
+			s->doubt = hv_xasprintf("%s may be a volume of VM %s, whose pool is not "
+						"active on this host: virsh pool-start %s",
+						s->targets[i].path, kept->vm, kept->pool);
+}
+
+static void check_writer(const struct search *s, const char *vm, const char *path,
+			 const struct stat *st)
+{
+	struct identity id = identity_of(st);
+
+	for (size_t i = 0; i < s->n_bases; i++)
+		if (identity_compare(&s->bases[i].id, &id) == 0)
+			fail(HV_REFUSED,
+			     "VM %s writes to %s, which is a backing file of %s: make the linked "
+			     "clone of a snapshot of that VM, or after 'hvcluster vm stop %s'",
+			     vm, path, s->bases[i].image, vm);
 }
 
 /* Two <shareable/> disks, or two logs. */
@@ -91,12 +122,16 @@ static bool may_share(const Hv__KeptFile *a, const Hv__KeptFile *b)
 
 static void check_kept(struct search *s, const Hv__KeptFile *kept)
 {
-	_cleanup_free_ char *path = path_of(s, kept);
+	_cleanup_free_ char *path = path_of(kept);
 	const struct target *t;
 	struct stat st;
 
-	if (!path || !walk_find(&s->walk, path, &st))
+	if (!path || !walk_find(&s->walk, path, &st)) {
+		check_missing_volume(s, kept);
 		return;
+	}
+	if (kept->written)
+		check_writer(s, kept->vm, path, &st);
 	t = target_of(s, &st);
 	if (t && !may_share(t->attached, kept)) {
 		bool same = strcmp(path, t->path) == 0;
@@ -128,6 +163,16 @@ static void check_beside(struct search *s, const char *path)
 	walk_folder(&s->walk, parent ? parent : folder, 0, check_image);
 }
 
+static void add_bases(struct search *s, const char *image, struct stat st)
+{
+	_cleanup_chain_ struct chain c = {.path = image, .st = st};
+
+	while (chain_next(&s->walk, &c)) {
+		s->bases = hv_xrealloc(s->bases, s->n_bases + 1, sizeof(*s->bases));
+		s->bases[s->n_bases++] = (struct base){identity_of(&c.st), image};
+	}
+}
+
 /* Takes `path`. Logs may go to /dev/null. */
 static void add_target(struct search *s, char *path, const Hv__KeptFile *attached)
 {
@@ -140,6 +185,8 @@ static void add_target(struct search *s, char *path, const Hv__KeptFile *attache
 	walk_is_new(&s->walk, &st);
 	s->targets = hv_xrealloc(s->targets, s->n_targets + 1, sizeof(*s->targets));
 	s->targets[s->n_targets++] = (struct target){identity_of(&st), steal_ptr(taken), attached};
+	if (attached && attached->disk && !attached->raw)
+		add_bases(s, path, st);
 }
 
 static void search(struct search *s)
@@ -147,7 +194,7 @@ static void search(struct search *s)
 	const Hv__NeedQuestion *q = s->question;
 
 	for (size_t i = 0; i < q->n_own; i++) {
-		_cleanup_free_ char *path = path_of(s, q->own[i]);
+		_cleanup_free_ char *path = path_of(q->own[i]);
 		struct stat st;
 
 		if (path && walk_find(&s->walk, path, &st) && !S_ISDIR(st.st_mode))
@@ -160,7 +207,7 @@ static void search(struct search *s)
 	for (size_t i = 0; i < s->n_targets; i++)
 		check_beside(s, s->targets[i].path);
 	for (size_t i = 0; i < q->n_others; i++) {
-		_cleanup_free_ char *path = q->others[i]->disk ? path_of(s, q->others[i]) : NULL;
+		_cleanup_free_ char *path = q->others[i]->disk ? path_of(q->others[i]) : NULL;
 
 		check_beside(s, path);
 	}
@@ -171,11 +218,14 @@ void need_check(const Hv__NeedQuestion *question)
 	struct search s = {.walk.unreadable = cannot_tell, .question = question};
 
 	for (size_t i = 0; i < question->n_attached; i++)
-		add_target(&s, path_of(&s, question->attached[i]), question->attached[i]);
+		add_target(&s, path_of(question->attached[i]), question->attached[i]);
 	for (size_t i = 0; i < question->n_files; i++)
 		add_target(&s, hv_xstrdup(question->files[i]), NULL);
 	if (s.n_targets)
 		search(&s);
+	if (s.doubt)
+		fail(HV_IO, "%s", s.doubt);
+	free(s.bases);
 	while (s.n_targets)
 		free(s.targets[--s.n_targets].path);
 	free(s.targets);

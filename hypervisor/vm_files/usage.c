@@ -187,10 +187,8 @@ static void count_disk(struct survey *s, const Hv__KeptFile *kept, const char *p
 
 static char *path_of_kept(const Hv__KeptFile *kept)
 {
-	_cleanup_free_ char *folder = *kept->pool ? pool_folder(kept->pool) : NULL;
-
 	if (*kept->pool)
-		return folder ? path_join(folder, kept->path) : NULL;
+		return pool_volume_path(kept->pool, kept->path);
 	return *kept->path == '/' ? hv_xstrdup(kept->path) : NULL;
 }
 

@@ -84,6 +84,21 @@ def test_another_name_is_no_other_disk(cluster):
     site.refused("VM @two uses", "vm remove @one --delete-disks --yes", "disk remove @one vda --delete")
 
 
+def test_an_inactive_pool_is_where_its_xml_says(cluster):
+    site = Site(cluster, "pool-")
+    base, _ = site.create("@gold") + "/vda.qcow2", site.create("@free")
+    site.sh(f"mkdir /srv/vms/idle; qemu-img create -f qcow2 -F qcow2 -b {base} /srv/vms/idle/vda.qcow2")
+    for host in cluster.lab.hosts:
+        cluster.lab.exec(host, "virsh", "pool-define-as", "idle", "dir", "--target", "/srv/vms/idle")
+    (cluster.lab.shared / "idle.xml").write_text(
+        "<domain type='qemu'><name>idler</name><memory>32768</memory><os><type>hvm</type></os><devices><disk type='volume'>"
+        "<driver type='qcow2'/><source pool='idle' volume='vda.qcow2'/><target dev='vda'/></disk></devices></domain>")
+    site.run("vm add /srv/vms/idle.xml --stopped")
+    site.run("vm remove @free --delete-disks --yes")
+    site.refused("a disk of VM idler", "vm remove @gold --delete-disks --yes")
+    site.run("vm remove idler")
+
+
 def test_an_edit_takes_no_disk_of_another_vm_and_may_rename_its_own(cluster):
     site = Site(cluster, "edit-")
     theirs, mine = site.create("@one") + "/vda.qcow2", site.create("@two")

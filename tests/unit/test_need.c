@@ -59,6 +59,59 @@ static const struct {
     {"ln -s /proc/self/mem far/broken", "far/broken", false, "it is not known whether"},
 };
 
+static void keep(Hv__NeedQuestion *q, const char *path, bool attached, bool written)
+{
+	Hv__KeptFile *kept = MESSAGE_NEW(kept_file);
+
+	message_set(&kept->vm, "kid");
+	kept->path = hv_xasprintf("%s/%s", folder, path);
+	kept->disk = true;
+	kept->written = written;
+	if (attached)
+		MESSAGE_APPEND(q, attached, kept);
+	else
+		MESSAGE_APPEND(q, others, kept);
+}
+
+static void expect(const Hv__NeedQuestion *q, enum hv_rc rc, const char *words)
+{
+	ProtobufCBinaryData packed = message_pack(&q->base);
+	_cleanup_program_ struct program *p =
+	    program_start((const char *const[]){VM_FILES, "need", NULL}, packed.data, packed.len);
+
+	cr_assert(program_wait(p, 120000));
+	free(packed.data);
+	cr_assert_eq(program_status(p), (int)rc, "%s",
+		     program_error(p) ? program_error(p) : "free");
+	cr_assert(!words || strstr(program_error(p), words), "%s", program_error(p));
+}
+
+Test(need, an_unreadable_file_hides_no_user, .init = enter, .fini = leave)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	shell("touch gold; on kid gold; ln -s /proc/self/mem broken");
+	q->vms_only = true;
+	keep(q, "gold", true, false);
+	keep(q, "broken", false, false);
+	expect(q, HV_IO, "it is not known whether");
+	keep(q, "kid", false, false);
+	expect(q, HV_REFUSED, "a disk of VM kid");
+}
+
+Test(need, no_clone_is_attached_whose_base_a_vm_writes_to, .init = enter, .fini = leave)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	shell("touch gold; ln -s gold link; on middle gold; on clone middle; on snapshot gold");
+	keep(q, "clone", true, false);
+	keep(q, "gold", false, false);
+	keep(q, "snapshot", false, true);
+	expect(q, HV_OK, NULL);
+	keep(q, "link", false, true);
+	expect(q, HV_REFUSED, "VM kid writes to");
+}
+
 Test(need, every_way_to_a_file_counts, .init = enter, .fini = leave)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
