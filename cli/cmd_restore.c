@@ -5,6 +5,7 @@
 #include "cli/restore_plan.h"
 #include "cli/setting_up.h"
 #include "cli/snapshot.h"
+#include "cli/vm/write_check.h"
 #include "proto/clock.h"
 #include "resource/state/level.h"
 
@@ -138,18 +139,24 @@ static void show_json(struct cli *cli, const Hv__Backup *b, const struct restore
 
 /* ---- restoring */
 
-/* A failure goes to the error stream only, so that --json prints one document. */
-static enum hv_rc send_step(struct cli *cli, const struct restore_step *step)
+/*
+ * A failure goes to the error stream only, so that --json prints one document. Once the check of a
+ * start has run out of time (*late), the other VMs start without one.
+ */
+static enum hv_rc send_step(struct cli *cli, const struct restore_step *step, bool *late)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	bool json = cli->options.json;
-	enum hv_rc rc;
+	enum hv_rc rc = HV_OK;
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_COMMAND;
 	request.command = step->command;
 	cli->options.json = false;
-	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_COMMAND, &response);
+	if (step->command->body_case == HV__COMMAND__BODY_VM_START && !*late)
+		rc = write_check_start(cli, step->command->vm_start->name, late);
+	if (rc == HV_OK)
+		rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_COMMAND, &response);
 	cli->options.json = json;
 	if (rc != HV_OK)
 		cli_note(cli, "the step '%s %s' has failed", action_names[step->action],
@@ -164,10 +171,12 @@ static enum hv_rc send_steps(struct cli *cli, const struct restore_plan *plan,
 			     enum restore_action action)
 {
 	size_t failed = 0;
+	bool late = false;
 
 	for (size_t i = 0; i < plan->n_steps; i++) {
-		enum hv_rc rc =
-		    plan->steps[i].action == action ? send_step(cli, &plan->steps[i]) : HV_OK;
+		enum hv_rc rc = plan->steps[i].action == action
+				    ? send_step(cli, &plan->steps[i], &late)
+				    : HV_OK;
 
 		if (rc == HV_TIMEOUT || hv_rc_exit_status(rc) == hv_rc_exit_status(HV_NO_QUORUM))
 			return cli_fail(cli, rc, "the same command again",

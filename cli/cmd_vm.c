@@ -47,7 +47,7 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 	    (char *)(cli->options.live_migration ? cli->options.live_migration : "");
 	command.body_case = HV__COMMAND__BODY_VM_ADD;
 	command.vm_add = &add;
-	rc = write_check_add(cli, &add, add.started);
+	rc = write_check_add(cli, &add, false);
 	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
 }
 
@@ -59,7 +59,7 @@ enum hv_rc cmd_vm_start(struct cli *cli)
 	enum hv_rc rc = cli_node(cli, 1, cli->options.on, &node);
 
 	if (rc == HV_OK)
-		rc = write_check_start(cli);
+		rc = write_check_start(cli, cli->args[0], NULL);
 	if (rc != HV_OK)
 		return rc;
 	start.name = (char *)cli->args[0];

@@ -119,7 +119,7 @@ COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it runnin
 	"every node sees. The XML is kept by the cluster; libvirt knows the VM only while it runs.\n\n"
 	"If the VM runs on one of the hosts already, it goes on running: do not stop it. A new VM is\n"
 	"started only when every host has reported that it does not run it, or is proven off.",
-	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION),
+	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION, OPT_ADD_FORCE),
 	SENDS_COMMAND(VM_ADD), cmd_vm_add)
 DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
 	NULL, 1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm)

@@ -87,6 +87,8 @@ static const struct option_row {
 		"switch it off at once; the guest is not asked"},
 	[OPT_START_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"a new VM: start it also if some hosts have not said whether they run it already"},
+	[OPT_ADD_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
+		"add it also if it is not known whether another VM needs its disks"},
 	[OPT_STOP_FIRST] = {"stop", 0, FLAG, FIELD(stop_first), 0, 0, NULL,
 		"if it runs, shut it down first"},
 	[OPT_GRACE] = {"timeout", 0, U32, FIELD(grace_s), 1, 86400, "S",

@@ -47,6 +47,7 @@ enum option_id {
 	OPT_SAVE,
 	OPT_FORCE,
 	OPT_START_FORCE, /* vm start --force */
+	OPT_ADD_FORCE,	 /* vm add --force */
 	OPT_STOP_FIRST,
 	OPT_GRACE, /* vm stop --timeout */
 	OPT_REASON,

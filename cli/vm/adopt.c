@@ -65,7 +65,7 @@ static enum hv_rc add(struct cli *cli, const struct host_reply *host)
 	vm.priority = cli->options.priority;
 	command.body_case = HV__COMMAND__BODY_VM_ADD;
 	command.vm_add = &vm;
-	rc = write_check_add(cli, &vm, false);
+	rc = write_check_add(cli, &vm, found->running);
 	return rc == HV_OK ? cli_change(cli, &command, "explain", done) : rc;
 }
 

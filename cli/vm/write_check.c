@@ -2,49 +2,90 @@
 #include "cli/vm/write_check.h"
 
 #include "cli/query.h"
+#include "proto/clock.h"
+
+#include <time.h>
 
 #define TRIES 1000 /* clusterd reads some more definitions with each */
+#define PATIENCE_MS 10000
+#define PAUSE_NS 200000000L
 
-/* Where clusterd does not take the query, it has the better answer to the command itself. */
-static enum hv_rc ask(struct cli *cli, const struct host_query *query, const char *not_done)
+/* HV_OK: the files are free. HV_REFUSED: they are not. Else it is not known. *ret_why says why. */
+static enum hv_rc ask(struct cli *cli, const struct host_query *query, struct host_replies *replies,
+		      const char **ret_why)
 {
-	_cleanup_replies_ struct host_replies replies = {0};
-	const struct host_reply *host = &replies.at[0];
 	enum hv_rc rc = HV_TRY_AGAIN;
 
 	for (int i = 0; i < TRIES && rc == HV_TRY_AGAIN; i++) {
-		host_replies_done(&replies);
-		rc = cli_query(cli, query, &replies);
+		host_replies_done(replies);
+		rc = cli_query(cli, query, replies);
 	}
-	if (replies.result != CLIENT_ANSWERED)
-		return cli_query_report(cli, &replies);
-	if (rc != HV_OK || host->rc == HV_OK)
+	if (replies->result != CLIENT_ANSWERED)
 		return HV_OK;
-	if (host->rc == HV_REFUSED)
-		return cli_fail(cli, HV_REFUSED, NULL, "%s: %s", not_done, host->text);
-	cli_note(cli, "warning: it is not known whether another VM needs this VM's disks: %s",
-		 host->text);
+	*ret_why = rc == HV_OK ? replies->at[0].text : replies->response->text;
+	if (rc == HV_OK)
+		return replies->at[0].rc;
+	/* Where clusterd does not take the query, it has the better answer to the command itself. */
+	return rc == HV_TRY_AGAIN || rc == HV_FAILED ? rc : HV_OK;
+}
+
+static enum hv_rc warn(struct cli *cli, const char *why)
+{
+	cli_note(cli, "warning: it is not known whether another VM needs this VM's disks: %s", why);
 	return HV_OK;
 }
 
-enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool starts)
+/* hypervisord is busy with other queries, or is being started again. */
+static bool is_passing(enum hv_rc rc)
+{
+	return rc == HV_LIMIT || rc == HV_TRY_AGAIN || rc == HV_UNCERTAIN;
+}
+
+enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool runs)
 {
 	Hv__AddCheck check = HV__ADD_CHECK__INIT;
+	const struct host_query query = {
+	    .kind = HV_QUERY_ADD_CHECK, .request = &check.base, .quiet = true};
+	_cleanup_replies_ struct host_replies replies = {0};
+	uint64_t end = mono_ms() + PATIENCE_MS;
+	const char *why = "";
+	enum hv_rc rc;
 
 	check.xml = add->xml;
 	check.name = add->name;
-	check.starts = starts;
-	return ask(
-	    cli,
-	    &(struct host_query){.kind = HV_QUERY_ADD_CHECK, .request = &check.base, .quiet = true},
-	    "not added");
+	check.starts = add->started && !runs;
+	while (is_passing(rc = ask(cli, &query, &replies, &why)) && mono_ms() < end)
+		nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+	if (replies.result != CLIENT_ANSWERED)
+		return cli_query_report(cli, &replies);
+	if (rc == HV_OK)
+		return HV_OK;
+	if (rc == HV_REFUSED)
+		return cli_fail(cli, rc, NULL, "not added: %s", why);
+	if (runs || cli->options.force)
+		return warn(cli, why);
+	return cli_fail(
+	    cli, HV_REFUSED,
+	    "the same command later or on another host, or with --force if no other VM "
+	    "needs these disks",
+	    "not added, because its disks cannot be compared with those of other VMs: %s", why);
 }
 
-enum hv_rc write_check_start(struct cli *cli)
+enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late)
 {
-	const struct host_query query = {
-	    .kind = HV_QUERY_START_CHECK, .vm = cli->args[0], .quiet = true};
-	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+	const struct host_query query = {.kind = HV_QUERY_START_CHECK, .vm = vm, .quiet = true};
+	_cleanup_replies_ struct host_replies replies = {0};
+	enum hv_rc rc = cli_check_name(cli, "VM", vm);
+	const char *why = "";
 
-	return rc == HV_OK ? ask(cli, &query, "not started") : rc;
+	if (rc != HV_OK)
+		return rc;
+	rc = ask(cli, &query, &replies, &why);
+	if (ret_late)
+		*ret_late = rc == HV_TIMEOUT;
+	if (replies.result != CLIENT_ANSWERED)
+		return cli_query_report(cli, &replies);
+	if (rc == HV_REFUSED)
+		return cli_fail(cli, rc, NULL, "not started: %s", why);
+	return rc == HV_OK ? HV_OK : warn(cli, why);
 }

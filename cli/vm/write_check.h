@@ -5,9 +5,15 @@
 
 #include "cli/cli.h"
 
-/* A refusal is reported. A host that cannot tell gives a warning, and the command goes on. */
-enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool starts);
-/* For the VM that was typed. */
-enum hv_rc write_check_start(struct cli *cli);
+/*
+ * A refusal is reported. A host that cannot tell refuses too, but only warns with --force, or if
+ * the VM `runs` already.
+ */
+enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool runs);
+/*
+ * A VM of the cluster must be able to come back, so a host that cannot tell only warns.
+ * *ret_late (may be NULL): it did not answer in time.
+ */
+enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late);
 
 #endif

@@ -258,3 +258,16 @@ def test_no_vm_is_added_or_started_on_what_another_one_needs(lab, cluster):
     assert "VM linked uses" in refused(cluster, f"vm add {guest(lab, 'twin', disk_xml('/srv/vms/second-name.qcow2'))} --stopped")
     assert "twin" not in cluster.vms() and cluster.vms()["master"]["intent"] == "stopped"
     run(cluster, "vm start linked")
+
+    late = guest(lab, "late", disk_xml("/srv/vms/late.qcow2"))
+    sh(lab, "host1", "qemu-img create -f qcow2 -u -F qcow2 -b linked.qcow2 /srv/vms/late.qcow2 8M")
+    assert "VM linked writes to" in refused(cluster, f"vm add {late} --stopped --force")
+
+    # A link to /proc/self/mem gives an I/O error.
+    sh(lab, "host1", "mkdir /srv/vms/doubt; ln -s /proc/self/mem /srv/vms/doubt/broken; qemu-img create -f qcow2 /srv/vms/late.qcow2 8M")
+    broken = guest(lab, "broken", disk_xml("/srv/vms/doubt/broken"))
+    run(cluster, f"vm add {broken} --stopped --force")
+    assert "broken cannot be read" in refused(cluster, f"vm add {late} --stopped")
+    assert "warning: it is not known" in run(cluster, f"vm add {late} --stopped --force")
+    assert "warning: it is not known" in run(cluster, "vm start late")
+    run(cluster, "vm remove broken")
