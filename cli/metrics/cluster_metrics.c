@@ -96,8 +96,9 @@ void metrics_of_status(struct exposition *e, const Hv__StatusResponse *s)
 	exposition_single(e, "health_status", is(severity, "error") ? 2 : is(severity, "warning"),
 			  "0 ok, 1 warning, 2 error.");
 	exposition_single(e, "warnings", s->n_warnings, "Warnings in hvcluster status.");
-	exposition_single(e, "protected", s->vms_protected,
-			  "Whether quorum and fencing would survive the loss of any one host.");
+	exposition_single(
+	    e, "protected", s->vms_protected,
+	    "Whether quorum, fencing and storage would survive the loss of any one host.");
 	exposition_single(e, "armed", is(s->arm, "armed"), "Whether the cluster may act.");
 	exposition_single(e, "failovers_total", s->failovers, "Failovers that have begun.");
 	exposition_single(e, "operations", s->ops_total, "Operations in progress.");

@@ -18,8 +18,7 @@ static int64_t free_mib(const struct target *t)
 }
 
 /* Puts the VM on the host with the most free memory. False: it fits nowhere. */
-static bool place(const struct cluster *c, const struct vm *vm, struct target *targets,
-		  size_t count)
+static bool place(const struct view *v, const struct vm *vm, struct target *targets, size_t count)
 {
 	struct target *best = NULL;
 
@@ -29,12 +28,22 @@ static bool place(const struct cluster *c, const struct vm *vm, struct target *t
 		if (best && free_mib(&targets[i]) <= free_mib(best))
 			continue;
 		load_add(&load, vm, 1);
-		if (placement_room(c, targets[i].node, &load) == FIT_OK)
+		if (placement_room(v->c, targets[i].node, &load) == FIT_OK &&
+		    !view_storage_lacking(v, vm, targets[i].node))
 			best = &targets[i];
 	}
 	if (best)
 		load_add(&best->load, vm, 1);
 	return best != NULL;
+}
+
+static bool some_lack_storage(const struct view *v, const struct vm *vm,
+			      const struct target *targets, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (view_storage_lacking(v, vm, targets[i].node))
+			return true;
+	return false;
 }
 
 char *view_capacity_text(const struct view *v, const struct node *n)
@@ -60,7 +69,7 @@ char *view_capacity_text(const struct view *v, const struct node *n)
 
 		/* A migrating VM is counted on its target already. */
 		if (vm->intent != INTENT_STARTED || !vm->managed || vm->target ||
-		    place(v->c, vm, targets, count))
+		    place(v, vm, targets, count))
 			continue;
 		first = first ? first : vm;
 		left++;
@@ -69,6 +78,9 @@ char *view_capacity_text(const struct view *v, const struct node *n)
 	if (!first)
 		return NULL;
 	return hv_xasprintf("if %s fails, the other hosts have no room for %zu of its VMs (%" PRIu64
-			    " MiB; the first is %s)",
-			    n->name, left, left_mib, first->name);
+			    " MiB; the first is %s%s)",
+			    n->name, left, left_mib, first->name,
+			    some_lack_storage(v, first, targets, count)
+				? ", whose storage not all of them have"
+				: "");
 }

@@ -101,6 +101,8 @@ Hv__FencePathInfo *view_path_info(const struct view *v, const struct fence_path 
 void view_fence_summary(const struct view *v, Hv__StatusResponse *s);
 /* `s` has the votes and the fencing summary already. */
 void view_protection(const struct view *v, Hv__StatusResponse *s);
+/* The place that `n` lacks to take the VM over from its host; NULL: none. */
+const char *view_storage_lacking(const struct view *v, const struct vm *vm, const struct node *n);
 /* Brakes, quarantine, devices that fail their tests; at most about `most` in all. */
 void view_fence_warnings(const struct view *v, size_t most, char ***list, size_t *count);
 

@@ -2,7 +2,82 @@
 /* Would the VMs of any one host start elsewhere by themselves if that host failed now? */
 #include "clusterd/requests/view_items.h"
 
+#include "clusterd/requests/kept_cache.h"
 #include "resource/controller/list_change.h"
+#include "resource/placement/storage.h"
+
+/* The folder or pool of a disk. */
+static bool is_place_of(const struct kept *k, const char *place)
+{
+	const char *slash = strrchr(k->path, '/');
+	_cleanup_free_ char *own =
+	    *k->pool ? hv_xasprintf(HV_POOL "%s", k->pool)
+		     : hv_xstrndup(k->path, slash ? (size_t)(slash - k->path) : 0);
+
+	storage_place_tidy(own);
+	return strcmp(own, place) == 0;
+}
+
+/* Files that a VM only reads may have been copied to each host's own folder, but not its disks. */
+static bool has_local_disk(const struct view *v, const struct vm *vm, const char *place)
+{
+	const struct storage *s = cluster_storage_of(v->c, place);
+	const struct kept_list *kept;
+
+	if (!s || !v->kept || storage_standing(s, cluster_node(v->c, vm->node)) != STANDING_LOCAL)
+		return false;
+	kept = kept_cache_read(v->kept, v->c, vm);
+	for (const struct kept *k = kept->at; k < kept->at + kept->count; k++)
+		if (k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY && is_place_of(k, place))
+			return true;
+	return false;
+}
+
+const char *view_storage_lacking(const struct view *v, const struct vm *vm, const struct node *n)
+{
+	struct vm stopped = *vm;
+
+	stopped.node = 0; /* a start does without a medium */
+	for (size_t i = 0; i < vm->n_storage; i++)
+		if (!(vm->media_places & 1U << i) && has_local_disk(v, vm, vm->storage[i]))
+			return vm->storage[i];
+	return storage_lacking(v->c, &stopped, n, NULL);
+}
+
+/* A place that the other hosts lack; NULL: one of them has all that the VM needs. */
+static const char *ties_to_host(const struct view *v, const struct vm *vm)
+{
+	const char *place = NULL;
+
+	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+
+		if (n->id == vm->node || n->state != NODE_ONLINE)
+			continue;
+		place = view_storage_lacking(v, vm, n);
+		if (!place)
+			break;
+	}
+	return place;
+}
+
+/* NULL: each VM that runs has its storage on another host, too. */
+static char *missing_storage(const struct view *v)
+{
+	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
+		const struct vm *vm = cluster_vm_at(v->c, i);
+		const char *place = vm->node && vm->intent == INTENT_STARTED && vm->managed
+					? ties_to_host(v, vm)
+					: NULL;
+
+		if (place)
+			return hv_xasprintf(
+			    "VM %s cannot fail over, because no other host has all of its "
+			    "storage (%s). See 'hvcluster storage list'",
+			    vm->name, place);
+	}
+	return NULL;
+}
 
 /* NULL: nothing is missing. */
 static const char *missing(const struct view *v, const Hv__StatusResponse *s)
@@ -37,7 +112,8 @@ static const char *missing(const struct view *v, const Hv__StatusResponse *s)
 
 void view_protection(const struct view *v, Hv__StatusResponse *s)
 {
-	const char *why = missing(v, s);
+	const char *general = missing(v, s);
+	_cleanup_free_ char *why = general ? hv_xstrdup(general) : missing_storage(v);
 
 	s->vms_protected = !why;
 	s->unprotected_reason = view_str(why);

@@ -40,9 +40,111 @@ Test(view_health, warns_of_vms_that_no_other_host_would_take)
 	must_lack(ask("status")->out, "no room");
 	node_drain(w, "host2");
 	must_have(ask("status")->out, "if host3 fails, the other hosts have no room");
-	/* The key is only about quorum and fencing. */
+	/* The key is not about room. */
 	must_have(ask("status --json")->out, "\"vms_protected\": true");
 	must_have(ask("quorum --json")->out, "\"harm\": \"if host3 fails");
+	world_free(w);
+}
+
+#define VMS "/srv/vms"
+
+/* A host's look at VMS. Hosts with the same marker share the folder. */
+static void show_storage(struct world *w, hv_node_id id, uint64_t marker)
+{
+	Hv__Event ev = HV__EVENT__INIT;
+	Hv__StorageShown body = HV__STORAGE_SHOWN__INIT;
+	Hv__StorageSight sight = HV__STORAGE_SIGHT__INIT, *list[] = {&sight};
+	_cleanup_free_ char *boot = hv_xstrdup(node(w, id)->boot_id);
+
+	sight.place = (char *)VMS;
+	sight.marker = marker;
+	body.boot_id = boot;
+	body.sights = list;
+	body.n_sights = 1;
+	ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
+	ev.storage_shown = &body;
+	step(w, &ev, id);
+}
+
+/* web1 runs on host1, with a file in VMS. Host N shows the marker markers[N - 1]. */
+static struct world *web1_with_file(const char *use, const char *markers)
+{
+	struct world *w = serve(world_new(3));
+	_cleanup_free_ char *xml =
+	    hv_xasprintf("<domain><devices><disk><source file='" VMS
+			 "/a'/><target dev='vda'/>%s</disk></devices></domain>",
+			 use);
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+
+	add.name = (char *)"web1";
+	add.uuid = (char *)uuid_of("web1");
+	add.xml = xml;
+	add.mem_mib = 256;
+	add.vcpus = 1;
+	add.storage = (char *[]){(char *)VMS};
+	add.n_storage = 1;
+	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
+	cmd.vm_add = &add;
+	command(w, &cmd);
+	for (hv_node_id id = 1; id <= 3; id++)
+		show_storage(w, id, (uint64_t)markers[id - 1]);
+	vm_start(w, "web1", "host1");
+	all_succeed(w);
+	assert_vm(w, "web1", VM_RUNNING, 1);
+	return w;
+}
+
+static void expect_web1_unprotected(void)
+{
+	must_have(ask("status --json")->out, "\"vms_protected\": false");
+	must_have(ask("status --json")->out, "VM web1 cannot fail over");
+	must_have(ask("quorum --json")->out, "web1, whose storage not all of them have");
+}
+
+Test(view_health, a_vm_is_protected_only_if_another_host_has_its_storage)
+{
+	struct world *w = web1_with_file("", "aab");
+
+	must_have(ask("status")->out, "VMs are protected");
+	show_storage(w, 2, 'c');
+	expect_web1_unprotected();
+	vm_stop(w, "web1", true);
+	must_have(ask("status")->out, "VMs are protected");
+	world_free(w);
+}
+
+Test(view_health, the_hosts_of_a_storage_count)
+{
+	struct world *w = web1_with_file("", "aaa");
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+
+	add.name = (char *)"vms";
+	add.kind = (char *)"folder";
+	add.place = (char *)VMS;
+	add.hosts = (char *[]){(char *)"host1"};
+	add.n_hosts = 1;
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	command(w, &cmd);
+	expect_web1_unprotected();
+	world_free(w);
+}
+
+Test(view_health, a_disk_in_a_hosts_own_folder_is_not_protected)
+{
+	struct world *w = web1_with_file("", "abc");
+
+	expect_web1_unprotected();
+	world_free(w);
+}
+
+Test(view_health, a_file_that_is_only_read_may_be_on_each_host)
+{
+	struct world *w = web1_with_file("<readonly/>", "abc");
+
+	must_have(ask("status")->out, "VMs are protected");
 	world_free(w);
 }
 

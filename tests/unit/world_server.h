@@ -3,6 +3,7 @@
 #ifndef HV_TESTS_UNIT_WORLD_SERVER_H
 #define HV_TESTS_UNIT_WORLD_SERVER_H
 
+#include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/views.h"
 #include "proto/message.h"
 #include "tests/unit/brain_world.h"
@@ -33,11 +34,13 @@ static inline enum server_act answer_from_world(const Hv__ControlRequest *reques
 {
 	static Hv__ControlResponse *response;
 	static struct progress progress;
+	static struct kept_cache kept;
 	const struct view v = {.c = served->c,
 			       .status = &served_log,
 			       .progress = &progress,
 			       .votes = &served_votes,
 			       .list = &served_list,
+			       .kept = &kept,
 			       .self = 1,
 			       .role = ADMIN,
 			       .current = served_log.quorate,
