@@ -496,6 +496,7 @@ uninstall-hook:
 # storage-probe: hypervisord runs one for each storage, and one to look for overlays of a VM's disks.
 pkglibexec_PROGRAMS += hypervisor/storage-probe
 hypervisor_storage_probe_SOURCES = \
+	hypervisor/programs/nfs_source.c hypervisor/programs/nfs_source.h \
 	hypervisor/programs/overlay_scan.c hypervisor/programs/overlay_scan.h \
 	hypervisor/programs/storage_probe.c hypervisor/programs/storage_probe.h \
 	hypervisor/programs/storage_calls.c \
@@ -952,6 +953,7 @@ UNIT_TESTS = \
 	tests/unit/test_manual \
 	tests/unit/test_member \
 	tests/unit/test_need \
+	tests/unit/test_nfs_source \
 	tests/unit/test_overlay_scan \
 	tests/unit/test_agent_error \
 	tests/unit/test_owner_label \
@@ -990,6 +992,7 @@ tests_unit_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DSAMPLE='"$(abs_srcdir)/tests/
 tests_unit_test_check_judge_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/doc/setup/check.md"'
 tests_unit_test_guest_health_CPPFLAGS = $(AM_CPPFLAGS) -DEVIDENCE='"$(abs_builddir)/hypervisor/guest-evidence"'
 tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hvcluster.8"'
+tests_unit_test_nfs_source_SOURCES = tests/unit/test_nfs_source.c hypervisor/programs/nfs_source.c
 tests_unit_test_overlay_scan_SOURCES = tests/unit/test_overlay_scan.c hypervisor/programs/overlay_scan.c hypervisor/storage/image.c
 tests_unit_test_member_CPPFLAGS = $(AM_CPPFLAGS) -DUNIT='"$(abs_srcdir)/clusterd/clusterd.service.in"'
 tests_unit_test_permit_CPPFLAGS = $(AM_CPPFLAGS) -DHOOK='"$(abs_builddir)/hypervisor/qemu-hook"'

@@ -4,12 +4,14 @@
  *
  * Below the export lies a *cover*, an empty file system that cannot be written. So nothing reaches
  * the host's own disk while the server is away or after an umount by hand. The cover also tells the
- * cluster's mounts from others, which are never unmounted.
+ * cluster's mounts from others, which are never unmounted. Its name says for which source it was
+ * made, because the kernel may list an export under another name than it was mounted by: without
+ * the server's links, or as an earlier mount of the same export has named it.
  */
+#include "hypervisor/programs/nfs_source.h"
 #include "hypervisor/programs/storage_probe.h"
-
 #include "proto/child.h"
-#include "proto/storage_kind.h"
+#include "proto/ids.h"
 
 #include <fcntl.h>
 #include <mntent.h>
@@ -25,8 +27,10 @@
 
 /* The mounts at a place. */
 struct mounts {
-	bool covered;
-	char top[HV_PATH_MAX + 1]; /* the source of the last mount but the cover; "": none */
+	unsigned covers;
+	char cover[sizeof(COVER) + HV_PATH_MAX + 2]; /* the name of the last one */
+	char top[2 * HV_PATH_MAX]; /* the source of the last mount above them; "": none */
+	char type[16];		   /* of that mount */
 };
 
 static int read_mounts(const char *real, struct mounts *ret)
@@ -36,11 +40,14 @@ static int read_mounts(const char *real, struct mounts *ret)
 	if (!list)
 		return failed("the list of mounts cannot be read");
 	for (const struct mntent *m; (m = getmntent(list));) {
-		bool cover = strcmp(m->mnt_fsname, COVER) == 0;
+		bool cover = strncmp(m->mnt_fsname, COVER, strlen(COVER)) == 0;
 
 		if (strcmp(m->mnt_dir, real) != 0)
 			continue;
-		ret->covered |= cover;
+		ret->covers += cover;
+		if (cover)
+			snprintf(ret->cover, sizeof(ret->cover), "%s", m->mnt_fsname);
+		snprintf(ret->type, sizeof(ret->type), "%s", m->mnt_type);
 		snprintf(ret->top, sizeof(ret->top), "%s", cover ? "" : m->mnt_fsname);
 	}
 	endmntent(list);
@@ -85,7 +92,7 @@ static char *real_path(const char *place)
 }
 
 /* Files in the mount point may be a VM's, and must not be hidden. */
-static int put_cover(const char *real)
+static int put_cover(const char *real, const char *name)
 {
 	int fd = open(real, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
@@ -99,7 +106,7 @@ static int put_cover(const char *real)
 		printf("the mount point is not empty: move its files away\n");
 		return 1;
 	}
-	if (mount(COVER, real, "tmpfs", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC,
+	if (mount(name, real, "tmpfs", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC,
 		  "size=4k,mode=0555") != 0)
 		return failed("the mount point cannot be covered");
 	return 0;
@@ -123,18 +130,20 @@ static int run_mount(const char *real, const char *source)
 	return status != 0;
 }
 
-static bool same_source(const char *a, const char *b)
+static bool is_mounted(const struct mounts *m, const char *source, const char *cover)
 {
-	_cleanup_free_ char *x = hv_xstrdup(a), *y = hv_xstrdup(b);
+	enum nfs_likeness likeness;
 
-	storage_place_tidy(x);
-	storage_place_tidy(y);
-	return strcmp(x, y) == 0;
+	if (strcmp(m->cover, cover) == 0 && strcmp(m->type, "nfs4") == 0)
+		return true;
+	likeness = nfs_source_compare(m->top, strcmp(m->type, "nfs") == 0, source);
+	/* A name server that is away must not take a storage from its VMs. The marker is still read. */
+	return likeness == NFS_SAME || (likeness == NFS_UNKNOWN && !m->covers);
 }
 
 int nfs_attach(const char *place, const char *source)
 {
-	_cleanup_free_ char *real = NULL;
+	_cleanup_free_ char *real = NULL, *cover = hv_xasprintf(COVER "(%s)", source);
 	struct mounts m = {0};
 
 	if (enter_hosts_mounts() != 0)
@@ -145,13 +154,15 @@ int nfs_attach(const char *place, const char *source)
 		return failed("the mount point cannot be made");
 	if (read_mounts(real, &m) != 0)
 		return 1;
-	if (same_source(m.top, source))
+	if (is_mounted(&m, source, cover))
 		return 0;
-	if (*m.top && (!m.covered || umount2(real, UMOUNT_NOFOLLOW) != 0)) {
+	if (*m.top && (!m.covers || umount2(real, UMOUNT_NOFOLLOW) != 0)) {
 		printf("%s is mounted there, not %s: unmount it\n", m.top, source);
 		return 1;
 	}
-	return m.covered || put_cover(real) == 0 ? run_mount(real, source) : 1;
+	if (strcmp(m.cover, cover) != 0 && put_cover(real, cover) != 0)
+		return 1;
+	return run_mount(real, source);
 }
 
 int nfs_detach(const char *place)
@@ -164,8 +175,8 @@ int nfs_detach(const char *place)
 	real = real_path(place);
 	if (real && read_mounts(real, &m) != 0)
 		return 1;
-	if (m.covered && ((*m.top && umount2(real, UMOUNT_NOFOLLOW) != 0) ||
-			  umount2(real, UMOUNT_NOFOLLOW) != 0))
-		return failed("it stays mounted");
+	for (unsigned left = m.covers ? m.covers + (*m.top != '\0') : 0; left; left--)
+		if (umount2(real, UMOUNT_NOFOLLOW) != 0)
+			return failed("it stays mounted");
 	return 0;
 }
