@@ -2,6 +2,7 @@
 #include "clusterd/watchlist.h"
 
 #include "proto/message.h"
+#include "resource/state/level.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -314,6 +315,7 @@ static void send_incoming(struct watchlist *w, const struct cluster *c, hv_node_
 	list = pointers(&w->incoming);
 	body.uuids = list;
 	body.n_uuids = w->incoming.count;
+	body.label = gate_open(c, GATE_ALL_KEPT);
 	req.body_case = HV__HV_REQUEST__BODY_INCOMING;
 	req.incoming = &body;
 	w->ops.request(w->user, &req);

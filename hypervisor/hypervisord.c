@@ -411,6 +411,8 @@ static void permit_arrivals(struct hypervisord *h, const Hv__HvIncoming *r)
 	_cleanup_free_ char **uuids = hv_xcalloc(r->n_uuids + 1, sizeof(*uuids));
 	size_t n = 0;
 
+	if (r->label && r->n_uuids)
+		uuids[n++] = (char *)PERMIT_LABEL;
 	for (size_t i = 0; i < r->n_uuids; i++)
 		if (hv_uuid_valid(r->uuids[i]))
 			uuids[n++] = r->uuids[i];

@@ -8,7 +8,8 @@
  *
  * The *label* <seclabel model='dac' relabel='no'/> in a <source> tells libvirt to leave the owner of
  * that file and its chain alone. The target's hook adds it to the arriving XML. It belongs to that
- * run only: a later start needs libvirt to hand the files over again.
+ * run only: a later start needs libvirt to hand the files over again. A host of release 0.4.0 would
+ * take it into the stored definition, so there are no labels before the cluster has level 5.
  */
 #ifndef HV_HYPERVISOR_MIGRATION_OWNER_LABEL_H
 #define HV_HYPERVISOR_MIGRATION_OWNER_LABEL_H

@@ -137,7 +137,8 @@ int main(int argc, char **argv)
 	if (managed == PERMIT_NO)
 		return 0;
 	if (wait_for_permit(&c, uuid)) {
-		if (strcmp(c.operation, "migrate") == 0)
+		if (strcmp(c.operation, "migrate") == 0 &&
+		    permit_valid(c.run_dir, PERMIT_INCOMING, PERMIT_LABEL, boot_us()))
 			print_labelled(xml);
 		return 0;
 	}

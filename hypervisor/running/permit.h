@@ -8,6 +8,7 @@
  *                      is up
  *   RUN/starting/UUID  hypervisord is creating it (start_register.h)
  *   RUN/incoming/UUID  a migration that the cluster has decided on may bring it
+ *   RUN/incoming/label the hook may label the files of arriving VMs (owner_label.h)
  *
  * A permit holds the CLOCK_BOOTTIME at which it ends, so that one that a crash has left behind soon
  * expires. The hook prevents mistakes; it does not stop an administrator who removes it.
@@ -20,6 +21,7 @@
 
 #define PERMIT_STARTING "starting"
 #define PERMIT_INCOMING "incoming"
+#define PERMIT_LABEL "label"
 #define PERMIT_MANAGED "managed"
 #define PERMIT_START_US (120 * HV_US_PER_S)
 #define PERMIT_INCOMING_US (90 * HV_US_PER_S) /* renewed while the migration goes on */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/watchlist.h"
 
+#include "resource/state/level.h"
 #include "tests/unit/small_cluster.h"
 
 #include <criterion/criterion.h>
@@ -11,6 +12,7 @@
 static struct {
 	unsigned managed, incoming; /* messages */
 	size_t n_managed, n_incoming;
+	bool label;
 	size_t n_storages;
 	unsigned guests;
 	size_t n_guests;
@@ -27,6 +29,7 @@ static void take(void *user, const Hv__HvRequest *r)
 			strcpy(got.first_managed, r->managed->uuids[0]);
 	} else if (r->body_case == HV__HV_REQUEST__BODY_INCOMING) {
 		got.incoming++;
+		got.label = r->incoming->label;
 		got.n_incoming = r->incoming->n_uuids;
 		if (got.n_incoming)
 			strcpy(got.first_incoming, r->incoming->uuids[0]);
@@ -123,6 +126,19 @@ Test(watchlist, the_target_of_a_migration_hears_at_once_and_again_while_it_lasts
 	cr_assert_eq(again, now + WATCHLIST_RENEW_US);
 	watchlist_reconcile(w, s.c, other, again);
 	cr_assert_eq(got.incoming, 2);
+}
+
+Test(watchlist, arrivals_are_not_labelled_while_a_host_may_store_the_label)
+{
+	for (uint32_t level = 4; level <= 5; level++) {
+		_cleanup_small_ struct small s = small_new();
+		_cleanup_watchlist_ struct watchlist *w = watchlist_new(&ops, NULL);
+
+		small_view_of_level(&s, level);
+		cr_assert_eq(cluster_feature(s.c), level);
+		watchlist_reconcile(w, s.c, 1, 1);
+		cr_assert_eq(got.label, level == 5);
+	}
 }
 
 Test(watchlist, the_source_expects_nothing)
