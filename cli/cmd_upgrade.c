@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #define SYSTEMCTL_MS 60000
-#define VERSION_MS 10000
+#define VERSION_MS 60000
 #define BACK_MS 60000 /* until clusterd takes part, or says for whom it waits */
 #define LOOK_NS 200000000L
 
@@ -121,21 +121,24 @@ static enum hv_rc check_former(struct cli *cli, const Hv__StatusResponse *s)
 	return HV_OK;
 }
 
-/* The level of the clusterd that is installed in the place of the running one. */
+/* The level of the clusterd that is installed in the place of the running one; 0: not known. */
 static unsigned installed_level(pid_t pid)
 {
 	_cleanup_free_ char *path = hv_xasprintf("/proc/%d/cmdline", (int)pid);
 	char program[4096] = "", text[256] = "";
 	FILE *f = fopen(path, "r");
 	int fd = memfd_create("version", MFD_CLOEXEC);
-	unsigned level = 1; /* the release of level 1 does not say */
-	const char *word;
+	unsigned level = 0;
 
 	if (f && fread(program, 1, sizeof(program) - 1, f) > 0 && fd >= 0 &&
 	    child_run((const char *const[]){program, "--version", NULL},
 		      &(struct child_files){CHILD_NOTHING, fd, 0, 0}, VERSION_MS) == 0 &&
-	    pread(fd, text, sizeof(text) - 1, 0) > 0 && (word = strstr(text, ", level ")))
-		level = (unsigned)strtoul(word + strlen(", level "), NULL, 10);
+	    pread(fd, text, sizeof(text) - 1, 0) > 0) {
+		const char *word = strstr(text, ", level ");
+
+		/* The release of level 1 does not say. */
+		level = word ? (unsigned)strtoul(word + strlen(", level "), NULL, 10) : 1;
+	}
 	if (f)
 		fclose(f);
 	if (fd >= 0)
@@ -147,6 +150,10 @@ static enum hv_rc check(struct cli *cli, const Hv__StatusResponse *s, pid_t pid)
 {
 	unsigned installed = installed_level(pid);
 
+	if (!installed)
+		return cli_fail(cli, HV_REFUSED, "clusterd --version; then the same command again",
+				"the installed clusterd has failed to tell its level, or took too "
+				"long; nothing was restarted");
 	if (installed < s->feature || installed < 2)
 		return cli_fail(cli, HV_REFUSED, "install the release of the other hosts",
 				"the installed clusterd speaks level %u, and the cluster has level "
