@@ -170,6 +170,9 @@ struct json_t *permitted_commands(const Hv__StatusResponse *s);
  */
 enum hv_rc cli_ask_list(struct cli *cli, int body, ProtobufCMessage *query,
 			Hv__ControlResponse **ret);
+/* The same for a list that the command can do without: a failure is not reported. */
+enum hv_rc cli_ask_list_quietly(struct cli *cli, int body, ProtobufCMessage *query,
+				Hv__ControlResponse **ret);
 /*
  * The same, with the request filled from the command line: words and options fill the fields of the
  * same name.

@@ -166,7 +166,7 @@ enum hv_rc cmd_storage_list(struct cli *cli)
 	enum hv_rc rc = name ? cli_check_name(cli, "storage", name) : HV_OK;
 
 	if (rc == HV_OK)
-		rc = cli_storages(cli, name, &response);
+		rc = cli_storages(cli, name, false, &response);
 	if (rc != HV_OK)
 		return rc;
 	if (response->storage_list->n_storages)

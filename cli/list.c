@@ -15,6 +15,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define QUIET_MS 4000
+
 /* ---------------------------------------------------------------- asking */
 
 /* All bodies of ControlRequest, and of ControlResponse, are in a union of pointers. */
@@ -87,28 +89,36 @@ static void append(ProtobufCMessage *all, ProtobufCMessage *page)
 	}
 }
 
-static enum hv_rc ask_page(struct cli *cli, int body, ProtobufCMessage *query,
+static enum hv_rc ask_page(struct cli *cli, int body, ProtobufCMessage *query, bool quiet,
 			   Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *page = NULL;
 
 	request.body_case = (Hv__ControlRequest__BodyCase)body;
 	request.status = (Hv__StatusRequest *)query;
-	return cli_ask(cli, &request, body, ret);
+	if (!quiet)
+		return cli_ask(cli, &request, body, ret);
+	request.version = HV_IPC_VERSION;
+	if (client_ask(&cli->client, cli->service, &request, QUIET_MS, &page) != CLIENT_ANSWERED ||
+	    (int)page->body_case != body)
+		return HV_FAILED;
+	*ret = steal_ptr(page);
+	return HV_OK;
 }
 
-enum hv_rc cli_ask_list(struct cli *cli, int body, ProtobufCMessage *query,
-			Hv__ControlResponse **ret)
+static enum hv_rc ask_pages(struct cli *cli, int body, ProtobufCMessage *query, bool quiet,
+			    Hv__ControlResponse **ret)
 {
 	char **after = field_at(query, "after"), *key;
-	enum hv_rc rc = ask_page(cli, body, query, ret);
+	enum hv_rc rc = ask_page(cli, body, query, quiet, ret);
 	protobuf_c_boolean *more = rc == HV_OK ? field_at(body_of(*ret), "more") : NULL;
 
 	while (after && more && *more && (key = last_key(body_of(*ret)))) {
 		_cleanup_response_ Hv__ControlResponse *next = NULL;
 
 		*after = key;
-		rc = ask_page(cli, body, query, &next);
+		rc = ask_page(cli, body, query, quiet, &next);
 		*after = (char *)protobuf_c_empty_string;
 		if (rc != HV_OK)
 			return rc;
@@ -118,6 +128,18 @@ enum hv_rc cli_ask_list(struct cli *cli, int body, ProtobufCMessage *query,
 		append(body_of(*ret), body_of(next));
 	}
 	return rc;
+}
+
+enum hv_rc cli_ask_list(struct cli *cli, int body, ProtobufCMessage *query,
+			Hv__ControlResponse **ret)
+{
+	return ask_pages(cli, body, query, false, ret);
+}
+
+enum hv_rc cli_ask_list_quietly(struct cli *cli, int body, ProtobufCMessage *query,
+				Hv__ControlResponse **ret)
+{
+	return ask_pages(cli, body, query, true, ret);
 }
 
 /* ---------------------------------------------------------------- the request */

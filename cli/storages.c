@@ -59,13 +59,14 @@ static bool ask_space(struct cli *cli, bool all, Hv__StorageListResponse *list)
 	return complete;
 }
 
-enum hv_rc cli_storages(struct cli *cli, const char *name, Hv__ControlResponse **ret)
+enum hv_rc cli_storages(struct cli *cli, const char *name, bool quiet, Hv__ControlResponse **ret)
 {
 	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
 	enum hv_rc rc;
 
 	query.name = (char *)(name ? name : "");
-	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, ret);
+	rc = (quiet ? cli_ask_list_quietly
+		    : cli_ask_list)(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, ret);
 	if (rc == HV_OK && (*ret)->storage_list->n_storages &&
 	    !ask_space(cli, false, (*ret)->storage_list))
 		ask_space(cli, true, (*ret)->storage_list);
@@ -78,8 +79,8 @@ bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node)
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
 	const Hv__StorageItem *inner = NULL;
 
-	if (cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &response) !=
-	    HV_OK)
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base,
+				 &response) != HV_OK)
 		return false;
 	for (size_t i = 0; i < response->storage_list->n_storages; i++) {
 		const Hv__StorageItem *s = response->storage_list->storages[i];

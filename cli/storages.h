@@ -7,9 +7,10 @@
 
 /*
  * Asks for the storage of that name, or with NULL for all: (*ret)->storage_list. Size and free space
- * are those of a host that has the storage, and stay 0 if none answers.
+ * are those of a host that has the storage, and stay 0 if none answers. With `quiet` a failure is
+ * not reported.
  */
-enum hv_rc cli_storages(struct cli *cli, const char *name, Hv__ControlResponse **ret);
+enum hv_rc cli_storages(struct cli *cli, const char *name, bool quiet, Hv__ControlResponse **ret);
 /* Is the folder in a storage that is only for other hosts? False if that cannot be found out. */
 bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node);
 

@@ -154,7 +154,7 @@ enum hv_rc cmd_metrics(struct cli *cli)
 	if (a.result == CLIENT_DENIED || (a.status && a.status->rc == HV_NOT_PERMITTED))
 		return cli_check_answer(cli, a.result, a.status, HV__CONTROL_RESPONSE__BODY_STATUS);
 	if (a.complete && a.status && a.status->status->level >= STORAGE_LEVEL) {
-		if (cli_storages(cli, NULL, &a.storages) != HV_OK)
+		if (cli_storages(cli, NULL, true, &a.storages) != HV_OK)
 			hv__control_response__free_unpacked(steal_ptr(a.storages), NULL);
 		usage_ask(cli, NULL, NULL, &a.usage);
 	}

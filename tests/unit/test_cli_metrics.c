@@ -51,6 +51,24 @@ Test(cli_metrics, a_missing_corosync_is_a_result_and_a_missing_role_an_error)
 	cr_assert_str_empty(runs(misbehave, "hvcluster metrics", 8)->out);
 }
 
+static enum server_act all_but_storages(const Hv__ControlRequest *request, unsigned n,
+					Hv__ControlResponse *ret)
+{
+	return request->body_case == HV__CONTROL_REQUEST__BODY_STORAGE_LIST
+		   ? SERVER_GARBLE
+		   : answer_from_world(request, n, ret);
+}
+
+Test(cli_metrics, missing_storages_are_no_error)
+{
+	struct world *w = serve(world_new(3));
+	struct run *r = runs(all_but_storages, "hvcluster metrics", 0);
+
+	must_have(r->out, "\nhvcluster_protected{");
+	cr_assert_str_empty(r->err);
+	world_free(w);
+}
+
 Test(cli_metrics, labels_are_escaped)
 {
 	struct world *w = serve(world_new(3));
