@@ -517,6 +517,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/firmware.c \
 	hypervisor/vm_files/firmware.h \
 	hypervisor/vm_files/firmware_carry.c \
+	hypervisor/vm_files/firmware_local.c \
 	hypervisor/vm_files/firmware_state.c \
 	hypervisor/vm_files/folder.c \
 	hypervisor/vm_files/import.c \
@@ -1016,6 +1017,7 @@ libtest_a_SOURCES = \
 	tests/unit/small_view.h \
 	tests/unit/store_box.h \
 	tests/unit/store_format_1.h \
+	tests/unit/vm_files_box.h \
 	tests/unit/world_server.h
 if HAVE_CRITERION
 TEST_HELPERS = libtest.a

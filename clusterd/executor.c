@@ -183,8 +183,10 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	job.task = task;
 	if (task && !add_question(e, j, c, vm, task))
 		return;
-	if (vm && op->kind == OP_VM_START)
+	if (vm && op->kind == OP_VM_START) {
 		places = overlay_wishes(c, vm, &job);
+		vm_job_last_host(c, vm, &job);
+	}
 	job.starts_at_a_time = cluster_start_parallel(c);
 	if (target) {
 		job.target_uri = uri;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/host_setup.h"
 
+#include "resource/state/cluster_cpu.h"
 #include "resource/state/setup.h"
 
 #include <string.h>
@@ -38,4 +39,14 @@ bool host_setup_same(const Hv__HostSetup *said, const struct host_setup *known)
 	HOST_SETUP_TEXTS(X)
 #undef X
 	return same;
+}
+
+bool host_setup_more_uncopied(const Hv__HostSetup *said, const struct host_setup *known)
+{
+	char name[HV_NAME_MAX + 1];
+
+	for (const char *list = said ? said->uncopied_vms : ""; cpu_next_name(&list, name);)
+		if (!setup_lists(known->uncopied_vms, name))
+			return true;
+	return false;
 }

@@ -386,6 +386,7 @@ static void reconcile_health(struct intake *in, const struct cluster *c, const s
 	health.bad_storage = in->storage.bad;
 	health.n_bad_storage = storage_told_count(&in->storage, c);
 	health.setup = in->setup;
+	health.more_uncopied = host_setup_more_uncopied(in->setup, &n->setup);
 	ev.body_case = HV__EVENT__BODY_HOST_HEALTH;
 	ev.host_health = &health;
 	in->health_mark = in->ops.propose(in->user, &ev);

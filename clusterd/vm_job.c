@@ -2,6 +2,8 @@
 #include "clusterd/vm_job.h"
 
 #include "proto/message.h"
+#include "resource/state/level.h"
+#include "resource/state/setup.h"
 
 #define DEFAULT_JOB_MS 300000
 
@@ -15,6 +17,19 @@ uint32_t vm_job_timeout_ms(const struct operation *op, uint64_t now_us)
 		return DEFAULT_JOB_MS;
 	left_ms = op->deadline_us > now_us ? (op->deadline_us - now_us) / HV_US_PER_MS : 1;
 	return left_ms > UINT32_MAX ? UINT32_MAX : (uint32_t)left_ms;
+}
+
+void vm_job_last_host(const struct cluster *c, const struct vm *vm, Hv__HvJob *job)
+{
+	const struct node *last = cluster_node(c, vm->downtime.node);
+
+	if (!vm->downtime.node || vm->downtime.node == vm->node)
+		return;
+	job->last_uncopied = last && (last->feature < gate_level(GATE_ALL_KEPT) ||
+				      setup_lists(last->setup.uncopied_vms, vm->name) ||
+				      setup_lists(last->setup.uncopied_vms, SETUP_MORE_VMS));
+	if (job->last_uncopied || !last || last->state != NODE_ONLINE)
+		job->last_host = last ? last->name : (char *)"a removed host";
 }
 
 Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_xml_fn *xml)

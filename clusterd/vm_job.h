@@ -7,6 +7,8 @@
 #include "resource/state/cluster.h"
 
 uint32_t vm_job_timeout_ms(const struct operation *op, uint64_t now_us);
+/* For a start: names the VM's last host, if its latest firmware state may be only there. Borrows. */
+void vm_job_last_host(const struct cluster *c, const struct vm *vm, Hv__HvJob *job);
 
 typedef bool vm_xml_fn(const struct vm *vm, char **ret, size_t *ret_len, char **ret_why);
 /* NULL: the operation is no step of a task. The result borrows from the state. */

@@ -554,7 +554,7 @@ static const char *compose(struct hypervisord *h)
 	open_register(h);
 	migrate_init(wake_from_thread);
 	vm_files_init(h->opt.state_dir);
-	firmware_watch_init(h->mailbox, h->opt.state_dir);
+	firmware_watch_init(h->mailbox, h->opt.state_dir, setup_take_uncopied, h->setup);
 	reset_init(h->opt.uri, h->opt.state_dir);
 	h->guest_health = guest_health_new(h->loop, h->mailbox, probe, &guest_health_hooks);
 	h->devices = devices_new(h->loop, h->mailbox, h->pool, on_devices, h);

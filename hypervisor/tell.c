@@ -139,6 +139,8 @@ void tell_setup(struct link *l, const struct setup_seen *s)
 	body.cpu_models = (char *)s->cpu.models;
 	body.cpu_features = (char *)s->cpu.features;
 	body.machines = (char *)s->cpu.machines;
+	body.uncopied_vms = (char *)s->uncopied.vms;
+	body.uncopied_text = (char *)s->uncopied.text;
 	m.setup = &body;
 	send_body(l, &m, HV__HV_MESSAGE__BODY_SETUP);
 }

@@ -31,10 +31,12 @@ static void read_vm(const struct vm *vm, struct kept_list *ret)
 		kept_add_disk(vm->snapshots.files[i].path, ret);
 }
 
+/* An XML need not name its NVRAM: libvirt names it after the VM then. */
 static bool names_a_disk_of(const struct kept_list *mine, const struct vm *vm)
 {
-	for (size_t i = 0; i < mine->count; i++)
-		if (mine->at[i].kind != KEPT_BOOT_FILE && has_word(vm, mine->at[i].word))
+	for (const struct kept *k = mine->at; k < mine->at + mine->count; k++)
+		if ((k->kind != KEPT_BOOT_FILE && has_word(vm, k->word)) ||
+		    (k->kind == KEPT_NVRAM && strstr(k->name, vm->name)))
 			return true;
 	return false;
 }
@@ -78,6 +80,19 @@ char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, siz
 
 	kept_read(xml, len, &mine);
 	return find_disk(c, uuid, &mine, devices_only);
+}
+
+char *clash_nvram(const struct cluster *c, const struct vm *vm, const char *xml)
+{
+	_cleanup_kept_ struct kept_list before = {0};
+	_cleanup_kept_ struct kept_list after = {0};
+	struct kept_list nvram = {.count = 1};
+
+	kept_read(vm->xml->data, vm->xml->len, &before);
+	kept_read(xml, strlen(xml), &after);
+	nvram.at = (struct kept *)kept_first(&after, KEPT_NVRAM);
+	return nvram.at && !kept_has_like(&before, nvram.at) ? find_disk(c, vm->uuid, &nvram, false)
+							     : NULL;
 }
 
 char *clash_files(const struct cluster *c, const char *uuid, char *const *paths, size_t n)

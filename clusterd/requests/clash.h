@@ -23,6 +23,8 @@ char *clash_disk(const struct cluster *c, const char *uuid, const void *xml, siz
 		 bool devices_only);
 /* The same for a VM of the cluster, with the disks that it has now. */
 char *clash_disk_of(const struct cluster *c, const struct vm *vm);
+/* The same for an NVRAM file that the VM would get by this XML. */
+char *clash_nvram(const struct cluster *c, const struct vm *vm, const char *xml);
 /* "MAC address 52:54:00:00:00:01 is that of VM db1", the same way. */
 char *clash_mac(const struct cluster *c, const char *uuid, const char *xml);
 /* As clash_disk(), for files that are to be written. */

@@ -220,6 +220,12 @@ static void of_snapshot_task(const struct asking *a)
 	add_own_tree(a);
 }
 
+/* The step adds the NVRAM that the revert overwrites, which only the snapshot's definition names. */
+static void of_branch(const struct asking *a)
+{
+	a->q->vms_only = true;
+}
+
 #define KEEP_SNAPSHOTS "leave the snapshots as they are while it is needed"
 
 static const struct row {
@@ -233,6 +239,7 @@ static const struct row {
     {"change-delete", of_detached, "keep the file, which is detached now"},
     {"snapshot-inspect", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-check", of_snapshot_task, KEEP_SNAPSHOTS},
+    {"snapshot-branch", of_branch, "give that VM an NVRAM file of its own first"},
     {"snapshot-commit", of_commit, KEEP_SNAPSHOTS},
     {"snapshot-remove", of_remove, KEEP_SNAPSHOTS},
 };
@@ -283,7 +290,7 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 	if (!kept_cache_fill(cache, c))
 		return false;
 	row->fill(&(struct asking){.vm = vm, .kept = kept_cache_of(cache, vm), .q = q});
-	if (!q->n_files && !q->n_attached)
+	if (!q->n_files && !q->n_attached && row->fill != of_branch)
 		return true;
 	message_set(&q->way_out, row->way_out);
 	for (size_t i = 0; i < cluster_vm_count(c); i++)

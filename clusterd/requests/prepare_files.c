@@ -36,8 +36,11 @@ enum hv_rc prepare_rename(const struct cluster *c, Hv__VmTask *task, struct comm
 	rename.name = asked->name;
 	rename.former_xml_sum = (ProtobufCBinaryData){CONTENT_NAME_LEN, vm->xml->name};
 	repack(task, &rename.base);
+	plan->text = clash_nvram(c, vm, rename.xml);
 	free(rename.xml);
-	return HV_OK;
+	if (plan->text)
+		plan->hint = "another name: libvirt names the VM's NVRAM file after it";
+	return plan->text ? HV_REFUSED : HV_OK;
 }
 
 /* Returns the bytes added. */

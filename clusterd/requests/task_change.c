@@ -119,6 +119,11 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 		plan->hint = "another file, or 'hvcluster disk remove' for that VM first";
 		return HV_REFUSED;
 	}
+	plan->text = clash_nvram(c, vm, change->xml);
+	if (plan->text) {
+		plan->hint = "another file in <nvram>";
+		return HV_REFUSED;
+	}
 	plan->warning = warning_of(c, vm, change->xml);
 	if (!plan->warning && strcmp(change->verb, "disk remove") == 0)
 		plan->warning = detached_overlay(vm, xml, change->xml);

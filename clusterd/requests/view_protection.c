@@ -5,6 +5,7 @@
 #include "clusterd/requests/kept_cache.h"
 #include "resource/controller/list_change.h"
 #include "resource/placement/storage.h"
+#include "resource/state/setup.h"
 
 /* The folder or pool of a disk. */
 static bool is_place_of(const struct kept *k, const char *place)
@@ -61,7 +62,7 @@ static const char *ties_to_host(const struct view *v, const struct vm *vm)
 	return place;
 }
 
-/* NULL: each VM that runs has its storage on another host, too. */
+/* NULL: each VM that runs has all that it keeps on another host, too. */
 static char *missing_storage(const struct view *v)
 {
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
@@ -75,6 +76,12 @@ static char *missing_storage(const struct view *v)
 			    "VM %s cannot fail over, because no other host has all of its "
 			    "storage (%s). See 'hvcluster storage list'",
 			    vm->name, place);
+		if (vm->node &&
+		    setup_lists(cluster_node(v->c, vm->node)->setup.uncopied_vms, vm->name))
+			return hv_xasprintf(
+			    "VM %s would fail over without its latest UEFI settings or TPM "
+			    "state. See 'hvcluster check'",
+			    vm->name);
 	}
 	return NULL;
 }

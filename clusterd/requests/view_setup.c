@@ -5,6 +5,8 @@
  */
 #include "clusterd/requests/view_items.h"
 
+#include "resource/state/setup.h"
+
 #include <string.h>
 
 static char *lock_differs(const struct node *n, const char *wanted)
@@ -22,17 +24,6 @@ static char *lock_differs(const struct node *n, const char *wanted)
 			    wanted, strcmp(has, "none") == 0 ? "no lock manager" : has, wanted);
 }
 
-/* Is `name` one of the words in `list`? */
-static bool lists(const char *list, const char *name)
-{
-	size_t len = strlen(name);
-
-	for (const char *p = list; p && *p; p += strcspn(p, " "), p += *p == ' ')
-		if (strcspn(p, " ") == len && strncmp(p, name, len) == 0)
-			return true;
-	return false;
-}
-
 /*
  * libvirt of node `n` has to find `to` by its name, and cannot. Not shown while `to` has faults of
  * its own, because its next certificate has the address.
@@ -42,7 +33,7 @@ static char *cannot_find(const struct view *v, const struct node *n, const struc
 	const struct host_setup *there = &to->setup;
 	bool tls = cluster_migration_tls(v->c);
 
-	if (!there->hook || !lists(n->setup.unknown_names, to->name) ||
+	if (!there->hook || !setup_lists(n->setup.unknown_names, to->name) ||
 	    *(tls ? there->tls_address : there->tcp_address) ||
 	    (tls && (*there->certificate || *there->listener)))
 		return NULL;
@@ -122,6 +113,7 @@ size_t view_setup_faults(const struct view *v, const struct node *n, char *ret[V
 		add(&f, CHECK_DISK_LOCK, lock_differs(n, wanted));
 	else if (*s->disk_lock_text && strcmp(wanted, "none") != 0)
 		add(&f, CHECK_DISK_LOCK, hv_xstrdup(s->disk_lock_text));
+	add(&f, CHECK_FIRMWARE_COPY, setup_uncopied_text(s));
 	between_hosts(v, n, &f);
 	return f.count;
 }

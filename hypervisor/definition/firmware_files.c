@@ -47,16 +47,16 @@ bool firmware_is_local(const Hv__FirmwareFiles *files, Hv__FirmwarePart__Kind ki
 
 const char *firmware_words(const Hv__FirmwareFiles *files)
 {
-	if (!files->nvram_local)
-		return "TPM state";
-	return *files->tpm ? "UEFI settings and TPM state" : "UEFI settings";
+	if (!*files->tpm)
+		return "UEFI settings";
+	return files->nvram_local ? "UEFI settings and TPM state" : "TPM state";
 }
 
 char *firmware_without_folder(const char *xml)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(xml, strlen(xml));
 
-	if (!files ||
+	if (!files || (!files->nvram_local && !*files->tpm) ||
 	    strncmp(files->copy, KEPT_SPARE_FOLDER "/", strlen(KEPT_SPARE_FOLDER "/")) != 0)
 		return NULL;
 	return hv_xasprintf(

@@ -6,9 +6,13 @@
 #include "hypervisor/definition/kept.h"
 #include "proto/vmfiles.pb-c.h"
 
+/* Output of vm-files: the VM may start; an NVRAM outside libvirt's folder is on the host's own disk. */
 #define FIRMWARE_IN_PLACE "in place"
+#define FIRMWARE_OWN_DISK "own disk"
 /* In the state directory: a file for each VM, which is empty until its local files were offered. */
 #define FIRMWARE_MARKS "firmware"
+/* The suffix of a second one, which exists while the copy lacks a run of the guest on this host. */
+#define FIRMWARE_AHEAD ".ahead"
 
 /* NULL: the VM has neither. The caller frees the message. */
 Hv__FirmwareFiles *firmware_files(const void *xml, size_t len);

@@ -261,6 +261,17 @@ static void read_tpm(xmlNodePtr devices, const char *uuid, struct kept_list *lis
 	}
 }
 
+/* Only a host can tell whether a folder apart from the disks is shared. */
+static bool may_be_local(const struct kept_list *list, const struct kept *nvram)
+{
+	_cleanup_free_ char *folder = folder_of(nvram->path);
+	const char *dot = strrchr(folder, '.');
+
+	return nvram->local || (*nvram->path == '/' && !nvram->device &&
+				!(dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0) &&
+				!(list->folder && strcmp(folder, list->folder) == 0));
+}
+
 static void add_firmware(const char *uuid, struct kept_list *list)
 {
 	const struct kept like = {.kind = KEPT_FIRMWARE, .raw = true, .optional = true};
@@ -268,7 +279,7 @@ static void add_firmware(const char *uuid, struct kept_list *list)
 	_cleanup_free_ char *file = hv_xasprintf("%s" FIRMWARE_SUFFIX, uuid);
 	_cleanup_free_ char *path = kept_beside(list, file);
 
-	if (kept_first(list, KEPT_TPM) || (nvram && nvram->local))
+	if (kept_first(list, KEPT_TPM) || (nvram && may_be_local(list, nvram)))
 		add_path(list, like, path);
 }
 

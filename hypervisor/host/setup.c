@@ -418,6 +418,15 @@ void setup_read_cpu(struct setup *s, struct conn *conn)
 	pool_submit(s->pool, &s->cpu_task);
 }
 
+void setup_take_uncopied(const struct firmware_uncopied *uncopied, void *setup)
+{
+	struct setup *s = setup;
+
+	s->told.uncopied = *uncopied;
+	if (s->ever)
+		s->changed(&s->told, s->user);
+}
+
 static void look_done(struct pool_task *task)
 {
 	struct setup *s = (struct setup *)task;
@@ -426,6 +435,7 @@ static void look_done(struct pool_task *task)
 	if (s->conn && !s->cpu_busy && !s->cpu_known)
 		setup_read_cpu(s, s->conn);
 	s->seen.cpu = s->told.cpu;
+	s->seen.uncopied = s->told.uncopied;
 	if (!s->ever || memcmp(&s->seen, &s->told, sizeof(s->seen)) != 0) {
 		s->told = s->seen;
 		s->ever = true;

@@ -25,6 +25,7 @@
 #include "hypervisor/migration/addresses.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/job/pool.h"
+#include "hypervisor/running/firmware_watch.h"
 #include "proto/ids.h"
 
 #include <qb/qbloop.h>
@@ -36,7 +37,9 @@ struct setup_seen {
 	char disk_lock[16], disk_lock_text[HV_TEXT_MAX];
 	struct addresses at;
 	char host_uuid[HV_UUID_LEN + 1], unknown_names[HV_TEXT_MAX];
-	struct host_cpu cpu; /* from libvirt: setup_look() leaves it empty */
+	/* setup_look() leaves these empty: */
+	struct host_cpu cpu; /* from libvirt */
+	struct firmware_uncopied uncopied;
 };
 struct setup_place {
 	const char *root; /* "": this host */
@@ -55,5 +58,7 @@ struct setup *setup_new(qb_loop_t *loop, struct pool *pool,
 			void (*changed)(const struct setup_seen *seen, void *user), void *user);
 /* Reads the host's CPU. Call after each new connection to libvirt. */
 void setup_read_cpu(struct setup *s, struct conn *conn);
+/* For firmware_watch_init(). */
+void setup_take_uncopied(const struct firmware_uncopied *uncopied, void *setup);
 
 #endif

@@ -119,6 +119,7 @@ static void job_freep(struct job **j)
 	hv__hv_task__free_unpacked((*j)->task, NULL);
 	free((*j)->memory_file);
 	free((*j)->leftover);
+	free((*j)->last_host);
 	free_texts((*j)->overlays);
 	free_texts((*j)->places);
 	job_forget_found(*j);
@@ -468,6 +469,8 @@ static struct job_private *append(struct job_table *t, const Hv__HvJob *r)
 	j->restarts = r->restarts;
 	j->memory_file = hv_xstrdup(r->memory_file);
 	j->leftover = hv_xstrdup(r->leftover);
+	j->last_host = hv_xstrdup(r->last_host);
+	j->last_uncopied = r->last_uncopied;
 	j->set_clock = r->set_clock;
 	j->find_overlays = r->find_overlays;
 	j->starts_at_a_time = r->starts_at_a_time;

@@ -74,7 +74,9 @@ struct job {
 	uint32_t timeout_ms;
 	uint32_t starts_at_a_time; /* START; 0: as many as the processors allow */
 	bool paused_ok, unsafe, clear_text;
-	bool check_target, restarts;  /* compat/target.h; the first is cleared by the check */
+	bool check_target, restarts; /* compat/target.h; the first is cleared by the check */
+	char *last_host;	     /* START: as in HvJob, also the next */
+	bool last_uncopied;
 	char *memory_file, *leftover; /* save.h; "": none */
 	bool set_clock;
 	Hv__HvResetIf reset_if;

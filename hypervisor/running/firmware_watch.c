@@ -8,6 +8,7 @@
 #include "proto/thread.h"
 
 #include <qb/qblog.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -23,14 +24,16 @@ struct watched {
 	struct watched *next;
 	/* Behind the lock: */
 	Hv__FirmwareFiles *files;
-	char *former; /* copy, until it is moved */
+	char *former;	/* copy, until it is moved */
+	char *uncopied; /* why the copy lacks changes of the local files; NULL: it does not */
 	bool told;
 	/* The thread's: */
 	Hv__FirmwareFiles *own;
 	struct program *program;
-	uint64_t stamp; /* of the local files when the program began */
+	uint64_t stamp;	 /* of the local files when the program began */
+	uint64_t copied; /* the stamp of the latest success */
 	uint64_t began_us, due_us;
-	bool guest, confirming, failing;
+	bool guest, confirming;
 };
 
 static struct {
@@ -39,6 +42,8 @@ static struct {
 	struct watched *list; /* only the thread takes an item out */
 	struct mailbox *mailbox;
 	const char *state_dir;
+	void (*changed)(const struct firmware_uncopied *uncopied, void *user);
+	void *user;
 	bool told;
 } watch = {.lock = PTHREAD_MUTEX_INITIALIZER, .news = PTHREAD_COND_INITIALIZER};
 
@@ -78,52 +83,84 @@ static char *former_copy(const Hv__FirmwareFiles *files)
 	return copy;
 }
 
-static struct program *start(const char *verb, Hv__FirmwareJob *job)
+struct program *firmware_program(const char *verb, Hv__FirmwareJob job)
 {
 	_cleanup_free_ char *word = hv_xasprintf("firmware-%s", verb);
+	_cleanup_free_ char *former = former_copy(job.files);
 
-	job->state_dir = (char *)watch.state_dir;
-	return vm_files_start(word, &job->base);
-}
-
-struct program *firmware_program(const char *verb, const Hv__FirmwareFiles *files,
-				 const char *snapshot)
-{
-	_cleanup_free_ char *former = former_copy(files);
-	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
-
-	job.files = (Hv__FirmwareFiles *)files;
 	job.former_copy = former;
-	job.snapshot = (char *)(snapshot ? snapshot : "");
-	return start(verb, &job);
+	job.state_dir = (char *)watch.state_dir;
+	return vm_files_start(word, &job.base);
 }
 
-static void log_text(void *text)
+/* ---- copies that fail */
+
+static bool has_mark(const Hv__FirmwareFiles *files, const char *suffix)
 {
-	qb_log(LOG_WARNING, "%s", (char *)text);
-	free(text);
+	_cleanup_free_ char *mark =
+	    hv_xasprintf("%s/" FIRMWARE_MARKS "/%s%s", watch.state_dir, files->uuid, suffix);
+	struct stat st;
+
+	return stat(mark, &st) == 0 && st.st_size;
 }
 
-static void complain(const Hv__FirmwareFiles *files, const char *why)
+/* Main loop. */
+static void tell_uncopied(void *data _unused_)
 {
-	mailbox_post(watch.mailbox, log_text,
-		     hv_xasprintf("VM %s: a start on another host would miss changes of its %s: %s",
-				  files->name, firmware_words(files), why));
+	struct firmware_uncopied u = {0};
+	size_t len = 0;
+
+	pthread_mutex_lock(&watch.lock);
+	for (const struct watched *w = watch.list; w && len < sizeof(u.vms); w = w->next) {
+		bool fits = len + strlen(w->files->name) + sizeof("  ...") <= sizeof(u.vms);
+
+		if (!w->uncopied || !*w->files->copy)
+			continue;
+		if (!len)
+			snprintf(u.text, sizeof(u.text), "%s", w->uncopied);
+		len += (size_t)snprintf(u.vms + len, sizeof(u.vms) - len, "%s%s", len ? " " : "",
+					fits ? w->files->name : "...");
+		if (!fits)
+			break;
+	}
+	pthread_mutex_unlock(&watch.lock);
+	if (*u.vms)
+		qb_log(LOG_WARNING, "the UEFI settings or TPM state of %s are not copied: %s",
+		       u.vms, u.text);
+	watch.changed(&u, watch.user);
+}
+
+/* With the lock. NULL: the copy has all that this host has. */
+static void set_uncopied(struct watched *w, const char *why)
+{
+	if (!why == !w->uncopied)
+		return;
+	free(w->uncopied);
+	w->uncopied = why ? hv_xstrdup(why) : NULL;
+	mailbox_post(watch.mailbox, tell_uncopied, NULL);
 }
 
 void firmware_flush(const char *uuid)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = NULL;
 	_cleanup_free_ char *why = NULL;
-	const struct watched *w;
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+	struct watched *w;
 
 	pthread_mutex_lock(&watch.lock);
 	w = find(uuid);
-	files = w && *w->files->copy ? copy_of(w->files) : NULL;
+	job.files = files = w && *w->files->copy ? copy_of(w->files) : NULL;
 	pthread_mutex_unlock(&watch.lock);
-	if (files &&
-	    program_run(firmware_program("sync", files, NULL), FIRMWARE_FLUSH_MS, &why) != HV_OK)
-		complain(files, why);
+	if (!files)
+		return;
+	if (program_run(firmware_program("sync", job), FIRMWARE_FLUSH_MS, &why) != HV_OK &&
+	    !has_mark(files, FIRMWARE_AHEAD))
+		return;
+	pthread_mutex_lock(&watch.lock);
+	w = find(uuid);
+	if (w)
+		set_uncopied(w, why);
+	pthread_mutex_unlock(&watch.lock);
 }
 
 /* ---- the thread */
@@ -144,19 +181,6 @@ static uint64_t stamp_of(const Hv__FirmwareFiles *files)
 	return stamp;
 }
 
-static char *mark_of(const Hv__FirmwareFiles *files)
-{
-	return hv_xasprintf("%s/" FIRMWARE_MARKS "/%s", watch.state_dir, files->uuid);
-}
-
-static bool has_offered(const Hv__FirmwareFiles *files)
-{
-	_cleanup_free_ char *mark = mark_of(files);
-	struct stat st;
-
-	return stat(mark, &st) == 0 && st.st_size;
-}
-
 /* A guest that has arrived paused has not written its NVRAM here yet, hence `runs_here`. */
 static void begin(struct watched *w, uint64_t stamp)
 {
@@ -170,26 +194,33 @@ static void begin(struct watched *w, uint64_t stamp)
 	w->began_us = mono_us();
 	w->due_us = 0;
 	job.files = w->own;
-	job.former_copy = former;
 	job.qemu = w->own->runs_here ? qemu : 0;
-	if (stamp || *former || !has_offered(w->own))
-		w->program = start("sync", &job);
+	if (stamp || *former || !has_mark(w->own, "") || has_mark(w->own, FIRMWARE_AHEAD) ||
+	    (*w->own->nvram && !w->own->nvram_local))
+		w->program = firmware_program("sync", job);
 }
 
 static void finish(struct watched *w, const char *error)
 {
-	if (error && !w->failing)
-		complain(w->own, error);
-	w->failing = error;
+	bool behind =
+	    error && (has_mark(w->own, FIRMWARE_AHEAD) || (w->guest && w->stamp != w->copied));
+
+	if (program_wait(w->program, 0) &&
+	    strcmp(program_output(w->program), FIRMWARE_OWN_DISK) == 0)
+		w->own->nvram_local = true;
+	if (!error)
+		w->copied = w->stamp;
 	if (error)
-		w->due_us = mono_us() + (w->guest ? RETRY_US : REPEAT_US);
+		w->due_us = mono_us() + (w->guest || behind ? RETRY_US : REPEAT_US);
 	else if (w->guest)
 		w->due_us = mono_us() + (w->confirming ? CONFIRM_US : REPEAT_US);
-	program_free(steal_ptr(w->program));
 	pthread_mutex_lock(&watch.lock);
+	if (behind || !error)
+		set_uncopied(w, error);
 	if (!error && !w->told)
 		free(steal_ptr(w->former));
 	pthread_mutex_unlock(&watch.lock);
+	program_free(steal_ptr(w->program));
 }
 
 static void take_news(struct watched *w)
@@ -240,8 +271,9 @@ static void drop_unwatched(void)
 			at = &w->next;
 			continue;
 		}
-		mark = mark_of(w->files);
+		mark = hv_xasprintf("%s/" FIRMWARE_MARKS "/%s", watch.state_dir, w->files->uuid);
 		unlink(mark);
+		set_uncopied(w, NULL);
 		*at = w->next;
 		message_freep(&w->files);
 		message_freep(&w->own);
@@ -275,8 +307,12 @@ static void *run(void *data _unused_)
 	return NULL;
 }
 
-void firmware_watch_init(struct mailbox *mailbox, const char *state_dir)
+void firmware_watch_init(struct mailbox *mailbox, const char *state_dir,
+			 void (*changed)(const struct firmware_uncopied *uncopied, void *user),
+			 void *user)
 {
+	watch.changed = changed;
+	watch.user = user;
 	watch.mailbox = mailbox;
 	watch.state_dir = state_dir;
 	hv_assert(thread_start(run, NULL));
@@ -299,6 +335,8 @@ void firmware_watch(const Hv__FirmwareFiles *files)
 	}
 	message_freep(&w->files);
 	w->files = copy_of(files);
+	if (w->uncopied) /* the VM may have a new name */
+		mailbox_post(watch.mailbox, tell_uncopied, NULL);
 	w->told = watch.told = true;
 	pthread_cond_signal(&watch.news);
 	pthread_mutex_unlock(&watch.lock);

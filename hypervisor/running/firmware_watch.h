@@ -12,19 +12,27 @@
 #include "hypervisor/definition/firmware_files.h"
 #include "hypervisor/disk/program.h"
 #include "hypervisor/job/mailbox.h"
+#include "proto/ids.h"
 
 #define FIRMWARE_LOOK_MS 200
 #define FIRMWARE_COPY_MS 20000
 #define FIRMWARE_FLUSH_MS 5000 /* a storage that hangs must not hold up the end of a VM for long */
 
-void firmware_watch_init(struct mailbox *mailbox, const char *state_dir);
+/* The VMs whose latest state only this host has, as in HostSetup. */
+struct firmware_uncopied {
+	char vms[HV_OPTION_MAX], text[HV_TEXT_MAX];
+};
+
+/* `changed` is called from the main loop. */
+void firmware_watch_init(struct mailbox *mailbox, const char *state_dir,
+			 void (*changed)(const struct firmware_uncopied *uncopied, void *user),
+			 void *user);
 /* Main loop. Takes what clusterd has sent. */
 void firmware_watch(const Hv__FirmwareFiles *files);
 
 /* Any thread. */
-/* Starts "vm-files firmware-VERB". `snapshot` may be NULL. */
-struct program *firmware_program(const char *verb, const Hv__FirmwareFiles *files,
-				 const char *snapshot);
+/* Starts "vm-files firmware-VERB", and adds to the job what this host knows. */
+struct program *firmware_program(const char *verb, Hv__FirmwareJob job);
 /* Copies the last changes of a guest that has ended, before another host may start it. Blocks. */
 void firmware_flush(const char *uuid);
 

@@ -27,16 +27,28 @@ static bool firmware_ready(struct job *j, char **note)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(j->xml, j->xml_len);
 	_cleanup_program_ struct program *p = NULL;
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+	const char *remark;
 
 	if (!files || !*files->copy)
 		return true;
 	atomic_store(&j->doing, "putting its UEFI settings and TPM state in place");
-	p = firmware_program("start", files, NULL);
-	if (!program_wait(p, FIRMWARE_COPY_MS))
+	job.files = files;
+	job.last_host = j->last_host;
+	job.last_uncopied = j->last_uncopied;
+	p = firmware_program("start", job);
+	if (!program_wait(p, FIRMWARE_COPY_MS)) {
 		job_finish(j, HV_IO, "the storage of %s does not answer", files->copy);
-	else if (strcmp(program_output(p), FIRMWARE_IN_PLACE) != 0)
+		return false;
+	}
+	if (strncmp(program_output(p), FIRMWARE_IN_PLACE, strlen(FIRMWARE_IN_PLACE)) != 0) {
 		job_finish(j, HV_IO, "%s", program_error(p));
-	else if (program_error(p))
+		return false;
+	}
+	remark = program_output(p) + strlen(FIRMWARE_IN_PLACE);
+	if (*remark)
+		warn(note, hv_xstrdup(remark));
+	if (program_error(p))
 		warn(note, hv_xasprintf("a start on another host will miss this run's %s: %s",
 					firmware_words(files), program_error(p)));
 	return j->rc == HV_OK;

@@ -56,6 +56,7 @@ enum job_step files_step(struct step *s)
 		plan.uuid = s->job->uuid;
 		plan.xml = (char *)s->xml;
 		plan.source_xml = s->task->other_xml;
+		plan.state_dir = (char *)state_dir;
 		plan.files = step_data(s, &hv__vm_files__descriptor);
 		s->state = vm_files_start(verb, &plan.base);
 		s->release = release;

@@ -11,17 +11,22 @@ bool step_firmware(struct step *s, const char *verb, const char *xml, const char
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(xml, strlen(xml));
 	_cleanup_free_ char *snapshot = hv_xasprintf("%s" FIRMWARE_SUFFIX, definition_file);
-	_cleanup_program_ struct program *p =
-	    files ? firmware_program(verb, files, snapshot) : NULL;
+	_cleanup_program_ struct program *p = NULL;
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
 
-	if (!p)
+	if (!files)
 		return true;
+	job.files = files;
+	job.snapshot = snapshot;
+	job.question = s->task->question;
+	p = firmware_program(verb, job);
 	if (!program_wait(p, FIRMWARE_COPY_MS)) {
 		job_finish(s->job, HV_TIMEOUT, "the storage of the VM's firmware does not answer");
 		return false;
 	}
 	if (program_error(p))
-		job_finish(s->job, HV_IO, "%s", program_error(p));
+		job_finish(s->job, program_status(p) == HV_REFUSED ? HV_REFUSED : HV_IO, "%s",
+			   program_error(p));
 	else if (ret_said && *program_output(p))
 		*ret_said = hv_xstrdup(program_output(p));
 	return !program_error(p);

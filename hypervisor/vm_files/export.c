@@ -45,7 +45,7 @@ static void add_file(struct pack *tar, FILE *sums, const Hv__NewFile *file, cons
 static void add_files(struct pack *tar, FILE *sums, const Hv__VmPlan *plan,
 		      const Hv__VmFiles *files)
 {
-	_cleanup_message_ Hv__FirmwareState *firmware = firmware_latest(plan->xml);
+	_cleanup_message_ Hv__FirmwareState *firmware = firmware_latest(plan->xml, plan->state_dir);
 	size_t part = 0, parts = 2 * files_count(files, HV__NEW_FILE__KIND__DISK);
 
 	for (size_t i = 0; i < files->n_files; i++) {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/firmware.h"
 
-#include <errno.h>
+#include "hypervisor/vm_files/vm_files.h"
+
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
@@ -13,12 +14,21 @@
 
 #define OFFER_S 2 /* for the other hosts to offer their files, when a VM is new in the cluster */
 #define READ_TRIES 20
-#define REPLACED ".replaced"
+
+enum ahead {
+	NOT_AHEAD,
+	AHEAD,	  /* the copy lacks a run of the guest on this host */
+	DIVERGED, /* the same, and another host has written the copy since */
+};
 
 struct keeper {
 	const Hv__FirmwareFiles *files;
 	Hv__FirmwareState *state; /* of the copy */
+	char *sum;		  /* of the copy as it was read */
+	enum ahead ahead;
 	bool changed;
+	bool used;	 /* the change is the guest's, or the guest is about to start */
+	bool own_disk;	 /* firmware_find_local() */
 	bool runs;	 /* the guest uses the local files now */
 	bool first_time; /* this host has not offered its files yet */
 	int mark;	 /* locked; -1: none */
@@ -27,15 +37,11 @@ struct keeper {
 static void keeper_done(struct keeper *k)
 {
 	message_freep(&k->state);
+	free(k->sum);
 	if (k->mark >= 0)
 		close(k->mark);
 }
 #define _cleanup_keeper_ _cleanup_(keeper_done)
-
-static bool same_bytes(ProtobufCBinaryData a, ProtobufCBinaryData b)
-{
-	return a.len == b.len && (!a.len || memcmp(a.data, b.data, a.len) == 0);
-}
 
 static char *origin_of(const char *path)
 {
@@ -54,7 +60,7 @@ static ProtobufCBinaryData read_steady(const char *path)
 
 	for (int i = 0; i < READ_TRIES; i++) {
 		ProtobufCBinaryData again = firmware_file_read(path);
-		bool same = same_bytes(bytes, again);
+		bool same = firmware_same(bytes, again);
 
 		free(bytes.data);
 		bytes = again;
@@ -64,33 +70,41 @@ static ProtobufCBinaryData read_steady(const char *path)
 	fail(HV_BUSY, "%s keeps changing", path);
 }
 
-/* QEMU's user owns these folders, so a link in them is not followed. */
-static bool is_plain(const char *path, struct stat *ret)
+static bool local_wins(const struct keeper *k, const Hv__FirmwarePart *part, bool ours,
+		       uint64_t mtime_s)
 {
-	return lstat(path, ret) == 0 && S_ISREG(ret->st_mode) && ret->st_size;
+	if (!part || k->runs || k->ahead == AHEAD)
+		return true;
+	if (ours)
+		return mtime_s >= part->time_s;
+	return (part->found || k->first_time || k->ahead == DIVERGED) && mtime_s > part->time_s;
 }
 
 static void take_local(struct keeper *k, Hv__FirmwarePart__Kind kind)
 {
 	_cleanup_free_ char *path = firmware_path(k->files, kind), *origin = origin_of(path);
 	Hv__FirmwarePart *part = firmware_part(k->state, kind);
-	bool ours = part && strcmp(part->origin, origin) == 0;
-	bool claimed = ours && !part->found, open = !part || part->found || k->first_time;
+	bool ours = part && strcmp(part->origin, origin) == 0, claimed = ours && !part->found;
 	uint64_t now_s = firmware_now_s();
 	ProtobufCBinaryData bytes;
 	struct stat st;
 
-	if (!is_plain(path, &st))
+	if (!firmware_is_plain(path, &st))
 		return;
-	if (!k->runs && (!(ours || open) || (part && (uint64_t)st.st_mtime + ours <= part->time_s)))
+	if (!local_wins(k, part, ours, (uint64_t)st.st_mtime)) {
+		/* Not only at the next start: a guest that migrates here overwrites the file, too. */
+		if (k->first_time || k->ahead == DIVERGED)
+			firmware_set_aside(k->files, part);
 		return;
+	}
 	bytes = read_steady(path);
-	if (bytes.len && (!ours || !same_bytes(bytes, part->data) || (k->runs && !claimed))) {
+	if (bytes.len && (!ours || !firmware_same(bytes, part->data) || (k->runs && !claimed))) {
 		part = firmware_part_set(k->state, kind, bytes);
 		message_set(&part->origin, origin);
-		part->found = !k->runs && !claimed;
-		part->time_s = part->found ? (uint64_t)st.st_mtime : now_s;
+		part->found = !k->runs && !claimed && k->ahead == NOT_AHEAD;
+		part->time_s = k->runs ? now_s : (uint64_t)st.st_mtime;
 		k->changed = true;
+		k->used |= !part->found;
 	}
 	free(bytes.data);
 }
@@ -127,6 +141,54 @@ static int open_mark(const Hv__FirmwareJob *job, struct stat *ret)
 	return fd;
 }
 
+/* Another sum after each write of the copy, and for other local files. */
+static char *sum_of(const struct keeper *k)
+{
+	struct sha256_ctx sum;
+
+	sha256_init(&sum);
+	sha256_update(&sum, strlen(k->files->nvram), (const uint8_t *)k->files->nvram);
+	FIRMWARE_EACH (kind) {
+		const Hv__FirmwarePart *part = firmware_part(k->state, kind);
+
+		if (!part)
+			continue;
+		sha256_update(&sum, strlen(part->origin) + 1, (const uint8_t *)part->origin);
+		sha256_update(&sum, sizeof(part->time_s), (const uint8_t *)&part->time_s);
+		if (part->data.len)
+			sha256_update(&sum, part->data.len, part->data.data);
+	}
+	return sum_finish(&sum);
+}
+
+static char *ahead_path(const Hv__FirmwareJob *job)
+{
+	return hv_xasprintf("%s/" FIRMWARE_MARKS "/%s" FIRMWARE_AHEAD, job->state_dir,
+			    job->files->uuid);
+}
+
+static enum ahead ahead_read(const Hv__FirmwareJob *job, const char *sum)
+{
+	_cleanup_free_ char *path = ahead_path(job);
+	_cleanup_free_ char *then = (char *)firmware_file_read(path).data;
+
+	if (!then)
+		return NOT_AHEAD;
+	return strcmp(then, sum) == 0 ? AHEAD : DIVERGED;
+}
+
+/* A failure of the host's own disk must not keep the copy from being written. */
+static void ahead_write(const char *path, const char *sum)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return;
+	dprintf(fd, "%s", sum);
+	fsync(fd);
+	close(fd);
+}
+
 /* The former copy is read first: another host deletes it once it has written the new one. */
 static struct keeper keeper_open(const Hv__FirmwareJob *job)
 {
@@ -136,6 +198,7 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 
 	if (*job->state_dir)
 		k.mark = open_mark(job, &st);
+	k.own_disk = firmware_find_local(job->files);
 	k.first_time = !st.st_size;
 	k.runs = job->qemu > 0 && kill(job->qemu, 0) == 0;
 	if (*job->former_copy && *k.files->copy)
@@ -144,6 +207,8 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 	if (!k.state)
 		k.state = MESSAGE_NEW(firmware_state);
 	take_former(&k, former);
+	k.sum = sum_of(&k);
+	k.ahead = k.mark >= 0 ? ahead_read(job, k.sum) : NOT_AHEAD;
 	FIRMWARE_EACH (kind)
 		if (firmware_is_local(k.files, kind))
 			take_local(&k, kind);
@@ -162,8 +227,13 @@ static void delete_former(const char *former, const char *copy)
 
 static void keeper_save(const struct keeper *k, const Hv__FirmwareJob *job)
 {
+	_cleanup_free_ char *ahead = ahead_path(job);
+
+	if (k->used && k->ahead != AHEAD)
+		ahead_write(ahead, k->sum);
 	if (k->changed)
 		firmware_state_write(k->files->copy, k->state);
+	unlink(ahead);
 	if (*job->former_copy && *k->files->copy)
 		delete_former(job->former_copy, k->files->copy);
 	if (k->first_time)
@@ -174,53 +244,12 @@ void firmware_sync(const Hv__FirmwareJob *job)
 {
 	_cleanup_keeper_ struct keeper k = keeper_open(job);
 
+	if (k.own_disk)
+		dprintf(STDOUT_FILENO, FIRMWARE_OWN_DISK);
 	keeper_save(&k, job);
 }
 
 /* ---- from the copy to the local files */
-
-/* libvirt sets a TPM up only if its folder is missing. */
-static void remove_local(const char *path, Hv__FirmwarePart__Kind kind)
-{
-	_cleanup_free_ char *folder = path_folder(path), *aside = hv_xasprintf("%s" REPLACED, path);
-
-	file_delete(path);
-	file_delete(aside);
-	if (kind == HV__FIRMWARE_PART__KIND__NVRAM || !file_exists(folder))
-		return;
-	folder_clear(folder);
-	rmdir(folder);
-}
-
-static void put_local(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *part,
-		      const char *path)
-{
-	_cleanup_free_ char *folder = path_folder(path), *aside = hv_xasprintf("%s" REPLACED, path);
-	ProtobufCBinaryData bytes = {0};
-	struct stat st;
-	bool exists = is_plain(path, &st), same;
-
-	if (exists)
-		bytes = firmware_file_read(path);
-	same = same_bytes(bytes, part->data);
-	free(bytes.data);
-	if (same)
-		return;
-	if (part->kind != HV__FIRMWARE_PART__KIND__NVRAM) {
-		_cleanup_free_ char *all = path_folder(files->tpm);
-
-		mkdir(all, 0711);
-		mkdir(files->tpm, 0711);
-	}
-	mkdir(folder, 0700);
-	/* A host that was down when the copy was begun may have the only file with the guest's keys. */
-	if (exists && ((uint64_t)st.st_mtime > part->time_s || !file_exists(aside)) &&
-	    rename(path, aside) != 0)
-		fail_errno("rename", path);
-	if (!exists && stat(folder, &st) != 0)
-		fail_errno("create", folder);
-	file_replace(path, part->data.data, part->data.len, &st);
-}
 
 static void wait_for_offers(const Hv__FirmwareJob *job)
 {
@@ -233,43 +262,66 @@ static void wait_for_offers(const Hv__FirmwareJob *job)
 		sleep(OFFER_S);
 }
 
+/* A host of this release offers its files as soon as it is up, unless it says that it cannot. */
+static bool lacks_last_run(const struct keeper *k, const Hv__FirmwareJob *job)
+{
+	size_t len = strlen(job->last_host);
+
+	for (size_t i = 0; i < k->state->n_parts; i++) {
+		const Hv__FirmwarePart *part = k->state->parts[i];
+
+		if (!part->found || (strncmp(part->origin, job->last_host, len) == 0 &&
+				     strchr(":.", part->origin[len])))
+			return job->last_uncopied;
+	}
+	return len;
+}
+
 void firmware_start(const Hv__FirmwareJob *job)
 {
 	_cleanup_keeper_ struct keeper k = {.mark = -1};
+	bool stale;
 
 	wait_for_offers(job);
 	k = keeper_open(job);
+	stale = lacks_last_run(&k, job);
 	FIRMWARE_EACH (kind) {
 		_cleanup_free_ char *path = firmware_path(k.files, kind), *origin = NULL;
 		Hv__FirmwarePart *part = firmware_part(k.state, kind);
 
 		if (!part || !firmware_is_local(k.files, kind))
 			continue;
-		if (part->data.len)
-			put_local(k.files, part, path);
-		else
-			remove_local(path, kind);
+		firmware_put_local(k.files, part);
 		origin = origin_of(path);
 		message_set(&part->origin, origin);
 		part->time_s = firmware_now_s();
 		part->found = false;
 	}
 	dprintf(STDOUT_FILENO, FIRMWARE_IN_PLACE);
-	k.changed = true; /* also without a part: a folder that takes no copy is noticed now */
+	if (!k.files->nvram_local && !*k.files->tpm)
+		return;
+	if (stale)
+		dprintf(
+		    STDOUT_FILENO,
+		    "the VM may have started with older or blank %s: the latest are on %s, which "
+		    "will set them aside (doc/operate/vms.md says how to get them back)",
+		    firmware_words(k.files), job->last_host);
+	/* Also without a part: a folder that takes no copy is noticed now. */
+	k.changed = k.used = true;
 	keeper_save(&k, job);
 }
 
 void firmware_delete(const Hv__FirmwareJob *job)
 {
+	_cleanup_free_ char *ahead = ahead_path(job);
 	struct stat st;
 	int mark = open_mark(job, &st);
 
-	FIRMWARE_EACH (kind) {
-		_cleanup_free_ char *path = firmware_path(job->files, kind);
-
+	firmware_find_local(job->files);
+	FIRMWARE_EACH (kind)
 		if (firmware_is_local(job->files, kind))
-			remove_local(path, kind);
-	}
+			firmware_delete_local(job->files, kind);
+	unlink(ahead);
 	rmdir(job->files->tpm);
 	unlink(job->files->copy); /* a late offer may have made it again */
 	if (mark >= 0)
@@ -299,10 +351,11 @@ static Hv__FirmwareState *latest(const Hv__FirmwareJob *job)
 	return state;
 }
 
-Hv__FirmwareState *firmware_latest(const char *xml)
+Hv__FirmwareState *firmware_latest(const char *xml, const char *state_dir)
 {
 	_cleanup_message_ Hv__FirmwareJob *job = MESSAGE_NEW(firmware_job);
 
+	message_set(&job->state_dir, state_dir);
 	job->files = firmware_files(xml, strlen(xml));
 	return job->files ? latest(job) : NULL;
 }
@@ -326,8 +379,14 @@ void firmware_check(const Hv__FirmwareJob *job)
 	_cleanup_message_ Hv__FirmwareState *now = then ? latest(job) : NULL;
 	_cleanup_free_ char *folder = *job->files->copy ? path_folder(job->files->copy) : NULL;
 
-	if (now && folder && access(folder, W_OK) != 0)
+	if (now && folder && (job->files->nvram_local || *job->files->tpm) &&
+	    access(folder, W_OK) != 0)
 		fail_errno("keep the snapshot's UEFI settings and TPM state in", folder);
+	if (!job->question || !*job->files->nvram ||
+	    !firmware_part(then, HV__FIRMWARE_PART__KIND__NVRAM))
+		return;
+	MESSAGE_APPEND(job->question, files, hv_xstrdup(job->files->nvram));
+	need_check(job->question);
 }
 
 static void revert_shared(const char *path, ProtobufCBinaryData data)

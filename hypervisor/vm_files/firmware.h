@@ -10,10 +10,12 @@
  * The copy counts, with these exceptions. A local file replaces its part of the copy
  *  - while the guest runs with it;
  *  - if the guest ran with it last, and has written to it since the copy;
- *  - if it is newer, and this host sees the VM for the first time or the part was only found, too.
- *    Files from before the VM was in the cluster, or from release 0.4.0, get in this way.
+ *  - if the guest ran with it, the copy could not be written, and is still the same (FIRMWARE_AHEAD);
+ *  - if it is newer, and this host has never offered it or the part was only found, too. Files from
+ *    before the VM was in the cluster, or from release 0.4.0, get in this way.
  *
- * A local file that loses is kept as FILE.replaced if it is newer, or the first that this host replaces.
+ * A local file that loses is kept as FILE.replaced if this host has never offered it, and before it is
+ * overwritten if it is newer or the first.
  */
 #ifndef HV_HYPERVISOR_VM_FILES_FIRMWARE_H
 #define HV_HYPERVISOR_VM_FILES_FIRMWARE_H
@@ -36,10 +38,23 @@ Hv__FirmwarePart *firmware_part_set(Hv__FirmwareState *state, Hv__FirmwarePart__
 uint64_t firmware_now_s(void);
 /* A file of NVRAM or TPM state; `data` is NULL if it is missing. The caller frees `data`. */
 ProtobufCBinaryData firmware_file_read(const char *path);
+bool firmware_same(ProtobufCBinaryData a, ProtobufCBinaryData b);
+
+/* ---- firmware_local.c: this host's files */
+/* Sets `nvram_local` if an NVRAM outside libvirt's folder is on the host's own disk. True: it was set. */
+bool firmware_find_local(Hv__FirmwareFiles *files);
+/* A regular file that is not empty. */
+bool firmware_is_plain(const char *path, struct stat *ret);
+/* Keeps the local file as FILE.replaced, unless it has the part's data. */
+void firmware_set_aside(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *part);
+/* Gives the local file the part's data, or removes it if there is none. */
+void firmware_put_local(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *part);
+/* Also what was set aside. */
+void firmware_delete_local(const Hv__FirmwareFiles *files, Hv__FirmwarePart__Kind kind);
 
 /* ---- firmware.c. Each carries out the verb of its name; what it prints is for the administrator. */
 void firmware_sync(const Hv__FirmwareJob *job);
-/* Prints FIRMWARE_IN_PLACE as soon as the VM may start, whether or not the rest succeeds. */
+/* Prints FIRMWARE_IN_PLACE as soon as the VM may start, whether or not the rest succeeds; then a warning. */
 void firmware_start(const Hv__FirmwareJob *job);
 void firmware_snapshot(const Hv__FirmwareJob *job);
 /* A snapshot right before a revert: a repeated step must not take the reverted state. */
@@ -48,7 +63,7 @@ void firmware_check(const Hv__FirmwareJob *job);
 void firmware_revert(const Hv__FirmwareJob *job);
 void firmware_delete(const Hv__FirmwareJob *job);
 /* The latest state of a stopped VM, with a shared NVRAM too. A part that is missing has no data. */
-Hv__FirmwareState *firmware_latest(const char *xml);
+Hv__FirmwareState *firmware_latest(const char *xml, const char *state_dir);
 
 /* ---- firmware_carry.c: clone, export and import have each part as a plain file */
 void firmware_list(xmlDocPtr doc, Hv__VmFiles *files);

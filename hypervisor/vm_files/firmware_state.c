@@ -38,6 +38,11 @@ ProtobufCBinaryData firmware_file_read(const char *path)
 	return bytes;
 }
 
+bool firmware_same(ProtobufCBinaryData a, ProtobufCBinaryData b)
+{
+	return a.len == b.len && (!a.len || memcmp(a.data, b.data, a.len) == 0);
+}
+
 static char *head_of(const uint8_t *packed, size_t len)
 {
 	_cleanup_free_ char *text = NULL;

@@ -40,7 +40,8 @@ static void make_disk(const Hv__NewFile *file, const char *path)
 static void make_each(const Hv__VmPlan *plan)
 {
 	const Hv__VmFiles *files = plan->files;
-	_cleanup_message_ Hv__FirmwareState *firmware = firmware_latest(plan->source_xml);
+	_cleanup_message_ Hv__FirmwareState *firmware =
+	    firmware_latest(plan->source_xml, plan->state_dir);
 	size_t disks_done = 0;
 
 	for (size_t i = 0; i < files->n_files; i++) {

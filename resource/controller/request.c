@@ -71,8 +71,11 @@ static void end_with_reason(struct cluster *c, struct vm *vm, enum hv_rc rc)
 
 static void settle_start(struct cluster *c, struct vm *vm)
 {
+	const char *text = vm->reason.text;
+	bool warns = text && strncmp(text, HV_WARNING, strlen(HV_WARNING)) == 0;
+
 	if (vm->state == VM_RUNNING || vm->state == VM_PAUSED)
-		request_end(c, vm, HV_OK, NULL);
+		request_end(c, vm, HV_OK, warns ? text : NULL);
 	else if (vm->state == VM_FAILED)
 		end_with_reason(c, vm, HV_FAILED);
 	else if (vm->state == VM_BLOCKED)

@@ -39,12 +39,27 @@ static void count_attempt(struct vm *vm)
 		vm->attempts++;
 }
 
+static bool is_warning(const char *text)
+{
+	return strncmp(text, HV_WARNING, strlen(HV_WARNING)) == 0;
+}
+
+/* During an upgrade a warning cannot be an event of its own, but sentences may differ. */
+static struct why why_started(const struct cluster *c, const struct vm *vm, const char *text)
+{
+	struct why why = why_same(&vm->reason);
+
+	if (is_warning(text) && !gate_open(c, GATE_ALL_KEPT))
+		why.text = text;
+	return why;
+}
+
 /* The VM runs, but without something that it had. */
 static void tell_warning(struct cluster *c, struct vm *vm, const char *text)
 {
 	const struct operation *req = op_get(c, vm->request);
 
-	if (strncmp(text, HV_WARNING, strlen(HV_WARNING)) != 0 || !gate_open(c, GATE_ALL_KEPT))
+	if (!is_warning(text) || !gate_open(c, GATE_ALL_KEPT))
 		return;
 	journal(c, SEV_WARNING, "vm", vm->name, "start", "warning", text + strlen(HV_WARNING));
 	if (req && op_request(req) == REQ_START && vm->state == VM_RUNNING)
@@ -60,13 +75,13 @@ static void start_result(struct cluster *c, struct vm *vm, const struct operatio
 	if (is_restored(vm, op, res)) {
 		bool resumes = vm->intent == INTENT_STARTED && !op->cancel;
 
-		vm_move(c, vm, resumes ? VM_RESUMING : VM_STOPPING, why_same(&vm->reason));
+		vm_move(c, vm, resumes ? VM_RESUMING : VM_STOPPING, why_started(c, vm, res->text));
 		tell_warning(c, vm, res->text);
 		return;
 	}
 	switch (res->observed) {
 	case HV__OBSERVED__OBSERVED_RUNNING:
-		vm_running(c, vm, why_same(&vm->reason));
+		vm_running(c, vm, why_started(c, vm, res->text));
 		tell_warning(c, vm, res->text);
 		return;
 	case HV__OBSERVED__OBSERVED_ABSENT:

@@ -104,15 +104,16 @@ struct storage_fault {
 
 /* What a host said of its own configuration: sentences for people, "" where all is well. */
 struct host_setup {
-	char *hook, *certificate;	  /* NULL: it has not said */
-	char *disk_lock, *disk_lock_text; /* its lock manager; what is wrong with that */
-	char *tls_address, *tcp_address;  /* of its libvirtd; "": its name leads there */
-	char *memory_address;		  /* of its QEMUs, for migrations; "": libvirt tells it */
-	char *host_uuid;		  /* of its libvirt */
-	char *unknown_names;		  /* of other nodes, with a space between them */
-	char *listener;			  /* why its libvirtd takes no connections by TLS */
-	char *cpu_models, *cpu_features;  /* (cluster_cpu.h) */
-	char *machines;			  /* QEMU's machine types */
+	char *hook, *certificate;	    /* NULL: it has not said */
+	char *disk_lock, *disk_lock_text;   /* its lock manager; what is wrong with that */
+	char *tls_address, *tcp_address;    /* of its libvirtd; "": its name leads there */
+	char *memory_address;		    /* of its QEMUs, for migrations; "": libvirt tells it */
+	char *host_uuid;		    /* of its libvirt */
+	char *unknown_names;		    /* of other nodes, with a space between them */
+	char *listener;			    /* why its libvirtd takes no connections by TLS */
+	char *cpu_models, *cpu_features;    /* (cluster_cpu.h) */
+	char *machines;			    /* QEMU's machine types */
+	char *uncopied_vms, *uncopied_text; /* whose latest firmware state only it has; why */
 };
 /* The texts of a host_setup, each with its greatest length. */
 #define HOST_SETUP_TEXTS(X)                                                                        \
@@ -128,6 +129,8 @@ struct host_setup {
 	X(cpu_models, HV_OPTION_MAX)                                                               \
 	X(cpu_features, HV_TEXT_MAX)                                                               \
 	X(machines, HV_OPTION_MAX)                                                                 \
+	X(uncopied_vms, HV_OPTION_MAX)                                                             \
+	X(uncopied_text, HV_TEXT_MAX)                                                              \
 	X(listener, HV_TEXT_MAX)
 
 /* What a VM's memory is made of. Stored as numbers. */

@@ -74,7 +74,7 @@
 	X(SNAPSHOT_FILES, 5, "snapshots are compared with their files, and may leave disks out")   \
 	X(VM_TASK, 4, "creating and changing VMs")                                                 \
 	X(ALL_KEPT, 5,                                                                             \
-	  "NVRAM and TPM state are deleted on every host; a start's warning is an event")          \
+	  "NVRAM and TPM state are deleted on every host; warnings about them are events")         \
 	X(STORAGES, 5, "named storages, which each host has to show")                              \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 

@@ -30,7 +30,7 @@
 	X(12, DRAIN, "node %s is being drained")                                                   \
 	X(13, STALE_COPY, "a surplus copy of this VM on %s is destroyed first")                    \
 	X(14, UNKNOWN, "node %s cannot tell whether this VM runs")                                 \
-	X(15, RECOVERED, "recovered from lost node %s")                                            \
+	X(15, RECOVERED, "recovered from lost node %s: %t")                                        \
 	X(16, PAUSED_OUTSIDE, "paused on %s, not by the cluster: %t")                              \
 	X(17, ADOPTED, "found running on %s and taken over")                                       \
 	X(18, STOP_FAILED, "the VM could not be stopped on %s: %t")                                \

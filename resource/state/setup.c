@@ -59,3 +59,23 @@ void setup_set(struct node *n, const Hv__HostSetup *s)
 	setup_forget(n);
 	n->setup = copy;
 }
+
+bool setup_lists(const char *list, const char *name)
+{
+	size_t len = strlen(name);
+
+	for (const char *p = list; p && *p; p += strcspn(p, " "), p += *p == ' ')
+		if (strcspn(p, " ") == len && strncmp(p, name, len) == 0)
+			return true;
+	return false;
+}
+
+char *setup_uncopied_text(const struct host_setup *s)
+{
+	if (!s->uncopied_vms || !*s->uncopied_vms)
+		return NULL;
+	return hv_xasprintf("a start on another host would miss the latest UEFI settings or TPM "
+			    "state of %s %s: %s",
+			    strchr(s->uncopied_vms, ' ') ? "the VMs" : "VM", s->uncopied_vms,
+			    s->uncopied_text);
+}

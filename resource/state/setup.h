@@ -18,4 +18,10 @@ void setup_set(struct node *n, const Hv__HostSetup *s);
 Hv__HostSetup setup_with_known_cpu(const Hv__HostSetup *s, const struct host_setup *known);
 void setup_forget(struct node *n);
 
+#define SETUP_MORE_VMS "..." /* ends `uncopied_vms` if not all names fit */
+/* Is `name` one of the words in `list`, which may be NULL? */
+bool setup_lists(const char *list, const char *name);
+/* The sentence about `uncopied_vms`; NULL: there is none. Malloc'ed. */
+char *setup_uncopied_text(const struct host_setup *s);
+
 #endif

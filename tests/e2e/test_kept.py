@@ -130,6 +130,35 @@ def test_nvram_and_tpm_go_with_a_vm_and_its_copies(lab, cluster):
     assert not list(lab.shared.rglob("keeper*.firmware")), "the snapshot's file has gone with it"
 
 
+def test_an_nvram_on_the_hosts_own_disks_is_copied_or_the_cluster_says_that_it_is_not(lab, cluster):
+    def warned():
+        return "state of VM apart" in cluster.run("status", check=False).stdout
+    path, file = with_nvram(lab, "apart", disk(lab, "apart")), lab.shared / "apart.xml"
+    file.write_text(file.read_text().replace("variables'/>", "variables'>/etc/vm/x.fd</nvram>"))
+    for host in lab.hosts:
+        sh(lab, host, "mkdir /etc/vm")
+    run(cluster, f"vm add {path} --stopped")
+    run(cluster, "vm start apart host1")
+    vm = Firmware(cluster, "apart")
+    vm.write("one")
+    vm.wait_copied(b"one")
+    obstacle = lab.shared / f"{vm.uuid}.firmware.host2.partial"
+    obstacle.mkdir()
+    run(cluster, "vm stop apart --force")
+    assert "will miss this run's UEFI settings" in run(cluster, "vm start apart host2")
+    assert vm.word() == "one"
+    vm.write("two")
+    wait_until(warned, PATIENCE, "the warning")
+    assert "not copied" in cluster.run("events").stdout and "VM apart would fail over without" in cluster.run("status", check=False).stdout
+    run(cluster, "vm stop apart --force")
+    run(cluster, "vm start apart host2")
+    assert vm.word() == "two"
+    run(cluster, "vm stop apart --force")
+    assert "the latest are on host2" in run(cluster, "vm start apart host3")
+    wait_until(lambda: not warned(), PATIENCE, "host2 gives up its run")
+    assert sh(lab, "host2", "head -c 3 /etc/vm/x.fd.replaced") == "two"
+
+
 @pytest.mark.harmless
 @pytest.mark.skipif(not os.path.exists("/usr/share/OVMF"), reason="needs the package ovmf")
 def test_the_clone_of_a_vm_whose_firmware_libvirt_chooses_has_its_nvram(lab, cluster):

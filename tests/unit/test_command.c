@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A command before it is proposed: what the host that was asked finds wrong with it. */
+#include "clusterd/requests/clash.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/task_prepare.h"
 #include "proto/change.pb-c.h"
@@ -236,6 +237,18 @@ Test(command, a_disk_of_another_vm_is_refused)
 			cr_assert(strstr(plan.text, clashes[i].wrong), "%s", plan.text);
 		command_plan_done(&plan);
 	}
+}
+
+Test(command, the_nvram_that_libvirt_names_after_a_vm_is_that_vms)
+{
+	_cleanup_small_ struct small s = small_online();
+	_cleanup_free_ char *clash = NULL;
+
+	add_xml(&s, "<domain><name>web1</name><os firmware='efi'/></domain>");
+	clash = clash_nvram(
+	    s.c, small_vm_add(&s, "db", "0000000a-0000-4000-8000-000000000002", false),
+	    "<domain><os><nvram>/var/lib/libvirt/qemu/nvram/web1_VARS.fd</nvram></os></domain>");
+	cr_assert(clash && strstr(clash, "is that of VM web1"));
 }
 
 static void rise(struct small *s)

@@ -1,83 +1,66 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The rules by which the NVRAM files of hosts and their shared copy compete, through vm-files. */
-#include "hypervisor/disk/program.h"
-#include "proto/message.h"
-#include "proto/vmfiles.pb-c.h"
+#include "tests/unit/vm_files_box.h"
 
-#include <criterion/criterion.h>
-#include <stdio.h>
-#include <unistd.h>
+#include <fcntl.h>
+#include <sys/stat.h>
 
-static char folder[] = "/tmp/test_firmware.XXXXXX";
-static char said[1024];		      /* by the latest program */
-static const char *copy = "vms/copy"; /* as the hosts are told */
-static const char *former = "none";
+#define UUID "0b7c1c2e-1e38-45ad-9a3c-0413e4fae211"
 
-static int finish(struct program *p)
-{
-	int status;
-
-	cr_assert(program_wait(p, 120000));
-	status = program_status(p);
-	snprintf(said, sizeof(said), "%s%s", program_output(p), status ? program_error(p) : "");
-	program_free(p);
-	return status;
-}
-
-static void shell(const char *script)
-{
-	int status =
-	    finish(program_start((const char *const[]){"sh", "-ec", script, NULL}, NULL, 0));
-
-	cr_assert_eq(status, 0, "%s: %s", script, said);
-}
+/* What the hosts are told. */
+static const char *copy = "vms/copy", *former = "none", *last_host = "";
+static const char *nvram; /* NULL: the host's own, in libvirt's folder */
+static bool last_uncopied;
+static Hv__NeedQuestion *question;
 
 static void enter(void)
 {
-	cr_assert(mkdtemp(folder) && chdir(folder) == 0);
-	shell("mkdir a b c vms");
+	box_enter("mkdir a b c vms");
 }
 
-static void leave(void)
-{
-	finish(program_start((const char *const[]){"rm", "-r", folder, NULL}, NULL, 0));
-}
-
-TestSuite(firmware, .init = enter, .fini = leave);
+TestSuite(firmware, .init = enter, .fini = box_leave);
 
 /* A host is a folder, with its NVRAM and its state directory. */
 static int run(const char *verb, const char *host, bool guest_runs)
 {
 	_cleanup_message_ Hv__FirmwareJob *job = MESSAGE_NEW(firmware_job);
 	_cleanup_free_ char *word = hv_xasprintf("firmware-%s", verb);
-	ProtobufCBinaryData packed;
-	struct program *p;
 
 	job->files = MESSAGE_NEW(firmware_files);
-	message_set(&job->files->uuid, "0b7c1c2e-1e38-45ad-9a3c-0413e4fae211");
-	job->files->nvram = hv_xasprintf("%s/%s/nvram", folder, host);
-	job->files->nvram_local = true;
+	message_set(&job->files->uuid, UUID);
+	job->files->nvram = nvram ? hv_xstrdup(nvram) : hv_xasprintf("%s/%s/nvram", folder, host);
+	job->files->nvram_local = !nvram;
 	job->files->copy = hv_xasprintf("%s/%s", folder, copy);
 	job->former_copy = hv_xasprintf("%s/%s", folder, former);
 	job->snapshot = hv_xasprintf("%s/vms/snapshot", folder);
 	job->state_dir = hv_xasprintf("%s/%s", folder, host);
 	job->qemu = guest_runs ? getpid() : 0;
-	packed = message_pack(&job->base);
-	p = program_start((const char *const[]){VM_FILES, word, NULL}, packed.data, packed.len);
-	free(packed.data);
-	return finish(p);
+	job->last_host = hv_xstrdup(last_host);
+	job->last_uncopied = last_uncopied;
+	job->question = steal_ptr(question);
+	return vm_files(word, job);
 }
 
 #define OK(verb, host) cr_assert_eq(run(verb, host, false), HV_OK, "%s", said)
 #define RUNS(host) cr_assert_eq(run("sync", host, true), HV_OK, "%s", said)
 
+/* No offer is waited for. */
+static int start(const char *host)
+{
+	shell("for h in a b c; do mkdir -p $h/firmware; touch -d -1hour $h/firmware/" UUID
+	      "; done");
+	return run("start", host, false);
+}
+
+/* A folder in the place of the temporary file stops root, too. */
+#define COPY_FAILS shell("mkdir vms/copy.$(uname -n).partial")
+#define COPY_WORKS shell("rmdir vms/copy.*.partial")
+
 static void starts_with(const char *host, const char *text)
 {
 	_cleanup_free_ char *read = hv_xasprintf("cat %s/nvram || true", host);
 
-	shell(
-	    "find . -path './?/firmware/*' -exec touch -d -1hour {} +"); /* no offer is waited for */
-	OK("start", host);
+	cr_assert_eq(start(host), HV_OK, "%s", said);
 	shell(read);
 	cr_assert_str_eq(said, text);
 }
@@ -118,6 +101,7 @@ Test(firmware, the_file_of_a_host_that_was_down_in_the_upgrade_is_kept)
 	shell("printf keys >b/nvram; touch -d -1day b/nvram; printf blank >a/nvram");
 	RUNS("a");
 	OK("sync", "b");
+	shell("printf migrated >b/nvram; test $(cat b/nvram.replaced) = keys");
 	starts_with("b", "blank");
 	starts_with("a", "blank");
 	shell("printf later >a/nvram");
@@ -132,6 +116,133 @@ Test(firmware, a_write_that_was_not_copied_counts_on_the_last_host)
 	RUNS("a");
 	shell("printf two >a/nvram");
 	starts_with("a", "two");
+}
+
+/* The guest has run on a, and b has seen the VM. From now on the copy cannot be written. */
+static void copy_fails_after_a_run(void)
+{
+	shell("printf one >a/nvram");
+	RUNS("a");
+	OK("sync", "b");
+	COPY_FAILS;
+}
+
+Test(firmware, a_run_that_was_never_copied_counts_whatever_the_clocks_say)
+{
+	copy_fails_after_a_run();
+	cr_assert_eq(start("b"), HV_IO);
+	shell("printf two >b/nvram; touch -d -1day b/nvram");
+	cr_assert_eq(start("b"), HV_IO);
+	shell("test $(cat b/nvram) = two");
+	COPY_WORKS;
+	OK("sync", "b");
+	starts_with("a", "two");
+}
+
+Test(firmware, a_stay_after_a_migration_that_was_never_copied_counts)
+{
+	copy_fails_after_a_run();
+	shell("printf two >b/nvram");
+	cr_assert_eq(run("sync", "b", true), HV_IO);
+	COPY_WORKS;
+	starts_with("b", "two");
+}
+
+Test(firmware, an_uncopied_run_loses_to_a_later_one_and_is_kept)
+{
+	copy_fails_after_a_run();
+	shell("printf earlier >a/nvram.replaced; printf two >a/nvram");
+	cr_assert_eq(run("sync", "a", true), HV_IO);
+	COPY_WORKS;
+	starts_with("b", "one");
+	OK("sync", "a");
+	shell("test $(cat a/nvram.replaced) = earlier; test $(cat a/nvram.replaced.1) = two");
+	starts_with("a", "one");
+	OK("delete", "a");
+	shell("test $(ls a) = firmware");
+}
+
+Test(firmware, of_two_uncopied_runs_the_later_counts)
+{
+	copy_fails_after_a_run();
+	shell("printf two >a/nvram");
+	cr_assert_eq(run("sync", "a", true), HV_IO);
+	cr_assert_eq(start("b"), HV_IO);
+	shell("printf three >b/nvram; touch -d +1min b/nvram");
+	COPY_WORKS;
+	OK("sync", "a");
+	starts_with("b", "three");
+}
+
+static bool start_warns(void)
+{
+	cr_assert_eq(start("a"), HV_OK, "%s", said);
+	return strstr(said, "the latest are on host9");
+}
+
+Test(firmware, a_start_without_the_state_of_the_last_host_says_so)
+{
+	last_host = "host9";
+	cr_assert(start_warns(), "no state at all");
+	shell("printf old >b/nvram");
+	OK("sync", "b");
+	cr_assert(start_warns(), "only that of an earlier stay");
+	cr_assert_not(start_warns(), "the VM has run with the copy");
+	last_uncopied = true;
+	cr_assert(start_warns());
+}
+
+Test(firmware, an_nvram_outside_libvirts_folder_is_copied_if_it_is_not_with_the_disks)
+{
+	_cleanup_free_ char *shared = hv_xasprintf("%s/c/nvram", folder);
+	char own[] = "/dev/shm/test_firmware.XXXXXX";
+	struct stat here, there;
+	int status;
+
+	nvram = shared;
+	shell("printf shared >c/nvram");
+	RUNS("a");
+	cr_assert_eq(start("b"), HV_OK);
+	shell("test ! -e vms/copy");
+	if (stat("/dev/shm", &there) != 0 || stat(".", &here) != 0 || here.st_dev == there.st_dev)
+		cr_skip_test("needs a second file system");
+	cr_assert_eq(write(mkstemp(own), "mine", 4), 4);
+	nvram = own;
+	status = run("sync", "a", true);
+	unlink(own);
+	cr_assert(status == HV_OK && strcmp(said, "own disk") == 0, "%s", said);
+	nvram = NULL;
+	starts_with("b", "mine");
+}
+
+Test(firmware, a_revert_does_not_overwrite_the_nvram_of_another_vm)
+{
+	_cleanup_free_ char *shared = hv_xasprintf("%s/vms/nvram", folder);
+	Hv__KeptFile *other = MESSAGE_NEW(kept_file);
+
+	nvram = shared;
+	shell("printf one >vms/nvram; ln -s nvram vms/link");
+	OK("snapshot", "a");
+	question = MESSAGE_NEW(need_question);
+	OK("check", "a");
+	question = MESSAGE_NEW(need_question);
+	message_set(&other->vm, "twin");
+	other->path = hv_xasprintf("%s/vms/link", folder);
+	MESSAGE_APPEND(question, others, other);
+	cr_assert_eq(run("check", "a", false), HV_REFUSED);
+	cr_assert(strstr(said, "VM twin uses"), "%s", said);
+}
+
+Test(firmware, a_file_that_another_qemu_has_locked_stays)
+{
+	struct flock lock = {.l_type = F_RDLCK, .l_start = 100, .l_len = 1};
+
+	shell("printf one >a/nvram; printf twin >b/nvram; touch -d -1day b/nvram");
+	RUNS("a");
+	cr_assert_eq(fcntl(open("b/nvram", O_RDONLY), F_OFD_SETLK, &lock), 0);
+	cr_assert_eq(start("b"), HV_REFUSED);
+	cr_assert_eq(run("delete", "b", false), HV_REFUSED);
+	shell("test $(cat b/nvram) = twin");
 }
 
 Test(firmware, a_later_run_outside_the_cluster_counts)
@@ -196,10 +307,10 @@ Test(firmware, a_damaged_copy_stops_a_start_and_a_missing_folder_does_not)
 	shell("printf one >a/nvram");
 	RUNS("a");
 	shell("sed -i s/one/two/ vms/copy");
-	cr_assert_eq(run("start", "a", false), HV_CORRUPT);
+	cr_assert_eq(start("a"), HV_CORRUPT);
 	cr_assert(!strstr(said, "in place") && strstr(said, "is damaged"), "%s", said);
 	shell("rm -r vms");
-	cr_assert_eq(run("start", "a", false), HV_IO);
+	cr_assert_eq(start("a"), HV_IO);
 	cr_assert(strstr(said, "in placecannot write"), "%s", said);
 }
 

@@ -43,6 +43,9 @@ Test(kept, local_firmware_state_has_a_copy_beside_the_disks)
 	    {"<os firmware='efi'><nvram>/var/lib/libvirt/qemu/nvram/old</nvram></os>", VDA,
 	     "/var/lib/libvirt/qemu/nvram/old", "/srv/a/" UUID ".firmware"},
 	    {"<os firmware='efi'><nvram>/srv/a/nvram.fd</nvram></os>", VDA, "/srv/a/nvram.fd", ""},
+	    {"<os><nvram>/etc/vm/x.fd</nvram></os>", VDA, "/etc/vm/x.fd",
+	     "/srv/a/" UUID ".firmware"},
+	    {"<os><nvram>/s/web-1.hvm/nvram.fd</nvram></os>", "", "/s/web-1.hvm/nvram.fd", ""},
 	    {"<os firmware='efi'><loader stateless='yes'/></os>", VDA, "", ""},
 	};
 

@@ -259,6 +259,8 @@ Test(views, status_names_the_hosts_that_need_somebody)
 	one.disk_lock = "none";
 	one.certificate = "cert.pem ends soon";
 	one.listener = "libvirtd takes no connections by TLS";
+	one.uncopied_vms = "db";
+	one.uncopied_text = "no space";
 	two.disk_lock = "lockd";
 	two.disk_lock_text = "virtlockd does not run";
 	two.hook = "libvirt's hook is not installed";
@@ -267,6 +269,7 @@ Test(views, status_names_the_hosts_that_need_somebody)
 	view_status(&v, NULL, r);
 	cr_assert(warned(r->status, "node host2: libvirt's hook is not installed"));
 	cr_assert(warned(r->status, "node host1: cert.pem ends soon"));
+	cr_assert(warned(r->status, "TPM state of VM db: no space"));
 	cr_assert(warned(r->status, "node host1: libvirtd takes no connections by TLS"));
 	cr_assert(warned(r->status, "node host2: its libvirt locks the VMs' disks with lockd"));
 	cr_assert(!warned(r->status, "virtlockd does not run"), "nobody wants it");

@@ -1,56 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The program vm-files with damaged and foreign input. */
-#include "hypervisor/disk/program.h"
-#include "proto/message.h"
-#include "proto/vmfiles.pb-c.h"
+#include "tests/unit/vm_files_box.h"
 
-#include <criterion/criterion.h>
 #include <nettle/base16.h>
-#include <stdio.h>
-#include <unistd.h>
-
-static char folder[] = "/tmp/test_vm_files.XXXXXX";
-static char said[1 << 17]; /* by the latest program */
-
-static int finish(struct program *p)
-{
-	int status;
-
-	cr_assert(program_wait(p, 120000));
-	status = program_status(p);
-	snprintf(said, sizeof(said), "%s", status ? program_error(p) : program_output(p));
-	program_free(p);
-	return status;
-}
-
-static void shell(const char *script)
-{
-	int status =
-	    finish(program_start((const char *const[]){"sh", "-ec", script, NULL}, NULL, 0));
-
-	cr_assert_eq(status, 0, "%s: %s", script, said);
-}
 
 static void enter(void)
 {
-	cr_assert(mkdtemp(folder) && chdir(folder) == 0);
-	shell("xz -dc " SAMPLE " >vm.tar");
+	box_enter("xz -dc " SAMPLE " >vm.tar");
 }
 
-static void leave(void)
-{
-	finish(program_start((const char *const[]){"rm", "-r", folder, NULL}, NULL, 0));
-}
-
-TestSuite(vm_files, .init = enter, .fini = leave);
-
-static int run(const char *verb, const void *message)
-{
-	static uint8_t packed[1 << 17];
-
-	return finish(program_start((const char *const[]){VM_FILES, verb, NULL}, packed,
-				    protobuf_c_message_pack(message, packed)));
-}
+TestSuite(vm_files, .init = enter, .fini = box_leave);
 
 /* Plans a VM and makes its files, as a task does. NULL: refused, and undone. */
 static Hv__VmPlan *make(Hv__VmSpec *spec)
@@ -63,15 +22,15 @@ static Hv__VmPlan *make(Hv__VmSpec *spec)
 
 	spec->base.descriptor = &hv__vm_spec__descriptor;
 	spec->parent_folder = folder;
-	if (run("plan", spec) != HV_OK)
+	if (vm_files("plan", spec) != HV_OK)
 		return NULL;
 	base16_decode_init(&hex);
 	cr_assert(base16_decode_update(&hex, &len, packed, strlen(said), said));
 	plan = hv__vm_plan__unpack(NULL, len, packed);
-	if (run("make", plan) == HV_OK)
+	if (vm_files("make", plan) == HV_OK)
 		return steal_ptr(plan);
 	why = hv_xstrdup(said);
-	cr_assert_eq(run("undo", plan), HV_OK);
+	cr_assert_eq(vm_files("undo", plan), HV_OK);
 	cr_assert_neq(access(plan->files->folder, F_OK), 0);
 	snprintf(said, sizeof(said), "%s", why);
 	return NULL;
@@ -86,7 +45,7 @@ Test(vm_files, an_export_of_format_1_is_imported)
 	cr_assert(same && other, "%s", said);
 	cr_assert_str_eq(same->name, "sample");
 	cr_assert_str_neq(same->uuid, other->uuid);
-	cr_assert_eq(run("make", same), HV_OK, "a repeated step: %s", said);
+	cr_assert_eq(vm_files("make", same), HV_OK, "a repeated step: %s", said);
 	shell("qemu-io -c 'read -P 7 0 64k' sample-*/vda.qcow2; test -s sample-*/nvram.fd;"
 	      "grep -q 'hostname: .sample' sample-*/seed.iso; grep -q 'hostname: .other' "
 	      "other-*/seed.iso");
@@ -103,7 +62,7 @@ Test(vm_files, an_export_of_format_2_brings_its_tpm)
 	shell("grep -q 'state of a TPM' sample-*/*.firmware; test ! -e sample-*/tpm2.state");
 	message_set(&plan->files->folder, partial);
 	message_set(&plan->files->archive, "new.tar");
-	cr_assert_eq(run("export", plan), HV_OK, "%s", said);
+	cr_assert_eq(vm_files("export", plan), HV_OK, "%s", said);
 	shell(
 	    "tar xf new.tar; grep -q '\"format\": 2' *.json; grep -q 'state of a TPM' tpm2.state");
 }
@@ -114,10 +73,10 @@ Test(vm_files, an_export_may_be_repeated_but_replaces_nothing)
 	_cleanup_free_ char *partial = hv_xasprintf("%s/partial", folder);
 
 	message_set(&plan->files->folder, partial);
-	cr_assert_eq(run("export", plan), HV_EXISTS);
+	cr_assert_eq(vm_files("export", plan), HV_EXISTS);
 	message_set(&plan->files->archive, "new.tar");
-	cr_assert_eq(run("export", plan), HV_OK, "%s", said);
-	cr_assert_eq(run("export", plan), HV_OK, "%s", said);
+	cr_assert_eq(vm_files("export", plan), HV_OK, "%s", said);
+	cr_assert_eq(vm_files("export", plan), HV_OK, "%s", said);
 	shell("test ! -e partial; tar xf new.tar; sha256sum -c SHA256SUMS; grep -q '\"format\": 1' "
 	      "*.json");
 }
@@ -201,12 +160,12 @@ Test(vm_files, deleting_spares_linked_clones_and_other_files)
 
 	MESSAGE_APPEND(question, files, hv_xasprintf("%s/vda.qcow2", plan->files->folder));
 	shell("qemu-img create -f qcow2 -F qcow2 -b $PWD/sample-*/vda.qcow2 linked");
-	cr_assert_eq(run("need", question), HV_REFUSED);
+	cr_assert_eq(vm_files("need", question), HV_REFUSED);
 	shell("rm linked; mv vm.tar sample-*");
-	cr_assert_eq(run("need", question), HV_OK, "%s", said);
-	cr_assert_eq(run("check-delete", plan), HV_OK, "%s", said);
-	cr_assert_eq(run("delete", plan), HV_OK);
+	cr_assert_eq(vm_files("need", question), HV_OK, "%s", said);
+	cr_assert_eq(vm_files("check-delete", plan), HV_OK, "%s", said);
+	cr_assert_eq(vm_files("delete", plan), HV_OK);
 	shell("test $(ls sample-*) = vm.tar; rm sample-*/vm.tar");
-	cr_assert_eq(run("delete", plan), HV_OK);
+	cr_assert_eq(vm_files("delete", plan), HV_OK);
 	cr_assert_neq(access(plan->files->folder, F_OK), 0);
 }

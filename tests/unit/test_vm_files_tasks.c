@@ -2,6 +2,8 @@
 /* The brain's part of create, clone, rename and delete: BEFORE / EVENT / AFTER. */
 #include "tests/unit/brain_world.h"
 
+#include "clusterd/host_setup.h"
+#include "clusterd/vm_job.h"
 #include "proto/vmfiles.pb-c.h"
 
 #include <criterion/criterion.h>
@@ -180,4 +182,70 @@ Test(files_tasks, a_start_that_has_lost_something_says_so_from_level_5)
 	cr_assert(warning_is_an_event());
 	go_back_to_level_4();
 	cr_assert_not(warning_is_an_event());
+	cr_assert(strstr(op(w, w->op)->text, "drive sda is empty"),
+		  "the command says so all the same");
+	cr_assert(strstr(vm(w, "web1")->reason.text, "drive sda is empty"),
+		  "and the event of the start");
+}
+
+/* True: it was news. */
+static bool host2_cannot_copy(const char *vms)
+{
+	Hv__Event ev = HV__EVENT__INIT;
+	Hv__HostHealth health = HV__HOST_HEALTH__INIT;
+	Hv__HostSetup setup = HV__HOST_SETUP__INIT;
+
+	setup.uncopied_vms = (char *)vms;
+	health.node = 2;
+	health.hypervisor_ok = true;
+	health.setup = &setup;
+	health.more_uncopied = host_setup_more_uncopied(&setup, &node(w, 2)->setup);
+	ev.body_case = HV__EVENT__BODY_HOST_HEALTH;
+	ev.host_health = &health;
+	step(w, &ev, 2);
+	return health.more_uncopied;
+}
+
+Test(files_tasks, a_copy_that_fails_is_an_event_from_level_5)
+{
+	cr_assert(host2_cannot_copy("a b"));
+	cr_assert(journal_has(w, "node host2", "firmware", "not copied"));
+	cr_assert_not(host2_cannot_copy("b"));
+	go_back_to_level_4();
+	cr_assert(host2_cannot_copy("a"));
+	cr_assert_not(journal_has(w, "node host2", "firmware", "not copied"));
+}
+
+static Hv__HvJob start_job(void)
+{
+	Hv__HvJob job = HV__HV_JOB__INIT;
+
+	vm_job_last_host(w->c, vm(w, "db"), &job);
+	return job;
+}
+
+static void db_moves_from_host2(void)
+{
+	w->wall_offset_ms = 1000000;
+	running_vm(w, "db", 2);
+	cr_assert_str_empty(start_job().last_host);
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	vm_start(w, "db", "host1");
+}
+
+Test(files_tasks, a_start_is_told_of_a_last_host_that_may_have_newer_firmware_state)
+{
+	db_moves_from_host2();
+	host2_cannot_copy("db2");
+	cr_assert_str_empty(start_job().last_host);
+	host2_cannot_copy("db2 db");
+	cr_assert(start_job().last_uncopied);
+	host2_cannot_copy("");
+	view(w, "13", "", false);
+	cr_assert_str_eq(start_job().last_host, "host2");
+	cr_assert_not(start_job().last_uncopied);
+	go_back_to_level_4();
+	db_moves_from_host2();
+	cr_assert(start_job().last_uncopied);
 }
