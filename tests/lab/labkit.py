@@ -178,10 +178,10 @@ class Lab:
         return self.exec(host, "virsh", "-q", "qemu-agent-command", "--timeout", 10, name, json.dumps(order),
                          check=check)
 
-    def ask_agent(self, host: str, name: str, command: str, **arguments: object) -> object:
+    def ask_agent(self, host: str, name: str, command: str, patience: int = 10, **arguments: object) -> object:
         """The result of a command of the guest's agent; None if it fails."""
         order = json.dumps({"execute": command, "arguments": arguments})
-        done = self.exec(host, "virsh", "-q", "qemu-agent-command", "--timeout", 10, name, order, check=False)
+        done = self.exec(host, "virsh", "-q", "qemu-agent-command", "--timeout", patience, name, order, check=False)
         return json.loads(done.stdout)["return"] if done.returncode == 0 else None
 
     def wait_agent(self, host: str, name: str) -> None:
@@ -195,7 +195,8 @@ class Lab:
             raise LabError(f"{name}# {script}\nthe agent does not run it")
 
         def ended() -> object:
-            status = self.ask_agent(host, name, "guest-exec-status", **started)
+            # The agent tells of the end only once: after an answer that came too late, the script would seem to hang.
+            status = self.ask_agent(host, name, "guest-exec-status", PATIENCE - 10, **started)
             return status if status and status["exited"] else None
         status = wait_until(ended, PATIENCE, f"{name}# {script}")
         output = base64.b64decode(status.get("out-data", "")).decode(errors="replace")
