@@ -373,19 +373,29 @@ void firmware_former(const Hv__FirmwareJob *job)
 		firmware_snapshot(job);
 }
 
+static void check_writable(const char *path)
+{
+	_cleanup_free_ char *folder = path_folder(path);
+
+	if (access(folder, W_OK) != 0)
+		fail_errno("keep the snapshot's UEFI settings and TPM state in", folder);
+}
+
 void firmware_check(const Hv__FirmwareJob *job)
 {
 	_cleanup_message_ Hv__FirmwareState *then = firmware_state_read(job->snapshot);
 	_cleanup_message_ Hv__FirmwareState *now = then ? latest(job) : NULL;
-	_cleanup_free_ char *folder = *job->files->copy ? path_folder(job->files->copy) : NULL;
+	const Hv__FirmwareFiles *files = job->files;
 
-	if (now && folder && (job->files->nvram_local || *job->files->tpm) &&
-	    access(folder, W_OK) != 0)
-		fail_errno("keep the snapshot's UEFI settings and TPM state in", folder);
-	if (!job->question || !*job->files->nvram ||
-	    !firmware_part(then, HV__FIRMWARE_PART__KIND__NVRAM))
+	if (now && (files->nvram_local || *files->tpm))
+		check_writable(files->copy);
+	if (!*files->nvram || !firmware_part(then, HV__FIRMWARE_PART__KIND__NVRAM))
 		return;
-	MESSAGE_APPEND(job->question, files, hv_xstrdup(job->files->nvram));
+	if (!files->nvram_local)
+		check_writable(files->nvram);
+	if (!job->question)
+		return;
+	MESSAGE_APPEND(job->question, files, hv_xstrdup(files->nvram));
 	need_check(job->question);
 }
 

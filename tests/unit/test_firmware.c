@@ -231,6 +231,8 @@ Test(firmware, a_revert_does_not_overwrite_the_nvram_of_another_vm)
 	MESSAGE_APPEND(question, others, other);
 	cr_assert_eq(run("check", "a", false), HV_REFUSED);
 	cr_assert(strstr(said, "VM twin uses"), "%s", said);
+	nvram = "/nonexistent/nvram";
+	cr_assert_eq(run("check", "a", false), HV_IO, "a folder that is gone is noticed in time");
 }
 
 Test(firmware, a_file_that_another_qemu_has_locked_stays)
