@@ -63,7 +63,8 @@ def set_up(site):
         site.sh(host, "virsh capabilities >/dev/null")      # the first time takes longer than `join` waits
         site.sh(host, "ip link add br7 up type bridge; ip link add link eth0 name eth0.7 up master br7 type vlan id 7")
     site.run("init", "lab", "--yes", "--address", "10.77.0.1", "--watchdog", "none")
-    site.sh("host1", f"sed -i 's/ token: .*/ token: {TOKEN_MS}/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
+    # By default an idle token goes round 30 times after each message, which takes a third of an emulated core.
+    site.sh("host1", f"sed -i 's/ token: .*/ token: {TOKEN_MS}\\n seqno_unchanged_const: 2/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
     site.run("set", "manager_grace_ms", "300000")
     site.run("set", "start_timeout_s", str(SLOW))       # AppArmor's parser is slow by emulation
     site.run("join", "10.77.0.1", cluster.json("token")["token"], "--yes", "--address", "10.77.0.2", "--watchdog", "none", host="host2")
@@ -97,16 +98,36 @@ def a_snapshot_merges_while_it_runs(site):
     site.write()
     site.run("vm", "snapshot-create", VM, "one", "--wait")
     site.write()
+    site.run("vm", "snapshot-create", VM, "two", "--wait")
+    site.write()
     source = site.host()
     site.run("vm", "migrate", VM, "--wait")
     assert site.host() != source
     assert site.denied() >= set(originals), "the profile is written anew at the target"
     process = site.lab.run("guests")
     site.write()
-    site.run("vm", "snapshot-delete", VM, "--all", "--wait")
+    site.run("vm", "snapshot-delete", VM, "one", "--wait")      # neither file of this merge is the one that the guest writes to
+    site.write()
+    site.run("vm", "snapshot-delete", VM, "two", "--wait")
     site.write()
     assert (site.files(), site.lab.run("guests")) == (originals, process)
     assert not site.denied() & set(originals)
+    site.assert_data()
+
+
+def the_failover_waits_for_the_lease(site):
+    lab, cluster, lost = site.lab, site.cluster, site.host()
+    [cluster.host] = set(lab.hosts) - {lost}
+    site.run("set", "fence_timeout_s", str(SLOW))
+    cluster.protect(login_timeout=120, shell_timeout=120, power_timeout=120)
+    site.write()
+    lab.off(lost)
+    wait_until(lambda: f"waits for the storage to drop {lost}'s lock" in site.run("status").stdout, SLOW, "the wait for the lock", step=5)
+    wait_until(lambda: cluster.vms()[VM]["state"] == "running", SLOW, "the start", step=5)
+    assert site.host() == cluster.host
+    events = [event for event in cluster.json("events", "-n", 1000)["events"] if event["object"] == f"vm {VM}"]
+    assert not any("failed" in str(event) for event in events), events
+    site.write()
     site.assert_data()
 
 
@@ -116,3 +137,4 @@ def test_a_vm_on_nfs_under_apparmor(lab):
     create_on_mounted_storage(site)
     a_snapshot_merges_while_it_runs(site)
     limits_reach_the_kernel(site)
+    the_failover_waits_for_the_lease(site)

@@ -331,10 +331,10 @@ class Cluster:
         if disk.used > 0.7 * (disk.used + disk.free):
             self.run("set", "storage_warn_percent", 0, check=False)  # a former release lacks the setting
 
-    def protect(self):
-        """Tells the cluster the BMC of each host."""
+    def protect(self, **more: int) -> None:
+        """Tells the cluster the BMC of each host, with `more` options for its agent."""
         for host in self.lab.hosts:
-            options = self.lab.bmc(host)
+            options = self.lab.bmc(host) | {key: str(value) for key, value in more.items()}
             secret = options.pop("password")
             self.lab.exec(self.host, "sh", "-c", "umask 077; cat >/root/bmc-password",
                           stdin=secret)
