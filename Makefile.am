@@ -615,7 +615,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/quorum_force.c clusterd/requests/quorum_force.h \
 	clusterd/requests/relay.c clusterd/requests/relay.h \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
-	clusterd/requests/snapshots.c clusterd/requests/snapshots.h \
+	clusterd/requests/backup_readers.c clusterd/requests/backup_readers.h \
 	clusterd/requests/task_change.c \
 	clusterd/requests/task_prepare.c clusterd/requests/task_prepare.h \
 	clusterd/requests/view_alert.c \

@@ -118,7 +118,7 @@ static void wait_remove(struct control *ctl, struct wait *w)
 
 void control_gone(struct control *ctl, uint64_t client)
 {
-	snapshots_drop(&ctl->snapshots, client);
+	backup_readers_drop(&ctl->backup_readers, client);
 	control_drop_held(ctl, client);
 	control_query_drop(ctl, client);
 	for (size_t i = 0; i < CONTROL_FOLLOWERS; i++)
@@ -468,7 +468,7 @@ static void do_snapshot(struct control *ctl, uint64_t client, const struct view 
 	Hv__ControlResponse *r = control_response_new();
 
 	control_respond(ctl, client, v,
-			snapshots_read(&ctl->snapshots, client, v, req->snapshot, r), r);
+			backup_readers_read(&ctl->backup_readers, client, v, req->snapshot, r), r);
 }
 
 static const struct request_row {
@@ -529,7 +529,7 @@ void control_free(struct control *ctl)
 		wait_remove(ctl, &ctl->waits[0]);
 	if (ctl->timer)
 		qb_loop_timer_del(ctl->loop, ctl->timer);
-	snapshots_done(&ctl->snapshots);
+	backup_readers_done(&ctl->backup_readers);
 	free(ctl->waits);
 	free(ctl);
 }

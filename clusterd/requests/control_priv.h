@@ -4,7 +4,7 @@
 #define HV_CLUSTERD_REQUESTS_CONTROL_PRIV_H
 
 #include "clusterd/requests/control.h"
-#include "clusterd/requests/snapshots.h"
+#include "clusterd/requests/backup_readers.h"
 
 #include <qb/qblist.h>
 
@@ -19,7 +19,7 @@ struct control {
 	struct qb_list_head held;
 	bool was_current;
 	uint64_t hold_until_us; /* requests wait for the next epoch until then */
-	struct snapshots snapshots;
+	struct backup_readers backup_readers;
 	struct client_query *queries;
 	uint64_t quiet_until_us; /* no refusal is logged before */
 	qb_loop_timer_handle timer;

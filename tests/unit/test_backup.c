@@ -2,7 +2,7 @@
 /* Backup files, and restores into the real brain. */
 #include "cli/backup_file.h"
 #include "cli/restore_plan.h"
-#include "clusterd/requests/snapshots.h"
+#include "clusterd/requests/backup_readers.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
 #include "tests/unit/cli_harness.h"
@@ -230,7 +230,7 @@ static enum server_act serve(const Hv__ControlRequest *request, unsigned n,
 {
 	static Hv__CommandResponse accepted = HV__COMMAND_RESPONSE__INIT;
 	static Hv__SnapshotResponse *piece;
-	static struct snapshots snapshots;
+	static struct backup_readers backup_readers;
 	const struct view v = {.c = fresh->c, .cluster_name = "other"};
 
 	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND) {
@@ -244,7 +244,7 @@ static enum server_act serve(const Hv__ControlRequest *request, unsigned n,
 		return SERVER_ANSWER;
 	}
 	hv__snapshot_response__free_unpacked(piece, NULL);
-	cr_assert_eq(snapshots_read(&snapshots, 1, &v, request->snapshot, ret), HV_OK);
+	cr_assert_eq(backup_readers_read(&backup_readers, 1, &v, request->snapshot, ret), HV_OK);
 	piece = ret->snapshot;
 	ret->stale = stale;
 	if (changing && cluster_vm_count(fresh->c)) {

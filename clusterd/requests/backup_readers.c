@@ -1,29 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/requests/snapshots.h"
+#include "clusterd/requests/backup_readers.h"
 
 #include "clusterd/requests/view_items.h"
 
-static struct client_snapshot *find(struct snapshots *s, uint64_t client)
+static struct backup_reader *find(struct backup_readers *s, uint64_t client)
 {
-	for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
+	for (size_t i = 0; i < BACKUP_READERS_MAX; i++)
 		if (s->items[i].client == client)
 			return &s->items[i];
 	return NULL;
 }
 
-void snapshots_drop(struct snapshots *s, uint64_t client)
+void backup_readers_drop(struct backup_readers *s, uint64_t client)
 {
-	struct client_snapshot *own = find(s, client);
+	struct backup_reader *own = find(s, client);
 
 	if (!own)
 		return;
 	image_unref(own->image);
-	*own = (struct client_snapshot){0};
+	*own = (struct backup_reader){0};
 }
 
-void snapshots_done(struct snapshots *s)
+void backup_readers_done(struct backup_readers *s)
 {
-	for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
+	for (size_t i = 0; i < BACKUP_READERS_MAX; i++)
 		image_unref(s->items[i].image);
 }
 
@@ -51,19 +51,19 @@ static Hv__SnapshotResponse *piece_of(const struct image *image, const Hv__Snaps
 	return piece;
 }
 
-enum hv_rc snapshots_read(struct snapshots *s, uint64_t client, const struct view *v,
-			  const Hv__SnapshotRequest *req, Hv__ControlResponse *r)
+enum hv_rc backup_readers_read(struct backup_readers *s, uint64_t client, const struct view *v,
+			       const Hv__SnapshotRequest *req, Hv__ControlResponse *r)
 {
-	struct client_snapshot *own = find(s, client);
+	struct backup_reader *own = find(s, client);
 
 	if (req->part == 0 && req->offset == 0) {
-		snapshots_drop(s, client);
+		backup_readers_drop(s, client);
 		own = find(s, 0);
 		if (!own)
 			return view_fail(r, HV_TRY_AGAIN, "the same command again",
 					 "%d backups are being read on this node already",
-					 SNAPSHOTS_MAX);
-		*own = (struct client_snapshot){client, brain_encode(v->c)};
+					 BACKUP_READERS_MAX);
+		*own = (struct backup_reader){client, brain_encode(v->c)};
 	}
 	r->snapshot = own ? piece_of(own->image, req) : NULL;
 	if (!r->snapshot)
@@ -72,6 +72,6 @@ enum hv_rc snapshots_read(struct snapshots *s, uint64_t client, const struct vie
 	r->body_case = HV__CONTROL_RESPONSE__BODY_SNAPSHOT;
 	r->snapshot->cluster = view_str(v->cluster_name);
 	if (!r->snapshot->more && req->part + 1 == r->snapshot->parts)
-		snapshots_drop(s, client);
+		backup_readers_drop(s, client);
 	return HV_OK;
 }
