@@ -161,14 +161,3 @@ struct link *link_new(qb_loop_t *loop, int fd, const struct link_hooks *hooks)
 	qb_loop_poll_add(loop, QB_LOOP_MED, fd, POLLIN, l, on_ready);
 	return l;
 }
-
-void link_free(struct link *l)
-{
-	if (!l)
-		return;
-	qb_loop_poll_del(l->loop, l->fd);
-	close(l->fd);
-	wire_reader_done(&l->in);
-	free(l->out);
-	free(l);
-}

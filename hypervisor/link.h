@@ -28,7 +28,6 @@ struct link_hooks {
 
 /* Makes `fd` non-blocking and keeps it. NULL: `fd` is no stream that can be polled (errno). */
 struct link *link_new(qb_loop_t *loop, int fd, const struct link_hooks *hooks);
-void link_free(struct link *l);
 void link_send(struct link *l, const Hv__HvMessage *m);
 
 #endif
