@@ -2,6 +2,7 @@
 /* The commands `disk` and `media` in the domain XML. */
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/media.h"
 #include "proto/message.h"
 #include "proto/size.h"
 
@@ -236,8 +237,6 @@ bool plan_media_eject(struct plan *p)
 		return false;
 	if (!drive)
 		return plan_refuse(p, HV_NOT_FOUND, "VM %s has no CD drive", p->vm);
-	tree_set(drive, NULL, "type", "file");
-	tree_drop(tree_child(drive, "source"));
-	tree_drop(tree_child(drive, "backingStore"));
+	medium_eject(drive);
 	return true;
 }

@@ -306,8 +306,7 @@ static void mark_seed(struct kept_list *list, const char *vm)
 {
 	for (size_t i = 0; i < list->count; i++) {
 		struct kept *k = &list->at[i];
-		_cleanup_free_ char *folder =
-		    strcmp(k->word, SEED_NAME) == 0 ? folder_of(k->name) : NULL;
+		_cleanup_free_ char *folder = is_named_as_seed(k->name) ? folder_of(k->name) : NULL;
 
 		k->seed = folder && kept_is_device(k) && is_own_folder(list, folder, vm);
 	}

@@ -11,11 +11,16 @@ static bool has_medium(xmlNodePtr n)
 	       (*device_source(n) || *tree_get(n, "source", "protocol"));
 }
 
+bool is_named_as_seed(const char *path)
+{
+	return strcmp(basename(path), SEED_NAME) == 0;
+}
+
 /* The seed for cloud-init holds no system. */
 static bool is_hard_disk(xmlNodePtr n)
 {
 	return tree_is_element(n, "disk") && !device_is_drive(n) &&
-	       strcmp(basename(tree_get(n, "source", "file")), SEED_NAME) != 0;
+	       !is_named_as_seed(tree_get(n, "source", "file"));
 }
 
 static bool is_listed(xmlNodePtr os, const char *dev)

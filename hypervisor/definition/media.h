@@ -8,5 +8,7 @@
 /* Takes a <disk>. True for a drive with a medium that is not the only thing to boot from. */
 bool medium_is_spare(xmlNodePtr disk);
 void medium_eject(xmlNodePtr drive);
+/* Has the file the name of a volume for cloud-init? Its folder tells whose it is. */
+bool is_named_as_seed(const char *path);
 
 #endif

@@ -86,3 +86,12 @@ enum hv_rc qemu_img_info(const char *path, const char *format, struct disk_image
 	snprintf(ret->format, sizeof(ret->format), "%s", text_of(info, "format"));
 	return HV_OK;
 }
+
+bool qemu_img_is_overlay_of(const char *path, const char *base)
+{
+	_cleanup_free_ char *why = NULL;
+	struct disk_image image;
+
+	return qemu_img_info(path, "qcow2", &image, &why) == HV_OK &&
+	       strcmp(image.backing, base) == 0;
+}

@@ -43,5 +43,7 @@ struct disk_image {
  */
 enum hv_rc qemu_img_info(const char *path, const char *format, struct disk_image *ret,
 			 char **ret_why);
+/* Blocks likewise. False also for a file that cannot be read. */
+bool qemu_img_is_overlay_of(const char *path, const char *base);
 
 #endif

@@ -43,15 +43,6 @@ static bool run(struct step *s, struct program *p)
 
 /* ---- overlays */
 
-static bool is_overlay_of(const char *path, const char *base)
-{
-	_cleanup_free_ char *why = NULL;
-	struct disk_image image;
-
-	return qemu_img_info(path, "qcow2", &image, &why) == HV_OK &&
-	       strcmp(image.backing, base) == 0;
-}
-
 static bool create_overlays(struct step *s, const Hv__SnapshotTask *d)
 {
 	for (size_t i = 0; i < d->n_disks; i++)
@@ -66,7 +57,7 @@ enum job_step snapshot_rebase_step(struct step *s)
 
 	/* QEMU has rewritten the header of the overlay that is in the running chain. */
 	for (size_t i = 0; d->n_disks && i < d->n_files; i++)
-		if (!is_overlay_of(d->files[i], d->disks[0]->image) &&
+		if (!qemu_img_is_overlay_of(d->files[i], d->disks[0]->image) &&
 		    !run(s, qemu_img_rebase(d->files[i], d->disks[0]->image, d->disks[0]->format,
 					    true)))
 			return JOB_DONE;

@@ -2,6 +2,7 @@
 #include "hypervisor/snapshot/snapshot_xml.h"
 
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/media.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/message.h"
 
@@ -275,8 +276,7 @@ char *snapshot_xml_without_lost_media(const char *xml, char **ret_lost)
 			continue;
 		if (!*ret_lost)
 			*ret_lost = hv_xstrdup(file);
-		tree_drop_all(n, "source");
-		tree_drop_all(n, "backingStore");
+		medium_eject(n);
 	}
 	return *ret_lost ? text_of(doc) : hv_xstrdup(xml);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/definition/media.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/vm_files.h"
 
@@ -8,7 +9,7 @@ bool seed_belongs_to(const char *path, const char *uuid)
 {
 	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL;
 
-	return folder && strcmp(basename(path), SEED_NAME) == 0 && folder_belongs_to(folder, uuid);
+	return folder && is_named_as_seed(path) && folder_belongs_to(folder, uuid);
 }
 
 void seed_write(const char *path, const Hv__VmPlan *plan, const char *user_data)

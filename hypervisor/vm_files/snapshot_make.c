@@ -18,16 +18,6 @@ static void sync_with_folder(const char *path)
 	path_sync(folder);
 }
 
-static bool is_made(const Hv__SnapshotDisk *disk)
-{
-	_cleanup_free_ char *why = NULL;
-	struct disk_image image;
-
-	return file_exists(disk->overlay) &&
-	       qemu_img_info(disk->overlay, "qcow2", &image, &why) == HV_OK &&
-	       strcmp(image.backing, disk->image) == 0;
-}
-
 /* QEMU could not open an overlay that root_squash has left to the user nobody. */
 static void copy_owner(const char *overlay, const struct stat *base)
 {
@@ -56,7 +46,7 @@ void snapshot_make_overlay(const Hv__SnapshotDisk *disk)
 		fail(HV_REFUSED,
 		     "%s is no regular file: leave it out with snapshot='no' ('hvcluster vm edit')",
 		     disk->image);
-	if (!is_made(disk))
+	if (!file_exists(disk->overlay) || !qemu_img_is_overlay_of(disk->overlay, disk->image))
 		finish_program(qemu_img_create_overlay(disk->overlay, disk->image, disk->format),
 			       disk->overlay);
 	copy_owner(disk->overlay, &base);
