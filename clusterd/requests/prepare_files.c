@@ -5,6 +5,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 #include "proto/vmfiles.pb-c.h"
 
 #include <string.h>
@@ -46,7 +47,7 @@ enum hv_rc prepare_rename(const struct cluster *c, Hv__VmTask *task, struct comm
 /* Returns the bytes added. */
 static size_t add_folder(Hv__VmFiles *files, const char *folder)
 {
-	if (*folder != '/' || strncmp(folder, "/dev/", strlen("/dev/")) == 0)
+	if (*folder != '/' || storage_kind_at(folder) == STORAGE_KIND_DEVICE)
 		return 0;
 	for (size_t i = 0; i < files->n_other_folders; i++)
 		if (strcmp(files->other_folders[i], folder) == 0)

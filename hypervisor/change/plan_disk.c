@@ -5,6 +5,7 @@
 #include "hypervisor/definition/media.h"
 #include "proto/message.h"
 #include "proto/size.h"
+#include "proto/storage_kind.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +22,7 @@ static xmlNodePtr named_disk(struct plan *p)
 
 static bool is_block_device(const char *path)
 {
-	return strncmp(path, "/dev/", strlen("/dev/")) == 0;
+	return storage_kind_at(path) == STORAGE_KIND_DEVICE;
 }
 
 static bool set_source(struct plan *p, xmlNodePtr disk, const char *path, const char *format)

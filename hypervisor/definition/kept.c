@@ -3,6 +3,7 @@
 
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
+#include "proto/storage_kind.h"
 
 #include <ctype.h>
 #include <libgen.h>
@@ -50,7 +51,7 @@ static char *mapper_name(const char *path)
 	const char *group = path + strlen("/dev/"), *volume = NULL;
 	char *name, *to;
 
-	if (strncmp(path, "/dev/", strlen("/dev/")) == 0)
+	if (storage_kind_at(path) == STORAGE_KIND_DEVICE)
 		volume = strchr(group, '/');
 	if (!volume || strchr(volume + 1, '/') || strncmp(group, "mapper/", 7) == 0)
 		return NULL;
@@ -395,7 +396,7 @@ const struct kept *kept_first(const struct kept_list *list, enum kept_kind kind)
 
 bool kept_dies_with_vm(const struct kept *k)
 {
-	return *k->path == '/' && !k->local && strncmp(k->name, "/dev/", strlen("/dev/")) != 0 &&
+	return *k->path == '/' && !k->local && storage_kind_at(k->name) != STORAGE_KIND_DEVICE &&
 	       (k->seed || (k->use == KEPT_OWN && k->kind != KEPT_MEDIUM));
 }
 

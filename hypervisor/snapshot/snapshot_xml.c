@@ -5,6 +5,7 @@
 #include "hypervisor/definition/media.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <libxml/parser.h>
@@ -75,7 +76,7 @@ static const char *obstacle_of(xmlNodePtr disk, const char *path, const char *fo
 static bool is_left_out(xmlNodePtr disk)
 {
 	return tree_is(disk, NULL, "snapshot", "no") || tree_is(disk, NULL, "type", "block") ||
-	       strncmp(tree_get(disk, "source", "file"), "/dev/", strlen("/dev/")) == 0;
+	       storage_kind_at(tree_get(disk, "source", "file")) == STORAGE_KIND_DEVICE;
 }
 
 static void note_left_out(Hv__SnapshotTask *d, const char *target)

@@ -4,6 +4,7 @@
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/child.h"
+#include "proto/storage_kind.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -118,7 +119,7 @@ static bool is_device(const char *path)
 {
 	uint64_t mode = 0;
 
-	return strncmp(path, "/dev/", 5) == 0 ||
+	return storage_kind_at(path) == STORAGE_KIND_DEVICE ||
 	       (file_call(FILE_MODE, path, &mode) && S_ISBLK(mode));
 }
 

@@ -12,6 +12,7 @@
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/walk.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <string.h>
@@ -156,7 +157,7 @@ static void check_beside(struct search *s, const char *path)
 {
 	_cleanup_free_ char *folder = NULL, *parent = NULL;
 
-	if (!path || *path != '/' || strncmp(path, "/dev/", strlen("/dev/")) == 0)
+	if (!path || *path != '/' || storage_kind_at(path) == STORAGE_KIND_DEVICE)
 		return;
 	folder = path_folder(path);
 	parent = walk_is_vm_folder(folder) ? path_folder(folder) : NULL;

@@ -221,7 +221,7 @@ static bool pool_folder(Hv__StorageFacts *f, char *ret, size_t size)
 		return false;
 	}
 	return *ret == '/' && strcmp(ret, "/dev") != 0 &&
-	       strncmp(ret, "/dev/", strlen("/dev/")) != 0;
+	       storage_kind_at(ret) != STORAGE_KIND_DEVICE;
 }
 
 void probe_storage(void *storage_facts, const void *plan)
