@@ -84,18 +84,15 @@ static bool complete_disk(struct plan *p, xmlNodePtr disk, const char *path, con
 	return set_limits(p, disk);
 }
 
-/* Beside the first disk. The random part avoids files that `disk remove` has left. */
+/* The random part avoids files that `disk remove` has left. */
 static char *default_file(const struct plan *p, const char *target)
 {
-	TREE_EACH (n, tree_section(p->doc, "devices")) {
-		const char *file = tree_get(n, "source", "file");
+	_cleanup_kept_ struct kept_list kept = {0};
 
-		if (tree_is_element(n, "disk") && !device_is_drive(n) && *file == '/')
-			return hv_xasprintf("%.*s/%s-%s-%06x.qcow2",
-					    (int)(strrchr(file, '/') - file), file, p->vm, target,
-					    plan_random24());
-	}
-	return NULL;
+	kept_read_doc(p->doc, &kept);
+	if (!kept.folder || *kept.folder != '/')
+		return NULL;
+	return hv_xasprintf("%s/%s-%s-%06x.qcow2", kept.folder, p->vm, target, plan_random24());
 }
 
 bool plan_disk_add(struct plan *p)
@@ -112,7 +109,8 @@ bool plan_disk_add(struct plan *p)
 	if (!file)
 		return plan_refuse(
 		    p, HV_BAD_INPUT,
-		    "VM %s has no disk file to put the new one beside: give file=PATH", p->vm);
+		    "VM %s has no writable disk file to put the new one beside: give file=PATH",
+		    p->vm);
 	if (is_block_device(file))
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "a block device is added with 'hvcluster disk attach'");

@@ -70,7 +70,15 @@ Test(change_plan, disks)
 }
 
 #define AT(file, target) "<disk type='file'><source file='" file "'/><target " target "/></disk>"
+#define TEMPLATE "<disk><source file='/templates/t'/><target dev='vda'/><readonly/></disk>"
 #define ONE(target) DOMAIN("", AT("/srv/a.qcow2", target))
+
+Test(change_plan, a_new_disk_is_not_put_beside_a_read_only_one)
+{
+	CHECK(OK, "/srv/web-vdc-", "disk add", "1G",
+	      .xml = DOMAIN("", TEMPLATE AT("/srv/b", "dev='vdb'")));
+	CHECK(BAD_INPUT, "file=PATH", "disk add", "1G", .xml = DOMAIN("", TEMPLATE));
+}
 
 Test(change_plan, an_edit_takes_no_disk_from_a_guest_that_it_cannot_give_back)
 {
