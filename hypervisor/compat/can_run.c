@@ -4,9 +4,11 @@
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/xml/xpath.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/child.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -20,9 +22,6 @@
 #define OBSTACLES_MAX 32
 #define LIBVIRT_WITH_WATCHDOGS 9001000
 
-#define DISK_SOURCE                                                                                \
-	"/domain/devices/disk//source[not(@startupPolicy='optional' or "                           \
-	"@startupPolicy='requisite')]"
 #define NIC "/domain/devices/interface"
 
 struct check {
@@ -86,17 +85,19 @@ static void need_folder_of(struct check *c, const char *path)
 	need_path(c, "file", "folder", dirname(copy));
 }
 
+/* A new folder stands for the files in it. */
+static bool is_new(const struct check *c, const char *path)
+{
+	for (size_t i = 0; i < c->query->n_new_files; i++)
+		if (storage_lies_in(path, c->query->new_files[i]))
+			return true;
+	return false;
+}
+
 static void need_file(struct check *c, const char *path)
 {
-	for (size_t i = 0; i < c->query->n_new_files; i++) {
-		size_t len = strlen(c->query->new_files[i]);
-
-		/* A new folder stands for the files in it. */
-		if (strncmp(c->query->new_files[i], path, len) == 0 &&
-		    (!path[len] || path[len] == '/'))
-			return;
-	}
-	need_path(c, "file", "file", path);
+	if (!is_new(c, path))
+		need_path(c, "file", "file", path);
 }
 
 static void need_firmware(struct check *c, const char *path)
@@ -111,6 +112,30 @@ static void need_pool(struct check *c, const char *name)
 
 	if (!pool_place(POOL_PLACE_DIR, name, &place))
 		can_run_add(c->answer, "file", "storage pool %s is not active", name);
+}
+
+static bool libvirt_may_drop(const struct check *c, const struct kept *k)
+{
+	xmlNodePtr disk = device_find(c->doc, k->target);
+
+	return tree_is(disk, "source", "startupPolicy", "optional") ||
+	       tree_is(disk, "source", "startupPolicy", "requisite");
+}
+
+/* A spare medium counts too: a migration needs it, and a change must not name a missing one. */
+static void need_kept(struct check *c, const struct kept *k)
+{
+	bool is_image = kept_is_device(k) || k->kind == KEPT_BASE;
+	bool made_by_libvirt = k->kind == KEPT_LOG || (k->kind == KEPT_NVRAM && !k->local);
+
+	if (!*k->path || !(is_image || made_by_libvirt) || libvirt_may_drop(c, k))
+		return;
+	if (*k->pool)
+		need_pool(c, k->pool);
+	else if (is_image)
+		need_file(c, k->path);
+	else if (!is_new(c, k->path))
+		need_folder_of(c, k->path);
 }
 
 /* ---- networks */
@@ -145,6 +170,7 @@ static void need_network(struct check *c, const char *name)
 	virNetworkFree(network);
 }
 
+/* The parts of a host that a definition names. */
 static const struct {
 	const char *path;
 	void (*need)(struct check *c, const char *value);
@@ -155,16 +181,13 @@ static const struct {
     {"/domain/devices/emulator", need_file},
     {"/domain/os/loader", need_firmware},
     {"/domain/os/kernel | /domain/os/initrd", need_file},
-    {DISK_SOURCE "/@file", need_file},
-    {DISK_SOURCE "/@dev", need_file},
-    {DISK_SOURCE "/@pool", need_pool},
     {"/domain/devices/filesystem[@type='mount']/source/@dir", need_file},
-    {"/domain/devices/serial[@type='file']/source/@path", need_folder_of},
-    {"/domain/devices/serial/log/@file", need_folder_of},
 };
 
 static void check_needs(struct check *c)
 {
+	_cleanup_kept_ struct kept_list kept = {0};
+
 	for (size_t i = 0; i < ARRAY_SIZE(needs); i++) {
 		_cleanup_values_ struct xpath_values values = xpath_all(c->doc, needs[i].path);
 
@@ -172,6 +195,9 @@ static void check_needs(struct check *c)
 			if (*values.at[k])
 				needs[i].need(c, values.at[k]);
 	}
+	kept_read_doc(c->doc, &kept);
+	for (size_t i = 0; i < kept.count; i++)
+		need_kept(c, &kept.at[i]);
 	for (size_t i = 0; i < c->query->n_files; i++)
 		need_file(c, c->query->files[i]);
 	for (size_t i = 0; i < c->query->n_new_files; i++)

@@ -1,29 +1,51 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Obstacles that depend on the host's libvirt, which here is the library with its test driver. */
 #include "hypervisor/compat/can_run.h"
+#include "proto/child.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 #define VM(devices) "<domain type='test'><devices>" devices "</devices></domain>"
 #define WATCHDOG(model) "<watchdog model='" model "' action='none'/>"
 
-static bool watchdogs_are_an_obstacle(const char *xml)
+/* These two stand in for storage-probe on a host that has nothing below /gone. */
+char *child_program(const char *name)
+{
+	return hv_xstrdup(name);
+}
+
+int child_ask(const char *const argv[], uint32_t ms _unused_, char *out, size_t size)
+{
+	snprintf(out, size, "does not exist");
+	return strncmp(argv[2], "/gone", 5) == 0;
+}
+
+static bool has_obstacle(const char *xml, const char *words)
 {
 	virConnectPtr v = virConnectOpen("test:///default");
 	Hv__CanRunQuery query = HV__CAN_RUN_QUERY__INIT;
 	Hv__CanRunAnswer answer;
+	char *made = "/gone/new";
 	bool found = false;
 
 	cr_assert_not_null(v);
 	query.xml = (char *)xml;
 	query.running = true;
+	query.new_files = &made;
+	query.n_new_files = 1;
 	can_run(v, &query, &answer);
 	for (size_t i = 0; i < answer.n_obstacles; i++)
-		found |= strstr(answer.obstacles[i]->text, "two watchdog devices") != NULL;
+		found |= strstr(answer.obstacles[i]->text, words) != NULL;
 	can_run_done(&answer);
 	virConnectClose(v);
 	return found;
+}
+
+static bool watchdogs_are_an_obstacle(const char *xml)
+{
+	return has_obstacle(xml, "two watchdog devices");
 }
 
 Test(can_run, a_second_watchdog_needs_libvirt_9_1)
@@ -31,4 +53,26 @@ Test(can_run, a_second_watchdog_needs_libvirt_9_1)
 	cr_assert_not(watchdogs_are_an_obstacle(VM(WATCHDOG("i6300esb"))));
 	cr_assert_eq(watchdogs_are_an_obstacle(VM(WATCHDOG("i6300esb") WATCHDOG("itco"))),
 		     !LIBVIR_CHECK_VERSION(9, 1, 0));
+}
+
+#define NVRAM(path) "<domain type='test'><os><nvram>" path "</nvram></os></domain>"
+#define DISK(device, source, more)                                                                 \
+	"<disk device='" device "'><source " source "/><target dev='sda'/>" more "</disk>"
+#define BASE "<backingStore><source file='/gone/base'/></backingStore>"
+
+Test(can_run, shared_nvram_needs_its_folder)
+{
+	cr_assert(has_obstacle(NVRAM("/gone/vars/db.fd"), "folder /gone/vars does not"));
+	cr_assert_not(has_obstacle(NVRAM("/gone/new/db.fd"), "/gone/new"));
+}
+
+Test(can_run, disks_media_and_logs_are_needed_unless_libvirt_drops_them)
+{
+	cr_assert(has_obstacle(VM(DISK("disk", "dev='/gone/a'", "")), "file /gone/a"));
+	cr_assert(has_obstacle(VM(DISK("disk", "file='/a'", BASE)), "file /gone/base"));
+	cr_assert(has_obstacle(VM(DISK("disk", "pool='none' volume='a'", "")), "pool none"));
+	cr_assert(has_obstacle(VM(DISK("cdrom", "file='/gone/a'", "")), "file /gone/a"));
+	cr_assert(has_obstacle(VM("<serial><log file='/gone/a/log'/></serial>"), "folder /gone/a"));
+	cr_assert_not(has_obstacle(
+	    VM(DISK("cdrom", "file='/gone/a' startupPolicy='requisite'", "")), "/gone/a"));
 }
