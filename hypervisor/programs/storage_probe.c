@@ -18,6 +18,8 @@
  *
  * storage-probe --exists PATH - is it there? Nothing is read or written.
  *
+ * storage-probe --resolve PATH - prints it with its links resolved.
+ *
  * storage-probe --call WORD PATH - one call on a file (file_call.h).
  *
  * storage-probe --overlays DISK... --in PLACE... - which overlays lie on these disks? A line for
@@ -155,6 +157,13 @@ static int probe_exists(const char *path)
 	return 1;
 }
 
+static int resolve(const char *path)
+{
+	_cleanup_free_ char *real = realpath(path, NULL);
+
+	return real && fputs(real, stdout) >= 0 ? 0 : 1;
+}
+
 /* ---- kinds of storage */
 
 /* A host may have a device where the others have a folder, or a link to one. */
@@ -232,6 +241,8 @@ int main(int argc, char **argv)
 		return find_overlays(argc - 2, argv + 2);
 	if (strcmp(what, "--exists") == 0)
 		return probe_exists(argv[2]);
+	if (strcmp(what, "--resolve") == 0)
+		return resolve(argv[2]);
 	if (argc < 2 || argc > 3 ||
 	    (argc == 3 && strcmp(what, "--disk") != 0 && strcmp(what, "--room") != 0)) {
 		fprintf(stderr,

@@ -2,6 +2,7 @@
 #include "hypervisor/snapshot/merge_apparmor.h"
 
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/storage/file_call.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -13,12 +14,12 @@ static char *rules_file(const char *root, const char *uuid)
 	return hv_xasprintf("%s/etc/apparmor.d/libvirt/libvirt-%s.files", root, uuid);
 }
 
-/* As virt-aa-helper writes it: with links resolved. */
+/* As virt-aa-helper writes it: with links resolved. NULL: the storage hangs. */
 static char *denial_of(const char *path)
 {
-	_cleanup_free_ char *real = realpath(path, NULL);
+	_cleanup_free_ char *real = file_real_path(path);
 
-	return hv_xasprintf("deny \"%s\" w,\n", real ? real : path);
+	return real ? hv_xasprintf("deny \"%s\" w,\n", real) : NULL;
 }
 
 static int copy_without(FILE *in, const char *to, const char *rule)
@@ -48,7 +49,7 @@ static int remove_denial(const char *rules, const char *path)
 	if (!in)
 		return errno == ENOENT ? 0 : errno;
 	denial = denial_of(path);
-	err = copy_without(in, work, denial);
+	err = denial ? copy_without(in, work, denial) : ETIMEDOUT;
 	fclose(in);
 	if (!err && rename(work, rules) != 0)
 		err = errno;

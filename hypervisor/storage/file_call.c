@@ -4,6 +4,7 @@
 #include "proto/child.h"
 
 #include <errno.h>
+#include <limits.h>
 
 static const struct {
 	const char *word;
@@ -37,4 +38,14 @@ bool file_call(enum file_call call, const char *path, uint64_t *ret)
 
 	errno = hangs ? ETIMEDOUT : ask(call, path, ret);
 	return errno == 0;
+}
+
+char *file_real_path(const char *path)
+{
+	_cleanup_free_ char *probe = child_program("storage-probe");
+	const char *const argv[] = {probe, "--resolve", path, NULL};
+	char real[PATH_MAX];
+	int status = child_ask(argv, calls[FILE_MODE].seconds * 1000, real, sizeof(real));
+
+	return status == CHILD_HANGS ? NULL : hv_xstrdup(status == 0 ? real : path);
 }

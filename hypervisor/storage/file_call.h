@@ -30,5 +30,7 @@ enum file_call {
  * effect. `ret` may be NULL.
  */
 bool file_call(enum file_call call, const char *path, uint64_t *ret);
+/* The path with its links resolved, or as it is. Malloc'ed. NULL: the storage does not answer. */
+char *file_real_path(const char *path);
 
 #endif
