@@ -406,6 +406,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/change/apply_words.c \
 	hypervisor/change/check.c \
 	hypervisor/change/files.c \
+	hypervisor/change/plugs.c \
 	hypervisor/host/apparmor.c hypervisor/host/apparmor.h \
 	hypervisor/compat/can_run.c hypervisor/compat/can_run.h \
 	hypervisor/compat/host_cpu.c hypervisor/compat/host_cpu.h \

@@ -4,7 +4,8 @@
 #define LOOK_AGAIN_MS 200
 
 static enum apply_result (*const parts[])(struct apply *a) = {
-    apply_weights, apply_update, apply_detach, apply_attach, apply_vcpus, apply_memory,
+    apply_check_plugs, apply_weights,	  apply_update, apply_attach_first,
+    apply_detach,      apply_attach_rest, apply_vcpus,	apply_memory,
 };
 
 static void release(void *state)

@@ -3,7 +3,8 @@
  * apply.h - applies the difference between two definitions to the running VM.
  *
  * Each part compares with the live domain first, so the step may be repeated. Parts that libvirt may
- * refuse come first, and fail the step. Memory and vCPUs depend on the guest, and never fail it.
+ * refuse come first, and fail the step; unplugging, which cannot be undone, is as late as it can be.
+ * Memory and vCPUs depend on the guest, and never fail it.
  */
 #ifndef HV_HYPERVISOR_CHANGE_APPLY_H
 #define HV_HYPERVISOR_CHANGE_APPLY_H
@@ -32,9 +33,20 @@ enum apply_result apply_failed(struct apply *a, const char *fmt, ...) _printf_(2
 /* Adds to `later` the differences that no part applies. */
 void apply_say_rest(struct apply *a);
 
+/* ---- plugs.c */
+/* Is the disk or interface only in the new definition, or only in the old one? */
+bool device_arrives(const struct apply *a, xmlNodePtr n);
+bool device_leaves(const struct apply *a, xmlNodePtr n);
+/* The PCIe ports that the arriving devices lack, even when the others have left. */
+size_t plugs_missing_ports(const struct apply *a);
+/* Does the arriving device need a port, or anything else, that a leaving one still has? */
+bool plug_must_wait(const struct apply *a, xmlNodePtr n);
+
 /* ---- apply_devices.c */
+enum apply_result apply_check_plugs(struct apply *a);
+enum apply_result apply_attach_first(struct apply *a);
 enum apply_result apply_detach(struct apply *a);
-enum apply_result apply_attach(struct apply *a);
+enum apply_result apply_attach_rest(struct apply *a);
 enum apply_result apply_update(struct apply *a);
 /* Copies the addresses of the live domain's disks and interfaces into `new`. */
 void apply_keep_addresses(struct apply *a);

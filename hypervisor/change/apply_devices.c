@@ -7,14 +7,30 @@
 
 #define RELEASE_S 30 /* for the guest to let go of a device */
 
-static bool ask_to_release(struct apply *a, xmlNodePtr live)
+enum apply_result apply_check_plugs(struct apply *a)
 {
-	if (a->step->job->observed != HV__OBSERVED__OBSERVED_RUNNING) {
+	size_t missing = plugs_missing_ports(a);
+
+	TREE_EACH (n, tree_section(a->live, "devices")) {
+		if (!device_leaves(a, n) ||
+		    a->step->job->observed == HV__OBSERVED__OBSERVED_RUNNING)
+			continue;
 		job_finish(a->step->job, HV_REFUSED,
 			   "a paused guest cannot release %s: resume or stop the VM first",
-			   device_key(live));
-		return false;
+			   device_key(n));
+		return APPLY_FAILED;
 	}
+	if (!missing)
+		return APPLY_DONE;
+	job_finish(a->step->job, HV_HYPERVISOR,
+		   "the running VM has too few free PCIe ports (%zu more needed): stop the VM and "
+		   "repeat the command",
+		   missing);
+	return APPLY_FAILED;
+}
+
+static bool ask_to_release(struct apply *a, xmlNodePtr live)
+{
 	if (virDomainDetachDeviceAlias(a->step->domain, tree_get(live, "alias", "name"),
 				       VIR_DOMAIN_AFFECT_LIVE) == 0 ||
 	    strstr(conn_error(), "in the process of unplug"))
@@ -31,7 +47,7 @@ enum apply_result apply_detach(struct apply *a)
 	TREE_EACH (n, tree_section(a->old, "devices")) {
 		xmlNodePtr live = device_find(a->live, device_key(n));
 
-		if (!*device_key(n) || device_find(a->new, device_key(n)))
+		if (!device_leaves(a, n))
 			continue;
 		a->plugged = true;
 		if (live && !a->asked_us && !ask_to_release(a, live))
@@ -49,8 +65,8 @@ enum apply_result apply_detach(struct apply *a)
 		return APPLY_WAIT;
 	job_finish(a->step->job, HV_HELD,
 		   "the guest has not released %s within %d s. The device stays until the guest "
-		   "does, and no file is deleted. Stop the VM and repeat the command",
-		   held, RELEASE_S);
+		   "does, and no file is deleted. Stop the VM and repeat the command%s%s",
+		   held, RELEASE_S, *a->now ? "; done before: " : "", a->now);
 	return APPLY_FAILED;
 }
 
@@ -64,20 +80,24 @@ static bool is_attached(xmlDocPtr live, xmlNodePtr device)
 static bool attach(struct apply *a, xmlNodePtr device)
 {
 	_cleanup_free_ char *xml = tree_text(device);
-	_cleanup_doc_ xmlDocPtr after = NULL;
+	bool done = virDomainAttachDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0;
+	xmlDocPtr after;
 
-	if (virDomainAttachDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0)
-		return true;
-	apply_failed(a, "%s cannot be attached", device_key(device));
-	/* The call of an earlier hypervisord may have been ahead of this one. */
+	if (!done)
+		apply_failed(a, "%s cannot be attached", device_key(device));
 	after = change_read_live(a->step->domain);
-	return is_attached(after, device);
+	if (after) {
+		xmlFreeDoc(a->live);
+		a->live = after;
+	}
+	/* The call of an earlier hypervisord may have been ahead of this one. */
+	return done || is_attached(a->live, device);
 }
 
-enum apply_result apply_attach(struct apply *a)
+static enum apply_result attach_all(struct apply *a, bool before_unplugging)
 {
 	TREE_EACH (n, tree_section(a->new, "devices")) {
-		if (!*device_key(n) || device_find(a->old, device_key(n)))
+		if (!device_arrives(a, n) || (before_unplugging && plug_must_wait(a, n)))
 			continue;
 		if (!is_attached(a->live, n) && !attach(a, n))
 			return APPLY_FAILED;
@@ -85,6 +105,16 @@ enum apply_result apply_attach(struct apply *a)
 		apply_say(a->now, "%s attached", device_key(n));
 	}
 	return APPLY_DONE;
+}
+
+enum apply_result apply_attach_first(struct apply *a)
+{
+	return attach_all(a, true);
+}
+
+enum apply_result apply_attach_rest(struct apply *a)
+{
+	return attach_all(a, false);
 }
 
 /* ---- devices that stay */

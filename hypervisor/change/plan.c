@@ -102,7 +102,7 @@ static bool check_pluggable(struct plan *p, xmlDocPtr doc, xmlDocPtr other)
 	return true;
 }
 
-/* An edit unplugs first, so a later refusal of libvirt would leave the guest without a disk. */
+/* A refusal of libvirt may come only after another disk was unplugged (plugs.c). */
 static bool check_plugs(struct plan *p, xmlDocPtr old)
 {
 	return !p->running || strcmp(p->change->verb, "vm edit") != 0 ||

@@ -122,6 +122,22 @@ def check_edit(web):
     assert "unchanged" in web.edit("true").stdout
 
 
+def check_an_edit_unplugs_last(web):
+    """The VM has no free port, and vdb is /srv/vms/deaf.qcow2."""
+    def replace_vdb(**files):
+        disks = "".join(f'<disk type="file"><source file="/srv/vms/{file}"/><target dev="{dev}"/></disk>' for dev, file in files.items())
+        return web.edit(f"""perl -0pi -e 's|<disk(?:(?!<disk).)*?deaf.qcow2.*?</disk>|{disks}|s' $1""")
+
+    for name in "xy":
+        (web.lab.shared / name).write_bytes(bytes(1 << 20))
+    (web.lab.shared / "folder").mkdir()
+    fails(replace_vdb(vdx="x", vdy="y"), FAILED, "too few free PCIe ports")
+    web.run("disk remove web vdc")
+    fails(replace_vdb(vdx="folder"), FAILED, "vdx cannot be attached")
+    assert "deaf.qcow2" in web.lab.exec("host2", "virsh", "domblklist", "web").stdout
+    assert "vdx attached, vdb detached, vdy attached" in replace_vdb(vdx="x", vdy="y").stdout
+
+
 @pytest.mark.telling
 @pytest.mark.hosts(2)
 def test_changes_apply_live_and_outlive_a_restart(lab):
@@ -161,6 +177,7 @@ def test_failed_changes_leave_nothing_and_delete_nothing(lab):
     while web.cluster.run("disk", "add", "web", "1M", check=False).returncode == 0:
         pass
     web.refused("disk add web 1M", FAILED, "stop the VM")
+    check_an_edit_unplugs_last(web)
 
 
 @pytest.mark.hosts(2)

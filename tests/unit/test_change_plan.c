@@ -128,3 +128,41 @@ Test(change_plan, the_rest_waits_for_the_next_start)
 	apply_say_rest(&a);
 	cr_assert_str_eq(a.later, "<clock>, <disk> vda, <rng>");
 }
+
+#define BUS(index, model) "<controller type='pci' index='" index "' model='" model "'/>"
+#define Q35 BUS("0", "pcie-root") BUS("9", "pcie-root-port") BUS("10", "pcie-root-port")
+#define VD(letter, more)                                                                           \
+	"<disk><source file='/" letter "'/><target dev='vd" letter "'/>" more "</disk>"
+#define ON(bus) "<address type='pci' bus='" bus "'/>"
+#define FIRST "<boot order='1'/>"
+#define NIC(model)                                                                                 \
+	"<interface><mac address='02:00:00:00:00:01'/><model type='" model "'/></interface>"
+
+/* The VM runs as `running` says. `waits`: vdb is plugged in only after the unplugging. */
+static void check_plugs(const char *running, const char *devices, size_t missing, bool waits)
+{
+	_cleanup_free_ char *before = hv_xasprintf(DOMAIN("", "%s"), running);
+	_cleanup_free_ char *after = hv_xasprintf(DOMAIN("", "%s"), devices);
+	_cleanup_doc_ xmlDocPtr old = tree_read(before), new = tree_read(after);
+	struct apply a = {.old = old, .new = new, .live = old};
+
+	cr_expect_eq(plugs_missing_ports(&a), missing, "%s", devices);
+	cr_expect_eq(plug_must_wait(&a, device_find(new, "vdb")), waits, "%s", devices);
+}
+
+Test(change_plan, ports_are_counted_with_those_that_become_free)
+{
+	check_plugs(Q35 VD("a", ON("0x0a")), VD("b", "") VD("c", ""), 0, false);
+	check_plugs(Q35 VD("a", ON("0x0a")), VD("b", "") VD("c", "") NIC("virtio"), 1, false);
+	check_plugs(Q35 VD("a", ON("0x0a")), VD("b", "") VD("c", "") NIC("e1000"), 0, false);
+	check_plugs(Q35 VD("a", ON("0x0a")), VD("a", "") VD("b", "") VD("c", ""), 1, false);
+	check_plugs(BUS("0", "pci-root") VD("a", ON("0")), VD("b", "") VD("c", ""), 0, false);
+}
+
+Test(change_plan, a_device_waits_only_for_what_a_leaving_one_has)
+{
+	check_plugs(Q35 VD("a", ON("0x0a")) "<rng>" ON("0x09") "</rng>", VD("b", ""), 0, true);
+	check_plugs(Q35 VD("a", ON("0x0a")), VD("b", ON("10")), 0, true);
+	check_plugs(Q35 VD("a", ON("0x0a")), VD("b", ON("9")), 0, false);
+	check_plugs(Q35 VD("a", ON("0x0a") FIRST), VD("b", FIRST), 0, true);
+}
