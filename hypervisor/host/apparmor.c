@@ -6,8 +6,9 @@
 #include <string.h>
 
 #define LOADED "/sys/kernel/security/apparmor/profiles"
-#define PROFILE "/etc/apparmor.d/usr.sbin.libvirtd"
-#define LOCAL "/etc/apparmor.d/local/usr.sbin.libvirtd"
+#define LIBVIRTD "usr.sbin.libvirtd"
+#define HOME_VARIABLE "@{HOME}"
+#define HOMES "{/home/*,/root}"
 #define TEXT_MAX 65536
 #define PATTERN_MAX 512
 
@@ -113,8 +114,9 @@ static bool take_word(char **line, const char *word)
 
 enum rule { RULE_OTHER, RULE_ALLOWS, RULE_DENIES };
 
-static enum rule judge(char *line, const char *path)
+static enum rule judge(char *line, char permission, const char *path)
 {
+	_cleanup_free_ char *in_homes = NULL;
 	bool deny;
 	char *permissions;
 
@@ -122,6 +124,8 @@ static enum rule judge(char *line, const char *path)
 	deny = take_word(&line, "deny");
 	take_word(&line, "allow");
 	take_word(&line, "owner");
+	if (strncmp(line, HOME_VARIABLE, strlen(HOME_VARIABLE)) == 0)
+		line = in_homes = hv_xasprintf(HOMES "%s", line + strlen(HOME_VARIABLE));
 	if (*line != '/' && *line != '{')
 		return RULE_OTHER;
 	permissions = line + strcspn(line, " \t");
@@ -129,7 +133,7 @@ static enum rule judge(char *line, const char *path)
 		*permissions++ = '\0';
 	permissions += strspn(permissions, " \t");
 	permissions[strcspn(permissions, " \t,")] = '\0';
-	if (!strchr(permissions, 'x') || !apparmor_matches(line, path))
+	if (!strchr(permissions, permission) || !apparmor_matches(line, path))
 		return RULE_OTHER;
 	return deny ? RULE_DENIES : RULE_ALLOWS;
 }
@@ -144,7 +148,7 @@ static int nesting(const char *line)
 	return len > 1 && line[len - 1] == '{' && isspace((unsigned char)line[len - 2]);
 }
 
-bool apparmor_may_run(const char *profile, const char *path)
+bool apparmor_allows(const char *profile, char permission, const char *path)
 {
 	_cleanup_free_ char *text = hv_xstrdup(profile);
 	char *rest = text, *line;
@@ -163,7 +167,7 @@ bool apparmor_may_run(const char *profile, const char *path)
 		depth += nesting(line);
 		if (depth > 1)
 			continue;
-		switch (judge(line, path)) {
+		switch (judge(line, permission, path)) {
 		case RULE_DENIES:
 			return false;
 		case RULE_ALLOWS:
@@ -192,24 +196,42 @@ static char *read_file(const char *root, const char *path)
 	return text;
 }
 
-bool apparmor_confines_libvirtd(const char *root)
+/* A profile goes by its program's name, or by its path. */
+static bool is_enforced(const char *root, const char *program)
 {
-	static const char *const names[] = {"libvirtd (enforce)", "/usr/sbin/libvirtd (enforce)"};
 	_cleanup_free_ char *loaded = read_file(root, LOADED);
+	_cleanup_free_ char *wanted = hv_xasprintf("%s (enforce)", program);
 	char *rest = loaded, *line;
 
 	while ((line = strsep(&rest, "\n")))
-		for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-			if (strcmp(line, names[i]) == 0)
-				return true;
+		if (strcmp(line, wanted) == 0 || strcmp(line, basename(wanted)) == 0)
+			return true;
 	return false;
+}
+
+static bool file_allows(const char *root, const char *name, char permission, const char *path)
+{
+	_cleanup_free_ char *file = hv_xasprintf(APPARMOR_FOLDER "%s", name);
+	_cleanup_free_ char *local_file = hv_xasprintf(APPARMOR_FOLDER "local/%s", name);
+	_cleanup_free_ char *profile = read_file(root, file), *local = read_file(root, local_file);
+	_cleanup_free_ char *both = hv_xasprintf("%s\n%s", profile, local);
+
+	/* An unreadable profile is taken as permission, so that no wrong fault is reported. */
+	return !*profile || apparmor_allows(both, permission, path);
+}
+
+bool apparmor_confines_libvirtd(const char *root)
+{
+	return is_enforced(root, "/usr/sbin/libvirtd");
 }
 
 bool apparmor_lets_libvirtd_run(const char *root, const char *path)
 {
-	_cleanup_free_ char *profile = read_file(root, PROFILE), *local = read_file(root, LOCAL);
-	_cleanup_free_ char *both = hv_xasprintf("%s\n%s", profile, local);
+	return file_allows(root, LIBVIRTD, 'x', path);
+}
 
-	/* An unreadable profile is taken as permission, so that no wrong fault is reported. */
-	return !*profile || apparmor_may_run(both, path);
+bool apparmor_hides_from_helper(const char *root, const char *path)
+{
+	return is_enforced(root, "/usr/lib/libvirt/virt-aa-helper") &&
+	       !file_allows(root, APPARMOR_HELPER, 'r', path);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The snapshot steps that come before the first change of a file: inspect, repoint, check. */
+#include "hypervisor/host/apparmor.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/snapshot/snapshot_step.h"
 #include "hypervisor/storage/file_call.h"
@@ -69,6 +70,31 @@ static bool memory_fits(struct step *s, const char *beside)
 	return free_mib >= needed_mib;
 }
 
+/* Each disk becomes a backing file, which AppArmor may hide (apparmor.h). */
+static bool may_be_bases(struct step *s, const Hv__SnapshotTask *d)
+{
+	virSecurityModel security;
+
+	if (virNodeGetSecurityModel(s->v, &security) != 0 ||
+	    strcmp(security.model, "apparmor") != 0)
+		return true;
+	for (size_t i = 0; i < d->n_disks; i++) {
+		_cleanup_free_ char *real =
+		    d->disks[i]->left_out ? NULL : file_real_path(d->disks[i]->image);
+
+		if (!real || !apparmor_hides_from_helper("", real))
+			continue;
+		job_finish(
+		    s->job, HV_REFUSED,
+		    "the VM would not start after a snapshot, because AppArmor hides disk %s "
+		    "from virt-aa-helper. On each host add the line '%.*s** r,' to " APPARMOR_FOLDER
+		    "local/" APPARMOR_HELPER ", and run 'systemctl reload apparmor'",
+		    d->disks[i]->target, (int)(basename(real) - real), real);
+		return false;
+	}
+	return true;
+}
+
 /* Lists the VM's disks in `d`. False: the job has failed. */
 static bool read_disks(struct step *s, Hv__SnapshotTask *d)
 {
@@ -82,7 +108,7 @@ static bool read_disks(struct step *s, Hv__SnapshotTask *d)
 		job_finish(s->job, HV_REFUSED, "%s", obstacle);
 		return false;
 	}
-	if (s->domain && !runs_as_defined(s, d))
+	if ((creates && !may_be_bases(s, d)) || (s->domain && !runs_as_defined(s, d)))
 		return false;
 	return !creates || !d->memory || !s->domain || !d->n_disks ||
 	       memory_fits(s, d->disks[0]->image);

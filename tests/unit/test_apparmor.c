@@ -45,8 +45,26 @@ Test(apparmor, the_rules_of_the_profile_itself_decide)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-		cr_assert_eq(apparmor_may_run(profile, cases[i].path), cases[i].may, "%s",
+		cr_assert_eq(apparmor_allows(profile, 'x', cases[i].path), cases[i].may, "%s",
 			     cases[i].path);
+}
+
+Test(apparmor, the_helper_reads_in_some_folders_and_by_suffix)
+{
+	static const char helper[] = "profile virt-aa-helper /usr/lib/libvirt/virt-aa-helper {\n"
+				     "  audit deny @{HOME}/.*/** mrwkl,\n"
+				     "  @{HOME}/** r,\n"
+				     "  /{media,mnt,opt,srv}/** r,\n"
+				     "  /**.qcow{,2} r,\n"
+				     "}\n"
+				     "/nas/** r,\n";
+
+	cr_expect_not(apparmor_allows(helper, 'r', "/data/web1-disk0"));
+	cr_expect_not(apparmor_allows(helper, 'r', "/root/.vms/web1.qcow2"));
+	cr_expect(apparmor_allows(helper, 'r', "/data/web1.qcow2"));
+	cr_expect(apparmor_allows(helper, 'r', "/srv/vms/web1-disk0"));
+	cr_expect(apparmor_allows(helper, 'r', "/home/ann/web1-disk0"));
+	cr_expect(apparmor_allows(helper, 'r', "/nas/web1-disk0"));
 }
 
 Test(apparmor, wildcards_are_those_of_its_manual)
