@@ -33,8 +33,7 @@ enum hv_rc loss_of_vm(struct cli *cli, struct loss *loss)
 	for (size_t i = 0; i < r->disk_list->n_disks; i++) {
 		const Hv__DiskInfo *d = r->disk_list->disks[i];
 
-		if (strcmp(d->device, "disk") == 0 && !d->readonly && !d->shareable &&
-		    *d->source == '/' && strncmp(d->source, "/dev/", strlen("/dev/")) != 0)
+		if (d->own_file)
 			loss_add(loss, "  %s: %s", d->target, d->source);
 	}
 	loss_add(loss, "  its firmware settings, TPM state and saved memory, if it has any");

@@ -3,6 +3,7 @@
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
+#include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "proto/size.h"
 
@@ -45,8 +46,9 @@ static void add_limit(char **limits, const char *key, uint64_t value, bool bytes
 		message_set(limits, text);
 }
 
-static Hv__DiskInfo *disk_info(xmlNodePtr n)
+static Hv__DiskInfo *disk_info(xmlNodePtr n, const struct kept_list *kept)
 {
+	const struct kept *k = kept_find(kept, device_source(n));
 	Hv__DiskInfo *d = MESSAGE_NEW(disk_info);
 
 	d->target = view_str(device_key(n));
@@ -57,6 +59,7 @@ static Hv__DiskInfo *disk_info(xmlNodePtr n)
 	d->source = view_str(device_source(n));
 	d->readonly = tree_child(n, "readonly") != NULL;
 	d->shareable = tree_child(n, "shareable") != NULL;
+	d->own_file = k && kept_dies_with_vm(k);
 	d->iops = tree_number(tree_child(tree_child(n, "iotune"), "total_iops_sec"));
 	d->throughput = tree_number(tree_child(tree_child(n, "iotune"), "total_bytes_sec"));
 	message_set(&d->limits, d->readonly ? "read-only" : "");
@@ -89,6 +92,7 @@ enum hv_rc view_disk_list(const struct view *v, const Hv__DeviceListRequest *req
 {
 	const struct vm *vm = cluster_vm_by_name(v->c, req->vm);
 	_cleanup_doc_ xmlDocPtr doc = definition_of(vm);
+	_cleanup_kept_ struct kept_list kept = {0};
 	struct view_budget budget = {.left = VIEW_BYTES};
 
 	if (!vm)
@@ -96,10 +100,11 @@ enum hv_rc view_disk_list(const struct view *v, const Hv__DeviceListRequest *req
 				 req->vm);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_DISK_LIST;
 	r->disk_list = MESSAGE_NEW(disk_list_response);
+	kept_read_doc(doc, &kept);
 	TREE_EACH (n, tree_section(doc, "devices")) {
 		if (tree_is_element(n, "disk"))
 			view_add(&budget, &r->disk_list->disks, &r->disk_list->n_disks,
-				 disk_info(n));
+				 disk_info(n, &kept));
 	}
 	return HV_OK;
 }

@@ -6,8 +6,8 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
-static const struct vm *add_vm_on(struct small *s, unsigned i, const char *first,
-				  const char *second)
+static const struct vm *add_vm_with(struct small *s, unsigned i, const char *xml, const char *first,
+				    const char *second)
 {
 	char name[16], uuid[HV_UUID_LEN + 1], *storage[] = {(char *)first, (char *)second};
 	Hv__Command cmd = HV__COMMAND__INIT;
@@ -17,7 +17,7 @@ static const struct vm *add_vm_on(struct small *s, unsigned i, const char *first
 	snprintf(uuid, sizeof(uuid), "00000000-0000-0000-0000-%012u", i);
 	add.name = name;
 	add.uuid = uuid;
-	add.xml = (char *)"<domain/>";
+	add.xml = (char *)xml;
 	add.mem_mib = 1;
 	add.vcpus = 1;
 	add.storage = storage;
@@ -27,6 +27,12 @@ static const struct vm *add_vm_on(struct small *s, unsigned i, const char *first
 	small_command(s, &cmd);
 	cr_assert(cluster_vm_by_name(s->c, name), "%s", name);
 	return cluster_vm_by_name(s->c, name);
+}
+
+static const struct vm *add_vm_on(struct small *s, unsigned i, const char *first,
+				  const char *second)
+{
+	return add_vm_with(s, i, "<domain/>", first, second);
 }
 
 static void cannot_use(struct small *s, hv_node_id node, const char *path, const char *text)
@@ -199,4 +205,25 @@ Test(view_storage, storages_come_page_after_page_each_with_its_vms)
 		drop(r);
 	}
 	cr_assert(count == 251 && pages == 3, "%u in %u pages", count, pages);
+}
+
+#define DISK(file, more) "<disk><source file='" file "'/>" more "</disk>"
+
+Test(view_storage, a_disk_list_marks_the_files_that_are_deleted_with_the_vm)
+{
+	static const char xml[] =
+	    "<domain><devices>" DISK("/s/own", "") DISK("/s/template", "<transient/>")
+		DISK("/s/both", "<shareable/>") DISK("/dev/lun", "") "</devices></domain>";
+	Hv__DeviceListRequest req = HV__DEVICE_LIST_REQUEST__INIT;
+	Hv__ControlResponse *r = response();
+	_cleanup_small_ struct small s = small_online();
+	struct view v;
+
+	req.vm = (char *)add_vm_with(&s, 1, xml, "/s", NULL)->name;
+	v = view_of(&s);
+	cr_assert_eq(view_disk_list(&v, &req, r), HV_OK);
+	cr_assert_eq(r->disk_list->n_disks, 4);
+	for (size_t i = 0; i < 4; i++)
+		cr_expect_eq(r->disk_list->disks[i]->own_file, i == 0, "disk %zu", i);
+	drop(r);
 }
