@@ -37,6 +37,14 @@ char *change_objection(virConnectPtr v, const char *xml)
 	return command ? NULL : hv_xstrdup(conn_error());
 }
 
+static char *new_objection(virConnectPtr v, const char *old_xml, const char *xml)
+{
+	_cleanup_free_ char *objection = change_objection(v, xml);
+	_cleanup_free_ char *before = objection ? change_objection(v, old_xml) : NULL;
+
+	return before && strcmp(before, objection) == 0 ? NULL : steal_ptr(objection);
+}
+
 static void on_schema_error(void *list, xmlErrorPtr error)
 {
 	apply_say(list, "%.*s", (int)strcspn(error->message, "\n"), error->message);
@@ -78,13 +86,12 @@ static enum job_step check_image(struct step *s, const Hv__VmChange *change)
 enum job_step change_check(struct step *s)
 {
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
-	_cleanup_free_ char *objection = change_objection(s->v, change->xml);
-	_cleanup_free_ char *before = objection ? change_objection(s->v, s->xml) : NULL;
+	_cleanup_free_ char *objection = new_objection(s->v, s->xml, change->xml);
 	char why[HV_TEXT_MAX] = "";
 
 	if (!change_is_current(change, s->xml))
 		return job_finish(s->job, HV_REFUSED, CHANGE_STALE);
-	if (objection && (!before || strcmp(before, objection) != 0))
+	if (objection)
 		return job_finish(s->job, HV_BAD_XML, "libvirt refuses the new definition: %s",
 				  objection);
 	if (strcmp(change->verb, "vm edit") == 0 && breaks_schema(s->xml, change->xml, why))
@@ -158,4 +165,16 @@ enum job_step change_hosts(struct step *s)
 					  "if the VM never runs there",
 					  new.obstacles[i]->text);
 	return step_done(s);
+}
+
+char *change_start_obstacle(const struct step *s, const char *xml)
+{
+	_cleanup_(can_run_done) Hv__CanRunAnswer answer = {0};
+	Hv__CanRunQuery query = HV__CAN_RUN_QUERY__INIT;
+
+	query.xml = (char *)xml;
+	can_run(s->v, &query, &answer);
+	check_cgroups(xml, &answer);
+	return answer.n_obstacles ? hv_xstrdup(answer.obstacles[0]->text)
+				  : new_objection(s->v, s->xml, xml);
 }

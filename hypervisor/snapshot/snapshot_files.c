@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The snapshot steps that work on files only: prepare, branch, switch, rebase, remove. */
-#include "hypervisor/compat/can_run.h"
+#include "hypervisor/change/apply.h"
 #include "hypervisor/definition/attribute_needs.h"
+#include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/snapshot/snapshot_step.h"
@@ -144,21 +145,23 @@ static bool attributes_hold(struct step *s, const Hv__SnapshotTask *d, const cha
 }
 
 /* A stopped VM is reverted all the same: its definition can be mended before the next start. */
-static bool could_start(struct step *s, const Hv__SnapshotTask *d, char *xml)
+static bool could_start(struct step *s, Hv__SnapshotTask *d, const char *xml)
 {
-	_cleanup_(can_run_done) Hv__CanRunAnswer answer = {0};
-	Hv__CanRunQuery query = HV__CAN_RUN_QUERY__INIT;
+	_cleanup_free_ char *obstacle = NULL;
+	struct domain_info info;
 
 	if (!s->domain && !*d->memory_file)
 		return true;
-	query.xml = xml;
-	can_run(s->v, &query, &answer);
-	if (answer.n_obstacles)
+	/* Only the brain knows the other hosts' memory. */
+	if (d->compares && domain_xml_parse(xml, strlen(xml), &info, NULL) == HV_OK)
+		d->mem_mib = info.mem_mib;
+	obstacle = change_start_obstacle(s, xml);
+	if (obstacle)
 		job_finish(s->job, HV_REFUSED,
 			   "the VM could not start as it was then: %s. Provide it; or stop the VM, "
 			   "revert --without-memory and use 'hvcluster vm edit'",
-			   answer.obstacles[0]->text);
-	return !answer.n_obstacles;
+			   obstacle);
+	return !obstacle;
 }
 
 static bool keep_former(struct step *s, Hv__SnapshotTask *d)

@@ -358,6 +358,24 @@ Test(brain_snapshot, a_revert_keeps_the_former_state_if_the_vm_does_not_start)
 	cr_assert_str_eq(db()->snapshots.current, "a");
 }
 
+Test(brain_snapshot, a_revert_to_more_memory_than_any_node_has_leaves_the_vm_running)
+{
+	_cleanup_message_ Hv__SnapshotTask *d = NULL;
+
+	running_db();
+	ask(ACTION(REVERT), "a");
+	inspected(WHOLE, "/2");
+	succeed(NULL);
+	d = data();
+	d->mem_mib = 8193;
+	succeed(d);
+	assert_step("remove");
+	cr_assert_eq(db()->task->rc, HV_NO_CAPACITY);
+	finish();
+	cr_assert(db()->state == VM_RUNNING && file("/2")->attached);
+	cr_assert_eq(db()->snapshots.n_files, 5);
+}
+
 Test(brain_snapshot, a_stop_during_a_revert_wins_over_the_snapshots_memory)
 {
 	with_memory = true;

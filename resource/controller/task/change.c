@@ -9,6 +9,18 @@ static struct answer need_known_disks(const struct vm *vm)
 	return vm->find_overlays || vm->n_overlays ? answer_disks_in_doubt(vm) : answer_ok(0);
 }
 
+struct answer task_need_memory(const struct cluster *c, const struct vm *vm, uint64_t mem_mib)
+{
+	uint64_t largest = largest_node_mib(c);
+
+	if (largest && mem_mib > largest && mem_mib > vm->mem_mib)
+		return answer_no(HV_NO_CAPACITY, "hvcluster node list",
+				 "'%s' would need %llu MiB, the largest node has %llu MiB",
+				 vm->name, (unsigned long long)mem_mib,
+				 (unsigned long long)largest);
+	return answer_ok(0);
+}
+
 /* ---- change */
 
 /*
@@ -29,13 +41,10 @@ static struct answer change_admit(const struct cluster *c, const struct vm *vm,
 				  const Hv__VmTask *cmd, const void *data)
 {
 	const Hv__VmChange *change = data;
-	uint64_t largest = largest_node_mib(c);
+	struct answer a = task_need_memory(c, vm, change->mem_mib);
 
-	if (largest && change->mem_mib > largest && change->mem_mib > vm->mem_mib)
-		return answer_no(HV_NO_CAPACITY, "hvcluster node list",
-				 "'%s' would need %llu MiB, the largest node has %llu MiB",
-				 vm->name, (unsigned long long)change->mem_mib,
-				 (unsigned long long)largest);
+	if (a.rc != HV_OK)
+		return a;
 	if (snapshot_file_find(&vm->snapshots, change->old_file))
 		return answer_no(HV_REFUSED,
 				 "the same command without --delete, or delete the snapshots first",

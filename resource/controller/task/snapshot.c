@@ -176,6 +176,17 @@ static void repointed(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 	snapshot_plan_inspect(vm, d);
 }
 
+static bool memory_fits(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
+{
+	struct answer a = task_need_memory(c, vm, d->compares ? d->mem_mib : 0);
+
+	if (a.rc != HV_OK)
+		task_fail(vm, a.rc, a.text);
+	free(a.text);
+	free(a.hint);
+	return a.rc == HV_OK;
+}
+
 /* The end of a revert's start. */
 static void settle_former(struct vm *vm, const Hv__SnapshotTask *d, enum hv_rc rc)
 {
@@ -226,6 +237,8 @@ static const char *succeeded(struct cluster *c, struct vm *vm, Hv__SnapshotTask 
 		return snapshot_record_overlays(c, vm, d) ? next : TASK_END;
 	if (task_at(vm, TAKE))
 		return snapshot_record_taken(c, vm, d) ? next : CLEANUP;
+	if (task_at(vm, BRANCH))
+		return memory_fits(c, vm, d) ? next : CLEANUP;
 	if (task_at(vm, SWITCH))
 		return switched(c, vm, d);
 	if (task_at(vm, COMMIT)) {

@@ -76,6 +76,8 @@ void task_data_freep(void *message);
 void task_set_data(struct vm *vm, const ProtobufCMessage *data);
 /* Sets the task's outcome, unless a step has failed before. The steps go on. */
 void task_fail(struct vm *vm, enum hv_rc rc, const char *text);
+/* Refuses a new definition with more memory than any node has. */
+struct answer task_need_memory(const struct cluster *c, const struct vm *vm, uint64_t mem_mib);
 /* Adds to the text that is shown when the task has succeeded. A later step's text replaces it. */
 void task_note(struct vm *vm, const char *fmt, ...) _printf_(2, 3);
 /* The VM's attributes, for the check of a new definition. On the heap (proto/message.h). */
