@@ -12,7 +12,7 @@
 static bool met_lock(const struct cluster *c, const struct vm *vm, const Hv__OpResult *res)
 {
 	if (res->rc != HV_BUSY || res->observed != HV__OBSERVED__OBSERVED_ABSENT ||
-	    !vm->recover_from || vm->task || !gate_open(c, GATE_LOCK_WAIT))
+	    !vm->recover_from || !gate_open(c, GATE_LOCK_WAIT))
 		return false;
 	return !vm->lock_wait_us || c->now_us - vm->lock_wait_us < LOCK_WAIT_MAX_US;
 }
@@ -52,8 +52,12 @@ static bool may_start_on(const struct cluster *c, struct vm *vm, const struct no
 
 static bool keeps_its_place(const struct cluster *c, struct vm *vm, const struct node *n)
 {
-	return vm->intent == INTENT_STARTED && !vm->stale_ops && !vm->task && !vm_start_held(vm) &&
-	       node_reachable(n) && may_start_on(c, vm, n);
+	/* The tries together are the one attempt of a task's start. */
+	bool held =
+	    vm->task && (vm->task->flags & STEP_START) ? vm_held_outside(vm) : vm_start_held(vm);
+
+	return vm->intent == INTENT_STARTED && !vm->stale_ops && !held && node_reachable(n) &&
+	       may_start_on(c, vm, n);
 }
 
 bool lock_wait_settle(struct cluster *c, struct vm *vm)
