@@ -51,7 +51,9 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 		task->data = (ProtobufCBinaryData){t->data->len, t->data->data};
 	task->first = !t->begun;
 	task->live = t->live;
-	task->want_paused = vm->want_paused || (vm->state == VM_PAUSED && !t->paused);
+	/* Other steps would pause the guest again (activate.h), though it was resumed meanwhile. */
+	task->want_paused =
+	    vm->want_paused || (vm->state == VM_PAUSED && !t->paused && (t->flags & STEP_PAUSES));
 	task->freeze_timeout_s = vm->freeze_timeout_s;
 	task->read_only = op->flags & OP_F_READ_ONLY;
 	task->undoing = t->rc != HV_OK;

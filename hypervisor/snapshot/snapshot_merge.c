@@ -229,6 +229,9 @@ enum job_step snapshot_pivot_step(struct step *s)
 	}
 	if (!m.overlay.ready) /* an earlier pivot is under way */
 		return job_wait(s->job, SNAPSHOT_POLL_MS);
+	/* The guest was resumed from outside. The brain must hear so, or it would leave it paused. */
+	if (s->task->want_paused && s->job->observed == HV__OBSERVED__OBSERVED_RUNNING)
+		return go_to(s, "snapshot-commit");
 	if (virDomainSuspend(s->domain) != 0)
 		return step_libvirt_failed(s, "pausing the VM");
 	state_of(s)->tries++;

@@ -3,6 +3,7 @@
 
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/state_fields.h"
 
@@ -205,6 +206,10 @@ void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResul
 		return;
 	}
 	take_observation(c, vm, res);
+	/* A later pause is somebody else's, and stays. */
+	if (res->observed == HV__OBSERVED__OBSERVED_RUNNING && !(t->flags & STEP_PAUSES) &&
+	    gate_open(c, GATE_SNAPSHOT_FILES))
+		t->paused = false;
 	/* tasks_settle() tells the kind, once the VM's own operation has ended, too. */
 	if (res->rc != HV_OK && t->live && res->observed == HV__OBSERVED__OBSERVED_ABSENT)
 		return;
