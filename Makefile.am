@@ -618,6 +618,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/backup_readers.c clusterd/requests/backup_readers.h \
 	clusterd/requests/task_change.c \
+	clusterd/requests/task_snapshot.c \
 	clusterd/requests/task_prepare.c clusterd/requests/task_prepare.h \
 	clusterd/requests/view_alert.c \
 	clusterd/requests/view_capacity.c \

@@ -11,6 +11,7 @@
 	X("rename", prepare_rename) \
 	X("delete", prepare_delete) \
 	X("change", prepare_change) \
+	X("snapshot", prepare_snapshot) \
 	/* end of the list */
 /* clang-format on */
 

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Refuses a snapshot that the brain of level 4 could not undo safely. */
+#include "clusterd/requests/task_prepare.h"
+#include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/kept.h"
+#include "proto/message.h"
+#include "proto/snapshot.pb-c.h"
+#include "resource/state/level.h"
+
+/* The merge of a detached disk waits until the task finds it attached again. */
+static bool has_unfinished_merge(const struct vm *vm)
+{
+	_cleanup_tree_ struct snapshot_tree t = snapshot_tree_copy(&vm->snapshots);
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	if (vm_xml(vm, &xml, &len, &why))
+		kept_read(xml, len, &kept);
+	for (size_t i = 0; i < t.n_files; i++) {
+		const struct kept *k = kept_find(&kept, t.files[i].path);
+
+		t.files[i].attached |= k && k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
+	}
+	return snapshot_next_merge(&t) != NULL;
+}
+
+/*
+ * After a failed snapshot that brain takes an unfinished merge first, although QEMU still writes to
+ * its overlay (resource/controller/task/snapshot_cleanup.c). The guest's later writes would be lost.
+ */
+enum hv_rc prepare_snapshot(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
+{
+	_cleanup_message_ Hv__SnapshotTask *d =
+	    message_unpack(&hv__snapshot_task__descriptor, task->data);
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+
+	if (gate_open(c, GATE_SNAPSHOT_FILES) || !d ||
+	    d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE || !vm || vm->task ||
+	    (!vm->node && vm->intent == INTENT_STOPPED) || !has_unfinished_merge(vm))
+		return HV_OK;
+	plan->text = hv_xasprintf(
+	    "VM '%s' has an unfinished merge. Until the cluster's upgrade is finished, a snapshot "
+	    "that fails beside it would lose data: run 'hvcluster vm snapshot-merge %s --wait' "
+	    "first",
+	    vm->name, vm->name);
+	plan->hint = "that command, or take the snapshot while the VM is stopped";
+	return HV_REFUSED;
+}
