@@ -256,6 +256,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/change.c \
 	resource/controller/task/snapshot.c \
 	resource/controller/task/snapshot_compare.c resource/controller/task/snapshot_compare.h \
+	resource/controller/task/snapshot_review.c resource/controller/task/snapshot_review.h \
 	resource/controller/task/snapshot_cleanup.c resource/controller/task/snapshot_plan.c resource/controller/task/snapshot_plan.h \
 	resource/controller/task/task.c resource/controller/task/task.h \
 	resource/controller/task/task_data.c \
@@ -883,6 +884,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_rules_random \
 	tests/unit/test_brain_shutdown \
 	tests/unit/test_brain_snapshot \
+	tests/unit/test_brain_snapshot_faults \
 	tests/unit/test_brain_state \
 	tests/unit/test_brain_storage \
 	tests/unit/test_brain_storages \
@@ -1011,7 +1013,7 @@ tests_unit_test_watchdog_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ioctl
 libtest_a_SOURCES = \
 	tests/unit/brain_commands.c \
 	tests/unit/brain_rules.h \
-	tests/unit/brain_world.c tests/unit/brain_world.h \
+	tests/unit/brain_world.c tests/unit/brain_world.h tests/unit/snapshot_world.h \
 	tests/unit/cli_check.h \
 	tests/unit/cli_harness.c tests/unit/cli_harness.h \
 	tests/unit/rack.c tests/unit/rack.h \

@@ -12,24 +12,16 @@
 static void judge(const struct vm *vm, const Hv__SnapshotSurvey *survey, Hv__CheckReport *report)
 {
 	_cleanup_verdict_ struct snapshot_verdict v = {0};
+	_cleanup_free_ char *remedy = NULL;
 	const char *found;
 	Hv__CheckFinding *f;
 
 	snapshot_compare(vm, survey, &v);
-	found = v.broken ? v.broken : v.question ? v.question : v.difference;
+	found = snapshot_finding(vm, &v, &remedy);
 	if (!found)
 		return;
 	f = report_add(report, CHECK_SNAPSHOT_FILES, "", "VM %s: %s", vm->name, found);
-	if (v.broken || v.question)
-		finding_fix(f, "do that, then: hvcluster check");
-	else if (v.lost && v.tree.n_items)
-		finding_fix(f, "put the file back, or: hvcluster vm snapshot-revert %s %s --wait",
-			    vm->name, v.tree.items[v.tree.n_items - 1].name);
-	else if (vm->find_overlays || vm->n_overlays)
-		finding_fix(f, "hvcluster vm start %s --wait", vm->name);
-	else
-		finding_fix(f, "put the files back, or: hvcluster vm snapshot-merge %s --wait",
-			    vm->name);
+	finding_fix(f, "%s", remedy ? remedy : "do that, then: hvcluster check");
 }
 
 /* A task may have begun since the state was read. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The snapshot steps that come before the first change of a file: inspect, repoint, check. */
+/* The snapshot steps that change no file: inspect, repoint, check, review. */
 #include "hypervisor/host/apparmor.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/snapshot/snapshot_step.h"
@@ -147,7 +147,7 @@ enum job_step snapshot_inspect_step(struct step *s)
 	return snapshot_done(s);
 }
 
-/* ---- repoint, check */
+/* ---- repoint, check, review */
 
 enum job_step snapshot_repoint_step(struct step *s)
 {
@@ -173,6 +173,22 @@ enum job_step snapshot_check_step(struct step *s)
 		return step_done(s);
 	found = ask(s, d->survey, &instead);
 	return found ? step_done(s) : instead;
+}
+
+enum job_step snapshot_review_step(struct step *s)
+{
+	Hv__SnapshotTask *d = snapshot_data(s);
+	Hv__SnapshotSurvey *found;
+	enum job_step instead;
+
+	if (!d->survey)
+		return job_finish(s->job, HV_PROTOCOL, "the review names no files");
+	found = ask(s, d->survey, &instead);
+	if (!found)
+		return instead;
+	hv__snapshot_survey__free_unpacked(d->survey, NULL);
+	d->survey = found;
+	return snapshot_done(s);
 }
 
 /* ---- for `hvcluster check` */

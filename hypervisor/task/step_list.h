@@ -35,6 +35,7 @@
 	X("snapshot-resume", snapshot_resume_step) \
 	X("snapshot-rebase", snapshot_rebase_step) \
 	X("snapshot-abort", snapshot_abort_step) \
+	X("snapshot-review", snapshot_review_step) \
 	/* end of the list */
 /* clang-format on */
 

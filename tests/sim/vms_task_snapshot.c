@@ -259,6 +259,7 @@ static const struct {
     {"snapshot-commit", commit},       {"snapshot-rebase", rebase},
     {"snapshot-pivot", pivot},	       {"snapshot-resume", resume},
     {"snapshot-abort", abort_merge},   {"snapshot-check", check},
+    {"snapshot-review", inspect},
 };
 
 static enum hv_rc run(struct sim_step *step, bool fails)

@@ -1,79 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "snapshot" of a restored VM, whose files have changed since: BEFORE / EVENT / AFTER. */
-#include "tests/unit/brain_world.h"
-
-#include "proto/message.h"
-#include "resource/controller/task/snapshot_compare.h"
-#include "resource/state/level.h"
-#include "resource/state/state_fields.h"
-
-#include <criterion/criterion.h>
-
-#define ACTION(name) HV__SNAPSHOT_ACTION__SNAPSHOT_##name
-#define assert_step(name) cr_assert_str_eq(db()->task->step, "snapshot-" name)
-#define WHOLE "/a.xml /b.xml /0 /1:/0 /2:/1"
-
-static struct world *w;
-static bool with_memory; /* snapshot a */
-
-static void free_world(void)
-{
-	world_free(w);
-}
+#include "tests/unit/snapshot_world.h"
 
 TestSuite(brain_snapshot, .fini = free_world);
-
-static const struct vm *db(void)
-{
-	return vm(w, "db");
-}
-
-static const struct snapshot_file *file(const char *path)
-{
-	return snapshot_file_find(&db()->snapshots, path);
-}
-
-static void take(struct snapshot_tree *t, const char *name, uint32_t image, const char *xml)
-{
-	struct vm_snapshot *s = snapshot_add(t, name);
-
-	snapshot_file_add(t, xml, NULL, 0)->created = true;
-	s->definition = snapshot_file_find(t, xml)->id;
-	s->definition_hash = hv_xstrdup("00");
-	s->vm_name = hv_xstrdup("db");
-	s->disks = hv_xmemdup(&(struct snapshot_disk){hv_xstrdup("vda"), image}, sizeof(*s->disks));
-	s->n_disks = 1;
-}
-
-/* The backup has /0 (snapshot a) <- /1 (snapshot b) <- /2 (the VM). */
-static void restore(uint32_t level)
-{
-	_cleanup_tree_ struct snapshot_tree t = {0};
-	Hv__Command cmd = HV__COMMAND__INIT;
-	Hv__VmAdd add = HV__VM_ADD__INIT;
-	struct record_writer packed = {0};
-
-	snapshot_file_add(&t, "/0", "qcow2", 0);
-	snapshot_file_add(&t, "/1", "qcow2", 1)->created = true;
-	snapshot_file_add(&t, "/2", "qcow2", 2)->created = true;
-	t.files[2].top = t.files[2].attached = true;
-	take(&t, "a", 1, "/a.xml");
-	take(&t, "b", 2, "/b.xml");
-	if (with_memory)
-		t.items[0].memory = snapshot_file_add(&t, "/a.save", NULL, 0)->id;
-	record_put(&packed, &record_snapshot_tree, &t);
-	add.name = "db";
-	add.uuid = (char *)uuid_of("db");
-	add.xml = "<domain/>";
-	add.mem_mib = add.vcpus = 1;
-	add.restored = true;
-	add.snapshots = (ProtobufCBinaryData){packed.len, packed.data};
-	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
-	cmd.vm_add = &add;
-	w = world_of_level(3, level);
-	command(w, &cmd);
-	free(packed.data);
-}
 
 /* NULL: none. */
 static void choose(const char *path)
@@ -88,103 +17,6 @@ static void choose(const char *path)
 	cmd.vm_overlay = &overlay;
 	command(w, &cmd);
 	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
-}
-
-static const struct operation *ask(Hv__SnapshotAction action, const char *name)
-{
-	Hv__Command cmd = HV__COMMAND__INIT;
-	Hv__VmTask task = HV__VM_TASK__INIT;
-	Hv__SnapshotTask d = HV__SNAPSHOT_TASK__INIT;
-
-	d.action = action;
-	d.name = (char *)name;
-	d.memory = action == ACTION(REVERT);
-	task.name = "db";
-	task.kind = "snapshot";
-	task.data = message_pack(&d.base);
-	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
-	cmd.vm_task = &task;
-	command(w, &cmd);
-	free(task.data.data);
-	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
-	return op(w, w->op);
-}
-
-static Hv__SnapshotTask *data(void)
-{
-	return hv__snapshot_task__unpack(NULL, db()->task->data->len, db()->task->data->data);
-}
-
-static void succeed(const Hv__SnapshotTask *d)
-{
-	const struct operation *job = running(w, OP_TASK_STEP, 0);
-	Hv__Event ev = HV__EVENT__INIT;
-	Hv__OpResult r = HV__OP_RESULT__INIT;
-	Hv__StepResult changes = HV__STEP_RESULT__INIT;
-
-	changes.data = d ? message_pack(&d->base) : changes.data;
-	r.op = job->id;
-	r.attempt = job->attempt;
-	r.node = job->node;
-	r.observed = db()->node ? RUNNING : ABSENT;
-	r.step = &changes;
-	ev.body_case = HV__EVENT__BODY_OP_RESULT;
-	ev.op_result = &r;
-	step(w, &ev, r.node);
-	free(changes.data.data);
-}
-
-static void finish(void)
-{
-	for (all_succeed(w); db()->task; all_succeed(w))
-		succeed(NULL);
-}
-
-/* From 1. A new path becomes a stranger. */
-static uint32_t place_of(Hv__SnapshotSurvey *s, const char *path)
-{
-	for (size_t i = 0; i < s->n_files; i++)
-		if (strcmp(s->files[i]->path, path) == 0)
-			return (uint32_t)i + 1;
-	MESSAGE_APPEND(s, files, MESSAGE_NEW(snapshot_file));
-	message_set(&s->files[s->n_files - 1]->path, path);
-	return (uint32_t)s->n_files;
-}
-
-/* The storage has `files`, each as PATH or PATH:BASE, and the definition names `disk` (or NULL). */
-static void inspected(const char *files, const char *disk)
-{
-	_cleanup_message_ Hv__SnapshotTask *d = data();
-	_cleanup_free_ char *words = hv_xstrdup(files);
-	Hv__SnapshotSurvey *s = d->survey;
-
-	assert_step("inspect");
-	for (size_t i = 0; i < s->n_files; i++)
-		s->files[i]->state = HV__SNAPSHOT_FILE__STATE__GONE;
-	for (char *rest = words, *base; (base = strsep(&rest, " "));) {
-		uint32_t at = place_of(s, strsep(&base, ":")), below = base ? place_of(s, base) : 0;
-
-		s->files[at - 1]->state = HV__SNAPSHOT_FILE__STATE__PRESENT;
-		s->files[at - 1]->backing = below;
-	}
-	for (uint32_t at = disk ? place_of(s, disk) : 0; at; at = s->files[at - 1]->backing) {
-		s->files[at - 1]->in_use = true;
-		s->files[at - 1]->attached = strcmp(s->files[at - 1]->path, disk) == 0;
-	}
-	if (disk) {
-		MESSAGE_APPEND(d, disks, MESSAGE_NEW(snapshot_disk));
-		message_set(&d->disks[0]->target, "vda");
-		message_set(&d->disks[0]->image, disk);
-		message_set(&d->disks[0]->format, "qcow2");
-	}
-	succeed(d);
-}
-
-static void started_with(const char *files)
-{
-	restore(HV_LEVEL);
-	vm_start(w, "db", "");
-	inspected(files, "/2");
 }
 
 static void expect_move(const char *files, const char *to)
@@ -205,13 +37,6 @@ static void expect_hold(const char *words)
 
 	cr_assert_eq(db()->state, VM_FAILED);
 	cr_assert(strstr(why, words), "%s", why);
-}
-
-static void running_db(void)
-{
-	started_with(WHOLE);
-	all_succeed(w);
-	cr_assert_eq(db()->state, VM_RUNNING);
 }
 
 Test(brain_snapshot, level_4_starts_without_a_comparison)
@@ -412,34 +237,4 @@ Test(brain_snapshot, every_survey_gives_a_valid_tree_and_frees_no_recorded_top)
 		if (!snapshot_tree_valid(&v.tree) || !top || snapshot_file_removable(&v.tree, top))
 			cr_assert_fail("survey %u", n);
 	}
-}
-
-/* QEMU goes on writing to /2, although the definition names the new overlay above it. */
-Test(brain_snapshot, a_failed_snapshot_is_undone_before_an_unfinished_merge_goes_on)
-{
-	static const char files[] = "/a.xml /0 /1:/0 /2:/1";
-	_cleanup_message_ Hv__SnapshotTask *d = NULL;
-
-	running_db();
-	ask(ACTION(DELETE), "b");
-	inspected(WHOLE, "/2");
-	succeed(NULL);
-	assert_step("remove");
-	succeed(NULL);
-	assert_step("commit");
-	result_of(w, running(w, OP_TASK_STEP, 0), HV_IO, RUNNING, "full");
-	finish();
-	cr_assert(snapshot_cleanup_due(&db()->snapshots));
-
-	ask(ACTION(CREATE), "c");
-	inspected(files, "/2");
-	assert_step("prepare");
-	succeed(NULL);
-	assert_step("take");
-	result_of(w, running(w, OP_TASK_STEP, 0), HV_FAILED, RUNNING, "no");
-	assert_step("commit");
-	d = data();
-	cr_assert_str_eq(d->disks[0]->image, "/2");
-	finish();
-	cr_assert(file("/1")->attached && !snapshot_cleanup_due(&db()->snapshots));
 }

@@ -2,7 +2,7 @@
 /* The tasks that change a VM's definition, and the size of a disk (hypervisor/change/). */
 #include "proto/change.pb-c.h"
 #include "resource/controller/admin.h"
-#include "resource/controller/task/task_kind.h"
+#include "resource/controller/task/snapshot_review.h"
 
 static struct answer need_known_disks(const struct vm *vm)
 {
@@ -35,6 +35,7 @@ static const struct task_step change_steps[] = {
     {"change-apply", 0, .next = "change-delete", .on_error = "change-undo", .timeout_s = 300},
     {"change-delete", STEP_YIELDS, .next = TASK_END},
     {"change-undo", STEP_YIELDS, .next = TASK_END},
+    REVIEW_STEP,
 };
 
 static struct answer change_admit(const struct cluster *c, const struct vm *vm,
@@ -71,11 +72,20 @@ static void count_vcpus(struct cluster *c, struct vm *vm, uint32_t vcpus)
 		vm->next_size = next;
 }
 
+static bool may_have_detached(const struct vm *vm, const Hv__VmChange *change)
+{
+	return (is(change->verb, "disk remove") || is(change->verb, "vm edit")) &&
+	       (task_at(vm, "change-apply") || task_at(vm, "change-delete"));
+}
+
 /* Skips the steps that this change does not need. */
 static const char *change_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
 {
-	_cleanup_task_data_ Hv__VmChange *change = task_data(vm, &hv__vm_change__descriptor);
+	_cleanup_task_data_ Hv__VmChange *change = NULL;
 
+	if (task_at(vm, REVIEW))
+		return snapshot_review_result(c, vm, rc);
+	change = task_data(vm, &hv__vm_change__descriptor);
 	if (rc == HV_OK && task_at(vm, "change-apply"))
 		count_vcpus(c, vm, change->live_vcpus);
 	if (is(next, "change-hosts") && change->skip_hosts)
@@ -85,7 +95,8 @@ static const char *change_result(struct cluster *c, struct vm *vm, enum hv_rc rc
 	if ((is(next, "change-delete") && !*change->old_file) ||
 	    (is(next, "change-undo") && !*change->new_file))
 		next = TASK_END;
-	return next;
+	return task_ends(next) && may_have_detached(vm, change) ? snapshot_review_begin(c, vm)
+								: next;
 }
 
 /* A fail-over does not wait for a change that has not touched the VM. */

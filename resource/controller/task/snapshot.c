@@ -12,6 +12,7 @@
  *               remove                       unneeded files
  *               commit, pivot (*), resume    merges the overlay that the guest writes to
  *               commit, rebase               merges any other overlay
+ *   review    at the end of a task that has failed after its checks (snapshot_review.h)
  *
  * Create: the definition names the overlay before QEMU does. An empty overlay reads like its base.
  * Revert: the state that it replaces is a snapshot of its own, until the VM has started.
@@ -20,6 +21,7 @@
  */
 #include "resource/controller/saved.h"
 #include "resource/controller/task/snapshot_plan.h"
+#include "resource/controller/task/snapshot_review.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -61,6 +63,7 @@ static const struct task_step steps[] = {
 	{RESUME, STEP_PAUSES, .next = CLEANUP, .on_error = CLEANUP, .on_interrupt = CLEANUP},
 	{REBASE, STEP_YIELDS, .next = CLEANUP},
 	{ABORT, STEP_PAUSES, .on_error = ABORT, .on_interrupt = TASK_END},
+	REVIEW_STEP,
 };
 /* clang-format on */
 
@@ -265,7 +268,7 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 	return next;
 }
 
-static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
+static const char *advance(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
 {
 	_cleanup_task_data_ Hv__SnapshotTask *d = task_data(vm, &hv__snapshot_task__descriptor);
 
@@ -279,6 +282,16 @@ static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const
 		next = cleanup(vm, d);
 	task_set_data(vm, &d->base);
 	return next;
+}
+
+static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
+{
+	bool checks = task_at(vm, INSPECT) || task_at(vm, REPOINT) || task_at(vm, CHECK);
+
+	if (task_at(vm, REVIEW))
+		return snapshot_review_result(c, vm, rc);
+	next = advance(c, vm, rc, next);
+	return task_ends(next) && vm->task->rc && !checks ? snapshot_review_begin(c, vm) : next;
 }
 
 static const char *interrupted(struct cluster *c, struct vm *vm, const char *next)

@@ -408,3 +408,36 @@ void snapshot_compare(const struct vm *vm, const Hv__SnapshotSurvey *survey,
 		find_current(c.t);
 	hv_assert(snapshot_tree_valid(c.t));
 }
+
+/* ---- advice */
+
+const char *snapshot_to_return_to(const struct snapshot_tree *t)
+{
+	return t->current ? t->current : t->items->name;
+}
+
+/*
+ * `vm overlay` answers only a question that was asked, and the other commands are refused while one
+ * is open. A revert is refused while other snapshots lack their files.
+ */
+const char *snapshot_finding(const struct vm *vm, const struct snapshot_verdict *v,
+			     char **ret_remedy)
+{
+	bool in_doubt = vm->find_overlays || vm->n_overlays;
+
+	if (v->broken || (v->question && in_doubt))
+		return v->broken ? v->broken : v->question;
+	if (!v->difference)
+		return NULL;
+	if (in_doubt)
+		*ret_remedy = hv_xasprintf("hvcluster vm start %s --wait", vm->name);
+	else if (v->lost && !v->question && v->tree.n_items &&
+		 v->tree.n_items == vm->snapshots.n_items)
+		*ret_remedy =
+		    hv_xasprintf("put the file back, or: hvcluster vm snapshot-revert %s %s --wait",
+				 vm->name, snapshot_to_return_to(&v->tree));
+	else
+		*ret_remedy = hv_xasprintf(
+		    "put the files back, or: hvcluster vm snapshot-merge %s --wait", vm->name);
+	return v->difference;
+}

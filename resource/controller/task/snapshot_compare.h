@@ -39,5 +39,13 @@ Hv__SnapshotSurvey *snapshot_survey_new(const struct snapshot_tree *t);
 /* The survey comes from a host, and is checked here. *ret begins as {0}. */
 void snapshot_compare(const struct vm *vm, const Hv__SnapshotSurvey *survey,
 		      struct snapshot_verdict *ret);
+/*
+ * The verdict for a person; NULL: the records fit. *ret_remedy (malloc'ed) is the next command, and
+ * stays NULL where the finding itself has it.
+ */
+const char *snapshot_finding(const struct vm *vm, const struct snapshot_verdict *v,
+			     char **ret_remedy);
+/* The snapshot that has the latest data of a lost disk. */
+const char *snapshot_to_return_to(const struct snapshot_tree *t);
 
 #endif

@@ -124,18 +124,31 @@ static void accept_tree(struct cluster *c, struct vm *vm, struct snapshot_verdic
 static bool refuse_lost(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d,
 			struct snapshot_verdict *v)
 {
-	const char *back = v->tree.current ? v->tree.current : v->tree.items->name;
-
 	fail(vm, HV_REFUSED,
 	     "its disk %s is missing: put it back, or 'hvcluster vm snapshot-revert %s %s'",
-	     v->lost, vm->name, back);
-	if (d->action >= HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE && !v->n_moves)
+	     v->lost, vm->name, snapshot_to_return_to(&v->tree));
+	if (d->action >= HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE)
 		accept_tree(c, vm, v);
 	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_COMPARE) {
 		overlays_forget(vm);
 		vm->find_overlays = false; /* or the revert would be refused */
 	}
 	return false;
+}
+
+/*
+ * The revert that the refusal names needs records that fit. So a merge moves the other disks first,
+ * and other commands name the merge if more snapshots lack their files.
+ */
+static bool stops_at_loss(const struct vm *vm, const Hv__SnapshotTask *d,
+			  const struct snapshot_verdict *v)
+{
+	if (!v->lost || !v->tree.n_items || v->question ||
+	    d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
+		return false;
+	if (d->action >= HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE)
+		return !v->n_moves;
+	return v->tree.n_items == vm->snapshots.n_items || may_differ(vm, d, v);
 }
 
 bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d, bool *ret_moves)
@@ -147,8 +160,7 @@ bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *
 	snapshot_compare(vm, d->survey, &v);
 	if (v.broken)
 		return fail(vm, HV_REFUSED, "%s", v.broken);
-	if (v.lost && v.tree.n_items && !v.question &&
-	    d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
+	if (stops_at_loss(vm, d, &v))
 		return refuse_lost(c, vm, d, &v);
 	if (v.difference && !may_differ(vm, d, &v))
 		return fail(vm, HV_REFUSED,

@@ -115,7 +115,7 @@ void task_step_ended(struct cluster *c, struct vm *vm, enum hv_rc rc, const char
 
 	if (!next)
 		next = rc == HV_OK ? row->next : row->on_error;
-	if (rc != HV_OK && (!next || !task_at(vm, next) || rc == HV_CANCELLED))
+	if (rc != HV_OK && !row->optional && (!next || !task_at(vm, next) || rc == HV_CANCELLED))
 		task_fail(vm, rc, text);
 	else if (rc == HV_OK && *text)
 		set_text(t, text);

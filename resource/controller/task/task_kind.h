@@ -37,6 +37,7 @@ struct task_step {
 	const char *on_error;	  /* the step's own name: repeated after a pause, and no failure */
 	const char *on_interrupt; /* after QEMU or the step's host died; NULL: this step again */
 	uint32_t timeout_s;	  /* 0: two minutes */
+	bool optional;		  /* its failure is not the task's */
 };
 
 /*
@@ -88,6 +89,10 @@ void task_set_definition(struct cluster *c, struct vm *vm, const Hv__StepDefinit
 static inline bool task_at(const struct vm *vm, const char *step)
 {
 	return strcmp(vm->task->step, step) == 0;
+}
+static inline bool task_ends(const char *next)
+{
+	return !next || strcmp(next, TASK_END) == 0;
 }
 
 #endif
