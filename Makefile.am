@@ -515,6 +515,8 @@ hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c $(VM_FILES_PARTS) \
 VM_FILES_PARTS = \
 	hypervisor/storage/image.c \
 	hypervisor/vm_files/delete.c \
+	hypervisor/vm_files/disk_map.c \
+	hypervisor/vm_files/disk_map.h \
 	hypervisor/vm_files/export.c \
 	hypervisor/vm_files/firmware.c \
 	hypervisor/vm_files/firmware.h \
@@ -1065,6 +1067,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_console \
 	tests/fuzz/fuzz_control \
 	tests/fuzz/fuzz_corosync_conf \
+	tests/fuzz/fuzz_disk_map \
 	tests/fuzz/fuzz_domain_xml \
 	tests/fuzz/fuzz_event \
 	tests/fuzz/fuzz_guest_agent \
@@ -1078,6 +1081,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_query \
 	tests/fuzz/fuzz_scenario \
 	tests/fuzz/fuzz_snapshot \
+	tests/fuzz/fuzz_storage_marker \
 	tests/fuzz/fuzz_token
 check_PROGRAMS += $(FUZZ_TESTS) tests/fuzz/write_seeds
 TESTS += $(FUZZ_TESTS)
@@ -1097,6 +1101,8 @@ SCENARIO_READER = \
 	tests/sim/scenario_steps.c
 tests_fuzz_fuzz_scenario_SOURCES = tests/fuzz/fuzz_scenario.c $(SCENARIO_READER)
 tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_run.h $(VM_FILES_PARTS)
+tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
+tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c
 tests_fuzz_fuzz_firmware_SOURCES = tests/fuzz/fuzz_firmware.c $(VM_FILES_PARTS)
 tests_fuzz_fuzz_image_SOURCES = tests/fuzz/fuzz_image.c hypervisor/programs/overlay_scan.c $(VM_FILES_PARTS)
 tests_fuzz_write_seeds_SOURCES = tests/fuzz/write_seeds.c tests/fuzz/seeds_brain.c tests/fuzz/seeds_hosts.c tests/fuzz/seeds_ipc.c \
@@ -1108,7 +1114,7 @@ fuzz-seeds: tests/fuzz/write_seeds
 # FUZZED is instrumented. What else a fuzzer needs comes from the ordinary libraries.
 FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_SOURCES) $(RESOURCE_FILES) \
 	$(libdomainxml_a_SOURCES) $(libhvjobs_a_SOURCES) $(libfence_agent_a_SOURCES) $(libcorosync_conf_a_SOURCES) \
-	$(SCENARIO_READER) $(VM_FILES_PARTS) hypervisor/programs/overlay_scan.c \
+	$(SCENARIO_READER) $(VM_FILES_PARTS) hypervisor/programs/overlay_scan.c hypervisor/programs/storage_marker.c \
 	$(filter clusterd/requests/% clusterd/%_mirror.c,$(libclusterd_a_SOURCES)) \
 	$(filter hypervisor/compat/% hypervisor/guest/% hypervisor/query/%,$(libhypervisor_a_SOURCES)) \
 	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \

@@ -6,6 +6,7 @@
  * The overlays' sizes are a quick bound. Where that does not fit, the files' maps are compared:
  * the merge of data that was only overwritten needs nothing, and is how a full storage is freed.
  */
+#include "hypervisor/vm_files/disk_map.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/child.h"
 #include "proto/size.h"
@@ -16,18 +17,9 @@
 #include <sys/statvfs.h>
 
 #define MAP_MS 600000
-#define MAP_BYTES (256U << 20)	  /* two million extents; untouched pages cost nothing */
-#define SPARE_MAX (256 * HV_MIB)  /* stay free for the guests' own writes */
-#define TABLE_BYTES (64 << 10)	  /* a qcow2 table, */
-#define TABLE_SPAN (512 * HV_MIB) /* and the part of the disk that it describes */
-
-/* The ranges of a disk for which a file has space: ascending, and apart. */
-struct map {
-	struct range {
-		uint64_t from, to;
-	} *at;
-	size_t count, cap;
-};
+#define MAP_BYTES (256U << 20)	 /* two million extents; untouched pages cost nothing */
+#define SPARE_MAX (256 * HV_MIB) /* stay free for the guests' own writes */
+#define TABLE_BYTES (64 << 10)	 /* a qcow2 table */
 
 struct layer {
 	const Hv__SnapshotFile *file;
@@ -40,64 +32,6 @@ struct layer {
 };
 
 /* ---- maps */
-
-/* `from` is not below that of the last range. */
-static void map_add(struct map *m, struct range r)
-{
-	if (m->count && r.from <= m->at[m->count - 1].to) {
-		if (r.to > m->at[m->count - 1].to)
-			m->at[m->count - 1].to = r.to;
-		return;
-	}
-	if (m->count == m->cap)
-		m->at = hv_xrealloc(m->at, m->cap = 2 * m->cap + 64, sizeof(*m->at));
-	m->at[m->count++] = r;
-}
-
-static uint64_t map_bytes(const struct map *m)
-{
-	uint64_t sum = 0;
-
-	for (size_t i = 0; i < m->count; i++)
-		sum += m->at[i].to - m->at[i].from;
-	return sum;
-}
-
-static uint64_t map_tables(const struct map *m)
-{
-	uint64_t tables = 0, next = 0;
-
-	for (size_t i = 0; i < m->count; i++) {
-		uint64_t first = m->at[i].from / TABLE_SPAN,
-			 end = (m->at[i].to - 1) / TABLE_SPAN + 1;
-
-		tables += end - (first > next ? first : next);
-		next = end;
-	}
-	return tables;
-}
-
-static void map_join(struct map *m, const struct map *other)
-{
-	struct map both = {0};
-
-	for (size_t i = 0, k = 0; i < m->count || k < other->count;)
-		if (k == other->count || (i < m->count && m->at[i].from < other->at[k].from))
-			map_add(&both, m->at[i++]);
-		else
-			map_add(&both, other->at[k++]);
-	free(m->at);
-	*m = both;
-}
-
-/* A compressed cluster has no offset, and is not overwritten in place. */
-static bool takes_space(const json_t *extent, bool is_base, bool zeros_too)
-{
-	if (json_is_true(json_object_get(extent, "zero")))
-		return zeros_too && json_is_true(json_object_get(extent, "present"));
-	return json_is_true(json_object_get(extent, "data")) &&
-	       (!is_base || json_object_get(extent, "offset"));
-}
 
 /* Without the backing files. The image may be in use. */
 static char *run_map(const Hv__SnapshotFile *file)
@@ -123,16 +57,7 @@ static bool read_map(struct layer *l, bool is_base, bool zeros_too)
 {
 	_cleanup_free_ char *out = l->mapped ? NULL : run_map(l->file);
 
-	for (const char *at = out; at && (at = strchr(at, '{')); at++) {
-		json_auto_t *extent = json_loadb(at, strcspn(at, "}") + 1, 0, NULL);
-		uint64_t from = (uint64_t)json_integer_value(json_object_get(extent, "start"));
-		uint64_t length = (uint64_t)json_integer_value(json_object_get(extent, "length"));
-
-		l->size = from + length;
-		if (length && takes_space(extent, is_base, zeros_too))
-			map_add(&l->map, (struct range){from, from + length});
-	}
-	l->mapped |= out != NULL;
+	l->mapped |= out && map_read(out, is_base, zeros_too, &l->map, &l->size);
 	return l->mapped;
 }
 

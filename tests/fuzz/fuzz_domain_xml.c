@@ -6,6 +6,9 @@
  */
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/firmware_files.h"
+#include "hypervisor/definition/kept.h"
+#include "proto/message.h"
 
 #include "tests/fuzz/fuzz.h"
 
@@ -75,11 +78,24 @@ static void check_definition(const uint8_t *data, size_t size, const struct doma
 	}
 }
 
+/* The cluster asks this also of XML that an earlier release has accepted. */
+static void check_kept(const uint8_t *data, size_t size)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(data, size);
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	kept_read(data, size, &kept);
+	for (size_t i = 0; i < kept.count; i++)
+		hv_assert(kept.at[i].name && kept.at[i].path && kept.at[i].pool);
+	hv_assert(!files || !strstr(files->tpm, ".."));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct domain_info info;
 	_cleanup_free_ char *why = NULL;
 
+	check_kept(data, size);
 	if (domain_xml_parse(data, size, &info, &why) != HV_OK) {
 		hv_assert(why && why[0] && strlen(why) < HV_TEXT_MAX);
 		return 0;
