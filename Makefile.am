@@ -510,7 +510,7 @@ hypervisor_storage_probe_LDADD = libchild.a libproto.a
 # vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-files
 hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c $(VM_FILES_PARTS) \
-	hypervisor/vm_files/snapshot_make.c \
+	hypervisor/running/qemu_proc.c hypervisor/vm_files/snapshot_lock.c hypervisor/vm_files/snapshot_make.c \
 	hypervisor/vm_files/snapshot_room.c hypervisor/vm_files/snapshot_survey.c hypervisor/vm_files/snapshots.h
 VM_FILES_PARTS = \
 	hypervisor/storage/image.c \

@@ -106,7 +106,10 @@ def test_disks_that_are_left_out_or_detached(cluster):
     site.run("vm snapshot-revert db two")
     assert site.top("vdb") == overlay and site.holds(overlay, 2)
 
-    assert f"merged into {data}" in site.run("disk remove db vdb")
+    site.sh(f"mkdir {folder}/aside; mv $(ls {folder}/*.domain.xml | head -1) {folder}/aside")
+    said = site.run("disk remove db vdb")
+    assert f"merged into {data}" in said and "of snapshot 'one' is missing" in said
+    site.sh(f"mv {folder}/aside/* {folder}; rmdir {folder}/aside")
     assert "vdb is not part of the snapshot" in site.run("vm snapshot-revert db one")
     assert site.top("vdb") is None
     site.run("vm start db")
@@ -151,7 +154,10 @@ def test_a_merge_needs_room_only_for_data_that_the_base_lacks(lab, cluster):
     site.sh("mount -o remount,size=27m /run/small")
     site.run("vm snapshot-delete db --all", "vm snapshot-create db three")
     site.write(3, "vdb", "0 8M")
-    site.run("vm start db")
+    for line in ("vm stop db --force", "vm start db"):
+        site.run(line)
+        with lab.lock_kept("host1", "/run/small/db.qcow2", byte=201):
+            site.refused("locked by another process", "vm snapshot-delete db three")
     site.sh("cat /dev/zero >/run/small/filler || true; truncate -s -256K /run/small/filler")
     site.run("vm snapshot-delete db three")
     assert site.top("vdb") == "/run/small/db.qcow2" and site.holds("/run/small/db.qcow2", 3)

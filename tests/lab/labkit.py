@@ -110,12 +110,12 @@ class Lab:
         return subprocess.Popen(self.command(host, *words), env=self._env, text=True, **kwargs)
 
     @contextlib.contextmanager
-    def lock_kept(self, host: str, path: str) -> Iterator[None]:
+    def lock_kept(self, host: str, path: str, byte: int = 101) -> Iterator[None]:
         """Keeps QEMU's write lock on an image also after that QEMU's end, as a file server does for a dead client.
 
-        QEMU's locks are shared locks on single bytes; byte 101 says "I write".
+        QEMU's locks are shared locks on single bytes; byte 101 says "I write", and 201 "nobody else may write".
         """
-        script = "import fcntl, sys; f = open(sys.argv[1]); fcntl.lockf(f, fcntl.LOCK_SH, 1, 101); print(flush=True); sys.stdin.read()"
+        script = f"import fcntl, sys; f = open(sys.argv[1]); fcntl.lockf(f, fcntl.LOCK_SH, 1, {byte}); print(flush=True); sys.stdin.read()"
         with self.start(host, "/usr/bin/python3", "-c", script, path, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
             if not holder.stdout.readline():
                 raise LabError(f"{host} cannot lock {path}")
