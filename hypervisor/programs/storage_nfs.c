@@ -134,7 +134,8 @@ static bool is_mounted(const struct mounts *m, const char *source, const char *c
 {
 	enum nfs_likeness likeness;
 
-	if (strcmp(m->cover, cover) == 0 && strcmp(m->type, "nfs4") == 0)
+	/* Something else that was mounted on the cover by hand lacks the marker. */
+	if (*m->top && strcmp(m->cover, cover) == 0)
 		return true;
 	likeness = nfs_source_compare(m->top, strcmp(m->type, "nfs") == 0, source);
 	/* A name server that is away must not take a storage from its VMs. The marker is still read. */

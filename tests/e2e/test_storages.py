@@ -11,7 +11,7 @@ MARKER = ".hvcluster-storage"
 NAS = "/srv/nas"
 
 # The lab's kernel has no NFS client. This mount program notes its arguments and does what /run/nas says; to work, it shows
-# the shared folder by FUSE under the export's name.
+# the shared folder by FUSE. Some versions of bindfs ignore fsname, so the kernel lists the mount under another name, as it may with NFS.
 MOUNT = r"""#!/bin/sh
 [ "$2" = nfs ] || exec /usr/bin/mount "$@"
 echo "$*" >/run/nas.arguments
