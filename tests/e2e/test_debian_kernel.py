@@ -64,7 +64,8 @@ def set_up(site):
         site.sh(host, "ip link add br7 up type bridge; ip link add link eth0 name eth0.7 up master br7 type vlan id 7")
     site.run("init", "lab", "--yes", "--address", "10.77.0.1", "--watchdog", "none")
     # By default an idle token goes round 30 times after each message, which takes a third of an emulated core.
-    site.sh("host1", f"sed -i 's/ token: .*/ token: {TOKEN_MS}\\n seqno_unchanged_const: 2/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
+    timers = f"token: {TOKEN_MS}\\n    seqno_unchanged_const: 2"
+    site.sh("host1", f"sed -i 's/token: .*/{timers}/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
     site.run("set", "manager_grace_ms", "300000")
     site.run("set", "start_timeout_s", str(SLOW))       # AppArmor's parser is slow by emulation
     site.run("join", "10.77.0.1", cluster.json("token")["token"], "--yes", "--address", "10.77.0.2", "--watchdog", "none", host="host2")
