@@ -29,6 +29,7 @@ struct keeper {
 	bool changed;
 	bool used;	 /* the change is the guest's, or the guest is about to start */
 	bool own_disk;	 /* firmware_find_local() */
+	bool foreign;	 /* firmware_is_foreign() */
 	bool runs;	 /* the guest uses the local files now */
 	bool first_time; /* this host has not offered its files yet */
 	int mark;	 /* locked; -1: none */
@@ -177,18 +178,6 @@ static enum ahead ahead_read(const Hv__FirmwareJob *job, const char *sum)
 	return strcmp(then, sum) == 0 ? AHEAD : DIVERGED;
 }
 
-/* A failure of the host's own disk must not keep the copy from being written. */
-static void ahead_write(const char *path, const char *sum)
-{
-	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd < 0)
-		return;
-	dprintf(fd, "%s", sum);
-	fsync(fd);
-	close(fd);
-}
-
 /* The former copy is read first: another host deletes it once it has written the new one. */
 static struct keeper keeper_open(const Hv__FirmwareJob *job)
 {
@@ -209,9 +198,13 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 	take_former(&k, former);
 	k.sum = sum_of(&k);
 	k.ahead = k.mark >= 0 ? ahead_read(job, k.sum) : NOT_AHEAD;
+	k.foreign = !k.runs && firmware_is_foreign(job);
 	FIRMWARE_EACH (kind)
-		if (firmware_is_local(k.files, kind))
+		if (firmware_is_local(k.files, kind) &&
+		    !(k.foreign && kind == HV__FIRMWARE_PART__KIND__NVRAM))
 			take_local(&k, kind);
+	if (!k.foreign)
+		firmware_note_owner(job);
 	return k;
 }
 
@@ -230,7 +223,7 @@ static void keeper_save(const struct keeper *k, const Hv__FirmwareJob *job)
 	_cleanup_free_ char *ahead = ahead_path(job);
 
 	if (k->used && k->ahead != AHEAD)
-		ahead_write(ahead, k->sum);
+		firmware_mark_write(ahead, k->sum);
 	if (k->changed)
 		firmware_state_write(k->files->copy, k->state);
 	unlink(ahead);
@@ -285,6 +278,9 @@ void firmware_start(const Hv__FirmwareJob *job)
 	wait_for_offers(job);
 	k = keeper_open(job);
 	stale = lacks_last_run(&k, job);
+	if (k.foreign) /* without a file libvirt takes the template */
+		firmware_put_local(k.files,
+				   &(Hv__FirmwarePart){.kind = HV__FIRMWARE_PART__KIND__NVRAM});
 	FIRMWARE_EACH (kind) {
 		_cleanup_free_ char *path = firmware_path(k.files, kind), *origin = NULL;
 		Hv__FirmwarePart *part = firmware_part(k.state, kind);
@@ -297,6 +293,7 @@ void firmware_start(const Hv__FirmwareJob *job)
 		part->time_s = firmware_now_s();
 		part->found = false;
 	}
+	firmware_note_owner(job);
 	dprintf(STDOUT_FILENO, FIRMWARE_IN_PLACE);
 	if (!k.files->nvram_local && !*k.files->tpm)
 		return;

@@ -14,6 +14,8 @@
  *  - if it is newer, and this host has never offered it or the part was only found, too. Files from
  *    before the VM was in the cluster, or from release 0.4.0, get in this way.
  *
+ * An NVRAM that a former VM of the same name has left never counts.
+ *
  * A local file that loses is kept as FILE.replaced if this host has never offered it, and before it is
  * overwritten if it is newer or the first.
  */
@@ -49,6 +51,11 @@ bool firmware_is_plain(const char *path, struct stat *ret);
 void firmware_set_aside(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *part);
 /* Gives the local file the part's data, or removes it if there is none. */
 void firmware_put_local(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *part);
+/* Is the NVRAM as another VM of this name has left it, which was renamed or removed since? */
+bool firmware_is_foreign(const Hv__FirmwareJob *job);
+void firmware_note_owner(const Hv__FirmwareJob *job);
+/* A note of fixed length in the state directory. A failure of the host's own disk is ignored. */
+void firmware_mark_write(const char *path, const char *text);
 /* Also what was set aside. */
 void firmware_delete_local(const Hv__FirmwareFiles *files, Hv__FirmwarePart__Kind kind);
 

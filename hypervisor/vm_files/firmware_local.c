@@ -4,6 +4,7 @@
 #include "proto/file_system.h"
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
@@ -88,6 +89,68 @@ void firmware_set_aside(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *
 		kept = true;
 	}
 	free(bytes.data);
+}
+
+/* ---- whose NVRAM it is */
+
+/* NULL: libvirt has not named the file after the VM, so it does not pass to the next of that name. */
+static char *owner_path(const Hv__FirmwareJob *job)
+{
+	const char *name = strrchr(job->files->nvram, '/');
+	_cleanup_free_ char *stem = hv_xasprintf("/%s_VARS.", job->files->name);
+
+	if (!job->files->nvram_local || !*job->state_dir || strncmp(name, stem, strlen(stem)) != 0)
+		return NULL;
+	return hv_xasprintf("%s/" FIRMWARE_MARKS "%s.owner", job->state_dir, name);
+}
+
+/* "SHA256 UUID"; NULL: there is no NVRAM. */
+static char *owner_text(const Hv__FirmwareFiles *files)
+{
+	_cleanup_free_ char *digest = NULL;
+	ProtobufCBinaryData bytes;
+	struct sha256_ctx sum;
+	struct stat st;
+
+	if (!firmware_is_plain(files->nvram, &st))
+		return NULL;
+	bytes = firmware_file_read(files->nvram);
+	sha256_init(&sum);
+	if (bytes.len)
+		sha256_update(&sum, bytes.len, bytes.data);
+	free(bytes.data);
+	digest = sum_finish(&sum);
+	return hv_xasprintf("%s %s", digest, files->uuid);
+}
+
+bool firmware_is_foreign(const Hv__FirmwareJob *job)
+{
+	_cleanup_free_ char *path = owner_path(job);
+	_cleanup_free_ char *then = path ? (char *)firmware_file_read(path).data : NULL;
+	_cleanup_free_ char *now = then ? owner_text(job->files) : NULL;
+
+	return now && strncmp(then, now, 2 * (size_t)SHA256_DIGEST_SIZE) == 0 &&
+	       strcmp(then, now) != 0;
+}
+
+void firmware_note_owner(const Hv__FirmwareJob *job)
+{
+	_cleanup_free_ char *path = owner_path(job);
+	_cleanup_free_ char *text = path ? owner_text(job->files) : NULL;
+
+	if (text)
+		firmware_mark_write(path, text);
+}
+
+void firmware_mark_write(const char *path, const char *text)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return;
+	dprintf(fd, "%s", text);
+	fsync(fd);
+	close(fd);
 }
 
 /* ---- replacing and removing */

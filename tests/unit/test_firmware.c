@@ -10,6 +10,7 @@
 /* What the hosts are told. */
 static const char *copy = "vms/copy", *former = "none", *last_host = "";
 static const char *nvram; /* NULL: the host's own, in libvirt's folder */
+static const char *uuid = UUID, *nvram_name = "nvram";
 static bool last_uncopied;
 static Hv__NeedQuestion *question;
 
@@ -27,8 +28,10 @@ static int run(const char *verb, const char *host, bool guest_runs)
 	_cleanup_free_ char *word = hv_xasprintf("firmware-%s", verb);
 
 	job->files = MESSAGE_NEW(firmware_files);
-	message_set(&job->files->uuid, UUID);
-	job->files->nvram = nvram ? hv_xstrdup(nvram) : hv_xasprintf("%s/%s/nvram", folder, host);
+	message_set(&job->files->uuid, uuid);
+	message_set(&job->files->name, "web");
+	job->files->nvram =
+	    nvram ? hv_xstrdup(nvram) : hv_xasprintf("%s/%s/%s", folder, host, nvram_name);
 	job->files->nvram_local = !nvram;
 	job->files->copy = hv_xasprintf("%s/%s", folder, copy);
 	job->former_copy = hv_xasprintf("%s/%s", folder, former);
@@ -73,6 +76,26 @@ Test(firmware, the_newest_file_that_is_found_counts_in_any_order)
 	OK("sync", "b");
 	OK("sync", "c");
 	starts_with("a", "new");
+}
+
+Test(firmware, a_new_vm_does_not_inherit_the_nvram_of_a_former_one_of_its_name)
+{
+	nvram_name = "web_VARS.fd";
+	uuid = "1b7c1c2e-1e38-45ad-9a3c-0413e4fae211";
+	shell("printf former >a/web_VARS.fd; printf former >b/web_VARS.fd");
+	RUNS("a");
+	OK("sync", "b");
+	uuid = UUID;
+	copy = "vms/new";
+	OK("sync", "a");
+	OK("sync", "b");
+	cr_assert_eq(start("a"), HV_OK, "%s", said);
+	shell("test ! -e a/web_VARS.fd; test $(cat a/web_VARS.fd.replaced) = former");
+
+	/* The new VM has run under plain libvirt before it was added. */
+	shell("printf own >b/web_VARS.fd");
+	cr_assert_eq(start("b"), HV_OK, "%s", said);
+	shell("test $(cat b/web_VARS.fd) = own");
 }
 
 Test(firmware, a_running_guest_beats_a_newer_file)
