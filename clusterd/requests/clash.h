@@ -14,6 +14,11 @@
 
 #include "resource/state/cluster.h"
 
+#define CLASH_HINT                                                                                 \
+	"another file; or 'hvcluster disk remove' for that VM first, and delete its snapshots "    \
+	"that "                                                                                    \
+	"have the disk"
+
 /*
  * "disk /dev/lun1 is that of VM db1" for the VM with this UUID and XML, malloc'ed. NULL: no other
  * VM has one of its files. With `devices_only` just disks and media count: earlier releases let VMs

@@ -116,7 +116,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (claim_disks(task, xml, change))
 		plan->text = clash_disk(c, vm->uuid, change->xml, strlen(change->xml), true);
 	if (plan->text) {
-		plan->hint = "another file, or 'hvcluster disk remove' for that VM first";
+		plan->hint = CLASH_HINT;
 		return HV_REFUSED;
 	}
 	plan->text = clash_nvram(c, vm, change->xml);

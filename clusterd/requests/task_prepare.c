@@ -33,6 +33,6 @@ enum hv_rc task_prepare(const struct cluster *c, Hv__VmTask *task, struct comman
 	plan->text = clash_files(c, vm ? vm->uuid : "", task->claims, task->n_claims);
 	if (!plan->text)
 		return HV_OK;
-	plan->hint = "another file, or 'hvcluster disk remove' for that VM first";
+	plan->hint = CLASH_HINT;
 	return HV_REFUSED;
 }
