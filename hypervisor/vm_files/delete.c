@@ -69,14 +69,25 @@ void delete_check(const Hv__VmPlan *plan)
 				   "out --delete-disks");
 }
 
+/* A link may lead to a folder that is not the cluster's, so its target stays. */
+static void delete_one(const char *path)
+{
+	_cleanup_free_ char *target = realpath(path, NULL);
+	struct stat st;
+
+	if (target && lstat(path, &st) == 0 && S_ISLNK(st.st_mode))
+		printf("; %s was a link, and its target %s is kept", path, target);
+	file_delete(path);
+}
+
 void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 
 	leave_undo(plan); /* the VM may have been removed and added again */
-	for (size_t i = 0; i < own.n_paths; i++)
-		file_delete(own.paths[i]);
 	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");
+	for (size_t i = 0; i < own.n_paths; i++)
+		delete_one(own.paths[i]);
 	for (size_t i = 0; i < own.n_folders; i++) {
 		path_sync(own.folders[i]);
 		if (!folder_belongs_to(own.folders[i], plan->uuid))

@@ -153,6 +153,16 @@ Test(vm_files, images)
 	}
 }
 
+Test(vm_files, deleting_a_link_names_the_file_that_stays)
+{
+	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
+
+	shell("cd sample-*; mv vda.qcow2 ../real.qcow2; ln -s ../real.qcow2 vda.qcow2");
+	cr_assert_eq(vm_files("delete", plan), HV_OK);
+	cr_assert(strstr(said, "/real.qcow2 is kept"), "%s", said);
+	shell("test -s real.qcow2");
+}
+
 Test(vm_files, deleting_spares_linked_clones_and_other_files)
 {
 	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
