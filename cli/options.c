@@ -102,7 +102,7 @@ static const struct option_row {
 	[OPT_EJECT_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"also if the guest has locked the drive"},
 	[OPT_SKIP_HOST_CHECK] = {"skip-host-check", 0, FLAG, FIELD(skip_host_check), 0, 0, NULL,
-		"also if some hosts lack a new file or bridge"},
+		"also if some hosts lack a new file or bridge, or a raw disk looks like qcow2"},
 	[OPT_OUTPUT] = {"output", 0, TEXT, FIELD(output), 0, 0, "FILE",
 		"replace FILE atomically instead of printing"},
 	[OPT_HTML] = {"html", 0, TEXT, FIELD(html), 0, 0, "FILE",

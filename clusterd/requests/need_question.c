@@ -39,6 +39,7 @@ static Hv__KeptFile *file_of(const struct vm *vm, const struct kept *k)
 	file->raw = k->raw;
 	file->disk = k->kind == KEPT_DISK || k->kind == KEPT_BASE;
 	file->shared = k->use == KEPT_SHARED;
+	file->sole = k->use == KEPT_OWN;
 	return file;
 }
 
@@ -109,6 +110,7 @@ static void of_change(const struct asking *a)
 	if (!change)
 		return;
 	add_file(a->q, change->old_file);
+	a->q->checks_format = !change->skip_hosts;
 	kept_read(change->xml, strlen(change->xml), &after);
 	for (const struct kept *k = after.at; k < after.at + after.count; k++)
 		if (k->use != KEPT_READ_ONLY && is_file(k) && !kept_has_like(a->kept, k))
@@ -220,7 +222,7 @@ static void of_snapshot_task(const struct asking *a)
 	add_own_tree(a);
 }
 
-/* The step adds the NVRAM that the revert overwrites, which only the snapshot's definition names. */
+/* The step adds the NVRAM and the disks that only the snapshot's definition names. */
 static void of_branch(const struct asking *a)
 {
 	a->q->vms_only = true;
@@ -239,7 +241,7 @@ static const struct row {
     {"change-delete", of_detached, "keep the file, which is detached now"},
     {"snapshot-inspect", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-check", of_snapshot_task, KEEP_SNAPSHOTS},
-    {"snapshot-branch", of_branch, "give that VM an NVRAM file of its own first"},
+    {"snapshot-branch", of_branch, "give that VM a file of its own first"},
     {"snapshot-commit", of_commit, KEEP_SNAPSHOTS},
     {"snapshot-remove", of_remove, KEEP_SNAPSHOTS},
 };

@@ -164,6 +164,27 @@ static bool could_start(struct step *s, Hv__SnapshotTask *d, const char *xml)
 	return !obstacle;
 }
 
+/* A read-only or shared disk that the VM has given up since may be another VM's own by now. */
+static bool disks_are_free(struct step *s, const char *xml)
+{
+	_cleanup_kept_ struct kept_list now = {0};
+	_cleanup_kept_ struct kept_list then = {0};
+	_cleanup_free_ char **joined = NULL;
+	Hv__NeedQuestion question;
+
+	if (!s->task->question)
+		return true;
+	question = *s->task->question;
+	kept_read(s->xml, strlen(s->xml), &now);
+	kept_read(xml, strlen(xml), &then);
+	question.joined = joined = hv_xcalloc(then.count + 1, sizeof(*joined));
+	for (const struct kept *k = then.at; k < then.at + then.count; k++)
+		if (kept_is_device(k) && k->use != KEPT_OWN && *k->path == '/' &&
+		    !kept_has_like(&now, k))
+			joined[question.n_joined++] = k->path;
+	return !question.n_joined || vm_files(s, "need", &question.base, NULL);
+}
+
 static bool keep_former(struct step *s, Hv__SnapshotTask *d)
 {
 	_cleanup_free_ char *hash = text_digest(s->xml);
@@ -183,8 +204,6 @@ enum job_step snapshot_branch_step(struct step *s)
 
 	if (!xml)
 		return JOB_DONE;
-	if (!step_firmware(s, "check", xml, d->definition_file, NULL))
-		return JOB_DONE;
 	if (*d->memory_file) {
 		saved = virDomainSaveImageGetXMLDesc(s->v, d->memory_file, 0);
 		if (!saved)
@@ -195,10 +214,38 @@ enum job_step snapshot_branch_step(struct step *s)
 	revert_xml(s, d, xml, &r);
 	if (!r.xml)
 		return snapshot_done_with(s, NULL);
-	if (!attributes_hold(s, d, r.xml) || !keep_former(s, d) || !create_overlays(s, d) ||
+	if (!disks_are_free(s, r.xml) ||
+	    !step_firmware(s, "check", r.xml, d->definition_file, NULL) ||
+	    !attributes_hold(s, d, r.xml) || !keep_former(s, d) || !create_overlays(s, d) ||
 	    !could_start(s, d, r.xml))
 		return JOB_DONE;
 	return snapshot_done(s);
+}
+
+/* Takes `text`, which may be NULL. */
+static void add_remark(char **remarks, char *text)
+{
+	_cleanup_free_ char *before = *remarks, *taken = text;
+
+	*remarks = text ? hv_xasprintf("%s%s%s", before ? before : "", before ? "; " : "", text)
+			: steal_ptr(before);
+}
+
+/* Only from level 5 on is it known which disks the snapshot replaces. */
+static void remark_on_added_disks(char **remarks, const char *present, const Hv__SnapshotTask *d,
+				  const char *reverted)
+{
+	_cleanup_kept_ struct kept_list before = {0};
+	_cleanup_kept_ struct kept_list after = {0};
+
+	kept_read(present, strlen(present), &before);
+	kept_read(reverted, strlen(reverted), &after);
+	for (size_t i = 0; i < d->n_replaced; i++)
+		kept_add_disk(d->replaced[i]->image, &after);
+	for (const struct kept *k = before.at; d->compares && k < before.at + before.count; k++)
+		if (k->kind == KEPT_DISK && !kept_find(&after, k->path))
+			add_remark(remarks, hv_xasprintf("disk %s is detached, and %s is kept",
+							 k->target, k->name));
 }
 
 enum job_step snapshot_switch_step(struct step *s)
@@ -217,14 +264,16 @@ enum job_step snapshot_switch_step(struct step *s)
 	revert_xml(s, d, xml, &r);
 	if (r.xml && !step_firmware(s, "revert", r.xml, d->definition_file, &said))
 		return JOB_DONE;
+	if (r.xml)
+		remark_on_added_disks(&said, s->xml, d, r.xml);
+	if (r.gone)
+		add_remark(&said,
+			   hv_xasprintf("disk %s is not part of the snapshot, and stays detached",
+					r.gone));
+	if (r.lost)
+		add_remark(&said,
+			   hv_xasprintf("the medium %s is gone, so its drive is empty", r.lost));
 	snapshot_done_with(s, steal_ptr(r.xml));
-	if (s->job->rc == HV_OK && r.gone)
-		return job_finish(s->job, HV_OK,
-				  "disk %s is not part of the snapshot, and stays detached",
-				  r.gone);
-	if (s->job->rc == HV_OK && r.lost)
-		return job_finish(s->job, HV_OK, "the medium %s is gone, so its drive is empty",
-				  r.lost);
 	return s->job->rc == HV_OK && said ? job_finish(s->job, HV_OK, "%s", said) : JOB_DONE;
 }
 

@@ -16,12 +16,14 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 /* A file of the question that exists. */
 struct target {
 	struct identity id;
 	char *path;
 	const Hv__KeptFile *attached; /* or NULL */
+	bool joined;
 };
 
 /* A base of an attached target. */
@@ -74,7 +76,7 @@ static void check_chain(struct search *s, const char *path, struct stat st, cons
 	while (chain_next(&s->walk, &c)) {
 		const struct target *t = target_of(s, &c.st);
 
-		if (t)
+		if (t && !t->joined)
 			fail(HV_REFUSED, "%s is a backing file of %s%s%s: %s", t->path, path,
 			     vm ? ", a disk of VM " : "", vm ? vm : "", s->question->way_out);
 	}
@@ -134,7 +136,7 @@ static void check_kept(struct search *s, const Hv__KeptFile *kept)
 	if (kept->written)
 		check_writer(s, kept->vm, path, &st);
 	t = target_of(s, &st);
-	if (t && !may_share(t->attached, kept)) {
+	if (t && (t->joined ? kept->sole : !may_share(t->attached, kept))) {
 		bool same = strcmp(path, t->path) == 0;
 
 		fail(HV_REFUSED, "VM %s uses %s%s%s: %s", kept->vm, t->path,
@@ -174,8 +176,26 @@ static void add_bases(struct search *s, const char *image, struct stat st)
 	}
 }
 
+/* A guest may have written the header itself, so the administrator decides. */
+static void check_raw(const char *path, const struct stat *st)
+{
+	int fd = image_open(path, st);
+	uint64_t bytes;
+
+	if (fd < 0)
+		return;
+	if (image_size(fd, &bytes))
+		fail(
+		    HV_BAD_INPUT,
+		    "%s begins like a qcow2 image, which a guest destroys if it has it as a raw "
+		    "disk. "
+		    "If it is such an image, give that format; if it is raw, add --skip-host-check",
+		    path);
+	close(fd);
+}
+
 /* Takes `path`. Logs may go to /dev/null. */
-static void add_target(struct search *s, char *path, const Hv__KeptFile *attached)
+static void add_target(struct search *s, char *path, const Hv__KeptFile *attached, bool joined)
 {
 	_cleanup_free_ char *taken = path;
 	struct stat st;
@@ -185,7 +205,10 @@ static void add_target(struct search *s, char *path, const Hv__KeptFile *attache
 		return;
 	walk_is_new(&s->walk, &st);
 	s->targets = hv_xrealloc(s->targets, s->n_targets + 1, sizeof(*s->targets));
-	s->targets[s->n_targets++] = (struct target){identity_of(&st), steal_ptr(taken), attached};
+	s->targets[s->n_targets++] =
+	    (struct target){identity_of(&st), steal_ptr(taken), attached, joined};
+	if (attached && attached->disk && attached->raw && s->question->checks_format)
+		check_raw(path, &st);
 	if (attached && attached->disk && !attached->raw)
 		add_bases(s, path, st);
 }
@@ -219,9 +242,11 @@ void need_check(const Hv__NeedQuestion *question)
 	struct search s = {.walk.unreadable = cannot_tell, .question = question};
 
 	for (size_t i = 0; i < question->n_attached; i++)
-		add_target(&s, path_of(question->attached[i]), question->attached[i]);
+		add_target(&s, path_of(question->attached[i]), question->attached[i], false);
 	for (size_t i = 0; i < question->n_files; i++)
-		add_target(&s, hv_xstrdup(question->files[i]), NULL);
+		add_target(&s, hv_xstrdup(question->files[i]), NULL, false);
+	for (size_t i = 0; i < question->n_joined; i++)
+		add_target(&s, hv_xstrdup(question->joined[i]), NULL, true);
 	if (s.n_targets)
 		search(&s);
 	if (s.doubt)

@@ -120,8 +120,16 @@ def test_disks_that_are_left_out_or_detached(cluster):
     site.run("vm stop db --force")
     site.edit(r"</devices>", f"<disk type='block'><source dev='{data}'/><target dev='vdc' bus='virtio'/></disk></devices>")
     assert "left out, and not changed by a revert: vdc" in site.run("vm snapshot-create db lun")
-    site.run("vm snapshot-revert db lun")
+    site.run(f"disk add db 8M file={folder}/later.qcow2")
+    assert f"disk vdb is detached, and {folder}/later.qcow2 is kept" in site.run("vm snapshot-revert db lun")
     assert site.top("vdc") == data
+
+    # A read-only disk of the snapshot has become another VM's.
+    site.run(f"disk attach db {folder}/later.qcow2 readonly=on", "vm snapshot-create db reads", "disk remove db vdb")
+    site.run("vm create other --memory 32M --disk 1M --folder /srv/vms --stopped", f"disk attach other {folder}/later.qcow2")
+    site.refused("VM other uses", "vm snapshot-revert db reads")
+    site.run("disk remove other vdb", f"disk attach other {folder}/later.qcow2 readonly=on", "vm snapshot-revert db reads")
+    assert site.top("vdb") == f"{folder}/later.qcow2"
 
 
 def test_an_overlay_that_cannot_get_its_bases_owner_is_a_failure(build, tmp_path):

@@ -86,6 +86,37 @@ static void expect(const Hv__NeedQuestion *q, enum hv_rc rc, const char *words)
 	cr_assert(!words || strstr(program_error(p), words), "%s", program_error(p));
 }
 
+Test(need, a_read_only_disk_is_refused_only_if_it_is_another_vms_own, .init = enter, .fini = leave)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	shell("touch gold; on kid gold; ln -s gold link");
+	q->vms_only = true;
+	MESSAGE_APPEND(q, joined, hv_xasprintf("%s/gold", folder));
+	keep(q, "kid", false, true);
+	keep(q, "link", false, false);
+	q->others[0]->sole = true;
+	expect(q, HV_OK, NULL);
+	q->others[1]->sole = true;
+	expect(q, HV_REFUSED, "VM kid uses");
+}
+
+Test(need, a_qcow2_image_is_not_attached_as_a_raw_disk, .init = enter, .fini = leave)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	shell("truncate -s 1M raw.img; qemu-img create -f qcow2 image.img 1M");
+	q->checks_format = true;
+	keep(q, "raw.img", true, false);
+	keep(q, "image.img", true, false);
+	q->attached[0]->raw = true;
+	expect(q, HV_OK, NULL);
+	q->attached[1]->raw = true;
+	expect(q, HV_BAD_INPUT, "image.img begins like a qcow2 image");
+	q->checks_format = false;
+	expect(q, HV_OK, NULL);
+}
+
 Test(need, an_unreadable_file_hides_no_user, .init = enter, .fini = leave)
 {
 	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
