@@ -3,20 +3,16 @@
 #include "clusterd/requests/view_items.h"
 
 #include "clusterd/requests/kept_cache.h"
+#include "hypervisor/definition/places.h"
 #include "resource/controller/list_change.h"
 #include "resource/placement/storage.h"
 #include "resource/state/setup.h"
 
-/* The folder or pool of a disk. */
 static bool is_place_of(const struct kept *k, const char *place)
 {
-	const char *slash = strrchr(k->path, '/');
-	_cleanup_free_ char *own =
-	    *k->pool ? hv_xasprintf(HV_POOL "%s", k->pool)
-		     : hv_xstrndup(k->path, slash ? (size_t)(slash - k->path) : 0);
+	_cleanup_free_ char *own = kept_place(k);
 
-	storage_place_tidy(own);
-	return strcmp(own, place) == 0;
+	return own && strcmp(own, place) == 0;
 }
 
 /* Files that a VM only reads may have been copied to each host's own folder, but not its disks. */

@@ -72,7 +72,7 @@ static struct world *web1_with_file(const char *use, const char *markers)
 	struct world *w = serve(world_new(3));
 	_cleanup_free_ char *xml =
 	    hv_xasprintf("<domain><devices><disk><source file='" VMS
-			 "/a'/><target dev='vda'/>%s</disk></devices></domain>",
+			 "/web1.hvm/a'/><target dev='vda'/>%s</disk></devices></domain>",
 			 use);
 	Hv__Command cmd = HV__COMMAND__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;
