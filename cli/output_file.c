@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define SECTOR 512
 #define QCOW2 "QFI\xfb"
 
 /* The name of a link says nothing about the file. */
@@ -42,16 +43,19 @@ static bool is_null(const struct stat *st)
 static bool may_replace(const char *path, const struct stat *st, const struct output_kind *kind)
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-	char start[32] = "";
+	char start[SECTOR] = "";
+	ssize_t len = fd >= 0 && S_ISREG(st->st_mode) ? read(fd, start, sizeof(start) - 1) : 0;
+	/* A raw disk may have any name, but it has whole sectors, and mostly zeros in the first. */
+	bool like_text = len > 0 && st->st_size % SECTOR && strlen(start) == (size_t)len;
 	bool may;
 
 	if (S_ISCHR(st->st_mode))
 		may = is_null(st) || (fd >= 0 && isatty(fd));
-	else if (fd >= 0 && read(fd, start, sizeof(start) - 1) > 0 &&
-		 strncmp(start, QCOW2, strlen(QCOW2)) == 0)
+	else if (strncmp(start, QCOW2, strlen(QCOW2)) == 0)
 		may = false;
 	else
-		may = !st->st_size || has_beginning(start, kind) || has_suffix(path, kind);
+		may = !st->st_size || has_beginning(start, kind) ||
+		      (like_text && has_suffix(path, kind));
 	if (fd >= 0)
 		close(fd);
 	return may;

@@ -5,7 +5,7 @@
 
 #include "cli/cli.h"
 
-/* How a former output is recognised: by one of its first bytes, or one of the ends of its name. */
+/* How a former output is recognised: by one of its first bytes, or as a text by the end of its name. */
 struct output_kind {
 	const char *name; /* "a report" */
 	const char *beginnings[2], *suffixes[2];
