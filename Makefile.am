@@ -650,6 +650,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/kept_cache.c clusterd/requests/kept_cache.h \
 	clusterd/requests/machine_type.c clusterd/requests/machine_type.h \
 	clusterd/requests/need_question.c clusterd/requests/need_question.h \
+	clusterd/requests/need_storages.c clusterd/requests/need_storages.h \
 	clusterd/requests/usage_question.c clusterd/requests/usage_question.h \
 	clusterd/requests/vm_xml.c clusterd/requests/vm_xml.h \
 	clusterd/watchdog/absence.c clusterd/watchdog/absence.h \
@@ -960,6 +961,7 @@ UNIT_TESTS = \
 	tests/unit/test_manual \
 	tests/unit/test_member \
 	tests/unit/test_need \
+	tests/unit/test_need_question \
 	tests/unit/test_nfs_source \
 	tests/unit/test_overlay_scan \
 	tests/unit/test_agent_error \

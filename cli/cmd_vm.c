@@ -5,6 +5,7 @@
 #include "cli/vm/write_check.h"
 #include "cli/vm/move_plan.h"
 #include "cli/vm/task.h"
+#include "resource/state/overlay_list.h"
 
 #include <string.h>
 
@@ -74,15 +75,21 @@ enum hv_rc cmd_vm_overlay(struct cli *cli)
 {
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmOverlay overlay = HV__VM_OVERLAY__INIT;
+	char *latest[] = {(char *)OVERLAY_LATEST};
+	enum hv_rc rc = HV_OK;
 
 	overlay.name = (char *)cli->args[0];
-	if (strcmp(cli->args[1], "none") != 0) {
+	if (cli->n_args == 2 && strcmp(cli->args[1], "latest") == 0) {
+		overlay.files = latest;
+		overlay.n_files = 1;
+	} else if (strcmp(cli->args[1], "none") != 0) {
 		overlay.files = (char **)cli->args + 1;
 		overlay.n_files = cli->n_args - 1;
+		rc = write_check_overlay(cli, &overlay);
 	}
 	command.body_case = HV__COMMAND__BODY_VM_OVERLAY;
 	command.vm_overlay = &overlay;
-	return cli_change(cli, &command, "explain", "released");
+	return rc == HV_OK ? cli_change(cli, &command, "explain", "released") : rc;
 }
 
 enum hv_rc cmd_vm_stop(struct cli *cli)

@@ -129,8 +129,9 @@ DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM start
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
 	"overlay: a file that names the VM's disk as its base. If it is not certain that the guest wrote to\n"
 	"it, the VM is not started before this command. With FILE the VM starts with that overlay, with\n"
-	"'none' with the disks that the cluster knows.",
-	2, 8, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay)
+	"'none' with the disks that the cluster knows. 'latest' in place of the files takes, among the\n"
+	"branches of its snapshots, the one of each disk that was written last.",
+	2, 1 + HV_MAX_OVERLAYS, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay)
 COMMAND("vm", "stop", "VM", "shut a VM down, and keep it stopped",
 	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.",
 	1, 1, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_REASON), SENDS_COMMAND(VM_STOP), cmd_vm_stop)

@@ -5,6 +5,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/proposer.h"
 #include "clusterd/requests/need_question.h"
+#include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/job/job_kind.h"
 #include "proto/clock.h"
@@ -106,7 +107,12 @@ static void wake(void *user)
 static bool ask_need(void *user, const struct cluster *c, const struct vm *vm,
 		     Hv__NeedQuestion **ret)
 {
-	return need_question(&((struct clusterd *)user)->kept, c, vm, ret);
+	struct clusterd *d = user;
+	bool ready = need_question(&d->kept, c, vm, ret);
+
+	if (*ret)
+		need_storages_add(c, *ret, cluster_node(c, driver_self(d->driver)));
+	return ready;
 }
 
 static void to_hypervisord(void *user, const Hv__HvRequest *req)

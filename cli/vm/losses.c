@@ -83,7 +83,9 @@ enum hv_rc loss_of_overlay(struct cli *cli, struct loss *loss)
 		loss_add(loss, "VM %s: %s", cli->args[0], r->vm_show->vm->reason);
 	loss_add(loss, "All that the guest wrote to %s is lost when the VM starts.",
 		 strcmp(cli->args[1], "none") == 0 ? "an overlay"
-						   : "other files than those that you have named");
+		 : strcmp(cli->args[1], "latest") == 0
+		     ? "other branches than the latest"
+		     : "other files than those that you have named");
 	return HV_OK;
 }
 

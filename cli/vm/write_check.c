@@ -71,16 +71,16 @@ enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool runs)
 	    "not added, because its disks cannot be compared with those of other VMs: %s", why);
 }
 
-enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late)
+static enum hv_rc check_or_warn(struct cli *cli, const char *vm, const struct host_query *query,
+				bool *ret_late)
 {
-	const struct host_query query = {.kind = HV_QUERY_START_CHECK, .vm = vm, .quiet = true};
 	_cleanup_replies_ struct host_replies replies = {0};
 	enum hv_rc rc = cli_check_name(cli, "VM", vm);
 	const char *why = "";
 
 	if (rc != HV_OK)
 		return rc;
-	rc = ask(cli, &query, &replies, &why);
+	rc = ask(cli, query, &replies, &why);
 	if (ret_late)
 		*ret_late = rc == HV_TIMEOUT;
 	if (replies.result != CLIENT_ANSWERED)
@@ -88,4 +88,23 @@ enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late)
 	if (rc == HV_REFUSED)
 		return cli_fail(cli, rc, NULL, "not started: %s", why);
 	return rc == HV_OK ? HV_OK : warn(cli, why);
+}
+
+enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late)
+{
+	const struct host_query query = {.kind = HV_QUERY_START_CHECK, .vm = vm, .quiet = true};
+
+	return check_or_warn(cli, vm, &query, ret_late);
+}
+
+enum hv_rc write_check_overlay(struct cli *cli, const Hv__VmOverlay *overlay)
+{
+	Hv__AddCheck check = HV__ADD_CHECK__INIT;
+	const struct host_query query = {
+	    .kind = HV_QUERY_ADD_CHECK, .request = &check.base, .quiet = true};
+
+	check.name = overlay->name;
+	check.overlays = overlay->files;
+	check.n_overlays = overlay->n_files;
+	return check_or_warn(cli, overlay->name, &query, NULL);
 }

@@ -15,5 +15,7 @@ enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool runs);
  * *ret_late (may be NULL): it did not answer in time.
  */
 enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late);
+/* The same for the files that `vm overlay` names. */
+enum hv_rc write_check_overlay(struct cli *cli, const Hv__VmOverlay *overlay);
 
 #endif

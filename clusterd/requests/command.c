@@ -12,6 +12,7 @@
 #include "hypervisor/definition/firmware_files.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
+#include "resource/state/overlay_list.h"
 #include "setup/corosync_conf.h"
 
 #include <stdio.h>
@@ -356,6 +357,25 @@ static enum hv_rc prepare_vm_stop(const struct cluster *c, const Hv__VmStop *sto
 	if (*stop->reason && !gate_open(c, GATE_STOP_NOTE))
 		return refuse_closed(c, GATE_STOP_NOTE, plan);
 	return HV_OK;
+}
+
+/* The client has asked a host about the files' other names (cli/vm/write_check.h). */
+static enum hv_rc prepare_vm_overlay(const struct cluster *c, const Hv__VmOverlay *overlay,
+				     struct command_plan *plan)
+{
+	const struct vm *vm = cluster_vm_by_name(c, overlay->name);
+
+	if (!vm || !overlay->n_files)
+		return HV_OK;
+	if (strcmp(overlay->files[0], OVERLAY_LATEST) != 0)
+		plan->text = clash_files(c, vm->uuid, overlay->files, overlay->n_files);
+	else if (!vm->compare_snapshots)
+		plan->text =
+		    hv_xasprintf("VM '%s' has no branches of snapshots to choose from", vm->name);
+	if (!plan->text)
+		return HV_OK;
+	plan->hint = "another file, or 'none'";
+	return HV_REFUSED;
 }
 
 static enum hv_rc prepare_quorum_device(const struct cluster *c, Hv__QuorumDevice *device,

@@ -37,6 +37,7 @@ static Hv__KeptFile *file_of(const struct vm *vm, const struct kept *k)
 	if (*k->pool)
 		message_set(&file->pool, k->pool);
 	file->raw = k->raw;
+	file->base_named = k->base_named;
 	file->disk = k->kind == KEPT_DISK || k->kind == KEPT_BASE;
 	file->shared = k->use == KEPT_SHARED;
 	file->sole = k->use == KEPT_OWN;
@@ -127,6 +128,15 @@ static void of_detached(const struct asking *a)
 	add_file(a->q, change ? change->old_file : "");
 	for (const struct kept *k = a->kept->at; k < a->kept->at + a->kept->count; k++)
 		add_other(a->q, a->vm, k);
+}
+
+static void of_resize(const struct asking *a)
+{
+	_cleanup_message_ Hv__DiskResize *resize = data_of(a->vm, &hv__disk_resize__descriptor);
+
+	for (const struct kept *k = a->kept->at; resize && k < a->kept->at + a->kept->count; k++)
+		if (k->kind == KEPT_DISK && is_file(k) && strcmp(k->target, resize->device) == 0)
+			MESSAGE_APPEND(a->q, attached, file_of(a->vm, k));
 }
 
 /* The task takes care of the files of the tree. */
@@ -239,6 +249,7 @@ static const struct row {
     {"files-delete", of_delete, "leave out --delete-disks"},
     {"change-check", of_change, "leave this file as it is"},
     {"change-delete", of_detached, "keep the file, which is detached now"},
+    {"resize-measure", of_resize, "leave the disk's size as it is"},
     {"snapshot-inspect", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-check", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-branch", of_branch, "give that VM a file of its own first"},
@@ -302,9 +313,9 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 	return true;
 }
 
-/* ---- before `vm add` and `vm start` */
+/* ---- before `vm add`, `vm start` and `vm overlay` */
 
-/* Earlier releases let VMs have one NVRAM file, and such a VM still starts. */
+/* A start empties a log. Earlier releases let VMs have one NVRAM file, and such a VM still starts. */
 static void add_written(Hv__NeedQuestion *q, const char *name, const struct kept_list *kept,
 			bool nvram)
 {
@@ -312,7 +323,8 @@ static void add_written(Hv__NeedQuestion *q, const char *name, const struct kept
 
 	for (const struct kept *k = kept->at; k < kept->at + kept->count; k++)
 		if (k->use != KEPT_READ_ONLY && is_file(k) && !k->local &&
-		    (k->kind == KEPT_DISK || (nvram && k->kind == KEPT_NVRAM)))
+		    (k->kind == KEPT_DISK || k->kind == KEPT_LOG ||
+		     (nvram && k->kind == KEPT_NVRAM)))
 			MESSAGE_APPEND(q, attached, file_of(&vm, k));
 }
 
@@ -351,16 +363,31 @@ static bool of_new_vm(const struct cluster *c, const Hv__AddCheck *add, Hv__Need
 	return true;
 }
 
+static void of_overlays(const Hv__AddCheck *add, Hv__NeedQuestion *q)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	for (size_t i = 0; i < add->n_overlays; i++)
+		kept_add_disk(add->overlays[i], &kept);
+	add_written(q, add->name, &kept, false);
+	message_set(&q->way_out, "name another file, or 'none'");
+}
+
 bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 			     const Hv__AddCheck *add, Hv__NeedQuestion **ret)
 {
 	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
 
 	*ret = NULL;
-	if (vm && !vm->node) {
+	if (add && add->n_overlays) {
+		vm = cluster_vm_by_name(c, add->name);
+		if (vm)
+			of_overlays(add, q);
+		add = NULL;
+	} else if (vm && !vm->node) {
 		add_written(q, vm->name, kept_cache_read(cache, c, vm), false);
-		message_set(&q->way_out, "a start would damage that VM's disk. Start a copy "
-					 "instead ('hvcluster vm clone')");
+		message_set(&q->way_out, "a start would damage that disk. Start a copy ('hvcluster "
+					 "vm clone'), or change the file ('hvcluster vm edit')");
 	}
 	if ((add && !of_new_vm(c, add, q)) || !q->n_attached)
 		return true;

@@ -3,6 +3,7 @@
  * need_question.h - "who else needs these files?", for the steps of tasks that delete a file, merge
  * into one or attach one for writing. The host answers before the step: hypervisor/vm_files/need.c.
  *
+ * The caller adds the host's storages (need_storages.h).
  * The question lists what all VMs keep, so it goes with the job and never into the log.
  */
 #ifndef HV_CLUSTERD_REQUESTS_NEED_QUESTION_H
@@ -18,9 +19,9 @@
 bool need_question(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 		   Hv__NeedQuestion **ret);
 /*
- * The same for a VM that is about to write to its disks: `vm` before its start, or else `add`. Images
- * that no VM has count only for a new VM that starts. The cluster's own starts do not ask: a
- * failover must not wait for other storage.
+ * The same for a VM that is about to write to its disks: `vm` before its start, or else `add`,
+ * which may be about overlays. Images that no VM has count only for a new VM that starts. The
+ * cluster's own starts do not ask: a failover must not wait for other storage.
  */
 bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 			     const Hv__AddCheck *add, Hv__NeedQuestion **ret);

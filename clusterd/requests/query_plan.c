@@ -2,6 +2,7 @@
 #include "clusterd/requests/query_plan.h"
 
 #include "clusterd/requests/need_question.h"
+#include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/usage_question.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
@@ -97,12 +98,17 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 	    req->kind == HV_QUERY_ADD_CHECK ? message_unpack(&hv__add_check__descriptor, req->body)
 					    : NULL;
 	const struct vm *vm = add ? NULL : cluster_vm_by_name(v->c, req->vm);
+	const struct node *host = cluster_node(v->c, v->self);
 
-	if (v->kept && !need_question_of_writer(v->kept, v->c, vm, add, &plan->query->need))
+	if (host && v->kept && !need_question_of_writer(v->kept, v->c, vm, add, &plan->query->need))
 		return view_fail(r, HV_TRY_AGAIN, "the same command again",
 				 "clusterd is still reading the VMs' definitions");
-	return plan->query->need ? add_targets(v, req, plan, r)
-				 : view_fail(r, HV_NOT_FOUND, NULL, "there is no file to check");
+	if (!plan->query->need)
+		return view_fail(r, HV_NOT_FOUND, NULL, "there is no file to check");
+	host = need_storages_host(v->c, plan->query->need, host);
+	need_storages_add(v->c, plan->query->need, host);
+	add_target(v, host, plan);
+	return HV_OK;
 }
 
 static bool request_valid(const struct query_kind *kind, const Hv__QueryRequest *req)

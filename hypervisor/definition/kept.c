@@ -184,11 +184,13 @@ static void read_disk(xmlNodePtr disk, struct kept_list *list)
 	if (!list->folder && *file && !tree_child(disk, "readonly") &&
 	    !tree_is(disk, NULL, "device", "cdrom"))
 		list->folder = folder_of(file);
+	like.base_named = tree_child(disk, "backingStore") != NULL;
 	add_source(list, like, tree_child(disk, "source"));
 	like.kind = KEPT_BASE;
 	like.use = KEPT_READ_ONLY;
 	for (xmlNodePtr n = disk; (n = tree_child(n, "backingStore"));) {
 		like.raw = tree_is(n, "format", "type", "raw");
+		like.base_named = tree_child(n, "backingStore") != NULL;
 		add_source(list, like, tree_child(n, "source"));
 	}
 }

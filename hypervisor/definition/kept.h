@@ -47,18 +47,19 @@ enum kept_kind {
 struct kept {
 	enum kept_kind kind;
 	enum kept_use use;
-	char *name;    /* "/srv/web1.qcow2", "rbd pool/image on mon1", "volume web1 of pool vms" */
-	char *word;    /* occurs in each XML that names it, however the path is written */
-	char *path;    /* of a file or device, as it is written; with `pool` the volume */
-	char *pool;    /* of libvirt */
-	char *target;  /* "vda" */
-	bool raw;      /* its bytes are the guest's, even if they look like an image's header */
-	bool device;   /* `path` is that of a block device */
-	bool detached; /* since the XML was given */
-	bool local;    /* NVRAM or TPM state in libvirt's folders: each host has its own */
-	bool seed;     /* the volume for cloud-init that `vm create` has made for this VM */
-	bool spare;    /* a medium that is optional although the XML does not say so */
-	bool optional; /* the VM can start on a host that lacks it */
+	char *name;   /* "/srv/web1.qcow2", "rbd pool/image on mon1", "volume web1 of pool vms" */
+	char *word;   /* occurs in each XML that names it, however the path is written */
+	char *path;   /* of a file or device, as it is written; with `pool` the volume */
+	char *pool;   /* of libvirt */
+	char *target; /* "vda" */
+	bool raw;     /* its bytes are the guest's, even if they look like an image's header */
+	bool base_named; /* a <backingStore> names its base, or is empty */
+	bool device;	 /* `path` is that of a block device */
+	bool detached;	 /* since the XML was given */
+	bool local;	 /* NVRAM or TPM state in libvirt's folders: each host has its own */
+	bool seed;	 /* the volume for cloud-init that `vm create` has made for this VM */
+	bool spare;	 /* a medium that is optional although the XML does not say so */
+	bool optional;	 /* the VM can start on a host that lacks it */
 };
 struct kept_list {
 	struct kept *at;

@@ -17,6 +17,12 @@ struct qcow2_header {
 	uint32_t crypt, l1_count;
 	uint64_t l1_offset;
 };
+/* Version 3 goes on with these; extensions of the header begin at `header_len`. */
+#define FEATURES_AT 72
+#define HEADER_LEN_AT 100
+#define FEATURE_DATA_FILE 4
+#define EXTENSION_DATA_FILE 0x44415441
+#define EXTENSIONS_MAX 32
 #define BASE_MAX 1023
 #define CLUSTER_MAX (2U << 20) /* the name of the base is in the first cluster */
 #define L1_MAX (32U << 20)     /* bytes; QEMU's own limit */
@@ -126,4 +132,28 @@ char *image_base(int fd, const char *path)
 	    pread(fd, name, len, (off_t)at) != (ssize_t)len)
 		return NULL;
 	return base_path(name, path);
+}
+
+char *image_data_file(int fd, const char *path)
+{
+	char name[BASE_MAX + 1] = "";
+	struct qcow2_header h;
+	uint64_t features, at;
+	uint32_t word[2];
+
+	if (pread(fd, &h, sizeof(h), 0) != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0 ||
+	    be32toh(h.version) < 3 || pread(fd, &features, 8, FEATURES_AT) != 8 ||
+	    !(be64toh(features) & FEATURE_DATA_FILE) || pread(fd, word, 4, HEADER_LEN_AT) != 4)
+		return NULL;
+	at = be32toh(word[0]);
+	for (int i = 0; i < EXTENSIONS_MAX && pread(fd, word, 8, (off_t)at) == 8 && word[0]; i++) {
+		uint64_t len = be32toh(word[1]);
+
+		at += 8;
+		if (be32toh(word[0]) == EXTENSION_DATA_FILE && len && len <= BASE_MAX &&
+		    pread(fd, name, len, (off_t)at) == (ssize_t)len)
+			return base_path(name, path);
+		at += (len + 7) / 8 * 8;
+	}
+	return NULL;
 }

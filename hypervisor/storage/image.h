@@ -26,6 +26,8 @@ int identity_compare(const struct identity *a, const struct identity *b);
 int image_open(const char *path, const struct stat *st);
 /* The path of the base, malloc'ed. NULL with errno 0: the file is no qcow2 overlay. */
 char *image_base(int fd, const char *path);
+/* The path of the external file in which a qcow2 image has its data, malloc'ed; or NULL. */
+char *image_data_file(int fd, const char *path);
 /* The size that the guest sees. False: the file is no qcow2 image. */
 bool image_size(int fd, uint64_t *ret_bytes);
 /* False: the overlay has no data of its own, and reads like its base. */

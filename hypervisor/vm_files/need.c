@@ -3,20 +3,23 @@
  * The check for other users of a file, before it is deleted, merged into or attached for writing.
  *
  * A file is needed if a VM keeps it under any name, or if it is anywhere in the chain of an image:
- * of a VM's disk, or of any other image in the folders where the cluster's disks are. What cannot
- * be read may need it too. That is a failure (HV_IO), but only if no user is found (HV_REFUSED):
- * the start of a VM goes on after a failure.
+ * of a VM's disk, or of any other image in the cluster's storages. A VM's disk that this host lacks
+ * may need it too, and so may what cannot be read in the folders of disks. That is a failure (HV_IO),
+ * but only if no user is found (HV_REFUSED): the start of a VM goes on after a failure.
  *
  * The other way round, a file is not attached if a VM writes to one of its bases.
  */
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/walk.h"
+#include "proto/clock.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
+
+#define STORAGES_MS 5000 /* for the rest of the storages; `vm add` waits 10 s in all */
 
 /* A file of the question that exists. */
 struct target {
@@ -38,7 +41,9 @@ struct search {
 	struct target *targets;
 	struct base *bases;
 	size_t n_targets, n_bases;
-	char *doubt; /* the first thing that could not be found out */
+	char *doubt;	     /* the first thing that could not be found out */
+	struct walk checked; /* the images whose chain has been followed */
+	uint64_t end_ms;     /* of the walk through the storages */
 };
 
 static void cannot_tell(struct walk *w, const char *path)
@@ -66,7 +71,55 @@ static const struct target *target_of(const struct search *s, const struct stat 
 	return NULL;
 }
 
+/* ---- storages that this host lacks */
+
+/* NULL: the innermost storage of the path is none of them. */
+static const Hv__LackedStorage *lacked_at(const Hv__NeedQuestion *q, const char *path)
+{
+	const Hv__LackedStorage *found = NULL;
+
+	for (size_t i = 0; i < q->n_lacked; i++)
+		if (storage_lies_in(path, q->lacked[i]->place) &&
+		    (!found || strlen(q->lacked[i]->place) > strlen(found->place)))
+			found = q->lacked[i];
+	for (size_t i = 0; found && i < q->n_places; i++)
+		if (storage_lies_in(path, q->places[i]) &&
+		    strlen(q->places[i]) > strlen(found->place))
+			return NULL;
+	return found;
+}
+
+/* An image of a VM was not found. On a storage that this host has, it is simply gone. */
+static void check_missing_image(struct search *s, const char *pool, const char *file,
+				const char *vm)
+{
+	_cleanup_free_ char *path =
+	    *pool ? hv_xasprintf(HV_POOL "%s/%s", pool, file) : hv_xstrdup(file);
+	_cleanup_free_ char *folder = NULL;
+	const Hv__LackedStorage *lacked;
+
+	storage_place_tidy(path);
+	lacked = s->doubt ? NULL : lacked_at(s->question, path);
+	if (!lacked)
+		return;
+	folder = path_folder(path);
+	if (!lacked->trusts_vm_folders || !walk_is_vm_folder(folder))
+		s->doubt = hv_xasprintf("VM %s has %s on a storage that the checking host lacks, "
+					"so it is not known whether it needs %s: %s",
+					vm, path, s->targets[0].path, lacked->way_out);
+}
+
 /* ---- chains */
+
+static void check_data_file(struct walk *w, const char *image, const struct stat *st)
+{
+	const struct search *s = (struct search *)w;
+	const struct target *t = target_of(s, st);
+
+	if (t)
+		fail(HV_REFUSED, "%s holds the data of %s: %s", t->path, image,
+		     s->question->way_out);
+}
 
 /* `vm` is NULL for an image that was found in a folder. */
 static void check_chain(struct search *s, const char *path, struct stat st, const char *vm)
@@ -80,6 +133,8 @@ static void check_chain(struct search *s, const char *path, struct stat st, cons
 			fail(HV_REFUSED, "%s is a backing file of %s%s%s: %s", t->path, path,
 			     vm ? ", a disk of VM " : "", vm ? vm : "", s->question->way_out);
 	}
+	if (vm && c.path)
+		check_missing_image(s, "", c.path, vm);
 }
 
 /* ---- what VMs keep */
@@ -131,6 +186,8 @@ static void check_kept(struct search *s, const Hv__KeptFile *kept)
 
 	if (!path || !walk_find(&s->walk, path, &st)) {
 		check_missing_volume(s, kept);
+		if (kept->disk && !kept->raw && !kept->base_named)
+			check_missing_image(s, kept->pool, kept->path, kept->vm);
 		return;
 	}
 	if (kept->written)
@@ -152,7 +209,10 @@ static void check_kept(struct search *s, const Hv__KeptFile *kept)
 
 static void check_image(struct walk *w, const char *path, const struct stat *st)
 {
-	check_chain((struct search *)w, path, *st, NULL);
+	struct search *s = (struct search *)w;
+
+	if (walk_is_new(&s->checked, st))
+		check_chain(s, path, *st, NULL);
 }
 
 static void check_beside(struct search *s, const char *path)
@@ -165,6 +225,61 @@ static void check_beside(struct search *s, const char *path)
 	parent = walk_is_vm_folder(folder) ? path_folder(folder) : NULL;
 	walk_folder(&s->walk, parent ? parent : folder, 0, check_image);
 }
+
+static void ignore(struct walk *w, const char *path)
+{
+}
+
+/* The mount point of a storage that this host lacks may hang. */
+static bool is_beyond_reach(const struct walk *w, const char *path)
+{
+	const struct search *s = (const struct search *)w;
+
+	for (size_t i = 0; i < s->question->n_lacked; i++)
+		if (!s->question->lacked[i]->trusts_vm_folders &&
+		    strcmp(path, s->question->lacked[i]->place) == 0)
+			return true;
+	return mono_ms() > s->end_ms;
+}
+
+static int inner_first(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)b, *(char *const *)a);
+}
+
+/*
+ * A second walk, through the rest of the storages. That may be anybody's, and of any size, so
+ * neither an unreadable file nor the end of the time is a doubt.
+ */
+static void check_storages(struct search *s)
+{
+	const Hv__NeedQuestion *q = s->question;
+
+	walk_done(&s->checked);
+	s->checked = s->walk;
+	s->walk = (struct walk){
+	    .unreadable = ignore, .avoids = is_beyond_reach, .data_file = check_data_file};
+	s->end_ms = mono_ms() + STORAGES_MS;
+	/* A storage within another comes first, so that it gets its whole depth. */
+	if (q->n_places)
+		qsort(q->places, q->n_places, sizeof(*q->places), inner_first);
+	/* First one level of each, so that one huge storage cannot use up the time of all. */
+	for (unsigned depth = 1; depth <= WALK_STORAGE_DEPTH; depth += WALK_STORAGE_DEPTH - 1) {
+		walk_done(&s->walk);
+		for (size_t i = 0; i < q->n_places; i++) {
+			const char *place = q->places[i];
+			_cleanup_free_ char *pool =
+			    storage_kind_at(place) == STORAGE_KIND_POOL
+				? pool_volume_path(place + strlen(HV_POOL), ".")
+				: NULL;
+
+			if (pool || *place == '/')
+				walk_folder(&s->walk, pool ? pool : place, depth, check_image);
+		}
+	}
+}
+
+/* ---- the files in question */
 
 static void add_bases(struct search *s, const char *image, struct stat st)
 {
@@ -213,10 +328,35 @@ static void add_target(struct search *s, char *path, const Hv__KeptFile *attache
 		add_bases(s, path, st);
 }
 
+static bool is_log(const struct target *t)
+{
+	return t->attached && t->attached->shared && !t->attached->disk;
+}
+
+/* A start empties a log, also one that is the VM's own disk or base under another name. */
+static void check_log(const struct search *s, const struct target *log)
+{
+	const char *disk = NULL;
+
+	for (size_t i = 0; i < s->n_targets; i++)
+		if (!is_log(&s->targets[i]) && identity_compare(&s->targets[i].id, &log->id) == 0)
+			disk = s->targets[i].path;
+	for (size_t i = 0; i < s->n_bases; i++)
+		if (identity_compare(&s->bases[i].id, &log->id) == 0)
+			disk = s->bases[i].image;
+	if (disk)
+		fail(HV_REFUSED, "the log %s holds data of %s: give the log a file of its own",
+		     log->path, disk);
+}
+
 static void search(struct search *s)
 {
 	const Hv__NeedQuestion *q = s->question;
 
+	s->walk.data_file = check_data_file;
+	for (size_t i = 0; i < s->n_targets; i++)
+		if (is_log(&s->targets[i]))
+			check_log(s, &s->targets[i]);
 	for (size_t i = 0; i < q->n_own; i++) {
 		_cleanup_free_ char *path = path_of(q->own[i]);
 		struct stat st;
@@ -229,12 +369,14 @@ static void search(struct search *s)
 	if (q->vms_only)
 		return;
 	for (size_t i = 0; i < s->n_targets; i++)
-		check_beside(s, s->targets[i].path);
+		if (!is_log(&s->targets[i]))
+			check_beside(s, s->targets[i].path);
 	for (size_t i = 0; i < q->n_others; i++) {
 		_cleanup_free_ char *path = q->others[i]->disk ? path_of(q->others[i]) : NULL;
 
 		check_beside(s, path);
 	}
+	check_storages(s);
 }
 
 void need_check(const Hv__NeedQuestion *question)
@@ -256,4 +398,5 @@ void need_check(const Hv__NeedQuestion *question)
 		free(s.targets[--s.n_targets].path);
 	free(s.targets);
 	walk_done(&s.walk);
+	walk_done(&s.checked);
 }

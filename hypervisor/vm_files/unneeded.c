@@ -9,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FOLDER_DEPTH 4
 #define LISTED_MAX 500
 #define SAVE_MAGIC "LibvirtQemud" /* of a complete file, and of one that was not finished */
 
@@ -149,7 +148,7 @@ Hv__UnneededFiles *unneeded_list(struct survey *s, const struct place *place)
 	strays.place = place;
 	/* A storage within another comes first, so that it gets its whole depth. */
 	for (size_t i = s->n_places; i--;)
-		walk_folder(&s->walk, s->places[i].path, FOLDER_DEPTH, visit);
+		walk_folder(&s->walk, s->places[i].path, WALK_STORAGE_DEPTH, visit);
 	if (strays.count)
 		qsort(strays.at, strays.count, sizeof(*strays.at), by_path);
 	for (size_t i = 0; i < strays.count; i++) {

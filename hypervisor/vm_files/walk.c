@@ -52,6 +52,18 @@ bool walk_is_new(struct walk *w, const struct stat *st)
 
 /* ---- chains */
 
+static void meet_data_file(struct walk *w, int fd, const char *image)
+{
+	_cleanup_free_ char *path = image_data_file(fd, image);
+	struct stat st;
+
+	if (!path || !walk_find(w, path, &st) || S_ISDIR(st.st_mode))
+		return;
+	walk_is_new(w, &st);
+	if (w->data_file)
+		w->data_file(w, image, &st);
+}
+
 static char *base_of(struct walk *w, const char *path, const struct stat *st)
 {
 	int fd, error;
@@ -60,6 +72,8 @@ static char *base_of(struct walk *w, const char *path, const struct stat *st)
 	if (!S_ISREG(st->st_mode) && !S_ISBLK(st->st_mode))
 		return NULL;
 	fd = image_open(path, st);
+	if (fd >= 0)
+		meet_data_file(w, fd, path);
 	base = fd >= 0 ? image_base(fd, path) : NULL;
 	error = errno;
 	if (fd >= 0)

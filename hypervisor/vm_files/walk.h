@@ -5,12 +5,16 @@
 
 #include "hypervisor/storage/image.h"
 
+#define WALK_STORAGE_DEPTH 4
+
 /* The first member of its user's struct. */
 struct walk {
 	/* Called with errno set. If it returns, the walk goes on without the file. */
 	void (*unreadable)(struct walk *w, const char *path);
 	/* May be NULL. True: the path is not touched, and counts as unreadable. */
 	bool (*avoids)(const struct walk *w, const char *path);
+	/* May be NULL. Called for the external data file of each image in a chain. */
+	void (*data_file)(struct walk *w, const char *image, const struct stat *st);
 	void *seen; /* private */
 };
 void walk_done(struct walk *w);

@@ -137,6 +137,18 @@ const char *storage_lacking(const struct cluster *c, const struct vm *vm, const 
 	return NULL;
 }
 
+uint32_t storage_count_lacking(const struct cluster *c, const struct node *n)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < cluster_storage_count(c); i++) {
+		enum storage_standing standing = storage_standing(cluster_storage_at(c, i), n);
+
+		count += standing != STANDING_WAITING && !storage_standing_usable(standing);
+	}
+	return count;
+}
+
 bool storage_excludes(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	for (size_t i = 0; i < vm->n_storage; i++) {

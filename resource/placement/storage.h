@@ -44,6 +44,8 @@ const char *storage_lacking(const struct cluster *c, const struct vm *vm, const 
 /* The same for all of its group (rule `together`) that run or are meant to. */
 const char *storage_lacking_group(const struct cluster *c, const struct vm *vm,
 				  const struct node *n, const char **ret_why);
+/* How many of the cluster's storages does the node not have? */
+uint32_t storage_count_lacking(const struct cluster *c, const struct node *n);
 /* Is a storage that the VM needs only for other hosts? */
 bool storage_excludes(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* Would the VM start there with an empty drive? */

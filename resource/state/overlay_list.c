@@ -3,6 +3,8 @@
 
 #include "resource/state/level.h"
 
+#include <string.h>
+
 void overlay_doubt(struct cluster *c, struct vm *vm)
 {
 	if (!gate_open(c, GATE_VM_OVERLAY))
@@ -30,7 +32,7 @@ void overlays_forget_attached(struct vm *vm)
 	for (size_t i = 0; i < vm->n_overlays; i++) {
 		const struct snapshot_file *f = snapshot_file_find(&vm->snapshots, vm->overlays[i]);
 
-		if (f && f->attached)
+		if ((f && f->attached) || strcmp(vm->overlays[i], OVERLAY_LATEST) == 0)
 			free(vm->overlays[i]);
 		else
 			vm->overlays[left++] = vm->overlays[i];

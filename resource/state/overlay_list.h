@@ -5,10 +5,13 @@
 
 #include "resource/state/cluster_priv.h"
 
+/* In place of files: of each disk the branch that was written last (task/snapshot_compare.c). */
+#define OVERLAY_LATEST "/"
+
 /* The VM's owner was lost, and the VM is proven absent: its next start looks for overlays. */
 void overlay_doubt(struct cluster *c, struct vm *vm);
 void overlays_forget(struct vm *vm);
-/* Overlays that the snapshot tree has as disks. Other tools' overlays wait for the start. */
+/* OVERLAY_LATEST, and what the snapshot tree has as disks. Other tools' overlays wait for the start. */
 void overlays_forget_attached(struct vm *vm);
 /* The VM runs: its disks are reported again. */
 void overlay_settled(struct vm *vm);

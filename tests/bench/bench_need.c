@@ -77,6 +77,7 @@ static void ask(const struct rack *r, const char *folder, uint64_t *longest_turn
 			/* The asker is a copy, so its own disk would be refused as another VM's. */
 			free(q->files[0]);
 			q->files[0] = hv_xasprintf("%s/clone.qcow2", folder);
+			MESSAGE_APPEND(q, places, hv_xstrdup(folder));
 			packed = message_pack(&q->base);
 		}
 		turn = bench_now_ns() - turn;

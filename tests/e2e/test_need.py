@@ -50,7 +50,8 @@ def test_the_base_of_a_linked_clone_is_neither_deleted_nor_merged_into(cluster):
     base, clone = site.create("@gold") + "/vda.qcow2", site.create("@kid") + "/clone.qcow2"
     site.sh(f"qemu-img create -f qcow2 -F qcow2 -b {base} {clone}")
     site.run(f"disk attach @kid {clone}")
-    site.refused("a disk of VM @kid", "vm remove @gold --delete-disks --yes", "disk remove @gold vda --delete")
+    site.refused("a disk of VM @kid", "vm remove @gold --delete-disks --yes", "disk remove @gold vda --delete",
+                 "disk resize @gold vda +1M")
 
     site.run("vm snapshot-create @gold first")
     site.run("vm snapshot-create @gold second")
@@ -141,14 +142,14 @@ def test_no_output_is_written_over_a_disk(cluster):
     site = Site(cluster, "output-")
     disk = site.create("@one") + "/vda.qcow2"
     site.run("vm start @one")
-    site.sh("cd /tmp; truncate -s 1M raw; mknod device b 7 4000; ln -s raw soft.html; ln raw hard.png")
+    site.sh("cd /tmp; truncate -s 1M raw; mknod device b 7 4000; ln -s raw soft.html; ln raw hard.png; truncate -s 1M raw.backup")
     before = site.sh(f"sha256sum {disk} /tmp/raw; ls -l /tmp/device")
     for command in ("check --html", "backup --overwrite", "metrics --output", "vm screenshot --overwrite output-one"):
-        for file in (disk, "/tmp/raw", "/tmp/device", "/tmp/soft.html", "/tmp/hard.png"):
+        for file in (disk, "/tmp/raw", "/tmp/device", "/tmp/soft.html", "/tmp/hard.png", "/tmp/raw.backup"):
             done = cluster.lab.exec("host1", "hvcluster", *command.split(), file, check=False)
             assert done.returncode != 0 and re.search("so it is not replaced|is a device|not a regular file", done.stderr), done
         for _ in range(2):
             done = cluster.lab.exec("host1", "hvcluster", *command.split(), "/tmp/output", check=False, timeout=PATIENCE)
             assert "not replaced" not in done.stderr and site.sh("head -c 100 /tmp/output | wc -c") == "100", done
         site.sh("rm /tmp/output")
-    assert site.sh(f"sha256sum {disk} /tmp/raw; ls -l /tmp/device; cd /tmp; rm raw device soft.html hard.png") == before
+    assert site.sh(f"sha256sum {disk} /tmp/raw; ls -l /tmp/device; cd /tmp; rm raw raw.backup device soft.html hard.png") == before

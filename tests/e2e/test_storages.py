@@ -132,6 +132,33 @@ def test_a_storage_of_some_hosts_and_a_step_that_meets_it_hanging(lab, cluster):
     cluster.run("vm", "save", "web", "--wait")
 
 
+def test_a_linked_clone_on_a_storage_of_other_hosts_keeps_its_base(lab, cluster):
+    for host in ("host2", "host3"):
+        mount_extra(lab, host)
+    cluster.run("storage", "add", "extra", EXTRA, "--hosts", "host2,host3")
+    wait_states(cluster, "extra", "excluded shown shown")
+    for name in ("tpl", "web"):
+        cluster.run("vm", "create", name, "--memory", "32M", "--disk", "1M", "--folder", "/srv/vms", "--stopped", "--wait")
+    base = cluster.json("disk", "list", "tpl")["disks"][0]["source"]
+    lab.exec("host2", "qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", base, f"{EXTRA}/c.qcow2")
+    refused(cluster, "c.qcow2: ", "vm", "remove", "tpl", "--delete-disks", "--yes", "--wait")
+    (lab.shared / "c.xml").write_text(
+        "<domain type='qemu'><name>clone</name><memory>32768</memory><os><type>hvm</type></os><devices><disk type='file'>"
+        f"<driver type='qcow2'/><source file='{EXTRA}/c.qcow2'/><target dev='vda'/></disk></devices></domain>")
+    cluster.run("vm", "add", "/srv/vms/c.xml", "--stopped")
+    refused(cluster, "a disk of VM clone", "vm", "remove", "tpl", "--delete-disks", "--yes", "--wait")
+    refused(cluster, "a disk of VM clone", "vm", "start", "tpl")
+    lab.exec("host2", "ln", "-s", f"{EXTRA}/c.qcow2", "/srv/vms/link")
+    refused(cluster, "VM clone uses", "vm", "overlay", "tpl", *["/srv/vms/link"] * 16, "--yes")
+
+    cluster.run("vm", "start", "web", "--on", "host1", "--wait")
+    cluster.run("vm", "snapshot-create", "web", "first", "--wait")
+    refused(cluster, "host2 can tell", "vm", "snapshot-delete", "web", "first", "--wait")
+    cluster.run("vm", "stop", "web", "--force", "--wait")
+    cluster.run("vm", "snapshot-delete", "web", "first", "--wait")
+    cluster.run("vm", "remove", "web", "--delete-disks", "--yes", "--wait")
+
+
 def test_the_cluster_mounts_an_export(lab, cluster):
     """The mount works on host1, fails on host2 and hangs on host3."""
     def sh(host, script):

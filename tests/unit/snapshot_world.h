@@ -181,6 +181,7 @@ static inline void survey(Hv__SnapshotSurvey *s, const char *files, const char *
 
 		s->files[at - 1]->state = HV__SNAPSHOT_FILE__STATE__PRESENT;
 		s->files[at - 1]->backing = below;
+		s->files[at - 1]->written_s = at;
 	}
 	for (uint32_t at = disk ? place_of(s, disk) : 0; at; at = s->files[at - 1]->backing) {
 		s->files[at - 1]->in_use = true;

@@ -2,6 +2,8 @@
 /* The task "snapshot" of a restored VM, whose files have changed since: BEFORE / EVENT / AFTER. */
 #include "tests/unit/snapshot_world.h"
 
+#include "resource/state/overlay_list.h"
+
 TestSuite(brain_snapshot, .fini = free_world);
 
 /* NULL: none. */
@@ -71,6 +73,18 @@ Test(brain_snapshot, a_later_branch_is_a_question_although_the_recorded_disk_is_
 	expect_move(WHOLE " /3:/0", "/3");
 	cr_assert(file("/2")->top, "the other branch is kept");
 	cr_assert_str_eq(db()->snapshots.current, "a");
+}
+
+Test(brain_snapshot, latest_stands_for_files_that_do_not_fit_in_the_question)
+{
+	_cleanup_free_ char *name = hv_xasprintf("/%0220d", 3);
+	_cleanup_free_ char *files = hv_xasprintf(WHOLE " %s:/0", name);
+
+	started_with(files);
+	expect_hold("'hvcluster vm overlay db latest'");
+	choose(OVERLAY_LATEST);
+	inspected(files, "/2");
+	expect_move(files, name);
 }
 
 Test(brain_snapshot, none_keeps_the_recorded_disk_and_leaves_the_stranger_alone)

@@ -33,7 +33,8 @@ static void leave(void)
 	shell("rm -r $PWD");
 }
 
-/* The question is about vms/gold. The VM kid keeps `kept`, and vms/mine is the asker's own. */
+/* The question is about vms/gold. The VM kid keeps `kept`, and vms/mine is the asker's own.
+ * The host lacks the storage fast. */
 static const struct {
 	const char *files, *kept;
 	bool raw;
@@ -55,6 +56,17 @@ static const struct {
     {"on vms/stray gold", "far/missing", false, "vms/stray:"},
     {"on vms/gone.hvm/vda ../gold", "far/missing", false, "gone.hvm/vda:"},
     {"on far/b.hvm/vda ../../vms/gold; mkdir far/a.hvm", "far/a.hvm/vda", false, "b.hvm/vda:"},
+    {"on vms/clones/a/c ../../gold", "far/missing", false, "clones/a/c:"},
+    {"on store/gone.hvm/vda ../../vms/gold", "far/missing", false, "store/gone.hvm/vda:"},
+    {"on vms/.snapshot/c ../gold", "far/missing", false, NULL},
+    {"mkdir vms/lost+found; ln -s /proc/self/mem vms/lost+found/1", "far/missing", false, NULL},
+    {"qemu-img create -q -f qcow2 -o data_file=$PWD/vms/gold far/kid 1M", "far/kid", false,
+     "holds the data of"},
+    {"", "fast/kid", false, "VM kid has"},
+    {"", "fast/kid", true, NULL},
+    {"", "fast/inner/kid", false, NULL},
+    {"", "fast/kid.hvm/vda", false, NULL},
+    {"on far/kid $PWD/fast/middle", "far/kid", false, "fast/middle on a storage"},
     {"on far/a b; on far/b a; ln -s loop far/loop; mkfifo far/pipe", "far/a", false, NULL},
     {"ln -s /proc/self/mem far/broken", "far/broken", false, "it is not known whether"},
 };
@@ -143,6 +155,35 @@ Test(need, no_clone_is_attached_whose_base_a_vm_writes_to, .init = enter, .fini 
 	expect(q, HV_REFUSED, "VM kid writes to");
 }
 
+Test(need, a_log_is_not_the_vms_own_disk_or_base, .init = enter, .fini = leave)
+{
+	static const char *const links[] = {"ln -sf other log", "ln -sf gold log",
+					    "ln -sf clone log"};
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	shell("touch gold other; on clone gold");
+	keep(q, "clone", true, false);
+	keep(q, "log", true, false);
+	q->attached[1]->disk = false;
+	q->attached[1]->shared = q->attached[1]->raw = true;
+	for (size_t i = 0; i < ARRAY_SIZE(links); i++) {
+		shell(links[i]);
+		expect(q, i ? HV_REFUSED : HV_OK, i ? "give the log a file of its own" : NULL);
+	}
+}
+
+static void add_storages(Hv__NeedQuestion *q)
+{
+	static const char *const places[] = {"vms", "store", "fast/inner"};
+	Hv__LackedStorage *fast = MESSAGE_NEW(lacked_storage);
+
+	for (size_t i = 0; i < ARRAY_SIZE(places); i++)
+		MESSAGE_APPEND(q, places, hv_xasprintf("%s/%s", folder, places[i]));
+	fast->place = hv_xasprintf("%s/fast", folder);
+	fast->trusts_vm_folders = true;
+	MESSAGE_APPEND(q, lacked, fast);
+}
+
 Test(need, every_way_to_a_file_counts, .init = enter, .fini = leave)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -161,6 +202,7 @@ Test(need, every_way_to_a_file_counts, .init = enter, .fini = leave)
 		MESSAGE_APPEND(q, files, hv_xasprintf("%s/vms/gold", folder));
 		mine->path = hv_xasprintf("%s/vms/mine", folder);
 		MESSAGE_APPEND(q, own, mine);
+		add_storages(q);
 		packed = message_pack(&q->base);
 		program_run(program_start((const char *const[]){VM_FILES, "need", NULL},
 					  packed.data, packed.len),

@@ -113,6 +113,7 @@ const struct task_kind task_change = {
     .data = &hv__vm_change__descriptor,
     .steps = change_steps,
     .n_steps = ARRAY_SIZE(change_steps),
+    .asks_need = true,
     .admit = change_admit,
     .result = change_result,
     .interrupted = change_interrupted,
@@ -136,5 +137,6 @@ const struct task_kind task_resize = {
     .data = &hv__disk_resize__descriptor,
     .steps = resize_steps,
     .n_steps = ARRAY_SIZE(resize_steps),
+    .asks_need = true,
     .admit = resize_admit,
 };

@@ -46,6 +46,7 @@ const struct task_kind task_delete = {
     .data = &hv__vm_files__descriptor,
     .steps = steps,
     .n_steps = ARRAY_SIZE(steps),
+    .asks_need = true,
     .admit = admit,
     .result = take_result,
 };

@@ -305,6 +305,7 @@ const struct task_kind task_snapshot = {
     .data = &hv__snapshot_task__descriptor,
     .steps = steps,
     .n_steps = ARRAY_SIZE(steps),
+    .asks_need = true,
     .admit = admit,
     .begin = begin,
     .result = result,

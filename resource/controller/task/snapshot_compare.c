@@ -2,9 +2,11 @@
 #include "resource/controller/task/snapshot_compare.h"
 
 #include "proto/message.h"
+#include "resource/state/overlay_list.h"
 
 #include <string.h>
 
+#define HINT_FILES_MAX 200 /* bytes; the question and the VM's name fit in HV_TEXT_MAX */
 #define GONE HV__SNAPSHOT_FILE__STATE__GONE
 #define PRESENT HV__SNAPSHOT_FILE__STATE__PRESENT
 #define EACH_FILE(f, t)                                                                            \
@@ -246,10 +248,10 @@ static void compare_base(struct comparison *c, struct snapshot_file *f)
 
 /* ---- the VM's disks */
 
-static bool is_chosen(const struct vm *vm, const struct snapshot_file *f)
+static bool is_chosen(const struct vm *vm, const char *path)
 {
 	for (size_t i = 0; i < vm->n_overlays; i++)
-		if (strcmp(vm->overlays[i], f->path) == 0)
+		if (strcmp(vm->overlays[i], path) == 0)
 			return true;
 	return false;
 }
@@ -263,12 +265,13 @@ struct branches {
 static struct branches branches_of(const struct comparison *c, const struct snapshot_file *own)
 {
 	uint32_t root = snapshot_file_root(c->t, own->id);
-	struct branches b = {.chosen = is_chosen(c->vm, own) && !is_gone(c, own->id) ? own : NULL};
+	struct branches b = {.chosen =
+				 is_chosen(c->vm, own->path) && !is_gone(c, own->id) ? own : NULL};
 
 	EACH_FILE (f, c->t) {
 		if (f == own || !is_branch(c, f) || snapshot_file_root(c->t, f->id) != root)
 			continue;
-		if (!b.chosen && is_chosen(c->vm, f))
+		if (!b.chosen && is_chosen(c->vm, f->path))
 			b.chosen = f;
 		if (c->aside[place_of(c, f)])
 			continue;
@@ -276,6 +279,11 @@ static struct branches branches_of(const struct comparison *c, const struct snap
 			b.latest = f;
 		b.count++;
 	}
+	if (b.count && is_chosen(c->vm, OVERLAY_LATEST))
+		b.chosen =
+		    is_gone(c, own->id) || fact(c, b.latest)->written_s > fact(c, own)->written_s
+			? b.latest
+			: own;
 	return b;
 }
 
@@ -329,7 +337,7 @@ static void settle_disks(struct comparison *c)
 		say(&c->v->question,
 		    "its disks have branches that its records lack. 'hvcluster vm overlay %s%s' "
 		    "takes the latest%s",
-		    c->vm->name, files,
+		    c->vm->name, strlen(files) > HINT_FILES_MAX ? " latest" : files,
 		    whole ? "; 'none' in place of the files keeps the recorded disks" : "");
 }
 

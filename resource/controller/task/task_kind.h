@@ -50,6 +50,7 @@ struct task_kind {
 	const ProtobufCMessageDescriptor *data; /* NULL: the kind has no data */
 	const struct task_step *steps;		/* the task begins with the first */
 	size_t n_steps;
+	bool asks_need; /* its host looks for other users of files, in the storages that it has */
 	/* Refuses or accepts, and changes nothing. `vm` is NULL with TASK_CREATES. */
 	struct answer (*admit)(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			       const void *data);

@@ -34,9 +34,13 @@ static void send_step(struct cluster *c, struct vm *vm, hv_node_id node)
 /* ---- the host */
 
 /* Lower is better. A host without the storage comes last: the step fails there and says why. */
-static uint32_t host_cost(const struct cluster *c, const struct vm *vm, const struct node *n)
+static uint64_t host_cost(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	return (storage_lacking(c, vm, n, NULL) ? 8 * TASKS_MAX : 0) +
+	/* Below level 5 there are no storages to count. */
+	uint64_t unseen =
+	    task_kind_find(vm->task->kind)->asks_need ? storage_count_lacking(c, n) : 0;
+
+	return (storage_lacking(c, vm, n, NULL) ? UINT64_MAX / 2 : 0) + unseen * 8 * TASKS_MAX +
 	       (node_takes_vms(n) ? 0 : 4 * TASKS_MAX) +
 	       (n->id == vm->task->node ? 0 : 1 + n->task_steps);
 }
