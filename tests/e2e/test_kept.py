@@ -192,7 +192,9 @@ def test_a_guest_finds_its_secret_in_the_tpm_after_a_failover(lab, cluster):
     run(cluster, "vm start safe host2")
     lab.wait_agent("host2", "safe")
     tpm_command(lab, "host2", "safe", 0x12a, [owner], struct.pack(">HHIHIHH", 0, 14, index, 0xb, 0x02020002, 0, 8))
-    run(cluster, "vm migrate safe host3")
+    # Without KVM, a guest that runs while it migrates may arrive with stale pages: its kernel panics about one time in twenty.
+    for command in "pause safe", "migrate safe host3", "resume safe":
+        run(cluster, f"vm {command}")
     lab.wait_agent("host3", "safe")
     tpm_command(lab, "host3", "safe", 0x137, [owner, index], struct.pack(">H8sH", 8, b"a secret", 0))
     Firmware(cluster, "safe").wait_copied(b"a secret")
