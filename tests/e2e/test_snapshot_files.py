@@ -118,7 +118,7 @@ def test_disks_that_are_left_out_or_detached(cluster):
 
     # The definition alone says that a disk is a LUN.
     site.run("vm stop db --force")
-    site.edit(r"</devices>", f"<disk type='block'><source dev='{data}'/><target dev='vdc' bus='virtio'/></disk></devices>")
+    site.edit(r"</devices>", f"<disk type='block'><driver type='qcow2'/><source dev='{data}'/><target dev='vdc'/></disk></devices>")
     assert "left out, and not changed by a revert: vdc" in site.run("vm snapshot-create db lun")
     site.run(f"disk add db 8M file={folder}/later.qcow2")
     assert f"disk vdb is detached, and {folder}/later.qcow2 is kept" in site.run("vm snapshot-revert db lun")
