@@ -2,6 +2,8 @@
 /* vm remove. The definition is put beside the disks first, because the cluster has the only one. */
 #include "cli/query.h"
 
+#include <string.h>
+
 static enum hv_rc ask_host(struct cli *cli, const Hv__LeaveDefinition *request,
 			   struct host_replies *ret)
 {
@@ -59,11 +61,23 @@ static enum hv_rc remove_unstored(struct cli *cli, const struct host_replies *st
 	return cli_query_report(cli, stored);
 }
 
+/* For a shell, within a sentence's single quotes. Malloc'ed. */
+static char *as_typed(const char *path)
+{
+	char *word = hv_xcalloc(2, strlen(path) + 1), *to = word;
+
+	for (; *path; *to++ = *path++)
+		if (strchr(" \t!\"#$&'()*;<>?[\\]`{|}", *path))
+			*to++ = '\\';
+	return word;
+}
+
 enum hv_rc cmd_vm_remove(struct cli *cli)
 {
 	Hv__LeaveDefinition request = HV__LEAVE_DEFINITION__INIT;
 	_cleanup_replies_ struct host_replies stored = {0};
 	_cleanup_replies_ struct host_replies undone = {0};
+	_cleanup_free_ char *path = NULL;
 	const Hv__DefinitionLeft *left;
 	enum hv_rc rc;
 
@@ -75,6 +89,7 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 	if (ask_host(cli, &request, &stored) != HV_OK)
 		return remove_unstored(cli, &stored);
 	left = stored.at[0].body;
+	path = as_typed(left->path);
 	rc = send_removal(cli);
 	request.undo = true;
 	request.on_host = *left->trouble;
@@ -84,11 +99,11 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 		cli_note(cli,
 			 "the definition is kept on %s (%s): 'hvcluster vm add %s' there adds the "
 			 "VM again",
-			 stored.at[0].node, left->trouble, left->path);
+			 stored.at[0].node, left->trouble, path);
 	else if (!is_refusal(rc))
 		cli_note(cli,
 			 "the definition is kept beside the disks: 'hvcluster vm add %s' adds the "
 			 "VM again",
-			 left->path);
+			 path);
 	return rc;
 }

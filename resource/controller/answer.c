@@ -70,8 +70,10 @@ struct answer answer_held(const struct vm *vm)
 
 struct answer answer_disks_in_doubt(const struct vm *vm)
 {
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "hvcluster vm start %s, or hvcluster vm overlay %s none", vm->name, vm->name);
+	_cleanup_free_ char *hint =
+	    vm->state == VM_FAILED
+		? hv_xasprintf("hvcluster vm show %s, which says how to choose the disks", vm->name)
+		: hv_xasprintf("hvcluster vm start %s, which looks for later disks", vm->name);
 
 	return answer_no(HV_REFUSED, hint,
 			 "VM '%s' has not run since its host was lost or it was restored, so its "

@@ -146,7 +146,7 @@
 	  "FILE' starts it with that file, 'hvcluster vm overlay %s none' with the disks that "    \
 	  "the cluster knows")                                                                     \
 	X(212, OVERLAY_USED, "started with %t, a snapshot that its lost host had not reported")    \
-	X(520, SNAPSHOTS_HELD, "not started: %t")                                                  \
+	X(520, SNAPSHOTS_HELD, "%t")                                                               \
 	X(500, TASK, "a task is in progress: %t")                                                  \
 	X(501, TASK_ENDED, "after the task: %t")                                                   \
 	X(330, LEFT_LIST, "node %s is not fenced: it was joining or leaving, and runs no VM")      \
