@@ -86,7 +86,7 @@ static const struct option_row {
 	[OPT_FORCE] = {"force", 'f', FLAG, FIELD(force), 0, 0, NULL,
 		"switch it off at once; the guest is not asked"},
 	[OPT_START_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
-		"a new VM: start it also if some hosts have not said whether they run it already"},
+		"also if hosts have not said whether they run a new VM, or an unused image lies on its disk"},
 	[OPT_ADD_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"add it also if it is not known whether another VM needs its disks"},
 	[OPT_STOP_FIRST] = {"stop", 0, FLAG, FIELD(stop_first), 0, 0, NULL,

@@ -386,6 +386,8 @@ bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, 
 		add = NULL;
 	} else if (vm && !vm->node) {
 		add_written(q, vm->name, kept_cache_read(cache, c, vm), false);
+		/* After a restore or a host's loss the start itself looks for overlays. */
+		q->before_start = !vm->find_overlays && !vm->n_overlays && !vm->restored;
 		message_set(&q->way_out, "a start would damage that disk. Start a copy ('hvcluster "
 					 "vm clone'), or change the file ('hvcluster vm edit')");
 	}
@@ -393,7 +395,7 @@ bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, 
 		return true;
 	if (!kept_cache_fill(cache, c))
 		return false;
-	q->vms_only = !add || !add->starts;
+	q->vms_only = add ? !add->starts : !q->before_start;
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *other = cluster_vm_at(c, i);
 

@@ -251,7 +251,7 @@ static void remark_on_added_disks(char **remarks, const char *present, const Hv_
 enum job_step snapshot_switch_step(struct step *s)
 {
 	Hv__SnapshotTask *d = snapshot_data(s);
-	_cleanup_free_ char *xml = read_definition(s, d), *said = NULL;
+	_cleanup_free_ char *xml = read_definition(s, d), *said = NULL, *obstacle = NULL;
 	_cleanup_(reverted_done) struct reverted r = {0};
 
 	if (!xml)
@@ -266,6 +266,12 @@ enum job_step snapshot_switch_step(struct step *s)
 		return JOB_DONE;
 	if (r.xml)
 		remark_on_added_disks(&said, s->xml, d, r.xml);
+	if (r.xml && !*d->former_file && !*d->memory_file)
+		obstacle = change_start_obstacle(s, r.xml);
+	if (obstacle)
+		add_remark(&said,
+			   hv_xasprintf("warning: the VM cannot start until this is mended: %s",
+					obstacle));
 	if (r.gone)
 		add_remark(&said,
 			   hv_xasprintf("disk %s is not part of the snapshot, and stays detached",

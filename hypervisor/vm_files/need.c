@@ -121,6 +121,24 @@ static void check_data_file(struct walk *w, const char *image, const struct stat
 		     s->question->way_out);
 }
 
+/* An overlay that was merged and left behind is older than its base's last write. */
+static void check_unspoiled(const char *base, const struct stat *base_st, const char *image,
+			    const struct stat *image_st)
+{
+	const struct timespec *a = &image_st->st_mtim, *b = &base_st->st_mtim;
+	int fd;
+
+	if (a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec : a->tv_nsec < b->tv_nsec)
+		return;
+	fd = image_open(image, image_st);
+	if (fd < 0 || image_has_data(fd))
+		fail(HV_EXISTS,
+		     "%s is a backing file of %s, which no VM has and a start would damage. That "
+		     "may be a linked clone, or this VM's latest data",
+		     base, image);
+	close(fd);
+}
+
 /* `vm` is NULL for an image that was found in a folder. */
 static void check_chain(struct search *s, const char *path, struct stat st, const char *vm)
 {
@@ -129,7 +147,9 @@ static void check_chain(struct search *s, const char *path, struct stat st, cons
 	while (chain_next(&s->walk, &c)) {
 		const struct target *t = target_of(s, &c.st);
 
-		if (t && !t->joined)
+		if (t && !vm && s->question->before_start)
+			check_unspoiled(t->path, &c.st, path, &st);
+		else if (t && !t->joined)
 			fail(HV_REFUSED, "%s is a backing file of %s%s%s: %s", t->path, path,
 			     vm ? ", a disk of VM " : "", vm ? vm : "", s->question->way_out);
 	}

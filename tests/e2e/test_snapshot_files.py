@@ -130,6 +130,24 @@ def test_disks_that_are_left_out_or_detached(cluster):
     site.refused("VM other uses", "vm snapshot-revert db reads")
     site.run("disk remove other vdb", f"disk attach other {folder}/later.qcow2 readonly=on", "vm snapshot-revert db reads")
     assert site.top("vdb") == f"{folder}/later.qcow2"
+    site.run("disk remove db vdb")
+    site.sh(f"rm {folder}/later.qcow2")
+    assert f"cannot start until this is mended: file {folder}/later.qcow2" in site.run("vm snapshot-revert db reads")
+
+
+def test_a_vm_that_is_added_again_does_not_start_below_its_latest_data(cluster):
+    site = Site(cluster)
+    folder = site.create()
+    (site.lab.shared / "first.xml").write_text(site.xml())
+    site.run("vm snapshot-create db one")
+    site.write(1)
+    cluster.run("vm", "set", "db", "managed=off")
+    site.run("vm remove db")
+    assert "is a backing file of" in site.fails("vm add /srv/vms/first.xml")
+    site.run("vm add /srv/vms/first.xml --stopped")
+    site.refused("this VM's latest data", "vm start db")
+    site.run("vm start db --force")
+    assert site.top() == f"{folder}/vda.qcow2"
 
 
 def test_an_overlay_that_cannot_get_its_bases_owner_is_a_failure(build, tmp_path):

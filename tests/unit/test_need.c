@@ -129,6 +129,22 @@ Test(need, a_qcow2_image_is_not_attached_as_a_raw_disk, .init = enter, .fini = l
 	expect(q, HV_OK, NULL);
 }
 
+Test(need, a_start_spares_an_unused_image_that_is_newer_than_its_base, .init = enter, .fini = leave)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	shell("qemu-img create -f qcow2 gold 1M; on stray gold");
+	q->before_start = true;
+	keep(q, "gold", true, false);
+	expect(q, HV_OK, NULL);
+	shell("qemu-io -c 'write 0 64k' stray");
+	expect(q, HV_EXISTS, "/stray, which no VM has");
+	shell("touch -d -1hour stray");
+	expect(q, HV_OK, NULL);
+	keep(q, "stray", false, false);
+	expect(q, HV_REFUSED, "a disk of VM kid");
+}
+
 Test(need, an_unreadable_file_hides_no_user, .init = enter, .fini = leave)
 {
 	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);

@@ -182,6 +182,7 @@ Test(need_question, a_start_asks_about_logs)
 	add_vm("web", "", "<serial type='file'><source path='/vms/log'/></serial>");
 	cr_assert(need_question_of_writer(&cache, w->c, vm(w, "web"), NULL, &q) && q);
 	cr_assert_str_eq(q->attached[0]->path, "/vms/log");
+	cr_assert(q->before_start && !q->vms_only);
 }
 
 Test(need_question, another_vms_disk_is_no_overlay)
