@@ -622,6 +622,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/backup_readers.c clusterd/requests/backup_readers.h \
 	clusterd/requests/task_change.c \
 	clusterd/requests/task_snapshot.c \
+	clusterd/requests/task_host.c clusterd/requests/task_host.h \
 	clusterd/requests/task_prepare.c clusterd/requests/task_prepare.h \
 	clusterd/requests/view_alert.c \
 	clusterd/requests/view_capacity.c \
@@ -984,6 +985,7 @@ UNIT_TESTS = \
 	tests/unit/test_storage_told \
 	tests/unit/test_stuck \
 	tests/unit/test_timing \
+	tests/unit/test_task_host \
 	tests/unit/test_token \
 	tests/unit/test_unpack \
 	tests/unit/test_view_check \

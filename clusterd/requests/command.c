@@ -4,6 +4,7 @@
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/ring_text.h"
+#include "clusterd/requests/task_host.h"
 #include "clusterd/requests/task_prepare.h"
 #include "fence/fence_agent.h"
 #include "hypervisor/definition/attribute_needs.h"
@@ -15,6 +16,7 @@
 #include "resource/state/overlay_list.h"
 #include "setup/corosync_conf.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
@@ -259,7 +261,9 @@ static enum hv_rc prepare_vm_set(const struct cluster *c, const Hv__VmSet *set,
 			continue;
 		plan->text =
 		    hv_xasprintf("%s of VM %s: %s", set->attributes[i]->key, vm->name, missing);
-		plan->hint = "hvcluster vm edit NAME; add it there, then stop and start the VM";
+		command_plan_hint(plan,
+				  "hvcluster vm edit %s; add it there, then stop and start the VM",
+				  vm->name);
 		return HV_BAD_INPUT;
 	}
 	return HV_OK;
@@ -347,8 +351,16 @@ static enum hv_rc prepare_node_fence(const struct cluster *c, const Hv__NodeFenc
 static enum hv_rc prepare_vm_migrate(const struct cluster *c, const Hv__VmMigrate *move,
 				     struct command_plan *plan)
 {
-	return move->save && !gate_open(c, GATE_VM_SAVE) ? refuse_closed(c, GATE_VM_SAVE, plan)
-							 : HV_OK;
+	if (!move->save)
+		return HV_OK;
+	return gate_open(c, GATE_VM_SAVE) ? task_host_check_save(c, move->name, plan)
+					  : refuse_closed(c, GATE_VM_SAVE, plan);
+}
+
+static enum hv_rc prepare_vm_save(const struct cluster *c, const Hv__VmSave *save,
+				  struct command_plan *plan)
+{
+	return task_host_check_save(c, save->name, plan);
 }
 
 static enum hv_rc prepare_vm_stop(const struct cluster *c, const Hv__VmStop *stop,
@@ -449,8 +461,21 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 	return prepare_refused(c, NULL, ret);
 }
 
+void command_plan_hint(struct command_plan *plan, const char *fmt, ...)
+{
+	char hint[HV_TEXT_MAX];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(hint, sizeof(hint), fmt, args);
+	va_end(args);
+	replace(&plan->own_hint, hint);
+	plan->hint = plan->own_hint;
+}
+
 void command_plan_done(struct command_plan *plan)
 {
+	free(plan->own_hint);
 	free(plan->object);
 	free(plan->text);
 	free(plan->warning);

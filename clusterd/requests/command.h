@@ -20,12 +20,14 @@ struct command_plan {
 	char *text;	   /* malloc'ed cause of a refusal */
 	char *warning;	   /* malloc'ed, or NULL: it is done, and may not be what was meant */
 	const char *hint;
+	char *own_hint; /* see command_plan_hint() */
 };
 /*
  * Completes `cmd` in place (its strings are malloc'ed, as protobuf-c unpacked them). HV_OK: propose
  * it as the plan says.
  */
 enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct command_plan *ret);
+void command_plan_hint(struct command_plan *plan, const char *fmt, ...) _printf_(2, 3);
 void command_plan_done(struct command_plan *plan);
 
 #endif

@@ -7,6 +7,7 @@
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
+#include "resource/placement/storage.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -66,6 +67,20 @@ static enum hv_rc add_usage(const struct view *v, const struct vm *vm, Hv__Query
 	return rc;
 }
 
+/* A definition in the bare mount point would be hidden by the next mount. */
+static void leave_on_host_if_lacking(const struct view *v, const struct vm *vm, Hv__Query *query)
+{
+	_cleanup_message_ Hv__LeaveDefinition *leave =
+	    message_unpack(&hv__leave_definition__descriptor, query->body);
+	const struct node *self = cluster_node(v->c, v->self);
+
+	if (leave->undo || !self || !storage_lacking(v->c, vm, self, NULL))
+		return;
+	leave->on_host = true;
+	free(query->body.data);
+	query->body = message_pack(&leave->base);
+}
+
 static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,
 			 Hv__ControlResponse *r)
 {
@@ -80,6 +95,8 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 	plan->query->uuid = hv_xstrdup(vm->uuid);
 	if (req->kind == HV_QUERY_USAGE)
 		return add_usage(v, vm, plan, r);
+	if (req->kind == HV_QUERY_LEAVE_DEFINITION)
+		leave_on_host_if_lacking(v, vm, plan->query);
 	if (query_kind_has(req->kind, QUERY_XML)) {
 		if (!vm_xml(vm, &xml, &len, &why))
 			return view_fail(r, HV_BAD_XML, NULL, "%s", why);

@@ -2,6 +2,7 @@
 #include "clusterd/requests/task_prepare.h"
 
 #include "clusterd/requests/clash.h"
+#include "clusterd/requests/task_host.h"
 
 #include <string.h>
 
@@ -32,7 +33,7 @@ enum hv_rc task_prepare(const struct cluster *c, Hv__VmTask *task, struct comman
 	}
 	plan->text = clash_files(c, vm ? vm->uuid : "", task->claims, task->n_claims);
 	if (!plan->text)
-		return HV_OK;
+		return task_host_check(c, task, plan);
 	plan->hint = CLASH_HINT;
 	return HV_REFUSED;
 }

@@ -20,7 +20,7 @@
 TASK_PREPARE_LIST(X)
 #undef X
 
-/* Calls the kind's function, and refuses claims of another VM's disks. */
+/* Calls the kind's function, and refuses claims of another VM's disks. See also task_host.h. */
 enum hv_rc task_prepare(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan);
 
 #endif

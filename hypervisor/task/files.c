@@ -164,7 +164,9 @@ enum hv_rc query_leave_definition(struct query *q, const Hv__LeaveDefinition *re
 		return query_fail(q, HV_BAD_INPUT, NULL, "the query names no VM");
 	why =
 	    leave(q, request->undo ? "leave-undo" : "leave", request->on_host ? spare : "", reply);
-	if (why && !request->undo) {
+	if (request->on_host && !request->undo) {
+		reply->trouble = hv_xstrdup("a storage of the VM cannot be used there");
+	} else if (why && !request->undo) {
 		reply->trouble = steal_ptr(why);
 		why = leave(q, "leave", spare, reply);
 	}

@@ -179,6 +179,30 @@ const char *storage_lacking_group(const struct cluster *c, const struct vm *vm,
 	return found;
 }
 
+const struct storage *storage_of_path(const struct cluster *c, const char *path)
+{
+	_cleanup_free_ char *folder = hv_xstrdup(path);
+	size_t len;
+
+	storage_place_tidy(folder);
+	for (len = strlen(folder); len && folder[len] != '/';)
+		len--;
+	folder[len] = '\0';
+	return cluster_storage_of(c, folder);
+}
+
+const struct storage *storage_lacking_files(const struct cluster *c, char *const *paths,
+					    size_t count, const struct node *n)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct storage *s = storage_of_path(c, paths[i]);
+
+		if (s && why_lacking(c, s->place, n))
+			return s;
+	}
+	return NULL;
+}
+
 static bool awaits(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	for (size_t i = 0; i < vm->n_storage; i++) {

@@ -50,6 +50,11 @@ uint32_t storage_count_lacking(const struct cluster *c, const struct node *n);
 bool storage_excludes(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* Would the VM start there with an empty drive? */
 bool storage_lacks_medium(const struct cluster *c, const struct vm *vm, const struct node *n);
+/* The storage of a file's folder; NULL: none. */
+const struct storage *storage_of_path(const struct cluster *c, const char *path);
+/* The storage of one of these files that the node does not have; NULL: none. */
+const struct storage *storage_lacking_files(const struct cluster *c, char *const *paths,
+					    size_t count, const struct node *n);
 /* Is it not known yet whether the node has a storage of the VM or its group? */
 bool storage_awaited(const struct cluster *c, const struct vm *vm, const struct node *n);
 

@@ -28,8 +28,8 @@
 	X(VM_RESUME,      vm_resume,      VmResume,      any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \
 	X(VM_RESET,       vm_reset,       VmReset,       any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \
 	X(VM_REBOOT,      vm_reboot,      VmReboot,      any_valid,          prepare_nothing,       GATE_VM_REBOOT,      true,  false) \
-	X(VM_SAVE,        vm_save,        VmSave,        any_valid,          prepare_nothing,       GATE_VM_SAVE,        true,  false) \
 	X(VM_OVERLAY,     vm_overlay,     VmOverlay,     vm_overlay_valid,   prepare_vm_overlay,    GATE_VM_OVERLAY,     false, false) \
+	X(VM_SAVE,        vm_save,        VmSave,        any_valid,          prepare_vm_save,       GATE_VM_SAVE,        true,  false) \
 	X(VM_TASK,        vm_task,        VmTask,        vm_task_valid,      prepare_vm_task,       GATE_VM_TASK,        true,  false) \
 	X(VM_SET,         vm_set,         VmSet,         vm_set_valid,       prepare_vm_set,        GATE_NONE,           false, false) \
 	X(VM_LOCK,        vm_lock,        VmLock,        vm_lock_valid,      prepare_nothing,       GATE_NONE,           false, false) \

@@ -4,6 +4,7 @@
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/storage.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 static void send_step(struct cluster *c, struct vm *vm, hv_node_id node)
@@ -33,6 +34,17 @@ static void send_step(struct cluster *c, struct vm *vm, hv_node_id node)
 
 /* ---- the host */
 
+/* Does the host lack the storage of the files that the task claims, or of a clone's original? */
+static bool lacks_task_storage(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	const struct vm_task *t = vm->task;
+	const struct vm *other = cluster_vm(c, t->other);
+
+	return gate_open(c, GATE_STORAGES) &&
+	       (storage_lacking_files(c, t->claims, t->n_claims, n) ||
+		(other && storage_lacking(c, other, n, NULL)));
+}
+
 /* Lower is better. A host without the storage comes last: the step fails there and says why. */
 static uint64_t host_cost(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
@@ -45,6 +57,16 @@ static uint64_t host_cost(const struct cluster *c, const struct vm *vm, const st
 	       (n->id == vm->task->node ? 0 : 1 + n->task_steps);
 }
 
+static bool is_better(const struct cluster *c, const struct vm *vm, const struct node *n,
+		      const struct node *best)
+{
+	bool lacks = lacks_task_storage(c, vm, n);
+
+	if (lacks != lacks_task_storage(c, vm, best))
+		return !lacks;
+	return host_cost(c, vm, n) < host_cost(c, vm, best);
+}
+
 static const struct node *best_host(const struct cluster *c, const struct vm *vm)
 {
 	const struct node *best = NULL;
@@ -53,8 +75,7 @@ static const struct node *best_host(const struct cluster *c, const struct vm *vm
 		const struct node *n = c->nodes[i];
 
 		if (node_reachable(n) && !n->in_transit && !n->said_goodbye &&
-		    n->leaving == NODE_STAYS &&
-		    (!best || host_cost(c, vm, n) < host_cost(c, vm, best)))
+		    n->leaving == NODE_STAYS && (!best || is_better(c, vm, n, best)))
 			best = n;
 	}
 	return best;

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/task_host.h"
+
+#include "proto/message.h"
+#include "proto/vmfiles.pb-c.h"
+#include "resource/placement/storage.h"
+
+#include <string.h>
+
+struct needs {
+	const struct vm *vm; /* whose disks are read, or get files beside them; may be NULL */
+	char *const *files;
+	size_t n_files;
+};
+
+/* NULL: the host has all. Media do not count: no command here reads them. */
+static const struct storage *lacking(const struct cluster *c, const struct needs *needs,
+				     const struct node *n)
+{
+	const struct storage *s = storage_lacking_files(c, needs->files, needs->n_files, n);
+	const char *place = NULL;
+
+	if (!s && needs->vm) {
+		struct vm stopped = *needs->vm;
+
+		stopped.node = 0;
+		place = storage_lacking(c, &stopped, n, NULL);
+	}
+	return place ? cluster_storage_of(c, place) : s;
+}
+
+static bool is_able(const struct cluster *c, const struct needs *needs, const struct node *n)
+{
+	return node_reachable(n) && !lacking(c, needs, n);
+}
+
+static const struct node *first_able(const struct cluster *c, const struct needs *needs)
+{
+	for (size_t i = 0; i < cluster_node_count(c); i++)
+		if (is_able(c, needs, cluster_node_at(c, i)))
+			return cluster_node_at(c, i);
+	return NULL;
+}
+
+/* Without a host that answers, the task waits for one as ever. */
+static const struct node *any_host(const struct cluster *c, const struct needs *needs)
+{
+	const struct node *able = first_able(c, needs);
+
+	return able ? able : first_able(c, &(struct needs){0});
+}
+
+static enum hv_rc check(const struct cluster *c, const struct needs *needs, const struct node *n,
+			struct command_plan *plan)
+{
+	const struct storage *s = n ? lacking(c, needs, n) : NULL;
+	const char *why = s ? storage_standing_text(s, n) : "";
+	_cleanup_free_ char *able = NULL;
+
+	if (!s)
+		return HV_OK;
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *other = cluster_node_at(c, i);
+		_cleanup_free_ char *before = NULL;
+
+		if (!is_able(c, needs, other))
+			continue;
+		before = able;
+		able =
+		    hv_xasprintf("%s%s%s", before ? before : "", before ? ", " : "", other->name);
+	}
+	plan->text = hv_xasprintf("storage '%s' (%s) cannot be used on %s (%s). Hosts with all "
+				  "that the command needs: %s",
+				  s->name, s->place, n->name,
+				  *why ? why : "a folder of the VM fails", able ? able : "none");
+	command_plan_hint(plan, "hvcluster storage show %s", s->name);
+	return HV_REFUSED;
+}
+
+/* An image, and an archive outside of shared storage, are files of the host that was asked. */
+static bool can_move(const struct cluster *c, const Hv__VmTask *task, const Hv__VmFiles *files)
+{
+	const struct storage *s = storage_of_path(c, files->archive);
+
+	if (!task->create)
+		return s && s->marker;
+	for (size_t i = 0; !*task->other && i < files->n_files; i++)
+		if (*files->files[i]->source)
+			return false;
+	return !*files->archive;
+}
+
+/* create, import, clone and export */
+static enum hv_rc check_named(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
+{
+	_cleanup_message_ Hv__VmFiles *files =
+	    message_unpack(&hv__vm_files__descriptor, task->data);
+	const struct node *n = cluster_node_by_name(c, task->node), *able;
+	struct needs needs = {.vm = cluster_vm_by_name(c, task->create ? task->other : task->name)};
+	const struct storage *s;
+
+	if (!files || !n)
+		return HV_OK; /* the brain refuses */
+	needs.files = &files->folder;
+	needs.n_files = 1;
+	s = lacking(c, &needs, n);
+	able = s && can_move(c, task, files) ? first_able(c, &needs) : NULL;
+	if (!able)
+		return check(c, &needs, n, plan);
+	message_set(&task->node, able->name);
+	plan->warning = hv_xasprintf("storage '%s' cannot be used on %s, so %s writes the files",
+				     s->name, n->name, able->name);
+	return HV_OK;
+}
+
+/* A change needs only its own files, so that a VM whose storage is gone can be repaired. */
+enum hv_rc task_host_check(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
+{
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	const struct needs needs = {strcmp(task->kind, "snapshot") == 0 ? vm : NULL, task->claims,
+				    task->n_claims};
+
+	if (*task->node)
+		return check_named(c, task, plan);
+	if (!vm)
+		return HV_OK;
+	return check(c, &needs, vm->node ? cluster_node(c, vm->node) : any_host(c, &needs), plan);
+}
+
+enum hv_rc task_host_check_save(const struct cluster *c, const char *name,
+				struct command_plan *plan)
+{
+	const struct vm *vm = cluster_vm_by_name(c, name);
+
+	return vm ? check(c, &(struct needs){.vm = vm}, cluster_node(c, vm->node), plan) : HV_OK;
+}
