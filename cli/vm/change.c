@@ -2,6 +2,7 @@
 #include "cli/vm/change.h"
 
 #include "cli/commands.h"
+#include "cli/query.h"
 #include "cli/vm/task.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
@@ -75,9 +76,44 @@ static enum hv_rc change_device(struct cli *cli, const char *device, const char 
 	return change_send(cli, &change, device && source ? 3 : 2, "changed");
 }
 
+static bool lacks_file(const Hv__CanRunAnswer *answer)
+{
+	for (size_t i = 0; i < answer->n_obstacles; i++)
+		if (strcmp(answer->obstacles[i]->kind, "file") == 0)
+			return true;
+	return false;
+}
+
+/* Each host may have a folder of this name, so only the new file shows whether it is shared. */
+static void warn_of_unshared_disk(struct cli *cli, const char *path)
+{
+	_cleanup_message_ Hv__CanRunQuery *request = MESSAGE_NEW(can_run_query);
+	const struct host_query query = {
+	    .kind = HV_QUERY_CAN_RUN, .request = &request->base, .all = true, .quiet = true};
+	_cleanup_replies_ struct host_replies hosts = {0};
+
+	message_set(&request->xml, "<domain/>");
+	request->running = true; /* the XML is taken as it is */
+	MESSAGE_APPEND(request, files, hv_xstrdup(path));
+	if (cli_query(cli, &query, &hosts) != HV_OK)
+		cli_note(cli, "warning: it is not known whether the other hosts see %s", path);
+	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++)
+		if (!h->body)
+			cli_note(cli, "warning: %s was not checked: %s", h->node, h->text);
+		else if (lacks_file(h->body))
+			cli_note(cli,
+				 "warning: %s does not see %s, so VM %s cannot fail over to it",
+				 h->node, path, cli->args[0]);
+}
+
 enum hv_rc cmd_device_add(struct cli *cli)
 {
-	return change_device(cli, NULL, cli->args[1]);
+	enum hv_rc rc = change_device(cli, NULL, cli->args[1]);
+
+	for (size_t i = 2; rc == HV_OK && i < cli->n_args; i++)
+		if (strncmp(cli->args[i], "file=", strlen("file=")) == 0)
+			warn_of_unshared_disk(cli, cli->args[i] + strlen("file="));
+	return rc;
 }
 
 enum hv_rc cmd_device_change(struct cli *cli)
