@@ -78,19 +78,29 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 
 /* ---- the hosts */
 
-/* Returns the number of obstacles. */
-static size_t list_obstacles(struct cli *cli, const struct host_reply *host, FILE *out)
+/* Returns the number of obstacles. A `copy` of a VM starts without a medium, as its original does. */
+static size_t list_obstacles(struct cli *cli, const struct host_reply *host, bool copy, FILE *out)
 {
 	const Hv__CanRunAnswer *answer = host->body;
+	size_t count = 0;
 
 	if (!answer) {
 		cli_note(cli, "warning: %s was not checked: %s", host->node, host->text);
 		return 0;
 	}
-	for (size_t i = 0; i < answer->n_obstacles; i++)
-		fprintf(out, "%son %s %s", ftell(out) ? "; " : "", host->node,
-			answer->obstacles[i]->text);
-	return answer->n_obstacles;
+	for (size_t i = 0; i < answer->n_obstacles; i++) {
+		const Hv__Obstacle *obstacle = answer->obstacles[i];
+
+		if (copy && strcmp(obstacle->kind, "medium") == 0) {
+			cli_note(cli,
+				 "warning: on %s %s, so the VM starts with an empty drive there",
+				 host->node, obstacle->text);
+			continue;
+		}
+		fprintf(out, "%son %s %s", ftell(out) ? "; " : "", host->node, obstacle->text);
+		count++;
+	}
+	return count;
 }
 
 enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files)
@@ -117,7 +127,8 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 
 		if (!files || !answer || !answer->n_obstacles ||
 		    !cli_storage_excludes(cli, files->folder, hosts.at[i].node))
-			unable += list_obstacles(cli, &hosts.at[i], out) > 0;
+			unable +=
+			    list_obstacles(cli, &hosts.at[i], files && *files->source_sum, out) > 0;
 	}
 	fclose(out);
 	if (unable && !cli->options.force)

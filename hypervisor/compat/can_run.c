@@ -123,6 +123,25 @@ static bool libvirt_may_drop(const struct check *c, const struct kept *k)
 }
 
 /* A spare medium counts too: a migration needs it, and a change must not name a missing one. */
+static void need_medium(struct check *c, const struct kept *k)
+{
+	_cleanup_free_ char *vm = xpath_first(c->doc, "/domain/name"), *text = NULL;
+	size_t at = c->answer->n_obstacles;
+	Hv__Obstacle *obstacle;
+
+	need_file(c, k->path);
+	if (c->answer->n_obstacles == at)
+		return;
+	obstacle = c->answer->obstacles[at];
+	if (k->spare && c->query->n_new_files && !c->query->running) {
+		message_set(&obstacle->kind, "medium"); /* a clone can do without */
+	} else if (c->query->running && vm) {
+		text = hv_xasprintf("%.380s ('hvcluster media eject %.64s' empties the drive)",
+				    obstacle->text, vm);
+		message_set(&obstacle->text, text);
+	}
+}
+
 static void need_kept(struct check *c, const struct kept *k)
 {
 	bool is_image = kept_is_device(k) || k->kind == KEPT_BASE;
@@ -132,6 +151,8 @@ static void need_kept(struct check *c, const struct kept *k)
 		return;
 	if (*k->pool)
 		need_pool(c, k->pool);
+	else if (k->kind == KEPT_MEDIUM)
+		need_medium(c, k);
 	else if (is_image)
 		need_file(c, k->path);
 	else if (!is_new(c, k->path))

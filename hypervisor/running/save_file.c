@@ -71,8 +71,9 @@ virDomainPtr save_restore(const struct job *j, virConnectPtr v, const char *xml,
 	    virDomainRestoreFlags(v, path, joined, VIR_DOMAIN_SAVE_PAUSED) == 0)
 		d = virDomainLookupByUUIDString(v, j->uuid);
 	if (!d)
-		*ret_why = hv_xasprintf("%s cannot be restored: %.250s; 'hvcluster vm stop' and "
-					"'vm discard' give the saved memory up",
-					path, foreign ? "the file is of another VM" : conn_error());
+		*ret_why =
+		    hv_xasprintf("%s cannot be restored: %.250s; put back what is missing, or give "
+				 "the saved memory up with 'hvcluster vm stop' and 'vm discard'",
+				 path, foreign ? "the file is of another VM" : conn_error());
 	return d;
 }

@@ -71,7 +71,8 @@ def obstacles_hold_a_drain(lab, cluster):
     add(lab, cluster, "picky", "--tiny", "--accel", "qemu", changes=[("</devices>", """
         <interface type='bridge'><source bridge='br7'/><model type='virtio'/><rom enabled='no'/></interface>
         <disk type='file' device='cdrom'><source file='/var/local.iso'/><target dev='hda'/></disk></devices>""")])
-    assert obstacles(cluster, "picky") == {"network": "bridge br7 does not exist", "file": "file /var/local.iso does not exist"}
+    assert obstacles(cluster, "picky") == {"network": "bridge br7 does not exist",
+                                           "file": "file /var/local.iso does not exist ('hvcluster media eject picky' empties the drive)"}
     assert "bridge br7" in refusal(cluster, "node", "drain", "host1", "--dry-run")
     assert cluster.nodes()["host1"]["admin"] == "active"
     assert "host2: bridge br7 does not exist" in refusal(cluster, "node", "drain", "host1", "--wait")

@@ -66,6 +66,34 @@ Test(can_run, shared_nvram_needs_its_folder)
 	cr_assert_not(has_obstacle(NVRAM("/gone/new/db.fd"), "/gone/new"));
 }
 
+Test(can_run, a_missing_medium_of_a_running_vm_can_be_ejected)
+{
+	cr_assert(has_obstacle("<domain><name>db</name><devices>" DISK("cdrom", "file='/gone/a'",
+								       "") "</devices></domain>",
+			       "media eject db"));
+	cr_assert_not(has_obstacle("<domain><name>db</name><devices>" DISK(
+				       "disk", "file='/gone/a'", "") "</devices></domain>",
+				   "media eject"));
+}
+
+Test(can_run, a_spare_medium_of_a_new_vm_is_an_obstacle_of_its_own_kind)
+{
+	virConnectPtr v = virConnectOpen("test:///default");
+	Hv__CanRunQuery query = HV__CAN_RUN_QUERY__INIT;
+	Hv__CanRunAnswer answer;
+
+	query.xml = "<domain type='qemu'><name>db</name><memory>1024</memory><devices>"
+		    "<disk><source file='/new/a'/><target dev='vda'/></disk>" DISK(
+			"cdrom", "file='/gone/a'", "") "</devices></domain>";
+	query.new_files = (char *[]){"/new"};
+	query.n_new_files = 1;
+	can_run(v, &query, &answer);
+	cr_assert_eq(answer.n_obstacles, 1);
+	cr_assert_str_eq(answer.obstacles[0]->kind, "medium", "%s", answer.obstacles[0]->text);
+	can_run_done(&answer);
+	virConnectClose(v);
+}
+
 Test(can_run, disks_media_and_logs_are_needed_unless_libvirt_drops_them)
 {
 	cr_assert(has_obstacle(VM(DISK("disk", "dev='/gone/a'", "")), "file /gone/a"));
