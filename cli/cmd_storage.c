@@ -7,6 +7,8 @@
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 
+#include <sys/stat.h>
+
 static enum hv_rc storage_command(struct cli *cli, Hv__Command *command, const char *done)
 {
 	_cleanup_free_ char *subject = hv_xasprintf("storage %s", cli->args[0]);
@@ -37,7 +39,13 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
 	const char *source = cli->options.nfs;
+	struct stat st;
 
+	/* An export that is mounted already may hang. */
+	if (rc == HV_OK && !source && stat(cli->args[1], &st) == 0 && S_ISREG(st.st_mode))
+		return cli_fail(cli, HV_BAD_INPUT, "the same command with the file's folder",
+				"%s is a file, and a storage is a folder or a device",
+				cli->args[1]);
 	if (rc == HV_OK)
 		rc = take_hosts(cli, add);
 	if (rc != HV_OK)

@@ -75,14 +75,13 @@ static char *warning_of(const struct cluster *c, const struct vm *vm, const char
 	return clash_mac(c, vm->uuid, xml);
 }
 
-static const char *hint_of(const Hv__VmChange *change, enum hv_rc rc)
+static void hint_at(const Hv__VmChange *change, const char *vm, struct command_plan *plan)
 {
-	if (rc != HV_NOT_FOUND && rc != HV_REFUSED && rc != HV_EXISTS)
-		return NULL;
 	if (strncmp(change->verb, "vm ", 3) == 0)
-		return "hvcluster vm show VM --xml";
-	return strncmp(change->verb, "nic ", 4) == 0 ? "hvcluster nic list VM"
-						     : "hvcluster disk list VM";
+		command_plan_hint(plan, "hvcluster vm show %s --xml", vm);
+	else
+		command_plan_hint(plan, "hvcluster %s list %s",
+				  strncmp(change->verb, "nic ", 4) == 0 ? "nic" : "disk", vm);
 }
 
 /* The brain refuses a VM that does not exist, and malformed data. */
@@ -104,7 +103,8 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (strcmp(change->verb, "vm edit") == 0)
 		machine_type_pin(c, &change->xml, xml);
 	rc = change_plan(change, xml, vm->node, &plan->text);
-	plan->hint = hint_of(change, rc);
+	if (rc == HV_NOT_FOUND || rc == HV_REFUSED || rc == HV_EXISTS)
+		hint_at(change, vm->name, plan);
 	if (rc != HV_OK)
 		return rc;
 	attributes = task_attributes(vm);

@@ -276,12 +276,13 @@ struct answer admin_fence_test(struct cluster *c, const char *actor, const Hv__F
 
 struct answer admin_fence_confirm(struct cluster *c, const char *actor, const Hv__FenceConfirm *cmd)
 {
+	_cleanup_free_ char *drain = hv_xasprintf("hvcluster node drain %s", cmd->node);
 	struct node *n = node_find_name(c, cmd->node);
 
 	if (!n)
 		return answer_no_node(cmd->node);
 	if (node_is_member(n))
-		return answer_no(HV_REFUSED, "hvcluster node drain NODE",
+		return answer_no(HV_REFUSED, drain,
 				 "node '%s' is a member of the cluster: it is not off", n->name);
 	if (n->state == NODE_MANAGER_DOWN)
 		return answer_no(HV_REFUSED, "hvcluster node list",

@@ -100,6 +100,16 @@ static bool same_source(const struct storage *old, const struct storage *s)
 	return strcmp(old && old->source ? old->source : "", s->source ? s->source : "") == 0;
 }
 
+static struct answer refuse_hosts(const struct vm *vm, const struct storage *s, const char *host)
+{
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("hvcluster vm migrate %s %s", vm->name, s->hosts ? s->hosts[0] : "NODE");
+
+	return answer_no(HV_REFUSED, hint,
+			 "VM '%s' is using %s on %s, which is not among the hosts", vm->name,
+			 s->place, host);
+}
+
 static struct answer check_vms(const struct cluster *c, const struct storage *old,
 			       const struct storage *s)
 {
@@ -115,10 +125,7 @@ static struct answer check_vms(const struct cluster *c, const struct storage *ol
 			    s->place);
 		for (size_t k = 0; k < ARRAY_SIZE(at); k++)
 			if (at[k] && !storage_is_for(s, node_name(c, at[k])) && would_use(c, vm, s))
-				return answer_no(
-				    HV_REFUSED, "hvcluster vm migrate VM NODE",
-				    "VM '%s' is using %s on %s, which is not among the hosts",
-				    vm->name, s->place, node_name(c, at[k]));
+				return refuse_hosts(vm, s, node_name(c, at[k]));
 	}
 	return answer_ok(0);
 }

@@ -286,6 +286,7 @@ struct answer admin_vm_stop(struct cluster *c, const char *actor, const Hv__VmSt
 
 struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm)
 {
+	_cleanup_free_ char *start = hv_xasprintf("hvcluster vm start %s NODE", vm->name);
 	char hint[128];
 
 	if (vm->removing)
@@ -294,7 +295,7 @@ struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm)
 		return answer_held(vm);
 	snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	if (vm->state == VM_STOPPED)
-		return answer_no(HV_REFUSED, "hvcluster vm start NAME NODE",
+		return answer_no(HV_REFUSED, start,
 				 "VM '%s' is stopped: there is nothing to migrate", vm->name);
 	if (vm->op || vm->stale_ops)
 		return answer_no(HV_BUSY, hint, "VM '%s' is %s", vm->name,
@@ -476,9 +477,9 @@ struct answer admin_vm_reset(struct cluster *c, const char *actor, const Hv__VmR
 		return answer_no(HV_REFUSED, "hvcluster vm list",
 				 "VM '%s' is %s: only a running VM can be reset", vm->name,
 				 vm_state_name(vm->state));
+	snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	if (vm->intent == INTENT_STOPPED)
-		return answer_no(HV_BUSY, "hvcluster vm explain NAME", "VM '%s' is about to stop",
-				 vm->name);
+		return answer_no(HV_BUSY, hint, "VM '%s' is about to stop", vm->name);
 	vm_reason(c, vm, asked(actor));
 	guest_ask_reset(c, vm, true);
 	vm_dirty(c, vm);

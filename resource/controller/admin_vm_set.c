@@ -70,6 +70,8 @@ static bool lockable(const struct vm *vm)
 
 struct answer admin_vm_lock(struct cluster *c, const char *actor, const Hv__VmLock *cmd)
 {
+	_cleanup_free_ char *explain = hv_xasprintf("hvcluster vm explain %s", cmd->name);
+	_cleanup_free_ char *unlock = hv_xasprintf("hvcluster vm unlock %s", cmd->name);
 	struct vm *vm = vm_find_name(c, cmd->name);
 	_cleanup_free_ char *text = NULL;
 	bool lock = *cmd->reason;
@@ -77,8 +79,8 @@ struct answer admin_vm_lock(struct cluster *c, const char *actor, const Hv__VmLo
 	if (!vm)
 		return answer_no_vm(cmd->name);
 	if (lock && vm->lock)
-		return answer_no(HV_REFUSED, "hvcluster vm unlock NAME",
-				 "VM '%s' is locked already: %s", vm->name, vm->lock);
+		return answer_no(HV_REFUSED, unlock, "VM '%s' is locked already: %s", vm->name,
+				 vm->lock);
 	if (!lock) {
 		vm_unlock(c, vm, WHY(ADMIN, .subject = actor));
 		return answer_ok(0);
@@ -86,7 +88,7 @@ struct answer admin_vm_lock(struct cluster *c, const char *actor, const Hv__VmLo
 	if (vm_in_task(vm))
 		return answer_held(vm);
 	if (!lockable(vm))
-		return answer_no(HV_BUSY, "hvcluster vm explain NAME",
+		return answer_no(HV_BUSY, explain,
 				 "VM '%s' is %s: it can be locked when that is over", vm->name,
 				 vm_state_name(vm->state));
 	text = hv_xasprintf("locked: %s", cmd->reason);

@@ -108,6 +108,21 @@ def test_read_only_and_local_folders_and_the_backup(lab, cluster):
     wait_states(cluster, "own", "local local local")
 
 
+def files_go_where_the_storage_is(lab, cluster):
+    """host3 lacks the storage of VM web, and gets the commands."""
+    cluster.host = "host3"
+    assert "host1 writes" in cluster.run("vm", "export", "web", f"{EXTRA}/web.tar", "--wait").stderr
+    assert (lab.shared / "extra" / "web.tar").exists()
+    refused(cluster, "needs: host1, host2", "vm", "export", "web", "/root/web.tar", "--wait")
+    refused(cluster, "is a file", "storage", "add", "file", "/etc/passwd")
+    cluster.run("vm", "create", "gone", "--memory", "64M", "--disk", "1M", "--folder", EXTRA, "--stopped", "--wait")
+    assert "kept on host3 (a storage" in cluster.run("vm", "remove", "gone", "--wait").stderr
+
+    cluster.run("vm", "clone", "web", "copy", "--folder", "/srv/vms", "--wait")
+    assert "warning" not in cluster.run("disk", "add", "copy", "1M", "file=/srv/vms/shared.qcow2").stderr
+    cluster.host = "host1"
+
+
 def test_a_storage_of_some_hosts_and_a_step_that_meets_it_hanging(lab, cluster):
     for host in ("host1", "host2"):
         mount_extra(lab, host)
@@ -123,6 +138,7 @@ def test_a_storage_of_some_hosts_and_a_step_that_meets_it_hanging(lab, cluster):
     cluster.run("disk", "remove", "web", "vdb", "--delete")
     assert not (lab.shared / "extra" / "second.qcow2").exists()
 
+    files_go_where_the_storage_is(lab, cluster)
     cluster.run("vm", "start", "web", "--on", "host1", "--wait")
     bindfs(lab, "host1", "STOP")
     refused(cluster, "does not answer", "vm", "save", "web", "--wait")
