@@ -44,12 +44,17 @@ static bool is_warning(const char *text)
 	return strncmp(text, HV_WARNING, strlen(HV_WARNING)) == 0;
 }
 
-/* During an upgrade a warning cannot be an event of its own, but sentences may differ. */
+/*
+ * During an upgrade a warning cannot be an event of its own, so it goes into the reason's text.
+ * vm_reason() compares texts, and older hosts lack this one. So only the reasons of a placement get
+ * it: no later vm_reason() names one of them.
+ */
 static struct why why_started(const struct cluster *c, const struct vm *vm, const char *text)
 {
 	struct why why = why_same(&vm->reason);
+	bool placed = why.code == REASON_PLACED || why.code == REASON_RECOVERED;
 
-	if (is_warning(text) && !gate_open(c, GATE_ALL_KEPT))
+	if (placed && vm->state == VM_STARTING && is_warning(text) && !gate_open(c, GATE_ALL_KEPT))
 		why.text = text;
 	return why;
 }

@@ -188,6 +188,20 @@ Test(files_tasks, a_start_that_has_lost_something_says_so_from_level_5)
 		  "and the event of the start");
 }
 
+/* A host of release 0.4.0 keeps the reason's time here, and the digest covers it. */
+Test(files_tasks, a_warning_changes_no_later_decision_below_level_5)
+{
+	uint64_t since_us;
+
+	go_back_to_level_4();
+	vm_start(w, "web1", "");
+	cr_assert(!warning_is_an_event());
+	since_us = vm(w, "web1")->reason.since_us;
+	tick(w, 10);
+	vm_pause(w, "web1");
+	cr_assert_eq(vm(w, "web1")->reason.since_us, since_us);
+}
+
 /* True: it was news. */
 static bool host2_cannot_copy(const char *vms)
 {
