@@ -17,8 +17,8 @@ static int64_t free_mib(const struct target *t)
 	return (int64_t)placement_free_mib(t->node) - t->load.mem_mib;
 }
 
-/* Puts the VM on the host with the most free memory. False: it fits nowhere. */
-static bool place(const struct view *v, const struct vm *vm, struct target *targets, size_t count)
+static struct target *roomiest(const struct view *v, const struct vm *vm, struct target *targets,
+			       size_t count, bool with_storage)
 {
 	struct target *best = NULL;
 
@@ -29,9 +29,20 @@ static bool place(const struct view *v, const struct vm *vm, struct target *targ
 			continue;
 		load_add(&load, vm, 1);
 		if (placement_room(v->c, targets[i].node, &load) == FIT_OK &&
-		    !view_storage_lacking(v, vm, targets[i].node))
+		    !(with_storage && view_storage_lacking(v, vm, targets[i].node)))
 			best = &targets[i];
 	}
+	return best;
+}
+
+/* Puts the VM on the host with the most free memory. False: it fits nowhere. */
+static bool place(const struct view *v, const struct vm *vm, struct target *targets, size_t count)
+{
+	struct target *best = roomiest(v, vm, targets, count, false);
+
+	/* Each status does this for all VMs, so storage is looked up for one host if that has it. */
+	if (best && view_storage_lacking(v, vm, best->node))
+		best = roomiest(v, vm, targets, count, true);
 	if (best)
 		load_add(&best->load, vm, 1);
 	return best != NULL;
