@@ -7,7 +7,7 @@
 
 #define UUID "0b7c1c2e-1e38-45ad-9a3c-0413e4fae211"
 
-/* What the hosts are told. */
+/* Fields of the job that the tests give to vm-files. */
 static const char *copy = "vms/copy", *former = "none", *last_host = "";
 static const char *nvram; /* NULL: the host's own, in libvirt's folder */
 static const char *uuid = UUID, *nvram_name = "nvram";
