@@ -168,7 +168,7 @@ libstate_a_SOURCES = \
 	resource/state/record_write.c \
 	resource/state/rule_index.c \
 	resource/state/set.c resource/state/set.h \
-	resource/state/setting.c \
+	resource/state/setting.c resource/state/setting.h \
 	resource/state/setup.c resource/state/setup.h \
 	resource/state/snapshot_tree.c resource/state/snapshot_tree.h \
 	resource/state/snapshot_tree_fields.c \

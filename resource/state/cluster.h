@@ -21,6 +21,7 @@
 #include "resource/state/host_list.h"
 #include "resource/state/op_kind.h"
 #include "resource/state/set.h"
+#include "resource/state/setting.h"
 #include "resource/state/snapshot_tree.h"
 #include "resource/state/storage.h"
 #include "resource/state/vm_task.h"
@@ -571,24 +572,6 @@ const char *rule_kind_name(Hv__RuleKind k);
 const char *op_kind_name(enum op_kind k);
 const char *op_state_name(enum op_state s);
 const char *severity_name(enum severity s);
-
-/* ---- settings: a table of known keys, numbers or words. cluster_setting() gives the default where
- * none is set */
-struct setting_info {
-	const char *key, *preset, *help;
-};
-size_t setting_count(void);
-const struct setting_info *setting_at(size_t i);
-const char *cluster_setting(const struct cluster *c, const char *key);
-bool cluster_setting_is_set(const struct cluster *c, const char *key);
-/* quorum_loss as its place among the setting's words (fence/selfguard.h), and its grace. */
-unsigned cluster_quorum_loss(const struct cluster *c, uint64_t *ret_grace_us);
-/* Live migrations are encrypted (setting migration_tls). */
-bool cluster_migration_tls(const struct cluster *c);
-/* VMs that a node starts at a time, if an administrator has said so; else 0. */
-uint32_t cluster_start_parallel(const struct cluster *c);
-/* How long a graceful shutdown of this VM may take. */
-uint32_t cluster_stop_timeout_s(const struct cluster *c, const struct vm *vm);
 
 /* ---- attributes of VMs that the administrator sets: a table as well */
 struct vm_attribute_info {

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * setting.h - the cluster's settings: a table of known keys, with numbers or words as values.
+ * cluster_setting() gives the default where none is set. PURE.
+ */
+#ifndef HV_RESOURCE_STATE_SETTING_H
+#define HV_RESOURCE_STATE_SETTING_H
+
+#include "proto/base.h"
+
+struct cluster;
+struct vm;
+
+struct setting_info {
+	const char *key, *preset, *help;
+};
+size_t setting_count(void);
+const struct setting_info *setting_at(size_t i);
+const char *cluster_setting(const struct cluster *c, const char *key);
+bool cluster_setting_is_set(const struct cluster *c, const char *key);
+/* quorum_loss as its place among the setting's words (fence/selfguard.h), and its grace. */
+unsigned cluster_quorum_loss(const struct cluster *c, uint64_t *ret_grace_us);
+/* Live migrations are encrypted (setting migration_tls). */
+bool cluster_migration_tls(const struct cluster *c);
+/* VMs that a node starts at a time, if an administrator has said so; else 0. */
+uint32_t cluster_start_parallel(const struct cluster *c);
+/* How long a graceful shutdown of this VM may take. */
+uint32_t cluster_stop_timeout_s(const struct cluster *c, const struct vm *vm);
+
+#endif
