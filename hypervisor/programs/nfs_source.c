@@ -48,6 +48,8 @@ static enum nfs_likeness compare_servers(const char *mounted, const char *wanted
 
 	if (strcasecmp(x, y) == 0)
 		return NFS_SAME;
+	/* By default a silent name server takes longer than STORAGE_HANG_MS. */
+	setenv("RES_OPTIONS", "timeout:1 attempts:1", 1);
 	error = getaddrinfo(x, NULL, &hints, &a);
 	if (!error)
 		error = getaddrinfo(y, NULL, &hints, &b);
