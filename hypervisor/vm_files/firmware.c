@@ -273,11 +273,17 @@ static bool lacks_last_run(const struct keeper *k, const Hv__FirmwareJob *job)
 void firmware_start(const Hv__FirmwareJob *job)
 {
 	_cleanup_keeper_ struct keeper k = {.mark = -1};
-	bool stale;
+	bool stale, blank;
 
+	firmware_find_local(job->files);
+	if (!job->files->nvram_local && !*job->files->tpm) {
+		dprintf(STDOUT_FILENO, FIRMWARE_IN_PLACE);
+		return;
+	}
 	wait_for_offers(job);
 	k = keeper_open(job);
 	stale = lacks_last_run(&k, job);
+	blank = k.foreign && !firmware_part(k.state, HV__FIRMWARE_PART__KIND__NVRAM);
 	if (k.foreign) /* without a file libvirt takes the template */
 		firmware_put_local(k.files,
 				   &(Hv__FirmwarePart){.kind = HV__FIRMWARE_PART__KIND__NVRAM});
@@ -295,9 +301,13 @@ void firmware_start(const Hv__FirmwareJob *job)
 	}
 	firmware_note_owner(job);
 	dprintf(STDOUT_FILENO, FIRMWARE_IN_PLACE);
-	if (!k.files->nvram_local && !*k.files->tpm)
-		return;
-	if (stale)
+	if (blank)
+		dprintf(
+		    STDOUT_FILENO,
+		    "the VM starts with blank UEFI settings: %s was that of a former VM of this "
+		    "name, and is set aside (doc/operate/vms.md says how to get it back)",
+		    k.files->nvram);
+	else if (stale)
 		dprintf(
 		    STDOUT_FILENO,
 		    "the VM may have started with older or blank %s: the latest are on %s, which "

@@ -320,12 +320,11 @@ static void check_raw(const char *path, const struct stat *st)
 	if (fd < 0)
 		return;
 	if (image_size(fd, &bytes))
-		fail(
-		    HV_BAD_INPUT,
-		    "%s begins like a qcow2 image, which a guest destroys if it has it as a raw "
-		    "disk. "
-		    "If it is such an image, give that format; if it is raw, add --skip-host-check",
-		    path);
+		fail(HV_BAD_INPUT,
+		     "%s begins like a qcow2 image, which a guest destroys if it has it as a raw "
+		     "disk. If it is such an image, give that format; if it is raw, add "
+		     "--skip-host-check",
+		     path);
 	close(fd);
 }
 

@@ -97,8 +97,7 @@ void snapshot_check_locks(const Hv__SnapshotSurvey *s)
 		if (s->cleanup[i]->merge && is_locked(base, qemu))
 			fail(HV_REFUSED,
 			     "%s is locked by another process, so nothing can be merged into it: "
-			     "end "
-			     "that process, which may be on any host",
+			     "end that process, which may be on any host",
 			     base);
 	}
 }

@@ -90,6 +90,7 @@ Test(firmware, a_new_vm_does_not_inherit_the_nvram_of_a_former_one_of_its_name)
 	OK("sync", "a");
 	OK("sync", "b");
 	cr_assert_eq(start("a"), HV_OK, "%s", said);
+	cr_assert(strstr(said, "a former VM of this name"), "%s", said);
 	shell("test ! -e a/web_VARS.fd; test $(cat a/web_VARS.fd.replaced) = former");
 
 	/* The new VM has run under plain libvirt before it was added. */
@@ -226,7 +227,9 @@ Test(firmware, an_nvram_outside_libvirts_folder_is_copied_if_it_is_not_with_the_
 	shell("printf shared >c/nvram");
 	RUNS("a");
 	cr_assert_eq(start("b"), HV_OK);
-	shell("test ! -e vms/copy");
+	shell("test ! -e vms/copy; mkdir vms/copy");
+	cr_assert_eq(start("b"), HV_OK, "a copy that is not needed is not read: %s", said);
+	shell("rmdir vms/copy");
 	if (stat("/dev/shm", &there) != 0 || stat(".", &here) != 0 || here.st_dev == there.st_dev)
 		cr_skip_test("needs a second file system");
 	cr_assert_eq(write(mkstemp(own), "mine", 4), 4);
