@@ -186,6 +186,8 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	if (vm && op->kind == OP_VM_START) {
 		places = overlay_wishes(c, vm, &job);
 		vm_job_last_host(c, vm, &job);
+	} else if (vm && task) {
+		vm_job_source_host(c, vm, op->node, &job);
 	}
 	job.starts_at_a_time = cluster_start_parallel(c);
 	if (target) {

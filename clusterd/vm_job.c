@@ -32,6 +32,15 @@ void vm_job_last_host(const struct cluster *c, const struct vm *vm, Hv__HvJob *j
 		job->last_host = last ? last->name : (char *)"a removed host";
 }
 
+void vm_job_source_host(const struct cluster *c, const struct vm *vm, hv_node_id host,
+			Hv__HvJob *job)
+{
+	const struct vm *source = vm->task && vm->task->other ? cluster_vm(c, vm->task->other) : vm;
+
+	if (source && !source->node && source->downtime.node != host)
+		vm_job_last_host(c, source, job);
+}
+
 Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_xml_fn *xml)
 {
 	const struct vm *vm = cluster_vm(c, op->vm);

@@ -9,6 +9,9 @@
 uint32_t vm_job_timeout_ms(const struct operation *op, uint64_t now_us);
 /* For a start: names the VM's last host, if its latest firmware state may be only there. Borrows. */
 void vm_job_last_host(const struct cluster *c, const struct vm *vm, Hv__HvJob *job);
+/* The same for a step on `host`, which may copy the state of a stopped VM or of a clone's original. */
+void vm_job_source_host(const struct cluster *c, const struct vm *vm, hv_node_id host,
+			Hv__HvJob *job);
 
 typedef bool vm_xml_fn(const struct vm *vm, char **ret, size_t *ret_len, char **ret_why);
 /* NULL: the operation is no step of a task. The result borrows from the state. */

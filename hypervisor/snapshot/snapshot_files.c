@@ -106,7 +106,8 @@ enum job_step snapshot_prepare_step(struct step *s)
 	    !create_overlays(s, d))
 		return JOB_DONE;
 	message_set(&d->definition_hash, hash);
-	return snapshot_done_with(s, snapshot_xml_on_overlays(s->xml, s->job->name, d));
+	snapshot_done_with(s, snapshot_xml_on_overlays(s->xml, s->job->name, d));
+	return s->job->rc == HV_OK ? step_firmware_copied(s, s->xml, "") : JOB_DONE;
 }
 
 struct reverted {

@@ -63,6 +63,9 @@ enum job_step files_step(struct step *s)
 	}
 	if (!program_poll(s->state, s->job, copies ? "writing the disks" : ""))
 		return JOB_WAIT;
+	if (!program_error(s->state) && copies)
+		return step_firmware_copied(s, *s->task->other_xml ? s->task->other_xml : s->xml,
+					    program_output(s->state));
 	if (!program_error(s->state))
 		return job_finish(s->job, HV_OK, "%s", program_output(s->state));
 	if (s->job->rc == HV_IO)

@@ -32,6 +32,18 @@ bool step_firmware(struct step *s, const char *verb, const char *xml, const char
 	return !program_error(p);
 }
 
+enum job_step step_firmware_copied(struct step *s, const char *xml, const char *said)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files =
+	    s->job->last_uncopied ? firmware_files(xml, strlen(xml)) : NULL;
+
+	if (!files || !*files->copy)
+		return job_finish(s->job, HV_OK, "%s", said);
+	return job_finish(s->job, HV_OK,
+			  HV_WARNING "this may have taken older %s: the latest are only on %s%s%s",
+			  firmware_words(files), s->job->last_host, *said ? "; " : "", said);
+}
+
 /* The disks are gone already, so a failure here is no reason to keep the VM. */
 enum job_step firmware_delete_step(struct step *s)
 {

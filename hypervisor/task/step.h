@@ -51,6 +51,8 @@ bool files_are_free(struct step *s, enum job_step *ret);
  */
 bool step_firmware(struct step *s, const char *verb, const char *xml, const char *definition_file,
 		   char **ret_said);
+/* Ends a step that has copied the firmware state of the VM in `xml`, and warns if that may be old. */
+enum job_step step_firmware_copied(struct step *s, const char *xml, const char *said);
 
 /* The task's data, unpacked and owned by the step. The brain has checked that it is of this type. */
 void *step_data(struct step *s, const ProtobufCMessageDescriptor *type);

@@ -263,3 +263,23 @@ Test(files_tasks, a_start_is_told_of_a_last_host_that_may_have_newer_firmware_st
 	db_moves_from_host2();
 	cr_assert(start_job().last_uncopied);
 }
+
+static bool step_is_told(hv_node_id host)
+{
+	Hv__HvJob job = HV__HV_JOB__INIT;
+
+	vm_job_source_host(w->c, vm(w, "db"), host, &job);
+	return job.last_uncopied;
+}
+
+Test(files_tasks, a_step_on_another_host_is_told_of_a_stopped_vms_uncopied_firmware_state)
+{
+	w->wall_offset_ms = 1000000;
+	running_vm(w, "db", 2);
+	host2_cannot_copy("db");
+	cr_assert_not(step_is_told(2));
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	cr_assert(step_is_told(1));
+	cr_assert_not(step_is_told(2), "that host has the latest files");
+}
