@@ -393,6 +393,7 @@ void firmware_check(const Hv__FirmwareJob *job)
 	_cleanup_message_ Hv__FirmwareState *then = firmware_state_read(job->snapshot);
 	_cleanup_message_ Hv__FirmwareState *now = then ? latest(job) : NULL;
 	const Hv__FirmwareFiles *files = job->files;
+	Hv__KeptFile *nvram;
 
 	if (now && (files->nvram_local || *files->tpm))
 		check_writable(files->copy);
@@ -402,7 +403,9 @@ void firmware_check(const Hv__FirmwareJob *job)
 		check_writable(files->nvram);
 	if (!job->question)
 		return;
-	MESSAGE_APPEND(job->question, files, hv_xstrdup(files->nvram));
+	nvram = MESSAGE_NEW(kept_file);
+	message_set(&nvram->path, files->nvram);
+	MESSAGE_APPEND(job->question, attached, nvram);
 	need_check(job->question);
 }
 

@@ -89,6 +89,15 @@ static const Hv__LackedStorage *lacked_at(const Hv__NeedQuestion *q, const char 
 	return found;
 }
 
+/* NULL: no target is a disk that is changed, so other VMs' chains do not matter. */
+static const struct target *endangered_image(const struct search *s)
+{
+	for (const struct target *t = s->targets; t < s->targets + s->n_targets; t++)
+		if (!t->joined && (!t->attached || t->attached->disk))
+			return t;
+	return NULL;
+}
+
 /* An image of a VM was not found. On a storage that this host has, it is simply gone. */
 static void check_missing_image(struct search *s, const char *pool, const char *file,
 				const char *vm)
@@ -96,17 +105,18 @@ static void check_missing_image(struct search *s, const char *pool, const char *
 	_cleanup_free_ char *path =
 	    *pool ? hv_xasprintf(HV_POOL "%s/%s", pool, file) : hv_xstrdup(file);
 	_cleanup_free_ char *folder = NULL;
+	const struct target *t = endangered_image(s);
 	const Hv__LackedStorage *lacked;
 
 	storage_place_tidy(path);
-	lacked = s->doubt ? NULL : lacked_at(s->question, path);
+	lacked = s->doubt || !t ? NULL : lacked_at(s->question, path);
 	if (!lacked)
 		return;
 	folder = path_folder(path);
 	if (!lacked->trusts_vm_folders || !walk_is_vm_folder(folder))
 		s->doubt = hv_xasprintf("VM %s has %s on a storage that the checking host lacks, "
 					"so it is not known whether it needs %s: %s",
-					vm, path, s->targets[0].path, lacked->way_out);
+					vm, path, t->path, lacked->way_out);
 }
 
 /* ---- chains */

@@ -261,6 +261,22 @@ Test(firmware, a_revert_does_not_overwrite_the_nvram_of_another_vm)
 	cr_assert_eq(run("check", "a", false), HV_IO, "a folder that is gone is noticed in time");
 }
 
+Test(firmware, a_revert_does_not_wait_for_the_disks_of_other_hosts)
+{
+	Hv__KeptFile *other = MESSAGE_NEW(kept_file);
+	Hv__LackedStorage *lacked = MESSAGE_NEW(lacked_storage);
+
+	shell("printf one >a/nvram");
+	OK("snapshot", "a");
+	question = MESSAGE_NEW(need_question);
+	message_set(&other->path, "/nonexistent/far.qcow2");
+	other->disk = true;
+	MESSAGE_APPEND(question, others, other);
+	message_set(&lacked->place, "/nonexistent");
+	MESSAGE_APPEND(question, lacked, lacked);
+	OK("check", "a");
+}
+
 Test(firmware, a_file_that_another_qemu_has_locked_stays)
 {
 	struct flock lock = {.l_type = F_RDLCK, .l_start = 100, .l_len = 1};
