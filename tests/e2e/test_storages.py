@@ -120,6 +120,16 @@ def files_go_where_the_storage_is(lab, cluster):
 
     cluster.run("vm", "clone", "web", "copy", "--folder", "/srv/vms", "--wait")
     assert "warning" not in cluster.run("disk", "add", "copy", "1M", "file=/srv/vms/shared.qcow2").stderr
+    (lab.shared / "a.iso").write_bytes(bytes(2048))
+    cluster.run("media", "insert", "copy", "/srv/vms/a.iso")
+    (lab.shared / "a.iso").unlink()
+    wait_until(lambda: lab.exec("host3", "test", "-e", "/srv/vms/a.iso", check=False).returncode, PATIENCE, "the end of the ISO")
+    assert "empty drive" in cluster.run("vm", "clone", "copy", "third", "--folder", "/srv/vms", "--wait").stderr
+    cluster.run("vm", "start", "copy", "--on", "host3", "--wait")
+    refused(cluster, "cannot be used on host3", "disk", "add", "copy", "1M", f"file={EXTRA}/third.qcow2")
+    assert "cannot fail over" in cluster.run("disk", "add", "copy", "1M", "file=/var/tmp/own.qcow2").stderr
+    wait_until(lambda: "VM copy cannot fail over" in cluster.run("status", check=False).stdout, PATIENCE, "the status")
+    cluster.run("vm", "stop", "copy", "--force", "--wait")
     cluster.host = "host1"
 
 
