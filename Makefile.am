@@ -1352,7 +1352,8 @@ EXTRA_DIST = \
 	tests/bench/cluster tests/bench/commit tests/bench/figures.py tests/bench/guests tests/bench/large tests/bench/migration \
 	tests/bench/run tests/build tests/check-long tests/compat/format1-snapshot.tar.xz tests/compat/format1.tar.xz \
 	tests/compat/level3-snapshot.tar.xz tests/compat/level3.tar.xz \
-	tests/compat/level4-snapshot.tar.xz tests/compat/level4.tar.xz tests/compat/record \
+	tests/compat/level4-snapshot.tar.xz tests/compat/level4.tar.xz \
+	tests/compat/level5-snapshot.tar.xz tests/compat/level5.tar.xz tests/compat/record \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
 	tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \

@@ -14,10 +14,7 @@
 
 #include "resource/state/cluster.h"
 
-#define CLASH_HINT                                                                                 \
-	"another file; or 'hvcluster disk remove' for that VM first, and delete its snapshots "    \
-	"that "                                                                                    \
-	"have the disk"
+#define CLASH_HINT "another file; or 'hvcluster disk remove' for that VM, and delete its snapshots"
 
 /*
  * "disk /dev/lun1 is that of VM db1" for the VM with this UUID and XML, malloc'ed. NULL: no other

@@ -381,6 +381,8 @@ static enum hv_rc prepare_vm_overlay(const struct cluster *c, const Hv__VmOverla
 		return HV_OK;
 	if (strcmp(overlay->files[0], OVERLAY_LATEST) != 0)
 		plan->text = clash_files(c, vm->uuid, overlay->files, overlay->n_files);
+	else if (!gate_open(c, GATE_LATEST_BRANCH))
+		return refuse_closed(c, GATE_LATEST_BRANCH, plan);
 	else if (!vm->compare_snapshots)
 		plan->text =
 		    hv_xasprintf("VM '%s' has no branches of snapshots to choose from", vm->name);

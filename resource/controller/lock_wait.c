@@ -12,7 +12,7 @@
 static bool met_lock(const struct cluster *c, const struct vm *vm, const Hv__OpResult *res)
 {
 	if (res->rc != HV_BUSY || res->observed != HV__OBSERVED__OBSERVED_ABSENT ||
-	    !vm->recover_from || !gate_open(c, GATE_LOCK_WAIT))
+	    !vm->recover_from || !gate_open(c, vm->task ? GATE_TASK_OUTSIDE : GATE_LOCK_WAIT))
 		return false;
 	return !vm->lock_wait_us || c->now_us - vm->lock_wait_us < LOCK_WAIT_MAX_US;
 }
@@ -56,6 +56,8 @@ static bool keeps_its_place(const struct cluster *c, struct vm *vm, const struct
 	bool held =
 	    vm->task && (vm->task->flags & STEP_START) ? vm_held_outside(vm) : vm_start_held(vm);
 
+	if (vm->task && !gate_open(c, GATE_TASK_OUTSIDE))
+		return false;
 	return vm->intent == INTENT_STARTED && !vm->stale_ops && !held && node_reachable(n) &&
 	       may_start_on(c, vm, n);
 }

@@ -134,7 +134,7 @@ void node_health(struct cluster *c, const Hv__HostHealth *ev)
 	if (ev->storage_told)
 		storage_seen(c, n, ev->bad_storage, ev->n_bad_storage);
 	setup_set(n, ev->setup);
-	if (ev->more_uncopied && ev->setup && gate_open(c, GATE_ALL_KEPT)) {
+	if (ev->more_uncopied && ev->setup && gate_open(c, GATE_COPY_EVENT)) {
 		_cleanup_free_ char *text = setup_uncopied_text(&n->setup);
 
 		journal(c, SEV_WARNING, "node", n->name, "firmware", "not copied", text);

@@ -114,7 +114,7 @@ struct host_setup {
 	char *listener;			    /* why its libvirtd takes no connections by TLS */
 	char *cpu_models, *cpu_features;    /* (cluster_cpu.h) */
 	char *machines;			    /* QEMU's machine types */
-	char *uncopied_vms, *uncopied_text; /* whose latest firmware state only it has; why */
+	char *uncopied_vms, *uncopied_text; /* VMs whose firmware copy fails; the cause */
 };
 /* The texts of a host_setup, each with its greatest length. */
 #define HOST_SETUP_TEXTS(X)                                                                        \

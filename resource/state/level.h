@@ -26,7 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HV_LEVEL 5 /* the highest that this program speaks */
+#define HV_LEVEL 6 /* the highest that this program speaks */
 
 /* name, level, what changes */
 #define GATE_LIST(X)                                                                               \
@@ -74,7 +74,12 @@
 	X(SNAPSHOT_FILES, 5, "snapshots are compared with their files, and may leave disks out")   \
 	X(VM_TASK, 4, "creating and changing VMs")                                                 \
 	X(ALL_KEPT, 5,                                                                             \
-	  "NVRAM and TPM state are deleted on every host; warnings about them are events")         \
+	  "NVRAM and TPM state are deleted on every host; a start's warning is an event")          \
+	X(COPY_EVENT, 6, "a failing copy of NVRAM or TPM state is an event")                       \
+	X(SNAPSHOT_REVIEW, 6, "snapshots are checked after a detach or a failed step")             \
+	X(LATEST_BRANCH, 6, "'vm overlay VM latest'")                                              \
+	X(TASK_HOST, 6, "a task's host is chosen by all storages that the task needs")             \
+	X(TASK_OUTSIDE, 6, "a task waits for a lost host's lock, and keeps a pause from outside")  \
 	X(STORAGES, 5, "named storages, which each host has to show")                              \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 

@@ -220,12 +220,13 @@ static bool host2_cannot_copy(const char *vms)
 	return health.more_uncopied;
 }
 
-Test(files_tasks, a_copy_that_fails_is_an_event_from_level_5)
+Test(files_tasks, a_copy_that_fails_is_an_event_from_level_6)
 {
 	cr_assert(host2_cannot_copy("a b"));
 	cr_assert(journal_has(w, "node host2", "firmware", "not copied"));
 	cr_assert_not(host2_cannot_copy("b"));
-	go_back_to_level_4();
+	world_free(w);
+	w = world_of_level(3, 5);
 	cr_assert(host2_cannot_copy("a"));
 	cr_assert_not(journal_has(w, "node host2", "firmware", "not copied"));
 }

@@ -181,7 +181,8 @@ static void repointed(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 
 static bool memory_fits(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
 {
-	struct answer a = task_need_memory(c, vm, d->compares ? d->mem_mib : 0);
+	struct answer a =
+	    task_need_memory(c, vm, gate_open(c, GATE_SNAPSHOT_REVIEW) ? d->mem_mib : 0);
 
 	if (a.rc != HV_OK)
 		task_fail(vm, a.rc, a.text);

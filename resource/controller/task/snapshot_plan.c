@@ -4,6 +4,7 @@
 #include "proto/message.h"
 #include "resource/controller/task/snapshot_compare.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/overlay_list.h"
 
 #include <inttypes.h>
@@ -127,7 +128,7 @@ static bool refuse_lost(struct cluster *c, struct vm *vm, const Hv__SnapshotTask
 	fail(vm, HV_REFUSED,
 	     "its disk %s is missing: put it back, or 'hvcluster vm snapshot-revert %s %s'",
 	     v->lost, vm->name, snapshot_to_return_to(&v->tree));
-	if (d->action >= HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE)
+	if (d->action >= HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE && !v->n_moves)
 		accept_tree(c, vm, v);
 	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_COMPARE) {
 		overlays_forget(vm);
@@ -140,12 +141,14 @@ static bool refuse_lost(struct cluster *c, struct vm *vm, const Hv__SnapshotTask
  * The revert that the refusal names needs records that fit. So a merge moves the other disks first,
  * and other commands name the merge if more snapshots lack their files.
  */
-static bool stops_at_loss(const struct vm *vm, const Hv__SnapshotTask *d,
+static bool stops_at_loss(const struct cluster *c, const struct vm *vm, const Hv__SnapshotTask *d,
 			  const struct snapshot_verdict *v)
 {
 	if (!v->lost || !v->tree.n_items || v->question ||
 	    d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
 		return false;
+	if (!gate_open(c, GATE_SNAPSHOT_REVIEW))
+		return true;
 	if (d->action >= HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE)
 		return !v->n_moves;
 	return v->tree.n_items == vm->snapshots.n_items || may_differ(vm, d, v);
@@ -160,7 +163,7 @@ bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *
 	snapshot_compare(vm, d->survey, &v);
 	if (v.broken)
 		return fail(vm, HV_REFUSED, "%s", v.broken);
-	if (stops_at_loss(vm, d, &v))
+	if (stops_at_loss(c, vm, d, &v))
 		return refuse_lost(c, vm, d, &v);
 	if (v.difference && !may_differ(vm, d, &v))
 		return fail(vm, HV_REFUSED,

@@ -11,7 +11,7 @@ const char *snapshot_review_begin(const struct cluster *c, struct vm *vm)
 {
 	_cleanup_message_ Hv__SnapshotTask *d = MESSAGE_NEW(snapshot_task);
 
-	if (!gate_open(c, GATE_SNAPSHOT_FILES) || !vm->snapshots.n_files || vm->compare_snapshots)
+	if (!gate_open(c, GATE_SNAPSHOT_REVIEW) || !vm->snapshots.n_files || vm->compare_snapshots)
 		return TASK_END;
 	d->survey = snapshot_survey_new(&vm->snapshots);
 	task_set_data(vm, &d->base);

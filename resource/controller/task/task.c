@@ -208,7 +208,7 @@ void task_step_result(struct cluster *c, struct operation *op, const Hv__OpResul
 	take_observation(c, vm, res);
 	/* A later pause is somebody else's, and stays. */
 	if (res->observed == HV__OBSERVED__OBSERVED_RUNNING && !(t->flags & STEP_PAUSES) &&
-	    gate_open(c, GATE_SNAPSHOT_FILES))
+	    gate_open(c, GATE_TASK_OUTSIDE))
 		t->paused = false;
 	/* tasks_settle() tells the kind, once the VM's own operation has ended, too. */
 	if (res->rc != HV_OK && t->live && res->observed == HV__OBSERVED__OBSERVED_ABSENT)

@@ -40,7 +40,7 @@ static bool lacks_task_storage(const struct cluster *c, const struct vm *vm, con
 	const struct vm_task *t = vm->task;
 	const struct vm *other = cluster_vm(c, t->other);
 
-	return gate_open(c, GATE_STORAGES) &&
+	return gate_open(c, GATE_TASK_HOST) &&
 	       (storage_lacking_files(c, t->claims, t->n_claims, n) ||
 		(other && storage_lacking(c, other, n, NULL)));
 }
@@ -48,9 +48,8 @@ static bool lacks_task_storage(const struct cluster *c, const struct vm *vm, con
 /* Lower is better. A host without the storage comes last: the step fails there and says why. */
 static uint64_t host_cost(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	/* Below level 5 there are no storages to count. */
-	uint64_t unseen =
-	    task_kind_find(vm->task->kind)->asks_need ? storage_count_lacking(c, n) : 0;
+	bool asks = gate_open(c, GATE_TASK_HOST) && task_kind_find(vm->task->kind)->asks_need;
+	uint64_t unseen = asks ? storage_count_lacking(c, n) : 0;
 
 	return (storage_lacking(c, vm, n, NULL) ? UINT64_MAX / 2 : 0) + unseen * 8 * TASKS_MAX +
 	       (node_takes_vms(n) ? 0 : 4 * TASKS_MAX) +
