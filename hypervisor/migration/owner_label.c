@@ -97,8 +97,23 @@ static bool label_nvram(xmlNodePtr nvram, const char *pools)
 	return label_device(nvram, pools);
 }
 
+/* A label travels on with the VM, and this host's own NVRAM file may still be root's. */
+static bool unlabel_nvram(xmlNodePtr nvram, const char *pools)
+{
+	xmlNodePtr source = tree_child(nvram, "source");
+	_cleanup_free_ char *path = file_of(source, pools);
+	uid_t user;
+
+	if (!tree_is(label_of(source), NULL, "relabel", "no") || !path ||
+	    is_handed_over(path, &user))
+		return false;
+	tree_drop(label_of(source));
+	return true;
+}
+
 bool owner_label_add(xmlDocPtr doc, const char *pools)
 {
+	xmlNodePtr nvram = tree_child(tree_section(doc, "os"), "nvram");
 	bool added = false;
 
 	/* libvirt changes no owner for such a domain, and refuses labels of its devices. */
@@ -108,7 +123,7 @@ bool owner_label_add(xmlDocPtr doc, const char *pools)
 		if (disk_use(n) == KEPT_OWN)
 			added |= label_device(n, pools);
 	}
-	return label_nvram(tree_child(tree_section(doc, "os"), "nvram"), pools) || added;
+	return unlabel_nvram(nvram, pools) || label_nvram(nvram, pools) || added;
 }
 
 void owner_label_drop(xmlNodePtr device, xmlNodePtr given)

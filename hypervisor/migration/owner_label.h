@@ -18,7 +18,7 @@
 
 /*
  * Labels each disk and the NVRAM, if QEMU's user has these files already. Opens them, so it may hang
- * with their storage. `pools` is as for pool_place(). False: nothing was labelled.
+ * with their storage. `pools` is as for pool_place(). False: no label has changed.
  */
 bool owner_label_add(xmlDocPtr doc, const char *pools);
 /* Takes the labels from a <disk> or <nvram>, unless the definition's (`given`, may be NULL) has one. */

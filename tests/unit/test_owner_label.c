@@ -91,6 +91,20 @@ Test(owner_label, only_files_that_qemu_has_already_are_labelled)
 	}
 }
 
+Test(owner_label, an_nvram_that_is_roots_on_this_host_loses_its_label)
+{
+	_cleanup_doc_ xmlDocPtr doc =
+	    tree_read("<domain><os><nvram type='file'><source file='roots'>" LABEL
+		      "</source></nvram></os></domain>");
+	_cleanup_free_ char *text = NULL;
+
+	if (geteuid() != 0)
+		cr_skip_test("only root makes files of root");
+	cr_assert(owner_label_add(doc, dir));
+	text = tree_text(xmlDocGetRootElement(doc));
+	cr_assert(strstr(text, "roots") && !strstr(text, "seclabel"), "%s", text);
+}
+
 #define LABELLED(file) "<disk><source file='" file "'>" LABEL "</source><target dev='vda'/></disk>"
 
 Test(owner_label, a_label_gets_into_the_definition_only_if_that_had_one)
