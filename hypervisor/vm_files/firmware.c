@@ -3,6 +3,7 @@
 
 #include "hypervisor/vm_files/vm_files.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
@@ -178,6 +179,12 @@ static enum ahead ahead_read(const Hv__FirmwareJob *job, const char *sum)
 	return strcmp(then, sum) == 0 ? AHEAD : DIVERGED;
 }
 
+/* A folder that root may not search (root_squash) has taken no copy, and must not hold up a start. */
+static Hv__FirmwareState *copy_read(const char *path)
+{
+	return access(path, F_OK) != 0 && errno == EACCES ? NULL : firmware_state_read(path);
+}
+
 /* The former copy is read first: another host deletes it once it has written the new one. */
 static struct keeper keeper_open(const Hv__FirmwareJob *job)
 {
@@ -191,8 +198,8 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 	k.first_time = !st.st_size;
 	k.runs = job->qemu > 0 && kill(job->qemu, 0) == 0;
 	if (*job->former_copy && *k.files->copy)
-		former = firmware_state_read(job->former_copy);
-	k.state = *k.files->copy ? firmware_state_read(k.files->copy) : NULL;
+		former = copy_read(job->former_copy);
+	k.state = *k.files->copy ? copy_read(k.files->copy) : NULL;
 	if (!k.state)
 		k.state = MESSAGE_NEW(firmware_state);
 	take_former(&k, former);

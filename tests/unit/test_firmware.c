@@ -3,6 +3,8 @@
 #include "tests/unit/vm_files_box.h"
 
 #include <fcntl.h>
+#include <linux/capability.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 
 #define UUID "0b7c1c2e-1e38-45ad-9a3c-0413e4fae211"
@@ -97,6 +99,20 @@ Test(firmware, a_new_vm_does_not_inherit_the_nvram_of_a_former_one_of_its_name)
 	shell("printf own >b/web_VARS.fd");
 	cr_assert_eq(start("b"), HV_OK, "%s", said);
 	shell("test $(cat b/web_VARS.fd) = own");
+}
+
+Test(firmware, a_folder_that_root_may_not_search_holds_up_no_start)
+{
+	int status;
+
+	/* Without these, the programs that root starts are held to a folder's mode. */
+	prctl(PR_CAPBSET_DROP, CAP_DAC_OVERRIDE);
+	prctl(PR_CAPBSET_DROP, CAP_DAC_READ_SEARCH);
+	shell("printf own >a/nvram; chmod 0 vms");
+	status = start("a");
+	chmod("vms", 0700);
+	cr_assert(status == HV_IO && strncmp(said, "in place", 8) == 0, "%s", said);
+	shell("test $(cat a/nvram) = own");
 }
 
 Test(firmware, a_running_guest_beats_a_newer_file)
