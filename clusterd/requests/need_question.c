@@ -55,6 +55,15 @@ static void add_other(Hv__NeedQuestion *q, const struct vm *vm, const struct kep
 		MESSAGE_APPEND(q, others, file_of(vm, k));
 }
 
+/* No linked clone may come to lie on a disk that is written. */
+static void add_written_other(Hv__NeedQuestion *q, const struct vm *vm, const struct kept *k)
+{
+	if (!is_file(k))
+		return;
+	add_other(q, vm, k);
+	q->others[q->n_others - 1]->written = k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
+}
+
 static void add_own(Hv__NeedQuestion *q, const struct vm *vm, const struct kept *k)
 {
 	if (is_file(k))
@@ -117,7 +126,7 @@ static void of_change(const struct asking *a)
 		if (k->use != KEPT_READ_ONLY && is_file(k) && !kept_has_like(a->kept, k))
 			MESSAGE_APPEND(a->q, attached, file_of(a->vm, k));
 	for (const struct kept *k = a->kept->at; k < a->kept->at + a->kept->count; k++)
-		(kept_has_like(&after, k) ? add_other : add_own)(a->q, a->vm, k);
+		(kept_has_like(&after, k) ? add_written_other : add_own)(a->q, a->vm, k);
 	add_snapshots(a->q, a->vm, &after);
 }
 
@@ -259,17 +268,10 @@ static const struct row {
 
 /* ---- the other VMs */
 
-/*
- * The cluster starts a VM that is meant to run without a question. So no linked clone may come to
- * lie on its disks, even while it is down.
- */
+/* The cluster starts a VM that is meant to run without a question, so its disks count as written. */
 static void add_current(Hv__NeedQuestion *q, const struct vm *vm, const struct kept *k)
 {
-	if (!is_file(k))
-		return;
-	add_other(q, vm, k);
-	q->others[q->n_others - 1]->written = (vm->node || vm->intent == INTENT_STARTED) &&
-					      k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
+	(vm->node || vm->intent == INTENT_STARTED ? add_written_other : add_other)(q, vm, k);
 }
 
 static void add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *kept)

@@ -32,7 +32,7 @@ struct target {
 /* A base of an attached target. */
 struct base {
 	struct identity id;
-	const char *image;
+	const char *image, *vm;
 };
 
 struct search {
@@ -190,16 +190,16 @@ static void check_missing_volume(struct search *s, const Hv__KeptFile *kept)
 }
 
 static void check_writer(const struct search *s, const char *vm, const char *path,
-			 const struct stat *st)
+			 struct identity id)
 {
-	struct identity id = identity_of(st);
-
 	for (size_t i = 0; i < s->n_bases; i++)
 		if (identity_compare(&s->bases[i].id, &id) == 0)
-			fail(HV_REFUSED,
-			     "VM %s writes to %s, which is a backing file of %s: make the linked "
-			     "clone of a snapshot of that VM, or after 'hvcluster vm stop %s'",
-			     vm, path, s->bases[i].image, vm);
+			fail(HV_REFUSED, "VM %s writes to %s, which is a backing file of %s: %s",
+			     vm, path, s->bases[i].image,
+			     strcmp(s->bases[i].vm, vm) == 0
+				 ? "it can have only one of them as a disk"
+				 : "make the linked clone of a snapshot of that VM, or stop that "
+				   "VM first");
 }
 
 /* Two <shareable/> disks, or two logs. */
@@ -221,7 +221,7 @@ static void check_kept(struct search *s, const Hv__KeptFile *kept)
 		return;
 	}
 	if (kept->written)
-		check_writer(s, kept->vm, path, &st);
+		check_writer(s, kept->vm, path, identity_of(&st));
 	t = target_of(s, &st);
 	if (t && (t->joined ? kept->sole : !may_share(t->attached, kept))) {
 		bool same = strcmp(path, t->path) == 0;
@@ -311,13 +311,13 @@ static void check_storages(struct search *s)
 
 /* ---- the files in question */
 
-static void add_bases(struct search *s, const char *image, struct stat st)
+static void add_bases(struct search *s, const char *vm, const char *image, struct stat st)
 {
 	_cleanup_chain_ struct chain c = {.path = image, .st = st};
 
 	while (chain_next(&s->walk, &c)) {
 		s->bases = hv_xrealloc(s->bases, s->n_bases + 1, sizeof(*s->bases));
-		s->bases[s->n_bases++] = (struct base){identity_of(&c.st), image};
+		s->bases[s->n_bases++] = (struct base){identity_of(&c.st), image, vm};
 	}
 }
 
@@ -354,7 +354,7 @@ static void add_target(struct search *s, char *path, const Hv__KeptFile *attache
 	if (attached && attached->disk && attached->raw && s->question->checks_format)
 		check_raw(path, &st);
 	if (attached && attached->disk && !attached->raw)
-		add_bases(s, path, st);
+		add_bases(s, attached->vm, path, st);
 }
 
 static bool is_log(const struct target *t)
@@ -383,9 +383,11 @@ static void search(struct search *s)
 	const Hv__NeedQuestion *q = s->question;
 
 	s->walk.data_file = check_data_file;
-	for (size_t i = 0; i < s->n_targets; i++)
-		if (is_log(&s->targets[i]))
-			check_log(s, &s->targets[i]);
+	for (const struct target *t = s->targets; t < s->targets + s->n_targets; t++)
+		if (is_log(t))
+			check_log(s, t);
+		else if (t->attached)
+			check_writer(s, t->attached->vm, t->path, t->id);
 	for (size_t i = 0; i < q->n_own; i++) {
 		_cleanup_free_ char *path = path_of(q->own[i]);
 		struct stat st;

@@ -171,6 +171,17 @@ Test(need, no_clone_is_attached_whose_base_a_vm_writes_to, .init = enter, .fini 
 	expect(q, HV_REFUSED, "VM kid writes to");
 }
 
+Test(need, no_vm_gets_both_a_clone_and_its_base, .init = enter, .fini = leave)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	shell("touch gold; on clone gold");
+	q->vms_only = true;
+	keep(q, "gold", true, false);
+	keep(q, "clone", true, false);
+	expect(q, HV_REFUSED, "only one of them");
+}
+
 Test(need, a_log_is_not_the_vms_own_disk_or_base, .init = enter, .fini = leave)
 {
 	static const char *const links[] = {"ln -sf other log", "ln -sf gold log",
