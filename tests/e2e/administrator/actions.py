@@ -120,6 +120,7 @@ def start(admin):
     vm = admin.pick(vm for vm in admin.model.vms if not vm.active)
     if admin.attempt("vm", "start", vm.name, "--wait", must=not admin.model.has_clones(vm)):
         become(admin, vm, "running", *["paused"] * (vm.state == "saved"))
+        vm.restored = False
 
 
 def stop(admin):
@@ -226,7 +227,9 @@ def disk_attach(admin):
     vm = some_vm(admin, "running", "paused", "stopped", having=with_room)
     loose = admin.pick(loose for loose in admin.model.loose if not loose.is_nvram and loose.disk not in vm.disks.values())
     free = admin.model.is_one_file(loose.former, loose.disk)
-    if not admin.attempt("disk", "attach", vm.name, loose.file, must=free and vm.state != "saved"):
+    on_written = any(loose.disk.base_file == admin.sight.file(other, target) for other in admin.model.vms if other is vm or other.active
+                     for target, _ in other.real_disks())
+    if not admin.attempt("disk", "attach", vm.name, loose.file, must=free and vm.state != "saved", never=on_written):
         return
     admin.model.loose.remove(loose)
     if free or loose.former is vm:      # the same disk again, also for the VM's snapshots
@@ -326,7 +329,7 @@ def restore(admin):
     admin.attempt("restore", file, name, "--yes")
     admin.cluster.wait_settled()
     model.removed.remove(vm)
-    vm.name, vm.disks, vm.state = name, dict(disks), "stopped"
+    vm.name, vm.disks, vm.state, vm.restored = name, dict(disks), "stopped", True
     for disk in disks.values():
         model.loose.remove(there[disk])
     model.vms.append(vm)

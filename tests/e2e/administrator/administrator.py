@@ -52,6 +52,7 @@ class Administrator:
         self.refused = done.returncode != 0
         assert not self.refused or "hvcluster: " in done.stderr and 0 < done.returncode < 128, f"crashed: {words}"
         assert self.refused or not never, f"not refused: {words}"
+        must = must and (words[1] == "start" or not any(vm.restored and vm.name in words for vm in self.model.vms))
         assert not self.refused or not must or never, f"refused: {words}: {done.stderr}"
         return not self.refused
 
@@ -76,7 +77,7 @@ class Administrator:
 
     def guest_sets_a_variable(self, vm):
         """Writes to a host-local NVRAM. Only right before QEMU ends, because a migration would write the file again from memory."""
-        if vm.variables:
+        if vm.variables and vm.state == "running":
             vm.variables = (vm.variables[-1], self.random.randrange(1, 256))
             with self.sight.local_nvram(vm).open("r+b") as file:
                 file.write(b"".join(bytes([byte]) * CELL for byte in vm.variables))
@@ -91,8 +92,8 @@ class Administrator:
         self.cluster.host = self.pick(self.lab.hosts)
         action(self)
         before, self.sight = self.sight, look(self.cluster)
-        if self.refused:
-            assert self.sight == before, "a refusal has changed something"
+        changed = [part for part, value in vars(before).items() if vars(self.sight)[part] != value]
+        assert not self.refused or not changed, f"a refusal has changed the {changed}"
         compare(self.images, self.model, self.sight, self.sight.files - before.files, self.announced)
         self.outcomes[action.__name__, "refused" if self.refused else "done"] += 1
         self.guests_write()

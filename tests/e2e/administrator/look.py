@@ -132,7 +132,7 @@ def compare_records(model, sight):
 
 def compare_local_firmware(model, sight):
     for vm in model.vms:
-        if vm.active and vm.variables:
+        if vm.state == "running" and vm.variables:      # after a migration QEMU writes the file when the guest resumes
             assert cells_of(sight.local_nvram(vm).read_bytes()) == list(vm.variables), f"the NVRAM of {vm.name} has other data"
         if vm.active and vm.tpm is not None:
             vm.tpm = vm.tpm or sight.tpm_key(vm)

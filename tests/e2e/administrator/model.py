@@ -35,6 +35,7 @@ class Vm:
     files: set = field(default_factory=set)
     saved_files: set = field(default_factory=set)
     variables: tuple = ()           # the cells of an NVRAM that libvirt keeps on the host's own disk
+    restored: bool = False          # and not started since, so its disks are not certain
     tpm: str | None = None          # the TPM's key
 
     def real_disks(self):
