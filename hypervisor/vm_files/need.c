@@ -402,6 +402,8 @@ static void search(struct search *s)
 	for (size_t i = 0; i < s->n_targets; i++)
 		if (!is_log(&s->targets[i]))
 			check_beside(s, s->targets[i].path);
+	if (q->before_start) /* a walk through all storages may take seconds, for each VM */
+		return;
 	for (size_t i = 0; i < q->n_others; i++) {
 		_cleanup_free_ char *path = q->others[i]->disk ? path_of(q->others[i]) : NULL;
 
