@@ -13,8 +13,9 @@ STEPS = 40
 
 
 def seeds():
+    """The telling seed must fail without the check for other users of a file, and without the checks before a revert."""
     first, _, last = os.environ.get("ADMINISTRATOR_SEEDS", "").partition("..")
-    return range(int(first), int(last or first) + 1) if first else [pytest.param(1, marks=pytest.mark.telling), 2, 3]
+    return range(int(first), int(last or first) + 1) if first else [pytest.param(28, marks=pytest.mark.telling), 12, 31]
 
 
 @pytest.mark.parametrize("seed", seeds())
