@@ -5,7 +5,10 @@
 /** @typedef {import("./action.js").Field} Field */
 
 /** @type {Field} */
-const SKIP_HOST_CHECK = { arg: "--skip-host-check", label: "Go on if hosts lack a file or bridge", type: "checkbox", advanced: true };
+const SKIP_HOST_CHECK = {
+    arg: "--skip-host-check", label: "Go on if hosts lack a file or bridge, or a raw disk looks like qcow2", type: "checkbox",
+    advanced: true,
+};
 /** @type {Field} */
 const DISK = { arg: "DISK", label: "Disk", type: "hidden" };
 /** @type {Field} */

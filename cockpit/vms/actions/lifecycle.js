@@ -86,6 +86,7 @@ export const add = {
         PRIORITY,
         { arg: "--stop-timeout", label: "Seconds to shut down", type: "number", advanced: true },
         { arg: "--live-migration", label: "Live migration", choices: ["", "on", "off"], advanced: true },
+        { arg: "--force", label: "Go on if it is not known whether another VM needs the disks", type: "checkbox", advanced: true },
     ],
 };
 
