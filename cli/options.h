@@ -48,6 +48,7 @@ enum option_id {
 	OPT_FORCE,
 	OPT_START_FORCE, /* vm start --force */
 	OPT_ADD_FORCE,	 /* vm add --force */
+	OPT_IGNORE_IMAGES,
 	OPT_STOP_FIRST,
 	OPT_GRACE, /* vm stop --timeout */
 	OPT_REASON,
@@ -140,7 +141,7 @@ struct options {
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,
 	    *live_migration, *address, *link2, *watchdog;
 	const char *fence_devices;
-	bool delete_file, skip_host_check;
+	bool delete_file, skip_host_check, ignore_images;
 	const char *description, *reason;
 	bool with_memory, without_memory;
 	uint32_t delay_s, delay_random_s;

@@ -87,11 +87,11 @@ static enum hv_rc check_or_warn(struct cli *cli, const char *vm, const struct ho
 		return cli_query_report(cli, &replies);
 	if (rc == HV_REFUSED)
 		return cli_fail(cli, rc, NULL, "not started: %s", why);
-	if (rc == HV_EXISTS && !cli->options.force)
-		return cli_fail(cli, HV_REFUSED,
-				"'hvcluster vm edit' to use that image, or 'hvcluster vm start "
-				"--force' to give it up",
-				"not started: %s", why);
+	if (rc == HV_EXISTS && !cli->options.ignore_images)
+		return cli_fail(
+		    cli, HV_REFUSED,
+		    "'hvcluster vm edit' to use that image, or --ignore-images to give it up",
+		    "not started: %s", why);
 	return rc == HV_OK || rc == HV_EXISTS ? HV_OK : warn(cli, why);
 }
 

@@ -146,7 +146,7 @@ def test_a_vm_that_is_added_again_does_not_start_below_its_latest_data(cluster):
     assert "is a backing file of" in site.fails("vm add /srv/vms/first.xml")
     site.run("vm add /srv/vms/first.xml --stopped")
     site.refused("this VM's latest data", "vm start db")
-    site.run("vm start db --force")
+    site.run("vm start db --ignore-images")
     assert site.top() == f"{folder}/vda.qcow2"
 
 

@@ -18,10 +18,10 @@ export const startOn = {
     fields: [
         { arg: "--on", label: "Host", type: "host" },
         {
-            arg: "--force", label: "Do not wait for missing hosts, and give up unused images on its disks",
-            type: "checkbox", advanced: true, permission: "vm start --force",
+            arg: "--force", label: "Do not wait for missing hosts", type: "checkbox", advanced: true, permission: "vm start --force",
             help: "For a new VM. If a missing host runs it already, the VM runs twice and destroys its disks.",
         },
+        { arg: "--ignore-images", label: "Give up newer images on its disks that no VM has", type: "checkbox", advanced: true },
     ],
 };
 
