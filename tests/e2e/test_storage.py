@@ -23,7 +23,8 @@ def test_a_storage_that_hangs_on_one_host(lab, cluster):
     print(cluster.run("storage").stdout, cluster.run("storage", EXTRA).stdout)
     path = lab.mkguest("late", tiny=True)[0]
     lab.exec("host2", "sed", "-i", f"s|</devices>|{EXTRA_DISK.replace('NAME', 'late')}</devices>|", path)
-    cluster.run("vm", "add", path, "--stopped")
+    assert "cannot be compared" in cluster.run("vm", "add", path, "--stopped", check=False).stderr
+    cluster.run("vm", "add", path, "--stopped", host="host2")
     done = cluster.run("vm", "start", "late", "--on", "host1", check=False)
     assert done.returncode != 0 and EXTRA in done.stdout + done.stderr, done.stdout + done.stderr
     time.sleep(20)
