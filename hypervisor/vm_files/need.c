@@ -322,9 +322,12 @@ static void add_bases(struct search *s, const char *vm, const char *image, struc
 }
 
 /* A guest may have written the header itself, so the administrator decides. */
-static void check_raw(const char *path, const struct stat *st)
+static void check_raw(const struct target *t)
 {
-	int fd = image_open(path, st);
+	const char *path = t->path;
+	struct stat st;
+	bool raw = t->attached && t->attached->disk && t->attached->raw;
+	int fd = raw && stat(path, &st) == 0 ? image_open(path, &st) : -1;
 	uint64_t bytes;
 
 	if (fd < 0)
@@ -351,8 +354,6 @@ static void add_target(struct search *s, char *path, const Hv__KeptFile *attache
 	s->targets = hv_xrealloc(s->targets, s->n_targets + 1, sizeof(*s->targets));
 	s->targets[s->n_targets++] =
 	    (struct target){identity_of(&st), steal_ptr(taken), attached, joined};
-	if (attached && attached->disk && attached->raw && s->question->checks_format)
-		check_raw(path, &st);
 	if (attached && attached->disk && !attached->raw)
 		add_bases(s, attached->vm, path, st);
 }
@@ -424,6 +425,8 @@ void need_check(const Hv__NeedQuestion *question)
 		add_target(&s, hv_xstrdup(question->joined[i]), NULL, true);
 	if (s.n_targets)
 		search(&s);
+	for (size_t i = 0; question->checks_format && i < s.n_targets; i++)
+		check_raw(&s.targets[i]);
 	if (s.doubt)
 		fail(HV_IO, "%s", s.doubt);
 	free(s.bases);
