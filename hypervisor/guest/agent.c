@@ -8,8 +8,10 @@
 #include <libvirt/virterror.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define AGENT_HINT "in the guest: systemctl status qemu-guest-agent"
+#define CONNECT_MS 1500
 #define REFUSED "unable to execute QEMU agent command "
 
 /* Numbers of virterror.h in libvirt 11.3, which a build against an older one must know too. */
@@ -95,11 +97,16 @@ json_t *agent_time_now(void)
 	return json_pack("{s:I}", "time", (json_int_t)clock_us(CLOCK_REALTIME) * 1000);
 }
 
+/* Right after a restore libvirt may not have heard yet that the agent is connected. */
 bool agent_set_time(virDomainPtr d)
 {
-	json_auto_t *result = agent_call(d, "guest-set-time", agent_time_now(), NULL);
+	for (uint64_t end = mono_ms() + CONNECT_MS;; usleep(100000)) {
+		json_auto_t *result = agent_call(d, "guest-set-time", agent_time_now(), NULL);
 
-	return result != NULL;
+		if (result || virGetLastErrorCode() != VIR_ERR_AGENT_UNRESPONSIVE ||
+		    mono_ms() >= end)
+			return result != NULL;
+	}
 }
 
 bool agent_is_thawed(virDomainPtr d, struct agent_error *ret_error)

@@ -66,7 +66,7 @@ static bool takes_space(const json_t *extent, bool is_base, bool zeros_too)
 	       (!is_base || json_object_get(extent, "offset"));
 }
 
-/* One extent at a time, because a tree of millions would take gigabytes. Extents have no gaps. */
+/* Extents are parsed singly: a tree of millions would take gigabytes. The map has no gaps. */
 bool map_read(const char *text, bool is_base, bool zeros_too, struct map *ret, uint64_t *ret_size)
 {
 	struct map m = {0};

@@ -24,7 +24,7 @@
 /* A storage stays nearly full until its use is so many points below storage_warn_percent. */
 #define STORAGE_WARN_BAND 5
 
-/* One host's latest view of the storage's place. */
+/* The result of a host's latest look at the storage's place. */
 struct storage_sight {
 	hv_node_id node;
 	bool current;	    /* it has looked since it booted */
