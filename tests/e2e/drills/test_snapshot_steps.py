@@ -4,12 +4,12 @@ All cases share one lab and one guest. Choose with -k, for example -k "libvirtd 
 """
 
 import itertools
-import os
 import shutil
 from pathlib import Path
 
 import pytest
 
+from conftest import SANITIZERS, lab_name, running, sanitized
 from labkit import Cluster, Lab, wait_until
 from snapshots import NAME, SLOW, Guest
 
@@ -53,11 +53,8 @@ def lab_with_relay(tmp_path_factory, build):
     shutil.copytree(folder / "hypervisor", folder / "real")
     shutil.copy(Path(__file__).with_name("job_relay.py"), folder / "hypervisor/hypervisord")
     folder.chmod(0o755)
-    lab = Lab(os.environ["LAB_NAME"], bindir=folder, token=3000)
-    lab.down()
-    lab.up(3)
-    yield lab
-    lab.down()
+    with running(Lab(lab_name(), bindir=folder, token=3000, env=SANITIZERS if sanitized() else ""), 3) as lab:
+        yield lab
 
 
 @pytest.fixture(name="db", scope="module")
