@@ -183,7 +183,8 @@ def test_host_by_host(lab, cluster):
 FORMER_RELEASES = [pytest.param(3, marks=[pytest.mark.former(LEVEL_3), pytest.mark.telling]),
                    pytest.param(4, marks=pytest.mark.former("1632118")),
                    pytest.param(5, marks=pytest.mark.former("bf0005e")),
-                   pytest.param(6, marks=pytest.mark.former("aa67c5c"))]
+                   pytest.param(6, marks=pytest.mark.former("aa67c5c")),
+                   pytest.param(7, marks=pytest.mark.former("536eba0"))]
 
 
 def assert_tasks_wait(cluster, name):
