@@ -318,6 +318,8 @@ static void remembers(struct mind *m)
 			w->surely = 0; /* somebody started it there: its tries begin anew */
 		if (vm->state == VM_RECOVERING)
 			w->surely = w->moves = 0; /* no grudge after the loss of its host */
+		if (vm->given_up)
+			w->surely = w->moves = 0; /* its next try begins anew */
 		if (vm->state != w->was)
 			w->since_us = cluster_now_us(m->c);
 		w->was = vm->state;
