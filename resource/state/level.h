@@ -93,6 +93,7 @@
 	X(OFF_ALREADY, 7, "a device that finds a member off already proves nothing")               \
 	X(STORAGES, 5, "named storages, which each host has to show")                              \
 	X(ROLL, 7, "updating the hosts one after the other")                                       \
+	X(RESUME_ONCE, 8, "'vm resume' does not undo a pause that comes later")                    \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {

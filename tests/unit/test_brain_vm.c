@@ -241,6 +241,43 @@ Test(brain_vm, a_rejoined_node_that_cannot_tell_keeps_its_vms)
 	world_free(w);
 }
 
+/* Somebody pauses the guest on its host after a `vm resume` that had nothing to do. */
+static enum vm_state
+after_needless_resume(uint32_t level, void (*busy)(struct world *, const char *), enum hv_rc rc)
+{
+	struct world *w = world_of_level(2, level);
+	enum vm_state state;
+
+	running_vm(w, "web1", 1);
+	busy(w, "web1");
+	vm_resume(w, "web1");
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	result(w, "web1", rc, RUNNING);
+	observed(w, 1, "web1", PAUSED, HV__CAUSE__CAUSE_NONE);
+	state = vm(w, "web1")->state;
+	world_free(w);
+	return state;
+}
+
+Test(brain_vm, a_resume_does_not_undo_a_later_pause)
+{
+	cr_assert_eq(after_needless_resume(8, vm_reboot, HV_OK), VM_PAUSED);
+	cr_assert_eq(after_needless_resume(8, vm_pause, HV_FAILED), VM_PAUSED);
+	cr_assert_eq(after_needless_resume(7, vm_reboot, HV_OK), VM_RESUMING);
+	cr_assert_eq(after_needless_resume(7, vm_pause, HV_FAILED), VM_RESUMING);
+}
+
+Test(brain_vm, a_resume_undoes_a_pause_that_is_under_way)
+{
+	struct world *w = world_with_web1(2, 1);
+
+	vm_pause(w, "web1");
+	vm_resume(w, "web1");
+	result(w, "web1", HV_OK, PAUSED);
+	assert_vm(w, "web1", VM_RESUMING, 1);
+	world_free(w);
+}
+
 Test(brain_vm, pause_and_resume)
 {
 	struct world *w = world_with_web1(2, 1);
