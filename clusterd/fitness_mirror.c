@@ -119,6 +119,9 @@ void fitness_mirror_take(struct fitness_mirror *m, const Hv__HvFitness *news)
 			    hv_xstrdup(v->disk_places[it->n_disk_places]);
 		m->again = true;
 	}
+	for (size_t i = 0; news->outdated && i < m->items.count; i++)
+		((struct item *)m->items.items[i])->serial = 0;
+	m->again |= news->outdated;
 }
 
 /* ---- to hypervisord */

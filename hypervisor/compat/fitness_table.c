@@ -26,7 +26,8 @@ struct shared {
 	uint64_t wanted_us; /* when a definition named it last */
 	uint64_t probed_us; /* when the probe began that has answered last; 0: none has */
 	uint64_t pause_us;  /* no probe before then */
-	uint64_t down_us;   /* of servers: since when no probe has reached one; 0: the last has */
+	uint64_t
+	    down_us; /* since when no probe has reached the path or a server; 0: the last has */
 	TAILQ_ENTRY(shared) link;
 };
 
@@ -45,7 +46,7 @@ TAILQ_HEAD(vm_queue, checked);
 
 struct fitness_table {
 	void *needs_by_value, *vms_by_uuid; /* tsearch(3) */
-	struct need_queue needs;	    /* the latest wanted first */
+	struct need_queue needs;	    /* the latest wanted first, those that hang last */
 	struct vm_queue vms;
 	size_t n_paths, n_definitions;
 	struct fitness_probe probes[FITNESS_LANES];
@@ -266,6 +267,19 @@ static struct fitness_probe *probe_of(struct fitness_table *t, const struct shar
 	return unused;
 }
 
+/* The storage watch misses a base that only an image's header names, so an answer has to expire. */
+static void expire(struct fitness_table *t, struct shared *s, uint64_t now_us)
+{
+	if (!need_is_path(s->need.kind) || !s->down_us || now_us - s->down_us < FITNESS_OUTAGE_US ||
+	    (s->need.obstacle && s->probed_us >= s->wanted_us))
+		return;
+	free(s->need.obstacle);
+	s->need.obstacle =
+	    hv_xasprintf("%s, or a file that it needs, does not answer", s->need.value);
+	s->probed_us = now_us;
+	t->news = true;
+}
+
 size_t fitness_table_due(struct fitness_table *t, uint64_t now_us, bool may_hang,
 			 struct fitness_probe *ret[FITNESS_LANES])
 {
@@ -275,6 +289,7 @@ size_t fitness_table_due(struct fitness_table *t, uint64_t now_us, bool may_hang
 		bool left_out = !may_hang && s->pause_us && need_is_path(s->need.kind);
 		struct fitness_probe *p = !left_out && is_due(t, s, now_us) ? probe_of(t, s) : NULL;
 
+		expire(t, s, now_us);
 		if (!p || p->began_us ||
 		    p->needs.count ==
 			(s->need.kind == NEED_DEFINITION ? PROBE_DEFINITIONS : PROBE_NEEDS))
@@ -318,19 +333,32 @@ static void take_server_answer(struct fitness_table *t, struct shared *s, struct
 	s->pause_us = now_us + (s->down_us ? FITNESS_SERVER_DOWN_US : FITNESS_SERVER_UP_US);
 }
 
+static void take_silence(struct fitness_table *t, struct shared *s, uint64_t began_us,
+			 uint64_t now_us)
+{
+	s->pause_us = now_us + (need_is_path(s->need.kind) ? FITNESS_SILENT_US : LIBVIRT_AGAIN_US);
+	if (!s->down_us)
+		s->down_us = began_us;
+	TAILQ_REMOVE(&t->needs, s, link);
+	TAILQ_INSERT_TAIL(&t->needs, s, link);
+	t->news = true;
+}
+
 void fitness_table_probed(struct fitness_table *t, struct fitness_probe *probe, uint64_t now_us)
 {
-	for (struct need *n = probe->needs.at; n < probe->needs.at + probe->needs.count; n++) {
+	/* Backwards: the first unanswered path is the one that hangs, and must be tried last. */
+	for (size_t i = probe->needs.count; i-- > 0;) {
+		struct need *n = &probe->needs.at[i];
 		struct shared *s = find(n, &t->needs_by_value, need_cmp);
 
-		if (n->answered && n->kind == NEED_SERVERS)
+		if (!n->answered) {
+			take_silence(t, s, probe->began_us, now_us);
+		} else if (n->kind == NEED_SERVERS) {
 			take_server_answer(t, s, n, probe->began_us, now_us);
-		else if (n->answered)
+		} else {
 			take_answer(t, s, n, probe->began_us);
-		else
-			s->pause_us =
-			    now_us + (need_is_path(n->kind) ? FITNESS_SILENT_US : LIBVIRT_AGAIN_US);
-		t->news |= !n->answered;
+			s->down_us = 0;
+		}
 		release(t, s);
 	}
 	needs_done(&probe->needs);

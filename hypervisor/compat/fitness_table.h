@@ -20,7 +20,7 @@
  */
 #define FITNESS_SERVER_UP_US (60 * HV_US_PER_S)
 #define FITNESS_SERVER_DOWN_US (10 * HV_US_PER_S)
-#define FITNESS_OUTAGE_US (30 * HV_US_PER_S)
+#define FITNESS_OUTAGE_US (30 * HV_US_PER_S) /* also of a path that does not answer */
 
 /* A definition as it was parsed. */
 struct fitness_vm {

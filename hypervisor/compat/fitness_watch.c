@@ -12,10 +12,14 @@
 #include "proto/message.h"
 #include "proto/thread.h"
 
+#include <sys/stat.h>
+
 #define GATHER_MS 20 /* results of this time are looked at together */
 #define LOOK_MS 1000
 #define HANGING_MAX 16 /* processes that a dead storage does not let die */
 #define TELL_MAX 512   /* verdicts of one message */
+#define PACKAGES "/var/lib/dpkg/status"
+#define PACKAGES_CALM_US (10 * HV_US_PER_S) /* dpkg writes that file many times in a run */
 
 struct fitness_watch {
 	qb_loop_t *loop;
@@ -25,6 +29,8 @@ struct fitness_watch {
 	struct fitness_table *table;
 	qb_loop_timer_handle timer;
 	bool soon;
+	time_t packages;      /* the modification time of PACKAGES */
+	uint64_t packages_us; /* when that has changed; 0: clusterd knows */
 };
 
 /* The work of a thread: `batch` is parsed into `vms`, or `probe` is carried out. */
@@ -160,6 +166,27 @@ static void *run_probe(void *data)
 	return NULL;
 }
 
+static time_t packages_time(void)
+{
+	struct stat st;
+
+	return stat(PACKAGES, &st) == 0 ? st.st_mtime : 0;
+}
+
+/* Another QEMU or libvirt may lack a device model that a definition names. */
+static bool packages_have_changed(struct fitness_watch *w)
+{
+	time_t latest = packages_time();
+
+	if (latest != w->packages)
+		w->packages_us = mono_us();
+	w->packages = latest;
+	if (!w->packages_us || mono_us() - w->packages_us < PACKAGES_CALM_US)
+		return false;
+	w->packages_us = 0;
+	return true;
+}
+
 static void look(void *data)
 {
 	struct fitness_watch *w = data;
@@ -172,7 +199,8 @@ static void look(void *data)
 	w->soon = false;
 	news.vms = verdicts;
 	news.n_vms = fitness_table_news(w->table, verdicts, TELL_MAX);
-	if (news.n_vms)
+	news.outdated = packages_have_changed(w);
+	if (news.n_vms || news.outdated)
 		tell_fitness(w->link, &news);
 	for (size_t i = fitness_table_due(w->table, mono_us(), may_hang, probes); i-- > 0;) {
 		struct work *work = hv_xcalloc(1, sizeof(*work));
@@ -193,6 +221,7 @@ struct fitness_watch *fitness_watch_new(qb_loop_t *loop, struct mailbox *mailbox
 				    .mailbox = mailbox,
 				    .conn = conn,
 				    .link = link,
-				    .table = fitness_table_new()};
+				    .table = fitness_table_new(),
+				    .packages = packages_time()};
 	return w;
 }

@@ -8,7 +8,10 @@
  *
  * Threads probe, one for libvirt, one for definitions, one for each folder, and one for the servers of
  * a network disk (fitness_table.h has their periods). So a storage that hangs delays only its own VMs,
- * which keep their verdicts or get none. Main loop only.
+ * which count as unfit after 30 s. Main loop only.
+ *
+ * libvirt is asked once whether it accepts a definition. When the host's packages have changed, clusterd
+ * is asked for all definitions again.
  */
 #ifndef HV_HYPERVISOR_COMPAT_FITNESS_WATCH_H
 #define HV_HYPERVISOR_COMPAT_FITNESS_WATCH_H

@@ -136,6 +136,11 @@ static bool has_usb(const char *id)
 	return has;
 }
 
+static bool has_interface(const char *name)
+{
+	return if_nametoindex(name) != 0 || errno != ENODEV;
+}
+
 /* Names, wildcards and loopback addresses count as the host's. */
 static bool has_address(const char *text)
 {
@@ -184,16 +189,36 @@ static char *lack_object(const struct need *n, int code)
 	return hv_xasprintf("libvirt has no %s %s", kinds[n->kind].noun, n->value);
 }
 
+/* A network on a bridge or interface of the host is active even if that does not exist. */
+static char *lack_uplink(const struct need *n, const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+	_cleanup_values_ struct xpath_values names = xpath_all(
+	    doc,
+	    "/network[forward/@mode='bridge']/bridge/@name | /network/forward[@mode='bridge' or "
+	    "@mode='private' or @mode='vepa' or @mode='passthrough']/interface/@dev");
+
+	for (size_t i = 0; i < names.count; i++)
+		if (has_interface(names.at[i]))
+			return NULL;
+	return names.count ? hv_xasprintf("libvirt's network %s needs %s, which does not exist",
+					  n->value, names.at[0])
+			   : NULL;
+}
+
 static char *lack_network(virConnectPtr v, const struct need *n)
 {
 	virNetworkPtr network = virNetworkLookupByName(v, n->value);
+	_cleanup_free_ char *xml = NULL;
 	bool stopped;
 
 	if (!network)
 		return lack_object(n, VIR_ERR_NO_NETWORK);
 	stopped = virNetworkIsActive(network) == 0;
+	xml = virNetworkGetXMLDesc(network, 0);
 	virNetworkFree(network);
-	return stopped ? hv_xasprintf("libvirt's network %s is not started", n->value) : NULL;
+	return stopped ? hv_xasprintf("libvirt's network %s is not started", n->value)
+		       : lack_uplink(n, xml);
 }
 
 static char *lack_filter(virConnectPtr v, const struct need *n)
@@ -365,8 +390,7 @@ static char *lack(virConnectPtr v, const struct need *n)
 		return lack_security(v, n);
 	case NEED_BRIDGE:
 	case NEED_INTERFACE:
-		return lack_if(if_nametoindex(n->value) == 0 && errno == ENODEV, n,
-			       "does not exist");
+		return lack_if(!has_interface(n->value), n, "does not exist");
 	case NEED_NETWORK:
 		return lack_network(v, n);
 	case NEED_FILTER:

@@ -105,12 +105,11 @@ static void add_folder_of(const struct reader *r, const char *path, const char *
 	add_used(r, NEED_FOLDER, dirname(copy), use);
 }
 
-static bool libvirt_may_drop(const struct reader *r, const struct kept *k)
+/* libvirt drops a missing "requisite" device at a migration or restore, but not at a boot. */
+static bool libvirt_may_drop(const struct reader *r, xmlNodePtr device)
 {
-	xmlNodePtr disk = device_find(r->doc, k->target);
-
-	return tree_is(disk, "source", "startupPolicy", "optional") ||
-	       tree_is(disk, "source", "startupPolicy", "requisite");
+	return tree_is(device, "source", "startupPolicy", "optional") ||
+	       (!r->next && tree_is(device, "source", "startupPolicy", "requisite"));
 }
 
 /* A spare medium counts too: a migration needs it, and a change must not name a missing one. */
@@ -141,8 +140,8 @@ static void read_kept(const struct reader *r, const struct kept *k)
 	bool made_by_libvirt = k->kind == KEPT_LOG || (k->kind == KEPT_NVRAM && !k->local);
 	_cleanup_free_ char *use = NULL, *volume = NULL;
 
-	if (!*k->path || !(is_image || made_by_libvirt) || libvirt_may_drop(r, k) ||
-	    (r->next && k->spare))
+	if (!*k->path || !(is_image || made_by_libvirt) || (r->next && k->spare) ||
+	    libvirt_may_drop(r, device_find(r->doc, k->target)))
 		return;
 	use = is_image ? use_of_image(r, k) : NULL;
 	if (*k->pool)
@@ -167,9 +166,6 @@ static unsigned long number(xmlNodePtr n, const char *child, const char *attribu
 
 static void read_usb(const struct reader *r, xmlNodePtr source)
 {
-	if (*tree_get(source, NULL, "startupPolicy") &&
-	    !tree_is(source, NULL, "startupPolicy", "mandatory"))
-		return;
 	if (tree_child(source, "vendor"))
 		addf(r, NEED_USB, "%04lx:%04lx", number(source, "vendor", "id"),
 		     number(source, "product", "id"));
@@ -188,7 +184,7 @@ static void read_hostdev(const struct reader *r, xmlNodePtr device)
 		addf(r, NEED_PCI, "%04lx:%02lx:%02lx.%lx", number(source, "address", "domain"),
 		     number(source, "address", "bus"), number(source, "address", "slot"),
 		     number(source, "address", "function"));
-	else if (tree_is(device, NULL, "type", "usb"))
+	else if (tree_is(device, NULL, "type", "usb") && !libvirt_may_drop(r, device))
 		read_usb(r, source);
 	else if (tree_is(device, NULL, "type", "mdev"))
 		addf(r, NEED_DEVICE, "/sys/bus/mdev/devices/%s",

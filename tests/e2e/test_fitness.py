@@ -80,3 +80,14 @@ def test_hosts_that_cannot_start_a_vm(lab):
     wait_until(lambda: cluster.vms()["web"]["node"] == "host3" and cluster.vms()["web"]["state"] == "running", PATIENCE, "web on host3")
     assert lab.exec("host2", "test", "-e", "/var/log/libvirt/qemu/web.log", check=False).returncode, "host2 was not tried"
     assert cluster.vms()["db"]["state"] == "blocked", "host3's file of the same name is not its disk"
+
+
+def test_a_network_without_its_bridge(lab, cluster):
+    (lab.shared / "lan.xml").write_text("<network><name>lan</name><forward mode='bridge'/><bridge name='br7'/></network>")
+    for host in lab.hosts:
+        lab.exec(host, "virsh", "net-create", "/srv/vms/lan.xml")
+    lab.exec("host1", "ip", "link", "add", "br7", "type", "bridge")
+    add(lab, cluster, "web", NIC.replace("'bridge'><source bridge='br7'", "'network'><source network='lan'"))
+    wait_protection(cluster, "web", "unprotected", "host2, host3: libvirt's network lan needs br7")
+    lab.exec("host3", "ip", "link", "add", "br7", "type", "bridge")
+    wait_protection(cluster, "web", "protected")

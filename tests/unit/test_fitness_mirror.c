@@ -121,6 +121,20 @@ Test(fitness_mirror, only_differences_are_proposed)
 	cr_assert_eq(n_dropped, 1);
 }
 
+Test(fitness_mirror, definitions_are_checked_again_after_an_update_of_packages)
+{
+	Hv__HvFitness news = HV__HV_FITNESS__INIT;
+
+	run_for(HV_US_PER_S);
+	verdict(0, "");
+	cr_assert_eq(web1_on_host2(), FITNESS_FIT);
+	news.outdated = true;
+	fitness_mirror_take(m, &news);
+	cr_assert(web1_on_host2() == FITNESS_FIT && n_sent == 2);
+	verdict(1, "libvirt refuses the definition");
+	cr_assert_eq(web1_on_host2(), FITNESS_UNFIT);
+}
+
 Test(fitness_mirror, a_verdict_that_keeps_a_vm_down_is_withdrawn)
 {
 	run_for(HV_US_PER_S);

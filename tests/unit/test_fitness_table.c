@@ -44,8 +44,11 @@ static void define(unsigned number, const char *folder)
 
 static void answer(struct fitness_probe *p)
 {
+	bool hung = false;
+
 	for (struct need *n = p->needs.at; n < p->needs.at + p->needs.count; n++) {
-		n->answered = strncmp(n->value, hangs, strlen(hangs)) != 0;
+		hung |= strncmp(n->value, hangs, strlen(hangs)) == 0;
+		n->answered = !hung;
 		if (strncmp(n->value, missing, strlen(missing)) == 0)
 			n->obstacle = hv_xasprintf("no %s", n->value);
 		probed++;
@@ -111,6 +114,30 @@ Test(fitness_table, a_storage_that_hangs_holds_up_its_own_vms_only)
 	cr_assert_eq(fitness_table_due(t, now_us, false, probes), 0);
 	hangs = "-";
 	cr_assert(after(0) == 1 && news[0]->serial == 2);
+}
+
+Test(fitness_table, a_file_that_stays_silent_is_an_obstacle)
+{
+	define(1, "/nas");
+	cr_assert_eq(after(0), 1);
+	hangs = "/nas";
+	cr_assert_eq(after(FITNESS_MET_US), 0);
+	cr_assert(after(FITNESS_OUTAGE_US) == 1 && strstr(news[0]->obstacle, "does not answer"));
+	define(2, "/nas");
+	cr_assert_eq(after(0), 0);
+	cr_assert(after(FITNESS_OUTAGE_US) == 1 && news[0]->serial == 2, "it has never answered");
+	hangs = "-";
+	cr_assert(after(FITNESS_SILENT_US) == 2 && !*news[0]->obstacle && !*news[1]->obstacle);
+	cr_assert_eq(after(FITNESS_OUTAGE_US), 0);
+}
+
+Test(fitness_table, a_file_that_hangs_does_not_hide_the_others_of_its_folder)
+{
+	for (unsigned i = 1; i <= 3; i++)
+		define(i, "/srv");
+	hangs = "/srv/3";
+	cr_assert_eq(after(0), 0, "the latest VM is probed first");
+	cr_assert(after(FITNESS_SILENT_US) == 2 && !*news[0]->obstacle && !*news[1]->obstacle);
 }
 
 Test(fitness_table, thousands_of_vms_share_a_bridge_and_few_processes)

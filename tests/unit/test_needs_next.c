@@ -105,6 +105,18 @@ Test(needs_next, devices_need_programs_and_sockets)
 	expect(NEED_PROGRAM, "no-such-program", "is not installed");
 }
 
+#define USB(policy)                                                                                \
+	VM("<hostdev type='usb'><source startupPolicy='" policy                                    \
+	   "'><vendor id='1'/></source></hostdev>")
+
+Test(needs_next, a_requisite_device_is_needed_for_a_boot)
+{
+	cr_assert(needs(USB("requisite"), NEED_USB, NULL, NULL));
+	cr_assert_not(needs(USB("optional"), NEED_USB, NULL, NULL));
+	cr_assert(needs(VM(DISK("<source file='/a' startupPolicy='requisite'/>")), NEED_FILE, NULL,
+			NULL));
+}
+
 Test(needs_next, libvirt_and_qemu_are_asked_what_they_have)
 {
 	expect(NEED_DRIVER, "nbd", NULL);
