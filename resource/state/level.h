@@ -94,6 +94,7 @@
 	X(STORAGES, 5, "named storages, which each host has to show")                              \
 	X(ROLL, 7, "updating the hosts one after the other")                                       \
 	X(RESUME_ONCE, 8, "'vm resume' does not undo a pause that comes later")                    \
+	X(DISK_PLACES, 8, "a VM stays tied to its local disk while its other places change")       \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {

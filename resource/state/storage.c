@@ -254,12 +254,26 @@ static void drop_user(struct cluster *c, const char *place)
 		storage_delete(c, s);
 }
 
+/* The VM's disk_places, as bits of another list of places. */
+static uint32_t disk_places_in(const struct vm *vm, char *const *places, size_t count)
+{
+	uint32_t bits = 0;
+
+	for (size_t i = 0; i < vm->n_storage; i++)
+		for (size_t k = 0; k < count && (vm->fitness.disk_places & 1U << i); k++)
+			if (strcmp(vm->storage[i], places[k]) == 0)
+				bits |= 1U << k;
+	return bits;
+}
+
 void storage_needs(struct cluster *c, struct vm *vm, char *const *places, size_t count,
 		   uint32_t media_places)
 {
 	char **copies = count ? hv_xcalloc(count, sizeof(char *)) : NULL;
 
 	storages_inherit(c);
+	if (gate_open(c, GATE_DISK_PLACES))
+		vm->fitness.disk_places = disk_places_in(vm, places, count);
 	/* The new places first, so that a storage that stays is not made again. */
 	for (size_t i = 0; i < count; i++) {
 		copies[i] = hv_xstrdup(places[i]);

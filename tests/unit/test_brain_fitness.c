@@ -70,14 +70,16 @@ static void lose_host1(void)
 	fence_result(w, 1, HV_OK);
 }
 
-static void change_devices(void)
+static void change_places(const char *name, char **places, size_t count)
 {
 	Hv__VmDefinition d = HV__VM_DEFINITION__INIT;
 	Hv__Event ev = HV__EVENT__INIT;
 
 	d.node = 1;
-	d.uuid = (char *)uuid_of("web1");
-	d.epoch = vm(w, "web1")->epoch;
+	d.uuid = (char *)uuid_of(name);
+	d.epoch = vm(w, name)->epoch;
+	d.storage = places;
+	d.n_storage = count;
 	d.changes = "<changes/>";
 	ev.body_case = HV__EVENT__BODY_VM_DEFINITION;
 	ev.vm_definition = &d;
@@ -93,7 +95,7 @@ Test(fitness, a_verdict_counts_for_its_definition_only)
 	cr_assert(of("web1", 2) == FITNESS_UNFIT && of("web1", 3) == FITNESS_FIT);
 	cr_assert_not(fitness_awaited(w->c, vm(w, "web1")));
 	cr_assert(journal_has(w, "node host2", "fit", "unfit"));
-	change_devices();
+	change_places("web1", NULL, 0);
 	says_of(3, "web1", former, "");
 	cr_assert(of("web1", 2) == FITNESS_UNCHECKED && of("web1", 3) == FITNESS_UNCHECKED);
 	says(1, "web1", "");
@@ -318,6 +320,13 @@ static void stop(const char *name)
 {
 	vm_stop(w, name, false);
 	all_succeed(w);
+}
+
+Test(fitness, a_local_disk_still_ties_its_vm_when_another_place_is_added)
+{
+	run_local_vm("host1");
+	change_places("db", (char *[]){"/a", OWN}, 2);
+	cr_assert(vm(w, "db")->n_storage == 2 && fitness_lacks_disk(w->c, vm(w, "db"), node(w, 2)));
 }
 
 Test(fitness, a_disk_in_a_folder_that_may_be_local_is_made_where_the_vm_ran)
