@@ -28,6 +28,7 @@ enum {
 	PHASE_ASKED_AGENT = 4,
 	PHASE_FAILED = 8,
 	PHASE_LOCKED = 16,
+	PHASE_PAUSED = 32,
 };
 #define TRIES_SHIFT 8
 #define RESUME_TRIES 20
@@ -293,10 +294,11 @@ static enum job_step absent(struct job *j, virConnectPtr v, const struct sight *
 {
 	undefine_if_defined(v, j, s);
 	firmware_flush(j->uuid);
-	return job_finish(j, HV_OK, "%s",
-			  j->kind == HV_JOB_STOP && (j->phase & PHASE_DESTROYED)
-			      ? "the guest did not shut down in time and was destroyed"
-			      : "");
+	if (j->kind != HV_JOB_STOP || !(j->phase & PHASE_DESTROYED))
+		return job_finish(j, HV_OK, "%s", "");
+	return job_finish(j, HV_OK, "the guest %s and was destroyed",
+			  j->phase & PHASE_PAUSED ? "was paused, could not shut down,"
+						  : "did not shut down in time");
 }
 
 /*
@@ -442,6 +444,8 @@ static enum job_step stop_step(struct job *j, virConnectPtr v, struct sight *s)
 		return resume_to_ask(j, v);
 	if (s->observed == HV__OBSERVED__OBSERVED_UNKNOWN && mono_us() < grace_end_us(j))
 		return job_wait(j, LIFECYCLE_AGAIN_MS);
+	if (s->observed == HV__OBSERVED__OBSERVED_PAUSED)
+		j->phase |= PHASE_PAUSED;
 	return destroy_step(j, v, s);
 }
 
