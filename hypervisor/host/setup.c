@@ -215,14 +215,15 @@ static bool has_tls_socket(const char *root)
  * Reports nothing if libvirtd does not run. Certificates come first, because libvirtd would not
  * start with a TLS socket without them.
  */
-static void look_at_listener(const struct setup_place *place, struct setup_seen *s)
+static void look_at_listener(const struct setup_place *place, const char *listeners,
+			     struct setup_seen *s)
 {
 	static const char silent[] = "libvirtd takes no connections by TLS (port 16514), so no VM "
 				     "can move here live; ";
 
 	if ((!listens(place, "/run/libvirt/libvirt-sock") &&
 	     !listens(place, "/var/run/libvirt/libvirt-sock")) ||
-	    addresses_listens(place->net, "", ADDRESSES_TLS_PORT))
+	    addresses_listens(listeners, "", ADDRESSES_TLS_PORT))
 		return;
 	SAY(s->listener, "%s%s", silent,
 	    has_tls_socket(place->root)
@@ -231,12 +232,13 @@ static void look_at_listener(const struct setup_place *place, struct setup_seen 
 		: "set listen_tls = 1 in " CONF_LIBVIRTD ", and start libvirtd with --listen");
 }
 
-static void look_at_certificates(const struct setup_place *place, struct setup_seen *s)
+static void look_at_certificates(const struct setup_place *place, const char *listeners,
+				 struct setup_seen *s)
 {
 	_cleanup_free_ char *text = pki_fault(place->root, place->host, place->now_s);
 
 	if (!text) {
-		look_at_listener(place, s);
+		look_at_listener(place, listeners, s);
 		text = pki_ends_soon(place->root, place->host, place->now_s);
 	}
 	if (text)
@@ -261,14 +263,15 @@ static void look_at_names(const struct setup_place *place, const struct pki_node
 	}
 }
 
-static void look_at_addresses(const struct setup_place *place, struct setup_seen *s)
+static void look_at_addresses(const struct setup_place *place, const char *listeners,
+			      struct setup_seen *s)
 {
 	_cleanup_free_ struct pki_nodes *nodes = hv_xcalloc(1, sizeof(*nodes));
 	const struct pki_node *self;
 
 	pki_nodes_read(place->root, nodes);
 	self = pki_node_of(nodes, place->host);
-	addresses_find(place->root, place->net, self, &s->at);
+	addresses_find(place->root, listeners, self, &s->at);
 	addresses_host_uuid(place->root, s->host_uuid);
 	look_at_names(place, nodes, self, s);
 }
@@ -322,10 +325,12 @@ static void look_at_locks(const struct setup_place *place, struct setup_seen *s)
 
 void setup_look(const struct setup_place *place, struct setup_seen *ret)
 {
+	_cleanup_free_ char *listeners = addresses_listeners(place->net);
+
 	memset(ret, 0, sizeof(*ret));
 	look_at_hook(place, ret);
-	look_at_certificates(place, ret);
-	look_at_addresses(place, ret);
+	look_at_certificates(place, listeners, ret);
+	look_at_addresses(place, listeners, ret);
 	look_at_locks(place, ret);
 }
 

@@ -30,28 +30,52 @@ static bool in_hex(const char *address, size_t words, char ret[WORDS * 8 + 1])
 	return true;
 }
 
-static bool listens_in(const char *net, size_t words, const char *address, unsigned port)
+static void read_table(const char *net, const char *name, FILE *out)
 {
-	_cleanup_free_ char *path = hv_xasprintf("%s/%s", net, words == 1 ? "tcp" : "tcp6");
-	char line[512], on[WORDS * 8 + 1], wanted[WORDS * 8 + 1] = "";
-	bool numeric = in_hex(address, words, wanted), found = false;
-	unsigned at, state;
+	_cleanup_free_ char *path = hv_xasprintf("%s/%s", net, name);
+	char line[512], on[WORDS * 8 + 1];
+	unsigned port, state;
 	FILE *f = fopen(path, "re");
 
-	while (f && !found && fgets(line, sizeof(line), f))
-		found =
-		    sscanf(line, " %*u: %32[0-9A-F]:%x %*[0-9A-F]:%*x %x", on, &at, &state) == 3 &&
-		    at == port && state == LISTENING &&
-		    (!*address || strspn(on, "0") == strlen(on) ||
-		     (numeric && strcmp(on, wanted) == 0));
+	while (f && fgets(line, sizeof(line), f))
+		if (sscanf(line, " %*u: %32[0-9A-F]:%x %*[0-9A-F]:%*x %x", on, &port, &state) ==
+			3 &&
+		    state == LISTENING)
+			fprintf(out, " %s:%u ", on, port);
 	if (f)
 		fclose(f);
-	return found;
 }
 
-bool addresses_listens(const char *net, const char *address, unsigned port)
+char *addresses_listeners(const char *net)
 {
-	return listens_in(net, 1, address, port) || listens_in(net, WORDS, address, port);
+	char *listeners = NULL;
+	size_t size;
+	FILE *out = open_memstream(&listeners, &size);
+
+	hv_assert(out);
+	read_table(net, "tcp", out);
+	read_table(net, "tcp6", out);
+	hv_assert(fclose(out) == 0);
+	return listeners;
+}
+
+static bool is_bound(const char *listeners, size_t words, const char *address, unsigned port)
+{
+	char hex[WORDS * 8 + 1];
+	_cleanup_free_ char *entry =
+	    in_hex(address, words, hex) ? hv_xasprintf(" %s:%u ", hex, port) : NULL;
+
+	return entry && strstr(listeners, entry);
+}
+
+bool addresses_listens(const char *listeners, const char *address, unsigned port)
+{
+	_cleanup_free_ char *anywhere = hv_xasprintf(":%u ", port);
+
+	if (!*address)
+		return strstr(listeners, anywhere);
+	return is_bound(listeners, 1, "0.0.0.0", port) || is_bound(listeners, WORDS, "::", port) ||
+	       is_bound(listeners, 1, address, port) || is_bound(listeners, WORDS, address, port);
 }
 
 /* ---- addresses */
@@ -77,15 +101,16 @@ static const char *ring_address(const struct pki_node *self)
 	return job_address_valid(address) ? address : "";
 }
 
-void addresses_find(const char *root, const char *net, const struct pki_node *self,
+void addresses_find(const char *root, const char *listeners, const struct pki_node *self,
 		    struct addresses *ret)
 {
 	const char *ring = self ? ring_address(self) : "";
 
 	memset(ret, 0, sizeof(*ret));
-	if (*ring && addresses_listens(net, ring, ADDRESSES_TCP_PORT))
+	if (*ring && addresses_listens(listeners, ring, ADDRESSES_TCP_PORT))
 		snprintf(ret->tcp, sizeof(ret->tcp), "%s", ring);
-	if (*ring && addresses_listens(net, ring, ADDRESSES_TLS_PORT) && pki_covers(root, ring))
+	if (*ring && addresses_listens(listeners, ring, ADDRESSES_TLS_PORT) &&
+	    pki_covers(root, ring))
 		snprintf(ret->tls, sizeof(ret->tls), "%s", ring);
 	if (!of_qemu_conf(root, "migration_host", ret->memory) &&
 	    !of_qemu_conf(root, "migration_address", ret->memory))

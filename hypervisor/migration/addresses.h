@@ -26,12 +26,19 @@ struct addresses {
 	char tls[HV_NAME_MAX + 1], tcp[HV_NAME_MAX + 1]; /* libvirtd's; "": use the name */
 	char memory[HV_NAME_MAX + 1];			 /* QEMU's; "": libvirt tells it */
 };
-/* `net`: /proc/net; `self`: NULL, not known. */
-void addresses_find(const char *root, const char *net, const struct pki_node *self,
+
+/*
+ * The TCP sockets that listen, for the two functions below; caller frees. `net`: /proc/net. The kernel
+ * walks its whole table of connections for each reading, which takes milliseconds even if that is empty.
+ */
+char *addresses_listeners(const char *net);
+
+/* `self`: NULL, not known. */
+void addresses_find(const char *root, const char *listeners, const struct pki_node *self,
 		    struct addresses *ret);
 
 /* Does a program take connections to this address and port? "": to any address of this host. */
-bool addresses_listens(const char *net, const char *address, unsigned port);
+bool addresses_listens(const char *listeners, const char *address, unsigned port);
 
 /*
  * Does the name lead to another address than the loopback's? May ask DNS, and wait for its answer.
