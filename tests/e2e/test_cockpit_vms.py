@@ -260,13 +260,22 @@ def test_snapshots(lab, cluster, page):
     page.do("Delete", within=page.find("group", "b"))
     assert parents() == {"a": "", "c": "a"}
 
+    # The merge fails midway if QEMU may not write to the base image.
+    base = file_of(lab, "db")
+    base.chmod(0o444)
+    page.do("Delete", within=page.find("group", "a"))
+    page.wait_text("Files of a deleted snapshot are not merged")
+    base.chmod(0o644)
+    page.press("Finish merge")
+    page.wait(lambda: not cluster.json("vm", "snapshot-list", "db")["merge_due"], "the merge is finished")
+    cluster.wait_settled()
+
     # The merge is refused while another program holds a lock on the base image.
     cluster.run("vm", "stop", "db", "--force", "--wait")
-    base = file_of(lab, "db")
     with lab.lock_kept("host1", f"/srv/vms/{base.relative_to(lab.shared)}"):
         page.do("Delete all snapshots")
         page.wait_text("Delete all snapshots: db: failed")
-    assert parents() == {"a": "", "c": "a"}
+    assert parents() == {"c": ""}
     page.do("Delete all snapshots")
     page.wait(lambda: list(base.parent.glob("*.qcow2")) == [base], "the overlays are merged")
 
