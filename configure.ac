@@ -47,8 +47,9 @@ AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors]
 
 HV_CFLAGS="-std=gnu17 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wswitch-enum -Wvla -Wundef -Wformat=2 -Wno-unused-parameter -fno-strict-aliasing -fvisibility=hidden"
 AS_IF([test "x$enable_werror" = xyes], [HV_CFLAGS="$HV_CFLAGS -Werror"])
+dnl Relocating the sanitizers' tables would double the page faults of each start, and labs start thousands of programs.
 AS_IF([test "x$enable_sanitize" = xyes], [HV_CFLAGS="$HV_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer"
-	HV_LDFLAGS="-fsanitize=address,undefined"])
+	HV_LDFLAGS="-fsanitize=address,undefined -no-pie"])
 AS_IF([test "x$enable_coverage" = xyes], [HV_CFLAGS="$HV_CFLAGS --coverage -DHV_COVERAGE -O0" HV_LDFLAGS="$HV_LDFLAGS --coverage"])
 AC_SUBST([HV_CFLAGS])
 AC_SUBST([HV_LDFLAGS])
