@@ -7,6 +7,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from dataclasses import replace
 from pathlib import Path
 
 from job import TOP, Pool, Test
@@ -86,13 +87,16 @@ def simulator() -> list[Test]:
 
 
 def others() -> list[Test]:
-    lint = Test("lint/all", Pool.IDLE, ("make", "-s", "lint"), True, (BUILD_OF[ORDINARY],), ORDINARY, {"LINT_ALL": "1"})
+    changed = Test("lint/changed", Pool.IDLE, ("make", "-s", "lint"), True, (BUILD_OF[ORDINARY],), ORDINARY,
+                   {"LINT_ALL": "1", "LINT_CHANGED": "1"})
+    # Two runs of make lint in one folder would remove each other's distdir.
+    lint = replace(changed, name="lint/all", short=False, needs=(changed.name,), env={"LINT_ALL": "1"})
     fuzz = Test("fuzz/libfuzzer", Pool.IDLE, ("../tests/fuzz/fuzzers", "run", "10000"), False, ("build/fuzzers",), ORDINARY)
     model = [Test("model/" + re.sub(r"\W+", "-", name), Pool.IDLE, ("tests/model/run", name))
              for name in output("tests/model/run", "--list").splitlines()]
     bench = [Test(f"bench/{name}", Pool.ALONE, ("tests/bench/run", "--short", ORDINARY, name), False, ("build/benchmarks",))
              for name in output("tests/bench/run", "--list").split()]
-    return [lint, fuzz, *model, *bench]
+    return [changed, lint, fuzz, *model, *bench]
 
 
 def end_to_end_test(node: str, marks: dict[str, list[str]], batch: str) -> Test:
