@@ -448,16 +448,10 @@ struct answer admin_vm_save(struct cluster *c, const char *actor, const Hv__VmSa
 	return a;
 }
 
-static bool is_being_paused(struct cluster *c, const struct vm *vm)
-{
-	return vm->op &&
-	       (!gate_open(c, GATE_RESUME_ONCE) || op_get(c, vm->op)->kind == OP_VM_PAUSE);
-}
-
 static struct answer want_paused(struct cluster *c, struct vm *vm, const char *actor, bool paused)
 {
 	vm->want_paused = paused;
-	vm->arriving = !paused && (vm->state != VM_RUNNING || is_being_paused(c, vm));
+	vm->arriving = !paused && (vm->state != VM_RUNNING || vm_is_being_paused(c, vm));
 	if (vm->retry_us)
 		vm_set_retry(c, vm, 0);
 	vm_reason(c, vm, asked(actor));

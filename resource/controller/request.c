@@ -235,7 +235,7 @@ static void overdue(struct cluster *c, struct vm *vm, const struct operation *re
 			 (unsigned long long)((c->now_us - req->began_us) / HV_US_PER_S),
 			 vm_state_name(vm->state), why, goes_on(vm, r));
 
-	if (r == REQ_PAUSE && !vm->op)
+	if (r == REQ_PAUSE && !vm_is_being_paused(c, vm))
 		vm->want_paused = false; /* a pause is asked for once, not for ever */
 	if (r == REQ_RESET)
 		guest_ask_reset(c, vm, false);

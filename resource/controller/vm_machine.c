@@ -125,6 +125,12 @@ void vm_again_later(struct cluster *c, struct vm *vm, struct why why)
 	vm_touch(c, vm);
 }
 
+bool vm_is_being_paused(struct cluster *c, const struct vm *vm)
+{
+	return vm->op &&
+	       (!gate_open(c, GATE_RESUME_ONCE) || op_get(c, vm->op)->kind == OP_VM_PAUSE);
+}
+
 /* ---- facts */
 
 void vm_running(struct cluster *c, struct vm *vm, struct why why)

@@ -308,7 +308,8 @@ static void pause_result(struct cluster *c, struct vm *vm, const struct operatio
 		vm_absent(c, vm, WHY(GONE, .subject = node_name(c, vm->node)));
 	} else {
 		vm->want_paused = false; /* a pause is asked for once, not for ever */
-		if (gate_open(c, GATE_RESUME_ONCE))
+		if (gate_open(c, GATE_RESUME_ONCE) &&
+		    res->observed == HV__OBSERVED__OBSERVED_RUNNING)
 			vm->arriving = false;
 		vm_touch(c, vm);
 		request_end(c, vm, res->rc ? res->rc : HV_FAILED, res->text);

@@ -267,6 +267,22 @@ Test(brain_vm, a_resume_does_not_undo_a_later_pause)
 	cr_assert_eq(after_needless_resume(7, vm_pause, HV_FAILED), VM_RESUMING);
 }
 
+Test(brain_vm, a_pause_that_has_timed_out_behind_a_reboot_is_dropped)
+{
+	struct world *w = world_with_web1(2, 1);
+	hv_op_id pause;
+
+	vm_set(w, "web1", "stop_timeout_s", "3000");
+	vm_reboot(w, "web1");
+	vm_pause(w, "web1");
+	pause = w->op;
+	tick(w, 1000000);
+	cr_assert_eq(op(w, pause)->rc, HV_TIMEOUT);
+	result(w, "web1", HV_OK, RUNNING);
+	cr_assert_null(vm_op(w, "web1"));
+	world_free(w);
+}
+
 Test(brain_vm, a_resume_undoes_a_pause_that_is_under_way)
 {
 	struct world *w = world_with_web1(2, 1);
