@@ -26,8 +26,8 @@ struct shared {
 	uint64_t wanted_us; /* when a definition named it last */
 	uint64_t probed_us; /* when the probe began that has answered last; 0: none has */
 	uint64_t pause_us;  /* no probe before then */
-	uint64_t
-	    down_us; /* since when no probe has reached the path or a server; 0: the last has */
+	uint64_t down_us;   /* of servers: since when no probe has reached one; 0: the last has */
+	unsigned misses; /* of a path: probes that it has left unanswered since its last answer */
 	TAILQ_ENTRY(shared) link;
 };
 
@@ -177,8 +177,9 @@ static bool judge(const struct checked *vm, char text[HV_OBSTACLE_MAX + 1])
 		    s->need.kind == NEED_SERVERS ? !s->probed_us : s->probed_us < vm->since_us;
 		size_t len = strlen(text);
 
-		/* Servers may take long to fail, and must not hold back another obstacle. */
-		if (old && !s->pause_us && s->need.kind != NEED_SERVERS)
+		/* Servers and definitions may take long, and must not hold back another obstacle. */
+		if (old && !s->pause_us && s->need.kind != NEED_SERVERS &&
+		    s->need.kind != NEED_DEFINITION)
 			return false;
 		if (old)
 			all = false;
@@ -267,19 +268,6 @@ static struct fitness_probe *probe_of(struct fitness_table *t, const struct shar
 	return unused;
 }
 
-/* The storage watch misses a base that only an image's header names, so an answer has to expire. */
-static void expire(struct fitness_table *t, struct shared *s, uint64_t now_us)
-{
-	if (!need_is_path(s->need.kind) || !s->down_us || now_us - s->down_us < FITNESS_OUTAGE_US ||
-	    (s->need.obstacle && s->probed_us >= s->wanted_us))
-		return;
-	free(s->need.obstacle);
-	s->need.obstacle =
-	    hv_xasprintf("%s, or a file that it needs, does not answer", s->need.value);
-	s->probed_us = now_us;
-	t->news = true;
-}
-
 size_t fitness_table_due(struct fitness_table *t, uint64_t now_us, bool may_hang,
 			 struct fitness_probe *ret[FITNESS_LANES])
 {
@@ -289,7 +277,6 @@ size_t fitness_table_due(struct fitness_table *t, uint64_t now_us, bool may_hang
 		bool left_out = !may_hang && s->pause_us && need_is_path(s->need.kind);
 		struct fitness_probe *p = !left_out && is_due(t, s, now_us) ? probe_of(t, s) : NULL;
 
-		expire(t, s, now_us);
 		if (!p || p->began_us ||
 		    p->needs.count ==
 			(s->need.kind == NEED_DEFINITION ? PROBE_DEFINITIONS : PROBE_NEEDS))
@@ -333,32 +320,51 @@ static void take_server_answer(struct fitness_table *t, struct shared *s, struct
 	s->pause_us = now_us + (s->down_us ? FITNESS_SERVER_DOWN_US : FITNESS_SERVER_UP_US);
 }
 
-static void take_silence(struct fitness_table *t, struct shared *s, uint64_t began_us,
-			 uint64_t now_us)
+/* The storage watch misses a base that only an image's header names, so an answer has to expire. */
+static void take_miss(struct fitness_table *t, struct shared *s, uint64_t began_us)
 {
-	s->pause_us = now_us + (need_is_path(s->need.kind) ? FITNESS_SILENT_US : LIBVIRT_AGAIN_US);
-	if (!s->down_us)
-		s->down_us = began_us;
-	TAILQ_REMOVE(&t->needs, s, link);
-	TAILQ_INSERT_TAIL(&t->needs, s, link);
+	struct need silence = {0};
+
+	if (++s->misses < FITNESS_MISSES)
+		return;
+	silence.obstacle =
+	    hv_xasprintf("%s, or a file that it needs, does not answer", s->need.value);
+	take_answer(t, s, &silence, began_us);
+}
+
+/*
+ * Paths are probed in turn, so the first unanswered one hangs. Those behind it may be sound, or on a
+ * storage that is only slow: they are blamed only if the probe has got nowhere.
+ */
+static void take_silence(struct fitness_table *t, struct shared *s, const struct fitness_probe *p,
+			 size_t i, uint64_t now_us)
+{
+	bool path = need_is_path(s->need.kind), first = i == 0 || p->needs.at[i - 1].answered;
+
+	if (path && (first || !p->needs.at[0].answered))
+		take_miss(t, s, p->began_us);
+	if (path && first) {
+		TAILQ_REMOVE(&t->needs, s, link);
+		TAILQ_INSERT_TAIL(&t->needs, s, link);
+	}
+	s->pause_us = now_us + (path ? FITNESS_SILENT_US : LIBVIRT_AGAIN_US);
 	t->news = true;
 }
 
 void fitness_table_probed(struct fitness_table *t, struct fitness_probe *probe, uint64_t now_us)
 {
-	/* Backwards: the first unanswered path is the one that hangs, and must be tried last. */
-	for (size_t i = probe->needs.count; i-- > 0;) {
+	for (size_t i = 0; i < probe->needs.count; i++) {
 		struct need *n = &probe->needs.at[i];
 		struct shared *s = find(n, &t->needs_by_value, need_cmp);
 
-		if (!n->answered) {
-			take_silence(t, s, probe->began_us, now_us);
-		} else if (n->kind == NEED_SERVERS) {
+		if (!n->answered)
+			take_silence(t, s, probe, i, now_us);
+		else if (n->kind == NEED_SERVERS)
 			take_server_answer(t, s, n, probe->began_us, now_us);
-		} else {
+		else
 			take_answer(t, s, n, probe->began_us);
-			s->down_us = 0;
-		}
+		if (n->answered)
+			s->misses = 0;
 		release(t, s);
 	}
 	needs_done(&probe->needs);

@@ -12,6 +12,7 @@
 #define FITNESS_UNMET_US (5 * HV_US_PER_S)
 #define FITNESS_MET_US (20 * HV_US_PER_S)
 #define FITNESS_SILENT_US (10 * HV_US_PER_S) /* after a probe that storage did not answer */
+#define FITNESS_MISSES 3		     /* such probes in a row make a path an obstacle */
 #define FITNESS_LANES 24		     /* probes at a time, each of another lane */
 
 /*
@@ -20,7 +21,7 @@
  */
 #define FITNESS_SERVER_UP_US (60 * HV_US_PER_S)
 #define FITNESS_SERVER_DOWN_US (10 * HV_US_PER_S)
-#define FITNESS_OUTAGE_US (30 * HV_US_PER_S) /* also of a path that does not answer */
+#define FITNESS_OUTAGE_US (30 * HV_US_PER_S)
 
 /* A definition as it was parsed. */
 struct fitness_vm {

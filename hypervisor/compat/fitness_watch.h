@@ -7,8 +7,8 @@
  * of files or refused definitions the periods grow, so that the load does not.
  *
  * Threads probe, one for libvirt, one for definitions, one for each folder, and one for the servers of
- * a network disk (fitness_table.h has their periods). So a storage that hangs delays only its own VMs,
- * which count as unfit after 30 s. Main loop only.
+ * a network disk (fitness_table.h has their periods). So a storage that hangs delays only the VMs
+ * of the folders that need it. Their files become obstacles after some tries. Main loop only.
  *
  * libvirt is asked once whether it accepts a definition. When the host's packages have changed, clusterd
  * is asked for all definitions again.

@@ -109,7 +109,7 @@ static void add_folder_of(const struct reader *r, const char *path, const char *
 static bool libvirt_may_drop(const struct reader *r, xmlNodePtr device)
 {
 	return tree_is(device, "source", "startupPolicy", "optional") ||
-	       (!r->next && tree_is(device, "source", "startupPolicy", "requisite"));
+	       (r->query->running && tree_is(device, "source", "startupPolicy", "requisite"));
 }
 
 /* A spare medium counts too: a migration needs it, and a change must not name a missing one. */

@@ -83,9 +83,13 @@ def test_hosts_that_cannot_start_a_vm(lab):
 
 
 def test_a_network_without_its_bridge(lab, cluster):
-    (lab.shared / "lan.xml").write_text("<network><name>lan</name><forward mode='bridge'/><bridge name='br7'/></network>")
-    for host in lab.hosts:
-        lab.exec(host, "virsh", "net-create", "/srv/vms/lan.xml")
+    networks = {"lan": "<forward mode='bridge'/><bridge name='br7'/>", "tap": "<forward mode='vepa'><interface dev='eth7'/></forward>"}
+    for name, uplink in networks.items():
+        (lab.shared / "net.xml").write_text(f"<network><name>{name}</name>{uplink}</network>")
+        for host in lab.hosts:
+            lab.exec(host, "virsh", "net-create", "/srv/vms/net.xml")
+    add(lab, cluster, "direct", NIC.replace("'bridge'><source bridge='br7'", "'network'><source network='tap'"), start=False)
+    wait_until(lambda: "network tap needs eth7" in cluster.run("vm", "explain", "direct").stdout, PATIENCE, "the missing interface")
     lab.exec("host1", "ip", "link", "add", "br7", "type", "bridge")
     add(lab, cluster, "web", NIC.replace("'bridge'><source bridge='br7'", "'network'><source network='lan'"))
     wait_protection(cluster, "web", "unprotected", "host2, host3: libvirt's network lan needs br7")

@@ -329,6 +329,15 @@ Test(fitness, a_local_disk_still_ties_its_vm_when_another_place_is_added)
 	cr_assert(vm(w, "db")->n_storage == 2 && fitness_lacks_disk(w->c, vm(w, "db"), node(w, 2)));
 }
 
+Test(fitness, level_7_kept_the_bits_of_the_former_places)
+{
+	world_free(w);
+	w = world_of_level(3, 7);
+	run_local_vm("host1");
+	change_places("db", (char *[]){"/a", OWN}, 2);
+	cr_assert_eq(vm(w, "db")->fitness.disk_places, 1);
+}
+
 Test(fitness, a_disk_in_a_folder_that_may_be_local_is_made_where_the_vm_ran)
 {
 	running_vm(w, "b", 2);

@@ -116,28 +116,46 @@ Test(fitness_table, a_storage_that_hangs_holds_up_its_own_vms_only)
 	cr_assert(after(0) == 1 && news[0]->serial == 2);
 }
 
-Test(fitness_table, a_file_that_stays_silent_is_an_obstacle)
+Test(fitness_table, files_that_stay_silent_are_obstacles)
 {
+	for (unsigned i = 0; i < 50; i++)
+		define(i, "/nas");
+	cr_assert_eq(after(0), 50);
+	hangs = "/nas";
+	for (unsigned i = 1; i < FITNESS_MISSES; i++)
+		cr_assert_eq(after(FITNESS_MET_US), 0);
+	cr_assert(after(FITNESS_MET_US) == 50 && strstr(news[0]->obstacle, "does not answer"));
+	hangs = "-";
+	cr_assert(after(FITNESS_SILENT_US) == 50 && !*news[0]->obstacle);
+	hangs = "/nas";
+	cr_assert_eq(after(FITNESS_MET_US), 0, "the former misses do not count");
+}
+
+Test(fitness_table, files_that_hang_do_not_hide_the_others_of_their_folder)
+{
+	define(10, "/srv");
+	define(2, "/srv");
+	define(11, "/srv");
+	hangs = "/srv/1";
+	cr_assert_eq(after(0), 0, "the latest VM is probed first");
+	cr_assert(after(FITNESS_SILENT_US) == 1 && news[0]->serial == 2 && !*news[0]->obstacle);
+	for (unsigned round = 0; round < 10; round++)
+		for (size_t i = after(FITNESS_SILENT_US); i-- > 0;)
+			cr_assert_neq(news[i]->serial, 2);
+}
+
+Test(fitness_table, one_missed_probe_is_no_obstacle_however_long_ago)
+{
+	struct fitness_probe *probes[FITNESS_LANES];
+
 	define(1, "/nas");
 	cr_assert_eq(after(0), 1);
 	hangs = "/nas";
 	cr_assert_eq(after(FITNESS_MET_US), 0);
-	cr_assert(after(FITNESS_OUTAGE_US) == 1 && strstr(news[0]->obstacle, "does not answer"));
-	define(2, "/nas");
-	cr_assert_eq(after(0), 0);
-	cr_assert(after(FITNESS_OUTAGE_US) == 1 && news[0]->serial == 2, "it has never answered");
-	hangs = "-";
-	cr_assert(after(FITNESS_SILENT_US) == 2 && !*news[0]->obstacle && !*news[1]->obstacle);
-	cr_assert_eq(after(FITNESS_OUTAGE_US), 0);
-}
-
-Test(fitness_table, a_file_that_hangs_does_not_hide_the_others_of_its_folder)
-{
-	for (unsigned i = 1; i <= 3; i++)
-		define(i, "/srv");
-	hangs = "/srv/3";
-	cr_assert_eq(after(0), 0, "the latest VM is probed first");
-	cr_assert(after(FITNESS_SILENT_US) == 2 && !*news[0]->obstacle && !*news[1]->obstacle);
+	now_us += 3600 * HV_US_PER_S;
+	cr_assert_eq(fitness_table_due(t, now_us, false, probes), 1, "only the bridge");
+	answer(probes[0]);
+	cr_assert_eq(fitness_table_news(t, news, 1), 0);
 }
 
 Test(fitness_table, thousands_of_vms_share_a_bridge_and_few_processes)
