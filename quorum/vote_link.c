@@ -4,7 +4,6 @@
 #include "quorum/corosync_call.h"
 #include "quorum/corosync_client.h"
 
-#include <corosync/cmap.h>
 #include <corosync/votequorum.h>
 #include <stdio.h>
 
@@ -245,30 +244,14 @@ const struct vote_info *vote_link_info(const struct vote_link *l)
 	return &l->info;
 }
 
-/* Ends waiting for all nodes: cmap_keys(7), quorum.cancel_wait_for_all. */
-static cs_error_t cancel_wait(void)
-{
-	cmap_handle_t cmap;
-	cs_error_t err = cmap_initialize(&cmap);
-
-	if (err != CS_OK)
-		return err;
-	err = cmap_set_uint8(cmap, "quorum.cancel_wait_for_all", 1);
-	cmap_finalize(cmap);
-	return err;
-}
-
 enum hv_rc vote_link_force(struct vote_link *l, uint32_t votes, char **ret_text)
 {
-	cs_error_t err = CS_OK;
+	cs_error_t err;
 
 	if (!l->up || !l->info.known)
 		return HV_COROSYNC_DOWN;
-	if (l->info.wait_for_all)
-		err = COROSYNC_CALL(cancel_wait());
-	/* With two_node one vote is enough already. */
-	if (err == CS_OK && !l->info.two_node)
-		err = COROSYNC_CALL(votequorum_setexpected(l->handle, votes));
+	/* This call also ends wait_for_all. quorum.cancel_wait_for_all can crash corosync 3.1.7. */
+	err = COROSYNC_CALL(votequorum_setexpected(l->handle, votes));
 	if (err == CS_OK)
 		return HV_OK;
 	*ret_text = corosync_error_text(err, "tell votequorum how many votes there are");
