@@ -30,7 +30,7 @@ struct fitness_watch {
 	qb_loop_timer_handle timer;
 	bool soon;
 	time_t packages;      /* the modification time of PACKAGES */
-	uint64_t packages_us; /* when that has changed; 0: clusterd knows */
+	uint64_t packages_us; /* when that has changed; 0: clusterd has been told */
 };
 
 /* The work of a thread: `batch` is parsed into `vms`, or `probe` is carried out. */

@@ -8,7 +8,7 @@
  *
  * Threads probe, one for libvirt, one for definitions, one for each folder, and one for the servers of
  * a network disk (fitness_table.h has their periods). So a storage that hangs delays only the VMs
- * of the folders that need it. Their files become obstacles after some tries. Main loop only.
+ * of the folders that need it. A file that misses FITNESS_MISSES probes is an obstacle. Main loop only.
  *
  * libvirt is asked once whether it accepts a definition. When the host's packages have changed, clusterd
  * is asked for all definitions again.

@@ -91,7 +91,7 @@ bool vm_others_first(struct cluster *c, struct vm *vm);
 void vm_forget_failures(struct cluster *c, struct vm *vm);
 /* The cause may have gone: those that were given up are tried again. */
 void vm_retry_given_up(struct cluster *c);
-/* A host works on its pause. Before level 8 any operation counted. */
+/* Is a pause operation under way? While GATE_RESUME_ONCE is closed, any operation counts. */
 bool vm_is_being_paused(struct cluster *c, const struct vm *vm);
 
 /* ---- vm_result.c: an executor's answer to the VM's own operation, or to a copy's destruction */
