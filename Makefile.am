@@ -476,6 +476,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/link.c hypervisor/link.h \
 	hypervisor/memory/steering.c hypervisor/memory/steering.h \
 	hypervisor/migration/migrate.c hypervisor/migration/migrate.h \
+	hypervisor/migration/migrate_call.c hypervisor/migration/migrate_call.h \
 	hypervisor/migration/migrate_hint.c hypervisor/migration/migrate_hint.h \
 	hypervisor/running/observe.c hypervisor/running/observe.h \
 	hypervisor/storage/file_call.c hypervisor/storage/file_call.h \

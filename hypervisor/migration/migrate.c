@@ -5,43 +5,16 @@
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/guest/freeze.h"
-#include "hypervisor/migration/handover.h"
 #include "hypervisor/running/lifecycle.h"
-#include "hypervisor/migration/migrate_hint.h"
-#include "hypervisor/job/pool.h"
-#include "hypervisor/migration/reach.h"
+#include "hypervisor/migration/migrate_call.h"
 #include "hypervisor/migration/stuck.h"
 #include "pki/nodes.h"
 #include "proto/clock.h"
 
-#include <errno.h>
-#include <libvirt/virterror.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { LOOK, CALLING, WATCH, SETTLE };
-
-/* A call to libvirt, shared by its threads and its job; the last user frees it. */
-struct call {
-	atomic_uint users;
-	struct conn *conn;
-	char *uri;
-	char *host; /* the host in `uri` */
-	char port[REACH_PORT_LEN];
-	char *name;   /* the name that the certificate of the target's QEMU must have */
-	char *memory; /* the URI to which QEMU sends the guest; NULL: libvirt chooses it */
-	bool clear_text, repeat;
-	unsigned int flags;
-	char uuid[HV_UUID_LEN + 1], vm_name[HV_NAME_MAX + 1];
-	atomic_bool handed_over; /* handover.h */
-	/* written by the thread, valid once `ended` is set */
-	atomic_bool ended;
-	bool ok, rpc; /* rpc: a libvirtd has ended or could not be reached */
-	bool exists;  /* the target's libvirt still has a domain of this VM */
-	char error[HV_TEXT_MAX];
-	uint64_t began_us, ended_us;
-};
 
 /* The job's state between steps. */
 struct migration {
@@ -49,172 +22,11 @@ struct migration {
 	struct stuck_watch *watch;
 	enum hv_rc why;	     /* why the migration is to end early; HV_OK: it is not */
 	uint64_t aborted_us; /* when virDomainAbortJob() was last called */
-	uint64_t poll_us;    /* when libvirt is next asked for the progress of `call` */
 	char error[HV_TEXT_MAX];
 	bool rpc, exists;  /* of the error, see struct call */
 	bool left;	   /* libvirt has answered that the VM is at the target */
 	uint64_t first_us; /* when a call first failed for one of these two reasons */
 };
-
-static void (*wake_job)(const char *uuid);
-
-void migrate_init(void (*wake)(const char *uuid))
-{
-	wake_job = wake;
-}
-
-/* ---- the call and its thread */
-
-static void call_put(struct call *call)
-{
-	if (!call || atomic_fetch_sub(&call->users, 1) > 1)
-		return;
-	free(call->uri);
-	free(call->host);
-	free(call->name);
-	free(call->memory);
-	free(call);
-}
-
-/* QEMU is reached by its address, but its certificate has the node's name. */
-static int migrate_to(virDomainPtr d, const struct call *call)
-{
-	virTypedParameterPtr p = NULL;
-	int n = 0, max = 0, r = 0;
-
-	if (!call->clear_text)
-		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_TLS_DESTINATION,
-					    call->name);
-	if (r == 0 && call->memory)
-		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_URI, call->memory);
-	if (r == 0)
-		r = virDomainMigrateToURI3(d, call->uri, p, (unsigned)n, call->flags);
-	virTypedParamsFree(p, n);
-	return r;
-}
-
-static void add_hint(struct call *call)
-{
-	const char *hint = migrate_hint(call->error, !call->clear_text);
-	size_t len = strlen(call->error), room = sizeof(call->error) - strlen(hint) - 1;
-
-	snprintf(call->error + (len < room ? len : room), strlen(hint) + 1, "%s", hint);
-}
-
-/*
- * False: the call has failed before libvirt was asked. Checked for repeated calls only: libvirtd
- * logs a useless error for each connection that is closed without a request.
- */
-static bool target_reached(struct call *call)
-{
-	int err = reach(call->host, call->port);
-
-	if (err == 0)
-		return true;
-	call->began_us = call->ended_us = mono_us();
-	call->rpc = err == ECONNREFUSED;
-	snprintf(call->error, sizeof(call->error),
-		 "libvirtd of %.100s (port %s) cannot be reached: %s", call->host, call->port,
-		 strerror(err));
-	return false;
-}
-
-/* The whole migration, on a connection of its own. */
-static void migrate(struct call *call)
-{
-	_cleanup_lease_ struct conn_lease lease = {0};
-	_cleanup_domain_ virDomainPtr d = NULL;
-	const virError *e;
-
-	if (call->repeat && !target_reached(call))
-		return;
-	conn_lease(call->conn, &lease);
-	d = lease.v ? virDomainLookupByUUIDString(lease.v, call->uuid) : NULL;
-	call->began_us = mono_us();
-	call->ok = d && migrate_to(d, call) == 0;
-	call->ended_us = mono_us();
-	if (call->ok)
-		return;
-	e = virGetLastError();
-	call->rpc = !lease.v || (e && e->domain == VIR_FROM_RPC);
-	call->exists = conn_domain_exists(e, call->vm_name);
-	snprintf(call->error, sizeof(call->error), "%s%s",
-		 call->rpc ? "a libvirtd ended during the migration: " : "", conn_error());
-	add_hint(call);
-}
-
-static void on_handover(void *user)
-{
-	struct call *call = user;
-
-	atomic_store(&call->handed_over, true);
-	wake_job(call->uuid);
-}
-
-static void *run_watch(void *data)
-{
-	struct call *call = data;
-
-	handover_watch(
-	    &(struct handover){call->vm_name, call->uuid, &call->ended, on_handover, call});
-	call_put(call);
-	return NULL;
-}
-
-static void *run_call(void *data)
-{
-	struct call *call = data;
-
-	atomic_fetch_add(&call->users, 1);
-	if (!thread_start(run_watch, call))
-		atomic_fetch_sub(&call->users, 1);
-	migrate(call);
-	atomic_store(&call->ended, true);
-	wake_job(call->uuid);
-	call_put(call);
-	return NULL;
-}
-
-/* The URI has no port: libvirt adds it. */
-static char *memory_uri(const char *address)
-{
-	if (!*address)
-		return NULL;
-	return hv_xasprintf(strchr(address, ':') ? "tcp://[%s]" : "tcp://%s", address);
-}
-
-static struct call *call_start(struct job *j, struct conn *c, bool defined, bool repeat)
-{
-	struct call *call = hv_xcalloc(1, sizeof(*call));
-
-	atomic_store(&call->users, 2);
-	call->conn = c;
-	call->uri = hv_xstrdup(j->target_uri);
-	memcpy(call->uuid, j->uuid, sizeof(call->uuid));
-	memcpy(call->vm_name, j->name, sizeof(call->vm_name));
-	call->flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
-		      VIR_MIGRATE_ABORT_ON_ERROR | VIR_MIGRATE_AUTO_CONVERGE;
-	if (j->unsafe)
-		call->flags |= VIR_MIGRATE_UNSAFE;
-	if (!j->clear_text)
-		call->flags |= VIR_MIGRATE_TLS;
-	call->clear_text = j->clear_text;
-	call->repeat = repeat;
-	reach_address(j->target_uri, &call->host, call->port);
-	call->name = hv_xstrdup(*j->target_name ? j->target_name : call->host);
-	call->memory = memory_uri(j->memory_address);
-	/*
-	 * A definition moves with the VM, because it may keep the state of its TPM
-	 * (undefine_running() in lifecycle.c).
-	 */
-	if (defined)
-		call->flags |= VIR_MIGRATE_UNDEFINE_SOURCE | VIR_MIGRATE_PERSIST_DEST;
-	if (thread_start(run_call, call))
-		return call;
-	atomic_store(&call->users, 1);
-	call_put(call);
-	return NULL;
-}
 
 void migrate_release(struct job *j)
 {
@@ -222,38 +34,10 @@ void migrate_release(struct job *j)
 
 	if (!m)
 		return;
-	call_put(m->call);
+	migrate_call_put(m->call);
 	stuck_end(m->watch);
 	free(m);
 	j->state = NULL;
-}
-
-/* ---- progress */
-
-struct progress {
-	bool known;	/* libvirt has reported the VM's current job */
-	bool migrating; /* the job is a migration to another host */
-	unsigned long long total, remaining, bps;
-	unsigned long long iteration;
-};
-
-static void get_progress(virDomainPtr d, struct progress *ret)
-{
-	virTypedParameterPtr p = NULL;
-	int n = 0, type = VIR_DOMAIN_JOB_NONE, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
-
-	memset(ret, 0, sizeof(*ret));
-	if (virDomainGetJobStats(d, &type, &p, &n, 0) != 0)
-		return;
-	ret->known = true;
-	virTypedParamsGetInt(p, n, VIR_DOMAIN_JOB_OPERATION, &operation);
-	ret->migrating =
-	    type != VIR_DOMAIN_JOB_NONE && operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT;
-	virTypedParamsGetULLong(p, n, VIR_DOMAIN_JOB_DATA_TOTAL, &ret->total);
-	virTypedParamsGetULLong(p, n, VIR_DOMAIN_JOB_DATA_REMAINING, &ret->remaining);
-	virTypedParamsGetULLong(p, n, VIR_DOMAIN_JOB_MEMORY_BPS, &ret->bps);
-	virTypedParamsGetULLong(p, n, VIR_DOMAIN_JOB_MEMORY_ITERATION, &ret->iteration);
-	virTypedParamsFree(p, n);
 }
 
 /*
@@ -275,26 +59,30 @@ static void show_progress(struct job *j, const struct progress *p)
 
 /* ---- steps */
 
-/* A migration that was cancelled or took too long is aborted, by a call every second. */
-static void end_early(struct job *j, struct migration *m, virDomainPtr d)
+/* True: the migration was cancelled or took too long, and is to be aborted. */
+static bool ends_early(struct job *j, struct migration *m)
 {
-	uint64_t now = mono_us();
+	if (m->why != HV_OK)
+		return true;
+	if (atomic_load(&j->cancel))
+		m->why = atomic_load(&j->superseded) ? HV_SUPERSEDED : HV_CANCELLED;
+	else if (job_expired(j))
+		m->why = HV_TIMEOUT;
+	else
+		return false;
+	/* Only once, so that the job ends. */
+	j->deadline_us = mono_us() + MIGRATE_SETTLE_MS * HV_US_PER_MS;
+	return true;
+}
 
-	if (m->why == HV_OK) {
-		if (atomic_load(&j->cancel))
-			m->why = atomic_load(&j->superseded) ? HV_SUPERSEDED : HV_CANCELLED;
-		else if (job_expired(j))
-			m->why = HV_TIMEOUT;
-		else
-			return;
-		/* Only once, so that the job ends. */
-		j->deadline_us = now + MIGRATE_SETTLE_MS * HV_US_PER_MS;
-	}
-	if (d && now - m->aborted_us >= HV_US_PER_S) {
-		atomic_store(&j->doing, "virDomainAbortJob");
-		virDomainAbortJob(d);
-		m->aborted_us = now;
-	}
+/* Asks libvirt nothing: a thread of the call does. */
+static enum job_step calling(struct job *j, struct migration *m)
+{
+	pthread_mutex_lock(&m->call->lock);
+	show_progress(j, &m->call->progress);
+	pthread_mutex_unlock(&m->call->lock);
+	atomic_store(&m->call->abort, ends_early(j, m));
+	return job_wait(j, MIGRATE_PROGRESS_MS);
 }
 
 /*
@@ -401,10 +189,13 @@ static enum job_step watch(struct job *j, struct migration *m, virDomainPtr d,
 	if (s->observed == HV__OBSERVED__OBSERVED_ABSENT)
 		return enter_settle(j, m, s);
 	if (d)
-		get_progress(d, &p);
+		migrate_progress(d, &p);
 	if (p.known && !p.migrating)
 		return enter_settle(j, m, s);
-	end_early(j, m, d);
+	if (ends_early(j, m) && d) {
+		atomic_store(&j->doing, "virDomainAbortJob");
+		migrate_abort(d, &m->aborted_us);
+	}
 	if (!p.known) /* a failed query does not mean that the migration is over */
 		return job_wait(j, LIFECYCLE_AGAIN_MS);
 	show_progress(j, &p);
@@ -427,7 +218,7 @@ static void call_ended(struct job *j, struct migration *m)
 	m->rpc = call->rpc;
 	m->exists = call->exists;
 	m->left = call->ok;
-	call_put(call);
+	migrate_call_put(call);
 	j->phase = WATCH;
 }
 
@@ -451,7 +242,7 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	_cleanup_free_ char *fault = NULL;
 	struct progress p;
 
-	get_progress(d, &p);
+	migrate_progress(d, &p);
 	if (p.migrating) {
 		j->phase = WATCH;
 		j->began_us = mono_us();
@@ -471,9 +262,9 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);
 	if (!target_accepts(j, virDomainGetConnect(d)) || !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;
-	m->call = call_start(j, c, s->defined, m->first_us > 0);
+	m->call = migrate_call_start(j, c, s->defined, m->first_us > 0);
 	if (!m->call)
-		return job_finish(j, HV_LIMIT, "no thread could be made for the migration");
+		return job_finish(j, HV_LIMIT, MIGRATE_NO_THREAD);
 	j->began_us = mono_us();
 	j->phase = CALLING;
 	return job_wait(j, MIGRATE_PROGRESS_MS);
@@ -512,7 +303,6 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 	_cleanup_domain_ virDomainPtr d = NULL;
 	struct migration *m;
 	enum job_step step = JOB_DONE;
-	uint64_t now_us = mono_us();
 	struct sight s;
 
 	if (!j->state) {
@@ -528,11 +318,9 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 	}
 	if (m->call && atomic_load(&m->call->ended))
 		call_ended(j, m);
-	/* Events come just before the handover, when a question could block for all of it. */
-	if (m->call && !atomic_load(&j->cancel) && now_us < m->poll_us &&
-	    m->poll_us < j->deadline_us)
-		return job_wait(j, (uint32_t)((m->poll_us - now_us) / HV_US_PER_MS) + 1);
-	m->poll_us = now_us + MIGRATE_PROGRESS_MS * HV_US_PER_MS;
+	/* Once an abort has had its time, the job asks itself: a question that hangs then ends it. */
+	if (m->call && (m->why == HV_OK || !job_expired(j)))
+		return calling(j, m);
 	conn_lease(c, &lease);
 	if (!lifecycle_look(j, lease.v, &s, &step))
 		return step;
@@ -541,14 +329,9 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 	case LOOK:
 		return look(j, m, d, c, &s);
 	case CALLING:
-		if (d) {
-			struct progress p;
-
-			get_progress(d, &p);
-			show_progress(j, &p);
-		}
-		end_early(j, m, d);
-		return job_wait(j, MIGRATE_PROGRESS_MS);
+		if (d)
+			migrate_progress(d, &(struct progress){0});
+		return calling(j, m);
 	case WATCH:
 		return watch(j, m, d, &s);
 	default:

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/migration/migrate_call.h"
+
+#include "hypervisor/migration/handover.h"
+#include "hypervisor/migration/migrate.h"
+#include "hypervisor/migration/migrate_hint.h"
+#include "proto/clock.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+static void (*wake_job)(const char *uuid);
+
+void migrate_init(void (*wake)(const char *uuid))
+{
+	wake_job = wake;
+}
+
+void migrate_call_put(struct call *call)
+{
+	if (!call || atomic_fetch_sub(&call->users, 1) > 1)
+		return;
+	pthread_mutex_destroy(&call->lock);
+	free(call->uri);
+	free(call->host);
+	free(call->name);
+	free(call->memory);
+	free(call);
+}
+
+/* QEMU is reached by its address, but its certificate has the node's name. */
+static int migrate_to(virDomainPtr d, const struct call *call)
+{
+	virTypedParameterPtr p = NULL;
+	int n = 0, max = 0, r = 0;
+
+	if (!call->clear_text)
+		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_TLS_DESTINATION,
+					    call->name);
+	if (r == 0 && call->memory)
+		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_URI, call->memory);
+	if (r == 0)
+		r = virDomainMigrateToURI3(d, call->uri, p, (unsigned)n, call->flags);
+	virTypedParamsFree(p, n);
+	return r;
+}
+
+static void add_hint(struct call *call)
+{
+	const char *hint = migrate_hint(call->error, !call->clear_text);
+	size_t len = strlen(call->error), room = sizeof(call->error) - strlen(hint) - 1;
+
+	snprintf(call->error + (len < room ? len : room), strlen(hint) + 1, "%s", hint);
+}
+
+/*
+ * False: the call has failed before libvirt was asked. Checked for repeated calls only: libvirtd
+ * logs a useless error for each connection that is closed without a request.
+ */
+static bool target_reached(struct call *call)
+{
+	int err = reach(call->host, call->port);
+
+	if (err == 0)
+		return true;
+	call->began_us = call->ended_us = mono_us();
+	call->rpc = err == ECONNREFUSED;
+	snprintf(call->error, sizeof(call->error),
+		 "libvirtd of %.100s (port %s) cannot be reached: %s", call->host, call->port,
+		 strerror(err));
+	return false;
+}
+
+/* The whole migration, on a connection of its own. */
+static void migrate(struct call *call)
+{
+	_cleanup_lease_ struct conn_lease lease = {0};
+	_cleanup_domain_ virDomainPtr d = NULL;
+	const virError *e;
+
+	if (call->repeat && !target_reached(call))
+		return;
+	conn_lease(call->conn, &lease);
+	d = lease.v ? virDomainLookupByUUIDString(lease.v, call->uuid) : NULL;
+	call->began_us = mono_us();
+	call->ok = d && migrate_to(d, call) == 0;
+	call->ended_us = mono_us();
+	if (call->ok)
+		return;
+	e = virGetLastError();
+	call->rpc = !lease.v || (e && e->domain == VIR_FROM_RPC);
+	call->exists = conn_domain_exists(e, call->vm_name);
+	snprintf(call->error, sizeof(call->error), "%s%s",
+		 call->rpc ? "a libvirtd ended during the migration: " : "", conn_error());
+	add_hint(call);
+}
+
+static void on_handover(void *user)
+{
+	struct call *call = user;
+
+	atomic_store(&call->handed_over, true);
+	wake_job(call->uuid);
+}
+
+static void *run_watch(void *data)
+{
+	struct call *call = data;
+
+	handover_watch(
+	    &(struct handover){call->vm_name, call->uuid, &call->ended, on_handover, call});
+	migrate_call_put(call);
+	return NULL;
+}
+
+void migrate_abort(virDomainPtr d, uint64_t *last_us)
+{
+	if (mono_us() - *last_us < HV_US_PER_S)
+		return;
+	*last_us = mono_us();
+	virDomainAbortJob(d);
+}
+
+void migrate_progress(virDomainPtr d, struct progress *ret)
+{
+	virTypedParameterPtr p = NULL;
+	int n = 0, type = VIR_DOMAIN_JOB_NONE, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
+
+	memset(ret, 0, sizeof(*ret));
+	if (virDomainGetJobStats(d, &type, &p, &n, 0) != 0)
+		return;
+	ret->known = true;
+	virTypedParamsGetInt(p, n, VIR_DOMAIN_JOB_OPERATION, &operation);
+	ret->migrating =
+	    type != VIR_DOMAIN_JOB_NONE && operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT;
+	virTypedParamsGetULLong(p, n, VIR_DOMAIN_JOB_DATA_TOTAL, &ret->total);
+	virTypedParamsGetULLong(p, n, VIR_DOMAIN_JOB_DATA_REMAINING, &ret->remaining);
+	virTypedParamsGetULLong(p, n, VIR_DOMAIN_JOB_MEMORY_BPS, &ret->bps);
+	virTypedParamsGetULLong(p, n, VIR_DOMAIN_JOB_MEMORY_ITERATION, &ret->iteration);
+	virTypedParamsFree(p, n);
+}
+
+/*
+ * libvirt answers no question about a VM while it clears up after the handover, and a hook can make
+ * that take minutes. So this thread asks, and the job stays free to report the handover.
+ */
+static void *run_questions(void *data)
+{
+	struct call *call = data;
+	uint64_t aborted_us = 0;
+
+	for (;;) {
+		_cleanup_lease_ struct conn_lease lease = {0};
+		_cleanup_domain_ virDomainPtr d = NULL;
+		struct progress p;
+
+		poll(NULL, 0, MIGRATE_PROGRESS_MS);
+		if (atomic_load(&call->ended) || atomic_load(&call->handed_over))
+			break;
+		conn_lease(call->conn, &lease);
+		d = lease.v ? virDomainLookupByUUIDString(lease.v, call->uuid) : NULL;
+		if (!d)
+			continue;
+		if (atomic_load(&call->abort))
+			migrate_abort(d, &aborted_us);
+		migrate_progress(d, &p);
+		pthread_mutex_lock(&call->lock);
+		call->progress = p;
+		pthread_mutex_unlock(&call->lock);
+	}
+	migrate_call_put(call);
+	return NULL;
+}
+
+static bool start_user(void *(*run)(void *), struct call *call)
+{
+	atomic_fetch_add(&call->users, 1);
+	if (thread_start(run, call))
+		return true;
+	atomic_fetch_sub(&call->users, 1);
+	return false;
+}
+
+static void *run_call(void *data)
+{
+	struct call *call = data;
+
+	start_user(run_watch, call);
+	if (start_user(run_questions, call))
+		migrate(call);
+	else
+		snprintf(call->error, sizeof(call->error), MIGRATE_NO_THREAD);
+	atomic_store(&call->ended, true);
+	wake_job(call->uuid);
+	migrate_call_put(call);
+	return NULL;
+}
+
+/* The URI has no port: libvirt adds it. */
+static char *memory_uri(const char *address)
+{
+	if (!*address)
+		return NULL;
+	return hv_xasprintf(strchr(address, ':') ? "tcp://[%s]" : "tcp://%s", address);
+}
+
+struct call *migrate_call_start(struct job *j, struct conn *c, bool defined, bool repeat)
+{
+	struct call *call = hv_xcalloc(1, sizeof(*call));
+
+	atomic_store(&call->users, 2);
+	pthread_mutex_init(&call->lock, NULL);
+	call->conn = c;
+	call->uri = hv_xstrdup(j->target_uri);
+	memcpy(call->uuid, j->uuid, sizeof(call->uuid));
+	memcpy(call->vm_name, j->name, sizeof(call->vm_name));
+	call->flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
+		      VIR_MIGRATE_ABORT_ON_ERROR | VIR_MIGRATE_AUTO_CONVERGE;
+	if (j->unsafe)
+		call->flags |= VIR_MIGRATE_UNSAFE;
+	if (!j->clear_text)
+		call->flags |= VIR_MIGRATE_TLS;
+	call->clear_text = j->clear_text;
+	call->repeat = repeat;
+	reach_address(j->target_uri, &call->host, call->port);
+	call->name = hv_xstrdup(*j->target_name ? j->target_name : call->host);
+	call->memory = memory_uri(j->memory_address);
+	/*
+	 * A definition moves with the VM, because it may keep the state of its TPM
+	 * (undefine_running() in lifecycle.c).
+	 */
+	if (defined)
+		call->flags |= VIR_MIGRATE_UNDEFINE_SOURCE | VIR_MIGRATE_PERSIST_DEST;
+	if (thread_start(run_call, call))
+		return call;
+	atomic_store(&call->users, 1);
+	migrate_call_put(call);
+	return NULL;
+}
