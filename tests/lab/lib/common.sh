@@ -29,6 +29,7 @@ while read -r _ mount_point mount_type _; do
     [ "$mount_type" != cgroup2 ] || CGROUP_ROOT=${CGROUP_ROOT:-$mount_point}
 done </proc/mounts
 CGROUP=$CGROUP_ROOT/$PREFIX
+HOST_CGROUP=$CGROUP/hosts/host      # and its number
 
 need_lab() {
     [ "$EUID" = 0 ] || die "a lab needs root" "run it with sudo"
@@ -120,7 +121,7 @@ with_host_lock() {
 # --- cgroups: infra (switch, BMCs, shared storage) and one for each host
 
 host_cgroup() {
-    echo "$CGROUP/hosts/host$1"
+    echo "$HOST_CGROUP$1"
 }
 
 cgroup_make() {

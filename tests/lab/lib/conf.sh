@@ -38,12 +38,15 @@ qemu_capabilities_restore() {
     [ ! -d "$kept" ] || cp -prT "$kept" "$1/cache/libvirt/qemu/capabilities"
 }
 
+# An update of QEMU or libvirt outdates the kept notes, so those of a host that had to ask again replace them.
 qemu_capabilities_keep() {
-    local kept=$CACHE/capabilities${LAB_NO_KVM:+-no-kvm}
-    local notes=$DISKS/host1/var/cache/libvirt/qemu/capabilities work
-    [ -d "$notes" ] && [ ! -d "$kept" ] || return 0
-    mkdir -p "$CACHE" && work=$(mktemp -d "$CACHE/capabilities.XXXXXX") || return 0
-    cp -pr "$notes/." "$work/" && mv -T "$work" "$kept" 2>/dev/null || rm -rf "$work"
+    local kept=$CACHE/capabilities${LAB_NO_KVM:+-no-kvm} note
+    [ -z "$LAB_ROOT" ] || return 0      # a machine has another QEMU
+    for note in "$DISKS"/host1/var/cache/libvirt/qemu/capabilities/*.xml; do
+        [ "$note" -nt "$kept/${note##*/}" ] || continue
+        mkdir -p "$kept" && cp -p "$note" "$kept.$$" && mv "$kept.$$" "$kept/${note##*/}"
+    done
+    return 0
 }
 
 conf_names() {

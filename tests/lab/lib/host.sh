@@ -10,8 +10,7 @@
 # shellcheck shell=bash
 
 host_power() {
-    local group populated='' frozen=''
-    group=$(host_cgroup "$1")
+    local group=$HOST_CGROUP$1 populated='' frozen=''
     { read -r populated <"$group/cgroup.events" && read -r frozen <"$group/cgroup.freeze"; } 2>/dev/null
     if [ "$populated" != 'populated 1' ]; then
         echo off
@@ -178,8 +177,7 @@ host_exec() {
 
 # host_enter N PID1 CMD...
 host_enter() {
-    local group pid=$2
-    group=$(host_cgroup "$1")
+    local group=$HOST_CGROUP$1 pid=$2
     shift 2
     run_in "$group" nsenter --target "$pid" --mount --net --pid --uts --ipc \
         --wd=/ env -i "TERM=${TERM:-dumb}" ${NO_COLOR+NO_COLOR=$NO_COLOR} \
