@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -13,7 +14,10 @@ from pathlib import Path
 from job import TOP, Pool, Test
 
 SANITIZED, ORDINARY = "build-check", "build"
-CONFIGURE = {SANITIZED: ("--enable-werror", "--enable-sanitize", "CFLAGS=-O2 -g1"), ORDINARY: ("--enable-werror",)}
+# Labs start thousands of programs, which takes a quarter less with static sanitizers.
+CONFIGURE = {SANITIZED: ("--enable-werror", "--enable-sanitize", "CFLAGS=-O2 -g1", "LDFLAGS=-static-libasan -static-libubsan"),
+             ORDINARY: ("--enable-werror", "CFLAGS=-O2 -g1")}
+QUICK_LINKER = "-fuse-ld=gold" if shutil.which("ld.gold") else ""
 BUILD_OF = {SANITIZED: "build/sanitized", ORDINARY: "build/ordinary"}
 PYTEST = (sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "pytest_plugin", f"--rootdir={TOP}")
 PYTEST_ENV = {"PYTHONPATH": str(TOP / "tests/runner")}
@@ -42,7 +46,7 @@ def make(name: str, folder: str, *words: str, short: bool = False) -> Test:
 def builds() -> list[Test]:
     return [*(Test(name, Pool.BUILD, ("tests/build", folder, *CONFIGURE[folder]), short=True) for folder, name in BUILD_OF.items()),
             # The product is built already. Optimizing the tests' own code takes longer than running it.
-            make("unit-tests", SANITIZED, "check", "TESTS=", "CFLAGS=-O0 -g1", short=True),
+            make("unit-tests", SANITIZED, "check", "TESTS=", "CFLAGS=-O0 -g1", f"LDFLAGS={QUICK_LINKER}", short=True),
             make("benchmarks", ORDINARY, "benchmarks", short=True),
             make("mutants", ORDINARY, "tests/sim/hvsim-mutants"),
             make("fuzzers", ORDINARY, "fuzzers"),
