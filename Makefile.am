@@ -34,6 +34,7 @@ PROTOS += proto/stats.proto
 PROTOS += proto/usage.proto
 PROTOS += proto/snapshot.proto
 PROTOS += proto/forecast.proto
+PROTOS += proto/vmbackup.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)

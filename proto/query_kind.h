@@ -20,6 +20,7 @@
 #include "proto/query.pb-c.h"
 #include "proto/usage.pb-c.h"
 #include "proto/snapshot.pb-c.h"
+#include "proto/vmbackup.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
 #include "proto/stats.pb-c.h"
 
@@ -60,6 +61,9 @@ enum query_flag {
 	X(580, STATS, stats, StatsQuery, stats_query, HostStats, host_stats, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \
+	X(900, BACKUP_TARGET, backup_target, BackupQuery, backup_query, BackupTargetState, backup_target_state, ADMIN, 60, 0) \
+	X(901, BACKUP_LIST, backup_list, BackupQuery, backup_query, BackupList, backup_list, VIEWER, 300, 0) \
+	X(902, BACKUP_PLAN, backup_plan, BackupQuery, backup_query, BackupPlan, backup_plan, ADMIN, 600, 0) \
 	/* end of the table */
 /* clang-format on */
 

@@ -2,6 +2,7 @@
 #include "hypervisor/job/job.h"
 
 #include "proto/clock.h"
+#include "proto/message.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -95,11 +96,12 @@ static void free_texts(char **texts)
 	free(texts);
 }
 
-static Hv__HvTask *copy_task(const Hv__HvTask *task)
+static void *copy_message(const ProtobufCMessage *message)
 {
-	_cleanup_free_ uint8_t *bytes = hv_xcalloc(1, hv__hv_task__get_packed_size(task) + 1);
+	ProtobufCBinaryData packed = message_pack(message);
+	_cleanup_free_ uint8_t *bytes = packed.data;
 
-	return hv__hv_task__unpack(NULL, hv__hv_task__pack(task, bytes), bytes);
+	return protobuf_c_message_unpack(message->descriptor, NULL, packed.len, bytes);
 }
 
 void job_forget_found(struct job *j)
@@ -117,6 +119,7 @@ static void job_freep(struct job **j)
 	free((*j)->xml);
 	free((*j)->target_uri);
 	hv__hv_task__free_unpacked((*j)->task, NULL);
+	hv__backup_work__free_unpacked((*j)->backup, NULL);
 	free((*j)->memory_file);
 	free((*j)->leftover);
 	free((*j)->last_host);
@@ -292,10 +295,31 @@ static void on_timer(void *data)
 
 /* ---- turns */
 
+static bool needs_vm(const struct job *j)
+{
+	return !job_kind_has(j->kind, JOB_OF_BACKUP) && !job_kind_has(j->kind, JOB_LOOKS);
+}
+
+/* A backup that hangs in libvirt keeps nothing from killing or starting the VM. */
+static bool backup_excludes(const struct job_private *earlier, const struct job *later)
+{
+	const struct job *first = earlier->job;
+
+	if (first->backup && later->backup)
+		return true;
+	if (later->backup)
+		return job_kind_has(later->kind, JOB_GIVES_WAY) && needs_vm(first);
+	return job_kind_has(first->kind, JOB_GIVES_WAY) && needs_vm(later) &&
+	       later->kind != HV_JOB_DESTROY && later->kind != HV_JOB_START &&
+	       earlier->phase != ABANDONED;
+}
+
 static bool excludes(const struct job_private *earlier, const struct job_private *later)
 {
 	if (strcmp(earlier->job->uuid, later->job->uuid) != 0)
 		return false;
+	if (earlier->job->backup || later->job->backup)
+		return backup_excludes(earlier, later->job);
 	if (job_kind_has(earlier->job->kind, JOB_OF_TASK))
 		return job_kind_has(later->job->kind, JOB_OF_TASK);
 	if (earlier->phase == ABANDONED)
@@ -395,7 +419,18 @@ static void supersede(struct job_private *by)
 	for (struct job_private *p = by->table->first; p != by; p = p->next) {
 		if (p->phase == ABANDONED || strcmp(p->job->uuid, by->job->uuid) != 0 ||
 		    job_kind_has(p->job->kind, JOB_SUPERSEDES) ||
-		    job_kind_has(p->job->kind, JOB_OF_TASK))
+		    job_kind_has(p->job->kind, JOB_OF_TASK) || p->job->backup)
+			continue;
+		atomic_store(&p->job->superseded, true);
+		end_early(p);
+	}
+}
+
+static void make_way(struct job_private *by)
+{
+	for (struct job_private *p = by->table->first; p != by; p = p->next) {
+		if (!job_kind_has(p->job->kind, JOB_GIVES_WAY) ||
+		    strcmp(p->job->uuid, by->job->uuid) != 0)
 			continue;
 		atomic_store(&p->job->superseded, true);
 		end_early(p);
@@ -463,7 +498,8 @@ static struct job_private *append(struct job_table *t, const Hv__HvJob *r)
 
 	j->xml = hv_xmemdup(r->xml.data, r->xml.len);
 	j->xml_len = r->xml.len;
-	j->task = r->task ? copy_task(r->task) : NULL;
+	j->task = r->task ? copy_message(&r->task->base) : NULL;
+	j->backup = r->backup ? copy_message(&r->backup->base) : NULL;
 	j->target_uri = hv_xstrdup(r->target_uri);
 	j->check_target = r->check_target;
 	j->restarts = r->restarts;
@@ -509,6 +545,8 @@ void job_submit(struct job_table *t, const Hv__HvJob *r)
 	p = append(t, r);
 	if (job_kind_has(r->kind, JOB_SUPERSEDES))
 		supersede(p);
+	if (needs_vm(p->job))
+		make_way(p);
 	arm(p, p->job->deadline_us);
 	start_turns(t);
 }

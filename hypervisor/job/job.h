@@ -23,6 +23,8 @@
  *    processor is idle that the first start does not need, or beside one other as soon as the first
  *    VM runs, or when the administrator allows so many. A start that takes longer than
  *    START_SLOW_US is not counted;
+ *  - the jobs of a backup hold up no others, but for the moment that one which reads the disks needs
+ *    to give way;
  *  - an abandoned job holds nobody up. The backend must not take "not there" for proven while it
  *    lasts.
  *
@@ -70,6 +72,7 @@ struct job {
 	Hv__Overlay **found; /* part of the answer */
 	size_t n_found;
 	Hv__HvTask *task;	 /* NULL: the job is no step of a task */
+	Hv__BackupWork *backup;	 /* NULL: the job is no backup's */
 	Hv__StepResult *changes; /* STEP: part of the answer, owned by `state` */
 	uint32_t timeout_ms;
 	uint32_t starts_at_a_time; /* START; 0: as many as the processors allow */
@@ -84,7 +87,7 @@ struct job {
 
 	/* The job is to end early; read by steps. */
 	atomic_bool cancel;
-	atomic_bool superseded; /* by a DESTROY; `cancel` is set, too */
+	atomic_bool superseded; /* by a DESTROY, or it gives way; `cancel` is set, too */
 	atomic_uint boots;	/* boots of the guest since the job was accepted; read by steps */
 	/* The call that a step is in, for the answer if it does not return. Static strings. */
 	_Atomic(const char *) doing;

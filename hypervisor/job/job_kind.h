@@ -35,6 +35,10 @@ enum job_trait {
 	JOB_BOOTS_GUEST = 1 << 8,
 	/* holds up only later steps of a task, and those even when it is abandoned */
 	JOB_OF_TASK = 1 << 12,
+	/* waits only for other such jobs, and holds up only those */
+	JOB_OF_BACKUP = 1 << 13,
+	/* but this one also waits for those that change the VM, and ends as soon as one arrives */
+	JOB_GIVES_WAY = 1 << 14,
 };
 
 #define JOB_SEES(what) (1U << HV__OBSERVED__OBSERVED_##what)
@@ -61,6 +65,10 @@ enum job_trait {
 	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_LONG | JOB_GOES_ON, JOB_SEES(ABSENT)) \
 	X(RECHECK, 601, "recheck", target_recheck, job_keeps_nothing, 60000, \
 	  JOB_LOOKS, JOB_SEES(RUNNING) | JOB_SEES(PAUSED)) \
+	X(BACKUP_READ, 900, "backup-read", backup_step, backup_release, 604800000, \
+	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_OF_BACKUP | JOB_GIVES_WAY, JOB_SEES(ABSENT) | JOB_SEES(RUNNING) | JOB_SEES(PAUSED)) \
+	X(BACKUP_KEEP, 901, "backup-keep", backup_step, backup_release, 604800000, \
+	  JOB_NEEDS_NAME | JOB_OF_BACKUP, 0) \
 	X(RESET, 100, "reset", reset_step, reset_release, 60000, \
 	  JOB_BOOTS_GUEST, JOB_SEES(RUNNING)) \
 	X(REBOOT, 101, "reboot", reboot_step, reset_release, 180000, \

@@ -12,6 +12,7 @@
 	X("files-undo", files_step) \
 	X("files-check-delete", files_step) \
 	X("files-delete", files_step) \
+	X("backup-restore", backup_restore_step) \
 	X("firmware-delete", firmware_delete_step) \
 	X("discard-memory", discard_step) \
 	X("change-check", change_check) \

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * target.h - a place that keeps files for backups: a folder, or a bucket of S3.
+ *
+ * Names are relative to the target's location, and made of letters, digits, '-', '.' and '/'.
+ * Several threads may use one target at a time. A call may block for as long as the storage hangs.
+ * With each failure *ret_why (malloc'ed) has the cause, and the next step where there is one.
+ * tests/unit/test_target.c runs against each kind.
+ */
+#ifndef HV_BACKUP_TARGET_TARGET_H
+#define HV_BACKUP_TARGET_TARGET_H
+
+#include "proto/base.h"
+#include "proto/rc.h"
+#include "proto/vmbackup.pb-c.h"
+
+struct bytes {
+	uint8_t *data;
+	size_t len;
+};
+static inline void bytes_done(struct bytes *b)
+{
+	free(steal_ptr(b->data));
+	b->len = 0;
+}
+#define _cleanup_bytes_ _cleanup_(bytes_done)
+
+struct target;
+
+/* `name` is relative to the folder that is listed. */
+typedef void target_found(const char *name, uint64_t size, void *user);
+
+struct target_kind {
+	/* All or nothing, durable on return. Replaces a file. HV_NO_CAPACITY: the target is full. */
+	enum hv_rc (*put)(struct target *t, const char *name, struct bytes data, char **ret_why);
+	/*
+	 * Reads `len` bytes into *ret (malloc'ed), or fewer where the file ends before them; none if it
+	 * ends before `offset`. HV_NOT_FOUND: only if it is certain that there is no such file.
+	 */
+	enum hv_rc (*get)(struct target *t, const char *name, uint64_t offset, size_t len,
+			  struct bytes *ret, char **ret_why);
+	/* All files below `folder`, at any depth and in any order. A missing folder has none. */
+	enum hv_rc (*list)(struct target *t, const char *folder, target_found *found, void *user,
+			   char **ret_why);
+	/* The folders directly in the location, with size 0. */
+	enum hv_rc (*list_top)(struct target *t, target_found *found, void *user, char **ret_why);
+	/* Durable on return. A missing file is no error. */
+	enum hv_rc (*remove)(struct target *t, const char *name, char **ret_why);
+	/* NULL: this kind cannot tell. */
+	uint64_t (*free_bytes)(struct target *t);
+	/* Removes what an interrupted put has left below `folder`. NULL: it leaves nothing. */
+	void (*sweep)(struct target *t, const char *folder);
+	void (*close)(struct target *t);
+};
+
+/* The first member of each kind's own struct. */
+struct target {
+	const struct target_kind *kind;
+};
+
+/* Checks the settings only, and copies them. HV_BAD_INPUT: they cannot work. */
+enum hv_rc target_open_folder(const Hv__BackupTarget *config, struct target **ret, char **ret_why);
+enum hv_rc target_open_s3(const Hv__BackupTarget *config, struct target **ret, char **ret_why);
+
+#endif
