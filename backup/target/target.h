@@ -10,6 +10,8 @@
 #ifndef HV_BACKUP_TARGET_TARGET_H
 #define HV_BACKUP_TARGET_TARGET_H
 
+#include <string.h>
+
 #include "proto/base.h"
 #include "proto/rc.h"
 #include "proto/vmbackup.pb-c.h"
@@ -25,6 +27,16 @@ static inline void bytes_done(struct bytes *b)
 }
 #define _cleanup_bytes_ _cleanup_(bytes_done)
 
+/* False for a name that could lead out of the location. Each verb answers it with HV_BAD_INPUT. */
+static inline bool target_name_valid(const char *name)
+{
+	size_t len =
+	    strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-./");
+
+	return len > 0 && len <= 255 && !name[len] && name[0] != '/' && name[len - 1] != '/' &&
+	       name[len - 1] != '.' && !strstr(name, "//") && !strstr(name, "./");
+}
+
 struct target;
 
 /* `name` is relative to the folder that is listed. */
@@ -36,6 +48,7 @@ struct target_kind {
 	/*
 	 * Reads `len` bytes into *ret (malloc'ed), or fewer where the file ends before them; none if it
 	 * ends before `offset`. HV_NOT_FOUND: only if it is certain that there is no such file.
+	 * HV_IO: the storage is there, and cannot read this file.
 	 */
 	enum hv_rc (*get)(struct target *t, const char *name, uint64_t offset, size_t len,
 			  struct bytes *ret, char **ret_why);

@@ -1,0 +1,449 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * folder.c - a target that is a folder, on a local disk or on a share.
+ *
+ * Each call opens the location again and works below that descriptor. So a share that is unmounted
+ * is an error, and one that is mounted again works. The location itself is never made here.
+ * Functions that return an int give a negative errno for a failure.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "backup/target/target.h"
+
+/* No valid name has a '_'. */
+#define TEMPORARY "put_"
+/* A repository has three levels. The limit ends a circle of symbolic links. */
+#define DEPTH_MAX 16
+
+struct folder {
+	struct target target;
+	char *location;
+};
+
+static const char *location_of(const struct target *t)
+{
+	return ((const struct folder *)t)->location;
+}
+
+static void closep(const int *fd)
+{
+	if (*fd >= 0)
+		close(*fd);
+}
+#define _cleanup_close_ _cleanup_(closep)
+
+static const char *next_step(int error)
+{
+	switch (error) {
+	case ENOSPC:
+		return "; free some space there, or keep fewer backups";
+	case EDQUOT:
+		return "; raise the quota, or keep fewer backups";
+	case EROFS:
+		return "; mount or export it for writing";
+	case ESTALE:
+		return "; mount the share again on this host";
+	case EACCES:
+	case EPERM:
+		return "; check the folder's owner and mode, and whether the share squashes root";
+	case ENOLINK:
+		return "; a symbolic link there leads nowhere";
+	case EIO:
+		return "; check the disk or the share, and the kernel's log";
+	default:
+		return "";
+	}
+}
+
+static enum hv_rc failed(const struct target *t, const char *verb, const char *name, int r,
+			 char **ret_why)
+{
+	*ret_why = hv_xasprintf("cannot %s %s/%s: %s%s", verb, location_of(t), name, strerror(-r),
+				next_step(-r));
+	if (r == -ENOSPC || r == -EDQUOT)
+		return HV_NO_CAPACITY;
+	return r == -EIO ? HV_IO : HV_FAILED;
+}
+
+/* Opens the location. `name` may be NULL. */
+static enum hv_rc begin(const struct target *t, const char *name, int *ret_root, char **ret_why)
+{
+	if (name && !target_name_valid(name)) {
+		*ret_why = hv_xasprintf("'%s' is not a valid name in a backup target", name);
+		return HV_BAD_INPUT;
+	}
+	*ret_root = open(location_of(t), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (*ret_root >= 0)
+		return HV_OK;
+	int error = errno;
+	*ret_why = hv_xasprintf("cannot open the folder %s: %s%s", location_of(t), strerror(error),
+				error == ENOENT ? "; mount its disk or share on this host"
+						: next_step(error));
+	return HV_FAILED;
+}
+
+/* A missing file proves nothing if the location was removed or unmounted during the call. */
+static enum hv_rc still_there(const struct target *t, int root, char **ret_why)
+{
+	struct stat opened, now;
+
+	if (fstat(root, &opened) == 0 && stat(location_of(t), &now) == 0 &&
+	    opened.st_dev == now.st_dev && opened.st_ino == now.st_ino)
+		return HV_OK;
+	*ret_why = hv_xasprintf("the folder %s has gone; mount its disk or share on this host",
+				location_of(t));
+	return HV_FAILED;
+}
+
+/* Follows links. One that leads nowhere gives -ENOLINK, since its disk may only be unmounted. */
+static int look_at(int dir, const char *entry, struct stat *ret)
+{
+	if (fstatat(dir, entry, ret, 0) == 0)
+		return 0;
+	if (errno != ENOENT)
+		return -errno;
+	bool is_link = fstatat(dir, entry, ret, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(ret->st_mode);
+	return is_link ? -ENOLINK : -ENOENT;
+}
+
+static int open_entry(int dir, const char *entry)
+{
+	struct stat st;
+	int fd = openat(dir, entry, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd >= 0 || errno != ENOENT)
+		return fd >= 0 ? fd : -errno;
+	return look_at(dir, entry, &st) == -ENOLINK ? -ENOLINK : -ENOENT;
+}
+
+/* SMB and some FUSE file systems cannot sync a folder. */
+static int sync_folder(int dir)
+{
+	return fsync(dir) == 0 || errno == EINVAL || errno == ENOTSUP ? 0 : -errno;
+}
+
+/* Syncs the parent also of a folder that exists: its maker may not have synced it yet. */
+static int make_entry(int dir, const char *entry)
+{
+	int fd = open_entry(dir, entry);
+
+	if (fd == -ENOENT)
+		fd = mkdirat(dir, entry, 0700) == 0 || errno == EEXIST ? open_entry(dir, entry)
+								       : -errno;
+	int r = fd < 0 ? fd : sync_folder(dir);
+	if (r < 0)
+		closep(&fd);
+	return r < 0 ? r : fd;
+}
+
+/*
+ * Opens the folder that the first `len` characters of `path` name. Opening each folder on the way
+ * makes an NFS client ask its server, and so see what another host has just written.
+ */
+static int open_below(int root, const char *path, size_t len, int (*step)(int, const char *))
+{
+	_cleanup_free_ char *copy = hv_xstrndup(path, len);
+	char *rest = NULL;
+	int dir = open_entry(root, ".");
+
+	for (char *entry = strtok_r(copy, "/", &rest); entry && dir >= 0;
+	     entry = strtok_r(NULL, "/", &rest)) {
+		int next = step(dir, entry);
+		close(dir);
+		dir = next;
+	}
+	return dir;
+}
+
+static const char *last_part(const char *name)
+{
+	const char *slash = strrchr(name, '/');
+
+	return slash ? slash + 1 : name;
+}
+
+static int open_parent(int root, const char *name, int (*step)(int, const char *))
+{
+	return open_below(root, name, (size_t)(last_part(name) - name), step);
+}
+
+static int write_file(int dir, const char *entry, struct bytes data)
+{
+	int fd = openat(dir, entry, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int r = 0;
+
+	if (fd < 0)
+		return -errno;
+	for (size_t done = 0; r == 0 && done < data.len;) {
+		ssize_t n = write(fd, data.data + done, data.len - done);
+		if (n > 0)
+			done += (size_t)n;
+		else if (n == 0 || errno != EINTR)
+			r = n == 0 ? -EIO : -errno;
+	}
+	if (r == 0 && fsync(fd) < 0)
+		r = -errno;
+	/* A backup must not push other files out of the page cache. */
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	if (close(fd) < 0 && r == 0)
+		r = -errno;
+	return r;
+}
+
+/* The temporary file is in tmp/ of the repository, where restic does not look. */
+static int put_below(int root, const char *name, struct bytes data)
+{
+	_cleanup_free_ char *place = hv_xasprintf("%.*s/tmp", (int)strcspn(name, "/"), name);
+	_cleanup_close_ int to = open_parent(root, name, make_entry);
+	char temporary[32];
+	uint64_t number;
+
+	if (to < 0)
+		return to;
+	_cleanup_close_ int from =
+	    open_below(root, place, strchr(name, '/') ? strlen(place) : 0, make_entry);
+	if (from < 0)
+		return from;
+	if (getrandom(&number, sizeof(number), 0) < 0)
+		return -errno;
+	snprintf(temporary, sizeof(temporary), TEMPORARY "%016" PRIx64, number);
+	int r = write_file(from, temporary, data);
+	if (r == 0 && renameat(from, temporary, to, last_part(name)) < 0)
+		r = -errno;
+	if (r == 0)
+		return sync_folder(to);
+	(void)unlinkat(from, temporary, 0);
+	return r;
+}
+
+static enum hv_rc folder_put(struct target *t, const char *name, struct bytes data, char **ret_why)
+{
+	_cleanup_close_ int root = -1;
+	enum hv_rc rc = begin(t, name, &root, ret_why);
+
+	if (rc != HV_OK)
+		return rc;
+	int r = put_below(root, name, data);
+	/* A sweep may have taken the temporary file. */
+	if (r == -ENOENT || r == -ESTALE)
+		r = put_below(root, name, data);
+	return r < 0 ? failed(t, "write", name, r, ret_why) : still_there(t, root, ret_why);
+}
+
+static int read_range(int fd, uint64_t offset, size_t len, struct bytes *ret)
+{
+	_cleanup_bytes_ struct bytes got = {0};
+	struct stat st;
+
+	if (fstat(fd, &st) < 0)
+		return -errno;
+	uint64_t rest = (uint64_t)st.st_size > offset ? (uint64_t)st.st_size - offset : 0;
+	if (len > rest)
+		len = (size_t)rest;
+	got.data = malloc(len + 1);
+	if (!got.data)
+		return -ENOMEM;
+	while (got.len < len) {
+		ssize_t n = pread(fd, got.data + got.len, len - got.len, (off_t)(offset + got.len));
+		if (n > 0)
+			got.len += (size_t)n;
+		else if (n == 0 || errno != EINTR)
+			return n == 0 ? -EIO : -errno;
+	}
+	/* The next verification must read the disk, not the page cache. */
+	if (len > 0)
+		(void)posix_fadvise(fd, (off_t)offset, (off_t)len, POSIX_FADV_DONTNEED);
+	*ret = (struct bytes){steal_ptr(got.data), len};
+	return 0;
+}
+
+static enum hv_rc folder_get(struct target *t, const char *name, uint64_t offset, size_t len,
+			     struct bytes *ret, char **ret_why)
+{
+	_cleanup_close_ int root = -1;
+	enum hv_rc rc = begin(t, name, &root, ret_why);
+	struct stat st = {0};
+
+	if (rc != HV_OK)
+		return rc;
+	_cleanup_close_ int dir = open_parent(root, name, open_entry);
+	int r = dir < 0 ? dir : look_at(dir, last_part(name), &st);
+	if (r == 0 && !S_ISREG(st.st_mode)) {
+		*ret_why =
+		    hv_xasprintf("%s/%s is not a regular file; remove it", location_of(t), name);
+		return HV_IO;
+	}
+	if (r == 0) {
+		_cleanup_close_ int fd =
+		    openat(dir, last_part(name), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+		r = fd < 0 ? -errno : read_range(fd, offset, len, ret);
+	}
+	if (r != -ENOENT)
+		return r < 0 ? failed(t, "read", name, r, ret_why) : HV_OK;
+	rc = still_there(t, root, ret_why);
+	if (rc != HV_OK)
+		return rc;
+	*ret_why = hv_xasprintf("%s/%s does not exist", location_of(t), name);
+	return HV_NOT_FOUND;
+}
+
+struct walk {
+	enum { WALK_FILES, WALK_TOP, WALK_SWEEP } purpose;
+	target_found *found;
+	void *user;
+};
+
+static int walk_folder(const struct walk *w, int parent, const char *entry, const char *path,
+		       unsigned depth);
+
+static int walk_entry(const struct walk *w, int dir, const char *entry, const char *prefix,
+		      unsigned depth)
+{
+	struct stat st;
+
+	if (strncmp(entry, TEMPORARY, strlen(TEMPORARY)) == 0) {
+		if (w->purpose == WALK_SWEEP)
+			(void)unlinkat(dir, entry, 0);
+		return 0;
+	}
+	if (w->purpose == WALK_SWEEP || strcmp(entry, ".") == 0 || strcmp(entry, "..") == 0)
+		return 0;
+	int r = look_at(dir, entry, &st);
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	_cleanup_free_ char *path = hv_xasprintf("%s%s%s", prefix, *prefix ? "/" : "", entry);
+	if (w->purpose == WALK_TOP && S_ISDIR(st.st_mode))
+		w->found(path, 0, w->user);
+	else if (w->purpose == WALK_FILES && S_ISREG(st.st_mode))
+		w->found(path, (uint64_t)st.st_size, w->user);
+	else if (S_ISDIR(st.st_mode))
+		return depth < DEPTH_MAX ? walk_folder(w, dir, entry, path, depth + 1) : -ELOOP;
+	return 0;
+}
+
+static int walk_folder(const struct walk *w, int parent, const char *entry, const char *path,
+		       unsigned depth)
+{
+	int fd = open_entry(parent, entry);
+	int r = 0;
+
+	if (fd < 0)
+		return fd;
+	DIR *dir = fdopendir(fd);
+	if (!dir) {
+		r = -errno;
+		close(fd);
+		return r;
+	}
+	while (r == 0) {
+		errno = 0;
+		const struct dirent *next = readdir(dir);
+		if (!next) {
+			r = -errno;
+			break;
+		}
+		r = walk_entry(w, fd, next->d_name, path, depth);
+	}
+	closedir(dir);
+	return r;
+}
+
+static enum hv_rc walk(struct target *t, const char *folder, const struct walk *w, char **ret_why)
+{
+	_cleanup_close_ int root = -1;
+	enum hv_rc rc = begin(t, *folder ? folder : NULL, &root, ret_why);
+
+	if (rc != HV_OK)
+		return rc;
+	_cleanup_close_ int dir = open_below(root, folder, strlen(folder), open_entry);
+	int r = dir >= 0 ? walk_folder(w, dir, ".", "", 0) : dir == -ENOENT ? 0 : dir;
+	return r < 0 ? failed(t, "list", folder, r, ret_why) : still_there(t, root, ret_why);
+}
+
+static enum hv_rc folder_list(struct target *t, const char *folder, target_found *found, void *user,
+			      char **ret_why)
+{
+	return walk(t, folder, &(struct walk){WALK_FILES, found, user}, ret_why);
+}
+
+static enum hv_rc folder_list_top(struct target *t, target_found *found, void *user, char **ret_why)
+{
+	return walk(t, "", &(struct walk){WALK_TOP, found, user}, ret_why);
+}
+
+static void folder_sweep(struct target *t, const char *folder)
+{
+	_cleanup_free_ char *place = hv_xasprintf("%.*s/tmp", (int)strcspn(folder, "/"), folder);
+	_cleanup_free_ char *why = NULL;
+
+	(void)walk(t, *folder ? place : "", &(struct walk){.purpose = WALK_SWEEP}, &why);
+}
+
+static enum hv_rc folder_remove(struct target *t, const char *name, char **ret_why)
+{
+	_cleanup_close_ int root = -1;
+	enum hv_rc rc = begin(t, name, &root, ret_why);
+
+	if (rc != HV_OK)
+		return rc;
+	_cleanup_close_ int dir = open_parent(root, name, open_entry);
+	int r = dir;
+	/* A file that is missing may have been removed by a call that did not get to its sync. */
+	if (dir >= 0)
+		r = unlinkat(dir, last_part(name), 0) == 0 || errno == ENOENT ? sync_folder(dir)
+									      : -errno;
+	if (r < 0 && r != -ENOENT)
+		return failed(t, "remove", name, r, ret_why);
+	return still_there(t, root, ret_why);
+}
+
+static uint64_t folder_free_bytes(struct target *t)
+{
+	struct statvfs st;
+
+	return statvfs(location_of(t), &st) == 0 ? (uint64_t)st.f_bavail * st.f_frsize : 0;
+}
+
+static void folder_close(struct target *t)
+{
+	free(((struct folder *)t)->location);
+	free(t);
+}
+
+static const struct target_kind folder_kind = {
+    .put = folder_put,
+    .get = folder_get,
+    .list = folder_list,
+    .list_top = folder_list_top,
+    .remove = folder_remove,
+    .free_bytes = folder_free_bytes,
+    .sweep = folder_sweep,
+    .close = folder_close,
+};
+
+enum hv_rc target_open_folder(const Hv__BackupTarget *config, struct target **ret, char **ret_why)
+{
+	size_t len = strlen(config->location);
+
+	while (len > 0 && config->location[len - 1] == '/')
+		len--;
+	if (len == 0 || config->location[0] != '/') {
+		*ret_why = hv_xasprintf("'%s' is no folder for backups; give an absolute path, "
+					"such as /srv/backup",
+					config->location);
+		return HV_BAD_INPUT;
+	}
+	struct folder *f = hv_xcalloc(1, sizeof(*f));
+	*f = (struct folder){{&folder_kind}, hv_xstrndup(config->location, len)};
+	*ret = &f->target;
+	return HV_OK;
+}
