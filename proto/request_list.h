@@ -47,6 +47,9 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(ROLL,            roll,            RollRequest,      ANY_NODE,    VIEWER) \
 	ANSWER(CPU,             cpu,             CpuRequest,       ANY_NODE,    VIEWER) \
 	ANSWER(MOVE_PLAN,       move_plan,       MovePlanRequest,  ANY_NODE,    VIEWER) \
+	ANSWER(BACKUP_TARGETS,  backup_targets,  BackupTargetsRequest, ANY_NODE, VIEWER) \
+	ANSWER(BACKUP_JOBS,     backup_jobs,     BackupJobsRequest, ANY_NODE,   VIEWER) \
+	ANSWER(BACKUP_STATUS,   backup_status,   BackupStatusRequest, ANY_NODE, VIEWER) \
 	HANDLE(BALANCE,         do_balance,                        ANY_NODE,    VIEWER) \
 	HANDLE(OP,              do_op,                             ANY_NODE,    VIEWER) \
 	HANDLE(EVENTS,          do_events,                         ANY_NODE,    VIEWER) \
@@ -63,7 +66,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
  */
 #define OPERATOR_COMMANDS(X) \
 	X(VM_START) X(VM_STOP) X(VM_MIGRATE) X(VM_SAVE) X(VM_PAUSE) X(VM_RESUME) X(VM_RESET) X(VM_REBOOT) X(VM_LOCK) \
-	X(NODE_DRAIN) X(NODE_RESUME) X(NODE_RELEASE) X(FENCE_TEST) X(OP_CANCEL) X(BALANCE)
+	X(NODE_DRAIN) X(NODE_RESUME) X(NODE_RELEASE) X(FENCE_TEST) X(OP_CANCEL) X(BALANCE) X(VM_BACKUP)
 /* clang-format on */
 
 #endif

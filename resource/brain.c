@@ -168,6 +168,7 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 	case HV__EVENT__BODY_MEDIA_PLACES:
 		definition_media_places(c, ev->media_places);
 		return;
+	case HV__EVENT__BODY_BACKUP_DUE:
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY__NOT_SET:
 	case _HV__EVENT__BODY__CASE_IS_INT_SIZE:

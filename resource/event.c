@@ -479,6 +479,7 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 	switch (ev->body_case) {
 	case HV__EVENT__BODY_VIEW:
 		return view_valid(ev->view, ret_why);
+	case HV__EVENT__BODY_BACKUP_DUE:
 	case HV__EVENT__BODY_TICK:
 		return true;
 	case HV__EVENT__BODY_NODES_CONFIGURED:

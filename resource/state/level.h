@@ -95,6 +95,7 @@
 	X(ROLL, 7, "updating the hosts one after the other")                                       \
 	X(RESUME_ONCE, 8, "a resume or pause that is over is not carried out later")               \
 	X(DISK_PLACES, 8, "a VM stays tied to its local disk while its other places change")       \
+	X(BACKUP, 9, "backups of VMs")                                                             \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {
