@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* s3.c - a target that is a bucket of S3, or a prefix in one. The bucket is named in the path. */
+#include <ctype.h>
+#include <curl/curl.h>
+
+#include "backup/target/s3_request.h"
+
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+/* Ends the listing of a server that never sends the last page. */
+#define PAGES_MAX 100000
+
+struct s3 {
+	struct target target;
+	struct s3_server *server;
+	char *location; /* without a final '/' */
+	char *bucket;	/* "/NAME" */
+	char *prefix;	/* empty, or with a final '/' */
+};
+
+static void reply_done(struct s3_reply *reply)
+{
+	bytes_done(&reply->body);
+}
+#define _cleanup_reply_ _cleanup_(reply_done)
+
+/* With a failure, says what has failed and why. */
+static enum hv_rc finish(const struct s3 *s, const char *verb, const char *name, enum hv_rc rc,
+			 const char *cause, char **ret_why)
+{
+	if (rc != HV_OK)
+		*ret_why = hv_xasprintf("cannot %s %s/%s: %s", verb, s->location, name, cause);
+	return rc;
+}
+
+static enum hv_rc check_name(const char *name, char **ret_why)
+{
+	if (target_name_valid(name))
+		return HV_OK;
+	*ret_why = hv_xstrdup("this is not a valid name in a backup target");
+	return HV_BAD_INPUT;
+}
+
+/* One parameter of a query, with the '&' that goes before it. Empty for an empty value. */
+static char *parameter(const char *name, const char *value)
+{
+	char *escaped = curl_easy_escape(NULL, value, 0);
+
+	hv_assert(escaped);
+	char *text = *value ? hv_xasprintf("&%s=%s", name, escaped) : hv_xstrdup("");
+	curl_free(escaped);
+	return text;
+}
+
+static enum hv_rc list_page(struct s3 *s, const char *prefix, bool folders, const char *token,
+			    struct s3_page *ret, char **ret_why)
+{
+	_cleanup_free_ char *first = parameter("continuation-token", token);
+	_cleanup_free_ char *last = parameter("prefix", prefix);
+	_cleanup_free_ char *query =
+	    hv_xasprintf("%s%s&list-type=2%s", first, folders ? "&delimiter=%2F" : "", last);
+	const struct s3_request request = {.method = "GET", .path = s->bucket, .query = query + 1};
+	_cleanup_reply_ struct s3_reply reply = {0};
+	enum hv_rc rc = s3_send(s->server, &request, &reply, ret_why);
+
+	if (rc != HV_OK || s3_page_read(reply.body, prefix, ret))
+		return rc;
+	*ret_why =
+	    hv_xstrdup("the answer is not a listing of S3 (ListObjectsV2); check the location");
+	return HV_FAILED;
+}
+
+static enum hv_rc list_pages(struct s3 *s, const char *folder, bool folders, target_found *found,
+			     void *user, char **ret_why)
+{
+	_cleanup_free_ char *prefix = hv_xasprintf("%s%s%s", s->prefix, folder, *folder ? "/" : "");
+	_cleanup_free_ char *token = hv_xstrdup("");
+
+	if (*folder && check_name(folder, ret_why) != HV_OK)
+		return HV_BAD_INPUT;
+	for (unsigned pages = 0; pages < PAGES_MAX; pages++) {
+		_cleanup_(s3_page_done) struct s3_page page = {0};
+		enum hv_rc rc = list_page(s, prefix, folders, token, &page, ret_why);
+		if (rc != HV_OK)
+			return rc;
+		for (size_t i = 0; i < page.count; i++)
+			if (page.entries[i].is_folder == folders)
+				found(page.entries[i].name, page.entries[i].size, user);
+		if (!page.next)
+			return HV_OK;
+		if (strcmp(page.next, token) == 0)
+			break;
+		free(token);
+		token = steal_ptr(page.next);
+	}
+	*ret_why = hv_xstrdup("the server's listing does not end");
+	return HV_FAILED;
+}
+
+static enum hv_rc s3_list(struct target *t, const char *folder, target_found *found, void *user,
+			  char **ret_why)
+{
+	struct s3 *s = (struct s3 *)t;
+	_cleanup_free_ char *cause = NULL;
+	enum hv_rc rc = list_pages(s, folder, false, found, user, &cause);
+
+	return finish(s, "list", folder, rc, cause, ret_why);
+}
+
+static enum hv_rc s3_list_top(struct target *t, target_found *found, void *user, char **ret_why)
+{
+	struct s3 *s = (struct s3 *)t;
+	_cleanup_free_ char *cause = NULL;
+	enum hv_rc rc = list_pages(s, "", true, found, user, &cause);
+
+	return finish(s, "list", "", rc, cause, ret_why);
+}
+
+/* HV_NOT_FOUND needs the server's own word: a proxy or a wrong path gives a plain 404. */
+static enum hv_rc send_for_file(struct s3 *s, const char *name, struct s3_request request,
+				struct s3_reply *ret, char **ret_why)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/%s%s", s->bucket, s->prefix, name);
+
+	if (check_name(name, ret_why) != HV_OK)
+		return HV_BAD_INPUT;
+	request.path = path;
+	request.query = "";
+	enum hv_rc rc = s3_send(s->server, &request, ret, ret_why);
+	if (ret->error.status != 404 || strcmp(ret->error.code, "NoSuchKey") != 0)
+		return rc;
+	free(*ret_why);
+	*ret_why = hv_xstrdup("there is no such file");
+	return HV_NOT_FOUND;
+}
+
+static enum hv_rc s3_put(struct target *t, const char *name, struct bytes data, char **ret_why)
+{
+	struct s3 *s = (struct s3 *)t;
+	_cleanup_reply_ struct s3_reply reply = {0};
+	_cleanup_free_ char *cause = NULL;
+	const struct s3_request request = {.method = "PUT", .body = data};
+	enum hv_rc rc = send_for_file(s, name, request, &reply, &cause);
+
+	return finish(s, "write", name, rc == HV_NOT_FOUND ? HV_FAILED : rc, cause, ret_why);
+}
+
+static enum hv_rc s3_get(struct target *t, const char *name, uint64_t offset, size_t len,
+			 struct bytes *ret, char **ret_why)
+{
+	struct s3 *s = (struct s3 *)t;
+	_cleanup_reply_ struct s3_reply reply = {0};
+	_cleanup_free_ char *cause = NULL;
+	/* HTTP has no empty range, and servers refuse numbers beyond 63 bits. */
+	const uint64_t offset_max = (uint64_t)1 << 62;
+	const struct s3_request request = {.method = "GET",
+					   .offset = offset < offset_max ? offset : offset_max,
+					   .len = len ? len : 1};
+	enum hv_rc rc = send_for_file(s, name, request, &reply, &cause);
+
+	if (rc == HV_OK)
+		*ret = (struct bytes){steal_ptr(reply.body.data), len ? reply.body.len : 0};
+	return finish(s, "read", name, rc, cause, ret_why);
+}
+
+static enum hv_rc s3_remove(struct target *t, const char *name, char **ret_why)
+{
+	struct s3 *s = (struct s3 *)t;
+	_cleanup_reply_ struct s3_reply reply = {0};
+	_cleanup_free_ char *cause = NULL;
+	const struct s3_request request = {.method = "DELETE"};
+	enum hv_rc rc = send_for_file(s, name, request, &reply, &cause);
+
+	return finish(s, "remove", name, rc == HV_NOT_FOUND ? HV_OK : rc, cause, ret_why);
+}
+
+static void s3_close(struct target *t)
+{
+	struct s3 *s = (struct s3 *)t;
+
+	s3_server_free(s->server);
+	free(s->location);
+	free(s->bucket);
+	free(s->prefix);
+	free(s);
+}
+
+static const struct target_kind s3_kind = {
+    .put = s3_put,
+    .get = s3_get,
+    .list = s3_list,
+    .list_top = s3_list_top,
+    .remove = s3_remove,
+    .close = s3_close,
+};
+
+static bool is_made_of(const char *text, const char *characters)
+{
+	return *text && !text[strspn(text, characters)];
+}
+
+/* HOST[:PORT]. The scheme's own port is cut off, because proxies drop it from the signed header. */
+static bool read_host(char *host, bool tls)
+{
+	size_t len = strspn(host, ALPHANUMERIC "-._");
+	int64_t port;
+
+	if (host[0] == '[') {
+		len = 1 + strspn(host + 1, "0123456789abcdefABCDEF:.");
+		if (len == 1 || host[len++] != ']')
+			return false;
+	}
+	if (len == 0 || host[len] != ':')
+		return len > 0 && !host[len];
+	if (!hv_parse_number(host + len + 1, 1, UINT16_MAX, &port))
+		return false;
+	if (port == (tls ? 443 : 80))
+		host[len] = '\0';
+	return true;
+}
+
+/* BUCKET[/PREFIX]. Such a path needs no escaping, and libcurl leaves it as it is signed. */
+static bool is_path(const char *path)
+{
+	_cleanup_free_ char *framed = hv_xasprintf("/%s/", path);
+
+	return is_made_of(path, ALPHANUMERIC "-._/") && !strstr(framed, "//") &&
+	       !strstr(framed, "/./") && !strstr(framed, "/../");
+}
+
+/* The key id goes into a header, where ',' and '/' are separators. */
+static bool is_key_id(const char *id)
+{
+	for (const char *c = id; *c; c++)
+		if (!isgraph((unsigned char)*c) || *c == ',' || *c == '/')
+			return false;
+	return true;
+}
+
+static const char *key_fault(const struct s3_key *key)
+{
+	if (!*key->id || !*key->secret)
+		return "a target on S3 needs a key id and a secret key";
+	if (!is_key_id(key->id))
+		return "the key id has a space, a comma or a slash; check it";
+	if (!is_made_of(key->region, ALPHANUMERIC "-_."))
+		return "the region is not valid; give a name such as eu-central-1";
+	return NULL;
+}
+
+enum hv_rc target_open_s3(const Hv__BackupTarget *config, struct target **ret, char **ret_why)
+{
+	const struct s3_key key = {*config->region ? config->region : "us-east-1", config->key_id,
+				   config->secret_key};
+	_cleanup_free_ char *location = hv_xstrdup(config->location);
+
+	for (size_t len = strlen(location); len > 0 && location[len - 1] == '/';)
+		location[--len] = '\0';
+	bool tls = strncmp(location, "s3:https://", strlen("s3:https://")) == 0;
+	bool plain = strncmp(location, "s3:http://", strlen("s3:http://")) == 0;
+	_cleanup_free_ char *parts = hv_xstrdup(tls || plain ? strchr(location, '/') + 2 : "");
+	char *rest = parts, *host = strsep(&rest, "/");
+	const char *fault = key_fault(&key);
+
+	/* The message leaves the location out, because a wrong one may hold a password. */
+	if (!rest || !read_host(host, tls) || !is_path(rest))
+		fault = "the location must be s3:https://HOST[:PORT]/BUCKET[/PREFIX], with only "
+			"letters, digits, '-', '_' and '.' in the names";
+	if (fault) {
+		*ret_why = hv_xstrdup(fault);
+		return HV_BAD_INPUT;
+	}
+	struct s3 *s = hv_xcalloc(1, sizeof(*s));
+	s->target.kind = &s3_kind;
+	s->server = s3_server_new(tls, host, &key);
+	s->location = steal_ptr(location);
+	s->bucket = hv_xasprintf("/%s", strsep(&rest, "/"));
+	s->prefix = rest ? hv_xasprintf("%s/", rest) : hv_xstrdup("");
+	*ret = &s->target;
+	return HV_OK;
+}

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/target/s3_answer.h"
+
+#include <libxml/parser.h>
+
+static void doc_freep(xmlDocPtr *doc)
+{
+	xmlFreeDoc(*doc);
+}
+#define _cleanup_doc_ _cleanup_(doc_freep)
+
+/* Without a document type there are no entities. */
+static void refuse_doctype(void *ctxt, const xmlChar *name, const xmlChar *id, const xmlChar *uri)
+{
+	xmlStopParser(ctxt);
+}
+
+static bool is_named(const xmlNode *node, const char *name)
+{
+	return node && strcmp((const char *)node->name, name) == 0;
+}
+
+/* NULL unless it is well-formed, and has this root. */
+static xmlDocPtr read_doc(struct bytes xml, const char *root)
+{
+	if (xml.len == 0 || xml.len > S3_XML_MAX)
+		return NULL;
+	xmlParserCtxtPtr ctxt = xmlNewParserCtxt();
+	hv_assert(ctxt);
+	ctxt->sax->internalSubset = refuse_doctype;
+	_cleanup_doc_ xmlDocPtr doc = xmlCtxtReadMemory(
+	    ctxt, (const char *)xml.data, (int)xml.len, NULL, "UTF-8",
+	    XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_IGNORE_ENC);
+	xmlFreeParserCtxt(ctxt);
+	return doc && is_named(xmlDocGetRootElement(doc), root) ? steal_ptr(doc) : NULL;
+}
+
+/* The text of a child, malloc'ed; empty if there is no such child. */
+static char *text_of(xmlNodePtr parent, const char *name)
+{
+	xmlNodePtr child = xmlFirstElementChild(parent);
+
+	while (child && !is_named(child, name))
+		child = xmlNextElementSibling(child);
+	xmlChar *content = child ? xmlNodeGetContent(child) : NULL;
+	char *text = hv_xstrdup(content ? (const char *)content : "");
+	xmlFree(content);
+	return text;
+}
+
+static bool add_entry(struct s3_page *page, xmlNodePtr node, const char *prefix, bool is_folder)
+{
+	_cleanup_free_ char *key = text_of(node, is_folder ? "Prefix" : "Key");
+	_cleanup_free_ char *size_text = text_of(node, "Size");
+	size_t len = strlen(key), skip = strlen(prefix);
+	int64_t size = 0;
+
+	if (len == 0 || strncmp(key, prefix, skip) != 0 ||
+	    (is_folder ? key[len - 1] != '/' : !hv_parse_number(size_text, 0, INT64_MAX, &size)))
+		return false;
+	len -= is_folder;
+	/* Consoles make an empty object "NAME/" for each folder. */
+	if (len > skip && key[len - 1] != '/')
+		page->entries[page->count++] = (struct s3_entry){
+		    hv_xstrndup(key + skip, len - skip), (uint64_t)size, is_folder};
+	return true;
+}
+
+bool s3_page_read(struct bytes xml, const char *prefix, struct s3_page *ret)
+{
+	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "ListBucketResult");
+
+	*ret = (struct s3_page){0};
+	if (!doc)
+		return false;
+	xmlNodePtr root = xmlDocGetRootElement(doc);
+	ret->entries = hv_xcalloc(xmlChildElementCount(root) + 1, sizeof(*ret->entries));
+	for (xmlNodePtr n = xmlFirstElementChild(root); n; n = xmlNextElementSibling(n)) {
+		bool is_folder = is_named(n, "CommonPrefixes");
+		if ((is_folder || is_named(n, "Contents")) && !add_entry(ret, n, prefix, is_folder))
+			return false;
+	}
+	_cleanup_free_ char *truncated = text_of(root, "IsTruncated");
+	if (strcmp(truncated, "true") != 0)
+		return strcmp(truncated, "false") == 0;
+	ret->next = text_of(root, "NextContinuationToken");
+	return *ret->next != '\0';
+}
+
+void s3_page_done(struct s3_page *page)
+{
+	for (size_t i = 0; i < page->count; i++)
+		free(page->entries[i].name);
+	free(page->entries);
+	free(page->next);
+	*page = (struct s3_page){0};
+}
+
+static void copy_printable(char *to, size_t size, xmlNodePtr parent, const char *name)
+{
+	_cleanup_free_ char *text = text_of(parent, name);
+	size_t len = strnlen(text, size - 1);
+
+	for (size_t i = 0; i < len; i++)
+		to[i] = (char)(text[i] >= ' ' && text[i] <= '~' ? text[i] : '?');
+	to[len] = '\0';
+}
+
+void s3_error_read(long status, struct bytes xml, struct s3_error *ret)
+{
+	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "Error");
+
+	*ret = (struct s3_error){.status = status};
+	if (!doc)
+		return;
+	xmlNodePtr root = xmlDocGetRootElement(doc);
+	copy_printable(ret->code, sizeof(ret->code), root, "Code");
+	copy_printable(ret->message, sizeof(ret->message), root, "Message");
+	copy_printable(ret->region, sizeof(ret->region), root, "Region");
+}
+
+#define WRONG_REGION "the bucket is in another region; check the region and the location's host"
+#define FULL "the bucket is full; raise its quota, or keep fewer backups"
+
+/* The first row that fits counts. Servers differ in their codes, so a row has a part of one. */
+static const struct cause {
+	const char *code;
+	long status; /* 0: any */
+	enum hv_rc rc;
+	const char *text;
+} causes[] = {
+    {"InvalidAccessKeyId", 0, HV_FAILED, "the server does not know the key id; check it"},
+    {"SignatureDoesNotMatch", 0, HV_FAILED, "the secret key does not fit the key id; check both"},
+    {"RequestTimeTooSkewed", 0, HV_FAILED,
+     "this host's clock differs from the server's; synchronize both"},
+    {"NoSuchBucket", 0, HV_FAILED, "the bucket does not exist; check the location, or create it"},
+    {"AuthorizationHeaderMalformed", 0, HV_FAILED, WRONG_REGION},
+    {"InvalidRegion", 0, HV_FAILED, WRONG_REGION},
+    {"IllegalLocationConstraint", 0, HV_FAILED, WRONG_REGION},
+    {"PermanentRedirect", 0, HV_FAILED, WRONG_REGION},
+    {"InvalidObjectState", 0, HV_FAILED,
+     "the file is in an archive class; restore it there, and remove the bucket's lifecycle rule"},
+    {"QuotaExceeded", 0, HV_NO_CAPACITY, FULL},
+    {"StorageFull", 0, HV_NO_CAPACITY, FULL},
+    {"", 507, HV_NO_CAPACITY, FULL},
+    {"", 403, HV_FAILED,
+     "access is denied; the key must be allowed to list, read, write and delete in the bucket"},
+};
+
+static const struct cause *find_cause(const struct s3_error *e)
+{
+	for (const struct cause *c = causes; c < causes + ARRAY_SIZE(causes); c++)
+		if (strstr(e->code, c->code) && (!c->status || c->status == e->status))
+			return c;
+	return NULL;
+}
+
+bool s3_error_is_transient(const struct s3_error *e)
+{
+	if (find_cause(e))
+		return false;
+	return (e->status >= 500 && e->status != 501) || e->status == 408 || e->status == 429 ||
+	       strcmp(e->code, "RequestTimeout") == 0 || strcmp(e->code, "OperationAborted") == 0;
+}
+
+static const char *general_cause(const struct s3_error *e)
+{
+	if (s3_error_is_transient(e))
+		return "the server keeps failing; check its log and its free space";
+	if (e->status / 100 == 3)
+		return "the server redirects the request; check the region and the location's host";
+	return *e->code ? "the server refuses the request"
+			: "the answer is not one of S3; check the location";
+}
+
+enum hv_rc s3_error_explain(const struct s3_error *e, char **ret_why)
+{
+	const struct cause *cause = find_cause(e);
+
+	*ret_why =
+	    hv_xasprintf("%s (HTTP %ld%s%s%s%s%s%s)", cause ? cause->text : general_cause(e),
+			 e->status, *e->code ? " " : "", e->code, *e->message ? ": " : "",
+			 e->message, *e->region ? "; the server's region is " : "", e->region);
+	return cause ? cause->rc : HV_FAILED;
+}
+
+static bool take_number(char **rest, const char *separator, int64_t *ret)
+{
+	const char *text = strsep(rest, separator);
+
+	return text && hv_parse_number(text, 0, INT64_MAX, ret);
+}
+
+bool s3_range_fits(const char *header, uint64_t offset, size_t len, size_t got)
+{
+	int64_t first, last, size;
+
+	if (strncmp(header, "bytes ", strlen("bytes ")) != 0)
+		return false;
+	_cleanup_free_ char *copy = hv_xstrdup(header + strlen("bytes "));
+	char *rest = copy;
+	if (!take_number(&rest, "-", &first) || !take_number(&rest, "/", &last) ||
+	    (uint64_t)first != offset || last < first || (uint64_t)(last - first) + 1 != got)
+		return false;
+	return got == len || (got < len && take_number(&rest, "", &size) && size - 1 == last);
+}
