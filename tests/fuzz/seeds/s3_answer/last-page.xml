@@ -1,0 +1,1 @@
+<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key><![CDATA[pre/a]]></Key><Size>1</Size></Contents></ListBucketResult>

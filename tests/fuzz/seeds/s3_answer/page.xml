@@ -1,0 +1,2 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Name>bucket</Name><Prefix>pre/</Prefix><IsTruncated>true</IsTruncated><NextContinuationToken>a+b/c=</NextContinuationToken><Contents><Key>pre/</Key><Size>0</Size></Contents><Contents><Key>pre/a&amp;b</Key><ETag>&#34;0&#34;</ETag><Size>17</Size></Contents><CommonPrefixes><Prefix>pre/vm/</Prefix></CommonPrefixes></ListBucketResult>

@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * An S3 target against scripted answers on loopback: those that a real server does not give on
+ * demand. test_target.c has the contract.
+ */
+#include "tests/unit/target_box.h"
+
+#include "backup/target/s3_request.h"
+#include "proto/thread.h"
+
+#include <net/if.h>
+#include <netinet/in.h>
+#include <sched.h>
+#include <stdatomic.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define SECRET "very/secret+key"
+#define STEPS_MAX 32
+
+static int listener;
+static char location[64];
+static char *script[STEPS_MAX]; /* whole answers; one that has "Connection: close" is then closed */
+static char requests[STEPS_MAX][2048];
+static size_t scripted;
+static atomic_size_t asked, connections;
+
+static bool read_request(FILE *in, char *head, size_t size)
+{
+	size_t used = 0;
+
+	while (!strstr(head, "\r\n\r\n")) {
+		if (!fgets(head + used, (int)(size - used), in))
+			return false;
+		used = strlen(head);
+	}
+	const char *length = strstr(head, "Content-Length: ");
+	size_t len = length ? strtoul(length + strlen("Content-Length: "), NULL, 10) : 0;
+	return len < size - used && fread(head + used, 1, len, in) == len;
+}
+
+static void *serve(void *unused)
+{
+	for (int fd; (fd = accept(listener, NULL, NULL)) >= 0;) {
+		FILE *in = fdopen(fd, "r");
+
+		connections++;
+		while (asked < STEPS_MAX &&
+		       read_request(in, requests[asked], sizeof(requests[0]))) {
+			const char *text = script[asked++];
+			if (!text || send(fd, text, strlen(text), MSG_NOSIGNAL) < 0 ||
+			    strstr(text, "Connection: close"))
+				break;
+		}
+		fclose(in);
+	}
+	return NULL;
+}
+
+static void enter_own_network(void)
+{
+	struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+
+	if (unshare(CLONE_NEWNET) < 0)
+		return;
+	int fd = socket(AF_INET, SOCK_DGRAM, 0);
+	cr_assert_eq(ioctl(fd, SIOCSIFFLAGS, &loopback), 0);
+	close(fd);
+}
+
+static void set_up(void)
+{
+	struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+	socklen_t len = sizeof(address);
+
+	enter_own_network();
+	listener = socket(AF_INET, SOCK_STREAM, 0);
+	cr_assert_eq(bind(listener, (struct sockaddr *)&address, len), 0);
+	cr_assert_eq(getsockname(listener, (struct sockaddr *)&address, &len), 0);
+	snprintf(location, sizeof(location), "s3:http://127.0.0.1:%u/bucket/pre",
+		 ntohs(address.sin_port));
+	s3_first_pause_ms = 1;
+	works(open_s3(location, "", "KEYID", SECRET));
+}
+
+TestSuite(s3, .init = set_up, .fini = close_box);
+
+static void answer_raw(const char *text)
+{
+	cr_assert_lt(scripted, STEPS_MAX);
+	script[scripted] = hv_xstrdup(text);
+	if (scripted++ == 0)
+		cr_assert(listen(listener, 4) == 0 && thread_start(serve, NULL));
+}
+
+static void answer_with(int status, const char *headers, const char *body)
+{
+	_cleanup_free_ char *text = hv_xasprintf("HTTP/1.1 %d X\r\n%sContent-Length: %zu\r\n\r\n%s",
+						 status, headers, strlen(body), body);
+
+	answer_raw(text);
+}
+
+static void answer_error(int status, const char *code, const char *more)
+{
+	_cleanup_free_ char *body = hv_xasprintf("<Error><Code>%s</Code>%s</Error>", code, more);
+
+	answer_with(status, "", body);
+}
+
+static void answer_page(const char *entries, const char *token)
+{
+	_cleanup_free_ char *body = hv_xasprintf(
+	    "<ListBucketResult xmlns='http://s3.amazonaws.com/doc/2006-03-01/'>%s<IsTruncated>%s"
+	    "</IsTruncated><NextContinuationToken>%s</NextContinuationToken></ListBucketResult>",
+	    entries, token ? "true" : "false", token ? token : "");
+
+	answer_with(200, "", body);
+}
+
+#define OBJECT(key, size) "<Contents><Key>" key "</Key><Size>" size "</Size></Contents>"
+#define FOLDER(prefix) "<CommonPrefixes><Prefix>" prefix "</Prefix></CommonPrefixes>"
+#define request_has(n, text) cr_assert_not_null(strstr(requests[n], text), "%s", requests[n])
+
+/* The example "GET Bucket (List Objects)" of Amazon's reference. */
+Test(s3, the_signature_is_amazons)
+{
+	const struct s3_key key = {"us-east-1", "ID", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
+	char hash[S3_HASH_SIZE];
+
+	s3_hash("", 0, hash);
+	_cleanup_free_ char *header =
+	    s3_sign(&key, &(struct s3_signed){"GET", "examplebucket.s3.amazonaws.com", "/",
+					      "max-keys=2&prefix=J", hash, "20130524T000000Z"});
+	cr_assert_str_eq(header,
+			 "AWS4-HMAC-SHA256 Credential=ID/20130524/us-east-1/s3/aws4_request, "
+			 "SignedHeaders=host;x-amz-content-sha256;x-amz-date, Signature="
+			 "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
+}
+
+/* Opening sends nothing. */
+Test(s3, settings_that_cannot_work_are_refused)
+{
+	static const char *const bad[] = {"",
+					  "s3:",
+					  "s3:host.invalid/b",
+					  "s3:ftp://host.invalid/b",
+					  "s3:https://host.invalid",
+					  "s3:https://host.invalid/",
+					  "s3:https:///b",
+					  "s3:https://host.invalid:0/b",
+					  "s3:https://host.invalid:65536/b",
+					  "s3:https://host.invalid:/b",
+					  "s3:https://[::1/b",
+					  "s3:https://host.invalid//b",
+					  "s3:https://host.invalid/b/../c",
+					  "s3:https://host.invalid/b?x",
+					  "s3:https://host.invalid/b/a b",
+					  "s3:https://id:hunter2@host.invalid/b"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
+		fails(open_s3(bad[i], "", "KEYID", SECRET), HV_BAD_INPUT, "the location must be");
+		cr_assert_null(strstr(why, "hunter2"));
+	}
+	fails(open_s3(location, "", "", SECRET), HV_BAD_INPUT, "needs a key id");
+	fails(open_s3(location, "", "KEYID", ""), HV_BAD_INPUT, "needs a key id");
+	fails(open_s3(location, "", "KEY\r\nX:y", SECRET), HV_BAD_INPUT, "the key id has");
+	fails(open_s3(location, "eu/west", "KEYID", SECRET), HV_BAD_INPUT, "region");
+	works(open_s3("s3:https://[::1]:9000/b/a_b/c.d/", "eu-west-1", "KEYID", SECRET));
+}
+
+Test(s3, requests_share_a_connection_and_ignore_a_proxy_for_loopback)
+{
+	/* Through this proxy, the request line would have the whole URL. */
+	_cleanup_free_ char *proxy =
+	    hv_xstrndup(location + strlen("s3:"), strlen(location) - strlen("s3:/bucket/pre"));
+
+	cr_assert(setenv("http_proxy", proxy, 1) == 0 && setenv("no_proxy", "", 1) == 0);
+	answer_with(200, "ETag: x\r\n", "");
+	answer_with(206, "Content-Range: bytes 1-2/3\r\n", "bc");
+	answer_with(204, "", "");
+	works(put("vm/file", "abc"));
+	gives(get("vm/file", 1, 2), "bc");
+	works(drop("vm/file"));
+	request_has(0, "PUT /bucket/pre/vm/file HTTP");
+	request_has(0, "x-amz-content-sha256: ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb4");
+	request_has(0, "/us-east-1/s3/aws4_request");
+	request_has(1, "Range: bytes=1-2\r\n");
+	request_has(2, "DELETE /bucket/pre/vm/file HTTP");
+	cr_assert_null(strstr(requests[0], SECRET));
+	cr_assert_eq(connections, 1);
+}
+
+Test(s3, a_range_is_cut_from_an_answer_with_200)
+{
+	answer_with(200, "", "0123456789");
+	gives(get("file", 3, 4), "3456");
+	answer_with(200, "", "0123456789");
+	gives(get("file", 8, 4), "89");
+	answer_with(200, "", "0123456789");
+	gives(get("file", 12, 4), "");
+	answer_with(200, "Content-Range: bytes 3-6/10\r\n", "3456");
+	gives(get("file", 3, 4), "3456");
+	answer_error(416, "InvalidRange", "");
+	gives(get("file", 12, 4), "");
+}
+
+Test(s3, another_range_than_the_one_asked_for_is_an_error)
+{
+	static const char *const headers[] = {
+	    "", "Content-Range: bytes 0-1/10\r\n", "Content-Range: bytes 3-4/10\r\n",
+	    "Content-Range: bytes 3-6/10\r\n", "Content-Range: bytes 3-4/*\r\n"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(headers); i++) {
+		answer_with(206, headers[i], "34");
+		fails(get("file", 3, 4), HV_FAILED, "not one of S3");
+	}
+	answer_with(206, "Content-Range: bytes 3-9/10\r\n", "3456789");
+	fails(get("file", 3, 4), HV_FAILED, "too large");
+}
+
+Test(s3, failures_that_pass_are_tried_again)
+{
+	answer_error(503, "SlowDown", "");
+	answer_with(429, "", "");
+	answer_error(400, "RequestTimeout", "");
+	answer_raw("HTTP/1.1 200 X\r\nConnection: close\r\nContent-Length: 9\r\n\r\ncut");
+	answer_with(200, "", "the whole");
+	gives(get("file", 0, SIZE_MAX), "the whole");
+	answer_error(500, "InternalError", "");
+	answer_with(200, "ETag: x\r\n", "");
+	works(put("file", "sent twice"));
+	request_has(6, "\r\n\r\nsent twice");
+}
+
+Test(s3, tries_are_bounded)
+{
+	fails(list("vm"), HV_FAILED, "the connection to the server has failed");
+	for (unsigned i = 0; i < 8; i++)
+		answer_with(502, "", "<html>Bad Gateway");
+	fails(get("file", 0, 1), HV_FAILED, "keeps failing");
+	cr_assert_eq(asked, 7);
+}
+
+Test(s3, a_refusal_names_its_cause_and_is_not_tried_again)
+{
+	static const struct {
+		int status;
+		enum hv_rc rc;
+		const char *code, *more, *words;
+	} cases[] = {
+	    {403, HV_FAILED, "RequestTimeTooSkewed", "", "this host's clock"},
+	    {400, HV_FAILED, "AuthorizationHeaderMalformed", "<Region>eu-west-1</Region>",
+	     "the server's region is eu-west-1"},
+	    {301, HV_FAILED, "PermanentRedirect", "", "another region"},
+	    {403, HV_NO_CAPACITY, "QuotaExceeded", "", "the bucket is full"},
+	    {400, HV_NO_CAPACITY, "XMinioAdminBucketQuotaExceeded", "", "the bucket is full"},
+	    {507, HV_NO_CAPACITY, "", "", "the bucket is full"},
+	    {404, HV_FAILED, "NoSuchBucket", "", "the bucket does not exist"},
+	    {501, HV_FAILED, "NotImplemented", "<Message>a\nb&#x9b;</Message>",
+	     "(HTTP 501 NotImplemented: a?b?"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		answer_error(cases[i].status, cases[i].code, cases[i].more);
+		fails(put("vm/file", "text"), cases[i].rc, cases[i].words);
+		cr_assert(strstr(why, "/bucket/pre/vm/file") && !strstr(why, SECRET), "%s", why);
+		cr_assert_eq(asked, i + 1);
+	}
+}
+
+Test(s3, a_redirect_is_not_followed)
+{
+	answer_with(307, "Location: /elsewhere\r\n", "");
+	fails(get("file", 0, 1), HV_FAILED, "redirects");
+	cr_assert_eq(asked, 1);
+}
+
+Test(s3, a_web_server_is_not_taken_for_a_bucket)
+{
+	for (unsigned i = 0; i < 5; i++)
+		answer_with(404, "", "<html>Not Found</html>");
+	every_verb_fails("not one of S3");
+	answer_with(200, "", "<html>Welcome</html>");
+	fails(put("file", "text"), HV_FAILED, "not one of S3");
+	answer_with(200, "", "<html>Welcome</html>");
+	fails(list("vm"), HV_FAILED, "not a listing");
+}
+
+Test(s3, a_listing_follows_its_tokens)
+{
+	answer_page(OBJECT("pre/vm/", "0") OBJECT("pre/vm/a", "1"), "a+b/c=");
+	answer_page("", "second");
+	answer_page(OBJECT("pre/vm/data/", "0") OBJECT("pre/vm/data/b", "5000000000"), NULL);
+	gives(list("vm"), "a:1 data/b:5000000000");
+	request_has(0, "GET /bucket?list-type=2&prefix=pre%2Fvm%2F HTTP");
+	request_has(
+	    1, "GET /bucket?continuation-token=a%2Bb%2Fc%3D&list-type=2&prefix=pre%2Fvm%2F HTTP");
+	answer_page(OBJECT("pre/marker", "1") FOLDER("pre/vm/"), "next");
+	answer_page(FOLDER("pre/vm2/"), NULL);
+	gives(list(NULL), "vm2:0 vm:0");
+	request_has(4, "?continuation-token=next&delimiter=%2F&list-type=2&prefix=pre%2F HTTP");
+}
+
+Test(s3, a_listing_that_may_lack_files_is_an_error)
+{
+	static const char *const bodies[] = {
+	    "",
+	    "<ListBucketResult/>",
+	    "<ListBucketResult><IsTruncated>false</IsTruncated>",
+	    "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>",
+	    "<Error><Code>InternalError</Code></Error>",
+	    ("<!DOCTYPE a [<!ENTITY f 'false'>]>"
+	     "<ListBucketResult><IsTruncated>&f;</IsTruncated></ListBucketResult>"),
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(bodies); i++) {
+		answer_with(200, "", bodies[i]);
+		fails(list("vm"), HV_FAILED, "not a listing");
+	}
+	answer_page(OBJECT("other/a", "1"), NULL);
+	fails(list("vm"), HV_FAILED, "not a listing");
+	answer_page(OBJECT("pre/vm/a", "-1"), NULL);
+	fails(list("vm"), HV_FAILED, "not a listing");
+	answer_page(OBJECT("pre/vm/a", "1"), "next");
+	answer_error(403, "AccessDenied", "");
+	fails(list("vm"), HV_FAILED, "access is denied");
+	answer_page("", "same");
+	answer_page("", "same");
+	fails(list("vm"), HV_FAILED, "does not end");
+}
+
+Test(s3, an_answer_is_bounded)
+{
+	_cleanup_free_ char *huge = memset(hv_xcalloc(S3_XML_MAX + 2, 1), ' ', S3_XML_MAX + 1);
+
+	answer_with(200, "", huge);
+	fails(list("vm"), HV_FAILED, "too large");
+	answer_with(403, "", huge);
+	fails(get("file", 0, SIZE_MAX), HV_FAILED, "access is denied");
+}
