@@ -781,6 +781,14 @@ libcli_a_SOURCES = \
 	cli/ask.c \
 	cli/backup.c cli/backup.h \
 	cli/backup_file.c cli/backup_file.h \
+	cli/backups/calendar.c cli/backups/calendar.h \
+	cli/backups/job_run.c cli/backups/jobs.c \
+	cli/backups/location.c cli/backups/location.h \
+	cli/backups/lookup.c cli/backups/lookup.h \
+	cli/backups/points.c cli/backups/restore.c \
+	cli/backups/secrets.c cli/backups/secrets.h \
+	cli/backups/status.c cli/backups/status.h \
+	cli/backups/target_add.c cli/backups/targets.c \
 	cli/bundle.c cli/bundle.h \
 	cli/check.h \
 	cli/check_html.c \
@@ -831,6 +839,7 @@ libcli_a_SOURCES = \
 	cli/json.c \
 	cli/list.c \
 	cli/metrics/cluster_metrics.c cli/metrics/cluster_metrics.h \
+	cli/metrics/backup_metrics.c \
 	cli/metrics/cmd_metrics.c \
 	cli/metrics/storage_metrics.c \
 	cli/metrics/exposition.c cli/metrics/exposition.h \

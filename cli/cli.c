@@ -24,6 +24,8 @@ static void error_as_json(struct cli *cli, enum hv_rc rc, const char *text, cons
 				   "status", hv_rc_exit_status(rc), "text", text, "hint", hint);
 
 	hv_assert(object);
+	if (cli->json_extra)
+		json_object_update(object, cli->json_extra);
 	json_dumpf(object, cli->out.file, JSON_COMPACT | JSON_ENSURE_ASCII);
 	fputc('\n', cli->out.file);
 	json_decref(object);
@@ -103,12 +105,21 @@ static enum hv_rc set_colours(struct cli *cli)
 		     : HV_OK;
 }
 
+/* The number of words that name a group, and no command yet: "vm", "backups job". */
+static size_t group_length(const char *const *words, size_t n)
+{
+	const char *group = command_group(words[0]);
+
+	return !group ? 0 : n > 1 && command_is_subgroup(group, words[1]) ? 2 : 1;
+}
+
 static enum hv_rc unknown_command(struct cli *cli, const char *const *words, size_t n)
 {
 	const char *group = command_group(words[0]);
+	size_t known = group_length(words, n);
 	_cleanup_free_ char *hint = NULL;
 
-	if (n == 1 && group) {
+	if (n == known) {
 		help_group(&cli->err, group);
 		return HV_USAGE;
 	}
@@ -116,7 +127,10 @@ static enum hv_rc unknown_command(struct cli *cli, const char *const *words, siz
 	if (!hint)
 		hint =
 		    group ? hv_xasprintf("hvcluster help %s", group) : hv_xstrdup("hvcluster help");
-	if (n > 1 && group)
+	if (known == 2)
+		return cli_fail(cli, HV_USAGE, hint, "there is no command '%s %s %s'", words[0],
+				words[1], words[2]);
+	if (group)
 		return cli_fail(cli, HV_USAGE, hint, "there is no command '%s %s'", words[0],
 				words[1]);
 	return cli_fail(cli, HV_USAGE, hint, "there is no command '%s'", words[0]);
@@ -212,9 +226,9 @@ static enum hv_rc run(struct cli *cli, int argc, char **argv)
 	if (c) /* getopt skips the first word: here the last one of the command's own */
 		return run_command(cli, c, (int)(n - used) + 1,
 				   argv + (argc - (int)(n - used) - 1));
-	if (command_group(words[0]) &&
-	    (cli->options.help ||
-	     (n == 2 && (strcmp(words[1], "--help") == 0 || strcmp(words[1], "-h") == 0)))) {
+	used = group_length(words, n);
+	if (used && (cli->options.help || (n == used + 1 && (strcmp(words[used], "--help") == 0 ||
+							     strcmp(words[used], "-h") == 0)))) {
 		help_group(&cli->out, command_group(words[0]));
 		return HV_OK;
 	}
@@ -233,7 +247,7 @@ enum hv_rc cmd_help(struct cli *cli)
 	c = command_find(cli->args, cli->n_args, &used);
 	if (c && used == cli->n_args)
 		help_command(&cli->out, c);
-	else if (cli->n_args == 1 && command_group(cli->args[0]))
+	else if (cli->n_args == group_length(cli->args, cli->n_args))
 		help_group(&cli->out, command_group(cli->args[0]));
 	else
 		return unknown_command(cli, cli->args, cli->n_args);

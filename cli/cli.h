@@ -19,7 +19,7 @@
 #include "proto/role.h"
 
 #define CLI_ARGS_MAX 8
-#define CLI_EXEC_ARGS_MAX 64 /* of `vm exec`, which has the most */
+#define CLI_EXEC_ARGS_MAX 64 /* of `vm exec` and `backups job add`, which have the most */
 
 struct cli;
 struct json_t;
@@ -39,8 +39,8 @@ struct ask {
 };
 
 struct command {
-	const char *group; /* "vm", or "" */
-	const char *name;
+	const char *group;   /* "vm", or "" */
+	const char *name;    /* "start", or two words: "job add" */
 	const char *words;   /* of the synopsis, without the options: "NODE DEVICE" */
 	const char *summary; /* one line */
 	const char *details; /* for help; may be NULL */
@@ -63,6 +63,8 @@ struct cli {
 	FILE *in;
 	struct client client;
 	size_t object_width; /* the widest object so far, so that the column does not shrink */
+	/* Further keys for the document of --json, also for that of an error; may be NULL. */
+	struct json_t *json_extra;
 };
 
 /*
@@ -138,6 +140,8 @@ void response_freep(Hv__ControlResponse **response);
 
 /* ---- json.c: a message as JSON, keys as in proto/control.proto */
 struct json_t *json_of(const ProtobufCMessage *message);
+/* A string of any bytes, cleaned. */
+struct json_t *json_text(const char *text);
 /* Prints the object, with who answered and whether that may be old, and frees it. `lines`: on one
  * line. */
 void json_show(struct cli *cli, const Hv__ControlResponse *response, struct json_t *object,

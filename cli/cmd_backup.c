@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster backup */
 #include "cli/backup_file.h"
+#include "cli/commands.h"
 #include "cli/format.h"
 #include "cli/output_file.h"
 #include "cli/snapshot.h"
@@ -20,8 +21,12 @@ static enum hv_rc check_target(struct cli *cli, const char *path)
 		return cli_fail(cli, HV_BAD_INPUT, "the name of a new file",
 				"%s is not a regular file", path);
 	if (exists && !cli->options.overwrite)
-		return cli_fail(cli, HV_EXISTS, "another name, or --overwrite", "%s exists already",
-				path);
+		return cli_fail(
+		    cli, HV_EXISTS,
+		    hv_name_valid(path) && !strchr(path, '.')
+			? "another name, or --overwrite; for a VM: hvcluster vm backup VM"
+			: "another name, or --overwrite",
+		    "%s exists already", path);
 	return output_file_check(cli, path, &backup);
 }
 
@@ -50,6 +55,23 @@ static void show_backup(struct cli *cli, const Hv__Backup *b, bool stale)
 		   "The file holds passwords, and no VM disks. Keep a copy outside the cluster.\n");
 }
 
+/* Scripts may write to a file of any name, so this is no refusal. */
+static void name_other_command(struct cli *cli, const struct cluster *c)
+{
+	const char *const words[] = {"backups", cli->args[0]};
+	size_t used;
+
+	if (cluster_vm_by_name(c, words[1]))
+		cli_note(
+		    cli,
+		    "warning: VM %s is NOT backed up by this command, which writes the cluster's "
+		    "configuration to a file of that name; for its disks: hvcluster vm backup %s",
+		    words[1], words[1]);
+	else if (command_find(words, 2, &used))
+		cli_note(cli, "'%s' is a file here; for the backups of VMs: hvcluster backups %s",
+			 words[1], words[1]);
+}
+
 enum hv_rc cmd_backup(struct cli *cli)
 {
 	_cleanup_(snapshot_done) struct snapshot now = {0};
@@ -71,5 +93,7 @@ enum hv_rc cmd_backup(struct cli *cli)
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "another folder", "%s", why);
 	show_backup(cli, b, now.stale);
+	fflush(cli->out.file);
+	name_other_command(cli, now.c);
 	return HV_OK;
 }

@@ -34,8 +34,10 @@ static enum hv_rc read_backup(struct cli *cli, Hv__Backup **ret)
 
 	if (rc != HV_OK)
 		return cli_fail(cli, rc,
-				rc == HV_REFUSED ? "install that release"
-						 : "a file that 'hvcluster backup' has written",
+				rc == HV_REFUSED
+				    ? "install that release"
+				    : "a file that 'hvcluster backup' has written; for "
+				      "a VM with its disks: hvcluster vm restore VM",
 				"%s", why);
 	for (size_t i = 1; i < cli->n_args; i++)
 		if (!has_vm(*ret, cli->args[i]))

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/show_protection.h"
@@ -224,6 +225,7 @@ enum hv_rc cmd_status(struct cli *cli)
 	fputc('\n', cli->out.file);
 	show_counts(&cli->out, s);
 	show_snapshots(&cli->out, s);
+	backups_show_summary(&cli->out, s->backups);
 	show_fencing(&cli->out, s);
 	show_protection(&cli->out, s);
 	show_attention(cli, s);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/show_protection.h"
@@ -215,6 +216,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 	if (vm->op)
 		out_printf(o, PLAIN, "  operation %" PRIu64 " is at work on it\n", vm->op);
 	usage_show_vm(cli, vm->name);
+	backups_show_vm(o, r->backup);
 	stats_section_show(cli, vm->node, vm->name);
 	if (r->n_rules) {
 		out_printf(o, BOLD, "\nRules\n");

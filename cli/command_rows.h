@@ -189,7 +189,17 @@ DESTROYS("vm", "snapshot-delete", "VM [SNAPSHOT]", "delete a snapshot and merge 
 	1, 2, OPTIONS(ACTS, OPT_ALL_SNAPSHOTS, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_delete, loss_of_snapshots)
 COMMAND("vm", "snapshot-merge", "VM", "finish a merge that has failed or was cancelled",
 	"Snapshots whose files are missing are taken off the list.", 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge)
-COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example during a backup",
+COMMAND("vm", "backup", "VM", "back up a VM's disks and definition now; it may run",
+	"Only what has changed is stored. The backup gives way to a migration, a stop or a change of the VM, and\n"
+	"goes on afterwards. No job deletes a point that is made by hand. See also 'hvcluster backups'.",
+	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup)
+COMMAND("vm", "restore", "VM [POINT]", "add a VM from a backup, as a copy or as it was",
+	"VM is a name or UUID of 'hvcluster backups list'. Without POINT the newest undamaged one is taken. Without\n"
+	"--as the VM has its former name, UUID and MAC addresses, so the cluster must not have it any more.\n\n"
+	"  hvcluster vm restore web1 --as web1-old --wait",
+	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS, OPT_NEW_START, OPT_NEW_FORCE, OPT_DRY_RUN),
+	SENDS_COMMAND(VM_TASK), cmd_vm_restore)
+COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's node is lost.",
 	2, 2, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_lock)
 COMMAND("vm", "unlock", "VM", "let the cluster move and stop a VM again",
@@ -265,6 +275,47 @@ COMMAND("storage", "add", "NAME PATH", "name a shared folder or device, or let t
 	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_ONLY_HOSTS), SENDS_COMMAND(STORAGE_ADD), cmd_storage_add)
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove)
+
+COMMAND("backups", "status", "[VM]", "each VM's last good backup, its jobs, and what runs now",
+	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_STATUS), cmd_backups_status)
+COMMAND("backups", "list", "[VM]", "the points to which VMs can be restored",
+	"The list is read from the targets, so it also has VMs that the cluster does not have. VM is a name or a UUID.\n"
+	"SIZE is that of the disks, and STORED what the point has added to the target.",
+	0, 1, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_list)
+COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
+	"Points that need damaged data are marked. The VM's next backup stores that data again.",
+	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify)
+COMMAND("backups", "pin", "VM POINT NOTE", "keep a point, whatever its job's retention says",
+	NULL, 3, 3, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_pin)
+COMMAND("backups", "unpin", "VM POINT", "let retention delete a point again",
+	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_unpin)
+DESTROYS("backups", "forget", "VM POINT", "delete a point, and the data that no other point needs",
+	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET, OPT_YES), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_forget, loss_of_point)
+COMMAND("backups", "jobs", "", "the backup jobs, and when they run next",
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
+COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and delete old points",
+	"A job of that name is replaced. A calendar without a time zone is in this host's. A point stays if any --keep\n"
+	"option keeps it; without them all stay. Pinned points and the newest undamaged one always stay.\n\n"
+	"  hvcluster backups job add nightly --all --schedule 02:30 --keep-daily 7 --keep-weekly 4 --verify-days 30",
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_KEEP_LAST, OPT_KEEP_DAILY, OPT_KEEP_WEEKLY,
+		OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS),
+	SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add)
+COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
+	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run)
+COMMAND("backups", "job remove", "JOB", "remove a job; its points stay",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove)
+COMMAND("backups", "targets", "", "the places where backups are kept",
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_TARGETS), cmd_backups_targets)
+COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of S3 for backups",
+	"LOCATION is a folder that all hosts share, a storage by its name (its folder 'backups' is used), or a bucket.\n"
+	"A new target gets a random password, which is shown once: keep it outside the cluster. A location that has\n"
+	"backups needs its password. Adding the same NAME and LOCATION again changes the options that are given.\n\n"
+	"  hvcluster backups target add nas /srv/backup\n"
+	"  hvcluster backups target add cloud s3:https://s3.example.org/lab --key-id ID --secret-key-file /root/key",
+	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE),
+	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add)
+DESTROYS("backups", "target remove", "TARGET", "forget a target and its password; no backup is deleted",
+	NULL, 1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target)
 
 COMMAND("rule", "add", "NAME KIND VM[,VM...] [NODE[=PRIORITY],...|VM]",
 	"say where VMs may run, and with which others",
@@ -439,7 +490,7 @@ LIST("", "settings", "", "the settings, and what they mean",
 	NULL, 0, 0, OPTIONS(SHOWS), SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
 COMMAND("", "backup", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
-	"disks of VMs are not in it.",
+	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.",
 	1, 1, OPTIONS(SHOWS, OPT_OVERWRITE, OPT_STALE), SENDS_REQUEST(SNAPSHOT), cmd_backup)
 COMMAND("", "restore", "FILE [VM...]", "add from a backup what the cluster lacks, or only these VMs",
 	"Shows what it is going to do, and asks once. Nothing is removed or replaced, so the command can be\n"
@@ -475,5 +526,5 @@ COMMAND("debug", "bundle", "[FILE]", "collect what a bug report needs, without s
 	"then each is looked for in every file.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle)
 COMMAND("", "help", "[COMMAND]", "explain a command",
-	NULL, 0, 2, NULL, ANY_USER, cmd_help)
+	NULL, 0, 3, NULL, ANY_USER, cmd_help)
 /* clang-format on */

@@ -67,6 +67,33 @@ static bool is_list_alone(const char *const *words, size_t n)
 	return false;
 }
 
+const char *command_name_after(const struct command *command, const char *word)
+{
+	size_t len = strlen(word);
+
+	return strncmp(command->name, word, len) == 0 && command->name[len] == ' '
+		   ? command->name + len + 1
+		   : NULL;
+}
+
+bool command_is_subgroup(const char *group, const char *word)
+{
+	for (size_t i = 0; group && i < ARRAY_SIZE(commands); i++)
+		if (strcmp(commands[i].group, group) == 0 && command_name_after(&commands[i], word))
+			return true;
+	return false;
+}
+
+/* The number of words that spell the command's name; 0: they do not. */
+static size_t name_length(const struct command *c, const char *const *words, size_t n)
+{
+	const char *second = n > 1 ? command_name_after(c, words[0]) : NULL;
+
+	if (second)
+		return strcmp(second, words[1]) == 0 ? 2 : 0;
+	return n && strcmp(c->name, words[0]) == 0;
+}
+
 const struct command *command_find(const char *const *words, size_t n, size_t *ret_used)
 {
 	const char *group = n ? command_group(words[0]) : NULL;
@@ -84,11 +111,14 @@ const struct command *command_find(const char *const *words, size_t n, size_t *r
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
 		const struct command *c = &commands[i];
 		bool grouped = *c->group;
+		size_t len;
 
-		if (n < 1U + grouped || (grouped && (!group || strcmp(c->group, group) != 0)) ||
-		    strcmp(c->name, words[grouped]) != 0 || (found && !grouped))
+		if (grouped ? !group || strcmp(c->group, group) != 0 : found != NULL)
 			continue;
-		*ret_used = 1U + grouped;
+		len = name_length(c, words + grouped, n - grouped);
+		if (!len)
+			continue;
+		*ret_used = len + grouped;
 		found = c;
 	}
 	return found;
@@ -103,6 +133,7 @@ char *command_word(const struct command *command, size_t i)
 {
 	const char *word = command->words, *last = NULL;
 	size_t len = 0;
+	bool repeats;
 
 	for (size_t k = 0; *word; k++) {
 		word += strspn(word, " [");
@@ -112,7 +143,9 @@ char *command_word(const struct command *command, size_t i)
 			return hv_xstrndup(word, len);
 		word += len;
 	}
-	return len > 3 && strncmp(last + len - 3, "...", 3) == 0 ? hv_xstrndup(last, len) : NULL;
+	repeats =
+	    len > 3 && (strncmp(last + len - 3, "...", 3) == 0 || strcmp(last, "VM...]") == 0);
+	return repeats ? hv_xstrndup(last, len) : NULL;
 }
 
 char *command_word_name(const char *word)

@@ -18,8 +18,8 @@
 size_t command_count(void);
 const struct command *command_at(size_t i);
 /*
- * Finds the command that the first one or two words name, and how many words those are; NULL: there
- * is none.
+ * Finds the command that the first one to three words name, and how many words those are; NULL:
+ * there is none.
  */
 const struct command *command_find(const char *const *words, size_t n, size_t *ret_used);
 /* "vm add": the command's words. The caller frees. */
@@ -33,6 +33,10 @@ char *command_word(const struct command *command, size_t i);
 char *command_word_name(const char *word);
 /* The group that the word names: "vm" for "vm" and for "vms"; NULL if there is none. */
 const char *command_group(const char *word);
+/* Do names of the group (may be NULL) have this word and a second one, as "job" in "backups"? */
+bool command_is_subgroup(const char *group, const char *word);
+/* The second word of the command's name, if `word` is the first; else NULL. */
+const char *command_name_after(const struct command *command, const char *word);
 
 /* ---- suggest.c */
 /* Does the command only show something? */

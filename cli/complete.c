@@ -30,6 +30,9 @@ static const struct {
     {"STORAGE", HV__CONTROL_REQUEST__BODY_STORAGE_LIST, "storages", "name"},
     {"SNAPSHOT", HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, "snapshots", "name"},
     {"DEVICE", HV__CONTROL_REQUEST__BODY_FENCE_LIST, "devices", "device"},
+    {"TARGET", HV__CONTROL_REQUEST__BODY_BACKUP_TARGETS, "targets", "name"},
+    {"JOB", HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, "jobs", "name"},
+    {"LOCATION", HV__CONTROL_REQUEST__BODY_STORAGE_LIST, "storages", "name"},
 };
 
 static const struct {
@@ -41,6 +44,7 @@ static const struct {
     {"KIND", "nodes\nban\ntogether\napart\nfollow\nafter"},
     {"LEVEL", "watchdog"},
     {"REASON", "backup"},
+    {"CALENDAR", "hourly\ndaily\nweekly\nmonthly"},
 };
 
 static void offer(struct cli *cli, const char *word)
@@ -120,17 +124,29 @@ static void offer_for(struct cli *cli, const char *text)
 /* The first words of all commands, or the second ones of a group. */
 static void offer_commands(struct cli *cli, const char *group)
 {
-	const char *before = "";
+	char before[HV_NAME_MAX + 1] = "";
 
 	for (size_t i = 0; i < command_count(); i++) {
 		const struct command *c = command_at(i);
-		const char *first = *c->group ? c->group : c->name;
+		const char *from = group || !*c->group ? c->name : c->group;
+		_cleanup_free_ char *word = hv_xstrndup(from, strcspn(from, " "));
 
-		if (group && strcmp(c->group, group) == 0)
-			offer(cli, c->name);
-		if (!group && strcmp(first, before) != 0)
-			offer(cli, first);
-		before = first;
+		if (group && strcmp(c->group, group) != 0)
+			continue;
+		if (strcmp(word, before) != 0)
+			offer(cli, word);
+		snprintf(before, sizeof(before), "%s", word);
+	}
+}
+
+/* The third words after "backups job". */
+static void offer_subgroup(struct cli *cli, const char *group, const char *word)
+{
+	for (size_t i = 0; i < command_count(); i++) {
+		const char *third = command_name_after(command_at(i), word);
+
+		if (third && strcmp(command_at(i)->group, group) == 0)
+			offer(cli, third);
 	}
 }
 
@@ -210,6 +226,8 @@ enum hv_rc complete(struct cli *cli, int argc, char **argv)
 	else if (cli->n_args == 1 && command_group(cli->args[0]) &&
 		 !(cli->command && is_place(unfinished)))
 		offer_commands(cli, command_group(cli->args[0]));
+	else if (cli->n_args == 2 && command_is_subgroup(command_group(cli->args[0]), cli->args[1]))
+		offer_subgroup(cli, command_group(cli->args[0]), cli->args[1]);
 	else if (cli->command && !help) {
 		drop_words(cli, used);
 		offer_argument(cli);

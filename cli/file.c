@@ -236,3 +236,23 @@ enum hv_rc secret_from_stream(FILE *in, FILE *err, const char *prompt, char **re
 		rc = read_all(fileno(in), "standard input", HV_OPTION_MAX, &data, &len, ret_why);
 	return rc == HV_OK ? make_secret(data, len, "the secret", ret_secret, ret_why) : rc;
 }
+
+enum hv_rc secret_pair_from_stream(FILE *in, char **ret_first, char **ret_second, char **ret_why)
+{
+	size_t len, first;
+	char *data;
+	enum hv_rc rc =
+	    read_all(fileno(in), "standard input", (size_t)2 * HV_OPTION_MAX, &data, &len, ret_why);
+
+	if (rc != HV_OK)
+		return rc;
+	first = strcspn(data, "\n");
+	rc = make_secret(hv_xstrndup(data, first), first, "the first line", ret_first, ret_why);
+	first += data[first] == '\n';
+	if (rc == HV_OK)
+		rc = make_secret(hv_xmemdup(data + first, len - first + 1), len - first,
+				 "the second line", ret_second, ret_why);
+	explicit_bzero(data, len);
+	free(data);
+	return rc;
+}

@@ -30,6 +30,8 @@ enum hv_rc secret_from_file(const char *path, char **ret_secret, char **ret_warn
 /* The same from `in`; on a terminal the secret is typed without echo, after `prompt` on `err`. */
 enum hv_rc secret_from_stream(FILE *in, FILE *err, const char *prompt, char **ret_secret,
 			      char **ret_why);
+/* Two secrets from the two lines of `in`. After a failure the first may be set. */
+enum hv_rc secret_pair_from_stream(FILE *in, char **ret_first, char **ret_second, char **ret_why);
 /* Overwrites the secret first. */
 void secret_free(char *secret);
 

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-static json_t *json_text(const char *text)
+json_t *json_text(const char *text)
 {
 	/* protobuf-c does not check UTF-8, jansson insists on it */
 	_cleanup_free_ char *clean = format_clean(text ? text : "", true);
@@ -147,9 +147,11 @@ static char *answer_text(const Hv__ControlResponse *response, json_t *object, si
 
 void json_show(struct cli *cli, const Hv__ControlResponse *response, json_t *object, bool lines)
 {
-	_cleanup_free_ char *text =
-	    answer_text(response, object, lines ? JSON_COMPACT : JSON_INDENT(2));
+	_cleanup_free_ char *text = NULL;
 
+	if (cli->json_extra)
+		json_object_update(object, cli->json_extra);
+	text = answer_text(response, object, lines ? JSON_COMPACT : JSON_INDENT(2));
 	fprintf(cli->out.file, "%s\n", text);
 }
 

@@ -126,6 +126,24 @@ enum option_id {
 	OPT_VALID,
 	OPT_CERTIFICATE,
 	OPT_WATCHDOG,
+	OPT_TARGET,
+	OPT_AS,
+	OPT_CLUSTER_OFF, /* vm restore --off */
+	OPT_PASSWORD_FILE,
+	OPT_REGION,
+	OPT_KEY_ID,
+	OPT_SECRET_KEY_FILE,
+	OPT_BANDWIDTH,
+	OPT_PARALLEL,
+	OPT_TARGET_FORCE, /* backups target add --force */
+	OPT_SCHEDULE,
+	OPT_ALL_VMS,
+	OPT_KEEP_LAST,
+	OPT_KEEP_DAILY,
+	OPT_KEEP_WEEKLY,
+	OPT_KEEP_MONTHLY,
+	OPT_KEEP_YEARLY,
+	OPT_VERIFY_DAYS,
 	N_OPTIONS,
 };
 
@@ -174,6 +192,10 @@ struct options {
 	bool adopt;
 	uint32_t valid_s;
 	const char *certificate;
+	const char *target, *password_file, *region, *key_id, *secret_key_file, *bandwidth,
+	    *schedule;
+	uint32_t parallel, keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly,
+	    verify_days;
 	struct option_list option, secret_file, secret_stdin;
 };
 

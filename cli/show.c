@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The tables that several commands show, and the words for operations. */
+#include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/show_protection.h"
@@ -131,7 +132,7 @@ void show_vms(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned indent
 	uint64_t now = format_now_ms();
 	char buf[FORMAT_LEN];
 
-	table_init(&t, indent, "VM|STATE|NODE|>MEMORY|>VCPUS|>PRIORITY|SINCE|PROTECTED|WHY");
+	table_init(&t, indent, "VM|STATE|NODE|>MEMORY|>VCPUS|>PRIORITY|SINCE|PROTECTED|BACKUP|WHY");
 	for (size_t i = 0; i < n; i++) {
 		const Hv__VmInfo *vm = vms[i];
 
@@ -147,6 +148,7 @@ void show_vms(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned indent
 			table_cell(&t, PLAIN, "%s", "");
 		table_cell(&t, DIM, "%s", format_ago(buf, vm->since_wall_ms, now));
 		protection_cell(&t, vm);
+		backups_cell(&t, vm);
 		vm_why(&t, vm);
 		remedies_add(&remedies, vm->name, vm->protection_remedy);
 	}

@@ -42,6 +42,17 @@ static const struct {
     {"node", "undrain", "resume"},
     {"node", "uncordon", "resume"},
     {"node", "unstandby", "resume"},
+    {"backups", "target list", "targets"},
+    {"backups", "target delete", "target remove"},
+    {"backups", "target rm", "target remove"},
+    {"backups", "target create", "target add"},
+    {"backups", "job list", "jobs"},
+    {"backups", "job delete", "job remove"},
+    {"backups", "job rm", "job remove"},
+    {"backups", "job create", "job add"},
+    {"backups", "job start", "job run"},
+    {"backups", "points", "list"},
+    {"backups", "check", "verify"},
     {"", "log", "events"},
     {"", "logs", "events"},
     {"", "history", "events"},
@@ -52,13 +63,18 @@ static const struct {
 
 /* Commands that change nothing. One that is not here counts as one that does. */
 static const char *const harmless[] = {
-    "status",	    "node list",       "node show",	"vm list",	"vm show",
-    "vm explain",   "storage",	       "rule list",	"quorum",	"fence list",
-    "upgrade",	    "events",	       "op list",	"op show",	"settings",
-    "pki show",	    "report failover", "replay",	"help",		"check",
-    "top",	    "vm info",	       "metrics",	"storage list", "storage show",
-    "what-if lose", "what-if drain",   "what-if start", "what-if rule", "what-if storage-loss",
-    "roll status",  "balance",
+    "status",	     "node list",	"node show",
+    "vm list",	     "vm show",		"vm explain",
+    "storage",	     "rule list",	"quorum",
+    "fence list",    "upgrade",		"events",
+    "op list",	     "op show",		"settings",
+    "pki show",	     "report failover", "replay",
+    "help",	     "check",		"top",
+    "vm info",	     "metrics",		"storage list",
+    "storage show",  "what-if lose",	"what-if drain",
+    "what-if start", "what-if rule",	"what-if storage-loss",
+    "roll status",   "balance",		"backups status",
+    "backups list",  "backups jobs",	"backups targets",
 };
 
 bool command_is_harmless(const struct command *command)
@@ -186,7 +202,12 @@ char *command_suggest(const char *const *words, size_t n)
 	const struct command *c = NULL;
 	size_t used = 1;
 
-	if (group && n > 1) {
+	if (n > 2 && command_is_subgroup(group, words[1])) {
+		_cleanup_free_ char *typed = hv_xasprintf("%s %s", words[1], words[2]);
+
+		c = guess_in(group, typed);
+		used = 3;
+	} else if (group && n > 1) {
 		c = guess_in(group, words[1]);
 		used = 2;
 		if (c && n == 2 && c->min_args && command_is_harmless(c))

@@ -2,9 +2,9 @@
 /*
  * cluster_metrics.h - the metrics of the whole cluster, which every active host reports alike.
  *
- * The number of series does not grow with the VMs. Every state has a series, also at 0, because a
- * series that vanishes breaks alerts. doc/operate/monitoring.md lists the names, which are never
- * changed.
+ * Only the series of disks and backups grow with the VMs. Every state has a series, also at 0,
+ * because a series that vanishes breaks alerts. doc/operate/monitoring.md lists the names, which are
+ * never changed.
  */
 #ifndef HV_CLI_METRICS_CLUSTER_METRICS_H
 #define HV_CLI_METRICS_CLUSTER_METRICS_H
@@ -17,6 +17,9 @@ void metrics_of_status(struct exposition *e, const Hv__StatusResponse *s);
 void metrics_of_quorum(struct exposition *e, const Hv__QuorumResponse *q);
 void metrics_of_alerts(struct exposition *e, const Hv__AlertListResponse *list);
 void metrics_of_roll(struct exposition *e, const Hv__RollResponse *r);
+/* backup_metrics.c */
+void metrics_of_backup_summary(struct exposition *e, const Hv__BackupSummary *s);
+void metrics_of_backups(struct exposition *e, const Hv__BackupStatusResponse *list);
 /* storage_metrics.c. The usage may be NULL. */
 void metrics_of_usage(struct exposition *e, const Hv__Usage *u);
 void metrics_of_storages(struct exposition *e, const Hv__StorageListResponse *list,

@@ -22,7 +22,7 @@ struct answers {
 	enum client_result result; /* of the latest request */
 	Hv__ControlResponse *status, *quorum, *alerts;
 	bool complete; /* all that were asked for are there and current */
-	Hv__ControlResponse *storages, *roll;
+	Hv__ControlResponse *storages, *roll, *backups;
 	struct usage usage;
 };
 
@@ -33,6 +33,7 @@ static void answers_done(struct answers *a)
 	response_freep(&a->alerts);
 	response_freep(&a->storages);
 	response_freep(&a->roll);
+	response_freep(&a->backups);
 	usage_done(&a->usage);
 }
 
@@ -50,6 +51,15 @@ static bool ask(struct cli *cli, struct answers *a, Hv__ControlRequest__BodyCase
 	a->result = client_ask(&cli->client, cli->service, &request, ANSWER_MS, ret);
 	return a->result == CLIENT_ANSWERED && (int)(*ret)->body_case == (int)body &&
 	       !(*ret)->stale;
+}
+
+static void ask_backups(struct cli *cli, struct answers *a)
+{
+	Hv__BackupStatusRequest query = HV__BACKUP_STATUS_REQUEST__INIT;
+
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &query.base,
+				 &a->backups) != HV_OK)
+		hv__control_response__free_unpacked(steal_ptr(a->backups), NULL);
 }
 
 static void put_expiry(struct exposition *e, const char *use, const struct pki_use *files,
@@ -102,6 +112,10 @@ static void put_metrics(FILE *file, const struct answers *a)
 	metrics_of_alerts(&e, a->alerts->alert_list);
 	if (a->roll)
 		metrics_of_roll(&e, a->roll->roll);
+	if (s->backups)
+		metrics_of_backup_summary(&e, s->backups);
+	if (a->backups)
+		metrics_of_backups(&e, a->backups->backup_status);
 	if (a->storages)
 		metrics_of_storages(&e, a->storages->storage_list, a->usage.figures);
 	metrics_of_usage(&e, a->usage.figures);
@@ -159,6 +173,8 @@ enum hv_rc cmd_metrics(struct cli *cli)
 		return cli_check_answer(cli, a.result, a.status, HV__CONTROL_RESPONSE__BODY_STATUS);
 	if (a.complete && a.status && a.status->status->level >= ROLL_LEVEL)
 		a.complete = ask(cli, &a, HV__CONTROL_REQUEST__BODY_ROLL, &a.roll);
+	if (a.complete && a.status && a.status->status->backups)
+		ask_backups(cli, &a);
 	if (a.complete && a.status && a.status->status->level >= STORAGE_LEVEL) {
 		if (cli_storages(cli, NULL, true, &a.storages) != HV_OK)
 			hv__control_response__free_unpacked(steal_ptr(a.storages), NULL);

@@ -110,6 +110,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 	    .kind = HV_QUERY_CAN_RUN, .request = &request->base, .all = true};
 	_cleanup_replies_ struct host_replies hosts = {0};
 	_cleanup_free_ char *text = NULL;
+	bool copy = files && (*files->source_sum || files->backup);
 	size_t len, unable = 0;
 	enum hv_rc rc;
 	FILE *out;
@@ -127,8 +128,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 
 		if (!files || !answer || !answer->n_obstacles ||
 		    !cli_storage_excludes(cli, files->folder, hosts.at[i].node))
-			unable +=
-			    list_obstacles(cli, &hosts.at[i], files && *files->source_sum, out) > 0;
+			unable += list_obstacles(cli, &hosts.at[i], copy, out) > 0;
 	}
 	fclose(out);
 	if (unable && !cli->options.force)
@@ -142,11 +142,9 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 
 /* ---- the task */
 
-static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const Hv__VmSpec *spec,
-			    const struct host_reply *planner)
+static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const char *from,
+			    const Hv__VmPlan *plan, const struct host_reply *planner)
 {
-	const Hv__VmPlan *plan = planner->body;
-	const char *from = vm->original ? vm->original : *spec->image ? spec->image : spec->archive;
 	_cleanup_free_ char *summary = hv_xasprintf("%s%s%s in %s", vm->kind, *from ? " from " : "",
 						    from, plan->files->folder);
 	_cleanup_free_ char *done = hv_xasprintf("%s%s", vm->done, vm->start ? " and started" : "");
@@ -168,7 +166,7 @@ static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const Hv__
 	return cli_task(cli, &task, &plan->files->base, done);
 }
 
-static enum hv_rc complete_spec(struct cli *cli, Hv__VmSpec *spec)
+enum hv_rc new_vm_complete(struct cli *cli, Hv__VmSpec *spec)
 {
 	enum hv_rc rc = new_vm_text(cli, cli->options.network_config, &spec->network_config);
 
@@ -193,22 +191,26 @@ static enum hv_rc ask_for_plan(struct cli *cli, const char *original, Hv__VmSpec
 
 enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *spec)
 {
+	const char *from = vm->original ? vm->original : *spec->image ? spec->image : spec->archive;
 	_cleanup_replies_ struct host_replies planned = {0};
-	enum hv_rc rc = complete_spec(cli, spec);
-	const Hv__VmPlan *plan;
+	enum hv_rc rc = new_vm_complete(cli, spec);
 
 	if (rc == HV_OK)
 		rc = ask_for_plan(cli, vm->original, spec, &planned);
-	if (rc != HV_OK)
-		return rc;
-	plan = planned.at[0].body;
-	rc = new_vm_check_hosts(cli, plan->xml, plan->files);
+	return rc == HV_OK ? new_vm_carry_out(cli, vm, from, planned.at[0].body, &planned) : rc;
+}
+
+enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char *from,
+			    const Hv__VmPlan *plan, const struct host_replies *planned)
+{
+	enum hv_rc rc = new_vm_check_hosts(cli, plan->xml, plan->files);
+
 	if (rc != HV_OK)
 		return rc;
 	if (!cli->options.dry_run)
-		return send_task(cli, vm, spec, &planned.at[0]);
+		return send_task(cli, vm, from, plan, &planned->at[0]);
 	if (cli->options.json)
-		json_show(cli, planned.response,
+		json_show(cli, planned->response,
 			  json_pack("{ss ss}", "name", plan->name, "xml", plan->xml), false);
 	else
 		fprintf(cli->out.file, "%s\n", plan->xml);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* new_vm.h - shared by create, clone, import and adopt. Failures are reported before they return. */
+/* new_vm.h - shared by the commands that add a VM. Failures are reported before they return. */
 #ifndef HV_CLI_VM_NEW_VM_H
 #define HV_CLI_VM_NEW_VM_H
 
-#include "cli/cli.h"
+#include "cli/query.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
 
@@ -18,6 +18,10 @@ struct new_vm {
  * plan the VM, asks all hosts whether they can run it, and begins the task.
  */
 enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *spec);
+/* The parts of new_vm_begin() before and after the plan. `from` names the source, or is "". */
+enum hv_rc new_vm_complete(struct cli *cli, Hv__VmSpec *spec);
+enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char *from,
+			    const Hv__VmPlan *plan, const struct host_replies *planned);
 /* With --force an obstacle is only a warning. `files` are still to be made; may be NULL. */
 enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files);
 /* Sets a message's field to the absolute path of an existing file or folder. NULL is skipped. */

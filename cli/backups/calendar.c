@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/calendar.h"
+
+#include "proto/child.h"
+
+#include <ctype.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+#define ASK_MS 10000
+#define ZONES "/usr/share/zoneinfo/"
+#define EXAMPLES "--schedule 02:30, 'Mon..Fri 22:00' or 'Sun 03:00 Europe/Berlin' (systemd.time(7))"
+
+static char *host_zone(void)
+{
+	char link[PATH_MAX] = "";
+	const char *name = readlink("/etc/localtime", link, sizeof(link) - 1) > 0
+			       ? strstr(link, "zoneinfo/")
+			       : NULL;
+
+	return hv_xstrdup(name ? name + strlen("zoneinfo/") : "UTC");
+}
+
+/* The normalized form is "[DAYS ]DATE TIME[ ZONE]". NULL: it has no zone. */
+static char *own_zone(const char *form)
+{
+	size_t len = strcspn(form, "\n");
+	const char *space = memrchr(form, ' ', len);
+
+	return space && isalpha((unsigned char)space[1])
+		   ? hv_xstrndup(space + 1, (size_t)(form + len - space - 1))
+		   : NULL;
+}
+
+/* systemd also takes this host's abbreviation, such as CEST, which names no zone on other hosts. */
+static bool is_zone(const char *name)
+{
+	_cleanup_free_ char *path = hv_xasprintf(ZONES "%s", name);
+
+	return strcmp(name, "UTC") == 0 || access(path, R_OK) == 0;
+}
+
+enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone)
+{
+	const char *const argv[] = {"systemd-analyze", "calendar", "--", calendar, NULL};
+	const struct child_files files = {.in = CHILD_NOTHING, .err = CHILD_NOTHING};
+	_cleanup_free_ char *zone = NULL;
+	char said[4096] = "";
+	int status = child_ask_with(argv, &files, ASK_MS, said, sizeof(said));
+	const char *form = strstr(said, "Normalized form: ");
+
+	if (status < 0)
+		return cli_fail(cli, HV_FAILED, "systemd-analyze calendar daily",
+				"the schedule cannot be checked: systemd-analyze %s",
+				status == CHILD_HANGS ? "hangs" : "cannot be run");
+	if (status || !form)
+		return cli_fail(cli, HV_BAD_INPUT, EXAMPLES, "'%.200s' is not a calendar",
+				calendar);
+	if (strstr(said, "Next elapse: never"))
+		return cli_fail(cli, HV_BAD_INPUT, EXAMPLES,
+				"the calendar '%.200s' has no date in the future", calendar);
+	zone = own_zone(form);
+	if (zone && !is_zone(zone))
+		return cli_fail(cli, HV_BAD_INPUT, "timedatectl list-timezones",
+				"'%s' is not the name of a time zone, as Europe/Berlin is", zone);
+	*ret_zone = zone ? steal_ptr(zone) : host_zone();
+	return HV_OK;
+}

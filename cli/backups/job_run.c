@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* backups job run. The cluster has an operation for each VM and none for the job, so --wait polls. */
+#include "cli/backups/lookup.h"
+#include "cli/format.h"
+#include "cli/steady.h"
+#include "proto/clock.h"
+
+#include <jansson.h>
+#include <string.h>
+#include <time.h>
+
+#define LOOK "hvcluster backups status"
+#define LOOK_NS 500000000L
+#define FAILURES_SHOWN 10
+
+static void on_away(struct cli *cli, void *data)
+{
+	cli_note(cli, "clusterd does not answer; waiting for it to come back");
+}
+
+static enum hv_rc fail_late(struct cli *cli)
+{
+	return cli_fail(cli, HV_TIMEOUT, LOOK,
+			"backup job %s has not ended after %u s, and goes on", cli->args[0],
+			cli->options.timeout_s);
+}
+
+static enum hv_rc ask_page(struct cli *cli, struct steady *s, const char *after,
+			   Hv__ControlResponse **ret)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__BackupJobsRequest jobs = HV__BACKUP_JOBS_REQUEST__INIT;
+
+	jobs.after = (char *)after;
+	request.body_case = HV__CONTROL_REQUEST__BODY_BACKUP_JOBS;
+	request.backup_jobs = &jobs;
+	switch (steady_ask(s, cli, &request, 0, ret)) {
+	case STEADY_ANSWERED:
+		break;
+	case STEADY_LATE:
+		return fail_late(cli);
+	case STEADY_AWAY:
+		return cli_fail(cli, s->rc, LOOK, "the job goes on, but cannot be followed: %s",
+				s->why);
+	}
+	return cli_check_answer(cli, CLIENT_ANSWERED, *ret, HV__CONTROL_RESPONSE__BODY_BACKUP_JOBS);
+}
+
+/* *ret points into *page, which is replaced. */
+static enum hv_rc ask_job(struct cli *cli, struct steady *s, Hv__ControlResponse **page,
+			  const Hv__BackupJobInfo **ret)
+{
+	char after[HV_NAME_MAX + 1] = "";
+
+	for (bool more = true; more;) {
+		const Hv__BackupJobsResponse *list;
+		enum hv_rc rc;
+
+		response_freep(page);
+		*page = NULL;
+		rc = ask_page(cli, s, after, page);
+		if (rc != HV_OK)
+			return rc;
+		list = (*page)->backup_jobs;
+		for (size_t i = 0; i < list->n_jobs; i++) {
+			*ret = list->jobs[i];
+			if (strcmp((*ret)->name, cli->args[0]) == 0)
+				return HV_OK;
+			snprintf(after, sizeof(after), "%s", (*ret)->name);
+		}
+		more = list->more && list->n_jobs;
+	}
+	return cli_fail(cli, HV_CANCELLED, LOOK, "backup job %s was removed", cli->args[0]);
+}
+
+static enum hv_rc wait_for_end(struct cli *cli, struct steady *s, Hv__ControlResponse **page,
+			       const Hv__BackupJobInfo **ret)
+{
+	uint32_t shown = 0;
+
+	for (;;) {
+		enum hv_rc rc = ask_job(cli, s, page, ret);
+		uint32_t left = rc == HV_OK ? (*ret)->running + (*ret)->waiting : 0;
+
+		if (!left)
+			return rc;
+		if (left != shown && !cli->options.json) {
+			out_printf(&cli->out, PLAIN, "backup job %s: %u of %u VMs to go\n",
+				   cli->args[0], left, (*ret)->vm_count);
+			fflush(cli->out.file);
+		}
+		shown = left;
+		if (s->deadline_ms && mono_ms() >= s->deadline_ms)
+			return fail_late(cli);
+		nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+	}
+}
+
+/* Why the job's latest run has made no point of the VM; NULL: it has, or does not cover the VM. */
+static const char *failure_of(const Hv__VmBackupStatus *vm, const Hv__BackupJobInfo *job)
+{
+	bool covered = false;
+
+	for (size_t i = 0; i < vm->n_jobs; i++)
+		covered = covered || strcmp(vm->jobs[i], job->name) == 0;
+	for (size_t i = 0; covered && i < vm->n_targets; i++) {
+		const Hv__VmBackupRecord *r = vm->targets[i];
+
+		if (strcmp(r->target, job->target) == 0 && *r->last_result)
+			return strcmp(r->last_result, "ok") == 0 ? NULL
+			       : *r->last_text			 ? r->last_text
+								 : r->last_result;
+	}
+	return covered ? "it has no backup" : NULL;
+}
+
+static enum hv_rc check_results(struct cli *cli, const Hv__BackupJobInfo *job)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_free_ char *list = hv_xstrdup("");
+	Hv__BackupStatusRequest query = HV__BACKUP_STATUS_REQUEST__INIT;
+	enum hv_rc rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &query.base, &r);
+	size_t failed = 0;
+
+	for (size_t i = 0; rc == HV_OK && i < r->backup_status->n_vms; i++) {
+		const Hv__VmBackupStatus *vm = r->backup_status->vms[i];
+		const char *why = failure_of(vm, job);
+		_cleanup_free_ char *before = NULL;
+
+		if (!why || ++failed > FAILURES_SHOWN)
+			continue;
+		before = list;
+		list = hv_xasprintf("%s\n  %s: %s", before, vm->name, why);
+	}
+	if (failed)
+		return cli_fail(cli, HV_FAILED, LOOK,
+				"backup job %s: %zu of %u VMs were not backed up:%s", job->name,
+				failed, job->vm_count, list);
+	return rc;
+}
+
+static enum hv_rc follow(struct cli *cli, const Hv__ControlResponse *accepted)
+{
+	_cleanup_response_ Hv__ControlResponse *page = NULL;
+	const Hv__BackupJobInfo *job = NULL;
+	uint64_t began = mono_ms();
+	char took[FORMAT_LEN];
+	struct steady s;
+	enum hv_rc rc;
+
+	steady_begin(&s, on_away, NULL);
+	if (cli->options.timeout_s)
+		s.deadline_ms = began + (uint64_t)cli->options.timeout_s * 1000;
+	rc = wait_for_end(cli, &s, &page, &job);
+	steady_end(&s);
+	if (rc == HV_OK)
+		rc = check_results(cli, job);
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json)
+		json_show(cli, accepted, json_of(&accepted->command->base), false);
+	else
+		out_printf(&cli->out, PLAIN, "backup job %s: %u VM%s backed up, in %s\n", job->name,
+			   job->vm_count, job->vm_count == 1 ? "" : "s",
+			   format_duration(took, mono_ms() - began));
+	return HV_OK;
+}
+
+enum hv_rc cmd_backups_job_run(struct cli *cli)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("backup job %s", cli->args[0]);
+	const struct request_words words = {subject, "its VMs are due now ('" LOOK "')", LOOK, NULL,
+					    NULL};
+	_cleanup_response_ Hv__ControlResponse *accepted = NULL;
+	Hv__BackupJobRun body = HV__BACKUP_JOB_RUN__INIT;
+	Hv__Command command = HV__COMMAND__INIT;
+	enum hv_rc rc = cli_check_name(cli, "backup job", cli->args[0]);
+
+	if (rc != HV_OK)
+		return rc;
+	body.name = (char *)cli->args[0];
+	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_RUN;
+	command.backup_job_run = &body;
+	if (!cli->options.wait)
+		return cli_command(cli, &command, &words);
+	rc = cli_send(cli, &command, &words, &accepted);
+	if (rc == HV_OK && *accepted->command->warning)
+		cli_note(cli, "%s: warning: %s", subject, accepted->command->warning);
+	return rc == HV_OK ? follow(cli, accepted) : rc;
+}

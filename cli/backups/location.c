@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/location.h"
+
+#include "proto/storage_kind.h"
+
+#include <string.h>
+
+#define FORMS "/srv/backup, the name of a storage, or s3:https://HOST/BUCKET"
+
+static bool begins(const char *text, const char *with)
+{
+	return strncmp(text, with, strlen(with)) == 0;
+}
+
+bool location_is_s3(const char *location)
+{
+	return begins(location, "s3:");
+}
+
+static enum hv_rc read_s3(struct cli *cli, const char *word, char **ret)
+{
+	const char *host = strstr(word, "://"), *bucket = host ? strchr(host + 3, '/') : NULL;
+	size_t len = strlen(word);
+
+	if ((!begins(word, "s3:https://") && !begins(word, "s3:http://")) || !bucket ||
+	    bucket == host + 3 || !bucket[strspn(bucket, "/")])
+		return cli_fail(cli, HV_BAD_INPUT, "s3:https://HOST/BUCKET[/PREFIX]",
+				"'%.200s' does not name a server and a bucket", word);
+	while (word[len - 1] == '/')
+		len--;
+	*ret = hv_xstrndup(word, len);
+	return HV_OK;
+}
+
+static enum hv_rc read_storage(struct cli *cli, const char *name, char **ret)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	enum hv_rc rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r);
+
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < r->storage_list->n_storages; i++) {
+		const Hv__StorageItem *s = r->storage_list->storages[i];
+
+		if (strcmp(s->name, name) != 0)
+			continue;
+		if (storage_kind_at(s->place) != STORAGE_KIND_FOLDER)
+			return cli_fail(cli, HV_BAD_INPUT, FORMS,
+					"storage %s is a %s, and backups need a folder", name,
+					s->kind);
+		*ret = hv_xasprintf("%s/backups", s->place);
+		storage_place_tidy(*ret);
+		return HV_OK;
+	}
+	return cli_fail(cli, HV_NOT_FOUND, "hvcluster storage list; or a folder's absolute path",
+			"there is no storage '%s'", name);
+}
+
+enum hv_rc location_read(struct cli *cli, const char *word, char **ret)
+{
+	if (*word == '/') {
+		*ret = hv_xstrdup(word);
+		storage_place_tidy(*ret);
+		return HV_OK;
+	}
+	if (strchr(word, '@')) /* the word is not repeated: it may have a key in it */
+		return cli_fail(cli, HV_BAD_INPUT, FORMS "; --key-id and --secret-key-file for S3",
+				"a location has no user name or key in it");
+	if (location_is_s3(word))
+		return read_s3(cli, word, ret);
+	if (hv_name_valid(word))
+		return read_storage(cli, word, ret);
+	return cli_fail(cli, HV_BAD_INPUT,
+			strstr(word, ":/") && !strstr(word, "://")
+			    ? "hvcluster storage add NAME PATH --nfs SERVER:/EXPORT, then that NAME"
+			    : FORMS,
+			"'%.200s' is neither an absolute path, nor a storage, nor a bucket", word);
+}
+
+char *location_warning(struct cli *cli, const char *location)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
+	const Hv__StorageItem *inner = NULL;
+
+	if (location_is_s3(location) ||
+	    cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &query.base, &r) !=
+		HV_OK)
+		return hv_xstrdup("");
+	for (size_t i = 0; i < r->storage_list->n_storages; i++) {
+		const Hv__StorageItem *s = r->storage_list->storages[i];
+
+		if (storage_lies_in(location, s->place) &&
+		    (!inner || storage_lies_in(s->place, inner->place)))
+			inner = s;
+	}
+	if (!inner || !inner->vms)
+		return hv_xstrdup("");
+	return hv_xasprintf(
+	    "%s is on storage %s, which has disks of VMs: if that storage is lost, so "
+	    "are their backups, and if backups fill it, the VMs pause",
+	    location, inner->name);
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * lookup.h - finds the targets, VMs and points that a command of backups names. Failures are
+ * reported before they return.
+ *
+ * A target knows a VM by its UUID. The VM may be gone from the cluster or renamed, and its name may
+ * be another VM's by now.
+ */
+#ifndef HV_CLI_BACKUPS_LOOKUP_H
+#define HV_CLI_BACKUPS_LOOKUP_H
+
+#include "cli/query.h"
+
+/* Begins zeroed. */
+struct lookup {
+	Hv__ControlResponse *targets, *vms;
+	struct found_point {
+		const char *target;
+		Hv__BackupPoint *point;
+	} *points; /* by VM, oldest first */
+	size_t n_points;
+	bool more;	   /* a target has older points, which did not fit in its answer */
+	char **unreadable; /* a sentence for each target or repository that cannot be read */
+	size_t n_unreadable;
+};
+void lookup_done(struct lookup *l);
+#define _cleanup_lookup_ _cleanup_(lookup_done)
+
+/* Fills `targets`. */
+enum hv_rc lookup_targets(struct cli *cli, struct lookup *l);
+/* NULL: the cluster has no such target. */
+const Hv__BackupTargetInfo *lookup_target_named(const struct lookup *l, const char *name);
+/* Fills `targets`, and gives the one of --target, or else the only one. */
+enum hv_rc lookup_target(struct cli *cli, struct lookup *l, const Hv__BackupTargetInfo **ret);
+
+/* Fills `vms`. */
+enum hv_rc lookup_vms(struct cli *cli, struct lookup *l);
+/* The cluster's VM of that name or UUID, or NULL. */
+const Hv__VmInfo *lookup_vm(const struct lookup *l, const char *word);
+
+/*
+ * Fills all of `l`, with the points of the VM (NULL: of all VMs) in the target of --target, or else
+ * in all targets. Fails only if no target can be read.
+ */
+enum hv_rc lookup_points(struct cli *cli, const char *vm, struct lookup *l);
+/* The same, and gives the one point whose id begins with `id`. */
+enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct lookup *l,
+			const struct found_point **ret);
+/* Checks a point's id that was typed. */
+enum hv_rc lookup_check_id(struct cli *cli, const char *id);
+
+/* The point's date in milliseconds. */
+uint64_t point_wall_ms(const Hv__BackupPoint *p);
+/* "a, b". The caller frees. */
+char *names_joined(char *const *names, size_t n);
+
+#endif

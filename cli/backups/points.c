@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Points: made by `vm backup`, listed, verified, pinned and forgotten. */
+#include "cli/backups/lookup.h"
+#include "cli/confirm.h"
+#include "cli/format.h"
+#include "proto/size.h"
+
+#include <jansson.h>
+#include <string.h>
+#include <time.h>
+
+static enum hv_rc vm_command(struct cli *cli, Hv__Command *command, const char *subject,
+			     const char *done)
+{
+	return cli_command(
+	    cli, command,
+	    &(struct request_words){subject, done, "hvcluster backups status", NULL, NULL});
+}
+
+enum hv_rc cmd_vm_backup(struct cli *cli)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("vm %s", cli->args[0]);
+	_cleanup_lookup_ struct lookup l = {0};
+	const Hv__BackupTargetInfo *target = NULL;
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmBackup body = HV__VM_BACKUP__INIT;
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+
+	if (rc == HV_OK)
+		rc = lookup_target(cli, &l, &target);
+	if (rc != HV_OK)
+		return rc;
+	body.name = (char *)cli->args[0];
+	body.target = target->name;
+	command.body_case = HV__COMMAND__BODY_VM_BACKUP;
+	command.vm_backup = &body;
+	return vm_command(cli, &command, subject, "backed up");
+}
+
+/* ---- backups list */
+
+static const char *date_of(char buf[FORMAT_LEN], const Hv__BackupPoint *p)
+{
+	time_t then = (time_t)(point_wall_ms(p) / 1000);
+	struct tm t;
+
+	return localtime_r(&then, &t) && strftime(buf, FORMAT_LEN, "%Y-%m-%d %H:%M", &t) ? buf
+											 : "-";
+}
+
+static bool is_foreign(const struct lookup *l, const struct found_point *f)
+{
+	return strcmp(f->point->writer, lookup_target_named(l, f->target)->writer) != 0;
+}
+
+/* A name that stands for several VMs, or for another one in the cluster, needs the UUID beside it. */
+static bool needs_uuids(const struct lookup *l)
+{
+	for (size_t i = 0; i < l->n_points; i++) {
+		const Hv__BackupPoint *p = l->points[i].point,
+				      *before = l->points[i ? i - 1 : 0].point;
+		bool same_name = i && strcmp(p->vm, before->vm) == 0;
+		const Hv__VmInfo *vm = same_name ? NULL : lookup_vm(l, p->vm);
+
+		if (strcmp(p->uuid, same_name ? before->uuid : vm ? vm->uuid : p->uuid) != 0)
+			return true;
+	}
+	return false;
+}
+
+static void show_points(struct cli *cli, const struct lookup *l)
+{
+	bool targets = !cli->options.target && l->targets->backup_targets->n_targets > 1;
+	_cleanup_(table_done) struct table t = {0};
+	bool uuids = needs_uuids(l);
+	char buf[FORMAT_LEN];
+
+	table_init(&t, 0, "POINT|VM|UUID|TARGET|DATE|AGE|>SIZE|>STORED|CONSISTENCY|JOB|PIN|REMARK");
+	for (size_t i = 0; i < l->n_points; i++) {
+		const Hv__BackupPoint *p = l->points[i].point;
+		bool foreign = is_foreign(l, &l->points[i]);
+
+		table_cell(&t, BOLD, "%s", p->id);
+		table_cell(&t, PLAIN, "%s", p->vm);
+		table_cell(&t, DIM, "%s", uuids ? p->uuid : "");
+		table_cell(&t, PLAIN, "%s", targets ? l->points[i].target : "");
+		table_cell(&t, PLAIN, "%s", date_of(buf, p));
+		table_cell(&t, DIM, "%s", format_ago(buf, point_wall_ms(p), format_now_ms()));
+		table_cell(&t, PLAIN, "%s", HV_SIZE_TEXT(p->bytes));
+		table_cell(&t, PLAIN, "%s", HV_SIZE_TEXT(p->stored_bytes));
+		table_cell(&t, PLAIN, "%s", p->consistency);
+		table_cell(&t, PLAIN, "%s", *p->job ? p->job : "-");
+		table_cell(&t, PLAIN, "%s", p->pin);
+		table_cell(&t, p->damaged ? RED : PLAIN, "%s%s%s%s", p->damaged ? "damaged" : "",
+			   p->damaged && foreign ? ", " : "", foreign ? "from cluster " : "",
+			   foreign ? p->cluster : "");
+	}
+	if (l->n_points)
+		table_print(&t, &cli->out);
+	else if (!l->n_unreadable)
+		out_printf(&cli->out, PLAIN, "No backups%s%s. Make one: hvcluster vm backup %s\n",
+			   cli->args[0] ? " of " : "", cli->args[0] ? cli->args[0] : "",
+			   cli->args[0] ? cli->args[0] : "VM");
+}
+
+static json_t *points_json(const struct lookup *l)
+{
+	json_t *points = json_array(), *unreadable = json_array();
+
+	for (size_t i = 0; i < l->n_points; i++) {
+		json_t *point = json_of(&l->points[i].point->base);
+
+		json_object_set_new(point, "target", json_string(l->points[i].target));
+		json_object_set_new(point, "foreign", json_boolean(is_foreign(l, &l->points[i])));
+		json_array_append_new(points, point);
+	}
+	for (size_t i = 0; i < l->n_unreadable; i++)
+		json_array_append_new(unreadable, json_text(l->unreadable[i]));
+	return json_pack("{so sb so}", "points", points, "more", l->more, "unreadable", unreadable);
+}
+
+enum hv_rc cmd_backups_list(struct cli *cli)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = lookup_points(cli, cli->args[0], &l);
+
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json)
+		json_show(cli, l.targets, points_json(&l), false);
+	else
+		show_points(cli, &l);
+	fflush(cli->out.file);
+	for (size_t i = 0; i < l.n_unreadable; i++) {
+		_cleanup_free_ char *clean = format_clean(l.unreadable[i], false);
+
+		cli_note(cli, "the list is incomplete: %s", clean);
+	}
+	if (l.more)
+		cli_note(cli, "older points are left out%s",
+			 cli->args[0] ? "" : "; 'hvcluster backups list VM' has more of them");
+	return l.n_unreadable ? HV_FAILED : HV_OK;
+}
+
+/* ---- verify, pin, forget */
+
+/* Names the VM as the cluster knows it, or else as `point` does. */
+static enum hv_rc send_upkeep(struct cli *cli, Hv__BackupUpkeep *body, const Hv__VmInfo *vm,
+			      const Hv__BackupPoint *point, const char *done)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	_cleanup_free_ char *subject = NULL;
+
+	body->name = vm ? vm->name : hv_name_valid(point->vm) ? point->vm : point->uuid;
+	if (!vm)
+		body->uuid = point->uuid;
+	subject = *body->point ? hv_xasprintf("point %s of vm %s", body->point, body->name)
+			       : hv_xasprintf("backups of vm %s", body->name);
+	command.body_case = HV__COMMAND__BODY_BACKUP_UPKEEP;
+	command.backup_upkeep = body;
+	return vm_command(cli, &command, subject, done);
+}
+
+static enum hv_rc need_one_vm(struct cli *cli, const struct lookup *l)
+{
+	_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups list %s", cli->args[0]);
+
+	if (!l->n_points)
+		return cli_fail(cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND,
+				"hvcluster backups list", "no backup of VM '%s' was found%s%s",
+				cli->args[0], l->n_unreadable ? "; " : "",
+				l->n_unreadable ? l->unreadable[0] : "");
+	for (size_t i = 1; i < l->n_points; i++)
+		if (strcmp(l->points[i].point->uuid, l->points[0].point->uuid) != 0)
+			return cli_fail(cli, HV_BAD_INPUT, hint,
+					"several VMs were called %s: name one by its UUID",
+					cli->args[0]);
+	return HV_OK;
+}
+
+enum hv_rc cmd_backups_verify(struct cli *cli)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	Hv__BackupUpkeep body = HV__BACKUP_UPKEEP__INIT;
+	const Hv__BackupTargetInfo *target = NULL;
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+	const Hv__BackupPoint *point;
+
+	if (rc == HV_OK)
+		rc = lookup_target(cli, &l, &target);
+	if (rc == HV_OK)
+		rc = lookup_vms(cli, &l);
+	if (rc != HV_OK)
+		return rc;
+	body.verb = HV__BACKUP_WORK__VERB__VERIFY;
+	body.target = target->name;
+	if (lookup_vm(&l, cli->args[0]))
+		return send_upkeep(cli, &body, lookup_vm(&l, cli->args[0]), NULL, "verified");
+	rc = lookup_points(cli, cli->args[0], &l);
+	if (rc == HV_OK)
+		rc = need_one_vm(cli, &l);
+	if (rc != HV_OK)
+		return rc;
+	point = l.points[0].point;
+	return send_upkeep(cli, &body, lookup_vm(&l, point->uuid), point, "verified");
+}
+
+static enum hv_rc change_point(struct cli *cli, Hv__BackupWork__Verb verb, const char *note,
+			       const char *done)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	Hv__BackupUpkeep body = HV__BACKUP_UPKEEP__INIT;
+	const struct found_point *f = NULL;
+	enum hv_rc rc = lookup_point(cli, cli->args[0], cli->args[1], &l, &f);
+
+	if (rc != HV_OK)
+		return rc;
+	if (verb == HV__BACKUP_WORK__VERB__FORGET && *f->point->pin) {
+		_cleanup_free_ char *pin = format_clean(f->point->pin, false);
+		_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups unpin %s %s --wait",
+							 cli->args[0], f->point->id);
+
+		return cli_fail(cli, HV_REFUSED, hint, "point %s is pinned: %s", cli->args[1], pin);
+	}
+	body.verb = verb;
+	body.target = (char *)f->target;
+	body.point = f->point->id;
+	body.note = (char *)note;
+	return send_upkeep(cli, &body, lookup_vm(&l, f->point->uuid), f->point, done);
+}
+
+enum hv_rc cmd_backups_pin(struct cli *cli)
+{
+	_cleanup_free_ char *note = format_clean(cli->args[2], false);
+
+	if (!note[strspn(note, " ")])
+		return cli_fail(cli, HV_BAD_INPUT,
+				"hvcluster backups pin VM POINT 'before the upgrade'",
+				"a pin needs a note that says why the point stays");
+	return change_point(cli, HV__BACKUP_WORK__VERB__PIN, note, "pinned");
+}
+
+enum hv_rc cmd_backups_unpin(struct cli *cli)
+{
+	return change_point(cli, HV__BACKUP_WORK__VERB__PIN, "", "unpinned");
+}
+
+enum hv_rc cmd_backups_forget(struct cli *cli)
+{
+	return change_point(cli, HV__BACKUP_WORK__VERB__FORGET, "", "forgotten");
+}
+
+enum hv_rc loss_of_point(struct cli *cli, struct loss *loss)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	const struct found_point *f = NULL;
+	enum hv_rc rc = lookup_point(cli, cli->args[0], cli->args[1], &l, &f);
+	char date[FORMAT_LEN], ago[FORMAT_LEN];
+	size_t others = 0;
+
+	if (rc != HV_OK || *f->point->pin)
+		return rc;
+	loss_add(loss, "Point %s of VM %s, made %s (%s), is deleted from target %s for good.",
+		 f->point->id, f->point->vm, date_of(date, f->point),
+		 format_ago(ago, point_wall_ms(f->point), format_now_ms()), f->target);
+	for (size_t i = 0; i < l.n_points; i++)
+		others += &l.points[i] != f && !l.points[i].point->damaged &&
+			  strcmp(l.points[i].point->uuid, f->point->uuid) == 0;
+	if (!others)
+		loss_add(loss, "No other undamaged point of this VM was found.");
+	return HV_OK;
+}

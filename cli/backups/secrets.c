@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/secrets.h"
+
+#include "cli/file.h"
+
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#define HINT "a file with one line, or '-' for standard input"
+
+void target_secrets_done(struct target_secrets *s)
+{
+	secret_free(s->password);
+	secret_free(s->secret_key);
+}
+
+/* Replaces each 'x' of the pattern. The alphabet's size divides 256, so no letter is preferred. */
+static char *random_text(const char *pattern, const char *alphabet)
+{
+	size_t len = strlen(pattern);
+	char *text = hv_xcalloc(1, len + 1);
+
+	hv_assert(getrandom(text, len, 0) == (ssize_t)len);
+	for (size_t i = 0; i < len; i++)
+		text[i] = (char)(pattern[i] == 'x' ? alphabet[(uint8_t)text[i] % strlen(alphabet)]
+						   : pattern[i]);
+	return text;
+}
+
+char *target_password_new(void)
+{
+	return random_text("xxxx-xxxx-xxxx-xxxx-xxxx-xxxx-xxxx",
+			   "23456789abcdefghijkmnpqrstuvwxyz");
+}
+
+char *target_writer_new(void)
+{
+	return random_text("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", "0123456789abcdef");
+}
+
+/* restic drops blanks around the password in a file, and must open the repository with the same file. */
+static enum hv_rc trim(struct cli *cli, const char *what, char *secret)
+{
+	size_t len = strlen(secret), skip = strspn(secret, " \t"), end = len;
+
+	while (end > skip && strchr(" \t", secret[end - 1]))
+		end--;
+	memmove(secret, secret + skip, end - skip);
+	explicit_bzero(secret + end - skip, len - (end - skip));
+	return *secret ? HV_OK : cli_fail(cli, HV_BAD_INPUT, HINT, "the %s is empty", what);
+}
+
+static bool is_input(const char *path)
+{
+	return path && strcmp(path, "-") == 0;
+}
+
+static enum hv_rc read_one(struct cli *cli, const char *what, const char *path, char **ret)
+{
+	_cleanup_free_ char *prompt = hv_xasprintf("%s of %s: ", what, cli->args[0]);
+	_cleanup_free_ char *warning = NULL, *why = NULL;
+	enum hv_rc rc;
+
+	if (!path)
+		return HV_OK;
+	rc = is_input(path) ? secret_from_stream(cli->in, cli->err.file, prompt, ret, &why)
+			    : secret_from_file(path, ret, &warning, &why);
+	/* The secret itself may have been typed in place of its file. */
+	if (rc == HV_IO && !is_input(path) && access(path, F_OK) != 0)
+		return cli_fail(cli, rc, HINT, "the file that is named for the %s cannot be found",
+				what);
+	if (rc != HV_OK)
+		return cli_fail(cli, rc, HINT, "%s", why);
+	if (warning)
+		cli_note(cli, "%s", warning);
+	return trim(cli, what, *ret);
+}
+
+static enum hv_rc read_both(struct cli *cli, struct target_secrets *ret)
+{
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = secret_pair_from_stream(cli->in, &ret->password, &ret->secret_key, &why);
+
+	if (rc != HV_OK)
+		return cli_fail(cli, rc, "two lines: the password, then the secret key", "%s", why);
+	rc = trim(cli, "password", ret->password);
+	return rc == HV_OK ? trim(cli, "secret key", ret->secret_key) : rc;
+}
+
+enum hv_rc target_secrets_read(struct cli *cli, struct target_secrets *ret)
+{
+	const struct options *o = &cli->options;
+	enum hv_rc rc;
+
+	if (is_input(o->password_file) && is_input(o->secret_key_file) && !isatty(fileno(cli->in)))
+		return read_both(cli, ret);
+	rc = read_one(cli, "password", o->password_file, &ret->password);
+	return rc == HV_OK ? read_one(cli, "secret key", o->secret_key_file, &ret->secret_key) : rc;
+}

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/status.h"
+
+#include "cli/backups/lookup.h"
+#include "cli/format.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+static bool is(const char *word, const char *expected)
+{
+	return strcmp(word, expected) == 0;
+}
+
+static enum colour colour_of(const char *state)
+{
+	if (is(state, "ok"))
+		return GREEN;
+	return is(state, "never") || is(state, "none") ? YELLOW : RED;
+}
+
+static const char *ago_or_never(char buf[FORMAT_LEN], uint64_t wall_ms)
+{
+	return wall_ms ? format_ago(buf, wall_ms, format_now_ms()) : "never";
+}
+
+void backups_cell(struct table *t, const Hv__VmInfo *vm)
+{
+	char buf[FORMAT_LEN];
+	const char *ago = ago_or_never(buf, vm->backup_wall_ms);
+
+	if (is(vm->backup, "ok"))
+		table_cell(t, GREEN, "%s", ago);
+	else if (vm->backup_wall_ms)
+		table_cell(t, colour_of(vm->backup), "%s, %s", ago, vm->backup);
+	else
+		table_cell(t, colour_of(vm->backup), "%s", vm->backup);
+}
+
+static void show_count(const struct out *o, uint32_t count, enum colour colour, const char *what,
+		       const char **between)
+{
+	if (!count)
+		return;
+	out_text(o, PLAIN, *between);
+	out_printf(o, colour, "%u %s", count, what);
+	*between = ", ";
+}
+
+void backups_show_summary(const struct out *o, const Hv__BackupSummary *s)
+{
+	const char *between = " ";
+
+	if (!s)
+		return;
+	out_text(o, PLAIN, "backups of VMs:");
+	show_count(o, s->ok, GREEN, "ok", &between);
+	show_count(o, s->overdue, RED, "overdue", &between);
+	show_count(o, s->failed, RED, "failed", &between);
+	show_count(o, s->damaged, RED, "damaged", &between);
+	show_count(o, s->never, YELLOW, "not made yet", &between);
+	if (*between == ',')
+		between = "; ";
+	show_count(o, s->uncovered, YELLOW, "in no job", &between);
+	show_count(o, s->running, PLAIN, "running", &between);
+	show_count(o, s->queued, PLAIN, "waiting", &between);
+	out_text(o, PLAIN, *between == ' ' ? " none\n" : "\n");
+}
+
+/* "read on host2, 45 % (operation 7)"; "" if nothing goes on. The caller frees. */
+static char *activity(const Hv__VmBackupStatus *vm)
+{
+	const Hv__BackupRunInfo *run = vm->run;
+	char progress[FORMAT_LEN] = "";
+
+	if (!run)
+		return hv_xstrdup(vm->n_queued ? "waits for its turn" : "");
+	if (run->permille)
+		snprintf(progress, sizeof(progress), ", %u %%", run->permille / 10);
+	return hv_xasprintf("%s %s%s%s%s%s (operation %" PRIu64 ")", run->step,
+			    *run->node ? "on " : "waits", run->node, progress,
+			    *run->text ? ": " : "", run->text, run->op);
+}
+
+static void record_row(struct table *t, const Hv__VmBackupRecord *r)
+{
+	char buf[FORMAT_LEN];
+
+	table_cell(t, PLAIN, "%s", r->target);
+	table_cell(t, PLAIN, "%s", ago_or_never(buf, r->good_wall_ms));
+	table_cell(t, PLAIN, "%s", r->point);
+	if (r->damaged_points)
+		table_cell(t, RED, "%u, %u damaged", r->points, r->damaged_points);
+	else
+		table_cell(t, PLAIN, "%u", r->points);
+	table_cell(t, PLAIN, "%s", ago_or_never(buf, r->verified_wall_ms));
+	if (*r->last_result)
+		table_cell(t, is(r->last_result, "ok") ? GREEN : RED, "%s %s%s%s", r->last_result,
+			   format_ago(buf, r->last_wall_ms, format_now_ms()),
+			   *r->last_text ? ": " : "", r->last_text);
+	else
+		table_cell(t, PLAIN, "-");
+}
+
+static void show_details(const struct out *o, const Hv__VmBackupStatus *vm)
+{
+	_cleanup_free_ char *jobs = names_joined(vm->jobs, vm->n_jobs), *now = activity(vm);
+	_cleanup_(table_done) struct table t = {0};
+
+	out_printf(o, colour_of(vm->state), "  %s", vm->state);
+	out_printf(o, *jobs ? PLAIN : YELLOW, "; %s%s\n",
+		   !*jobs	    ? "no job covers this VM"
+		   : vm->n_jobs > 1 ? "jobs "
+				    : "job ",
+		   jobs);
+	if (*vm->text)
+		out_wrapped(o, 2, vm->text);
+	if (*now)
+		out_wrapped(o, 2, now);
+	table_init(&t, 2, "TARGET|LAST GOOD|POINT|>POINTS|VERIFIED|LAST RESULT");
+	for (size_t i = 0; i < vm->n_targets; i++)
+		record_row(&t, vm->targets[i]);
+	if (table_rows(&t))
+		table_print(&t, o);
+}
+
+void backups_show_vm(const struct out *o, const Hv__VmBackupStatus *vm)
+{
+	if (!vm)
+		return;
+	out_printf(o, BOLD, "\nBackups\n");
+	show_details(o, vm);
+}
+
+/* ---- backups status */
+
+static void vm_row(struct table *t, const Hv__VmBackupStatus *vm)
+{
+	_cleanup_free_ char *jobs = names_joined(vm->jobs, vm->n_jobs), *now = activity(vm);
+	const Hv__VmBackupRecord *last = NULL;
+	char buf[FORMAT_LEN];
+	uint32_t points = 0;
+
+	for (size_t i = 0; i < vm->n_targets; i++) {
+		points += vm->targets[i]->points;
+		if (vm->targets[i]->last_wall_ms > (last ? last->last_wall_ms : 0))
+			last = vm->targets[i];
+	}
+	table_cell(t, PLAIN, "%s", vm->name);
+	table_cell(t, colour_of(vm->state), "%s", vm->state);
+	table_cell(t, PLAIN, "%s", ago_or_never(buf, vm->good_wall_ms));
+	table_cell(t, PLAIN, "%s", last ? last->last_result : "-");
+	table_cell(t, PLAIN, "%u", points);
+	table_cell(t, *jobs ? PLAIN : YELLOW, "%s", *jobs ? jobs : "no job");
+	table_cell(t, PLAIN, "%s", now);
+	table_cell(t, PLAIN, "%s", vm->text);
+}
+
+static void show_all(const struct out *o, const Hv__BackupStatusResponse *list)
+{
+	_cleanup_(table_done) struct table t = {0};
+	size_t uncovered = 0;
+
+	table_init(&t, 0, "VM|BACKUP|LAST GOOD|LAST RESULT|>POINTS|JOBS|NOW|WHY");
+	for (size_t i = 0; i < list->n_vms; i++) {
+		vm_row(&t, list->vms[i]);
+		uncovered += !list->vms[i]->n_jobs;
+	}
+	if (list->n_vms)
+		table_print(&t, o);
+	else
+		out_printf(o, PLAIN, "No VMs.\n");
+	if (uncovered)
+		out_printf(o, YELLOW,
+			   "No job covers %zu of %zu VMs: hvcluster help backups job add\n",
+			   uncovered, list->n_vms);
+}
+
+enum hv_rc cmd_backups_status(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = cli->args[0] ? cli_check_name(cli, "VM", cli->args[0]) : HV_OK;
+
+	if (rc == HV_OK)
+		rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &r);
+	if (rc == HV_OK && !cli->options.json)
+		rc = lookup_targets(cli, &l);
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json) {
+		json_show(cli, r, json_of(response_body(r)), false);
+		return HV_OK;
+	}
+	show_stale(cli, r);
+	if (!l.targets->backup_targets->n_targets) {
+		out_printf(
+		    &cli->out, PLAIN,
+		    "No VM is backed up, because the cluster has no target. Add one: hvcluster "
+		    "help backups target add\n");
+	} else if (cli->args[0] && r->backup_status->n_vms) {
+		out_printf(&cli->out, BOLD, "Backups of %s\n", cli->args[0]);
+		show_details(&cli->out, r->backup_status->vms[0]);
+	} else {
+		show_all(&cli->out, r->backup_status);
+	}
+	return HV_OK;
+}

@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * backups target add: this host makes or opens the target, all hosts look at it, and then the
+ * cluster takes it. A password that is made here is shown as soon as a target may have it.
+ */
+#include "cli/backups/location.h"
+#include "cli/backups/lookup.h"
+#include "cli/backups/secrets.h"
+#include "cli/format.h"
+#include "proto/message.h"
+#include "proto/size.h"
+#include "resource/state/level.h"
+
+#include <jansson.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+
+#define LOOK "hvcluster backups targets"
+
+struct adding {
+	struct lookup cluster;
+	Hv__ControlResponse *status;
+	const Hv__BackupTargetInfo *former; /* of that name, which is changed; or NULL */
+	char *location, *writer;
+	struct target_secrets secrets;
+	bool password_is_new;
+	Hv__BackupTarget target; /* borrows its texts */
+};
+
+static void adding_done(struct adding *a)
+{
+	lookup_done(&a->cluster);
+	response_freep(&a->status);
+	free(a->location);
+	free(a->writer);
+	target_secrets_done(&a->secrets);
+}
+
+/* ---- the settings */
+
+/* Nothing is made in the location if the cluster would refuse the target afterwards. */
+static enum hv_rc ask_cluster(struct cli *cli, struct adding *a)
+{
+	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_STATUS, &a->status);
+
+	if (rc != HV_OK)
+		return rc;
+	if (!a->status->status->active)
+		return cli_fail(cli, HV_NO_QUORUM, "hvcluster status", "%s",
+				hv_rc_text(HV_NO_QUORUM));
+	if (a->status->status->feature < gate_level(GATE_BACKUP))
+		return cli_fail(cli, HV_REFUSED, "hvcluster upgrade",
+				"backups need level %u, and the cluster has level %u: finish its "
+				"upgrade first",
+				gate_level(GATE_BACKUP), a->status->status->feature);
+	return lookup_targets(cli, &a->cluster);
+}
+
+static bool stays(const struct adding *a)
+{
+	return a->former && strcmp(a->former->location, a->location) == 0;
+}
+
+static enum hv_rc check_others(struct cli *cli, struct adding *a)
+{
+	const Hv__BackupTargetsResponse *list = a->cluster.targets->backup_targets;
+
+	a->former = lookup_target_named(&a->cluster, cli->args[0]);
+	for (size_t i = 0; i < list->n_targets; i++)
+		if (list->targets[i] != a->former &&
+		    strcmp(list->targets[i]->location, a->location) == 0)
+			return cli_fail(cli, HV_EXISTS, LOOK, "%s is target %s already",
+					a->location, list->targets[i]->name);
+	if (a->former && !stays(a) && !cli->options.password_file)
+		return cli_fail(cli, HV_EXISTS,
+				"another name; or --password-file, if the backups were moved there",
+				"there is a target %s already, at %s", a->former->name,
+				a->former->location);
+	return HV_OK;
+}
+
+static char *given_or(const char *given, const char *former)
+{
+	return (char *)(given ? given : former);
+}
+
+/* A target that is changed keeps what is not given. */
+static enum hv_rc read_settings(struct cli *cli, struct adding *a)
+{
+	static const Hv__BackupTargetInfo none = HV__BACKUP_TARGET_INFO__INIT;
+	const Hv__BackupTargetInfo *former = a->former ? a->former : &none;
+	const struct options *o = &cli->options;
+	bool s3 = location_is_s3(a->location);
+	_cleanup_free_ char *why = NULL;
+	Hv__BackupTarget *t = &a->target;
+
+	t->name = (char *)cli->args[0];
+	t->location = a->location;
+	t->cluster = a->status->status->cluster;
+	t->writer = a->writer = a->former ? hv_xstrdup(former->writer) : target_writer_new();
+	t->region = given_or(o->region, s3 ? former->region : "");
+	t->key_id = given_or(o->key_id, s3 ? former->key_id : "");
+	t->bytes_per_s = former->bytes_per_s;
+	if (o->bandwidth && !hv_parse_size(o->bandwidth, &t->bytes_per_s, &why))
+		return cli_fail(cli, HV_BAD_INPUT, "--bandwidth 50M, or 0 for no limit",
+				"--bandwidth: %s", why);
+	if (!s3 && (o->region || o->key_id || o->secret_key_file))
+		return cli_fail(cli, HV_USAGE, "s3:https://HOST/BUCKET as the location",
+				"--region, --key-id and --secret-key-file are for S3, and %s is a "
+				"folder",
+				a->location);
+	if (s3 && (!*t->key_id ||
+		   (!o->secret_key_file && (!stays(a) || strcmp(t->key_id, former->key_id) != 0))))
+		return cli_fail(cli, HV_USAGE, "--key-id ID --secret-key-file FILE",
+				"S3 needs an access key: its id and its secret");
+	return HV_OK;
+}
+
+static enum hv_rc read_secrets(struct cli *cli, struct adding *a)
+{
+	enum hv_rc rc;
+
+	prctl(PR_SET_DUMPABLE, 0);
+	rc = target_secrets_read(cli, &a->secrets);
+	a->password_is_new = !cli->options.password_file && !a->former;
+	if (a->password_is_new)
+		a->secrets.password = target_password_new();
+	a->target.password = given_or(a->secrets.password, "");
+	a->target.secret_key = given_or(a->secrets.secret_key, "");
+	return rc;
+}
+
+/* ---- this host */
+
+/* An interrupt must not come between the use of a new password and its output. */
+static void hold_signals(int how)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGHUP);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGQUIT);
+	sigaddset(&set, SIGTERM);
+	sigprocmask(how, &set, NULL);
+}
+
+static enum hv_rc show_password(struct cli *cli, const struct adding *a, bool certain)
+{
+	if (cli->options.json) {
+		json_object_set_new(cli->json_extra, "password", json_string(a->target.password));
+		return HV_OK;
+	}
+	out_printf(&cli->out, PLAIN, "%s\n\n",
+		   certain ? "The password of the backups is shown only now:"
+			   : "The target may have been made before the failure. Then this is its "
+			     "password:");
+	out_printf(&cli->out, BOLD, "    %s\n\n", a->target.password);
+	out_wrapped(&cli->out, 0,
+		    "Keep it outside the cluster. When the hosts are lost, nobody can read the "
+		    "backups without it.");
+	if (fflush(cli->out.file) != 0 || ferror(cli->out.file))
+		return cli_fail(cli, HV_IO, "delete the new, empty target, and add it again",
+				"the password could not be shown, so %s was not added",
+				a->location);
+	hold_signals(SIG_UNBLOCK);
+	return HV_OK;
+}
+
+static bool has_made_nothing(const struct host_replies *r)
+{
+	if (!r->count)
+		return r->result != CLIENT_LOST && r->result != CLIENT_SILENT &&
+		       r->result != CLIENT_GARBLED;
+	return r->at[0].rc == HV_NOT_PERMITTED || r->at[0].rc == HV_NOT_FOUND ||
+	       r->at[0].rc == HV_BAD_INPUT;
+}
+
+static enum hv_rc open_here(struct cli *cli, struct adding *a)
+{
+	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
+	const struct host_query query = {
+	    .kind = HV_QUERY_BACKUP_TARGET, .request = &request.base, .quiet = true};
+	_cleanup_replies_ struct host_replies here = {0};
+	enum hv_rc rc, shown = HV_OK;
+
+	request.new_target = &a->target;
+	request.create = !a->former; /* else the cluster would count backups that are gone */
+	if (a->password_is_new)
+		hold_signals(SIG_BLOCK);
+	rc = cli_query_one(cli, &query, &here);
+	if (a->password_is_new && !has_made_nothing(&here))
+		shown = show_password(cli, a, rc == HV_OK);
+	if (rc == HV_NOT_PERMITTED && here.count && a->password_is_new)
+		return cli_fail(cli, rc,
+				"the same command with --password-file FILE ('-' asks for it); or "
+				"another location",
+				"%s is a backup target already, and needs its password",
+				a->location);
+	if (rc != HV_OK)
+		return cli_query_report(cli, &here);
+	if (cli->options.json)
+		json_object_set_new(
+		    cli->json_extra, "created",
+		    json_boolean(((Hv__BackupTargetState *)here.at[0].body)->created));
+	else if (!a->former && !((Hv__BackupTargetState *)here.at[0].body)->created)
+		cli_note(cli, "%s is a target already; 'hvcluster backups list' shows what it has",
+			 a->location);
+	return shown;
+}
+
+/* ---- all hosts */
+
+static bool is_online(const struct adding *a, const char *node)
+{
+	const Hv__StatusResponse *s = a->status->status;
+
+	for (size_t i = 0; i < s->n_nodes; i++)
+		if (strcmp(s->nodes[i]->name, node) == 0)
+			return strcmp(s->nodes[i]->state, "online") == 0;
+	return false;
+}
+
+/* *ret_failures is "", or names each host that cannot use the target. The caller frees. */
+static enum hv_rc ask_hosts(struct cli *cli, struct adding *a, char **ret_failures)
+{
+	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
+	const struct host_query query = {
+	    .kind = HV_QUERY_BACKUP_TARGET, .request = &request.base, .all = true};
+	_cleanup_replies_ struct host_replies hosts = {0};
+	enum hv_rc rc;
+
+	if (a->secrets.password)
+		request.new_target = &a->target;
+	else
+		request.target = a->target.name;
+	rc = cli_query(cli, &query, &hosts);
+	*ret_failures = hv_xstrdup("");
+	for (size_t i = 0; rc == HV_OK && i < hosts.count; i++) {
+		const struct host_reply *r = &hosts.at[i];
+		_cleanup_free_ char *text = format_clean(r->text, false), *before = NULL;
+
+		if (r->rc == HV_OK)
+			continue;
+		if (!is_online(a, r->node)) {
+			cli_note(cli, "warning: %s was not checked: %s", r->node, text);
+			continue;
+		}
+		before = *ret_failures;
+		*ret_failures = hv_xasprintf("%s\n  %s: %s", before, r->node, text);
+	}
+	return rc;
+}
+
+static enum hv_rc check_hosts(struct cli *cli, struct adding *a)
+{
+	_cleanup_free_ char *failures = NULL;
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "give each host the same %s, or add --force to go on without those hosts%s",
+	    location_is_s3(a->location) ? "bucket" : "folder",
+	    a->password_is_new ? "; the next try needs the new password, by --password-file" : "");
+	enum hv_rc rc = ask_hosts(cli, a, &failures);
+
+	if (rc != HV_OK || !*failures)
+		return rc;
+	if (!cli->options.force)
+		return cli_fail(cli, HV_REFUSED, hint,
+				"target %s was not added, because not every host can use it:%s",
+				a->target.name, failures);
+	cli_note(cli, "warning: backups of VMs on these hosts will fail:%s", failures);
+	return HV_OK;
+}
+
+/* ---- the cluster */
+
+static enum hv_rc send_target(struct cli *cli, struct adding *a)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("backup target %s", a->target.name);
+	Hv__BackupTargetAdd body = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__Command command = HV__COMMAND__INIT;
+
+	body.target = &a->target;
+	body.parallel =
+	    a->former && !cli->options.parallel ? a->former->parallel : cli->options.parallel;
+	command.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
+	command.backup_target_add = &body;
+	return cli_command(
+	    cli, &command,
+	    &(struct request_words){subject, a->former ? "changed" : "added", LOOK, NULL, NULL});
+}
+
+/* Only the cluster has the secrets that were not given, so the hosts are asked after the change. */
+static enum hv_rc change_then_check(struct cli *cli, struct adding *a)
+{
+	_cleanup_free_ char *failures = NULL;
+	enum hv_rc rc = send_target(cli, a);
+
+	cli->options.json = false; /* the one document is printed */
+	if (rc == HV_OK)
+		rc = ask_hosts(cli, a, &failures);
+	if (rc != HV_OK || !*failures)
+		return rc;
+	cli_note(cli, "warning: backups of VMs on these hosts will fail:%s", failures);
+	return cli->options.force ? HV_OK : HV_FAILED;
+}
+
+static enum hv_rc add_target(struct cli *cli, struct adding *a)
+{
+	enum hv_rc rc;
+
+	if (!a->secrets.password)
+		return change_then_check(cli, a);
+	if (location_is_s3(a->location) && !a->secrets.secret_key)
+		return cli_fail(cli, HV_USAGE, "--secret-key-file FILE, or neither of them",
+				"the password cannot be checked without the secret key");
+	rc = open_here(cli, a);
+	if (rc == HV_OK)
+		rc = check_hosts(cli, a);
+	if (rc == HV_OK)
+		rc = send_target(cli, a);
+	if (rc == HV_OK && !a->former && !cli->options.json)
+		out_printf(&cli->out, DIM,
+			   "  back up every night: hvcluster backups job add nightly --target %s "
+			   "--all --schedule 02:00 --keep-daily 7\n",
+			   a->target.name);
+	return rc;
+}
+
+enum hv_rc cmd_backups_target_add(struct cli *cli)
+{
+	_cleanup_(adding_done) struct adding a = {.target = HV__BACKUP_TARGET__INIT};
+	json_auto_t *extra = json_pack("{ss sb}", "password", "", "created", false);
+	enum hv_rc rc = cli_check_name(cli, "backup target", cli->args[0]);
+	_cleanup_free_ char *warning = NULL;
+
+	if (rc == HV_OK)
+		rc = location_read(cli, cli->args[1], &a.location);
+	if (rc == HV_OK)
+		rc = ask_cluster(cli, &a);
+	if (rc == HV_OK)
+		rc = check_others(cli, &a);
+	if (rc == HV_OK)
+		rc = read_settings(cli, &a);
+	if (rc == HV_OK)
+		rc = read_secrets(cli, &a);
+	if (rc != HV_OK)
+		return rc;
+	warning = location_warning(cli, a.location);
+	json_object_set_new(extra, "storage_warning", json_text(warning));
+	cli->json_extra = extra;
+	rc = add_target(cli, &a);
+	cli->json_extra = NULL;
+	fflush(cli->out.file);
+	hold_signals(SIG_UNBLOCK);
+	if (rc == HV_OK && *warning)
+		cli_note(cli, "warning: %s", warning);
+	return rc;
+}

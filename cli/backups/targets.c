@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Backup targets: listed and removed. */
+#include "cli/backups/lookup.h"
+#include "cli/confirm.h"
+#include "proto/size.h"
+
+static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
+{
+	_cleanup_(table_done) struct table t = {0};
+
+	table_init(&t, 0, "TARGET|LOCATION|REGION|KEY|>BANDWIDTH|>RUNNING|JOBS");
+	for (size_t i = 0; i < list->n_targets; i++) {
+		const Hv__BackupTargetInfo *target = list->targets[i];
+		_cleanup_free_ char *jobs = names_joined(target->jobs, target->n_jobs);
+
+		table_cell(&t, BOLD, "%s", target->name);
+		table_cell(&t, PLAIN, "%s", target->location);
+		table_cell(&t, PLAIN, "%s", target->region);
+		table_cell(&t, PLAIN, "%s", target->key_id);
+		if (target->bytes_per_s)
+			table_cell(&t, PLAIN, "%s/s", HV_SIZE_TEXT(target->bytes_per_s));
+		else
+			table_cell(&t, PLAIN, "%s", "");
+		table_cell(&t, PLAIN, "%u of %u", target->running, target->parallel);
+		table_cell(&t, PLAIN, "%s", *jobs ? jobs : "-");
+	}
+	if (list->n_targets)
+		table_print(&t, &cli->out);
+	else
+		out_printf(&cli->out, PLAIN,
+			   "No backup targets. Add one: hvcluster help backups target add\n");
+}
+
+enum hv_rc cmd_backups_targets(struct cli *cli)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = lookup_targets(cli, &l);
+
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json) {
+		json_show(cli, l.targets, json_of(response_body(l.targets)), false);
+		return HV_OK;
+	}
+	show_stale(cli, l.targets);
+	show_targets(cli, l.targets->backup_targets);
+	return HV_OK;
+}
+
+enum hv_rc cmd_backups_target_remove(struct cli *cli)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("backup target %s", cli->args[0]);
+	const struct request_words words = {subject, "removed; its backups stay where they are",
+					    "hvcluster backups targets", NULL, NULL};
+	Hv__BackupTargetRemove body = HV__BACKUP_TARGET_REMOVE__INIT;
+	Hv__Command command = HV__COMMAND__INIT;
+	enum hv_rc rc = cli_check_name(cli, "backup target", cli->args[0]);
+
+	body.name = (char *)cli->args[0];
+	command.body_case = HV__COMMAND__BODY_BACKUP_TARGET_REMOVE;
+	command.backup_target_remove = &body;
+	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
+}
+
+enum hv_rc loss_of_target(struct cli *cli, struct loss *loss)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = lookup_targets(cli, &l);
+	const Hv__BackupTargetInfo *t = rc == HV_OK ? lookup_target_named(&l, cli->args[0]) : NULL;
+
+	if (t && !t->n_jobs) /* else the command is refused */
+		loss_add(loss,
+			 "The cluster forgets the password of target %s. The backups in %s stay, "
+			 "but are of no use unless you have that password.",
+			 t->name, t->location);
+	return rc;
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Metrics of the backups of VMs. A VM that has neither a job nor a backup has no series. */
+#include "cli/metrics/cluster_metrics.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+void metrics_of_backup_summary(struct exposition *e, const Hv__BackupSummary *s)
+{
+	exposition_begin(e, "backup_vms", "VMs whose backups are in this state.");
+	exposition_sample(e, LABELS("state", "ok"), s->ok);
+	exposition_sample(e, LABELS("state", "overdue"), s->overdue);
+	exposition_sample(e, LABELS("state", "failed"), s->failed);
+	exposition_sample(e, LABELS("state", "damaged"), s->damaged);
+	exposition_sample(e, LABELS("state", "never"), s->never);
+	exposition_single(e, "backup_vms_uncovered", s->uncovered,
+			  "VMs that no backup job covers.");
+	exposition_single(e, "backups_running", s->running, "VMs whose backup is in progress.");
+	exposition_single(e, "backups_queued", s->queued, "VMs whose backup waits for its turn.");
+}
+
+static bool has_failed(const Hv__VmBackupStatus *vm)
+{
+	for (size_t i = 0; i < vm->n_targets; i++)
+		if (strcmp(vm->targets[i]->last_result, "failed") == 0)
+			return true;
+	return strcmp(vm->state, "failed") == 0;
+}
+
+static uint64_t damaged_points(const Hv__VmBackupStatus *vm)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < vm->n_targets; i++)
+		sum += vm->targets[i]->damaged_points;
+	return sum;
+}
+
+/* clang-format off */
+/* name, value of `vm`, help */
+#define VM_METRICS(X) \
+	X("vm_backup_timestamp_seconds", vm->good_wall_ms / 1000, "Date of the VM's newest undamaged point, or 0.") \
+	X("vm_backup_failed", has_failed(vm), "Whether the VM's latest backup to some target has failed.") \
+	X("vm_backup_overdue", strcmp(vm->state, "overdue") == 0, "Whether the VM lacks a backup that its job should have made.") \
+	X("vm_backup_damaged_points", damaged_points(vm), "Points of the VM that a verification has found damaged.")
+/* clang-format on */
+
+void metrics_of_backups(struct exposition *e, const Hv__BackupStatusResponse *list)
+{
+#define X(metric, value, help)                                                                     \
+	exposition_begin(e, metric, help);                                                         \
+	for (size_t i = 0; i < list->n_vms; i++) {                                                 \
+		const Hv__VmBackupStatus *vm = list->vms[i];                                       \
+		if (vm->n_jobs || vm->n_targets)                                                   \
+			exposition_sample(e, LABELS("vm", vm->name), value);                       \
+	}
+	VM_METRICS(X)
+#undef X
+}
