@@ -2,14 +2,15 @@
 /*
  * folder.c - a target that is a folder, on a local disk or on a share.
  *
- * Each call opens the location again and works below that descriptor. So a share that is unmounted
- * is an error, and one that is mounted again works. The location itself is never made here.
+ * The first call opens the location, and all calls work below that descriptor. So the empty mount
+ * point of a share that is unmounted later is never taken for it. The location is never made here.
  * Functions that return an int give a negative errno for a failure.
  */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
@@ -27,6 +28,7 @@
 struct folder {
 	struct target target;
 	char *location;
+	atomic_int root; /* the location; -1: not opened yet */
 };
 
 static const char *location_of(const struct target *t)
@@ -74,24 +76,34 @@ static enum hv_rc failed(const struct target *t, const char *verb, const char *n
 	return r == -EIO ? HV_IO : HV_FAILED;
 }
 
-/* Opens the location. `name` may be NULL. */
-static enum hv_rc begin(const struct target *t, const char *name, int *ret_root, char **ret_why)
+/* Lends the location's descriptor. `name` may be NULL. */
+static enum hv_rc begin(struct target *t, const char *name, int *ret_root, char **ret_why)
 {
+	struct folder *f = (struct folder *)t;
+
 	if (name && !target_name_valid(name)) {
 		*ret_why = hv_xasprintf("'%s' is not a valid name in a backup target", name);
 		return HV_BAD_INPUT;
 	}
-	*ret_root = open(location_of(t), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (*ret_root >= 0)
-		return HV_OK;
-	int error = errno;
-	*ret_why = hv_xasprintf("cannot open the folder %s: %s%s", location_of(t), strerror(error),
-				error == ENOENT ? "; mount its disk or share on this host"
-						: next_step(error));
-	return HV_FAILED;
+	if (f->root < 0) {
+		int fd = open(f->location, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		int error = errno, none = -1;
+
+		if (fd < 0) {
+			*ret_why = hv_xasprintf(
+			    "cannot open the folder %s: %s%s", f->location, strerror(error),
+			    error == ENOENT ? "; mount its disk or share on this host"
+					    : next_step(error));
+			return HV_FAILED;
+		}
+		if (!atomic_compare_exchange_strong(&f->root, &none, fd))
+			close(fd);
+	}
+	*ret_root = f->root;
+	return HV_OK;
 }
 
-/* A missing file proves nothing if the location was removed or unmounted during the call. */
+/* A missing file proves nothing if the location was removed or unmounted. */
 static enum hv_rc still_there(const struct target *t, int root, char **ret_why)
 {
 	struct stat opened, now;
@@ -227,7 +239,7 @@ static int put_below(int root, const char *name, struct bytes data)
 
 static enum hv_rc folder_put(struct target *t, const char *name, struct bytes data, char **ret_why)
 {
-	_cleanup_close_ int root = -1;
+	int root = -1;
 	enum hv_rc rc = begin(t, name, &root, ret_why);
 
 	if (rc != HV_OK)
@@ -236,7 +248,8 @@ static enum hv_rc folder_put(struct target *t, const char *name, struct bytes da
 	/* A sweep may have taken the temporary file. */
 	if (r == -ENOENT || r == -ESTALE)
 		r = put_below(root, name, data);
-	return r < 0 ? failed(t, "write", name, r, ret_why) : still_there(t, root, ret_why);
+	rc = still_there(t, root, ret_why);
+	return rc == HV_OK && r < 0 ? failed(t, "write", name, r, ret_why) : rc;
 }
 
 static int read_range(int fd, uint64_t offset, size_t len, struct bytes *ret)
@@ -269,7 +282,7 @@ static int read_range(int fd, uint64_t offset, size_t len, struct bytes *ret)
 static enum hv_rc folder_get(struct target *t, const char *name, uint64_t offset, size_t len,
 			     struct bytes *ret, char **ret_why)
 {
-	_cleanup_close_ int root = -1;
+	int root = -1;
 	enum hv_rc rc = begin(t, name, &root, ret_why);
 	struct stat st = {0};
 
@@ -359,7 +372,7 @@ static int walk_folder(const struct walk *w, int parent, const char *entry, cons
 
 static enum hv_rc walk(struct target *t, const char *folder, const struct walk *w, char **ret_why)
 {
-	_cleanup_close_ int root = -1;
+	int root = -1;
 	enum hv_rc rc = begin(t, *folder ? folder : NULL, &root, ret_why);
 
 	if (rc != HV_OK)
@@ -390,7 +403,7 @@ static void folder_sweep(struct target *t, const char *folder)
 
 static enum hv_rc folder_remove(struct target *t, const char *name, char **ret_why)
 {
-	_cleanup_close_ int root = -1;
+	int root = -1;
 	enum hv_rc rc = begin(t, name, &root, ret_why);
 
 	if (rc != HV_OK)
@@ -415,8 +428,12 @@ static uint64_t folder_free_bytes(struct target *t)
 
 static void folder_close(struct target *t)
 {
-	free(((struct folder *)t)->location);
-	free(t);
+	struct folder *f = (struct folder *)t;
+
+	if (f->root >= 0)
+		close(f->root);
+	free(f->location);
+	free(f);
 }
 
 static const struct target_kind folder_kind = {
@@ -443,7 +460,7 @@ enum hv_rc target_open_folder(const Hv__BackupTarget *config, struct target **re
 		return HV_BAD_INPUT;
 	}
 	struct folder *f = hv_xcalloc(1, sizeof(*f));
-	*f = (struct folder){{&folder_kind}, hv_xstrndup(config->location, len)};
+	*f = (struct folder){{&folder_kind}, hv_xstrndup(config->location, len), -1};
 	*ret = &f->target;
 	return HV_OK;
 }

@@ -117,16 +117,20 @@ Test(folder, a_missing_location_is_an_error_and_is_never_made)
 	works(put("vm/file", "it is back"));
 }
 
-static void unmount(void)
+Test(folder, a_location_that_is_removed_later_is_an_error)
 {
-	cr_assert_eq(umount2(location, MNT_DETACH), 0);
+	gives(list(NULL), "");
+	cr_assert_eq(rmdir(location), 0);
+	every_verb_fails("has gone");
 }
 
-Test(folder, a_share_that_is_unmounted_during_a_put_is_an_error)
+Test(folder, the_mount_point_is_not_taken_for_a_share_that_is_unmounted_later)
 {
 	mount_small_disk();
-	before_file_sync = unmount;
-	fails(put("vm/file", "text"), HV_FAILED, "has gone");
+	works(put("other", "text"));
+	cr_assert_eq(umount2(location, MNT_DETACH), 0);
+	every_verb_fails("has gone");
+	cr_assert_eq(rmdir(location), 0, "the mount point is empty");
 }
 
 Test(folder, only_the_owner_may_read)
