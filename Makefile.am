@@ -186,6 +186,7 @@ libstate_a_SOURCES = \
 	resource/state/vm.h resource/state/vm_fields.c \
 	resource/state/vm_fitness.c resource/state/vm_fitness.h \
 	resource/state/vm_task.h \
+	resource/state/backup.c resource/state/backup.h resource/state/backup_fields.c \
 	resource/state/roll.h resource/state/roll_fields.c \
 	resource/state/vm_task_fields.c \
 	resource/state/vm_move.h \
@@ -193,6 +194,7 @@ libstate_a_SOURCES = \
 	resource/state/vm_memory.h \
 	resource/state/value.c resource/state/value.h
 libplacement_a_SOURCES = \
+	resource/placement/backup_host.c resource/placement/backup_host.h \
 	resource/placement/fitness.c resource/placement/fitness.h \
 	resource/placement/followers.c resource/placement/followers.h \
 	resource/placement/placement.c resource/placement/placement.h \
@@ -273,6 +275,13 @@ libcontroller_a_SOURCES = \
 	resource/controller/stop_note.c resource/controller/stop_note.h \
 	resource/controller/storage_shown.c resource/controller/storage_shown.h \
 	resource/controller/storage_loss.c resource/controller/storage_loss.h \
+	resource/controller/backup/admin_job.c \
+	resource/controller/backup/admin_run.c \
+	resource/controller/backup/admin_target.c \
+	resource/controller/backup/backup.h \
+	resource/controller/backup/run.c \
+	resource/controller/backup/schedule.c \
+	resource/controller/backup/settle.c \
 	resource/controller/task/admin_task.c \
 	resource/controller/task/create.c \
 	resource/controller/task/delete.c \
@@ -608,6 +617,8 @@ libclusterd_a_SOURCES = \
 	clusterd/alert_call.c clusterd/alert_call.h \
 	clusterd/alert_sender.c clusterd/alert_sender.h \
 	clusterd/alert_service.c clusterd/alert_service.h \
+	clusterd/backup_dates.c clusterd/backup_dates.h \
+	clusterd/backup_work.c clusterd/backup_work.h \
 	clusterd/balance_service.c clusterd/balance_service.h \
 	clusterd/balancer.c clusterd/balancer.h \
 	clusterd/cluster_time.c clusterd/cluster_time.h \
@@ -710,6 +721,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_setup.c \
 	clusterd/requests/view_show.c \
 	clusterd/requests/view_status.c \
+	clusterd/requests/view_backup.c \
 	clusterd/requests/view_task.c \
 	clusterd/requests/view_upgrade.c \
 	clusterd/requests/view_vm_snapshots.c \

@@ -99,7 +99,8 @@ static void read_me(struct bundle *b)
 	_cleanup_free_ char *text = hv_xasprintf(
 	    "What a bug report about hvcluster needs, collected by 'hvcluster debug bundle'.\n\n"
 	    "replay.history: 'hvcluster replay replay.history' shows what was decided, and why.\n"
-	    "Secrets of fence devices and passwords in domain XML were taken out of it, so that "
+	    "Secrets of fence devices and backup targets, and passwords in domain XML were taken "
+	    "out of it, so that "
 	    "its\n"
 	    "digests cannot be compared. %zu values were then looked for in every file here;\n"
 	    "what was found is named below, and has stars over it.\n%s\n"

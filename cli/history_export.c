@@ -48,12 +48,16 @@ const char *secrets_in(const struct secrets *s, const uint8_t *data, size_t len)
 
 /* ---- removing secrets from a message */
 
+static void strip_text(char *secret, struct secrets *s)
+{
+	secrets_add(s, secret);
+	explicit_bzero(secret, strlen(secret));
+}
+
 static void strip_pairs(Hv__KeyValue **pairs, size_t n, struct secrets *s)
 {
-	for (size_t i = 0; i < n; i++) {
-		secrets_add(s, pairs[i]->value);
-		explicit_bzero(pairs[i]->value, strlen(pairs[i]->value));
-	}
+	for (size_t i = 0; i < n; i++)
+		strip_text(pairs[i]->value, s);
 }
 
 static ProtobufCMessage **items_of(ProtobufCMessage *m, const ProtobufCFieldDescriptor *f,
@@ -162,6 +166,11 @@ static uint8_t *strip_event(const ProtobufCBinaryData *in, struct secrets *s, si
 	drop_unknown(&ev->base);
 	if (c && c->body_case == HV__COMMAND__BODY_FENCE_ADD)
 		strip_pairs(c->fence_add->secrets, c->fence_add->n_secrets, s);
+	if (c && c->body_case == HV__COMMAND__BODY_BACKUP_TARGET_ADD &&
+	    c->backup_target_add->target) {
+		strip_text(c->backup_target_add->target->password, s);
+		strip_text(c->backup_target_add->target->secret_key, s);
+	}
 	if (c && c->body_case == HV__COMMAND__BODY_VM_ADD)
 		strip_definition(c->vm_add->xml, s);
 	if (c && c->body_case == HV__COMMAND__BODY_VM_TASK)
@@ -204,6 +213,10 @@ static uint8_t *strip_state(const struct image *image, struct secrets *s, size_t
 		for (size_t k = 0; k < n->n_devices; k++)
 			for (size_t o = 0; o < n->devices[k]->n_secrets; o++)
 				secrets_add(s, n->devices[k]->secrets[o].value);
+	}
+	for (size_t i = 0; i < cluster_backup_target_count(c); i++) {
+		secrets_add(s, cluster_backup_target_at(c, i)->password);
+		secrets_add(s, cluster_backup_target_at(c, i)->secret_key);
 	}
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		learn_passwords(cluster_vm_at(c, i), s);

@@ -357,6 +357,7 @@ static void stop(struct clusterd *d)
 	memory_budget_forget(&d->memory);
 	load_mirror_done(&d->load);
 	balancer_done(&d->balancer);
+	backup_dates_done(&d->backup_dates);
 	notify_free(d->notify);
 	free(d->waiting_for);
 }

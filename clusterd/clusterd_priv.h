@@ -10,6 +10,7 @@
 #define HV_CLUSTERD_CLUSTERD_PRIV_H
 
 #include "clusterd/alert_service.h"
+#include "clusterd/backup_dates.h"
 #include "clusterd/balancer.h"
 #include "clusterd/clusterd.h"
 #include "clusterd/corosync_hold.h"
@@ -68,6 +69,7 @@ struct clusterd {
 	struct memory_budget memory;
 	struct load_mirror load;
 	struct balancer balancer;
+	struct backup_dates backup_dates;
 	struct quorum_loss *quorum_loss;
 	struct going_down *going_down;
 	struct host_control *power_off; /* while host-control runs for that */

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/executor_priv.h"
 
+#include "clusterd/backup_work.h"
 #include "clusterd/move_job.h"
 #include "clusterd/overlay_facts.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/vm_job.h"
 #include "hypervisor/job/job_kind.h"
+#include "proto/message.h"
 #include "resource/controller/guest_plan.h"
 #include "resource/placement/storage.h"
 
@@ -174,6 +176,45 @@ static bool add_question(struct executor *e, struct job *j, const struct cluster
 	return false;
 }
 
+static void hand_over(struct executor *e, struct job *j, Hv__HvJob *job)
+{
+	Hv__HvRequest req = HV__HV_REQUEST__INIT;
+
+	req.body_case = HV__HV_REQUEST__BODY_JOB;
+	req.job = job;
+	e->ops.request(e->user, &req);
+	j->phase = PHASE_RUNNING;
+	log_info("op %llu: %s %s attempt %u handed to hypervisord", (unsigned long long)j->id,
+		 op_kind_name(j->kind), *job->name ? job->name : job->uuid, j->attempt);
+}
+
+/* A cancelled step is not begun: its VM may be gone. Writers end with their hypervisord. */
+static void send_backup_job(struct executor *e, struct job *j, const struct cluster *c,
+			    const struct operation *op)
+{
+	const struct vm *vm = op->kind == OP_BACKUP_READ ? cluster_vm(c, op->vm) : NULL;
+	_cleanup_message_ Hv__BackupWork *work = backup_work(c, op);
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	Hv__HvJob job = HV__HV_JOB__INIT;
+
+	if (op->cancel || (vm && !e->ops.xml(vm, &xml, &job.xml.len, &why))) {
+		executor_job_done(j, op->cancel ? HV_CANCELLED : HV_BAD_XML, why,
+				  HV__OBSERVED__OBSERVED_UNKNOWN);
+		return;
+	}
+	job.id = op->id;
+	job.attempt = op->attempt;
+	job.kind = job_kind(op->kind);
+	job.uuid = op->vm;
+	job.name = cluster_backup_run(c, op->vm)->name;
+	job.timeout_ms = vm_job_timeout_ms(op, cluster_now_us(c));
+	job.xml.data = (uint8_t *)xml;
+	job.backup = work;
+	if (vm)
+		vm_job_source_host(c, vm, op->node, &job);
+	hand_over(e, j, &job);
+}
+
 static void send_vm_job(struct executor *e, struct job *j, const struct cluster *c,
 			const struct operation *op)
 {
@@ -184,7 +225,6 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	_cleanup_free_ char *xml = NULL, *why = NULL, **places = NULL;
 	_cleanup_(vm_job_task_freep) Hv__HvTask *task = vm_job_task(c, op, e->ops.xml);
 	Hv__HvJob job = HV__HV_JOB__INIT;
-	Hv__HvRequest req = HV__HV_REQUEST__INIT;
 
 	job.id = op->id;
 	job.attempt = op->attempt;
@@ -222,12 +262,7 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 		job.reset_if = (Hv__HvResetIf)op_reset_if(op);
 	job.clear_text = !tls;
 	job.unsafe = vm && leaves_storage(e, c, vm);
-	req.body_case = HV__HV_REQUEST__BODY_JOB;
-	req.job = &job;
-	e->ops.request(e->user, &req);
-	j->phase = PHASE_RUNNING;
-	log_info("op %llu: %s %s attempt %u handed to hypervisord", (unsigned long long)op->id,
-		 op_kind_name(op->kind), vm ? vm->name : op->vm, op->attempt);
+	hand_over(e, j, &job);
 }
 
 static void cancel_vm_job(struct executor *e, hv_op_id id)
@@ -386,7 +421,7 @@ static void look_at(struct executor *e, const struct cluster *c, hv_op_id id, bo
 		executor_start_fence(e, j, c, op);
 	else if (j->phase == PHASE_WAITING && hypervisor_up &&
 		 (op->kind == OP_VM_DESTROY || !is_joining(e, c)))
-		send_vm_job(e, j, c, op);
+		(op_is_backup_step(j->kind) ? send_backup_job : send_vm_job)(e, j, c, op);
 	if (op->cancel && !j->cancelled && j->phase == PHASE_RUNNING) {
 		j->cancelled = true;
 		log_info("op %llu: cancelling", (unsigned long long)id);

@@ -110,7 +110,7 @@ struct host_control *host_control_start(qb_loop_t *loop, const char *const args[
 	    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8",
 	    NULL};
 	struct host_control *call = hv_xcalloc(1, sizeof(*call));
-	const char *argv[5] = {program};
+	const char *argv[6] = {program};
 	int err;
 
 	*call = (struct host_control){.loop = loop, .done = done, .user = user, .pidfd = -1};

@@ -18,7 +18,7 @@ typedef void host_control_done(void *user, int status, const char *output);
 
 /* host-control is installed beside hypervisord. Until this is called, each call fails. */
 void host_control_locate(const char *hypervisord);
-/* `args` has at most three words, and ends with NULL. */
+/* `args` has at most four words, and ends with NULL. */
 struct host_control *host_control_start(qb_loop_t *loop, const char *const args[],
 					host_control_done *done, void *user);
 /* Kills the program; `done` is not called. NULL is fine. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/vm_job.h"
 
+#include "clusterd/backup_work.h"
 #include "proto/message.h"
 #include "resource/state/level.h"
 #include "resource/state/setup.h"
@@ -75,6 +76,7 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 	task->freeze_timeout_s = vm->freeze_timeout_s;
 	task->read_only = op->flags & OP_F_READ_ONLY;
 	task->undoing = t->rc != HV_OK;
+	task->backup_target = backup_work_source(c, vm);
 	if (!t->other || !xml(cluster_vm(c, t->other), &task->other_xml, &len, &why))
 		task->other_xml = hv_xstrdup("");
 	return task;
@@ -86,5 +88,6 @@ void vm_job_task_freep(Hv__HvTask **task)
 		return;
 	free((*task)->other_xml);
 	message_freep(&(*task)->question);
+	message_freep(&(*task)->backup_target);
 	free(*task);
 }

@@ -257,6 +257,16 @@ static enum hv_rc on_force(void *user, const struct view *v, const Hv__QuorumFor
 	return quorum_force_begin(&d->force, v, req, &quorum_force_ops, d, ret_text, ret_hint);
 }
 
+static uint64_t reconcile_backup_dates(struct clusterd *d)
+{
+	const struct backup_dates_ops ops = {d->loop, clusterd_intake_ops.propose, pending, wake,
+					     d};
+
+	if (driver_status(d->driver)->coordinator != driver_self(d->driver))
+		return 0;
+	return backup_dates_look(&d->backup_dates, driver_cluster(d->driver), &ops, mono_us());
+}
+
 static void on_settled(void *user)
 {
 	struct clusterd *d = user;
@@ -289,6 +299,7 @@ static void on_settled(void *user)
 		at_us = sooner(at_us, intake_next_us(d->intake));
 		at_us = sooner(at_us, reconcile_ticker(d));
 		at_us = sooner(at_us, balance_service_reconcile(d));
+		at_us = sooner(at_us, reconcile_backup_dates(d));
 		at_us = sooner(at_us, reconcile_alerts(d));
 		at_us = sooner(at_us, roll_step_look(d->roll_step, c, driver_now_us(d->driver)));
 	}
@@ -416,7 +427,7 @@ static void on_result(struct clusterd *d, const Hv__HvResult *r)
 	executor_result(d->executor, r);
 	if (op->kind == OP_VM_RESET && r->rc == HV_OK)
 		intake_guest_reset(d->intake, op->vm);
-	if (op->vm)
+	if (op->vm && !op_is_backup_step(op->kind))
 		intake_observed(d->intake, op->vm, r->observed);
 }
 

@@ -14,6 +14,7 @@
 #include "resource/controller/alert_delivery.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/audit.h"
+#include "resource/controller/backup/backup.h"
 #include "resource/controller/calendar.h"
 #include "resource/controller/balance_step.h"
 #include "resource/controller/definition.h"
@@ -90,6 +91,8 @@ static void apply_result(struct cluster *c, const Hv__OpResult *res)
 		fence_test_result(c, op, res);
 	else if (op->kind == OP_TASK_STEP)
 		task_step_result(c, op, res);
+	else if (op_is_backup_step(op->kind))
+		backup_step_result(c, op, res);
 	else if (roll_is_step(op))
 		roll_result(c, op, res);
 	else if (list_is_ours(op))
@@ -169,6 +172,8 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 		definition_media_places(c, ev->media_places);
 		return;
 	case HV__EVENT__BODY_BACKUP_DUE:
+		backup_due_seen(c, ev->backup_due);
+		return;
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY__NOT_SET:
 	case _HV__EVENT__BODY__CASE_IS_INT_SIZE:
@@ -331,6 +336,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		outage_settle(c, ev);
 		stop_note_settle(c);
 		calendar_settle(c);
+		backups_settle(c, ev);
 		audit_settle(c, ev);
 		alert_settle(c);
 	}
@@ -369,6 +375,7 @@ uint64_t brain_next_deadline_us(const struct cluster *c)
 	earlier(&deadline, c->trial_us);
 	earlier(&deadline, new_storages_deadline_us(c));
 	earlier(&deadline, tasks_deadline_us(c));
+	earlier(&deadline, backups_deadline_us(c));
 	earlier(&deadline, list_deadline_us(c));
 	earlier(&deadline, roll_deadline_us(c));
 	earlier(&deadline, fence_test_deadline_us(c));

@@ -472,6 +472,14 @@ static bool alert_programs_valid(const Hv__AlertPrograms *p, const char **ret_wh
 	return true;
 }
 
+static bool backup_due_valid(const Hv__BackupDue *d, const char **ret_why)
+{
+	TRY(!d->due_s || (d->due_s > d->after_s && d->due_s <= BACKUP_LATEST_S),
+	    "backup job: date out of range");
+	TRY(text_clean(d->problem, HV_TEXT_MAX), "backup job: bad text");
+	return true;
+}
+
 bool event_valid(const Hv__Event *ev, const char **ret_why)
 {
 	TRY(ev && ev->proposer, "event: no proposer");
@@ -480,6 +488,7 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 	case HV__EVENT__BODY_VIEW:
 		return view_valid(ev->view, ret_why);
 	case HV__EVENT__BODY_BACKUP_DUE:
+		return backup_due_valid(ev->backup_due, ret_why);
 	case HV__EVENT__BODY_TICK:
 		return true;
 	case HV__EVENT__BODY_NODES_CONFIGURED:

@@ -2,6 +2,7 @@
 /* Why is it as it is: sentences for a person, most telling first. */
 #include "resource/brain.h"
 
+#include "resource/controller/backup/backup.h"
 #include "resource/controller/drain.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/vm_machine.h"
@@ -123,6 +124,24 @@ static void add_task(struct lines *l, const struct cluster *c, const struct vm *
 	if (t->last_error || t->rc)
 		add(l,
 		    hv_xasprintf("a step has failed: %s", t->last_error ? t->last_error : t->text));
+}
+
+static void add_backup(struct lines *l, const struct cluster *c, const struct vm *vm)
+{
+	const struct backup_run *run = cluster_backup_run(c, vm->uuid);
+	_cleanup_free_ char *summary = run ? backup_run_summary(run) : NULL;
+	_cleanup_free_ char *waits = run ? backup_run_waits_for(c, run) : NULL;
+	hv_node_id node;
+	const char *why = !run && vm->backup.due ? backup_reader(c, vm, &node) : NULL;
+
+	if (run)
+		add(l, hv_xasprintf("'%s' is at step %s (operation %llu)%s%s", summary,
+				    backup_verb_name(run->verb), (unsigned long long)run->op,
+				    waits ? ", and waits: " : "; nothing waits for it",
+				    waits ? waits : ""));
+	else if (vm->backup.due)
+		add(l, hv_xasprintf("a backup is due, and waits: %s",
+				    why ? why : "the target works on other backups"));
 }
 
 static void add_placement(struct lines *l, const struct cluster *c, const struct vm *vm)
@@ -259,6 +278,7 @@ char **brain_explain_vm(const struct cluster *c, const struct vm *vm, size_t *re
 	add_fitness(&l, c, vm);
 	add_rules(&l, c, vm);
 	add_limits(&l, c, vm);
+	add_backup(&l, c, vm);
 	*ret_count = l.count;
 	return l.line;
 }

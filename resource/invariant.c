@@ -3,6 +3,7 @@
  * books. */
 #include "resource/brain.h"
 
+#include "resource/controller/backup/backup.h"
 #include "resource/controller/guest_plan.h"
 #include "resource/controller/roll.h"
 #include "resource/controller/task/task_kind.h"
@@ -187,7 +188,7 @@ static const char *check_node(const struct cluster *c, const struct node *n)
 	MUST(!n->barrier || n->state == NODE_LOST || n->state == NODE_FENCING ||
 		 n->state == NODE_MANAGER_DOWN,
 	     "a barrier of a node that is not lost");
-	MUST(n->state != NODE_OFFLINE || (!n->owned.count && !n->stale_ops && !n->task_steps),
+	MUST(n->state != NODE_OFFLINE || (!n->owned.count && !n->stale_ops && !node_has_steps(n)),
 	     "a node that is proven off may run something");
 	for (size_t i = 0; i < n->owned.count; i++)
 		mem += vm_guaranteed_mib(n->owned.items[i]);
@@ -229,6 +230,12 @@ static const char *check_op(const struct cluster *c, const struct operation *op)
 	     "a task is not its VM's");
 	MUST(op->kind != OP_TASK_STEP || (vm && vm->task && vm->task->step_op == op->id),
 	     "a step is not its task's");
+	if (op_kind_info(op->kind)->traits & OP_ASIDE) {
+		const struct backup_run *run = cluster_backup_run(c, op->vm);
+
+		MUST(run && op->id == (op->kind == OP_BACKUP ? run->op : run->step_op),
+		     "an operation of a backup is not its run's");
+	}
 	MUST(!roll_is_step(op) || op->id == c->roll.step_op, "a step is not the roll's");
 	MUST(op->kind != OP_VM_DESTROY || vm, "a copy of a VM that is not there is destroyed");
 	MUST(op->kind != OP_VM_DESTROY || vm->op == op->id || vm->node != op->node,
@@ -324,6 +331,58 @@ static const char *check_storages(const struct cluster *c)
 	return NULL;
 }
 
+static const char *check_backup_run(const struct cluster *c, const struct backup_run *run)
+{
+	const struct operation *op = cluster_op(c, run->op), *step = cluster_op(c, run->step_op);
+	bool reads = run->verb == HV__BACKUP_WORK__VERB__READ;
+
+	MUST(cluster_backup_run(c, run->uuid) == run, "a VM's backups have two writers");
+	MUST(*run->target && cluster_backup_target(c, run->target), "a backup has no target");
+	MUST(op && op->state == OP_RUNNING && op->kind == OP_BACKUP, "a backup has no operation");
+	if (!run->step_op) {
+		MUST(run->give_up_us, "a backup may wait for ever");
+		MUST(!reads || cluster_vm(c, run->uuid), "a backup waits for a VM that is gone");
+		return NULL;
+	}
+	MUST(step && step->state == OP_RUNNING && step->node == run->node &&
+		 cluster_node(c, run->node) &&
+		 step->kind == (reads ? OP_BACKUP_READ : OP_BACKUP_KEEP),
+	     "a backup's step is not in progress");
+	MUST(step->cancel || !backup_step_outdated(c, run), "a backup does not give way");
+	return NULL;
+}
+
+static const char *check_backups(const struct cluster *c)
+{
+	const struct backups *b = &c->backups;
+	const char *bad = NULL;
+	uint64_t jobs = 0, all = 0;
+	size_t due = 0;
+
+	for (size_t i = 0; i < b->n_jobs; i++) {
+		MUST(*b->jobs[i].target && cluster_backup_target(c, b->jobs[i].target),
+		     "a backup job has no target");
+		MUST(!(jobs & backup_job_bit(&b->jobs[i])), "two backup jobs have one bit");
+		jobs |= backup_job_bit(&b->jobs[i]);
+		all |= b->jobs[i].all ? backup_job_bit(&b->jobs[i]) : 0;
+	}
+	for (size_t i = 0; i < c->vms.count; i++) {
+		const struct vm_backup *v = &((const struct vm *)c->vms.items[i])->backup;
+
+		MUST(!(v->named & ~jobs) && !((v->due | v->unmet) & ~(all | v->named)) &&
+			 !(v->overdue & ~v->unmet),
+		     "a VM owes a backup to a job that does not cover it");
+		for (size_t k = 0; k < v->n_records; k++)
+			MUST(cluster_backup_target(c, v->records[k].target),
+			     "a VM has backups on no target");
+		due += v->due != 0;
+	}
+	MUST(due == b->queue.count, "the queue of backups has lost a VM");
+	for (size_t i = 0; !bad && i < b->n_runs; i++)
+		bad = check_backup_run(c, &b->runs[i]);
+	return bad;
+}
+
 const char *brain_check_quick(const struct cluster *c)
 {
 	const char *bad = check_books(c);
@@ -334,6 +393,8 @@ const char *brain_check_quick(const struct cluster *c)
 		bad = check_storages(c);
 	if (!bad)
 		bad = roll_broken(c);
+	if (!bad)
+		bad = check_backups(c);
 	for (size_t i = 0; !bad && i < c->n_nodes; i++)
 		bad = check_node(c, c->nodes[i]);
 	for (size_t i = 0; !bad && i < c->vms.count; i++)

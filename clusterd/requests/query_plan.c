@@ -128,6 +128,24 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 	return HV_OK;
 }
 
+/* A viewer may list backups, so only the administrator's query may name a location. */
+static enum hv_rc add_backup_target(const struct view *v, Hv__Query *query, Hv__ControlResponse *r)
+{
+	_cleanup_message_ Hv__BackupQuery *asked =
+	    message_unpack(&hv__backup_query__descriptor, query->body);
+	const struct backup_target *t = cluster_backup_target(v->c, asked->target);
+	_cleanup_free_ char *none = backup_no_target_text(v->c, asked->target);
+
+	if (query->kind != HV_QUERY_BACKUP_TARGET && (asked->new_target || asked->create))
+		return view_fail(r, HV_BAD_INPUT, NULL, "the query is malformed");
+	if (asked->new_target)
+		return HV_OK;
+	if (!t)
+		return view_fail(r, HV_NOT_FOUND, "hvcluster backups targets", "%s", none);
+	query->backup_target = backup_target_message(t);
+	return HV_OK;
+}
+
 static bool request_valid(const struct query_kind *kind, const Hv__QueryRequest *req)
 {
 	_cleanup_message_ ProtobufCMessage *body = message_unpack(kind->request, req->body);
@@ -156,6 +174,12 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	if (req->body.len)
 		plan->query->body =
 		    (ProtobufCBinaryData){req->body.len, hv_xmemdup(req->body.data, req->body.len)};
+	if (kind->request == &hv__backup_query__descriptor) {
+		enum hv_rc rc = add_backup_target(v, plan->query, r);
+
+		if (rc != HV_OK)
+			return rc;
+	}
 	if (req->kind == HV_QUERY_ADD_CHECK || req->kind == HV_QUERY_START_CHECK)
 		return add_need(v, req, plan, r);
 	if (req->kind == HV_QUERY_USAGE && !*req->vm)

@@ -84,13 +84,15 @@ static bool can_move(const struct cluster *c, const Hv__VmTask *task, const Hv__
 
 	if (!task->create)
 		return s && s->marker;
+	if (files->backup)
+		return true;
 	for (size_t i = 0; !*task->other && i < files->n_files; i++)
 		if (*files->files[i]->source)
 			return false;
 	return !*files->archive;
 }
 
-/* create, import, clone and export */
+/* create, import, restore, clone and export */
 static enum hv_rc check_named(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
 	_cleanup_message_ Hv__VmFiles *files =

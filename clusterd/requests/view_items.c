@@ -238,6 +238,7 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->lock = view_str(vm->lock);
 	i->task = view_str(vm->task ? vm->task->summary : NULL);
 	i->snapshots = (uint32_t)vm->snapshots.n_items;
+	view_backup_of_vm(v, vm, i);
 	return i;
 }
 
@@ -250,6 +251,11 @@ static const struct progress_item *progress_of(const struct view *v, const struc
 		return NULL; /* its progress is the update program's output */
 	if (op->kind == OP_VM_TASK && op->state == OP_RUNNING) {
 		hv_op_id step = cluster_vm(v->c, op->vm)->task->step_op;
+
+		return step ? progress_find(v->progress, step) : NULL;
+	}
+	if (op->kind == OP_BACKUP && op->state == OP_RUNNING) {
+		hv_op_id step = cluster_backup_run(v->c, op->vm)->step_op;
 
 		return step ? progress_find(v->progress, step) : NULL;
 	}
@@ -299,6 +305,8 @@ Hv__OpInfo *view_op_info(const struct view *v, const struct operation *op)
 		i->summary = view_str(vm->task->summary);
 	if (op->kind == OP_ROLL && op->state == OP_RUNNING)
 		i->text = roll_text(v->c);
+	if (op->kind == OP_BACKUP && op->state == OP_RUNNING)
+		view_backup_op(v, op, i);
 	return i;
 }
 

@@ -75,6 +75,13 @@ char *view_roll_warning(const struct view *v);
 Hv__TaskInfo *view_task_info(const struct view *v, const struct vm_task *t);
 /* Counts the tasks, and adds a line for each that does not get on. */
 void view_task_warnings(const struct view *v, Hv__StatusResponse *s);
+/* ---- view_backup.c */
+void view_backup_of_vm(const struct view *v, const struct vm *vm, Hv__VmInfo *info);
+Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm);
+/* `op` is a run's, and has not ended. */
+void view_backup_op(const struct view *v, const struct operation *op, Hv__OpInfo *info);
+void view_backup_summary(const struct view *v, Hv__StatusResponse *s);
+
 /* view_devices.c */
 Hv__VmResources *view_vm_resources(const struct vm *vm);
 

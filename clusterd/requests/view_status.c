@@ -331,6 +331,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 	add_vms(v, &budget, s);
 	view_protection(v, &budget, s);
 	view_snapshot_summary(v, s);
+	view_backup_summary(v, s);
 	s->health = view_health(v, s);
 	return HV_OK;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests to cancel an operation: op_kind.h says which function answers for which kind. */
 #include "resource/controller/admin.h"
+#include "resource/controller/backup/backup.h"
 #include "resource/controller/drain.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/roll.h"

@@ -188,7 +188,8 @@ void drain_one(struct cluster *c, struct node *n, struct vm *vm, hv_op_id parent
 /* Begin what may begin; true if anything is, or soon will be, on its way. */
 static bool drain_move(struct cluster *c, struct node *n)
 {
-	bool moving = n->incoming.count || n->task_steps;
+	/* A backup that reads a VM which cannot leave must not hide that. */
+	bool moving = n->incoming.count || n->task_steps || (n->backup_steps && !n->owned.count);
 
 	if (n->migrations_running >= c->tuning.migrate_parallel)
 		return true;
@@ -215,7 +216,7 @@ void drain_settle(struct cluster *c, struct node *n)
 	if (op)
 		op_progress(c, op, op->total > left ? op->total - left : 0,
 			    op->total > left ? op->total : left);
-	if (!n->owned.count && !n->incoming.count && !n->task_steps) {
+	if (!n->owned.count && !n->incoming.count && !node_has_steps(n)) {
 		drain_done(c, n);
 		return;
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/node_off.h"
 
+#include "resource/controller/backup/backup.h"
 #include "resource/controller/fence_trust.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/node_state.h"
@@ -85,6 +86,7 @@ void node_proven_off(struct cluster *c, struct node *n, struct why why, const ch
 	whereabouts_node_off(c, n);
 	end_its_copies(c, n);
 	end_its_steps(c, n);
+	backups_node_off(c, n);
 	free_its_vms(c, n);
 	node_touch(c, n);
 	if (barrier && !cluster_barrier(c))

@@ -262,7 +262,7 @@ static enum drain_item leave_one(struct cluster *c, struct node *n, struct vm *v
 static void going_update(struct cluster *c, struct node *n, bool vms_busy)
 {
 	bool busy = vms_busy || (n->hypervisor_ok && (n->incoming.count || n->stale_ops ||
-						      (n->task_steps && is_armed(c))));
+						      (node_has_steps(n) && is_armed(c))));
 	enum node_going to = busy ? GOING_BUSY : GOING_READY;
 
 	if (n->going == to)
@@ -284,7 +284,7 @@ static void finish(struct cluster *c, struct node *n, uint32_t left, uint32_t st
 		going_update(c, n, left > stuck);
 		return;
 	}
-	if (left == 0 && !n->incoming.count && !n->stale_ops && !n->task_steps) {
+	if (left == 0 && !n->incoming.count && !n->stale_ops && !node_has_steps(n)) {
 		leaving_op_end(c, n, HV_OK, NULL);
 	} else if (left && left == stuck) {
 		held =

@@ -13,6 +13,7 @@ struct attribute {
 	struct value_kind kind;
 	int64_t (*get)(const struct vm *vm);
 	void (*set)(struct cluster *c, struct vm *vm, int64_t value);
+	bool disks; /* backup_skip: a list in place of a number, without `get` and `set` */
 };
 
 /* A member of struct vm that nothing else depends on. */
@@ -107,7 +108,7 @@ GUEST(guest_panic, panic_reset, bool)
 GUEST(guest_watchdog, watchdog_reset, bool)
 GUEST(io_error, io_resume, bool)
 
-#define ROW(name, help, ...) {{#name, help}, {__VA_ARGS__}, get_##name, set_##name}
+#define ROW(name, help, ...) {{#name, help}, {__VA_ARGS__}, get_##name, set_##name, false}
 #define WORDS(name, list, meaning) ROW(name, meaning ": " list, .words = list)
 #define SWITCH(name, meaning) WORDS(name, "off, on", meaning)
 #define NUMBER(name, least, most, meaning)                                                         \
@@ -117,6 +118,9 @@ GUEST(io_error, io_resume, bool)
 	    .least_but_0 = 32, .max = 1 << 24, .level = 4)
 
 static const struct attribute table[] = {
+    {{"backup_skip", "disks that backups leave out: their names, such as vdb,vdc, or none"},
+     {.level = 9},
+     .disks = true},
     SWITCH(failback,
 	   "the VM goes back to a node that its rules prefer, when that node is available again"),
     ROW(freeze_timeout_s,
@@ -172,6 +176,26 @@ static const struct attribute table[] = {
 
 _Static_assert(GUEST_RESETS_MAX == 10, "reset_limit: as many as a guest remembers");
 
+static bool disks_valid(const char *list)
+{
+	size_t len = strlen(list);
+
+	return len <= HV_NAME_MAX && strspn(list, "abcdefghijklmnopqrstuvwxyz0123456789,") == len &&
+	       *list != ',' && !strstr(list, ",,") && (!len || list[len - 1] != ',');
+}
+
+static bool set_disks(struct cluster *c, struct vm *vm, const char *list)
+{
+	if (strcmp(list, "none") == 0)
+		list = "";
+	if (strcmp(list, vm->backup.skip ? vm->backup.skip : "") == 0)
+		return false;
+	free(vm->backup.skip);
+	vm->backup.skip = *list ? hv_xstrdup(list) : NULL;
+	vm_touch(c, vm);
+	return true;
+}
+
 size_t vm_attribute_count(void)
 {
 	return ARRAY_SIZE(table);
@@ -187,11 +211,15 @@ char *vm_attribute_text(const struct vm *vm, size_t i)
 	const struct attribute *a = &table[i];
 
 	hv_assert(i < ARRAY_SIZE(table));
+	if (a->disks)
+		return hv_xstrdup(vm->backup.skip ? vm->backup.skip : "none");
 	return value_text(&a->kind, a->get(vm));
 }
 
 bool vm_attribute_in_backup(const struct vm *vm, size_t i)
 {
+	if (table[i].disks)
+		return vm->backup.skip;
 	return table[i].kind.level <= gate_level(GATE_VM_RESTORE) || table[i].get(vm) != 0;
 }
 
@@ -216,6 +244,8 @@ enum hv_rc vm_attribute_check(const char *key, const char *value, const char **r
 	if (!a)
 		return HV_NOT_FOUND;
 	*ret_help = a->info.help;
+	if (a->disks)
+		return disks_valid(value) ? HV_OK : HV_BAD_INPUT;
 	return value_parse(&a->kind, value, &v) ? HV_OK : HV_BAD_INPUT;
 }
 
@@ -231,8 +261,11 @@ int64_t vm_attribute_value(const char *key, const char *value)
 bool vm_attribute_set(struct cluster *c, struct vm *vm, const char *key, const char *value)
 {
 	const struct attribute *a = find(key);
-	int64_t v = vm_attribute_value(key, value);
+	int64_t v;
 
+	if (a->disks)
+		return set_disks(c, vm, value);
+	v = vm_attribute_value(key, value);
 	if (a->get(vm) == v)
 		return false;
 	a->set(c, vm, v);

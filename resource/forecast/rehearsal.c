@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/forecast/rehearsal.h"
 
+#include "resource/controller/backup/backup.h"
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
 
@@ -85,6 +86,9 @@ void rehearsal_begin(struct rehearsal *r, const struct image *state, uint64_t no
 	action_list_init(&r->out);
 	set_init(&r->jobs, job_cmp);
 	pace_measure(r->c, &r->pace);
+	r->c->out = &r->out;
+	backups_keep_still(r->c);
+	r->c->out = NULL;
 	put_off_retries(r->c);
 	for (size_t i = 0; i < r->c->ops.count; i++)
 		add_job(r, r->c->ops.items[i]);

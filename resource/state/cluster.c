@@ -77,6 +77,7 @@ struct cluster *cluster_new(void)
 	set_init(&c->ended[0], ended_cmp);
 	set_init(&c->ended[1], ended_cmp);
 	storages_init(c);
+	backups_init(&c->backups);
 	c->journal = hv_xcalloc(HV_MAX_JOURNAL, sizeof(*c->journal));
 	c->journal_first = c->journal_next = 1;
 	settings_load(c);
@@ -132,6 +133,7 @@ void cluster_free(struct cluster *c)
 	record_clear(&record_host_list, &c->list);
 	free(c->groups);
 	storages_done(c);
+	backups_done(&c->backups);
 	sets_done(c);
 	written_free(c->written);
 	free(c->touched_vms);
@@ -150,6 +152,12 @@ void cluster_forget_secrets(struct cluster *c)
 			for (size_t s = 0; s < n->devices[k]->n_secrets; s++)
 				explicit_bzero(n->devices[k]->secrets[s].value,
 					       strlen(n->devices[k]->secrets[s].value));
+	}
+	for (size_t i = 0; i < c->backups.n_targets; i++) {
+		struct backup_target *t = &c->backups.targets[i];
+
+		explicit_bzero(t->password, strlen(t->password));
+		explicit_bzero(t->secret_key, strlen(t->secret_key));
 	}
 }
 

@@ -153,7 +153,7 @@ struct cluster;
  * brain_step() */
 struct cluster *cluster_new(void);
 void cluster_free(struct cluster *c);
-/* Fence devices' secrets become empty. */
+/* The secrets of fence devices and backup targets become empty. */
 void cluster_forget_secrets(struct cluster *c);
 
 uint64_t cluster_index(const struct cluster *c); /* of the last entry applied */

@@ -244,6 +244,8 @@ bool vm_index(struct cluster *c, struct vm *vm)
 		set_add(&c->relocating, vm);
 	if (vm->task)
 		set_add(&c->tasks, vm);
+	if (vm->backup.due)
+		set_add(&c->backups.queue, vm);
 	guest_index(c, vm);
 	vm_queue(c, vm);
 	vm_count_node(c, vm, true);
@@ -267,6 +269,7 @@ void vm_delete(struct cluster *c, struct vm *vm)
 	set_remove(&c->uneasy, vm);
 	set_remove(&c->sought, vm);
 	set_remove(&c->relocating, vm);
+	set_remove(&c->backups.queue, vm);
 	vm->gone = true;
 	guest_index(c, vm);
 	vm_queue(c, vm);
@@ -535,6 +538,8 @@ void op_index(struct cluster *c, struct operation *op, int sign)
 	}
 	if (op->kind == OP_TASK_STEP && n && !(op->flags & OP_F_READ_ONLY))
 		count(&n->task_steps, sign);
+	if (op_is_backup_step(op->kind) && n)
+		count(&n->backup_steps, sign);
 	if (op->kind == OP_VM_START && n)
 		count(&n->starts_running, sign);
 	if (op->kind == OP_VM_MIGRATE && n)

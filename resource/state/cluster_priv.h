@@ -38,7 +38,7 @@ struct tuning {
 	enum node_shutdown node_shutdown;
 	enum placement_mode placement;
 	uint64_t load_window_us;
-	uint32_t vcpus_per_cpu, storage_warn_percent;
+	uint32_t vcpus_per_cpu, storage_warn_percent, backup_parallel;
 	uint64_t frozen_timeout_us, join_timeout_us;
 	uint64_t manager_grace_us, startup_grace_us, start_retry_us, start_retry_max_us,
 	    fence_retry_us, fence_retry_max_us, restart_window_us;
@@ -94,6 +94,7 @@ struct cluster {
 	struct roll roll;
 	struct host_list list;
 	struct site_state site;
+	struct backups backups;
 
 	/* derived */
 	struct tuning tuning;
@@ -172,10 +173,15 @@ static inline bool node_is_member(const struct node *n)
 {
 	return n && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
 }
+/* May a step of a task or of a backup be writing there? */
+static inline bool node_has_steps(const struct node *n)
+{
+	return n->task_steps || n->backup_steps;
+}
 /* May something of the cluster's be at work on the node? */
 static inline bool node_has_work(const struct node *n)
 {
-	return n->owned.count || n->incoming.count || n->stale_ops || n->task_steps;
+	return n->owned.count || n->incoming.count || n->stale_ops || node_has_steps(n);
 }
 /* May its executor be given new work on VMs? */
 static inline bool node_reachable(const struct node *n)

@@ -152,6 +152,7 @@ uint64_t cluster_forecast_stamp(const struct cluster *c)
 	rest->downtime = (struct downtime){0};
 	rest->alerts = (struct alerts){0};
 	rest->protection = (struct protection_note){0};
+	rest->backups = (struct backups){0};
 	sum += hash_globals(rest);
 	for (size_t i = 0; i < c->ops.count; i++)
 		sum -= ((const struct operation *)c->ops.items[i])->hash;

@@ -51,6 +51,7 @@ struct journal_subject journal_subject(const char *object)
 	    {"rule ", "rule", false, false},
 	    {"storage ", "storage", false, false},
 	    {"setting ", "setting", false, false},
+	    {"backup ", "backup", false, false},
 	    {"test", "test", false, false},
 	};
 	const char *space = strrchr(object, ' '), *name = space ? space + 1 : "";

@@ -10,6 +10,8 @@
 
 #include "proto/log.pb-c.h"
 
+#include <stdbool.h>
+
 /* Members of struct operation that each one of the kind has, and what it may do. */
 enum op_trait {
 	OP_HAS_VM = 1,
@@ -21,6 +23,7 @@ enum op_trait {
 	OP_WAITABLE = 32, /* a client may wait for it: its end is remembered longer */
 	OP_URGENT = 64,	  /* may use the room that others must leave (op_room()) */
 	OP_YIELDS = 128,  /* is called off when its VM is to stop */
+	OP_ASIDE = 256,	  /* has no effect on its VM, which may even be gone */
 	OP_VM_JOB = OP_HAS_VM | OP_HAS_NODE,
 	OP_FENCE_JOB = OP_HAS_NODE | OP_HAS_VICTIM | OP_HAS_DEVICE | OP_WAITABLE | OP_URGENT,
 	OP_VM_PLAN = OP_HAS_VM | OP_WAITABLE,
@@ -119,7 +122,13 @@ enum op_success {
 	X(BALANCE,       "balance",       "balancing",       OP_WAITABLE,  0, \
 	  NONE, 0, 0, NULL, admin_balance_cancel) \
 	X(SITE_SHUTDOWN, "site-shutdown", "shutdown of the site", OP_WAITABLE | OP_URGENT, 0, \
-	  NONE, 0, 0, NULL, refuse_cancel_site)
+	  NONE, 0, 0, NULL, refuse_cancel_site) \
+	X(BACKUP,        "backup",        "backup",          OP_VM_PLAN | OP_ASIDE, 0, \
+	  NONE, 0, 0, NULL, admin_backup_cancel) \
+	X(BACKUP_READ,   "backup-read",   "reading for a backup", OP_VM_JOB | OP_ASIDE, 7 * 86400, \
+	  BACKUP_READ, 0, 0, NULL, admin_backup_cancel) \
+	X(BACKUP_KEEP,   "backup-keep",   "work on backups", OP_VM_JOB | OP_ASIDE, 7 * 86400, \
+	  BACKUP_KEEP, 0, 0, NULL, admin_backup_cancel)
 /* clang-format on */
 
 enum op_kind {
@@ -127,6 +136,11 @@ enum op_kind {
 	OP_KIND_LIST(X)
 #undef X
 };
+
+static inline bool op_is_backup_step(enum op_kind kind)
+{
+	return kind == OP_BACKUP_READ || kind == OP_BACKUP_KEEP;
+}
 
 struct op_kind_info {
 	const char *name, *words;

@@ -87,7 +87,8 @@ void op_cancel(struct cluster *c, struct operation *op)
 
 void op_end(struct cluster *c, struct operation *op, enum hv_rc rc, const char *text)
 {
-	struct vm *vm = op->vm ? vm_get(c, op->vm) : NULL;
+	bool aside = op_kind_info(op->kind)->traits & OP_ASIDE;
+	struct vm *vm = op->vm && !aside ? vm_get(c, op->vm) : NULL;
 
 	hv_assert(op->state == OP_RUNNING);
 	op_index(c, op, -1);

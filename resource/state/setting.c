@@ -36,6 +36,8 @@ struct setting {
 
 static const struct setting table[] = {
     SWITCH(after_fence, "off", "leave a fenced node off, or power it on again"),
+    {{"backup_parallel", "2", "how many backups a node works on at a time: 1 to 64"},
+     {.min = 1, .max = BACKUP_PARALLEL_MAX, .level = 9}},
     WORDS(disk_lock, "none", "none, lockd, sanlock",
 	  "the lock manager with which every host's libvirt must lock VM disks"),
     NUMBER(drain_tries, "3", 1, 20,
@@ -218,6 +220,7 @@ void settings_load(struct cluster *c)
 	    .sticky = word_is(c, "stickiness", "on"),
 	    .storage_loss = (enum storage_loss)number(c, "storage_loss"),
 	    .storage_warn_percent = (uint32_t)number(c, "storage_warn_percent"),
+	    .backup_parallel = (uint32_t)number(c, "backup_parallel"),
 	    .node_shutdown = (enum node_shutdown)number(c, "node_shutdown"),
 	    .placement = (enum placement_mode)number(c, "placement"),
 	    .survive = (uint32_t)number(c, "survive"),

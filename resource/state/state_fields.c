@@ -315,6 +315,7 @@ static const struct field cluster_fields[] = {
 	RECORD(750, roll, roll),
 	NUMBER(760, balance_op),
 	NUMBER(770, origin_ms),
+	RECORD(900, backups, backups),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

@@ -45,6 +45,12 @@
 	X(roll)                                                                                    \
 	X(roll_host)                                                                               \
 	X(roll_turn)                                                                               \
+	X(backups)                                                                                 \
+	X(backup_target)                                                                           \
+	X(backup_job)                                                                              \
+	X(backup_run)                                                                              \
+	X(backup_record)                                                                           \
+	X(vm_backup)                                                                               \
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \
 	X(option)

@@ -4,6 +4,7 @@
 #define HV_RESOURCE_STATE_VM_H
 
 #include "proto/image.h"
+#include "resource/state/backup.h"
 #include "resource/state/downtime.h"
 #include "resource/state/guest.h"
 #include "resource/state/node.h"
@@ -126,6 +127,7 @@ struct vm {
 	uint64_t sought_index, sought_us; /* when it was added */
 	enum sought_wish sought_wish;
 	struct vm_downtime downtime;
+	struct vm_backup backup;
 	char *stopped_by, *stop_reason; /* (stop_note.h) */
 	uint64_t stopped_wall_ms;
 	struct vm_task *task;	  /* NULL: none */

@@ -156,6 +156,7 @@ static const struct field vm_fields[] = {
 	NUMBER(800, lock_wait_us),
 	NUMBER(801, freeze_timeout_s),
 	NUMBER(802, reserved),
+	RECORD(900, backup, vm_backup),
 };
 static bool vm_valid(const void *item)
 {

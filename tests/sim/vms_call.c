@@ -278,6 +278,9 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:
+	case OP_BACKUP:
+	case OP_BACKUP_READ:
+	case OP_BACKUP_KEEP:
 	case OP_ROLL_CHECK:
 	case OP_ROLL_UPDATE:
 	case OP_ROLL_REBOOT:

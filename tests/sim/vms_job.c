@@ -273,6 +273,9 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:
+	case OP_BACKUP:
+	case OP_BACKUP_READ:
+	case OP_BACKUP_KEEP:
 	case OP_ROLL_CHECK:
 	case OP_ROLL_UPDATE:
 	case OP_ROLL_REBOOT:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 
 HEADERS = ("resource/state/cluster.h", "resource/state/cluster_priv.h", "resource/state/guest.h", "resource/state/host_list.h",
-           "resource/state/roll.h",
+           "resource/state/roll.h", "resource/state/backup.h",
            "resource/state/reason.h", "resource/state/downtime.h", "resource/state/alert.h", "resource/state/snapshot_tree.h",
            "resource/state/vm_task.h", "resource/state/storage.h", "resource/state/node.h", "resource/state/vm.h")
 TABLES = "resource/state/state_fields.c"

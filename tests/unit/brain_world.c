@@ -509,6 +509,9 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:
+	case OP_BACKUP:
+	case OP_BACKUP_READ:
+	case OP_BACKUP_KEEP:
 	case OP_ROLL_CHECK:
 	case OP_ROLL_UPDATE:
 	case OP_ROLL_REBOOT:

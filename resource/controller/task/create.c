@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The tasks that add a VM together with its files, and the export of one. */
+#include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
+#include "resource/controller/backup/backup.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/controller/vm_attribute.h"
+#include "resource/state/level.h"
 
 /* clang-format off */
-#define NEW_VM_STEPS(where) { \
+#define NEW_VM_STEPS(make, where) { \
 	{"files-begin", STEP_CANCELLABLE | STEP_ON_NAMED_HOST, "files-check-shared", .on_error = "files-undo"}, \
-	{"files-check-shared", STEP_CANCELLABLE | STEP_ON_EVERY_HOST, "files-make", .on_error = "files-undo"}, \
-	{"files-make", STEP_CANCELLABLE | (where), .on_error = "files-undo", .timeout_s = STEP_LONG_S}, \
+	{"files-check-shared", STEP_CANCELLABLE | STEP_ON_EVERY_HOST, make, .on_error = "files-undo"}, \
+	{make, STEP_CANCELLABLE | (where), .on_error = "files-undo", .timeout_s = STEP_LONG_S}, \
 	{"start", .flags = STEP_START}, \
 	{"files-undo", .timeout_s = STEP_LONG_S}, \
 }
 /* clang-format on */
 
 /* An image or an archive may be a local file of the host that was asked. */
-static const struct task_step create_steps[] = NEW_VM_STEPS(STEP_ON_NAMED_HOST);
+static const struct task_step create_steps[] = NEW_VM_STEPS("files-make", STEP_ON_NAMED_HOST);
 /* A clone needs shared storage only, so another host takes over from one that dies. */
-static const struct task_step clone_steps[] = NEW_VM_STEPS(0);
+static const struct task_step clone_steps[] = NEW_VM_STEPS("files-make", 0);
+static const struct task_step restore_steps[] = NEW_VM_STEPS("backup-restore", 0);
 
 static const struct task_step export_steps[] = {
     {"files-export", STEP_CANCELLABLE | STEP_ON_NAMED_HOST, .on_error = "files-undo",
@@ -51,6 +55,48 @@ static struct answer admit_clone(const struct cluster *c, const struct vm *vm,
 			   : answer_no(HV_BAD_INPUT, NULL, "a clone needs an original");
 }
 
+static struct answer admit_restore(const struct cluster *c, const struct vm *vm,
+				   const Hv__VmTask *cmd, const void *data)
+{
+	const Hv__BackupSource *source = ((const Hv__VmFiles *)data)->backup;
+
+	if (!gate_open(c, GATE_BACKUP))
+		return answer_closed(gate_level(GATE_BACKUP), gate_what(GATE_BACKUP));
+	if (!source || *cmd->other || source->n_attribute_keys != source->n_attribute_values)
+		return answer_no(HV_BAD_INPUT, NULL, "the request to restore a VM is malformed");
+	return cluster_backup_target(c, source->target)
+		   ? answer_ok(0)
+		   : answer_no_backup_target(c, source->target);
+}
+
+/*
+ * A later release may have made the point, with attributes that this level lacks. A VM with a task
+ * must be managed. A copy has lost the disks that were skipped, and new ones may get their names.
+ */
+static bool is_restored(const struct cluster *c, const Hv__VmFiles *files, const char *key,
+			const char *value)
+{
+	const char *help;
+
+	return vm_attribute_check(key, value, &help) == HV_OK &&
+	       vm_attribute_level(key) <= c->feature && strcmp(key, "managed") != 0 &&
+	       (files->keeps_identity || strcmp(key, "backup_skip") != 0);
+}
+
+static const char *begin_restore(struct cluster *c, struct vm *vm, const char *next)
+{
+	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
+	Hv__BackupSource *source = files->backup;
+
+	for (size_t i = 0; i < source->n_attribute_keys; i++)
+		if (is_restored(c, files, source->attribute_keys[i], source->attribute_values[i]))
+			vm_attribute_set(c, vm, source->attribute_keys[i],
+					 source->attribute_values[i]);
+	message_set(&source->target, cluster_backup_target(c, source->target)->name);
+	task_set_data(vm, &files->base);
+	return next;
+}
+
 /* A VM with complete files stays, also if its first start fails. */
 static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
 {
@@ -59,7 +105,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	if (task_at(vm, "files-check-shared"))
 		vm->task->node =
 		    vm->task->named; /* the next step prefers the host that made the folder */
-	if (task_at(vm, "files-make") && rc == HV_OK) {
+	if ((task_at(vm, "files-make") || task_at(vm, "backup-restore")) && rc == HV_OK) {
 		vm->task->provisional = false;
 		return files->start ? "start" : TASK_END;
 	}
@@ -96,6 +142,15 @@ const struct task_kind task_import = {
     .flags = TASK_CREATES,
     FILES_TASK(create_steps),
     .begin = begin_create,
+    .result = take_result,
+};
+
+const struct task_kind task_restore = {
+    .name = "restore",
+    .flags = TASK_CREATES,
+    FILES_TASK(restore_steps),
+    .admit = admit_restore,
+    .begin = begin_restore,
     .result = take_result,
 };
 

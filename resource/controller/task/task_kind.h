@@ -17,6 +17,7 @@
 	X(create) \
 	X(clone) \
 	X(import) \
+	X(restore) \
 	X(export) \
 	X(rename) \
 	X(delete) \

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/backup_work.h"
+
+#include "proto/message.h"
+#include "resource/controller/task/task_kind.h"
+
+static void add_vm(const struct vm *vm, Hv__BackupWork *w)
+{
+	_cleanup_message_ Hv__VmAttributes *attributes = task_attributes(vm);
+	_cleanup_free_ char *skip = vm->backup.skip ? hv_xstrdup(vm->backup.skip) : NULL;
+
+	w->want_paused = vm->want_paused || vm->state == VM_PAUSED;
+	w->freeze_timeout_s = vm->freeze_timeout_s;
+	for (char *rest = skip; rest;)
+		MESSAGE_APPEND(w, skipped_disks, hv_xstrdup(strsep(&rest, ",")));
+	for (size_t i = 0; i < attributes->n_keys; i++) {
+		MESSAGE_APPEND(w, attribute_keys, hv_xstrdup(attributes->keys[i]));
+		MESSAGE_APPEND(w, attribute_values, hv_xstrdup(attributes->values[i]));
+	}
+}
+
+static Hv__BackupDraft *draft_of(const struct backup_run *run)
+{
+	Hv__BackupDraft *d = MESSAGE_NEW(backup_draft);
+
+	message_set(&d->tree, run->tree);
+	message_set(&d->consistency, run->consistency);
+	d->time_s = run->time_s;
+	d->bytes = run->bytes;
+	d->read_bytes = run->read_bytes;
+	d->stored_bytes = run->stored_bytes;
+	return d;
+}
+
+Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
+{
+	const struct backup_run *run =
+	    op_is_backup_step(op->kind) ? cluster_backup_run(c, op->vm) : NULL;
+	const struct vm *vm = op->kind == OP_BACKUP_READ ? cluster_vm(c, op->vm) : NULL;
+	const struct backup_job *job = run ? backup_job_of(c, run) : NULL;
+	Hv__BackupWork *w;
+
+	if (!run)
+		return NULL;
+	w = MESSAGE_NEW(backup_work);
+	w->verb = (Hv__BackupWork__Verb)run->verb;
+	w->target = backup_target_message(cluster_backup_target(c, run->target));
+	w->live = vm && run->live;
+	message_set(&w->job, run->job);
+	message_set(&w->point, run->point);
+	message_set(&w->note, run->note);
+	if (vm)
+		add_vm(vm, w);
+	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT) {
+		w->draft = draft_of(run);
+		w->keep = job ? backup_keep_message(job) : MESSAGE_NEW(backup_keep);
+	}
+	return w;
+}
+
+Hv__BackupTarget *backup_work_source(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_task_data_ Hv__VmFiles *files = strcmp(vm->task->kind, task_restore.name) == 0
+						     ? task_data(vm, &hv__vm_files__descriptor)
+						     : NULL;
+	const struct backup_target *t =
+	    files && files->backup ? cluster_backup_target(c, files->backup->target) : NULL;
+
+	return t ? backup_target_message(t) : NULL;
+}

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Backups of VMs: targets, jobs, and what each VM has. */
+#include "clusterd/requests/view_items.h"
+#include "proto/message.h"
+#include "resource/controller/backup/backup.h"
+
+#define JOB_VMS_SHOWN 200
+
+enum standing { OVERDUE, FAILED, DAMAGED, GOOD, NEVER, NONE, STANDINGS };
+static const char *const standing_words[] = {"overdue", "failed", "damaged", "ok", "never", "none"};
+
+static bool is_covered(const struct cluster *c, const struct vm *vm)
+{
+	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
+		if (backup_job_covers(cluster_backup_job_at(c, i), vm))
+			return true;
+	return false;
+}
+
+static enum standing standing_of_record(const struct backup_record *r)
+{
+	return r->outcome == BACKUP_FAILED ? FAILED
+	       : r->damaged		   ? DAMAGED
+	       : r->good_s		   ? GOOD
+					   : NEVER;
+}
+
+/* NULL: the VM has no record. */
+static const struct backup_record *worst_record(const struct vm *vm)
+{
+	const struct backup_record *worst = NULL;
+
+	for (size_t i = 0; i < vm->backup.n_records; i++)
+		if (!worst ||
+		    standing_of_record(&vm->backup.records[i]) < standing_of_record(worst))
+			worst = &vm->backup.records[i];
+	return worst;
+}
+
+static enum standing standing_of(const struct cluster *c, const struct vm *vm)
+{
+	const struct backup_record *worst = worst_record(vm);
+
+	if (vm->backup.overdue)
+		return OVERDUE;
+	if (worst && standing_of_record(worst) != NEVER)
+		return standing_of_record(worst);
+	return is_covered(c, vm) ? NEVER : NONE;
+}
+
+static uint64_t good_wall_ms(const struct vm *vm)
+{
+	uint64_t newest_s = 0;
+
+	for (size_t i = 0; i < vm->backup.n_records; i++)
+		if (vm->backup.records[i].good_s > newest_s)
+			newest_s = vm->backup.records[i].good_s;
+	return newest_s * 1000;
+}
+
+/* ---- one VM */
+
+void view_backup_of_vm(const struct view *v, const struct vm *vm, Hv__VmInfo *info)
+{
+	if (!cluster_backup_target_count(v->c))
+		return;
+	info->backup = view_str(standing_words[standing_of(v->c, vm)]);
+	info->backup_wall_ms = good_wall_ms(vm);
+}
+
+static char *cause_of(const struct cluster *c, const struct vm *vm)
+{
+	const struct backup_record *r = worst_record(vm);
+	enum standing standing = r ? standing_of_record(r) : NEVER;
+	const char *unreadable = backup_unreadable(c, vm);
+
+	if (standing == FAILED)
+		return view_str(r->text);
+	if (vm->backup.overdue)
+		return hv_xasprintf("a job was due twice without a good backup%s%s",
+				    unreadable ? ": " : "", unreadable ? unreadable : "");
+	if (standing == DAMAGED)
+		return hv_xasprintf("%u of %u points on %s are damaged", r->damaged, r->points,
+				    r->target);
+	return view_str(NULL);
+}
+
+static Hv__VmBackupRecord *record_info(const struct backup_record *r)
+{
+	Hv__VmBackupRecord *info = MESSAGE_NEW(vm_backup_record);
+
+	info->target = view_str(r->target);
+	info->good_wall_ms = r->good_s * 1000;
+	info->point = view_str(r->point);
+	info->points = r->points;
+	info->damaged_points = r->damaged;
+	info->verified_wall_ms = r->verified_s * 1000;
+	info->last_wall_ms = r->last_s * 1000;
+	info->last_result = view_str(backup_outcome_name(r->outcome));
+	info->last_text = view_str(r->text);
+	return info;
+}
+
+static Hv__BackupRunInfo *run_info(const struct view *v, const struct backup_run *run)
+{
+	Hv__BackupRunInfo *info = MESSAGE_NEW(backup_run_info);
+	_cleanup_free_ char *waits = backup_run_waits_for(v->c, run);
+
+	info->op = run->op;
+	info->target = view_str(run->target);
+	info->job = view_str(run->job);
+	info->step = view_str(backup_verb_name(run->verb));
+	info->node = view_str(view_node_name(v, run->step_op ? run->node : 0));
+	info->permille = view_op_permille(v, cluster_op(v->c, run->op));
+	info->text = view_str(waits);
+	return info;
+}
+
+Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm)
+{
+	Hv__VmBackupStatus *s = MESSAGE_NEW(vm_backup_status);
+	const struct backup_run *run = cluster_backup_run(v->c, vm->uuid);
+
+	s->name = view_str(vm->name);
+	s->state = view_str(standing_words[standing_of(v->c, vm)]);
+	s->text = cause_of(v->c, vm);
+	s->good_wall_ms = good_wall_ms(vm);
+	for (size_t i = 0; i < cluster_backup_job_count(v->c); i++) {
+		const struct backup_job *job = cluster_backup_job_at(v->c, i);
+
+		if (backup_job_covers(job, vm))
+			MESSAGE_APPEND(s, jobs, view_str(job->name));
+		if (vm->backup.due & backup_job_bit(job))
+			MESSAGE_APPEND(s, queued, view_str(job->name));
+	}
+	for (size_t i = 0; i < vm->backup.n_records; i++)
+		MESSAGE_APPEND(s, targets, record_info(&vm->backup.records[i]));
+	s->run = run ? run_info(v, run) : NULL;
+	return s;
+}
+
+void view_backup_op(const struct view *v, const struct operation *op, Hv__OpInfo *info)
+{
+	const struct backup_run *run = cluster_backup_run(v->c, op->vm);
+	_cleanup_free_ char *waits = backup_run_waits_for(v->c, run);
+
+	message_set(&info->vm, run->name);
+	info->summary = backup_run_summary(run);
+	if (waits)
+		message_set(&info->text, waits);
+}
+
+/* ---- lists */
+
+enum hv_rc view_backup_status(const struct view *v, const Hv__BackupStatusRequest *req,
+			      Hv__ControlResponse *r)
+{
+	struct view_budget budget = {.left = VIEW_BYTES};
+	const struct vm *only = req && *req->vm ? cluster_vm_by_name(v->c, req->vm) : NULL;
+	Hv__BackupStatusResponse *list;
+
+	if (req && *req->vm && !only)
+		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.63s'",
+				 req->vm);
+	r->body_case = HV__CONTROL_RESPONSE__BODY_BACKUP_STATUS;
+	r->backup_status = list = MESSAGE_NEW(backup_status_response);
+	if (only) {
+		view_add(&budget, &list->vms, &list->n_vms, view_vm_backups(v, only));
+		return HV_OK;
+	}
+	for (size_t i = cluster_vm_lower_bound(v->c, req ? req->after : "");
+	     i < cluster_vm_count(v->c) && !list->more; i++)
+		list->more = list->n_vms == VIEW_LIST_LIMIT ||
+			     !view_add(&budget, &list->vms, &list->n_vms,
+				       view_vm_backups(v, cluster_vm_at(v->c, i)));
+	return HV_OK;
+}
+
+static Hv__BackupTargetInfo *target_info(const struct cluster *c, const struct backup_target *t)
+{
+	Hv__BackupTargetInfo *info = MESSAGE_NEW(backup_target_info);
+
+	info->name = view_str(t->name);
+	info->location = view_str(t->location);
+	info->region = view_str(t->region);
+	info->key_id = view_str(t->key_id);
+	info->bytes_per_s = t->bytes_per_s;
+	info->parallel = t->parallel;
+	info->writer = view_str(t->writer);
+	info->running = backup_target_steps(c, t);
+	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
+		if (strcmp(cluster_backup_job_at(c, i)->target, t->name) == 0)
+			MESSAGE_APPEND(info, jobs, view_str(cluster_backup_job_at(c, i)->name));
+	return info;
+}
+
+enum hv_rc view_backup_targets(const struct view *v, const Hv__BackupTargetsRequest *req _unused_,
+			       Hv__ControlResponse *r)
+{
+	r->body_case = HV__CONTROL_RESPONSE__BODY_BACKUP_TARGETS;
+	r->backup_targets = MESSAGE_NEW(backup_targets_response);
+	for (size_t i = 0; i < cluster_backup_target_count(v->c); i++)
+		MESSAGE_APPEND(r->backup_targets, targets,
+			       target_info(v->c, cluster_backup_target_at(v->c, i)));
+	return HV_OK;
+}
+
+static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_job *job)
+{
+	const struct backups *b = cluster_backups(c);
+	Hv__BackupJobInfo *info = MESSAGE_NEW(backup_job_info);
+
+	info->name = view_str(job->name);
+	info->target = view_str(job->target);
+	info->schedule = view_str(job->schedule);
+	info->all = job->all;
+	info->keep = backup_keep_message(job);
+	info->verify_days = job->verify_days;
+	info->next_wall_ms = job->due_s * 1000;
+	info->problem = view_str(job->problem);
+	info->last_wall_ms = job->last_s * 1000;
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		if (!backup_job_covers(job, vm))
+			continue;
+		if (info->vm_count++ < JOB_VMS_SHOWN && !job->all)
+			MESSAGE_APPEND(info, vms, view_str(vm->name));
+		info->waiting += (vm->backup.due & backup_job_bit(job)) != 0;
+	}
+	for (size_t i = 0; i < b->n_runs; i++)
+		info->running += strcmp(b->runs[i].job, job->name) == 0;
+	return info;
+}
+
+enum hv_rc view_backup_jobs(const struct view *v, const Hv__BackupJobsRequest *req,
+			    Hv__ControlResponse *r)
+{
+	struct view_budget budget = {.left = VIEW_BYTES};
+	Hv__BackupJobsResponse *list = MESSAGE_NEW(backup_jobs_response);
+
+	r->body_case = HV__CONTROL_RESPONSE__BODY_BACKUP_JOBS;
+	r->backup_jobs = list;
+	for (size_t i = 0; i < cluster_backup_job_count(v->c) && !list->more; i++) {
+		const struct backup_job *job = cluster_backup_job_at(v->c, i);
+
+		if (!req || strcmp(job->name, req->after) > 0)
+			list->more =
+			    !view_add(&budget, &list->jobs, &list->n_jobs, job_info(v->c, job));
+	}
+	return HV_OK;
+}
+
+/* ---- status */
+
+static void add_warnings(const struct cluster *c, Hv__StatusResponse *s)
+{
+	const Hv__BackupSummary *sum = s->backups;
+	uint32_t bad = sum->overdue + sum->failed + sum->damaged;
+
+	if (bad)
+		MESSAGE_APPEND(s, warnings,
+			       hv_xasprintf("the backups of %u VM%s need attention (%u overdue, %u "
+					    "failed, %u damaged): see 'hvcluster backups status'",
+					    bad, bad == 1 ? "" : "s", sum->overdue, sum->failed,
+					    sum->damaged));
+	for (size_t i = 0; i < cluster_backup_job_count(c); i++) {
+		const struct backup_job *job = cluster_backup_job_at(c, i);
+
+		if (!job->dateless)
+			continue;
+		MESSAGE_APPEND(
+		    s, warnings,
+		    hv_xasprintf("backup job %s has no next date: see 'hvcluster backups "
+				 "jobs'",
+				 job->name));
+		return;
+	}
+}
+
+void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
+{
+	const struct backups *b = cluster_backups(v->c);
+	uint32_t count[STANDINGS] = {0};
+	Hv__BackupSummary *sum;
+
+	if (!b->n_targets)
+		return;
+	s->backups = sum = MESSAGE_NEW(backup_summary);
+	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
+		count[standing_of(v->c, cluster_vm_at(v->c, i))]++;
+		sum->uncovered += !is_covered(v->c, cluster_vm_at(v->c, i));
+	}
+	sum->targets = (uint32_t)b->n_targets;
+	sum->jobs = (uint32_t)b->n_jobs;
+	sum->ok = count[GOOD];
+	sum->overdue = count[OVERDUE];
+	sum->failed = count[FAILED];
+	sum->damaged = count[DAMAGED];
+	sum->never = count[NEVER];
+	sum->running = (uint32_t)b->n_runs;
+	sum->queued = (uint32_t)b->queue.count;
+	add_warnings(v->c, s);
+}

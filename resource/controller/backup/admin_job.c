@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Requests to add, remove and run a backup job. */
+#include "resource/controller/admin.h"
+#include "resource/controller/backup/backup.h"
+#include "resource/state/journal.h"
+#include "resource/state/state_fields.h"
+
+#define ZONE_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_+-/"
+
+static struct answer no_job(const char *name)
+{
+	return answer_no(HV_NOT_FOUND, "hvcluster backups jobs", "there is no backup job '%.63s'",
+			 name);
+}
+
+static struct answer check_job(const struct cluster *c, const Hv__BackupJobAdd *cmd)
+{
+	const char *zone = cmd->keep ? cmd->keep->time_zone : "";
+
+	if (!hv_name_valid(cmd->name))
+		return answer_no(HV_BAD_INPUT, NULL,
+				 "a job's name has up to 63 letters, digits, '.', '_' and '-'");
+	if (!*cmd->schedule || !backup_text_valid(cmd->schedule, BACKUP_WORD_MAX))
+		return answer_no(HV_BAD_INPUT, "man systemd.time",
+				 "a schedule is a calendar event of at most %u bytes, such as "
+				 "'daily' or 'Mon..Fri 22:00'",
+				 BACKUP_WORD_MAX);
+	if (zone[strspn(zone, ZONE_LETTERS)] || *zone == '/' || strlen(zone) > BACKUP_WORD_MAX)
+		return answer_no(HV_BAD_INPUT, "timedatectl list-timezones",
+				 "a time zone has a name such as Europe/Berlin");
+	if (cmd->all && cmd->n_vms)
+		return answer_no(HV_BAD_INPUT, NULL, "a job has either all VMs or named ones");
+	if (!cluster_backup_target(c, cmd->target))
+		return answer_no_backup_target(c, cmd->target);
+	for (size_t i = 0; i < cmd->n_vms; i++)
+		if (!cluster_vm_by_name(c, cmd->vms[i]))
+			return answer_no_vm(cmd->vms[i]);
+	if (c->backups.n_jobs == BACKUP_JOBS_MAX && !cluster_backup_job(c, cmd->name))
+		return answer_no(HV_LIMIT, "hvcluster backups jobs",
+				 "the cluster has the maximum of %u backup jobs", BACKUP_JOBS_MAX);
+	return answer_ok(0);
+}
+
+static struct backup_job *insert(struct backups *b, const char *name)
+{
+	struct backup_job *job;
+	uint64_t taken = 0;
+	size_t at = 0;
+
+	for (size_t i = 0; i < b->n_jobs; i++) {
+		taken |= backup_job_bit(&b->jobs[i]);
+		at += strcmp(b->jobs[i].name, name) < 0;
+	}
+	job = backup_list_insert(&b->jobs, &b->n_jobs, sizeof(*job), at);
+	job->name = hv_xstrdup(name);
+	while (taken & backup_job_bit(job))
+		job->slot++;
+	return job;
+}
+
+/* VMs that the job no longer covers owe it nothing. */
+static void set_vms(struct cluster *c, struct backup_job *job, bool all, char **names, size_t count)
+{
+	uint64_t bit = backup_job_bit(job);
+
+	job->all = all;
+	for (size_t i = 0; i < c->vms.count; i++) {
+		struct vm *vm = c->vms.items[i];
+
+		if (vm->backup.named & bit)
+			vm_touch(c, vm);
+		vm->backup.named &= ~bit;
+	}
+	for (size_t i = 0; i < count; i++) {
+		struct vm *vm = vm_find_name(c, names[i]);
+
+		vm->backup.named |= bit;
+		vm_touch(c, vm);
+	}
+	for (size_t i = c->by_uuid.count; i-- > 0;) {
+		struct vm *vm = c->by_uuid.items[i];
+
+		if (backup_job_covers(job, vm) || !((vm->backup.due | vm->backup.unmet) & bit))
+			continue;
+		vm->backup.unmet &= ~bit;
+		vm->backup.overdue &= ~bit;
+		vm_set_backup_due(c, vm, vm->backup.due & ~bit);
+		vm_touch(c, vm);
+	}
+}
+
+struct answer admin_backup_job_add(struct cluster *c, const char *actor,
+				   const Hv__BackupJobAdd *cmd)
+{
+	static const Hv__BackupKeep every_point = HV__BACKUP_KEEP__INIT;
+	const Hv__BackupKeep *keep = cmd->keep ? cmd->keep : &every_point;
+	const char *zone = *keep->time_zone ? keep->time_zone : "UTC";
+	struct backup_job *job = (struct backup_job *)cluster_backup_job(c, cmd->name);
+	struct answer a = check_job(c, cmd);
+
+	if (a.rc != HV_OK)
+		return a;
+	journal_why(c, SEV_NOTICE, "backup job", cmd->name, "", job ? "changed" : "added",
+		    WHY(ADMIN, .subject = actor));
+	if (!job)
+		job = insert(&c->backups, cmd->name);
+	if (!job->schedule || strcmp(job->schedule, cmd->schedule) != 0 ||
+	    strcmp(job->time_zone, zone) != 0)
+		backup_job_redate(c, job);
+	backup_set_text(&job->target, cluster_backup_target(c, cmd->target)->name);
+	backup_set_text(&job->schedule, cmd->schedule);
+	backup_set_text(&job->time_zone, zone);
+	job->last = keep->last;
+	job->daily = keep->daily;
+	job->weekly = keep->weekly;
+	job->monthly = keep->monthly;
+	job->yearly = keep->yearly;
+	job->verify_days = cmd->verify_days;
+	set_vms(c, job, cmd->all, cmd->vms, cmd->n_vms);
+	return a;
+}
+
+struct answer admin_backup_job_remove(struct cluster *c, const char *actor,
+				      const Hv__BackupJobRemove *cmd)
+{
+	struct backup_job *job = (struct backup_job *)cluster_backup_job(c, cmd->name);
+
+	if (!job)
+		return no_job(cmd->name);
+	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "removed",
+		    WHY(ADMIN, .subject = actor));
+	set_vms(c, job, false, NULL, 0);
+	backup_list_remove(c->backups.jobs, &c->backups.n_jobs, &record_backup_job, job);
+	return answer_ok(0);
+}
+
+struct answer admin_backup_job_run(struct cluster *c, const char *actor,
+				   const Hv__BackupJobRun *cmd)
+{
+	struct backup_job *job = (struct backup_job *)cluster_backup_job(c, cmd->name);
+
+	if (!job)
+		return no_job(cmd->name);
+	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "due",
+		    WHY(ADMIN, .subject = actor));
+	job->last_s = backup_date_s(c);
+	for (size_t i = 0; i < c->by_uuid.count; i++) {
+		struct vm *vm = c->by_uuid.items[i];
+
+		if (backup_job_covers(job, vm))
+			vm_set_backup_due(c, vm, vm->backup.due | backup_job_bit(job));
+	}
+	return answer_ok(0);
+}

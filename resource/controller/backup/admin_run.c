@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Requests to begin and to cancel a run. */
+#include "resource/controller/admin.h"
+#include "resource/controller/backup/backup.h"
+#include "resource/state/journal.h"
+#include "resource/state/operation.h"
+
+#define NOTE_MAX 200
+
+bool backup_text_valid(const char *text, size_t max)
+{
+	for (size_t i = 0; text[i]; i++)
+		if (i == max || (unsigned char)text[i] < ' ' || text[i] == 0x7f)
+			return false;
+	return true;
+}
+
+struct answer answer_no_backup_target(const struct cluster *c, const char *name)
+{
+	_cleanup_free_ char *text = backup_no_target_text(c, name);
+
+	return answer_no(HV_NOT_FOUND,
+			 c->backups.n_targets ? "hvcluster backups targets"
+					      : "hvcluster backups target add NAME LOCATION",
+			 "%s", text);
+}
+
+static struct answer check_room(const struct cluster *c, const char *uuid)
+{
+	const struct backup_run *run = cluster_backup_run(c, uuid);
+	_cleanup_free_ char *summary = run ? backup_run_summary(run) : NULL;
+	_cleanup_free_ char *hint =
+	    run ? hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)run->op) : NULL;
+
+	if (run)
+		return answer_no(HV_BUSY, hint, "the backups of VM '%s' are in use: %s", run->name,
+				 summary);
+	if (c->backups.n_runs == BACKUP_RUNS_MAX || !op_room(c))
+		return answer_no(HV_LIMIT, "hvcluster backups status",
+				 "too many backups are in progress");
+	return answer_ok(0);
+}
+
+static struct answer announce(struct cluster *c, const char *actor, const struct backup_run *run)
+{
+	_cleanup_free_ char *summary = backup_run_summary(run);
+
+	journal_why(c, SEV_NOTICE, "vm", run->name, "backup", summary,
+		    WHY(ADMIN, .subject = actor));
+	return answer_ok(run->op);
+}
+
+struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__VmBackup *cmd)
+{
+	const struct backup_target *t = cluster_backup_target(c, cmd->target);
+	const struct vm *vm = vm_find_name(c, cmd->name);
+	struct answer a;
+
+	if (!vm)
+		return answer_no_vm(cmd->name);
+	if (!t)
+		return answer_no_backup_target(c, cmd->target);
+	/* These do not pass by themselves. */
+	if (vm_held_outside(vm))
+		return answer_held(vm);
+	if (vm->intent == INTENT_STOPPED && (vm->find_overlays || vm->n_overlays))
+		return answer_disks_in_doubt(vm);
+	a = check_room(c, vm->uuid);
+	if (a.rc != HV_OK)
+		return a;
+	return announce(
+	    c, actor,
+	    backup_run_begin(c, vm->uuid, vm->name, t->name, HV__BACKUP_WORK__VERB__READ));
+}
+
+static struct answer check_upkeep(const Hv__BackupUpkeep *cmd)
+{
+	bool verifies = cmd->verb == HV__BACKUP_WORK__VERB__VERIFY;
+	size_t digits = strspn(cmd->point, "0123456789abcdef");
+
+	if ((!verifies && cmd->verb != HV__BACKUP_WORK__VERB__FORGET &&
+	     cmd->verb != HV__BACKUP_WORK__VERB__PIN) ||
+	    (*cmd->uuid && (!hv_uuid_valid(cmd->uuid) || !hv_name_valid(cmd->name))))
+		return answer_no(HV_BAD_INPUT, NULL, "the request is malformed");
+	if ((!digits && !verifies) || cmd->point[digits] || digits > BACKUP_WORD_MAX)
+		return answer_no(HV_BAD_INPUT, "hvcluster backups list",
+				 "a point is named by its id, such as 3fa81c07");
+	if (!backup_text_valid(cmd->note, NOTE_MAX))
+		return answer_no(HV_BAD_INPUT, NULL, "a note is one line of at most %u bytes",
+				 NOTE_MAX);
+	return answer_ok(0);
+}
+
+struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv__BackupUpkeep *cmd)
+{
+	const struct backup_target *t = cluster_backup_target(c, cmd->target);
+	const struct vm *vm = *cmd->uuid ? vm_get(c, cmd->uuid) : vm_find_name(c, cmd->name);
+	const char *uuid = vm ? vm->uuid : cmd->uuid;
+	struct answer a = check_upkeep(cmd);
+	struct backup_run *run;
+
+	if (a.rc != HV_OK)
+		return a;
+	if (!*uuid)
+		return answer_no_vm(cmd->name);
+	if (!t)
+		return answer_no_backup_target(c, cmd->target);
+	a = check_room(c, uuid);
+	if (a.rc != HV_OK)
+		return a;
+	run = backup_run_begin(c, uuid, vm ? vm->name : cmd->name, t->name, cmd->verb);
+	backup_set_text(&run->point, cmd->point);
+	backup_set_text(&run->note, cmd->note);
+	return announce(c, actor, run);
+}
+
+struct answer admin_backup_cancel(struct cluster *c, const char *actor, struct operation *op)
+{
+	const struct backup_run *run = cluster_backup_run(c, op->vm);
+
+	journal_why(c, SEV_NOTICE, "vm", run->name, "backup", "cancelling",
+		    WHY(ADMIN, .subject = actor));
+	op_cancel(c, op_get(c, run->op));
+	return answer_ok(run->op);
+}

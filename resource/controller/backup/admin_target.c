@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Requests to add and to remove a backup target. */
+#include "resource/controller/admin.h"
+#include "resource/controller/backup/backup.h"
+#include "resource/state/journal.h"
+#include "resource/state/state_fields.h"
+
+#define PARALLEL_DEFAULT 2
+
+/* Locations are shown to viewers, so a URL must not have a user and a password. */
+static bool location_valid(const char *location)
+{
+	if (!backup_text_valid(location, HV_OPTION_MAX))
+		return false;
+	return *location == '/' || (strncmp(location, "s3:", 3) == 0 && !strchr(location, '@'));
+}
+
+/* A history has no secrets and must replay alike, so an empty one is never refused here. */
+static struct answer check_target(const Hv__BackupTargetAdd *cmd)
+{
+	const Hv__BackupTarget *t = cmd->target;
+
+	if (!t || !hv_name_valid(t->name))
+		return answer_no(HV_BAD_INPUT, NULL,
+				 "a target's name has up to 63 letters, digits, '.', '_' and '-'");
+	if (!location_valid(t->location))
+		return answer_no(HV_BAD_INPUT, "hvcluster help backups target add",
+				 "a location is an absolute path, or s3:https://HOST/BUCKET");
+	if (!backup_text_valid(t->password, HV_OPTION_MAX) ||
+	    !backup_text_valid(t->secret_key, HV_OPTION_MAX))
+		return answer_no(HV_BAD_INPUT, NULL,
+				 "a password or secret key is one line of at most %u bytes",
+				 HV_OPTION_MAX);
+	if (!backup_text_valid(t->region, BACKUP_WORD_MAX) ||
+	    !backup_text_valid(t->key_id, BACKUP_WORD_MAX) ||
+	    !backup_text_valid(t->cluster, HV_PATH_MAX) || !hv_name_valid(t->writer))
+		return answer_no(HV_BAD_INPUT, NULL,
+				 "the target's region, key id, cluster or writer is malformed");
+	if (cmd->parallel > BACKUP_PARALLEL_MAX)
+		return answer_no(HV_BAD_INPUT, NULL, "--parallel is at most %u",
+				 BACKUP_PARALLEL_MAX);
+	return answer_ok(0);
+}
+
+static struct answer check_idle(const struct cluster *c, const struct backup_target *t)
+{
+	const struct vm *restored = backup_restorer(c, t->name, NULL);
+
+	for (size_t i = 0; i < c->backups.n_runs; i++)
+		if (strcmp(c->backups.runs[i].target, t->name) == 0)
+			return answer_no(HV_BUSY, "hvcluster backups status",
+					 "target '%s' is in use for VM '%s' (operation %llu)",
+					 t->name, c->backups.runs[i].name,
+					 (unsigned long long)c->backups.runs[i].op);
+	if (restored)
+		return answer_no(HV_BUSY, "hvcluster status",
+				 "VM '%s' is being restored from target '%s'", restored->name,
+				 t->name);
+	return answer_ok(0);
+}
+
+static void forget_records(struct cluster *c, const char *target)
+{
+	for (size_t i = 0; i < c->vms.count; i++) {
+		struct vm *vm = c->vms.items[i];
+		const struct backup_record *r = backup_record_find(vm, target);
+
+		if (!r)
+			continue;
+		backup_list_remove(vm->backup.records, &vm->backup.n_records, &record_backup_record,
+				   (void *)r);
+		vm_touch(c, vm);
+	}
+}
+
+static struct backup_target *insert(struct backups *b, const char *name)
+{
+	size_t at = 0;
+
+	while (at < b->n_targets && strcmp(b->targets[at].name, name) < 0)
+		at++;
+	return backup_list_insert(&b->targets, &b->n_targets, sizeof(*b->targets), at);
+}
+
+/* `same`: the target had this location before. */
+static void store(struct backup_target *t, const Hv__BackupTargetAdd *cmd, bool same)
+{
+	const Hv__BackupTarget *m = cmd->target;
+	struct backup_target old = *t;
+
+	*t = (struct backup_target){
+	    .name = hv_xstrdup(m->name),
+	    .location = hv_xstrdup(m->location),
+	    .password = hv_xstrdup(same && !*m->password ? old.password : m->password),
+	    .region = hv_xstrdup(m->region),
+	    .key_id = hv_xstrdup(m->key_id),
+	    .secret_key = hv_xstrdup(same && !*m->secret_key ? old.secret_key : m->secret_key),
+	    .cluster = hv_xstrdup(m->cluster),
+	    .writer = hv_xstrdup(old.writer ? old.writer : m->writer),
+	    .bytes_per_s = m->bytes_per_s,
+	    .parallel = cmd->parallel ? cmd->parallel : PARALLEL_DEFAULT};
+	record_clear(&record_backup_target, &old);
+}
+
+struct answer admin_backup_target_add(struct cluster *c, const char *actor,
+				      const Hv__BackupTargetAdd *cmd)
+{
+	struct answer a = check_target(cmd);
+	struct backup_target *t;
+	bool same;
+
+	if (a.rc != HV_OK)
+		return a;
+	t = (struct backup_target *)cluster_backup_target(c, cmd->target->name);
+	same = t && strcmp(t->location, cmd->target->location) == 0;
+	for (size_t i = 0; !same && i < c->backups.n_targets; i++)
+		if (strcmp(c->backups.targets[i].location, cmd->target->location) == 0)
+			return answer_no(HV_EXISTS, "hvcluster backups targets",
+					 "target '%s' has this location already",
+					 c->backups.targets[i].name);
+	if (!t && c->backups.n_targets == BACKUP_TARGETS_MAX)
+		return answer_no(HV_LIMIT, "hvcluster backups targets",
+				 "the cluster has the maximum of %u backup targets",
+				 BACKUP_TARGETS_MAX);
+	if (t && !same) {
+		a = check_idle(c, t);
+		if (a.rc != HV_OK)
+			return a;
+		forget_records(c, t->name);
+	}
+	journal_why(c, SEV_NOTICE, "backup target", cmd->target->name, "", t ? "changed" : "added",
+		    WHY(ADMIN, .subject = actor));
+	store(t ? t : insert(&c->backups, cmd->target->name), cmd, same);
+	return a;
+}
+
+struct answer admin_backup_target_remove(struct cluster *c, const char *actor,
+					 const Hv__BackupTargetRemove *cmd)
+{
+	const struct backup_target *t = cluster_backup_target(c, cmd->name);
+	struct backups *b = &c->backups;
+	struct answer a;
+
+	if (!*cmd->name)
+		return answer_no(HV_BAD_INPUT, "hvcluster backups targets", "no target is named");
+	if (!t)
+		return answer_no_backup_target(c, cmd->name);
+	for (size_t i = 0; i < b->n_jobs; i++)
+		if (strcmp(b->jobs[i].target, t->name) == 0)
+			return answer_no(HV_REFUSED, "hvcluster backups job remove NAME",
+					 "job '%s' uses target '%s'", b->jobs[i].name, t->name);
+	a = check_idle(c, t);
+	if (a.rc != HV_OK)
+		return a;
+	journal_why(c, SEV_NOTICE, "backup target", t->name, "", "removed",
+		    WHY(ADMIN, .subject = actor));
+	forget_records(c, t->name);
+	backup_list_remove(b->targets, &b->n_targets, &record_backup_target, (void *)t);
+	return a;
+}

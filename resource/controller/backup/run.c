@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A run from one step to the next, and what its VM remembers of it. */
+#include "proto/message.h"
+#include "resource/controller/backup/backup.h"
+#include "resource/controller/vm_machine.h"
+#include "resource/state/journal.h"
+#include "resource/state/operation.h"
+#include "resource/state/state_fields.h"
+
+#define REPEATS_MAX 30
+#define REPEAT_US (2 * HV_US_PER_S)
+#define REPEAT_MAX_US (300 * HV_US_PER_S)
+#define JOB_TRIES 3 /* nobody is there to ask again */
+#define JOB_RETRY_US (30 * HV_US_PER_S)
+#define VERIFY_EARLY_S (6 * 3600) /* a job's runs do not end at the same time each day */
+
+#define VERB(name) HV__BACKUP_WORK__VERB__##name
+
+static bool makes_point(const struct backup_run *run)
+{
+	return run->verb == VERB(READ) || run->verb == VERB(COMMIT);
+}
+
+char *backup_run_summary(const struct backup_run *run)
+{
+	if (makes_point(run) && *run->job)
+		return hv_xasprintf("backup to %s (job %s)", run->target, run->job);
+	if (makes_point(run))
+		return hv_xasprintf("backup to %s", run->target);
+	if (run->verb == VERB(VERIFY))
+		return hv_xasprintf("verify the backups on %s", run->target);
+	return hv_xasprintf("%s point %s on %s",
+			    run->verb == VERB(FORGET) ? "forget"
+			    : *run->note	      ? "pin"
+						      : "unpin",
+			    run->point, run->target);
+}
+
+char *backup_run_waits_for(const struct cluster *c, const struct backup_run *run)
+{
+	hv_node_id node;
+	const char *why;
+
+	if (run->step_op && node_is_member(cluster_node(c, run->node)))
+		return NULL;
+	if (run->step_op)
+		return hv_xasprintf("%s may still write to the target, until it is back or proven "
+				    "off",
+				    node_name(c, run->node));
+	why = backup_host(c, run, &node);
+	return why ? hv_xstrdup(why)
+		   : hv_xasprintf("it is tried again soon, after: %.400s",
+				  run->text ? run->text : "an interruption");
+}
+
+static void enter(struct cluster *c, struct backup_run *run, uint32_t verb, uint64_t pause_us)
+{
+	run->verb = verb;
+	run->retry_us = pause_us ? c->now_us + pause_us : 0;
+	run->give_up_us = c->now_us + BACKUP_PATIENCE_US;
+}
+
+struct backup_run *backup_run_begin(struct cluster *c, const char *uuid, const char *name,
+				    const char *target, uint32_t verb)
+{
+	struct backups *b = &c->backups;
+	const struct vm key = {.uuid = (char *)uuid};
+	struct backup_run *run = backup_list_insert(&b->runs, &b->n_runs, sizeof(*run), b->n_runs);
+	char **texts[] = {&run->job, &run->point, &run->note, &run->tree, &run->consistency};
+
+	hv_assert(b->n_runs <= BACKUP_RUNS_MAX && op_room(c));
+	run->uuid = hv_xstrdup(uuid);
+	run->name = hv_xstrdup(name);
+	run->target = hv_xstrdup(target);
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+		*texts[i] = hv_xstrdup("");
+	run->op = op_begin(c, &(struct op_spec){.kind = OP_BACKUP, .vm = &key}, NULL)->id;
+	enter(c, run, verb, 0);
+	return run;
+}
+
+/* ---- the VM's record */
+
+static struct backup_record *record_of(struct cluster *c, const struct backup_run *run)
+{
+	struct vm *vm = vm_get(c, run->uuid);
+
+	return vm ? backup_record_make(c, vm, run->target) : NULL;
+}
+
+static void note_outcome(struct cluster *c, const struct backup_run *run,
+			 enum backup_outcome outcome, const char *text)
+{
+	struct backup_record *r = record_of(c, run);
+
+	if (!r)
+		return;
+	r->last_s = backup_date_s(c);
+	r->outcome = outcome;
+	free(r->text);
+	r->text = hv_xstrndup(text, HV_TEXT_MAX);
+}
+
+static void note_points(struct cluster *c, const struct backup_run *run,
+			const Hv__BackupResult *res)
+{
+	struct backup_record *r = record_of(c, run);
+
+	if (!r)
+		return;
+	if (run->verb == VERB(COMMIT) && res->point->time_s == res->newest_good_s)
+		backup_set_text(&r->point, res->point->id);
+	else if (r->good_s != res->newest_good_s)
+		free(steal_ptr(r->point));
+	r->good_s = res->newest_good_s;
+	r->points = res->points;
+	r->damaged = res->damaged_points;
+	if (run->verb == VERB(VERIFY))
+		r->verified_s = backup_date_s(c);
+}
+
+/* A good backup counts for each job that has the same target. */
+static void meet_jobs(struct cluster *c, struct vm *vm, const char *target)
+{
+	for (size_t i = 0; i < c->backups.n_jobs; i++) {
+		const struct backup_job *job = &c->backups.jobs[i];
+
+		if (strcmp(job->target, target) != 0)
+			continue;
+		vm->backup.unmet &= ~backup_job_bit(job);
+		vm->backup.overdue &= ~backup_job_bit(job);
+	}
+	vm_touch(c, vm);
+}
+
+/* ---- the end */
+
+static void finish(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
+{
+	hv_assert(!run->step_op);
+	op_end(c, op_get(c, run->op), rc, text);
+	backup_list_remove(c->backups.runs, &c->backups.n_runs, &record_backup_run, run);
+}
+
+void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
+{
+	_cleanup_free_ char *summary = backup_run_summary(run);
+	_cleanup_free_ char *cause = hv_xasprintf("%s: %s", summary, text);
+	bool failed = rc != HV_OK && rc != HV_CANCELLED;
+
+	if (makes_point(run) && rc != HV_OK)
+		note_outcome(c, run, failed ? BACKUP_FAILED : BACKUP_CANCELLED, text);
+	else if (failed && *run->job)
+		note_outcome(c, run, BACKUP_FAILED, cause);
+	journal(c, failed ? SEV_WARNING : SEV_INFO, "vm", run->name, "backup",
+		failed	      ? "failed"
+		: rc == HV_OK ? "done"
+			      : "cancelled",
+		cause);
+	finish(c, run, rc, text);
+}
+
+static void end_damaged(struct cluster *c, struct backup_run *run, const Hv__BackupResult *res)
+{
+	_cleanup_free_ char *text = hv_xasprintf(
+	    "%u of %u points on %s are damaged; 'hvcluster backups list %s' marks them",
+	    res->damaged_points, res->points, run->target, run->name);
+
+	journal(c, SEV_ERROR, "vm", run->name, "backup", "damaged", text);
+	finish(c, run, HV_CORRUPT, text);
+}
+
+/* ---- results */
+
+static bool is_id(const char *text)
+{
+	size_t len = strspn(text, "0123456789abcdef");
+
+	return len && len <= BACKUP_WORD_MAX && !text[len];
+}
+
+static bool result_valid(const struct backup_run *run, const Hv__BackupResult *r)
+{
+	if (!r || r->newest_good_s > BACKUP_LATEST_S)
+		return false;
+	if (run->verb == VERB(READ))
+		return r->draft && is_id(r->draft->tree) && hv_name_valid(r->draft->consistency);
+	return run->verb != VERB(COMMIT) || (r->point && is_id(r->point->id));
+}
+
+static void take_draft(struct cluster *c, struct backup_run *run, const Hv__BackupDraft *d,
+		       const char *text)
+{
+	backup_set_text(&run->tree, d->tree);
+	backup_set_text(&run->consistency, d->consistency);
+	backup_set_text(&run->remark, text);
+	run->time_s = d->time_s;
+	run->bytes = d->bytes;
+	run->read_bytes = d->read_bytes;
+	run->stored_bytes = d->stored_bytes;
+	enter(c, run, VERB(COMMIT), 0);
+}
+
+static bool verify_is_due(const struct cluster *c, const struct backup_run *run,
+			  const struct vm *vm)
+{
+	const struct backup_job *job = backup_job_of(c, run);
+	uint64_t now_s = backup_date_s(c), last_s = backup_record_find(vm, run->target)->verified_s;
+
+	return job && job->verify_days &&
+	       (last_s > now_s ||
+		now_s - last_s + VERIFY_EARLY_S >= job->verify_days * UINT64_C(86400));
+}
+
+static void take_point(struct cluster *c, struct backup_run *run, const char *id, const char *more)
+{
+	struct vm *vm = vm_get(c, run->uuid);
+	const char *remark = run->remark ? run->remark : "";
+	_cleanup_free_ char *text =
+	    hv_xasprintf("point %s (%s), %llu MiB read, %llu MiB stored%s%s%s%s", id,
+			 run->consistency, (unsigned long long)(run->read_bytes >> 20),
+			 (unsigned long long)(run->stored_bytes >> 20), *remark ? "; " : "", remark,
+			 *more ? "; " : "", more);
+
+	note_outcome(c, run, BACKUP_OK, text);
+	if (vm)
+		meet_jobs(c, vm, run->target);
+	if (!vm || !verify_is_due(c, run, vm) || op_get(c, run->op)->cancel) {
+		backup_run_end(c, run, HV_OK, text);
+		return;
+	}
+	journal(c, SEV_INFO, "vm", run->name, "backup", "done", text);
+	enter(c, run, VERB(VERIFY), 0);
+}
+
+static void take_result(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r,
+			const char *text)
+{
+	_cleanup_free_ char *count =
+	    hv_xasprintf("%u point%s%s", r->points, r->points == 1 ? "" : "s",
+			 run->verb == VERB(VERIFY) ? ", none damaged" : " on the target");
+
+	if (run->verb == VERB(READ)) {
+		take_draft(c, run, r->draft, text);
+		return;
+	}
+	note_points(c, run, r);
+	if (run->verb == VERB(COMMIT))
+		take_point(c, run, r->point->id, text);
+	else if (run->verb == VERB(VERIFY) && r->damaged_points)
+		end_damaged(c, run, r);
+	else
+		backup_run_end(c, run, HV_OK, *text ? text : count);
+}
+
+static void repeat(struct cluster *c, struct backup_run *run, uint32_t verb, const char *text)
+{
+	_cleanup_free_ char *last =
+	    hv_xasprintf("it was interrupted %u times, last because %s", REPEATS_MAX, text);
+
+	backup_set_text(&run->text, text);
+	if (++run->repeats < REPEATS_MAX)
+		enter(c, run, verb, backoff_us(REPEAT_US, REPEAT_MAX_US, run->repeats));
+	else
+		backup_run_end(c, run, HV_FAILED, last);
+}
+
+static void fail(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
+{
+	_cleanup_free_ char *where = hv_xasprintf("on %s: %.440s", node_name(c, run->node), text);
+
+	backup_set_text(&run->text, where);
+	if (*run->job && ++run->failures < JOB_TRIES)
+		enter(c, run, run->verb, run->failures * JOB_RETRY_US);
+	else
+		backup_run_end(c, run, rc, where);
+}
+
+/* Is the VM not where the READ has taken it to be? */
+static bool misplaced(const struct backup_run *run, const Hv__OpResult *res)
+{
+	bool absent = res->observed == HV__OBSERVED__OBSERVED_ABSENT;
+
+	if (run->verb != VERB(READ) || res->observed == HV__OBSERVED__OBSERVED_UNKNOWN)
+		return false;
+	return run->live ? absent && res->rc != HV_OK : !absent;
+}
+
+/* A time-out without an observation is libvirt's, not the target's. */
+static bool is_interruption(const struct backup_run *run, const Hv__OpResult *res)
+{
+	if (res->rc == HV_TIMEOUT)
+		return run->verb == VERB(READ) && res->observed == HV__OBSERVED__OBSERVED_UNKNOWN;
+	return res->rc == HV_TRY_AGAIN || res->rc == HV_CANCELLED || res->rc == HV_SUPERSEDED ||
+	       res->rc == HV_HYPERVISOR_DOWN || res->rc == HV_LIMIT;
+}
+
+void backup_step_result(struct cluster *c, struct operation *op, const Hv__OpResult *res)
+{
+	struct backup_run *run = backup_run_get(c, op->vm);
+	_cleanup_message_ Hv__BackupResult *r =
+	    message_unpack(&hv__backup_result__descriptor,
+			   res->step ? res->step->data : (ProtobufCBinaryData){0, (uint8_t *)""});
+	_cleanup_free_ char *outdated = hv_xstrdup(run->text ? run->text : "it was cancelled");
+	const char *text = *res->text ? res->text : hv_rc_text(res->rc);
+	bool reads = run->verb == VERB(READ);
+	bool found_damage = run->verb == VERB(VERIFY) && r && r->damaged_points;
+	bool good = (res->rc == HV_OK || found_damage) && result_valid(run, r);
+
+	op_end(c, op, res->rc, res->text);
+	run->step_op = 0;
+	if (good && !(reads && op->cancel) && !misplaced(run, res))
+		take_result(c, run, r, res->text);
+	else if (op_get(c, run->op)->cancel)
+		backup_run_end(c, run, HV_CANCELLED, "cancelled");
+	else if (op->cancel)
+		repeat(c, run, run->verb, outdated);
+	else if (misplaced(run, res))
+		repeat(c, run, run->verb, "the VM was started or has ended");
+	else if (res->rc == HV_TRY_AGAIN && run->verb == VERB(COMMIT))
+		repeat(c, run, VERB(READ), text);
+	else if (is_interruption(run, res))
+		repeat(c, run, run->verb, text);
+	else if (res->rc == HV_OK)
+		fail(c, run, HV_PROTOCOL, "the answer is malformed");
+	else
+		fail(c, run, res->rc, text);
+}
+
+void backups_node_off(struct cluster *c, const struct node *n)
+{
+	for (size_t i = c->backups.n_runs; i-- > 0;) {
+		struct backup_run *run = &c->backups.runs[i];
+
+		if (!run->step_op || run->node != n->id)
+			continue;
+		op_end(c, op_get(c, run->step_op), HV_NODE_LOST, "the node is off");
+		run->step_op = 0;
+		repeat(c, run, run->verb, "its host was lost");
+	}
+}
+
+void backups_keep_still(struct cluster *c)
+{
+	c->backups.still = true;
+	for (size_t i = c->backups.n_runs; i-- > 0;) {
+		struct backup_run *run = &c->backups.runs[i];
+
+		if (run->step_op)
+			op_end(c, op_get(c, run->step_op), HV_CANCELLED, NULL);
+		run->step_op = 0;
+		finish(c, run, HV_CANCELLED, NULL);
+	}
+}

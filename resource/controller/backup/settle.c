@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Cancels the steps that are in the way, sends those that can go, and takes VMs from the queue. */
+#include "resource/controller/backup/backup.h"
+#include "resource/state/operation.h"
+
+#define JOB_RUNS_MAX (BACKUP_RUNS_MAX * 3 / 4) /* the rest is kept for commands */
+
+static bool reads(const struct backup_run *run)
+{
+	return run->verb == HV__BACKUP_WORK__VERB__READ;
+}
+
+static void send_step(struct cluster *c, struct backup_run *run, hv_node_id node)
+{
+	const struct vm *vm = reads(run) ? vm_get(c, run->uuid) : NULL, key = {.uuid = run->uuid};
+	const struct op_spec spec = {.kind = vm ? OP_BACKUP_READ : OP_BACKUP_KEEP,
+				     .vm = &key,
+				     .node = node,
+				     .parent = run->op};
+	const struct operation *op = op_begin(c, &spec, NULL);
+
+	if (!op) {
+		run->retry_us = c->now_us + HV_US_PER_S;
+		return;
+	}
+	run->step_op = op->id;
+	run->node = node;
+	if (!vm)
+		return;
+	run->live = vm->node;
+	run->epoch = vm->epoch;
+	run->definition = vm_definition(vm);
+}
+
+static void watch_step(struct cluster *c, struct backup_run *run)
+{
+	struct operation *step = op_get(c, run->step_op);
+	const char *why;
+
+	if (step->cancel)
+		return;
+	why = op_get(c, run->op)->cancel ? "it was cancelled" : backup_step_outdated(c, run);
+	if (!why)
+		return;
+	backup_set_text(&run->text, why);
+	op_cancel(c, step);
+}
+
+/* May end the run. */
+static void watch(struct cluster *c, struct backup_run *run)
+{
+	const struct vm *vm = vm_get(c, run->uuid);
+
+	if (vm && strcmp(vm->name, run->name) != 0)
+		backup_set_text(&run->name, vm->name);
+	if (run->step_op)
+		watch_step(c, run);
+	else if (op_get(c, run->op)->cancel)
+		backup_run_end(c, run, HV_CANCELLED, "cancelled");
+	else if (reads(run) && !vm)
+		backup_run_end(c, run, HV_CANCELLED, "the VM was removed");
+}
+
+static void send_waiting(struct cluster *c, bool reading)
+{
+	for (size_t i = 0; i < c->backups.n_runs; i++) {
+		struct backup_run *run = &c->backups.runs[i];
+		hv_node_id node = 0;
+
+		if (run->step_op || reads(run) != reading || run->retry_us > c->now_us)
+			continue;
+		run->retry_us = 0;
+		if (!backup_host(c, run, &node))
+			send_step(c, run, node);
+	}
+}
+
+static void give_up(struct cluster *c)
+{
+	for (size_t i = c->backups.n_runs; i-- > 0;) {
+		struct backup_run *run = &c->backups.runs[i];
+		_cleanup_free_ char *why = NULL, *text = NULL;
+
+		if (run->step_op || run->give_up_us > c->now_us)
+			continue;
+		why = backup_run_waits_for(c, run);
+		text = hv_xasprintf("it has waited for %u hours: %.400s",
+				    (unsigned)(BACKUP_PATIENCE_US / HV_US_PER_S / 3600), why);
+		backup_run_end(c, run, HV_TIMEOUT, text);
+	}
+}
+
+/* ---- the queue */
+
+/* The jobs that may begin a run now. */
+static uint64_t open_jobs(const struct cluster *c)
+{
+	const struct backups *b = &c->backups;
+	uint64_t open = 0;
+
+	for (size_t i = 0; i < b->n_targets && b->n_runs < JOB_RUNS_MAX && op_room(c); i++) {
+		const struct backup_target *t = &b->targets[i];
+		bool room = backup_target_steps(c, t) < t->parallel;
+
+		for (size_t k = 0; room && k < b->n_jobs; k++)
+			if (strcmp(b->jobs[k].target, t->name) == 0)
+				open |= backup_job_bit(&b->jobs[k]);
+	}
+	return open;
+}
+
+/* A run begins only when its READ can be sent, so a VM that has to wait holds up no other. */
+static void admit(struct cluster *c, struct vm *vm, uint64_t *open)
+{
+	const struct backup_job *job = c->backups.jobs;
+	struct backup_run *run;
+	hv_node_id node = 0;
+
+	if (!(vm->backup.due & *open) || vm->gone || backup_reader(c, vm, &node) ||
+	    cluster_backup_run(c, vm->uuid))
+		return;
+	while (!(vm->backup.due & *open & backup_job_bit(job)))
+		job++;
+	vm_set_backup_due(c, vm, vm->backup.due & ~backup_job_bit(job));
+	run = backup_run_begin(c, vm->uuid, vm->name, job->target, HV__BACKUP_WORK__VERB__READ);
+	backup_set_text(&run->job, job->name);
+	send_step(c, run, node);
+	*open = open_jobs(c);
+}
+
+static bool any_host_has_room(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (node_reachable(c->nodes[i]) &&
+		    c->nodes[i]->backup_steps < c->tuning.backup_parallel)
+			return true;
+	return false;
+}
+
+static void admit_queue(struct cluster *c)
+{
+	const struct set *queue = &c->backups.queue;
+	uint64_t open = open_jobs(c);
+
+	for (size_t i = 0; open && i < queue->count && any_host_has_room(c);) {
+		struct vm *vm = queue->items[i];
+
+		admit(c, vm, &open);
+		i += vm->backup.due != 0; /* else it has left the queue */
+	}
+}
+
+static void admit_touched(struct cluster *c)
+{
+	uint64_t open = open_jobs(c);
+
+	for (size_t i = 0; open && i < c->n_touched_vms; i++)
+		admit(c, c->touched_vms[i], &open);
+}
+
+/* These events are frequent, and can unblock only the VMs that they have changed. */
+static bool is_about_vms(const struct cluster *c, const Hv__Event *ev)
+{
+	Hv__Event__BodyCase body = ev->body_case;
+	const struct operation *op =
+	    body == HV__EVENT__BODY_OP_RESULT ? cluster_op(c, ev->op_result->op) : NULL;
+
+	return (op && op->vm && !op_is_backup_step(op->kind)) ||
+	       body == HV__EVENT__BODY_VM_OBSERVED || body == HV__EVENT__BODY_VMS_ABSENT ||
+	       body == HV__EVENT__BODY_GUEST_HEALTH || body == HV__EVENT__BODY_VM_DEFINITION ||
+	       body == HV__EVENT__BODY_LOAD_REPORT || body == HV__EVENT__BODY_FITNESS_SEEN ||
+	       body == HV__EVENT__BODY_ALERT_RESULT;
+}
+
+void backups_settle(struct cluster *c, const Hv__Event *ev)
+{
+	struct backups *b = &c->backups;
+	size_t runs = b->n_runs;
+	bool fired;
+
+	if (!b->n_targets || b->still)
+		return;
+	for (size_t i = b->n_runs; i-- > 0;)
+		watch(c, &b->runs[i]);
+	if (cluster_barrier(c))
+		return;
+	fired = backup_jobs_settle(c);
+	send_waiting(c, false); /* first: a draft is no backup before its COMMIT */
+	send_waiting(c, true);
+	give_up(c);
+	if (!b->queue.count)
+		return;
+	if (fired || b->n_runs < runs || !is_about_vms(c, ev))
+		admit_queue(c);
+	else
+		admit_touched(c);
+}
+
+static uint64_t sooner(uint64_t a, uint64_t b)
+{
+	return a && (!b || a < b) ? a : b;
+}
+
+uint64_t backups_deadline_us(const struct cluster *c)
+{
+	const struct backups *b = &c->backups;
+	uint64_t first = 0;
+
+	if (b->still)
+		return 0;
+	for (size_t i = 0; i < b->n_runs; i++)
+		if (!b->runs[i].step_op)
+			first = sooner(first, sooner(b->runs[i].retry_us, b->runs[i].give_up_us));
+	for (size_t i = 0; i < b->n_jobs; i++)
+		first = sooner(first, backup_job_deadline_us(c, &b->jobs[i]));
+	return first;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * backup_host.h - when and on which host a step of a backup may be at work. PURE.
+ *
+ * Causes are static sentences; NULL means that there is none.
+ */
+#ifndef HV_RESOURCE_PLACEMENT_BACKUP_HOST_H
+#define HV_RESOURCE_PLACEMENT_BACKUP_HOST_H
+
+#include "resource/state/cluster_priv.h"
+
+/* Steps on hosts that are lost do not count: they may wait long for a proof. */
+uint32_t backup_target_steps(const struct cluster *c, const struct backup_target *t);
+/* Why the VM's disks cannot be read now, on any host. */
+const char *backup_unreadable(const struct cluster *c, const struct vm *vm);
+/* The host that can read the VM now. The target's limit is not looked at. */
+const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node);
+/* The host that can take the present step of the run now. A run at READ must have its VM. */
+const char *backup_host(const struct cluster *c, const struct backup_run *run,
+			hv_node_id *ret_node);
+/* Why the step that was sent has to end. */
+const char *backup_step_outdated(const struct cluster *c, const struct backup_run *run);
+/* The VM whose task restores from this target. `uuid` NULL: from any VM's points. */
+const struct vm *backup_restorer(const struct cluster *c, const char *target, const char *uuid);
+
+#endif

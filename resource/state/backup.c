@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/state/backup.h"
+
+#include "proto/message.h"
+#include "resource/state/cluster_priv.h"
+#include "resource/state/state_fields.h"
+
+static int queue_cmp(const void *a, const void *b)
+{
+	const struct vm *x = a, *y = b;
+
+	if (x->backup.due_us != y->backup.due_us)
+		return x->backup.due_us < y->backup.due_us ? -1 : 1;
+	return strcmp(x->uuid, y->uuid);
+}
+
+void backups_init(struct backups *b)
+{
+	set_init(&b->queue, queue_cmp);
+}
+
+void backups_done(struct backups *b)
+{
+	record_clear(&record_backups, b);
+	set_done(&b->queue);
+}
+
+/* ---- queries */
+
+const struct backups *cluster_backups(const struct cluster *c)
+{
+	return &c->backups;
+}
+
+size_t cluster_backup_target_count(const struct cluster *c)
+{
+	return c->backups.n_targets;
+}
+
+const struct backup_target *cluster_backup_target_at(const struct cluster *c, size_t i)
+{
+	return i < c->backups.n_targets ? &c->backups.targets[i] : NULL;
+}
+
+const struct backup_target *cluster_backup_target(const struct cluster *c, const char *name)
+{
+	const struct backups *b = &c->backups;
+
+	for (size_t i = 0; i < b->n_targets; i++)
+		if (*name ? strcmp(b->targets[i].name, name) == 0 : b->n_targets == 1)
+			return &b->targets[i];
+	return NULL;
+}
+
+char *backup_no_target_text(const struct cluster *c, const char *name)
+{
+	if (*name)
+		return hv_xasprintf("there is no backup target '%.63s'", name);
+	return hv_xstrdup(c->backups.n_targets
+			      ? "the cluster has several backup targets: name one with --target"
+			      : "the cluster has no backup target yet");
+}
+
+size_t cluster_backup_job_count(const struct cluster *c)
+{
+	return c->backups.n_jobs;
+}
+
+const struct backup_job *cluster_backup_job_at(const struct cluster *c, size_t i)
+{
+	return i < c->backups.n_jobs ? &c->backups.jobs[i] : NULL;
+}
+
+const struct backup_job *cluster_backup_job(const struct cluster *c, const char *name)
+{
+	for (size_t i = 0; i < c->backups.n_jobs; i++)
+		if (strcmp(c->backups.jobs[i].name, name) == 0)
+			return &c->backups.jobs[i];
+	return NULL;
+}
+
+const struct backup_run *cluster_backup_run(const struct cluster *c, const char *uuid)
+{
+	for (size_t i = 0; i < c->backups.n_runs; i++)
+		if (strcmp(c->backups.runs[i].uuid, uuid) == 0)
+			return &c->backups.runs[i];
+	return NULL;
+}
+
+const struct backup_record *backup_record_find(const struct vm *vm, const char *target)
+{
+	for (size_t i = 0; i < vm->backup.n_records; i++)
+		if (strcmp(vm->backup.records[i].target, target) == 0)
+			return &vm->backup.records[i];
+	return NULL;
+}
+
+bool backup_job_covers(const struct backup_job *job, const struct vm *vm)
+{
+	return job->all || (vm->backup.named & backup_job_bit(job));
+}
+
+const struct backup_job *backup_job_of(const struct cluster *c, const struct backup_run *run)
+{
+	const struct backup_job *job = cluster_backup_job(c, run->job);
+
+	return job && strcmp(job->target, run->target) == 0 ? job : NULL;
+}
+
+/* ---- messages */
+
+Hv__BackupTarget *backup_target_message(const struct backup_target *t)
+{
+	Hv__BackupTarget *m = MESSAGE_NEW(backup_target);
+
+	message_set(&m->name, t->name);
+	message_set(&m->location, t->location);
+	message_set(&m->password, t->password);
+	message_set(&m->region, t->region);
+	message_set(&m->key_id, t->key_id);
+	message_set(&m->secret_key, t->secret_key);
+	message_set(&m->cluster, t->cluster);
+	message_set(&m->writer, t->writer);
+	m->bytes_per_s = t->bytes_per_s;
+	return m;
+}
+
+Hv__BackupKeep *backup_keep_message(const struct backup_job *job)
+{
+	Hv__BackupKeep *m = MESSAGE_NEW(backup_keep);
+
+	m->last = job->last;
+	m->daily = job->daily;
+	m->weekly = job->weekly;
+	m->monthly = job->monthly;
+	m->yearly = job->yearly;
+	message_set(&m->time_zone, job->time_zone);
+	return m;
+}
+
+Hv__BackupTargetAdd *backup_target_command(const struct backup_target *t)
+{
+	Hv__BackupTargetAdd *m = MESSAGE_NEW(backup_target_add);
+
+	m->target = backup_target_message(t);
+	m->parallel = t->parallel;
+	return m;
+}
+
+Hv__BackupJobAdd *backup_job_command(const struct cluster *c, const struct backup_job *job)
+{
+	Hv__BackupJobAdd *m = MESSAGE_NEW(backup_job_add);
+
+	message_set(&m->name, job->name);
+	message_set(&m->target, job->target);
+	message_set(&m->schedule, job->schedule);
+	m->all = job->all;
+	m->keep = backup_keep_message(job);
+	m->verify_days = job->verify_days;
+	for (size_t i = 0; !job->all && i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+
+		if (backup_job_covers(job, vm))
+			MESSAGE_APPEND(m, vms, hv_xstrdup(vm->name));
+	}
+	return m;
+}
+
+/* ---- changes */
+
+void vm_set_backup_due(struct cluster *c, struct vm *vm, uint64_t due)
+{
+	struct vm_backup *b = &vm->backup;
+
+	if (b->due == due)
+		return;
+	if (!due) {
+		set_remove(&c->backups.queue, vm);
+		b->due_us = 0;
+	} else if (!b->due) {
+		b->due_us = c->now_us;
+		set_add(&c->backups.queue, vm);
+	}
+	b->due = due;
+	vm_touch(c, vm);
+}
+
+struct backup_record *backup_record_make(struct cluster *c, struct vm *vm, const char *target)
+{
+	struct vm_backup *b = &vm->backup;
+	struct backup_record *r = (struct backup_record *)backup_record_find(vm, target);
+
+	vm_touch(c, vm);
+	if (r)
+		return r;
+	r = backup_list_insert(&b->records, &b->n_records, sizeof(*r), b->n_records);
+	r->target = hv_xstrdup(target);
+	return r;
+}
+
+void *backup_list_insert(void *array, size_t *count, size_t size, size_t at)
+{
+	char **items = array;
+
+	*items = hv_xrealloc(*items, *count + 1, size);
+	memmove(*items + (at + 1) * size, *items + at * size, (*count - at) * size);
+	(*count)++;
+	return memset(*items + at * size, 0, size);
+}
+
+void backup_list_remove(void *items, size_t *count, const struct record *type, void *item)
+{
+	char *next = (char *)item + type->size, *end = (char *)items + *count * type->size;
+
+	record_clear(type, item);
+	memmove(item, next, (size_t)(end - next));
+	(*count)--;
+}
+
+void backup_set_text(char **field, const char *text)
+{
+	char *copy = hv_xstrdup(text);
+
+	free(*field);
+	*field = copy;
+}
