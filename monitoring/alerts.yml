@@ -197,6 +197,38 @@ groups:
           summary: "VMs of cluster {{ $labels.cluster }} have old, many or unmerged snapshots"
           description: "'hvcluster status' names the VMs."
 
+      - alert: HvclusterBackupFailed
+        expr: max by (cluster, vm) (hvcluster_vm_backup_failed) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The latest backup of VM {{ $labels.vm }} has failed"
+          description: "'hvcluster backups status {{ $labels.vm }}' says why."
+
+      - alert: HvclusterBackupOverdue
+        expr: max by (cluster, vm) (hvcluster_vm_backup_overdue) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "VM {{ $labels.vm }} lacks a backup that its job should have made"
+          description: "Run 'hvcluster backups status {{ $labels.vm }}'."
+
+      - alert: HvclusterBackupDamaged
+        expr: max by (cluster, vm) (hvcluster_vm_backup_damaged_points) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "VM {{ $labels.vm }} has damaged backups ({{ $value }})"
+          description: "Check the target's disks, then run 'hvcluster vm backup {{ $labels.vm }}' and 'hvcluster backups list {{ $labels.vm }}'."
+
+      - alert: HvclusterVMsWithoutBackupJob
+        expr: max by (cluster) (hvcluster_backup_vms_uncovered) > 0
+        for: 60m
+        labels: {severity: info}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has VMs that no backup job covers ({{ $value }})"
+          description: "'hvcluster backups status' names them."
+
       - alert: HvclusterCertificateExpires
         expr: min by (cluster, instance) (hvcluster_certificate_expiry_timestamp_seconds) - time() < 30 * 86400
         for: 5m

@@ -3,6 +3,7 @@
 
 #include "cli/file.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -48,6 +49,10 @@ static enum hv_rc trim(struct cli *cli, const char *what, char *secret)
 		end--;
 	memmove(secret, secret + skip, end - skip);
 	explicit_bzero(secret + end - skip, len - (end - skip));
+	for (const char *p = secret; *p; p++)
+		if (iscntrl((unsigned char)*p))
+			return cli_fail(cli, HV_BAD_INPUT, HINT,
+					"the %s has a control character in it", what);
 	return *secret ? HV_OK : cli_fail(cli, HV_BAD_INPUT, HINT, "the %s is empty", what);
 }
 

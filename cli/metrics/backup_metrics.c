@@ -5,8 +5,9 @@
 #include <stdbool.h>
 #include <string.h>
 
-void metrics_of_backup_summary(struct exposition *e, const Hv__BackupSummary *s)
+static void put_summary(struct exposition *e, const Hv__BackupSummary *s)
 {
+	exposition_single(e, "backup_targets", s->targets, "Targets for the backups of VMs.");
 	exposition_begin(e, "backup_vms", "VMs whose backups are in this state.");
 	exposition_sample(e, LABELS("state", "ok"), s->ok);
 	exposition_sample(e, LABELS("state", "overdue"), s->overdue);
@@ -45,11 +46,15 @@ static uint64_t damaged_points(const Hv__VmBackupStatus *vm)
 	X("vm_backup_damaged_points", damaged_points(vm), "Points of the VM that a verification has found damaged.")
 /* clang-format on */
 
-void metrics_of_backups(struct exposition *e, const Hv__BackupStatusResponse *list)
+void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
+			const Hv__BackupStatusResponse *list)
 {
+	static const Hv__BackupSummary no_target = HV__BACKUP_SUMMARY__INIT;
+
+	put_summary(e, s ? s : &no_target);
 #define X(metric, value, help)                                                                     \
 	exposition_begin(e, metric, help);                                                         \
-	for (size_t i = 0; i < list->n_vms; i++) {                                                 \
+	for (size_t i = 0; list && i < list->n_vms; i++) {                                         \
 		const Hv__VmBackupStatus *vm = list->vms[i];                                       \
 		if (vm->n_jobs || vm->n_targets)                                                   \
 			exposition_sample(e, LABELS("vm", vm->name), value);                       \

@@ -17,9 +17,9 @@ void metrics_of_status(struct exposition *e, const Hv__StatusResponse *s);
 void metrics_of_quorum(struct exposition *e, const Hv__QuorumResponse *q);
 void metrics_of_alerts(struct exposition *e, const Hv__AlertListResponse *list);
 void metrics_of_roll(struct exposition *e, const Hv__RollResponse *r);
-/* backup_metrics.c */
-void metrics_of_backup_summary(struct exposition *e, const Hv__BackupSummary *s);
-void metrics_of_backups(struct exposition *e, const Hv__BackupStatusResponse *list);
+/* backup_metrics.c. Both may be NULL. */
+void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
+			const Hv__BackupStatusResponse *list);
 /* storage_metrics.c. The usage may be NULL. */
 void metrics_of_usage(struct exposition *e, const Hv__Usage *u);
 void metrics_of_storages(struct exposition *e, const Hv__StorageListResponse *list,

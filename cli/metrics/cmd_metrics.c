@@ -112,10 +112,7 @@ static void put_metrics(FILE *file, const struct answers *a)
 	metrics_of_alerts(&e, a->alerts->alert_list);
 	if (a->roll)
 		metrics_of_roll(&e, a->roll->roll);
-	if (s->backups)
-		metrics_of_backup_summary(&e, s->backups);
-	if (a->backups)
-		metrics_of_backups(&e, a->backups->backup_status);
+	metrics_of_backups(&e, s->backups, a->backups ? a->backups->backup_status : NULL);
 	if (a->storages)
 		metrics_of_storages(&e, a->storages->storage_list, a->usage.figures);
 	metrics_of_usage(&e, a->usage.figures);

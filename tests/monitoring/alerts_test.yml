@@ -280,6 +280,50 @@ tests:
         eval_time: 70m
         exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
 
+  - name: BackupFailed
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_vm_backup_failed{cluster="lab", vm="web1"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterBackupFailed, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterBackupFailed", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", vm="web1", severity="warning"}', value: 1}]
+
+  - name: BackupOverdue
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_vm_backup_overdue{cluster="lab", vm="web1"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterBackupOverdue, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterBackupOverdue", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", vm="web1", severity="critical"}', value: 1}]
+
+  - name: BackupDamaged
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_vm_backup_damaged_points{cluster="lab", vm="web1"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterBackupDamaged, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterBackupDamaged", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", vm="web1", severity="warning"}', value: 1}]
+
+  - name: VMsWithoutBackupJob
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_backup_vms_uncovered{cluster="lab"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterVMsWithoutBackupJob, eval_time: 69m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterVMsWithoutBackupJob", alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{cluster="lab", severity="info"}', value: 1}]
+
   - name: CertificateExpires
     interval: 1m
     input_series:
