@@ -9,6 +9,7 @@ import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
 import { resume, start } from "./actions/power.js";
 import { permitted } from "./form.js";
 import { actionButton, actionItem } from "./perform.js";
+import { backupsTab } from "./tabs/backups.js";
 import { consoleTab } from "./tabs/console.js";
 import { downtimeTab } from "./tabs/downtime.js";
 import { guestTab } from "./tabs/guest.js";
@@ -24,6 +25,7 @@ const TABS = [
     { id: "summary", label: "Summary", view: summaryTab },
     { id: "console", label: "Console", view: consoleTab, permission: "vm console --read-only" },
     { id: "snapshots", label: "Snapshots", view: snapshotsTab },
+    { id: "backups", label: "Backups", view: backupsTab },
     { id: "hardware", label: "Hardware", view: hardwareTab },
     { id: "guest", label: "Guest", view: guestTab },
     { id: "downtime", label: "Downtime", view: downtimeTab },

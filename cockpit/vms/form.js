@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The fields of an action as a form.
+import { targetNames } from "../backups/parts.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField, textArea, textField } from "../lib/form.js";
 import { status } from "../lib/store.js";
@@ -17,6 +18,7 @@ function fieldView({ arg, label, type = "text", choices, value, placeholder, hel
     const options = { value: initial[arg] ?? value, placeholder, help, required };
     if (choices) return selectField(arg, label, choices.map((choice) => [choice, choice || "Automatic"]), options);
     if (type === "host") return selectField(arg, label, [["", "Automatic"], ...status().nodes.map((host) => host.name)], options);
+    if (type === "target") return selectField(arg, label, targetNames(), options);
     if (type === "checkbox") return checkField(arg, label, { help });
     if (type === "textarea") return textArea(arg, label, { ...options, rows: stdin && required ? 16 : 3 });
     return textField(arg, label, { ...options, type, autocapitalize: "off" });

@@ -34,7 +34,7 @@ def offered(tmp_path_factory):
         found[action["command"]].update([field["arg"] for field in action.get("fields", [])],
                                         [f"--{name}" for name in action.get("options", {})],
                                         ["--dry-run"] if action.get("dryRun") else [])
-    return dict(found)
+    return {command: args for command, args in found.items() if command.split()[0] in GROUPS}
 
 
 @pytest.fixture(scope="module")

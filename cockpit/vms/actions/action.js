@@ -8,7 +8,7 @@
  * @typedef {object} Field
  * @property {string} arg As in the CLI's help: a word ("NAME"), an option ("--on") or a setting ("iops=").
  * @property {string} label
- * @property {"text" | "number" | "checkbox" | "textarea" | "host" | "hidden"} [type] The caller supplies a hidden value.
+ * @property {"text" | "number" | "checkbox" | "textarea" | "host" | "target" | "hidden"} [type] The caller supplies a hidden value.
  * @property {string[]} [choices]
  * @property {string} [value]
  * @property {string} [placeholder]

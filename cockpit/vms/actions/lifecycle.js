@@ -10,19 +10,23 @@ const ON_THIS_HOST = "A path on this host.";
 /** @type {Field} */
 const NEW_NAME = { arg: "NAME", label: "New name", required: true };
 /** @type {Field} */
-const START = { arg: "--start", label: "Start the new VM", type: "checkbox" };
+export const START = { arg: "--start", label: "Start the new VM", type: "checkbox" };
 /** @type {Field} */
 const STOPPED = { arg: "--stopped", label: "Do not start the VM", type: "checkbox" };
 /** @type {Field} */
 const PRIORITY = { arg: "--priority", label: "Priority", type: "number", advanced: true, help: "Higher priorities are recovered first." };
 /** @type {Field} */
-const FORCE = { arg: "--force", label: "Go on although some hosts cannot run the VM", type: "checkbox", advanced: true };
+export const FORCE = { arg: "--force", label: "Go on although some hosts cannot run the VM", type: "checkbox", advanced: true };
 /** @type {Field} */
-const NETWORKS = { arg: "--net", label: "Networks", separator: LIST, help: "A bridge or network:NAME for each interface: br0, br1" };
+export const NETWORKS = {
+    arg: "--net", label: "Networks", separator: LIST, help: "A bridge or network:NAME for each interface: br0, br1",
+};
+/** @type {Field} */
+export const FOLDER = { arg: "--folder", label: "Folder", placeholder: "The setting vm_folder", help: "On shared storage." };
 /** @type {Field[]} */
 const NEW_VM = [
     { arg: "--network-config", label: "cloud-init network file", placeholder: "DHCP", help: ON_THIS_HOST, advanced: true },
-    { arg: "--folder", label: "Folder", placeholder: "The setting vm_folder", help: "On shared storage." },
+    FOLDER,
     FORCE,
 ];
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A VM at a glance: `vm show` and `vm explain`.
+import { backupBadge } from "../../backups/parts.js";
 import { figureCharts } from "../../lib/chart.js";
 import { h } from "../../lib/dom.js";
 import { eventList } from "../../lib/event-list.js";
@@ -32,6 +33,7 @@ function factsView({ vm, rules, statistics, reset_wall_ms: resetMs, evidence, ev
         ["Priority", vm.priority],
         ["Rules", rules.length ? commaList(ruleLinks) : "none"],
         ["Snapshots", vm.snapshots || "none"],
+        ["Backup", vm.backup && [backupBadge(vm.backup), " ", ago(vm.backup_wall_ms)]],
         ["Heartbeat", vm.guest !== "off" && vm.guest],
         ["Last reset", ago(resetMs)],
         ["Evidence", evidence && `${evidence} on ${evidenceHost}`],

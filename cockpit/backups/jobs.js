@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The table of backup jobs; adding, changing, running and removing one.
+import { act, confirmAction, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, selectField, textField } from "../lib/form.js";
+import { count, moment } from "../lib/format.js";
+import { menu } from "../lib/menu.js";
+import { may, query } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { ago, button, card, iconText, loaded } from "../lib/widgets.js";
+import { targetNames } from "./parts.js";
+
+/** @typedef {import("./types.js").Job} Job */
+
+/** @type {("last" | "daily" | "weekly" | "monthly" | "yearly")[]} */
+const PERIODS = ["last", "daily", "weekly", "monthly", "yearly"];
+const NAMES_SHOWN = 5;
+const USUAL_KEEP = { last: 0, daily: 7, weekly: 4, monthly: 0, yearly: 0 };
+
+/** With its zone, because a calendar without one would be in the zone of the host that saves it. @param {Job} job */
+function calendarOf({ schedule, keep }) {
+    return schedule.includes(keep.time_zone) ? schedule : `${schedule} ${keep.time_zone}`;
+}
+
+/** @param {import("../lib/dialog.js").Values} values @returns {import("../lib/cli.js").Command} */
+function commandOf(values) {
+    const { name, target, schedule, all, vms = "", verifyDays } = values;
+    const keep = Object.fromEntries(PERIODS.map((period) => [`keep-${period}`, values[period]]));
+    return {
+        verb: "backups job add",
+        args: all ? [name.trim()] : [name.trim(), vms.split(/[\s,]+/).filter(Boolean).join()],
+        options: { target, schedule: schedule.trim(), all: Boolean(all), ...keep, "verify-days": verifyDays },
+    };
+}
+
+/** @param {string[]} taken the names of all jobs @param {Job} [job] */
+function editJob(taken, job) {
+    const title = job ? `Edit backup job ${job.name}` : "Add backup job";
+    const all = job?.all ?? true;
+    const number = (/** @type {number} */ value) => ({ type: "number", min: 0, value: value ? String(value) : "" });
+    const help = "A calendar of systemd: 02:30, Mon..Fri 22:00, Sun 03:00 Europe/Berlin";
+    openDialog({
+        title,
+        label: job ? "Save" : "Add",
+        body: (values) => [
+            h("div.fields", {},
+                textField("name", "Name", { required: true, value: job?.name, readonly: Boolean(job) }),
+                selectField("target", "Target", targetNames(), { value: job?.target })),
+            textField("schedule", "Schedule", { required: true, value: job ? calendarOf(job) : "02:30", help }),
+            checkField("all", "All VMs, also those that are added later", { checked: all }),
+            !("name" in values ? values.all : all) && textField("vms", "VMs", { required: true, value: job?.vms.join(", ") }),
+            h("div.fields", { key: "keep" },
+                PERIODS.map((period) => textField(period, `Keep ${period}`, number((job?.keep ?? USUAL_KEEP)[period]))),
+                textField("verifyDays", "Verify every N days", number(job?.verify_days ?? 30))),
+            h("p.muted", { key: "rule" }, "A point stays if any of these numbers keeps it. If all are empty, every point stays."),
+        ],
+        submit(values) {
+            if (!job && taken.includes(values.name.trim())) throw new Error("There is a job of that name already.");
+            return submit(title, commandOf(values));
+        },
+    });
+}
+
+/** @param {Job} job */
+function jobMenu(job) {
+    const args = [job.name];
+    const remove = () => confirmAction({
+        title: `Remove backup job ${job.name}`,
+        text: "Its VMs are no longer backed up by it. Its points stay until you delete them.",
+        label: "Remove",
+        command: { verb: "backups job remove", args },
+    });
+    const run = () => act(`Run ${job.name}`, { verb: "backups job run", args }, `Job ${job.name} is due now`);
+    const complete = job.all || job.vms.length === job.vm_count;
+    return menu(`Actions for job ${job.name}`, [
+        may("backups job run") && { label: "Run now", run },
+        may("backups job add") && complete && { label: "Edit", run: () => editJob([], job) },
+        may("backups job remove") && { label: "Remove", danger: true, run: remove },
+    ]);
+}
+
+/** @param {Job} job */
+function vmsCell({ all, vms, vm_count: total }) {
+    if (all) return "all";
+    return total > 0 && total <= NAMES_SHOWN ? vms.join(", ") : count(total, "VM");
+}
+
+/** @param {Job} job */
+function nextCell({ problem, next_wall_ms: nextMs, running, waiting }) {
+    if (problem) return iconText("error", problem);
+    return [nextMs > 0 && moment(nextMs), running + waiting > 0 && h("div.muted", {}, `now: ${running} running, ${waiting} waiting`)];
+}
+
+/** @type {import("../lib/table.js").Column<Job>[]} */
+const COLUMNS = [
+    { title: "Job", cell: ({ name }) => h("strong", {}, name) },
+    { title: "VMs", cell: vmsCell },
+    { title: "Target", cell: ({ target }) => target },
+    { title: "Schedule", cell: calendarOf },
+    { title: "Keeps", cell: ({ keep }) => PERIODS.filter((p) => keep[p]).map((p) => `${p} ${keep[p]}`).join(", ") || "every point" },
+    { title: "Verifies", class: "wide-only", cell: ({ verify_days: days }) => (days ? `every ${count(days, "day")}` : "never") },
+    { title: "Last", class: "wide-only", cell: (job) => ago(job.last_wall_ms) },
+    { title: "Next", cell: nextCell },
+    { title: "Actions", class: "actions", cell: jobMenu },
+];
+
+/** @param {number} everyMs */
+export function jobsCard(everyMs) {
+    /** @type {import("../lib/store.js").Answer<{jobs: Job[]}>} */
+    const answer = query({ verb: "backups jobs" }, { everyMs });
+    const empty = "No jobs. VMs are backed up only by hand.";
+    const add = () => editJob(answer.data?.jobs.map(({ name }) => name) ?? []);
+    return card("Jobs",
+        loaded(answer, ({ jobs }) => table({ label: "Jobs", columns: COLUMNS, rows: jobs, key: ({ name }) => name, empty })),
+        may("backups job add") && button("Add job", add, "primary"));
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The points of a VM or of a target, and what can be done with each.
+import { act, confirmAction, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { textField } from "../lib/form.js";
+import { bytes, dateTime, matches } from "../lib/format.js";
+import { menu } from "../lib/menu.js";
+import { may, query } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { ago, alertBox, badge, loaded } from "../lib/widgets.js";
+import { restoreCopy, restoreForeign, restoreFormer } from "../vms/actions/backups.js";
+import { actionItem } from "../vms/perform.js";
+
+/** @typedef {import("./types.js").Point} Point */
+/** @typedef {import("../lib/table.js").Column<Point>} Column */
+
+/** Each answer reads the target. */
+const EVERY_MS = 60000;
+const MOST_ROWS = 500;
+
+/** @type {Record<string, string>} */
+const CONSISTENCY = { frozen: "file systems frozen", crash: "crash-consistent", stopped: "VM stopped" };
+
+/**
+ * With `wait`, so that the list is read again when the point has changed.
+ * @param {string} verb @param {Point} point @param {string[]} [words] @returns {import("../lib/cli.js").Command}
+ */
+function commandOf(verb, { uuid, id, target }, words = []) {
+    return { verb, args: [uuid, id, ...words], options: { target, wait: true } };
+}
+
+/** @param {Point} point */
+function pin(point) {
+    const title = `Pin point ${point.id}`;
+    openDialog({
+        title,
+        label: "Pin",
+        body: () => textField("note", "Note", { required: true, help: "Why the point stays. Retention leaves a pinned point alone." }),
+        submit: ({ note }) => submit(title, commandOf("backups pin", point, [note])),
+    });
+}
+
+/** @param {Point} point */
+function forget(point) {
+    confirmAction({
+        title: `Forget point ${point.id}`,
+        text: `The backup of ${point.vm} from ${dateTime(point.time_s * 1000)} is deleted from target ${point.target} for good.`,
+        label: "Forget",
+        command: commandOf("backups forget", point),
+    });
+}
+
+/** @param {Point} point @param {boolean} gone the cluster does not have its VM */
+function pointMenu(point, gone) {
+    const { id, uuid, target, damaged, foreign } = point;
+    const initial = { VM: uuid, POINT: id, "--target": target };
+    const unpin = () => act(`Unpin point ${id}`, commandOf("backups unpin", point));
+    return menu(`Actions for point ${id}`, [
+        !damaged && gone && actionItem(foreign ? restoreForeign : restoreFormer, undefined, initial),
+        !damaged && actionItem(restoreCopy, undefined, initial),
+        !point.pin && may("backups pin") && { label: "Pin", run: () => pin(point) },
+        point.pin && may("backups unpin") && { label: "Unpin", run: unpin },
+        !point.pin && may("backups forget") && { label: "Forget", danger: true, run: () => forget(point) },
+    ]);
+}
+
+/** @param {Point} point */
+function remarks({ damaged, pin: note, foreign, cluster }) {
+    return h("div.row", {},
+        damaged && badge("error", "damaged"),
+        note && badge("info", `pinned: ${note}`),
+        foreign && badge("neutral", `from cluster ${cluster}`));
+}
+
+/** @type {Column[]} */
+const COLUMNS = [
+    { title: "Date", sort: (point) => point.time_s, cell: ({ time_s: s }) => [dateTime(s * 1000), h("div.muted", {}, ago(s * 1000))] },
+    { title: "Size", class: "number wide-only", cell: (point) => bytes(point.bytes) },
+    { title: "Stored", class: "number", sort: (point) => point.stored_bytes, cell: (point) => bytes(point.stored_bytes) },
+    { title: "Consistency", class: "wide-only", cell: ({ consistency }) => CONSISTENCY[consistency] ?? consistency },
+    { title: "Job", cell: ({ job }) => job || "by hand" },
+    { title: "Remarks", cell: remarks },
+];
+
+/**
+ * @param {{vm?: string, target?: string, search?: string}} of `vm` is a UUID
+ * @param {(point: Point) => boolean} isGone
+ */
+export function pointsView({ vm, target, search }, isGone) {
+    /** @type {import("../lib/store.js").Answer<import("./types.js").Points>} */
+    const answer = query({ verb: "backups list", args: vm ? [vm] : [], options: { target } }, { everyMs: EVERY_MS });
+    /** @type {Column[]} */
+    const columns = [
+        { title: "Point", cell: ({ id }) => h("strong", {}, id) },
+        vm ? { title: "Target", cell: (point) => point.target } : { title: "VM", sort: (point) => point.vm, cell: (point) => point.vm },
+        ...COLUMNS,
+        { title: "Actions", class: "actions", cell: (point) => pointMenu(point, isGone(point)) },
+    ];
+    return loaded(answer, ({ points, more, unreadable }) => {
+        const rows = points.filter((p) => matches(`${p.id} ${p.vm} ${p.uuid} ${p.job} ${p.pin}`, search))
+            .sort((a, b) => b.time_s - a.time_s);
+        const empty = points.length ? "No point matches." : "No backups yet.";
+        const key = (/** @type {Point} */ point) => `${point.target} ${point.uuid} ${point.id}`;
+        return [
+            unreadable.length > 0 && alertBox("error", "The list is incomplete", unreadable.map((text) => h("p", {}, text))),
+            table({ label: "Points", columns, rows, key, limit: MOST_ROWS, empty }),
+            (more || rows.length > MOST_ROWS) && h("p.muted", {}, "Older points are left out."),
+        ];
+    });
+}

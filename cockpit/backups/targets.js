@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The table of backup targets; adding and removing one.
+import { confirmAction, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, selectField, textField } from "../lib/form.js";
+import { bytes } from "../lib/format.js";
+import { menu } from "../lib/menu.js";
+import { href } from "../lib/router.js";
+import { may } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { toast } from "../lib/toasts.js";
+import { button, card, loaded, prose } from "../lib/widgets.js";
+import { targetList } from "./parts.js";
+
+/** @typedef {import("./types.js").Target} Target */
+/** @typedef {import("../lib/dialog.js").Values} Values */
+
+const LETTERS = "23456789abcdefghijkmnpqrstuvwxyz";
+const SECRET = { type: "password", autocomplete: "new-password", required: true };
+
+/** As the CLI's. The page shows a password before any target has it, so a connection that breaks cannot lose it. */
+function newPassword() {
+    const group = () => Array.from(crypto.getRandomValues(new Uint8Array(4)), (byte) => LETTERS[byte % LETTERS.length]).join("");
+    return Array.from({ length: 7 }, group).join("-");
+}
+
+/** @param {Values} values */
+function isS3({ location = "" }) {
+    return location.trim().startsWith("s3:");
+}
+
+/** @param {Values} values @param {string} made */
+function passwordFields(values, made) {
+    const help = "It is shown only now. When the hosts are lost, nobody can read the backups without it.";
+    return [
+        selectField("source", "Encryption", [["new", "With a new password"], ["own", "With my password, or that of existing backups"]]),
+        values.source === "own" ? textField("password", "Password", SECRET) : [
+            textField("made", "New password", { value: made, readonly: true, help }),
+            checkField("stored", "I have stored the password outside the cluster"),
+        ],
+    ];
+}
+
+/** @param {Values} values @param {string} made @returns {import("../lib/cli.js").Command} */
+function commandOf(values, made) {
+    const { name, location, region, keyId, secretKey, bandwidth, parallel, force } = values;
+    const s3 = isS3(values) && { region: region.trim(), "key-id": keyId.trim(), "secret-key-file": "-" };
+    return {
+        verb: "backups target add",
+        args: [name.trim(), location.trim()],
+        options: { ...s3, "password-file": "-", bandwidth: bandwidth.trim(), parallel, force: Boolean(force) },
+        input: `${values.source === "own" ? values.password : made}\n${s3 ? `${secretKey}\n` : ""}`,
+    };
+}
+
+function addTarget() {
+    const title = "Add backup target";
+    const made = newPassword();
+    const help = "A folder that all hosts share, the name of a storage, or s3:https://HOST/BUCKET.";
+    openDialog({
+        title,
+        label: "Add",
+        body: (values) => [
+            textField("name", "Name", { required: true }),
+            textField("location", "Location", { required: true, help }),
+            isS3(values) && h("div.fields", { key: "s3" },
+                textField("keyId", "Access key", { required: true }),
+                textField("secretKey", "Secret key", SECRET),
+                textField("region", "Region", { placeholder: "us-east-1" })),
+            passwordFields(values, made),
+            h("details", { key: "more" }, h("summary", {}, "More settings"), h("div.fields", {},
+                textField("bandwidth", "Bandwidth", { placeholder: "No limit", help: "Bytes a second for each backup: 50M" }),
+                textField("parallel", "Backups at a time", { type: "number", min: 1, placeholder: "2" }),
+                checkField("force", "Go on although some hosts cannot use the target"))),
+        ],
+        ready: (values) => values.source === "own" || Boolean(values.stored),
+        async submit(values) {
+            const { storage_warning: warning } = await submit(title, commandOf(values, made));
+            if (warning) toast("warning", title, prose(warning));
+        },
+    });
+}
+
+/** @param {Target} target */
+function removeTarget({ name, location }) {
+    confirmAction({
+        title: `Remove backup target ${name}`,
+        text: `The cluster forgets its password. The backups in ${location} stay, but are of no use unless you have that password.`,
+        label: "Remove",
+        typed: name,
+        command: { verb: "backups target remove", args: [name], options: { yes: true } },
+    });
+}
+
+/** @type {import("../lib/table.js").Column<Target>[]} */
+const COLUMNS = [
+    { title: "Target", cell: ({ name }) => h("strong", {}, h("a", { href: href(["backups", name]) }, name)) },
+    { title: "Location", cell: ({ location }) => location },
+    { title: "Bandwidth", class: "number wide-only", cell: ({ bytes_per_s: limit }) => (limit ? `${bytes(limit)}/s` : "no limit") },
+    { title: "Running", class: "number", cell: ({ running, parallel }) => `${running} of ${parallel}` },
+    { title: "Jobs", cell: ({ jobs }) => jobs.join(", ") },
+    {
+        title: "Actions",
+        class: "actions",
+        cell: (target) => menu(`Actions for target ${target.name}`,
+            [may("backups target remove") && { label: "Remove", danger: true, run: () => removeTarget(target) }]),
+    },
+];
+
+export function targetsCard() {
+    const empty = "No VM is backed up, because the cluster has no target.";
+    return card("Targets",
+        loaded(targetList(), ({ targets }) => table({ label: "Targets", columns: COLUMNS, rows: targets, key: ({ name }) => name, empty })),
+        may("backups target add") && button("Add target", addTarget, "primary"));
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The state of a VM's backups, and its points.
+import { activity, backupBadge } from "../../backups/parts.js";
+import { pointsView } from "../../backups/points.js";
+import { h } from "../../lib/dom.js";
+import { href } from "../../lib/router.js";
+import { ago, badge, card, empty, facts, prose } from "../../lib/widgets.js";
+import { backUp, verify } from "../actions/backups.js";
+import { actionButton } from "../perform.js";
+
+/** @param {import("../types.js").Details} details */
+export function backupsTab({ vm, backup }) {
+    const pageLink = (/** @type {string} */ text) => h("a", { href: href(["backups"]) }, text);
+    if (!backup) return card("Backups", empty("The cluster has no backup target. ", pageLink("Add one")));
+    const verifiedMs = Math.max(0, ...backup.targets.map((record) => record.verified_wall_ms));
+    return [
+        card("Backups", facts([
+            ["State", [backupBadge(backup.state), " ", prose(backup.text)]],
+            ["Last good backup", ago(backup.good_wall_ms) || "never"],
+            ["Last verification", ago(verifiedMs) || "never"],
+            ["Jobs", backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job")],
+            ["Now", activity(backup)],
+        ]), [actionButton(verify, vm), actionButton(backUp, vm, {}, "primary")]),
+        card("Points", pointsView({ vm: vm.uuid }, () => false)),
+    ];
+}
