@@ -132,6 +132,24 @@ Hv__Command *backup_device(const struct node *n, const struct fence_device *d)
 	return cmd;
 }
 
+Hv__Command *backup_of_target(const struct backup_target *t)
+{
+	Hv__Command *cmd = message_new(&hv__command__descriptor);
+
+	cmd->body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
+	cmd->backup_target_add = backup_target_command(t);
+	return cmd;
+}
+
+Hv__Command *backup_of_job(const struct cluster *c, const struct backup_job *job)
+{
+	Hv__Command *cmd = message_new(&hv__command__descriptor);
+
+	cmd->body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
+	cmd->backup_job_add = backup_job_command(c, job);
+	return cmd;
+}
+
 static Hv__Command *add_command(Hv__Backup *b, Hv__Command__BodyCase kind)
 {
 	APPEND(b, commands, command_new(kind));
@@ -221,6 +239,10 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 			APPEND(b, commands, backup_vm(cluster_vm_at(c, i)));
 	for (size_t i = 0; i < cluster_rule_count(c); i++)
 		APPEND(b, commands, backup_rule(c, cluster_rule_at(c, i)));
+	for (size_t i = 0; i < cluster_backup_target_count(c); i++)
+		APPEND(b, commands, backup_of_target(cluster_backup_target_at(c, i)));
+	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
+		APPEND(b, commands, backup_of_job(c, cluster_backup_job_at(c, i)));
 	add_starts(b, c);
 	return b;
 }

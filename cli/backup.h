@@ -7,6 +7,7 @@
 
 #include "proto/backup.pb-c.h"
 #include "resource/brain.h"
+#include "resource/state/backup.h"
 
 Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_t now_wall_ms);
 size_t backup_count(const Hv__Backup *b, Hv__Command__BodyCase kind);
@@ -18,5 +19,7 @@ Hv__Command *backup_vm(const struct vm *vm);
 Hv__Command *backup_rule(const struct cluster *c, const struct rule *r);
 Hv__Command *backup_storage(const struct storage *s);
 Hv__Command *backup_device(const struct node *n, const struct fence_device *d);
+Hv__Command *backup_of_target(const struct backup_target *t);
+Hv__Command *backup_of_job(const struct cluster *c, const struct backup_job *job);
 
 #endif

@@ -129,6 +129,10 @@ static bool is_restorable(Hv__Command *cmd)
 		return false;
 	return kind == HV__COMMAND__BODY_SETTING_SET || kind == HV__COMMAND__BODY_RULE_ADD ||
 	       kind == HV__COMMAND__BODY_STORAGE_ADD ||
+	       (kind == HV__COMMAND__BODY_BACKUP_TARGET_ADD && cmd->backup_target_add->target &&
+		hv_name_valid(cmd->backup_target_add->target->name)) ||
+	       (kind == HV__COMMAND__BODY_BACKUP_JOB_ADD &&
+		hv_name_valid(cmd->backup_job_add->name)) ||
 	       (kind == HV__COMMAND__BODY_FENCE_LEVEL && cmd->fence_level->seen) ||
 	       (kind == HV__COMMAND__BODY_FENCE_ADD && cmd->fence_add->n_map <= 1) ||
 	       (kind == HV__COMMAND__BODY_VM_ADD && cmd->vm_add->restored &&

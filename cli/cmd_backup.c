@@ -36,11 +36,14 @@ static void show_backup(struct cli *cli, const Hv__Backup *b, bool stale)
 	int rules = (int)backup_count(b, HV__COMMAND__BODY_RULE_ADD);
 	int settings = (int)backup_count(b, HV__COMMAND__BODY_SETTING_SET);
 	int devices = (int)backup_count(b, HV__COMMAND__BODY_FENCE_ADD);
+	int targets = (int)backup_count(b, HV__COMMAND__BODY_BACKUP_TARGET_ADD);
+	int jobs = (int)backup_count(b, HV__COMMAND__BODY_BACKUP_JOB_ADD);
 
 	if (cli->options.json) {
 		json_t *object =
-		    json_pack("{s:i,s:i,s:i,s:i,s:b}", "vms", vms, "rules", rules, "settings",
-			      settings, "fence_devices", devices, "stale", stale);
+		    json_pack("{s:i,s:i,s:i,s:i,s:i,s:i,s:b}", "vms", vms, "rules", rules,
+			      "settings", settings, "fence_devices", devices, "backup_targets",
+			      targets, "backup_jobs", jobs, "stale", stale);
 
 		json_dumpf(object, cli->out.file, JSON_INDENT(2));
 		fputc('\n', cli->out.file);
@@ -51,6 +54,9 @@ static void show_backup(struct cli *cli, const Hv__Backup *b, bool stale)
 	    &cli->out, PLAIN,
 	    "Cluster %s is saved in %s (VMs: %d, rules: %d, settings: %d, fence devices: %d).\n",
 	    b->cluster, cli->args[0], vms, rules, settings, devices);
+	if (targets)
+		out_printf(&cli->out, PLAIN, "It also has backup targets (%d) and jobs (%d).\n",
+			   targets, jobs);
 	out_printf(&cli->out, PLAIN,
 		   "The file holds passwords, and no VM disks. Keep a copy outside the cluster.\n");
 }

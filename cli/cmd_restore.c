@@ -67,13 +67,19 @@ static enum hv_rc check_cluster(struct cli *cli, const Hv__Backup *b, const stru
 	return HV_OK;
 }
 
-static bool brings_vms(const struct restore_plan *plan)
+static bool brings(const struct restore_plan *plan, Hv__Command__BodyCase kind)
 {
 	for (size_t i = 0; i < plan->n_steps; i++)
 		if (plan->steps[i].action == RESTORE_ADD &&
-		    plan->steps[i].command->body_case == HV__COMMAND__BODY_VM_ADD)
+		    plan->steps[i].command->body_case == kind)
 			return true;
-	return restore_plan_count(plan, RESTORE_START) > 0;
+	return false;
+}
+
+static bool brings_vms(const struct restore_plan *plan)
+{
+	return brings(plan, HV__COMMAND__BODY_VM_ADD) ||
+	       restore_plan_count(plan, RESTORE_START) > 0;
 }
 
 /* Also without --start, because any operator can start a VM that the cluster has. */
@@ -243,13 +249,14 @@ enum hv_rc cmd_restore(struct cli *cli)
 	restore_plan_init(&plan, b, now.c, &options);
 	if (!cli->options.json)
 		show_plan(cli, b, &plan);
-	if (brings_vms(&plan)) {
+	if (brings_vms(&plan))
 		cli_note(
 		    cli,
 		    "disks that were moved, merged or attached after the backup are not detected: "
 		    "if in doubt, read 'hvcluster vm show VM --xml' before a VM starts");
+	/* With its target the cluster takes the former one's points, and so its VMs, for its own. */
+	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
 		rc = check_old_hosts(cli, b, now.c);
-	}
 	if (rc == HV_OK && !cli->options.dry_run)
 		rc = carry_out(cli, &plan);
 	if (rc == HV_OK && cli->options.json)

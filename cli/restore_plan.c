@@ -2,6 +2,7 @@
 #include "cli/restore_plan.h"
 
 #include "cli/cli.h"
+#include "proto/message.h"
 #include "resource/placement/rule.h"
 
 #include <jansson.h>
@@ -15,6 +16,7 @@ struct planner {
 	/* Sets of VM names. */
 	json_t *restored;   /* added by this restore, or by an earlier one and not run since */
 	json_t *lacks_rule; /* in a rule that is skipped */
+	json_t *targets;    /* the name that each backup target will have, by its saved name */
 };
 
 static void set_put(json_t *set, const char *name)
@@ -285,12 +287,107 @@ static void plan_start(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
 }
 
+/* ---- targets and jobs for the backups of VMs */
+
+static const struct backup_target *target_at(const struct cluster *c, const char *location)
+{
+	for (size_t i = 0; i < cluster_backup_target_count(c); i++)
+		if (strcmp(cluster_backup_target_at(c, i)->location, location) == 0)
+			return cluster_backup_target_at(c, i);
+	return NULL;
+}
+
+static void plan_target(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__BackupTarget *saved = cmd->backup_target_add->target;
+	const struct backup_target *named = cluster_backup_target(p->c, saved->name);
+	const struct backup_target *there = target_at(p->c, saved->location);
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("backup target %s", saved->name));
+
+	if (there && there != named)
+		decide(step, RESTORE_KEEP, "is called %s now", there->name);
+	else if (named)
+		compare(step, backup_of_target(named));
+	else
+		decide(step, RESTORE_ADD, "%s", saved->location);
+	json_object_set_new(p->targets, saved->name,
+			    json_string(there ? there->name : saved->name));
+}
+
+static bool job_names(const Hv__BackupJobAdd *job, const char *vm)
+{
+	return list_has((const char *const *)job->vms, job->n_vms, vm);
+}
+
+/* 'vm remove' takes a VM out of its jobs: it returns to the job as that is now. */
+static void plan_present_job(struct planner *p, struct restore_step *step,
+			     const struct backup_job *j)
+{
+	Hv__Command *present = backup_of_job(p->c, j);
+	Hv__BackupJobAdd *saved = step->command->backup_job_add, *job = present->backup_job_add;
+	size_t before = job->n_vms;
+
+	job->vms = hv_xrealloc(job->vms, job->n_vms + saved->n_vms + 1, sizeof(char *));
+	for (size_t i = 0; i < saved->n_vms && !job->all; i++)
+		if (json_object_get(p->restored, saved->vms[i]) && !job_names(job, saved->vms[i]))
+			job->vms[job->n_vms++] = hv_xstrdup(saved->vms[i]);
+	if (job->n_vms == before) {
+		compare(step, present);
+		return;
+	}
+	step->command->backup_job_add = job;
+	present->backup_job_add = saved;
+	hv__command__free_unpacked(present, NULL);
+	decide(step, RESTORE_ADD, "exists, and gets its restored VMs back");
+}
+
+static void plan_missing_job(struct planner *p, struct restore_step *step)
+{
+	Hv__BackupJobAdd *job = step->command->backup_job_add;
+	const char *target = json_string_value(json_object_get(p->targets, job->target));
+	size_t kept = 0;
+
+	if (!target) {
+		decide(step, RESTORE_SKIP, "its target is not restored");
+		return;
+	}
+	message_set(&job->target, target);
+	for (size_t i = 0; i < job->n_vms; i++) {
+		if (json_object_get(p->restored, job->vms[i]) ||
+		    cluster_vm_by_name(p->c, job->vms[i]))
+			job->vms[kept++] = job->vms[i];
+		else
+			free(job->vms[i]);
+	}
+	decide(step, RESTORE_ADD, "%s%s", job->schedule,
+	       kept < job->n_vms ? ", without the VMs that are not restored" : "");
+	job->n_vms = kept;
+}
+
+static void plan_job(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__BackupJobAdd *saved = cmd->backup_job_add;
+	const struct backup_job *j = cluster_backup_job(p->c, saved->name);
+	bool selected = !p->options->n_vms;
+	struct restore_step *step;
+
+	for (size_t i = 0; j && i < saved->n_vms; i++)
+		selected = selected || is_selected(p, saved->vms[i]);
+	if (!selected)
+		return;
+	step = step_new(p, cmd, hv_xasprintf("backup job %s", saved->name));
+	if (j)
+		plan_present_job(p, step, j);
+	else
+		plan_missing_job(p, step);
+}
+
 /* ---- the plan */
 
 void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct cluster *c,
 		       const struct restore_options *options)
 {
-	struct planner p = {ret, b, c, options, json_object(), json_object()};
+	struct planner p = {ret, b, c, options, json_object(), json_object(), json_object()};
 	bool all = options->n_vms == 0;
 	Hv__Command *survive = NULL;
 
@@ -314,6 +411,10 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			plan_vm(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_RULE_ADD)
 			plan_rule(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_BACKUP_TARGET_ADD && all)
+			plan_target(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_BACKUP_JOB_ADD)
+			plan_job(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_VM_START && options->start)
 			plan_start(&p, cmd);
 	}
@@ -321,6 +422,7 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 		plan_setting(&p, survive);
 	json_decref(p.restored);
 	json_decref(p.lacks_rule);
+	json_decref(p.targets);
 }
 
 void restore_plan_done(struct restore_plan *plan)
