@@ -74,6 +74,7 @@ Hv__FirmwareState *firmware_latest(const char *xml, const char *state_dir);
 
 /* ---- firmware_carry.c: clone, export and import have each part as a plain file */
 void firmware_list(xmlDocPtr doc, Hv__VmFiles *files);
+const char *firmware_file_name(Hv__FirmwarePart__Kind kind);
 bool firmware_is_file(const Hv__NewFile *file);
 /* Writes a part of this VM to `path`. False: nothing was written. */
 bool firmware_extract(const Hv__FirmwareState *state, const Hv__NewFile *file, const char *path);

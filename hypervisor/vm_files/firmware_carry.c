@@ -19,6 +19,11 @@ void firmware_list(xmlDocPtr doc, Hv__VmFiles *files)
 	}
 }
 
+const char *firmware_file_name(Hv__FirmwarePart__Kind kind)
+{
+	return names[kind];
+}
+
 bool firmware_is_file(const Hv__NewFile *file)
 {
 	return file->kind == HV__NEW_FILE__KIND__NVRAM || file->kind == HV__NEW_FILE__KIND__TPM;

@@ -111,16 +111,20 @@ static void name_plan(Hv__VmPlan *plan, xmlDocPtr doc, const char *parent)
 		     HV_PATH_MAX);
 }
 
-Hv__VmPlan *plan_make(const Hv__VmSpec *spec)
+Hv__VmPlan *plan_new(const Hv__VmSpec *spec)
 {
 	Hv__VmPlan *plan = MESSAGE_NEW(vm_plan);
-	_cleanup_free_ char *generation = random_uuid();
-	_cleanup_doc_ xmlDocPtr doc = NULL;
 
 	plan->files = MESSAGE_NEW(vm_files);
 	plan->files->keeps_identity = !*spec->name;
 	plan->files->network_config = hv_xstrdup(spec->network_config);
-	doc = portable_of(spec, plan->files);
+	return plan;
+}
+
+void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
+{
+	_cleanup_free_ char *generation = random_uuid();
+
 	if (*spec->network_config && !files_count(plan->files, HV__NEW_FILE__KIND__SEED))
 		fail(HV_BAD_INPUT, "--network-config needs a VM that was created with cloud-init");
 	connect_interfaces(doc, spec);
@@ -133,5 +137,13 @@ Hv__VmPlan *plan_make(const Hv__VmSpec *spec)
 	name_plan(plan, doc, spec->parent_folder);
 	place_files(doc, plan->files->folder);
 	plan->xml = xml_text(doc);
+}
+
+Hv__VmPlan *plan_make(const Hv__VmSpec *spec)
+{
+	Hv__VmPlan *plan = plan_new(spec);
+	_cleanup_doc_ xmlDocPtr doc = portable_of(spec, plan->files);
+
+	plan_place(plan, doc, spec);
 	return plan;
 }

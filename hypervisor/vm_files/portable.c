@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static void set_source(xmlNodePtr disk, const char *name, const char *format)
+void portable_set_source(xmlNodePtr disk, const char *name, const char *format)
 {
 	xmlNodePtr driver = tree_ensure(disk, "driver"), source;
 
@@ -45,7 +45,7 @@ static void copy_disk(xmlNodePtr disk, Hv__VmFiles *files)
 	files_add(files, HV__NEW_FILE__KIND__DISK, name, path)->source_format =
 	    hv_xstrdup(*format ? format : "raw");
 	tree_drop_all(disk, "shareable"); /* libvirt shares only raw disks */
-	set_source(disk, name, "qcow2");
+	portable_set_source(disk, name, "qcow2");
 }
 
 static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
@@ -54,9 +54,9 @@ static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
 
 	if (seed_belongs_to(path, xml_content(tree_section(disk->doc, "uuid")))) {
 		files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, path);
-		set_source(disk, SEED_NAME, "raw");
+		portable_set_source(disk, SEED_NAME, "raw");
 	} else if (device_is_drive(disk) && for_export) {
-		set_source(disk, NULL, "raw");
+		portable_set_source(disk, NULL, "raw");
 	} else if (for_export || disk_is_own(disk)) {
 		copy_disk(disk, files);
 	}
@@ -111,15 +111,10 @@ static void detach_interface(xmlNodePtr interface)
 	xmlUnsetProp(tree_child(interface, "source"), BAD_CAST "portid");
 }
 
-xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
+void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *files)
 {
-	xmlDocPtr doc = xml_read(xml);
-	xmlNodePtr root = xmlDocGetRootElement(doc), devices = tree_child(root, "devices");
-
-	for (xmlNodePtr n = xmlFirstElementChild(devices); n; n = xmlNextElementSibling(n)) {
-		if (tree_is_element(n, "disk"))
-			take_disk(n, for_export, files);
-		else if (tree_is_element(n, "interface"))
+	TREE_EACH (n, detach ? tree_section(doc, "devices") : NULL) {
+		if (tree_is_element(n, "interface"))
 			detach_interface(n);
 		else if (tree_is_element(n, "graphics"))
 			detach_graphics(n);
@@ -130,7 +125,17 @@ xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
 	name_nvram(doc, xml);
 	take_nvram(doc, files);
 	firmware_list(doc, files);
-	xmlUnsetProp(root, BAD_CAST "id");
+	xmlUnsetProp(xmlDocGetRootElement(doc), BAD_CAST "id");
+}
+
+xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
+{
+	xmlDocPtr doc = xml_read(xml);
+	xmlNodePtr root = xmlDocGetRootElement(doc), devices = tree_child(root, "devices");
+
+	TREE_NAMED (disk, devices, "disk")
+		take_disk(disk, for_export, files);
+	portable_finish(doc, xml, true, files);
 	if (for_export) {
 		tree_drop_all(root, "seclabel");
 		tree_drop_all(root, "resource");
@@ -147,13 +152,13 @@ void portable_list(xmlDocPtr doc, Hv__VmFiles *files)
 		_cleanup_free_ char *name = disk_file_name(disk);
 
 		if (!source) {
-			set_source(disk, NULL, "raw");
+			portable_set_source(disk, NULL, "raw");
 		} else if (tree_is(source, NULL, "file", SEED_NAME)) {
 			files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, "");
-			set_source(disk, SEED_NAME, "raw");
+			portable_set_source(disk, SEED_NAME, "raw");
 		} else if (tree_is(source, NULL, "file", name)) {
 			files_add(files, HV__NEW_FILE__KIND__DISK, name, "");
-			set_source(disk, name, "qcow2");
+			portable_set_source(disk, name, "qcow2");
 		} else {
 			fail(HV_BAD_INPUT,
 			     "a disk of the VM is outside the archive: its source must be %s",

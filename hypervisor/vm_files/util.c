@@ -14,25 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-void fail(enum hv_rc rc, const char *fmt, ...)
-{
-	va_list ap;
-	char *text;
-
-	va_start(ap, fmt);
-	text = hv_xvasprintf(fmt, ap);
-	va_end(ap);
-	for (char *c = text; *c; c++) /* messages quote untrusted archives */
-		if (*c < ' ' || *c > '~')
-			*c = '?';
-	fail_exit(rc, text);
-}
-
-void fail_errno(const char *verb, const char *path)
-{
-	fail(HV_IO, "cannot %s %s: %s", verb, path, strerror(errno));
-}
-
 static size_t part_index, part_count = 1;
 
 void progress_part(size_t index, size_t count)

@@ -8,6 +8,7 @@
 #define HV_HYPERVISOR_VM_FILES_UTIL_H
 
 #include "hypervisor/disk/program.h"
+#include "proto/fail.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
 
@@ -15,13 +16,6 @@
 
 #define NVRAM_NAME "nvram.fd"
 #define FILES_MAX 64 /* of one VM */
-
-/* Prints the message; the exit status is `rc`. */
-_noreturn_ void fail(enum hv_rc rc, const char *fmt, ...) _printf_(2, 3);
-/* The end of fail(), with the cleaned message. In main.c; a fuzzer has its own. */
-_noreturn_ void fail_exit(enum hv_rc rc, const char *text);
-/* Fails with "cannot VERB PATH" and errno. */
-_noreturn_ void fail_errno(const char *verb, const char *path);
 
 /* The work has `count` parts of equal weight, and part `index` begins. */
 void progress_part(size_t index, size_t count);

@@ -21,9 +21,15 @@ const char *xml_nvram(xmlDocPtr doc);
 xmlDocPtr template_make(const Hv__VmSpec *spec, Hv__VmFiles *files);
 /* An export also takes shared disks along, and ejects media. */
 xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files);
+/* Its two halves, for a restore: a disk gets a file of the VM; the rest is done, for a copy with `detach`. */
+void portable_set_source(xmlNodePtr disk, const char *name, const char *format);
+void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *files);
 /* Lists the files that an archive's definition names. */
 void portable_list(xmlDocPtr doc, Hv__VmFiles *files);
 Hv__VmPlan *plan_make(const Hv__VmSpec *spec);
+/* The same in two steps, between which the caller makes a portable definition and lists its files. */
+Hv__VmPlan *plan_new(const Hv__VmSpec *spec);
+void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec);
 
 /* ---- untrusted.c */
 /* Refuses a portable definition that gives the guest files, devices or sockets of the host. */
