@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * disk.h - a disk in a repository: stores it from a server of NBD, and writes it back to one.
+ *
+ * A disk is cut into *chunks* of one size. SEGMENT_CHUNKS of them are a *segment*, which is a file in
+ * a folder of its own, so that a changed chunk costs a small tree. A BasisDisk has each segment's
+ * tree, and says which chunks are still *unread*; what the trees say of those does not count.
+ */
+#ifndef HV_BACKUP_DISK_H
+#define HV_BACKUP_DISK_H
+
+#include "backup/nbd.h"
+#include "backup/repo/dir.h"
+
+#define SEGMENT_CHUNKS 256
+#define CHUNK_MIN 512
+#define CHUNK_MAX (4U << 20)
+#define DISK_MAX (1ULL << 46)
+#define DISK_CHUNKS_MAX (1U << 26)
+
+/* ---- disk.c */
+/* `chunk_bytes` 0: as suits the size. All is unread. */
+Hv__BasisDisk *disk_new(const char *name, uint64_t bytes, uint32_t chunk_bytes);
+/* Are size, chunks, segments and bits in agreement? */
+bool disk_valid(const Hv__BasisDisk *d);
+uint64_t disk_chunks(const Hv__BasisDisk *d);
+size_t disk_segments(const Hv__BasisDisk *d);
+uint64_t disk_unread_bytes(const Hv__BasisDisk *d);
+/* Takes over what `former` has read and the repository still has. The disk may have grown. */
+void disk_inherit(struct repo *r, Hv__BasisDisk *d, const Hv__BasisDisk *former);
+
+/* The folder of a disk that is read to its end. */
+struct id disk_store_tree(struct packer *trees, const Hv__BasisDisk *d);
+/* The reverse, into a new disk. False: something is missing or damaged. */
+bool disk_load_tree(struct repo *r, Hv__BasisDisk *d, const struct id *tree);
+
+struct segment {
+	uint64_t first; /* chunk */
+	size_t count;
+	uint64_t bytes;
+	struct id chunks[SEGMENT_CHUNKS];
+};
+/* False: its tree is missing or damaged, and `chunks` are zeros. Any thread. */
+bool segment_load(struct repo *r, const Hv__BasisDisk *d, size_t number, struct segment *ret);
+void segment_store(struct packer *trees, Hv__BasisDisk *d, const struct segment *s);
+/* The last chunk may be short. */
+size_t chunk_length(const Hv__BasisDisk *d, uint64_t chunk);
+
+/* Runs `work` on NBD_LINKS threads, each with its number, and waits for them. */
+void disk_work(void (*work)(void *user, size_t link), void *user);
+
+/* ---- disk_store.c */
+struct disk_writer {
+	struct repo *repo;
+	struct packer
+	    data[NBD_LINKS]; /* one for each thread, so that a segment's chunks stay together */
+	struct packer trees;
+	_Atomic uint64_t read_bytes;
+};
+void disk_writer_init(struct disk_writer *w, struct repo *r);
+/* Afterwards all is durable and can be read. */
+void disk_writer_flush(struct disk_writer *w);
+/*
+ * Stores unread chunks, from segment *cursor to the disk's end or until `deadline_us` (0: none).
+ * Moves the cursor. Flush before a segment's next turn.
+ */
+void disk_store(struct disk_writer *w, Hv__BasisDisk *d, struct nbd *from, size_t *cursor,
+		uint64_t deadline_us);
+
+/* ---- disk_restore.c */
+/* `to` must read as zeros. Fails if a chunk is missing or damaged. */
+void disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to);
+
+#endif

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes a disk of a point back. Each thread takes one segment after the other. */
+#include "backup/disk.h"
+
+#include "proto/fail.h"
+
+#define RUN_MAX (4U << 20) /* of a pack, in one request */
+
+struct pass {
+	struct repo *repo;
+	const Hv__BasisDisk *disk;
+	struct nbd *to;
+	struct id zeros;
+	atomic_size_t next;
+};
+
+static _noreturn_ void fail_damaged(const struct pass *p, uint64_t chunk)
+{
+	fail(HV_CORRUPT,
+	     "the point is damaged in disk %s at byte %llu: 'hvcluster backups verify' tells which "
+	     "points are whole",
+	     p->disk->name, (unsigned long long)chunk * p->disk->chunk_bytes);
+}
+
+/* Finds the chunks from `first` on that lie behind each other in one pack. Returns their number. */
+static size_t find_run(struct pass *p, const struct segment *s, size_t first, struct blob *ret,
+		       struct id *ret_pack)
+{
+	size_t count = 1;
+	struct id pack;
+
+	if (!index_get(p->repo->index, &s->chunks[first], false, ret, ret_pack))
+		fail_damaged(p, s->first + first);
+	for (; first + count < s->count; count++) {
+		struct blob *b = &ret[count];
+
+		if (!index_get(p->repo->index, &s->chunks[first + count], false, b, &pack) ||
+		    b->pack != ret->pack || b->offset != b[-1].offset + b[-1].length ||
+		    b->offset - ret->offset > RUN_MAX)
+			break;
+	}
+	return count;
+}
+
+static size_t restore_run(struct pass *p, size_t link, const struct segment *s, size_t first)
+{
+	struct blob run[SEGMENT_CHUNKS];
+	struct id pack, found;
+	size_t count = find_run(p, s, first, run, &pack);
+	size_t len = run[count - 1].offset + run[count - 1].length - run->offset;
+	_cleanup_bytes_ struct bytes boxes = pack_read(p->repo, &pack, run->offset, len);
+
+	for (size_t i = 0; i < count; i++) {
+		uint64_t chunk = s->first + first + i;
+		_cleanup_bytes_ struct bytes plain = {0};
+
+		if (boxes.len == len)
+			plain = blob_open(p->repo, &run[i],
+					  boxes.data + (run[i].offset - run->offset), &found);
+		if (!plain.data || !id_equal(&found, &s->chunks[first + i]) ||
+		    plain.len != chunk_length(p->disk, chunk))
+			fail_damaged(p, chunk);
+		nbd_write(p->to, link, plain.data, plain.len, chunk * p->disk->chunk_bytes);
+	}
+	return count;
+}
+
+static void restore_segments(void *user, size_t link)
+{
+	struct pass *p = user;
+	struct segment s;
+
+	for (size_t number; (number = p->next++) < disk_segments(p->disk);) {
+		if (!segment_load(p->repo, p->disk, number, &s))
+			fail_damaged(p, s.first);
+		for (size_t i = 0; i < s.count;)
+			i += id_equal(&s.chunks[i], &p->zeros) ? 1 : restore_run(p, link, &s, i);
+		activity.done += s.bytes;
+	}
+}
+
+void disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to)
+{
+	_cleanup_free_ uint8_t *zeros = hv_xcalloc(d->chunk_bytes, 1);
+	struct pass p = {.repo = r, .disk = d, .to = to, .zeros = id_of(zeros, d->chunk_bytes)};
+
+	hv_assert(to->bytes >= d->bytes);
+	disk_work(restore_segments, &p);
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads a disk's unread chunks into the repository. Each thread takes one segment after the other. */
+#include "backup/disk.h"
+
+#include "proto/clock.h"
+#include "proto/fail.h"
+
+#include <string.h>
+
+struct pass {
+	struct disk_writer *writer;
+	Hv__BasisDisk *disk;
+	struct nbd *from;
+	uint64_t deadline_us;
+	struct id zeros;      /* a whole chunk of them */
+	pthread_mutex_t lock; /* of the writer's `trees`, and of these: */
+	size_t next, unfinished;
+};
+
+void disk_writer_init(struct disk_writer *w, struct repo *r)
+{
+	*w = (struct disk_writer){.repo = r, .trees = {.repo = r, .tree = true}};
+	for (size_t i = 0; i < NBD_LINKS; i++)
+		w->data[i].repo = r;
+}
+
+static void flush_data(void *user, size_t link)
+{
+	packer_done(&((struct disk_writer *)user)->data[link]);
+}
+
+void disk_writer_flush(struct disk_writer *w)
+{
+	disk_work(flush_data, w);
+	packer_done(&w->trees);
+	index_save(w->repo);
+}
+
+static bool is_late(const struct pass *p)
+{
+	return p->deadline_us && mono_us() >= p->deadline_us;
+}
+
+static struct id store_chunk(struct pass *p, size_t link, uint64_t chunk, bool has_data,
+			     uint8_t *buffer)
+{
+	size_t len = chunk_length(p->disk, chunk);
+	bool whole = len == p->disk->chunk_bytes;
+
+	if (has_data) {
+		nbd_read(p->from, link, buffer, len, chunk * p->disk->chunk_bytes);
+		p->writer->read_bytes += len;
+	} else if (!whole) {
+		memset(buffer, 0, len);
+	}
+	activity.done += len;
+	if (whole && (!has_data || (!*buffer && memcmp(buffer, buffer + 1, len - 1) == 0)))
+		return p->zeros;
+	return packer_add(&p->writer->data[link], buffer, len);
+}
+
+static bool has_unread(const Hv__BasisDisk *d, size_t number)
+{
+	size_t first = number * (SEGMENT_CHUNKS / 8);
+
+	for (size_t i = first; i < first + SEGMENT_CHUNKS / 8 && i < d->unread.len; i++)
+		if (d->unread.data[i])
+			return true;
+	return false;
+}
+
+static void store_segment(struct pass *p, size_t link, size_t number, uint8_t *buffer)
+{
+	uint8_t data[SEGMENT_CHUNKS / 8] = {0};
+	Hv__BasisDisk *d = p->disk;
+	struct segment s;
+	bool known = segment_load(p->writer->repo, d, number, &s), begun = false;
+
+	nbd_find_data(p->from, link, s.first * d->chunk_bytes, s.bytes, d->chunk_bytes, data);
+	for (size_t i = 0; i < s.count; i++) {
+		bool unread = !known || bit_get(d->unread.data, s.first + i);
+
+		/* Each turn gets at least one chunk further. */
+		if (unread && !(begun && is_late(p))) {
+			s.chunks[i] = store_chunk(p, link, s.first + i, bit_get(data, i), buffer);
+			unread = false;
+			begun = true;
+		}
+		if (unread)
+			s.chunks[i] = p->zeros;
+		bit_put(d->unread.data, s.first + i, unread);
+	}
+	pthread_mutex_lock(&p->lock);
+	segment_store(&p->writer->trees, d, &s);
+	if (has_unread(d, number) && number < p->unfinished)
+		p->unfinished = number;
+	pthread_mutex_unlock(&p->lock);
+}
+
+static void store_segments(void *user, size_t link)
+{
+	struct pass *p = user;
+	_cleanup_free_ uint8_t *buffer = hv_xcalloc(p->disk->chunk_bytes, 1);
+	size_t count = disk_segments(p->disk), number;
+
+	do {
+		pthread_mutex_lock(&p->lock);
+		while (p->next < count && !has_unread(p->disk, p->next))
+			p->next++;
+		number = p->next < count ? p->next++ : count;
+		pthread_mutex_unlock(&p->lock);
+		if (number < count)
+			store_segment(p, link, number, buffer);
+	} while (number < count && !is_late(p));
+}
+
+void disk_store(struct disk_writer *w, Hv__BasisDisk *d, struct nbd *from, size_t *cursor,
+		uint64_t deadline_us)
+{
+	_cleanup_free_ uint8_t *zeros = hv_xcalloc(d->chunk_bytes, 1);
+	struct pass p = {.writer = w,
+			 .disk = d,
+			 .from = from,
+			 .deadline_us = deadline_us,
+			 .zeros = packer_add(&w->data[0], zeros, d->chunk_bytes),
+			 .lock = PTHREAD_MUTEX_INITIALIZER,
+			 .next = *cursor,
+			 .unfinished = SIZE_MAX};
+
+	if (from->bytes != d->bytes)
+		fail(HV_TRY_AGAIN, "disk %s has changed its size", d->name);
+	disk_work(store_segments, &p);
+	*cursor = p.unfinished < p.next ? p.unfinished : p.next;
+}

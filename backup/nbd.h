@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * nbd.h - a disk that QEMU or qemu-nbd serves on a Unix socket.
+ *
+ * Errors end the program (proto/fail.h): with HV_TRY_AGAIN if the server has gone, else with HV_IO.
+ */
+#ifndef HV_BACKUP_NBD_H
+#define HV_BACKUP_NBD_H
+
+#include "proto/base.h"
+
+#define NBD_LINKS 4 /* connections for data; each is for one thread at a time */
+
+struct nbd {
+	const char *name; /* of the export, which is the disk's */
+	uint64_t bytes;
+	struct nbd_handle *links[NBD_LINKS];
+};
+
+/* `name` is borrowed. */
+void nbd_open(struct nbd *n, const char *socket, const char *name);
+/* Makes what was written durable, if `written`. */
+void nbd_end(struct nbd *n, bool written);
+
+void nbd_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset);
+void nbd_write(struct nbd *n, size_t link, const void *data, size_t len, uint64_t offset);
+
+/* Both set bits: bit 0 stands for the chunk at `offset`. */
+/* For each chunk that is not known to be zeros. */
+void nbd_find_data(struct nbd *n, size_t link, uint64_t offset, uint64_t len, uint32_t chunk_bytes,
+		   uint8_t *bits);
+/* For each chunk of the disk that the exported dirty bitmap touches. */
+void nbd_find_changes(const struct nbd *n, const char *socket, const char *bitmap,
+		      uint32_t chunk_bytes, uint8_t *bits);
+
+static inline bool bit_get(const uint8_t *bits, uint64_t i)
+{
+	return bits[i / 8] >> (i % 8) & 1;
+}
+
+static inline void bit_put(uint8_t *bits, uint64_t i, bool value)
+{
+	bits[i / 8] = (uint8_t)((bits[i / 8] & ~(1U << (i % 8))) | (unsigned)value << (i % 8));
+}
+
+#endif

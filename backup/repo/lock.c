@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* restic's lock files, which keep restic and other clusters from pruning what is in use here. */
+#include "backup/repo/repo.h"
+
+#include "proto/clock.h"
+#include "proto/fail.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+/* restic's times */
+#define STALE_S 1800
+#define RENEW_S 300
+#define SETTLE_US 200000 /* for a rival's file to show */
+
+struct lock {
+	struct repo *repo;
+	enum lock_kind kind;
+	struct id id;
+	_Atomic uint64_t written_us;
+	pthread_t thread;
+	pthread_mutex_t held; /* until the lock is to end */
+};
+
+static const char *host_name(char ret[HOST_NAME_MAX + 1])
+{
+	ret[HOST_NAME_MAX] = '\0';
+	return gethostname(ret, HOST_NAME_MAX) == 0 ? ret : "";
+}
+
+static char *user_name(const struct lock *l)
+{
+	const Hv__BackupTarget *config = l->repo->store->config;
+
+	return hv_xasprintf("hvcluster %s", l->kind == LOCK_READER ? "restore" : config->writer);
+}
+
+/* Bypasses the limit on bandwidth, behind which a lock could become stale. */
+static enum hv_rc write_lock(struct lock *l, char **ret_why)
+{
+	char date[DATE_MAX], host[HOST_NAME_MAX + 1];
+	_cleanup_free_ char *user = user_name(l), *text = NULL, *path = NULL;
+	json_auto_t *document =
+	    json_pack("{ss sb ss ss si}", "time", date_text(wall_ms() / 1000, date), "exclusive",
+		      l->kind == LOCK_EXCLUSIVE, "hostname", host_name(host), "username", user,
+		      "pid", (int)getpid());
+	struct store *s = l->repo->store;
+	_cleanup_bytes_ struct bytes file = {0};
+	enum hv_rc rc;
+	struct id id;
+
+	text = json_dumps(document, JSON_COMPACT);
+	file = repo_wrap(l->repo, text, strlen(text));
+	id = id_of(file.data, file.len);
+	path = repo_path(l->repo, "locks", &id);
+	rc = s->target->kind->put(s->target, path, file, ret_why);
+	if (rc == HV_NO_CAPACITY && s->may_use_reserve) {
+		store_remove(s, STORE_RESERVE);
+		free(steal_ptr(*ret_why));
+		rc = s->target->kind->put(s->target, path, file, ret_why);
+	}
+	if (rc == HV_OK) {
+		l->id = id;
+		l->written_us = boot_us();
+	}
+	return rc;
+}
+
+static void *renew(void *data)
+{
+	struct lock *l = data;
+
+	for (;;) {
+		struct timespec until = {.tv_sec = (time_t)(wall_ms() / 1000 + RENEW_S)};
+		_cleanup_free_ char *why = NULL;
+		struct id former = l->id;
+
+		if (pthread_mutex_timedlock(&l->held, &until) == 0)
+			break;
+		if (l->kind != LOCK_READER)
+			repo_check_lock(l->repo);
+		if (write_lock(l, &why) == HV_OK)
+			repo_remove(l->repo, "locks", &former);
+	}
+	pthread_mutex_unlock(&l->held);
+	return NULL;
+}
+
+static bool is_stale(const struct lock *l, const json_t *other)
+{
+	_cleanup_free_ char *user = user_name(l);
+	uint64_t pid = member_number(other, "pid");
+	char host[HOST_NAME_MAX + 1];
+
+	return strcmp(member_text(other, "username"), user) == 0 ||
+	       date_parse(member_text(other, "time")) + STALE_S < wall_ms() / 1000 ||
+	       (strcmp(member_text(other, "hostname"), host_name(host)) == 0 && pid &&
+		pid <= INT_MAX && kill((pid_t)pid, 0) != 0 && errno == ESRCH);
+}
+
+static char *find_rival(const struct lock *l)
+{
+	size_t count;
+	_cleanup_free_ struct repo_file *files = repo_list(l->repo, "locks", &count);
+
+	for (size_t i = 0; i < count; i++) {
+		json_auto_t *other = NULL;
+
+		if (id_equal(&files[i].id, &l->id))
+			continue;
+		other = repo_load(l->repo, "locks", &files[i].id, NULL);
+		if (is_stale(l, other))
+			repo_remove(l->repo, "locks", &files[i].id);
+		else if (l->kind == LOCK_EXCLUSIVE ||
+			 json_is_true(json_object_get(other, "exclusive")))
+			return hv_xasprintf("%.60s on %.64s", member_text(other, "username"),
+					    member_text(other, "hostname"));
+	}
+	return NULL;
+}
+
+char *repo_lock(struct repo *r, enum lock_kind kind)
+{
+	_cleanup_free_ struct lock *l = hv_xcalloc(1, sizeof(*l));
+	_cleanup_free_ char *why = NULL;
+	char *rival = NULL;
+	enum hv_rc rc;
+
+	hv_assert(!r->lock);
+	*l = (struct lock){.repo = r, .kind = kind, .held = PTHREAD_MUTEX_INITIALIZER};
+	rc = write_lock(l, &why);
+	if (rc != HV_OK && kind == LOCK_READER) /* the target may be full or read-only */
+		return NULL;
+	if (rc != HV_OK)
+		fail(rc, "backup target '%s': %s", r->store->config->name, why);
+	if (kind != LOCK_READER) {
+		usleep(SETTLE_US);
+		rival = find_rival(l);
+	}
+	if (rival) {
+		repo_remove(r, "locks", &l->id);
+		return rival;
+	}
+	pthread_mutex_lock(&l->held);
+	r->lock = l;
+	if (pthread_create(&l->thread, NULL, renew, l) != 0)
+		fail(HV_LIMIT, "no thread could be made");
+	l = NULL;
+	return NULL;
+}
+
+void repo_need_lock(struct repo *r, enum lock_kind kind)
+{
+	char *rival = repo_lock(r, kind);
+
+	if (rival)
+		fail(HV_BUSY, "the VM's backups are in use by %s: try again later", rival);
+}
+
+void repo_check_lock(const struct repo *r)
+{
+	if (boot_us() - r->lock->written_us > (STALE_S - RENEW_S) * HV_US_PER_S)
+		fail(HV_TIMEOUT, "the lock on the VM's backups could not be renewed in time");
+}
+
+void repo_unlock(struct repo *r)
+{
+	if (!r->lock)
+		return;
+	pthread_mutex_unlock(&r->lock->held);
+	pthread_join(r->lock->thread, NULL);
+	repo_remove(r, "locks", &r->lock->id);
+	free(steal_ptr(r->lock));
+}
+
+void repo_abandon_lock(struct repo *r)
+{
+	_cleanup_free_ char *path = r->lock ? repo_path(r, "locks", &r->lock->id) : NULL,
+			    *why = NULL;
+
+	if (path)
+		r->store->target->kind->remove(r->store->target, path, &why);
+}

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/repo/pack.h"
+
+#include <endian.h>
+#include <string.h>
+#include <zstd.h>
+
+#define LEVEL 1 /* level 3 takes twice the time, for 6 % less */
+#define PACK_BLOBS 10000
+#define HEADER_MAX (16U << 20)
+#define ENTRY_MAX (1 + 4 + 4 + sizeof(struct id))
+
+enum { TYPE_TREE = 1, TYPE_COMPRESSED = 2 };
+
+/* ---- writing */
+
+static uint8_t *make_room(struct packer *p, size_t len)
+{
+	if (p->file.len + len > p->room) {
+		p->room = p->file.len + len > PACK_BYTES ? p->file.len + len : PACK_BYTES;
+		p->file.data = hv_xrealloc(p->file.data, p->room, 1);
+	}
+	return p->file.data + p->file.len;
+}
+
+static uint8_t *put_number(uint8_t *at, size_t number)
+{
+	uint32_t little = htole32((uint32_t)number);
+
+	return mempcpy(at, &little, sizeof(little));
+}
+
+static void add_header(struct packer *p)
+{
+	uint8_t *box = make_room(p, p->count * ENTRY_MAX + SEAL_BYTES + 4), *at = box + SEAL_HEAD;
+	size_t len;
+
+	for (const struct entry *e = p->entries; e < p->entries + p->count; e++) {
+		*at++ = (e->tree ? TYPE_TREE : 0) | (e->plain_length ? TYPE_COMPRESSED : 0);
+		at = put_number(at, e->length);
+		if (e->plain_length)
+			at = put_number(at, e->plain_length);
+		at = mempcpy(at, &e->id, sizeof(e->id));
+	}
+	len = (size_t)(at - box) + SEAL_BYTES - SEAL_HEAD;
+	seal(&p->repo->keys, box, len);
+	p->file.len = (size_t)(put_number(box + len, len) - p->file.data);
+}
+
+void packer_flush(struct packer *p)
+{
+	_cleanup_free_ char *path = NULL;
+	struct id id;
+
+	if (!p->count)
+		return;
+	add_header(p);
+	id = id_of(p->file.data, p->file.len);
+	path = repo_path(p->repo, "data", &id);
+	store_put(p->repo->store, path, p->file);
+	index_add_pack(p->repo, &id, p->file.len, p->entries, p->count);
+	p->file.len = p->count = 0;
+}
+
+/* The blob is at the end of the file already. */
+static void add_entry(struct packer *p, struct entry e)
+{
+	uint64_t per_s = p->repo->store->config->bytes_per_s;
+
+	if (!p->entries)
+		p->entries = hv_xcalloc(PACK_BLOBS, sizeof(e));
+	e.offset = (uint32_t)p->file.len;
+	p->entries[p->count++] = e;
+	p->file.len += e.length;
+	/* Under a limit on bandwidth, smaller packs keep the bursts and the jobs short. */
+	if (p->file.len >= PACK_BYTES || p->count == PACK_BLOBS ||
+	    (per_s && p->file.len >= per_s && p->file.len >= 1U << 20))
+		packer_flush(p);
+}
+
+struct id packer_add(struct packer *p, const void *data, size_t len)
+{
+	struct entry e = {.id = id_of(data, len), .plain_length = (uint32_t)len, .tree = p->tree};
+	size_t room = ZSTD_compressBound(len), size;
+	uint8_t *box;
+
+	hv_assert(room + SEAL_BYTES <= BLOB_MAX);
+	if (!index_claim(p->repo->index, &e.id, p->tree))
+		return e.id;
+	if (!p->compressor)
+		p->compressor = ZSTD_createCCtx();
+	box = make_room(p, room + SEAL_BYTES);
+	size = ZSTD_compressCCtx(p->compressor, box + SEAL_HEAD, room, data, len, LEVEL);
+	hv_assert(!ZSTD_isError(size));
+	if (size >= len) {
+		memcpy(box + SEAL_HEAD, data, size = len);
+		e.plain_length = 0;
+	}
+	e.length = (uint32_t)(size + SEAL_BYTES);
+	seal(&p->repo->keys, box, e.length);
+	add_entry(p, e);
+	return e.id;
+}
+
+void packer_copy(struct packer *p, const struct entry *e, const uint8_t *box)
+{
+	hv_assert(e->tree == p->tree);
+	memcpy(make_room(p, e->length), box, e->length);
+	add_entry(p, *e);
+}
+
+void packer_done(struct packer *p)
+{
+	packer_flush(p);
+	ZSTD_freeCCtx(p->compressor);
+	free(p->file.data);
+	free(p->entries);
+	*p = (struct packer){.repo = p->repo, .tree = p->tree};
+}
+
+/* ---- reading */
+
+struct bytes pack_read(struct repo *r, const struct id *pack, uint64_t offset, size_t len)
+{
+	_cleanup_free_ char *path = repo_path(r, "data", pack);
+
+	return store_get(r->store, path, offset, len);
+}
+
+static uint32_t get_number(const uint8_t *at)
+{
+	uint32_t little;
+
+	memcpy(&little, at, sizeof(little));
+	return le32toh(little);
+}
+
+struct entry *pack_parse_header(const uint8_t *header, size_t len, size_t *ret_count)
+{
+	_cleanup_free_ struct entry *entries =
+	    hv_xcalloc(len / (ENTRY_MAX - 4) + 1, sizeof(*entries));
+	uint64_t offset = 0;
+	size_t count = 0;
+
+	for (const uint8_t *at = header, *end = header + len; at < end;) {
+		size_t size = *at & TYPE_COMPRESSED ? ENTRY_MAX : ENTRY_MAX - 4;
+		struct entry *e = &entries[count++];
+
+		if (*at > (TYPE_TREE | TYPE_COMPRESSED) || (size_t)(end - at) < size)
+			return NULL;
+		*e = (struct entry){.offset = (uint32_t)offset,
+				    .length = get_number(at + 1),
+				    .plain_length = *at & TYPE_COMPRESSED ? get_number(at + 5) : 0,
+				    .tree = *at & TYPE_TREE};
+		at += size;
+		memcpy(&e->id, at - sizeof(e->id), sizeof(e->id));
+		offset += e->length;
+		if (e->length < SEAL_BYTES || e->length > BLOB_MAX || offset > UINT32_MAX)
+			return NULL;
+	}
+	*ret_count = count;
+	return count ? steal_ptr(entries) : NULL;
+}
+
+struct entry *pack_read_header(struct repo *r, const struct pack *p, size_t *ret_count)
+{
+	_cleanup_bytes_ struct bytes end = {0}, box = {0};
+	_cleanup_free_ struct entry *entries = NULL;
+	const struct entry *last;
+	uint32_t len;
+
+	if (p->size > 4)
+		end = pack_read(r, &p->id, p->size - 4, 4);
+	len = end.len == 4 ? get_number(end.data) : 0;
+	if (len <= SEAL_BYTES || len > HEADER_MAX || len > p->size - 4)
+		return NULL;
+	box = pack_read(r, &p->id, p->size - 4 - len, len);
+	if (box.len != len || !unseal(&r->keys, box.data, len))
+		return NULL;
+	entries = pack_parse_header(box.data + SEAL_HEAD, len - SEAL_BYTES, ret_count);
+	last = entries ? &entries[*ret_count - 1] : NULL;
+	return last && last->offset + last->length == p->size - 4 - len ? steal_ptr(entries) : NULL;
+}
+
+struct bytes blob_open(const struct repo *r, const struct blob *b, uint8_t *box, struct id *ret_id)
+{
+	size_t len = b->length - SEAL_BYTES;
+	struct bytes plain = {0};
+
+	if (!unseal(&r->keys, box, b->length))
+		return plain;
+	if (b->compressed) {
+		plain = repo_decompress(box + SEAL_HEAD, len);
+	} else {
+		plain = (struct bytes){hv_xrealloc(NULL, len + 1, 1), len};
+		memcpy(plain.data, box + SEAL_HEAD, len);
+	}
+	if (plain.data)
+		*ret_id = id_of(plain.data, plain.len);
+	if (plain.data && memcmp(ret_id->bytes, b->key, sizeof(b->key)) != 0)
+		bytes_done(&plain);
+	return plain;
+}
+
+struct bytes blob_read(struct repo *r, const struct id *id, bool tree)
+{
+	_cleanup_bytes_ struct bytes box = {0};
+	struct bytes plain = {0};
+	struct id pack, found;
+	struct blob b;
+
+	if (!index_get(r->index, id, tree, &b, &pack))
+		return plain;
+	box = pack_read(r, &pack, b.offset, b.length);
+	if (box.len == b.length)
+		plain = blob_open(r, &b, box.data, &found);
+	if (plain.data && !id_equal(&found, id))
+		bytes_done(&plain);
+	return plain;
+}

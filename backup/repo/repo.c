@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "backup/repo/repo.h"
+
+#include "proto/fail.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <zstd.h>
+
+#define REPO_VERSION 2
+#define COMPRESSED 2 /* the first byte of a small file's plain text */
+#define SMALL_FILE_LEVEL 3
+/* Irreducible, as restic demands. Only backups that restic itself adds are cut by it. */
+#define CHUNKER_POLYNOMIAL "3da3358b4dc173"
+
+/* ---- small files */
+
+char *repo_path(const struct repo *r, const char *folder, const struct id *id)
+{
+	struct id_text name = id_text(id);
+
+	if (strcmp(folder, "data") == 0)
+		return hv_xasprintf("%s/data/%.2s/%s", r->uuid, name.at, name.at);
+	return hv_xasprintf("%s/%s/%s", r->uuid, folder, name.at);
+}
+
+struct listing {
+	struct repo_file *files;
+	size_t count;
+	bool nested;
+};
+
+static void add_listed(const char *name, uint64_t size, void *user)
+{
+	struct listing *l = user;
+	struct repo_file file = {.size = size};
+	const char *base = l->nested && strlen(name) > 3 ? name + 3 : name;
+
+	activity.beats++;
+	if (!id_parse(base, &file.id) || strcmp(base, id_text(&file.id).at) != 0 ||
+	    strncmp(name, base, 2) != 0)
+		return;
+	if (!(l->count & (l->count + 1)))
+		l->files = hv_xrealloc(l->files, 2 * l->count + 1, sizeof(file));
+	l->files[l->count++] = file;
+}
+
+struct repo_file *repo_list(struct repo *r, const char *folder, size_t *ret_count)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/%s", r->uuid, folder);
+	struct listing l = {.nested = strcmp(folder, "data") == 0};
+
+	store_list(r->store, path, add_listed, &l);
+	*ret_count = l.count;
+	return l.files;
+}
+
+struct bytes repo_decompress(const uint8_t *frame, size_t len)
+{
+	unsigned long long size = ZSTD_getFrameContentSize(frame, len);
+	/* restic's frames do not always tell their size. */
+	size_t room = size <= REPO_FILE_MAX ? (size_t)size : 1U << 20;
+
+	for (; room <= REPO_FILE_MAX; room *= 4) {
+		_cleanup_free_ uint8_t *data = hv_xrealloc(NULL, room + 1, 1);
+		size_t got = ZSTD_decompress(data, room, frame, len);
+
+		if (!ZSTD_isError(got))
+			return (struct bytes){steal_ptr(data), got};
+		if (size != ZSTD_CONTENTSIZE_UNKNOWN)
+			break;
+	}
+	return (struct bytes){0};
+}
+
+struct bytes repo_wrap(const struct repo *r, const void *data, size_t len)
+{
+	size_t room = ZSTD_compressBound(len);
+	struct bytes file = {hv_xcalloc(room + 1 + SEAL_BYTES, 1), 0};
+	size_t size = ZSTD_compress(file.data + SEAL_HEAD + 1, room, data, len, SMALL_FILE_LEVEL);
+
+	hv_assert(!ZSTD_isError(size));
+	file.data[SEAL_HEAD] = COMPRESSED;
+	file.len = size + 1 + SEAL_BYTES;
+	seal(&r->keys, file.data, file.len);
+	return file;
+}
+
+struct bytes repo_unwrap(const struct repo *r, struct bytes file)
+{
+	const uint8_t *plain;
+
+	if (file.len <= SEAL_BYTES || !unseal(&r->keys, file.data, file.len))
+		return (struct bytes){0};
+	plain = file.data + SEAL_HEAD;
+	if (*plain == COMPRESSED)
+		return repo_decompress(plain + 1, file.len - SEAL_BYTES - 1);
+	return (struct bytes){hv_xmemdup(plain, file.len - SEAL_BYTES), file.len - SEAL_BYTES};
+}
+
+static json_t *load_path(struct repo *r, const char *path, bool *ret_missing)
+{
+	_cleanup_bytes_ struct bytes file = store_get(r->store, path, 0, REPO_FILE_MAX);
+	_cleanup_bytes_ struct bytes plain = repo_unwrap(r, file);
+
+	if (ret_missing)
+		*ret_missing = !file.data;
+	return plain.data ? json_loadb((char *)plain.data, plain.len, JSON_ALLOW_NUL, NULL) : NULL;
+}
+
+json_t *repo_load(struct repo *r, const char *folder, const struct id *id, bool *ret_missing)
+{
+	_cleanup_free_ char *path = repo_path(r, folder, id);
+	json_t *document = load_path(r, path, ret_missing);
+
+	/* A file counts as damaged only if it is so twice: it may be removed for that. */
+	return document ? document : load_path(r, path, ret_missing);
+}
+
+static struct id put_named(struct repo *r, const char *folder, struct bytes file)
+{
+	struct id id = id_of(file.data, file.len);
+	_cleanup_free_ char *path = repo_path(r, folder, &id);
+
+	store_put(r->store, path, file);
+	return id;
+}
+
+struct id repo_save(struct repo *r, const char *folder, const json_t *document)
+{
+	_cleanup_free_ char *text = json_dumps(document, JSON_COMPACT);
+	_cleanup_bytes_ struct bytes file = repo_wrap(r, text, strlen(text));
+
+	return put_named(r, folder, file);
+}
+
+void repo_remove(struct repo *r, const char *folder, const struct id *id)
+{
+	_cleanup_free_ char *path = repo_path(r, folder, id);
+
+	store_remove(r->store, path);
+}
+
+const char *date_text(uint64_t time_s, char ret[DATE_MAX])
+{
+	struct tm tm;
+
+	strftime(ret, DATE_MAX, "%FT%TZ", gmtime_r(&(time_t){(time_t)time_s}, &tm));
+	return ret;
+}
+
+uint64_t date_parse(const char *text)
+{
+	struct tm tm = {0}, zone = {0};
+	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
+	time_t time_s;
+
+	if (!rest || !strptime(rest + strspn(rest, ".0123456789"), "%z", &zone))
+		return 0;
+	time_s = timegm(&tm) - zone.tm_gmtoff;
+	return time_s > 0 ? (uint64_t)time_s : 0;
+}
+
+/* ---- opening */
+
+static bool has_files(struct repo *r, const char *folder)
+{
+	size_t count;
+
+	free(repo_list(r, folder, &count));
+	return count;
+}
+
+/* restic does not take a compressed config. */
+static void write_config(struct repo *r, const char *path)
+{
+	uint8_t box[256];
+	struct id id;
+	size_t len;
+
+	crypto_random(&id, sizeof(id));
+	len = SEAL_BYTES + (size_t)snprintf((char *)box + SEAL_HEAD, sizeof(box) - SEAL_BYTES,
+					    "{\"version\":%d,\"id\":\"%s\",\"chunker_polynomial\":"
+					    "\"" CHUNKER_POLYNOMIAL "\"}",
+					    REPO_VERSION, id_text(&id).at);
+	seal(&r->keys, box, len);
+	store_put(r->store, path, (struct bytes){box, len});
+}
+
+static void write_key(struct repo *r)
+{
+	json_auto_t *file = NULL;
+	_cleanup_free_ char *text = NULL;
+
+	crypto_random(&r->keys, sizeof(r->keys));
+	file = key_file_make(r->store->config->password, &r->keys);
+	text = json_dumps(file, JSON_COMPACT);
+	put_named(r, "keys", (struct bytes){(uint8_t *)text, strlen(text)});
+}
+
+static enum hv_rc find_key(struct repo *r)
+{
+	size_t count;
+	_cleanup_free_ struct repo_file *files = repo_list(r, "keys", &count);
+	enum hv_rc rc = HV_NOT_FOUND;
+
+	for (size_t i = 0; i < count && rc != HV_OK; i++) {
+		_cleanup_free_ char *path = repo_path(r, "keys", &files[i].id);
+		_cleanup_bytes_ struct bytes file = store_get(r->store, path, 0, 65536);
+		json_auto_t *key =
+		    file.len ? json_loadb((char *)file.data, file.len, 0, NULL) : NULL;
+		struct id id = id_of(file.data, file.len);
+
+		rc = id_equal(&id, &files[i].id)
+			 ? key_file_open(r->store->config->password, key, &r->keys)
+			 : HV_CORRUPT;
+	}
+	return rc;
+}
+
+static enum hv_rc open_or_create(struct repo *r, bool create, const char **ret_why)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/config", r->uuid);
+	json_auto_t *config = NULL;
+	enum hv_rc rc = find_key(r);
+
+	if (rc == HV_NOT_FOUND && (has_files(r, "snapshots") || has_files(r, "index")))
+		rc = HV_CORRUPT;
+	*ret_why = rc == HV_NOT_FOUND ? "there is no backup"
+		   : rc == HV_NOT_PERMITTED
+		       ? "the target's password does not open its key"
+		       : "its key is damaged or lost, so no point can be read: "
+			 "move that folder away to begin a new one";
+	if (rc == HV_NOT_FOUND && create)
+		write_key(r);
+	else if (rc != HV_OK)
+		return rc;
+	config = load_path(r, path, NULL);
+	/* The config holds nothing that could be lost. */
+	if (!config && create)
+		write_config(r, path);
+	*ret_why = "it has a format that this release does not know";
+	return config && member_number(config, "version") != REPO_VERSION ? HV_BAD_INPUT : HV_OK;
+}
+
+enum hv_rc repo_open(struct store *s, const char *uuid, bool create, struct repo **ret,
+		     const char **ret_why)
+{
+	_cleanup_free_ struct repo *r = hv_xcalloc(1, sizeof(*r));
+	enum hv_rc rc;
+
+	hv_assert(hv_uuid_valid(uuid));
+	r->store = s;
+	snprintf(r->uuid, sizeof(r->uuid), "%s", uuid);
+	rc = open_or_create(r, create, ret_why);
+	if (rc == HV_OK)
+		*ret = steal_ptr(r);
+	return rc;
+}
+
+struct repo *repo_need(struct store *s, const char *uuid, bool create)
+{
+	struct repo *r = NULL;
+	const char *why;
+	enum hv_rc rc = repo_open(s, uuid, create, &r, &why);
+
+	if (rc != HV_OK)
+		fail(rc, "%s/%s: %s", s->config->location, uuid, why);
+	return r;
+}
+
+void repo_close(struct repo *r)
+{
+	hv_assert(!r->index);
+	repo_unlock(r);
+	free(r);
+}

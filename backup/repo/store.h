@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * store.h - a target that is known to be the right one, with its limit on bandwidth.
+ *
+ * A storage that fails ends the program (proto/fail.h). Any thread.
+ */
+#ifndef HV_BACKUP_REPO_STORE_H
+#define HV_BACKUP_REPO_STORE_H
+
+#include "backup/repo/crypto.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+/* Makes a location a target, and has a key file by which the password is checked. */
+#define STORE_MARKER "hvcluster-target"
+#define STORE_FORMAT 1
+/* Is given up when the target is full, so that there is room for pruning. */
+#define STORE_RESERVE "hvcluster-reserve"
+#define STORE_RESERVE_BYTES (8U << 20)
+
+struct store {
+	const Hv__BackupTarget *config;
+	struct target *target;
+	bool created;
+	bool may_use_reserve;
+	_Atomic uint64_t sent_bytes;
+	pthread_mutex_t lock; /* of the next */
+	uint64_t next_put_us;
+};
+
+/* For a thread that shows progress, and that notices when the work hangs. */
+struct activity {
+	_Atomic uint64_t beats; /* grows whenever work gets on */
+	_Atomic uint64_t done, total;
+};
+extern struct activity activity;
+
+/* `config` is borrowed. Without `create`, a location that is no target is an error. */
+struct store *store_open(const Hv__BackupTarget *config, bool create);
+void store_close(struct store *s);
+/* Fails if the target is too full for that. */
+void store_keep_reserve(struct store *s);
+
+void store_put(struct store *s, const char *name, struct bytes data);
+/* `data` is NULL if there is no such file. */
+struct bytes store_get(struct store *s, const char *name, uint64_t offset, size_t len);
+void store_list(struct store *s, const char *folder, target_found *found, void *user);
+void store_list_top(struct store *s, target_found *found, void *user);
+void store_remove(struct store *s, const char *name);
+
+#endif
