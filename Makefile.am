@@ -3,7 +3,8 @@
 # A module is a line in its library's _SOURCES, a unit test one in UNIT_TESTS.
 ACLOCAL_AMFLAGS = -I build-aux
 DEPENDENCY_CFLAGS = $(sort $(PROTOBUF_C_CFLAGS) $(NETTLE_CFLAGS) $(QB_CFLAGS) $(COROSYNC_CFLAGS) $(SQLITE_CFLAGS) $(ZLIB_CFLAGS) \
-	$(LIBVIRT_CFLAGS) $(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(SYSTEMD_CFLAGS) $(LIBARCHIVE_CFLAGS) $(CRITERION_CFLAGS))
+	$(LIBVIRT_CFLAGS) $(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(SYSTEMD_CFLAGS) $(LIBARCHIVE_CFLAGS) $(CRITERION_CFLAGS) \
+	$(GCRYPT_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS) $(CURL_CFLAGS))
 AM_CFLAGS = $(HV_CFLAGS) $(DEPENDENCY_CFLAGS)
 AM_LDFLAGS = $(HV_LDFLAGS) -Wl,--as-needed
 # $(builddir) first: the generated protobuf headers.
@@ -74,6 +75,7 @@ noinst_LIBRARIES += libchild.a
 libchild_a_SOURCES = \
 	proto/child.c proto/child.h \
 	proto/relay_spawn.c proto/relay_spawn.h \
+	proto/fail.c proto/fail.h \
 	proto/frame_io.c proto/frame_io.h \
 	proto/thread.h
 
@@ -401,6 +403,32 @@ libsetup_a_SOURCES = \
 	setup/watchdog_device.c setup/watchdog_device.h \
 	setup/witness.c setup/witness.h
 
+# backup: repositories in restic's format, on a folder or S3
+noinst_LIBRARIES += libbackup.a
+libbackup_a_SOURCES = \
+	backup/basis.c backup/basis.h \
+	backup/disk.c backup/disk.h \
+	backup/disk_restore.c \
+	backup/disk_store.c \
+	backup/nbd.c backup/nbd.h \
+	backup/point.c backup/point.h \
+	backup/prune.c \
+	backup/repo/crypto.c backup/repo/crypto.h \
+	backup/repo/dir.c backup/repo/dir.h \
+	backup/repo/index.c backup/repo/index.h \
+	backup/repo/lock.c \
+	backup/repo/pack.c backup/repo/pack.h \
+	backup/repo/repo.c backup/repo/repo.h \
+	backup/repo/store.c backup/repo/store.h \
+	backup/retention.c backup/retention.h \
+	backup/target/folder.c \
+	backup/target/s3.c \
+	backup/target/s3_answer.c backup/target/s3_answer.h \
+	backup/target/target.h \
+	backup/upkeep.h \
+	backup/verify.c
+BACKUP_LIBS = $(GCRYPT_LIBS) $(ZSTD_LIBS) $(NBD_LIBS) $(CURL_LIBS)
+
 # The store: SQLite, a thread, libqb's loop.
 noinst_LIBRARIES += liblog_store.a
 liblog_store_a_SOURCES = \
@@ -448,6 +476,9 @@ libhvjobs_a_SOURCES = \
 	hypervisor/job/pool.c hypervisor/job/pool.h \
 	hypervisor/running/start_register.c hypervisor/running/start_register.h
 libhypervisor_a_SOURCES = \
+	hypervisor/backup/backup.c hypervisor/backup/backup.h \
+	hypervisor/backup/bitmap.c hypervisor/backup/bitmap.h \
+	hypervisor/backup/pull.c hypervisor/backup/pull.h \
 	hypervisor/migration/addresses.c hypervisor/migration/addresses.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
 	hypervisor/change/apply_devices.c \
@@ -600,6 +631,20 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/walk.h \
 	hypervisor/vm_files/xml.c
 hypervisor_vm_files_LDADD = libhvjobs.a libchild.a libdomainxml.a $(PROTO_LDADD) $(LIBARCHIVE_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(QB_LIBS) -lpthread
+
+# vm-backup: hypervisord runs one to write, prune, verify or restore the backups of a VM.
+pkglibexec_PROGRAMS += hypervisor/vm-backup
+hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
+	hypervisor/vm_backup/keep.c \
+	hypervisor/vm_backup/list.c \
+	hypervisor/vm_backup/main.c \
+	hypervisor/vm_backup/read.c \
+	hypervisor/vm_backup/read_live.c \
+	hypervisor/vm_backup/read_stopped.c \
+	hypervisor/vm_backup/restore.c \
+	hypervisor/vm_backup/server.c \
+	hypervisor/vm_backup/vm_backup.h
+hypervisor_vm_backup_LDADD = libbackup.a libhypervisor.a $(hypervisor_vm_files_LDADD) $(BACKUP_LIBS) $(LIBVIRT_LIBS)
 
 # guest-evidence: hypervisord runs one for each guest that it resets.
 pkglibexec_PROGRAMS += hypervisor/guest-evidence
@@ -930,9 +975,9 @@ TESTS += tests/monitoring/rules
 
 # ---------------------------------------------------------------- tests
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
-LDADD = $(TEST_HELPERS) libcli.a libclusterd.a libjournald.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
+LDADD = $(TEST_HELPERS) libbackup.a libcli.a libclusterd.a libjournald.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
 	libjudge.a libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
-	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(CRITERION_LIBS) -lpthread
+	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(BACKUP_LIBS) $(CRITERION_LIBS) -lpthread
 
 LOG_COMPILER = $(srcdir)/tests/unit/with-limit
 .PHONY: list-tests

@@ -14,6 +14,7 @@
  *    +------ messages ------------- guests <------ a pool of its own, which asks ----+
  */
 #include "hypervisor/compat/fitness_watch.h"
+#include "hypervisor/backup/backup.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/running/devices.h"
 #include "hypervisor/running/events.h"
@@ -217,6 +218,7 @@ static void on_up(void *user)
 	qb_log(LOG_INFO, "connected to libvirt %s", version);
 	check_health(h);
 	refresh_all(h->refresh, true);
+	backup_libvirt_up(h->conn);
 	job_wake(h->jobs, NULL);
 	setup_read_cpu(h->setup, h->conn);
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, INVENTORY_AFTER_UP_MS * 1000000ULL, h, on_settled,
@@ -548,6 +550,7 @@ static const char *compose(struct hypervisord *h)
 	open_register(h);
 	migrate_init(wake_from_thread);
 	vm_files_init(h->opt.state_dir);
+	backup_init(h->opt.uri, h->opt.state_dir, h->opt.run_dir);
 	firmware_watch_init(h->mailbox, h->opt.state_dir, setup_take_uncopied, h->setup);
 	reset_init(h->opt.uri, h->opt.state_dir);
 	h->guest_health = guest_health_new(h->loop, h->mailbox, probe, &guest_health_hooks);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps that create, delete and grow the files of disks. */
+#include "hypervisor/backup/bitmap.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/disk/qemu_img.h"
@@ -129,6 +130,8 @@ enum job_step resize_grow(struct step *s)
 
 	if (!measure(s, disk, &bytes))
 		return JOB_DONE;
+	if (bytes < resize->bytes && strcmp(format_of(disk), "qcow2") == 0)
+		bitmaps_remove_broken(s->domain, device_source(disk));
 	if (bytes < resize->bytes && s->domain &&
 	    virDomainBlockResize(s->domain, device_key(disk), resize->bytes,
 				 VIR_DOMAIN_BLOCK_RESIZE_BYTES) != 0)

@@ -64,6 +64,10 @@ const char *job_request_fault(const Hv__HvJob *r)
 		return "the condition of the reset is not known";
 	if ((k->traits & JOB_OF_TASK) && !r->task)
 		return "the step names no task";
+	if (!(k->traits & JOB_OF_BACKUP) != !r->backup ||
+	    (r->backup &&
+	     (k->kind == HV_JOB_BACKUP_READ) != (r->backup->verb == HV__BACKUP_WORK__VERB__READ)))
+		return "the job and its work on backups do not fit";
 	if (r->xml.len > HV_XML_MAX)
 		return "the domain XML is too large";
 	return k->traits & JOB_NEEDS_TARGET ? target_fault(r) : NULL;

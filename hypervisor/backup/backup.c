@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/backup/backup.h"
+
+#include "hypervisor/backup/pull.h"
+#include "hypervisor/guest/freeze.h"
+#include "hypervisor/query/query.h"
+#include "hypervisor/running/activate.h"
+#include "hypervisor/running/lifecycle.h"
+#include "hypervisor/task/files.h"
+#include "hypervisor/task/step.h"
+#include "proto/child.h"
+#include "proto/clock.h"
+#include "proto/thread.h"
+
+#include <string.h>
+
+#define THAW_US (5 * HV_US_PER_S) /* a frozen guest could not migrate */
+#define QUERY_POLL_MS 250
+#define QUERY_PATIENCE_S 45
+
+static Hv__BackupRun host = HV__BACKUP_RUN__INIT;
+
+void backup_init(const char *uri, const char *state_dir, const char *run_dir)
+{
+	host.uri = (char *)uri;
+	host.state_dir = (char *)state_dir;
+	host.run_dir = (char *)run_dir;
+}
+
+static void *end_left_jobs(void *conn)
+{
+	_cleanup_lease_ struct conn_lease lease = {0};
+
+	conn_lease(conn, &lease);
+	if (lease.v)
+		pull_end_all(lease.v);
+	return NULL;
+}
+
+void backup_libvirt_up(struct conn *c)
+{
+	if (pull_any())
+		thread_start(end_left_jobs, c);
+}
+
+static struct program *start(const char *verb, const Hv__BackupRun *run)
+{
+	_cleanup_free_ char *path = child_program("vm-backup");
+	ProtobufCBinaryData packed = message_pack(&run->base);
+	_cleanup_free_ uint8_t *input = packed.data;
+
+	return program_start((const char *const[]){path, verb, NULL}, input, packed.len);
+}
+
+/* ---- the jobs */
+
+struct backup_job {
+	struct program *program;
+	bool over; /* the job has its answer, and clears up */
+	uint64_t thaw_us;
+};
+
+static const char *doing(const Hv__BackupWork *work)
+{
+	return work->verb == HV__BACKUP_WORK__VERB__READ     ? "reading the disks"
+	       : work->verb == HV__BACKUP_WORK__VERB__VERIFY ? "verifying"
+							     : "updating the points";
+}
+
+static void start_work(struct job *j, struct backup_job *b)
+{
+	_cleanup_free_ char *xml = hv_xstrndup((const char *)j->xml, j->xml_len);
+	Hv__BackupRun run = host;
+
+	run.work = j->backup;
+	run.name = j->name;
+	run.uuid = j->uuid;
+	run.xml = xml;
+	b->program = start("work", &run);
+}
+
+static void take_result(struct job *j, const struct program *p)
+{
+	_cleanup_message_ Hv__BackupResult *result =
+	    program_error(p) ? NULL : vm_files_output(p, &hv__backup_result__descriptor);
+
+	if (!result) {
+		/* A program that was killed has failed for no reason of its own. */
+		job_finish(j, program_status(p) < 0 ? HV_TRY_AGAIN : vm_files_failure(p), "%s",
+			   program_error(p) ? program_error(p)
+					    : "the output of vm-backup is not understood");
+		return;
+	}
+	j->changes = MESSAGE_NEW(step_result);
+	j->changes->data = message_pack(&result->base);
+	if (j->last_uncopied && result->draft)
+		job_finish(j, HV_OK, HV_WARNING "the latest NVRAM or TPM state may be only on %s",
+			   j->last_host);
+	else
+		job_finish(j, HV_OK, "%s", result->text);
+}
+
+static enum job_step keep_step(struct job *j, struct backup_job *b)
+{
+	if (!b->program)
+		start_work(j, b);
+	if (!program_poll(b->program, j, doing(j->backup)))
+		return JOB_WAIT;
+	if (j->rc == HV_OK || j->rc == HV_IO)
+		take_result(j, b->program);
+	return JOB_DONE;
+}
+
+static enum job_step called_off(struct job *j)
+{
+	if (atomic_load(&j->superseded))
+		return job_finish(j, HV_TRY_AGAIN, "the backup has given way to another job");
+	return job_finish(j, job_expired(j) ? HV_TIMEOUT : HV_CANCELLED, "%s",
+			  job_expired(j) ? "the backup took too long" : "cancelled");
+}
+
+static enum job_step begin_read(struct job *j, virConnectPtr v, struct sight *s)
+{
+	_cleanup_domain_ virDomainPtr d = NULL;
+	bool up = s->observed == HV__OBSERVED__OBSERVED_RUNNING ||
+		  s->observed == HV__OBSERVED__OBSERVED_PAUSED;
+
+	if (up)
+		d = virDomainLookupByUUIDString(v, j->uuid);
+	if (j->backup->live ? !d : s->observed != HV__OBSERVED__OBSERVED_ABSENT)
+		return job_finish(j, HV_TRY_AGAIN, "the VM is not as the cluster has it");
+	if (d && !activate_disks(j, d, false))
+		return JOB_DONE;
+	start_work(j, j->state);
+	return job_wait(j, 1);
+}
+
+/* Without libvirt there is nothing to wait for: backup_libvirt_up() ends the job later. */
+static enum job_step clear_up(struct job *j, struct backup_job *b, struct conn *c)
+{
+	_cleanup_lease_ struct conn_lease lease = {0};
+	_cleanup_domain_ virDomainPtr d = NULL;
+	struct sight sight;
+
+	conn_lease(c, &lease);
+	if (lease.v && j->backup->live && j->rc != HV_OK)
+		d = virDomainLookupByUUIDString(lease.v, j->uuid);
+	if (d)
+		pull_end(d);
+	if (freeze_pending(j->uuid) && mono_us() < b->thaw_us)
+		return job_wait(j, LIFECYCLE_AGAIN_MS);
+	observe(lease.v, j->uuid, &sight);
+	j->observed = sight.observed;
+	if (j->rc != HV_OK && j->rc != HV_CANCELLED && j->backup->live &&
+	    sight.observed != HV__OBSERVED__OBSERVED_RUNNING &&
+	    sight.observed != HV__OBSERVED__OBSERVED_PAUSED)
+		j->rc = HV_TRY_AGAIN;
+	return JOB_DONE;
+}
+
+static enum job_step read_step(struct job *j, struct backup_job *b, struct conn *c)
+{
+	bool stop = atomic_load(&j->cancel) || job_expired(j);
+
+	if (!b->over && !b->program)
+		return stop ? called_off(j) : lifecycle_after_look(j, c, begin_read);
+	if (!b->over) {
+		if (!stop && !program_poll(b->program, j, doing(j->backup)))
+			return JOB_WAIT;
+		if (stop || j->rc == HV_CANCELLED)
+			called_off(j);
+		else
+			take_result(j, b->program);
+		program_free(steal_ptr(b->program));
+		b->over = true;
+		b->thaw_us = mono_us() + THAW_US;
+	}
+	return clear_up(j, b, c);
+}
+
+enum job_step backup_step(struct job *j, struct conn *c)
+{
+	if (!j->state)
+		j->state = hv_xcalloc(1, sizeof(struct backup_job));
+	return j->kind == HV_JOB_BACKUP_READ ? read_step(j, j->state, c) : keep_step(j, j->state);
+}
+
+void backup_release(struct job *j)
+{
+	struct backup_job *b = j->state;
+
+	if (b)
+		program_free(b->program);
+	hv__step_result__free_unpacked(j->changes, NULL);
+	free(b);
+}
+
+/* ---- the step of a restore */
+
+static void release_program(void *program)
+{
+	program_free(program);
+}
+
+enum job_step backup_restore_step(struct step *s)
+{
+	Hv__BackupWork work = HV__BACKUP_WORK__INIT;
+	Hv__VmPlan plan = HV__VM_PLAN__INIT;
+	Hv__BackupRun run = host;
+
+	if (!s->state) {
+		work.target = s->task->backup_target;
+		plan.name = s->job->name;
+		plan.uuid = s->job->uuid;
+		plan.xml = (char *)s->xml;
+		plan.files = step_data(s, &hv__vm_files__descriptor);
+		run.work = &work;
+		run.plan = &plan;
+		s->state = start("restore", &run);
+		s->release = release_program;
+	}
+	if (!program_poll(s->state, s->job, "writing the disks"))
+		return JOB_WAIT;
+	if (!program_error(s->state))
+		return job_finish(s->job, HV_OK, "%s", program_output(s->state));
+	if (s->job->rc == HV_IO)
+		s->job->rc = vm_files_failure(s->state);
+	return JOB_DONE;
+}
+
+/* ---- queries */
+
+static enum hv_rc ask(struct query *q, const char *verb, const Hv__BackupQuery *request,
+		      ProtobufCMessage *reply)
+{
+	_cleanup_program_ struct program *p = NULL;
+	Hv__BackupWork work = HV__BACKUP_WORK__INIT;
+	_cleanup_free_ void *answer = NULL; /* its members go to the reply */
+	Hv__BackupRun run = host;
+
+	/* A viewer may list, but no other location than the cluster's. */
+	work.target = request->new_target && strcmp(verb, "target") == 0 ? request->new_target
+									 : q->head->backup_target;
+	run.work = &work;
+	run.query = (Hv__BackupQuery *)request;
+	run.patience_s = QUERY_PATIENCE_S;
+	p = start(verb, &run);
+	while (!program_wait(p, QUERY_POLL_MS))
+		if (query_abandoned(q))
+			return query_fail(q, HV_CANCELLED, NULL, "cancelled");
+	if (program_error(p))
+		return query_fail(q, vm_files_failure(p), NULL, "%s", program_error(p));
+	answer = vm_files_output(p, reply->descriptor);
+	if (!answer)
+		return query_fail(q, HV_PROTOCOL, NULL,
+				  "the output of vm-backup is not understood");
+	memcpy(reply, answer, reply->descriptor->sizeof_message);
+	return HV_OK;
+}
+
+enum hv_rc query_backup_target(struct query *q, const Hv__BackupQuery *request,
+			       Hv__BackupTargetState *reply)
+{
+	return ask(q, "target", request, &reply->base);
+}
+
+enum hv_rc query_backup_list(struct query *q, const Hv__BackupQuery *request, Hv__BackupList *reply)
+{
+	return ask(q, "list", request, &reply->base);
+}
+
+enum hv_rc query_backup_plan(struct query *q, const Hv__BackupQuery *request, Hv__BackupPlan *reply)
+{
+	return ask(q, "plan", request, &reply->base);
+}

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/backup/bitmap.h"
+
+#include "hypervisor/disk/qemu_img.h"
+
+#include <libvirt/libvirt-qemu.h>
+#include <string.h>
+
+static const char *name_of(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text ? text : "";
+}
+
+static bool has_prefix(const json_t *bitmap, const char *prefix)
+{
+	return strncmp(name_of(bitmap, "name"), prefix, strlen(prefix)) == 0;
+}
+
+/* Takes `arguments`. */
+static json_t *ask_qemu(virDomainPtr d, const char *command, json_t *arguments)
+{
+	json_auto_t *request = json_pack("{ss so}", "execute", command, "arguments", arguments);
+	_cleanup_free_ char *text = json_dumps(request, JSON_COMPACT), *said = NULL;
+	json_auto_t *reply = NULL;
+
+	if (text && virDomainQemuMonitorCommand(d, text, &said, 0) == 0)
+		reply = json_loads(said, 0, NULL);
+	return json_incref(json_object_get(reply, "return"));
+}
+
+json_t *bitmap_nodes(virDomainPtr d)
+{
+	return ask_qemu(d, "query-named-block-nodes", json_pack("{sb}", "flat", true));
+}
+
+static const json_t *find_named(const json_t *array, const char *key, const char *name)
+{
+	for (size_t i = 0; i < json_array_size(array); i++)
+		if (strcmp(name_of(json_array_get(array, i), key), name) == 0)
+			return json_array_get(array, i);
+	return NULL;
+}
+
+const json_t *bitmap_node(const json_t *nodes, const char *index)
+{
+	_cleanup_free_ char *name = hv_xasprintf("libvirt-%s-format", index);
+
+	return find_named(nodes, "node-name", name);
+}
+
+const json_t *bitmap_find(const json_t *node, const char *name)
+{
+	return *name ? find_named(json_object_get(node, "dirty-bitmaps"), "name", name) : NULL;
+}
+
+bool bitmap_is_sound(const json_t *bitmap)
+{
+	return json_is_true(json_object_get(bitmap, "recording")) &&
+	       json_is_true(json_object_get(bitmap, "persistent")) &&
+	       !json_is_true(json_object_get(bitmap, "inconsistent"));
+}
+
+/* Not by libvirt, which would also write to the backing files that linked clones may be using. */
+static void remove_bitmap(virDomainPtr d, const json_t *node, const json_t *bitmap)
+{
+	json_decref(ask_qemu(d, "block-dirty-bitmap-remove",
+			     json_pack("{ss ss}", "node", name_of(node, "node-name"), "name",
+				       name_of(bitmap, "name"))));
+}
+
+void bitmaps_remove_others(virDomainPtr d, const json_t *node, const char *prefix, const char *keep)
+{
+	const json_t *bitmaps = json_object_get(node, "dirty-bitmaps");
+
+	for (size_t i = 0; i < json_array_size(bitmaps); i++) {
+		const json_t *bitmap = json_array_get(bitmaps, i);
+
+		if (has_prefix(bitmap, prefix) && strcmp(name_of(bitmap, "name"), keep) != 0)
+			remove_bitmap(d, node, bitmap);
+	}
+}
+
+json_t *bitmaps_of_image(const char *path)
+{
+	const char *const argv[] = {"qemu-img", "info",	 "-U", "--output=json",
+				    "-f",	"qcow2", path, NULL};
+	_cleanup_program_ struct program *p = program_start(argv, NULL, 0);
+	json_auto_t *info = program_wait(p, QEMU_IMG_QUICK_MS) && !program_error(p)
+				? json_loads(program_output(p), 0, NULL)
+				: NULL;
+
+	return json_incref(json_object_get(
+	    json_object_get(json_object_get(info, "format-specific"), "data"), "bitmaps"));
+}
+
+bool bitmap_was_closed(const json_t *bitmap)
+{
+	const json_t *flags = json_object_get(bitmap, "flags");
+	const char *first = json_string_value(json_array_get(flags, 0));
+
+	return json_array_size(flags) == 1 && first && strcmp(first, "auto") == 0;
+}
+
+static void remove_broken_of_image(const char *path)
+{
+	json_auto_t *bitmaps = bitmaps_of_image(path);
+
+	for (size_t i = 0; i < json_array_size(bitmaps); i++) {
+		const json_t *bitmap = json_array_get(bitmaps, i);
+		const char *const argv[] = {
+		    "qemu-img", "bitmap", "--remove", "-f", "qcow2", path, name_of(bitmap, "name"),
+		    NULL};
+		_cleanup_free_ char *why = NULL;
+
+		if (has_prefix(bitmap, BITMAP_PREFIX) && !bitmap_was_closed(bitmap))
+			program_run(program_start(argv, NULL, 0), QEMU_IMG_QUICK_MS, &why);
+	}
+}
+
+void bitmaps_remove_broken(virDomainPtr d, const char *path)
+{
+	json_auto_t *nodes = d ? bitmap_nodes(d) : NULL;
+
+	if (!d)
+		remove_broken_of_image(path);
+	for (size_t i = 0; i < json_array_size(nodes); i++) {
+		const json_t *node = json_array_get(nodes, i);
+		const json_t *bitmaps = json_object_get(node, "dirty-bitmaps");
+
+		if (json_is_true(json_object_get(node, "ro")))
+			continue;
+		for (size_t k = 0; k < json_array_size(bitmaps); k++)
+			if (has_prefix(json_array_get(bitmaps, k), BITMAP_PREFIX) &&
+			    !bitmap_is_sound(json_array_get(bitmaps, k)))
+				remove_bitmap(d, node, json_array_get(bitmaps, k));
+	}
+}

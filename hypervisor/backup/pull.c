@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/backup/pull.h"
+
+#include "hypervisor/backup/bitmap.h"
+
+#include <glob.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define QEMU_FOLDER "/var/lib/libvirt/qemu"
+#define FILE_PREFIX "hvcluster-backup."
+#define ALL_FILES QEMU_FOLDER "/domain-*/" FILE_PREFIX "*"
+
+char *pull_path(virDomainPtr d, const char *name)
+{
+	return hv_xasprintf(QEMU_FOLDER "/domain-%u-%.20s/" FILE_PREFIX "%s", virDomainGetID(d),
+			    virDomainGetName(d), name);
+}
+
+bool pull_has_room(void)
+{
+	struct statvfs fs;
+
+	return statvfs(QEMU_FOLDER, &fs) != 0 ||
+	       (uint64_t)fs.f_bavail * fs.f_frsize >= PULL_ROOM_MIN;
+}
+
+bool pull_any(void)
+{
+	glob_t found;
+
+	if (glob(ALL_FILES, GLOB_NOSORT, NULL, &found) != 0)
+		return false;
+	globfree(&found);
+	return true;
+}
+
+static void remove_files(const char *pattern)
+{
+	glob_t found;
+
+	if (glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		unlink(found.gl_pathv[i]);
+	globfree(&found);
+}
+
+/* The bitmaps stay. libvirt would not take its notes along to another host anyway. */
+static void forget_checkpoints(virDomainPtr d)
+{
+	virDomainCheckpointPtr *all = NULL;
+	int count = virDomainListAllCheckpoints(d, &all, 0);
+
+	for (int i = 0; i < count; i++) {
+		if (strncmp(virDomainCheckpointGetName(all[i]), BITMAP_PREFIX,
+			    strlen(BITMAP_PREFIX)) == 0)
+			virDomainCheckpointDelete(all[i],
+						  VIR_DOMAIN_CHECKPOINT_DELETE_METADATA_ONLY);
+		virDomainCheckpointFree(all[i]);
+	}
+	free(all);
+}
+
+static void abort_job(virDomainPtr d)
+{
+	_cleanup_free_ char *xml = virDomainBackupGetXMLDesc(d, 0);
+	bool full = !pull_has_room();
+	int state, reason;
+
+	if (!xml || !strstr(xml, "/" FILE_PREFIX PULL_SOCKET) || virDomainAbortJob(d) != 0)
+		return;
+	if (full && virDomainGetState(d, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
+	    reason == VIR_DOMAIN_PAUSED_IOERROR)
+		virDomainResume(d);
+}
+
+void pull_end(virDomainPtr d)
+{
+	_cleanup_free_ char *pattern = pull_path(d, "*");
+
+	abort_job(d);
+	forget_checkpoints(d);
+	remove_files(pattern);
+}
+
+void pull_end_all(virConnectPtr v)
+{
+	glob_t found;
+
+	/* Without a socket there is no job, and no domain needs to be asked. */
+	if (glob(ALL_FILES, GLOB_NOSORT, NULL, &found) != 0)
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		long id = strtol(found.gl_pathv[i] + strlen(QEMU_FOLDER "/domain-"), NULL, 10);
+		virDomainPtr d = virDomainLookupByID(v, (int)id);
+
+		if (d) {
+			pull_end(d);
+			virDomainFree(d);
+		}
+		if (virConnectIsAlive(v) == 1)
+			unlink(found.gl_pathv[i]);
+	}
+	globfree(&found);
+}

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes a draft a point; and removes, pins and verifies points. */
+#include "hypervisor/vm_backup/vm_backup.h"
+
+#include "backup/retention.h"
+#include "proto/clock.h"
+#include "proto/size.h"
+
+#include <string.h>
+
+struct keeping {
+	const Hv__BackupRun *run;
+	struct repo *repo;
+	struct points points;
+	Hv__BackupResult *result;
+};
+
+static _printf_(2, 3) void say(struct keeping *k, const char *fmt, ...)
+{
+	_cleanup_free_ char *part = NULL, *all = NULL;
+	va_list ap;
+
+	va_start(ap, fmt);
+	part = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+	all = hv_xasprintf("%s%s%s", k->result->text, *k->result->text ? "; " : "", part);
+	message_set(&k->result->text, all);
+}
+
+static void free_room(struct keeping *k)
+{
+	const char *why = prune(k->repo, &k->points);
+
+	if (why)
+		say(k, "%s", why);
+}
+
+static void apply_retention(struct keeping *k)
+{
+	const Hv__BackupWork *work = k->run->work;
+	_cleanup_free_ Hv__BackupPoint **facts = hv_xcalloc(k->points.count + 1, sizeof(void *));
+	_cleanup_free_ bool *stays = hv_xcalloc(k->points.count + 1, sizeof(bool));
+	size_t count = 0, removed = 0;
+
+	POINTS_EACH (p, &k->points)
+		if (p->facts)
+			facts[count++] = p->facts;
+	retention_choose(work->keep, work->job, work->target->writer, wall_ms() / 1000, facts,
+			 count, stays);
+	count = 0;
+	POINTS_EACH (p, &k->points) {
+		if (!p->facts || stays[count++] || p->facts == k->result->point)
+			continue;
+		point_remove(k->repo, &k->points, p);
+		removed++;
+	}
+	if (removed)
+		say(k, "%zu older removed", removed);
+}
+
+static Hv__BackupPoint *facts_of(const Hv__BackupRun *run)
+{
+	const Hv__BackupWork *work = run->work;
+	Hv__BackupPoint *facts = MESSAGE_NEW(backup_point);
+
+	message_set(&facts->vm, run->name);
+	message_set(&facts->cluster, work->target->cluster);
+	message_set(&facts->writer, work->target->writer);
+	message_set(&facts->job, work->job);
+	message_set(&facts->consistency, work->draft->consistency);
+	facts->time_s = work->draft->time_s;
+	facts->bytes = work->draft->bytes;
+	facts->stored_bytes = work->draft->stored_bytes;
+	return facts;
+}
+
+static void commit(struct keeping *k)
+{
+	const Hv__BackupDraft *draft = k->run->work->draft;
+	_cleanup_free_ char *rival = NULL;
+	struct id tree;
+
+	if (!draft || !id_parse(draft->tree, &tree) || !hv_name_valid(k->run->name))
+		fail(HV_PROTOCOL, "the job has no draft");
+	rival = repo_lock(k->repo, LOCK_EXCLUSIVE);
+	if (rival)
+		repo_need_lock(k->repo, LOCK_SHARED);
+	points_load(k->repo, &k->points);
+	index_load(k->repo, false);
+	if (!dir_mark(k->repo, &tree))
+		fail(HV_TRY_AGAIN, "data that was stored for the point is gone");
+	index_save(k->repo);
+	k->result->point = point_add(k->repo, &k->points, facts_of(k->run), &tree)->facts;
+	say(k, "point %s: %s read, %s stored", k->result->point->id,
+	    HV_SIZE_TEXT(draft->read_bytes), HV_SIZE_TEXT(draft->stored_bytes));
+	if (rival) {
+		say(k, "older points stay for now, as they are in use by %s", rival);
+		return;
+	}
+	/* The backup may have stored again what they lacked. */
+	POINTS_EACH (p, &k->points) {
+		if (!p->facts || !p->facts->damaged || !dir_mark(k->repo, &p->tree))
+			continue;
+		p->facts->damaged = false;
+		point_update(k->repo, p);
+	}
+	apply_retention(k);
+	free_room(k);
+}
+
+static void forget(struct keeping *k)
+{
+	const char *id = k->run->work->point;
+	struct point *p;
+
+	repo_need_lock(k->repo, LOCK_EXCLUSIVE);
+	points_load(k->repo, &k->points);
+	p = points_find(&k->points, id);
+	if (p && *p->facts->pin)
+		fail(HV_REFUSED, "point %s is pinned: 'hvcluster backups unpin' comes first",
+		     p->facts->id);
+	if (p) {
+		say(k, "point %s is removed", p->facts->id);
+		point_remove(k->repo, &k->points, p);
+	}
+	/* Also without the point: the job may be repeated after a crash. */
+	index_load(k->repo, false);
+	free_room(k);
+	if (!p)
+		fail(HV_NOT_FOUND,
+		     "there is no point '%.20s', or no longer: see 'hvcluster backups list'", id);
+}
+
+static void pin(struct keeping *k)
+{
+	const Hv__BackupWork *work = k->run->work;
+	json_auto_t *note = json_string(work->note);
+	struct point *p;
+
+	if (!note || strlen(work->note) > HV_TEXT_MAX)
+		fail(HV_BAD_INPUT, "the note is too long, or not in UTF-8");
+	repo_need_lock(k->repo, LOCK_SHARED);
+	points_load(k->repo, &k->points);
+	p = points_find(&k->points, work->point);
+	if (!p)
+		fail(HV_NOT_FOUND, "there is no point '%.20s': see 'hvcluster backups list'",
+		     work->point);
+	message_set(&p->facts->pin, work->note);
+	point_update(k->repo, p);
+	k->result->point = p->facts;
+	say(k, "point %s is %s", p->facts->id, *work->note ? "pinned" : "no longer pinned");
+}
+
+static void count_points(struct keeping *k)
+{
+	Hv__BackupResult *r = k->result;
+
+	POINTS_EACH (p, &k->points) {
+		r->points += p->facts != NULL;
+		r->damaged_points += p->facts && p->facts->damaged;
+		if (p->facts && !p->facts->damaged && p->facts->time_s > r->newest_good_s)
+			r->newest_good_s = p->facts->time_s;
+	}
+}
+
+static void verify_points(struct keeping *k)
+{
+	size_t lost, files = verify(k->repo, &k->points, &lost);
+
+	count_points(k);
+	k->result->damaged_points += (uint32_t)lost;
+	say(k, "%u points, %u damaged", k->result->points + (uint32_t)lost,
+	    k->result->damaged_points);
+	if (files)
+		say(k, "%zu files of the target were damaged or missing: check its storage", files);
+	if (k->result->damaged_points)
+		say(k, "the next backup stores again what the VM still has");
+}
+
+Hv__BackupResult *keep_points(const Hv__BackupRun *run)
+{
+	struct keeping k = {.run = run, .result = MESSAGE_NEW(backup_result)};
+	struct store *s = open_target(run, false);
+
+	s->may_use_reserve = true;
+	k.repo = open_repo(s, run->uuid, false);
+	if (run->work->verb == HV__BACKUP_WORK__VERB__VERIFY) {
+		verify_points(&k);
+		return k.result;
+	}
+	if (run->work->verb == HV__BACKUP_WORK__VERB__COMMIT)
+		commit(&k);
+	else if (run->work->verb == HV__BACKUP_WORK__VERB__FORGET)
+		forget(&k);
+	else if (run->work->verb == HV__BACKUP_WORK__VERB__PIN)
+		pin(&k);
+	else
+		fail(HV_BAD_INPUT, "the vm-backup of this host does not know that job");
+	count_points(&k);
+	return k.result;
+}

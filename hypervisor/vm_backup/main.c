@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm-backup - writes and reads the backups of VMs. A process of its own, because a target may hang,
+ * and because it has to give way at once. Standard input is a BackupRun (proto/vmbackup.proto).
+ *
+ *   vm-backup work       carries out a BackupWork, and prints a BackupResult in hexadecimal
+ *   vm-backup target     prints a BackupTargetState likewise
+ *   vm-backup list       prints a BackupList, and changes nothing
+ *   vm-backup plan       prints a BackupPlan, and changes nothing
+ *   vm-backup restore    makes the files of a VmPlan; may be repeated
+ *   vm-backup end-jobs   ends libvirt's jobs that backups have left open; has no input
+ *
+ * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
+ */
+#include "hypervisor/vm_backup/vm_backup.h"
+
+#include "hypervisor/backup/pull.h"
+#include "proto/clock.h"
+#include "proto/thread.h"
+
+#include <libvirt/virterror.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define PATIENCE_S 300
+#define WATCH_US 200000
+#define UNLOCK_S 5
+#define NICENESS 10 /* guests and the cluster come first */
+
+atomic_bool watch_scratch;
+static struct repo *_Atomic in_use;
+static pthread_mutex_t output = PTHREAD_MUTEX_INITIALIZER;
+static enum hv_rc failure;
+
+static void *exit_soon(void *unused)
+{
+	sleep(UNLOCK_S);
+	_exit((int)failure);
+}
+
+/* The first thread that fails tells why. Others wait here for the end. */
+void fail_exit(enum hv_rc rc, const char *text)
+{
+	pthread_mutex_lock(&output);
+	fprintf(stderr, "%s\n", text);
+	failure = rc;
+	if (in_use && thread_start(exit_soon, NULL))
+		repo_abandon_lock(in_use);
+	_exit((int)rc);
+}
+
+static void *watch(void *data)
+{
+	const Hv__BackupRun *run = data;
+	uint32_t patience_s = run->patience_s ? run->patience_s : PATIENCE_S;
+	uint64_t beats = 0, beat_us = mono_us();
+
+	for (;; usleep(WATCH_US)) {
+		if (beats != activity.beats) {
+			beats = activity.beats;
+			beat_us = mono_us();
+		}
+		if (mono_us() - beat_us > patience_s * HV_US_PER_S)
+			fail(HV_TIMEOUT,
+			     "no answer for %u s from backup target '%s' (%s) or the VM's storage: "
+			     "check them",
+			     patience_s, run->work->target->name, run->work->target->location);
+		if (watch_scratch && !pull_has_room())
+			fail(HV_NO_CAPACITY,
+			     "/var/lib/libvirt/qemu has less than 256 MiB left for what the guest "
+			     "overwrites during a backup: free some space there");
+		pthread_mutex_lock(&output);
+		if (activity.total)
+			progress(activity.done, activity.total + 1);
+		pthread_mutex_unlock(&output);
+	}
+	return NULL;
+}
+
+struct store *open_target(const Hv__BackupRun *run, bool create)
+{
+	return store_open(run->work->target, create);
+}
+
+struct repo *open_repo(struct store *s, const char *uuid, bool create)
+{
+	if (!hv_uuid_valid(uuid))
+		fail(HV_PROTOCOL, "the VM's UUID is malformed");
+	return in_use = repo_need(s, uuid, create);
+}
+
+static Hv__BackupTargetState *check_target(const Hv__BackupRun *run)
+{
+	struct store *s = open_target(run, run->query->create);
+	Hv__BackupTargetState *state = MESSAGE_NEW(backup_target_state);
+
+	state->created = s->created;
+	if (s->target->kind->free_bytes)
+		state->free_bytes = s->target->kind->free_bytes(s->target);
+	return state;
+}
+
+/* Other threads still run, so the program ends without its exit handlers. */
+static _noreturn_ void finish(const ProtobufCMessage *message)
+{
+	ProtobufCBinaryData packed = message ? message_pack(message) : (ProtobufCBinaryData){0};
+
+	if (in_use)
+		repo_unlock(in_use);
+	pthread_mutex_lock(&output);
+	for (size_t i = 0; i < packed.len; i++)
+		printf("%02x", packed.data[i]);
+	_exit(fflush(stdout) == 0 ? HV_OK : HV_IO);
+}
+
+static Hv__BackupRun *read_run(void)
+{
+	static uint8_t input[2 * HV_HV_FRAME_MAX];
+	size_t len = fread(input, 1, sizeof(input), stdin);
+	Hv__BackupRun *run = len < sizeof(input) ? hv__backup_run__unpack(NULL, len, input) : NULL;
+
+	if (!run || !run->work || !run->work->target)
+		fail(HV_PROTOCOL, "the input names no backup target");
+	return run;
+}
+
+static void keep_quiet(void *user, virErrorPtr error)
+{
+}
+
+static int end_jobs(void)
+{
+	virConnectPtr v;
+
+	/* A connection would start a libvirtd that has stopped. */
+	if (!pull_any())
+		return HV_OK;
+	v = virConnectOpen("qemu:///system");
+	if (!v)
+		return HV_HYPERVISOR_DOWN;
+	pull_end_all(v);
+	virConnectClose(v);
+	return HV_OK;
+}
+
+int main(int argc, char **argv)
+{
+	const char *verb = argc == 2 ? argv[1] : "";
+	Hv__BackupRun *run;
+
+	signal(SIGPIPE, SIG_IGN);
+	virSetErrorFunc(NULL, keep_quiet);
+	if (strcmp(verb, "end-jobs") == 0)
+		return end_jobs();
+	if (argc != 2 || *verb == '-')
+		fail(HV_USAGE,
+		     "vm-backup is a helper of hypervisord: see 'hvcluster help backups'");
+	run = read_run();
+	crypto_init();
+	if (strcmp(verb, "work") == 0)
+		setpriority(PRIO_PROCESS, 0, NICENESS);
+	if (!thread_start(watch, run))
+		fail(HV_LIMIT, "no thread could be made");
+	if (strcmp(verb, "work") == 0)
+		finish(run->work->verb == HV__BACKUP_WORK__VERB__READ ? &read_vm(run)->base
+								      : &keep_points(run)->base);
+	if (strcmp(verb, "target") == 0 && run->query)
+		finish(&check_target(run)->base);
+	if (strcmp(verb, "list") == 0 && run->query)
+		finish(&list_points(open_target(run, false), run->query->vm)->base);
+	if (strcmp(verb, "plan") == 0 && run->query && run->query->spec)
+		finish(&restore_plan(run)->base);
+	if (strcmp(verb, "restore") != 0 || !run->plan || !run->plan->files ||
+	    !run->plan->files->backup)
+		fail(HV_PROTOCOL, "the request is not understood");
+	restore_files(run);
+	finish(NULL);
+}

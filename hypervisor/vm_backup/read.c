@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stores all that a VM keeps, and gives the tree of a point that is not one yet. */
+#include "hypervisor/vm_backup/vm_backup.h"
+
+#include <string.h>
+
+#define WAY_OUT "; leave it out with 'hvcluster vm set %s backup_skip=%s'"
+
+bool is_stored(const struct reading *r, xmlNodePtr disk)
+{
+	const Hv__BackupWork *work = r->run->work;
+	const char *name = device_key(disk);
+
+	for (size_t i = 0; i < work->n_skipped_disks; i++)
+		if (strcmp(work->skipped_disks[i], name) == 0)
+			return false;
+	return disk_is_own(disk) && tree_child(disk, "source");
+}
+
+static void check_disk(const struct reading *r, xmlNodePtr disk)
+{
+	const char *name = device_key(disk), *vm = r->run->name;
+	xmlNodePtr source = tree_child(disk, "source");
+
+	if (!hv_name_valid(name) || strchr(name, '.'))
+		fail(HV_BAD_XML, "a disk has the invalid target '%.40s'", name);
+	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
+		fail(HV_REFUSED,
+		     "disk %s is encrypted, and would be restored in plain text" WAY_OUT, name, vm,
+		     name);
+	if (tree_is(disk, NULL, "device", "lun"))
+		fail(HV_REFUSED, "disk %s is passed through to the guest" WAY_OUT, name, vm, name);
+	if (!r->run->work->live && (*device_source(disk) != '/' || tree_child(source, "slices")))
+		fail(HV_REFUSED,
+		     "disk %s is no whole file or device, and is read only while the VM "
+		     "runs" WAY_OUT,
+		     name, vm, name);
+}
+
+Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes)
+{
+	Hv__BasisDisk *d = disk_new(name, bytes, r->run->chunk_bytes);
+
+	MESSAGE_APPEND(r->disks, disks, d);
+	return d;
+}
+
+bool had_layer(const Hv__BasisDisk *d, const char *path)
+{
+	for (size_t i = 0; d && i < d->n_layers; i++)
+		if (strcmp(d->layers[i], path) == 0)
+			return *path;
+	return false;
+}
+
+/* ---- the tree */
+
+static void add_bytes(struct reading *r, json_t *top, const char *name, const void *data,
+		      size_t len)
+{
+	struct id id = packer_add(&r->writer.data[0], data, len);
+
+	dir_add_file(top, name, len, &id, 1);
+}
+
+static void add_firmware(struct reading *r, json_t *top)
+{
+	FIRMWARE_EACH (kind) {
+		const Hv__FirmwarePart *part = firmware_part(r->firmware, kind);
+
+		if (part && part->data.len)
+			add_bytes(r, top, firmware_file_name(kind), part->data.data,
+				  part->data.len);
+	}
+}
+
+static void add_seed(struct reading *r, json_t *top, json_t *manifest, xmlNodePtr disk)
+{
+	const char *path = tree_get(disk, "source", "file");
+	ProtobufCBinaryData seed = {0};
+
+	if (!dir_find(top, SEED_NAME) && seed_belongs_to(path, r->run->uuid))
+		seed = firmware_file_read(path);
+	if (!seed.len)
+		return;
+	add_bytes(r, top, SEED_NAME, seed.data, seed.len);
+	json_object_set_new(manifest, "seed", json_string(device_key(disk)));
+	free(seed.data);
+}
+
+static json_t *attributes_of(const Hv__BackupWork *work)
+{
+	json_t *all = json_object();
+
+	for (size_t i = 0; i < work->n_attribute_keys && i < work->n_attribute_values; i++)
+		json_object_set_new(all, work->attribute_keys[i],
+				    json_string(work->attribute_values[i]));
+	return all;
+}
+
+static struct id store_top(struct reading *r)
+{
+	const Hv__BackupRun *run = r->run;
+	json_auto_t *top = json_array(), *disks = json_array();
+	json_auto_t *manifest =
+	    json_pack("{si ss ss sO so}", "format", POINT_FORMAT, "name", run->name, "uuid",
+		      run->uuid, "disks", disks, "attributes", attributes_of(run->work));
+	_cleanup_free_ char *text = NULL;
+
+	for (size_t i = 0; i < r->disks->n_disks; i++) {
+		const Hv__BasisDisk *d = r->disks->disks[i];
+		struct id tree = disk_store_tree(&r->writer.trees, d);
+
+		dir_add_folder(top, d->name, &tree);
+		json_array_append_new(disks, json_pack("{ss sI sI}", "name", d->name, "bytes",
+						       (json_int_t)d->bytes, "chunk_bytes",
+						       (json_int_t)d->chunk_bytes));
+		r->draft->bytes += d->bytes;
+	}
+	TREE_NAMED (disk, tree_section(r->doc, "devices"), "disk")
+		add_seed(r, top, manifest, disk);
+	add_firmware(r, top);
+	add_bytes(r, top, POINT_XML, run->xml, strlen(run->xml));
+	if (run->work->configuration.len)
+		add_bytes(r, top, POINT_CONFIGURATION, run->work->configuration.data,
+			  run->work->configuration.len);
+	text = json_dumps(manifest, JSON_INDENT(1));
+	if (!text)
+		fail(HV_PROTOCOL, "the VM's name is malformed");
+	add_bytes(r, top, POINT_MANIFEST, text, strlen(text));
+	return dir_store(&r->writer.trees, top);
+}
+
+/* The administrator has asked for none of these to be left out. */
+static void note_shared_disks(struct reading *r)
+{
+	TREE_NAMED (disk, tree_section(r->doc, "devices"), "disk") {
+		size_t len = strlen(r->note);
+
+		if (disk_is_written(disk) && !disk_is_own(disk))
+			snprintf(r->note + len, sizeof(r->note) - len,
+				 "%swithout the shared disk %.20s", len ? "; " : "",
+				 device_key(disk));
+	}
+}
+
+Hv__BackupResult *read_vm(const Hv__BackupRun *run)
+{
+	struct reading r = {.run = run,
+			    .doc = xml_read(run->xml),
+			    .disks = MESSAGE_NEW(backup_basis),
+			    .draft = MESSAGE_NEW(backup_draft)};
+	Hv__BackupResult *result = MESSAGE_NEW(backup_result);
+	struct store *s;
+	struct repo *repo;
+	struct id top;
+
+	TREE_NAMED (disk, tree_section(r.doc, "devices"), "disk")
+		if (is_stored(&r, disk))
+			check_disk(&r, disk);
+	s = open_target(run, false);
+	store_keep_reserve(s);
+	repo = open_repo(s, run->uuid, true);
+	repo_need_lock(repo, LOCK_SHARED);
+	index_load(repo, false);
+	disk_writer_init(&r.writer, repo);
+	r.former = basis_load(repo);
+	if (run->work->live)
+		read_live(&r);
+	else
+		read_stopped(&r);
+	top = store_top(&r);
+	disk_writer_flush(&r.writer);
+	note_shared_disks(&r);
+	message_set(&r.draft->tree, id_text(&top).at);
+	r.draft->read_bytes = r.writer.read_bytes;
+	r.draft->stored_bytes = s->sent_bytes;
+	result->draft = r.draft;
+	message_set(&result->text, r.note);
+	return result;
+}

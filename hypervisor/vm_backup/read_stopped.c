@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Reads the disks of a VM that runs nowhere. Nothing is written to them and no lock is taken, so a
+ * start never waits; the cluster discards what was read if there was one.
+ *
+ * Without a write there is no new bitmap. So the basis stays as it is, and the changes since it are
+ * read again each time until the VM has been backed up while it runs.
+ */
+#include "hypervisor/vm_backup/vm_backup.h"
+
+#include "hypervisor/backup/bitmap.h"
+#include "proto/clock.h"
+
+#include <string.h>
+
+/* qemu-nbd exports the bitmap of one layer, so the top layer must have had it from its beginning. */
+static bool has_bitmap(const struct reading *r, xmlNodePtr disk)
+{
+	json_auto_t *bitmaps = NULL;
+
+	if (!tree_is(disk, "driver", "type", "qcow2") ||
+	    !had_layer(basis_disk(r->former, device_key(disk)), device_source(disk)))
+		return false;
+	bitmaps = bitmaps_of_image(device_source(disk));
+	return bitmap_was_closed(dir_find(bitmaps, r->former->bitmap));
+}
+
+static void read_disk(struct reading *r, xmlNodePtr disk, size_t place, size_t count)
+{
+	const char *bitmap = has_bitmap(r, disk) ? r->former->bitmap : NULL;
+	struct server server;
+	Hv__BasisDisk *d;
+	size_t cursor = 0;
+
+	server_start_reading(&server, r->run->run_dir, disk, bitmap);
+	d = add_disk(r, device_key(disk), server.nbd.bytes);
+	if (bitmap) {
+		disk_inherit(r->writer.repo, d, basis_disk(r->former, d->name));
+		nbd_find_changes(&server.nbd, server.socket, bitmap, d->chunk_bytes,
+				 d->unread.data);
+	}
+	activity.total = 0;
+	activity.done = place * disk_unread_bytes(d);
+	activity.total = count * disk_unread_bytes(d);
+	disk_store(&r->writer, d, &server.nbd, &cursor, 0);
+	server_stop(&server, false);
+	disk_writer_flush(&r->writer);
+}
+
+void read_stopped(struct reading *r)
+{
+	xmlNodePtr devices = tree_section(r->doc, "devices");
+	size_t count = 0;
+
+	r->draft->time_s = wall_ms() / 1000;
+	message_set(&r->draft->consistency, "stopped");
+	r->firmware = firmware_latest(r->run->xml, r->run->state_dir);
+	TREE_NAMED (disk, devices, "disk")
+		count += is_stored(r, disk);
+	TREE_NAMED (disk, devices, "disk")
+		if (is_stored(r, disk))
+			read_disk(r, disk, r->disks->n_disks, count);
+}

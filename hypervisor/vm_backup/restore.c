@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Plans and makes a VM from a point, as an import does from an archive. A point is authenticated by
+ * the target's password, so its definition is trusted.
+ */
+#include "hypervisor/vm_backup/vm_backup.h"
+
+#include "hypervisor/disk/qemu_img.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#define DISK_SUFFIX ".qcow2"
+#define SECTOR 512
+
+struct contents {
+	struct repo *repo;
+	json_t *top, *manifest;
+};
+
+static _noreturn_ void fail_damaged(const char *what)
+{
+	fail(HV_CORRUPT,
+	     "%s of the point is damaged: 'hvcluster backups verify' tells which points are whole",
+	     what);
+}
+
+static struct bytes read_file(const struct contents *c, const char *name)
+{
+	struct bytes data = node_read(c->repo, dir_find(c->top, name));
+
+	if (!data.data)
+		fail_damaged(name);
+	return data;
+}
+
+static struct contents open_point(struct store *s, const char *uuid, const char *id, bool lock)
+{
+	struct contents c = {.repo = open_repo(s, uuid, false)};
+	_cleanup_points_ struct points points = {0};
+	_cleanup_bytes_ struct bytes text = {0};
+	const struct point *p;
+
+	if (lock)
+		repo_need_lock(c.repo, LOCK_READER);
+	points_load(c.repo, &points);
+	p = points_find(&points, id);
+	if (!p)
+		fail(HV_NOT_FOUND, "point %.20s was removed meanwhile", id);
+	index_load(c.repo, true);
+	c.top = dir_load(c.repo, &p->tree);
+	text = read_file(&c, POINT_MANIFEST);
+	c.manifest = json_loadb((char *)text.data, text.len, 0, NULL);
+	if (member_number(c.manifest, "format") != POINT_FORMAT)
+		fail(HV_BAD_INPUT, "the point was made by a later release: upgrade hvcluster");
+	return c;
+}
+
+static const json_t *stored_disk(const struct contents *c, const char *name)
+{
+	return dir_find(json_object_get(c->manifest, "disks"), name);
+}
+
+/* ---- the plan */
+
+static Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q)
+{
+	Hv__BackupPoint *chosen = NULL;
+
+	if (!list->n_points && list->n_unreadable && hv_uuid_valid(q->vm))
+		fail(HV_CORRUPT, "%s", list->unreadable[0]);
+	if (!list->n_points)
+		fail(HV_NOT_FOUND, "there is no backup of '%.64s': see 'hvcluster backups list'",
+		     q->vm);
+	for (size_t i = 0; i < list->n_points; i++) {
+		Hv__BackupPoint *p = list->points[i];
+
+		if (*q->point ? strncasecmp(p->id, q->point, strlen(q->point)) != 0 : p->damaged)
+			continue;
+		if (chosen && (*q->point || strcmp(chosen->uuid, p->uuid) != 0))
+			fail(HV_BAD_INPUT,
+			     "%s: name one by its whole id, which 'hvcluster backups list' shows",
+			     *q->point ? "several points begin so" : "several VMs had this name");
+		chosen = p;
+	}
+	if (!chosen && *q->point)
+		fail(HV_NOT_FOUND, "'%.64s' has no point '%.20s': see 'hvcluster backups list'",
+		     q->vm, q->point);
+	if (!chosen || chosen->damaged)
+		fail(HV_CORRUPT, "%s damaged: see 'hvcluster backups list'",
+		     chosen ? "that point is" : "all its points are");
+	return chosen;
+}
+
+/* A copy must not write to a disk of the original. */
+static void plan_disks(const struct contents *c, xmlDocPtr doc, bool copy, Hv__BackupPlan *ret)
+{
+	xmlNodePtr disk = tree_child(tree_section(doc, "devices"), "disk");
+
+	for (xmlNodePtr next; disk; disk = next) {
+		const char *name = device_key(disk);
+		_cleanup_free_ char *file = hv_xasprintf("%s" DISK_SUFFIX, name);
+
+		next = tree_next(disk->next, "disk");
+		if (hv_name_valid(name) && stored_disk(c, name)) {
+			files_add(ret->plan->files, HV__NEW_FILE__KIND__DISK, file, "")->bytes =
+			    member_number(stored_disk(c, name), "bytes");
+			portable_set_source(disk, file, "qcow2");
+		} else if (*name && strcmp(name, member_text(c->manifest, "seed")) == 0) {
+			files_add(ret->plan->files, HV__NEW_FILE__KIND__SEED, SEED_NAME, "");
+			portable_set_source(disk, SEED_NAME, "raw");
+		} else if (disk_is_written(disk)) {
+			MESSAGE_APPEND(ret, skipped_disks, hv_xstrdup(name));
+			if (copy)
+				tree_drop(disk);
+		}
+	}
+}
+
+static Hv__BackupSource *source_of(const struct contents *c, const Hv__BackupPoint *point,
+				   const char *target)
+{
+	Hv__BackupSource *source = MESSAGE_NEW(backup_source);
+	json_t *attributes = json_object_get(c->manifest, "attributes");
+
+	message_set(&source->target, target);
+	message_set(&source->uuid, point->uuid);
+	message_set(&source->point, point->id);
+	for (void *at = json_object_iter(attributes); at;
+	     at = json_object_iter_next(attributes, at)) {
+		const char *key = json_object_iter_key(at);
+
+		MESSAGE_APPEND(source, attribute_keys, hv_xstrdup(key));
+		MESSAGE_APPEND(source, attribute_values, hv_xstrdup(member_text(attributes, key)));
+	}
+	return source;
+}
+
+Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
+{
+	const Hv__VmSpec *spec = run->query->spec;
+	struct store *s = open_target(run, false);
+	Hv__BackupPlan *ret = MESSAGE_NEW(backup_plan);
+	_cleanup_bytes_ struct bytes xml = {0};
+	_cleanup_doc_ xmlDocPtr doc = NULL;
+	struct contents c;
+
+	if (!*run->query->vm)
+		fail(HV_BAD_INPUT, "the request names no VM");
+	ret->point = choose_point(list_points(s, run->query->vm), run->query);
+	c = open_point(s, ret->point->uuid, ret->point->id, false);
+	xml = read_file(&c, POINT_XML);
+	doc = xml_read((char *)xml.data);
+	ret->plan = plan_new(spec);
+	ret->plan->files->backup = source_of(&c, ret->point, run->work->target->name);
+	plan_disks(&c, doc, *spec->name, ret);
+	portable_finish(doc, (char *)xml.data, *spec->name, ret->plan->files);
+	plan_place(ret->plan, doc, spec);
+	return ret;
+}
+
+/* ---- the files */
+
+static void restore_disk(const struct contents *c, const Hv__BackupRun *run, const char *file,
+			 const char *path)
+{
+	_cleanup_free_ char *name = hv_xstrndup(file, strcspn(file, "."));
+	const json_t *stored = stored_disk(c, name);
+	uint64_t chunk_bytes = member_number(stored, "chunk_bytes");
+	_cleanup_message_ Hv__BasisDisk *d = NULL;
+	struct server server;
+	struct id tree;
+
+	if (chunk_bytes < CHUNK_MIN || chunk_bytes > CHUNK_MAX)
+		fail_damaged(POINT_MANIFEST);
+	d = disk_new(name, member_number(stored, "bytes"), (uint32_t)chunk_bytes);
+	if (!node_subtree(dir_find(c->top, name), &tree) || !disk_load_tree(c->repo, d, &tree))
+		fail_damaged(name);
+	finish_program(qemu_img_create(path, (d->bytes + SECTOR - 1) / SECTOR * SECTOR), path);
+	server_start_writing(&server, run->run_dir, name, path);
+	disk_restore(c->repo, d, &server.nbd);
+	server_stop(&server, true);
+	path_sync(path);
+}
+
+static void restore_small(const struct contents *c, const Hv__VmPlan *plan, const Hv__NewFile *file,
+			  const char *path)
+{
+	_cleanup_bytes_ struct bytes data = {0};
+
+	/* A VM that never ran may have no NVRAM or TPM state yet. */
+	if (firmware_is_file(file) && !dir_find(c->top, file->name))
+		return;
+	data = read_file(c, file->name);
+	file_replace(path, data.data, data.len, NULL);
+	if (file->kind == HV__NEW_FILE__KIND__SEED && !plan->files->keeps_identity)
+		seed_renew(path, path, plan);
+}
+
+void restore_files(const Hv__BackupRun *run)
+{
+	const Hv__VmPlan *plan = run->plan;
+	const Hv__VmFiles *files = plan->files;
+	struct contents c;
+
+	if (!files->n_files)
+		return;
+	c = open_point(open_target(run, false), files->backup->uuid, files->backup->point, true);
+	umask(022); /* QEMU's user must be able to enter the folder */
+	folder_begin(files->folder, plan->uuid);
+	for (size_t i = 0; i < files->n_files; i++)
+		activity.total += files->files[i]->bytes;
+	for (size_t i = 0; i < files->n_files; i++) {
+		const Hv__NewFile *file = files->files[i];
+		_cleanup_free_ char *path = path_join(files->folder, file->name);
+
+		if (file->kind == HV__NEW_FILE__KIND__DISK)
+			restore_disk(&c, run, file->name, path);
+		else
+			restore_small(&c, plan, file, path);
+	}
+	firmware_adopt(plan);
+	path_sync(files->folder);
+}

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs qemu-nbd, which dies with this program, on a socket in a folder that only root can enter. */
+#include "hypervisor/vm_backup/vm_backup.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define START_POLL_MS 5
+#define STOP_MS 1000
+
+/* A comma in a value of --image-opts is doubled. */
+static char *option_value(const char *text)
+{
+	char *value = hv_xcalloc(2 * strlen(text) + 1, 1), *at = value;
+
+	for (; *text; text++) {
+		*at++ = *text;
+		if (*text == ',')
+			*at++ = ',';
+	}
+	return value;
+}
+
+/* qemu-nbd writes its pid file when the image is open and the socket listens. */
+static void serve(struct server *s, const char *run_dir, const char *name, const char *const more[])
+{
+	const char *argv[16] = {"qemu-nbd", "--shared=8", "--export-name", name, "--socket"};
+	_cleanup_free_ char *pid_file = NULL;
+	size_t n = 5;
+
+	s->folder = hv_xasprintf("%s/backup-XXXXXX", run_dir);
+	if (!mkdtemp(s->folder))
+		fail_errno("create a folder in", run_dir);
+	argv[n++] = s->socket = path_join(s->folder, "socket");
+	argv[n++] = "--pid-file";
+	argv[n++] = pid_file = path_join(s->folder, "pid");
+	while (*more)
+		argv[n++] = *more++;
+	s->program = program_start(argv, NULL, 0);
+	while (access(pid_file, F_OK) != 0 && !program_wait(s->program, START_POLL_MS))
+		continue;
+	if (program_wait(s->program, 0)) {
+		folder_clear(s->folder);
+		rmdir(s->folder);
+		fail(HV_IO, "cannot open disk %s: %s", name,
+		     program_error(s->program) ? program_error(s->program) : "qemu-nbd has ended");
+	}
+	nbd_open(&s->nbd, s->socket, name);
+}
+
+/* This host's cache may have what another host has overwritten since. */
+static bool can_bypass_cache(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECT | O_NONBLOCK | O_CLOEXEC);
+
+	return fd >= 0 && close(fd) == 0;
+}
+
+void server_start_reading(struct server *s, const char *run_dir, xmlNodePtr disk,
+			  const char *bitmap)
+{
+	const char *format = tree_get(disk, "driver", "type"), *path = device_source(disk);
+	_cleanup_free_ char *file = option_value(path),
+			    *driver = option_value(*format ? format : "raw");
+	struct stat st;
+	bool device = stat(path, &st) == 0 && S_ISBLK(st.st_mode);
+	_cleanup_free_ char *options =
+	    hv_xasprintf("driver=%s,force-share=on,file.driver=%s,file.filename=%s", driver,
+			 device ? "host_device" : "file", file);
+
+	serve(s, run_dir, device_key(disk),
+	      (const char *const[]){
+		  "--read-only", can_bypass_cache(path) ? "--cache=none" : "--cache=writeback",
+		  "--image-opts", options, bitmap ? "--bitmap" : NULL, bitmap, NULL});
+}
+
+void server_start_writing(struct server *s, const char *run_dir, const char *name, const char *path)
+{
+	serve(s, run_dir, name,
+	      (const char *const[]){"--format=qcow2", "--cache=writeback", path, NULL});
+}
+
+void server_stop(struct server *s, bool written)
+{
+	nbd_end(&s->nbd, written);
+	/* qemu-nbd ends with its last client, and only then gives up its lock. */
+	while (!program_wait(s->program, STOP_MS))
+		continue;
+	if (written && program_error(s->program))
+		fail(HV_IO, "cannot write disk %s: %s", s->nbd.name, program_error(s->program));
+	program_free(s->program);
+	folder_clear(s->folder);
+	rmdir(s->folder);
+	free(s->folder);
+	free(s->socket);
+}
