@@ -424,6 +424,8 @@ libbackup_a_SOURCES = \
 	backup/target/folder.c \
 	backup/target/s3.c \
 	backup/target/s3_answer.c backup/target/s3_answer.h \
+	backup/target/s3_request.c backup/target/s3_request.h \
+	backup/target/s3_sign.c backup/target/s3_sign.h \
 	backup/target/target.h \
 	backup/upkeep.h \
 	backup/verify.c
