@@ -1133,6 +1133,7 @@ UNIT_TESTS = \
 	tests/unit/test_reach \
 	tests/unit/test_replog \
 	tests/unit/test_replog_minority \
+	tests/unit/test_retention \
 	tests/unit/test_ringwatch \
 	tests/unit/test_selfguard \
 	tests/unit/test_setup \
@@ -1146,6 +1147,9 @@ UNIT_TESTS = \
 	tests/unit/test_survive_bound \
 	tests/unit/test_stuck \
 	tests/unit/test_timing \
+	tests/unit/test_target \
+	tests/unit/test_target_folder \
+	tests/unit/test_target_s3 \
 	tests/unit/test_task_host \
 	tests/unit/test_token \
 	tests/unit/test_unpack \
@@ -1180,6 +1184,7 @@ tests_unit_test_need_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hype
 tests_unit_test_vm_files_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"' \
 	-DSAMPLE='"$(abs_srcdir)/tests/compat/format1.export.xz"' \
 	-DSAMPLE_2='"$(abs_srcdir)/tests/compat/format2.export.xz"'
+tests_unit_test_target_folder_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync,--wrap=pread,--wrap=readdir
 tests_unit_test_watchdog_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ioctl
 # What they share: the brain in a test's hand, logs in a rack, a command line with its answers.
 libtest_a_SOURCES = \
@@ -1196,6 +1201,7 @@ libtest_a_SOURCES = \
 	tests/unit/small_view.h \
 	tests/unit/store_box.h \
 	tests/unit/store_format_1.h \
+	tests/unit/target_box.h \
 	tests/unit/vm_files_box.h \
 	tests/unit/world_server.h
 if HAVE_CRITERION
@@ -1252,6 +1258,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_join \
 	tests/fuzz/fuzz_peer \
 	tests/fuzz/fuzz_query \
+	tests/fuzz/fuzz_s3_answer \
 	tests/fuzz/fuzz_scenario \
 	tests/fuzz/fuzz_snapshot \
 	tests/fuzz/fuzz_storage_marker \
@@ -1294,6 +1301,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
 	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
+	backup/target/s3_answer.c \
 	tests/fuzz/fuzz.c
 FUZZED_OBJECTS = $(patsubst %.c,tests/fuzz/obj/%.o,$(filter %.c,$(FUZZED)))
 FUZZERS = $(FUZZ_TESTS:tests/fuzz/fuzz_%=tests/fuzz/%.fuzzer)

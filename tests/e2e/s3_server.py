@@ -1,0 +1,94 @@
+"""A real S3 server, SeaweedFS, on the loopback of a network namespace of its own.
+
+The program is `weed` from PATH, or else conda-forge's, which micromamba installs into the machine's cache once.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+from contextlib import contextmanager
+
+import pytest
+
+from labkit import wait_until
+from releases import CACHE, alone
+
+BUCKET = "backups"
+PORTS = {"http": 8333, "https": 8443}
+KEY_ID, SECRET_KEY = "WRITER", "the/writer+secret"
+READER_KEY_ID, READER_SECRET_KEY = "READER", "the/reader+secret"
+# An administrator's put would create a missing bucket.
+IDENTITIES = [{"name": key_id, "credentials": [{"accessKey": key_id, "secretKey": secret}], "actions": actions}
+              for key_id, secret, actions in ((KEY_ID, SECRET_KEY, ["Read", "List", "Write"]),
+                                              (READER_KEY_ID, READER_SECRET_KEY, ["Read", "List"]))]
+OPTIONS = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.volumeSizeLimitMB=256", "-volume.max=32",
+           "-dir=/tmp", "-s3", "-s3.iam=false", "-s3.port.iceberg=0", f"-s3.port={PORTS['http']}", f"-s3.port.https={PORTS['https']}",
+           "-s3.config=/tmp/s3.json", "-s3.cert.file=/tmp/cert.pem", "-s3.key.file=/tmp/key.pem"]
+# The server has sockets with fixed names in /tmp. Its program may lie there too, so that is opened first.
+START = """exec 3<"$0" && ip link set lo up && mount -t tmpfs none /tmp && cp s3.json cert.pem key.pem /tmp && cd /tmp &&
+exec /proc/self/fd/3 server "$@" """
+TRUST = 'mount --bind "$0" /etc/ssl/certs && exec "$@"'
+
+
+def find_weed():
+    found = shutil.which("weed")
+    if found:
+        return found
+    home = CACHE / "seaweedfs"
+    with alone(home):
+        if not (home / "done").exists():
+            if not shutil.which("micromamba"):
+                pytest.skip("the S3 server needs weed (SeaweedFS), or micromamba to install it")
+            shutil.rmtree(home / "env", ignore_errors=True)
+            subprocess.run(["micromamba", "create", "-q", "-y", "-p", home / "env", "--override-channels", "-c", "conda-forge",
+                            "seaweedfs"], check=True)
+            (home / "done").touch()
+    return home / "env/bin/weed"
+
+
+class S3Server:
+    def __init__(self, process, folder):
+        self.process, self.folder = process, folder
+
+    @staticmethod
+    def location(scheme="http", host="127.0.0.1", bucket=BUCKET):
+        return f"s3:{scheme}://{host}:{PORTS[scheme]}/{bucket}"
+
+    def beside(self, trusting=False):
+        """The words before a command that is to reach the server, and perhaps to trust its certificate and no other."""
+        trust = ["unshare", "--mount", "sh", "-c", TRUST, str(self.folder / "certs")] if trusting else []
+        return ["nsenter", f"--net=/proc/{self.process.pid}/ns/net", *trust]
+
+    def logged(self, words):
+        log = (self.folder / "log").read_text(errors="replace")
+        assert self.process.poll() is None, log
+        return words in log
+
+
+def write_settings(folder):
+    (folder / "s3.json").write_text(json.dumps({"identities": IDENTITIES}))
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=test",
+                    "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key.pem", "-out", "cert.pem"],
+                   cwd=folder, check=True, capture_output=True)
+    (folder / "certs").mkdir()
+    shutil.copy(folder / "cert.pem", folder / "certs/ca-certificates.crt")
+
+
+@contextmanager
+def s3_server(folder):
+    weed = find_weed()
+    write_settings(folder)
+    env = {"PATH": os.environ["PATH"], "HOME": str(folder)}
+    with open(folder / "log", "wb") as log:
+        process = subprocess.Popen(["setpriv", "--pdeathsig=KILL", "unshare", "--net", "--mount", "sh", "-c", START, weed, *OPTIONS],
+                                   cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+    try:
+        server = S3Server(process, folder)
+        wait_until(lambda: server.logged(f"at http port {PORTS['http']}"), 120, "the S3 server listens")
+        subprocess.run([*server.beside(), weed, "shell", "-master=127.0.0.1:9333"], input=f"s3.bucket.create -name {BUCKET}\n",
+                       cwd=folder, env=env, text=True, check=True, timeout=120)
+        yield server
+    finally:
+        process.kill()
+        process.wait()
