@@ -1044,6 +1044,10 @@ UNIT_TESTS = \
 	tests/unit/test_brain_storages \
 	tests/unit/test_brain_tables \
 	tests/unit/test_brain_tangle \
+	tests/unit/test_brain_backup \
+	tests/unit/test_brain_backup_jobs \
+	tests/unit/test_backup_dates \
+	tests/unit/test_view_backup \
 	tests/unit/test_brain_task \
 	tests/unit/test_brain_tries \
 	tests/unit/test_brain_trust \
@@ -1168,6 +1172,7 @@ UNIT_TESTS = \
 	tests/unit/test_wire
 tests_unit_test_access_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=getgrnam_r,--wrap=getpwuid_r
 tests_unit_test_backup_CPPFLAGS = $(AM_CPPFLAGS) -DSAMPLE='"$(abs_srcdir)/tests/compat/format1.backup"'
+tests_unit_test_backup_dates_CPPFLAGS = $(AM_CPPFLAGS) -DHOST_CONTROL='"$(abs_srcdir)/clusterd/host-control"'
 tests_unit_test_check_judge_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/doc/setup/check.md"'
 tests_unit_test_guest_health_CPPFLAGS = $(AM_CPPFLAGS) -DEVIDENCE='"$(abs_builddir)/hypervisor/guest-evidence"'
 tests_unit_test_manual_CPPFLAGS = $(AM_CPPFLAGS) -DMANUAL='"$(abs_srcdir)/man/hvcluster.8"'
@@ -1197,6 +1202,7 @@ libtest_a_SOURCES = \
 	tests/unit/forecast_child.h \
 	tests/unit/node_list_world.h tests/unit/small_cluster.h \
 	tests/unit/roll_world.h \
+	tests/unit/backup_world.h \
 	tests/unit/site_world.h \
 	tests/unit/small_view.h \
 	tests/unit/store_box.h \
@@ -1416,6 +1422,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_readiness.c \
 	tests/sim/vms_stack.c \
 	tests/sim/vms_storage.c \
+	tests/sim/vms_backup.c tests/sim/vms_backup.h \
 	tests/sim/vms_task.c tests/sim/vms_task.h \
 	tests/sim/vms_task_change.c \
 	tests/sim/vms_task_snapshot.c \
@@ -1453,6 +1460,7 @@ TESTS += tests/sim/seeds tests/sim/scenarios
 MUTANT_SEEDS = 10000
 MUTANT_JOBS = 2
 MUTANT_LISTS = tests/mutants/quorum.list tests/mutants/proof.list tests/mutants/vms.list tests/mutants/placement.list \
+	tests/mutants/backups.list \
 	tests/mutants/snapshots.list \
 	tests/mutants/guests.list tests/mutants/fencing.list tests/mutants/watchdogs.list tests/mutants/clusterd.list \
 	tests/mutants/node_list.list

@@ -33,6 +33,7 @@ HUNTS: dict[str, list[str]] = {
     "alerts": ["--alerts"],         # the same with alert programs
     "readiness": ["--readiness"],   # the same with rules that wait for guests
     "snapshots": ["--snapshots"],   # the same with snapshots, on disks that remember what was written
+    "backups": ["--backups"],       # the same with backups
     "lists": ["--node-list", "--nodes", "3"],       # hosts that join and leave
     "duel": ["--duel"],             # two hosts that lose each other
     "witness": ["--witness"],       # two hosts and a quorum device whose vote moves

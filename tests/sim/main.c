@@ -34,6 +34,7 @@ static const char usage[] =
     "                   token time: nobody may be fenced for it\n"
     "  --stacks         VMs that rules tie to each other in each seed, not in one of five\n"
     "  --readiness      the same, with 'after' rules that wait for agents and delays\n"
+    "  --backups        jobs and commands back VMs up\n"
     "  --tasks          administrators begin VM tasks, and hosts die in their steps\n"
     "  --snapshots      the same with snapshots, on disks that remember what was written\n"
     "  --fitness        hosts cannot start some VMs, and say so, late or wrongly\n"
@@ -131,6 +132,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.stacks = true;
 	else if (strcmp(word, "--readiness") == 0)
 		o->sim.stacks = o->sim.readiness = true;
+	else if (strcmp(word, "--backups") == 0)
+		o->sim.backups = true;
 	else if (strcmp(word, "--tasks") == 0)
 		o->sim.tasks = true;
 	else if (strcmp(word, "--snapshots") == 0)

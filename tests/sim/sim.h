@@ -86,6 +86,7 @@ enum sim_stream {
 	STREAM_ROLLS,	   /* rolls, and what goes wrong in them */
 	STREAM_BALANCE,	   /* guests' load, and plans for balance */
 	STREAM_SITE,	   /* shutdowns of the site */
+	STREAM_BACKUPS,	   /* backups of VMs */
 	STREAM_COUNT
 };
 struct prng *sim_stream(struct sim *s, enum sim_stream which);
@@ -516,6 +517,7 @@ struct sim_options {
 	bool readiness;	  /* their `after` rules wait (vms_readiness.c) */
 	bool tasks;	  /* administrators begin VM tasks (vms_task.h) */
 	bool snapshots;	  /* of this kind only (vms_images.h) */
+	bool backups;	  /* jobs and commands back VMs up (vms_backup.h) */
 	bool fitness;	  /* hosts check definitions, and cannot start some (vms_fitness.h) */
 	bool site;	  /* the site is shut down, and comes back (vms_site.c) */
 	bool alerts;	  /* every host has alert programs (vms_alerts.c) */

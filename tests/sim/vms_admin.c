@@ -371,8 +371,9 @@ static void ask_setting(struct ask *a)
 		    {"on_stop_failure", {"fence", "block", "fence"}},
 		    {"storage_loss", {"evacuate", "fence", "stay"}}};
 	size_t i = (size_t)prng_range(&a->r, 0, ARRAY_SIZE(sane) - 1);
-	const struct setting_info *any =
-	    setting_at((size_t)prng_range(&a->r, 0, setting_count() - 1));
+	size_t k = (size_t)prng_range(&a->r, 0, setting_count() - 2);
+	/* Without the second one, backup_parallel: named seeds are older. */
+	const struct setting_info *any = setting_at(k + (k > 0));
 
 	hv__setting_set__init(BODY(a, SETTING_SET, setting_set));
 	a->setting_set.key = word(a, a->foolish ? any->key : sane[i].key);

@@ -372,6 +372,7 @@ void vms_cancel(struct sim *s, struct host *h, hv_op_id op)
 {
 	struct vms_world *w = vms_of(s);
 
+	vms_backup_cancel(s, h, op);
 	for (size_t i = 0; i < w->n_calls; i++) {
 		struct call *call = &w->calls[i];
 
@@ -406,6 +407,7 @@ void vms_hypervisord_ends(struct sim *s, struct host *h)
 		}
 		call_free(s, i);
 	}
+	vms_backup_writers_end(s, h);
 	vms_creates_again(s, h);
 	for (int k = 0; k < VMS; k++)
 		vms_dom(s, h->id, k)->arrived = false;

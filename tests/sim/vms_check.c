@@ -555,7 +555,8 @@ const char *vms_check_unsettled(struct sim *s, char *buf, size_t size)
 			return buf;
 		}
 	}
-	if (alerts_wrong(s, c, buf, size) || vms_fitness_wrong(s, c, buf, size))
+	if (alerts_wrong(s, c, buf, size) || vms_fitness_wrong(s, c, buf, size) ||
+	    vms_backup_wrong(c, buf, size))
 		return buf;
 	/* One that was moved too often goes on an hour after: no seed with VMs lasts as long. */
 	if (due && due != c->trial_us &&

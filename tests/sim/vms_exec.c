@@ -75,6 +75,12 @@ static void job_send(struct mind *m, struct job *j, const struct operation *op)
 		list_job(m, op);
 		return;
 	}
+	if (op_is_backup_step(op->kind)) {
+		j->rc = vms_backup_step(m, op);
+		j->done = j->rc != HV_OK;
+		j->began_us = j->ended_us = mind_mono(m);
+		return;
+	}
 	vms_call(m, op);
 	if (op->cancel)
 		vms_cancel(m->s, m->h, op->id);
@@ -122,6 +128,8 @@ static void propose_result(struct mind *m, struct job *j)
 		return;
 	if (op && op->kind == OP_TASK_STEP)
 		r.step = vms_task_result(m, op);
+	if (op && op_is_backup_step(op->kind) && j->rc == HV_OK)
+		r.step = vms_backup_result(m, op);
 	r.op = j->op;
 	r.attempt = j->attempt;
 	r.node = m->h->id;

@@ -184,7 +184,9 @@ static void vms_apply(struct mind *m, const struct rl_entry *e)
 	_cleanup_free_ char *before = vms_garbage_before(m, e->index, ev);
 
 	vms_check_before(m, e->index);
+	vms_backup_before(m, e->index, ev ? ev : &nothing);
 	brain_step(m->c, e->index, ev ? ev : &nothing, &m->actions);
+	vms_backup_after(m, e->index);
 	vms_garbage_after(m, e->index, before);
 	cluster_time_applied(&m->time, cluster_now_us(m->c), mind_mono(m));
 	vms_check_step(m, e->index, ev ? ev : &nothing);
@@ -357,6 +359,7 @@ static void chance(struct sim *s, struct host *h, uint64_t arg)
 	vms_devices_step(s);
 	vms_fitness_step(s);
 	vms_task_ask(s);
+	vms_backup_ask(s);
 	sim_at(s,
 	       prng_range(sim_stream(s, STREAM_ADMIN), 10 * MS, 400 * MS) * s->swarm.pace *
 		   (lossy(s) ? 3 : 1),
@@ -402,6 +405,7 @@ static void vms_start(struct sim *s)
 	vms_policy_setup(s);
 	vms_forecast_setup(s);
 	vms_site_setup(s);
+	vms_backup_setup(s);
 	if (!s->scenario)
 		sim_at(s, 3 * SEC, chance, NULL, 0);
 }
@@ -412,6 +416,7 @@ static void vms_stop(struct sim *s)
 
 	vms_task_free(s);
 	free(vms_of(s)->rolls);
+	free(w->backups);
 	free(w->calls);
 	free(w->moves);
 	free(w->requests);

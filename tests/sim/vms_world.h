@@ -14,6 +14,7 @@
 #include "proto/unpack.h"
 #include "resource/brain.h"
 #include "tests/sim/sim.h"
+#include "tests/sim/vms_backup.h"
 #include "tests/sim/vms_fitness.h"
 #include "tests/sim/vms_host.h"
 #include "tests/sim/vms_load.h"
@@ -121,10 +122,11 @@ struct alert_receipt {
 };
 
 struct vms_world {
-	struct sim_step *steps;	  /* the latest of each host and VM (vms_task.h) */
-	struct sim_rolls *rolls;  /* NULL: none (vms_roll.h) */
-	struct vm_images *images; /* of each VM (vms_images.h) */
-	bool new_file[VMS];	  /* of a change task: made, and not attached */
+	struct sim_step *steps;	     /* the latest of each host and VM (vms_task.h) */
+	struct sim_backups *backups; /* NULL: none (vms_backup.h) */
+	struct sim_rolls *rolls;     /* NULL: none (vms_roll.h) */
+	struct vm_images *images;    /* of each VM (vms_images.h) */
+	bool new_file[VMS];	     /* of a change task: made, and not attached */
 	struct alert_receipt receipts[SIM_ALERT_PROGRAMS][SIM_ALERTS]; /* by id, a ring */
 	uint64_t alert_runs;
 	struct sim_loads loads;

@@ -22,8 +22,8 @@ Test(brain_tables, each_kind_of_operation_has_a_name_and_words_of_its_own)
 				      strcmp(op_kind_info(other)->words, info->words) != 0,
 				  "%s is there twice", info->name);
 		/* Success is seen of a VM; whoever has no executor has no result. */
-		cr_assert(!info->success == ((info->traits & OP_VM_JOB) != OP_VM_JOB), "%s",
-			  info->name);
+		cr_assert(!info->success == ((info->traits & (OP_VM_JOB | OP_ASIDE)) != OP_VM_JOB),
+			  "%s", info->name);
 	}
 	cr_assert_geq(kind, 14, "kinds are never taken away");
 	cr_assert_null(op_kind_info(UINT32_MAX));

@@ -283,6 +283,39 @@ Test(history, a_copy_for_others_holds_no_secret, .init = setup, .fini = teardown
 	must_have(r->out, "secrets were removed");
 }
 
+Test(history, a_copy_holds_no_secret_of_a_backup_target, .init = setup, .fini = teardown)
+{
+	_cleanup_free_ char *copy = hv_xasprintf("%s/copy", dir), *why = NULL;
+	_cleanup_free_ uint8_t *data = NULL;
+	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__BackupTarget t = HV__BACKUP_TARGET__INIT;
+	Hv__Command c = HV__COMMAND__INIT;
+	struct secrets secrets = {0};
+	struct image *state;
+	uint64_t entries = 0;
+	size_t len = 0;
+
+	some_history();
+	t.name = t.writer = (char *)"nas";
+	t.location = (char *)"/srv/backup";
+	t.password = (char *)"the password of the target";
+	t.secret_key = (char *)"the key of the bucket";
+	add.target = &t;
+	c.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
+	c.backup_target_add = &add;
+	command(&c);
+	cr_assert_eq(cluster_backup_target_count(s.c), 1);
+	state = brain_encode(s.c);
+	history_state(h, false, 1000, s.index, cluster_digest(s.c), state);
+	image_unref(state);
+	history_free(h);
+	cr_assert_eq(history_export(dir, copy, &secrets, &entries, &why), HV_OK, "%s", why);
+	cr_assert_eq(secrets.count, 4);
+	cr_assert(all_bytes(copy, &data, &len));
+	cr_assert_null(secrets_in(&secrets, data, len));
+	secrets_done(&secrets);
+}
+
 static void command_without_xml(void)
 {
 	Hv__Command c = HV__COMMAND__INIT;

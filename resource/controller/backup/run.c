@@ -191,8 +191,11 @@ static bool result_valid(const struct backup_run *run, const Hv__BackupResult *r
 static void take_draft(struct cluster *c, struct backup_run *run, const Hv__BackupDraft *d,
 		       const char *text)
 {
+	/* A saved guest has not shut down, and its memory is no part of the point. */
+	bool saved = vm_is_saved(vm_get(c, run->uuid));
+
 	backup_set_text(&run->tree, d->tree);
-	backup_set_text(&run->consistency, d->consistency);
+	backup_set_text(&run->consistency, saved ? "crash" : d->consistency);
 	backup_set_text(&run->remark, text);
 	run->time_s = d->time_s;
 	run->bytes = d->bytes;

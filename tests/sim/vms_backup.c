@@ -1,0 +1,390 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/sim/vms_backup.h"
+
+#include "resource/controller/backup/backup.h"
+#include "tests/sim/vms.h"
+
+#include <stdio.h>
+
+#define TORN "bad" /* the tree of a draft that mixes two moments */
+
+struct writer {
+	hv_op_id op;
+	uint64_t powers, incarnation; /* of its host and process */
+	uint32_t verb, gen;
+	bool works, live, torn, cancelled;
+};
+
+struct sim_backups {
+	struct writer writers[SIM_HOSTS][VMS];
+	uint64_t index;		 /* up to which B3 was checked */
+	struct cluster *without; /* the state after the present entry, had there been no runs */
+	Hv__StepResult result;
+	uint8_t packed[128];
+};
+
+static char *const targets[] = {"nas", "cloud"};
+static char *const jobs[] = {"all", "some"};
+
+static struct prng *chance(struct sim *s)
+{
+	return sim_stream(s, STREAM_BACKUPS);
+}
+
+static bool happens(struct sim *s, unsigned permille, const char *what)
+{
+	return prng_chance(chance(s), permille) && !s->healing && sim_inject(s, what);
+}
+
+/* ---- hosts */
+
+static bool works(struct sim *s, const struct host *h, const struct writer *wr)
+{
+	return wr->works && h->power && h->powers == wr->powers && h->proc.up &&
+	       h->proc.incarnation == wr->incarnation;
+}
+
+static enum hv_rc outcome(struct sim *s, struct host *h, int k, const struct writer *wr)
+{
+	bool reads = wr->verb == HV__BACKUP_WORK__VERB__READ;
+
+	/* A cancel may come too late. */
+	if (wr->cancelled && prng_chance(chance(s), 700))
+		return HV_CANCELLED;
+	if (reads && wr->live && vms_dom(s, h->id, k)->state == DOM_ABSENT)
+		return HV_TRY_AGAIN;
+	if (happens(s, 50, "backup-gives-way"))
+		return HV_TRY_AGAIN;
+	if (happens(s, 30, "backup-answer-lost"))
+		return HV_HYPERVISOR_DOWN;
+	return happens(s, 30, "backup-fails") ? HV_IO : HV_OK;
+}
+
+static void on_step(struct sim *s, struct host *h, uint64_t arg)
+{
+	int k = (int)(arg & UINT32_MAX);
+	struct writer *wr = &vms_of(s)->backups->writers[h->id - 1][k];
+
+	if (wr->gen != arg >> 32 || !works(s, h, wr))
+		return;
+	if (!process_runs(h)) {
+		sim_at(s, 300 * MS, on_step, h, arg);
+		return;
+	}
+	wr->works = false;
+	exec_done(h->proc.mind, wr->op, outcome(s, h, k, wr));
+}
+
+static void end_in(struct sim *s, hv_node_id host, int k, uint64_t delay_us)
+{
+	struct writer *wr = &vms_of(s)->backups->writers[host - 1][k];
+
+	sim_at(s, delay_us, on_step, sim_host(s, host), (uint64_t)++wr->gen << 32 | (unsigned)k);
+}
+
+static void check_begin(struct sim *s, const struct host *h, int k, const struct backup_run *run)
+{
+	struct vms_world *w = vms_of(s);
+
+	for (size_t i = 0; i < s->n; i++)
+		if (works(s, &s->hosts[i], &w->backups->writers[i][k]))
+			sim_fail(s, "B1: hosts %u and %u work on the backups of %s", h->id,
+				 s->hosts[i].id, w->name[k]);
+	if (run->verb == HV__BACKUP_WORK__VERB__COMMIT && strcmp(run->tree, TORN) == 0)
+		sim_fail(s, "B2: %s ran while it was read as stopped, and gets a point",
+			 w->name[k]);
+}
+
+static bool runs_anywhere(struct sim *s, int k)
+{
+	for (size_t i = 0; i < s->n; i++) {
+		const struct domain *d = vms_dom(s, s->hosts[i].id, k);
+
+		if (s->hosts[i].power && d->state == DOM_RUNNING && !d->stray && !d->unplanned)
+			return true;
+	}
+	return false;
+}
+
+enum hv_rc vms_backup_step(struct mind *m, const struct operation *op)
+{
+	struct sim *s = m->s;
+	const struct backup_run *run = cluster_backup_run(m->c, op->vm);
+	int k = vms_find(s, op->vm);
+	struct writer *wr = k < 0 ? NULL : &vms_of(s)->backups->writers[m->h->id - 1][k];
+
+	if (!wr) /* a fool's VM */
+		return HV_NOT_FOUND;
+	if (wr->op == op->id && works(s, m->h, wr))
+		return HV_OK;
+	if (op->cancel) /* as clusterd's executor */
+		return HV_CANCELLED;
+	check_begin(s, m->h, k, run);
+	*wr = (struct writer){.op = op->id,
+			      .powers = m->h->powers,
+			      .incarnation = m->h->proc.incarnation,
+			      .verb = run->verb,
+			      .gen = wr->gen,
+			      .works = true,
+			      .live = run->live,
+			      .torn = !run->live && runs_anywhere(s, k)};
+	vms_of(s)->asked_calls++;
+	sim_trace(s, "host %u: op %llu backup %s %s", m->h->id, (unsigned long long)op->id,
+		  backup_verb_name(run->verb), run->name);
+	end_in(s, m->h->id, k, prng_range(chance(s), 50 * MS, s->healing ? 200 * MS : 6 * SEC));
+	return HV_OK;
+}
+
+void vms_backup_cancel(struct sim *s, const struct host *h, hv_op_id op)
+{
+	for (int k = 0; vms_of(s)->backups && k < VMS; k++) {
+		struct writer *wr = &vms_of(s)->backups->writers[h->id - 1][k];
+
+		if (wr->op != op || wr->cancelled || !works(s, h, wr))
+			continue;
+		wr->cancelled = true;
+		end_in(s, h->id, k, prng_range(chance(s), MS, 1500 * MS));
+	}
+}
+
+void vms_backup_writers_end(struct sim *s, const struct host *h)
+{
+	for (int k = 0; vms_of(s)->backups && k < VMS; k++)
+		vms_of(s)->backups->writers[h->id - 1][k].works = false;
+}
+
+void vms_backup_written(struct sim *s, int k)
+{
+	for (size_t i = 0; vms_of(s)->backups && i < s->n; i++) {
+		struct writer *wr = &vms_of(s)->backups->writers[i][k];
+
+		wr->torn |= wr->works && !wr->live;
+	}
+}
+
+Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op)
+{
+	struct sim_backups *b = vms_of(m->s)->backups;
+	int k = vms_find(m->s, op->vm);
+	Hv__BackupResult r = HV__BACKUP_RESULT__INIT;
+	Hv__BackupDraft draft = HV__BACKUP_DRAFT__INIT;
+	Hv__BackupPoint point = HV__BACKUP_POINT__INIT;
+
+	draft.tree = k >= 0 && b->writers[m->h->id - 1][k].torn ? TORN : "f00d";
+	draft.consistency = "crash";
+	point.id = "0123abcd";
+	point.time_s = r.newest_good_s = op->wall_ms / 1000;
+	r.draft = &draft;
+	r.point = &point;
+	r.points = 3;
+	r.damaged_points = op->id / 4096 % 16 == 0;
+	hv__step_result__init(&b->result);
+	b->result.data = (ProtobufCBinaryData){hv__backup_result__pack(&r, b->packed), b->packed};
+	return &b->result;
+}
+
+/* ---- administrators */
+
+#define ASK(s, h, BODY, member, message)                                                           \
+	do {                                                                                       \
+		Hv__Command cmd = HV__COMMAND__INIT;                                               \
+                                                                                                   \
+		cmd.body_case = HV__COMMAND__BODY_##BODY;                                          \
+		cmd.member = &(message);                                                           \
+		admin_ask(s, h, &cmd, 0);                                                          \
+	} while (0)
+
+static void ask_target(struct sim *s, struct host *h, char *name)
+{
+	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
+	_cleanup_free_ char *location = hv_xasprintf("/%s", name);
+
+	target.name = name;
+	target.location = location;
+	target.password = "simulated";
+	target.writer = "5eed";
+	add.target = &target;
+	add.parallel = (uint32_t)prng_range(chance(s), 1, 8);
+	ASK(s, h, BACKUP_TARGET_ADD, backup_target_add, add);
+}
+
+static void ask_job(struct sim *s, struct host *h, char *name, char *target, char *vm)
+{
+	Hv__BackupJobAdd add = HV__BACKUP_JOB_ADD__INIT;
+
+	add.name = name;
+	add.target = target;
+	add.all = name == jobs[0];
+	add.vms = &vm;
+	add.n_vms = !add.all;
+	add.schedule = "often";
+	add.verify_days = prng_chance(chance(s), 500);
+	ASK(s, h, BACKUP_JOB_ADD, backup_job_add, add);
+}
+
+static void ask_cancel(struct sim *s, struct host *h, const struct backup_run *run)
+{
+	Hv__OpCancel cancel = HV__OP_CANCEL__INIT;
+
+	cancel.op = run->op;
+	ASK(s, h, OP_CANCEL, op_cancel, cancel);
+}
+
+void vms_backup_ask(struct sim *s)
+{
+	struct host *h = vms_of(s)->backups ? admin_host(s) : NULL;
+	int k = (int)prng_range(chance(s), 0, vms_of(s)->max_vms - 1);
+	char *target = targets[prng_range(chance(s), 0, 1)],
+	     *job = jobs[prng_range(chance(s), 0, 1)];
+	uint64_t what = prng_range(chance(s), 0, 99);
+	Hv__BackupTargetRemove target_remove = HV__BACKUP_TARGET_REMOVE__INIT;
+	Hv__BackupJobRemove job_remove = HV__BACKUP_JOB_REMOVE__INIT;
+	Hv__BackupJobRun job_run = HV__BACKUP_JOB_RUN__INIT;
+	Hv__BackupUpkeep upkeep = HV__BACKUP_UPKEEP__INIT;
+	Hv__VmBackup backup = HV__VM_BACKUP__INIT;
+
+	if (!h || !happens(s, 400, "backup command"))
+		return;
+	backup.name = upkeep.name = vms_of(s)->name[k];
+	backup.target = upkeep.target = target_remove.name = target;
+	job_remove.name = job_run.name = job;
+	upkeep.verb = (Hv__BackupWork__Verb)(HV__BACKUP_WORK__VERB__VERIFY + what % 3);
+	upkeep.point = "0123abcd";
+	if (what < 3 || !cluster_backup_target(h->proc.mind->c, target))
+		ask_target(s, h, target);
+	else if (what < 8 || !cluster_backup_job(h->proc.mind->c, job))
+		ask_job(s, h, job, target, backup.name);
+	else if (what < 11)
+		ASK(s, h, BACKUP_JOB_REMOVE, backup_job_remove, job_remove);
+	else if (what < 14)
+		ASK(s, h, BACKUP_TARGET_REMOVE, backup_target_remove, target_remove);
+	else if (what < 24)
+		ASK(s, h, BACKUP_JOB_RUN, backup_job_run, job_run);
+	else if (what < 34 && cluster_backups(h->proc.mind->c)->n_runs)
+		ask_cancel(s, h, cluster_backups(h->proc.mind->c)->runs);
+	else if (what < 50)
+		ASK(s, h, BACKUP_UPKEEP, backup_upkeep, upkeep);
+	else
+		ASK(s, h, VM_BACKUP, vm_backup, backup);
+}
+
+/* As clusterd/backup_dates.h. Schedules end with the faults, so that the cluster comes to rest. */
+static void propose_date(struct sim *s, struct host *h, const struct backup_job *job)
+{
+	Hv__BackupDue due = HV__BACKUP_DUE__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	due.job = job->name;
+	due.schedule = job->schedule;
+	due.time_zone = job->time_zone;
+	due.after_s = job->after_s;
+	due.due_s = s->healing ? 0 : job->after_s + prng_range(chance(s), 2, 20);
+	ev.body_case = HV__EVENT__BODY_BACKUP_DUE;
+	ev.backup_due = &due;
+	mind_propose(h->proc.mind, &ev, RL_COMMAND, 0);
+	mind_wake(h->proc.mind);
+}
+
+/* No seed lasts the hours after which a run gives up on a VM that cannot be read. */
+static const struct backup_run *hopeless(const struct cluster *c)
+{
+	const struct backups *b = cluster_backups(c);
+	hv_node_id node;
+
+	for (size_t i = 0; i < b->n_runs; i++)
+		if (b->runs[i].step_op)
+			return NULL;
+	for (size_t i = 0; i < b->n_runs; i++)
+		if (backup_host(c, &b->runs[i], &node))
+			return &b->runs[i];
+	return NULL;
+}
+
+static void each_second(struct sim *s, struct host *unused, uint64_t arg)
+{
+	struct host *h = admin_host(s);
+	const struct cluster *c = h ? h->proc.mind->c : NULL;
+
+	sim_at(s, SEC, each_second, NULL, 0);
+	for (size_t i = 0; c && i < cluster_backup_job_count(c); i++) {
+		const struct backup_job *job = cluster_backup_job_at(c, i);
+
+		if (!job->due_s && !job->dateless) {
+			propose_date(s, h, job);
+			return;
+		}
+	}
+	if (c && vms_of(s)->healed && hopeless(c))
+		ask_cancel(s, h, hopeless(c));
+}
+
+void vms_backup_setup(struct sim *s)
+{
+	if (!s->options->backups)
+		return;
+	vms_of(s)->backups = hv_xcalloc(1, sizeof(struct sim_backups));
+	sim_at(s, SEC, each_second, NULL, 0);
+}
+
+/* ---- checks */
+
+void vms_backup_before(struct mind *m, uint64_t index, const Hv__Event *ev)
+{
+	struct sim_backups *b = vms_of(m->s)->backups;
+	struct action_list out;
+	struct image *image;
+
+	if (!b || index <= b->index || !cluster_backups(m->c)->n_runs)
+		return;
+	b->index = index;
+	image = brain_encode(m->c);
+	b->without = brain_copy(image);
+	image_unref(image);
+	action_list_init(&out);
+	b->without->out = &out;
+	backups_keep_still(b->without);
+	digest_update(b->without);
+	brain_step(b->without, index, ev, &out);
+	action_list_done(&out);
+}
+
+void vms_backup_after(struct mind *m, uint64_t index)
+{
+	struct sim_backups *b = vms_of(m->s)->backups;
+	struct cluster *without = b ? steal_ptr(b->without) : NULL;
+
+	for (size_t i = 0; without && i < cluster_vm_count(m->c); i++) {
+		const struct vm *vm = cluster_vm_at(m->c, i),
+				*other = cluster_vm(without, vm->uuid);
+
+		if (!other || other->state != vm->state || other->node != vm->node ||
+		    other->target != vm->target || !other->op != !vm->op ||
+		    !other->task != !vm->task)
+			sim_fail(m->s, "B3: entry %llu: %s is %s, and without backups would be %s",
+				 (unsigned long long)index, vm->name, vm_state_name(vm->state),
+				 other ? vm_state_name(other->state) : "gone");
+	}
+	cluster_free(without);
+}
+
+const char *vms_backup_wrong(const struct cluster *c, char *buf, size_t size)
+{
+	const struct backups *b = cluster_backups(c);
+
+	for (size_t i = 0; i < b->n_jobs; i++)
+		if (!b->jobs[i].dateless) {
+			snprintf(buf, size, "backup job %s has a further date", b->jobs[i].name);
+			return buf;
+		}
+	for (size_t i = 0; i < b->queue.count; i++) {
+		const struct vm *vm = b->queue.items[i];
+		hv_node_id node;
+
+		if (!backup_reader(c, vm, &node)) {
+			snprintf(buf, size, "B4: %s is due for a backup", vm->name);
+			return buf;
+		}
+	}
+	return NULL;
+}

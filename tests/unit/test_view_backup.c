@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What clusterd makes of backups in the state: views for clients, queries and jobs for hosts. */
+#include "tests/unit/backup_world.h"
+
+#include "clusterd/executor.h"
+#include "clusterd/requests/query_plan.h"
+#include "hypervisor/job/job_kind.h"
+
+static Hv__ControlResponse *r;
+static Hv__HvJob *sent;
+static uint32_t proposed_rc;
+
+static void teardown(void)
+{
+	message_freep(&r);
+	message_freep(&sent);
+	world_free(w);
+}
+
+TestSuite(view_backup, .init = with_target, .fini = teardown);
+
+/* Also empties the response. */
+static const struct view *viewer(void)
+{
+	static const struct rl_status active = {.phase = RL_ACTIVE, .quorate = true};
+	static struct progress progress;
+	static struct view v;
+
+	message_freep(&r);
+	r = MESSAGE_NEW(control_response);
+	v = (struct view){.c = w->c,
+			  .status = &active,
+			  .progress = &progress,
+			  .self = 1,
+			  .role = VIEWER,
+			  .current = true,
+			  .now_us = w->now_us};
+	return &v;
+}
+
+static const Hv__VmBackupStatus *web1(void)
+{
+	const struct view *v = viewer();
+
+	cr_assert_eq(
+	    view_backup_status(v, &(Hv__BackupStatusRequest)HV__BACKUP_STATUS_REQUEST__INIT, r),
+	    HV_OK);
+	return r->backup_status->vms[0];
+}
+
+Test(view_backup, targets_are_shown_without_secrets)
+{
+	const struct view *v = viewer();
+	ProtobufCBinaryData packed;
+
+	view_backup_targets(v, &(Hv__BackupTargetsRequest)HV__BACKUP_TARGETS_REQUEST__INIT, r);
+	cr_assert_str_eq(r->backup_targets->targets[0]->location, "/srv/backup");
+	packed = message_pack(&r->base);
+	cr_assert(!memmem(packed.data, packed.len, PASSWORD, strlen(PASSWORD)) &&
+		  !memmem(packed.data, packed.len, SECRET_KEY, strlen(SECRET_KEY)));
+	free(packed.data);
+}
+
+Test(view_backup, a_vm_shows_its_worst_state)
+{
+	const struct view *v;
+
+	cr_assert_str_eq(web1()->state, "none");
+	job_add("nightly", "web1", "daily", "", 0);
+	cr_assert_str_eq(web1()->state, "never");
+	backup("web1");
+	cr_assert_str_eq(web1()->run->node, "host2");
+	step_succeeds("web1");
+	step_succeeds("web1");
+	cr_assert_str_eq(web1()->state, "ok");
+	upkeep(VERB(VERIFY), "web1", "", "");
+	answer_step(step_of("web1"), UNKNOWN, 1);
+	cr_assert_str_eq(web1()->state, "damaged");
+	backup("web1");
+	step_ends("web1", HV_IO);
+	cr_assert_str_eq(web1()->text, "on host2: said the host");
+	cr_assert(web1()->good_wall_ms);
+	v = viewer();
+	view_status(v, &(Hv__StatusRequest)HV__STATUS_REQUEST__INIT, r);
+	cr_assert(r->status->backups->failed == 1 && !r->status->backups->uncovered);
+	cr_assert(strstr(r->status->warnings[r->status->n_warnings - 1], "backups status"));
+}
+
+Test(view_backup, an_operation_says_what_it_waits_for)
+{
+	const struct view *v;
+	hv_op_id id;
+
+	vm_migrate(w, "web1", "host3");
+	id = backup("web1");
+	v = viewer();
+	view_op(v, id, r);
+	cr_assert_str_eq(r->op->summary, "backup to nas");
+	cr_assert(strstr(r->op->text, "moved") && r->op->cancellable);
+}
+
+static enum hv_rc plan_query(uint32_t kind, const Hv__BackupQuery *query, bool *ret_has_password)
+{
+	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
+	Hv__QueryRequest req = HV__QUERY_REQUEST__INIT;
+	const struct view *v = viewer();
+	enum hv_rc rc;
+
+	req.kind = kind;
+	req.body = message_pack(&query->base);
+	rc = query_plan_fill(v, &req, plan, r);
+	free(req.body.data);
+	*ret_has_password = plan->query->backup_target &&
+			    strcmp(plan->query->backup_target->password, PASSWORD) == 0;
+	return rc;
+}
+
+Test(view_backup, a_query_gets_the_target_and_a_viewer_names_no_location)
+{
+	Hv__BackupQuery query = HV__BACKUP_QUERY__INIT;
+	Hv__BackupTarget own = HV__BACKUP_TARGET__INIT;
+	bool has;
+
+	cr_assert(plan_query(HV_QUERY_BACKUP_LIST, &query, &has) == HV_OK && has);
+	query.target = "other";
+	cr_assert_eq(plan_query(HV_QUERY_BACKUP_LIST, &query, &has), HV_NOT_FOUND);
+	query.target = "nas";
+	query.new_target = &own;
+	cr_assert_eq(plan_query(HV_QUERY_BACKUP_LIST, &query, &has), HV_BAD_INPUT);
+	cr_assert(plan_query(HV_QUERY_BACKUP_TARGET, &query, &has) == HV_OK && !has);
+}
+
+/* ---- the executor */
+
+static void keep_job(void *user, const Hv__HvRequest *req)
+{
+	ProtobufCBinaryData packed = message_pack(&req->job->base);
+
+	sent = message_unpack(&hv__hv_job__descriptor, packed);
+	free(packed.data);
+}
+
+static uint64_t keep_rc(void *user, const Hv__Event *ev, bool fence, hv_node_id fenced)
+{
+	proposed_rc = ev->op_result->rc;
+	return 1;
+}
+
+static bool never_pending(void *user, uint64_t mark)
+{
+	return false;
+}
+
+static bool as_given(const struct vm *v, char **ret, size_t *ret_len, char **ret_why)
+{
+	*ret = hv_xstrdup((const char *)v->xml->data);
+	*ret_len = v->xml->len;
+	return true;
+}
+
+/* As a clusterd that has just started on host2. */
+static void execute(void)
+{
+	static const struct executor_ops ops = {
+	    .request = keep_job, .propose = keep_rc, .pending = never_pending, .xml = as_given};
+	struct executor *e = executor_new(NULL, 2, &ops, NULL);
+
+	message_freep(&sent);
+	sent = NULL;
+	executor_reconcile(e, w->c, true, true, 1);
+	executor_free(e);
+}
+
+Test(view_backup, each_step_carries_what_the_host_needs)
+{
+	vm_set(w, "web1", "backup_skip", "vdb,vdc");
+	job_add("nightly", NULL, "daily", "Asia/Tokyo", 0);
+	job_run("nightly");
+	execute();
+	cr_assert(sent->kind == HV_JOB_BACKUP_READ && sent->xml.len && sent->backup->live);
+	cr_assert_str_eq(sent->backup->target->password, PASSWORD);
+	cr_assert(sent->backup->n_skipped_disks == 2 && sent->backup->n_attribute_keys);
+	cr_assert_str_eq(sent->backup->skipped_disks[1], "vdc");
+	step_succeeds("web1");
+	execute();
+	cr_assert(sent->kind == HV_JOB_BACKUP_KEEP && sent->backup->keep->daily == 7);
+	cr_assert_str_eq(sent->backup->draft->tree, "f00d");
+	cr_assert_str_eq(sent->backup->job, "nightly");
+	cr_assert_str_eq(sent->backup->keep->time_zone, "Asia/Tokyo");
+}
+
+Test(view_backup, a_cancelled_step_is_not_begun)
+{
+	op_cancel_cmd(w, backup("web1"));
+	execute();
+	cr_assert(!sent && proposed_rc == HV_CANCELLED);
+}
