@@ -18,6 +18,7 @@ class Administrator:
         self.number = 0
         self.outcomes = collections.Counter()
         self.refused = False
+        self.backups = None
         self.announced = []     # see compare()
         self.shell(("mkdir", FOLDER), ("hvcluster", "set", "vm_folder", FOLDER), ("truncate", "-s", 2 * CELL, NVRAM_TEMPLATE))
         for host in self.lab.hosts:
@@ -98,12 +99,12 @@ class Administrator:
         self.outcomes[action.__name__, "refused" if self.refused else "done"] += 1
         self.guests_write()
 
-    def work(self, steps):
+    def work(self, steps, first=FIRST_ACTIONS, actions=ACTIONS):
         """Returns how often each action was done and refused."""
-        for action in FIRST_ACTIONS:
+        for action in first:
             self.step(action)
-        while self.outcomes.total() < len(FIRST_ACTIONS) + steps:
-            [action] = self.random.choices(list(ACTIONS), weights=list(ACTIONS.values()))
+        while self.outcomes.total() < len(first) + steps:
+            [action] = self.random.choices(list(actions), weights=list(actions.values()))
             try:
                 self.step(action)
             except NothingToDo:

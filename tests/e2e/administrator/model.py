@@ -70,6 +70,7 @@ class Model:
     removed: list = field(default_factory=list)     # VMs whose files were left
     loose: list = field(default_factory=list)
     exports: dict = field(default_factory=dict)     # {file: Vm}
+    points: dict = field(default_factory=dict)      # {(UUID, id): Vm}
     backups: dict = field(default_factory=dict)     # {file: {Vm: (its name then, its disks then)}}
 
     def all_disks(self):
