@@ -38,7 +38,6 @@ def last_boot(lab):
     return lineage(lab.beats("db"))[-1]
 
 
-@pytest.mark.telling
 def test_a_snapshot_outlives_the_host(lab, cluster):
     """The guest's writes since the snapshot are there after a fail-over; so they are after a stop."""
     cluster.run("vm", "add", *lab.mkguest("db"), "--wait")

@@ -56,7 +56,6 @@ def what_only_libvirt_or_an_image_knows(lab, cluster):
     wait_until(lambda: cluster.run("vm", "explain", "linked").stdout.count("lies on /var/base.img") == 2, PATIENCE, "the missing base")
 
 
-@pytest.mark.telling
 def test_hosts_that_cannot_start_a_vm(lab):
     cluster = Cluster(lab)
     cluster.protect()

@@ -14,7 +14,6 @@ def shut_down(lab, name):
     lab.exec("host1", "virsh", "shutdown", name)
 
 
-@pytest.mark.telling
 def test_a_guest_that_shuts_itself_down_stays_off_if_that_is_wanted(lab):
     cluster = Cluster(lab)
     cluster.add(*lab.mkguest("again", "off", "unheard", tiny=True))

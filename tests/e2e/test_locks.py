@@ -31,7 +31,6 @@ def warnings(cluster, *words):
     return [w for w in cluster.status().get("warnings", []) if all(word in w for word in words)]
 
 
-@pytest.mark.telling
 @pytest.mark.luns(1)
 @pytest.mark.locks("lockd")
 def test_virtlockd_refuses_a_copy_that_the_hook_does_not(lab, cluster):

@@ -53,7 +53,6 @@ def history(cluster, name, host):
     return cluster.json("vm", "history", name, host=host)["outages"]
 
 
-@pytest.mark.telling
 def test_power_cut_of_the_sending_host(lab, cluster, inbox):
     """host1 dies with two VMs, in the middle of a call."""
     guests = names(2)

@@ -7,8 +7,6 @@ import contextlib
 import subprocess
 import time
 
-import pytest
-
 from drills.phases import inside, install_hook
 from labkit import wait_until
 from support import add_guests, assert_alive, assert_once, boots
@@ -46,7 +44,6 @@ def start_there(lab, cluster):
     return begin(lab, "vm", "start", VM, "host1")
 
 
-@pytest.mark.telling
 def test_a_vm_returns_while_its_former_copy_is_removed(lab, cluster):
     cluster.host = "host3"
     install_hook(lab, "host1")

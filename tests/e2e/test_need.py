@@ -44,7 +44,6 @@ class Site:
         assert self.contents() == before
 
 
-@pytest.mark.telling
 def test_the_base_of_a_linked_clone_is_neither_deleted_nor_merged_into(cluster):
     site = Site(cluster, "linked-")
     base, clone = site.create("@gold") + "/vda.qcow2", site.create("@kid") + "/clone.qcow2"

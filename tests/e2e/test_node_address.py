@@ -49,7 +49,6 @@ def assert_moved(lab: Lab, cluster: Cluster) -> None:
     assert len(boots(lab, "vm01")) == 1 and not lab.run("presses")
 
 
-@pytest.mark.telling
 def test_one_link(lab: Lab, cluster: Cluster) -> None:
     """Each missing precondition is named and changes nothing; then the address changes."""
     before = node_list(lab, "host1")

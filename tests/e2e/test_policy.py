@@ -13,7 +13,6 @@ def fences(cluster):
     return [event for event in cluster.json("events", "-n", 1000)["events"] if event["to"] == "fencing"]
 
 
-@pytest.mark.telling
 def test_a_host_that_is_to_go_down_is_left_live(lab, cluster):
     wanted = names(2)
     cluster.run("set", "node_shutdown", "migrate")

@@ -75,7 +75,6 @@ def test_the_end_of_a_copy_that_came_by_migration_leaves_the_owners_alone(lab, c
     starts_with_files_of_root()
 
 
-@pytest.mark.telling
 @pytest.mark.hosts(2)
 def test_a_paused_vm_survives_every_command_and_stays_paused(lab, cluster):
     def does(*words):

@@ -41,7 +41,6 @@ def unpack(data, folder):
     return {path.name: path for path in folder.rglob("*") if path.is_file()}
 
 
-@pytest.mark.telling
 def test_a_failover_is_decided_the_same_again(lab, cluster, tmp_path):
     wanted = names(2)
     add_guests(lab, cluster, wanted, on="host3")

@@ -9,8 +9,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from labkit import PATIENCE, TOP, wait_until
 
 FENCES = int(os.environ.get("HV_FENCES", "2"))
@@ -52,7 +50,6 @@ def test_the_spy_finds_what_it_is_to_find():
     wait_until(found, PATIENCE, "the spy sees ipmitool's password")
 
 
-@pytest.mark.telling
 def test_no_secret_is_to_be_seen_while_hosts_are_fenced(lab, cluster, tmp_path):
     cluster.run("set", "fence_window_s", "0")
     cluster.run("set", "quarantine_fences", "0")

@@ -207,7 +207,6 @@ def test_layers_are_bounded(lab, cluster):
         assert "too many layers" in site.fails("vm snapshot-merge db")
 
 
-@pytest.mark.telling
 def test_a_restored_vm_starts_on_its_latest_data(lab, cluster):
     site = Site(cluster)
     folder = site.create()

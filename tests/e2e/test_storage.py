@@ -2,8 +2,6 @@
 
 import time
 
-import pytest
-
 from labkit import PATIENCE, wait_until
 from support import EXTRA, EXTRA_DISK, assert_alive, assert_once, bad_storage, bindfs, boots, guests_on_extra, names
 
@@ -41,7 +39,6 @@ def test_a_storage_that_hangs_on_one_host(lab, cluster):
     assert not any(lab.seen_off(host) for host in lab.hosts)
 
 
-@pytest.mark.telling
 def test_a_storage_that_is_gone_on_one_host(lab, cluster):
     """It answers with errors: who needs it is told to leave; what cannot stays, whole; nobody is fenced.
 

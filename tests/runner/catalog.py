@@ -75,7 +75,9 @@ def programs() -> list[Test]:
         # The runner's own limit follows the usual time, and comes first.
         found.append(Test(path.removeprefix("tests/"), Pool.PROGRAM, ("../tests/unit/with-limit", program), True, ("build/unit-tests",),
                           SANITIZED, {"srcdir": "..", "TEST_LIMIT": "86400"}))
-    return found
+    seeds = next(test for test in found if test.name == "sim/seeds")
+    return [*(test for test in found if test is not seeds), replace(seeds, env=seeds.env | {"SEEDS_DIVISOR": "4"}),
+            replace(seeds, name="sim/seeds-of-each-mode", pool=Pool.IDLE, short=False)]
 
 
 def simulator() -> list[Test]:
