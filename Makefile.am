@@ -1065,6 +1065,8 @@ UNIT_TESTS = \
 	tests/unit/test_check_judge \
 	tests/unit/test_child \
 	tests/unit/test_cli \
+	tests/unit/test_cli_backup_points \
+	tests/unit/test_cli_backup_setup \
 	tests/unit/test_cli_downtime \
 	tests/unit/test_cli_fence \
 	tests/unit/test_cli_format \
@@ -1196,6 +1198,7 @@ libtest_a_SOURCES = \
 	tests/unit/brain_commands.c \
 	tests/unit/brain_rules.h \
 	tests/unit/brain_world.c tests/unit/brain_world.h tests/unit/snapshot_world.h \
+	tests/unit/cli_backup_hosts.h \
 	tests/unit/cli_check.h \
 	tests/unit/cli_harness.c tests/unit/cli_harness.h \
 	tests/unit/rack.c tests/unit/rack.h \

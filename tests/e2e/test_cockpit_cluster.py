@@ -172,6 +172,80 @@ def test_storage(lab: Lab, cluster: Cluster, page: Browser) -> None:
     assert "fast" not in [storage["name"] for storage in cluster.json("storage", "list")["storages"]]
 
 
+def add_target_and_job(page: Browser, cluster: Cluster) -> None:
+    page.click("link", "Backups")
+    page.click("button", "Add target")
+    page.fill("Name", "nas")
+    page.fill("Location", "/srv/vms/missing/backup")
+    password = page.find("field", "New password").get_attribute("value") or ""
+    assert not page.find("button", "Add", page.find("dialog")).is_enabled()
+    page.click("checkbox", "I have stored the password outside the cluster")
+    press(page, "Add")
+    page.wait_text("/srv/vms/missing", "alert")
+    page.fill("Location", "/srv/vms/backup")
+    submit(page, "Add")
+    page.wait_text("no job", "table", "Backups of VMs")
+    assert len(password) == 34 and password not in page.text()
+    cluster.lab.exec("host1", "sh", "-ec", f"umask 77; echo {password} >/root/password")
+    cluster.run("backups", "target", "add", "nas", "/srv/vms/backup", "--password-file", "/root/password")
+    page.click("button", "Add job")
+    page.fill("Name", "nightly")
+    page.click("checkbox", "All VMs, also those that are added later")
+    page.fill("VMs", "vm01")
+    page.fill("Schedule", "Sun 03:00 Asia/Tokyo")
+    submit(page, "Add")
+    choose(page, "job nightly", "Edit")
+    page.fill("Keep last", "2")
+    submit(page, "Save")
+    page.wait_text("last 2, daily 7, weekly 4", "table", "Jobs")
+    [job] = cluster.json("backups", "jobs")["jobs"]
+    assert (job["vms"], job["keep"]["time_zone"]) == (["vm01"], "Asia/Tokyo")
+
+
+def wait_for_points(page: Browser, cluster: Cluster, number: int) -> list[str]:
+    def done() -> bool:
+        [vm] = cluster.json("backups", "status", "vm01")["vms"]
+        return not vm["run"] and [record["points"] for record in vm["targets"]] == [number]
+    page.wait(done, f"{number} points of vm01")
+    return [point["id"] for point in cluster.json("backups", "list", "vm01")["points"]]
+
+
+def test_backups(cluster: Cluster, page: Browser) -> None:
+    add_target_and_job(page, cluster)
+    choose(page, "job nightly", "Run now")
+    wait_for_points(page, cluster, 1)
+    page.click("link", "vm01")
+    page.click("button", "Back up now")
+    submit(page, "Back up")
+    first, second = wait_for_points(page, cluster, 2)
+    page.wait_text("by hand", "table", "Points")
+    choose(page, f"point {first}", "Pin")
+    page.fill("Note", MARKUP)
+    submit(page, "Pin")
+    page.wait_text(f"pinned: {MARKUP}", "table", "Points")
+    choose(page, f"point {second}", "Forget")
+    submit(page, "Forget")
+    page.wait_no_text(second, "table", "Points")
+    choose(page, f"point {first}", "Restore as a copy")
+    page.fill("New name", "copy")
+    page.fill("Folder", "/srv/vms")
+    submit(page, "Restore")
+    page.wait(lambda: cluster.vms().get("copy", {"task": "none yet"})["task"] == "", "the copy")
+    assert cluster.vms()["copy"]["state"] == "stopped"
+    page.click("button", "Verify")
+    submit(page, "Verify")
+    page.wait(lambda: cluster.json("backups", "status", "vm01")["vms"][0]["targets"][0]["verified_wall_ms"], "the verification")
+    page.go("/backups/nas")
+    page.wait_text(first, "table", "Points")
+    page.go("/backups")
+    choose(page, "job nightly", "Remove")
+    submit(page, "Remove")
+    choose(page, "target nas", "Remove")
+    submit(page, "Remove", typed="nas")
+    page.wait_text("the cluster has no target")
+    assert not page.errors()
+
+
 def test_a_burst_of_events(lab: Lab, page: Browser) -> None:
     """The page pauses between its commands, however many events come; long lists come in parts."""
     page.click("link", "Rules")

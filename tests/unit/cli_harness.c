@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <qb/qbipcs.h>
 #include <qb/qbloop.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -25,6 +26,7 @@ static int open_pipes;
 static struct sockaddr_un address;
 static int sockets[256]; /* the listener and its connections */
 static size_t n_sockets;
+static int attached = -1;
 
 /* ---------------------------------------------------------------- libqb's loop, without its
  * argument */
@@ -153,6 +155,30 @@ static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
 	return 0;
 }
 
+void server_attach(int fd)
+{
+	attached = fd;
+}
+
+static void send_answer(int fd, uint8_t *frame, size_t len)
+{
+	union ipc_attachment attachment = {.header = {.cmsg_len = CMSG_LEN(sizeof(int)),
+						      .cmsg_level = SOL_SOCKET,
+						      .cmsg_type = SCM_RIGHTS}};
+	struct iovec data = {frame, len};
+	struct msghdr packet = {.msg_iov = &data, .msg_iovlen = 1};
+
+	if (attached >= 0) {
+		memcpy(CMSG_DATA(&attachment.header), &attached, sizeof(int));
+		packet.msg_control = &attachment;
+		packet.msg_controllen = sizeof(attachment);
+	}
+	sendmsg(fd, &packet, MSG_NOSIGNAL);
+	if (attached >= 0)
+		close(attached);
+	attached = -1;
+}
+
 static int32_t on_packet(int32_t fd, int32_t events, void *data)
 {
 	static uint8_t frame[HV_IPC_MAX];
@@ -162,7 +188,7 @@ static int32_t on_packet(int32_t fd, int32_t events, void *data)
 	if (n <= 0)
 		qb_loop_poll_del(loop, fd);
 	if (len)
-		send(fd, frame, len, MSG_NOSIGNAL);
+		send_answer(fd, frame, len);
 	return 0;
 }
 
@@ -311,6 +337,7 @@ static struct run *run_child(const struct server *server, const char *line,
 	/* Before there is a service: its socket must be the server's alone, so that it can end. */
 	pid = fork();
 	cr_assert(pid >= 0);
+	run.pid = pid;
 	if (pid == 0)
 		child(line, fn, (int[]){in[0], out[1], err[1]},
 		      (int[]){in[1], out[0], err[0], go[1]}, go[0]);
@@ -344,6 +371,11 @@ struct run *cli_run(const struct server *server, const char *line)
 struct run *run_in_child(const struct server *server, int (*fn)(const char *service, FILE *out))
 {
 	return run_child(server, NULL, fn);
+}
+
+void server_interrupt(void)
+{
+	kill(run.pid, SIGINT);
 }
 
 void must_have(const char *in, const char *text)

@@ -22,6 +22,7 @@ struct run {
 	unsigned requests; /* that reached the server */
 	unsigned connections;
 	long took_ms;
+	int pid;
 };
 
 enum server_act {
@@ -44,6 +45,11 @@ struct server {
 	const char *in; /* the program's standard input; NULL: nothing */
 	unsigned uid;	/* not 0: the server runs as this user (tests must be run by root) */
 };
+
+/* For a server_fn: its answer comes with this descriptor, which is then closed. */
+void server_attach(int fd);
+/* For a server_fn: the user presses Ctrl-C. */
+void server_interrupt(void);
 
 /* `line` is split at spaces; it begins with "hvcluster". The environment has no terminal and no
  * locale. */

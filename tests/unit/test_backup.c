@@ -192,6 +192,75 @@ Test(backup, other_and_fewer_machines_get_only_what_is_safe)
 	world_free(w);
 }
 
+static void add_target(struct world *w, const char *name)
+{
+	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
+	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	target.name = (char *)name;
+	target.location = "/srv/backup";
+	target.password = "sesame";
+	target.writer = "0123";
+	add.target = &target;
+	cmd.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
+	cmd.backup_target_add = &add;
+	command(w, &cmd);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+static void save_with_job(void)
+{
+	Hv__BackupJobAdd add = HV__BACKUP_JOB_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	add_target(old, "nas");
+	add.name = "nightly";
+	add.schedule = "02:30";
+	add.vms = (char *[]){"web1", "spare"};
+	add.n_vms = 2;
+	cmd.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
+	cmd.backup_job_add = &add;
+	command(old, &cmd);
+	cr_assert_eq(old->rc, HV_OK, "%s", old->text);
+	save(backup_of(old->c, "demo", 1700000000000));
+}
+
+static bool job_covers(const struct world *w, const char *name)
+{
+	return backup_job_covers(cluster_backup_job(w->c, "nightly"), vm(w, name));
+}
+
+Test(backup, targets_come_back_with_their_secrets_and_jobs_with_their_vms)
+{
+	save_with_job();
+	restore(fresh, path, everything, SIZE_MAX);
+	cr_assert_str_eq(cluster_backup_target(fresh->c, "nas")->password, "sesame");
+	cr_assert_str_eq(cluster_backup_target(fresh->c, "nas")->writer, "0123");
+	cr_assert(job_covers(fresh, "web1") && !job_covers(fresh, "web2"));
+	cr_assert_eq(restore(fresh, path, everything, SIZE_MAX), 0);
+}
+
+Test(backup, a_job_finds_its_target_under_a_new_name)
+{
+	save_with_job();
+	add_target(fresh, "found");
+	restore(fresh, path, everything, SIZE_MAX);
+	cr_assert_eq(cluster_backup_target_count(fresh->c), 1);
+	cr_assert_str_eq(cluster_backup_job(fresh->c, "nightly")->target, "found");
+}
+
+Test(backup, a_removed_vm_returns_to_its_backup_job)
+{
+	const struct restore_options spare = {.vms = (const char *[]){"spare"}, .n_vms = 1};
+
+	save_with_job();
+	vm_remove(old, "spare", false);
+	all_succeed(old);
+	cr_assert_eq(restore(old, path, spare, SIZE_MAX), 2);
+	cr_assert(job_covers(old, "spare") && job_covers(old, "web1"));
+}
+
 /* ---- files */
 
 static void assert_refused(const char *words)

@@ -156,12 +156,14 @@ Test(cli_rows, the_shell_offers_every_command_and_its_options)
 	for (size_t i = 0; i < command_count(); i++) {
 		const struct command *c = command_at(i);
 		_cleanup_free_ char *title = command_title(c);
-		_cleanup_free_ char *second = hv_xasprintf("hvcluster __complete %s x", c->group);
+		const char *last = strrchr(title, ' ') ? strrchr(title, ' ') : title;
+		_cleanup_free_ char *before =
+		    hv_xasprintf("hvcluster __complete %.*s x", (int)(last - title), title);
 		_cleanup_free_ char *option = hv_xasprintf("hvcluster __complete %s --", title);
 
 		offers(NULL, "hvcluster __complete x", *c->group ? c->group : c->name);
 		if (*c->group)
-			offers(NULL, second, c->name);
+			offers(NULL, before, last + 1);
 		if (options_have(c->options, OPT_WAIT))
 			offers(NULL, option, "--wait");
 	}
@@ -309,11 +311,11 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 	"list,fence list,quorum,"                                                                  \
 	"what-if lose,what-if drain,what-if start,what-if rule,what-if storage-loss,roll status,"  \
 	"upgrade,events,report failover,report availability,alert list,op list,op "                \
-	"show,settings,help,balance,"
+	"show,settings,help,balance,backups status,backups list,backups jobs,backups targets,"
 #define OF_OPERATORS                                                                               \
 	"vm start,vm stop,vm migrate,vm save,vm pause,vm resume,vm reboot,vm reset,vm lock,"       \
 	"vm unlock,vm time --sync,node drain,node resume,node release,fence test,op cancel,"       \
-	"balance apply,"
+	"balance apply,vm backup,"
 #define OF_WATCHERS "vm screenshot,vm console --read-only,"
 #define OF_GUEST_ADMINS "vm console,vm exec,"
 

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * cli_backup_hosts.h - the commands for backups against the real brain and views, and three hosts
+ * whose answers to queries a test gives.
+ */
+#ifndef HV_TESTS_UNIT_CLI_BACKUP_HOSTS_H
+#define HV_TESTS_UNIT_CLI_BACKUP_HOSTS_H
+
+#include "proto/frame_io.h"
+#include "proto/query_kind.h"
+#include "resource/state/backup.h"
+#include "tests/unit/world_server.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* Returns the reply's body, on the heap; or NULL, and sets *rc. */
+typedef void *host_fn(unsigned host, uint32_t kind, const Hv__BackupQuery *query, enum hv_rc *rc);
+
+static host_fn *hosts_answer;
+static Hv__Command *last_command; /* also a task, which the brain does not get */
+static const char *typed_input;
+
+static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *request)
+{
+	_cleanup_message_ Hv__BackupQuery *query =
+	    request->kind == HV_QUERY_CAN_RUN
+		? NULL
+		: message_unpack(&hv__backup_query__descriptor, request->body);
+	enum hv_rc rc = HV_OK;
+	_cleanup_message_ ProtobufCMessage *body =
+	    query ? hosts_answer((unsigned)(node[4] - '0'), request->kind, query, &rc)
+		  : MESSAGE_NEW(can_run_answer);
+	_cleanup_message_ Hv__QueryReply *reply = MESSAGE_NEW(query_reply);
+
+	reply->node = hv_xstrdup(node);
+	reply->rc = rc;
+	reply->text = hv_xasprintf("%s says %s", node, hv_rc_name(rc));
+	if (body)
+		reply->body = message_pack(body);
+	cr_assert(frame_send(fd, &reply->base, 1000));
+}
+
+static inline enum server_act answer_query(const Hv__QueryRequest *request,
+					   Hv__ControlResponse *ret)
+{
+	static char *nodes[] = {S("host1"), S("host2"), S("host3")};
+	static Hv__QueryResponse body = HV__QUERY_RESPONSE__INIT;
+	int ends[2];
+
+	if (request->kind != HV_QUERY_CAN_RUN && request->kind < HV_QUERY_BACKUP_TARGET) {
+		ret->rc = HV_FAILED; /* statistics and sizes, which views can do without */
+		return SERVER_ANSWER;
+	}
+	cr_assert_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
+	body.nodes = nodes;
+	body.n_nodes = request->all ? 3 : 1;
+	for (size_t i = 0; i < body.n_nodes; i++)
+		send_reply(ends[1], nodes[i], request);
+	close(ends[1]);
+	server_attach(ends[0]);
+	ret->body_case = HV__CONTROL_RESPONSE__BODY_QUERY;
+	ret->query = &body;
+	return SERVER_ANSWER;
+}
+
+static inline enum server_act answer_command(const Hv__Command *sent, Hv__ControlResponse *ret)
+{
+	ProtobufCBinaryData packed = message_pack(&sent->base);
+	Hv__Command copy = *sent;
+
+	message_freep(&last_command);
+	last_command = message_unpack(&hv__command__descriptor, packed);
+	free(packed.data);
+	if (sent->body_case == HV__COMMAND__BODY_VM_TASK)
+		return accept_op(ret, 7);
+	command(served, &copy);
+	if (served->rc == HV_OK)
+		return accept_op(ret, served->op);
+	ret->rc = served->rc;
+	ret->text = served->text;
+	ret->hint = served->hint;
+	return SERVER_ANSWER;
+}
+
+static inline enum server_act answer_with_hosts(const Hv__ControlRequest *request, unsigned n,
+						Hv__ControlResponse *ret)
+{
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_QUERY)
+		return answer_query(request->query, ret);
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND)
+		return answer_command(request->command, ret);
+	return answer_from_world(request, n, ret);
+}
+
+/* Runs "hvcluster WORDS" with `typed_input`; it must end as `rc` says. */
+static inline struct run *types(const char *words, enum hv_rc rc)
+{
+	_cleanup_free_ char *line = hv_xasprintf("hvcluster %s", words);
+	const struct server server = {.answer = answer_with_hosts, .in = typed_input};
+	struct run *r = cli_run(&server, line);
+
+	cr_assert_eq(r->status, hv_rc_exit_status(rc), "%s: exit status %d\n%s%s", line, r->status,
+		     r->out, r->err);
+	return r;
+}
+
+static inline void end_served(void)
+{
+	message_freep(&last_command);
+	world_free(served);
+}
+
+#endif

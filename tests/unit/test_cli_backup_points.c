@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The commands that list, change and restore points. */
+#include "cli/commands.h"
+#include "cli/confirm.h"
+#include "tests/unit/cli_backup_hosts.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+#define GONE "00000000-0000-4000-8000-00000000000a"
+#define FORMER "00000000-0000-4000-8000-00000000000b"
+#define FOREIGN "00000000-0000-4000-8000-00000000000c"
+
+/* The points in target nas. A UUID of NULL is that of the cluster's web1. */
+static const struct {
+	const char *id, *vm, *uuid, *pin;
+	bool damaged;
+} stored[] = {
+    {"0a000001", "web1", FORMER, "", false},
+    {"1a000002", "www", NULL, "before\033[2J\nthe upgrade", false},
+    {"1b000003", "web1", NULL, "", true},
+    {"2a000004", "gone", GONE, "", false},
+    {"3a000005", "theirs", FOREIGN, "", false},
+};
+static enum hv_rc second_target; /* what it answers */
+
+static const char *uuid_at(size_t i)
+{
+	return stored[i].uuid ? stored[i].uuid : vm(served, "web1")->uuid;
+}
+
+static Hv__BackupPoint *point_at(size_t i)
+{
+	Hv__BackupPoint *p = MESSAGE_NEW(backup_point);
+	bool foreign = strcmp(uuid_at(i), FOREIGN) == 0;
+
+	p->id = hv_xstrdup(stored[i].id);
+	p->vm = hv_xstrdup(stored[i].vm);
+	p->uuid = hv_xstrdup(uuid_at(i));
+	p->pin = hv_xstrdup(stored[i].pin);
+	p->damaged = stored[i].damaged;
+	p->time_s = foreign ? UINT64_MAX : 1700000000 + i * 86400;
+	p->bytes = 2ULL << 30;
+	p->stored_bytes = 5 << 20;
+	p->consistency = hv_xstrdup("frozen");
+	p->cluster = hv_xstrdup(foreign ? "other" : "lab");
+	p->writer = hv_xstrdup(foreign ? "ff" : cluster_backup_target(served->c, "nas")->writer);
+	return p;
+}
+
+static bool is_meant(size_t i, const Hv__BackupQuery *query)
+{
+	return (!*query->vm || strcmp(query->vm, stored[i].vm) == 0 ||
+		strcmp(query->vm, uuid_at(i)) == 0) &&
+	       strncmp(stored[i].id, query->point, strlen(query->point)) == 0;
+}
+
+static Hv__BackupPlan *plan_of(size_t i, const Hv__VmSpec *spec)
+{
+	Hv__BackupPlan *answer = MESSAGE_NEW(backup_plan);
+	Hv__VmPlan *plan = answer->plan = MESSAGE_NEW(vm_plan);
+
+	answer->point = point_at(i);
+	MESSAGE_APPEND(answer, skipped_disks, hv_xstrdup("vdb"));
+	plan->name = hv_xstrdup(*spec->name ? spec->name : stored[i].vm);
+	plan->uuid = hv_xstrdup(*spec->name ? uuid_of(spec->name) : uuid_at(i));
+	plan->xml = hv_xasprintf("<domain>%s</domain>", spec->n_networks ? spec->networks[0] : "");
+	plan->files = MESSAGE_NEW(vm_files);
+	plan->files->folder = hv_xasprintf("%s/%s", spec->parent_folder, plan->name);
+	plan->files->keeps_identity = !*spec->name;
+	return answer;
+}
+
+static void *read_target(unsigned host, uint32_t kind, const Hv__BackupQuery *query, enum hv_rc *rc)
+{
+	bool nas = strcmp(query->target, "nas") == 0;
+	Hv__BackupList *list;
+
+	if (kind == HV_QUERY_BACKUP_TARGET)
+		return MESSAGE_NEW(backup_target_state);
+	for (size_t i = ARRAY_SIZE(stored); kind == HV_QUERY_BACKUP_PLAN && i-- > 0;)
+		if (is_meant(i, query) && !stored[i].damaged)
+			return plan_of(i, query->spec);
+	*rc = kind == HV_QUERY_BACKUP_PLAN ? HV_NOT_FOUND : nas ? HV_OK : second_target;
+	if (*rc != HV_OK)
+		return NULL;
+	list = MESSAGE_NEW(backup_list);
+	for (size_t i = 0; nas && i < ARRAY_SIZE(stored); i++)
+		if (is_meant(i, query))
+			MESSAGE_APPEND(list, points, point_at(i));
+	return list;
+}
+
+static void begin(void)
+{
+	hosts_answer = read_target;
+	serve(world_with_web1(3, 2));
+	set(served, "vm_folder", "/tmp");
+	types("backups target add nas /srv/backup", HV_OK);
+}
+
+TestSuite(cli_backup_points, .init = begin, .fini = end_served, .timeout = 60);
+
+static void refused(const char *words, enum hv_rc rc, const char *text)
+{
+	message_freep(&last_command);
+	last_command = NULL;
+	must_have(types(words, rc)->err, text);
+	cr_assert_null(last_command, "%s has sent a command", words);
+}
+
+/* ---- listing */
+
+Test(cli_backup_points, the_list_cleans_what_a_target_says)
+{
+	struct run *r = types("backups list", HV_OK);
+
+	must_have(r->out, "2023-11-17 22:13");
+	must_have(r->out, "2 GiB   5 MiB  frozen");
+	must_have(r->out, "before [2J the upgrade");
+	must_have(r->out, "damaged\n");
+	must_have(r->out, "from cluster other\n");
+	must_have(types("backups list nothing", HV_OK)->out, "No backups of nothing");
+}
+
+Test(cli_backup_points, a_name_stands_for_the_present_vm_and_for_former_ones)
+{
+	json_auto_t *list = json(types("backups list web1 --json", HV_OK));
+	json_t *points = json_object_get(list, "points");
+
+	cr_assert_eq(json_array_size(points), 3, "each once, also the one of its former name");
+	cr_assert_str_eq(text_at(json_array_get(points, 0), "target"), "nas");
+	must_have(types("backups list web1", HV_OK)->out, FORMER);
+	must_lack(types("backups list gone", HV_OK)->out, GONE);
+}
+
+Test(cli_backup_points, a_target_that_fails_does_not_hide_the_others)
+{
+	json_auto_t *list = NULL;
+	struct run *r;
+
+	types("backups target add usb /srv/usb", HV_OK);
+	second_target = HV_IO;
+	r = types("backups list", HV_FAILED);
+	must_have(r->out, "2a000004");
+	must_have(r->err, "incomplete: target usb: host1 says IO");
+	list = json(types("backups list --json", HV_FAILED));
+	cr_assert_eq(json_array_size(json_object_get(list, "unreadable")), 1);
+	refused("backups list --target usb", HV_IO, "hvcluster: target usb: host1 says IO");
+	refused("backups forget gone ffff", HV_FAILED, "was not found; target usb");
+	refused("vm backup web1", HV_USAGE, "2 backup targets");
+	types("vm backup web1 --target usb", HV_OK);
+	cr_assert_str_eq(last_command->vm_backup->target, "usb");
+}
+
+/* ---- changing */
+
+static void assert_upkeep(Hv__BackupWork__Verb verb, const char *name, const char *uuid,
+			  const char *point)
+{
+	const Hv__BackupUpkeep *sent = last_command->backup_upkeep;
+
+	cr_assert_eq(sent->verb, verb);
+	cr_assert_str_eq(sent->name, name);
+	cr_assert_str_eq(sent->uuid, uuid);
+	cr_assert_str_eq(sent->point, point);
+	cr_assert_str_eq(sent->target, "nas");
+}
+
+Test(cli_backup_points, a_point_is_changed_in_the_repository_of_its_own_vm)
+{
+	types("backups forget web1 0a", HV_OK);
+	assert_upkeep(HV__BACKUP_WORK__VERB__FORGET, "web1", FORMER, "0a000001");
+	types("backups unpin www 1a", HV_OK);
+	assert_upkeep(HV__BACKUP_WORK__VERB__PIN, "web1", "", "1a000002");
+	types("backups pin " FOREIGN " 3 audit", HV_OK);
+	assert_upkeep(HV__BACKUP_WORK__VERB__PIN, "theirs", FOREIGN, "3a000005");
+	cr_assert_str_eq(last_command->backup_upkeep->note, "audit");
+	types("backups verify gone", HV_OK);
+	assert_upkeep(HV__BACKUP_WORK__VERB__VERIFY, "gone", GONE, "");
+}
+
+Test(cli_backup_points, a_point_in_doubt_is_left_alone)
+{
+	refused("backups forget web1 1", HV_BAD_INPUT, "2 points of VM web1 begin with '1'");
+	refused("backups forget web1 2a", HV_NOT_FOUND, "VM web1 has no point '2a'");
+	refused("backups forget web1 latest", HV_BAD_INPUT, "is not the id of a point");
+	refused("backups forget web1 1a", HV_REFUSED, "try: hvcluster backups unpin web1 1a000002");
+	refused("backups pin web1 1b \t", HV_BAD_INPUT, "a pin needs a note");
+	refused("backups verify nothing", HV_NOT_FOUND, "no backup of VM 'nothing'");
+}
+
+static int tell_losses(const char *service, FILE *out)
+{
+	static const char *const points[][2] = {{"gone", "2a"}, {"web1", "1b"}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(points); i++) {
+		struct cli cli = {
+		    .service = service, .args = {points[i][0], points[i][1]}, .n_args = 2};
+		struct loss loss = {0};
+		size_t used;
+
+		cli.command = command_find((const char *[]){"backups", "forget"}, 2, &used);
+		cli.out.file = cli.err.file = out;
+		client_init(&cli.client);
+		if (cli.command->loses(&cli, &loss) == HV_OK)
+			fputs(loss.text, out);
+		client_done(&cli.client);
+		free(loss.text);
+	}
+	return 0;
+}
+
+Test(cli_backup_points, the_question_before_forget_warns_of_the_last_good_point)
+{
+	cr_assert(
+	    fnmatch("Point 2a000004 of VM gone, made 2023-11-17 22:13 * for good.\n"
+		    "No other undamaged point of this VM was found.\n"
+		    "Point 1b000003 of VM web1, made 2023-11-16 22:13 * for good.\n",
+		    run_in_child(&(struct server){.answer = answer_with_hosts}, tell_losses)->out,
+		    0) == 0);
+}
+
+/* ---- restoring */
+
+static void assert_restore(const char *name, bool copy, bool start)
+{
+	const Hv__VmTask *task = last_command->vm_task;
+	_cleanup_message_ Hv__VmFiles *files =
+	    message_unpack(&hv__vm_files__descriptor, task->data);
+
+	cr_assert_str_eq(task->kind, "restore");
+	cr_assert_str_eq(task->name, name);
+	cr_assert_str_eq(task->node, "host1");
+	cr_assert(task->new_uuid == copy && files->start == start);
+}
+
+Test(cli_backup_points, a_copy_is_of_the_present_vm_unless_the_point_is_another_ones)
+{
+	struct run *r = types("vm restore web1 --as old --net br7", HV_OK);
+
+	assert_restore("old", true, false);
+	cr_assert_str_eq(last_command->vm_task->summary,
+			 "restore from point 1a000002 of www in /tmp/old");
+	must_have(last_command->vm_task->create->xml, "br7");
+	must_have(r->err, "the copy lacks them: vdb");
+	must_have(types("vm restore web1 0a --as old", HV_OK)->err, "point 0a000001 of VM web1");
+	types("vm restore theirs --as mine --start", HV_OK);
+	assert_restore("mine", true, true);
+}
+
+Test(cli_backup_points, a_restore_replaces_no_vm)
+{
+	refused("vm restore web1", HV_EXISTS, "--as NAME");
+	refused("vm restore www", HV_EXISTS, "hvcluster vm remove web1");
+	refused("vm restore " FORMER, HV_EXISTS, "the cluster has VM web1");
+	refused("vm restore gone --as web1", HV_EXISTS, "there is a VM 'web1' already");
+	refused("vm restore gone --as a/b", HV_BAD_INPUT, "not the name of a VM");
+	refused("vm restore gone newest", HV_BAD_INPUT, "is not the id of a point");
+	refused("vm restore nothing", HV_NOT_FOUND, "host1 says NOT_FOUND");
+	refused("vm restore gone --dry-run", HV_OK, "the VM uses them as they are now: vdb");
+}
+
+Test(cli_backup_points, another_clusters_vm_needs_the_word_that_its_hosts_are_off)
+{
+	json_auto_t *result = json(types("vm restore gone --json", HV_OK));
+
+	assert_restore("gone", false, false);
+	cr_assert_str_eq(text_at(json_object_get(result, "point"), "id"), "2a000004");
+	refused("vm restore theirs", HV_REFUSED, "add --off other");
+	refused("vm restore theirs --force --off lab", HV_REFUSED, "may still run the VM");
+	types("vm restore theirs --off other", HV_OK);
+	assert_restore("theirs", false, false);
+}
