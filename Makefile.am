@@ -1561,6 +1561,7 @@ EXTRA_DIST = \
 	tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
+	tests/integration/vm_backup.py \
 	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/runner tests/times tests/unit/with-limit tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
 include cockpit/cockpit.am

@@ -48,7 +48,7 @@ static size_t restore_run(struct pass *p, size_t link, const struct segment *s, 
 	struct id pack, found;
 	size_t count = find_run(p, s, first, run, &pack);
 	size_t len = run[count - 1].offset + run[count - 1].length - run->offset;
-	_cleanup_bytes_ struct bytes boxes = pack_read(p->repo, &pack, run->offset, len);
+	_cleanup_bytes_ struct bytes boxes = pack_get(p->repo, &pack, run->offset, len);
 
 	for (size_t i = 0; i < count; i++) {
 		uint64_t chunk = s->first + first + i;

@@ -16,7 +16,7 @@ static bool copy_pack(struct repo *r, uint32_t pack, struct packer to[2], bool u
 {
 	struct index *x = r->index;
 	struct pack p = x->packs[pack];
-	_cleanup_bytes_ struct bytes file = pack_read(r, &p.id, 0, (size_t)p.size);
+	_cleanup_bytes_ struct bytes file = pack_get(r, &p.id, 0, (size_t)p.size);
 	bool whole = true;
 
 	for (size_t i = p.first_blob; i < x->n_blobs && x->blobs[i].pack == pack; i++) {
@@ -75,7 +75,7 @@ static bool is_readable(struct repo *r, const struct blob *b)
 {
 	_cleanup_bytes_ struct bytes plain = {0};
 	_cleanup_bytes_ struct bytes box =
-	    pack_read(r, &r->index->packs[b->pack].id, b->offset, b->length);
+	    pack_get(r, &r->index->packs[b->pack].id, b->offset, b->length);
 	struct id id;
 
 	if (box.len == b->length)

@@ -13,7 +13,7 @@ struct ids {
 /* The pack's name does not prove its blobs: bad memory may have changed one before it was made. */
 static bool is_whole(struct repo *r, const struct pack *p)
 {
-	_cleanup_bytes_ struct bytes file = pack_read(r, &p->id, 0, (size_t)p->size);
+	_cleanup_bytes_ struct bytes file = pack_get(r, &p->id, 0, (size_t)p->size);
 	struct id id = id_of(file.data, file.len);
 	size_t count = 0;
 	_cleanup_free_ struct entry *entries =

@@ -120,7 +120,7 @@ void packer_done(struct packer *p)
 
 /* ---- reading */
 
-struct bytes pack_read(struct repo *r, const struct id *pack, uint64_t offset, size_t len)
+struct bytes pack_get(struct repo *r, const struct id *pack, uint64_t offset, size_t len)
 {
 	_cleanup_free_ char *path = repo_path(r, "data", pack);
 
@@ -170,11 +170,11 @@ struct entry *pack_read_header(struct repo *r, const struct pack *p, size_t *ret
 	uint32_t len;
 
 	if (p->size > 4)
-		end = pack_read(r, &p->id, p->size - 4, 4);
+		end = pack_get(r, &p->id, p->size - 4, 4);
 	len = end.len == 4 ? get_number(end.data) : 0;
 	if (len <= SEAL_BYTES || len > HEADER_MAX || len > p->size - 4)
 		return NULL;
-	box = pack_read(r, &p->id, p->size - 4 - len, len);
+	box = pack_get(r, &p->id, p->size - 4 - len, len);
 	if (box.len != len || !unseal(&r->keys, box.data, len))
 		return NULL;
 	entries = pack_parse_header(box.data + SEAL_HEAD, len - SEAL_BYTES, ret_count);
@@ -211,7 +211,7 @@ struct bytes blob_read(struct repo *r, const struct id *id, bool tree)
 
 	if (!index_get(r->index, id, tree, &b, &pack))
 		return plain;
-	box = pack_read(r, &pack, b.offset, b.length);
+	box = pack_get(r, &pack, b.offset, b.length);
 	if (box.len == b.length)
 		plain = blob_open(r, &b, box.data, &found);
 	if (plain.data && !id_equal(&found, id))

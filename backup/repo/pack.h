@@ -31,7 +31,7 @@ struct entry *pack_read_header(struct repo *r, const struct pack *p, size_t *ret
 /* Parses a decrypted header, likewise. */
 struct entry *pack_parse_header(const uint8_t *header, size_t len, size_t *ret_count);
 /* `data` is NULL if the pack is missing. */
-struct bytes pack_read(struct repo *r, const struct id *pack, uint64_t offset, size_t len);
+struct bytes pack_get(struct repo *r, const struct id *pack, uint64_t offset, size_t len);
 
 /* Decrypts a blob in place, and unpacks and checks it. `data` is NULL if it is damaged. */
 struct bytes blob_open(const struct repo *r, const struct blob *b, uint8_t *box, struct id *ret_id);
