@@ -23,7 +23,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define PATIENCE_S 300
+#define PATIENCE_S                                                                                 \
+	240 /* below the time between two renewals of the lock, which count as progress */
 #define WATCH_US 200000
 #define UNLOCK_S 5
 #define NICENESS 10 /* guests and the cluster come first */

@@ -45,12 +45,9 @@ Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes)
 	return d;
 }
 
-bool had_layer(const Hv__BasisDisk *d, const char *path)
+bool is_bitmap_origin(const Hv__BasisDisk *d, const char *path)
 {
-	for (size_t i = 0; d && i < d->n_layers; i++)
-		if (strcmp(d->layers[i], path) == 0)
-			return *path;
-	return false;
+	return d && *path && d->n_layers && strcmp(d->layers[0], path) == 0;
 }
 
 /* ---- the tree */

@@ -75,8 +75,9 @@ static bool can_have_bitmap(const json_t *node)
 }
 
 /*
- * A snapshot continues the bitmap in its new layer. The layers that have it must reach down to one
- * that was there when it was made: a merge without QEMU loses the part of the merged layer.
+ * A snapshot continues the bitmap in its new layer. The layers that have it must reach down to the
+ * one in which it was made. Once that layer is merged, a bitmap of the same name may be incomplete:
+ * qemu-img drops the merged layer's part, and libvirt later carries the rest down.
  */
 static void find_bitmap(const struct live *l, struct live_disk *d, xmlNodePtr top,
 			const Hv__BasisDisk *former)
@@ -94,7 +95,7 @@ static void find_bitmap(const struct live *l, struct live_disk *d, xmlNodePtr to
 		}
 		ended |= !bitmap;
 		if (bitmap)
-			d->incremental = had_layer(former, device_source(layer));
+			d->incremental = is_bitmap_origin(former, device_source(layer));
 		d->changed_bytes += member_number(bitmap, "count");
 	}
 }
@@ -112,7 +113,7 @@ static uint64_t size_of(const struct live *l, const char *name)
 static void look_at_disk(struct live *l, struct live_disk *d, const char *name)
 {
 	xmlNodePtr top = device_find(l->doc, name);
-	bool first = !d->disk;
+	bool first = !d->disk, was_tracked = d->tracked;
 	const Hv__BasisDisk *former = first ? basis_disk(l->r->former, name) : d->disk;
 
 	if (!top)
@@ -124,12 +125,11 @@ static void look_at_disk(struct live *l, struct live_disk *d, const char *name)
 		d->disk = add_disk(l->r, name, size_of(l, name));
 	if (first && d->incremental)
 		disk_inherit(l->r->writer.repo, d->disk, former);
-	if (!first && d->tracked && !d->incremental)
+	if (!first && (d->tracked || was_tracked) && !(was_tracked && d->incremental))
 		fail(HV_TRY_AGAIN, "disk %s has lost its bitmap", name);
 	while (d->disk->n_layers)
 		free(d->disk->layers[--d->disk->n_layers]);
-	for (xmlNodePtr layer = top; layer; layer = layer_below(layer))
-		MESSAGE_APPEND(d->disk, layers, hv_xstrdup(device_source(layer)));
+	MESSAGE_APPEND(d->disk, layers, hv_xstrdup(device_source(top)));
 }
 
 static void look(struct live *l)
@@ -272,6 +272,8 @@ static bool read_disks(struct live *l, const char *socket, bool last)
 		if (!last && !d->tracked)
 			continue;
 		nbd_open(&nbd, socket, d->disk->name);
+		if (nbd.bytes != d->disk->bytes)
+			fail(HV_TRY_AGAIN, "disk %s has changed its size", d->disk->name);
 		if (d->incremental)
 			nbd_find_changes(&nbd, socket, EXPORTED_BITMAP, d->disk->chunk_bytes,
 					 d->disk->unread.data);

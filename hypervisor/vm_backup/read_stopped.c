@@ -19,7 +19,7 @@ static bool has_bitmap(const struct reading *r, xmlNodePtr disk)
 	json_auto_t *bitmaps = NULL;
 
 	if (!tree_is(disk, "driver", "type", "qcow2") ||
-	    !had_layer(basis_disk(r->former, device_key(disk)), device_source(disk)))
+	    !is_bitmap_origin(basis_disk(r->former, device_key(disk)), device_source(disk)))
 		return false;
 	bitmaps = bitmaps_of_image(device_source(disk));
 	return bitmap_was_closed(dir_find(bitmaps, r->former->bitmap));

@@ -6,12 +6,14 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "hypervisor/disk/qemu_img.h"
+#include "proto/clock.h"
 
 #include <string.h>
 #include <sys/stat.h>
 
 #define DISK_SUFFIX ".qcow2"
 #define SECTOR 512
+#define CLOCK_SLACK_S 3600
 
 struct contents {
 	struct repo *repo;
@@ -70,8 +72,8 @@ static Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__Backu
 	if (!list->n_points && list->n_unreadable && hv_uuid_valid(q->vm))
 		fail(HV_CORRUPT, "%s", list->unreadable[0]);
 	if (!list->n_points)
-		fail(HV_NOT_FOUND, "there is no backup of '%.64s': see 'hvcluster backups list'",
-		     q->vm);
+		fail(HV_NOT_FOUND, "there is no %sbackup of '%.64s': see 'hvcluster backups list'",
+		     list->n_unreadable ? "readable " : "", q->vm);
 	for (size_t i = 0; i < list->n_points; i++) {
 		Hv__BackupPoint *p = list->points[i];
 
@@ -81,7 +83,9 @@ static Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__Backu
 			fail(HV_BAD_INPUT,
 			     "%s: name one by its whole id, which 'hvcluster backups list' shows",
 			     *q->point ? "several points begin so" : "several VMs had this name");
-		chosen = p;
+		/* A point from the future is of a wrong clock, and need not be the newest. */
+		if (!chosen || p->time_s <= wall_ms() / 1000 + CLOCK_SLACK_S)
+			chosen = p;
 	}
 	if (!chosen && *q->point)
 		fail(HV_NOT_FOUND, "'%.64s' has no point '%.20s': see 'hvcluster backups list'",

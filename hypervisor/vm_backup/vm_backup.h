@@ -37,8 +37,8 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run);
 bool is_stored(const struct reading *r, xmlNodePtr disk);
 /* Adds a disk with everything unread. */
 Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);
-/* Was `path` one of the disk's layers when its bitmap was made? `d` may be NULL. */
-bool had_layer(const Hv__BasisDisk *d, const char *path);
+/* Is `path` the layer in which the disk's bitmap was made? `d` may be NULL. */
+bool is_bitmap_origin(const Hv__BasisDisk *d, const char *path);
 
 /* ---- read_live.c, read_stopped.c: both fill in `disks`, `firmware`, and time and consistency */
 void read_live(struct reading *r);

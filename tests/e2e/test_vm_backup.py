@@ -75,8 +75,11 @@ def test_a_bitmap_is_used_only_where_it_is_right(lab, cluster):
     take(byte=1)
     assert take(stop, start, byte=2) == 0.25
     assert take(("vm", "snapshot-create", VM, "a"), byte=3) == 0.25
-    assert take(("vm", "snapshot-create", VM, "b"), ("vm", "snapshot-delete", VM, "a"), byte=4) == 0.25
-    assert take(("vm", "snapshot-delete", VM, "b"), byte=5) == 0.25
+    assert take(("vm", "snapshot-create", VM, "b"), ("vm", "snapshot-delete", VM, "b"), byte=4) == 0.25
+
+    # A merge by qemu-img loses the note of this write, and the next by libvirt puts the bitmap into the lowest layer.
+    write(lab, VM, 5, 5000)
+    take(("vm", "snapshot-create", VM, "b"), stop, ("vm", "snapshot-delete", VM, "a"), start, ("vm", "snapshot-delete", VM, "b"), byte=5)
 
     # The stopped VM's point has a write that the revert takes back, and the bitmap is the same again after the merge.
     cluster.run("vm", "snapshot-create", VM, "c", "--wait")
