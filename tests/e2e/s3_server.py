@@ -15,6 +15,7 @@ from labkit import wait_until
 from releases import CACHE, alone
 
 BUCKET = "backups"
+MASTER = "127.0.0.1:9333"
 PORTS = {"http": 8333, "https": 8443}
 KEY_ID, SECRET_KEY = "WRITER", "the/writer+secret"
 READER_KEY_ID, READER_SECRET_KEY = "READER", "the/reader+secret"
@@ -65,6 +66,10 @@ class S3Server:
         assert self.process.poll() is None, log
         return words in log
 
+    def has_volume(self):
+        asked = [*self.beside(), "curl", "-s", "-m", "30", "--noproxy", "*", f"http://{MASTER}/dir/assign?collection={BUCKET}"]
+        return '"fid"' in subprocess.run(asked, capture_output=True, text=True, check=False).stdout
+
 
 def write_settings(folder):
     (folder / "s3.json").write_text(json.dumps({"identities": IDENTITIES}))
@@ -86,8 +91,9 @@ def s3_server(folder):
     try:
         server = S3Server(process, folder)
         wait_until(lambda: server.logged(f"at http port {PORTS['http']}"), 120, "the S3 server listens")
-        subprocess.run([*server.beside(), weed, "shell", "-master=127.0.0.1:9333"], input=f"s3.bucket.create -name {BUCKET}\n",
+        subprocess.run([*server.beside(), weed, "shell", f"-master={MASTER}"], input=f"s3.bucket.create -name {BUCKET}\n",
                        cwd=folder, env=env, text=True, check=True, timeout=120)
+        wait_until(server.has_volume, 120, "the S3 server can store files")
         yield server
     finally:
         process.kill()

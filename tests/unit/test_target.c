@@ -205,7 +205,12 @@ Test(s3, a_key_that_may_only_read_cannot_write, .fini = close_box)
 Test(s3, a_missing_bucket_is_not_a_missing_file, .fini = close_box)
 {
 	open_bucket("HV_TEST_S3_MISSING", "HV_TEST_S3_KEY_ID", "HV_TEST_S3_SECRET_KEY");
-	every_verb_fails("the bucket does not exist");
+	fails(get("vm/file", 0, SIZE_MAX), HV_FAILED, "the bucket does not exist");
+	fails(list("vm"), HV_FAILED, "the bucket does not exist");
+	fails(list(NULL), HV_FAILED, "the bucket does not exist");
+	fails(drop("vm/file"), HV_FAILED, "the bucket does not exist");
+	/* SeaweedFS takes this for a request to create the bucket, and denies it. */
+	fails(put("vm/file", "text"), HV_FAILED, "the bucket");
 }
 
 Test(s3, an_untrusted_certificate_is_refused, .fini = close_box)
