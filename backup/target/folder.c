@@ -254,7 +254,6 @@ static enum hv_rc folder_put(struct target *t, const char *name, struct bytes da
 
 static int read_range(int fd, uint64_t offset, size_t len, struct bytes *ret)
 {
-	_cleanup_bytes_ struct bytes got = {0};
 	struct stat st;
 
 	if (fstat(fd, &st) < 0)
@@ -262,20 +261,19 @@ static int read_range(int fd, uint64_t offset, size_t len, struct bytes *ret)
 	uint64_t rest = (uint64_t)st.st_size > offset ? (uint64_t)st.st_size - offset : 0;
 	if (len > rest)
 		len = (size_t)rest;
-	got.data = malloc(len + 1);
-	if (!got.data)
-		return -ENOMEM;
-	while (got.len < len) {
-		ssize_t n = pread(fd, got.data + got.len, len - got.len, (off_t)(offset + got.len));
+	_cleanup_free_ uint8_t *data = hv_xrealloc(NULL, len + 1, 1);
+	for (size_t done = 0; done < len;) {
+		ssize_t n = pread(fd, data + done, len - done, (off_t)(offset + done));
 		if (n > 0)
-			got.len += (size_t)n;
+			done += (size_t)n;
 		else if (n == 0 || errno != EINTR)
 			return n == 0 ? -EIO : -errno;
 	}
 	/* The next verification must read the disk, not the page cache. */
 	if (len > 0)
 		(void)posix_fadvise(fd, (off_t)offset, (off_t)len, POSIX_FADV_DONTNEED);
-	*ret = (struct bytes){steal_ptr(got.data), len};
+	ret->len = len;
+	ret->data = steal_ptr(data);
 	return 0;
 }
 

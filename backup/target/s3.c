@@ -157,8 +157,10 @@ static enum hv_rc s3_get(struct target *t, const char *name, uint64_t offset, si
 					   .len = len ? len : 1};
 	enum hv_rc rc = send_for_file(s, name, request, &reply, &cause);
 
-	if (rc == HV_OK)
-		*ret = (struct bytes){steal_ptr(reply.body.data), len ? reply.body.len : 0};
+	if (rc == HV_OK) {
+		ret->len = len ? reply.body.len : 0;
+		ret->data = steal_ptr(reply.body.data);
+	}
 	return finish(s, "read", name, rc, cause, ret_why);
 }
 

@@ -33,8 +33,9 @@ static inline bool target_name_valid(const char *name)
 	size_t len =
 	    strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-./");
 
-	return len > 0 && len <= 255 && !name[len] && name[0] != '/' && name[len - 1] != '/' &&
-	       name[len - 1] != '.' && !strstr(name, "//") && !strstr(name, "./");
+	return len > 0 && len <= 255 && len == strlen(name) && name[0] != '/' &&
+	       name[len - 1] != '/' && name[len - 1] != '.' && !strstr(name, "//") &&
+	       !strstr(name, "./");
 }
 
 struct target;

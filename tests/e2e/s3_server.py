@@ -3,6 +3,7 @@
 The program is `weed` from PATH, or else conda-forge's, which micromamba installs into the machine's cache once.
 """
 
+import ctypes
 import json
 import os
 import shutil
@@ -14,6 +15,7 @@ import pytest
 from labkit import wait_until
 from releases import CACHE, alone
 
+CLONE_NEWNET = 0x40000000
 BUCKET = "backups"
 MASTER = "127.0.0.1:9333"
 PORTS = {"http": 8333, "https": 8443}
@@ -60,6 +62,17 @@ class S3Server:
         """The words before a command that is to reach the server, and perhaps to trust its certificate and no other."""
         trust = ["unshare", "--mount", "sh", "-c", TRUST, str(self.folder / "certs")] if trusting else []
         return ["nsenter", f"--net=/proc/{self.process.pid}/ns/net", *trust]
+
+    @contextmanager
+    def visited(self):
+        """Meanwhile the programs that this thread starts reach the server, and nothing else."""
+        libc = ctypes.CDLL(None)
+        with open("/proc/thread-self/ns/net", "rb") as here, open(f"/proc/{self.process.pid}/ns/net", "rb") as there:
+            assert libc.setns(there.fileno(), CLONE_NEWNET) == 0
+            try:
+                yield
+            finally:
+                assert libc.setns(here.fileno(), CLONE_NEWNET) == 0
 
     def logged(self, words):
         log = (self.folder / "log").read_text(errors="replace")

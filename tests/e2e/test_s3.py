@@ -1,11 +1,19 @@
 """Backup targets on a real S3 server. No lab is needed."""
 
 import os
+import random
 import subprocess
+import sys
+from pathlib import Path
 
 import pytest
 
 from s3_server import KEY_ID, READER_KEY_ID, READER_SECRET_KEY, SECRET_KEY, s3_server
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
+from vm_backup import Failure, Vm, contents  # noqa: E402
+
+MIB = 1 << 20
 
 
 @pytest.fixture(name="server", scope="module")
@@ -29,3 +37,27 @@ def test_a_bucket_keeps_the_contract_of_targets(build, server, scheme):
     done = subprocess.run([*server.beside(trusting), program, "--filter=s3/*", "--jobs=1", "--verbose"], env=os.environ | env,
                           capture_output=True, text=True, check=False, timeout=600)
     assert done.returncode == 0 and "[PASS] s3::" in done.stderr and "is not set" not in done.stderr, done.stderr
+
+
+def test_points_in_a_bucket_are_restored_by_us_and_by_restic(build, server, tmp_path):
+    vm = Vm(build / "hypervisor/vm-backup", tmp_path, server.location() + "/site_1", key_id=KEY_ID, secret_key=SECRET_KEY)
+    vm.disks["vda"] = disk = tmp_path / "vda.raw"
+    chance = random.Random(1)
+    held = bytes(40 * MIB)
+    with server.visited():
+        assert vm.check_target(True)["created"]
+        made = []
+        for night, changed in enumerate([24 * MIB, 12 * MIB, MIB]):
+            held = chance.randbytes(changed) + held[changed:]
+            disk.write_bytes(held)
+            made.append((vm.backup(time_s=1700000000 + night * 86400, job="nightly", keep={"last": 2})["point"], held))
+        assert [point["id"] for point in vm.listing(vm.name)["points"]] == [point["id"] for point, _ in made[1:]]
+        assert vm.work("VERIFY")["damaged_points"] == 0
+        vm.restic_check()
+
+        vm.target |= {"key_id": READER_KEY_ID, "secret_key": READER_SECRET_KEY}
+        for point, held in made[1:]:
+            same = contents(vm.restore(point["id"])["vda"]) == held, vm.restic_disk(point) == held
+            assert same == (True, True)
+        with pytest.raises(Failure, match="access is denied"):
+            vm.backup()
