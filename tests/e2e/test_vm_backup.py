@@ -183,7 +183,7 @@ def test_a_job_keeps_points_heals_damage_and_gives_a_lost_vm_back(lab, cluster):
     backups = Backups(cluster)
     cluster.run("backups", "job", "add", "often", "--all", "--schedule", "*:*:0/15 UTC", "--keep-last", 2)
     add_tiny(cluster, VM)
-    cluster.run("vm", "set", VM, "priority=high")
+    cluster.run("vm", "set", VM, "priority=4711")
     seen = set()
     wait_until(lambda: seen.update(point["id"] for point in backups.points(VM)) or len(seen) > 2, 2 * PATIENCE, "three points", step=2)
     cluster.run("backups", "job", "remove", "often")
@@ -207,7 +207,7 @@ def test_a_job_keeps_points_heals_damage_and_gives_a_lost_vm_back(lab, cluster):
     cluster.run("vm", "remove", VM, "--stop", "--delete-disks", "--yes", "--wait")
     cluster.run("vm", "restore", VM, "--folder", "/srv/vms", "--start", "--wait")
     assert contents(cluster, VM) == then and cluster.vms()[VM]["uuid"] == uuid
-    assert "high" in cluster.run("vm", "show", VM).stdout
+    assert "4711" in cluster.run("vm", "show", VM).stdout
     assert_alive(lab, [VM])
     assert backups.disk(backups.take(VM)) == then
 
