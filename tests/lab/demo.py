@@ -228,6 +228,16 @@ class Demo:
         self.hv("disk", "resize", "test", "vda", "+5G")
         self.hv("top")
 
+    def backed_up(self) -> None:
+        self.tell.chapter("Backup and restore")
+        self.tell.say("""db is backed up while it runs. No server is needed, and restic can read what is stored. A real
+            target lies on other storage than the VMs.""")
+        self.hv("backups", "target", "add", "nas", "/srv/vms/backups")
+        self.hv("vm", "backup", "db", "--wait")
+        self.hv("backups", "list")
+        self.hv("vm", "restore", "db", "--as", "db-copy", "--folder", "/srv/vms", "--wait")
+        self.check(self.cluster.vms()["db-copy"]["state"] == "stopped", "db-copy: restored beside db")
+
     def summing_up(self):
         self.tell.chapter("Summing up")
         copies = self.lab.guests()
@@ -246,6 +256,7 @@ class Demo:
         self.comes_back(victim)
         self.drained()
         self.managed()
+        self.backed_up()
         self.summing_up()
         return 1 if self.failures else 0
 
