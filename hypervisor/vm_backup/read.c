@@ -47,7 +47,7 @@ Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes)
 
 bool is_bitmap_origin(const Hv__BasisDisk *d, const char *path)
 {
-	return d && *path && d->n_layers && strcmp(d->layers[0], path) == 0;
+	return d && *path && strcmp(d->layer, path) == 0;
 }
 
 /* ---- the tree */
@@ -118,9 +118,6 @@ static struct id store_top(struct reading *r)
 		add_seed(r, top, manifest, disk);
 	add_firmware(r, top);
 	add_bytes(r, top, POINT_XML, run->xml, strlen(run->xml));
-	if (run->work->configuration.len)
-		add_bytes(r, top, POINT_CONFIGURATION, run->work->configuration.data,
-			  run->work->configuration.len);
 	text = json_dumps(manifest, JSON_INDENT(1));
 	if (!text)
 		fail(HV_PROTOCOL, "the VM's name is malformed");

@@ -127,9 +127,7 @@ static void look_at_disk(struct live *l, struct live_disk *d, const char *name)
 		disk_inherit(l->r->writer.repo, d->disk, former);
 	if (!first && (d->tracked || was_tracked) && !(was_tracked && d->incremental))
 		fail(HV_TRY_AGAIN, "disk %s has lost its bitmap", name);
-	while (d->disk->n_layers)
-		free(d->disk->layers[--d->disk->n_layers]);
-	MESSAGE_APPEND(d->disk, layers, hv_xstrdup(device_source(top)));
+	message_set(&d->disk->layer, device_source(top));
 }
 
 static void look(struct live *l)

@@ -181,7 +181,7 @@ static void restore_disk(const struct contents *c, const Hv__BackupRun *run, con
 	if (!node_subtree(dir_find(c->top, name), &tree) || !disk_load_tree(c->repo, d, &tree))
 		fail_damaged(name);
 	finish_program(qemu_img_create(path, (d->bytes + SECTOR - 1) / SECTOR * SECTOR), path);
-	server_start_writing(&server, run->run_dir, name, path);
+	server_start_writing(&server, run, name, path);
 	disk_restore(c->repo, d, &server.nbd);
 	server_stop(&server, true);
 	path_sync(path);

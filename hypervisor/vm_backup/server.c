@@ -2,6 +2,7 @@
 /* Runs qemu-nbd, which dies with this program, on a socket in a folder that only root can enter. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -24,15 +25,19 @@ static char *option_value(const char *text)
 }
 
 /* qemu-nbd writes its pid file when the image is open and the socket listens. */
-static void serve(struct server *s, const char *run_dir, const char *name, const char *const more[])
+static void serve(struct server *s, const Hv__BackupRun *run, const char *name,
+		  const char *const more[])
 {
 	const char *argv[16] = {"qemu-nbd", "--shared=8", "--export-name", name, "--socket"};
 	_cleanup_free_ char *pid_file = NULL;
 	size_t n = 5;
 
-	s->folder = hv_xasprintf("%s/backup-XXXXXX", run_dir);
-	if (!mkdtemp(s->folder))
-		fail_errno("create a folder in", run_dir);
+	/* A run that was killed has left the same one. */
+	s->folder =
+	    hv_xasprintf("%s/backup-%s", run->run_dir, run->plan ? run->plan->uuid : run->uuid);
+	if (mkdir(s->folder, 0700) != 0 && errno != EEXIST)
+		fail_errno("create", s->folder);
+	folder_clear(s->folder);
 	argv[n++] = s->socket = path_join(s->folder, "socket");
 	argv[n++] = "--pid-file";
 	argv[n++] = pid_file = path_join(s->folder, "pid");
@@ -58,7 +63,7 @@ static bool can_bypass_cache(const char *path)
 	return fd >= 0 && close(fd) == 0;
 }
 
-void server_start_reading(struct server *s, const char *run_dir, xmlNodePtr disk,
+void server_start_reading(struct server *s, const Hv__BackupRun *run, xmlNodePtr disk,
 			  const char *bitmap)
 {
 	const char *format = tree_get(disk, "driver", "type"), *path = device_source(disk);
@@ -70,15 +75,16 @@ void server_start_reading(struct server *s, const char *run_dir, xmlNodePtr disk
 	    hv_xasprintf("driver=%s,force-share=on,file.driver=%s,file.filename=%s", driver,
 			 device ? "host_device" : "file", file);
 
-	serve(s, run_dir, device_key(disk),
+	serve(s, run, device_key(disk),
 	      (const char *const[]){
 		  "--read-only", can_bypass_cache(path) ? "--cache=none" : "--cache=writeback",
 		  "--image-opts", options, bitmap ? "--bitmap" : NULL, bitmap, NULL});
 }
 
-void server_start_writing(struct server *s, const char *run_dir, const char *name, const char *path)
+void server_start_writing(struct server *s, const Hv__BackupRun *run, const char *name,
+			  const char *path)
 {
-	serve(s, run_dir, name,
+	serve(s, run, name,
 	      (const char *const[]){"--format=qcow2", "--cache=writeback", path, NULL});
 }
 

@@ -11,7 +11,6 @@
 #define POINT_FORMAT 1
 #define POINT_MANIFEST "hvcluster-vm.json"
 #define POINT_XML "domain.xml"
-#define POINT_CONFIGURATION "cluster.backup"
 
 /* ---- main.c */
 /* The target of the run. */
@@ -51,9 +50,9 @@ struct server {
 	struct nbd nbd;
 };
 /* Takes no lock, so the VM may start meanwhile. `bitmap` is exported too, unless it is NULL. */
-void server_start_reading(struct server *s, const char *run_dir, xmlNodePtr disk,
+void server_start_reading(struct server *s, const Hv__BackupRun *run, xmlNodePtr disk,
 			  const char *bitmap);
-void server_start_writing(struct server *s, const char *run_dir, const char *name,
+void server_start_writing(struct server *s, const Hv__BackupRun *run, const char *name,
 			  const char *path);
 void server_stop(struct server *s, bool written);
 

@@ -145,7 +145,7 @@ const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_
 	return NULL;
 }
 
-/* The host of the former step, or else the VM's, has the repository's index in its cache. */
+/* The host of the former step, or else the VM's, is the likeliest to reach the target. */
 static const char *keeper(const struct cluster *c, const struct backup_run *run, bool limited,
 			  hv_node_id *ret_node)
 {

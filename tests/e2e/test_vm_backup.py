@@ -1,11 +1,12 @@
 """Backups of VMs that run, move and fail. tests/integration has the repository by itself."""
 
 import re
+import shutil
 import subprocess
 
 import pytest
 
-from backups import PASSWORD, Backups, add_tiny, bitmaps, contents, mib_read, write
+from backups import PASSWORD, TARGET, Backups, add_tiny, bitmaps, contents, mib_read, write
 from labkit import PATIENCE, wait_until
 from machines import TOP
 from snapshots import NAME, SLOW, Guest
@@ -135,6 +136,30 @@ def test_a_writing_guest_is_backed_up_while_it_moves_and_fails(lab, cluster, tmp
         assert backups.restore(point, f"copy{number}") == image
     db.write("thawed")
 
+    db.run("(sleep 1; killall -STOP qemu-ga) >/dev/null 2>&1 &")
+    wait_until(lambda: lab.ask_agent(db.host, NAME, "guest-ping", 2) is None, PATIENCE, "the agent hangs")
+    point = backups.take(NAME)
+    assert point["consistency"] == "crash" and "not frozen" in point["said"]
+    assert backups.disk(point, "vdb").startswith(b"thawed\n")      # a raw disk
+
+
+@pytest.mark.hosts(2)
+def test_a_full_scratch_disk_ends_the_backup_and_not_the_guest(lab, cluster):
+    for host in lab.hosts:
+        lab.exec(host, "mount", "-t", "tmpfs", "-o", "size=300m", "tmpfs", "/var/lib/libvirt/qemu")
+    backups = Backups(cluster, "--bandwidth", "1M")
+    add_tiny(cluster, VM, mib=256, filled=14)
+    [host] = lab.guests()[VM]
+    command = backups.begin(VM)
+    backups.wait_open_job(VM)
+    lab.exec(host, "fallocate", "-l", "100M", "/var/lib/libvirt/qemu/filler")
+    said, _ = command.communicate(timeout=PATIENCE)
+    assert command.returncode != 0 and "free some space" in said
+    assert not backups.has_open_job(VM)
+    assert_alive(lab, [VM])
+    lab.exec(host, "rm", "/var/lib/libvirt/qemu/filler")
+    assert backups.disk(backups.take(VM)) == contents(cluster, VM)
+
 
 @pytest.mark.parametrize("victim", ["vm-backup", "hypervisord", "clusterd", "libvirtd", "qemu-system-x86"])
 def test_a_backup_outlives_the_death_of(lab, cluster, victim):
@@ -214,3 +239,23 @@ def test_a_job_keeps_points_heals_damage_and_gives_a_lost_vm_back(lab, cluster):
     backups.folder.rename(lab.shared / "unmounted")
     assert "mounted" in cluster.run("vm", "backup", VM, "--wait", check=False).stderr
     assert not backups.folder.exists()
+
+
+@pytest.mark.hosts(2)
+def test_a_new_cluster_needs_only_the_target_and_its_password(lab, cluster, tmp_path):
+    backups = Backups(cluster)
+    add_tiny(cluster, VM)
+    backups.take(VM)
+    then = contents(cluster, VM)
+    shutil.copytree(backups.folder, tmp_path / "backups")
+    lab.down()
+    lab.up(2)
+    cluster.protect()
+    shutil.copytree(tmp_path / "backups", backups.folder)
+    wrong = lab.exec("host1", "hvcluster", "backups", "target", "add", "nas", TARGET, "--password-file", "-", stdin="wrong\n", check=False)
+    assert wrong.returncode != 0 and "password" in wrong.stderr
+    backups.set_target()
+    [point] = backups.points(VM)
+    assert "--off" in cluster.run("vm", "restore", VM, "--folder", "/srv/vms", "--wait", check=False).stderr
+    cluster.run("vm", "restore", VM, "--folder", "/srv/vms", "--off", point["cluster"], "--wait")
+    assert cluster.vms()[VM]["uuid"] == point["uuid"] and contents(cluster, VM) == then
