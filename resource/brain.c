@@ -107,12 +107,17 @@ static void raise_level(struct cluster *c, uint32_t level)
 		settings_enter_level(c, level);
 }
 
+static void apply_view(struct cluster *c, const Hv__View *view)
+{
+	node_view(c, view);
+	storages_judge(c);
+}
+
 static void apply(struct cluster *c, const Hv__Event *ev)
 {
 	switch (ev->body_case) {
 	case HV__EVENT__BODY_VIEW:
-		node_view(c, ev->view);
-		storages_judge(c);
+		apply_view(c, ev->view);
 		return;
 	case HV__EVENT__BODY_NODES_CONFIGURED:
 		nodes_configured(c, ev->nodes_configured);
@@ -171,9 +176,7 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 	case HV__EVENT__BODY_MEDIA_PLACES:
 		definition_media_places(c, ev->media_places);
 		return;
-	case HV__EVENT__BODY_BACKUP_DUE:
-		backup_due_seen(c, ev->backup_due);
-		return;
+	case HV__EVENT__BODY_BACKUP_DUE: /* backups_settle() takes it */
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY__NOT_SET:
 	case _HV__EVENT__BODY__CASE_IS_INT_SIZE:

@@ -472,6 +472,17 @@ static bool alert_programs_valid(const Hv__AlertPrograms *p, const char **ret_wh
 	return true;
 }
 
+static bool health_valid(const Hv__HostHealth *h, const char **ret_why)
+{
+	TRY(h->node, "health: no node");
+	TRY(h->mem_mib <= UINT32_MAX && h->huge_mib <= UINT32_MAX && h->cpus <= HV_MAX_CPUS,
+	    "health: size out of range");
+	TRY(text_clean(h->text, HV_TEXT_MAX), "health: bad text");
+	TRY(storage_list_valid(h->bad_storage, h->n_bad_storage), "health: bad list of storage");
+	TRY(setup_valid(h->setup), "health: bad words about the host");
+	return true;
+}
+
 static bool backup_due_valid(const Hv__BackupDue *d, const char **ret_why)
 {
 	TRY(!d->due_s || (d->due_s > d->after_s && d->due_s <= BACKUP_LATEST_S),
@@ -510,17 +521,7 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 	case HV__EVENT__BODY_RAISE_FEATURE:
 		return true;
 	case HV__EVENT__BODY_HOST_HEALTH:
-		TRY(ev->host_health->node, "health: no node");
-		TRY(ev->host_health->mem_mib <= UINT32_MAX &&
-			ev->host_health->huge_mib <= UINT32_MAX &&
-			ev->host_health->cpus <= HV_MAX_CPUS,
-		    "health: size out of range");
-		TRY(text_clean(ev->host_health->text, HV_TEXT_MAX), "health: bad text");
-		TRY(storage_list_valid(ev->host_health->bad_storage,
-				       ev->host_health->n_bad_storage),
-		    "health: bad list of storage");
-		TRY(setup_valid(ev->host_health->setup), "health: bad words about the host");
-		return true;
+		return health_valid(ev->host_health, ret_why);
 	case HV__EVENT__BODY_STORAGE_SHOWN:
 		return shown_valid(ev->storage_shown, ret_why);
 	case HV__EVENT__BODY_FITNESS_SEEN:

@@ -180,6 +180,8 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 
 	if (!b->n_targets || b->still)
 		return;
+	if (ev->body_case == HV__EVENT__BODY_BACKUP_DUE)
+		backup_due_seen(c, ev->backup_due);
 	for (size_t i = b->n_runs; i-- > 0;)
 		watch(c, &b->runs[i]);
 	if (cluster_barrier(c))
