@@ -314,6 +314,14 @@ static void each_second(struct sim *s, struct host *unused, uint64_t arg)
 			propose_date(s, h, job);
 			return;
 		}
+		/* The date was set back by hours, and no seed lasts until the job is due. */
+		if (s->healing && job->due_s > backup_date_s(c) + 60) {
+			Hv__BackupJobRemove remove = HV__BACKUP_JOB_REMOVE__INIT;
+
+			remove.name = job->name;
+			ASK(s, h, BACKUP_JOB_REMOVE, backup_job_remove, remove);
+			return;
+		}
 	}
 	if (c && vms_of(s)->healed && hopeless(c))
 		ask_cancel(s, h, hopeless(c));

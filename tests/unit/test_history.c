@@ -4,6 +4,7 @@
 #include "cli/history.h"
 #include "clusterd/history.h"
 #include "tests/unit/cli_harness.h"
+#include "resource/state/level.h"
 #include "tests/unit/small_cluster.h"
 
 #include <criterion/criterion.h>
@@ -289,6 +290,8 @@ Test(history, a_copy_holds_no_secret_of_a_backup_target, .init = setup, .fini = 
 	_cleanup_free_ uint8_t *data = NULL;
 	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
 	Hv__BackupTarget t = HV__BACKUP_TARGET__INIT;
+	Hv__RaiseFeature raise = HV__RAISE_FEATURE__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
 	Hv__Command c = HV__COMMAND__INIT;
 	struct secrets secrets = {0};
 	struct image *state;
@@ -296,6 +299,10 @@ Test(history, a_copy_holds_no_secret_of_a_backup_target, .init = setup, .fini = 
 	size_t len = 0;
 
 	some_history();
+	raise.level = gate_level(GATE_BACKUP);
+	ev.body_case = HV__EVENT__BODY_RAISE_FEATURE;
+	ev.raise_feature = &raise;
+	step(&ev, 0);
 	t.name = t.writer = (char *)"nas";
 	t.location = (char *)"/srv/backup";
 	t.password = (char *)"the password of the target";
