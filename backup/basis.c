@@ -40,6 +40,13 @@ void basis_save(struct repo *r, const Hv__BackupBasis *basis)
 	store_put(r->store, path, file);
 }
 
+void basis_remove(struct repo *r)
+{
+	_cleanup_free_ char *path = basis_path(r);
+
+	store_remove(r->store, path);
+}
+
 Hv__BasisDisk *basis_disk(const Hv__BackupBasis *basis, const char *name)
 {
 	for (size_t i = 0; i < basis->n_disks; i++)

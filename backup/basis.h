@@ -12,6 +12,7 @@
 Hv__BackupBasis *basis_load(struct repo *r);
 /* All that it names must be durable. */
 void basis_save(struct repo *r, const Hv__BackupBasis *basis);
+void basis_remove(struct repo *r);
 /* NULL: it has no such disk. */
 Hv__BasisDisk *basis_disk(const Hv__BackupBasis *basis, const char *name);
 /* As dir_mark(), for what an unfinished backup has stored. */

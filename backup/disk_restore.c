@@ -22,7 +22,7 @@ static _noreturn_ void fail_damaged(const struct pass *p, uint64_t chunk)
 	     p->disk->name, (unsigned long long)chunk * p->disk->chunk_bytes);
 }
 
-/* Finds the chunks from `first` on that lie behind each other in one pack. Returns their number. */
+/* Finds the chunks from `first` on that lie behind each other in one pack. Returns their number, or 0. */
 static size_t find_run(struct pass *p, const struct segment *s, size_t first, struct blob *ret,
 		       struct id *ret_pack)
 {
@@ -30,7 +30,7 @@ static size_t find_run(struct pass *p, const struct segment *s, size_t first, st
 	struct id pack;
 
 	if (!index_get(p->repo->index, &s->chunks[first], false, ret, ret_pack))
-		fail_damaged(p, s->first + first);
+		return 0;
 	for (; first + count < s->count; count++) {
 		struct blob *b = &ret[count];
 
@@ -47,22 +47,29 @@ static size_t restore_run(struct pass *p, size_t link, const struct segment *s, 
 	struct blob run[SEGMENT_CHUNKS];
 	struct id pack, found;
 	size_t count = find_run(p, s, first, run, &pack);
-	size_t len = run[count - 1].offset + run[count - 1].length - run->offset;
-	_cleanup_bytes_ struct bytes boxes = pack_get(p->repo, &pack, run->offset, len);
+	size_t len = count ? run[count - 1].offset + run[count - 1].length - run->offset : 0, i = 0;
+	_cleanup_bytes_ struct bytes boxes = {0};
 
-	for (size_t i = 0; i < count; i++) {
+	if (count)
+		boxes = pack_get(p->repo, &pack, run->offset, len);
+	do {
+		const struct id *id = &s->chunks[first + i];
 		uint64_t chunk = s->first + first + i;
 		_cleanup_bytes_ struct bytes plain = {0};
 
-		if (boxes.len == len)
+		if (count && boxes.len == len)
 			plain = blob_open(p->repo, &run[i],
 					  boxes.data + (run[i].offset - run->offset), &found);
-		if (!plain.data || !id_equal(&found, &s->chunks[first + i]) ||
-		    plain.len != chunk_length(p->disk, chunk))
+		/* The chunk may have another copy, or a prune may have moved it. */
+		if (!plain.data || !id_equal(&found, id)) {
+			bytes_done(&plain);
+			plain = blob_read(p->repo, id, false);
+		}
+		if (!plain.data || plain.len != chunk_length(p->disk, chunk))
 			fail_damaged(p, chunk);
 		nbd_write(p->to, link, plain.data, plain.len, chunk * p->disk->chunk_bytes);
-	}
-	return count;
+	} while (++i < count);
+	return i;
 }
 
 static void restore_segments(void *user, size_t link)

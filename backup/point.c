@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/point.h"
 
+#include "proto/fail.h"
 #include "proto/message.h"
 
 #include <stddef.h>
@@ -55,9 +56,13 @@ Hv__BackupPoint *point_parse(const json_t *snapshot, uint64_t *ret_revision)
 
 	for (size_t i = 0; i < ARRAY_SIZE(text_tags); i++) {
 		const char *value = tag_value(snapshot, text_tags[i].key);
+		size_t len = value ? strnlen(value, HV_TEXT_MAX) : 0;
 
-		if (value && strlen(value) <= HV_TEXT_MAX)
-			message_set(text_of(facts, i), value);
+		/* restic can set longer tags. A pin stays one, and is cut between two characters. */
+		while (len && (value[len] & 0xc0) == 0x80)
+			len--;
+		if (len)
+			*text_of(facts, i) = hv_xstrndup(value, len);
 	}
 	if (!tag_value(snapshot, TAG) || strlen(facts->id) != POINT_ID_DIGITS ||
 	    !hv_name_valid(member_text(snapshot, "hostname")))
@@ -77,10 +82,12 @@ static void save(struct repo *r, struct point *p)
 	Hv__BackupPoint *f = p->facts;
 	char date[DATE_MAX];
 
-	for (size_t i = 0; i < ARRAY_SIZE(text_tags); i++)
-		if (**text_of(f, i))
-			json_array_append_new(
-			    tags, json_sprintf("%s=%s", text_tags[i].key, *text_of(f, i)));
+	for (size_t i = 0; i < ARRAY_SIZE(text_tags); i++) {
+		const char *key = text_tags[i].key, *value = *text_of(f, i);
+
+		if (*value && json_array_append_new(tags, json_sprintf("%s=%s", key, value)) != 0)
+			fail(HV_BAD_INPUT, "the point's %s is not in UTF-8", key);
+	}
 	json_array_append_new(tags, json_sprintf("bytes=%llu", (unsigned long long)f->bytes));
 	json_array_append_new(tags,
 			      json_sprintf("stored=%llu", (unsigned long long)f->stored_bytes));

@@ -11,6 +11,19 @@
 
 /* ---- repacking */
 
+/* `box` stays as it is. False: it is damaged. */
+static bool copy_blob(struct packer *to, const struct blob *b, const uint8_t *box)
+{
+	_cleanup_free_ uint8_t *scratch = hv_xmemdup(box, b->length);
+	struct entry e = {.length = b->length, .tree = b->tree};
+	_cleanup_bytes_ struct bytes plain = blob_open(to->repo, b, scratch, &e.id);
+
+	e.plain_length = b->compressed ? (uint32_t)plain.len : 0;
+	if (plain.data)
+		packer_copy(to, &e, box);
+	return plain.data;
+}
+
 /* False: a blob that was to be copied is damaged. */
 static bool copy_pack(struct repo *r, uint32_t pack, struct packer to[2], bool used_only)
 {
@@ -21,20 +34,14 @@ static bool copy_pack(struct repo *r, uint32_t pack, struct packer to[2], bool u
 
 	for (size_t i = p.first_blob; i < x->n_blobs && x->blobs[i].pack == pack; i++) {
 		const struct blob b = x->blobs[i];
-		_cleanup_bytes_ struct bytes plain = {0};
-		_cleanup_free_ uint8_t *box = NULL;
-		struct entry e = {.length = b.length, .tree = b.tree};
+		_cleanup_bytes_ struct bytes alone = {0};
 
-		if (used_only && !b.used)
+		if ((used_only && !b.used) || ((uint64_t)b.offset + b.length <= file.len &&
+					       copy_blob(&to[b.tree], &b, file.data + b.offset)))
 			continue;
-		if ((uint64_t)b.offset + b.length <= file.len) {
-			box = hv_xmemdup(file.data + b.offset, b.length);
-			plain = blob_open(r, &b, box, &e.id);
-		}
-		e.plain_length = b.compressed ? (uint32_t)plain.len : 0;
-		if (plain.data)
-			packer_copy(&to[b.tree], &e, file.data + b.offset);
-		whole &= plain.data != NULL;
+		/* A bad sector elsewhere in the pack, or a fault on the way, must not cost this blob. */
+		alone = pack_get(r, &p.id, b.offset, b.length);
+		whole &= alone.len == b.length && copy_blob(&to[b.tree], &b, alone.data);
 	}
 	return whole;
 }
@@ -57,18 +64,20 @@ void repack(struct repo *r, const uint32_t *packs, size_t count, bool used_only)
 
 /* ---- what is needed */
 
-static bool mark_points(struct repo *r, const struct points *points)
+/* NULL, or why it cannot be told what is needed. */
+static const char *mark_points(struct repo *r, const struct points *points)
 {
-	bool certain = true;
-
 	POINTS_EACH (p, points) {
-		if (p->removed)
+		if (p->removed || (p->snapshot && (dir_mark(r, &p->tree) || p->outdated ||
+						   (p->facts && p->facts->damaged))))
 			continue;
-		certain &= p->snapshot && (dir_mark(r, &p->tree) || p->outdated ||
-					   (p->facts && p->facts->damaged));
+		if (p->snapshot && !p->facts)
+			return "a snapshot that restic has added is damaged, so no room was freed: "
+			       "remove it with 'restic forget'";
+		return "a point is damaged, so no room was freed: run 'hvcluster backups verify'";
 	}
 	basis_mark(r);
-	return certain;
+	return NULL;
 }
 
 static bool is_readable(struct repo *r, const struct blob *b)
@@ -89,13 +98,12 @@ static void choose_copies(struct repo *r)
 	struct index *x = r->index;
 
 	for (struct blob *b = x->blobs; b < x->blobs + x->n_blobs; b++) {
-		struct blob *first = index_find_key(x, b->key, b->tree);
+		const struct blob *first = index_find_key(x, b->key, b->tree);
 
-		if (first == b || !first->used || is_readable(r, first))
+		if (first == b || !first->used)
 			continue;
-		first->used = false;
-		b->used = true;
-		index_prefer(x, b);
+		while (!is_readable(r, first) && index_reject(x, *first))
+			first = index_find_key(x, b->key, b->tree);
 	}
 }
 
@@ -148,10 +156,11 @@ const char *prune(struct repo *r, const struct points *points)
 	struct index *x = r->index;
 	struct target *t = r->store->target;
 	_cleanup_free_ struct usage *usage = hv_xcalloc(x->n_packs + 1, sizeof(*usage));
+	const char *doubt = mark_points(r, points);
 	size_t kept = 0;
 
-	if (!mark_points(r, points))
-		return "a point is damaged, so no room was freed: run 'hvcluster backups verify'";
+	if (doubt)
+		return doubt;
 	choose_copies(r);
 	for (const struct blob *b = x->blobs; b < x->blobs + x->n_blobs; b++)
 		*(b->used ? &usage[b->pack].used : &usage[b->pack].unused) += b->length;

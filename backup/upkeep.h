@@ -23,6 +23,7 @@ void repack(struct repo *r, const uint32_t *packs, size_t count, bool used_only)
  * Reads all of the repository, which must not be locked yet. Damaged data is removed, so that the next
  * backup stores it again, and the points that lack something are marked. Returns the number of damaged
  * files. *ret has the points, and *ret_lost counts those whose own file was damaged and is removed.
+ * Fails, and removes nothing, if most files read as damaged or if one has another key.
  */
 size_t verify(struct repo *r, struct points *ret, size_t *ret_lost);
 

@@ -2,8 +2,11 @@
 #include "backup/upkeep.h"
 
 #include "backup/repo/dir.h"
+#include "proto/fail.h"
 
 #include <string.h>
+
+#define FEW_FILES 3 /* of one kind, that may be damaged though they are most */
 
 struct ids {
 	struct id *at;
@@ -48,6 +51,36 @@ static struct ids find_damaged_packs(struct repo *r)
 	return damaged;
 }
 
+/* A host with bad memory, or a share that gives zeros, must not remove all that it misreads. */
+static void refuse_most(const struct repo *r, size_t damaged, size_t all)
+{
+	if (damaged > FEW_FILES && damaged > all / 2)
+		fail(HV_CORRUPT,
+		     "most of %s/%s reads as damaged, so nothing was changed: check this host's "
+		     "memory and the storage; if the damage is real, move that folder away",
+		     r->store->config->location, r->uuid);
+}
+
+/* For a file that does not decrypt. */
+static void refuse_intact(struct repo *r, const char *folder, const struct id *id)
+{
+	if (repo_is_intact(r, folder, id))
+		fail(HV_CORRUPT, "%s/%s is whole but has another key: move it away",
+		     r->store->config->location, repo_path(r, folder, id));
+}
+
+static void check_snapshots(struct repo *r, const struct points *points)
+{
+	size_t damaged = 0;
+
+	POINTS_EACH (p, points) {
+		if (!p->snapshot)
+			refuse_intact(r, "snapshots", &p->file);
+		damaged += !p->snapshot;
+	}
+	refuse_most(r, damaged, points->count);
+}
+
 /* A pack counts as damaged only if it is so twice: the first fault may have been on the way. */
 static size_t remove_damage(struct repo *r, struct ids damaged)
 {
@@ -59,6 +92,10 @@ static size_t remove_damage(struct repo *r, struct ids damaged)
 		for (size_t k = 0; k < damaged.count; k++)
 			if (id_equal(&x->packs[i].id, &damaged.at[k]) && !is_whole(r, &x->packs[i]))
 				packs[count++] = (uint32_t)i;
+	for (size_t i = 0; i < count; i++)
+		if (!x->packs[packs[i]].known)
+			refuse_intact(r, "data", &x->packs[packs[i]].id);
+	refuse_most(r, count, x->n_packs);
 	for (size_t i = 0; i < x->n_files; i++)
 		faulty += x->files[i].faulty;
 	repack(r, packs, count, false);
@@ -72,7 +109,8 @@ static void reload(struct repo *r, enum lock_kind kind, struct points *points)
 	points_done(points);
 	repo_need_lock(r, kind);
 	points_load(r, points);
-	index_load(r, kind != LOCK_EXCLUSIVE);
+	index_load(r, false);
+	index_save(r);
 }
 
 static bool needs_repair(struct repo *r, const struct points *points)
@@ -114,11 +152,12 @@ size_t verify(struct repo *r, struct points *ret, size_t *ret_lost)
 	if (damaged.count || needs_repair(r, ret)) {
 		repo_unlock(r);
 		reload(r, LOCK_EXCLUSIVE, ret);
+		check_snapshots(r, ret);
 		count = remove_damage(r, damaged);
 		index_free(r);
 		index_load(r, false);
 		count += *ret_lost = mark_points(r, ret);
 	}
 	free(damaged.at);
-	return count;
+	return count + repo_mend(r);
 }

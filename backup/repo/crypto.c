@@ -130,24 +130,32 @@ bool unseal(const struct keys *keys, uint8_t *box, size_t len)
 /* ---- key files */
 
 static struct {
-	char *password; /* NULL: nothing was derived yet */
+	struct id password;
 	uint8_t salt[SALT_BYTES];
 	uint64_t n, p;
 	struct keys keys;
+	bool proven; /* a file that the password does not open may have asked for a weak key */
 } derived;
+
+static bool was_derived(const char *password)
+{
+	struct id id = id_of(password, strlen(password));
+
+	return id_equal(&id, &derived.password);
+}
 
 static void derive(const char *password, const uint8_t salt[SALT_BYTES], uint64_t n, uint64_t p)
 {
-	if (derived.password && strcmp(derived.password, password) == 0 && derived.n == n &&
-	    derived.p == p && memcmp(derived.salt, salt, SALT_BYTES) == 0)
+	if (was_derived(password) && derived.n == n && derived.p == p &&
+	    memcmp(derived.salt, salt, SALT_BYTES) == 0)
 		return;
 	must(gcry_kdf_derive(password, strlen(password), GCRY_KDF_SCRYPT, (int)n, salt, SALT_BYTES,
 			     p, sizeof(derived.keys), &derived.keys));
-	free(derived.password);
-	derived.password = hv_xstrdup(password);
+	derived.password = id_of(password, strlen(password));
 	memcpy(derived.salt, salt, SALT_BYTES);
 	derived.n = n;
 	derived.p = p;
+	derived.proven = false;
 }
 
 static json_t *to_base64(const uint8_t *data, size_t len)
@@ -182,9 +190,10 @@ json_t *key_file_make(const char *password, const struct keys *master)
 	size_t len = SEAL_BYTES + json_dumpb(plain, (char *)box + SEAL_HEAD,
 					     sizeof(box) - SEAL_BYTES, JSON_COMPACT);
 
-	if (!derived.password || strcmp(derived.password, password) != 0) {
+	if (!derived.proven || !was_derived(password)) {
 		crypto_random(salt, sizeof(salt));
 		derive(password, salt, SCRYPT_N, 1);
+		derived.proven = true;
 	}
 	seal(&derived.keys, box, len);
 	return json_pack("{ss ss sI si sI so so}", "username", "hvcluster", "kdf", "scrypt", "N",
@@ -210,6 +219,7 @@ enum hv_rc key_file_open(const char *password, const json_t *file, struct keys *
 	derive(password, salt, n, p);
 	if (!unseal(&derived.keys, box, len))
 		return HV_NOT_PERMITTED;
+	derived.proven = true;
 	plain = json_loadb((char *)box + SEAL_HEAD, len - SEAL_BYTES, 0, NULL);
 	mac = json_object_get(plain, "mac");
 	return from_base64(plain, "encrypt", ret_master->encrypt, 32) == 32 &&

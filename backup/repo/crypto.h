@@ -10,6 +10,7 @@
 #define SEAL_HEAD 16  /* the nonce */
 #define SEAL_BYTES 32 /* nonce and MAC */
 #define ID_DIGITS 64
+#define KEY_FILE_MAX 65536
 
 /* A SHA-256. */
 struct id {

@@ -44,8 +44,12 @@ struct id dir_store(struct packer *trees, const json_t *folder)
 {
 	json_auto_t *tree = json_pack("{sO}", "nodes", (json_t *)folder);
 	_cleanup_free_ char *text = json_dumps(tree, JSON_COMPACT);
+	struct id id = id_of(text, strlen(text));
 
-	return packer_add(trees, text, strlen(text));
+	/* A stored tree is read, so that a damaged one is stored again. Empty segments all have one. */
+	if (!id_equal(&id, &trees->last_tree))
+		free(blob_read(trees->repo, &id, true).data);
+	return trees->last_tree = packer_add(trees, text, strlen(text));
 }
 
 json_t *dir_load(struct repo *r, const struct id *tree)
@@ -120,8 +124,9 @@ static bool mark(struct repo *r, const struct id *tree, unsigned depth)
 		return b && !b->broken;
 	if (depth > DEPTH_MAX)
 		fail(HV_LIMIT, "a snapshot that restic has added has too many levels of folders");
-	b->used = true;
 	folder = dir_load(r, tree);
+	b = index_find(r->index, tree, true); /* the copy that could be read */
+	b->used = true;
 	whole = folder;
 	for (size_t i = 0; i < json_array_size(folder); i++) {
 		const json_t *node = json_array_get(folder, i);
@@ -137,5 +142,6 @@ static bool mark(struct repo *r, const struct id *tree, unsigned depth)
 
 bool dir_mark(struct repo *r, const struct id *tree)
 {
+	hv_assert(!r->index->read_only); /* whose blobs move in memory */
 	return mark(r, tree, 0);
 }

@@ -22,6 +22,12 @@ static uint32_t *slot_of(struct index *x, const uint8_t *key, bool tree)
 	}
 }
 
+/* Makes `b` the copy of its blob that is found. */
+static void prefer(struct index *x, const struct blob *b)
+{
+	*slot_of(x, b->key, b->tree) = (uint32_t)(b - x->blobs) + 1;
+}
+
 static void grow_table(struct index *x)
 {
 	_cleanup_free_ uint32_t *former = x->slots;
@@ -31,12 +37,7 @@ static void grow_table(struct index *x)
 	x->slots = hv_xcalloc(x->n_slots, sizeof(*x->slots));
 	for (size_t i = 0; i < count; i++)
 		if (former[i])
-			index_prefer(x, &x->blobs[former[i] - 1]);
-}
-
-void index_prefer(struct index *x, const struct blob *b)
-{
-	*slot_of(x, b->key, b->tree) = (uint32_t)(b - x->blobs) + 1;
+			prefer(x, &x->blobs[former[i] - 1]);
 }
 
 struct blob *index_find_key(struct index *x, const uint8_t *key, bool tree)
@@ -72,7 +73,7 @@ static void add_blob(struct index *x, uint32_t pack, const struct entry *e)
 			   .compressed = e->plain_length > 0,
 			   .used = used};
 	memcpy(b->key, e->id.bytes, sizeof(b->key));
-	index_prefer(x, b);
+	prefer(x, b);
 }
 
 bool index_get(struct index *x, const struct id *id, bool tree, struct blob *ret,
@@ -92,12 +93,36 @@ bool index_get(struct index *x, const struct id *id, bool tree, struct blob *ret
 	return b;
 }
 
+bool index_reject(struct index *x, struct blob copy)
+{
+	struct blob *found, *other = NULL;
+
+	pthread_mutex_lock(&x->lock);
+	found = index_find_key(x, copy.key, copy.tree);
+	found->damaged |= found->pack == copy.pack && found->offset == copy.offset;
+	for (struct blob *b = x->blobs; found->damaged && b < x->blobs + x->n_blobs; b++)
+		if (b->tree == copy.tree && memcmp(b->key, copy.key, sizeof(b->key)) == 0 &&
+		    !b->damaged)
+			other = b;
+	if (other) {
+		other->used = found->used;
+		found->used = false;
+		prefer(x, other);
+	} else if (!found->damaged) {
+		other = found;
+	}
+	pthread_mutex_unlock(&x->lock);
+	return other;
+}
+
 bool index_claim(struct index *x, const struct id *id, bool tree)
 {
+	const struct blob *b;
 	bool is_new;
 
 	pthread_mutex_lock(&x->lock);
-	is_new = !index_find(x, id, tree);
+	b = index_find(x, id, tree);
+	is_new = !b || b->damaged;
 	if (is_new)
 		add_blob(x, PACK_PENDING, &(struct entry){.id = *id, .length = 1, .tree = tree});
 	pthread_mutex_unlock(&x->lock);
@@ -172,16 +197,19 @@ static void take_pack(struct repo *r, uint32_t pack, const struct entry *entries
 		    json_pack("{ss so}", "id", id_text(&x->packs[pack].id).at, "blobs", blobs));
 }
 
+static uint32_t new_pack(struct index *x, const struct id *id, uint64_t size)
+{
+	x->packs = hv_xrealloc(x->packs, x->n_packs + 1, sizeof(*x->packs));
+	x->packs[x->n_packs] = (struct pack){.id = *id, .size = size};
+	return (uint32_t)x->n_packs++;
+}
+
 void index_add_pack(struct repo *r, const struct id *id, uint64_t size, const struct entry *entries,
 		    size_t count)
 {
-	struct index *x = r->index;
-
-	pthread_mutex_lock(&x->lock);
-	x->packs = hv_xrealloc(x->packs, x->n_packs + 1, sizeof(*x->packs));
-	x->packs[x->n_packs] = (struct pack){.id = *id, .size = size};
-	take_pack(r, (uint32_t)x->n_packs++, entries, count);
-	pthread_mutex_unlock(&x->lock);
+	pthread_mutex_lock(&r->index->lock);
+	take_pack(r, new_pack(r->index, id, size), entries, count);
+	pthread_mutex_unlock(&r->index->lock);
 }
 
 /* ---- loading */
@@ -191,18 +219,21 @@ static int compare_ids(const void *a, const void *b)
 	return memcmp(a, b, sizeof(struct id));
 }
 
-static struct pack *find_pack(struct index *x, const json_t *listed)
+static struct pack *find_pack(struct index *x, const struct id *id)
 {
-	struct pack *p;
-	struct id id;
+	struct pack *p = bsearch(id, x->packs, x->n_listed, sizeof(*p), compare_ids);
 
-	if (!x->n_packs || !id_parse(member_text(listed, "id"), &id))
-		return NULL;
-	p = bsearch(&id, x->packs, x->n_listed, sizeof(*p), compare_ids);
 	for (size_t i = x->n_listed; !p && i < x->n_packs; i++)
-		if (id_equal(&x->packs[i].id, &id))
+		if (id_equal(&x->packs[i].id, id))
 			p = &x->packs[i];
 	return p;
+}
+
+static struct pack *find_listed(struct index *x, const json_t *listed)
+{
+	struct id id;
+
+	return id_parse(member_text(listed, "id"), &id) ? find_pack(x, &id) : NULL;
 }
 
 /* A blob beyond the end of a pack that was cut short does not count. */
@@ -233,13 +264,14 @@ static void load_file(struct repo *r, const struct id *id)
 
 	for (size_t i = 0; i < json_array_size(packs); i++) {
 		const json_t *listed = json_array_get(packs, i);
-		struct pack *p = find_pack(x, listed);
+		struct pack *p = find_listed(x, listed);
 
 		f.faulty |= !p;
-		if (p)
-			file_add_pack(&f, (uint32_t)(p - x->packs));
-		if (p && !p->known)
-			load_blobs(x, p, json_object_get(listed, "blobs"));
+		f.redundant |= p && p->known;
+		if (!p || p->known)
+			continue;
+		file_add_pack(&f, (uint32_t)(p - x->packs));
+		load_blobs(x, p, json_object_get(listed, "blobs"));
 	}
 	add_file(x, f);
 }
@@ -256,6 +288,15 @@ static void list_packs(struct repo *r)
 	qsort(x->packs, x->n_packs, sizeof(*x->packs), compare_ids);
 }
 
+static void load_header(struct repo *r, uint32_t pack)
+{
+	size_t count;
+	_cleanup_free_ struct entry *entries = pack_read_header(r, &r->index->packs[pack], &count);
+
+	if (entries)
+		take_pack(r, pack, entries, count);
+}
+
 void index_load(struct repo *r, bool read_only)
 {
 	size_t count;
@@ -270,13 +311,21 @@ void index_load(struct repo *r, bool read_only)
 	list_packs(r);
 	for (size_t i = 0; i < count; i++)
 		load_file(r, &files[i].id);
-	for (size_t i = 0; i < x->n_listed; i++) {
-		_cleanup_free_ struct entry *entries =
-		    x->packs[i].known ? NULL : pack_read_header(r, &x->packs[i], &count);
+	for (size_t i = 0; i < x->n_listed; i++)
+		if (!x->packs[i].known)
+			load_header(r, (uint32_t)i);
+}
 
-		if (entries)
-			take_pack(r, (uint32_t)i, entries, count);
-	}
+void index_refresh(struct repo *r)
+{
+	size_t count;
+	_cleanup_free_ struct repo_file *files = repo_list(r, "data", &count);
+
+	pthread_mutex_lock(&r->index->lock);
+	for (size_t i = 0; i < count; i++)
+		if (!find_pack(r->index, &files[i].id))
+			load_header(r, new_pack(r->index, &files[i].id, files[i].size));
+	pthread_mutex_unlock(&r->index->lock);
 }
 
 void index_free(struct repo *r)
@@ -303,7 +352,7 @@ static bool is_outdated(const struct index *x, const struct index_file *f)
 	for (size_t i = 0; i < f->n_packs; i++)
 		if (x->packs[f->packs[i]].dropped)
 			return true;
-	return f->faulty;
+	return f->faulty || f->redundant;
 }
 
 /* File by file, so that a full target needs little room. */
@@ -313,13 +362,18 @@ static void rewrite_file(struct repo *r, size_t place)
 	struct id id = x->files[place].id;
 	json_auto_t *document = repo_load(r, "index", &id, NULL);
 	const json_t *packs = json_object_get(document, "packs");
+	const struct index_file f = x->files[place];
 
-	for (size_t i = 0; i < json_array_size(packs); i++) {
+	/* The file's own packs are in the order of the document. */
+	for (size_t i = 0, own = 0; i < json_array_size(packs) && own < f.n_packs; i++) {
 		json_t *listed = json_array_get(packs, i);
-		const struct pack *p = find_pack(x, listed);
+		const struct pack *p = find_listed(x, listed);
 
-		if (p && !p->dropped)
-			add_unsaved(r, (uint32_t)(p - x->packs), json_incref(listed));
+		if (p != &x->packs[f.packs[own]])
+			continue;
+		if (!p->dropped)
+			add_unsaved(r, f.packs[own], json_incref(listed));
+		own++;
 	}
 	index_save(r);
 	repo_remove(r, "index", &id);

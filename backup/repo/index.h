@@ -12,16 +12,17 @@
 #include "backup/repo/repo.h"
 
 #define PACK_PENDING UINT32_MAX /* the blob is in a pack that is not written yet */
-#define BLOB_MAX ((1U << 28) - 1)
+#define BLOB_MAX ((1U << 27) - 1)
 
 /* Small, because a disk of 1 TiB has four million. The whole id is checked when it is read. */
 struct blob {
 	uint8_t key[16]; /* the beginning of its id */
 	uint32_t pack, offset;
-	uint32_t length : 28;
+	uint32_t length : 27;
 	uint32_t tree : 1, compressed : 1;
-	uint32_t used : 1;   /* by dir_mark() */
-	uint32_t broken : 1; /* a used tree with something missing below it */
+	uint32_t damaged : 1; /* this copy could not be read */
+	uint32_t used : 1;    /* by dir_mark() */
+	uint32_t broken : 1;  /* a used tree with something missing below it */
 };
 
 /* A blob as a pack's header lists it. */
@@ -43,9 +44,10 @@ struct pack {
 
 struct index_file {
 	struct id id;
-	uint32_t *packs;
+	uint32_t *packs; /* without those that an earlier file names */
 	size_t n_packs;
-	bool faulty; /* it is damaged, or names a pack that is not there */
+	bool faulty;	/* it is damaged, or names a pack that is not there */
+	bool redundant; /* it names a pack that an earlier file names */
 };
 
 struct index {
@@ -62,7 +64,7 @@ struct index {
 	json_t *unsaved;
 	struct index_file next;
 	size_t unsaved_blobs;
-	bool read_only;
+	bool read_only; /* of a reader, beside which a prune may run */
 };
 
 /* Read the list of points first: a point that is written meanwhile could lack its blobs. */
@@ -72,13 +74,15 @@ void index_free(struct repo *r);
 /* For one thread. NULL: there is no such blob. Valid until one is added. */
 struct blob *index_find(struct index *x, const struct id *id, bool tree);
 struct blob *index_find_key(struct index *x, const uint8_t *key, bool tree);
-/* Makes `b` the copy of its blob that is found. */
-void index_prefer(struct index *x, const struct blob *b);
 
-/* These three are for any thread. False: there is no such blob. */
+/* These five are for any thread. False: there is no such blob. */
 bool index_get(struct index *x, const struct id *id, bool tree, struct blob *ret,
 	       struct id *ret_pack);
-/* True: the blob is new, and the caller must store it. */
+/* Notes that this copy is damaged. True: another copy is found from now on. */
+bool index_reject(struct index *x, struct blob copy);
+/* Adds the packs that were written since the loading. */
+void index_refresh(struct repo *r);
+/* True: the blob is new or known to be damaged, and the caller must store it. */
 bool index_claim(struct index *x, const struct id *id, bool tree);
 /* The pack is durable. Its blobs take the place of other copies. */
 void index_add_pack(struct repo *r, const struct id *id, uint64_t size, const struct entry *entries,

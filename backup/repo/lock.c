@@ -14,11 +14,14 @@
 /* restic's times */
 #define STALE_S 1800
 #define RENEW_S 300
+#define USER "hvcluster "
+#define LOOKS_MAX 5
 #define SETTLE_US 200000 /* for a rival's file to show */
 
 struct lock {
 	struct repo *repo;
 	enum lock_kind kind;
+	pthread_mutex_t id_lock; /* so that the file is not looked for while it is replaced */
 	struct id id;
 	_Atomic uint64_t written_us;
 	pthread_t thread;
@@ -31,23 +34,29 @@ static const char *host_name(char ret[HOST_NAME_MAX + 1])
 	return gethostname(ret, HOST_NAME_MAX) == 0 ? ret : "";
 }
 
-static char *user_name(const struct lock *l)
+static char *user_name(const struct repo *r, bool reader)
 {
-	const Hv__BackupTarget *config = l->repo->store->config;
+	return hv_xasprintf(USER "%s%s", r->store->config->writer, reader ? " restore" : "");
+}
 
-	return hv_xasprintf("hvcluster %s", l->kind == LOCK_READER ? "restore" : config->writer);
+/* A lock that cannot be removed becomes stale, so a key without the right to delete can restore. */
+static void remove_lock(struct repo *r, const struct id *id)
+{
+	_cleanup_free_ char *path = repo_path(r, "locks", id), *why = NULL;
+
+	r->store->target->kind->remove(r->store->target, path, &why);
 }
 
 /* Bypasses the limit on bandwidth, behind which a lock could become stale. */
 static enum hv_rc write_lock(struct lock *l, char **ret_why)
 {
 	char date[DATE_MAX], host[HOST_NAME_MAX + 1];
-	_cleanup_free_ char *user = user_name(l), *text = NULL, *path = NULL;
+	_cleanup_free_ char *user = user_name(l->repo, l->kind == LOCK_READER), *text = NULL,
+			    *path = NULL;
 	json_auto_t *document =
 	    json_pack("{ss sb ss ss si}", "time", date_text(wall_ms() / 1000, date), "exclusive",
 		      l->kind == LOCK_EXCLUSIVE, "hostname", host_name(host), "username", user,
 		      "pid", (int)getpid());
-	struct store *s = l->repo->store;
 	_cleanup_bytes_ struct bytes file = {0};
 	enum hv_rc rc;
 	struct id id;
@@ -56,14 +65,11 @@ static enum hv_rc write_lock(struct lock *l, char **ret_why)
 	file = repo_wrap(l->repo, text, strlen(text));
 	id = id_of(file.data, file.len);
 	path = repo_path(l->repo, "locks", &id);
-	rc = s->target->kind->put(s->target, path, file, ret_why);
-	if (rc == HV_NO_CAPACITY && s->may_use_reserve) {
-		store_remove(s, STORE_RESERVE);
-		free(steal_ptr(*ret_why));
-		rc = s->target->kind->put(s->target, path, file, ret_why);
-	}
+	rc = store_try_put(l->repo->store, path, file, ret_why);
 	if (rc == HV_OK) {
+		pthread_mutex_lock(&l->id_lock);
 		l->id = id;
+		pthread_mutex_unlock(&l->id_lock);
 		l->written_us = boot_us();
 	}
 	return rc;
@@ -83,43 +89,64 @@ static void *renew(void *data)
 		if (l->kind != LOCK_READER)
 			repo_check_lock(l->repo);
 		if (write_lock(l, &why) == HV_OK)
-			repo_remove(l->repo, "locks", &former);
+			remove_lock(l->repo, &former);
 	}
 	pthread_mutex_unlock(&l->held);
 	return NULL;
 }
 
-static bool is_stale(const struct lock *l, const json_t *other)
+static bool is_stale(const struct repo *r, const json_t *other)
 {
-	_cleanup_free_ char *user = user_name(l);
+	_cleanup_free_ char *writer = user_name(r, false), *reader = user_name(r, true);
+	const char *user = member_text(other, "username");
 	uint64_t pid = member_number(other, "pid");
 	char host[HOST_NAME_MAX + 1];
 
-	return strcmp(member_text(other, "username"), user) == 0 ||
-	       date_parse(member_text(other, "time")) + STALE_S < wall_ms() / 1000 ||
-	       (strcmp(member_text(other, "hostname"), host_name(host)) == 0 && pid &&
-		pid <= INT_MAX && kill((pid_t)pid, 0) != 0 && errno == ESRCH);
+	if (strcmp(user, writer) == 0 ||
+	    date_parse(member_text(other, "time")) + STALE_S < wall_ms() / 1000)
+		return true;
+	/* Another cluster may have a host of this name. */
+	if (strncmp(user, USER, strlen(USER)) == 0 && strcmp(user, reader) != 0)
+		return false;
+	return strcmp(member_text(other, "hostname"), host_name(host)) == 0 && pid &&
+	       pid <= INT_MAX && kill((pid_t)pid, 0) != 0 && errno == ESRCH;
 }
 
-static char *find_rival(const struct lock *l)
+/* *ret_again: a file has gone since the listing, and its owner may have written a new one. */
+static char *look_for_rival(const struct lock *l, bool *ret_again)
 {
 	size_t count;
 	_cleanup_free_ struct repo_file *files = repo_list(l->repo, "locks", &count);
 
-	for (size_t i = 0; i < count; i++) {
+	*ret_again = false;
+	for (size_t i = 0; i < count && !*ret_again; i++) {
 		json_auto_t *other = NULL;
 
 		if (id_equal(&files[i].id, &l->id))
 			continue;
-		other = repo_load(l->repo, "locks", &files[i].id, NULL);
-		if (is_stale(l, other))
-			repo_remove(l->repo, "locks", &files[i].id);
+		other = repo_load(l->repo, "locks", &files[i].id, ret_again);
+		if (is_stale(l->repo, other))
+			remove_lock(l->repo, &files[i].id);
 		else if (l->kind == LOCK_EXCLUSIVE ||
 			 json_is_true(json_object_get(other, "exclusive")))
 			return hv_xasprintf("%.60s on %.64s", member_text(other, "username"),
 					    member_text(other, "hostname"));
 	}
 	return NULL;
+}
+
+static char *find_rival(const struct lock *l)
+{
+	for (int look = 0; look < LOOKS_MAX; look++) {
+		char *rival;
+		bool again;
+
+		usleep(SETTLE_US);
+		rival = look_for_rival(l, &again);
+		if (!again)
+			return rival;
+	}
+	return hv_xstrdup("another program");
 }
 
 char *repo_lock(struct repo *r, enum lock_kind kind)
@@ -130,18 +157,19 @@ char *repo_lock(struct repo *r, enum lock_kind kind)
 	enum hv_rc rc;
 
 	hv_assert(!r->lock);
-	*l = (struct lock){.repo = r, .kind = kind, .held = PTHREAD_MUTEX_INITIALIZER};
+	*l = (struct lock){.repo = r,
+			   .kind = kind,
+			   .id_lock = PTHREAD_MUTEX_INITIALIZER,
+			   .held = PTHREAD_MUTEX_INITIALIZER};
 	rc = write_lock(l, &why);
 	if (rc != HV_OK && kind == LOCK_READER) /* the target may be full or read-only */
 		return NULL;
 	if (rc != HV_OK)
 		fail(rc, "backup target '%s': %s", r->store->config->name, why);
-	if (kind != LOCK_READER) {
-		usleep(SETTLE_US);
+	if (kind != LOCK_READER)
 		rival = find_rival(l);
-	}
 	if (rival) {
-		repo_remove(r, "locks", &l->id);
+		remove_lock(r, &l->id);
 		return rival;
 	}
 	pthread_mutex_lock(&l->held);
@@ -162,6 +190,17 @@ void repo_need_lock(struct repo *r, enum lock_kind kind)
 
 void repo_check_lock(const struct repo *r)
 {
+	_cleanup_bytes_ struct bytes file = {0};
+	_cleanup_free_ char *path = NULL;
+
+	pthread_mutex_lock(&r->lock->id_lock);
+	path = repo_path(r, "locks", &r->lock->id);
+	file = store_get(r->store, path, 0, 1);
+	pthread_mutex_unlock(&r->lock->id_lock);
+	if (!file.data)
+		fail(HV_BUSY,
+		     "the lock on the VM's backups was removed: see that no other cluster "
+		     "has a copy of this one's configuration, and that nobody unlocks with restic");
 	if (boot_us() - r->lock->written_us > (STALE_S - RENEW_S) * HV_US_PER_S)
 		fail(HV_TIMEOUT, "the lock on the VM's backups could not be renewed in time");
 }
@@ -172,15 +211,12 @@ void repo_unlock(struct repo *r)
 		return;
 	pthread_mutex_unlock(&r->lock->held);
 	pthread_join(r->lock->thread, NULL);
-	repo_remove(r, "locks", &r->lock->id);
+	remove_lock(r, &r->lock->id);
 	free(steal_ptr(r->lock));
 }
 
 void repo_abandon_lock(struct repo *r)
 {
-	_cleanup_free_ char *path = r->lock ? repo_path(r, "locks", &r->lock->id) : NULL,
-			    *why = NULL;
-
-	if (path)
-		r->store->target->kind->remove(r->store->target, path, &why);
+	if (r->lock)
+		remove_lock(r, &r->lock->id);
 }

@@ -202,19 +202,39 @@ struct bytes blob_open(const struct repo *r, const struct blob *b, uint8_t *box,
 	return plain;
 }
 
-struct bytes blob_read(struct repo *r, const struct id *id, bool tree)
+static struct bytes read_copy(struct repo *r, const struct id *id, const struct blob *b,
+			      const struct id *pack)
 {
-	_cleanup_bytes_ struct bytes box = {0};
+	_cleanup_bytes_ struct bytes box = pack_get(r, pack, b->offset, b->length);
 	struct bytes plain = {0};
-	struct id pack, found;
-	struct blob b;
+	struct id found;
 
-	if (!index_get(r->index, id, tree, &b, &pack))
-		return plain;
-	box = pack_get(r, &pack, b.offset, b.length);
-	if (box.len == b.length)
-		plain = blob_open(r, &b, box.data, &found);
+	if (box.len == b->length)
+		plain = blob_open(r, b, box.data, &found);
 	if (plain.data && !id_equal(&found, id))
 		bytes_done(&plain);
 	return plain;
+}
+
+struct bytes blob_read(struct repo *r, const struct id *id, bool tree)
+{
+	bool may_have_moved = r->index->read_only;
+	struct bytes plain = {0};
+	struct id pack;
+	struct blob b;
+
+	for (;;) {
+		bool known = index_get(r->index, id, tree, &b, &pack);
+
+		if (known)
+			plain = read_copy(r, id, &b, &pack);
+		if (plain.data)
+			return plain;
+		if (known && index_reject(r->index, b))
+			continue;
+		if (!may_have_moved)
+			return plain;
+		may_have_moved = false;
+		index_refresh(r);
+	}
 }

@@ -16,6 +16,7 @@ struct packer {
 	struct entry *entries;
 	size_t count;
 	struct ZSTD_CCtx_s *compressor;
+	struct id last_tree; /* of dir_store() */
 };
 
 /* Stores the blob unless the repository has it. It can be read after packer_flush(). */
@@ -35,7 +36,7 @@ struct bytes pack_get(struct repo *r, const struct id *pack, uint64_t offset, si
 
 /* Decrypts a blob in place, and unpacks and checks it. `data` is NULL if it is damaged. */
 struct bytes blob_open(const struct repo *r, const struct blob *b, uint8_t *box, struct id *ret_id);
-/* `data` is NULL if the blob is missing or damaged. */
+/* Tries each copy. `data` is NULL if the blob is missing or damaged. */
 struct bytes blob_read(struct repo *r, const struct id *id, bool tree);
 
 #endif

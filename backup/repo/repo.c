@@ -11,6 +11,7 @@
 #define REPO_VERSION 2
 #define COMPRESSED 2 /* the first byte of a small file's plain text */
 #define SMALL_FILE_LEVEL 3
+#define KEY_COPIES 2 /* one changed byte must not lose every point */
 /* Irreducible, as restic demands. Only backups that restic itself adds are cut by it. */
 #define CHUNKER_POLYNOMIAL "3da3358b4dc173"
 
@@ -142,6 +143,15 @@ void repo_remove(struct repo *r, const char *folder, const struct id *id)
 	store_remove(r->store, path);
 }
 
+bool repo_is_intact(struct repo *r, const char *folder, const struct id *id)
+{
+	_cleanup_free_ char *path = repo_path(r, folder, id);
+	_cleanup_bytes_ struct bytes file = store_get(r->store, path, 0, REPO_FILE_MAX);
+	struct id found = id_of(file.data, file.len);
+
+	return id_equal(&found, id);
+}
+
 const char *date_text(uint64_t time_s, char ret[DATE_MAX])
 {
 	struct tm tm;
@@ -164,17 +174,17 @@ uint64_t date_parse(const char *text)
 
 /* ---- opening */
 
-static bool has_files(struct repo *r, const char *folder)
+static json_t *load_config(struct repo *r)
 {
-	size_t count;
+	_cleanup_free_ char *path = hv_xasprintf("%s/config", r->uuid);
 
-	free(repo_list(r, folder, &count));
-	return count;
+	return load_path(r, path, NULL);
 }
 
 /* restic does not take a compressed config. */
-static void write_config(struct repo *r, const char *path)
+static void write_config(struct repo *r)
 {
+	_cleanup_free_ char *path = hv_xasprintf("%s/config", r->uuid);
 	uint8_t box[256];
 	struct id id;
 	size_t len;
@@ -190,58 +200,112 @@ static void write_config(struct repo *r, const char *path)
 
 static void write_key(struct repo *r)
 {
-	json_auto_t *file = NULL;
-	_cleanup_free_ char *text = NULL;
+	json_auto_t *file = key_file_make(r->store->config->password, &r->keys);
+	_cleanup_free_ char *text = json_dumps(file, JSON_COMPACT);
 
-	crypto_random(&r->keys, sizeof(r->keys));
-	file = key_file_make(r->store->config->password, &r->keys);
-	text = json_dumps(file, JSON_COMPACT);
 	put_named(r, "keys", (struct bytes){(uint8_t *)text, strlen(text)});
 }
 
-static enum hv_rc find_key(struct repo *r)
+static enum hv_rc open_key(struct repo *r, const struct id *name, struct keys *ret)
 {
-	size_t count;
-	_cleanup_free_ struct repo_file *files = repo_list(r, "keys", &count);
+	_cleanup_free_ char *path = repo_path(r, "keys", name);
+	_cleanup_bytes_ struct bytes file = store_get(r->store, path, 0, KEY_FILE_MAX);
+	json_auto_t *key = json_loadb((char *)file.data, file.len, 0, NULL);
+	struct id id = id_of(file.data, file.len);
+
+	return id_equal(&id, name) ? key_file_open(r->store->config->password, key, ret)
+				   : HV_CORRUPT;
+}
+
+/* Does the key open a snapshot or an index file? HV_NOT_FOUND: there is none. */
+static enum hv_rc try_files(struct repo *r)
+{
+	static const char *const folders[] = {"snapshots", "index"};
 	enum hv_rc rc = HV_NOT_FOUND;
 
-	for (size_t i = 0; i < count && rc != HV_OK; i++) {
-		_cleanup_free_ char *path = repo_path(r, "keys", &files[i].id);
-		_cleanup_bytes_ struct bytes file = store_get(r->store, path, 0, 65536);
-		json_auto_t *key =
-		    file.len ? json_loadb((char *)file.data, file.len, 0, NULL) : NULL;
-		struct id id = id_of(file.data, file.len);
+	for (size_t k = 0; k < ARRAY_SIZE(folders) && rc != HV_OK; k++) {
+		size_t count;
+		_cleanup_free_ struct repo_file *files = repo_list(r, folders[k], &count);
 
-		rc = id_equal(&id, &files[i].id)
-			 ? key_file_open(r->store->config->password, key, &r->keys)
-			 : HV_CORRUPT;
+		for (size_t i = 0; i < count && rc != HV_OK; i++) {
+			json_auto_t *document = repo_load(r, folders[k], &files[i].id, NULL);
+
+			rc = document ? HV_OK : HV_CORRUPT;
+		}
 	}
 	return rc;
 }
 
+/*
+ * Two writers that begin a repository at once leave two master keys. The right one opens the config,
+ * or else, if that is damaged, what is stored.
+ */
+static enum hv_rc find_key(struct repo *r, json_t **ret_config)
+{
+	size_t count, refused = 0;
+	_cleanup_free_ struct repo_file *files = repo_list(r, "keys", &count);
+
+	for (size_t i = 0; i < 2 * count; i++) {
+		enum hv_rc rc = open_key(r, &files[i % count].id, &r->keys);
+
+		refused += rc == HV_NOT_PERMITTED;
+		if (rc == HV_OK && i < count)
+			*ret_config = load_config(r);
+		if (*ret_config || (rc == HV_OK && i >= count && try_files(r) != HV_CORRUPT))
+			return HV_OK;
+	}
+	if (refused)
+		return HV_NOT_PERMITTED;
+	return try_files(r) == HV_NOT_FOUND ? HV_NOT_FOUND : HV_CORRUPT;
+}
+
+size_t repo_mend(struct repo *r)
+{
+	size_t count, copies = 0, written = 0;
+	_cleanup_free_ struct repo_file *files = repo_list(r, "keys", &count);
+	json_auto_t *config = load_config(r);
+	struct keys keys;
+
+	for (size_t i = 0; i < count && copies < KEY_COPIES; i++)
+		copies += open_key(r, &files[i].id, &keys) == HV_OK &&
+			  memcmp(&keys, &r->keys, sizeof(keys)) == 0;
+	for (; copies + written < KEY_COPIES; written++)
+		write_key(r);
+	/* restic gives up at a damaged key. A file counts as damaged only if it is so twice. */
+	for (size_t i = 0; i < count; i++) {
+		bool intact = false;
+
+		for (int try = 0; try < 2 && !intact; try++)
+			intact = repo_is_intact(r, "keys", &files[i].id);
+		if (!intact)
+			repo_remove(r, "keys", &files[i].id);
+	}
+	/* The config holds nothing that could be lost. */
+	if (!config)
+		write_config(r);
+	return written + !config;
+}
+
 static enum hv_rc open_or_create(struct repo *r, bool create, const char **ret_why)
 {
-	_cleanup_free_ char *path = hv_xasprintf("%s/config", r->uuid);
 	json_auto_t *config = NULL;
-	enum hv_rc rc = find_key(r);
+	enum hv_rc rc = find_key(r, &config);
 
-	if (rc == HV_NOT_FOUND && (has_files(r, "snapshots") || has_files(r, "index")))
-		rc = HV_CORRUPT;
 	*ret_why = rc == HV_NOT_FOUND ? "there is no backup"
 		   : rc == HV_NOT_PERMITTED
 		       ? "the target's password does not open its key"
 		       : "its key is damaged or lost, so no point can be read: "
 			 "move that folder away to begin a new one";
 	if (rc == HV_NOT_FOUND && create)
-		write_key(r);
+		crypto_random(&r->keys, sizeof(r->keys));
 	else if (rc != HV_OK)
 		return rc;
-	config = load_path(r, path, NULL);
-	/* The config holds nothing that could be lost. */
-	if (!config && create)
-		write_config(r, path);
 	*ret_why = "it has a format that this release does not know";
-	return config && member_number(config, "version") != REPO_VERSION ? HV_BAD_INPUT : HV_OK;
+	if (config && member_number(config, "version") != REPO_VERSION)
+		return HV_BAD_INPUT;
+	if (create)
+		repo_mend(r);
+	return HV_OK;
 }
 
 enum hv_rc repo_open(struct store *s, const char *uuid, bool create, struct repo **ret,

@@ -28,6 +28,8 @@ enum hv_rc repo_open(struct store *s, const char *uuid, bool create, struct repo
 		     const char **ret_why);
 /* Fails in place of a result. */
 struct repo *repo_need(struct store *s, const char *uuid, bool create);
+/* Writes key files and the config again where they are damaged or lost. Returns their number. */
+size_t repo_mend(struct repo *r);
 /* The index must be freed before. */
 void repo_close(struct repo *r);
 
@@ -44,6 +46,8 @@ struct repo_file *repo_list(struct repo *r, const char *folder, size_t *ret_coun
 json_t *repo_load(struct repo *r, const char *folder, const struct id *id, bool *ret_missing);
 struct id repo_save(struct repo *r, const char *folder, const json_t *document);
 void repo_remove(struct repo *r, const char *folder, const struct id *id);
+/* Is the file's SHA-256 its name? That needs no key. */
+bool repo_is_intact(struct repo *r, const char *folder, const struct id *id);
 
 /* Compresses and encrypts. */
 struct bytes repo_wrap(const struct repo *r, const void *data, size_t len);
@@ -70,7 +74,7 @@ enum lock_kind {
 char *repo_lock(struct repo *r, enum lock_kind kind);
 /* Fails with HV_BUSY in place of a result. */
 void repo_need_lock(struct repo *r, enum lock_kind kind);
-/* Fails if others may have taken the lock for stale, as after this host has stood still. */
+/* Fails if the lock's file is gone, or if others may take it for stale. Any thread. */
 void repo_check_lock(const struct repo *r);
 /* Does nothing without a lock. */
 void repo_unlock(struct repo *r);

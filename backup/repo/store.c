@@ -3,13 +3,14 @@
 
 #include "proto/clock.h"
 #include "proto/fail.h"
+#include "proto/ids.h"
+#include "proto/message.h"
 
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MARKER_MAX 65536
 #define PAUSE_US 100000
 
 struct activity activity;
@@ -17,7 +18,9 @@ struct activity activity;
 static void check(const struct store *s, enum hv_rc rc, const char *why)
 {
 	if (rc != HV_OK)
-		fail(rc, "backup target '%s': %s", s->config->name, why);
+		fail(rc, "backup target '%s': %s%s", s->config->name, why,
+		     rc == HV_NO_CAPACITY ? " ('hvcluster backups forget' works on a full target)"
+					  : "");
 	activity.beats++;
 }
 
@@ -35,30 +38,51 @@ static void wait_for_bandwidth(struct store *s, size_t len)
 		usleep(at_us - now_us < PAUSE_US ? (useconds_t)(at_us - now_us) : PAUSE_US);
 }
 
+enum hv_rc store_try_put(struct store *s, const char *name, struct bytes data, char **ret_why)
+{
+	enum hv_rc rc = s->target->kind->put(s->target, name, data, ret_why);
+
+	if (rc != HV_NO_CAPACITY || !s->may_use_reserve)
+		return rc;
+	store_remove(s, STORE_RESERVE);
+	free(steal_ptr(*ret_why));
+	return s->target->kind->put(s->target, name, data, ret_why);
+}
+
 void store_put(struct store *s, const char *name, struct bytes data)
 {
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc;
 
 	wait_for_bandwidth(s, data.len);
-	rc = s->target->kind->put(s->target, name, data, &why);
-	if (rc == HV_NO_CAPACITY && s->may_use_reserve) {
-		store_remove(s, STORE_RESERVE);
-		free(steal_ptr(why));
-		rc = s->target->kind->put(s->target, name, data, &why);
-	}
+	rc = store_try_put(s, name, data, &why);
 	check(s, rc, why);
 	s->sent_bytes += data.len;
+}
+
+static bool answers(struct store *s)
+{
+	_cleanup_bytes_ struct bytes data = {0};
+	_cleanup_free_ char *why = NULL;
+
+	return s->target->kind->get(s->target, STORE_MARKER, 0, 1, &data, &why) == HV_OK;
 }
 
 struct bytes store_get(struct store *s, const char *name, uint64_t offset, size_t len)
 {
 	_cleanup_free_ char *why = NULL;
 	struct bytes data = {0};
-	enum hv_rc rc = s->target->kind->get(s->target, name, offset, len, &data, &why);
+	enum hv_rc rc = HV_IO;
 
-	check(s, rc == HV_NOT_FOUND ? HV_OK : rc, why);
-	if (rc == HV_OK && !data.data)
+	/* A soft mount whose server is away gives the same error as a bad sector. */
+	for (int try = 0; try < 2 && rc == HV_IO; try++) {
+		free(steal_ptr(why));
+		rc = s->target->kind->get(s->target, name, offset, len, &data, &why);
+		if (rc == HV_IO && !answers(s))
+			check(s, rc, why);
+	}
+	check(s, rc == HV_NOT_FOUND || rc == HV_IO ? HV_OK : rc, why);
+	if (rc != HV_NOT_FOUND && !data.data)
 		data.data = hv_xcalloc(1, 1);
 	return data;
 }
@@ -93,8 +117,6 @@ void store_keep_reserve(struct store *s)
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc;
 
-	if (!s->target->kind->free_bytes)
-		return;
 	data = store_get(s, STORE_RESERVE, 0, 1);
 	if (data.len)
 		return;
@@ -122,24 +144,71 @@ static void write_marker(struct store *s)
 	s->created = true;
 }
 
-static void check_marker(const struct store *s, struct bytes file)
+struct names {
+	char **at;
+	size_t n_at;
+};
+
+static void add_name(const char *name, uint64_t size, void *user)
+{
+	if (target_name_valid(name))
+		MESSAGE_APPEND((struct names *)user, at, hv_xstrdup(name));
+}
+
+static void names_done(struct names *names)
+{
+	while (names->n_at)
+		free(names->at[--names->n_at]);
+	free(names->at);
+}
+
+/* Tries the password on the first repository that has a key. HV_NOT_FOUND: none has. */
+static enum hv_rc try_repositories(struct store *s)
+{
+	_cleanup_(names_done) struct names folders = {0};
+	enum hv_rc rc = HV_NOT_FOUND;
+
+	store_list_top(s, add_name, &folders);
+	for (size_t i = 0; i < folders.n_at && rc == HV_NOT_FOUND; i++) {
+		_cleanup_free_ char *folder = hv_xasprintf("%s/keys", folders.at[i]);
+		_cleanup_(names_done) struct names files = {0};
+
+		if (hv_uuid_valid(folders.at[i]))
+			store_list(s, folder, add_name, &files);
+		for (size_t k = 0; k < files.n_at && rc != HV_OK; k++) {
+			_cleanup_free_ char *path = hv_xasprintf("%s/%s", folder, files.at[k]);
+			_cleanup_bytes_ struct bytes file = store_get(s, path, 0, KEY_FILE_MAX);
+			json_auto_t *key = json_loadb((char *)file.data, file.len, 0, NULL);
+			struct keys unused;
+			enum hv_rc opened = key_file_open(s->config->password, key, &unused);
+
+			rc = opened == HV_CORRUPT ? rc : opened;
+		}
+	}
+	return rc;
+}
+
+/* A marker that is damaged or lost keeps nobody from the backups: their keys prove the password too. */
+static void check_marker(struct store *s, struct bytes file, bool create)
 {
 	json_auto_t *marker = json_loadb((char *)file.data, file.len, 0, NULL);
 	const Hv__BackupTarget *t = s->config;
 	struct keys unused;
-	enum hv_rc rc;
+	enum hv_rc rc, other;
 
 	if (member_number(marker, "format") > STORE_FORMAT)
 		fail(HV_BAD_INPUT, "%s was made by a later release: upgrade hvcluster",
 		     t->location);
 	rc = key_file_open(t->password, json_object_get(marker, "key"), &unused);
-	if (rc == HV_NOT_PERMITTED)
-		fail(rc, "the password is not that of the backups in %s", t->location);
-	if (rc != HV_OK)
-		fail(rc,
-		     "%s/" STORE_MARKER " is damaged: delete it, and add the target again with its "
-		     "password",
+	if (rc == HV_OK)
+		return;
+	other = try_repositories(s);
+	if (other != HV_OK && (rc == HV_NOT_PERMITTED || other == HV_NOT_PERMITTED))
+		fail(HV_NOT_PERMITTED, "the password is not that of the backups in %s",
 		     t->location);
+	if (create && rc != HV_NOT_PERMITTED)
+		write_marker(s);
+	s->created &= other == HV_NOT_FOUND;
 }
 
 static _noreturn_ void fail_no_target(const Hv__BackupTarget *config)
@@ -174,13 +243,10 @@ struct store *store_open(const Hv__BackupTarget *config, bool create)
 	rc = (strncmp(config->location, "s3:", 3) == 0 ? target_open_s3 : target_open_folder)(
 	    config, &s->target, &why);
 	check(s, rc, why);
-	marker = store_get(s, STORE_MARKER, 0, MARKER_MAX);
-	if (marker.data)
-		check_marker(s, marker);
-	else if (create)
-		write_marker(s);
-	else
+	marker = store_get(s, STORE_MARKER, 0, KEY_FILE_MAX);
+	if (!marker.data && !create)
 		fail_no_target(config);
+	check_marker(s, marker, create);
 	return s;
 }
 

@@ -43,7 +43,9 @@ void store_close(struct store *s);
 void store_keep_reserve(struct store *s);
 
 void store_put(struct store *s, const char *name, struct bytes data);
-/* `data` is NULL if there is no such file. */
+/* The same with a result, and without the limit on bandwidth. */
+enum hv_rc store_try_put(struct store *s, const char *name, struct bytes data, char **ret_why);
+/* `data` is NULL if there is no such file. A bad sector gives no bytes, and so counts as damage. */
 struct bytes store_get(struct store *s, const char *name, uint64_t offset, size_t len);
 void store_list(struct store *s, const char *folder, target_found *found, void *user);
 void store_list_top(struct store *s, target_found *found, void *user);

@@ -27,6 +27,25 @@ static _printf_(2, 3) void say(struct keeping *k, const char *fmt, ...)
 	message_set(&k->result->text, all);
 }
 
+static bool is_own(const struct keeping *k, const struct point *p)
+{
+	return p->facts && strcmp(p->facts->writer, k->run->work->target->writer) == 0;
+}
+
+/* Another cluster's point, or one from a wrong clock, must not hide that backups are missing. */
+static void count_points(struct keeping *k)
+{
+	Hv__BackupResult *r = k->result;
+
+	POINTS_EACH (p, &k->points) {
+		r->points += p->facts != NULL;
+		r->damaged_points += p->facts && p->facts->damaged;
+		if (is_own(k, p) && !p->facts->damaged && p->facts->time_s > r->newest_good_s &&
+		    p->facts->time_s <= wall_ms() / 1000 + CLOCK_SLACK_S)
+			r->newest_good_s = p->facts->time_s;
+	}
+}
+
 static void free_room(struct keeping *k)
 {
 	const char *why = prune(k->repo, &k->points);
@@ -111,6 +130,7 @@ static void commit(struct keeping *k)
 static void forget(struct keeping *k)
 {
 	const char *id = k->run->work->point;
+	bool any_left = false;
 	struct point *p;
 
 	repo_need_lock(k->repo, LOCK_EXCLUSIVE);
@@ -123,6 +143,11 @@ static void forget(struct keeping *k)
 		say(k, "point %s is removed", p->facts->id);
 		point_remove(k->repo, &k->points, p);
 	}
+	POINTS_EACH (q, &k->points)
+		any_left |= is_own(k, q);
+	/* The basis would keep the room of a deleted VM, or of a first backup that has failed. */
+	if (!any_left)
+		basis_remove(k->repo);
 	/* Also without the point: the job may be repeated after a crash. */
 	index_load(k->repo, false);
 	free_room(k);
@@ -149,18 +174,6 @@ static void pin(struct keeping *k)
 	point_update(k->repo, p);
 	k->result->point = p->facts;
 	say(k, "point %s is %s", p->facts->id, *work->note ? "pinned" : "no longer pinned");
-}
-
-static void count_points(struct keeping *k)
-{
-	Hv__BackupResult *r = k->result;
-
-	POINTS_EACH (p, &k->points) {
-		r->points += p->facts != NULL;
-		r->damaged_points += p->facts && p->facts->damaged;
-		if (p->facts && !p->facts->damaged && p->facts->time_s > r->newest_good_s)
-			r->newest_good_s = p->facts->time_s;
-	}
 }
 
 static void verify_points(struct keeping *k)

@@ -13,7 +13,6 @@
 
 #define DISK_SUFFIX ".qcow2"
 #define SECTOR 512
-#define CLOCK_SLACK_S 3600
 
 struct contents {
 	struct repo *repo;

@@ -12,6 +12,8 @@
 #define POINT_MANIFEST "hvcluster-vm.json"
 #define POINT_XML "domain.xml"
 
+#define CLOCK_SLACK_S 3600 /* a point that is further in the future comes from a wrong clock */
+
 /* ---- main.c */
 /* The target of the run. */
 struct store *open_target(const Hv__BackupRun *run, bool create);
