@@ -1230,6 +1230,13 @@ TESTS += $(INTEGRATION_TESTS) tests/integration/hypervisord.sh
 tests_integration_corosync_links_SOURCES = tests/integration/corosync_links.c \
 	tests/integration/netcorosync.c tests/integration/netcorosync.h
 
+# vm-backup on image files, with restic as the judge.
+check_PROGRAMS += tests/integration/vm_backup_faulty
+TESTS += tests/integration/repository
+tests_integration_vm_backup_faulty_SOURCES = $(hypervisor_vm_backup_SOURCES) tests/integration/vm_backup_faulty.c
+tests_integration_vm_backup_faulty_LDADD = $(hypervisor_vm_backup_LDADD)
+tests_integration_vm_backup_faulty_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=target_open_folder
+
 # Plays clusterd for a hypervisord, by hand and in tests.
 noinst_PROGRAMS += tests/hvdrive/hvdrive
 tests_hvdrive_hvdrive_LDADD = libhvjobs.a libdomainxml.a $(PROTO_LDADD) $(LIBXML_LIBS)
@@ -1267,6 +1274,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_join \
 	tests/fuzz/fuzz_peer \
 	tests/fuzz/fuzz_query \
+	tests/fuzz/fuzz_repository \
 	tests/fuzz/fuzz_s3_answer \
 	tests/fuzz/fuzz_scenario \
 	tests/fuzz/fuzz_snapshot \
@@ -1290,6 +1298,8 @@ SCENARIO_READER = \
 	tests/sim/scenario_steps.c
 tests_fuzz_fuzz_scenario_SOURCES = tests/fuzz/fuzz_scenario.c $(SCENARIO_READER)
 tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_run.h $(VM_FILES_PARTS)
+FUZZED_VM_BACKUP = hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
+tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
 tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c
 tests_fuzz_fuzz_firmware_SOURCES = tests/fuzz/fuzz_firmware.c $(VM_FILES_PARTS)
@@ -1310,7 +1320,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
 	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
-	backup/target/s3_answer.c \
+	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) \
 	tests/fuzz/fuzz.c
 FUZZED_OBJECTS = $(patsubst %.c,tests/fuzz/obj/%.o,$(filter %.c,$(FUZZED)))
 FUZZERS = $(FUZZ_TESTS:tests/fuzz/fuzz_%=tests/fuzz/%.fuzzer)
@@ -1489,7 +1499,7 @@ mutants: tests/sim/hvsim-mutants
 	$(srcdir)/tests/mutants/hunt --seeds $(MUTANT_SEEDS) --jobs $(MUTANT_JOBS) $(MUTANTS)
 
 # ---------------------------------------------------------------- benchmarks: JSON lines (make bench)
-BENCHMARKS = tests/bench/hvbench tests/bench/hvload tests/bench/hvlogbench tests/bench/hvrack tests/bench/hvstatsbench
+BENCHMARKS = tests/bench/hvbench tests/bench/hvchunks tests/bench/hvload tests/bench/hvlogbench tests/bench/hvrack tests/bench/hvstatsbench
 EXTRA_PROGRAMS += $(BENCHMARKS)
 CLEANFILES += $(BENCHMARKS)
 tests_bench_hvbench_SOURCES = tests/bench/hvbench.c tests/bench/bench.h tests/bench/bench_brain.c tests/bench/bench_contents.c \
@@ -1497,6 +1507,7 @@ tests_bench_hvbench_SOURCES = tests/bench/hvbench.c tests/bench/bench.h tests/be
 	tests/bench/bench_forecast.c tests/bench/bench_log_store.c tests/bench/bench_need.c tests/bench/rack.c tests/bench/rack.h
 tests_bench_hvbench_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"'
 tests_bench_hvbench_LDADD = libhvjobs.a $(clusterd_clusterd_LDADD)
+tests_bench_hvchunks_LDADD = $(hypervisor_vm_backup_LDADD)
 tests_bench_hvstatsbench_LDADD = $(hypervisor_hypervisord_LDADD)
 tests_bench_hvload_LDADD = $(CLI_LDADD) -lpthread
 tests_bench_hvrack_SOURCES = tests/bench/hvrack.c tests/bench/rack.c
@@ -1558,10 +1569,11 @@ EXTRA_DIST = \
 	tests/compat/level7-snapshot.tar.xz tests/compat/level7.tar.xz \
 	tests/compat/level8-snapshot.tar.xz tests/compat/level8.tar.xz tests/compat/record \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
-	tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
+	tests/bench/backup tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
-	tests/integration/vm_backup.py \
+	tests/integration/vm_backup.py tests/integration/repository tests/integration/repository_cases.py \
+	tests/compat/format1.repository.tar.xz \
 	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/runner tests/times tests/unit/with-limit tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
 include cockpit/cockpit.am

@@ -66,6 +66,11 @@ def unpack(kind: str, packed: bytes) -> Message:
     return message
 
 
+def answer_of(kind: str, output: bytes) -> Message:
+    """The message that follows the program's progress."""
+    return unpack(kind, bytes.fromhex(output.split(b"\r")[-1].decode()))
+
+
 class Failure(Exception):
     """vm-backup has failed. `rc` is a name of proto/rc.h, or SIGNAL."""
 
@@ -100,7 +105,7 @@ class Vm:
                               env={**os.environ, **self.environment}, check=False)
         if done.returncode:
             raise Failure(done.returncode, done.stderr.decode(errors="replace").strip())
-        return unpack(answer, bytes.fromhex(re.split(rb"[\r\n]", done.stdout)[-1].decode()))
+        return answer_of(answer, done.stdout)
 
     def work(self, verb: str, **work: Any) -> Message:
         return self.call("work", "BackupResult", {"verb": VERBS.index(verb), **work})

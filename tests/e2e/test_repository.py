@@ -1,0 +1,18 @@
+"""The longer tests of tests/integration/repository: vm-backup beside restic and other clusters, with damage, and killed. No lab."""
+
+import subprocess
+
+import pytest
+
+from labkit import TOP
+
+
+@pytest.mark.needs("unit-tests")
+@pytest.mark.parametrize("cases", ["Rivals", "Damage", "Kills"])
+def test_no_good_point_is_lost(build, cases):
+    if not (build / "tests/integration/vm_backup_faulty").exists():
+        pytest.skip("tests/integration/vm_backup_faulty is not built")
+    status = subprocess.run([TOP / "tests/integration/repository", cases], cwd=build, check=False).returncode
+    if status == 77:
+        pytest.skip("restic and qemu-utils are needed")
+    assert status == 0
