@@ -65,7 +65,7 @@ Test(cli_words, words_of_other_tools_are_known)
 /* Words that resemble a command that changes something, and do not mean it. */
 Test(cli_words, a_vague_likeness_suggests_nothing_that_changes_something)
 {
-	static const char *const vague[] = {"top",    "destroy", "remake", "restore", "shop",
+	static const char *const vague[] = {"top",    "destroy", "remake", "recover", "shop",
 					    "resize", "reload",	 "block",  "paste",   "snapshot"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(vague); i++) {
