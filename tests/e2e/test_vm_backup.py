@@ -222,7 +222,7 @@ def test_a_job_keeps_points_heals_damage_and_gives_a_lost_vm_back(lab, cluster):
     cluster.run("backups", "verify", VM, "--wait", check=False)
     assert all(point["damaged"] for point in backups.points(VM))
     assert "damaged" in cluster.run("backups", "status").stdout
-    assert "damaged" in cluster.run("vm", "restore", VM, "--as", "copy", "--wait", check=False).stderr
+    assert "damaged" in cluster.run("vm", "restore", VM, "--as", "copy", "--folder", "/srv/vms", check=False).stderr
     healed = backups.take(VM)
     assert mib_read(healed) == 0.25 and not any(point.get("damaged") for point in backups.points(VM))
     backups.check(healed)
