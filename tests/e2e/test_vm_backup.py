@@ -251,6 +251,7 @@ def test_a_new_cluster_needs_only_the_target_and_its_password(lab, cluster, tmp_
     lab.down()
     lab.up(2)
     cluster.protect()
+    lab.mkguest("other", tiny=True)     # brings the guests' ROM
     shutil.copytree(tmp_path / "backups", backups.folder)
     wrong = lab.exec("host1", "hvcluster", "backups", "target", "add", "nas", TARGET, "--password-file", "-", stdin="wrong\n", check=False)
     assert wrong.returncode != 0 and "password" in wrong.stderr
