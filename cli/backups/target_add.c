@@ -168,38 +168,68 @@ static enum hv_rc show_password(struct cli *cli, const struct adding *a, bool ce
 	return HV_OK;
 }
 
-static bool has_made_nothing(const struct host_replies *r)
-{
-	if (!r->count)
-		return r->result != CLIENT_LOST && r->result != CLIENT_SILENT &&
-		       r->result != CLIENT_GARBLED;
-	return r->at[0].rc == HV_NOT_PERMITTED || r->at[0].rc == HV_NOT_FOUND ||
-	       r->at[0].rc == HV_BAD_INPUT;
-}
-
-static enum hv_rc open_here(struct cli *cli, struct adding *a)
+static enum hv_rc ask_here(struct cli *cli, struct adding *a, bool create, struct host_replies *ret)
 {
 	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
-	const struct host_query query = {
-	    .kind = HV_QUERY_BACKUP_TARGET, .request = &request.base, .quiet = true};
-	_cleanup_replies_ struct host_replies here = {0};
-	enum hv_rc rc, shown = HV_OK;
 
 	request.new_target = &a->target;
-	request.create = !a->former; /* else the cluster would count backups that are gone */
-	if (a->password_is_new)
-		hold_signals(SIG_BLOCK);
-	rc = cli_query_one(cli, &query, &here);
-	if (a->password_is_new && !has_made_nothing(&here))
-		shown = show_password(cli, a, rc == HV_OK);
-	if (rc == HV_NOT_PERMITTED && here.count && a->password_is_new)
-		return cli_fail(cli, rc,
+	request.create = create;
+	return cli_query_one(cli,
+			     &(struct host_query){.kind = HV_QUERY_BACKUP_TARGET,
+						  .request = &request.base,
+						  .quiet = true},
+			     ret);
+}
+
+/* `r` is the answer to the request to create. A host that was late may still be at work. */
+static bool may_have_password(struct cli *cli, struct adding *a, const struct host_replies *r)
+{
+	_cleanup_replies_ struct host_replies again = {0};
+	enum hv_rc rc = r->at[0].rc;
+
+	if (!r->count)
+		return r->result == CLIENT_LOST || r->result == CLIENT_SILENT ||
+		       r->result == CLIENT_GARBLED;
+	if (rc == HV_OK || rc == HV_TIMEOUT || rc == HV_UNCERTAIN)
+		return true;
+	if (rc == HV_NOT_PERMITTED || rc == HV_NOT_FOUND || rc == HV_BAD_INPUT)
+		return false;
+	return ask_here(cli, a, false, &again) != HV_NOT_FOUND;
+}
+
+static enum hv_rc fail_here(struct cli *cli, const struct adding *a, const struct host_replies *r)
+{
+	const struct host_reply *here = &r->at[0];
+
+	if (r->count && here->rc == HV_NOT_PERMITTED && a->password_is_new)
+		return cli_fail(cli, here->rc,
 				"the same command with --password-file FILE ('-' asks for it); or "
 				"another location",
 				"%s is a backup target already, and needs its password",
 				a->location);
+	if (!r->count || *here->envelope->hint)
+		return cli_query_report(cli, r);
+	return cli_fail(cli, here->rc,
+			here->rc == HV_NOT_PERMITTED ? "the password with which the target was made"
+			: location_is_s3(a->location)
+			    ? "check the server, the bucket, the region and the key"
+			    : "check that the folder above it exists, is mounted and is writable",
+			"%s", here->text);
+}
+
+static enum hv_rc open_here(struct cli *cli, struct adding *a)
+{
+	_cleanup_replies_ struct host_replies here = {0};
+	enum hv_rc rc, shown = HV_OK;
+
+	if (a->password_is_new)
+		hold_signals(SIG_BLOCK);
+	/* A former target is not made again, or the cluster would count backups that are gone. */
+	rc = ask_here(cli, a, !a->former, &here);
+	if (a->password_is_new && may_have_password(cli, a, &here))
+		shown = show_password(cli, a, rc == HV_OK);
 	if (rc != HV_OK)
-		return cli_query_report(cli, &here);
+		return fail_here(cli, a, &here);
 	if (cli->options.json)
 		json_object_set_new(
 		    cli->json_extra, "created",

@@ -11,7 +11,7 @@
 
 static char password[128];  /* of the location; "": it is no target yet */
 static enum hv_rc fails[4]; /* by host */
-static bool interrupts;
+static bool interrupts, lacks_parent;
 
 static void *open_target(unsigned host, uint32_t kind, const Hv__BackupQuery *query, enum hv_rc *rc)
 {
@@ -22,6 +22,10 @@ static void *open_target(unsigned host, uint32_t kind, const Hv__BackupQuery *qu
 	Hv__BackupTargetState *state;
 
 	cr_assert_eq(kind, HV_QUERY_BACKUP_TARGET);
+	if (creates && lacks_parent) {
+		*rc = HV_FAILED;
+		return NULL;
+	}
 	if (creates)
 		snprintf(password, sizeof(password), "%s", given);
 	if (creates && interrupts)
@@ -108,6 +112,21 @@ Test(cli_backup_setup, json_has_the_password_also_beside_an_error)
 	success = json(types("backups target add nas /srv/backup --json", HV_OK));
 	cr_assert_str_eq(text_at(success, "password"), target("nas")->password);
 	cr_assert_str_neq(text_at(success, "password"), text_at(failure, "password"));
+}
+
+Test(cli_backup_setup, a_failure_shows_the_password_only_if_a_target_has_it)
+{
+	struct run *r;
+
+	lacks_parent = true;
+	r = types("backups target add nas /nowhere/backup", HV_FAILED);
+	cr_assert_str_empty(r->out);
+	must_have(r->err, "try: check that the folder above it exists");
+	lacks_parent = false;
+	fails[1] = HV_IO;
+	r = types("backups target add nas /srv/backup", HV_IO);
+	cr_assert(*password);
+	must_have(r->out, password);
 }
 
 Test(cli_backup_setup, an_interrupt_waits_for_the_password)
