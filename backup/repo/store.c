@@ -244,9 +244,10 @@ struct store *store_open(const Hv__BackupTarget *config, bool create)
 	    config, &s->target, &why);
 	check(s, rc, why);
 	marker = store_get(s, STORE_MARKER, 0, KEY_FILE_MAX);
-	if (!marker.data && !create)
+	if (marker.data || create)
+		check_marker(s, marker, create);
+	else if (try_repositories(s) != HV_OK)
 		fail_no_target(config);
-	check_marker(s, marker, create);
 	return s;
 }
 

@@ -128,6 +128,22 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 	return HV_OK;
 }
 
+/* Lets a change be checked before it is stored. Stored secrets never go to another location. */
+static void fill_secrets(const struct view *v, Hv__BackupQuery *asked, Hv__Query *query)
+{
+	Hv__BackupTarget *changed = asked->new_target;
+	const struct backup_target *t = cluster_backup_target(v->c, changed->name);
+
+	if (!t || strcmp(t->location, changed->location) != 0)
+		return;
+	if (!*changed->password)
+		message_set(&changed->password, t->password);
+	if (!*changed->secret_key)
+		message_set(&changed->secret_key, t->secret_key);
+	free(query->body.data);
+	query->body = message_pack(&asked->base);
+}
+
 /* A viewer may list backups, so only the administrator's query may name a location. */
 static enum hv_rc add_backup_target(const struct view *v, Hv__Query *query, Hv__ControlResponse *r)
 {
@@ -138,8 +154,10 @@ static enum hv_rc add_backup_target(const struct view *v, Hv__Query *query, Hv__
 
 	if (query->kind != HV_QUERY_BACKUP_TARGET && (asked->new_target || asked->create))
 		return view_fail(r, HV_BAD_INPUT, NULL, "the query is malformed");
-	if (asked->new_target)
+	if (asked->new_target) {
+		fill_secrets(v, asked, query);
 		return HV_OK;
+	}
 	if (!t)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster backups targets", "%s", none);
 	query->backup_target = backup_target_message(t);

@@ -17,34 +17,50 @@ static bool is_covered(const struct cluster *c, const struct vm *vm)
 	return false;
 }
 
-static enum standing standing_of_record(const struct backup_record *r)
+/* A failure stops counting when no job will try that target again, and another has a later point. */
+static bool failure_counts(const struct cluster *c, const struct vm *vm,
+			   const struct backup_record *r)
 {
-	return r->outcome == BACKUP_FAILED ? FAILED
-	       : r->damaged		   ? DAMAGED
-	       : r->good_s		   ? GOOD
-					   : NEVER;
+	for (size_t i = 0; i < cluster_backup_job_count(c); i++) {
+		const struct backup_job *job = cluster_backup_job_at(c, i);
+
+		if (backup_job_covers(job, vm) && strcmp(job->target, r->target) == 0)
+			return true;
+	}
+	for (size_t i = 0; i < vm->backup.n_records; i++)
+		if (&vm->backup.records[i] != r && vm->backup.records[i].good_s > r->last_s)
+			return false;
+	return true;
+}
+
+static enum standing standing_of_record(const struct cluster *c, const struct vm *vm,
+					const struct backup_record *r)
+{
+	if (r->outcome == BACKUP_FAILED && failure_counts(c, vm, r))
+		return FAILED;
+	return r->damaged ? DAMAGED : r->good_s ? GOOD : NEVER;
 }
 
 /* NULL: the VM has no record. */
-static const struct backup_record *worst_record(const struct vm *vm)
+static const struct backup_record *worst_record(const struct cluster *c, const struct vm *vm)
 {
 	const struct backup_record *worst = NULL;
 
 	for (size_t i = 0; i < vm->backup.n_records; i++)
-		if (!worst ||
-		    standing_of_record(&vm->backup.records[i]) < standing_of_record(worst))
+		if (!worst || standing_of_record(c, vm, &vm->backup.records[i]) <
+				  standing_of_record(c, vm, worst))
 			worst = &vm->backup.records[i];
 	return worst;
 }
 
 static enum standing standing_of(const struct cluster *c, const struct vm *vm)
 {
-	const struct backup_record *worst = worst_record(vm);
+	const struct backup_record *worst = worst_record(c, vm);
 
 	if (vm->backup.overdue)
 		return OVERDUE;
-	if (worst && standing_of_record(worst) != NEVER)
-		return standing_of_record(worst);
+	if (worst && standing_of_record(c, vm, worst) != NEVER)
+		return standing_of_record(c, vm, worst);
 	return is_covered(c, vm) ? NEVER : NONE;
 }
 
@@ -70,8 +86,8 @@ void view_backup_of_vm(const struct view *v, const struct vm *vm, Hv__VmInfo *in
 
 static char *cause_of(const struct cluster *c, const struct vm *vm)
 {
-	const struct backup_record *r = worst_record(vm);
-	enum standing standing = r ? standing_of_record(r) : NEVER;
+	const struct backup_record *r = worst_record(c, vm);
+	enum standing standing = r ? standing_of_record(c, vm, r) : NEVER;
 	const char *unreadable = backup_unreadable(c, vm);
 
 	if (standing == FAILED)

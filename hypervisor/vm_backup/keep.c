@@ -110,8 +110,8 @@ static void commit(struct keeping *k)
 		fail(HV_TRY_AGAIN, "data that was stored for the point is gone");
 	index_save(k->repo);
 	k->result->point = point_add(k->repo, &k->points, facts_of(k->run), &tree)->facts;
-	say(k, "point %s: %s read, %s stored", k->result->point->id,
-	    HV_SIZE_TEXT(draft->read_bytes), HV_SIZE_TEXT(draft->stored_bytes));
+	say(k, "%s read, %s stored", HV_SIZE_TEXT(draft->read_bytes),
+	    HV_SIZE_TEXT(draft->stored_bytes));
 	if (rival) {
 		say(k, "older points stay for now, as they are in use by %s", rival);
 		return;

@@ -125,16 +125,29 @@ static struct id store_top(struct reading *r)
 	return dir_store(&r->writer.trees, top);
 }
 
-/* The administrator has asked for none of these to be left out. */
-static void note_shared_disks(struct reading *r)
+static void add_note(struct reading *r, const char *text, const char *disk)
 {
-	TREE_NAMED (disk, tree_section(r->doc, "devices"), "disk") {
-		size_t len = strlen(r->note);
+	size_t len = strlen(r->note);
 
-		if (disk_is_written(disk) && !disk_is_own(disk))
-			snprintf(r->note + len, sizeof(r->note) - len,
-				 "%swithout the shared disk %.20s", len ? "; " : "",
-				 device_key(disk));
+	snprintf(r->note + len, sizeof(r->note) - len, "%s%s%.20s", len ? "; " : "", text, disk);
+}
+
+/* Also names the disks of backup_skip: a new disk may have got the name of a removed one. */
+static void note_missing_disks(struct reading *r)
+{
+	bool warn = !r->disks->n_disks;
+
+	TREE_NAMED (disk, tree_section(r->doc, "devices"), "disk") {
+		if (device_is_drive(disk) || !tree_child(disk, "source") || is_stored(r, disk))
+			continue;
+		if (warn)
+			add_note(r, "warning: the point has none of the VM's disks", "");
+		warn = false;
+		add_note(r,
+			 disk_is_own(disk)	 ? "backup_skip leaves out disk "
+			 : disk_is_written(disk) ? "without the shared disk "
+						 : "without the read-only disk ",
+			 device_key(disk));
 	}
 }
 
@@ -165,7 +178,7 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 		read_stopped(&r);
 	top = store_top(&r);
 	disk_writer_flush(&r.writer);
-	note_shared_disks(&r);
+	note_missing_disks(&r);
 	message_set(&r.draft->tree, id_text(&top).at);
 	r.draft->read_bytes = r.writer.read_bytes;
 	r.draft->stored_bytes = s->sent_bytes;

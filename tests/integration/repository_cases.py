@@ -123,6 +123,14 @@ class Case(unittest.TestCase):
 
 
 class Points(Case):
+    def test_disks_that_are_left_out_are_named(self) -> None:
+        self.assertRegex(self.backup(noise(1, 1))["text"], r"^[\d.]+ \w+ read, [\d.]+ \w+ stored")
+        self.vm.disks["vdb"] = self.vm.disks["vda"]
+        self.assertEqual(self.vm.work("READ", skipped_disks=["vdb", "vdc"])["text"], "backup_skip leaves out disk vdb")
+        self.assertIn("warning: the point has none", self.vm.work("READ", skipped_disks=["vda", "vdb"])["text"])
+        xml = self.vm.xml().replace("<target dev='vdb'", "<readonly/><target dev='vdb'")
+        self.assertEqual(self.vm.call("work", "BackupResult", {}, xml=xml)["text"], "without the read-only disk vdb")
+
     def test_disks_of_each_kind(self) -> None:
         base, top = self.folder / "base.raw", self.folder / "top,1.qcow2"
         base.write_bytes(noise(1, 20) + bytes(SEGMENT) + b"text" * 3200)
@@ -202,8 +210,9 @@ class Targets(Case):
         with self.fails("NOT_PERMITTED", "password"):
             wrong.work("READ")
         (self.target / "hvcluster-target").unlink()
+        self.assert_restores(point["id"])
         with self.fails("NOT_FOUND", "mounted"):
-            self.vm.work("READ")
+            wrong.work("READ")
         with self.fails("NOT_PERMITTED", "password"):
             wrong.check_target(create=True)
         self.assertFalse(self.vm.check_target(create=True)["created"])
@@ -212,6 +221,9 @@ class Targets(Case):
         with self.fails("NOT_FOUND", "mounted"):
             self.vm.work("READ")
         self.assertFalse(self.target.exists())
+        self.target.mkdir()  # a bare mount point
+        with self.fails("NOT_FOUND", "mounted"):
+            self.vm.work("READ")
 
     def test_read_only(self) -> None:
         point = self.backup(noise(1, 2))

@@ -86,6 +86,70 @@ Test(view_backup, a_vm_shows_its_worst_state)
 	cr_assert(strstr(r->status->warnings[r->status->n_warnings - 1], "backups status"));
 }
 
+static void backup_succeeds(void)
+{
+	backup("web1");
+	step_succeeds("web1");
+	step_succeeds("web1");
+}
+
+static void verify_ends(enum hv_rc rc)
+{
+	upkeep(VERB(VERIFY), "web1", "", "");
+	if (rc == HV_OK)
+		step_succeeds("web1");
+	else
+		step_ends("web1", rc);
+}
+
+Test(view_backup, a_failed_verification_counts_until_one_succeeds)
+{
+	backup_succeeds();
+	verify_ends(HV_IO);
+	cr_assert_str_eq(web1()->state, "failed");
+	cr_assert(web1()->good_wall_ms);
+	verify_ends(HV_NOT_FOUND);
+	cr_assert(!web1()->good_wall_ms && !record_of("web1")->points);
+	verify_ends(HV_OK);
+	cr_assert_str_eq(web1()->state, "ok");
+}
+
+Test(view_backup, only_a_good_backup_ends_the_failure_of_one)
+{
+	backup_succeeds();
+	backup("web1");
+	step_ends("web1", HV_IO);
+	op_cancel_cmd(w, backup("web1"));
+	step_ends("web1", HV_CANCELLED);
+	cr_assert_str_eq(web1()->state, "failed");
+	verify_ends(HV_IO);
+	verify_ends(HV_OK);
+	cr_assert_str_eq(web1()->text, "on host2: said the host");
+	backup_succeeds();
+	cr_assert_str_eq(web1()->state, "ok");
+}
+
+Test(view_backup, a_failure_on_a_target_without_a_job_ends_with_a_later_point_elsewhere)
+{
+	Hv__BackupJobRemove remove = HV__BACKUP_JOB_REMOVE__INIT;
+	Hv__VmBackup other = HV__VM_BACKUP__INIT;
+
+	job_add("nightly", "web1", "daily", "", 0);
+	backup("web1");
+	step_ends("web1", HV_IO);
+	tick(w, 5000);
+	target_add("usb", "/srv/usb", PASSWORD, 0);
+	other.name = "web1";
+	other.target = "usb";
+	SEND(VM_BACKUP, vm_backup, other);
+	step_succeeds("web1");
+	step_succeeds("web1");
+	cr_assert_str_eq(web1()->state, "failed");
+	remove.name = "nightly";
+	SEND(BACKUP_JOB_REMOVE, backup_job_remove, remove);
+	cr_assert_str_eq(web1()->state, "ok");
+}
+
 Test(view_backup, an_operation_says_what_it_waits_for)
 {
 	const struct view *v;
@@ -128,6 +192,38 @@ Test(view_backup, a_query_gets_the_target_and_a_viewer_names_no_location)
 	query.new_target = &own;
 	cr_assert_eq(plan_query(HV_QUERY_BACKUP_LIST, &query, &has), HV_BAD_INPUT);
 	cr_assert(plan_query(HV_QUERY_BACKUP_TARGET, &query, &has) == HV_OK && !has);
+}
+
+/* As the hosts get it. */
+static Hv__BackupQuery *planned_check(char *location, char *secret_key)
+{
+	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
+	Hv__BackupTarget changed = HV__BACKUP_TARGET__INIT;
+	Hv__BackupQuery query = HV__BACKUP_QUERY__INIT;
+	Hv__QueryRequest req = HV__QUERY_REQUEST__INIT;
+	const struct view *v = viewer();
+
+	changed.name = "nas";
+	changed.location = location;
+	changed.secret_key = secret_key;
+	query.new_target = &changed;
+	req.kind = HV_QUERY_BACKUP_TARGET;
+	req.body = message_pack(&query.base);
+	cr_assert_eq(query_plan_fill(v, &req, plan, r), HV_OK);
+	free(req.body.data);
+	return message_unpack(&hv__backup_query__descriptor, plan->query->body);
+}
+
+Test(view_backup, a_changed_target_is_checked_with_the_stored_secrets_at_its_location_only)
+{
+	_cleanup_message_ Hv__BackupQuery *same = planned_check("/srv/backup", "");
+	_cleanup_message_ Hv__BackupQuery *rotated = planned_check("/srv/backup", "new");
+	_cleanup_message_ Hv__BackupQuery *moved = planned_check("/srv/other", "");
+
+	cr_assert_str_eq(same->new_target->secret_key, SECRET_KEY);
+	cr_assert_str_eq(rotated->new_target->password, PASSWORD);
+	cr_assert_str_eq(rotated->new_target->secret_key, "new");
+	cr_assert(!*moved->new_target->password && !*moved->new_target->secret_key);
 }
 
 /* ---- the executor */

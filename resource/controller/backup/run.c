@@ -10,7 +10,7 @@
 #define REPEATS_MAX 30
 #define REPEAT_US (2 * HV_US_PER_S)
 #define REPEAT_MAX_US (300 * HV_US_PER_S)
-#define JOB_TRIES 3 /* nobody is there to ask again */
+#define JOB_TRIES 3 /* a job runs unattended, so its failed steps are retried */
 #define JOB_RETRY_US (30 * HV_US_PER_S)
 #define VERIFY_EARLY_S (6 * 3600) /* a job's runs do not end at the same time each day */
 
@@ -93,7 +93,7 @@ static void note_outcome(struct cluster *c, const struct backup_run *run,
 {
 	struct backup_record *r = record_of(c, run);
 
-	if (!r)
+	if (!r || (outcome == BACKUP_CANCELLED && r->outcome == BACKUP_FAILED))
 		return;
 	r->last_s = backup_date_s(c);
 	r->outcome = outcome;
@@ -117,6 +117,33 @@ static void note_points(struct cluster *c, const struct backup_run *run,
 	r->damaged = res->damaged_points;
 	if (run->verb == VERB(VERIFY))
 		r->verified_s = backup_date_s(c);
+}
+
+/* A failed verification is recorded with the run's summary in front, unlike a failed backup. */
+static bool verify_has_failed(const struct backup_record *r, const struct backup_run *run)
+{
+	_cleanup_free_ char *summary = backup_run_summary(run);
+
+	return r->outcome == BACKUP_FAILED && strncmp(r->text, summary, strlen(summary)) == 0;
+}
+
+/* A verification replaces the failure of an earlier one, but never that of a backup. */
+static void note_verification(struct cluster *c, const struct backup_run *run, enum hv_rc rc,
+			      const char *text)
+{
+	const struct vm *vm = vm_get(c, run->uuid);
+	struct backup_record *r =
+	    vm && backup_record_find(vm, run->target) ? record_of(c, run) : NULL;
+
+	if (!r)
+		return;
+	if (verify_has_failed(r, run) || (rc != HV_OK && r->outcome != BACKUP_FAILED))
+		note_outcome(c, run, rc == HV_OK ? BACKUP_OK : BACKUP_FAILED, text);
+	/* The repository is missing or cannot be opened. */
+	if (rc == HV_NOT_FOUND || rc == HV_CORRUPT || rc == HV_NOT_PERMITTED) {
+		r->good_s = r->points = r->damaged = 0;
+		free(steal_ptr(r->point));
+	}
 }
 
 /* A good backup counts for each job that has the same target. */
@@ -150,8 +177,8 @@ void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, co
 
 	if (makes_point(run) && rc != HV_OK)
 		note_outcome(c, run, failed ? BACKUP_FAILED : BACKUP_CANCELLED, text);
-	else if (failed && *run->job)
-		note_outcome(c, run, BACKUP_FAILED, cause);
+	else if (run->verb == VERB(VERIFY) && rc != HV_CANCELLED)
+		note_verification(c, run, rc, cause);
 	journal(c, failed ? SEV_WARNING : SEV_INFO, "vm", run->name, "backup",
 		failed	      ? "failed"
 		: rc == HV_OK ? "done"
@@ -220,10 +247,8 @@ static void take_point(struct cluster *c, struct backup_run *run, const char *id
 	struct vm *vm = vm_get(c, run->uuid);
 	const char *remark = run->remark ? run->remark : "";
 	_cleanup_free_ char *text =
-	    hv_xasprintf("point %s (%s), %llu MiB read, %llu MiB stored%s%s%s%s", id,
-			 run->consistency, (unsigned long long)(run->read_bytes >> 20),
-			 (unsigned long long)(run->stored_bytes >> 20), *remark ? "; " : "", remark,
-			 *more ? "; " : "", more);
+	    hv_xasprintf("point %s (%s)%s%s%s%s", id, run->consistency, *more ? ": " : "", more,
+			 *remark ? "; " : "", remark);
 
 	note_outcome(c, run, BACKUP_OK, text);
 	if (vm)
