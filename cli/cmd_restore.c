@@ -254,7 +254,7 @@ enum hv_rc cmd_restore(struct cli *cli)
 		    cli,
 		    "disks that were moved, merged or attached after the backup are not detected: "
 		    "if in doubt, read 'hvcluster vm show VM --xml' before a VM starts");
-	/* With its target the cluster takes the former one's points, and so its VMs, for its own. */
+	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */
 	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
 		rc = check_old_hosts(cli, b, now.c);
 	if (rc == HV_OK && !cli->options.dry_run)

@@ -221,6 +221,14 @@ groups:
           summary: "VM {{ $labels.vm }} has damaged backups ({{ $value }})"
           description: "Check the target's disks, then run 'hvcluster vm backup {{ $labels.vm }}' and 'hvcluster backups list {{ $labels.vm }}'."
 
+      - alert: HvclusterBackupJobWithoutDate
+        expr: max by (cluster) (hvcluster_backup_jobs_without_date) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has backup jobs that never run again ({{ $value }})"
+          description: "'hvcluster backups jobs' says why they have no next date."
+
       - alert: HvclusterVMsWithoutBackupJob
         expr: max by (cluster) (hvcluster_backup_vms_uncovered) > 0
         for: 60m

@@ -3,6 +3,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/format.h"
 #include "cli/vm/new_vm.h"
+#include "cli/vm/write_check.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -68,34 +69,61 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct lookup *l, const ch
 }
 
 /* Also without --start, because any operator can start a VM that the cluster has. */
-static enum hv_rc check_other_cluster(struct cli *cli, const Hv__BackupTargetInfo *target,
-				      const Hv__BackupPoint *point)
+static enum hv_rc check_other_cluster(struct cli *cli, const Hv__BackupPoint *foreign)
 {
 	_cleanup_free_ char *cluster =
-	    format_clean(*point->cluster ? point->cluster : "unknown", false);
+	    format_clean(*foreign->cluster ? foreign->cluster : "unknown", false);
 	_cleanup_free_ char *hint =
 	    hv_xasprintf("make sure that its hosts are off and stay off, and add --off %s; or "
 			 "--as NAME, for a copy",
 			 cluster);
 
-	if (strcmp(point->writer, target->writer) == 0 ||
-	    (cli->options.off && strcmp(cli->options.off, cluster) == 0))
+	if (cli->options.off && strcmp(cli->options.off, cluster) == 0)
 		return HV_OK;
-	return cli_fail(
-	    cli, HV_REFUSED, hint,
-	    "the point is from a cluster '%s' that is not known to be this one, and that "
-	    "may still run the VM; nothing was changed",
-	    cluster);
+	return cli_fail(cli, HV_REFUSED, hint,
+			"point %s of this VM is from a cluster '%s' that is not known to be this "
+			"one, and that may still run the VM; nothing was changed",
+			foreign->id, cluster);
 }
 
-static enum hv_rc check_identity(struct cli *cli, const struct lookup *l,
+/* The VM may have moved to another cluster since the chosen point, so its newest one counts first. */
+static enum hv_rc check_writers(struct cli *cli, struct lookup *l,
+				const Hv__BackupTargetInfo *target, const Hv__BackupPoint *chosen)
+{
+	const Hv__BackupPoint *newest = chosen;
+	enum hv_rc rc = lookup_points(cli, chosen->uuid, l);
+
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < l->n_points; i++)
+		if (l->points[i].point->time_s > newest->time_s)
+			newest = l->points[i].point;
+	if (strcmp(newest->writer, target->writer) != 0)
+		return check_other_cluster(cli, newest);
+	return strcmp(chosen->writer, target->writer) != 0 ? check_other_cluster(cli, chosen)
+							   : HV_OK;
+}
+
+/* Disks that are not in the point keep their files, which another VM may need by now. */
+static enum hv_rc check_skipped_disks(struct cli *cli, const Hv__BackupPlan *answer)
+{
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+
+	add.xml = answer->plan->xml;
+	add.started = cli->options.start;
+	return answer->n_skipped_disks ? write_check_add(cli, &add, false) : HV_OK;
+}
+
+static enum hv_rc check_identity(struct cli *cli, struct lookup *l,
 				 const Hv__BackupTargetInfo *target, const Hv__BackupPlan *answer)
 {
 	enum hv_rc rc = check_unused(cli, l, answer->plan->name);
 
 	if (rc == HV_OK)
 		rc = check_unused(cli, l, answer->plan->uuid);
-	return rc == HV_OK ? check_other_cluster(cli, target, answer->point) : rc;
+	if (rc == HV_OK)
+		rc = check_writers(cli, l, target, answer->point);
+	return rc == HV_OK ? check_skipped_disks(cli, answer) : rc;
 }
 
 static void tell_point(struct cli *cli, const Hv__BackupPlan *answer)

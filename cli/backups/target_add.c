@@ -72,11 +72,12 @@ static enum hv_rc check_others(struct cli *cli, struct adding *a)
 		    strcmp(list->targets[i]->location, a->location) == 0)
 			return cli_fail(cli, HV_EXISTS, LOOK, "%s is target %s already",
 					a->location, list->targets[i]->name);
-	if (a->former && !stays(a) && !cli->options.password_file)
-		return cli_fail(cli, HV_EXISTS,
-				"another name; or --password-file, if the backups were moved there",
-				"there is a target %s already, at %s", a->former->name,
-				a->former->location);
+	if (a->former && !stays(a) && !(cli->options.password_file && cli->options.force))
+		return cli_fail(
+		    cli, HV_EXISTS,
+		    "another name; or, if the backups were moved there, --password-file "
+		    "FILE --force, which forgets the former location and password",
+		    "there is a target %s already, at %s", a->former->name, a->former->location);
 	return HV_OK;
 }
 
@@ -146,25 +147,26 @@ static void hold_signals(int how)
 	sigprocmask(how, &set, NULL);
 }
 
+/* With --json the document comes last and may never arrive, so the error stream has it at once. */
 static enum hv_rc show_password(struct cli *cli, const struct adding *a, bool certain)
 {
-	if (cli->options.json) {
-		json_object_set_new(cli->json_extra, "password", json_string(a->target.password));
-		return HV_OK;
-	}
-	out_printf(&cli->out, PLAIN, "%s\n\n",
+	const struct out *o = cli->options.json ? &cli->err : &cli->out;
+
+	json_object_set_new(cli->json_extra, "password", json_string(a->target.password));
+	out_printf(o, PLAIN, "%s\n\n",
 		   certain ? "The password of the backups is shown only now:"
 			   : "The target may have been made before the failure. Then this is its "
 			     "password:");
-	out_printf(&cli->out, BOLD, "    %s\n\n", a->target.password);
-	out_wrapped(&cli->out, 0,
+	out_printf(o, BOLD, "    %s\n\n", a->target.password);
+	out_wrapped(o, 0,
 		    "Keep it outside the cluster. When the hosts are lost, nobody can read the "
 		    "backups without it.");
-	if (fflush(cli->out.file) != 0 || ferror(cli->out.file))
+	if (fflush(o->file) != 0 || ferror(o->file))
 		return cli_fail(cli, HV_IO, "delete the new, empty target, and add it again",
 				"the password could not be shown, so %s was not added",
 				a->location);
-	hold_signals(SIG_UNBLOCK);
+	if (!cli->options.json)
+		hold_signals(SIG_UNBLOCK);
 	return HV_OK;
 }
 
@@ -224,7 +226,7 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 
 	if (a->password_is_new)
 		hold_signals(SIG_BLOCK);
-	/* A former target is not made again, or the cluster would count backups that are gone. */
+	/* A known target that seems empty is probably not mounted, so it is not made again. */
 	rc = ask_here(cli, a, !a->former, &here);
 	if (a->password_is_new && may_have_password(cli, a, &here))
 		shown = show_password(cli, a, rc == HV_OK);
@@ -261,10 +263,7 @@ static enum hv_rc ask_hosts(struct cli *cli, struct adding *a, char **ret_failur
 	_cleanup_replies_ struct host_replies hosts = {0};
 	enum hv_rc rc;
 
-	if (a->secrets.password)
-		request.new_target = &a->target;
-	else
-		request.target = a->target.name;
+	request.new_target = &a->target; /* clusterd fills in the secrets that were not given */
 	rc = cli_query(cli, &query, &hosts);
 	*ret_failures = hv_xstrdup("");
 	for (size_t i = 0; rc == HV_OK && i < hosts.count; i++) {
@@ -288,7 +287,7 @@ static enum hv_rc check_hosts(struct cli *cli, struct adding *a)
 	_cleanup_free_ char *failures = NULL;
 	_cleanup_free_ char *hint = hv_xasprintf(
 	    "give each host the same %s, or add --force to go on without those hosts%s",
-	    location_is_s3(a->location) ? "bucket" : "folder",
+	    location_is_s3(a->location) ? "bucket and a valid key" : "folder",
 	    a->password_is_new ? "; the next try needs the new password, by --password-file" : "");
 	enum hv_rc rc = ask_hosts(cli, a, &failures);
 
@@ -296,8 +295,8 @@ static enum hv_rc check_hosts(struct cli *cli, struct adding *a)
 		return rc;
 	if (!cli->options.force)
 		return cli_fail(cli, HV_REFUSED, hint,
-				"target %s was not added, because not every host can use it:%s",
-				a->target.name, failures);
+				"target %s was not %s, because not every host can use it:%s",
+				a->target.name, a->former ? "changed" : "added", failures);
 	cli_note(cli, "warning: backups of VMs on these hosts will fail:%s", failures);
 	return HV_OK;
 }
@@ -320,31 +319,10 @@ static enum hv_rc send_target(struct cli *cli, struct adding *a)
 	    &(struct request_words){subject, a->former ? "changed" : "added", LOOK, NULL, NULL});
 }
 
-/* Only the cluster has the secrets that were not given, so the hosts are asked after the change. */
-static enum hv_rc change_then_check(struct cli *cli, struct adding *a)
-{
-	_cleanup_free_ char *failures = NULL;
-	enum hv_rc rc = send_target(cli, a);
-
-	cli->options.json = false; /* the one document is printed */
-	if (rc == HV_OK)
-		rc = ask_hosts(cli, a, &failures);
-	if (rc != HV_OK || !*failures)
-		return rc;
-	cli_note(cli, "warning: backups of VMs on these hosts will fail:%s", failures);
-	return cli->options.force ? HV_OK : HV_FAILED;
-}
-
 static enum hv_rc add_target(struct cli *cli, struct adding *a)
 {
-	enum hv_rc rc;
+	enum hv_rc rc = a->secrets.password ? open_here(cli, a) : HV_OK;
 
-	if (!a->secrets.password)
-		return change_then_check(cli, a);
-	if (location_is_s3(a->location) && !a->secrets.secret_key)
-		return cli_fail(cli, HV_USAGE, "--secret-key-file FILE, or neither of them",
-				"the password cannot be checked without the secret key");
-	rc = open_here(cli, a);
 	if (rc == HV_OK)
 		rc = check_hosts(cli, a);
 	if (rc == HV_OK)

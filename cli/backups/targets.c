@@ -71,7 +71,10 @@ enum hv_rc loss_of_target(struct cli *cli, struct loss *loss)
 	if (t && !t->n_jobs) /* else the command is refused */
 		loss_add(loss,
 			 "The cluster forgets the password of target %s. The backups in %s stay, "
-			 "but are of no use unless you have that password.",
+			 "but are of no use unless you have that password. If the target is added "
+			 "again, "
+			 "they count as another cluster's: retention never deletes them, and a "
+			 "restore with the former identity needs --off.",
 			 t->name, t->location);
 	return rc;
 }

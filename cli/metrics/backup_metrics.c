@@ -20,9 +20,19 @@ static void put_summary(struct exposition *e, const Hv__BackupSummary *s)
 	exposition_single(e, "backups_queued", s->queued, "VMs whose backup waits for its turn.");
 }
 
+static uint64_t jobs_without_date(const Hv__BackupJobsResponse *list)
+{
+	uint64_t count = 0;
+
+	for (size_t i = 0; list && i < list->n_jobs; i++)
+		count += !list->jobs[i]->next_wall_ms && *list->jobs[i]->problem;
+	return count;
+}
+
+/* The state tells which failures still count, but "overdue" hides "failed". */
 static bool has_failed(const Hv__VmBackupStatus *vm)
 {
-	for (size_t i = 0; i < vm->n_targets; i++)
+	for (size_t i = 0; strcmp(vm->state, "overdue") == 0 && i < vm->n_targets; i++)
 		if (strcmp(vm->targets[i]->last_result, "failed") == 0)
 			return true;
 	return strcmp(vm->state, "failed") == 0;
@@ -47,11 +57,13 @@ static uint64_t damaged_points(const Hv__VmBackupStatus *vm)
 /* clang-format on */
 
 void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
-			const Hv__BackupStatusResponse *list)
+			const Hv__BackupJobsResponse *jobs, const Hv__BackupStatusResponse *list)
 {
 	static const Hv__BackupSummary no_target = HV__BACKUP_SUMMARY__INIT;
 
 	put_summary(e, s ? s : &no_target);
+	exposition_single(e, "backup_jobs_without_date", jobs_without_date(jobs),
+			  "Backup jobs that do not run, because they have no next date.");
 #define X(metric, value, help)                                                                     \
 	exposition_begin(e, metric, help);                                                         \
 	for (size_t i = 0; list && i < list->n_vms; i++) {                                         \

@@ -19,7 +19,7 @@ void metrics_of_alerts(struct exposition *e, const Hv__AlertListResponse *list);
 void metrics_of_roll(struct exposition *e, const Hv__RollResponse *r);
 /* backup_metrics.c. Both may be NULL. */
 void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
-			const Hv__BackupStatusResponse *list);
+			const Hv__BackupJobsResponse *jobs, const Hv__BackupStatusResponse *list);
 /* storage_metrics.c. The usage may be NULL. */
 void metrics_of_usage(struct exposition *e, const Hv__Usage *u);
 void metrics_of_storages(struct exposition *e, const Hv__StorageListResponse *list,

@@ -22,7 +22,7 @@ struct answers {
 	enum client_result result; /* of the latest request */
 	Hv__ControlResponse *status, *quorum, *alerts;
 	bool complete; /* all that were asked for are there and current */
-	Hv__ControlResponse *storages, *roll, *backups;
+	Hv__ControlResponse *storages, *roll, *backups, *backup_jobs;
 	struct usage usage;
 };
 
@@ -34,6 +34,7 @@ static void answers_done(struct answers *a)
 	response_freep(&a->storages);
 	response_freep(&a->roll);
 	response_freep(&a->backups);
+	response_freep(&a->backup_jobs);
 	usage_done(&a->usage);
 }
 
@@ -53,13 +54,16 @@ static bool ask(struct cli *cli, struct answers *a, Hv__ControlRequest__BodyCase
 	       !(*ret)->stale;
 }
 
-static void ask_backups(struct cli *cli, struct answers *a)
+static bool ask_backups(struct cli *cli, struct answers *a)
 {
-	Hv__BackupStatusRequest query = HV__BACKUP_STATUS_REQUEST__INIT;
+	Hv__BackupStatusRequest vms = HV__BACKUP_STATUS_REQUEST__INIT;
+	Hv__BackupJobsRequest jobs = HV__BACKUP_JOBS_REQUEST__INIT;
 
-	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &query.base,
-				 &a->backups) != HV_OK)
-		hv__control_response__free_unpacked(steal_ptr(a->backups), NULL);
+	return cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, &jobs.base,
+				    &a->backup_jobs) == HV_OK &&
+	       cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &vms.base,
+				    &a->backups) == HV_OK &&
+	       !a->backups->stale;
 }
 
 static void put_expiry(struct exposition *e, const char *use, const struct pki_use *files,
@@ -112,7 +116,8 @@ static void put_metrics(FILE *file, const struct answers *a)
 	metrics_of_alerts(&e, a->alerts->alert_list);
 	if (a->roll)
 		metrics_of_roll(&e, a->roll->roll);
-	metrics_of_backups(&e, s->backups, a->backups ? a->backups->backup_status : NULL);
+	metrics_of_backups(&e, s->backups, a->backup_jobs ? a->backup_jobs->backup_jobs : NULL,
+			   a->backups ? a->backups->backup_status : NULL);
 	if (a->storages)
 		metrics_of_storages(&e, a->storages->storage_list, a->usage.figures);
 	metrics_of_usage(&e, a->usage.figures);
@@ -171,7 +176,7 @@ enum hv_rc cmd_metrics(struct cli *cli)
 	if (a.complete && a.status && a.status->status->level >= ROLL_LEVEL)
 		a.complete = ask(cli, &a, HV__CONTROL_REQUEST__BODY_ROLL, &a.roll);
 	if (a.complete && a.status && a.status->status->backups)
-		ask_backups(cli, &a);
+		a.complete = ask_backups(cli, &a);
 	if (a.complete && a.status && a.status->status->level >= STORAGE_LEVEL) {
 		if (cli_storages(cli, NULL, true, &a.storages) != HV_OK)
 			hv__control_response__free_unpacked(steal_ptr(a.storages), NULL);

@@ -106,10 +106,59 @@ static void warn_of_unshared_disk(struct cli *cli, const char *path)
 				 h->node, path, cli->args[0]);
 }
 
+/* NULL: clusterd has not told. */
+static Hv__ControlResponse *ask_quietly(struct cli *cli, int body, ProtobufCMessage *query)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+
+	return cli_ask_list_quietly(cli, body, query, &response) == HV_OK ? steal_ptr(response)
+									  : NULL;
+}
+
+static Hv__ControlResponse *ask_disks(struct cli *cli)
+{
+	Hv__DeviceListRequest query = HV__DEVICE_LIST_REQUEST__INIT;
+
+	query.vm = (char *)cli->args[0];
+	return ask_quietly(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &query.base);
+}
+
+static bool has_disk(const Hv__DiskListResponse *list, const char *target)
+{
+	for (size_t i = 0; i < list->n_disks; i++)
+		if (strcmp(list->disks[i]->target, target) == 0)
+			return true;
+	return false;
+}
+
+/* The attribute backup_skip outlives a removed disk, and the next disk gets the same name. */
+static void warn_of_skipped_disk(struct cli *cli, const Hv__DiskListResponse *before)
+{
+	_cleanup_response_ Hv__ControlResponse *after = ask_disks(cli), *shown = NULL;
+	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+	_cleanup_free_ char *skip = NULL;
+
+	query.name = (char *)cli->args[0];
+	shown = ask_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base);
+	for (size_t i = 0; after && shown && !skip && i < shown->vm_show->n_attributes; i++)
+		if (strcmp(shown->vm_show->attributes[i]->key, "backup_skip") == 0)
+			skip = hv_xstrdup(shown->vm_show->attributes[i]->value);
+	for (char *rest = skip, *disk; (disk = strsep(&rest, ","));)
+		if (has_disk(after->disk_list, disk) && !has_disk(before, disk))
+			cli_note(cli,
+				 "warning: backups leave out the new disk %s, because backup_skip "
+				 "names it; change that with 'hvcluster vm set %s backup_skip=...'",
+				 disk, cli->args[0]);
+}
+
 enum hv_rc cmd_device_add(struct cli *cli)
 {
+	_cleanup_response_ Hv__ControlResponse *before =
+	    strcmp(cli->command->group, "disk") == 0 ? ask_disks(cli) : NULL;
 	enum hv_rc rc = change_device(cli, NULL, cli->args[1]);
 
+	if (rc == HV_OK && before)
+		warn_of_skipped_disk(cli, before->disk_list);
 	for (size_t i = 2; rc == HV_OK && i < cli->n_args; i++)
 		if (strncmp(cli->args[i], "file=", strlen("file=")) == 0)
 			warn_of_unshared_disk(cli, cli->args[i] + strlen("file="));

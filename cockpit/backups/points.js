@@ -51,13 +51,19 @@ function forget(point) {
     });
 }
 
-/** @param {Point} point @param {boolean} gone the cluster does not have its VM */
-function pointMenu(point, gone) {
-    const { id, uuid, target, damaged, foreign } = point;
+/** The VM may have moved to another cluster since the point. @param {Point} point @param {Point[]} points */
+function mayRunElsewhere(point, points) {
+    const same = points.filter(({ uuid, target }) => uuid === point.uuid && target === point.target);
+    return point.foreign || same.reduce((newest, other) => (other.time_s > newest.time_s ? other : newest), point).foreign;
+}
+
+/** @param {Point} point @param {boolean} gone the cluster does not have its VM @param {Point[]} points */
+function pointMenu(point, gone, points) {
+    const { id, uuid, target, damaged } = point;
     const initial = { VM: uuid, POINT: id, "--target": target };
     const unpin = () => act(`Unpin point ${id}`, commandOf("backups unpin", point));
     return menu(`Actions for point ${id}`, [
-        !damaged && gone && actionItem(foreign ? restoreForeign : restoreFormer, undefined, initial),
+        !damaged && gone && actionItem(mayRunElsewhere(point, points) ? restoreForeign : restoreFormer, undefined, initial),
         !damaged && actionItem(restoreCopy, undefined, initial),
         !point.pin && may("backups pin") && { label: "Pin", run: () => pin(point) },
         point.pin && may("backups unpin") && { label: "Unpin", run: unpin },
@@ -95,7 +101,7 @@ export function pointsView({ vm, target, search }, isGone) {
         { title: "Point", cell: ({ id }) => h("strong", {}, id) },
         vm ? { title: "Target", cell: (point) => point.target } : { title: "VM", sort: (point) => point.vm, cell: (point) => point.vm },
         ...COLUMNS,
-        { title: "Actions", class: "actions", cell: (point) => pointMenu(point, isGone(point)) },
+        { title: "Actions", class: "actions", cell: (point) => pointMenu(point, isGone(point), answer.data?.points ?? []) },
     ];
     return loaded(answer, ({ points, more, unreadable }) => {
         const rows = points.filter((p) => matches(`${p.id} ${p.vm} ${p.uuid} ${p.job} ${p.pin}`, search))

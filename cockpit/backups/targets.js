@@ -11,7 +11,7 @@ import { may } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { toast } from "../lib/toasts.js";
 import { button, card, loaded, prose } from "../lib/widgets.js";
-import { targetList } from "./parts.js";
+import { targetList, targetNames } from "./parts.js";
 
 /** @typedef {import("./types.js").Target} Target */
 /** @typedef {import("../lib/dialog.js").Values} Values */
@@ -28,6 +28,11 @@ function newPassword() {
 /** @param {Values} values */
 function isS3({ location = "" }) {
     return location.trim().startsWith("s3:");
+}
+
+/** The command would change that target. @param {Values} values */
+function isTaken({ name = "" }) {
+    return targetNames().includes(name.trim());
 }
 
 /** @param {Values} values @param {string} made */
@@ -62,7 +67,7 @@ function addTarget() {
         title,
         label: "Add",
         body: (values) => [
-            textField("name", "Name", { required: true }),
+            textField("name", "Name", { required: true, help: isTaken(values) ? "The cluster has a target of this name." : undefined }),
             textField("location", "Location", { required: true, help }),
             isS3(values) && h("div.fields", { key: "s3" },
                 textField("keyId", "Access key", { required: true }),
@@ -74,7 +79,7 @@ function addTarget() {
                 textField("parallel", "Backups at a time", { type: "number", min: 1, placeholder: "2" }),
                 checkField("force", "Go on although some hosts cannot use the target"))),
         ],
-        ready: (values) => values.source === "own" || Boolean(values.stored),
+        ready: (values) => !isTaken(values) && (values.source === "own" || Boolean(values.stored)),
         async submit(values) {
             const { storage_warning: warning } = await submit(title, commandOf(values, made));
             if (warning) toast("warning", title, prose(warning));
@@ -86,7 +91,8 @@ function addTarget() {
 function removeTarget({ name, location }) {
     confirmAction({
         title: `Remove backup target ${name}`,
-        text: `The cluster forgets its password. The backups in ${location} stay, but are of no use unless you have that password.`,
+        text: `The cluster forgets its password. The backups in ${location} stay, but are of no use unless you have that password. `
+            + "If the target is added again, they count as another cluster's, and retention never deletes them.",
         label: "Remove",
         typed: name,
         command: { verb: "backups target remove", args: [name], options: { yes: true } },

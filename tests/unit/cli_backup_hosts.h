@@ -20,14 +20,15 @@ typedef void *host_fn(unsigned host, uint32_t kind, const Hv__BackupQuery *query
 static host_fn *hosts_answer;
 static Hv__Command *last_command; /* also a task, which the brain does not get */
 static const char *typed_input;
+static enum hv_rc files_checked; /* the answer to an ADD_CHECK */
 
 static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *request)
 {
 	_cleanup_message_ Hv__BackupQuery *query =
-	    request->kind == HV_QUERY_CAN_RUN
+	    request->kind < HV_QUERY_BACKUP_TARGET
 		? NULL
 		: message_unpack(&hv__backup_query__descriptor, request->body);
-	enum hv_rc rc = HV_OK;
+	enum hv_rc rc = request->kind == HV_QUERY_ADD_CHECK ? files_checked : HV_OK;
 	_cleanup_message_ ProtobufCMessage *body =
 	    query ? hosts_answer((unsigned)(node[4] - '0'), request->kind, query, &rc)
 		  : MESSAGE_NEW(can_run_answer);
@@ -48,7 +49,8 @@ static inline enum server_act answer_query(const Hv__QueryRequest *request,
 	static Hv__QueryResponse body = HV__QUERY_RESPONSE__INIT;
 	int ends[2];
 
-	if (request->kind != HV_QUERY_CAN_RUN && request->kind < HV_QUERY_BACKUP_TARGET) {
+	if (request->kind != HV_QUERY_CAN_RUN && request->kind != HV_QUERY_ADD_CHECK &&
+	    request->kind < HV_QUERY_BACKUP_TARGET) {
 		ret->rc = HV_FAILED; /* statistics and sizes, which views can do without */
 		return SERVER_ANSWER;
 	}
@@ -97,7 +99,8 @@ static inline enum server_act answer_with_hosts(const Hv__ControlRequest *reques
 static inline struct run *types(const char *words, enum hv_rc rc)
 {
 	_cleanup_free_ char *line = hv_xasprintf("hvcluster %s", words);
-	const struct server server = {.answer = answer_with_hosts, .in = typed_input};
+	const struct server server = {
+	    .answer = answer_with_hosts, .in = typed_input, .checks_files = true};
 	struct run *r = cli_run(&server, line);
 
 	cr_assert_eq(r->status, hv_rc_exit_status(rc), "%s: exit status %d\n%s%s", line, r->status,

@@ -129,7 +129,7 @@ static size_t serve(const uint8_t *frame, size_t size, uint8_t ret_answer[HV_IPC
 	cr_assert(request);
 	cr_assert_eq(request->version, HV_IPC_VERSION);
 	response.node = (char *)"host1";
-	if (is_check_of_files(request))
+	if (!script->checks_files && is_check_of_files(request))
 		response.rc = HV_NOT_FOUND;
 	act = response.rc ? SERVER_ANSWER : script->answer(request, ++run.requests, &response);
 	if (act == SERVER_DIE)

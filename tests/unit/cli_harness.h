@@ -40,10 +40,11 @@ typedef enum server_act (*server_fn)(const Hv__ControlRequest *request, unsigned
 struct server {
 	server_fn answer; /* NULL: nobody listens */
 	unsigned back_ms;
-	bool libqb;	/* as releases up to 0.2.0 (proto/client_qb.h) */
-	int refuse;	/* connections are refused: EMFILE, or with libqb any errno */
-	const char *in; /* the program's standard input; NULL: nothing */
-	unsigned uid;	/* not 0: the server runs as this user (tests must be run by root) */
+	bool libqb;	   /* as releases up to 0.2.0 (proto/client_qb.h) */
+	int refuse;	   /* connections are refused: EMFILE, or with libqb any errno */
+	const char *in;	   /* the program's standard input; NULL: nothing */
+	bool checks_files; /* `answer` also gets the queries ADD_CHECK and START_CHECK */
+	unsigned uid;	   /* not 0: the server runs as this user (tests must be run by root) */
 };
 
 /* For a server_fn: its answer comes with this descriptor, which is then closed. */

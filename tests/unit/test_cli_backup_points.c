@@ -23,6 +23,7 @@ static const struct {
     {"3a000005", "theirs", FOREIGN, "", false},
 };
 static enum hv_rc second_target; /* what it answers */
+static bool gone_has_moved;	 /* another cluster has made a later point of it */
 
 static const char *uuid_at(size_t i)
 {
@@ -88,6 +89,10 @@ static void *read_target(unsigned host, uint32_t kind, const Hv__BackupQuery *qu
 	for (size_t i = 0; nas && i < ARRAY_SIZE(stored); i++)
 		if (is_meant(i, query))
 			MESSAGE_APPEND(list, points, point_at(i));
+	if (gone_has_moved && strcmp(query->vm, GONE) == 0) {
+		MESSAGE_APPEND(list, points, point_at(4));
+		message_set(&list->points[1]->uuid, GONE);
+	}
 	return list;
 }
 
@@ -271,4 +276,20 @@ Test(cli_backup_points, another_clusters_vm_needs_the_word_that_its_hosts_are_of
 	refused("vm restore theirs --force --off lab", HV_REFUSED, "may still run the VM");
 	types("vm restore theirs --off other", HV_OK);
 	assert_restore("theirs", false, false);
+}
+
+Test(cli_backup_points, an_own_point_needs_that_word_too_if_the_vm_has_moved_since)
+{
+	gone_has_moved = true;
+	refused("vm restore gone 2a", HV_REFUSED, "add --off other");
+	types("vm restore gone 2a --as copy", HV_OK);
+	types("vm restore gone 2a --off other", HV_OK);
+	assert_restore("gone", false, false);
+}
+
+Test(cli_backup_points, a_skipped_disk_that_another_vm_needs_is_not_taken_back)
+{
+	files_checked = HV_REFUSED;
+	refused("vm restore gone --force", HV_REFUSED, "not added: host1 says REFUSED");
+	types("vm restore gone --as copy", HV_OK);
 }

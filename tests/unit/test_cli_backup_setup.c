@@ -15,9 +15,9 @@ static bool interrupts, lacks_parent;
 
 static void *open_target(unsigned host, uint32_t kind, const Hv__BackupQuery *query, enum hv_rc *rc)
 {
-	const char *given = query->new_target
-				? query->new_target->password
-				: cluster_backup_target(served->c, query->target)->password;
+	const Hv__BackupTarget *t = query->new_target;
+	const char *given =
+	    *t->password ? t->password : cluster_backup_target(served->c, t->name)->password;
 	bool creates = !*password && query->create;
 	Hv__BackupTargetState *state;
 
@@ -139,6 +139,13 @@ Test(cli_backup_setup, an_interrupt_waits_for_the_password)
 	must_have(r->out, password);
 }
 
+Test(cli_backup_setup, with_json_the_error_stream_has_the_password_too)
+{
+	struct run *r = types("backups target add nas /srv/backup --json", HV_OK);
+
+	must_have(r->err, target("nas")->password);
+}
+
 Test(cli_backup_setup, a_password_is_read_as_people_save_it)
 {
 	static const char *const forms[] = {"open sesame", "open sesame\r\n\r\n",
@@ -177,7 +184,10 @@ Test(cli_backup_setup, s3_takes_both_secrets_from_the_input_and_a_new_key_later)
 	cr_assert_str_eq(target("cloud")->password, "sesame");
 	cr_assert_str_eq(target("cloud")->region, "eu-1");
 	fails[3] = HV_FAILED;
-	refused("backups target add cloud " BUCKET " --secret-key-file -", HV_FAILED, "host3 says");
+	typed_input = "mistyped\n";
+	refused("backups target add cloud " BUCKET " --secret-key-file -", HV_REFUSED,
+		"host3 says");
+	cr_assert_str_eq(target("cloud")->secret_key, "key2");
 }
 
 Test(cli_backup_setup, a_storage_gives_its_subfolder_and_warns_if_it_has_disks)
@@ -226,7 +236,11 @@ Test(cli_backup_setup, a_target_is_not_replaced_by_a_slip)
 {
 	types("backups target add nas /srv/backup", HV_OK);
 	refused("backups target add nas /srv/other", HV_EXISTS, "already, at /srv/backup");
-	refused("backups target add two /srv/backup", HV_EXISTS, "is target nas already");
+	typed_input = password;
+	refused("backups target add nas /srv/other --password-file -", HV_EXISTS, "--force");
+	types("backups target add nas /srv/other --password-file - --force", HV_OK);
+	cr_assert_str_eq(target("nas")->location, "/srv/other");
+	refused("backups target add two /srv/other", HV_EXISTS, "is target nas already");
 	must_have(types("backups target remove nas", HV_OK)->out, "its backups stay");
 	cr_assert_null(target("nas"));
 }
@@ -420,4 +434,61 @@ Test(cli_backup_setup, waiting_for_a_job_has_its_time_limit)
 	types("backups job add one web1 --schedule daily", HV_OK);
 	refused("backups job run one --wait --timeout 1", HV_TIMEOUT, "and goes on");
 	must_have(ask("backups status")->out, "read on host2");
+}
+
+static enum server_act refuse_backup_status(const Hv__ControlRequest *request, unsigned n,
+					    Hv__ControlResponse *ret)
+{
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_BACKUP_STATUS)
+		return answer_with_hosts(request, n, ret);
+	ret->rc = HV_FAILED;
+	return SERVER_ANSWER;
+}
+
+Test(cli_backup_setup, metrics_count_jobs_without_a_date_and_are_whole_or_absent)
+{
+	Hv__BackupDue due = HV__BACKUP_DUE__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	types("backups target add nas /srv/backup", HV_OK);
+	types("backups job add one web1 --schedule daily", HV_OK);
+	must_have(types("metrics", HV_OK)->out, "backup_jobs_without_date{cluster=\"lab\"} 0\n");
+	due.job = S("one");
+	due.schedule = S("daily");
+	due.after_s = cluster_backup_job(served->c, "one")->after_s;
+	due.problem = S("never");
+	due.time_zone = cluster_backup_job(served->c, "one")->time_zone;
+	ev.body_case = HV__EVENT__BODY_BACKUP_DUE;
+	ev.backup_due = &due;
+	step(served, &ev, 1);
+	must_have(types("metrics", HV_OK)->out, "backup_jobs_without_date{cluster=\"lab\"} 1\n");
+	must_lack(runs(refuse_backup_status, "hvcluster metrics", 0)->out, "backup_vms");
+}
+
+/* The task ends at once, and has added vdb. */
+static enum server_act add_vdb(const Hv__ControlRequest *request, unsigned n,
+			       Hv__ControlResponse *ret)
+{
+	static Hv__DiskListResponse list = HV__DISK_LIST_RESPONSE__INIT;
+	static Hv__DiskInfo vdb = HV__DISK_INFO__INIT, *disks[] = {&vdb};
+
+	if (request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND) {
+		list.n_disks = 1;
+		return accept_op(ret, 0);
+	}
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_DISK_LIST)
+		return answer_with_hosts(request, n, ret);
+	vdb.target = S("vdb");
+	list.disks = disks;
+	ret->body_case = HV__CONTROL_RESPONSE__BODY_DISK_LIST;
+	ret->disk_list = &list;
+	return SERVER_ANSWER;
+}
+
+Test(cli_backup_setup, a_new_disk_with_a_skipped_name_is_warned_of)
+{
+	vm_set(served, "web1", "backup_skip", "vdc,vdb");
+	must_have(runs(add_vdb, "hvcluster disk add web1 1G", 0)->err,
+		  "leave out the new disk vdb");
+	must_lack(runs(add_vdb, "hvcluster disk add web1 1G", 0)->err, "leave out");
 }

@@ -45,6 +45,6 @@ export const restoreFormer = {
 /** @type {Action} */
 export const restoreForeign = {
     ...restoreFormer, danger: true,
-    text: `${restoreFormer.text} Another cluster has made this point. If one of its hosts still runs the VM, it runs twice.`,
+    text: `${restoreFormer.text} Another cluster has backed this VM up. If one of its hosts still runs the VM, it runs twice.`,
     fields: [{ arg: "--off", label: "Name of that cluster", required: true, help: "Its hosts are off, and stay off." }, ...FROM_POINT],
 };
