@@ -60,10 +60,9 @@ def test_the_majority_commits_again_within_ten_seconds(drill, half):
 
 
 # ./check tries one pair, ./check --all each.
-SOME = [pytest.param(pair, marks=pytest.mark.telling if pair == ("host1", "host2") else ()) for pair in PAIRS]
 
 
-@pytest.mark.parametrize("pair", SOME, ids=title)
+@pytest.mark.parametrize("pair", PAIRS, ids=title)
 def test_vms_of_the_lonely_host_run_elsewhere(drill, pair):
     """one-way loss between two of three hosts, each with a VM; the lonely one boots while it lasts; then it ends"""
     lab, cluster = drill.lab, drill.cluster
