@@ -80,7 +80,7 @@ static enum hv_rc wait_for_end(struct cli *cli, struct steady *s, Hv__ControlRes
 
 	for (;;) {
 		enum hv_rc rc = ask_job(cli, s, page, ret);
-		uint32_t left = rc == HV_OK ? (*ret)->running + (*ret)->waiting : 0;
+		uint32_t left = rc == HV_OK && *ret ? (*ret)->running + (*ret)->waiting : 0;
 
 		if (!left)
 			return rc;
@@ -153,8 +153,9 @@ static enum hv_rc follow(struct cli *cli, const Hv__ControlResponse *accepted)
 		s.deadline_ms = began + (uint64_t)cli->options.timeout_s * 1000;
 	rc = wait_for_end(cli, &s, &page, &job);
 	steady_end(&s);
-	if (rc == HV_OK)
-		rc = check_results(cli, job);
+	if (rc != HV_OK || !job)
+		return rc;
+	rc = check_results(cli, job);
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json)

@@ -144,18 +144,23 @@ enum hv_rc cmd_backups_list(struct cli *cli)
 
 /* ---- verify, pin, forget */
 
-/* Names the VM as the cluster knows it, or else as `point` does. */
-static enum hv_rc send_upkeep(struct cli *cli, Hv__BackupUpkeep *body, const Hv__VmInfo *vm,
-			      const Hv__BackupPoint *point, const char *done)
+/* Names the point's VM as the cluster knows it, or else by its UUID. */
+static void name_vm(Hv__BackupUpkeep *body, const struct lookup *l, const Hv__BackupPoint *point)
 {
-	Hv__Command command = HV__COMMAND__INIT;
-	_cleanup_free_ char *subject = NULL;
+	const Hv__VmInfo *vm = lookup_vm(l, point->uuid);
 
 	body->name = vm ? vm->name : hv_name_valid(point->vm) ? point->vm : point->uuid;
 	if (!vm)
 		body->uuid = point->uuid;
-	subject = *body->point ? hv_xasprintf("point %s of vm %s", body->point, body->name)
-			       : hv_xasprintf("backups of vm %s", body->name);
+}
+
+static enum hv_rc send_upkeep(struct cli *cli, Hv__BackupUpkeep *body, const char *done)
+{
+	_cleanup_free_ char *subject =
+	    *body->point ? hv_xasprintf("point %s of vm %s", body->point, body->name)
+			 : hv_xasprintf("backups of vm %s", body->name);
+	Hv__Command command = HV__COMMAND__INIT;
+
 	command.body_case = HV__COMMAND__BODY_BACKUP_UPKEEP;
 	command.backup_upkeep = body;
 	return vm_command(cli, &command, subject, done);
@@ -184,7 +189,7 @@ enum hv_rc cmd_backups_verify(struct cli *cli)
 	Hv__BackupUpkeep body = HV__BACKUP_UPKEEP__INIT;
 	const Hv__BackupTargetInfo *target = NULL;
 	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
-	const Hv__BackupPoint *point;
+	const Hv__VmInfo *vm;
 
 	if (rc == HV_OK)
 		rc = lookup_target(cli, &l, &target);
@@ -194,15 +199,18 @@ enum hv_rc cmd_backups_verify(struct cli *cli)
 		return rc;
 	body.verb = HV__BACKUP_WORK__VERB__VERIFY;
 	body.target = target->name;
-	if (lookup_vm(&l, cli->args[0]))
-		return send_upkeep(cli, &body, lookup_vm(&l, cli->args[0]), NULL, "verified");
+	vm = lookup_vm(&l, cli->args[0]);
+	if (vm) {
+		body.name = vm->name;
+		return send_upkeep(cli, &body, "verified");
+	}
 	rc = lookup_points(cli, cli->args[0], &l);
 	if (rc == HV_OK)
 		rc = need_one_vm(cli, &l);
 	if (rc != HV_OK)
 		return rc;
-	point = l.points[0].point;
-	return send_upkeep(cli, &body, lookup_vm(&l, point->uuid), point, "verified");
+	name_vm(&body, &l, l.points[0].point);
+	return send_upkeep(cli, &body, "verified");
 }
 
 static enum hv_rc change_point(struct cli *cli, Hv__BackupWork__Verb verb, const char *note,
@@ -226,7 +234,8 @@ static enum hv_rc change_point(struct cli *cli, Hv__BackupWork__Verb verb, const
 	body.target = (char *)f->target;
 	body.point = f->point->id;
 	body.note = (char *)note;
-	return send_upkeep(cli, &body, lookup_vm(&l, f->point->uuid), f->point, done);
+	name_vm(&body, &l, f->point);
+	return send_upkeep(cli, &body, done);
 }
 
 enum hv_rc cmd_backups_pin(struct cli *cli)

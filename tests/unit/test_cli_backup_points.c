@@ -79,9 +79,9 @@ static void *read_target(unsigned host, uint32_t kind, const Hv__BackupQuery *qu
 
 	if (kind == HV_QUERY_BACKUP_TARGET)
 		return MESSAGE_NEW(backup_target_state);
-	for (size_t i = ARRAY_SIZE(stored); kind == HV_QUERY_BACKUP_PLAN && i-- > 0;)
-		if (is_meant(i, query) && !stored[i].damaged)
-			return plan_of(i, query->spec);
+	for (size_t n = ARRAY_SIZE(stored); kind == HV_QUERY_BACKUP_PLAN && n; n--)
+		if (is_meant(n - 1, query) && !stored[n - 1].damaged)
+			return plan_of(n - 1, query->spec);
 	*rc = kind == HV_QUERY_BACKUP_PLAN ? HV_NOT_FOUND : nas ? HV_OK : second_target;
 	if (*rc != HV_OK)
 		return NULL;
