@@ -45,7 +45,7 @@ static size_t find_run(struct pass *p, const struct segment *s, size_t first, st
 static size_t restore_run(struct pass *p, size_t link, const struct segment *s, size_t first)
 {
 	struct blob run[SEGMENT_CHUNKS];
-	struct id pack, found;
+	struct id pack, found = {0};
 	size_t count = find_run(p, s, first, run, &pack);
 	size_t len = count ? run[count - 1].offset + run[count - 1].length - run->offset : 0, i = 0;
 	_cleanup_bytes_ struct bytes boxes = {0};

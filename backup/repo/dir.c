@@ -77,17 +77,20 @@ bool node_subtree(const json_t *node, struct id *ret)
 struct bytes node_read(struct repo *r, const json_t *node)
 {
 	const json_t *content = json_object_get(node, "content");
-	struct bytes all = {json_is_array(content) ? hv_xcalloc(1, 1) : NULL, 0};
+	struct bytes all = {0};
 
-	for (size_t i = 0; all.data && i < json_array_size(content); i++) {
+	if (!json_is_array(content))
+		return all;
+	all.data = hv_xcalloc(1, 1);
+	for (size_t i = 0; i < json_array_size(content); i++) {
 		_cleanup_bytes_ struct bytes part = {0};
 		struct id id;
 
 		if (id_parse(json_string_value(json_array_get(content, i)), &id))
 			part = blob_read(r, &id, false);
 		if (!part.data || all.len + part.len > REPO_FILE_MAX) {
-			bytes_done(&all);
-			break;
+			free(all.data);
+			return (struct bytes){0};
 		}
 		all.data = hv_xrealloc(all.data, all.len + part.len + 1, 1);
 		memcpy(all.data + all.len, part.data, part.len);

@@ -25,6 +25,7 @@ static uint32_t *slot_of(struct index *x, const uint8_t *key, bool tree)
 /* Makes `b` the copy of its blob that is found. */
 static void prefer(struct index *x, const struct blob *b)
 {
+	hv_assert(b);
 	*slot_of(x, b->key, b->tree) = (uint32_t)(b - x->blobs) + 1;
 }
 
@@ -66,6 +67,7 @@ static void add_blob(struct index *x, uint32_t pack, const struct entry *e)
 			grow_table(x);
 		b = &x->blobs[x->n_blobs++];
 	}
+	hv_assert(b);
 	*b = (struct blob){.pack = pack,
 			   .offset = e->offset,
 			   .length = e->length & BLOB_MAX,

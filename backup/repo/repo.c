@@ -246,7 +246,7 @@ static enum hv_rc find_key(struct repo *r, json_t **ret_config)
 	_cleanup_free_ struct repo_file *files = repo_list(r, "keys", &count);
 
 	for (size_t i = 0; i < 2 * count; i++) {
-		enum hv_rc rc = open_key(r, &files[i % count].id, &r->keys);
+		enum hv_rc rc = open_key(r, &files[i < count ? i : i - count].id, &r->keys);
 
 		refused += rc == HV_NOT_PERMITTED;
 		if (rc == HV_OK && i < count)

@@ -88,7 +88,8 @@ struct repo *open_repo(struct store *s, const char *uuid, bool create)
 {
 	if (!hv_uuid_valid(uuid))
 		fail(HV_PROTOCOL, "the VM's UUID is malformed");
-	return in_use = repo_need(s, uuid, create);
+	in_use = repo_need(s, uuid, create);
+	return in_use;
 }
 
 static Hv__BackupTargetState *check_target(const Hv__BackupRun *run)

@@ -28,7 +28,7 @@ QUICK_MARKER = {"format": 1, "key": {
     "salt": "AeP0mZLPVxkQNU7ane8kwfY0EgDb+K++x6dM+jYyGLxC6lU+CdvJeqgWjQWIu0prO3fHVDmj8gdKHmp+Bd2FJQ==",
     "data": "DQcFn4rtZCJiid4AHlRWTNC/fz0VtOB6HHv0fvl3Et0PQqk4P4qb0yTWO/JlE9KYZt6ZUZhWbnua2IpCbcrF/UJKSMHutqO6aU7wxLeyHlruMm+0owBBLk36"
             "int7PRZRCl3kTnM8DIHyeJ8WDFPOkU7eXNH4hqjtphLw7Pme6fPYgcNumEfENDqDbhwKiCNh/R1uBQp8eraEBm1+R8z8eg=="}}
-LAST_ONE = {"job": "nightly", "keep": {"last": 1}}
+LAST_ONE: Message = {"job": "nightly", "keep": {"last": 1}}
 
 
 def noise(seed: int, chunks: int) -> bytes:

@@ -18,6 +18,7 @@ UUID = "0b0e5c1a-7d52-4f0e-9c55-3a1f6f1d2b01"
 PASSWORD = "correct horse"
 VERBS = ["READ", "COMMIT", "VERIFY", "FORGET", "PIN"]
 RESULTS = {int(number): name for number, name in re.findall(r"X\((\d+), (\w+),", (PROTO / "rc.h").read_text())}
+EMPTY: Message = {"string": "", "bytes": b""}
 # For each message its fields: name -> (number, type, repeated).
 FIELDS = {
     body.split()[0]: {name: (int(number), kind, bool(repeated))
@@ -51,7 +52,7 @@ def pack(kind: str, message: Message) -> bytes:
 
 def unpack(kind: str, packed: bytes) -> Message:
     names = {number: name for name, (number, _, _) in FIELDS[kind].items()}
-    message: Message = {name: [] if repeated else None if inner in FIELDS else {"string": "", "bytes": b""}.get(inner, 0)
+    message: Message = {name: [] if repeated else None if inner in FIELDS else EMPTY.get(inner, 0)
                         for name, (_, inner, repeated) in FIELDS[kind].items()}
     stream = io.BytesIO(packed)
     while stream.tell() < len(packed):
@@ -131,7 +132,7 @@ class Vm:
 
     def restore(self, point: str = "") -> dict[str, Path]:
         """Restores a copy, and returns its images by target."""
-        plan = {**self.plan(point)["plan"], "state_dir": str(self.folder)}
+        plan: Message = {**self.plan(point)["plan"], "state_dir": str(self.folder)}
         self.call("restore", "BackupResult", {}, plan=plan)
         return {path.stem: path for path in Path(plan["files"]["folder"]).glob("*.qcow2")}
 
