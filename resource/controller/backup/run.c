@@ -208,7 +208,7 @@ static bool is_id(const char *text)
 
 static bool result_valid(const struct backup_run *run, const Hv__BackupResult *r)
 {
-	if (!r || r->newest_good_s > BACKUP_LATEST_S)
+	if (r->newest_good_s > BACKUP_LATEST_S)
 		return false;
 	if (run->verb == VERB(READ))
 		return r->draft && is_id(r->draft->tree) && hv_name_valid(r->draft->consistency);
@@ -333,7 +333,7 @@ void backup_step_result(struct cluster *c, struct operation *op, const Hv__OpRes
 	const char *text = *res->text ? res->text : hv_rc_text(res->rc);
 	bool reads = run->verb == VERB(READ);
 	bool found_damage = run->verb == VERB(VERIFY) && r && r->damaged_points;
-	bool good = (res->rc == HV_OK || found_damage) && result_valid(run, r);
+	bool good = r && (res->rc == HV_OK || found_damage) && result_valid(run, r);
 
 	op_end(c, op, res->rc, res->text);
 	run->step_op = 0;
