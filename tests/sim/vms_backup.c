@@ -49,7 +49,7 @@ static enum hv_rc outcome(struct sim *s, struct host *h, int k, const struct wri
 	bool reads = wr->verb == HV__BACKUP_WORK__VERB__READ;
 
 	/* A cancel may come too late. */
-	if (wr->cancelled && prng_chance(chance(s), 700))
+	if (wr->cancelled && prng_chance(chance(s), 500))
 		return HV_CANCELLED;
 	if (reads && wr->live && vms_dom(s, h->id, k)->state == DOM_ABSENT)
 		return HV_TRY_AGAIN;
@@ -143,7 +143,7 @@ void vms_backup_cancel(struct sim *s, const struct host *h, hv_op_id op)
 		if (wr->op != op || wr->cancelled || !works(s, h, wr))
 			continue;
 		wr->cancelled = true;
-		end_in(s, h->id, k, prng_range(chance(s), MS, 1500 * MS));
+		end_in(s, h->id, k, prng_range(chance(s), MS, 3 * SEC));
 	}
 }
 
@@ -231,6 +231,24 @@ static void ask_cancel(struct sim *s, struct host *h, const struct backup_run *r
 	ASK(s, h, OP_CANCEL, op_cancel, cancel);
 }
 
+/* The bad moment for B2. True: a stopped VM is being read, and is told to start. */
+static bool ask_start(struct sim *s, struct host *h)
+{
+	const struct backups *b = cluster_backups(h->proc.mind->c);
+	Hv__VmStart start = HV__VM_START__INIT;
+
+	for (size_t i = 0; i < b->n_runs; i++) {
+		const struct backup_run *run = &b->runs[i];
+
+		if (!run->step_op || run->verb != HV__BACKUP_WORK__VERB__READ || run->live)
+			continue;
+		start.name = run->name;
+		ASK(s, h, VM_START, vm_start, start);
+		return true;
+	}
+	return false;
+}
+
 void vms_backup_ask(struct sim *s)
 {
 	struct host *h = vms_of(s)->backups ? admin_host(s) : NULL;
@@ -244,7 +262,7 @@ void vms_backup_ask(struct sim *s)
 	Hv__BackupUpkeep upkeep = HV__BACKUP_UPKEEP__INIT;
 	Hv__VmBackup backup = HV__VM_BACKUP__INIT;
 
-	if (!h || !happens(s, 400, "backup command"))
+	if (!h || !happens(s, 400, "backup command") || (what % 2 && ask_start(s, h)))
 		return;
 	backup.name = upkeep.name = vms_of(s)->name[k];
 	backup.target = upkeep.target = target_remove.name = target;
