@@ -2,9 +2,10 @@
 # One makefile. Libraries for linking only, whose link lines are the architecture: see ARCHITECTURE.md.
 # A module is a line in its library's _SOURCES, a unit test one in UNIT_TESTS.
 ACLOCAL_AMFLAGS = -I build-aux
+# On Debian 13 libcurl has "-isystem FOLDER", which sorting would tear apart.
 DEPENDENCY_CFLAGS = $(sort $(PROTOBUF_C_CFLAGS) $(NETTLE_CFLAGS) $(QB_CFLAGS) $(COROSYNC_CFLAGS) $(SQLITE_CFLAGS) $(ZLIB_CFLAGS) \
 	$(LIBVIRT_CFLAGS) $(LIBXML_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(SYSTEMD_CFLAGS) $(LIBARCHIVE_CFLAGS) $(CRITERION_CFLAGS) \
-	$(GCRYPT_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS) $(CURL_CFLAGS))
+	$(GCRYPT_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS)) $(CURL_CFLAGS)
 AM_CFLAGS = $(HV_CFLAGS) $(DEPENDENCY_CFLAGS)
 AM_LDFLAGS = $(HV_LDFLAGS) -Wl,--as-needed
 # $(builddir) first: the generated protobuf headers.
