@@ -34,7 +34,7 @@ static void read_vm(const struct vm *vm, struct kept_list *ret)
 /* An XML need not name its NVRAM: libvirt names it after the VM then. */
 static bool names_a_disk_of(const struct kept_list *mine, const struct vm *vm)
 {
-	for (const struct kept *k = mine->at; k < mine->at + mine->count; k++)
+	for (const struct kept *k = mine->at; k && k < mine->at + mine->count; k++)
 		if ((k->kind != KEPT_BOOT_FILE && has_word(vm, k->word)) ||
 		    (k->kind == KEPT_NVRAM && strstr(k->name, vm->name)))
 			return true;
