@@ -207,7 +207,7 @@ static struct bytes read_copy(struct repo *r, const struct id *id, const struct 
 {
 	_cleanup_bytes_ struct bytes box = pack_get(r, pack, b->offset, b->length);
 	struct bytes plain = {0};
-	struct id found;
+	struct id found = {0};
 
 	if (box.len == b->length)
 		plain = blob_open(r, b, box.data, &found);
