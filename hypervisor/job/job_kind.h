@@ -68,7 +68,7 @@ enum job_trait {
 	X(BACKUP_READ, 900, "backup-read", backup_step, backup_release, 604800000, \
 	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_OF_BACKUP | JOB_GIVES_WAY, JOB_SEES(ABSENT) | JOB_SEES(RUNNING) | JOB_SEES(PAUSED)) \
 	X(BACKUP_KEEP, 901, "backup-keep", backup_step, backup_release, 604800000, \
-	  JOB_NEEDS_NAME | JOB_OF_BACKUP, 0) \
+	  JOB_NEEDS_NAME | JOB_OF_BACKUP, JOB_SEES(ABSENT) | JOB_SEES(RUNNING) | JOB_SEES(PAUSED)) \
 	X(RESET, 100, "reset", reset_step, reset_release, 60000, \
 	  JOB_BOOTS_GUEST, JOB_SEES(RUNNING)) \
 	X(REBOOT, 101, "reboot", reboot_step, reset_release, 180000, \
