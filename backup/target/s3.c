@@ -40,7 +40,7 @@ static enum hv_rc check_name(const char *name, char **ret_why)
 	return HV_BAD_INPUT;
 }
 
-/* One parameter of a query, with the '&' that goes before it. Empty for an empty value. */
+/* A query's parameter, with the '&' that goes before it. Empty for an empty value. */
 static char *parameter(const char *name, const char *value)
 {
 	char *escaped = curl_easy_escape(NULL, value, 0);

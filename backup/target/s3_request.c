@@ -36,7 +36,7 @@ struct s3_server {
 	size_t idle_count;
 };
 
-/* One try of a request. */
+/* A single attempt at a request. */
 struct transfer {
 	CURL *curl;
 	const struct s3_request *request;

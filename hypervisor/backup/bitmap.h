@@ -22,7 +22,7 @@ bool bitmap_is_sound(const json_t *bitmap);
 void bitmaps_remove_others(virDomainPtr d, const json_t *node, const char *prefix,
 			   const char *keep);
 
-/* What qemu-img says of a qcow2 image's bitmaps, with their flags. NULL: it has none. */
+/* A qcow2 image's bitmaps with their flags, as qemu-img lists them. NULL: it has none. */
 json_t *bitmaps_of_image(const char *path);
 /* For one of those, which may be NULL. */
 bool bitmap_was_closed(const json_t *bitmap);

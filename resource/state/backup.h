@@ -76,7 +76,7 @@ struct backups {
 
 enum backup_outcome { BACKUP_NOT_TRIED, BACKUP_OK, BACKUP_FAILED, BACKUP_CANCELLED };
 
-/* What is known of a VM's points on one target. */
+/* The record of a VM's points on one target. */
 struct backup_record {
 	char *target;
 	uint64_t good_s; /* the newest point that is not damaged */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What clusterd makes of backups in the state: views for clients, queries and jobs for hosts. */
+/* Backups in clusterd: views for clients, queries and jobs for hosts. */
 #include "tests/unit/backup_world.h"
 
 #include "clusterd/executor.h"

@@ -34,7 +34,7 @@ static inline struct backup_run *backup_run_get(struct cluster *c, const char *u
 }
 
 /* ---- run.c. A pointer to a run is valid until any run begins or ends. */
-/* There must be room for the run and its operation. */
+/* The caller has checked the room for the run and its operation. */
 struct backup_run *backup_run_begin(struct cluster *c, const char *uuid, const char *name,
 				    const char *target, uint32_t verb);
 void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text);

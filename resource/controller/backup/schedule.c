@@ -42,7 +42,7 @@ static const char *overdue_cause(const struct cluster *c, const struct backup_jo
 	return r && r->text ? r->text : "its backup was not finished";
 }
 
-/* One alert for the job: a target that is gone concerns all of its VMs. */
+/* The job gets a single alert: a target that is gone concerns all of its VMs. */
 static void tell_overdue(struct cluster *c, const struct backup_job *job)
 {
 	uint64_t bit = backup_job_bit(job);
