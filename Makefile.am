@@ -288,6 +288,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/admin_task.c \
 	resource/controller/task/create.c \
 	resource/controller/task/delete.c \
+	resource/controller/task/replace.c \
 	resource/controller/task/rename.c \
 	resource/controller/task/discard.c \
 	resource/controller/task/change.c \
@@ -554,6 +555,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/storage/usage_query.c \
 	hypervisor/task/files.c hypervisor/task/files.h \
 	hypervisor/task/firmware.c \
+	hypervisor/task/replace.c \
 	hypervisor/snapshot/snapshot_files.c \
 	hypervisor/snapshot/snapshot_inspect.c \
 	hypervisor/snapshot/merge_apparmor.c hypervisor/snapshot/merge_apparmor.h \
@@ -598,7 +600,7 @@ hypervisor_storage_probe_LDADD = libchild.a libpki.a libproto.a
 
 # vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-files
-hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c $(VM_FILES_PARTS) \
+hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c hypervisor/vm_files/replace.c $(VM_FILES_PARTS) \
 	hypervisor/running/qemu_proc.c hypervisor/vm_files/snapshot_lock.c hypervisor/vm_files/snapshot_make.c \
 	hypervisor/vm_files/snapshot_room.c hypervisor/vm_files/snapshot_survey.c hypervisor/vm_files/snapshots.h
 VM_FILES_PARTS = \
@@ -644,6 +646,7 @@ hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/read.c \
 	hypervisor/vm_backup/read_live.c \
 	hypervisor/vm_backup/read_stopped.c \
+	hypervisor/vm_backup/replace.c \
 	hypervisor/vm_backup/restore.c \
 	hypervisor/vm_backup/server.c \
 	hypervisor/vm_backup/vm_backup.h
@@ -744,6 +747,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/backup_readers.c clusterd/requests/backup_readers.h \
 	clusterd/requests/task_change.c \
+	clusterd/requests/task_replace.c \
 	clusterd/requests/task_snapshot.c \
 	clusterd/requests/task_host.c clusterd/requests/task_host.h \
 	clusterd/requests/site_warning.c clusterd/requests/site_warning.h \
@@ -1047,6 +1051,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_tangle \
 	tests/unit/test_brain_backup \
 	tests/unit/test_brain_backup_jobs \
+	tests/unit/test_brain_replace \
 	tests/unit/test_backup_dates \
 	tests/unit/test_view_backup \
 	tests/unit/test_brain_task \

@@ -129,6 +129,8 @@ enum option_id {
 	OPT_TARGET,
 	OPT_AS,
 	OPT_CLUSTER_OFF, /* vm restore --off */
+	OPT_REPLACE,
+	OPT_REPLACED_DISKS, /* vm restore --disk */
 	OPT_PASSWORD_FILE,
 	OPT_REGION,
 	OPT_KEY_ID,
@@ -163,7 +165,7 @@ struct options {
 	    *folder;
 	uint32_t vcpus, max_vcpus;
 	struct option_list disks, nets, ssh_keys;
-	bool uefi, trust, delete_disks;
+	bool uefi, trust, delete_disks, replace;
 	bool json, help, wait, stopped, force, stop_first, xml, yes, soft, follow;
 	bool execute, cancel, ignore, hold, local, unfence, all;
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,

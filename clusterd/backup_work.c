@@ -60,9 +60,8 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 
 Hv__BackupTarget *backup_work_source(const struct cluster *c, const struct vm *vm)
 {
-	_cleanup_task_data_ Hv__VmFiles *files = strcmp(vm->task->kind, task_restore.name) == 0
-						     ? task_data(vm, &hv__vm_files__descriptor)
-						     : NULL;
+	_cleanup_task_data_ Hv__VmFiles *files =
+	    task_at(vm, "backup-restore") ? task_data(vm, &hv__vm_files__descriptor) : NULL;
 	const struct backup_target *t =
 	    files && files->backup ? cluster_backup_target(c, files->backup->target) : NULL;
 

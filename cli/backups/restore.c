@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm restore: this host plans the VM from a point, and the rest is as for an import. */
+/*
+ * vm restore: this host plans the VM from a point, and the rest is as for an import.
+ * With --replace the plan is for the task "replace" of a VM that the cluster has.
+ */
 #include "cli/backups/lookup.h"
+#include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/vm/new_vm.h"
+#include "cli/vm/task.h"
 #include "cli/vm/write_check.h"
 
 #include <jansson.h>
@@ -10,8 +15,16 @@
 
 static enum hv_rc check_words(struct cli *cli)
 {
+	const struct options *o = &cli->options;
 	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
 
+	if (rc == HV_OK && o->replace && (o->name || o->off || (o->disks.count && o->nets.count)))
+		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore", "%s",
+				o->name || o->off ? "--replace goes with neither --as nor --off"
+						  : "--disk changes no network: leave out --net");
+	if (rc == HV_OK && !o->replace && (o->disks.count || o->stop_first))
+		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",
+				"--disk and --stop need --replace");
 	if (rc == HV_OK && cli->args[1])
 		rc = lookup_check_id(cli, cli->args[1]);
 	if (rc == HV_OK && cli->options.name)
@@ -30,12 +43,11 @@ static enum hv_rc check_unused(struct cli *cli, const struct lookup *l, const ch
 	if (cli->options.name)
 		return cli_fail(cli, HV_EXISTS, "another name after --as",
 				"there is a VM '%s' already", vm->name);
-	hint = hv_xasprintf("the same command with --as NAME, for a copy; or first 'hvcluster vm "
-			    "remove %s', which keeps its disks",
+	hint = hv_xasprintf("the same command with --as NAME, for a copy; or 'hvcluster vm restore "
+			    "%s --replace', which puts that VM back to a point of its own",
 			    vm->name);
-	return cli_fail(
-	    cli, HV_EXISTS, hint,
-	    "the cluster has VM %s with that name or UUID, and a restore replaces no VM", vm->name);
+	return cli_fail(cli, HV_EXISTS, hint, "the cluster has VM %s with that name or UUID",
+			vm->name);
 }
 
 /* The VM of that name in the cluster comes first: its points may have a former name. */
@@ -53,8 +65,10 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct lookup *l, const ch
 	request.vm = vm ? vm->uuid : (char *)cli->args[0];
 	request.point = (char *)(cli->args[1] ? cli->args[1] : "");
 	request.spec = spec;
+	request.disks = (char **)cli->options.disks.items;
+	request.n_disks = cli->options.disks.count;
 	rc = cli_query_one(cli, &query, ret);
-	if (rc == HV_NOT_FOUND && strcmp(request.vm, cli->args[0]) != 0) {
+	if (rc == HV_NOT_FOUND && !cli->options.replace && strcmp(request.vm, cli->args[0]) != 0) {
 		host_replies_done(ret);
 		request.vm = (char *)cli->args[0];
 		rc = cli_query_one(cli, &query, ret);
@@ -62,7 +76,8 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct lookup *l, const ch
 	if (rc != HV_OK)
 		return cli_query_report(cli, ret);
 	answer = ret->at[0].body;
-	if (!answer->point || !answer->plan || !answer->plan->files)
+	if (!answer->point || !answer->plan || !answer->plan->files ||
+	    (cli->options.replace && !answer->plan->files->replacement))
 		return cli_fail(cli, HV_PROTOCOL, "hvcluster upgrade",
 				"the host's answer has no plan in it");
 	return HV_OK;
@@ -145,6 +160,111 @@ static void tell_point(struct cli *cli, const Hv__BackupPlan *answer)
 			 clean);
 }
 
+/* ---- in place */
+
+static enum hv_rc ask_for_definition(struct cli *cli, const char *name, Hv__VmSpec *spec)
+{
+	_cleanup_response_ Hv__ControlResponse *shown = NULL;
+	const char *typed = cli->args[0];
+	enum hv_rc rc;
+
+	cli->args[0] = name; /* a UUID may have been typed */
+	rc = cli_ask_vm(cli, true, false, &shown);
+	cli->args[0] = typed;
+	if (rc == HV_OK)
+		message_set(&spec->source_xml, shown->vm_show->xml);
+	return rc;
+}
+
+/* The plan gets the VM's present name, and its new definition. */
+static enum hv_rc plan_in_place(struct cli *cli, struct host_replies *ret)
+{
+	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
+	_cleanup_lookup_ struct lookup l = {0};
+	const Hv__BackupTargetInfo *target = NULL;
+	const Hv__VmInfo *vm;
+	Hv__VmPlan *plan;
+	enum hv_rc rc = check_words(cli);
+
+	if (rc == HV_OK)
+		rc = lookup_target(cli, &l, &target);
+	if (rc == HV_OK)
+		rc = lookup_vms(cli, &l);
+	if (rc != HV_OK)
+		return rc;
+	vm = lookup_vm(&l, cli->args[0]);
+	if (!vm) {
+		cli_fail(cli, HV_NOT_FOUND, "the same command without --replace",
+			 "the cluster has no VM '%s' to replace", cli->args[0]);
+		return HV_NOT_FOUND;
+	}
+	for (size_t i = 0; i < cli->options.nets.count; i++)
+		MESSAGE_APPEND(spec, networks, hv_xstrdup(cli->options.nets.items[i]));
+	rc = new_vm_path(cli, cli->options.folder, &spec->parent_folder);
+	if (rc == HV_OK)
+		rc = ask_for_definition(cli, vm->name, spec);
+	if (rc == HV_OK)
+		rc = ask_for_plan(cli, &l, target->name, spec, ret);
+	if (rc != HV_OK)
+		return rc;
+	plan = ((Hv__BackupPlan *)ret->at[0].body)->plan;
+	message_set(&plan->name, vm->name);
+	message_set(&plan->xml, plan->files->replacement->xml);
+	return HV_OK;
+}
+
+enum hv_rc loss_of_replaced(struct cli *cli, struct loss *loss)
+{
+	_cleanup_replies_ struct host_replies planned = {0};
+	const Hv__BackupPlan *answer;
+	const Hv__Replacement *r;
+	char ago[FORMAT_LEN];
+	enum hv_rc rc;
+
+	if (!cli->options.replace || cli->options.dry_run)
+		return HV_OK;
+	rc = plan_in_place(cli, &planned);
+	if (rc != HV_OK)
+		return rc;
+	answer = planned.at[0].body;
+	r = answer->plan->files->replacement;
+	loss_add(loss, "%s %s go%s back to point %s (made %s).",
+		 cli->options.disks.count ? "The named disks of VM" : "VM", answer->plan->name,
+		 cli->options.disks.count ? "" : "es", answer->point->id,
+		 format_ago(ago, point_wall_ms(answer->point), format_now_ms()));
+	if (r->n_old_files)
+		loss_add(loss, "These files are deleted for good, with all changes since then:");
+	for (size_t i = 0; i < r->n_old_files; i++)
+		loss_add(loss, "  %s", r->old_files[i]);
+	if (*r->remarks)
+		loss_add(loss, "Besides, %s.", r->remarks);
+	return HV_OK;
+}
+
+static enum hv_rc send_replacement(struct cli *cli, const char *from, Hv__VmPlan *plan)
+{
+	_cleanup_free_ char *disks =
+	    names_joined((char *const *)cli->options.disks.items, cli->options.disks.count);
+	_cleanup_free_ char *summary = hv_xasprintf("restore %s%sfrom %s in %s", disks,
+						    *disks ? " " : "", from, plan->files->folder);
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__VmFiles *files = plan->files;
+	enum hv_rc rc = new_vm_check_hosts(cli, plan->xml, files);
+
+	if (rc != HV_OK)
+		return rc;
+	files->start = cli->options.start;
+	files->stop_first = cli->options.stop_first;
+	files->force = cli->options.force;
+	task.name = plan->name;
+	task.kind = (char *)"replace";
+	task.summary = summary;
+	return cli_task(cli, &task, &files->base,
+			files->start ? "restored and started" : "restored");
+}
+
+/* ---- the command */
+
 static enum hv_rc begin_task(struct cli *cli, const struct host_replies *planned)
 {
 	const struct new_vm vm = {"restore", "restored", .start = cli->options.start};
@@ -156,19 +276,19 @@ static enum hv_rc begin_task(struct cli *cli, const struct host_replies *planned
 
 	json_object_del(extra, "plan");
 	cli->json_extra = extra;
-	rc = new_vm_carry_out(cli, &vm, from, answer->plan, planned);
+	rc = cli->options.replace && !cli->options.dry_run
+		 ? send_replacement(cli, from, answer->plan)
+		 : new_vm_carry_out(cli, &vm, from, answer->plan, planned);
 	cli->json_extra = NULL;
 	return rc;
 }
 
-enum hv_rc cmd_vm_restore(struct cli *cli)
+static enum hv_rc plan_new_vm(struct cli *cli, struct host_replies *ret)
 {
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
-	_cleanup_replies_ struct host_replies planned = {0};
 	_cleanup_lookup_ struct lookup l = {0};
 	const char *copy = cli->options.name;
 	const Hv__BackupTargetInfo *target = NULL;
-	const Hv__BackupPlan *answer;
 	enum hv_rc rc = check_words(cli);
 
 	if (copy)
@@ -182,13 +302,17 @@ enum hv_rc cmd_vm_restore(struct cli *cli)
 	if (rc == HV_OK)
 		rc = new_vm_complete(cli, spec);
 	if (rc == HV_OK)
-		rc = ask_for_plan(cli, &l, target->name, spec, &planned);
+		rc = ask_for_plan(cli, &l, target->name, spec, ret);
+	return rc != HV_OK || copy ? rc : check_identity(cli, &l, target, ret->at[0].body);
+}
+
+enum hv_rc cmd_vm_restore(struct cli *cli)
+{
+	_cleanup_replies_ struct host_replies planned = {0};
+	enum hv_rc rc = (cli->options.replace ? plan_in_place : plan_new_vm)(cli, &planned);
+
 	if (rc != HV_OK)
 		return rc;
-	answer = planned.at[0].body;
-	rc = copy ? HV_OK : check_identity(cli, &l, target, answer);
-	if (rc != HV_OK)
-		return rc;
-	tell_point(cli, answer);
+	tell_point(cli, planned.at[0].body);
 	return begin_task(cli, &planned);
 }

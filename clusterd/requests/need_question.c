@@ -139,6 +139,35 @@ static void of_detached(const struct asking *a)
 		add_other(a->q, a->vm, k);
 }
 
+/* A disk or log that the VM has given up since the point may be another VM's own by now. */
+static void of_replace(const struct asking *a)
+{
+	_cleanup_message_ Hv__VmFiles *files = data_of(a->vm, &hv__vm_files__descriptor);
+	const char *xml = files && files->replacement ? files->replacement->xml : "";
+	_cleanup_kept_ struct kept_list after = {0};
+
+	a->q->vms_only = true;
+	kept_read(xml, strlen(xml), &after);
+	for (const struct kept *k = after.at; k < after.at + after.count; k++) {
+		if (!is_file(k) || k->local || kept_has_like(a->kept, k))
+			continue;
+		if (k->use != KEPT_READ_ONLY)
+			MESSAGE_APPEND(a->q, attached, file_of(a->vm, k));
+		else if (kept_is_device(k) && !*k->pool)
+			MESSAGE_APPEND(a->q, joined, hv_xstrdup(k->path));
+	}
+}
+
+static void of_replaced(const struct asking *a)
+{
+	_cleanup_message_ Hv__VmFiles *files = data_of(a->vm, &hv__vm_files__descriptor);
+	const Hv__Replacement *r = files ? files->replacement : NULL;
+
+	add_file(a->q, r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "");
+	for (const struct kept *k = a->kept->at; k < a->kept->at + a->kept->count; k++)
+		add_other(a->q, a->vm, k);
+}
+
 static void of_resize(const struct asking *a)
 {
 	_cleanup_message_ Hv__DiskResize *resize = data_of(a->vm, &hv__disk_resize__descriptor);
@@ -258,6 +287,8 @@ static const struct row {
     {"files-delete", of_delete, "leave out --delete-disks"},
     {"change-check", of_change, "leave this file as it is"},
     {"change-delete", of_detached, "keep the file, which is detached now"},
+    {"replace-check", of_replace, "restore only the disks, with --disk"},
+    {"files-drop", of_replaced, "keep the file"},
     {"resize-measure", of_resize, "leave the disk's size as it is"},
     {"snapshot-inspect", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-check", of_snapshot_task, KEEP_SNAPSHOTS},

@@ -212,8 +212,8 @@ enum job_step backup_restore_step(struct step *s)
 		work.target = s->task->backup_target;
 		plan.name = s->job->name;
 		plan.uuid = s->job->uuid;
-		plan.xml = (char *)s->xml;
 		plan.files = step_data(s, &hv__vm_files__descriptor);
+		plan.xml = plan.files->replacement ? plan.files->replacement->xml : (char *)s->xml;
 		run.work = &work;
 		run.plan = &plan;
 		s->state = start("restore", &run);

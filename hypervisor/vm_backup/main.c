@@ -172,7 +172,7 @@ int main(int argc, char **argv)
 	if (strcmp(verb, "list") == 0 && run->query)
 		finish(&list_points(open_target(run, false), run->query->vm)->base);
 	if (strcmp(verb, "plan") == 0 && run->query && run->query->spec)
-		finish(&restore_plan(run)->base);
+		finish(&(*run->query->spec->source_xml ? replace_plan : restore_plan)(run)->base);
 	if (strcmp(verb, "restore") != 0 || !run->plan || !run->plan->files ||
 	    !run->plan->files->backup)
 		fail(HV_PROTOCOL, "the request is not understood");

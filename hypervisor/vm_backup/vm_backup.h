@@ -68,4 +68,7 @@ Hv__BackupList *list_points(struct store *s, const char *vm);
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 void restore_files(const Hv__BackupRun *run);
 
+/* ---- replace.c. The new definition is in the plan's Replacement. */
+Hv__BackupPlan *replace_plan(const Hv__BackupRun *run);
+
 #endif

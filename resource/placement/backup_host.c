@@ -30,10 +30,10 @@ const struct vm *backup_restorer(const struct cluster *c, const char *target, co
 	for (size_t i = 0; i < c->tasks.count; i++) {
 		const struct vm *vm = c->tasks.items[i];
 		const struct content *data = vm->task->data;
+		bool restores = strcmp(vm->task->kind, "restore") == 0 ||
+				strcmp(vm->task->kind, "replace") == 0;
 		_cleanup_message_ Hv__VmFiles *files =
-		    data && strcmp(vm->task->kind, "restore") == 0
-			? hv__vm_files__unpack(NULL, data->len, data->data)
-			: NULL;
+		    data && restores ? hv__vm_files__unpack(NULL, data->len, data->data) : NULL;
 
 		if (files && files->backup && strcmp(files->backup->target, target) == 0 &&
 		    (!uuid || strcmp(files->backup->uuid, uuid) == 0))

@@ -69,6 +69,10 @@ static Hv__BackupPlan *plan_of(size_t i, const Hv__VmSpec *spec)
 	plan->files = MESSAGE_NEW(vm_files);
 	plan->files->folder = hv_xasprintf("%s/%s", spec->parent_folder, plan->name);
 	plan->files->keeps_identity = !*spec->name;
+	if (*spec->source_xml) {
+		plan->files->replacement = MESSAGE_NEW(replacement);
+		plan->files->replacement->xml = hv_xstrdup("<domain/>");
+	}
 	return answer;
 }
 
@@ -254,16 +258,26 @@ Test(cli_backup_points, a_copy_is_of_the_present_vm_unless_the_point_is_another_
 	assert_restore("mine", true, true);
 }
 
-Test(cli_backup_points, a_restore_replaces_no_vm)
+Test(cli_backup_points, without_replace_a_restore_replaces_no_vm)
 {
 	refused("vm restore web1", HV_EXISTS, "--as NAME");
-	refused("vm restore www", HV_EXISTS, "hvcluster vm remove web1");
+	refused("vm restore www", HV_EXISTS, "hvcluster vm restore web1 --replace");
 	refused("vm restore " FORMER, HV_EXISTS, "the cluster has VM web1");
 	refused("vm restore gone --as web1", HV_EXISTS, "there is a VM 'web1' already");
 	refused("vm restore gone --as a/b", HV_BAD_INPUT, "not the name of a VM");
 	refused("vm restore gone newest", HV_BAD_INPUT, "is not the id of a point");
 	refused("vm restore nothing", HV_NOT_FOUND, "host1 says NOT_FOUND");
 	refused("vm restore gone --dry-run", HV_OK, "the VM uses them as they are now: vdb");
+}
+
+Test(cli_backup_points, only_a_vm_of_the_cluster_is_replaced_and_only_by_its_own_point)
+{
+	refused("vm restore gone --replace", HV_NOT_FOUND, "without --replace");
+	refused("vm restore web1 0a --replace", HV_NOT_FOUND, "host1 says NOT_FOUND");
+	refused("vm restore web1 --replace --as copy", HV_USAGE, "neither --as");
+	refused("vm restore web1 --replace --disk vda --net br0", HV_USAGE, "leave out --net");
+	refused("vm restore web1 --as copy --disk vda", HV_USAGE, "need --replace");
+	refused("vm restore web1 --replace --dry-run", HV_OK, "point 1a000002 of VM www");
 }
 
 Test(cli_backup_points, another_clusters_vm_needs_the_word_that_its_hosts_are_off)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Backing a VM up, and restoring one from a point.
-import { FOLDER, FORCE, NETWORKS, START } from "./lifecycle.js";
+import { FOLDER, FORCE, NETWORKS, START, STOP_FIRST } from "./lifecycle.js";
 
 /** @typedef {import("./action.js").Action} Action */
 /** @typedef {import("./action.js").Field} Field */
@@ -8,15 +8,9 @@ import { FOLDER, FORCE, NETWORKS, START } from "./lifecycle.js";
 /** @type {Field} */
 const TARGET = { arg: "--target", label: "Target", type: "target" };
 /** @type {Field[]} */
-const FROM_POINT = [
-    { arg: "VM", label: "VM", type: "hidden" },
-    { arg: "POINT", label: "Point", type: "hidden" },
-    { ...TARGET, type: "hidden" },
-    { ...NETWORKS, placeholder: "As they were" },
-    FOLDER,
-    FORCE,
-    START,
-];
+const POINT = [{ arg: "VM", label: "VM", type: "hidden" }, { arg: "POINT", label: "Point", type: "hidden" }, { ...TARGET, type: "hidden" }];
+/** @type {Field[]} */
+const FROM_POINT = [...POINT, { ...NETWORKS, placeholder: "As they were" }, FOLDER, FORCE, START];
 
 /** @type {Action} */
 export const backUp = {
@@ -34,6 +28,21 @@ export const restoreCopy = {
     command: "vm restore", label: "Restore as a copy", submit: "Restore", dryRun: true,
     text: "The copy gets disks, a UUID and MAC addresses of its own. No other VM is changed.",
     fields: [{ arg: "--as", label: "New name", required: true }, ...FROM_POINT],
+};
+
+/** @type {Action} */
+export const restoreInPlace = {
+    command: "vm restore", options: { replace: true, yes: true }, label: "Restore in place", submit: "Replace", danger: true, dryRun: true,
+    text: "The VM goes back to this point. Its present disks are deleted once the point's are whole, and all later changes are lost. " +
+        "Disks that are not in the point are kept.",
+    fields: [
+        ...POINT,
+        { arg: "--disk", label: "Only these disks", placeholder: "The whole VM", separator: /[\s,]+/, help: "For example vdb." },
+        { ...FOLDER, placeholder: "Beside the present disks" },
+        FORCE,
+        STOP_FIRST,
+        { ...START, label: "Start the VM afterwards" },
+    ],
 };
 
 /** @type {Action} */

@@ -112,7 +112,7 @@ export const exportVm = {
 };
 
 /** @type {Field} */
-const STOP_FIRST = { arg: "--stop", label: "Shut down first if running", type: "checkbox" };
+export const STOP_FIRST = { arg: "--stop", label: "Shut down first if running", type: "checkbox" };
 
 /** @type {Action} */
 export const remove = {

@@ -18,6 +18,7 @@
 	X(clone) \
 	X(import) \
 	X(restore) \
+	X(replace) \
 	X(export) \
 	X(rename) \
 	X(delete) \
