@@ -410,9 +410,11 @@ noinst_LIBRARIES += libbackup.a
 libbackup_a_SOURCES = \
 	backup/basis.c backup/basis.h \
 	backup/disk.c backup/disk.h \
+	backup/disk_export.c \
 	backup/disk_restore.c \
 	backup/disk_store.c \
 	backup/nbd.c backup/nbd.h \
+	backup/nbd_server.c backup/nbd_server.h \
 	backup/point.c backup/point.h \
 	backup/prune.c \
 	backup/repo/crypto.c backup/repo/crypto.h \
@@ -640,9 +642,11 @@ hypervisor_vm_files_LDADD = libhvjobs.a libchild.a libdomainxml.a $(PROTO_LDADD)
 # vm-backup: hypervisord runs one to write, prune, verify or restore the backups of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-backup
 hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
+	hypervisor/vm_backup/contents.c \
 	hypervisor/vm_backup/keep.c \
 	hypervisor/vm_backup/list.c \
 	hypervisor/vm_backup/main.c \
+	hypervisor/vm_backup/point_server.c \
 	hypervisor/vm_backup/read.c \
 	hypervisor/vm_backup/read_live.c \
 	hypervisor/vm_backup/read_stopped.c \
@@ -1278,6 +1282,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_firmware \
 	tests/fuzz/fuzz_image \
 	tests/fuzz/fuzz_join \
+	tests/fuzz/fuzz_nbd_client \
 	tests/fuzz/fuzz_peer \
 	tests/fuzz/fuzz_query \
 	tests/fuzz/fuzz_repository \
@@ -1304,7 +1309,8 @@ SCENARIO_READER = \
 	tests/sim/scenario_steps.c
 tests_fuzz_fuzz_scenario_SOURCES = tests/fuzz/fuzz_scenario.c $(SCENARIO_READER)
 tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_run.h $(VM_FILES_PARTS)
-FUZZED_VM_BACKUP = hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
+FUZZED_VM_BACKUP = hypervisor/vm_backup/contents.c hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c \
+	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
 tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
 tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c

@@ -41,6 +41,13 @@ size_t chunk_length(const Hv__BasisDisk *d, uint64_t chunk)
 	return left < d->chunk_bytes ? (size_t)left : d->chunk_bytes;
 }
 
+struct id zero_chunk_id(const Hv__BasisDisk *d)
+{
+	_cleanup_free_ uint8_t *zeros = hv_xcalloc(d->chunk_bytes, 1);
+
+	return id_of(zeros, d->chunk_bytes);
+}
+
 static bool size_valid(const Hv__BasisDisk *d)
 {
 	return d->chunk_bytes >= CHUNK_MIN && d->chunk_bytes <= CHUNK_MAX && d->bytes <= DISK_MAX &&

@@ -88,8 +88,7 @@ static void restore_segments(void *user, size_t link)
 
 void disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to)
 {
-	_cleanup_free_ uint8_t *zeros = hv_xcalloc(d->chunk_bytes, 1);
-	struct pass p = {.repo = r, .disk = d, .to = to, .zeros = id_of(zeros, d->chunk_bytes)};
+	struct pass p = {.repo = r, .disk = d, .to = to, .zeros = zero_chunk_id(d)};
 
 	hv_assert(to->bytes >= d->bytes);
 	disk_work(restore_segments, &p);

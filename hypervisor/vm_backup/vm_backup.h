@@ -64,6 +64,25 @@ Hv__BackupResult *keep_points(const Hv__BackupRun *run);
 /* ---- list.c */
 Hv__BackupList *list_points(struct store *s, const char *vm);
 
+/* ---- contents.c. A point that is damaged ends the program. */
+struct contents {
+	struct repo *repo;
+	json_t *top, *manifest;
+};
+/* `lock`: takes a reader's lock. */
+struct contents open_point(struct store *s, const char *uuid, const char *id, bool lock);
+struct bytes point_file(const struct contents *c, const char *name);
+/* The disk's entry in the manifest; NULL: it is not in the point. */
+const json_t *stored_disk(const struct contents *c, const char *name);
+Hv__BasisDisk *point_disk(const struct contents *c, const char *name);
+
+/* ---- point_server.c */
+/*
+ * Serves each disk read-only by NBD, under its name, from threads of its own. Returns when the socket
+ * listens. A damaged chunk is EIO for the request that needs it. An idle server counts as activity.
+ */
+void point_serve(const struct contents *c, const char *socket_path);
+
 /* ---- restore.c */
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 void restore_files(const Hv__BackupRun *run);
