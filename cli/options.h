@@ -140,6 +140,8 @@ enum option_id {
 	OPT_TARGET_FORCE, /* backups target add --force */
 	OPT_SCHEDULE,
 	OPT_ALL_VMS,
+	OPT_COPY_TO,
+	OPT_TO_TARGET, /* backups copy --to */
 	OPT_KEEP_LAST,
 	OPT_KEEP_DAILY,
 	OPT_KEEP_WEEKLY,

@@ -63,6 +63,7 @@ enum query_flag {
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(900, BACKUP_TARGET, backup_target, BackupQuery, backup_query, BackupTargetState, backup_target_state, ADMIN, 60, 0) \
 	X(901, BACKUP_LIST, backup_list, BackupQuery, backup_query, BackupList, backup_list, VIEWER, 300, 0) \
+	X(1040, BACKUP_CONFIGURATION, backup_configuration, BackupQuery, backup_query, BackupConfiguration, backup_configuration, ADMIN, 300, 0) \
 	X(902, BACKUP_PLAN, backup_plan, BackupQuery, backup_query, BackupPlan, backup_plan, ADMIN, 600, 0) \
 	/* end of the table */
 /* clang-format on */

@@ -269,6 +269,12 @@ enum hv_rc query_backup_list(struct query *q, const Hv__BackupQuery *request, Hv
 	return ask(q, "list", request, &reply->base);
 }
 
+enum hv_rc query_backup_configuration(struct query *q, const Hv__BackupQuery *request,
+				      Hv__BackupConfiguration *reply)
+{
+	return ask(q, "configuration", request, &reply->base);
+}
+
 enum hv_rc query_backup_plan(struct query *q, const Hv__BackupQuery *request, Hv__BackupPlan *reply)
 {
 	return ask(q, "plan", request, &reply->base);

@@ -25,10 +25,15 @@ struct backup_target {
 	char *name, *location, *password, *region, *key_id, *secret_key, *cluster, *writer;
 	uint64_t bytes_per_s;
 	uint32_t parallel;
+	/* The cluster's configuration on this target: */
+	bool configuration_due, configuration_failed;
+	uint64_t configuration_s, configuration_tried_s;
+	char *configuration_problem;
 };
 
 struct backup_job {
 	char *name, *target, *schedule, *time_zone;
+	char *copy_to; /* NULL: no second target */
 	uint32_t slot; /* the number of its bit */
 	bool all;
 	uint32_t last, daily, weekly, monthly, yearly; /* as BackupKeep */
@@ -43,6 +48,7 @@ struct backup_job {
 struct backup_run {
 	char *uuid, *name; /* of the VM, which may be gone */
 	char *target;
+	char *source;	     /* of a copy, which `target` gets; NULL: the run is none */
 	char *job;	     /* "": asked for by hand */
 	uint32_t verb;	     /* of the present step: Hv__BackupWork__Verb */
 	hv_op_id op;	     /* clients wait for this operation */
@@ -70,8 +76,9 @@ struct backups {
 	struct backup_run *runs; /* oldest first */
 	size_t n_runs;
 	/* derived: */
-	struct set queue; /* VMs for which a job is due, longest first */
-	bool still;	  /* in a forecast: nothing is begun */
+	struct set queue;  /* VMs for which a job is due, longest first */
+	bool still;	   /* in a forecast: nothing is begun */
+	struct set copies; /* as `queue`, of VMs whose points wait to be copied */
 };
 
 enum backup_outcome { BACKUP_NOT_TRIED, BACKUP_OK, BACKUP_FAILED, BACKUP_CANCELLED };
@@ -86,6 +93,10 @@ struct backup_record {
 	uint64_t last_s; /* the end of the latest backup */
 	enum backup_outcome outcome;
 	char *text;
+	/* The same three, of the latest copy to this target: */
+	uint64_t copy_s;
+	enum backup_outcome copy_outcome;
+	char *copy_text;
 };
 
 /* The first four are sets of jobs: see backup_job_bit(). */
@@ -98,6 +109,8 @@ struct vm_backup {
 	char *skip;	  /* the attribute backup_skip; NULL: no disk */
 	struct backup_record *records;
 	size_t n_records;
+	/* As `due` to `due_us`, for the copies that follow the jobs' backups: */
+	uint64_t copy_due, copy_unmet, copy_overdue, copy_due_us;
 };
 
 const struct backups *cluster_backups(const struct cluster *c);
@@ -116,7 +129,10 @@ static inline uint64_t backup_job_bit(const struct backup_job *job)
 	return UINT64_C(1) << job->slot;
 }
 bool backup_job_covers(const struct backup_job *job, const struct vm *vm);
-/* The run's job, if that still exists and has the run's target. */
+bool backup_job_copies_to(const struct backup_job *job, const char *target);
+/* Is this the job's target, or the one that it copies to? */
+bool backup_job_uses(const struct backup_job *job, const char *target);
+/* The run's job, if that still exists and has the run's targets. */
 const struct backup_job *backup_job_of(const struct cluster *c, const struct backup_run *run);
 const char *backup_verb_name(uint32_t verb);
 const char *backup_outcome_name(enum backup_outcome outcome);
@@ -133,6 +149,7 @@ Hv__BackupJobAdd *backup_job_command(const struct cluster *c, const struct backu
 void backups_init(struct backups *b);
 void backups_done(struct backups *b);
 void vm_set_backup_due(struct cluster *c, struct vm *vm, uint64_t due);
+void vm_set_copy_due(struct cluster *c, struct vm *vm, uint64_t due);
 struct backup_record *backup_record_make(struct cluster *c, struct vm *vm, const char *target);
 /* Makes room for a zeroed item at place `at` of an array on the heap, and returns it. */
 void *backup_list_insert(void *array, size_t *count, size_t size, size_t at);

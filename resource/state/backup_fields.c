@@ -6,7 +6,8 @@
 
 const char *backup_verb_name(uint32_t verb)
 {
-	static const char *const words[] = {"read", "commit", "verify", "forget", "pin"};
+	static const char *const words[] = {"read", "commit", "verify", "forget",
+					    "pin",  "copy",   "test",	"configuration"};
 
 	return verb < ARRAY_SIZE(words) ? words[verb] : "?";
 }
@@ -33,6 +34,11 @@ static const struct field backup_target_fields[] = {
 	NAME(8, cluster),
 	NAME(9, writer),
 	UPTO(10, parallel, BACKUP_PARALLEL_MAX),
+	NUMBER(1040, configuration_due),
+	NUMBER(1041, configuration_failed),
+	NUMBER(1042, configuration_s),
+	NUMBER(1043, configuration_tried_s),
+	SENTENCE(1044, configuration_problem),
 };
 TABLE(backup_target, "a backup target is damaged");
 #undef OF
@@ -56,6 +62,7 @@ static const struct field backup_job_fields[] = {
 	UPTO(15, due_s, BACKUP_LATEST_S),
 	NUMBER(16, dateless),
 	SENTENCE(17, problem),
+	TEXT(1040, copy_to),
 };
 TABLE(backup_job, "a backup job is damaged");
 #undef OF
@@ -87,6 +94,7 @@ static const struct field backup_run_fields[] = {
 	NUMBER(23, read_bytes),
 	NUMBER(24, stored_bytes),
 	SENTENCE(25, remark),
+	TEXT(1040, source),
 };
 TABLE(backup_run, "a backup in progress is damaged");
 #undef OF
@@ -111,6 +119,9 @@ static const struct field backup_record_fields[] = {
 	NUMBER(7, last_s),
 	WORD(8, outcome, backup_outcome_name),
 	SENTENCE(9, text),
+	NUMBER(1040, copy_s),
+	WORD(1041, copy_outcome, backup_outcome_name),
+	SENTENCE(1042, copy_text),
 };
 TABLE(backup_record, "the record of a VM's backups is damaged");
 #undef OF
@@ -124,6 +135,10 @@ static const struct field vm_backup_fields[] = {
 	NUMBER(5, due_us),
 	TEXT(6, skip),
 	OWNED(7, records, backup_record, BACKUP_TARGETS_MAX),
+	NUMBER(1040, copy_due),
+	NUMBER(1041, copy_unmet),
+	NUMBER(1042, copy_overdue),
+	NUMBER(1043, copy_due_us),
 };
 TABLE(vm_backup, "the backups of a VM are damaged");
 #undef OF

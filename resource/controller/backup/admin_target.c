@@ -98,7 +98,12 @@ static void store(struct backup_target *t, const Hv__BackupTargetAdd *cmd, bool 
 	    .cluster = hv_xstrdup(m->cluster),
 	    .writer = hv_xstrdup(old.writer ? old.writer : m->writer),
 	    .bytes_per_s = m->bytes_per_s,
-	    .parallel = cmd->parallel ? cmd->parallel : PARALLEL_DEFAULT};
+	    .parallel = cmd->parallel ? cmd->parallel : PARALLEL_DEFAULT,
+	    .configuration_due = old.configuration_due,
+	    .configuration_failed = same && old.configuration_failed,
+	    .configuration_s = same ? old.configuration_s : 0,
+	    .configuration_tried_s = old.configuration_tried_s,
+	    .configuration_problem = same ? steal_ptr(old.configuration_problem) : NULL};
 	record_clear(&record_backup_target, &old);
 }
 
