@@ -289,6 +289,14 @@ static const struct option_row {
 		"likewise for years"},
 	[OPT_VERIFY_DAYS] = {"verify-days", 0, U32, FIELD(verify_days), 0, 3650, "N",
 		"read and check all backups of each VM every N days (default 0: never)"},
+	[OPT_TEST_DAYS] = {"test-days", 0, U32, FIELD(test_days), 0, 3650, "N",
+		"boot each VM's new point without network every N days (default 0: never)"},
+	[OPT_TEST_TIMEOUT] = {"test-timeout", 0, U32, FIELD(test_timeout_s), 1, 3600, "S",
+		"seconds that such a guest's agent has to answer (default 300)"},
+	[OPT_BOOT_TIMEOUT] = {"timeout", 0, U32, FIELD(test_timeout_s), 1, 3600, "S",
+		"seconds that the guest's agent has to answer (default 300)"},
+	[OPT_SCREENSHOT] = {"screenshot", 0, TEXT, FIELD(screenshot), 0, 0, "FILE",
+		"wait, and save the guest's screen, also if the test fails"},
     /* clang-format on */
 };
 

@@ -148,6 +148,10 @@ enum option_id {
 	OPT_KEEP_MONTHLY,
 	OPT_KEEP_YEARLY,
 	OPT_VERIFY_DAYS,
+	OPT_TEST_DAYS,
+	OPT_TEST_TIMEOUT,
+	OPT_BOOT_TIMEOUT, /* backups test --timeout */
+	OPT_SCREENSHOT,
 	N_OPTIONS,
 };
 
@@ -200,6 +204,8 @@ struct options {
 	    *schedule;
 	uint32_t parallel, keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly,
 	    verify_days;
+	uint32_t test_days, test_timeout_s;
+	const char *screenshot;
 	struct option_list option, secret_file, secret_stdin;
 };
 

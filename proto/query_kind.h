@@ -65,6 +65,7 @@ enum query_flag {
 	X(901, BACKUP_LIST, backup_list, BackupQuery, backup_query, BackupList, backup_list, VIEWER, 300, 0) \
 	X(1040, BACKUP_CONFIGURATION, backup_configuration, BackupQuery, backup_query, BackupConfiguration, backup_configuration, ADMIN, 300, 0) \
 	X(902, BACKUP_PLAN, backup_plan, BackupQuery, backup_query, BackupPlan, backup_plan, ADMIN, 600, 0) \
+	X(1020, BACKUP_TEST, backup_test, BackupQuery, backup_query, BootTest, boot_test, OPERATOR, 60, 0) \
 	/* end of the table */
 /* clang-format on */
 

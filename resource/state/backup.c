@@ -181,6 +181,8 @@ Hv__BackupJobAdd *backup_job_command(const struct cluster *c, const struct backu
 	m->all = job->all;
 	m->keep = backup_keep_message(job);
 	m->verify_days = job->verify_days;
+	m->test_days = job->test_days;
+	m->test_timeout_s = job->test_timeout_s;
 	for (size_t i = 0; !job->all && i < c->vms.count; i++) {
 		const struct vm *vm = c->vms.items[i];
 

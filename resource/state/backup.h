@@ -14,7 +14,9 @@
 #define BACKUP_JOBS_MAX 64  /* each has a bit in struct vm_backup */
 #define BACKUP_RUNS_MAX 256 /* each is looked at after every event */
 #define BACKUP_PARALLEL_MAX 64
-#define BACKUP_WORD_MAX 128		    /* a tree's id, a time zone, a schedule */
+#define BACKUP_WORD_MAX 128 /* a tree's id, a time zone, a schedule */
+#define BOOT_TEST_TIMEOUT_S 300
+#define BOOT_TEST_TIMEOUT_MAX_S 3600
 #define BACKUP_LATEST_S (UINT64_C(1) << 33) /* the year 2242 */
 
 struct cluster;
@@ -38,6 +40,7 @@ struct backup_job {
 	bool all;
 	uint32_t last, daily, weekly, monthly, yearly; /* as BackupKeep */
 	uint32_t verify_days;
+	uint32_t test_days, test_timeout_s;
 	uint64_t last_s;  /* when it was due last */
 	uint64_t after_s; /* its next date is the schedule's first after this one */
 	uint64_t due_s;	  /* that date; 0: the coordinator has yet to work it out */
@@ -66,6 +69,10 @@ struct backup_run {
 	char *point, *note;  /* of FORGET and PIN; `point` is also the one that COMMIT has made */
 	char *tree, *consistency; /* with the rest: the BackupDraft */
 	uint64_t time_s, bytes, read_bytes, stored_bytes;
+	uint32_t test_timeout_s; /* TEST: 0 is the default */
+	uint64_t test_mib;	 /* TEST: the memory that the guest needs, as far as is known */
+	hv_node_id *unable;	 /* TEST: hosts that have failed to start the guest */
+	size_t n_unable;
 };
 
 struct backups {
@@ -79,6 +86,15 @@ struct backups {
 	struct set queue;  /* VMs for which a job is due, longest first */
 	bool still;	   /* in a forecast: nothing is begun */
 	struct set copies; /* as `queue`, of VMs whose points wait to be copied */
+};
+
+/* A VM's latest test boot. */
+struct boot_test {
+	uint32_t outcome; /* Hv__BootTest__Outcome */
+	char *target, *point, *text;
+	uint64_t ended_s;
+	uint32_t seconds;
+	bool screenshot;
 };
 
 enum backup_outcome { BACKUP_NOT_TRIED, BACKUP_OK, BACKUP_FAILED, BACKUP_CANCELLED };
@@ -109,6 +125,7 @@ struct vm_backup {
 	char *skip;	  /* the attribute backup_skip; NULL: no disk */
 	struct backup_record *records;
 	size_t n_records;
+	struct boot_test test;
 	/* As `due` to `due_us`, for the copies that follow the jobs' backups: */
 	uint64_t copy_due, copy_unmet, copy_overdue, copy_due_us;
 };
@@ -136,6 +153,7 @@ bool backup_job_uses(const struct backup_job *job, const char *target);
 const struct backup_job *backup_job_of(const struct cluster *c, const struct backup_run *run);
 const char *backup_verb_name(uint32_t verb);
 const char *backup_outcome_name(enum backup_outcome outcome);
+const char *boot_test_outcome_name(uint32_t outcome);
 /* Why cluster_backup_target() has found none. The caller frees. */
 char *backup_no_target_text(const struct cluster *c, const char *name);
 

@@ -19,6 +19,14 @@ const char *backup_outcome_name(enum backup_outcome outcome)
 	return (size_t)outcome < ARRAY_SIZE(words) ? words[outcome] : "?";
 }
 
+const char *boot_test_outcome_name(uint32_t outcome)
+{
+	static const char *const words[] = {"",		 "passed",	"unconfirmed",
+					    "no-answer", "not-started", "not-tested"};
+
+	return outcome < ARRAY_SIZE(words) ? words[outcome] : "?";
+}
+
 #define SECRET(n, m) SIZED(n, m, TEXT, .flags = FIELD_FILLED | FIELD_SECRET)
 
 /* clang-format off */
@@ -62,6 +70,8 @@ static const struct field backup_job_fields[] = {
 	UPTO(15, due_s, BACKUP_LATEST_S),
 	NUMBER(16, dateless),
 	SENTENCE(17, problem),
+	NUMBER(1020, test_days),
+	UPTO(1021, test_timeout_s, BOOT_TEST_TIMEOUT_MAX_S),
 	TEXT(1040, copy_to),
 };
 TABLE(backup_job, "a backup job is damaged");
@@ -94,6 +104,9 @@ static const struct field backup_run_fields[] = {
 	NUMBER(23, read_bytes),
 	NUMBER(24, stored_bytes),
 	SENTENCE(25, remark),
+	UPTO(1020, test_timeout_s, BOOT_TEST_TIMEOUT_MAX_S),
+	NUMBER(1021, test_mib),
+	NODES(1022, unable),
 	TEXT(1040, source),
 };
 TABLE(backup_run, "a backup in progress is damaged");
@@ -126,6 +139,19 @@ static const struct field backup_record_fields[] = {
 TABLE(backup_record, "the record of a VM's backups is damaged");
 #undef OF
 
+#define OF struct boot_test
+static const struct field boot_test_fields[] = {
+	WORD(1, outcome, boot_test_outcome_name),
+	TEXT(2, target),
+	TEXT(3, point),
+	SENTENCE(4, text),
+	NUMBER(5, ended_s),
+	NUMBER(6, seconds),
+	NUMBER(7, screenshot),
+};
+TABLE(boot_test, "the record of a VM's test boot is damaged");
+#undef OF
+
 #define OF struct vm_backup
 static const struct field vm_backup_fields[] = {
 	NUMBER(1, named),
@@ -135,6 +161,7 @@ static const struct field vm_backup_fields[] = {
 	NUMBER(5, due_us),
 	TEXT(6, skip),
 	OWNED(7, records, backup_record, BACKUP_TARGETS_MAX),
+	RECORD(1020, test, boot_test),
 	NUMBER(1040, copy_due),
 	NUMBER(1041, copy_unmet),
 	NUMBER(1042, copy_overdue),
