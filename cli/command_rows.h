@@ -193,15 +193,15 @@ COMMAND("vm", "backup", "VM", "back up a VM's disks and definition now; it may r
 	"Only what has changed is stored. The backup gives way to a migration, a stop or a change of the VM, and\n"
 	"goes on afterwards. No job deletes a point that is made by hand. See also 'hvcluster backups'.",
 	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup)
-DESTROYS("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it from one",
+COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it from one",
 	"VM is a name or UUID of 'hvcluster backups list'. Without POINT the newest undamaged one is taken. With\n"
 	"--replace the VM's present disks are deleted once the point's are whole. With --as a copy is added. With\n"
 	"neither, a VM that the cluster has lost comes back with its name, UUID and MAC addresses.\n\n"
 	"  hvcluster vm restore web1 3fa81c07 --replace --stop --start --wait\n"
 	"  hvcluster vm restore web1 --as web1-old --wait",
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
-		OPT_NEW_START, OPT_NEW_FORCE, OPT_DRY_RUN, OPT_YES),
-	SENDS_COMMAND(VM_TASK), cmd_vm_restore, loss_of_replaced)
+		OPT_NEW_START, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_DRY_RUN, OPT_YES),
+	SENDS_COMMAND(VM_TASK), cmd_vm_restore)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's node is lost.",
 	2, 2, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_lock)

@@ -251,6 +251,8 @@ static const struct option_row {
 		"make a copy of that name, with a new UUID and new MAC addresses"},
 	[OPT_REPLACE] = {"replace", 0, FLAG, FIELD(replace), 0, 0, NULL,
 		"put the cluster's VM back to the point, and delete its present disks"},
+	[OPT_DELETE_SNAPSHOTS] = {"delete-snapshots", 0, FLAG, FIELD(delete_snapshots), 0, 0, NULL,
+		"with --replace: delete the VM's snapshots with its present disks"},
 	[OPT_REPLACED_DISKS] = {"disk", 0, LIST, FIELD(disks), 0, 0, "DISK",
 		"with --replace: only this disk, such as vdb; may be repeated"},
 	[OPT_CLUSTER_OFF] = {"off", 0, TEXT, FIELD(off), 0, 0, "CLUSTER",

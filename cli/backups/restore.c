@@ -22,9 +22,9 @@ static enum hv_rc check_words(struct cli *cli)
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore", "%s",
 				o->name || o->off ? "--replace goes with neither --as nor --off"
 						  : "--disk changes no network: leave out --net");
-	if (rc == HV_OK && !o->replace && (o->disks.count || o->stop_first))
+	if (rc == HV_OK && !o->replace && (o->disks.count || o->stop_first || o->delete_snapshots))
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm restore",
-				"--disk and --stop need --replace");
+				"--disk, --stop and --delete-snapshots need --replace");
 	if (rc == HV_OK && cli->args[1])
 		rc = lookup_check_id(cli, cli->args[1]);
 	if (rc == HV_OK && cli->options.name)
@@ -213,36 +213,31 @@ static enum hv_rc plan_in_place(struct cli *cli, struct host_replies *ret)
 	return HV_OK;
 }
 
-enum hv_rc loss_of_replaced(struct cli *cli, struct loss *loss)
+/* The question is about the very plan that is sent: a backup may make a newer point meanwhile. */
+static enum hv_rc confirm_plan(struct cli *cli, const Hv__BackupPlan *answer)
 {
-	_cleanup_replies_ struct host_replies planned = {0};
-	const Hv__BackupPlan *answer;
-	const Hv__Replacement *r;
+	const Hv__Replacement *r = answer->plan->files->replacement;
+	struct loss loss = {0};
 	char ago[FORMAT_LEN];
-	enum hv_rc rc;
 
-	if (!cli->options.replace || cli->options.dry_run)
-		return HV_OK;
-	rc = plan_in_place(cli, &planned);
-	if (rc != HV_OK)
-		return rc;
-	answer = planned.at[0].body;
-	r = answer->plan->files->replacement;
-	loss_add(loss, "%s %s go%s back to point %s (made %s).",
+	loss_add(&loss, "%s %s go%s back to point %s (made %s).",
 		 cli->options.disks.count ? "The named disks of VM" : "VM", answer->plan->name,
 		 cli->options.disks.count ? "" : "es", answer->point->id,
 		 format_ago(ago, point_wall_ms(answer->point), format_now_ms()));
 	if (r->n_old_files)
-		loss_add(loss, "These files are deleted for good, with all changes since then:");
+		loss_add(&loss, "These files are deleted for good, with all changes since then:");
 	for (size_t i = 0; i < r->n_old_files; i++)
-		loss_add(loss, "  %s", r->old_files[i]);
+		loss_add(&loss, "  %s", r->old_files[i]);
+	if (cli->options.delete_snapshots)
+		loss_add(&loss, "All snapshots of the VM are deleted.");
 	if (*r->remarks)
-		loss_add(loss, "Besides, %s.", r->remarks);
-	return HV_OK;
+		loss_add(&loss, "Besides, %s.", r->remarks);
+	return confirm_ask(cli, &loss);
 }
 
-static enum hv_rc send_replacement(struct cli *cli, const char *from, Hv__VmPlan *plan)
+static enum hv_rc send_replacement(struct cli *cli, const char *from, const Hv__BackupPlan *answer)
 {
+	const Hv__VmPlan *plan = answer->plan;
 	_cleanup_free_ char *disks =
 	    names_joined((char *const *)cli->options.disks.items, cli->options.disks.count);
 	_cleanup_free_ char *summary = hv_xasprintf("restore %s%sfrom %s in %s", disks,
@@ -251,8 +246,11 @@ static enum hv_rc send_replacement(struct cli *cli, const char *from, Hv__VmPlan
 	Hv__VmFiles *files = plan->files;
 	enum hv_rc rc = new_vm_check_hosts(cli, plan->xml, files);
 
+	if (rc == HV_OK)
+		rc = confirm_plan(cli, answer);
 	if (rc != HV_OK)
 		return rc;
+	files->replacement->deletes_snapshots = cli->options.delete_snapshots;
 	files->start = cli->options.start;
 	files->stop_first = cli->options.stop_first;
 	files->force = cli->options.force;
@@ -277,7 +275,7 @@ static enum hv_rc begin_task(struct cli *cli, const struct host_replies *planned
 	json_object_del(extra, "plan");
 	cli->json_extra = extra;
 	rc = cli->options.replace && !cli->options.dry_run
-		 ? send_replacement(cli, from, answer->plan)
+		 ? send_replacement(cli, from, answer)
 		 : new_vm_carry_out(cli, &vm, from, answer->plan, planned);
 	cli->json_extra = NULL;
 	return rc;

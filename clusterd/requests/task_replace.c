@@ -41,6 +41,47 @@ static enum hv_rc check_definition(const struct cluster *c, const struct vm *vm,
 	return HV_OK;
 }
 
+static bool is_old_file(const Hv__Replacement *r, const char *path)
+{
+	for (size_t i = 0; i < r->n_old_files; i++)
+		if (strcmp(r->old_files[i], path) == 0)
+			return true;
+	return false;
+}
+
+/* Is the file in the chain of a disk that is not replaced, be that attached or not? */
+static bool is_needed(const struct snapshot_tree *t, const Hv__Replacement *r, uint32_t id)
+{
+	for (const struct snapshot_file *top = t->files; top < t->files + t->n_files; top++) {
+		const struct snapshot_file *f = top->top && !is_old_file(r, top->path) ? top : NULL;
+
+		while (f && f->id != id)
+			f = f->backing ? snapshot_file_get(t, f->backing) : NULL;
+		if (f)
+			return true;
+	}
+	return false;
+}
+
+/* The list is deleted from its end, and an overlay has to go before its backing file. */
+static void add_snapshot_files(const struct snapshot_tree *t, Hv__Replacement *r)
+{
+	_cleanup_message_ Hv__Replacement *all = MESSAGE_NEW(replacement);
+
+	for (const struct snapshot_file *f = t->files; f < t->files + t->n_files; f++) {
+		if (f->format && snapshot_of_file(t, f->id))
+			MESSAGE_APPEND(r, snapshot_images, hv_xstrdup(f->path));
+		if (!is_old_file(r, f->path) && !is_needed(t, r, f->id))
+			MESSAGE_APPEND(all, old_files, hv_xstrdup(f->path));
+	}
+	for (size_t i = 0; i < r->n_old_files; i++)
+		MESSAGE_APPEND(all, old_files, r->old_files[i]);
+	free(r->old_files);
+	r->old_files = steal_ptr(all->old_files);
+	r->n_old_files = all->n_old_files;
+	all->n_old_files = 0;
+}
+
 /* The brain refuses a VM that does not exist, and malformed data. */
 enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
@@ -59,6 +100,7 @@ enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct com
 	rc = check_definition(c, vm, present, files->replacement, plan);
 	if (rc != HV_OK)
 		return rc;
+	add_snapshot_files(&vm->snapshots, files->replacement);
 	for (size_t i = 0; i < files->n_files && task->n_claims < TASK_CLAIMS_MAX; i++)
 		MESSAGE_APPEND(task, claims,
 			       hv_xasprintf("%s/%s", files->folder, files->files[i]->name));

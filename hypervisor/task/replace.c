@@ -2,8 +2,11 @@
 /* The steps of a restore in place that look at the definition (resource/controller/task/replace.c). */
 #include "hypervisor/change/apply.h"
 #include "hypervisor/change/plan.h"
+#include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
 #include "proto/text_digest.h"
+
+#include <errno.h>
 
 #define READY_MS 60000
 
@@ -19,6 +22,14 @@ static Hv__VmFiles *current_plan(struct step *s)
 	return NULL;
 }
 
+static bool loses_snapshots(const Hv__Replacement *r)
+{
+	for (size_t i = 0; !r->deletes_snapshots && i < r->n_snapshot_images; i++)
+		if (file_call(FILE_MODE, r->snapshot_images[i], NULL) || errno != ENOENT)
+			return true;
+	return false;
+}
+
 enum job_step replace_check_step(struct step *s)
 {
 	const Hv__VmFiles *files = current_plan(s);
@@ -26,6 +37,10 @@ enum job_step replace_check_step(struct step *s)
 
 	if (!files)
 		return JOB_DONE;
+	if (loses_snapshots(files->replacement))
+		return job_finish(s->job, HV_REFUSED,
+				  "the VM has snapshots, which need its present disks: add "
+				  "--delete-snapshots, or restore a copy with --as");
 	objection = change_new_objection(s->v, s->xml, files->replacement->xml);
 	if (!objection)
 		return step_done(s);
@@ -48,6 +63,7 @@ enum job_step replace_switch_step(struct step *s)
 				  "the VM was started outside the cluster: repeat the command");
 	plan.uuid = s->job->uuid;
 	plan.xml = plan.files->replacement->xml;
+	plan.source_xml = (char *)s->xml;
 	p = vm_files_start("ready", &plan.base);
 	if (!program_wait(p, READY_MS))
 		return job_finish(s->job, HV_TIMEOUT,

@@ -7,6 +7,7 @@
 
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/snapshot/snapshot_xml.h"
+#include "proto/storage_kind.h"
 #include "proto/text_digest.h"
 
 #include <string.h>
@@ -45,6 +46,21 @@ static void remark(Hv__Replacement *r, const char *target, const char *text, con
 	message_set(&r->remarks, all);
 }
 
+/* The marker tells a storage from the parents of a mount point. */
+static char *storage_above(const char *gone)
+{
+	for (char *folder = hv_xstrdup(gone); strrchr(folder, '/') > folder;) {
+		_cleanup_free_ char *marker = NULL;
+
+		*strrchr(folder, '/') = '\0';
+		marker = path_join(folder, STORAGE_MARKER_FILE);
+		if (file_exists(marker))
+			return folder;
+	}
+	fail(HV_NOT_FOUND, "the VM's folder %s is missing: mount its storage, or add --folder",
+	     gone);
+}
+
 /* Beside the first file that may be replaced, or else beside the VM's first. */
 static char *parent_folder(const struct kept_list *now, const Hv__BackupQuery *q)
 {
@@ -59,18 +75,32 @@ static char *parent_folder(const struct kept_list *now, const Hv__BackupQuery *q
 	if (!folder)
 		fail(HV_USAGE, "the VM has no disk file to put the new ones beside: add --folder");
 	dot = strrchr(folder, '.');
-	return dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0 ? path_folder(folder) : steal_ptr(folder);
+	if (dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0)
+		*strrchr(folder, '/') = '\0';
+	return file_exists(folder) ? steal_ptr(folder) : storage_above(folder);
 }
 
 /* ---- the new definition */
 
+/* Another device may have got the disk's address and its place in the boot order meanwhile. */
+static xmlNodePtr add_lost_disk(xmlDocPtr doc, const char *then_xml, const char *target)
+{
+	_cleanup_doc_ xmlDocPtr then = xml_read(then_xml);
+	xmlNodePtr devices = tree_section(doc, "devices");
+	xmlNodePtr disk = xmlDocCopyNode(device_find(then, target), doc, 1);
+	bool taken = tree_child(tree_section(doc, "os"), "boot");
+
+	TREE_EACH (other, devices)
+		taken |= tree_is(other, "boot", "order", tree_get(disk, "boot", "order"));
+	if (taken)
+		tree_drop_all(disk, "boot");
+	tree_drop_all(disk, "address");
+	tree_drop_all(disk, "alias");
+	return xmlAddChild(devices, disk);
+}
+
 static void check_replaceable(xmlNodePtr disk, const char *target)
 {
-	if (!disk || !tree_is_element(disk, "disk"))
-		fail(HV_NOT_FOUND,
-		     "the VM has no disk %.20s now: add one with 'hvcluster disk add' first, or "
-		     "leave out --disk",
-		     target);
 	if (!disk_is_own(disk) || tree_is(disk, NULL, "device", "lun") ||
 	    tree_child(disk, "encryption") || tree_child(tree_child(disk, "source"), "encryption"))
 		fail(HV_REFUSED,
@@ -96,6 +126,8 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 			     "point %s has no disk '%.20s': name another disk, or another point of "
 			     "'hvcluster backups list'",
 			     answer->point->id, q->disks[i]);
+		if (!disk)
+			disk = add_lost_disk(doc, answer->plan->xml, q->disks[i]);
 		check_replaceable(disk, q->disks[i]);
 		tree_drop_all(disk, "auth");
 		portable_set_source(disk, path, "qcow2");
@@ -188,6 +220,8 @@ static void list_old_files(const Hv__VmPlan *plan, const struct kept_list *now,
 
 	kept_read(plan->xml, strlen(plan->xml), &then);
 	for (const struct kept *k = now->at; k < now->at + now->count; k++) {
+		r->keeps_disks |=
+		    names(after, k) && k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
 		if (names(after, k))
 			continue;
 		if (is_replaced(plan->files, now, k) && kept_dies_with_vm(k) && !names(&then, k))

@@ -2,6 +2,8 @@
 /* The files of a restore in place, right before and after the VM gets its new definition. */
 #include "hypervisor/vm_files/vm_files.h"
 
+#include "proto/storage_kind.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -30,6 +32,20 @@ static void renew_firmware(const Hv__VmPlan *plan)
 	firmware_state_write(files->copy, state);
 }
 
+/* The hosts move the copy with the first disk, too, but only those that have seen its former place. */
+static void carry_firmware(const Hv__VmPlan *plan)
+{
+	_cleanup_message_ Hv__FirmwareFiles *from =
+	    firmware_files(plan->source_xml, strlen(plan->source_xml));
+	_cleanup_message_ Hv__FirmwareFiles *to = firmware_files(plan->xml, strlen(plan->xml));
+	_cleanup_message_ Hv__FirmwareState *state = NULL;
+
+	if (from && to && *from->copy && storage_lies_in(to->copy, plan->files->folder))
+		state = firmware_state_read(from->copy);
+	if (state)
+		firmware_state_write(to->copy, state);
+}
+
 void replace_ready(const Hv__VmPlan *plan)
 {
 	const Hv__VmFiles *files = plan->files;
@@ -42,6 +58,8 @@ void replace_ready(const Hv__VmPlan *plan)
 	}
 	if (files_count(files, HV__NEW_FILE__KIND__TPM))
 		renew_firmware(plan);
+	else
+		carry_firmware(plan);
 }
 
 /* A QEMU outside the cluster shows only by its lock. */
@@ -67,10 +85,12 @@ void replace_drop(const Hv__VmPlan *plan)
 	const Hv__Replacement *r = plan->files->replacement;
 	const char *path = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "";
 	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL;
+	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, path);
 
 	if (!folder || !file_exists(folder))
 		return;
 	check_unused(path);
+	file_delete(firmware); /* a snapshot's definition has one */
 	file_delete(path);
 	path_sync(folder);
 	if (folder_belongs_to(folder, plan->uuid) && folder_is_empty(folder))

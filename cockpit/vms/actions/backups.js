@@ -39,6 +39,7 @@ export const restoreInPlace = {
         ...POINT,
         { arg: "--disk", label: "Only these disks", placeholder: "The whole VM", separator: /[\s,]+/, help: "For example vdb." },
         { ...FOLDER, placeholder: "Beside the present disks" },
+        { arg: "--delete-snapshots", label: "Delete the VM's snapshots", type: "checkbox" },
         FORCE,
         STOP_FIRST,
         { ...START, label: "Start the VM afterwards" },
