@@ -10,7 +10,7 @@ static void add_vm(const struct vm *vm, Hv__BackupWork *w)
 	_cleanup_free_ char *skip = vm->backup.skip ? hv_xstrdup(vm->backup.skip) : NULL;
 
 	w->want_paused = vm->want_paused || vm->state == VM_PAUSED;
-	w->freeze_timeout_s = vm->freeze_timeout_s;
+	w->freeze_timeout_s = vm_freeze_timeout_s(vm);
 	for (char *rest = skip; rest;)
 		MESSAGE_APPEND(w, skipped_disks, hv_xstrdup(strsep(&rest, ",")));
 	for (size_t i = 0; i < attributes->n_keys; i++) {

@@ -73,7 +73,7 @@ Hv__HvTask *vm_job_task(const struct cluster *c, const struct operation *op, vm_
 	/* Other steps would pause the guest again (activate.h), though it was resumed meanwhile. */
 	task->want_paused =
 	    vm->want_paused || (vm->state == VM_PAUSED && !t->paused && (t->flags & STEP_PAUSES));
-	task->freeze_timeout_s = vm->freeze_timeout_s;
+	task->freeze_timeout_s = vm_freeze_timeout_s(vm);
 	task->read_only = op->flags & OP_F_READ_ONLY;
 	task->undoing = t->rc != HV_OK;
 	task->backup_target = backup_work_source(c, vm);

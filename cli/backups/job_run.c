@@ -97,7 +97,8 @@ static enum hv_rc wait_for_end(struct cli *cli, struct steady *s, Hv__ControlRes
 }
 
 /* Why the job's latest run has made no point of the VM; NULL: it has, or does not cover the VM. */
-static const char *failure_of(const Hv__VmBackupStatus *vm, const Hv__BackupJobInfo *job)
+static const char *failure_of(struct cli *cli, const Hv__VmBackupStatus *vm,
+			      const Hv__BackupJobInfo *job)
 {
 	bool covered = false;
 
@@ -106,10 +107,13 @@ static const char *failure_of(const Hv__VmBackupStatus *vm, const Hv__BackupJobI
 	for (size_t i = 0; covered && i < vm->n_targets; i++) {
 		const Hv__VmBackupRecord *r = vm->targets[i];
 
-		if (strcmp(r->target, job->target) == 0 && *r->last_result)
-			return strcmp(r->last_result, "ok") == 0 ? NULL
-			       : *r->last_text			 ? r->last_text
-								 : r->last_result;
+		if (strcmp(r->target, job->target) != 0 || !*r->last_result)
+			continue;
+		if (strcmp(r->last_result, "warning") == 0)
+			cli_note(cli, "%s: %s", vm->name, r->last_text);
+		else if (strcmp(r->last_result, "ok") != 0)
+			return *r->last_text ? r->last_text : r->last_result;
+		return NULL;
 	}
 	return covered ? "it has no backup" : NULL;
 }
@@ -124,7 +128,7 @@ static enum hv_rc check_results(struct cli *cli, const Hv__BackupJobInfo *job)
 
 	for (size_t i = 0; rc == HV_OK && i < r->backup_status->n_vms; i++) {
 		const Hv__VmBackupStatus *vm = r->backup_status->vms[i];
-		const char *why = failure_of(vm, job);
+		const char *why = failure_of(cli, vm, job);
 		_cleanup_free_ char *before = NULL;
 
 		if (!why || ++failed > FAILURES_SHOWN)

@@ -16,7 +16,7 @@ static enum colour colour_of(const char *state)
 {
 	if (is(state, "ok"))
 		return GREEN;
-	return is(state, "never") || is(state, "none") ? YELLOW : RED;
+	return is(state, "never") || is(state, "none") || is(state, "warning") ? YELLOW : RED;
 }
 
 static const char *ago_or_never(char buf[FORMAT_LEN], uint64_t wall_ms)
@@ -58,6 +58,7 @@ void backups_show_summary(const struct out *o, const Hv__BackupSummary *s)
 	show_count(o, s->overdue, RED, "overdue", &between);
 	show_count(o, s->failed, RED, "failed", &between);
 	show_count(o, s->damaged, RED, "damaged", &between);
+	show_count(o, s->warning, YELLOW, "with a warning", &between);
 	show_count(o, s->never, YELLOW, "not made yet", &between);
 	if (*between == ',')
 		between = "; ";
@@ -95,7 +96,7 @@ static void record_row(struct table *t, const Hv__VmBackupRecord *r)
 		table_cell(t, PLAIN, "%u", r->points);
 	table_cell(t, PLAIN, "%s", ago_or_never(buf, r->verified_wall_ms));
 	if (*r->last_result)
-		table_cell(t, is(r->last_result, "ok") ? GREEN : RED, "%s %s%s%s", r->last_result,
+		table_cell(t, colour_of(r->last_result), "%s %s%s%s", r->last_result,
 			   format_ago(buf, r->last_wall_ms, format_now_ms()),
 			   *r->last_text ? ": " : "", r->last_text);
 	else

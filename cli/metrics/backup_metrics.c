@@ -13,6 +13,7 @@ static void put_summary(struct exposition *e, const Hv__BackupSummary *s)
 	exposition_sample(e, LABELS("state", "overdue"), s->overdue);
 	exposition_sample(e, LABELS("state", "failed"), s->failed);
 	exposition_sample(e, LABELS("state", "damaged"), s->damaged);
+	exposition_sample(e, LABELS("state", "warning"), s->warning);
 	exposition_sample(e, LABELS("state", "never"), s->never);
 	exposition_single(e, "backup_vms_uncovered", s->uncovered,
 			  "VMs that no backup job covers.");

@@ -6,8 +6,9 @@
 
 #define JOB_VMS_SHOWN 200
 
-enum standing { OVERDUE, FAILED, DAMAGED, GOOD, NEVER, NONE, STANDINGS };
-static const char *const standing_words[] = {"overdue", "failed", "damaged", "ok", "never", "none"};
+enum standing { OVERDUE, FAILED, DAMAGED, WARNING, GOOD, NEVER, NONE, STANDINGS };
+static const char *const standing_words[] = {"overdue", "failed", "damaged", "warning",
+					     "ok",	"never",  "none"};
 
 static bool is_covered(const struct cluster *c, const struct vm *vm)
 {
@@ -38,7 +39,11 @@ static enum standing standing_of_record(const struct cluster *c, const struct vm
 {
 	if (r->outcome == BACKUP_FAILED && failure_counts(c, vm, r))
 		return FAILED;
-	return r->damaged ? DAMAGED : r->good_s ? GOOD : NEVER;
+	if (r->damaged)
+		return DAMAGED;
+	if (!r->good_s)
+		return NEVER;
+	return r->outcome == BACKUP_WARNING && failure_counts(c, vm, r) ? WARNING : GOOD;
 }
 
 /* NULL: the VM has no record. */
@@ -98,6 +103,10 @@ static char *cause_of(const struct cluster *c, const struct vm *vm)
 	if (standing == DAMAGED)
 		return hv_xasprintf("%u of %u points on %s are damaged", r->damaged, r->points,
 				    r->target);
+	if (standing == WARNING)
+		return hv_xasprintf("%s. Mend the agent, or accept such points with 'hvcluster vm "
+				    "set %s freeze=off'",
+				    r->text, vm->name);
 	return view_str(NULL);
 }
 
@@ -313,6 +322,7 @@ void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 	sum->overdue = count[OVERDUE];
 	sum->failed = count[FAILED];
 	sum->damaged = count[DAMAGED];
+	sum->warning = count[WARNING];
 	sum->never = count[NEVER];
 	sum->running = (uint32_t)b->n_runs;
 	sum->queued = (uint32_t)b->queue.count;

@@ -73,6 +73,7 @@ struct backup_run {
 	uint64_t test_mib;	 /* TEST: the memory that the guest needs, as far as is known */
 	hv_node_id *unable;	 /* TEST: hosts that have failed to start the guest */
 	size_t n_unable;
+	bool freeze_failed;
 };
 
 struct backups {
@@ -97,7 +98,13 @@ struct boot_test {
 	bool screenshot;
 };
 
-enum backup_outcome { BACKUP_NOT_TRIED, BACKUP_OK, BACKUP_FAILED, BACKUP_CANCELLED };
+enum backup_outcome {
+	BACKUP_NOT_TRIED,
+	BACKUP_OK,
+	BACKUP_FAILED,
+	BACKUP_CANCELLED,
+	BACKUP_WARNING, /* there is a point, but the guest's freeze has failed */
+};
 
 /* The record of a VM's points on one target. */
 struct backup_record {

@@ -14,7 +14,7 @@ const char *backup_verb_name(uint32_t verb)
 
 const char *backup_outcome_name(enum backup_outcome outcome)
 {
-	static const char *const words[] = {"", "ok", "failed", "cancelled"};
+	static const char *const words[] = {"", "ok", "failed", "cancelled", "warning"};
 
 	return (size_t)outcome < ARRAY_SIZE(words) ? words[outcome] : "?";
 }
@@ -108,6 +108,7 @@ static const struct field backup_run_fields[] = {
 	NUMBER(1021, test_mib),
 	NODES(1022, unable),
 	TEXT(1040, source),
+	NUMBER(1080, freeze_failed),
 };
 TABLE(backup_run, "a backup in progress is damaged");
 #undef OF

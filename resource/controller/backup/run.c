@@ -228,6 +228,7 @@ static void take_draft(struct cluster *c, struct backup_run *run, const Hv__Back
 	run->bytes = d->bytes;
 	run->read_bytes = d->read_bytes;
 	run->stored_bytes = d->stored_bytes;
+	run->freeze_failed = d->freeze_failed;
 	enter(c, run, VERB(COMMIT), 0);
 }
 
@@ -250,7 +251,9 @@ static void take_point(struct cluster *c, struct backup_run *run, const char *id
 	    hv_xasprintf("point %s (%s)%s%s%s%s", id, run->consistency, *more ? ": " : "", more,
 			 *remark ? "; " : "", remark);
 
-	note_outcome(c, run, BACKUP_OK, text);
+	note_outcome(c, run, run->freeze_failed ? BACKUP_WARNING : BACKUP_OK, text);
+	if (run->freeze_failed)
+		journal(c, SEV_WARNING, "vm", run->name, "backup", "not frozen", text);
 	if (vm)
 		meet_jobs(c, vm, run->target);
 	if (!vm || !verify_is_due(c, run, vm) || op_get(c, run->op)->cancel) {
