@@ -37,6 +37,7 @@ PROTOS += proto/usage.proto
 PROTOS += proto/snapshot.proto
 PROTOS += proto/forecast.proto
 PROTOS += proto/vmbackup.proto
+PROTOS += proto/guestfiles.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -643,6 +644,10 @@ hypervisor_vm_files_LDADD = libhvjobs.a libchild.a libdomainxml.a $(PROTO_LDADD)
 pkglibexec_PROGRAMS += hypervisor/vm-backup
 hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/contents.c \
+	hypervisor/vm_backup/files.c \
+	hypervisor/vm_backup/fish.c hypervisor/vm_backup/fish.h \
+	hypervisor/vm_backup/fish_mount.c \
+	hypervisor/vm_backup/fish_text.c hypervisor/vm_backup/fish_text.h \
 	hypervisor/vm_backup/keep.c \
 	hypervisor/vm_backup/list.c \
 	hypervisor/vm_backup/main.c \
@@ -850,6 +855,7 @@ libcli_a_SOURCES = \
 	cli/backup.c cli/backup.h \
 	cli/backup_file.c cli/backup_file.h \
 	cli/backups/calendar.c cli/backups/calendar.h \
+	cli/backups/extract.c cli/backups/files.c cli/backups/files.h \
 	cli/backups/job_run.c cli/backups/jobs.c \
 	cli/backups/location.c cli/backups/location.h \
 	cli/backups/lookup.c cli/backups/lookup.h \

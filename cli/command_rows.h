@@ -285,6 +285,16 @@ COMMAND("backups", "list", "[VM]", "the points to which VMs can be restored",
 	"The list is read from the targets, so it also has VMs that the cluster does not have. VM is a name or a UUID.\n"
 	"SIZE is that of the disks, and STORED what the point has added to the target.",
 	0, 1, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_list)
+COMMAND("backups", "files", "VM [PATH]", "list a folder of a guest as it was at a point",
+	"Needs the package guestfish. Without an operating system, or with several, each file system is a folder, such\n"
+	"as /sda1. Bytes of a name that cannot be printed are shown as \\xNN, and may be typed so in PATH.",
+	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM, OPT_MORE_PATHS), SENDS_QUERY(BACKUP_FILES), cmd_backups_files)
+COMMAND("backups", "extract", "VM PATH", "fetch a guest's file from a point, or a folder as a tar archive",
+	"PATH is as in 'hvcluster backups files'. The new file can be read only by its owner.\n\n"
+	"  hvcluster backups extract web1 /etc/fstab --to .\n"
+	"  hvcluster backups extract web1 /var/www --point 3fa81c07 --to www.tar",
+	2, 2, OPTIONS(SHOWS, OPT_DESTINATION, OPT_OVERWRITE, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM), SENDS_QUERY(BACKUP_FILES),
+	cmd_backups_extract)
 COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
 	"Points that need damaged data are marked. The VM's next backup stores that data again.",
 	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify)

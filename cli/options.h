@@ -148,6 +148,10 @@ enum option_id {
 	OPT_KEEP_WEEKLY,
 	OPT_KEEP_MONTHLY,
 	OPT_KEEP_YEARLY,
+	OPT_POINT,
+	OPT_BY_FILESYSTEM,
+	OPT_MORE_PATHS,	 /* backups files --stdin */
+	OPT_DESTINATION, /* backups extract --to */
 	OPT_VERIFY_DAYS,
 	OPT_TEST_DAYS,
 	OPT_TEST_TIMEOUT,
@@ -201,6 +205,8 @@ struct options {
 	bool adopt;
 	uint32_t valid_s;
 	const char *certificate;
+	const char *point;
+	bool by_filesystem, more_paths;
 	const char *target, *password_file, *region, *key_id, *secret_key_file, *bandwidth,
 	    *schedule;
 	uint32_t parallel, keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly,

@@ -10,6 +10,8 @@
 #include "hypervisor/task/step.h"
 #include "proto/child.h"
 #include "proto/clock.h"
+#include "proto/frame_io.h"
+#include "proto/guestfiles.pb-c.h"
 #include "proto/thread.h"
 
 #include <string.h>
@@ -17,6 +19,7 @@
 #define THAW_US (5 * HV_US_PER_S) /* a frozen guest could not migrate */
 #define QUERY_POLL_MS 250
 #define QUERY_PATIENCE_S 45
+#define FILES_SESSIONS_MAX 4 /* each runs an appliance, whose memory placement does not count */
 
 static Hv__BackupRun host = HV__BACKUP_RUN__INIT;
 
@@ -283,4 +286,49 @@ enum hv_rc query_backup_plan(struct query *q, const Hv__BackupQuery *request, Hv
 enum hv_rc query_backup_test(struct query *q, const Hv__BackupQuery *request, Hv__BootTest *reply)
 {
 	return ask(q, "tested", request, &reply->base);
+}
+
+/* vm-backup gets the client's socket. Its failure is the stream's last part. */
+static void serve_files(struct query *q, const Hv__BackupQuery *request)
+{
+	_cleanup_free_ char *path = child_program("vm-backup");
+	_cleanup_program_ struct program *p = NULL;
+	Hv__BackupWork work = HV__BACKUP_WORK__INIT;
+	Hv__FilesPart last = HV__FILES_PART__INIT;
+	Hv__BackupRun run = host;
+	ProtobufCBinaryData input;
+
+	work.target = q->head->backup_target;
+	run.work = &work;
+	run.query = (Hv__BackupQuery *)request;
+	run.patience_s = QUERY_PATIENCE_S;
+	input = message_pack(&run.base);
+	p = program_start_with((const char *const[]){path, "files", NULL}, input.data, input.len,
+			       q->fd);
+	free(input.data);
+	while (!program_wait(p, QUERY_POLL_MS))
+		if (query_abandoned(q))
+			return;
+	if (!program_error(p))
+		return;
+	last.end = true;
+	last.rc = vm_files_failure(p);
+	last.text = (char *)program_error(p);
+	frame_send(q->fd, &last.base, FRAME_SEND_MS);
+}
+
+enum hv_rc query_backup_files(struct query *q, const Hv__BackupQuery *request,
+			      Hv__NoArguments *reply)
+{
+	static atomic_uint sessions;
+	enum hv_rc rc = HV_OK;
+
+	if (atomic_fetch_add(&sessions, 1) >= FILES_SESSIONS_MAX)
+		rc = query_fail(q, HV_LIMIT, "the same command later, or on another host",
+				"the files of %d points are being read on this host already",
+				FILES_SESSIONS_MAX);
+	else if (query_reply(q, HV_OK, &reply->base))
+		serve_files(q, request);
+	atomic_fetch_sub(&sessions, 1);
+	return rc;
 }

@@ -8,6 +8,7 @@
  *   vm-backup list       prints a BackupList, and changes nothing
  *   vm-backup plan       prints a BackupPlan, and changes nothing
  *   vm-backup restore    makes the files of a VmPlan; may be repeated
+ *   vm-backup files      reads a guest's files for the client on descriptor 3 (proto/guestfiles.proto)
  *   vm-backup end-jobs   ends libvirt's jobs that backups have left open; has no input
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
@@ -169,6 +170,10 @@ int main(int argc, char **argv)
 								      : &keep_points(run)->base);
 	if (strcmp(verb, "target") == 0 && run->query)
 		finish(&check_target(run)->base);
+	if (strcmp(verb, "files") == 0 && run->query) {
+		serve_files(run);
+		finish(NULL);
+	}
 	if (strcmp(verb, "list") == 0 && run->query)
 		finish(&list_points(open_target(run, false), run->query->vm)->base);
 	if (strcmp(verb, "plan") == 0 && run->query && run->query->spec)

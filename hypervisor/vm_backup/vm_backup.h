@@ -83,6 +83,9 @@ Hv__BasisDisk *point_disk(const struct contents *c, const char *name);
  */
 void point_serve(const struct contents *c, const char *socket_path);
 
+/* ---- files.c: the verb "files" */
+void serve_files(const Hv__BackupRun *run);
+
 /* ---- restore.c */
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 void restore_files(const Hv__BackupRun *run);
