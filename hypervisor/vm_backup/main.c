@@ -20,6 +20,7 @@
 #include "proto/thread.h"
 
 #include <libvirt/virterror.h>
+#include <malloc.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -28,7 +29,8 @@
 	240 /* below the time between two renewals of the lock, which count as progress */
 #define WATCH_US 200000
 #define UNLOCK_S 5
-#define NICENESS 10 /* guests and the cluster come first */
+#define MAPPED_BYTES (6 << 20) /* else glibc keeps the former tables of a growing index */
+#define NICENESS 10	       /* guests and the cluster come first */
 
 atomic_bool watch_scratch;
 static struct repo *_Atomic in_use;
@@ -160,6 +162,8 @@ int main(int argc, char **argv)
 		fail(HV_USAGE,
 		     "vm-backup is a helper of hypervisord: see 'hvcluster help backups'");
 	run = read_run();
+	mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
+	mallopt(M_TRIM_THRESHOLD, MAPPED_BYTES);
 	crypto_init();
 	if (strcmp(verb, "work") == 0)
 		setpriority(PRIO_PROCESS, 0, NICENESS);
