@@ -121,6 +121,26 @@ bool backup_job_uses(const struct backup_job *job, const char *target)
 	return strcmp(job->target, target) == 0 || backup_job_copies_to(job, target);
 }
 
+bool backup_run_uses(const struct backup_run *run, const char *target)
+{
+	return strcmp(run->target, target) == 0 ||
+	       (run->source && strcmp(run->source, target) == 0);
+}
+
+bool backup_target_written(const struct cluster *c, const struct backup_target *t)
+{
+	for (size_t i = 0; i < c->backups.n_runs; i++)
+		if (backup_run_uses(&c->backups.runs[i], t->name))
+			return true;
+	for (size_t i = 0; i < c->vms.count; i++) {
+		const struct backup_record *r = backup_record_find(c->vms.items[i], t->name);
+
+		if (r && r->good_s)
+			return true;
+	}
+	return t->configuration_s;
+}
+
 const struct backup_job *backup_job_of(const struct cluster *c, const struct backup_run *run)
 {
 	const struct backup_job *job = cluster_backup_job(c, run->job);

@@ -156,6 +156,9 @@ bool backup_job_covers(const struct backup_job *job, const struct vm *vm);
 bool backup_job_copies_to(const struct backup_job *job, const char *target);
 /* Is this the job's target, or the one that it copies to? */
 bool backup_job_uses(const struct backup_job *job, const char *target);
+bool backup_run_uses(const struct backup_run *run, const char *target);
+/* Has this cluster made a point there under the present `writer`, or may it be making one? */
+bool backup_target_written(const struct cluster *c, const struct backup_target *t);
 /* The run's job, if that still exists and has the run's targets. */
 const struct backup_job *backup_job_of(const struct cluster *c, const struct backup_run *run);
 const char *backup_verb_name(uint32_t verb);
