@@ -199,6 +199,7 @@ libstate_a_SOURCES = \
 	resource/state/value.c resource/state/value.h
 libplacement_a_SOURCES = \
 	resource/placement/backup_host.c resource/placement/backup_host.h \
+	resource/placement/boot_test_host.c resource/placement/boot_test_host.h \
 	resource/placement/fitness.c resource/placement/fitness.h \
 	resource/placement/followers.c resource/placement/followers.h \
 	resource/placement/placement.c resource/placement/placement.h \
@@ -283,6 +284,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/backup/admin_run.c \
 	resource/controller/backup/admin_target.c \
 	resource/controller/backup/backup.h \
+	resource/controller/backup/boot_test.c resource/controller/backup/boot_test.h \
 	resource/controller/backup/run.c \
 	resource/controller/backup/schedule.c \
 	resource/controller/backup/settle.c \
@@ -357,6 +359,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/definition/firmware_files.c hypervisor/definition/firmware_files.h \
 	hypervisor/definition/machine.c hypervisor/definition/machine.h \
 	hypervisor/xml/domain_doc.c hypervisor/xml/domain_doc.h \
+	hypervisor/definition/boot_test_xml.c hypervisor/definition/boot_test_xml.h \
 	hypervisor/definition/domain_fixed.c hypervisor/definition/domain_fixed.h \
 	hypervisor/definition/domain_guest.c hypervisor/definition/domain_guest.h \
 	hypervisor/definition/domain_xml.c hypervisor/definition/domain_xml.h \
@@ -485,6 +488,7 @@ libhvjobs_a_SOURCES = \
 libhypervisor_a_SOURCES = \
 	hypervisor/backup/backup.c hypervisor/backup/backup.h \
 	hypervisor/backup/bitmap.c hypervisor/backup/bitmap.h \
+	hypervisor/backup/boot_test.c hypervisor/backup/boot_test.h \
 	hypervisor/backup/pull.c hypervisor/backup/pull.h \
 	hypervisor/migration/addresses.c hypervisor/migration/addresses.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
@@ -511,6 +515,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/guest/agent.c hypervisor/guest/agent.h \
 	hypervisor/guest/freeze.c hypervisor/guest/freeze.h \
 	hypervisor/guest/terminal_filter.c hypervisor/guest/terminal_filter.h \
+	hypervisor/guest/screen.c hypervisor/guest/screen.h \
 	hypervisor/guest/text.c hypervisor/guest/text.h \
 	hypervisor/guest/guest_health.c hypervisor/guest/guest_health.h \
 	hypervisor/guest/guest_health_events.c \
@@ -658,6 +663,8 @@ hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/replace.c \
 	hypervisor/vm_backup/restore.c \
 	hypervisor/vm_backup/server.c \
+	hypervisor/vm_backup/test_boot.c hypervisor/vm_backup/test_boot.h \
+	hypervisor/vm_backup/test_files.c hypervisor/vm_backup/test_record.c \
 	hypervisor/vm_backup/vm_backup.h
 hypervisor_vm_backup_LDADD = libbackup.a libhypervisor.a $(hypervisor_vm_files_LDADD) $(BACKUP_LIBS) $(LIBVIRT_LIBS)
 
@@ -859,10 +866,11 @@ libcli_a_SOURCES = \
 	cli/backups/job_run.c cli/backups/jobs.c \
 	cli/backups/location.c cli/backups/location.h \
 	cli/backups/lookup.c cli/backups/lookup.h \
-	cli/backups/points.c cli/backups/restore.c \
+	cli/backups/points.c cli/backups/points.h cli/backups/restore.c \
 	cli/backups/secrets.c cli/backups/secrets.h \
 	cli/backups/status.c cli/backups/status.h \
 	cli/backups/target_add.c cli/backups/targets.c \
+	cli/backups/test_boot.c \
 	cli/bundle.c cli/bundle.h \
 	cli/check.h \
 	cli/check_html.c \
@@ -952,7 +960,7 @@ libcli_a_SOURCES = \
 	cli/vm/write_check.c cli/vm/write_check.h \
 	cli/vm/new_vm.c cli/vm/new_vm.h \
 	cli/vm/console.c \
-	cli/vm/guest.c \
+	cli/vm/guest.c cli/vm/screenshot.c cli/vm/screenshot.h \
 	cli/vm/raw_terminal.c cli/vm/raw_terminal.h \
 	cli/vm/cmd_snapshot.c \
 	cli/wait.c
@@ -1061,6 +1069,8 @@ UNIT_TESTS = \
 	tests/unit/test_brain_tangle \
 	tests/unit/test_brain_backup \
 	tests/unit/test_brain_backup_jobs \
+	tests/unit/test_brain_boot_test \
+	tests/unit/test_boot_test_xml \
 	tests/unit/test_brain_replace \
 	tests/unit/test_backup_dates \
 	tests/unit/test_view_backup \
@@ -1315,7 +1325,8 @@ SCENARIO_READER = \
 	tests/sim/scenario_steps.c
 tests_fuzz_fuzz_scenario_SOURCES = tests/fuzz/fuzz_scenario.c $(SCENARIO_READER)
 tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_run.h $(VM_FILES_PARTS)
-FUZZED_VM_BACKUP = hypervisor/vm_backup/contents.c hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c \
+FUZZED_VM_BACKUP = hypervisor/vm_backup/test_record.c \
+	hypervisor/vm_backup/contents.c hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c \
 	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
 tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c

@@ -298,6 +298,14 @@ COMMAND("backups", "extract", "VM PATH", "fetch a guest's file from a point, or 
 COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
 	"Points that need damaged data are marked. The VM's next backup stores that data again.",
 	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify)
+COMMAND("backups", "test", "VM [POINT]", "boot a point without network, until its agent answers",
+	"Without POINT the newest undamaged one is booted. The VM itself is not touched, and may run meanwhile.\n"
+	"The result is shown by 'hvcluster backups status VM'.",
+	1, 2, OPTIONS(OPT_JSON, OPT_WAIT, OPT_BOOT_TIMEOUT, OPT_TARGET, OPT_SCREENSHOT, OPT_OVERWRITE),
+	SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_test)
+COMMAND("backups", "screenshot", "VM [FILE]", "save the screen of a VM's latest test boot",
+	"FILE is VM.png by default; '-' is standard output.",
+	1, 2, OPTIONS(OPT_JSON, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_TEST), cmd_backups_screenshot)
 COMMAND("backups", "pin", "VM POINT NOTE", "keep a point, whatever its job's retention says",
 	NULL, 3, 3, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_pin)
 COMMAND("backups", "unpin", "VM POINT", "let retention delete a point again",
@@ -311,7 +319,7 @@ COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and de
 	"option keeps it; without them all stay. Pinned points and the newest undamaged one always stay.\n\n"
 	"  hvcluster backups job add nightly --all --schedule 02:30 --keep-daily 7 --keep-weekly 4 --verify-days 30",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_KEEP_LAST, OPT_KEEP_DAILY, OPT_KEEP_WEEKLY,
-		OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS),
+		OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT),
 	SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add)
 COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
 	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run)

@@ -49,6 +49,8 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	message_set(&w->job, run->job);
 	message_set(&w->point, run->point);
 	message_set(&w->note, run->note);
+	w->test_timeout_s = run->test_timeout_s;
+	w->test_memory_mib = run->test_mib;
 	if (vm)
 		add_vm(vm, w);
 	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT) {

@@ -221,6 +221,14 @@ groups:
           summary: "VM {{ $labels.vm }} has damaged backups ({{ $value }})"
           description: "Check the target's disks, then run 'hvcluster vm backup {{ $labels.vm }}' and 'hvcluster backups list {{ $labels.vm }}'."
 
+      - alert: HvclusterBackupTestBootFailed
+        expr: max by (cluster, vm) (hvcluster_vm_backup_test_failed) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The test boot of a backup of VM {{ $labels.vm }} has failed"
+          description: "'hvcluster backups status {{ $labels.vm }}' says why."
+
       - alert: HvclusterBackupJobWithoutDate
         expr: max by (cluster) (hvcluster_backup_jobs_without_date) > 0
         for: 5m

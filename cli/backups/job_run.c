@@ -131,6 +131,9 @@ static enum hv_rc check_results(struct cli *cli, const Hv__BackupJobInfo *job)
 		const char *why = failure_of(cli, vm, job);
 		_cleanup_free_ char *before = NULL;
 
+		if (job->test_days && vm->test && vm->test->failed &&
+		    vm->test->wall_ms + 1000 > job->last_wall_ms)
+			cli_note(cli, "%s: test boot failed: %s", vm->name, vm->test->text);
 		if (!why || ++failed > FAILURES_SHOWN)
 			continue;
 		before = list;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Points: made by `vm backup`, listed, verified, pinned and forgotten. */
-#include "cli/backups/lookup.h"
+#include "cli/backups/points.h"
+
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "proto/size.h"
@@ -144,8 +145,7 @@ enum hv_rc cmd_backups_list(struct cli *cli)
 
 /* ---- verify, pin, forget */
 
-/* Names the point's VM as the cluster knows it, or else by its UUID. */
-static void name_vm(Hv__BackupUpkeep *body, const struct lookup *l, const Hv__BackupPoint *point)
+void points_name_vm(Hv__BackupUpkeep *body, const struct lookup *l, const Hv__BackupPoint *point)
 {
 	const Hv__VmInfo *vm = lookup_vm(l, point->uuid);
 
@@ -166,7 +166,7 @@ static enum hv_rc send_upkeep(struct cli *cli, Hv__BackupUpkeep *body, const cha
 	return vm_command(cli, &command, subject, done);
 }
 
-static enum hv_rc need_one_vm(struct cli *cli, const struct lookup *l)
+enum hv_rc points_need_one_vm(struct cli *cli, const struct lookup *l)
 {
 	_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups list %s", cli->args[0]);
 
@@ -206,10 +206,10 @@ enum hv_rc cmd_backups_verify(struct cli *cli)
 	}
 	rc = lookup_points(cli, cli->args[0], &l);
 	if (rc == HV_OK)
-		rc = need_one_vm(cli, &l);
+		rc = points_need_one_vm(cli, &l);
 	if (rc != HV_OK)
 		return rc;
-	name_vm(&body, &l, l.points[0].point);
+	points_name_vm(&body, &l, l.points[0].point);
 	return send_upkeep(cli, &body, "verified");
 }
 
@@ -234,7 +234,7 @@ static enum hv_rc change_point(struct cli *cli, Hv__BackupWork__Verb verb, const
 	body.target = (char *)f->target;
 	body.point = f->point->id;
 	body.note = (char *)note;
-	name_vm(&body, &l, f->point);
+	points_name_vm(&body, &l, f->point);
 	return send_upkeep(cli, &body, done);
 }
 

@@ -59,6 +59,7 @@ void backups_show_summary(const struct out *o, const Hv__BackupSummary *s)
 	show_count(o, s->failed, RED, "failed", &between);
 	show_count(o, s->damaged, RED, "damaged", &between);
 	show_count(o, s->warning, YELLOW, "with a warning", &between);
+	show_count(o, s->test_failed, RED, "with a failed test boot", &between);
 	show_count(o, s->never, YELLOW, "not made yet", &between);
 	if (*between == ',')
 		between = "; ";
@@ -103,6 +104,34 @@ static void record_row(struct table *t, const Hv__VmBackupRecord *r)
 		table_cell(t, PLAIN, "-");
 }
 
+static enum colour colour_of_test(const Hv__BootTestInfo *test)
+{
+	return test->failed ? RED : is(test->result, "passed") ? GREEN : YELLOW;
+}
+
+static void test_cell(struct table *t, const Hv__BootTestInfo *test)
+{
+	char buf[FORMAT_LEN];
+
+	if (test)
+		table_cell(t, colour_of_test(test), "%s %s", test->result,
+			   ago_or_never(buf, test->wall_ms));
+	else
+		table_cell(t, PLAIN, "%s", "");
+}
+
+static void show_test(const struct out *o, const char *name, const Hv__BootTestInfo *test)
+{
+	char buf[FORMAT_LEN];
+
+	out_text(o, PLAIN, "  test boot: ");
+	out_printf(o, colour_of_test(test), "%s", test->result);
+	out_printf(o, PLAIN, " %s, from %s\n", ago_or_never(buf, test->wall_ms), test->target);
+	out_wrapped(o, 4, test->text);
+	if (test->screenshot)
+		out_printf(o, DIM, "    its screen: hvcluster backups screenshot %s\n", name);
+}
+
 static void show_details(const struct out *o, const Hv__VmBackupStatus *vm)
 {
 	_cleanup_free_ char *jobs = names_joined(vm->jobs, vm->n_jobs), *now = activity(vm);
@@ -123,6 +152,8 @@ static void show_details(const struct out *o, const Hv__VmBackupStatus *vm)
 		record_row(&t, vm->targets[i]);
 	if (table_rows(&t))
 		table_print(&t, o);
+	if (vm->test)
+		show_test(o, vm->name, vm->test);
 }
 
 void backups_show_vm(const struct out *o, const Hv__VmBackupStatus *vm)
@@ -152,6 +183,7 @@ static void vm_row(struct table *t, const Hv__VmBackupStatus *vm)
 	table_cell(t, PLAIN, "%s", ago_or_never(buf, vm->good_wall_ms));
 	table_cell(t, PLAIN, "%s", last ? last->last_result : "-");
 	table_cell(t, PLAIN, "%u", points);
+	test_cell(t, vm->test);
 	table_cell(t, *jobs ? PLAIN : YELLOW, "%s", *jobs ? jobs : "no job");
 	table_cell(t, PLAIN, "%s", now);
 	table_cell(t, PLAIN, "%s", vm->text);
@@ -162,7 +194,7 @@ static void show_all(const struct out *o, const Hv__BackupStatusResponse *list)
 	_cleanup_(table_done) struct table t = {0};
 	size_t uncovered = 0;
 
-	table_init(&t, 0, "VM|BACKUP|LAST GOOD|LAST RESULT|>POINTS|JOBS|NOW|WHY");
+	table_init(&t, 0, "VM|BACKUP|LAST GOOD|LAST RESULT|>POINTS|TEST BOOT|JOBS|NOW|WHY");
 	for (size_t i = 0; i < list->n_vms; i++) {
 		vm_row(&t, list->vms[i]);
 		uncovered += !list->vms[i]->n_jobs;

@@ -52,6 +52,9 @@ static uint64_t damaged_points(const Hv__VmBackupStatus *vm)
 /* name, value of `vm`, help */
 #define VM_METRICS(X) \
 	X("vm_backup_timestamp_seconds", vm->good_wall_ms / 1000, "Date of the VM's newest undamaged point, or 0.") \
+	X("vm_backup_test_timestamp_seconds", vm->test ? vm->test->wall_ms / 1000 : 0, "Date of the VM's latest test boot, or 0.") \
+	X("vm_backup_test_passed", vm->test && strcmp(vm->test->result, "passed") == 0, "Whether the agent has answered in the VM's latest test boot.") \
+	X("vm_backup_test_failed", vm->test && vm->test->failed, "Whether the VM's latest test boot has failed, or could not be made.") \
 	X("vm_backup_failed", has_failed(vm), "Whether the VM's latest backup to some target has failed.") \
 	X("vm_backup_overdue", strcmp(vm->state, "overdue") == 0, "Whether the VM lacks a backup that its job should have made.") \
 	X("vm_backup_damaged_points", damaged_points(vm), "Points of the VM that a verification has found damaged.")
@@ -69,7 +72,7 @@ void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
 	exposition_begin(e, metric, help);                                                         \
 	for (size_t i = 0; list && i < list->n_vms; i++) {                                         \
 		const Hv__VmBackupStatus *vm = list->vms[i];                                       \
-		if (vm->n_jobs || vm->n_targets)                                                   \
+		if (vm->n_jobs || vm->n_targets || vm->test)                                       \
 			exposition_sample(e, LABELS("vm", vm->name), value);                       \
 	}
 	VM_METRICS(X)

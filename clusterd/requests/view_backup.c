@@ -141,6 +141,27 @@ static Hv__BackupRunInfo *run_info(const struct view *v, const struct backup_run
 	return info;
 }
 
+static bool test_has_failed(const struct vm *vm)
+{
+	return vm->backup.test.outcome >= HV__BOOT_TEST__OUTCOME__NO_ANSWER;
+}
+
+static Hv__BootTestInfo *test_info(const struct vm *vm)
+{
+	const struct boot_test *test = &vm->backup.test;
+	Hv__BootTestInfo *info = MESSAGE_NEW(boot_test_info);
+
+	info->result = view_str(boot_test_outcome_name(test->outcome));
+	info->failed = test_has_failed(vm);
+	info->target = view_str(test->target);
+	info->point = view_str(test->point);
+	info->wall_ms = test->ended_s * 1000;
+	info->seconds = test->seconds;
+	info->screenshot = test->screenshot;
+	info->text = view_str(test->text);
+	return info;
+}
+
 Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm)
 {
 	Hv__VmBackupStatus *s = MESSAGE_NEW(vm_backup_status);
@@ -160,6 +181,7 @@ Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm)
 	}
 	for (size_t i = 0; i < vm->backup.n_records; i++)
 		MESSAGE_APPEND(s, targets, record_info(&vm->backup.records[i]));
+	s->test = vm->backup.test.outcome ? test_info(vm) : NULL;
 	s->run = run ? run_info(v, run) : NULL;
 	return s;
 }
@@ -241,6 +263,8 @@ static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_
 	info->all = job->all;
 	info->keep = backup_keep_message(job);
 	info->verify_days = job->verify_days;
+	info->test_days = job->test_days;
+	info->test_timeout_s = job->test_timeout_s;
 	info->next_wall_ms = job->due_s * 1000;
 	info->problem = view_str(job->problem);
 	info->last_wall_ms = job->last_s * 1000;
@@ -289,6 +313,11 @@ static void add_warnings(const struct cluster *c, Hv__StatusResponse *s)
 					    "failed, %u damaged): see 'hvcluster backups status'",
 					    bad, bad == 1 ? "" : "s", sum->overdue, sum->failed,
 					    sum->damaged));
+	if (sum->test_failed)
+		MESSAGE_APPEND(s, warnings,
+			       hv_xasprintf("the test boot of %u VM%s has failed: see 'hvcluster "
+					    "backups status'",
+					    sum->test_failed, sum->test_failed == 1 ? "" : "s"));
 	for (size_t i = 0; i < cluster_backup_job_count(c); i++) {
 		const struct backup_job *job = cluster_backup_job_at(c, i);
 
@@ -314,6 +343,7 @@ void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 	s->backups = sum = MESSAGE_NEW(backup_summary);
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
 		count[standing_of(v->c, cluster_vm_at(v->c, i))]++;
+		sum->test_failed += test_has_failed(cluster_vm_at(v->c, i));
 		sum->uncovered += !is_covered(v->c, cluster_vm_at(v->c, i));
 	}
 	sum->targets = (uint32_t)b->n_targets;

@@ -12,6 +12,7 @@ import { jobsCard } from "./jobs.js";
 import { activity, backupBadge } from "./parts.js";
 import { pointsView } from "./points.js";
 import { targetsCard } from "./targets.js";
+import { testBadge } from "./test_boot.js";
 
 /** @typedef {import("./types.js").VmBackups} VmBackups */
 
@@ -31,6 +32,7 @@ const COLUMNS = [
     { title: "State", sort: rank, cell: ({ state }) => backupBadge(state) },
     { title: "Last good backup", sort: (vm) => -vm.good_wall_ms, cell: (vm) => ago(vm.good_wall_ms) || "never" },
     { title: "Points", class: "number wide-only", cell: ({ targets }) => targets.reduce((sum, { points }) => sum + points, 0) },
+    { title: "Test boot", sort: ({ test }) => test?.result ?? "", cell: ({ test }) => testBadge(test) },
     { title: "Jobs", sort: ({ jobs }) => jobs.join(), cell: ({ jobs }) => jobs.join(", ") || badge("warning", "no job") },
     { title: "Remark", cell: (vm) => [prose(vm.text), h("div.muted", {}, activity(vm))] },
 ];

@@ -27,10 +27,11 @@ function calendarOf({ schedule, keep }) {
 function commandOf(values) {
     const { name, target, schedule, all, vms = "", verifyDays } = values;
     const keep = Object.fromEntries(PERIODS.map((period) => [`keep-${period}`, values[period]]));
+    const tests = Number(values.testDays) ? { "test-days": values.testDays, "test-timeout": values.testTimeout } : {};
     return {
         verb: "backups job add",
         args: all ? [name.trim()] : [name.trim(), vms.split(/[\s,]+/).filter(Boolean).join()],
-        options: { target, schedule: schedule.trim(), all: Boolean(all), ...keep, "verify-days": verifyDays },
+        options: { target, schedule: schedule.trim(), all: Boolean(all), ...keep, ...tests, "verify-days": verifyDays },
     };
 }
 
@@ -52,7 +53,9 @@ function editJob(taken, job) {
             !("name" in values ? values.all : all) && textField("vms", "VMs", { required: true, value: job?.vms.join(", ") }),
             h("div.fields", { key: "keep" },
                 PERIODS.map((period) => textField(period, `Keep ${period}`, number((job?.keep ?? USUAL_KEEP)[period]))),
-                textField("verifyDays", "Verify every N days", number(job?.verify_days ?? 30))),
+                textField("verifyDays", "Verify every N days", number(job?.verify_days ?? 30)),
+                textField("testDays", "Test boot every N days", number(job?.test_days ?? 0)),
+                textField("testTimeout", "Seconds for a test boot", { ...number(job?.test_timeout_s ?? 0), placeholder: "300" })),
             h("p.muted", { key: "rule" }, "A point stays if any of these numbers keeps it. If all are empty, every point stays."),
         ],
         submit(values) {
@@ -100,6 +103,7 @@ const COLUMNS = [
     { title: "Schedule", cell: calendarOf },
     { title: "Keeps", cell: ({ keep }) => PERIODS.filter((p) => keep[p]).map((p) => `${p} ${keep[p]}`).join(", ") || "every point" },
     { title: "Verifies", class: "wide-only", cell: ({ verify_days: days }) => (days ? `every ${count(days, "day")}` : "never") },
+    { title: "Test boot", class: "wide-only", cell: ({ test_days: days }) => (days ? `every ${count(days, "day")}` : "never") },
     { title: "Last", class: "wide-only", cell: (job) => ago(job.last_wall_ms) },
     { title: "Next", cell: nextCell },
     { title: "Actions", class: "actions", cell: jobMenu },

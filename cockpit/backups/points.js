@@ -9,7 +9,7 @@ import { menu } from "../lib/menu.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, alertBox, badge, loaded } from "../lib/widgets.js";
-import { restoreCopy, restoreForeign, restoreFormer, restoreInPlace } from "../vms/actions/backups.js";
+import { restoreCopy, restoreForeign, restoreFormer, restoreInPlace, testPoint } from "../vms/actions/backups.js";
 import { actionItem } from "../vms/perform.js";
 
 /** @typedef {import("./types.js").Point} Point */
@@ -66,6 +66,7 @@ function pointMenu(point, gone, points) {
         !damaged && gone && actionItem(mayRunElsewhere(point, points) ? restoreForeign : restoreFormer, undefined, initial),
         !damaged && actionItem(restoreCopy, undefined, initial),
         !damaged && !gone && actionItem(restoreInPlace, undefined, initial),
+        !damaged && actionItem(testPoint, undefined, initial),
         !point.pin && may("backups pin") && { label: "Pin", run: () => pin(point) },
         point.pin && may("backups unpin") && { label: "Unpin", run: unpin },
         !point.pin && may("backups forget") && { label: "Forget", danger: true, run: () => forget(point) },

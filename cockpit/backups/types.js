@@ -7,7 +7,8 @@
 /**
  * @typedef {{
  *   name: string, target: string, schedule: string, all: boolean, vms: string[], vm_count: number, keep: Keep, verify_days: number,
- *   next_wall_ms: number, last_wall_ms: number, problem: string, waiting: number, running: number
+ *   next_wall_ms: number, last_wall_ms: number, problem: string, waiting: number, running: number,
+ *   test_days: number, test_timeout_s: number
  * }} Job
  */
 
@@ -20,7 +21,7 @@
 /**
  * @typedef {{
  *   name: string, state: string, text: string, good_wall_ms: number, jobs: string[], queued: string[], targets: TargetRecord[],
- *   run: {step: string, node: string, permille: number, text: string} | null
+ *   run: {step: string, node: string, permille: number, text: string} | null, test: BootTest | null
  * }} VmBackups
  */
 
@@ -30,6 +31,7 @@
  *   consistency: string, bytes: number, stored_bytes: number, pin: string, damaged: boolean
  * }} Point
  */
+/** @typedef {{result: string, failed: boolean, target: string, wall_ms: number, screenshot: boolean, text: string}} BootTest */
 /** @typedef {{points: Point[], more: boolean, unreadable: string[]}} Points */
 
 export {};

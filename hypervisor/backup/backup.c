@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/backup/backup.h"
 
+#include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/query/query.h"
@@ -28,6 +29,7 @@ void backup_init(const char *uri, const char *state_dir, const char *run_dir)
 	host.uri = (char *)uri;
 	host.state_dir = (char *)state_dir;
 	host.run_dir = (char *)run_dir;
+	boot_test_clear_former();
 }
 
 static void *end_left_jobs(void *conn)
@@ -67,6 +69,7 @@ static const char *doing(const Hv__BackupWork *work)
 {
 	return work->verb == HV__BACKUP_WORK__VERB__READ     ? "reading the disks"
 	       : work->verb == HV__BACKUP_WORK__VERB__VERIFY ? "verifying"
+	       : work->verb == HV__BACKUP_WORK__VERB__TEST   ? "booting the point"
 							     : "updating the points";
 }
 
@@ -111,6 +114,16 @@ static enum job_step keep_step(struct job *j, struct backup_job *b)
 		return JOB_WAIT;
 	if (j->rc == HV_OK || j->rc == HV_IO)
 		take_result(j, b->program);
+	return JOB_DONE;
+}
+
+static enum job_step test_step(struct job *j, struct backup_job *b)
+{
+	if (!b->program)
+		boot_test_clear();
+	if (keep_step(j, b) == JOB_WAIT)
+		return JOB_WAIT;
+	boot_test_clear();
 	return JOB_DONE;
 }
 
@@ -185,6 +198,8 @@ enum job_step backup_step(struct job *j, struct conn *c)
 {
 	if (!j->state)
 		j->state = hv_xcalloc(1, sizeof(struct backup_job));
+	if (j->backup->verb == HV__BACKUP_WORK__VERB__TEST)
+		return test_step(j, j->state);
 	return j->kind == HV_JOB_BACKUP_READ ? read_step(j, j->state, c) : keep_step(j, j->state);
 }
 

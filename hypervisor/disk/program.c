@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define OUTPUT_MAX (4U << 20)
+#define OUTPUT_MAX (2 * (size_t)HV_HV_FRAME_MAX) /* a message in hexadecimal */
 #define POLL_MS 100
 #define KILL_WAIT_MS 200 /* a child that hangs on storage is left to its thread */
 

@@ -3,6 +3,7 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "backup/retention.h"
+#include "hypervisor/vm_backup/test_boot.h"
 #include "proto/clock.h"
 #include "proto/size.h"
 
@@ -146,8 +147,10 @@ static void forget(struct keeping *k)
 	POINTS_EACH (q, &k->points)
 		any_left |= is_own(k, q);
 	/* The basis would keep the room of a deleted VM, or of a first backup that has failed. */
-	if (!any_left)
+	if (!any_left) {
 		basis_remove(k->repo);
+		test_record_remove(k->repo);
+	}
 	/* Also without the point: the job may be repeated after a crash. */
 	index_load(k->repo, false);
 	free_room(k);

@@ -7,15 +7,18 @@
  *   vm-backup target     prints a BackupTargetState likewise
  *   vm-backup list       prints a BackupList, and changes nothing
  *   vm-backup plan       prints a BackupPlan, and changes nothing
+ *   vm-backup tested     prints the VM's latest BootTest, and changes nothing
  *   vm-backup restore    makes the files of a VmPlan; may be repeated
  *   vm-backup files      reads a guest's files for the client on descriptor 3 (proto/guestfiles.proto)
- *   vm-backup end-jobs   ends libvirt's jobs that backups have left open; has no input
+ *   vm-backup end-jobs   ends the test boot and libvirt's jobs that were left; has no input
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
+#include "hypervisor/vm_backup/test_boot.h"
 #include "proto/clock.h"
 #include "proto/thread.h"
 
@@ -138,6 +141,7 @@ static int end_jobs(void)
 {
 	virConnectPtr v;
 
+	boot_test_clear();
 	/* A connection would start a libvirtd that has stopped. */
 	if (!pull_any())
 		return HV_OK;
@@ -169,6 +173,10 @@ int main(int argc, char **argv)
 		setpriority(PRIO_PROCESS, 0, NICENESS);
 	if (!thread_start(watch, run))
 		fail(HV_LIMIT, "no thread could be made");
+	if (strcmp(verb, "work") == 0 && run->work->verb == HV__BACKUP_WORK__VERB__TEST)
+		finish(&test_boot(run)->base);
+	if (strcmp(verb, "tested") == 0 && run->query)
+		finish(&test_record_load(run)->base);
 	if (strcmp(verb, "work") == 0)
 		finish(run->work->verb == HV__BACKUP_WORK__VERB__READ ? &read_vm(run)->base
 								      : &keep_points(run)->base);

@@ -16,7 +16,7 @@
 
 /* ---- the plan */
 
-static Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q)
+Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q)
 {
 	Hv__BackupPoint *chosen = NULL;
 

@@ -87,6 +87,8 @@ void point_serve(const struct contents *c, const char *socket_path);
 void serve_files(const Hv__BackupRun *run);
 
 /* ---- restore.c */
+/* The query's `point`, or else the newest that is not damaged. */
+Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q);
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 void restore_files(const Hv__BackupRun *run);
 

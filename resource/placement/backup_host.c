@@ -2,6 +2,7 @@
 #include "resource/placement/backup_host.h"
 
 #include "proto/message.h"
+#include "resource/placement/boot_test_host.h"
 #include "resource/placement/fitness.h"
 
 #define HOST_BUSY "the host works on other backups (setting backup_parallel)"
@@ -186,6 +187,8 @@ const char *backup_host(const struct cluster *c, const struct backup_run *run, h
 		return "the target works on other backups (its option --parallel)";
 	if (run->verb == HV__BACKUP_WORK__VERB__READ)
 		return backup_reader(c, cluster_vm(c, run->uuid), ret_node);
+	if (run->verb == HV__BACKUP_WORK__VERB__TEST)
+		return boot_test_host(c, run, ret_node);
 	if (prunes && backup_restorer(c, run->target, run->uuid))
 		return "a restore reads the VM's backups";
 	return keeper(c, run, limited, ret_node);
@@ -199,6 +202,8 @@ const char *backup_step_outdated(const struct cluster *c, const struct backup_ru
 
 	if (c->site.phase != SITE_UP || !stays(n, reads && run->live))
 		return "its host has gone out of service";
+	if (run->verb == HV__BACKUP_WORK__VERB__TEST)
+		return boot_test_in_the_way(c, run);
 	if (!reads)
 		return NULL;
 	if (!vm)

@@ -5,11 +5,13 @@ from collections.abc import Iterator
 import pytest
 from selenium.webdriver import Keys
 
+from backups import Backups
 from browser import NARROW, Browser
 from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
 from cockpit_steps import MARKUP, held_migration, press, submit, wait_no_trouble
 from labkit import Cluster, Lab
 from support import add_guests, allow_slow_restarts, names
+from test_backup_boot import add_silent
 from test_node_address import NEW, give_ca, prepare
 
 
@@ -208,6 +210,18 @@ def wait_for_points(page: Browser, cluster: Cluster, number: int) -> list[str]:
         return not vm["run"] and [record["points"] for record in vm["targets"]] == [number]
     page.wait(done, f"{number} points of vm01")
     return [point["id"] for point in cluster.json("backups", "list", "vm01")["points"]]
+
+
+def test_a_test_boot_shows_its_screen(lab: Lab, cluster: Cluster, page: Browser) -> None:
+    backups = Backups(cluster)
+    add_silent(lab, cluster, "mute")
+    backups.take("mute")
+    page.go("/vms/mute/backups")
+    page.click("button", "Test boot")
+    page.fill("Seconds for the agent to answer", "1")
+    submit(page, "Boot")
+    page.wait_text("its agent did not answer within 1 s")
+    page.wait(lambda: page.find("img", "Screen of the test boot of mute").get_property("naturalWidth"), "the screenshot")
 
 
 def test_backups(cluster: Cluster, page: Browser) -> None:

@@ -57,6 +57,8 @@ static enum hv_rc outcome(struct sim *s, struct host *h, int k, const struct wri
 		return HV_TRY_AGAIN;
 	if (happens(s, 30, "backup-answer-lost"))
 		return HV_HYPERVISOR_DOWN;
+	if (wr->verb == HV__BACKUP_WORK__VERB__TEST && happens(s, 100, "test-boot-lacks-room"))
+		return HV_NO_CAPACITY;
 	return happens(s, 30, "backup-fails") ? HV_IO : HV_OK;
 }
 
@@ -90,6 +92,13 @@ static void check_begin(struct sim *s, const struct host *h, int k, const struct
 		if (works(s, &s->hosts[i], &w->backups->writers[i][k]))
 			sim_fail(s, "B1: hosts %u and %u work on the backups of %s", h->id,
 				 s->hosts[i].id, w->name[k]);
+	for (int other = 0; run->verb == HV__BACKUP_WORK__VERB__TEST && other < VMS; other++) {
+		const struct writer *wr = &w->backups->writers[h->id - 1][other];
+
+		if (works(s, h, wr) && wr->verb == run->verb)
+			sim_fail(s, "B5: host %u boots backups of %s and of %s", h->id, w->name[k],
+				 w->name[other]);
+	}
 	if (run->verb == HV__BACKUP_WORK__VERB__COMMIT && strcmp(run->tree, TORN) == 0)
 		sim_fail(s, "B2: %s ran while it was read as stopped, and gets a point",
 			 w->name[k]);
@@ -169,7 +178,13 @@ Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op)
 	Hv__BackupResult r = HV__BACKUP_RESULT__INIT;
 	Hv__BackupDraft draft = HV__BACKUP_DRAFT__INIT;
 	Hv__BackupPoint point = HV__BACKUP_POINT__INIT;
+	Hv__BootTest test = HV__BOOT_TEST__INIT;
+	const struct backup_run *run = cluster_backup_run(m->c, op->vm);
 
+	test.point = "0123abcd";
+	test.outcome = (Hv__BootTest__Outcome)(1 + op->id / 4096 % 5);
+	test.memory_mib = run ? run->test_mib + 512 : 0;
+	r.test = &test;
 	draft.tree = k >= 0 && b->writers[m->h->id - 1][k].torn ? TORN : "f00d";
 	draft.consistency = "crash";
 	point.id = "0123abcd";
@@ -220,6 +235,7 @@ static void ask_job(struct sim *s, struct host *h, char *name, char *target, cha
 	add.n_vms = !add.all;
 	add.schedule = "often";
 	add.verify_days = prng_chance(chance(s), 500);
+	add.test_days = prng_chance(chance(s), 500);
 	ASK(s, h, BACKUP_JOB_ADD, backup_job_add, add);
 }
 
@@ -268,6 +284,8 @@ void vms_backup_ask(struct sim *s)
 	backup.target = upkeep.target = target_remove.name = target;
 	job_remove.name = job_run.name = job;
 	upkeep.verb = (Hv__BackupWork__Verb)(HV__BACKUP_WORK__VERB__VERIFY + what % 3);
+	if (what >= 44)
+		upkeep.verb = HV__BACKUP_WORK__VERB__TEST;
 	upkeep.point = "0123abcd";
 	if (what < 3 || !cluster_backup_target(h->proc.mind->c, target))
 		ask_target(s, h, target);
@@ -375,6 +393,24 @@ void vms_backup_before(struct mind *m, uint64_t index, const Hv__Event *ev)
 	action_list_done(&out);
 }
 
+static void check_test_boots(struct mind *m, uint64_t index)
+{
+	const struct backups *b = cluster_backups(m->c);
+
+	for (size_t i = 0; i < b->n_runs; i++) {
+		const struct backup_run *run = &b->runs[i];
+		const struct node *n = cluster_node(m->c, run->node);
+
+		if (run->verb != HV__BACKUP_WORK__VERB__TEST || !run->step_op ||
+		    cluster_op(m->c, run->step_op)->cancel)
+			continue;
+		if (n->mem_used_mib + run->test_mib > n->mem_mib || n->starts_running ||
+		    n->incoming.count)
+			sim_fail(m->s, "B5: entry %llu: the test boot of %s is in the way on %s",
+				 (unsigned long long)index, run->name, n->name);
+	}
+}
+
 void vms_backup_after(struct mind *m, uint64_t index)
 {
 	struct sim_backups *b = vms_of(m->s)->backups;
@@ -392,6 +428,7 @@ void vms_backup_after(struct mind *m, uint64_t index)
 				 other ? vm_state_name(other->state) : "gone");
 	}
 	cluster_free(without);
+	check_test_boots(m, index);
 }
 
 const char *vms_backup_wrong(const struct cluster *c, char *buf, size_t size)

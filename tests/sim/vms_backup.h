@@ -7,6 +7,7 @@
  * B2: no point is made of a stopped VM that the cluster ran while it was read.
  * B3: each entry does to the VMs what it would do without the backups in progress.
  * B4: when all is healed, no VM that can be read still waits for a job. L2 covers the runs.
+ * B5: a host runs one test boot at most, in memory that no VM has, and none while a VM comes there.
  */
 #ifndef HV_TESTS_SIM_VMS_BACKUP_H
 #define HV_TESTS_SIM_VMS_BACKUP_H

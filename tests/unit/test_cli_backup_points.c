@@ -189,6 +189,18 @@ Test(cli_backup_points, a_point_is_changed_in_the_repository_of_its_own_vm)
 	assert_upkeep(HV__BACKUP_WORK__VERB__VERIFY, "gone", GONE, "");
 }
 
+Test(cli_backup_points, a_test_boots_the_newest_undamaged_point_of_the_present_vm)
+{
+	refused("backups test web1 1b", HV_CORRUPT, "point 1b000003 is damaged");
+	refused("backups test nothing", HV_NOT_FOUND, "no backup of VM 'nothing'");
+	refused("backups test web1 --screenshot /dev/null", HV_EXISTS, "/dev/null exists");
+	types("backups test web1 --timeout 40", HV_OK);
+	assert_upkeep(HV__BACKUP_WORK__VERB__TEST, "web1", "", "1a000002");
+	cr_assert_eq(last_command->backup_upkeep->test_timeout_s, 40);
+	types("backups test gone", HV_OK);
+	assert_upkeep(HV__BACKUP_WORK__VERB__TEST, "gone", GONE, "2a000004");
+}
+
 Test(cli_backup_points, a_point_in_doubt_is_left_alone)
 {
 	refused("backups forget web1 1", HV_BAD_INPUT, "2 points of VM web1 begin with '1'");

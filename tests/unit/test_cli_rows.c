@@ -315,7 +315,7 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 #define OF_OPERATORS                                                                               \
 	"vm start,vm stop,vm migrate,vm save,vm pause,vm resume,vm reboot,vm reset,vm lock,"       \
 	"vm unlock,vm time --sync,node drain,node resume,node release,fence test,op cancel,"       \
-	"balance apply,vm backup,"
+	"balance apply,vm backup,backups screenshot,"
 #define OF_WATCHERS "vm screenshot,vm console --read-only,"
 #define OF_GUEST_ADMINS "vm console,vm exec,"
 

@@ -23,6 +23,18 @@ export const verify = {
     text: "All backups of the VM in the target are read and checked.",
 };
 
+/** @type {Field} */
+const AGENT_TIMEOUT = { arg: "--timeout", label: "Seconds for the agent to answer", type: "number", placeholder: "300" };
+
+/** @type {Action} */
+export const testBoot = {
+    command: "backups test", label: "Test boot", submit: "Boot", fields: [AGENT_TIMEOUT],
+    text: "The newest point is booted without network until its agent answers, and then thrown away. The VM itself is not touched.",
+};
+
+/** @type {Action} */
+export const testPoint = { ...testBoot, fields: [...POINT, AGENT_TIMEOUT], text: testBoot.text?.replace("The newest", "This") };
+
 /** @type {Action} */
 export const restoreCopy = {
     command: "vm restore", label: "Restore as a copy", submit: "Restore", dryRun: true,

@@ -2,6 +2,7 @@
 // The state of a VM's backups, and its points.
 import { activity, backupBadge } from "../../backups/parts.js";
 import { pointsView } from "../../backups/points.js";
+import { testCard } from "../../backups/test_boot.js";
 import { h } from "../../lib/dom.js";
 import { href } from "../../lib/router.js";
 import { ago, badge, card, empty, facts, prose } from "../../lib/widgets.js";
@@ -21,6 +22,7 @@ export function backupsTab({ vm, backup }) {
             ["Jobs", backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job")],
             ["Now", activity(backup)],
         ]), [actionButton(verify, vm), actionButton(backUp, vm, {}, "primary")]),
+        testCard(vm, backup.test),
         card("Points", pointsView({ vm: vm.uuid }, () => false)),
     ];
 }

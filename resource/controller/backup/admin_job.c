@@ -28,6 +28,9 @@ static struct answer check_job(const struct cluster *c, const Hv__BackupJobAdd *
 	if (zone[strspn(zone, ZONE_LETTERS)] || *zone == '/' || strlen(zone) > BACKUP_WORD_MAX)
 		return answer_no(HV_BAD_INPUT, "timedatectl list-timezones",
 				 "a time zone has a name such as Europe/Berlin");
+	if (cmd->test_timeout_s > BOOT_TEST_TIMEOUT_MAX_S)
+		return answer_no(HV_BAD_INPUT, NULL, "a test boot takes at most %u s",
+				 BOOT_TEST_TIMEOUT_MAX_S);
 	if (cmd->all && cmd->n_vms)
 		return answer_no(HV_BAD_INPUT, NULL, "a job has either all VMs or named ones");
 	if (!cluster_backup_target(c, cmd->target))
@@ -116,6 +119,8 @@ struct answer admin_backup_job_add(struct cluster *c, const char *actor,
 	job->monthly = keep->monthly;
 	job->yearly = keep->yearly;
 	job->verify_days = cmd->verify_days;
+	job->test_days = cmd->test_days;
+	job->test_timeout_s = cmd->test_timeout_s;
 	set_vms(c, job, cmd->all, cmd->vms, cmd->n_vms);
 	return a;
 }

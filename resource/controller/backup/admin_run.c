@@ -2,6 +2,7 @@
 /* Requests to begin and to cancel a run. */
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/boot_test.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
@@ -75,14 +76,15 @@ struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__Vm
 
 static struct answer check_upkeep(const Hv__BackupUpkeep *cmd)
 {
-	bool verifies = cmd->verb == HV__BACKUP_WORK__VERB__VERIFY;
+	bool needs_no_point =
+	    cmd->verb == HV__BACKUP_WORK__VERB__VERIFY || cmd->verb == HV__BACKUP_WORK__VERB__TEST;
 	size_t digits = strspn(cmd->point, "0123456789abcdef");
 
-	if ((!verifies && cmd->verb != HV__BACKUP_WORK__VERB__FORGET &&
+	if ((!needs_no_point && cmd->verb != HV__BACKUP_WORK__VERB__FORGET &&
 	     cmd->verb != HV__BACKUP_WORK__VERB__PIN) ||
 	    (*cmd->uuid && (!hv_uuid_valid(cmd->uuid) || !hv_name_valid(cmd->name))))
 		return answer_no(HV_BAD_INPUT, NULL, "the request is malformed");
-	if ((!digits && !verifies) || cmd->point[digits] || digits > BACKUP_WORD_MAX)
+	if ((!digits && !needs_no_point) || cmd->point[digits] || digits > BACKUP_WORD_MAX)
 		return answer_no(HV_BAD_INPUT, "hvcluster backups list",
 				 "a point is named by its id, such as 3fa81c07");
 	if (!backup_text_valid(cmd->note, NOTE_MAX))
@@ -106,11 +108,15 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 	if (!t)
 		return answer_no_backup_target(c, cmd->target);
 	a = check_room(c, uuid);
+	if (a.rc == HV_OK && cmd->verb == HV__BACKUP_WORK__VERB__TEST)
+		a = boot_test_check(c, uuid, cmd->test_timeout_s);
 	if (a.rc != HV_OK)
 		return a;
 	run = backup_run_begin(c, uuid, vm ? vm->name : cmd->name, t->name, cmd->verb);
 	backup_set_text(&run->point, cmd->point);
 	backup_set_text(&run->note, cmd->note);
+	if (backup_run_tests(run))
+		boot_test_prepare(c, run, cmd->test_timeout_s);
 	return announce(c, actor, run);
 }
 

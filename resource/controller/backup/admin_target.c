@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests to add and to remove a backup target. */
 #include "resource/controller/admin.h"
-#include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/boot_test.h"
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
@@ -65,6 +65,7 @@ static void forget_records(struct cluster *c, const char *target)
 		struct vm *vm = c->vms.items[i];
 		const struct backup_record *r = backup_record_find(vm, target);
 
+		boot_test_forget(c, vm, target);
 		if (!r)
 			continue;
 		backup_list_remove(vm->backup.records, &vm->backup.n_records, &record_backup_record,

@@ -3,7 +3,7 @@
  * backup.h - backups of VMs: jobs that become due, and runs that give way to everything else.
  *
  * PURE. A *run* is one piece of work on a VM's repository. A backup has the steps READ, COMMIT and
- * sometimes VERIFY (proto/vmbackup.proto); verify, forget and pin are runs of one step.
+ * sometimes VERIFY and TEST (proto/vmbackup.proto); the other commands are runs of one step.
  *
  *  - A VM has at most one run, and a run at most one step on a host. The next step is sent only
  *    when that host has answered or is proven off. So a repository has one writer.
@@ -38,6 +38,10 @@ static inline struct backup_run *backup_run_get(struct cluster *c, const char *u
 struct backup_run *backup_run_begin(struct cluster *c, const char *uuid, const char *name,
 				    const char *target, uint32_t verb);
 void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text);
+/* The same, for a caller that has recorded the result itself. */
+void backup_run_finish(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text);
+/* Is a job's work due again that it does every so many days? */
+bool backup_days_over(const struct cluster *c, uint64_t last_s, uint32_t days);
 void backup_step_result(struct cluster *c, struct operation *op, const Hv__OpResult *res);
 void backups_node_off(struct cluster *c, const struct node *n);
 /* For a forecast: ends all steps, and keeps new ones from being sent. */

@@ -2,6 +2,7 @@
 /* A run from one step to the next, and what its VM remembers of it. */
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/boot_test.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
@@ -12,7 +13,7 @@
 #define REPEAT_MAX_US (300 * HV_US_PER_S)
 #define JOB_TRIES 3 /* a job runs unattended, so its failed steps are retried */
 #define JOB_RETRY_US (30 * HV_US_PER_S)
-#define VERIFY_EARLY_S (6 * 3600) /* a job's runs do not end at the same time each day */
+#define EARLY_S (6 * 3600) /* a job's runs do not end at the same time each day */
 
 #define VERB(name) HV__BACKUP_WORK__VERB__##name
 
@@ -27,6 +28,8 @@ char *backup_run_summary(const struct backup_run *run)
 		return hv_xasprintf("backup to %s (job %s)", run->target, run->job);
 	if (makes_point(run))
 		return hv_xasprintf("backup to %s", run->target);
+	if (backup_run_tests(run))
+		return hv_xasprintf("test boot from %s", run->target);
 	if (run->verb == VERB(VERIFY))
 		return hv_xasprintf("verify the backups on %s", run->target);
 	return hv_xasprintf("%s point %s on %s",
@@ -162,7 +165,7 @@ static void meet_jobs(struct cluster *c, struct vm *vm, const char *target)
 
 /* ---- the end */
 
-static void finish(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
+void backup_run_finish(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
 {
 	hv_assert(!run->step_op);
 	op_end(c, op_get(c, run->op), rc, text);
@@ -175,6 +178,10 @@ void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, co
 	_cleanup_free_ char *cause = hv_xasprintf("%s: %s", summary, text);
 	bool failed = rc != HV_OK && rc != HV_CANCELLED;
 
+	if (failed && backup_run_tests(run)) {
+		boot_test_fail(c, run, rc, text);
+		return;
+	}
 	if (makes_point(run) && rc != HV_OK)
 		note_outcome(c, run, failed ? BACKUP_FAILED : BACKUP_CANCELLED, text);
 	else if (run->verb == VERB(VERIFY) && rc != HV_CANCELLED)
@@ -184,7 +191,12 @@ void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, co
 		: rc == HV_OK ? "done"
 			      : "cancelled",
 		cause);
-	finish(c, run, rc, text);
+	if (rc == HV_OK && boot_test_is_due(c, run)) {
+		boot_test_prepare(c, run, backup_job_of(c, run)->test_timeout_s);
+		enter(c, run, VERB(TEST), 0);
+		return;
+	}
+	backup_run_finish(c, run, rc, text);
 }
 
 static void end_damaged(struct cluster *c, struct backup_run *run, const Hv__BackupResult *res)
@@ -194,7 +206,7 @@ static void end_damaged(struct cluster *c, struct backup_run *run, const Hv__Bac
 	    res->damaged_points, res->points, run->target, run->name);
 
 	journal(c, SEV_ERROR, "vm", run->name, "backup", "damaged", text);
-	finish(c, run, HV_CORRUPT, text);
+	backup_run_finish(c, run, HV_CORRUPT, text);
 }
 
 /* ---- results */
@@ -210,6 +222,8 @@ static bool result_valid(const struct backup_run *run, const Hv__BackupResult *r
 {
 	if (r->newest_good_s > BACKUP_LATEST_S)
 		return false;
+	if (backup_run_tests(run))
+		return boot_test_valid(run, r->test);
 	if (run->verb == VERB(READ))
 		return r->draft && is_id(r->draft->tree) && hv_name_valid(r->draft->consistency);
 	return run->verb != VERB(COMMIT) || (r->point && is_id(r->point->id));
@@ -232,15 +246,20 @@ static void take_draft(struct cluster *c, struct backup_run *run, const Hv__Back
 	enter(c, run, VERB(COMMIT), 0);
 }
 
+bool backup_days_over(const struct cluster *c, uint64_t last_s, uint32_t days)
+{
+	uint64_t now_s = backup_date_s(c);
+
+	return last_s > now_s || now_s - last_s + EARLY_S >= days * UINT64_C(86400);
+}
+
 static bool verify_is_due(const struct cluster *c, const struct backup_run *run,
 			  const struct vm *vm)
 {
 	const struct backup_job *job = backup_job_of(c, run);
-	uint64_t now_s = backup_date_s(c), last_s = backup_record_find(vm, run->target)->verified_s;
+	uint64_t last_s = backup_record_find(vm, run->target)->verified_s;
 
-	return job && job->verify_days &&
-	       (last_s > now_s ||
-		now_s - last_s + VERIFY_EARLY_S >= job->verify_days * UINT64_C(86400));
+	return job && job->verify_days && backup_days_over(c, last_s, job->verify_days);
 }
 
 static void take_point(struct cluster *c, struct backup_run *run, const char *id, const char *more)
@@ -273,6 +292,10 @@ static void take_result(struct cluster *c, struct backup_run *run, const Hv__Bac
 
 	if (run->verb == VERB(READ)) {
 		take_draft(c, run, r->draft, text);
+		return;
+	}
+	if (backup_run_tests(run)) {
+		boot_test_take(c, run, r->test, text);
 		return;
 	}
 	note_points(c, run, r);
@@ -350,6 +373,8 @@ void backup_step_result(struct cluster *c, struct operation *op, const Hv__OpRes
 		repeat(c, run, run->verb, "the VM was started or has ended");
 	else if (res->rc == HV_TRY_AGAIN && run->verb == VERB(COMMIT))
 		repeat(c, run, VERB(READ), text);
+	else if (res->rc == HV_NO_CAPACITY && backup_run_tests(run))
+		boot_test_lacks_room(c, run, text);
 	else if (is_interruption(run, res))
 		repeat(c, run, run->verb, text);
 	else if (res->rc == HV_OK)
@@ -380,6 +405,6 @@ void backups_keep_still(struct cluster *c)
 		if (run->step_op)
 			op_end(c, op_get(c, run->step_op), HV_CANCELLED, NULL);
 		run->step_op = 0;
-		finish(c, run, HV_CANCELLED, NULL);
+		backup_run_finish(c, run, HV_CANCELLED, NULL);
 	}
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Cancels the steps that are in the way, sends those that can go, and takes VMs from the queue. */
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/boot_test.h"
 #include "resource/state/operation.h"
 
 #define JOB_RUNS_MAX (BACKUP_RUNS_MAX * 3 / 4) /* the rest is kept for commands */
@@ -59,6 +60,8 @@ static void watch(struct cluster *c, struct backup_run *run)
 		backup_run_end(c, run, HV_CANCELLED, "cancelled");
 	else if (reads(run) && !vm)
 		backup_run_end(c, run, HV_CANCELLED, "the VM was removed");
+	else if (backup_run_tests(run))
+		boot_test_watch(c, run);
 }
 
 static void send_waiting(struct cluster *c, bool reading)

@@ -51,6 +51,11 @@ def restore_in_place(admin):
         admin.announce(vm.files, *[".firmware"] * (vm.tpm is not None))
 
 
+def boot_point(admin):
+    """No file of a VM may change, which the comparison after each action shows."""
+    admin.attempt("backups", "test", *admin.pick(admin.model.points), "--timeout", "1", "--wait")
+
+
 def forget_point(admin):
     uuid, point = admin.pick(admin.model.points)
     admin.attempt("backups", "forget", uuid, point, "--yes", "--wait")
@@ -59,4 +64,4 @@ def forget_point(admin):
 
 
 FIRST_ACTIONS = add_target, *actions.FIRST_ACTIONS
-ACTIONS = actions.ACTIONS | {back_up: 50, restore_point: 10, restore_in_place: 25, forget_point: 8}
+ACTIONS = actions.ACTIONS | {back_up: 50, restore_point: 10, restore_in_place: 25, boot_point: 8, forget_point: 8}
