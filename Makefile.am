@@ -292,6 +292,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/create.c \
 	resource/controller/task/delete.c \
 	resource/controller/task/replace.c \
+	resource/controller/task/fill.c resource/controller/task/fill.h \
 	resource/controller/task/rename.c \
 	resource/controller/task/discard.c \
 	resource/controller/task/change.c \
@@ -489,6 +490,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/backup/backup.c hypervisor/backup/backup.h \
 	hypervisor/backup/bitmap.c hypervisor/backup/bitmap.h \
 	hypervisor/backup/boot_test.c hypervisor/backup/boot_test.h \
+	hypervisor/backup/fill.h hypervisor/backup/fill_start.c hypervisor/backup/fill_step.c \
 	hypervisor/backup/pull.c hypervisor/backup/pull.h \
 	hypervisor/migration/addresses.c hypervisor/migration/addresses.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
@@ -648,7 +650,9 @@ hypervisor_vm_files_LDADD = libhvjobs.a libchild.a libdomainxml.a $(PROTO_LDADD)
 # vm-backup: hypervisord runs one to write, prune, verify or restore the backups of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-backup
 hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
+	hypervisor/programs/file_rights.c \
 	hypervisor/vm_backup/contents.c \
+	hypervisor/vm_backup/fill_server.c \
 	hypervisor/vm_backup/files.c \
 	hypervisor/vm_backup/fish.c hypervisor/vm_backup/fish.h \
 	hypervisor/vm_backup/fish_mount.c \
@@ -666,7 +670,7 @@ hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/test_boot.c hypervisor/vm_backup/test_boot.h \
 	hypervisor/vm_backup/test_files.c hypervisor/vm_backup/test_record.c \
 	hypervisor/vm_backup/vm_backup.h
-hypervisor_vm_backup_LDADD = libbackup.a libhypervisor.a $(hypervisor_vm_files_LDADD) $(BACKUP_LIBS) $(LIBVIRT_LIBS)
+hypervisor_vm_backup_LDADD = libbackup.a libhypervisor.a libpki.a $(hypervisor_vm_files_LDADD) $(BACKUP_LIBS) $(LIBVIRT_LIBS)
 
 # guest-evidence: hypervisord runs one for each guest that it resets.
 pkglibexec_PROGRAMS += hypervisor/guest-evidence
@@ -1072,6 +1076,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_boot_test \
 	tests/unit/test_boot_test_xml \
 	tests/unit/test_brain_replace \
+	tests/unit/test_brain_fill \
 	tests/unit/test_backup_dates \
 	tests/unit/test_view_backup \
 	tests/unit/test_brain_task \

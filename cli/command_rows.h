@@ -122,7 +122,7 @@ COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it runnin
 	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION, OPT_ADD_FORCE),
 	SENDS_COMMAND(VM_ADD), cmd_vm_add)
 DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
-	NULL, 1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm)
+	NULL, 1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_ABANDON, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm)
 COMMAND("vm", "start", "VM [NODE]", "start a VM, and keep it running",
 	NULL, 1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES), SENDS_COMMAND(VM_START), cmd_vm_start)
 DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",
@@ -198,9 +198,10 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"--replace the VM's present disks are deleted once the point's are whole. With --as a copy is added. With\n"
 	"neither, a VM that the cluster has lost comes back with its name, UUID and MAC addresses.\n\n"
 	"  hvcluster vm restore web1 3fa81c07 --replace --stop --start --wait\n"
+	"  hvcluster vm restore web1 --replace --stop --instant\n"
 	"  hvcluster vm restore web1 --as web1-old --wait",
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
-		OPT_NEW_START, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_DRY_RUN, OPT_YES),
+		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_DRY_RUN, OPT_YES),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's node is lost.",

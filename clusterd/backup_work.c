@@ -3,6 +3,7 @@
 
 #include "proto/message.h"
 #include "resource/controller/task/task_kind.h"
+#include "resource/placement/backup_host.h"
 
 static void add_vm(const struct vm *vm, Hv__BackupWork *w)
 {
@@ -55,7 +56,9 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 		add_vm(vm, w);
 	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT) {
 		w->draft = draft_of(run);
-		w->keep = job ? backup_keep_message(job) : MESSAGE_NEW(backup_keep);
+		w->keep = job && !backup_filler(c, run->target, run->uuid)
+			      ? backup_keep_message(job)
+			      : MESSAGE_NEW(backup_keep);
 	}
 	return w;
 }
@@ -68,4 +71,22 @@ Hv__BackupTarget *backup_work_source(const struct cluster *c, const struct vm *v
 	    files && files->backup ? cluster_backup_target(c, files->backup->target) : NULL;
 
 	return t ? backup_target_message(t) : NULL;
+}
+
+Hv__BackupTarget *backup_work_fill(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_message_ Hv__Fill *fill = backup_fill_of(vm);
+	const struct backup_target *t =
+	    fill ? cluster_backup_target(c, fill->source->target) : NULL;
+
+	return t ? backup_target_message(t) : NULL;
+}
+
+char *backup_work_repository(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_message_ Hv__Fill *fill = backup_fill_of(vm);
+	const struct backup_target *t =
+	    fill ? cluster_backup_target(c, fill->source->target) : NULL;
+
+	return t ? hv_xasprintf("%s/%s", t->location, fill->source->uuid) : NULL;
 }

@@ -153,6 +153,9 @@ static void tell_point(struct cli *cli, const Hv__BackupPlan *answer)
 
 	cli_note(cli, "%s was made %s (%s)", point, format_moment(moment, then, now),
 		 format_ago(ago, then, now));
+	if (cli->options.instant && !cli->options.dry_run)
+		cli_note(cli,
+			 "the VM starts at once, and needs the target until its disks are whole");
 	if (*clean)
 		cli_note(cli, "warning: these disks are not in the point, and %s: %s",
 			 cli->options.name ? "the copy lacks them"
@@ -272,6 +275,7 @@ static enum hv_rc begin_task(struct cli *cli, const struct host_replies *planned
 	json_auto_t *extra = json_of(&answer->base);
 	enum hv_rc rc;
 
+	answer->plan->files->instant = cli->options.instant;
 	json_object_del(extra, "plan");
 	cli->json_extra = extra;
 	rc = cli->options.replace && !cli->options.dry_run

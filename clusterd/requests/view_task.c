@@ -29,6 +29,12 @@ static char *warning_of(const struct view *v, const struct vm *vm)
 
 	if (!n || (!silent && t->repeats < 2))
 		return NULL;
+	if ((t->flags & STEP_FILLS) && !silent)
+		return hv_xasprintf(
+		    "VM %s is %s, and its task '%s' is stuck on %s: %s. It is tried "
+		    "again until that is repaired; if the point is lost for good, "
+		    "restore the VM again with --replace, or remove it",
+		    vm->name, vm_state_name(vm->state), t->summary, n->name, t->last_error);
 	return hv_xasprintf("VM %s is %s, and its task '%s' is stuck at step %s on %s: %s. The "
 			    "step is repeated until that is repaired; "
 			    "as a last resort, 'hvcluster fence node %s' powers that host off",

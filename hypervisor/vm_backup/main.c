@@ -11,6 +11,7 @@
  *   vm-backup restore    makes the files of a VmPlan; may be repeated
  *   vm-backup files      reads a guest's files for the client on descriptor 3 (proto/guestfiles.proto)
  *   vm-backup end-jobs   ends the test boot and libvirt's jobs that were left; has no input
+ *   vm-backup serve      leaves a server of the point from which the disks of a VmPlan fill
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
  */
@@ -168,6 +169,8 @@ int main(int argc, char **argv)
 	run = read_run();
 	mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
 	mallopt(M_TRIM_THRESHOLD, MAPPED_BYTES);
+	if (strcmp(verb, "serve") == 0)
+		fill_server_detach();
 	crypto_init();
 	if (strcmp(verb, "work") == 0)
 		setpriority(PRIO_PROCESS, 0, NICENESS);
@@ -184,6 +187,10 @@ int main(int argc, char **argv)
 		finish(&check_target(run)->base);
 	if (strcmp(verb, "files") == 0 && run->query) {
 		serve_files(run);
+		finish(NULL);
+	}
+	if (strcmp(verb, "serve") == 0) {
+		fill_server_run(run);
 		finish(NULL);
 	}
 	if (strcmp(verb, "list") == 0 && run->query)

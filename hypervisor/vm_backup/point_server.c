@@ -2,6 +2,7 @@
 /* Serves the disks of a point on a Unix socket, until the program ends. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "proto/clock.h"
 #include "proto/thread.h"
 
 #include <poll.h>
@@ -19,12 +20,25 @@ struct service {
 	size_t count;
 };
 
+static atomic_uint clients;
+static _Atomic uint64_t left_us; /* when the latest client has left */
+
+uint64_t point_server_idle_us(void)
+{
+	uint64_t since_us = clients ? 0 : left_us;
+
+	return since_us ? mono_us() - since_us : 0;
+}
+
 static void *serve_client(void *data)
 {
 	_cleanup_free_ struct service *s = data;
 
+	clients++;
 	nbd_serve(s->fd, s->exports, s->count, CLIENT_THREADS);
 	close(s->fd);
+	left_us = mono_us();
+	clients--;
 	return NULL;
 }
 
@@ -73,6 +87,7 @@ void point_serve(const struct contents *c, const char *socket_path)
 		s->exports[i] = disk_export(
 		    c->repo, point_disk(c, member_text(json_array_get(disks, i), "name")));
 	s->fd = listen_on(socket_path);
+	left_us = mono_us();
 	if (!thread_start(accept_clients, s))
 		fail(HV_LIMIT, "no thread could be made");
 }

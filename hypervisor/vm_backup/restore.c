@@ -5,6 +5,7 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "hypervisor/backup/fill.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "proto/clock.h"
 
@@ -124,6 +125,14 @@ static void restore_disk(const struct contents *c, const Hv__BackupRun *run, con
 	struct server server;
 
 	finish_program(qemu_img_create(path, (d->bytes + SECTOR - 1) / SECTOR * SECTOR), path);
+	if (run->plan->files->instant) {
+		_cleanup_free_ char *base =
+		    fill_base(run->plan->name, run->plan->files->backup->point, name);
+
+		finish_program(qemu_img_rebase(path, base, "raw", true), path);
+		path_sync(path);
+		return;
+	}
 	server_start_writing(&server, run, name, path);
 	disk_restore(c->repo, d, &server.nbd);
 	server_stop(&server, true);

@@ -85,6 +85,13 @@ void point_serve(const struct contents *c, const char *socket_path);
 
 /* ---- files.c: the verb "files" */
 void serve_files(const Hv__BackupRun *run);
+/* Since the server has had a client, or was started. 0: it has one now. */
+uint64_t point_server_idle_us(void);
+
+/* ---- fill_server.c */
+/* Returns in a child, before any thread is made. The parent ends when the child listens or has failed. */
+void fill_server_detach(void);
+void fill_server_run(const Hv__BackupRun *run);
 
 /* ---- restore.c */
 /* The query's `point`, or else the newest that is not damaged. */

@@ -26,6 +26,12 @@ uint32_t backup_target_steps(const struct cluster *c, const struct backup_target
 	return count;
 }
 
+bool backup_removes_points(const struct backup_run *run)
+{
+	return run->verb == HV__BACKUP_WORK__VERB__COMMIT ||
+	       run->verb == HV__BACKUP_WORK__VERB__FORGET;
+}
+
 const struct vm *backup_restorer(const struct cluster *c, const char *target, const char *uuid)
 {
 	for (size_t i = 0; i < c->tasks.count; i++) {
@@ -39,6 +45,29 @@ const struct vm *backup_restorer(const struct cluster *c, const char *target, co
 		if (files && files->backup && strcmp(files->backup->target, target) == 0 &&
 		    (!uuid || strcmp(files->backup->uuid, uuid) == 0))
 			return vm;
+	}
+	return NULL;
+}
+
+Hv__Fill *backup_fill_of(const struct vm *vm)
+{
+	const struct vm_task *t = vm->task;
+	bool has =
+	    t && (t->flags & (STEP_FILLS | TASK_SUPERSEDES_FILL)) && t->data && !t->data->missing;
+	_cleanup_message_ Hv__VmFiles *files =
+	    has ? hv__vm_files__unpack(NULL, t->data->len, t->data->data) : NULL;
+
+	return files && files->fill && files->fill->source ? steal_ptr(files->fill) : NULL;
+}
+
+const struct vm *backup_filler(const struct cluster *c, const char *target, const char *uuid)
+{
+	for (size_t i = 0; i < c->tasks.count; i++) {
+		_cleanup_message_ Hv__Fill *fill = backup_fill_of(c->tasks.items[i]);
+
+		if (fill && strcmp(fill->source->target, target) == 0 &&
+		    (!uuid || strcmp(fill->source->uuid, uuid) == 0))
+			return c->tasks.items[i];
 	}
 	return NULL;
 }
@@ -178,8 +207,6 @@ const char *backup_host(const struct cluster *c, const struct backup_run *run, h
 {
 	const struct backup_target *t = cluster_backup_target(c, run->target);
 	bool limited = run->verb != HV__BACKUP_WORK__VERB__PIN; /* a pin takes a moment */
-	bool prunes = run->verb == HV__BACKUP_WORK__VERB__COMMIT ||
-		      run->verb == HV__BACKUP_WORK__VERB__FORGET;
 
 	if (!acts(c))
 		return DISARMED;
@@ -189,7 +216,9 @@ const char *backup_host(const struct cluster *c, const struct backup_run *run, h
 		return backup_reader(c, cluster_vm(c, run->uuid), ret_node);
 	if (run->verb == HV__BACKUP_WORK__VERB__TEST)
 		return boot_test_host(c, run, ret_node);
-	if (prunes && backup_restorer(c, run->target, run->uuid))
+	if ((backup_removes_points(run) && backup_restorer(c, run->target, run->uuid)) ||
+	    (run->verb == HV__BACKUP_WORK__VERB__FORGET &&
+	     backup_filler(c, run->target, run->uuid)))
 		return "a restore reads the VM's backups";
 	return keeper(c, run, limited, ret_node);
 }

@@ -20,7 +20,13 @@ const char *backup_host(const struct cluster *c, const struct backup_run *run,
 			hv_node_id *ret_node);
 /* Why the step that was sent has to end. */
 const char *backup_step_outdated(const struct cluster *c, const struct backup_run *run);
+/* May the run's present step remove points from its target? */
+bool backup_removes_points(const struct backup_run *run);
 /* The VM whose task restores from this target. `uuid` NULL: from any VM's points. */
 const struct vm *backup_restorer(const struct cluster *c, const char *target, const char *uuid);
+/* The point on which the VM's disks lie (controller/task/fill.h), on the heap. NULL: they are whole. */
+Hv__Fill *backup_fill_of(const struct vm *vm);
+/* As backup_restorer(), for a fill. That may last for days, so backups go on, but remove no point. */
+const struct vm *backup_filler(const struct cluster *c, const char *target, const char *uuid);
 
 #endif

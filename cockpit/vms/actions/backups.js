@@ -9,8 +9,13 @@ import { FOLDER, FORCE, NETWORKS, START, STOP_FIRST } from "./lifecycle.js";
 const TARGET = { arg: "--target", label: "Target", type: "target" };
 /** @type {Field[]} */
 const POINT = [{ arg: "VM", label: "VM", type: "hidden" }, { arg: "POINT", label: "Point", type: "hidden" }, { ...TARGET, type: "hidden" }];
+/** @type {Field} */
+const INSTANT = {
+    arg: "--instant", label: "Start the VM at once, from the backup", type: "checkbox",
+    help: "Its disks fill while it runs. Until they are whole it needs the target, and cannot be migrated or changed.",
+};
 /** @type {Field[]} */
-const FROM_POINT = [...POINT, { ...NETWORKS, placeholder: "As they were" }, FOLDER, FORCE, START];
+const FROM_POINT = [...POINT, { ...NETWORKS, placeholder: "As they were" }, FOLDER, FORCE, START, INSTANT];
 
 /** @type {Action} */
 export const backUp = {
@@ -55,6 +60,7 @@ export const restoreInPlace = {
         FORCE,
         STOP_FIRST,
         { ...START, label: "Start the VM afterwards" },
+        INSTANT,
     ],
 };
 

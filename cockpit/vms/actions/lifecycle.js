@@ -121,6 +121,13 @@ export const remove = {
 };
 
 /** @type {Action} */
+export const abandon = {
+    command: "vm remove", options: { abandon: true, yes: true }, label: "Abandon the restore", danger: true, typeName: true,
+    when: (vm) => Boolean(vm.task?.startsWith("fill ")), fields: [STOP_FIRST],
+    text: "The VM is removed. Its files stay, but never become whole: all that the guest has written since the restore is lost.",
+};
+
+/** @type {Action} */
 export const deleteVm = {
     command: "vm remove", options: { "delete-disks": true, yes: true }, label: "Delete with disks", danger: true, typeName: true,
     text: "The VM is removed, and its disks are deleted for good.",

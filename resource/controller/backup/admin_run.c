@@ -61,8 +61,8 @@ struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__Vm
 		return answer_no_vm(cmd->name);
 	if (!t)
 		return answer_no_backup_target(c, cmd->target);
-	/* These do not pass by themselves. */
-	if (vm_held_outside(vm))
+	/* These do not pass by themselves, or not soon. */
+	if (vm_held_outside(vm) || vm_fills(vm))
 		return answer_held(vm);
 	if (vm->intent == INTENT_STOPPED && (vm->find_overlays || vm->n_overlays))
 		return answer_disks_in_doubt(vm);
@@ -107,6 +107,8 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 		return answer_no_vm(cmd->name);
 	if (!t)
 		return answer_no_backup_target(c, cmd->target);
+	if (cmd->verb == HV__BACKUP_WORK__VERB__FORGET && backup_filler(c, t->name, uuid))
+		return answer_held(backup_filler(c, t->name, uuid));
 	a = check_room(c, uuid);
 	if (a.rc == HV_OK && cmd->verb == HV__BACKUP_WORK__VERB__TEST)
 		a = boot_test_check(c, uuid, cmd->test_timeout_s);

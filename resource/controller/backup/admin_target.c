@@ -155,6 +155,9 @@ struct answer admin_backup_target_remove(struct cluster *c, const char *actor,
 		if (strcmp(b->jobs[i].target, t->name) == 0)
 			return answer_no(HV_REFUSED, "hvcluster backups job remove NAME",
 					 "job '%s' uses target '%s'", b->jobs[i].name, t->name);
+	/* A change of its location is allowed: that may be the only way on for a fill. */
+	if (backup_filler(c, t->name, NULL))
+		return answer_held(backup_filler(c, t->name, NULL));
 	a = check_idle(c, t);
 	if (a.rc != HV_OK)
 		return a;

@@ -10,7 +10,7 @@
  */
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
-#include "resource/controller/task/task_kind.h"
+#include "resource/controller/task/fill.h"
 #include "resource/placement/fitness.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -50,6 +50,7 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 			   const void *data)
 {
 	const Hv__VmFiles *files = data;
+	struct answer a;
 
 	if (!gate_open(c, GATE_BACKUP))
 		return answer_closed(gate_level(GATE_BACKUP), gate_what(GATE_BACKUP));
@@ -68,7 +69,8 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if ((vm->node || vm->state == VM_FROZEN) && !files->stop_first)
 		return answer_no(HV_REFUSED, "the same command with --stop",
 				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));
-	return task_need_memory(c, vm, files->replacement->mem_mib);
+	a = fill_admit(vm, files);
+	return a.rc == HV_OK ? task_need_memory(c, vm, files->replacement->mem_mib) : a;
 }
 
 /* 0: no disk of the VM is in a folder that is one host's own. */
@@ -120,6 +122,7 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 {
 	journal(c, SEV_NOTICE, "vm", vm->name, "disks", "restored", files->backup->point);
 	forget_old_disks(c, vm, files->replacement);
+	fill_give_up(c, vm);
 	if (!vm->task->named)
 		vm->task->named = vm->task->node;
 	if (files->force) /* the new folder may be this host's own */
@@ -176,6 +179,8 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	}
 	if (task_at(vm, SWITCH))
 		switched(c, vm, files);
+	if (task_at(vm, SWITCH) && files->instant)
+		return fill_begin(c, vm, files);
 	if (task_at(vm, DROP)) {
 		dropped(c, vm, files->replacement, rc);
 		task_set_data(vm, &files->base);
@@ -197,6 +202,7 @@ const struct task_kind task_replace = {
     .steps = steps,
     .n_steps = ARRAY_SIZE(steps),
     .asks_need = true,
+    .supersedes_fill = true,
     .admit = admit,
     .begin = begin,
     .result = take_result,

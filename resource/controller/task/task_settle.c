@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides when and where the present step of each task is carried out. */
 #include "resource/controller/arm.h"
+#include "resource/controller/task/fill.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/fitness.h"
@@ -172,7 +173,7 @@ static void settle_job(struct cluster *c, struct vm *vm)
 	/* While the cluster is disarmed, somebody may start a stopped VM by hand. */
 	if (!is_steady(vm) || (!vm->node && !is_armed(c)))
 		return;
-	if (vm->state == VM_PENDING && !vm_start_held(vm))
+	if ((vm->state == VM_PENDING && !vm_start_held(vm)) || fill_awaits_prune(c, vm))
 		return;
 	if (vm->task->flags & STEP_ON_EVERY_HOST)
 		send_to_next_host(c, vm);
@@ -217,6 +218,15 @@ static bool is_cancelled(struct cluster *c, const struct vm_task *t)
 	return op_get(c, t->op)->cancel && !t->rc && (t->flags & STEP_CANCELLABLE);
 }
 
+/* A stopped VM's fill gives way to a start, also by hand, and leaves a host that goes out of service. */
+static bool fill_is_in_the_way(struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	if (!vm_fills(vm) || vm->task->live)
+		return false;
+	return vm->state == VM_PENDING || !is_armed(c) ||
+	       (!node_takes_vms(n) && best_host(c, vm) != n);
+}
+
 static void settle_sent(struct cluster *c, struct vm *vm, struct operation *op)
 {
 	if ((op->flags & OP_F_READ_ONLY) && !node_reachable(node_get(c, op->node))) {
@@ -226,7 +236,7 @@ static void settle_sent(struct cluster *c, struct vm *vm, struct operation *op)
 	}
 	if (op->deadline_us && op->deadline_us <= c->now_us)
 		op_again(c, op);
-	if (is_cancelled(c, vm->task))
+	if (is_cancelled(c, vm->task) || fill_is_in_the_way(c, vm, node_get(c, op->node)))
 		op_cancel(c, op);
 }
 

@@ -22,8 +22,10 @@ def back_up(admin):
 
 def restore_point(admin):
     name, (point, vm) = free_name(admin), admin.pick(admin.model.points.items())
-    admin.attempt("vm", "restore", *point, "--as", name, "--wait")
-    new_vm(admin, vm.copy(name))
+    instant, copy = admin.chance(0.5), vm.copy(name)
+    admin.attempt("vm", "restore", *point, "--as", name, *["--instant"] * instant, "--wait")
+    copy.state = "running" if instant else "stopped"
+    new_vm(admin, copy)
 
 
 def restore_in_place(admin):
@@ -37,7 +39,8 @@ def restore_in_place(admin):
         options = []
     if vm.active:
         admin.cluster.run("vm", "set", vm.name, "stop_timeout_s=1")       # these guests ignore the power button
-    if not admin.attempt("vm", "restore", vm.name, point, "--replace", *options, "--stop", *["--start"] * start, "--wait",
+    starts = [admin.pick(["--start", "--instant"])] * start
+    if not admin.attempt("vm", "restore", vm.name, point, "--replace", *options, "--stop", *starts, "--wait",
                          must=not admin.model.has_clones(vm), never=bool(vm.snapshots) or vm.state == "saved"):
         return
     for target, disk in list(vm.disks.items()):
