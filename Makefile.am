@@ -52,7 +52,7 @@ $(PB_H): $(PB_C)
 noinst_LIBRARIES += libproto.a
 libproto_a_SOURCES = \
 	proto/base.c proto/base.h \
-	proto/clock.h \
+	proto/clock.h proto/configuration_id.h \
 	proto/content_set.c proto/content_set.h \
 	proto/cpu_features.h \
 	proto/ids.c proto/ids.h \
@@ -285,6 +285,8 @@ libcontroller_a_SOURCES = \
 	resource/controller/backup/admin_target.c \
 	resource/controller/backup/backup.h \
 	resource/controller/backup/boot_test.c resource/controller/backup/boot_test.h \
+	resource/controller/backup/configuration.c \
+	resource/controller/backup/copy.c resource/controller/backup/copy.h \
 	resource/controller/backup/run.c \
 	resource/controller/backup/schedule.c \
 	resource/controller/backup/settle.c \
@@ -414,6 +416,7 @@ libsetup_a_SOURCES = \
 noinst_LIBRARIES += libbackup.a
 libbackup_a_SOURCES = \
 	backup/basis.c backup/basis.h \
+	backup/copy.c backup/copy.h \
 	backup/disk.c backup/disk.h \
 	backup/disk_export.c \
 	backup/disk_restore.c \
@@ -651,7 +654,9 @@ hypervisor_vm_files_LDADD = libhvjobs.a libchild.a libdomainxml.a $(PROTO_LDADD)
 pkglibexec_PROGRAMS += hypervisor/vm-backup
 hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/programs/file_rights.c \
+	hypervisor/vm_backup/configuration.c \
 	hypervisor/vm_backup/contents.c \
+	hypervisor/vm_backup/copy.c \
 	hypervisor/vm_backup/fill_server.c \
 	hypervisor/vm_backup/files.c \
 	hypervisor/vm_backup/fish.c hypervisor/vm_backup/fish.h \
@@ -794,6 +799,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_show.c \
 	clusterd/requests/view_status.c \
 	clusterd/requests/view_backup.c \
+	clusterd/requests/view_backup_copy.c \
 	clusterd/requests/view_task.c \
 	clusterd/requests/view_upgrade.c \
 	clusterd/requests/view_vm_snapshots.c \
@@ -866,6 +872,7 @@ libcli_a_SOURCES = \
 	cli/backup.c cli/backup.h \
 	cli/backup_file.c cli/backup_file.h \
 	cli/backups/calendar.c cli/backups/calendar.h \
+	cli/backups/configuration.c \
 	cli/backups/extract.c cli/backups/files.c cli/backups/files.h \
 	cli/backups/job_run.c cli/backups/jobs.c \
 	cli/backups/location.c cli/backups/location.h \
@@ -880,7 +887,7 @@ libcli_a_SOURCES = \
 	cli/check_html.c \
 	cli/cli.c cli/cli.h \
 	cli/cmd_alert.c \
-	cli/cmd_backup.c \
+	cli/cmd_backup.c cli/cmd_backup.h \
 	cli/cmd_check.c \
 	cli/cmd_cpu.c \
 	cli/cmd_debug.c \
@@ -1072,6 +1079,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_tables \
 	tests/unit/test_brain_tangle \
 	tests/unit/test_brain_backup \
+	tests/unit/test_brain_backup_copy \
 	tests/unit/test_brain_backup_jobs \
 	tests/unit/test_brain_boot_test \
 	tests/unit/test_boot_test_xml \
@@ -1096,6 +1104,7 @@ UNIT_TESTS = \
 	tests/unit/test_check_judge \
 	tests/unit/test_child \
 	tests/unit/test_cli \
+	tests/unit/test_cli_backup_copy \
 	tests/unit/test_cli_backup_points \
 	tests/unit/test_cli_backup_setup \
 	tests/unit/test_cli_downtime \
@@ -1331,6 +1340,7 @@ SCENARIO_READER = \
 tests_fuzz_fuzz_scenario_SOURCES = tests/fuzz/fuzz_scenario.c $(SCENARIO_READER)
 tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_run.h $(VM_FILES_PARTS)
 FUZZED_VM_BACKUP = hypervisor/vm_backup/test_record.c \
+	hypervisor/vm_backup/configuration.c hypervisor/vm_backup/copy.c \
 	hypervisor/vm_backup/contents.c hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c \
 	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
 tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
@@ -1606,7 +1616,7 @@ EXTRA_DIST = \
 	tests/bench/backup tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
-	tests/integration/vm_backup.py tests/integration/repository tests/integration/repository_cases.py \
+	tests/integration/vm_backup.py tests/integration/repository tests/integration/repository_cases.py tests/integration/copy_cases.py \
 	tests/compat/format1.repository.tar.xz \
 	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/runner tests/times tests/unit/with-limit tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure

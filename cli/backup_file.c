@@ -187,6 +187,12 @@ enum hv_rc backup_file_read(const char *path, Hv__Backup **ret, char **ret_why)
 {
 	int fd =
 	    open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK); /* a FIFO must not hang */
+
+	return backup_file_take(fd, path, ret, ret_why);
+}
+
+enum hv_rc backup_file_take(int fd, const char *path, Hv__Backup **ret, char **ret_why)
+{
 	_cleanup_(close_filep) FILE *f = fd < 0 ? NULL : fdopen(fd, "r");
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc;

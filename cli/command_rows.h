@@ -313,6 +313,16 @@ COMMAND("backups", "unpin", "VM POINT", "let retention delete a point again",
 	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_unpin)
 DESTROYS("backups", "forget", "VM POINT", "delete a point, and the data that no other point needs",
 	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET, OPT_YES), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_forget, loss_of_point)
+COMMAND("backups", "copy", "VM [POINT]", "copy a VM's points to a second target",
+	"Only what that target lacks is sent, and all of it is checked on the way. A point that is damaged there is\n"
+	"healed. Nothing is deleted. --target names the source, if the cluster has more than two targets.\n\n"
+	"  hvcluster backups copy web1 --to cloud --wait",
+	1, 2, OPTIONS(ACTS, OPT_TO_TARGET, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_copy)
+COMMAND("backups", "configurations", "", "the cluster's configurations that jobs have stored on the targets",
+	NULL, 0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_configurations)
+COMMAND("backups", "configuration", "FILE [POINT]", "write a stored configuration to a file, for 'hvcluster restore'",
+	"Without POINT the newest is taken. The file is that of 'hvcluster backup', and holds passwords.",
+	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_CONFIGURATION), cmd_backups_configuration)
 COMMAND("backups", "jobs", "", "the backup jobs, and when they run next",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
 COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and delete old points",
@@ -320,7 +330,7 @@ COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and de
 	"option keeps it; without them all stay. Pinned points and the newest undamaged one always stay.\n\n"
 	"  hvcluster backups job add nightly --all --schedule 02:30 --keep-daily 7 --keep-weekly 4 --verify-days 30",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_KEEP_LAST, OPT_KEEP_DAILY, OPT_KEEP_WEEKLY,
-		OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT),
+		OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT, OPT_COPY_TO),
 	SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add)
 COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
 	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run)

@@ -297,6 +297,22 @@ static const struct backup_target *target_at(const struct cluster *c, const char
 	return NULL;
 }
 
+/* The target was added to fetch this backup, and its points would stay another cluster's. */
+static void plan_former_id(struct restore_step *step, const struct backup_target *present)
+{
+	Hv__BackupTargetAdd *add = step->command->backup_target_add;
+	Hv__BackupTarget *saved = add->target;
+
+	add->target = backup_target_message(present);
+	message_set(&add->target->writer, saved->writer);
+	if (!add->target->bytes_per_s)
+		add->target->bytes_per_s = saved->bytes_per_s;
+	add->takes_writer = true;
+	message_freep(&saved);
+	decide(step, RESTORE_ADD, "exists as %s, and gets its former id and limits back",
+	       present->name);
+}
+
 static void plan_target(struct planner *p, Hv__Command *cmd)
 {
 	const Hv__BackupTarget *saved = cmd->backup_target_add->target;
@@ -304,14 +320,17 @@ static void plan_target(struct planner *p, Hv__Command *cmd)
 	const struct backup_target *there = target_at(p->c, saved->location);
 	struct restore_step *step = step_new(p, cmd, hv_xasprintf("backup target %s", saved->name));
 
-	if (there && there != named)
+	json_object_set_new(p->targets, saved->name,
+			    json_string(there ? there->name : saved->name));
+	if (there && strcmp(there->writer, saved->writer) != 0 &&
+	    !backup_target_written(p->c, there))
+		plan_former_id(step, there);
+	else if (there && there != named)
 		decide(step, RESTORE_KEEP, "is called %s now", there->name);
 	else if (named)
 		compare(step, backup_of_target(named));
 	else
 		decide(step, RESTORE_ADD, "%s", saved->location);
-	json_object_set_new(p->targets, saved->name,
-			    json_string(there ? there->name : saved->name));
 }
 
 static bool job_names(const Hv__BackupJobAdd *job, const char *vm)
@@ -345,13 +364,15 @@ static void plan_missing_job(struct planner *p, struct restore_step *step)
 {
 	Hv__BackupJobAdd *job = step->command->backup_job_add;
 	const char *target = json_string_value(json_object_get(p->targets, job->target));
+	const char *second = json_string_value(json_object_get(p->targets, job->copy_to));
 	size_t kept = 0;
 
-	if (!target) {
+	if (!target || (*job->copy_to && !second)) {
 		decide(step, RESTORE_SKIP, "its target is not restored");
 		return;
 	}
 	message_set(&job->target, target);
+	message_set(&job->copy_to, second ? second : "");
 	for (size_t i = 0; i < job->n_vms; i++) {
 		if (json_object_get(p->restored, job->vms[i]) ||
 		    cluster_vm_by_name(p->c, job->vms[i]))

@@ -54,12 +54,14 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	w->test_memory_mib = run->test_mib;
 	if (vm)
 		add_vm(vm, w);
-	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT) {
+	if (w->verb == HV__BACKUP_WORK__VERB__COPY)
+		w->source = backup_target_message(cluster_backup_target(c, run->source));
+	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT)
 		w->draft = draft_of(run);
+	if (w->source || w->draft)
 		w->keep = job && !backup_filler(c, run->target, run->uuid)
 			      ? backup_keep_message(job)
 			      : MESSAGE_NEW(backup_keep);
-	}
 	return w;
 }
 

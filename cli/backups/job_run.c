@@ -82,9 +82,9 @@ static enum hv_rc wait_for_end(struct cli *cli, struct steady *s, Hv__ControlRes
 		enum hv_rc rc = ask_job(cli, s, page, ret);
 		uint32_t left = rc == HV_OK && *ret ? (*ret)->running + (*ret)->waiting : 0;
 
-		if (!left)
+		if (!left && (rc != HV_OK || !*ret || !(*ret)->storing_configuration))
 			return rc;
-		if (left != shown && !cli->options.json) {
+		if (left && left != shown && !cli->options.json) {
 			out_printf(&cli->out, PLAIN, "backup job %s: %u of %u VMs to go\n",
 				   cli->args[0], left, (*ret)->vm_count);
 			fflush(cli->out.file);
@@ -96,14 +96,20 @@ static enum hv_rc wait_for_end(struct cli *cli, struct steady *s, Hv__ControlRes
 	}
 }
 
+static bool covers(const Hv__BackupJobInfo *job, const Hv__VmBackupStatus *vm)
+{
+	for (size_t i = 0; i < vm->n_jobs; i++)
+		if (strcmp(vm->jobs[i], job->name) == 0)
+			return true;
+	return false;
+}
+
 /* Why the job's latest run has made no point of the VM; NULL: it has, or does not cover the VM. */
 static const char *failure_of(struct cli *cli, const Hv__VmBackupStatus *vm,
 			      const Hv__BackupJobInfo *job)
 {
-	bool covered = false;
+	bool covered = covers(job, vm);
 
-	for (size_t i = 0; i < vm->n_jobs; i++)
-		covered = covered || strcmp(vm->jobs[i], job->name) == 0;
 	for (size_t i = 0; covered && i < vm->n_targets; i++) {
 		const Hv__VmBackupRecord *r = vm->targets[i];
 
@@ -116,6 +122,43 @@ static const char *failure_of(struct cli *cli, const Hv__VmBackupStatus *vm,
 		return NULL;
 	}
 	return covered ? "it has no backup" : NULL;
+}
+
+/* The backups are good, and the run is still not complete. */
+static enum hv_rc check_copies(struct cli *cli, const Hv__BackupJobInfo *job,
+			       const Hv__BackupStatusResponse *list)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	const char *const targets[] = {job->target, job->copy_to};
+	enum hv_rc rc;
+
+	for (size_t i = 0; *job->copy_to && i < list->n_vms; i++) {
+		const Hv__VmBackupStatus *vm = list->vms[i];
+
+		for (size_t k = 0; covers(job, vm) && k < vm->n_targets; k++) {
+			const Hv__VmBackupRecord *r = vm->targets[k];
+
+			if (strcmp(r->target, job->copy_to) == 0 &&
+			    strcmp(r->copy_result, "failed") == 0)
+				return cli_fail(
+				    cli, HV_FAILED, LOOK,
+				    "backup job %s: its VMs are backed up, but not all are "
+				    "copied:\n  %s: %s",
+				    job->name, vm->name, r->copy_text);
+		}
+	}
+	rc = lookup_targets(cli, &l);
+	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(targets); i++) {
+		const Hv__BackupTargetInfo *t = lookup_target_named(&l, targets[i]);
+
+		if (t && *t->configuration_problem)
+			return cli_fail(
+			    cli, HV_FAILED, LOOK,
+			    "backup job %s: its VMs are backed up, but the configuration "
+			    "is not stored on %s: %s",
+			    job->name, t->name, t->configuration_problem);
+	}
+	return rc;
 }
 
 static enum hv_rc check_results(struct cli *cli, const Hv__BackupJobInfo *job)
@@ -143,7 +186,7 @@ static enum hv_rc check_results(struct cli *cli, const Hv__BackupJobInfo *job)
 		return cli_fail(cli, HV_FAILED, LOOK,
 				"backup job %s: %zu of %u VMs were not backed up:%s", job->name,
 				failed, job->vm_count, list);
-	return rc;
+	return rc == HV_OK ? check_copies(cli, job, r->backup_status) : rc;
 }
 
 static enum hv_rc follow(struct cli *cli, const Hv__ControlResponse *accepted)

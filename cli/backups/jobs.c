@@ -103,11 +103,12 @@ enum hv_rc cmd_backups_job_add(struct cli *cli)
 	if (rc == HV_OK)
 		rc = read_schedule(cli, add);
 	if (rc == HV_OK)
-		rc = lookup_target(cli, &l, &target);
+		rc = lookup_source(cli, &l, &target);
 	if (rc != HV_OK)
 		return rc;
 	message_set(&add->name, cli->args[0]);
 	message_set(&add->target, target->name);
+	message_set(&add->copy_to, cli->options.to ? cli->options.to : "");
 	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
 	command.backup_job_add = add;
 	done = hv_xasprintf("added, in time zone %s", add->keep->time_zone);
@@ -159,7 +160,8 @@ static void job_row(struct table *t, const Hv__BackupJobInfo *job)
 	char buf[FORMAT_LEN];
 
 	table_cell(t, BOLD, "%s", job->name);
-	table_cell(t, PLAIN, "%s", job->target);
+	table_cell(t, PLAIN, "%s%s%s", job->target, *job->copy_to ? ", copy to " : "",
+		   job->copy_to);
 	schedule_cell(t, job);
 	table_cell(t, PLAIN, "%s", kept && *kept ? kept : "all");
 	days_cell(t, job->verify_days, "never");

@@ -91,6 +91,26 @@ enum hv_rc lookup_target(struct cli *cli, struct lookup *l, const Hv__BackupTarg
 	return HV_OK;
 }
 
+enum hv_rc lookup_source(struct cli *cli, struct lookup *l, const Hv__BackupTargetInfo **ret)
+{
+	const char *to = cli->options.to;
+	enum hv_rc rc = to ? cli_check_name(cli, "backup target", to) : HV_OK;
+	const Hv__BackupTargetsResponse *list;
+
+	if (rc == HV_OK)
+		rc = need_targets(cli, l);
+	if (rc != HV_OK)
+		return rc;
+	if (to && !lookup_target_named(l, to))
+		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups targets",
+				"there is no backup target '%s'", to);
+	list = l->targets->backup_targets;
+	if (!to || cli->options.target || list->n_targets != 2)
+		return lookup_target(cli, l, ret);
+	*ret = list->targets[strcmp(list->targets[0]->name, to) == 0];
+	return HV_OK;
+}
+
 /* ---- VMs */
 
 enum hv_rc lookup_vms(struct cli *cli, struct lookup *l)
@@ -231,6 +251,17 @@ enum hv_rc lookup_check_id(struct cli *cli, const char *id)
 			ID_LEN);
 }
 
+bool points_are_copies(const Hv__BackupPoint *a, const Hv__BackupPoint *b)
+{
+	return strcmp(a->id, b->id) == 0 && strcmp(a->uuid, b->uuid) == 0 &&
+	       (*a->copied_from || *b->copied_from);
+}
+
+static int rank(const Hv__BackupPoint *p)
+{
+	return 2 * p->damaged + (*p->copied_from != '\0');
+}
+
 enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct lookup *l,
 			const struct found_point **ret)
 {
@@ -243,10 +274,15 @@ enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct 
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < l->n_points; i++) {
-		if (strncmp(l->points[i].point->id, id, strlen(id)) == 0) {
-			*ret = &l->points[i];
+		const Hv__BackupPoint *p = l->points[i].point;
+
+		if (strncmp(p->id, id, strlen(id)) != 0)
+			continue;
+		if (!found || !points_are_copies((*ret)->point, p))
 			found++;
-		}
+		else if (rank(p) >= rank((*ret)->point))
+			continue;
+		*ret = &l->points[i];
 	}
 	if (found > 1)
 		return cli_fail(cli, HV_BAD_INPUT, hint,

@@ -61,6 +61,8 @@ void backups_show_summary(const struct out *o, const Hv__BackupSummary *s)
 	show_count(o, s->warning, YELLOW, "with a warning", &between);
 	show_count(o, s->test_failed, RED, "with a failed test boot", &between);
 	show_count(o, s->never, YELLOW, "not made yet", &between);
+	show_count(o, s->copies_overdue, RED, "with an overdue copy", &between);
+	show_count(o, s->copies_failed, RED, "with a failed copy", &between);
 	if (*between == ',')
 		between = "; ";
 	show_count(o, s->uncovered, YELLOW, "in no job", &between);
@@ -96,7 +98,10 @@ static void record_row(struct table *t, const Hv__VmBackupRecord *r)
 	else
 		table_cell(t, PLAIN, "%u", r->points);
 	table_cell(t, PLAIN, "%s", ago_or_never(buf, r->verified_wall_ms));
-	if (*r->last_result)
+	if (r->copy_wall_ms > r->last_wall_ms)
+		table_cell(t, colour_of(r->copy_result), "%s %s: %s", r->copy_result,
+			   format_ago(buf, r->copy_wall_ms, format_now_ms()), r->copy_text);
+	else if (*r->last_result)
 		table_cell(t, colour_of(r->last_result), "%s %s%s%s", r->last_result,
 			   format_ago(buf, r->last_wall_ms, format_now_ms()),
 			   *r->last_text ? ": " : "", r->last_text);
@@ -145,6 +150,10 @@ static void show_details(const struct out *o, const Hv__VmBackupStatus *vm)
 		   jobs);
 	if (*vm->text)
 		out_wrapped(o, 2, vm->text);
+	if (*vm->copy_state)
+		out_printf(o, colour_of(vm->copy_state), "  second copy: %s\n", vm->copy_state);
+	if (*vm->copy_text)
+		out_wrapped(o, 2, vm->copy_text);
 	if (*now)
 		out_wrapped(o, 2, now);
 	table_init(&t, 2, "TARGET|LAST GOOD|POINT|>POINTS|VERIFIED|LAST RESULT");
@@ -183,10 +192,13 @@ static void vm_row(struct table *t, const Hv__VmBackupStatus *vm)
 	table_cell(t, PLAIN, "%s", ago_or_never(buf, vm->good_wall_ms));
 	table_cell(t, PLAIN, "%s", last ? last->last_result : "-");
 	table_cell(t, PLAIN, "%u", points);
+	table_cell(t, colour_of(vm->copy_state), "%s",
+		   is(vm->copy_state, "ok") ? ago_or_never(buf, vm->copy_good_wall_ms)
+					    : vm->copy_state);
 	test_cell(t, vm->test);
 	table_cell(t, *jobs ? PLAIN : YELLOW, "%s", *jobs ? jobs : "no job");
 	table_cell(t, PLAIN, "%s", now);
-	table_cell(t, PLAIN, "%s", vm->text);
+	table_cell(t, PLAIN, "%s", *vm->text ? vm->text : vm->copy_text);
 }
 
 static void show_all(const struct out *o, const Hv__BackupStatusResponse *list)
@@ -194,7 +206,7 @@ static void show_all(const struct out *o, const Hv__BackupStatusResponse *list)
 	_cleanup_(table_done) struct table t = {0};
 	size_t uncovered = 0;
 
-	table_init(&t, 0, "VM|BACKUP|LAST GOOD|LAST RESULT|>POINTS|TEST BOOT|JOBS|NOW|WHY");
+	table_init(&t, 0, "VM|BACKUP|LAST GOOD|LAST RESULT|>POINTS|COPY|TEST BOOT|JOBS|NOW|WHY");
 	for (size_t i = 0; i < list->n_vms; i++) {
 		vm_row(&t, list->vms[i]);
 		uncovered += !list->vms[i]->n_jobs;
@@ -207,6 +219,14 @@ static void show_all(const struct out *o, const Hv__BackupStatusResponse *list)
 		out_printf(o, YELLOW,
 			   "No job covers %zu of %zu VMs: hvcluster help backups job add\n",
 			   uncovered, list->n_vms);
+}
+
+void backups_show_configuration_problems(const struct out *o, const Hv__BackupTargetsResponse *list)
+{
+	for (size_t i = 0; i < list->n_targets; i++)
+		if (*list->targets[i]->configuration_problem)
+			out_printf(o, RED, "The configuration could not be stored on %s: %s\n",
+				   list->targets[i]->name, list->targets[i]->configuration_problem);
 }
 
 enum hv_rc cmd_backups_status(struct cli *cli)
@@ -236,6 +256,7 @@ enum hv_rc cmd_backups_status(struct cli *cli)
 		show_details(&cli->out, r->backup_status->vms[0]);
 	} else {
 		show_all(&cli->out, r->backup_status);
+		backups_show_configuration_problems(&cli->out, l.targets->backup_targets);
 	}
 	return HV_OK;
 }

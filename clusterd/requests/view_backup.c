@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Backups of VMs: targets, jobs, and what each VM has. */
 #include "clusterd/requests/view_items.h"
+#include "proto/configuration_id.h"
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
 
@@ -123,6 +124,9 @@ static Hv__VmBackupRecord *record_info(const struct backup_record *r)
 	info->last_wall_ms = r->last_s * 1000;
 	info->last_result = view_str(backup_outcome_name(r->outcome));
 	info->last_text = view_str(r->text);
+	info->copy_wall_ms = r->copy_s * 1000;
+	info->copy_result = view_str(backup_outcome_name(r->copy_outcome));
+	info->copy_text = view_str(r->copy_text);
 	return info;
 }
 
@@ -176,12 +180,13 @@ Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm)
 
 		if (backup_job_covers(job, vm))
 			MESSAGE_APPEND(s, jobs, view_str(job->name));
-		if (vm->backup.due & backup_job_bit(job))
+		if ((vm->backup.due | vm->backup.copy_due) & backup_job_bit(job))
 			MESSAGE_APPEND(s, queued, view_str(job->name));
 	}
 	for (size_t i = 0; i < vm->backup.n_records; i++)
 		MESSAGE_APPEND(s, targets, record_info(&vm->backup.records[i]));
 	s->test = vm->backup.test.outcome ? test_info(vm) : NULL;
+	view_copies_of_vm(v->c, vm, s);
 	s->run = run ? run_info(v, run) : NULL;
 	return s;
 }
@@ -235,8 +240,10 @@ static Hv__BackupTargetInfo *target_info(const struct cluster *c, const struct b
 	info->parallel = t->parallel;
 	info->writer = view_str(t->writer);
 	info->running = backup_target_steps(c, t);
+	info->configuration_wall_ms = t->configuration_s * 1000;
+	info->configuration_problem = view_str(view_configuration_problem(c, t));
 	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
-		if (strcmp(cluster_backup_job_at(c, i)->target, t->name) == 0)
+		if (backup_job_uses(cluster_backup_job_at(c, i), t->name))
 			MESSAGE_APPEND(info, jobs, view_str(cluster_backup_job_at(c, i)->name));
 	return info;
 }
@@ -268,6 +275,7 @@ static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_
 	info->next_wall_ms = job->due_s * 1000;
 	info->problem = view_str(job->problem);
 	info->last_wall_ms = job->last_s * 1000;
+	view_copies_of_job(c, job, info);
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
 
@@ -275,7 +283,8 @@ static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_
 			continue;
 		if (info->vm_count++ < JOB_VMS_SHOWN && !job->all)
 			MESSAGE_APPEND(info, vms, view_str(vm->name));
-		info->waiting += (vm->backup.due & backup_job_bit(job)) != 0;
+		info->waiting +=
+		    ((vm->backup.due | vm->backup.copy_due) & backup_job_bit(job)) != 0;
 	}
 	for (size_t i = 0; i < b->n_runs; i++)
 		info->running += strcmp(b->runs[i].job, job->name) == 0;
@@ -354,7 +363,8 @@ void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 	sum->damaged = count[DAMAGED];
 	sum->warning = count[WARNING];
 	sum->never = count[NEVER];
-	sum->running = (uint32_t)b->n_runs;
+	sum->running = (uint32_t)b->n_runs - (cluster_backup_run(v->c, CONFIGURATION_UUID) != NULL);
 	sum->queued = (uint32_t)b->queue.count;
 	add_warnings(v->c, s);
+	view_copies_summary(v->c, s);
 }

@@ -70,6 +70,7 @@ static const char *doing(const Hv__BackupWork *work)
 	return work->verb == HV__BACKUP_WORK__VERB__READ     ? "reading the disks"
 	       : work->verb == HV__BACKUP_WORK__VERB__VERIFY ? "verifying"
 	       : work->verb == HV__BACKUP_WORK__VERB__TEST   ? "booting the point"
+	       : work->verb == HV__BACKUP_WORK__VERB__COPY   ? "copying the points"
 							     : "updating the points";
 }
 

@@ -8,6 +8,7 @@
  *   vm-backup list       prints a BackupList, and changes nothing
  *   vm-backup plan       prints a BackupPlan, and changes nothing
  *   vm-backup tested     prints the VM's latest BootTest, and changes nothing
+ *   vm-backup configuration   prints a BackupConfiguration, and changes nothing
  *   vm-backup restore    makes the files of a VmPlan; may be repeated
  *   vm-backup files      reads a guest's files for the client on descriptor 3 (proto/guestfiles.proto)
  *   vm-backup end-jobs   ends the test boot and libvirt's jobs that were left; has no input
@@ -71,9 +72,10 @@ static void *watch(void *data)
 		}
 		if (mono_us() - beat_us > patience_s * HV_US_PER_S)
 			fail(HV_TIMEOUT,
-			     "no answer for %u s from backup target '%s' (%s) or the VM's storage: "
+			     "no answer for %u s from backup target '%s' (%s) or %s: "
 			     "check them",
-			     patience_s, run->work->target->name, run->work->target->location);
+			     patience_s, run->work->target->name, run->work->target->location,
+			     run->work->source ? run->work->source->location : "the VM's storage");
 		if (watch_scratch && !pull_has_room())
 			fail(HV_NO_CAPACITY,
 			     "/var/lib/libvirt/qemu has less than 256 MiB left for what the guest "
@@ -195,6 +197,8 @@ int main(int argc, char **argv)
 	}
 	if (strcmp(verb, "list") == 0 && run->query)
 		finish(&list_points(open_target(run, false), run->query->vm)->base);
+	if (strcmp(verb, "configuration") == 0 && run->query)
+		finish(&configuration_read(run)->base);
 	if (strcmp(verb, "plan") == 0 && run->query && run->query->spec)
 		finish(&(*run->query->spec->source_xml ? replace_plan : restore_plan)(run)->base);
 	if (strcmp(verb, "restore") != 0 || !run->plan || !run->plan->files ||

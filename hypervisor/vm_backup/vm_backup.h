@@ -61,6 +61,15 @@ void server_stop(struct server *s, bool written);
 /* ---- keep.c: the other verbs of a BackupWork */
 Hv__BackupResult *keep_points(const Hv__BackupRun *run);
 
+/* ---- copy.c: the verb COPY, up to its retention */
+/* Returns the repository that has got the copies, with a shared lock. *ret has all its points. */
+struct repo *copy_points(const Hv__BackupRun *run, struct points *ret, Hv__BackupResult *result);
+
+/* ---- configuration.c */
+/* Stores the cluster's configuration, and fills in the run's work for a COMMIT. */
+struct repo *configuration_store(const Hv__BackupRun *run);
+Hv__BackupConfiguration *configuration_read(const Hv__BackupRun *run);
+
 /* ---- list.c */
 Hv__BackupList *list_points(struct store *s, const char *vm);
 

@@ -21,6 +21,7 @@ uint32_t backup_target_steps(const struct cluster *c, const struct backup_target
 		const struct backup_run *run = &c->backups.runs[i];
 
 		count += run->step_op && strcmp(run->target, t->name) == 0 &&
+			 run->verb != HV__BACKUP_WORK__VERB__CONFIGURATION &&
 			 node_is_member(cluster_node(c, run->node));
 	}
 	return count;
@@ -29,6 +30,7 @@ uint32_t backup_target_steps(const struct cluster *c, const struct backup_target
 bool backup_removes_points(const struct backup_run *run)
 {
 	return run->verb == HV__BACKUP_WORK__VERB__COMMIT ||
+	       (run->verb == HV__BACKUP_WORK__VERB__COPY && *run->job) ||
 	       run->verb == HV__BACKUP_WORK__VERB__FORGET;
 }
 
@@ -116,9 +118,30 @@ static bool takes_steps(const struct node *n, bool live)
 	return node_reachable(n) && stays(n, live);
 }
 
-static bool has_room(const struct cluster *c, const struct node *n)
+/* A copy over a slow line may take days, so a host has separate places for copies. */
+static uint32_t copy_steps(const struct cluster *c, const struct node *n)
 {
-	return n->backup_steps < c->tuning.backup_parallel;
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < c->backups.n_runs; i++) {
+		const struct backup_run *run = &c->backups.runs[i];
+
+		count += run->step_op && run->node == n->id &&
+			 (run->source || run->verb == HV__BACKUP_WORK__VERB__CONFIGURATION);
+	}
+	return count;
+}
+
+bool backup_host_has_room(const struct cluster *c, const struct node *n)
+{
+	return n->backup_steps < c->tuning.backup_parallel ||
+	       n->backup_steps - copy_steps(c, n) < c->tuning.backup_parallel;
+}
+
+static bool has_room(const struct cluster *c, const struct node *n, const struct backup_run *run)
+{
+	return run->source ? copy_steps(c, n) < c->tuning.backup_parallel
+			   : backup_host_has_room(c, n);
 }
 
 /* In a folder that is not shared, a file of the same name is another disk on another host. */
@@ -169,7 +192,7 @@ const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_
 		return "no host in service has the VM's disks";
 	if (!takes_steps(n, vm->node))
 		return "the VM's host does not answer, or is going down";
-	if (!has_room(c, n))
+	if (!backup_host_has_room(c, n))
 		return HOST_BUSY;
 	*ret_node = n->id;
 	return NULL;
@@ -188,7 +211,7 @@ static const char *keeper(const struct cluster *c, const struct backup_run *run,
 
 		if (!takes_steps(n, false))
 			continue;
-		if (n->id == cached && has_room(c, n)) {
+		if (n->id == cached && has_room(c, n, run)) {
 			best = n;
 			break;
 		}
@@ -197,7 +220,7 @@ static const char *keeper(const struct cluster *c, const struct backup_run *run,
 	}
 	if (!best)
 		return "no host is in service";
-	if (limited && !has_room(c, best))
+	if (limited && !has_room(c, best, run))
 		return HOST_BUSY;
 	*ret_node = best->id;
 	return NULL;
@@ -206,7 +229,8 @@ static const char *keeper(const struct cluster *c, const struct backup_run *run,
 const char *backup_host(const struct cluster *c, const struct backup_run *run, hv_node_id *ret_node)
 {
 	const struct backup_target *t = cluster_backup_target(c, run->target);
-	bool limited = run->verb != HV__BACKUP_WORK__VERB__PIN; /* a pin takes a moment */
+	bool limited = run->verb != HV__BACKUP_WORK__VERB__PIN && /* these take a moment */
+		       run->verb != HV__BACKUP_WORK__VERB__CONFIGURATION;
 
 	if (!acts(c))
 		return DISARMED;

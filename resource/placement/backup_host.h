@@ -11,6 +11,8 @@
 
 /* Steps on hosts that are lost do not count: they may wait long for a proof. */
 uint32_t backup_target_steps(const struct cluster *c, const struct backup_target *t);
+/* Has the host a place for a step that is no copy's? */
+bool backup_host_has_room(const struct cluster *c, const struct node *n);
 /* Why the VM's disks cannot be read now, on any host. */
 const char *backup_unreadable(const struct cluster *c, const struct vm *vm);
 /* The host that can read the VM now. The target's limit is not looked at. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/placement/boot_test_host.h"
 
+#include "resource/placement/backup_host.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
@@ -36,7 +37,7 @@ static bool is_allowed(const struct cluster *c, const struct backup_run *run, co
 
 static bool is_busy(const struct cluster *c, const struct node *n)
 {
-	if (receives_vm(n) || n->backup_steps >= c->tuning.backup_parallel)
+	if (receives_vm(n) || !backup_host_has_room(c, n))
 		return true;
 	for (size_t i = 0; n->backup_steps && i < c->backups.n_runs; i++) {
 		const struct backup_run *other = &c->backups.runs[i];

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/vms_backup.h"
 
+#include "proto/configuration_id.h"
 #include "resource/controller/backup/backup.h"
 #include "tests/sim/vms.h"
 
 #include <stdio.h>
 
-#define TORN "bad" /* the tree of a draft that mixes two moments */
+#define TORN "bad"	       /* the tree of a draft that mixes two moments */
+#define REPOSITORIES (VMS + 1) /* the last has the configuration */
 
 struct writer {
 	hv_op_id op;
@@ -16,7 +18,7 @@ struct writer {
 };
 
 struct sim_backups {
-	struct writer writers[SIM_HOSTS][VMS];
+	struct writer writers[SIM_HOSTS][REPOSITORIES];
 	uint64_t index;		 /* up to which B3 was checked */
 	struct cluster *without; /* the state after the present entry, had there been no runs */
 	Hv__StepResult result;
@@ -91,7 +93,7 @@ static void check_begin(struct sim *s, const struct host *h, int k, const struct
 	for (size_t i = 0; i < s->n; i++)
 		if (works(s, &s->hosts[i], &w->backups->writers[i][k]))
 			sim_fail(s, "B1: hosts %u and %u work on the backups of %s", h->id,
-				 s->hosts[i].id, w->name[k]);
+				 s->hosts[i].id, run->name);
 	for (int other = 0; run->verb == HV__BACKUP_WORK__VERB__TEST && other < VMS; other++) {
 		const struct writer *wr = &w->backups->writers[h->id - 1][other];
 
@@ -119,7 +121,7 @@ enum hv_rc vms_backup_step(struct mind *m, const struct operation *op)
 {
 	struct sim *s = m->s;
 	const struct backup_run *run = cluster_backup_run(m->c, op->vm);
-	int k = vms_find(s, op->vm);
+	int k = strcmp(op->vm, CONFIGURATION_UUID) == 0 ? VMS : vms_find(s, op->vm);
 	struct writer *wr = k < 0 ? NULL : &vms_of(s)->backups->writers[m->h->id - 1][k];
 
 	if (!wr) /* a fool's VM */
@@ -136,7 +138,7 @@ enum hv_rc vms_backup_step(struct mind *m, const struct operation *op)
 			      .gen = wr->gen,
 			      .works = true,
 			      .live = run->live,
-			      .torn = !run->live && runs_anywhere(s, k)};
+			      .torn = k < VMS && !run->live && runs_anywhere(s, k)};
 	vms_of(s)->asked_calls++;
 	sim_trace(s, "host %u: op %llu backup %s %s", m->h->id, (unsigned long long)op->id,
 		  backup_verb_name(run->verb), run->name);
@@ -146,7 +148,7 @@ enum hv_rc vms_backup_step(struct mind *m, const struct operation *op)
 
 void vms_backup_cancel(struct sim *s, const struct host *h, hv_op_id op)
 {
-	for (int k = 0; vms_of(s)->backups && k < VMS; k++) {
+	for (int k = 0; vms_of(s)->backups && k < REPOSITORIES; k++) {
 		struct writer *wr = &vms_of(s)->backups->writers[h->id - 1][k];
 
 		if (wr->op != op || wr->cancelled || !works(s, h, wr))
@@ -158,7 +160,7 @@ void vms_backup_cancel(struct sim *s, const struct host *h, hv_op_id op)
 
 void vms_backup_writers_end(struct sim *s, const struct host *h)
 {
-	for (int k = 0; vms_of(s)->backups && k < VMS; k++)
+	for (int k = 0; vms_of(s)->backups && k < REPOSITORIES; k++)
 		vms_of(s)->backups->writers[h->id - 1][k].works = false;
 }
 
@@ -193,6 +195,7 @@ Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op)
 	r.point = &point;
 	r.points = 3;
 	r.damaged_points = op->id / 4096 % 16 == 0;
+	r.unreadable_points = op->id / 4096 % 16 == 1;
 	hv__step_result__init(&b->result);
 	b->result.data = (ProtobufCBinaryData){hv__backup_result__pack(&r, b->packed), b->packed};
 	return &b->result;
@@ -224,6 +227,11 @@ static void ask_target(struct sim *s, struct host *h, char *name)
 	ASK(s, h, BACKUP_TARGET_ADD, backup_target_add, add);
 }
 
+static char *other_target(const char *name)
+{
+	return targets[name == targets[0]];
+}
+
 static void ask_job(struct sim *s, struct host *h, char *name, char *target, char *vm)
 {
 	Hv__BackupJobAdd add = HV__BACKUP_JOB_ADD__INIT;
@@ -236,6 +244,9 @@ static void ask_job(struct sim *s, struct host *h, char *name, char *target, cha
 	add.schedule = "often";
 	add.verify_days = prng_chance(chance(s), 500);
 	add.test_days = prng_chance(chance(s), 500);
+	if (prng_chance(chance(s), 600) &&
+	    cluster_backup_target(h->proc.mind->c, other_target(target)))
+		add.copy_to = other_target(target);
 	ASK(s, h, BACKUP_JOB_ADD, backup_job_add, add);
 }
 
@@ -283,7 +294,8 @@ void vms_backup_ask(struct sim *s)
 	backup.name = upkeep.name = vms_of(s)->name[k];
 	backup.target = upkeep.target = target_remove.name = target;
 	job_remove.name = job_run.name = job;
-	upkeep.verb = (Hv__BackupWork__Verb)(HV__BACKUP_WORK__VERB__VERIFY + what % 3);
+	upkeep.verb = (Hv__BackupWork__Verb)(HV__BACKUP_WORK__VERB__VERIFY + what % 4);
+	upkeep.copy_to = other_target(target);
 	if (what >= 44)
 		upkeep.verb = HV__BACKUP_WORK__VERB__TEST;
 	upkeep.point = "0123abcd";
@@ -431,6 +443,33 @@ void vms_backup_after(struct mind *m, uint64_t index)
 	check_test_boots(m, index);
 }
 
+static const char *copy_waits(const struct cluster *c, char *buf, size_t size)
+{
+	const struct backups *b = cluster_backups(c);
+	const struct backup_run any = {.uuid = (char *)CONFIGURATION_UUID,
+				       .target = (char *)"",
+				       .verb = HV__BACKUP_WORK__VERB__CONFIGURATION};
+	hv_node_id node;
+
+	if (backup_host(c, &any, &node))
+		return NULL;
+	for (size_t i = 0; i < b->n_targets; i++)
+		if (b->targets[i].configuration_due) {
+			snprintf(buf, size, "B4: %s waits for the configuration",
+				 b->targets[i].name);
+			return buf;
+		}
+	for (size_t i = 0; i < b->copies.count; i++) {
+		const struct vm *vm = b->copies.items[i];
+
+		if (!vm->backup.due || backup_unreadable(c, vm)) {
+			snprintf(buf, size, "B4: %s is due for a copy", vm->name);
+			return buf;
+		}
+	}
+	return NULL;
+}
+
 const char *vms_backup_wrong(const struct cluster *c, char *buf, size_t size)
 {
 	const struct backups *b = cluster_backups(c);
@@ -449,5 +488,5 @@ const char *vms_backup_wrong(const struct cluster *c, char *buf, size_t size)
 			return buf;
 		}
 	}
-	return NULL;
+	return copy_waits(c, buf, size);
 }

@@ -192,21 +192,26 @@ Test(backup, other_and_fewer_machines_get_only_what_is_safe)
 	world_free(w);
 }
 
-static void add_target(struct world *w, const char *name)
+static void add_target_with(struct world *w, const char *name, char *location, char *writer)
 {
 	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
 	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
 	Hv__Command cmd = HV__COMMAND__INIT;
 
 	target.name = (char *)name;
-	target.location = "/srv/backup";
+	target.location = location;
 	target.password = "sesame";
-	target.writer = "0123";
+	target.writer = writer;
 	add.target = &target;
 	cmd.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
 	cmd.backup_target_add = &add;
 	command(w, &cmd);
 	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+static void add_target(struct world *w, const char *name)
+{
+	add_target_with(w, name, "/srv/backup", "0123");
 }
 
 static void save_with_job(void)
@@ -215,7 +220,10 @@ static void save_with_job(void)
 	Hv__Command cmd = HV__COMMAND__INIT;
 
 	add_target(old, "nas");
+	add_target_with(old, "far", "/srv/far", "4567");
 	add.name = "nightly";
+	add.target = "nas";
+	add.copy_to = "far";
 	add.schedule = "02:30";
 	add.vms = (char *[]){"web1", "spare"};
 	add.n_vms = 2;
@@ -246,8 +254,18 @@ Test(backup, a_job_finds_its_target_under_a_new_name)
 	save_with_job();
 	add_target(fresh, "found");
 	restore(fresh, path, everything, SIZE_MAX);
-	cr_assert_eq(cluster_backup_target_count(fresh->c), 1);
+	cr_assert_eq(cluster_backup_target_count(fresh->c), 2);
 	cr_assert_str_eq(cluster_backup_job(fresh->c, "nightly")->target, "found");
+}
+
+Test(backup, a_target_that_was_added_for_the_recovery_gets_its_former_id)
+{
+	save_with_job();
+	add_target_with(fresh, "found", "/srv/far", "89ab");
+	restore(fresh, path, everything, SIZE_MAX);
+	cr_assert_str_eq(cluster_backup_target(fresh->c, "found")->writer, "4567");
+	cr_assert_str_eq(cluster_backup_job(fresh->c, "nightly")->copy_to, "found");
+	cr_assert_eq(restore(fresh, path, everything, SIZE_MAX), 0);
 }
 
 Test(backup, a_removed_vm_returns_to_its_backup_job)

@@ -18,6 +18,7 @@ export function backupsTab({ vm, backup }) {
         card("Backups", facts([
             ["State", [backupBadge(backup.state), " ", prose(backup.text)]],
             ["Last good backup", ago(backup.good_wall_ms) || "never"],
+            ["Second copy", backup.copy_state ? [backupBadge(backup.copy_state), " ", prose(backup.copy_text)] : "none"],
             ["Last verification", ago(verifiedMs) || "never"],
             ["Jobs", backup.jobs.length ? pageLink(backup.jobs.join(", ")) : badge("warning", "no job")],
             ["Now", activity(backup)],

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests to add, remove and run a backup job. */
 #include "resource/controller/admin.h"
-#include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/copy.h"
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
@@ -41,7 +41,9 @@ static struct answer check_job(const struct cluster *c, const Hv__BackupJobAdd *
 	if (c->backups.n_jobs == BACKUP_JOBS_MAX && !cluster_backup_job(c, cmd->name))
 		return answer_no(HV_LIMIT, "hvcluster backups jobs",
 				 "the cluster has the maximum of %u backup jobs", BACKUP_JOBS_MAX);
-	return answer_ok(0);
+	return *cmd->copy_to
+		   ? backup_copy_check(c, cluster_backup_target(c, cmd->target), cmd->copy_to)
+		   : answer_ok(0);
 }
 
 static struct backup_job *insert(struct backups *b, const char *name)
@@ -90,6 +92,7 @@ static void set_vms(struct cluster *c, struct backup_job *job, bool all, char **
 		vm_set_backup_due(c, vm, vm->backup.due & ~bit);
 		vm_touch(c, vm);
 	}
+	backup_copies_drop(c, job, !job->copy_to);
 }
 
 struct answer admin_backup_job_add(struct cluster *c, const char *actor,
@@ -111,6 +114,8 @@ struct answer admin_backup_job_add(struct cluster *c, const char *actor,
 	    strcmp(job->time_zone, zone) != 0)
 		backup_job_redate(c, job);
 	backup_set_text(&job->target, cluster_backup_target(c, cmd->target)->name);
+	free(job->copy_to);
+	job->copy_to = *cmd->copy_to ? hv_xstrdup(cmd->copy_to) : NULL;
 	backup_set_text(&job->schedule, cmd->schedule);
 	backup_set_text(&job->time_zone, zone);
 	job->last = keep->last;
@@ -149,6 +154,7 @@ struct answer admin_backup_job_run(struct cluster *c, const char *actor,
 	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "due",
 		    WHY(ADMIN, .subject = actor));
 	job->last_s = backup_date_s(c);
+	backup_configuration_owe(c, job);
 	for (size_t i = 0; i < c->by_uuid.count; i++) {
 		struct vm *vm = c->by_uuid.items[i];
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests to begin and to cancel a run. */
 #include "resource/controller/admin.h"
-#include "resource/controller/backup/backup.h"
 #include "resource/controller/backup/boot_test.h"
+#include "resource/controller/backup/copy.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
@@ -76,8 +76,9 @@ struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__Vm
 
 static struct answer check_upkeep(const Hv__BackupUpkeep *cmd)
 {
-	bool needs_no_point =
-	    cmd->verb == HV__BACKUP_WORK__VERB__VERIFY || cmd->verb == HV__BACKUP_WORK__VERB__TEST;
+	bool needs_no_point = cmd->verb == HV__BACKUP_WORK__VERB__VERIFY ||
+			      cmd->verb == HV__BACKUP_WORK__VERB__TEST ||
+			      cmd->verb == HV__BACKUP_WORK__VERB__COPY;
 	size_t digits = strspn(cmd->point, "0123456789abcdef");
 
 	if ((!needs_no_point && cmd->verb != HV__BACKUP_WORK__VERB__FORGET &&
@@ -98,6 +99,7 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 	const struct backup_target *t = cluster_backup_target(c, cmd->target);
 	const struct vm *vm = *cmd->uuid ? vm_get(c, cmd->uuid) : vm_find_name(c, cmd->name);
 	const char *uuid = vm ? vm->uuid : cmd->uuid;
+	bool copies = cmd->verb == HV__BACKUP_WORK__VERB__COPY;
 	struct answer a = check_upkeep(cmd);
 	struct backup_run *run;
 
@@ -109,12 +111,17 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 		return answer_no_backup_target(c, cmd->target);
 	if (cmd->verb == HV__BACKUP_WORK__VERB__FORGET && backup_filler(c, t->name, uuid))
 		return answer_held(backup_filler(c, t->name, uuid));
-	a = check_room(c, uuid);
+	if (copies)
+		a = backup_copy_check(c, t, cmd->copy_to);
+	if (a.rc == HV_OK)
+		a = check_room(c, uuid);
 	if (a.rc == HV_OK && cmd->verb == HV__BACKUP_WORK__VERB__TEST)
 		a = boot_test_check(c, uuid, cmd->test_timeout_s);
 	if (a.rc != HV_OK)
 		return a;
-	run = backup_run_begin(c, uuid, vm ? vm->name : cmd->name, t->name, cmd->verb);
+	run = backup_run_begin(c, uuid, vm ? vm->name : cmd->name, copies ? cmd->copy_to : t->name,
+			       cmd->verb);
+	run->source = copies ? hv_xstrdup(t->name) : NULL;
 	backup_set_text(&run->point, cmd->point);
 	backup_set_text(&run->note, cmd->note);
 	if (backup_run_tests(run))

@@ -22,7 +22,8 @@
 #include "resource/controller/answer.h"
 #include "resource/placement/backup_host.h"
 
-#define BACKUP_PATIENCE_US (6 * 3600 * HV_US_PER_S) /* for which a step may wait for its turn */
+#define BACKUP_PATIENCE_US (6 * 3600 * HV_US_PER_S)   /* for which a step may wait for its turn */
+#define BACKUP_JOB_RUNS_MAX (BACKUP_RUNS_MAX * 3 / 4) /* the rest is kept for commands */
 
 static inline uint64_t backup_date_s(const struct cluster *c)
 {
@@ -54,6 +55,7 @@ char *backup_run_waits_for(const struct cluster *c, const struct backup_run *run
 /* ---- settle.c */
 /* Call after all other decisions of an entry, also behind a barrier. */
 void backups_settle(struct cluster *c, const Hv__Event *ev);
+void backup_step_send(struct cluster *c, struct backup_run *run, hv_node_id node);
 uint64_t backups_deadline_us(const struct cluster *c);
 
 /* ---- schedule.c */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A run from one step to the next, and what its VM remembers of it. */
 #include "proto/message.h"
-#include "resource/controller/backup/backup.h"
 #include "resource/controller/backup/boot_test.h"
+#include "resource/controller/backup/copy.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
@@ -30,6 +30,10 @@ char *backup_run_summary(const struct backup_run *run)
 		return hv_xasprintf("backup to %s", run->target);
 	if (backup_run_tests(run))
 		return hv_xasprintf("test boot from %s", run->target);
+	if (run->verb == VERB(COPY))
+		return hv_xasprintf("copy from %s to %s", run->source, run->target);
+	if (run->verb == VERB(CONFIGURATION))
+		return hv_xasprintf("store the configuration on %s", run->target);
 	if (run->verb == VERB(VERIFY))
 		return hv_xasprintf("verify the backups on %s", run->target);
 	return hv_xasprintf("%s point %s on %s",
@@ -111,7 +115,8 @@ static void note_points(struct cluster *c, const struct backup_run *run,
 
 	if (!r)
 		return;
-	if (run->verb == VERB(COMMIT) && res->point->time_s == res->newest_good_s)
+	if ((run->verb == VERB(COMMIT) || (run->verb == VERB(COPY) && res->point)) &&
+	    res->point->time_s == res->newest_good_s)
 		backup_set_text(&r->point, res->point->id);
 	else if (r->good_s != res->newest_good_s)
 		free(steal_ptr(r->point));
@@ -178,6 +183,11 @@ void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, co
 	_cleanup_free_ char *cause = hv_xasprintf("%s: %s", summary, text);
 	bool failed = rc != HV_OK && rc != HV_CANCELLED;
 
+	if (run->source || run->verb == VERB(CONFIGURATION)) {
+		(run->source ? backup_copy_note : backup_configuration_note)(c, run, rc, text);
+		backup_run_finish(c, run, rc, text);
+		return;
+	}
 	if (failed && backup_run_tests(run)) {
 		boot_test_fail(c, run, rc, text);
 		return;
@@ -226,6 +236,8 @@ static bool result_valid(const struct backup_run *run, const Hv__BackupResult *r
 		return boot_test_valid(run, r->test);
 	if (run->verb == VERB(READ))
 		return r->draft && is_id(r->draft->tree) && hv_name_valid(r->draft->consistency);
+	if (run->verb == VERB(COPY))
+		return !r->point || is_id(r->point->id);
 	return run->verb != VERB(COMMIT) || (r->point && is_id(r->point->id));
 }
 
@@ -273,14 +285,31 @@ static void take_point(struct cluster *c, struct backup_run *run, const char *id
 	note_outcome(c, run, run->freeze_failed ? BACKUP_WARNING : BACKUP_OK, text);
 	if (run->freeze_failed)
 		journal(c, SEV_WARNING, "vm", run->name, "backup", "not frozen", text);
-	if (vm)
+	if (vm) {
+		backup_copy_owe(c, vm, run);
 		meet_jobs(c, vm, run->target);
+	}
 	if (!vm || !verify_is_due(c, run, vm) || op_get(c, run->op)->cancel) {
 		backup_run_end(c, run, HV_OK, text);
 		return;
 	}
 	journal(c, SEV_INFO, "vm", run->name, "backup", "done", text);
 	enter(c, run, VERB(VERIFY), 0);
+}
+
+static void take_copy(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r,
+		      const char *text)
+{
+	const struct vm *vm = vm_get(c, run->uuid);
+
+	if (r->unreadable_points) {
+		backup_copy_end_damaged(c, run, text);
+	} else if (!vm || !verify_is_due(c, run, vm) || op_get(c, run->op)->cancel) {
+		backup_run_end(c, run, HV_OK, text);
+	} else {
+		backup_copy_note(c, run, HV_OK, text);
+		enter(c, run, VERB(VERIFY), 0);
+	}
 }
 
 static void take_result(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r,
@@ -301,6 +330,8 @@ static void take_result(struct cluster *c, struct backup_run *run, const Hv__Bac
 	note_points(c, run, r);
 	if (run->verb == VERB(COMMIT))
 		take_point(c, run, r->point->id, text);
+	else if (run->verb == VERB(COPY))
+		take_copy(c, run, r, text);
 	else if (run->verb == VERB(VERIFY) && r->damaged_points)
 		end_damaged(c, run, r);
 	else
@@ -324,7 +355,7 @@ static void fail(struct cluster *c, struct backup_run *run, enum hv_rc rc, const
 	_cleanup_free_ char *where = hv_xasprintf("on %s: %.440s", node_name(c, run->node), text);
 
 	backup_set_text(&run->text, where);
-	if (*run->job && ++run->failures < JOB_TRIES)
+	if ((*run->job || run->verb == VERB(CONFIGURATION)) && ++run->failures < JOB_TRIES)
 		enter(c, run, run->verb, run->failures * JOB_RETRY_US);
 	else
 		backup_run_end(c, run, rc, where);
