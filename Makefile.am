@@ -1491,6 +1491,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/world.c
 nodist_tests_sim_hvsim_SOURCES = \
 	clusterd/alert_sender.c \
+	clusterd/backup_work.c \
 	clusterd/balancer.c \
 	clusterd/load_mirror.c \
 	clusterd/cluster_time.c \
