@@ -154,8 +154,7 @@ static void tell_point(struct cli *cli, const Hv__BackupPlan *answer)
 	cli_note(cli, "%s was made %s (%s)", point, format_moment(moment, then, now),
 		 format_ago(ago, then, now));
 	if (cli->options.instant && !cli->options.dry_run)
-		cli_note(cli,
-			 "the VM starts at once, and needs the target until its disks are whole");
+		cli_note(cli, "with --instant the VM needs the target until its disks are whole");
 	if (*clean)
 		cli_note(cli, "warning: these disks are not in the point, and %s: %s",
 			 cli->options.name ? "the copy lacks them"

@@ -7,30 +7,13 @@ import subprocess
 import pytest
 
 from administrator.look import shared_path
-from backups import TARGET, Backups, add_tiny, contents, write
+from backups import TARGET, Backups, Damage, add_tiny, contents, write
 from labkit import PATIENCE, LabError, wait_until
 from snapshots import NAME, SECOND, SLOW, Guest
 from support import allow_slow_restarts, restart_daemon
 
 MIB = 1 << 20
 SERVER = "[^ ]*/vm-backup serve"
-
-
-class Damage:
-    """A changed byte in the largest of these packs."""
-
-    def __init__(self, packs):
-        self.pack = max(packs, key=lambda file: file.stat().st_size)
-        self.flip()
-
-    def flip(self):
-        with open(self.pack, "r+b") as file:
-            middle = self.pack.stat().st_size // 2
-            os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, middle)[0] ^ 1]), middle)
-
-
-def packs(backups):
-    return set(backups.folder.glob("*/data/*/*"))
 
 
 def task_of(cluster, vm):
@@ -79,11 +62,11 @@ def test_a_guest_keeps_its_writes_while_its_disks_fill(lab, cluster):
     second = bytearray(os.urandom(8 * MIB))
     shared_path(lab, SECOND).write_bytes(second)
     backups.take(NAME)
-    old, first_packs, noise = files(cluster, NAME), packs(backups), lab.shared / "noise"
+    old, first_packs, noise = files(cluster, NAME), backups.packs(), lab.shared / "noise"
     noise.write_bytes(os.urandom(4 * MIB))
     subprocess.run(["qemu-io", "-c", f"write -s {noise} 200M 4M", shared_path(lab, old["vda"])], check=True, capture_output=True)
     point = backups.take(NAME)
-    damage = Damage(packs(backups) - first_packs)
+    damage = Damage(backups.packs() - first_packs)
 
     def record(number):
         """A part of a cluster of the disk that is still empty, so QEMU needs the rest from the server."""
@@ -153,7 +136,7 @@ def test_a_stopped_copy_fills_and_a_lost_point_has_ways_out(lab, cluster):
     cluster.run("backups", "job", "add", "nightly", "web", "--schedule", "2099-01-01", "--keep-last", "1")
     cluster.run("backups", "job", "run", "nightly", "--wait")
     [point], expected = backups.points("web"), bytearray(contents(cluster, "web"))
-    damage = Damage(packs(backups))
+    damage = Damage(backups.packs())
 
     def restore(name):
         cluster.run("vm", "restore", "web", point["id"], "--as", name, "--folder", "/srv/vms", "--instant")
