@@ -216,6 +216,27 @@ Test(brain_fill, the_fill_of_a_stopped_vm_leaves_a_drained_host)
 	cr_assert(job()->node != 2 && !job()->cancel && node(w, 2)->admin == NODE_MAINTENANCE);
 }
 
+Test(brain_fill, the_fill_of_a_stopped_vm_leaves_a_host_without_the_target)
+{
+	Hv__VmFitness verdict = HV__VM_FITNESS__INIT, *verdicts = &verdict;
+	Hv__FitnessSeen seen = HV__FITNESS_SEEN__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	with_fill();
+	stop_web1();
+	verdict.uuid = web1()->uuid;
+	verdict.definition = vm_definition(web1());
+	verdict.obstacle = "file /srv/backup/config does not exist";
+	seen.vms = &verdicts;
+	seen.n_vms = 1;
+	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
+	ev.fitness_seen = &seen;
+	step(w, &ev, 2);
+	job_ends(HV_IO);
+	tick(w, 5000);
+	cr_assert_neq(job()->node, 2);
+}
+
 Test(brain_fill, the_guest_can_be_paused_and_reset_but_not_moved_or_removed)
 {
 	with_fill();

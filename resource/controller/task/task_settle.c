@@ -96,10 +96,12 @@ static uint64_t host_cost(const struct cluster *c, const struct vm *vm, const st
 {
 	bool asks = gate_open(c, GATE_TASK_HOST) && task_kind_find(vm->task->kind)->asks_need;
 	uint64_t unseen = asks ? storage_count_lacking(c, n) : 0;
+	/* The obstacle may be that the host does not reach the backup's target. */
+	bool unfit = vm_fills(vm) && fitness_of(c, vm, n, NULL) == FITNESS_UNFIT;
 
 	return (storage_lacking(c, vm, n, NULL) ? UINT64_MAX / 2 : 0) +
-	       (misses_local_files(c, vm, n) ? UINT64_MAX / 4 : 0) + unseen * 8 * TASKS_MAX +
-	       (node_takes_vms(n) ? 0 : 4 * TASKS_MAX) +
+	       (misses_local_files(c, vm, n) ? UINT64_MAX / 4 : 0) + (unfit ? UINT64_MAX / 8 : 0) +
+	       unseen * 8 * TASKS_MAX + (node_takes_vms(n) ? 0 : 4 * TASKS_MAX) +
 	       (n->id == vm->task->node ? 0 : 1 + n->task_steps);
 }
 
