@@ -1398,6 +1398,8 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/check_status.c \
 	tests/sim/child.h \
 	tests/sim/clock.c \
+	tests/sim/days.c tests/sim/days.h \
+	tests/sim/days_repo.c \
 	tests/sim/disk.c \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/gone.c \
@@ -1482,6 +1484,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_backup.c tests/sim/vms_backup.h \
 	tests/sim/vms_task.c tests/sim/vms_task.h \
 	tests/sim/vms_task_change.c \
+	tests/sim/vms_task_replace.c \
 	tests/sim/vms_task_snapshot.c \
 	tests/sim/vms_turn.c \
 	tests/sim/vms_watch.c \
@@ -1490,6 +1493,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/witness.c \
 	tests/sim/world.c
 nodist_tests_sim_hvsim_SOURCES = \
+	backup/retention.c \
 	clusterd/alert_sender.c \
 	clusterd/backup_work.c \
 	clusterd/balancer.c \

@@ -89,7 +89,10 @@ def simulator() -> list[Test]:
                     ("build/mutants",), ORDINARY)
                for path in sorted((TOP / "tests/mutants").glob("*.list"))
                for names in [re.findall(r"^mutant (\S+)", path.read_text(), re.M)]]
-    return seeds + mutants
+    days = [Test(f"sim/days-{numbers}", Pool.IDLE, ("tests/sim/hvsim", "run", "--days", "60", "--seeds", numbers), short,
+                 (BUILD_OF[ORDINARY],), ORDINARY)
+            for numbers, short in (("1..2", True), ("3..200", False))]
+    return seeds + days + mutants
 
 
 def others() -> list[Test]:

@@ -3,7 +3,8 @@
 
 #include "proto/configuration_id.h"
 #include "resource/controller/backup/backup.h"
-#include "tests/sim/vms.h"
+#include "tests/sim/days.h"
+#include "tests/sim/vms_task.h"
 
 #include <stdio.h>
 
@@ -71,12 +72,12 @@ static void on_step(struct sim *s, struct host *h, uint64_t arg)
 
 	if (wr->gen != arg >> 32 || !works(s, h, wr))
 		return;
-	if (!process_runs(h)) {
+	if (!process_runs(h) || (!wr->cancelled && days_step_hangs(s, h, k))) {
 		sim_at(s, 300 * MS, on_step, h, arg);
 		return;
 	}
 	wr->works = false;
-	exec_done(h->proc.mind, wr->op, outcome(s, h, k, wr));
+	exec_done(h->proc.mind, wr->op, days_step_ends(s, h, k, outcome(s, h, k, wr)));
 }
 
 static void end_in(struct sim *s, hv_node_id host, int k, uint64_t delay_us)
@@ -139,6 +140,7 @@ enum hv_rc vms_backup_step(struct mind *m, const struct operation *op)
 			      .works = true,
 			      .live = run->live,
 			      .torn = k < VMS && !run->live && runs_anywhere(s, k)};
+	days_step_begins(m, run, k);
 	vms_of(s)->asked_calls++;
 	sim_trace(s, "host %u: op %llu backup %s %s", m->h->id, (unsigned long long)op->id,
 		  backup_verb_name(run->verb), run->name);
@@ -196,6 +198,7 @@ Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op)
 	r.points = 3;
 	r.damaged_points = op->id / 4096 % 16 == 0;
 	r.unreadable_points = op->id / 4096 % 16 == 1;
+	days_step_result(m, k, &r);
 	hv__step_result__init(&b->result);
 	b->result.data = (ProtobufCBinaryData){hv__backup_result__pack(&r, b->packed), b->packed};
 	return &b->result;
@@ -380,7 +383,8 @@ void vms_backup_setup(struct sim *s)
 	if (!s->options->backups)
 		return;
 	vms_of(s)->backups = hv_xcalloc(1, sizeof(struct sim_backups));
-	sim_at(s, SEC, each_second, NULL, 0);
+	if (!s->options->days)
+		sim_at(s, SEC, each_second, NULL, 0);
 }
 
 /* ---- checks */
@@ -391,6 +395,7 @@ void vms_backup_before(struct mind *m, uint64_t index, const Hv__Event *ev)
 	struct action_list out;
 	struct image *image;
 
+	vms_replace_look(m);
 	if (!b || index <= b->index || !cluster_backups(m->c)->n_runs)
 		return;
 	b->index = index;
@@ -441,6 +446,7 @@ void vms_backup_after(struct mind *m, uint64_t index)
 	}
 	cluster_free(without);
 	check_test_boots(m, index);
+	vms_replace_look(m);
 }
 
 static const char *copy_waits(const struct cluster *c, char *buf, size_t size)

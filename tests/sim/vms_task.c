@@ -53,19 +53,33 @@ static void cancel(struct sim *s, struct host *h, const struct vm *vm)
 	admin_ask(s, h, &cmd, 0);
 }
 
+/* Restores are rare, so that backups find most VMs without a task. */
+static void ask_restore(struct sim *s)
+{
+	struct host *h = s->options->backups ? admin_host(s) : NULL;
+	int k = h ? (int)prng_range(sim_stream(s, STREAM_TASKS), 0, vms_of(s)->max_vms - 1) : 0;
+	const struct vm *vm = h ? cluster_vm(h->proc.mind->c, vms_of(s)->uuid[k]) : NULL;
+
+	if (vm && vm->task && happens(s, 100, "task cancel"))
+		cancel(s, h, vm);
+	else if (vm && !s->options->snapshots && happens(s, 100, "restore in place"))
+		sim_task_replace.ask(s, h, vm, k);
+}
+
 void vms_task_ask(struct sim *s)
 {
 	struct prng *r = sim_stream(s, STREAM_TASKS);
 	struct host *h = s->options->tasks ? admin_host(s) : NULL;
 	int k = (int)prng_range(r, 0, vms_of(s)->max_vms - 1);
 	const struct sim_task *kind =
-	    kinds[s->options->snapshots ? 0 : prng_range(r, 1, ARRAY_SIZE(kinds) - 1)];
+	    kinds[s->options->snapshots ? 0 : prng_range(r, 1, ARRAY_SIZE(kinds) - 2)];
 	const struct vm *vm = h ? cluster_vm(h->proc.mind->c, vms_of(s)->uuid[k]) : NULL;
 
 	if (vm && vm->task && happens(s, 100, "task cancel"))
 		cancel(s, h, vm);
 	else if (vm && happens(s, 400, "task"))
 		kind->ask(s, h, vm, k);
+	ask_restore(s);
 }
 
 /* ---- steps */
