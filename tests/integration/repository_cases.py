@@ -268,8 +268,10 @@ class Rivals(Case):
         self.assertEqual(self.vm.work("VERIFY")["text"], "1 points, 0 damaged")
         self.assert_whole(last)
         self.assertTrue(self.vm.restic("dump", "latest", str(self.folder / "notes")) == (self.folder / "notes").read_bytes())
-        theirs.pop().unlink()
-        self.assertIn("restic forget", self.backup()["text"])
+        for pack in sorted(theirs):  # of data, and of trees
+            pack.rename(self.folder / "away")
+            self.assertIn("restic forget", self.backup()["text"])
+            (self.folder / "away").rename(pack)
 
     def test_restic_honours_our_lock(self) -> None:
         point = self.backup(noise(1, 2))

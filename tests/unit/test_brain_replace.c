@@ -19,7 +19,7 @@ static bool has_new_disks(void)
 }
 
 struct wish {
-	bool stop, start;
+	bool stop, start, keeps_disks;
 	uint64_t mem_mib;
 	const char *point_of;
 };
@@ -36,6 +36,7 @@ static hv_op_id replace(struct wish wish)
 	source.point = "0123abcd";
 	r.xml = NEW_XML;
 	r.mem_mib = wish.mem_mib;
+	r.keeps_disks = wish.keeps_disks;
 	r.old_files = old_files;
 	r.n_old_files = ARRAY_SIZE(old_files);
 	files.backup = &source;
@@ -240,4 +241,123 @@ Test(brain_replace, it_keeps_its_target_and_holds_up_pruning)
 	cr_assert_eq(w->rc, HV_BUSY);
 	upkeep(VERB(FORGET), "web1", "", "0123abcd");
 	cr_assert_null(step_of("web1"));
+}
+
+/* Its host is lost, and no other one can start it. */
+static void web1_fails_after_a_failover(void)
+{
+	with_target();
+	lose_host2();
+	for (int i = 0; i < 10 && web1()->op; i++)
+		result(w, "web1", HV_FAILED, ABSENT);
+	cr_assert(web1()->state == VM_FAILED && web1()->find_overlays);
+}
+
+Test(brain_replace, a_vm_that_has_failed_needs_no_stop_and_its_new_disks_are_not_in_doubt)
+{
+	hv_op_id id;
+
+	web1_fails_after_a_failover();
+	id = replace((struct wish){0});
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	go_to(NULL);
+	cr_assert(op(w, id)->state == OP_DONE && web1()->state == VM_STOPPED && !web1()->op);
+	cr_assert_not(web1()->find_overlays);
+}
+
+Test(brain_replace, disks_that_stay_remain_in_doubt)
+{
+	web1_fails_after_a_failover();
+	replace((struct wish){.keeps_disks = true});
+	go_to(NULL);
+	cr_assert(has_new_disks() && web1()->find_overlays);
+}
+
+Test(brain_replace, a_failover_in_the_middle_looks_for_overlays)
+{
+	with_target();
+	replace((struct wish){.stop = true});
+	go_to("backup-restore");
+	lose_host2();
+	cr_assert(web1()->state == VM_STARTING && web1()->find_overlays);
+}
+
+Test(brain_replace, a_paused_vm_runs_afterwards)
+{
+	with_target();
+	vm_pause(w, "web1");
+	result(w, "web1", HV_OK, PAUSED);
+	replace((struct wish){.stop = true, .start = true});
+	go_to(NULL);
+	cr_assert(has_new_disks() && web1()->state == VM_RUNNING && !web1()->want_paused);
+}
+
+Test(brain_replace, a_start_in_between_waits_for_the_new_disks)
+{
+	with_target();
+	vm_stop(w, "web1", false);
+	all_succeed(w);
+	replace((struct wish){0});
+	go_to("backup-restore");
+	vm_start(w, "web1", "");
+	go_to("files-drop");
+	cr_assert(has_new_disks() && !web1()->node);
+}
+
+/* ---- a disk in a folder of which each host has its own */
+
+static void host_has_own_folder(hv_node_id id)
+{
+	Hv__StorageSight sight = HV__STORAGE_SIGHT__INIT, *sights[] = {&sight};
+	Hv__VmFitness fit = HV__VM_FITNESS__INIT, *fits[] = {&fit};
+	Hv__StorageShown shown = HV__STORAGE_SHOWN__INIT;
+	Hv__FitnessSeen seen = HV__FITNESS_SEEN__INIT;
+	_cleanup_free_ char *boot = hv_xstrdup(node(w, id)->boot_id);
+	Hv__Event ev = HV__EVENT__INIT;
+
+	sight.place = "/local";
+	sight.marker = 100 + id;
+	shown.boot_id = boot;
+	shown.sights = sights;
+	shown.n_sights = 1;
+	ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
+	ev.storage_shown = &shown;
+	step(w, &ev, id);
+	fit.uuid = web1()->uuid;
+	fit.definition = vm_definition(web1());
+	fit.disk_places = 1;
+	seen.vms = fits;
+	seen.n_vms = 1;
+	ev = (Hv__Event)HV__EVENT__INIT;
+	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
+	ev.fitness_seen = &seen;
+	step(w, &ev, id);
+}
+
+Test(brain_replace, a_vm_whose_local_disk_is_lost_with_its_host_is_restored_on_another)
+{
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+	hv_op_id id;
+
+	w = world_new(3);
+	target_add("nas", "/srv/backup", PASSWORD, 0);
+	add.name = "web1";
+	add.uuid = (char *)uuid_of("web1");
+	add.xml = "<domain/>";
+	add.mem_mib = add.vcpus = 1;
+	add.storage = (char *[]){"/local"};
+	add.n_storage = 1;
+	SEND(VM_ADD, vm_add, add);
+	for (hv_node_id host = 1; host <= 3; host++)
+		host_has_own_folder(host);
+	vm_start(w, "web1", "host2");
+	all_succeed(w);
+	lose_host2();
+	cr_assert_eq(web1()->state, VM_BLOCKED);
+	id = replace((struct wish){.keeps_disks = true});
+	cr_assert(op(w, id)->rc == HV_REFUSED && strstr(op(w, id)->text, "on host2 only"));
+	id = replace((struct wish){.start = true});
+	go_to(NULL);
+	cr_assert(op(w, id)->state == OP_DONE && web1()->state == VM_RUNNING && has_new_disks());
+	cr_assert(strstr(op(w, id)->text, "/old/vda is kept"), "%s", op(w, id)->text);
 }

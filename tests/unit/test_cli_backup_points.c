@@ -292,6 +292,12 @@ Test(cli_backup_points, only_a_vm_of_the_cluster_is_replaced_and_only_by_its_own
 	refused("vm restore web1 --replace --dry-run", HV_OK, "point 1a000002 of VM www");
 }
 
+Test(cli_backup_points, a_script_is_not_asked_before_a_restore_in_place)
+{
+	types("vm restore web1 --replace --stop", HV_OK);
+	cr_assert_str_eq(last_command->vm_task->kind, "replace");
+}
+
 Test(cli_backup_points, another_clusters_vm_needs_the_word_that_its_hosts_are_off)
 {
 	json_auto_t *result = json(types("vm restore gone --json", HV_OK));

@@ -93,6 +93,19 @@ static void backup_succeeds(void)
 	step_succeeds("web1");
 }
 
+Test(view_backup, a_failed_freeze_is_a_warning_until_the_next_backup)
+{
+	freeze_fails = true;
+	backup_succeeds();
+	cr_assert(journal_has(w, "vm web1", "backup", "not frozen"));
+	cr_assert_str_eq(web1()->state, "warning");
+	cr_assert_str_eq(web1()->targets[0]->last_result, "warning");
+	cr_assert(web1()->good_wall_ms && strstr(web1()->text, "vm set web1 freeze=off"));
+	freeze_fails = false;
+	backup_succeeds();
+	cr_assert_str_eq(web1()->state, "ok");
+}
+
 static void verify_ends(enum hv_rc rc)
 {
 	upkeep(VERB(VERIFY), "web1", "", "");
