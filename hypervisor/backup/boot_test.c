@@ -40,8 +40,6 @@ static void clear(void)
 	    BOOT_TEST_TPM_FOLDER,
 	    BOOT_TEST_PARENT "/domain-*-" BOOT_TEST_NAME, /* libvirt's, after a power cut */
 	    BOOT_TEST_PARENT "/channel/target/domain-*-" BOOT_TEST_NAME,
-	    "/var/log/libvirt/qemu/" BOOT_TEST_NAME ".log",
-	    "/var/log/swtpm/libvirt/qemu/" BOOT_TEST_NAME "-swtpm.log",
 	    BOOT_TEST_FOLDER,
 	};
 	pid_t pid;

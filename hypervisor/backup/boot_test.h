@@ -19,7 +19,7 @@
 #define BOOT_TEST_FOLDER BOOT_TEST_PARENT "/domain-" BOOT_TEST_NAME
 #define BOOT_TEST_SOCKET BOOT_TEST_FOLDER "/monitor.sock"
 
-/* Kills the test's QEMU, and removes its files. Needs no libvirt. Not for the main loop. */
+/* Kills the test's QEMU, and removes all its files but logs. Needs no libvirt. May block. */
 void boot_test_clear(void);
 /* The same in a thread, unless boot_test_clear() comes first: a new test may follow that. */
 void boot_test_clear_former(void);

@@ -19,6 +19,7 @@
 
 #define OUTCOME(name) HV__BOOT_TEST__OUTCOME__##name
 #define LOOK_US 200000
+#define PAUSED_LOOKS 25
 #define UNCONFIRMED_S 60 /* for which a guest without an agent runs */
 #define SETTLE_S 2	 /* the agent starts before the login prompt */
 #define SPARE_MEMORY_MIB 128
@@ -31,6 +32,7 @@ struct testing {
 	virDomainPtr domain;
 	Hv__BootTest *test;
 	FILE *text;
+	unsigned paused_looks; /* in a row */
 };
 
 /* ---- the host comes first */
@@ -94,7 +96,8 @@ static void await_former(const struct testing *t)
 	}
 }
 
-static bool has_crashed(const struct testing *t)
+/* Why the guest will not go on; NULL: it may. QEMU also stands still for a moment in a reboot. */
+static const char *halt_of(struct testing *t)
 {
 	int state, reason;
 
@@ -106,8 +109,13 @@ static bool has_crashed(const struct testing *t)
 		fail(HV_CORRUPT,
 		     "a disk of point %s cannot be read: run 'hvcluster backups verify %s'",
 		     t->test->point, t->run->name);
-	return state == VIR_DOMAIN_CRASHED ||
-	       (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_CRASHED);
+	if (state == VIR_DOMAIN_CRASHED ||
+	    (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_CRASHED))
+		return "the guest has panicked";
+	t->paused_looks = state == VIR_DOMAIN_PAUSED ? t->paused_looks + 1 : 0;
+	return t->paused_looks > PAUSED_LOOKS
+		   ? "QEMU has stopped the guest (see /var/log/libvirt/qemu/" BOOT_TEST_NAME ".log)"
+		   : NULL;
 }
 
 static bool agent_answers(virDomainPtr d)
@@ -120,23 +128,25 @@ static bool agent_answers(virDomainPtr d)
 static void watch_guest(struct testing *t, bool has_agent)
 {
 	uint32_t limit_s = t->run->work->test_timeout_s;
+	uint64_t begun_us = mono_us();
 	Hv__BootTest *test = t->test;
-	bool crashed = false, answered = false;
+	const char *halt = NULL;
+	bool answered = false;
 
 	activity.total = limit_s = has_agent || limit_s < UNCONFIRMED_S ? limit_s : UNCONFIRMED_S;
-	for (uint64_t begun_us = mono_us(); !crashed && !answered && test->seconds < limit_s;) {
+	while (!halt && !answered && (test->seconds < limit_s || t->paused_looks)) {
 		usleep(LOOK_US);
-		crashed = has_crashed(t);
-		answered = !crashed && has_agent && agent_answers(t->domain);
+		halt = halt_of(t);
+		answered = !halt && has_agent && agent_answers(t->domain);
 		activity.done = test->seconds = (uint32_t)((mono_us() - begun_us) / HV_US_PER_S);
 	}
-	test->outcome = answered	       ? OUTCOME(PASSED)
-			: crashed || has_agent ? OUTCOME(NO_ANSWER)
-					       : OUTCOME(UNCONFIRMED);
+	test->outcome = answered	    ? OUTCOME(PASSED)
+			: halt || has_agent ? OUTCOME(NO_ANSWER)
+					    : OUTCOME(UNCONFIRMED);
 	if (answered)
 		fprintf(t->text, "has booted: its agent answered after %u s", test->seconds);
-	else if (crashed)
-		fprintf(t->text, "does not boot: the guest has panicked after %u s", test->seconds);
+	else if (halt)
+		fprintf(t->text, "does not boot: after %u s %s", test->seconds, halt);
 	else if (!has_agent)
 		fprintf(t->text,
 			"ran for %u s, but has no channel for an agent that could confirm the boot",

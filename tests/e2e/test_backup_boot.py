@@ -13,7 +13,7 @@ DOMAIN = "hvcluster+test-boot"
 PNG = b"\x89PNG"
 SILENT = ("<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel><video><model type='vga'/></video>"
           "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm><interface type='user'><model type='virtio'/></interface>")
-LEFT = "find /var/lib /var/log/libvirt -name '*test-boo[t]*' -o -name '7e57b00[7]*'; pgrep -af '7e57b00[7]'; true"
+LEFT = "find /var/lib -name '*test-boo[t]*' -o -name '7e57b00[7]*'; pgrep -af '7e57b00[7]'; true"
 
 
 def latest(cluster, vm):
@@ -74,6 +74,11 @@ def test_a_job_boots_a_point_until_its_agent_answers(lab, cluster):
     stored = backups.folder / point["uuid"] / "hvcluster/test-boot"
     assert b"IHDR" not in stored.read_bytes()
     backups.check(point)
+
+    pack = max((backups.folder / point["uuid"]).glob("data/*/*"), key=lambda file: file.stat().st_size)
+    pack.write_bytes(bytes(64) + pack.read_bytes()[64:])        # the chunk with the superblock
+    done = cluster.run("backups", "test", "db", "--timeout", str(2 * SLOW), "--wait", check=False, timeout=3 * SLOW)
+    assert f"a disk of point {point['id']} cannot be read" in done.stderr, done
     cluster.run("backups", "forget", "db", point["id"], "--yes", "--wait")
     assert not stored.exists()
     wait_clean(lab)
@@ -94,6 +99,10 @@ def test_points_that_do_not_boot(lab, cluster):
     said = cluster.run("backups", "test", "plain", "--timeout", "1", "--wait").stdout
     assert latest(cluster, "plain")["result"] == "unconfirmed" and "the VM has no screen" in said, said
     assert len(boots(lab, "plain")) == 1
+
+    cluster.run("backups", "test", "plain")
+    lab.exec(wait_testing(lab)[0], "virsh", "suspend", DOMAIN)      # as after an internal error of KVM
+    wait_until(lambda: latest(cluster, "plain")["result"] == "no-answer", PATIENCE, "the stopped guest fails its test")
 
     (lab.shared / "guest/tiny.rom").unlink()
     assert cluster.run("backups", "test", "plain", point["id"], "--wait", check=False).returncode
