@@ -12,6 +12,7 @@ import { ago, alertBox, badge, loaded } from "../lib/widgets.js";
 import { restoreCopy, restoreForeign, restoreFormer, restoreInPlace, testPoint } from "../vms/actions/backups.js";
 import { actionItem } from "../vms/perform.js";
 import { targetNames } from "./parts.js";
+import { browseFiles } from "./files.js";
 
 /** @typedef {import("./types.js").Point} Point */
 /** @typedef {import("../lib/table.js").Column<Point>} Column */
@@ -82,6 +83,7 @@ function pointMenu(point, gone, points) {
         !damaged && !gone && actionItem(restoreInPlace, undefined, initial),
         !damaged && actionItem(testPoint, undefined, initial),
         !damaged && others.length > 0 && may("backups copy") && { label: "Copy to another target", run: () => copy(point, others) },
+        may("backups files") && { label: "Browse files", run: () => browseFiles(point) },
         !point.pin && may("backups pin") && { label: "Pin", run: () => pin(point) },
         point.pin && may("backups unpin") && { label: "Unpin", run: unpin },
         !point.pin && may("backups forget") && { label: "Forget", danger: true, run: () => forget(point) },

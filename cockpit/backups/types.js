@@ -40,4 +40,7 @@
 /** @typedef {{result: string, failed: boolean, target: string, wall_ms: number, screenshot: boolean, text: string}} BootTest */
 /** @typedef {{points: Point[], more: boolean, unreadable: string[]}} Points */
 
+/** @typedef {{name: string, type: string, bytes: number, time_s: number, link: string}} GuestFile proto/guestfiles.proto */
+/** @typedef {{file: GuestFile, entries: GuestFile[], notes: string[]}} Listing */
+
 export {};
