@@ -1105,6 +1105,7 @@ UNIT_TESTS = \
 	tests/unit/test_child \
 	tests/unit/test_cli \
 	tests/unit/test_cli_backup_copy \
+	tests/unit/test_cli_backup_files \
 	tests/unit/test_cli_backup_points \
 	tests/unit/test_cli_backup_setup \
 	tests/unit/test_cli_downtime \
@@ -1305,6 +1306,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_disk_map \
 	tests/fuzz/fuzz_domain_xml \
 	tests/fuzz/fuzz_event \
+	tests/fuzz/fuzz_fish_text \
 	tests/fuzz/fuzz_guest_agent \
 	tests/fuzz/fuzz_history \
 	tests/fuzz/fuzz_hv_message \
@@ -1344,6 +1346,7 @@ FUZZED_VM_BACKUP = hypervisor/vm_backup/test_record.c \
 	hypervisor/vm_backup/contents.c hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c \
 	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
 tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
+tests_fuzz_fuzz_fish_text_SOURCES = tests/fuzz/fuzz_fish_text.c hypervisor/vm_backup/fish_text.c
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
 tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c
 tests_fuzz_fuzz_firmware_SOURCES = tests/fuzz/fuzz_firmware.c $(VM_FILES_PARTS)
@@ -1364,7 +1367,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
 	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
-	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) \
+	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) hypervisor/vm_backup/fish_text.c \
 	tests/fuzz/fuzz.c
 FUZZED_OBJECTS = $(patsubst %.c,tests/fuzz/obj/%.o,$(filter %.c,$(FUZZED)))
 FUZZERS = $(FUZZ_TESTS:tests/fuzz/fuzz_%=tests/fuzz/%.fuzzer)

@@ -124,7 +124,9 @@ enum hv_rc files_open(struct cli *cli, const char *path, struct files *f)
 	request.by_filesystem = cli->options.by_filesystem;
 	if (f->point->point->damaged)
 		cli_note(cli, "point %s is damaged, so some files cannot be read", request.point);
-	progress_begin(&f->progress, &cli->err, cli->options.json, mono_ms());
+	progress_begin(&f->progress, &cli->err,
+		       cli->options.json || (cli->options.to && strcmp(cli->options.to, "-") == 0),
+		       mono_ms());
 	snprintf(f->title, sizeof(f->title), "opening point %s", request.point);
 	rc = cli_query_one(cli, &query, &f->link);
 	if (rc == HV_OK)

@@ -11,8 +11,8 @@ import { table } from "../lib/table.js";
 import { ago, alertBox, badge, loaded } from "../lib/widgets.js";
 import { restoreCopy, restoreForeign, restoreFormer, restoreInPlace, testPoint } from "../vms/actions/backups.js";
 import { actionItem } from "../vms/perform.js";
-import { targetNames } from "./parts.js";
 import { browseFiles } from "./files.js";
+import { targetNames } from "./parts.js";
 
 /** @typedef {import("./types.js").Point} Point */
 /** @typedef {import("../lib/table.js").Column<Point>} Column */

@@ -6,6 +6,7 @@
 #include "hypervisor/vm_backup/fish.h"
 #include "proto/frame_io.h"
 
+#include <errno.h>
 #include <string.h>
 
 #define CLIENT_FD 3
@@ -34,17 +35,31 @@ static _printf_(2, 3) void send_end(enum hv_rc rc, const char *fmt, ...)
 	send_part(&part);
 }
 
+static void need_appliance(void)
+{
+	_cleanup_free_ char *why = hv_xstrdup(fish_error());
+
+	if (!fish_do(FISH("ping-daemon")))
+		fail(HV_FAILED, "guestfish's appliance has ended: %.300s", why);
+}
+
+static bool ends_with_errno(const char *why, int number)
+{
+	const char *last = strrchr(why, ':');
+
+	return last && last[1] && strcmp(last + 2, strerror(number)) == 0;
+}
+
 static void send_failure(const char *raw_path)
 {
 	_cleanup_free_ char *path = name_shown(raw_path), *why = hv_xstrdup(fish_error());
-	const char *last = strrchr(why, ':');
 
-	if (last && (strcmp(last, ": No such file or directory") == 0 ||
-		     strcmp(last, ": Not a directory") == 0))
+	need_appliance();
+	if (ends_with_errno(why, ENOENT) || ends_with_errno(why, ENOTDIR))
 		send_end(HV_NOT_FOUND,
 			 "the point has no %s; 'hvcluster backups files' lists folders", path);
-	else if (!fish_do(FISH("ping-daemon")))
-		fail(HV_FAILED, "guestfish's appliance has ended: %.300s", why);
+	else if (ends_with_errno(why, ENAMETOOLONG) || ends_with_errno(why, ELOOP))
+		send_end(HV_BAD_INPUT, "%s cannot be reached%s", path, strrchr(why, ':'));
 	else
 		send_end(HV_IO,
 			 "%s cannot be read; 'hvcluster backups verify' tells whether the point is "
@@ -101,8 +116,8 @@ static size_t send_batch(const char *folder, char *const *names, size_t count)
 	_cleanup_free_ char *stats = NULL;
 	size_t n = ask_stats(folder, names, count, &stats);
 
-	if (!stats && !fish_do(FISH("ping-daemon")))
-		fail(HV_FAILED, "guestfish's appliance has ended: %.300s", fish_error());
+	if (!stats)
+		need_appliance();
 	for (size_t i = 0; i < n; i++)
 		MESSAGE_APPEND(part, entries, MESSAGE_NEW(guest_file));
 	fish_read_stats(stats, part->entries, n);

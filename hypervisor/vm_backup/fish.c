@@ -8,6 +8,8 @@
  */
 #include "hypervisor/vm_backup/fish.h"
 
+#include "hypervisor/guest/text.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -20,14 +22,12 @@
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define SOCKET "/tmp/point"
 #define SCRATCH "mode=1777,size=4g" /* for the replay of journals; XFS's has up to 2 GiB */
 #define MEMORY_MIB "768"
-#define NICENESS 10
 #define MARK_LEN 32
 #define PIECE_BYTES (64 << 10)
 #define ANSWER_MAX (64U << 20) /* the names of a million files */
@@ -72,13 +72,12 @@ static void remove_killed_builds(void)
 }
 
 /* clusterd's service is shielded from the OOM killer, and the appliance is to go before any VM. */
-static void give_way(void)
+static void offer_to_oom_killer(void)
 {
 	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
 	if (fd >= 0)
 		dprintf(fd, "1000");
-	setpriority(PRIO_PROCESS, 0, NICENESS);
 }
 
 static _noreturn_ void exec_fish(int commands, int output, const gid_t groups[2])
@@ -94,7 +93,7 @@ static _noreturn_ void exec_fish(int commands, int output, const gid_t groups[2]
 		 mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) == 0 &&
 		 mount("tmpfs", "/tmp", "tmpfs", MS_NOSUID | MS_NODEV, SCRATCH) == 0,
 	     "make namespaces");
-	give_way();
+	offer_to_oom_killer();
 	/* A change of the user clears the death signal. */
 	need(chdir("/tmp") == 0 && setgroups(2, groups) == 0 && setgid(groups[0]) == 0 &&
 		 setuid(fish.uid) == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
@@ -116,8 +115,11 @@ static _noreturn_ void exec_fish(int commands, int output, const gid_t groups[2]
 
 static void set_error(const char *raw)
 {
+	_cleanup_free_ char *line = hv_xstrdup(raw);
+
+	hv_text_flatten(line);
 	free(fish.error);
-	fish.error = name_shown(raw);
+	fish.error = guest_text(line, FISH_LINE_MAX);
 }
 
 const char *fish_error(void)
@@ -164,7 +166,7 @@ static bool send_command(const char *const words[])
 		line = hv_xasprintf("%s %s", before, quoted);
 	}
 	if (strlen(line) > FISH_LINE_MAX) {
-		set_error("the path is too long");
+		set_error("the path: File name too long");
 		return false;
 	}
 	if (dprintf(fish.commands, "%s\necho %s", line, fish.mark) < 0)
@@ -295,16 +297,14 @@ static const char *sector_option(xmlDocPtr doc, const char *name)
 
 	for (; disk; disk = tree_next(disk->next, "disk"))
 		if (strcmp(device_key(disk), name) == 0 &&
-		    strcmp(tree_get(disk, "blockio", "logical_block_size"), "4096") == 0)
+		    tree_is(disk, "blockio", "logical_block_size", "4096"))
 			return "blocksize:4096";
 	return NULL;
 }
 
-static void add_disks(const struct contents *c)
+static void add_disks(const struct contents *c, xmlDocPtr doc)
 {
 	const json_t *disks = json_object_get(c->manifest, "disks");
-	_cleanup_bytes_ struct bytes xml = point_file(c, POINT_XML);
-	_cleanup_doc_ xmlDocPtr doc = xml_read((char *)xml.data);
 
 	if (!json_array_size(disks))
 		fail(HV_NOT_FOUND, "the point has no disk");
@@ -321,12 +321,17 @@ static void add_disks(const struct contents *c)
 void fish_launch(const struct contents *c)
 {
 	_cleanup_free_ char *socket = hv_xasprintf("/proc/%d/root" SOCKET, (int)fish.pid);
+	_cleanup_bytes_ struct bytes xml = point_file(c, POINT_XML);
+	_cleanup_doc_ xmlDocPtr doc = xml_read((char *)xml.data);
 	_cleanup_free_ char *ready = NULL, *why = NULL;
 
 	point_serve(c, socket);
 	if (lchown(socket, fish.uid, (gid_t)-1) != 0)
 		fail_errno("hand over", socket);
-	add_disks(c);
+	add_disks(c, doc);
+	/* Where VMs are emulated, /dev/kvm may be a nested one that cannot boot Linux. */
+	if (tree_is(xmlDocGetRootElement(doc), NULL, "type", "qemu"))
+		fish_do(FISH("set-backend-setting force_tcg 1"));
 	fish_do(FISH("run")); /* may warn, and work */
 	why = steal_ptr(fish.error);
 	ready = fish_ask_line(FISH("ping-daemon"));

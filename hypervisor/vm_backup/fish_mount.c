@@ -2,6 +2,8 @@
 /* Mounts the guest's file systems in the appliance. */
 #include "hypervisor/vm_backup/fish.h"
 
+#include "hypervisor/guest/text.h"
+
 #include <string.h>
 
 #define MOUNTS_MAX 256
@@ -34,7 +36,7 @@ static void note_hidden(Hv__FilesPart *answer, const char *what, const char *why
 	_cleanup_free_ char *raw = hv_xasprintf("%.200s is not shown: %.300s", what, why);
 
 	if (answer->n_notes < NOTES_MAX)
-		MESSAGE_APPEND(answer, notes, name_shown(raw));
+		MESSAGE_APPEND(answer, notes, guest_text(raw, 2 * HV_TEXT_MAX));
 }
 
 /* `filesystem` is a row of list-filesystems. */

@@ -50,8 +50,9 @@ def builds() -> list[Test]:
             make("benchmarks", ORDINARY, "benchmarks", short=True),
             make("mutants", ORDINARY, "tests/sim/hvsim-mutants"),
             make("fuzzers", ORDINARY, "fuzzers"),
-            # These three wait for the network, mostly.
+            # These wait for the network, mostly.
             Test("build/guests", Pool.PROGRAM, ("tests/lab/guest/build",)),
+            Test("build/appliance", Pool.PROGRAM, ("tests/lab/guest/appliance",)),
             Test("build/debian", Pool.PROGRAM, ("tests/machines/root",)),
             Test("build/emulated", Pool.PROGRAM, ("tests/machines/image",)),
             Test("build/packages", Pool.BUILD, ("tests/machines/release",))]
