@@ -35,7 +35,7 @@ def test_a_lost_cluster_comes_back_from_the_second_copy(lab, cluster, tmp_path):
     add_tiny(cluster, "web1")
     cluster.run("vm", "set", "web1", "priority=4711")
     cluster.run("rule", "add", "home", "nodes", "web1", "host1,host2")
-    cluster.run("backups", "job", "add", "nightly", "web1", "--schedule", "2200-01-01", "--keep-last", 1, "--copy-to", "far")
+    cluster.run("backups", "job", "add", "nightly", "web1", "--schedule", "2099-01-01", "--keep-last", 1, "--copy-to", "far")
     assert "nightly" in cluster.run("backups", "target", "remove", "far", "--yes", check=False).stderr
     assert state(cluster) == ("never", "never")
     cluster.run("backups", "job", "run", "nightly", "--wait")
