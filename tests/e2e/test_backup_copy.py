@@ -13,6 +13,7 @@ from support import assert_alive
 
 FAR = "/srv/vms/far"
 FAR_PASSWORD = "another password"
+JOB = "backups job add nightly web1 --schedule 2099-01-01 --keep-last 1 --copy-to far".split()
 
 
 def by_the_manual(name, **words):
@@ -35,7 +36,7 @@ def test_a_lost_cluster_comes_back_from_the_second_copy(lab, cluster, tmp_path):
     add_tiny(cluster, "web1")
     cluster.run("vm", "set", "web1", "priority=4711")
     cluster.run("rule", "add", "home", "nodes", "web1", "host1,host2")
-    cluster.run("backups", "job", "add", "nightly", "web1", "--schedule", "2099-01-01", "--keep-last", 1, "--copy-to", "far")
+    cluster.run(*JOB)
     assert "nightly" in cluster.run("backups", "target", "remove", "far", "--yes", check=False).stderr
     assert state(cluster) == ("never", "never")
     cluster.run("backups", "job", "run", "nightly", "--wait")
@@ -76,6 +77,12 @@ def test_a_lost_cluster_comes_back_from_the_second_copy(lab, cluster, tmp_path):
     assert not any(point["foreign"] for point in cluster.json("backups", "list", "web1", "--target", "far")["points"])
 
     # The first target is made again, and the job goes on: the copy's retention knows the former cluster's point as its own.
-    cluster.run("backups", "target", "add", "nas", "/srv/vms/backups")
+    assert cluster.json("backups", "jobs")["jobs"][0]["copy_to"] == "far"
+    cluster.run("backups", "job", "remove", "nightly")
+    cluster.run("backups", "target", "remove", "nas", "--yes")
+    backups.set_target()
+    cluster.run("backups", "copy", "web1", "--to", "nas", "--wait")
+    assert backups.disk([point for point in backups.points("web1") if point["target"] == "nas"][-1]) == then
+    cluster.run(*JOB)
     cluster.run("backups", "job", "run", "nightly", "--wait")
     assert [point["pin"] for point in backups.points("web1") if point["target"] == "far"] == ["the first", ""]
