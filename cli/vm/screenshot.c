@@ -60,7 +60,9 @@ enum hv_rc screenshot_save(struct cli *cli, const char *path, ProtobufCBinaryDat
 enum hv_rc screenshot_deliver(struct cli *cli, const struct host_replies *r, const char *what,
 			      const char *mime_type, ProtobufCBinaryData image)
 {
-	_cleanup_free_ char *default_path = NULL, *shown = NULL;
+	_cleanup_free_ char *shown = NULL;
+	_cleanup_free_ char *usual = hv_xasprintf(
+	    "%s.%s", cli->args[0], strcmp(mime_type, "image/png") == 0 ? "png" : "ppm");
 	const char *path = cli->args[1];
 	enum hv_rc rc;
 
@@ -68,9 +70,7 @@ enum hv_rc screenshot_deliver(struct cli *cli, const struct host_replies *r, con
 		fwrite(image.data, 1, image.len, cli->out.file);
 		return HV_OK;
 	}
-	if (!path)
-		path = default_path = hv_xasprintf(
-		    "%s.%s", cli->args[0], strcmp(mime_type, "image/png") == 0 ? "png" : "ppm");
+	path = path ? path : usual;
 	rc = screenshot_save(cli, path, image);
 	if (rc != HV_OK)
 		return rc;

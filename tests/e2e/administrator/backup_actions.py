@@ -56,7 +56,8 @@ def restore_in_place(admin):
 
 def boot_point(admin):
     """No file of a VM may change, which the comparison after each action shows."""
-    admin.attempt("backups", "test", *admin.pick(admin.model.points), "--timeout", "1", "--wait")
+    point, vm = admin.pick(admin.model.points.items())
+    admin.attempt("backups", "test", *point, "--timeout", "1", "--wait", must=vm.tiny)      # the others' agents never answer
 
 
 def forget_point(admin):
