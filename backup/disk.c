@@ -141,6 +141,39 @@ void disk_inherit(struct repo *r, Hv__BasisDisk *d, const Hv__BasisDisk *former)
 	}
 }
 
+void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from)
+{
+	struct id zeros = zero_chunk_id(d), empty = {0}; /* a tree that has only zeros */
+	struct segment s;
+
+	for (size_t n = 0; n < disk_segments(d); n++) {
+		uint8_t data[SEGMENT_CHUNKS / 8] = {0};
+		size_t found = 0, stored = 0;
+
+		if (id_equal(&trees_of(d)[n], &empty))
+			continue;
+		segment_init(d, n, &s);
+		nbd_find_data(from, 0, s.first * d->chunk_bytes, s.bytes, d->chunk_bytes, data);
+		for (size_t i = 0; i < s.count; i++)
+			found += bit_get(data, i);
+		if (found == s.count || !segment_load(r, d, n, &s))
+			continue;
+		for (uint64_t i = 0, chunk = s.first; i < s.count; i++, chunk++) {
+			bool has_data = !id_equal(&s.chunks[i], &zeros);
+
+			stored += has_data;
+			if (!has_data || bit_get(data, i) || bit_get(d->unread.data, chunk))
+				continue;
+			bit_put(d->unread.data, chunk, true);
+			/* The cut may have begun inside the chunk before. */
+			if (chunk && chunk_length(d, chunk) == d->chunk_bytes)
+				bit_put(d->unread.data, chunk - 1, true);
+		}
+		if (!stored)
+			empty = trees_of(d)[n];
+	}
+}
+
 /* ---- the disk's folder: GROUP/SEGMENT/data, in the order of their names */
 
 static const char *group_name(size_t group, char ret[NAME_MAX_LEN])

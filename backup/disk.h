@@ -29,6 +29,11 @@ size_t disk_segments(const Hv__BasisDisk *d);
 uint64_t disk_unread_bytes(const Hv__BasisDisk *d);
 /* Takes over what `former` has read and the repository still has. The disk may have grown. */
 void disk_inherit(struct repo *r, Hv__BasisDisk *d, const Hv__BasisDisk *former);
+/*
+ * Marks stored data as unread where the disk now has holes. A bitmap does not tell that an image was
+ * shrunk and grown again.
+ */
+void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from);
 
 /* The folder of a disk that is read to its end. */
 struct id disk_store_tree(struct packer *trees, const Hv__BasisDisk *d);

@@ -192,7 +192,7 @@ COMMAND("vm", "snapshot-merge", "VM", "finish a merge that has failed or was can
 COMMAND("vm", "backup", "VM", "back up a VM's disks and definition now; it may run",
 	"Only what has changed is stored. The backup gives way to a migration, a stop or a change of the VM, and\n"
 	"goes on afterwards. No job deletes a point that is made by hand. See also 'hvcluster backups'.",
-	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup)
+	1, 1, OPTIONS(ACTS, OPT_TARGET, OPT_FULL), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup)
 COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it from one",
 	"VM is a name or UUID of 'hvcluster backups list'. Without POINT the newest undamaged one is taken. With\n"
 	"--replace the VM's present disks are deleted once the point's are whole. With --as a copy is added. With\n"

@@ -259,6 +259,8 @@ static const struct option_row {
 		"make a copy of that name, with a new UUID and new MAC addresses"},
 	[OPT_REPLACE] = {"replace", 0, FLAG, FIELD(replace), 0, 0, NULL,
 		"put the cluster's VM back to the point, and delete its present disks"},
+	[OPT_FULL] = {"full", 0, FLAG, FIELD(full), 0, 0, NULL,
+		"read the disks whole, whatever their bitmaps say; only changes are stored"},
 	[OPT_INSTANT] = {"instant", 0, FLAG, FIELD(instant), 0, 0, NULL,
 		"start the VM at once from the backup, and fill its disks while it runs"},
 	[OPT_ABANDON] = {"abandon", 0, FLAG, FIELD(abandon), 0, 0, NULL,

@@ -130,6 +130,7 @@ enum option_id {
 	OPT_AS,
 	OPT_CLUSTER_OFF, /* vm restore --off */
 	OPT_REPLACE,
+	OPT_FULL,
 	OPT_INSTANT,
 	OPT_ABANDON,
 	OPT_DELETE_SNAPSHOTS,
@@ -178,7 +179,7 @@ struct options {
 	    *folder;
 	uint32_t vcpus, max_vcpus;
 	struct option_list disks, nets, ssh_keys;
-	bool uefi, trust, delete_disks, delete_snapshots, replace, instant, abandon;
+	bool uefi, trust, delete_disks, delete_snapshots, replace, full, instant, abandon;
 	bool json, help, wait, stopped, force, stop_first, xml, yes, soft, follow;
 	bool execute, cancel, ignore, hold, local, unfence, all;
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,

@@ -47,6 +47,7 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	w->verb = (Hv__BackupWork__Verb)run->verb;
 	w->target = backup_target_message(cluster_backup_target(c, run->target));
 	w->live = vm && run->live;
+	w->full_run = run->full ? run->op : 0;
 	message_set(&w->job, run->job);
 	message_set(&w->point, run->point);
 	message_set(&w->note, run->note);

@@ -33,6 +33,7 @@ enum hv_rc cmd_vm_backup(struct cli *cli)
 		return rc;
 	body.name = (char *)cli->args[0];
 	body.target = target->name;
+	body.full = cli->options.full;
 	command.body_case = HV__COMMAND__BODY_VM_BACKUP;
 	command.vm_backup = &body;
 	return vm_command(cli, &command, subject, "backed up");

@@ -27,6 +27,7 @@ struct live_disk {
 	const json_t *node; /* of the top layer */
 	bool tracked;	    /* it can have a bitmap */
 	bool incremental;   /* it has the latest one */
+	bool opened;	    /* by a job of this program */
 	uint64_t changed_bytes;
 	size_t cursor;
 };
@@ -282,6 +283,9 @@ static bool read_disks(struct live *l, const char *socket, bool last)
 		if (d->incremental)
 			nbd_find_changes(&nbd, socket, EXPORTED_BITMAP, d->disk->chunk_bytes,
 					 d->disk->unread.data);
+		if (d->incremental && !d->opened)
+			disk_find_cuts(l->r->writer.repo, d->disk, &nbd);
+		d->opened = true;
 		d->cursor = last ? 0 : d->cursor;
 		if (d->cursor < disk_segments(d->disk) &&
 		    (last || !begun || mono_us() < deadline_us)) {
@@ -300,6 +304,7 @@ static void save_basis(struct live *l)
 	Hv__BasisDisk *tracked[FILES_MAX];
 
 	basis.bitmap = l->bitmap;
+	basis.full_run = l->r->run->work->full_run;
 	basis.disks = tracked;
 	LIVE_EACH (d, l)
 		if (d->tracked)

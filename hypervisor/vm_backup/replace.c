@@ -226,6 +226,9 @@ static void list_old_files(const Hv__VmPlan *plan, const struct kept_list *now,
 			continue;
 		if (is_replaced(plan->files, now, k) && kept_dies_with_vm(k) && !names(&then, k))
 			MESSAGE_APPEND(r, old_files, hv_xstrdup(k->path));
+		else if (k->kind == KEPT_DISK && is_replaced(plan->files, now, k))
+			remark(r, k->target,
+			       "is a new file, and the former disk is kept: ", k->name);
 		else if (k->kind == KEPT_DISK)
 			remark(r, k->target, "is detached, and kept: ", k->name);
 	}

@@ -27,6 +27,7 @@ struct reading {
 	const Hv__BackupRun *run;
 	struct disk_writer writer;
 	xmlDocPtr doc;
+	xmlNodePtr seed; /* the <disk> of the seed that is in the point */
 	Hv__BackupBasis *former;
 	Hv__BackupBasis *disks; /* all that the point is to have */
 	Hv__BackupDraft *draft;

@@ -84,7 +84,7 @@ static bool stays_up(const struct vm *vm)
 
 static bool stays_down(const struct vm *vm)
 {
-	return vm->state == VM_STOPPED || vm->state == VM_BLOCKED || vm->given_up;
+	return vm->state == VM_STOPPED || vm->state == VM_BLOCKED || vm->state == VM_FAILED;
 }
 
 const char *backup_unreadable(const struct cluster *c, const struct vm *vm)

@@ -57,6 +57,7 @@ struct backup_run {
 	hv_op_id op;	     /* clients wait for this operation */
 	hv_op_id step_op;    /* 0: no host works on the step */
 	hv_node_id node;     /* of the latest step */
+	bool full;	     /* READ: no earlier bitmap is trusted */
 	bool live;	     /* READ: the VM had an owner when the step was sent, */
 	uint64_t epoch;	     /* this epoch, */
 	uint64_t definition; /* and this vm_definition() */

@@ -104,6 +104,7 @@ static const struct field backup_run_fields[] = {
 	NUMBER(23, read_bytes),
 	NUMBER(24, stored_bytes),
 	SENTENCE(25, remark),
+	NUMBER(26, full),
 	UPTO(1020, test_timeout_s, BOOT_TEST_TIMEOUT_MAX_S),
 	NUMBER(1021, test_mib),
 	NODES(1022, unable),

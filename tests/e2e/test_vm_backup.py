@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from backups import PASSWORD, TARGET, Backups, add_tiny, bitmaps, contents, mib_read, write
+from backups import PASSWORD, TARGET, Backups, add_tiny, bitmaps, contents, disk_file, mib_read, write
 from labkit import PATIENCE, wait_until
 from machines import TOP
 from snapshots import NAME, SLOW, Guest
@@ -95,6 +95,16 @@ def test_a_bitmap_is_used_only_where_it_is_right(lab, cluster):
     cluster.run("disk", "resize", VM, "vda", "+1M")     # QEMU refuses that while the image has a broken bitmap
     assert take(byte=8) >= 4
     assert take(("vm", "migrate", VM), byte=9) == 0.25 and len(bitmaps(lab, VM)) == 1
+
+    # Shrinking an image sets no bit. The cut is inside a chunk.
+    for byte, commands in (0, []), (10, [start]):
+        cluster.run(*stop, "--wait")
+        for change in ("--shrink", disk_file(cluster, VM), f"{3136 - 128 * byte}k"), (disk_file(cluster, VM), "9M"):
+            lab.exec(cluster.host, "qemu-img", "resize", *change)
+        take(*commands, byte=byte)
+
+    assert mib_read(backups.named_in(VM, cluster.run("vm", "backup", VM, "--full", "--wait").stdout)) >= 2
+    assert take(byte=11) == 0.25 and len(bitmaps(lab, VM)) == 1
 
 
 def files_in(image, folder):

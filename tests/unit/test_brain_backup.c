@@ -180,6 +180,18 @@ Test(brain_backup, a_stopped_vm_that_ran_meanwhile_is_read_again)
 	assert_step("web1", READ, 1);
 }
 
+Test(brain_backup, a_vm_that_does_not_start_is_read_between_its_tries)
+{
+	with_target();
+	stop_web1();
+	vm_start(w, "web1", "");
+	while (vm(w, "web1")->state == VM_STARTING)
+		result(w, "web1", HV_FAILED, ABSENT);
+	cr_assert(vm(w, "web1")->state == VM_FAILED && !vm(w, "web1")->given_up);
+	backup("web1");
+	cr_assert(run_of("web1")->step_op && !run_of("web1")->live);
+}
+
 Test(brain_backup, a_start_by_hand_voids_the_read_of_a_stopped_vm)
 {
 	reading(false);

@@ -19,7 +19,8 @@ const FROM_POINT = [...POINT, { ...NETWORKS, placeholder: "As they were" }, FOLD
 
 /** @type {Action} */
 export const backUp = {
-    command: "vm backup", label: "Back up now", submit: "Back up", bulk: true, when: (vm) => Boolean(vm.backup), fields: [TARGET],
+    command: "vm backup", label: "Back up now", submit: "Back up", bulk: true, when: (vm) => Boolean(vm.backup),
+    fields: [TARGET, { arg: "--full", label: "Read the disks whole", type: "checkbox" }],
 };
 
 /** @type {Action} */

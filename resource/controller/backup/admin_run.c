@@ -55,6 +55,7 @@ struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__Vm
 {
 	const struct backup_target *t = cluster_backup_target(c, cmd->target);
 	const struct vm *vm = vm_find_name(c, cmd->name);
+	struct backup_run *run;
 	struct answer a;
 
 	if (!vm)
@@ -69,9 +70,9 @@ struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__Vm
 	a = check_room(c, vm->uuid);
 	if (a.rc != HV_OK)
 		return a;
-	return announce(
-	    c, actor,
-	    backup_run_begin(c, vm->uuid, vm->name, t->name, HV__BACKUP_WORK__VERB__READ));
+	run = backup_run_begin(c, vm->uuid, vm->name, t->name, HV__BACKUP_WORK__VERB__READ);
+	run->full = cmd->full;
+	return announce(c, actor, run);
 }
 
 static struct answer check_upkeep(const Hv__BackupUpkeep *cmd)
