@@ -104,11 +104,7 @@ static char *cause_of(const struct cluster *c, const struct vm *vm)
 	if (standing == DAMAGED)
 		return hv_xasprintf("%u of %u points on %s are damaged", r->damaged, r->points,
 				    r->target);
-	if (standing == WARNING)
-		return hv_xasprintf("%s. Mend the agent, or accept such points with 'hvcluster vm "
-				    "set %s freeze=off'",
-				    r->text, vm->name);
-	return view_str(NULL);
+	return view_str(standing == WARNING ? r->text : NULL);
 }
 
 static Hv__VmBackupRecord *record_info(const struct backup_record *r)

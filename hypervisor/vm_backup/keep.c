@@ -130,7 +130,13 @@ static void commit(struct keeping *k)
 	}
 	unmark_healed(k);
 	apply_retention(k);
-	free_room(k);
+	POINTS_EACH (p, &k->points)
+		k->result->found_damage |=
+		    p->facts && !p->facts->damaged && !dir_mark(k->repo, &p->tree);
+	if (k->result->found_damage)
+		say(k, "an older point is damaged, so all are verified");
+	else
+		free_room(k);
 }
 
 static void forget(struct keeping *k)

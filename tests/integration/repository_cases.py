@@ -194,6 +194,13 @@ class Points(Case):
         self.assertLess(again["stored_bytes"], 2 * CHUNK)
         self.assert_whole(hit, good, again)
 
+    def test_a_backup_notices_a_lost_pack(self) -> None:
+        self.assertFalse(self.backup(noise(1, 50))["found_damage"])
+        self.packs()[0].unlink()
+        self.assertTrue(self.backup(noise(2, 50))["found_damage"])
+        self.assertEqual(self.vm.work("VERIFY")["damaged_points"], 1)
+        self.assertFalse(self.backup()["found_damage"])
+
     def test_what_an_earlier_release_stored(self) -> None:
         shutil.rmtree(self.target)
         with tarfile.open(Path(__file__).parents[1] / "compat/format1.repository.tar.xz") as archive:
@@ -401,9 +408,11 @@ class Damage(Repeated):
         self.assert_whole(first, second)
 
     def test_a_bad_sector(self) -> None:
+        self.vm.disks["vda"].write_bytes(noise(9, 1) + noise(1, 50))
+        self.vm.work("READ")
         point = self.backup(noise(1, 50))
         self.assert_restores(point["id"], self.faulty(sector="/index/"))
-        self.assertEqual(self.faulty(sector=self.packs()[0].name).work("VERIFY")["damaged_points"], 0)  # it hit the chunk of zeros
+        self.assertEqual(self.faulty(sector=self.packs()[0].name).work("VERIFY")["damaged_points"], 0)  # no point has that chunk
         self.assertEqual(self.faulty(sector=self.packs()[0].name).work("VERIFY")["damaged_points"], 1)
         again = self.backup()
         self.assertLess(again["stored_bytes"], 2 * CHUNK)

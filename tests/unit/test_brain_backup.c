@@ -365,6 +365,30 @@ Test(brain_backup, a_run_that_waits_for_ever_ends)
 	cr_assert(w->rc != HV_OK && !run_of("web1"));
 }
 
+Test(brain_backup, a_commit_that_finds_damage_is_followed_by_a_verification)
+{
+	Hv__BackupResult result = HV__BACKUP_RESULT__INIT;
+	Hv__BackupPoint point = HV__BACKUP_POINT__INIT;
+
+	reading(true);
+	step_succeeds("web1");
+	point.id = "0123abcd";
+	result.point = &point;
+	result.found_damage = true;
+	answer_with(step_of("web1"), UNKNOWN, &result);
+	assert_step("web1", VERIFY, 2);
+}
+
+Test(brain_backup, a_point_without_the_vms_disks_is_a_warning)
+{
+	with_target();
+	vm_set(w, "web1", "backup_skip", "vda");
+	backup("web1");
+	step_succeeds("web1");
+	step_succeeds("web1");
+	cr_assert_eq(record_of("web1")->outcome, BACKUP_WARNING);
+}
+
 Test(brain_backup, damage_fails_a_verification)
 {
 	hv_op_id id;

@@ -274,22 +274,39 @@ static bool verify_is_due(const struct cluster *c, const struct backup_run *run,
 	return job && job->verify_days && backup_days_over(c, last_s, job->verify_days);
 }
 
-static void take_point(struct cluster *c, struct backup_run *run, const char *id, const char *more)
+static void note_point(struct cluster *c, const struct backup_run *run, const struct vm *vm,
+		       const char *text)
+{
+	bool empty = vm && vm->backup.skip && !run->bytes;
+	_cleanup_free_ char *advice =
+	    empty ? hv_xasprintf("%.400s. See its attribute backup_skip", text)
+		  : hv_xasprintf("%.380s. Mend the agent, or accept such points with 'hvcluster vm "
+				 "set %s freeze=off'",
+				 text, run->name);
+
+	if (empty || run->freeze_failed)
+		note_outcome(c, run, BACKUP_WARNING, advice);
+	else
+		note_outcome(c, run, BACKUP_OK, text);
+	if (run->freeze_failed)
+		journal(c, SEV_WARNING, "vm", run->name, "backup", "not frozen", text);
+}
+
+static void take_point(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r,
+		       const char *more)
 {
 	struct vm *vm = vm_get(c, run->uuid);
 	const char *remark = run->remark ? run->remark : "";
 	_cleanup_free_ char *text =
-	    hv_xasprintf("point %s (%s)%s%s%s%s", id, run->consistency, *more ? ": " : "", more,
-			 *remark ? "; " : "", remark);
+	    hv_xasprintf("point %s (%s)%s%s%s%s", r->point->id, run->consistency, *more ? ": " : "",
+			 more, *remark ? "; " : "", remark);
 
-	note_outcome(c, run, run->freeze_failed ? BACKUP_WARNING : BACKUP_OK, text);
-	if (run->freeze_failed)
-		journal(c, SEV_WARNING, "vm", run->name, "backup", "not frozen", text);
+	note_point(c, run, vm, text);
 	if (vm) {
 		backup_copy_owe(c, vm, run);
 		meet_jobs(c, vm, run->target);
 	}
-	if (!vm || !verify_is_due(c, run, vm) || op_get(c, run->op)->cancel) {
+	if (!vm || !(r->found_damage || verify_is_due(c, run, vm)) || op_get(c, run->op)->cancel) {
 		backup_run_end(c, run, HV_OK, text);
 		return;
 	}
@@ -329,7 +346,7 @@ static void take_result(struct cluster *c, struct backup_run *run, const Hv__Bac
 	}
 	note_points(c, run, r);
 	if (run->verb == VERB(COMMIT))
-		take_point(c, run, r->point->id, text);
+		take_point(c, run, r, text);
 	else if (run->verb == VERB(COPY))
 		take_copy(c, run, r, text);
 	else if (run->verb == VERB(VERIFY) && r->damaged_points)
