@@ -59,5 +59,8 @@ void sim_step_set_data(struct sim_step *step, const ProtobufCMessage *data);
 void sim_step_set_disks(struct sim_step *step, unsigned disks);
 /* vms_task_replace.c: before and after each entry. */
 void vms_replace_look(struct mind *m);
+/* Is the step a fill that is not over yet? */
+bool vms_fill_lasts(const struct sim_step *step);
+void vms_fill_start_sent(struct mind *m, int k);
 
 #endif

@@ -126,6 +126,9 @@ struct restored {
 	bool folder, whole; /* folder: it is there, and the VM does not have it */
 	unsigned disks;	    /* their number; 0: no switch has given them one */
 	bool attached;
+	unsigned new_point; /* of which the new disks are overlays; 0: they are copies */
+	unsigned point;	    /* the same for the VM's present disks */
+	bool filled;
 };
 
 struct vms_world {
