@@ -260,6 +260,26 @@ def test_backups(cluster: Cluster, page: Browser) -> None:
     assert not page.errors()
 
 
+def test_a_second_copy(cluster: Cluster, page: Browser) -> None:
+    Backups(cluster)
+    cluster.run("backups", "target", "add", "far", "/srv/vms/far")
+    cluster.run("backups", "job", "add", "nightly", "vm01", "--target", "nas", "--schedule", "2099-01-01")
+    page.go("/backups")
+    choose(page, "job nightly", "Edit")
+    page.fill("Second copy on", "far")
+    submit(page, "Save")
+    page.wait_text("copy to far", "table", "Jobs")
+    cluster.run("vm", "backup", "vm01", "--target", "nas", "--wait")
+    [point] = cluster.json("backups", "list", "vm01")["points"]
+    page.go("/vms/vm01/backups")
+    choose(page, f"point {point['id']}", "Copy to another target")
+    submit(page, "Copy")
+    page.wait(lambda: cluster.json("backups", "status", "vm01")["vms"][0]["copy_state"] == "ok", "the copy")
+    page.go("/backups/far")
+    page.wait_text("copy from nas", "table", "Points")
+    assert not page.errors()
+
+
 def test_a_burst_of_events(lab: Lab, page: Browser) -> None:
     """The page pauses between its commands, however many events come; long lists come in parts."""
     page.click("link", "Rules")
