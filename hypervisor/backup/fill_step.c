@@ -174,7 +174,7 @@ static enum job_step fill_live(struct step *s, struct filling *f)
 {
 	_cleanup_free_ char *xml = virDomainGetXMLDesc(s->domain, 0);
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
-	enum job_step instead;
+	enum job_step instead = JOB_DONE;
 
 	if (!doc)
 		return step_libvirt_failed(s, "reading the VM's disks");
@@ -236,7 +236,7 @@ static enum job_step program_ended(struct step *s, struct filling *f)
 /* The step ends only after qemu-img, because the VM may start next. */
 static enum job_step fill_stopped(struct step *s, struct filling *f)
 {
-	enum job_step instead;
+	enum job_step instead = JOB_DONE;
 
 	if (!f->program && f->disk == f->fill->n_disks)
 		return finish(s, f);
