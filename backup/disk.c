@@ -144,6 +144,7 @@ void disk_inherit(struct repo *r, Hv__BasisDisk *d, const Hv__BasisDisk *former)
 void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from)
 {
 	struct id zeros = zero_chunk_id(d), empty = {0}; /* a tree that has only zeros */
+	uint64_t last_kept = 0;
 	struct segment s;
 
 	for (size_t n = 0; n < disk_segments(d); n++) {
@@ -156,18 +157,22 @@ void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from)
 		nbd_find_data(from, 0, s.first * d->chunk_bytes, s.bytes, d->chunk_bytes, data);
 		for (size_t i = 0; i < s.count; i++)
 			found += bit_get(data, i);
+		if (found == s.count)
+			last_kept = s.first + s.count - 1;
 		if (found == s.count || !segment_load(r, d, n, &s))
 			continue;
 		for (uint64_t i = 0, chunk = s.first; i < s.count; i++, chunk++) {
 			bool has_data = !id_equal(&s.chunks[i], &zeros);
 
 			stored += has_data;
+			if (has_data && bit_get(data, i))
+				last_kept = chunk;
 			if (!has_data || bit_get(data, i) || bit_get(d->unread.data, chunk))
 				continue;
 			bit_put(d->unread.data, chunk, true);
-			/* The cut may have begun inside the chunk before. */
-			if (chunk && chunk_length(d, chunk) == d->chunk_bytes)
-				bit_put(d->unread.data, chunk - 1, true);
+			/* The cut may have begun inside the last chunk that is left. */
+			if (chunk_length(d, chunk) == d->chunk_bytes)
+				bit_put(d->unread.data, last_kept, true);
 		}
 		if (!stored)
 			empty = trees_of(d)[n];

@@ -85,7 +85,8 @@ static const struct found_point *choose(struct cli *cli, const struct lookup *l,
 					       : "several clusters have stored configurations");
 			return NULL;
 		}
-		chosen = f;
+		if (!chosen || point_rank(f->point) >= point_rank(chosen->point))
+			chosen = f;
 	}
 	if (!chosen)
 		*ret_rc = cli_fail(cli, HV_NOT_FOUND, LIST, "%s%s%s was found",

@@ -14,7 +14,6 @@
 #include <time.h>
 
 #define DRAW_MS 250
-#define CLOCK_SLACK_MS 3600000
 
 void files_done(struct files *f)
 {
@@ -25,14 +24,6 @@ void files_done(struct files *f)
 }
 
 /* ---- the point */
-
-/* A point from the future is of a wrong clock. An original comes before its copy. */
-static uint64_t rank(const Hv__BackupPoint *p)
-{
-	if (point_wall_ms(p) > format_now_ms() + CLOCK_SLACK_MS)
-		return 0;
-	return point_wall_ms(p) + !*p->copied_from;
-}
 
 /* The VM of that name in the cluster comes before former ones. */
 static enum hv_rc choose_newest(struct files *f)
@@ -53,7 +44,7 @@ static enum hv_rc choose_newest(struct files *f)
 		if (f->point && strcmp(f->point->point->uuid, p->uuid) != 0)
 			return cli_fail(f->cli, HV_BAD_INPUT, hint, "several VMs were called %s",
 					word);
-		if (!f->point || rank(p) > rank(f->point->point))
+		if (!f->point || point_rank(p) > point_rank(f->point->point))
 			f->point = &l->points[i];
 	}
 	if (f->point && l->n_unreadable)

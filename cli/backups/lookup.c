@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backups/lookup.h"
 
+#include "cli/format.h"
 #include "proto/message.h"
 
 #include <string.h>
 
 #define ID_LEN 8
+#define CLOCK_SLACK_MS 3600000
 #define LATEST_S UINT64_C(253402300799) /* the end of the year 9999; a target may say anything */
 
 void lookup_done(struct lookup *l)
@@ -23,6 +25,13 @@ void lookup_done(struct lookup *l)
 uint64_t point_wall_ms(const Hv__BackupPoint *p)
 {
 	return (p->time_s < LATEST_S ? p->time_s : LATEST_S) * 1000;
+}
+
+uint64_t point_rank(const Hv__BackupPoint *p)
+{
+	if (point_wall_ms(p) > format_now_ms() + CLOCK_SLACK_MS)
+		return 0;
+	return point_wall_ms(p) + !*p->copied_from;
 }
 
 char *names_joined(char *const *names, size_t n)

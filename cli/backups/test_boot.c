@@ -7,7 +7,8 @@
 #include <string.h>
 
 /* The newest undamaged point. Former VMs of the same name do not count if the cluster has one. */
-static enum hv_rc newest_point(struct cli *cli, struct lookup *l, const struct found_point **ret)
+static enum hv_rc newest_point(struct cli *cli, struct lookup *l, bool whole,
+			       const struct found_point **ret)
 {
 	_cleanup_free_ char *hint = hv_xasprintf("hvcluster vm backup %s --wait", cli->args[0]);
 	enum hv_rc rc = lookup_points(cli, cli->args[0], l);
@@ -18,8 +19,8 @@ static enum hv_rc newest_point(struct cli *cli, struct lookup *l, const struct f
 	for (size_t i = 0; rc == HV_OK && i < l->n_points; i++) {
 		const Hv__BackupPoint *p = l->points[i].point;
 
-		if (!p->damaged && (!vm || strcmp(p->uuid, vm->uuid) == 0) &&
-		    (!*ret || p->time_s > (*ret)->point->time_s))
+		if (!(whole && p->damaged) && (!vm || strcmp(p->uuid, vm->uuid) == 0) &&
+		    (!*ret || point_rank(p) > point_rank((*ret)->point)))
 			*ret = &l->points[i];
 	}
 	if (rc != HV_OK || *ret)
@@ -84,7 +85,7 @@ enum hv_rc cmd_backups_test(struct cli *cli)
 	rc = screenshot_check(cli, path);
 	if (rc == HV_OK)
 		rc = cli->args[1] ? lookup_point(cli, cli->args[0], cli->args[1], &l, &f)
-				  : newest_point(cli, &l, &f);
+				  : newest_point(cli, &l, true, &f);
 	if (rc != HV_OK)
 		return rc;
 	if (f->point->damaged)
@@ -139,7 +140,7 @@ enum hv_rc cmd_backups_screenshot(struct cli *cli)
 	char ago[FORMAT_LEN];
 
 	if (rc == HV_OK)
-		rc = newest_point(cli, &l, &f);
+		rc = newest_point(cli, &l, false, &f);
 	if (rc != HV_OK)
 		return rc;
 	latest_test(cli, &l, f->point->uuid, &r);

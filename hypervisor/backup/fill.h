@@ -13,6 +13,7 @@
 #define HV_HYPERVISOR_BACKUP_FILL_H
 
 #include "hypervisor/disk/program.h"
+#include "proto/text_digest.h"
 #include "proto/vmfiles.pb-c.h"
 
 #define FILL_STEP_NAME "backup-fill"
@@ -21,17 +22,20 @@
 
 /*
  * libvirt's AppArmor profile of a VM has no rule for the socket of a network disk. It has one for
- * NAME.pid anywhere below /run/libvirt, so this VM may connect, and no other. Malloc'ed.
+ * NAME.pid anywhere below /run/libvirt, so this VM may connect, and no other. A point's copy has
+ * the same id, so the target counts too; its whole name would not fit. Malloc'ed.
  */
-static inline char *fill_socket(const char *vm, const char *point)
+static inline char *fill_socket(const char *vm, const Hv__BackupSource *source)
 {
-	return hv_xasprintf(FILL_FOLDER "/%s/%s.pid", point, vm);
+	_cleanup_free_ char *target = text_digest(source->target);
+
+	return hv_xasprintf(FILL_FOLDER "/%s-%.6s/%s.pid", source->point, target, vm);
 }
 
 /* The base of a disk's overlay, which is the same on all hosts. Malloc'ed. */
-static inline char *fill_base(const char *vm, const char *point, const char *disk)
+static inline char *fill_base(const char *vm, const Hv__BackupSource *source, const char *disk)
 {
-	_cleanup_free_ char *socket = fill_socket(vm, point);
+	_cleanup_free_ char *socket = fill_socket(vm, source);
 
 	return hv_xasprintf("nbd+unix:///%s?socket=%s", disk, socket);
 }

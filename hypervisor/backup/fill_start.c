@@ -32,7 +32,7 @@ bool fill_is_valid(struct job *j, const Hv__VmFiles *files)
 
 bool fill_server_answers(const struct job *j, const Hv__Fill *fill)
 {
-	_cleanup_free_ char *path = fill_socket(j->name, fill->source->point);
+	_cleanup_free_ char *path = fill_socket(j->name, fill->source);
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	bool answers;
@@ -140,7 +140,7 @@ bool fill_prepare_start(struct job *j, char **xml)
 	if (!fill_is_valid(j, files) || !await_server(j, files))
 		return false;
 	doc = tree_read(*xml);
-	socket = fill_socket(j->name, files->fill->source->point);
+	socket = fill_socket(j->name, files->fill->source);
 	for (size_t i = 0; i < files->fill->n_disks; i++) {
 		_cleanup_free_ char *path = fill_path(files->fill, i);
 		xmlNodePtr disk = device_find_source(doc, path);

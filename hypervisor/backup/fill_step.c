@@ -68,7 +68,7 @@ static enum job_step go_on_afresh(struct step *s, struct filling *f)
 
 static enum job_step finish(struct step *s, const struct filling *f)
 {
-	_cleanup_free_ char *socket = fill_socket(s->job->name, f->fill->source->point);
+	_cleanup_free_ char *socket = fill_socket(s->job->name, f->fill->source);
 
 	unlink(socket);
 	return step_done(s);
@@ -204,7 +204,7 @@ static struct program *start_qemu_img(const struct step *s, const struct filling
 {
 	const char *disk = f->fill->disks[f->disk];
 	_cleanup_free_ char *path = fill_path(f->fill, f->disk);
-	_cleanup_free_ char *base = fill_base(s->job->name, f->fill->source->point, disk);
+	_cleanup_free_ char *base = fill_base(s->job->name, f->fill->source, disk);
 
 	if (!f->copies)
 		return qemu_img_rebase(path, base, "raw", true);

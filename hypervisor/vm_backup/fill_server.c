@@ -75,7 +75,7 @@ static const Hv__BackupSource *source_of(const Hv__VmPlan *plan)
 void fill_server_run(const Hv__BackupRun *run)
 {
 	const Hv__BackupSource *source = source_of(run->plan);
-	_cleanup_free_ char *socket = fill_socket(run->plan->name, source->point);
+	_cleanup_free_ char *socket = fill_socket(run->plan->name, source);
 	_cleanup_free_ char *folder = path_folder(socket);
 	_cleanup_free_ char *draft = hv_xasprintf(FILL_FOLDER "/.%d", (int)getpid());
 	struct contents c = open_point(open_target(run, false), source->uuid, source->point, true);

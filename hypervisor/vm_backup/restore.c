@@ -127,7 +127,7 @@ static void restore_disk(const struct contents *c, const Hv__BackupRun *run, con
 	finish_program(qemu_img_create(path, (d->bytes + SECTOR - 1) / SECTOR * SECTOR), path);
 	if (run->plan->files->instant) {
 		_cleanup_free_ char *base =
-		    fill_base(run->plan->name, run->plan->files->backup->point, name);
+		    fill_base(run->plan->name, run->plan->files->backup, name);
 
 		finish_program(qemu_img_rebase(path, base, "raw", true), path);
 		path_sync(path);

@@ -335,6 +335,17 @@ class Rivals(Case):
         point = self.backup(noise(1, 2))
         self.assertEqual(self.vm.backup(int(time.time()) + 30 * DAY_S)["newest_good_s"], point["time_s"])
 
+    def test_damage_is_marked_and_healed_under_a_restore(self) -> None:
+        point = self.backup(noise(1, 50))
+        pack = self.packs()[0]
+        change_byte(pack, 10 * CHUNK)
+        plan = self.vm.plan()["plan"]
+        with self.paused(pack.name, lambda vm: vm.call("restore", "BackupResult", {}, plan=plan)) as job:
+            self.assertEqual(self.vm.work("VERIFY")["damaged_points"], 1)
+            self.backup()
+        job.result()
+        self.assertTrue(contents(Path(plan["files"]["folder"]) / "vda.qcow2") == self.held[point["id"]])
+
     def test_a_restore_follows_a_prune(self) -> None:
         old = self.backup(noise(1, 100))
         pack = self.packs()[0]
