@@ -483,6 +483,7 @@ libhvjobs_a_SOURCES = \
 	hypervisor/job/job.c hypervisor/job/job.h \
 	hypervisor/job/job_kind.c hypervisor/job/job_kind.h \
 	hypervisor/job/job_request.c \
+	hypervisor/job/job_step.c \
 	hypervisor/job/mailbox.c hypervisor/job/mailbox.h \
 	hypervisor/running/managed.c hypervisor/running/managed.h \
 	hypervisor/memory/policy.c hypervisor/memory/policy.h \
@@ -720,7 +721,7 @@ libclusterd_a_SOURCES = \
 	clusterd/host_control.c clusterd/host_control.h \
 	clusterd/hv_client.c clusterd/hv_client.h \
 	clusterd/identity.c clusterd/identity.h \
-	clusterd/intake.c clusterd/intake.h \
+	clusterd/intake.c clusterd/intake.h clusterd/belief.c clusterd/belief.h \
 	clusterd/join_service.c clusterd/join_service.h \
 	clusterd/list_keeper.c clusterd/list_keeper.h \
 	clusterd/move_job.c clusterd/move_job.h \
@@ -1364,7 +1365,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	$(filter clusterd/requests/% clusterd/%_mirror.c,$(libclusterd_a_SOURCES)) \
 	$(filter hypervisor/compat/% hypervisor/guest/% hypervisor/query/%,$(libhypervisor_a_SOURCES)) \
 	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \
-	clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
+	clusterd/belief.c clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
 	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
 	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) hypervisor/vm_backup/fish_text.c \
@@ -1508,7 +1509,7 @@ nodist_tests_sim_hvsim_SOURCES = \
 	clusterd/going_down.c \
 	clusterd/guest_mirror.c \
 	clusterd/host_setup.c \
-	clusterd/intake.c \
+	clusterd/intake.c clusterd/belief.c \
 	clusterd/proposer.c \
 	clusterd/media_places.c \
 	clusterd/storage_told.c \
