@@ -313,7 +313,7 @@ static void add_disks(const struct contents *c, xmlDocPtr doc)
 		const char *name = member_text(json_array_get(disks, i), "name");
 
 		if (!fish_do(FISH("add-drive", name, "readonly:true", "format:raw", "protocol:nbd",
-				  "server:unix:" SOCKET, sector_option(doc, name))))
+				  ("server:unix:" SOCKET), sector_option(doc, name))))
 			fail(HV_FAILED, "guestfish cannot open disk %s: %.300s", name, fish.error);
 	}
 }

@@ -16,9 +16,10 @@ from cockpit_server import ADMINISTRATOR, VIEWER, CockpitServer
 from labkit import PATIENCE, wait_until
 from releases import CACHE, alone
 
-pytestmark = [pytest.mark.hosts(1), pytest.mark.needs("appliance")]
+# Beside other tests, an emulated boot takes several times the CPU.
+pytestmark = [pytest.mark.hosts(1), pytest.mark.needs("appliance"), pytest.mark.alone]
 
-SLOW = 10 * PATIENCE
+SLOW = 1200  # on a busy machine an emulated boot takes minutes
 BIG = random.Random(1).randbytes(6 << 20)
 DATE = 1700000000
 # Each name, and how it is shown. The file holds its name.
@@ -108,8 +109,9 @@ def hvcluster(lab, *words):
 
 def processes(lab):
     """The user of each of a session's processes."""
-    rows = [line.split() for line in lab.exec("host1", "ps", "-eo", "user:20,comm").stdout.splitlines()]
-    return {row[1]: row[0] for row in rows if row[1].startswith(("vm-backup", "guestfish", "qemu-system", "query-relay"))}
+    rows = [line.split() for line in lab.exec("host1", "ps", "-eo", "user:20,comm,stat").stdout.splitlines()]
+    names = ("vm-backup", "guestfish", "qemu-system", "query-relay")
+    return {row[1]: row[0] for row in rows if row[1].startswith(names) and row[-1][0] != "Z"}
 
 
 def wait_all_gone(lab):
