@@ -52,7 +52,8 @@ static bool is_old_file(const Hv__Replacement *r, const char *path)
 /* Is the file in the chain of a disk that is not replaced, be that attached or not? */
 static bool is_needed(const struct snapshot_tree *t, const Hv__Replacement *r, uint32_t id)
 {
-	for (const struct snapshot_file *top = t->files; top < t->files + t->n_files; top++) {
+	for (size_t i = 0; i < t->n_files; i++) {
+		const struct snapshot_file *top = &t->files[i];
 		const struct snapshot_file *f = top->top && !is_old_file(r, top->path) ? top : NULL;
 
 		while (f && f->id != id)
@@ -68,7 +69,9 @@ static void add_snapshot_files(const struct snapshot_tree *t, Hv__Replacement *r
 {
 	_cleanup_message_ Hv__Replacement *all = MESSAGE_NEW(replacement);
 
-	for (const struct snapshot_file *f = t->files; f < t->files + t->n_files; f++) {
+	for (size_t i = 0; i < t->n_files; i++) {
+		const struct snapshot_file *f = &t->files[i];
+
 		if (f->format && snapshot_of_file(t, f->id))
 			MESSAGE_APPEND(r, snapshot_images, hv_xstrdup(f->path));
 		if (!is_old_file(r, f->path) && !is_needed(t, r, f->id))

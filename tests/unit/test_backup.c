@@ -3,6 +3,8 @@
 #include "cli/backup_file.h"
 #include "cli/restore_plan.h"
 #include "clusterd/requests/backup_readers.h"
+#include "proto/message.h"
+#include "resource/placement/backup_host.h"
 #include "resource/state/level.h"
 #include "tests/unit/brain_world.h"
 #include "tests/unit/cli_harness.h"
@@ -124,6 +126,63 @@ Test(backup, a_file_of_format_1_is_restored_whole)
 {
 	restore(fresh, SAMPLE, everything, SIZE_MAX);
 	assert_whole(fresh);
+}
+
+/* The disk of web1 in the old cluster fills from a point on the target "nas". */
+static void save_with_fill(void)
+{
+	Hv__BackupTargetAdd add = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__BackupSource source = HV__BACKUP_SOURCE__INIT;
+	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__Fill fill = HV__FILL__INIT;
+
+	source.target = target.name = "nas";
+	target.location = "/srv/backup";
+	target.password = "the-target's-password";
+	target.writer = "abc";
+	add.target = &target;
+	cmd.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
+	cmd.backup_target_add = &add;
+	command(old, &cmd);
+	source.uuid = (char *)uuid_of("web1");
+	source.point = "0123abcd";
+	fill.source = &source;
+	fill.folder = "/new";
+	fill.disks = (char *[]){"vda"};
+	fill.n_disks = 1;
+	files.fill = &fill;
+	task.name = "web1";
+	task.kind = "fill";
+	task.data = message_pack(&files.base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	command(old, &cmd);
+	free(task.data.data);
+	cr_assert_eq(old->rc, HV_OK, "%s", old->text);
+	save(backup_of(old->c, "demo", 1700000000000));
+}
+
+Test(backup, a_fill_goes_on_in_the_new_cluster)
+{
+	_cleanup_message_ Hv__Fill *fill = NULL;
+
+	save_with_fill();
+	restore(fresh, path, everything, SIZE_MAX);
+	fill = backup_fill_of(vm(fresh, "web1"));
+	cr_assert(fill && fill->n_disks == 1 && backup_filler(fresh->c, "nas", NULL));
+	cr_assert_str_eq(fill->source->point, "0123abcd");
+	cr_assert_eq(restore(fresh, path, everything, SIZE_MAX), 0);
+}
+
+Test(backup, a_vm_that_fills_is_not_restored_without_its_target)
+{
+	save_with_fill();
+	restore(fresh, path, (struct restore_options){.vms = (const char *[]){"web1"}, .n_vms = 1},
+		SIZE_MAX);
+	cr_assert_null(cluster_vm_by_name(fresh->c, "web1"));
 }
 
 /* The setting would refuse rules and VMs that the cluster had accepted before it was set. */

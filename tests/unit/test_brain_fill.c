@@ -10,7 +10,7 @@
 
 TestSuite(brain_fill, .fini = free_world);
 
-static char new_xml[32];
+static char new_xml[32], *new_storage;
 
 static const struct vm *web1(void)
 {
@@ -85,6 +85,8 @@ static void job_ends(enum hv_rc rc)
 
 	cr_assert(job(), "no job at %s", web1()->task->step);
 	definition.xml = new_xml;
+	definition.storage = &new_storage;
+	definition.n_storage = new_storage != NULL;
 	definition.mem_mib = definition.vcpus = 1;
 	changes.definition = task_at(web1(), "replace-switch") ? &definition : NULL;
 	r.op = job()->id;
@@ -340,4 +342,47 @@ Test(brain_fill, only_a_restore_begins_it)
 	remove_by("abandon");
 	cr_expect_eq(w->rc, HV_REFUSED);
 	cr_assert_null(web1()->task);
+}
+
+Test(brain_fill, a_full_task_table_does_not_keep_it_from_being_abandoned)
+{
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	char name[16];
+
+	with_fill();
+	task.name = name;
+	task.kind = "delete";
+	for (int i = 1; i < TASKS_MAX; i++) {
+		snprintf(name, sizeof(name), "vm%d", i);
+		vm_add(w, name, 1, 0, false);
+		SEND(VM_TASK, vm_task, task);
+	}
+	cr_assert_eq(w->c->tasks.count, TASKS_MAX, "%s", w->text);
+	remove_by("abandon");
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+Test(brain_fill, a_host_that_has_lost_the_storage_is_fenced_if_that_is_asked_for)
+{
+	Hv__StorageSeen seen = HV__STORAGE_SEEN__INIT, *list = &seen;
+	Hv__HostHealth health = HV__HOST_HEALTH__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	new_storage = seen.path = "/new";
+	with_fill();
+	set(w, "storage_loss", "fence");
+	seen.text = "no luck";
+	health.node = 2;
+	health.hypervisor_ok = health.storage_told = true;
+	health.bad_storage = &list;
+	health.n_bad_storage = 1;
+	ev.body_case = HV__EVENT__BODY_HOST_HEALTH;
+	ev.host_health = &health;
+	step(w, &ev, 2);
+	cr_assert_eq(running_count(w, OP_FENCE), 0);
+	for (uint32_t i = 0; i < w->c->tuning.drain_tries; i++) {
+		job_ends(HV_IO);
+		tick(w, 5000);
+	}
+	cr_assert(running_count(w, OP_FENCE) == 1 && running(w, OP_FENCE, 0)->victim == 2);
 }

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "replace", a restore in place: BEFORE / EVENT / AFTER. */
+#include "resource/controller/admission.h"
+#include "resource/forecast/outcome.h"
 #include "tests/unit/backup_world.h"
 
 #define NEW_XML "<domain>new</domain>"
@@ -46,6 +48,7 @@ static hv_op_id replace(struct wish wish)
 	task.name = "web1";
 	task.kind = "replace";
 	task.data = message_pack(&files.base);
+	cr_expect_eq(admission_task_may_grow(&task), wish.start);
 	SEND(VM_TASK, vm_task, task);
 	free(task.data.data);
 	return w->op;
@@ -302,6 +305,61 @@ Test(brain_replace, a_start_in_between_waits_for_the_new_disks)
 	vm_start(w, "web1", "");
 	go_to("files-drop");
 	cr_assert(has_new_disks() && !web1()->node);
+}
+
+Test(brain_replace, a_host_without_libvirt_does_not_hold_up_the_start)
+{
+	Hv__HostHealth health = HV__HOST_HEALTH__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	with_target();
+	replace((struct wish){.stop = true, .start = true});
+	go_to("replace-switch");
+	health.node = 2;
+	ev.body_case = HV__EVENT__BODY_HOST_HEALTH;
+	ev.host_health = &health;
+	step(w, &ev, 2);
+	go_to(NULL);
+	cr_assert(has_new_disks() && web1()->state == VM_RUNNING);
+}
+
+Test(brain_replace, old_storage_that_fails_delays_the_start_only_once)
+{
+	hv_op_id id;
+
+	with_target();
+	id = replace((struct wish){.stop = true, .start = true});
+	go_to("files-drop");
+	job_ends(HV_TIMEOUT, false);
+	assert_at("start");
+	go_to(NULL);
+	cr_assert(strstr(op(w, id)->text, "/old/vda is kept"));
+}
+
+static void assert_forecast_runs_with(uint64_t mem_mib)
+{
+	struct image *state = brain_encode(w->c);
+	_cleanup_cluster_ struct cluster *after = outcome_of(state, NULL, NULL);
+	const struct vm *then = cluster_vm_by_name(after, "web1");
+
+	cr_assert(then->state == VM_RUNNING && then->mem_mib == mem_mib);
+	image_unref(state);
+}
+
+Test(brain_replace, a_forecast_counts_the_memory_of_the_point)
+{
+	with_target();
+	replace((struct wish){.stop = true, .start = true, .mem_mib = 777});
+	assert_forecast_runs_with(777);
+}
+
+Test(brain_replace, a_forecast_counts_the_start_of_a_stopped_vm)
+{
+	with_target();
+	vm_stop(w, "web1", false);
+	all_succeed(w);
+	replace((struct wish){.start = true, .mem_mib = 777});
+	assert_forecast_runs_with(777);
 }
 
 /* ---- a disk in a folder of which each host has its own */

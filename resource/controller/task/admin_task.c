@@ -5,6 +5,7 @@
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 /* `needs`: TASK_* of the kind. */
@@ -61,6 +62,20 @@ static bool task_room(const struct cluster *c)
 	return c->tasks.count < TASKS_MAX && op_room(c);
 }
 
+/* A fill lasts for hours, so fills leave a quarter of the table to the tasks that starts wait for. */
+static bool has_room_for(const struct cluster *c, const struct task_kind *kind,
+			 const Hv__VmTask *cmd, const void *data)
+{
+	const struct vm *vm = cluster_vm_by_name(c, cmd->name);
+
+	if (vm && vm_fills(vm) && kind->supersedes_fill)
+		return op_room(c);
+	if ((kind == &task_restore || kind == &task_replace) && gate_open(c, GATE_BACKUP) && data &&
+	    ((const Hv__VmFiles *)data)->instant && c->tasks.count >= TASKS_MAX - TASKS_MAX / 4)
+		return false;
+	return task_room(c);
+}
+
 static struct answer admit(const struct cluster *c, const struct task_kind *kind,
 			   const Hv__VmTask *cmd)
 {
@@ -77,7 +92,7 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 				 kind->name);
 	if (*cmd->node && !cluster_node_by_name(c, cmd->node))
 		return answer_no_node(cmd->node);
-	if (!task_room(c))
+	if (!has_room_for(c, kind, cmd, data))
 		return answer_no(HV_LIMIT, "hvcluster status", "too many tasks are in progress");
 	a = creates ? answer_ok(0) : check_vm(c, cmd->name, needs);
 	if (a.rc == HV_OK && *cmd->other)

@@ -6,6 +6,7 @@
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/state_fields.h"
 
@@ -178,11 +179,38 @@ const char *fill_go_on(struct cluster *c, struct vm *vm)
 
 /* ---- the task "fill" */
 
-static struct answer refuse(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
-			    const void *data)
+static bool is_valid(const Hv__Fill *fill)
 {
-	return answer_no(HV_BAD_INPUT, "hvcluster vm restore VM --instant",
-			 "only a restore begins a fill");
+	bool valid = fill && fill->source && !fill->former && *fill->folder == '/' &&
+		     hv_name_valid(fill->source->point) && hv_uuid_valid(fill->source->uuid);
+
+	for (size_t i = 0; valid && i < fill->n_disks; i++)
+		valid = hv_name_valid(fill->disks[i]);
+	return valid;
+}
+
+/* `hvcluster restore` begins a fill again, for a VM that it has added. A host may run that already. */
+static struct answer admit_again(const struct cluster *c, const struct vm *vm,
+				 const Hv__VmTask *cmd, const void *data)
+{
+	const Hv__Fill *fill = ((const Hv__VmFiles *)data)->fill;
+
+	if (!gate_open(c, GATE_BACKUP) || !is_valid(fill) || *cmd->other ||
+	    !(vm->restored || vm->node))
+		return answer_no(HV_BAD_INPUT, "hvcluster vm restore VM --instant",
+				 "only a restore begins a fill");
+	if (!cluster_backup_target(c, fill->source->target))
+		return answer_no_backup_target(c, fill->source->target);
+	return answer_ok(0);
+}
+
+static const char *begin_again(struct cluster *c, struct vm *vm, const char *next)
+{
+	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
+	Hv__BackupSource *source = files->fill->source;
+
+	message_set(&source->target, cluster_backup_target(c, source->target)->name);
+	return turn_into_fill(vm, steal_ptr(files->fill));
 }
 
 /* Outside shared storage, a file of the same name is another disk on another host. */
@@ -255,7 +283,8 @@ const struct task_kind task_fill = {
     .steps = steps,
     .n_steps = ARRAY_SIZE(steps),
     .asks_need = true,
-    .admit = refuse,
+    .admit = admit_again,
+    .begin = begin_again,
     .result = take_result,
     .wrong_host = wrong_host,
 };

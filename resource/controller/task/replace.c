@@ -182,7 +182,13 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	if (task_at(vm, SWITCH) && files->instant)
 		return fill_begin(c, vm, files);
 	if (task_at(vm, DROP)) {
-		dropped(c, vm, files->replacement, rc);
+		/* Storage that hangs would delay the start once for each file. */
+		bool gives_up = rc != HV_OK && rc != HV_REFUSED && !vm->node &&
+				(files->start || vm->intent == INTENT_STARTED);
+
+		do
+			dropped(c, vm, files->replacement, rc);
+		while (gives_up && files->replacement->n_old_files);
 		task_set_data(vm, &files->base);
 	}
 	return go_on(vm, files);

@@ -153,6 +153,9 @@ static void send_to_named_host(struct cluster *c, struct vm *vm)
 		task_step_ended(c, vm, HV_NODE_LOST, "the host that the task needs is away", NULL);
 	else if (node_reachable(n))
 		send_or_refuse(c, vm, n);
+	else if (n->state == NODE_ONLINE && task_kind_find(vm->task->kind) == &task_replace)
+		task_step_ended(c, vm, HV_HYPERVISOR_DOWN, "the host's libvirt does not answer",
+				NULL);
 }
 
 /* ---- steps */
