@@ -23,52 +23,6 @@ void files_done(struct files *f)
 	lookup_done(&f->lookup);
 }
 
-/* ---- the point */
-
-/* The VM of that name in the cluster comes before former ones. */
-static enum hv_rc choose_newest(struct files *f)
-{
-	const struct lookup *l = &f->lookup;
-	const char *word = f->cli->args[0];
-	const Hv__VmInfo *vm = lookup_vm(l, word);
-	_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups list %s, then --point", word);
-	bool has_own = false;
-
-	for (size_t i = 0; vm && i < l->n_points; i++)
-		has_own |= strcmp(l->points[i].point->uuid, vm->uuid) == 0;
-	for (size_t i = 0; i < l->n_points; i++) {
-		const Hv__BackupPoint *p = l->points[i].point;
-
-		if (p->damaged || (has_own && strcmp(p->uuid, vm->uuid) != 0))
-			continue;
-		if (f->point && strcmp(f->point->point->uuid, p->uuid) != 0)
-			return cli_fail(f->cli, HV_BAD_INPUT, hint, "several VMs were called %s",
-					word);
-		if (!f->point || point_rank(p) > point_rank(f->point->point))
-			f->point = &l->points[i];
-	}
-	if (f->point && l->n_unreadable)
-		cli_note(f->cli, "there may be newer points: %s", l->unreadable[0]);
-	if (f->point)
-		return HV_OK;
-	if (l->n_points)
-		return cli_fail(f->cli, HV_CORRUPT, hint, "all points of VM %s are damaged", word);
-	return cli_fail(f->cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND,
-			"hvcluster backups list", "no backup of VM '%s' was found%s%s", word,
-			l->n_unreadable ? "; " : "", l->n_unreadable ? l->unreadable[0] : "");
-}
-
-static enum hv_rc choose_point(struct files *f)
-{
-	struct cli *cli = f->cli;
-	enum hv_rc rc;
-
-	if (cli->options.point)
-		return lookup_point(cli, cli->args[0], cli->options.point, &f->lookup, &f->point);
-	rc = lookup_points(cli, cli->args[0], &f->lookup);
-	return rc == HV_OK ? choose_newest(f) : rc;
-}
-
 /* ---- the stream */
 
 /* The host has the time limits, and the stream ends with the host. */
@@ -115,9 +69,11 @@ enum hv_rc files_open(struct cli *cli, const char *path, struct files *f)
 
 	f->cli = cli;
 	if (rc == HV_OK)
-		rc = choose_point(f);
+		rc = lookup_point(cli, cli->args[0], cli->options.point, &f->lookup, &f->point);
 	if (rc != HV_OK)
 		return rc;
+	if (!cli->options.point && f->lookup.n_unreadable)
+		cli_note(cli, "there may be newer points: %s", f->lookup.unreadable[0]);
 	request.target = (char *)f->point->target;
 	request.vm = f->point->point->uuid;
 	request.point = f->point->point->id;

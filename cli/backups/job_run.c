@@ -104,24 +104,46 @@ static bool covers(const Hv__BackupJobInfo *job, const Hv__VmBackupStatus *vm)
 	return false;
 }
 
+static const Hv__VmBackupRecord *record_on(const Hv__VmBackupStatus *vm, const char *target)
+{
+	for (size_t i = 0; i < vm->n_targets; i++)
+		if (strcmp(vm->targets[i]->target, target) == 0)
+			return vm->targets[i];
+	return NULL;
+}
+
 /* Why the job's latest run has made no point of the VM; NULL: it has, or does not cover the VM. */
 static const char *failure_of(struct cli *cli, const Hv__VmBackupStatus *vm,
 			      const Hv__BackupJobInfo *job)
 {
-	bool covered = covers(job, vm);
+	const Hv__VmBackupRecord *r = record_on(vm, job->target);
 
-	for (size_t i = 0; covered && i < vm->n_targets; i++) {
-		const Hv__VmBackupRecord *r = vm->targets[i];
-
-		if (strcmp(r->target, job->target) != 0 || !*r->last_result)
-			continue;
-		if (strcmp(r->last_result, "warning") == 0)
-			cli_note(cli, "%s: %s", vm->name, r->last_text);
-		else if (strcmp(r->last_result, "ok") != 0)
-			return *r->last_text ? r->last_text : r->last_result;
+	if (!covers(job, vm))
 		return NULL;
-	}
-	return covered ? "it has no backup" : NULL;
+	if (!r || !*r->last_result)
+		return "it has no backup";
+	if (strcmp(r->last_result, "warning") == 0)
+		cli_note(cli, "%s: %s", vm->name, r->last_text);
+	else if (strcmp(r->last_result, "ok") != 0)
+		return *r->last_text ? r->last_text : r->last_result;
+	return NULL;
+}
+
+/* The same for the second target. A cancelled copy leaves no result, so the dates have to tell. */
+static const char *copy_failure_of(const Hv__VmBackupStatus *vm, const Hv__BackupJobInfo *job)
+{
+	const Hv__VmBackupRecord *first = record_on(vm, job->target);
+	const Hv__VmBackupRecord *second = record_on(vm, job->copy_to);
+
+	if (!*job->copy_to || !first || !covers(job, vm))
+		return NULL;
+	if (second && strcmp(second->copy_result, "failed") == 0)
+		return second->copy_text;
+	/* The first target may have got a further point since the job's own was copied. */
+	if (second && (second->good_wall_ms >= first->good_wall_ms ||
+		       second->good_wall_ms > job->last_wall_ms))
+		return NULL;
+	return "the second target lacks its new point";
 }
 
 /* The backups are good, and the run is still not complete. */
@@ -132,20 +154,14 @@ static enum hv_rc check_copies(struct cli *cli, const Hv__BackupJobInfo *job,
 	const char *const targets[] = {job->target, job->copy_to};
 	enum hv_rc rc;
 
-	for (size_t i = 0; *job->copy_to && i < list->n_vms; i++) {
-		const Hv__VmBackupStatus *vm = list->vms[i];
+	for (size_t i = 0; i < list->n_vms; i++) {
+		const char *why = copy_failure_of(list->vms[i], job);
 
-		for (size_t k = 0; covers(job, vm) && k < vm->n_targets; k++) {
-			const Hv__VmBackupRecord *r = vm->targets[k];
-
-			if (strcmp(r->target, job->copy_to) == 0 &&
-			    strcmp(r->copy_result, "failed") == 0)
-				return cli_fail(
-				    cli, HV_FAILED, LOOK,
-				    "backup job %s: its VMs are backed up, but not all are "
-				    "copied:\n  %s: %s",
-				    job->name, vm->name, r->copy_text);
-		}
+		if (why)
+			return cli_fail(cli, HV_FAILED, LOOK,
+					"backup job %s: its VMs are backed up, but not all are "
+					"copied:\n  %s: %s",
+					job->name, list->vms[i]->name, why);
 	}
 	rc = lookup_targets(cli, &l);
 	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(targets); i++) {

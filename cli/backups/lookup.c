@@ -271,17 +271,51 @@ static int rank(const Hv__BackupPoint *p)
 	return 2 * p->damaged + (*p->copied_from != '\0');
 }
 
+/* The VM of that name in the cluster comes before former ones. */
+static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct lookup *l,
+				const struct found_point **ret)
+{
+	const Hv__VmInfo *vm = lookup_vm(l, word);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("hvcluster backups list %s, then name a point", word);
+	bool has_own = false;
+
+	*ret = NULL;
+	for (size_t i = 0; vm && i < l->n_points; i++)
+		has_own |= strcmp(l->points[i].point->uuid, vm->uuid) == 0;
+	for (size_t i = 0; i < l->n_points; i++) {
+		const Hv__BackupPoint *p = l->points[i].point;
+
+		if (p->damaged || (has_own && strcmp(p->uuid, vm->uuid) != 0))
+			continue;
+		if (*ret && strcmp((*ret)->point->uuid, p->uuid) != 0)
+			return cli_fail(cli, HV_BAD_INPUT, hint, "several VMs were called %s",
+					word);
+		if (!*ret || point_rank(p) > point_rank((*ret)->point))
+			*ret = &l->points[i];
+	}
+	if (*ret)
+		return HV_OK;
+	if (l->n_points)
+		return cli_fail(cli, HV_CORRUPT, hint, "all points of VM %s are damaged", word);
+	return cli_fail(cli, l->n_unreadable ? HV_FAILED : HV_NOT_FOUND, "hvcluster backups list",
+			"no backup of VM '%s' was found%s%s", word, l->n_unreadable ? "; " : "",
+			l->n_unreadable ? l->unreadable[0] : "");
+}
+
 enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct lookup *l,
 			const struct found_point **ret)
 {
 	_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups list %s", vm);
-	enum hv_rc rc = lookup_check_id(cli, id);
+	enum hv_rc rc = id ? lookup_check_id(cli, id) : HV_OK;
 	size_t found = 0;
 
 	if (rc == HV_OK)
 		rc = lookup_points(cli, vm, l);
 	if (rc != HV_OK)
 		return rc;
+	if (!id)
+		return choose_newest(cli, vm, l, ret);
 	for (size_t i = 0; i < l->n_points; i++) {
 		const Hv__BackupPoint *p = l->points[i].point;
 

@@ -45,7 +45,10 @@ const Hv__VmInfo *lookup_vm(const struct lookup *l, const char *word);
  * in all targets. Fails only if no target can be read.
  */
 enum hv_rc lookup_points(struct cli *cli, const char *vm, struct lookup *l);
-/* The same, and gives the one point whose id begins with `id`: of its copies an undamaged one, and the original first. */
+/*
+ * The same, and gives the one point whose id begins with `id` (NULL: the newest undamaged point).
+ * Of its copies an undamaged one is taken, and the original first.
+ */
 enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct lookup *l,
 			const struct found_point **ret);
 /* Checks a point's id that was typed. */

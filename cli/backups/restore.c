@@ -50,6 +50,50 @@ static enum hv_rc check_unused(struct cli *cli, const struct lookup *l, const ch
 			vm->name);
 }
 
+/* Of several targets, the one with the point. An older point is never restored on a guess. */
+static enum hv_rc choose_target(struct cli *cli, struct lookup *l, const Hv__BackupTargetInfo **ret)
+{
+	_cleanup_lookup_ struct lookup all = {0};
+	const struct found_point *f = NULL;
+	enum hv_rc rc = lookup_targets(cli, l);
+
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.target || l->targets->backup_targets->n_targets < 2)
+		return lookup_target(cli, l, ret);
+	rc = lookup_point(cli, cli->args[0], cli->args[1], &all, &f);
+	if (rc != HV_OK)
+		return rc;
+	*ret = lookup_target_named(l, f->target);
+	if (!cli->args[1] && all.n_unreadable) {
+		_cleanup_free_ char *hint =
+		    hv_xasprintf("the same command with --target %s", f->target);
+
+		return cli_fail(cli, HV_FAILED, hint,
+				"there may be newer points than those on %s: %s", f->target,
+				all.unreadable[0]);
+	}
+	return *ret ? HV_OK
+		    : cli_fail(cli, HV_TRY_AGAIN, "the same command again",
+			       "the backup targets have changed");
+}
+
+/* The cluster's status says nothing about a point or a disk that is missing or does not fit. */
+static enum hv_rc report_no_plan(struct cli *cli, const struct host_replies *replies)
+{
+	_cleanup_free_ char *list = hv_xasprintf("hvcluster backups list %s", cli->args[0]);
+	const struct host_reply *r = &replies->at[0];
+
+	if (!replies->count || *r->envelope->hint)
+		return cli_query_report(cli, replies);
+	if (r->rc == HV_NOT_FOUND || r->rc == HV_CORRUPT)
+		return cli_fail(cli, r->rc, list, "%s", r->text);
+	if (r->rc == HV_REFUSED || r->rc == HV_USAGE || r->rc == HV_BAD_INPUT ||
+	    r->rc == HV_BAD_XML)
+		return cli_fail(cli, r->rc, "hvcluster help vm restore", "%s", r->text);
+	return cli_query_report(cli, replies);
+}
+
 /* The VM of that name in the cluster comes first: its points may have a former name. */
 static enum hv_rc ask_for_plan(struct cli *cli, const struct lookup *l, const char *target,
 			       Hv__VmSpec *spec, struct host_replies *ret)
@@ -74,7 +118,7 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct lookup *l, const ch
 		rc = cli_query_one(cli, &query, ret);
 	}
 	if (rc != HV_OK)
-		return cli_query_report(cli, ret);
+		return report_no_plan(cli, ret);
 	answer = ret->at[0].body;
 	if (!answer->point || !answer->plan || !answer->plan->files ||
 	    (cli->options.replace && !answer->plan->files->replacement))
@@ -111,7 +155,8 @@ static enum hv_rc check_writers(struct cli *cli, struct lookup *l,
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < l->n_points; i++)
-		if (l->points[i].point->time_s > newest->time_s)
+		if (strcmp(l->points[i].target, target->name) == 0 &&
+		    l->points[i].point->time_s > newest->time_s)
 			newest = l->points[i].point;
 	if (strcmp(newest->writer, target->writer) != 0)
 		return check_other_cluster(cli, newest);
@@ -189,7 +234,7 @@ static enum hv_rc plan_in_place(struct cli *cli, struct host_replies *ret)
 	enum hv_rc rc = check_words(cli);
 
 	if (rc == HV_OK)
-		rc = lookup_target(cli, &l, &target);
+		rc = choose_target(cli, &l, &target);
 	if (rc == HV_OK)
 		rc = lookup_vms(cli, &l);
 	if (rc != HV_OK)
@@ -295,7 +340,7 @@ static enum hv_rc plan_new_vm(struct cli *cli, struct host_replies *ret)
 	if (copy)
 		message_set(&spec->name, copy);
 	if (rc == HV_OK)
-		rc = lookup_target(cli, &l, &target);
+		rc = choose_target(cli, &l, &target);
 	if (rc == HV_OK)
 		rc = lookup_vms(cli, &l);
 	if (rc == HV_OK)

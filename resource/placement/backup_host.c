@@ -13,7 +13,7 @@ static bool acts(const struct cluster *c)
 	return c->arm == ARMED && c->site.phase == SITE_UP;
 }
 
-uint32_t backup_target_steps(const struct cluster *c, const struct backup_target *t)
+static uint32_t target_steps(const struct cluster *c, const struct backup_target *t, bool copies)
 {
 	uint32_t count = 0;
 
@@ -21,10 +21,21 @@ uint32_t backup_target_steps(const struct cluster *c, const struct backup_target
 		const struct backup_run *run = &c->backups.runs[i];
 
 		count += run->step_op && strcmp(run->target, t->name) == 0 &&
+			 (run->source != NULL) == copies &&
 			 run->verb != HV__BACKUP_WORK__VERB__CONFIGURATION &&
 			 node_is_member(cluster_node(c, run->node));
 	}
 	return count;
+}
+
+uint32_t backup_target_steps(const struct cluster *c, const struct backup_target *t)
+{
+	return target_steps(c, t, false) + target_steps(c, t, true);
+}
+
+bool backup_target_has_room(const struct cluster *c, const struct backup_target *t, bool for_copy)
+{
+	return target_steps(c, t, for_copy) < t->parallel;
 }
 
 bool backup_removes_points(const struct backup_run *run)
@@ -180,18 +191,34 @@ static const struct node *reader_of_stopped(const struct cluster *c, const struc
 	return best;
 }
 
-const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+static const char *find_reader(const struct cluster *c, const struct vm *vm,
+			       const struct node **ret)
 {
 	const char *why = backup_unreadable(c, vm);
-	const struct node *n;
 
 	if (why)
 		return why;
-	n = vm->node ? cluster_node(c, vm->node) : reader_of_stopped(c, vm);
-	if (!n)
+	*ret = vm->node ? cluster_node(c, vm->node) : reader_of_stopped(c, vm);
+	if (!*ret)
 		return "no host in service has the VM's disks";
-	if (!takes_steps(n, vm->node))
-		return "the VM's host does not answer, or is going down";
+	return takes_steps(*ret, vm->node) ? NULL
+					   : "the VM's host does not answer, or is going down";
+}
+
+bool backup_has_reader(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n = NULL;
+
+	return !find_reader(c, vm, &n);
+}
+
+const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+{
+	const struct node *n = NULL;
+	const char *why = find_reader(c, vm, &n);
+
+	if (why)
+		return why;
 	if (!backup_host_has_room(c, n))
 		return HOST_BUSY;
 	*ret_node = n->id;
@@ -204,6 +231,7 @@ static const char *keeper(const struct cluster *c, const struct backup_run *run,
 {
 	const struct vm *vm = cluster_vm(c, run->uuid);
 	hv_node_id cached = run->node || !vm ? run->node : vm->node;
+	const char *why = "no host is in service";
 	const struct node *best = NULL;
 
 	for (size_t i = 0; i < c->n_nodes; i++) {
@@ -211,6 +239,10 @@ static const char *keeper(const struct cluster *c, const struct backup_run *run,
 
 		if (!takes_steps(n, false))
 			continue;
+		if (limited && !has_room(c, n, run)) {
+			why = HOST_BUSY;
+			continue;
+		}
 		if (n->id == cached && has_room(c, n, run)) {
 			best = n;
 			break;
@@ -219,9 +251,7 @@ static const char *keeper(const struct cluster *c, const struct backup_run *run,
 			best = n;
 	}
 	if (!best)
-		return "no host is in service";
-	if (limited && !has_room(c, best, run))
-		return HOST_BUSY;
+		return why;
 	*ret_node = best->id;
 	return NULL;
 }
@@ -234,7 +264,7 @@ const char *backup_host(const struct cluster *c, const struct backup_run *run, h
 
 	if (!acts(c))
 		return DISARMED;
-	if (limited && backup_target_steps(c, t) >= t->parallel)
+	if (limited && !backup_target_has_room(c, t, run->source != NULL))
 		return "the target works on other backups (its option --parallel)";
 	if (run->verb == HV__BACKUP_WORK__VERB__READ)
 		return backup_reader(c, cluster_vm(c, run->uuid), ret_node);

@@ -11,10 +11,14 @@
 
 /* Steps on hosts that are lost do not count: they may wait long for a proof. */
 uint32_t backup_target_steps(const struct cluster *c, const struct backup_target *t);
+/* A target, like a host, has separate places for copies, which may take days. */
+bool backup_target_has_room(const struct cluster *c, const struct backup_target *t, bool for_copy);
 /* Has the host a place for a step that is no copy's? */
 bool backup_host_has_room(const struct cluster *c, const struct node *n);
 /* Why the VM's disks cannot be read now, on any host. */
 const char *backup_unreadable(const struct cluster *c, const struct vm *vm);
+/* Could a host read the VM now, if it had a free place? */
+bool backup_has_reader(const struct cluster *c, const struct vm *vm);
 /* The host that can read the VM now. The target's limit is not looked at. */
 const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node);
 /* The host that can take the present step of the run now. A run at READ must have its VM. */

@@ -428,6 +428,23 @@ static void check_test_boots(struct mind *m, uint64_t index)
 	}
 }
 
+static void check_copies(struct mind *m, uint64_t index)
+{
+	const struct backups *b = cluster_backups(m->c);
+
+	for (size_t i = 0; i < b->n_runs && !cluster_barrier(m->c); i++) {
+		const struct backup_run *run = &b->runs[i];
+		const struct vm *vm = cluster_vm(m->c, run->uuid);
+		hv_node_id node;
+
+		if (run->source && *run->job && vm && vm->backup.due &&
+		    !backup_reader(m->c, vm, &node) &&
+		    !(run->step_op && cluster_op(m->c, run->step_op)->cancel))
+			sim_fail(m->s, "B4: entry %llu: the copy of %s holds up its backup",
+				 (unsigned long long)index, run->name);
+	}
+}
+
 void vms_backup_after(struct mind *m, uint64_t index)
 {
 	struct sim_backups *b = vms_of(m->s)->backups;
@@ -446,6 +463,7 @@ void vms_backup_after(struct mind *m, uint64_t index)
 	}
 	cluster_free(without);
 	check_test_boots(m, index);
+	check_copies(m, index);
 	vms_replace_look(m);
 }
 
@@ -465,15 +483,11 @@ static const char *copy_waits(const struct cluster *c, char *buf, size_t size)
 				 b->targets[i].name);
 			return buf;
 		}
-	for (size_t i = 0; i < b->copies.count; i++) {
-		const struct vm *vm = b->copies.items[i];
-
-		if (!vm->backup.due || backup_unreadable(c, vm)) {
-			snprintf(buf, size, "B4: %s is due for a copy", vm->name);
-			return buf;
-		}
-	}
-	return NULL;
+	if (!b->copies.count)
+		return NULL;
+	snprintf(buf, size, "B4: %s is due for a copy",
+		 ((const struct vm *)b->copies.items[0])->name);
+	return buf;
 }
 
 const char *vms_backup_wrong(const struct cluster *c, char *buf, size_t size)

@@ -194,6 +194,145 @@ Test(brain_backup_copy, the_copy_is_verified_too)
 		  copy_record()->outcome == BACKUP_NOT_TRIED);
 }
 
+/* Ends with the verification of the copy at work. */
+static void backed_up_and_copied(void)
+{
+	backed_up("web1");
+	if (!run_of("web1")->source)
+		step_succeeds("web1"); /* the first target's verification */
+	assert_step("web1", COPY, 2);
+	step_succeeds("web1");
+	assert_step("web1", VERIFY, 2);
+}
+
+static void verification_gives_way(void)
+{
+	next_night();
+	cr_assert(step_of("web1")->cancel);
+	step_ends("web1", HV_CANCELLED);
+	assert_step("web1", READ, 2);
+}
+
+Test(brain_backup_copy, a_slow_verification_gives_way_and_fails_if_it_never_ends)
+{
+	with_copies(7);
+	next_night();
+	backed_up_and_copied();
+	verification_gives_way();
+	cr_assert(!journal_has(w, "vm web1", "backup copy", "failed"), "once is no failure");
+	backed_up_and_copied();
+	verification_gives_way();
+	cr_assert(journal_has(w, "vm web1", "backup copy", "failed"));
+	backed_up_and_copied();
+	cr_assert_eq(copy_record()->copy_outcome, BACKUP_FAILED, "the good copy does not hide it");
+	cr_assert(!vm(w, "web1")->backup.copy_unmet && record_of("web1")->outcome == BACKUP_OK);
+	step_succeeds("web1");
+	cr_assert(copy_record()->copy_outcome == BACKUP_OK && copy_record()->verified_s);
+}
+
+Test(brain_backup_copy, a_missing_verification_counts_only_while_a_job_wants_it)
+{
+	with_copies(7);
+	next_night();
+	backed_up_and_copied();
+	fails_for_good(uuid_of("web1"));
+	copying_job("cloud", 0);
+	next_night();
+	backed_up("web1");
+	step_succeeds("web1");
+	cr_assert(!run_of("web1") && copy_record()->copy_outcome == BACKUP_OK);
+}
+
+Test(brain_backup_copy, a_copy_leaves_its_targets_place_to_a_backup)
+{
+	Hv__BackupJobAdd add = HV__BACKUP_JOB_ADD__INIT;
+	char *name = "db1";
+
+	with_copies(0);
+	next_night();
+	backed_up("web1");
+	assert_step("web1", COPY, 2);
+	running_vm(w, name, 3);
+	add.name = "direct";
+	add.target = "cloud";
+	add.schedule = "daily";
+	add.vms = &name;
+	add.n_vms = 1;
+	SEND(BACKUP_JOB_ADD, backup_job_add, add);
+	job_run("direct");
+	assert_step("db1", READ, 3);
+	step_succeeds("db1");
+	assert_step("db1", COMMIT, 3);
+	assert_step("web1", COPY, 2);
+}
+
+Test(brain_backup_copy, a_copy_takes_a_host_that_has_a_place_for_it)
+{
+	Hv__BackupUpkeep u = HV__BACKUP_UPKEEP__INIT;
+	Hv__VmBackup b = HV__VM_BACKUP__INIT;
+
+	with_copies(0);
+	set(w, "backup_parallel", "1");
+	running_vm(w, "db1", 1);
+	running_vm(w, "db2", 1);
+	running_vm(w, "db3", 3);
+	b.target = "nas";
+	b.name = "web1";
+	SEND(VM_BACKUP, vm_backup, b);
+	b.name = "db3";
+	SEND(VM_BACKUP, vm_backup, b);
+	u.verb = VERB(COPY);
+	u.name = "db1";
+	u.target = "nas";
+	u.copy_to = "cloud";
+	SEND(BACKUP_UPKEEP, backup_upkeep, u);
+	assert_step("db1", COPY, 1);
+	u.name = "db2";
+	u.target = "cloud";
+	u.copy_to = "nas";
+	SEND(BACKUP_UPKEEP, backup_upkeep, u);
+	assert_step("db2", COPY, 2);
+}
+
+Test(brain_backup_copy, a_copy_does_not_wait_for_a_backup_that_no_host_can_read)
+{
+	Hv__BackupJobAdd job = HV__BACKUP_JOB_ADD__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+	char *place = "/srv/local";
+
+	with_copies(0);
+	add.name = "db1";
+	add.uuid = (char *)uuid_of("db1");
+	add.xml = "<domain/>";
+	add.mem_mib = 64;
+	add.vcpus = 1;
+	add.storage = &place;
+	add.n_storage = 1;
+	SEND(VM_ADD, vm_add, add);
+	vm_start(w, "db1", "host3");
+	all_succeed(w);
+	vm_stop(w, "db1", false);
+	all_succeed(w);
+	job.name = "nightly";
+	job.target = "nas";
+	job.copy_to = "cloud";
+	job.schedule = "daily";
+	job.vms = &add.name;
+	job.n_vms = 1;
+	SEND(BACKUP_JOB_ADD, backup_job_add, job);
+	next_night();
+	assert_step("db1", READ, 3);
+	backed_up("db1");
+	fails_for_good(uuid_of("db1"));
+	view(w, "12", "", false);
+
+	for (int night = 0; night < 2; night++) {
+		next_night();
+		cr_assert(vm(w, "db1")->backup.due);
+		assert_step("db1", COPY, 1);
+	}
+}
+
 Test(brain_backup_copy, damage_in_the_source_fails_the_copy_and_is_looked_for)
 {
 	Hv__BackupResult result = HV__BACKUP_RESULT__INIT;

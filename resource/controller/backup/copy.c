@@ -5,6 +5,7 @@
 #include "resource/state/operation.h"
 
 #define VERB(name) HV__BACKUP_WORK__VERB__##name
+#define BACKUP_FIRST "the VM's next backup comes first"
 
 struct answer backup_copy_check(const struct cluster *c, const struct backup_target *from,
 				const char *to)
@@ -78,29 +79,76 @@ void backup_copies_fire(struct cluster *c, const struct backup_job *job)
 	journal(c, SEV_ERROR, "backup job", job->name, "copy", "overdue", cause);
 }
 
+/* ---- the record */
+
+static void set_outcome(struct cluster *c, struct backup_record *r, enum backup_outcome outcome,
+			const char *text)
+{
+	r->copy_s = backup_date_s(c);
+	r->copy_outcome = outcome;
+	free(r->copy_text);
+	r->copy_text = hv_xstrndup(text, HV_TEXT_MAX);
+}
+
+/* Has the latest verification of the copy failed or given way? Its text begins with its summary. */
+static bool is_unverified(const struct backup_record *r)
+{
+	return r && r->copy_outcome != BACKUP_OK && r->copy_text &&
+	       strncmp(r->copy_text, BACKUP_VERIFY_SUMMARY, strlen(BACKUP_VERIFY_SUMMARY)) == 0;
+}
+
+void backup_copy_verified(struct cluster *c, struct backup_record *r)
+{
+	if (is_unverified(r))
+		set_outcome(c, r, BACKUP_OK, "the copy was verified");
+}
+
 /* ---- the queue */
 
 static bool backup_comes_first(const struct cluster *c, const struct vm *vm)
 {
-	return vm->backup.due && !backup_unreadable(c, vm);
+	return vm->backup.due && backup_has_reader(c, vm);
+}
+
+/* A verification starts over after the next copy, so one that gives way twice may never end. */
+static void end_verification(struct cluster *c, struct vm *vm, struct backup_run *run)
+{
+	_cleanup_free_ char *summary = backup_run_summary(run);
+	_cleanup_free_ char *cause = hv_xasprintf("%s: " BACKUP_FIRST, summary);
+	struct backup_record *r = backup_record_make(c, vm, run->target);
+
+	if (is_unverified(r)) {
+		backup_run_end(
+		    c, run, HV_TIMEOUT,
+		    "again it has not ended before the VM's next backup. Verify by hand, "
+		    "which makes backups wait, or run the VM's jobs less often");
+		return;
+	}
+	set_outcome(c, r, BACKUP_CANCELLED, cause);
+	backup_run_end(c, run, HV_SUPERSEDED, BACKUP_FIRST);
 }
 
 void backup_copies_give_way(struct cluster *c)
 {
 	for (size_t i = c->backups.n_runs; i-- > 0;) {
 		struct backup_run *run = &c->backups.runs[i];
-		struct vm *vm = run->verb == VERB(COPY) && *run->job ? vm_get(c, run->uuid) : NULL;
+		struct vm *vm = run->source && *run->job ? vm_get(c, run->uuid) : NULL;
 		const struct backup_job *job = vm ? backup_job_of(c, run) : NULL;
-		bool yields = vm && backup_comes_first(c, vm);
+		bool yields = vm && backup_comes_first(c, vm), copies = run->verb == VERB(COPY);
 
 		/* A restore from the copy must not wait for it, nor lose its point to the retention. */
-		if (vm && run->step_op && (yields || backup_restorer(c, run->target, run->uuid)))
+		if (vm && run->step_op &&
+		    (yields || (copies && backup_restorer(c, run->target, run->uuid))))
 			op_cancel(c, op_get(c, run->step_op));
 		if (!yields || run->step_op)
 			continue;
+		if (!copies) {
+			end_verification(c, vm, run);
+			continue;
+		}
 		if (job && backup_job_covers(job, vm))
 			vm_set_copy_due(c, vm, vm->backup.copy_due | backup_job_bit(job));
-		backup_run_end(c, run, HV_SUPERSEDED, "the VM's next backup comes first");
+		backup_run_end(c, run, HV_SUPERSEDED, BACKUP_FIRST);
 	}
 }
 
@@ -115,7 +163,7 @@ static uint64_t open_jobs(const struct cluster *c)
 		const struct backup_target *t =
 		    job->copy_to ? cluster_backup_target(c, job->copy_to) : NULL;
 
-		if (t && backup_target_steps(c, t) < t->parallel)
+		if (t && backup_target_has_room(c, t, true))
 			open |= backup_job_bit(job);
 	}
 	return open;
@@ -179,6 +227,20 @@ static void meet_jobs(struct cluster *c, struct vm *vm, const struct backup_run 
 	}
 }
 
+static bool verification_is_wanted(const struct cluster *c, const struct vm *vm,
+				   const struct backup_record *r)
+{
+	for (size_t i = 0; i < c->backups.n_jobs; i++) {
+		const struct backup_job *job = &c->backups.jobs[i];
+
+		if (job->verify_days && backup_job_copies_to(job, r->target) &&
+		    backup_job_covers(job, vm) &&
+		    backup_days_over(c, r->verified_s, job->verify_days))
+			return true;
+	}
+	return false;
+}
+
 void backup_copy_note(struct cluster *c, const struct backup_run *run, enum hv_rc rc,
 		      const char *text)
 {
@@ -197,10 +259,9 @@ void backup_copy_note(struct cluster *c, const struct backup_run *run, enum hv_r
 	if (!vm || called_off || (rc == HV_OK && run->verb != VERB(COPY)))
 		return;
 	r = backup_record_make(c, vm, run->target);
-	r->copy_s = backup_date_s(c);
-	r->copy_outcome = rc == HV_OK ? BACKUP_OK : BACKUP_FAILED;
-	free(r->copy_text);
-	r->copy_text = hv_xstrndup(cause, HV_TEXT_MAX);
+	/* A good copy does not hide that its verification is still missing. */
+	if (rc != HV_OK || !is_unverified(r) || !verification_is_wanted(c, vm, r))
+		set_outcome(c, r, rc == HV_OK ? BACKUP_OK : BACKUP_FAILED, cause);
 	if (rc == HV_OK)
 		meet_jobs(c, vm, run);
 }

@@ -35,7 +35,7 @@ char *backup_run_summary(const struct backup_run *run)
 	if (run->verb == VERB(CONFIGURATION))
 		return hv_xasprintf("store the configuration on %s", run->target);
 	if (run->verb == VERB(VERIFY))
-		return hv_xasprintf("verify the backups on %s", run->target);
+		return hv_xasprintf(BACKUP_VERIFY_SUMMARY "%s", run->target);
 	return hv_xasprintf("%s point %s on %s",
 			    run->verb == VERB(FORGET) ? "forget"
 			    : *run->note	      ? "pin"
@@ -123,8 +123,10 @@ static void note_points(struct cluster *c, const struct backup_run *run,
 	r->good_s = res->newest_good_s;
 	r->points = res->points;
 	r->damaged = res->damaged_points;
-	if (run->verb == VERB(VERIFY))
-		r->verified_s = backup_date_s(c);
+	if (run->verb != VERB(VERIFY))
+		return;
+	r->verified_s = backup_date_s(c);
+	backup_copy_verified(c, r);
 }
 
 /* A failed verification is recorded with the run's summary in front, unlike a failed backup. */

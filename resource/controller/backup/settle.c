@@ -101,7 +101,7 @@ static uint64_t open_jobs(const struct cluster *c)
 
 	for (size_t i = 0; i < b->n_targets && b->n_runs < BACKUP_JOB_RUNS_MAX && op_room(c); i++) {
 		const struct backup_target *t = &b->targets[i];
-		bool room = backup_target_steps(c, t) < t->parallel;
+		bool room = backup_target_has_room(c, t, false);
 
 		for (size_t k = 0; room && k < b->n_jobs; k++)
 			if (strcmp(b->jobs[k].target, t->name) == 0)
