@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster backup */
-#include "cli/cmd_backup.h"
-
+#include "cli/backup_file.h"
 #include "cli/commands.h"
 #include "cli/format.h"
 #include "cli/output_file.h"
@@ -12,7 +11,7 @@
 #include <sys/stat.h>
 
 /* 'backup' typed in place of 'restore' must not destroy the only backup. */
-enum hv_rc backup_check_path(struct cli *cli, const char *path)
+static enum hv_rc check_target(struct cli *cli, const char *path)
 {
 	static const struct output_kind backup = {"a backup", {BACKUP_MAGIC}, {".backup"}};
 	struct stat st;
@@ -31,7 +30,7 @@ enum hv_rc backup_check_path(struct cli *cli, const char *path)
 	return output_file_check(cli, path, &backup);
 }
 
-void backup_show(struct cli *cli, const Hv__Backup *b, bool stale)
+static void show_backup(struct cli *cli, const Hv__Backup *b, bool stale)
 {
 	int vms = (int)backup_count(b, HV__COMMAND__BODY_VM_ADD);
 	int rules = (int)backup_count(b, HV__COMMAND__BODY_RULE_ADD);
@@ -84,7 +83,7 @@ enum hv_rc cmd_backup(struct cli *cli)
 	_cleanup_(snapshot_done) struct snapshot now = {0};
 	_cleanup_backup_ Hv__Backup *b = NULL;
 	_cleanup_free_ char *why = NULL;
-	enum hv_rc rc = backup_check_path(cli, cli->args[0]);
+	enum hv_rc rc = check_target(cli, cli->args[0]);
 
 	if (rc == HV_OK)
 		rc = snapshot_fetch(cli, &now);
@@ -99,7 +98,7 @@ enum hv_rc cmd_backup(struct cli *cli)
 	rc = backup_file_write(cli->args[0], b, &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "another folder", "%s", why);
-	backup_show(cli, b, now.stale);
+	show_backup(cli, b, now.stale);
 	fflush(cli->out.file);
 	name_other_command(cli, now.c);
 	return HV_OK;

@@ -113,14 +113,13 @@ static void freeze_free(struct freeze *f)
 	free(f);
 }
 
-static struct freeze *not_frozen(bool failed, const char *why, struct not_frozen *ret)
+static struct freeze *not_frozen(const char *why, char ret_why[HV_TEXT_MAX])
 {
-	ret->failed = failed;
-	snprintf(ret->why, sizeof(ret->why), "%s", why);
+	snprintf(ret_why, HV_TEXT_MAX, "%s", why);
 	return NULL;
 }
 
-struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, struct not_frozen *ret)
+struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, char ret_why[HV_TEXT_MAX])
 {
 	uint8_t seconds =
 	    timeout_s && timeout_s <= UINT8_MAX ? (uint8_t)timeout_s : FREEZE_DEADLINE_S;
@@ -130,10 +129,8 @@ struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, struct not_
 	struct freeze *f;
 	const char *why;
 
-	if (timeout_s == HV_FREEZE_OFF)
-		return not_frozen(false, "the VM has freeze=off", ret);
 	if (!agent_is_thawed(domain, &error))
-		return not_frozen(error.rc != HV_REFUSED, error.text, ret);
+		return not_frozen(error.text, ret_why);
 	virDomainGetUUIDString(domain, uuid);
 	f = hv_xcalloc(1, sizeof(*f));
 	*f = (struct freeze){domain, mark_path(uuid), -1};
@@ -147,11 +144,11 @@ struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, struct not_
 	}
 	if (!count) {
 		freeze_free(f); /* a slow agent may still freeze, so the guard takes over */
-		return not_frozen(true, why ? why : error.text, ret);
+		return not_frozen(why ? why : error.text, ret_why);
 	}
 	if (json_integer_value(count) <= 0) {
 		freeze_end(f);
-		return not_frozen(false, "the guest has no file system that can be frozen", ret);
+		return not_frozen("the guest has no file system that can be frozen", ret_why);
 	}
 	send(f->guard, "", 1, MSG_NOSIGNAL);
 	return f;

@@ -50,7 +50,6 @@
 	X(backup_job)                                                                              \
 	X(backup_run)                                                                              \
 	X(backup_record)                                                                           \
-	X(boot_test)                                                                               \
 	X(vm_backup)                                                                               \
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \
