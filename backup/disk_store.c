@@ -12,8 +12,9 @@ struct pass {
 	Hv__BasisDisk *disk;
 	struct nbd *from;
 	uint64_t deadline_us;
-	struct id zeros;      /* a whole chunk of them */
-	pthread_mutex_t lock; /* of the writer's `trees`, and of these: */
+	struct id zeros;       /* a whole chunk of them */
+	atomic_bool has_zeros; /* that chunk is stored, which only a disk with one needs */
+	pthread_mutex_t lock;  /* of the writer's `trees`, and of these: */
 	size_t next, unfinished;
 };
 
@@ -45,17 +46,18 @@ static struct id store_chunk(struct pass *p, size_t link, uint64_t chunk, bool h
 			     uint8_t *buffer)
 {
 	size_t len = chunk_length(p->disk, chunk);
-	bool whole = len == p->disk->chunk_bytes;
+	bool zeros = !has_data;
 
 	if (has_data) {
 		nbd_read(p->from, link, buffer, len, chunk * p->disk->chunk_bytes);
 		p->writer->read_bytes += len;
-	} else if (!whole) {
-		memset(buffer, 0, len);
+		zeros = !*buffer && memcmp(buffer, buffer + 1, len - 1) == 0;
 	}
 	activity.done += len;
-	if (whole && (!has_data || (!*buffer && memcmp(buffer, buffer + 1, len - 1) == 0)))
+	if (zeros && len == p->disk->chunk_bytes && atomic_exchange(&p->has_zeros, true))
 		return p->zeros;
+	if (!has_data)
+		memset(buffer, 0, len);
 	return packer_add(&p->writer->data[link], buffer, len);
 }
 
@@ -122,7 +124,7 @@ void disk_store(struct disk_writer *w, Hv__BasisDisk *d, struct nbd *from, size_
 			 .disk = d,
 			 .from = from,
 			 .deadline_us = deadline_us,
-			 .zeros = packer_add(&w->data[0], zeros, d->chunk_bytes),
+			 .zeros = id_of(zeros, d->chunk_bytes),
 			 .lock = PTHREAD_MUTEX_INITIALIZER,
 			 .next = *cursor,
 			 .unfinished = SIZE_MAX};

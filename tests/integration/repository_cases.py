@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The tests of ./repository. vm_backup_faulty.c describes the faults."""
 import copy
+import hashlib
 import json
 import random
 import shutil
@@ -156,6 +157,10 @@ class Points(Case):
         self.assertLess(grown["stored_bytes"], 10 * CHUNK)
         self.assert_whole(first, same, grown)
         self.assertEqual(self.files("locks"), set())
+
+    def test_a_disk_without_zeros_stores_none(self) -> None:
+        self.backup(noise(1, 3))
+        self.assertNotIn(hashlib.sha256(bytes(CHUNK)).hexdigest(), self.vm.restic("--no-lock", "list", "blobs").decode())
 
     def test_retention_pin_and_forget(self) -> None:
         pinned = self.backup(noise(1, 100), **LAST_ONE)
@@ -394,9 +399,11 @@ class Damage(Repeated):
         self.assert_whole(first, second)
 
     def test_a_bad_sector(self) -> None:
+        self.vm.disks["vda"].write_bytes(noise(9, 1) + noise(1, 50))
+        self.vm.work("READ")
         point = self.backup(noise(1, 50))
         self.assert_restores(point["id"], self.faulty(sector="/index/"))
-        self.assertEqual(self.faulty(sector=self.packs()[0].name).work("VERIFY")["damaged_points"], 0)  # it hit the chunk of zeros
+        self.assertEqual(self.faulty(sector=self.packs()[0].name).work("VERIFY")["damaged_points"], 0)  # no point has that chunk
         self.assertEqual(self.faulty(sector=self.packs()[0].name).work("VERIFY")["damaged_points"], 1)
         again = self.backup()
         self.assertLess(again["stored_bytes"], 2 * CHUNK)
