@@ -159,7 +159,8 @@ class Points(Case):
         self.assertEqual(self.files("locks"), set())
 
     def test_a_disk_without_zeros_stores_none(self) -> None:
-        self.backup(noise(1, 3))
+        self.vm.disks["vda"].write_bytes(noise(1, 3))
+        self.vm.work("READ")  # without a COMMIT, whose prune might remove the chunk
         self.assertNotIn(hashlib.sha256(bytes(CHUNK)).hexdigest(), self.vm.restic("--no-lock", "list", "blobs").decode())
 
     def test_retention_pin_and_forget(self) -> None:
