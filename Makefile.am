@@ -38,6 +38,7 @@ PROTOS += proto/snapshot.proto
 PROTOS += proto/forecast.proto
 PROTOS += proto/vmbackup.proto
 PROTOS += proto/guestfiles.proto
+PROTOS += proto/replica.proto proto/replicaduty.proto proto/replicaview.proto proto/replicawire.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -290,6 +291,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/backup/run.c \
 	resource/controller/backup/schedule.c \
 	resource/controller/backup/settle.c \
+	resource/controller/replica/query.h resource/controller/replica/unbuilt.c \
 	resource/controller/task/admin_task.c \
 	resource/controller/task/create.c \
 	resource/controller/task/delete.c \
@@ -496,6 +498,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/backup/boot_test.c hypervisor/backup/boot_test.h \
 	hypervisor/backup/fill.h hypervisor/backup/fill_start.c hypervisor/backup/fill_step.c \
 	hypervisor/backup/pull.c hypervisor/backup/pull.h \
+	hypervisor/replica/plan.c \
 	hypervisor/migration/addresses.c hypervisor/migration/addresses.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
 	hypervisor/change/apply_devices.c \
@@ -803,6 +806,8 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_status.c \
 	clusterd/requests/view_backup.c \
 	clusterd/requests/view_backup_copy.c \
+	clusterd/requests/view_replica.c \
+	clusterd/requests/view_site_call.c \
 	clusterd/requests/view_task.c \
 	clusterd/requests/view_upgrade.c \
 	clusterd/requests/view_vm_snapshots.c \

@@ -469,6 +469,7 @@ static void on_hv_message(void *user, const Hv__HvMessage *msg)
 	case HV__HV_MESSAGE__BODY_FITNESS:
 		fitness_mirror_take(d->fitness, msg->fitness);
 		break;
+	case HV__HV_MESSAGE__BODY_REPLICA:
 	case HV__HV_MESSAGE__BODY_PONG:
 	case HV__HV_MESSAGE__BODY_READY:
 	case HV__HV_MESSAGE__BODY__NOT_SET:

@@ -463,6 +463,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 	case HV__HV_REQUEST__BODY_DEFINITIONS:
 		fitness_watch_take(h->fitness, r->definitions);
 		break;
+	case HV__HV_REQUEST__BODY_REPLICA:
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
 		qb_log(LOG_NOTICE, "a request was ignored: its kind is not known to this version");

@@ -18,6 +18,7 @@
 #include "proto/compat.pb-c.h"
 #include "proto/guest.pb-c.h"
 #include "proto/query.pb-c.h"
+#include "proto/replicaduty.pb-c.h"
 #include "proto/usage.pb-c.h"
 #include "proto/snapshot.pb-c.h"
 #include "proto/vmbackup.pb-c.h"
@@ -67,6 +68,7 @@ enum query_flag {
 	X(902, BACKUP_PLAN, backup_plan, BackupQuery, backup_query, BackupPlan, backup_plan, ADMIN, 600, 0) \
 	X(1020, BACKUP_TEST, backup_test, BackupQuery, backup_query, BootTest, boot_test, OPERATOR, 60, 0) \
 	X(1060, BACKUP_FILES, backup_files, BackupQuery, backup_query, NoArguments, no_arguments, ADMIN, 600, QUERY_STREAM) \
+	X(1100, REPLICA_PLAN, replica_plan, ReplicaPlanQuery, replica_plan_query, ReplicaPlan, replica_plan, ADMIN, 60, 0) \
 	/* end of the table */
 /* clang-format on */
 

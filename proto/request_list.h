@@ -50,6 +50,9 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(BACKUP_TARGETS,  backup_targets,  BackupTargetsRequest, ANY_NODE, VIEWER) \
 	ANSWER(BACKUP_JOBS,     backup_jobs,     BackupJobsRequest, ANY_NODE,   VIEWER) \
 	ANSWER(BACKUP_STATUS,   backup_status,   BackupStatusRequest, ANY_NODE, VIEWER) \
+	ANSWER(SITE_LIST,       site_list,       SiteListRequest,  ANY_NODE,    VIEWER) \
+	ANSWER(REPLICA_LIST,    replica_list,    ReplicaListRequest, ANY_NODE,  VIEWER) \
+	ANSWER(SITE_CALL,       site_call,       SiteCallRequest,  ACTIVE_NODE, ADMIN) \
 	HANDLE(BALANCE,         do_balance,                        ANY_NODE,    VIEWER) \
 	HANDLE(OP,              do_op,                             ANY_NODE,    VIEWER) \
 	HANDLE(EVENTS,          do_events,                         ANY_NODE,    VIEWER) \

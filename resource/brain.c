@@ -176,6 +176,8 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 	case HV__EVENT__BODY_MEDIA_PLACES:
 		definition_media_places(c, ev->media_places);
 		return;
+	case HV__EVENT__BODY_SITE_HEARD:
+	case HV__EVENT__BODY_REPLICA_REPORT:
 	case HV__EVENT__BODY_BACKUP_DUE: /* backups_settle() takes it */
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY__NOT_SET:

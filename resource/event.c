@@ -500,6 +500,8 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 		return view_valid(ev->view, ret_why);
 	case HV__EVENT__BODY_BACKUP_DUE:
 		return backup_due_valid(ev->backup_due, ret_why);
+	case HV__EVENT__BODY_SITE_HEARD:
+	case HV__EVENT__BODY_REPLICA_REPORT:
 	case HV__EVENT__BODY_TICK:
 		return true;
 	case HV__EVENT__BODY_NODES_CONFIGURED:

@@ -100,6 +100,7 @@
 	X(BOOT_TEST, 10, "test boots of backups")                                                  \
 	X(BACKUP_COPY, 10, "copies of backups, and the configuration on backup targets")           \
 	X(BACKUP_CARE, 10, "full backups, backups of failed VMs, and warnings about points")       \
+	X(REPLICA, 11, "other sites, and replicas")                                                \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {

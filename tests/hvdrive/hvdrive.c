@@ -204,6 +204,7 @@ static void show(const Hv__HvMessage *m)
 	case HV__HV_MESSAGE__BODY_SETUP:
 		line("setup lock %s", m->setup->disk_lock);
 		break;
+	case HV__HV_MESSAGE__BODY_REPLICA:
 	case HV__HV_MESSAGE__BODY_FITNESS: /* no definitions are sent from here */
 	case HV__HV_MESSAGE__BODY__NOT_SET:
 	case _HV__HV_MESSAGE__BODY__CASE_IS_INT_SIZE:
