@@ -942,6 +942,7 @@ libcli_a_SOURCES = \
 	cli/metrics/cluster_metrics.c cli/metrics/cluster_metrics.h \
 	cli/metrics/backup_metrics.c \
 	cli/metrics/cmd_metrics.c \
+	cli/metrics/replica_metrics.c \
 	cli/metrics/storage_metrics.c \
 	cli/metrics/exposition.c cli/metrics/exposition.h \
 	cli/near.c \
@@ -952,6 +953,11 @@ libcli_a_SOURCES = \
 	cli/protection_lost.c cli/protection_lost.h \
 	cli/progress.c cli/progress.h \
 	cli/query.c cli/query.h \
+	cli/replica/add.c cli/replica/lose_site.c cli/replica/losses.c \
+	cli/replica/replicas.c cli/replica/replicas.h \
+	cli/replica/settings.c cli/replica/settings.h \
+	cli/replica/status.c cli/replica/status.h \
+	cli/replica/switch.c cli/replica/switch.h cli/replica/test.c \
 	cli/replace_offer.c cli/replace_offer.h \
 	cli/restore_plan.c cli/restore_plan.h \
 	cli/setting_up.c cli/setting_up.h \

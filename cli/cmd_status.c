@@ -2,6 +2,7 @@
 #include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/replica/status.h"
 #include "cli/show_protection.h"
 
 #include <inttypes.h>
@@ -226,6 +227,7 @@ enum hv_rc cmd_status(struct cli *cli)
 	show_counts(&cli->out, s);
 	show_snapshots(&cli->out, s);
 	backups_show_summary(&cli->out, s->backups);
+	replica_show_summary(&cli->out, s->replicas);
 	show_fencing(&cli->out, s);
 	show_protection(&cli->out, s);
 	show_attention(cli, s);

@@ -2,6 +2,7 @@
 #include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/replica/status.h"
 #include "cli/show_protection.h"
 #include "cli/stats/section.h"
 #include "cli/usage.h"
@@ -219,6 +220,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 		out_printf(o, PLAIN, "  operation %" PRIu64 " is at work on it\n", vm->op);
 	usage_show_vm(cli, vm->name);
 	backups_show_vm(o, r->backup);
+	replica_show_vm(o, r->replica);
 	stats_section_show(cli, vm->node, vm->name);
 	if (r->n_rules) {
 		out_printf(o, BOLD, "\nRules\n");

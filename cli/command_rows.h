@@ -349,6 +349,48 @@ COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of 
 DESTROYS("backups", "target remove", "TARGET", "forget a target and its password; no backup is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target)
 
+COMMAND("replica", "add", "VM SITE", "keep a copy of a VM at another site, seconds behind",
+	"Pair the sites first: 'hvcluster site token' there. The command waits until SITE has accepted or refused the\n"
+	"VM, and with --wait also for the first copy. The VM may run meanwhile.\n\n"
+	"  hvcluster replica add web1 berlin --interval 10s --bridge br0=br-dmz --wait",
+	2, 2, OPTIONS(ACTS, REPLICATES), SENDS_COMMAND(REPLICA_ADD), cmd_replica_add)
+COMMAND("replica", "list", "[VM]", "the replicated VMs: their role here, and how far behind their copies are",
+	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_replica_list)
+COMMAND("replica", "set", "VM", "change how a VM is replicated",
+	"What no option names stays. --storage, --bridge and --skip-disk replace their whole list; 'none' empties it.",
+	1, 1, OPTIONS(SHOWS, REPLICATES), SENDS_COMMAND(REPLICA_SET), cmd_replica_set)
+COMMAND("replica", "pause", "VM", "send nothing until 'replica resume'; the copy stays usable",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_pause)
+COMMAND("replica", "resume", "VM", "go on with a paused replication",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resume)
+COMMAND("replica", "resync", "VM", "compare a VM's disks with the copy, and send what differs",
+	"Replication does this by itself when it has lost track of the changes. Use it if you doubt the copy's storage.",
+	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync)
+COMMAND("replica", "remove", "VM", "end the replication of a VM; no disk is deleted",
+	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove)
+COMMAND("replica", "test", "VM", "start a clone of a copy without network, while replication goes on",
+	"Run it at the site that keeps the copy. The clone is called VM-test, and lies beside the copy.",
+	1, 1, OPTIONS(ACTS, OPT_END, OPT_FOLDER, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_replica_test)
+COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the other site, and lose nothing",
+	"Run it at the site that runs the VMs. They are shut down, their last changes are sent, and they start there\n"
+	"in the order of their rules. Then they are replicated to this site.",
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED), SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_handover)
+DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start this site's copies, when the other site is lost",
+	"Says first how old each copy is; --dry-run says only that. Nothing can fence a site: if the other one is only\n"
+	"cut off, the VMs run at both until the sites talk again. A script needs --yes.\n\n"
+	"  hvcluster replica failover --site hamburg --wait\n"
+	"  hvcluster replica failover db1 --point 3fa81c07",
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_OLDER_POINT, OPT_TARGET, OPT_YES, OPT_DRY_RUN),
+	SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_failover, loss_of_failover)
+DESTROYS("replica", "discard", "[VM...]", "after an unplanned failover: give up this site's disks, and replicate again",
+	"Run it at the site whose data is NOT to be kept, usually the one that was lost. Its disks become the copy, and\n"
+	"only differences are sent. Clone or back up the VMs first if you need that data. A script needs --yes.",
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_YES, OPT_DRY_RUN), SENDS_COMMAND(REPLICA_SWITCH),
+	cmd_replica_discard, loss_of_discard)
+COMMAND("replica", "release", "[VM...]", "after an outage of this site: start VMs without the other site's answer",
+	"Make sure first that nobody has run 'hvcluster replica failover' there. Else the VMs run at both sites.",
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE), SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_release)
+
 COMMAND("rule", "add", "NAME KIND VM[,VM...] [NODE[=PRIORITY],...|VM]",
 	"say where VMs may run, and with which others",
 	"A rule of that name is replaced. KIND is one of:\n"
@@ -372,6 +414,8 @@ COMMAND("rule", "list", "", "the rules, and the VMs that are where they should n
 COMMAND("what-if", "lose", "NODE...", "forecast the loss of hosts: what is fenced, where VMs start, and which stay down",
 	"Each what-if runs the cluster's own decisions on a copy of its state, and changes nothing.",
 	1, HV_MAX_NODES, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_lose)
+COMMAND("what-if", "lose-site", "", "forecast the loss of this whole site: what each VM loses, and whether the other site has room",
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_what_if_lose_site)
 COMMAND("what-if", "drain", "NODE", "forecast a drain: where each VM goes, and which cannot leave",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_drain)
 COMMAND("what-if", "start", "VM [NODE]", "forecast a VM's start: where it runs, and which VMs lose their protection",

@@ -5,6 +5,9 @@
 
 #define SHOWS OPT_JSON
 #define ACTS OPT_JSON, OPT_WAIT, OPT_TIMEOUT
+#define REPLICATES                                                                                 \
+	OPT_INTERVAL, OPT_STORAGE_MAP, OPT_BRIDGE_MAP, OPT_SKIP_DISKS, OPT_LINE_BANDWIDTH,         \
+	    OPT_AFTER_OUTAGE
 #define MAKES_VM ACTS, OPT_FOLDER, OPT_NETS, OPT_NETWORK_CONFIG, OPT_NEW_FORCE, OPT_DRY_RUN
 
 /* clang-format off */
@@ -42,9 +45,9 @@ static const struct {
 	const char *word, *group;
 	bool list;
 } group_names[] = {
-    {"nodes", "node", true},	   {"host", "node", false}, {"hosts", "node", true},
-    {"vms", "vm", true},	   {"rules", "rule", true}, {"ops", "op", true},
-    {"storages", "storage", true},
+    {"nodes", "node", true},	   {"host", "node", false},	  {"hosts", "node", true},
+    {"vms", "vm", true},	   {"rules", "rule", true},	  {"ops", "op", true},
+    {"storages", "storage", true}, {"replicas", "replica", true},
 };
 
 const char *command_group(const char *word)

@@ -32,6 +32,7 @@ static const struct {
     {"SNAPSHOT", HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, "snapshots", "name"},
     {"DEVICE", HV__CONTROL_REQUEST__BODY_FENCE_LIST, "devices", "device"},
     {"TARGET", HV__CONTROL_REQUEST__BODY_BACKUP_TARGETS, "targets", "name"},
+    {"SITE", HV__CONTROL_REQUEST__BODY_SITE_LIST, "sites", "name"},
     {"JOB", HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, "jobs", "name"},
     {"LOCATION", HV__CONTROL_REQUEST__BODY_STORAGE_LIST, "storages", "name"},
 };

@@ -22,8 +22,8 @@ void loss_add(struct loss *loss, const char *fmt, ...)
 /* With the error stream redirected, the command would wait for a question that nobody sees. */
 bool confirm_is_possible(const struct cli *cli)
 {
-	return !cli->options.yes && !cli->options.json && isatty(fileno(cli->in)) &&
-	       cli->err.terminal;
+	return !cli->options.yes && !cli->options.json && !cli->options.dry_run &&
+	       isatty(fileno(cli->in)) && cli->err.terminal;
 }
 
 static bool is_agreed(struct cli *cli, const char *word)

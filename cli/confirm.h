@@ -2,8 +2,8 @@
 /*
  * confirm.h - the question before a command destroys data: a DESTROYS row of command_rows.h.
  *
- * The question is put only to a person: input and error stream are terminals, and neither --json
- * nor --yes is given. A script is not asked; the gravest commands refuse it without --yes.
+ * The question is put only to a person: input and error stream are terminals, and none of --json,
+ * --yes and --dry-run is given. A script is not asked; the gravest commands refuse it without --yes.
  */
 #ifndef HV_CLI_CONFIRM_H
 #define HV_CLI_CONFIRM_H

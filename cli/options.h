@@ -155,6 +155,16 @@ enum option_id {
 	OPT_BY_FILESYSTEM,
 	OPT_MORE_PATHS,	 /* backups files --stdin */
 	OPT_DESTINATION, /* backups extract --to */
+	OPT_INTERVAL,
+	OPT_STORAGE_MAP,
+	OPT_BRIDGE_MAP,
+	OPT_SKIP_DISKS,
+	OPT_LINE_BANDWIDTH, /* replica add --bandwidth */
+	OPT_AFTER_OUTAGE,
+	OPT_SITE,
+	OPT_STAY_STOPPED,
+	OPT_OLDER_POINT, /* replica failover --point */
+	OPT_END,
 	OPT_VERIFY_DAYS,
 	OPT_TEST_DAYS,
 	OPT_TEST_TIMEOUT,
@@ -208,6 +218,9 @@ struct options {
 	bool adopt;
 	uint32_t valid_s;
 	const char *certificate;
+	const char *interval, *after_outage, *site;
+	struct option_list storage_map, bridge_map;
+	bool end;
 	const char *point;
 	bool by_filesystem, more_paths;
 	const char *target, *password_file, *region, *key_id, *secret_key_file, *bandwidth,

@@ -84,6 +84,16 @@ void out_printf(const struct out *o, enum colour colour, const char *fmt, ...)
 	out_text(o, colour, text);
 }
 
+void out_count(const struct out *o, uint32_t count, enum colour colour, const char *what,
+	       const char **between)
+{
+	if (!count)
+		return;
+	out_text(o, PLAIN, *between);
+	out_printf(o, colour, "%u %s", count, what);
+	*between = ", ";
+}
+
 /* How many bytes of `text` fit in a line of `room` columns, up to a space if there is one. */
 static size_t line_break(const char *text, size_t room)
 {

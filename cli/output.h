@@ -29,6 +29,9 @@ void out_init(struct out *o, FILE *file, enum colour_when when);
 /* Prints the text in that colour, cleaned. */
 void out_text(const struct out *o, enum colour colour, const char *text);
 void out_printf(const struct out *o, enum colour colour, const char *fmt, ...) _printf_(3, 4);
+/* Prints "3 failed" unless the count is 0, after *between, which then becomes a comma. */
+void out_count(const struct out *o, uint32_t count, enum colour colour, const char *what,
+	       const char **between);
 /*
  * Prints the words of `text`, cleaned, from column `indent` on, broken at the terminal's edge; ends
  * the line.

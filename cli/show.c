@@ -3,6 +3,7 @@
 #include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
+#include "cli/replica/status.h"
 #include "cli/show_protection.h"
 #include "resource/state/op_kind.h"
 
@@ -132,7 +133,8 @@ void show_vms(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned indent
 	uint64_t now = format_now_ms();
 	char buf[FORMAT_LEN];
 
-	table_init(&t, indent, "VM|STATE|NODE|>MEMORY|>VCPUS|>PRIORITY|SINCE|PROTECTED|BACKUP|WHY");
+	table_init(&t, indent,
+		   "VM|STATE|NODE|>MEMORY|>VCPUS|>PRIORITY|SINCE|PROTECTED|BACKUP|REPLICA|WHY");
 	for (size_t i = 0; i < n; i++) {
 		const Hv__VmInfo *vm = vms[i];
 
@@ -149,6 +151,7 @@ void show_vms(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned indent
 		table_cell(&t, DIM, "%s", format_ago(buf, vm->since_wall_ms, now));
 		protection_cell(&t, vm);
 		backups_cell(&t, vm);
+		replica_cell(&t, vm);
 		vm_why(&t, vm);
 		remedies_add(&remedies, vm->name, vm->protection_remedy);
 	}

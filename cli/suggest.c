@@ -89,6 +89,8 @@ static const char *const harmless[] = {
     "storage list",
     "storage show",
     "what-if lose",
+    "what-if lose-site",
+    "replica list",
     "what-if drain",
     "what-if start",
     "what-if rule",

@@ -37,16 +37,6 @@ void backups_cell(struct table *t, const Hv__VmInfo *vm)
 		table_cell(t, colour_of(vm->backup), "%s", vm->backup);
 }
 
-static void show_count(const struct out *o, uint32_t count, enum colour colour, const char *what,
-		       const char **between)
-{
-	if (!count)
-		return;
-	out_text(o, PLAIN, *between);
-	out_printf(o, colour, "%u %s", count, what);
-	*between = ", ";
-}
-
 void backups_show_summary(const struct out *o, const Hv__BackupSummary *s)
 {
 	const char *between = " ";
@@ -54,20 +44,20 @@ void backups_show_summary(const struct out *o, const Hv__BackupSummary *s)
 	if (!s)
 		return;
 	out_text(o, PLAIN, "backups of VMs:");
-	show_count(o, s->ok, GREEN, "ok", &between);
-	show_count(o, s->overdue, RED, "overdue", &between);
-	show_count(o, s->failed, RED, "failed", &between);
-	show_count(o, s->damaged, RED, "damaged", &between);
-	show_count(o, s->warning, YELLOW, "with a warning", &between);
-	show_count(o, s->test_failed, RED, "with a failed test boot", &between);
-	show_count(o, s->never, YELLOW, "not made yet", &between);
-	show_count(o, s->copies_overdue, RED, "with an overdue copy", &between);
-	show_count(o, s->copies_failed, RED, "with a failed copy", &between);
+	out_count(o, s->ok, GREEN, "ok", &between);
+	out_count(o, s->overdue, RED, "overdue", &between);
+	out_count(o, s->failed, RED, "failed", &between);
+	out_count(o, s->damaged, RED, "damaged", &between);
+	out_count(o, s->warning, YELLOW, "with a warning", &between);
+	out_count(o, s->test_failed, RED, "with a failed test boot", &between);
+	out_count(o, s->never, YELLOW, "not made yet", &between);
+	out_count(o, s->copies_overdue, RED, "with an overdue copy", &between);
+	out_count(o, s->copies_failed, RED, "with a failed copy", &between);
 	if (*between == ',')
 		between = "; ";
-	show_count(o, s->uncovered, YELLOW, "in no job", &between);
-	show_count(o, s->running, PLAIN, "running", &between);
-	show_count(o, s->queued, PLAIN, "waiting", &between);
+	out_count(o, s->uncovered, YELLOW, "in no job", &between);
+	out_count(o, s->running, PLAIN, "running", &between);
+	out_count(o, s->queued, PLAIN, "waiting", &between);
 	out_text(o, PLAIN, *between == ' ' ? " none\n" : "\n");
 }
 

@@ -2,7 +2,7 @@
 /*
  * cluster_metrics.h - the metrics of the whole cluster, which every active host reports alike.
  *
- * Only the series of disks and backups grow with the VMs. Every state has a series, also at 0,
+ * Only the series of disks, backups and replicas grow with the VMs. Every state has a series, also at 0,
  * because a series that vanishes breaks alerts. doc/operate/monitoring.md lists the names, which are
  * never changed.
  */
@@ -20,6 +20,9 @@ void metrics_of_roll(struct exposition *e, const Hv__RollResponse *r);
 /* backup_metrics.c. Both may be NULL. */
 void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
 			const Hv__BackupJobsResponse *jobs, const Hv__BackupStatusResponse *list);
+/* replica_metrics.c. Both may be NULL. */
+void metrics_of_replicas(struct exposition *e, const Hv__ReplicaSummary *s,
+			 const Hv__ReplicaListResponse *list);
 /* storage_metrics.c. The usage may be NULL. */
 void metrics_of_usage(struct exposition *e, const Hv__Usage *u);
 void metrics_of_storages(struct exposition *e, const Hv__StorageListResponse *list,

@@ -22,7 +22,7 @@ struct answers {
 	enum client_result result; /* of the latest request */
 	Hv__ControlResponse *status, *quorum, *alerts;
 	bool complete; /* all that were asked for are there and current */
-	Hv__ControlResponse *storages, *roll, *backups, *backup_jobs;
+	Hv__ControlResponse *storages, *roll, *backups, *backup_jobs, *replicas;
 	struct usage usage;
 };
 
@@ -35,6 +35,7 @@ static void answers_done(struct answers *a)
 	response_freep(&a->roll);
 	response_freep(&a->backups);
 	response_freep(&a->backup_jobs);
+	response_freep(&a->replicas);
 	usage_done(&a->usage);
 }
 
@@ -64,6 +65,15 @@ static bool ask_backups(struct cli *cli, struct answers *a)
 	       cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &vms.base,
 				    &a->backups) == HV_OK &&
 	       !a->backups->stale;
+}
+
+static bool ask_replicas(struct cli *cli, struct answers *a)
+{
+	Hv__ReplicaListRequest vms = HV__REPLICA_LIST_REQUEST__INIT;
+
+	return cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_REPLICA_LIST, &vms.base,
+				    &a->replicas) == HV_OK &&
+	       !a->replicas->stale;
 }
 
 static void put_expiry(struct exposition *e, const char *use, const struct pki_use *files,
@@ -118,6 +128,7 @@ static void put_metrics(FILE *file, const struct answers *a)
 		metrics_of_roll(&e, a->roll->roll);
 	metrics_of_backups(&e, s->backups, a->backup_jobs ? a->backup_jobs->backup_jobs : NULL,
 			   a->backups ? a->backups->backup_status : NULL);
+	metrics_of_replicas(&e, s->replicas, a->replicas ? a->replicas->replica_list : NULL);
 	if (a->storages)
 		metrics_of_storages(&e, a->storages->storage_list, a->usage.figures);
 	metrics_of_usage(&e, a->usage.figures);
@@ -177,6 +188,8 @@ enum hv_rc cmd_metrics(struct cli *cli)
 		a.complete = ask(cli, &a, HV__CONTROL_REQUEST__BODY_ROLL, &a.roll);
 	if (a.complete && a.status && a.status->status->backups)
 		a.complete = ask_backups(cli, &a);
+	if (a.complete && a.status && a.status->status->replicas)
+		a.complete = ask_replicas(cli, &a);
 	if (a.complete && a.status && a.status->status->level >= STORAGE_LEVEL) {
 		if (cli_storages(cli, NULL, true, &a.storages) != HV_OK)
 			hv__control_response__free_unpacked(steal_ptr(a.storages), NULL);

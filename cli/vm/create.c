@@ -103,7 +103,7 @@ enum hv_rc cmd_vm_create(struct cli *cli)
 
 enum hv_rc cmd_vm_clone(struct cli *cli)
 {
-	const struct new_vm vm = {"clone", "cloned", cli->args[0], cli->options.start};
+	const struct new_vm vm = {"clone", "cloned", cli->args[0], .start = cli->options.start};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
 	enum hv_rc rc = read_name(cli, cli->args[1], spec);
 

@@ -161,6 +161,7 @@ static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const char
 	task.create = &add;
 	task.new_uuid = !plan->files->keeps_identity;
 	task.node = (char *)planner->node;
+	task.tests_replica = vm->tests_replica;
 	if (vm->original)
 		task.other = (char *)vm->original;
 	return cli_task(cli, &task, &plan->files->base, done);

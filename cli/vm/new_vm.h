@@ -12,6 +12,7 @@ struct new_vm {
 	const char *done;     /* "cloned" */
 	const char *original; /* of a clone */
 	bool start;
+	bool tests_replica;
 };
 /*
  * Completes `spec`, a message on the heap, from --folder, --net and --network-config. Has this host

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What `replica failover` and `replica discard` lose (cli/confirm.h). Each text has at least a line. */
+#include "cli/backups/lookup.h"
+#include "cli/confirm.h"
+#include "cli/format.h"
+#include "cli/replica/replicas.h"
+#include "cli/replica/switch.h"
+
+struct chosen {
+	Hv__ControlResponse *replicas, *sites;
+	struct lookup lookup;
+	const Hv__ReplicaInfo **vms;
+	size_t count;
+};
+
+static void chosen_done(struct chosen *c)
+{
+	response_freep(&c->replicas);
+	response_freep(&c->sites);
+	lookup_done(&c->lookup);
+	free(c->vms);
+}
+
+/* Which VMs a command is for, and the refusal of the others. */
+struct wanted {
+	bool (*fits)(const Hv__ReplicaInfo *r);
+	const char *what, *hint;
+};
+
+static enum hv_rc choose_of_site(struct cli *cli, const struct wanted *w, struct chosen *c)
+{
+	const Hv__ReplicaListResponse *list = c->replicas->replica_list;
+	const char *site = cli->options.site;
+
+	for (size_t i = 0; i < list->n_vms; i++)
+		if (strcmp(list->vms[i]->site, site) == 0 && w->fits(list->vms[i]))
+			c->vms[c->count++] = list->vms[i];
+	if (c->count)
+		return HV_OK;
+	if (!replica_site_named(c->sites->site_list, site))
+		return cli_fail(cli, HV_NOT_FOUND, "hvcluster site list", "there is no site '%s'",
+				site);
+	return cli_fail(cli, HV_REFUSED, w->hint, "no VM that is replicated with site %s is %s",
+			site, w->what);
+}
+
+static enum hv_rc choose(struct cli *cli, const struct wanted *w, struct chosen *c)
+{
+	enum hv_rc rc = replica_check_switch(cli);
+
+	if (rc == HV_OK)
+		rc = replicas_ask(cli, NULL, &c->replicas);
+	if (rc == HV_OK)
+		rc = replicas_ask_sites(cli, &c->sites);
+	if (rc != HV_OK)
+		return rc;
+	c->vms = hv_xcalloc(c->replicas->replica_list->n_vms + cli->n_args + 1, sizeof(void *));
+	for (size_t i = 0; i < cli->n_args; i++) {
+		const Hv__ReplicaInfo *r = replica_named(c->replicas->replica_list, cli->args[i]);
+
+		if (!r)
+			return replica_fail_missing(cli, cli->args[i]);
+		if (!w->fits(r))
+			return cli_fail(cli, HV_REFUSED, w->hint,
+					"VM %s is not %s: its role at this site is %s", r->name,
+					w->what, r->role);
+		c->vms[c->count++] = r;
+	}
+	return cli->options.site ? choose_of_site(cli, w, c) : HV_OK;
+}
+
+/* ---- failover */
+
+static bool is_copy(const Hv__ReplicaInfo *r)
+{
+	return replica_has_role(r, "copy") || replica_has_role(r, "taking-over");
+}
+
+static void add_age(struct loss *loss, const Hv__ReplicaInfo *r, const Hv__VmInfo *vm)
+{
+	char age[FORMAT_LEN], moment[FORMAT_LEN];
+
+	if (r->whole)
+		loss_add(loss, "  %s: its copy is %s old (%s)", r->name,
+			 replica_age(age, r->behind_ms),
+			 format_moment(moment, r->point_wall_ms, format_now_ms()));
+	else
+		loss_add(loss, "  %s: has no whole copy, and cannot be taken over", r->name);
+	if (r->settings && r->settings->n_skipped_disks) {
+		_cleanup_free_ char *disks =
+		    names_joined(r->settings->skipped_disks, r->settings->n_skipped_disks);
+
+		loss_add(loss, "    not replicated: %s", disks);
+	}
+	if (vm && vm->backup_wall_ms)
+		loss_add(loss, "    older points, for --point: hvcluster backups list %s", r->name);
+}
+
+/* The point is looked up before the VM is taken over, which cannot be undone. */
+static enum hv_rc add_point(struct cli *cli, struct loss *loss, struct chosen *c)
+{
+	const char *name = cli->args[0];
+	const struct found_point *f = NULL;
+	enum hv_rc rc = lookup_point(cli, name, cli->options.point, &c->lookup, &f);
+	const Hv__VmInfo *vm = lookup_vm(&c->lookup, name);
+	_cleanup_free_ char *hint = hv_xasprintf("hvcluster backups list %s", name);
+	char moment[FORMAT_LEN], ago[FORMAT_LEN];
+
+	if (rc != HV_OK)
+		return rc;
+	if (f->point->damaged)
+		return cli_fail(cli, HV_CORRUPT, hint, "point %s is damaged", f->point->id);
+	if (!vm || strcmp(vm->uuid, f->point->uuid) != 0)
+		return cli_fail(cli, HV_REFUSED, hint, "point %s is of a former VM called %s",
+				f->point->id, name);
+	loss_add(loss, "That copy is deleted for good, and replaced by point %s of %s (%s).",
+		 f->point->id, format_moment(moment, point_wall_ms(f->point), format_now_ms()),
+		 format_ago(ago, point_wall_ms(f->point), format_now_ms()));
+	return HV_OK;
+}
+
+static void add_site(struct loss *loss, const Hv__SiteInfo *s)
+{
+	char ago[FORMAT_LEN];
+
+	if (strcmp(s->state, "connected") == 0) {
+		loss_add(loss,
+			 "Site %s still answers, and will stop these VMs. A planned failover "
+			 "loses nothing: run 'hvcluster replica handover' there instead.",
+			 s->name);
+		return;
+	}
+	loss_add(loss, "Site %s does not answer (since %s)%s%s.", s->name,
+		 format_ago(ago, s->since_wall_ms, format_now_ms()), *s->problem ? ": " : "",
+		 s->problem);
+	loss_add(loss,
+		 "Nothing can fence a site. If %s is only cut off, the VMs run at both sites "
+		 "until the sites talk again, and clients may write to either. Make sure that "
+		 "they are off there, or that no client reaches them.",
+		 s->name);
+}
+
+static bool is_of_chosen(const struct chosen *c, const Hv__SiteInfo *s)
+{
+	for (size_t i = 0; i < c->count; i++)
+		if (strcmp(c->vms[i]->site, s->name) == 0)
+			return true;
+	return false;
+}
+
+enum hv_rc loss_of_failover(struct cli *cli, struct loss *loss)
+{
+	static const struct wanted copies = {
+	    is_copy, "a copy", "this command at the other site, or 'hvcluster replica handover'"};
+	_cleanup_(chosen_done) struct chosen c = {0};
+	enum hv_rc rc = choose(cli, &copies, &c);
+
+	if (rc == HV_OK)
+		rc = lookup_vms(cli, &c.lookup);
+	if (rc != HV_OK)
+		return rc;
+	loss_add(loss, "This site takes over. What the guests wrote after these moments is "
+		       "missing here:");
+	for (size_t i = 0; i < c.count; i++)
+		add_age(loss, c.vms[i], lookup_vm(&c.lookup, c.vms[i]->name));
+	if (cli->options.point)
+		rc = add_point(cli, loss, &c);
+	for (size_t i = 0; i < c.sites->site_list->n_sites; i++)
+		if (is_of_chosen(&c, c.sites->site_list->sites[i]))
+			add_site(loss, c.sites->site_list->sites[i]);
+	loss_add(loss, "Both sites keep their disks, and nothing is replicated, until you run "
+		       "'hvcluster replica discard' at one of them.");
+	return rc;
+}
+
+/* ---- discard */
+
+static bool has_diverged(const Hv__ReplicaInfo *r)
+{
+	return replica_has_role(r, "taken-over") || replica_has_role(r, "superseded");
+}
+
+enum hv_rc loss_of_discard(struct cli *cli, struct loss *loss)
+{
+	static const struct wanted diverged = {has_diverged,
+					       "waiting for a decision after an unplanned failover",
+					       "hvcluster replica list"};
+	_cleanup_(chosen_done) struct chosen c = {0};
+	enum hv_rc rc = choose(cli, &diverged, &c);
+
+	if (rc != HV_OK)
+		return rc;
+	loss->word = "discard";
+	loss_add(loss, "This site's disks are overwritten with the other site's. Lost for good:");
+	for (size_t i = 0; i < c.count; i++)
+		loss_add(loss,
+			 replica_has_role(c.vms[i], "taken-over")
+			     ? "  %s: ALL that the guest has written here since it was taken over "
+			       "from site %s"
+			     : "  %s: what the guest wrote here after the last round that reached "
+			       "site %s",
+			 c.vms[i]->name, c.vms[i]->site);
+	loss_add(loss, "To keep that data, first run 'hvcluster vm clone VM NAME --wait' or "
+		       "'hvcluster vm backup VM --wait'.");
+	return HV_OK;
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* replica set, pause, resume, resync and remove. */
+#include "cli/replica/settings.h"
+
+#include "cli/replica/replicas.h"
+#include "proto/message.h"
+#include "proto/size.h"
+
+#define INTERVAL_MIN_S 10
+#define INTERVAL_MAX_S 86400
+
+/* ---- the options */
+
+static enum hv_rc read_interval(struct cli *cli, const char *text, uint32_t *ret)
+{
+	static const struct {
+		const char *word;
+		int64_t seconds;
+	} units[] = {{"", 1}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}};
+	_cleanup_free_ char *digits = hv_xstrndup(text, strspn(text, "0123456789"));
+	int64_t n;
+
+	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
+		if (strcmp(text + strlen(digits), units[i].word) != 0 ||
+		    !hv_parse_number(digits, 1, INTERVAL_MAX_S / units[i].seconds, &n) ||
+		    n * units[i].seconds < INTERVAL_MIN_S)
+			continue;
+		*ret = (uint32_t)(n * units[i].seconds);
+		return HV_OK;
+	}
+	return cli_fail(cli, HV_BAD_INPUT, "--interval 30s, or --interval 5m",
+			"--interval takes a time from %ds to %dh, not '%.80s'", INTERVAL_MIN_S,
+			INTERVAL_MAX_S / 3600, text);
+}
+
+static size_t count_unless_none(const struct option_list *list)
+{
+	return list->count == 1 && strcmp(list->items[0], "none") == 0 ? 0 : list->count;
+}
+
+/* An option that was given replaces the whole map. */
+static enum hv_rc read_map(struct cli *cli, const char *option, const struct option_list *given,
+			   Hv__ReplicaMap ***map, size_t *n)
+{
+	if (!given->count)
+		return HV_OK;
+	while (*n)
+		message_freep(&(*map)[--*n]);
+	*map = hv_xrealloc(*map, given->count, sizeof(void *));
+	for (size_t i = 0; i < count_unless_none(given); i++) {
+		const char *pair = given->items[i], *equals = strchr(pair, '=');
+		Hv__ReplicaMap *entry;
+
+		if (!equals || equals == pair || !equals[1])
+			return cli_fail(cli, HV_BAD_INPUT,
+					"the name at this site, '=', and the name at the other one",
+					"%s takes FROM=TO, not '%.80s'", option, pair);
+		entry = (*map)[(*n)++] = MESSAGE_NEW(replica_map);
+		entry->from = hv_xstrndup(pair, (size_t)(equals - pair));
+		entry->to = hv_xstrdup(equals + 1);
+		for (size_t k = 0; k < i; k++)
+			if (strcmp((*map)[k]->from, entry->from) == 0)
+				return cli_fail(cli, HV_BAD_INPUT, "one of them",
+						"%s names '%.80s' twice", option, entry->from);
+	}
+	return HV_OK;
+}
+
+static void read_skipped_disks(const struct option_list *given, Hv__ReplicaSettings *s)
+{
+	while (given->count && s->n_skipped_disks)
+		free(s->skipped_disks[--s->n_skipped_disks]);
+	for (size_t i = 0; i < count_unless_none(given); i++)
+		MESSAGE_APPEND(s, skipped_disks, hv_xstrdup(given->items[i]));
+}
+
+enum hv_rc replica_read_settings(struct cli *cli, Hv__ReplicaSettings *s)
+{
+	const struct options *o = &cli->options;
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = o->interval ? read_interval(cli, o->interval, &s->interval_s) : HV_OK;
+
+	if (rc != HV_OK)
+		return rc;
+	if (o->bandwidth && !hv_parse_size(o->bandwidth, &s->bytes_per_s, &why))
+		return cli_fail(cli, HV_BAD_INPUT, "--bandwidth 50M, or 0 for no limit",
+				"--bandwidth: %s", why);
+	if (o->after_outage) {
+		s->starts_unasked = strcmp(o->after_outage, "start") == 0;
+		if (!s->starts_unasked && strcmp(o->after_outage, "wait") != 0)
+			return cli_fail(cli, HV_BAD_INPUT, "hvcluster help replica set",
+					"--after-outage takes wait or start, not '%.80s'",
+					o->after_outage);
+		if (s->starts_unasked)
+			cli_note(cli, "warning: if the other site takes the VM over during an "
+				      "outage of this one, it runs at both until the sites talk");
+	}
+	read_skipped_disks(&o->disks, s);
+	rc = read_map(cli, "--storage", &o->storage_map, &s->storages, &s->n_storages);
+	return rc == HV_OK ? read_map(cli, "--bridge", &o->bridge_map, &s->bridges, &s->n_bridges)
+			   : rc;
+}
+
+/* ---- the commands */
+
+static enum hv_rc send_change(struct cli *cli, Hv__Command *command, const char *done)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("replica %s", cli->args[0]);
+	const struct request_words words = {subject, done, "hvcluster replica list", NULL, NULL};
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+
+	return rc == HV_OK ? cli_command(cli, command, &words) : rc;
+}
+
+/* Without settings the disks are compared. */
+static enum hv_rc send_set(struct cli *cli, Hv__ReplicaSettings *settings, const char *done)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__ReplicaSet set = HV__REPLICA_SET__INIT;
+
+	set.vm = (char *)cli->args[0];
+	set.settings = settings;
+	set.resync = !settings;
+	command.body_case = HV__COMMAND__BODY_REPLICA_SET;
+	command.replica_set = &set;
+	return send_change(cli, &command, done);
+}
+
+static enum hv_rc ask_settings(struct cli *cli, Hv__ReplicaSettings **ret)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = replicas_ask(cli, cli->args[0], &r);
+
+	*ret = rc == HV_OK ? steal_ptr(r->replica_list->vms[0]->settings) : NULL;
+	if (!*ret)
+		*ret = MESSAGE_NEW(replica_settings);
+	return rc;
+}
+
+enum hv_rc cmd_replica_set(struct cli *cli)
+{
+	_cleanup_message_ Hv__ReplicaSettings *s = NULL;
+	const struct options *o = &cli->options;
+	enum hv_rc rc;
+
+	if (!o->interval && !o->bandwidth && !o->after_outage && !o->disks.count &&
+	    !o->storage_map.count && !o->bridge_map.count)
+		return cli_fail(cli, HV_USAGE, "hvcluster help replica set",
+				"'replica set' needs an option that says what to change");
+	rc = ask_settings(cli, &s);
+	if (rc == HV_OK)
+		rc = replica_read_settings(cli, s);
+	return rc == HV_OK ? send_set(cli, s, "changed") : rc;
+}
+
+static enum hv_rc set_paused(struct cli *cli, bool paused, const char *done)
+{
+	_cleanup_message_ Hv__ReplicaSettings *s = NULL;
+	enum hv_rc rc = ask_settings(cli, &s);
+
+	s->paused = paused;
+	return rc == HV_OK ? send_set(cli, s, done) : rc;
+}
+
+enum hv_rc cmd_replica_pause(struct cli *cli)
+{
+	return set_paused(cli, true, "paused; the copy stays as it is, and grows older");
+}
+
+enum hv_rc cmd_replica_resume(struct cli *cli)
+{
+	return set_paused(cli, false, "resumed");
+}
+
+enum hv_rc cmd_replica_resync(struct cli *cli)
+{
+	return send_set(cli, NULL, "the disks will be compared with the copy");
+}
+
+enum hv_rc cmd_replica_remove(struct cli *cli)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__ReplicaRemove remove = HV__REPLICA_REMOVE__INIT;
+
+	remove.vm = (char *)cli->args[0];
+	command.body_case = HV__COMMAND__BODY_REPLICA_REMOVE;
+	command.replica_remove = &remove;
+	return send_change(cli, &command, "removed; no disk is deleted at either site");
+}

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/replica/status.h"
+
+#include "cli/backups/lookup.h"
+#include "cli/format.h"
+#include "cli/replica/replicas.h"
+#include "cli/show_protection.h"
+#include "cli/stats/figures.h"
+
+static enum colour colour_of(const char *state)
+{
+	if (strcmp(state, "ok") == 0)
+		return GREEN;
+	return strcmp(state, "first-copy") == 0 || strcmp(state, "paused") == 0 ? YELLOW : RED;
+}
+
+static const char *size(char buf[FORMAT_LEN], uint64_t bytes)
+{
+	return figure_text(buf, bytes, UNIT_BYTES_PER_S);
+}
+
+static const char *tested(char buf[FORMAT_LEN], const Hv__ReplicaInfo *r)
+{
+	return r->tested_wall_ms ? format_ago(buf, r->tested_wall_ms, format_now_ms()) : "never";
+}
+
+void replica_cell(struct table *t, const Hv__VmInfo *vm)
+{
+	const char *role = vm->replica_role;
+	enum colour colour = colour_of(vm->replica);
+	char age[FORMAT_LEN];
+
+	if (!*role)
+		table_cell(t, PLAIN, "%s", "");
+	else if (strcmp(vm->replica, "ok") == 0 || strcmp(vm->replica, "behind") == 0)
+		table_cell(t, colour, "%s, %s%s", role, replica_age(age, vm->replica_behind_ms),
+			   colour == GREEN ? "" : " behind");
+	else
+		table_cell(t, colour, "%s, %s", role, vm->replica);
+}
+
+void replica_show_summary(const struct out *o, const Hv__ReplicaSummary *s)
+{
+	const char *between = " ";
+	char age[FORMAT_LEN];
+
+	if (!s)
+		return;
+	out_text(o, PLAIN, "replicas:");
+	out_count(o, s->ok, GREEN, "ok", &between);
+	out_count(o, s->behind, RED, "behind", &between);
+	out_count(o, s->first_copy, YELLOW, "in their first copy", &between);
+	out_count(o, s->paused, YELLOW, "paused", &between);
+	out_count(o, s->refused, RED, "refused", &between);
+	out_count(o, s->ended, RED, "ended", &between);
+	out_count(o, s->waiting, RED, "waiting for the other site", &between);
+	out_count(o, s->decide, RED, "waiting for your decision", &between);
+	if (*between == ' ')
+		out_text(o, PLAIN, " none");
+	else
+		out_printf(o, PLAIN, " (%u sent, %u kept here)", s->sources, s->copies);
+	if (s->most_behind_ms)
+		out_printf(o, PLAIN, "; at most %s behind", replica_age(age, s->most_behind_ms));
+	if (s->unreachable_sites)
+		out_printf(o, RED, "; %u of %u sites unreachable", s->unreachable_sites, s->sites);
+	out_text(o, PLAIN, "\n");
+}
+
+/* ---- one VM */
+
+static void show_map(const struct out *o, const char *what, Hv__ReplicaMap *const *map, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		out_printf(o, PLAIN, "  %s %s is %s at the copy\n", what, map[i]->from, map[i]->to);
+}
+
+static void show_settings(const struct out *o, const Hv__ReplicaSettings *s)
+{
+	_cleanup_free_ char *disks = names_joined(s->skipped_disks, s->n_skipped_disks);
+	char buf[FORMAT_LEN];
+
+	out_printf(o, PLAIN, "  a round every %s", format_duration(buf, s->interval_s * 1000ULL));
+	if (s->bytes_per_s)
+		out_printf(o, PLAIN, ", at most %s a second", size(buf, s->bytes_per_s));
+	out_printf(o, PLAIN, "; after an outage of its site it %s\n",
+		   s->starts_unasked ? "starts at once" : "waits for the other site");
+	show_map(o, "storage", s->storages, s->n_storages);
+	show_map(o, "bridge", s->bridges, s->n_bridges);
+	if (*disks)
+		out_printf(o, YELLOW, "  not replicated: %s\n", disks);
+}
+
+static void show_details(const struct out *o, const Hv__ReplicaInfo *r)
+{
+	char a[FORMAT_LEN], b[FORMAT_LEN];
+
+	out_printf(o, colour_of(r->state), "  %s", r->state);
+	out_printf(o, PLAIN, "; role here: %s%s%s; other site: %s\n", r->role,
+		   *r->node ? ", on " : "", r->node, r->site);
+	if (*r->text)
+		out_wrapped(o, 2, r->text);
+	if (*r->remedy)
+		out_printf(o, PLAIN, "  try: %s\n", r->remedy);
+	if (r->whole)
+		out_printf(o, PLAIN, "  the copy is %s behind (%s)\n", replica_age(a, r->behind_ms),
+			   format_moment(b, r->point_wall_ms, format_now_ms()));
+	if (r->comparing || replica_has_state(r, "first-copy"))
+		out_printf(o, PLAIN, "  %s: %u %%\n", r->comparing ? "comparing" : "first copy",
+			   r->permille / 10);
+	if (r->disk_bytes)
+		out_printf(o, PLAIN, "  disks of %s; the latest round sent %s\n",
+			   size(a, r->disk_bytes), size(b, r->sent_bytes));
+	if (r->settings)
+		show_settings(o, r->settings);
+	out_printf(o, r->tested_wall_ms ? PLAIN : YELLOW, "  last test failover: %s%s%s\n",
+		   tested(a, r), *r->test_vm ? "; being tested as VM " : "", r->test_vm);
+}
+
+void replica_show_vm(const struct out *o, const Hv__ReplicaInfo *r)
+{
+	if (!r)
+		return;
+	out_printf(o, BOLD, "\nReplica\n");
+	show_details(o, r);
+}
+
+/* ---- replica list */
+
+static void vm_row(struct table *t, const Hv__ReplicaInfo *r)
+{
+	char buf[FORMAT_LEN];
+
+	table_cell(t, PLAIN, "%s", r->name);
+	table_cell(t, PLAIN, "%s", r->role);
+	table_cell(t, PLAIN, "%s", r->site);
+	if (r->comparing || replica_has_state(r, "first-copy"))
+		table_cell(t, colour_of(r->state), "%s, %s%u %%", r->state,
+			   r->comparing ? "comparing " : "", r->permille / 10);
+	else
+		table_cell(t, colour_of(r->state), "%s", r->state);
+	table_cell(t, PLAIN, "%s", r->whole ? replica_age(buf, r->behind_ms) : "-");
+	table_cell(t, DIM, "%s",
+		   r->settings ? format_duration(buf, r->settings->interval_s * 1000ULL) : "");
+	table_cell(t, PLAIN, "%s%s", *r->test_vm ? "now, as " : tested(buf, r), r->test_vm);
+	table_cell(t, PLAIN, "%s", r->text);
+}
+
+static void show_all(const struct out *o, const Hv__ReplicaListResponse *list)
+{
+	_cleanup_(table_done) struct table t = {0};
+	struct remedies remedies = {0};
+
+	table_init(&t, 0, "VM|ROLE|SITE|STATE|>BEHIND|>INTERVAL|TESTED|WHY");
+	for (size_t i = 0; i < list->n_vms; i++) {
+		vm_row(&t, list->vms[i]);
+		remedies_add(&remedies, list->vms[i]->name, list->vms[i]->remedy);
+	}
+	table_print(&t, o);
+	remedies_show(&remedies, o);
+	if (!list->n_vms)
+		out_printf(o, PLAIN, "No VM is replicated. Begin: hvcluster help replica add\n");
+}
+
+enum hv_rc cmd_replica_list(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = replicas_ask(cli, cli->args[0], &r);
+
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.json) {
+		json_show(cli, r, json_of(response_body(r)), false);
+		return HV_OK;
+	}
+	show_stale(cli, r);
+	if (cli->args[0]) {
+		out_printf(&cli->out, BOLD, "Replica of %s\n", cli->args[0]);
+		show_details(&cli->out, r->replica_list->vms[0]);
+	} else {
+		show_all(&cli->out, r->replica_list);
+	}
+	return HV_OK;
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* replica handover, failover, discard and release. */
+#include "cli/backups/lookup.h"
+#include "cli/confirm.h"
+#include "cli/replica/replicas.h"
+#include "cli/replica/switch.h"
+
+#include <jansson.h>
+
+enum hv_rc replica_check_switch(struct cli *cli)
+{
+	const struct options *o = &cli->options;
+	_cleanup_free_ char *hint = hv_xasprintf("hvcluster help replica %s", cli->command->name);
+	enum hv_rc rc = o->site ? cli_check_name(cli, "site", o->site) : HV_OK;
+
+	if (rc == HV_OK && !o->site == !cli->n_args)
+		return cli_fail(cli, HV_USAGE, hint, "'replica %s' needs either VMs or --site",
+				cli->command->name);
+	if (rc == HV_OK && o->point && cli->n_args != 1)
+		return cli_fail(cli, HV_USAGE, hint, "--point is for one VM");
+	if (rc == HV_OK && o->target && !o->point)
+		return cli_fail(cli, HV_USAGE, hint, "--target says where to look for --point");
+	if (rc == HV_OK && o->point)
+		rc = lookup_check_id(cli, o->point);
+	for (size_t i = 0; rc == HV_OK && i < cli->n_args; i++)
+		rc = cli_check_name(cli, "VM", cli->args[i]);
+	return rc;
+}
+
+static Hv__ReplicaSwitch switch_of(const struct cli *cli, Hv__ReplicaSwitch__How how)
+{
+	Hv__ReplicaSwitch s = HV__REPLICA_SWITCH__INIT;
+
+	s.how = how;
+	s.vms = (char **)cli->args;
+	s.n_vms = cli->n_args;
+	s.site = (char *)(cli->options.site ? cli->options.site : "");
+	s.stay_stopped = cli->options.stopped || cli->options.point;
+	return s;
+}
+
+static char *subject_of(const struct cli *cli)
+{
+	if (cli->options.site)
+		return hv_xasprintf("replicas with site %s", cli->options.site);
+	return cli->n_args == 1 ? hv_xasprintf("vm %s", cli->args[0])
+				: hv_xasprintf("%zu VMs", cli->n_args);
+}
+
+static enum hv_rc send_switch(struct cli *cli, Hv__ReplicaSwitch__How how, const char *done)
+{
+	_cleanup_free_ char *subject = subject_of(cli);
+	const struct request_words words = {subject, done, "hvcluster replica list", NULL, NULL};
+	Hv__ReplicaSwitch s = switch_of(cli, how);
+	Hv__Command command = HV__COMMAND__INIT;
+	enum hv_rc rc = replica_check_switch(cli);
+
+	command.body_case = HV__COMMAND__BODY_REPLICA_SWITCH;
+	command.replica_switch = &s;
+	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
+}
+
+/* ---- what is lost */
+
+static enum hv_rc show_dry_run(struct cli *cli, char *text)
+{
+	json_t *lines = json_array();
+	_cleanup_response_ Hv__ControlResponse *sites = NULL;
+	enum hv_rc rc = replicas_ask_sites(cli, &sites); /* tells who has answered */
+
+	if (rc == HV_OK && !cli->options.json)
+		out_printf(&cli->out, PLAIN, "%sNothing was changed.\n", text);
+	for (char *line; text && *(line = strsep(&text, "\n"));)
+		json_array_append_new(lines, json_text(line));
+	if (rc == HV_OK && cli->options.json)
+		json_show(cli, sites, json_pack("{sO}", "warnings", lines), false);
+	json_decref(lines);
+	return rc;
+}
+
+/* A person has read the loss, and agreed. A script gets the same text, and needs --yes. */
+static enum hv_rc tell_loss(struct cli *cli)
+{
+	_cleanup_free_ char *text = NULL;
+	struct loss loss = {0};
+	enum hv_rc rc;
+
+	if (confirm_is_possible(cli))
+		return HV_OK;
+	rc = cli->command->loses(cli, &loss);
+	text = loss.text;
+	if (rc != HV_OK)
+		return rc;
+	if (cli->options.dry_run)
+		return show_dry_run(cli, text);
+	out_text(&cli->err, PLAIN, text);
+	return cli->options.yes ? HV_OK
+				: cli_fail(cli, HV_USAGE, "the same command with --yes",
+					   "there is no terminal to ask on; nothing was changed");
+}
+
+/* ---- an older point */
+
+static enum hv_rc restore_point(struct cli *cli)
+{
+	enum hv_rc rc;
+
+	cli->args[cli->n_args++] = cli->options.point;
+	cli->options.replace = cli->options.yes = cli->options.wait = true;
+	cli->options.start = !cli->options.stopped;
+	rc = cmd_vm_restore(cli);
+	if (rc != HV_OK)
+		cli_note(cli,
+			 "VM %s is taken over. If 'hvcluster vm show %s' has no restore in "
+			 "progress, repeat it: hvcluster vm restore %s %s --replace --start",
+			 cli->args[0], cli->args[0], cli->args[0], cli->args[1]);
+	return rc;
+}
+
+static enum hv_rc fail_over_to_point(struct cli *cli)
+{
+	_cleanup_free_ char *subject = subject_of(cli);
+	const struct request_words words = {subject, "taken over", "hvcluster replica list", NULL,
+					    NULL};
+	_cleanup_response_ Hv__ControlResponse *sent = NULL, *ended = NULL;
+	Hv__ReplicaSwitch s = switch_of(cli, HV__REPLICA_SWITCH__HOW__UNPLANNED);
+	Hv__Command command = HV__COMMAND__INIT;
+	enum hv_rc rc;
+
+	command.body_case = HV__COMMAND__BODY_REPLICA_SWITCH;
+	command.replica_switch = &s;
+	rc = cli_send(cli, &command, &words, &sent);
+	if (rc == HV_OK && sent && sent->command->op)
+		rc = cli_wait_op(cli, sent->command->op, &words, &ended);
+	return rc == HV_OK ? restore_point(cli) : rc;
+}
+
+/* ---- the commands */
+
+enum hv_rc cmd_replica_handover(struct cli *cli)
+{
+	return send_switch(cli, HV__REPLICA_SWITCH__HOW__PLANNED, "handed over");
+}
+
+enum hv_rc cmd_replica_failover(struct cli *cli)
+{
+	enum hv_rc rc = tell_loss(cli);
+
+	if (rc != HV_OK || cli->options.dry_run)
+		return rc;
+	return cli->options.point
+		   ? fail_over_to_point(cli)
+		   : send_switch(cli, HV__REPLICA_SWITCH__HOW__UNPLANNED, "taken over");
+}
+
+enum hv_rc cmd_replica_discard(struct cli *cli)
+{
+	enum hv_rc rc = tell_loss(cli);
+
+	if (rc != HV_OK || cli->options.dry_run)
+		return rc;
+	return send_switch(cli, HV__REPLICA_SWITCH__HOW__DISCARD, "turned into the copy");
+}
+
+enum hv_rc cmd_replica_release(struct cli *cli)
+{
+	enum hv_rc rc = send_switch(cli, HV__REPLICA_SWITCH__HOW__RELEASE, "released");
+
+	if (rc == HV_OK)
+		cli_note(cli, "warning: a VM that the other site has taken over meanwhile runs at "
+			      "both sites, until they talk");
+	return rc;
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* replica test: a clone of the copy that reaches no network. */
+#include "cli/replica/replicas.h"
+#include "cli/vm/new_vm.h"
+
+#include <libgen.h>
+
+#define SUFFIX "-test"
+
+/* A site that only keeps copies may lack the setting vm_folder. NULL: the copy has no file. */
+static enum hv_rc folder_beside_copy(struct cli *cli, char **ret)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &r);
+
+	for (size_t i = 0; rc == HV_OK && !*ret && i < r->disk_list->n_disks; i++) {
+		Hv__DiskInfo *d = r->disk_list->disks[i];
+
+		if (d->own_file && *d->source == '/')
+			*ret = hv_xstrdup(dirname(dirname(d->source)));
+	}
+	return rc;
+}
+
+static enum hv_rc check_testable(struct cli *cli, const Hv__ReplicaInfo *r)
+{
+	_cleanup_free_ char *end = hv_xasprintf("hvcluster replica test %s --end", r->name);
+	_cleanup_free_ char *there = hv_xasprintf("the same command at site %s", r->site);
+
+	if (*r->test_vm)
+		return cli_fail(cli, HV_EXISTS, end, "VM %s is being tested already, as VM %s",
+				r->name, r->test_vm);
+	if (!replica_has_role(r, "copy"))
+		return cli_fail(
+		    cli, HV_REFUSED, there,
+		    "only a copy can be tested, and the role of VM %s at this site is %s", r->name,
+		    r->role);
+	if (!r->whole)
+		return cli_fail(cli, HV_TRY_AGAIN, "hvcluster replica list",
+				"the first copy of VM %s is not whole yet", r->name);
+	return HV_OK;
+}
+
+static enum hv_rc begin_test(struct cli *cli, const Hv__ReplicaInfo *r)
+{
+	const struct new_vm vm = {"clone", "cloned", cli->args[0], true, .tests_replica = true};
+	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
+	_cleanup_free_ char *folder = NULL;
+	enum hv_rc rc = check_testable(cli, r);
+
+	spec->name = hv_xasprintf("%.*s" SUFFIX, (int)(HV_NAME_MAX - strlen(SUFFIX)), r->name);
+	spec->isolated = true;
+	if (rc == HV_OK && !cli->options.folder) {
+		rc = folder_beside_copy(cli, &folder);
+		cli->options.folder = folder;
+	}
+	if (rc == HV_OK)
+		rc = new_vm_begin(cli, &vm, spec);
+	cli->options.folder = NULL;
+	if (rc == HV_OK && !cli->options.json)
+		out_printf(&cli->out, DIM,
+			   "  it has no network; look at it: hvcluster vm console %s (or vm "
+			   "screenshot, vm info, vm exec)\n"
+			   "  end the test: hvcluster replica test %s --end\n",
+			   spec->name, r->name);
+	return rc;
+}
+
+/* A guest whose disks are thrown away need not shut down. */
+static enum hv_rc switch_off(struct cli *cli, char *name)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("vm %s", name);
+	const struct request_words words = {subject, "switched off", "hvcluster vm list", NULL,
+					    NULL};
+	_cleanup_response_ Hv__ControlResponse *sent = NULL, *ended = NULL;
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmStop stop = HV__VM_STOP__INIT;
+	enum hv_rc rc;
+
+	stop.name = name;
+	stop.force = true;
+	command.body_case = HV__COMMAND__BODY_VM_STOP;
+	command.vm_stop = &stop;
+	rc = cli_send(cli, &command, &words, &sent);
+	return sent && sent->command->op ? cli_wait_op(cli, sent->command->op, &words, &ended) : rc;
+}
+
+static enum hv_rc end_test(struct cli *cli, const Hv__ReplicaInfo *r)
+{
+	const char *typed = cli->args[0];
+	enum hv_rc rc;
+
+	if (!*r->test_vm)
+		return cli_fail(cli, HV_NOT_FOUND, "hvcluster replica list",
+				"VM %s is not being tested", r->name);
+	rc = switch_off(cli, r->test_vm);
+	if (rc != HV_OK)
+		return rc;
+	cli->args[0] = r->test_vm;
+	cli->options.delete_disks = cli->options.stop_first = cli->options.yes = true;
+	rc = cli_delete_vm(cli);
+	cli->args[0] = typed;
+	return rc;
+}
+
+enum hv_rc cmd_replica_test(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = replicas_ask(cli, cli->args[0], &r);
+
+	if (rc != HV_OK)
+		return rc;
+	return (cli->options.end ? end_test : begin_test)(cli, r->replica_list->vms[0]);
+}
