@@ -118,8 +118,7 @@ static void store_segment(struct pass *p, size_t link, size_t number, uint8_t *b
 static void store_segments(void *user, size_t link)
 {
 	struct pass *p = user;
-	_cleanup_free_ uint8_t *buffer =
-	    hv_xcalloc(nbd_request_max(p->from, p->disk->chunk_bytes), 1);
+	_cleanup_free_ uint8_t *buffer = nbd_buffer(nbd_request_max(p->from, p->disk->chunk_bytes));
 	size_t count = disk_segments(p->disk), number;
 
 	do {

@@ -7,9 +7,11 @@
 #include <errno.h>
 #include <libnbd.h>
 #include <string.h>
+#include <unistd.h>
 
 #define STATUS_MAX (1U << 30) /* asked for at a time */
 #define STATE_DIRTY 1
+#define ALIGNMENT 4096
 
 static _noreturn_ void fail_nbd(struct nbd_handle *h, const char *verb, const char *name)
 {
@@ -35,7 +37,7 @@ void nbd_open(struct nbd *n, const char *socket, const char *name)
 {
 	int64_t bytes;
 
-	*n = (struct nbd){.name = name};
+	*n = (struct nbd){.name = name, .raw = -1};
 	for (size_t i = 0; i < NBD_LINKS; i++)
 		n->links[i] = connect_to(socket, name, LIBNBD_CONTEXT_BASE_ALLOCATION);
 	bytes = nbd_get_size(n->links[0]);
@@ -52,11 +54,24 @@ void nbd_end(struct nbd *n, bool written)
 		nbd_shutdown(n->links[i], 0);
 		nbd_close(steal_ptr(n->links[i]));
 	}
+	if (n->raw >= 0)
+		close(n->raw);
+}
+
+void *nbd_buffer(size_t len)
+{
+	void *buffer = NULL;
+
+	if (posix_memalign(&buffer, ALIGNMENT, len) != 0)
+		fail(HV_INTERNAL, "out of memory");
+	return memset(buffer, 0, len);
 }
 
 void nbd_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset)
 {
-	if (nbd_pread(n->links[link], ret, len, offset, 0) != 0)
+	/* The server takes what is not aligned, and tells the cause of an error. */
+	if ((n->raw < 0 || pread(n->raw, ret, len, (off_t)offset) != (ssize_t)len) &&
+	    nbd_pread(n->links[link], ret, len, offset, 0) != 0)
 		fail_nbd(n->links[link], "read", n->name);
 	activity.beats++;
 }

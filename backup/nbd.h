@@ -15,6 +15,7 @@ struct nbd {
 	const char *name; /* of the export, which is the disk's */
 	uint64_t bytes;
 	size_t request_bytes; /* chunks in a row are joined up to this size; 0: they are not */
+	int raw; /* the file of a raw disk, which is cheaper to read than the server; else -1 */
 	struct nbd_handle *links[NBD_LINKS];
 };
 
@@ -23,6 +24,8 @@ void nbd_open(struct nbd *n, const char *socket, const char *name);
 /* Makes what was written durable, if `written`. */
 void nbd_end(struct nbd *n, bool written);
 
+/* Zeroed, and aligned so that `raw` can be read into it. The caller frees. */
+void *nbd_buffer(size_t len);
 void nbd_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset);
 void nbd_write(struct nbd *n, size_t link, const void *data, size_t len, uint64_t offset);
 

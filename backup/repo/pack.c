@@ -5,7 +5,8 @@
 #include <string.h>
 #include <zstd.h>
 
-#define LEVEL 1 /* level 3 takes twice the time, for 6 % less */
+#define LEVEL 1	    /* level 3 takes twice the time, for 6 % less */
+#define HASH_LOG 13 /* the table fits in the first cache: a tenth less time, for 2 % more */
 #define PACK_BLOBS 10000
 #define HEADER_MAX (16U << 20)
 #define ENTRY_MAX (1 + 4 + 4 + sizeof(struct id))
@@ -87,10 +88,13 @@ struct id packer_add(struct packer *p, const void *data, size_t len)
 	hv_assert(room + SEAL_BYTES <= BLOB_MAX);
 	if (!index_claim(p->repo->index, &e.id, p->tree))
 		return e.id;
-	if (!p->compressor)
+	if (!p->compressor) {
 		p->compressor = ZSTD_createCCtx();
+		ZSTD_CCtx_setParameter(p->compressor, ZSTD_c_compressionLevel, LEVEL);
+		ZSTD_CCtx_setParameter(p->compressor, ZSTD_c_hashLog, HASH_LOG);
+	}
 	box = make_room(p, room + SEAL_BYTES);
-	size = ZSTD_compressCCtx(p->compressor, box + SEAL_HEAD, room, data, len, LEVEL);
+	size = ZSTD_compress2(p->compressor, box + SEAL_HEAD, room, data, len);
 	hv_assert(!ZSTD_isError(size));
 	if (size >= len) {
 		memcpy(box + SEAL_HEAD, data, size = len);

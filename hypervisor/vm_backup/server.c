@@ -62,9 +62,14 @@ static void serve(struct server *s, const Hv__BackupRun *run, const char *name,
 }
 
 /* This host's cache may have what another host has overwritten since, and filling it costs time. */
+static int open_uncached(const char *path)
+{
+	return open(path, O_RDONLY | O_DIRECT | O_NONBLOCK | O_CLOEXEC);
+}
+
 static const char *cache_option(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_DIRECT | O_NONBLOCK | O_CLOEXEC);
+	int fd = open_uncached(path);
 
 	return fd >= 0 && close(fd) == 0 ? "--cache=none" : "--cache=writeback";
 }
@@ -84,6 +89,8 @@ void server_start_reading(struct server *s, const Hv__BackupRun *run, xmlNodePtr
 	serve(s, run, device_key(disk),
 	      (const char *const[]){"--read-only", cache_option(path), "--image-opts", options,
 				    bitmap ? "--bitmap" : NULL, bitmap, NULL});
+	if (strcmp(driver, "raw") == 0)
+		s->nbd.raw = open_uncached(path);
 }
 
 void server_start_writing(struct server *s, const Hv__BackupRun *run, const char *name,
