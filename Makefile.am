@@ -498,7 +498,9 @@ libhypervisor_a_SOURCES = \
 	hypervisor/backup/boot_test.c hypervisor/backup/boot_test.h \
 	hypervisor/backup/fill.h hypervisor/backup/fill_start.c hypervisor/backup/fill_step.c \
 	hypervisor/backup/pull.c hypervisor/backup/pull.h \
+	hypervisor/replica/duties.c hypervisor/replica/duties.h \
 	hypervisor/replica/plan.c \
+	hypervisor/replica/run.c hypervisor/replica/run.h \
 	hypervisor/migration/addresses.c hypervisor/migration/addresses.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
 	hypervisor/change/apply_devices.c \
@@ -677,10 +679,29 @@ hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/replace.c \
 	hypervisor/vm_backup/restore.c \
 	hypervisor/vm_backup/server.c \
+	hypervisor/vm_backup/source.c hypervisor/vm_backup/source.h hypervisor/vm_backup/source_live.c \
 	hypervisor/vm_backup/test_boot.c hypervisor/vm_backup/test_boot.h \
 	hypervisor/vm_backup/test_files.c hypervisor/vm_backup/test_record.c \
 	hypervisor/vm_backup/vm_backup.h
 hypervisor_vm_backup_LDADD = libbackup.a libhypervisor.a libpki.a $(hypervisor_vm_files_LDADD) $(BACKUP_LIBS) $(LIBVIRT_LIBS)
+
+# vm-replica: hypervisord runs one for each VM that this host sends to its copy, and for each copy that it keeps.
+pkglibexec_PROGRAMS += hypervisor/vm-replica
+hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
+	hypervisor/vm_backup/server.c \
+	hypervisor/vm_backup/source.c \
+	hypervisor/vm_backup/source_live.c \
+	hypervisor/vm_replica/main.c \
+	hypervisor/vm_replica/send.c hypervisor/vm_replica/send.h \
+	hypervisor/vm_replica/send_answer.c hypervisor/vm_replica/send_answer.h \
+	hypervisor/vm_replica/send_basis.c \
+	hypervisor/vm_replica/send_blocks.c \
+	hypervisor/vm_replica/send_duty.c \
+	hypervisor/vm_replica/send_line.c \
+	hypervisor/vm_replica/send_live.c \
+	hypervisor/vm_replica/send_stopped.c \
+	hypervisor/vm_replica/vm_replica.h
+hypervisor_vm_replica_LDADD = $(hypervisor_vm_backup_LDADD)
 
 # guest-evidence: hypervisord runs one for each guest that it resets.
 pkglibexec_PROGRAMS += hypervisor/guest-evidence
@@ -1332,6 +1353,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_nbd_client \
 	tests/fuzz/fuzz_peer \
 	tests/fuzz/fuzz_query \
+	tests/fuzz/fuzz_replica_answer \
 	tests/fuzz/fuzz_repository \
 	tests/fuzz/fuzz_s3_answer \
 	tests/fuzz/fuzz_scenario \
@@ -1362,6 +1384,7 @@ FUZZED_VM_BACKUP = hypervisor/vm_backup/test_record.c \
 	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
 tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
 tests_fuzz_fuzz_fish_text_SOURCES = tests/fuzz/fuzz_fish_text.c hypervisor/vm_backup/fish_text.c
+tests_fuzz_fuzz_replica_answer_SOURCES = tests/fuzz/fuzz_replica_answer.c hypervisor/vm_replica/send_answer.c
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
 tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c
 tests_fuzz_fuzz_firmware_SOURCES = tests/fuzz/fuzz_firmware.c $(VM_FILES_PARTS)
@@ -1383,6 +1406,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
 	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
 	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) hypervisor/vm_backup/fish_text.c \
+	hypervisor/vm_replica/send_answer.c \
 	tests/fuzz/fuzz.c
 FUZZED_OBJECTS = $(patsubst %.c,tests/fuzz/obj/%.o,$(filter %.c,$(FUZZED)))
 FUZZERS = $(FUZZ_TESTS:tests/fuzz/fuzz_%=tests/fuzz/%.fuzzer)

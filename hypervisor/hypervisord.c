@@ -34,6 +34,7 @@
 #include "hypervisor/running/permit.h"
 #include "hypervisor/query/server.h"
 #include "hypervisor/running/refresh.h"
+#include "hypervisor/replica/duties.h"
 #include "hypervisor/guest/reset.h"
 #include "hypervisor/host/setup.h"
 #include "hypervisor/running/start_register.h"
@@ -71,6 +72,7 @@ struct hypervisord {
 	struct guest_health *guest_health;
 	struct devices *devices;
 	struct fitness_watch *fitness;
+	struct duties *duties;
 	/* health */
 	bool connected, told, told_ok;
 	struct health_size told_size;
@@ -346,6 +348,11 @@ static uint32_t on_idle_cpus(void *user _unused_)
 	return health_idle_cpus();
 }
 
+static bool on_make_way(const char *uuid, void *user)
+{
+	return duties_make_way(((struct hypervisord *)user)->duties, uuid);
+}
+
 static const struct job_backend backend = {
     .step = on_step,
     .deadline_ms = on_deadline_ms,
@@ -354,6 +361,7 @@ static const struct job_backend backend = {
     .late = on_late,
     .release = on_release,
     .idle_cpus = on_idle_cpus,
+    .make_way = on_make_way,
 };
 
 static void wake_one(void *data)
@@ -440,6 +448,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		refresh_all(h->refresh, true);
 		guest_health_tell_all(h->guest_health);
 		devices_tell_all(h->devices);
+		duties_tell_all(h->duties);
 		break;
 	case HV__HV_REQUEST__BODY_MANAGED:
 		managed_set(h->managed, r->managed->uuids, r->managed->n_uuids);
@@ -464,6 +473,8 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		fitness_watch_take(h->fitness, r->definitions);
 		break;
 	case HV__HV_REQUEST__BODY_REPLICA:
+		duties_take(h->duties, r->replica);
+		break;
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
 		qb_log(LOG_NOTICE, "a request was ignored: its kind is not known to this version");
@@ -568,6 +579,10 @@ static const char *compose(struct hypervisord *h)
 	devices_use(h->devices, h->conn);
 	if (!freeze_init(h->opt.uri, h->opt.run_dir))
 		qb_log(LOG_WARNING, "guests cannot be frozen: %s", strerror(errno));
+	if (h->conn)
+		h->duties = duties_new(h->loop, h->jobs, h->link,
+				       &(struct run_host){h->mailbox, h->conn, h->opt.uri,
+							  h->opt.state_dir, h->opt.run_dir});
 	if (h->conn && !query_server_start(h->opt.run_dir, h->mailbox, h->conn))
 		qb_log(LOG_WARNING, "host queries cannot be answered: %s", strerror(errno));
 	return h->conn ? NULL : "the thread of the connection";

@@ -181,6 +181,14 @@ void tell_setup(struct link *l, const struct setup_seen *s)
 	send_body(l, &m, HV__HV_MESSAGE__BODY_SETUP);
 }
 
+void tell_replica(struct link *l, const Hv__ReplicaSeen *seen)
+{
+	Hv__HvMessage m = HV__HV_MESSAGE__INIT;
+
+	m.replica = (Hv__ReplicaSeen *)seen;
+	send_body(l, &m, HV__HV_MESSAGE__BODY_REPLICA);
+}
+
 void tell_fitness(struct link *l, const Hv__HvFitness *news)
 {
 	Hv__HvMessage m = HV__HV_MESSAGE__INIT;

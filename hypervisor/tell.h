@@ -23,6 +23,7 @@ void tell_fact(struct link *l, const struct fact *f);
 void tell_inventory(struct link *l, const struct inventory *inv, const struct facts *fs);
 void tell_guest(struct link *l, const Hv__GuestSeen *seen);
 void tell_devices(struct link *l, const char *uuid, const char *devices);
+void tell_replica(struct link *l, const Hv__ReplicaSeen *seen);
 void tell_fitness(struct link *l, const Hv__HvFitness *news);
 void tell_load(struct link *l, const struct stats_table *t);
 void tell_setup(struct link *l, const struct setup_seen *s);

@@ -160,10 +160,10 @@ static enum job_step clear_up(struct job *j, struct backup_job *b, struct conn *
 	struct sight sight;
 
 	conn_lease(c, &lease);
-	if (lease.v && j->backup->live && j->rc != HV_OK)
+	if (lease.v && j->backup->live)
 		d = virDomainLookupByUUIDString(lease.v, j->uuid);
 	if (d)
-		pull_end(d);
+		pull_end_left(d, PULL_BACKUP);
 	if (freeze_pending(j->uuid) && mono_us() < b->thaw_us)
 		return job_wait(j, LIFECYCLE_AGAIN_MS);
 	observe(lease.v, j->uuid, &sight);

@@ -70,19 +70,34 @@ static void remove_bitmap(virDomainPtr d, const json_t *node, const json_t *bitm
 				       name_of(bitmap, "name"))));
 }
 
-void bitmaps_remove_others(virDomainPtr d, const json_t *node, const char *prefix, const char *keep)
+static void remove_of_nodes(virDomainPtr d, const json_t *nodes, const char *prefix,
+			    const char *keep, bool only_broken)
 {
-	const json_t *bitmaps = json_object_get(node, "dirty-bitmaps");
+	for (size_t i = 0; i < json_array_size(nodes); i++) {
+		const json_t *node = json_array_get(nodes, i);
+		const json_t *bitmaps = json_object_get(node, "dirty-bitmaps");
 
-	for (size_t i = 0; i < json_array_size(bitmaps); i++) {
-		const json_t *bitmap = json_array_get(bitmaps, i);
+		if (json_is_true(json_object_get(node, "ro")))
+			continue;
+		for (size_t k = 0; k < json_array_size(bitmaps); k++) {
+			const json_t *bitmap = json_array_get(bitmaps, k);
 
-		if (has_prefix(bitmap, prefix) && strcmp(name_of(bitmap, "name"), keep) != 0)
-			remove_bitmap(d, node, bitmap);
+			if (has_prefix(bitmap, prefix) &&
+			    strcmp(name_of(bitmap, "name"), keep) != 0 &&
+			    !(only_broken && bitmap_is_sound(bitmap)))
+				remove_bitmap(d, node, bitmap);
+		}
 	}
 }
 
-json_t *bitmaps_of_image(const char *path)
+void bitmaps_remove_others(virDomainPtr d, const json_t *nodes, const char *prefix,
+			   const char *keep)
+{
+	remove_of_nodes(d, nodes, prefix, keep, false);
+}
+
+/* With their flags, as qemu-img lists them. NULL: the image has none. */
+static json_t *bitmaps_of_image(const char *path)
 {
 	const char *const argv[] = {"qemu-img", "info",	 "-U", "--output=json",
 				    "-f",	"qcow2", path, NULL};
@@ -95,7 +110,7 @@ json_t *bitmaps_of_image(const char *path)
 	    json_object_get(json_object_get(info, "format-specific"), "data"), "bitmaps"));
 }
 
-bool bitmap_was_closed(const json_t *bitmap)
+static bool bitmap_was_closed(const json_t *bitmap)
 {
 	const json_t *flags = json_object_get(bitmap, "flags");
 	const char *first = json_string_value(json_array_get(flags, 0));
@@ -103,7 +118,14 @@ bool bitmap_was_closed(const json_t *bitmap)
 	return json_array_size(flags) == 1 && first && strcmp(first, "auto") == 0;
 }
 
-static void remove_broken_of_image(const char *path)
+bool bitmap_of_image_is_sound(const char *path, const char *name)
+{
+	json_auto_t *bitmaps = bitmaps_of_image(path);
+
+	return *name && bitmap_was_closed(find_named(bitmaps, "name", name));
+}
+
+static void remove_of_image(const char *path, const char *prefix, bool only_broken)
 {
 	json_auto_t *bitmaps = bitmaps_of_image(path);
 
@@ -114,26 +136,22 @@ static void remove_broken_of_image(const char *path)
 		    NULL};
 		_cleanup_free_ char *why = NULL;
 
-		if (has_prefix(bitmap, BITMAP_PREFIX) && !bitmap_was_closed(bitmap))
+		if (has_prefix(bitmap, prefix) && !(only_broken && bitmap_was_closed(bitmap)))
 			program_run(program_start(argv, NULL, 0), QEMU_IMG_QUICK_MS, &why);
 	}
+}
+
+void bitmaps_remove_of_image(const char *path, const char *prefix)
+{
+	remove_of_image(path, prefix, false);
 }
 
 void bitmaps_remove_broken(virDomainPtr d, const char *path)
 {
 	json_auto_t *nodes = d ? bitmap_nodes(d) : NULL;
 
-	if (!d)
-		remove_broken_of_image(path);
-	for (size_t i = 0; i < json_array_size(nodes); i++) {
-		const json_t *node = json_array_get(nodes, i);
-		const json_t *bitmaps = json_object_get(node, "dirty-bitmaps");
-
-		if (json_is_true(json_object_get(node, "ro")))
-			continue;
-		for (size_t k = 0; k < json_array_size(bitmaps); k++)
-			if (has_prefix(json_array_get(bitmaps, k), BITMAP_PREFIX) &&
-			    !bitmap_is_sound(json_array_get(bitmaps, k)))
-				remove_bitmap(d, node, json_array_get(bitmaps, k));
-	}
+	if (d)
+		remove_of_nodes(d, nodes, BITMAP_PREFIX, "", true);
+	else
+		remove_of_image(path, BITMAP_PREFIX, true);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* bitmap.h - the dirty bitmaps that backups keep in qcow2 images. All of this blocks. */
+/* bitmap.h - the dirty bitmaps that backups and replicas keep in qcow2 images. All of this blocks. */
 #ifndef HV_HYPERVISOR_BACKUP_BITMAP_H
 #define HV_HYPERVISOR_BACKUP_BITMAP_H
 
@@ -9,6 +9,7 @@
 #include <libvirt/libvirt.h>
 
 #define BITMAP_PREFIX "hvcluster-"
+#define REPLICA_BITMAP_PREFIX BITMAP_PREFIX "replica-"
 
 /* QEMU's block nodes. NULL: it does not answer. */
 json_t *bitmap_nodes(virDomainPtr d);
@@ -18,14 +19,14 @@ const json_t *bitmap_node(const json_t *nodes, const char *index);
 const json_t *bitmap_find(const json_t *node, const char *name);
 /* Has it noted each write since it was made? `bitmap` may be NULL. */
 bool bitmap_is_sound(const json_t *bitmap);
-/* Removes the node's bitmaps whose names begin with `prefix`, but for `keep`. */
-void bitmaps_remove_others(virDomainPtr d, const json_t *node, const char *prefix,
+/* Removes the bitmaps whose names begin with `prefix`, but for `keep`, from the writable nodes. */
+void bitmaps_remove_others(virDomainPtr d, const json_t *nodes, const char *prefix,
 			   const char *keep);
 
-/* A qcow2 image's bitmaps with their flags, as qemu-img lists them. NULL: it has none. */
-json_t *bitmaps_of_image(const char *path);
-/* For one of those, which may be NULL. */
-bool bitmap_was_closed(const json_t *bitmap);
+/* Has QEMU closed this bitmap in the qcow2 image, so that it has noted each write? */
+bool bitmap_of_image_is_sound(const char *path, const char *name);
+/* Removes the bitmaps whose names begin with `prefix` from a qcow2 image that no VM has open. */
+void bitmaps_remove_of_image(const char *path, const char *prefix);
 
 /*
  * QEMU refuses to resize an image with a bitmap that a crash has left open. Removes those of backups,

@@ -4,8 +4,10 @@
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/running/job_lock.h"
 
+#include <fcntl.h>
 #include <glob.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -13,6 +15,12 @@
 #define FILE_PREFIX "hvcluster-backup."
 #define DISK_ERRORS_MAX 64
 #define ALL_FILES QEMU_FOLDER "/domain-*/" FILE_PREFIX "*"
+
+/* The turn's file has no data. Its size is the holder's enum pull_user, which needs no room on the disk. */
+#define TURN_FILE "hvcluster-turn"
+#define TURN_BEGINNING 0x10 /* added to the size */
+#define BEGINNING_S 1
+enum { LOCK_NEXT, LOCK_TURN }; /* the bytes that are locked */
 
 char *pull_folder(virDomainPtr d)
 {
@@ -33,14 +41,24 @@ bool pull_has_room(const char *folder)
 	return statvfs(folder, &fs) != 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= PULL_ROOM_MIN;
 }
 
-bool pull_any(void)
+static bool has_files(const char *pattern)
 {
 	glob_t found;
 
-	if (glob(ALL_FILES, GLOB_NOSORT, NULL, &found) != 0)
+	if (glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
 		return false;
 	globfree(&found);
 	return true;
+}
+
+bool pull_any(void)
+{
+	return has_files(ALL_FILES);
+}
+
+static bool is_connected(virDomainPtr d)
+{
+	return virConnectIsAlive(virDomainGetConnect(d)) == 1;
 }
 
 static void remove_files(const char *pattern)
@@ -125,7 +143,93 @@ void pull_end(virDomainPtr d)
 	abort_lost_job(d, pattern);
 	abort_job(d);
 	forget_checkpoints(d);
-	remove_files(pattern);
+	/* Without libvirt the job is still open, and is found by its files later. */
+	if (is_connected(d))
+		remove_files(pattern);
+}
+
+/* ---- turns */
+
+int pull_turn_open(virDomainPtr d)
+{
+	_cleanup_free_ char *folder = pull_folder(d);
+	_cleanup_free_ char *path = hv_xasprintf("%s/" TURN_FILE, folder);
+
+	return open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+}
+
+static bool set_lock(int turn, off_t byte, short type)
+{
+	struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
+
+	return fcntl(turn, F_OFD_SETLK, &lock) == 0;
+}
+
+static off_t holder_of(int turn)
+{
+	struct stat st;
+
+	return fstat(turn, &st) == 0 ? st.st_size : PULL_NOBODY;
+}
+
+static bool set_holder(int turn, off_t holder)
+{
+	return ftruncate(turn, holder) == 0;
+}
+
+/* libvirtd finishes the call of a dead program, and the job can be ended only after that. */
+static void await_beginning(virDomainPtr d, int turn)
+{
+	if ((holder_of(turn) & TURN_BEGINNING) && !job_lock_is_lost(d))
+		sleep(BEGINNING_S);
+}
+
+bool pull_turn_try(virDomainPtr d, int turn, enum pull_user user, bool *ret_left)
+{
+	if (!set_lock(turn, LOCK_NEXT, F_WRLCK) || !set_lock(turn, LOCK_TURN, F_WRLCK))
+		return false;
+	set_lock(turn, LOCK_NEXT, F_UNLCK);
+	*ret_left = holder_of(turn) != PULL_NOBODY;
+	await_beginning(d, turn);
+	set_holder(turn, user);
+	return true;
+}
+
+int pull_begin(virDomainPtr d, int turn, const char *backup_xml, const char *checkpoint_xml)
+{
+	off_t user = holder_of(turn);
+	int rc;
+
+	set_holder(turn, user | TURN_BEGINNING);
+	rc = virDomainBackupBegin(d, backup_xml, checkpoint_xml, 0);
+	set_holder(turn, user);
+	return rc;
+}
+
+void pull_turn_end(virDomainPtr d, int turn)
+{
+	if (is_connected(d))
+		set_holder(turn, PULL_NOBODY);
+	set_lock(turn, LOCK_TURN, F_UNLCK);
+}
+
+/* A killed program keeps its lock for as long as it hangs on storage. */
+void pull_end_left(virDomainPtr d, enum pull_user killed)
+{
+	_cleanup_free_ char *pattern = pull_path(d, "*");
+	int turn = pull_turn_open(d);
+	bool locked = turn >= 0 && set_lock(turn, LOCK_TURN, F_WRLCK);
+	off_t holder = holder_of(turn) & ~TURN_BEGINNING;
+
+	if (locked ? holder != PULL_NOBODY || has_files(pattern)
+		   : turn < 0 || (holder == killed && killed != PULL_NOBODY)) {
+		await_beginning(d, turn);
+		pull_end(d);
+	}
+	if (locked)
+		pull_turn_end(d, turn);
+	if (turn >= 0)
+		close(turn);
 }
 
 void pull_end_all(virConnectPtr v)
@@ -138,12 +242,15 @@ void pull_end_all(virConnectPtr v)
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		long id = strtol(found.gl_pathv[i] + strlen(QEMU_FOLDER "/domain-"), NULL, 10);
 		virDomainPtr d = virDomainLookupByID(v, (int)id);
+		_cleanup_free_ char *own = d ? pull_path(d, "") : NULL;
 
 		if (d) {
-			pull_end(d);
+			pull_end_left(d, PULL_NOBODY);
 			virDomainFree(d);
 		}
-		if (virConnectIsAlive(v) == 1)
+		/* After a power cut the id may be another domain's. */
+		if ((!own || strncmp(found.gl_pathv[i], own, strlen(own)) != 0) &&
+		    virConnectIsAlive(v) == 1)
 			unlink(found.gl_pathv[i]);
 	}
 	globfree(&found);

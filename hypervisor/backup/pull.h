@@ -4,6 +4,9 @@
  *
  * While such a job is open the VM can neither move nor get a snapshot, and *scratch files* grow by all
  * that the guest overwrites. Ours are known by the name of their socket. All of this blocks.
+ *
+ * A VM can have one such job, so its backup and its replica take *turns*, by locks on a file beside the
+ * socket. A program that waits gets the turn before the other one gets it again.
  */
 #ifndef HV_HYPERVISOR_BACKUP_PULL_H
 #define HV_HYPERVISOR_BACKUP_PULL_H
@@ -23,8 +26,20 @@ bool pull_has_room(const char *folder);
 /* Has any job left files? */
 bool pull_any(void);
 
+enum pull_user { PULL_NOBODY, PULL_BACKUP, PULL_REPLICA };
+
+/* The file of the domain's turns. -1: errno says why. */
+int pull_turn_open(virDomainPtr d);
+/* False: try again. *ret_left: the former holder has died in its turn, so call pull_end(). */
+bool pull_turn_try(virDomainPtr d, int turn, enum pull_user user, bool *ret_left);
+/* virDomainBackupBegin(), for the holder of the turn. */
+int pull_begin(virDomainPtr d, int turn, const char *backup_xml, const char *checkpoint_xml);
 /* Ends the domain's job if it is ours, and removes its files and libvirt's notes of checkpoints. */
 void pull_end(virDomainPtr d);
+void pull_turn_end(virDomainPtr d, int turn);
+
+/* pull_end() for a program that has ended or was killed. If another one has the turn, that one does it. */
+void pull_end_left(virDomainPtr d, enum pull_user killed);
 /* The same for all domains; also removes the files that a power cut has left. */
 void pull_end_all(virConnectPtr v);
 

@@ -263,7 +263,12 @@ static bool needs_vm(const struct job *j)
 	return !job_kind_has(j->kind, JOB_OF_BACKUP) && !job_kind_has(j->kind, JOB_LOOKS);
 }
 
-/* A backup that hangs in libvirt keeps nothing from killing or starting the VM. */
+/* A reader that hangs in libvirt keeps nothing from killing or starting the VM. */
+static bool waits_for_readers(const struct job *j)
+{
+	return needs_vm(j) && j->kind != HV_JOB_DESTROY && j->kind != HV_JOB_START;
+}
+
 static bool backup_excludes(const struct job_private *earlier, const struct job *later)
 {
 	const struct job *first = earlier->job;
@@ -272,8 +277,7 @@ static bool backup_excludes(const struct job_private *earlier, const struct job 
 		return true;
 	if (later->backup)
 		return job_kind_has(later->kind, JOB_GIVES_WAY) && needs_vm(first);
-	return job_kind_has(first->kind, JOB_GIVES_WAY) && needs_vm(later) &&
-	       later->kind != HV_JOB_DESTROY && later->kind != HV_JOB_START &&
+	return job_kind_has(first->kind, JOB_GIVES_WAY) && waits_for_readers(later) &&
 	       earlier->phase != ABANDONED;
 }
 
@@ -293,6 +297,11 @@ static bool excludes(const struct job_private *earlier, const struct job_private
 
 static bool may_start(const struct job_private *p)
 {
+	const struct job_table *t = p->table;
+
+	if (needs_vm(p->job) && t->backend->make_way &&
+	    !t->backend->make_way(p->job->uuid, t->user) && waits_for_readers(p->job))
+		return false;
 	for (const struct job_private *e = p->table->first; e != p; e = e->next)
 		if (excludes(e, p))
 			return false;
@@ -535,6 +544,19 @@ void job_guest_booted(struct job_table *t, const char *uuid)
 		if (strcmp(p->job->uuid, uuid) == 0)
 			atomic_fetch_add(&p->job->boots, 1);
 	job_wake(t, uuid);
+}
+
+bool job_needs_vm(const struct job_table *t, const char *uuid)
+{
+	for (const struct job_private *p = t->first; p; p = p->next)
+		if (needs_vm(p->job) && strcmp(p->job->uuid, uuid) == 0)
+			return true;
+	return false;
+}
+
+void job_retry(struct job_table *t)
+{
+	start_turns(t);
 }
 
 size_t job_count(const struct job_table *t)

@@ -24,7 +24,7 @@
  *    VM runs, or when the administrator allows so many. A start that takes longer than
  *    START_SLOW_US is not counted;
  *  - the jobs of a backup hold up no others, but for the moment that one which reads the disks needs
- *    to give way;
+ *    to give way. The same goes for the sender of a replica;
  *  - an abandoned job holds nobody up. The backend must not take "not there" for proven while it
  *    lasts.
  *
@@ -126,6 +126,8 @@ struct job_backend {
 	void (*release)(struct job *j, void *user);
 	/* Processors that were idle since the last call. */
 	uint32_t (*idle_cpus)(void *user);
+	/* A queued job needs this VM. False: it is not free yet, and job_retry() follows. May be NULL. */
+	bool (*make_way)(const char *uuid, void *user);
 };
 
 /* The functions that the rows of job_kind.h name; job_keeps_nothing() is for steps that leave
@@ -155,6 +157,10 @@ void job_cancel(struct job_table *t, uint64_t id);
 void job_wake(struct job_table *t, const char *uuid);
 /* The guest of this VM boots, for whatever reason: its jobs are told, and woken. */
 void job_guest_booted(struct job_table *t, const char *uuid);
+/* Is there a job that works on this VM, or waits to? Those of backups and those that look do not count. */
+bool job_needs_vm(const struct job_table *t, const char *uuid);
+/* Begins the jobs that the backend has held up. */
+void job_retry(struct job_table *t);
 size_t job_count(const struct job_table *t);
 
 /* For steps. */

@@ -66,7 +66,7 @@ static bool has_inactive_disk(virDomainPtr d)
 }
 
 /* QEMU refuses to migrate from the state "postmigrate", with disks or without. */
-static bool needs_to_run(virDomainPtr d)
+bool activate_is_needed(virDomainPtr d)
 {
 	json_auto_t *status = ask_qemu(d, "query-status");
 
@@ -126,7 +126,7 @@ bool activate_disks(struct job *j, virDomainPtr d, bool stays_paused)
 	atomic_store(&j->doing, "activating the disks of the paused VM");
 	if (j->observed == HV__OBSERVED__OBSERVED_RUNNING && stays_paused)
 		ok = virDomainSuspend(d) == 0;
-	else if (j->observed == HV__OBSERVED__OBSERVED_PAUSED && needs_to_run(d))
+	else if (j->observed == HV__OBSERVED__OBSERVED_PAUSED && activate_is_needed(d))
 		ok = run_briefly(d, j->uuid);
 	if (!ok)
 		job_finish(j, HV_HYPERVISOR,

@@ -20,6 +20,8 @@
  * False: the job has failed.
  */
 bool activate_disks(struct job *j, virDomainPtr d, bool stays_paused);
+/* For a paused VM. Blocks. */
+bool activate_is_needed(virDomainPtr d);
 /* Tells that libvirt's event of a pause is on its way to the main loop. Any thread. */
 void activate_saw_pause(const char *uuid);
 

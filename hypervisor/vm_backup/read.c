@@ -4,37 +4,19 @@
 
 #include <string.h>
 
-#define WAY_OUT "; leave it out with 'hvcluster vm set %s backup_skip=%s'"
-
 bool is_stored(const struct reading *r, xmlNodePtr disk)
 {
-	const Hv__BackupWork *work = r->run->work;
-	const char *name = device_key(disk);
-
-	for (size_t i = 0; i < work->n_skipped_disks; i++)
-		if (strcmp(work->skipped_disks[i], name) == 0)
-			return false;
-	return disk_is_own(disk) && tree_child(disk, "source");
+	return source_has(&r->source, disk);
 }
 
 static void check_disk(const struct reading *r, xmlNodePtr disk)
 {
-	const char *name = device_key(disk), *vm = r->run->name;
-	xmlNodePtr source = tree_child(disk, "source");
+	const char *obstacle = source_obstacle(disk, r->run->work->live);
 
-	if (!hv_name_valid(name) || strchr(name, '.'))
-		fail(HV_BAD_XML, "a disk has the invalid target '%.40s'", name);
-	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
+	if (obstacle)
 		fail(HV_REFUSED,
-		     "disk %s is encrypted, and would be restored in plain text" WAY_OUT, name, vm,
-		     name);
-	if (tree_is(disk, NULL, "device", "lun"))
-		fail(HV_REFUSED, "disk %s is passed through to the guest" WAY_OUT, name, vm, name);
-	if (!r->run->work->live && (*device_source(disk) != '/' || tree_child(source, "slices")))
-		fail(HV_REFUSED,
-		     "disk %s is no whole file or device, and is read only while the VM "
-		     "runs" WAY_OUT,
-		     name, vm, name);
+		     "disk %s %s; leave it out with 'hvcluster vm set %s backup_skip=%s'",
+		     device_key(disk), obstacle, r->run->name, device_key(disk));
 }
 
 Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes)
@@ -43,11 +25,6 @@ Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes)
 
 	MESSAGE_APPEND(r->disks, disks, d);
 	return d;
-}
-
-bool is_bitmap_origin(const Hv__BasisDisk *d, const char *path)
-{
-	return d && *path && strcmp(d->layer, path) == 0;
 }
 
 /* ---- the tree */
@@ -175,6 +152,7 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 	struct repo *repo;
 	struct id top;
 
+	r.source = (struct source){r.doc, run->work->skipped_disks, run->work->n_skipped_disks};
 	TREE_NAMED (disk, tree_section(r.doc, "devices"), "disk")
 		if (is_stored(&r, disk))
 			check_disk(&r, disk);

@@ -8,21 +8,15 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "hypervisor/backup/bitmap.h"
 #include "proto/clock.h"
 
 #include <string.h>
 
-/* qemu-nbd exports the bitmap of one layer, so the top layer must have had it from its beginning. */
 static bool has_bitmap(const struct reading *r, xmlNodePtr disk)
 {
-	json_auto_t *bitmaps = NULL;
+	const Hv__BasisDisk *former = basis_disk(r->former, device_key(disk));
 
-	if (!tree_is(disk, "driver", "type", "qcow2") ||
-	    !is_bitmap_origin(basis_disk(r->former, device_key(disk)), device_source(disk)))
-		return false;
-	bitmaps = bitmaps_of_image(device_source(disk));
-	return bitmap_was_closed(dir_find(bitmaps, r->former->bitmap));
+	return former && source_has_bitmap(disk, r->former->bitmap, former->layer);
 }
 
 static void read_disk(struct reading *r, xmlNodePtr disk, size_t place, size_t count)

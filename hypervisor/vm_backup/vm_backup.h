@@ -5,7 +5,7 @@
 
 #include "backup/basis.h"
 #include "backup/upkeep.h"
-#include "hypervisor/vm_files/vm_files.h"
+#include "hypervisor/vm_backup/source.h"
 
 /* The files of a point, beside a folder for each disk. doc/internals/backup.md describes them. */
 #define POINT_FORMAT 1
@@ -27,6 +27,7 @@ struct reading {
 	const Hv__BackupRun *run;
 	struct disk_writer writer;
 	xmlDocPtr doc;
+	struct source source;
 	xmlNodePtr seed; /* the <disk> of the seed that is in the point */
 	Hv__BackupBasis *former;
 	Hv__BackupBasis *disks; /* all that the point is to have */
@@ -39,8 +40,6 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run);
 bool is_stored(const struct reading *r, xmlNodePtr disk);
 /* Adds a disk with everything unread. */
 Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);
-/* Is `path` the layer in which the disk's bitmap was made? `d` may be NULL. */
-bool is_bitmap_origin(const Hv__BasisDisk *d, const char *path);
 
 /* ---- read_live.c, read_stopped.c: both fill in `disks`, `firmware`, and time and consistency */
 void read_live(struct reading *r);

@@ -112,8 +112,8 @@ static uint32_t fake_idle_cpus(void *user _unused_)
 	return w.idle_cpus;
 }
 
-static const struct job_backend fake = {fake_step, fake_deadline, fake_answer,	 fake_progress,
-					fake_late, NULL,	  fake_idle_cpus};
+static const struct job_backend fake = {fake_step, fake_deadline, fake_answer,	  fake_progress,
+					fake_late, NULL,	  fake_idle_cpus, NULL};
 
 static void setup_with(unsigned workers)
 {

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/vm_backup/source.h"
+
+#include "hypervisor/backup/bitmap.h"
+
+#include <string.h>
+
+bool source_has(const struct source *s, xmlNodePtr disk)
+{
+	for (size_t i = 0; i < s->n_skipped; i++)
+		if (strcmp(s->skipped[i], device_key(disk)) == 0)
+			return false;
+	return disk_is_own(disk) && tree_child(disk, "source");
+}
+
+const char *source_obstacle(xmlNodePtr disk, bool live)
+{
+	const char *name = device_key(disk);
+	xmlNodePtr source = tree_child(disk, "source");
+
+	if (!hv_name_valid(name) || strchr(name, '.'))
+		fail(HV_BAD_XML, "a disk has the invalid target '%.40s'", name);
+	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
+		return "is encrypted, and would be restored in plain text";
+	if (tree_is(disk, NULL, "device", "lun"))
+		return "is passed through to the guest";
+	if (!live && (*device_source(disk) != '/' || tree_child(source, "slices")))
+		return "is no whole file or device, and is read only while the VM runs";
+	return NULL;
+}
+
+/* qemu-nbd exports the bitmap of one layer, so the top layer must have had it from its beginning. */
+bool source_has_bitmap(xmlNodePtr disk, const char *bitmap, const char *origin)
+{
+	return tree_is(disk, "driver", "type", "qcow2") && *origin &&
+	       strcmp(origin, device_source(disk)) == 0 && bitmap_of_image_is_sound(origin, bitmap);
+}

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/vm_backup/source.h"
+
+#include "backup/repo/store.h"
+#include "hypervisor/backup/bitmap.h"
+#include "hypervisor/conn.h"
+#include "hypervisor/running/job_lock.h"
+#include "proto/clock.h"
+
+#include <errno.h>
+#include <string.h>
+
+static _noreturn_ void fail_libvirt(const struct live *l, const char *what)
+{
+	_cleanup_free_ char *why = hv_xstrdup(conn_error());
+
+	fail(l->domain && virDomainIsActive(l->domain) == 1 ? HV_HYPERVISOR : HV_TRY_AGAIN,
+	     "%s: %s", what, why);
+}
+
+/* ---- the disks and their bitmaps */
+
+static const json_t *node_of(const struct live *l, xmlNodePtr layer)
+{
+	const char *index = tree_get(layer, NULL, "index");
+
+	return bitmap_node(l->nodes, *index ? index : tree_get(layer, "source", "index"));
+}
+
+static xmlNodePtr layer_below(xmlNodePtr layer)
+{
+	xmlNodePtr below = tree_child(layer, "backingStore");
+
+	return tree_child(below, "source") ? below : NULL;
+}
+
+static bool can_have_bitmap(const json_t *node)
+{
+	const json_t *specific = json_object_get(json_object_get(node, "image"), "format-specific");
+
+	return strcmp(member_text(specific, "type"), "qcow2") == 0 &&
+	       strcmp(member_text(json_object_get(specific, "data"), "compat"), "1.1") == 0;
+}
+
+/*
+ * A snapshot continues the bitmap in its new layer. The layers that have it must reach down to the
+ * one in which it was made. Once that layer is merged, a bitmap of the same name may be incomplete:
+ * qemu-img drops the merged layer's part, and libvirt later carries the rest down.
+ */
+void live_find_bitmap(const struct live *l, struct live_disk *d, const char *origin)
+{
+	bool ended = false;
+
+	d->incremental = false;
+	d->changed_bytes = 0;
+	for (xmlNodePtr layer = d->top; layer; layer = layer_below(layer)) {
+		const json_t *bitmap = bitmap_find(node_of(l, layer), l->bitmap);
+
+		if (bitmap && (ended || !bitmap_is_sound(bitmap))) {
+			d->incremental = false;
+			return;
+		}
+		ended |= !bitmap;
+		if (bitmap)
+			d->incremental = *origin && strcmp(origin, device_source(layer)) == 0;
+		d->changed_bytes += member_number(bitmap, "count");
+	}
+}
+
+static uint64_t size_of(const struct live *l, const char *name, const json_t *node)
+{
+	virDomainBlockInfo info;
+
+	if (can_have_bitmap(node))
+		return member_number(json_object_get(node, "image"), "virtual-size");
+	if (virDomainGetBlockInfo(l->domain, name, &info, 0) != 0)
+		fail_libvirt(l, name);
+	return info.capacity;
+}
+
+static void add_live_disk(struct live *l, const char *name)
+{
+	xmlNodePtr top = device_find(l->doc, name);
+
+	if (l->count == FILES_MAX)
+		fail(HV_LIMIT, "the VM has more than %d disks", FILES_MAX);
+	if (!top)
+		fail(HV_TRY_AGAIN, "the running VM has no disk %s", name);
+	l->disks[l->count++] = (struct live_disk){.name = name,
+						  .layer = device_source(top),
+						  .top = top,
+						  .bytes = size_of(l, name, node_of(l, top)),
+						  .tracked = can_have_bitmap(node_of(l, top))};
+}
+
+void live_look(struct live *l)
+{
+	_cleanup_free_ char *xml = virDomainGetXMLDesc(l->domain, 0);
+
+	json_decref(l->nodes);
+	l->nodes = xml ? bitmap_nodes(l->domain) : NULL;
+	if (!l->nodes)
+		fail_libvirt(l, "the VM's disks");
+	xmlFreeDoc(l->doc);
+	l->doc = xml_read(xml);
+	l->count = 0;
+	TREE_NAMED (disk, tree_section(l->source->doc, "devices"), "disk")
+		if (source_has(l->source, disk))
+			add_live_disk(l, device_key(disk));
+	TREE_NAMED (disk, tree_section(l->doc, "devices"), "disk")
+		if (source_has(l->source, disk) && !device_find(l->source->doc, device_key(disk)))
+			fail(HV_TRY_AGAIN, "the cluster does not know disk %s yet",
+			     device_key(disk));
+}
+
+void live_tidy(const struct live *l, const char *prefix)
+{
+	bitmaps_remove_others(l->domain, l->nodes, prefix, l->bitmap);
+}
+
+/* ---- libvirt's job */
+
+/* Of a new checkpoint, or of the latest one. NULL: no disk is in it. */
+static char *checkpoint_xml(const struct live *l, const char *name, bool is_new)
+{
+	_cleanup_doc_ xmlDocPtr doc = xml_read("<domaincheckpoint/>");
+	xmlNodePtr root = xmlDocGetRootElement(doc), disks = tree_add(root, "disks");
+
+	tree_set_content(tree_add(root, "name"), name);
+	if (!is_new)
+		tree_set_number(tree_add(root, "creationTime"), 1);
+	for (const struct live_disk *d = l->disks; d < l->disks + l->count; d++) {
+		xmlNodePtr disk =
+		    (is_new ? d->tracked : d->incremental) ? tree_add(disks, "disk") : NULL;
+
+		if (!disk)
+			continue;
+		tree_set(disk, NULL, "name", d->name);
+		tree_set(disk, NULL, "checkpoint", "bitmap");
+		tree_set(disk, NULL, "bitmap", name);
+	}
+	return disks->children ? tree_text(root) : NULL;
+}
+
+static char *backup_xml(const struct live *l, bool all)
+{
+	_cleanup_doc_ xmlDocPtr doc =
+	    xml_read("<domainbackup mode='pull'><server transport='unix'/></domainbackup>");
+	xmlNodePtr root = xmlDocGetRootElement(doc), disks = tree_add(root, "disks");
+
+	tree_set(root, "server", "socket", l->socket);
+	for (const struct live_disk *d = l->disks; d < l->disks + l->count; d++) {
+		_cleanup_free_ char *scratch = pull_path(l->domain, d->name);
+		xmlNodePtr disk = all || d->tracked ? tree_add(disks, "disk") : NULL;
+
+		if (!disk)
+			continue;
+		tree_set(disk, NULL, "name", d->name);
+		tree_set(disk, NULL, "backup", "yes");
+		tree_set(disk, NULL, "type", "file");
+		tree_set(disk, NULL, "backupmode", d->incremental ? "incremental" : "full");
+		tree_set(tree_add(disk, "scratch"), NULL, "file", scratch);
+		if (!d->incremental)
+			continue;
+		tree_set(disk, NULL, "incremental", l->bitmap);
+		tree_set(disk, NULL, "exportbitmap", LIVE_CHANGES);
+	}
+	return tree_text(root);
+}
+
+static void declare_checkpoint(const struct live *l)
+{
+	_cleanup_free_ char *xml = checkpoint_xml(l, l->bitmap, false);
+	virDomainCheckpointPtr c = xml ? virDomainCheckpointCreateXML(
+					     l->domain, xml, VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE)
+				       : NULL;
+
+	if (xml && !c)
+		fail_libvirt(l, "the former checkpoint");
+	if (c)
+		virDomainCheckpointFree(c);
+}
+
+void live_connect(struct live *l, const char *uri, const char *uuid)
+{
+	virConnectPtr v = virConnectOpen(uri);
+
+	l->domain = v ? virDomainLookupByUUIDString(v, uuid) : NULL;
+	if (!l->domain)
+		fail_libvirt(l, "the VM");
+	l->folder = pull_folder(l->domain);
+	l->socket = pull_path(l->domain, PULL_SOCKET);
+	l->turn = pull_turn_open(l->domain);
+	if (l->turn < 0)
+		fail(errno == ENOENT ? HV_TRY_AGAIN : HV_IO, "cannot create a file in %s: %s",
+		     l->folder, strerror(errno));
+}
+
+bool live_try_turn(struct live *l)
+{
+	bool left;
+
+	if (!pull_turn_try(l->domain, l->turn, l->user, &left))
+		return false;
+	if (l->had_turn && !left)
+		return true;
+	if (job_lock_is_lost(l->domain))
+		fail(HV_HYPERVISOR, JOB_LOCK_LOST_TEXT);
+	pull_end(l->domain);
+	l->had_turn = true;
+	return true;
+}
+
+void live_begin(struct live *l, struct live_job *job)
+{
+	_cleanup_free_ char *suffix = random_hex(16), *xml = backup_xml(l, job->all), *error = NULL;
+	char *next = hv_xasprintf("%s%s", l->prefix, suffix);
+	_cleanup_free_ char *checkpoint = checkpoint_xml(l, next, true);
+	struct freeze *frozen = NULL;
+
+	job->cause = (struct not_frozen){true, "the freeze has ended early"};
+	declare_checkpoint(l);
+	if (job->freeze)
+		frozen = freeze_begin(l->domain, job->freeze_timeout_s, &job->cause);
+	activity.beats++;
+	job->time_s = wall_ms() / 1000;
+	if (pull_begin(l->domain, l->turn, xml, checkpoint) != 0)
+		error = hv_xstrdup(conn_error());
+	job->frozen = frozen && freeze_end(frozen);
+	if (error)
+		fail(virDomainIsActive(l->domain) == 1 ? HV_HYPERVISOR : HV_TRY_AGAIN,
+		     "libvirt begins no backup: %s", error);
+	free(l->bitmap);
+	l->bitmap = next;
+}
+
+void live_end(struct live *l)
+{
+	pull_end(l->domain);
+	pull_turn_end(l->domain, l->turn);
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm-replica - carries out one duty of a replicated VM for hypervisord (doc/internals/replica.md).
+ *
+ *   vm-replica send    sends the VM's rounds
+ *
+ * Standard input and output are a stream socket. In come a ReplicaRun and then each changed ReplicaDuty,
+ * out go frames of ReplicaSeen. The program ends with its input. The exit status is an enum hv_rc.
+ */
+#include "hypervisor/vm_replica/vm_replica.h"
+
+#include "backup/repo/crypto.h"
+#include "proto/frame_io.h"
+
+#include <libvirt/virterror.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+void (*replica_last_words)(enum hv_rc rc, const char *text);
+
+void fail_exit(enum hv_rc rc, const char *text)
+{
+	fprintf(stderr, "%s\n", text);
+	if (replica_last_words)
+		steal_ptr(replica_last_words)(rc, text);
+	_exit((int)rc);
+}
+
+static void keep_quiet(void *user, virErrorPtr error)
+{
+}
+
+/* hypervisord knows the program's children by their process group. */
+static const Hv__ReplicaRun *begin_duty(void)
+{
+	Hv__ReplicaRun *run;
+
+	setpgid(0, 0);
+	if (frame_receive(STDIN_FILENO, &hv__replica_run__descriptor, FRAME_SEND_MS, &run) !=
+		HV_OK ||
+	    !run->duty)
+		fail(HV_PROTOCOL, "the input is no duty of a replica");
+	return run;
+}
+
+int main(int argc, char **argv)
+{
+	const char *verb = argc == 2 ? argv[1] : "";
+
+	signal(SIGPIPE, SIG_IGN);
+	virSetErrorFunc(NULL, keep_quiet);
+	crypto_init();
+	if (strcmp(verb, "send") == 0)
+		replica_send(begin_duty());
+	fail(HV_USAGE, "vm-replica is a helper of hypervisord: see 'hvcluster help replica'");
+}

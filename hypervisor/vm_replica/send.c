@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* "vm-replica send": its beginning, and the steps that the rounds of running and stopped VMs share. */
+#include "hypervisor/vm_replica/send.h"
+
+#include "hypervisor/backup/bitmap.h"
+#include "proto/clock.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/resource.h>
+
+#define DEFAULT_INTERVAL_S 30
+#define NICENESS 5 /* guests and the cluster come first, backups later */
+#define WAY_OUT "leave it out with 'hvcluster replica set %s --skip-disk %s'"
+
+/* ---- rounds */
+
+bool round_begin(struct sender *s)
+{
+	Hv__SenderFrame frame = HV__SENDER_FRAME__INIT;
+	Hv__RoundBegin begin = HV__ROUND_BEGIN__INIT;
+	_cleanup_message_ Hv__KeeperFrame *answer = NULL;
+
+	frame.body_case = HV__SENDER_FRAME__BODY_BEGIN;
+	frame.begin = &begin;
+	s->begun_us = mono_us();
+	answer = line_ask(s, &frame);
+	return answer->begun->want_frozen;
+}
+
+/* The storage of the deepest folder that has the file. */
+static const char *place_of(const struct sender *s, const char *path)
+{
+	const char *place = "";
+	size_t deepest = 0;
+
+	for (size_t i = 0; i < s->send.n_places; i++) {
+		const Hv__ReplicaMap *map = s->send.places[i];
+		size_t len = strlen(map->from);
+
+		if (len > deepest && strncmp(path, map->from, len) == 0 &&
+		    (path[len] == '/' || path[len - 1] == '/')) {
+			place = map->to;
+			deepest = len;
+		}
+	}
+	return place;
+}
+
+void round_announce(struct sender *s)
+{
+	_cleanup_message_ Hv__SenderFrame *frame = NULL;
+	_cleanup_message_ Hv__KeeperFrame *done = NULL;
+
+	if (s->announced)
+		return;
+	frame = MESSAGE_NEW(sender_frame);
+	frame->body_case = HV__SENDER_FRAME__BODY_DISKS;
+	frame->disks = MESSAGE_NEW(round_disks);
+	s->seen.disk_bytes = 0;
+	SEND_EACH(d, s)
+	{
+		Hv__RoundDisk *disk = MESSAGE_NEW(round_disk);
+
+		message_set(&disk->name, d->name);
+		message_set(&disk->place, place_of(s, device_source(d->node)));
+		disk->bytes = d->bytes;
+		MESSAGE_APPEND(frame->disks, disks, disk);
+		s->seen.disk_bytes += d->bytes;
+	}
+	done = line_ask(s, frame);
+	s->announced = true;
+}
+
+static Hv__SenderFrame *mark_make(const struct sender *s, const char *bitmap)
+{
+	Hv__SenderFrame *frame = MESSAGE_NEW(sender_frame);
+
+	frame->body_case = HV__SENDER_FRAME__BODY_MARK;
+	frame->mark = MESSAGE_NEW(round_mark);
+	frame->mark->basis = basis_make(s, bitmap);
+	return frame;
+}
+
+/*
+ * A revert can take writes back and leave the former bitmap as if they had never been. The keeper must not
+ * have those blocks with a basis that does not know of them.
+ */
+void round_mark_ahead(struct sender *s, const char *bitmap)
+{
+	_cleanup_message_ Hv__SenderFrame *frame = mark_make(s, bitmap);
+
+	line_put(s, frame);
+	line_forget(s);
+}
+
+Hv__RoundPoint *point_make(const struct sender *s)
+{
+	Hv__RoundPoint *point = MESSAGE_NEW(round_point);
+	Hv__RoundFiles *files = point->files = MESSAGE_NEW(round_files);
+
+	message_set(&files->xml, s->duty->xml);
+	for (size_t i = 0; i < s->send.n_bridges; i++) {
+		Hv__ReplicaMap *map = MESSAGE_NEW(replica_map);
+
+		message_set(&map->from, s->send.bridges[i]->from);
+		message_set(&map->to, s->send.bridges[i]->to);
+		MESSAGE_APPEND(files, bridges, map);
+	}
+	files->firmware = firmware_latest(s->duty->xml, s->run->state_dir);
+	TREE_NAMED (disk, tree_section(s->source.doc, "devices"), "disk") {
+		const char *path = tree_get(disk, "source", "file");
+
+		if (!files->seed.data && seed_belongs_to(path, s->duty->uuid))
+			files->seed = firmware_file_read(path);
+	}
+	return point;
+}
+
+/* The other files are the duty's, which is the same for the whole connection. */
+static struct id sum_of_files(const Hv__RoundFiles *files)
+{
+	struct id sums[FIRMWARE_KINDS + 1] = {id_of(files->seed.data, files->seed.len)};
+
+	FIRMWARE_EACH (kind) {
+		const Hv__FirmwarePart *part = firmware_part(files->firmware, kind);
+
+		if (part)
+			sums[kind + 1] = id_of(part->data.data, part->data.len);
+	}
+	return id_of(sums, sizeof(sums));
+}
+
+static void note_progress(struct sender *s)
+{
+	uint64_t blocks = 0, left = 0;
+
+	SEND_EACH(d, s)
+	{
+		blocks += d->blocks;
+		left += d->compare_from < d->blocks ? d->unsent_count : 0;
+	}
+	s->seen.permille = left ? (uint32_t)(1 + 998 * (blocks - left) / blocks) : 0;
+	s->seen.comparing = left && s->keeper_has_data;
+}
+
+void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point)
+{
+	_cleanup_message_ Hv__SenderFrame *frame = mark_make(s, bitmap);
+	_cleanup_message_ Hv__KeeperFrame *done = NULL;
+
+	frame->mark->point = point;
+	if (point) {
+		struct id sum = sum_of_files(point->files);
+
+		if (id_equal(&sum, &s->files_sum))
+			hv__round_files__free_unpacked(steal_ptr(point->files), NULL);
+		s->files_sum = sum;
+	}
+	done = line_ask(s, frame);
+	if (point) {
+		s->seen.whole = true;
+		s->seen.frozen = point->frozen;
+		s->seen.last_round = point->last_round;
+		s->seen.sent_bytes = s->round_bytes;
+		s->whole_us = s->begun_us;
+		s->round_bytes = s->passes = s->pass_disk = s->pass_block = 0;
+	}
+	note_progress(s);
+	duty_report(s);
+}
+
+void round_await_next(struct sender *s)
+{
+	for (;;) {
+		uint32_t interval_s = s->send.interval_s ? s->send.interval_s : DEFAULT_INTERVAL_S;
+		uint64_t next_us = s->begun_us + interval_s * HV_US_PER_S;
+
+		if (mono_us() >= next_us)
+			return;
+		line_wait(s, next_us);
+	}
+}
+
+/* ---- the beginning */
+
+void refuse_without_bitmap(const struct sender *s, const struct send_disk *d)
+{
+	fail(
+	    HV_REFUSED,
+	    "disk %s cannot keep a bitmap of its changes: stop the VM and make it a qcow2 image of "
+	    "version 3 with 'qemu-img convert -O qcow2', or " WAY_OUT,
+	    d->name, s->duty->name, d->name);
+}
+
+static void add_disk_of(struct sender *s, xmlNodePtr node)
+{
+	const char *obstacle = source_obstacle(node, s->send.live), *name = device_key(node);
+
+	if (obstacle)
+		fail(HV_REFUSED, "disk %s %s; " WAY_OUT, name, obstacle, s->duty->name, name);
+	if (s->count == FILES_MAX)
+		fail(HV_LIMIT, "the VM has more than %d disks", FILES_MAX);
+	s->disks[s->count++] = (struct send_disk){.node = node, .name = name};
+	if (!tree_is(node, "driver", "type", "qcow2"))
+		refuse_without_bitmap(s, &s->disks[s->count - 1]);
+}
+
+static const char *say_hello(struct sender *s)
+{
+	Hv__SenderFrame frame = HV__SENDER_FRAME__INIT;
+	Hv__RoundHello hello = HV__ROUND_HELLO__INIT;
+
+	hello.version = ROUND_VERSION;
+	hello.uuid = s->duty->uuid;
+	hello.link = s->duty->link;
+	hello.term = s->duty->term;
+	hello.serial = s->duty->serial;
+	frame.body_case = HV__SENDER_FRAME__BODY_HELLO;
+	frame.hello = &hello;
+	return basis_take(s, line_ask(s, &frame));
+}
+
+void replica_send(const Hv__ReplicaRun *run)
+{
+	const Hv__ReplicaDuty *duty = run->duty;
+	struct sender *s = hv_xcalloc(1, sizeof(*s));
+
+	if (!duty->send || !duty->send->peer || !hv_uuid_valid(duty->uuid))
+		fail(HV_PROTOCOL, "the duty is not one to send a VM");
+	setpriority(PRIO_PROCESS, 0, NICENESS);
+	s->run = run;
+	s->duty = duty;
+	s->send = *duty->send;
+	s->source =
+	    (struct source){xml_read(duty->xml), s->send.skipped_disks, s->send.n_skipped_disks};
+	s->prefix = hv_xasprintf(REPLICA_BITMAP_PREFIX "%.8s-%" PRIu64 "-", duty->link, duty->term);
+	s->reported_us = mono_us();
+	hv__replica_seen__init(&s->seen);
+	s->seen.uuid = duty->uuid;
+	s->seen.serial = duty->serial;
+	TREE_NAMED (disk, tree_section(s->source.doc, "devices"), "disk")
+		if (source_has(&s->source, disk))
+			add_disk_of(s, disk);
+	line_open(s);
+	if (s->send.live)
+		send_live(s, say_hello(s));
+	send_stopped(s, say_hello(s));
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * send.h - the parts of "vm-replica send" (doc/internals/replica.md, "Rounds"). Every error ends it.
+ *
+ * The sender has one thread. Whenever it waits, it does so in send_line.c, which meanwhile takes changed
+ * duties, repeats the report, and watches the scratch files.
+ */
+#ifndef HV_HYPERVISOR_VM_REPLICA_SEND_H
+#define HV_HYPERVISOR_VM_REPLICA_SEND_H
+
+#include "hypervisor/vm_backup/vm_backup.h"
+#include "hypervisor/vm_replica/send_answer.h"
+#include "hypervisor/vm_replica/vm_replica.h"
+#include "proto/wire.h"
+
+#define LINE_QUESTIONS_MAX 80
+
+struct send_disk {
+	xmlNodePtr node; /* in the cluster's definition */
+	const char *name;
+	uint64_t bytes, blocks;
+	char *layer;	 /* in which the bitmap was made; "": there is none that can be trusted */
+	uint8_t *unsent; /* NULL before disk_fit() */
+	uint64_t unsent_count;
+	uint64_t compare_from; /* unsent blocks from here on are sent only if they differ */
+	bool searched;	       /* for a cut */
+	struct nbd *from;      /* while its blocks can be read */
+};
+
+struct line {
+	int fd; /* -1: closed */
+	struct wire_reader in;
+	uint8_t *out;
+	size_t out_at, out_len;
+	uint64_t write_at_us; /* by the limit on bandwidth */
+	/* A ring. The counts only grow: taken <= answered <= asked. */
+	struct question questions[LINE_QUESTIONS_MAX];
+	Hv__KeeperFrame *answers[LINE_QUESTIONS_MAX];
+	uint64_t taken, answered, asked, forgotten;
+};
+
+struct sender {
+	const Hv__ReplicaRun *run;
+	const Hv__ReplicaDuty *duty;
+	Hv__SendDuty send; /* with the changes since */
+	struct source source;
+	struct line line;
+	struct live *open_job; /* NULL: none */
+
+	char *prefix;		/* of this replication's bitmaps */
+	Hv__KeeperFrame *basis; /* as the keeper has stored it */
+	struct send_disk disks[FILES_MAX];
+	size_t count;
+	bool announced; /* the keeper knows the disks and their sizes */
+	/* A *pass* goes once over all disks, so a guest that rewrites one region does not keep it there. */
+	size_t pass_disk;
+	uint64_t pass_block;
+	unsigned passes; /* of this round */
+	uint64_t round_bytes;
+	bool keeper_has_data;
+	struct id files_sum; /* of those that the keeper has got */
+
+	Hv__ReplicaSeen seen;
+	uint64_t begun_us, whole_us, reported_us;
+	const char *waits_for; /* the problem, if the wait lasts; NULL: it does not wait */
+	uint64_t waits_since_us;
+};
+#define SEND_EACH(d, s) for (struct send_disk *d = (s)->disks; d < (s)->disks + (s)->count; d++)
+
+/* ---- send_duty.c: hypervisord */
+/* Standard input is readable. At its end the job is ended, and the program. */
+void duty_take(struct sender *s);
+void duty_report(struct sender *s);
+/* Says for what the sender waits from now on. NULL: the wait is over. */
+void duty_wait(struct sender *s, const char *problem);
+/* Returns when it wants to be called again. */
+uint64_t duty_tick(struct sender *s);
+
+/* ---- send_line.c: the keeper */
+void line_open(struct sender *s);
+void line_close(struct sender *s);
+/* Only queues the frame. */
+void line_put(struct sender *s, const Hv__SenderFrame *frame);
+/* False: the deadline has come first, and the rest is written later. */
+bool line_flush(struct sender *s, uint64_t deadline_us);
+/* The answer to the oldest question, which the caller frees. NULL: the deadline has come first. */
+Hv__KeeperFrame *line_answer(struct sender *s, uint64_t deadline_us);
+/* The answers to all questions so far are dropped. */
+void line_forget(struct sender *s);
+/* Not while libvirt's job is open: waits for as long as a merge at the copy may take. */
+Hv__KeeperFrame *line_ask(struct sender *s, const Hv__SenderFrame *frame);
+/* Waits once. Returns earlier if anything happens. */
+void line_wait(struct sender *s, uint64_t deadline_us);
+
+/* ---- send_basis.c: which blocks are unsent */
+/* Takes the keeper's basis. Returns its bitmap, or "". */
+const char *basis_take(struct sender *s, Hv__KeeperFrame *answer);
+Hv__RoundBasis *basis_make(const struct sender *s, const char *bitmap);
+/* Before each view of the disk. Without a `trusted` bitmap all of it is compared. */
+void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool trusted);
+/* Marks what the exported bitmap has. */
+void disk_take_changes(struct send_disk *d, const char *socket, const char *bitmap);
+/* Once after the changes, as the image may have been shrunk and grown while the VM was stopped. */
+void disk_search_cut(struct sender *s, struct send_disk *d);
+uint64_t unsent_bytes(const struct sender *s);
+
+/* ---- send_blocks.c */
+/* Until the deadline (0: none), or until the line stalls. True: nothing is unsent. */
+bool blocks_send(struct sender *s, uint64_t deadline_us);
+
+/* ---- send.c: the steps of a round */
+/* True: the keeper wants a frozen point. */
+bool round_begin(struct sender *s);
+void round_announce(struct sender *s);
+/* Before blocks that the keeper's basis and its bitmap would not account for. Does not wait. */
+void round_mark_ahead(struct sender *s, const char *bitmap);
+/* The VM's other files as they are now. */
+Hv__RoundPoint *point_make(const struct sender *s);
+/* Saves the basis and reports. A point, which is freed, makes the round whole. */
+void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point);
+void round_await_next(struct sender *s);
+_noreturn_ void refuse_without_bitmap(const struct sender *s, const struct send_disk *d);
+
+/* ---- send_live.c, send_stopped.c */
+_noreturn_ void send_live(struct sender *s, const char *bitmap);
+_noreturn_ void send_stopped(struct sender *s, const char *bitmap);
+
+#endif

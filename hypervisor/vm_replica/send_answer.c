@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/vm_replica/send_answer.h"
+
+#include "hypervisor/vm_files/util.h"
+
+#include <string.h>
+#include <zstd.h>
+
+#define ANSWER_MAX (256U << 10) /* but for the basis; many answers may be waiting */
+#define BITMAP_DIGITS 16
+
+static bool hashes_valid(const Hv__RoundHashes *h, uint32_t blocks)
+{
+	size_t present = 0;
+
+	if (h->present.len != (blocks + 7) / 8 ||
+	    (blocks % 8 && h->present.data[blocks / 8] >> (blocks % 8)))
+		return false;
+	for (size_t i = 0; i < h->present.len; i++)
+		present += (size_t)__builtin_popcount(h->present.data[i]);
+	return h->hashes.len == present * HASH_BYTES;
+}
+
+static bool answers(const Hv__KeeperFrame *f, const struct question *q)
+{
+	if (!q || f->body_case != q->answer)
+		return false;
+	if (f->body_case == HV__KEEPER_FRAME__BODY_BASIS)
+		return f->basis && f->basis->n_disks <= FILES_MAX;
+	if (f->body_case == HV__KEEPER_FRAME__BODY_HASHES)
+		return f->hashes && hashes_valid(f->hashes, q->blocks);
+	return f->body_case != HV__KEEPER_FRAME__BODY_BEGUN || f->begun;
+}
+
+Hv__KeeperFrame *answer_read(const uint8_t *payload, size_t len, const struct question *q)
+{
+	bool fits = len <= ANSWER_MAX || (q && q->answer == HV__KEEPER_FRAME__BODY_BASIS);
+	_cleanup_message_ Hv__KeeperFrame *f =
+	    fits ? hv__keeper_frame__unpack(NULL, len, payload) : NULL;
+
+	return f && (f->rc || answers(f, q)) ? steal_ptr(f) : NULL;
+}
+
+bool answer_names_bitmap(const Hv__RoundBasis *basis, const char *prefix)
+{
+	size_t len = strlen(prefix);
+
+	return strncmp(basis->bitmap, prefix, len) == 0 &&
+	       strspn(basis->bitmap + len, "0123456789abcdef") == BITMAP_DIGITS &&
+	       !basis->bitmap[len + BITMAP_DIGITS];
+}
+
+bool answer_unsent(const Hv__RoundDisk *disk, uint64_t blocks, uint8_t *ret_bits)
+{
+	size_t len = (size_t)((blocks + 7) / 8);
+
+	memset(ret_bits, 0, len);
+	if (disk->unsent.len &&
+	    ZSTD_decompress(ret_bits, len, disk->unsent.data, disk->unsent.len) != len)
+		return false;
+	return blocks % 8 == 0 || ret_bits[blocks / 8] >> (blocks % 8) == 0;
+}

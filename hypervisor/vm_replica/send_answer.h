@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* send_answer.h - checks what the keeper of a copy says to the sender. Nothing here does I/O. */
+#ifndef HV_HYPERVISOR_VM_REPLICA_SEND_ANSWER_H
+#define HV_HYPERVISOR_VM_REPLICA_SEND_ANSWER_H
+
+#include "proto/base.h"
+#include "proto/replicawire.pb-c.h"
+
+#define HASH_BYTES 32
+
+struct question {
+	Hv__KeeperFrame__BodyCase answer;
+	uint32_t blocks; /* of `hashes` */
+};
+
+/*
+ * Returns a refusal, whose `rc` is not 0, or a well-formed answer to `q`, or else NULL. `q` is NULL if
+ * nothing was asked.
+ */
+Hv__KeeperFrame *answer_read(const uint8_t *payload, size_t len, const struct question *q);
+/* Has a sender with this prefix made the name? */
+bool answer_names_bitmap(const Hv__RoundBasis *basis, const char *prefix);
+/* Unpacks a disk's bits. False: they are damaged, or not one for each block. */
+bool answer_unsent(const Hv__RoundDisk *disk, uint64_t blocks, uint8_t *ret_bits);
+
+#endif

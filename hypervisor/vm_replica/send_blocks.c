@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sends unsent blocks. The keeper's hashes are asked for ahead, so that a round trip does not hold up the line. */
+#include "hypervisor/vm_replica/send.h"
+
+#include "proto/clock.h"
+
+#include <string.h>
+#include <zstd.h>
+
+#define RANGE_BLOCKS 4096
+#define RANGE_DATA_BLOCKS 512
+#define AHEAD_RANGES 64
+/* 128 MiB fill 10 Gbit/s at a round trip of 100 ms. Hashes that are unused at a job's end are waste. */
+#define AHEAD_DATA_BLOCKS 2048
+#define FRAME_BLOCKS 16
+#define SMALL_FRAME_BLOCKS 4 /* fit through a slow line within STALL_US */
+#define STALL_US (20 * HV_US_PER_S)
+#define LEVEL 1
+
+/* Unsent blocks in a row. */
+struct range {
+	uint64_t first;
+	uint32_t count, data_count;
+	uint8_t data[RANGE_BLOCKS / 8]; /* the blocks that are not known to be zeros */
+	bool asked;			/* for the keeper's hashes */
+};
+
+struct work {
+	struct sender *s;
+	struct send_disk *d;
+	uint64_t deadline_us;
+	bool advanced;
+	uint32_t frame_blocks;
+	uint8_t *blocks, *packed; /* of one frame */
+	ZSTD_CCtx *compressor;
+	struct range ahead[AHEAD_RANGES]; /* a ring */
+	size_t head, tail, ahead_data;
+	const Hv__RoundHashes *theirs; /* of the range at the head; NULL: they were not asked for */
+	size_t next_hash;
+};
+
+enum action { SKIP, SEND_ZEROS, SEND_DATA };
+
+static size_t bytes_of(const struct send_disk *d, uint64_t first, uint32_t count)
+{
+	uint64_t end = (first + count) * BLOCK_BYTES;
+
+	return (size_t)((end < d->bytes ? end : d->bytes) - first * BLOCK_BYTES);
+}
+
+static Hv__RoundRange wire_range(const struct work *w, uint64_t first, uint32_t count)
+{
+	Hv__RoundRange range = HV__ROUND_RANGE__INIT;
+
+	range.disk = (uint32_t)(w->d - w->s->disks);
+	range.first = first;
+	range.count = count;
+	return range;
+}
+
+/* Each job gets at least one step further, unless the line stalls. */
+static uint64_t wait_until(const struct work *w)
+{
+	uint64_t limit = w->s->send.bytes_per_s, queued = w->s->line.out_len - w->s->line.out_at;
+
+	if (w->deadline_us && w->advanced)
+		return w->deadline_us;
+	return mono_us() + STALL_US + (limit ? queued * HV_US_PER_S / limit : 0);
+}
+
+/* ---- looking ahead */
+
+static uint64_t next_unsent(const struct send_disk *d, uint64_t at)
+{
+	while (at < d->blocks && !bit_get(d->unsent, at))
+		at = d->unsent[at / 8] ? at + 1 : (at | 7) + 1;
+	return at;
+}
+
+static void find_range(struct work *w, uint64_t first, struct range *r)
+{
+	struct send_disk *d = w->d;
+	uint64_t end =
+	    first < d->compare_from && d->compare_from < d->blocks ? d->compare_from : d->blocks;
+	uint32_t count = 0;
+
+	*r = (struct range){.first = first, .asked = first >= d->compare_from};
+	while (count < RANGE_BLOCKS && first + count < end && bit_get(d->unsent, first + count))
+		count++;
+	if (count > SMALL_FRAME_BLOCKS)
+		nbd_find_data(d->from, 0, first * BLOCK_BYTES, bytes_of(d, first, count),
+			      BLOCK_BYTES, r->data);
+	else
+		r->data[0] = UINT8_MAX;
+	while (r->count < count && r->data_count < RANGE_DATA_BLOCKS)
+		r->data_count += bit_get(r->data, r->count++);
+}
+
+/* Returns the block at which the next call goes on. */
+static uint64_t look_ahead(struct work *w, uint64_t at)
+{
+	while (w->tail - w->head < AHEAD_RANGES && w->ahead_data < AHEAD_DATA_BLOCKS &&
+	       (at = next_unsent(w->d, at)) < w->d->blocks) {
+		struct range *r = &w->ahead[w->tail++ % AHEAD_RANGES];
+		Hv__SenderFrame frame = HV__SENDER_FRAME__INIT;
+		Hv__RoundRange range;
+
+		find_range(w, at, r);
+		at += r->count;
+		w->ahead_data += r->data_count;
+		range = wire_range(w, r->first, r->count);
+		frame.body_case = HV__SENDER_FRAME__BODY_HASHES;
+		frame.hashes = &range;
+		if (r->asked)
+			line_put(w->s, &frame);
+	}
+	return at;
+}
+
+/* ---- sending */
+
+/* For each block of the range in turn. `block` is NULL for a hole. */
+static enum action judge(struct work *w, uint32_t place, const uint8_t *block, size_t len)
+{
+	bool zeros = !block || (!*block && memcmp(block, block + 1, len - 1) == 0);
+	const uint8_t *hash;
+
+	if (!w->theirs)
+		return zeros ? SEND_ZEROS : SEND_DATA;
+	if (!bit_get(w->theirs->present.data, place))
+		return zeros ? SKIP : SEND_DATA;
+	hash = w->theirs->hashes.data + HASH_BYTES * w->next_hash++;
+	if (zeros)
+		return SEND_ZEROS;
+	return memcmp(id_of(block, len).bytes, hash, HASH_BYTES) == 0 ? SKIP : SEND_DATA;
+}
+
+static void put_blocks(struct work *w, uint64_t first, uint32_t count, const uint8_t *data)
+{
+	Hv__SenderFrame frame = HV__SENDER_FRAME__INIT;
+	Hv__RoundBlocks blocks = HV__ROUND_BLOCKS__INIT;
+	Hv__RoundRange range = wire_range(w, first, count);
+
+	if (data) {
+		blocks.data.data = w->packed;
+		blocks.data.len = ZSTD_compress2(w->compressor, w->packed,
+						 ZSTD_COMPRESSBOUND(FRAME_BLOCKS * BLOCK_BYTES),
+						 data, bytes_of(w->d, first, count));
+		hv_assert(!ZSTD_isError(blocks.data.len));
+	}
+	blocks.range = &range;
+	frame.body_case = HV__SENDER_FRAME__BODY_BLOCKS;
+	frame.blocks = &blocks;
+	line_put(w->s, &frame);
+}
+
+/* Queues the holes from `place` on, or one frame's blocks with data. Returns their number. */
+static uint32_t put_piece(struct work *w, const struct range *r, uint32_t place)
+{
+	bool has_data = bit_get(r->data, place);
+	uint64_t first = r->first + place;
+	uint8_t actions[RANGE_BLOCKS];
+	uint32_t count = 1;
+
+	while (place + count < r->count && bit_get(r->data, place + count) == has_data &&
+	       (!has_data || count < w->frame_blocks))
+		count++;
+	if (has_data)
+		nbd_read(w->d->from, 0, w->blocks, bytes_of(w->d, first, count),
+			 first * BLOCK_BYTES);
+	for (uint32_t i = 0; i < count; i++) {
+		actions[i] = (uint8_t)judge(w, place + i,
+					    has_data ? w->blocks + (size_t)i * BLOCK_BYTES : NULL,
+					    bytes_of(w->d, first + i, 1));
+		bit_put(w->d->unsent, first + i, false);
+	}
+	for (uint32_t i = 0, end = 0; i < count; i = end) {
+		while (end < count && actions[end] == actions[i])
+			end++;
+		if (actions[i] != SKIP)
+			put_blocks(w, first + i, end - i,
+				   actions[i] == SEND_DATA ? w->blocks + (size_t)i * BLOCK_BYTES
+							   : NULL);
+	}
+	w->d->unsent_count -= count;
+	return count;
+}
+
+/* False: the time is up. */
+static bool send_range(struct work *w, const struct range *r)
+{
+	_cleanup_message_ Hv__KeeperFrame *answer =
+	    r->asked ? line_answer(w->s, wait_until(w)) : NULL;
+
+	if (r->asked && !answer)
+		return false;
+	w->theirs = answer ? answer->hashes : NULL;
+	w->next_hash = 0;
+	w->s->keeper_has_data |= answer && answer->hashes->hashes.len;
+	for (uint32_t place = 0; place < r->count;) {
+		place += put_piece(w, r, place);
+		w->s->pass_block = r->first + place;
+		if (r->asked)
+			w->d->compare_from = w->s->pass_block;
+		w->advanced = true;
+		if (!line_flush(w->s, wait_until(w)) ||
+		    (w->deadline_us && mono_us() >= w->deadline_us))
+			return false;
+	}
+	return true;
+}
+
+/* From where the pass is to the disk's end. */
+static bool send_disk(struct work *w)
+{
+	uint64_t at = w->d->unsent_count ? look_ahead(w, w->s->pass_block) : 0;
+
+	for (; w->head < w->tail; at = look_ahead(w, at)) {
+		const struct range *r = &w->ahead[w->head++ % AHEAD_RANGES];
+
+		w->ahead_data -= r->data_count;
+		if (!send_range(w, r))
+			return false;
+	}
+	w->d->compare_from = w->d->blocks;
+	return true;
+}
+
+static void send_passes(struct work *w)
+{
+	struct sender *s = w->s;
+
+	while (unsent_bytes(s)) {
+		w->d = &s->disks[s->pass_disk];
+		if (!send_disk(w))
+			return;
+		s->pass_block = 0;
+		s->pass_disk = (s->pass_disk + 1) % s->count;
+		s->passes += !s->pass_disk;
+	}
+}
+
+bool blocks_send(struct sender *s, uint64_t deadline_us)
+{
+	_cleanup_free_ struct work *w = hv_xcalloc(1, sizeof(*w));
+	_cleanup_free_ uint8_t *blocks = hv_xcalloc(FRAME_BLOCKS, BLOCK_BYTES);
+	_cleanup_free_ uint8_t *packed =
+	    hv_xcalloc(ZSTD_COMPRESSBOUND(FRAME_BLOCKS * BLOCK_BYTES), 1);
+
+	w->s = s;
+	w->deadline_us = deadline_us;
+	w->frame_blocks = deadline_us && !s->send.bytes_per_s ? FRAME_BLOCKS : SMALL_FRAME_BLOCKS;
+	w->blocks = blocks;
+	w->packed = packed;
+	w->compressor = ZSTD_createCCtx();
+	hv_assert(w->compressor);
+	ZSTD_CCtx_setParameter(w->compressor, ZSTD_c_compressionLevel, LEVEL);
+	ZSTD_CCtx_setParameter(w->compressor, ZSTD_c_checksumFlag, 1);
+	send_passes(w);
+	ZSTD_freeCCtx(w->compressor);
+	line_forget(s);
+	return !unsent_bytes(s);
+}

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The stream to the keeper. Answers are read also while frames are written, so neither side blocks the other. */
+#include "hypervisor/vm_replica/send.h"
+
+#include "proto/child.h"
+#include "proto/clock.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define READ_BYTES 65536
+#define BURSTS_PER_S 10
+#define PATIENCE_MIN 30 /* site-tunnel notices a dead line much sooner */
+
+static void expect(struct line *l, Hv__KeeperFrame__BodyCase answer, uint32_t blocks)
+{
+	hv_assert(l->asked - l->taken < LINE_QUESTIONS_MAX);
+	l->questions[l->asked++ % LINE_QUESTIONS_MAX] = (struct question){answer, blocks};
+}
+
+static void queue(struct sender *s, const ProtobufCMessage *message)
+{
+	size_t len = protobuf_c_message_get_packed_size(message);
+	struct line *l = &s->line;
+	uint8_t *frame;
+
+	if (len > HV_HV_FRAME_MAX)
+		fail(HV_TOO_LARGE,
+		     "the VM's NVRAM, TPM state and seed are too large for a replica");
+	if (l->out_at == l->out_len)
+		l->out_at = l->out_len = 0;
+	l->out = hv_xrealloc(l->out, l->out_len + WIRE_HEADER_LEN + len, 1);
+	frame = l->out + l->out_len;
+	protobuf_c_message_pack(message, frame + WIRE_HEADER_LEN);
+	wire_header_put(frame, frame + WIRE_HEADER_LEN, len);
+	l->out_len += WIRE_HEADER_LEN + len;
+	s->round_bytes += WIRE_HEADER_LEN + len;
+}
+
+void line_put(struct sender *s, const Hv__SenderFrame *frame)
+{
+	if (frame->body_case == HV__SENDER_FRAME__BODY_HELLO)
+		expect(&s->line, HV__KEEPER_FRAME__BODY_BASIS, 0);
+	else if (frame->body_case == HV__SENDER_FRAME__BODY_BEGIN)
+		expect(&s->line, HV__KEEPER_FRAME__BODY_BEGUN, 0);
+	else if (frame->body_case == HV__SENDER_FRAME__BODY_HASHES)
+		expect(&s->line, HV__KEEPER_FRAME__BODY_HASHES, frame->hashes->count);
+	else if (frame->body_case != HV__SENDER_FRAME__BODY_BLOCKS)
+		expect(&s->line, HV__KEEPER_FRAME__BODY_DONE, 0);
+	queue(s, &frame->base);
+}
+
+/* ---- reading and writing */
+
+static void drop_forgotten(struct line *l)
+{
+	while (l->taken < l->forgotten && l->taken < l->answered)
+		message_freep(&l->answers[l->taken++ % LINE_QUESTIONS_MAX]);
+}
+
+static _noreturn_ void fail_garbled(const struct sender *s)
+{
+	fail(HV_PROTOCOL, "site %s sends what this version does not understand",
+	     s->send.peer->name);
+}
+
+static void take_frame(struct sender *s, const uint8_t *payload, size_t len)
+{
+	struct line *l = &s->line;
+	size_t place = l->answered % LINE_QUESTIONS_MAX;
+	Hv__KeeperFrame *f =
+	    answer_read(payload, len, l->answered < l->asked ? &l->questions[place] : NULL);
+
+	if (!f)
+		fail_garbled(s);
+	/* The first frame is site-tunnel's, which names the site itself. */
+	if (f->rc && !l->answered)
+		fail(HV_TRY_AGAIN, "%.400s", f->text);
+	if (f->rc)
+		fail(HV_REFUSED, "site %s says: %.400s", s->send.peer->name, f->text);
+	l->answers[place] = f;
+	l->answered++;
+	drop_forgotten(l);
+}
+
+static void read_some(struct sender *s)
+{
+	struct line *l = &s->line;
+	ssize_t n = recv(l->fd, wire_reader_room(&l->in, READ_BYTES), READ_BYTES, MSG_DONTWAIT);
+	const uint8_t *payload;
+	size_t len;
+	int got;
+
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	if (n <= 0)
+		fail(HV_TRY_AGAIN, "the connection to site %s has ended", s->send.peer->name);
+	wire_reader_added(&l->in, (size_t)n);
+	while ((got = wire_reader_next(&l->in, &payload, &len)) > 0)
+		take_frame(s, payload, len);
+	if (got < 0)
+		fail_garbled(s);
+}
+
+/* An error shows when the stream is read, after the keeper's last words. */
+static void write_some(struct sender *s)
+{
+	struct line *l = &s->line;
+	uint64_t limit = s->send.bytes_per_s, earliest_us = mono_us() - HV_US_PER_S / BURSTS_PER_S;
+	size_t len = l->out_len - l->out_at;
+	ssize_t n;
+
+	if (limit && len > limit / BURSTS_PER_S)
+		len = (size_t)(limit / BURSTS_PER_S) + 1;
+	n = send(l->fd, l->out + l->out_at, len, MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (n <= 0)
+		return;
+	l->out_at += (size_t)n;
+	if (limit)
+		l->write_at_us = (l->write_at_us > earliest_us ? l->write_at_us : earliest_us) +
+				 (uint64_t)n * HV_US_PER_S / limit;
+	if (s->waits_for)
+		duty_wait(s, s->waits_for);
+}
+
+void line_wait(struct sender *s, uint64_t deadline_us)
+{
+	struct pollfd fds[] = {{STDIN_FILENO, POLLIN, 0}, {s->line.fd, POLLIN, 0}};
+	uint64_t until_us = duty_tick(s), now = mono_us();
+	bool has_output = s->line.out_at < s->line.out_len;
+
+	if (deadline_us < until_us)
+		until_us = deadline_us;
+	if (has_output && s->line.write_at_us <= now)
+		fds[1].events |= POLLOUT;
+	else if (has_output && s->line.write_at_us < until_us)
+		until_us = s->line.write_at_us;
+	if (poll(fds, 2, until_us > now ? (int)((until_us - now) / HV_US_PER_MS) + 1 : 0) <= 0)
+		return;
+	if (fds[0].revents)
+		duty_take(s);
+	if (fds[1].revents & ~POLLOUT)
+		read_some(s);
+	if (fds[1].revents & POLLOUT)
+		write_some(s);
+}
+
+/* ---- waiting */
+
+bool line_flush(struct sender *s, uint64_t deadline_us)
+{
+	struct line *l = &s->line;
+
+	do
+		line_wait(s, l->out_at < l->out_len ? deadline_us : 0);
+	while (l->out_at < l->out_len && mono_us() < deadline_us);
+	return l->out_at == l->out_len;
+}
+
+Hv__KeeperFrame *line_answer(struct sender *s, uint64_t deadline_us)
+{
+	struct line *l = &s->line;
+
+	while (l->taken == l->answered && mono_us() < deadline_us)
+		line_wait(s, deadline_us);
+	return l->taken < l->answered ? l->answers[l->taken++ % LINE_QUESTIONS_MAX] : NULL;
+}
+
+void line_forget(struct sender *s)
+{
+	s->line.forgotten = s->line.asked;
+	drop_forgotten(&s->line);
+}
+
+static Hv__KeeperFrame *await_answer(struct sender *s)
+{
+	Hv__KeeperFrame *answer = NULL;
+
+	duty_wait(s, "the copy's host does not answer: check the line, and that host's storage");
+	while (!answer && mono_us() - s->waits_since_us < PATIENCE_MIN * 60 * HV_US_PER_S)
+		answer = line_answer(s, mono_us() + HV_US_PER_S);
+	if (!answer)
+		fail(HV_TIMEOUT, "%s", s->waits_for);
+	duty_wait(s, NULL);
+	return answer;
+}
+
+Hv__KeeperFrame *line_ask(struct sender *s, const Hv__SenderFrame *frame)
+{
+	line_put(s, frame);
+	return await_answer(s);
+}
+
+void line_open(struct sender *s)
+{
+	_cleanup_free_ char *path = child_program("site-tunnel");
+	_cleanup_message_ Hv__KeeperFrame *connected = NULL;
+	int ends[2], err;
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+		fail_errno("make a socket for", path);
+	err = child_start((const char *const[]){path, s->duty->uuid, NULL},
+			  &(struct child_files){.in = ends[1], .out = ends[1]}, &pid);
+	if (err)
+		fail(HV_IO, "%s cannot be started: %s", path, strerror(err));
+	close(ends[1]);
+	s->line.fd = ends[0];
+	expect(&s->line, HV__KEEPER_FRAME__BODY__NOT_SET, 0);
+	queue(s, &s->send.peer->base);
+	connected = await_answer(s);
+}
+
+void line_close(struct sender *s)
+{
+	close(s->line.fd);
+	s->line.fd = -1;
+}
