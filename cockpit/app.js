@@ -38,6 +38,7 @@ const PAGES = [
     { path: "hosts", title: "Hosts", load: lazy(async () => (await import("./hosts/index.js")).hostsPage) },
     { path: "storage", title: "Storage", load: lazy(async () => (await import("./storage/index.js")).storagesPage) },
     { path: "backups", title: "Backups", load: lazy(async () => (await import("./backups/index.js")).backupsPage) },
+    { path: "replicas", title: "Replicas", load: lazy(async () => (await import("./replicas/index.js")).replicasPage) },
     { path: "rules", title: "Rules", load: lazy(async () => (await import("./rules/index.js")).rulesPage) },
     { path: "events", title: "Events", load: lazy(async () => (await import("./events/index.js")).eventsPage) },
     { path: "failovers", title: "Failovers", load: lazy(async () => (await import("./failovers/index.js")).failoversPage) },

@@ -19,7 +19,8 @@
  *   attention: boolean, stopped_by: string, stop_reason: string, stopped_wall_ms: number, lock: string, task: string, snapshots: number,
  *   name: string, uuid: string, state: string, intent: string, node: string, target: string, reason: string, guest: string,
  *   guest_text: string, mem_mib: number, vcpus: number, priority: number, since_wall_ms: number, op: number, attempts: number,
- *   retry_in_ms: number, protection: string, protection_reason: string, protection_remedy: string, backup: string, backup_wall_ms: number
+ *   retry_in_ms: number, protection: string, protection_reason: string, protection_remedy: string, backup: string, backup_wall_ms: number,
+ *   replica_role: string
  * }} Vm
  */
 
@@ -41,7 +42,7 @@
  *   cluster: string, answered_by: string, role: string, arm: string, site: string, local_reason: string, may_lose_text: string,
  *   unprotected_reason: string, stale: boolean, quorate: boolean, active: boolean, guest_admin: boolean, vms_protected: boolean,
  *   votes: number, votes_needed: number, votes_total: number, may_lose: number, vms: number, ops_total: number,
- *   backups: {running: number, queued: number} | null,
+ *   backups: {running: number, queued: number} | null, replicas: import("../replicas/types.js").Summary | null,
  *   attention_total: number, fence_hosts: number, fence_able: number, fence_checked_wall_ms: number, health: Health | null,
  *   nodes: Host[], attention: Vm[], ops: Operation[], warnings: string[], vm_states: Count[],
  *   protection_pending: boolean, unprotected_total: number, unprotected: Unprotected[],

@@ -8,6 +8,7 @@ import { count } from "../lib/format.js";
 import { href } from "../lib/router.js";
 import { may, query, status } from "../lib/store.js";
 import { card, iconText, loaded, prose, stateBadge, vmLink } from "../lib/widgets.js";
+import { copyAge } from "../replicas/parts.js";
 import { healthView } from "./health.js";
 import { hostBoxes } from "./host-boxes.js";
 import { surviveLine } from "./survive.js";
@@ -75,6 +76,17 @@ function failureCard() {
     ].filter(Boolean)), surviveLine()]), may("what-if lose") && h("a", { href: href([]), onclick: whatIf }, "What if"));
 }
 
+function siteCard() {
+    const { replicas } = status();
+    if (!replicas) return null;
+    const { sources, copies, ok, most_behind_ms: ms, unreachable_sites: away } = replicas;
+    const total = sources + copies;
+    const details = [ms > 0 && `at most ${copyAge(ms)} behind`, away > 0 && `${count(away, "site")} unreachable`];
+    return card("If a site fails", iconText(total && ok >= total && !away ? "ok" : "warning",
+        h("strong", {}, total ? `${ok} of ${count(total, "replica")} up to date` : "No VM is replicated"),
+        h("p.muted", {}, details.filter(Boolean).join("; "))), h("a", { href: href(["replicas"]) }, "All replicas"));
+}
+
 export function overviewPage() {
     const { warnings } = status();
     return [
@@ -84,6 +96,7 @@ export function overviewPage() {
             h("div.stack", {},
                 attentionCard(),
                 failureCard(),
+                siteCard(),
                 warnings.length > 0 && card("Warnings", foldedList(warnings.map((text) => iconText("warning", prose(text)))))),
             card("Latest events", eventList(events().slice(0, LATEST_EVENTS)), h("a", { href: href(["events"]) }, "All events"))),
     ];

@@ -15,6 +15,7 @@ import { downtimeTab } from "./tabs/downtime.js";
 import { guestTab } from "./tabs/guest.js";
 import { hardwareTab } from "./tabs/hardware.js";
 import { policyTab } from "./tabs/policy.js";
+import { replicaTab } from "./tabs/replica.js";
 import { snapshotsTab } from "./tabs/snapshots.js";
 import { summaryTab } from "./tabs/summary.js";
 
@@ -26,6 +27,7 @@ const TABS = [
     { id: "console", label: "Console", view: consoleTab, permission: "vm console --read-only" },
     { id: "snapshots", label: "Snapshots", view: snapshotsTab },
     { id: "backups", label: "Backups", view: backupsTab },
+    { id: "replica", label: "Replica", view: replicaTab },
     { id: "hardware", label: "Hardware", view: hardwareTab },
     { id: "guest", label: "Guest", view: guestTab },
     { id: "downtime", label: "Downtime", view: downtimeTab },

@@ -21,7 +21,7 @@
  *   attributes: {key: string, value: string}[], attribute_help: Record<string, string>, resources: Resources | null,
  *   statistics: Statistics | null, statistics_error: string, changed: string[], next_mem_mib: number, next_vcpus: number,
  *   task: {summary: string, step: string, undoing: boolean, permille: number} | null, reset_wall_ms: number, evidence: string,
- *   evidence_node: string, backup: import("../backups/types.js").VmBackups | null
+ *   evidence_node: string, backup: import("../backups/types.js").VmBackups | null, replica: import("../replicas/types.js").Replica | null
  * }} Details
  */
 

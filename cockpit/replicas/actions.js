@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What can be done with one replicated VM, or with all of a site. The warnings of a failover and a discard are the CLI's.
+import { act, confirmAction, submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, textField } from "../lib/form.js";
+import { may, query, status } from "../lib/store.js";
+import { loaded, prose } from "../lib/widgets.js";
+import { AGE_MS } from "./parts.js";
+import { editReplica } from "./settings.js";
+
+/** @typedef {import("./types.js").Replica} Replica */
+/** @typedef {import("../lib/cli.js").Command} Command */
+/** @typedef {{title: string, args?: string[], site?: string}} Subject one VM, or a site's */
+
+/** @param {string} verb @param {Subject} subject @param {Command["options"]} [options] @returns {Command} */
+function commandOf(verb, { args, site }, options) {
+    return { verb: `replica ${verb}`, args, options: { site, ...options } };
+}
+
+/** @param {Command} command @returns {import("../lib/store.js").Answer<{warnings: string[]}>} */
+function dryRun(command) {
+    return query({ ...command, options: { ...command.options, "dry-run": true } }, { everyMs: AGE_MS });
+}
+
+/**
+ * The button stays disabled until the warnings are shown.
+ * @param {{title: string, label: string, typed: string, fields?: import("../lib/dom.js").Child,
+ *   command: (values: import("../lib/dialog.js").Values) => Command}} question
+ */
+function confirmLoss({ title, label, typed, fields, command }) {
+    const line = (/** @type {string} */ text) => h("p", { style: { marginLeft: `${text.search(/\S/) / 2}rem` } }, prose(text));
+    openDialog({
+        title,
+        label,
+        danger: true,
+        wide: true,
+        body: (values) => [
+            h("div.stack", { key: "warnings" }, loaded(dryRun(command(values)), ({ warnings }) => warnings.map(line))),
+            fields,
+            textField("typed", `Type ${typed} to confirm`),
+        ],
+        ready: (values) => values.typed?.trim() === typed && Boolean(dryRun(command(values)).data),
+        submit: (values) => submit(title, command(values)),
+    });
+}
+
+/** @param {Subject} subject */
+function failover(subject) {
+    const help = "An id of this site's backups. The dialog stays open until the point is restored.";
+    confirmLoss({
+        title: `Take over ${subject.title}`,
+        label: "Take over",
+        typed: "failover",
+        fields: [
+            subject.args && status().backups && textField("point", "Older point", { placeholder: "The newest copy", help }),
+            checkField("stopped", "Do not start"),
+        ],
+        command: ({ point, stopped }) => commandOf("failover", subject, { point: point?.trim(), stopped: Boolean(stopped), yes: true }),
+    });
+}
+
+/** @param {Subject} subject */
+function discard(subject) {
+    const command = () => commandOf("discard", subject, { yes: true });
+    confirmLoss({ title: `Discard this site's disks of ${subject.title}`, label: "Discard", typed: "discard", command });
+}
+
+/** @param {Subject} subject */
+function handover(subject) {
+    const title = `Hand over ${subject.title}`;
+    openDialog({
+        title,
+        label: "Hand over",
+        body: () => [
+            h("p", {}, "The guests are shut down, and start at the other site when their last changes are there. Nothing is lost."),
+            checkField("stopped", "Do not start"),
+        ],
+        submit: ({ stopped }) => submit(title, commandOf("handover", subject, { stopped: Boolean(stopped) })),
+    });
+}
+
+/** @param {Subject} subject */
+function release(subject) {
+    confirmAction({
+        title: `Release ${subject.title}`,
+        text: "A VM that the other site has taken over meanwhile runs at both sites, until they talk. Make sure that nobody has done that.",
+        label: "Release",
+        command: commandOf("release", subject),
+    });
+}
+
+/** @param {Subject} subject @param {Replica[]} replicas those that the subject stands for */
+export function switchItems(subject, replicas) {
+    const some = (/** @type {string[]} */ ...roles) => replicas.some(({ role }) => roles.includes(role));
+    const all = subject.site ? " all" : "";
+    return [
+        some("source") && may("replica handover") && { label: `Hand over${all}`, run: () => handover(subject) },
+        replicas.some(({ state }) => state === "waiting") && may("replica release")
+            && { label: `Release${all}`, danger: true, run: () => release(subject) },
+        some("copy") && may("replica failover") && { label: `Take over${all}`, danger: true, run: () => failover(subject) },
+        some("taken-over", "superseded") && may("replica discard") && { label: `Discard${all}`, danger: true, run: () => discard(subject) },
+    ];
+}
+
+/** @param {string} name */
+function remove(name) {
+    confirmAction({
+        title: `End the replication of ${name}`,
+        text: "The VM no longer survives the loss of its site. No disk is deleted at either site.",
+        label: "End",
+        command: { verb: "replica remove", args: [name] },
+    });
+}
+
+/** @param {Replica} replica */
+export function replicaItems(replica) {
+    const { name, role, whole, settings, test_vm: testVm } = replica;
+    const subject = { title: name, args: [name] };
+    /** @param {string} label @param {string} verb @param {Command["options"]} [options] @param {string} [success] */
+    const item = (label, verb, options, success) =>
+        may(`replica ${verb}`) && { label, run: () => act(`${label}: ${name}`, commandOf(verb, subject, options), success) };
+    const sends = role === "source";
+    return [
+        sends && may("replica set") && { label: "Edit", run: () => editReplica(replica) },
+        sends && (settings?.paused ? item("Resume", "resume") : item("Pause", "pause")),
+        sends && item("Compare the disks", "resync", {}, `The disks of ${name} will be compared with the copy`),
+        testVm ? item("End the test", "test", { end: true }) : role === "copy" && whole && item("Test failover", "test"),
+        ...switchItems(subject, [replica]),
+        may("replica remove") && { label: "End replication", danger: true, run: () => remove(name) },
+    ];
+}

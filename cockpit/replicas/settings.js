@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The dialogs that begin a replication, and change one.
+import { submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, selectField, textField } from "../lib/form.js";
+import { vmList } from "../lib/store.js";
+import { loaded } from "../lib/widgets.js";
+import { siteList, words } from "./parts.js";
+
+/** @typedef {import("../lib/dialog.js").Values} Values */
+
+/** @param {import("./types.js").Pair[]} [pairs] */
+function mapText(pairs = []) {
+    return pairs.map(({ from, to }) => `${from}=${to}`).join(", ");
+}
+
+/** @param {import("./types.js").Settings | null} settings */
+function settingFields(settings) {
+    const outage = "If the other site has taken the VM over meanwhile, it runs at both until the sites talk.";
+    return [
+        textField("interval", "Interval", { value: `${settings?.interval_s ?? 30}s`, help: "Between two rounds: from 10s, or 5m, 1h" }),
+        h("details", { key: "more", open: Boolean(settings) }, h("summary", {}, "More settings"), h("div.fields", {},
+            textField("storages", "Storages", { value: mapText(settings?.storages), help: "This site's name, and the other's: fast=ssd" }),
+            textField("bridges", "Bridges", { value: mapText(settings?.bridges), help: "Likewise: br0=br-dmz" }),
+            textField("skipped", "Disks left out", { value: settings?.skipped_disks.join(", "), help: "Such as vdb" }),
+            textField("bandwidth", "Bandwidth",
+                { value: String(settings?.bytes_per_s || ""), placeholder: "No limit", help: "Bytes a second: 50M" }),
+            checkField("unasked", "After an outage of its site, start without the other site's answer",
+                { checked: settings?.starts_unasked, help: outage }))),
+    ];
+}
+
+/** @param {Values} values */
+function optionsOf({ interval, storages, bridges, skipped, bandwidth, unasked }) {
+    const list = (/** @type {string} */ text) => (words(text).length ? words(text) : "none");
+    return {
+        interval: interval.trim(), storage: list(storages), bridge: list(bridges), "skip-disk": list(skipped),
+        bandwidth: bandwidth.trim() || "0", "after-outage": unasked ? "start" : "wait",
+    };
+}
+
+function vmField() {
+    return loaded(vmList(), ({ vms }) =>
+        selectField("vm", "VM", [["", "Choose…"], ...vms.filter((vm) => !vm.replica_role).map(({ name }) => name)]));
+}
+
+/** @param {string} [vm] */
+export function addReplica(vm) {
+    const title = vm ? `Replicate ${vm}` : "Replicate a VM";
+    openDialog({
+        title,
+        label: "Replicate",
+        body: () => [
+            !vm && vmField(),
+            loaded(siteList(), ({ sites }) => selectField("site", "To site", sites.map(({ name }) => name))),
+            settingFields(null),
+        ],
+        ready: (values) => Boolean((vm || values.vm) && values.site),
+        submit: (values) => submit(title, { verb: "replica add", args: [vm || values.vm, values.site], options: optionsOf(values) }),
+    });
+}
+
+/** @param {import("./types.js").Replica} replica */
+export function editReplica({ name, settings }) {
+    const title = `Replication of ${name}`;
+    openDialog({
+        title,
+        label: "Save",
+        body: () => settingFields(settings),
+        submit: (values) => submit(title, { verb: "replica set", args: [name], options: optionsOf(values) }),
+    });
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The table of paired sites; pairing, changing and removing one.
+import { submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, textArea, textField } from "../lib/form.js";
+import { bytes, count } from "../lib/format.js";
+import { menu } from "../lib/menu.js";
+import { may } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { ago, badge, button, card, iconText, loaded, prose } from "../lib/widgets.js";
+import { switchItems } from "./actions.js";
+import { replicaList, siteList, words } from "./parts.js";
+
+/** @typedef {import("./types.js").Site} Site */
+/** @typedef {import("../lib/dialog.js").Values} Values */
+
+/** What the other site may use here. @param {Site["grant"]} grant */
+function grantFields(grant) {
+    const help = "Storages of this site for the other site's copies. Without one it can send no VMs here.";
+    return [
+        textField("storages", "Storages", { value: grant?.storages.join(", "), help }),
+        textField("quota", "Quota", { value: String(grant?.quota_bytes || ""), placeholder: "No limit", help: "For all its disks: 2T" }),
+        textField("bridges", "Bridges", { value: grant?.bridges.join(", "), placeholder: "Any" }),
+    ];
+}
+
+/** @param {Values} values */
+function grantOptions({ storages, quota, bridges }) {
+    return { storage: words(storages), quota: quota.trim(), bridge: words(bridges) };
+}
+
+function makeToken() {
+    const title = "Invite a site";
+    openDialog({
+        title,
+        label: "Make a token",
+        body: () => grantFields(null),
+        async submit(values) {
+            const { token } = await submit(title, { verb: "site token", options: grantOptions(values) });
+            const help = "At the other site, choose Pair with a token. The token can be used once, within an hour.";
+            openDialog({ title: "The token", body: () => textArea("token", "Token", { value: token, readonly: true, help }) });
+        },
+    });
+}
+
+function pair() {
+    const title = "Pair with a site";
+    openDialog({
+        title,
+        label: "Pair",
+        body: () => [textArea("token", "Token", { required: true, help: "From Invite a site, at the other site." }), grantFields(null)],
+        submit: (values) =>
+            submit(title, { verb: "site pair", args: ["-"], options: grantOptions(values), input: `${values.token.trim()}\n` }),
+    });
+}
+
+/** @param {Site} site */
+function edit({ name, grant }) {
+    const title = `Site ${name}`;
+    openDialog({
+        title,
+        label: "Save",
+        body: () => grantFields(grant),
+        submit: (values) => submit(title, { verb: "site set", args: [name], options: grantOptions(values) }),
+    });
+}
+
+/** @param {Site} site */
+function remove({ name, sources, copies }) {
+    const title = `Remove site ${name}`;
+    openDialog({
+        title,
+        label: "Remove",
+        danger: true,
+        body: () => [
+            h("p", {}, "The sites no longer talk, until they are paired again. No disk is deleted."),
+            sources + copies > 0 && checkField("force", `Also end the replication of ${count(sources + copies, "VM")}`),
+        ],
+        submit: ({ force }) => submit(title, { verb: "site remove", args: [name], options: { force: Boolean(force) } }),
+    });
+}
+
+/** @param {Site} site */
+function siteMenu(site) {
+    const replicas = replicaList().data?.vms.filter((vm) => vm.site === site.name) ?? [];
+    return menu(`Actions for site ${site.name}`, [
+        may("site set") && { label: "Edit", run: () => edit(site) },
+        ...switchItems({ title: `the VMs with site ${site.name}`, site: site.name }, replicas),
+        may("site remove") && { label: "Remove", danger: true, run: () => remove(site) },
+    ]);
+}
+
+/** @param {Site} site */
+function usage({ grant, used_bytes: used }) {
+    if (!grant?.storages.length) return "nothing";
+    return `${grant.storages.join(", ")}: ${bytes(used)}${grant.quota_bytes ? ` of ${bytes(grant.quota_bytes)}` : ""}`;
+}
+
+/** @type {import("../lib/table.js").Column<Site>[]} */
+const COLUMNS = [
+    { title: "Site", cell: ({ name }) => h("strong", {}, name) },
+    { title: "State", cell: ({ state }) => badge(state === "connected" ? "ok" : "error", state) },
+    { title: "Since", class: "wide-only", cell: ({ since_wall_ms: ms }) => ago(ms) },
+    { title: "VMs sent there", class: "number", cell: ({ sources }) => String(sources) },
+    { title: "Copies kept here", class: "number", cell: ({ copies }) => String(copies) },
+    { title: "Uses here", class: "wide-only", cell: usage },
+    {
+        title: "Remark",
+        cell: ({ problem, without_room: vms }) => [prose(problem), vms > 0 && iconText("warning", `no room to start ${count(vms, "VM")}`)],
+    },
+    { title: "Actions", class: "actions", cell: siteMenu },
+];
+
+export function sitesCard() {
+    const empty = "No VM survives the loss of this site, because the cluster is paired with no other.";
+    return card("Sites",
+        loaded(siteList(), ({ sites }) => table({ label: "Sites", columns: COLUMNS, rows: sites, key: ({ name }) => name, empty })),
+        [may("site token") && button("Invite a site", makeToken), may("site pair") && button("Pair with a token", pair, "primary")]);
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The VM's role at this site, and the age of its copy.
+import { h } from "../../lib/dom.js";
+import { reasonAndRemedy } from "../../lib/forecast.js";
+import { bytes, duration, moment } from "../../lib/format.js";
+import { menu } from "../../lib/menu.js";
+import { href } from "../../lib/router.js";
+import { may, status } from "../../lib/store.js";
+import { button, card, empty, facts, hostLink } from "../../lib/widgets.js";
+import { replicaItems } from "../../replicas/actions.js";
+import { copyAge, lastTest, replicaBadge } from "../../replicas/parts.js";
+import { addReplica } from "../../replicas/settings.js";
+
+/** @param {import("../types.js").Details} details */
+export function replicaTab({ vm, replica }) {
+    const pageLink = (/** @type {string} */ text) => h("a", { href: href(["replicas"]) }, text);
+    if (!status().replicas) return card("Replica", empty("The cluster is paired with no other site. ", pageLink("Pair one")));
+    if (!replica) {
+        return card("Replica", empty("The VM is not replicated."),
+            may("replica add") && button("Replicate", () => addReplica(vm.name), "primary"));
+    }
+    const { settings } = replica;
+    return card("Replica", facts([
+        ["State", [replicaBadge(replica), reasonAndRemedy(replica.text, replica.remedy)]],
+        ["Role here", [replica.role, replica.node && [", on ", hostLink(replica.node)]]],
+        ["Other site", pageLink(replica.site)],
+        ["Behind", replica.whole && `${copyAge(replica.behind_ms)} (${moment(replica.point_wall_ms)})`],
+        ["Interval", settings && duration(settings.interval_s * 1000)],
+        ["Latest round", replica.whole && bytes(replica.sent_bytes)],
+        ["Disks left out", settings?.skipped_disks.join(", ")],
+        ["Last test", lastTest(replica)],
+    ]), menu(`Actions for replica ${vm.name}`, replicaItems(replica), "Actions"));
+}
