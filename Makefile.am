@@ -884,7 +884,7 @@ clusterd/clusterd.service: clusterd/clusterd.service.in
 		-e 's|@pkglibexecdir[@]|$(pkglibexecdir)|' $< >$@
 CLEANFILES += clusterd/clusterd.service
 alertsdir = $(pkglibexecdir)/alerts
-dist_alerts_SCRIPTS = clusterd/alerts/mail clusterd/alerts/webhook
+dist_alerts_SCRIPTS = clusterd/alerts/mail clusterd/alerts/readdress clusterd/alerts/webhook
 corosyncdropindir = $(systemdsystemunitdir)/corosync.service.d
 dist_corosyncdropin_DATA = clusterd/corosync-restart.conf
 nodist_corosyncdropin_DATA = clusterd/corosync-goodbye.conf
@@ -1144,6 +1144,7 @@ UNIT_TESTS = \
 	tests/unit/test_cli_backup_files \
 	tests/unit/test_cli_backup_points \
 	tests/unit/test_cli_backup_setup \
+	tests/unit/test_cli_replica \
 	tests/unit/test_cli_downtime \
 	tests/unit/test_cli_fence \
 	tests/unit/test_cli_format \

@@ -269,6 +269,38 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has VMs that no backup job covers ({{ $value }})"
           description: "'hvcluster backups status' names them."
 
+      - alert: HvclusterSiteUnreachable
+        expr: max by (cluster) (hvcluster_sites_unreachable) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} cannot reach a site that it is paired with"
+          description: "'hvcluster site list' says why."
+
+      - alert: HvclusterReplicaBehind
+        expr: max by (cluster, vm) (hvcluster_vm_replica_late) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The copy of VM {{ $labels.vm }} is far behind"
+          description: "'hvcluster replica list {{ $labels.vm }}' says why."
+
+      - alert: HvclusterReplicaNeedsAdministrator
+        expr: max by (cluster, state) (hvcluster_replica_vms{state=~"decide|waiting|refused|ended"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has replicated VMs in the state {{ $labels.state }} ({{ $value }})"
+          description: "'hvcluster replica list' names them, and the next command."
+
+      - alert: HvclusterReplicaPaused
+        expr: max by (cluster) (hvcluster_replica_vms{state="paused"}) > 0
+        for: 60m
+        labels: {severity: info}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has VMs whose replication is paused ({{ $value }})"
+          description: "'hvcluster replica list' names them."
+
       - alert: HvclusterCertificateExpires
         expr: min by (cluster, instance) (hvcluster_certificate_expiry_timestamp_seconds) - time() < 30 * 86400
         for: 5m

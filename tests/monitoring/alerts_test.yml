@@ -379,6 +379,50 @@ tests:
         eval_time: 70m
         exp_samples: [{labels: '{cluster="lab", severity="info"}', value: 1}]
 
+  - name: SiteUnreachable
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_sites_unreachable{cluster="lab"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterSiteUnreachable, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterSiteUnreachable", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
+
+  - name: ReplicaBehind
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_vm_replica_late{cluster="lab", vm="web", site="b"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterReplicaBehind, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterReplicaBehind", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", severity="critical", vm="web"}', value: 1}]
+
+  - name: ReplicaNeedsAdministrator
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_replica_vms{cluster="lab", state="decide"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterReplicaNeedsAdministrator, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterReplicaNeedsAdministrator", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", severity="critical", state="decide"}', value: 1}]
+
+  - name: ReplicaPaused
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_replica_vms{cluster="lab", state="paused"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterReplicaPaused, eval_time: 69m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterReplicaPaused", alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{cluster="lab", severity="info"}', value: 1}]
+
   - name: CertificateExpires
     interval: 1m
     input_series:

@@ -1,0 +1,402 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The commands of replicas: what they send, and what they say first. */
+#include "tests/unit/cli_backup_hosts.h"
+
+#include <string.h>
+
+#define BERLIN "berlin"
+
+static Hv__ReplicaListResponse *replicas;
+static Hv__SiteListResponse *sites;
+static Hv__VmListResponse *vms;
+static Hv__VmSpec *planned;  /* the latest question for a plan */
+static Hv__Command *sent[4]; /* in their order */
+static size_t n_sent;
+static enum hv_rc op_result;
+static unsigned whole_after; /* so many lists, the first VM's copy becomes whole */
+
+static Hv__VmInfo *add_vm(const char *name)
+{
+	Hv__VmInfo *vm = MESSAGE_NEW(vm_info);
+
+	message_set(&vm->name, name);
+	message_set(&vm->uuid, uuid_of(name));
+	message_set(&vm->state, "stopped");
+	MESSAGE_APPEND(vms, vms, vm);
+	return vm;
+}
+
+static Hv__ReplicaInfo *add_replica(const char *name, const char *role, uint64_t behind_ms)
+{
+	Hv__ReplicaInfo *r = MESSAGE_NEW(replica_info);
+	Hv__VmInfo *vm = add_vm(name);
+
+	message_set(&r->name, name);
+	message_set(&r->site, BERLIN);
+	message_set(&r->role, role);
+	message_set(&r->state, behind_ms ? "ok" : "first-copy");
+	r->whole = behind_ms;
+	r->behind_ms = vm->replica_behind_ms = behind_ms;
+	r->settings = MESSAGE_NEW(replica_settings);
+	r->settings->interval_s = 30;
+	message_set(&vm->replica_role, role);
+	message_set(&vm->replica, r->state);
+	MESSAGE_APPEND(replicas, vms, r);
+	return r;
+}
+
+/* ---- the server */
+
+static void *read_target(unsigned host, uint32_t kind, const Hv__BackupQuery *query, enum hv_rc *rc)
+{
+	Hv__BackupPoint *p = MESSAGE_NEW(backup_point);
+	Hv__BackupList *list;
+	Hv__BackupPlan *answer;
+
+	message_set(&p->id, "1a000001");
+	message_set(&p->vm, "web1");
+	message_set(&p->uuid, uuid_of("web1"));
+	p->time_s = 1700000000;
+	if (kind == HV_QUERY_BACKUP_LIST) {
+		list = MESSAGE_NEW(backup_list);
+		if (strcmp(query->vm, p->uuid) == 0)
+			MESSAGE_APPEND(list, points, steal_ptr(p));
+		message_freep(&p);
+		return list;
+	}
+	if (kind != HV_QUERY_BACKUP_PLAN) {
+		message_freep(&p);
+		return MESSAGE_NEW(backup_target_state);
+	}
+	answer = MESSAGE_NEW(backup_plan);
+	answer->point = p;
+	answer->plan = MESSAGE_NEW(vm_plan);
+	answer->plan->files = MESSAGE_NEW(vm_files);
+	answer->plan->files->replacement = MESSAGE_NEW(replacement);
+	return answer;
+}
+
+static enum server_act give_plan(const Hv__QueryRequest *request, Hv__ControlResponse *ret)
+{
+	static char *nodes[] = {S("host1")};
+	static Hv__QueryResponse body = HV__QUERY_RESPONSE__INIT;
+	_cleanup_message_ Hv__QueryReply *reply = MESSAGE_NEW(query_reply);
+	_cleanup_message_ Hv__VmPlan *plan = MESSAGE_NEW(vm_plan);
+	int ends[2];
+
+	planned = message_unpack(&hv__vm_spec__descriptor, request->body);
+	message_set(&plan->name, planned->name);
+	plan->files = MESSAGE_NEW(vm_files);
+	message_set(&reply->node, "host1");
+	reply->body = message_pack(&plan->base);
+	cr_assert_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
+	cr_assert(frame_send(ends[1], &reply->base, 1000));
+	close(ends[1]);
+	server_attach(ends[0]);
+	body.nodes = nodes;
+	body.n_nodes = 1;
+	ret->body_case = HV__CONTROL_RESPONSE__BODY_QUERY;
+	ret->query = &body;
+	return SERVER_ANSWER;
+}
+
+static void *list_of(const char *vm)
+{
+	static Hv__ReplicaListResponse one = HV__REPLICA_LIST_RESPONSE__INIT;
+
+	if (whole_after && !--whole_after)
+		replicas->vms[0]->whole = true;
+	one.n_vms = 0;
+	for (size_t i = 0; i < replicas->n_vms; i++) {
+		if (strcmp(replicas->vms[i]->name, vm) == 0) {
+			one.vms = &replicas->vms[i];
+			one.n_vms = 1;
+		}
+	}
+	return *vm ? &one : replicas;
+}
+
+static void *disks_of_copy(void)
+{
+	static Hv__DiskInfo disk = HV__DISK_INFO__INIT, *disks[] = {&disk};
+	static Hv__DiskListResponse list = HV__DISK_LIST_RESPONSE__INIT;
+
+	disk.source = S("/usr/web1/vda.qcow2"); /* the folder above the VM's has to exist */
+	disk.own_file = true;
+	list.disks = disks;
+	list.n_disks = 1;
+	return &list;
+}
+
+static enum server_act answer(const Hv__ControlRequest *q, unsigned n, Hv__ControlResponse *ret)
+{
+	int body = q->body_case;
+
+	if (body == HV__CONTROL_REQUEST__BODY_COMMAND) {
+		ProtobufCBinaryData packed = message_pack(&q->command->base);
+
+		cr_assert_lt(n_sent, ARRAY_SIZE(sent));
+		sent[n_sent++] = message_unpack(&hv__command__descriptor, packed);
+		free(packed.data);
+		return accept_op(ret,
+				 q->command->body_case == HV__COMMAND__BODY_REPLICA_SET ? 0 : 7);
+	}
+	if (body == HV__CONTROL_REQUEST__BODY_OP)
+		return give_op(ret, 1, 1, op_result, op_result ? "its quota is used up" : "");
+	if (body == HV__CONTROL_REQUEST__BODY_QUERY && q->query->kind == HV_QUERY_VM_PLAN)
+		return give_plan(q->query, ret);
+	ret->status = body == HV__CONTROL_REQUEST__BODY_REPLICA_LIST ? list_of(q->replica_list->vm)
+		      : body == HV__CONTROL_REQUEST__BODY_SITE_LIST  ? (void *)sites
+		      : body == HV__CONTROL_REQUEST__BODY_VM_LIST    ? (void *)vms
+		      : body == HV__CONTROL_REQUEST__BODY_DISK_LIST  ? disks_of_copy()
+								     : NULL;
+	if (!ret->status)
+		return answer_with_hosts(q, n, ret);
+	ret->body_case = (Hv__ControlResponse__BodyCase)body;
+	return SERVER_ANSWER;
+}
+
+static void forget_sent(void)
+{
+	while (n_sent)
+		message_freep(&sent[--n_sent]);
+}
+
+static struct run *says(const char *words, enum hv_rc rc)
+{
+	_cleanup_free_ char *line = hv_xasprintf("hvcluster %s", words);
+
+	forget_sent();
+	return runs(answer, line, hv_rc_exit_status(rc));
+}
+
+static void refuses(const char *words, enum hv_rc rc, const char *text)
+{
+	must_have(says(words, rc)->err, text);
+	cr_assert_eq(n_sent, 0, "%s", words);
+}
+
+static void begin(void)
+{
+	Hv__SiteInfo *site = MESSAGE_NEW(site_info);
+
+	hosts_answer = read_target;
+	serve(world_with_web1(3, 2));
+	replicas = MESSAGE_NEW(replica_list_response);
+	sites = MESSAGE_NEW(site_list_response);
+	vms = MESSAGE_NEW(vm_list_response);
+	message_set(&site->name, BERLIN);
+	message_set(&site->state, "unreachable");
+	MESSAGE_APPEND(sites, sites, site);
+}
+
+static void end(void)
+{
+	forget_sent();
+	message_freep(&replicas);
+	message_freep(&sites);
+	message_freep(&vms);
+	message_freep(&planned);
+	end_served();
+}
+
+TestSuite(cli_replica, .init = begin, .fini = end, .timeout = 60);
+
+/* ---- add and set */
+
+Test(cli_replica, add_sends_its_options_and_waits_for_the_other_site)
+{
+	const Hv__ReplicaAdd *add;
+
+	must_have(says("replica add web1 berlin --interval 2m --storage a=b --storage c=d --bridge "
+		       "br0=br1 --skip-disk vdb --bandwidth 1M",
+		       HV_OK)
+		      ->out,
+		  "replica web1: accepted by site berlin");
+	add = sent[0]->replica_add;
+	cr_assert_str_eq(add->site, BERLIN);
+	cr_assert_eq(strspn(add->link, "0123456789abcdef"), 32);
+	cr_assert_eq(add->settings->interval_s, 120);
+	cr_assert_eq(add->settings->bytes_per_s, 1 << 20);
+	cr_assert_str_eq(add->settings->storages[1]->to, "d");
+	cr_assert_str_eq(add->settings->bridges[0]->from, "br0");
+	cr_assert_str_eq(add->settings->skipped_disks[0], "vdb");
+	op_result = HV_REFUSED;
+	must_have(says("replica add web1 berlin", HV_REFUSED)->err, "its quota is used up");
+}
+
+Test(cli_replica, bad_options_send_nothing)
+{
+	refuses("replica add web1 berlin --interval 9", HV_BAD_INPUT, "from 10s to 24h");
+	refuses("replica add web1 berlin --interval 25h", HV_BAD_INPUT, "from 10s to 24h");
+	refuses("replica add web1 berlin --interval m", HV_BAD_INPUT, "from 10s to 24h");
+	refuses("replica add web1 berlin --storage a=", HV_BAD_INPUT, "FROM=TO");
+	refuses("replica add web1 berlin --bridge a=b --bridge a=c", HV_BAD_INPUT, "'a' twice");
+	refuses("replica add web1 berlin --after-outage x", HV_BAD_INPUT, "wait or start");
+	refuses("replica set web1", HV_USAGE, "what to change");
+	refuses("replica pause web1", HV_NOT_FOUND, "no replicated VM 'web1'");
+	refuses("replica handover", HV_USAGE, "either VMs or --site");
+	refuses("replica release web1 --site berlin", HV_USAGE, "either VMs or --site");
+	refuses("replica failover --site berlin --point 1a", HV_USAGE, "for one VM");
+}
+
+Test(cli_replica, add_follows_the_first_copy)
+{
+	Hv__ReplicaInfo *r = add_replica("web1", "source", 0);
+	struct run *run;
+
+	r->permille = 450;
+	whole_after = 2;
+	run = says("replica add web1 berlin --wait", HV_OK);
+	must_have(run->out, "replica web1: 40 %\nreplica web1: the first copy is whole");
+	json_decref(json(says("replica add web1 berlin --wait --json", HV_OK)));
+	r->whole = false;
+	must_have(says("replica add web1 berlin --wait --timeout 1", HV_TIMEOUT)->err, "goes on");
+	message_set(&r->state, "ended");
+	must_have(says("replica add web1 berlin --wait", HV_FAILED)->err, "has stopped");
+}
+
+Test(cli_replica, set_and_pause_keep_the_other_settings)
+{
+	Hv__ReplicaSettings *s = add_replica("web1", "source", 4000)->settings;
+
+	s->bytes_per_s = 77;
+	MESSAGE_APPEND(s, skipped_disks, hv_xstrdup("vdb"));
+	says("replica pause web1", HV_OK);
+	s = sent[0]->replica_set->settings;
+	cr_assert(s->paused && s->bytes_per_s == 77 && s->n_skipped_disks == 1);
+	must_have(says("replica set web1 --skip-disk none --after-outage start", HV_OK)->err,
+		  "runs at both");
+	s = sent[0]->replica_set->settings;
+	cr_assert(s->starts_unasked && s->bytes_per_s == 77 && !s->n_skipped_disks);
+	says("replica resync web1", HV_OK);
+	cr_assert(sent[0]->replica_set->resync && !sent[0]->replica_set->settings);
+}
+
+/* ---- failovers */
+
+Test(cli_replica, a_failover_says_first_what_it_loses)
+{
+	struct run *r;
+
+	add_replica("db1", "copy", 0);
+	add_replica("mail", "source", 1000);
+	add_replica("web1", "copy", 12001);
+	vms->vms[2]->backup_wall_ms = 1;
+	r = says("replica failover --site berlin", HV_USAGE);
+	must_have(r->err, "db1: has no whole copy");
+	must_have(r->err, "web1: its copy is 13 s old");
+	must_have(r->err, "older points, for --point: hvcluster backups list web1");
+	must_have(r->err, "run at both sites");
+	must_have(r->err, "with --yes");
+	must_lack(r->err, "mail");
+	cr_assert_eq(n_sent, 0);
+	refuses("replica failover mail --yes", HV_REFUSED, "its role at this site is source");
+	refuses("replica failover --site paris --yes", HV_NOT_FOUND, "no site 'paris'");
+	message_set(&sites->sites[0]->state, "connected");
+	must_have(says("replica failover web1 --yes --stopped", HV_OK)->err, "replica handover");
+	cr_assert_eq(sent[0]->replica_switch->how, HV__REPLICA_SWITCH__HOW__UNPLANNED);
+	cr_assert(sent[0]->replica_switch->stay_stopped && sent[0]->replica_switch->n_vms == 1);
+}
+
+Test(cli_replica, a_dry_run_has_the_warnings_as_json)
+{
+	json_auto_t *object = NULL;
+
+	add_replica("web1", "copy", 5000);
+	object = json(says("replica failover web1 --dry-run --json --yes", HV_OK));
+	must_have(json_string_value(json_array_get(json_object_get(object, "warnings"), 1)),
+		  "its copy is 5 s old");
+	cr_assert_eq(n_sent, 0);
+}
+
+Test(cli_replica, an_older_point_is_found_before_the_vm_is_taken_over)
+{
+	_cleanup_message_ Hv__VmFiles *files = NULL;
+
+	add_replica("web1", "copy", 5000);
+	types("backups target add nas /srv/backup", HV_OK);
+	refuses("replica failover web1 --yes --point 2b", HV_NOT_FOUND, "no point '2b'");
+	must_have(says("replica failover web1 --yes --point 1a", HV_OK)->err,
+		  "replaced by point 1a000001");
+	cr_assert(sent[0]->replica_switch->stay_stopped);
+	cr_assert_str_eq(sent[1]->vm_task->kind, "replace");
+	files = message_unpack(&hv__vm_files__descriptor, sent[1]->vm_task->data);
+	cr_assert(files->start);
+	op_result = HV_FAILED;
+	says("replica failover web1 --yes --point 1a", HV_FAILED);
+	cr_assert_eq(n_sent, 1, "nothing is restored");
+}
+
+Test(cli_replica, discard_names_the_data_that_goes)
+{
+	add_replica("db1", "copy", 5000);
+	add_replica("web1", "taken-over", 5000);
+	refuses("replica discard db1 --yes", HV_REFUSED, "not waiting for a decision");
+	refuses("replica discard web1", HV_USAGE, "ALL that the guest has written here");
+	must_have(says("replica discard --site berlin --yes", HV_OK)->err, "vm clone");
+	cr_assert_eq(sent[0]->replica_switch->how, HV__REPLICA_SWITCH__HOW__DISCARD);
+	cr_assert_str_eq(sent[0]->replica_switch->site, BERLIN);
+}
+
+Test(cli_replica, a_test_is_an_isolated_clone_beside_the_copy)
+{
+	Hv__ReplicaInfo *r = add_replica("web1", "copy", 5000);
+
+	add_replica("db1", "source", 5000);
+	refuses("replica test db1", HV_REFUSED, "at site berlin");
+	refuses("replica test web1 --end", HV_NOT_FOUND, "not being tested");
+	must_have(says("replica test web1", HV_OK)->out, "vm console web1-test");
+	cr_assert(planned->isolated && sent[0]->vm_task->tests_replica);
+	cr_assert_str_eq(planned->parent_folder, "/usr");
+	cr_assert_str_eq(sent[0]->vm_task->other, "web1");
+	message_set(&r->test_vm, "web1-test");
+	refuses("replica test web1", HV_EXISTS, "--end");
+	says("replica test web1 --end", HV_OK);
+	cr_assert(sent[0]->vm_stop->force);
+	cr_assert_str_eq(sent[0]->vm_stop->name, "web1-test");
+	cr_assert_str_eq(sent[1]->vm_task->name, "web1-test");
+	cr_assert_str_eq(sent[1]->vm_task->kind, "delete");
+}
+
+/* ---- views */
+
+Test(cli_replica, lists_show_the_age)
+{
+	add_vm("mail");
+	must_lack(says("vm list", HV_OK)->out, "REPLICA");
+	add_replica("db1", "source", 0)->permille = 120;
+	add_replica("web1", "copy", 4200);
+	must_have(says("vm list", HV_OK)->out, "copy, 5 s");
+	cr_assert_str_eq(says("replica list", HV_OK)->out,
+			 "VM    ROLE    SITE    STATE             BEHIND  INTERVAL  TESTED\n"
+			 "db1   source  berlin  first-copy, 12 %       -      30 s  never\n"
+			 "web1  copy    berlin  ok                   5 s      30 s  never\n");
+	must_have(says("replica list web1", HV_OK)->out, "the copy is 5 s behind");
+	must_have(says("__complete replica add web1 b", HV_OK)->out, BERLIN);
+}
+
+Test(cli_replica, the_loss_of_the_site_is_forecast)
+{
+	Hv__ReplicaSettings *s = add_replica("web1", "source", 7000)->settings;
+	json_auto_t *object = NULL;
+
+	MESSAGE_APPEND(s, skipped_disks, hv_xstrdup("vdb"));
+	add_vm("mail");
+	add_replica("db1", "source", 0);
+	message_set(&add_replica("far", "copy", 1000)->test_vm, "far-test");
+	add_vm("far-test");
+	sites->sites[0]->sources = 2;
+	sites->sites[0]->without_room = 1;
+	cr_assert_str_eq(
+	    says("what-if lose-site", HV_OK)->out,
+	    "VM    LOSES         AND DISKS  COPY AT  WHY\n"
+	    "mail  everything                        it is not replicated\n"
+	    "db1   everything                        its first copy is not whole\n"
+	    "web1  the last 7 s  vdb        berlin\n"
+	    "2 of 3 VMs would be lost, but for backups that are kept elsewhere.\n"
+	    "Site berlin has no room to start 1 of its 2 VMs from here, as it last said.\n"
+	    "This is a forecast. Nothing was changed.\n");
+	object = json(says("what-if lose-site --json", HV_OK));
+	cr_assert_eq(json_integer_value(json_object_get(object, "vms_lost")), 2);
+}
