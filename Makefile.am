@@ -39,6 +39,7 @@ PROTOS += proto/forecast.proto
 PROTOS += proto/vmbackup.proto
 PROTOS += proto/guestfiles.proto
 PROTOS += proto/replica.proto proto/replicaduty.proto proto/replicaview.proto proto/replicawire.proto
+PROTOS += proto/sitewire.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
 BUILT_SOURCES += $(PB_C) $(PB_H)
@@ -410,6 +411,12 @@ libsetup_a_SOURCES = \
 	setup/new_member.c setup/new_member.h \
 	setup/qdevice.c setup/qdevice.h \
 	setup/query/tunnel.c setup/query/tunnel.h \
+	setup/site/answer.c setup/site/answer.h \
+	setup/site/ask.c setup/site/ask.h \
+	setup/site/callers.c setup/site/callers.h \
+	setup/site/dial.c setup/site/dial.h \
+	setup/site/hosts.c setup/site/hosts.h \
+	setup/site/stream.c setup/site/stream.h \
 	setup/token.c setup/token.h \
 	setup/watchdog_device.c setup/watchdog_device.h \
 	setup/witness.c setup/witness.h
@@ -754,6 +761,14 @@ libclusterd_a_SOURCES = \
 	clusterd/memory_budget.c clusterd/memory_budget.h \
 	clusterd/options.c clusterd/options.h \
 	clusterd/overlay_facts.c clusterd/overlay_facts.h \
+	clusterd/program.c clusterd/program.h \
+	clusterd/replica/duties.c clusterd/replica/duties.h \
+	clusterd/replica/inbox.c clusterd/replica/inbox.h \
+	clusterd/replica/link.c clusterd/replica/link.h \
+	clusterd/replica/offer.c clusterd/replica/offer.h \
+	clusterd/replica/ops.h \
+	clusterd/replica/reports.c \
+	clusterd/replica/service.c clusterd/replica/service.h \
 	clusterd/proposer.c clusterd/proposer.h \
 	clusterd/quorum_loss_acts.c \
 	clusterd/protection_acts.c \
@@ -871,6 +886,15 @@ pkglibexec_PROGRAMS += setup/query-relay
 setup_query_relay_SOURCES = setup/query/relay.c
 setup_query_relay_LDADD = $(SETUP_LDADD) -lpthread
 
+# site-server, site-link and site-tunnel: between two sites (doc/internals/replica.md)
+pkglibexec_PROGRAMS += setup/site-server setup/site-link setup/site-tunnel
+setup_site_server_SOURCES = setup/site/server_main.c
+setup_site_server_LDADD = $(SETUP_LDADD)
+setup_site_link_SOURCES = setup/site/link_main.c
+setup_site_link_LDADD = $(SETUP_LDADD)
+setup_site_tunnel_SOURCES = setup/site/tunnel_main.c
+setup_site_tunnel_LDADD = $(SETUP_LDADD)
+
 # address-prepare: corosync-control runs it for 'hvcluster node set'
 pkglibexec_PROGRAMS += setup/address-prepare
 setup_address_prepare_SOURCES = setup/address_prepare.c
@@ -977,6 +1001,7 @@ libcli_a_SOURCES = \
 	cli/replica/add.c cli/replica/lose_site.c cli/replica/losses.c \
 	cli/replica/replicas.c cli/replica/replicas.h \
 	cli/replica/settings.c cli/replica/settings.h \
+	cli/replica/site.c cli/replica/site.h cli/replica/site_pair.c \
 	cli/replica/status.c cli/replica/status.h \
 	cli/replica/switch.c cli/replica/switch.h cli/replica/test.c \
 	cli/replace_offer.c cli/replace_offer.h \

@@ -349,6 +349,24 @@ COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of 
 DESTROYS("backups", "target remove", "TARGET", "forget a target and its password; no backup is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target)
 
+COMMAND("site", "list", "", "the other sites, and whether they answer",
+	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(SITE_LIST), cmd_site_list)
+COMMAND("site", "token", "[NAME]", "print the command with which another cluster pairs with this one",
+	"The token is for one site and for an hour. NAME is that site's name here (default: the name of its cluster).\n"
+	"The site can deliver replicas into the storages that are named, and nothing else.\n\n"
+	"  hvcluster site token --storage replicas --quota 2T",
+	0, 1, OPTIONS(SHOWS, OPT_GRANT_STORAGES, OPT_QUOTA, OPT_GRANT_BRIDGES, OPT_OWN_ADDRESSES, OPT_VALID),
+	SENDS_COMMAND(SITE_TOKEN_ADD), cmd_site_token)
+COMMAND("site", "pair", "TOKEN", "pair this cluster with the one that has made the token",
+	"'hvcluster site token' at the other site prints the whole command. With '-' for TOKEN it is read from standard\n"
+	"input. The sites must reach each other at TCP port 5421. If it breaks off, repeat it with the same token.",
+	1, 1, OPTIONS(SHOWS, OPT_SITE_AS, OPT_GRANT_STORAGES, OPT_QUOTA, OPT_GRANT_BRIDGES, OPT_OWN_ADDRESSES), LOCAL_ROOT, cmd_site_pair)
+COMMAND("site", "set", "SITE", "change what another site may use here, or its addresses",
+	"An option that is given replaces its former values; the word 'none' clears them.",
+	1, 1, OPTIONS(SHOWS, OPT_GRANT_STORAGES, OPT_QUOTA, OPT_GRANT_BRIDGES, OPT_SITE_ADDRESSES), SENDS_COMMAND(SITE_SET), cmd_site_set)
+COMMAND("site", "remove", "SITE", "end the pairing with another site",
+	NULL, 1, 1, OPTIONS(SHOWS, OPT_SITE_FORCE), SENDS_COMMAND(SITE_REMOVE), cmd_site_remove)
+
 COMMAND("replica", "add", "VM SITE", "keep a copy of a VM at another site, seconds behind",
 	"Pair the sites first: 'hvcluster site token' there. The command waits until SITE has accepted or refused the\n"
 	"VM, and with --wait also for the first copy. The VM may run meanwhile.\n\n"

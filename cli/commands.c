@@ -45,9 +45,9 @@ static const struct {
 	const char *word, *group;
 	bool list;
 } group_names[] = {
-    {"nodes", "node", true},	   {"host", "node", false},	  {"hosts", "node", true},
-    {"vms", "vm", true},	   {"rules", "rule", true},	  {"ops", "op", true},
-    {"storages", "storage", true}, {"replicas", "replica", true},
+    {"nodes", "node", true},	   {"host", "node", false}, {"hosts", "node", true},
+    {"vms", "vm", true},	   {"rules", "rule", true}, {"ops", "op", true},
+    {"storages", "storage", true}, {"sites", "site", true}, {"replicas", "replica", true},
 };
 
 const char *command_group(const char *word)

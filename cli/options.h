@@ -162,6 +162,13 @@ enum option_id {
 	OPT_LINE_BANDWIDTH, /* replica add --bandwidth */
 	OPT_AFTER_OUTAGE,
 	OPT_SITE,
+	OPT_GRANT_STORAGES, /* site token --storage */
+	OPT_GRANT_BRIDGES,
+	OPT_QUOTA,
+	OPT_OWN_ADDRESSES,  /* site token --address */
+	OPT_SITE_ADDRESSES, /* site set --address */
+	OPT_SITE_AS,
+	OPT_SITE_FORCE, /* site remove --force */
 	OPT_STAY_STOPPED,
 	OPT_OLDER_POINT, /* replica failover --point */
 	OPT_END,
@@ -228,7 +235,8 @@ struct options {
 	uint32_t parallel, keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly,
 	    verify_days;
 	uint32_t test_days, test_timeout_s;
-	const char *screenshot;
+	const char *screenshot, *quota;
+	struct option_list granted_storages, granted_bridges, addresses;
 	struct option_list option, secret_file, secret_stdin;
 };
 

@@ -91,6 +91,7 @@ static const char *const harmless[] = {
     "what-if lose",
     "what-if lose-site",
     "replica list",
+    "site list",
     "what-if drain",
     "what-if start",
     "what-if rule",

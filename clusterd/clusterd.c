@@ -309,6 +309,8 @@ static enum hv_rc start(struct clusterd *d)
 						    .boot_id = d->boot_id});
 	d->watchlist = watchlist_new(&clusterd_watchlist_ops, d);
 	d->fitness = fitness_mirror_new(&clusterd_fitness_ops, d);
+	d->replicas =
+	    replica_service_new(d->loop, d->options->hypervisord, &clusterd_replica_ops, d);
 	find_ipmitool(d->options->hypervisord);
 	host_control_locate(d->options->hypervisord);
 	relay_set_program(d->options->hypervisord);
@@ -358,6 +360,7 @@ static void stop(struct clusterd *d)
 	load_mirror_done(&d->load);
 	balancer_done(&d->balancer);
 	backup_dates_done(&d->backup_dates);
+	replica_service_free(d->replicas);
 	notify_free(d->notify);
 	free(d->waiting_for);
 }

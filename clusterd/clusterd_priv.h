@@ -28,6 +28,7 @@
 #include "clusterd/process/notify.h"
 #include "clusterd/protection_alarm.h"
 #include "clusterd/protection_keeper.h"
+#include "clusterd/replica/service.h"
 #include "clusterd/requests/control.h"
 #include "clusterd/requests/ipc_server.h"
 #include "clusterd/firmware_list.h"
@@ -70,6 +71,7 @@ struct clusterd {
 	struct load_mirror load;
 	struct balancer balancer;
 	struct backup_dates backup_dates;
+	struct replica_service *replicas;
 	struct quorum_loss *quorum_loss;
 	struct going_down *going_down;
 	struct host_control *power_off; /* while host-control runs for that */
@@ -136,6 +138,7 @@ extern const struct executor_ops clusterd_executor_ops;
 extern const struct alert_service_ops clusterd_alert_ops;
 extern const struct list_keeper_ops clusterd_list_keeper_ops;
 extern const struct fitness_mirror_ops clusterd_fitness_ops;
+extern const struct replica_ops clusterd_replica_ops;
 extern const struct roll_step_ops clusterd_roll_step_ops; /* roll_acts.c */
 extern const struct watchlist_ops clusterd_watchlist_ops;
 extern const struct quorum_loss_ops clusterd_quorum_loss_ops; /* quorum_loss_acts.c */

@@ -267,6 +267,20 @@ static uint64_t reconcile_backup_dates(struct clusterd *d)
 	return backup_dates_look(&d->backup_dates, driver_cluster(d->driver), &ops, mono_us());
 }
 
+static uint64_t reconcile_replicas(struct clusterd *d, bool current)
+{
+	hv_node_id self = driver_self(d->driver);
+
+	return replica_service_look(
+	    d->replicas,
+	    &(struct replica_moment){.c = driver_cluster(d->driver),
+				     .self = self,
+				     .current = current,
+				     .coordinator = driver_status(d->driver)->coordinator == self,
+				     .hypervisor_up = hv_client_up(d->hv),
+				     .now_us = mono_us()});
+}
+
 static void on_settled(void *user)
 {
 	struct clusterd *d = user;
@@ -287,7 +301,9 @@ static void on_settled(void *user)
 		intake_definitions(d->intake, c, mono_us());
 	if (current && hv_client_up(d->hv)) /* first: a start may have to wait for memory */
 		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
-	at_us = executor_reconcile(d->executor, c, current, hv_client_up(d->hv), mono_us());
+	at_us = reconcile_replicas(d, current); /* before jobs: a sender gives way to them */
+	at_us = sooner(at_us,
+		       executor_reconcile(d->executor, c, current, hv_client_up(d->hv), mono_us()));
 	list_keeper_look(d->list_keeper, c, current);
 	/* Before intake: the cluster must know that this host goes when it hears that VMs have ended. */
 	if (d->going_down) /* not yet while the stored state is opened */
@@ -329,6 +345,7 @@ static void on_dropped(void *user, uint64_t mark, enum hv_rc rc)
 	struct clusterd *d = user;
 
 	control_dropped(d->control, mark, rc);
+	replica_service_dropped(d->replicas, mark);
 }
 
 static void look_at_corosync(struct clusterd *d)
@@ -392,6 +409,7 @@ static void on_hv_up(void *user)
 		executor_hypervisor_up(d->executor);
 	watchlist_forget(d->watchlist);
 	fitness_mirror_forget(d->fitness);
+	replica_service_forget(d->replicas);
 	firmware_list_done(&d->firmware);
 	memory_budget_forget(&d->memory);
 	wake(d);
@@ -470,6 +488,8 @@ static void on_hv_message(void *user, const Hv__HvMessage *msg)
 		fitness_mirror_take(d->fitness, msg->fitness);
 		break;
 	case HV__HV_MESSAGE__BODY_REPLICA:
+		replica_service_take(d->replicas, msg->replica, mono_us());
+		break;
 	case HV__HV_MESSAGE__BODY_PONG:
 	case HV__HV_MESSAGE__BODY_READY:
 	case HV__HV_MESSAGE__BODY__NOT_SET:
@@ -555,6 +575,7 @@ const struct alert_service_ops clusterd_alert_ops = {
 const struct list_keeper_ops clusterd_list_keeper_ops = {
     .propose = propose_plain, .pending = pending, .wake = wake};
 const struct fitness_mirror_ops clusterd_fitness_ops = {to_hypervisord, propose_plain, pending};
+const struct replica_ops clusterd_replica_ops = {to_hypervisord, propose_plain, pending, wake};
 const struct watchlist_ops clusterd_watchlist_ops = {.request = to_hypervisord};
 const struct control_ops clusterd_control_ops = {.view = clusterd_view,
 						 .propose = propose_command,

@@ -154,13 +154,27 @@ static bool take(const gnutls_datum_t *der, gnutls_x509_crt_t *ret)
 	       gnutls_x509_crt_import(*ret, der, GNUTLS_X509_FMT_DER) == 0;
 }
 
+static bool get_id(gnutls_x509_crt_t crt, uint8_t ret[PKI_ID_LEN])
+{
+	size_t len = PKI_ID_LEN;
+
+	return gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, ret, &len) == 0;
+}
+
 static bool has_id(gnutls_x509_crt_t crt, const uint8_t id[PKI_ID_LEN])
 {
 	uint8_t is[PKI_ID_LEN];
-	size_t len = sizeof(is);
 
-	return gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, is, &len) == 0 &&
-	       memcmp(is, id, sizeof(is)) == 0;
+	return get_id(crt, is) && memcmp(is, id, sizeof(is)) == 0;
+}
+
+bool join_wire_peer_ca(struct join_wire *w, uint8_t ret[PKI_ID_LEN])
+{
+	_cleanup_crt_ gnutls_x509_crt_t signer = NULL;
+	unsigned n = 0;
+	const gnutls_datum_t *list = gnutls_certificate_get_peers(w->session, &n);
+
+	return list && n == 2 && take(&list[1], &signer) && get_id(signer, ret);
 }
 
 static enum hv_rc refuse(char **ret_why, const char *why)
@@ -259,6 +273,11 @@ enum hv_rc join_wire_receive(struct join_wire *w, const ProtobufCMessageDescript
 }
 
 /* ---------------------------------------------------------------- forwarding */
+
+gnutls_session_t join_wire_session(struct join_wire *w)
+{
+	return w->session;
+}
 
 /* A host that loses power closes nothing, and a console may be silent for days. */
 static void detect_dead_peer(int fd)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * join_wire.h - a TLS 1.3 connection between a host and a member's join server, and the messages of
- * proto/join.proto on it.
+ * proto/join.proto on it. Connections between two sites (setup/site/) are of the same kind.
  *
  * Both sides block, and never longer than they say. A side is known by the cluster's CA: its
  * certificate is signed by the key with a certain SHA-256. The server always shows a certificate, a
@@ -30,6 +30,8 @@ void join_wire_close(struct join_wire *w);
  * certificate is not valid now. `ret_name`: the host that it is for. */
 enum hv_rc join_wire_peer(struct join_wire *w, const uint8_t ca[PKI_ID_LEN],
 			  char ret_name[HV_NAME_MAX + 1], char **ret_why);
+/* The CA that the other side shows, and that join_wire_peer() has yet to check. False: none. */
+bool join_wire_peer_ca(struct join_wire *w, uint8_t ret[PKI_ID_LEN]);
 
 enum hv_rc join_wire_send(struct join_wire *w, const ProtobufCMessage *message, char **ret_why);
 /* The caller frees with protobuf_c_message_free_unpacked(). */
@@ -38,5 +40,7 @@ enum hv_rc join_wire_receive(struct join_wire *w, const ProtobufCMessageDescript
 
 /* Copies bytes between `w` and a socket, both ways, for some seconds. False: one side has ended. */
 bool join_wire_forward(struct join_wire *w, int fd);
+/* For a caller that moves the bytes itself. The session's transport is the TCP socket. */
+struct gnutls_session_int *join_wire_session(struct join_wire *w);
 
 #endif

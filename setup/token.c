@@ -17,6 +17,8 @@
 #define LIST_MAX (TOKEN_ADDRESSES * (HV_NAME_MAX + 1))
 #define TOKEN_MAX ((size_t)HEAD_LEN + LIST_MAX + CRC_LEN + 3)
 #define FIRST "aHYB" /* how each token of this version begins */
+#define SITE_MAGIC "hs\x01"
+#define SITE_FIRST "aHMB"
 
 bool token_new(struct token *ret)
 {
@@ -60,6 +62,8 @@ char *token_write(const struct token *t)
 	size_t len, written;
 	uint32_t crc;
 
+	if (t->for_site)
+		memcpy(bytes, SITE_MAGIC, sizeof(SITE_MAGIC));
 	for (size_t i = 0; i < ID_BYTES; i++) {
 		const char digits[3] = {t->id[2 * i], t->id[2 * i + 1]};
 
@@ -113,16 +117,18 @@ static bool is_whole(const uint8_t *bytes, size_t len)
 	return crc == wire_crc32c(0, bytes, len - CRC_LEN) && bytes[len - CRC_LEN - 1] == '\0';
 }
 
-enum hv_rc token_read(const char *text, struct token *ret, char **ret_why)
+static enum hv_rc decode(const char *text, const char *first, struct token *ret, char **ret_why)
 {
 	uint8_t bytes[TOKEN_MAX + 3];
 	const uint8_t *at = bytes + MAGIC_LEN;
 	struct base64_decode_ctx ctx;
 	size_t len = sizeof(bytes), n = strlen(text);
 
-	if (strncmp(text, FIRST, 3) != 0)
-		return bad(ret_why, "that is no token: one begins with '" FIRST "'");
-	if (strncmp(text, FIRST, 4) != 0)
+	if (strncmp(text, first, 3) != 0) {
+		*ret_why = hv_xasprintf("that is no token: one begins with '%s'", first);
+		return HV_BAD_INPUT;
+	}
+	if (strncmp(text, first, 4) != 0)
 		return bad(ret_why, "this token was made by another release of hvcluster");
 	base64url_decode_init(&ctx);
 	if (n > BASE64_ENCODE_RAW_LENGTH(TOKEN_MAX) ||
@@ -137,4 +143,23 @@ enum hv_rc token_read(const char *text, struct token *ret, char **ret_why)
 	if (!take_addresses(ret, (const char *)bytes + HEAD_LEN))
 		return bad(ret_why, "this token names no address of the cluster");
 	return HV_OK;
+}
+
+enum hv_rc token_read(const char *text, struct token *ret, char **ret_why)
+{
+	if (strncmp(text, SITE_FIRST, 3) == 0)
+		return bad(ret_why, "this token pairs two sites, and is for 'hvcluster site pair'");
+	return decode(text, FIRST, ret, ret_why);
+}
+
+enum hv_rc token_read_for_site(const char *text, struct token *ret, char **ret_why)
+{
+	enum hv_rc rc;
+
+	if (strncmp(text, FIRST, 3) == 0)
+		return bad(ret_why,
+			   "this token adds a host to a cluster, and is for 'hvcluster join'");
+	rc = decode(text, SITE_FIRST, ret, ret_why);
+	ret->for_site = true;
+	return rc;
 }

@@ -10,7 +10,7 @@
  *     "hv" 1 | id (4) | secret (32) | CA (32) | "10.0.0.1,10.0.0.2" NUL... | CRC-32C (4)
  *
  * in base64url, one word. A copy that lacks its end or has an error is told from a token that the
- * cluster does not know.
+ * cluster does not know. The token with which another site is paired begins with "hs".
  */
 #ifndef HV_SETUP_TOKEN_H
 #define HV_SETUP_TOKEN_H
@@ -29,6 +29,7 @@ struct token {
 	uint8_t ca[PKI_ID_LEN];
 	char address[TOKEN_ADDRESSES][HV_NAME_MAX + 1];
 	size_t n_addresses;
+	bool for_site;
 };
 
 /* A new id and secret. False: the kernel gives no random numbers. */
@@ -39,5 +40,6 @@ void token_hash(const void *secret, size_t len, uint8_t ret[32]);
 char *token_write(const struct token *t);
 /* HV_BAD_INPUT: *ret_why says what is wrong with it. */
 enum hv_rc token_read(const char *text, struct token *ret, char **ret_why);
+enum hv_rc token_read_for_site(const char *text, struct token *ret, char **ret_why);
 
 #endif

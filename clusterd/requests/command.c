@@ -14,6 +14,7 @@
 #include "hypervisor/definition/domain_guest.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
+#include "proto/message.h"
 #include "resource/controller/roll.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
@@ -193,6 +194,37 @@ static enum hv_rc judge_live_migration(const struct cluster *c, Hv__VmAdd *add,
 	return HV_OK;
 }
 
+static void describe_vm(const struct cluster *c, Hv__VmAdd *add, const struct domain_info *info)
+{
+	replace(&add->name, info->name);
+	replace(&add->uuid, info->uuid);
+	add->mem_mib = info->mem_mib;
+	add->vcpus = gate_open(c, GATE_VM_TASK) ? info->current_vcpus : info->vcpus;
+	if (gate_open(c, GATE_HUGE_PAGES))
+		add->pages = info->huge_pages ? PAGES_HUGE : PAGES_SMALL;
+	give_storage(c, add, info);
+}
+
+Hv__VmAdd *command_describe_copy(const struct cluster *c, const char *uuid, const char *xml,
+				 char **ret_why)
+{
+	struct domain_info info;
+	Hv__VmAdd *add;
+
+	if (domain_xml_parse(xml, strlen(xml), &info, ret_why) != HV_OK)
+		return NULL;
+	*ret_why = strcmp(info.uuid, uuid) != 0 ? hv_xstrdup("the definition has another UUID")
+						: clash_disk(c, uuid, xml, strlen(xml), false);
+	if (*ret_why)
+		return NULL;
+	add = MESSAGE_NEW(vm_add);
+	replace(&add->xml, xml);
+	describe_vm(c, add, &info);
+	if (*info.fixed)
+		replace(&add->live_migration, "off");
+	return add;
+}
+
 static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct command_plan *plan)
 {
 	struct domain_info info;
@@ -213,13 +245,7 @@ static enum hv_rc prepare_vm_add(const struct cluster *c, Hv__VmAdd *add, struct
 		return rc;
 	if (!add->restored)
 		machine_type_pin(c, &add->xml, NULL);
-	replace(&add->name, info.name);
-	replace(&add->uuid, info.uuid);
-	add->mem_mib = info.mem_mib;
-	add->vcpus = gate_open(c, GATE_VM_TASK) ? info.current_vcpus : info.vcpus;
-	if (gate_open(c, GATE_HUGE_PAGES))
-		add->pages = info.huge_pages ? PAGES_HUGE : PAGES_SMALL;
-	give_storage(c, add, &info);
+	describe_vm(c, add, &info);
 	plan->object = hv_xstrdup(info.name);
 	plan->hint = NULL;
 	rc = check_clash(c, add, plan);

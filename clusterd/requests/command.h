@@ -27,6 +27,12 @@ struct command_plan {
  * it as the plan says.
  */
 enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct command_plan *ret);
+/*
+ * The VmAdd for a replica's definition, which stays byte for byte. The caller frees it, or *ret_why if
+ * it is NULL: the XML is not usable, or names a file of another VM.
+ */
+Hv__VmAdd *command_describe_copy(const struct cluster *c, const char *uuid, const char *xml,
+				 char **ret_why);
 void command_plan_hint(struct command_plan *plan, const char *fmt, ...) _printf_(2, 3);
 void command_plan_done(struct command_plan *plan);
 

@@ -1,8 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers another site. */
+/* Answers a host of another site, for site-server, which adds the addresses of this site's hosts. */
 #include "clusterd/requests/views.h"
 
-enum hv_rc view_site_call(const struct view *v, const Hv__SiteCallRequest *req, Hv__ControlResponse *r)
+#include "clusterd/requests/vm_xml.h"
+#include "proto/message.h"
+#include "resource/controller/replica/query.h"
+
+static enum hv_rc add_offer(const struct view *v, const char *site, const char *uuid,
+			    Hv__ControlResponse *r)
 {
-	return HV_REFUSED;
+	_cleanup_message_ Hv__ReplicaOffer *offer = replica_offer(v->c, site, uuid);
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	if (!offer)
+		return view_fail(r, HV_NOT_FOUND, NULL, "it does not offer that VM");
+	if (!vm_xml(cluster_vm(v->c, uuid), &xml, &len, &why))
+		return view_fail(r, HV_BAD_XML, NULL, "%s", why);
+	offer->xml = hv_xstrndup(xml, len);
+	if (hv__replica_offer__get_packed_size(offer) > VIEW_BYTES)
+		return view_fail(r, HV_TOO_LARGE, NULL, "the VM's definition is too large");
+	r->site_call->offer = steal_ptr(offer);
+	return HV_OK;
+}
+
+enum hv_rc view_site_call(const struct view *v, const Hv__SiteCallRequest *req,
+			  Hv__ControlResponse *r)
+{
+	const char *site = site_of_caller(v->c, req->ca.data, req->ca.len, req->host);
+	Hv__SiteWord *word;
+
+	if (!site)
+		return view_fail(r, HV_REFUSED, NULL,
+				 "it is not paired with this site, or does not know this host");
+	r->body_case = HV__CONTROL_RESPONSE__BODY_SITE_CALL;
+	r->site_call = MESSAGE_NEW(site_call_response);
+	if (*req->offer)
+		return add_offer(v, site, req->offer, r);
+	r->site_call->word = word = site_word(v->c, site, req->after);
+	message_set(&word->cluster, v->cluster_name);
+	message_set(&word->version, HV_VERSION);
+	return HV_OK;
 }

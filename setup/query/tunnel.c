@@ -17,20 +17,29 @@ struct tunnel {
 	int fd;
 };
 
-enum hv_rc tunnel_open_local(const char *root, int *ret_fd, char **ret_why)
+int tunnel_connect(const char *root, const char *name)
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int error, fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
-	snprintf(address.sun_path, sizeof(address.sun_path), "%s" HV_RUN_DIR "/" QUERY_SOCKET,
-		 root);
-	if (fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0) {
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s" HV_RUN_DIR "/%s", root, name);
+	if (fd < 0 || connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+enum hv_rc tunnel_open_local(const char *root, int *ret_fd, char **ret_why)
+{
+	int fd = tunnel_connect(root, QUERY_SOCKET);
+
+	if (fd >= 0) {
 		*ret_fd = fd;
 		return HV_OK;
 	}
 	*ret_why = hv_xasprintf("hypervisord does not listen (%s)", strerror(errno));
-	if (fd >= 0)
-		close(fd);
 	return HV_TRY_AGAIN;
 }
 

@@ -8,6 +8,8 @@
 
 #include "proto/rc.h"
 
+/* A connection that does not block, to a socket in the run directory. -1: see errno. */
+int tunnel_connect(const char *root, const char *name);
 /* Both block for some seconds at most. The caller closes *ret_fd, or frees *ret_why. */
 enum hv_rc tunnel_open_local(const char *root, int *ret_fd, char **ret_why);
 enum hv_rc tunnel_open(const char *node, int *ret_fd, char **ret_why);

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/program.h"
+
+#include "clusterd/process/logging.h"
+#include "proto/clock.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+
+char *program_beside(const char *hypervisord, const char *name)
+{
+	const char *slash = strrchr(hypervisord, '/');
+
+	return hv_xasprintf("%.*s%s", slash ? (int)(slash + 1 - hypervisord) : 0, hypervisord,
+			    name);
+}
+
+void program_start(struct program *p, int in, uint64_t again_us)
+{
+	const char *const argv[] = {p->path, p->option, NULL};
+	uint64_t now = mono_us();
+	int r;
+
+	if (p->pid || (p->began_us && now < p->began_us + again_us))
+		return;
+	p->began_us = now;
+	r = child_start(argv, &(struct child_files){.in = in}, &p->pid);
+	if (r == 0)
+		return;
+	p->pid = 0;
+	if (!p->missed)
+		log_warning("%s cannot be started: %s", p->path, strerror(r));
+	p->missed = true;
+}
+
+void program_reap(struct program *p)
+{
+	if (p->pid && waitpid(p->pid, NULL, WNOHANG) != 0)
+		p->pid = 0;
+}
+
+void program_stop(struct program *p)
+{
+	if (p->pid && kill(p->pid, SIGKILL) == 0)
+		while (waitpid(p->pid, NULL, 0) < 0 && errno == EINTR)
+			;
+	p->pid = 0;
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/replica/duties.h"
+
+#include "clusterd/process/logging.h"
+#include "clusterd/requests/vm_xml.h"
+#include "proto/message.h"
+#include "resource/controller/replica/query.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Of that duty, or of the first after it. */
+static size_t place_of(const struct duties *d, const char *uuid)
+{
+	size_t low = 0, high = d->count;
+
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+
+		if (strcmp(d->at[middle].uuid, uuid) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+struct duty *duties_find(const struct duties *d, const char *uuid)
+{
+	size_t i = place_of(d, uuid);
+
+	return i < d->count && strcmp(d->at[i].uuid, uuid) == 0 ? &d->at[i] : NULL;
+}
+
+static struct duty *add(struct duties *d, const char *uuid)
+{
+	size_t i = place_of(d, uuid);
+
+	d->at = hv_xrealloc(d->at, d->count + 1, sizeof(*d->at));
+	memmove(&d->at[i + 1], &d->at[i], (d->count++ - i) * sizeof(*d->at));
+	d->at[i] = (struct duty){0};
+	snprintf(d->at[i].uuid, sizeof(d->at[i].uuid), "%s", uuid);
+	return &d->at[i];
+}
+
+static void duty_done(struct duty *duty)
+{
+	free(duty->told.data);
+	message_freep(&duty->seen);
+}
+
+void duties_forget(struct duties *d)
+{
+	for (size_t i = 0; i < d->count; i++)
+		duty_done(&d->at[i]);
+	free(d->at);
+	*d = (struct duties){0};
+}
+
+static void send_duty(const struct replica_world *world, Hv__ReplicaDuty *duty)
+{
+	Hv__HvRequest request = HV__HV_REQUEST__INIT;
+
+	request.body_case = HV__HV_REQUEST__BODY_REPLICA;
+	request.replica = duty;
+	world->ops.request(world->user, &request);
+}
+
+/* Returns whether it differs from the one that was told. */
+static bool remember(struct duty *duty, const struct vm *vm, const Hv__ReplicaDuty *wanted)
+{
+	ProtobufCBinaryData packed = message_pack(&wanted->base);
+	uint8_t definition[2][CONTENT_NAME_LEN] = {0};
+	bool same;
+
+	memcpy(definition[0], vm->xml->name, CONTENT_NAME_LEN);
+	if (vm->changes)
+		memcpy(definition[1], vm->changes->name, CONTENT_NAME_LEN);
+	same = packed.len == duty->told.len &&
+	       memcmp(packed.data, duty->told.data, packed.len) == 0 &&
+	       memcmp(definition, duty->definition, sizeof(definition)) == 0;
+	free(duty->told.data);
+	duty->told = packed;
+	memcpy(duty->definition, definition, sizeof(definition));
+	duty->withdrawn = !wanted->send && !wanted->keep;
+	return !same;
+}
+
+static void look_at_vm(struct duties *d, const struct replica_world *world,
+		       const struct replica_moment *m, const struct vm *vm)
+{
+	_cleanup_message_ Hv__ReplicaDuty *wanted = replica_duty(m->c, vm, m->self);
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	struct duty *duty = duties_find(d, vm->uuid);
+	size_t len;
+
+	if (duty)
+		duty->listed = d->pass;
+	if (!wanted)
+		return;
+	if (!duty)
+		duty = add(d, vm->uuid);
+	duty->wanted = d->pass;
+	if (!remember(duty, vm, wanted))
+		return;
+	/* Without a definition the program fails, and that is reported as its problem. */
+	if (vm_xml(vm, &xml, &len, &why))
+		wanted->xml = hv_xstrndup(xml, len);
+	else
+		log_error("VM %s cannot be replicated: %s", vm->name, why);
+	send_duty(world, wanted);
+}
+
+static void withdraw(const struct replica_world *world, const struct duty *duty, bool ended)
+{
+	_cleanup_message_ Hv__ReplicaDuty *told =
+	    message_unpack(&hv__replica_duty__descriptor, duty->told);
+
+	if (duty->withdrawn && !ended)
+		return;
+	message_freep(&told->send);
+	message_freep(&told->keep);
+	told->send = NULL;
+	told->keep = NULL;
+	told->serial = 0;
+	told->ended = ended;
+	send_duty(world, told);
+}
+
+void duties_look(struct duties *d, const struct replica_world *world,
+		 const struct replica_moment *m)
+{
+	uint64_t index = m->current && m->hypervisor_up ? cluster_index(m->c) : 0;
+	size_t kept = 0;
+
+	if (index == d->index)
+		return;
+	d->index = index;
+	d->pass++;
+	for (size_t i = 0; index && i < replica_vm_count(m->c); i++)
+		look_at_vm(d, world, m, replica_vm_at(m->c, i));
+	for (size_t i = 0; i < d->count; i++) {
+		if (d->at[i].wanted == d->pass) {
+			d->at[kept++] = d->at[i];
+			continue;
+		}
+		withdraw(world, &d->at[i], index && d->at[i].listed != d->pass);
+		duty_done(&d->at[i]);
+	}
+	d->count = kept;
+}
