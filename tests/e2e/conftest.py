@@ -19,6 +19,7 @@ sys.path[:0] = [str(TOP / "tests" / "lab"), str(TOP / "tests" / "browser")]
 from labkit import Cluster, Lab, LabError, wait_until  # noqa: E402
 from machines import debian, emulated_image  # noqa: E402
 from releases import former_build  # noqa: E402
+from sites import Sites  # noqa: E402
 
 os.environ.setdefault("LAB_NAME", "e2e")
 # A token that outlasts the pauses of a busy machine. Tests of detection have the short one.
@@ -39,6 +40,7 @@ def bindir():
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "hosts(n): how many hosts the lab has (default 3)")
+    config.addinivalue_line("markers", "site_hosts(east, west): how many hosts the labs of `sites` have (default 1, 1)")
     config.addinivalue_line("markers", "witness: the last host is no node, but a witness with a quorum device")
     config.addinivalue_line("markers", "quorum(line, ...): lines for corosync.conf's quorum section")
     config.addinivalue_line("markers", "bare: without clusterd")
@@ -191,6 +193,16 @@ def cluster(request, lab):
     return made
 
 
+@pytest.fixture
+def sites(request):
+    """Two clusters with a line between them, not yet paired (sites.py)."""
+    marker = request.node.get_closest_marker("site_hosts")
+    with contextlib.ExitStack() as stack:
+        yield Sites(*(stack.enter_context(running(Lab(f"{lab_name()}-{'ew'[i]}", bindir=bindir(), site=i + 1,
+                                                      env=SANITIZERS if sanitized() else ""), hosts))
+                      for i, hosts in enumerate(marker.args if marker else (1, 1))))
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     """A failed test says what its lab looked like, while it is still there."""
@@ -201,6 +213,9 @@ def pytest_runtest_makereport(item, call):
         item.stash[PASSED] = report.passed
     if report.when == "call" and report.failed and made:
         report.sections.append(("lab", describe(made)))
+    both = getattr(item, "funcargs", {}).get("sites")
+    if report.when == "call" and report.failed and both:
+        report.sections += [(site.name, describe(site.lab)) for site in (both.east, both.west)]
 
 
 def describe(made):

@@ -53,7 +53,7 @@ class Lab:
     """One lab, named as LAB_NAME does. Hosts are named by strings: "host1"."""
 
     def __init__(self, name, bindir=None, token=None, env="", watchdog="", witness=False, quorum="",
-                 sbd=False, luns=0, locks="", stock=False, root=""):
+                 sbd=False, luns=0, locks="", stock=False, root="", site=""):
         self.name = name
         self.hosts = []
         self._env = dict(os.environ, LAB_NAME=name, LAB_ENV=env)
@@ -69,6 +69,7 @@ class Lab:
         self._env["LAB_LOCKS"] = locks
         self._env["LAB_STOCK"] = "1" if stock else ""
         self._env["LAB_ROOT"] = str(root)
+        self._env["LAB_SITE"] = str(site)
         self._env["LAB_SBD"] = "1" if sbd else ""
         self._env["LAB_LUNS"] = str(luns or int(sbd))
         self.shared = Path(f"/var/lib/hvlab/{name}/shared")

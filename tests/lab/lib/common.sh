@@ -62,7 +62,7 @@ settings_save() {
         printf 'LAB_WITNESS=%q\nLAB_QUORUM=%q\n' "$LAB_WITNESS" "$LAB_QUORUM"
         printf 'LAB_IDLE_ROTATIONS=%q\n' "$LAB_IDLE_ROTATIONS"
         printf 'LAB_TOKEN=%q\nLAB_ENV=%q\n' "$LAB_TOKEN" "$LAB_ENV"
-        printf 'LAB_NO_KVM=%q\n' "${LAB_NO_KVM:-}"
+        printf 'LAB_NO_KVM=%q\nLAB_SITE=%q\n' "${LAB_NO_KVM:-}" "$LAB_SITE"
         printf 'LAB_WATCHDOG=%q\nLAB_SBD=%q\n' "$LAB_WATCHDOG" "$LAB_SBD"
         printf 'LAB_LUNS=%q\nLAB_STOCK=%q\nLAB_ROOT=%q\n' "$LAB_LUNS" "$LAB_STOCK" "$LAB_ROOT"
     } >"$STATE/settings"
@@ -71,6 +71,8 @@ settings_save() {
 settings_load() {
     # shellcheck disable=SC1091
     [ ! -r "$STATE/settings" ] || . "$STATE/settings"
+    LAB_SITE=${LAB_SITE:-}
+    CLUSTER_NET=10.77.${LAB_SITE}0
     # shellcheck disable=SC1091
     [ -z "${LAB_ROOT:-}" ] || . "$LAB_SRC/../machines/host.sh"
     # shellcheck disable=SC1091

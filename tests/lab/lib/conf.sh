@@ -57,7 +57,7 @@ conf_names() {
         echo "127.0.0.1 localhost"
         [ -z "$LAB_STOCK" ] || echo "127.0.1.1 host$1.example.com host$1"
         for i in $(host_numbers); do
-            [ -n "$LAB_STOCK" ] || echo "10.77.0.$i host$i"
+            [ -n "$LAB_STOCK" ] || echo "$CLUSTER_NET.$i host$i"
             echo "10.77.1.$i host$i-mgmt"
             echo "10.77.1.$((100 + i)) host$i-bmc"
         done
@@ -78,9 +78,9 @@ cluster_key() {
 }
 
 # The certificate of a host, to be installed at its first boot (host/rc). One CA signs for all labs of
-# this machine, and keys are kept: making one takes a second. A lab without hvcluster has no TLS.
+# this machine but sites, and keys are kept: making one takes a second. A lab without hvcluster has no TLS.
 conf_pki() {
-    local pki=$CACHE/pki
+    local pki=$CACHE/pki${LAB_SITE:+-site$LAB_SITE}
     have_pki || return 0
     mkdir -p -m 0700 "$pki" && (
         flock 8
@@ -132,7 +132,7 @@ logging {
 nodelist {
 $(for i in $(node_numbers); do
     printf '    node {\n        nodeid: %d\n        name: host%d\n' "$i" "$i"
-    printf '        ring0_addr: 10.77.0.%d\n    }\n' "$i"
+    printf '        ring0_addr: %s\n    }\n' "$CLUSTER_NET.$i"
 done)
 }
 TEXT
@@ -150,7 +150,7 @@ conf_libvirt() {
 host_uuid = "$(host_uuid "$1")"
 listen_tls = $tls
 listen_tcp = $tcp
-listen_addr = "10.77.0.$1"
+listen_addr = "$CLUSTER_NET.$1"
 auth_tcp = "none"
 auth_unix_ro = "none"
 auth_unix_rw = "none"
@@ -176,8 +176,8 @@ migrate_tls_x509_verify = 1
 TEXT
     [ -n "$LAB_STOCK" ] || cat >>"$2/qemu.conf" <<TEXT
 migrate_tls_force = $tls
-migration_host = "10.77.0.$1"
-migration_address = "10.77.0.$1"
+migration_host = "$CLUSTER_NET.$1"
+migration_address = "$CLUSTER_NET.$1"
 TEXT
     [ "$LAB_LOCKS" != lockd ] || conf_lockd "$2"
 }

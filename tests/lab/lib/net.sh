@@ -4,7 +4,7 @@
 #   mgmt     10.77.1.N       the way to the BMCs; ports m1, m2, ... (a host's eth1)
 #            10.77.1.100+N   the BMC of host N, which lives in the switch and not in its host
 #
-# Being in a namespace, all labs use the same addresses and never meet.
+# Being in a namespace, all labs use the same addresses and never meet, but for two sites (line.sh).
 # shellcheck shell=bash
 
 host_netns() {
@@ -58,10 +58,11 @@ link set m$i master mgmt $(port_state "$i" mgmt)
 TEXT
     ip -n "$ns" -batch - <<TEXT
 link set lo up
-address add 10.77.0.$i/24 dev eth0
+address add $CLUSTER_NET.$i/24 dev eth0
 address add 10.77.1.$i/24 dev eth1
 link set eth0 up
 link set eth1 up
+${LAB_SITE:+route add 10.77.0.0/16 via $CLUSTER_NET.254}
 TEXT
 }
 

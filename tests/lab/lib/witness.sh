@@ -24,7 +24,7 @@ conf_device() {
         timeout: $((token * 13 / 10))
         sync_timeout: $((token * 3))
         net {
-            host: 10.77.0.$LAB_HOSTS
+            host: $CLUSTER_NET.$LAB_HOSTS
             tls: required
             algorithm: ffsplit
             tie_breaker: lowest

@@ -1,0 +1,91 @@
+"""Two labs as two sites, east and west, with a line between them. The fixture `sites` makes them (conftest.py)."""
+
+import json
+import subprocess
+from pathlib import Path
+
+from labkit import PATIENCE, Cluster, Lab, LabError, wait_until
+
+
+class Site(Cluster):
+    """A cluster whose /srv/vms is the storage `vms`. The other site knows it as `name`."""
+
+    def __init__(self, lab: Lab, name: str) -> None:
+        super().__init__(lab)
+        self.name = name
+        if len(lab.hosts) > 1:
+            self.protect()
+        else:
+            self.ignore_full_machine()
+        self.run("storage", "add", "vms", "/srv/vms")
+
+    def token(self, *words: object) -> str:
+        return self.json("site", "token", *words)["token"]
+
+    def sites(self) -> dict[str, dict]:
+        return {site["name"]: site for site in self.json("site", "list")["sites"]}
+
+    def replicas(self) -> dict[str, dict]:
+        return {vm["name"]: vm for vm in self.json("replica", "list")["vms"]}
+
+    def _wait(self, kind: str, name: str, timeout: float, wanted: dict[str, object]) -> dict:
+        def matches() -> dict | None:
+            found = (self.sites() if kind == "site" else self.replicas()).get(name)
+            return found if found and all(found[key] == value for key, value in wanted.items()) else None
+        try:
+            return wait_until(matches, timeout, f"{kind} {name} with {wanted} at {self.name}")
+        except LabError as error:
+            raise type(error)(f"{error}\n{self.run(kind, 'list', check=False).stdout}") from None
+
+    def wait_site(self, name: str, state: str, timeout: float = PATIENCE) -> dict:
+        return self._wait("site", name, timeout, {"state": state})
+
+    def wait_replica(self, name: str, timeout: float = PATIENCE, **wanted: object) -> dict:
+        """Waits until `replica list` shows these values for the VM: state="ok", role="copy"."""
+        return self._wait("replica", name, timeout, wanted)
+
+    def add_tiny(self, name: str) -> Path:
+        """Adds a running tiny guest with a disk of 8 MiB; returns the disk's path on this machine."""
+        xml, = self.lab.mkguest(name, tiny=True)
+        self.lab.give_disk(name)
+        self.add(xml)
+        self.wait_running([name])
+        return self.lab.shared / f"{name}.qcow2"
+
+    def power_off(self) -> None:
+        self.lab.off(*self.lab.hosts)
+
+    def power_on(self) -> None:
+        self.lab.on(*self.lab.hosts)
+
+
+class Sites:
+    def __init__(self, east: Lab, west: Lab) -> None:
+        east.run("line", "to", west.name)
+        self.east, self.west = Site(east, "east"), Site(west, "west")
+
+    def pair(self) -> None:
+        """Each site may keep replicas in the other's storage."""
+        token = self.west.token("east", "--storage", "vms")
+        self.east.run("site", "pair", token, "--as", "west", "--storage", "vms")
+        self.wait_connected()
+
+    def wait_connected(self) -> None:
+        self.east.wait_site("west", "connected")
+        self.west.wait_site("east", "connected")
+
+    def cut(self) -> None:
+        self.east.lab.run("line", "cut")
+
+    def slow(self, rate: str) -> None:
+        """Limits each direction to a rate as tc spells it: "8mbit"."""
+        self.east.lab.run("line", "slow", rate)
+
+    def restore(self) -> None:
+        self.east.lab.run("line", "restore")
+
+
+def error_of(done: subprocess.CompletedProcess) -> dict:
+    """Of a command with --json that must have failed."""
+    assert done.returncode != 0, done.stdout
+    return json.loads(done.stdout)["error"]
