@@ -45,3 +45,8 @@ export function replicaList() {
 export function words(text = "") {
     return text.split(/[\s,]+/).filter(Boolean);
 }
+
+/** For an option that replaces a list. @param {string} [text] */
+export function wordsOrNone(text) {
+    return words(text).length ? words(text) : ["none"];
+}

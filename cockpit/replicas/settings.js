@@ -6,7 +6,7 @@ import { h } from "../lib/dom.js";
 import { checkField, selectField, textField } from "../lib/form.js";
 import { vmList } from "../lib/store.js";
 import { loaded } from "../lib/widgets.js";
-import { siteList, words } from "./parts.js";
+import { siteList, wordsOrNone } from "./parts.js";
 
 /** @typedef {import("../lib/dialog.js").Values} Values */
 
@@ -33,9 +33,8 @@ function settingFields(settings) {
 
 /** @param {Values} values */
 function optionsOf({ interval, storages, bridges, skipped, bandwidth, unasked }) {
-    const list = (/** @type {string} */ text) => (words(text).length ? words(text) : "none");
     return {
-        interval: interval.trim(), storage: list(storages), bridge: list(bridges), "skip-disk": list(skipped),
+        interval: interval.trim(), storage: wordsOrNone(storages), bridge: wordsOrNone(bridges), "skip-disk": wordsOrNone(skipped),
         bandwidth: bandwidth.trim() || "0", "after-outage": unasked ? "start" : "wait",
     };
 }

@@ -10,7 +10,7 @@ import { may } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, badge, button, card, iconText, loaded, prose } from "../lib/widgets.js";
 import { switchItems } from "./actions.js";
-import { replicaList, siteList, words } from "./parts.js";
+import { replicaList, siteList, words, wordsOrNone } from "./parts.js";
 
 /** @typedef {import("./types.js").Site} Site */
 /** @typedef {import("../lib/dialog.js").Values} Values */
@@ -25,9 +25,18 @@ function grantFields(grant) {
     ];
 }
 
-/** @param {Values} values */
-function grantOptions({ storages, quota, bridges }) {
-    return { storage: words(storages), quota: quota.trim(), bridge: words(bridges) };
+function pairingFields() {
+    const help = "Where the other site reaches this one, as HOST or HOST:PORT.";
+    return [
+        textField("name", "The other site's name", { placeholder: "That of its cluster" }),
+        grantFields(null),
+        textField("addresses", "Addresses", { placeholder: "Those of this cluster's hosts", help }),
+    ];
+}
+
+/** @param {Values} values @param {typeof words} [list] */
+function optionsOf({ storages, quota, bridges, addresses }, list = words) {
+    return { storage: list(storages), quota: quota.trim() || "0", bridge: list(bridges), address: list(addresses) };
 }
 
 function makeToken() {
@@ -35,9 +44,9 @@ function makeToken() {
     openDialog({
         title,
         label: "Make a token",
-        body: () => grantFields(null),
+        body: pairingFields,
         async submit(values) {
-            const { token } = await submit(title, { verb: "site token", options: grantOptions(values) });
+            const { token } = await submit(title, { verb: "site token", args: words(values.name), options: optionsOf(values) });
             const help = "At the other site, choose Pair with a token. The token can be used once, within an hour.";
             openDialog({ title: "The token", body: () => textArea("token", "Token", { value: token, readonly: true, help }) });
         },
@@ -49,20 +58,22 @@ function pair() {
     openDialog({
         title,
         label: "Pair",
-        body: () => [textArea("token", "Token", { required: true, help: "From Invite a site, at the other site." }), grantFields(null)],
-        submit: (values) =>
-            submit(title, { verb: "site pair", args: ["-"], options: grantOptions(values), input: `${values.token.trim()}\n` }),
+        body: () => [textArea("token", "Token", { required: true, help: "From Invite a site, at the other site." }), pairingFields()],
+        submit: (values) => submit(title,
+            { verb: "site pair", args: ["-"], options: { ...optionsOf(values), as: words(values.name) },
+                input: `${values.token.trim()}\n` }),
     });
 }
 
 /** @param {Site} site */
-function edit({ name, grant }) {
+function edit({ name, grant, addresses }) {
+    const help = "Where this site reaches the other one, beside its hosts' own addresses.";
     const title = `Site ${name}`;
     openDialog({
         title,
         label: "Save",
-        body: () => grantFields(grant),
-        submit: (values) => submit(title, { verb: "site set", args: [name], options: grantOptions(values) }),
+        body: () => [grantFields(grant), textField("addresses", "Addresses", { value: addresses.join(", "), help })],
+        submit: (values) => submit(title, { verb: "site set", args: [name], options: optionsOf(values, wordsOrNone) }),
     });
 }
 

@@ -7,6 +7,11 @@ from drills.phases import Hold, install_hook
 MARKUP = "<img id=injected src=x>&lt;"
 
 
+def choose(browser, subject, item):
+    browser.click("button", f"Actions for {subject}")
+    browser.click("menuitem", item)
+
+
 def press(browser, label):
     browser.click("button", label, browser.find("dialog"))
 

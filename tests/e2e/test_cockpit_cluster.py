@@ -8,7 +8,7 @@ from selenium.webdriver import Keys
 from backups import Backups
 from browser import NARROW, Browser
 from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
-from cockpit_steps import MARKUP, held_migration, press, submit, wait_no_trouble
+from cockpit_steps import MARKUP, choose, held_migration, press, submit, wait_no_trouble
 from labkit import Cluster, Lab
 from support import add_guests, allow_slow_restarts, names
 from test_backup_boot import add_silent
@@ -27,11 +27,6 @@ def administrator_page(server: CockpitServer) -> Iterator[Browser]:
     with Browser(server.url, record_requests=False) as page:
         page.login(ADMINISTRATOR, server.password, administrative=True)
         yield page
-
-
-def choose(page: Browser, subject: str, item: str) -> None:
-    page.click("button", f"Actions for {subject}")
-    page.click("menuitem", item)
 
 
 def check_rules(page: Browser, cluster: Cluster) -> None:

@@ -1,0 +1,53 @@
+"""The Cockpit page Replicas, at the site that keeps the copy."""
+
+from browser import Browser
+from cockpit_server import ADMINISTRATOR, CockpitServer
+from cockpit_steps import choose, press, submit
+from sites import Sites
+
+TABLE = ("table", "Replicated VMs")
+
+
+def pair(page: Browser, sites: Sites) -> None:
+    page.click("button", "Invite a site")
+    page.fill("The other site's name", "east")
+    page.fill("Storages", "vms")
+    press(page, "Make a token")
+    page.find("dialog", "The token")
+    token = page.script("return document.querySelector('dialog textarea').value")
+    press(page, "Close")
+    sites.east.run("site", "pair", token, "--as", "west", "--storage", "vms")
+    page.wait_text("connected", "table", "Sites")
+
+
+def test_from_pairing_to_the_way_back(sites: Sites) -> None:
+    sites.east.add_tiny("web")
+    sites.east.run("vm", "set", "web", "stop_timeout=1")
+    with CockpitServer(sites.west.lab) as server, Browser(server.url, record_requests=False) as page:
+        page.login(ADMINISTRATOR, server.password, administrative=True)
+        page.go("/replicas")
+        pair(page, sites)
+        sites.east.run("replica", "add", "web", "west", "--interval", 10, "--wait")
+        sites.west.wait_replica("web", state="ok")
+        page.wait_text("never", *TABLE)
+
+        sites.cut()
+        page.wait_text("unreachable", "table", "Sites")
+        choose(page, "replica web", "Take over")
+        page.wait_text("web: its copy is", "dialog")
+        page.wait_text("run at both sites", "dialog")
+        submit(page, "Take over", typed="failover")
+        page.wait_text("taken-over", *TABLE)
+
+        sites.restore()
+        sites.east.wait_replica("web", role="superseded")
+        sites.east.run("replica", "discard", "web", "--yes", "--wait")
+        sites.west.wait_replica("web", role="source", state="ok")
+        page.click("link", "web")
+        choose(page, "replica web", "Edit")
+        page.fill("Interval", "1m")
+        submit(page, "Save")
+        page.wait_text("1 min 0 s", "region", "Replica")
+        page.go("/")
+        page.wait_text("1 of 1 replica up to date")
+        assert not page.errors()
