@@ -887,13 +887,15 @@ setup_query_relay_SOURCES = setup/query/relay.c
 setup_query_relay_LDADD = $(SETUP_LDADD) -lpthread
 
 # site-server, site-link and site-tunnel: between two sites (doc/internals/replica.md)
-pkglibexec_PROGRAMS += setup/site-server setup/site-link setup/site-tunnel
+pkglibexec_PROGRAMS += setup/site-server setup/site-link
 setup_site_server_SOURCES = setup/site/server_main.c
 setup_site_server_LDADD = $(SETUP_LDADD)
 setup_site_link_SOURCES = setup/site/link_main.c
 setup_site_link_LDADD = $(SETUP_LDADD)
-setup_site_tunnel_SOURCES = setup/site/tunnel_main.c
-setup_site_tunnel_LDADD = $(SETUP_LDADD)
+# vm-replica looks for it in its own folder.
+pkglibexec_PROGRAMS += hypervisor/site-tunnel
+hypervisor_site_tunnel_SOURCES = setup/site/tunnel_main.c
+hypervisor_site_tunnel_LDADD = $(SETUP_LDADD)
 
 # address-prepare: corosync-control runs it for 'hvcluster node set'
 pkglibexec_PROGRAMS += setup/address-prepare
@@ -1215,6 +1217,7 @@ UNIT_TESTS = \
 	tests/unit/test_ipc_server \
 	tests/unit/test_job_request \
 	tests/unit/test_join \
+	tests/unit/test_site_line \
 	tests/unit/test_learner \
 	tests/unit/test_merge_apparmor \
 	tests/unit/test_level \
@@ -1383,6 +1386,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_repository \
 	tests/fuzz/fuzz_s3_answer \
 	tests/fuzz/fuzz_scenario \
+	tests/fuzz/fuzz_site \
 	tests/fuzz/fuzz_snapshot \
 	tests/fuzz/fuzz_storage_marker \
 	tests/fuzz/fuzz_token
@@ -1431,6 +1435,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	clusterd/belief.c clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
 	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
+	setup/site/answer.c setup/site/ask.c setup/site/dial.c setup/site/hosts.c \
 	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) hypervisor/vm_backup/fish_text.c \
 	hypervisor/vm_replica/send_answer.c \
 	tests/fuzz/fuzz.c

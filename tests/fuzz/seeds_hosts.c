@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Seeds of fuzz_join, fuzz_query and fuzz_image. */
+/* Seeds of fuzz_join, fuzz_site, fuzz_query and fuzz_image. */
 #include "proto/join.pb-c.h"
 #include "proto/message.h"
 #include "proto/query_kind.h"
 #include "proto/wire.h"
 #include "setup/join_wire.h"
+#include "setup/site/dial.h"
 
 #include "tests/fuzz/seeds.h"
 
@@ -174,8 +175,85 @@ static void image_seeds(void)
 	seed_save("image", "vmdk", "# Disk DescriptorFile\n", 22);
 }
 
+/* ---- between two sites */
+
+/* `second` may be NULL. */
+static void save_site(const char *name, uint8_t flags, const void *first, const void *second)
+{
+	const ProtobufCMessage *messages[] = {first, second};
+	uint8_t buf[1024] = {flags};
+	size_t len = 1;
+
+	for (size_t i = 0; i < ARRAY_SIZE(messages) && messages[i]; i++) {
+		buf[len] = (uint8_t)protobuf_c_message_pack(messages[i], buf + len + 1);
+		len += 1 + buf[len];
+	}
+	seed_save("site", name, buf, len);
+}
+
+static void site_request_seeds(void)
+{
+	Hv__SiteRequest first = HV__SITE_REQUEST__INIT, second;
+	Hv__SiteHost host = HV__SITE_HOST__INIT, *hosts = &host;
+	Hv__SitePair pair = HV__SITE_PAIR__INIT;
+	Hv__SitePage page = HV__SITE_PAGE__INIT;
+	Hv__SiteVm vm = HV__SITE_VM__INIT;
+	char *address = (char *)"192.0.2.7";
+
+	host.name = (char *)"host1";
+	host.addresses = &address;
+	host.n_addresses = pair.n_hosts = 1;
+	pair.hosts = &hosts;
+	pair.cluster = (char *)"east";
+	pair.token = (char *)"0123abcd";
+	pair.secret = (ProtobufCBinaryData){sizeof(SITE_RIGHT) - 1, (uint8_t *)SITE_RIGHT};
+	page.after = vm.uuid = (char *)SITE_UUID;
+	first.version = SITE_VERSION;
+	second = first;
+	first.body_case = HV__SITE_REQUEST__BODY_PAIR;
+	first.pair = &pair;
+	second.body_case = HV__SITE_REQUEST__BODY_WORD;
+	second.word = &page;
+	save_site("pair", 0, &first, &second);
+	save_site("pair-no-certificate", SITE_NO_CERTIFICATE, &first, NULL);
+	save_site("word-stranger", 0, &second, NULL);
+	first.body_case = HV__SITE_REQUEST__BODY_OFFER;
+	second.body_case = HV__SITE_REQUEST__BODY_STREAM;
+	first.offer = second.stream = &vm;
+	save_site("offer-stream", SITE_PAIRED, &first, &second);
+	save_site("stream-stranger", 0, &second, NULL);
+	second.version++;
+	save_site("other-version", SITE_PAIRED, &second, NULL);
+}
+
+static void site_answer_seeds(void)
+{
+	Hv__SiteResponse first = HV__SITE_RESPONSE__INIT, second = first;
+	Hv__ReplicaWord vm = HV__REPLICA_WORD__INIT, *vms = &vm;
+	Hv__SiteWord word = HV__SITE_WORD__INIT, last;
+	Hv__ReplicaOffer offer = HV__REPLICA_OFFER__INIT;
+
+	vm.uuid = (char *)SITE_UUID;
+	word.vms = &vms;
+	word.n_vms = 1;
+	last = word;
+	word.more = true;
+	first.word = &word;
+	second.word = &last;
+	save_site("pages", SITE_TO_LINK, &first, &second);
+	offer.word = &vm;
+	first.offer = &offer;
+	first.word = second.word = NULL;
+	save_site("offer", SITE_TO_LINK | SITE_ASKS_OFFER, &first, NULL);
+	second.rc = HV_REFUSED;
+	second.text = (char *)"no\033[2J";
+	save_site("refusal", SITE_TO_LINK, &second, &second);
+}
+
 void seeds_of_hosts(void)
 {
+	site_request_seeds();
+	site_answer_seeds();
 	join_seeds();
 	query_seeds();
 	image_seeds();

@@ -187,7 +187,9 @@ Test(manual, every_key_of_json_is_there)
 	for (unsigned i = 0; i < answer->n_fields; i++)
 		if (answer->fields[i].type == PROTOBUF_C_TYPE_MESSAGE &&
 		    answer->fields[i].descriptor !=
-			&hv__protection_lost__descriptor) /* in CommandResponse */
+			&hv__protection_lost__descriptor && /* in CommandResponse */
+		    answer->fields[i].descriptor !=
+			&hv__site_call_response__descriptor) /* for site-server */
 			missing +=
 			    keys_missing(printed(answer->fields[i].descriptor), NULL, NULL, 0);
 	missing += keys_missing(&hv__guest_info__descriptor, NULL, NULL, 0);

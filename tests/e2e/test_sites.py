@@ -1,0 +1,145 @@
+"""Two sites: pairing them, the line between them, and a first replica."""
+
+import base64
+import subprocess
+import time
+
+import pytest
+
+from labkit import PATIENCE, wait_until
+from sites import error_of
+
+
+def programs(site, host="host1"):
+    return sorted(set(site.lab.exec(host, "ps", "-eo", "comm=").stdout.split()) & {"site-server", "site-link", "site-tunnel"})
+
+
+def refusal(site, *words):
+    error = error_of(site.run("site", *words, "--json", check=False))
+    assert error["hint"], error
+    return error["text"]
+
+
+def test_pairing_and_its_end(sites):
+    east, west = sites.east, sites.west
+    assert not programs(east) and not east.sites()
+
+    printed = west.run("site", "token", "east", "--storage", "vms", "--quota", "1G", "--bridge", "br0").stdout
+    command, = [line.split() for line in printed.splitlines() if line.startswith("  hvcluster ")]
+    east.lab.exec("host1", *command)
+    east.wait_site(west.lab.name, "connected")
+    seen = west.wait_site("east", "connected")
+    assert seen["grant"] == {"storages": ["vms"], "quota_bytes": 1 << 30, "bridges": ["br0"]}
+    assert seen["cluster"] == east.lab.name and seen["hosts"] == [{"name": "host1", "addresses": ["10.77.10.1"]}]
+    east.lab.exec("host1", *command)        # as after a run that broke off
+
+    # Asking for the word writes nothing to the log.
+    west.wait_settled()
+    applied = west.status()["applied"]
+    time.sleep(5)
+    assert west.status()["applied"] == applied
+
+    west.run("site", "set", "east", "--quota", "2G", "--bridge", "none", "--address", "10.77.10.1:5421")
+    seen = west.sites()["east"]
+    assert seen["grant"] == {"storages": ["vms"], "quota_bytes": 2 << 30, "bridges": []}
+    assert seen["addresses"] == ["10.77.10.1:5421"]
+
+    for program in ("site-link", "site-server"):
+        west.lab.signal("host1", program)
+    wait_until(lambda: west.lab.exec("host1", "pgrep", "-c", "-r", "S,R", "site-", check=False).stdout.strip() == "3",
+               PATIENCE, "the link, the server and its connection")
+
+    west.run("site", "remove", "east")
+    assert not west.sites()
+    east.wait_site(west.lab.name, "ended")
+    assert "has ended the pairing" in east.run("site", "list").stdout
+    east.run("site", "remove", west.lab.name)
+
+    sites.pair()
+    east.run("site", "remove", "west")
+    west.wait_site("east", "ended")
+
+
+def test_bad_tokens(sites):
+    east, west = sites.east, sites.west
+    expired, token = west.token("--valid", 1), west.token("east", "--storage", "vms")
+    assert "no token" in refusal(east, "pair", "hello")
+    assert "not the whole token" in refusal(east, "pair", token[:-8])
+    assert "hvcluster join" in refusal(east, "pair", "aHYB" + token[4:])
+    assert "this very cluster" in refusal(west, "pair", token)
+    assert "no storage 'tape'" in refusal(east, "pair", token, "--storage", "tape")
+    assert "10.77.20.1:5422: Connection refused" in refusal(east, "pair", west.token("--address", "10.77.20.1:5422"))
+    time.sleep(2)
+    assert "expired" in refusal(east, "pair", expired)
+
+    # Another secret under a right checksum. A stranger cannot make the log grow.
+    west.wait_settled()
+    applied = west.status()["applied"]
+    assert "token" in refusal(east, "pair", with_other_secret(token))
+    assert west.status()["applied"] == applied
+
+    certificate = "/etc/pki/libvirt/servercert.pem"
+    east.lab.exec("host1", "mv", certificate, "/root")
+    assert certificate in refusal(east, "pair", token)
+    east.lab.exec("host1", "mv", "/root/servercert.pem", certificate)
+    assert not east.sites() and not west.sites()
+
+    east.run("site", "pair", token, "--as", "west")
+    sites.wait_connected()
+
+    # With a new CA, east is another site, for which the token is used up.
+    east.lab.exec("host1", "sh", "-c", "export HVCLUSTER_PKI_DIR=/root/pki; "
+                  "hvcluster pki init other && hvcluster pki issue host1 && hvcluster pki install")
+    assert "used" in refusal(east, "pair", token, "--as", "west")
+
+
+def with_other_secret(token):
+    raw = bytearray(base64.urlsafe_b64decode(token)[:-4])
+    raw[10] ^= 1
+    crc = 0xFFFFFFFF
+    for byte in raw:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
+    return base64.urlsafe_b64encode(raw + (crc ^ 0xFFFFFFFF).to_bytes(4, "little")).decode()
+
+
+@pytest.mark.site_hosts(1, 3)
+def test_a_cut_line_and_a_dead_host(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    assert [host["name"] for host in east.sites()["west"]["hosts"]] == west.lab.hosts
+    assert programs(west, "host2") == ["site-server"]
+
+    sites.cut()
+    assert "10.77.20.3: no answer" in east.wait_site("west", "unreachable")["problem"]
+    west.wait_site("east", "unreachable")
+    assert "TCP port 5421" in east.run("site", "list").stdout.replace("\n", " ")
+
+    # host1 has made the token, has answered, and has asked.
+    west.host = "host2"
+    west.lab.off("host1")
+    sites.restore()
+    sites.wait_connected()
+
+
+def test_a_first_replica(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    east.add_tiny("web1")
+    east.lab.exec("host1", "virsh", "qemu-monitor-command", "--hmp", "web1",
+                  'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P 7 1M 4M"')
+    sites.slow("20mbit")
+    east.run("replica", "add", "web1", "west", "--interval", 10, "--wait")
+    east.wait_replica("web1", state="ok", role="source")
+    west.wait_replica("web1", state="ok", role="copy")
+    assert not west.lab.guests()
+
+    sites.cut()
+    wait_until(lambda: "no connection to the copy" in east.replicas()["web1"]["text"], PATIENCE, "the cut in replica list")
+    sites.restore()
+    east.wait_replica("web1", state="ok")
+
+    east.power_off()
+    copy, = west.lab.shared.glob("**/vda.qcow2")
+    subprocess.run(["qemu-io", "-r", "-U", "-c", "read -q -P 7 1M 4M", copy], check=True)
