@@ -38,7 +38,7 @@ PROTOS += proto/snapshot.proto
 PROTOS += proto/forecast.proto
 PROTOS += proto/vmbackup.proto
 PROTOS += proto/guestfiles.proto
-PROTOS += proto/replica.proto proto/replicaduty.proto proto/replicaview.proto proto/replicawire.proto
+PROTOS += proto/replica.proto proto/replicaduty.proto proto/replicakept.proto proto/replicaview.proto proto/replicawire.proto
 PROTOS += proto/sitewire.proto
 PB_C = $(PROTOS:.proto=.pb-c.c)
 PB_H = $(PROTOS:.proto=.pb-c.h)
@@ -698,6 +698,14 @@ hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/server.c \
 	hypervisor/vm_backup/source.c \
 	hypervisor/vm_backup/source_live.c \
+	hypervisor/vm_replica/keep.c hypervisor/vm_replica/keep.h \
+	hypervisor/vm_replica/keep_check.c \
+	hypervisor/vm_replica/keep_copy.c \
+	hypervisor/vm_replica/keep_definition.c \
+	hypervisor/vm_replica/keep_layers.c \
+	hypervisor/vm_replica/keep_places.c \
+	hypervisor/vm_replica/keep_session.c \
+	hypervisor/vm_replica/keep_state.c \
 	hypervisor/vm_replica/main.c \
 	hypervisor/vm_replica/send.c hypervisor/vm_replica/send.h \
 	hypervisor/vm_replica/send_answer.c hypervisor/vm_replica/send_answer.h \
@@ -1343,6 +1351,13 @@ tests_integration_vm_backup_faulty_SOURCES = $(hypervisor_vm_backup_SOURCES) tes
 tests_integration_vm_backup_faulty_LDADD = $(hypervisor_vm_backup_LDADD)
 tests_integration_vm_backup_faulty_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=target_open_folder,--wrap=freeze_end
 
+# The keeper of a copy on image files.
+check_PROGRAMS += tests/integration/vm_replica_faulty
+TESTS += tests/integration/keeper
+tests_integration_vm_replica_faulty_SOURCES = $(hypervisor_vm_replica_SOURCES) tests/integration/vm_replica_faulty.c
+tests_integration_vm_replica_faulty_LDADD = $(hypervisor_vm_replica_LDADD)
+tests_integration_vm_replica_faulty_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename,--wrap=unlink,--wrap=program_start,--wrap=statvfs,--wrap=clock_gettime
+
 # Plays clusterd for a hypervisord, by hand and in tests.
 noinst_PROGRAMS += tests/hvdrive/hvdrive
 tests_hvdrive_hvdrive_LDADD = libhvjobs.a libdomainxml.a $(PROTO_LDADD) $(LIBXML_LIBS)
@@ -1379,6 +1394,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_firmware \
 	tests/fuzz/fuzz_image \
 	tests/fuzz/fuzz_join \
+	tests/fuzz/fuzz_keeper \
 	tests/fuzz/fuzz_nbd_client \
 	tests/fuzz/fuzz_peer \
 	tests/fuzz/fuzz_query \
@@ -1413,6 +1429,9 @@ FUZZED_VM_BACKUP = hypervisor/vm_backup/test_record.c \
 	hypervisor/vm_backup/contents.c hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c \
 	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
 tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
+FUZZED_KEEPER = hypervisor/vm_replica/keep_check.c hypervisor/vm_replica/keep_definition.c \
+	hypervisor/vm_replica/keep_places.c hypervisor/vm_replica/keep_state.c
+tests_fuzz_fuzz_keeper_SOURCES = tests/fuzz/fuzz_keeper.c $(FUZZED_KEEPER) $(VM_FILES_PARTS)
 tests_fuzz_fuzz_fish_text_SOURCES = tests/fuzz/fuzz_fish_text.c hypervisor/vm_backup/fish_text.c
 tests_fuzz_fuzz_replica_answer_SOURCES = tests/fuzz/fuzz_replica_answer.c hypervisor/vm_replica/send_answer.c
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
@@ -1437,7 +1456,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
 	setup/site/answer.c setup/site/ask.c setup/site/dial.c setup/site/hosts.c \
 	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) hypervisor/vm_backup/fish_text.c \
-	hypervisor/vm_replica/send_answer.c \
+	hypervisor/vm_replica/send_answer.c $(FUZZED_KEEPER) \
 	tests/fuzz/fuzz.c
 FUZZED_OBJECTS = $(patsubst %.c,tests/fuzz/obj/%.o,$(filter %.c,$(FUZZED)))
 FUZZERS = $(FUZZ_TESTS:tests/fuzz/fuzz_%=tests/fuzz/%.fuzzer)
@@ -1698,6 +1717,7 @@ EXTRA_DIST = \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/integration/vm_backup.py tests/integration/repository tests/integration/repository_cases.py tests/integration/copy_cases.py \
 	tests/integration/content_cases.py tests/integration/lock_cases.py tests/integration/plan_cases.py \
+	tests/integration/vm_replica.py tests/integration/keeper tests/compat/format1.replica \
 	tests/compat/format1.repository.tar.xz tests/compat/level10.repository.tar.xz tests/compat/level10.backup \
 	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/runner tests/times tests/unit/with-limit tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure

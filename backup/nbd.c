@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #define STATUS_MAX (1U << 30) /* asked for at a time */
+#define ZEROS_MAX (1U << 30)  /* written at a time */
 #define STATE_DIRTY 1
 #define ALIGNMENT 4096
 
@@ -81,6 +82,14 @@ void nbd_write(struct nbd *n, size_t link, const void *data, size_t len, uint64_
 	if (nbd_pwrite(n->links[link], data, len, offset, 0) != 0)
 		fail_nbd(n->links[link], "write", n->name);
 	activity.beats++;
+}
+
+void nbd_write_zeros(struct nbd *n, size_t link, uint64_t len, uint64_t offset)
+{
+	for (uint64_t done = 0; done < len; done += ZEROS_MAX, activity.beats++)
+		if (nbd_zero(n->links[link], len - done < ZEROS_MAX ? len - done : ZEROS_MAX,
+			     offset + done, 0) != 0)
+			fail_nbd(n->links[link], "write", n->name);
 }
 
 /* ---- extents */

@@ -28,6 +28,7 @@ void nbd_end(struct nbd *n, bool written);
 void *nbd_buffer(size_t len);
 void nbd_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset);
 void nbd_write(struct nbd *n, size_t link, const void *data, size_t len, uint64_t offset);
+void nbd_write_zeros(struct nbd *n, size_t link, uint64_t len, uint64_t offset);
 
 static inline size_t nbd_request_max(const struct nbd *n, uint32_t chunk_bytes)
 {

@@ -158,7 +158,9 @@ char *clash_mac(const struct cluster *c, const char *uuid, const char *xml)
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
 
 	TREE_NAMED (n, tree_section(doc, "devices"), "interface") {
-		char *found = find_mac(c, uuid, device_key(n));
+		bool isolated =
+		    tree_is(n, NULL, "type", "ethernet") && tree_is(n, "link", "state", "down");
+		char *found = isolated ? NULL : find_mac(c, uuid, device_key(n));
 
 		if (found)
 			return found;

@@ -94,6 +94,7 @@ void delete_files(const Hv__VmPlan *plan)
 	for (size_t i = 0; i < own.n_paths; i++)
 		delete_one(own.paths[i]);
 	for (size_t i = 0; i < own.n_folders; i++) {
+		folder_delete_replica_files(own.folders[i], plan->uuid);
 		path_sync(own.folders[i]);
 		if (!folder_belongs_to(own.folders[i], plan->uuid))
 			continue;

@@ -54,6 +54,19 @@ bool folder_is_empty(const char *folder)
 	return each_file(folder, NULL) == 0;
 }
 
+void folder_delete_replica_files(const char *folder, const char *uuid)
+{
+	_cleanup_free_ char *prefix = hv_xasprintf("%s" REPLICA_SUFFIX, uuid);
+	DIR *dir = opendir(folder);
+
+	if (!dir)
+		return;
+	for (struct dirent *entry; (entry = readdir(dir));)
+		if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0)
+			unlinkat(dirfd(dir), entry->d_name, 0);
+	closedir(dir);
+}
+
 void folder_discard(const char *folder, const char *uuid)
 {
 	_cleanup_free_ char *marker = marker_of(folder, uuid), *parent = path_folder(folder);

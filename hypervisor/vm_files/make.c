@@ -55,8 +55,8 @@ static void make_each(const Hv__VmPlan *plan)
 		} else if (firmware_is_file(file) && *plan->source_xml) {
 			firmware_extract(firmware, file,
 					 path); /* else libvirt makes it at the first start */
-		} else if (firmware_is_file(file)) {
-			file_copy(file->source, path);
+		} else if (firmware_is_file(file) || *file->source_format) {
+			file_copy(file->source, path); /* also an isolated clone's seed */
 		} else if (*file->source) {
 			seed_renew(file->source, path, plan);
 		} else {

@@ -8,7 +8,7 @@
 
 #define NETWORK_PREFIX "network:"
 
-static void connect_interface(xmlNodePtr interface, const char *network)
+void plan_connect(xmlNodePtr interface, const char *network)
 {
 	bool is_bridge = strncmp(network, NETWORK_PREFIX, strlen(NETWORK_PREFIX)) != 0;
 	const char *name = is_bridge ? network : network + strlen(NETWORK_PREFIX);
@@ -32,14 +32,14 @@ static void connect_interfaces(xmlDocPtr doc, const Hv__VmSpec *spec)
 
 	TREE_NAMED (interface, tree_section(doc, "devices"), "interface") {
 		if (n < spec->n_networks)
-			connect_interface(interface, spec->networks[n++]);
+			plan_connect(interface, spec->networks[n++]);
 	}
 	if (n < spec->n_networks)
 		fail(HV_BAD_INPUT,
 		     "--net is given more often than the VM has network interfaces (%zu)", n);
 }
 
-static void give_identity(xmlDocPtr doc, const char *name)
+static void give_identity(xmlDocPtr doc, const char *name, bool keeps_macs)
 {
 	xmlNodePtr root = xmlDocGetRootElement(doc);
 	_cleanup_free_ char *uuid = random_uuid();
@@ -53,10 +53,47 @@ static void give_identity(xmlDocPtr doc, const char *name)
 	TREE_NAMED (interface, tree_child(root, "devices"), "interface") {
 		_cleanup_free_ char *mac = random_mac();
 
-		tree_set(tree_ensure(interface, "mac"), NULL, "address", mac);
+		if (!keeps_macs)
+			tree_set(tree_ensure(interface, "mac"), NULL, "address", mac);
 		xmlUnsetProp(tree_child(tree_child(interface, "virtualport"), "parameters"),
 			     BAD_CAST "interfaceid");
 	}
+}
+
+/* The link is down, and libvirt's tap device is in no bridge in case somebody brings it up. */
+static void unplug(xmlNodePtr interface)
+{
+	static const char *const kept[] = {"mac", "model", "rom", "boot", "address", "alias"};
+
+	for (xmlNodePtr n = xmlFirstElementChild(interface), next; n; n = next) {
+		bool stays = false;
+
+		next = xmlNextElementSibling(n);
+		for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
+			stays |= tree_is_element(n, kept[i]);
+		if (!stays)
+			tree_drop(n);
+	}
+	while (interface->properties)
+		xmlRemoveProp(interface->properties);
+	tree_set(interface, NULL, "type", "ethernet");
+	tree_set(interface, "link", "state", "down");
+}
+
+/* The guest is to take itself for the original, so it must reach neither its networks nor its shared disks. */
+static void isolate(xmlDocPtr doc, Hv__VmFiles *files)
+{
+	for (xmlNodePtr n = xmlFirstElementChild(tree_section(doc, "devices")), next; n; n = next) {
+		next = xmlNextElementSibling(n);
+		if (tree_is_element(n, "interface"))
+			unplug(n);
+		else if (tree_is_element(n, "hostdev") || tree_is_element(n, "filesystem") ||
+			 (tree_is_element(n, "disk") && disk_use(n) == KEPT_SHARED))
+			tree_drop(n);
+	}
+	for (size_t i = 0; i < files->n_files; i++)
+		if (files->files[i]->kind == HV__NEW_FILE__KIND__SEED)
+			message_set(&files->files[i]->source_format, "raw");
 }
 
 static void place_files(xmlDocPtr doc, const char *folder)
@@ -129,9 +166,12 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 		fail(HV_BAD_INPUT, "--network-config needs a VM that was created with cloud-init");
 	connect_interfaces(doc, spec);
 	if (*spec->archive && !spec->trust)
-		untrusted_check_xml(doc);
+		untrusted_check_xml(doc, "read " EXPORT_XML
+					 " in the archive (tar -xO), and use --trust to accept it");
 	if (*spec->name)
-		give_identity(doc, spec->name);
+		give_identity(doc, spec->name, spec->isolated);
+	if (spec->isolated)
+		isolate(doc, plan->files);
 	if (tree_section(doc, "genid")) /* tells a Windows guest that it was copied */
 		tree_set_content(tree_section(doc, "genid"), generation);
 	name_plan(plan, doc, spec->parent_folder);

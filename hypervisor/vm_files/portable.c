@@ -128,19 +128,22 @@ void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *f
 	xmlUnsetProp(xmlDocGetRootElement(doc), BAD_CAST "id");
 }
 
+void portable_drop_host(xmlDocPtr doc)
+{
+	tree_drop_all(xmlDocGetRootElement(doc), "seclabel");
+	tree_drop_all(xmlDocGetRootElement(doc), "resource");
+	tree_drop_all(tree_section(doc, "devices"), "emulator");
+}
+
 xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files)
 {
 	xmlDocPtr doc = xml_read(xml);
-	xmlNodePtr root = xmlDocGetRootElement(doc), devices = tree_child(root, "devices");
 
-	TREE_NAMED (disk, devices, "disk")
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
 		take_disk(disk, for_export, files);
 	portable_finish(doc, xml, true, files);
-	if (for_export) {
-		tree_drop_all(root, "seclabel");
-		tree_drop_all(root, "resource");
-		tree_drop_all(devices, "emulator");
-	}
+	if (for_export)
+		portable_drop_host(doc);
 	return doc;
 }
 

@@ -92,6 +92,7 @@ void replace_drop(const Hv__VmPlan *plan)
 	check_unused(path);
 	file_delete(firmware); /* a snapshot's definition has one */
 	file_delete(path);
+	folder_delete_replica_files(folder, plan->uuid); /* of a time when the VM was a copy */
 	path_sync(folder);
 	if (folder_belongs_to(folder, plan->uuid) && folder_is_empty(folder))
 		folder_discard(folder, plan->uuid);

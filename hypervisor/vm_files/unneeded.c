@@ -5,6 +5,7 @@
  */
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/vm_files/usage.h"
+#include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -114,6 +115,12 @@ static void add(Hv__UnneededFiles *list, const char *path, const char *kind, con
 		item->modified_wall_ms = modified_ms;
 }
 
+/* An overlay of a copy, which goes with that VM. */
+static bool is_keepers(const char *path)
+{
+	return strstr(basename(path), REPLICA_SUFFIX ".") == basename(path) + HV_UUID_LEN;
+}
+
 static void judge(struct survey *s, const struct stray *f, Hv__UnneededFiles *list)
 {
 	_cleanup_free_ char *folder = vm_folder_of(f->path);
@@ -122,7 +129,8 @@ static void judge(struct survey *s, const struct stray *f, Hv__UnneededFiles *li
 
 	if (folder && walk_find(&s->walk, folder, &st) && !walk_has_seen(&s->used_folders, &st))
 		add(list, folder, "VM folder", f);
-	else if (!walk_has_seen(&strays.bases, &f->st) && (kind = kind_of(f)))
+	else if (!walk_has_seen(&strays.bases, &f->st) && !is_keepers(f->path) &&
+		 (kind = kind_of(f)))
 		add(list, f->path, kind, f);
 }
 

@@ -58,12 +58,10 @@ static const char *name_of(xmlNodePtr n)
 	return n->type == XML_ELEMENT_NODE ? (const char *)n->name : "";
 }
 
-static _noreturn_ void refuse(xmlNodePtr n)
+static _noreturn_ void refuse(xmlNodePtr n, const char *advice)
 {
-	fail(HV_REFUSED,
-	     "<%.40s> in <%.40s> may give the guest access to the host: read " EXPORT_XML
-	     " in the archive (tar -xO), and use --trust to accept it",
-	     name_of(n), name_of(n->parent));
+	fail(HV_REFUSED, "<%.40s> in <%.40s> may give the guest access to the host: %s", name_of(n),
+	     name_of(n->parent), advice);
 }
 
 static bool is_firmware(const char *path)
@@ -98,35 +96,35 @@ static bool content_is_safe(xmlNodePtr n)
 	return !in_list("os devices nvram driver", name_of(n)) || !tree_next(n->next, name_of(n));
 }
 
-static void check_element(xmlNodePtr n)
+static void check_element(xmlNodePtr n, const char *advice)
 {
 	const char *children = NULL;
 
 	if (n->ns || !content_is_safe(n))
-		refuse(n);
+		refuse(n, advice);
 	for (xmlAttrPtr a = n->properties; a; a = a->next)
 		if (a->ns || !attribute_is_safe(n, (const char *)a->name))
-			refuse(n);
+			refuse(n, advice);
 	for (size_t i = 0; i < ARRAY_SIZE(rules); i++) {
 		if (!tree_is_element(n, rules[i].element) ||
 		    strcmp(name_of(n->parent), rules[i].parent) != 0)
 			continue;
 		if (rules[i].types && !in_list(rules[i].types, tree_get(n, NULL, "type")))
-			refuse(n);
+			refuse(n, advice);
 		children = rules[i].children;
 	}
 	for (xmlNodePtr child = xmlFirstElementChild(n); child;
 	     child = xmlNextElementSibling(child)) {
 		if (children && !in_list(children, name_of(child)))
-			refuse(child);
+			refuse(child, advice);
 		if (!tree_is_element(child, "metadata"))
-			check_element(child);
+			check_element(child, advice);
 	}
 }
 
-void untrusted_check_xml(xmlDocPtr doc)
+void untrusted_check_xml(xmlDocPtr doc, const char *advice)
 {
-	check_element(xmlDocGetRootElement(doc));
+	check_element(xmlDocGetRootElement(doc), advice);
 }
 
 /* ---- images. The header is read here, because qemu-img may open the files that it names. */

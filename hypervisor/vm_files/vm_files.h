@@ -24,16 +24,20 @@ xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files);
 /* Its two halves, for a restore: a disk gets a file of the VM; the rest is done, for a copy with `detach`. */
 void portable_set_source(xmlNodePtr disk, const char *name, const char *format);
 void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *files);
+/* Drops what only this site's hosts understand. */
+void portable_drop_host(xmlDocPtr doc);
 /* Lists the files that an archive's definition names. */
 void portable_list(xmlDocPtr doc, Hv__VmFiles *files);
 Hv__VmPlan *plan_make(const Hv__VmSpec *spec);
 /* The same in two steps, between which the caller makes a portable definition and lists its files. */
 Hv__VmPlan *plan_new(const Hv__VmSpec *spec);
 void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec);
+/* `network`: "br0" or "network:default". */
+void plan_connect(xmlNodePtr interface, const char *network);
 
 /* ---- untrusted.c */
 /* Refuses a portable definition that gives the guest files, devices or sockets of the host. */
-void untrusted_check_xml(xmlDocPtr doc);
+void untrusted_check_xml(xmlDocPtr doc, const char *advice);
 /* Returns an image's format (static). Refuses an image that refers to other files. */
 const char *untrusted_image_format(const char *path);
 
@@ -44,6 +48,9 @@ bool folder_belongs_to(const char *folder, const char *uuid);
 bool folder_is_empty(const char *folder);
 /* Another VM's folder is left alone. */
 void folder_discard(const char *folder, const char *uuid);
+/* The files of a copy's keeper (hypervisor/vm_replica/keep.h) begin with the UUID and this. */
+#define REPLICA_SUFFIX ".replica"
+void folder_delete_replica_files(const char *folder, const char *uuid);
 
 /* ---- seed.c: cloud-init's NoCloud volume */
 bool seed_belongs_to(const char *path, const char *uuid);

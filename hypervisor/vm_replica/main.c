@@ -3,6 +3,8 @@
  * vm-replica - carries out one duty of a replicated VM for hypervisord (doc/internals/replica.md).
  *
  *   vm-replica send    sends the VM's rounds
+ *   vm-replica keep    keeps its copy
+ *   vm-replica plan    reads a ReplicaPlanQuery without a frame, and prints a ReplicaPlan in hexadecimal
  *
  * Standard input and output are a stream socket. In come a ReplicaRun and then each changed ReplicaDuty,
  * out go frames of ReplicaSeen. The program ends with its input. The exit status is an enum hv_rc.
@@ -53,5 +55,9 @@ int main(int argc, char **argv)
 	crypto_init();
 	if (strcmp(verb, "send") == 0)
 		replica_send(begin_duty());
+	if (strcmp(verb, "keep") == 0)
+		return replica_keep(begin_duty());
+	if (strcmp(verb, "plan") == 0)
+		return replica_plan();
 	fail(HV_USAGE, "vm-replica is a helper of hypervisord: see 'hvcluster help replica'");
 }

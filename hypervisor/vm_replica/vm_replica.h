@@ -13,5 +13,8 @@
 extern void (*replica_last_words)(enum hv_rc rc, const char *text);
 
 _noreturn_ void replica_send(const Hv__ReplicaRun *run);
+/* Both return the exit status. */
+int replica_keep(const Hv__ReplicaRun *run);
+int replica_plan(void);
 
 #endif

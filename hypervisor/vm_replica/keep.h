@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * keep.h - the parts of the keeper of a copy (doc/internals/replica.md, "The copy's files").
+ *
+ * Each disk has up to two overlays: `round` takes the blocks of the open round, and `layer` below it
+ * has the whole rounds that the disk lacks. The stored state names a step before the step begins, and
+ * each step can be repeated. So an error may end the program anywhere, and the next one goes on.
+ */
+#ifndef HV_HYPERVISOR_VM_REPLICA_KEEP_H
+#define HV_HYPERVISOR_VM_REPLICA_KEEP_H
+
+#include "hypervisor/vm_backup/vm_backup.h"
+#include "hypervisor/vm_replica/vm_replica.h"
+#include "proto/replicakept.pb-c.h"
+
+#define KEEP_BLOCK ((uint64_t)BLOCK_BYTES)
+#define KEEP_DATA_BLOCKS 16		       /* in one frame */
+#define KEEP_HASH_BLOCKS 4096		       /* likewise */
+#define KEEP_DISKS_MAX (2 * (size_t)FILES_MAX) /* with those that were removed while it is held */
+
+/* One sender's connection. */
+struct session {
+	int fd; /* -1: there is none */
+	uint64_t serial;
+	Hv__RoundDisks *disks;
+	Hv__RoundFiles *files; /* of the latest point that had them */
+	bool changed;	       /* disks, files or blocks have come since the latest point */
+	uint64_t begun_ms, begun_date_ms; /* by CLOCK_BOOTTIME and the wall clock; 0: never */
+	struct server servers[FILES_MAX]; /* as `disks`; without a `program` it does not run */
+};
+
+struct keeper {
+	const Hv__ReplicaRun *run;
+	const Hv__ReplicaDuty *duty;
+	Hv__KeptCopy *copy;
+	char *home;	  /* the folder of the stored state */
+	uint64_t aged_ms; /* CLOCK_BOOTTIME at which the ages in `copy` were right */
+	uint64_t hold_ms; /* mono_ms() since which the duty says `hold`; 0: it does not */
+	char *problem;	  /* with the latest sender; NULL: none */
+	struct session session;
+};
+#define KEPT_EACH(d, copy)                                                                         \
+	for (Hv__KeptDisk **d##_at = (copy)->disks, *d;                                            \
+	     d##_at != (copy)->disks + (copy)->n_disks && (d = *d##_at); d##_at++)
+
+/* ---- keep.c */
+void keep_report(struct keeper *k);
+
+/* ---- keep_check.c: a sender's frames. Each returns why it is refused, malloc'ed; or NULL. */
+char *check_hello(const Hv__ReplicaDuty *duty, const Hv__ReplicaCaller *caller,
+		  const Hv__RoundHello *hello);
+char *check_frame(const struct session *s, const Hv__SenderFrame *frame);
+/* The bytes of a range that has passed. */
+uint64_t range_bytes(const struct session *s, const Hv__RoundRange *range);
+/* False: the data is damaged, or has not `len` bytes. */
+bool blocks_unpack(ProtobufCBinaryData data, void *ret, size_t len);
+/* NULL: there is none of that name. */
+const Hv__RoundDisk *round_disk(const Hv__RoundDisks *disks, const char *name);
+
+/* ---- keep_session.c */
+/* Carries out a frame, which it may take parts of. False: the session has ended. */
+bool session_take(struct keeper *k, Hv__SenderFrame *frame);
+/* `text` is for the sender and the report, unless `rc` is HV_OK. */
+void session_end(struct keeper *k, enum hv_rc rc, const char *text);
+void sender_refuse(int fd, enum hv_rc rc, const char *text);
+/* Makes all blocks durable, and closes the disks. */
+void session_rest(struct session *s);
+
+/* ---- keep_copy.c: the steps */
+/* Reads the state, and finishes the step that it names. */
+void copy_open(struct keeper *k);
+/* Holds, releases or closes, as the duty asks. */
+void copy_follow(struct keeper *k);
+/* The same for a new duty, whose definition may be new too. */
+void copy_take_duty(struct keeper *k);
+/* Gives each disk of the session its file and its size. */
+void copy_prepare(struct keeper *k);
+/* Stores the state, with what the files are like now. */
+void copy_store(struct keeper *k);
+/* Stores that the round is whole. */
+void copy_seal(struct keeper *k, Hv__RoundPoint *point);
+/* Finishes the steps that the state names. */
+void copy_merge(struct keeper *k);
+
+/* ---- keep_state.c */
+/* NULL: it is missing or damaged. Fails on one of a later release. */
+Hv__KeptCopy *state_read(const char *path);
+char *state_path(const struct keeper *k, const char *folder, const char *suffix);
+/* The folder in which a keeper with this definition looks. */
+char *state_home(const struct keeper *k, const char *xml);
+/* As state_read(), with the ages as of now. */
+Hv__KeptCopy *state_load(struct keeper *k);
+void state_store(struct keeper *k);
+void state_age(struct keeper *k);
+/* The mark says that the disks may not fit each other or the duty's definition. It outlives a lost state. */
+void state_mark_torn(const struct keeper *k, bool torn);
+bool state_is_torn(const struct keeper *k);
+/* Deletes the state and the mark in a folder that is no longer `home`. */
+void state_leave(const struct keeper *k, const char *folder);
+
+/* ---- keep_layers.c: the image files */
+enum level { LEVEL_DISK, LEVEL_LAYER, LEVEL_ROUND };
+char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+bool level_exists(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+/* The size of the highest file up to that level; 0: there is none. */
+uint64_t level_bytes(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+/* Makes the file if it is missing, and gives it this size. */
+void level_make(const struct keeper *k, const Hv__KeptDisk *d, enum level level, uint64_t bytes);
+/* Moves the file's contents, if it exists, one level down. */
+void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level);
+/* Where the disk's blocks are written. */
+enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d);
+/* For QEMU: the file with all below it. */
+char *level_image(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+/* Fails unless the storages have room to merge all overlays. */
+void levels_check_room(const struct keeper *k);
+char *disk_stamp(const struct keeper *k, const Hv__KeptDisk *d);
+
+/* ---- keep_places.c: folders, and the small files */
+/* The VM's folder on the granted storage of that name; "": the default. */
+char *place_folder(const Hv__KeepDuty *grant, const char *storage, const char *name,
+		   const char *link);
+/* Does this host see the storage of the folder, which itself may be missing? */
+bool place_is_mounted(const Hv__KeepDuty *grant, const char *folder);
+/* Makes the folder of that file if it is missing. Fails if its storage is not mounted. */
+void place_prepare(const struct keeper *k, const char *path);
+/* For a new disk; or, with a NULL `storage`, for NVRAM and seed. */
+char *place_new_folder(const struct keeper *k, const char *storage);
+/* Writes the state's NVRAM, TPM state and seed where this definition has them. */
+void place_small_files(const struct keeper *k, const char *xml);
+/* Dates the copy of NVRAM and TPM state now, so that no host's older file wins. */
+void place_renew_firmware(const char *xml);
+
+/* ---- keep_definition.c */
+struct arrival {
+	const char *xml; /* the other site's */
+	const char *own; /* this site's; "": it has none yet */
+	const char *uuid, *name;
+	const Hv__KeepDuty *grant;
+	Hv__ReplicaMap *const *bridges;
+	size_t n_bridges;
+	const Hv__KeptCopy *copy; /* its disks with `bytes` are the round's */
+	bool has_seed;
+	const char *folder; /* for a new NVRAM or seed */
+};
+/* This site's definition for the other site's. NULL: it is `own`. Fails on one that is not safe. */
+char *definition_adopt(const struct arrival *a);
+bool definition_same(const char *a, const char *b);
+Hv__KeptDisk *copy_disk_named(const Hv__KeptCopy *copy, const char *name);
+bool is_skipped(const Hv__KeepDuty *grant, const char *disk);
+/* The first definition. Writes nothing. */
+char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant);
+
+#endif

@@ -1,0 +1,488 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The steps of a copy. Each arrow is a write of the state.
+ *
+ *   open round -> sealed: the overlays go into the layers -> lowering: the layers go into the disks -> open round
+ *
+ * A held copy leaves out the lowering, and is `ahead` until it is free again.
+ */
+#include "hypervisor/vm_replica/keep.h"
+
+#include "proto/clock.h"
+
+#include <string.h>
+
+#define FROZEN_WAIT_MS 45000 /* a hold waits so long for a frozen round */
+
+static Hv__KeptRound *round_copy(const Hv__KeptRound *from)
+{
+	Hv__KeptRound *r = MESSAGE_NEW(kept_round);
+
+	*r = *from;
+	r->xml = hv_xstrdup(from->xml);
+	return r;
+}
+
+static const char *definition_of(const struct keeper *k, const Hv__KeptRound *r)
+{
+	return r && *r->xml ? r->xml : k->duty->xml;
+}
+
+static bool is_torn(const Hv__KeptCopy *copy)
+{
+	return !copy->applied || *copy->applied->xml || copy->lowering;
+}
+
+void copy_store(struct keeper *k)
+{
+	KEPT_EACH (d, k->copy) {
+		_cleanup_free_ char *stamp = disk_stamp(k, d);
+
+		message_set(&d->stamp, stamp);
+		d->has_round = level_exists(k, d, LEVEL_ROUND);
+		d->has_layer = level_exists(k, d, LEVEL_LAYER);
+	}
+	state_store(k);
+}
+
+/* ---- the list of disks */
+
+static void drop_basis(Hv__KeptCopy *copy, const char *name)
+{
+	Hv__RoundBasis *basis = copy->basis;
+
+	for (size_t i = basis ? basis->n_disks : 0; i--;) {
+		if (strcmp(basis->disks[i]->name, name) != 0)
+			continue;
+		message_freep(&basis->disks[i]);
+		basis->disks[i] = basis->disks[--basis->n_disks];
+	}
+}
+
+static Hv__KeptDisk *add_kept(Hv__KeptCopy *copy, const char *name, const char *path)
+{
+	Hv__KeptDisk *d = MESSAGE_NEW(kept_disk);
+
+	if (copy->n_disks == KEEP_DISKS_MAX)
+		fail(HV_LIMIT, "too many disks were exchanged while the copy is held");
+	message_set(&d->name, name);
+	message_set(&d->path, path);
+	MESSAGE_APPEND(copy, disks, d);
+	return d;
+}
+
+/* The folder stays while it has the state. */
+static void tidy_folder(const struct keeper *k, const char *folder)
+{
+	if (folder_belongs_to(folder, k->duty->uuid) && folder_is_empty(folder))
+		folder_discard(folder, k->duty->uuid);
+}
+
+static void remove_kept(struct keeper *k, size_t index)
+{
+	Hv__KeptCopy *copy = k->copy;
+	_cleanup_message_ Hv__KeptDisk *d = copy->disks[index];
+	_cleanup_free_ char *folder = path_folder(d->path);
+
+	level_delete(k, d, LEVEL_ROUND);
+	level_delete(k, d, LEVEL_LAYER);
+	if (d->made) {
+		level_delete(k, d, LEVEL_DISK);
+		tidy_folder(k, folder);
+	}
+	drop_basis(copy, d->name);
+	copy->disks[index] = copy->disks[--copy->n_disks];
+}
+
+static bool is_announced(const struct keeper *k, const Hv__KeptDisk *d)
+{
+	return k->session.disks && round_disk(k->session.disks, d->name);
+}
+
+/* Those that were made for a round that has not become whole, and will not. */
+static void remove_fresh(struct keeper *k)
+{
+	for (size_t i = k->copy->n_disks; i--;)
+		if (k->copy->disks[i]->fresh && !is_announced(k, k->copy->disks[i]))
+			remove_kept(k, i);
+}
+
+/* One that the open round has again keeps its files, which that round is compared with. */
+static void remove_gone(struct keeper *k)
+{
+	for (size_t i = k->copy->n_disks; i--;)
+		if (!k->copy->disks[i]->bytes && !is_announced(k, k->copy->disks[i]))
+			remove_kept(k, i);
+}
+
+/* The file of a disk that only this VM writes to; NULL: it is no such disk. */
+static const char *own_file(xmlNodePtr disk)
+{
+	return disk && tree_is_element(disk, "disk") && disk_is_own(disk) &&
+		       *device_source(disk) == '/' && tree_is(disk, "driver", "type", "qcow2")
+		   ? device_source(disk)
+		   : NULL;
+}
+
+static char *new_path(const struct keeper *k, const Hv__RoundDisk *disk)
+{
+	_cleanup_free_ char *folder = place_new_folder(k, disk->place);
+	char *path = hv_xasprintf("%s/%s.qcow2", folder, disk->name);
+
+	for (unsigned i = 2; file_exists(path); i++) {
+		free(path);
+		path = hv_xasprintf("%s/%s-%u.qcow2", folder, disk->name, i);
+	}
+	return path;
+}
+
+static void add_announced(struct keeper *k, xmlDocPtr own, const Hv__RoundDisk *disk)
+{
+	xmlNodePtr mine = device_find(own, disk->name);
+	_cleanup_free_ char *path = own_file(mine) ? hv_xstrdup(own_file(mine)) : new_path(k, disk);
+	Hv__KeptDisk *d;
+
+	if (mine && disk_is_own(mine) && is_skipped(k->duty->keep, disk->name))
+		fail(HV_REFUSED, "disk %s is left out at the copy's site, which has its own",
+		     disk->name);
+	place_prepare(k, path);
+	d = add_kept(k->copy, disk->name, path);
+	d->made = d->fresh = !file_exists(path);
+	level_delete(k, d, LEVEL_ROUND);
+	level_delete(k, d, LEVEL_LAYER);
+}
+
+void copy_prepare(struct keeper *k)
+{
+	const Hv__RoundDisks *disks = k->session.disks;
+	_cleanup_doc_ xmlDocPtr own = xml_read(definition_of(k, k->copy->latest));
+
+	remove_fresh(k);
+	for (size_t i = 0; i < disks->n_disks; i++) {
+		const Hv__RoundDisk *disk = disks->disks[i];
+		const Hv__KeptDisk *d = copy_disk_named(k->copy, disk->name);
+
+		if (!d)
+			add_announced(k, own, disk);
+		if (!d || disk->bytes < level_bytes(k, d, LEVEL_ROUND))
+			drop_basis(k->copy, disk->name);
+	}
+	copy_store(k);
+	for (size_t i = 0; i < disks->n_disks; i++) {
+		const Hv__KeptDisk *d = copy_disk_named(k->copy, disks->disks[i]->name);
+
+		if (level_bytes(k, d, LEVEL_ROUND) != disks->disks[i]->bytes)
+			level_make(k, d, level_for_blocks(k, d), disks->disks[i]->bytes);
+	}
+}
+
+/* ---- a whole round */
+
+static char *adopt(const struct keeper *k, const Hv__RoundFiles *files)
+{
+	_cleanup_free_ char *folder = place_new_folder(k, NULL);
+
+	return definition_adopt(&(struct arrival){
+	    files->xml, definition_of(k, k->copy->latest), k->duty->uuid, k->duty->name,
+	    k->duty->keep, files->bridges, files->n_bridges, k->copy, files->seed.len, folder});
+}
+
+/* Only in memory: a refusal ends the program, and the stored state is as before. */
+static void take_files(struct keeper *k, Hv__RoundPoint *point, Hv__KeptRound *round)
+{
+	struct session *s = &k->session;
+	Hv__KeptCopy *copy = k->copy;
+	_cleanup_free_ char *xml = NULL;
+
+	if (point->files) {
+		message_freep(&s->files);
+		s->files = steal_ptr(point->files);
+		message_freep(&copy->firmware);
+		copy->firmware = steal_ptr(s->files->firmware);
+		free(copy->seed.data);
+		copy->seed = s->files->seed;
+		copy->seed.data =
+		    copy->seed.len ? hv_xmemdup(copy->seed.data, copy->seed.len) : NULL;
+	}
+	KEPT_EACH (d, copy) {
+		d->bytes = is_announced(k, d) ? round_disk(s->disks, d->name)->bytes : 0;
+		d->fresh = false;
+	}
+	xml = adopt(k, s->files);
+	if (xml)
+		message_set(&round->xml, xml);
+	levels_check_room(k);
+}
+
+void copy_seal(struct keeper *k, Hv__RoundPoint *point)
+{
+	Hv__KeptRound *round = MESSAGE_NEW(kept_round);
+	struct session *s = &k->session;
+	Hv__KeptCopy *copy = k->copy;
+	bool idle = !s->changed && !point->files;
+
+	message_set(&round->xml, copy->latest ? copy->latest->xml : "");
+	if (!idle)
+		take_files(k, point, round);
+	state_age(k);
+	round->date_ms = s->begun_date_ms;
+	round->age_ms = k->aged_ms - s->begun_ms;
+	round->frozen = point->frozen;
+	round->stopped = point->stopped;
+	round->last_round = point->last_round;
+	message_freep(&copy->latest);
+	copy->latest = round;
+	copy->sealed = !idle;
+	copy->ahead |= !idle;
+	copy->lowering = copy->ahead && !copy->held;
+	if (!copy->ahead) {
+		message_freep(&copy->applied);
+		copy->applied = round_copy(round);
+	}
+	s->changed = false;
+	copy_store(k);
+}
+
+static void lower(struct keeper *k)
+{
+	Hv__KeptCopy *copy = k->copy;
+
+	state_mark_torn(k, true);
+	KEPT_EACH (d, copy)
+		if (d->bytes)
+			level_merge(k, d, LEVEL_LAYER);
+	place_small_files(k, definition_of(k, copy->latest));
+	remove_gone(k);
+	message_freep(&copy->applied);
+	copy->applied = round_copy(copy->latest);
+	message_freep(&copy->firmware);
+	copy->firmware = NULL;
+	free(steal_ptr(copy->seed.data));
+	copy->seed.len = 0;
+	copy->ahead = copy->lowering = false;
+}
+
+void copy_merge(struct keeper *k)
+{
+	Hv__KeptCopy *copy = k->copy;
+
+	if (!copy->sealed && !copy->lowering)
+		return;
+	KEPT_EACH (d, copy)
+		if (copy->sealed && d->bytes)
+			level_merge(k, d, LEVEL_ROUND);
+	copy->sealed = false;
+	if (copy->lowering)
+		lower(k);
+	copy_store(k);
+	state_mark_torn(k, is_torn(copy));
+}
+
+/* ---- opening */
+
+/* The disks of the duty's definition are all there is. */
+static void begin_anew(struct keeper *k, bool whole)
+{
+	_cleanup_doc_ xmlDocPtr own = xml_read(k->duty->xml);
+	Hv__KeptCopy *copy = MESSAGE_NEW(kept_copy);
+
+	message_freep(&k->copy);
+	k->copy = copy;
+	TREE_NAMED (disk, tree_section(own, "devices"), "disk") {
+		Hv__KeptDisk *d;
+
+		if (!own_file(disk) || is_skipped(k->duty->keep, device_key(disk)))
+			continue;
+		place_prepare(k, own_file(disk));
+		if (!file_exists(own_file(disk))) {
+			whole = false;
+			continue;
+		}
+		d = add_kept(copy, device_key(disk), own_file(disk));
+		level_delete(k, d, LEVEL_ROUND);
+		level_delete(k, d, LEVEL_LAYER);
+		d->bytes = level_bytes(k, d, LEVEL_DISK);
+	}
+	if (whole) {
+		copy->latest = MESSAGE_NEW(kept_round);
+		copy->latest->date_ms = k->duty->keep->whole_s * 1000;
+		copy->applied = round_copy(copy->latest);
+	}
+}
+
+/* Has somebody given a disk another file at this site? */
+static bool has_moved(const struct keeper *k)
+{
+	_cleanup_doc_ xmlDocPtr own = xml_read(definition_of(k, k->copy->latest));
+
+	KEPT_EACH (d, k->copy) {
+		const char *path = own_file(device_find(own, d->name));
+
+		if (d->bytes && path && strcmp(path, d->path) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* False: a file of the latest whole round is gone. */
+static bool check_files(struct keeper *k)
+{
+	Hv__KeptCopy *copy = k->copy;
+	bool merging = copy->sealed || copy->lowering;
+
+	KEPT_EACH (d, copy) {
+		_cleanup_free_ char *stamp = NULL;
+
+		if (d->bytes && !file_exists(d->path)) {
+			place_prepare(k, d->path);
+			return false;
+		}
+		if (d->bytes && d->has_layer && !copy->lowering && !level_exists(k, d, LEVEL_LAYER))
+			return false;
+		stamp = disk_stamp(k, d);
+		if (!merging && (strcmp(stamp, d->stamp) != 0 ||
+				 (d->has_round && !level_exists(k, d, LEVEL_ROUND))))
+			drop_basis(copy, d->name);
+	}
+	return true;
+}
+
+static void drop_open_round(struct keeper *k)
+{
+	message_freep(&k->copy->basis);
+	k->copy->basis = NULL;
+	copy_store(k);
+	KEPT_EACH (d, k->copy)
+		level_delete(k, d, LEVEL_ROUND);
+	if (k->copy->latest)
+		remove_fresh(k);
+}
+
+/* The VM may have run since a copy was closed, but not before, whatever the term. */
+static bool still_counts(const struct keeper *k)
+{
+	const Hv__KeptCopy *copy = k->copy;
+
+	return strcmp(copy->link, k->duty->link) == 0 &&
+	       (!copy->closed || (k->duty->keep->close && copy->term == k->duty->term));
+}
+
+/* A copy that was closed before it was whole has never run. */
+static bool is_cut_short(const struct keeper *k)
+{
+	return k->copy->closed && !k->copy->latest && k->copy->term == k->duty->term;
+}
+
+void copy_open(struct keeper *k)
+{
+	const Hv__KeepDuty *keep = k->duty->keep;
+
+	k->home = state_home(k, k->duty->xml);
+	k->copy = state_load(k);
+	if (!k->copy)
+		begin_anew(k, keep->whole && !state_is_torn(k));
+	else if (!still_counts(k))
+		begin_anew(k, keep->whole && !is_cut_short(k));
+	else if (has_moved(k) || !check_files(k))
+		begin_anew(k, false);
+	copy_merge(k);
+	if (!k->copy->closed)
+		state_mark_torn(k, is_torn(k->copy));
+	message_set(&k->copy->link, k->duty->link);
+	if (k->copy->term != k->duty->term) {
+		k->copy->term = k->duty->term;
+		drop_open_round(k);
+	}
+	copy_store(k);
+}
+
+/* ---- the duty */
+
+static void move_home(struct keeper *k, char *home)
+{
+	_cleanup_free_ char *former = k->home;
+	_cleanup_free_ char *next = state_path(k, home, "");
+
+	place_prepare(k, next);
+	k->home = home;
+	copy_store(k);
+	state_mark_torn(k, is_torn(k->copy));
+	state_leave(k, former);
+	tidy_folder(k, former);
+}
+
+static void follow_definition(struct keeper *k)
+{
+	Hv__KeptRound *applied = k->copy->applied, *latest = k->copy->latest;
+	_cleanup_free_ char *home = state_home(k, k->duty->xml);
+
+	if (applied && *applied->xml && definition_same(applied->xml, k->duty->xml)) {
+		if (strcmp(latest->xml, applied->xml) == 0)
+			message_set(&latest->xml, "");
+		message_set(&applied->xml, "");
+		copy_store(k);
+		state_mark_torn(k, false);
+	}
+	if (strcmp(home, k->home) != 0)
+		move_home(k, steal_ptr(home));
+	if (has_moved(k))
+		fail(HV_TRY_AGAIN, "a disk of the copy has another file, so it is compared anew");
+}
+
+static bool may_hold(const struct keeper *k)
+{
+	const Hv__KeptRound *r = k->copy->applied;
+
+	return r && (!k->duty->keep->want_frozen || k->session.fd < 0 || r->stopped || r->frozen ||
+		     mono_ms() - k->hold_ms >= FROZEN_WAIT_MS);
+}
+
+static void release(struct keeper *k)
+{
+	session_rest(&k->session);
+	k->copy->held = false;
+	k->copy->lowering = k->copy->ahead;
+	copy_store(k);
+	copy_merge(k);
+}
+
+static void close_copy(struct keeper *k)
+{
+	if (k->session.fd >= 0)
+		sender_refuse(k->session.fd, HV_REFUSED,
+			      "the copy is being taken over, and takes no more rounds");
+	session_end(k, HV_OK, NULL);
+	free(steal_ptr(k->problem));
+	drop_open_round(k);
+	release(k);
+	if (k->copy->latest) {
+		remove_gone(k);
+		place_renew_firmware(definition_of(k, k->copy->latest));
+	}
+	k->copy->closed = true;
+	copy_store(k);
+	state_mark_torn(k, !k->copy->latest);
+}
+
+void copy_follow(struct keeper *k)
+{
+	const Hv__KeepDuty *keep = k->duty->keep;
+	bool hold = keep->hold && !keep->close;
+
+	if (!hold || !k->hold_ms)
+		k->hold_ms = hold ? mono_ms() : 0;
+	if (keep->close && !k->copy->closed) {
+		close_copy(k);
+	} else if (!hold && k->copy->held) {
+		release(k);
+	} else if (hold && !k->copy->held && may_hold(k)) {
+		k->copy->held = true;
+		copy_store(k);
+	}
+}
+
+void copy_take_duty(struct keeper *k)
+{
+	follow_definition(k);
+	copy_follow(k);
+}

@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Makes this site's definition of another site's. That is first made portable and checked like an
+ * archive's, so it names nothing. Files and networks then come from this site alone.
+ */
+#include "hypervisor/vm_replica/keep.h"
+
+#include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/media.h"
+#include "proto/storage_kind.h"
+
+#include <net/if.h>
+#include <string.h>
+
+#define NETWORK_PREFIX "network:"
+#define EACH_DEVICE(n, doc, name) TREE_NAMED (n, tree_section(doc, "devices"), name)
+
+static bool is_in(char *const *list, size_t count, const char *text)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(list[i], text) == 0)
+			return true;
+	return false;
+}
+
+bool is_skipped(const Hv__KeepDuty *grant, const char *disk)
+{
+	return is_in(grant->skipped_disks, grant->n_skipped_disks, disk);
+}
+
+Hv__KeptDisk *copy_disk_named(const Hv__KeptCopy *copy, const char *name)
+{
+	KEPT_EACH (d, copy)
+		if (strcmp(d->name, name) == 0)
+			return d;
+	return NULL;
+}
+
+bool definition_same(const char *a, const char *b)
+{
+	_cleanup_doc_ xmlDocPtr x = tree_read(a), y = tree_read(b);
+
+	return x && y && tree_equal(xmlDocGetRootElement(x), xmlDocGetRootElement(y));
+}
+
+/* NULL: this <disk> is not in the round. */
+static const Hv__KeptDisk *in_round(const struct arrival *a, xmlNodePtr disk)
+{
+	const Hv__KeptDisk *d = copy_disk_named(a->copy, device_key(disk));
+
+	return d && d->bytes && disk_is_written(disk) ? d : NULL;
+}
+
+static bool is_seed(const struct arrival *a, xmlNodePtr disk)
+{
+	return a->has_seed && !disk_is_written(disk) &&
+	       is_named_as_seed(tree_get(disk, "source", "file"));
+}
+
+/* The device of the same kind and key in `doc`, which may be NULL. */
+static xmlNodePtr counterpart(xmlDocPtr doc, xmlNodePtr device)
+{
+	xmlNodePtr found = doc ? device_find(doc, device_key(device)) : NULL;
+
+	return found && xmlStrEqual(found->name, device->name) ? found : NULL;
+}
+
+/* ---- what both sites have in common */
+
+static xmlDocPtr portable_of(const struct arrival *a, const char *xml)
+{
+	_cleanup_message_ Hv__VmFiles *files = MESSAGE_NEW(vm_files);
+	xmlDocPtr doc = xml_read(xml);
+	xmlNodePtr root = xmlDocGetRootElement(doc), devices = tree_child(root, "devices");
+
+	for (xmlNodePtr disk = tree_child(devices, "disk"), next; disk; disk = next) {
+		_cleanup_free_ char *name = hv_xasprintf("%s.qcow2", device_key(disk));
+
+		next = tree_next(disk->next, "disk");
+		if (in_round(a, disk))
+			portable_set_source(disk, name, "qcow2");
+		else if (is_seed(a, disk))
+			portable_set_source(disk, SEED_NAME, "raw");
+		else if (device_is_drive(disk))
+			portable_set_source(disk, NULL, "raw");
+		else
+			tree_drop(disk);
+	}
+	portable_finish(doc, xml, true, files);
+	portable_drop_host(doc);
+	tree_drop_all(root, "name");
+	return doc;
+}
+
+static void check_safe(const struct arrival *a, xmlDocPtr doc)
+{
+	_cleanup_message_ Hv__VmFiles *files = MESSAGE_NEW(vm_files);
+	char uuid[HV_UUID_LEN + 1];
+
+	if (!domain_xml_uuid(xmlDocGetRootElement(doc), uuid) || strcmp(uuid, a->uuid) != 0)
+		fail(HV_BAD_XML, "the definition is that of another VM");
+	portable_list(doc, files);
+	untrusted_check_xml(doc, "a replicated VM cannot have that");
+	KEPT_EACH (d, a->copy) {
+		xmlNodePtr disk = device_find(doc, d->name);
+
+		if (d->bytes && (!disk || in_round(a, disk) != d))
+			fail(HV_BAD_XML, "the definition lacks disk %s of the round", d->name);
+	}
+}
+
+/* ---- what only this site has */
+
+/* Is this a disk of this site's that the rounds say nothing about? */
+static bool stays(const struct arrival *a, xmlNodePtr disk)
+{
+	const char *name = device_key(disk), *path = device_source(disk);
+	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL;
+
+	if (device_is_drive(disk) || copy_disk_named(a->copy, name) ||
+	    (disk_is_own(disk) && !is_skipped(a->grant, name)))
+		return false;
+	/* A disk that was left out before the first round was planned, and never made. */
+	return !folder || file_exists(path) || !place_is_mounted(a->grant, folder);
+}
+
+static xmlDocPtr without_networks(xmlDocPtr doc)
+{
+	EACH_DEVICE (nic, doc, "interface") {
+		tree_drop_all(nic, "source");
+		xmlUnsetProp(nic, BAD_CAST "type");
+	}
+	return doc;
+}
+
+static bool is_unchanged(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
+{
+	_cleanup_doc_ xmlDocPtr theirs = without_networks(xmlCopyDoc(doc, 1));
+	_cleanup_doc_ xmlDocPtr ours = without_networks(portable_of(a, a->own));
+
+	EACH_DEVICE (disk, own, "disk") {
+		const Hv__KeptDisk *d = in_round(a, disk);
+
+		if (d ? strcmp(d->path, device_source(disk)) != 0
+		      : !device_is_drive(disk) && !is_seed(a, disk) && !stays(a, disk))
+			return false;
+	}
+	return tree_equal(xmlDocGetRootElement(theirs), xmlDocGetRootElement(ours));
+}
+
+static void take_source(xmlNodePtr device, xmlNodePtr own)
+{
+	tree_drop_all(device, "source");
+	tree_set(device, NULL, "type", tree_get(own, NULL, "type"));
+	tree_copy_child(device, own, "source");
+	tree_copy_child(device, own, "backingStore");
+}
+
+/* The other site decides whether the guest writes, so only a drive gets this site's medium. */
+static void place_disk(const struct arrival *a, xmlNodePtr disk, xmlNodePtr own)
+{
+	const Hv__KeptDisk *d = in_round(a, disk);
+	_cleanup_free_ char *seed = path_join(a->folder, SEED_NAME);
+
+	if (d && own && strcmp(device_source(own), d->path) == 0) {
+		take_source(disk, own);
+	} else if (d) {
+		tree_set(disk, "source", "file", d->path);
+	} else if (tree_child(disk, "source")) {
+		const char *path = tree_get(own, "source", "file");
+
+		tree_set(disk, "source", "file", seed_belongs_to(path, a->uuid) ? path : seed);
+	} else if (own && device_is_drive(own) && tree_child(own, "source")) {
+		xmlFreeNode(xmlReplaceNode(disk, xmlDocCopyNode(own, disk->doc, 1)));
+	}
+}
+
+/* Another device may have got the disk's address or its place in the boot order meanwhile. */
+static void add_own_disk(xmlDocPtr doc, xmlNodePtr own)
+{
+	xmlNodePtr devices = tree_section(doc, "devices"), disk = xmlDocCopyNode(own, doc, 1);
+
+	if (tree_child(tree_section(doc, "os"), "boot"))
+		tree_drop_all(disk, "boot");
+	TREE_EACH (other, devices) {
+		if (tree_child_equal(other, disk, "boot"))
+			tree_drop_all(disk, "boot");
+		if (tree_child_equal(other, disk, "address"))
+			tree_drop_all(disk, "address");
+	}
+	xmlAddChild(devices, disk);
+}
+
+static void place_files(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(a->own, strlen(a->own));
+	_cleanup_free_ char *nvram = path_join(a->folder, NVRAM_NAME);
+	xmlNodePtr disk = tree_child(tree_section(doc, "devices"), "disk");
+
+	for (xmlNodePtr next; disk; disk = next) {
+		next = tree_next(disk->next, "disk");
+		place_disk(a, disk, counterpart(own, disk));
+	}
+	TREE_NAMED (mine, own ? tree_section(own, "devices") : NULL, "disk")
+		if (stays(a, mine) && !device_find(doc, device_key(mine)))
+			add_own_disk(doc, mine);
+	if (*xml_nvram(doc))
+		tree_set_content(tree_child(tree_section(doc, "os"), "nvram"),
+				 files && *files->nvram ? files->nvram : nvram);
+}
+
+/* ---- networks */
+
+static void connect_new(const struct arrival *a, xmlNodePtr nic)
+{
+	const Hv__KeepDuty *grant = a->grant;
+	const char *type = tree_get(nic, NULL, "type");
+	_cleanup_free_ char *from =
+	    hv_xasprintf("%s%s", strcmp(type, "network") == 0 ? NETWORK_PREFIX : "",
+			 tree_get(nic, "source", type));
+	const char *to = from;
+
+	for (size_t i = 0; i < a->n_bridges; i++)
+		if (strcmp(a->bridges[i]->from, from) == 0)
+			to = a->bridges[i]->to;
+	if (grant->n_bridges && !is_in(grant->bridges, grant->n_bridges, to))
+		fail(HV_REFUSED,
+		     "the copy's site does not grant the bridge %.64s: map it, with --bridge "
+		     "%.64s=%s",
+		     to, from, grant->bridges[0]);
+	/* Later on a missing bridge holds up no round, and shows when the VM is to start. */
+	if (!*a->own && !strchr(to, ':') && !if_nametoindex(to))
+		fail(HV_NOT_FOUND,
+		     "the copy's site has no bridge %.64s: map it, with --bridge %.64s=BRIDGE", to,
+		     from);
+	tree_drop_all(nic, "source");
+	plan_connect(nic, to);
+}
+
+char *definition_adopt(const struct arrival *a)
+{
+	_cleanup_doc_ xmlDocPtr doc = portable_of(a, a->xml);
+	_cleanup_doc_ xmlDocPtr own = *a->own ? xml_read(a->own) : NULL;
+	xmlNodePtr root = xmlDocGetRootElement(doc), name;
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	struct domain_info info;
+
+	check_safe(a, doc);
+	if (own && is_unchanged(a, doc, own))
+		return NULL;
+	place_files(a, doc, own);
+	EACH_DEVICE (nic, doc, "interface") {
+		if (counterpart(own, nic))
+			take_source(nic, counterpart(own, nic));
+		else
+			connect_new(a, nic);
+	}
+	name = tree_add(root, "name");
+	tree_set_content(name, a->name);
+	xmlAddPrevSibling(xmlFirstElementChild(root), name);
+	if (own) {
+		tree_copy_child(root, xmlDocGetRootElement(own), "seclabel");
+		tree_copy_child(root, xmlDocGetRootElement(own), "resource");
+		tree_copy_child(tree_ensure(root, "devices"), tree_section(own, "devices"),
+				"emulator");
+	}
+	xml = xml_text(doc);
+	if (domain_xml_parse(xml, strlen(xml), &info, &why) != HV_OK)
+		fail(HV_BAD_XML, "the VM's definition is not usable: %s", why);
+	return own && definition_same(xml, a->own) ? NULL : steal_ptr(xml);
+}
+
+/* ---- the first definition */
+
+/* That of the innermost folder. */
+static const char *storage_for(const Hv__ReplicaOffer *offer, const char *path)
+{
+	const Hv__ReplicaMap *found = NULL;
+
+	for (size_t i = 0; i < offer->n_places; i++)
+		if (storage_lies_in(path, offer->places[i]->from) &&
+		    (!found || strlen(offer->places[i]->from) > strlen(found->from)))
+			found = offer->places[i];
+	return found ? found->to : "";
+}
+
+static void plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant, xmlNodePtr disk,
+		      Hv__KeptCopy *copy)
+{
+	_cleanup_free_ char *folder = place_folder(grant, storage_for(offer, device_source(disk)),
+						   offer->word->name, offer->word->link);
+	Hv__KeptDisk *d = MESSAGE_NEW(kept_disk);
+
+	MESSAGE_APPEND(copy, disks, d);
+	d->name = hv_xstrdup(device_key(disk));
+	d->path = hv_xasprintf("%s/%s.qcow2", folder, d->name);
+	d->bytes = 1; /* it is in the rounds, which will tell its size */
+	if (strlen(d->path) > HV_PATH_MAX)
+		fail(HV_BAD_INPUT, "the paths of the VM's files would be longer than %d bytes",
+		     HV_PATH_MAX);
+}
+
+char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
+{
+	static const Hv__ReplicaSettings defaults = HV__REPLICA_SETTINGS__INIT;
+	const Hv__ReplicaWord *word = offer->word;
+	const Hv__ReplicaSettings *settings = word->settings ? word->settings : &defaults;
+	_cleanup_message_ Hv__KeptCopy *copy = MESSAGE_NEW(kept_copy);
+	_cleanup_doc_ xmlDocPtr doc = xml_read(offer->xml);
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *folder = NULL;
+	bool has_seed = false;
+
+	if (!hv_name_valid(word->name))
+		fail(HV_BAD_INPUT, "the VM's name is invalid");
+	EACH_DEVICE (disk, doc, "disk")
+		if (disk_is_own(disk) && tree_child(disk, "source") &&
+		    !is_in(settings->skipped_disks, settings->n_skipped_disks, device_key(disk)))
+			plan_disk(offer, grant, disk, copy);
+	kept_read_doc(doc, &kept);
+	for (size_t i = 0; i < kept.count; i++)
+		has_seed |= kept.at[i].seed;
+	folder = copy->n_disks ? path_folder(copy->disks[0]->path)
+			       : place_folder(grant, "", word->name, word->link);
+	return definition_adopt(&(struct arrival){offer->xml, "", word->uuid, word->name, grant,
+						  settings->bridges, settings->n_bridges, copy,
+						  has_seed, folder});
+}

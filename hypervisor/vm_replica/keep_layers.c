@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A disk's files. No overlay names its base in its header: QEMU is told the chain each time. So a layer
+ * comes and goes without a rebase, and the check for a disk's users takes none for a linked clone.
+ */
+#include "hypervisor/vm_replica/keep.h"
+
+#include "hypervisor/backup/bitmap.h"
+#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/storage/image.h"
+#include "proto/size.h"
+#include "proto/storage_kind.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define BEAT_MS 30000
+#define RESERVE_BYTES (4ULL << 20) /* for the image's tables and the state */
+
+char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *folder = NULL, *suffix = NULL;
+
+	if (level == LEVEL_DISK)
+		return hv_xstrdup(d->path);
+	folder = storage_kind_at(d->path) == STORAGE_KIND_DEVICE ? hv_xstrdup(k->home)
+								 : path_folder(d->path);
+	suffix = hv_xasprintf(".%s.%s", d->name, level == LEVEL_LAYER ? "layer" : "round");
+	return state_path(k, folder, suffix);
+}
+
+bool level_exists(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *path = level_path(k, d, level);
+
+	return file_exists(path);
+}
+
+void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *path = level_path(k, d, level), *folder = path_folder(path);
+
+	if (!file_exists(path))
+		return;
+	file_delete(path);
+	path_sync(folder);
+}
+
+enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d)
+{
+	return !k->copy->latest || d->fresh ? LEVEL_DISK : LEVEL_ROUND;
+}
+
+uint64_t level_bytes(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *path = level_path(k, d, level);
+	uint64_t bytes = 0;
+	int fd;
+
+	if (!file_exists(path))
+		return level == LEVEL_DISK ? 0 : level_bytes(k, d, level - 1);
+	fd = file_open(path);
+	if (!image_size(fd, &bytes))
+		fail(HV_CORRUPT, "%s is no qcow2 image: move it away, and it is copied anew", path);
+	close(fd);
+	return bytes;
+}
+
+static json_t *chain_of(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *path = level_path(k, d, level);
+	struct stat st;
+	bool device = stat(path, &st) == 0 && S_ISBLK(st.st_mode);
+	json_t *chain = json_pack("{ss s{ss ss}}", "driver", "qcow2", "file", "driver",
+				  device ? "host_device" : "file", "filename", path);
+	bool on_layer = level == LEVEL_ROUND && level_exists(k, d, LEVEL_LAYER);
+
+	if (!chain)
+		fail(HV_BAD_INPUT, "the path %s is not UTF-8", path);
+	if (level != LEVEL_DISK)
+		json_object_set_new(chain, "backing",
+				    chain_of(k, d, on_layer ? LEVEL_LAYER : LEVEL_DISK));
+	return chain;
+}
+
+char *level_image(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	json_auto_t *chain = chain_of(k, d, level);
+	_cleanup_free_ char *text = json_dumps(chain, JSON_COMPACT);
+
+	return hv_xasprintf("json:%s", text);
+}
+
+/* Frees `p`. */
+static void finish(struct program *p, const char *verb, const Hv__KeptDisk *d)
+{
+	while (!program_wait(p, BEAT_MS))
+		continue;
+	if (program_error(p))
+		fail(HV_IO, "cannot %s disk %s: %s", verb, d->name, program_error(p));
+	program_free(p);
+}
+
+/* With its chain, so that what is added reads as zeros also above a longer base. */
+static void resize(const struct keeper *k, const Hv__KeptDisk *d, enum level level, uint64_t bytes)
+{
+	_cleanup_free_ char *image = level_image(k, d, level),
+			    *size = hv_xasprintf("%" PRIu64, bytes);
+	const char *const argv[] = {"qemu-img", "resize", "-q", "--shrink", image, size, NULL};
+
+	/* QEMU resizes no image with a bitmap that a crash has left open, and notes a cut in none. */
+	if (level == LEVEL_DISK)
+		bitmaps_remove_of_image(d->path, BITMAP_PREFIX);
+	finish(program_start(argv, NULL, 0), "resize", d);
+}
+
+static void move_file(const char *from, const char *to)
+{
+	_cleanup_free_ char *folder = path_folder(to);
+
+	if (rename(from, to) != 0)
+		fail_errno("create", to);
+	path_sync(folder);
+}
+
+void level_make(const struct keeper *k, const Hv__KeptDisk *d, enum level level, uint64_t bytes)
+{
+	_cleanup_free_ char *path = level_path(k, d, level), *folder = path_folder(path);
+	_cleanup_free_ char *partial = state_path(k, folder, ".partial");
+
+	if (file_exists(path)) {
+		if (level_bytes(k, d, level) != bytes)
+			resize(k, d, level, bytes);
+		return;
+	}
+	if (storage_kind_at(path) == STORAGE_KIND_DEVICE)
+		fail(HV_NOT_FOUND, "this host lacks the device %s", path);
+	place_prepare(k, path);
+	finish(qemu_img_create(partial, bytes), "make", d);
+	path_sync(partial);
+	move_file(partial, path);
+}
+
+void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *path = level_path(k, d, level), *below = level_path(k, d, level - 1);
+	_cleanup_free_ char *image = NULL;
+	uint32_t permille = 0;
+	struct program *p;
+
+	if (!file_exists(path))
+		return;
+	if (level == LEVEL_ROUND && !file_exists(below)) {
+		move_file(path, below);
+		return;
+	}
+	if (!file_exists(below))
+		fail(HV_NOT_FOUND, "%s is missing: mount its storage", below);
+	level_make(k, d, level - 1, level_bytes(k, d, level));
+	image = level_image(k, d, level);
+	p = qemu_img_commit(image);
+	while (!program_wait(p, BEAT_MS)) {
+		if (program_permille(p) != permille)
+			keep_report(k);
+		permille = program_permille(p);
+	}
+	finish(p, "merge a round into", d);
+	level_delete(k, d, level);
+}
+
+/* ---- room */
+
+static uint64_t allocated(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *path = level_path(k, d, level);
+	struct stat st;
+
+	return stat(path, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+}
+
+/* A disk that is fully allocated is overwritten in place. */
+static uint64_t room_to_merge(const struct keeper *k, const Hv__KeptDisk *d)
+{
+	uint64_t overlays = allocated(k, d, LEVEL_ROUND) + allocated(k, d, LEVEL_LAYER);
+	uint64_t has = allocated(k, d, LEVEL_DISK), lacks = d->bytes > has ? d->bytes - has : 0;
+
+	return overlays < lacks || level_exists(k, d, LEVEL_LAYER) ? overlays : lacks;
+}
+
+void levels_check_room(const struct keeper *k)
+{
+	KEPT_EACH (d, k->copy) {
+		uint64_t need = 0;
+		struct stat st, other_st;
+		struct statvfs fs;
+
+		if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode) || statvfs(d->path, &fs) != 0)
+			continue;
+		KEPT_EACH (other, k->copy)
+			if (stat(other->path, &other_st) == 0 && other_st.st_dev == st.st_dev)
+				need += room_to_merge(k, other);
+		if (need && fs.f_blocks &&
+		    (uint64_t)fs.f_bavail * fs.f_frsize < need + RESERVE_BYTES)
+			fail(HV_NO_CAPACITY,
+			     "the storage of %s lacks the %s to merge a round: free some space "
+			     "there",
+			     d->path, HV_SIZE_TEXT(need + RESERVE_BYTES));
+	}
+}
+
+/* A file that takes blocks changes between two states, and a device has no date. */
+char *disk_stamp(const struct keeper *k, const Hv__KeptDisk *d)
+{
+	struct stat st;
+
+	if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode))
+		return hv_xstrdup("");
+	if (level_for_blocks(k, d) == LEVEL_DISK)
+		return hv_xasprintf("%ju", (uintmax_t)st.st_ino);
+	return hv_xasprintf("%ju %jd %jd.%09ld", (uintmax_t)st.st_ino, (intmax_t)st.st_size,
+			    (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
+}

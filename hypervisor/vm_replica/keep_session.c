@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Carries out one sender's frames (proto/replicawire.proto). */
+#include "hypervisor/vm_replica/keep.h"
+
+#include "backup/repo/crypto.h"
+#include "proto/clock.h"
+#include "proto/frame_io.h"
+#include "proto/size.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define REFUSAL_MS 1000
+
+static uint8_t buffer[KEEP_DATA_BLOCKS * KEEP_BLOCK];
+
+void sender_refuse(int fd, enum hv_rc rc, const char *text)
+{
+	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
+
+	frame.rc = rc;
+	frame.text = (char *)text;
+	frame_send(fd, &frame.base, REFUSAL_MS);
+}
+
+void session_rest(struct session *s)
+{
+	for (struct server *at = s->servers; at < s->servers + FILES_MAX; at++) {
+		if (at->program)
+			server_stop(at, true);
+		at->program = NULL;
+	}
+}
+
+void session_end(struct keeper *k, enum hv_rc rc, const char *text)
+{
+	struct session *s = &k->session;
+
+	if (s->fd < 0)
+		return;
+	if (rc != HV_OK)
+		sender_refuse(s->fd, rc, text);
+	close(s->fd);
+	s->fd = -1;
+	session_rest(s);
+	message_freep(&s->disks);
+	message_freep(&s->files);
+	*s = (struct session){.fd = -1};
+	if (rc != HV_OK) {
+		free(k->problem);
+		k->problem = hv_xstrdup(text);
+		keep_report(k);
+	}
+}
+
+static bool answer(const struct session *s, const Hv__KeeperFrame *frame)
+{
+	return frame_send(s->fd, &frame->base, FRAME_SEND_MS);
+}
+
+static bool answer_done(const struct session *s)
+{
+	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
+	Hv__RoundDone done = HV__ROUND_DONE__INIT;
+
+	frame.body_case = HV__KEEPER_FRAME__BODY_DONE;
+	frame.done = &done;
+	return answer(s, &frame);
+}
+
+/* ---- blocks */
+
+static struct nbd *open_disk(struct keeper *k, uint32_t index)
+{
+	const Hv__RoundDisk *disk = k->session.disks->disks[index];
+	struct server *server = &k->session.servers[index];
+
+	if (!server->program) {
+		const Hv__KeptDisk *d = copy_disk_named(k->copy, disk->name);
+		_cleanup_free_ char *id = hv_xasprintf("%s-%u", k->duty->uuid, index),
+				    *image = NULL;
+		Hv__BackupRun run = HV__BACKUP_RUN__INIT;
+
+		level_make(k, d, level_for_blocks(k, d), disk->bytes);
+		image = level_image(k, d, level_for_blocks(k, d));
+		run.run_dir = k->run->run_dir;
+		run.uuid = id;
+		server_start_writing(server, &run, disk->name, image);
+		k->session.changed = true;
+	}
+	return &server->nbd;
+}
+
+static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
+{
+	uint64_t len = range_bytes(&k->session, blocks->range);
+	uint64_t offset = blocks->range->first * KEEP_BLOCK;
+
+	if (!blocks->data.len) {
+		nbd_write_zeros(open_disk(k, blocks->range->disk), 0, len, offset);
+	} else if (blocks_unpack(blocks->data, buffer, len)) {
+		nbd_write(open_disk(k, blocks->range->disk), 0, buffer, len, offset);
+	} else {
+		session_end(k, HV_CORRUPT, "blocks have arrived damaged, and are sent again");
+		return false;
+	}
+	return true;
+}
+
+/* Reads the blocks in a row from `i` on that may have data, and returns their number. */
+static uint32_t hash_some(struct nbd *n, const Hv__RoundRange *r, uint32_t i, Hv__RoundHashes *ret)
+{
+	uint64_t offset = (r->first + i) * KEEP_BLOCK, len;
+	uint32_t count = 1;
+
+	while (count < KEEP_DATA_BLOCKS && i + count < r->count &&
+	       bit_get(ret->present.data, i + count))
+		count++;
+	len = count * KEEP_BLOCK < n->bytes - offset ? count * KEEP_BLOCK : n->bytes - offset;
+	nbd_read(n, 0, buffer, len, offset);
+	for (uint64_t at = 0; at < len; at += KEEP_BLOCK) {
+		size_t size = len - at < KEEP_BLOCK ? len - at : KEEP_BLOCK;
+		const uint8_t *block = buffer + at;
+
+		if (!*block && memcmp(block, block + 1, size - 1) == 0) {
+			bit_put(ret->present.data, i + at / KEEP_BLOCK, false);
+			continue;
+		}
+		memcpy(ret->hashes.data + ret->hashes.len, id_of(block, size).bytes,
+		       SHA256_DIGEST_SIZE);
+		ret->hashes.len += SHA256_DIGEST_SIZE;
+	}
+	return count;
+}
+
+static bool take_hashes(struct keeper *k, const Hv__RoundRange *r)
+{
+	static uint8_t sums[KEEP_HASH_BLOCKS * SHA256_DIGEST_SIZE];
+	uint8_t present[KEEP_HASH_BLOCKS / 8] = {0};
+	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
+	Hv__RoundHashes hashes = HV__ROUND_HASHES__INIT;
+	struct nbd *n = open_disk(k, r->disk);
+
+	hashes.present = (ProtobufCBinaryData){(r->count + 7) / 8, present};
+	hashes.hashes.data = sums;
+	nbd_find_data(n, 0, r->first * KEEP_BLOCK, range_bytes(&k->session, r), KEEP_BLOCK,
+		      present);
+	for (uint32_t i = 0; i < r->count;)
+		i += bit_get(present, i) ? hash_some(n, r, i, &hashes) : 1;
+	frame.body_case = HV__KEEPER_FRAME__BODY_HASHES;
+	frame.hashes = &hashes;
+	return answer(&k->session, &frame);
+}
+
+/* ---- rounds */
+
+static bool take_begin(struct keeper *k)
+{
+	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
+	Hv__RoundBegun begun = HV__ROUND_BEGUN__INIT;
+
+	k->session.begun_ms = boot_us() / HV_US_PER_MS;
+	k->session.begun_date_ms = wall_ms();
+	begun.want_frozen = k->duty->keep->hold && k->duty->keep->want_frozen && !k->copy->held;
+	frame.body_case = HV__KEEPER_FRAME__BODY_BEGUN;
+	frame.begun = &begun;
+	return answer(&k->session, &frame);
+}
+
+static bool take_disks(struct keeper *k, Hv__RoundDisks *disks)
+{
+	struct session *s = &k->session;
+	uint64_t bytes = 0, max = k->duty->keep->max_bytes;
+
+	session_rest(s);
+	message_freep(&s->disks);
+	s->disks = disks;
+	s->changed = true;
+	for (size_t i = 0; i < disks->n_disks; i++)
+		bytes += disks->disks[i]->bytes;
+	if (max && bytes > max) {
+		_cleanup_free_ char *text = hv_xasprintf(
+		    "the disks have %s, and the quota leaves %s for them: raise it "
+		    "with 'hvcluster site set' at the copy's site, or leave a disk out",
+		    HV_SIZE_TEXT(bytes), HV_SIZE_TEXT(max));
+
+		session_end(k, HV_NO_CAPACITY, text);
+		return false;
+	}
+	copy_prepare(k);
+	return answer_done(s);
+}
+
+/* The sender need not wait for the merge: whoever opens the copy next finishes it. */
+static bool take_mark(struct keeper *k, Hv__RoundMark *mark)
+{
+	struct session *s = &k->session;
+	bool answered;
+
+	session_rest(s);
+	message_freep(&k->copy->basis);
+	k->copy->basis = steal_ptr(mark->basis);
+	if (!mark->point) {
+		copy_store(k);
+		answered = answer_done(s);
+	} else {
+		copy_seal(k, mark->point);
+		answered = answer_done(s);
+		copy_merge(k);
+		copy_follow(k);
+	}
+	free(steal_ptr(k->problem));
+	keep_report(k);
+	return answered;
+}
+
+bool session_take(struct keeper *k, Hv__SenderFrame *f)
+{
+	_cleanup_free_ char *why = check_frame(&k->session, f);
+	bool ok = false;
+
+	if (why)
+		session_end(k, HV_PROTOCOL, why);
+	else if (f->body_case == HV__SENDER_FRAME__BODY_BEGIN)
+		ok = take_begin(k);
+	else if (f->body_case == HV__SENDER_FRAME__BODY_DISKS)
+		ok = take_disks(k, steal_ptr(f->disks));
+	else if (f->body_case == HV__SENDER_FRAME__BODY_BLOCKS)
+		ok = take_blocks(k, f->blocks);
+	else if (f->body_case == HV__SENDER_FRAME__BODY_HASHES)
+		ok = take_hashes(k, f->hashes);
+	else
+		ok = take_mark(k, f->mark);
+	if (!ok)
+		session_end(k, HV_OK, NULL);
+	return ok;
+}

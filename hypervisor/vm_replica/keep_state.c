@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The keeper's stored state, which HACKING.md describes, and the ages in it. */
+#include "hypervisor/vm_replica/keep.h"
+
+#include "proto/clock.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define MAGIC "hvcluster-replica "
+#define HEAD MAGIC "1 "
+#define HEAD_LEN (sizeof(HEAD) + 2 * (size_t)SHA256_DIGEST_SIZE) /* with the sum and a newline */
+#define TORN ".torn"
+#define FILE_TIME_SLACK_MS 1000 /* a file is dated coarsely, and after its ages were taken */
+
+static char *head_of(const uint8_t *packed, size_t len)
+{
+	_cleanup_free_ char *text = NULL;
+	struct sha256_ctx sum;
+
+	sha256_init(&sum);
+	sha256_update(&sum, len, packed);
+	text = sum_finish(&sum);
+	return hv_xasprintf(HEAD "%s\n", text);
+}
+
+static bool is_valid(const Hv__KeptCopy *copy)
+{
+	KEPT_EACH (d, copy)
+		if (!hv_name_valid(d->name) || *d->path != '/')
+			return false;
+	if (!copy->latest && (copy->applied || copy->sealed || copy->ahead || copy->lowering))
+		return false;
+	return copy->n_disks <= KEEP_DISKS_MAX && (copy->applied || !copy->held);
+}
+
+Hv__KeptCopy *state_read(const char *path)
+{
+	ProtobufCBinaryData bytes = firmware_file_read(path);
+	_cleanup_free_ char *data = (char *)bytes.data, *head = NULL;
+	_cleanup_message_ Hv__KeptCopy *copy = NULL;
+
+	if (bytes.len < HEAD_LEN || strncmp(data, MAGIC, strlen(MAGIC)) != 0)
+		return NULL;
+	if (strtoul(data + strlen(MAGIC), NULL, 10) > 1)
+		fail(HV_CORRUPT, "%s is of a later release: upgrade this host", path);
+	head = head_of(bytes.data + HEAD_LEN, bytes.len - HEAD_LEN);
+	if (memcmp(head, data, HEAD_LEN) == 0)
+		copy = hv__kept_copy__unpack(NULL, bytes.len - HEAD_LEN, bytes.data + HEAD_LEN);
+	return copy && is_valid(copy) ? steal_ptr(copy) : NULL;
+}
+
+char *state_path(const struct keeper *k, const char *folder, const char *suffix)
+{
+	return hv_xasprintf("%s/%s" REPLICA_SUFFIX "%s", folder, k->duty->uuid, suffix);
+}
+
+char *state_home(const struct keeper *k, const char *xml)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	kept_read(xml, strlen(xml), &kept);
+	if (kept.folder && *kept.folder == '/')
+		return steal_ptr(kept.folder);
+	return place_folder(k->duty->keep, "", "replica", k->duty->link);
+}
+
+/* Where the next keeper looks once the duty has the disks' definition. NULL: that is `home`. */
+static char *next_home(const struct keeper *k)
+{
+	const Hv__KeptRound *applied = k->copy->applied;
+	_cleanup_free_ char *home = applied && *applied->xml ? state_home(k, applied->xml) : NULL;
+
+	return home && strcmp(home, k->home) != 0 ? steal_ptr(home) : NULL;
+}
+
+/* ---- ages: the largest that any clock gives */
+
+static void grow_older(Hv__KeptCopy *copy, uint64_t ms)
+{
+	Hv__KeptRound *rounds[] = {copy->latest, copy->applied};
+	uint64_t now_ms = wall_ms();
+
+	for (size_t i = 0; i < ARRAY_SIZE(rounds); i++) {
+		Hv__KeptRound *r = rounds[i];
+
+		if (!r)
+			continue;
+		r->age_ms += ms;
+		if (now_ms > r->date_ms && now_ms - r->date_ms > r->age_ms)
+			r->age_ms = now_ms - r->date_ms;
+	}
+}
+
+void state_age(struct keeper *k)
+{
+	uint64_t now_ms = boot_us() / HV_US_PER_MS;
+
+	grow_older(k->copy, now_ms - k->aged_ms);
+	k->aged_ms = now_ms;
+}
+
+/* By the storage's clock, which the former keeper's host shares, whatever its own clock said. */
+static uint64_t ms_since_written(const char *path)
+{
+	_cleanup_free_ char *probe = hv_xasprintf("%s.clock", path);
+	int fd = open(probe, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+	struct stat then, now;
+	int64_t ms = 0;
+
+	if (fd < 0)
+		return FILE_TIME_SLACK_MS;
+	if (stat(path, &then) == 0 && fstat(fd, &now) == 0)
+		ms = (now.st_mtim.tv_sec - then.st_mtim.tv_sec) * 1000 +
+		     (now.st_mtim.tv_nsec - then.st_mtim.tv_nsec) / 1000000;
+	close(fd);
+	unlink(probe);
+	return (ms > 0 ? (uint64_t)ms : 0) + FILE_TIME_SLACK_MS;
+}
+
+Hv__KeptCopy *state_load(struct keeper *k)
+{
+	_cleanup_free_ char *path = state_path(k, k->home, "");
+	Hv__KeptCopy *copy;
+
+	place_prepare(k, path);
+	k->aged_ms = boot_us() / HV_US_PER_MS;
+	copy = state_read(path);
+	if (copy)
+		grow_older(copy, ms_since_written(path));
+	return copy;
+}
+
+/* ---- writing */
+
+static void write_to(const struct keeper *k, const char *folder, const void *data, size_t len)
+{
+	_cleanup_free_ char *path = state_path(k, folder, "");
+
+	file_replace(path, data, len, NULL);
+}
+
+void state_store(struct keeper *k)
+{
+	_cleanup_free_ char *next = next_home(k), *head = NULL;
+	_cleanup_free_ uint8_t *data = NULL;
+	size_t len;
+
+	state_age(k);
+	len = hv__kept_copy__get_packed_size(k->copy);
+	data = hv_xcalloc(HEAD_LEN + len, 1);
+	head = head_of(data + HEAD_LEN, hv__kept_copy__pack(k->copy, data + HEAD_LEN));
+	memcpy(data, head, HEAD_LEN);
+	if (next)
+		write_to(k, next, data, HEAD_LEN + len);
+	write_to(k, k->home, data, HEAD_LEN + len);
+}
+
+static void mark_in(const struct keeper *k, const char *folder, bool torn)
+{
+	_cleanup_free_ char *path = state_path(k, folder, TORN);
+
+	if (torn == file_exists(path))
+		return;
+	if (!torn) {
+		file_delete(path);
+		return;
+	}
+	file_finish(file_create(path), path);
+	path_sync(folder);
+}
+
+void state_mark_torn(const struct keeper *k, bool torn)
+{
+	_cleanup_free_ char *next = next_home(k);
+
+	if (next)
+		mark_in(k, next, torn);
+	mark_in(k, k->home, torn);
+}
+
+bool state_is_torn(const struct keeper *k)
+{
+	_cleanup_free_ char *path = state_path(k, k->home, TORN);
+
+	return file_exists(path);
+}
+
+void state_leave(const struct keeper *k, const char *folder)
+{
+	_cleanup_free_ char *path = state_path(k, folder, "");
+
+	file_delete(path);
+	mark_in(k, folder, false);
+}

@@ -1,0 +1,247 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Drives `vm-replica keep` as hypervisord does, and plays the sender. Needs no root and no libvirt.
+
+A disk's contents are bytes with one byte for each block, which is filled with it.
+"""
+import hashlib
+import os
+import resource
+import signal
+import socket
+import struct
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any
+
+from vm_backup import RESULTS, Failure, Message, answer_of, pack, unpack
+
+PROGRAM = Path("tests/integration/vm_replica_faulty").resolve()
+BLOCK = 65536
+UUID = "7b1f0c52-0a0e-4c55-9d2e-5a3f6f1c9e01"
+LINK = "0123456789abcdef0123456789abcdef"
+CA = b"c" * 32
+LIMIT_S = 60
+Disks = dict[str, bytes]
+
+
+def crc32c(data: bytes) -> int:
+    crc = 0xffffffff
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (0x82f63b78 if crc & 1 else 0)
+    return crc ^ 0xffffffff
+
+
+def frame(kind: str, message: Message) -> bytes:
+    payload = pack(kind, message)
+    return b"HVF1" + struct.pack("<II", len(payload), crc32c(payload)) + payload
+
+
+def receive(stream: socket.socket, kind: str) -> Message:
+    def exactly(count: int) -> bytes:
+        data = b""
+        while len(data) < count:
+            data += (more := stream.recv(count - len(data)))
+            if not more:
+                raise ConnectionError("the keeper has gone")
+        return data
+    return unpack(kind, exactly(struct.unpack("<4xI4x", exactly(12))[0]))
+
+
+def compressed(value: int, size: int = BLOCK) -> bytes:
+    """A zstd frame (RFC 8878) of one run-length block."""
+    return b"\x28\xb5\x2f\xfd\xa0" + struct.pack("<I", size) + struct.pack("<I", size << 3 | 3)[:3] + bytes([value])
+
+
+def digest(value: int) -> bytes:
+    return hashlib.sha256(bytes([value]) * BLOCK).digest()
+
+
+def run(*argv: Any) -> str:
+    return subprocess.run(list(map(str, argv)), check=True, capture_output=True, text=True, timeout=LIMIT_S).stdout
+
+
+def contents(image: Path) -> bytes:
+    with tempfile.NamedTemporaryFile() as raw:
+        run("qemu-img", "convert", "-f", "qcow2", "-O", "raw", image, raw.name)
+        data = Path(raw.name).read_bytes()
+    assert data == b"".join(bytes([value]) * BLOCK for value in data[::BLOCK]), f"{image} has a torn block"
+    return data[::BLOCK]
+
+
+def disk(name: str, path: Any = None, more: str = "") -> str:
+    return (f"<disk type='file' device='disk'><driver name='qemu' type='qcow2'/><source file='{path or f'/there/{name}.qcow2'}'/>"
+            f"<target dev='{name}' bus='virtio'/>{more}</disk>")
+
+
+def nic(bridge: str, mac: str = "52:54:00:00:00:01") -> str:
+    return f"<interface type='bridge'><mac address='{mac}'/><source bridge='{bridge}'/></interface>"
+
+
+def domain(devices: str, name: str = "web", mib: int = 64, system: str = "") -> str:
+    return (f"<domain type='kvm'><name>{name}</name><uuid>{UUID}</uuid><memory unit='MiB'>{mib}</memory><vcpu>1</vcpu>"
+            f"<os><type arch='x86_64' machine='q35'>hvm</type>{system}</os><devices>{devices}</devices></domain>")
+
+
+class Sender:
+    def __init__(self, site: "Site", ca: bytes = CA, **hello: Any) -> None:
+        self.line = socket.socket(socket.AF_UNIX)
+        site.sockets.append(self.line)
+        self.line.settimeout(LIMIT_S)
+        self.line.connect(str(site.root / "replica" / f"{UUID}.sock"))
+        self.line.sendall(frame("ReplicaCaller", {"ca": ca, "host": "a1"}))
+        self.basis = self.ask(hello={"version": 1, "uuid": UUID, "link": LINK, "term": site.duty["term"], "serial": 5} | hello)["basis"]
+        self.sizes: list[Message] | None = None
+
+    def tell(self, **body: Any) -> None:
+        try:
+            self.line.sendall(frame("SenderFrame", body))
+        except BrokenPipeError:
+            self.answer()
+
+    def answer(self) -> Message:
+        answer = receive(self.line, "KeeperFrame")
+        if answer["rc"]:
+            raise Failure(answer["rc"], answer["text"])
+        return answer
+
+    def ask(self, **body: Any) -> Message:
+        self.tell(**body)
+        return self.answer()
+
+    def announce(self, disks: Disks, place: str = "") -> None:
+        sizes = [{"name": name, "bytes": len(data) * BLOCK, "place": place} for name, data in disks.items()]
+        if sizes != self.sizes:
+            self.ask(disks={"disks": sizes})
+        self.sizes = sizes
+
+    def write(self, index: int, block: int, value: int) -> None:
+        self.tell(blocks={"range": {"disk": index, "first": block, "count": 1}, "data": compressed(value) if value else b""})
+
+    def send(self, disks: Disks, place: str = "") -> int:
+        """Sends the blocks whose hashes differ, and returns their number."""
+        self.ask(begin={})
+        self.announce(disks, place)
+        count = 0
+        for index, data in enumerate(disks.values()):
+            has = self.ask(hashes={"disk": index, "first": 0, "count": len(data)})["hashes"]
+            sums = (has["hashes"][at:at + 32] for at in range(0, len(has["hashes"]), 32))
+            for block, value in enumerate(data):
+                there = next(sums) if has["present"][block // 8] >> block % 8 & 1 else None
+                if there != (digest(value) if value else None):
+                    self.write(index, block, value)
+                    count += 1
+        return count
+
+    def mark(self, point: Message | None = None, bitmap: str = "b") -> None:
+        self.ask(mark={"basis": {"bitmap": bitmap, "disks": self.sizes}, "point": point})
+
+    def round(self, disks: Disks, files: Message | None = None, place: str = "", **point: Any) -> int:
+        """Returns when the keeper has merged it."""
+        count = self.send(disks, place)
+        self.mark({"files": {"xml": domain("".join(map(disk, disks)))} | (files or {})} | point)
+        self.ask(begin={})
+        return count
+
+
+class Site:
+    """A folder with the storage `fast`, and the keeper of one copy."""
+
+    def __init__(self) -> None:
+        self.temporary = tempfile.TemporaryDirectory(prefix="keep")
+        self.root = Path(self.temporary.name)
+        self.keep: Message = {"ca": CA, "storages": []}
+        self.storage = self.add_storage("fast")
+        self.duty: Message = {"uuid": UUID, "name": "web", "serial": 1, "link": LINK, "term": 1, "keep": self.keep}
+        self.process: subprocess.Popen[str] | None = None
+        self.sockets: list[socket.socket] = []
+
+    def add_storage(self, name: str) -> Path:
+        (self.root / name).mkdir()
+        (self.root / name / ".hvcluster-storage").touch()
+        self.keep["storages"].append({"from": name, "to": str(self.root / name)})
+        return self.root / name
+
+    def plan(self, xml: str, places: list[Message] | None = None, **settings: Any) -> str:
+        word = {"uuid": UUID, "link": LINK, "name": "web", "settings": settings}
+        query = pack("ReplicaPlanQuery", {"keep": self.keep, "offer": {"word": word, "xml": xml, "places": places or []}})
+        done = subprocess.run([PROGRAM, "plan"], input=query, capture_output=True, timeout=LIMIT_S)
+        if done.returncode:
+            raise Failure(done.returncode, done.stderr.decode())
+        return str(answer_of("ReplicaPlan", done.stdout)["xml"])
+
+    @property
+    def folder(self) -> Path:
+        return self.storage / f"web-{hashlib.sha256(LINK.encode()).hexdigest()[:8]}.hvm"
+
+    def disks(self) -> Disks:
+        return {path.stem: contents(path) for path in self.folder.glob("*.qcow2")}
+
+    def start(self, file_bytes: int = resource.RLIM_INFINITY, **faults: str) -> Message:
+        def limit() -> None:
+            signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+            resource.setrlimit(resource.RLIMIT_FSIZE, (file_bytes, file_bytes))
+
+        self.stop()
+        self.line, theirs = socket.socketpair()
+        self.sockets.append(self.line)
+        self.line.settimeout(LIMIT_S)
+        with theirs:
+            self.process = subprocess.Popen([PROGRAM, "keep"], stdin=theirs.fileno(), stdout=theirs.fileno(), stderr=subprocess.PIPE,
+                                            text=True, preexec_fn=limit, env=os.environ | {"FAULT_KILL": str(self.root / "kill")} | faults)
+        self.line.sendall(frame("ReplicaRun", {"duty": self.duty, "state_dir": str(self.root), "run_dir": str(self.root)}))
+        return self.seen()
+
+    def seen(self) -> Message:
+        try:
+            return receive(self.line, "ReplicaSeen")
+        except ConnectionError:
+            assert self.process
+            text = self.process.communicate(timeout=LIMIT_S)[1]
+            raise Failure(self.process.returncode, text) from None
+
+    def change(self, **keep: Any) -> Message:
+        """Sends the duty again, and returns its first report."""
+        self.keep.update(keep)
+        self.duty["serial"] += 1
+        self.line.sendall(frame("ReplicaDuty", self.duty))
+        while (seen := self.seen())["serial"] != self.duty["serial"]:
+            pass
+        return seen
+
+    def children_live(self) -> bool:
+        """Those of a killed keeper die with it, and hold their locks until then."""
+        assert self.process
+        for path in Path("/proc").glob("[0-9]*/stat"):
+            try:
+                state, _, group = path.read_text().rsplit(")", 1)[1].split()[:3]
+            except (OSError, IndexError):
+                continue
+            if int(group) == self.process.pid and (state != "Z" or len(os.listdir(path.parent / "task")) > 1):
+                return True
+        return False
+
+    def stop(self) -> str:
+        """Kills the keeper, and returns how it has ended."""
+        result = ""
+        if self.process:
+            self.process.kill()
+            result = RESULTS.get(self.process.wait(), "SIGNAL")
+            assert self.process.stderr
+            self.process.stderr.close()
+            for _ in range(10000):
+                try:
+                    if not self.children_live():
+                        break
+                except OSError:
+                    continue
+        self.process = None
+        while self.sockets:
+            self.sockets.pop().close()
+        return result
+
+    def close(self) -> None:
+        self.stop()
+        self.temporary.cleanup()

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm_replica_faulty - the program vm-replica, with faults that need no root. Each is a variable of the
+ * environment. A *step* renames or deletes a file, or starts a program.
+ *
+ *   FAULT_KILL=FILE   the program is killed before its Nth step since it found the number N in FILE
+ *   FAULT_FULL=1      each storage says that it is full
+ *   FAULT_CLOCK=S     the wall clock is so many seconds behind
+ */
+#include "hypervisor/disk/program.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+extern typeof(rename) __wrap_rename, __real_rename;
+extern typeof(unlink) __wrap_unlink, __real_unlink;
+extern typeof(program_start) __wrap_program_start, __real_program_start;
+extern typeof(statvfs) __wrap_statvfs, __real_statvfs;
+extern typeof(clock_gettime) __wrap_clock_gettime, __real_clock_gettime;
+
+static void count_step(void)
+{
+	static unsigned long steps;
+	const char *path = getenv("FAULT_KILL");
+	FILE *file = path ? fopen(path, "re") : NULL;
+	char text[16] = "";
+
+	if (!file)
+		return;
+	if (fgets(text, sizeof(text), file) && ++steps >= strtoul(text, NULL, 10))
+		raise(SIGKILL);
+	fclose(file);
+}
+
+int __wrap_rename(const char *from, const char *to)
+{
+	count_step();
+	return __real_rename(from, to);
+}
+
+int __wrap_unlink(const char *path)
+{
+	if (access(path, F_OK) == 0)
+		count_step();
+	return __real_unlink(path);
+}
+
+struct program *__wrap_program_start(const char *const argv[], const void *input, size_t input_len)
+{
+	count_step();
+	return __real_program_start(argv, input, input_len);
+}
+
+int __wrap_statvfs(const char *path, struct statvfs *ret)
+{
+	int result = __real_statvfs(path, ret);
+
+	if (getenv("FAULT_FULL"))
+		ret->f_bavail = 0;
+	return result;
+}
+
+int __wrap_clock_gettime(clockid_t clock, struct timespec *ret)
+{
+	const char *behind = clock == CLOCK_REALTIME ? getenv("FAULT_CLOCK") : NULL;
+	int result = __real_clock_gettime(clock, ret);
+
+	if (behind)
+		ret->tv_sec -= strtol(behind, NULL, 10);
+	return result;
+}
