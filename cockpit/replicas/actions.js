@@ -29,7 +29,7 @@ function dryRun(command) {
  *   command: (values: import("../lib/dialog.js").Values) => Command}} question
  */
 function confirmLoss({ title, label, typed, fields, command }) {
-    const line = (/** @type {string} */ text) => h("p", { style: { marginLeft: `${text.search(/\S/) / 2}rem` } }, prose(text));
+    const line = (/** @type {string} */ text) => h("p", { style: { "padding-left": `${text.search(/\S/) / 2}rem` } }, prose(text));
     openDialog({
         title,
         label,

@@ -118,7 +118,8 @@ const COLUMNS = [
     { title: "Uses here", class: "wide-only", cell: usage },
     {
         title: "Remark",
-        cell: ({ problem, without_room: vms }) => [prose(problem), vms > 0 && iconText("warning", `no room to start ${count(vms, "VM")}`)],
+        cell: ({ problem, without_room: vms }) =>
+            [h("div", {}, prose(problem)), vms > 0 && iconText("warning", `no room to start ${count(vms, "VM")}`)],
     },
     { title: "Actions", class: "actions", cell: siteMenu },
 ];

@@ -22,7 +22,7 @@ def pair(page: Browser, sites: Sites) -> None:
 
 def test_from_pairing_to_the_way_back(sites: Sites) -> None:
     sites.east.add_tiny("web")
-    sites.east.run("vm", "set", "web", "stop_timeout=1")
+    sites.east.run("vm", "set", "web", "stop_timeout_s=1")
     with CockpitServer(sites.west.lab) as server, Browser(server.url, record_requests=False) as page:
         page.login(ADMINISTRATOR, server.password, administrative=True)
         page.go("/replicas")

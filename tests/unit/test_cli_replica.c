@@ -9,8 +9,9 @@
 static Hv__ReplicaListResponse *replicas;
 static Hv__SiteListResponse *sites;
 static Hv__VmListResponse *vms;
-static Hv__VmSpec *planned;  /* the latest question for a plan */
-static Hv__Command *sent[4]; /* in their order */
+static Hv__ReplicaSummary *summary; /* for the next status */
+static Hv__VmSpec *planned;	    /* the latest question for a plan */
+static Hv__Command *sent[4];	    /* in their order */
 static size_t n_sent;
 static enum hv_rc op_result;
 static unsigned whole_after; /* so many lists, the first VM's copy becomes whole */
@@ -128,6 +129,16 @@ static void *disks_of_copy(void)
 	return &list;
 }
 
+static enum server_act answer_with_summary(const Hv__ControlRequest *q, unsigned n,
+					   Hv__ControlResponse *ret)
+{
+	enum server_act act = answer_with_hosts(q, n, ret);
+
+	if (summary && ret->body_case == HV__CONTROL_RESPONSE__BODY_STATUS)
+		ret->status->replicas = steal_ptr(summary);
+	return act;
+}
+
 static enum server_act answer(const Hv__ControlRequest *q, unsigned n, Hv__ControlResponse *ret)
 {
 	int body = q->body_case;
@@ -151,7 +162,7 @@ static enum server_act answer(const Hv__ControlRequest *q, unsigned n, Hv__Contr
 		      : body == HV__CONTROL_REQUEST__BODY_DISK_LIST  ? disks_of_copy()
 								     : NULL;
 	if (!ret->status)
-		return answer_with_hosts(q, n, ret);
+		return answer_with_summary(q, n, ret);
 	ret->body_case = (Hv__ControlResponse__BodyCase)body;
 	return SERVER_ANSWER;
 }
@@ -374,6 +385,30 @@ Test(cli_replica, lists_show_the_age)
 			 "web1  copy    berlin  ok                   5 s      30 s  never\n");
 	must_have(says("replica list web1", HV_OK)->out, "the copy is 5 s behind");
 	must_have(says("__complete replica add web1 b", HV_OK)->out, BERLIN);
+}
+
+static void one_is_behind(void)
+{
+	summary = MESSAGE_NEW(replica_summary);
+	summary->sites = summary->unreachable_sites = summary->sources = summary->behind = 1;
+	summary->most_behind_ms = 90000;
+}
+
+Test(cli_replica, status_and_metrics_show_the_age)
+{
+	const char *out;
+
+	must_lack(says("status", HV_OK)->out, "replicas:");
+	message_set(&add_replica("web1", "source", 90000)->state, "behind");
+	add_replica("db1", "source", 0);
+	one_is_behind();
+	must_have(says("status", HV_OK)->out, "replicas: 1 behind (1 sent, 0 kept here); at most 1 "
+					      "min 30 s behind; 1 of 1 sites unreachable\n");
+	one_is_behind();
+	out = says("metrics", HV_OK)->out;
+	must_have(out, "_behind_seconds{cluster=\"lab\",vm=\"web1\",site=\"berlin\"} 90\n");
+	must_have(out, "_late{cluster=\"lab\",vm=\"web1\",site=\"berlin\"} 1\n");
+	must_lack(out, "_behind_seconds{cluster=\"lab\",vm=\"db1\"");
 }
 
 Test(cli_replica, the_loss_of_the_site_is_forecast)
