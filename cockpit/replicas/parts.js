@@ -50,3 +50,9 @@ export function words(text = "") {
 export function wordsOrNone(text) {
     return words(text).length ? words(text) : ["none"];
 }
+
+/** A size as the CLI takes it, without rounding; "" for none. @param {number} [value] */
+export function sizeText(value = 0) {
+    const power = [4, 3, 2, 1].find((p) => value % 1024 ** p === 0) ?? 0;
+    return value ? `${value / 1024 ** power}${"BKMGT"[power]}` : "";
+}

@@ -6,7 +6,7 @@ import { h } from "../lib/dom.js";
 import { checkField, selectField, textField } from "../lib/form.js";
 import { vmList } from "../lib/store.js";
 import { loaded } from "../lib/widgets.js";
-import { siteList, wordsOrNone } from "./parts.js";
+import { siteList, sizeText, wordsOrNone } from "./parts.js";
 
 /** @typedef {import("../lib/dialog.js").Values} Values */
 
@@ -25,7 +25,7 @@ function settingFields(settings) {
             textField("bridges", "Bridges", { value: mapText(settings?.bridges), help: "Likewise: br0=br-dmz" }),
             textField("skipped", "Disks left out", { value: settings?.skipped_disks.join(", "), help: "Such as vdb" }),
             textField("bandwidth", "Bandwidth",
-                { value: String(settings?.bytes_per_s || ""), placeholder: "No limit", help: "Bytes a second: 50M" }),
+                { value: sizeText(settings?.bytes_per_s), placeholder: "No limit", help: "Bytes a second: 50M" }),
             checkField("unasked", "After an outage of its site, start without the other site's answer",
                 { checked: settings?.starts_unasked, help: outage }))),
     ];

@@ -10,7 +10,7 @@ import { may } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, badge, button, card, iconText, loaded, prose } from "../lib/widgets.js";
 import { switchItems } from "./actions.js";
-import { replicaList, siteList, words, wordsOrNone } from "./parts.js";
+import { replicaList, siteList, sizeText, words, wordsOrNone } from "./parts.js";
 
 /** @typedef {import("./types.js").Site} Site */
 /** @typedef {import("../lib/dialog.js").Values} Values */
@@ -20,7 +20,7 @@ function grantFields(grant) {
     const help = "Storages of this site for the other site's copies. Without one it can send no VMs here.";
     return [
         textField("storages", "Storages", { value: grant?.storages.join(", "), help }),
-        textField("quota", "Quota", { value: String(grant?.quota_bytes || ""), placeholder: "No limit", help: "For all its disks: 2T" }),
+        textField("quota", "Quota", { value: sizeText(grant?.quota_bytes), placeholder: "No limit", help: "For all its disks: 2T" }),
         textField("bridges", "Bridges", { value: grant?.bridges.join(", "), placeholder: "Any" }),
     ];
 }
