@@ -193,6 +193,7 @@ libstate_a_SOURCES = \
 	resource/state/vm_fitness.c resource/state/vm_fitness.h \
 	resource/state/vm_task.h \
 	resource/state/backup.c resource/state/backup.h resource/state/backup_fields.c \
+	resource/state/replica.c resource/state/replica.h resource/state/replica_fields.c \
 	resource/state/roll.h resource/state/roll_fields.c \
 	resource/state/vm_task_fields.c \
 	resource/state/vm_move.h \
@@ -201,6 +202,7 @@ libstate_a_SOURCES = \
 	resource/state/value.c resource/state/value.h
 libplacement_a_SOURCES = \
 	resource/placement/backup_host.c resource/placement/backup_host.h \
+	resource/placement/replica_host.c resource/placement/replica_host.h \
 	resource/placement/boot_test_host.c resource/placement/boot_test_host.h \
 	resource/placement/fitness.c resource/placement/fitness.h \
 	resource/placement/followers.c resource/placement/followers.h \
@@ -292,7 +294,19 @@ libcontroller_a_SOURCES = \
 	resource/controller/backup/run.c \
 	resource/controller/backup/schedule.c \
 	resource/controller/backup/settle.c \
-	resource/controller/replica/query.h resource/controller/replica/unbuilt.c \
+	resource/controller/replica/admin_replica.c \
+	resource/controller/replica/admin_site.c \
+	resource/controller/replica/admin_switch.c \
+	resource/controller/replica/duty.c \
+	resource/controller/replica/guard.c \
+	resource/controller/replica/heard.c \
+	resource/controller/replica/query.h resource/controller/replica/replica.h \
+	resource/controller/replica/report.c \
+	resource/controller/replica/role.c \
+	resource/controller/replica/rules.c \
+	resource/controller/replica/settle.c \
+	resource/controller/replica/stranger.c resource/controller/replica/stranger.h \
+	resource/controller/replica/word.c \
 	resource/controller/task/admin_task.c \
 	resource/controller/task/create.c \
 	resource/controller/task/delete.c \
@@ -850,6 +864,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_status.c \
 	clusterd/requests/view_backup.c \
 	clusterd/requests/view_backup_copy.c \
+	clusterd/requests/prepare_replica.c clusterd/requests/prepare_replica.h \
 	clusterd/requests/view_replica.c \
 	clusterd/requests/view_site_call.c \
 	clusterd/requests/view_task.c \

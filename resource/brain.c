@@ -32,6 +32,7 @@
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/outage.h"
 #include "resource/controller/protection_note.h"
+#include "resource/controller/replica/replica.h"
 #include "resource/controller/reservation.h"
 #include "resource/controller/roll.h"
 #include "resource/controller/site_shutdown.h"
@@ -109,6 +110,8 @@ static void raise_level(struct cluster *c, uint32_t level)
 
 static void apply_view(struct cluster *c, const Hv__View *view)
 {
+	if (view->outage_ms >= OUTAGE_MS || is_cold_start(c, view))
+		replicas_outage(c);
 	node_view(c, view);
 	storages_judge(c);
 }
@@ -177,7 +180,11 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 		definition_media_places(c, ev->media_places);
 		return;
 	case HV__EVENT__BODY_SITE_HEARD:
+		site_heard(c, ev->site_heard);
+		return;
 	case HV__EVENT__BODY_REPLICA_REPORT:
+		replica_reported(c, ev);
+		return;
 	case HV__EVENT__BODY_BACKUP_DUE: /* backups_settle() takes it */
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY__NOT_SET:
@@ -270,6 +277,8 @@ static void settle(struct cluster *c)
 
 	arm_settle(c);
 	site_settle(c);
+	if (c->site.phase != SITE_UP)
+		replicas_outage(c);
 	watchdog_settle(c);
 	for (size_t i = 0; i < c->n_nodes; i++)
 		node_settle(c, c->nodes[i]);
@@ -283,6 +292,7 @@ static void settle(struct cluster *c)
 	settle_timers(c);
 	do {
 		hv_assert(rounds++ < SETTLE_ROUNDS_MAX);
+		replicas_settle(c);
 		rules_look(c);
 		do {
 			settle_vms(c);
@@ -294,6 +304,7 @@ static void settle(struct cluster *c)
 		else
 			settle_unarmed(c);
 		settle_requests(c);
+		replicas_settle(c);
 		list_settle(c);
 		roll_settle(c);
 		nodes_forget_gone(c);
@@ -342,6 +353,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 		stop_note_settle(c);
 		calendar_settle(c);
 		backups_settle(c, ev);
+		replicas_close(c);
 		audit_settle(c, ev);
 		alert_settle(c);
 	}
@@ -381,6 +393,7 @@ uint64_t brain_next_deadline_us(const struct cluster *c)
 	earlier(&deadline, new_storages_deadline_us(c));
 	earlier(&deadline, tasks_deadline_us(c));
 	earlier(&deadline, backups_deadline_us(c));
+	earlier(&deadline, replicas_deadline_us(c));
 	earlier(&deadline, list_deadline_us(c));
 	earlier(&deadline, roll_deadline_us(c));
 	earlier(&deadline, fence_test_deadline_us(c));

@@ -74,6 +74,11 @@ static void add_wait(struct lines *l, const struct cluster *c, const struct vm *
 		add(l, hv_xasprintf("its next start restores the memory in %s; to boot it instead, "
 				    "stop it and run 'hvcluster vm discard %s'",
 				    vm->saved.file, vm->name));
+	if (vm_replica(vm) && !role_may_run(vm->replica->role))
+		add(l, hv_xasprintf("its role towards site %s is '%s', so it does not start here; "
+				    "see 'hvcluster replica list %s'",
+				    vm->replica->site, replica_role_name(vm->replica->role),
+				    vm->name));
 	if (vm->stale_ops)
 		add(l,
 		    hv_xasprintf("%u old copies must be destroyed before the VM can start or move",

@@ -394,6 +394,44 @@ static const char *check_backups(const struct cluster *c)
 	return bad;
 }
 
+static const char *check_replica(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_replica *r = vm->replica;
+	const struct operation *op = cluster_op(c, r->op), *own = cluster_op(c, vm->op);
+
+	MUST(!vm_start_barred(vm) || !own || own->kind != OP_VM_START || own->cancel ||
+		 cluster_barrier(c),
+	     "a VM starts that another site may run");
+	MUST(!r->op ||
+		 (op && op->kind == OP_REPLICA && op->state == OP_RUNNING && op->done < op->total),
+	     "a replica's operation is not one");
+	MUST(!r->keeper || cluster_node(c, r->keeper), "a copy's keeper is no node");
+	MUST(!r->keeper || r->releasing || role_receives(r->role) || cluster_barrier(c),
+	     "a VM that is no copy is kept");
+	MUST(!r->sender || !vm_replica(vm) ||
+		 (role_sends(r->role) && site_is_paired(cluster_peer_site_by_ca(c, r->ca))),
+	     "a VM is sent that is no source, or to no site");
+	MUST(!r->held || (r->hold && r->keeper), "a copy is held by no keeper");
+	return NULL;
+}
+
+static const char *check_replicas(const struct cluster *c)
+{
+	const char *bad = NULL;
+	size_t keepers = 0;
+
+	for (size_t i = 0; !bad && i < c->sites.vms.count; i++) {
+		const struct vm *vm = c->sites.vms.items[i];
+
+		keepers += vm->replica->keeper != 0;
+		bad = check_replica(c, vm);
+	}
+	for (size_t i = 0; i < c->n_nodes; i++)
+		keepers -= c->nodes[i]->keepers;
+	MUST(bad || !keepers, "the keepers are counted wrongly");
+	return bad;
+}
+
 const char *brain_check_quick(const struct cluster *c)
 {
 	const char *bad = check_books(c);
@@ -406,6 +444,8 @@ const char *brain_check_quick(const struct cluster *c)
 		bad = roll_broken(c);
 	if (!bad)
 		bad = check_backups(c);
+	if (!bad)
+		bad = check_replicas(c);
 	for (size_t i = 0; !bad && i < c->n_nodes; i++)
 		bad = check_node(c, c->nodes[i]);
 	for (size_t i = 0; !bad && i < c->vms.count; i++)

@@ -2,6 +2,7 @@
 /* Plans the task "change", and checks the new definition against the other VMs. */
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/machine_type.h"
+#include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
@@ -124,7 +125,9 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 		plan->hint = "another file in <nvram>";
 		return HV_REFUSED;
 	}
-	plan->warning = warning_of(c, vm, change->xml);
+	plan->warning = replica_disk_warning(vm, change->xml);
+	if (!plan->warning)
+		plan->warning = warning_of(c, vm, change->xml);
 	if (!plan->warning && strcmp(change->verb, "disk remove") == 0)
 		plan->warning = detached_overlay(vm, xml, change->xml);
 	free(task->data.data);

@@ -349,9 +349,12 @@ void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 		return;
 	s->backups = sum = MESSAGE_NEW(backup_summary);
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
-		count[standing_of(v->c, cluster_vm_at(v->c, i))]++;
-		sum->test_failed += test_has_failed(cluster_vm_at(v->c, i));
-		sum->uncovered += !is_covered(v->c, cluster_vm_at(v->c, i));
+		const struct vm *vm = cluster_vm_at(v->c, i);
+
+		count[standing_of(v->c, vm)]++;
+		sum->test_failed += test_has_failed(vm);
+		sum->uncovered +=
+		    !is_covered(v->c, vm) && !vm_is_replica_copy(vm) && !vm->tests_replica;
 	}
 	sum->targets = (uint32_t)b->n_targets;
 	sum->jobs = (uint32_t)b->n_jobs;

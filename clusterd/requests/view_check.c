@@ -126,6 +126,8 @@ static const char *obstacle_on(const struct view *v, const struct vm *vm, const 
 {
 	const char *obstacle = vm->fitness.n_unfit ? vm_verdict(vm, n) : NULL;
 
+	if (vm_is_replica_copy(vm) && !vm->replica->whole)
+		return NULL; /* its disks do not exist yet */
 	return obstacle && *obstacle && !rule_excludes(vm, n->id) &&
 		       !storage_lacking(v->c, vm, n, NULL)
 		   ? obstacle

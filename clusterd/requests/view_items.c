@@ -239,6 +239,7 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->task = view_str(vm->task ? vm->task->summary : NULL);
 	i->snapshots = (uint32_t)vm->snapshots.n_items;
 	view_backup_of_vm(v, vm, i);
+	view_replica_of_vm(v, vm, i);
 	return i;
 }
 

@@ -85,6 +85,12 @@ void view_copies_summary(const struct cluster *c, Hv__StatusResponse *s);
 /* NULL: there is none, or no job uses the target any more. */
 const char *view_configuration_problem(const struct cluster *c, const struct backup_target *t);
 
+/* ---- view_replica.c */
+void view_replica_of_vm(const struct view *v, const struct vm *vm, Hv__VmInfo *info);
+Hv__ReplicaInfo *view_replica_info(const struct view *v,
+				   const struct vm *vm); /* NULL: it has none */
+void view_replica_summary(const struct view *v, Hv__StatusResponse *s);
+
 /* ---- view_backup.c */
 void view_backup_of_vm(const struct view *v, const struct vm *vm, Hv__VmInfo *info);
 Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm);

@@ -120,6 +120,7 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	show->task = vm->task ? view_task_info(v, vm->task) : NULL;
 	show->resources = view_vm_resources(vm);
 	show->backup = cluster_backup_target_count(v->c) ? view_vm_backups(v, vm) : NULL;
+	show->replica = view_replica_info(v, vm);
 	show->next_mem_mib = vm->next_size.mem_mib;
 	show->next_vcpus = vm->next_size.vcpus;
 	view_rules_of(v, vm, &budget, &show->rules, &show->n_rules);

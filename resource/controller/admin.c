@@ -3,6 +3,7 @@
 
 #include "resource/controller/admission.h"
 #include "resource/controller/arm.h"
+#include "resource/controller/replica/replica.h"
 #include "resource/state/action.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -93,7 +94,10 @@ static bool helps(const struct cluster *c, const Hv__Command *cmd)
 static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 {
 	const char *actor = *cmd->actor ? cmd->actor : "an administrator";
+	struct answer refusal = replica_guard(c, cmd);
 
+	if (refusal.rc != HV_OK)
+		return refusal;
 	switch (cmd->body_case) {
 #define X(BODY, member, ...)                                                                       \
 	case HV__COMMAND__BODY_##BODY:                                                             \

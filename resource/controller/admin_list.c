@@ -143,15 +143,6 @@ struct answer admin_list_prepare(struct cluster *c, const Hv__RingText *ring)
 
 /* ---- tokens */
 
-static char *hex(const ProtobufCBinaryData *bytes)
-{
-	char *s = hv_xcalloc(2 * bytes->len + 1, 1);
-
-	for (size_t i = 0; i < bytes->len; i++)
-		snprintf(s + 2 * i, 3, "%02x", bytes->data[i]);
-	return s;
-}
-
 static void token_free(struct join_token *t)
 {
 	free(t->id);
@@ -205,7 +196,7 @@ struct answer admin_token_add(struct cluster *c, const char *actor, const Hv__To
 				 HV_MAX_TOKENS);
 	l->tokens[l->n_tokens++] =
 	    (struct join_token){.id = hv_xstrdup(cmd->id),
-				.secret = hex(&cmd->secret_hash),
+				.secret = hex_of(cmd->secret_hash.data, cmd->secret_hash.len),
 				.until_us = c->now_us + cmd->valid_s * HV_US_PER_S};
 	journal(c, SEV_NOTICE, "token", cmd->id, "", "valid", cause);
 	return answer_ok(0);
@@ -215,7 +206,8 @@ struct answer admin_token_add(struct cluster *c, const char *actor, const Hv__To
 static struct answer check_token(const struct cluster *c, const struct join_token *t,
 				 const Hv__NodeJoin *cmd, bool again)
 {
-	_cleanup_free_ char *secret = hex(&cmd->secret_hash), *key = hex(&cmd->key_hash);
+	_cleanup_free_ char *secret = hex_of(cmd->secret_hash.data, cmd->secret_hash.len),
+			    *key = hex_of(cmd->key_hash.data, cmd->key_hash.len);
 	uint64_t late_s =
 	    t && t->until_us < c->now_us ? (c->now_us - t->until_us) / HV_US_PER_S : 0;
 
@@ -379,7 +371,7 @@ struct answer admin_node_join(struct cluster *c, const char *actor, const Hv__No
 	free(t->host);
 	free(t->key);
 	t->host = hv_xstrdup(cmd->name);
-	t->key = hex(&cmd->key_hash);
+	t->key = hex_of(cmd->key_hash.data, cmd->key_hash.len);
 	return a;
 }
 

@@ -4,6 +4,7 @@
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/drain.h"
 #include "resource/controller/node_shutdown.h"
+#include "resource/controller/replica/replica.h"
 #include "resource/controller/roll.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/operation.h"

@@ -33,7 +33,8 @@ bool fencing_needed(const struct cluster *c, const struct node *n)
 		return false;
 	return c->tuning.fence_always || n->barrier || n->fence_wanted || n->incoming.count ||
 	       n->stale_ops || n->task_steps || owns_managed(n) ||
-	       (n->backup_steps && !n->owned.count) || /* a backup is not worth an unmanaged VM */
+	       /* Neither a backup nor a copy is worth an unmanaged VM. */
+	       ((n->backup_steps || n->keepers) && !n->owned.count) ||
 	       (fence_trusts_any(n) && fence_trust_waits_for(c, n));
 }
 

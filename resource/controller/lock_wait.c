@@ -58,8 +58,8 @@ static bool keeps_its_place(const struct cluster *c, struct vm *vm, const struct
 
 	if (vm->task && !gate_open(c, GATE_TASK_OUTSIDE))
 		return false;
-	return vm->intent == INTENT_STARTED && !vm->stale_ops && !held && node_reachable(n) &&
-	       may_start_on(c, vm, n);
+	return vm->intent == INTENT_STARTED && !vm->stale_ops && !held && !vm_start_barred(vm) &&
+	       node_reachable(n) && may_start_on(c, vm, n);
 }
 
 bool lock_wait_settle(struct cluster *c, struct vm *vm)

@@ -261,8 +261,9 @@ static enum drain_item leave_one(struct cluster *c, struct node *n, struct vm *v
 /* site_release() ends the operation. A task's step may take hours, and is repeated after the boot. */
 static void going_update(struct cluster *c, struct node *n, bool vms_busy)
 {
-	bool busy = vms_busy || (n->hypervisor_ok && (n->incoming.count || n->stale_ops ||
-						      (node_has_steps(n) && is_armed(c))));
+	bool busy =
+	    vms_busy || (n->hypervisor_ok && (n->incoming.count || n->stale_ops || n->keepers ||
+					      (node_has_steps(n) && is_armed(c))));
 	enum node_going to = busy ? GOING_BUSY : GOING_READY;
 
 	if (n->going == to)

@@ -19,6 +19,7 @@ static void begin_start(struct cluster *c, struct vm *vm)
 	struct op_spec spec = {
 	    .kind = OP_VM_START, .vm = vm, .node = vm->node, .parent = vm->request};
 
+	hv_assert(!vm_start_barred(vm));
 	if (vm_is_saved(vm)) {
 		spec.timeout_s = c->tuning.migrate_timeout_s;
 		vm->arriving = true;

@@ -2,6 +2,7 @@
 #include "resource/forecast/rehearsal.h"
 
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/replica/replica.h"
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
 
@@ -88,6 +89,7 @@ void rehearsal_begin(struct rehearsal *r, const struct image *state, uint64_t no
 	pace_measure(r->c, &r->pace);
 	r->c->out = &r->out;
 	backups_keep_still(r->c);
+	replicas_keep_still(r->c);
 	r->c->out = NULL;
 	put_off_retries(r->c);
 	for (size_t i = 0; i < r->c->ops.count; i++)

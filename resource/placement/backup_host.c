@@ -7,6 +7,7 @@
 #include "resource/placement/fitness.h"
 
 #define HOST_BUSY "the host works on other backups (setting backup_parallel)"
+#define NOT_HELD "the copy's keeper does not hold it yet"
 #define DISARMED "the cluster is disarmed, or is being shut down"
 
 static bool acts(const struct cluster *c)
@@ -128,6 +129,8 @@ const char *backup_unreadable(const struct cluster *c, const struct vm *vm)
 		return "the VM is being started, stopped, moved or recovered";
 	if (vm->find_overlays || vm->n_overlays || vm->compare_snapshots)
 		return "the VM's disks are in doubt until its next start";
+	if (vm_is_replica_copy(vm) && (vm->replica->role != ROLE(COPY) || !vm->replica->whole))
+		return "the copy is not whole yet, or is being taken over";
 	return NULL;
 }
 
@@ -170,7 +173,7 @@ static bool has_room(const struct cluster *c, const struct node *n, const struct
 }
 
 /* In a folder that is not shared, a file of the same name is another disk on another host. */
-static bool has_disks(const struct cluster *c, const struct vm *vm, const struct node *n)
+bool backup_host_has_disks(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	hv_node_id last = fitness_disk_host(vm);
 
@@ -192,13 +195,13 @@ static const struct node *reader_of_stopped(const struct cluster *c, const struc
 {
 	const struct node *best = cluster_node(c, fitness_disk_host(vm));
 
-	if (takes_steps(best, false) && has_disks(c, vm, best))
+	if (takes_steps(best, false) && backup_host_has_disks(c, vm, best))
 		return best;
 	best = NULL;
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		const struct node *n = c->nodes[i];
 
-		if (takes_steps(n, false) && has_disks(c, vm, n) &&
+		if (takes_steps(n, false) && backup_host_has_disks(c, vm, n) &&
 		    (!best || reader_cost(c, vm, n) < reader_cost(c, vm, best)))
 			best = n;
 	}
@@ -217,6 +220,21 @@ static const char *find_reader(const struct cluster *c, const struct vm *vm,
 		return "no host in service has the VM's disks";
 	return takes_steps(*ret, vm->node) ? NULL
 					   : "the VM's host does not answer, or is going down";
+}
+
+const char *backup_disk_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+{
+	const struct node *n = NULL;
+	const char *why = find_reader(c, vm, &n);
+
+	if (!why)
+		*ret_node = n->id;
+	return why;
+}
+
+bool backup_awaits_hold(const struct vm *vm)
+{
+	return vm_is_replica_copy(vm) && !replica_is_readable(vm->replica);
 }
 
 bool backup_has_reader(const struct cluster *c, const struct vm *vm)
@@ -280,8 +298,12 @@ const char *backup_host(const struct cluster *c, const struct backup_run *run, h
 		return DISARMED;
 	if (limited && !backup_target_has_room(c, t, run->source != NULL))
 		return "the target works on other backups (its option --parallel)";
-	if (run->verb == HV__BACKUP_WORK__VERB__READ)
-		return backup_reader(c, cluster_vm(c, run->uuid), ret_node);
+	if (run->verb == HV__BACKUP_WORK__VERB__READ) {
+		const struct vm *vm = cluster_vm(c, run->uuid);
+		const char *why = backup_reader(c, vm, ret_node);
+
+		return !why && backup_awaits_hold(vm) ? NOT_HELD : why;
+	}
 	if (run->verb == HV__BACKUP_WORK__VERB__TEST)
 		return boot_test_host(c, run, ret_node);
 	if ((backup_removes_points(run) && backup_restorer(c, run->target, run->uuid)) ||
@@ -311,6 +333,8 @@ const char *backup_step_outdated(const struct cluster *c, const struct backup_ru
 		return backup_unreadable(c, vm);
 	if (vm->node != (run->live ? run->node : 0) || vm->epoch != run->epoch)
 		return "the VM was started or has ended";
+	if (backup_awaits_hold(vm))
+		return NOT_HELD;
 	if (vm_definition(vm) != run->definition)
 		return "the VM was changed";
 	return !run->live && fitness_lacks_storage(c, vm, n) ? "its host has lost a storage" : NULL;

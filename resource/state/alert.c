@@ -136,6 +136,9 @@ static const struct {
     {"node", "not unfenced", HOURLY},
     /* the end of a problem */
     {"vm", "heartbeat ok", ALWAYS},
+    {"vm", "caught up", ALWAYS},
+    {"vm", "taken over", ALWAYS},
+    {"peer-site", "connected", ALWAYS},
     {"node", "offline", ALWAYS},
     {"node", "online", ALWAYS},
     {"node", "in service", ALWAYS},

@@ -108,7 +108,7 @@ const struct backup_record *backup_record_find(const struct vm *vm, const char *
 
 bool backup_job_covers(const struct backup_job *job, const struct vm *vm)
 {
-	return job->all || (vm->backup.named & backup_job_bit(job));
+	return (job->all && !vm->tests_replica) || (vm->backup.named & backup_job_bit(job));
 }
 
 bool backup_job_copies_to(const struct backup_job *job, const char *target)

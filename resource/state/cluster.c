@@ -78,6 +78,7 @@ struct cluster *cluster_new(void)
 	set_init(&c->ended[1], ended_cmp);
 	storages_init(c);
 	backups_init(&c->backups);
+	peer_sites_init(&c->sites);
 	c->journal = hv_xcalloc(HV_MAX_JOURNAL, sizeof(*c->journal));
 	c->journal_first = c->journal_next = 1;
 	settings_load(c);
@@ -134,6 +135,7 @@ void cluster_free(struct cluster *c)
 	free(c->groups);
 	storages_done(c);
 	backups_done(&c->backups);
+	peer_sites_done(&c->sites);
 	sets_done(c);
 	written_free(c->written);
 	free(c->touched_vms);

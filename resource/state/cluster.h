@@ -35,6 +35,7 @@ struct rule {
 	size_t n_vms;
 	struct rule_node nodes[HV_MAX_NODES];
 	size_t n_nodes;
+	bool followed; /* another site has sent it, and takes it back */
 	/* derived: */
 	struct vm **members; /* the same as vms */
 	uint64_t hash;
@@ -219,7 +220,7 @@ const char *node_state_name(enum node_state s);
 const char *node_state_meaning(enum node_state s); /* a sentence */
 const char *node_admin_name(enum node_admin a);
 const char *vm_state_name(enum vm_state s);
-const char *vm_state_shown(const struct vm *vm); /* the same, or "saved" */
+const char *vm_state_shown(const struct vm *vm); /* the same, or "saved", "copy", "superseded" */
 const char *vm_state_meaning(enum vm_state s);
 const char *vm_intent_name(enum vm_intent i);
 const char *fence_said_name(enum fence_said s);

@@ -248,6 +248,7 @@ bool vm_index(struct cluster *c, struct vm *vm)
 		set_add(&c->backups.queue, vm);
 	if (vm->backup.copy_due)
 		set_add(&c->backups.copies, vm);
+	replica_index(c, vm, true);
 	guest_index(c, vm);
 	vm_queue(c, vm);
 	vm_count_node(c, vm, true);
@@ -273,6 +274,7 @@ void vm_delete(struct cluster *c, struct vm *vm)
 	set_remove(&c->relocating, vm);
 	set_remove(&c->backups.queue, vm);
 	set_remove(&c->backups.copies, vm);
+	replica_index(c, vm, false);
 	vm->gone = true;
 	guest_index(c, vm);
 	vm_queue(c, vm);

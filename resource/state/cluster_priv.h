@@ -95,6 +95,7 @@ struct cluster {
 	struct host_list list;
 	struct site_state site;
 	struct backups backups;
+	struct peer_sites sites;
 
 	/* derived */
 	struct tuning tuning;
@@ -173,10 +174,10 @@ static inline bool node_is_member(const struct node *n)
 {
 	return n && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
 }
-/* May a step of a task or of a backup be writing there? */
+/* May a step of a task or of a backup, or the keeper of a copy, be writing there? */
 static inline bool node_has_steps(const struct node *n)
 {
-	return n->task_steps || n->backup_steps;
+	return n->task_steps || n->backup_steps || n->keepers;
 }
 /* May something of the cluster's be at work on the node? */
 static inline bool node_has_work(const struct node *n)
@@ -214,12 +215,18 @@ static inline bool vm_fills(const struct vm *vm)
 {
 	return vm->task && (vm->task->flags & STEP_FILLS);
 }
+/* Another site has the right to run the VM, or may have it. */
+static inline bool vm_start_barred(const struct vm *vm)
+{
+	return vm->replica && (!role_may_run(vm->replica->role) || vm->replica->waits);
+}
+
 /* A task lets its VM start where a step asks for that, and after a crash. */
 static inline bool vm_start_held(const struct vm *vm)
 {
 	const struct vm_task *t = vm->task;
 
-	if (vm_held_outside(vm) || vm->held_by_task)
+	if (vm_held_outside(vm) || vm->held_by_task || vm_start_barred(vm))
 		return true;
 	if (!t)
 		return false;

@@ -47,15 +47,15 @@
 	X(BACKUP_JOB_RUN, backup_job_run, BackupJobRun,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
 	X(VM_BACKUP,      vm_backup,      VmBackup,      any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
 	X(BACKUP_UPKEEP,  backup_upkeep,  BackupUpkeep,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
-	X(SITE_TOKEN_ADD, site_token_add, SiteTokenAdd,  any_valid,          prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(SITE_ADD,       site_add,       SiteAdd,       any_valid,          prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(SITE_SET,       site_set,       SiteSet,       any_valid,          prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(SITE_REMOVE,    site_remove,    SiteRemove,    any_valid,          prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(REPLICA_ADD,    replica_add,    ReplicaAdd,    any_valid,          prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(REPLICA_SET,    replica_set,    ReplicaSet,    any_valid,          prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(REPLICA_REMOVE, replica_remove, ReplicaRemove, any_valid,          prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(REPLICA_SWITCH, replica_switch, ReplicaSwitch, any_valid,          prepare_nothing,       GATE_REPLICA,        true,  false) \
-	X(REPLICA_ACCEPT, replica_accept, ReplicaAccept, any_valid,          prepare_refused,       GATE_REPLICA,        false, false) \
+	X(SITE_TOKEN_ADD, site_token_add, SiteTokenAdd,  site_token_add_valid, prepare_nothing,       GATE_REPLICA,        false, false) \
+	X(SITE_ADD,       site_add,       SiteAdd,       site_add_valid,     prepare_nothing,       GATE_REPLICA,        false, false) \
+	X(SITE_SET,       site_set,       SiteSet,       site_set_valid,     prepare_nothing,       GATE_REPLICA,        false, false) \
+	X(SITE_REMOVE,    site_remove,    SiteRemove,    any_valid,          prepare_site_remove,   GATE_REPLICA,        false, false) \
+	X(REPLICA_ADD,    replica_add,    ReplicaAdd,    replica_add_valid,  prepare_replica_add,   GATE_REPLICA,        false, false) \
+	X(REPLICA_SET,    replica_set,    ReplicaSet,    any_valid,          prepare_replica_set,   GATE_REPLICA,        false, false) \
+	X(REPLICA_REMOVE, replica_remove, ReplicaRemove, any_valid,          prepare_replica_remove, GATE_REPLICA,        false, false) \
+	X(REPLICA_SWITCH, replica_switch, ReplicaSwitch, replica_switch_valid, prepare_nothing,       GATE_REPLICA,        true,  false) \
+	X(REPLICA_ACCEPT, replica_accept, ReplicaAccept, replica_accept_valid, prepare_refused,       GATE_REPLICA,        false, false) \
 	X(NODE_DRAIN,     node_drain,     NodeDrain,     any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
 	X(NODE_RESUME,    node_resume,    NodeResume,    any_valid,          prepare_node_resume,   GATE_NONE,           false, false) \
 	X(NODE_SHUTDOWN,  node_shutdown,  NodeShutdown,  any_valid,          prepare_nothing,       GATE_NONE,           false, false) \

@@ -153,7 +153,15 @@ uint64_t cluster_forecast_stamp(const struct cluster *c)
 	rest->alerts = (struct alerts){0};
 	rest->protection = (struct protection_note){0};
 	rest->backups = (struct backups){0};
+	rest->sites = (struct peer_sites){0};
 	sum += hash_globals(rest);
+	for (size_t i = 0; i < c->sites.vms.count; i++) {
+		struct vm vm = *(const struct vm *)c->sites.vms.items[i];
+		bool barred = vm_start_barred(&vm);
+
+		vm.n_replica = 0;
+		sum += record_mix(hash_vm(&vm), barred) - vm.hash;
+	}
 	for (size_t i = 0; i < c->ops.count; i++)
 		sum -= ((const struct operation *)c->ops.items[i])->hash;
 	for (size_t i = 0; i < c->n_failovers; i++)

@@ -52,6 +52,7 @@ struct journal_subject journal_subject(const char *object)
 	    {"storage ", "storage", false, false},
 	    {"setting ", "setting", false, false},
 	    {"backup ", "backup", false, false},
+	    {"peer site ", "peer-site", false, false},
 	    {"test", "test", false, false},
 	};
 	const char *space = strrchr(object, ' '), *name = space ? space + 1 : "";

@@ -78,6 +78,10 @@ const char *vm_state_name(enum vm_state s)
 
 const char *vm_state_shown(const struct vm *vm)
 {
+	if (vm->state == VM_STOPPED && vm_is_replica_copy(vm))
+		return "copy";
+	if (vm->state == VM_STOPPED && vm->replica && vm->replica->role == ROLE(SUPERSEDED))
+		return "superseded";
 	return vm->state == VM_STOPPED && vm->saved.file ? "saved" : vm_state_name(vm->state);
 }
 

@@ -128,7 +128,9 @@ enum op_success {
 	X(BACKUP_READ,   "backup-read",   "reading for a backup", OP_VM_JOB | OP_ASIDE, 7 * 86400, \
 	  BACKUP_READ, 0, 0, NULL, admin_backup_cancel) \
 	X(BACKUP_KEEP,   "backup-keep",   "work on backups", OP_VM_JOB | OP_ASIDE, 7 * 86400, \
-	  BACKUP_KEEP, 0, 0, NULL, admin_backup_cancel)
+	  BACKUP_KEEP, 0, 0, NULL, admin_backup_cancel) \
+	X(REPLICA,       "replica",       "change of replication", OP_WAITABLE, 0, \
+	  NONE, 0, 0, NULL, admin_replica_cancel)
 /* clang-format on */
 
 enum op_kind {

@@ -151,6 +151,10 @@
 	X(520, SNAPSHOTS_HELD, "%t")                                                               \
 	X(500, TASK, "a task is in progress: %t")                                                  \
 	X(501, TASK_ENDED, "after the task: %t")                                                   \
+	X(1100, REPLICA, "%t")                                                                     \
+	X(1101, REPLICA_WAITS,                                                                     \
+	  "this site was down, and site %s has not said since whether it has taken the VM over; "  \
+	  "if it has not, 'hvcluster replica release %t' starts the VM")                           \
 	X(330, LEFT_LIST, "node %s is not fenced: it was joining or leaving, and runs no VM")      \
 	X(331, VACANT,                                                                             \
 	  "node %s is not fenced: it runs no VM, and cannot go on alone before it joins")          \

@@ -60,6 +60,7 @@ static const struct field rule_fields[] = {
 	NUMBER(771, delay_s),
 	NUMBER(772, limit_s),
 	NUMBER(773, first_boot_us),
+	NUMBER(1100, followed),
 };
 static bool rule_valid(const void *item)
 {
@@ -316,6 +317,7 @@ static const struct field cluster_fields[] = {
 	NUMBER(760, balance_op),
 	NUMBER(770, origin_ms),
 	RECORD(900, backups, backups),
+	RECORD(1100, sites, peer_sites),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

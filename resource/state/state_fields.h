@@ -52,6 +52,15 @@
 	X(backup_record)                                                                           \
 	X(boot_test)                                                                               \
 	X(vm_backup)                                                                               \
+	X(peer_sites)                                                                              \
+	X(peer_site)                                                                               \
+	X(site_host)                                                                               \
+	X(site_grant)                                                                              \
+	X(site_token)                                                                              \
+	X(site_note)                                                                               \
+	X(vm_replica)                                                                              \
+	X(replica_settings)                                                                        \
+	X(replica_map)                                                                             \
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \
 	X(option)

@@ -8,6 +8,7 @@
 #include "resource/state/downtime.h"
 #include "resource/state/guest.h"
 #include "resource/state/node.h"
+#include "resource/state/replica.h"
 #include "resource/state/snapshot_tree.h"
 #include "resource/state/vm_fitness.h"
 #include "resource/state/vm_move.h"
@@ -129,6 +130,9 @@ struct vm {
 	enum sought_wish sought_wish;
 	struct vm_downtime downtime;
 	struct vm_backup backup;
+	struct vm_replica *replica;	/* NULL: none; see vm_replica() */
+	size_t n_replica;		/* 0 or 1 */
+	bool tests_replica;		/* a clone of a copy, for a test failover */
 	char *stopped_by, *stop_reason; /* (stop_note.h) */
 	uint64_t stopped_wall_ms;
 	struct vm_task *task;	  /* NULL: none */

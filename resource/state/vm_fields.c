@@ -158,6 +158,8 @@ static const struct field vm_fields[] = {
 	NUMBER(802, reserved),
 	RECORD(900, backup, vm_backup),
 	NUMBER(1080, never_frozen),
+	OWNED(1100, replica, vm_replica, 1),
+	NUMBER(1101, tests_replica),
 };
 static bool vm_valid(const void *item)
 {

@@ -278,6 +278,7 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:
+	case OP_REPLICA:
 	case OP_BACKUP:
 	case OP_BACKUP_READ:
 	case OP_BACKUP_KEEP:

@@ -273,6 +273,7 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:
+	case OP_REPLICA:
 	case OP_BACKUP:
 	case OP_BACKUP_READ:
 	case OP_BACKUP_KEEP:

@@ -509,6 +509,7 @@ static bool answer(struct world *w, const struct operation *o)
 	case OP_SITE_SHUTDOWN:
 	case OP_RING_DEVICE:
 	case OP_ROLL:
+	case OP_REPLICA:
 	case OP_BACKUP:
 	case OP_BACKUP_READ:
 	case OP_BACKUP_KEEP:

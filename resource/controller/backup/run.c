@@ -244,6 +244,15 @@ static bool result_valid(const struct backup_run *run, const Hv__BackupResult *r
 	return run->verb != VERB(COMMIT) || (r->point && is_id(r->point->id));
 }
 
+/* A copy's point is as old, and as consistent, as the round that its disks have. */
+static void date_as_copy(struct backup_run *run, const struct vm_replica *r)
+{
+	uint64_t closed_ms = r->age_wall_ms > r->age_ms ? r->age_wall_ms - r->age_ms : 0;
+
+	backup_set_text(&run->consistency, r->held && r->held_frozen ? "frozen" : "crash");
+	run->time_s = (r->held ? r->held_wall_ms : closed_ms) / 1000;
+}
+
 static void take_draft(struct cluster *c, struct backup_run *run, const Hv__BackupDraft *d,
 		       const char *text)
 {
@@ -254,6 +263,8 @@ static void take_draft(struct cluster *c, struct backup_run *run, const Hv__Back
 	backup_set_text(&run->consistency, saved ? "crash" : d->consistency);
 	backup_set_text(&run->remark, text);
 	run->time_s = d->time_s;
+	if (vm_is_replica_copy(vm_get(c, run->uuid)))
+		date_as_copy(run, vm_get(c, run->uuid)->replica);
 	run->bytes = d->bytes;
 	run->read_bytes = d->read_bytes;
 	run->stored_bytes = d->stored_bytes;

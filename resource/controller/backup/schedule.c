@@ -77,7 +77,7 @@ static void fire(struct cluster *c, struct backup_job *job)
 	for (size_t i = 0; i < c->by_uuid.count; i++) {
 		struct vm *vm = c->by_uuid.items[i];
 
-		if (!backup_job_covers(job, vm))
+		if (!backup_job_covers(job, vm) || (vm_is_replica_copy(vm) && !vm->replica->whole))
 			continue;
 		vm->backup.overdue |= vm->backup.unmet & bit;
 		vm->backup.unmet |= bit;

@@ -110,6 +110,21 @@ static uint64_t open_jobs(const struct cluster *c)
 	return open;
 }
 
+/* Copies are held from the beginning of their runs, so only a few may wait for their READ. */
+static bool may_ask_for_hold(const struct cluster *c, const char *target)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < c->backups.n_runs; i++) {
+		const struct backup_run *run = &c->backups.runs[i];
+		const struct vm *vm = cluster_vm(c, run->uuid);
+
+		count += reads(run) && vm_is_replica_copy(vm) && vm->replica->keeper &&
+			 strcmp(run->target, target) == 0;
+	}
+	return count < cluster_backup_target(c, target)->parallel;
+}
+
 /* A run begins only when its READ can be sent, so a VM that has to wait holds up no other. */
 static void admit(struct cluster *c, struct vm *vm, uint64_t *open)
 {
@@ -122,10 +137,13 @@ static void admit(struct cluster *c, struct vm *vm, uint64_t *open)
 		return;
 	while (!(vm->backup.due & *open & backup_job_bit(job)))
 		job++;
+	if (backup_awaits_hold(vm) && (!vm->replica->keeper || !may_ask_for_hold(c, job->target)))
+		return;
 	vm_set_backup_due(c, vm, vm->backup.due & ~backup_job_bit(job));
 	run = backup_run_begin(c, vm->uuid, vm->name, job->target, HV__BACKUP_WORK__VERB__READ);
 	backup_set_text(&run->job, job->name);
-	backup_step_send(c, run, node);
+	if (!backup_awaits_hold(vm))
+		backup_step_send(c, run, node);
 	*open = open_jobs(c);
 }
 

@@ -10,8 +10,6 @@
 #include "proto/replicaduty.pb-c.h"
 #include "resource/state/cluster.h"
 
-#define SITES_MAX 8
-#define REPLICAS_MAX 1000 /* of a cluster; each has a process, and is in each word */
 #define REPLICA_SEEN_MAX 100 /* in one report: they fit with the longest problems */
 #define SITE_ASK_S 2
 

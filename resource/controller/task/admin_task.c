@@ -2,6 +2,7 @@
 /* Requests to begin and to cancel a VM task. */
 #include "proto/message.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/replica/replica.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/journal.h"
@@ -168,6 +169,7 @@ struct answer admin_vm_task(struct cluster *c, const char *actor, const Hv__VmTa
 	vm = vm_find_name(c, cmd->create ? cmd->create->name : cmd->name);
 	if (cmd->create)
 		task_set_intent(c, vm, INTENT_STOPPED);
+	replica_task_begun(c, vm, cmd);
 	a.op = task_begin(c, vm, cmd, WHY(ADMIN, .subject = actor));
 	return a;
 }

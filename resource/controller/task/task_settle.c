@@ -173,6 +173,15 @@ static bool is_steady(const struct vm *vm)
 	return !vm->op && !vm->stale_ops && !vm->n_sought && (!vm->node || is_up(vm));
 }
 
+/* A copy of another site's VM is read only while its keeper holds it. */
+static bool awaits_hold(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm *read = vm->task->other ? cluster_vm(c, vm->task->other) : vm;
+
+	return vm_is_replica_copy(read) && !replica_is_readable(read->replica) && !vm->task->rc &&
+	       task_kind_find(vm->task->kind) != &task_delete;
+}
+
 static void settle_job(struct cluster *c, struct vm *vm)
 {
 	const struct node *n = vm->node ? node_get(c, vm->node) : best_host(c, vm);
@@ -180,7 +189,8 @@ static void settle_job(struct cluster *c, struct vm *vm)
 	/* While the cluster is disarmed, somebody may start a stopped VM by hand. */
 	if (!is_steady(vm) || (!vm->node && !is_armed(c)))
 		return;
-	if ((vm->state == VM_PENDING && !vm_start_held(vm)) || fill_awaits_prune(c, vm))
+	if ((vm->state == VM_PENDING && !vm_start_held(vm)) || fill_awaits_prune(c, vm) ||
+	    awaits_hold(c, vm))
 		return;
 	if (vm->task->flags & STEP_ON_EVERY_HOST)
 		send_to_next_host(c, vm);

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/prepare_replica.h"
+#include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/kept.h"
+#include "hypervisor/xml/tree.h"
+
+#include <string.h>
+
+/* Why the disk cannot be replicated; NULL: it can, or the guest does not write to it. */
+static const char *disk_fault(xmlNodePtr disk)
+{
+	if (!disk_is_written(disk))
+		return NULL;
+	if (!disk_is_own(disk))
+		return "is shared with other VMs";
+	if (tree_is(disk, NULL, "device", "lun"))
+		return "is a LUN";
+	if (tree_is(disk, NULL, "type", "network"))
+		return "is a network disk";
+	if (tree_is(disk, NULL, "type", "block") || !tree_is(disk, "driver", "type", "qcow2"))
+		return "is no qcow2 file, and so cannot keep a bitmap of its changes";
+	return NULL;
+}
+
+static xmlNodePtr first_faulty(xmlDocPtr doc, char *const *skipped, size_t n_skipped)
+{
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		if (disk_fault(disk) && !texts_have(skipped, n_skipped, device_key(disk)))
+			return disk;
+	return NULL;
+}
+
+static enum hv_rc refuse_disk(const struct vm *vm, xmlNodePtr disk, struct command_plan *plan)
+{
+	const char *name = device_key(disk), *source = device_source(disk);
+	const char *format = tree_get(disk, "driver", "type");
+	_cleanup_free_ char *file = tree_is(disk, NULL, "type", "file")
+					? hv_xasprintf("%s.qcow2", source)
+					: hv_xasprintf("FOLDER/%s-%s.qcow2", vm->name, name);
+
+	plan->text = hv_xasprintf("disk %.32s of VM '%s' %s", name, vm->name, disk_fault(disk));
+	if (*source == '/' && disk_is_own(disk))
+		command_plan_hint(
+		    plan,
+		    "--skip-disk %s leaves it out. To convert it: hvcluster vm stop %s "
+		    "--wait; qemu-img convert -f %s -O qcow2 %s %s; hvcluster disk remove "
+		    "%s %s; hvcluster disk attach %s %s",
+		    name, vm->name, *format ? format : "raw", source, file, vm->name, name,
+		    vm->name, file);
+	else
+		command_plan_hint(plan, "--skip-disk %s leaves it out", name);
+	return HV_REFUSED;
+}
+
+static bool map_has(const struct replica_map *maps, size_t count, const char *from)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(maps[i].from, from) == 0)
+			return true;
+	return false;
+}
+
+static bool uses_bridge(xmlDocPtr doc, const char *name)
+{
+	const char *network = strncmp(name, "network:", 8) == 0 ? name + 8 : name;
+
+	TREE_NAMED (nic, tree_section(doc, "devices"), "interface")
+		if (strcmp(device_source(nic), network) == 0)
+			return true;
+	return false;
+}
+
+/* What is in the settings already is not looked at again: the VM may have lost it since. */
+static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlDocPtr doc,
+			      const Hv__ReplicaSettings *s, struct command_plan *plan)
+{
+	const struct replica_settings *old =
+	    vm_replica(vm) ? &vm->replica->settings : &(const struct replica_settings){0};
+
+	for (size_t i = 0; i < s->n_skipped_disks && !plan->text; i++) {
+		const char *name = s->skipped_disks[i];
+
+		if (device_find(doc, name) ||
+		    texts_have(old->skipped_disks, old->n_skipped_disks, name))
+			continue;
+		plan->text = hv_xasprintf("VM '%s' has no disk '%.63s'", vm->name, name);
+		command_plan_hint(plan, "hvcluster disk list %s", vm->name);
+	}
+	for (size_t i = 0; i < s->n_storages && !plan->text; i++) {
+		const char *name = s->storages[i]->from;
+
+		if (cluster_storage_by_name(c, name) ||
+		    map_has(old->storages, old->n_storages, name))
+			continue;
+		plan->text = hv_xasprintf("this site has no storage '%.63s'", name);
+		plan->hint = "hvcluster storage list";
+	}
+	for (size_t i = 0; i < s->n_bridges && !plan->text; i++) {
+		const char *name = s->bridges[i]->from;
+
+		if (uses_bridge(doc, name) || map_has(old->bridges, old->n_bridges, name))
+			continue;
+		plan->text = hv_xasprintf("VM '%s' has no interface on '%.63s'", vm->name, name);
+		command_plan_hint(plan, "hvcluster nic list %s", vm->name);
+	}
+	return plan->text ? HV_NOT_FOUND : HV_OK;
+}
+
+static bool has_disk_left(xmlDocPtr doc, const Hv__ReplicaSettings *s)
+{
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		if (disk_is_written(disk) &&
+		    !texts_have(s->skipped_disks, s->n_skipped_disks, device_key(disk)))
+			return true;
+	return false;
+}
+
+/* `disks`: those that are replicated are checked. A pause must be possible whatever they are. */
+static enum hv_rc check_settings(const struct cluster *c, const struct vm *vm,
+				 const Hv__ReplicaSettings *s, bool disks,
+				 struct command_plan *plan)
+{
+	_cleanup_doc_ xmlDocPtr doc = NULL;
+	_cleanup_free_ char *xml = NULL;
+	xmlNodePtr faulty;
+	enum hv_rc rc;
+	size_t len;
+
+	if (!vm_xml(vm, &xml, &len, &plan->text))
+		return HV_BAD_XML;
+	doc = tree_read(xml);
+	rc = check_names(c, vm, doc, s, plan);
+	if (rc != HV_OK || !disks)
+		return rc;
+	faulty = first_faulty(doc, s->skipped_disks, s->n_skipped_disks);
+	if (faulty)
+		return refuse_disk(vm, faulty, plan);
+	if (has_disk_left(doc, s))
+		return HV_OK;
+	plan->text = hv_xasprintf("VM '%s' has no disk to replicate", vm->name);
+	command_plan_hint(plan, "hvcluster disk list %s", vm->name);
+	return HV_REFUSED;
+}
+
+/* The brain refuses a VM that does not exist, or has another role. */
+enum hv_rc prepare_replica_add(const struct cluster *c, const Hv__ReplicaAdd *add,
+			       struct command_plan *plan)
+{
+	static const Hv__ReplicaSettings none = HV__REPLICA_SETTINGS__INIT;
+	const struct vm *vm = cluster_vm_by_name(c, add->vm);
+
+	if (!vm || vm_replica(vm) || !cluster_peer_site(c, add->site))
+		return HV_OK;
+	return check_settings(c, vm, add->settings ? add->settings : &none, true, plan);
+}
+
+enum hv_rc prepare_replica_set(const struct cluster *c, const Hv__ReplicaSet *set,
+			       struct command_plan *plan)
+{
+	const struct vm *vm = cluster_vm_by_name(c, set->vm);
+	const struct vm_replica *r = vm_replica(vm);
+	const Hv__ReplicaSettings *s = set->settings;
+	bool disks;
+
+	if (!r || !role_may_run(r->role) || !s)
+		return HV_OK;
+	disks = s->n_skipped_disks != r->settings.n_skipped_disks;
+	for (size_t i = 0; !disks && i < s->n_skipped_disks; i++)
+		disks = strcmp(s->skipped_disks[i], r->settings.skipped_disks[i]) != 0;
+	return check_settings(c, vm, s, disks, plan);
+}
+
+static char *may_run_twice(const struct vm *vm)
+{
+	const struct vm_replica *r = vm_replica(vm);
+
+	if (r && r->role == ROLE(SUPERSEDED))
+		return hv_xasprintf("site %s has taken VM %s over, and nothing keeps it from "
+				    "starting here any more: it would run at both sites",
+				    r->site, vm->name);
+	if (r && r->waits && !vm->node && role_may_run(r->role))
+		return hv_xasprintf("VM %s no longer waits for the word of site %s, which may have "
+				    "taken it over",
+				    vm->name, r->site);
+	return NULL;
+}
+
+enum hv_rc prepare_replica_remove(const struct cluster *c, const Hv__ReplicaRemove *remove,
+				  struct command_plan *plan)
+{
+	plan->warning = may_run_twice(cluster_vm_by_name(c, remove->vm));
+	return HV_OK;
+}
+
+enum hv_rc prepare_site_remove(const struct cluster *c, const Hv__SiteRemove *remove,
+			       struct command_plan *plan)
+{
+	const struct peer_site *s = cluster_peer_site(c, remove->name);
+	const struct set *vms = &cluster_peer_sites(c)->vms;
+
+	for (size_t i = 0; s && remove->force && i < vms->count && !plan->warning; i++)
+		if (vm_replica_at(vms->items[i], s))
+			plan->warning = may_run_twice(vms->items[i]);
+	return HV_OK;
+}
+
+char *replica_disk_warning(const struct vm *vm, const char *xml)
+{
+	const struct vm_replica *r = vm_replica(vm);
+	_cleanup_doc_ xmlDocPtr doc = r ? tree_read(xml) : NULL;
+	xmlNodePtr disk =
+	    r ? first_faulty(doc, r->settings.skipped_disks, r->settings.n_skipped_disks) : NULL;
+
+	if (!disk)
+		return NULL;
+	return hv_xasprintf("disk %s %s: THE VM IS NOT REPLICATED until you leave it out with "
+			    "'hvcluster replica set %s --skip-disk %s'",
+			    device_key(disk), disk_fault(disk), vm->name, device_key(disk));
+}

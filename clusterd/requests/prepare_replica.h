@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* prepare_replica.h - checks of the commands about replicas that need a VM's XML (command.h). */
+#ifndef HV_CLUSTERD_REQUESTS_PREPARE_REPLICA_H
+#define HV_CLUSTERD_REQUESTS_PREPARE_REPLICA_H
+
+#include "clusterd/requests/command.h"
+
+enum hv_rc prepare_replica_add(const struct cluster *c, const Hv__ReplicaAdd *add,
+			       struct command_plan *plan);
+enum hv_rc prepare_replica_set(const struct cluster *c, const Hv__ReplicaSet *set,
+			       struct command_plan *plan);
+enum hv_rc prepare_replica_remove(const struct cluster *c, const Hv__ReplicaRemove *remove,
+				  struct command_plan *plan);
+enum hv_rc prepare_site_remove(const struct cluster *c, const Hv__SiteRemove *remove,
+			       struct command_plan *plan);
+/* For a change of a VM: a disk in the new XML that would stop its replication. Malloc'ed, or NULL. */
+char *replica_disk_warning(const struct vm *vm, const char *xml);
+
+#endif

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Requests to begin, change and end a replication, and the answer to another site's offer. */
+#include "proto/message.h"
+#include "resource/controller/admin.h"
+#include "resource/controller/replica/replica.h"
+#include "resource/controller/replica/stranger.h"
+#include "resource/state/journal.h"
+#include "resource/state/operation.h"
+
+#define OFFER_RETRY_US (60 * HV_US_PER_S)
+
+static struct answer check_settings(const Hv__ReplicaSettings *s)
+{
+	if (replica_settings_fault(s))
+		return answer_no(HV_BAD_INPUT, "hvcluster help replica add", "%s",
+				 replica_settings_fault(s));
+	return answer_ok(0);
+}
+
+static struct answer check_add(const struct cluster *c, const struct vm *vm,
+			       const struct peer_site *s, const Hv__ReplicaAdd *cmd)
+{
+	_cleanup_free_ char *remove = NULL;
+
+	if (!vm)
+		return answer_no_vm(cmd->vm);
+	if (!s || s->forget_us)
+		return answer_no_site(cmd->site);
+	if (s->ended)
+		return answer_no(HV_REFUSED, "hvcluster site token, to pair the sites again",
+				 "site %s has ended the pairing", s->name);
+	remove = hv_xasprintf("hvcluster replica set %s, or hvcluster replica remove %s", vm->name,
+			      vm->name);
+	if (vm_is_replica_copy(vm))
+		return answer_replica_role(c, vm);
+	if (vm_replica(vm))
+		return answer_no(HV_EXISTS, remove, "VM '%s' is replicated with site %s already",
+				 vm->name, vm->replica->site);
+	if (vm->tests_replica)
+		return answer_no(HV_REFUSED, "hvcluster replica list",
+				 "VM '%s' is a test failover, and is thrown away", vm->name);
+	if (!vm->managed ||
+	    (vm->task && (vm->task->provisional || !strcmp(vm->task->kind, "delete") ||
+			  !strcmp(vm->task->kind, "abandon"))))
+		return answer_held(vm);
+	if (vm->removing || (vm->replica && vm->replica->keeper))
+		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
+	if (c->sites.vms.count >= REPLICAS_MAX || !op_room(c))
+		return answer_no(HV_LIMIT, "hvcluster replica list",
+				 "the cluster has the maximum of %u replicas", REPLICAS_MAX);
+	return check_settings(cmd->settings);
+}
+
+struct answer admin_replica_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd)
+{
+	const struct peer_site *s = cluster_peer_site(c, cmd->site);
+	struct vm *vm = vm_find_name(c, cmd->vm);
+	struct answer a = check_add(c, vm, s, cmd);
+	_cleanup_free_ char *cause = NULL;
+	struct operation *op;
+	struct vm_replica *r;
+
+	if (a.rc != HV_OK)
+		return a;
+	r = replica_make(c, vm, s, cmd->link);
+	r->origin = r->offered = r->absent = true;
+	replica_settings_set(&r->settings, cmd->settings, false);
+	cause = hv_xasprintf("replicated to site %s, requested by %s", s->name, actor);
+	replica_move(c, vm, ROLE(SOURCE), 1, SEV_NOTICE, cause);
+	op = op_begin(c, &(struct op_spec){.kind = OP_REPLICA, .vm = vm, .flags = REPLICA_OP_ADD},
+		      NULL);
+	op_progress(c, op, 0, 1);
+	r->op = op->id;
+	return answer_ok(op->id);
+}
+
+static struct answer find_replica(struct cluster *c, const char *name, struct vm **ret)
+{
+	*ret = vm_find_name(c, name);
+	if (!*ret)
+		return answer_no_vm(name);
+	if (!vm_replica(*ret))
+		return answer_no(HV_NOT_FOUND, "hvcluster replica list",
+				 "VM '%s' is not replicated", name);
+	return answer_ok(0);
+}
+
+struct answer admin_replica_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd)
+{
+	struct vm *vm;
+	struct answer a = find_replica(c, cmd->vm, &vm);
+	struct vm_replica *r;
+	bool was_paused;
+
+	if (a.rc != HV_OK)
+		return a;
+	r = vm->replica;
+	a = role_may_run(r->role) ? check_settings(cmd->settings) : answer_replica_role(c, vm);
+	if (a.rc != HV_OK)
+		return a;
+	was_paused = r->settings.paused;
+	if (cmd->settings)
+		replica_settings_set(&r->settings, cmd->settings, false);
+	r->resyncs += cmd->resync;
+	r->progress_us = c->now_us;
+	vm_touch(c, vm);
+	journal_why(c, SEV_NOTICE, "vm", vm->name, "replica",
+		    cmd->resync			       ? "compared again"
+		    : was_paused == r->settings.paused ? "changed"
+		    : was_paused		       ? "resumed"
+						       : "paused",
+		    WHY(ADMIN, .subject = actor));
+	return a;
+}
+
+struct answer admin_replica_remove(struct cluster *c, const char *actor,
+				   const Hv__ReplicaRemove *cmd)
+{
+	_cleanup_free_ char *cause = hv_xasprintf("requested by %s", actor);
+	struct vm *vm;
+	struct answer a = find_replica(c, cmd->vm, &vm);
+
+	if (a.rc != HV_OK || vm->replica->removed)
+		return a;
+	if (vm->replica->role == ROLE(HANDING_OVER) || vm->replica->role == ROLE(TAKING_OVER))
+		return answer_replica_role(c, vm);
+	replica_end(c, vm, cause);
+	return a;
+}
+
+/* ---- offers */
+
+/* The texts go to the other site, and so name nothing of this one but what it has offered. */
+static struct answer check_offer(const struct cluster *c, const struct peer_site *s,
+				 const Hv__ReplicaWord *word, const Hv__ReplicaAccept *cmd)
+{
+	const struct vm *same = cluster_vm(c, word->uuid);
+
+	if (!s->grant.n_storages)
+		return answer_no(
+		    HV_REFUSED, NULL,
+		    "no storage is granted; there: hvcluster site set %s --storage NAME", s->name);
+	if (vm_is_replica_copy(same) && vm_replica_at(same, s))
+		return answer_no(HV_EXISTS, NULL,
+				 "it has a copy from an earlier replication; there: hvcluster vm "
+				 "remove %s --delete-disks",
+				 same->name);
+	if (same || cluster_vm_by_name(c, word->name))
+		return answer_no(HV_EXISTS, NULL, "it has a VM with this %s already",
+				 same ? "UUID" : "name");
+	if (s->grant.quota_bytes && s->used_bytes >= s->grant.quota_bytes)
+		return answer_no(HV_LIMIT, NULL, "the quota is used up");
+	if (c->sites.vms.count >= REPLICAS_MAX)
+		return answer_no(HV_LIMIT, NULL, "it has the maximum of %u replicas", REPLICAS_MAX);
+	if (!cmd->vm)
+		return answer_no(HV_REFUSED, NULL, "%s",
+				 *cmd->refusal ? cmd->refusal : "no reason");
+	if (strcmp(cmd->vm->uuid, word->uuid) != 0 || replica_foreign_place(c, s, NULL, cmd->vm))
+		return answer_no(HV_REFUSED, NULL, "the definition uses what is not granted");
+	return answer_ok(0);
+}
+
+static void note_refusal(struct cluster *c, struct peer_site *s, const Hv__ReplicaWord *word,
+			 const char *why)
+{
+	const struct site_note *former = site_note_find(s, word->uuid);
+	_cleanup_free_ char *text = stranger_text(why, REPLICA_PROBLEM_MAX);
+	_cleanup_free_ char *cause = hv_xasprintf("VM %s: %s", word->name, text);
+	struct site_note *note;
+
+	if (!former)
+		journal(c, SEV_NOTICE, "peer site", s->name, "offer", "refused", cause);
+	note = site_note_make(s, word->uuid, word->link, word->name);
+	if (!note)
+		return;
+	note->refusal = steal_ptr(text);
+	note->retry_us = c->now_us + OFFER_RETRY_US;
+}
+
+/* A refusal is answered as one, so that its repetitions leave no line in the journal. */
+struct answer admin_replica_accept(struct cluster *c, const char *actor,
+				   const Hv__ReplicaAccept *cmd)
+{
+	_cleanup_message_ Hv__ReplicaWord *word = word_clean(cmd->word);
+	_cleanup_message_ Hv__KeepDuty *wanted = word ? replica_wanted(c, cmd->site, word) : NULL;
+	struct peer_site *s = peer_site_get(c, cmd->site);
+	_cleanup_free_ char *cause = NULL;
+	Hv__VmAdd add;
+	struct answer a;
+	struct vm *vm;
+
+	if (!wanted)
+		return answer_no(HV_SUPERSEDED, NULL, "that offer needs no answer");
+	a = check_offer(c, s, word, cmd);
+	if (a.rc == HV_OK) {
+		add = *cmd->vm;
+		add.started = add.restored = false;
+		a = admin_vm_insert(c, actor, &add, false);
+	}
+	if (a.rc != HV_OK) {
+		note_refusal(c, s, word, a.text);
+		return a;
+	}
+	site_note_forget(s, word->uuid);
+	vm = vm_get(c, word->uuid);
+	replica_make(c, vm, s, word->link);
+	cause = hv_xasprintf("offered by site %s", s->name);
+	replica_move(c, vm, ROLE(COPY), word->term, SEV_NOTICE, cause);
+	replica_hear(c, vm, word);
+	return a;
+}

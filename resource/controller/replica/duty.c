@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Who sends a VM and who keeps a copy, and the duties that follow for the hosts. */
+#include "proto/message.h"
+#include "resource/controller/arm.h"
+#include "resource/controller/replica/replica.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/replica_host.h"
+#include "resource/state/record.h"
+
+#define FROZEN_US (3600 * HV_US_PER_S) /* a guest at another site is frozen at most so often */
+
+/* ---- the keeper */
+
+static void drop_dead_keeper(struct cluster *c, struct vm *vm)
+{
+	const struct node *n = node_get(c, vm->replica->keeper);
+
+	if (vm->replica->keeper && (!n || n->state == NODE_OFFLINE))
+		replica_set_keeper(c, vm, 0);
+}
+
+static bool is_to_close(const struct cluster *c, const struct vm_replica *r)
+{
+	return r->role == ROLE(TAKING_OVER) || replica_has_ended(c, r);
+}
+
+/* A copy that somebody has started by hand is stopped first. */
+static bool needs_keeper(const struct vm *vm)
+{
+	bool deleting = vm->task && strcmp(vm->task->kind, "delete") == 0;
+
+	return vm_is_replica_copy(vm) && !vm->replica->closed && !vm->node && !vm->stale_ops &&
+	       !vm->removing && !deleting;
+}
+
+void replica_keeper_settle(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	hv_node_id node;
+
+	drop_dead_keeper(c, vm);
+	if (r->closed && !is_to_close(c, r) && !vm_in_task(vm) && !r->keeper) {
+		r->closed = false;
+		vm_touch(c, vm);
+	}
+	if (r->keeper && !r->releasing && !(needs_keeper(vm) && replica_keeper_stays(c, vm))) {
+		r->releasing = true;
+		r->keeper_serial = c->index;
+		r->held = false;
+		vm_touch(c, vm);
+	}
+	node = !r->keeper && needs_keeper(vm) && is_armed(c) ? replica_pick_keeper(c, vm) : 0;
+	if (!node)
+		return;
+	replica_set_keeper(c, vm, node);
+	/* In a folder that is not shared the copy exists on this host only. */
+	if (fitness_may_have_local_disk(c, vm))
+		vm->fitness.disk_host = node;
+}
+
+static void settle_hold(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	const struct backup_run *run = cluster_backup_run(c, vm->uuid);
+	bool backup = run && run->verb == HV__BACKUP_WORK__VERB__READ && r->role == ROLE(COPY) &&
+		      r->whole && (run->step_op || run->retry_us <= c->now_us);
+	bool hold = vm_is_replica_copy(vm) && (backup || vm_in_task(vm)) && !r->closed &&
+		    (r->hold || !is_to_close(c, r));
+
+	if (hold == r->hold)
+		return;
+	r->hold = hold;
+	r->held = false;
+	r->want_frozen = hold && backup && (!r->frozen_us || r->frozen_us + FROZEN_US <= c->now_us);
+	if (r->want_frozen)
+		r->frozen_us = c->now_us;
+	if (!r->releasing)
+		r->keeper_serial = c->index;
+	vm_touch(c, vm);
+}
+
+/* ---- the serial */
+
+static uint64_t situation_of(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_replica *r = vm->replica;
+	const uint64_t facts[] = {vm->epoch, vm->node,	 vm_definition(vm), r->role,
+				  r->term,   r->sender,	 r->keeper,	    r->releasing,
+				  r->hold,   r->resyncs, r->keeper_serial,  is_to_close(c, r)};
+	uint64_t h = record_hash_bytes(0, vm->name, strlen(vm->name));
+
+	for (size_t i = 0; i < ARRAY_SIZE(facts); i++)
+		h = record_mix(h, facts[i]);
+	for (size_t i = 0; i < r->settings.n_skipped_disks && r->sender; i++)
+		h = record_hash_bytes(h, r->settings.skipped_disks[i],
+				      strlen(r->settings.skipped_disks[i]));
+	return h;
+}
+
+void replica_duty_settle(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	uint64_t situation;
+
+	drop_dead_keeper(c, vm);
+	settle_hold(c, vm);
+	if (vm_replica(vm) && replica_sender(c, vm, &r->sender))
+		r->sender = 0;
+	situation = situation_of(c, vm);
+	if (situation == r->situation)
+		return;
+	r->situation = situation;
+	r->serial = c->index;
+	r->confirmed = r->last_whole = false;
+	vm_touch(c, vm);
+}
+
+/* ---- the grant */
+
+static void grant_storage(Hv__KeepDuty *keep, const struct storage *s)
+{
+	for (size_t i = 0; s && i < keep->n_storages; i++)
+		if (strcmp(keep->storages[i]->from, s->name) == 0)
+			return;
+	if (s && s->place[0] == '/' && s->kind != STORAGE_KIND_DEVICE)
+		MESSAGE_APPEND(keep, storages, replica_map_message(s->name, s->place));
+}
+
+/* A VM that has come from this site may come back, whatever the grant says. */
+Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s, const struct vm *vm)
+{
+	Hv__KeepDuty *keep = MESSAGE_NEW(keep_duty);
+	bool origin = vm && vm->replica->origin;
+	uint64_t others = s ? s->used_bytes - (vm ? vm->replica->counted_bytes : 0) : 0;
+
+	for (size_t i = 0; origin && i < vm->n_storage; i++)
+		if (!(vm->media_places & 1U << i))
+			grant_storage(keep, cluster_storage_of(c, vm->storage[i]));
+	for (size_t i = 0; s && i < s->grant.n_storages; i++)
+		grant_storage(keep, cluster_storage_by_name(c, s->grant.storages[i]));
+	for (size_t i = 0; vm && !origin && !keep->n_storages && i < vm->n_storage; i++)
+		grant_storage(keep, cluster_storage_of(c, vm->storage[i]));
+	if (!s || origin)
+		return keep;
+	texts_set(&keep->bridges, &keep->n_bridges, s->grant.bridges, s->grant.n_bridges);
+	if (s->grant.quota_bytes)
+		keep->max_bytes = s->grant.quota_bytes > others ? s->grant.quota_bytes - others : 1;
+	return keep;
+}
+
+const char *replica_foreign_place(const struct cluster *c, const struct peer_site *s,
+				  const struct vm *vm, const Hv__VmAdd *definition)
+{
+	_cleanup_message_ Hv__KeepDuty *keep = replica_grant(c, s, vm);
+
+	for (size_t i = 0; i < definition->n_storage; i++) {
+		const char *place = definition->storage[i];
+		bool granted = vm && texts_have(vm->storage, vm->n_storage, place);
+
+		for (size_t k = 0; k < keep->n_storages; k++) {
+			size_t len = strlen(keep->storages[k]->to);
+
+			granted |= strncmp(place, keep->storages[k]->to, len) == 0 &&
+				   (!place[len] || place[len] == '/');
+		}
+		if (!granted)
+			return place;
+	}
+	return NULL;
+}
+
+/* ---- for the hosts */
+
+static ProtobufCBinaryData bytes_of(const char *hex)
+{
+	static const char digits[] = "0123456789abcdef";
+	ProtobufCBinaryData bytes = {strspn(hex, digits) / 2, NULL};
+
+	bytes.data = hv_xcalloc(bytes.len + 1, 1);
+	for (size_t i = 0; i < 2 * bytes.len; i++)
+		bytes.data[i / 2] =
+		    (uint8_t)(bytes.data[i / 2] << 4 | (strchr(digits, hex[i]) - digits));
+	return bytes;
+}
+
+static Hv__ReplicaPeer *peer_of(const struct peer_site *s)
+{
+	Hv__ReplicaPeer *peer = MESSAGE_NEW(replica_peer);
+
+	message_set(&peer->name, s->name);
+	peer->ca = bytes_of(s->ca);
+	for (size_t i = 0; i < s->n_hosts; i++)
+		MESSAGE_APPEND(peer, hosts, site_host_message(&s->hosts[i]));
+	texts_set(&peer->addresses, &peer->n_addresses, s->addresses, s->n_addresses);
+	return peer;
+}
+
+size_t site_peer_count(const struct cluster *c)
+{
+	return c->sites.n_peers;
+}
+
+Hv__ReplicaPeer *site_peer_at(const struct cluster *c, size_t i)
+{
+	return i < c->sites.n_peers ? peer_of(&c->sites.peers[i]) : NULL;
+}
+
+void replica_add_places(const struct cluster *c, const struct vm_replica *r,
+			Hv__ReplicaMap ***places, size_t *count)
+{
+	*places = hv_xcalloc(r->settings.n_storages + 1, sizeof(**places));
+	for (size_t i = 0; i < r->settings.n_storages; i++) {
+		const struct replica_map *map = &r->settings.storages[i];
+		const struct storage *s = cluster_storage_by_name(c, map->from);
+
+		if (s)
+			(*places)[(*count)++] = replica_map_message(s->place, map->to);
+	}
+}
+
+static Hv__SendDuty *send_duty(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_replica *r = vm->replica;
+	const struct replica_settings *s = &r->settings;
+	Hv__SendDuty *send = MESSAGE_NEW(send_duty);
+
+	send->peer = peer_of(cluster_peer_site_by_ca(c, r->ca));
+	send->live = vm->node;
+	send->confirmed = r->confirmed;
+	send->interval_s = replica_interval_s(r);
+	send->bytes_per_s = s->bytes_per_s;
+	texts_set(&send->skipped_disks, &send->n_skipped_disks, s->skipped_disks,
+		  s->n_skipped_disks);
+	replica_add_places(c, r, &send->places, &send->n_places);
+	for (size_t i = 0; i < s->n_bridges; i++)
+		MESSAGE_APPEND(send, bridges,
+			       replica_map_message(s->bridges[i].from, s->bridges[i].to));
+	send->freeze_timeout_s = vm_freeze_timeout_s(vm);
+	send->resyncs = r->resyncs;
+	/* The serial makes each attempt's last round another one. */
+	send->last_round = r->role == ROLE(HANDING_OVER) && !vm->node ? r->serial : 0;
+	return send;
+}
+
+static Hv__KeepDuty *keep_duty(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_replica *r = vm->replica;
+	Hv__KeepDuty *keep = replica_grant(c, cluster_peer_site_by_ca(c, r->ca), vm);
+
+	keep->ca = bytes_of(r->ca);
+	keep->whole = r->whole_s;
+	keep->whole_s = r->whole_s;
+	texts_set(&keep->skipped_disks, &keep->n_skipped_disks, r->settings.skipped_disks,
+		  r->settings.n_skipped_disks);
+	keep->hold = r->hold;
+	keep->want_frozen = r->want_frozen;
+	keep->close = is_to_close(c, r) && !r->hold;
+	return keep;
+}
+
+size_t replica_vm_count(const struct cluster *c)
+{
+	return c->sites.vms.count;
+}
+
+const struct vm *replica_vm_at(const struct cluster *c, size_t i)
+{
+	return i < c->sites.vms.count ? c->sites.vms.items[i] : NULL;
+}
+
+Hv__ReplicaDuty *replica_duty(const struct cluster *c, const struct vm *vm, hv_node_id node)
+{
+	const struct vm_replica *r = vm->replica;
+	Hv__ReplicaDuty *duty;
+
+	if (!r || !node || (node != r->keeper && node != r->sender))
+		return NULL;
+	duty = MESSAGE_NEW(replica_duty);
+	message_set(&duty->uuid, vm->uuid);
+	message_set(&duty->name, vm->name);
+	message_set(&duty->link, r->link);
+	duty->serial = r->serial;
+	duty->term = r->term;
+	duty->ended = !vm_replica(vm);
+	if (node == r->keeper)
+		duty->keep = r->releasing ? NULL : keep_duty(c, vm);
+	else if (vm_replica(vm))
+		duty->send = send_duty(c, vm);
+	return duty;
+}

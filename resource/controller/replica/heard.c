@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Another site's answer: what is new in it, and how that is stored. */
+#include "proto/message.h"
+#include "resource/controller/replica/replica.h"
+#include "resource/controller/replica/stranger.h"
+#include "resource/controller/vm_attribute.h"
+#include "resource/state/journal.h"
+#include "resource/state/level.h"
+
+#define NEWS_BYTES 57344 /* of VMs and UUIDs; with hosts and rules they fit in one event */
+#define WORDS_MAX (REPLICAS_MAX + SITE_NOTES_MAX)
+
+/* May the note be dropped? `word` NULL: the site says nothing of that VM. */
+static bool note_is_done(const struct site_note *note, const Hv__ReplicaWord *word)
+{
+	if (!word || strcmp(word->link, note->link) != 0)
+		return true;
+	if (!note->term)
+		return !word->offered;
+	return word->role == ROLE(NONE) || word->role == ROLE(SUPERSEDED) ||
+	       word->term > note->term;
+}
+
+static bool ends_wait(const struct cluster *c, const struct vm_replica *r, uint64_t asked_at)
+{
+	return r->waits && asked_at >= r->waits && c->site.phase == SITE_UP;
+}
+
+/* ---- what is new */
+
+static bool same_text(const char *stored, const char *said)
+{
+	return strcmp(stored ? stored : "", said) == 0;
+}
+
+static bool same_hosts(const struct peer_site *s, const Hv__SiteWord *word)
+{
+	for (size_t i = 0; i < word->n_hosts && word->n_hosts == s->n_hosts; i++) {
+		const Hv__SiteHost *h = word->hosts[i];
+
+		if (!same_text(s->hosts[i].name, h->name) ||
+		    s->hosts[i].n_addresses != h->n_addresses)
+			return false;
+		for (size_t k = 0; k < h->n_addresses; k++)
+			if (!same_text(s->hosts[i].addresses[k], h->addresses[k]))
+				return false;
+	}
+	return !word->n_hosts || word->n_hosts == s->n_hosts;
+}
+
+static bool head_is_new(const struct cluster *c, const struct peer_site *s,
+			const Hv__SiteWord *word)
+{
+	return s->problem || !same_text(s->cluster, word->cluster) ||
+	       !same_text(s->version, word->version) || !same_hosts(s, word) ||
+	       s->ended != word->ended || s->without_room != word->without_room ||
+	       s->rules_hash != replica_rules_hash(c, s, word);
+}
+
+static int word_cmp(const void *a, const void *b)
+{
+	return strcmp(((const Hv__ReplicaWord *)a)->uuid, ((const Hv__ReplicaWord *)b)->uuid);
+}
+
+struct news {
+	const struct cluster *c;
+	const struct peer_site *s;
+	Hv__SiteHeard *heard;
+	struct set said; /* the words, as they came */
+	bool cut;	 /* the site has more of them */
+	size_t bytes;
+};
+
+/* A VM that waits is always news: its wait ends with a word on that very VM. */
+static void add_news(struct news *n, const char *uuid)
+{
+	const Hv__ReplicaWord *said = set_find(&n->said, &(Hv__ReplicaWord){.uuid = (char *)uuid});
+	const struct vm_replica *r = vm_replica_at(cluster_vm(n->c, uuid), n->s);
+	const struct site_note *note = site_note_find(n->s, uuid);
+	_cleanup_message_ Hv__ReplicaWord *word = word_clean(said);
+	bool is_new = note && note_is_done(note, word);
+
+	if ((said && !word) || (!said && n->cut) || n->bytes > NEWS_BYTES)
+		return;
+	if (r && !r->removed && n->heard->asked_at >= r->since_index)
+		is_new |= ends_wait(n->c, r, n->heard->asked_at) ||
+			  (word ? word_hash(word) != r->heard : !r->absent || r->heard);
+	if (!is_new)
+		return;
+	n->bytes += word ? protobuf_c_message_get_packed_size(&word->base) + 4 : HV_UUID_LEN + 4;
+	if (word)
+		MESSAGE_APPEND(n->heard->word, vms, steal_ptr(word));
+	else
+		MESSAGE_APPEND(n->heard, absent, hv_xstrdup(uuid));
+}
+
+static bool find_news(struct news *n, const Hv__SiteWord *word)
+{
+	n->heard->word = site_word_clean(word);
+	n->cut = word->more || word->n_vms > WORDS_MAX;
+	set_init(&n->said, word_cmp);
+	for (size_t i = 0; i < word->n_vms && i < WORDS_MAX; i++)
+		set_add(&n->said, word->vms[i]);
+	EACH_REPLICA (vm, n->c)
+		if (vm_replica_at(vm, n->s))
+			add_news(n, vm->uuid);
+	for (size_t i = 0; i < n->s->n_notes; i++)
+		if (!vm_replica_at(cluster_vm(n->c, n->s->notes[i].uuid), n->s))
+			add_news(n, n->s->notes[i].uuid);
+	set_done(&n->said);
+	return n->bytes || head_is_new(n->c, n->s, n->heard->word);
+}
+
+Hv__SiteHeard *site_news(const struct cluster *c, const char *site, uint64_t asked_at,
+			 const Hv__SiteWord *word, const char *problem)
+{
+	const struct peer_site *s = cluster_peer_site(c, site);
+	_cleanup_message_ Hv__SiteHeard *heard = MESSAGE_NEW(site_heard);
+
+	if (!s || asked_at < s->heard_index)
+		return NULL;
+	message_set(&heard->site, site);
+	heard->asked_at = asked_at;
+	if (word)
+		return find_news(&(struct news){.c = c, .s = s, .heard = heard}, word)
+			   ? steal_ptr(heard)
+			   : NULL;
+	heard->problem =
+	    stranger_text(problem && *problem ? problem : "no answer", REPLICA_PROBLEM_MAX);
+	/* The cause may differ with each attempt, so only the first one is recorded. */
+	return s->problem ? NULL : steal_ptr(heard);
+}
+
+Hv__KeepDuty *replica_wanted(const struct cluster *c, const char *site, const Hv__ReplicaWord *word)
+{
+	const struct peer_site *s = cluster_peer_site(c, site);
+	_cleanup_message_ Hv__ReplicaWord *clean = word->offered ? word_clean(word) : NULL;
+	const struct site_note *note;
+	const struct vm_replica *r;
+
+	if (!site_is_paired(s) || !clean || word->role != ROLE(SOURCE) || cluster_barrier(c))
+		return NULL;
+	r = vm_replica_at(cluster_vm(c, word->uuid), s);
+	note = site_note_find(s, word->uuid);
+	if ((r && strcmp(r->link, word->link) == 0) ||
+	    (note ? note->retry_us || note->term : s->n_notes >= REPLICAS_MAX))
+		return NULL;
+	return replica_grant(c, s, NULL);
+}
+
+/* ---- storing it */
+
+static void follow_attributes(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word)
+{
+	struct vm *standard = vm_new();
+
+	for (size_t i = 0; i < vm_attribute_count(); i++) {
+		const char *key = vm_attribute_at(i)->key;
+		_cleanup_free_ char *usual = vm_attribute_text(standard, i);
+		const char *value = usual;
+
+		for (size_t k = 0; k < word->n_attribute_keys; k++)
+			if (strcmp(word->attribute_keys[k], key) == 0)
+				value = word->attribute_values[k];
+		if (replica_attribute_follows(key) && vm_attribute_level(key) <= c->feature)
+			vm_attribute_set(c, vm, key, value);
+	}
+	vm_free(standard);
+}
+
+/* A name that is taken here stays as it is. The keeper writes the name into the definition. */
+static void follow_source(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word)
+{
+	struct vm_replica *r = vm->replica;
+
+	if (role_sends(word->role))
+		r->started = word->started;
+	r->resyncs = word->resyncs;
+	if (!word->settings)
+		return;
+	replica_settings_set(&r->settings, word->settings, true);
+	follow_attributes(c, vm, word);
+	if (vm->node || vm_find_name(c, word->name))
+		return;
+	journal(c, SEV_NOTICE, "vm", word->name, vm->name, "renamed", "as at the other site");
+	vm_set_name(c, vm, word->name);
+}
+
+static void hear_nothing(struct cluster *c, struct vm *vm, const char *problem)
+{
+	struct vm_replica *r = vm->replica;
+
+	if (!r->absent && !r->offered)
+		journal(c, SEV_WARNING, "vm", vm->name, "replica", "ended",
+			"the other site has ended the replication");
+	else if (r->offered && *problem && !r->their_problem)
+		journal(c, SEV_WARNING, "vm", vm->name, "replica", "refused", problem);
+	r->absent = true;
+	text_set(&r->their_problem, problem);
+}
+
+void replica_hear(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word)
+{
+	struct vm_replica *r = vm->replica;
+	bool ours = word && strcmp(word->link, r->link) == 0;
+
+	r->heard = word ? word_hash(word) : 0;
+	vm_touch(c, vm);
+	if (!ours || word->role == ROLE(NONE)) {
+		hear_nothing(c, vm, ours ? word->problem : "");
+		return;
+	}
+	if (word->term < r->their_term)
+		return;
+	if (r->offered)
+		r->progress_us = c->now_us;
+	r->absent = r->offered = false;
+	r->their_role = word->role;
+	r->their_term = word->term;
+	r->their_round = word->given_round;
+	r->their_started = word->started;
+	text_set(&r->their_problem, word->problem);
+	if (word->tested_s > r->tested_s && role_receives(word->role))
+		r->tested_s = word->tested_s;
+	if (r->role == ROLE(COPY) &&
+	    (role_sends(word->role) ? word->term >= r->term
+				    : word->given_round && word->term > r->term))
+		follow_source(c, vm, word);
+}
+
+static void hear_vm(struct cluster *c, struct peer_site *s, uint64_t asked_at, const char *uuid,
+		    const Hv__ReplicaWord *word)
+{
+	const struct site_note *note = site_note_find(s, uuid);
+	struct vm *vm = vm_get(c, uuid);
+	const struct vm_replica *r = vm_replica_at(vm, s);
+
+	if (note && note_is_done(note, word))
+		site_note_forget(s, uuid);
+	if (!r || r->removed || asked_at < r->since_index)
+		return;
+	replica_hear(c, vm, word);
+	if (ends_wait(c, r, asked_at))
+		replica_set_waits(c, vm, false);
+}
+
+static void hear_head(struct cluster *c, struct peer_site *s, const Hv__SiteWord *word)
+{
+	if (s->told && site_is_paired(s))
+		journal(c, SEV_NOTICE, "peer site", s->name, "unreachable", "connected",
+			"it answers again");
+	if (word->ended && site_is_paired(s))
+		journal(c, SEV_WARNING, "peer site", s->name, "connected", "ended",
+			"it has ended the pairing");
+	if (s->problem)
+		s->since_us = c->now_us;
+	s->told = false;
+	s->ended = word->ended;
+	s->without_room = word->without_room;
+	s->heard_index = c->index;
+	text_set(&s->problem, NULL);
+	text_set(&s->cluster, word->cluster);
+	text_set(&s->version, word->version);
+	if (word->n_hosts)
+		site_hosts_set(s, word->hosts, word->n_hosts);
+}
+
+void site_heard(struct cluster *c, const Hv__SiteHeard *ev)
+{
+	struct peer_site *s = peer_site_get(c, ev->site);
+	_cleanup_message_ Hv__SiteWord *head = ev->word ? site_word_clean(ev->word) : NULL;
+
+	if (!gate_open(c, GATE_REPLICA) || !s || ev->asked_at < s->heard_index)
+		return;
+	if (!head) {
+		if (!s->problem)
+			s->since_us = c->now_us;
+		text_set(&s->problem, *ev->problem ? ev->problem : "no answer");
+		return;
+	}
+	hear_head(c, s, head);
+	for (size_t i = 0; i < ev->word->n_vms; i++) {
+		_cleanup_message_ Hv__ReplicaWord *word = word_clean(ev->word->vms[i]);
+
+		if (word)
+			hear_vm(c, s, ev->asked_at, word->uuid, word);
+	}
+	for (size_t i = 0; i < ev->n_absent; i++)
+		hear_vm(c, s, ev->asked_at, ev->absent[i], NULL);
+	replica_rules_follow(c, s, head);
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * replica.h - other sites and replicas (doc/internals/replica.md).
+ *
+ * PURE. Words, reports and commands only record facts and wishes. replicas_settle() then moves the
+ * roles by what the state says, never by what led there.
+ *
+ * A site becomes the source of term T only on the other one's word "copy, term T, given away",
+ * and a site that has said so can only run the VM in a later term. So there are never two sources.
+ */
+#ifndef HV_RESOURCE_CONTROLLER_REPLICA_REPLICA_H
+#define HV_RESOURCE_CONTROLLER_REPLICA_REPLICA_H
+
+#include "resource/controller/answer.h"
+#include "resource/controller/replica/query.h"
+#include "resource/state/cluster_priv.h"
+
+#define SITE_PATIENCE_US (30 * HV_US_PER_S)	/* before a site that does not answer is an alarm */
+#define REPLICA_PATIENCE_US (600 * HV_US_PER_S) /* for a step that makes no progress */
+#define WORD_RULES_BYTES 24576
+
+/* operation.flags of an OP_REPLICA. */
+enum replica_op { REPLICA_OP_ADD, REPLICA_OP_HANDOVER, REPLICA_OP_FAILOVER, REPLICA_OP_OTHER };
+
+#define EACH_REPLICA(vm, c)                                                                        \
+	for (struct vm **at_ = (struct vm **)(c)->sites.vms.items, *vm;                            \
+	     at_ && at_ < (struct vm **)(c)->sites.vms.items + (c)->sites.vms.count &&             \
+	     (vm = *at_);                                                                          \
+	     at_++)
+
+static inline struct peer_site *peer_site_get(struct cluster *c, const char *name)
+{
+	return (struct peer_site *)cluster_peer_site(c, name);
+}
+
+static inline struct peer_site *peer_site_of(struct cluster *c, const struct vm_replica *r)
+{
+	return (struct peer_site *)cluster_peer_site_by_ca(c, r->ca);
+}
+
+/* ---- role.c: the changes of role */
+
+void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term,
+		  enum severity severity, const char *cause);
+void replica_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent, const char *cause);
+void replica_set_waits(struct cluster *c, struct vm *vm, bool waits);
+/* The VM's part of its operation is over. The operation ends with its last VM, and first failure. */
+void replica_op_leave(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *text);
+/* The disks are a state of the VM, and become the copy of term `term`. */
+void replica_give(struct cluster *c, struct vm *vm, uint64_t term, uint64_t round,
+		  const char *cause);
+void replica_call_off(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause);
+/* Ends the replication at this site. */
+void replica_end(struct cluster *c, struct vm *vm, const char *cause);
+/* Acts on the other site's word. */
+void replica_follow_word(struct cluster *c, struct vm *vm);
+/* Of a VM that is TAKING_OVER, once its keeper has closed and released the copy. */
+void replica_take(struct cluster *c, struct vm *vm);
+
+/* ---- settle.c */
+
+/* All hosts were without quorum, or off. */
+void replicas_outage(struct cluster *c);
+void replicas_settle(struct cluster *c);
+/* Call after all other decisions of an entry, also behind a barrier. */
+void replicas_close(struct cluster *c);
+uint64_t replicas_deadline_us(const struct cluster *c);
+/* For a forecast: releases all copies, and keeps roles as they are. */
+void replicas_keep_still(struct cluster *c);
+
+/* ---- duty.c */
+
+void replica_keeper_settle(struct cluster *c, struct vm *vm);
+/* Brings sender, hold and serial up to date. Leaves no work for the VM's own machine. */
+void replica_duty_settle(struct cluster *c, struct vm *vm);
+/* What the site may use, for this VM; `vm` NULL: for a new one. On the heap. */
+Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s,
+			    const struct vm *vm);
+/* The map of storages as in ReplicaOffer, into an empty list. */
+void replica_add_places(const struct cluster *c, const struct vm_replica *r,
+			Hv__ReplicaMap ***places, size_t *count);
+/* A place of the definition that is neither granted nor the VM's already; NULL: none. */
+const char *replica_foreign_place(const struct cluster *c, const struct peer_site *s,
+				  const struct vm *vm, const Hv__VmAdd *definition);
+
+/* ---- report.c, heard.c */
+
+void replica_reported(struct cluster *c, const Hv__Event *ev);
+void site_heard(struct cluster *c, const Hv__SiteHeard *ev);
+/* Stores a word that word_clean() has made. */
+void replica_hear(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word);
+
+/* ---- rules.c */
+
+void replica_rules_say(const struct cluster *c, const struct peer_site *s, Hv__SiteWord *word);
+uint64_t replica_rules_hash(const struct cluster *c, const struct peer_site *s,
+			    const Hv__SiteWord *word);
+void replica_rules_follow(struct cluster *c, struct peer_site *s, const Hv__SiteWord *word);
+
+/* ---- guard.c */
+
+/* Refuses a command that does not suit the role of its VM. */
+struct answer replica_guard(const struct cluster *c, const Hv__Command *cmd);
+struct answer answer_replica_role(const struct cluster *c, const struct vm *vm);
+struct answer answer_no_site(const char *name);
+/* Records a task that was accepted. `vm` is the new one of a clone. */
+void replica_task_begun(struct cluster *c, struct vm *vm, const Hv__VmTask *cmd);
+
+/* ---- admin_switch.c */
+
+struct answer admin_replica_cancel(struct cluster *c, const char *actor, struct operation *op);
+
+#endif

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What senders and keepers report. */
+#include "resource/controller/replica/replica.h"
+#include "resource/controller/replica/stranger.h"
+#include "resource/controller/task/task_kind.h"
+#include "resource/state/level.h"
+
+#define AGE_MAX_MS (BACKUP_LATEST_S * 1000)
+#define BYTES_MAX (UINT64_C(1) << 52) /* the sum of all replicas does not overflow */
+
+static uint64_t at_most(uint64_t value, uint64_t max)
+{
+	return value < max ? value : max;
+}
+
+static void take_figures(struct cluster *c, struct vm_replica *r, const Hv__ReplicaSeen *seen)
+{
+	_cleanup_free_ char *problem = stranger_text(seen->problem, REPLICA_PROBLEM_MAX);
+	uint32_t permille = (uint32_t)at_most(seen->permille, 1000);
+
+	text_set(&r->problem, problem);
+	if (*problem && !seen->whole && !permille)
+		return; /* the program has failed, and hypervisord knows no figures */
+	if (permille > r->permille || seen->comparing != r->comparing)
+		r->progress_us = c->now_us;
+	r->permille = permille;
+	r->comparing = seen->comparing;
+	r->sent_bytes = seen->sent_bytes;
+	if (seen->disk_bytes)
+		r->disk_bytes = at_most(seen->disk_bytes, BYTES_MAX);
+}
+
+static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen,
+			uint64_t at_us)
+{
+	struct vm_replica *r = vm->replica;
+	uint64_t age_ms = at_most(seen->age_ms, AGE_MAX_MS);
+
+	take_figures(c, r, seen);
+	if (seen->whole && (!r->whole || age_ms < replica_age_ms(c, r, c->now_us))) {
+		r->whole = true;
+		replica_set_age(c, r, age_ms, at_us);
+	}
+	if (seen->serial != r->serial || vm->node)
+		return;
+	r->confirmed = seen->read;
+	if (r->role == ROLE(HANDING_OVER) && seen->last_round == r->serial)
+		r->last_whole = true;
+}
+
+static void take_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *add)
+{
+	const Hv__StepDefinition d = {.xml = add->xml,
+				      .mem_mib = add->mem_mib,
+				      .vcpus = add->vcpus,
+				      .pages = add->pages,
+				      .n_storage = add->n_storage,
+				      .storage = add->storage,
+				      .media_places = add->media_places};
+	const char *place = replica_foreign_place(c, peer_site_of(c, vm->replica), vm, add);
+
+	if (place) {
+		_cleanup_free_ char *text =
+		    hv_xasprintf("its definition uses %s, which is not granted", place);
+
+		text_set(&vm->replica->problem, text);
+		return;
+	}
+	task_set_definition(c, vm, &d);
+}
+
+/* A copy that does not fit is not counted, so it takes nothing from those that do. */
+static void count_bytes(struct cluster *c, struct vm_replica *r)
+{
+	struct peer_site *s = peer_site_of(c, r);
+	uint64_t used = s ? s->used_bytes - r->counted_bytes + r->disk_bytes : 0;
+
+	if (!s || r->origin ||
+	    (s->grant.quota_bytes && used > s->grant.quota_bytes &&
+	     r->disk_bytes > r->counted_bytes))
+		return;
+	s->used_bytes = used;
+	r->counted_bytes = r->disk_bytes;
+}
+
+static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen,
+			const Hv__Event *ev)
+{
+	const Hv__VmAdd *add = ev->replica_report->definition;
+	struct vm_replica *r = vm->replica;
+	bool knows = seen->whole || seen->closed || !*seen->problem, defined;
+
+	take_figures(c, r, seen);
+	count_bytes(c, r);
+	if (seen->whole)
+		replica_set_age(c, r, at_most(seen->age_ms, AGE_MAX_MS), ev->at_us);
+	if (knows)
+		r->whole = seen->whole;
+	/* A definition that is refused must not hold up a failover: the former one stays. */
+	if (add && strcmp(add->uuid, vm->uuid) == 0) {
+		take_definition(c, vm, add);
+		defined = true;
+	} else {
+		defined = !*seen->xml || *seen->problem;
+	}
+	if (r->hold && (seen->held ? defined : knows)) {
+		r->held = seen->held && r->whole;
+		r->held_frozen = seen->held_frozen;
+		r->held_wall_ms = c->wall_ms - at_most(seen->held_age_ms, c->wall_ms);
+	}
+	if (seen->closed && defined && seen->serial == r->serial) {
+		r->closed = true;
+		r->closed_round = seen->last_round;
+	}
+}
+
+void replica_reported(struct cluster *c, const Hv__Event *ev)
+{
+	for (size_t i = 0; i < ev->replica_report->n_vms && gate_open(c, GATE_REPLICA); i++) {
+		const Hv__ReplicaSeen *seen = ev->replica_report->vms[i];
+		struct vm *vm = vm_get(c, seen->uuid);
+		struct vm_replica *r = vm ? vm->replica : NULL;
+
+		if (!r || seen->serial < r->keeper_serial || seen->serial > r->serial)
+			continue;
+		if (ev->proposer == r->keeper && r->releasing && seen->released)
+			replica_set_keeper(c, vm, 0);
+		else if (ev->proposer == r->keeper && !r->releasing && !seen->released)
+			keeper_says(c, vm, seen, ev);
+		else if (ev->proposer == r->sender && !vm_replica(vm) && seen->released)
+			r->sender = 0;
+		else if (ev->proposer == r->sender && vm_replica(vm) && !seen->released)
+			sender_says(c, vm, seen, ev->at_us);
+		vm_touch(c, vm);
+	}
+}
+
+bool replica_seen_is_awaited(const struct cluster *c, hv_node_id node, const Hv__ReplicaSeen *seen)
+{
+	const struct vm *vm = cluster_vm(c, seen->uuid);
+	const struct vm_replica *r = vm ? vm->replica : NULL;
+
+	if (!r || !node || seen->serial < (seen->released ? r->keeper_serial : r->serial))
+		return false;
+	if (seen->released)
+		return (node == r->keeper && r->releasing) ||
+		       (node == r->sender && !vm_replica(vm));
+	if (node == r->keeper)
+		return !r->releasing &&
+		       ((seen->closed && !r->closed) || (seen->whole && !r->whole) ||
+			(r->hold && seen->held && !r->held && seen->whole));
+	return node == r->sender && vm_replica(vm) &&
+	       ((seen->whole && !r->whole) || (!vm->node && seen->read != r->confirmed) ||
+		(r->role == ROLE(HANDING_OVER) && seen->last_round == r->serial && !r->last_whole));
+}

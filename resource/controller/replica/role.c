@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The changes of a replica's role. The table is in doc/internals/replica.md. */
+#include "resource/controller/replica/replica.h"
+#include "resource/controller/vm_machine.h"
+#include "resource/placement/backup_host.h"
+#include "resource/state/journal.h"
+#include "resource/state/operation.h"
+
+#define RAN_ON_US (120 * HV_US_PER_S) /* a host has long reported the end of a VM by then */
+
+void replica_set_waits(struct cluster *c, struct vm *vm, bool waits)
+{
+	struct vm_replica *r = vm->replica;
+	bool changes = waits != (r->waits != 0);
+
+	r->waits = waits ? c->index : 0;
+	r->waits_us = waits ? c->now_us + RAN_ON_US : 0;
+	r->waits_told &= waits;
+	if (waits || changes)
+		vm_touch(c, vm);
+	if (changes)
+		vm_hold_changed(c, vm);
+}
+
+void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term,
+		  enum severity severity, const char *cause)
+{
+	struct vm_replica *r = vm->replica;
+
+	journal(c, severity, "vm", vm->name, replica_role_name(r->role), replica_role_name(role),
+		cause);
+	if (role_receives(role) != role_receives(r->role))
+		r->closed = false;
+	r->role = role;
+	r->term = term;
+	r->role_us = r->progress_us = c->now_us;
+	if (!r->releasing)
+		r->keeper_serial = c->index;
+	r->heard = r->round = 0;
+	r->start_due = r->arrived = r->last_whole = r->confirmed = false;
+	text_set(&r->refusal, NULL);
+	text_set(&r->problem, NULL);
+	if (!role_sends(role) && role != ROLE(TAKING_OVER))
+		replica_set_waits(c, vm, false);
+	vm_hold_changed(c, vm);
+}
+
+void replica_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent, const char *cause)
+{
+	if (vm->intent == intent)
+		return;
+	if (vm->state != VM_RECOVERING && vm->state != VM_CHECKING &&
+	    vm->reason.code != REASON_UNKNOWN)
+		vm_reason(c, vm, WHY(REPLICA, .text = cause));
+	vm->intent = intent;
+	vm_hold_changed(c, vm);
+	if (intent == INTENT_STOPPED)
+		return;
+	vm_forget_failures(c, vm);
+	/* A start that was asked for also tries hosts whose verdict is older than the first copy. */
+	request_begin(c, vm, REQ_START, 0, 0, 0);
+}
+
+void replica_op_leave(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *text)
+{
+	struct operation *op = vm->replica->op ? op_get(c, vm->replica->op) : NULL;
+	_cleanup_free_ char *first = NULL;
+
+	if (!op)
+		return;
+	vm->replica->op = 0;
+	vm_touch(c, vm);
+	if (rc != HV_OK && op->rc == HV_OK) {
+		op->rc = rc;
+		op->text = hv_xasprintf("VM '%s': %.430s", vm->name, text);
+	}
+	op_progress(c, op, op->done + 1, op->total);
+	if (op->done < op->total)
+		return;
+	first = steal_ptr(op->text);
+	op_end(c, op, op->rc, first);
+}
+
+void replica_give(struct cluster *c, struct vm *vm, uint64_t term, uint64_t round,
+		  const char *cause)
+{
+	struct vm_replica *r = vm->replica;
+	uint64_t age_ms = replica_age_ms(c, r, c->now_us);
+
+	replica_move(c, vm, ROLE(COPY), term, SEV_NOTICE, cause);
+	r->round = round;
+	r->whole = true;
+	r->whole_s = c->wall_ms > age_ms + 1000 ? (c->wall_ms - age_ms) / 1000 : 1;
+	r->permille = 0;
+	r->comparing = false;
+}
+
+void replica_call_off(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause)
+{
+	struct vm_replica *r = vm->replica;
+	_cleanup_free_ char *text = hv_xasprintf("the handover was called off: %s", cause);
+
+	replica_move(c, vm, ROLE(SOURCE), r->term, rc == HV_CANCELLED ? SEV_NOTICE : SEV_WARNING,
+		     text);
+	replica_op_leave(c, vm, rc, text);
+	r->stay_stopped = false;
+	if (r->started)
+		replica_set_intent(c, vm, INTENT_STARTED, "the handover was called off");
+}
+
+void replica_end(struct cluster *c, struct vm *vm, const char *cause)
+{
+	struct vm_replica *r = vm->replica;
+	struct peer_site *s = peer_site_of(c, r);
+	struct site_note *note = s && r->role == ROLE(TAKEN) && r->their_role != ROLE(SUPERSEDED)
+				     ? site_note_make(s, vm->uuid, r->link, vm->name)
+				     : NULL;
+
+	if (note)
+		note->term = r->term;
+	r->removed = true;
+	vm_touch(c, vm);
+	if (role_receives(r->role)) {
+		journal(c, SEV_NOTICE, "vm", vm->name, "replica", "ended", cause);
+		return;
+	}
+	if (r->start_due)
+		replica_set_intent(c, vm, INTENT_STARTED, "taken over from another site");
+	replica_op_leave(c, vm, HV_CANCELLED, "the replication was ended");
+	replica_move(c, vm, ROLE(NONE), r->term, SEV_NOTICE, cause);
+	r->sender = 0;
+	backup_disk_reader(c, vm, &r->sender);
+}
+
+/* ---- the other site's word */
+
+static void supersede(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	_cleanup_free_ char *cause = hv_xasprintf(
+	    "site %s has taken the VM over, so it does not run here. Both sites keep their "
+	    "disks until 'hvcluster replica discard %s' at one of them",
+	    r->site, vm->name);
+
+	if (role_may_run(r->role))
+		r->started = vm->intent == INTENT_STARTED || r->start_due;
+	replica_op_leave(c, vm, HV_SUPERSEDED, "the other site has taken it over by a failover");
+	replica_move(c, vm, ROLE(SUPERSEDED), r->their_term, SEV_ERROR, cause);
+	vm_unlock(c, vm, WHY(REPLICA, .text = "another site has taken it over"));
+	replica_set_intent(c, vm, INTENT_STOPPED, "another site has taken it over");
+	/* A task would hold a graceful stop up, perhaps for hours. */
+	if (vm->node && vm_in_task(vm))
+		request_begin(c, vm, REQ_STOP, OP_F_FORCE, 0, 0);
+}
+
+/* Two failovers in one term are a tie, which the site wins where the replication began. */
+static bool is_superseded(const struct vm_replica *r)
+{
+	if (r->role == ROLE(SUPERSEDED) || r->their_term < r->term)
+		return false;
+	if (r->their_role == ROLE(TAKEN))
+		return r->their_term > r->term || r->role != ROLE(TAKEN) || !r->origin;
+	/* This log has lost a handover, by a forced quorum. */
+	return role_sends(r->their_role) && r->their_term > r->term && !role_receives(r->role);
+}
+
+static void get_back(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	_cleanup_free_ char *cause = hv_xasprintf("site %s has discarded its disks", r->site);
+	bool starts = role_may_run(r->role) ? r->start_due : r->started && r->their_started;
+	bool arrived = r->arrived;
+
+	if (r->role == ROLE(HANDING_OVER))
+		replica_op_leave(c, vm, HV_SUPERSEDED, "the other site has had it meanwhile");
+	replica_move(c, vm, ROLE(SOURCE), r->their_term, SEV_NOTICE, cause);
+	r->whole = true;
+	r->start_due = starts;
+	r->arrived = arrived;
+}
+
+static void begin_taking(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	bool returned = r->their_round == REPLICA_NO_ROUND;
+	_cleanup_free_ char *cause = hv_xasprintf(
+	    "site %s has %s%s%s", r->site, returned ? "given the VM back" : "handed the VM over",
+	    r->their_problem ? ": " : "", r->their_problem ? r->their_problem : "");
+
+	replica_op_leave(c, vm, returned ? HV_FAILED : HV_OK, cause);
+	replica_move(c, vm, ROLE(TAKING_OVER), r->their_term, returned ? SEV_WARNING : SEV_NOTICE,
+		     cause);
+	r->round = r->their_round;
+	r->started = r->their_started;
+	r->stay_stopped = r->closed = false;
+}
+
+void replica_follow_word(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	bool given = r->their_round && r->their_term > r->term;
+
+	if (r->removed)
+		return;
+	if (is_superseded(r)) {
+		supersede(c, vm);
+	} else if (given && r->role == ROLE(COPY)) {
+		begin_taking(c, vm);
+	} else if (given && r->their_round == REPLICA_NO_ROUND && r->role != ROLE(TAKING_OVER)) {
+		get_back(c, vm);
+	} else if (r->role == ROLE(COPY) && role_sends(r->their_role) &&
+		   (r->their_term > r->term || (r->their_term == r->term && r->round))) {
+		r->term = r->their_term;
+		r->round = 0;
+		r->stay_stopped = false;
+		text_set(&r->refusal, NULL);
+		replica_op_leave(c, vm, HV_OK, NULL);
+		vm_touch(c, vm);
+	}
+}
+
+/* ---- taking over */
+
+static void give_back(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	const char *why = "the copy lacks the last round";
+
+	replica_move(c, vm, ROLE(COPY), r->term + 1, SEV_WARNING, why);
+	r->round = REPLICA_NO_ROUND;
+	text_set(&r->refusal, why);
+}
+
+void replica_take(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = vm->replica;
+	uint64_t age_s = (replica_age_ms(c, r, c->now_us) + 999) / 1000;
+	_cleanup_free_ char *cause = NULL;
+
+	if (r->round && r->round != REPLICA_NO_ROUND &&
+	    (!r->whole || r->closed_round != r->round)) {
+		give_back(c, vm);
+		return;
+	}
+	if (!r->whole && !r->round) {
+		replica_move(c, vm, ROLE(COPY), r->term, SEV_ERROR, "the copy is not whole");
+		replica_op_leave(c, vm, HV_FAILED, "the copy is not whole");
+		return;
+	}
+	if (r->round) {
+		cause = hv_xasprintf("taken over from site %s, which keeps the copy", r->site);
+		replica_move(c, vm, ROLE(SOURCE), r->term, SEV_NOTICE, cause);
+	} else {
+		cause = hv_xasprintf("failover from site %s, with disks that are %llu s old",
+				     r->site, (unsigned long long)age_s);
+		replica_move(c, vm, ROLE(TAKEN), r->term + 1, SEV_WARNING, cause);
+	}
+	r->start_due = r->started && !r->stay_stopped;
+	r->arrived = true;
+	r->late = r->stay_stopped = false;
+}

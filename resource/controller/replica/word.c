@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What this site tells another one. */
+#include "proto/message.h"
+#include "resource/controller/replica/replica.h"
+#include "resource/controller/replica/stranger.h"
+#include "resource/placement/replica_host.h"
+
+#define PAGE_BYTES 65536 /* of VMs; with hosts and rules a page fits in one frame */
+
+bool sites_listen(const struct cluster *c)
+{
+	return c->sites.n_peers || c->sites.n_tokens;
+}
+
+const char *site_of_caller(const struct cluster *c, const void *ca, size_t len, const char *host)
+{
+	_cleanup_free_ char *hex = hex_of(ca, len);
+	const struct peer_site *s = cluster_peer_site_by_ca(c, hex);
+
+	for (size_t i = 0; s && i < s->n_hosts; i++)
+		if (strcmp(s->hosts[i].name, host) == 0)
+			return s->name;
+	return NULL;
+}
+
+static Hv__ReplicaWord *word_new(const char *uuid, const char *link, const char *name)
+{
+	Hv__ReplicaWord *word = MESSAGE_NEW(replica_word);
+
+	message_set(&word->uuid, uuid);
+	message_set(&word->link, link);
+	message_set(&word->name, name);
+	return word;
+}
+
+static Hv__ReplicaWord *word_of_note(const struct site_note *note)
+{
+	Hv__ReplicaWord *word = word_new(note->uuid, note->link, note->name);
+
+	word->term = note->term;
+	word->role = note->term ? ROLE(TAKEN) : ROLE(NONE);
+	message_set(&word->problem, note->refusal ? note->refusal : "");
+	return word;
+}
+
+/* Attributes at their defaults are left out. */
+static void add_attributes(Hv__ReplicaWord *word, const struct vm *vm)
+{
+	struct vm *standard = vm_new();
+
+	for (size_t i = 0; i < vm_attribute_count(); i++) {
+		const char *key = vm_attribute_at(i)->key;
+		_cleanup_free_ char *value = vm_attribute_text(vm, i);
+		_cleanup_free_ char *usual = vm_attribute_text(standard, i);
+
+		if (!replica_attribute_follows(key) || strcmp(value, usual) == 0)
+			continue;
+		MESSAGE_APPEND(word, attribute_keys, hv_xstrdup(key));
+		MESSAGE_APPEND(word, attribute_values, steal_ptr(value));
+	}
+	vm_free(standard);
+}
+
+static Hv__ReplicaWord *word_of_vm(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_replica *r = vm->replica;
+	Hv__ReplicaWord *word = word_new(vm->uuid, r->link, vm->name);
+
+	word->term = r->term;
+	if (r->removed && r->role != ROLE(TAKEN)) {
+		message_set(&word->problem, "its administrator has ended the replication");
+		return word;
+	}
+	word->role = (Hv__ReplicaRole)r->role;
+	word->started = role_may_run(r->role) ? vm->intent == INTENT_STARTED || r->start_due
+					      : r->started && !r->stay_stopped;
+	word->given_round = r->role == ROLE(COPY) ? r->round : 0;
+	word->tested_s = r->tested_s;
+	word->offered = r->offered;
+	word->resyncs = r->resyncs;
+	if (r->refusal)
+		message_set(&word->problem, r->refusal);
+	else if (r->role == ROLE(COPY) && !r->round && !replica_has_room(c, vm))
+		message_set(&word->problem,
+			    "no host there has the storage and the free memory for it");
+	if (role_sends(r->role) || word->given_round) {
+		word->settings = replica_settings_message(&r->settings, false);
+		add_attributes(word, vm);
+	}
+	return word;
+}
+
+/* The word on the first VM from place `*vm` and `*note` on; a note goes before a VM of its UUID. */
+static Hv__ReplicaWord *next_word(const struct cluster *c, const struct peer_site *s, size_t *vm,
+				  size_t *note)
+{
+	const struct site_note *n = *note < s->n_notes ? &s->notes[*note] : NULL;
+	const struct vm *v;
+
+	while ((v = replica_vm_at(c, *vm)) && !vm_replica_at(v, s))
+		++*vm;
+	if (n && (!v || strcmp(n->uuid, v->uuid) <= 0)) {
+		*vm += v && strcmp(n->uuid, v->uuid) == 0;
+		++*note;
+		return word_of_note(n);
+	}
+	++*vm;
+	return v ? word_of_vm(c, v) : NULL;
+}
+
+static void add_head(const struct cluster *c, const struct peer_site *s, Hv__SiteWord *word)
+{
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		Hv__SiteHost *host;
+
+		if (!c->nodes[i]->configured)
+			continue;
+		host = MESSAGE_NEW(site_host);
+		message_set(&host->name, c->nodes[i]->name);
+		MESSAGE_APPEND(word, hosts, host);
+	}
+	word->ended = s->forget_us;
+	word->without_room = replica_count_without_room(c, s);
+}
+
+Hv__SiteWord *site_word(const struct cluster *c, const char *site, const char *after)
+{
+	const struct peer_site *s = cluster_peer_site(c, site);
+	size_t vm = 0, note = 0, bytes = 0;
+	Hv__SiteWord *word;
+
+	if (!s)
+		return NULL;
+	after = after ? after : "";
+	word = MESSAGE_NEW(site_word);
+	add_head(c, s, word);
+	if (!*after && !word->ended)
+		replica_rules_say(c, s, word);
+	while (replica_vm_at(c, vm) && strcmp(replica_vm_at(c, vm)->uuid, after) <= 0)
+		vm++;
+	while (note < s->n_notes && strcmp(s->notes[note].uuid, after) <= 0)
+		note++;
+	for (Hv__ReplicaWord *one; !word->more && (one = next_word(c, s, &vm, &note));) {
+		bytes += protobuf_c_message_get_packed_size(&one->base) + 4;
+		word->more = bytes > PAGE_BYTES;
+		if (word->more)
+			message_freep(&one);
+		else
+			MESSAGE_APPEND(word, vms, one);
+	}
+	return word;
+}
+
+Hv__ReplicaOffer *replica_offer(const struct cluster *c, const char *site, const char *uuid)
+{
+	const struct peer_site *s = cluster_peer_site(c, site);
+	const struct vm *vm = cluster_vm(c, uuid);
+	const struct vm_replica *r = site_is_paired(s) ? vm_replica_at(vm, s) : NULL;
+	Hv__ReplicaOffer *offer;
+
+	if (!r || !r->offered || r->removed)
+		return NULL;
+	offer = MESSAGE_NEW(replica_offer);
+	offer->word = word_of_vm(c, vm);
+	replica_add_places(c, r, &offer->places, &offer->n_places);
+	return offer;
+}

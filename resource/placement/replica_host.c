@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/placement/replica_host.h"
+#include "resource/placement/backup_host.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/placement.h"
+#include "resource/state/vm_memory.h"
+
+const char *replica_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+{
+	const struct vm_replica *r = vm->replica;
+
+	if (!role_sends(r->role) || replica_has_ended(c, r) || r->settings.paused)
+		return "the VM is not sent";
+	if (r->their_role != ROLE(COPY) || r->their_term != r->term)
+		return "the other site does not receive yet";
+	if (cluster_barrier(c))
+		return "lost hosts are not proven off yet";
+	return backup_disk_reader(c, vm, ret_node);
+}
+
+static bool takes_copies(const struct node *n)
+{
+	return node_reachable(n) && node_takes_vms(n) && !n->said_goodbye;
+}
+
+hv_node_id replica_pick_keeper(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *best = NULL;
+
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if (takes_copies(n) && backup_host_has_disks(c, vm, n) &&
+		    (!best || n->keepers < best->keepers))
+			best = n;
+	}
+	return best ? best->id : 0;
+}
+
+bool replica_keeper_stays(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n = cluster_node(c, vm->replica->keeper);
+
+	return c->site.phase == SITE_UP && node_takes_vms(n) &&
+	       (n->state != NODE_ONLINE || !fitness_lacks_storage(c, vm, n));
+}
+
+/* Returns the place of the first host with room in `free_mib`, or n_nodes. */
+static size_t first_fit(const struct cluster *c, const struct vm *vm, const uint64_t *free_mib)
+{
+	size_t i = 0;
+
+	while (i < c->n_nodes &&
+	       (free_mib[i] < vm_guaranteed_mib(vm) || !backup_host_has_disks(c, vm, c->nodes[i])))
+		i++;
+	return i;
+}
+
+static void free_memory(const struct cluster *c, uint64_t ret_mib[HV_MAX_NODES])
+{
+	for (size_t i = 0; i < c->n_nodes; i++)
+		ret_mib[i] = takes_copies(c->nodes[i]) ? placement_free_mib(c->nodes[i]) : 0;
+}
+
+bool replica_has_room(const struct cluster *c, const struct vm *vm)
+{
+	uint64_t free_mib[HV_MAX_NODES] = {0};
+
+	free_memory(c, free_mib);
+	return first_fit(c, vm, free_mib) < c->n_nodes;
+}
+
+uint32_t replica_count_without_room(const struct cluster *c, const struct peer_site *s)
+{
+	uint64_t free_mib[HV_MAX_NODES] = {0};
+	uint32_t count = 0;
+
+	free_memory(c, free_mib);
+	for (size_t i = 0; i < c->sites.vms.count; i++) {
+		const struct vm *vm = c->sites.vms.items[i];
+		const struct vm_replica *r = vm_replica_at(vm, s);
+		size_t host;
+
+		if (!r || !role_receives(r->role) || !r->started || replica_has_ended(c, r))
+			continue;
+		host = first_fit(c, vm, free_mib);
+		if (host < c->n_nodes)
+			free_mib[host] -= vm_guaranteed_mib(vm);
+		else
+			count++;
+	}
+	return count;
+}
