@@ -1240,6 +1240,7 @@ UNIT_TESTS = \
 	tests/unit/test_ipc_server \
 	tests/unit/test_job_request \
 	tests/unit/test_join \
+	tests/unit/test_replica_duties \
 	tests/unit/test_site_line \
 	tests/unit/test_learner \
 	tests/unit/test_merge_apparmor \

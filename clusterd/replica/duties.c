@@ -116,14 +116,14 @@ static void withdraw(const struct replica_world *world, const struct duty *duty,
 	_cleanup_message_ Hv__ReplicaDuty *told =
 	    message_unpack(&hv__replica_duty__descriptor, duty->told);
 
-	if (duty->withdrawn && !ended)
+	if (duty->withdrawn)
 		return;
+	told->ended = ended && told->send;
 	message_freep(&told->send);
 	message_freep(&told->keep);
 	told->send = NULL;
 	told->keep = NULL;
 	told->serial = 0;
-	told->ended = ended;
 	send_duty(world, told);
 }
 

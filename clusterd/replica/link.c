@@ -14,7 +14,8 @@
 #include <unistd.h>
 
 #define ASK_US (SITE_ASK_S * HV_US_PER_S)
-#define HUNG_US (300 * HV_US_PER_S) /* site-link has shorter limits for each step */
+#define PROBLEM_US (60 * HV_US_PER_S) /* the cause of an outage may differ with each attempt */
+#define HUNG_US (300 * HV_US_PER_S)   /* site-link has shorter limits for each step */
 
 enum question { ASKS_NOTHING, ASKS_WORD, ASKS_OFFER };
 
@@ -27,6 +28,8 @@ struct link {
 	enum question question;
 	uint64_t asked_at, asked_us; /* the state's index, and the time, of that question */
 	uint64_t word_due_us;
+	uint32_t problem_rc; /* of the latest problem that was proposed; 0: a word has come since */
+	uint64_t problem_us;
 	uint64_t mark;	    /* of the latest news */
 	Hv__SiteWord *word; /* the latest, until its offers are answered */
 	char after[HV_UUID_LEN +
@@ -127,16 +130,23 @@ static void take_word(struct link *l, const struct replica_moment *m, Hv__SiteRe
 	const char *problem = answer ? answer->text : "site-link has ended on this site";
 	_cleanup_message_ Hv__SiteHeard *news = NULL;
 	Hv__Event ev = HV__EVENT__INIT;
+	uint32_t rc;
 
 	message_freep(&l->word);
 	l->word = answer && answer->rc == HV_OK ? steal_ptr(answer->word) : NULL;
 	l->word_due_us = m->now_us + ASK_US;
+	rc = l->word ? HV_OK : answer ? answer->rc : HV_INTERNAL;
+	if (rc != HV_OK && rc == l->problem_rc && m->now_us < l->problem_us + PROBLEM_US)
+		return;
+	l->problem_rc = HV_OK;
 	news = site_news(m->c, l->site, l->asked_at, l->word, l->word ? NULL : problem);
 	if (!news)
 		return;
 	ev.body_case = HV__EVENT__BODY_SITE_HEARD;
 	ev.site_heard = news;
 	l->mark = l->world->ops.propose(l->world->user, &ev);
+	l->problem_rc = l->mark ? rc : HV_OK;
+	l->problem_us = m->now_us;
 }
 
 static void take_answer(struct link *l, const struct replica_moment *m)

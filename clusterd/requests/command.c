@@ -16,6 +16,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "proto/message.h"
+#include "resource/controller/replica/query.h"
 #include "resource/controller/roll.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
@@ -499,6 +500,16 @@ static enum hv_rc prepare_site_startup(const struct cluster *c, const Hv__SiteSt
 {
 	warn(plan, site_warning_startup(c));
 	return HV_OK;
+}
+
+/* Anybody who reaches site-server can show a token, and must not be able to fill the log. */
+static enum hv_rc prepare_site_add(const struct cluster *c, const Hv__SiteAdd *add,
+				   struct command_plan *plan)
+{
+	if (!*add->token || site_token_is_known(c, add))
+		return HV_OK;
+	plan->text = hv_xstrdup("the token is not known, or has expired");
+	return HV_NOT_FOUND;
 }
 
 static enum hv_rc prepare_nothing(const struct cluster *c, const void *body,

@@ -48,7 +48,7 @@
 	X(VM_BACKUP,      vm_backup,      VmBackup,      any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
 	X(BACKUP_UPKEEP,  backup_upkeep,  BackupUpkeep,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
 	X(SITE_TOKEN_ADD, site_token_add, SiteTokenAdd,  site_token_add_valid, prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(SITE_ADD,       site_add,       SiteAdd,       site_add_valid,     prepare_nothing,       GATE_REPLICA,        false, false) \
+	X(SITE_ADD,       site_add,       SiteAdd,       site_add_valid,     prepare_site_add,      GATE_REPLICA,        false, false) \
 	X(SITE_SET,       site_set,       SiteSet,       site_set_valid,     prepare_nothing,       GATE_REPLICA,        false, false) \
 	X(SITE_REMOVE,    site_remove,    SiteRemove,    any_valid,          prepare_site_remove,   GATE_REPLICA,        false, false) \
 	X(REPLICA_ADD,    replica_add,    ReplicaAdd,    replica_add_valid,  prepare_replica_add,   GATE_REPLICA,        false, false) \

@@ -13,6 +13,7 @@
 #define RECORD 16384 /* of TLS */
 #define BUFFER (16 * RECORD)
 #define PROBE_S 5
+#define LOOK_MS 1000
 #define LINGER_MS 5000
 
 /* One direction. */
@@ -28,6 +29,7 @@ struct stream {
 	gnutls_session_t session;
 	int line, local;
 	struct flow out, in;
+	uint64_t look_ms; /* when to ask next whether the line is dead */
 };
 
 static bool has_bytes(const struct flow *f)
@@ -116,11 +118,15 @@ static struct pollfd watch(int fd, const struct flow *from, const struct flow *t
 }
 
 /* False: the line is dead. */
-static bool await(const struct stream *s)
+static bool await(struct stream *s)
 {
 	struct pollfd ends[] = {watch(s->local, &s->out, &s->in), watch(s->line, &s->in, &s->out)};
 
-	return poll(ends, ARRAY_SIZE(ends), 1000) != 0 || !line_is_dead(s->line);
+	poll(ends, ARRAY_SIZE(ends), LOOK_MS);
+	if (mono_ms() < s->look_ms)
+		return true;
+	s->look_ms = mono_ms() + LOOK_MS;
+	return !line_is_dead(s->line);
 }
 
 /* Closing with unread bytes resets the connection, and the peer would lose our last ones. */

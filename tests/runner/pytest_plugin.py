@@ -32,7 +32,7 @@ def batch_of(item: Any) -> str:
     if item.get_closest_marker("harmless"):
         return "harmless"
     shared = any(fixtures[-1].scope == "module" for fixtures in item._fixtureinfo.name2fixturedefs.values())
-    return item.module.__name__ if shared or "lab" not in item.fixturenames else ""
+    return item.module.__name__ if shared or not {"lab", "sites"} & set(item.fixturenames) else ""
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:

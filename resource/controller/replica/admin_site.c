@@ -53,18 +53,30 @@ struct answer admin_site_token_add(struct cluster *c, const char *actor,
 	return a;
 }
 
+static bool is_token(const struct site_token *t, const Hv__SiteAdd *cmd)
+{
+	_cleanup_free_ char *secret = hex_of(cmd->secret_hash.data, cmd->secret_hash.len);
+
+	return strcmp(t->id, cmd->token) == 0 && strcmp(t->secret, secret) == 0;
+}
+
+bool site_token_is_known(const struct cluster *c, const Hv__SiteAdd *cmd)
+{
+	for (size_t i = 0; i < c->sites.n_tokens; i++)
+		if (is_token(&c->sites.tokens[i], cmd))
+			return true;
+	return false;
+}
+
 /* The site that has used a token may show it again: the answer may have been lost. */
 static struct answer find_token(struct cluster *c, const Hv__SiteAdd *cmd, const char *ca,
 				struct site_token **ret)
 {
-	_cleanup_free_ char *secret = hex_of(cmd->secret_hash.data, cmd->secret_hash.len);
-
 	for (size_t i = 0; i < c->sites.n_tokens; i++) {
 		struct site_token *t = &c->sites.tokens[i];
 		const struct peer_site *user = t->ca ? cluster_peer_site_by_ca(c, t->ca) : NULL;
 
-		if (strcmp(t->id, cmd->token) != 0 || strcmp(t->secret, secret) != 0 ||
-		    t->until_us <= c->now_us)
+		if (!is_token(t, cmd) || t->until_us <= c->now_us)
 			continue;
 		if (t->ca && (strcmp(t->ca, ca) != 0 || !user || user->forget_us))
 			return answer_no(HV_REFUSED, NEW_TOKEN, "the token was used already");
@@ -81,7 +93,7 @@ static struct answer make_way(struct cluster *c, const char *name, const struct 
 	struct peer_site *named = peer_site_get(c, name);
 
 	if (named && named != same && !named->forget_us)
-		return answer_no(HV_EXISTS, "the same command with another --name",
+		return answer_no(HV_EXISTS, "the same command with --as NAME",
 				 "another site is called '%s' already", name);
 	if (named && named != same) {
 		free(named->name);

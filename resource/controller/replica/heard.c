@@ -127,8 +127,7 @@ Hv__SiteHeard *site_news(const struct cluster *c, const char *site, uint64_t ask
 			   : NULL;
 	heard->problem =
 	    stranger_text(problem && *problem ? problem : "no answer", REPLICA_PROBLEM_MAX);
-	/* The cause may differ with each attempt, so only the first one is recorded. */
-	return s->problem ? NULL : steal_ptr(heard);
+	return same_text(s->problem, heard->problem) ? NULL : steal_ptr(heard);
 }
 
 Hv__KeepDuty *replica_wanted(const struct cluster *c, const char *site, const Hv__ReplicaWord *word)

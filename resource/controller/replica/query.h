@@ -18,6 +18,8 @@
 bool sites_listen(const struct cluster *c);
 /* The name of the site of that host; NULL: it is none of a paired site. */
 const char *site_of_caller(const struct cluster *c, const void *ca, size_t len, const char *host);
+/* Has the command the id and the secret of a token? */
+bool site_token_is_known(const struct cluster *c, const Hv__SiteAdd *cmd);
 /* One page, with the VMs after that UUID. The addresses of the hosts are left to the caller. */
 Hv__SiteWord *site_word(const struct cluster *c, const char *site, const char *after);
 /* Without `xml`. NULL: that VM is not offered to that site. */

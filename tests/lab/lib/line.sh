@@ -15,7 +15,7 @@ line_to() {
         "LAB_NAME=east LAB_SITE=1 lab up 1; LAB_NAME=west LAB_SITE=2 lab up 1"
     ip -n "$SWITCH" link add line type veth peer name line netns "$other" ||
         die "cannot lay the line" "lab line restore, if there is one already"
-    line_end_up "$SWITCH" "$LAB_SITE" && line_end_up "$other" "$site" || die "cannot route the line"
+    { line_end_up "$SWITCH" "$LAB_SITE" && line_end_up "$other" "$site"; } || die "cannot route the line"
     echo "$other $site" >"$STATE/line"
     echo "$SWITCH $LAB_SITE" >"$LAB_RUN/$1/line"
     line_both line_end_restore
