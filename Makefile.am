@@ -783,7 +783,7 @@ libclusterd_a_SOURCES = \
 	clusterd/memory_budget.c clusterd/memory_budget.h \
 	clusterd/options.c clusterd/options.h \
 	clusterd/overlay_facts.c clusterd/overlay_facts.h \
-	clusterd/program.c clusterd/program.h \
+	clusterd/helper.c clusterd/helper.h \
 	clusterd/replica/duties.c clusterd/replica/duties.h \
 	clusterd/replica/inbox.c clusterd/replica/inbox.h \
 	clusterd/replica/link.c clusterd/replica/link.h \

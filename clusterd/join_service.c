@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/join_service.h"
 
-#include "clusterd/program.h"
+#include "clusterd/helper.h"
 #include "proto/clock.h"
 #include "setup/corosync_conf.h"
 
@@ -17,7 +17,7 @@ struct join_service {
 	bool adopted; /* the other hosts need certificates before there is a quorum */
 	struct join_service_ops ops;
 	void *user;
-	struct program server, fetch;
+	struct helper server, fetch;
 	uint64_t alone_us; /* since when there is no quorum; 0: there is one */
 	qb_loop_timer_handle timer;
 };
@@ -27,12 +27,12 @@ void join_service_look(struct join_service *s)
 	if (!s || !s->answer)
 		return;
 	if (s->server.option && (s->adopted || s->ops.keeps_list(s->user))) {
-		program_stop(&s->server);
+		helper_stop(&s->server);
 		s->server.option = NULL;
 		s->server.began_us = 0;
 	}
 	if (!s->server.pid && (!s->server.option || s->ops.quorate(s->user)))
-		program_start(&s->server, CHILD_NOTHING, AGAIN_US);
+		helper_start(&s->server, CHILD_NOTHING, AGAIN_US);
 }
 
 static void look(void *user)
@@ -40,15 +40,15 @@ static void look(void *user)
 	struct join_service *s = user;
 	uint64_t now = mono_us();
 
-	program_reap(&s->server);
-	program_reap(&s->fetch);
+	helper_reap(&s->server);
+	helper_reap(&s->fetch);
 	join_service_look(s);
 	if (s->ops.quorate(s->user))
 		s->alone_us = 0;
 	else if (!s->alone_us)
 		s->alone_us = now;
 	else if (now > s->alone_us + ALONE_US)
-		program_start(&s->fetch, CHILD_NOTHING, AGAIN_US);
+		helper_start(&s->fetch, CHILD_NOTHING, AGAIN_US);
 	qb_loop_timer_add(s->loop, QB_LOOP_LOW, LOOK_US * 1000, s, look, &s->timer);
 }
 
@@ -62,9 +62,9 @@ struct join_service *join_service_new(qb_loop_t *loop, const char *hypervisord, 
 	s->user = user;
 	s->answer = answer;
 	s->adopted = access(ADOPTED_MARK, F_OK) == 0;
-	s->server.path = program_beside(hypervisord, "join-server");
+	s->server.path = helper_beside(hypervisord, "join-server");
 	s->server.option = "--queries-only";
-	s->fetch.path = program_beside(hypervisord, "ring-fetch");
+	s->fetch.path = helper_beside(hypervisord, "ring-fetch");
 	look(s);
 	return s;
 }
@@ -74,8 +74,8 @@ void join_service_free(struct join_service *s)
 	if (!s)
 		return;
 	qb_loop_timer_del(s->loop, s->timer);
-	program_stop(&s->server);
-	program_stop(&s->fetch);
+	helper_stop(&s->server);
+	helper_stop(&s->fetch);
 	free(s->server.path);
 	free(s->fetch.path);
 	free(s);

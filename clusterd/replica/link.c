@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/replica/link.h"
 
-#include "clusterd/program.h"
+#include "clusterd/helper.h"
 #include "clusterd/replica/offer.h"
 #include "proto/frame_io.h"
 #include "proto/message.h"
@@ -23,7 +23,7 @@ struct link {
 	const struct replica_world *world;
 	char *site;
 	ProtobufCBinaryData ca;
-	struct program program;
+	struct helper program;
 	struct inbox answers;
 	enum question question;
 	uint64_t asked_at, asked_us; /* the state's index, and the time, of that question */
@@ -44,7 +44,7 @@ struct link *link_new(const struct replica_world *world, const Hv__ReplicaPeer *
 	l->world = world;
 	l->site = hv_xstrdup(peer->name);
 	l->ca = (ProtobufCBinaryData){peer->ca.len, hv_xmemdup(peer->ca.data, peer->ca.len)};
-	l->program.path = program_beside(world->hypervisord, "site-link");
+	l->program.path = helper_beside(world->hypervisord, "site-link");
 	return l;
 }
 
@@ -57,7 +57,7 @@ bool link_leads_to(const struct link *l, const Hv__ReplicaPeer *peer)
 static void stop_program(struct link *l)
 {
 	inbox_done(&l->answers);
-	program_stop(&l->program);
+	helper_stop(&l->program);
 }
 
 void link_free(struct link *l)
@@ -82,7 +82,7 @@ static void start_program(struct link *l)
 	stop_program(l);
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return;
-	program_start(&l->program, ends[1], 0);
+	helper_start(&l->program, ends[1], 0);
 	close(ends[1]);
 	inbox_open(&l->answers, l->world, ends[0], &hv__site_response__descriptor);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/replica/service.h"
 
-#include "clusterd/program.h"
+#include "clusterd/helper.h"
 #include "clusterd/replica/duties.h"
 #include "clusterd/replica/link.h"
 #include "proto/message.h"
@@ -13,7 +13,7 @@
 
 struct replica_service {
 	struct replica_world world;
-	struct program server;
+	struct helper server;
 	uint64_t server_due_us;
 	struct link *links[SITES_MAX];
 	struct duties duties;
@@ -25,7 +25,7 @@ struct replica_service *replica_service_new(qb_loop_t *loop, const char *hypervi
 	struct replica_service *s = hv_xcalloc(1, sizeof(*s));
 
 	s->world = (struct replica_world){loop, hypervisord, *ops, user};
-	s->server.path = program_beside(hypervisord, "site-server");
+	s->server.path = helper_beside(hypervisord, "site-server");
 	return s;
 }
 
@@ -35,7 +35,7 @@ void replica_service_free(struct replica_service *s)
 		return;
 	for (size_t i = 0; i < SITES_MAX; i++)
 		link_free(s->links[i]);
-	program_stop(&s->server);
+	helper_stop(&s->server);
 	free(s->server.path);
 	duties_forget(&s->duties);
 	free(s);
@@ -49,11 +49,11 @@ static uint64_t sooner(uint64_t a_us, uint64_t b_us)
 static uint64_t look_at_server(struct replica_service *s, const struct replica_moment *m)
 {
 	if (!sites_listen(m->c)) {
-		program_stop(&s->server);
+		helper_stop(&s->server);
 		s->server_due_us = 0;
 	} else if (m->now_us >= s->server_due_us) {
-		program_reap(&s->server);
-		program_start(&s->server, CHILD_NOTHING, 0);
+		helper_reap(&s->server);
+		helper_start(&s->server, CHILD_NOTHING, 0);
 		s->server_due_us = m->now_us + SERVER_LOOK_US;
 	}
 	return s->server_due_us;

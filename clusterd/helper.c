@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/program.h"
+#include "clusterd/helper.h"
 
 #include "clusterd/process/logging.h"
 #include "proto/clock.h"
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-char *program_beside(const char *hypervisord, const char *name)
+char *helper_beside(const char *hypervisord, const char *name)
 {
 	const char *slash = strrchr(hypervisord, '/');
 
@@ -17,7 +17,7 @@ char *program_beside(const char *hypervisord, const char *name)
 			    name);
 }
 
-void program_start(struct program *p, int in, uint64_t again_us)
+void helper_start(struct helper *p, int in, uint64_t again_us)
 {
 	const char *const argv[] = {p->path, p->option, NULL};
 	uint64_t now = mono_us();
@@ -35,13 +35,13 @@ void program_start(struct program *p, int in, uint64_t again_us)
 	p->missed = true;
 }
 
-void program_reap(struct program *p)
+void helper_reap(struct helper *p)
 {
 	if (p->pid && waitpid(p->pid, NULL, WNOHANG) != 0)
 		p->pid = 0;
 }
 
-void program_stop(struct program *p)
+void helper_stop(struct helper *p)
 {
 	if (p->pid && kill(p->pid, SIGKILL) == 0)
 		while (waitpid(p->pid, NULL, 0) < 0 && errno == EINTR)

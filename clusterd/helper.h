@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* program.h - a helper program that clusterd keeps running, and that never hangs in the kernel. */
-#ifndef HV_CLUSTERD_PROGRAM_H
-#define HV_CLUSTERD_PROGRAM_H
+/* helper.h - a helper program that clusterd keeps running, and that never hangs in the kernel. */
+#ifndef HV_CLUSTERD_HELPER_H
+#define HV_CLUSTERD_HELPER_H
 
 #include "proto/child.h"
 
-struct program {
+struct helper {
 	char *path;
 	const char *option; /* NULL: none */
 	pid_t pid;	    /* 0: it does not run */
@@ -14,11 +14,11 @@ struct program {
 };
 
 /* The path of a program in the folder of hypervisord. The caller frees. */
-char *program_beside(const char *hypervisord, const char *name);
+char *helper_beside(const char *hypervisord, const char *name);
 /* Does nothing if it runs, or was started less than `again_us` ago. `in`: its standard input. */
-void program_start(struct program *p, int in, uint64_t again_us);
+void helper_start(struct helper *p, int in, uint64_t again_us);
 /* Notices that it has ended. */
-void program_reap(struct program *p);
-void program_stop(struct program *p);
+void helper_reap(struct helper *p);
+void helper_stop(struct helper *p);
 
 #endif
