@@ -209,6 +209,7 @@ static bool hear_duty(struct keeper *k)
 	    (k->copy->closed && !owned->keep->close))
 		fail(HV_TRY_AGAIN, "the copy begins anew");
 	same_site = firmware_same(owned->keep->ca, k->duty->keep->ca);
+	k->session.changed |= strcmp(owned->name, k->duty->name) != 0; /* it is in the definition */
 	k->duty = owned;
 	if (!same_site)
 		session_end(k, HV_REFUSED, "the copy belongs to another site");

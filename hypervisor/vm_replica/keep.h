@@ -23,8 +23,8 @@ struct session {
 	int fd; /* -1: there is none */
 	uint64_t serial;
 	Hv__RoundDisks *disks;
-	Hv__RoundFiles *files; /* of the latest point that had them */
-	bool changed;	       /* disks, files or blocks have come since the latest point */
+	Hv__RoundFiles *files;		  /* of the latest point that had them */
+	bool changed;			  /* the next point is not that of an idle round */
 	uint64_t begun_ms, begun_date_ms; /* by CLOCK_BOOTTIME and the wall clock; 0: never */
 	struct server servers[FILES_MAX]; /* as `disks`; without a `program` it does not run */
 };

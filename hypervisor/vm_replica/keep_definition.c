@@ -145,7 +145,8 @@ static bool is_unchanged(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 		      : !device_is_drive(disk) && !is_seed(a, disk) && !stays(a, disk))
 			return false;
 	}
-	return tree_equal(xmlDocGetRootElement(theirs), xmlDocGetRootElement(ours));
+	return strcmp(xml_content(tree_section(own, "name")), a->name) == 0 &&
+	       tree_equal(xmlDocGetRootElement(theirs), xmlDocGetRootElement(ours));
 }
 
 static void take_source(xmlNodePtr device, xmlNodePtr own)
@@ -284,6 +285,15 @@ static const char *storage_for(const Hv__ReplicaOffer *offer, const char *path)
 	return found ? found->to : "";
 }
 
+/* The other site chooses what the folder's name is made of. */
+static void check_free(const char *folder, const char *uuid)
+{
+	if (file_exists(folder) && !folder_belongs_to(folder, uuid))
+		fail(HV_EXISTS,
+		     "%s is the folder of another VM: remove the replica, and add it again",
+		     folder);
+}
+
 static void plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant, xmlNodePtr disk,
 		      Hv__KeptCopy *copy)
 {
@@ -295,6 +305,7 @@ static void plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant, 
 	d->name = hv_xstrdup(device_key(disk));
 	d->path = hv_xasprintf("%s/%s.qcow2", folder, d->name);
 	d->bytes = 1; /* it is in the rounds, which will tell its size */
+	check_free(folder, offer->word->uuid);
 	if (strlen(d->path) > HV_PATH_MAX)
 		fail(HV_BAD_INPUT, "the paths of the VM's files would be longer than %d bytes",
 		     HV_PATH_MAX);
@@ -311,8 +322,8 @@ char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
 	_cleanup_free_ char *folder = NULL;
 	bool has_seed = false;
 
-	if (!hv_name_valid(word->name))
-		fail(HV_BAD_INPUT, "the VM's name is invalid");
+	if (!hv_name_valid(word->name) || !hv_uuid_valid(word->uuid))
+		fail(HV_BAD_INPUT, "the VM's name or UUID is invalid");
 	EACH_DEVICE (disk, doc, "disk")
 		if (disk_is_own(disk) && tree_child(disk, "source") &&
 		    !is_in(settings->skipped_disks, settings->n_skipped_disks, device_key(disk)))
@@ -322,6 +333,7 @@ char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
 		has_seed |= kept.at[i].seed;
 	folder = copy->n_disks ? path_folder(copy->disks[0]->path)
 			       : place_folder(grant, "", word->name, word->link);
+	check_free(folder, word->uuid);
 	return definition_adopt(&(struct arrival){offer->xml, "", word->uuid, word->name, grant,
 						  settings->bridges, settings->n_bridges, copy,
 						  has_seed, folder});

@@ -79,7 +79,9 @@ void place_prepare(const struct keeper *k, const char *path)
 		return;
 	if (!place_is_mounted(k->duty->keep, folder) || (!is_vm_folder && !file_exists(folder)))
 		fail(HV_NOT_FOUND, "the storage of %s is not mounted on this host", folder);
-	if (is_vm_folder && (!file_exists(folder) || folder_is_empty(folder)))
+	if (is_vm_folder && file_exists(folder) && !folder_is_empty(folder))
+		fail(HV_EXISTS, "%s is the folder of another VM", folder);
+	if (is_vm_folder)
 		folder_begin(folder, k->duty->uuid);
 }
 
