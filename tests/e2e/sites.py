@@ -1,6 +1,7 @@
 """Two labs as two sites, east and west, with a line between them. The fixture `sites` makes them (conftest.py)."""
 
 import json
+import re
 import subprocess
 from pathlib import Path
 
@@ -45,8 +46,13 @@ class Site(Cluster):
         return self._wait("replica", name, timeout, wanted)
 
     def add_tiny(self, name: str) -> Path:
-        """Adds a running tiny guest with a disk of 8 MiB; returns the disk's path on this machine."""
-        xml, = self.lab.mkguest(name, tiny=True)
+        """Adds a running VM that has only a BIOS and a disk of 8 MiB; returns the disk's path on this machine.
+
+        The lab's guests boot from files of the host, which another site refuses.
+        """
+        xml, = self.lab.mkguest(name, tiny=True, mem=16, options=["--accel", "qemu"])
+        file = self.lab.shared / f"{name}.xml"
+        file.write_text(re.sub(r"<loader.*</loader>|<serial.*</serial>|<feature .*?/>", "", file.read_text(), flags=re.S))
         self.lab.give_disk(name)
         self.add(xml)
         self.wait_running([name])
@@ -57,6 +63,7 @@ class Site(Cluster):
 
     def power_on(self) -> None:
         self.lab.on(*self.lab.hosts)
+        self.wait_settled()
 
 
 class Sites:

@@ -123,23 +123,52 @@ def test_a_cut_line_and_a_dead_host(sites):
     sites.wait_connected()
 
 
+def write(site, pattern):
+    """Fills 4 MiB of web1's disk, as its guest would."""
+    order = f'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P {pattern} 1M 4M"'
+    site.lab.exec(site.vms()["web1"]["node"], "virsh", "qemu-monitor-command", "--hmp", "web1", order)
+
+
+def has_pattern(disk, pattern):
+    words = ["qemu-io", "-r", "-U", "-c", f"read -q -P {pattern} 1M 4M", disk]
+    return subprocess.run(words, capture_output=True, check=False).returncode == 0
+
+
+@pytest.mark.site_hosts(1, 2)
 def test_a_first_replica(sites):
     east, west = sites.east, sites.west
     sites.pair()
-    east.add_tiny("web1")
-    east.lab.exec("host1", "virsh", "qemu-monitor-command", "--hmp", "web1",
-                  'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P 7 1M 4M"')
+    disk = east.add_tiny("web1")
+    write(east, 7)
     sites.slow("20mbit")
     east.run("replica", "add", "web1", "west", "--interval", 10, "--wait")
     east.wait_replica("web1", state="ok", role="source")
     west.wait_replica("web1", state="ok", role="copy")
+    copy, = west.lab.shared.glob("*/vda.qcow2")
+    wait_until(lambda: has_pattern(copy, 7), PATIENCE, "the first copy")
     assert not west.lab.guests()
 
     sites.cut()
-    wait_until(lambda: "no connection to the copy" in east.replicas()["web1"]["text"], PATIENCE, "the cut in replica list")
+    write(east, 8)
+    assert not has_pattern(copy, 8)
+    wait_until(lambda: "the connection to site west has ended" in east.lab.run("logs", "host1"), PATIENCE, "the end of the stream")
     sites.restore()
-    east.wait_replica("web1", state="ok")
+    wait_until(lambda: has_pattern(copy, 8), PATIENCE, "the write during the cut")
+
+    # The keeper's changed definition goes through clusterd's check into the log.
+    east.run("vm", "stop", "web1", "--force", "--wait")
+    east.run("vm", "set", "web1", "memory=24M", "--wait")
+    wait_until(lambda: west.vms()["web1"]["mem_mib"] == 24, PATIENCE, "the new definition")
+
+    east.run("replica", "handover", "web1", "--wait")
+    west.wait_replica("web1", role="source")
+    west.run("vm", "start", "web1", "--wait")
+    write(west, 9)
+    wait_until(lambda: has_pattern(disk, 9), PATIENCE, "a round in the other direction")
+    assert not east.lab.guests()
 
     east.power_off()
-    copy, = west.lab.shared.glob("**/vda.qcow2")
-    subprocess.run(["qemu-io", "-r", "-U", "-c", "read -q -P 7 1M 4M", copy], check=True)
+    west.wait_site("east", "unreachable")
+    east.power_on()
+    sites.wait_connected()
+    east.wait_replica("web1", state="ok", role="copy")
