@@ -130,6 +130,17 @@ bool replica_has_ended(const struct cluster *c, const struct vm_replica *r)
 	       !site_is_paired(cluster_peer_site_by_ca(c, r->ca));
 }
 
+/* Two failovers in one term are a tie, which the site wins where the replication began. */
+bool replica_is_overtaken(const struct vm_replica *r)
+{
+	if (r->removed || r->role == ROLE(SUPERSEDED) || r->their_term < r->term)
+		return false;
+	if (r->their_role == ROLE(TAKEN))
+		return r->their_term > r->term || r->role != ROLE(TAKEN) || !r->origin;
+	/* This log has lost a handover, by a forced quorum. */
+	return role_sends(r->their_role) && r->their_term > r->term && !role_receives(r->role);
+}
+
 uint32_t replica_interval_s(const struct vm_replica *r)
 {
 	return r->settings.interval_s ? r->settings.interval_s : REPLICA_INTERVAL_S;

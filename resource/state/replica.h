@@ -134,10 +134,11 @@ struct vm_replica {
 	hv_op_id op;	/* a client waits for this operation; several VMs may share it */
 	uint64_t round; /* COPY: given away with this round. TAKING_OVER: expected; 0: unplanned */
 	char *refusal;	/* COPY: why it has given the VM back */
-	bool started;	/* is meant to run, while it may not */
-	bool stay_stopped; /* in this failover */
-	bool start_due;	   /* when the others of its site are taken over, too */
-	bool arrived;	   /* has not run here since it was taken over */
+	uint64_t former_round; /* an unplanned TAKING_OVER: `round`, should it be called off */
+	bool started;	       /* is meant to run, while it may not */
+	bool stay_stopped;     /* in this failover */
+	bool start_due;	       /* when the others of its site are taken over, too */
+	bool arrived;	       /* has not run here since it was taken over */
 	uint64_t waits;	   /* the index of an outage, after which the other site has not answered */
 	uint64_t waits_us; /* a VM that still runs then has run through that outage */
 	bool waits_told;
@@ -208,6 +209,8 @@ const struct vm_replica *vm_replica_at(const struct vm *vm, const struct peer_si
 bool vm_is_replica_copy(const struct vm *vm);
 /* Has either site ended the replication, or the pairing? */
 bool replica_has_ended(const struct cluster *c, const struct vm_replica *r);
+/* Has the other site taken the VM, and this one's role does not say so yet? */
+bool replica_is_overtaken(const struct vm_replica *r);
 uint32_t replica_interval_s(const struct vm_replica *r);
 /* The age of the copy at cluster time `now_us`, which may be later than the state's. */
 uint64_t replica_age_ms(const struct cluster *c, const struct vm_replica *r, uint64_t now_us);

@@ -162,6 +162,7 @@ static const struct field vm_replica_fields[] = {
 	NUMBER(59, tested_s),
 	TEXT(60, test_vm),
 	NUMBER(61, test_counted),
+	NUMBER(62, former_round),
 };
 TABLE(vm_replica, "a VM's replica is damaged");
 #undef OF

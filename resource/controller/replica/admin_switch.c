@@ -93,6 +93,9 @@ static struct answer check_failover(const struct cluster *c, const struct vm *vm
 				 "VM '%s' belongs to this site already", vm->name);
 	if (r->role != ROLE(COPY))
 		return answer_replica_role(c, vm);
+	if (replica_is_overtaken(r))
+		return answer_no(HV_REFUSED, LIST, "site %s has taken VM '%s' over", r->site,
+				 vm->name);
 	if (!r->whole)
 		return answer_no(HV_REFUSED, LIST,
 				 "the first copy of VM '%s' was never whole, so it cannot start",
@@ -142,7 +145,7 @@ static bool applies(const struct vm_replica *r, Hv__ReplicaSwitch__How how)
 	if (how == HOW(PLANNED))
 		return r->role == ROLE(SOURCE);
 	if (how == HOW(UNPLANNED))
-		return r->role == ROLE(COPY) && r->whole && !r->removed;
+		return r->role == ROLE(COPY) && r->whole && !r->removed && !replica_is_overtaken(r);
 	if (how == HOW(DISCARD))
 		return r->role == ROLE(TAKEN) || r->role == ROLE(SUPERSEDED);
 	return r->waits;
@@ -214,6 +217,7 @@ static void begin(struct cluster *c, struct vm *vm, const Hv__ReplicaSwitch *cmd
 		replica_set_intent(c, vm, INTENT_STOPPED, "handed over to another site");
 	} else if (cmd->how == HOW(UNPLANNED)) {
 		r->removed |= r->absent;
+		r->former_round = r->round;
 		replica_move(c, vm, ROLE(TAKING_OVER), r->term, SEV_NOTICE, cause);
 	} else {
 		r->started = true;
@@ -273,9 +277,7 @@ struct answer admin_replica_cancel(struct cluster *c, const char *actor, struct 
 		if (r->role == ROLE(HANDING_OVER)) {
 			replica_call_off(c, vm, HV_CANCELLED, cause);
 		} else if (r->role == ROLE(TAKING_OVER)) {
-			replica_move(c, vm, ROLE(COPY), r->term, SEV_NOTICE, cause);
-			r->stay_stopped = false;
-			replica_op_leave(c, vm, HV_CANCELLED, cause);
+			replica_stay_copy(c, vm, HV_CANCELLED, cause);
 		} else if (op->flags == REPLICA_OP_ADD) {
 			replica_end(c, vm, cause);
 		} else {

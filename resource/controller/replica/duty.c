@@ -21,7 +21,7 @@ static void drop_dead_keeper(struct cluster *c, struct vm *vm)
 
 static bool is_to_close(const struct cluster *c, const struct vm_replica *r)
 {
-	return r->role == ROLE(TAKING_OVER) || replica_has_ended(c, r);
+	return r->role == ROLE(TAKING_OVER) || replica_is_overtaken(r) || replica_has_ended(c, r);
 }
 
 /* A copy that somebody has started by hand is stopped first. */
@@ -104,6 +104,12 @@ void replica_duty_settle(struct cluster *c, struct vm *vm)
 
 	drop_dead_keeper(c, vm);
 	settle_hold(c, vm);
+	/* A keeper that has closed a copy asks the log whether its disks are whole, should it open again. */
+	if (vm_is_replica_copy(vm) && is_to_close(c, r) && r->whole &&
+	    r->whole_s != replica_date_s(r)) {
+		r->whole_s = replica_date_s(r);
+		vm_touch(c, vm);
+	}
 	if (vm_replica(vm) && replica_sender(c, vm, &r->sender))
 		r->sender = 0;
 	situation = situation_of(c, vm);
@@ -225,7 +231,7 @@ static Hv__SendDuty *send_duty(const struct cluster *c, const struct vm *vm)
 	Hv__SendDuty *send = MESSAGE_NEW(send_duty);
 
 	send->peer = peer_of(cluster_peer_site_by_ca(c, r->ca));
-	send->live = vm->node;
+	send->live = vm->node != 0;
 	send->confirmed = r->confirmed;
 	send->interval_s = replica_interval_s(r);
 	send->bytes_per_s = s->bytes_per_s;
@@ -248,7 +254,7 @@ static Hv__KeepDuty *keep_duty(const struct cluster *c, const struct vm *vm)
 	Hv__KeepDuty *keep = replica_grant(c, cluster_peer_site_by_ca(c, r->ca), vm);
 
 	keep->ca = bytes_of(r->ca);
-	keep->whole = r->whole_s;
+	keep->whole = r->whole_s != 0;
 	keep->whole_s = r->whole_s;
 	texts_set(&keep->skipped_disks, &keep->n_skipped_disks, r->settings.skipped_disks,
 		  r->settings.n_skipped_disks);

@@ -38,6 +38,12 @@ static inline struct peer_site *peer_site_of(struct cluster *c, const struct vm_
 	return (struct peer_site *)cluster_peer_site_by_ca(c, r->ca);
 }
 
+/* The date of the copy, rounded down; never 0. */
+static inline uint64_t replica_date_s(const struct vm_replica *r)
+{
+	return r->age_wall_ms > r->age_ms + 1000 ? (r->age_wall_ms - r->age_ms) / 1000 : 1;
+}
+
 /* ---- role.c: the changes of role */
 
 void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term,
@@ -54,6 +60,8 @@ void replica_call_off(struct cluster *c, struct vm *vm, enum hv_rc rc, const cha
 void replica_end(struct cluster *c, struct vm *vm, const char *cause);
 /* Acts on the other site's word. */
 void replica_follow_word(struct cluster *c, struct vm *vm);
+/* Calls a TAKING_OVER off. A VM that was given away before still is. */
+void replica_stay_copy(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause);
 /* Of a VM that is TAKING_OVER, once its keeper has closed and released the copy. */
 void replica_take(struct cluster *c, struct vm *vm);
 

@@ -96,6 +96,8 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 		replica_set_age(c, r, at_most(seen->age_ms, AGE_MAX_MS), ev->at_us);
 	if (knows)
 		r->whole = seen->whole;
+	if (!r->whole)
+		r->whole_s = 0;
 	/* A definition that is refused must not hold up a failover: the former one stays. */
 	if (add && strcmp(add->uuid, vm->uuid) == 0) {
 		take_definition(c, vm, add);

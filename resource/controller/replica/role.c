@@ -85,12 +85,11 @@ void replica_give(struct cluster *c, struct vm *vm, uint64_t term, uint64_t roun
 		  const char *cause)
 {
 	struct vm_replica *r = vm->replica;
-	uint64_t age_ms = replica_age_ms(c, r, c->now_us);
 
 	replica_move(c, vm, ROLE(COPY), term, SEV_NOTICE, cause);
 	r->round = round;
 	r->whole = true;
-	r->whole_s = c->wall_ms > age_ms + 1000 ? (c->wall_ms - age_ms) / 1000 : 1;
+	r->whole_s = replica_date_s(r);
 	r->permille = 0;
 	r->comparing = false;
 }
@@ -153,15 +152,21 @@ static void supersede(struct cluster *c, struct vm *vm)
 		request_begin(c, vm, REQ_STOP, OP_F_FORCE, 0, 0);
 }
 
-/* Two failovers in one term are a tie, which the site wins where the replication began. */
-static bool is_superseded(const struct vm_replica *r)
+/* A copy is closed first: its disks may be started again if the other site discards its own. */
+static void yield(struct cluster *c, struct vm *vm)
 {
-	if (r->role == ROLE(SUPERSEDED) || r->their_term < r->term)
-		return false;
-	if (r->their_role == ROLE(TAKEN))
-		return r->their_term > r->term || r->role != ROLE(TAKEN) || !r->origin;
-	/* This log has lost a handover, by a forced quorum. */
-	return role_sends(r->their_role) && r->their_term > r->term && !role_receives(r->role);
+	struct vm_replica *r = vm->replica;
+
+	if (role_receives(r->role) && (!r->closed || r->keeper))
+		return;
+	if (!role_receives(r->role) || r->whole) {
+		supersede(c, vm);
+		return;
+	}
+	replica_op_leave(c, vm, HV_SUPERSEDED, "the other site has taken it over by a failover");
+	replica_move(c, vm, ROLE(COPY), r->their_term + 1, SEV_NOTICE,
+		     "the other site has taken the VM over, and the copy here is not whole");
+	r->round = REPLICA_NO_ROUND;
 }
 
 static void get_back(struct cluster *c, struct vm *vm)
@@ -202,8 +207,8 @@ void replica_follow_word(struct cluster *c, struct vm *vm)
 
 	if (r->removed)
 		return;
-	if (is_superseded(r)) {
-		supersede(c, vm);
+	if (replica_is_overtaken(r)) {
+		yield(c, vm);
 	} else if (given && r->role == ROLE(COPY)) {
 		begin_taking(c, vm);
 	} else if (given && r->their_round == REPLICA_NO_ROUND && r->role != ROLE(TAKING_OVER)) {
@@ -231,6 +236,18 @@ static void give_back(struct cluster *c, struct vm *vm)
 	text_set(&r->refusal, why);
 }
 
+void replica_stay_copy(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause)
+{
+	struct vm_replica *r = vm->replica;
+	uint64_t round = r->round ? r->round : r->former_round;
+
+	replica_move(c, vm, ROLE(COPY), r->term, rc == HV_CANCELLED ? SEV_NOTICE : SEV_ERROR,
+		     cause);
+	r->round = round;
+	r->stay_stopped = false;
+	replica_op_leave(c, vm, rc, cause);
+}
+
 void replica_take(struct cluster *c, struct vm *vm)
 {
 	struct vm_replica *r = vm->replica;
@@ -242,9 +259,8 @@ void replica_take(struct cluster *c, struct vm *vm)
 		give_back(c, vm);
 		return;
 	}
-	if (!r->whole && !r->round) {
-		replica_move(c, vm, ROLE(COPY), r->term, SEV_ERROR, "the copy is not whole");
-		replica_op_leave(c, vm, HV_FAILED, "the copy is not whole");
+	if (!r->whole) {
+		replica_stay_copy(c, vm, HV_FAILED, "the copy is not whole");
 		return;
 	}
 	if (r->round) {

@@ -195,7 +195,7 @@ static void settle_vm(struct cluster *c, struct vm *vm)
 	if (r->role == ROLE(HANDING_OVER))
 		settle_handover(c, vm);
 	replica_keeper_settle(c, vm);
-	if (r->role == ROLE(TAKING_OVER) && r->closed && !r->keeper)
+	if (r->role == ROLE(TAKING_OVER) && r->closed && !r->keeper && !replica_is_overtaken(r))
 		replica_take(c, vm);
 	/* A task or a cancelled request may have set the intent. */
 	if (!role_may_run(r->role))

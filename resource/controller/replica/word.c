@@ -119,7 +119,7 @@ static void add_head(const struct cluster *c, const struct peer_site *s, Hv__Sit
 		message_set(&host->name, c->nodes[i]->name);
 		MESSAGE_APPEND(word, hosts, host);
 	}
-	word->ended = s->forget_us;
+	word->ended = s->forget_us != 0;
 	word->without_room = replica_count_without_room(c, s);
 }
 
