@@ -194,10 +194,20 @@ static void add_node(Hv__Backup *b, const struct node *n)
 		APPEND(b, commands, backup_device(n, n->devices[i]));
 }
 
-/* A VM whose disks are still being written must not come back from a backup. */
+/* A VM whose disks are still being written must not come back from a backup, nor another site's. */
 static bool is_complete(const struct vm *vm)
 {
-	return !vm->task || !vm->task->provisional;
+	return (!vm->task || !vm->task->provisional) && !vm_is_replica_copy(vm);
+}
+
+/* Never sent: a role may have changed since. The restore says what it leaves out. */
+static void add_replica(Hv__Backup *b, const struct vm *vm)
+{
+	Hv__ReplicaAdd *add = add_command(b, HV__COMMAND__BODY_REPLICA_ADD)->replica_add;
+
+	add->vm = hv_xstrdup(vm->name);
+	add->site = hv_xstrdup(vm->replica->site);
+	add->link = hv_xstrdup(vm->replica->link);
 }
 
 /* The files that an instant restore has replaced are left out, so that an old backup deletes none. */
@@ -249,7 +259,8 @@ static void add_starts(Hv__Backup *b, const struct cluster *c)
 		vms[i] = cluster_vm_at(c, i);
 	qsort(vms, n, sizeof(*vms), by_priority);
 	for (size_t i = 0; i < n; i++)
-		if (vms[i]->intent == INTENT_STARTED && vms[i]->managed && is_complete(vms[i]))
+		if (vms[i]->intent == INTENT_STARTED && vms[i]->managed && is_complete(vms[i]) &&
+		    !vm_replica(vms[i]))
 			add_command(b, HV__COMMAND__BODY_VM_START)->vm_start->name =
 			    hv_xstrdup(vms[i]->name);
 }
@@ -279,6 +290,9 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 		add_fill(b, cluster_vm_at(c, i));
 	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
 		APPEND(b, commands, backup_of_job(c, cluster_backup_job_at(c, i)));
+	for (size_t i = 0; i < cluster_vm_count(c); i++)
+		if (vm_replica(cluster_vm_at(c, i)))
+			add_replica(b, cluster_vm_at(c, i));
 	add_starts(b, c);
 	return b;
 }

@@ -135,6 +135,8 @@ static bool is_restorable(Hv__Command *cmd)
 		hv_name_valid(cmd->backup_target_add->target->name)) ||
 	       (kind == HV__COMMAND__BODY_BACKUP_JOB_ADD &&
 		hv_name_valid(cmd->backup_job_add->name)) ||
+	       (kind == HV__COMMAND__BODY_REPLICA_ADD && hv_name_valid(cmd->replica_add->vm) &&
+		hv_name_valid(cmd->replica_add->site)) ||
 	       (kind == HV__COMMAND__BODY_FENCE_LEVEL && cmd->fence_level->seen) ||
 	       (kind == HV__COMMAND__BODY_FENCE_ADD && cmd->fence_add->n_map <= 1) ||
 	       (kind == HV__COMMAND__BODY_VM_ADD && cmd->vm_add->restored &&

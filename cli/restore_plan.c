@@ -353,6 +353,24 @@ static void plan_start(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
 }
 
+static void plan_replica(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__ReplicaAdd *add = cmd->replica_add;
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("replica of vm %s", add->vm));
+
+	if (vm_replica(cluster_vm_by_name(p->c, add->vm)))
+		return;
+	if (json_object_get(p->restored, add->vm) || cluster_vm_by_name(p->c, add->vm))
+		decide(step, RESTORE_SKIP,
+		       "is not restored, and the VM not started: site %s may have taken it over. "
+		       "Look there, then 'vm start', 'site pair' and 'replica add'",
+		       add->site);
+	else
+		decide(step, RESTORE_SKIP,
+		       "a copy is not restored: 'site pair', and 'replica add' again at site %s",
+		       add->site);
+}
+
 /* ---- targets and jobs for the backups of VMs */
 
 /* The target was added to fetch this backup, and its points would stay another cluster's. */
@@ -496,6 +514,9 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			plan_fill(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_BACKUP_JOB_ADD)
 			plan_job(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_REPLICA_ADD &&
+			 is_selected(&p, cmd->replica_add->vm))
+			plan_replica(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_VM_START && options->start)
 			plan_start(&p, cmd);
 	}
