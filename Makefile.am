@@ -1173,6 +1173,9 @@ UNIT_TESTS = \
 	tests/unit/test_brain_fill \
 	tests/unit/test_backup_dates \
 	tests/unit/test_view_backup \
+	tests/unit/test_brain_replica \
+	tests/unit/test_brain_replica_switch \
+	tests/unit/test_view_replica \
 	tests/unit/test_brain_task \
 	tests/unit/test_brain_tries \
 	tests/unit/test_brain_trust \
@@ -1335,7 +1338,7 @@ libtest_a_SOURCES = \
 	tests/unit/forecast_child.h \
 	tests/unit/node_list_world.h tests/unit/small_cluster.h \
 	tests/unit/roll_world.h \
-	tests/unit/backup_world.h \
+	tests/unit/backup_world.h tests/unit/replica_world.h \
 	tests/unit/site_world.h \
 	tests/unit/small_view.h \
 	tests/unit/store_box.h \
@@ -1419,6 +1422,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_s3_answer \
 	tests/fuzz/fuzz_scenario \
 	tests/fuzz/fuzz_site \
+	tests/fuzz/fuzz_site_word \
 	tests/fuzz/fuzz_snapshot \
 	tests/fuzz/fuzz_storage_marker \
 	tests/fuzz/fuzz_token
@@ -1546,6 +1550,10 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/scenario_watch.c \
 	tests/sim/scenario_world.c \
 	tests/sim/shrink.c \
+	tests/sim/sites.c tests/sim/sites.h \
+	tests/sim/sites_check.c \
+	tests/sim/sites_hosts.c \
+	tests/sim/sites_programs.c \
 	tests/sim/sim.h \
 	tests/sim/scenario_load.c \
 	tests/sim/spread_cases.c \
@@ -1631,6 +1639,7 @@ MUTANT_SEEDS = 10000
 MUTANT_JOBS = 2
 MUTANT_LISTS = tests/mutants/quorum.list tests/mutants/proof.list tests/mutants/vms.list tests/mutants/placement.list \
 	tests/mutants/backups.list \
+	tests/mutants/replicas.list \
 	tests/mutants/snapshots.list \
 	tests/mutants/guests.list tests/mutants/fencing.list tests/mutants/watchdogs.list tests/mutants/clusterd.list \
 	tests/mutants/node_list.list

@@ -35,6 +35,7 @@ HUNTS: dict[str, list[str]] = {
     "snapshots": ["--snapshots"],   # the same with snapshots, on disks that remember what was written
     "backups": ["--backups"],       # the same with backups
     "days": ["--days", "60"],       # two months of backup jobs
+    "sites": ["--sites"],           # two brains that replicate VMs to each other
     "lists": ["--node-list", "--nodes", "3"],       # hosts that join and leave
     "duel": ["--duel"],             # two hosts that lose each other
     "witness": ["--witness"],       # two hosts and a quorum device whose vote moves

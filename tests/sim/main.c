@@ -4,6 +4,7 @@
 #include "tests/sim/mutant.h"
 #include "tests/sim/runner.h"
 #include "tests/sim/scenario.h"
+#include "tests/sim/sites.h"
 #include "tests/sim/vms.h"
 
 #include <errno.h>
@@ -17,6 +18,7 @@ static const char usage[] =
     "       hvsim trace [OPTION...] SEED\n"
     "       hvsim shrink [OPTION...] SEED\n"
     "       hvsim spread [--hours N] SEED | --seeds A..B\n"
+    "       hvsim sites SEED | --seeds A..B\n"
     "       hvsim scenario [--trace] FILE...\n"
     "\n"
     "Runs the shipped log and brain in a simulated rack. Each seed is one run with its own "
@@ -26,6 +28,7 @@ static const char usage[] =
     "scenario plays files of the form vmha-scenario/1: 0 all hold, 1 some do not, 2 a file is "
     "unusable.\n"
     "spread compares balance by load with the optimum of small cases, then adds hours of noise.\n"
+    "sites has two brains that replicate VMs to each other, and traces a single seed.\n"
     "\n"
     "  --log            the log alone, under a trivial state machine\n"
     "  --storm          faults all the time and short timeouts in every seed, not only in some\n"
@@ -160,6 +163,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.upgrade = true;
 	else if (strcmp(word, "--node-list") == 0)
 		o->sim.lists = true;
+	else if (strcmp(word, "--sites") == 0) /* for tests/mutants/hunt, which knows only `run` */
+		return (o->command = "sites") != NULL;
 	else if (strcmp(word, "--first") == 0)
 		return o->how.first = true;
 	else
@@ -226,7 +231,8 @@ static bool parse(int argc, char **argv, struct options *o)
 			i++;
 		}
 	}
-	return o->have && (!o->many || !strcmp(o->command, "run") || !strcmp(o->command, "spread"));
+	return o->have && (!o->many || !strcmp(o->command, "run") ||
+			   !strcmp(o->command, "spread") || !strcmp(o->command, "sites"));
 }
 
 /* What goes with each other. */
@@ -283,6 +289,8 @@ int main(int argc, char **argv)
 	else if (strcmp(o.command, "spread") == 0)
 		status = spread_cases(o.first, o.many ? o.last : o.first, o.hours,
 				      o.many ? NULL : stdout);
+	else if (strcmp(o.command, "sites") == 0)
+		status = sites_run(o.first, o.many ? o.last : o.first, !o.many);
 	else if (strcmp(o.command, "shrink") == 0)
 		status = shrink(o.first, &o.sim, o.flags);
 	else

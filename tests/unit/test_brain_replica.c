@@ -1,0 +1,431 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Pairing, offers, duties and copies. test_brain_replica_switch.c has the failovers. */
+#include "tests/unit/replica_world.h"
+
+TestSuite(replica, .fini = free_sites);
+
+static void send_task(char *kind, char *name, char *new_name, bool tests)
+{
+	Hv__ReplicaWord word = {.name = new_name,
+				.uuid = (char *)uuid_of(new_name ? new_name : "")};
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__VmAdd add = definition_of(&word);
+
+	files.start = tests;
+	task.kind = kind;
+	task.name = new_name ? new_name : name;
+	task.other = new_name ? name : "";
+	task.create = new_name ? &add : NULL;
+	task.new_uuid = true;
+	task.node = "host1";
+	task.tests_replica = tests;
+	task.data = message_pack(&files.base);
+	SEND(VM_TASK, vm_task, task);
+	free(task.data.data);
+}
+
+static void steps_succeed(void)
+{
+	while (running(w, OP_TASK_STEP, 0))
+		result_of(w, running(w, OP_TASK_STEP, 0), HV_OK, ABSENT, "");
+}
+
+static Hv__KeepDuty keep_of(const char *name)
+{
+	_cleanup_message_ Hv__ReplicaDuty *duty = duty_of(west, name);
+
+	cr_assert(duty && duty->keep);
+	return *duty->keep; /* for its numbers */
+}
+
+/* ---- pairing */
+
+static void show_token(uint8_t secret, uint8_t ca_byte)
+{
+	uint8_t hash[32] = {secret}, ca[32] = {ca_byte};
+	Hv__SiteAdd add = site_to_add(west);
+
+	add.token = "t1";
+	add.secret_hash = (ProtobufCBinaryData){32, hash};
+	add.ca.data = ca;
+	SEND(SITE_ADD, site_add, add);
+}
+
+static void with_token(void)
+{
+	Hv__SiteTokenAdd add = HV__SITE_TOKEN_ADD__INIT;
+	Hv__SiteGrant grant = grant_of(GIB);
+	uint8_t hash[32] = {7};
+
+	west = world_new(1);
+	east = site_with_storage();
+	cr_assert(!sites_listen(w->c));
+	add.id = "t1";
+	add.secret_hash = (ProtobufCBinaryData){32, hash};
+	add.valid_s = 60;
+	add.grant = &grant;
+	SEND(SITE_TOKEN_ADD, site_token_add, add);
+	cr_assert(w->rc == HV_OK && sites_listen(w->c));
+}
+
+Test(replica, a_token_pairs_one_site, .init = with_token)
+{
+	uint8_t ca[32] = {1};
+
+	show_token(8, 1);
+	assert_refused(HV_NOT_FOUND, "not known");
+	show_token(7, 1);
+	assert_ok();
+	cr_assert_eq(cluster_peer_site(w->c, "west")->grant.quota_bytes, GIB);
+	cr_assert_str_eq(site_of_caller(w->c, ca, 32, "host1"), "west");
+	cr_assert_null(site_of_caller(w->c, ca, 32, "removed-host"));
+	show_token(7, 1);
+	assert_ok();
+	show_token(7, 2);
+	assert_refused(HV_REFUSED, "used already");
+	cr_assert_eq(site_peer_count(w->c), 1);
+}
+
+Test(replica, a_token_expires_and_the_port_closes, .init = with_token)
+{
+	tick(w, 60000);
+	show_token(7, 1);
+	assert_refused(HV_NOT_FOUND, "expired");
+	cr_assert(!sites_listen(w->c));
+}
+
+Test(replica, nothing_is_decided_while_the_gate_is_closed)
+{
+	Hv__SiteHeard *heard = MESSAGE_NEW(site_heard);
+	Hv__SiteAdd add;
+
+	west = world_new(1);
+	east = AT(world_of_level(3, 10));
+	running_vm(w, "web1", 2);
+	add = site_to_add(west);
+	SEND(SITE_ADD, site_add, add);
+	assert_refused(HV_REFUSED, "needs level 11");
+	replica_add("web1", NULL);
+	assert_refused(HV_REFUSED, "needs level 11");
+	message_set(&heard->site, "west");
+	propose_news(east, heard);
+	power_cut(east);
+	cr_assert(!sites_listen(w->c) && !vm(w, "web1")->replica);
+	cr_assert_eq(vm(w, "web1")->state, VM_STARTING);
+	vm_add(w, "db", 512, 0, false);
+	send_task("clone", "db", "db2", true);
+	cr_assert(w->rc == HV_OK && !vm(w, "db2")->tests_replica);
+}
+
+Test(replica, the_other_site_learns_that_the_pairing_has_ended, .init = with_web1)
+{
+	AT(east);
+	site_remove(false);
+	assert_refused(HV_REFUSED, "still replicated");
+	site_remove(true);
+	sites_talk();
+	cr_assert(cluster_peer_site(west->c, "east")->ended && !vm_replica(vm(east, "web1")));
+	cr_assert(keep_of("web1").close);
+	assert_role(west, "web1", COPY);
+	tick(east, 8 * 86400 * 1000ULL);
+	cr_assert(!sites_listen(east->c));
+}
+
+/* ---- offers */
+
+Test(replica, an_accepted_offer_makes_a_copy_a_keeper_and_a_sender, .init = with_sites)
+{
+	_cleanup_message_ Hv__ReplicaDuty *duty = NULL;
+	hv_op_id id;
+
+	running_vm(AT(east), "web1", 2);
+	vm_set(w, "web1", "priority", "7");
+	id = replica_add("web1", NULL);
+	cr_assert(op(east, id)->state == OP_RUNNING && !duty_of(east, "web1"));
+	sites_talk();
+	cr_assert_eq(op(east, id)->state, OP_DONE);
+	cr_assert_str_eq(vm_state_shown(vm(west, "web1")), "copy");
+	cr_assert_eq(vm(west, "web1")->priority, 7);
+	duty = replica_duty(east->c, vm(east, "web1"), 2);
+	cr_assert(duty->send->live && duty->send->interval_s == 30);
+	cr_assert_arr_eq(duty->send->peer->ca.data, ca_of(west).data, 32);
+	cr_assert(!keep_of("web1").whole && !keep_of("web1").close);
+}
+
+Test(replica, a_refused_offer_is_told_and_tried_again, .init = with_sites)
+{
+	Hv__VmAdd own =
+	    definition_of(&(Hv__ReplicaWord){.name = "web1", .uuid = (char *)uuid_of("x")});
+	uint64_t lines;
+	hv_op_id id;
+
+	AT(west);
+	west->silent = true;
+	SEND(VM_ADD, vm_add, own);
+	running_vm(AT(east), "web1", 2);
+	id = replica_add("web1", NULL);
+	sites_talk();
+	cr_assert(op(east, id)->rc == HV_REFUSED && strstr(op(east, id)->text, "this name"));
+	lines = cluster_journal_next(west->c);
+	tick(west, 61000);
+	cr_assert(asks(west) && cluster_journal_next(west->c) == lines);
+	vm_remove(west, "web1", false);
+	tick(west, 61000);
+	sites_talk();
+	assert_role(west, "web1", COPY);
+	cr_assert(!replica(east, "web1")->offered);
+}
+
+Test(replica, the_quota_counts_all_copies_of_a_site, .init = with_web1)
+{
+	Hv__SiteGrant grant = grant_of(15 * GIB);
+	Hv__SiteSet set = HV__SITE_SET__INIT;
+
+	set.name = "east";
+	set.grant = &grant;
+	AT(west);
+	SEND(SITE_SET, site_set, set);
+	replicated("web2"); /* of 10 GiB, too */
+	cr_assert_eq(keep_of("web2").max_bytes, 5 * GIB);
+	cr_assert_eq(keep_of("web1").max_bytes, 15 * GIB, "one that does not fit takes nothing");
+	SAYS(west, "web2", .disk_bytes = 5 * GIB);
+	running_vm(AT(east), "web3", 1);
+	replica_add("web3", NULL);
+	sites_talk();
+	cr_assert_str_eq(replica(east, "web3")->their_problem, "the quota is used up");
+}
+
+Test(replica, a_definition_outside_the_grant_is_not_taken, .init = with_web1)
+{
+	Hv__VmAdd add =
+	    definition_of(&(Hv__ReplicaWord){.name = "web1", .uuid = vm(west, "web1")->uuid});
+	char *place = "/srv/vms-of-others";
+
+	add.mem_mib = 2048;
+	add.storage = &place;
+	add.n_storage = 1;
+	report_with(west, "web1", (Hv__ReplicaSeen){.whole = true}, &add);
+	cr_assert(vm(west, "web1")->mem_mib == 512 && replica(west, "web1")->problem);
+	place = "/srv/vms";
+	report_with(west, "web1", (Hv__ReplicaSeen){.whole = true}, &add);
+	cr_assert_eq(vm(west, "web1")->mem_mib, 2048);
+}
+
+Test(replica, a_strangers_word_is_cleaned_and_cannot_touch_other_vms, .init = with_web1)
+{
+	_cleanup_message_ Hv__SiteWord *word = site_word(east->c, "west", "");
+	Hv__ReplicaWord *web1 = word->vms[0], *own = MESSAGE_NEW(replica_word);
+
+	running_vm(west, "own", 1);
+	message_set(&own->uuid, uuid_of("own"));
+	message_set(&own->link, web1->link);
+	message_set(&own->name, "own");
+	own->role = ROLE(TAKEN);
+	own->term = 9;
+	MESSAGE_APPEND(word, vms, own);
+	message_set(&word->cluster, "a\033[2J\xff\nb");
+	MESSAGE_APPEND(web1, attribute_keys, hv_xstrdup("managed"));
+	MESSAGE_APPEND(web1, attribute_values, hv_xstrdup("off"));
+	MESSAGE_APPEND(web1, attribute_keys, hv_xstrdup("priority"));
+	web1->settings->interval_s = 1;
+	propose_news(west, site_news(west->c, "east", west->index, word, NULL));
+	cr_assert_str_eq(cluster_peer_site(west->c, "east")->cluster, "a [2J? b");
+	cr_assert(vm(west, "web1")->managed && replica_interval_s(replica(west, "web1")) == 30);
+	assert_vm(west, "own", VM_RUNNING, 1);
+	cr_assert_null(site_news(west->c, "east", west->index, word, NULL));
+}
+
+Test(replica, rules_follow_to_the_copies_and_go_again, .init = with_web1)
+{
+	replicated("db");
+	rule_add(east, "order", HV__RULE_KIND__RULE_AFTER, "web1 db", "", false);
+	rule_add(east, "home", HV__RULE_KIND__RULE_NODES, "web1", "host2", false);
+	sites_talk();
+	cr_assert_eq(cluster_rule_count(west->c), 1);
+	cr_assert_str_eq(cluster_rule_by_name(west->c, "order")->members[1]->name, "db");
+	rule_add(west, "mine", HV__RULE_KIND__RULE_APART, "web1 db", "", false);
+	rule_remove(east, "order");
+	sites_talk();
+	cr_assert(cluster_rule_count(west->c) == 1 && cluster_rule_by_name(west->c, "mine"));
+}
+
+Test(replica, a_new_name_follows, .init = with_web1)
+{
+	_cleanup_message_ Hv__SiteWord *word = site_word(east->c, "west", "");
+
+	message_set(&word->vms[0]->name, "shop");
+	propose_news(west, site_news(west->c, "east", west->index, word, NULL));
+	assert_role(west, "shop", COPY);
+}
+
+/* ---- a copy */
+
+Test(replica, a_copy_refuses_what_would_start_or_change_it, .init = with_web1)
+{
+	vm_start(AT(west), "web1", "");
+	assert_refused(HV_REFUSED, "is the copy");
+	cr_assert(strstr(w->hint, "replica failover web1"));
+	vm_set(w, "web1", "priority", "1");
+	assert_refused(HV_REFUSED, "is the copy");
+	send_task("snapshot", "web1", NULL, false);
+	assert_refused(HV_REFUSED, "is the copy");
+	send_task("delete", "web1", NULL, false);
+	assert_refused(HV_REFUSED, "is replicated");
+	vm_set(AT(east), "web1", "managed", "off");
+	assert_refused(HV_REFUSED, "is replicated");
+}
+
+Test(replica, a_copy_that_was_started_by_hand_is_stopped, .init = with_web1)
+{
+	observed(west, 3, "web1", RUNNING, HV__CAUSE__CAUSE_NONE);
+	cr_assert(vm(west, "web1")->state == VM_STOPPING && replica(west, "web1")->releasing);
+}
+
+Test(replica, an_ended_copy_stays_and_is_deleted_once_it_is_released, .init = with_web1)
+{
+	_cleanup_message_ Hv__ReplicaDuty *last = NULL;
+
+	AT(east);
+	replica_remove("web1");
+	last = duty_of(east, "web1");
+	cr_assert(last->ended && !last->send);
+	SAYS(east, "web1", .released = true);
+	cr_assert_null(vm(east, "web1")->replica);
+	sites_talk();
+	cr_assert(keep_of("web1").close && keep_of("web1").whole);
+	AT(west);
+	send_task("delete", "web1", NULL, false);
+	assert_refused(HV_TRY_AGAIN, "not closed");
+	keeper_closes(west, "web1", 0);
+	send_task("delete", "web1", NULL, false);
+	steps_succeed();
+	cr_assert(!vm(west, "web1") && !replica_vm_count(west->c));
+}
+
+Test(replica, a_lost_keeper_is_fenced_before_another_one_is_named, .init = with_web1)
+{
+	cr_assert_eq(replica(west, "web1")->keeper, 1);
+	view(west, "23", "", false);
+	assert_node(west, 1, NODE_FENCING);
+	cr_assert_eq(replica(west, "web1")->keeper, 1);
+	fence_result(west, 1, HV_OK);
+	cr_assert_eq(replica(west, "web1")->keeper, 2);
+}
+
+Test(replica, a_drain_waits_for_the_keepers_release, .init = with_web1)
+{
+	uint64_t former = replica(west, "web1")->serial;
+
+	node_drain(west, "host1");
+	SAYS(west, "web1", .released = true, .serial = former);
+	cr_assert_eq(node(west, 1)->admin, NODE_DRAINING);
+	SAYS(west, "web1", .released = true);
+	cr_assert(node(west, 1)->admin == NODE_MAINTENANCE && replica(west, "web1")->keeper == 2);
+}
+
+Test(replica, a_stopped_vm_is_confirmed_only_if_it_has_not_run_since, .init = with_web1)
+{
+	uint64_t former;
+
+	vm_stop(east, "web1", false);
+	cr_assert_null(duty_of(east, "web1"));
+	all_succeed(east);
+	former = replica(east, "web1")->serial;
+	vm_start(east, "web1", "host2");
+	assert_vm(east, "web1", VM_STARTING, 2);
+	all_succeed(east);
+	vm_stop(east, "web1", false);
+	all_succeed(east);
+	SAYS(east, "web1", .read = true, .serial = former);
+	cr_assert(!replica(east, "web1")->confirmed);
+	SAYS(east, "web1", .read = true);
+	cr_assert(replica(east, "web1")->confirmed);
+}
+
+Test(replica, a_backup_of_a_copy_waits_for_the_hold_and_has_the_rounds_date, .init = with_web1)
+{
+	AT(west);
+	target_add("nas", "/srv/backup", PASSWORD, 0);
+	job_add("nightly", NULL, "daily", "", 0);
+	job_run("nightly");
+	cr_assert(!step_of("web1") && keep_of("web1").hold && keep_of("web1").want_frozen);
+	SAYS(west, "web1", .whole = true, .held = true, .held_age_ms = 500000);
+	step_succeeds("web1");
+	cr_assert_str_eq(run_of("web1")->consistency, "crash");
+	cr_assert(run_of("web1")->time_s + 499 <= now_s() &&
+		  run_of("web1")->time_s + 502 > now_s());
+	cr_assert(!keep_of("web1").hold, "the hold lasts only while the disks are read");
+	step_succeeds("web1");
+	backup("web1");
+	cr_assert(keep_of("web1").hold && !keep_of("web1").want_frozen);
+}
+
+Test(replica, a_test_failover_is_a_clone_that_both_sites_remember, .init = with_web1)
+{
+	AT(west);
+	send_task("clone", "web1", "web1-test", true);
+	assert_ok();
+	cr_assert(!running(w, OP_TASK_STEP, 0) && keep_of("web1").hold);
+	SAYS(west, "web1", .whole = true, .held = true);
+	steps_succeed();
+	all_succeed(w);
+	sites_talk();
+	cr_assert(!keep_of("web1").hold && replica(east, "web1")->tested_s);
+	send_task("clone", "web1", "second", true);
+	assert_refused(HV_EXISTS, "web1-test");
+	replica_add("web1-test", NULL);
+	assert_refused(HV_REFUSED, "test failover");
+	cr_assert(!backup_job_covers(&(struct backup_job){.all = true}, vm(w, "web1-test")));
+	vm_remove(w, "web1-test", true);
+	all_succeed(w);
+	cr_assert_null(replica(west, "web1")->test_vm);
+}
+
+/* ---- alarms */
+
+Test(replica, the_journal_says_behind_and_caught_up_once_each, .init = with_web1)
+{
+	uint64_t lines = cluster_journal_next(west->c);
+
+	for (int i = 0; i < 20; i++) {
+		tick(west, 30000);
+		SAYS(west, "web1", .whole = true, .age_ms = 1000);
+		cr_assert(!asks(west));
+	}
+	cr_assert_eq(cluster_journal_next(west->c), lines);
+	tick_due(west);
+	cr_assert(journal_has(west, "vm web1", "replica", "behind"));
+	tick(west, 600000);
+	SAYS(west, "web1", .whole = true);
+	cr_assert(journal_has(west, "vm web1", "replica", "caught up"));
+	cr_assert_eq(cluster_journal_next(west->c), lines + 2);
+}
+
+Test(replica, a_site_that_misses_one_answer_is_no_alarm, .init = with_sites)
+{
+	hears_nothing(east);
+	tick(east, 10000);
+	asks(east);
+	cr_assert(!journal_has(east, "peer site west", "connected", "unreachable"));
+	hears_nothing(east);
+	tick(east, 30000);
+	cr_assert(journal_has(east, "peer site west", "connected", "unreachable"));
+	asks(east);
+	cr_assert(journal_has(east, "peer site west", "unreachable", "connected"));
+}
+
+Test(replica, the_age_counts_the_time_in_which_all_hosts_were_off, .init = with_web1)
+{
+	west->wall_offset_ms += 3600000;
+	power_cut(west);
+	cr_assert_geq(replica_age_ms(west->c, replica(west, "web1"), west->now_us), 3600000);
+}
+
+Test(replica, a_report_leaves_the_forecast_valid, .init = with_web1)
+{
+	uint64_t stamp = cluster_forecast_stamp(east->c);
+
+	SAYS(east, "web1", .whole = true, .sent_bytes = 65536);
+	cr_assert_eq(cluster_forecast_stamp(east->c), stamp);
+}

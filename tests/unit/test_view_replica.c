@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Replicas in clusterd: views, the checks that need a VM's XML, and the configuration's backup. */
+#include "tests/unit/replica_world.h"
+
+#include "cli/restore_plan.h"
+#include "clusterd/requests/prepare_replica.h"
+#include "clusterd/requests/views.h"
+
+#define DISK(type, format, source, target, more)                                                   \
+	"<disk type='" type "' device='disk'><driver name='qemu' type='" format                    \
+	"'/><source " source "/><target dev='" target "'/>" more "</disk>"
+#define QCOW2 DISK("file", "qcow2", "file='/srv/vms/a.qcow2'", "vda", "")
+#define DOMAIN(devices) "<domain><devices>" devices "</devices></domain>"
+
+static Hv__ControlResponse *r;
+static struct command_plan plan;
+
+static void teardown(void)
+{
+	message_freep(&r);
+	command_plan_done(&plan);
+	free_sites();
+}
+
+TestSuite(view_replica, .init = with_web1, .fini = teardown);
+
+/* Also empties the response. */
+static const struct view *viewer(const struct world *site)
+{
+	static const struct rl_status active = {.phase = RL_ACTIVE, .quorate = true};
+	static struct progress progress;
+	static struct view v;
+
+	message_freep(&r);
+	r = MESSAGE_NEW(control_response);
+	v = (struct view){.c = site->c,
+			  .status = &active,
+			  .progress = &progress,
+			  .self = 1,
+			  .now_us = site->now_us};
+	return &v;
+}
+
+static const Hv__ReplicaInfo *web1(const struct world *site)
+{
+	const struct view *v = viewer(site);
+
+	cr_assert_eq(view_replica_list(v, NULL, r), HV_OK);
+	cr_assert_eq(r->replica_list->n_vms, 1);
+	return r->replica_list->vms[0];
+}
+
+Test(view_replica, the_age_grows_without_an_entry_in_the_log)
+{
+	SAYS(west, "web1", .whole = true, .age_ms = 4000);
+	cr_assert_str_eq(web1(west)->state, "ok");
+	west->now_us += 200 * HV_US_PER_S;
+	cr_assert(web1(west)->behind_ms >= 204000 && web1(west)->behind_ms < 205000);
+	cr_assert_str_eq(web1(west)->state, "behind");
+}
+
+Test(view_replica, each_state_names_the_next_command)
+{
+	power_cut(east);
+	cr_assert_str_eq(web1(east)->state, "waiting");
+	cr_assert(strstr(web1(east)->remedy, "replica release web1"));
+	fails_over("web1");
+	sites_talk();
+	cr_assert_str_eq(web1(east)->role, "superseded");
+	cr_assert_str_eq(web1(west)->state, "decide");
+	cr_assert(strstr(web1(west)->remedy, "replica discard web1"));
+	AT(west);
+	replica_remove("web1");
+	sites_talk();
+	cr_assert_str_eq(web1(east)->state, "ended");
+}
+
+Test(view_replica, status_and_the_list_of_sites_count_copies)
+{
+	const struct view *v = viewer(west);
+
+	view_status(v, NULL, r);
+	cr_assert(r->status->replicas->copies == 1 && r->status->replicas->ok == 1);
+	cr_assert(!r->status->vms_down && !r->status->attention_total);
+	hears_nothing(west);
+	v = viewer(west);
+	view_site_list(v, NULL, r);
+	cr_assert_str_eq(r->site_list->sites[0]->state, "unreachable");
+	cr_assert_eq(r->site_list->sites[0]->used_bytes, 10 * GIB);
+}
+
+static enum hv_rc prepare(char *xml, Hv__ReplicaSettings settings)
+{
+	char *name = (char[]){'v', (char)('a' + cluster_vm_count(east->c)), 0};
+	Hv__VmAdd definition =
+	    definition_of(&(Hv__ReplicaWord){.name = name, .uuid = (char *)uuid_of(name)});
+	Hv__ReplicaAdd add = {.vm = name, .site = "west", .settings = &settings};
+
+	definition.xml = xml;
+	AT(east);
+	SEND(VM_ADD, vm_add, definition);
+	command_plan_done(&plan);
+	plan = (struct command_plan){0};
+	return prepare_replica_add(east->c, &add, &plan);
+}
+
+Test(view_replica, a_disk_without_a_bitmap_is_refused_unless_it_is_left_out)
+{
+	char *raw = DOMAIN(QCOW2 DISK("file", "raw", "file='/srv/vms/b.img'", "vdb", ""));
+	char *vdb = "vdb";
+	const Hv__ReplicaSettings all = {.n_skipped_disks = 0},
+				  without = {.n_skipped_disks = 1, .skipped_disks = &vdb};
+	_cleanup_free_ char *warning = replica_disk_warning(vm(east, "web1"), raw);
+
+	cr_assert_eq(prepare(raw, all), HV_REFUSED);
+	cr_assert(strstr(plan.hint,
+			 "qemu-img convert -f raw -O qcow2 /srv/vms/b.img /srv/vms/b.img.qcow2"));
+	cr_assert_eq(prepare(raw, without), HV_OK);
+	cr_assert_eq(
+	    prepare(DOMAIN(DISK("file", "qcow2", "file='/s'", "vda", "<shareable/>")), all),
+	    HV_REFUSED);
+	cr_assert_eq(prepare(DOMAIN(DISK("network", "qcow2", "name='p/i'", "vda", "")), all),
+		     HV_REFUSED);
+	cr_assert_eq(
+	    prepare(DOMAIN(QCOW2 DISK("file", "raw", "file='/s'", "vdb", "<readonly/>")), all),
+	    HV_OK);
+	cr_assert_eq(prepare(DOMAIN(QCOW2), without), HV_NOT_FOUND);
+	cr_assert(strstr(warning, "--skip-disk vdb"));
+}
+
+Test(view_replica, maps_name_what_this_site_has)
+{
+	Hv__ReplicaMap map = {.from = "ssd", .to = "vms"}, *maps = &map;
+
+	cr_assert_eq(
+	    prepare(DOMAIN(QCOW2), (Hv__ReplicaSettings){.n_storages = 1, .storages = &maps}),
+	    HV_NOT_FOUND);
+	cr_assert_eq(
+	    prepare(DOMAIN(QCOW2), (Hv__ReplicaSettings){.n_bridges = 1, .bridges = &maps}),
+	    HV_NOT_FOUND);
+	map.from = "vms";
+	cr_assert_eq(
+	    prepare(DOMAIN(QCOW2), (Hv__ReplicaSettings){.n_storages = 1, .storages = &maps}),
+	    HV_OK);
+}
+
+Test(view_replica, a_restored_configuration_has_no_copy_and_starts_no_source)
+{
+	_cleanup_backup_ Hv__Backup *of_copy = backup_of(west->c, "west", 0);
+	_cleanup_backup_ Hv__Backup *of_source = backup_of(east->c, "east", 0);
+	struct world *fresh = world_new(3);
+	struct restore_plan steps;
+
+	cr_assert_eq(backup_count(of_copy, HV__COMMAND__BODY_VM_ADD), 0);
+	restore_plan_init(&steps, of_source, fresh->c, &(struct restore_options){.start = true});
+	cr_assert_eq(restore_plan_count(&steps, RESTORE_START), 0);
+	cr_assert(
+	    strstr(steps.steps[steps.n_steps - 1].remark, "site west may have taken it over"));
+	restore_plan_done(&steps);
+	world_free(fresh);
+}
