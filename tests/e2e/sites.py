@@ -45,14 +45,15 @@ class Site(Cluster):
         """Waits until `replica list` shows these values for the VM: state="ok", role="copy"."""
         return self._wait("replica", name, timeout, wanted)
 
-    def add_tiny(self, name: str) -> Path:
+    def add_tiny(self, name: str, devices: str = "") -> Path:
         """Adds a running VM that has only a BIOS and a disk of 8 MiB; returns the disk's path on this machine.
 
         The lab's guests boot from files of the host, which another site refuses.
         """
         xml, = self.lab.mkguest(name, tiny=True, mem=16, options=["--accel", "qemu"])
         file = self.lab.shared / f"{name}.xml"
-        file.write_text(re.sub(r"<loader.*</loader>|<serial.*</serial>|<feature .*?/>", "", file.read_text(), flags=re.S))
+        text = re.sub(r"<loader.*</loader>|<serial.*</serial>|<feature .*?/>", "", file.read_text(), flags=re.S)
+        file.write_text(text.replace("</devices>", f"{devices}</devices>"))
         self.lab.give_disk(name)
         self.add(xml)
         self.wait_running([name])

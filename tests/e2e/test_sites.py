@@ -93,15 +93,67 @@ def test_bad_tokens(sites):
     assert "used" in refusal(east, "pair", token, "--as", "west")
 
 
-def with_other_secret(token):
-    raw = bytearray(base64.urlsafe_b64decode(token)[:-4])
-    raw[10] ^= 1
+def crc32c(data):
     crc = 0xFFFFFFFF
-    for byte in raw:
+    for byte in data:
         crc ^= byte
         for _ in range(8):
             crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
-    return base64.urlsafe_b64encode(raw + (crc ^ 0xFFFFFFFF).to_bytes(4, "little")).decode()
+    return (crc ^ 0xFFFFFFFF).to_bytes(4, "little")
+
+
+def with_other_secret(token):
+    raw = bytearray(base64.urlsafe_b64decode(token)[:-4])
+    raw[10] ^= 1
+    return base64.urlsafe_b64encode(raw + crc32c(raw)).decode()
+
+
+CALL = """
+import socket, ssl, sys
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+line = tls.wrap_socket(socket.create_connection(("10.77.20.1", 5421), 20))
+line.sendall(bytes.fromhex(sys.argv[1]))
+print(line.recv(4096))
+"""
+IDLE = """
+import socket, sys
+lines = [socket.create_connection(("10.77.20.1", 5421), 20) for _ in range(60)]
+print(flush=True)
+sys.stdin.read()
+"""
+
+
+def test_strangers_and_another_version(sites):
+    east, west = sites.east, sites.west
+    token = west.token("east")
+
+    def ask_for_word(version):
+        request = bytes([0x08, version, 0x1A, 0])
+        frame = b"HVF1" + len(request).to_bytes(4, "little") + crc32c(request) + request
+        return east.lab.exec("host1", "/usr/bin/python3", "-c", CALL, frame.hex()).stdout
+    assert "speaks version 1 between sites, not 2" in ask_for_word(2)
+    assert "only hosts with a certificate" in ask_for_word(1)
+
+    with west.lab.start("host1", "/usr/bin/python3", "-c", IDLE, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as idle:
+        assert idle.stdout.readline()
+        east.run("site", "pair", token, "--as", "west")
+        assert int(west.lab.exec("host1", "pgrep", "-c", "-r", "S,R", "site-server").stdout) <= 1 + 32 + 1
+        sites.wait_connected()
+
+
+def test_an_offer_that_clashes_is_refused_and_holds_no_other_up(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    for site, name, mac in ((west, "web1", 1), (east, "web1", 2), (east, "web2", 1), (east, "web3", 3)):
+        site.lab.exec("host1", "sh", "-c", "ip link show br0 || ip link add br0 type bridge")
+        site.add_tiny(name, f"<interface type='bridge'><source bridge='br0'/><mac address='52:54:00:00:00:0{mac}'/>"
+                            "<model type='virtio'/></interface>")
+    assert "web1" in error_of(east.run("replica", "add", "web1", "west", "--json", check=False))["text"]
+    assert "is that of VM web1" in error_of(east.run("replica", "add", "web2", "west", "--json", check=False))["text"]
+    east.run("replica", "add", "web3", "west", "--wait")
+    assert {name: vm["state"] for name, vm in east.replicas().items()} == {"web1": "refused", "web2": "refused", "web3": "ok"}
+    assert list(west.replicas()) == ["web3"]
 
 
 @pytest.mark.site_hosts(1, 3)
