@@ -518,7 +518,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/backup/bitmap.c hypervisor/backup/bitmap.h \
 	hypervisor/backup/boot_test.c hypervisor/backup/boot_test.h \
 	hypervisor/backup/fill.h hypervisor/backup/fill_start.c hypervisor/backup/fill_step.c \
-	hypervisor/backup/pull.c hypervisor/backup/pull.h \
+	hypervisor/backup/pull.c hypervisor/backup/pull.h hypervisor/backup/scratch.c \
 	hypervisor/replica/duties.c hypervisor/replica/duties.h \
 	hypervisor/replica/plan.c \
 	hypervisor/replica/run.c hypervisor/replica/run.h \

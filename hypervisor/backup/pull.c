@@ -201,7 +201,8 @@ int pull_begin(virDomainPtr d, int turn, const char *backup_xml, const char *che
 	int rc;
 
 	set_holder(turn, user | TURN_BEGINNING);
-	rc = virDomainBackupBegin(d, backup_xml, checkpoint_xml, 0);
+	rc = virDomainBackupBegin(d, backup_xml, checkpoint_xml,
+				  VIR_DOMAIN_BACKUP_BEGIN_REUSE_EXTERNAL);
 	set_holder(turn, user);
 	return rc;
 }

@@ -18,6 +18,15 @@ static _noreturn_ void fail_libvirt(const struct live *l, const char *what)
 	     "%s: %s", what, why);
 }
 
+/* The folder ends with the VM. */
+static _noreturn_ void fail_in_folder(const struct live *l)
+{
+	int err = errno;
+
+	fail(err == ENOENT ? HV_TRY_AGAIN : HV_IO, "cannot create a file in %s: %s%s", l->folder,
+	     strerror(err), err == ENOSPC ? ": free some space there" : "");
+}
+
 /* ---- the disks and their bitmaps */
 
 static const json_t *node_of(const struct live *l, xmlNodePtr layer)
@@ -181,6 +190,13 @@ static void declare_checkpoint(const struct live *l)
 		virDomainCheckpointFree(c);
 }
 
+static void make_scratch_files(struct live *l, bool all)
+{
+	LIVE_EACH (d, l)
+		if ((all || d->tracked) && !pull_make_scratch(l->domain, d->name, d->bytes))
+			fail_in_folder(l);
+}
+
 void live_connect(struct live *l, const char *uri, const char *uuid)
 {
 	virConnectPtr v = virConnectOpen(uri);
@@ -192,8 +208,7 @@ void live_connect(struct live *l, const char *uri, const char *uuid)
 	l->socket = pull_path(l->domain, PULL_SOCKET);
 	l->turn = pull_turn_open(l->domain);
 	if (l->turn < 0)
-		fail(errno == ENOENT ? HV_TRY_AGAIN : HV_IO, "cannot create a file in %s: %s",
-		     l->folder, strerror(errno));
+		fail_in_folder(l);
 }
 
 bool live_try_turn(struct live *l)
@@ -219,6 +234,7 @@ void live_begin(struct live *l, struct live_job *job)
 	struct freeze *frozen = NULL;
 
 	job->cause = (struct not_frozen){true, "the freeze has ended early"};
+	make_scratch_files(l, job->all);
 	declare_checkpoint(l);
 	if (job->freeze)
 		frozen = freeze_begin(l->domain, job->freeze_timeout_s, &job->cause);
