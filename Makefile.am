@@ -1653,7 +1653,7 @@ mutated/stamp: $(MUTATED) $(MUTANT_LISTS) tests/mutants/mutate.py
 $(MUTATED:%=mutated/%): mutated/stamp
 	@:
 $(MUTATED_OBJECTS): mutated/%.o: mutated/%.c $(BUILT_SOURCES)
-	$(AM_V_CC)$(COMPILE) -include mutated/mutants.h -MMD -MP -c -o $@ $<
+	$(AM_V_CC)$(COMPILE) -Wno-misleading-indentation -include mutated/mutants.h -MMD -MP -c -o $@ $<
 tests/sim/hvsim-mutants: $(MUTATED_OBJECTS) libproto.a
 	$(AM_V_CCLD)$(LINK) $(MUTATED_OBJECTS) $(PROTO_LDADD) $(JANSSON_LIBS)
 -include $(MUTATED_OBJECTS:.o=.d)
