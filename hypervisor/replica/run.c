@@ -207,7 +207,7 @@ static void take_error(struct run *r)
 			 : "vm-replica was killed");
 }
 
-/* Returns the pid, which is not reaped yet, or 0. */
+/* Returns the pid if the program could not be reaped yet, else 0. */
 static pid_t run_program(struct run *r)
 {
 	_cleanup_free_ char *path = child_program("vm-replica");
@@ -231,10 +231,12 @@ static pid_t run_program(struct run *r)
 		snprintf(r->why, sizeof(r->why),
 			 "vm-replica has hung for %d minutes: check libvirt and the VM's storage",
 			 SILENCE_MS / 60000);
-	kill(r->group, SIGKILL);
+	kill(r->group, SIGKILL); /* which may not have made its group yet */
+	kill(-r->group, SIGKILL);
+	poll(&(struct pollfd){pidfd, POLLIN, 0}, 1, DIES_MS);
 	if (pidfd >= 0)
 		close(pidfd);
-	return r->group;
+	return waitpid(r->group, NULL, WNOHANG) == 0 ? r->group : 0;
 }
 
 /* ---- clearing up */

@@ -15,17 +15,34 @@
 
 /* ---- rounds */
 
-bool round_begin(struct sender *s)
+static void put_begin(struct sender *s)
 {
 	Hv__SenderFrame frame = HV__SENDER_FRAME__INIT;
 	Hv__RoundBegin begin = HV__ROUND_BEGIN__INIT;
-	_cleanup_message_ Hv__KeeperFrame *answer = NULL;
 
 	frame.body_case = HV__SENDER_FRAME__BODY_BEGIN;
 	frame.begin = &begin;
 	s->begun_us = mono_us();
-	answer = line_ask(s, &frame);
+	line_put(s, &frame);
+}
+
+bool round_begin(struct sender *s)
+{
+	_cleanup_message_ Hv__KeeperFrame *answer = NULL;
+
+	put_begin(s);
+	answer = line_await(s);
 	return answer->begun->want_frozen;
+}
+
+bool round_begin_again(struct sender *s, uint64_t deadline_us)
+{
+	_cleanup_message_ Hv__KeeperFrame *answer = NULL;
+
+	put_begin(s);
+	answer = line_answer(s, deadline_us);
+	line_forget(s);
+	return answer != NULL;
 }
 
 /* The storage of the deepest folder that has the file. */
@@ -68,7 +85,8 @@ void round_announce(struct sender *s)
 		MESSAGE_APPEND(frame->disks, disks, disk);
 		s->seen.disk_bytes += d->bytes;
 	}
-	done = line_ask(s, frame);
+	line_put(s, frame);
+	done = line_await(s);
 	s->announced = true;
 }
 
@@ -157,7 +175,8 @@ void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point)
 			hv__round_files__free_unpacked(steal_ptr(point->files), NULL);
 		s->files_sum = sum;
 	}
-	done = line_ask(s, frame);
+	line_put(s, frame);
+	done = line_await(s);
 	if (point) {
 		s->seen.whole = true;
 		s->seen.frozen = point->frozen;
@@ -218,7 +237,8 @@ static const char *say_hello(struct sender *s)
 	hello.serial = s->duty->serial;
 	frame.body_case = HV__SENDER_FRAME__BODY_HELLO;
 	frame.hello = &hello;
-	return basis_take(s, line_ask(s, &frame));
+	line_put(s, &frame);
+	return basis_take(s, line_await(s));
 }
 
 void replica_send(const Hv__ReplicaRun *run)

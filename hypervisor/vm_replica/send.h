@@ -87,8 +87,8 @@ bool line_flush(struct sender *s, uint64_t deadline_us);
 Hv__KeeperFrame *line_answer(struct sender *s, uint64_t deadline_us);
 /* The answers to all questions so far are dropped. */
 void line_forget(struct sender *s);
-/* Not while libvirt's job is open: waits for as long as a merge at the copy may take. */
-Hv__KeeperFrame *line_ask(struct sender *s, const Hv__SenderFrame *frame);
+/* Waits for an answer as long as a merge at the copy may take, so not during the VM's turn. */
+Hv__KeeperFrame *line_await(struct sender *s);
 /* Waits once. Returns earlier if anything happens. */
 void line_wait(struct sender *s, uint64_t deadline_us);
 
@@ -111,6 +111,8 @@ bool blocks_send(struct sender *s, uint64_t deadline_us);
 /* ---- send.c: the steps of a round */
 /* True: the keeper wants a frozen point. */
 bool round_begin(struct sender *s);
+/* False: the keeper has not answered in time, so this view cannot become a point. */
+bool round_begin_again(struct sender *s, uint64_t deadline_us);
 void round_announce(struct sender *s);
 /* Before blocks that the keeper's basis and its bitmap would not account for. Does not wait. */
 void round_mark_ahead(struct sender *s, const char *bitmap);

@@ -175,7 +175,7 @@ void line_forget(struct sender *s)
 	drop_forgotten(&s->line);
 }
 
-static Hv__KeeperFrame *await_answer(struct sender *s)
+Hv__KeeperFrame *line_await(struct sender *s)
 {
 	Hv__KeeperFrame *answer = NULL;
 
@@ -186,12 +186,6 @@ static Hv__KeeperFrame *await_answer(struct sender *s)
 		fail(HV_TIMEOUT, "%s", s->waits_for);
 	duty_wait(s, NULL);
 	return answer;
-}
-
-Hv__KeeperFrame *line_ask(struct sender *s, const Hv__SenderFrame *frame)
-{
-	line_put(s, frame);
-	return await_answer(s);
 }
 
 void line_open(struct sender *s)
@@ -211,7 +205,7 @@ void line_open(struct sender *s)
 	s->line.fd = ends[0];
 	expect(&s->line, HV__KEEPER_FRAME__BODY__NOT_SET, 0);
 	queue(s, &s->send.peer->base);
-	connected = await_answer(s);
+	connected = line_await(s);
 }
 
 void line_close(struct sender *s)

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #define FREEZE_EVERY_S 3600
+#define BEGIN_AGAIN_US (5 * HV_US_PER_S)
 
 struct view {
 	bool freeze;	 /* the keeper wants it, and may have it */
@@ -163,9 +164,11 @@ static bool advance(struct sender *s, struct live *l)
 		round_mark(s, l->bitmap, point_make(s));
 		return true;
 	}
-	/* The wait is not to count as the round's age. */
-	if (await_turn(s, l))
-		v = look(s, l);
+	/* The wait is not to count as the round's age. A slow keeper must not hold up backups. */
+	if (await_turn(s, l) && !round_begin_again(s, mono_us() + BEGIN_AGAIN_US)) {
+		pull_turn_end(l->domain, l->turn);
+		return false;
+	}
 	point = run_job(s, l, &v);
 	whole = point != NULL;
 	round_mark(s, l->bitmap, point);

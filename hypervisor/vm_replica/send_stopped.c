@@ -73,8 +73,12 @@ static void read_disks(struct sender *s, const char *bitmap)
 		s->disks[i].from = NULL;
 		server_stop(&servers[i], false);
 	}
-	s->seen.read = true;
 	round_mark(s, bitmap, NULL);
+	/* A confirmation of what a former sender has read is withdrawn after that report. */
+	while (s->send.confirmed)
+		line_wait(s, UINT64_MAX);
+	s->seen.read = true;
+	duty_report(s);
 }
 
 void send_stopped(struct sender *s, const char *bitmap)

@@ -1,0 +1,251 @@
+"""The sender of a replica and its supervision, with real QEMU and the real keeper, but without a cluster."""
+
+import os
+import re
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from backups import TARGET, bitmaps, write
+from duties import CA, Hypervisord, install
+from labkit import PATIENCE, wait_until
+from vm_backup import Vm, answer_of, pack
+
+VM = "web"
+MIB, BLOCK = 1 << 20, 1 << 16
+GRANT = {"ca": CA, "storages": [{"from": "west", "to": "/srv/vms/west"}]}
+pytestmark = pytest.mark.hosts(1)
+
+
+class Replica:
+    """A guest that runs, and its copy. A tiny one's disk of 16 MiB begins with 8 MiB that do not compress."""
+
+    def __init__(self, lab, build, **guest):
+        install(lab, build)
+        lab.mkguest(VM, **guest)
+        self.lab, self.disk = lab, lab.shared / f"{VM}.qcow2"
+        if guest.get("tiny"):
+            lab.give_disk(VM)
+            (lab.shared / "raw").write_bytes(os.urandom(8 * MIB) + bytes(8 * MIB))
+            subprocess.run(["qemu-img", "convert", "-O", "qcow2", lab.shared / "raw", self.disk], check=True)
+        self.boot_xml = (lab.shared / f"{VM}.xml").read_text()
+        # A copy cannot have the lab's boot files.
+        self.xml = re.sub(r"<(loader|kernel|initrd|cmdline|serial|sysinfo)\b.*?</\1>", "", self.boot_xml, flags=re.S)
+        self.uuid = re.search("<uuid>(.*)</uuid>", self.xml)[1]
+        self.duty = {"uuid": self.uuid, "name": VM, "link": "ab" * 16, "term": 1, "serial": 1}
+        self.sender, self.keeper = Hypervisord(lab, "send"), Hypervisord(lab, "keep")
+        self.settings = {"peer": {"name": "west"}, "live": True, "interval_s": 1}
+        self.copy_xml = self.plan_copy()
+        self.copy = lab.shared / re.search(r"west/[^/]*/vda\.qcow2", self.copy_xml)[0]
+        self.keep()
+        self.job("start")
+
+    def plan_copy(self):
+        (self.lab.shared / "west").mkdir()
+        (self.lab.shared / "west/.hvcluster-storage").touch()
+        offer = {"word": {"uuid": self.uuid, "name": VM, "link": self.duty["link"], "settings": {}}, "xml": self.xml}
+        said = subprocess.check_output(self.lab.command("host1", "/srv/vms/bin/vm-replica", "plan"), timeout=PATIENCE,
+                                       input=pack("ReplicaPlanQuery", {"keep": GRANT, "offer": offer}))
+        return answer_of("ReplicaPlan", said)["xml"]
+
+    def keep(self, **more):
+        self.keeper.ask(replica=self.duty | {"xml": self.copy_xml, "keep": GRANT | more})
+
+    def send(self, **changes):
+        self.settings |= changes
+        self.sender.ask(replica=self.duty | {"xml": self.xml, "send": self.settings})
+        return time.monotonic()
+
+    def withdraw(self, **more):
+        since = time.monotonic()
+        self.sender.ask(replica=self.duty | more)
+        self.sender.report(lambda r: r["released"], since)
+
+    def job(self, word):
+        self.sender.job(word, self.uuid, VM, self.boot_xml)
+
+    def redefine(self, old, new):
+        self.xml, self.boot_xml = self.xml.replace(old, new), self.boot_xml.replace(old, new)
+        self.duty["serial"] += 1
+
+    def has_open_job(self):
+        return self.lab.exec("host1", "virsh", "backup-dumpxml", VM, check=False).returncode == 0
+
+    def is_equal(self):
+        files = (Path("/srv/vms") / path.relative_to(self.lab.shared) for path in (self.disk, self.copy))
+        return self.lab.exec("host1", "qemu-img", "compare", "-qU", *files, check=False).returncode == 0
+
+    def caught_up(self, since):
+        """Returns the bytes of all rounds since then."""
+        self.sender.round(time.monotonic())
+        wait_until(self.is_equal, PATIENCE, "the copy is the disk")
+        return sum(r["sent_bytes"] for r in self.sender.reports if r["at"] > since and r["whole"] and not r["problem"])
+
+    def signal(self, name):
+        self.lab.exec("host1", "sh", "-c", f"read group session </run/send/replica/{self.uuid}.group; kill -{name} $group")
+
+
+@pytest.fixture
+def replica(request, lab, build):
+    made = Replica(lab, build, **getattr(request, "param", {"tiny": True}))
+    yield made
+    print(lab.exec("host1", "tail", "-n", "5", f"/var/log/libvirt/qemu/{VM}.log").stdout, (lab.shared / "send.log").read_text())
+    made.sender.close()
+    made.keeper.close()
+
+
+def test_only_differences_are_sent_whatever_happens_to_the_disk(lab, replica):
+    (lab.shared / "delay").write_text("0.05")
+    assert 8 * MIB < replica.caught_up(replica.send()) < 8.1 * MIB
+
+    def sent_for(*steps):
+        since = time.monotonic()
+        for step in steps:
+            step()
+        return replica.caught_up(since) // BLOCK
+
+    def virsh(*words):
+        return lambda: lab.exec("host1", "virsh", *words)
+
+    def writes(*places):
+        return lambda: [write(lab, VM, 1 + kib % 255, kib) for kib in places]
+
+    def cut():
+        for change in ("--shrink", replica.disk, "7000k"), (replica.disk, "32M"):
+            subprocess.run(["qemu-img", "resize", "-q", *change], check=True)
+    stop, start = (lambda: (replica.withdraw(), replica.job("destroy"))), (lambda: (replica.job("start"), replica.send()))
+
+    assert sent_for(writes(0, 1000, 5000)) == 2
+    idle = bitmaps(lab, VM)
+    assert sent_for() == 0 and bitmaps(lab, VM) == idle and len(idle) == 1
+    assert sent_for(virsh("blockresize", VM, "vda", "32M"), writes(30000)) == 0
+    assert sent_for(stop, cut, start) == 0
+    assert sent_for(replica.withdraw, writes(2000), lambda: lab.signal("host1", "qemu-system-x86"),
+                    lambda: wait_until(lambda: not lab.guests(), PATIENCE, "QEMU's end"), stop, start) == 0
+    subprocess.run(["qemu-io", "-r", "-U", "-c", "read -q -P 216 2000k 4k", replica.copy], check=True)
+    assert sent_for(lambda: replica.send(resyncs=1)) == 0 and bitmaps(lab, VM) != idle
+
+    # A planned failover: the point waits for the confirmation.
+    replica.withdraw()
+    writes(3000)()
+    replica.job("destroy")
+    since = replica.send(live=False, last_round=7)
+    assert not replica.sender.report(lambda r: r["read"], since)["whole"] and not replica.is_equal()
+    last = replica.sender.report(lambda r: r["last_round"] == 7, replica.send(confirmed=True))
+    wait_until(replica.is_equal, PATIENCE, "the last round is merged")
+    assert last["sent_bytes"] < 2 * BLOCK
+
+    replica.withdraw(ended=True)
+    wait_until(lambda: b"hvcluster" not in subprocess.check_output(["qemu-img", "info", "-U", replica.disk]), PATIENCE, "no bitmap")
+
+
+def test_no_job_of_libvirt_stays_open(lab, replica):
+    def while_open(step):
+        wait_until(replica.has_open_job, PATIENCE, "libvirt's job")
+        step()
+        assert not replica.has_open_job()
+
+    def has_tunnel():
+        return lab.exec("host1", "pgrep", "-x", "site-tunnel", check=False).returncode == 0
+
+    def stall():
+        (lab.shared / "stall").touch()
+        wait_until(lambda: not replica.has_open_job(), PATIENCE, "the job's end")
+
+    def lose_hypervisord():
+        """The stalled tunnel outlives the sender."""
+        (lab.shared / "stall").touch()
+        lab.exec("host1", "kill", "-KILL", replica.sender.pid)
+        wait_until(lambda: not replica.has_open_job(), 5, "the job's end")
+        assert has_tunnel()
+        replica.sender = Hypervisord(lab, "send")
+        replica.withdraw()
+        assert not has_tunnel()
+        (lab.shared / "stall").unlink()
+
+    def crash():
+        since = time.monotonic()
+        replica.signal("KILL")
+        assert "killed" in replica.sender.report(lambda r: r["problem"], since)["problem"]
+
+    replica.send(bytes_per_s=100_000)
+    while_open(lambda: replica.job("pause"))
+    while_open(lambda: (replica.signal("STOP"), replica.job("resume")))
+    while_open(crash)
+    while_open(lose_hypervisord)
+    replica.send()
+    while_open(stall)
+    (lab.shared / "stall").unlink()
+    replica.caught_up(replica.send(bytes_per_s=0))
+    assert len(bitmaps(lab, VM)) == 1
+
+
+def test_a_backup_and_a_replica_take_turns(lab, replica):
+    backup = Vm(Path("/srv/vms/bin/vm-backup"), Path("/run/send"), TARGET)
+    backup.uuid, backup.xml, backup.launcher = replica.uuid, lambda: replica.xml, lab.command("host1")
+    backup.settings = {"slice_ms": 1, "uri": "qemu:///system"}
+    backup.check_target(create=True)
+    since = replica.send()
+    replica.caught_up(since)
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(backup.work, "READ", live=True)
+        for kib in range(0, 16000, 70):
+            write(lab, VM, 1 + kib % 255, kib)
+            lab.exec("host1", "virsh", f"domstats {VM} --block;" * 20)     # aborts a QEMU that is formatting a scratch file
+            if running.done():
+                break
+        assert running.result()["draft"]["read_bytes"] >= 8 * MIB
+    replica.caught_up(since)
+    rounds = [r for r in replica.sender.reports if r["whole"]]
+    assert not any(r["problem"] for r in replica.sender.reports[replica.sender.reports.index(rounds[0]):])
+    assert max(later["at"] - earlier["at"] for earlier, later in zip(rounds, rounds[1:])) < 10
+    assert len(bitmaps(lab, VM)) == 2
+
+
+def test_snapshots_and_new_disks_are_followed(lab, replica):
+    base, overlay = replica.disk, lab.shared / "overlay.qcow2"
+    replica.caught_up(replica.send())
+    replica.withdraw()
+    write(lab, VM, 1, 0)
+    lab.exec("host1", "virsh", "snapshot-create-as", VM, "--disk-only", "--no-metadata", "--diskspec", "vda,file=/srv/vms/overlay.qcow2")
+    write(lab, VM, 2, 1000)
+    replica.redefine(base.name, overlay.name)
+    replica.disk = overlay
+    assert BLOCK < replica.caught_up(replica.send()) < 2.1 * BLOCK
+
+    # A revert. The former bitmap is in the base, and knows nothing of the second write.
+    replica.withdraw()
+    replica.job("destroy")
+    replica.redefine(overlay.name, base.name)
+    replica.disk = base
+    subprocess.run(["qemu-img", "create", "-q", lab.shared / "new.img", "1M"], check=True)
+    replica.redefine("</devices>", "<disk type='file'><driver type='raw'/><source file='/srv/vms/new.img'/>"
+                                   "<target dev='vdb' bus='virtio'/></disk></devices>")
+    replica.job("start")
+    assert "disk vdb cannot keep a bitmap" in replica.sender.report(lambda r: r["problem"], replica.send())["problem"]
+    replica.withdraw()
+    replica.job("destroy")
+    subprocess.run(["qemu-img", "convert", "-O", "qcow2", lab.shared / "raw", lab.shared / "new.img"], check=True)
+    replica.redefine("'raw'", "'qcow2'")
+    replica.job("start")
+    assert 8 * MIB < replica.caught_up(replica.send()) < 8 * MIB + 3 * BLOCK
+    subprocess.run(["qemu-img", "compare", "-qU", lab.shared / "raw", replica.copy.with_name("vdb.qcow2")], check=True)
+
+
+@pytest.mark.parametrize("replica", [{"options": ["--rich"]}], indirect=True, ids=["agent"])
+def test_the_guest_is_frozen_on_request_and_once_an_hour(lab, replica):
+    lab.wait_agent("host1", VM)
+    assert not replica.sender.round(replica.send(freeze_timeout_s=90))["frozen"]
+    since = time.monotonic()
+    replica.keep(hold=True, want_frozen=True)
+    assert replica.keeper.report(lambda r: r["held"], since)["held_frozen"]
+    assert lab.ask_agent("host1", VM, "guest-fsfreeze-status") == "thawed"
+
+    replica.keep()
+    replica.withdraw()
+    replica.keep(hold=True, want_frozen=True)
+    assert not replica.sender.round(replica.send())["frozen"]
+    assert sum(r["frozen"] for r in replica.sender.reports) == 1
