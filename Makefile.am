@@ -304,7 +304,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/replica/report.c \
 	resource/controller/replica/role.c \
 	resource/controller/replica/rules.c \
-	resource/controller/replica/settle.c \
+	resource/controller/replica/replica_settle.c \
 	resource/controller/replica/stranger.c resource/controller/replica/stranger.h \
 	resource/controller/replica/word.c \
 	resource/controller/task/admin_task.c \

@@ -116,75 +116,36 @@ static void apply_view(struct cluster *c, const Hv__View *view)
 	storages_judge(c);
 }
 
+#define ON(BODY, call)                                                                             \
+	case HV__EVENT__BODY_##BODY:                                                               \
+		call;                                                                              \
+		return
+
 static void apply(struct cluster *c, const Hv__Event *ev)
 {
 	switch (ev->body_case) {
-	case HV__EVENT__BODY_VIEW:
-		apply_view(c, ev->view);
-		return;
-	case HV__EVENT__BODY_NODES_CONFIGURED:
-		nodes_configured(c, ev->nodes_configured);
-		return;
-	case HV__EVENT__BODY_NODE_GOODBYE:
-		node_goodbye(c, ev->node_goodbye);
-		return;
-	case HV__EVENT__BODY_NODE_REPORT:
-		node_report(c, ev->node_report);
-		return;
-	case HV__EVENT__BODY_VM_OBSERVED:
-		vm_observed(c, ev->vm_observed);
-		return;
-	case HV__EVENT__BODY_VMS_ABSENT:
-		whereabouts_absent(c, ev->vms_absent);
-		return;
-	case HV__EVENT__BODY_OP_RESULT:
-		apply_result(c, ev->op_result);
-		return;
-	case HV__EVENT__BODY_COMMAND:
-		admin_command(c, ev);
-		return;
-	case HV__EVENT__BODY_RAISE_FEATURE:
-		raise_level(c, ev->raise_feature->level);
-		return;
-	case HV__EVENT__BODY_HOST_HEALTH:
-		node_health(c, ev->host_health);
-		return;
-	case HV__EVENT__BODY_LOAD_REPORT:
-		load_reported(c, ev->proposer, ev->load_report);
-		return;
-	case HV__EVENT__BODY_NODE_WATCHDOG:
-		watchdog_said(c, ev->node_watchdog);
-		return;
-	case HV__EVENT__BODY_ALERT_PROGRAMS:
-		alert_programs_announced(c, ev->proposer, ev->alert_programs);
-		return;
-	case HV__EVENT__BODY_PROTECTION_SEEN:
-		protection_seen(c, ev->protection_seen);
-		return;
-	case HV__EVENT__BODY_ALERT_RESULT:
-		alert_result(c, ev->proposer, ev->alert_result);
-		return;
-	case HV__EVENT__BODY_GUEST_HEALTH:
-		guest_seen(c, ev->guest_health);
-		return;
-	case HV__EVENT__BODY_VM_DEFINITION:
-		definition_seen(c, ev->vm_definition);
-		return;
-	case HV__EVENT__BODY_STORAGE_SHOWN:
-		storage_shown(c, ev->proposer, ev->storage_shown);
-		return;
-	case HV__EVENT__BODY_FITNESS_SEEN:
-		fitness_seen(c, ev->proposer, ev->fitness_seen);
-		return;
-	case HV__EVENT__BODY_MEDIA_PLACES:
-		definition_media_places(c, ev->media_places);
-		return;
-	case HV__EVENT__BODY_SITE_HEARD:
-		site_heard(c, ev->site_heard);
-		return;
-	case HV__EVENT__BODY_REPLICA_REPORT:
-		replica_reported(c, ev);
-		return;
+		ON(VIEW, apply_view(c, ev->view));
+		ON(NODES_CONFIGURED, nodes_configured(c, ev->nodes_configured));
+		ON(NODE_GOODBYE, node_goodbye(c, ev->node_goodbye));
+		ON(NODE_REPORT, node_report(c, ev->node_report));
+		ON(VM_OBSERVED, vm_observed(c, ev->vm_observed));
+		ON(VMS_ABSENT, whereabouts_absent(c, ev->vms_absent));
+		ON(OP_RESULT, apply_result(c, ev->op_result));
+		ON(COMMAND, admin_command(c, ev));
+		ON(RAISE_FEATURE, raise_level(c, ev->raise_feature->level));
+		ON(HOST_HEALTH, node_health(c, ev->host_health));
+		ON(LOAD_REPORT, load_reported(c, ev->proposer, ev->load_report));
+		ON(NODE_WATCHDOG, watchdog_said(c, ev->node_watchdog));
+		ON(ALERT_PROGRAMS, alert_programs_announced(c, ev->proposer, ev->alert_programs));
+		ON(PROTECTION_SEEN, protection_seen(c, ev->protection_seen));
+		ON(ALERT_RESULT, alert_result(c, ev->proposer, ev->alert_result));
+		ON(GUEST_HEALTH, guest_seen(c, ev->guest_health));
+		ON(VM_DEFINITION, definition_seen(c, ev->vm_definition));
+		ON(STORAGE_SHOWN, storage_shown(c, ev->proposer, ev->storage_shown));
+		ON(FITNESS_SEEN, fitness_seen(c, ev->proposer, ev->fitness_seen));
+		ON(MEDIA_PLACES, definition_media_places(c, ev->media_places));
+		ON(SITE_HEARD, site_heard(c, ev->site_heard));
+		ON(REPLICA_REPORT, replica_reported(c, ev));
 	case HV__EVENT__BODY_BACKUP_DUE: /* backups_settle() takes it */
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY__NOT_SET:

@@ -2,7 +2,6 @@
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
-#include "hypervisor/xml/tree.h"
 
 #include <string.h>
 

@@ -225,6 +225,16 @@ void vm_count_memory(struct cluster *c, struct vm *vm, bool add)
 	}
 }
 
+void replica_index(struct cluster *c, struct vm *vm, bool add)
+{
+	struct node *keeper = vm->replica ? node_get(c, vm->replica->keeper) : NULL;
+
+	if (vm->replica)
+		add ? set_add(&c->sites.vms, vm) : set_remove(&c->sites.vms, vm);
+	if (keeper)
+		keeper->keepers += add ? 1 : -1U;
+}
+
 bool vm_index(struct cluster *c, struct vm *vm)
 {
 	hv_assert(vm->name && vm->uuid);

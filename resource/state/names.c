@@ -78,7 +78,7 @@ const char *vm_state_name(enum vm_state s)
 
 const char *vm_state_shown(const struct vm *vm)
 {
-	if (vm->state == VM_STOPPED && vm_is_replica_copy(vm))
+	if (vm->state == VM_STOPPED && vm->replica && role_receives(vm->replica->role))
 		return "copy";
 	if (vm->state == VM_STOPPED && vm->replica && vm->replica->role == ROLE(SUPERSEDED))
 		return "superseded";

@@ -8,14 +8,6 @@
 
 #define LATE_MS 60000 /* beyond two intervals: a migration or a large round is no alarm */
 
-const char *replica_role_name(uint32_t role)
-{
-	static const char *const words[] = {"none",	   "source",	 "handing-over", "copy",
-					    "taking-over", "taken-over", "superseded"};
-
-	return role < ARRAY_SIZE(words) ? words[role] : "?";
-}
-
 /* ---- sites */
 
 const struct peer_sites *cluster_peer_sites(const struct cluster *c)
@@ -171,16 +163,6 @@ void replica_set_age(const struct cluster *c, struct vm_replica *r, uint64_t age
 	r->age_ms = age_ms + (since(at_us, c->now_us) + HV_US_PER_MS - 1) / HV_US_PER_MS;
 	r->age_us = c->now_us;
 	r->age_wall_ms = c->wall_ms;
-}
-
-void replica_index(struct cluster *c, struct vm *vm, bool add)
-{
-	struct node *keeper = vm->replica ? node_get(c, vm->replica->keeper) : NULL;
-
-	if (vm->replica)
-		add ? set_add(&c->sites.vms, vm) : set_remove(&c->sites.vms, vm);
-	if (keeper)
-		keeper->keepers += add ? 1 : -1U;
 }
 
 void replica_forget(struct cluster *c, struct vm *vm)

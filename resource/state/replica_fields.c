@@ -4,6 +4,14 @@
 #include "resource/state/field_rows.h"
 #include "resource/state/state_fields.h"
 
+const char *replica_role_name(uint32_t role)
+{
+	static const char *const words[] = {"none",	   "source",	 "handing-over", "copy",
+					    "taking-over", "taken-over", "superseded"};
+
+	return role < ARRAY_SIZE(words) ? words[role] : "?";
+}
+
 /* clang-format off */
 
 #define OF struct site_host

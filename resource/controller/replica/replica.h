@@ -65,7 +65,7 @@ void replica_stay_copy(struct cluster *c, struct vm *vm, enum hv_rc rc, const ch
 /* Of a VM that is TAKING_OVER, once its keeper has closed and released the copy. */
 void replica_take(struct cluster *c, struct vm *vm);
 
-/* ---- settle.c */
+/* ---- replica_settle.c */
 
 /* All hosts were without quorum, or off. */
 void replicas_outage(struct cluster *c);
