@@ -203,6 +203,38 @@ enum hv_rc prepare_site_remove(const struct cluster *c, const Hv__SiteRemove *re
 	return HV_OK;
 }
 
+static char *lacks_data(const struct vm *vm, bool planned)
+{
+	const struct vm_replica *r = vm->replica;
+
+	if (r->role != (planned ? ROLE(SOURCE) : ROLE(COPY)))
+		return NULL;
+	if (!r->whole)
+		return hv_xasprintf("VM %s is left out: its first copy is not whole", vm->name);
+	if (!r->settings.n_skipped_disks)
+		return NULL;
+	return hv_xasprintf("disk %s of VM %s is not replicated, so its data does not change sites",
+			    r->settings.skipped_disks[0], vm->name);
+}
+
+enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwitch *cmd,
+				  struct command_plan *plan)
+{
+	const struct peer_site *s = cluster_peer_site(c, cmd->site);
+	const struct set *vms = &cluster_peer_sites(c)->vms;
+	bool planned = cmd->how == HV__REPLICA_SWITCH__HOW__PLANNED;
+
+	if (!planned && cmd->how != HV__REPLICA_SWITCH__HOW__UNPLANNED)
+		return HV_OK;
+	for (size_t i = 0; i < vms->count && !plan->warning; i++) {
+		const struct vm *vm = vms->items[i];
+
+		if (s ? vm_replica_at(vm, s) != NULL : texts_have(cmd->vms, cmd->n_vms, vm->name))
+			plan->warning = lacks_data(vm, planned);
+	}
+	return HV_OK;
+}
+
 char *replica_disk_warning(const struct vm *vm, const char *xml)
 {
 	const struct vm_replica *r = vm_replica(vm);

@@ -54,7 +54,7 @@
 	X(REPLICA_ADD,    replica_add,    ReplicaAdd,    replica_add_valid,  prepare_replica_add,   GATE_REPLICA,        false, false) \
 	X(REPLICA_SET,    replica_set,    ReplicaSet,    any_valid,          prepare_replica_set,   GATE_REPLICA,        false, false) \
 	X(REPLICA_REMOVE, replica_remove, ReplicaRemove, any_valid,          prepare_replica_remove, GATE_REPLICA,        false, false) \
-	X(REPLICA_SWITCH, replica_switch, ReplicaSwitch, replica_switch_valid, prepare_nothing,       GATE_REPLICA,        true,  false) \
+	X(REPLICA_SWITCH, replica_switch, ReplicaSwitch, replica_switch_valid, prepare_replica_switch, GATE_REPLICA,        true,  false) \
 	X(REPLICA_ACCEPT, replica_accept, ReplicaAccept, replica_accept_valid, prepare_refused,       GATE_REPLICA,        false, false) \
 	X(NODE_DRAIN,     node_drain,     NodeDrain,     any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
 	X(NODE_RESUME,    node_resume,    NodeResume,    any_valid,          prepare_node_resume,   GATE_NONE,           false, false) \

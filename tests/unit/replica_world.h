@@ -112,14 +112,8 @@ static inline Hv__VmAdd definition_of(const Hv__ReplicaWord *word)
 	return add;
 }
 
-/* The site asks the other one, and answers its offers. Returns whether anything was new. */
-static inline bool asks(struct world *site)
+static inline void answers_offers(struct world *site, const Hv__SiteWord *word)
 {
-	_cleanup_message_ Hv__SiteWord *word = site_word(other(site)->c, name_of(site), "");
-	Hv__SiteHeard *news = site_news(site->c, name_of(other(site)), site->index, word, "gone");
-	uint64_t before = site->index;
-
-	propose_news(site, news);
 	for (size_t i = 0; word && i < word->n_vms; i++) {
 		_cleanup_message_ Hv__KeepDuty *grant =
 		    replica_wanted(site->c, name_of(other(site)), word->vms[i]);
@@ -133,6 +127,17 @@ static inline bool asks(struct world *site)
 		if (grant)
 			SEND(REPLICA_ACCEPT, replica_accept, accept);
 	}
+}
+
+/* The site asks the other one, and answers its offers. Returns whether anything was new. */
+static inline bool asks(struct world *site)
+{
+	_cleanup_message_ Hv__SiteWord *word = site_word(other(site)->c, name_of(site), "");
+	Hv__SiteHeard *news = site_news(site->c, name_of(other(site)), site->index, word, "gone");
+	uint64_t before = site->index;
+
+	propose_news(site, news);
+	answers_offers(site, word);
 	return site->index != before;
 }
 

@@ -2,6 +2,8 @@
 /* Pairing, offers, duties and copies. test_brain_replica_switch.c has the failovers. */
 #include "tests/unit/replica_world.h"
 
+#include <stdio.h>
+
 TestSuite(replica, .fini = free_sites);
 
 static void send_task(char *kind, char *name, char *new_name, bool tests)
@@ -259,6 +261,44 @@ Test(replica, a_new_name_follows, .init = with_web1)
 	assert_role(west, "shop", COPY);
 }
 
+Test(replica, a_long_word_comes_in_pages_and_its_news_in_several_events, .init = with_sites)
+{
+	_cleanup_message_ Hv__SiteWord *first = NULL, *second = NULL;
+	char name[HV_NAME_MAX + 1];
+	int events = 0;
+
+	east->twin = west->twin = false;
+	AT(east)->silent = true;
+	for (int i = 0; i < 80; i++) {
+		char disks[REPLICA_LIST_MAX][40], *list[REPLICA_LIST_MAX];
+		Hv__ReplicaSettings settings = {.base.descriptor =
+						    &hv__replica_settings__descriptor,
+						.n_skipped_disks = REPLICA_LIST_MAX,
+						.skipped_disks = list};
+
+		for (int k = 0; k < REPLICA_LIST_MAX; k++)
+			snprintf(list[k] = disks[k], sizeof(disks[k]), "d%035d", k);
+		snprintf(name, sizeof(name), "vm%d", i);
+		vm_add(east, name, 1, 0, false);
+		replica_add(name, &settings);
+	}
+	first = site_word(east->c, "west", "");
+	second = site_word(east->c, "west", first->vms[first->n_vms - 1]->uuid);
+	cr_assert(first->more && !second->more && first->n_vms + second->n_vms == 80);
+	while (second->n_vms)
+		MESSAGE_APPEND(first, vms, second->vms[--second->n_vms]);
+	first->more = false;
+	answers_offers(west, first);
+	for (size_t i = 0; i < first->n_vms; i++)
+		first->vms[i]->settings->paused = true;
+	for (Hv__SiteHeard *news; (news = site_news(west->c, "east", west->index, first, NULL));
+	     events++)
+		propose_news(west, news);
+	cr_assert(events == 2 && replica_vm_count(west->c) == 80);
+	for (size_t i = 0; i < 80; i++)
+		cr_assert(replica_vm_at(west->c, i)->replica->settings.paused);
+}
+
 /* ---- a copy */
 
 Test(replica, a_copy_refuses_what_would_start_or_change_it, .init = with_web1)
@@ -322,6 +362,19 @@ Test(replica, a_drain_waits_for_the_keepers_release, .init = with_web1)
 	cr_assert_eq(node(west, 1)->admin, NODE_DRAINING);
 	SAYS(west, "web1", .released = true);
 	cr_assert(node(west, 1)->admin == NODE_MAINTENANCE && replica(west, "web1")->keeper == 2);
+}
+
+Test(replica, a_shutdown_of_the_site_waits_for_the_keepers_release, .init = with_web1)
+{
+	Hv__SiteShutdown down = HV__SITE_SHUTDOWN__INIT;
+	hv_op_id id;
+
+	AT(west);
+	SEND(SITE_SHUTDOWN, site_shutdown, down);
+	id = w->op;
+	cr_assert(op(w, id)->state == OP_RUNNING && replica(west, "web1")->releasing);
+	SAYS(west, "web1", .released = true);
+	cr_assert(op(w, id)->state == OP_DONE && !replica(west, "web1")->keeper);
 }
 
 Test(replica, a_stopped_vm_is_confirmed_only_if_it_has_not_run_since, .init = with_web1)

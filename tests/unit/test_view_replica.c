@@ -128,6 +128,19 @@ Test(view_replica, a_disk_without_a_bitmap_is_refused_unless_it_is_left_out)
 	cr_assert(strstr(warning, "--skip-disk vdb"));
 }
 
+Test(view_replica, a_failover_of_a_site_says_which_vm_it_leaves_out)
+{
+	const Hv__ReplicaSwitch all = {.how = HOW(UNPLANNED), .site = "east"};
+
+	prepare_replica_switch(west->c, &all, &plan);
+	cr_assert_null(plan.warning);
+	running_vm(AT(east), "new", 1);
+	replica_add("new", NULL);
+	sites_talk();
+	prepare_replica_switch(west->c, &all, &plan);
+	cr_assert(strstr(plan.warning, "VM new is left out"));
+}
+
 Test(view_replica, maps_name_what_this_site_has)
 {
 	Hv__ReplicaMap map = {.from = "ssd", .to = "vms"}, *maps = &map;
