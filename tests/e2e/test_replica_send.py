@@ -249,3 +249,18 @@ def test_the_guest_is_frozen_on_request_and_once_an_hour(lab, replica):
     replica.keep(hold=True, want_frozen=True)
     assert not replica.sender.round(replica.send())["frozen"]
     assert sum(r["frozen"] for r in replica.sender.reports) == 1
+
+
+def test_the_nvram_is_sent_only_when_it_has_changed(lab, replica):
+    def sent_for_new_nvram():
+        since, data = time.monotonic(), os.urandom(2 * BLOCK)
+        (lab.shared / "new").write_bytes(data)
+        (lab.shared / "new").rename(lab.shared / "vars.fd")
+        replica.send()
+        sent = replica.caught_up(since) + replica.caught_up(time.monotonic())
+        wait_until(lambda: any(data in file.read_bytes() for file in replica.copy.parent.glob("*.fd")), PATIENCE, "the copy's NVRAM")
+        return sent // BLOCK
+    replica.xml = replica.xml.replace("</os>", "<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE.fd</loader>"
+                                               "<nvram>/srv/vms/vars.fd</nvram></os>")
+    assert sent_for_new_nvram() == 2 + 8 * MIB // BLOCK
+    assert sent_for_new_nvram() == 2
