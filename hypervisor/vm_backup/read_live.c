@@ -91,10 +91,10 @@ static uint64_t bytes_left(struct reader *l, bool tracked_only)
 {
 	uint64_t bytes = 0;
 
-	DISK_EACH(d, l)
-	if (d->tracked || !tracked_only)
-		bytes += disk_unread_bytes(d->disk) +
-			 (d->live->incremental ? d->live->changed_bytes : 0);
+	DISK_EACH (d, l)
+		if (d->tracked || !tracked_only)
+			bytes += disk_unread_bytes(d->disk) +
+				 (d->live->incremental ? d->live->changed_bytes : 0);
 	return bytes;
 }
 
@@ -124,8 +124,8 @@ static bool read_due(struct reader *l, struct read_disk *d, struct nbd *from, ui
 
 static void end_round(struct reader *l)
 {
-	DISK_EACH(d, l)
-	free(steal_ptr(d->due));
+	DISK_EACH (d, l)
+		free(steal_ptr(d->due));
 }
 
 /* True: a round over all disks is complete. */
@@ -135,8 +135,7 @@ static bool read_disks(struct reader *l, const char *socket, bool last)
 	uint64_t deadline_us = last ? 0 : mono_us() + slice_ms * HV_US_PER_MS;
 	bool complete = true;
 
-	DISK_EACH(d, l)
-	{
+	DISK_EACH (d, l) {
 		struct nbd nbd;
 
 		if (!last && !d->tracked)
@@ -165,9 +164,9 @@ static void save_basis(struct reader *l)
 	basis.bitmap = l->vm.bitmap;
 	basis.full_run = l->r->run->work->full_run;
 	basis.disks = tracked;
-	DISK_EACH(d, l)
-	if (d->tracked)
-		tracked[basis.n_disks++] = d->disk;
+	DISK_EACH (d, l)
+		if (d->tracked)
+			tracked[basis.n_disks++] = d->disk;
 	disk_writer_flush(&l->r->writer);
 	basis_save(l->r->writer.repo, &basis);
 	/* Only now: until then the former basis needs its bitmap. */

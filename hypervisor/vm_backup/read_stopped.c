@@ -25,7 +25,7 @@ static void read_disk(struct reading *r, xmlNodePtr disk, size_t place, size_t c
 	struct server server;
 	Hv__BasisDisk *d;
 
-	server_start_reading(&server, r->run, disk, bitmap);
+	server_start_reading(&server, r->run->run_dir, r->run->uuid, disk, bitmap);
 	d = add_disk(r, device_key(disk), server.nbd.bytes);
 	if (bitmap) {
 		disk_inherit(r->writer.repo, d, basis_disk(r->former, d->name));

@@ -133,7 +133,7 @@ static void restore_disk(const struct contents *c, const Hv__BackupRun *run, con
 		path_sync(path);
 		return;
 	}
-	server_start_writing(&server, run, name, path);
+	server_start_writing(&server, run->run_dir, run->plan->uuid, name, path);
 	disk_restore(c->repo, d, &server.nbd);
 	server_stop(&server, true);
 	path_sync(path);

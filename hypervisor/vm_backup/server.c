@@ -29,7 +29,7 @@ static char *option_value(const char *text)
 }
 
 /* qemu-nbd writes its pid file when the image is open and the socket listens. */
-static void serve(struct server *s, const Hv__BackupRun *run, const char *name,
+static void serve(struct server *s, const char *run_dir, const char *id, const char *name,
 		  const char *const more[])
 {
 	const char *argv[18] = {"env",		 KEEP_BUFFERS, "qemu-nbd", "--shared=8",
@@ -38,8 +38,7 @@ static void serve(struct server *s, const Hv__BackupRun *run, const char *name,
 	size_t n = 7;
 
 	/* A run that was killed has left the same one. */
-	s->folder =
-	    hv_xasprintf("%s/backup-%s", run->run_dir, run->plan ? run->plan->uuid : run->uuid);
+	s->folder = hv_xasprintf("%s/backup-%s", run_dir, id);
 	if (mkdir(s->folder, 0700) != 0 && errno != EEXIST)
 		fail_errno("create", s->folder);
 	folder_clear(s->folder);
@@ -74,7 +73,7 @@ static const char *cache_option(const char *path)
 	return fd >= 0 && close(fd) == 0 ? "--cache=none" : "--cache=writeback";
 }
 
-void server_start_reading(struct server *s, const Hv__BackupRun *run, xmlNodePtr disk,
+void server_start_reading(struct server *s, const char *run_dir, const char *id, xmlNodePtr disk,
 			  const char *bitmap)
 {
 	const char *format = tree_get(disk, "driver", "type"), *path = device_source(disk);
@@ -86,17 +85,17 @@ void server_start_reading(struct server *s, const Hv__BackupRun *run, xmlNodePtr
 	    hv_xasprintf("driver=%s,force-share=on,file.driver=%s,file.filename=%s", driver,
 			 device ? "host_device" : "file", file);
 
-	serve(s, run, device_key(disk),
+	serve(s, run_dir, id, device_key(disk),
 	      (const char *const[]){"--read-only", cache_option(path), "--image-opts", options,
 				    bitmap ? "--bitmap" : NULL, bitmap, NULL});
 	if (strcmp(driver, "raw") == 0)
 		s->nbd.raw = open_uncached(path);
 }
 
-void server_start_writing(struct server *s, const Hv__BackupRun *run, const char *name,
+void server_start_writing(struct server *s, const char *run_dir, const char *id, const char *name,
 			  const char *path)
 {
-	serve(s, run, name,
+	serve(s, run_dir, id, name,
 	      (const char *const[]){"--format=qcow2", cache_option(path), path, NULL});
 }
 

@@ -19,8 +19,8 @@
 #include <jansson.h>
 
 #define LIVE_JOB_MS 10000
-#define LIVE_PASSES_MAX                                                                            \
-	3 /* a guest may write faster than its disks are read; then a job runs to its end */
+/* A guest may write faster than its disks are read. After so many passes a job runs to its end. */
+#define LIVE_PASSES_MAX 3
 #define LIVE_LITTLE_BYTES (128ULL << 20) /* so much is read in the job that begins under a freeze */
 #define LIVE_TURN_POLL_MS 20
 #define LIVE_CHANGES "changes" /* the bitmap that a job exports */

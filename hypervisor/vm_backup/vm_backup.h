@@ -45,16 +45,16 @@ Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);
 void read_live(struct reading *r);
 void read_stopped(struct reading *r);
 
-/* ---- server.c: qemu-nbd, for a disk that no VM has open */
+/* ---- server.c: qemu-nbd, for a disk that no VM has open. `id` names the folder of its socket. */
 struct server {
 	struct program *program;
 	char *folder, *socket;
 	struct nbd nbd;
 };
 /* Takes no lock, so the VM may start meanwhile. `bitmap` is exported too, unless it is NULL. */
-void server_start_reading(struct server *s, const Hv__BackupRun *run, xmlNodePtr disk,
+void server_start_reading(struct server *s, const char *run_dir, const char *id, xmlNodePtr disk,
 			  const char *bitmap);
-void server_start_writing(struct server *s, const Hv__BackupRun *run, const char *name,
+void server_start_writing(struct server *s, const char *run_dir, const char *id, const char *name,
 			  const char *path);
 void server_stop(struct server *s, bool written);
 

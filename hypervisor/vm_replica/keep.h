@@ -13,9 +13,6 @@
 #include "hypervisor/vm_replica/vm_replica.h"
 #include "proto/replicakept.pb-c.h"
 
-#define KEEP_BLOCK ((uint64_t)BLOCK_BYTES)
-#define KEEP_DATA_BLOCKS 16		       /* in one frame */
-#define KEEP_HASH_BLOCKS 4096		       /* likewise */
 #define KEEP_DISKS_MAX (2 * (size_t)FILES_MAX) /* with those that were removed while it is held */
 
 /* One sender's connection. */

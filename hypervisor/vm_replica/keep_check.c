@@ -7,7 +7,6 @@
 #include <zstd.h>
 
 #define SECTOR 512
-#define DISK_BYTES_MAX (64ULL << 40)
 #define BASIS_BYTES_MAX (HV_HV_FRAME_MAX - 4096) /* it goes back in a frame */
 
 char *check_hello(const Hv__ReplicaDuty *duty, const Hv__ReplicaCaller *caller,
@@ -51,7 +50,7 @@ static char *check_disks(const Hv__RoundDisks *disks)
 		if (!hv_name_valid(d->name) || strchr(d->name, '.') ||
 		    round_disk(disks, d->name) != d || (*d->place && !hv_name_valid(d->place)))
 			return hv_xstrdup("a disk's name or storage is invalid, or comes twice");
-		if (!d->bytes || d->bytes % SECTOR || d->bytes > DISK_BYTES_MAX)
+		if (!d->bytes || d->bytes % SECTOR || d->bytes > DISK_MAX)
 			return hv_xasprintf("disk %s has %" PRIu64
 					    " bytes, and a copy takes whole sectors up to 64 TiB",
 					    d->name, d->bytes);
@@ -65,7 +64,7 @@ static char *check_range(const struct session *s, const Hv__RoundRange *r, uint3
 
 	if (!r || !s->disks || r->disk >= s->disks->n_disks)
 		return hv_xstrdup("the sender names a disk that it has not announced");
-	blocks = (s->disks->disks[r->disk]->bytes + KEEP_BLOCK - 1) / KEEP_BLOCK;
+	blocks = (s->disks->disks[r->disk]->bytes + BLOCK_BYTES - 1) / BLOCK_BYTES;
 	if (!r->count || r->count > count_max || r->first >= blocks || r->count > blocks - r->first)
 		return hv_xasprintf("the sender names too many blocks, or some outside disk %s",
 				    s->disks->disks[r->disk]->name);
@@ -74,9 +73,9 @@ static char *check_range(const struct session *s, const Hv__RoundRange *r, uint3
 
 uint64_t range_bytes(const struct session *s, const Hv__RoundRange *range)
 {
-	uint64_t rest = s->disks->disks[range->disk]->bytes - range->first * KEEP_BLOCK;
+	uint64_t rest = s->disks->disks[range->disk]->bytes - range->first * BLOCK_BYTES;
 
-	return range->count * KEEP_BLOCK < rest ? range->count * KEEP_BLOCK : rest;
+	return range->count * BLOCK_BYTES < rest ? range->count * BLOCK_BYTES : rest;
 }
 
 /* libvirt may open an NVRAM as qcow2, whose header could name a file of this site. */
@@ -111,9 +110,9 @@ char *check_frame(const struct session *s, const Hv__SenderFrame *f)
 		return check_disks(f->disks);
 	if (f->body_case == HV__SENDER_FRAME__BODY_BLOCKS)
 		return check_range(s, f->blocks->range,
-				   f->blocks->data.len ? KEEP_DATA_BLOCKS : UINT32_MAX);
+				   f->blocks->data.len ? FRAME_BLOCKS : RANGE_BLOCKS);
 	if (f->body_case == HV__SENDER_FRAME__BODY_HASHES)
-		return check_range(s, f->hashes, KEEP_HASH_BLOCKS);
+		return check_range(s, f->hashes, RANGE_BLOCKS);
 	if (f->body_case == HV__SENDER_FRAME__BODY_MARK)
 		return check_mark(s, f->mark);
 	return hv_xstrdup("the sender's frame is not understood");

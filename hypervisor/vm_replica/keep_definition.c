@@ -7,7 +7,6 @@
 
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
-#include "proto/storage_kind.h"
 
 #include <net/if.h>
 #include <string.h>
@@ -273,18 +272,6 @@ char *definition_adopt(const struct arrival *a)
 
 /* ---- the first definition */
 
-/* That of the innermost folder. */
-static const char *storage_for(const Hv__ReplicaOffer *offer, const char *path)
-{
-	const Hv__ReplicaMap *found = NULL;
-
-	for (size_t i = 0; i < offer->n_places; i++)
-		if (storage_lies_in(path, offer->places[i]->from) &&
-		    (!found || strlen(offer->places[i]->from) > strlen(found->from)))
-			found = offer->places[i];
-	return found ? found->to : "";
-}
-
 /* The other site chooses what the folder's name is made of. */
 static void check_free(const char *folder, const char *uuid)
 {
@@ -297,8 +284,9 @@ static void check_free(const char *folder, const char *uuid)
 static void plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant, xmlNodePtr disk,
 		      Hv__KeptCopy *copy)
 {
-	_cleanup_free_ char *folder = place_folder(grant, storage_for(offer, device_source(disk)),
-						   offer->word->name, offer->word->link);
+	const char *storage = place_of(offer->places, offer->n_places, device_source(disk));
+	_cleanup_free_ char *folder =
+	    place_folder(grant, storage, offer->word->name, offer->word->link);
 	Hv__KeptDisk *d = MESSAGE_NEW(kept_disk);
 
 	MESSAGE_APPEND(copy, disks, d);

@@ -16,6 +16,17 @@ static char *folder_in(const char *parent, const char *name, const char *link)
 	return hv_xasprintf("%s/%s-%.8s" VM_FOLDER_SUFFIX, parent, name, sum);
 }
 
+const char *place_of(Hv__ReplicaMap *const *places, size_t count, const char *path)
+{
+	const Hv__ReplicaMap *found = NULL;
+
+	for (size_t i = 0; i < count; i++)
+		if (storage_lies_in(path, places[i]->from) &&
+		    (!found || strlen(places[i]->from) > strlen(found->from)))
+			found = places[i];
+	return found ? found->to : "";
+}
+
 char *place_folder(const Hv__KeepDuty *grant, const char *storage, const char *name,
 		   const char *link)
 {

@@ -12,7 +12,7 @@
 
 #define REFUSAL_MS 1000
 
-static uint8_t buffer[KEEP_DATA_BLOCKS * KEEP_BLOCK];
+static uint8_t buffer[FRAME_BLOCKS * BLOCK_BYTES];
 
 void sender_refuse(int fd, enum hv_rc rc, const char *text)
 {
@@ -79,13 +79,10 @@ static struct nbd *open_disk(struct keeper *k, uint32_t index)
 		const Hv__KeptDisk *d = copy_disk_named(k->copy, disk->name);
 		_cleanup_free_ char *id = hv_xasprintf("%s-%u", k->duty->uuid, index),
 				    *image = NULL;
-		Hv__BackupRun run = HV__BACKUP_RUN__INIT;
 
 		level_make(k, d, level_for_blocks(k, d), disk->bytes);
 		image = level_image(k, d, level_for_blocks(k, d));
-		run.run_dir = k->run->run_dir;
-		run.uuid = id;
-		server_start_writing(server, &run, disk->name, image);
+		server_start_writing(server, k->run->run_dir, id, disk->name, image);
 		k->session.changed = true;
 	}
 	return &server->nbd;
@@ -94,7 +91,7 @@ static struct nbd *open_disk(struct keeper *k, uint32_t index)
 static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
 {
 	uint64_t len = range_bytes(&k->session, blocks->range);
-	uint64_t offset = blocks->range->first * KEEP_BLOCK;
+	uint64_t offset = blocks->range->first * BLOCK_BYTES;
 
 	if (!blocks->data.len) {
 		nbd_write_zeros(open_disk(k, blocks->range->disk), 0, len, offset);
@@ -110,20 +107,20 @@ static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
 /* Reads the blocks in a row from `i` on that may have data, and returns their number. */
 static uint32_t hash_some(struct nbd *n, const Hv__RoundRange *r, uint32_t i, Hv__RoundHashes *ret)
 {
-	uint64_t offset = (r->first + i) * KEEP_BLOCK, len;
+	uint64_t offset = (r->first + i) * BLOCK_BYTES, len;
 	uint32_t count = 1;
 
-	while (count < KEEP_DATA_BLOCKS && i + count < r->count &&
+	while (count < FRAME_BLOCKS && i + count < r->count &&
 	       bit_get(ret->present.data, i + count))
 		count++;
-	len = count * KEEP_BLOCK < n->bytes - offset ? count * KEEP_BLOCK : n->bytes - offset;
+	len = count * BLOCK_BYTES < n->bytes - offset ? count * BLOCK_BYTES : n->bytes - offset;
 	nbd_read(n, 0, buffer, len, offset);
-	for (uint64_t at = 0; at < len; at += KEEP_BLOCK) {
-		size_t size = len - at < KEEP_BLOCK ? len - at : KEEP_BLOCK;
+	for (uint64_t at = 0; at < len; at += BLOCK_BYTES) {
+		size_t size = len - at < BLOCK_BYTES ? len - at : BLOCK_BYTES;
 		const uint8_t *block = buffer + at;
 
-		if (!*block && memcmp(block, block + 1, size - 1) == 0) {
-			bit_put(ret->present.data, i + at / KEEP_BLOCK, false);
+		if (is_zeros(block, size)) {
+			bit_put(ret->present.data, i + at / BLOCK_BYTES, false);
 			continue;
 		}
 		memcpy(ret->hashes.data + ret->hashes.len, id_of(block, size).bytes,
@@ -135,15 +132,15 @@ static uint32_t hash_some(struct nbd *n, const Hv__RoundRange *r, uint32_t i, Hv
 
 static bool take_hashes(struct keeper *k, const Hv__RoundRange *r)
 {
-	static uint8_t sums[KEEP_HASH_BLOCKS * SHA256_DIGEST_SIZE];
-	uint8_t present[KEEP_HASH_BLOCKS / 8] = {0};
+	static uint8_t sums[RANGE_BLOCKS * SHA256_DIGEST_SIZE];
+	uint8_t present[RANGE_BLOCKS / 8] = {0};
 	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
 	Hv__RoundHashes hashes = HV__ROUND_HASHES__INIT;
 	struct nbd *n = open_disk(k, r->disk);
 
 	hashes.present = (ProtobufCBinaryData){(r->count + 7) / 8, present};
 	hashes.hashes.data = sums;
-	nbd_find_data(n, 0, r->first * KEEP_BLOCK, range_bytes(&k->session, r), KEEP_BLOCK,
+	nbd_find_data(n, 0, r->first * BLOCK_BYTES, range_bytes(&k->session, r), BLOCK_BYTES,
 		      present);
 	for (uint32_t i = 0; i < r->count;)
 		i += bit_get(present, i) ? hash_some(n, r, i, &hashes) : 1;

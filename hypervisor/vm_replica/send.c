@@ -45,25 +45,6 @@ bool round_begin_again(struct sender *s, uint64_t deadline_us)
 	return answer != NULL;
 }
 
-/* The storage of the deepest folder that has the file. */
-static const char *place_of(const struct sender *s, const char *path)
-{
-	const char *place = "";
-	size_t deepest = 0;
-
-	for (size_t i = 0; i < s->send.n_places; i++) {
-		const Hv__ReplicaMap *map = s->send.places[i];
-		size_t len = strlen(map->from);
-
-		if (len > deepest && strncmp(path, map->from, len) == 0 &&
-		    (path[len] == '/' || path[len - 1] == '/')) {
-			place = map->to;
-			deepest = len;
-		}
-	}
-	return place;
-}
-
 void round_announce(struct sender *s)
 {
 	_cleanup_message_ Hv__SenderFrame *frame = NULL;
@@ -75,12 +56,12 @@ void round_announce(struct sender *s)
 	frame->body_case = HV__SENDER_FRAME__BODY_DISKS;
 	frame->disks = MESSAGE_NEW(round_disks);
 	s->seen.disk_bytes = 0;
-	SEND_EACH(d, s)
-	{
+	SEND_EACH (d, s) {
 		Hv__RoundDisk *disk = MESSAGE_NEW(round_disk);
 
 		message_set(&disk->name, d->name);
-		message_set(&disk->place, place_of(s, device_source(d->node)));
+		message_set(&disk->place,
+			    place_of(s->send.places, s->send.n_places, device_source(d->node)));
 		disk->bytes = d->bytes;
 		MESSAGE_APPEND(frame->disks, disks, disk);
 		s->seen.disk_bytes += d->bytes;
@@ -153,8 +134,7 @@ static void note_progress(struct sender *s)
 {
 	uint64_t blocks = 0, left = 0;
 
-	SEND_EACH(d, s)
-	{
+	SEND_EACH (d, s) {
 		blocks += d->blocks;
 		left += d->compare_from < d->blocks ? d->unsent_count : 0;
 	}

@@ -48,8 +48,7 @@ const char *basis_take(struct sender *s, Hv__KeeperFrame *answer)
 		      answer_names_bitmap(answer->basis, s->prefix);
 
 	s->basis = answer;
-	SEND_EACH(d, s)
-	{
+	SEND_EACH (d, s) {
 		const Hv__RoundDisk *stored = usable ? stored_entry(s, d->name) : NULL;
 
 		d->layer = hv_xstrdup(stored ? stored->layer : "");

@@ -7,12 +7,10 @@
 #include <string.h>
 #include <zstd.h>
 
-#define RANGE_BLOCKS 4096
 #define RANGE_DATA_BLOCKS 512
 #define AHEAD_RANGES 64
 /* 128 MiB fill 10 Gbit/s at a round trip of 100 ms. Hashes that are unused at a job's end are waste. */
 #define AHEAD_DATA_BLOCKS 2048
-#define FRAME_BLOCKS 16
 #define SMALL_FRAME_BLOCKS 4 /* fit through a slow line within STALL_US */
 #define STALL_US (20 * HV_US_PER_S)
 #define LEVEL 1
@@ -122,7 +120,7 @@ static uint64_t look_ahead(struct work *w, uint64_t at)
 /* For each block of the range in turn. `block` is NULL for a hole. */
 static enum action judge(struct work *w, uint32_t place, const uint8_t *block, size_t len)
 {
-	bool zeros = !block || (!*block && memcmp(block, block + 1, len - 1) == 0);
+	bool zeros = !block || is_zeros(block, len);
 	const uint8_t *hash;
 
 	if (!w->theirs)

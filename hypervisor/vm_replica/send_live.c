@@ -138,13 +138,12 @@ static Hv__RoundPoint *run_job(struct sender *s, struct live *l, const struct vi
 	s->open_job = l;
 	point = point_make(s);
 	point->frozen = job.frozen;
-	SEND_EACH(d, s)
-	open_disk(s, d, l);
+	SEND_EACH (d, s)
+		open_disk(s, d, l);
 	if (!v->same_basis)
 		round_mark_ahead(s, l->bitmap);
 	whole = blocks_send(s, last || job.frozen ? 0 : mono_us() + LIVE_JOB_MS * HV_US_PER_MS);
-	SEND_EACH(d, s)
-	{
+	SEND_EACH (d, s) {
 		if (d->from)
 			nbd_end(d->from, false);
 		free(steal_ptr(d->from));

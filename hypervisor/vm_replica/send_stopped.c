@@ -42,11 +42,8 @@ static void open_disk(struct sender *s, struct send_disk *d, struct server *serv
 	_cleanup_free_ char *folder = path_join(s->run->run_dir, "replica");
 	_cleanup_free_ char *name = hv_xasprintf("%s-%zu", s->duty->uuid, (size_t)(d - s->disks));
 	bool trusted = source_has_bitmap(d->node, bitmap, d->layer);
-	Hv__BackupRun place = HV__BACKUP_RUN__INIT;
 
-	place.run_dir = folder;
-	place.uuid = name;
-	server_start_reading(server, &place, d->node, trusted ? bitmap : NULL);
+	server_start_reading(server, folder, name, d->node, trusted ? bitmap : NULL);
 	d->from = &server->nbd;
 	disk_fit(s, d, d->from->bytes, trusted);
 	if (trusted)

@@ -6,8 +6,20 @@
 #include "proto/fail.h"
 #include "proto/replicawire.pb-c.h"
 
+#include <string.h>
+
 #define ROUND_VERSION 1
-#define BLOCK_BYTES 65536U
+#define BLOCK_BYTES ((size_t)65536)
+#define FRAME_BLOCKS 16	  /* with data, in one frame */
+#define RANGE_BLOCKS 4096 /* of zeros or hashes, in one frame */
+
+static inline bool is_zeros(const uint8_t *block, size_t len)
+{
+	return !*block && memcmp(block, block + 1, len - 1) == 0;
+}
+
+/* The storage that the innermost of the file's folders is mapped to; "": none is. */
+const char *place_of(Hv__ReplicaMap *const *places, size_t count, const char *path);
 
 /* Called by fail() before the end, unless it is NULL. */
 extern void (*replica_last_words)(enum hv_rc rc, const char *text);

@@ -20,9 +20,8 @@
 struct flow {
 	uint8_t data[BUFFER];
 	size_t at, len;
-	bool ended; /* nothing more comes */
-	bool
-	    broken; /* nothing more can be delivered; the other direction may still have the reason */
+	bool ended;  /* nothing more comes */
+	bool broken; /* nothing more can be delivered; the other flow may bring the reason */
 };
 
 struct stream {

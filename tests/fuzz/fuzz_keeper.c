@@ -9,7 +9,7 @@
 
 #define UUID "7b1f0c52-0a0e-4c55-9d2e-5a3f6f1c9e01"
 #define STORAGE "/granted"
-#define DISK_BYTES (20 * KEEP_BLOCK + 512)
+#define DISK_BYTES (20 * BLOCK_BYTES + 512)
 
 static ProtobufCBinaryData input;
 static char path[128];
@@ -48,7 +48,7 @@ static void read_definition(void)
 
 static void read_frame(void)
 {
-	static uint8_t blocks[KEEP_DATA_BLOCKS * KEEP_BLOCK];
+	static uint8_t blocks[FRAME_BLOCKS * BLOCK_BYTES];
 	_cleanup_message_ Hv__SenderFrame *f = message_unpack(&hv__sender_frame__descriptor, input);
 	Hv__RoundDisk disk = HV__ROUND_DISK__INIT, *list[] = {&disk};
 	Hv__RoundDisks disks = HV__ROUND_DISKS__INIT;
@@ -63,7 +63,7 @@ static void read_frame(void)
 	if (f->body_case == HV__SENDER_FRAME__BODY_BLOCKS) {
 		uint64_t len = range_bytes(&s, f->blocks->range);
 
-		hv_assert(len && f->blocks->range->first * KEEP_BLOCK + len <= DISK_BYTES);
+		hv_assert(len && f->blocks->range->first * BLOCK_BYTES + len <= DISK_BYTES);
 		hv_assert(!f->blocks->data.len || len <= sizeof(blocks));
 		if (f->blocks->data.len)
 			blocks_unpack(f->blocks->data, blocks, len);
