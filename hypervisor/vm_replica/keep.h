@@ -74,6 +74,8 @@ void copy_take_duty(struct keeper *k);
 void copy_prepare(struct keeper *k);
 /* Stores the state, with what the files are like now. */
 void copy_store(struct keeper *k);
+/* Before a store, which would take another program's change for ours. The next keeper drops the basis. */
+void copy_need_untouched(const struct keeper *k);
 /* Stores that the round is whole. */
 void copy_seal(struct keeper *k, Hv__RoundPoint *point);
 /* Finishes the steps that the state names. */

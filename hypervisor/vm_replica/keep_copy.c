@@ -45,6 +45,25 @@ void copy_store(struct keeper *k)
 	state_store(k);
 }
 
+/* Has another program changed or deleted a file of the disk since the state was stored? */
+static bool was_touched(const struct keeper *k, const Hv__KeptDisk *d)
+{
+	_cleanup_free_ char *stamp = disk_stamp(k, d);
+
+	return strcmp(stamp, d->stamp) != 0 || (d->has_round && !level_exists(k, d, LEVEL_ROUND)) ||
+	       (d->has_layer && !level_exists(k, d, LEVEL_LAYER));
+}
+
+void copy_need_untouched(const struct keeper *k)
+{
+	KEPT_EACH (d, k->copy)
+		if (was_touched(k, d))
+			fail(HV_TRY_AGAIN,
+			     "another program has changed the copy's disk %s, so it is compared "
+			     "anew",
+			     d->name);
+}
+
 /* ---- the list of disks */
 
 static void drop_basis(Hv__KeptCopy *copy, const char *name)
@@ -107,12 +126,23 @@ static void remove_fresh(struct keeper *k)
 			remove_kept(k, i);
 }
 
-/* One that the open round has again keeps its files, which that round is compared with. */
+static bool is_in_basis(const Hv__KeptCopy *copy, const Hv__KeptDisk *d)
+{
+	for (size_t i = 0; copy->basis && i < copy->basis->n_disks; i++)
+		if (strcmp(copy->basis->disks[i]->name, d->name) == 0)
+			return true;
+	return false;
+}
+
+/* A disk that the open round has again keeps its files: the sender counts on their blocks. */
 static void remove_gone(struct keeper *k)
 {
-	for (size_t i = k->copy->n_disks; i--;)
-		if (!k->copy->disks[i]->bytes && !is_announced(k, k->copy->disks[i]))
+	for (size_t i = k->copy->n_disks; i--;) {
+		const Hv__KeptDisk *d = k->copy->disks[i];
+
+		if (!d->bytes && !is_announced(k, d) && !is_in_basis(k->copy, d))
 			remove_kept(k, i);
+	}
 }
 
 /* The file of a disk that only this VM writes to; NULL: it is no such disk. */
@@ -174,6 +204,7 @@ void copy_prepare(struct keeper *k)
 		if (level_bytes(k, d, LEVEL_ROUND) != disks->disks[i]->bytes)
 			level_make(k, d, level_for_blocks(k, d), disks->disks[i]->bytes);
 	}
+	copy_store(k);
 }
 
 /* ---- a whole round */
@@ -280,11 +311,13 @@ void copy_merge(struct keeper *k)
 
 /* ---- opening */
 
-/* The disks of the duty's definition are all there is. */
-static void begin_anew(struct keeper *k, bool whole)
+/* The disks of the duty's definition are all there is. `round` is the one in them; NULL: none is known. */
+static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 {
+	_cleanup_message_ Hv__KeptRound *known = round ? round_copy(round) : NULL;
 	_cleanup_doc_ xmlDocPtr own = xml_read(k->duty->xml);
 	Hv__KeptCopy *copy = MESSAGE_NEW(kept_copy);
+	bool whole = known != NULL;
 
 	message_freep(&k->copy);
 	k->copy = copy;
@@ -304,8 +337,7 @@ static void begin_anew(struct keeper *k, bool whole)
 		d->bytes = level_bytes(k, d, LEVEL_DISK);
 	}
 	if (whole) {
-		copy->latest = MESSAGE_NEW(kept_round);
-		copy->latest->date_ms = k->duty->keep->whole_s * 1000;
+		copy->latest = steal_ptr(known);
 		copy->applied = round_copy(copy->latest);
 	}
 }
@@ -324,38 +356,29 @@ static bool has_moved(const struct keeper *k)
 	return false;
 }
 
-/* False: a file of the latest whole round is gone. */
-static bool check_files(struct keeper *k)
+static bool has_lost_a_file(const struct keeper *k)
 {
-	Hv__KeptCopy *copy = k->copy;
-	bool merging = copy->sealed || copy->lowering;
-
-	KEPT_EACH (d, copy) {
-		_cleanup_free_ char *stamp = NULL;
-
+	KEPT_EACH (d, k->copy) {
 		if (d->bytes && !file_exists(d->path)) {
 			place_prepare(k, d->path);
-			return false;
+			return true;
 		}
-		if (d->bytes && d->has_layer && !copy->lowering && !level_exists(k, d, LEVEL_LAYER))
-			return false;
-		stamp = disk_stamp(k, d);
-		if (!merging && (strcmp(stamp, d->stamp) != 0 ||
-				 (d->has_round && !level_exists(k, d, LEVEL_ROUND))))
-			drop_basis(copy, d->name);
+		if (d->bytes && d->has_layer && !k->copy->lowering &&
+		    !level_exists(k, d, LEVEL_LAYER))
+			return true;
 	}
-	return true;
+	return false;
 }
 
+/* The files go first, because a storage that they have filled takes no state. */
 static void drop_open_round(struct keeper *k)
 {
-	message_freep(&k->copy->basis);
-	k->copy->basis = NULL;
-	copy_store(k);
 	KEPT_EACH (d, k->copy)
 		level_delete(k, d, LEVEL_ROUND);
 	if (k->copy->latest)
 		remove_fresh(k);
+	message_freep(&k->copy->basis);
+	k->copy->basis = NULL;
 }
 
 /* The VM may have run since a copy was closed, but not before, whatever the term. */
@@ -373,26 +396,39 @@ static bool is_cut_short(const struct keeper *k)
 	return k->copy->closed && !k->copy->latest && k->copy->term == k->duty->term;
 }
 
-void copy_open(struct keeper *k)
+static void load(struct keeper *k)
 {
 	const Hv__KeepDuty *keep = k->duty->keep;
+	Hv__KeptRound logged = HV__KEPT_ROUND__INIT;
 
-	k->home = state_home(k, k->duty->xml);
+	logged.date_ms = keep->whole_s * 1000;
 	k->copy = state_load(k);
-	if (!k->copy)
-		begin_anew(k, keep->whole && !state_is_torn(k));
-	else if (!still_counts(k))
-		begin_anew(k, keep->whole && !is_cut_short(k));
-	else if (has_moved(k) || !check_files(k))
-		begin_anew(k, false);
+	if (!k->copy) {
+		begin_anew(k, keep->whole && !state_is_torn(k) ? &logged : NULL);
+	} else if (!still_counts(k)) {
+		begin_anew(k, keep->whole && !is_cut_short(k) ? &logged : NULL);
+	} else if (has_moved(k)) {
+		begin_anew(k, NULL);
+	} else if (has_lost_a_file(k)) {
+		begin_anew(k, is_torn(k->copy) ? NULL : k->copy->applied);
+	} else if (!k->copy->sealed && !k->copy->lowering) {
+		KEPT_EACH (d, k->copy)
+			if (was_touched(k, d))
+				drop_basis(k->copy, d->name);
+	}
+}
+
+void copy_open(struct keeper *k)
+{
+	k->home = state_home(k, k->duty->xml);
+	load(k);
 	copy_merge(k);
 	if (!k->copy->closed)
 		state_mark_torn(k, is_torn(k->copy));
-	message_set(&k->copy->link, k->duty->link);
-	if (k->copy->term != k->duty->term) {
-		k->copy->term = k->duty->term;
+	if (k->copy->term != k->duty->term || k->duty->keep->close)
 		drop_open_round(k);
-	}
+	message_set(&k->copy->link, k->duty->link);
+	k->copy->term = k->duty->term;
 	copy_store(k);
 }
 
@@ -476,6 +512,7 @@ void copy_follow(struct keeper *k)
 	} else if (!hold && k->copy->held) {
 		release(k);
 	} else if (hold && !k->copy->held && may_hold(k)) {
+		copy_need_untouched(k);
 		k->copy->held = true;
 		copy_store(k);
 	}
@@ -483,6 +520,7 @@ void copy_follow(struct keeper *k)
 
 void copy_take_duty(struct keeper *k)
 {
+	copy_need_untouched(k);
 	follow_definition(k);
 	copy_follow(k);
 }

@@ -147,7 +147,6 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level), *below = level_path(k, d, level - 1);
 	_cleanup_free_ char *image = NULL;
-	uint32_t permille = 0;
 	struct program *p;
 
 	if (!file_exists(path))
@@ -161,11 +160,9 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
 	level_make(k, d, level - 1, level_bytes(k, d, level));
 	image = level_image(k, d, level);
 	p = qemu_img_commit(image);
-	while (!program_wait(p, BEAT_MS)) {
-		if (program_permille(p) != permille)
-			keep_report(k);
-		permille = program_permille(p);
-	}
+	/* A silent keeper is killed, and the next one would begin a slow merge again, for ever. */
+	while (!program_wait(p, BEAT_MS))
+		keep_report(k);
 	finish(p, "merge a round into", d);
 	level_delete(k, d, level);
 }

@@ -156,6 +156,7 @@ static bool take_begin(struct keeper *k)
 	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
 	Hv__RoundBegun begun = HV__ROUND_BEGUN__INIT;
 
+	copy_need_untouched(k);
 	k->session.begun_ms = boot_us() / HV_US_PER_MS;
 	k->session.begun_date_ms = wall_ms();
 	begun.want_frozen = k->duty->keep->hold && k->duty->keep->want_frozen && !k->copy->held;
@@ -170,11 +171,16 @@ static bool take_disks(struct keeper *k, Hv__RoundDisks *disks)
 	uint64_t bytes = 0, max = k->duty->keep->max_bytes;
 
 	session_rest(s);
+	copy_need_untouched(k);
 	message_freep(&s->disks);
 	s->disks = disks;
 	s->changed = true;
 	for (size_t i = 0; i < disks->n_disks; i++)
 		bytes += disks->disks[i]->bytes;
+	/* A hold keeps the disks that rounds have removed. */
+	KEPT_EACH (d, k->copy)
+		if (k->copy->held && !d->bytes && !d->fresh && !round_disk(disks, d->name))
+			bytes += level_bytes(k, d, LEVEL_ROUND);
 	if (max && bytes > max) {
 		_cleanup_free_ char *text = hv_xasprintf(
 		    "the disks have %s, and the quota leaves %s for them: raise it "
@@ -195,6 +201,7 @@ static bool take_mark(struct keeper *k, Hv__RoundMark *mark)
 	bool answered;
 
 	session_rest(s);
+	copy_need_untouched(k);
 	message_freep(&k->copy->basis);
 	k->copy->basis = steal_ptr(mark->basis);
 	if (!mark->point) {

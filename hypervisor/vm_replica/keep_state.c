@@ -120,16 +120,30 @@ static uint64_t ms_since_written(const char *path)
 	return (ms > 0 ? (uint64_t)ms : 0) + FILE_TIME_SLACK_MS;
 }
 
+/* Opening a folder makes an NFS client forget which files it lacked before another host's keeper. */
+static void refresh_folder_of(const char *path)
+{
+	_cleanup_free_ char *folder = path_folder(path);
+	int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd >= 0)
+		close(fd);
+}
+
 Hv__KeptCopy *state_load(struct keeper *k)
 {
 	_cleanup_free_ char *path = state_path(k, k->home, "");
 	Hv__KeptCopy *copy;
 
+	refresh_folder_of(path);
 	place_prepare(k, path);
 	k->aged_ms = boot_us() / HV_US_PER_MS;
 	copy = state_read(path);
-	if (copy)
-		grow_older(copy, ms_since_written(path));
+	if (!copy)
+		return NULL;
+	KEPT_EACH (d, copy)
+		refresh_folder_of(d->path);
+	grow_older(copy, ms_since_written(path));
 	return copy;
 }
 
