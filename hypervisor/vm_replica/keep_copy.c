@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#define FIRST_TERM 1
 #define FROZEN_WAIT_MS 45000 /* a hold waits so long for a frozen round */
 
 static Hv__KeptRound *round_copy(const Hv__KeptRound *from)
@@ -213,9 +214,10 @@ static char *adopt(const struct keeper *k, const Hv__RoundFiles *files)
 {
 	_cleanup_free_ char *folder = place_new_folder(k, NULL);
 
-	return definition_adopt(&(struct arrival){
-	    files->xml, definition_of(k, k->copy->latest), k->duty->uuid, k->duty->name,
-	    k->duty->keep, files->bridges, files->n_bridges, k->copy, files->seed.len, folder});
+	return definition_adopt(
+	    &(struct arrival){files->xml, definition_of(k, k->copy->latest), k->duty->uuid,
+			      k->duty->name, k->duty->keep, files->bridges, files->n_bridges,
+			      k->copy, files->seed.len, folder, k->duty->term > FIRST_TERM});
 }
 
 /* Only in memory: a refusal ends the program, and the stored state is as before. */

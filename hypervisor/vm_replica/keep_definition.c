@@ -108,6 +108,62 @@ static void check_safe(const struct arrival *a, xmlDocPtr doc)
 	}
 }
 
+/* ---- networks */
+
+/* "br0" or "network:default". */
+static char *network_of(xmlNodePtr nic)
+{
+	const char *type = tree_get(nic, NULL, "type");
+
+	return hv_xasprintf("%s%s", strcmp(type, "network") == 0 ? NETWORK_PREFIX : "",
+			    tree_get(nic, "source", type));
+}
+
+static const char *mapped(const struct arrival *a, const char *from)
+{
+	for (size_t i = a->n_bridges; i--;)
+		if (strcmp(a->bridges[i]->from, from) == 0)
+			return a->bridges[i]->to;
+	return from;
+}
+
+/*
+ * This site's interface, if the map leads to its network; else NULL. The map is inverted on the way back,
+ * where several networks of this site may have become one, also one of the same name.
+ */
+static xmlNodePtr fitting_nic(const struct arrival *a, xmlDocPtr own, xmlNodePtr nic)
+{
+	xmlNodePtr mine = counterpart(own, nic);
+	_cleanup_free_ char *from = network_of(nic), *now = mine ? network_of(mine) : NULL;
+
+	if (!mine)
+		return NULL;
+	for (size_t i = 0; i < a->n_bridges; i++)
+		if (strcmp(a->bridges[i]->from, from) == 0 && strcmp(a->bridges[i]->to, now) == 0)
+			return mine;
+	return strcmp(now, a->changed_sites ? from : mapped(a, from)) == 0 ? mine : NULL;
+}
+
+static void connect_by_map(const struct arrival *a, xmlNodePtr nic)
+{
+	const Hv__KeepDuty *grant = a->grant;
+	_cleanup_free_ char *from = network_of(nic);
+	const char *to = mapped(a, from);
+
+	if (grant->n_bridges && !is_in(grant->bridges, grant->n_bridges, to))
+		fail(HV_REFUSED,
+		     "the copy's site does not grant the bridge %.64s: map it, with --bridge "
+		     "%.64s=%s",
+		     to, from, grant->bridges[0]);
+	/* Later on a missing bridge holds up no round, and shows when the VM is to start. */
+	if (!*a->own && !strchr(to, ':') && !if_nametoindex(to))
+		fail(HV_NOT_FOUND,
+		     "the copy's site has no bridge %.64s: map it, with --bridge %.64s=BRIDGE", to,
+		     from);
+	tree_drop_all(nic, "source");
+	plan_connect(nic, to);
+}
+
 /* ---- what only this site has */
 
 /* Is this a disk of this site's that the rounds say nothing about? */
@@ -144,6 +200,9 @@ static bool is_unchanged(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 		      : !device_is_drive(disk) && !is_seed(a, disk) && !stays(a, disk))
 			return false;
 	}
+	EACH_DEVICE (nic, doc, "interface")
+		if (!fitting_nic(a, own, nic))
+			return false;
 	return strcmp(xml_content(tree_section(own, "name")), a->name) == 0 &&
 	       tree_equal(xmlDocGetRootElement(theirs), xmlDocGetRootElement(ours));
 }
@@ -209,34 +268,6 @@ static void place_files(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 				 files && *files->nvram ? files->nvram : nvram);
 }
 
-/* ---- networks */
-
-static void connect_new(const struct arrival *a, xmlNodePtr nic)
-{
-	const Hv__KeepDuty *grant = a->grant;
-	const char *type = tree_get(nic, NULL, "type");
-	_cleanup_free_ char *from =
-	    hv_xasprintf("%s%s", strcmp(type, "network") == 0 ? NETWORK_PREFIX : "",
-			 tree_get(nic, "source", type));
-	const char *to = from;
-
-	for (size_t i = 0; i < a->n_bridges; i++)
-		if (strcmp(a->bridges[i]->from, from) == 0)
-			to = a->bridges[i]->to;
-	if (grant->n_bridges && !is_in(grant->bridges, grant->n_bridges, to))
-		fail(HV_REFUSED,
-		     "the copy's site does not grant the bridge %.64s: map it, with --bridge "
-		     "%.64s=%s",
-		     to, from, grant->bridges[0]);
-	/* Later on a missing bridge holds up no round, and shows when the VM is to start. */
-	if (!*a->own && !strchr(to, ':') && !if_nametoindex(to))
-		fail(HV_NOT_FOUND,
-		     "the copy's site has no bridge %.64s: map it, with --bridge %.64s=BRIDGE", to,
-		     from);
-	tree_drop_all(nic, "source");
-	plan_connect(nic, to);
-}
-
 char *definition_adopt(const struct arrival *a)
 {
 	_cleanup_doc_ xmlDocPtr doc = portable_of(a, a->xml);
@@ -250,10 +281,12 @@ char *definition_adopt(const struct arrival *a)
 		return NULL;
 	place_files(a, doc, own);
 	EACH_DEVICE (nic, doc, "interface") {
-		if (counterpart(own, nic))
-			take_source(nic, counterpart(own, nic));
+		xmlNodePtr mine = fitting_nic(a, own, nic);
+
+		if (mine)
+			take_source(nic, mine);
 		else
-			connect_new(a, nic);
+			connect_by_map(a, nic);
 	}
 	name = tree_add(root, "name");
 	tree_set_content(name, a->name);
@@ -324,5 +357,5 @@ char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
 	check_free(folder, word->uuid);
 	return definition_adopt(&(struct arrival){offer->xml, "", word->uuid, word->name, grant,
 						  settings->bridges, settings->n_bridges, copy,
-						  has_seed, folder});
+						  has_seed, folder, false});
 }
