@@ -195,6 +195,14 @@ bool pull_turn_try(virDomainPtr d, int turn, enum pull_user user, bool *ret_left
 	return true;
 }
 
+bool pull_turn_is_wanted(int turn)
+{
+	struct flock lock = {
+	    .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = LOCK_NEXT, .l_len = 1};
+
+	return fcntl(turn, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
 int pull_begin(virDomainPtr d, int turn, const char *backup_xml, const char *checkpoint_xml)
 {
 	off_t user = holder_of(turn);

@@ -32,6 +32,8 @@ enum pull_user { PULL_NOBODY, PULL_BACKUP, PULL_REPLICA };
 int pull_turn_open(virDomainPtr d);
 /* False: try again. *ret_left: the former holder has died in its turn, so call pull_end(). */
 bool pull_turn_try(virDomainPtr d, int turn, enum pull_user user, bool *ret_left);
+/* For the holder: does another program wait for the turn? */
+bool pull_turn_is_wanted(int turn);
 /* For each disk of the job, before it begins (scratch.c). False: errno says why. */
 bool pull_make_scratch(virDomainPtr d, const char *disk, uint64_t bytes);
 /* virDomainBackupBegin(), for the holder of the turn. */

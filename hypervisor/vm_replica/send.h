@@ -105,7 +105,7 @@ void disk_search_cut(struct sender *s, struct send_disk *d);
 uint64_t unsent_bytes(const struct sender *s);
 
 /* ---- send_blocks.c */
-/* Until the deadline (0: none), or until the line stalls. True: nothing is unsent. */
+/* Until the deadline (0: until a backup waits), or until the line stalls. True: nothing is unsent. */
 bool blocks_send(struct sender *s, uint64_t deadline_us);
 
 /* ---- send.c: the steps of a round */

@@ -26,7 +26,7 @@ struct range {
 struct work {
 	struct sender *s;
 	struct send_disk *d;
-	uint64_t deadline_us;
+	uint64_t began_us, deadline_us;
 	bool advanced;
 	uint32_t frame_blocks;
 	uint8_t *blocks, *packed; /* of one frame */
@@ -64,6 +64,15 @@ static uint64_t wait_until(const struct work *w)
 	if (w->deadline_us && w->advanced)
 		return w->deadline_us;
 	return mono_us() + STALL_US + (limit ? queued * HV_US_PER_S / limit : 0);
+}
+
+/* A job without a deadline may take hours on a slow line, and a backup must not wait for that. */
+static bool time_is_up(const struct work *w)
+{
+	if (w->deadline_us)
+		return mono_us() >= w->deadline_us;
+	return w->s->open_job && mono_us() - w->began_us >= LIVE_JOB_MS * HV_US_PER_MS &&
+	       pull_turn_is_wanted(w->s->open_job->turn);
 }
 
 /* ---- looking ahead */
@@ -201,8 +210,7 @@ static bool send_range(struct work *w, const struct range *r)
 		if (r->asked)
 			w->d->compare_from = w->s->pass_block;
 		w->advanced = true;
-		if (!line_flush(w->s, wait_until(w)) ||
-		    (w->deadline_us && mono_us() >= w->deadline_us))
+		if (!line_flush(w->s, wait_until(w)) || time_is_up(w))
 			return false;
 	}
 	return true;
@@ -246,6 +254,7 @@ bool blocks_send(struct sender *s, uint64_t deadline_us)
 	    hv_xcalloc(ZSTD_COMPRESSBOUND(FRAME_BLOCKS * BLOCK_BYTES), 1);
 
 	w->s = s;
+	w->began_us = mono_us();
 	w->deadline_us = deadline_us;
 	w->frame_blocks = deadline_us && !s->send.bytes_per_s ? FRAME_BLOCKS : SMALL_FRAME_BLOCKS;
 	w->blocks = blocks;
