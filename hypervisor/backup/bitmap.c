@@ -125,7 +125,9 @@ bool bitmap_of_image_is_sound(const char *path, const char *name)
 	return *name && bitmap_was_closed(find_named(bitmaps, "name", name));
 }
 
-static void remove_of_image(const char *path, const char *prefix, bool only_broken)
+enum { CLOSED = 1, OPEN = 2 };
+
+static void remove_of_image(const char *path, const char *prefix, unsigned which)
 {
 	json_auto_t *bitmaps = bitmaps_of_image(path);
 
@@ -136,14 +138,20 @@ static void remove_of_image(const char *path, const char *prefix, bool only_brok
 		    NULL};
 		_cleanup_free_ char *why = NULL;
 
-		if (has_prefix(bitmap, prefix) && !(only_broken && bitmap_was_closed(bitmap)))
+		if (has_prefix(bitmap, prefix) &&
+		    (which & (bitmap_was_closed(bitmap) ? CLOSED : OPEN)))
 			program_run(program_start(argv, NULL, 0), QEMU_IMG_QUICK_MS, &why);
 	}
 }
 
 void bitmaps_remove_of_image(const char *path, const char *prefix)
 {
-	remove_of_image(path, prefix, false);
+	remove_of_image(path, prefix, CLOSED | OPEN);
+}
+
+void bitmaps_remove_closed(const char *path, const char *prefix)
+{
+	remove_of_image(path, prefix, CLOSED);
 }
 
 void bitmaps_remove_broken(virDomainPtr d, const char *path)
@@ -153,5 +161,5 @@ void bitmaps_remove_broken(virDomainPtr d, const char *path)
 	if (d)
 		remove_of_nodes(d, nodes, BITMAP_PREFIX, "", true);
 	else
-		remove_of_image(path, BITMAP_PREFIX, true);
+		remove_of_image(path, BITMAP_PREFIX, OPEN);
 }

@@ -27,6 +27,8 @@ void bitmaps_remove_others(virDomainPtr d, const json_t *nodes, const char *pref
 bool bitmap_of_image_is_sound(const char *path, const char *name);
 /* Removes the bitmaps whose names begin with `prefix` from a qcow2 image that no VM has open. */
 void bitmaps_remove_of_image(const char *path, const char *prefix);
+/* The same for an image that a VM on another host may have open: QEMU marks its bitmaps as in use. */
+void bitmaps_remove_closed(const char *path, const char *prefix);
 
 /*
  * QEMU refuses to resize an image with a bitmap that a crash has left open. Removes those of backups,

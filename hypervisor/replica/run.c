@@ -241,6 +241,7 @@ static pid_t run_program(struct run *r)
 
 /* ---- clearing up */
 
+/* The VM may start on another host meanwhile. A device keeps its bitmap, as no lock would show that. */
 static void remove_bitmaps(const struct run *r, virDomainPtr d)
 {
 	json_auto_t *nodes = d ? bitmap_nodes(d) : NULL;
@@ -252,8 +253,8 @@ static void remove_bitmaps(const struct run *r, virDomainPtr d)
 		return;
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
 		if (disk_is_own(disk) && tree_is(disk, "driver", "type", "qcow2") &&
-		    *device_source(disk) == '/')
-			bitmaps_remove_of_image(device_source(disk), REPLICA_BITMAP_PREFIX);
+		    *tree_get(disk, "source", "file") == '/')
+			bitmaps_remove_closed(device_source(disk), REPLICA_BITMAP_PREFIX);
 }
 
 /* Without libvirt there is nothing to wait for: backup_libvirt_up() ends the job later. */
