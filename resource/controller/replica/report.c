@@ -98,6 +98,8 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 		r->whole = seen->whole;
 	if (!r->whole)
 		r->whole_s = 0;
+	else if (!r->whole_s && !r->hold) /* a keeper that loses its state goes on from this date */
+		r->whole_s = replica_date_s(r);
 	/* A definition that is refused must not hold up a failover: the former one stays. */
 	if (add && strcmp(add->uuid, vm->uuid) == 0) {
 		take_definition(c, vm, add);
