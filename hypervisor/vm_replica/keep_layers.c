@@ -186,6 +186,23 @@ static uint64_t room_to_merge(const struct keeper *k, const Hv__KeptDisk *d)
 	return overlays < lacks || level_exists(k, d, LEVEL_LAYER) ? overlays : lacks;
 }
 
+/* A disk that has grown at the other site may no longer fit into its volume here. */
+static void check_device(const struct keeper *k, const Hv__KeptDisk *d)
+{
+	int fd;
+	off_t bytes;
+
+	if (storage_kind_at(d->path) != STORAGE_KIND_DEVICE ||
+	    d->bytes <= level_bytes(k, d, LEVEL_DISK))
+		return;
+	fd = file_open(d->path);
+	bytes = lseek(fd, 0, SEEK_END);
+	close(fd);
+	if (bytes >= 0 && (uint64_t)bytes < d->bytes + RESERVE_BYTES)
+		fail(HV_NO_CAPACITY, "disk %s has grown to %s: extend %s beyond that", d->name,
+		     HV_SIZE_TEXT(d->bytes), d->path);
+}
+
 void levels_check_room(const struct keeper *k)
 {
 	KEPT_EACH (d, k->copy) {
@@ -193,6 +210,7 @@ void levels_check_room(const struct keeper *k)
 		struct stat st, other_st;
 		struct statvfs fs;
 
+		check_device(k, d);
 		if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode) || statvfs(d->path, &fs) != 0)
 			continue;
 		KEPT_EACH (other, k->copy)

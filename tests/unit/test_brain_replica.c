@@ -353,6 +353,16 @@ Test(replica, a_lost_keeper_is_fenced_before_another_one_is_named, .init = with_
 	cr_assert_eq(replica(west, "web1")->keeper, 2);
 }
 
+Test(replica, a_keeper_is_told_since_when_the_copy_is_whole, .init = with_web1)
+{
+	_cleanup_message_ Hv__ReplicaDuty *whole = duty_of(west, "web1"), *lost = NULL;
+
+	cr_assert(whole->keep->whole && whole->keep->whole_s);
+	SAYS(west, "web1", .whole = false);
+	lost = duty_of(west, "web1");
+	cr_assert_not(lost->keep->whole);
+}
+
 Test(replica, a_drain_waits_for_the_keepers_release, .init = with_web1)
 {
 	uint64_t former = replica(west, "web1")->serial;
