@@ -157,10 +157,10 @@ static void batch_send(struct fitness_mirror *m, struct batch *b)
 	m->ops.request(m->user, &req);
 }
 
-/* A fill changes no file's name or rights, and lasts long. */
-static bool task_changes(const struct vm *vm)
+/* A fill changes no file's name or rights, and lasts long. A copy gets its files by its first round. */
+static bool files_change(const struct vm *vm)
 {
-	return vm->task && !vm_fills(vm);
+	return (vm->task && !vm_fills(vm)) || (vm_is_replica_copy(vm) && !vm->replica->whole);
 }
 
 static bool is_in_flux(const struct cluster *c, const struct node *n, const struct vm *vm,
@@ -168,7 +168,7 @@ static bool is_in_flux(const struct cluster *c, const struct node *n, const stru
 {
 	bool unfit = it->obstacle && *it->obstacle;
 
-	return task_changes(vm) ||
+	return files_change(vm) ||
 	       (unfit && (fitness_lacks_storage(c, vm, n) || storage_awaited(c, vm, n)));
 }
 
@@ -197,7 +197,7 @@ static bool ask(struct fitness_mirror *m, struct batch *b, const struct cluster 
 	if (it->repository)
 		d->repository = it->repository;
 	it->definition = vm_definition(vm);
-	it->in_flux = task_changes(vm);
+	it->in_flux = files_change(vm);
 	forget_verdict(it);
 	return true;
 }

@@ -40,15 +40,13 @@ void fitness_seen(struct cluster *c, hv_node_id node, const Hv__FitnessSeen *ev)
 		const Hv__VmFitness *seen = ev->vms[i];
 		struct vm *vm = vm_get(c, seen->uuid);
 		const char *before = vm ? vm_verdict(vm, n) : NULL;
-		bool was_unfit = before && *before, told;
+		bool was_unfit = before && *before;
 
 		if (!vm || seen->definition != vm_definition(vm))
 			continue;
-		/* A copy of another site's VM has no disks before its first round. */
-		told = !seen->withdrawn && !vm_is_replica_copy(vm);
-		if (told && !was_unfit && *seen->obstacle)
+		if (!seen->withdrawn && !was_unfit && *seen->obstacle)
 			note(&unfit, vm, seen->obstacle);
-		if (told && was_unfit && !*seen->obstacle)
+		if (!seen->withdrawn && was_unfit && !*seen->obstacle)
 			note(&mended, vm, "the host can start it now");
 		c->freed |= vm->fitness.n_unfit || *seen->obstacle ||
 			    (vm->fitness.disk_places && vm->state == VM_BLOCKED);
