@@ -4,6 +4,7 @@
 #include "cli/confirm.h"
 #include "cli/replica/replicas.h"
 #include "cli/replica/switch.h"
+#include "cli/vm/write_check.h"
 
 #include <jansson.h>
 
@@ -47,6 +48,27 @@ static char *subject_of(const struct cli *cli)
 				: hv_xasprintf("%zu VMs", cli->n_args);
 }
 
+/* Of the VMs whose disks are about to become the copy. */
+static enum hv_rc check_disks(struct cli *cli, Hv__ReplicaSwitch__How how)
+{
+	_cleanup_response_ Hv__ControlResponse *all = NULL;
+	const char *site = cli->options.site;
+	enum hv_rc rc = site ? replicas_ask(cli, NULL, &all) : HV_OK;
+
+	for (size_t i = 0; rc == HV_OK && i < cli->n_args; i++)
+		rc = write_check_copy(cli, cli->args[i]);
+	for (size_t i = 0; rc == HV_OK && site && i < all->replica_list->n_vms; i++) {
+		const Hv__ReplicaInfo *r = all->replica_list->vms[i];
+		bool applies = how == HV__REPLICA_SWITCH__HOW__PLANNED
+				   ? replica_has_role(r, "source")
+				   : replica_has_state(r, "decide");
+
+		if (applies && strcmp(r->site, site) == 0)
+			rc = write_check_copy(cli, r->name);
+	}
+	return rc;
+}
+
 static enum hv_rc send_switch(struct cli *cli, Hv__ReplicaSwitch__How how, const char *done)
 {
 	_cleanup_free_ char *subject = subject_of(cli);
@@ -55,6 +77,9 @@ static enum hv_rc send_switch(struct cli *cli, Hv__ReplicaSwitch__How how, const
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = replica_check_switch(cli);
 
+	if (rc == HV_OK &&
+	    (how == HV__REPLICA_SWITCH__HOW__PLANNED || how == HV__REPLICA_SWITCH__HOW__DISCARD))
+		rc = check_disks(cli, how);
 	command.body_case = HV__COMMAND__BODY_REPLICA_SWITCH;
 	command.replica_switch = &s;
 	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;

@@ -102,6 +102,23 @@ enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late)
 	return check_or_warn(cli, vm, &query, ret_late);
 }
 
+enum hv_rc write_check_copy(struct cli *cli, const char *vm)
+{
+	const struct host_query query = {.kind = HV_QUERY_START_CHECK, .vm = vm, .quiet = true};
+	_cleanup_replies_ struct host_replies replies = {0};
+	const char *why = "";
+	enum hv_rc rc = ask(cli, &query, &replies, &why);
+
+	if (replies.result != CLIENT_ANSWERED)
+		return cli_query_report(cli, &replies);
+	if (rc == HV_REFUSED || rc == HV_EXISTS)
+		return cli_fail(cli, HV_REFUSED, NULL,
+				"VM %s cannot become a copy, whose disks are written to as by a "
+				"start: %s",
+				vm, why);
+	return rc == HV_OK ? rc : warn(cli, why);
+}
+
 enum hv_rc write_check_overlay(struct cli *cli, const Hv__VmOverlay *overlay)
 {
 	Hv__AddCheck check = HV__ADD_CHECK__INIT;

@@ -318,10 +318,17 @@ static const struct row {
 
 /* ---- the other VMs */
 
-/* The cluster starts a VM that is meant to run without a question, so its disks count as written. */
+/*
+ * The cluster starts a VM that is meant to run without a question, so its disks count as written.
+ * Rounds write to those of a copy.
+ */
 static void add_current(Hv__NeedQuestion *q, const struct vm *vm, const struct kept *k)
 {
-	(vm->node || vm->intent == INTENT_STARTED ? add_written_other : add_other)(q, vm, k);
+	const struct vm_replica *r = vm_replica(vm);
+	bool written = vm->node || vm->intent == INTENT_STARTED ||
+		       (r && (role_receives(r->role) || r->role == ROLE(HANDING_OVER)));
+
+	(written ? add_written_other : add_other)(q, vm, k);
 }
 
 static void add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_list *kept)
