@@ -29,6 +29,13 @@ static xmlNodePtr first_faulty(xmlDocPtr doc, char *const *skipped, size_t n_ski
 	return NULL;
 }
 
+/* Would `disk attach` give the guest the same device again? */
+static bool is_plain(xmlNodePtr disk)
+{
+	return tree_is(disk, "target", "bus", "virtio") && !tree_child(disk, "boot") &&
+	       !tree_child(disk, "serial") && !tree_child(disk, "iotune");
+}
+
 static enum hv_rc refuse_disk(const struct vm *vm, xmlNodePtr disk, struct command_plan *plan)
 {
 	const char *name = device_key(disk), *source = device_source(disk);
@@ -36,16 +43,19 @@ static enum hv_rc refuse_disk(const struct vm *vm, xmlNodePtr disk, struct comma
 	_cleanup_free_ char *file = tree_is(disk, NULL, "type", "file")
 					? hv_xasprintf("%s.qcow2", source)
 					: hv_xasprintf("FOLDER/%s-%s.qcow2", vm->name, name);
+	_cleanup_free_ char *exchange =
+	    is_plain(disk)
+		? hv_xasprintf("hvcluster disk remove %s %s && hvcluster disk attach %s %s",
+			       vm->name, name, vm->name, file)
+		: hv_xasprintf("hvcluster vm edit %s # give %s that file, and the type qcow2",
+			       vm->name, name);
 
 	plan->text = hv_xasprintf("disk %.32s of VM '%s' %s", name, vm->name, disk_fault(disk));
 	if (*source == '/' && disk_is_own(disk))
-		command_plan_hint(
-		    plan,
-		    "--skip-disk %s leaves it out. To convert it: hvcluster vm stop %s "
-		    "--wait; qemu-img convert -f %s -O qcow2 %s %s; hvcluster disk remove "
-		    "%s %s; hvcluster disk attach %s %s",
-		    name, vm->name, *format ? format : "raw", source, file, vm->name, name,
-		    vm->name, file);
+		command_plan_hint(plan,
+				  "--skip-disk %s leaves it out. To convert it: hvcluster vm stop "
+				  "%s --wait && qemu-img convert -f %s -O qcow2 %s %s && %s",
+				  name, vm->name, *format ? format : "raw", source, file, exchange);
 	else
 		command_plan_hint(plan, "--skip-disk %s leaves it out", name);
 	return HV_REFUSED;
