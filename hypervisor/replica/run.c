@@ -5,6 +5,7 @@
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/guest/freeze.h"
+#include "hypervisor/vm_files/vm_files.h"
 #include "proto/child.h"
 #include "proto/clock.h"
 #include "proto/frame_io.h"
@@ -257,6 +258,19 @@ static void remove_bitmaps(const struct run *r, virDomainPtr d)
 			bitmaps_remove_closed(device_source(disk), REPLICA_BITMAP_PREFIX);
 }
 
+/* Of a time when the VM was the copy. */
+static void remove_state(const Hv__ReplicaDuty *duty)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *path = NULL;
+
+	kept_read(duty->xml, strlen(duty->xml), &kept);
+	if (!kept.folder || *kept.folder != '/')
+		return;
+	path = hv_xasprintf("%s/%s" REPLICA_SUFFIX, kept.folder, duty->uuid);
+	unlink(path);
+}
+
 /* Without libvirt there is nothing to wait for: backup_libvirt_up() ends the job later. */
 static void free_vm(const struct run *r)
 {
@@ -268,8 +282,10 @@ static void free_vm(const struct run *r)
 		d = virDomainLookupByUUIDString(lease.v, r->duty->uuid);
 	if (d)
 		pull_end_left(d, PULL_REPLICA);
-	if (r->duty->ended)
+	if (r->duty->ended) {
 		remove_bitmaps(r, d);
+		remove_state(r->duty);
+	}
 	for (int ms = 0; d && ms < THAW_MS && freeze_pending(r->duty->uuid); ms += LOOK_MS)
 		poll(NULL, 0, LOOK_MS);
 }

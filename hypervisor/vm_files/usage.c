@@ -6,9 +6,11 @@
 #include "hypervisor/vm_files/usage.h"
 
 #include "hypervisor/storage/pool_place.h"
+#include "hypervisor/vm_files/vm_files.h"
 #include "proto/ids.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <string.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -167,6 +169,23 @@ static void count_chain(struct survey *s, const char *path, const struct stat *s
 		s->error = hv_xasprintf("its base %s does not exist", c.path);
 }
 
+/* The keeper of a copy has overlays beside the disk. Only a VM's own folder tells whose they are. */
+static void count_rounds(struct survey *s, const char *path, const char *target,
+			 Hv__DiskUsage *disk)
+{
+	_cleanup_free_ char *folder = path_folder(path);
+	_cleanup_free_ char *pattern = hv_xasprintf("%s/*" REPLICA_SUFFIX ".%s.*", folder, target);
+	glob_t found;
+	struct stat st;
+
+	if (!walk_is_vm_folder(folder) || glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		if (lstat(found.gl_pathv[i], &st) == 0 && S_ISREG(st.st_mode))
+			add_bytes(&disk->used_bytes, count_file(s, found.gl_pathv[i], &st));
+	globfree(&found);
+}
+
 static void count_disk(struct survey *s, const Hv__KeptFile *kept, const char *path,
 		       const struct stat *st, Hv__DiskUsage *disk)
 {
@@ -204,8 +223,10 @@ static Hv__DiskUsage *measure(struct survey *s, const Hv__KeptFile *kept)
 		message_set(&disk->error, "it is no file or device of this host");
 	} else if (walk_find(&s->walk, path, &st)) {
 		count_chain(s, path, &st, kept->raw, disk);
-		if (*kept->target)
+		if (*kept->target) {
+			count_rounds(s, path, kept->target, disk);
 			count_disk(s, kept, path, &st, disk);
+		}
 	} else if (!s->error) {
 		message_set(&disk->error, "its file does not exist");
 		if (*s->question->only)
