@@ -127,6 +127,16 @@ static void settle_start(struct cluster *c, struct vm *vm)
 
 /* ---- what a client waits for */
 
+/* By a rule, for a VM that runs now or that the same command starts. */
+static bool waits_its_turn(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm *first =
+	    vm->reason.code == REASON_NEEDS ? cluster_vm_by_name(c, vm->reason.subject) : NULL;
+
+	return first && (first->state == VM_RUNNING ||
+			 (first->replica && first->replica->op == vm->replica->op));
+}
+
 static void settle_failover_op(struct cluster *c, struct vm *vm)
 {
 	_cleanup_free_ char *why = NULL, *text = NULL;
@@ -135,7 +145,8 @@ static void settle_failover_op(struct cluster *c, struct vm *vm)
 		return;
 	if (vm->intent == INTENT_STOPPED || vm->state == VM_RUNNING || vm->state == VM_PAUSED) {
 		replica_op_leave(c, vm, HV_OK, NULL);
-	} else if (vm->state == VM_FAILED || (vm->state == VM_BLOCKED && !vm->request)) {
+	} else if (vm->state == VM_FAILED ||
+		   (vm->state == VM_BLOCKED && !vm->request && !waits_its_turn(c, vm))) {
 		why = reason_sentence(&vm->reason);
 		text = hv_xasprintf("it is taken over, but does not run: %s", why);
 		replica_op_leave(c, vm, vm->state == VM_FAILED ? HV_FAILED : HV_NO_CAPACITY, text);
