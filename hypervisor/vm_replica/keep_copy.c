@@ -8,6 +8,7 @@
  */
 #include "hypervisor/vm_replica/keep.h"
 
+#include "hypervisor/definition/domain_guest.h"
 #include "proto/clock.h"
 
 #include <string.h>
@@ -470,8 +471,9 @@ static void follow_definition(struct keeper *k)
 static bool may_hold(const struct keeper *k)
 {
 	const Hv__KeptRound *r = k->copy->applied;
+	bool may_come = k->session.fd >= 0 && strstr(k->duty->xml, DOMAIN_AGENT_CHANNEL);
 
-	return r && (!k->duty->keep->want_frozen || k->session.fd < 0 || r->stopped || r->frozen ||
+	return r && (!k->duty->keep->want_frozen || !may_come || r->stopped || r->frozen ||
 		     mono_ms() - k->hold_ms >= FROZEN_WAIT_MS);
 }
 
