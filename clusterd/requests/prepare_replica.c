@@ -245,7 +245,22 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 	return HV_OK;
 }
 
-char *replica_disk_warning(const struct vm *vm, const char *xml)
+/* Disks are left out by name, and the name of one that only the other site has is free here. */
+static char *new_disk_is_skipped(const struct vm *vm, const char *before, xmlDocPtr doc)
+{
+	const struct replica_settings *s = &vm->replica->settings;
+	_cleanup_doc_ xmlDocPtr old = tree_read(before);
+
+	for (size_t i = 0; i < s->n_skipped_disks; i++)
+		if (device_find(doc, s->skipped_disks[i]) && !device_find(old, s->skipped_disks[i]))
+			return hv_xasprintf(
+			    "THE NEW DISK %s IS NOT REPLICATED, because that name is "
+			    "left out: see 'hvcluster help replica set'",
+			    s->skipped_disks[i]);
+	return NULL;
+}
+
+char *replica_disk_warning(const struct vm *vm, const char *before, const char *xml)
 {
 	const struct vm_replica *r = vm_replica(vm);
 	_cleanup_doc_ xmlDocPtr doc = r ? tree_read(xml) : NULL;
@@ -253,7 +268,7 @@ char *replica_disk_warning(const struct vm *vm, const char *xml)
 	    r ? first_faulty(doc, r->settings.skipped_disks, r->settings.n_skipped_disks) : NULL;
 
 	if (!disk)
-		return NULL;
+		return r ? new_disk_is_skipped(vm, before, doc) : NULL;
 	return hv_xasprintf("disk %s %s: THE VM IS NOT REPLICATED until you leave it out with "
 			    "'hvcluster replica set %s --skip-disk %s'",
 			    device_key(disk), disk_fault(disk), vm->name, device_key(disk));

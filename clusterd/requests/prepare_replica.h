@@ -15,7 +15,7 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 				  struct command_plan *plan);
 enum hv_rc prepare_site_remove(const struct cluster *c, const Hv__SiteRemove *remove,
 			       struct command_plan *plan);
-/* For a change of a VM: a disk in the new XML that would stop its replication. Malloc'ed, or NULL. */
-char *replica_disk_warning(const struct vm *vm, const char *xml);
+/* For a change of a VM: a disk in the new XML that is not replicated. Malloc'ed, or NULL. */
+char *replica_disk_warning(const struct vm *vm, const char *before, const char *xml);
 
 #endif

@@ -125,7 +125,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 		plan->hint = "another file in <nvram>";
 		return HV_REFUSED;
 	}
-	plan->warning = replica_disk_warning(vm, change->xml);
+	plan->warning = replica_disk_warning(vm, xml, change->xml);
 	if (!plan->warning)
 		plan->warning = warning_of(c, vm, change->xml);
 	if (!plan->warning && strcmp(change->verb, "disk remove") == 0)
