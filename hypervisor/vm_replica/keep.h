@@ -22,6 +22,7 @@ struct session {
 	Hv__RoundDisks *disks;
 	Hv__RoundFiles *files;		  /* of the latest point that had them */
 	bool changed;			  /* the next point is not that of an idle round */
+	bool asked_frozen;		  /* at the beginning of the latest round */
 	uint64_t begun_ms, begun_date_ms; /* by CLOCK_BOOTTIME and the wall clock; 0: never */
 	struct server servers[FILES_MAX]; /* as `disks`; without a `program` it does not run */
 };
@@ -30,10 +31,11 @@ struct keeper {
 	const Hv__ReplicaRun *run;
 	const Hv__ReplicaDuty *duty;
 	Hv__KeptCopy *copy;
-	char *home;	  /* the folder of the stored state */
-	uint64_t aged_ms; /* CLOCK_BOOTTIME at which the ages in `copy` were right */
-	uint64_t hold_ms; /* mono_ms() since which the duty says `hold`; 0: it does not */
-	char *problem;	  /* with the latest sender; NULL: none */
+	char *home;	   /* the folder of the stored state */
+	uint64_t aged_ms;  /* CLOCK_BOOTTIME at which the ages in `copy` were right */
+	uint64_t hold_ms;  /* mono_ms() since which the duty says `hold`; 0: it does not */
+	bool freeze_tried; /* in a whole round since then */
+	char *problem;	   /* with the latest sender; NULL: none */
 	struct session session;
 };
 #define KEPT_EACH(d, copy)                                                                         \

@@ -471,7 +471,8 @@ static void follow_definition(struct keeper *k)
 static bool may_hold(const struct keeper *k)
 {
 	const Hv__KeptRound *r = k->copy->applied;
-	bool may_come = k->session.fd >= 0 && strstr(k->duty->xml, DOMAIN_AGENT_CHANNEL);
+	bool may_come =
+	    !k->freeze_tried && k->session.fd >= 0 && strstr(k->duty->xml, DOMAIN_AGENT_CHANNEL);
 
 	return r && (!k->duty->keep->want_frozen || !may_come || r->stopped || r->frozen ||
 		     mono_ms() - k->hold_ms >= FROZEN_WAIT_MS);
@@ -509,8 +510,10 @@ void copy_follow(struct keeper *k)
 	const Hv__KeepDuty *keep = k->duty->keep;
 	bool hold = keep->hold && !keep->close;
 
-	if (!hold || !k->hold_ms)
+	if (!hold || !k->hold_ms) {
 		k->hold_ms = hold ? mono_ms() : 0;
+		k->freeze_tried = k->session.asked_frozen = false;
+	}
 	if (keep->close && !k->copy->closed) {
 		close_copy(k);
 	} else if (!hold && k->copy->held) {

@@ -160,6 +160,7 @@ static bool take_begin(struct keeper *k)
 	k->session.begun_ms = boot_us() / HV_US_PER_MS;
 	k->session.begun_date_ms = wall_ms();
 	begun.want_frozen = k->duty->keep->hold && k->duty->keep->want_frozen && !k->copy->held;
+	k->session.asked_frozen = begun.want_frozen;
 	frame.body_case = HV__KEEPER_FRAME__BODY_BEGUN;
 	frame.begun = &begun;
 	return answer(&k->session, &frame);
@@ -211,6 +212,7 @@ static bool take_mark(struct keeper *k, Hv__RoundMark *mark)
 		copy_seal(k, mark->point);
 		answered = answer_done(s);
 		copy_merge(k);
+		k->freeze_tried |= s->asked_frozen;
 		copy_follow(k);
 	}
 	free(steal_ptr(k->problem));

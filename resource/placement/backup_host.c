@@ -7,7 +7,7 @@
 #include "resource/placement/fitness.h"
 
 #define HOST_BUSY "the host works on other backups (setting backup_parallel)"
-#define NOT_HELD "the copy's keeper does not hold it yet"
+#define NOT_HELD "the copy may first get a round with the guest frozen"
 #define DISARMED "the cluster is disarmed, or is being shut down"
 
 static bool acts(const struct cluster *c)
