@@ -13,23 +13,30 @@ BOOT = 240
 def test_the_script_runs_once_the_agent_answers(lab):
     cluster = Cluster(lab)
     shutil.copy(TOP / "clusterd/alerts/readdress", lab.shared)
-    (lab.shared / "readdress.conf").write_text("SCRIPTS=/srv/vms/scripts\n")
+    log = lab.shared / "outcomes"
+    log.touch()
+    (lab.shared / "note").write_text('#!/bin/sh\necho "$1" >>/srv/vms/outcomes\n')
+    (lab.shared / "note").chmod(0o755)
     (lab.shared / "scripts").mkdir()
     script = lab.shared / "scripts/web"
     script.write_text("echo 10.2.0.11 >/address\n")
 
-    def call(vm="web", to="taken over"):
+    def call(vm="web", to="taken over", patience_s=BOOT):
+        (lab.shared / "readdress.conf").write_text(f"SCRIPTS=/srv/vms/scripts PATIENCE_S={patience_s} LOG=/srv/vms/note\n")
         alert = ["HVCLUSTER_KIND=vm", f"HVCLUSTER_VM={vm}", f"HVCLUSTER_TO={to}"]
-        return lab.exec("host1", "env", *alert, "timeout", 30, "/srv/vms/readdress", check=False)
+        return lab.exec("host1", "env", *alert, "timeout", 3, "/srv/vms/readdress")
 
     [path] = lab.mkguest("web", options=("--agent",))
     cluster.run("vm", "add", path, "--stopped", "--wait")
-    assert call(to="down").returncode == 0 and call(vm="db").returncode == 0
-    early = call()
-    assert early.returncode == 1 and "does not answer yet" in early.stderr
+    call(to="down")
+    call(vm="db")
+    call(patience_s=1)
+    wait_until(lambda: "agent does not answer" in log.read_text(), BOOT, "the wait for a silent guest ends")
+    call()      # returns at once, so the next VM's alert does not wait
     cluster.run("vm", "start", "web")
-    wait_until(lambda: call().returncode == 0, BOOT, "a call succeeds")
+    wait_until(lambda: "has run" in log.read_text(), BOOT, "the script runs")
     assert cluster.run("vm", "exec", "web", "cat", "/address").stdout == "10.2.0.11\n"
     script.write_text("echo secret; false\n")
-    failed = call()
-    assert failed.returncode == 1 and "has failed" in failed.stderr and "secret" not in failed.stdout + failed.stderr
+    call(patience_s=1)
+    wait_until(lambda: "has failed" in log.read_text(), BOOT, "the failure is told")
+    assert "secret" not in log.read_text() and "VM db" not in log.read_text()
