@@ -56,7 +56,7 @@ libproto_a_SOURCES = \
 	proto/base.c proto/base.h \
 	proto/clock.h proto/configuration_id.h \
 	proto/content_set.c proto/content_set.h \
-	proto/cpu_features.h \
+	proto/cpu_features.h proto/deadline.h \
 	proto/ids.c proto/ids.h \
 	proto/image.c proto/image.h \
 	proto/ipc.h \
@@ -69,7 +69,7 @@ libproto_a_SOURCES = \
 	proto/unpack.c proto/unpack.h \
 	proto/utf8.h \
 	proto/resource_keys.h \
-	proto/text_digest.h \
+	proto/text_digest.h proto/texts.h \
 	proto/wire.c proto/wire.h
 nodist_libproto_a_SOURCES = $(PB_C) $(PB_H)
 PROTO_LDADD = libproto.a $(PROTOBUF_C_LIBS) $(NETTLE_LIBS)
@@ -297,15 +297,19 @@ libcontroller_a_SOURCES = \
 	resource/controller/replica/admin_replica.c \
 	resource/controller/replica/admin_site.c \
 	resource/controller/replica/admin_switch.c \
+	resource/controller/replica/alarm.c \
 	resource/controller/replica/duty.c \
+	resource/controller/replica/grant.c \
 	resource/controller/replica/guard.c \
 	resource/controller/replica/heard.c \
+	resource/controller/replica/peer_site.c \
 	resource/controller/replica/query.h resource/controller/replica/replica.h \
 	resource/controller/replica/report.c \
 	resource/controller/replica/role.c \
 	resource/controller/replica/rules.c \
 	resource/controller/replica/replica_settle.c \
 	resource/controller/replica/stranger.c resource/controller/replica/stranger.h \
+	resource/controller/replica/wait.c \
 	resource/controller/replica/word.c \
 	resource/controller/task/admin_task.c \
 	resource/controller/task/create.c \

@@ -68,7 +68,7 @@ static struct stamp stamp_of(const struct cluster *c)
 	struct stamp s = {0};
 
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		s.vms += cluster_vm_at(c, i)->hash;
+		s.vms += cluster_vm_at(c, i)->forecast_hash;
 	s.frame = cluster_forecast_stamp(c) - s.vms;
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		s.vms = record_mix(s.vms, cluster_node_at(c, i)->other_load_mib);

@@ -10,6 +10,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/job/job_kind.h"
 #include "proto/clock.h"
+#include "proto/deadline.h"
 
 /* ---- between the parts and the driver */
 
@@ -184,11 +185,6 @@ static void on_due(void *user)
 	driver_wake(d->driver);
 }
 
-static uint64_t sooner(uint64_t a_us, uint64_t b_us)
-{
-	return a_us && (!b_us || a_us < b_us) ? a_us : b_us;
-}
-
 /* Sets the one timer of the daemon: `at_us` is CLOCK_MONOTONIC, 0 for never. */
 static void arm_due(struct clusterd *d, uint64_t at_us)
 {
@@ -223,9 +219,9 @@ static uint64_t reconcile_lists(struct clusterd *d, const struct cluster *c, hv_
 {
 	uint64_t at_us = watchlist_reconcile(d->watchlist, c, self, mono_us());
 
-	at_us = sooner(
+	at_us = deadline_sooner(
 	    at_us, firmware_list_reconcile(&d->firmware, c, self, mono_us(), to_hypervisord, d));
-	return sooner(at_us, fitness_mirror_reconcile(d->fitness, c, self, mono_us()));
+	return deadline_sooner(at_us, fitness_mirror_reconcile(d->fitness, c, self, mono_us()));
 }
 
 static void say_status(struct clusterd *d, bool current)
@@ -302,28 +298,31 @@ static void on_settled(void *user)
 	if (current && hv_client_up(d->hv)) /* first: a start may have to wait for memory */
 		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
 	at_us = reconcile_replicas(d, current); /* before jobs: a sender gives way to them */
-	at_us = sooner(at_us,
-		       executor_reconcile(d->executor, c, current, hv_client_up(d->hv), mono_us()));
+	at_us = deadline_sooner(
+	    at_us, executor_reconcile(d->executor, c, current, hv_client_up(d->hv), mono_us()));
 	list_keeper_look(d->list_keeper, c, current);
 	/* Before intake: the cluster must know that this host goes when it hears that VMs have ended. */
 	if (d->going_down) /* not yet while the stored state is opened */
-		at_us = sooner(at_us, going_down_look(d->going_down, c, current, mono_us()));
+		at_us =
+		    deadline_sooner(at_us, going_down_look(d->going_down, c, current, mono_us()));
 	if (current) {
 		quorum_force_look(&d->force, c, driver_status(d->driver)->barrier,
 				  &quorum_force_ops, d);
 		intake_reconcile(d->intake, c, mono_us());
-		at_us = sooner(at_us, intake_next_us(d->intake));
-		at_us = sooner(at_us, reconcile_ticker(d));
-		at_us = sooner(at_us, balance_service_reconcile(d));
-		at_us = sooner(at_us, reconcile_backup_dates(d));
-		at_us = sooner(at_us, reconcile_alerts(d));
-		at_us = sooner(at_us, roll_step_look(d->roll_step, c, driver_now_us(d->driver)));
+		at_us = deadline_sooner(at_us, intake_next_us(d->intake));
+		at_us = deadline_sooner(at_us, reconcile_ticker(d));
+		at_us = deadline_sooner(at_us, balance_service_reconcile(d));
+		at_us = deadline_sooner(at_us, reconcile_backup_dates(d));
+		at_us = deadline_sooner(at_us, reconcile_alerts(d));
+		at_us = deadline_sooner(at_us,
+					roll_step_look(d->roll_step, c, driver_now_us(d->driver)));
 	}
 	if (current && hv_client_up(d->hv))
-		at_us = sooner(at_us, reconcile_lists(d, c, driver_self(d->driver)));
-	at_us = sooner(at_us, clusterd_protection_look(d));
-	at_us = sooner(at_us, clusterd_watch_look(d));
-	at_us = sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, current, mono_us()));
+		at_us = deadline_sooner(at_us, reconcile_lists(d, c, driver_self(d->driver)));
+	at_us = deadline_sooner(at_us, clusterd_protection_look(d));
+	at_us = deadline_sooner(at_us, clusterd_watch_look(d));
+	at_us =
+	    deadline_sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, current, mono_us()));
 	arm_due(d, at_us);
 	control_set_current(d->control, current);
 	control_settled(d->control);

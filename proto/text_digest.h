@@ -5,18 +5,16 @@
 
 #include "proto/base.h"
 #include "proto/image.h"
+#include "proto/texts.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* The text's content name (image.h) in hexadecimal. Malloc'ed. */
 static inline char *text_digest(const char *text)
 {
 	struct content *c = content_new(text, strlen(text));
-	char *hex = hv_xcalloc(2, CONTENT_NAME_LEN + 1);
+	char *hex = hex_of(c->name, CONTENT_NAME_LEN);
 
-	for (size_t i = 0; i < CONTENT_NAME_LEN; i++)
-		snprintf(hex + 2 * i, 3, "%02x", c->name[i]);
 	content_unref(c);
 	return hex;
 }

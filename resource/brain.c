@@ -110,8 +110,7 @@ static void raise_level(struct cluster *c, uint32_t level)
 
 static void apply_view(struct cluster *c, const Hv__View *view)
 {
-	if (view->outage_ms >= OUTAGE_MS || is_cold_start(c, view))
-		replicas_outage(c);
+	replicas_see_view(c, view);
 	node_view(c, view);
 	storages_judge(c);
 }
@@ -238,8 +237,7 @@ static void settle(struct cluster *c)
 
 	arm_settle(c);
 	site_settle(c);
-	if (c->site.phase != SITE_UP)
-		replicas_outage(c);
+	replicas_see_site(c);
 	watchdog_settle(c);
 	for (size_t i = 0; i < c->n_nodes; i++)
 		node_settle(c, c->nodes[i]);

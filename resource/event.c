@@ -447,7 +447,7 @@ static bool grant_valid(const Hv__SiteGrant *g, const char **ret_why)
 	for (size_t i = 0; i < g->n_storages; i++)
 		TRY(hv_name_valid(g->storages[i]), "site: bad name of a storage");
 	for (size_t i = 0; i < g->n_bridges; i++)
-		TRY(replica_map_word_valid(g->bridges[i]), "site: bad name of a bridge");
+		TRY(replica_map_name_valid(g->bridges[i]), "site: bad name of a bridge");
 	return true;
 }
 

@@ -6,8 +6,10 @@
 #include "cli/replica/replicas.h"
 #include "cli/replica/settings.h"
 #include "cli/steady.h"
+#include "cli/usage.h"
 #include "proto/clock.h"
 #include "proto/message.h"
+#include "proto/texts.h"
 
 #include <jansson.h>
 #include <unistd.h>
@@ -155,6 +157,23 @@ static enum hv_rc send_and_follow(struct cli *cli, Hv__Command *command)
 	return HV_OK;
 }
 
+/* For the other site's quota. A size that is not known counts as 0, and is checked by the first round. */
+static uint64_t measure_disks(struct cli *cli, const Hv__ReplicaSettings *s)
+{
+	_cleanup_usage_ struct usage u = {0};
+	uint64_t bytes = 0;
+
+	usage_ask(cli, cli->args[0], NULL, &u);
+	for (size_t i = 0; u.figures && i < u.figures->n_disks; i++) {
+		const Hv__DiskUsage *d = u.figures->disks[i];
+
+		if (!d->medium && d->size_bytes != FORMAT_NEVER &&
+		    !texts_have(s->skipped_disks, s->n_skipped_disks, d->target))
+			bytes += d->size_bytes;
+	}
+	return bytes;
+}
+
 enum hv_rc cmd_replica_add(struct cli *cli)
 {
 	_cleanup_message_ Hv__ReplicaSettings *settings = MESSAGE_NEW(replica_settings);
@@ -167,6 +186,8 @@ enum hv_rc cmd_replica_add(struct cli *cli)
 		rc = cli_check_name(cli, "site", cli->args[1]);
 	if (rc == HV_OK)
 		rc = replica_read_settings(cli, settings);
+	if (rc == HV_OK)
+		add.disk_bytes = measure_disks(cli, settings);
 	add.vm = (char *)cli->args[0];
 	add.site = (char *)cli->args[1];
 	add.link = link;

@@ -92,6 +92,14 @@ static void add_age(struct loss *loss, const Hv__ReplicaInfo *r, const Hv__VmInf
 
 		loss_add(loss, "    not replicated: %s", disks);
 	}
+	if (r->whole && !r->started)
+		loss_add(loss, "    it was stopped at site %s, and stays stopped", r->site);
+	if (replica_has_state(r, "ended"))
+		loss_add(
+		    loss,
+		    "    its replication has ended: NOTHING STOPS IT at site %s, so there may be "
+		    "two VMs with the same addresses for good",
+		    r->site);
 	if (vm && vm->backup_wall_ms)
 		loss_add(loss, "    older points, for --point: hvcluster backups list %s", r->name);
 }
@@ -140,10 +148,12 @@ static void add_site(struct loss *loss, const Hv__SiteInfo *s)
 		 s->name);
 }
 
+/* Of a VM that is still replicated; `s` NULL: any site. */
 static bool is_of_chosen(const struct chosen *c, const Hv__SiteInfo *s)
 {
 	for (size_t i = 0; i < c->count; i++)
-		if (strcmp(c->vms[i]->site, s->name) == 0)
+		if (!replica_has_state(c->vms[i], "ended") &&
+		    (!s || strcmp(c->vms[i]->site, s->name) == 0))
 			return true;
 	return false;
 }
@@ -168,8 +178,10 @@ enum hv_rc loss_of_failover(struct cli *cli, struct loss *loss)
 	for (size_t i = 0; i < c.sites->site_list->n_sites; i++)
 		if (is_of_chosen(&c, c.sites->site_list->sites[i]))
 			add_site(loss, c.sites->site_list->sites[i]);
-	loss_add(loss, "Both sites keep their disks, and nothing is replicated, until you run "
-		       "'hvcluster replica discard' at one of them.");
+	if (is_of_chosen(&c, NULL))
+		loss_add(loss,
+			 "Both sites keep their disks, and nothing is replicated, until you run "
+			 "'hvcluster replica discard' at one of them.");
 	return rc;
 }
 
@@ -198,7 +210,7 @@ enum hv_rc loss_of_discard(struct cli *cli, struct loss *loss)
 			     ? "  %s: ALL that the guest has written here since it was taken over "
 			       "from site %s"
 			     : "  %s: what the guest wrote here after the last round that reached "
-			       "site %s",
+			       "site %s; or, after a failover with --point, ALL since that point",
 			 c.vms[i]->name, c.vms[i]->site);
 	loss_add(loss, "To keep that data, first run 'hvcluster vm clone VM NAME --wait' or "
 		       "'hvcluster vm backup VM --wait'.");

@@ -5,9 +5,7 @@
 #include "cli/replica/replicas.h"
 #include "proto/message.h"
 #include "proto/size.h"
-
-#define INTERVAL_MIN_S 10
-#define INTERVAL_MAX_S 86400
+#include "resource/state/replica.h"
 
 /* ---- the options */
 
@@ -22,15 +20,15 @@ static enum hv_rc read_interval(struct cli *cli, const char *text, uint32_t *ret
 
 	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
 		if (strcmp(text + strlen(digits), units[i].word) != 0 ||
-		    !hv_parse_number(digits, 1, INTERVAL_MAX_S / units[i].seconds, &n) ||
-		    n * units[i].seconds < INTERVAL_MIN_S)
+		    !hv_parse_number(digits, 1, REPLICA_INTERVAL_MAX_S / units[i].seconds, &n) ||
+		    n * units[i].seconds < REPLICA_INTERVAL_MIN_S)
 			continue;
 		*ret = (uint32_t)(n * units[i].seconds);
 		return HV_OK;
 	}
 	return cli_fail(cli, HV_BAD_INPUT, "--interval 30s, or --interval 5m",
-			"--interval takes a time from %ds to %dh, not '%.80s'", INTERVAL_MIN_S,
-			INTERVAL_MAX_S / 3600, text);
+			"--interval takes a time from %ds to %dh, not '%.80s'",
+			REPLICA_INTERVAL_MIN_S, REPLICA_INTERVAL_MAX_S / 3600, text);
 }
 
 static size_t count_unless_none(const struct option_list *list)

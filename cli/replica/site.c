@@ -4,6 +4,7 @@
 
 #include "cli/replica/replicas.h"
 #include "proto/size.h"
+#include "resource/controller/replica/stranger.h"
 #include "setup/site/dial.h"
 #include "setup/token.h"
 
@@ -32,12 +33,6 @@ static enum hv_rc read_list(struct cli *cli, const struct option_list *given, co
 	return HV_OK;
 }
 
-/* Also "network:NAME". The cluster judges the rest. */
-static bool bridge_valid(const char *name)
-{
-	return hv_name_valid(strncmp(name, "network:", 8) == 0 ? name + 8 : name);
-}
-
 enum hv_rc site_read_grant(struct cli *cli, Hv__SiteGrant *grant)
 {
 	const struct options *o = &cli->options;
@@ -46,7 +41,7 @@ enum hv_rc site_read_grant(struct cli *cli, Hv__SiteGrant *grant)
 				  &grant->storages, &grant->n_storages);
 
 	if (rc == HV_OK)
-		rc = read_list(cli, &o->granted_bridges, "name of a bridge", bridge_valid,
+		rc = read_list(cli, &o->granted_bridges, "name of a bridge", replica_map_name_valid,
 			       &grant->bridges, &grant->n_bridges);
 	if (rc == HV_OK && o->quota && !hv_parse_size(o->quota, &grant->quota_bytes, &why))
 		return cli_fail(cli, HV_BAD_INPUT, NULL, "--quota: %s", why);

@@ -4,6 +4,7 @@
 #include "clusterd/helper.h"
 #include "clusterd/replica/duties.h"
 #include "clusterd/replica/link.h"
+#include "proto/deadline.h"
 #include "proto/message.h"
 #include "resource/controller/replica/query.h"
 
@@ -41,11 +42,6 @@ void replica_service_free(struct replica_service *s)
 	free(s);
 }
 
-static uint64_t sooner(uint64_t a_us, uint64_t b_us)
-{
-	return a_us && (!b_us || a_us < b_us) ? a_us : b_us;
-}
-
 static uint64_t look_at_server(struct replica_service *s, const struct replica_moment *m)
 {
 	if (!sites_listen(m->c)) {
@@ -77,7 +73,7 @@ static uint64_t look_at_links(struct replica_service *s, const struct replica_mo
 		_cleanup_message_ Hv__ReplicaPeer *peer = site_peer_at(m->c, i);
 
 		wanted[i] = take_link(s, peer);
-		at_us = sooner(at_us, link_look(wanted[i], m, peer));
+		at_us = deadline_sooner(at_us, link_look(wanted[i], m, peer));
 	}
 	for (size_t i = 0; i < SITES_MAX; i++)
 		link_free(s->links[i]);
@@ -87,10 +83,10 @@ static uint64_t look_at_links(struct replica_service *s, const struct replica_mo
 
 uint64_t replica_service_look(struct replica_service *s, const struct replica_moment *m)
 {
-	uint64_t at_us = sooner(look_at_server(s, m), look_at_links(s, m));
+	uint64_t at_us = deadline_sooner(look_at_server(s, m), look_at_links(s, m));
 
 	duties_look(&s->duties, &s->world, m);
-	return sooner(at_us, reports_look(&s->duties, &s->world, m));
+	return deadline_sooner(at_us, reports_look(&s->duties, &s->world, m));
 }
 
 void replica_service_take(struct replica_service *s, const Hv__ReplicaSeen *seen, uint64_t now_us)

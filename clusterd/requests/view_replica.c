@@ -5,8 +5,8 @@
 #include "resource/placement/replica_host.h"
 
 enum standing { DECIDE, WAITING, ENDED, REFUSED, PAUSED, FIRST_COPY, BEHIND, GOOD, STANDINGS };
-static const char *const standing_words[] = {"decide", "waiting",    "ended",  "refused",
-					     "paused", "first-copy", "behind", "ok"};
+static const char *const state_names[] = {"decide", "waiting",	  "ended",  "refused",
+					  "paused", "first-copy", "behind", "ok"};
 
 static bool both_have_discarded(const struct vm_replica *r)
 {
@@ -31,7 +31,7 @@ static enum standing standing_of(const struct view *v, const struct vm *vm)
 		return PAUSED;
 	if (!r->whole)
 		return FIRST_COPY;
-	return replica_age_ms(v->c, r, v->now_us) >= replica_late_ms(r) ? BEHIND : GOOD;
+	return replica_is_behind(v->c, r, v->now_us) ? BEHIND : GOOD;
 }
 
 /* Why no round is made; NULL: no cause is known. */
@@ -41,6 +41,9 @@ static char *hindrance(const struct view *v, const struct vm *vm)
 	const struct peer_site *s = cluster_peer_site_by_ca(v->c, r->ca);
 	const char *why = role_sends(r->role) ? replica_sender(v->c, vm, &(hv_node_id){0}) : NULL;
 
+	if (r->role == ROLE(TAKING_OVER) && vm_in_task(vm))
+		return hv_xstrdup(
+		    "a clone or an export reads the copy: 'hvcluster op cancel' ends it");
 	if (s && s->problem)
 		return hv_xasprintf("site %s does not answer: %s", s->name, s->problem);
 	if (why)
@@ -50,7 +53,12 @@ static char *hindrance(const struct view *v, const struct vm *vm)
 	if (r->keeper && !node_is_member(cluster_node(v->c, r->keeper)))
 		return hv_xasprintf("%s keeps the copy, and is neither here nor proven off",
 				    view_node_name(v, r->keeper));
-	return r->problem ? hv_xstrdup(r->problem) : NULL;
+	if (r->problem)
+		return hv_xstrdup(r->problem);
+	if (r->role == ROLE(SOURCE) && r->whole && r->their_problem && !r->their_round)
+		return hv_xasprintf("it could not start at site %s: %s", r->site, r->their_problem);
+	why = r->role == ROLE(COPY) && r->whole ? replica_start_obstacle(v->c, vm) : NULL;
+	return why ? hv_xasprintf("it could not start at this site: %s", why) : NULL;
 }
 
 static void explain_decision(const struct vm *vm, Hv__ReplicaInfo *i)
@@ -110,16 +118,21 @@ static void explain(const struct view *v, const struct vm *vm, enum standing sta
 		i->remedy = hv_xasprintf("hvcluster replica release %s, if it has not", vm->name);
 	} else if (standing == REFUSED) {
 		i->text = hv_xasprintf("site %s refuses it: %s", r->site, r->their_problem);
-		i->remedy =
-		    hv_xasprintf("change that there, or hvcluster replica remove %s", vm->name);
+		i->remedy = hv_xasprintf("hvcluster replica set %s, or a change at that site, or "
+					 "hvcluster replica remove %s",
+					 vm->name, vm->name);
 	} else if (standing == PAUSED) {
 		i->text = view_str("paused by an administrator");
 		i->remedy = hv_xasprintf("hvcluster replica resume %s%s", vm->name,
 					 role_receives(r->role) ? ", at the other site" : "");
-	} else if (standing != GOOD || r->role != ROLE(SOURCE) || r->problem) {
+	} else if (standing != GOOD || r->role != ROLE(SOURCE) || r->problem || r->their_problem) {
 		i->text = view_str(why			? why
 				   : standing == BEHIND ? "no round has become whole"
 							: "");
+		if (role_sends(r->role) && vm->state == VM_STOPPED && vm->find_overlays)
+			i->remedy =
+			    hv_xasprintf("hvcluster vm start %s, or hvcluster vm overlay %s none",
+					 vm->name, vm->name);
 	}
 }
 
@@ -136,7 +149,7 @@ Hv__ReplicaInfo *view_replica_info(const struct view *v, const struct vm *vm)
 	i->name = view_str(vm->name);
 	i->site = view_str(r->site);
 	i->role = view_str(replica_role_name(r->role));
-	i->state = view_str(standing_words[standing]);
+	i->state = view_str(state_names[standing]);
 	explain(v, vm, standing, i);
 	i->whole = r->whole;
 	if (r->whole) {
@@ -164,7 +177,7 @@ void view_replica_of_vm(const struct view *v, const struct vm *vm, Hv__VmInfo *i
 	if (!r)
 		return;
 	info->replica_role = view_str(replica_role_name(r->role));
-	info->replica = view_str(standing_words[standing_of(v, vm)]);
+	info->replica = view_str(state_names[standing_of(v, vm)]);
 	info->replica_behind_ms = r->whole ? replica_age_ms(v->c, r, v->now_us) : 0;
 }
 

@@ -93,11 +93,17 @@ struct answer answer_held(const struct vm *vm)
 
 struct answer answer_disks_in_doubt(const struct vm *vm)
 {
-	_cleanup_free_ char *hint =
-	    vm->state == VM_FAILED
-		? hv_xasprintf("hvcluster vm show %s, which says how to choose the disks", vm->name)
-		: hv_xasprintf("hvcluster vm start %s, which looks for later disks", vm->name);
+	_cleanup_free_ char *hint = NULL;
 
+	if (vm_replica(vm) && !role_may_run(vm->replica->role))
+		hint = hv_xasprintf("hvcluster vm overlay %s none, unless another program took a "
+				    "snapshot in the host's last seconds",
+				    vm->name);
+	else if (vm->state == VM_FAILED)
+		hint = hv_xasprintf("hvcluster vm show %s, which says how to choose the disks",
+				    vm->name);
+	else
+		hint = hv_xasprintf("hvcluster vm start %s, which looks for later disks", vm->name);
 	return answer_no(HV_REFUSED, hint,
 			 "VM '%s' has not run since its host was lost or it was restored, so its "
 			 "latest disks are not certain",

@@ -7,12 +7,6 @@
 #define ABSENT_US (600 * HV_US_PER_S) /* enough for a fenced host to boot */
 #define REPORT_US (30 * HV_US_PER_S)  /* hypervisord reads its addresses every 15 s */
 
-static void set_text(char **field, const char *text)
-{
-	free(*field);
-	*field = hv_xstrdup(text);
-}
-
 static void begin_phase(struct cluster *c, uint64_t wait_us)
 {
 	c->list.deadline_us = c->now_us + wait_us;
@@ -26,8 +20,8 @@ void list_address_begin(struct cluster *c, const struct node *n, uint32_t link, 
 {
 	hv_assert(link < n->n_addresses && n->n_addresses < LIST_LINKS);
 	c->list.link = link;
-	set_text(&c->list.old_address, n->addresses[link]);
-	set_text(&c->list.new_address, address);
+	text_set(&c->list.old_address, n->addresses[link]);
+	text_set(&c->list.new_address, address);
 	begin_phase(c, ABSENT_US);
 }
 
@@ -116,12 +110,12 @@ static void add_spare(const struct host_list *l, struct node *n)
 
 static void drop_link(const struct host_list *l, struct node *n)
 {
-	set_text(&n->addresses[l->link], "");
+	text_set(&n->addresses[l->link], "");
 }
 
 static void restore_link(const struct host_list *l, struct node *n)
 {
-	set_text(&n->addresses[l->link], n->addresses[n->n_addresses - 1]);
+	text_set(&n->addresses[l->link], n->addresses[n->n_addresses - 1]);
 }
 
 static void drop_spare(const struct host_list *l _unused_, struct node *n)

@@ -23,6 +23,7 @@
 
 #define LEAP_US (2 * HV_US_PER_S)
 #define REPORT_US (10 * HV_US_PER_S)
+#define OUTAGE_MS 3000 /* a membership that changes is without quorum for less */
 
 /* ---- loss */
 

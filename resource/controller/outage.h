@@ -10,8 +10,6 @@
 
 #include "resource/state/cluster_priv.h"
 
-#define OUTAGE_MS 3000 /* a membership that changes is without quorum for less */
-
 /* Call before the cluster's clock takes the event's time. `wall_ms`: the event's date. */
 void outage_advance_clock(struct cluster *c, const Hv__Event *ev, uint64_t wall_ms);
 /* Call at each change of state: the next one in the same step overwrites the VM's reason. */

@@ -82,7 +82,8 @@ static uint64_t essence(const struct vm *vm)
 	rest.downtime = (struct vm_downtime){0};
 	rest.load_known = false;
 	rest.load_cpu = rest.load_mib = 0;
-	return record_hash(0, &record_vm, &rest);
+	rest.n_replica = 0;
+	return record_mix(record_hash(0, &record_vm, &rest), vm_start_barred(vm));
 }
 
 static int by_value(const void *a, const void *b)
@@ -98,7 +99,7 @@ static void mark_vms(struct protection *p, const struct cluster *c)
 	for (size_t i = 0; i < c->vms.count; i++) {
 		const struct vm *vm = c->vms.items[i];
 
-		p->marks[p->n_marks++] = vm->hash;
+		p->marks[p->n_marks++] = vm->forecast_hash;
 		p->marks[p->n_marks++] = essence(vm);
 	}
 	qsort(p->marks, p->n_marks, sizeof(*p->marks), by_value);
@@ -111,7 +112,7 @@ static bool has_mark(const struct protection *p, uint64_t mark)
 
 bool protection_covers(const struct protection *p, const struct vm *vm)
 {
-	return has_mark(p, vm->hash) || has_mark(p, essence(vm));
+	return has_mark(p, vm->forecast_hash) || has_mark(p, essence(vm));
 }
 
 static struct host host_of(const struct node *n, const struct cluster *later)

@@ -45,13 +45,22 @@ bool replica_keeper_stays(const struct cluster *c, const struct vm *vm)
 	       (n->state != NODE_ONLINE || !fitness_lacks_storage(c, vm, n));
 }
 
+/* NULL: the host knows of none. A copy has no disks before its first round. */
+static const char *obstacle_on(const struct vm *vm, const struct node *n)
+{
+	const char *verdict = vm->fitness.n_unfit && vm->replica->whole ? vm_verdict(vm, n) : NULL;
+
+	return verdict && *verdict ? verdict : NULL;
+}
+
 /* Returns the place of the first host with room in `free_mib`, or n_nodes. */
 static size_t first_fit(const struct cluster *c, const struct vm *vm, const uint64_t *free_mib)
 {
 	size_t i = 0;
 
 	while (i < c->n_nodes &&
-	       (free_mib[i] < vm_guaranteed_mib(vm) || !backup_host_has_disks(c, vm, c->nodes[i])))
+	       (free_mib[i] < vm_guaranteed_mib(vm) || obstacle_on(vm, c->nodes[i]) ||
+		!backup_host_has_disks(c, vm, c->nodes[i])))
 		i++;
 	return i;
 }
@@ -62,12 +71,17 @@ static void free_memory(const struct cluster *c, uint64_t ret_mib[HV_MAX_NODES])
 		ret_mib[i] = takes_copies(c->nodes[i]) ? placement_free_mib(c->nodes[i]) : 0;
 }
 
-bool replica_has_room(const struct cluster *c, const struct vm *vm)
+const char *replica_start_obstacle(const struct cluster *c, const struct vm *vm)
 {
 	uint64_t free_mib[HV_MAX_NODES] = {0};
 
 	free_memory(c, free_mib);
-	return first_fit(c, vm, free_mib) < c->n_nodes;
+	if (first_fit(c, vm, free_mib) < c->n_nodes)
+		return NULL;
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (takes_copies(c->nodes[i]) && obstacle_on(vm, c->nodes[i]))
+			return obstacle_on(vm, c->nodes[i]);
+	return "no host has the storage and the free memory for it";
 }
 
 uint32_t replica_count_without_room(const struct cluster *c, const struct peer_site *s)

@@ -11,9 +11,9 @@ const char *replica_sender(const struct cluster *c, const struct vm *vm, hv_node
 hv_node_id replica_pick_keeper(const struct cluster *c, const struct vm *vm);
 /* May its present keeper go on? One that is away does until it is proven off. */
 bool replica_keeper_stays(const struct cluster *c, const struct vm *vm);
-/* Could any host start the copy, if it were the only one? */
-bool replica_has_room(const struct cluster *c, const struct vm *vm);
-/* The site's copies that are meant to run and find no memory, by first fit and without rules. */
+/* Why no host could start the copy, even if it were the only one; NULL: one could. */
+const char *replica_start_obstacle(const struct cluster *c, const struct vm *vm);
+/* The site's copies that are meant to run and find no host, by first fit and without rules. */
 uint32_t replica_count_without_room(const struct cluster *c, const struct peer_site *s);
 
 #endif

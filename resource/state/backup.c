@@ -248,34 +248,7 @@ struct backup_record *backup_record_make(struct cluster *c, struct vm *vm, const
 	vm_touch(c, vm);
 	if (r)
 		return r;
-	r = backup_list_insert(&b->records, &b->n_records, sizeof(*r), b->n_records);
+	r = record_list_insert(&b->records, &b->n_records, sizeof(*r), b->n_records);
 	r->target = hv_xstrdup(target);
 	return r;
-}
-
-void *backup_list_insert(void *array, size_t *count, size_t size, size_t at)
-{
-	char **items = array;
-
-	*items = hv_xrealloc(*items, *count + 1, size);
-	memmove(*items + (at + 1) * size, *items + at * size, (*count - at) * size);
-	(*count)++;
-	return memset(*items + at * size, 0, size);
-}
-
-void backup_list_remove(void *items, size_t *count, const struct record *type, void *item)
-{
-	char *next = (char *)item + type->size, *end = (char *)items + *count * type->size;
-
-	record_clear(type, item);
-	memmove(item, next, (size_t)(end - next));
-	(*count)--;
-}
-
-void backup_set_text(char **field, const char *text)
-{
-	char *copy = hv_xstrdup(text);
-
-	free(*field);
-	*field = copy;
 }

@@ -180,11 +180,5 @@ void backups_done(struct backups *b);
 void vm_set_backup_due(struct cluster *c, struct vm *vm, uint64_t due);
 void vm_set_copy_due(struct cluster *c, struct vm *vm, uint64_t due);
 struct backup_record *backup_record_make(struct cluster *c, struct vm *vm, const char *target);
-/* Makes room for a zeroed item at place `at` of an array on the heap, and returns it. */
-void *backup_list_insert(void *array, size_t *count, size_t size, size_t at);
-struct record;
-void backup_list_remove(void *items, size_t *count, const struct record *type, void *item);
-/* Replaces a text with a copy. */
-void backup_set_text(char **field, const char *text);
 
 #endif

@@ -22,6 +22,14 @@ static uint64_t hash_vm(const struct vm *vm)
 	return record_hash(SEED_VM, &record_vm, vm);
 }
 
+static uint64_t hash_for_forecast(const struct vm *vm)
+{
+	struct vm rest = *vm;
+
+	rest.n_replica = 0;
+	return record_mix(hash_vm(&rest), vm_start_barred(vm));
+}
+
 static uint64_t hash_inventory(const struct vm *vm)
 {
 	uint64_t h = record_hash_bytes(vm->managed, vm->uuid, HV_UUID_LEN);
@@ -83,6 +91,7 @@ static void renew_vm(struct cluster *c, struct vm *vm)
 	uint64_t inventory = hash_inventory(vm);
 
 	renew(c, &vm->hash, hash_vm(vm));
+	vm->forecast_hash = vm->replica ? hash_for_forecast(vm) : vm->hash;
 	c->inventory += inventory - vm->inventory_hash;
 	vm->inventory_hash = inventory;
 }
@@ -156,11 +165,9 @@ uint64_t cluster_forecast_stamp(const struct cluster *c)
 	rest->sites = (struct peer_sites){0};
 	sum += hash_globals(rest);
 	for (size_t i = 0; i < c->sites.vms.count; i++) {
-		struct vm vm = *(const struct vm *)c->sites.vms.items[i];
-		bool barred = vm_start_barred(&vm);
+		const struct vm *vm = c->sites.vms.items[i];
 
-		vm.n_replica = 0;
-		sum += record_mix(hash_vm(&vm), barred) - vm.hash;
+		sum += vm->forecast_hash - vm->hash;
 	}
 	for (size_t i = 0; i < c->ops.count; i++)
 		sum -= ((const struct operation *)c->ops.items[i])->hash;

@@ -154,3 +154,22 @@ uint64_t record_hash(uint64_t h, const struct record *type, const void *item)
 			h = hash_field(h, &type->fields[i], item);
 	return h;
 }
+
+void *record_list_insert(void *array, size_t *count, size_t size, size_t at)
+{
+	char **items = array;
+
+	*items = hv_xrealloc(*items, *count + 1, size);
+	memmove(*items + (at + 1) * size, *items + at * size, (*count - at) * size);
+	(*count)++;
+	return memset(*items + at * size, 0, size);
+}
+
+void record_list_remove(void *items, size_t *count, const struct record *type, void *item)
+{
+	char *next = (char *)item + type->size, *end = (char *)items + *count * type->size;
+
+	record_clear(type, item);
+	memmove(item, next, (size_t)(end - next));
+	(*count)--;
+}

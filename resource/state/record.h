@@ -121,6 +121,9 @@ const char *record_get(struct record_reader *r, const struct record *type, struc
 		       void *item);
 /* Frees what the fields own. */
 void record_clear(const struct record *type, void *item);
+/* Makes room for a zeroed item at place `at` of an array on the heap, and returns it. */
+void *record_list_insert(void *array, size_t *count, size_t size, size_t at);
+void record_list_remove(void *items, size_t *count, const struct record *type, void *item);
 
 /* ---- comparing and showing */
 uint64_t record_mix(uint64_t h, uint64_t v);

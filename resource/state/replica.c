@@ -4,9 +4,8 @@
 #include "resource/state/cluster_priv.h"
 #include "resource/state/state_fields.h"
 
-#include <stdio.h>
-
 #define LATE_MS 60000 /* beyond two intervals: a migration or a large round is no alarm */
+#define FAILING_US (30 * HV_US_PER_S) /* a sender has tried three times by then */
 
 /* ---- sites */
 
@@ -63,7 +62,7 @@ void site_note_forget(struct peer_site *s, const char *uuid)
 	struct site_note *note = (struct site_note *)site_note_find(s, uuid);
 
 	if (note)
-		backup_list_remove(s->notes, &s->n_notes, &record_site_note, note);
+		record_list_remove(s->notes, &s->n_notes, &record_site_note, note);
 }
 
 struct site_note *site_note_make(struct peer_site *s, const char *uuid, const char *link,
@@ -74,7 +73,7 @@ struct site_note *site_note_make(struct peer_site *s, const char *uuid, const ch
 	site_note_forget(s, uuid);
 	if (s->n_notes == SITE_NOTES_MAX)
 		return NULL;
-	note = backup_list_insert(&s->notes, &s->n_notes, sizeof(*note), note_place(s, uuid));
+	note = record_list_insert(&s->notes, &s->n_notes, sizeof(*note), note_place(s, uuid));
 	note->uuid = hv_xstrdup(uuid);
 	note->link = hv_xstrdup(link);
 	note->name = hv_xstrdup(name);
@@ -158,6 +157,24 @@ uint64_t replica_age_ms(const struct cluster *c, const struct vm_replica *r, uin
 	       (since(c->now_us, now_us) + HV_US_PER_MS - 1) / HV_US_PER_MS;
 }
 
+/* A site that does not answer has an alarm of its own, and its copies are behind by their age. */
+uint64_t replica_failing_us(const struct cluster *c, const struct vm_replica *r)
+{
+	const struct peer_site *s = cluster_peer_site_by_ca(c, r->ca);
+
+	if (!r->problem || !s || s->problem)
+		return 0;
+	return (r->problem_us > s->since_us ? r->problem_us : s->since_us) + FAILING_US;
+}
+
+bool replica_is_behind(const struct cluster *c, const struct vm_replica *r, uint64_t now_us)
+{
+	uint64_t failing_us = replica_failing_us(c, r);
+
+	return (failing_us && failing_us <= now_us) ||
+	       replica_age_ms(c, r, now_us) >= replica_late_ms(r);
+}
+
 void replica_set_age(const struct cluster *c, struct vm_replica *r, uint64_t age_ms, uint64_t at_us)
 {
 	r->age_ms = age_ms + (since(at_us, c->now_us) + HV_US_PER_MS - 1) / HV_US_PER_MS;
@@ -208,43 +225,6 @@ void replica_set_keeper(struct cluster *c, struct vm *vm, hv_node_id node)
 	r->keeper_serial = c->index;
 	r->releasing = r->held = false;
 	vm_touch(c, vm);
-}
-
-/* ---- texts */
-
-void text_set(char **field, const char *text)
-{
-	char *copy = text && *text ? hv_xstrndup(text, HV_TEXT_MAX) : NULL;
-
-	free(*field);
-	*field = copy;
-}
-
-void texts_set(char ***list, size_t *count, char *const *from, size_t n)
-{
-	for (size_t i = 0; i < *count; i++)
-		free((*list)[i]);
-	free(*list);
-	*list = n ? hv_xcalloc(n, sizeof(char *)) : NULL;
-	for (*count = 0; *count < n; (*count)++)
-		(*list)[*count] = hv_xstrdup(from[*count]);
-}
-
-bool texts_have(char *const *list, size_t count, const char *text)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(list[i], text) == 0)
-			return true;
-	return false;
-}
-
-char *hex_of(const void *bytes, size_t len)
-{
-	char *s = hv_xcalloc(2 * len + 1, 1);
-
-	for (size_t i = 0; i < len; i++)
-		snprintf(s + 2 * i, 3, "%02x", ((const uint8_t *)bytes)[i]);
-	return s;
 }
 
 /* ---- from and to messages */

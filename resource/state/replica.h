@@ -9,6 +9,7 @@
 
 #include "proto/ids.h"
 #include "proto/log.pb-c.h"
+#include "proto/texts.h"
 #include "resource/state/set.h"
 
 #include <stdbool.h>
@@ -19,6 +20,7 @@
 #define SITE_ADDRESSES_MAX 32 /* of a site, and of one of its hosts */
 #define SITE_NOTES_MAX (2 * REPLICAS_MAX)
 #define REPLICA_LIST_MAX 32 /* storages, bridges or disks in a grant or in a VM's settings */
+#define REPLICA_BYTES_MAX (UINT64_C(1) << 52) /* of one VM; the sum of all does not overflow */
 #define REPLICA_INTERVAL_S 30
 #define REPLICA_INTERVAL_MIN_S 10
 #define REPLICA_INTERVAL_MAX_S 86400
@@ -71,8 +73,9 @@ struct peer_site {
 	size_t n_addresses;
 	struct site_grant grant;
 	uint64_t used_bytes;
-	uint64_t
-	    heard_index;    /* of the latest answer; questions that were sent before do not count */
+	uint64_t paired_index; /* of the latest pairing */
+	/* of the latest answer; questions that were sent before do not count */
+	uint64_t heard_index;
 	char *problem;	    /* why it does not answer; NULL: it does */
 	uint64_t since_us;  /* since when it does, or does not */
 	bool told;	    /* the journal has said that it does not */
@@ -140,7 +143,7 @@ struct vm_replica {
 	bool start_due;	       /* when the others of its site are taken over, too */
 	bool arrived;	       /* has not run here since it was taken over */
 	uint64_t waits;	   /* the index of an outage, after which the other site has not answered */
-	uint64_t waits_us; /* a VM that still runs then has run through that outage */
+	uint64_t waits_us; /* since when */
 	bool waits_told;
 	/* duties */
 	hv_node_id sender, keeper;
@@ -165,14 +168,15 @@ struct vm_replica {
 	uint64_t sent_bytes, disk_bytes;
 	uint64_t counted_bytes; /* the latest `disk_bytes` that fitted in the quota */
 	char *problem;
-	bool late; /* the journal has said that it is behind */
+	uint64_t problem_us; /* since when there has been one */
+	bool late;	     /* the journal has said that it is behind */
 	/* test failovers */
 	uint64_t tested_s;
 	char *test_vm; /* a UUID; NULL: none */
 	bool test_counted;
 };
 
-/* Does the other site, or neither, have the right to run the VM? */
+/* Is the VM a copy, which a keeper may write to? */
 static inline bool role_receives(uint32_t role)
 {
 	return role == ROLE(COPY) || role == ROLE(TAKING_OVER);
@@ -216,6 +220,9 @@ uint32_t replica_interval_s(const struct vm_replica *r);
 uint64_t replica_age_ms(const struct cluster *c, const struct vm_replica *r, uint64_t now_us);
 /* The age from which a copy counts as behind. */
 uint64_t replica_late_ms(const struct vm_replica *r);
+/* The cluster time from which it does at any age, because its rounds keep failing; 0: they do not. */
+uint64_t replica_failing_us(const struct cluster *c, const struct vm_replica *r);
+bool replica_is_behind(const struct cluster *c, const struct vm_replica *r, uint64_t now_us);
 
 /* Messages on the heap (proto/message.h). `inverted`: the maps lead to this site. */
 Hv__ReplicaSettings *replica_settings_message(const struct replica_settings *s, bool inverted);
@@ -240,13 +247,9 @@ void replica_set_age(const struct cluster *c, struct vm_replica *r, uint64_t age
 void replica_settings_set(struct replica_settings *s, const Hv__ReplicaSettings *m, bool inverted);
 void site_grant_set(struct site_grant *g, const Hv__SiteGrant *m); /* NULL: nothing */
 void site_hosts_set(struct peer_site *s, Hv__SiteHost *const *hosts, size_t count);
-void texts_set(char ***list, size_t *count, char *const *from, size_t n);
-void text_set(char **field, const char *text); /* NULL for NULL and "" */
-bool texts_have(char *const *list, size_t count, const char *text);
 /* An empty one, in the place of a former one of that VM. NULL: there are too many. */
 struct site_note *site_note_make(struct peer_site *s, const char *uuid, const char *link,
 				 const char *name);
 void site_note_forget(struct peer_site *s, const char *uuid);
-char *hex_of(const void *bytes, size_t len); /* the caller frees */
 
 #endif

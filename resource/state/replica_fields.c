@@ -74,6 +74,7 @@ static const struct field peer_site_fields[] = {
 	NUMBER(15, without_room),
 	NUMBER(16, rules_hash),
 	OWNED(17, notes, site_note, SITE_NOTES_MAX),
+	NUMBER(18, paired_index),
 };
 TABLE(peer_site, "another site is damaged");
 #undef OF
@@ -171,6 +172,7 @@ static const struct field vm_replica_fields[] = {
 	TEXT(60, test_vm),
 	NUMBER(61, test_counted),
 	NUMBER(62, former_round),
+	NUMBER(63, problem_us),
 };
 TABLE(vm_replica, "a VM's replica is damaged");
 #undef OF

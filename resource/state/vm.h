@@ -149,9 +149,11 @@ struct vm {
 	size_t n_rules;
 	struct vm_group *group; /* hard together rules tie it to these; NULL none */
 	uint64_t hash, inventory_hash;
-	bool uneasy;  /* its rules want it elsewhere, or not to run now (rule.h) */
-	bool ails;    /* there is something to think about: its guest (guest_plan.h) */
-	bool noticed; /* in this step: is looked at anew for `uneasy` */
+	uint64_t
+	    forecast_hash; /* without the figures of its replica, which change with each round */
+	bool uneasy;	   /* its rules want it elsewhere, or not to run now (rule.h) */
+	bool ails;	   /* there is something to think about: its guest (guest_plan.h) */
+	bool noticed;	   /* in this step: is looked at anew for `uneasy` */
 	bool touched, dirty, ready, gone;
 };
 

@@ -186,6 +186,12 @@ def has_pattern(disk, pattern):
     return subprocess.run(words, capture_output=True, check=False).returncode == 0
 
 
+def reads(site, vm, pattern):
+    """As has_pattern(), through all files of the stopped VM's disk."""
+    source = site.json("disk", "list", vm)["disks"][0]["source"]
+    return site.lab.exec("host1", "qemu-io", "-r", "-U", "-c", f"read -q -P {pattern} 1M 4M", source, check=False).returncode == 0
+
+
 @pytest.mark.site_hosts(1, 2)
 def test_a_first_replica(sites):
     east, west = sites.east, sites.west
@@ -224,3 +230,44 @@ def test_a_first_replica(sites):
     east.power_on()
     sites.wait_connected()
     east.wait_replica("web1", state="ok", role="copy")
+
+
+def test_snapshots_outlast_a_stay_at_the_other_site(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    base = east.add_tiny("web1")
+    write(east, 7)
+    east.run("vm", "snapshot-create", "web1", "before", "--wait")
+    east.run("vm", "stop", "web1", "--force", "--wait")
+    east.run("replica", "add", "web1", "west", "--interval", 10, "--wait")
+    east.run("replica", "handover", "web1", "--wait")
+
+    west.run("vm", "start", "web1", "--wait")
+    write(west, 9)
+    west.run("vm", "stop", "web1", "--force", "--wait")
+    wait_until(lambda: west.run("replica", "handover", "web1", "--wait", check=False).returncode == 0, PATIENCE, "the way back")
+    assert has_pattern(base, 7)
+    assert reads(east, "web1", 9)
+    east.run("vm", "snapshot-revert", "web1", "before", "--wait")
+    assert reads(east, "web1", 7)
+    copy, = west.lab.shared.glob("*/vda.qcow2")
+    wait_until(lambda: has_pattern(copy, 7), PATIENCE, "the reverted disk at the copy")
+
+
+def test_the_quota_refuses_at_once_and_a_former_copy_is_used_again(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    east.add_tiny("web1")
+    write(east, 7)
+    west.run("site", "set", "east", "--quota", "4M")
+    refused = east.run("replica", "add", "web1", "west", check=False)
+    assert refused.returncode and "its disks have 8 MiB" in refused.stderr
+    west.run("site", "set", "east", "--quota", "8M")
+    east.wait_replica("web1", state="ok")
+
+    east.run("replica", "remove", "web1")
+    assert east.json("replica", "add", "web1", "west", "--interval", 10, "--wait")["replica"]["sent_bytes"] < 1 << 16
+    west.wait_replica("web1", state="ok")
+    write(east, 8)
+    copy, = west.lab.shared.glob("*/vda.qcow2")
+    wait_until(lambda: has_pattern(copy, 8), PATIENCE, "a round of the new replication")

@@ -94,22 +94,29 @@ static void pair(struct sites_world *w, struct site_sim *s)
 	SITE_COMMAND(w, s, SITE_ADD, site_add, &add);
 }
 
-static void add_vm(struct sites_world *w, struct site_sim *s, int vm)
+static void replicate(struct sites_world *w, struct site_sim *s, int vm)
 {
+	_cleanup_free_ char *link = hv_xasprintf("%llx", (unsigned long long)cluster_index(s->c));
 	Hv__ReplicaSettings settings = {.interval_s = 10};
 	Hv__ReplicaAdd add = HV__REPLICA_ADD__INIT;
-	Hv__VmAdd definition = definition_of(vm);
 
-	definition.started = true;
-	SITE_COMMAND(w, s, VM_ADD, vm_add, &definition);
-	add.vm = definition.name;
+	add.vm = (char *)site_vm_names[vm];
 	add.site = (char *)other_site(w, s)->name;
-	add.link = (char *)"abc";
+	add.link = link;
 	add.settings = &settings;
 	SITE_COMMAND(w, s, REPLICA_ADD, replica_add, &add);
 	if (s->rc != HV_OK)
 		sites_fail(w, "%s cannot be replicated", add.vm);
 	s->op = 0; /* to cancel it would end the replication */
+}
+
+static void add_vm(struct sites_world *w, struct site_sim *s, int vm)
+{
+	Hv__VmAdd definition = definition_of(vm);
+
+	definition.started = true;
+	SITE_COMMAND(w, s, VM_ADD, vm_add, &definition);
+	replicate(w, s, vm);
 }
 
 /* ---- the line */
@@ -250,6 +257,21 @@ static void pause_replica(struct sites_world *w, struct site_sim *s, int vm, boo
 	SITE_COMMAND(w, s, REPLICA_SET, replica_set, &cmd);
 }
 
+/* Not where a failover may cross it: the two VMs that this leaves are an administrator's to sort out. */
+static void replicate_anew(struct sites_world *w, struct site_sim *s, int vm)
+{
+	const struct vm_replica *r = site_replica(s, vm),
+				*copy = site_replica(other_site(w, s), vm);
+	Hv__ReplicaRemove cmd = HV__REPLICA_REMOVE__INIT;
+
+	if (w->seed % 3 || !r || r->role != ROLE(SOURCE) || !copy || copy->round)
+		return;
+	cmd.vm = (char *)site_vm_names[vm];
+	SITE_COMMAND(w, s, REPLICA_REMOVE, replica_remove, &cmd);
+	if (!site_replica(s, vm))
+		replicate(w, s, vm);
+}
+
 static void drain(struct sites_world *w, struct site_sim *s, char *host)
 {
 	Hv__NodeResume resume = HV__NODE_RESUME__INIT;
@@ -279,6 +301,8 @@ static void administer(struct sites_world *w, struct site_sim *s)
 		switch_vms(w, s, HOW(PLANNED), some);
 	else if (what < 25 + w->seed % 3 * 3) /* a third of the seeds has no unplanned failover */
 		switch_vms(w, s, HOW(UNPLANNED), some);
+	else if (what >= 44 && what < 50)
+		replicate_anew(w, s, vm);
 	else if (what < 50)
 		switch_vms(w, s, HOW(DISCARD), some);
 	else if (what < 52)

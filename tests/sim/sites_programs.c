@@ -11,6 +11,11 @@ void program_end(struct program *p)
 	*p = (struct program){0};
 }
 
+static bool is_same_term(const Hv__ReplicaDuty *a, const Hv__ReplicaDuty *b)
+{
+	return a->term == b->term && strcmp(a->link, b->link) == 0;
+}
+
 /* A sender starts again with each serial, a keeper only with another term. */
 static void take_duty(struct site_sim *s, hv_node_id host, int vm)
 {
@@ -18,7 +23,7 @@ static void take_duty(struct site_sim *s, hv_node_id host, int vm)
 	const struct vm *v = cluster_vm(s->c, site_vm_uuids[vm]);
 	Hv__ReplicaDuty *duty = v ? replica_duty(s->c, v, host) : NULL;
 
-	if (!duty || !p->duty || duty->term != p->duty->term || !duty->keep != !p->duty->keep ||
+	if (!duty || !p->duty || !is_same_term(duty, p->duty) || !duty->keep != !p->duty->keep ||
 	    (!duty->keep && duty->serial != p->duty->serial))
 		program_end(p);
 	message_freep(&p->duty);
@@ -31,7 +36,7 @@ static struct program *find_keeper(struct site_sim *s, int vm, const Hv__Replica
 		struct program *p = &s->hosts[h].programs[vm];
 
 		if (p->duty && p->duty->keep && !p->duty->keep->close &&
-		    p->duty->term == sender->term)
+		    is_same_term(p->duty, sender))
 			return p;
 	}
 	return NULL;

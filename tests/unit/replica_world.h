@@ -289,6 +289,27 @@ static inline uint64_t sends_last_round(struct world *site, const char *name)
 	return round;
 }
 
+static inline void send_task(char *kind, char *name, char *new_name, bool tests)
+{
+	Hv__ReplicaWord word = {.name = new_name,
+				.uuid = (char *)uuid_of(new_name ? new_name : "")};
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__VmAdd add = definition_of(&word);
+
+	files.start = tests;
+	task.kind = kind;
+	task.name = new_name ? new_name : name;
+	task.other = new_name ? name : "";
+	task.create = new_name ? &add : NULL;
+	task.new_uuid = true;
+	task.node = "host1";
+	task.tests_replica = tests;
+	task.data = message_pack(&files.base);
+	SEND(VM_TASK, vm_task, task);
+	free(task.data.data);
+}
+
 static inline void power_cut(struct world *site)
 {
 	for (hv_node_id id = 1; id <= 3; id++)

@@ -6,27 +6,6 @@
 
 TestSuite(replica, .fini = free_sites);
 
-static void send_task(char *kind, char *name, char *new_name, bool tests)
-{
-	Hv__ReplicaWord word = {.name = new_name,
-				.uuid = (char *)uuid_of(new_name ? new_name : "")};
-	Hv__VmFiles files = HV__VM_FILES__INIT;
-	Hv__VmTask task = HV__VM_TASK__INIT;
-	Hv__VmAdd add = definition_of(&word);
-
-	files.start = tests;
-	task.kind = kind;
-	task.name = new_name ? new_name : name;
-	task.other = new_name ? name : "";
-	task.create = new_name ? &add : NULL;
-	task.new_uuid = true;
-	task.node = "host1";
-	task.tests_replica = tests;
-	task.data = message_pack(&files.base);
-	SEND(VM_TASK, vm_task, task);
-	free(task.data.data);
-}
-
 static void steps_succeed(void)
 {
 	while (running(w, OP_TASK_STEP, 0))
@@ -198,6 +177,92 @@ Test(replica, the_quota_counts_all_copies_of_a_site, .init = with_web1)
 	cr_assert_str_eq(replica(east, "web3")->their_problem, "the quota is used up");
 }
 
+Test(replica, an_offer_beyond_the_quota_is_refused_at_once, .init = with_web1)
+{
+	Hv__SiteGrant grant = grant_of(15 * GIB);
+	Hv__ReplicaSettings settings = HV__REPLICA_SETTINGS__INIT;
+	Hv__ReplicaSet change = HV__REPLICA_SET__INIT;
+	Hv__ReplicaAdd add = HV__REPLICA_ADD__INIT;
+	Hv__SiteSet set = HV__SITE_SET__INIT;
+
+	change.vm = "second";
+	change.settings = &settings;
+	set.name = "east";
+	set.grant = &grant;
+	AT(west);
+	SEND(SITE_SET, site_set, set);
+	add.site = "west";
+	add.link = "ab";
+	add.disk_bytes = 3 * GIB;
+	for (int i = 0; i < 2; i++) {
+		running_vm(AT(east), add.vm = i ? "second" : "first", 1);
+		SEND(REPLICA_ADD, replica_add, add);
+		sites_talk();
+	}
+	cr_assert(!replica(east, "first")->offered);
+	cr_assert(strstr(replica(east, "second")->their_problem, "leaves 2048 MiB"));
+	/* A change of the settings needs no minute to be heard. */
+	AT(east);
+	SEND(REPLICA_SET, replica_set, change);
+	sites_talk();
+	cr_assert(!replica(east, "second")->offered);
+}
+
+static void add_again(void)
+{
+	AT(east);
+	replica_remove("web1");
+	replica_add("web1", NULL);
+	sites_talk();
+	cr_assert(replica(east, "web1")->offered && !replica(east, "web1")->their_problem);
+	keeper_closes(west, "web1", 0);
+	sites_talk();
+}
+
+Test(replica, a_new_replication_begins_with_the_former_copy, .init = with_web1)
+{
+	tick(west, 50000);
+	add_again();
+	cr_assert_str_eq(replica(west, "web1")->link, replica(east, "web1")->link);
+	cr_assert(replica(east, "web1")->sender && keep_of("web1").whole && !keep_of("web1").close);
+	cr_assert_eq(cluster_peer_site(west->c, "east")->used_bytes, 10 * GIB);
+}
+
+Test(replica, a_copy_that_its_own_site_has_ended_is_not_used_again, .init = with_web1)
+{
+	AT(west);
+	replica_remove("web1");
+	keeper_closes(west, "web1", 0);
+	AT(east);
+	replica_remove("web1");
+	replica_add("web1", NULL);
+	sites_talk();
+	cr_assert(strstr(replica(east, "web1")->their_problem, "earlier replication"));
+}
+
+Test(replica, a_site_that_has_paired_again_does_not_overwrite_a_former_copy, .init = with_web1)
+{
+	Hv__SiteGrant grant = grant_of(0);
+	Hv__SiteAdd add = site_to_add(east);
+
+	add.grant = &grant;
+	AT(west);
+	SEND(SITE_ADD, site_add, add);
+	AT(east);
+	replica_remove("web1");
+	replica_add("web1", NULL);
+	sites_talk();
+	cr_assert(strstr(replica(east, "web1")->their_problem, "earlier replication"));
+}
+
+Test(replica, the_source_learns_that_the_copy_is_lost, .init = with_web1)
+{
+	sites_talk();
+	SAYS(west, "web1", .whole = false);
+	sites_talk();
+	cr_assert(!replica(east, "web1")->whole);
+}
+
 Test(replica, a_definition_outside_the_grant_is_not_taken, .init = with_web1)
 {
 	Hv__VmAdd add =
@@ -305,7 +370,7 @@ Test(replica, a_copy_refuses_what_would_start_or_change_it, .init = with_web1)
 {
 	vm_start(AT(west), "web1", "");
 	assert_refused(HV_REFUSED, "is the copy");
-	cr_assert(strstr(w->hint, "replica failover web1"));
+	cr_assert(strstr(w->hint, "at site east"));
 	vm_set(w, "web1", "priority", "1");
 	assert_refused(HV_REFUSED, "is the copy");
 	send_task("snapshot", "web1", NULL, false);
@@ -463,6 +528,29 @@ Test(replica, the_journal_says_behind_and_caught_up_once_each, .init = with_web1
 	SAYS(west, "web1", .whole = true);
 	cr_assert(journal_has(west, "vm web1", "replica", "caught up"));
 	cr_assert_eq(cluster_journal_next(west->c), lines + 2);
+}
+
+Test(replica, rounds_that_keep_failing_are_behind_at_any_interval, .init = with_web1)
+{
+	Hv__ReplicaSettings settings = HV__REPLICA_SETTINGS__INIT;
+	Hv__ReplicaSet set = HV__REPLICA_SET__INIT;
+
+	settings.interval_s = 86400;
+	set.vm = "web1";
+	set.settings = &settings;
+	AT(east);
+	SEND(REPLICA_SET, replica_set, set);
+	SAYS(east, "web1", .problem = "disk vdb cannot keep a bitmap");
+	tick(east, 20000);
+	SAYS(east, "web1", .problem = "disk vdb cannot keep a bitmap");
+	cr_assert(!journal_has(east, "vm web1", "replica", "behind"));
+	tick(east, 11000);
+	cr_assert(journal_has(east, "vm web1", "replica", "behind"));
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_refused(HV_REFUSED, "bitmap");
+	cr_assert(!journal_has(east, "vm web1", "replica", "caught up"));
+	SAYS(east, "web1", .whole = true);
+	cr_assert(journal_has(east, "vm web1", "replica", "caught up"));
 }
 
 Test(replica, a_site_that_misses_one_answer_is_no_alarm, .init = with_sites)

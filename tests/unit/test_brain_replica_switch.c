@@ -2,6 +2,9 @@
 /* Planned and unplanned failovers between two brains, and the wait after an outage. */
 #include "tests/unit/replica_world.h"
 
+#include "proto/snapshot.pb-c.h"
+#include "resource/state/cluster_priv.h"
+
 TestSuite(replica_switch, .init = with_web1, .fini = free_sites);
 
 /* ---- planned */
@@ -98,6 +101,44 @@ Test(replica_switch, a_handover_that_cannot_end_is_called_off)
 	cr_assert(op(east, id)->rc == HV_FAILED && vm(east, "web1")->state == VM_STARTING);
 }
 
+Test(replica_switch, a_handover_needs_rounds_that_work)
+{
+	hv_op_id id;
+
+	SAYS(east, "web1", .problem = "the quota");
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_refused(HV_REFUSED, "the quota");
+	SAYS(east, "web1", .whole = true);
+	id = replica_switch(east, HOW(PLANNED), "web1");
+	all_succeed(east);
+	SAYS(east, "web1", .problem = "the quota");
+	vm_start(east, "web1", "");
+	cr_assert(strstr(w->hint, "op cancel"));
+	tick(east, 91000);
+	cr_assert(op(east, id)->rc == HV_FAILED && vm(east, "web1")->state == VM_STARTING);
+}
+
+Test(replica_switch, a_handover_is_refused_if_no_host_there_could_start_the_vm)
+{
+	Hv__VmFitness verdict = HV__VM_FITNESS__INIT, *list = &verdict;
+	Hv__FitnessSeen seen = HV__FITNESS_SEEN__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	verdict.uuid = vm(west, "web1")->uuid;
+	verdict.definition = vm_definition(vm(west, "web1"));
+	verdict.obstacle = "bridge br7 does not exist";
+	seen.n_vms = 1;
+	seen.vms = &list;
+	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
+	ev.fitness_seen = &seen;
+	for (hv_node_id id = 1; id <= 3; id++)
+		step(west, &ev, id);
+	sites_talk();
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_refused(HV_NO_CAPACITY, "br7");
+	cr_assert_eq(cluster_peer_site(east->c, "west")->without_room, 1);
+}
+
 Test(replica_switch, a_handover_can_be_cancelled_until_the_vm_is_given_away)
 {
 	hv_op_id id = replica_switch(east, HOW(PLANNED), "web1");
@@ -156,6 +197,7 @@ Test(replica_switch, the_former_source_stops_and_nothing_is_sent_before_a_discar
 	all_succeed(west);
 	cr_assert_eq(op(west, id)->state, OP_DONE);
 	sites_talk();
+	cr_assert_eq(vm_op(east, "web1")->kind, OP_VM_DESTROY);
 	all_succeed(east);
 	cr_assert_str_eq(vm_state_shown(vm(east, "web1")), "superseded");
 	cr_assert(!duty_of(east, "web1") && !duty_of(west, "web1"));
@@ -262,14 +304,131 @@ Test(replica_switch, a_setting_waives_the_wait)
 	cr_assert(vm(east, "db")->state == VM_STARTING && vm(east, "web1")->state == VM_PENDING);
 }
 
-Test(replica_switch, a_vm_that_ran_through_the_outage_is_recovered_as_usual)
+static void quorum_returns(uint32_t outage_ms, const char *members)
 {
-	east->outage_ms = 10000;
-	view(east, "123", "", false);
+	east->outage_ms = outage_ms;
+	view(east, members, "", false);
 	east->outage_ms = 0;
-	cr_assert(replica(east, "web1")->waits);
-	tick(east, 121000);
+}
+
+static void host2_fails(void)
+{
 	view(east, "13", "", false);
 	fence_result(east, 2, HV_OK);
+}
+
+Test(replica_switch, a_vm_that_ran_through_the_outage_is_recovered_as_usual)
+{
+	quorum_returns(600000, "123");
+	cr_assert(replica(east, "web1")->waits);
+	tick(east, 121000);
+	host2_fails();
 	cr_assert_eq(vm(east, "web1")->state, VM_STARTING);
+}
+
+/* A switch restarts, or a quorum device takes its time after the death of one of two hosts. */
+Test(replica_switch, a_brief_loss_of_quorum_is_no_outage)
+{
+	hears_nothing(east);
+	quorum_returns(35000, "123");
+	host2_fails();
+	cr_assert_eq(vm(east, "web1")->state, VM_STARTING);
+}
+
+Test(replica_switch, a_restart_of_all_daemons_is_no_outage_for_a_vm_that_runs_on)
+{
+	for (hv_node_id id = 1; id <= 3; id++)
+		east->incarnation[id]++;
+	view(east, "123", "", false);
+	cr_assert(replica(east, "web1")->waits);
+	for (hv_node_id id = 1; id <= 3; id++)
+		report(east, id, id == 2 ? "web1=running" : "");
+	host2_fails();
+	cr_assert_eq(vm(east, "web1")->state, VM_STARTING);
+}
+
+/* The news of many VMs take several entries, and the first one says that the pairing has ended. */
+Test(replica_switch, the_end_of_the_pairing_ends_no_wait_before_the_word_on_the_vm)
+{
+	_cleanup_message_ Hv__SiteWord *word = site_word(west->c, "east", "");
+
+	power_cut(east);
+	word->ended = word->more = true;
+	message_freep(&word->vms[--word->n_vms]);
+	propose_news(east, site_news(east->c, "west", east->index, word, NULL));
+	assert_vm(east, "web1", VM_PENDING, 0);
+}
+
+/* ---- the way back */
+
+Test(replica_switch, a_superseded_vm_whose_host_died_can_be_made_readable)
+{
+	Hv__VmOverlay none = HV__VM_OVERLAY__INIT;
+
+	power_cut(east);
+	fails_over("web1");
+	sites_talk();
+	AT(east);
+	send_task("clone", "web1", "lost", false);
+	assert_refused(HV_REFUSED, "not certain");
+	cr_assert(strstr(w->hint, "vm overlay web1 none"), "%s", w->hint);
+	none.name = "web1";
+	SEND(VM_OVERLAY, vm_overlay, none);
+	assert_ok();
+	send_task("clone", "web1", "lost", false);
+	assert_ok();
+}
+
+static void give_snapshot_files(struct world *site)
+{
+	struct vm *web1 = (struct vm *)vm(site, "web1");
+	uint32_t base = snapshot_file_add(&web1->snapshots, "/srv/vms/a.qcow2", "qcow2", 0)->id;
+	struct snapshot_file *top =
+	    snapshot_file_add(&web1->snapshots, "/srv/vms/b.qcow2", "qcow2", base);
+
+	top->top = top->created = true;
+	vm_touch(site->c, web1);
+	digest_update(site->c);
+}
+
+Test(replica_switch, snapshots_stay_through_a_discard_and_a_handover)
+{
+	give_snapshot_files(east);
+	op_cancel_cmd(east, replica_switch(east, HOW(PLANNED), "web1"));
+	assert_ok();
+	all_succeed(east);
+	fails_over("web1");
+	sites_talk();
+	all_succeed(east);
+	replica_switch(east, HOW(DISCARD), "web1");
+	assert_ok();
+	cr_assert(replica(east, "web1")->keeper && vm(east, "web1")->snapshots.n_files == 2);
+}
+
+Test(replica_switch, only_a_closed_copy_gives_its_snapshots_up)
+{
+	Hv__SnapshotTask merge = HV__SNAPSHOT_TASK__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	give_snapshot_files(AT(west));
+	merge.action = HV__SNAPSHOT_ACTION__SNAPSHOT_MERGE;
+	task.kind = "snapshot";
+	task.name = "web1";
+	task.data = message_pack(&merge.base);
+	SEND(VM_TASK, vm_task, task);
+	assert_refused(HV_REFUSED, "is the copy");
+	replica_remove("web1");
+	keeper_closes(west, "web1", 0);
+	SEND(VM_TASK, vm_task, task);
+	assert_ok();
+	free(task.data.data);
+}
+
+Test(replica_switch, a_handover_is_refused_while_the_copy_is_being_cloned)
+{
+	AT(west);
+	send_task("clone", "web1", "web1-test", true);
+	sites_talk();
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_refused(HV_NO_CAPACITY, "cloned");
 }

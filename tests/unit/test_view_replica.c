@@ -3,8 +3,12 @@
 #include "tests/unit/replica_world.h"
 
 #include "cli/restore_plan.h"
+#include "clusterd/protection_keeper.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/views.h"
+#include "proto/clock.h"
+#include "resource/forecast/protection.h"
+#include "tests/unit/forecast_child.h"
 
 #define DISK(type, format, source, target, more)                                                   \
 	"<disk type='" type "' device='disk'><driver name='qemu' type='" format                    \
@@ -57,6 +61,28 @@ Test(view_replica, the_age_grows_without_an_entry_in_the_log)
 	west->now_us += 200 * HV_US_PER_S;
 	cr_assert(web1(west)->behind_ms >= 204000 && web1(west)->behind_ms < 205000);
 	cr_assert_str_eq(web1(west)->state, "behind");
+}
+
+static void stop_loop(void *loop)
+{
+	qb_loop_stop(loop);
+}
+
+Test(view_replica, a_round_leaves_the_forecast_of_protection_fresh)
+{
+	qb_loop_t *loop = qb_loop_create();
+	struct forecaster *f = forecaster_new(loop);
+	struct protection_keeper *k = protection_keeper_new(f, stop_loop, loop);
+	struct view v = *viewer(east);
+
+	protection_keeper_look(k, east->c, mono_us());
+	qb_loop_run(loop);
+	SAYS(east, "web1", .whole = true, .sent_bytes = 65536);
+	protection_keeper_show(k, &v);
+	cr_assert(v.protection_fresh && protection_covers(v.protection, vm(east, "web1")));
+	protection_keeper_free(k);
+	forecaster_free(f);
+	qb_loop_destroy(loop);
 }
 
 Test(view_replica, each_state_names_the_next_command)

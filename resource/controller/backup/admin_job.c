@@ -62,7 +62,7 @@ static struct backup_job *insert(struct backups *b, const char *name)
 		taken |= backup_job_bit(&b->jobs[i]);
 		at += strcmp(b->jobs[i].name, name) < 0;
 	}
-	job = backup_list_insert(&b->jobs, &b->n_jobs, sizeof(*job), at);
+	job = record_list_insert(&b->jobs, &b->n_jobs, sizeof(*job), at);
 	job->name = hv_xstrdup(name);
 	while (taken & backup_job_bit(job))
 		job->slot++;
@@ -119,11 +119,11 @@ struct answer admin_backup_job_add(struct cluster *c, const char *actor,
 	if (!job->schedule || strcmp(job->schedule, cmd->schedule) != 0 ||
 	    strcmp(job->time_zone, zone) != 0)
 		backup_job_redate(c, job);
-	backup_set_text(&job->target, cluster_backup_target(c, cmd->target)->name);
+	text_set(&job->target, cluster_backup_target(c, cmd->target)->name);
 	free(job->copy_to);
 	job->copy_to = copies(c, cmd) ? hv_xstrdup(cmd->copy_to) : NULL;
-	backup_set_text(&job->schedule, cmd->schedule);
-	backup_set_text(&job->time_zone, zone);
+	text_set(&job->schedule, cmd->schedule);
+	text_set(&job->time_zone, zone);
 	job->last = keep->last;
 	job->daily = keep->daily;
 	job->weekly = keep->weekly;
@@ -148,7 +148,7 @@ struct answer admin_backup_job_remove(struct cluster *c, const char *actor,
 	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "removed",
 		    WHY(ADMIN, .subject = actor));
 	set_vms(c, job, false, NULL, 0);
-	backup_list_remove(c->backups.jobs, &c->backups.n_jobs, &record_backup_job, job);
+	record_list_remove(c->backups.jobs, &c->backups.n_jobs, &record_backup_job, job);
 	return answer_ok(0);
 }
 

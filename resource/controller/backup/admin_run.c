@@ -125,8 +125,8 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 	run = backup_run_begin(c, uuid, vm ? vm->name : cmd->name, copies ? cmd->copy_to : t->name,
 			       cmd->verb);
 	run->source = copies ? hv_xstrdup(t->name) : NULL;
-	backup_set_text(&run->point, cmd->point);
-	backup_set_text(&run->note, cmd->note);
+	text_set(&run->point, cmd->point);
+	text_set(&run->note, cmd->note);
 	if (backup_run_tests(run))
 		boot_test_prepare(c, run, cmd->test_timeout_s);
 	return announce(c, actor, run);

@@ -70,7 +70,7 @@ static void forget_records(struct cluster *c, const char *target)
 		boot_test_forget(c, vm, target);
 		if (!r)
 			continue;
-		backup_list_remove(vm->backup.records, &vm->backup.n_records, &record_backup_record,
+		record_list_remove(vm->backup.records, &vm->backup.n_records, &record_backup_record,
 				   (void *)r);
 		vm_touch(c, vm);
 	}
@@ -82,7 +82,7 @@ static struct backup_target *insert(struct backups *b, const char *name)
 
 	while (at < b->n_targets && strcmp(b->targets[at].name, name) < 0)
 		at++;
-	return backup_list_insert(&b->targets, &b->n_targets, sizeof(*b->targets), at);
+	return record_list_insert(&b->targets, &b->n_targets, sizeof(*b->targets), at);
 }
 
 /* `same`: the target had this location before. */
@@ -173,6 +173,6 @@ struct answer admin_backup_target_remove(struct cluster *c, const char *actor,
 	journal_why(c, SEV_NOTICE, "backup target", t->name, "", "removed",
 		    WHY(ADMIN, .subject = actor));
 	forget_records(c, t->name);
-	backup_list_remove(b->targets, &b->n_targets, &record_backup_target, (void *)t);
+	record_list_remove(b->targets, &b->n_targets, &record_backup_target, (void *)t);
 	return a;
 }

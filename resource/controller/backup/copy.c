@@ -210,8 +210,8 @@ static void admit(struct cluster *c, struct vm *vm, uint64_t *open)
 	}
 	vm_set_copy_due(c, vm, vm->backup.copy_due & ~backup_job_bit(job));
 	run = backup_run_begin(c, vm->uuid, vm->name, job->copy_to, VERB(COPY));
-	backup_set_text(&run->source, job->target);
-	backup_set_text(&run->job, job->name);
+	text_set(&run->source, job->target);
+	text_set(&run->job, job->name);
 	if (node)
 		backup_step_send(c, run, node);
 	*open = open_jobs(c);

@@ -73,7 +73,7 @@ struct backup_run *backup_run_begin(struct cluster *c, const char *uuid, const c
 {
 	struct backups *b = &c->backups;
 	const struct vm key = {.uuid = (char *)uuid};
-	struct backup_run *run = backup_list_insert(&b->runs, &b->n_runs, sizeof(*run), b->n_runs);
+	struct backup_run *run = record_list_insert(&b->runs, &b->n_runs, sizeof(*run), b->n_runs);
 	char **texts[] = {&run->job, &run->point, &run->note, &run->tree, &run->consistency};
 
 	hv_assert(b->n_runs <= BACKUP_RUNS_MAX && op_room(c));
@@ -118,7 +118,7 @@ static void note_points(struct cluster *c, const struct backup_run *run,
 		return;
 	if ((run->verb == VERB(COMMIT) || (run->verb == VERB(COPY) && res->point)) &&
 	    res->point->time_s == res->newest_good_s)
-		backup_set_text(&r->point, res->point->id);
+		text_set(&r->point, res->point->id);
 	else if (r->good_s != res->newest_good_s)
 		free(steal_ptr(r->point));
 	r->good_s = res->newest_good_s;
@@ -177,7 +177,7 @@ void backup_run_finish(struct cluster *c, struct backup_run *run, enum hv_rc rc,
 {
 	hv_assert(!run->step_op);
 	op_end(c, op_get(c, run->op), rc, text);
-	backup_list_remove(c->backups.runs, &c->backups.n_runs, &record_backup_run, run);
+	record_list_remove(c->backups.runs, &c->backups.n_runs, &record_backup_run, run);
 }
 
 void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
@@ -249,7 +249,7 @@ static void date_as_copy(struct backup_run *run, const struct vm_replica *r)
 {
 	uint64_t closed_ms = r->age_wall_ms > r->age_ms ? r->age_wall_ms - r->age_ms : 0;
 
-	backup_set_text(&run->consistency, r->held && r->held_frozen ? "frozen" : "crash");
+	text_set(&run->consistency, r->held && r->held_frozen ? "frozen" : "crash");
 	run->time_s = (r->held ? r->held_wall_ms : closed_ms) / 1000;
 }
 
@@ -259,9 +259,9 @@ static void take_draft(struct cluster *c, struct backup_run *run, const Hv__Back
 	/* A saved guest has not shut down, and its memory is no part of the point. */
 	bool saved = vm_is_saved(vm_get(c, run->uuid));
 
-	backup_set_text(&run->tree, d->tree);
-	backup_set_text(&run->consistency, saved ? "crash" : d->consistency);
-	backup_set_text(&run->remark, text);
+	text_set(&run->tree, d->tree);
+	text_set(&run->consistency, saved ? "crash" : d->consistency);
+	text_set(&run->remark, text);
 	run->time_s = d->time_s;
 	if (vm_is_replica_copy(vm_get(c, run->uuid)))
 		date_as_copy(run, vm_get(c, run->uuid)->replica);
@@ -375,7 +375,7 @@ static void repeat(struct cluster *c, struct backup_run *run, uint32_t verb, con
 	_cleanup_free_ char *last =
 	    hv_xasprintf("it was interrupted %u times, last because %s", REPEATS_MAX, text);
 
-	backup_set_text(&run->text, text);
+	text_set(&run->text, text);
 	if (++run->repeats < REPEATS_MAX)
 		enter(c, run, verb, backoff_us(REPEAT_US, REPEAT_MAX_US, run->repeats));
 	else
@@ -386,7 +386,7 @@ static void fail(struct cluster *c, struct backup_run *run, enum hv_rc rc, const
 {
 	_cleanup_free_ char *where = hv_xasprintf("on %s: %.440s", node_name(c, run->node), text);
 
-	backup_set_text(&run->text, where);
+	text_set(&run->text, where);
 	if ((*run->job || run->verb == VERB(CONFIGURATION)) && ++run->failures < JOB_TRIES)
 		enter(c, run, run->verb, run->failures * JOB_RETRY_US);
 	else

@@ -25,7 +25,7 @@ void backup_due_seen(struct cluster *c, const Hv__BackupDue *ev)
 		journal(c, SEV_ERROR, "backup job", job->name, "", "no next date", ev->problem);
 	job->due_s = ev->due_s;
 	job->dateless = !ev->due_s;
-	backup_set_text(&job->problem, ev->problem);
+	text_set(&job->problem, ev->problem);
 }
 
 static const char *overdue_cause(const struct cluster *c, const struct backup_job *job,

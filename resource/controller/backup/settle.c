@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Cancels the steps that are in the way, sends those that can go, and takes VMs from the queue. */
+#include "proto/deadline.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
 #include "resource/state/operation.h"
@@ -41,7 +42,7 @@ static void watch_step(struct cluster *c, struct backup_run *run)
 	why = op_get(c, run->op)->cancel ? "it was cancelled" : backup_step_outdated(c, run);
 	if (!why)
 		return;
-	backup_set_text(&run->text, why);
+	text_set(&run->text, why);
 	op_cancel(c, step);
 }
 
@@ -51,7 +52,7 @@ static void watch(struct cluster *c, struct backup_run *run)
 	const struct vm *vm = vm_get(c, run->uuid);
 
 	if (vm && strcmp(vm->name, run->name) != 0)
-		backup_set_text(&run->name, vm->name);
+		text_set(&run->name, vm->name);
 	if (run->step_op)
 		watch_step(c, run);
 	else if (op_get(c, run->op)->cancel)
@@ -141,7 +142,7 @@ static void admit(struct cluster *c, struct vm *vm, uint64_t *open)
 		return;
 	vm_set_backup_due(c, vm, vm->backup.due & ~backup_job_bit(job));
 	run = backup_run_begin(c, vm->uuid, vm->name, job->target, HV__BACKUP_WORK__VERB__READ);
-	backup_set_text(&run->job, job->name);
+	text_set(&run->job, job->name);
 	if (!backup_awaits_hold(vm))
 		backup_step_send(c, run, node);
 	*open = open_jobs(c);
@@ -216,11 +217,6 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 	backup_configuration_admit(c);
 }
 
-static uint64_t sooner(uint64_t a, uint64_t b)
-{
-	return a && (!b || a < b) ? a : b;
-}
-
 uint64_t backups_deadline_us(const struct cluster *c)
 {
 	const struct backups *b = &c->backups;
@@ -230,8 +226,9 @@ uint64_t backups_deadline_us(const struct cluster *c)
 		return 0;
 	for (size_t i = 0; i < b->n_runs; i++)
 		if (!b->runs[i].step_op)
-			first = sooner(first, sooner(b->runs[i].retry_us, b->runs[i].give_up_us));
+			first = deadline_sooner(
+			    first, deadline_sooner(b->runs[i].retry_us, b->runs[i].give_up_us));
 	for (size_t i = 0; i < b->n_jobs; i++)
-		first = sooner(first, backup_job_deadline_us(c, &b->jobs[i]));
+		first = deadline_sooner(first, backup_job_deadline_us(c, &b->jobs[i]));
 	return first;
 }

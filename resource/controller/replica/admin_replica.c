@@ -64,6 +64,7 @@ struct answer admin_replica_add(struct cluster *c, const char *actor, const Hv__
 		return a;
 	r = replica_make(c, vm, s, cmd->link);
 	r->origin = r->offered = r->absent = true;
+	r->disk_bytes = cmd->disk_bytes <= REPLICA_BYTES_MAX ? cmd->disk_bytes : 0;
 	replica_settings_set(&r->settings, cmd->settings, false);
 	cause = hv_xasprintf("replicated to site %s, requested by %s", s->name, actor);
 	replica_move(c, vm, ROLE(SOURCE), 1, SEV_NOTICE, cause);
@@ -85,6 +86,18 @@ static struct answer find_replica(struct cluster *c, const char *name, struct vm
 	return answer_ok(0);
 }
 
+/* The other site looks at a refused link once a minute, but at a new one at once. */
+static void offer_again(const struct cluster *c, struct vm_replica *r)
+{
+	_cleanup_free_ char *link = hv_xasprintf("%.24s%08x", r->link, (uint32_t)c->index);
+
+	text_set(&r->link, link);
+	text_set_optional(&r->their_problem, NULL);
+	r->since_index = c->index;
+	r->heard = 0;
+	r->disk_bytes = 0; /* other disks may be left out now */
+}
+
 struct answer admin_replica_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd)
 {
 	struct vm *vm;
@@ -102,7 +115,9 @@ struct answer admin_replica_set(struct cluster *c, const char *actor, const Hv__
 	if (cmd->settings)
 		replica_settings_set(&r->settings, cmd->settings, false);
 	r->resyncs += cmd->resync;
-	r->progress_us = c->now_us;
+	if (cmd->settings && r->offered && r->their_problem)
+		offer_again(c, r);
+	r->progress_us = r->problem_us = c->now_us;
 	vm_touch(c, vm);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "replica",
 		    cmd->resync			       ? "compared again"
@@ -130,6 +145,20 @@ struct answer admin_replica_remove(struct cluster *c, const char *actor,
 
 /* ---- offers */
 
+static struct answer check_quota(const struct peer_site *s, uint64_t counted, uint64_t wanted)
+{
+	uint64_t quota = s->grant.quota_bytes, others = s->used_bytes - counted;
+
+	if (quota && others >= quota)
+		return answer_no(HV_LIMIT, NULL, "the quota is used up");
+	if (quota && wanted > quota - others)
+		return answer_no(HV_LIMIT, NULL,
+				 "its disks have %llu MiB, and the quota leaves %llu MiB",
+				 (unsigned long long)(wanted + 0xfffff) >> 20,
+				 (unsigned long long)(quota - others) >> 20);
+	return answer_ok(0);
+}
+
 /* The texts go to the other site, and so name nothing of this one but what it has offered. */
 static struct answer check_offer(const struct cluster *c, const struct peer_site *s,
 				 const Hv__ReplicaWord *word, const Hv__ReplicaAccept *cmd)
@@ -140,16 +169,18 @@ static struct answer check_offer(const struct cluster *c, const struct peer_site
 		return answer_no(
 		    HV_REFUSED, NULL,
 		    "no storage is granted; there: hvcluster site set %s --storage NAME", s->name);
+	if (replica_is_reusable(same, s))
+		return check_quota(s, same->replica->counted_bytes, word->disk_bytes);
 	if (vm_is_replica_copy(same) && vm_replica_at(same, s))
 		return answer_no(HV_EXISTS, NULL,
-				 "it has a copy from an earlier replication; there: hvcluster vm "
-				 "remove %s --delete-disks",
+				 "it has a copy from an earlier replication, which may be newer; "
+				 "there: hvcluster vm remove %s --delete-disks",
 				 same->name);
 	if (same || cluster_vm_by_name(c, word->name))
-		return answer_no(HV_EXISTS, NULL, "it has a VM with this %s already",
-				 same ? "UUID" : "name");
-	if (s->grant.quota_bytes && s->used_bytes >= s->grant.quota_bytes)
-		return answer_no(HV_LIMIT, NULL, "the quota is used up");
+		return answer_no(
+		    HV_EXISTS, NULL, "it has a VM with this %s already; there: hvcluster %s",
+		    same ? "UUID" : "name",
+		    same ? "vm remove, if that is a former state of this VM" : "vm rename");
 	if (c->sites.vms.count >= REPLICAS_MAX)
 		return answer_no(HV_LIMIT, NULL, "it has the maximum of %u replicas", REPLICAS_MAX);
 	if (!cmd->vm)
@@ -157,7 +188,7 @@ static struct answer check_offer(const struct cluster *c, const struct peer_site
 				 *cmd->refusal ? cmd->refusal : "no reason");
 	if (strcmp(cmd->vm->uuid, word->uuid) != 0 || replica_foreign_place(c, s, NULL, cmd->vm))
 		return answer_no(HV_REFUSED, NULL, "the definition uses what is not granted");
-	return answer_ok(0);
+	return check_quota(s, 0, word->disk_bytes);
 }
 
 static void note_refusal(struct cluster *c, struct peer_site *s, const Hv__ReplicaWord *word,
@@ -177,7 +208,18 @@ static void note_refusal(struct cluster *c, struct peer_site *s, const Hv__Repli
 	note->retry_us = c->now_us + OFFER_RETRY_US;
 }
 
-/* A refusal is answered as one, so that its repetitions leave no line in the journal. */
+/* The former copy stays whole until the first round, which sends only what differs from it. */
+static void reuse_copy(struct cluster *c, struct vm *vm, const char *link)
+{
+	struct vm_replica *r = vm->replica;
+
+	text_set(&r->link, link);
+	r->since_index = c->index;
+	r->their_term = 0;
+	r->origin = r->closed = false;
+}
+
+/* A refusal is answered with an error, so that its repetitions leave no line in the journal. */
 struct answer admin_replica_accept(struct cluster *c, const char *actor,
 				   const Hv__ReplicaAccept *cmd)
 {
@@ -192,7 +234,7 @@ struct answer admin_replica_accept(struct cluster *c, const char *actor,
 	if (!wanted)
 		return answer_no(HV_SUPERSEDED, NULL, "that offer needs no answer");
 	a = check_offer(c, s, word, cmd);
-	if (a.rc == HV_OK) {
+	if (a.rc == HV_OK && !cluster_vm(c, word->uuid)) {
 		add = *cmd->vm;
 		add.started = add.restored = false;
 		a = admin_vm_insert(c, actor, &add, false);
@@ -203,7 +245,12 @@ struct answer admin_replica_accept(struct cluster *c, const char *actor,
 	}
 	site_note_forget(s, word->uuid);
 	vm = vm_get(c, word->uuid);
-	replica_make(c, vm, s, word->link);
+	if (vm_replica(vm))
+		reuse_copy(c, vm, word->link);
+	else
+		replica_make(c, vm, s, word->link);
+	if (word->disk_bytes)
+		vm->replica->disk_bytes = vm->replica->counted_bytes = word->disk_bytes;
 	cause = hv_xasprintf("offered by site %s", s->name);
 	replica_move(c, vm, ROLE(COPY), word->term, SEV_NOTICE, cause);
 	replica_hear(c, vm, word);

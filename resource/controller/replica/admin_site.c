@@ -42,7 +42,7 @@ struct answer admin_site_token_add(struct cluster *c, const char *actor,
 	if (all->n_tokens == SITE_TOKENS_MAX)
 		return answer_no(HV_LIMIT, "use one of them, or wait until one has expired",
 				 "there are %u tokens for other sites already", SITE_TOKENS_MAX);
-	t = backup_list_insert(&all->tokens, &all->n_tokens, sizeof(*t), all->n_tokens);
+	t = record_list_insert(&all->tokens, &all->n_tokens, sizeof(*t), all->n_tokens);
 	t->id = hv_xstrdup(cmd->id);
 	t->secret = hex_of(cmd->secret_hash.data, cmd->secret_hash.len);
 	t->name = hv_xstrdup(cmd->name);
@@ -86,8 +86,9 @@ static struct answer find_token(struct cluster *c, const Hv__SiteAdd *cmd, const
 	return answer_no(HV_NOT_FOUND, NEW_TOKEN, "the token is not known, or has expired");
 }
 
-/* Makes way for a new site by dropping a removed one that has nothing left to tell. */
-static struct answer make_way(struct cluster *c, const char *name, const struct peer_site *same)
+/* A removed site gives up its name, and its place in a full list if it has no notes. */
+static struct answer free_name_and_place(struct cluster *c, const char *name,
+					 const struct peer_site *same)
 {
 	struct peer_sites *all = &c->sites;
 	struct peer_site *named = peer_site_get(c, name);
@@ -101,7 +102,7 @@ static struct answer make_way(struct cluster *c, const char *name, const struct 
 	}
 	for (size_t i = 0; !same && all->n_peers == SITES_MAX && i < all->n_peers; i++)
 		if (all->peers[i].forget_us && !all->peers[i].n_notes)
-			backup_list_remove(all->peers, &all->n_peers, &record_peer_site,
+			record_list_remove(all->peers, &all->n_peers, &record_peer_site,
 					   &all->peers[i]);
 	if (!same && all->n_peers == SITES_MAX)
 		return answer_no(HV_LIMIT, "hvcluster site list",
@@ -126,15 +127,15 @@ struct answer admin_site_add(struct cluster *c, const char *actor, const Hv__Sit
 	if (a.rc != HV_OK || (t && t->ca))
 		return a;
 	name = hv_xstrdup(s && !s->forget_us ? s->name : t && *t->name ? t->name : cmd->name);
-	a = make_way(c, name, s);
+	a = free_name_and_place(c, name, s);
 	if (a.rc != HV_OK)
 		return a;
 	if (!s) {
-		s = backup_list_insert(&c->sites.peers, &c->sites.n_peers, sizeof(*s),
+		s = record_list_insert(&c->sites.peers, &c->sites.n_peers, sizeof(*s),
 				       c->sites.n_peers);
 		s->ca = hv_xstrdup(ca);
 	}
-	text_set(&s->name, name);
+	text_set_optional(&s->name, name);
 	site_hosts_set(s, clean->hosts, clean->n_hosts);
 	texts_set(&s->addresses, &s->n_addresses, cmd->addresses, cmd->n_addresses);
 	granted = t ? site_grant_message(&t->grant) : NULL;
@@ -142,7 +143,7 @@ struct answer admin_site_add(struct cluster *c, const char *actor, const Hv__Sit
 	s->forget_us = 0;
 	s->ended = false;
 	s->since_us = c->now_us;
-	s->heard_index = c->index;
+	s->heard_index = s->paired_index = c->index;
 	if (t)
 		t->ca = steal_ptr(ca);
 	journal_why(c, SEV_NOTICE, "peer site", s->name, "", "paired",
@@ -190,7 +191,7 @@ struct answer admin_site_remove(struct cluster *c, const char *actor, const Hv__
 	}
 	for (size_t i = s->n_notes; i-- > 0;)
 		if (!s->notes[i].term)
-			backup_list_remove(s->notes, &s->n_notes, &record_site_note, &s->notes[i]);
+			record_list_remove(s->notes, &s->n_notes, &record_site_note, &s->notes[i]);
 	EACH_REPLICA (vm, c)
 		taken |= vm_replica_at(vm, s) != NULL; /* a copy may still be failed over to */
 	s->forget_us = c->now_us + (taken || s->n_notes ? FAREWELL_TAKEN_US : FAREWELL_US);

@@ -5,23 +5,25 @@
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
+#include "resource/state/overlay_list.h"
 
 #define HOW(name) HV__REPLICA_SWITCH__HOW__##name
 #define LIST "hvcluster replica list"
 
-/* The disks are about to become a copy, which is one plain file for each. */
+/* The disks are about to become a copy. Rounds go to their top files, so snapshots stay as they are. */
 static struct answer check_disks(const struct vm *vm)
 {
-	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster vm snapshot-delete %s --all --wait", vm->name);
+	_cleanup_free_ char *merge =
+	    hv_xasprintf("hvcluster vm snapshot-merge %s --wait", vm->name);
 
 	if (vm_held(vm))
 		return answer_held(vm);
 	if (vm_is_saved(vm))
 		return answer_saved(vm->name);
-	if (vm->snapshots.n_files)
-		return answer_no(HV_REFUSED, hint,
-				 "VM '%s' has snapshots, which a copy cannot keep", vm->name);
+	if (vm->compare_snapshots)
+		return answer_no(HV_REFUSED, merge,
+				 "the snapshots of VM '%s' have not been compared with their files",
+				 vm->name);
 	return answer_ok(0);
 }
 
@@ -46,12 +48,15 @@ static struct answer check_other_site(const struct cluster *c, const struct vm *
 	if (r->their_role != ROLE(COPY) || r->their_term != r->term || r->waits)
 		return answer_no(HV_TRY_AGAIN, LIST, "site %s is not ready to receive VM '%s'",
 				 s->name, vm->name);
-	if (replica_age_ms(c, r, c->now_us) >= replica_late_ms(r))
+	if (r->problem)
+		return answer_no(HV_REFUSED, LIST, "VM '%s' cannot be sent now: %s", vm->name,
+				 r->problem);
+	if (replica_is_behind(c, r, c->now_us))
 		return answer_no(HV_REFUSED, LIST,
 				 "the copy of VM '%s' is behind, so the VM would be down for long",
 				 vm->name);
 	if (starts && r->their_problem && !r->their_round)
-		return answer_no(HV_NO_CAPACITY, "make room there, or give --stay-stopped",
+		return answer_no(HV_NO_CAPACITY, "change that there, or give --stopped",
 				 "VM '%s' could not start at site %s: %s", vm->name, s->name,
 				 r->their_problem);
 	return answer_ok(0);
@@ -73,7 +78,7 @@ static struct answer check_handover(const struct cluster *c, const struct vm *vm
 		a = check_disks(vm);
 	if (a.rc != HV_OK)
 		return a;
-	if (vm->find_overlays || vm->n_overlays || vm->compare_snapshots)
+	if (vm->find_overlays || vm->n_overlays)
 		return answer_disks_in_doubt(vm);
 	if (vm->state == VM_PAUSED)
 		return answer_no(HV_REFUSED, resume,
@@ -193,7 +198,7 @@ static struct answer check_room(const struct cluster *c, const struct set *vms)
 				set_find(vms, vm) ? going++ : staying++;
 		if (going > 1 && s->without_room > staying)
 			return answer_no(HV_NO_CAPACITY,
-					 "make room there, name fewer VMs, or give --stay-stopped",
+					 "make room there, name fewer VMs, or give --stopped",
 					 "site %s has no room for %u of this site's VMs", s->name,
 					 s->without_room);
 	}
@@ -221,8 +226,7 @@ static void begin(struct cluster *c, struct vm *vm, const Hv__ReplicaSwitch *cmd
 		replica_move(c, vm, ROLE(TAKING_OVER), r->term, SEV_NOTICE, cause);
 	} else {
 		r->started = true;
-		vm->find_overlays = vm->compare_snapshots = false;
-		texts_set(&vm->overlays, &vm->n_overlays, NULL, 0);
+		overlay_settled(vm);
 		replica_give(c, vm, (r->term > r->their_term ? r->term : r->their_term) + 1,
 			     REPLICA_NO_ROUND, cause);
 	}
@@ -249,7 +253,8 @@ struct answer admin_replica_switch(struct cluster *c, const char *actor,
 		return a;
 	spec.vm = vms.count == 1 ? vms.items[0] : NULL;
 	op = op_begin(c, &spec, NULL);
-	op_progress(c, op, 0, (uint32_t)vms.count);
+	op_progress(c, op, spec.flags == REPLICA_OP_OTHER ? (uint32_t)vms.count : 0,
+		    (uint32_t)vms.count);
 	for (size_t i = 0; i < vms.count; i++) {
 		struct vm *vm = vms.items[i];
 

@@ -21,9 +21,10 @@ struct answer answer_replica_role(const struct cluster *c, const struct vm *vm)
 	_cleanup_free_ char *hint = NULL;
 
 	if (r->role == ROLE(COPY)) {
-		hint = hv_xasprintf(
-		    "%s'hvcluster replica failover %s' makes it this site's VM",
-		    replica_has_ended(c, r) ? "" : "give the command at that site; ", vm->name);
+		hint = replica_has_ended(c, r)
+			   ? hv_xasprintf("'hvcluster replica failover %s' makes it this site's VM",
+					  vm->name)
+			   : hv_xasprintf("the same command at site %s", r->site);
 		return answer_no(HV_REFUSED, hint, "VM '%s' is the copy of a VM of site %s",
 				 vm->name, r->site);
 	}
@@ -35,7 +36,11 @@ struct answer answer_replica_role(const struct cluster *c, const struct vm *vm)
 		return answer_no(HV_REFUSED, hint, "site %s has taken VM '%s' over", r->site,
 				 vm->name);
 	}
-	hint = hv_xasprintf("hvcluster replica list %s", vm->name);
+	hint =
+	    r->op
+		? hv_xasprintf("hvcluster replica list %s; 'hvcluster op cancel %llu' calls it off",
+			       vm->name, (unsigned long long)r->op)
+		: hv_xasprintf("hvcluster replica list %s", vm->name);
 	return answer_no(HV_BUSY, hint, "VM '%s' is being %s site %s", vm->name,
 			 r->role == ROLE(HANDING_OVER) ? "handed over to" : "taken over from",
 			 r->site);
@@ -101,8 +106,17 @@ static struct answer check_test(const struct cluster *c, const Hv__VmTask *task)
 			 test->name);
 }
 
-/* Disks with snapshots or saved memory cannot be discarded, so these must be possible before. */
-static bool prepares_discard(const Hv__VmTask *task)
+/* Does no keeper write to the disks, now or before an administrator's next command? */
+static bool is_at_rest(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_replica *r = vm_replica(vm);
+
+	return r && (r->role == ROLE(SUPERSEDED) ||
+		     (r->role == ROLE(COPY) && r->closed && !r->keeper && replica_has_ended(c, r)));
+}
+
+/* Saved memory and snapshots must go before `replica discard` or `vm remove`. The disks' data stays. */
+static bool only_tidies(const Hv__VmTask *task)
 {
 	_cleanup_message_ Hv__SnapshotTask *snapshot =
 	    strcmp(task->kind, "snapshot") == 0
@@ -127,7 +141,7 @@ static struct answer check_task(const struct cluster *c, const Hv__VmTask *task)
 		return check_removal(c, vm);
 	if (strcmp(task->kind, "export") == 0)
 		return check_read(c, vm);
-	if (is_barred(vm) && vm->replica->role == ROLE(SUPERSEDED) && prepares_discard(task))
+	if (is_at_rest(c, vm) && only_tidies(task))
 		return a;
 	return check_free(c, vm);
 }
@@ -152,7 +166,7 @@ struct answer replica_guard(const struct cluster *c, const Hv__Command *cmd)
 {
 	if (IS(cmd, VM_START))
 		return check_free(c, cluster_vm_by_name(c, cmd->vm_start->name));
-	if (IS(cmd, VM_OVERLAY))
+	if (IS(cmd, VM_OVERLAY) && !is_at_rest(c, cluster_vm_by_name(c, cmd->vm_overlay->name)))
 		return check_free(c, cluster_vm_by_name(c, cmd->vm_overlay->name));
 	if (IS(cmd, VM_LOCK) && *cmd->vm_lock->reason)
 		return check_free(c, cluster_vm_by_name(c, cmd->vm_lock->name));
@@ -177,7 +191,7 @@ void replica_task_begun(struct cluster *c, struct vm *vm, const Hv__VmTask *cmd)
 	if (!cmd->tests_replica || !vm_is_replica_copy(copy))
 		return;
 	vm->tests_replica = true;
-	text_set(&copy->replica->test_vm, vm->uuid);
+	text_set_optional(&copy->replica->test_vm, vm->uuid);
 	copy->replica->test_counted = false;
 	vm_touch(c, copy);
 }

@@ -130,18 +130,38 @@ Hv__SiteHeard *site_news(const struct cluster *c, const char *site, uint64_t ask
 	return same_text(s->problem, heard->problem) ? NULL : steal_ptr(heard);
 }
 
+/*
+ * Not one that this site has ended, nor one with the last data of a handover. A site that has paired
+ * again may have been rebuilt from backups, which are older than the copy.
+ */
+bool replica_is_reusable(const struct vm *vm, const struct peer_site *s)
+{
+	const struct vm_replica *r = vm_replica_at(vm, s);
+
+	return r && r->role == ROLE(COPY) && !r->removed && !r->round && !vm->removing &&
+	       r->since_index > s->paired_index;
+}
+
+static bool is_closed_and_idle(const struct vm *vm)
+{
+	return vm->replica->closed && !vm->replica->keeper && !vm_in_task(vm);
+}
+
 Hv__KeepDuty *replica_wanted(const struct cluster *c, const char *site, const Hv__ReplicaWord *word)
 {
 	const struct peer_site *s = cluster_peer_site(c, site);
 	_cleanup_message_ Hv__ReplicaWord *clean = word->offered ? word_clean(word) : NULL;
 	const struct site_note *note;
 	const struct vm_replica *r;
+	const struct vm *vm;
 
 	if (!site_is_paired(s) || !clean || word->role != ROLE(SOURCE) || cluster_barrier(c))
 		return NULL;
-	r = vm_replica_at(cluster_vm(c, word->uuid), s);
+	vm = cluster_vm(c, word->uuid);
+	r = vm_replica_at(vm, s);
 	note = site_note_find(s, word->uuid);
 	if ((r && strcmp(r->link, word->link) == 0) ||
+	    (replica_is_reusable(vm, s) && !is_closed_and_idle(vm)) ||
 	    (note ? note->retry_us || note->term : s->n_notes >= REPLICAS_MAX))
 		return NULL;
 	return replica_grant(c, s, NULL);
@@ -195,7 +215,7 @@ static void hear_nothing(struct cluster *c, struct vm *vm, const char *problem)
 	else if (r->offered && *problem && !r->their_problem)
 		journal(c, SEV_WARNING, "vm", vm->name, "replica", "refused", problem);
 	r->absent = true;
-	text_set(&r->their_problem, problem);
+	text_set_optional(&r->their_problem, problem);
 }
 
 void replica_hear(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word)
@@ -218,7 +238,11 @@ void replica_hear(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word)
 	r->their_term = word->term;
 	r->their_round = word->given_round;
 	r->their_started = word->started;
-	text_set(&r->their_problem, word->problem);
+	text_set_optional(&r->their_problem, word->problem);
+	if (word->empty && role_sends(r->role) && word->term == r->term && r->whole) {
+		r->whole = false;
+		r->progress_us = c->now_us;
+	}
 	if (word->tested_s > r->tested_s && role_receives(word->role))
 		r->tested_s = word->tested_s;
 	if (r->role == ROLE(COPY) &&
@@ -257,9 +281,9 @@ static void hear_head(struct cluster *c, struct peer_site *s, const Hv__SiteWord
 	s->ended = word->ended;
 	s->without_room = word->without_room;
 	s->heard_index = c->index;
-	text_set(&s->problem, NULL);
-	text_set(&s->cluster, word->cluster);
-	text_set(&s->version, word->version);
+	text_set_optional(&s->problem, NULL);
+	text_set_optional(&s->cluster, word->cluster);
+	text_set_optional(&s->version, word->version);
 	if (word->n_hosts)
 		site_hosts_set(s, word->hosts, word->n_hosts);
 }
@@ -274,7 +298,7 @@ void site_heard(struct cluster *c, const Hv__SiteHeard *ev)
 	if (!head) {
 		if (!s->problem)
 			s->since_us = c->now_us;
-		text_set(&s->problem, *ev->problem ? ev->problem : "no answer");
+		text_set_optional(&s->problem, *ev->problem ? ev->problem : "no answer");
 		return;
 	}
 	hear_head(c, s, head);

@@ -15,7 +15,6 @@
 #include "resource/controller/replica/query.h"
 #include "resource/state/cluster_priv.h"
 
-#define SITE_PATIENCE_US (30 * HV_US_PER_S)	/* before a site that does not answer is an alarm */
 #define REPLICA_PATIENCE_US (600 * HV_US_PER_S) /* for a step that makes no progress */
 #define WORD_RULES_BYTES 24576
 
@@ -49,7 +48,6 @@ static inline uint64_t replica_date_s(const struct vm_replica *r)
 void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term,
 		  enum severity severity, const char *cause);
 void replica_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent, const char *cause);
-void replica_set_waits(struct cluster *c, struct vm *vm, bool waits);
 /* The VM's part of its operation is over. The operation ends with its last VM, and first failure. */
 void replica_op_leave(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *text);
 /* The disks are a state of the VM, and become the copy of term `term`. */
@@ -65,10 +63,25 @@ void replica_stay_copy(struct cluster *c, struct vm *vm, enum hv_rc rc, const ch
 /* Of a VM that is TAKING_OVER, once its keeper has closed and released the copy. */
 void replica_take(struct cluster *c, struct vm *vm);
 
+/* ---- wait.c */
+
+void replica_set_waits(struct cluster *c, struct vm *vm, bool waits);
+/* Call before the view changes any node. */
+void replicas_see_view(struct cluster *c, const Hv__View *view);
+/* Call after site_settle(): a shutdown of the site is an outage. */
+void replicas_see_site(struct cluster *c);
+void replica_wait_settle(struct cluster *c, struct vm *vm);
+uint64_t replica_wait_deadline_us(const struct cluster *c, const struct vm *vm);
+
+/* ---- alarm.c, peer_site.c */
+
+void replica_alarm_settle(struct cluster *c, struct vm *vm);
+uint64_t replica_alarm_deadline_us(const struct cluster *c, const struct vm_replica *r);
+void peer_sites_settle(struct cluster *c);
+uint64_t peer_sites_deadline_us(const struct cluster *c);
+
 /* ---- replica_settle.c */
 
-/* All hosts were without quorum, or off. */
-void replicas_outage(struct cluster *c);
 void replicas_settle(struct cluster *c);
 /* Call after all other decisions of an entry, also behind a barrier. */
 void replicas_close(struct cluster *c);
@@ -81,12 +94,15 @@ void replicas_keep_still(struct cluster *c);
 void replica_keeper_settle(struct cluster *c, struct vm *vm);
 /* Brings sender, hold and serial up to date. Leaves no work for the VM's own machine. */
 void replica_duty_settle(struct cluster *c, struct vm *vm);
-/* What the site may use, for this VM; `vm` NULL: for a new one. On the heap. */
-Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s,
-			    const struct vm *vm);
 /* The map of storages as in ReplicaOffer, into an empty list. */
 void replica_add_places(const struct cluster *c, const struct vm_replica *r,
 			Hv__ReplicaMap ***places, size_t *count);
+
+/* ---- grant.c */
+
+/* What the site may use, for this VM; `vm` NULL: for a new one. On the heap. */
+Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s,
+			    const struct vm *vm);
 /* A place of the definition that is neither granted nor the VM's already; NULL: none. */
 const char *replica_foreign_place(const struct cluster *c, const struct peer_site *s,
 				  const struct vm *vm, const Hv__VmAdd *definition);
@@ -95,6 +111,8 @@ const char *replica_foreign_place(const struct cluster *c, const struct peer_sit
 
 void replica_reported(struct cluster *c, const Hv__Event *ev);
 void site_heard(struct cluster *c, const Hv__SiteHeard *ev);
+/* Does that site's copy stay from a former replication that the site has ended, and suit a new one? */
+bool replica_is_reusable(const struct vm *vm, const struct peer_site *s);
 /* Stores a word that word_clean() has made. */
 void replica_hear(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word);
 

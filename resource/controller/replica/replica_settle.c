@@ -1,56 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What follows for replicas and sites from the state, and from time. */
-#include "resource/controller/arm.h"
+/* Carries handovers and failovers on, step by step, and ends their operations. */
+#include "proto/deadline.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
-#include "resource/state/state_fields.h"
 
 #define OTHERS_US (120 * HV_US_PER_S) /* for which a start waits for the other VMs of a failover */
-#define CLEAN_US (30 * HV_US_PER_S)   /* for which the removal of bitmaps is waited for */
-#define LEAP_US (5 * HV_US_PER_S)
-
-void replicas_outage(struct cluster *c)
-{
-	EACH_REPLICA (vm, c) {
-		const struct vm_replica *r = vm->replica;
-
-		if ((!role_sends(r->role) && r->role != ROLE(TAKING_OVER)) || r->offered ||
-		    r->settings.starts_unasked || !site_is_paired(peer_site_of(c, r)))
-			continue;
-		replica_set_waits(c, vm, true);
-		if (vm->state == VM_STARTING && vm->op)
-			op_cancel(c, op_get(c, vm->op));
-	}
-}
-
-static void settle_wait(struct cluster *c, struct vm *vm)
-{
-	struct vm_replica *r = vm->replica;
-	bool up = (vm->state == VM_RUNNING || vm->state == VM_PAUSED) &&
-		  node_reachable(node_get(c, vm->node));
-
-	if (r->settings.starts_unasked || !site_is_paired(peer_site_of(c, r)))
-		replica_set_waits(c, vm, false);
-	if (!r->waits_us || r->waits_us > c->now_us)
-		return;
-	/* A tick comes in time. After a leap of the clock the hosts may not have reported yet. */
-	if (c->now_us - r->waits_us > LEAP_US)
-		r->waits_us = c->now_us + OTHERS_US;
-	else if (up)
-		replica_set_waits(c, vm, false);
-	else
-		r->waits_us = 0;
-	vm_touch(c, vm);
-}
+#define FAILED_ROUND_US (60 * HV_US_PER_S) /* for which a last round that keeps failing is tried */
+#define CLEAN_US (30 * HV_US_PER_S)	   /* for which the removal of bitmaps is waited for */
 
 /* ---- handing over */
 
 static uint64_t handover_limit_us(const struct cluster *c, const struct vm *vm)
 {
 	uint64_t stop_s = vm->stop_timeout_s ? vm->stop_timeout_s : c->tuning.stop_timeout_s;
+	uint64_t failing_us = replica_failing_us(c, vm->replica);
 
-	return vm->replica->progress_us + stop_s * HV_US_PER_S + REPLICA_PATIENCE_US;
+	return deadline_sooner(vm->replica->progress_us + stop_s * HV_US_PER_S +
+				   REPLICA_PATIENCE_US,
+			       failing_us ? failing_us + FAILED_ROUND_US : 0);
 }
 
 static const char *handover_hindrance(struct cluster *c, const struct vm *vm)
@@ -192,7 +160,7 @@ static void settle_test(struct cluster *c, struct vm *vm)
 	if (test)
 		r->tested_s = c->wall_ms / 1000;
 	else
-		text_set(&r->test_vm, NULL);
+		text_set_optional(&r->test_vm, NULL);
 	vm_touch(c, vm);
 }
 
@@ -201,8 +169,7 @@ static void settle_vm(struct cluster *c, struct vm *vm)
 	struct vm_replica *r = vm->replica;
 
 	replica_follow_word(c, vm);
-	if (r->waits)
-		settle_wait(c, vm);
+	replica_wait_settle(c, vm);
 	if (r->role == ROLE(HANDING_OVER))
 		settle_handover(c, vm);
 	replica_keeper_settle(c, vm);
@@ -234,96 +201,11 @@ void replicas_settle(struct cluster *c)
 	}
 }
 
-/* ---- alarms, and the books */
-
-static bool is_watched(const struct cluster *c, const struct vm_replica *r)
-{
-	return (r->role == ROLE(SOURCE) || r->role == ROLE(COPY)) && !r->offered &&
-	       !r->settings.paused && !replica_has_ended(c, r);
-}
-
-/* When the copy counts as behind. A first copy does when it makes no progress. */
-static uint64_t late_us(const struct cluster *c, const struct vm_replica *r)
-{
-	uint64_t age_ms = replica_age_ms(c, r, c->now_us), limit_ms = replica_late_ms(r);
-
-	if (!r->whole)
-		return r->progress_us + REPLICA_PATIENCE_US;
-	return c->now_us + (age_ms < limit_ms ? limit_ms - age_ms : 0) * HV_US_PER_MS;
-}
-
-static void tell_late(struct cluster *c, struct vm *vm)
-{
-	struct vm_replica *r = vm->replica;
-	uint64_t age_ms = replica_age_ms(c, r, c->now_us);
-	_cleanup_free_ char *cause = NULL;
-
-	if (r->late ? !r->whole || age_ms > replica_late_ms(r) / 2 : late_us(c, r) > c->now_us)
-		return;
-	r->late = !r->late;
-	vm_touch(c, vm);
-	cause = r->whole ? hv_xasprintf("the copy is %llu s old%s%s",
-					(unsigned long long)(age_ms + 999) / 1000,
-					r->problem ? ": " : "", r->problem ? r->problem : "")
-			 : hv_xasprintf("the first copy makes no progress%s%s",
-					r->problem ? ": " : "", r->problem ? r->problem : "");
-	journal(c, r->late ? SEV_WARNING : SEV_NOTICE, "vm", vm->name, "replica",
-		r->late ? "behind" : "caught up", cause);
-}
-
-static void tell_wait(struct cluster *c, struct vm *vm)
-{
-	struct vm_replica *r = vm->replica;
-	const struct peer_site *s = peer_site_of(c, r);
-
-	if (r->waits_told || vm->state != VM_PENDING || !s || !s->told || !is_armed(c))
-		return;
-	r->waits_told = true;
-	vm_touch(c, vm);
-	journal_why(c, SEV_ERROR, "vm", vm->name, "replica", "waiting",
-		    WHY(REPLICA_WAITS, .subject = r->site, .text = vm->name));
-}
-
-static void close_site(struct cluster *c, struct peer_site *s)
-{
-	s->used_bytes = 0;
-	EACH_REPLICA (vm, c)
-		if (vm_is_replica_copy(vm) && vm_replica_at(vm, s))
-			s->used_bytes += vm->replica->counted_bytes;
-	for (size_t i = 0; i < s->n_notes; i++)
-		if (s->notes[i].retry_us <= c->now_us)
-			s->notes[i].retry_us = 0;
-	if (s->problem && !s->told && site_is_paired(s) &&
-	    s->since_us + SITE_PATIENCE_US <= c->now_us) {
-		s->told = true;
-		journal(c, SEV_WARNING, "peer site", s->name, "connected", "unreachable",
-			s->problem);
-	}
-}
-
-static void close_sites(struct cluster *c)
-{
-	struct peer_sites *all = &c->sites;
-
-	for (size_t i = all->n_peers; i-- > 0;) {
-		struct peer_site *s = &all->peers[i];
-
-		if (s->forget_us && (s->forget_us <= c->now_us || (s->ended && !s->n_notes)))
-			backup_list_remove(all->peers, &all->n_peers, &record_peer_site, s);
-		else
-			close_site(c, s);
-	}
-	for (size_t i = all->n_tokens; i-- > 0;)
-		if (all->tokens[i].until_us <= c->now_us)
-			backup_list_remove(all->tokens, &all->n_tokens, &record_site_token,
-					   &all->tokens[i]);
-}
-
 void replicas_close(struct cluster *c)
 {
 	if (c->sites.still)
 		return;
-	close_sites(c);
+	peer_sites_settle(c);
 	for (size_t i = c->sites.vms.count; i-- > 0;) {
 		struct vm *vm = c->sites.vms.items[i];
 		struct vm_replica *r = vm->replica;
@@ -334,58 +216,41 @@ void replicas_close(struct cluster *c)
 			continue;
 		}
 		replica_duty_settle(c, vm);
-		if (is_watched(c, r))
-			tell_late(c, vm);
-		if (r->waits)
-			tell_wait(c, vm);
+		replica_alarm_settle(c, vm);
 	}
 }
 
-static void sooner(uint64_t *first, uint64_t at)
-{
-	if (at && (!*first || at < *first))
-		*first = at;
-}
-
-static void vm_deadline(const struct cluster *c, const struct vm *vm, uint64_t *first)
+/* For the step that the VM's role is at. */
+static uint64_t step_deadline_us(const struct cluster *c, const struct vm *vm)
 {
 	const struct vm_replica *r = vm->replica;
-	const struct peer_site *s = cluster_peer_site_by_ca(c, r->ca);
+	uint64_t first = r->op ? r->role_us + REPLICA_PATIENCE_US : 0;
 
-	sooner(first, r->waits_us);
-	if (r->role == ROLE(HANDING_OVER) && s && s->told)
-		sooner(first, c->now_us);
-	if (r->role == ROLE(HANDING_OVER) && !r->last_whole)
-		sooner(first, handover_limit_us(c, vm));
-	if (r->role != ROLE(HANDING_OVER) && r->op)
-		sooner(first, r->role_us + REPLICA_PATIENCE_US);
+	if (r->role == ROLE(HANDING_OVER)) {
+		const struct peer_site *s = cluster_peer_site_by_ca(c, r->ca);
+
+		if (s && s->told)
+			return c->now_us;
+		return r->last_whole ? 0 : handover_limit_us(c, vm);
+	}
 	if (r->start_due && r->role_us + OTHERS_US > c->now_us)
-		sooner(first, r->role_us + OTHERS_US);
+		first = deadline_sooner(first, r->role_us + OTHERS_US);
 	if (r->role == ROLE(NONE) && !r->keeper)
-		sooner(first, r->role_us + CLEAN_US);
-	if (!r->late && is_watched(c, r))
-		sooner(first, late_us(c, r));
+		first = deadline_sooner(first, r->role_us + CLEAN_US);
+	return first;
 }
 
 uint64_t replicas_deadline_us(const struct cluster *c)
 {
-	uint64_t first = 0;
+	uint64_t first = peer_sites_deadline_us(c);
 
 	if (c->sites.still)
 		return 0;
-	for (size_t i = 0; i < c->sites.n_tokens; i++)
-		sooner(&first, c->sites.tokens[i].until_us);
-	for (size_t i = 0; i < c->sites.n_peers; i++) {
-		const struct peer_site *s = &c->sites.peers[i];
-
-		sooner(&first, s->forget_us);
-		if (s->problem && !s->told && site_is_paired(s))
-			sooner(&first, s->since_us + SITE_PATIENCE_US);
-		for (size_t k = 0; k < s->n_notes; k++)
-			sooner(&first, s->notes[k].retry_us);
+	EACH_REPLICA (vm, c) {
+		first = deadline_sooner(first, step_deadline_us(c, vm));
+		first = deadline_sooner(first, replica_wait_deadline_us(c, vm));
+		first = deadline_sooner(first, replica_alarm_deadline_us(c, vm->replica));
 	}
-	EACH_REPLICA (vm, c)
-		vm_deadline(c, vm, &first);
 	return first;
 }
 

@@ -6,20 +6,26 @@
 #include "resource/state/level.h"
 
 #define AGE_MAX_MS (BACKUP_LATEST_S * 1000)
-#define BYTES_MAX (UINT64_C(1) << 52) /* the sum of all replicas does not overflow */
 
 static uint64_t at_most(uint64_t value, uint64_t max)
 {
 	return value < max ? value : max;
 }
 
+static void take_problem(struct cluster *c, struct vm_replica *r, const char *said)
+{
+	_cleanup_free_ char *problem = stranger_text(said, REPLICA_PROBLEM_MAX);
+
+	if (!r->problem)
+		r->problem_us = c->now_us;
+	text_set_optional(&r->problem, problem);
+}
+
 static void take_figures(struct cluster *c, struct vm_replica *r, const Hv__ReplicaSeen *seen)
 {
-	_cleanup_free_ char *problem = stranger_text(seen->problem, REPLICA_PROBLEM_MAX);
 	uint32_t permille = (uint32_t)at_most(seen->permille, 1000);
 
-	text_set(&r->problem, problem);
-	if (*problem && !seen->whole && !permille)
+	if (*seen->problem && !seen->whole && !permille)
 		return; /* the program has failed, and hypervisord knows no figures */
 	if (permille > r->permille || seen->comparing != r->comparing)
 		r->progress_us = c->now_us;
@@ -27,7 +33,7 @@ static void take_figures(struct cluster *c, struct vm_replica *r, const Hv__Repl
 	r->comparing = seen->comparing;
 	r->sent_bytes = seen->sent_bytes;
 	if (seen->disk_bytes)
-		r->disk_bytes = at_most(seen->disk_bytes, BYTES_MAX);
+		r->disk_bytes = at_most(seen->disk_bytes, REPLICA_BYTES_MAX);
 }
 
 static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen,
@@ -36,6 +42,7 @@ static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 	struct vm_replica *r = vm->replica;
 	uint64_t age_ms = at_most(seen->age_ms, AGE_MAX_MS);
 
+	take_problem(c, r, seen->problem);
 	take_figures(c, r, seen);
 	if (seen->whole && (!r->whole || age_ms < replica_age_ms(c, r, c->now_us))) {
 		r->whole = true;
@@ -48,7 +55,8 @@ static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 		r->last_whole = true;
 }
 
-static void take_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *add)
+/* Returns why it is refused, or NULL. */
+static char *take_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *add)
 {
 	const Hv__StepDefinition d = {.xml = add->xml,
 				      .mem_mib = add->mem_mib,
@@ -59,14 +67,10 @@ static void take_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *a
 				      .media_places = add->media_places};
 	const char *place = replica_foreign_place(c, peer_site_of(c, vm->replica), vm, add);
 
-	if (place) {
-		_cleanup_free_ char *text =
-		    hv_xasprintf("its definition uses %s, which is not granted", place);
-
-		text_set(&vm->replica->problem, text);
-		return;
-	}
+	if (place)
+		return hv_xasprintf("its definition uses %s, which is not granted", place);
 	task_set_definition(c, vm, &d);
+	return NULL;
 }
 
 /* A copy that does not fit is not counted, so it takes nothing from those that do. */
@@ -89,11 +93,16 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 	const Hv__VmAdd *add = ev->replica_report->definition;
 	struct vm_replica *r = vm->replica;
 	bool knows = seen->whole || seen->closed || !*seen->problem, defined;
+	_cleanup_free_ char *refusal = NULL;
 
 	take_figures(c, r, seen);
 	count_bytes(c, r);
 	if (seen->whole)
 		replica_set_age(c, r, at_most(seen->age_ms, AGE_MAX_MS), ev->at_us);
+	/* The hosts have found no disks so far, and check again. */
+	for (size_t i = 0; seen->whole && !r->whole && i < c->n_nodes; i++)
+		if (vm_verdict(vm, c->nodes[i]))
+			vm_set_verdict(c, vm, c->nodes[i], NULL);
 	if (knows)
 		r->whole = seen->whole;
 	if (!r->whole)
@@ -102,11 +111,12 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 		r->whole_s = replica_date_s(r);
 	/* A definition that is refused must not hold up a failover: the former one stays. */
 	if (add && strcmp(add->uuid, vm->uuid) == 0) {
-		take_definition(c, vm, add);
+		refusal = take_definition(c, vm, add);
 		defined = true;
 	} else {
 		defined = !*seen->xml || *seen->problem;
 	}
+	take_problem(c, r, refusal ? refusal : seen->problem);
 	if (r->hold && (seen->held ? defined : knows)) {
 		r->held = seen->held && r->whole;
 		r->held_frozen = seen->held_frozen;

@@ -6,22 +6,6 @@
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
-#define RAN_ON_US (120 * HV_US_PER_S) /* a host has long reported the end of a VM by then */
-
-void replica_set_waits(struct cluster *c, struct vm *vm, bool waits)
-{
-	struct vm_replica *r = vm->replica;
-	bool changes = waits != (r->waits != 0);
-
-	r->waits = waits ? c->index : 0;
-	r->waits_us = waits ? c->now_us + RAN_ON_US : 0;
-	r->waits_told &= waits;
-	if (waits || changes)
-		vm_touch(c, vm);
-	if (changes)
-		vm_hold_changed(c, vm);
-}
-
 void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term,
 		  enum severity severity, const char *cause)
 {
@@ -38,8 +22,8 @@ void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term
 		r->keeper_serial = c->index;
 	r->heard = r->round = 0;
 	r->start_due = r->arrived = r->last_whole = r->confirmed = false;
-	text_set(&r->refusal, NULL);
-	text_set(&r->problem, NULL);
+	text_set_optional(&r->refusal, NULL);
+	text_set_optional(&r->problem, NULL);
 	if (!role_sends(role) && role != ROLE(TAKING_OVER))
 		replica_set_waits(c, vm, false);
 	vm_hold_changed(c, vm);
@@ -147,8 +131,8 @@ static void supersede(struct cluster *c, struct vm *vm)
 	replica_move(c, vm, ROLE(SUPERSEDED), r->their_term, SEV_ERROR, cause);
 	vm_unlock(c, vm, WHY(REPLICA, .text = "another site has taken it over"));
 	replica_set_intent(c, vm, INTENT_STOPPED, "another site has taken it over");
-	/* A task would hold a graceful stop up, perhaps for hours. */
-	if (vm->node && vm_in_task(vm))
+	/* A shutdown may take minutes, in which the guest would run at both sites. */
+	if (vm->node)
 		request_begin(c, vm, REQ_STOP, OP_F_FORCE, 0, 0);
 }
 
@@ -218,7 +202,7 @@ void replica_follow_word(struct cluster *c, struct vm *vm)
 		r->term = r->their_term;
 		r->round = 0;
 		r->stay_stopped = false;
-		text_set(&r->refusal, NULL);
+		text_set_optional(&r->refusal, NULL);
 		replica_op_leave(c, vm, HV_OK, NULL);
 		vm_touch(c, vm);
 	}
@@ -233,7 +217,7 @@ static void give_back(struct cluster *c, struct vm *vm)
 
 	replica_move(c, vm, ROLE(COPY), r->term + 1, SEV_WARNING, why);
 	r->round = REPLICA_NO_ROUND;
-	text_set(&r->refusal, why);
+	text_set_optional(&r->refusal, why);
 }
 
 void replica_stay_copy(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause)

@@ -26,7 +26,7 @@ bool replica_link_valid(const char *link)
 	return len && len <= 64 && !link[len];
 }
 
-bool replica_map_word_valid(const char *word)
+bool replica_map_name_valid(const char *word)
 {
 	return hv_name_valid(strncmp(word, "network:", 8) == 0 ? word + 8 : word);
 }
@@ -34,8 +34,8 @@ bool replica_map_word_valid(const char *word)
 static bool maps_valid(Hv__ReplicaMap *const *maps, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (i == REPLICA_LIST_MAX || !replica_map_word_valid(maps[i]->from) ||
-		    !replica_map_word_valid(maps[i]->to))
+		if (i == REPLICA_LIST_MAX || !replica_map_name_valid(maps[i]->from) ||
+		    !replica_map_name_valid(maps[i]->to))
 			return false;
 	return true;
 }
@@ -96,6 +96,8 @@ Hv__ReplicaWord *word_clean(const Hv__ReplicaWord *word)
 	clean->tested_s = word->tested_s <= BACKUP_LATEST_S ? word->tested_s : 0;
 	clean->offered = word->offered;
 	clean->resyncs = word->resyncs;
+	clean->disk_bytes = word->disk_bytes <= REPLICA_BYTES_MAX ? word->disk_bytes : 0;
+	clean->empty = word->empty;
 	add_attributes(clean, word);
 	if (word->settings && !replica_settings_fault(word->settings)) {
 		ProtobufCBinaryData packed = message_pack(&word->settings->base);
@@ -130,7 +132,7 @@ static uint64_t hash_settings(uint64_t h, const Hv__ReplicaSettings *s)
 uint64_t word_hash(const Hv__ReplicaWord *w)
 {
 	const uint64_t numbers[] = {w->term,	 w->role,    w->started, w->given_round,
-				    w->tested_s, w->offered, w->resyncs};
+				    w->tested_s, w->offered, w->resyncs, w->empty};
 	uint64_t h = hash_text(hash_text(hash_text(1, w->link), w->name), w->problem);
 
 	for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)

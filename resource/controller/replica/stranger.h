@@ -16,7 +16,7 @@ char *stranger_text(const char *text, size_t max);
 /* Why the settings cannot be used (static); NULL: they can. */
 const char *replica_settings_fault(const Hv__ReplicaSettings *s);
 /* The name of a storage or a bridge, or "network:NAME". */
-bool replica_map_word_valid(const char *word);
+bool replica_map_name_valid(const char *word);
 bool replica_link_valid(const char *link);
 /* The attributes that follow to a copy. The others are each site's own. */
 bool replica_attribute_follows(const char *key);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What this site tells another one. */
 #include "proto/message.h"
+#include "resource/controller/arm.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/placement/replica_host.h"
@@ -61,6 +62,18 @@ static void add_attributes(Hv__ReplicaWord *word, const struct vm *vm)
 	vm_free(standard);
 }
 
+/* Why a handover would leave the VM down, in words for the other site; "": it would not. */
+static const char *start_obstacle(const struct cluster *c, const struct vm *vm)
+{
+	const char *obstacle = replica_start_obstacle(c, vm);
+
+	if (!is_armed(c))
+		return "the cluster is disarmed, or is being shut down";
+	if (vm_in_task(vm))
+		return "its copy is being cloned or exported";
+	return obstacle ? obstacle : "";
+}
+
 static Hv__ReplicaWord *word_of_vm(const struct cluster *c, const struct vm *vm)
 {
 	const struct vm_replica *r = vm->replica;
@@ -78,11 +91,12 @@ static Hv__ReplicaWord *word_of_vm(const struct cluster *c, const struct vm *vm)
 	word->tested_s = r->tested_s;
 	word->offered = r->offered;
 	word->resyncs = r->resyncs;
+	word->disk_bytes = r->offered ? r->disk_bytes : 0;
+	word->empty = r->role == ROLE(COPY) && !r->whole;
 	if (r->refusal)
 		message_set(&word->problem, r->refusal);
-	else if (r->role == ROLE(COPY) && !r->round && !replica_has_room(c, vm))
-		message_set(&word->problem,
-			    "no host there has the storage and the free memory for it");
+	else if (r->role == ROLE(COPY) && !r->round)
+		message_set(&word->problem, start_obstacle(c, vm));
 	if (role_sends(r->role) || word->given_round) {
 		word->settings = replica_settings_message(&r->settings, false);
 		add_attributes(word, vm);
