@@ -51,13 +51,20 @@ class Site(Cluster):
         The lab's guests boot from files of the host, which another site refuses.
         """
         xml, = self.lab.mkguest(name, tiny=True, mem=16, options=["--accel", "qemu"])
+        self.lab.give_disk(name)
         file = self.lab.shared / f"{name}.xml"
         text = re.sub(r"<loader.*</loader>|<serial.*</serial>|<feature .*?/>", "", file.read_text(), flags=re.S)
         file.write_text(text.replace("</devices>", f"{devices}</devices>"))
-        self.lab.give_disk(name)
         self.add(xml)
         self.wait_running([name])
         return self.lab.shared / f"{name}.qcow2"
+
+    def wait_round(self, name: str, after: float, timeout: float = PATIENCE) -> None:
+        """Waits until the copy is shown to be of a moment after that time.time()."""
+        try:
+            wait_until(lambda: self.replicas()[name]["point_wall_ms"] > after * 1000, timeout, f"a new round of {name} at {self.name}")
+        except LabError as error:
+            raise type(error)(f"{error}\n{self.run('replica', 'list', check=False).stdout}") from None
 
     def power_off(self) -> None:
         self.lab.off(*self.lab.hosts)
@@ -91,6 +98,12 @@ class Sites:
 
     def restore(self) -> None:
         self.east.lab.run("line", "restore")
+
+    def line_bytes(self) -> int:
+        """All that has crossed the line in both directions, with the packets' headers."""
+        words = ["ip", "-n", f"hvlab-{self.east.lab.name}-sw", "-s", "-j", "link", "show", "line"]
+        counts = json.loads(subprocess.run(words, capture_output=True, check=True).stdout)[0]["stats64"]
+        return counts["rx"]["bytes"] + counts["tx"]["bytes"]
 
 
 def error_of(done: subprocess.CompletedProcess) -> dict:

@@ -2,10 +2,13 @@
 
 import re
 
+import pytest
+
 from labkit import PATIENCE
 from machines import Reader
 
 
+@pytest.mark.telling
 def test_from_two_clusters_to_a_test_failover(sites):
     at = {"hamburg": sites.east, "berlin": sites.west}
     sites.east.add_tiny("web1")
