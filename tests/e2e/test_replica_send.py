@@ -183,11 +183,16 @@ def test_no_job_of_libvirt_stays_open(lab, replica):
     assert len(bitmaps(lab, VM)) == 1
 
 
-def test_a_backup_and_a_replica_take_turns(lab, replica):
+def backup_of(lab, replica, **settings):
     backup = Vm(Path("/srv/vms/bin/vm-backup"), Path("/run/send"), TARGET)
     backup.uuid, backup.xml, backup.launcher = replica.uuid, lambda: replica.xml, lab.command("host1")
-    backup.settings = {"slice_ms": 1, "uri": "qemu:///system"}
+    backup.settings = {"uri": "qemu:///system"} | settings
     backup.check_target(create=True)
+    return backup
+
+
+def test_a_backup_and_a_replica_take_turns(lab, replica):
+    backup = backup_of(lab, replica, slice_ms=1)
     since = replica.send()
     replica.caught_up(since)
     with ThreadPoolExecutor() as pool:
@@ -203,6 +208,27 @@ def test_a_backup_and_a_replica_take_turns(lab, replica):
     assert not any(r["problem"] for r in replica.sender.reports[replica.sender.reports.index(rounds[0]):])
     assert max(later["at"] - earlier["at"] for earlier, later in zip(rounds, rounds[1:])) < 10
     assert len(bitmaps(lab, VM)) == 2
+
+
+def test_a_backup_does_not_wait_for_a_job_that_runs_to_its_end(lab, replica):
+    """The guest rewrites its disk faster than the line takes it, until a job stays open beyond its 10 s."""
+    backup = backup_of(lab, replica)
+    replica.caught_up(replica.send())
+    replica.send(bytes_per_s=200)
+    write(lab, VM, 1, 0, length="16M")
+    job, since, began = None, 0.0, time.monotonic()
+    while not job or time.monotonic() - since < 11:
+        assert time.monotonic() - began < 150, "no job runs to its end"
+        write(lab, VM, 2, 0, length="16M")
+        now = lab.exec("host1", "virsh", "checkpoint-list", VM, "--name", check=False).stdout.strip()
+        if now != job:
+            job, since = now, time.monotonic()
+        time.sleep(1)
+    replica.send(bytes_per_s=8)
+    began = time.monotonic()
+    backup.work("READ", live=True)
+    assert time.monotonic() - began < 30
+    replica.caught_up(replica.send(bytes_per_s=0))
 
 
 def test_snapshots_and_new_disks_are_followed(lab, replica):
