@@ -138,6 +138,7 @@ static void greet(struct keeper *k, struct caller *c, const Hv__RoundHello *hell
 	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
 	Hv__RoundBasis none = HV__ROUND_BASIS__INIT;
 
+	hv_assert(why || hello);
 	if (!why && k->session.fd >= 0 && hello->serial < k->session.serial)
 		why = hv_xstrdup("a newer sender has the copy");
 	if (why) {
