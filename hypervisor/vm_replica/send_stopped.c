@@ -80,7 +80,7 @@ static void read_disks(struct sender *s, const char *bitmap)
 
 void send_stopped(struct sender *s, const char *bitmap)
 {
-	struct stat then[FILES_MAX];
+	struct stat then[FILES_MAX] = {0};
 
 	for (size_t i = 0; i < s->count; i++)
 		then[i] = status_of(&s->disks[i]);
