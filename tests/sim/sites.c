@@ -268,8 +268,11 @@ static void replicate_anew(struct sites_world *w, struct site_sim *s, int vm)
 		return;
 	cmd.vm = (char *)site_vm_names[vm];
 	SITE_COMMAND(w, s, REPLICA_REMOVE, replica_remove, &cmd);
-	if (!site_replica(s, vm))
-		replicate(w, s, vm);
+	if (site_replica(s, vm))
+		return;
+	s->disks[vm].term = s->disks[vm].last_round =
+	    0; /* what a keeper has stored is of one link */
+	replicate(w, s, vm);
 }
 
 static void drain(struct sites_world *w, struct site_sim *s, char *host)
