@@ -131,10 +131,10 @@ void replica_rules_follow(struct cluster *c, struct peer_site *s, const Hv__Site
 	s->rules_hash = hash;
 	for (size_t i = c->n_rules; i-- > 0;) {
 		const struct rule *r = c->rules[i];
+		const Hv__RuleRemove remove = {.name = r->name};
 
 		if (r->followed && !is_said(word, r->name) && are_its(c, s, r->vms, r->n_vms))
-			drop_answer(
-			    admin_rule_remove(c, actor, &(Hv__RuleRemove){.name = r->name}));
+			drop_answer(admin_rule_remove(c, actor, &remove));
 	}
 	/* Half of the table stays free for this site's own rules. */
 	for (size_t i = 0; i < word->n_rules; i++)
