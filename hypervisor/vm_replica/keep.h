@@ -20,9 +20,10 @@ struct session {
 	int fd; /* -1: there is none */
 	uint64_t serial;
 	Hv__RoundDisks *disks;
-	Hv__RoundFiles *files;		  /* of the latest point that had them */
-	bool changed;			  /* the next point is not that of an idle round */
-	bool asked_frozen;		  /* at the beginning of the latest round */
+	Hv__RoundFiles *files; /* of the latest point that had them */
+	bool changed;	       /* the next point is not that of an idle round */
+	bool asked_frozen;     /* at the beginning of the latest round */
+	unsigned data_frames;
 	uint64_t begun_ms, begun_date_ms; /* by CLOCK_BOOTTIME and the wall clock; 0: never */
 	struct server servers[FILES_MAX]; /* as `disks`; without a `program` it does not run */
 };
@@ -114,6 +115,8 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level);
 enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d);
 /* For QEMU: the file with all below it. */
 char *level_image(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+/* Fails if that file's storage has only the space left that is spared for running VMs. */
+void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* Fails unless the storages have room to merge all overlays. */
 void levels_check_room(const struct keeper *k);
 char *disk_stamp(const struct keeper *k, const Hv__KeptDisk *d);

@@ -18,6 +18,8 @@
 
 #define BEAT_MS 30000
 #define RESERVE_BYTES (4ULL << 20) /* for the image's tables and the state */
+#define SPARE_PERCENT 2		   /* of a storage, since guests pause when it is full */
+#define SPARE_MAX_BYTES (16ULL << 30)
 
 char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
@@ -203,6 +205,26 @@ static void check_device(const struct keeper *k, const Hv__KeptDisk *d)
 		     HV_SIZE_TEXT(d->bytes), d->path);
 }
 
+static uint64_t spare_bytes(const struct statvfs *fs)
+{
+	uint64_t spare = (uint64_t)fs->f_blocks * fs->f_frsize / 100 * SPARE_PERCENT;
+
+	return spare < SPARE_MAX_BYTES ? spare : SPARE_MAX_BYTES;
+}
+
+void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *path = level_path(k, d, level);
+	struct statvfs fs;
+
+	if (storage_kind_at(path) != STORAGE_KIND_DEVICE && statvfs(path, &fs) == 0 &&
+	    (uint64_t)fs.f_bavail * fs.f_frsize < spare_bytes(&fs))
+		fail(HV_NO_CAPACITY,
+		     "the storage of %s is nearly full, and its last %s are left to running VMs: "
+		     "free some space there",
+		     d->path, HV_SIZE_TEXT(spare_bytes(&fs)));
+}
+
 void levels_check_room(const struct keeper *k)
 {
 	KEPT_EACH (d, k->copy) {
@@ -216,12 +238,14 @@ void levels_check_room(const struct keeper *k)
 		KEPT_EACH (other, k->copy)
 			if (stat(other->path, &other_st) == 0 && other_st.st_dev == st.st_dev)
 				need += room_to_merge(k, other);
-		if (need && fs.f_blocks &&
-		    (uint64_t)fs.f_bavail * fs.f_frsize < need + RESERVE_BYTES)
+		if (!need || !fs.f_blocks)
+			continue;
+		need += RESERVE_BYTES + spare_bytes(&fs);
+		if ((uint64_t)fs.f_bavail * fs.f_frsize < need)
 			fail(HV_NO_CAPACITY,
 			     "the storage of %s lacks the %s to merge a round: free some space "
 			     "there",
-			     d->path, HV_SIZE_TEXT(need + RESERVE_BYTES));
+			     d->path, HV_SIZE_TEXT(need));
 	}
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define REFUSAL_MS 1000
+#define SPARE_CHECK_FRAMES 16 /* on NFS each check is a round trip */
 
 static uint8_t buffer[FRAME_BLOCKS * BLOCK_BYTES];
 
@@ -88,6 +89,14 @@ static struct nbd *open_disk(struct keeper *k, uint32_t index)
 	return &server->nbd;
 }
 
+static void check_spare(struct keeper *k, uint32_t index)
+{
+	const Hv__KeptDisk *d = copy_disk_named(k->copy, k->session.disks->disks[index]->name);
+
+	if (k->session.data_frames++ % SPARE_CHECK_FRAMES == 0)
+		level_check_spare(k, d, level_for_blocks(k, d));
+}
+
 static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
 {
 	uint64_t len = range_bytes(&k->session, blocks->range);
@@ -96,7 +105,10 @@ static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
 	if (!blocks->data.len) {
 		nbd_write_zeros(open_disk(k, blocks->range->disk), 0, len, offset);
 	} else if (blocks_unpack(blocks->data, buffer, len)) {
-		nbd_write(open_disk(k, blocks->range->disk), 0, buffer, len, offset);
+		struct nbd *disk = open_disk(k, blocks->range->disk);
+
+		check_spare(k, blocks->range->disk);
+		nbd_write(disk, 0, buffer, len, offset);
 	} else {
 		session_end(k, HV_CORRUPT, "blocks have arrived damaged, and are sent again");
 		return false;

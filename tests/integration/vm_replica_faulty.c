@@ -4,13 +4,14 @@
  * environment. A *step* renames or deletes a file, or starts a program.
  *
  *   FAULT_KILL=FILE   the program is killed before its Nth step since it found the number N in FILE
- *   FAULT_FULL=1      each storage says that it is full
+ *   FAULT_FULL=TEXT   the storage of each path with that text says that it is full
  *   FAULT_CLOCK=S     the wall clock is so many seconds behind
  */
 #include "hypervisor/disk/program.h"
 
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
@@ -56,9 +57,10 @@ struct program *__wrap_program_start(const char *const argv[], const void *input
 
 int __wrap_statvfs(const char *path, struct statvfs *ret)
 {
+	const char *full = getenv("FAULT_FULL");
 	int result = __real_statvfs(path, ret);
 
-	if (getenv("FAULT_FULL"))
+	if (full && strstr(path, full))
 		ret->f_bavail = 0;
 	return result;
 }
