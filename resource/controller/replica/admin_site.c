@@ -154,9 +154,11 @@ struct answer admin_site_add(struct cluster *c, const char *actor, const Hv__Sit
 struct answer admin_site_set(struct cluster *c, const char *actor, const Hv__SiteSet *cmd)
 {
 	struct peer_site *s = peer_site_get(c, cmd->name);
-	struct answer a =
-	    s && !s->forget_us ? check_grant(c, cmd->grant) : answer_no_site(cmd->name);
+	struct answer a;
 
+	if (!s || s->forget_us)
+		return answer_no_site(cmd->name);
+	a = check_grant(c, cmd->grant);
 	if (a.rc != HV_OK)
 		return a;
 	site_grant_set(&s->grant, cmd->grant);

@@ -48,7 +48,7 @@ struct answer answer_replica_role(const struct cluster *c, const struct vm *vm)
 
 static bool is_barred(const struct vm *vm)
 {
-	return vm_replica(vm) && !role_may_run(vm->replica->role);
+	return vm && vm->replica && !role_may_run(vm->replica->role);
 }
 
 static struct answer check_free(const struct cluster *c, const struct vm *vm)
@@ -68,7 +68,8 @@ static struct answer check_removal(const struct cluster *c, const struct vm *vm)
 {
 	const struct vm_replica *r = vm ? vm->replica : NULL;
 
-	if (vm_replica(vm) && (r->role != ROLE(COPY) || !replica_has_ended(c, r) || r->op))
+	if (r && r->role != ROLE(NONE) &&
+	    (r->role != ROLE(COPY) || !replica_has_ended(c, r) || r->op))
 		return answer_replicated(vm);
 	if (r && r->keeper)
 		return answer_no(HV_TRY_AGAIN, "the same command again",
