@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import time
 from pathlib import Path
 
 from labkit import PATIENCE, Cluster, Lab, LabError, wait_until
@@ -45,6 +46,12 @@ class Site(Cluster):
         """Waits until `replica list` shows these values for the VM: state="ok", role="copy"."""
         return self._wait("replica", name, timeout, wanted)
 
+    def wait_copies(self, *names: str) -> None:
+        """Waits until this site's copies have all that was written before the call."""
+        now = time.time()
+        for name in names:
+            self.wait_round(name, now)
+
     def add_tiny(self, name: str, devices: str = "") -> Path:
         """Adds a running VM that has only a BIOS and a disk of 8 MiB; returns the disk's path on this machine.
 
@@ -62,7 +69,8 @@ class Site(Cluster):
     def wait_round(self, name: str, after: float, timeout: float = PATIENCE) -> None:
         """Waits until the copy is shown to be of a moment after that time.time()."""
         try:
-            wait_until(lambda: self.replicas()[name]["point_wall_ms"] > after * 1000, timeout, f"a new round of {name} at {self.name}")
+            wait_until(lambda: self.replicas().get(name, {}).get("point_wall_ms", 0) > after * 1000, timeout,
+                       f"a new round of {name} at {self.name}")
         except LabError as error:
             raise type(error)(f"{error}\n{self.run('replica', 'list', check=False).stdout}") from None
 
@@ -79,10 +87,10 @@ class Sites:
         east.run("line", "to", west.name)
         self.east, self.west = Site(east, "east"), Site(west, "west")
 
-    def pair(self) -> None:
+    def pair(self, storage: str = "vms") -> None:
         """Each site may keep replicas in the other's storage."""
-        token = self.west.token("east", "--storage", "vms")
-        self.east.run("site", "pair", token, "--as", "west", "--storage", "vms")
+        token = self.west.token("east", "--storage", storage)
+        self.east.run("site", "pair", token, "--as", "west", "--storage", storage)
         self.wait_connected()
 
     def wait_connected(self) -> None:

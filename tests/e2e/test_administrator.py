@@ -7,8 +7,9 @@ import os
 
 import pytest
 
-from administrator import backup_actions
+from administrator import backup_actions, replica_actions
 from administrator.administrator import Administrator
+from administrator.two_sites import TwoSites
 
 STEPS = 40
 
@@ -31,3 +32,15 @@ def test_each_backup_has_what_the_disks_held(cluster, seed):
     outcomes = Administrator(cluster, seed).work(STEPS, backup_actions.FIRST_ACTIONS, backup_actions.ACTIONS)
     print(sorted(outcomes.items()))
     assert outcomes["back_up", "done"] > 3
+
+
+@pytest.mark.site_hosts(2, 1)
+@pytest.mark.parametrize("seed", seeds(1, 2))
+def test_each_copy_has_what_the_disks_hold(sites, seed):
+    admin = TwoSites(sites, seed)
+    outcomes = admin.work(STEPS + 10, replica_actions.FIRST_ACTIONS, replica_actions.ACTIONS)
+    admin.step(replica_actions.compare_copies)
+    while any(vm.replica for vm in admin.model.vms):
+        admin.step(replica_actions.replica_remove)
+    print(sorted(outcomes.items()), admin.comparisons)
+    assert admin.comparisons > 5

@@ -7,7 +7,7 @@ import contextlib
 
 from labkit import PATIENCE, wait_until
 
-from .look import FOLDER
+from .look import FOLDER, shared_path
 from .model import CELL, MIB, NVRAM, Disk, Loose, Snapshot, Vm
 
 NAMES = "ant", "bee", "cat", "dog"      # few, so that names are used again
@@ -48,19 +48,19 @@ def become(admin, vm, *states):
 
 def add_with(admin, name, disk, nvram=None, tpm=False):
     """Adds a tiny guest with this disk. Its NVRAM is "shared" or "local"."""
-    [path] = admin.lab.mkguest(name, tiny=True)
-    xml = admin.lab.shared / f"{name}.xml"
+    path, text = admin.new_guest(name)
+    xml = shared_path(admin.lab, path)
     kind = "qcow2" if disk.origin.endswith(".qcow2") else "raw"
-    text = xml.read_text().replace("</devices>", f"<disk type='file' device='disk'><driver name='qemu' type='{kind}' cache='none'/>"
-                                                 f"<source file='{disk.origin}'/><target dev='vda' bus='virtio'/></disk></devices>")
-    vm = Vm(name, {"vda": disk}, tiny=True, state="running")
+    text = text.replace("</devices>", f"<disk type='file' device='disk'><driver name='qemu' type='{kind}' cache='none'/>"
+                                      f"<source file='{disk.origin}'/><target dev='vda' bus='virtio'/></disk></devices>")
+    vm = Vm(name, {"vda": disk}, tiny=ROM in text, state="running")
     if nvram == "shared":
         vm.disks[NVRAM] = variables = Disk([0, 0], f"{FOLDER}/{admin.fresh('vars')}.fd")
         admin.shell(("truncate", "-s", 2 * CELL, variables.origin))
         text = text.replace("</loader>", f"</loader><nvram>{variables.origin}</nvram>")
     if nvram == "local":
-        vm.variables = 0, 0
-        text = text.replace("</loader>", f"</loader><nvram template='{NVRAM_TEMPLATE}'/>")
+        vm.variables = admin.first_variables
+        text = text.replace("</loader>", f"</loader><nvram template='{admin.nvram_template}'/>")
     if tpm:
         vm.tpm = ""
         text = text.replace("</devices>", f"{TPM}</devices>")
@@ -72,7 +72,7 @@ def add_with(admin, name, disk, nvram=None, tpm=False):
 
 
 def add(admin):
-    name, kind = free_name(admin), admin.pick(["qcow2", "qcow2", "raw"])
+    name, kind = free_name(admin), admin.pick(admin.formats)
     disk = Disk([0] * MIB, f"{FOLDER}/{admin.fresh('disk')}.{kind}")
     admin.shell(("qemu-img", "create", "-q", "-f", kind, disk.origin, "1M"))
     add_with(admin, name, disk, nvram=admin.pick([None, "shared", "local"]), tpm=admin.chance(0.25))
@@ -303,7 +303,8 @@ def snapshot_revert(admin):
 def remove(admin):
     vm, delete = some_vm(admin, "stopped"), admin.chance(0.6)
     must = vm.state == "stopped" and not vm.snapshots and not (delete and admin.model.has_clones(vm))
-    if not admin.attempt("vm", "remove", vm.name, *["--delete-disks", "--yes"] * delete, "--wait", must=must, never=vm.active):
+    if not admin.attempt("vm", "remove", vm.name, *["--delete-disks", "--yes"] * delete, "--wait", must=must,
+                         never=vm.active or bool(vm.replica)):
         return
     admin.model.vms.remove(vm)
     if not delete:

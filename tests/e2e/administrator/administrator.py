@@ -11,6 +11,9 @@ from .model import CELL, NVRAM, Model
 
 
 class Administrator:
+    formats = "qcow2", "qcow2", "raw"
+    nvram_template, first_variables = NVRAM_TEMPLATE, (0, 0)
+
     def __init__(self, cluster, seed):
         self.cluster, self.lab = cluster, cluster.lab
         self.random = random.Random(seed)
@@ -23,7 +26,7 @@ class Administrator:
         self.shell(("mkdir", FOLDER), ("hvcluster", "set", "vm_folder", FOLDER), ("truncate", "-s", 2 * CELL, NVRAM_TEMPLATE))
         for host in self.lab.hosts:
             self.lab.exec(host, "install", "-d", "-o", "tss", "-g", "tss", "/var/lib/swtpm-localca")
-        self.sight = look(cluster)
+        self.sight = self.look()
         self.images = Images(cluster)
 
     def pick(self, things):
@@ -41,6 +44,14 @@ class Administrator:
 
     def shell(self, *commands):
         return batch(self.cluster, commands)
+
+    def new_guest(self, name):
+        """The path of a definition without disks, and its text."""
+        [path] = self.lab.mkguest(name, tiny=True)
+        return path, shared_path(self.lab, path).read_text()
+
+    def look(self):
+        return look(self.cluster)
 
     def announce(self, keeper, *endings):
         """This step may make one file with each ending. The set `keeper` of the model takes them."""
@@ -68,13 +79,15 @@ class Administrator:
         for vm in self.model.vms:
             if vm.state == "stopped" and NVRAM in vm.disks:
                 self.shell(("qemu-io", "-f", "raw", "-c", self.write_command(vm.disks[NVRAM]), self.sight.file(vm, NVRAM)))
-            if vm.state != "running":
-                continue
-            lines = [f"qemu-monitor-command {vm.name} --hmp 'qemu-io -d /machine/peripheral/virtio-disk{ord(target[-1]) - ord('a')}"
-                     f"/virtio-backend \"{command}\"'"
-                     for target, disk in vm.real_disks() for command in (self.write_command(disk), "flush")]
-            said = self.lab.exec(self.sight.host(vm), "virsh", ";".join(lines)).stdout
-            assert not said.strip(), said
+            if vm.state == "running":
+                self.guest_writes(vm, self.lab, self.sight.host(vm))
+
+    def guest_writes(self, vm, lab, host):
+        lines = [f"qemu-monitor-command {vm.name} --hmp 'qemu-io -d /machine/peripheral/virtio-disk{ord(target[-1]) - ord('a')}"
+                 f"/virtio-backend \"{command}\"'"
+                 for target, disk in vm.real_disks() for command in (self.write_command(disk), "flush")]
+        said = lab.exec(host, "virsh", ";".join(lines)).stdout
+        assert not said.strip(), said
 
     def guest_sets_a_variable(self, vm):
         """Writes to a host-local NVRAM. Only right before QEMU ends, because a migration would write the file again from memory."""
@@ -85,14 +98,15 @@ class Administrator:
 
     def wait_copied(self, vm, uuid):
         """A host copies local firmware state in the background."""
-        copy, data = shared_path(self.lab, f"{FOLDER}/{uuid}.firmware"), b"".join(bytes([byte]) * CELL for byte in vm.variables)
+        copy = shared_path(self.lab, f"{FOLDER}/{uuid}.firmware")
+        data = b"".join(bytes([byte]) * CELL for byte in vm.variables if byte is not None)
         wait_until(lambda: copy.exists() and data in copy.read_bytes(), PATIENCE, f"the copy of {vm.name}'s firmware state")
 
     def step(self, action):
         self.refused, self.announced = False, []
         self.cluster.host = self.pick(self.lab.hosts)
         action(self)
-        before, self.sight = self.sight, look(self.cluster)
+        before, self.sight = self.sight, self.look()
         changed = [part for part, value in vars(before).items() if vars(self.sight)[part] != value]
         assert not self.refused or not changed, f"a refusal has changed the {changed}"
         compare(self.images, self.model, self.sight, self.sight.files - before.files, self.announced)

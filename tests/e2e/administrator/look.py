@@ -64,9 +64,12 @@ class Sight:
         return self.qemu(vm) / "root" / re.search(r'"/(var/lib/libvirt/[^"]*\.fd)"', (self.qemu(vm) / "cmdline").read_text())[1]
 
     def tpm_key(self, vm):
-        """The start of the key in the endorsement certificate."""
-        state = self.qemu(vm) / f"root/var/lib/libvirt/swtpm/{self.uuid(vm)}/tpm2/tpm2-00.permall"
-        return re.search("3082010a0282010100(.{64})", state.read_bytes().hex())[1]
+        return tpm_key_in(self.qemu(vm) / f"root/var/lib/libvirt/swtpm/{self.uuid(vm)}/tpm2/tpm2-00.permall")
+
+
+def tpm_key_in(file):
+    """The start of the key in the endorsement certificate."""
+    return re.search("3082010a0282010100(.{64})", file.read_bytes().hex())[1]
 
 
 def shared_path(lab, file):

@@ -37,6 +37,7 @@ class Vm:
     variables: tuple = ()           # the cells of an NVRAM that libvirt keeps on the host's own disk
     restored: bool = False          # and not started since, so its disks are not certain
     tpm: str | None = None          # the TPM's key
+    replica: str | None = None      # "on" or "paused", if it is replicated
 
     def real_disks(self):
         return [(target, disk) for target, disk in self.disks.items() if target != NVRAM]

@@ -1,0 +1,267 @@
+"""Replicas together with failovers of hosts, drains, backups, rules, full storages and disks that are left out."""
+
+import os
+import re
+import subprocess
+
+import pytest
+
+from backups import Backups, bitmaps, mib_read, write
+from labkit import PATIENCE, wait_until
+from sites import error_of
+
+MIB = 1 << 20
+
+
+def add_filled(site, name, mib=16):
+    """A running VM whose disk does not compress."""
+    disk = site.add_tiny(name)
+    site.run("vm", "stop", name, "--force", "--wait")
+    site.run("vm", "set", name, "stop_timeout_s=1")     # the guest ignores the power button
+    (site.lab.shared / "noise").write_bytes(os.urandom(mib * MIB))
+    subprocess.run(["qemu-img", "convert", "-O", "qcow2", site.lab.shared / "noise", disk], check=True)
+    site.run("vm", "start", name, "--wait")
+
+
+def disks(site, name):
+    return {disk["target"]: disk["source"] for disk in site.json("disk", "list", name)["disks"]}
+
+
+def data(site, name, target="vda"):
+    site.lab.exec(site.host, "qemu-img", "convert", "-U", disks(site, name)[target], "/srv/vms/contents")
+    return (site.lab.shared / "contents").read_bytes()
+
+
+def replicate(sites, name, *options):
+    sites.east.run("replica", "add", name, "west", "--interval", 10, *options, "--wait")
+
+
+def check_copy(sites, name):
+    sites.west.wait_copies(name)
+    assert data(sites.west, name) == data(sites.east, name), "the copy differs"
+
+
+def events(site):
+    return site.json("events", "-n", 500)["events"]
+
+
+def lose(site, host):
+    site.host = next(other for other in site.lab.hosts if other != host)
+    site.lab.off(host)
+
+
+@pytest.mark.site_hosts(2, 2)
+def test_only_differences_are_sent_after_a_failover_or_a_drain_at_either_site(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    add_filled(east, "web")
+    replicate(sites, "web")
+    assert not [event for event in events(west) if event["to"] == "unfit"]
+
+    def drain(site, host):
+        site.run("node", "drain", host, "--wait")
+
+    for number, (site, fault) in enumerate(((east, drain), (west, drain), (east, lose), (west, lose))):
+        before, host = sites.line_bytes(), site.replicas()["web"]["node"]
+        write(east.lab, "web", 1 + number, 1024 * number)
+        fault(site, host)
+        wait_until(lambda: site.replicas()["web"]["node"] not in ("", host) and east.vms()["web"]["state"] == "running"
+                   and east.lab.guests(), PATIENCE, f"another host of {site.name} has the duty")
+        write(east.lab, "web", 11 + number, 8192 + 1024 * number)
+        check_copy(sites, "web")
+        print(site.name, fault.__name__, sites.line_bytes() - before, "bytes")
+        assert sites.line_bytes() - before < MIB
+        if fault is drain:
+            site.run("node", "resume", host)
+            site.wait_settled()
+    assert len(bitmaps(east.lab, "web")) == 1
+
+
+def test_backups_at_both_sites_and_a_failover_to_an_older_point(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    add_filled(east, "db")
+    replicate(sites, "db")
+    here, there = Backups(east), Backups(west)
+    here.take("db")
+
+    # Neither takes the other's changes away.
+    before = sites.line_bytes()
+    write(east.lab, "db", 1, 0)
+    check_copy(sites, "db")
+    write(east.lab, "db", 2, 4096)
+    point = here.take("db")
+    assert here.disk(point) == data(east, "db") and mib_read(point) < 4
+    check_copy(sites, "db")
+    assert sites.line_bytes() - before < MIB and len(bitmaps(east.lab, "db")) == 2
+
+    # The backups are slow, and rounds go on meanwhile.
+    east.lab.exec("host1", "virsh", "qemu-monitor-command", "--hmp", "db",
+                  'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -s /srv/vms/noise 4097k 11M"')
+    check_copy(sites, "db")
+    then = data(east, "db")
+    for backups in here, there:
+        backups.set_target("--bandwidth", "400K")
+    slow_here, slow_there = here.begin("db"), there.begin("db")
+    wait_until(there.packs, PATIENCE, "the copy is read")
+    write(east.lab, "db", 4, 16000)
+    west.wait_copies("db")
+    assert slow_there.poll() is None
+    layer, = west.lab.shared.glob("*/*.layer")
+    usage = west.json("storage", "show", "vms")
+    assert not usage["storages"][0]["usage"]["unneeded"]["files"]
+    assert usage["disks"][0]["used_bytes"] >= sum(file.stat().st_blocks * 512 for file in (layer, layer.with_name("vda.qcow2")))
+    here.finish("db", slow_here)
+    older = there.finish("db", slow_there)
+    assert there.disk(older) == then
+    check_copy(sites, "db")
+
+    # A test failover keeps its moment.
+    tested = data(east, "db")
+    west.run("replica", "test", "db", "--wait")
+    write(east.lab, "db", 5, 100)
+    check_copy(sites, "db")
+    assert data(west, "db-test") == tested != data(west, "db")
+    west.run("replica", "test", "db", "--end", "--wait")
+
+    there.set_target("--bandwidth", "100M")
+    west.run("replica", "failover", "db", "--point", older["id"], "--yes")
+    west.wait_running(["db"])
+    assert data(west, "db") == then
+
+    # The way back sends what differs from the restored disk.
+    east.wait_replica("db", role="superseded")
+    wait_until(lambda: not east.lab.guests(), PATIENCE, "db is stopped at east")
+    east.wait_settled()
+    before = sites.line_bytes()
+    east.run("replica", "discard", "db", "--yes", "--wait")
+    east.wait_copies("db")
+    assert data(east, "db") == then and sites.line_bytes() - before < MIB
+
+
+def test_a_failover_of_the_site_starts_the_vms_in_the_order_of_their_rules(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    order = ["db", "cache", "app"]      # against the alphabet
+    for name in order:
+        east.add_tiny(name)
+        replicate(sites, name)
+    east.run("rule", "add", "second", "after", "cache", "db", "--delay", 3)
+    east.run("rule", "add", "third", "after", "app", "cache")
+    wait_until(lambda: len(west.json("rule", "list").get("rules", [])) == 2, PATIENCE, "the rules at west")
+    east.power_off()
+    west.run("replica", "failover", "--site", "east", "--yes", "--wait")
+    west.wait_running(order)
+    steps = [event for event in events(west) if event["object"].startswith("vm ") and event["to"] in ("starting", "running")]
+    assert [(step["object"], step["to"]) for step in steps] == [(f"vm {name}", to) for name in order for to in ("starting", "running")]
+    assert steps[2]["wall_ms"] - steps[1]["wall_ms"] >= 2900
+
+
+def test_a_full_storage_and_a_quota_leave_the_copy_whole(sites):
+    east, west = sites.east, sites.west
+
+    def at_west(script):
+        west.lab.exec("host1", "sh", "-ec", script)
+
+    def wait_cause(words):
+        for site in east, west:
+            wait_until(lambda: re.search(words, site.replicas()["web"]["text"]), PATIENCE, f"'{words}' at {site.name}")
+
+    at_west("mkdir /srv/small; mount -t tmpfs -o size=8m,mode=755 small /srv/small")
+    west.run("storage", "add", "small", "/srv/small")
+    sites.pair()
+    west.run("site", "set", "east", "--storage", "small", "--quota", "20M")
+    add_filled(east, "web")
+    east.run("replica", "add", "web", "west", "--interval", 10)
+    wait_cause("space")
+    assert "never whole" in west.run("replica", "failover", "web", "--yes", check=False).stderr
+    at_west("mount -o remount,size=40m /srv/small")
+    check_copy(sites, "web")
+
+    then = data(west, "web")
+    at_west("head -c 40M /dev/zero >/srv/small/filler || truncate -s -1M /srv/small/filler")
+    east.lab.exec("host1", "virsh", "qemu-monitor-command", "--hmp", "web",
+                  'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P 7 0 4M"')
+    wait_cause("space")
+    assert west.replicas()["web"]["whole"] and data(west, "web") == then
+    at_west("rm /srv/small/filler")
+    check_copy(sites, "web")
+
+    then = data(west, "web")
+    east.run("disk", "resize", "web", "vda", "24M")
+    write(east.lab, "web", 8, 0)
+    wait_cause("quota")
+    assert data(west, "web") == then
+    west.run("site", "set", "east", "--quota", "24M")
+    check_copy(sites, "web")
+    east.add_tiny("more")
+    assert "quota" in error_of(east.run("replica", "add", "more", "west", "--json", check=False))["text"]
+
+
+def test_a_raw_disk_is_converted_or_left_out(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    add_filled(east, "web", 1)
+    contents = {name: os.urandom(MIB) for name in ("data", "swap")}
+    for name, noise in contents.items():
+        (east.lab.shared / f"{name}.raw").write_bytes(noise)
+        east.run("disk", "attach", "web", f"/srv/vms/{name}.raw")
+
+    error = error_of(east.run("replica", "add", "web", "west", "--json", check=False))
+    assert "disk vdb" in error["text"]
+    east.lab.exec("host1", "sh", "-c", error["hint"].partition("To convert it: ")[2])
+    east.run("vm", "start", "web", "--wait")
+    assert "disk vdc" in error_of(east.run("replica", "add", "web", "west", "--json", check=False))["text"]
+    replicate(sites, "web", "--skip-disk", "vdc")
+    at_first = disks(east, "web")
+    assert set(disks(west, "web")) == {"vda", "vdb"} and data(west, "web", "vdb") == contents["data"]
+
+    # A changed definition comes back too, and must not take the left-out disk away.
+    east.run("replica", "handover", "web", "--wait")
+    west.wait_running(["web"])
+    write(west.lab, "web", 1, 0, disk=1)
+    west.run("disk", "set", "web", "vda", "iops=500")
+    west.wait_replica("web", state="ok", text="")
+    west.run("replica", "handover", "web", "--wait")
+    east.wait_running(["web"])
+    assert disks(east, "web") == at_first and "500" in east.run("vm", "show", "web", "--xml").stdout
+    assert data(east, "web", "vdb") == b"\1" * 4096 + contents["data"][4096:]
+    assert data(east, "web", "vdc") == contents["swap"]
+
+    # At west a new disk takes the name that is left out.
+    east.wait_replica("web", state="ok", text="")
+    east.run("replica", "handover", "web", "--wait")
+    west.wait_running(["web"])
+    assert "vdc" in west.run("disk", "add", "web", "1M").stderr
+    west.wait_replica("web", state="ok", text="")
+    west.run("replica", "handover", "web", "--wait")
+    east.wait_running(["web"])
+    assert disks(east, "web") == at_first and data(east, "web", "vdc") == contents["swap"]
+
+    east.run("replica", "remove", "web")
+    wait_until(lambda: not bitmaps(east.lab, "web") and not list(east.lab.shared.glob("*.replica*")), PATIENCE, "nothing is left")
+
+
+def test_no_round_writes_to_the_base_of_a_linked_clone(sites):
+    east, west = sites.east, sites.west
+
+    def link_to_template(site):
+        site.lab.exec("host1", "qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", disks(site, "template")["vda"],
+                      "/srv/vms/linked.qcow2")
+        return site.run("disk", "attach", "user", "/srv/vms/linked.qcow2", check=False)
+
+    sites.pair()
+    for site in east, west:
+        site.add_tiny("user")
+    east.add_tiny("template")
+    east.run("vm", "stop", "template", "--force", "--wait")
+    replicate(sites, "template")
+    assert "writes to" in link_to_template(west).stderr
+    assert link_to_template(east).returncode == 0
+
+    for which in ["template"], ["--site", "west"]:
+        assert "a disk of VM user" in east.run("replica", "handover", *which, check=False).stderr
+    west.run("replica", "failover", "template", "--yes", "--stopped", "--wait")
+    east.wait_replica("template", role="superseded")
+    assert "a disk of VM user" in east.run("replica", "discard", "template", "--yes", check=False).stderr
+    assert east.replicas()["template"]["role"] == "superseded"
