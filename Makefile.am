@@ -1742,6 +1742,7 @@ EXTRA_DIST = \
 	tests/compat/level9-snapshot.tar.xz tests/compat/level9.tar.xz tests/compat/record \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
 	tests/bench/backup tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
+	tests/bench/replica tests/bench/writer.S \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/integration/vm_backup.py tests/integration/repository tests/integration/repository_cases.py tests/integration/copy_cases.py \
