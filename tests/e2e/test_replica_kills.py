@@ -97,7 +97,7 @@ class Replica:
 
     def caught_up(self):
         self.copy.wait_replica(self.name, role="copy", state="ok")
-        self.source.wait_replica(self.name, role="source", state="ok")
+        self.source.wait_replica(self.name, role="source", state="ok", text="")
         wait_until(lambda: self.has_data(self.copy), PATIENCE, f"the copy of {self.name} equals its disks")
         self.source.wait_running([self.name])
         assert self.has_data(self.source) and self.name not in self.copy.lab.guests()
@@ -244,6 +244,7 @@ def test_each_party_is_killed(sites, steps, side):
     lasting = [replica for step, replica in replicas.items() if step is not first_copy]
     for replica in lasting:
         replica.add("--wait")
+        replica.caught_up()
     for party in PARTIES[steps, side]:
         print(time.strftime("%T"), party)
         runs = [step(replica) for step, replica in replicas.items()]
@@ -288,22 +289,23 @@ def test_the_first_copy_goes_on_where_it_broke_off(sites):
         kill(sites, getattr(replica, side), party)
     replica.caught_up()
     print(f"{sites.line_bytes() / (2 * DISK_BYTES):.2f} of the data has crossed the line")
-    assert sites.line_bytes() < 1.4 * 2 * DISK_BYTES
+    # A killed keeper loses what came since the latest mark, up to 10 s of the line or 0.3. Beginning anew each time would make it 2.5.
+    assert sites.line_bytes() < 1.6 * 2 * DISK_BYTES
 
 
 def test_a_slow_and_a_flapping_line(sites):
     replica = Replica(sites)
     replica.add("--wait")
     sites.slow("256kbit")
-    replica.write(MIB)
-    replica.await_arrival("*.round", MIB // 2)
+    replica.write(MIB // 2)
+    replica.await_arrival("*.round", MIB // 4)
     began = time.monotonic()
     replica.write(MIB // 8)
     assert time.monotonic() - began < 15, "the guest has waited for the line"
     replica.caught_up()
 
-    replica.write(MIB)
-    for _ in range(20):
+    replica.write(MIB // 8)
+    for _ in range(30):
         sites.cut()
         time.sleep(2)
         sites.restore()

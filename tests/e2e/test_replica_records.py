@@ -37,6 +37,7 @@ def test_a_planned_failover_and_back_loses_no_record(sites):
     records = []
     for old, new in ((sites.east, sites.west), (sites.west, sites.east)):
         wait_until(lambda: guest.acked(boot) > len(records) + 30, PATIENCE, "some records")
+        old.wait_replica("db", state="ok", text="")
         old.run("replica", "handover", "db", "--wait")
         assert not old.lab.guests()
         ack = guest.listen(new)
