@@ -3,7 +3,6 @@
 from browser import Browser
 from cockpit_server import ADMINISTRATOR, CockpitServer
 from cockpit_steps import choose, press, submit
-from labkit import PATIENCE, wait_until
 from sites import Sites
 
 TABLE = ("table", "Replicated VMs")
@@ -42,7 +41,7 @@ def test_from_pairing_to_the_way_back(sites: Sites) -> None:
 
         sites.restore()
         sites.east.wait_replica("web", role="superseded")
-        wait_until(lambda: sites.east.vms()["web"]["state"] == "stopped", PATIENCE, "the VM stops at the old site")
+        sites.east.wait_settled()
         sites.east.run("replica", "discard", "web", "--yes", "--wait")
         sites.west.wait_replica("web", role="source", state="ok")
         page.click("link", "web")
