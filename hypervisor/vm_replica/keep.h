@@ -41,7 +41,7 @@ struct keeper {
 };
 #define KEPT_EACH(d, copy)                                                                         \
 	for (Hv__KeptDisk **d##_at = (copy)->disks, *d;                                            \
-	     d##_at != (copy)->disks + (copy)->n_disks && (d = *d##_at); d##_at++)
+	     d##_at && d##_at != (copy)->disks + (copy)->n_disks && (d = *d##_at); d##_at++)
 
 /* ---- keep.c */
 void keep_report(struct keeper *k);
