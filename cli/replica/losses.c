@@ -132,10 +132,12 @@ static void add_site(struct loss *loss, const Hv__SiteInfo *s)
 	char ago[FORMAT_LEN];
 
 	if (strcmp(s->state, "connected") == 0) {
-		loss_add(loss,
-			 "Site %s still answers, and will stop these VMs. A planned failover "
-			 "loses nothing: run 'hvcluster replica handover' there instead.",
-			 s->name);
+		loss_add(
+		    loss,
+		    "Site %s has answered within the last minute. If it still works, run "
+		    "'hvcluster replica handover' there instead, which loses nothing. If only "
+		    "the line has failed since, the VMs run at both sites until they talk again.",
+		    s->name);
 		return;
 	}
 	loss_add(loss, "Site %s does not answer (since %s)%s%s.", s->name,
