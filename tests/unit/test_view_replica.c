@@ -49,7 +49,9 @@ static const Hv__ReplicaInfo *web1(const struct world *site)
 {
 	const struct view *v = viewer(site);
 
-	cr_assert_eq(view_replica_list(v, NULL, r), HV_OK);
+	cr_assert_eq(
+	    view_replica_list(v, &(Hv__ReplicaListRequest)HV__REPLICA_LIST_REQUEST__INIT, r),
+	    HV_OK);
 	cr_assert_eq(r->replica_list->n_vms, 1);
 	return r->replica_list->vms[0];
 }
@@ -105,12 +107,12 @@ Test(view_replica, status_and_the_list_of_sites_count_copies)
 {
 	const struct view *v = viewer(west);
 
-	view_status(v, NULL, r);
+	view_status(v, &(Hv__StatusRequest)HV__STATUS_REQUEST__INIT, r);
 	cr_assert(r->status->replicas->copies == 1 && r->status->replicas->ok == 1);
 	cr_assert(!r->status->vms_down && !r->status->attention_total);
 	hears_nothing(west);
 	v = viewer(west);
-	view_site_list(v, NULL, r);
+	view_site_list(v, &(Hv__SiteListRequest)HV__SITE_LIST_REQUEST__INIT, r);
 	cr_assert_str_eq(r->site_list->sites[0]->state, "unreachable");
 	cr_assert_eq(r->site_list->sites[0]->used_bytes, 10 * GIB);
 }
@@ -188,7 +190,7 @@ Test(view_replica, a_restored_configuration_has_no_copy_and_starts_no_source)
 	_cleanup_backup_ Hv__Backup *of_copy = backup_of(west->c, "west", 0);
 	_cleanup_backup_ Hv__Backup *of_source = backup_of(east->c, "east", 0);
 	struct world *fresh = world_new(3);
-	struct restore_plan steps;
+	struct restore_plan steps = {0};
 
 	cr_assert_eq(backup_count(of_copy, HV__COMMAND__BODY_VM_ADD), 0);
 	restore_plan_init(&steps, of_source, fresh->c, &(struct restore_options){.start = true});
