@@ -71,10 +71,10 @@ def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored)
     restore(lab, tmp_path)
     wait_until(lambda: is_present(lab), 60, "a cluster that is quorate")
     # A lock ends with the loss of its host, so the locked VM is started again, too.
-    # The VM with a task in progress has a disk, which this lab lacks, and the task may still change its XML.
+    # This lab lacks the disks that the cluster has made. A task in progress may still change its VM's XML.
     in_task = {name for name, shown in says["show"].items() if shown.get("task")}
     wanted = [vm["name"] for vm in says["vms"]["vms"]
-              if vm["intent"] == "started" and not says["show"][vm["name"]]["lock"] and vm["name"] not in in_task]
+              if vm["intent"] == "started" and not says["show"][vm["name"]]["lock"] and ".hvm/" not in says["xml"][vm["name"]]]
     cluster.wait_running(wanted, timeout=90)
 
     for what, (words, items, names, fields) in EQUAL.items():

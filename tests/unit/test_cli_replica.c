@@ -134,7 +134,7 @@ static enum server_act answer_with_summary(const Hv__ControlRequest *q, unsigned
 {
 	enum server_act act = answer_with_hosts(q, n, ret);
 
-	if (summary && ret->body_case == HV__CONTROL_RESPONSE__BODY_STATUS)
+	if (summary && ret->body_case == HV__CONTROL_RESPONSE__BODY_STATUS && ret->status)
 		ret->status->replicas = steal_ptr(summary);
 	return act;
 }
