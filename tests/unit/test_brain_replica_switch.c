@@ -209,6 +209,26 @@ Test(replica_switch, the_former_source_stops_and_nothing_is_sent_before_a_discar
 	cr_assert(replica(west, "web1")->sender && replica(east, "web1")->keeper);
 }
 
+Test(replica_switch, a_pause_of_the_former_source_does_not_hold_the_way_back)
+{
+	Hv__ReplicaSettings paused = HV__REPLICA_SETTINGS__INIT;
+	Hv__ReplicaSet set = HV__REPLICA_SET__INIT;
+
+	paused.paused = true;
+	set.vm = (char *)"web1";
+	set.settings = &paused;
+	AT(east);
+	SEND(REPLICA_SET, replica_set, set);
+	sites_talk();
+	fails_over("web1");
+	sites_talk();
+	all_succeed(east);
+	replica_switch(east, HOW(DISCARD), "web1");
+	sites_talk();
+	cr_assert_not(replica(west, "web1")->settings.paused);
+	cr_assert(replica(west, "web1")->sender);
+}
+
 Test(replica_switch, the_site_that_took_over_may_give_its_disks_up)
 {
 	fails_over("web1");

@@ -258,4 +258,5 @@ void replica_take(struct cluster *c, struct vm *vm)
 	r->start_due = r->started && !r->stay_stopped;
 	r->arrived = true;
 	r->late = r->stay_stopped = false;
+	r->settings.paused = false; /* nobody has paused the new direction */
 }
