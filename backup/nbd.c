@@ -12,7 +12,6 @@
 #define STATUS_MAX (1U << 30) /* asked for at a time */
 #define ZEROS_MAX (1U << 30)  /* written at a time */
 #define STATE_DIRTY 1
-#define ALIGNMENT 4096
 
 static _noreturn_ void fail_nbd(struct nbd_handle *h, const char *verb, const char *name)
 {
@@ -61,11 +60,7 @@ void nbd_end(struct nbd *n, bool written)
 
 void *nbd_buffer(size_t len)
 {
-	void *buffer = NULL;
-
-	if (posix_memalign(&buffer, ALIGNMENT, len) != 0)
-		fail(HV_INTERNAL, "out of memory");
-	return memset(buffer, 0, len);
+	return memset(bytes_for_direct_io(len), 0, len);
 }
 
 void nbd_read(struct nbd *n, size_t link, void *ret, size_t len, uint64_t offset)

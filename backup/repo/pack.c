@@ -7,6 +7,8 @@
 
 #define LEVEL 1	    /* level 3 takes twice the time, for 6 % less */
 #define HASH_LOG 13 /* the table fits in the first cache: a tenth less time, for 2 % more */
+/* With the blob that fills it, and the header. Huge pages would only cost memory here. */
+#define PACK_ROOM (PACK_BYTES + (1U << 20))
 #define PACK_BLOBS 10000
 #define HEADER_MAX (16U << 20)
 #define ENTRY_MAX (1 + 4 + 4 + sizeof(struct id))
@@ -18,8 +20,12 @@ enum { TYPE_TREE = 1, TYPE_COMPRESSED = 2 };
 static uint8_t *make_room(struct packer *p, size_t len)
 {
 	if (p->file.len + len > p->room) {
-		p->room = p->file.len + len > PACK_BYTES ? p->file.len + len : PACK_BYTES;
-		p->file.data = hv_xrealloc(p->file.data, p->room, 1);
+		_cleanup_free_ uint8_t *former = p->file.data;
+
+		p->room = p->file.len + len > PACK_ROOM ? p->file.len + len : PACK_ROOM;
+		p->file.data = bytes_for_direct_io(p->room);
+		if (former)
+			memcpy(p->file.data, former, p->file.len);
 	}
 	return p->file.data + p->file.len;
 }

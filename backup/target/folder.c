@@ -13,6 +13,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -24,6 +25,8 @@
 #define TEMPORARY "put_"
 /* A repository has three levels. The limit ends a circle of symbolic links. */
 #define DEPTH_MAX 16
+#define DIRECT_MIN (1U << 20)
+#define HUGE_PAGE (2U << 20)
 
 struct folder {
 	struct target target;
@@ -188,6 +191,33 @@ static int open_parent(int root, const char *name, int (*step)(int, const char *
 	return open_below(root, name, (size_t)(last_part(name) - name), step);
 }
 
+void *bytes_for_direct_io(size_t len)
+{
+	bool huge = len % HUGE_PAGE == 0;
+	void *memory = NULL;
+	int error = posix_memalign(&memory, huge ? HUGE_PAGE : DIRECT_ALIGNMENT, len);
+
+	hv_assert(error == 0);
+	if (huge)
+		(void)madvise(memory, len, MADV_HUGEPAGE);
+	return memory;
+}
+
+/*
+ * Writes the aligned part of a large file past the page cache, which halves the kernel's work.
+ * Returns its length. After an error the ordinary write takes all, and finds the cause.
+ */
+static size_t write_direct(int fd, struct bytes data)
+{
+	if (data.len < DIRECT_MIN || (uintptr_t)data.data % DIRECT_ALIGNMENT ||
+	    fcntl(fd, F_SETFL, O_DIRECT) < 0)
+		return 0;
+	ssize_t n = pwrite(fd, data.data, data.len - data.len % DIRECT_ALIGNMENT, 0);
+
+	(void)fcntl(fd, F_SETFL, 0);
+	return n > 0 ? (size_t)n : 0;
+}
+
 static int write_file(int dir, const char *entry, struct bytes data)
 {
 	int fd = openat(dir, entry, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -195,8 +225,8 @@ static int write_file(int dir, const char *entry, struct bytes data)
 
 	if (fd < 0)
 		return -errno;
-	for (size_t done = 0; r == 0 && done < data.len;) {
-		ssize_t n = write(fd, data.data + done, data.len - done);
+	for (size_t done = write_direct(fd, data); r == 0 && done < data.len;) {
+		ssize_t n = pwrite(fd, data.data + done, data.len - done, (off_t)done);
 		if (n > 0)
 			done += (size_t)n;
 		else if (n == 0 || errno != EINTR)

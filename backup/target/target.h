@@ -27,6 +27,12 @@ static inline void bytes_done(struct bytes *b)
 }
 #define _cleanup_bytes_ _cleanup_(bytes_done)
 
+/* Direct I/O needs memory, offsets and lengths that are multiples of this. */
+#define DIRECT_ALIGNMENT 4096
+
+/* Memory for direct I/O, in huge pages if `len` is a multiple of their size. The caller frees. */
+void *bytes_for_direct_io(size_t len);
+
 /* False for a name that could lead out of the location. Each verb answers it with HV_BAD_INPUT. */
 static inline bool target_name_valid(const char *name)
 {

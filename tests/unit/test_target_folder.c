@@ -182,6 +182,24 @@ Test(folder, a_full_disk_keeps_the_old_file_and_can_be_cleared)
 	works(drop("vm/file"));
 }
 
+/* Aligned memory is written directly, and the rest of the file through the cache. */
+Test(folder, a_large_file_is_whole_and_a_full_disk_is_named)
+{
+	_cleanup_bytes_ struct bytes large = {bytes_for_direct_io(2 << 20), (1 << 20) + 4097};
+	_cleanup_bytes_ struct bytes stored = {0};
+
+	for (size_t i = 0; i < large.len; i++)
+		large.data[i] = (uint8_t)(i % 251);
+	works(target->kind->put(target, "vm/large", large, new_why()));
+	works(target->kind->get(target, "vm/large", 0, SIZE_MAX, &stored, new_why()));
+	cr_assert_eq(stored.len, large.len);
+	cr_assert_arr_eq(stored.data, large.data, large.len);
+	mount_small_disk();
+	fails(target->kind->put(target, "vm/large", large, new_why()), HV_NO_CAPACITY,
+	      "free some space");
+	cr_assert_not(has_temporary_file());
+}
+
 Test(folder, a_read_only_share_can_be_read)
 {
 	mount_small_disk();
