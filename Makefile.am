@@ -8,6 +8,8 @@ DEPENDENCY_CFLAGS = $(sort $(PROTOBUF_C_CFLAGS) $(NETTLE_CFLAGS) $(QB_CFLAGS) $(
 	$(GCRYPT_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS)) $(CURL_CFLAGS)
 AM_CFLAGS = $(HV_CFLAGS) $(DEPENDENCY_CFLAGS)
 AM_LDFLAGS = $(HV_LDFLAGS) -Wl,--as-needed
+# For ./check: sanitizers compile twice as fast with -Og. Only the code that the simulator computes with is worth -O2.
+QUICK_CFLAGS = -g1 $(if $(filter proto/% quorum/% fence/% resource/% tests/sim/%,$@),-O2,-Og -Wno-maybe-uninitialized)
 # $(builddir) first: the generated protobuf headers.
 PLAIN_CPPFLAGS = -I$(builddir) -I$(srcdir) -D_GNU_SOURCE
 AM_CPPFLAGS = $(PLAIN_CPPFLAGS) -DHV_VERSION='"$(VERSION)"' -DHV_LIBEXEC_DIR='"$(pkglibexecdir)"' \

@@ -17,6 +17,7 @@ SANITIZED, ORDINARY = "build-check", "build"
 # Labs start thousands of programs, which takes a quarter less with static sanitizers.
 CONFIGURE = {SANITIZED: ("--enable-werror", "--enable-sanitize", "CFLAGS=-O2 -g1", "LDFLAGS=-static-libasan -static-libubsan"),
              ORDINARY: ("--enable-werror", "CFLAGS=-O2 -g1")}
+GOAL = {SANITIZED: "all CFLAGS=$(QUICK_CFLAGS)", ORDINARY: "all"}
 QUICK_LINKER = "-fuse-ld=gold" if shutil.which("ld.gold") else ""
 BUILD_OF = {SANITIZED: "build/sanitized", ORDINARY: "build/ordinary"}
 PYTEST = (sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "pytest_plugin", f"--rootdir={TOP}")
@@ -44,7 +45,8 @@ def make(name: str, folder: str, *words: str, short: bool = False) -> Test:
 
 
 def builds() -> list[Test]:
-    return [*(Test(name, Pool.BUILD, ("tests/build", folder, *CONFIGURE[folder]), short=True) for folder, name in BUILD_OF.items()),
+    return [*(Test(name, Pool.BUILD, ("tests/build", folder, *CONFIGURE[folder]), short=True, env={"MAKE_GOAL": GOAL[folder]})
+              for folder, name in BUILD_OF.items()),
             # The product is built already. Optimizing the tests' own code takes longer than running it.
             make("unit-tests", SANITIZED, "check", "TESTS=", "CFLAGS=-O0 -g1", f"LDFLAGS={QUICK_LINKER}", short=True),
             make("benchmarks", ORDINARY, "benchmarks", short=True),
