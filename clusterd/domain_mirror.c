@@ -2,6 +2,7 @@
 #include "clusterd/domain_mirror.h"
 
 #include "proto/base.h"
+#include "proto/sorted.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -26,17 +27,7 @@ void domain_mirror_free(struct domain_mirror *m)
 
 static size_t position(const struct domain_mirror *m, const char *uuid)
 {
-	size_t low = 0, high = m->count;
-
-	while (low < high) {
-		size_t mid = (low + high) / 2;
-
-		if (strcmp(m->items[mid].uuid, uuid) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return LOWER_BOUND(i, m->count, strcmp(m->items[i].uuid, uuid) < 0);
 }
 
 struct mirror_item *domain_mirror_find(struct domain_mirror *m, const char *uuid)

@@ -2,6 +2,7 @@
 #include "clusterd/guest_mirror.h"
 
 #include "proto/base.h"
+#include "proto/sorted.h"
 
 #include <string.h>
 
@@ -56,17 +57,7 @@ void guest_mirror_free(struct guest_mirror *g)
 
 static size_t position(const struct guest_mirror *g, const char *uuid)
 {
-	size_t low = 0, high = g->count;
-
-	while (low < high) {
-		size_t mid = (low + high) / 2;
-
-		if (strcmp(g->items[mid].uuid, uuid) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return LOWER_BOUND(i, g->count, strcmp(g->items[i].uuid, uuid) < 0);
 }
 
 static struct item *find(const struct guest_mirror *g, const char *uuid)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/proposer.h"
 
+#include "proto/sorted.h"
+
 #include <string.h>
 
 struct proposal {
@@ -78,17 +80,7 @@ uint64_t proposer_put(struct proposer *p, const Hv__Event *ev, enum rl_entry_typ
 /* The index of `mark`, or where it would be inserted. */
 static size_t position(const struct proposer *p, uint64_t mark)
 {
-	size_t low = 0, high = p->count;
-
-	while (low < high) {
-		size_t mid = (low + high) / 2;
-
-		if (p->items[mid].mark < mark)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return LOWER_BOUND(i, p->count, p->items[i].mark < mark);
 }
 
 bool proposer_pending(const struct proposer *p, uint64_t mark)

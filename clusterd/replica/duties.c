@@ -4,6 +4,7 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
+#include "proto/sorted.h"
 #include "resource/controller/replica/query.h"
 
 #include <stdio.h>
@@ -12,17 +13,7 @@
 /* Of that duty, or of the first after it. */
 static size_t place_of(const struct duties *d, const char *uuid)
 {
-	size_t low = 0, high = d->count;
-
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (strcmp(d->at[middle].uuid, uuid) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(i, d->count, strcmp(d->at[i].uuid, uuid) < 0);
 }
 
 struct duty *duties_find(const struct duties *d, const char *uuid)

@@ -3,6 +3,7 @@
 
 #include "hypervisor/guest/guest_marks.h"
 #include "proto/clock.h"
+#include "proto/sorted.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,17 +12,7 @@
 
 static size_t place(const struct guest_health *gs, const char *uuid)
 {
-	size_t low = 0, high = gs->count;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (strcmp(gs->items[mid]->uuid, uuid) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return LOWER_BOUND(i, gs->count, strcmp(gs->items[i]->uuid, uuid) < 0);
 }
 
 struct guest *guest_health_find(const struct guest_health *gs, const char *uuid)

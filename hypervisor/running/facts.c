@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/facts.h"
 
+#include "proto/sorted.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -26,17 +28,7 @@ void facts_free(struct facts *fs)
 /* The index of the VM, or where it would be inserted. */
 static size_t place(const struct facts *fs, const char *uuid)
 {
-	size_t low = 0, high = fs->count;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (strcmp(fs->items[mid].uuid, uuid) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return LOWER_BOUND(i, fs->count, strcmp(fs->items[i].uuid, uuid) < 0);
 }
 
 static struct fact *find(const struct facts *fs, const char *uuid)

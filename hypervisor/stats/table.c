@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/stats/table.h"
 
+#include "proto/sorted.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -17,20 +19,11 @@ struct stats_table *stats_table(void)
 
 struct stats_vm *stats_vm_get(struct stats_table *t, const char *uuid)
 {
-	size_t low = 0, high = t->count;
+	size_t low = LOWER_BOUND(i, t->count, strcmp(t->vms[i]->uuid, uuid) < 0);
 	struct stats_vm *vm;
 
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-		int order = strcmp(t->vms[middle]->uuid, uuid);
-
-		if (order == 0)
-			return t->vms[middle];
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
+	if (low < t->count && strcmp(t->vms[low]->uuid, uuid) == 0)
+		return t->vms[low];
 	vm = hv_xcalloc(1, sizeof(*vm));
 	snprintf(vm->uuid, sizeof(vm->uuid), "%s", uuid);
 	figures_init(&vm->figures);

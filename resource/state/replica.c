@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lookups, books and messages of other sites and of replicas. */
 #include "proto/message.h"
+#include "proto/sorted.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/state_fields.h"
 
@@ -37,17 +38,7 @@ bool site_is_paired(const struct peer_site *s)
 
 static size_t note_place(const struct peer_site *s, const char *uuid)
 {
-	size_t low = 0, high = s->n_notes;
-
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (strcmp(s->notes[middle].uuid, uuid) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(i, s->n_notes, strcmp(s->notes[i].uuid, uuid) < 0);
 }
 
 const struct site_note *site_note_find(const struct peer_site *s, const char *uuid)
