@@ -61,7 +61,7 @@ libproto_a_SOURCES = \
 	proto/cpu_features.h proto/deadline.h \
 	proto/ids.c proto/ids.h \
 	proto/image.c proto/image.h \
-	proto/ipc.h proto/sorted.h \
+	proto/ipc.h proto/network_name.h proto/sorted.h \
 	proto/message.h \
 	proto/query_kind.c proto/query_kind.h \
 	proto/file_system.h proto/storage_kind.h \

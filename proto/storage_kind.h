@@ -34,6 +34,7 @@ enum storage_kind {
 #define STORAGE_NO_MARKER 1
 /* Holds the marker, in the storage's folder. */
 #define STORAGE_MARKER_FILE ".hvcluster-storage"
+#define VM_FOLDER_SUFFIX ".hvm" /* of the folder that `vm create` makes for a VM */
 
 /* Beside the bits of VmAdd.media_places, which an earlier release has left 0. */
 #define MEDIA_PLACES_KNOWN (1U << HV_MAX_VM_STORAGE)
@@ -83,6 +84,13 @@ static inline bool storage_lies_in(const char *path, const char *folder)
 	while (len && folder[len - 1] == '/')
 		len--;
 	return !len || (strncmp(path, folder, len) == 0 && (!path[len] || path[len] == '/'));
+}
+
+static inline bool storage_is_vm_folder(const char *folder)
+{
+	const char *dot = strrchr(folder, '.');
+
+	return dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0;
 }
 
 /* Takes doubled and final slashes and "/." out of a path, in place. ".." stays: links change it. */

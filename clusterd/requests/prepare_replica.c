@@ -2,6 +2,7 @@
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
+#include "proto/network_name.h"
 
 #include <string.h>
 
@@ -71,10 +72,8 @@ static bool map_has(const struct replica_map *maps, size_t count, const char *fr
 
 static bool uses_bridge(xmlDocPtr doc, const char *name)
 {
-	const char *network = strncmp(name, "network:", 8) == 0 ? name + 8 : name;
-
 	TREE_NAMED (nic, tree_section(doc, "devices"), "interface")
-		if (strcmp(device_source(nic), network) == 0)
+		if (strcmp(device_source(nic), network_bare_name(name)) == 0)
 			return true;
 	return false;
 }

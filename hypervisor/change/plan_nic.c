@@ -2,10 +2,11 @@
 /* The commands `nic` in the domain XML. */
 #include "hypervisor/change/plan.h"
 
+#include "proto/network_name.h"
+
 #include <ctype.h>
 #include <string.h>
 
-#define NETWORK_PREFIX "network:"
 #define NO_MAC                                                                                     \
 	"an interface without a MAC address in the definition cannot be changed while the VM "     \
 	"runs: stop the VM first"
@@ -44,9 +45,8 @@ static void give_mac(xmlNodePtr nic)
 
 static bool connect_to(struct plan *p, xmlNodePtr nic, const char *source)
 {
-	bool network = strncmp(source, NETWORK_PREFIX, strlen(NETWORK_PREFIX)) == 0;
-	const char *type = network ? "network" : "bridge";
-	const char *name = network ? source + strlen(NETWORK_PREFIX) : source;
+	const char *type = network_is_bridge(source) ? "bridge" : "network";
+	const char *name = network_bare_name(source);
 
 	if (!hv_name_valid(name))
 		return plan_refuse(p, HV_BAD_INPUT, "'%.64s' is not the name of a %s", name, type);

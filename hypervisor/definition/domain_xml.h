@@ -24,7 +24,6 @@
 #define DOMAIN_XML_DEPTH_MAX 32		  /* libvirt's own schema needs 9 */
 #define DOMAIN_XML_MEM_MAX_MIB (1U << 24) /* 16 TiB: more than QEMU can give to a guest */
 #define DOMAIN_XML_VCPUS_MAX 4096
-#define VM_FOLDER_SUFFIX ".hvm" /* of the folder that `vm create` makes for a VM */
 
 /* What happens when the guest does not feed its watchdog device. */
 enum domain_watchdog {

@@ -268,11 +268,10 @@ static void read_tpm(xmlNodePtr devices, const char *uuid, struct kept_list *lis
 static bool may_be_local(const struct kept_list *list, const struct kept *nvram)
 {
 	_cleanup_free_ char *folder = folder_of(nvram->path);
-	const char *dot = strrchr(folder, '.');
 
-	return nvram->local || (*nvram->path == '/' && !nvram->device &&
-				!(dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0) &&
-				!(list->folder && strcmp(folder, list->folder) == 0));
+	return nvram->local ||
+	       (*nvram->path == '/' && !nvram->device && !storage_is_vm_folder(folder) &&
+		!(list->folder && strcmp(folder, list->folder) == 0));
 }
 
 static void add_firmware(const char *uuid, struct kept_list *list)
@@ -291,9 +290,9 @@ static void add_firmware(const char *uuid, struct kept_list *list)
 /* The folder keeps its name when the VM is renamed, and may have no disk. */
 static bool is_own_folder(const struct kept_list *list, const char *folder, const char *vm)
 {
-	const char *name = strrchr(folder, '/'), *dot = strrchr(folder, '.');
+	const char *name = strrchr(folder, '/');
 
-	if (!name || !dot || strcmp(dot, VM_FOLDER_SUFFIX) != 0)
+	if (!name || !storage_is_vm_folder(folder))
 		return false;
 	for (size_t i = 0; i < list->count; i++) {
 		_cleanup_free_ char *other = folder_of(list->at[i].name);

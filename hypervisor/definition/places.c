@@ -15,7 +15,6 @@ static void cut_last_part(char *path)
 char *kept_place(const struct kept *k)
 {
 	char *place;
-	size_t len;
 
 	if (*k->pool)
 		return hv_xasprintf(HV_POOL "%s", k->pool);
@@ -27,9 +26,7 @@ char *kept_place(const struct kept *k)
 		return place;
 	cut_last_part(place);
 	/* The parent stands for a VM's own folder, or hosts would probe a folder for each VM. */
-	len = strlen(place);
-	if (len >= strlen(VM_FOLDER_SUFFIX) &&
-	    strcmp(place + len - strlen(VM_FOLDER_SUFFIX), VM_FOLDER_SUFFIX) == 0)
+	if (storage_is_vm_folder(place))
 		cut_last_part(place);
 	return place;
 }

@@ -66,7 +66,6 @@ static char *storage_above(const char *gone)
 static char *parent_folder(const struct kept_list *now, const Hv__BackupQuery *q)
 {
 	_cleanup_free_ char *folder = NULL;
-	const char *dot;
 
 	for (const struct kept *k = now->at; !folder && k < now->at + now->count; k++)
 		if (k->kind == KEPT_DISK && kept_dies_with_vm(k) && is_asked(q, k->target))
@@ -75,8 +74,7 @@ static char *parent_folder(const struct kept_list *now, const Hv__BackupQuery *q
 		folder = hv_xstrdup(now->folder);
 	if (!folder)
 		fail(HV_USAGE, "the VM has no disk file to put the new ones beside: add --folder");
-	dot = strrchr(folder, '.');
-	if (dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0)
+	if (storage_is_vm_folder(folder))
 		*strrchr(folder, '/') = '\0';
 	return file_exists(folder) ? steal_ptr(folder) : storage_above(folder);
 }

@@ -113,7 +113,7 @@ static void check_missing_image(struct search *s, const char *pool, const char *
 	if (!lacked)
 		return;
 	folder = path_folder(path);
-	if (!lacked->trusts_vm_folders || !walk_is_vm_folder(folder))
+	if (!lacked->trusts_vm_folders || !storage_is_vm_folder(folder))
 		s->doubt = hv_xasprintf("VM %s has %s on a storage that the checking host lacks, "
 					"so it is not known whether it needs %s: %s",
 					vm, path, t->path, lacked->way_out);
@@ -252,7 +252,7 @@ static void check_beside(struct search *s, const char *path)
 	if (!path || *path != '/' || storage_kind_at(path) == STORAGE_KIND_DEVICE)
 		return;
 	folder = path_folder(path);
-	parent = walk_is_vm_folder(folder) ? path_folder(folder) : NULL;
+	parent = storage_is_vm_folder(folder) ? path_folder(folder) : NULL;
 	walk_folder(&s->walk, parent ? parent : folder, 0, check_image);
 }
 

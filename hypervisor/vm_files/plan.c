@@ -3,16 +3,15 @@
 #include "hypervisor/vm_files/vm_files.h"
 
 #include "hypervisor/definition/domain_xml.h"
+#include "proto/network_name.h"
+#include "proto/storage_kind.h"
 
 #include <string.h>
 
-#define NETWORK_PREFIX "network:"
-
 void plan_connect(xmlNodePtr interface, const char *network)
 {
-	bool is_bridge = strncmp(network, NETWORK_PREFIX, strlen(NETWORK_PREFIX)) != 0;
-	const char *name = is_bridge ? network : network + strlen(NETWORK_PREFIX);
-	const char *type = is_bridge ? "bridge" : "network";
+	const char *name = network_bare_name(network);
+	const char *type = network_is_bridge(network) ? "bridge" : "network";
 	xmlNodePtr source = tree_ensure(interface, "source");
 
 	if (!hv_name_valid(name))

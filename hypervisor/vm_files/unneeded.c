@@ -6,6 +6,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/vm_files/usage.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/storage_kind.h"
 
 #include <string.h>
 #include <unistd.h>

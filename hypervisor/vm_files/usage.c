@@ -8,6 +8,7 @@
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/ids.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -178,7 +179,7 @@ static void count_rounds(struct survey *s, const char *path, const char *target,
 	glob_t found;
 	struct stat st;
 
-	if (!walk_is_vm_folder(folder) || glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
+	if (!storage_is_vm_folder(folder) || glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
 		return;
 	for (size_t i = 0; i < found.gl_pathc; i++)
 		if (lstat(found.gl_pathv[i], &st) == 0 && S_ISREG(st.st_mode))

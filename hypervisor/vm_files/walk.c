@@ -3,6 +3,7 @@
 
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/vm_files/util.h"
+#include "proto/storage_kind.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -103,13 +104,6 @@ void chain_done(struct chain *c)
 
 /* ---- folders */
 
-bool walk_is_vm_folder(const char *path)
-{
-	const char *dot = strrchr(path, '.');
-
-	return dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0;
-}
-
 void walk_folder(struct walk *w, const char *folder, unsigned depth,
 		 void (*visit)(struct walk *w, const char *path, const struct stat *st))
 {
@@ -132,7 +126,7 @@ void walk_folder(struct walk *w, const char *folder, unsigned depth,
 			continue;
 		if (S_ISREG(st.st_mode) && walk_is_new(w, &st))
 			visit(w, path, &st);
-		else if (S_ISDIR(st.st_mode) && walk_is_vm_folder(path))
+		else if (S_ISDIR(st.st_mode) && storage_is_vm_folder(path))
 			walk_folder(w, path, 0, visit);
 		/* Hidden folders hold the snapshots of a file server. */
 		else if (S_ISDIR(st.st_mode) && depth && *entry->d_name != '.' &&

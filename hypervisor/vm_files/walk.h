@@ -37,8 +37,6 @@ bool chain_next(struct walk *w, struct chain *c);
 void chain_done(struct chain *c);
 #define _cleanup_chain_ _cleanup_(chain_done)
 
-/* Was it made by `vm create`? */
-bool walk_is_vm_folder(const char *path);
 /*
  * Visits the regular files that are new: those of the folder, of the VM folders in it, and of other
  * folders of the same file system down to `depth` levels.

@@ -7,11 +7,11 @@
 
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
+#include "proto/network_name.h"
 
 #include <net/if.h>
 #include <string.h>
 
-#define NETWORK_PREFIX "network:"
 #define EACH_DEVICE(n, doc, name) TREE_NAMED (n, tree_section(doc, "devices"), name)
 
 static bool is_in(char *const *list, size_t count, const char *text)

@@ -83,8 +83,7 @@ static bool shows_the_vm(const struct keeper *k, const char *folder)
 void place_prepare(const struct keeper *k, const char *path)
 {
 	_cleanup_free_ char *folder = path_folder(path);
-	const char *dot = strrchr(folder, '.');
-	bool is_vm_folder = dot && strcmp(dot, VM_FOLDER_SUFFIX) == 0;
+	bool is_vm_folder = storage_is_vm_folder(folder);
 
 	if (shows_the_vm(k, folder))
 		return;

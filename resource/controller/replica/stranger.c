@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/replica/stranger.h"
 #include "proto/message.h"
+#include "proto/network_name.h"
 #include "proto/utf8.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm_attribute.h"
@@ -28,7 +29,7 @@ bool replica_link_valid(const char *link)
 
 bool replica_map_name_valid(const char *word)
 {
-	return hv_name_valid(strncmp(word, "network:", 8) == 0 ? word + 8 : word);
+	return hv_name_valid(network_bare_name(word));
 }
 
 static bool maps_valid(Hv__ReplicaMap *const *maps, size_t count)

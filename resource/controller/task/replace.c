@@ -87,9 +87,9 @@ static hv_node_id host_of_local_disks(const struct cluster *c, const struct vm *
 static const struct storage *storage_of_file(const struct cluster *c, const char *file)
 {
 	_cleanup_free_ char *folder = hv_xstrdup(file);
-	char *end = strstr(folder, ".hvm/");
+	char *end = strstr(folder, VM_FOLDER_SUFFIX "/");
 
-	if (end && !strchr(end + strlen(".hvm/"), '/'))
+	if (end && !strchr(end + strlen(VM_FOLDER_SUFFIX "/"), '/'))
 		*end = '\0';
 	return storage_of_path(c, folder);
 }
