@@ -343,7 +343,7 @@ libcontroller_a_SOURCES = \
 libresource_a_SOURCES = \
 	resource/brain.c resource/brain.h \
 	resource/dump.c \
-	resource/event.c \
+	resource/event.c resource/event_priv.h resource/event_replica.c resource/event_vm_add.c \
 	resource/explain.c \
 	resource/forecast/exposure.c resource/forecast/exposure.h \
 	resource/forecast/outcome.c resource/forecast/outcome.h \

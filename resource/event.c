@@ -7,43 +7,12 @@
 #include "resource/controller/balance_step.h"
 #include "resource/controller/load_report.h"
 #include "resource/controller/overlay.h"
-#include "resource/controller/replica/query.h"
-#include "resource/controller/replica/stranger.h"
+#include "resource/event_priv.h"
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/command_list.h"
 #include "resource/state/setup.h"
 #include "resource/state/storage_list.h"
-
-#define TRY(cond, why)                                                                             \
-	do {                                                                                       \
-		if (!(cond)) {                                                                     \
-			*ret_why = why;                                                            \
-			return false;                                                              \
-		}                                                                                  \
-	} while (0)
-
-static bool text_fits(const char *s, size_t max)
-{
-	return strnlen(s, max + 1) <= max;
-}
-
-/* Printable, no control characters but tab: it will be shown on terminals. */
-static bool text_clean(const char *s, size_t max)
-{
-	if (!text_fits(s, max))
-		return false;
-	for (; *s; s++)
-		if (((unsigned char)*s < 0x20 && *s != '\t') || *s == 0x7f)
-			return false;
-	return true;
-}
-
-/* Of an enum in proto/log.proto. */
-static bool in_list(const ProtobufCEnumDescriptor *list, unsigned value)
-{
-	return value <= INT_MAX && protobuf_c_enum_descriptor_get_value(list, (int)value);
-}
 
 static bool ids_ascend(const uint32_t *ids, size_t count)
 {
@@ -196,33 +165,6 @@ static bool definition_valid(const Hv__VmDefinition *d, const char **ret_why)
 	TRY(storage_paths_valid(d->storage, d->n_storage), "definition: bad list of storage");
 	TRY(text_clean(d->text, HV_TEXT_MAX), "definition: bad text");
 	return true;
-}
-
-static bool attributes_valid(Hv__KeyValue *const *pairs, size_t n, const char **ret_why)
-{
-	TRY(n <= HV_MAX_DEVICE_OPTIONS, "attributes: too many");
-	for (size_t i = 0; i < n; i++)
-		TRY(text_clean(pairs[i]->key, HV_NAME_MAX) &&
-			text_clean(pairs[i]->value, HV_NAME_MAX),
-		    "attributes: too long or not printable");
-	return true;
-}
-
-static bool vm_add_valid(const Hv__VmAdd *a, const char **ret_why)
-{
-	TRY(hv_name_valid(a->name), "vm add: bad name");
-	TRY(hv_uuid_valid(a->uuid), "vm add: bad uuid");
-	TRY(*a->xml && text_fits(a->xml, HV_XML_MAX), "vm add: no domain XML, or too large");
-	TRY(a->mem_mib && a->mem_mib <= UINT32_MAX, "vm add: memory out of range");
-	TRY(a->pages < PAGES_COUNT, "vm add: kind of pages not known");
-	TRY(a->vcpus && a->vcpus <= HV_MAX_CPUS, "vm add: vCPUs out of range");
-	TRY(a->priority >= -1000000 && a->priority <= 1000000, "vm add: priority out of range");
-	TRY(a->stop_timeout_s <= 86400, "vm add: stop timeout out of range");
-	TRY(storage_paths_valid(a->storage, a->n_storage), "vm add: bad list of storage");
-	TRY(!*a->live_migration || strcmp(a->live_migration, "on") == 0 ||
-		strcmp(a->live_migration, "off") == 0,
-	    "vm add: live migration is neither on nor off");
-	return attributes_valid(a->attributes, a->n_attributes, ret_why);
 }
 
 static bool vm_task_valid(const Hv__VmTask *t, const char **ret_why)
@@ -405,8 +347,6 @@ static bool quorum_device_valid(const Hv__QuorumDevice *d, const char **ret_why)
 	return ring_valid(d->ring, ret_why);
 }
 
-#define HASH_LEN 32 /* SHA-256 */
-
 static bool token_add_valid(const Hv__TokenAdd *t, const char **ret_why)
 {
 	TRY(hv_name_valid(t->id) && t->secret_hash.len == HASH_LEN, "token: bad id or hash");
@@ -436,94 +376,6 @@ static bool node_address_valid(const Hv__NodeAddress *a, const char **ret_why)
 static bool node_remove_valid(const Hv__NodeRemove *r, const char **ret_why)
 {
 	return ring_valid(r->ring, ret_why);
-}
-
-static bool grant_valid(const Hv__SiteGrant *g, const char **ret_why)
-{
-	if (!g)
-		return true;
-	TRY(g->n_storages <= REPLICA_LIST_MAX && g->n_bridges <= REPLICA_LIST_MAX,
-	    "site: up to 32 storages and 32 bridges can be granted");
-	for (size_t i = 0; i < g->n_storages; i++)
-		TRY(hv_name_valid(g->storages[i]), "site: bad name of a storage");
-	for (size_t i = 0; i < g->n_bridges; i++)
-		TRY(replica_map_name_valid(g->bridges[i]), "site: bad name of a bridge");
-	return true;
-}
-
-static bool site_addresses_valid(char *const *list, size_t count, const char **ret_why)
-{
-	TRY(count <= SITE_ADDRESSES_MAX, "site: too many addresses");
-	for (size_t i = 0; i < count; i++)
-		TRY(*list[i] && text_clean(list[i], HV_PATH_MAX) &&
-			!list[i][strcspn(list[i], " \t")],
-		    "site: an address is HOST or HOST:PORT");
-	return true;
-}
-
-static bool site_token_add_valid(const Hv__SiteTokenAdd *t, const char **ret_why)
-{
-	TRY(hv_name_valid(t->id) && t->secret_hash.len == HASH_LEN, "token: bad id or hash");
-	TRY(t->valid_s && t->valid_s <= 7 * 86400, "token: valid for 1 s to 7 days");
-	TRY(!*t->name || hv_name_valid(t->name), "site: bad name");
-	return grant_valid(t->grant, ret_why);
-}
-
-static bool site_add_valid(const Hv__SiteAdd *a, const char **ret_why)
-{
-	TRY(hv_name_valid(a->name),
-	    "site: a name has letters, digits, '.', '_' and '-', at most 63");
-	TRY(a->ca.len == HASH_LEN, "site: bad hash of its CA");
-	TRY(!*a->token || (hv_name_valid(a->token) && a->secret_hash.len == HASH_LEN),
-	    "site: bad token");
-	TRY(a->n_hosts && a->n_hosts <= HV_MAX_NODES, "site: no hosts, or too many");
-	for (size_t i = 0; i < a->n_hosts; i++)
-		TRY(hv_name_valid(a->hosts[i]->name), "site: bad name of a host");
-	return site_addresses_valid(a->addresses, a->n_addresses, ret_why) &&
-	       grant_valid(a->grant, ret_why);
-}
-
-static bool site_set_valid(const Hv__SiteSet *s, const char **ret_why)
-{
-	return site_addresses_valid(s->addresses, s->n_addresses, ret_why) &&
-	       grant_valid(s->grant, ret_why);
-}
-
-static bool replica_add_valid(const Hv__ReplicaAdd *a, const char **ret_why)
-{
-	TRY(replica_link_valid(a->link), "replica add: bad link");
-	return true;
-}
-
-static bool replica_switch_valid(const Hv__ReplicaSwitch *s, const char **ret_why)
-{
-	TRY(in_list(&hv__replica_switch__how__descriptor, s->how), "replica: unknown request");
-	TRY(!s->n_vms != !*s->site && s->n_vms <= REPLICAS_MAX, "replica: name VMs, or a site");
-	return true;
-}
-
-/* What another site has said is cleaned where it is used (controller/replica/stranger.h). */
-static bool replica_accept_valid(const Hv__ReplicaAccept *a, const char **ret_why)
-{
-	TRY(a->word, "replica: an answer to no offer");
-	return !a->vm || vm_add_valid(a->vm, ret_why);
-}
-
-static bool site_heard_valid(const Hv__SiteHeard *h, const char **ret_why)
-{
-	TRY(hv_name_valid(h->site) && text_clean(h->problem, HV_TEXT_MAX),
-	    "site: bad name or text");
-	for (size_t i = 0; i < h->n_absent; i++)
-		TRY(hv_uuid_valid(h->absent[i]), "site: bad uuid");
-	return true;
-}
-
-static bool replica_report_valid(const Hv__ReplicaReport *r, const char **ret_why)
-{
-	TRY(r->n_vms <= REPLICA_SEEN_MAX, "replicas: too many in a report");
-	for (size_t i = 0; i < r->n_vms; i++)
-		TRY(hv_uuid_valid(r->vms[i]->uuid), "replicas: bad uuid");
-	return !r->definition || vm_add_valid(r->definition, ret_why);
 }
 
 static bool any_valid(const void *body, const char **ret_why)
