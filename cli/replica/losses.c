@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What `replica failover` and `replica discard` lose (cli/confirm.h). Each text has at least a line. */
+/* The data that `replica failover` and `replica discard` lose (cli/confirm.h). Each text has at least a line. */
 #include "cli/backups/lookup.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
@@ -21,7 +21,7 @@ static void chosen_done(struct chosen *c)
 	free(c->vms);
 }
 
-/* Which VMs a command is for, and the refusal of the others. */
+/* The VMs that a command applies to, and the refusal for the others. */
 struct wanted {
 	bool (*fits)(const Hv__ReplicaInfo *r);
 	const char *what, *hint;

@@ -85,7 +85,7 @@ static enum hv_rc send_switch(struct cli *cli, Hv__ReplicaSwitch__How how, const
 	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
 }
 
-/* ---- what is lost */
+/* ---- losses */
 
 static enum hv_rc show_dry_run(struct cli *cli, char *text)
 {

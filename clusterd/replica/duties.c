@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Of that duty, or of the first after it. */
+/* The index of the VM's duty, or the one at which it would be inserted. */
 static size_t place_of(const struct duties *d, const char *uuid)
 {
 	return LOWER_BOUND(i, d->count, strcmp(d->at[i].uuid, uuid) < 0);
@@ -57,7 +57,7 @@ static void send_duty(const struct replica_world *world, Hv__ReplicaDuty *duty)
 	world->ops.request(world->user, &request);
 }
 
-/* Returns whether it differs from the one that was told. */
+/* Returns whether `wanted` differs from the duty that hypervisord has. */
 static bool remember(struct duty *duty, const struct vm *vm, const Hv__ReplicaDuty *wanted)
 {
 	ProtobufCBinaryData packed = message_pack(&wanted->base);

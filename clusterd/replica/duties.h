@@ -27,9 +27,9 @@ struct duty {
 struct duties {
 	struct duty *at; /* ascending uuid */
 	size_t count;
-	uint64_t index; /* of the state that they follow from; 0: none */
+	uint64_t index; /* of the state that the duties follow from; 0: none */
 	uint64_t pass;
-	bool news;    /* a duty may have some */
+	bool news;    /* a duty may have a report to propose */
 	bool backlog; /* the latest report had no room for all */
 	uint64_t mark, reported_us;
 };
@@ -45,7 +45,7 @@ void reports_take(struct duties *d, const Hv__ReplicaSeen *seen, uint64_t now_us
 /* Returns when to look again, or 0. */
 uint64_t reports_look(struct duties *d, const struct replica_world *world,
 		      const struct replica_moment *m);
-/* That proposal will not be applied. */
+/* The proposal with this mark will not be applied. */
 void reports_dropped(struct duties *d, uint64_t mark);
 
 #endif

@@ -3,7 +3,7 @@
  * offer.h - answers another site's offer of a VM: a host plans the copy, the plan is checked as
  * `vm add` checks a definition, and ReplicaAccept is proposed with the copy or the refusal.
  *
- * What fails for a passing reason is dropped, since the site's next word repeats the offer.
+ * After a temporary error the offer is dropped, since the site's next word repeats it.
  */
 #ifndef HV_CLUSTERD_REPLICA_OFFER_H
 #define HV_CLUSTERD_REPLICA_OFFER_H

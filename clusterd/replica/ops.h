@@ -22,7 +22,7 @@ struct replica_world {
 	void *user;
 };
 
-/* How things are at one look. */
+/* The state and this host's part in it, at one call of replica_service_look(). */
 struct replica_moment {
 	const struct cluster *c;
 	hv_node_id self;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What hypervisord has seen of this host's duties, as one entry of the log for many VMs. */
+/* Proposes hypervisord's reports on this host's duties, as one entry of the log for many VMs. */
 #include "clusterd/replica/duties.h"
 
 #include "clusterd/requests/command.h"

@@ -22,7 +22,7 @@ uint64_t replica_service_look(struct replica_service *s, const struct replica_mo
 void replica_service_take(struct replica_service *s, const Hv__ReplicaSeen *seen, uint64_t now_us);
 /* hypervisord has started again. */
 void replica_service_forget(struct replica_service *s);
-/* That proposal will not be applied. */
+/* The proposal with this mark will not be applied. */
 void replica_service_dropped(struct replica_service *s, uint64_t mark);
 
 #endif

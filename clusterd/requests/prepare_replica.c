@@ -78,7 +78,7 @@ static bool uses_bridge(xmlDocPtr doc, const char *name)
 	return false;
 }
 
-/* What is in the settings already is not looked at again: the VM may have lost it since. */
+/* Only new names are checked: the VM may have lost a disk or bridge that the settings name. */
 static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlDocPtr doc,
 			      const Hv__ReplicaSettings *s, struct command_plan *plan)
 {

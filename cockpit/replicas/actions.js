@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What can be done with one replicated VM, or with all of a site. The warnings of a failover and a discard are the CLI's.
+// Actions on one replicated VM, or on all of a site. The warnings of a failover and a discard are the CLI's.
 import { act, confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";

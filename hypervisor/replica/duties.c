@@ -99,7 +99,7 @@ static void tell_problem(struct entry *e, const char *why)
 	if (strcmp(e->seen->problem, why) != 0)
 		qb_log(LOG_WARNING, "replica of VM %s: %s", e->duty->name, why);
 	message_set(&e->seen->problem, why);
-	/* What the program has said of a former duty does not hold for this one. */
+	/* The program's report on a former duty does not hold for this one. */
 	if (e->seen->serial != e->duty->serial)
 		e->seen->held = e->seen->closed = false;
 	e->seen->serial = e->duty->serial;
@@ -257,7 +257,7 @@ bool duties_make_way(struct duties *d, const char *uuid)
 
 /* ---- duties */
 
-/* Without what a running sender takes. */
+/* The duty without the fields that a running sender can change. */
 static ProtobufCBinaryData fixed_part(const Hv__ReplicaDuty *duty)
 {
 	Hv__ReplicaDuty fixed = *duty;

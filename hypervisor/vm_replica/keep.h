@@ -4,7 +4,7 @@
  *
  * Each disk has up to two overlays: `round` takes the blocks of the open round, and `layer` below it
  * has the whole rounds that the disk lacks. The stored state names a step before the step begins, and
- * each step can be repeated. So an error may end the program anywhere, and the next one goes on.
+ * each step can be repeated, so an error may end the program anywhere: the next keeper goes on.
  */
 #ifndef HV_HYPERVISOR_VM_REPLICA_KEEP_H
 #define HV_HYPERVISOR_VM_REPLICA_KEEP_H
@@ -77,7 +77,7 @@ void copy_take_duty(struct keeper *k);
 void copy_prepare(struct keeper *k);
 /* Stores the state, with what the files are like now. */
 void copy_store(struct keeper *k);
-/* Before a store, which would take another program's change for ours. The next keeper drops the basis. */
+/* Fails if another program has changed a disk. Call it before a store, which would hide the change. */
 void copy_need_untouched(const struct keeper *k);
 /* Stores that the round is whole. */
 void copy_seal(struct keeper *k, Hv__RoundPoint *point);

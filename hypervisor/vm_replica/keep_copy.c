@@ -120,7 +120,7 @@ static bool is_announced(const struct keeper *k, const Hv__KeptDisk *d)
 	return k->session.disks && round_disk(k->session.disks, d->name);
 }
 
-/* Those that were made for a round that has not become whole, and will not. */
+/* Removes the disks that were made for a round which was given up. */
 static void remove_fresh(struct keeper *k)
 {
 	for (size_t i = k->copy->n_disks; i--;)
@@ -384,7 +384,7 @@ static void drop_open_round(struct keeper *k)
 	k->copy->basis = NULL;
 }
 
-/* The VM may have run since a copy was closed, but not before, whatever the term. */
+/* Is the stored state still true? The VM may have run here since the copy was closed. */
 static bool still_counts(const struct keeper *k)
 {
 	const Hv__KeptCopy *copy = k->copy;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Makes this site's definition of another site's. That is first made portable and checked like an
- * archive's, so it names nothing. Files and networks then come from this site alone.
+ * Makes this site's definition of another site's. The foreign one is first made portable and checked
+ * like an archive's, so it names no file. Files and networks then come from this site alone.
  */
 #include "hypervisor/vm_replica/keep.h"
 
@@ -64,7 +64,7 @@ static xmlNodePtr counterpart(xmlDocPtr doc, xmlNodePtr device)
 	return found && xmlStrEqual(found->name, device->name) ? found : NULL;
 }
 
-/* ---- what both sites have in common */
+/* ---- the portable definition */
 
 static xmlDocPtr portable_of(const struct arrival *a, const char *xml)
 {
@@ -164,7 +164,7 @@ static void connect_by_map(const struct arrival *a, xmlNodePtr nic)
 	plan_connect(nic, to);
 }
 
-/* ---- what only this site has */
+/* ---- this site's own devices and files */
 
 /* Is this a disk of this site's that the rounds say nothing about? */
 static bool stays(const struct arrival *a, xmlNodePtr disk)

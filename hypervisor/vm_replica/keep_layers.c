@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A disk's files. No overlay names its base in its header: QEMU is told the chain each time. So a layer
- * comes and goes without a rebase, and the check for a disk's users takes none for a linked clone.
+ * A disk's files. No overlay names its base in its header: QEMU is told the chain each time. A layer
+ * thus needs no rebase, and the check for a disk's users does not mistake it for a linked clone.
  */
 #include "hypervisor/vm_replica/keep.h"
 
@@ -249,7 +249,7 @@ void levels_check_room(const struct keeper *k)
 	}
 }
 
-/* A file that takes blocks changes between two states, and a device has no date. */
+/* Only the inode for a file that blocks are written to directly. A device has no stamp. */
 char *disk_stamp(const struct keeper *k, const Hv__KeptDisk *d)
 {
 	struct stat st;

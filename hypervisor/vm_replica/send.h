@@ -23,7 +23,7 @@ struct send_disk {
 	uint8_t *unsent; /* NULL before disk_fit() */
 	uint64_t unsent_count;
 	uint64_t compare_from; /* unsent blocks from here on are sent only if they differ */
-	bool searched;	       /* for a cut */
+	bool searched;	       /* by disk_search_cut() */
 	struct nbd *from;      /* while its blocks can be read */
 };
 
@@ -58,7 +58,7 @@ struct sender {
 	unsigned passes; /* of this round */
 	uint64_t round_bytes;
 	bool keeper_has_data;
-	struct id files_sum; /* of those that the keeper has got */
+	struct id files_sum; /* of the NVRAM, TPM state and seed that the keeper has */
 
 	Hv__ReplicaSeen seen;
 	uint64_t begun_us, whole_us, reported_us;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which blocks of each disk the keeper may lack. */
+/* Tracks the blocks of each disk that the keeper may lack. */
 #include "hypervisor/vm_replica/send.h"
 
 #include <string.h>
@@ -155,8 +155,8 @@ void disk_take_changes(struct send_disk *d, const char *socket, const char *bitm
 }
 
 /*
- * A cut sets no bit, and leaves a hole up to the disk's end. Behind it each block is therefore a hole or
- * has changed since, and the cut begins in the last unchanged block with data at the earliest.
+ * Shrinking an image and growing it again (a *cut*) sets no bit, and leaves a hole up to the disk's end.
+ * All blocks from the last unchanged one with data on are therefore compared.
  */
 void disk_search_cut(struct sender *s, struct send_disk *d)
 {

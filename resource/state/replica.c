@@ -119,7 +119,7 @@ bool replica_is_overtaken(const struct vm_replica *r)
 		return false;
 	if (r->their_role == ROLE(TAKEN))
 		return r->their_term > r->term || r->role != ROLE(TAKEN) || !r->origin;
-	/* This log has lost a handover, by a forced quorum. */
+	/* A forced quorum has dropped a handover from this site's log. */
 	return role_sends(r->their_role) && r->their_term > r->term && !role_receives(r->role);
 }
 

@@ -243,7 +243,7 @@ void replica_set_keeper(struct cluster *c, struct vm *vm, hv_node_id node);
 /* The copy had this age at cluster time `at_us`. */
 void replica_set_age(const struct cluster *c, struct vm_replica *r, uint64_t age_ms,
 		     uint64_t at_us);
-/* These replace what there is with copies. */
+/* Each replaces the former contents with a copy of the message. */
 void replica_settings_set(struct replica_settings *s, const Hv__ReplicaSettings *m, bool inverted);
 void site_grant_set(struct site_grant *g, const Hv__SiteGrant *m); /* NULL: nothing */
 void site_hosts_set(struct peer_site *s, Hv__SiteHost *const *hosts, size_t count);

@@ -2,8 +2,8 @@
 /*
  * answer.h - what site-server answers on one connection (proto/sitewire.proto).
  *
- * It has no power of its own. A certificate tells which CA and host are calling; clusterd judges at each
- * request whether that is a host of a paired site, and whether a token is good.
+ * site-server has no power of its own. A certificate tells which CA and host are calling; clusterd judges
+ * at each request whether that is a host of a paired site, and whether a token is good.
  */
 #ifndef HV_SETUP_SITE_ANSWER_H
 #define HV_SETUP_SITE_ANSWER_H

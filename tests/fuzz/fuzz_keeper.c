@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Any bytes as a sender's frame, as another site's definition, and as the keeper's stored state.
- * What passes stays within the disks, and names no file outside the granted storage but firmware.
+ * Accepted input stays within the disks, and names no file outside the granted storage but firmware.
  */
 #include "hypervisor/vm_replica/keep.h"
 #include "proto/storage_kind.h"

@@ -212,7 +212,7 @@ class Site:
         return seen
 
     def children_live(self) -> bool:
-        """Those of a killed keeper die with it, and hold their locks until then."""
+        """A killed keeper's children die with it, and hold their locks until then."""
         assert self.process
         for path in Path("/proc").glob("[0-9]*/stat"):
             try:

@@ -270,8 +270,7 @@ static void replicate_anew(struct sites_world *w, struct site_sim *s, int vm)
 	SITE_COMMAND(w, s, REPLICA_REMOVE, replica_remove, &cmd);
 	if (site_replica(s, vm))
 		return;
-	s->disks[vm].term = s->disks[vm].last_round =
-	    0; /* what a keeper has stored is of one link */
+	s->disks[vm].term = s->disks[vm].last_round = 0; /* a keeper's state is of one link */
 	replicate(w, s, vm);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which commands about VMs suit which role. */
+/* Refuses the commands that do not suit a replicated VM's role. */
 #include "proto/message.h"
 #include "proto/snapshot.pb-c.h"
 #include "resource/controller/replica/replica.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Another site's answer: what is new in it, and how that is stored. */
+/* Finds the changes in another site's answer, and stores them. */
 #include "proto/message.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/replica/stranger.h"
@@ -26,7 +26,7 @@ static bool ends_wait(const struct cluster *c, const struct vm_replica *r, uint6
 	return r->waits && asked_at >= r->waits && c->site.phase == SITE_UP;
 }
 
-/* ---- what is new */
+/* ---- finding the changes */
 
 static bool same_text(const char *stored, const char *said)
 {
@@ -131,8 +131,8 @@ Hv__SiteHeard *site_news(const struct cluster *c, const char *site, uint64_t ask
 }
 
 /*
- * Not one that this site has ended, nor one with the last data of a handover. A site that has paired
- * again may have been rebuilt from backups, which are older than the copy.
+ * A copy is not reused if this site has ended its replication, if it has the last data of a handover, or
+ * if the sites have paired again: the other one may have been rebuilt from older backups.
  */
 bool replica_is_reusable(const struct vm *vm, const struct peer_site *s)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What time changes for other sites: the alarm, and the end of tokens, refusals and removed sites. */
+/* Timers for other sites: the alarm, and the end of tokens, refusals and removed sites. */
 #include "proto/deadline.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/journal.h"

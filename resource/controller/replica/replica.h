@@ -6,7 +6,7 @@
  * roles by what the state says, never by what led there.
  *
  * A site becomes the source of term T only on the other one's word "copy, term T, given away",
- * and a site that has said so can only run the VM in a later term. So there are never two sources.
+ * and a site that has said so can only run the VM in a later term. Two sources are thus impossible.
  */
 #ifndef HV_RESOURCE_CONTROLLER_REPLICA_REPLICA_H
 #define HV_RESOURCE_CONTROLLER_REPLICA_REPLICA_H
@@ -100,7 +100,7 @@ void replica_add_places(const struct cluster *c, const struct vm_replica *r,
 
 /* ---- grant.c */
 
-/* What the site may use, for this VM; `vm` NULL: for a new one. On the heap. */
+/* The site's grant for this VM; `vm` NULL: for a new one. On the heap. */
 Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s,
 			    const struct vm *vm);
 /* A place of the definition that is neither granted nor the VM's already; NULL: none. */

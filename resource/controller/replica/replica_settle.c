@@ -93,9 +93,9 @@ static void settle_start(struct cluster *c, struct vm *vm)
 	}
 }
 
-/* ---- what a client waits for */
+/* ---- operations that clients wait for */
 
-/* By a rule, for a VM that runs now or that the same command starts. */
+/* Does a rule make the VM wait for one that runs now, or that the same command starts? */
 static bool waits_its_turn(const struct cluster *c, const struct vm *vm)
 {
 	const struct vm *first =

@@ -5,7 +5,7 @@
 #include "resource/controller/vm_machine.h"
 #include "resource/state/operation.h"
 
-/* Nobody fails over sooner. A restart of a switch and the vote of a quorum device take less. */
+/* Shorter than an administrator needs for a failover; longer than a switch's restart or a quorum device's vote. */
 #define SITE_OUTAGE_MS 60000
 #define REPORTED_US (120 * HV_US_PER_S) /* a host has long reported the end of a VM by then */
 

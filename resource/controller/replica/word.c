@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What this site tells another one. */
+/* This site's word and its offers to another site. */
 #include "proto/message.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/replica/replica.h"
