@@ -1462,7 +1462,7 @@ tests_fuzz_fuzz_fish_text_SOURCES = tests/fuzz/fuzz_fish_text.c hypervisor/vm_ba
 tests_fuzz_fuzz_replica_answer_SOURCES = tests/fuzz/fuzz_replica_answer.c hypervisor/vm_replica/send_answer.c
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
 tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c
-tests_fuzz_fuzz_firmware_SOURCES = tests/fuzz/fuzz_firmware.c $(VM_FILES_PARTS)
+tests_fuzz_fuzz_firmware_SOURCES = tests/fuzz/fuzz_firmware.c tests/fuzz/state_file.h $(VM_FILES_PARTS)
 tests_fuzz_fuzz_image_SOURCES = tests/fuzz/fuzz_image.c hypervisor/programs/overlay_scan.c $(VM_FILES_PARTS)
 tests_fuzz_write_seeds_SOURCES = tests/fuzz/write_seeds.c tests/fuzz/seeds_brain.c tests/fuzz/seeds_hosts.c tests/fuzz/seeds_ipc.c \
 	tests/fuzz/seeds_log.c tests/fuzz/seeds.h

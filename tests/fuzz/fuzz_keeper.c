@@ -5,14 +5,13 @@
  */
 #include "hypervisor/vm_replica/keep.h"
 #include "proto/storage_kind.h"
-#include "tests/fuzz/vm_files_run.h"
+#include "tests/fuzz/state_file.h"
 
 #define UUID "7b1f0c52-0a0e-4c55-9d2e-5a3f6f1c9e01"
 #define STORAGE "/granted"
 #define DISK_BYTES (20 * BLOCK_BYTES + 512)
 
 static ProtobufCBinaryData input;
-static char path[128];
 
 static void plan(const char *xml)
 {
@@ -77,7 +76,7 @@ static void read_frame(void)
 
 static void read_state(void)
 {
-	_cleanup_message_ Hv__KeptCopy *copy = state_read(path);
+	_cleanup_message_ Hv__KeptCopy *copy = state_read(state_file);
 
 	hv_assert(!copy || copy->latest || (!copy->sealed && !copy->lowering && !copy->applied));
 }
@@ -90,28 +89,9 @@ static void try(void (*part)(void))
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static int fd = -1;
-	_cleanup_free_ char *sum = NULL, *head = NULL;
-	_cleanup_free_ uint8_t *sealed = NULL;
-	struct sha256_ctx hash;
-
-	if (fd < 0) {
-		fd = fuzz_file("/state");
-		snprintf(path, sizeof(path), "%s/state", fuzz_folder());
-	}
 	input = (ProtobufCBinaryData){size, (uint8_t *)data};
 	try(read_frame);
 	try(read_definition);
-	fuzz_fill(fd, data, size);
-	try(read_state);
-
-	sha256_init(&hash);
-	sha256_update(&hash, size, data);
-	sum = sum_finish(&hash);
-	head = hv_xasprintf("hvcluster-replica 1 %s\n", sum);
-	sealed = hv_xcalloc(strlen(head) + size + 1, 1);
-	memcpy(stpcpy((char *)sealed, head), data, size);
-	fuzz_fill(fd, sealed, strlen(head) + size);
-	try(read_state);
+	state_file_run("hvcluster-replica 1", data, size, read_state);
 	return 0;
 }
