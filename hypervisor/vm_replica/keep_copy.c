@@ -168,10 +168,13 @@ static char *new_path(const struct keeper *k, const Hv__RoundDisk *disk)
 	return path;
 }
 
+/* A file that exists and is not in the copy's list was left out, so only this site has its data. */
 static void add_announced(struct keeper *k, xmlDocPtr own, const Hv__RoundDisk *disk)
 {
 	xmlNodePtr mine = device_find(own, disk->name);
-	_cleanup_free_ char *path = own_file(mine) ? hv_xstrdup(own_file(mine)) : new_path(k, disk);
+	const char *planned = own_file(mine);
+	_cleanup_free_ char *path =
+	    planned && !file_exists(planned) ? hv_xstrdup(planned) : new_path(k, disk);
 	Hv__KeptDisk *d;
 
 	if (mine && disk_is_own(mine) && is_skipped(k->duty->keep, disk->name))
@@ -179,7 +182,7 @@ static void add_announced(struct keeper *k, xmlDocPtr own, const Hv__RoundDisk *
 		     disk->name);
 	place_prepare(k, path);
 	d = add_kept(k->copy, disk->name, path);
-	d->made = d->fresh = !file_exists(path);
+	d->made = d->fresh = true;
 	level_delete(k, d, LEVEL_ROUND);
 	level_delete(k, d, LEVEL_LAYER);
 }
