@@ -1381,7 +1381,7 @@ check_PROGRAMS += tests/integration/vm_replica_faulty
 TESTS += tests/integration/keeper
 tests_integration_vm_replica_faulty_SOURCES = $(hypervisor_vm_replica_SOURCES) tests/integration/vm_replica_faulty.c
 tests_integration_vm_replica_faulty_LDADD = $(hypervisor_vm_replica_LDADD)
-tests_integration_vm_replica_faulty_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename,--wrap=unlink,--wrap=program_start,--wrap=statvfs,--wrap=clock_gettime
+tests_integration_vm_replica_faulty_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename,--wrap=unlink,--wrap=program_start,--wrap=fsync,--wrap=statvfs,--wrap=clock_gettime
 
 # Plays clusterd for a hypervisord, by hand and in tests.
 noinst_PROGRAMS += tests/hvdrive/hvdrive

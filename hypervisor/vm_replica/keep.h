@@ -105,6 +105,8 @@ enum level { LEVEL_DISK, LEVEL_LAYER, LEVEL_ROUND };
 char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 bool level_exists(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+/* Makes the file and its name durable, if it exists. */
+void level_sync(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* The size of the highest file up to that level; 0: there is none. */
 uint64_t level_bytes(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* Makes the file if it is missing, and gives it this size. */

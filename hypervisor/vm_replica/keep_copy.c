@@ -424,10 +424,23 @@ static void load(struct keeper *k)
 	}
 }
 
+/*
+ * A killed keeper leaves blocks and renamed files that are not durable. The sender skips blocks whose
+ * hashes match, and QEMU flushes no image that it has not written to.
+ */
+static void sync_files(const struct keeper *k)
+{
+	path_sync(k->home);
+	KEPT_EACH (d, k->copy)
+		for (enum level level = LEVEL_DISK; level <= LEVEL_ROUND; level++)
+			level_sync(k, d, level);
+}
+
 void copy_open(struct keeper *k)
 {
 	k->home = state_home(k, k->duty->xml);
 	load(k);
+	sync_files(k);
 	copy_merge(k);
 	if (!k->copy->closed)
 		state_mark_torn(k, is_torn(k->copy));

@@ -50,6 +50,16 @@ void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level leve
 	path_sync(folder);
 }
 
+void level_sync(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+{
+	_cleanup_free_ char *path = level_path(k, d, level), *folder = path_folder(path);
+
+	if (!file_exists(path))
+		return;
+	path_sync(path);
+	path_sync(folder);
+}
+
 enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d)
 {
 	return !k->copy->latest || d->fresh ? LEVEL_DISK : LEVEL_ROUND;

@@ -121,11 +121,15 @@ static void put_file(const struct keeper *k, const char *path, ProtobufCBinaryDa
 	if (same)
 		return;
 	place_prepare(k, path);
-	if (data.len)
+	if (data.len) {
 		file_replace(real ? real : path, data.data, data.len,
 			     stat(path, &st) == 0 ? &st : NULL);
-	else if (real)
+	} else if (real) {
+		_cleanup_free_ char *folder = path_folder(real);
+
 		file_delete(real);
+		path_sync(folder);
+	}
 }
 
 static void put_firmware(const struct keeper *k, const char *xml)

@@ -208,4 +208,5 @@ void state_leave(const struct keeper *k, const char *folder)
 
 	file_delete(path);
 	mark_in(k, folder, false);
+	path_sync(folder);
 }

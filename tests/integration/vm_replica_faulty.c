@@ -6,9 +6,11 @@
  *   FAULT_KILL=FILE   the program is killed before its Nth step since it found the number N in FILE
  *   FAULT_FULL=TEXT   the storage of each path with that text says that it is full
  *   FAULT_CLOCK=S     the wall clock is so many seconds behind
+ *   FAULT_SYNCS=FILE  no fault: the path of each fsync() is appended to FILE
  */
 #include "hypervisor/disk/program.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,6 +21,7 @@
 extern typeof(rename) __wrap_rename, __real_rename;
 extern typeof(unlink) __wrap_unlink, __real_unlink;
 extern typeof(program_start) __wrap_program_start, __real_program_start;
+extern typeof(fsync) __wrap_fsync, __real_fsync;
 extern typeof(statvfs) __wrap_statvfs, __real_statvfs;
 extern typeof(clock_gettime) __wrap_clock_gettime, __real_clock_gettime;
 
@@ -53,6 +56,21 @@ struct program *__wrap_program_start(const char *const argv[], const void *input
 {
 	count_step();
 	return __real_program_start(argv, input, input_len);
+}
+
+int __wrap_fsync(int fd)
+{
+	const char *list = getenv("FAULT_SYNCS");
+	FILE *file = list ? fopen(list, "ae") : NULL;
+	char link[32], path[PATH_MAX];
+
+	if (file) {
+		snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+		if (realpath(link, path))
+			fprintf(file, "%s\n", path);
+		fclose(file);
+	}
+	return __real_fsync(fd);
 }
 
 int __wrap_statvfs(const char *path, struct statvfs *ret)
