@@ -144,13 +144,26 @@ static xmlNodePtr fitting_nic(const struct arrival *a, xmlDocPtr own, xmlNodePtr
 	return strcmp(now, a->changed_sites ? from : mapped(a, from)) == 0 ? mine : NULL;
 }
 
-static void connect_by_map(const struct arrival *a, xmlNodePtr nic)
+static bool is_connected_to(xmlDocPtr own, const char *network)
+{
+	TREE_NAMED (nic, own ? tree_section(own, "devices") : NULL, "interface") {
+		_cleanup_free_ char *its = network_of(nic);
+
+		if (strcmp(its, network) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A network that the VM is on at this site needs no grant. */
+static void connect_by_map(const struct arrival *a, xmlDocPtr own, xmlNodePtr nic)
 {
 	const Hv__KeepDuty *grant = a->grant;
 	_cleanup_free_ char *from = network_of(nic);
 	const char *to = mapped(a, from);
 
-	if (grant->n_bridges && !is_in(grant->bridges, grant->n_bridges, to))
+	if (grant->n_bridges && !is_in(grant->bridges, grant->n_bridges, to) &&
+	    !is_connected_to(own, to))
 		fail(HV_REFUSED,
 		     "the copy's site does not grant the bridge %.64s: map it, with --bridge "
 		     "%.64s=%s",
@@ -286,7 +299,7 @@ char *definition_adopt(const struct arrival *a)
 		if (mine)
 			take_source(nic, mine);
 		else
-			connect_by_map(a, nic);
+			connect_by_map(a, own, nic);
 	}
 	name = tree_add(root, "name");
 	tree_set_content(name, a->name);

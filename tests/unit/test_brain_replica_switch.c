@@ -53,6 +53,26 @@ Test(replica_switch, the_maps_are_inverted_for_the_way_back)
 	cr_assert_str_eq(replica(west, "web1")->settings.bridges[0].to, "br0");
 }
 
+Test(replica_switch, the_granted_bridges_also_hold_for_a_vm_of_this_site)
+{
+	_cleanup_message_ Hv__ReplicaDuty *duty = NULL;
+	Hv__SiteGrant grant = grant_of(GIB);
+	Hv__SiteSet set = HV__SITE_SET__INIT;
+
+	grant.bridges = (char *[]){"dmz"};
+	grant.n_bridges = 1;
+	set.name = "west";
+	set.grant = &grant;
+	AT(east);
+	SEND(SITE_SET, site_set, set);
+	replica_switch(east, HOW(PLANNED), "web1");
+	all_succeed(east);
+	sends_last_round(east, "web1");
+	duty = duty_of(east, "web1");
+	cr_assert_eq(duty->keep->n_bridges, 1);
+	cr_assert_eq(duty->keep->max_bytes, 0);
+}
+
 Test(replica_switch, a_copy_without_the_last_round_gives_the_vm_back)
 {
 	hv_op_id id = replica_switch(east, HOW(PLANNED), "web1");

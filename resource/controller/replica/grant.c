@@ -12,7 +12,7 @@ static void grant_storage(Hv__KeepDuty *keep, const struct storage *s)
 		MESSAGE_APPEND(keep, storages, replica_map_message(s->name, s->place));
 }
 
-/* A VM that has come from this site may come back, whatever the grant says. */
+/* A VM that has come from this site may come back to its storages, and without a quota. */
 Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s, const struct vm *vm)
 {
 	Hv__KeepDuty *keep = MESSAGE_NEW(keep_duty);
@@ -26,10 +26,10 @@ Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s, 
 		grant_storage(keep, cluster_storage_by_name(c, s->grant.storages[i]));
 	for (size_t i = 0; vm && !origin && !keep->n_storages && i < vm->n_storage; i++)
 		grant_storage(keep, cluster_storage_of(c, vm->storage[i]));
-	if (!s || origin)
+	if (!s)
 		return keep;
 	texts_set(&keep->bridges, &keep->n_bridges, s->grant.bridges, s->grant.n_bridges);
-	if (s->grant.quota_bytes)
+	if (s->grant.quota_bytes && !origin)
 		keep->max_bytes = s->grant.quota_bytes > others ? s->grant.quota_bytes - others : 1;
 	return keep;
 }
