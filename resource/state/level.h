@@ -101,6 +101,7 @@
 	X(BACKUP_COPY, 10, "copies of backups, and the configuration on backup targets")           \
 	X(BACKUP_CARE, 10, "full backups, backups of failed VMs, and warnings about points")       \
 	X(REPLICA, 11, "other sites, and replicas")                                                \
+	X(FAILOVER_WAIT, 12, "after an outage a VM also waits while the other site takes it over") \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {

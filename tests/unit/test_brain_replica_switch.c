@@ -4,6 +4,7 @@
 
 #include "proto/snapshot.pb-c.h"
 #include "resource/state/cluster_priv.h"
+#include "resource/state/level.h"
 
 TestSuite(replica_switch, .init = with_web1, .fini = free_sites);
 
@@ -318,6 +319,28 @@ Test(replica_switch, an_answer_from_before_the_outage_starts_nothing)
 	propose_news(east, site_news(east->c, "west", asked_at, old, NULL));
 	assert_vm(east, "web1", VM_PENDING, 0);
 	cr_assert_eq(vm(east, "web1")->reason.code, REASON_REPLICA_WAITS);
+	asks(east);
+	cr_assert_eq(vm(east, "web1")->state, VM_STARTING);
+}
+
+Test(replica_switch, a_vm_waits_while_the_other_site_is_taking_it_over)
+{
+	hv_op_id id = replica_switch(west, HOW(UNPLANNED), "web1");
+
+	power_cut(east);
+	sites_talk();
+	assert_vm(east, "web1", VM_PENDING, 0);
+	op_cancel_cmd(west, id);
+	sites_talk();
+	cr_assert_eq(vm(east, "web1")->state, VM_STARTING);
+}
+
+Test(replica_switch, behind_the_gate_a_failover_that_has_only_begun_ends_the_wait)
+{
+	replica_switch(west, HOW(UNPLANNED), "web1");
+	power_cut(east);
+	east->c->feature = gate_level(GATE_FAILOVER_WAIT) - 1;
+	digest_update(east->c);
 	asks(east);
 	cr_assert_eq(vm(east, "web1")->state, VM_STARTING);
 }

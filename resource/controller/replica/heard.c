@@ -21,8 +21,12 @@ static bool note_is_done(const struct site_note *note, const Hv__ReplicaWord *wo
 	       word->term > note->term;
 }
 
-static bool ends_wait(const struct cluster *c, const struct vm_replica *r, uint64_t asked_at)
+/* A failover that has begun may take minutes to merge its rounds, and the term rises only then. */
+static bool ends_wait(const struct cluster *c, const struct vm_replica *r, uint64_t asked_at,
+		      const Hv__ReplicaWord *word)
 {
+	if (word && word->role == ROLE(TAKING_OVER) && gate_open(c, GATE_FAILOVER_WAIT))
+		return false;
 	return r->waits && asked_at >= r->waits && c->site.phase == SITE_UP;
 }
 
@@ -83,7 +87,7 @@ static void add_news(struct news *n, const char *uuid)
 	if ((said && !word) || (!said && n->cut) || n->bytes > NEWS_BYTES)
 		return;
 	if (r && !r->removed && n->heard->asked_at >= r->since_index)
-		is_new |= ends_wait(n->c, r, n->heard->asked_at) ||
+		is_new |= ends_wait(n->c, r, n->heard->asked_at, word) ||
 			  (word ? word_hash(word) != r->heard : !r->absent || r->heard);
 	if (!is_new)
 		return;
@@ -263,7 +267,7 @@ static void hear_vm(struct cluster *c, struct peer_site *s, uint64_t asked_at, c
 	if (!r || r->removed || asked_at < r->since_index)
 		return;
 	replica_hear(c, vm, word);
-	if (ends_wait(c, r, asked_at))
+	if (ends_wait(c, r, asked_at, word))
 		replica_set_waits(c, vm, false);
 }
 
