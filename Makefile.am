@@ -1037,6 +1037,7 @@ libcli_a_SOURCES = \
 	cli/replica/switch.c cli/replica/switch.h cli/replica/test.c \
 	cli/replace_offer.c cli/replace_offer.h \
 	cli/restore_plan.c cli/restore_plan.h \
+	cli/restore_replica.c cli/restore_replica.h \
 	cli/setting_up.c cli/setting_up.h \
 	cli/show.c \
 	cli/show_protection.c cli/show_protection.h \

@@ -194,10 +194,17 @@ static void add_node(Hv__Backup *b, const struct node *n)
 		APPEND(b, commands, backup_device(n, n->devices[i]));
 }
 
+/* Without its role such a VM could be started beside the one of the other site. */
+static bool is_of_another_site(const struct vm *vm)
+{
+	return vm_is_replica_copy(vm) || vm->tests_replica ||
+	       (vm_replica(vm) && vm->replica->role == ROLE(SUPERSEDED));
+}
+
 /* A VM whose disks are still being written must not come back from a backup, nor another site's. */
 static bool is_complete(const struct vm *vm)
 {
-	return (!vm->task || !vm->task->provisional) && !vm_is_replica_copy(vm);
+	return (!vm->task || !vm->task->provisional) && !is_of_another_site(vm);
 }
 
 /* Never sent: a role may have changed since. The restore says what it leaves out. */
@@ -208,6 +215,14 @@ static void add_replica(Hv__Backup *b, const struct vm *vm)
 	add->vm = hv_xstrdup(vm->name);
 	add->site = hv_xstrdup(vm->replica->site);
 	add->link = hv_xstrdup(vm->replica->link);
+	add->settings = replica_settings_message(&vm->replica->settings, false);
+}
+
+static void add_sites(Hv__Backup *b, const struct peer_sites *all)
+{
+	for (size_t i = 0; i < all->n_peers; i++)
+		if (site_is_paired(&all->peers[i]))
+			APPEND(b, sites, hv_xstrdup(all->peers[i].name));
 }
 
 /* The files that an instant restore has replaced are left out, so that an old backup deletes none. */
@@ -293,6 +308,7 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (vm_replica(cluster_vm_at(c, i)))
 			add_replica(b, cluster_vm_at(c, i));
+	add_sites(b, cluster_peer_sites(c));
 	add_starts(b, c);
 	return b;
 }

@@ -2,6 +2,7 @@
 #include "cli/backup_file.h"
 
 #include "proto/message.h"
+#include "resource/controller/replica/stranger.h"
 #include "resource/state/level.h"
 
 #include <errno.h>
@@ -136,7 +137,8 @@ static bool is_restorable(Hv__Command *cmd)
 	       (kind == HV__COMMAND__BODY_BACKUP_JOB_ADD &&
 		hv_name_valid(cmd->backup_job_add->name)) ||
 	       (kind == HV__COMMAND__BODY_REPLICA_ADD && hv_name_valid(cmd->replica_add->vm) &&
-		hv_name_valid(cmd->replica_add->site)) ||
+		hv_name_valid(cmd->replica_add->site) &&
+		!replica_settings_fault(cmd->replica_add->settings)) ||
 	       (kind == HV__COMMAND__BODY_FENCE_LEVEL && cmd->fence_level->seen) ||
 	       (kind == HV__COMMAND__BODY_FENCE_ADD && cmd->fence_add->n_map <= 1) ||
 	       (kind == HV__COMMAND__BODY_VM_ADD && cmd->vm_add->restored &&

@@ -39,12 +39,13 @@ void backup_show(struct cli *cli, const Hv__Backup *b, bool stale)
 	int devices = (int)backup_count(b, HV__COMMAND__BODY_FENCE_ADD);
 	int targets = (int)backup_count(b, HV__COMMAND__BODY_BACKUP_TARGET_ADD);
 	int jobs = (int)backup_count(b, HV__COMMAND__BODY_BACKUP_JOB_ADD);
+	int replicas = (int)backup_count(b, HV__COMMAND__BODY_REPLICA_ADD), sites = (int)b->n_sites;
 
 	if (cli->options.json) {
-		json_t *object =
-		    json_pack("{s:i,s:i,s:i,s:i,s:i,s:i,s:b}", "vms", vms, "rules", rules,
-			      "settings", settings, "fence_devices", devices, "backup_targets",
-			      targets, "backup_jobs", jobs, "stale", stale);
+		json_t *object = json_pack(
+		    "{s:i,s:i,s:i,s:i,s:i,s:i,s:i,s:i,s:b}", "vms", vms, "rules", rules, "settings",
+		    settings, "fence_devices", devices, "backup_targets", targets, "backup_jobs",
+		    jobs, "omitted_sites", sites, "omitted_replicas", replicas, "stale", stale);
 
 		json_dumpf(object, cli->out.file, JSON_INDENT(2));
 		fputc('\n', cli->out.file);
@@ -58,6 +59,13 @@ void backup_show(struct cli *cli, const Hv__Backup *b, bool stale)
 	if (targets)
 		out_printf(&cli->out, PLAIN, "It also has backup targets (%d) and jobs (%d).\n",
 			   targets, jobs);
+	if (sites || replicas)
+		out_printf(
+		    &cli->out, YELLOW,
+		    "A restore does not bring back pairings (%d), replicas (%d) or the VMs of "
+		    "other sites.\n"
+		    "It starts no replicated VM, and names the commands that replicate again.\n",
+		    sites, replicas);
 	out_printf(&cli->out, PLAIN,
 		   "The file holds passwords, and no VM disks. Keep a copy outside the cluster.\n");
 }

@@ -2,7 +2,7 @@
 /* hvcluster restore: shows the plan (restore_plan.h), asks, and sends its commands. */
 #include "cli/backup_file.h"
 #include "cli/format.h"
-#include "cli/restore_plan.h"
+#include "cli/restore_replica.h"
 #include "cli/setting_up.h"
 #include "cli/snapshot.h"
 #include "cli/vm/write_check.h"
@@ -18,12 +18,18 @@ static const char *const action_names[] = {
 
 /* ---- checks */
 
+/* Also as another site's VM, of which the plan says why it is not restored. */
 static bool has_vm(const Hv__Backup *b, const char *name)
 {
-	for (size_t i = 0; i < b->n_commands; i++)
-		if (b->commands[i]->body_case == HV__COMMAND__BODY_VM_ADD &&
-		    strcmp(b->commands[i]->vm_add->name, name) == 0)
+	for (size_t i = 0; i < b->n_commands; i++) {
+		const Hv__Command *cmd = b->commands[i];
+
+		if ((cmd->body_case == HV__COMMAND__BODY_VM_ADD &&
+		     strcmp(cmd->vm_add->name, name) == 0) ||
+		    (cmd->body_case == HV__COMMAND__BODY_REPLICA_ADD &&
+		     strcmp(cmd->replica_add->vm, name) == 0))
 			return true;
+	}
 	return false;
 }
 
@@ -231,10 +237,13 @@ static enum hv_rc carry_out(struct cli *cli, const struct restore_plan *plan)
 
 enum hv_rc cmd_restore(struct cli *cli)
 {
+	struct copy_search search = {.cli = cli};
 	const struct restore_options options = {.vms = cli->args + 1,
 						.n_vms = cli->n_args - 1,
 						.start = cli->options.start,
-						.same_fencing = cli->options.same_fencing};
+						.same_fencing = cli->options.same_fencing,
+						.find_copy = restore_find_copy,
+						.user = &search};
 	_cleanup_backup_ Hv__Backup *b = NULL;
 	_cleanup_(snapshot_done) struct snapshot now = {0};
 	_cleanup_(restore_plan_done) struct restore_plan plan = {0};
@@ -249,6 +258,8 @@ enum hv_rc cmd_restore(struct cli *cli)
 	restore_plan_init(&plan, b, now.c, &options);
 	if (!cli->options.json)
 		show_plan(cli, b, &plan);
+	if (!options.n_vms || brings_vms(&plan))
+		restore_name_sites(cli, b, now.c);
 	if (brings_vms(&plan))
 		cli_note(
 		    cli,

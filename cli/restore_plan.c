@@ -59,6 +59,17 @@ static _printf_(3, 4) void decide(struct restore_step *step, enum restore_action
 	va_end(ap);
 }
 
+static _printf_(2, 3) void append(char **text, const char *fmt, ...)
+{
+	_cleanup_free_ char *before = *text, *more = NULL;
+	va_list ap;
+
+	va_start(ap, fmt);
+	more = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+	*text = hv_xasprintf("%s%s", before, more);
+}
+
 /* For an object that exists. Frees `present`. */
 static void compare(struct restore_step *step, Hv__Command *present)
 {
@@ -241,6 +252,21 @@ static bool may_be_merged(const Hv__VmAdd *add, const struct vm *vm)
 	return *add->changes && strcmp(add->xml, (const char *)vm->xml->data) != 0;
 }
 
+/* The VM may have been handed over after the backup, even one that was not replicated then. */
+static bool skip_if_copy(const struct planner *p, struct restore_step *step)
+{
+	const struct restore_options *o = p->options;
+	_cleanup_free_ char *file =
+	    o->find_copy ? o->find_copy(o->user, step->command->vm_add, p->backup->wall_ms) : NULL;
+
+	if (file)
+		decide(step, RESTORE_SKIP,
+		       "has become a copy since the backup, so another site may run it. "
+		       "If it was handed back, remove %s and restore again",
+		       file);
+	return file != NULL;
+}
+
 static void plan_vm(struct planner *p, Hv__Command *cmd)
 {
 	const Hv__VmAdd *add = cmd->vm_add;
@@ -254,6 +280,8 @@ static void plan_vm(struct planner *p, Hv__Command *cmd)
 		    "its disks fill from a backup target that is missing; restore the whole file");
 		return;
 	}
+	if (!vm && skip_if_copy(p, step))
+		return;
 	if (!vm && named)
 		decide(step, RESTORE_SKIP, "another VM has this name now");
 	else if (!vm)
@@ -353,22 +381,55 @@ static void plan_start(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
 }
 
+/* ---- replicas, which are only named */
+
+/* The command that replicates as before. The caller frees. */
+static char *replica_command(const Hv__ReplicaAdd *add)
+{
+	static const Hv__ReplicaSettings defaults = HV__REPLICA_SETTINGS__INIT;
+	const Hv__ReplicaSettings *s = add->settings ? add->settings : &defaults;
+	char *text = hv_xasprintf("hvcluster replica add %s %s", add->vm, add->site);
+	uint64_t rate = s->bytes_per_s / 1024 + (s->bytes_per_s % 1024 != 0);
+	unsigned unit = 0;
+
+	for (; unit < 3 && rate % 1024 == 0; unit++)
+		rate /= 1024;
+	if (s->interval_s)
+		append(&text, " --interval %us", s->interval_s);
+	if (s->bytes_per_s)
+		append(&text, " --bandwidth %llu%c", (unsigned long long)rate, "KMGT"[unit]);
+	for (size_t i = 0; i < s->n_skipped_disks; i++)
+		append(&text, " --skip-disk %s", s->skipped_disks[i]);
+	for (size_t i = 0; i < s->n_storages; i++)
+		append(&text, " --storage %s=%s", s->storages[i]->from, s->storages[i]->to);
+	for (size_t i = 0; i < s->n_bridges; i++)
+		append(&text, " --bridge %s=%s", s->bridges[i]->from, s->bridges[i]->to);
+	if (s->starts_unasked)
+		append(&text, " --after-outage start");
+	return text;
+}
+
 static void plan_replica(struct planner *p, Hv__Command *cmd)
 {
 	const Hv__ReplicaAdd *add = cmd->replica_add;
+	const struct vm *vm = cluster_vm_by_name(p->c, add->vm);
 	struct restore_step *step = step_new(p, cmd, hv_xasprintf("replica of vm %s", add->vm));
+	_cleanup_free_ char *again = replica_command(add);
 
-	if (vm_replica(cluster_vm_by_name(p->c, add->vm)))
+	if (vm_replica(vm))
 		return;
-	if (json_object_get(p->restored, add->vm) || cluster_vm_by_name(p->c, add->vm))
+	if (json_object_get(p->restored, add->vm))
 		decide(step, RESTORE_SKIP,
 		       "is not restored, and the VM not started: site %s may have taken it over. "
-		       "Look there, then 'vm start', 'site pair' and 'replica add'",
-		       add->site);
+		       "If it has not: 'hvcluster vm start %s', and once paired '%s'",
+		       add->site, add->vm, again);
+	else if (vm)
+		decide(step, RESTORE_SKIP, "is not restored. Once paired: '%s'", again);
 	else
 		decide(step, RESTORE_SKIP,
-		       "a copy is not restored: 'site pair', and 'replica add' again at site %s",
-		       add->site);
+		       "is not restored, nor is the VM. If site %s runs it, once paired: "
+		       "'hvcluster replica add %s SITE' there",
+		       add->site, add->vm);
 }
 
 /* ---- targets and jobs for the backups of VMs */

@@ -80,3 +80,39 @@ def test_restore_after_a_mistake_and_after_the_loss_of_all_hosts(lab, cluster):
     assert LATER_OVERLAY in lab.exec(host, "virsh", "domblklist", "db").stdout
     assert_once(lab, cluster, ["db", "web"])
     assert "Restored: 0." in cluster.run("restore", FILE, "--start").stdout
+
+
+def test_a_restored_site_starts_no_vm_of_the_other_and_replicates_again(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    for name in "web", "late":
+        east.add_tiny(name)
+    west.add_tiny("db")
+    east.run("replica", "add", "web", "west", "--interval", "1m", "--bandwidth", "50M", "--storage", "vms=vms", "--wait")
+    west.run("replica", "add", "db", "east", "--wait")
+    assert "pairings (1), replicas (2)" in east.run("backup", FILE).stdout
+    east.run("replica", "add", "late", "west", "--wait")
+    east.run("vm", "set", "late", "stop_timeout_s=1")
+    east.run("replica", "handover", "late", "--wait")
+    east.wait_copies("late")
+
+    lose_all_hosts(east.lab, east)
+    done = east.run("restore", FILE, "--start", "--yes", check=False)
+    assert done.returncode == 4 and "the pairing with site west is not restored" in done.stderr
+    assert {name: vm["intent"] for name, vm in east.vms().items()} == {"web": "stopped"} and not east.lab.guests()
+    steps = {step["object"]: step["remark"] for step in east.json("restore", FILE, "--dry-run")["steps"]}
+    assert "has become a copy since the backup" in steps["vm late"]
+    assert "nor is the VM" in steps["replica of vm db"]
+    assert east.run("restore", FILE, "db", check=False).returncode == 4
+
+    # The way back of doc/operate/backup.md, with the command that the plan has named.
+    east.run("vm", "start", "web", "--wait")
+    west.run("site", "remove", "east", "--force")
+    sites.pair()
+    wait_until(lambda: not west.replicas()["web"]["node"], PATIENCE, "the former copy is closed")
+    west.run("vm", "remove", "web", "--delete-disks", "--yes", "--wait")
+    east.run(*steps["replica of vm web"].split("'")[-2].split()[1:], "--wait")
+    settings = east.wait_replica("web", role="source", state="ok")["settings"]
+    assert (settings["interval_s"], settings["bytes_per_s"], len(settings["storages"])) == (60, 50 << 20, 1)
+    west.run("replica", "add", "db", "east", "--wait")
+    east.wait_replica("db", role="copy", state="ok")

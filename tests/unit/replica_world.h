@@ -310,6 +310,12 @@ static inline void send_task(char *kind, char *name, char *new_name, bool tests)
 	free(task.data.data);
 }
 
+static inline void steps_succeed(void)
+{
+	while (running(w, OP_TASK_STEP, 0))
+		result_of(w, running(w, OP_TASK_STEP, 0), HV_OK, ABSENT, "");
+}
+
 static inline void power_cut(struct world *site)
 {
 	for (hv_node_id id = 1; id <= 3; id++)

@@ -6,12 +6,6 @@
 
 TestSuite(replica, .fini = free_sites);
 
-static void steps_succeed(void)
-{
-	while (running(w, OP_TASK_STEP, 0))
-		result_of(w, running(w, OP_TASK_STEP, 0), HV_OK, ABSENT, "");
-}
-
 static Hv__KeepDuty keep_of(const char *name)
 {
 	_cleanup_message_ Hv__ReplicaDuty *duty = duty_of(west, name);

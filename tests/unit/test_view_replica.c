@@ -200,3 +200,27 @@ Test(view_replica, a_restored_configuration_has_no_copy_and_starts_no_source)
 	restore_plan_done(&steps);
 	world_free(fresh);
 }
+
+Test(view_replica, a_backup_has_no_superseded_vm_and_no_test_failover)
+{
+	_cleanup_backup_ Hv__Backup *of_test = NULL, *of_superseded = NULL;
+
+	AT(west);
+	send_task("clone", "web1", "web1-test", true);
+	assert_ok();
+	SAYS(west, "web1", .whole = true, .held = true);
+	steps_succeed();
+	all_succeed(west);
+	cr_assert_null(vm(west, "web1-test")->task);
+	of_test = backup_of(west->c, "west", 0);
+	cr_assert_eq(backup_count(of_test, HV__COMMAND__BODY_VM_ADD), 0);
+	cr_assert_eq(backup_count(of_test, HV__COMMAND__BODY_VM_START), 0);
+
+	fails_over("web1");
+	sites_talk();
+	assert_role(east, "web1", SUPERSEDED);
+	of_superseded = backup_of(east->c, "east", 0);
+	cr_assert_eq(backup_count(of_superseded, HV__COMMAND__BODY_VM_ADD), 0);
+	cr_assert_eq(backup_count(of_superseded, HV__COMMAND__BODY_REPLICA_ADD), 1);
+	cr_assert(of_superseded->n_sites == 1 && strcmp(of_superseded->sites[0], "west") == 0);
+}
