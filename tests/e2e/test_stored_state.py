@@ -21,6 +21,8 @@ EQUAL = {
                "proof", "require", "shared", "unfence")),
     "settings": (("settings",), "settings", ("key",), ("value",)),
     "nodes": (("node", "list"), "nodes", ("name",), ("id", "admin", "fence_devices")),
+    "sites": (("site", "list"), "sites", ("name",), ("grant",)),
+    "replicas": (("replica", "list"), "vms", ("name",), ("site", "role", "settings")),
 }
 
 
@@ -62,7 +64,7 @@ def is_present(lab):
 
 
 @pytest.mark.parametrize("stored", [pytest.param("format1", marks=pytest.mark.telling), "level4", "level5", "level6", "level7",
-                                    "level8", "level9", "level10"])
+                                    "level8", "level9", "level10", "level11"])
 def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored):
     with tarfile.open(TOP / f"tests/compat/{stored}-snapshot.tar.xz") as archive:
         archive.extractall(tmp_path)
@@ -74,10 +76,12 @@ def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored)
     # This lab lacks the disks that the cluster has made. A task in progress may still change its VM's XML.
     in_task = {name for name, shown in says["show"].items() if shown.get("task")}
     wanted = [vm["name"] for vm in says["vms"]["vms"]
-              if vm["intent"] == "started" and not says["show"][vm["name"]]["lock"] and ".hvm/" not in says["xml"][vm["name"]]]
+              if vm["intent"] == "started" and not says["show"][vm["name"]]["lock"] and ".qcow2" not in says["xml"][vm["name"]]]
     cluster.wait_running(wanted, timeout=90)
 
     for what, (words, items, names, fields) in EQUAL.items():
+        if what not in says:
+            continue
         now = cluster.json(*words)
         assert not list(missing_keys(says[what], now, what))
         new = by_name(now[items], names)
@@ -98,4 +102,7 @@ def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored)
         assert [{key: new[key] for key in item} for item, new in zip(old["snapshots"], now["snapshots"], strict=True)] == old["snapshots"]
     for name in in_task:
         wait_until(lambda: not cluster.json("vm", "show", name).get("task"), 60, "the former release's task has ended")
+    barred = {vm["name"] for vm in says.get("replicas", {}).get("vms", []) if vm["role"] in ("copy", "superseded")}
+    for name in barred:
+        assert "site west" in cluster.run("vm", "start", name, check=False).stderr
     assert not list(missing_keys(says["status"], cluster.status(), "status"))
