@@ -148,8 +148,10 @@ struct arrival {
 	size_t n_bridges;
 	const Hv__KeptCopy *copy; /* its disks with `bytes` are the round's */
 	bool has_seed;
-	const char *folder; /* for a new NVRAM or seed */
-	bool changed_sites; /* the VM has had a failover, so it may be on its way back */
+	const char *folder;    /* for a new NVRAM or seed */
+	bool changed_sites;    /* the VM has had a failover, so it may be on its way back */
+	char *const *remapped; /* as in RoundFiles */
+	size_t n_remapped;
 };
 /* This site's definition for the other site's. NULL: it is `own`. Fails on one that is not safe. */
 char *definition_adopt(const struct arrival *a);

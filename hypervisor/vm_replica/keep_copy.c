@@ -218,10 +218,10 @@ static char *adopt(const struct keeper *k, const Hv__RoundFiles *files)
 {
 	_cleanup_free_ char *folder = place_new_folder(k, NULL);
 
-	return definition_adopt(
-	    &(struct arrival){files->xml, definition_of(k, k->copy->latest), k->duty->uuid,
-			      k->duty->name, k->duty->keep, files->bridges, files->n_bridges,
-			      k->copy, files->seed.len, folder, k->duty->term > FIRST_TERM});
+	return definition_adopt(&(struct arrival){
+	    files->xml, definition_of(k, k->copy->latest), k->duty->uuid, k->duty->name,
+	    k->duty->keep, files->bridges, files->n_bridges, k->copy, files->seed.len, folder,
+	    k->duty->term > FIRST_TERM, files->remapped, files->n_remapped});
 }
 
 /* Only in memory: a refusal ends the program, and the stored state is as before. */

@@ -129,7 +129,8 @@ static const char *mapped(const struct arrival *a, const char *from)
 
 /*
  * This site's interface, if the map leads to its network; else NULL. The map is inverted on the way back,
- * where several networks of this site may have become one, also one of the same name.
+ * where several networks of this site may have become one, also one of the same name. An entry that
+ * was given since has no such history.
  */
 static xmlNodePtr fitting_nic(const struct arrival *a, xmlDocPtr own, xmlNodePtr nic)
 {
@@ -138,6 +139,8 @@ static xmlNodePtr fitting_nic(const struct arrival *a, xmlDocPtr own, xmlNodePtr
 
 	if (!mine)
 		return NULL;
+	if (is_in(a->remapped, a->n_remapped, from))
+		return strcmp(now, mapped(a, from)) == 0 ? mine : NULL;
 	for (size_t i = 0; i < a->n_bridges; i++)
 		if (strcmp(a->bridges[i]->from, from) == 0 && strcmp(a->bridges[i]->to, now) == 0)
 			return mine;
@@ -370,5 +373,5 @@ char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
 	check_free(folder, word->uuid);
 	return definition_adopt(&(struct arrival){offer->xml, "", word->uuid, word->name, grant,
 						  settings->bridges, settings->n_bridges, copy,
-						  has_seed, folder, false});
+						  has_seed, folder, false, NULL, 0});
 }

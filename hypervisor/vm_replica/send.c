@@ -4,6 +4,7 @@
 
 #include "hypervisor/backup/bitmap.h"
 #include "proto/clock.h"
+#include "proto/texts.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -106,6 +107,7 @@ Hv__RoundPoint *point_make(const struct sender *s)
 		message_set(&map->to, s->send.bridges[i]->to);
 		MESSAGE_APPEND(files, bridges, map);
 	}
+	texts_set(&files->remapped, &files->n_remapped, s->send.remapped, s->send.n_remapped);
 	files->firmware = firmware_latest(s->duty->xml, s->run->state_dir);
 	TREE_NAMED (disk, tree_section(s->source.doc, "devices"), "disk") {
 		const char *path = tree_get(disk, "source", "file");

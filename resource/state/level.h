@@ -102,6 +102,7 @@
 	X(BACKUP_CARE, 10, "full backups, backups of failed VMs, and warnings about points")       \
 	X(REPLICA, 11, "other sites, and replicas")                                                \
 	X(FAILOVER_WAIT, 12, "after an outage a VM also waits while the other site takes it over") \
+	X(REPLICA_REMAP, 12, "a map of bridges that is given after a failover moves interfaces")   \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {

@@ -99,6 +99,8 @@ struct peer_sites {
 
 struct replica_map {
 	char *from, *to;
+	bool
+	    given; /* a bridge's, by `replica set` at this site; else it may be the other one's, inverted */
 };
 
 /* As ReplicaSettings, but the maps always lead from this site to the other one. */

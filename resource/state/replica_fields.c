@@ -91,6 +91,7 @@ TABLE(peer_sites, "the list of other sites is damaged");
 static const struct field replica_map_fields[] = {
 	NAME(1, from),
 	NAME(2, to),
+	NUMBER(3, given),
 };
 TABLE(replica_map, "a map of a replica is damaged");
 #undef OF

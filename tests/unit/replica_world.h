@@ -4,6 +4,7 @@
 #define HV_TESTS_REPLICA_WORLD_H
 
 #include "resource/controller/replica/query.h"
+#include "resource/state/level.h"
 #include "tests/unit/backup_world.h"
 
 #define HOW(name) HV__REPLICA_SWITCH__HOW__##name
@@ -17,6 +18,7 @@
 			 replica_role_name(ROLE(expected)))
 
 static struct world *east, *west;
+static uint32_t sites_level = HV_LEVEL; /* of both */
 
 static inline void free_sites(void)
 {
@@ -75,7 +77,7 @@ static inline struct world *site_with_storage(void)
 {
 	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
 
-	AT(world_new(3));
+	AT(world_of_level(3, sites_level));
 	add.name = "vms";
 	add.kind = (char *)storage_kind_name(STORAGE_KIND_FOLDER);
 	add.place = "/srv/vms";

@@ -504,6 +504,60 @@ Test(replica, a_test_failover_is_a_clone_that_both_sites_remember, .init = with_
 	cr_assert_null(replica(west, "web1")->test_vm);
 }
 
+/* ---- maps of bridges */
+
+static void with_level_11(void)
+{
+	sites_level = 11;
+	with_web1();
+}
+
+/* Returns how many of its bridges the sender is to call remapped. */
+static size_t set_bridge(struct world *site, char *from, char *to)
+{
+	Hv__ReplicaMap map = HV__REPLICA_MAP__INIT, *maps = &map;
+	Hv__ReplicaSettings settings = HV__REPLICA_SETTINGS__INIT;
+	Hv__ReplicaSet set = HV__REPLICA_SET__INIT;
+	_cleanup_message_ Hv__ReplicaDuty *duty = NULL;
+
+	map.from = from;
+	map.to = to;
+	settings.bridges = &maps;
+	settings.n_bridges = 1;
+	set.vm = "web1";
+	set.settings = &settings;
+	AT(site);
+	SEND(REPLICA_SET, replica_set, set);
+	assert_ok();
+	duty = duty_of(site, "web1");
+	return duty->send->n_remapped;
+}
+
+Test(replica, only_a_map_that_was_given_at_this_site_is_new, .init = with_web1)
+{
+	uint64_t round;
+
+	cr_assert_eq(set_bridge(east, "dmz", "br0"), 1);
+	replica_switch(east, HOW(PLANNED), "web1");
+	all_succeed(east);
+	round = sends_last_round(east, "web1");
+	sites_talk();
+	keeper_closes(west, "web1", round);
+	all_succeed(west);
+	sites_talk();
+	cr_assert_eq(set_bridge(west, "br0", "dmz"), 0,
+		     "the inverted map, as any change repeats it");
+	cr_assert_eq(set_bridge(west, "br0", "lan"), 1);
+	cr_assert_eq(set_bridge(west, "br0", "lan"), 1);
+	sites_talk();
+	cr_assert(!replica(east, "web1")->settings.bridges[0].given);
+}
+
+Test(replica, no_map_is_new_at_level_11, .init = with_level_11)
+{
+	cr_assert_eq(set_bridge(east, "dmz", "br0"), 0);
+}
+
 /* ---- alarms */
 
 Test(replica, the_journal_says_behind_and_caught_up_once_each, .init = with_web1)

@@ -5,6 +5,7 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 #define OFFER_RETRY_US (60 * HV_US_PER_S)
@@ -98,6 +99,27 @@ static void offer_again(const struct cluster *c, struct vm_replica *r)
 	r->disk_bytes = 0; /* other disks may be left out now */
 }
 
+static bool is_inherited(const struct replica_settings *s, const Hv__ReplicaMap *bridge)
+{
+	for (const struct replica_map *m = s->bridges; m && m < s->bridges + s->n_bridges; m++)
+		if (strcmp(m->from, bridge->from) == 0 && strcmp(m->to, bridge->to) == 0)
+			return !m->given;
+	return false;
+}
+
+/* The command has the whole map, also if only another setting changes. */
+static void change_settings(const struct cluster *c, struct replica_settings *s,
+			    const Hv__ReplicaSettings *wanted)
+{
+	bool given[REPLICA_LIST_MAX] = {0};
+
+	for (size_t i = 0; i < wanted->n_bridges && gate_open(c, GATE_REPLICA_REMAP); i++)
+		given[i] = !is_inherited(s, wanted->bridges[i]);
+	replica_settings_set(s, wanted, false);
+	for (size_t i = 0; i < s->n_bridges; i++)
+		s->bridges[i].given = given[i];
+}
+
 struct answer admin_replica_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd)
 {
 	struct vm *vm;
@@ -113,7 +135,7 @@ struct answer admin_replica_set(struct cluster *c, const char *actor, const Hv__
 		return a;
 	was_paused = r->settings.paused;
 	if (cmd->settings)
-		replica_settings_set(&r->settings, cmd->settings, false);
+		change_settings(c, &r->settings, cmd->settings);
 	r->resyncs += cmd->resync;
 	if (cmd->settings && r->offered && r->their_problem)
 		offer_again(c, r);

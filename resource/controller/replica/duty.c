@@ -184,9 +184,12 @@ static Hv__SendDuty *send_duty(const struct cluster *c, const struct vm *vm)
 	texts_set(&send->skipped_disks, &send->n_skipped_disks, s->skipped_disks,
 		  s->n_skipped_disks);
 	replica_add_places(c, r, &send->places, &send->n_places);
-	for (size_t i = 0; i < s->n_bridges; i++)
+	for (size_t i = 0; i < s->n_bridges; i++) {
 		MESSAGE_APPEND(send, bridges,
 			       replica_map_message(s->bridges[i].from, s->bridges[i].to));
+		if (s->bridges[i].given)
+			MESSAGE_APPEND(send, remapped, hv_xstrdup(s->bridges[i].from));
+	}
 	send->freeze_timeout_s = vm_freeze_timeout_s(vm);
 	send->resyncs = r->resyncs;
 	/* The serial makes each attempt's last round another one. */
