@@ -715,6 +715,7 @@ hypervisor_vm_backup_LDADD = libbackup.a libhypervisor.a libpki.a $(hypervisor_v
 # vm-replica: hypervisord runs one for each VM that this host sends to its copy, and for each copy that it keeps.
 pkglibexec_PROGRAMS += hypervisor/vm-replica
 hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
+	hypervisor/programs/overlay_scan.c \
 	hypervisor/vm_backup/server.c \
 	hypervisor/vm_backup/source.c \
 	hypervisor/vm_backup/source_live.c \
@@ -734,6 +735,7 @@ hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_replica/send_duty.c \
 	hypervisor/vm_replica/send_line.c \
 	hypervisor/vm_replica/send_live.c \
+	hypervisor/vm_replica/send_overlays.c \
 	hypervisor/vm_replica/send_stopped.c \
 	hypervisor/vm_replica/vm_replica.h
 hypervisor_vm_replica_LDADD = $(hypervisor_vm_backup_LDADD)

@@ -18,26 +18,31 @@ static bool has(char *const *list, size_t n, const char *text)
 	return false;
 }
 
+char **overlay_places(const struct cluster *c, size_t *ret_count)
+{
+	char **places = hv_xcalloc(PLACES_MAX, sizeof(char *));
+	size_t count = 0;
+
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct vm *other = cluster_vm_at(c, i);
+
+		for (size_t k = 0; k < other->n_storage && count < PLACES_MAX; k++)
+			if (other->storage[k][0] == '/' && /* no overlays are made in a pool */
+			    !has(places, count, other->storage[k]))
+				places[count++] = other->storage[k];
+	}
+	*ret_count = count;
+	return places;
+}
+
 char **overlay_wishes(const struct cluster *c, const struct vm *vm, Hv__HvJob *job)
 {
-	char **places = NULL;
-
 	job->find_overlays = vm->find_overlays;
 	job->overlays = vm->overlays;
 	job->n_overlays = vm->n_overlays;
 	if (!vm->find_overlays)
 		return NULL;
-	places = hv_xcalloc(PLACES_MAX, sizeof(char *));
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *other = cluster_vm_at(c, i);
-
-		for (size_t k = 0; k < other->n_storage && job->n_places < PLACES_MAX; k++)
-			if (other->storage[k][0] == '/' && /* no overlays are made in a pool */
-			    !has(places, job->n_places, other->storage[k]))
-				places[job->n_places++] = other->storage[k];
-	}
-	job->places = places;
-	return places;
+	return job->places = overlay_places(c, &job->n_places);
 }
 
 /* ---- the answer */

@@ -9,6 +9,8 @@
 #include "proto/hypervisor.pb-c.h"
 #include "resource/state/cluster.h"
 
+/* Where a device's overlays are looked for. The caller frees the list, whose texts are the state's. */
+char **overlay_places(const struct cluster *c, size_t *ret_count);
 /* Fills in the overlays of a START job. The job points to the result, which the caller frees. */
 char **overlay_wishes(const struct cluster *c, const struct vm *vm, Hv__HvJob *job);
 /* Keeps the overlays of an answer in the place of what was kept; none, or NULL: nothing. */

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/replica/duties.h"
 
+#include "clusterd/overlay_facts.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
 #include "proto/sorted.h"
+#include "proto/texts.h"
 #include "resource/controller/replica/query.h"
 
 #include <stdio.h>
@@ -77,6 +79,14 @@ static bool remember(struct duty *duty, const struct vm *vm, const Hv__ReplicaDu
 	return !same;
 }
 
+static void add_overlay_places(const struct cluster *c, Hv__SendDuty *send)
+{
+	size_t count;
+	_cleanup_free_ char **places = overlay_places(c, &count);
+
+	texts_set(&send->overlay_places, &send->n_overlay_places, places, count);
+}
+
 static void look_at_vm(struct duties *d, const struct replica_world *world,
 		       const struct replica_moment *m, const struct vm *vm)
 {
@@ -92,6 +102,8 @@ static void look_at_vm(struct duties *d, const struct replica_world *world,
 	if (!duty)
 		duty = add(d, vm->uuid);
 	duty->wanted = d->pass;
+	if (wanted->send && wanted->send->find_overlays)
+		add_overlay_places(m->c, wanted->send);
 	if (!remember(duty, vm, wanted))
 		return;
 	/* Without a definition the program fails, and that is reported as its problem. */

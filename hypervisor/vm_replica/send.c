@@ -241,6 +241,11 @@ void replica_send(const Hv__ReplicaRun *run)
 	hv__replica_seen__init(&s->seen);
 	s->seen.uuid = duty->uuid;
 	s->seen.serial = duty->serial;
+	s->line.fd = -1;
+	if (s->send.find_overlays) {
+		send_find_overlays(s);
+		line_retire(s);
+	}
 	TREE_NAMED (disk, tree_section(s->source.doc, "devices"), "disk")
 		if (source_has(&s->source, disk))
 			add_disk_of(s, disk);

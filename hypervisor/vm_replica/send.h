@@ -78,7 +78,8 @@ uint64_t duty_tick(struct sender *s);
 
 /* ---- send_line.c: the keeper */
 void line_open(struct sender *s);
-void line_close(struct sender *s);
+/* Closes the line, if it is open, and only takes duties from then on. */
+_noreturn_ void line_retire(struct sender *s);
 /* Only queues the frame. */
 void line_put(struct sender *s, const Hv__SenderFrame *frame);
 /* False: the deadline has come first, and the rest is written later. */
@@ -122,6 +123,10 @@ Hv__RoundPoint *point_make(const struct sender *s);
 void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point);
 void round_await_next(struct sender *s);
 _noreturn_ void refuse_without_bitmap(const struct sender *s, const struct send_disk *d);
+
+/* ---- send_overlays.c */
+/* Reports that no overlay lies on the VM's disks, or fails. */
+void send_find_overlays(struct sender *s);
 
 /* ---- send_live.c, send_stopped.c */
 _noreturn_ void send_live(struct sender *s, const char *bitmap);

@@ -208,8 +208,11 @@ void line_open(struct sender *s)
 	connected = line_await(s);
 }
 
-void line_close(struct sender *s)
+void line_retire(struct sender *s)
 {
-	close(s->line.fd);
+	if (s->line.fd >= 0)
+		close(s->line.fd);
 	s->line.fd = -1;
+	for (;;)
+		line_wait(s, UINT64_MAX);
 }

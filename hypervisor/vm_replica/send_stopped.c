@@ -101,7 +101,5 @@ void send_stopped(struct sender *s, const char *bitmap)
 			round_await_next(s);
 	}
 	/* The keeper is about to close the copy. */
-	line_close(s);
-	for (;;)
-		line_wait(s, UINT64_MAX);
+	line_retire(s);
 }

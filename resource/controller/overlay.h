@@ -17,6 +17,8 @@
  *
  * All times are of the storage's own clock.
  *
+ * A replicated VM that stays stopped is looked at by its sender, which ends the doubt if it finds none.
+ *
  * The first start of a VM from a backup looks for overlays, too. Times prove nothing then, because the
  * files may have been copied: the VM is held unless the overlay is empty or another VM's disk.
  */

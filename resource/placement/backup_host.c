@@ -113,7 +113,7 @@ static bool stays_down(const struct cluster *c, const struct vm *vm)
 	       (gate_open(c, GATE_BACKUP_CARE) ? vm->state == VM_FAILED : vm->given_up);
 }
 
-const char *backup_unreadable(const struct cluster *c, const struct vm *vm)
+static const char *unreadable(const struct cluster *c, const struct vm *vm, bool finds_overlays)
 {
 	if (!acts(c))
 		return DISARMED;
@@ -127,11 +127,16 @@ const char *backup_unreadable(const struct cluster *c, const struct vm *vm)
 		return "it is not certain where the VM runs";
 	if (vm->op || vm->request || vm->removing || !(stays_up(vm) || stays_down(c, vm)))
 		return "the VM is being started, stopped, moved or recovered";
-	if (vm->find_overlays || vm->n_overlays || vm->compare_snapshots)
+	if ((vm->find_overlays && !finds_overlays) || vm->n_overlays || vm->compare_snapshots)
 		return "the VM's disks are in doubt until its next start";
 	if (vm_is_replica_copy(vm) && (vm->replica->role != ROLE(COPY) || !vm->replica->whole))
 		return "the copy is not whole yet, or is being taken over";
 	return NULL;
+}
+
+const char *backup_unreadable(const struct cluster *c, const struct vm *vm)
+{
+	return unreadable(c, vm, false);
 }
 
 /* ---- the host */
@@ -208,10 +213,10 @@ static const struct node *reader_of_stopped(const struct cluster *c, const struc
 	return best;
 }
 
-static const char *find_reader(const struct cluster *c, const struct vm *vm,
+static const char *find_reader(const struct cluster *c, const struct vm *vm, bool finds_overlays,
 			       const struct node **ret)
 {
-	const char *why = backup_unreadable(c, vm);
+	const char *why = unreadable(c, vm, finds_overlays);
 
 	if (why)
 		return why;
@@ -222,10 +227,11 @@ static const char *find_reader(const struct cluster *c, const struct vm *vm,
 					   : "the VM's host does not answer, or is going down";
 }
 
-const char *backup_disk_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+const char *backup_disk_reader(const struct cluster *c, const struct vm *vm, bool finds_overlays,
+			       hv_node_id *ret_node)
 {
 	const struct node *n = NULL;
-	const char *why = find_reader(c, vm, &n);
+	const char *why = find_reader(c, vm, finds_overlays, &n);
 
 	if (!why)
 		*ret_node = n->id;
@@ -241,13 +247,13 @@ bool backup_has_reader(const struct cluster *c, const struct vm *vm)
 {
 	const struct node *n = NULL;
 
-	return !find_reader(c, vm, &n);
+	return !find_reader(c, vm, false, &n);
 }
 
 const char *backup_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
 {
 	const struct node *n = NULL;
-	const char *why = find_reader(c, vm, &n);
+	const char *why = find_reader(c, vm, false, &n);
 
 	if (why)
 		return why;

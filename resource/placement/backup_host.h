@@ -18,8 +18,9 @@ bool backup_host_has_room(const struct cluster *c, const struct node *n);
 /* Why the VM's disks cannot be read now, on any host. */
 const char *backup_unreadable(const struct cluster *c, const struct vm *vm);
 bool backup_host_has_disks(const struct cluster *c, const struct vm *vm, const struct node *n);
-/* The host that could read the VM now, however many backups it works on. */
-const char *backup_disk_reader(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node);
+/* The host that could read the VM now, however many backups it works on; or look for its overlays. */
+const char *backup_disk_reader(const struct cluster *c, const struct vm *vm, bool finds_overlays,
+			       hv_node_id *ret_node);
 /* Is the VM another site's copy that its keeper may still write to? A run asks for the hold. */
 bool backup_awaits_hold(const struct vm *vm);
 /* Could a host read the VM now, if it had a free place? */

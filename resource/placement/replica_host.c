@@ -3,7 +3,15 @@
 #include "resource/placement/backup_host.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
+#include "resource/state/level.h"
 #include "resource/state/vm_memory.h"
+
+/* A restored VM may still get its files, and a held one has overlays already. */
+bool replica_finds_overlays(const struct cluster *c, const struct vm *vm)
+{
+	return gate_open(c, GATE_REPLICA_OVERLAYS) && vm->find_overlays && !vm->node &&
+	       !vm->restored && vm->reason.code != REASON_OVERLAY_HELD;
+}
 
 const char *replica_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
 {
@@ -15,7 +23,7 @@ const char *replica_sender(const struct cluster *c, const struct vm *vm, hv_node
 		return "the other site does not receive yet";
 	if (cluster_barrier(c))
 		return "lost hosts are not proven off yet";
-	return backup_disk_reader(c, vm, ret_node);
+	return backup_disk_reader(c, vm, replica_finds_overlays(c, vm), ret_node);
 }
 
 static bool takes_copies(const struct node *n)

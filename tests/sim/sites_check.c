@@ -183,8 +183,6 @@ const char *sites_unhealed(struct sites_world *w, int vm)
 	if (source->replica->op || source->replica->start_due ||
 	    site_replica(other_site(w, s), vm)->op)
 		return "an operation goes on";
-	if (source->find_overlays)
-		return NULL; /* its disks are in doubt until its next start, and are not read */
 	for (int i = 0; i < 2; i++) {
 		const struct vm_replica *r = site_replica(&w->sites[i], vm);
 

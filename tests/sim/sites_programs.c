@@ -124,6 +124,7 @@ static void report(struct sites_world *w, struct site_sim *s, hv_node_id host, i
 	seen.whole = p->whole_us != 0;
 	seen.age_ms = p->whole_us ? (w->now_us - p->whole_us) / HV_US_PER_MS : 0;
 	seen.read = p->read;
+	seen.no_overlays = p->duty->send && p->duty->send->find_overlays;
 	seen.last_round = p->last_round;
 	if (p->duty->keep)
 		keeper_sees(w, s, vm, p, &seen);
@@ -143,7 +144,7 @@ void program_work(struct sites_world *w, struct site_sim *s, hv_node_id host, in
 		take_duty(s, host, vm);
 	if (!p->duty)
 		return;
-	if (p->duty->send)
+	if (p->duty->send && !p->duty->send->find_overlays)
 		send_round(w, s, h, vm);
 	if (p->duty->keep)
 		p->closed = p->duty->keep->close && (p->closed || prng_chance(&w->prng, 500));

@@ -558,6 +558,39 @@ Test(replica, no_map_is_new_at_level_11, .init = with_level_11)
 	cr_assert_eq(set_bridge(east, "dmz", "br0"), 0);
 }
 
+/* ---- a lost host */
+
+static void host_is_lost_during_a_stop(void)
+{
+	vm_stop(east, "web1", false);
+	view(east, "13", "", false);
+	fence_result(east, 2, HV_OK);
+	cr_assert(vm(east, "web1")->state == VM_STOPPED && vm(east, "web1")->find_overlays);
+}
+
+Test(replica, a_lost_hosts_stopped_vm_is_sent_if_it_has_no_overlay, .init = with_web1)
+{
+	_cleanup_message_ Hv__ReplicaDuty *looks = NULL, *sends = NULL;
+	uint64_t former = replica(east, "web1")->serial;
+
+	host_is_lost_during_a_stop();
+	looks = duty_of(east, "web1");
+	cr_assert(looks && looks->send->find_overlays);
+	SAYS(east, "web1", .no_overlays = true, .serial = former);
+	SAYS(east, "web1", .problem = "an overlay may have its latest writes");
+	cr_assert(vm(east, "web1")->find_overlays);
+	SAYS(east, "web1", .no_overlays = true);
+	sends = duty_of(east, "web1");
+	cr_assert(!vm(east, "web1")->find_overlays && !replica(east, "web1")->problem);
+	cr_assert(!sends->send->find_overlays && sends->serial > looks->serial);
+}
+
+Test(replica, a_lost_hosts_stopped_vm_has_no_sender_at_level_11, .init = with_level_11)
+{
+	host_is_lost_during_a_stop();
+	cr_assert_null(duty_of(east, "web1"));
+}
+
 /* ---- alarms */
 
 Test(replica, the_journal_says_behind_and_caught_up_once_each, .init = with_web1)

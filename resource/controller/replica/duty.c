@@ -94,7 +94,7 @@ static uint64_t situation_of(const struct cluster *c, const struct vm *vm)
 	for (size_t i = 0; i < r->settings.n_skipped_disks && r->sender; i++)
 		h = record_hash_bytes(h, r->settings.skipped_disks[i],
 				      strlen(r->settings.skipped_disks[i]));
-	return h;
+	return r->sender && replica_finds_overlays(c, vm) ? record_mix(h, 1) : h;
 }
 
 void replica_duty_settle(struct cluster *c, struct vm *vm)
@@ -192,6 +192,7 @@ static Hv__SendDuty *send_duty(const struct cluster *c, const struct vm *vm)
 	}
 	send->freeze_timeout_s = vm_freeze_timeout_s(vm);
 	send->resyncs = r->resyncs;
+	send->find_overlays = replica_finds_overlays(c, vm);
 	/* The serial makes each attempt's last round another one. */
 	send->last_round = r->role == ROLE(HANDING_OVER) && !vm->node ? r->serial : 0;
 	return send;

@@ -3,6 +3,8 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/controller/task/task_kind.h"
+#include "resource/placement/replica_host.h"
+#include "resource/state/journal.h"
 #include "resource/state/level.h"
 
 #define AGE_MAX_MS (BACKUP_LATEST_S * 1000)
@@ -51,6 +53,11 @@ static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 	if (seen->serial != r->serial || vm->node)
 		return;
 	r->confirmed = seen->read;
+	if (seen->no_overlays && replica_finds_overlays(c, vm)) {
+		vm->find_overlays = false;
+		journal(c, SEV_INFO, "vm", vm->name, "devices", "as known",
+			"no overlay lies on its disks");
+	}
 	if (r->role == ROLE(HANDING_OVER) && seen->last_round == r->serial)
 		r->last_whole = true;
 }
@@ -165,5 +172,6 @@ bool replica_seen_is_awaited(const struct cluster *c, hv_node_id node, const Hv_
 			(r->hold && seen->held && !r->held && seen->whole));
 	return node == r->sender && vm_replica(vm) &&
 	       ((seen->whole && !r->whole) || (!vm->node && seen->read != r->confirmed) ||
+		(seen->no_overlays && vm->find_overlays) ||
 		(r->role == ROLE(HANDING_OVER) && seen->last_round == r->serial && !r->last_whole));
 }

@@ -112,7 +112,7 @@ void replica_end(struct cluster *c, struct vm *vm, const char *cause)
 	replica_op_leave(c, vm, HV_CANCELLED, "the replication was ended");
 	replica_move(c, vm, ROLE(NONE), r->term, SEV_NOTICE, cause);
 	r->sender = 0;
-	backup_disk_reader(c, vm, &r->sender);
+	backup_disk_reader(c, vm, false, &r->sender);
 }
 
 /* ---- the other site's word */
