@@ -5,6 +5,8 @@
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
 #include "resource/controller/replica/query.h"
+#include "resource/state/replica.h"
+#include "resource/state/vm.h"
 
 static enum hv_rc add_offer(const struct view *v, const char *site, const char *uuid,
 			    Hv__ControlResponse *r)
@@ -24,6 +26,18 @@ static enum hv_rc add_offer(const struct view *v, const char *site, const char *
 	return HV_OK;
 }
 
+/* HV_OBSTACLE ends the caller's search, so only the keeper's host may say it. */
+static enum hv_rc explain_keeper(const struct view *v, const char *site, const char *uuid,
+				 Hv__ControlResponse *r)
+{
+	const struct vm_replica *copy =
+	    vm_replica_at(cluster_vm(v->c, uuid), cluster_peer_site(v->c, site));
+
+	if (copy && copy->keeper == v->self && !copy->releasing && copy->problem)
+		return view_fail(r, HV_OBSTACLE, NULL, "%s", copy->problem);
+	return view_fail(r, HV_TRY_AGAIN, NULL, "the host does not keep it");
+}
+
 enum hv_rc view_site_call(const struct view *v, const Hv__SiteCallRequest *req,
 			  Hv__ControlResponse *r)
 {
@@ -33,6 +47,8 @@ enum hv_rc view_site_call(const struct view *v, const Hv__SiteCallRequest *req,
 	if (!site)
 		return view_fail(r, HV_REFUSED, NULL,
 				 "it is not paired with this site, or does not know this host");
+	if (*req->keeper)
+		return explain_keeper(v, site, req->keeper, r);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_SITE_CALL;
 	r->site_call = MESSAGE_NEW(site_call_response);
 	if (*req->offer)

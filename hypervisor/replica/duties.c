@@ -14,7 +14,9 @@
 #define TICK_MS 200
 #define RETRY_MIN_MS 500
 #define RETRY_MAX_MS 10000
-#define STEADY_MS 30000	  /* after so long a run, the back-off begins again */
+#define STEADY_MS 30000 /* after so long a run, the back-off begins again */
+#define RELAPSE_MS                                                                                 \
+	10000 /* a new sender that gets no round whole has the former one's problem so long */
 #define AFTER_JOB_MS 1000 /* a task's next step comes sooner */
 #define GIVE_WAY_MS 15000 /* then the job begins anyway, as libvirt hangs */
 
@@ -168,6 +170,10 @@ static void on_seen(Hv__ReplicaSeen *seen, void *user)
 		message_freep(&seen);
 		return;
 	}
+	/* Else each attempt would hide a problem that shows only at a round's end. */
+	if (e->duty->send && e->seen && !seen->whole && !seen->no_overlays && !*seen->problem &&
+	    mono_ms() - e->began_ms < RELAPSE_MS)
+		message_set(&seen->problem, e->seen->problem);
 	message_freep(&e->seen);
 	e->seen = seen;
 	e->seen_ms = mono_ms();

@@ -13,16 +13,33 @@
 
 #include "backup/repo/crypto.h"
 #include "proto/frame_io.h"
+#include "proto/ids.h"
 
+#include <errno.h>
 #include <libvirt/virterror.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
+#define FREE_SPACE "free some space"
+
 void (*replica_last_words)(enum hv_rc rc, const char *text);
+
+/* QEMU's tools and the C library name a full storage, but no next step. */
+static bool lacks_advice(const char *text)
+{
+	return (strstr(text, strerror(ENOSPC)) || strstr(text, strerror(EDQUOT))) &&
+	       !strstr(text, FREE_SPACE);
+}
 
 void fail_exit(enum hv_rc rc, const char *text)
 {
+	char advised[HV_TEXT_MAX];
+
+	if (lacks_advice(text)) {
+		snprintf(advised, sizeof(advised), "%.400s: " FREE_SPACE " on that storage", text);
+		text = advised;
+	}
 	fprintf(stderr, "%s\n", text);
 	if (replica_last_words)
 		steal_ptr(replica_last_words)(rc, text);

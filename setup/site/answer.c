@@ -59,7 +59,8 @@ static Hv__SiteResponse *ask_clusterd(const struct call *c, Hv__ControlRequest *
 	return answer;
 }
 
-static Hv__SiteResponse *ask_for_caller(struct call *c, const char *after, const char *offer)
+static Hv__SiteResponse *ask_for_caller(struct call *c, const char *after, const char *offer,
+					const char *keeper)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__SiteCallRequest body = HV__SITE_CALL_REQUEST__INIT;
@@ -69,6 +70,7 @@ static Hv__SiteResponse *ask_for_caller(struct call *c, const char *after, const
 	body.host = c->host;
 	body.after = (char *)after;
 	body.offer = (char *)offer;
+	body.keeper = (char *)keeper;
 	request.body_case = HV__CONTROL_REQUEST__BODY_SITE_CALL;
 	request.site_call = &body;
 	r = ask_clusterd(c, &request);
@@ -90,7 +92,7 @@ static Hv__SiteResponse *word(struct call *c, const char *after)
 
 	if (*after && !hv_uuid_valid(after))
 		return malformed();
-	r = ask_for_caller(c, after, "");
+	r = ask_for_caller(c, after, "", "");
 	if (r->word)
 		site_hosts_add_addresses(c->place->root, r->word->hosts, r->word->n_hosts);
 	return r;
@@ -144,7 +146,8 @@ static Hv__SiteResponse *pair(struct call *c, const Hv__SitePair *p)
 /* The keeper judges whether the VM is this caller's. */
 static Hv__SiteResponse *stream(struct call *c, const char *uuid)
 {
-	_cleanup_message_ Hv__SiteResponse *judged = ask_for_caller(c, AFTER_ALL, "");
+	_cleanup_message_ Hv__SiteResponse *judged = ask_for_caller(c, AFTER_ALL, "", "");
+	_cleanup_message_ Hv__SiteResponse *why = NULL;
 	_cleanup_free_ char *socket_name = hv_xasprintf("replica/%s.sock", uuid);
 	Hv__ReplicaCaller caller = HV__REPLICA_CALLER__INIT;
 
@@ -155,9 +158,12 @@ static Hv__SiteResponse *stream(struct call *c, const char *uuid)
 	caller.ca = (ProtobufCBinaryData){sizeof(c->ca), c->ca};
 	caller.host = c->host;
 	c->keeper = tunnel_connect(c->place->root, socket_name);
-	if (c->keeper < 0 || !frame_send(c->keeper, &caller.base, CLUSTERD_MS))
-		return site_failure(HV_TRY_AGAIN, "the host does not keep it");
-	return MESSAGE_NEW(site_response);
+	if (c->keeper >= 0 && frame_send(c->keeper, &caller.base, CLUSTERD_MS))
+		return MESSAGE_NEW(site_response);
+	why = ask_for_caller(c, AFTER_ALL, "", uuid);
+	/* A clusterd of 0.11.0 does not know the question, and answers with its word. */
+	return why->rc != HV_OK ? steal_ptr(why)
+				: site_failure(HV_TRY_AGAIN, "the host does not keep it");
 }
 
 static Hv__SiteResponse *handle(struct call *c, const Hv__SiteRequest *r)
@@ -179,7 +185,7 @@ static Hv__SiteResponse *handle(struct call *c, const Hv__SiteRequest *r)
 	case HV__SITE_REQUEST__BODY_WORD:
 		return word(c, r->word->after);
 	case HV__SITE_REQUEST__BODY_OFFER:
-		return hv_uuid_valid(r->offer->uuid) ? ask_for_caller(c, "", r->offer->uuid)
+		return hv_uuid_valid(r->offer->uuid) ? ask_for_caller(c, "", r->offer->uuid, "")
 						     : malformed();
 	case HV__SITE_REQUEST__BODY_STREAM:
 		return hv_uuid_valid(r->stream->uuid) ? stream(c, r->stream->uuid) : malformed();

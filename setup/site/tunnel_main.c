@@ -39,7 +39,9 @@ int main(int argc, char **argv)
 	request.stream = &vm;
 	answer = site_dial(peer, &request, &wire);
 	frame.rc = answer->rc;
-	if (!wire)
+	if (answer->rc == HV_OBSTACLE) /* as the keeper would have said it */
+		frame.text = text = hv_xasprintf("site %s says: %s", peer->name, answer->text);
+	else if (!wire)
 		frame.text = text = hv_xasprintf("no connection to the copy at site %s (%s)",
 						 peer->name, answer->text);
 	if (frame_send(STDIN_FILENO, &frame.base, FRAME_SEND_MS) && wire)

@@ -117,6 +117,27 @@ Test(view_replica, status_and_the_list_of_sites_count_copies)
 	cr_assert_eq(r->site_list->sites[0]->used_bytes, 10 * GIB);
 }
 
+static enum hv_rc ask_for_keeper(hv_node_id host)
+{
+	Hv__SiteCallRequest call = HV__SITE_CALL_REQUEST__INIT;
+	struct view v = *viewer(west);
+
+	v.self = host;
+	call.ca = ca_of(east);
+	call.host = "host1";
+	call.keeper = vm(west, "web1")->uuid;
+	return view_site_call(&v, &call, r);
+}
+
+Test(view_replica, the_host_of_a_failed_keeper_tells_the_sender_why)
+{
+	cr_assert_eq(ask_for_keeper(1), HV_TRY_AGAIN);
+	SAYS(west, "web1", .problem = "No space left on device");
+	cr_assert_eq(ask_for_keeper(2), HV_TRY_AGAIN);
+	cr_assert_eq(ask_for_keeper(1), HV_OBSTACLE);
+	cr_assert_str_eq(r->text, "No space left on device");
+}
+
 static enum hv_rc prepare(char *xml, Hv__ReplicaSettings settings)
 {
 	char *name = (char[]){'v', (char)('a' + cluster_vm_count(east->c)), 0};
