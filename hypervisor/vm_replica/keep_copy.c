@@ -14,7 +14,8 @@
 #include <string.h>
 
 #define FIRST_TERM 1
-#define FROZEN_WAIT_MS 45000 /* a hold waits so long for a frozen round */
+#define FROZEN_WAIT_MS 45000   /* a hold waits so long for a frozen round to begin, */
+#define FROZEN_ROUND_MS 600000 /* and so long for one whose blocks are arriving */
 
 static Hv__KeptRound *round_copy(const Hv__KeptRound *from)
 {
@@ -489,9 +490,10 @@ static bool may_hold(const struct keeper *k)
 	const Hv__KeptRound *r = k->copy->applied;
 	bool may_come =
 	    !k->freeze_tried && k->session.fd >= 0 && strstr(k->duty->xml, DOMAIN_AGENT_CHANNEL);
+	bool under_way = k->session.asked_frozen && k->session.changed;
 
 	return r && (!k->duty->keep->want_frozen || !may_come || r->stopped || r->frozen ||
-		     mono_ms() - k->hold_ms >= FROZEN_WAIT_MS);
+		     mono_ms() - k->hold_ms >= (under_way ? FROZEN_ROUND_MS : FROZEN_WAIT_MS));
 }
 
 static void release(struct keeper *k)

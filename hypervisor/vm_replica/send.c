@@ -171,15 +171,15 @@ void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point)
 	duty_report(s);
 }
 
-void round_await_next(struct sender *s)
+bool round_await_next(struct sender *s, uint64_t deadline_us)
 {
 	for (;;) {
 		uint32_t interval_s = s->send.interval_s ? s->send.interval_s : DEFAULT_INTERVAL_S;
-		uint64_t next_us = s->begun_us + interval_s * HV_US_PER_S;
+		uint64_t next_us = s->whole_us + interval_s * HV_US_PER_S, now_us = mono_us();
 
-		if (mono_us() >= next_us)
-			return;
-		line_wait(s, next_us);
+		if (now_us >= next_us || now_us >= deadline_us)
+			return now_us >= next_us;
+		line_wait(s, next_us < deadline_us ? next_us : deadline_us);
 	}
 }
 

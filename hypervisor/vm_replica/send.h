@@ -121,7 +121,8 @@ void round_mark_ahead(struct sender *s, const char *bitmap);
 Hv__RoundPoint *point_make(const struct sender *s);
 /* Saves the basis and reports. A point, which is freed, makes the round whole. */
 void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point);
-void round_await_next(struct sender *s);
+/* False: the deadline has come before the interval's end. */
+bool round_await_next(struct sender *s, uint64_t deadline_us);
 _noreturn_ void refuse_without_bitmap(const struct sender *s, const struct send_disk *d);
 
 /* ---- send_overlays.c */

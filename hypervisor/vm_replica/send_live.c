@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #define FREEZE_EVERY_S 3600
+#define ASK_US (30 * HV_US_PER_S) /* less than the keeper waits for a frozen round to begin */
 #define BEGIN_AGAIN_US (5 * HV_US_PER_S)
 
 struct view {
@@ -125,12 +126,13 @@ static void open_disk(struct sender *s, struct send_disk *d, const struct live *
 	disk_search_cut(s, d);
 }
 
-/* Returns the point if the job has left nothing unsent. */
+/* Returns the point if the job has left nothing unsent, unless a frozen one can follow now. */
 static Hv__RoundPoint *run_job(struct sender *s, struct live *l, const struct view *v)
 {
 	bool last = s->passes >= LIVE_PASSES_MAX, whole;
 	bool little = unsent_bytes(s) + v->changed_bytes <= LIVE_LITTLE_BYTES;
-	struct live_job job = {.freeze = v->freeze && (last || little) && prepare_freeze(s),
+	bool freeze_later = v->freeze && !last && !little;
+	struct live_job job = {.freeze = v->freeze && !freeze_later && prepare_freeze(s),
 			       .freeze_timeout_s = s->send.freeze_timeout_s};
 	_cleanup_message_ Hv__RoundPoint *point = NULL;
 
@@ -149,7 +151,7 @@ static Hv__RoundPoint *run_job(struct sender *s, struct live *l, const struct vi
 		free(steal_ptr(d->from));
 	}
 	live_end(steal_ptr(s->open_job));
-	return whole ? steal_ptr(point) : NULL;
+	return whole && !freeze_later ? steal_ptr(point) : NULL;
 }
 
 /* True: the round is whole. */
@@ -175,6 +177,14 @@ static bool advance(struct sender *s, struct live *l)
 	return whole;
 }
 
+/* The keeper only answers, so in a long interval it is asked whether it wants a frozen point. */
+static void await_round(struct sender *s)
+{
+	while (!round_await_next(s, s->begun_us + ASK_US))
+		if (round_begin(s) && may_freeze(s))
+			return;
+}
+
 void send_live(struct sender *s, const char *bitmap)
 {
 	struct live l = {.source = &s->source,
@@ -189,5 +199,5 @@ void send_live(struct sender *s, const char *bitmap)
 	live_tidy(&l, REPLICA_BITMAP_PREFIX);
 	for (;;)
 		if (advance(s, &l))
-			round_await_next(s);
+			await_round(s);
 }

@@ -98,7 +98,7 @@ void send_stopped(struct sender *s, const char *bitmap)
 			need_unchanged(&s->disks[i], &then[i]);
 		round_mark(s, bitmap, point);
 		if (!s->seen.last_round)
-			round_await_next(s);
+			round_await_next(s, UINT64_MAX);
 	}
 	/* The keeper is about to close the copy. */
 	line_retire(s);

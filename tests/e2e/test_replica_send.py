@@ -263,8 +263,9 @@ def test_snapshots_and_new_disks_are_followed(lab, replica):
 
 @pytest.mark.parametrize("replica", [{"options": ["--rich"]}], indirect=True, ids=["agent"])
 def test_the_guest_is_frozen_on_request_and_once_an_hour(lab, replica):
+    """Also long before the next round is due."""
     lab.wait_agent("host1", VM)
-    assert not replica.sender.round(replica.send(freeze_timeout_s=90))["frozen"]
+    assert not replica.sender.round(replica.send(freeze_timeout_s=90, interval_s=3600))["frozen"]
     since = time.monotonic()
     replica.keep(hold=True, want_frozen=True)
     assert replica.keeper.report(lambda r: r["held"], since)["held_frozen"]
