@@ -20,6 +20,7 @@ struct send_disk {
 	const char *name;
 	uint64_t bytes, blocks;
 	char *layer;	 /* in which the bitmap was made; "": there is none that can be trusted */
+	char *stamp;	 /* of a stopped VM's image, before it was read; NULL: the VM runs */
 	uint8_t *unsent; /* NULL before disk_fit() */
 	uint64_t unsent_count;
 	uint64_t compare_from; /* unsent blocks from here on are sent only if they differ */
@@ -97,6 +98,8 @@ void line_wait(struct sender *s, uint64_t deadline_us);
 /* Takes the keeper's basis. Returns its bitmap, or "". */
 const char *basis_take(struct sender *s, Hv__KeeperFrame *answer);
 Hv__RoundBasis *basis_make(const struct sender *s, const char *bitmap);
+/* Has a former sender read from the image as it is now? Then the basis holds without a bitmap. */
+bool disk_was_begun(const struct sender *s, const struct send_disk *d);
 /* Before each view of the disk. Without a `trusted` bitmap all of it is compared. */
 void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool trusted);
 /* Marks what the exported bitmap has. */

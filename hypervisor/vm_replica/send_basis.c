@@ -56,12 +56,20 @@ const char *basis_take(struct sender *s, Hv__KeeperFrame *answer)
 	return usable ? answer->basis->bitmap : "";
 }
 
+bool disk_was_begun(const struct sender *s, const struct send_disk *d)
+{
+	const Hv__RoundDisk *stored = stored_entry(s, d->name);
+
+	return stored && strcmp(stored->stamp, d->stamp) == 0;
+}
+
 static Hv__RoundDisk *entry_make(const struct send_disk *d, size_t room)
 {
 	Hv__RoundDisk *entry = MESSAGE_NEW(round_disk);
 
 	message_set(&entry->name, d->name);
 	message_set(&entry->layer, d->layer);
+	message_set(&entry->stamp, d->stamp ? d->stamp : "");
 	entry->bytes = d->bytes;
 	entry->compare = d->unsent_count && d->compare_from < d->blocks;
 	if (!d->unsent_count)
@@ -69,10 +77,11 @@ static Hv__RoundDisk *entry_make(const struct send_disk *d, size_t room)
 	entry->unsent.data = hv_xcalloc(room, 1);
 	entry->unsent.len =
 	    ZSTD_compress(entry->unsent.data, room, d->unsent, bits_len(d->blocks), 1);
-	/* Without a layer the next sender compares the whole disk. */
+	/* Without a layer and a stamp the next sender compares the whole disk. */
 	if (ZSTD_isError(entry->unsent.len)) {
 		entry->unsent.len = 0;
 		message_set(&entry->layer, "");
+		message_set(&entry->stamp, "");
 	}
 	return entry;
 }

@@ -1,18 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The rounds of a VM that runs nowhere. Its disks are read once, without a lock and without a new bitmap.
- * After the cluster's confirmation each round is a point without data.
+ * After the cluster's confirmation each round is a point without data. The images' stamps stand in for the
+ * bitmap, so that the next connection goes on where this one broke off.
  */
 #include "hypervisor/vm_replica/send.h"
 
 #include "proto/clock.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Opening makes an NFS client ask the server. */
-static struct stat status_of(const struct send_disk *d)
+#define FIRST_SLICE_MS 1000 /* so that a short connection saves progress, too */
+
+/* Opening makes an NFS client ask the server. A device has no date, but each run changes the serial. */
+static char *stamp_of(const struct sender *s, const struct send_disk *d)
 {
 	const char *path = device_source(d->node);
 	int fd = file_open(path);
@@ -21,17 +25,16 @@ static struct stat status_of(const struct send_disk *d)
 	if (fstat(fd, &st) != 0)
 		fail_errno("read", path);
 	close(fd);
-	return st;
+	return hv_xasprintf("%" PRIu64 " %ju %jd %jd.%09ld", s->duty->serial, (uintmax_t)st.st_ino,
+			    (intmax_t)st.st_size, (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
 }
 
 /* The cluster knows nothing of qemu-img, and this host may hear late of a start on another one. */
-static void need_unchanged(const struct send_disk *d, const struct stat *then)
+static void need_unchanged(const struct sender *s, const struct send_disk *d)
 {
-	struct stat now = status_of(d);
+	_cleanup_free_ char *now = stamp_of(s, d);
 
-	if (now.st_ino != then->st_ino || now.st_size != then->st_size ||
-	    now.st_mtim.tv_sec != then->st_mtim.tv_sec ||
-	    now.st_mtim.tv_nsec != then->st_mtim.tv_nsec)
+	if (strcmp(now, d->stamp) != 0)
 		fail(HV_TRY_AGAIN,
 		     "disk %s of the stopped VM has been written to, and is read again", d->name);
 }
@@ -41,11 +44,13 @@ static void open_disk(struct sender *s, struct send_disk *d, struct server *serv
 {
 	_cleanup_free_ char *folder = path_join(s->run->run_dir, "replica");
 	_cleanup_free_ char *name = hv_xasprintf("%s-%zu", s->duty->uuid, (size_t)(d - s->disks));
-	bool trusted = source_has_bitmap(d->node, bitmap, d->layer);
+	bool begun = disk_was_begun(s, d);
+	bool trusted = !begun && source_has_bitmap(d->node, bitmap, d->layer);
 
 	server_start_reading(server, folder, name, d->node, trusted ? bitmap : NULL);
 	d->from = &server->nbd;
-	disk_fit(s, d, d->from->bytes, trusted);
+	disk_fit(s, d, d->from->bytes, begun || trusted);
+	d->searched |= begun;
 	if (trusted)
 		disk_take_changes(d, server->socket, bitmap);
 	disk_search_cut(s, d);
@@ -54,18 +59,15 @@ static void open_disk(struct sender *s, struct send_disk *d, struct server *serv
 static void read_disks(struct sender *s, const char *bitmap)
 {
 	struct server servers[FILES_MAX];
-	bool whole;
 
 	round_begin(s);
 	for (size_t i = 0; i < s->count; i++)
 		open_disk(s, &s->disks[i], &servers[i], bitmap);
 	round_announce(s);
 	round_mark_ahead(s, bitmap);
-	do {
-		whole = blocks_send(s, mono_us() + LIVE_JOB_MS * HV_US_PER_MS);
-		if (!whole)
-			round_mark(s, bitmap, NULL);
-	} while (!whole);
+	for (uint64_t ms = FIRST_SLICE_MS; !blocks_send(s, mono_us() + ms * HV_US_PER_MS);
+	     ms = 2 * ms < LIVE_JOB_MS ? 2 * ms : LIVE_JOB_MS)
+		round_mark(s, bitmap, NULL);
 	for (size_t i = 0; i < s->count; i++) {
 		s->disks[i].from = NULL;
 		server_stop(&servers[i], false);
@@ -80,10 +82,8 @@ static void read_disks(struct sender *s, const char *bitmap)
 
 void send_stopped(struct sender *s, const char *bitmap)
 {
-	struct stat then[FILES_MAX] = {0};
-
-	for (size_t i = 0; i < s->count; i++)
-		then[i] = status_of(&s->disks[i]);
+	SEND_EACH (d, s)
+		d->stamp = stamp_of(s, d);
 	read_disks(s, bitmap);
 	while (!s->seen.last_round) {
 		Hv__RoundPoint *point;
@@ -94,8 +94,8 @@ void send_stopped(struct sender *s, const char *bitmap)
 		point = point_make(s);
 		point->stopped = true;
 		point->last_round = s->send.last_round;
-		for (size_t i = 0; i < s->count; i++)
-			need_unchanged(&s->disks[i], &then[i]);
+		SEND_EACH (d, s)
+			need_unchanged(s, d);
 		round_mark(s, bitmap, point);
 		if (!s->seen.last_round)
 			round_await_next(s, UINT64_MAX);

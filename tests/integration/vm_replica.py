@@ -6,6 +6,7 @@ A disk's contents are bytes with one byte for each block, which is filled with i
 import hashlib
 import os
 import resource
+import shutil
 import signal
 import socket
 import struct
@@ -39,7 +40,7 @@ def frame(kind: str, message: Message) -> bytes:
     return b"HVF1" + struct.pack("<II", len(payload), crc32c(payload)) + payload
 
 
-def receive(stream: socket.socket, kind: str) -> Message:
+def receive_frame(stream: socket.socket) -> bytes:
     def exactly(count: int) -> bytes:
         data = b""
         while len(data) < count:
@@ -47,7 +48,12 @@ def receive(stream: socket.socket, kind: str) -> Message:
             if not more:
                 raise ConnectionError("the keeper has gone")
         return data
-    return unpack(kind, exactly(struct.unpack("<4xI4x", exactly(12))[0]))
+    head = exactly(12)
+    return head + exactly(struct.unpack("<4xI4x", head)[0])
+
+
+def receive(stream: socket.socket, kind: str) -> Message:
+    return unpack(kind, receive_frame(stream)[12:])
 
 
 def compressed(value: int, size: int = BLOCK) -> bytes:
@@ -245,3 +251,97 @@ class Site:
     def close(self) -> None:
         self.stop()
         self.temporary.cleanup()
+
+
+class StoppedVm:
+    """The real sender of a stopped VM with one disk. Its site-tunnel hands the stream to the test, which is the line."""
+
+    TUNNEL = """#!/usr/bin/python3 -IS
+import socket
+test = socket.socket(socket.AF_UNIX)
+test.connect("%s")
+socket.send_fds(test, [b"."], [0])
+"""
+
+    def __init__(self, site: Site) -> None:
+        self.site, self.folder = site, site.root / "source"
+        self.folder.mkdir()
+        self.disk = self.folder / "vda.qcow2"
+        self.duty = {key: site.duty[key] for key in ("uuid", "name", "serial", "link", "term")} | {"xml": domain(disk("vda", self.disk))}
+        self.process: subprocess.Popen[str] | None = None
+        self.sockets: list[socket.socket] = []
+        shutil.copy(PROGRAM, self.folder / "vm-replica")
+        (self.folder / "site-tunnel").write_text(self.TUNNEL % (self.folder / "line"))
+        (self.folder / "site-tunnel").chmod(0o755)
+        (self.folder / "replica").mkdir()
+        self.listener = socket.create_server(str(self.folder / "line"), family=socket.AF_UNIX)
+        self.listener.settimeout(LIMIT_S)
+
+    def start(self, **send: Any) -> None:
+        self.stop()
+        self.duty["send"] = {"peer": {"name": "west"}} | send
+        self.control, theirs = socket.socketpair()
+        self.sockets.append(self.control)
+        self.control.settimeout(LIMIT_S)
+        with theirs:
+            self.process = subprocess.Popen([self.folder / "vm-replica", "send"], stdin=theirs.fileno(), stdout=theirs.fileno(),
+                                            stderr=subprocess.PIPE, text=True)
+        self.control.sendall(frame("ReplicaRun", {"duty": self.duty, "run_dir": str(self.folder)}))
+
+    def seen(self) -> Message:
+        try:
+            return receive(self.control, "ReplicaSeen")
+        except ConnectionError:
+            assert self.process
+            text = self.process.communicate(timeout=LIMIT_S)[1]
+            raise Failure(self.process.returncode, text) from None
+
+    def connect(self, **send: Any) -> None:
+        self.start(**send)
+        with self.listener.accept()[0] as tunnel:
+            self.line = socket.socket(fileno=socket.recv_fds(tunnel, 1, 1)[1][0])
+        self.keeper = socket.socket(socket.AF_UNIX)
+        for end in self.line, self.keeper:
+            self.sockets.append(end)
+            end.settimeout(LIMIT_S)
+        self.keeper.connect(str(self.site.root / "replica" / f"{UUID}.sock"))
+        self.keeper.sendall(frame("ReplicaCaller", {"ca": CA, "host": "a1"}))
+        receive_frame(self.line)
+        self.line.sendall(frame("KeeperFrame", {}))
+
+    def carry(self, marks: int) -> set[int]:
+        """Carries frames up to so many marks. Returns the blocks that were compared or sent."""
+        blocks: set[int] = set()
+        while marks:
+            self.keeper.sendall(data := receive_frame(self.line))
+            said = unpack("SenderFrame", data[12:])
+            if span := said["blocks"]["range"] if said["blocks"] else said["hashes"]:
+                blocks.update(range(span["first"], span["first"] + span["count"]))
+            if not said["blocks"]:
+                self.line.sendall(receive_frame(self.keeper))
+            marks -= said["mark"] is not None
+        return blocks
+
+    def finish(self) -> set[int]:
+        """Carries a whole round, as carry() does, and confirms it."""
+        blocks = self.carry(2)
+        while not (seen := self.seen())["read"]:
+            blocks |= self.carry(1) if seen["permille"] else set()
+        self.duty["send"]["confirmed"] = True
+        self.control.sendall(frame("ReplicaDuty", self.duty))
+        self.carry(1)
+        return blocks
+
+    def stop(self) -> None:
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+            assert self.process.stderr
+            self.process.stderr.close()
+        self.process = None
+        while self.sockets:
+            self.sockets.pop().close()
+
+    def close(self) -> None:
+        self.stop()
+        self.listener.close()
