@@ -120,14 +120,21 @@ static uint64_t ms_since_written(const char *path)
 	return (ms > 0 ? (uint64_t)ms : 0) + FILE_TIME_SLACK_MS;
 }
 
-/* Opening a folder makes an NFS client forget which files it lacked before another host's keeper. */
-static void refresh_folder_of(const char *path)
+static void refresh(const char *path)
 {
-	_cleanup_free_ char *folder = path_folder(path);
-	int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd >= 0)
 		close(fd);
+}
+
+/* Opening makes an NFS client forget the dates and missing files from before another host's keeper. */
+static void refresh_with_folder(const char *path)
+{
+	_cleanup_free_ char *folder = path_folder(path);
+
+	refresh(folder);
+	refresh(path);
 }
 
 Hv__KeptCopy *state_load(struct keeper *k)
@@ -135,14 +142,14 @@ Hv__KeptCopy *state_load(struct keeper *k)
 	_cleanup_free_ char *path = state_path(k, k->home, "");
 	Hv__KeptCopy *copy;
 
-	refresh_folder_of(path);
+	refresh_with_folder(path);
 	place_prepare(k, path);
 	k->aged_ms = boot_us() / HV_US_PER_MS;
 	copy = state_read(path);
 	if (!copy)
 		return NULL;
 	KEPT_EACH (d, copy)
-		refresh_folder_of(d->path);
+		refresh_with_folder(d->path);
 	grow_older(copy, ms_since_written(path));
 	return copy;
 }
