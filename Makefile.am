@@ -1482,7 +1482,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \
 	clusterd/belief.c clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
-	setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
+	setup/address.c setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
 	setup/site/answer.c setup/site/ask.c setup/site/dial.c setup/site/hosts.c \
 	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) hypervisor/vm_backup/fish_text.c \
 	hypervisor/vm_replica/send_answer.c $(FUZZED_KEEPER) \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/address.h"
 
+#include "proto/ids.h"
 #include "setup/command.h"
 
 #include <arpa/inet.h>
@@ -95,4 +96,29 @@ bool address_may_change(const char *address)
 	return command_ask(ARGV("ip", "-o", "address", "show", "dynamic", "to", address), line,
 			   sizeof(line)) &&
 	       *line;
+}
+
+char *site_address_split(const char *address, const char **ret_port)
+{
+	const char *colon = strchr(address, ':'), *end = strchr(address, ']');
+
+	if (*address == '[' && end && (!end[1] || end[1] == ':')) {
+		*ret_port = end[1] ? end + 2 : NULL;
+		return hv_xstrndup(address + 1, (size_t)(end - address - 1));
+	}
+	*ret_port = colon && !strchr(colon + 1, ':') ? colon + 1 : NULL;
+	return hv_xstrndup(address, *ret_port ? (size_t)(colon - address) : strlen(address));
+}
+
+bool site_address_valid(const char *address)
+{
+	const char *port;
+	_cleanup_free_ char *host = site_address_split(address, &port);
+	struct in6_addr ipv6;
+	int64_t number;
+
+	if ((*address == '[' || strchr(host, ':')) && inet_pton(AF_INET6, host, &ipv6) != 1)
+		return false;
+	return strlen(address) <= HV_NAME_MAX && hv_address_valid(host) &&
+	       (!port || hv_parse_number(port, 1, UINT16_MAX, &number));
 }

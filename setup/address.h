@@ -27,4 +27,9 @@ size_t own_addresses(struct own_address ret[ADDRESSES_MAX]);
 /* Did it come by DHCP or from a router? Then it may be another one tomorrow. */
 bool address_may_change(const char *address);
 
+/* Of another site: "HOST", "HOST:PORT", an IPv6 address, or "[ADDRESS]:PORT". */
+bool site_address_valid(const char *address);
+/* Returns the host, malloc'ed. *ret_port points into the address; NULL: it names none. */
+char *site_address_split(const char *address, const char **ret_port);
+
 #endif

@@ -2,6 +2,7 @@
 #include "setup/token.h"
 
 #include "proto/wire.h"
+#include "setup/address.h"
 
 #include <gnutls/crypto.h>
 #include <nettle/base64.h>
@@ -99,7 +100,8 @@ static bool take_addresses(struct token *t, const char *list)
 		if (t->n_addresses == TOKEN_ADDRESSES || len > HV_NAME_MAX)
 			return false;
 		memcpy(t->address[t->n_addresses], list, len);
-		if (!hv_address_valid(t->address[t->n_addresses++]))
+		if (!(t->for_site ? site_address_valid
+				  : hv_address_valid)(t->address[t->n_addresses++]))
 			return false;
 		list += len + (list[len] == ',');
 	}
@@ -135,6 +137,7 @@ static enum hv_rc decode(const char *text, const char *first, struct token *ret,
 	    !base64_decode_update(&ctx, &len, bytes, n, text) || !is_whole(bytes, len))
 		return bad(ret_why, "this is not the whole token, or a letter of it has changed");
 	memset(ret, 0, sizeof(*ret));
+	ret->for_site = strcmp(first, SITE_FIRST) == 0;
 	for (size_t i = 0; i < ID_BYTES; i++)
 		snprintf(ret->id + 2 * i, 3, "%02x", *at++);
 	memcpy(ret->secret, at, sizeof(ret->secret));
@@ -154,12 +157,8 @@ enum hv_rc token_read(const char *text, struct token *ret, char **ret_why)
 
 enum hv_rc token_read_for_site(const char *text, struct token *ret, char **ret_why)
 {
-	enum hv_rc rc;
-
 	if (strncmp(text, FIRST, 3) == 0)
 		return bad(ret_why,
 			   "this token adds a host to a cluster, and is for 'hvcluster join'");
-	rc = decode(text, SITE_FIRST, ret, ret_why);
-	ret->for_site = true;
-	return rc;
+	return decode(text, SITE_FIRST, ret, ret_why);
 }

@@ -5,6 +5,7 @@
 #include "cli/replica/replicas.h"
 #include "proto/size.h"
 #include "resource/controller/replica/stranger.h"
+#include "setup/address.h"
 #include "setup/site/dial.h"
 #include "setup/token.h"
 
@@ -53,8 +54,8 @@ enum hv_rc site_read_addresses(struct cli *cli, char ***list, size_t *count)
 	if (cli->options.addresses.count > TOKEN_ADDRESSES)
 		return cli_fail(cli, HV_BAD_INPUT, NULL, "--address may be given at most %d times",
 				TOKEN_ADDRESSES);
-	return read_list(cli, &cli->options.addresses, "HOST or HOST:PORT", site_address_valid,
-			 list, count);
+	return read_list(cli, &cli->options.addresses, "HOST, HOST:PORT or [IPV6]:PORT",
+			 site_address_valid, list, count);
 }
 
 /* ---- list */

@@ -3,6 +3,7 @@
 
 #include "proto/clock.h"
 #include "proto/message.h"
+#include "setup/address.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ADDRESSES_MAX (3 * HV_MAX_NODES)
+#define TRIED_MAX (3 * HV_MAX_NODES)
 #define STAGGER_MS 100
 #define CONNECT_MS 5000
 #define HANDSHAKE_MS 8000
@@ -19,9 +20,9 @@
 struct dial {
 	const Hv__ReplicaPeer *peer;
 	Hv__SiteRequest *request;
-	const char *address[ADDRESSES_MAX];
-	struct pollfd connecting[ADDRESSES_MAX]; /* fd -1: not any more */
-	char *why[ADDRESSES_MAX];		 /* of a failure */
+	const char *address[TRIED_MAX];
+	struct pollfd connecting[TRIED_MAX]; /* fd -1: not any more */
+	char *why[TRIED_MAX];		 /* of a failure */
 	size_t count, begun, open;
 	struct join_wire *wire;
 	Hv__SiteResponse *answer; /* that ends the search */
@@ -62,29 +63,12 @@ Hv__SiteResponse *site_call(struct join_wire *w, Hv__SiteRequest *request)
 
 /* ---- addresses */
 
-/* NULL: it names none. */
-static const char *port_of(const char *address)
-{
-	const char *colon = strchr(address, ':');
-
-	return colon && !strchr(colon + 1, ':') ? colon + 1 : NULL;
-}
-
-bool site_address_valid(const char *address)
-{
-	const char *port = port_of(address);
-	int64_t number;
-
-	return hv_address_valid(address) &&
-	       (!port || (port > address + 1 && hv_parse_number(port, 1, UINT16_MAX, &number)));
-}
-
 static void add_address(struct dial *d, const char *address)
 {
 	for (size_t i = 0; i < d->count; i++)
 		if (strcmp(d->address[i], address) == 0)
 			return;
-	if (d->count < ADDRESSES_MAX)
+	if (d->count < TRIED_MAX)
 		d->address[d->count++] = address;
 }
 
@@ -93,9 +77,8 @@ static void add_address(struct dial *d, const char *address)
 static void begin_next(struct dial *d)
 {
 	size_t i = d->begun++;
-	const char *address = d->address[i], *port = port_of(address);
-	_cleanup_free_ char *host =
-	    hv_xstrndup(address, port ? (size_t)(port - 1 - address) : strlen(address));
+	const char *port;
+	_cleanup_free_ char *host = site_address_split(d->address[i], &port);
 	_cleanup_free_ char *service = port ? hv_xstrdup(port) : hv_xasprintf("%d", SITE_PORT);
 	struct addrinfo *a = NULL;
 	int fd,

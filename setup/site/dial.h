@@ -10,9 +10,6 @@
 #define SITE_VERSION 1
 #define SITE_ANSWER_MS 15000 /* for a page of a word, on a slow line that rounds fill */
 
-/* "HOST", "HOST:PORT" or an IPv6 address. */
-bool site_address_valid(const char *address);
-
 /*
  * Sends the request, and returns the answer or one that says why there is none. Never NULL; the caller
  * frees. HV_TRY_AGAIN: another host may do better.

@@ -52,7 +52,7 @@ class Site(Cluster):
         for name in names:
             self.wait_round(name, now)
 
-    def add_tiny(self, name: str, devices: str = "") -> Path:
+    def add_tiny(self, name: str, devices: str = "", system: str = "") -> Path:
         """Adds a running VM that has only a BIOS and a disk of 8 MiB; returns the disk's path on this machine.
 
         The lab's guests boot from files of the host, which another site refuses.
@@ -61,7 +61,7 @@ class Site(Cluster):
         self.lab.give_disk(name)
         file = self.lab.shared / f"{name}.xml"
         text = re.sub(r"<loader.*</loader>|<serial.*</serial>|<feature .*?/>", "", file.read_text(), flags=re.S)
-        file.write_text(text.replace("</devices>", f"{devices}</devices>"))
+        file.write_text(text.replace("</devices>", f"{devices}</devices>").replace("</os>", f"{system}</os>"))
         self.add(xml)
         self.wait_running([name])
         return self.lab.shared / f"{name}.qcow2"
@@ -96,6 +96,20 @@ class Sites:
     def wait_connected(self) -> None:
         self.east.wait_site("west", "connected")
         self.west.wait_site("east", "connected")
+
+    def use_ipv6(self) -> None:
+        """Makes the line carry only IPv6, until a host is switched off. Host N of site S is fd77:S::N."""
+        def ip(space: str, *lines: str) -> None:
+            subprocess.run(["ip", "-n", space, "-batch", "-"], input="\n".join(lines), text=True, check=True)
+        self.cut()
+        for site, own, other in (self.east, 1, 2), (self.west, 2, 1):
+            switch = f"hvlab-{site.lab.name}-sw"
+            subprocess.run(["ip", "netns", "exec", switch, "sh", "-c", "echo 1 >/proc/sys/net/ipv6/conf/all/forwarding"], check=True)
+            ip(switch, f"address add fd77:{own}::fe/64 dev cluster nodad", f"address add fd77:9::{own}/64 dev line nodad",
+               f"route add fd77:{other}::/64 via fd77:9::{other}")
+            for number, host in enumerate(site.lab.hosts, 1):
+                ip(f"hvlab-{site.lab.name}-{host}", f"address add fd77:{own}::{number}/64 dev eth0 nodad",
+                   f"route add fd77::/16 via fd77:{own}::fe")
 
     def cut(self) -> None:
         self.east.lab.run("line", "cut")

@@ -9,6 +9,7 @@ import pytest
 from backups import Backups, bitmaps, mib_read, write
 from labkit import PATIENCE, wait_until
 from sites import error_of
+from test_kept import TPM, Firmware
 
 MIB = 1 << 20
 
@@ -184,6 +185,8 @@ def test_a_full_storage_and_a_quota_leave_the_copy_whole(sites):
                   'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P 7 0 4M"')
     wait_cause("space")
     assert west.replicas()["web"]["whole"] and data(west, "web") == then
+    at_west("! head -c 40M /dev/zero >>/srv/small/filler")      # now the keeper cannot even start
+    wait_cause("replica: No space left.*free some space")
     at_west("rm /srv/small/filler")
     check_copy(sites, "web")
 
@@ -265,3 +268,62 @@ def test_no_round_writes_to_the_base_of_a_linked_clone(sites):
     east.wait_replica("template", role="superseded")
     assert "a disk of VM user" in east.run("replica", "discard", "template", "--yes", check=False).stderr
     assert east.replicas()["template"]["role"] == "superseded"
+
+
+def test_nvram_and_tpm_outlast_failovers_over_ipv6(sites):
+    """Also: a map that is given after a failover, and a stopped VM whose host was lost."""
+    east, west = sites.east, sites.west
+
+    def prepare(site):
+        site.lab.exec("host1", "sh", "-ec", "install -d -o tss -g tss /var/lib/swtpm-localca; ip link add br0 type bridge; "
+                                            "ip link add dmz type bridge")
+
+    def hand_over(site):
+        wait_until(lambda: site.run("replica", "handover", "web", "--wait", check=False).returncode == 0, PATIENCE, "the handover", 2)
+
+    def firmware(site):
+        site.wait_running(["web"])
+        return Firmware(site, "web").word(), Firmware(site, "web").certificate()
+
+    sites.use_ipv6()
+    prepare(east)
+    prepare(west)
+    east.run("site", "pair", west.token("east", "--storage", "vms", "--address", "[fd77:2::1]:5421"), "--as", "west")
+    sites.wait_connected()
+    assert west.sites()["east"]["addresses"] == ["fd77:1::1"]
+
+    # SeaBIOS in the flash stands in for OVMF, which is slow by emulation and writes to the NVRAM itself.
+    (east.lab.shared / "web.fd").write_bytes(bytes(65536))
+    east.add_tiny("web", TPM + "<interface type='bridge'><source bridge='br0'/><model type='virtio'/></interface>",
+                  "<loader readonly='yes' type='pflash'>/usr/share/seabios/bios-256k.bin</loader><nvram>/srv/vms/web.fd</nvram>")
+    east.run("vm", "set", "web", "stop_timeout_s=1")
+    certificate = Firmware(east, "web").certificate()
+    replicate(sites, "web")
+    Firmware(east, "web").write("one")
+    hand_over(east)
+    assert firmware(west) == ("one", certificate)
+
+    # Only the rounds bring east the new NVRAM and the bridge. Its own TPM state must not be needed.
+    east.lab.exec("host1", "rm", Firmware(west, "web").tpm)
+    Firmware(west, "web").write("two")
+    west.run("replica", "set", "web", "--bridge", "br0=dmz")
+    wait_until(lambda: "dmz" in east.run("vm", "show", "web", "--xml").stdout, PATIENCE, "the new bridge")
+    east.wait_copies("web")
+    west.power_off()
+    east.run("replica", "failover", "web", "--yes", "--wait")
+    assert firmware(east) == ("two", certificate)
+
+    sites.restore()
+    west.power_on()
+    west.wait_replica("web", role="superseded")
+    west.run("replica", "discard", "web", "--yes")
+    east.wait_replica("web", role="source")
+    write(east.lab, "web", 9, 0)
+    sites.cut()
+    east.power_off()
+    east.lab.on("host1")
+    wait_until(lambda: "1 pending" in east.run("status", check=False).stdout, PATIENCE, "the VM waits for the other site")
+    east.run("vm", "stop", "web", "--wait")
+    sites.restore()
+    check_copy(sites, "web")
+    assert any("no overlay" in str(event) for event in events(east))

@@ -4,6 +4,7 @@
  * The input is tried as it is, and as the bytes of a token, with the right checksum and in base64.
  */
 #include "proto/wire.h"
+#include "setup/address.h"
 #include "setup/token.h"
 
 #include "tests/fuzz/fuzz.h"
@@ -16,6 +17,7 @@ static void check(const char *text)
 	_cleanup_free_ char *why = NULL, *written = NULL;
 	struct token token, again;
 
+	site_address_valid(text);
 	if (token_read(text, &token, &why) != HV_OK) {
 		hv_assert(why && *why);
 		return;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The line between two sites: tokens, addresses, places for callers, and the stream over loopback. */
+#include "setup/address.h"
 #include "setup/site/callers.h"
 #include "setup/site/dial.h"
 #include "setup/site/stream.h"
@@ -40,9 +41,11 @@ Test(site_line, each_kind_of_token_is_told_from_the_other)
 
 Test(site_line, addresses)
 {
-	static const char *const good[] = {"gate", "192.0.2.1", "gate.example:1", "2001:db8::1"};
-	static const char *const bad[] = {"",		":5421", "gate:", "gate:0",
-					  "gate:65536", "a b",	 "-x"};
+	static const char *const good[] = {"gate",	  "192.0.2.1",	   "gate.example:1",
+					   "2001:db8::1", "[2001:db8::1]", "[::1]:15421"};
+	static const char *const bad[] = {"",	    ":5421", "gate:",	 "gate:0", "gate:65536",
+					  "a b",    "-x",    "[gate]:1", "[::1]:", "[::1",
+					  "[::1]1", "[]",    "gate:1:2"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(good); i++)
 		cr_assert(site_address_valid(good[i]), "%s", good[i]);
