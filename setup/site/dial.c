@@ -22,7 +22,7 @@ struct dial {
 	Hv__SiteRequest *request;
 	const char *address[TRIED_MAX];
 	struct pollfd connecting[TRIED_MAX]; /* fd -1: not any more */
-	char *why[TRIED_MAX];		 /* of a failure */
+	char *why[TRIED_MAX];		     /* of a failure */
 	size_t count, begun, open;
 	struct join_wire *wire;
 	Hv__SiteResponse *answer; /* that ends the search */

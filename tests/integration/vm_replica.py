@@ -267,7 +267,7 @@ socket.send_fds(test, [b"."], [0])
         self.site, self.folder = site, site.root / "source"
         self.folder.mkdir()
         self.disk = self.folder / "vda.qcow2"
-        self.duty = {key: site.duty[key] for key in ("uuid", "name", "serial", "link", "term")} | {"xml": domain(disk("vda", self.disk))}
+        self.duty: Message = site.duty | {"keep": None, "xml": domain(disk("vda", self.disk))}
         self.process: subprocess.Popen[str] | None = None
         self.sockets: list[socket.socket] = []
         shutil.copy(PROGRAM, self.folder / "vm-replica")
