@@ -388,13 +388,17 @@ static void drop_open_round(struct keeper *k)
 	k->copy->basis = NULL;
 }
 
-/* Is the stored state still true? The VM may have run here since the copy was closed. */
+/*
+ * Is the stored state still true? The VM may have run here since the copy was closed, but not in the
+ * same term. A failover that is cancelled may leave the only definition that fits the disks here.
+ */
 static bool still_counts(const struct keeper *k)
 {
 	const Hv__KeptCopy *copy = k->copy;
+	bool needed = k->duty->keep->close || (copy->applied && *copy->applied->xml);
 
 	return strcmp(copy->link, k->duty->link) == 0 &&
-	       (!copy->closed || (k->duty->keep->close && copy->term == k->duty->term));
+	       (!copy->closed || (needed && copy->term == k->duty->term));
 }
 
 /* A copy that was closed before it was whole has never run. */
@@ -443,6 +447,7 @@ void copy_open(struct keeper *k)
 	load(k);
 	sync_files(k);
 	copy_merge(k);
+	k->copy->closed &= k->duty->keep->close;
 	if (!k->copy->closed)
 		state_mark_torn(k, is_torn(k->copy));
 	if (k->copy->term != k->duty->term || k->duty->keep->close)
