@@ -304,6 +304,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/replica/grant.c \
 	resource/controller/replica/guard.c \
 	resource/controller/replica/heard.c \
+	resource/controller/replica/note.c \
 	resource/controller/replica/peer_site.c \
 	resource/controller/replica/query.h resource/controller/replica/replica.h \
 	resource/controller/replica/report.c \

@@ -101,7 +101,7 @@
 	X(BACKUP_COPY, 10, "copies of backups, and the configuration on backup targets")           \
 	X(BACKUP_CARE, 10, "full backups, backups of failed VMs, and warnings about points")       \
 	X(REPLICA, 11, "other sites, and replicas")                                                \
-	X(FAILOVER_WAIT, 12, "after an outage a VM also waits while the other site takes it over") \
+	X(FAILOVER_WAIT, 12, "a failover at another site also holds up a waiting or removed VM")   \
 	X(REPLICA_REMAP, 12, "a map of bridges that is given after a failover moves interfaces")   \
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")

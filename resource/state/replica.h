@@ -55,12 +55,14 @@ struct site_token {
 	char *ca; /* of the site that has used it; NULL: none has */
 };
 
-/* A word on a VM that has no replica here: a refused offer, or "taken" after a `replica remove`. */
+/* A word on a link that has no replica here: a refused offer, or what is left of a `replica remove`. */
 struct site_note {
 	char *uuid, *link, *name;
-	uint64_t term; /* in which it was taken; 0: a refusal */
+	uint64_t term; /* in which it was taken; 0: it was not, or that was heard */
 	char *refusal;
-	uint64_t retry_us; /* the offer is looked at again then; 0: now */
+	uint64_t retry_us;	   /* the offer is looked at again then; 0: now */
+	struct vm_replica *former; /* until the other site has acknowledged the end; NULL: none */
+	size_t n_former;	   /* 0 or 1 */
 };
 
 struct peer_site {

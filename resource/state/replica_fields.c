@@ -51,6 +51,7 @@ static const struct field site_note_fields[] = {
 	NUMBER(4, term),
 	SENTENCE(5, refusal),
 	NUMBER(6, retry_us),
+	OWNED(7, former, vm_replica, 1),
 };
 TABLE(site_note, "a note for another site is damaged");
 #undef OF

@@ -107,6 +107,7 @@ static void replicate(struct sites_world *w, struct site_sim *s, int vm)
 	SITE_COMMAND(w, s, REPLICA_ADD, replica_add, &add);
 	if (s->rc != HV_OK)
 		sites_fail(w, "%s cannot be replicated", add.vm);
+	s->disks[vm].added_us = w->now_us;
 	s->op = 0; /* to cancel it would end the replication */
 }
 
@@ -129,11 +130,13 @@ static void accept_offers(struct sites_world *w, struct site_sim *s)
 		Hv__VmAdd copy = definition_of(word->uuid[HV_UUID_LEN - 1] - '1');
 		_cleanup_message_ Hv__KeepDuty *grant =
 		    replica_wanted(s->c, other_site(w, s)->name, word);
+		_cleanup_message_ Hv__ReplicaOffer *offer =
+		    grant ? replica_offer(other_site(w, s)->c, s->name, word->uuid) : NULL;
 
 		accept.site = (char *)other_site(w, s)->name;
 		accept.word = word;
 		accept.vm = &copy;
-		if (grant)
+		if (offer && strcmp(offer->word->link, word->link) == 0)
 			SITE_COMMAND(w, s, REPLICA_ACCEPT, replica_accept, &accept);
 	}
 }
@@ -143,8 +146,9 @@ static void talk(struct sites_world *w, struct site_sim *s)
 {
 	_cleanup_message_ Hv__SiteHeard *news = NULL;
 	bool slow = w->faults && prng_chance(&w->prng, 50);
+	bool asks = !s->answer_us && s->ask_us <= w->now_us;
 
-	if (!s->answer_us && s->ask_us <= w->now_us) {
+	if (asks) {
 		s->asked_at = cluster_index(s->c);
 		s->answer_us = slow ? later(w, 60) : w->now_us;
 		if (line_works(w) && !(w->faults && prng_chance(&w->prng, 50)))
@@ -155,6 +159,8 @@ static void talk(struct sites_world *w, struct site_sim *s)
 	news = site_news(s->c, other_site(w, s)->name, s->asked_at, s->answer, "no route");
 	if (news)
 		SITE_EVENT(w, s, 0, SITE_HEARD, site_heard, news);
+	if (asks && s->answer)
+		sites_check_heard(w, s);
 	accept_offers(w, s);
 	message_freep(&s->answer);
 	s->answer = NULL;
@@ -190,6 +196,7 @@ static void power_returns(struct sites_world *w, struct site_sim *s)
 	}
 	for (int vm = 0; vm < SITE_VMS; vm++)
 		s->disks[vm].must_ask = role_sends(s->disks[vm].role) &&
+					!site_replica(s, vm)->offered &&
 					other_site(w, s)->disks[vm].role == ROLE(TAKEN);
 	site_send_view(w, s, 0);
 }
@@ -222,15 +229,31 @@ static void inject(struct sites_world *w, struct site_sim *s)
 
 /* ---- administrators */
 
+/* Releasing an ended copy, or a discard without a partner, leaves two VMs for a person to sort out. */
+static bool would_split(const struct sites_world *w, const struct site_sim *s,
+			Hv__ReplicaSwitch__How how, int vm)
+{
+	const struct vm_replica *r = site_replica(s, vm);
+
+	if (how == HOW(UNPLANNED))
+		return r && r->role == ROLE(COPY) && r->absent;
+	return how == HOW(DISCARD) && r && r->role == ROLE(TAKEN) && !links_agree(w, vm);
+}
+
 static void switch_vms(struct sites_world *w, struct site_sim *s, Hv__ReplicaSwitch__How how,
 		       int vm)
 {
 	Hv__ReplicaSwitch cmd = HV__REPLICA_SWITCH__INIT;
 	char *name = (char *)site_vm_names[vm < 0 ? 0 : vm];
 	uint32_t before[SITE_VMS];
+	bool whole[SITE_VMS];
 
-	for (int i = 0; i < SITE_VMS; i++)
+	for (int i = 0; i < SITE_VMS; i++) {
 		before[i] = s->disks[i].role;
+		whole[i] = site_replica(s, i) && site_replica(s, i)->whole;
+		if ((vm < 0 || vm == i) && would_split(w, s, how, i))
+			return;
+	}
 	cmd.how = how;
 	cmd.stay_stopped = w->faults && prng_chance(&w->prng, 100);
 	cmd.vms = &name;
@@ -244,6 +267,8 @@ static void switch_vms(struct sites_world *w, struct site_sim *s, Hv__ReplicaSwi
 		s->disks[i].kept_as_is &= !(moved && how == HOW(DISCARD));
 		s->disks[i].must_ask &= how != HOW(RELEASE) || (vm >= 0 && vm != i);
 		w->discards += moved && how == HOW(DISCARD);
+		if (moved && how == HOW(DISCARD) && !whole[i])
+			s->disks[i].dated_us = s->disks[i].added_us;
 	}
 }
 
@@ -257,21 +282,32 @@ static void pause_replica(struct sites_world *w, struct site_sim *s, int vm, boo
 	SITE_COMMAND(w, s, REPLICA_SET, replica_set, &cmd);
 }
 
-/* Not where a failover may cross it: the two VMs that this leaves are an administrator's to sort out. */
+static void add_again(struct sites_world *w, struct site_sim *s, int vm)
+{
+	if (!cluster_vm(s->c, site_vm_uuids[vm]) || site_replica(s, vm))
+		return;
+	replicate(w, s, vm);
+	s->disks[vm].added_again = true;
+}
+
+/* Not while the copy has given the VM away: a new link cannot begin with such a copy. */
 static void replicate_anew(struct sites_world *w, struct site_sim *s, int vm)
 {
 	const struct vm_replica *r = site_replica(s, vm),
 				*copy = site_replica(other_site(w, s), vm);
 	Hv__ReplicaRemove cmd = HV__REPLICA_REMOVE__INIT;
 
-	if (w->seed % 3 || !r || r->role != ROLE(SOURCE) || !copy || copy->round)
+	add_again(w, s, vm);
+	if (!r || r->role != ROLE(SOURCE) || !copy || copy->round ||
+	    (copy->role == ROLE(TAKING_OVER) && copy->former_round))
 		return;
 	cmd.vm = (char *)site_vm_names[vm];
 	SITE_COMMAND(w, s, REPLICA_REMOVE, replica_remove, &cmd);
 	if (site_replica(s, vm))
 		return;
 	s->disks[vm].term = s->disks[vm].last_round = 0; /* a keeper's state is of one link */
-	replicate(w, s, vm);
+	if (prng_chance(&w->prng, 600))
+		add_again(w, s, vm);
 }
 
 static void drain(struct sites_world *w, struct site_sim *s, char *host)
@@ -323,12 +359,13 @@ static void administer(struct sites_world *w, struct site_sim *s)
 		drain(w, s, host_names[pick(w, SITE_HOSTS)]);
 }
 
-/* After the faults: takes back pauses and drains, and makes the decisions that only a person may. */
+/* After the faults: takes back pauses, removals and drains, and makes the decisions that only a person may. */
 static void decide(struct sites_world *w, struct site_sim *s)
 {
 	for (int vm = 0; vm < SITE_VMS; vm++) {
 		const struct vm_replica *r = site_replica(s, vm);
 
+		add_again(w, s, vm);
 		if (r && r->settings.paused && role_may_run(r->role))
 			pause_replica(w, s, vm, false);
 		if (r && r->role == ROLE(SUPERSEDED))
@@ -424,7 +461,7 @@ static void name_seed(const char *file, int line, const char *what)
 
 int sites_run(uint64_t first, uint64_t last, bool trace)
 {
-	unsigned long long handovers = 0, failovers = 0, discards = 0, rounds = 0;
+	unsigned long long handovers = 0, failovers = 0, discards = 0, rounds = 0, crossings = 0;
 
 	hv_on_panic = name_seed;
 	for (present_seed = first; present_seed <= last; present_seed++) {
@@ -441,8 +478,10 @@ int sites_run(uint64_t first, uint64_t last, bool trace)
 		failovers += w.failovers;
 		discards += w.discards;
 		rounds += w.rounds;
+		crossings += w.crossings;
 	}
-	printf("all hold: %llu rounds, %llu handovers, %llu failovers, %llu discards\n", rounds,
-	       handovers, failovers, discards);
+	printf("all hold: %llu rounds, %llu handovers, %llu failovers (%llu across a removal), "
+	       "%llu discards\n",
+	       rounds, handovers, failovers, crossings, discards);
 	return 0;
 }

@@ -40,8 +40,11 @@ struct site_disk {
 	bool whole;
 	uint64_t term, moment_us, last_round; /* of the latest whole round */
 	bool kept_as_is;		      /* since an unplanned failover */
-	bool must_ask; /* the other site had taken the VM when this one came back */
-	uint32_t role; /* as after the former step */
+	bool must_ask;	   /* the other site had taken the VM when this one came back */
+	bool added_again;  /* and the other site has not taken that offer */
+	uint64_t added_us; /* of the latest `replica add` */
+	uint64_t dated_us; /* `added_us`, if the disks were discarded before its first round */
+	uint32_t role;	   /* as after the former step */
 };
 
 struct site_sim {
@@ -71,6 +74,7 @@ struct sites_world {
 		bool unplanned; /* a failover was ordered, and the sites have not agreed since */
 	} vms[SITE_VMS];
 	uint64_t handovers, failovers, discards, rounds;
+	uint64_t crossings; /* failovers that were heard of after a `replica remove` */
 	char *failure;
 };
 
@@ -84,6 +88,14 @@ static inline struct site_sim *other_site(struct sites_world *w, const struct si
 static inline const struct vm_replica *site_replica(const struct site_sim *s, int vm)
 {
 	return vm_replica(cluster_vm(s->c, site_vm_uuids[vm]));
+}
+
+static inline bool links_agree(const struct sites_world *w, int vm)
+{
+	const struct vm_replica *a = site_replica(&w->sites[0], vm);
+	const struct vm_replica *b = site_replica(&w->sites[1], vm);
+
+	return a && b && strcmp(a->link, b->link) == 0;
 }
 
 static inline bool line_works(const struct sites_world *w)
@@ -109,6 +121,8 @@ void site_step(struct sites_world *w, struct site_sim *s, hv_node_id host, Hv__E
 				   .member = (message)}))
 void sites_check(struct sites_world *w);
 void sites_check_start(struct sites_world *w, struct site_sim *s, int vm);
+/* The site has just stored the other one's present word. */
+void sites_check_heard(struct sites_world *w, const struct site_sim *s);
 /* Why the VM is not replicated as it should be (static); NULL: it is. */
 const char *sites_unhealed(struct sites_world *w, int vm);
 

@@ -53,6 +53,7 @@ static void watch_role(struct sites_world *w, struct site_sim *s, int vm)
 	struct site_disk *d = &s->disks[vm], *theirs = &other_site(w, s)->disks[vm];
 	uint32_t role = r ? r->role : ROLE(NONE);
 
+	d->added_again &= role == ROLE(SUPERSEDED) ? role != d->role : r && r->offered;
 	if (role == d->role)
 		return;
 	if (role == ROLE(TAKEN)) {
@@ -60,6 +61,8 @@ static void watch_role(struct sites_world *w, struct site_sim *s, int vm)
 		theirs->kept_as_is |= !role_receives(theirs->role);
 		w->failovers++;
 	}
+	if (role == ROLE(SUPERSEDED) && (d->role == ROLE(NONE) || d->added_again))
+		w->crossings++;
 	if (role == ROLE(COPY) && d->role == ROLE(HANDING_OVER)) {
 		d->kept_as_is = false;
 		w->handovers++;
@@ -125,10 +128,21 @@ void sites_check_start(struct sites_world *w, struct site_sim *s, int vm)
 			   site_vm_names[vm], s->name);
 }
 
+void sites_check_heard(struct sites_world *w, const struct site_sim *s)
+{
+	for (int vm = 0; vm < SITE_VMS; vm++)
+		if (other_site(w, s)->disks[vm].role == ROLE(TAKEN) &&
+		    (!links_agree(w, vm) || site_replica(s, vm)->their_role != ROLE(TAKEN)))
+			sites_fail(w, "R9: %s ignores the failover of %s", s->name,
+				   site_vm_names[vm]);
+}
+
 static void check_site(struct sites_world *w, struct site_sim *s, int vm)
 {
 	const struct vm_replica *r = site_replica(s, vm);
-	uint64_t true_ms = (w->now_us - w->vms[vm].synced_us) / HV_US_PER_MS;
+	uint64_t synced_us = w->vms[vm].synced_us, dated_us = s->disks[vm].dated_us;
+	uint64_t true_ms =
+	    (w->now_us - (synced_us > dated_us ? synced_us : dated_us)) / HV_US_PER_MS;
 
 	if (count_keepers(s, vm) + count_running(s, vm) > 1)
 		sites_fail(w, "R2: the disks of %s at %s have two writers", site_vm_names[vm],
@@ -144,7 +158,7 @@ static struct site_sim *agreed_source(struct sites_world *w, int vm)
 		const struct vm_replica *r = site_replica(s, vm);
 		const struct vm_replica *copy = site_replica(other_site(w, s), vm);
 
-		if (r && copy && r->role == ROLE(SOURCE) && copy->role == ROLE(COPY) &&
+		if (links_agree(w, vm) && r->role == ROLE(SOURCE) && copy->role == ROLE(COPY) &&
 		    r->term == copy->term)
 			return s;
 	}

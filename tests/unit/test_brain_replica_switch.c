@@ -295,7 +295,7 @@ Test(replica_switch, taken_outlives_the_removal_of_replica_and_site)
 	asks(east);
 	assert_role(east, "web1", SUPERSEDED);
 	assert_vm(east, "web1", VM_STOPPED, 0);
-	asks(west);
+	sites_talk();
 	cr_assert_eq(cluster_peer_site(west->c, "east")->n_notes, 0);
 }
 
@@ -306,6 +306,230 @@ Test(replica_switch, an_ended_copy_becomes_an_ordinary_vm)
 	sites_talk();
 	fails_over("web1");
 	cr_assert(vm(west, "web1")->state == VM_RUNNING && !vm_replica(vm(west, "web1")));
+}
+
+/* ---- a failover crosses the end of the replication */
+
+static void east_removes(bool adds_again)
+{
+	AT(east);
+	replica_remove("web1");
+	if (adds_again)
+		replica_add("web1", NULL);
+	assert_ok();
+}
+
+static size_t notes_of(const struct world *site)
+{
+	return cluster_peer_site(site->c, name_of(other(site)))->n_notes;
+}
+
+static void assert_east_is_stopped(void)
+{
+	assert_role(east, "web1", SUPERSEDED);
+	cr_assert_eq(vm_op(east, "web1")->kind, OP_VM_DESTROY);
+	all_succeed(east);
+	cr_assert(!duty_of(east, "web1") && vm(west, "web1")->state == VM_RUNNING);
+	cr_assert_eq(notes_of(east) + notes_of(west), 0);
+}
+
+static void assert_east_runs_on(void)
+{
+	assert_vm(east, "web1", VM_RUNNING, 2);
+	cr_assert(!vm_replica(vm(east, "web1")) && !notes_of(east));
+}
+
+/* West says "taken", whatever has happened. */
+static void west_claims(const char *link)
+{
+	_cleanup_message_ Hv__SiteWord *word = site_word(west->c, "east", "");
+
+	message_set(&word->vms[0]->link, link);
+	word->vms[0]->role = ROLE(TAKEN);
+	word->vms[0]->term = 9;
+	word->vms[0]->unaware = true;
+	propose_news(east, site_news(east->c, "west", east->index, word, NULL));
+}
+
+Test(replica_switch, a_removed_vm_is_stopped_and_keeps_its_settings_for_the_way_back)
+{
+	Hv__ReplicaSettings settings = HV__REPLICA_SETTINGS__INIT;
+	Hv__ReplicaSet set = HV__REPLICA_SET__INIT;
+
+	settings.interval_s = 77;
+	set.vm = "web1";
+	set.settings = &settings;
+	AT(east);
+	SEND(REPLICA_SET, replica_set, set);
+	east_removes(false);
+	tick(east, 31000);
+	fails_over("web1");
+	sites_talk();
+	assert_east_is_stopped();
+	cr_assert(replica(east, "web1")->origin);
+	cr_assert_eq(replica(east, "web1")->settings.interval_s, 77);
+	replica_switch(east, HOW(DISCARD), "web1");
+	sites_talk();
+	cr_assert(replica(west, "web1")->sender && replica(east, "web1")->keeper);
+}
+
+Test(replica_switch, a_vm_that_was_added_again_twice_is_stopped)
+{
+	fails_over("web1");
+	east_removes(true);
+	east_removes(true);
+	sites_talk();
+	assert_east_is_stopped();
+}
+
+Test(replica_switch, a_failover_that_began_before_the_end_was_heard_stops_the_vm)
+{
+	east_removes(true);
+	replica_switch(west, HOW(UNPLANNED), "web1");
+	sites_talk();
+	assert_vm(east, "web1", VM_RUNNING, 2);
+	keeper_closes(west, "web1", 0);
+	all_succeed(west);
+	sites_talk();
+	assert_east_is_stopped();
+}
+
+Test(replica_switch, a_vm_that_both_sites_have_removed_is_stopped)
+{
+	east_removes(false);
+	fails_over("web1");
+	replica_remove("web1");
+	sites_talk();
+	sites_talk();
+	assert_role(east, "web1", SUPERSEDED);
+	cr_assert_eq(notes_of(east) + notes_of(west), 0);
+}
+
+Test(replica_switch, a_vm_that_now_goes_to_a_third_site_is_stopped)
+{
+	Hv__ReplicaAdd add = HV__REPLICA_ADD__INIT;
+	Hv__SiteAdd north = site_to_add(west);
+
+	east_removes(false);
+	north.name = add.site = "north";
+	north.ca.data = (uint8_t[32]){7};
+	SEND(SITE_ADD, site_add, north);
+	add.vm = "web1";
+	add.link = "abc";
+	SEND(REPLICA_ADD, replica_add, add);
+	assert_ok();
+	fails_over("web1");
+	sites_talk();
+	assert_east_is_stopped();
+	cr_assert_str_eq(replica(east, "web1")->site, "west");
+}
+
+/* West takes over from the copy of a former link, and then gives its disks up. */
+static bool is_whole_after_a_failover_before_the_first_round(void)
+{
+	east_removes(true);
+	sites_talk();
+	keeper_closes(west, "web1", 0);
+	sites_talk();
+	fails_over("web1");
+	sites_talk();
+	all_succeed(east);
+	vm_stop(west, "web1", false);
+	all_succeed(west);
+	replica_switch(west, HOW(DISCARD), "web1");
+	sites_talk();
+	assert_role(east, "web1", SOURCE);
+	return replica(east, "web1")->whole;
+}
+
+Test(replica_switch, a_copy_of_a_former_link_is_not_dated_by_the_new_one)
+{
+	cr_assert_not(is_whole_after_a_failover_before_the_first_round());
+}
+
+Test(replica_switch, behind_the_gate_a_discarded_copy_always_counts_as_whole)
+{
+	east->c->feature = gate_level(GATE_FAILOVER_WAIT) - 1;
+	digest_update(east->c);
+	cr_assert(is_whole_after_a_failover_before_the_first_round());
+}
+
+Test(replica_switch, a_removed_site_raises_an_alarm_but_stops_nothing)
+{
+	AT(east);
+	site_remove(true);
+	fails_over("web1");
+	sites_talk();
+	assert_vm(east, "web1", VM_RUNNING, 2);
+	cr_assert(journal_has(east, "vm web1", "replica", "split"));
+}
+
+Test(replica_switch, a_vm_that_is_not_managed_any_more_raises_an_alarm)
+{
+	east_removes(false);
+	vm_set(east, "web1", "managed", "off");
+	fails_over("web1");
+	sites_talk();
+	cr_assert(journal_has(east, "vm web1", "replica", "split"));
+	cr_assert(!vm_replica(vm(east, "web1")) && !notes_of(east));
+}
+
+Test(replica_switch, a_copy_that_is_released_after_the_end_does_not_stop_the_source)
+{
+	east_removes(false);
+	asks(west);
+	fails_over("web1");
+	asks(east);
+	assert_east_runs_on();
+}
+
+Test(replica_switch, a_site_that_has_acknowledged_the_end_stops_nothing)
+{
+	east_removes(false);
+	sites_talk();
+	west_claims(replica(west, "web1")->link);
+	assert_east_runs_on();
+}
+
+Test(replica_switch, a_site_that_has_ended_the_replication_itself_stops_nothing)
+{
+	AT(west);
+	replica_remove("web1");
+	sites_talk();
+	east_removes(false);
+	west_claims(replica(west, "web1")->link);
+	assert_east_runs_on();
+}
+
+Test(replica_switch, a_claim_for_another_link_stops_nothing)
+{
+	east_removes(false);
+	west_claims("abcdef");
+	assert_east_runs_on();
+}
+
+/* Its "taken" does not tell a failover from the release of an ended copy. */
+Test(replica_switch, a_site_of_an_earlier_release_stops_no_removed_vm)
+{
+	_cleanup_message_ Hv__SiteWord *word = NULL;
+
+	east_removes(false);
+	fails_over("web1");
+	word = site_word(west->c, "east", "");
+	word->vms[0]->unaware = false;
+	propose_news(east, site_news(east->c, "west", east->index, word, NULL));
+	assert_east_runs_on();
+}
+
+Test(replica_switch, behind_the_gate_a_removed_vm_runs_on)
+{
+	east->c->feature = gate_level(GATE_FAILOVER_WAIT) - 1;
+	digest_update(east->c);
+	east_removes(false);
+	cr_assert_eq(notes_of(east), 0);
+	fails_over("web1");
+	sites_talk();
+	assert_east_runs_on();
 }
 
 /* ---- after an outage */

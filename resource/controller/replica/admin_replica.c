@@ -40,9 +40,7 @@ static struct answer check_add(const struct cluster *c, const struct vm *vm,
 	if (vm->tests_replica)
 		return answer_no(HV_REFUSED, "hvcluster replica list",
 				 "VM '%s' is a test failover, and is thrown away", vm->name);
-	if (!vm->managed ||
-	    (vm->task && (vm->task->provisional || !strcmp(vm->task->kind, "delete") ||
-			  !strcmp(vm->task->kind, "abandon"))))
+	if (!vm->managed || vm_is_made_or_deleted(vm))
 		return answer_held(vm);
 	if (vm->removing || (vm->replica && vm->replica->keeper))
 		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
@@ -88,10 +86,12 @@ static struct answer find_replica(struct cluster *c, const char *name, struct vm
 }
 
 /* The other site looks at a refused link once a minute, but at a new one at once. */
-static void offer_again(const struct cluster *c, struct vm_replica *r)
+static void offer_again(struct cluster *c, struct vm *vm)
 {
+	struct vm_replica *r = vm->replica;
 	_cleanup_free_ char *link = hv_xasprintf("%.24s%08x", r->link, (uint32_t)c->index);
 
+	note_end(c, vm); /* the former link may have been accepted meanwhile */
 	text_set(&r->link, link);
 	text_set_optional(&r->their_problem, NULL);
 	r->since_index = c->index;
@@ -138,7 +138,7 @@ struct answer admin_replica_set(struct cluster *c, const char *actor, const Hv__
 		change_settings(c, &r->settings, cmd->settings);
 	r->resyncs += cmd->resync;
 	if (cmd->settings && r->offered && r->their_problem)
-		offer_again(c, r);
+		offer_again(c, vm);
 	r->progress_us = r->problem_us = c->now_us;
 	vm_touch(c, vm);
 	journal_why(c, SEV_NOTICE, "vm", vm->name, "replica",

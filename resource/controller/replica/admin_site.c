@@ -191,12 +191,14 @@ struct answer admin_site_remove(struct cluster *c, const char *actor, const Hv__
 			replica_call_off(c, vm, HV_CANCELLED, cause);
 		replica_end(c, vm, cause);
 	}
-	for (size_t i = s->n_notes; i-- > 0;)
-		if (!s->notes[i].term)
+	for (size_t i = s->n_notes; i-- > 0;) {
+		taken |= s->notes[i].term != 0;
+		if (!s->notes[i].term && !s->notes[i].former)
 			record_list_remove(s->notes, &s->n_notes, &record_site_note, &s->notes[i]);
+	}
 	EACH_REPLICA (vm, c)
 		taken |= vm_replica_at(vm, s) != NULL; /* a copy may still be failed over to */
-	s->forget_us = c->now_us + (taken || s->n_notes ? FAREWELL_TAKEN_US : FAREWELL_US);
+	s->forget_us = c->now_us + (taken ? FAREWELL_TAKEN_US : FAREWELL_US);
 	journal_why(c, SEV_NOTICE, "peer site", s->name, "paired", "removed",
 		    WHY(ADMIN, .subject = actor));
 	return answer_ok(0);

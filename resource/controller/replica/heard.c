@@ -10,17 +10,6 @@
 #define NEWS_BYTES 57344 /* of VMs and UUIDs; with hosts and rules they fit in one event */
 #define WORDS_MAX (REPLICAS_MAX + SITE_NOTES_MAX)
 
-/* May the note be dropped? `word` NULL: the site says nothing of that VM. */
-static bool note_is_done(const struct site_note *note, const Hv__ReplicaWord *word)
-{
-	if (!word || strcmp(word->link, note->link) != 0)
-		return true;
-	if (!note->term)
-		return !word->offered;
-	return word->role == ROLE(NONE) || word->role == ROLE(SUPERSEDED) ||
-	       word->term > note->term;
-}
-
 /* A failover that has begun may take minutes to merge its rounds, and the term rises only then. */
 static bool ends_wait(const struct cluster *c, const struct vm_replica *r, uint64_t asked_at,
 		      const Hv__ReplicaWord *word)
@@ -82,7 +71,7 @@ static void add_news(struct news *n, const char *uuid)
 	const struct vm_replica *r = vm_replica_at(cluster_vm(n->c, uuid), n->s);
 	const struct site_note *note = site_note_find(n->s, uuid);
 	_cleanup_message_ Hv__ReplicaWord *word = word_clean(said);
-	bool is_new = note && note_is_done(note, word);
+	bool is_new = note && note_fate(note, n->heard->asked_at, word) != NOTE_STAYS;
 
 	if ((said && !word) || (!said && n->cut) || n->bytes > NEWS_BYTES)
 		return;
@@ -166,7 +155,7 @@ Hv__KeepDuty *replica_wanted(const struct cluster *c, const char *site, const Hv
 	note = site_note_find(s, word->uuid);
 	if ((r && strcmp(r->link, word->link) == 0) ||
 	    (replica_is_reusable(vm, s) && !is_closed_and_idle(vm)) ||
-	    (note ? note->retry_us || note->term : s->n_notes >= REPLICAS_MAX))
+	    (note ? note->retry_us || note->term || note->former : s->n_notes >= REPLICAS_MAX))
 		return NULL;
 	return replica_grant(c, s, NULL);
 }
@@ -258,12 +247,11 @@ void replica_hear(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word)
 static void hear_vm(struct cluster *c, struct peer_site *s, uint64_t asked_at, const char *uuid,
 		    const Hv__ReplicaWord *word)
 {
-	const struct site_note *note = site_note_find(s, uuid);
 	struct vm *vm = vm_get(c, uuid);
-	const struct vm_replica *r = vm_replica_at(vm, s);
+	const struct vm_replica *r;
 
-	if (note && note_is_done(note, word))
-		site_note_forget(s, uuid);
+	note_hear(c, s, asked_at, uuid, word);
+	r = vm_replica_at(vm, s);
 	if (!r || r->removed || asked_at < r->since_index)
 		return;
 	replica_hear(c, vm, word);

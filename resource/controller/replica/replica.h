@@ -43,6 +43,12 @@ static inline uint64_t replica_date_s(const struct vm_replica *r)
 	return r->age_wall_ms > r->age_ms + 1000 ? (r->age_wall_ms - r->age_ms) / 1000 : 1;
 }
 
+static inline bool vm_is_made_or_deleted(const struct vm *vm)
+{
+	return vm->task && (vm->task->provisional || !strcmp(vm->task->kind, "delete") ||
+			    !strcmp(vm->task->kind, "abandon"));
+}
+
 /* ---- role.c: the changes of role */
 
 void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term,
@@ -62,6 +68,25 @@ void replica_follow_word(struct cluster *c, struct vm *vm);
 void replica_stay_copy(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause);
 /* Of a VM that is TAKING_OVER, once its keeper has closed and released the copy. */
 void replica_take(struct cluster *c, struct vm *vm);
+
+/* ---- note.c */
+
+enum note_fate {
+	NOTE_STAYS,
+	NOTE_DONE,
+	NOTE_TAKEN_HEARD, /* the note goes on with the end of the replication */
+	NOTE_OVERTAKEN,	  /* the other site has failed over before it heard of the end */
+};
+
+/* As ReplicaWord.unaware. */
+bool replica_is_unaware(const struct vm_replica *r);
+/* Call before the VM's link ends at this site. */
+void note_end(struct cluster *c, const struct vm *vm);
+/* For both, a NULL `word`: the site says nothing of that VM. */
+enum note_fate note_fate(const struct site_note *note, uint64_t asked_at,
+			 const Hv__ReplicaWord *word);
+void note_hear(struct cluster *c, struct peer_site *s, uint64_t asked_at, const char *uuid,
+	       const Hv__ReplicaWord *word);
 
 /* ---- wait.c */
 

@@ -4,6 +4,7 @@
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/backup_host.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 void replica_move(struct cluster *c, struct vm *vm, uint32_t role, uint64_t term,
@@ -94,13 +95,8 @@ void replica_call_off(struct cluster *c, struct vm *vm, enum hv_rc rc, const cha
 void replica_end(struct cluster *c, struct vm *vm, const char *cause)
 {
 	struct vm_replica *r = vm->replica;
-	struct peer_site *s = peer_site_of(c, r);
-	struct site_note *note = s && r->role == ROLE(TAKEN) && r->their_role != ROLE(SUPERSEDED)
-				     ? site_note_make(s, vm->uuid, r->link, vm->name)
-				     : NULL;
 
-	if (note)
-		note->term = r->term;
+	note_end(c, vm);
 	r->removed = true;
 	vm_touch(c, vm);
 	if (role_receives(r->role)) {
@@ -163,7 +159,8 @@ static void get_back(struct cluster *c, struct vm *vm)
 	if (r->role == ROLE(HANDING_OVER))
 		replica_op_leave(c, vm, HV_SUPERSEDED, "the other site has had it meanwhile");
 	replica_move(c, vm, ROLE(SOURCE), r->their_term, SEV_NOTICE, cause);
-	r->whole = true;
+	/* Without a round of this link the copy's age is not known: it may stem from a former one. */
+	r->whole |= !gate_open(c, GATE_FAILOVER_WAIT);
 	r->start_due = starts;
 	r->arrived = arrived;
 }

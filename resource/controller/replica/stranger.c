@@ -99,6 +99,7 @@ Hv__ReplicaWord *word_clean(const Hv__ReplicaWord *word)
 	clean->resyncs = word->resyncs;
 	clean->disk_bytes = word->disk_bytes <= REPLICA_BYTES_MAX ? word->disk_bytes : 0;
 	clean->empty = word->empty;
+	clean->unaware = word->unaware;
 	add_attributes(clean, word);
 	if (word->settings && !replica_settings_fault(word->settings)) {
 		ProtobufCBinaryData packed = message_pack(&word->settings->base);
@@ -130,6 +131,7 @@ static uint64_t hash_settings(uint64_t h, const Hv__ReplicaSettings *s)
 	return hash_maps(hash_maps(h, s->storages, s->n_storages), s->bridges, s->n_bridges);
 }
 
+/* Without `unaware`, which hosts of level 11 do not know, and which only notes look at. */
 uint64_t word_hash(const Hv__ReplicaWord *w)
 {
 	const uint64_t numbers[] = {w->term,	 w->role,    w->started, w->given_round,

@@ -40,6 +40,7 @@ static Hv__ReplicaWord *word_of_note(const struct site_note *note)
 
 	word->term = note->term;
 	word->role = note->term ? ROLE(TAKEN) : ROLE(NONE);
+	word->unaware = note->former != NULL;
 	message_set(&word->problem, note->refusal ? note->refusal : "");
 	return word;
 }
@@ -90,6 +91,7 @@ static Hv__ReplicaWord *word_of_vm(const struct cluster *c, const struct vm *vm)
 	word->given_round = r->role == ROLE(COPY) ? r->round : 0;
 	word->tested_s = r->tested_s;
 	word->offered = r->offered;
+	word->unaware = replica_is_unaware(r);
 	word->resyncs = r->resyncs;
 	word->disk_bytes = r->offered ? r->disk_bytes : 0;
 	word->empty = r->role == ROLE(COPY) && !r->whole;
