@@ -88,6 +88,8 @@ static void delete_one(const char *path)
 void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
+	/* The VM's last host may be writing this copy just now. */
+	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, plan->uuid);
 
 	leave_undo(plan); /* the VM may have been removed and added again */
 	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");
@@ -98,7 +100,7 @@ void delete_files(const Hv__VmPlan *plan)
 		path_sync(own.folders[i]);
 		if (!folder_belongs_to(own.folders[i], plan->uuid))
 			continue;
-		if (folder_is_empty(own.folders[i]))
+		if (folder_has_only(own.folders[i], firmware))
 			folder_discard(own.folders[i], plan->uuid);
 		else
 			printf("; %s is kept, because it holds other files", own.folders[i]);

@@ -2,6 +2,7 @@
 #include "hypervisor/vm_files/firmware.h"
 
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -328,6 +329,7 @@ void firmware_start(const Hv__FirmwareJob *job)
 void firmware_delete(const Hv__FirmwareJob *job)
 {
 	_cleanup_free_ char *ahead = ahead_path(job);
+	_cleanup_free_ char *folder = *job->files->copy ? path_folder(job->files->copy) : NULL;
 	struct stat st;
 	int mark = open_mark(job, &st);
 
@@ -337,7 +339,9 @@ void firmware_delete(const Hv__FirmwareJob *job)
 			firmware_delete_local(job->files, kind);
 	unlink(ahead);
 	rmdir(job->files->tpm);
-	unlink(job->files->copy); /* a late offer may have made it again */
+	/* A late offer may have made the copy again, and so kept the VM's folder from going. */
+	if (unlink(job->files->copy) == 0 && folder && storage_is_vm_folder(folder))
+		rmdir(folder);
 	if (mark >= 0)
 		close(mark);
 }

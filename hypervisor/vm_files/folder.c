@@ -54,6 +54,19 @@ bool folder_is_empty(const char *folder)
 	return each_file(folder, NULL) == 0;
 }
 
+bool folder_has_only(const char *folder, const char *prefix)
+{
+	DIR *dir = opendir(folder);
+	bool other = false;
+
+	if (!dir)
+		fail_errno("read", folder);
+	for (struct dirent *entry; !other && (entry = readdir(dir));)
+		other = is_visible(entry) && strncmp(entry->d_name, prefix, strlen(prefix)) != 0;
+	closedir(dir);
+	return !other;
+}
+
 void folder_delete_replica_files(const char *folder, const char *uuid)
 {
 	_cleanup_free_ char *prefix = hv_xasprintf("%s" REPLICA_SUFFIX, uuid);

@@ -46,6 +46,8 @@ const char *untrusted_image_format(const char *path);
 void folder_begin(const char *folder, const char *uuid);
 bool folder_belongs_to(const char *folder, const char *uuid);
 bool folder_is_empty(const char *folder);
+/* Do the names of all its files begin with `prefix`? */
+bool folder_has_only(const char *folder, const char *prefix);
 /* Another VM's folder is left alone. */
 void folder_discard(const char *folder, const char *uuid);
 /* The files of a copy's keeper (hypervisor/vm_replica/keep.h) begin with the UUID and this. */

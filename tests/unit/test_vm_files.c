@@ -163,6 +163,17 @@ Test(vm_files, deleting_a_link_names_the_file_that_stays)
 	shell("test -s real.qcow2");
 }
 
+Test(vm_files, a_firmware_copy_that_is_being_written_does_not_keep_the_folder)
+{
+	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
+	_cleanup_free_ char *partial = hv_xasprintf("%s.firmware.host2.partial", plan->uuid);
+
+	setenv("PARTIAL", partial, 1);
+	shell("cd sample-*; touch $PARTIAL");
+	cr_assert_eq(vm_files("delete", plan), HV_OK, "%s", said);
+	cr_assert_neq(access(plan->files->folder, F_OK), 0, "%s", said);
+}
+
 Test(vm_files, deleting_spares_linked_clones_and_other_files)
 {
 	_cleanup_message_ Hv__VmPlan *plan = MAKE(.archive = "vm.tar");
