@@ -195,6 +195,7 @@ Test(folder, a_large_file_is_whole_and_a_full_disk_is_named)
 	cr_assert_eq(stored.len, large.len);
 	cr_assert_arr_eq(stored.data, large.data, large.len);
 	mount_small_disk();
+	works(open_folder(location));
 	fails(target->kind->put(target, "vm/large", large, new_why()), HV_NO_CAPACITY,
 	      "free some space");
 	cr_assert_not(has_temporary_file());
