@@ -104,6 +104,8 @@
 	X(FAILOVER_WAIT, 12, "a failover at another site also holds up a waiting or removed VM")   \
 	X(REPLICA_REMAP, 12, "a map of bridges that is given after a failover moves interfaces")   \
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \
+	X(NETWORKS, 13, "named networks")                                                          \
+	X(TAGS, 13, "tags and notes of VMs")                                                       \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")
 
 enum gate {
