@@ -71,6 +71,7 @@ libproto_a_SOURCES = \
 	proto/unpack.c proto/unpack.h \
 	proto/utf8.h \
 	proto/resource_keys.h \
+	proto/text_decode.c proto/text_decode.h \
 	proto/text_digest.h proto/texts.h \
 	proto/wire.c proto/wire.h
 nodist_libproto_a_SOURCES = $(PB_C) $(PB_H)
@@ -1300,6 +1301,7 @@ UNIT_TESTS = \
 	tests/unit/test_target_folder \
 	tests/unit/test_target_s3 \
 	tests/unit/test_task_host \
+	tests/unit/test_text_decode \
 	tests/unit/test_token \
 	tests/unit/test_unpack \
 	tests/unit/test_view_check \

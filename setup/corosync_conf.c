@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/corosync_conf.h"
 
+#include "proto/text_decode.h"
 #include "setup/corosync_text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#define BOM "\xef\xbb\xbf"
 #define DEPTH_MAX 8
 
 enum section { OTHER, TOTEM, QUORUM, NODELIST, N_SECTIONS };
@@ -300,8 +300,7 @@ enum hv_rc ring_conf_read(const char *text, struct ring_conf *ret, char **ret_wh
 		*ret_why = hv_xasprintf("it has more than %d bytes", RING_CONF_MAX);
 		return HV_BAD_INPUT;
 	}
-	if (strncmp(text, BOM, strlen(BOM)) == 0)
-		text += strlen(BOM);
+	text += text_mark_len(text);
 	conf = hv_xcalloc(1, sizeof(*conf));
 	conf->strings = hv_xstrdup(text);
 	conf->base = hv_xcalloc(strlen(text) + 2, 1);

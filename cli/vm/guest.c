@@ -167,8 +167,8 @@ enum hv_rc cmd_vm_exec(struct cli *cli)
 	enum hv_rc rc = HV_OK;
 
 	if (cli->options.input)
-		rc = file_read(cli->options.input, cli->in, EXEC_INPUT_MAX, &input, &exec.input.len,
-			       &why);
+		rc = file_read_bytes(cli->options.input, cli->in, EXEC_INPUT_MAX, &input,
+				     &exec.input.len, &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, "hvcluster help vm exec", "%s", why);
 	exec.input.data = (uint8_t *)input;
