@@ -856,6 +856,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_cpu.c \
 	clusterd/requests/view_devices.c \
 	clusterd/requests/view_downtime.c \
+	clusterd/requests/view_ended_ops.c \
 	clusterd/requests/view_fence.c \
 	clusterd/requests/view_health.c \
 	clusterd/requests/view_items.c clusterd/requests/view_items.h \

@@ -246,7 +246,12 @@ static enum hv_rc show_part(struct cli *cli, const char *key,
 	if (rc != HV_OK)
 		return rc;
 	if (cli->options.json) {
-		json_show_part(cli, response, status_json(response->status), key);
+		json_t *status = status_json(response->status);
+
+		if (cli->options.all)
+			json_array_extend(json_object_get(status, "ops"),
+					  json_object_get(status, "ended_ops"));
+		json_show_part(cli, response, status, key);
 		return HV_OK;
 	}
 	show_stale(cli, response);
@@ -271,6 +276,10 @@ static void show_all_ops(struct cli *cli, const Hv__StatusResponse *s)
 	show_ops(cli, s->ops, s->n_ops, 0);
 	if (s->ops_total > s->n_ops)
 		out_printf(&cli->out, DIM, "and %zu more\n", s->ops_total - s->n_ops);
+	if (!cli->options.all || !s->n_ended_ops)
+		return;
+	out_printf(&cli->out, BOLD, "\nEnded, newest first\n");
+	show_ops(cli, s->ended_ops, s->n_ended_ops, 0);
 }
 
 enum hv_rc cmd_op_list(struct cli *cli)

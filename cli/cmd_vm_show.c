@@ -41,6 +41,21 @@ enum hv_rc cmd_vm_list(struct cli *cli)
 
 /* ---------------------------------------------------------------- vm show, vm explain */
 
+/* The words that an attribute takes, by key. An attribute that takes a number has none. */
+static json_t *attribute_choices(void)
+{
+	json_t *object = json_object();
+
+	for (size_t i = 0; i < vm_attribute_count(); i++) {
+		json_t *list = json_array();
+
+		for (char *word; (word = vm_attribute_choice(i, json_array_size(list))); free(word))
+			json_array_append_new(list, json_string(word));
+		json_object_set_new(object, vm_attribute_at(i)->key, list);
+	}
+	return object;
+}
+
 static json_t *vm_json(struct cli *cli, const Hv__VmShowResponse *r, bool statistics)
 {
 	json_t *object = json_of(&r->base), *help = json_object();
@@ -50,6 +65,7 @@ static json_t *vm_json(struct cli *cli, const Hv__VmShowResponse *r, bool statis
 		json_object_set_new(help, vm_attribute_at(i)->key,
 				    json_string(vm_attribute_at(i)->help));
 	json_object_set_new(object, "attribute_help", help);
+	json_object_set_new(object, "attribute_choices", attribute_choices());
 	json_object_set_new(object, "edit_mark", json_string(mark ? mark : ""));
 	if (!statistics)
 		return object;

@@ -571,7 +571,7 @@ COMMAND("alert", "test", "", "send a test alert, and wait for each program's res
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test)
 
 COMMAND("op", "list", "", "the operations in progress",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_op_list)
+	NULL, 0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list)
 COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
 	NULL, 1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show)
 COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stays",

@@ -193,6 +193,8 @@ static const struct option_row {
 		"every device of every node"},
 	[OPT_ALL_FAILOVERS] = {"all", 0, FLAG, FIELD(all), 0, 0, NULL,
 		"every failover that is kept, newest first"},
+	[OPT_ALL_OPS] = {"all", 0, FLAG, FIELD(all), 0, 0, NULL,
+		"also the latest operations that have ended"},
 	[OPT_ALL_SNAPSHOTS] = {"all", 0, FLAG, FIELD(all), 0, 0, NULL,
 		"every snapshot of the VM"},
 	[OPT_DESCRIPTION] = {"description", 0, TEXT, FIELD(description), 0, 0, "TEXT",

@@ -114,6 +114,7 @@ bool view_node_failed(const struct node *n);
 bool view_vm_is_down(const struct vm *vm);
 bool view_vm_needs_attention(const struct vm *vm);
 /* `s` is complete but for its health. */
+void view_ended_ops(const struct view *v, struct view_budget *b, Hv__StatusResponse *s);
 Hv__Health *view_health(const struct view *v, const Hv__StatusResponse *s);
 
 /* ---- view_fence.c */

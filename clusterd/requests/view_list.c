@@ -4,6 +4,7 @@
 #include "clusterd/requests/view_protection.h"
 
 #include "fence/fence_plan.h"
+#include "proto/message.h"
 
 #include <string.h>
 
@@ -54,6 +55,8 @@ enum hv_rc view_settings(const struct view *v, const Hv__SettingsRequest *req _u
 		item->value = view_str(cluster_setting(v->c, info->key));
 		item->preset = view_str(cluster_setting_preset(v->c, info->key));
 		item->help = view_str(info->help);
+		for (char *word; (word = setting_choice(i, item->n_choices));)
+			MESSAGE_APPEND(item, choices, word);
 		view_add(&budget, &s->settings, &s->n_settings, item);
 	}
 	return HV_OK;

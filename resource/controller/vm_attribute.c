@@ -208,6 +208,11 @@ const struct vm_attribute_info *vm_attribute_at(size_t i)
 	return i < ARRAY_SIZE(table) ? &table[i].info : NULL;
 }
 
+char *vm_attribute_choice(size_t i, size_t n)
+{
+	return value_choice(&table[i].kind, n);
+}
+
 char *vm_attribute_text(const struct vm *vm, size_t i)
 {
 	const struct attribute *a = &table[i];

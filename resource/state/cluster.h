@@ -240,6 +240,8 @@ struct vm_attribute_info {
 };
 size_t vm_attribute_count(void);
 const struct vm_attribute_info *vm_attribute_at(size_t i);
+/* Word n of those that attribute i takes. NULL: there are no more. Caller frees. */
+char *vm_attribute_choice(size_t i, size_t n);
 /* "on", "3", "unlimited": of attribute i. Caller frees. */
 char *vm_attribute_text(const struct vm *vm, size_t i);
 /* False for a newer attribute at its default: a cluster of a lower level would refuse it. */

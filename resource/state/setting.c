@@ -153,6 +153,11 @@ const struct setting_info *setting_at(size_t i)
 	return i < ARRAY_SIZE(table) ? &table[i].info : NULL;
 }
 
+char *setting_choice(size_t i, size_t n)
+{
+	return value_choice(&table[i].kind, n);
+}
+
 static const struct setting *setting_find(const char *key)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(table); i++)

@@ -16,6 +16,8 @@ struct setting_info {
 };
 size_t setting_count(void);
 const struct setting_info *setting_at(size_t i);
+/* Word n of those that setting i takes. NULL: there are no more. Caller frees. */
+char *setting_choice(size_t i, size_t n);
 const char *cluster_setting(const struct cluster *c, const char *key);
 bool cluster_setting_is_set(const struct cluster *c, const char *key);
 const char *cluster_setting_preset(const struct cluster *c, const char *key); /* at its level */

@@ -343,6 +343,37 @@ Test(views, what_does_not_exist_is_said_with_the_next_command)
 	hv__control_response__free_unpacked(r, NULL);
 }
 
+Test(views, a_start_that_has_ended_is_listed_once)
+{
+	_cleanup_small_ struct small s = small_online();
+	Hv__ControlResponse *r = response();
+	struct view v;
+
+	small_vm_add(&s, "web1", "00000000-0000-0000-0000-000000000001", true);
+	small_vm_runs(&s, "web1");
+	v = view_of(&s);
+	view_status(&v, NULL, r);
+	cr_assert_eq(r->status->n_ops, 0);
+	cr_assert_eq(r->status->n_ended_ops, 1);
+	cr_assert_str_eq(r->status->ended_ops[0]->kind, "vm-start");
+	cr_assert_str_eq(r->status->ended_ops[0]->vm, "web1");
+	hv__control_response__free_unpacked(r, NULL);
+}
+
+Test(views, a_setting_lists_the_words_that_it_takes)
+{
+	_cleanup_small_ struct small s = small_online();
+	struct view v = view_of(&s);
+	Hv__ControlResponse *r = response();
+
+	view_settings(&v, NULL, r);
+	cr_assert_str_eq(r->settings->settings[0]->key, "after_fence");
+	cr_assert_eq(r->settings->settings[0]->n_choices, 2);
+	cr_assert_str_eq(r->settings->settings[0]->choices[1], "on");
+	cr_assert_eq(r->settings->settings[1]->n_choices, 0, "a number");
+	hv__control_response__free_unpacked(r, NULL);
+}
+
 Test(views, events_go_on_where_the_client_stopped)
 {
 	_cleanup_small_ struct small s = small_online();
