@@ -35,6 +35,12 @@ enum option_id {
 	OPT_NEW_START,
 	OPT_NEW_FORCE,
 	OPT_TRUST,
+	OPT_IMPORT_DISKS, /* vm import --disk */
+	OPT_IMPORT_VM,
+	OPT_IMPORT_MEMORY,
+	OPT_IMPORT_VCPUS,
+	OPT_PROFILE,
+	OPT_NEW_IDENTITY,
 	OPT_DELETE_DISKS,
 	OPT_WAIT,
 	OPT_TIMEOUT, /* of --wait */
@@ -221,6 +227,8 @@ struct options {
 	bool once, hosts;
 	bool read_only, sync;
 	const char *input;
+	const char *profile;
+	bool new_identity;
 	int32_t priority;
 	const char *since, *until_date;
 	bool adopt;
