@@ -89,6 +89,8 @@ static void wait_for(struct sim *s, uint64_t us)
 static void leap(struct sim *s, uint64_t us)
 {
 	s->skipped_us += us;
+	for (uint64_t *end = vms_of(s)->locked_us; end < vms_of(s)->locked_us + VMS; end++)
+		*end -= MIN(*end, us);
 	for (size_t i = 0; i < s->n; i++)
 		if (s->hosts[i].proc.up)
 			s->hosts[i].proc.mind->time.base_us += us;
@@ -162,8 +164,12 @@ static bool all_run(struct scenario_run *r)
 static void lose_host(struct scenario_run *r, struct prng *p)
 {
 	struct sim *s = &r->s;
-	uint64_t end = s->now_us + FAILOVER_US;
+	uint64_t end = s->now_us + FAILOVER_US + r->w->lease_us;
 
+	/* Two lost hosts of three end the quorum. */
+	for (size_t i = 0; i < s->n; i++)
+		if (!s->hosts[i].power)
+			return;
 	for (size_t i = 0; i < DAYS_JOBS; i++)
 		r->w->days->health[i] = TARGET_HANGS;
 	host_power_off(s, &s->hosts[prng_range(p, 0, s->n - 1)]);

@@ -61,7 +61,8 @@ static void mix_up(struct sim *s)
 	size_t a, b;
 
 	prng_seed(&r, s->seed ^ 0xb3c5);
-	if (s->n < 2 || s->options->duel || s->options->lossy || !prng_chance(&r, 150))
+	if (s->n < 2 || chance(s)->calm || s->options->duel || s->options->lossy ||
+	    !prng_chance(&r, 150))
 		return;
 	a = (size_t)prng_range(&r, 0, s->n - 1);
 	b = (a + (size_t)prng_range(&r, 1, s->n - 1)) % s->n;
