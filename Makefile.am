@@ -1104,7 +1104,7 @@ monitoring/hvcluster-metrics.service: monitoring/hvcluster-metrics.service.in
 	$(AM_V_GEN)$(SED) -e 's|@sbindir[@]|$(sbindir)|' -e 's|@sysconfdir[@]|$(sysconfdir)|' \
 		-e 's|@localstatedir[@]|$(localstatedir)|' $< >$@
 CLEANFILES += monitoring/hvcluster-metrics.service
-TESTS += tests/monitoring/rules
+TESTS += tests/monitoring/rules tests/integration/alert_settings
 
 # ---------------------------------------------------------------- tests
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
@@ -1758,7 +1758,7 @@ EXTRA_DIST = \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/integration/vm_backup.py tests/integration/repository tests/integration/repository_cases.py tests/integration/copy_cases.py \
 	tests/integration/content_cases.py tests/integration/lock_cases.py tests/integration/plan_cases.py \
-	tests/integration/vm_replica.py tests/integration/keeper tests/compat/format1.replica \
+	tests/integration/alert_settings tests/integration/vm_replica.py tests/integration/keeper tests/compat/format1.replica \
 	tests/compat/format1.repository.tar.xz tests/compat/level10.repository.tar.xz tests/compat/level10.backup \
 	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/runner tests/times tests/unit/with-limit tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
