@@ -1014,6 +1014,8 @@ libcli_a_SOURCES = \
 	cli/complete.c \
 	cli/confirm.c cli/confirm.h cli/vm/losses.c \
 	cli/file.c cli/file.h \
+	cli/path_word.c cli/path_word.h \
+	cli/vm/libvirt_check.c cli/vm/libvirt_check.h \
 	cli/format.c cli/format.h \
 	cli/help.c \
 	cli/history.c cli/history.h \

@@ -190,7 +190,11 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 	rc = check_args(cli, c);
 	if (rc == HV_OK)
 		rc = confirm_loss(cli);
-	return rc == HV_OK ? c->run(cli) : rc;
+	if (rc == HV_OK)
+		rc = c->run(cli);
+	for (size_t i = 0; i < ARRAY_SIZE(cli->paths); i++)
+		free(steal_ptr(cli->paths[i]));
+	return rc;
 }
 
 static bool asks_version(int argc, char **argv)

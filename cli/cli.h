@@ -59,6 +59,7 @@ struct cli {
 	struct options options;
 	const char *args[CLI_EXEC_ARGS_MAX + 1]; /* those that were not given are NULL */
 	size_t n_args;
+	char *paths[CLI_ARGS_MAX]; /* owns the words that path_words_resolve() has replaced */
 	struct out out, err;
 	FILE *in;
 	struct client client;

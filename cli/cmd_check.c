@@ -3,6 +3,7 @@
 #include "cli/check.h"
 
 #include "cli/output_file.h"
+#include "cli/path_word.h"
 #include "pki/nodes.h"
 #include "proto/clock.h"
 #include "setup/check/gather.h"
@@ -137,6 +138,7 @@ enum hv_rc cmd_check(struct cli *cli)
 
 	if (rc != HV_OK)
 		return rc;
+	path_words_resolve(cli, 0);
 	for (size_t i = 0; i < cli->n_args; i++)
 		if (!gather_path_valid(cli->args[i]))
 			return cli_fail(

@@ -2,6 +2,8 @@
 /* Commands that change VMs; cmd_vm_show.c shows them. */
 #include "cli/cli.h"
 #include "cli/file.h"
+#include "cli/path_word.h"
+#include "cli/vm/libvirt_check.h"
 #include "cli/vm/write_check.h"
 #include "cli/vm/move_plan.h"
 #include "cli/vm/task.h"
@@ -49,6 +51,8 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 	command.body_case = HV__COMMAND__BODY_VM_ADD;
 	command.vm_add = &add;
 	rc = write_check_add(cli, &add, false);
+	if (rc == HV_OK)
+		rc = libvirt_check_add(cli, xml);
 	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
 }
 
@@ -83,6 +87,7 @@ enum hv_rc cmd_vm_overlay(struct cli *cli)
 		overlay.files = latest;
 		overlay.n_files = 1;
 	} else if (strcmp(cli->args[1], "none") != 0) {
+		path_words_resolve(cli, 1);
 		overlay.files = (char **)cli->args + 1;
 		overlay.n_files = cli->n_args - 1;
 		rc = write_check_overlay(cli, &overlay);

@@ -102,7 +102,7 @@ static const struct option_row {
 	[OPT_IGNORE_IMAGES] = {"ignore-images", 0, FLAG, FIELD(ignore_images), 0, 0, NULL,
 		"also if that spoils a newer image on its disk, which no VM has"},
 	[OPT_ADD_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
-		"add it also if it is not known whether another VM needs its disks"},
+		"add it also if libvirt refuses it, or its disks cannot be checked"},
 	[OPT_STOP_FIRST] = {"stop", 0, FLAG, FIELD(stop_first), 0, 0, NULL,
 		"if it runs, shut it down first"},
 	[OPT_GRACE] = {"timeout", 0, U32, FIELD(grace_s), 1, 86400, "S",

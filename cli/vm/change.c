@@ -2,6 +2,7 @@
 #include "cli/vm/change.h"
 
 #include "cli/commands.h"
+#include "cli/path_word.h"
 #include "cli/query.h"
 #include "cli/vm/task.h"
 #include "proto/message.h"
@@ -54,7 +55,8 @@ enum hv_rc change_send(struct cli *cli, const Hv__VmChange *change, size_t setti
 					"'%s' takes SETTING=VALUE, not '%.80s'", verb, word);
 		pair = MESSAGE_NEW(key_value);
 		pair->key = hv_xstrndup(word, (size_t)(value - word));
-		pair->value = hv_xstrdup(value + 1);
+		pair->value = strcmp(pair->key, "file") == 0 ? path_word_absolute(value + 1)
+							     : hv_xstrdup(value + 1);
 		MESSAGE_APPEND(owner, settings, pair);
 	}
 	request.verb = verb;
@@ -85,8 +87,9 @@ static bool lacks_file(const Hv__CanRunAnswer *answer)
 }
 
 /* Each host may have a folder of this name, so only the new file shows whether it is shared. */
-static void warn_of_unshared_disk(struct cli *cli, const char *path)
+static void warn_of_unshared_disk(struct cli *cli, const char *word)
 {
+	_cleanup_free_ char *path = path_word_absolute(word);
 	_cleanup_message_ Hv__CanRunQuery *request = MESSAGE_NEW(can_run_query);
 	const struct host_query query = {
 	    .kind = HV_QUERY_CAN_RUN, .request = &request->base, .all = true, .quiet = true};
@@ -155,7 +158,9 @@ enum hv_rc cmd_device_add(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *before =
 	    strcmp(cli->command->group, "disk") == 0 ? ask_disks(cli) : NULL;
-	enum hv_rc rc = change_device(cli, NULL, cli->args[1]);
+	_cleanup_free_ char *file =
+	    strcmp(cli->command->name, "attach") == 0 ? path_word_absolute(cli->args[1]) : NULL;
+	enum hv_rc rc = change_device(cli, NULL, file ? file : cli->args[1]);
 
 	if (rc == HV_OK && before)
 		warn_of_skipped_disk(cli, before->disk_list);
@@ -172,7 +177,9 @@ enum hv_rc cmd_device_change(struct cli *cli)
 
 enum hv_rc cmd_media_insert(struct cli *cli)
 {
-	return change_device(cli, cli->args[2], cli->args[1]);
+	_cleanup_free_ char *file = path_word_absolute(cli->args[1]);
+
+	return change_device(cli, cli->args[2], file);
 }
 
 enum hv_rc cmd_disk_resize(struct cli *cli)

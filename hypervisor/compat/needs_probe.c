@@ -368,9 +368,11 @@ static char *lack_support(virConnectPtr v, const char *xml)
 {
 	_cleanup_free_ char *command = virConnectDomainXMLToNative(v, "qemu-argv", xml, 0);
 	int code = virGetLastErrorCode();
+	/* The parser also uses codes such as "internal error". */
+	bool of_parser = virGetLastErrorDomain() == VIR_FROM_DOMAIN;
 
 	if (command || (code != VIR_ERR_CONFIG_UNSUPPORTED && code != VIR_ERR_XML_ERROR &&
-			code != VIR_ERR_XML_DETAIL))
+			code != VIR_ERR_XML_DETAIL && code != VIR_ERR_OVERFLOW && !of_parser))
 		return NULL;
 	return hv_xasprintf("libvirt refuses the definition: %s", conn_error());
 }
