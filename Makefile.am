@@ -31,6 +31,7 @@ DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 # ---------------------------------------------------------------- proto: the vocabulary
 PROTOS = proto/log.proto proto/backup.proto proto/check.proto proto/hypervisor.proto proto/control.proto proto/join.proto
 PROTOS += proto/compat.proto
+PROTOS += proto/network.proto
 PROTOS += proto/change.proto
 PROTOS += proto/guest.proto proto/query.proto
 PROTOS += proto/vmfiles.proto
@@ -192,6 +193,7 @@ libstate_a_SOURCES = \
 	resource/state/storage.c resource/state/storage.h \
 	resource/state/storage_fields.c \
 	resource/state/storage_list.c resource/state/storage_list.h \
+	resource/state/network.c resource/state/network.h \
 	resource/state/vm.h resource/state/vm_fields.c \
 	resource/state/vm_fitness.c resource/state/vm_fitness.h \
 	resource/state/vm_task.h \
@@ -229,6 +231,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/admin_quorum_device.c \
 	resource/controller/admin_rule.c \
 	resource/controller/admin_storage.c \
+	resource/controller/admin_network.c \
 	resource/controller/admin_vm.c \
 	resource/controller/admin_vm_set.c \
 	resource/controller/admission.c resource/controller/admission.h \
@@ -544,6 +547,10 @@ libhypervisor_a_SOURCES = \
 	hypervisor/compat/fitness_watch.c hypervisor/compat/fitness_watch.h \
 	hypervisor/compat/needs.h hypervisor/compat/needs_probe.c hypervisor/compat/needs_read.c \
 	hypervisor/compat/needs_remote.c hypervisor/storage/file_use.h \
+	hypervisor/network/host_links.c hypervisor/network/host_links.h \
+	hypervisor/network/network_judge.c hypervisor/network/network_judge.h \
+	hypervisor/network/networks.c hypervisor/network/networks.h \
+	hypervisor/network/vlan_bridge.c hypervisor/network/vlan_bridge.h \
 	hypervisor/compat/host_cpu.c hypervisor/compat/host_cpu.h \
 	hypervisor/compat/target.c hypervisor/compat/target.h \
 	hypervisor/conn.c hypervisor/conn.h \
@@ -870,6 +877,8 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_roll.c \
 	clusterd/requests/view_rule.c \
 	clusterd/requests/view_storage.c \
+	clusterd/requests/view_network.c \
+	clusterd/requests/network_use.c clusterd/requests/network_use.h \
 	clusterd/requests/view_setup.c \
 	clusterd/requests/view_show.c \
 	clusterd/requests/view_status.c \
@@ -1002,6 +1011,8 @@ libcli_a_SOURCES = \
 	cli/cmd_balance.c \
 	cli/cmd_storage.c \
 	cli/storages.c cli/storages.h \
+	cli/cmd_network.c \
+	cli/networks.c cli/networks.h \
 	cli/cmd_status.c \
 	cli/cmd_token.c \
 	cli/cmd_upgrade.c \
@@ -1175,6 +1186,8 @@ UNIT_TESTS = \
 	tests/unit/test_brain_state \
 	tests/unit/test_brain_storage \
 	tests/unit/test_brain_storages \
+	tests/unit/test_brain_networks \
+	tests/unit/test_network_judge \
 	tests/unit/test_brain_tables \
 	tests/unit/test_brain_tangle \
 	tests/unit/test_brain_backup \
@@ -1612,6 +1625,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_readiness.c \
 	tests/sim/vms_stack.c \
 	tests/sim/vms_storage.c \
+	tests/sim/vms_network.c \
 	tests/sim/vms_backup.c tests/sim/vms_backup.h \
 	tests/sim/vms_task.c tests/sim/vms_task.h \
 	tests/sim/vms_task_change.c \

@@ -237,10 +237,10 @@ DESTROYS("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept"
 	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_device_change, loss_of_disk)
 
 LIST("nic", "list", "VM", "a VM's network interfaces",
-	NULL, 1, 1, OPTIONS(SHOWS), NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|MODEL=model|ADDRESS=-address|LINK=link|LIMITS=limits",
+	NULL, 1, 1, OPTIONS(SHOWS), NIC_LIST, ">NIC=number|MAC=*mac|TYPE=type|SOURCE=source|NETWORK=network|MODEL=model|ADDRESS=-address|LINK=link|LIMITS=limits",
 	"The VM has no network interface.")
 COMMAND("nic", "add", "VM BRIDGE [SETTING=VALUE]...", "add a network interface",
-	"BRIDGE is a bridge of the hosts, or network:NAME for one of libvirt's networks. Settings: mac=ADDRESS;\n"
+	"BRIDGE is a named network ('network list'), a bridge of the hosts, or libvirt's network:NAME. Settings: mac=ADDRESS;\n"
 	"model=virtio (the default), e1000e, e1000 or rtl8139; link, inbound and outbound as in 'nic set'.",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
 COMMAND("nic", "set", "VM NIC SETTING=VALUE...", "change an interface's bridge, link or limits",
@@ -279,6 +279,19 @@ COMMAND("storage", "add", "NAME PATH", "name a shared folder or device, or let t
 	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_ONLY_HOSTS), SENDS_COMMAND(STORAGE_ADD), cmd_storage_add)
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove)
+
+COMMAND("network", "list", "[NETWORK]", "the named networks: their VMs, and the hosts that have them",
+	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(NETWORK_LIST), cmd_network_list)
+COMMAND("network", "add", "NAME", "name a bridge of the hosts, or let them make one for a VLAN",
+	"VMs join the network with '--net NAME' or 'nic add'. The hosts' own addresses are never changed, and the hosts\n"
+	"get none on a VLAN. Adding the same NAME with the same bridge or VLAN again replaces its uplinks and hosts.\n\n"
+	"  hvcluster network add lan --bridge br0\n"
+	"  hvcluster network add dmz --vlan 20 --uplink eno1\n"
+	"  hvcluster network add lab --vlan 30 --uplink bond0 --uplink host3=enp5s0",
+	1, 1, OPTIONS(SHOWS, OPT_NETWORK_BRIDGE, OPT_VLAN, OPT_UPLINKS, OPT_ONLY_HOSTS, OPT_NETWORK_SKIP_HOSTS),
+	SENDS_COMMAND(NETWORK_ADD), cmd_network_add)
+COMMAND("network", "remove", "NETWORK", "forget a network that no VM uses; the hosts remove the interfaces that they made for it",
+	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove)
 
 COMMAND("backups", "status", "[VM]", "each VM's last good backup, its jobs, and what runs now",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_STATUS), cmd_backups_status)

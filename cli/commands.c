@@ -48,6 +48,7 @@ static const struct {
     {"nodes", "node", true},	   {"host", "node", false}, {"hosts", "node", true},
     {"vms", "vm", true},	   {"rules", "rule", true}, {"ops", "op", true},
     {"storages", "storage", true}, {"sites", "site", true}, {"replicas", "replica", true},
+    {"networks", "network", true},
 };
 
 const char *command_group(const char *word)

@@ -29,6 +29,7 @@ static const struct {
     {"VM", HV__CONTROL_REQUEST__BODY_VM_LIST, "vms", "name"},
     {"RULE", HV__CONTROL_REQUEST__BODY_RULE_LIST, "rules", "name"},
     {"STORAGE", HV__CONTROL_REQUEST__BODY_STORAGE_LIST, "storages", "name"},
+    {"NETWORK", HV__CONTROL_REQUEST__BODY_NETWORK_LIST, "networks", "name"},
     {"SNAPSHOT", HV__CONTROL_REQUEST__BODY_VM_SNAPSHOTS, "snapshots", "name"},
     {"DEVICE", HV__CONTROL_REQUEST__BODY_FENCE_LIST, "devices", "device"},
     {"TARGET", HV__CONTROL_REQUEST__BODY_BACKUP_TARGETS, "targets", "name"},

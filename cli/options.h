@@ -83,8 +83,13 @@ enum option_id {
 	OPT_ONCE,
 	OPT_HOSTS,
 	OPT_NFS,
-	OPT_ONLY_HOSTS,	   /* storage add --hosts */
-	OPT_STORAGE_FORCE, /* storage remove --force */
+	OPT_ONLY_HOSTS,	    /* storage add --hosts */
+	OPT_STORAGE_FORCE,  /* storage remove --force */
+	OPT_NETWORK_BRIDGE, /* network add --bridge */
+	OPT_VLAN,
+	OPT_UPLINKS,
+	OPT_NETWORK_SKIP_HOSTS, /* network add --skip-host-check */
+	OPT_NETWORK_FORCE,	/* network remove --force */
 	OPT_SOFT,
 	OPT_READY_AGENT, /* rule add --agent */
 	OPT_READY_DELAY,
@@ -223,6 +228,9 @@ struct options {
 	const char *from_cluster;
 	const char *html, *output;
 	const char *nfs, *only_hosts;
+	const char *bridge;
+	uint32_t vlan;
+	struct option_list uplinks;
 	const char *sort;
 	bool once, hosts;
 	bool read_only, sync;

@@ -4,6 +4,7 @@
 #include "cli/cli.h"
 #include "proto/message.h"
 #include "resource/state/level.h"
+#include "resource/state/network.h"
 #include "resource/placement/rule.h"
 
 #include <jansson.h>
@@ -183,6 +184,26 @@ static void plan_storage(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_ADD, "%s at %s%s", add->kind, add->place,
 		       kept < add->n_hosts ? ", without the hosts that have not joined" : "");
 	add->n_hosts = kept;
+}
+
+/* ---- networks */
+
+/* The names of missing hosts stay, and count when these hosts have joined. */
+static void plan_network(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__NetworkAdd *add = cmd->network_add;
+	const struct network *named = cluster_network(p->c, add->name);
+	const struct network *there = cluster_network_on(p->c, add->bridge);
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("network %s", add->name));
+
+	if (named)
+		compare(step, backup_network(named));
+	else if (there)
+		decide(step, RESTORE_KEEP, "is called %s now", there->name);
+	else if (add->vlan)
+		decide(step, RESTORE_ADD, "VLAN %u", add->vlan);
+	else
+		decide(step, RESTORE_ADD, "bridge %s", add->bridge);
 }
 
 /* ---- VMs whose disks fill from a point */
@@ -565,6 +586,8 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			plan_device(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_STORAGE_ADD && all)
 			plan_storage(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_NETWORK_ADD && all)
+			plan_network(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_VM_ADD && is_selected(&p, cmd->vm_add->name))
 			plan_vm(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_RULE_ADD)

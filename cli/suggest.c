@@ -88,6 +88,7 @@ static const char *const harmless[] = {
     "metrics",
     "storage list",
     "storage show",
+    "network list",
     "what-if lose",
     "what-if lose-site",
     "replica list",

@@ -17,6 +17,7 @@
 #include "proto/base.h"
 #include "proto/compat.pb-c.h"
 #include "proto/guest.pb-c.h"
+#include "proto/network.pb-c.h"
 #include "proto/query.pb-c.h"
 #include "proto/replicaduty.pb-c.h"
 #include "proto/usage.pb-c.h"
@@ -62,6 +63,7 @@ enum query_flag {
 	X(580, STATS, stats, StatsQuery, stats_query, HostStats, host_stats, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \
+	X(1300, NETWORKS, networks, NetworkQuery, network_query, HostNetworks, host_networks, VIEWER, 30, 0) \
 	X(900, BACKUP_TARGET, backup_target, BackupQuery, backup_query, BackupTargetState, backup_target_state, ADMIN, 60, 0) \
 	X(901, BACKUP_LIST, backup_list, BackupQuery, backup_query, BackupList, backup_list, VIEWER, 300, 0) \
 	X(1040, BACKUP_CONFIGURATION, backup_configuration, BackupQuery, backup_query, BackupConfiguration, backup_configuration, ADMIN, 300, 0) \

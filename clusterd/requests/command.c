@@ -4,6 +4,7 @@
 #include "clusterd/requests/backup_gates.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/machine_type.h"
+#include "clusterd/requests/network_use.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/site_warning.h"

@@ -3,6 +3,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/network_name.h"
+#include "resource/state/network.h"
 
 #include <string.h>
 
@@ -106,7 +107,8 @@ static enum hv_rc check_names(const struct cluster *c, const struct vm *vm, xmlD
 	for (size_t i = 0; i < s->n_bridges && !plan->text; i++) {
 		const char *name = s->bridges[i]->from;
 
-		if (uses_bridge(doc, name) || map_has(old->bridges, old->n_bridges, name))
+		if (uses_bridge(doc, network_resolve(c, name)) ||
+		    map_has(old->bridges, old->n_bridges, name))
 			continue;
 		plan->text = hv_xasprintf("VM '%s' has no interface on '%.63s'", vm->name, name);
 		command_plan_hint(plan, "hvcluster nic list %s", vm->name);

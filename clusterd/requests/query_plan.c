@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
+#include "clusterd/requests/network_use.h"
 #include "clusterd/requests/usage_question.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
@@ -194,6 +195,7 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	if (req->body.len)
 		plan->query->body =
 		    (ProtobufCBinaryData){req->body.len, hv_xmemdup(req->body.data, req->body.len)};
+	network_resolve_query(v->c, plan->query);
 	if (kind->request == &hv__backup_query__descriptor) {
 		enum hv_rc rc = add_backup_target(v, plan->query, r);
 

@@ -2,6 +2,7 @@
 /* Plans the task "change", and checks the new definition against the other VMs. */
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/machine_type.h"
+#include "clusterd/requests/network_use.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
@@ -103,6 +104,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	change->dynamic_memory = vm->memory_floor_mib != 0;
 	if (strcmp(change->verb, "vm edit") == 0)
 		machine_type_pin(c, &change->xml, xml);
+	network_resolve_change(c, change);
 	rc = change_plan(change, xml, vm->node, &plan->text);
 	if (rc == HV_NOT_FOUND || rc == HV_REFUSED || rc == HV_EXISTS)
 		hint_at(change, vm->name, plan);

@@ -6,6 +6,7 @@
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "proto/size.h"
+#include "resource/state/network.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -68,8 +69,9 @@ static Hv__DiskInfo *disk_info(xmlNodePtr n, const struct kept_list *kept)
 	return d;
 }
 
-static Hv__NicInfo *nic_info(xmlNodePtr n, size_t number)
+static Hv__NicInfo *nic_info(const struct cluster *c, xmlNodePtr n, size_t number)
 {
+	const struct network *net = cluster_network_on(c, tree_get(n, "source", "bridge"));
 	Hv__NicInfo *nic = MESSAGE_NEW(nic_info);
 	xmlNodePtr bandwidth = tree_child(n, "bandwidth");
 
@@ -77,6 +79,7 @@ static Hv__NicInfo *nic_info(xmlNodePtr n, size_t number)
 	nic->mac = view_str(device_key(n));
 	nic->type = view_str(tree_get(n, NULL, "type"));
 	nic->source = view_str(device_source(n));
+	nic->network = view_str(net ? net->name : "");
 	nic->model = view_str(tree_get(n, "model", "type"));
 	nic->address = address_of(n);
 	nic->link = view_str(tree_is(n, "link", "state", "down") ? "down" : "up");
@@ -124,7 +127,7 @@ enum hv_rc view_nic_list(const struct view *v, const Hv__DeviceListRequest *req,
 	TREE_EACH (n, tree_section(doc, "devices")) {
 		if (tree_is_element(n, "interface"))
 			view_add(&budget, &r->nic_list->nics, &r->nic_list->n_nics,
-				 nic_info(n, r->nic_list->n_nics + 1));
+				 nic_info(v->c, n, r->nic_list->n_nics + 1));
 	}
 	return HV_OK;
 }

@@ -2,6 +2,7 @@
 /* Finds out whether this host has what definitions need. Each lack_*() returns an obstacle, or NULL. */
 #include "hypervisor/compat/needs.h"
 
+#include "hypervisor/network/networks.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/child.h"
@@ -139,6 +140,13 @@ static bool has_usb(const char *id)
 static bool has_interface(const char *name)
 {
 	return if_nametoindex(name) != 0 || errno != ENODEV;
+}
+
+static char *lack_bridge(const struct need *n)
+{
+	char *obstacle = networks_obstacle(n->value);
+
+	return obstacle ? obstacle : lack_if(!has_interface(n->value), n, "does not exist");
 }
 
 /* Names, wildcards and loopback addresses count as the host's. */
@@ -391,6 +399,7 @@ static char *lack(virConnectPtr v, const struct need *n)
 	case NEED_SECURITY:
 		return lack_security(v, n);
 	case NEED_BRIDGE:
+		return lack_bridge(n);
 	case NEED_INTERFACE:
 		return lack_if(!has_interface(n->value), n, "does not exist");
 	case NEED_NETWORK:

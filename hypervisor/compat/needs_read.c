@@ -258,7 +258,7 @@ static const struct named always[] = {
     {NEED_WATCHDOGS, DEVICES "watchdog[2]", .value = ""},
     {NEED_CGROUP, "/domain/cputune[shares > 0 or global_quota > 0]", .value = "cpu"},
     {NEED_CGROUP, "/domain/blkiotune[weight > 0]", .value = "io"},
-    {NEED_BRIDGE, .path = NIC "[@type='bridge']/source[not(@network)]/@bridge"},
+    {NEED_BRIDGE, .path = XPATH_BRIDGES},
     {NEED_INTERFACE, .path = NIC "[@type='direct']/source[not(@network)]/@dev"},
     {NEED_NETWORK, .path = NIC "/source/@network"},
     {NEED_FILTER, .path = NIC "/filterref/@filter"},

@@ -82,7 +82,9 @@ struct cluster {
 	size_t n_settings;
 	struct rule *rules[HV_MAX_RULES]; /* ascending name */
 	size_t n_rules;
-	struct set storages; /* by place */
+	struct set storages;	  /* by place */
+	struct network *networks; /* (network.h), ascending name */
+	size_t n_networks;
 	enum arm_state arm;
 	bool duel;		      /* the lost nodes may have a reduced quorum, too */
 	uint64_t test_us;	      /* when the latest self-test of a fence device was begun */

@@ -3,6 +3,7 @@
 
 #include "resource/state/cluster_priv.h"
 #include "resource/state/field_rows.h"
+#include "resource/state/network.h"
 
 /* clang-format off */
 
@@ -318,6 +319,7 @@ static const struct field cluster_fields[] = {
 	NUMBER(770, origin_ms),
 	RECORD(900, backups, backups),
 	RECORD(1100, sites, peer_sites),
+	OWNED(1300, networks, network, NETWORKS_MAX),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF

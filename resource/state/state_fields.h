@@ -41,6 +41,8 @@
 	X(storage)                                                                                 \
 	X(storage_sight)                                                                           \
 	X(storage_fault)                                                                           \
+	X(network)                                                                                 \
+	X(host_uplink)                                                                             \
 	X(host_setup)                                                                              \
 	X(roll)                                                                                    \
 	X(roll_host)                                                                               \

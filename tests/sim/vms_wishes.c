@@ -127,6 +127,8 @@ void vms_wish(struct sim *s, struct host *h, struct prng *r, int k)
 		admin_ask(s, h, &q.cmd, 0);
 	if (x >= 80)
 		vms_storage_wish(s, h, r);
+	if (x >= 90)
+		vms_network_wish(s, h, r);
 	if (x < 35 || x >= 55 || !prng_chance(r, 500) || !sim_inject(s, "rule add"))
 		return;
 	/* What is locked shall be elsewhere. */

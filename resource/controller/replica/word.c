@@ -3,6 +3,7 @@
 #include "proto/message.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/replica/replica.h"
+#include "resource/state/network.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/placement/replica_host.h"
 
@@ -179,5 +180,9 @@ Hv__ReplicaOffer *replica_offer(const struct cluster *c, const char *site, const
 	offer = MESSAGE_NEW(replica_offer);
 	offer->word = word_of_vm(c, vm);
 	replica_add_places(c, r, &offer->places, &offer->n_places);
+	for (size_t i = 0; i < r->settings.n_bridges; i++)
+		MESSAGE_APPEND(offer, bridges,
+			       replica_map_message(network_resolve(c, r->settings.bridges[i].from),
+						   r->settings.bridges[i].to));
 	return offer;
 }
