@@ -37,6 +37,7 @@ const PAGES = [
     { path: "vms", title: "VMs", load: lazy(async () => (await import("./vms/index.js")).vmsPage) },
     { path: "hosts", title: "Hosts", load: lazy(async () => (await import("./hosts/index.js")).hostsPage) },
     { path: "storage", title: "Storage", load: lazy(async () => (await import("./storage/index.js")).storagesPage) },
+    { path: "networks", title: "Networks", load: lazy(async () => (await import("./networks/index.js")).networksPage) },
     { path: "backups", title: "Backups", load: lazy(async () => (await import("./backups/index.js")).backupsPage) },
     { path: "replicas", title: "Replicas", load: lazy(async () => (await import("./replicas/index.js")).replicasPage) },
     { path: "rules", title: "Rules", load: lazy(async () => (await import("./rules/index.js")).rulesPage) },

@@ -36,7 +36,7 @@
 
 /**
  * @typedef {{
- *   mac: string, type: string, source: string, model: string, link: string, limits: string, inbound: number, outbound: number
+ *   mac: string, type: string, source: string, network: string, model: string, link: string, limits: string, inbound: number, outbound: number
  * }} Nic
  */
 

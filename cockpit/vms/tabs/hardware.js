@@ -84,8 +84,8 @@ function diskTable(vm, disks) {
 }
 
 /** @param {Vm} vm @param {Nic} nic */
-function nicMenu(vm, { mac, type, source, link, inbound, outbound }) {
-    const bridge = type === "network" ? `network:${source}` : source;
+function nicMenu(vm, { mac, type, source, network, link, inbound, outbound }) {
+    const bridge = type === "network" ? `network:${source}` : network || source;
     const values = { NIC: mac, "bridge=": bridge, "link=": link, "inbound=": sizeWord(inbound), "outbound=": sizeWord(outbound) };
     return menu(`Actions for ${mac}`, [actions.editNic, actions.removeNic].map((action) => actionItem(action, vm, values)));
 }
@@ -99,7 +99,7 @@ function nicTable(vm, nics) {
         empty: "The VM has no network interface.",
         columns: [
             { title: "MAC address", cell: (nic) => h("strong", {}, nic.mac) },
-            { title: "Source", cell: (nic) => `${nic.type} ${nic.source}` },
+            { title: "Source", cell: (nic) => (nic.network ? `${nic.network} (${nic.source})` : `${nic.type} ${nic.source}`) },
             { title: "Model", cell: (nic) => nic.model },
             { title: "Link", cell: (nic) => badge(nic.link === "up" ? "ok" : "warning", nic.link) },
             { title: "Limits", cell: (nic) => nic.limits },
