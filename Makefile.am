@@ -239,6 +239,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/answer.c resource/controller/answer.h \
 	resource/controller/arm.c resource/controller/arm.h \
 	resource/controller/audit.c resource/controller/audit.h \
+	resource/controller/no_change.c resource/controller/no_change.h \
 	resource/controller/balance.c resource/controller/balance.h \
 	resource/controller/calendar.c resource/controller/calendar.h \
 	resource/controller/balance_step.c resource/controller/balance_step.h \
@@ -1000,6 +1001,8 @@ libcli_a_SOURCES = \
 	cli/cmd_node.c \
 	cli/cmd_node_change.c \
 	cli/cmd_op.c \
+	cli/cmd_set.c \
+	cli/vm/summary.c cli/vm/summary.h \
 	cli/cmd_pki.c \
 	cli/cmd_quorum.c \
 	cli/cmd_quorum_device.c \
@@ -1140,6 +1143,7 @@ UNIT_TESTS = \
 	tests/unit/test_backup \
 	tests/unit/test_beat \
 	tests/unit/test_brain_admin \
+	tests/unit/test_brain_daily \
 	tests/unit/test_brain_alerts \
 	tests/unit/test_brain_away \
 	tests/unit/test_brain_bmc \
@@ -1225,6 +1229,7 @@ UNIT_TESTS = \
 	tests/unit/test_cli_backup_points \
 	tests/unit/test_cli_backup_setup \
 	tests/unit/test_cli_replica \
+	tests/unit/test_cli_daily \
 	tests/unit/test_cli_downtime \
 	tests/unit/test_cli_fence \
 	tests/unit/test_cli_format \

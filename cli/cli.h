@@ -66,6 +66,9 @@ struct cli {
 	size_t object_width; /* the widest object so far, so that the column does not shrink */
 	/* Further keys for the document of --json, also for that of an error; may be NULL. */
 	struct json_t *json_extra;
+	/* An array that takes the documents of json_show() in place of the output; may be NULL. */
+	struct json_t *json_held;
+	int exit_status; /* not 0: replaces that of the command's result */
 };
 
 /*
@@ -147,6 +150,11 @@ struct json_t *json_text(const char *text);
  * line. */
 void json_show(struct cli *cli, const Hv__ControlResponse *response, struct json_t *object,
 	       bool lines);
+/*
+ * Prints the last document of cli->json_held, if there is one and `rc` is HV_OK, with `changed` true
+ * if any has it. Ends the holding, and returns `rc`.
+ */
+enum hv_rc json_release(struct cli *cli, enum hv_rc rc);
 /* Prints a line for each VM, in one write: a tree of thousands of VMs takes too long. */
 void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response);
 /* As json_show(), for one key of the object. */

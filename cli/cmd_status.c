@@ -5,9 +5,13 @@
 #include "cli/replica/status.h"
 #include "cli/show_protection.h"
 
-#include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
+
+static bool knows_nothing(const Hv__StatusResponse *s)
+{
+	return !s->active && !s->n_nodes;
+}
 
 static void show_cluster(const struct out *o, const Hv__ControlResponse *response,
 			 const Hv__StatusResponse *s)
@@ -26,12 +30,15 @@ static void show_cluster(const struct out *o, const Hv__ControlResponse *respons
 	fputc('\n', o->file);
 	out_printf(o, PLAIN, "Asked %s: ", *response->node ? response->node : "this node");
 	if (s->active)
-		out_printf(o, PLAIN, "in epoch %s, %" PRIu64 " entries applied", s->epoch,
-			   s->applied);
+		out_printf(o, PLAIN, "%s", response->stale ? "catching up" : "up to date");
 	else
 		out_printf(o, RED, "not active%s%s", *s->local_reason ? ": " : "", s->local_reason);
 	fputc('\n', o->file);
-	if (!s->active || response->stale)
+	if (knows_nothing(s))
+		out_printf(o, YELLOW,
+			   "This host has not been part of a quorum since clusterd started, so it "
+			   "does not know the cluster's hosts and VMs yet.\n");
+	else if (!s->active || response->stale)
 		out_printf(o, YELLOW, "What follows is what this node knew last; it may be old.\n");
 }
 
@@ -221,6 +228,10 @@ enum hv_rc cmd_status(struct cli *cli)
 	show_cluster(&cli->out, response, s);
 	if (s->health)
 		show_health(&cli->out, s->health);
+	if (knows_nothing(s)) {
+		show_warnings(&cli->out, s);
+		return HV_OK;
+	}
 	fputc('\n', cli->out.file);
 	show_nodes(cli, s->nodes, s->n_nodes, 0);
 	fputc('\n', cli->out.file);

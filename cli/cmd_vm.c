@@ -38,7 +38,7 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 		words.failed = "added, but it is not known whether it runs already";
 	} else {
 		words.done = "added and started";
-		words.accepted = "added; it is started now";
+		words.accepted = "added; it is started now, unless it runs already";
 		words.failed = "added, but not started";
 	}
 	add.xml = xml;
@@ -104,7 +104,7 @@ enum hv_rc cmd_vm_stop(struct cli *cli)
 
 	if (cli->options.force && cli->options.given[OPT_GRACE])
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm stop",
-				"--force does not wait, so it does not take --timeout");
+				"--force does not wait, so it takes neither --grace nor --timeout");
 	stop.name = (char *)cli->args[0];
 	if (cli->options.reason)
 		stop.reason = (char *)cli->options.reason;

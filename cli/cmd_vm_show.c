@@ -7,6 +7,7 @@
 #include "cli/stats/section.h"
 #include "cli/usage.h"
 #include "cli/vm/change.h"
+#include "cli/vm/summary.h"
 #include "resource/state/cluster.h"
 
 #include <inttypes.h>
@@ -69,6 +70,7 @@ static json_t *vm_json(struct cli *cli, const Hv__VmShowResponse *r, bool statis
 	json_object_set_new(object, "edit_mark", json_string(mark ? mark : ""));
 	if (!statistics)
 		return object;
+	summary_add_json(cli, r, object);
 	return usage_vm_json(cli, r->vm->name,
 			     stats_section_json(cli, r->vm->node, r->vm->name, object));
 }
@@ -134,11 +136,11 @@ static void show_attributes(const struct out *o, const Hv__VmShowResponse *r)
 {
 	if (*r->lock)
 		out_printf(o, YELLOW, "  locked: %s\n", r->lock);
-	for (size_t i = 0; i < r->n_attributes; i++) {
-		const Hv__KeyValue *kv = r->attributes[i];
+	for (size_t i = 0; i < r->n_changed_attributes; i++) {
+		const Hv__KeyValue *kv = r->changed_attributes[i];
 
 		out_printf(o, PLAIN, "%s%s %s%s", i ? ", " : "  ", kv->key, kv->value,
-			   i + 1 == r->n_attributes ? "\n" : "");
+			   i + 1 == r->n_changed_attributes ? "\n" : "");
 	}
 }
 
@@ -234,6 +236,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 			   format_duration(buf, vm->retry_in_ms));
 	if (vm->op)
 		out_printf(o, PLAIN, "  operation %" PRIu64 " is at work on it\n", vm->op);
+	summary_show(cli, r);
 	usage_show_vm(cli, vm->name);
 	backups_show_vm(o, r->backup);
 	replica_show_vm(o, r->replica);

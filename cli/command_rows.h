@@ -59,10 +59,11 @@ COMMAND("node", "drain", "NODE", "move every VM off a node by live migration, an
 	"The node stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
 	"done. With --wait the command shows the progress and what holds the drain.",
 	1, 1, OPTIONS(ACTS, OPT_DRY_RUN), SENDS_COMMAND(NODE_DRAIN), cmd_node_drain)
-NODE_ASK("resume", "let a drained node hold VMs again",
+COMMAND("node", "resume", "NODE", "let a drained node hold VMs again",
 	"VMs that the drain has moved go back, live, unless they were moved by hand meanwhile or the\n"
-	"setting maintenance_return is off. This command also takes back an announced shutdown.",
-	OPTIONS(ACTS), NODE_RESUME, "resumed")
+	"setting maintenance_return is off; --wait waits for them. This command also takes back an announced\n"
+	"shutdown.",
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_RESUME), cmd_node_resume)
 NODE_ASK("release", "let a node out of quarantine: it may hold VMs again",
 	"A node that is fenced quarantine_fences times within an hour may be a member and gets no VMs until\n"
 	"it is released, or quarantine_s has passed. Find out first why it was fenced.",
@@ -134,7 +135,7 @@ DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM start
 	2, 1 + HV_MAX_OVERLAYS, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay)
 COMMAND("vm", "stop", "VM", "shut a VM down, and keep it stopped",
 	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.",
-	1, 1, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_REASON), SENDS_COMMAND(VM_STOP), cmd_vm_stop)
+	1, 1, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_GRACE_TIMEOUT, OPT_REASON), SENDS_COMMAND(VM_STOP), cmd_vm_stop)
 COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another node; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
 	"would stop the move, for each node.",
@@ -158,8 +159,9 @@ COMMAND("vm", "time", "VM", "compare a guest's clock with its host's, or set it"
 	NULL, 1, 1, OPTIONS(OPT_JSON, OPT_SYNC), SENDS_QUERY(GUEST_TIME), cmd_vm_time)
 COMMAND("vm", "exec", "VM PROGRAM...", "run a program in a guest, through its agent",
 	"Write '--' before a program with options: hvcluster vm exec web1 -- df -h. The exit status is 1 if the\n"
-	"program fails. The command line appears in 'hvcluster events', so pass secrets with --input.",
-	2, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_EXEC_TIMEOUT, OPT_INPUT), SENDS_QUERY(GUEST_EXEC), cmd_vm_exec)
+	"program fails, or with --exit-status its own. The command line appears in 'hvcluster events', so pass\n"
+	"secrets with --input.",
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_EXEC_TIMEOUT, OPT_INPUT, OPT_EXIT_STATUS), SENDS_QUERY(GUEST_EXEC), cmd_vm_exec)
 VM_ASK("reboot", "ask a VM's guest to restart",
 	"Its agent is asked if it answers, else the power button is pressed. With --wait the command returns\n"
 	"when the guest has restarted, or says why not. A guest that does not restart within its\n"
@@ -210,7 +212,7 @@ COMMAND("vm", "unlock", "VM", "let the cluster move and stop a VM again",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_unlock)
 COMMAND("vm", "list", "[NODE]", "the VMs, or those of a node",
 	NULL, 0, 1, OPTIONS(SHOWS, OPT_NODE), SENDS_REQUEST(VM_LIST), cmd_vm_list)
-COMMAND("vm", "show", "VM", "one VM: its size, its node, and its latest events",
+COMMAND("vm", "show", "VM", "one VM: its state, addresses, hardware and disks",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(VM_SHOW), cmd_vm_show)
 COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other nodes could run it",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_vm_explain)
@@ -480,6 +482,12 @@ COMMAND("fence", "add", "[NODE] DEVICE", "add a device that powers a node off",
 	1, 2, OPTIONS(OPT_JSON, OPT_AGENT, OPT_LEVEL, OPT_AGENT_TIMEOUT, OPT_OPTION, OPT_SECRET_FILE, OPT_SECRET_STDIN,
 		OPT_MAP, OPT_DELAY, OPT_DELAY_RANDOM, OPT_PROOF, OPT_REQUIRE, OPT_UNFENCE),
 	SENDS_COMMAND(FENCE_ADD), cmd_fence_add)
+COMMAND("fence", "set", "NODE DEVICE", "change a fence device's options, password, level or delays",
+	"What no option names stays; -o KEY= removes an option or a secret. The changed device is tested like a new one.\n\n"
+	"  hvcluster fence set host1 ipmi -o ip=10.0.9.21 --secret-file password=/root/bmc1",
+	2, 2, OPTIONS(OPT_JSON, OPT_AGENT, OPT_LEVEL, OPT_AGENT_TIMEOUT, OPT_OPTION, OPT_SECRET_FILE, OPT_SECRET_STDIN,
+		OPT_DELAY, OPT_DELAY_RANDOM, OPT_PROOF),
+	SENDS_COMMAND(FENCE_ADD), cmd_fence_set)
 COMMAND("fence", "level", "NODE LEVEL", "whether a level of devices must see the node off, or may wait",
 	"Some devices only wait until the node must be off: fence_sbd, and the node's own watchdog (LEVEL\n"
 	"watchdog). With --require seen this is no proof: the next level is tried, and if none can see the\n"
@@ -552,7 +560,8 @@ COMMAND("roll", "cancel", "", "end a roll, or give up one that has stopped",
 	0, 0, OPTIONS(ACTS), SENDS_COMMAND(ROLL_CANCEL), cmd_roll_cancel)
 
 COMMAND("", "upgrade", "", "which host runs which release, and what the upgrade waits for",
-	"Host by host: install the new release, which restarts nothing, then 'hvcluster upgrade restart'.",
+	"Host by host: install the new release. The Debian package restarts clusterd; after 'make install' run\n"
+	"'hvcluster upgrade restart'.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(UPGRADE), cmd_upgrade)
 COMMAND("upgrade", "restart", "", "restart this host's clusterd with the installed release; VMs go on running",
 	"From release 0.1.0 on: 'hvcluster disarm' before the first host, 'hvcluster arm' after the last, because\n"
@@ -563,7 +572,7 @@ COMMAND("upgrade", "finish", "", "end an upgrade: what is new is used from now o
 	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(UPGRADE_FINISH), cmd_upgrade_finish)
 
 COMMAND("", "events", "", "the latest events, oldest first",
-	NULL, 0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES), SENDS_REQUEST(EVENTS), cmd_events)
+	NULL, 0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES, OPT_EVENTS_VM, OPT_EVENTS_NODE, OPT_EVENTS_SINCE), SENDS_REQUEST(EVENTS), cmd_events)
 COMMAND("report", "failover", "[N]", "the phases of a failover with their times (default: the latest)",
 	NULL, 0, 1, OPTIONS(SHOWS, OPT_ALL_FAILOVERS), SENDS_REQUEST(REPORT_FAILOVER), cmd_report_failover)
 COMMAND("report", "availability", "[VM]", "planned and unplanned downtime of each VM in a period",
@@ -591,10 +600,10 @@ COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stay
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel)
 
 COMMAND("", "set", "KEY VALUE", "change a setting of the cluster",
-	"KEY=VALUE works, too. An empty value means the default. 'hvcluster settings' shows what they are now.\n"
-	"KEY is one of:", 1, 2, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set)
-LIST("", "settings", "", "the settings, and what they mean",
-	NULL, 0, 0, OPTIONS(SHOWS), SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
+	"KEY=VALUE works, too, also for several settings. An empty value means the default. 'hvcluster settings'\n"
+	"shows what they are now. KEY is one of:", 1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set)
+LIST("", "settings", "[KEY]", "the settings, and what they mean",
+	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
 COMMAND("", "backup", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
 	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/options.h"
 
+#include "cli/format.h"
 #include "proto/query_kind.h"
 
 #include <getopt.h>
@@ -105,8 +106,10 @@ static const struct option_row {
 		"add it also if libvirt refuses it, or its disks cannot be checked"},
 	[OPT_STOP_FIRST] = {"stop", 0, FLAG, FIELD(stop_first), 0, 0, NULL,
 		"if it runs, shut it down first"},
-	[OPT_GRACE] = {"timeout", 0, U32, FIELD(grace_s), 1, 86400, "S",
-		"how long the guest may take to shut down before it is switched off"},
+	[OPT_GRACE] = {"grace", 0, U32, FIELD(grace_s), 1, 86400, "S",
+		"switch the VM off if its guest has not shut down after S seconds"},
+	[OPT_GRACE_TIMEOUT] = {"timeout", 0, U32, FIELD(timeout_s), 1, 86400, "S",
+		"with --grace and --wait: wait no longer than S seconds; alone it means --grace S"},
 	[OPT_REASON] = {"reason", 0, TEXT, FIELD(reason), 0, 0, "TEXT",
 		"why the VM is stopped; 'vm list' shows it"},
 	[OPT_XML] = {"xml", 0, FLAG, FIELD(xml), 0, 0, NULL,
@@ -145,12 +148,20 @@ static const struct option_row {
 		"take the keyboard from the user who has it"},
 	[OPT_EXEC_TIMEOUT] = {"timeout", 0, U32, FIELD(timeout_s), 1, GUEST_EXEC_MAX_S, "S",
 		"wait no longer than S seconds (default 60); the program goes on"},
+	[OPT_EXIT_STATUS] = {"exit-status", 0, FLAG, FIELD(exit_status), 0, 0, NULL,
+		"end with the program's exit status, and with 255 if there is none"},
 	[OPT_INPUT] = {"input", 0, TEXT, FIELD(input), 0, 0, "FILE",
 		"the program's standard input, at most 64 KiB; '-' is this command's own"},
 	[OPT_SYNC] = {"sync", 0, FLAG, FIELD(sync), 0, 0, NULL,
 		"first set the guest's clock to its host's"},
 	[OPT_LINES] = {"lines", 'n', U32, FIELD(lines), 0, HV_MAX_JOURNAL, "N",
 		"the last N lines (default 50; with --follow 10)"},
+	[OPT_EVENTS_VM] = {"vm", 0, TEXT, FIELD(vm), 0, 0, "VM",
+		"only the events of VM"},
+	[OPT_EVENTS_NODE] = {"node", 0, TEXT, FIELD(node), 0, 0, "NODE",
+		"only the events of NODE, and moves from and to it"},
+	[OPT_EVENTS_SINCE] = {"since", 0, TEXT, FIELD(since), 0, 0, "DATE",
+		"all events from a date on, such as 2026-11-05T14:30, or of the last 30m, 2h or 7d"},
 	[OPT_SORT] = {"sort", 0, TEXT, FIELD(sort), 0, 0, "KEY",
 		"order the VMs by cpu (the default), memory, disk, network or vm"},
 	[OPT_HOSTS] = {"hosts", 0, FLAG, FIELD(hosts), 0, 0, NULL,
@@ -472,9 +483,32 @@ static int id_of(int c, const enum option_id *allowed)
 	return -1;
 }
 
+/* getopt does not tell an unknown option from a beginning that several have. */
+static char *option_unknown(const struct getopt_tables *t, const char *word)
+{
+	_cleanup_free_ char *typed = hv_xstrndup(word, strcspn(word, "=")), *list = NULL;
+	const char *name = typed + strspn(typed, "-"), *near = NULL;
+
+	for (const struct option *l = t->longs; l->name; l++) {
+		_cleanup_free_ char *before = NULL;
+
+		if (strlen(name) > 3 && format_distance(name, l->name) == 1)
+			near = l->name;
+		if (strncmp(l->name, name, strlen(name)) != 0)
+			continue;
+		before = list;
+		list = hv_xasprintf("%s%s--%s", before ? before : "", before ? ", " : "", l->name);
+	}
+	if (list)
+		return hv_xasprintf("'%s' is short for several options: %s", typed, list);
+	return hv_xasprintf("there is no option '%.80s' here%s%s", typed,
+			    near ? ", but there is --" : "", near ? near : "");
+}
+
 enum hv_rc options_parse(struct options *o, const enum option_id *allowed, bool stop_at_word,
 			 int argc, char **argv, const char **args, size_t *ret_n, char **ret_why)
 {
+	const char *values[N_OPTIONS] = {0};
 	struct getopt_tables tables;
 	size_t n = 0;
 	int c;
@@ -495,11 +529,12 @@ enum hv_rc options_parse(struct options *o, const enum option_id *allowed, bool 
 			else if (optopt)
 				*ret_why = hv_xasprintf("the option '%s' takes no value", word);
 			else
-				*ret_why = hv_xasprintf(
-				    "there is no option '%s' here, or it is short for several",
-				    word);
+				*ret_why = option_unknown(&tables, word);
 			return HV_USAGE;
 		}
+		if (rows[id].kind != LIST && values[id] && strcmp(values[id], optarg) != 0)
+			o->overridden = rows[id].name;
+		values[id] = rows[id].kind == FLAG ? NULL : optarg;
 		rc = store(o, &rows[id], optarg, ret_why);
 		if (rc != HV_OK)
 			return rc;

@@ -56,7 +56,8 @@ enum option_id {
 	OPT_ADD_FORCE,	 /* vm add --force */
 	OPT_IGNORE_IMAGES,
 	OPT_STOP_FIRST,
-	OPT_GRACE, /* vm stop --timeout */
+	OPT_GRACE,
+	OPT_GRACE_TIMEOUT, /* vm stop --timeout */
 	OPT_REASON,
 	OPT_XML,
 	OPT_DELETE_FILE,
@@ -76,9 +77,13 @@ enum option_id {
 	OPT_READ_ONLY,
 	OPT_CONSOLE_FORCE, /* vm console --force */
 	OPT_EXEC_TIMEOUT,  /* vm exec --timeout */
+	OPT_EXIT_STATUS,
 	OPT_INPUT,
 	OPT_SYNC,
 	OPT_LINES,
+	OPT_EVENTS_VM,
+	OPT_EVENTS_NODE,
+	OPT_EVENTS_SINCE,
 	OPT_SORT,
 	OPT_ONCE,
 	OPT_HOSTS,
@@ -204,6 +209,8 @@ struct option_list {
 
 struct options {
 	bool given[N_OPTIONS];
+	const char
+	    *overridden; /* the name of an option that was given twice, with different values */
 	const char *memory_size, *max_memory, *cdrom, *image, *cloud_init, *user, *network_config,
 	    *folder;
 	uint32_t vcpus, max_vcpus;
@@ -233,7 +240,7 @@ struct options {
 	struct option_list uplinks;
 	const char *sort;
 	bool once, hosts;
-	bool read_only, sync;
+	bool read_only, sync, exit_status;
 	const char *input;
 	const char *profile;
 	bool new_identity;

@@ -238,9 +238,13 @@ static void show_event(const struct out *o, const Hv__EventInfo *e, size_t colum
 	_cleanup_free_ char *cause = format_clean(e->cause, false), *moved = NULL;
 	size_t width = format_width(object);
 	char moment[FORMAT_LEN];
+	/* "started" is no state, but what a VM is meant to be. */
+	bool intent = strncmp(object, "vm ", 3) == 0 &&
+		      (strcmp(e->from, "started") == 0 || strcmp(e->to, "started") == 0);
 
-	moved = *e->from && *e->to ? hv_xasprintf("%s -> %s", e->from, e->to)
-				   : hv_xasprintf("%s%s", e->from, e->to);
+	moved = *e->from && *e->to
+		    ? hv_xasprintf("%s%s -> %s", intent ? "goal: " : "", e->from, e->to)
+		    : hv_xasprintf("%s%s", e->from, e->to);
 	out_printf(o, DIM, "%s", format_moment(moment, e->wall_ms, format_now_ms()));
 	fprintf(o->file, "  %s%*s  ", object, width < column ? (int)(column - width) : 0, "");
 	out_printf(o, severity_colour(e->severity), *cause ? "%-24s" : "%s", moved);

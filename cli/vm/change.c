@@ -9,6 +9,7 @@
 #include "proto/resource_keys.h"
 #include "proto/size.h"
 
+#include <jansson.h>
 #include <string.h>
 
 bool change_is_resource(const char *word)
@@ -118,12 +119,13 @@ static Hv__ControlResponse *ask_quietly(struct cli *cli, int body, ProtobufCMess
 									  : NULL;
 }
 
-static Hv__ControlResponse *ask_disks(struct cli *cli)
+/* `body`: DISK_LIST or NIC_LIST. */
+static Hv__ControlResponse *ask_devices(struct cli *cli, int body)
 {
 	Hv__DeviceListRequest query = HV__DEVICE_LIST_REQUEST__INIT;
 
 	query.vm = (char *)cli->args[0];
-	return ask_quietly(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &query.base);
+	return ask_quietly(cli, body, &query.base);
 }
 
 static bool has_disk(const Hv__DiskListResponse *list, const char *target)
@@ -135,35 +137,71 @@ static bool has_disk(const Hv__DiskListResponse *list, const char *target)
 }
 
 /* The attribute backup_skip outlives a removed disk, and the next disk gets the same name. */
-static void warn_of_skipped_disk(struct cli *cli, const Hv__DiskListResponse *before)
+static void warn_of_skipped_disk(struct cli *cli, const Hv__DiskListResponse *before,
+				 const Hv__DiskListResponse *after)
 {
-	_cleanup_response_ Hv__ControlResponse *after = ask_disks(cli), *shown = NULL;
+	_cleanup_response_ Hv__ControlResponse *shown = NULL;
 	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
 	_cleanup_free_ char *skip = NULL;
 
 	query.name = (char *)cli->args[0];
 	shown = ask_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base);
-	for (size_t i = 0; after && shown && !skip && i < shown->vm_show->n_attributes; i++)
+	for (size_t i = 0; shown && !skip && i < shown->vm_show->n_attributes; i++)
 		if (strcmp(shown->vm_show->attributes[i]->key, "backup_skip") == 0)
 			skip = hv_xstrdup(shown->vm_show->attributes[i]->value);
 	for (char *rest = skip, *disk; (disk = strsep(&rest, ","));)
-		if (has_disk(after->disk_list, disk) && !has_disk(before, disk))
+		if (has_disk(after, disk) && !has_disk(before, disk))
 			cli_note(cli,
 				 "warning: backups leave out the new disk %s, because backup_skip "
 				 "names it; change that with 'hvcluster vm set %s backup_skip=...'",
 				 disk, cli->args[0]);
 }
 
+/* The item of `disk list` or `nic list` that is new; null unless there is exactly one. */
+static json_t *new_device(const Hv__ControlResponse *before, const Hv__ControlResponse *after,
+			  const char *list, const char *key)
+{
+	json_auto_t *old = json_of(response_body(before)), *now = json_of(response_body(after));
+	json_t *found = NULL, *item, *other;
+	size_t i, k, count = 0;
+
+	json_array_foreach(json_object_get(now, list), i, item)
+	{
+		bool known = false;
+
+		json_array_foreach(json_object_get(old, list), k, other)
+		{
+			known |=
+			    json_equal(json_object_get(item, key), json_object_get(other, key));
+		}
+		found = known ? found : item;
+		count += !known;
+	}
+	return count == 1 ? json_incref(found) : json_null();
+}
+
 enum hv_rc cmd_device_add(struct cli *cli)
 {
-	_cleanup_response_ Hv__ControlResponse *before =
-	    strcmp(cli->command->group, "disk") == 0 ? ask_disks(cli) : NULL;
+	bool disk = strcmp(cli->command->group, "disk") == 0;
+	int body = disk ? HV__CONTROL_REQUEST__BODY_DISK_LIST : HV__CONTROL_REQUEST__BODY_NIC_LIST;
+	_cleanup_response_ Hv__ControlResponse *before = ask_devices(cli, body), *after = NULL;
 	_cleanup_free_ char *file =
 	    strcmp(cli->command->name, "attach") == 0 ? path_word_absolute(cli->args[1]) : NULL;
-	enum hv_rc rc = change_device(cli, NULL, file ? file : cli->args[1]);
+	json_t *document;
+	enum hv_rc rc;
 
-	if (rc == HV_OK && before)
-		warn_of_skipped_disk(cli, before->disk_list);
+	cli->json_held = json_array();
+	rc = change_device(cli, NULL, file ? file : cli->args[1]);
+	after = rc == HV_OK && before ? ask_devices(cli, body) : NULL;
+	document = json_array_get(cli->json_held, 0);
+	if (document)
+		json_object_set_new(document, cli->command->group,
+				    after ? new_device(before, after, disk ? "disks" : "nics",
+						       disk ? "target" : "mac")
+					  : json_null());
+	rc = json_release(cli, rc);
+	if (after && disk)
+		warn_of_skipped_disk(cli, before->disk_list, after->disk_list);
 	for (size_t i = 2; rc == HV_OK && i < cli->n_args; i++)
 		if (strncmp(cli->args[i], "file=", strlen("file=")) == 0)
 			warn_of_unshared_disk(cli, cli->args[i] + strlen("file="));

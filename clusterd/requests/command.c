@@ -325,7 +325,7 @@ static void set_secrets_apart(Hv__FenceAdd *add)
 	for (size_t i = 0; i < add->n_options; i++) {
 		Hv__KeyValue *kv = add->options[i];
 
-		if (!is_secret(kv->key)) {
+		if (!is_secret(kv->key) || (add->change && !*kv->value)) {
 			add->options[kept++] = kv;
 			continue;
 		}
@@ -340,6 +340,8 @@ static enum hv_rc prepare_fence_add(const struct cluster *c, Hv__FenceAdd *add,
 {
 	_cleanup_free_ char *path = fence_agent_find(add->agent);
 
+	if (add->change && !gate_open(c, GATE_FENCE_SET))
+		return refuse_closed(c, GATE_FENCE_SET, plan);
 	if (!path) {
 		plan->text =
 		    hv_xasprintf("there is no fence agent '%.64s' in /usr/sbin", add->agent);

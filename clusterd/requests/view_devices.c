@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `disk list`, `nic list`, and the resources in `vm show`: all from the VM's definition. */
+/* `disk list`, `nic list`, and the hardware in `vm show`: all from the VM's definition. */
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
@@ -132,9 +132,8 @@ enum hv_rc view_nic_list(const struct view *v, const Hv__DeviceListRequest *req,
 	return HV_OK;
 }
 
-Hv__VmResources *view_vm_resources(const struct vm *vm)
+static Hv__VmResources *resources_info(xmlDocPtr doc)
 {
-	_cleanup_doc_ xmlDocPtr doc = definition_of(vm);
 	struct resources r = resources_of(doc);
 	Hv__VmResources *info = MESSAGE_NEW(vm_resources);
 
@@ -146,4 +145,80 @@ Hv__VmResources *view_vm_resources(const struct vm *vm)
 	info->cpu_limit = (uint32_t)r.cpu_limit;
 	info->io_weight = (uint32_t)r.io_weight;
 	return info;
+}
+
+static void add_firmware(xmlNodePtr os, Hv__VmShowResponse *show)
+{
+	bool uefi = tree_is(os, NULL, "firmware", "efi") || tree_is(os, "loader", "type", "pflash");
+
+	show->firmware = view_str(uefi ? "uefi" : "bios");
+	show->secure_boot = tree_is(os, "loader", "secure", "yes");
+	TREE_NAMED (n, tree_child(os, "firmware"), "feature")
+		if (tree_is(n, NULL, "name", "secure-boot") && tree_is(n, NULL, "enabled", "yes"))
+			show->secure_boot = true;
+	/* Without keys the firmware checks no signature. */
+	TREE_NAMED (n, tree_child(os, "firmware"), "feature")
+		if (tree_is(n, NULL, "name", "enrolled-keys") && tree_is(n, NULL, "enabled", "no"))
+			show->secure_boot = false;
+}
+
+/* The device whose boot order is the next after *order; NULL: there is none. */
+static xmlNodePtr next_boot_device(xmlNodePtr devices, unsigned long *order)
+{
+	unsigned long after = *order;
+	xmlNodePtr found = NULL;
+
+	TREE_EACH (n, devices) {
+		unsigned long own = strtoul(tree_get(n, "boot", "order"), NULL, 10);
+
+		if (own > after && (!found || own < *order)) {
+			found = n;
+			*order = own;
+		}
+	}
+	return found;
+}
+
+static void add_boot_order(xmlNodePtr os, xmlNodePtr devices, Hv__VmShowResponse *show)
+{
+	unsigned long order = 0;
+
+	TREE_NAMED (n, os, "boot")
+		MESSAGE_APPEND(show, boot_order, view_str(tree_get(n, NULL, "dev")));
+	for (xmlNodePtr n; (n = next_boot_device(devices, &order));)
+		MESSAGE_APPEND(show, boot_order,
+			       view_str(*device_key(n) ? device_key(n) : (const char *)n->name));
+	if (!show->n_boot_order && !tree_child(os, "kernel"))
+		MESSAGE_APPEND(show, boot_order, view_str("hd")); /* libvirt's default */
+}
+
+static char *cpu_of(xmlNodePtr cpu)
+{
+	const char *mode = tree_get(cpu, NULL, "mode");
+	_cleanup_xml_ char *model =
+	    tree_child(cpu, "model") ? tree_content(tree_child(cpu, "model")) : NULL;
+
+	return view_str(*mode && strcmp(mode, "custom") != 0 ? mode : model);
+}
+
+void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_budget *b,
+		      Hv__VmShowResponse *show)
+{
+	_cleanup_doc_ xmlDocPtr doc = definition_of(vm);
+	xmlNodePtr os = tree_section(doc, "os"), devices = tree_section(doc, "devices");
+	xmlNodePtr tpm = tree_child(devices, "tpm");
+	const char *version = tree_get(tpm, "backend", "version");
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	show->resources = resources_info(doc);
+	show->machine = view_str(tree_get(os, "type", "machine"));
+	show->cpu = cpu_of(tree_section(doc, "cpu"));
+	show->tpm = view_str(tpm && !*version ? "2.0" : version);
+	add_firmware(os, show);
+	add_boot_order(os, devices, show);
+	kept_read_doc(doc, &kept);
+	TREE_NAMED (n, devices, "disk")
+		view_add(b, &show->drives, &show->n_drives, disk_info(n, &kept));
+	TREE_NAMED (n, devices, "interface")
+		view_add(b, &show->nics, &show->n_nics, nic_info(v->c, n, show->n_nics + 1));
 }

@@ -99,7 +99,9 @@ void view_backup_op(const struct view *v, const struct operation *op, Hv__OpInfo
 void view_backup_summary(const struct view *v, Hv__StatusResponse *s);
 
 /* view_devices.c */
-Hv__VmResources *view_vm_resources(const struct vm *vm);
+/* The resources, firmware, boot order, drives and interfaces of `vm show`. */
+void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_budget *b,
+		      Hv__VmShowResponse *show);
 
 /* view_alert.c: adds a line for each alert program that fails or is missing on a host. */
 void view_alert_warnings(const struct view *v, char ***list, size_t *count);

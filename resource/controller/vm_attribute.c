@@ -223,6 +223,15 @@ char *vm_attribute_text(const struct vm *vm, size_t i)
 	return value_text(&a->kind, a->get(vm));
 }
 
+bool vm_attribute_is_default(const struct vm *vm, size_t i)
+{
+	struct vm *fresh = vm_new();
+	_cleanup_free_ char *usual = vm_attribute_text(fresh, i), *own = vm_attribute_text(vm, i);
+
+	vm_free(fresh);
+	return strcmp(own, usual) == 0;
+}
+
 bool vm_attribute_in_backup(const struct vm *vm, size_t i)
 {
 	if (table[i].disks)

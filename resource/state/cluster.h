@@ -244,6 +244,7 @@ const struct vm_attribute_info *vm_attribute_at(size_t i);
 char *vm_attribute_choice(size_t i, size_t n);
 /* "on", "3", "unlimited": of attribute i. Caller frees. */
 char *vm_attribute_text(const struct vm *vm, size_t i);
+bool vm_attribute_is_default(const struct vm *vm, size_t i);
 /* False for a newer attribute at its default: a cluster of a lower level would refuse it. */
 bool vm_attribute_in_backup(const struct vm *vm, size_t i);
 

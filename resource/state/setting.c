@@ -335,6 +335,17 @@ static void setting_forget(struct cluster *c, const char *key)
 	c->settings[c->n_settings] = (struct option){0};
 }
 
+enum hv_rc setting_check(const char *key, const char *value, const char **ret_why)
+{
+	const struct setting *s = setting_find(key);
+	int64_t v;
+
+	if (!s)
+		return HV_NOT_FOUND;
+	*ret_why = s->info.help;
+	return !*value || value_parse(&s->kind, value, &v) ? HV_OK : HV_BAD_INPUT;
+}
+
 enum hv_rc setting_set(struct cluster *c, const char *key, const char *value, const char **ret_why)
 {
 	const struct setting *s = setting_find(key);
