@@ -176,6 +176,8 @@ static void read_words(struct cli *cli, int argc, char **argv, const char **ret_
 
 	for (int i = 0; i < argc; i++) {
 		bool value = *ret_value || equals;
+		size_t used;
+		const struct command *c = command_find(cli->args, cli->n_args, &used);
 
 		equals = strcmp(argv[i], "=") == 0;
 		if (equals)
@@ -183,7 +185,7 @@ static void read_words(struct cli *cli, int argc, char **argv, const char **ret_
 		if (value)
 			*ret_value = NULL;
 		else if (*argv[i] == '-')
-			*ret_value = options_value(argv[i]);
+			*ret_value = options_value(c ? c->options : NULL, argv[i]);
 		else if (cli->n_args < CLI_ARGS_MAX)
 			cli->args[cli->n_args++] = argv[i];
 	}

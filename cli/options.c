@@ -554,11 +554,13 @@ const char *options_text(const struct options *o, const char *name)
 	return NULL;
 }
 
-const char *options_value(const char *word)
+const char *options_value(const enum option_id *list, const char *word)
 {
 	for (int id = 0; id < N_OPTIONS; id++) {
 		const struct option_row *row = &rows[id];
 
+		if (!is_accepted(list, id))
+			continue;
 		if (row->kind != FLAG && (strncmp(word, "--", 2) == 0
 					      ? strcmp(word + 2, row->name) == 0
 					      : row->letter && word[1] == row->letter && !word[2]))

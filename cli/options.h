@@ -279,9 +279,9 @@ const char *options_text(const struct options *o, const char *name);
 
 /*
  * The name of the value that the option "--on" or "-o" takes ("NODE"); NULL: it takes none, has it
- * already ("--on=host1") or does not exist.
+ * already ("--on=host1") or is not in the list.
  */
-const char *options_value(const char *word);
+const char *options_value(const enum option_id *list, const char *word);
 /* Writes the options of the list, and those that all commands take, one a line: "--on". */
 void options_names(const enum option_id *list, const struct out *o);
 /* Writes one line for each option of the list: "  --timeout S    ...". */
