@@ -586,6 +586,9 @@ libhypervisor_a_SOURCES = \
 	hypervisor/running/qemu_proc.c hypervisor/running/qemu_proc.h \
 	hypervisor/query/find_domain.c \
 	hypervisor/query/console.c \
+	hypervisor/query/display.c \
+	hypervisor/query/screen_call.c hypervisor/query/screen_call.h \
+	hypervisor/query/send_keys.c \
 	hypervisor/query/guest_call.c hypervisor/query/guest_call.h \
 	hypervisor/query/guest_exec.c \
 	hypervisor/query/guest_info.c \
@@ -1084,11 +1087,16 @@ libcli_a_SOURCES = \
 	cli/vm/write_check.c cli/vm/write_check.h \
 	cli/vm/new_vm.c cli/vm/new_vm.h \
 	cli/vm/console.c \
+	cli/vm/display.c \
+	cli/vm/keyboard.c cli/vm/keyboard.h \
+	cli/vm/retry.c cli/vm/retry.h \
+	cli/vm/send_keys.c \
 	cli/vm/guest.c cli/vm/screenshot.c cli/vm/screenshot.h \
 	cli/vm/raw_terminal.c cli/vm/raw_terminal.h \
 	cli/vm/cmd_snapshot.c \
 	cli/wait.c
 CLI_LDADD = libcli.a libjudge.a libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(RESOURCE_LDADD) $(GNUTLS_LIBS) $(QB_LIBS) $(JANSSON_LIBS)
+CLI_LDADD += $(XKB_LIBS)
 
 sbin_PROGRAMS += cli/hvcluster
 cli_hvcluster_SOURCES = cli/main.c
@@ -1126,7 +1134,7 @@ TESTS += tests/monitoring/rules tests/integration/alert_settings
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
 LDADD = $(TEST_HELPERS) libbackup.a libcli.a libclusterd.a libjournald.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
 	libjudge.a libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
-	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(BACKUP_LIBS) $(CRITERION_LIBS) -lpthread
+	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(BACKUP_LIBS) $(XKB_LIBS) $(CRITERION_LIBS) -lpthread
 
 LOG_COMPILER = $(srcdir)/tests/unit/with-limit
 .PHONY: list-tests
@@ -1164,6 +1172,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_log_loss \
 	tests/unit/test_balance \
 	tests/unit/test_brain_memory \
+	tests/unit/test_keyboard \
 	tests/unit/test_load_mirror \
 	tests/unit/test_brain_quorum_device \
 	tests/unit/test_brain_migrate \

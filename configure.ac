@@ -29,6 +29,7 @@ PKG_CHECK_MODULES([ZSTD], [libzstd >= 1.5])
 PKG_CHECK_MODULES([NBD], [libnbd >= 1.14])
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.88])
 PKG_CHECK_MODULES([SYSTEMD], [libsystemd])
+PKG_CHECK_MODULES([XKB], [xkbcommon >= 1.0])
 PKG_CHECK_MODULES([CRITERION], [criterion], [have_criterion=yes], [have_criterion=no])
 AM_CONDITIONAL([HAVE_CRITERION], [test "x$have_criterion" = xyes])
 # The lab's watchdogs only.

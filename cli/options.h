@@ -78,6 +78,9 @@ enum option_id {
 	OPT_CONSOLE_FORCE, /* vm console --force */
 	OPT_EXEC_TIMEOUT,  /* vm exec --timeout */
 	OPT_EXIT_STATUS,
+	OPT_DISPLAY_WAIT, /* vm display --wait */
+	OPT_TYPED_TEXT,
+	OPT_LAYOUT,
 	OPT_INPUT,
 	OPT_SYNC,
 	OPT_LINES,
@@ -244,6 +247,7 @@ struct options {
 	const char *input;
 	const char *profile;
 	bool new_identity;
+	const char *typed_text, *layout;
 	int32_t priority;
 	const char *since, *until_date;
 	bool adopt;

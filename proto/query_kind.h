@@ -31,6 +31,8 @@
 #define QUERY_CONNECT_S 15	  /* added to a kind's time, for reaching the host */
 #define GUEST_EXEC_MAX_S 3600
 #define GUEST_EXEC_MARGIN_S 45 /* for a slow agent, beside the program's own time */
+#define KEY_PRESSES_MAX 800 /* of a text fit into the 4 KiB that users other than root may send */
+#define KEYS_AT_ONCE_MAX 6
 
 enum query_flag {
 	QUERY_GUEST = 1 << 0,	     /* needs a running VM, and goes to its host only */
@@ -60,6 +62,9 @@ enum query_flag {
 	X(564, SCREENSHOT, screenshot, NoArguments, no_arguments, Screenshot, screenshot, OPERATOR, 20, QUERY_GUEST | QUERY_GUEST_ADMINS) \
 	X(565, CONSOLE_WATCH, console_watch, NoArguments, no_arguments, ConsoleOutput, console_output, OPERATOR, 20, QUERY_GUEST | QUERY_STREAM | QUERY_GUEST_ADMINS) \
 	X(566, CONSOLE_WRITE, console_write, ConsoleOpen, console_open, ConsoleOutput, console_output, ADMIN, 20, QUERY_GUEST | QUERY_STREAM | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
+	X(567, DISPLAY_CHECK, display_check, NoArguments, no_arguments, NoArguments, no_arguments, ADMIN, 20, QUERY_GUEST | QUERY_GUEST_ADMINS) \
+	X(568, DISPLAY, display, NoArguments, no_arguments, NoArguments, no_arguments, ADMIN, 20, QUERY_GUEST | QUERY_STREAM | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
+	X(569, SEND_KEYS, send_keys, KeyPresses, key_presses, NoArguments, no_arguments, ADMIN, 300, QUERY_GUEST | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
 	X(580, STATS, stats, StatsQuery, stats_query, HostStats, host_stats, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \

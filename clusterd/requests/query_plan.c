@@ -247,6 +247,11 @@ static char *describe(const Hv__Query *query)
 		return describe_exec(query);
 	if (query->kind == HV_QUERY_CONSOLE_WRITE)
 		return hv_xstrdup("console with keyboard");
+	if (query->kind == HV_QUERY_DISPLAY)
+		return hv_xstrdup("screen with keyboard and mouse");
+	/* Viewers read the events, and the keys may be a password. */
+	if (query->kind == HV_QUERY_SEND_KEYS)
+		return hv_xstrdup("key presses");
 	hv_assert(query->kind == HV_QUERY_GUEST_TIME_SYNC);
 	return hv_xstrdup("clock synchronisation");
 }

@@ -318,7 +318,7 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 	"vm unlock,vm time --sync,node drain,node resume,node release,fence test,op cancel,"       \
 	"balance apply,vm backup,backups screenshot,"
 #define OF_WATCHERS "vm screenshot,vm console --read-only,"
-#define OF_GUEST_ADMINS "vm console,vm exec,"
+#define OF_GUEST_ADMINS "vm console,vm display,vm send-keys,vm exec,"
 
 Test(cli_rows, each_role_is_told_its_commands)
 {
