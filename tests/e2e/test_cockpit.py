@@ -266,5 +266,6 @@ def test_package_on_a_machine_as_the_demo_serves_it(lab, monkeypatch):
                 turn_on_administrative_access(browser, password)
                 browser.wait_text("online", "group", "host3")
                 assert browser.script("return fetch('vms/term.js').then(response => response.ok)")
+                assert browser.script("return import('./novnc/core/rfb.js').then(module => typeof module.default)") == "function"
         finally:
             serve.terminate()

@@ -15,6 +15,7 @@ GROUPS = ("vm", "disk", "nic", "media")
 COMMON_OPTIONS = {"--json", "--color", "--help", "--wait"}
 # Commands whose output the page shows, with the options that need no form.
 VIEWS = {
+    "vm display": set(),
     "vm list": {"--node"}, "vm show": {"--xml"}, "vm explain": set(), "vm history": set(), "vm snapshot-list": set(),
     "vm info": set(), "vm console": {"--read-only", "--force"}, "vm screenshot": {"--overwrite"}, "disk list": set(), "nic list": set(),
 }

@@ -151,12 +151,14 @@ def check_console(page):
     def type_line(line):
         page.find("field", "Console input").send_keys(line, Keys.ENTER)
 
+    page.click("link", "Screen")
+    page.wait_text("no VNC server", "alert")
+    page.wait(lambda: page.find("img", "Screen of web").get_property("naturalWidth"), "the screenshot")
     page.click("link", "Console")
     page.wait_text("connected to host2")
     type_line(r"printf '\033[31m<i>%s</i>\033[0m\n' $((6 * 7))x" + Keys.BACKSPACE)
     page.wait_text("<i>42</i>", "log")
     assert page.find("log").find_element("xpath", ".//span[.='<i>42</i>']").value_of_css_property("color") == "rgba(204, 0, 0, 1)"
-    page.wait(lambda: page.find("img", "Screen of web").get_property("naturalWidth"), "the screenshot")
     page.do("Migrate", {"Host": "host1"})
     page.wait_text("connected to host1")
     page.press("Only watch")
