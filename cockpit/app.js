@@ -43,6 +43,9 @@ const PAGES = [
     { path: "rules", title: "Rules", load: lazy(async () => (await import("./rules/index.js")).rulesPage) },
     { path: "events", title: "Events", load: lazy(async () => (await import("./events/index.js")).eventsPage) },
     { path: "failovers", title: "Failovers", load: lazy(async () => (await import("./failovers/index.js")).failoversPage) },
+    { path: "check", title: "Check", load: lazy(async () => (await import("./check/index.js")).checkPage) },
+    { path: "settings", title: "Settings", load: lazy(async () => (await import("./settings/index.js")).settingsPage) },
+    { path: "tasks", title: "", load: lazy(async () => (await import("./tasks/index.js")).tasksPage) },
 ];
 const HEALTH_LABELS = { ok: "Healthy", warning: "Warning", error: "Error" };
 
@@ -70,7 +73,8 @@ function masthead(status, outdated) {
             health && h("a", { href: href([]), title: health.text }, badge(health.severity, HEALTH_LABELS[health.severity])),
             status && roleView(status)),
         h("nav.tabs", { "aria-label": "Cluster" },
-            PAGES.map((page) => h("a", { href: href([page.path]), "aria-current": page === presentPage() ? "page" : null }, page.title))));
+            PAGES.filter((page) => page.title).map((page) =>
+                h("a", { href: href([page.path]), "aria-current": page === presentPage() ? "page" : null }, page.title))));
 }
 
 function appView() {

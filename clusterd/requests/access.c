@@ -147,9 +147,7 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 			 Hv__ControlResponse *r)
 {
 	const struct group_id *group = needed == VIEWER ? &names->viewers : &names->operators;
-	_cleanup_free_ char *set = hv_xasprintf(
-	    "the same command as root; root can allow it with 'hvcluster set %ss=GROUP'",
-	    role_name(needed));
+	_cleanup_free_ char *set = hv_xasprintf("sudo hvcluster set %ss=GROUP", role_name(needed));
 
 	if (needed == ADMIN && !names->guest_access)
 		return view_fail(r, HV_NOT_PERMITTED, "the same command as root",
@@ -159,12 +157,12 @@ enum hv_rc access_refuse(const struct view *v, enum role needed, const struct na
 				 "the name service does not answer, so the role of %s is not known",
 				 v->actor);
 	if (needed == ADMIN)
-		return view_fail(r, HV_NOT_PERMITTED,
-				 "id; root names the group with 'hvcluster set guest_admins=GROUP'",
+		return view_fail(r, HV_NOT_PERMITTED, "sudo hvcluster set guest_admins=GROUP",
 				 "only root and the group in the setting guest_admins may do this");
 	if (!*group->name)
 		return view_fail(r, HV_NOT_PERMITTED, set,
-				 "this needs the role %s, which no group has", role_name(needed));
+				 "this needs root or the role %s, which no group has",
+				 role_name(needed));
 	if (!group->found)
 		return view_fail(
 		    r, HV_NOT_PERMITTED, set,

@@ -9,10 +9,11 @@ import { href } from "../lib/router.js";
 import { may, status, vmList } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, button, hostLink, loaded, stateBadge, stateTone, vmLink } from "../lib/widgets.js";
-import { add, adopt, create, importVm } from "./actions/lifecycle.js";
+import { add, adopt, importVm } from "./actions/lifecycle.js";
 import { MAIN_ACTIONS, OTHER_ACTIONS } from "./actions/menu.js";
 import { bulkButtons } from "./bulk.js";
-import { actionButton, actionItem } from "./perform.js";
+import { createVm } from "./create.js";
+import { actionItem } from "./perform.js";
 
 /** @typedef {import("../lib/types.js").Vm} Vm */
 /** @typedef {import("../lib/table.js").Column<Vm>} Column */
@@ -121,7 +122,7 @@ function toolbar(vms, rows) {
         h("span.muted", { role: "status" }, rows.length < vms.length && `${rows.length} of `, count(vms.length, "VM")),
         h("div.row.vm-end", {},
             menu("Add existing VM", [importVm, adopt, add].map((action) => actionItem(action)), "Add existing"),
-            actionButton(create, undefined, {}, "primary")));
+            may("vm create") && button("Create VM", createVm, "primary")));
 }
 
 /** @param {Record<string, string>} params */

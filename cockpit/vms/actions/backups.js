@@ -20,6 +20,7 @@ const FROM_POINT = [...POINT, { ...NETWORKS, placeholder: "As they were" }, FOLD
 /** @type {Action} */
 export const backUp = {
     command: "vm backup", label: "Back up now", submit: "Back up", bulk: true, when: (vm) => Boolean(vm.backup),
+    why: "No backup target",
     fields: [TARGET, { arg: "--full", label: "Read the disks whole", type: "checkbox" }],
 };
 

@@ -19,7 +19,6 @@ const NIC = { arg: "NIC", label: "Interface", type: "hidden" };
 const UNLOCK_DRIVE = { arg: "--force", label: "Also if the guest has locked the drive", type: "checkbox" };
 
 const RATE = "Bytes a second, such as 100M, or unlimited.";
-const BRIDGE = "A bridge of the hosts, or network:NAME for a network of libvirt.";
 
 /** @type {Field[]} */
 const DISK_LIMITS = [
@@ -102,7 +101,7 @@ export const detachDisk = {
 /** @type {Action} */
 export const insertMedia = {
     command: "media insert", label: "Insert ISO",
-    fields: [{ arg: "FILE", label: "File", required: true, help: "A path on shared storage." }, DRIVE, UNLOCK_DRIVE, SKIP_HOST_CHECK],
+    fields: [{ arg: "FILE", label: "File", required: true, list: "isos" }, DRIVE, UNLOCK_DRIVE, SKIP_HOST_CHECK],
 };
 
 /** @type {Action} */
@@ -112,7 +111,7 @@ export const ejectMedia = { command: "media eject", label: "Eject", fields: [DRI
 export const addNic = {
     command: "nic add", label: "Add interface",
     fields: [
-        { arg: "BRIDGE", label: "Bridge", required: true, help: BRIDGE },
+        { arg: "BRIDGE", label: "Network", required: true, list: "networks" },
         { arg: "model=", label: "Model", choices: ["virtio", "e1000e", "e1000", "rtl8139"] },
         { arg: "mac=", label: "MAC address", placeholder: "Random" },
         ...advanced(LINK),
@@ -123,7 +122,7 @@ export const addNic = {
 /** @type {Action} */
 export const editNic = {
     command: "nic set", label: "Edit", submit: "Apply",
-    fields: [NIC, { arg: "bridge=", label: "Bridge", help: BRIDGE }, ...LINK, SKIP_HOST_CHECK],
+    fields: [NIC, { arg: "bridge=", label: "Network", list: "networks" }, ...LINK, SKIP_HOST_CHECK],
 };
 
 /** @type {Action} */
