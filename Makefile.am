@@ -61,7 +61,7 @@ libproto_a_SOURCES = \
 	proto/content_set.c proto/content_set.h \
 	proto/cpu_features.h proto/deadline.h \
 	proto/ids.c proto/ids.h \
-	proto/image.c proto/image.h \
+	proto/image.c proto/image.h proto/image_name.h \
 	proto/ipc.h proto/network_name.h proto/sorted.h \
 	proto/message.h \
 	proto/query_kind.c proto/query_kind.h \
@@ -612,7 +612,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/stats/vm_sample.c hypervisor/stats/vm_sample.h \
 	hypervisor/storage/storage.c hypervisor/storage/storage.h \
 	hypervisor/migration/stuck.c hypervisor/migration/stuck.h \
-	hypervisor/storage/usage_query.c \
+	hypervisor/storage/image_query.c hypervisor/storage/usage_query.c \
 	hypervisor/task/files.c hypervisor/task/files.h \
 	hypervisor/task/firmware.c \
 	hypervisor/task/replace.c \
@@ -661,6 +661,7 @@ hypervisor_storage_probe_LDADD = libchild.a libpki.a libproto.a
 # vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-files
 hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c hypervisor/vm_files/replace.c $(VM_FILES_PARTS) \
+	hypervisor/vm_files/image_list.c hypervisor/vm_files/image_remove.c hypervisor/vm_files/images.h \
 	hypervisor/running/qemu_proc.c hypervisor/vm_files/snapshot_lock.c hypervisor/vm_files/snapshot_make.c \
 	hypervisor/vm_files/snapshot_room.c hypervisor/vm_files/snapshot_survey.c hypervisor/vm_files/snapshots.h
 VM_FILES_PARTS = \
@@ -900,6 +901,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/machine_type.c clusterd/requests/machine_type.h \
 	clusterd/requests/need_question.c clusterd/requests/need_question.h \
 	clusterd/requests/need_storages.c clusterd/requests/need_storages.h \
+	clusterd/requests/image_question.c clusterd/requests/image_question.h \
 	clusterd/requests/usage_question.c clusterd/requests/usage_question.h \
 	clusterd/requests/vm_xml.c clusterd/requests/vm_xml.h \
 	clusterd/watchdog/absence.c clusterd/watchdog/absence.h \
@@ -1019,6 +1021,12 @@ libcli_a_SOURCES = \
 	cli/storages.c cli/storages.h \
 	cli/cmd_network.c \
 	cli/networks.c cli/networks.h \
+	cli/image/add.c cli/image/list.c \
+	cli/image/checks.c cli/image/checks.h \
+	cli/image/lookup.c cli/image/lookup.h \
+	cli/image/source.c cli/image/source.h \
+	cli/image/store.c cli/image/store.h \
+	cli/new_file.c cli/new_file.h \
 	cli/cmd_status.c \
 	cli/cmd_token.c \
 	cli/cmd_upgrade.c \

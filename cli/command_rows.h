@@ -306,6 +306,19 @@ COMMAND("network", "add", "NAME", "name a bridge of the hosts, or let them make 
 COMMAND("network", "remove", "NETWORK", "forget a network that no VM uses; the hosts remove the interfaces that they made for it",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove)
 
+COMMAND("image", "list", "[STORAGE]", "the ISOs and disk images in the storages, and the VMs that use them",
+	"Each is named STORAGE:NAME, which 'vm create', 'vm import', 'media insert' and 'disk attach' take in place of a file.",
+	0, 1, OPTIONS(SHOWS), SENDS_QUERY(IMAGE_LIST), cmd_image_list)
+COMMAND("image", "add", "FILE|URL", "copy an ISO or disk image into a storage, or fetch it from a URL",
+	"FILE '-' is the standard input. The image appears when it is whole, and never replaces another.\n\n"
+	"  hvcluster image add debian-13.iso\n"
+	"  hvcluster image add https://example.org/cloud.qcow2 --checksum sha512:9f3c...\n"
+	"  xzcat router.img.xz | hvcluster image add - --name router.img --storage nas",
+	1, 1, OPTIONS(SHOWS, OPT_IMAGE_STORAGE, OPT_IMAGE_NAME, OPT_CHECKSUM, OPT_IMAGE_SIZE, OPT_PROGRESS), LOCAL_ROOT, cmd_image_add)
+DESTROYS("image", "remove", "IMAGE", "delete an image that no VM and no snapshot uses",
+	"IMAGE is STORAGE:NAME, as in 'hvcluster image list'.",
+	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_QUERY(IMAGE_REMOVE), cmd_image_remove, loss_of_image)
+
 COMMAND("backups", "status", "[VM]", "each VM's last good backup, its jobs, and what runs now",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_STATUS), cmd_backups_status)
 COMMAND("backups", "list", "[VM]", "the points to which VMs can be restored",

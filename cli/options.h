@@ -98,6 +98,11 @@ enum option_id {
 	OPT_UPLINKS,
 	OPT_NETWORK_SKIP_HOSTS, /* network add --skip-host-check */
 	OPT_NETWORK_FORCE,	/* network remove --force */
+	OPT_IMAGE_STORAGE, /* image add --storage */
+	OPT_IMAGE_NAME,
+	OPT_IMAGE_SIZE,
+	OPT_CHECKSUM,
+	OPT_PROGRESS,
 	OPT_SOFT,
 	OPT_READY_AGENT, /* rule add --agent */
 	OPT_READY_DELAY,
@@ -241,6 +246,8 @@ struct options {
 	const char *bridge;
 	uint32_t vlan;
 	struct option_list uplinks;
+	const char *image_storage, *image_size, *checksum;
+	bool progress;
 	const char *sort;
 	bool once, hosts;
 	bool read_only, sync, exit_status;

@@ -67,6 +67,8 @@ enum query_flag {
 	X(569, SEND_KEYS, send_keys, KeyPresses, key_presses, NoArguments, no_arguments, ADMIN, 300, QUERY_GUEST | QUERY_AUDITED | QUERY_GUEST_ADMINS) \
 	X(580, STATS, stats, StatsQuery, stats_query, HostStats, host_stats, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \
+	X(1360, IMAGE_LIST, image_list, ImageQuery, image_query, ImageList, image_list, VIEWER, 20, 0) \
+	X(1361, IMAGE_REMOVE, image_remove, ImageQuery, image_query, StoredImage, stored_image, ADMIN, 70, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(1300, NETWORKS, networks, NetworkQuery, network_query, HostNetworks, host_networks, VIEWER, 30, 0) \
 	X(900, BACKUP_TARGET, backup_target, BackupQuery, backup_query, BackupTargetState, backup_target_state, ADMIN, 60, 0) \

@@ -2,8 +2,10 @@
 #include "cli/vm/change.h"
 
 #include "cli/commands.h"
+#include "cli/image/lookup.h"
 #include "cli/path_word.h"
 #include "cli/query.h"
+#include "cli/storages.h"
 #include "cli/vm/task.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
@@ -79,32 +81,18 @@ static enum hv_rc change_device(struct cli *cli, const char *device, const char 
 	return change_send(cli, &change, device && source ? 3 : 2, "changed");
 }
 
-static bool lacks_file(const Hv__CanRunAnswer *answer)
-{
-	for (size_t i = 0; i < answer->n_obstacles; i++)
-		if (strcmp(answer->obstacles[i]->kind, "file") == 0)
-			return true;
-	return false;
-}
-
 /* Each host may have a folder of this name, so only the new file shows whether it is shared. */
 static void warn_of_unshared_disk(struct cli *cli, const char *word)
 {
 	_cleanup_free_ char *path = path_word_absolute(word);
-	_cleanup_message_ Hv__CanRunQuery *request = MESSAGE_NEW(can_run_query);
-	const struct host_query query = {
-	    .kind = HV_QUERY_CAN_RUN, .request = &request->base, .all = true, .quiet = true};
 	_cleanup_replies_ struct host_replies hosts = {0};
 
-	message_set(&request->xml, "<domain/>");
-	request->running = true; /* the XML is taken as it is */
-	MESSAGE_APPEND(request, files, hv_xstrdup(path));
-	if (cli_query(cli, &query, &hosts) != HV_OK)
+	if (!cli_file_ask(cli, path, &hosts))
 		cli_note(cli, "warning: it is not known whether the other hosts see %s", path);
 	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++)
 		if (!h->body)
 			cli_note(cli, "warning: %s was not checked: %s", h->node, h->text);
-		else if (lacks_file(h->body))
+		else if (cli_file_is_missing(h->body))
 			cli_note(cli,
 				 "warning: %s does not see %s, so VM %s cannot fail over to it",
 				 h->node, path, cli->args[0]);
@@ -180,16 +168,28 @@ static json_t *new_device(const Hv__ControlResponse *before, const Hv__ControlRe
 	return count == 1 ? json_incref(found) : json_null();
 }
 
+/* An existing file: a path, or STORAGE:NAME. */
+static enum hv_rc read_file_word(struct cli *cli, const char *word, char **ret)
+{
+	if (image_is_named(word))
+		return image_path(cli, word, ret);
+	*ret = path_word_absolute(word);
+	return HV_OK;
+}
+
 enum hv_rc cmd_device_add(struct cli *cli)
 {
 	bool disk = strcmp(cli->command->group, "disk") == 0;
 	int body = disk ? HV__CONTROL_REQUEST__BODY_DISK_LIST : HV__CONTROL_REQUEST__BODY_NIC_LIST;
 	_cleanup_response_ Hv__ControlResponse *before = ask_devices(cli, body), *after = NULL;
-	_cleanup_free_ char *file =
-	    strcmp(cli->command->name, "attach") == 0 ? path_word_absolute(cli->args[1]) : NULL;
+	_cleanup_free_ char *file = NULL;
+	enum hv_rc rc = HV_OK;
 	json_t *document;
-	enum hv_rc rc;
 
+	if (strcmp(cli->command->name, "attach") == 0)
+		rc = read_file_word(cli, cli->args[1], &file);
+	if (rc != HV_OK)
+		return rc;
 	cli->json_held = json_array();
 	rc = change_device(cli, NULL, file ? file : cli->args[1]);
 	after = rc == HV_OK && before ? ask_devices(cli, body) : NULL;
@@ -215,9 +215,10 @@ enum hv_rc cmd_device_change(struct cli *cli)
 
 enum hv_rc cmd_media_insert(struct cli *cli)
 {
-	_cleanup_free_ char *file = path_word_absolute(cli->args[1]);
+	_cleanup_free_ char *file = NULL;
+	enum hv_rc rc = read_file_word(cli, cli->args[1], &file);
 
-	return change_device(cli, cli->args[2], file);
+	return rc == HV_OK ? change_device(cli, cli->args[2], file) : rc;
 }
 
 enum hv_rc cmd_disk_resize(struct cli *cli)

@@ -2,6 +2,7 @@
 #include "cli/vm/new_vm.h"
 
 #include "cli/file.h"
+#include "cli/image/lookup.h"
 #include "cli/query.h"
 #include "cli/vm/task.h"
 #include "cli/storages.h"
@@ -20,6 +21,13 @@ enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
 
 	if (!path)
 		return HV_OK;
+	if (image_is_named(path)) {
+		enum hv_rc rc = image_path(cli, path, &real);
+
+		if (rc == HV_OK)
+			message_set(field, real);
+		return rc;
+	}
 	if (!real)
 		return cli_fail(cli, HV_NOT_FOUND,
 				"check the path, and that its storage is mounted", "%s: %s", path,

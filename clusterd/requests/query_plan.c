@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/query_plan.h"
 
+#include "clusterd/requests/image_question.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/network_use.h"
@@ -62,6 +63,16 @@ static enum hv_rc add_usage(const struct view *v, const struct vm *vm, Hv__Query
 {
 	const struct node *host = NULL;
 	enum hv_rc rc = usage_question(v, vm, plan->query, &host, r);
+
+	if (rc == HV_OK)
+		add_target(v, host, plan);
+	return rc;
+}
+
+static enum hv_rc add_images(const struct view *v, Hv__QueryPlan *plan, Hv__ControlResponse *r)
+{
+	const struct node *host = NULL;
+	enum hv_rc rc = image_question(v, plan->query, &host, r);
 
 	if (rc == HV_OK)
 		add_target(v, host, plan);
@@ -204,6 +215,8 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	}
 	if (req->kind == HV_QUERY_ADD_CHECK || req->kind == HV_QUERY_START_CHECK)
 		return add_need(v, req, plan, r);
+	if (kind->request == &hv__image_query__descriptor)
+		return add_images(v, plan, r);
 	if (req->kind == HV_QUERY_USAGE && !*req->vm)
 		return add_usage(v, NULL, plan, r);
 	return *req->vm ? add_vm(v, req, plan, r) : add_targets(v, req, plan, r);
