@@ -71,6 +71,7 @@ libproto_a_SOURCES = \
 	proto/size.c proto/size.h \
 	proto/unpack.c proto/unpack.h \
 	proto/utf8.h \
+	proto/guest_os.h \
 	proto/resource_keys.h \
 	proto/text_decode.c proto/text_decode.h \
 	proto/text_digest.h proto/texts.h \
@@ -378,6 +379,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/xml/xpath.c hypervisor/xml/xpath.h \
 	hypervisor/change/plan.c hypervisor/change/plan.h \
 	hypervisor/change/plan_disk.c \
+	hypervisor/change/plan_hardware.c \
 	hypervisor/change/plan_nic.c \
 	hypervisor/change/plan_resources.c \
 	hypervisor/change/plan_values.c \
@@ -389,6 +391,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/definition/places.c hypervisor/definition/places.h \
 	hypervisor/migration/owner_label.c hypervisor/migration/owner_label.h \
 	hypervisor/definition/firmware_files.c hypervisor/definition/firmware_files.h \
+	hypervisor/definition/hardware.c hypervisor/definition/hardware.h \
 	hypervisor/definition/machine.c hypervisor/definition/machine.h \
 	hypervisor/xml/domain_doc.c hypervisor/xml/domain_doc.h \
 	hypervisor/definition/boot_test_xml.c hypervisor/definition/boot_test_xml.h \
@@ -1089,6 +1092,7 @@ libcli_a_SOURCES = \
 	cli/vm/task.c cli/vm/task.h \
 	cli/vm/adopt.c \
 	cli/vm/cloud_init.c \
+	cli/vm/systems.c \
 	cli/vm/create.c \
 	cli/vm/files.c \
 	cli/vm/remove.c \

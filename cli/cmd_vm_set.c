@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Attributes and locks of VMs. clusterd knows which keys there are. */
 #include "cli/cli.h"
+#include "cli/confirm.h"
 #include "cli/vm/change.h"
 #include "resource/controller/vm_attribute.h"
 
@@ -117,7 +118,10 @@ enum hv_rc cmd_vm_set(struct cli *cli)
 {
 	const Hv__VmChange change = HV__VM_CHANGE__INIT;
 	bool resources = change_is_resource(cli->args[1]);
+	enum hv_rc rc = confirm_script(cli);
 
+	if (rc != HV_OK)
+		return rc;
 	for (size_t i = 2; i < cli->n_args; i++)
 		if (change_is_resource(cli->args[i]) != resources)
 			return set_both(cli);

@@ -98,13 +98,18 @@ COMMAND("node", "set", "NODE address=IP|link2=IP", "change a host's address whil
 COMMAND("vm", "create", "NAME", "make a new VM with its disks, and start it",
 	"hvcluster vm create web1 --memory 4G --vcpus 2 --disk 40G --net br0 --image cloud.qcow2 \\\n"
 	"    --user admin --ssh-key ~/.ssh/id_ed25519.pub --wait\n\n"
+	"hvcluster vm create win1 --os windows --disk 64G --net br0 --cdrom /srv/vms/windows.iso\n\n"
 	"All hosts are asked first whether they can run the VM. --dry-run prints its definition.",
 	1, 1, OPTIONS(MAKES_VM, OPT_MEMORY_SIZE, OPT_MAX_MEMORY, OPT_VCPUS, OPT_MAX_VCPUS, OPT_DISKS, OPT_CDROM,
-		OPT_IMAGE, OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_UEFI, OPT_NEW_STOPPED, OPT_PRIORITY),
+		OPT_IMAGE, OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_UEFI, OPT_NEW_STOPPED, OPT_PRIORITY,
+		OPT_OS, OPT_BIOS, OPT_SECURE_BOOT, OPT_NO_SECURE_BOOT, OPT_TPM, OPT_NO_TPM, OPT_DISK_BUS, OPT_NIC_MODEL,
+		OPT_BOOT, OPT_USER_PASSWORD, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH),
 	SENDS_COMMAND(VM_TASK), cmd_vm_create)
+COMMAND("vm", "systems", "", "the hardware that 'vm create --os' gives each system",
+	NULL, 0, 0, OPTIONS(SHOWS), ANY_USER, cmd_vm_systems)
 COMMAND("vm", "clone", "VM NAME", "copy a stopped VM with its disks",
 	"The copy has a new UUID and new MAC addresses. Snapshots and rules are not copied.",
-	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START), SENDS_COMMAND(VM_TASK), cmd_vm_clone)
+	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH), SENDS_COMMAND(VM_TASK), cmd_vm_clone)
 COMMAND("vm", "rename", "VM NAME", "give a stopped VM another name",
 	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_rename)
 COMMAND("vm", "export", "VM FILE", "write a stopped VM with its disks into one file",
@@ -181,9 +186,9 @@ VM_ASK("reset", "press a VM's reset button; a screenshot is saved first",
 	"The guest is not asked. The cluster's count of resets within reset_window_s begins again at 0, so\n"
 	"the cluster also resets a guest again that had reached its limit.",
 	VM_RESET, "reset")
-COMMAND("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, limits or attributes of a VM",
+DESTROYS("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, firmware, limits or attributes of a VM",
 	"'hvcluster vm show' shows what they are. KEY is one of:",
-	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_SET), cmd_vm_set)
+	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES), SENDS_COMMAND(VM_SET), cmd_vm_set, loss_of_firmware)
 COMMAND("vm", "edit", "VM [FILE.xml]", "change a VM's domain XML, in an editor or from a file",
 	"Says what applies now and what at the next start. The editor is $VISUAL or $EDITOR. A text that is\n"
 	"refused is kept in a file.",
@@ -240,8 +245,9 @@ COMMAND("disk", "add", "VM SIZE [SETTING=VALUE]...", "create an empty disk, and 
 COMMAND("disk", "attach", "VM FILE [SETTING=VALUE]...", "attach an existing image or block device",
 	"Settings: format=qcow2 or raw, where the name does not tell it; readonly=on; those of 'disk set'.",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
-COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk",
-	"iops=500 limits requests a second, throughput=100M bytes a second. 'unlimited' removes a limit.",
+COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk, or change its bus",
+	"iops=500 limits requests a second, throughput=100M bytes a second. 'unlimited' removes a limit.\n"
+	"bus=virtio, sata or scsi moves the disk of a stopped VM, and may give it another name.",
 	3, CLI_ARGS_MAX, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)
 COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
 	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize)
@@ -254,11 +260,11 @@ LIST("nic", "list", "VM", "a VM's network interfaces",
 	"The VM has no network interface.")
 COMMAND("nic", "add", "VM BRIDGE [SETTING=VALUE]...", "add a network interface",
 	"BRIDGE is a named network ('network list'), a bridge of the hosts, or libvirt's network:NAME. Settings: mac=ADDRESS;\n"
-	"model=virtio (the default), e1000e, e1000 or rtl8139; link, inbound and outbound as in 'nic set'.",
+	"model=virtio, e1000e, e1000, rtl8139 or vmxnet3 (default: by the VM's os); the others as in 'nic set'.",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
 COMMAND("nic", "set", "VM NIC SETTING=VALUE...", "change an interface's bridge, link or limits",
 	"NIC is a MAC address, or a number of 'nic list'. Settings: bridge=BRIDGE; link=up or down; inbound=10M\n"
-	"and outbound=10M in bytes a second, or unlimited.",
+	"and outbound=10M in bytes a second, or unlimited; model=MODEL, of a stopped VM.",
 	3, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_change)
 COMMAND("nic", "remove", "VM NIC", "remove a network interface",
 	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)

@@ -30,6 +30,20 @@ enum option_id {
 	OPT_SSH_KEYS,
 	OPT_NETWORK_CONFIG,
 	OPT_UEFI,
+	OPT_BIOS,
+	OPT_OS,
+	OPT_SECURE_BOOT,
+	OPT_NO_SECURE_BOOT,
+	OPT_TPM,
+	OPT_NO_TPM,
+	OPT_DISK_BUS,
+	OPT_NIC_MODEL,
+	OPT_BOOT,
+	OPT_USER_PASSWORD, /* vm create --password-file */
+	OPT_IPS,
+	OPT_GATEWAYS,
+	OPT_DNS,
+	OPT_DNS_SEARCH,
 	OPT_FOLDER,
 	OPT_NEW_STOPPED,
 	OPT_NEW_START,
@@ -219,8 +233,10 @@ struct options {
 	bool given[N_OPTIONS];
 	const char
 	    *overridden; /* the name of an option that was given twice, with different values */
-	const char *memory_size, *max_memory, *cdrom, *image, *cloud_init, *user, *network_config,
-	    *folder;
+	const char *memory_size, *max_memory, *image, *cloud_init, *user, *network_config, *folder;
+	const char *os, *disk_bus, *nic_model, *boot;
+	bool bios, secure_boot, no_secure_boot, tpm, no_tpm;
+	struct option_list cdroms, ips, gateways, dns, dns_search;
 	uint32_t vcpus, max_vcpus;
 	struct option_list disks, nets, ssh_keys;
 	bool uefi, trust, delete_disks, delete_snapshots, replace, full, instant, abandon;

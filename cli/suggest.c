@@ -88,6 +88,7 @@ static const char *const harmless[] = {
     "vm list",
     "vm show",
     "vm explain",
+    "vm systems",
     "storage",
     "rule list",
     "quorum",

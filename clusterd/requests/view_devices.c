@@ -3,6 +3,7 @@
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
+#include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "proto/size.h"
@@ -147,21 +148,6 @@ static Hv__VmResources *resources_info(xmlDocPtr doc)
 	return info;
 }
 
-static void add_firmware(xmlNodePtr os, Hv__VmShowResponse *show)
-{
-	bool uefi = tree_is(os, NULL, "firmware", "efi") || tree_is(os, "loader", "type", "pflash");
-
-	show->firmware = view_str(uefi ? "uefi" : "bios");
-	show->secure_boot = tree_is(os, "loader", "secure", "yes");
-	TREE_NAMED (n, tree_child(os, "firmware"), "feature")
-		if (tree_is(n, NULL, "name", "secure-boot") && tree_is(n, NULL, "enabled", "yes"))
-			show->secure_boot = true;
-	/* Without keys the firmware checks no signature. */
-	TREE_NAMED (n, tree_child(os, "firmware"), "feature")
-		if (tree_is(n, NULL, "name", "enrolled-keys") && tree_is(n, NULL, "enabled", "no"))
-			show->secure_boot = false;
-}
-
 /* The device whose boot order is the next after *order; NULL: there is none. */
 static xmlNodePtr next_boot_device(xmlNodePtr devices, unsigned long *order)
 {
@@ -206,15 +192,16 @@ void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_bud
 {
 	_cleanup_doc_ xmlDocPtr doc = definition_of(vm);
 	xmlNodePtr os = tree_section(doc, "os"), devices = tree_section(doc, "devices");
-	xmlNodePtr tpm = tree_child(devices, "tpm");
-	const char *version = tree_get(tpm, "backend", "version");
+	const struct hardware hardware = hardware_of(doc);
 	_cleanup_kept_ struct kept_list kept = {0};
 
 	show->resources = resources_info(doc);
 	show->machine = view_str(tree_get(os, "type", "machine"));
 	show->cpu = cpu_of(tree_section(doc, "cpu"));
-	show->tpm = view_str(tpm && !*version ? "2.0" : version);
-	add_firmware(os, show);
+	show->tpm = view_str(hardware.tpm);
+	show->os = view_str(hardware.os);
+	show->firmware = view_str(hardware.uefi ? "uefi" : "bios");
+	show->secure_boot = hardware.secure_boot;
 	add_boot_order(os, devices, show);
 	kept_read_doc(doc, &kept);
 	TREE_NAMED (n, devices, "disk")

@@ -269,6 +269,7 @@ static const struct named always[] = {
     {NEED_SECRET, SECRETS "[@type='iscsi']/@usage", .use = "iscsi"},
     {NEED_SECRET, SECRETS "[@type='passphrase']/@usage", .use = "volume"},
     {NEED_FILE, .path = DEVICES "emulator"},
+    {NEED_PROGRAM, DEVICES "tpm/backend[@type='emulator']", .value = "swtpm"},
     {NEED_FIRMWARE, "/domain/os/loader[starts-with(., '/')] | " DEVICES "*/rom/@file",
      .use = USE_QEMU},
     {NEED_FILE, "/domain/os/kernel | /domain/os/initrd | /domain/os/dtb | /domain/os/acpi/table",
@@ -286,7 +287,6 @@ static const struct named at_start[] = {
     {NEED_SECURITY,
      .path =
 	 "/domain/seclabel[@type='static' or @type='dynamic']/@model[. != 'none' and . != 'dac']"},
-    {NEED_PROGRAM, DEVICES "tpm/backend[@type='emulator']", .value = "swtpm"},
     {NEED_PROGRAM, NIC "[not(virtualport/@type='openvswitch')]/bandwidth/*[@average > 0]",
      .value = "tc"},
     {NEED_PROGRAM, NIC "/virtualport[@type='openvswitch']", .value = "ovs-vsctl"},
