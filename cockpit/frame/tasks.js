@@ -13,7 +13,7 @@ const FOLDED_TASKS = 2;
 
 let unfolded = false;
 
-/** @param {Operation} operation */
+/** @param {Pick<Operation, "title" | "done" | "total" | "permille">} operation */
 export function progressView({ title, done, total, permille }) {
     const share = total > 1 ? done / total : permille / 1000;
     const text = total > 1 ? `${done} of ${total}` : permille > 0 && percent(permille);
