@@ -69,6 +69,7 @@ libproto_a_SOURCES = \
 	proto/request_list.h proto/role.c proto/role.h \
 	proto/rc.c proto/rc.h \
 	proto/size.c proto/size.h \
+	proto/tags.c proto/tags.h \
 	proto/unpack.c proto/unpack.h \
 	proto/utf8.h \
 	proto/guest_os.h \
@@ -235,6 +236,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/admin_network.c \
 	resource/controller/admin_vm.c \
 	resource/controller/admin_vm_set.c \
+	resource/controller/tag_rules.c resource/controller/tagging.c resource/controller/tagging.h \
 	resource/controller/admission.c resource/controller/admission.h \
 	resource/controller/alert_delivery.c resource/controller/alert_delivery.h \
 	resource/controller/answer.c resource/controller/answer.h \
@@ -316,6 +318,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/replica/report.c \
 	resource/controller/replica/role.c \
 	resource/controller/replica/rules.c \
+	resource/controller/replica/by_tag.c \
 	resource/controller/replica/replica_settle.c \
 	resource/controller/replica/stranger.c resource/controller/replica/stranger.h \
 	resource/controller/replica/wait.c \
@@ -595,6 +598,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/query/guest_call.c hypervisor/query/guest_call.h \
 	hypervisor/query/guest_exec.c \
 	hypervisor/query/guest_info.c \
+	hypervisor/query/addresses.c \
 	hypervisor/query/guest_time.c \
 	hypervisor/query/query.c hypervisor/query/query.h \
 	hypervisor/query/screenshot.c \
@@ -884,6 +888,8 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_ring.c \
 	clusterd/requests/view_roll.c \
 	clusterd/requests/view_rule.c \
+	clusterd/requests/view_tag.c \
+	clusterd/requests/prepare_tags.c clusterd/requests/prepare_tags.h \
 	clusterd/requests/view_storage.c \
 	clusterd/requests/view_network.c \
 	clusterd/requests/network_use.c clusterd/requests/network_use.h \
@@ -1036,6 +1042,7 @@ libcli_a_SOURCES = \
 	cli/cmd_vm.c \
 	cli/vm/move_plan.c cli/vm/move_plan.h \
 	cli/cmd_vm_set.c \
+	cli/vm/bulk.c cli/vm/bulk.h cli/vm/labels.c cli/vm/labels.h cli/vm/list.c \
 	cli/cmd_vm_show.c \
 	cli/command_rows.h \
 	cli/commands.c cli/commands.h \
@@ -1227,6 +1234,7 @@ UNIT_TESTS = \
 	tests/unit/test_view_backup \
 	tests/unit/test_brain_replica \
 	tests/unit/test_brain_replica_switch \
+	tests/unit/test_brain_tags \
 	tests/unit/test_view_replica \
 	tests/unit/test_brain_task \
 	tests/unit/test_brain_tries \
@@ -1256,6 +1264,7 @@ UNIT_TESTS = \
 	tests/unit/test_cli_format \
 	tests/unit/test_cli_metrics \
 	tests/unit/test_cli_rows \
+	tests/unit/test_cli_tags \
 	tests/unit/test_cli_rule \
 	tests/unit/test_cli_wait \
 	tests/unit/test_cli_words \

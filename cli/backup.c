@@ -82,7 +82,8 @@ Hv__Command *backup_rule(const struct cluster *c, const struct rule *r)
 	add->agent = r->agent;
 	add->delay_s = r->delay_s;
 	add->limit_s = r->limit_s;
-	for (size_t i = 0; i < r->n_vms; i++)
+	message_set(&add->tags, r->tags ? r->tags : "");
+	for (size_t i = 0; !r->tags && i < r->n_vms; i++)
 		APPEND(add, vms, hv_xstrdup(r->members[i]->name));
 	for (size_t i = 0; i < r->n_nodes; i++) {
 		Hv__RuleNode *node = message_of_type(&hv__rule_node__descriptor);

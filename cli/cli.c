@@ -4,6 +4,7 @@
 #include "cli/commands.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
+#include "cli/vm/bulk.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -214,8 +215,12 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 			 cli->options.overridden);
 	cli->command = c;
 	rc = read_timeout(cli, c, hint);
+	if (rc == HV_OK && bulk_is_wanted(cli))
+		return bulk_run(cli);
 	if (rc == HV_OK)
 		rc = check_args(cli, c);
+	if (rc == HV_OK && cli->options.given[OPT_SWITCH_TAGS])
+		return bulk_run_switch(cli);
 	if (rc == HV_OK)
 		rc = confirm_loss(cli);
 	if (rc == HV_OK)

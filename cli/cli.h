@@ -156,13 +156,17 @@ void json_show(struct cli *cli, const Hv__ControlResponse *response, struct json
  */
 enum hv_rc json_release(struct cli *cli, enum hv_rc rc);
 /* Prints a line for each VM, in one write: a tree of thousands of VMs takes too long. */
-void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response);
+void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response,
+		       const struct json_t *more);
 /* As json_show(), for one key of the object. */
 void json_show_part(struct cli *cli, const Hv__ControlResponse *response, struct json_t *object,
 		    const char *key);
 
 /* ---- tables that several commands show */
 void show_vms(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned indent);
+/* `more`, here and in json_show_vm_list(): an array with each VM's keys of --wide, or NULL. */
+void show_vms_with(struct cli *cli, Hv__VmInfo *const *vms, size_t n, unsigned indent,
+		   const struct json_t *more);
 void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned indent);
 void show_ops(struct cli *cli, Hv__OpInfo *const *ops, size_t n, unsigned indent);
 void show_events(struct cli *cli, Hv__EventInfo *const *events, size_t n, unsigned indent);

@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/file.h"
 #include "cli/path_word.h"
+#include "cli/vm/labels.h"
 #include "cli/vm/libvirt_check.h"
 #include "cli/vm/write_check.h"
 #include "cli/vm/move_plan.h"
@@ -18,6 +19,7 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 	struct request_words words = {name ? name : path, "added", "hvcluster vm list", NULL, NULL};
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;
+	_cleanup_labels_ struct labels labels = {0};
 	enum hv_rc rc = name ? cli_check_name(cli, "VM", name) : HV_OK;
 	size_t len;
 
@@ -50,7 +52,9 @@ enum hv_rc cmd_vm_add(struct cli *cli)
 	    (char *)(cli->options.live_migration ? cli->options.live_migration : "");
 	command.body_case = HV__COMMAND__BODY_VM_ADD;
 	command.vm_add = &add;
-	rc = write_check_add(cli, &add, false);
+	rc = labels_for_new_vm(cli, NULL, NULL, &labels, &add);
+	if (rc == HV_OK)
+		rc = write_check_add(cli, &add, false);
 	if (rc == HV_OK)
 		rc = libvirt_check_add(cli, xml);
 	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;

@@ -28,7 +28,7 @@ static enum hv_rc add_pair(struct cli *cli, struct pairs *p, const char *given)
 	size_t len = strcspn(given, "=");
 	Hv__KeyValue *pair = &p->pair[p->n];
 
-	if (!len || !given[len] || len > HV_NAME_MAX || strlen(given + len + 1) > HV_NAME_MAX)
+	if (!len || !given[len] || len > HV_NAME_MAX)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help vm set",
 				"'vm set' takes KEY=VALUE, not '%.80s'", given);
 	hv__key_value__init(pair);

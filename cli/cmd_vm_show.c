@@ -7,38 +7,13 @@
 #include "cli/stats/section.h"
 #include "cli/usage.h"
 #include "cli/vm/change.h"
+#include "cli/vm/labels.h"
 #include "cli/vm/summary.h"
 #include "resource/state/cluster.h"
 
 #include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
-
-/* ---------------------------------------------------------------- vm list */
-
-enum hv_rc cmd_vm_list(struct cli *cli)
-{
-	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	Hv__VmListRequest query = HV__VM_LIST_REQUEST__INIT;
-	const char *node = NULL;
-	enum hv_rc rc = cli_node(cli, 0, cli->options.node, &node);
-
-	query.node = (char *)(node ? node : "");
-	if (rc == HV_OK)
-		rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_VM_LIST, &query.base, &response);
-	if (rc != HV_OK)
-		return rc;
-	if (cli->options.json) {
-		json_show_vm_list(cli, response);
-		return HV_OK;
-	}
-	show_stale(cli, response);
-	show_vms(cli, response->vm_list->vms, response->vm_list->n_vms, 0);
-	if (!response->vm_list->n_vms)
-		out_printf(&cli->out, PLAIN, "No VMs%s%s. Add one: hvcluster vm add FILE.xml\n",
-			   node ? " on " : "", node ? node : "");
-	return HV_OK;
-}
 
 /* ---------------------------------------------------------------- vm show, vm explain */
 
@@ -221,6 +196,7 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 		out_printf(o, PLAIN, ", has %u s to shut down", r->stop_timeout_s);
 	out_printf(o, PLAIN, "\n  uuid %s, had %" PRIu64 " owner%s so far\n", vm->uuid, vm->epoch,
 		   vm->epoch == 1 ? "" : "s");
+	show_vm_labels(o, r);
 	if (r->resources)
 		show_resources(o, r->resources);
 	show_vm_protection(o, vm);

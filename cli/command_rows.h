@@ -6,7 +6,7 @@
  *   COMMAND(group, name, words, summary, details, least and most words, options, sends, function)
  *   DESTROYS(the same, function that names what is lost): a person is asked first (confirm.h)
  *   LIST(group, name, words, summary, details, least and most words, options, request, columns, empty)
- *   VM_ASK(name, summary, details, request, what the VM is then): "vm NAME VM", without options
+ *   VM_ASK(name, summary, details, request, what the VM is then): "vm NAME VM...", without options of its own
  *   NODE_ASK(name, summary, details, options, request, what the node is then): "node NAME NODE"
  *
  * Help, completion, did-you-mean and the check of the manual follow from a row. LIST and ASK rows
@@ -119,18 +119,20 @@ COMMAND("vm", "import", "FILE [NAME]", "add a VM from a file of 'vm export'",
 	1, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_TRUST, OPT_PRIORITY), SENDS_COMMAND(VM_TASK), cmd_vm_import)
 COMMAND("vm", "adopt", "NAME [NODE]", "add a VM that libvirt, virt-install or virt-manager made on a host",
 	"A running VM keeps running. Its disks must be on shared storage.",
-	1, 2, OPTIONS(ACTS, OPT_NEW_FORCE, OPT_PRIORITY), SENDS_COMMAND(VM_ADD), cmd_vm_adopt)
+	1, 2, OPTIONS(ACTS, OPT_NEW_FORCE, OPT_PRIORITY, LABELS), SENDS_COMMAND(VM_ADD), cmd_vm_adopt)
 COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it running",
 	"FILE.xml is a libvirt domain XML ('-': standard input). Its disks must lie on storage that\n"
 	"every node sees. The XML is kept by the cluster; libvirt knows the VM only while it runs.\n\n"
 	"If the VM runs on one of the hosts already, it goes on running: do not stop it. A new VM is\n"
 	"started only when every host has reported that it does not run it, or is proven off.",
-	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION, OPT_ADD_FORCE),
+	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION, OPT_ADD_FORCE, LABELS),
 	SENDS_COMMAND(VM_ADD), cmd_vm_add)
 DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
 	NULL, 1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_ABANDON, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm)
 COMMAND("vm", "start", "VM [NODE]", "start a VM, and keep it running",
-	NULL, 1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES), SENDS_COMMAND(VM_START), cmd_vm_start)
+	"Several VMs may be named, or be selected with --all or --tag. Of two words the second is a node, if a\n"
+	"node has that name.",
+	1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_START), cmd_vm_start)
 DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
 	"overlay: a file that names the VM's disk as its base. If it is not certain that the guest wrote to\n"
@@ -138,13 +140,14 @@ DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM start
 	"'none' with the disks that the cluster knows. 'latest' in place of the files takes, among the\n"
 	"branches of its snapshots, the one of each disk that was written last.",
 	2, 1 + HV_MAX_OVERLAYS, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay)
-COMMAND("vm", "stop", "VM", "shut a VM down, and keep it stopped",
+COMMAND("vm", "stop", "VM...", "shut a VM down, and keep it stopped",
 	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.",
-	1, 1, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_GRACE_TIMEOUT, OPT_REASON), SENDS_COMMAND(VM_STOP), cmd_vm_stop)
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_GRACE_TIMEOUT, OPT_REASON, MANY_VMS),
+	SENDS_COMMAND(VM_STOP), cmd_vm_stop)
 COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another node; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
-	"would stop the move, for each node.",
-	1, 2, OPTIONS(ACTS, OPT_TO, OPT_SAVE, OPT_DRY_RUN), SENDS_COMMAND(VM_MIGRATE), cmd_vm_migrate)
+	"would stop the move, for each node. Several VMs are given as VM,VM or with --all or --tag.",
+	1, 2, OPTIONS(ACTS, OPT_TO, OPT_SAVE, OPT_DRY_RUN, MANY_VMS), SENDS_COMMAND(VM_MIGRATE), cmd_vm_migrate)
 VM_ASK("save", "write a VM's memory to a file, and stop it",
 	"'hvcluster vm start' lets the guest go on where it was, on any node. The file is beside the VM's first\n"
 	"disk. Until then the VM's hardware and disks cannot be changed.", VM_SAVE, "saved")
@@ -189,6 +192,18 @@ VM_ASK("reset", "press a VM's reset button; a screenshot is saved first",
 DESTROYS("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, firmware, limits or attributes of a VM",
 	"'hvcluster vm show' shows what they are. KEY is one of:",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES), SENDS_COMMAND(VM_SET), cmd_vm_set, loss_of_firmware)
+COMMAND("vm", "tag", "VM[,VM...] TAG...", "give VMs tags",
+	"A tag has up to 63 letters, digits, '.', '_', '-', '+' and ':', and is kept in lower case. Backup jobs, rules\n"
+	"and replications that select by the tag apply to the VM at once. With --all or --tag all words are tags.",
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_tag)
+COMMAND("vm", "untag", "VM[,VM...] TAG...", "take tags away from VMs",
+	"The VM leaves the backup jobs and rules of these tags, and the command says which. Its backups stay, and its\n"
+	"replication goes on. With --all or --tag all words are tags.",
+	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_untag)
+COMMAND("vm", "notes", "VM [TEXT]", "print a VM's notes, or replace them",
+	"Notes are plain text of up to 8192 bytes. An empty TEXT deletes them. Viewers can read them, so they are no\n"
+	"place for passwords.",
+	1, 2, OPTIONS(SHOWS, OPT_NOTES_FILE), SENDS_COMMAND(VM_SET), cmd_vm_notes)
 COMMAND("vm", "edit", "VM [FILE.xml]", "change a VM's domain XML, in an editor or from a file",
 	"Says what applies now and what at the next start. The editor is $VISUAL or $EDITOR. A text that is\n"
 	"refused is kept in a file.",
@@ -207,10 +222,10 @@ DESTROYS("vm", "snapshot-delete", "VM [SNAPSHOT]", "delete a snapshot and merge 
 	1, 2, OPTIONS(ACTS, OPT_ALL_SNAPSHOTS, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_delete, loss_of_snapshots)
 COMMAND("vm", "snapshot-merge", "VM", "finish a merge that has failed or was cancelled",
 	"Snapshots whose files are missing are taken off the list.", 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_merge)
-COMMAND("vm", "backup", "VM", "back up a VM's disks and definition now; it may run",
+COMMAND("vm", "backup", "VM...", "back up a VM's disks and definition now; it may run",
 	"Only what has changed is stored. The backup gives way to a migration, a stop or a change of the VM, and\n"
 	"goes on afterwards. No job deletes a point that is made by hand. See also 'hvcluster backups'.",
-	1, 1, OPTIONS(ACTS, OPT_TARGET, OPT_FULL), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup)
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_TARGET, OPT_FULL, MANY_VMS), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup)
 COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it from one",
 	"VM is a name or UUID of 'hvcluster backups list'. Without POINT the newest undamaged one is taken. With\n"
 	"--replace the VM's present disks are deleted once the point's are whole. With --as a copy is added. With\n"
@@ -219,7 +234,7 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"  hvcluster vm restore web1 --replace --stop --instant\n"
 	"  hvcluster vm restore web1 --as web1-old --wait",
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
-		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_DRY_RUN, OPT_YES),
+		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_DRY_RUN, OPT_YES, LABELS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's node is lost.",
@@ -227,13 +242,18 @@ COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a V
 COMMAND("vm", "unlock", "VM", "let the cluster move and stop a VM again",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_unlock)
 COMMAND("vm", "list", "[NODE]", "the VMs, or those of a node",
-	NULL, 0, 1, OPTIONS(SHOWS, OPT_NODE), SENDS_REQUEST(VM_LIST), cmd_vm_list)
+	NULL, 0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE), SENDS_REQUEST(VM_LIST), cmd_vm_list)
 COMMAND("vm", "show", "VM", "one VM: its state, addresses, hardware and disks",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(VM_SHOW), cmd_vm_show)
 COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other nodes could run it",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_vm_explain)
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_HISTORY), cmd_vm_history)
+
+LIST("tag", "list", "", "the tags: their VMs, and the jobs, rules and replications that select by them",
+	NULL, 0, 0, OPTIONS(SHOWS), TAG_LIST,
+	"TAG=*name|>VMS=vms|NAMES=names|BACKUP JOBS=jobs|RULES=rules|REPLICATED TO=site|LEFT OUT=!left_out",
+	"No tags. Add one: hvcluster vm tag VM TAG")
 
 COMMAND("disk", "list", "VM", "a VM's disks and drives, with their sizes",
 	"SIZE is what the guest sees. USED is what the disk's file and all files below it take on storage.",
@@ -373,8 +393,9 @@ COMMAND("backups", "jobs", "", "the backup jobs, and when they run next",
 COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and delete old points",
 	"A job of that name is replaced. A calendar without a time zone is in this host's. A point stays if any --keep\n"
 	"option keeps it; without them all stay. Pinned points and the newest undamaged one always stay.\n\n"
-	"  hvcluster backups job add nightly --all --schedule 02:30 --keep-daily 7 --keep-weekly 4 --verify-days 30",
-	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_KEEP_LAST, OPT_KEEP_DAILY, OPT_KEEP_WEEKLY,
+	"  hvcluster backups job add nightly --all --schedule 02:30 --keep-daily 7 --keep-weekly 4 --verify-days 30\n"
+	"  hvcluster backups job add hourly --tag db --schedule hourly --keep-last 24",
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_ANY_TAGS, OPT_KEEP_LAST, OPT_KEEP_DAILY, OPT_KEEP_WEEKLY,
 		OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT, OPT_COPY_TO),
 	SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add)
 COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
@@ -415,8 +436,9 @@ COMMAND("site", "remove", "SITE", "end the pairing with another site",
 COMMAND("replica", "add", "VM SITE", "keep a copy of a VM at another site, seconds behind",
 	"Pair the sites first: 'hvcluster site token' there. The command waits until SITE has accepted or refused the\n"
 	"VM, and with --wait also for the first copy. The VM may run meanwhile.\n\n"
-	"  hvcluster replica add web1 berlin --interval 10s --bridge br0=br-dmz --wait",
-	2, 2, OPTIONS(ACTS, REPLICATES), SENDS_COMMAND(REPLICA_ADD), cmd_replica_add)
+	"  hvcluster replica add web1 berlin --interval 10s --bridge br0=br-dmz --wait\n"
+	"  hvcluster replica add --tag prod berlin",
+	1, 2, OPTIONS(ACTS, REPLICATES, OPT_REPLICA_TAG), SENDS_COMMAND(REPLICA_ADD), cmd_replica_add)
 COMMAND("replica", "list", "[VM]", "the replicated VMs: their role here, and how far behind their copies are",
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_replica_list)
 COMMAND("replica", "set", "VM", "change how a VM is replicated",
@@ -430,20 +452,21 @@ COMMAND("replica", "resync", "VM", "compare a VM's disks with the copy, and send
 	"Replication does this by itself when it has lost track of the changes. Use it if you doubt the copy's storage.",
 	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync)
 COMMAND("replica", "remove", "VM", "end the replication of a VM; no disk is deleted",
-	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove)
+	"With --tag no more VMs are replicated for that tag. Those that are replicated already stay so.",
+	0, 1, OPTIONS(ACTS, OPT_REPLICA_TAG), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove)
 COMMAND("replica", "test", "VM", "start a clone of a copy without network, while replication goes on",
 	"Run it at the site that keeps the copy. The clone is called VM-test, and lies beside the copy.",
 	1, 1, OPTIONS(ACTS, OPT_END, OPT_FOLDER, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_replica_test)
 COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the other site, and lose nothing",
 	"Run it at the site that runs the VMs. They are shut down, their last changes are sent, and they start there\n"
 	"in the order of their rules. Then they are replicated to this site.",
-	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED), SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_handover)
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_SWITCH_TAGS), SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_handover)
 DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start this site's copies, when the other site is lost",
 	"Says first how old each copy is; --dry-run says only that. Nothing can fence a site: if the other one is only\n"
 	"cut off, the VMs run at both until the sites talk again. A script needs --yes.\n\n"
 	"  hvcluster replica failover --site hamburg --wait\n"
 	"  hvcluster replica failover db1 --point 3fa81c07",
-	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_OLDER_POINT, OPT_TARGET, OPT_YES, OPT_DRY_RUN),
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_OLDER_POINT, OPT_TARGET, OPT_YES, OPT_DRY_RUN, OPT_SWITCH_TAGS),
 	SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_failover, loss_of_failover)
 DESTROYS("replica", "discard", "[VM...]", "after an unplanned failover: give up this site's disks, and replicate again",
 	"Run it at the site whose data is NOT to be kept, usually the one that was lost. Its disks become the copy, and\n"
@@ -463,11 +486,13 @@ COMMAND("rule", "add", "NAME KIND VM[,VM...] [NODE[=PRIORITY],...|VM]",
 	"  apart     never two on one node\n"
 	"  follow    VM runs where the other VM runs, and only while that runs\n"
 	"  after     VM runs only while the other VM runs, and starts after it\n"
-	"With --soft a rule is a preference; 'after' then only orders starts.\n\n"
+	"With --soft a rule is a preference; 'after' then only orders starts. The first four kinds take --tag\n"
+	"in place of the VMs.\n\n"
 	"  hvcluster rule add home nodes db1,db2 host1=2,host2=1 --soft\n"
 	"  hvcluster rule add spread apart web1,web2,web3\n"
+	"  hvcluster rule add licensed nodes --tag oracle host1,host2\n"
 	"  hvcluster rule add app-needs-db after app1 db1 --agent --delay 20",
-	3, 4, OPTIONS(SHOWS, OPT_SOFT, OPT_READY_AGENT, OPT_READY_DELAY, OPT_READY_LIMIT),
+	2, 4, OPTIONS(SHOWS, OPT_SOFT, OPT_READY_AGENT, OPT_READY_DELAY, OPT_READY_LIMIT, OPT_ANY_TAGS),
 	SENDS_COMMAND(RULE_ADD), cmd_rule_add)
 COMMAND("rule", "remove", "RULE", "remove a rule; running VMs stay where they are",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(RULE_REMOVE), cmd_rule_remove)
@@ -487,7 +512,7 @@ COMMAND("what-if", "rule", "add|remove NAME [KIND] [VM[,VM...]] [NODE[=PRIORITY]
 	"forecast a change of the rules: which VMs move, stop or lose their protection",
 	"The words are those of 'hvcluster rule add' and 'hvcluster rule remove':\n\n"
 	"  hvcluster what-if rule add spread apart web1,web2,web3",
-	2, 5, OPTIONS(SHOWS, OPT_SOFT, OPT_READY_AGENT, OPT_READY_DELAY, OPT_READY_LIMIT),
+	2, 5, OPTIONS(SHOWS, OPT_SOFT, OPT_READY_AGENT, OPT_READY_DELAY, OPT_READY_LIMIT, OPT_ANY_TAGS),
 	SENDS_REQUEST(WHAT_IF), cmd_what_if_rule)
 COMMAND("what-if", "storage-loss", "STORAGE [NODE]", "forecast the failure of a storage, on all hosts or on one",
 	NULL, 1, 2, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_storage_loss)

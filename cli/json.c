@@ -175,7 +175,7 @@ enum hv_rc json_release(struct cli *cli, enum hv_rc rc)
 	return rc;
 }
 
-void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response)
+void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response, const json_t *more)
 {
 	const Hv__VmListResponse *list = response->vm_list;
 	_cleanup_free_ char *rest = answer_text(response, json_pack("{sb}", "more", list->more),
@@ -188,8 +188,10 @@ void json_show_vm_list(struct cli *cli, const Hv__ControlResponse *response)
 	fputs("{\n  \"vms\": [", f);
 	for (size_t i = 0; i < list->n_vms; i++) {
 		json_auto_t *vm = json_of(&list->vms[i]->base);
-		_cleanup_free_ char *line = json_dumps(vm, 0);
+		_cleanup_free_ char *line = NULL;
 
+		json_object_update(vm, json_array_get(more, i));
+		line = json_dumps(vm, 0);
 		hv_assert(line);
 		fprintf(f, "%s\n    %s", i ? "," : "", line);
 	}

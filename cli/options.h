@@ -118,6 +118,16 @@ enum option_id {
 	OPT_CHECKSUM,
 	OPT_PROGRESS,
 	OPT_SOFT,
+	OPT_NEW_TAGS,
+	OPT_WITH_TAGS, /* vm list --tag, vm stop --tag */
+	OPT_ANY_TAGS,  /* rule add --tag */
+	OPT_REPLICA_TAG,
+	OPT_SWITCH_TAGS, /* replica handover --tag */
+	OPT_EVERY_VM,	 /* vm stop --all */
+	OPT_STATE,
+	OPT_WIDE,
+	OPT_NOTES,
+	OPT_NOTES_FILE,
 	OPT_READY_AGENT, /* rule add --agent */
 	OPT_READY_DELAY,
 	OPT_READY_LIMIT,
@@ -265,6 +275,9 @@ struct options {
 	const char *image_storage, *image_size, *checksum;
 	bool progress;
 	const char *sort;
+	struct option_list tags, states;
+	const char *notes, *notes_file;
+	bool wide;
 	bool once, hosts;
 	bool read_only, sync, exit_status;
 	const char *input;

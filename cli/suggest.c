@@ -91,6 +91,7 @@ static const char *const harmless[] = {
     "vm systems",
     "storage",
     "rule list",
+    "tag list",
     "quorum",
     "fence list",
     "upgrade",

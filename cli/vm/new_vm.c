@@ -4,6 +4,7 @@
 #include "cli/file.h"
 #include "cli/image/lookup.h"
 #include "cli/query.h"
+#include "cli/vm/labels.h"
 #include "cli/vm/task.h"
 #include "cli/storages.h"
 
@@ -150,6 +151,36 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 
 /* ---- the task */
 
+static const char *stored_attribute(const Hv__BackupSource *point, const char *key)
+{
+	for (size_t i = 0; i < point->n_attribute_keys && i < point->n_attribute_values; i++)
+		if (strcmp(point->attribute_keys[i], key) == 0)
+			return point->attribute_values[i];
+	return NULL;
+}
+
+/* A test failover gets no tags: jobs, rules and bulk commands are not meant for it. */
+static enum hv_rc give_labels(struct cli *cli, const struct new_vm *vm, const Hv__VmPlan *plan,
+			      struct labels *labels, Hv__VmAdd *add)
+{
+	const Hv__BackupSource *point = plan->files->backup;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_free_ char *tags = NULL;
+	enum hv_rc rc;
+
+	if (point)
+		return labels_for_new_vm(cli, stored_attribute(point, "tags"),
+					 stored_attribute(point, "notes"), labels, add);
+	if (!vm->original)
+		return labels_for_new_vm(cli, plan->tags, plan->notes, labels, add);
+	rc = cli_ask_vm(cli, false, false, &r);
+	if (rc != HV_OK)
+		return rc;
+	if (!vm->tests_replica)
+		tags = labels_tags_of(r->vm_show->vm->tags, r->vm_show->vm->n_tags);
+	return labels_for_new_vm(cli, tags, r->vm_show->notes, labels, add);
+}
+
 static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const char *from,
 			    const Hv__VmPlan *plan, const struct host_reply *planner)
 {
@@ -158,7 +189,11 @@ static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const char
 	_cleanup_free_ char *done = hv_xasprintf("%s%s", vm->done, vm->start ? " and started" : "");
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;
+	_cleanup_labels_ struct labels labels = {0};
+	enum hv_rc rc = give_labels(cli, vm, plan, &labels, &add);
 
+	if (rc != HV_OK)
+		return rc;
 	plan->files->start = vm->start;
 	plan->files->force = cli->options.force;
 	add.xml = plan->xml;

@@ -3,6 +3,7 @@
 #include "clusterd/requests/view_protection.h"
 
 #include "proto/message.h"
+#include "proto/tags.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/roll.h"
 #include "resource/controller/guest_health.h"
@@ -240,6 +241,7 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->task = view_str(vm->task ? vm->task->summary : NULL);
 	i->task_kind = view_str(vm->task ? vm->task->kind : NULL);
 	i->snapshots = (uint32_t)vm->snapshots.n_items;
+	tags_split(vm->tags, &i->tags, &i->n_tags);
 	view_backup_of_vm(v, vm, i);
 	view_replica_of_vm(v, vm, i);
 	return i;

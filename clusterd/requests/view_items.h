@@ -71,6 +71,9 @@ size_t view_storage_trouble(const struct cluster *c, const struct node *n, size_
 /* view_roll.c: NULL unless a roll has stopped half-way. The caller frees. */
 char *view_roll_warning(const struct view *v);
 
+/* view_tag.c: adds a line if a tag selects a VM in vain. */
+void view_tag_warnings(const struct view *v, Hv__StatusResponse *s);
+
 /* ---- view_task.c */
 Hv__TaskInfo *view_task_info(const struct view *v, const struct vm_task *t);
 /* Counts the tasks, and adds a line for each that does not get on. */

@@ -9,6 +9,7 @@
 #include "proto/message.h"
 
 #include "resource/controller/guest_plan.h"
+#include "resource/controller/tagging.h"
 
 #include <string.h>
 
@@ -50,6 +51,8 @@ static Hv__KeyValue *attribute_of(const struct vm *vm, size_t i)
 static void add_attributes(const struct vm *vm, struct view_budget *b, Hv__VmShowResponse *show)
 {
 	for (size_t i = 0; i < vm_attribute_count(); i++) {
+		if (attribute_is_label(vm_attribute_at(i)->key))
+			continue;
 		view_add(b, &show->attributes, &show->n_attributes, attribute_of(vm, i));
 		if (!vm_attribute_is_default(vm, i))
 			view_add(b, &show->changed_attributes, &show->n_changed_attributes,
@@ -121,6 +124,8 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	show->vm = view_judged_vm(&basis, vm);
 	show->stop_timeout_s = vm->stop_timeout_s;
 	show->lock = view_str(vm->lock);
+	show->notes = view_str(vm->notes);
+	budget.left -= strlen(show->notes);
 	add_attributes(vm, &budget, show);
 	add_resets(v, vm, show);
 	add_changed(vm, show);

@@ -36,6 +36,7 @@ struct rule {
 	struct rule_node nodes[HV_MAX_NODES];
 	size_t n_nodes;
 	bool followed; /* another site has sent it, and takes it back */
+	char *tags; /* select `vms`, of which there may be none (tagging.h); NULL: they are named */
 	/* derived: */
 	struct vm **members; /* the same as vms */
 	uint64_t hash;

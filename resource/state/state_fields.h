@@ -60,6 +60,7 @@
 	X(site_grant)                                                                              \
 	X(site_token)                                                                              \
 	X(site_note)                                                                               \
+	X(site_tag)                                                                                \
 	X(vm_replica)                                                                              \
 	X(replica_settings)                                                                        \
 	X(replica_map)                                                                             \

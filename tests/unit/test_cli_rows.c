@@ -308,7 +308,7 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 #define OF_VIEWERS                                                                                 \
 	",status,top,metrics,node list,node show,vm list,vm show,vm explain,vm history,vm info,"   \
 	"vm time,vm snapshot-list,disk list,nic list,cpu,storage,storage list,storage show,rule "  \
-	"list,network list,fence list,quorum,"                                                     \
+	"list,tag list,network list,fence list,quorum,"                                            \
 	"what-if lose,what-if drain,what-if start,what-if rule,what-if storage-loss,roll status,"  \
 	"upgrade,events,report failover,report availability,alert list,op list,op "                \
 	"show,settings,help,balance,backups status,backups list,backups configurations,backups "   \

@@ -148,6 +148,23 @@ uint64_t replica_rules_hash(const struct cluster *c, const struct peer_site *s,
 			    const Hv__SiteWord *word);
 void replica_rules_follow(struct cluster *c, struct peer_site *s, const Hv__SiteWord *word);
 
+/* ---- admin_replica.c */
+
+/* Makes the VM a source. The caller has checked that it may become one. */
+struct vm_replica *replica_begin(struct cluster *c, struct vm *vm, const struct peer_site *s,
+				 const char *link, const Hv__ReplicaSettings *settings,
+				 const char *cause);
+
+/* ---- by_tag.c */
+
+struct answer replica_tag_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd);
+struct answer replica_tag_remove(struct cluster *c, const char *actor, const char *tag);
+/* The VM's present tags begin no replication, until it has lost them or gets `replica add`. */
+void replica_decline(struct cluster *c, struct vm *vm);
+/* The same for a VM that comes back with its UUID: its first round would overwrite an ended copy. */
+void replica_decline_former(struct cluster *c, struct vm *vm);
+void replica_tags_settle(struct cluster *c);
+
 /* ---- guard.c */
 
 /* Refuses a command that does not suit the role of its VM. */

@@ -98,7 +98,7 @@ void replica_end(struct cluster *c, struct vm *vm, const char *cause)
 
 	note_end(c, vm);
 	r->removed = true;
-	vm_touch(c, vm);
+	replica_decline(c, vm);
 	if (role_receives(r->role)) {
 		journal(c, SEV_NOTICE, "vm", vm->name, "replica", "ended", cause);
 		return;
