@@ -3,6 +3,7 @@
 import { bytes } from "../lib/format.js";
 import { query } from "../lib/store.js";
 import { networkChoices } from "../networks/choices.js";
+import { imageList } from "../storage/images.js";
 
 /**
  * @typedef {{
@@ -18,17 +19,13 @@ export function systems() {
 
 /** @param {string} kind */
 function images(kind) {
-    /** @type {{id: string, kind: string, name: string, storage: string, size_bytes: number}[]} */
-    const all = query({ verb: "image list" }).data?.images ?? [];
-    return all.filter((image) => image.kind === kind)
+    return (imageList().data?.images ?? []).filter((image) => image.kind === kind)
         .map((image) => [image.id, `${image.name} (${bytes(image.size_bytes)}, ${image.storage})`]);
 }
 
 /** The default storage has no value: the CLI takes the setting vm_folder. */
 function folders() {
-    /** @type {{name: string, folder: string, is_default: boolean, writable: boolean, free_bytes: number}[]} */
-    const all = query({ verb: "image list" }).data?.storages ?? [];
-    return all.filter((storage) => storage.writable || storage.is_default)
+    return (imageList().data?.storages ?? []).filter((storage) => storage.writable || storage.is_default)
         .map(({ name, folder, is_default: isDefault, free_bytes: free }) => [isDefault ? "" : folder, `${name} (${bytes(free)} free)`]);
 }
 

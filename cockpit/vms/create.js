@@ -6,6 +6,8 @@ import { h } from "../lib/dom.js";
 import { go } from "../lib/router.js";
 import { setting } from "../lib/settings.js";
 import { iconText } from "../lib/widgets.js";
+import { uploadField } from "../storage/images.js";
+import { transfers } from "../storage/transfers.js";
 import { commandOf } from "./actions/action.js";
 import { DRIVERS, PARTS, create } from "./actions/create.js";
 import { systems } from "./choices.js";
@@ -28,7 +30,11 @@ function formOf(values, uploaded) {
     const part = (/** @type {import("./actions/action.js").Field[]} */ fields) =>
         fieldsView(fields.map((field) => (field.list === "folders" ? { ...field, ...folder } : field)), initial, values);
     return [
-        part(system?.drives > 1 ? [...PARTS.system, DRIVERS] : PARTS.system),
+        part(PARTS.system),
+        h("div.vm-form.vm-uploads", {},
+            uploadField("iso", ({ id }) => (uploaded[values["--cdrom"] && system?.drives > 1 ? "drivers" : "--cdrom"] = id)),
+            uploadField("disk", ({ id }) => (uploaded["--image"] = id))),
+        system?.drives > 1 && part([DRIVERS]),
         h("div.vm-sizes", {}, part(PARTS.size)),
         h("details", { open: Boolean(values["--image"]) }, h("summary", {}, "Login and address (cloud-init)"), part(PARTS.login)),
         h("details", {}, h("summary", {}, "More options"), part(PARTS.more)),
@@ -59,6 +65,7 @@ export function createVm() {
         label: "Create",
         wide: true,
         body: (values) => [formOf(values, uploaded), preview.view(commandOf(create, undefined, values))],
+        ready: () => transfers.size === 0,
         submit: send,
     });
 }

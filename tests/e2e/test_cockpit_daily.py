@@ -31,14 +31,16 @@ def create_from_lists(lab: Lab, cluster: Cluster, page: Page) -> None:
     for host in lab.hosts:
         lab.exec(host, "ip", "link", "add", "br1", "up", "type", "bridge")
     cluster.run("network", "add", "lan", "--bridge", "br1")
-    lab.exec("host1", "qemu-img", "create", "-f", "qcow2", "/srv/vms/new/cloud.qcow2", "8M")
+    lab.exec("host1", "qemu-img", "create", "-f", "qcow2", "/srv/vms/cloud.qcow2", "8M")
     page.go("/vms")
     page.press("Create VM")
     page.answer({"Name": "shop", "Disks": "16M", "Operating system": "windows"})
     page.wait(lambda: value_of(page, "Memory") == "4G", "the memory of Windows")
     assert value_of(page, "Disks") == "16M", "what the user has typed stays"
     page.wait_text("lan (bridge br1)", "dialog")
-    page.answer({"Operating system": "linux", "Memory": "128M", "Disk image": cluster.json("image", "list")["images"][0]["id"]})
+    page.answer({"Operating system": "linux", "Memory": "128M"})
+    page.find("field", "Upload a disk image").send_keys(str(lab.shared / "cloud.qcow2"))
+    page.wait(lambda: value_of(page, "Disk image").endswith(":cloud.qcow2"), "the uploaded image is chosen")
     page.wait_text("Nobody can log in", "dialog")
     page.answer({"User": "admin", "Password": "sesame 1", "Address": "192.0.2.10/24", "Tags": "web, eu", "First host": "host2"})
     page.wait_no_text("Nobody can log in", "dialog")
@@ -72,7 +74,6 @@ def test_create_first_card_and_finished_tasks(lab: Lab, cluster: Cluster, page: 
     assert "start of shop" in cluster.run("op", "list", "--all").stdout and not cluster.json("op", "list")["ops"]
 
 
-@pytest.mark.hosts(1)
 def test_settings_and_check(cluster: Cluster, page: Page) -> None:
     def setting(key: str) -> str:
         return str({item["key"]: item["value"] for item in cluster.json("settings")["settings"]}[key])
@@ -89,6 +90,7 @@ def test_settings_and_check(cluster: Cluster, page: Page) -> None:
     page.do("Edit: Time for a guest to shut down", {"Time for a guest to shut down (seconds)": "600"}, submit="Save")
     page.wait_text("10 min", "region", "Starting and stopping VMs")
 
+    cluster.run("fence", "remove", "host2", "ipmi")
     page.click("link", "Check")
     page.press("Run the check")
     page.find("button", "Check again")

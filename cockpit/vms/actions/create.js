@@ -15,7 +15,7 @@ export const PARTS = {
         { arg: "NAME", label: "Name", required: true },
         { arg: "--os", label: "Operating system", list: "systems" },
         { arg: "--cdrom", label: "Installation ISO", list: "isos", placeholder: "None" },
-        { arg: "--image", label: "Disk image", list: "images", placeholder: "None", help: "A cloud image is copied to the first disk." },
+        { arg: "--image", label: "Disk image", list: "images", placeholder: "None" },
     ],
     size: [
         { arg: "--memory", label: "Memory" },
@@ -64,7 +64,7 @@ export const PARTS = {
 };
 
 /** Shown for a system with a second drive. @type {Field} */
-export const DRIVERS = { arg: "--cdrom", name: "drivers", label: "Drivers ISO", list: "isos", placeholder: "None", help: "virtio-win" };
+export const DRIVERS = { arg: "--cdrom", name: "drivers", label: "Drivers ISO", list: "isos", placeholder: "None" };
 
 /** @type {import("./action.js").Action} */
 export const create = { command: "vm create", label: "Create VM", dryRun: true, fields: [...Object.values(PARTS).flat(), DRIVERS] };
