@@ -146,7 +146,10 @@ static char *lack_bridge(const struct need *n)
 {
 	char *obstacle = networks_obstacle(n->value);
 
-	return obstacle ? obstacle : lack_if(!has_interface(n->value), n, "does not exist");
+	if (obstacle || has_interface(n->value))
+		return obstacle;
+	obstacle = networks_advice(n->value);
+	return obstacle ? obstacle : lack_if(true, n, "does not exist");
 }
 
 /* Names, wildcards and loopback addresses count as the host's. */
@@ -220,8 +223,11 @@ static char *lack_network(virConnectPtr v, const struct need *n)
 	_cleanup_free_ char *xml = NULL;
 	bool stopped;
 
-	if (!network)
-		return lack_object(n, VIR_ERR_NO_NETWORK);
+	if (!network) {
+		char *advice = networks_advice(n->value);
+
+		return advice ? advice : lack_object(n, VIR_ERR_NO_NETWORK);
+	}
 	stopped = virNetworkIsActive(network) == 0;
 	xml = virNetworkGetXMLDesc(network, 0);
 	virNetworkFree(network);

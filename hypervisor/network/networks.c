@@ -229,6 +229,21 @@ char *networks_obstacle_of_vm(const char *xml)
 	return obstacle;
 }
 
+char *networks_advice(const char *name)
+{
+	_cleanup_free_ char *bridge = NULL;
+
+	pthread_mutex_lock(&keeper.lock);
+	for (size_t i = 0; keeper.wanted && i < keeper.wanted->n_networks; i++)
+		if (!bridge && strcmp(keeper.wanted->networks[i]->name, name) == 0)
+			bridge = network_bridge_of(keeper.wanted->networks[i]);
+	pthread_mutex_unlock(&keeper.lock);
+	if (!bridge || strcmp(bridge, name) == 0)
+		return NULL;
+	return hv_xasprintf(
+	    "the definition must name network %s by its bridge, %s ('nic set' does)", name, bridge);
+}
+
 /* NULL: the interface is of no use for a network. */
 static const char *kind_shown(const struct host_links *links, const struct host_link *l)
 {

@@ -26,5 +26,7 @@ void networks_want(const Hv__HvNetworks *networks);
 char *networks_obstacle(const char *bridge);
 /* The same for all bridges of a domain XML. */
 char *networks_obstacle_of_vm(const char *xml);
+/* For a definition that has a network's name in place of its bridge. NULL: no network has this name. */
+char *networks_advice(const char *name);
 
 #endif
