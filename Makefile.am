@@ -73,6 +73,7 @@ libproto_a_SOURCES = \
 	proto/unpack.c proto/unpack.h \
 	proto/utf8.h \
 	proto/guest_os.h \
+	proto/plural.h \
 	proto/resource_keys.h \
 	proto/text_decode.c proto/text_decode.h \
 	proto/text_digest.h proto/texts.h \

@@ -6,6 +6,7 @@
 #include "cli/path_word.h"
 #include "pki/nodes.h"
 #include "proto/clock.h"
+#include "proto/plural.h"
 #include "setup/check/gather.h"
 #include "setup/check/survey.h"
 
@@ -53,11 +54,6 @@ static void show_findings(const struct out *o, const Hv__CheckReport *r)
 		out_text(o, PLAIN, f->fix);
 		fputs("\n\n", o->file);
 	}
-}
-
-static const char *plural(size_t count)
-{
-	return count == 1 ? "" : "s";
 }
 
 static void show_report(const struct out *o, const Hv__CheckReport *r)

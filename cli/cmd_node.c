@@ -4,6 +4,7 @@
 #include "cli/stats/section.h"
 #include "cli/vm/move_plan.h"
 #include "proto/clock.h"
+#include "proto/plural.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -95,7 +96,7 @@ static void show_returned(struct cli *cli, const Hv__NodeShowResponse *r, bool w
 {
 	if (r->away)
 		cli_note(cli, "%u VM%s cannot return to %s now, and will when that is possible",
-			 r->away, r->away == 1 ? "" : "s", cli->args[0]);
+			 r->away, plural(r->away), cli->args[0]);
 	else if (waited && !cli->options.json)
 		out_printf(&cli->out, PLAIN, "node %s: no more VMs are on their way back\n",
 			   cli->args[0]);
@@ -132,7 +133,7 @@ static enum hv_rc wait_for_return(struct cli *cli)
 			    cli->args[0], cli->options.timeout_s, left);
 		if (left != told && !cli->options.json)
 			out_printf(&cli->out, PLAIN, "node %s: %u VM%s on the way back\n",
-				   cli->args[0], left, left == 1 ? "" : "s");
+				   cli->args[0], left, plural(left));
 		fflush(cli->out.file);
 		told = left;
 	}

@@ -113,20 +113,19 @@ static enum hv_rc check_old_hosts(struct cli *cli, const Hv__Backup *b, const st
 	_cleanup_free_ char *same = hv_xasprintf(
 	    "if they are the same machines, or the former ones are off for good: add --off %s",
 	    all);
+	bool no_uuids;
 
 	if (!*missing)
 		return HV_OK;
-	if (lack_only_uuids(b, c, missing))
-		return cli_fail(
-		    cli, HV_REFUSED, same,
-		    "%s: hosts of these names are in this cluster, but without an SMBIOS "
-		    "UUID it cannot tell whether they are the machines of the backup; "
-		    "nothing was changed",
-		    missing);
-	return cli_fail(cli, HV_REFUSED, hint,
+	no_uuids = lack_only_uuids(b, c, missing);
+	return cli_fail(cli, HV_REFUSED, no_uuids ? same : hint,
 			"these machines of the backup are not known to be in this cluster, and may "
-			"still run its VMs: %s; nothing was changed",
-			missing);
+			"still run its VMs: %s; %snothing was changed",
+			missing,
+			no_uuids
+			    ? "it has hosts of these names, but they have no SMBIOS UUID to be "
+			      "recognized by; "
+			    : "");
 }
 
 /* ---- output */
