@@ -137,7 +137,7 @@ static const struct option_row {
 	[OPT_GRACE] = {"grace", 0, U32, FIELD(grace_s), 1, 86400, "S",
 		"switch the VM off if its guest has not shut down after S seconds"},
 	[OPT_GRACE_TIMEOUT] = {"timeout", 0, U32, FIELD(timeout_s), 1, 86400, "S",
-		"with --grace and --wait: wait no longer than S seconds; alone it means --grace S"},
+		"with --wait and --grace: wait no longer than S seconds; alone it means --grace S"},
 	[OPT_REASON] = {"reason", 0, TEXT, FIELD(reason), 0, 0, "TEXT",
 		"why the VM is stopped; 'vm list' shows it"},
 	[OPT_XML] = {"xml", 0, FLAG, FIELD(xml), 0, 0, NULL,

@@ -12,7 +12,7 @@ import pytest
 from labkit import TOP
 
 GROUPS = ("vm", "disk", "nic", "media")
-COMMON_OPTIONS = {"--json", "--color", "--help", "--wait"}
+COMMON_OPTIONS = {"--json", "--color", "--help", "--wait", "--exit-status"}  # the page reads the last from the JSON
 # Commands whose output the page shows, with the options that need no form.
 VIEWS = {
     "vm display": set(),

@@ -29,7 +29,7 @@ export const startOn = {
 export const stop = {
     command: "vm stop", label: "Shut down", when: (vm) => vm.intent === "started", bulk: true, danger: true,
     text: "The guest is asked to shut down, and is switched off if it takes too long. The VM stays off until somebody starts it.",
-    fields: [REASON, { arg: "--timeout", label: "Seconds to wait", type: "number", placeholder: "The VM's stop timeout", advanced: true }],
+    fields: [REASON, { arg: "--grace", label: "Seconds to wait", type: "number", placeholder: "The VM's stop timeout", advanced: true }],
 };
 
 /** @type {Action} */
