@@ -1302,6 +1302,8 @@ UNIT_TESTS = \
 	tests/unit/test_hv_job \
 	tests/unit/test_identity \
 	tests/unit/test_image \
+	tests/unit/test_image_checks \
+	tests/unit/test_images \
 	tests/unit/test_intake \
 	tests/unit/test_ipc_server \
 	tests/unit/test_job_request \
@@ -1383,6 +1385,7 @@ tests_unit_test_member_CPPFLAGS = $(AM_CPPFLAGS) -DUNIT='"$(abs_srcdir)/clusterd
 tests_unit_test_permit_CPPFLAGS = $(AM_CPPFLAGS) -DHOOK='"$(abs_builddir)/hypervisor/qemu-hook"'
 tests_unit_test_vm_files_SOURCES = tests/unit/test_vm_files.c tests/unit/test_vm_files_tasks.c
 tests_unit_test_firmware_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS) -DCOMPAT='"$(abs_srcdir)/tests/compat"'
+tests_unit_test_images_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
 tests_unit_test_usage_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
 tests_unit_test_need_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"'
 tests_unit_test_vm_files_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"' \
@@ -1479,6 +1482,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_join \
 	tests/fuzz/fuzz_keeper \
 	tests/fuzz/fuzz_nbd_client \
+	tests/fuzz/fuzz_new_image \
 	tests/fuzz/fuzz_peer \
 	tests/fuzz/fuzz_query \
 	tests/fuzz/fuzz_replica_answer \
@@ -1517,6 +1521,7 @@ FUZZED_KEEPER = hypervisor/vm_replica/keep_check.c hypervisor/vm_replica/keep_de
 	hypervisor/vm_replica/keep_places.c hypervisor/vm_replica/keep_state.c
 tests_fuzz_fuzz_keeper_SOURCES = tests/fuzz/fuzz_keeper.c $(FUZZED_KEEPER) $(VM_FILES_PARTS)
 tests_fuzz_fuzz_fish_text_SOURCES = tests/fuzz/fuzz_fish_text.c hypervisor/vm_backup/fish_text.c
+tests_fuzz_fuzz_new_image_SOURCES = tests/fuzz/fuzz_new_image.c cli/image/checks.c
 tests_fuzz_fuzz_replica_answer_SOURCES = tests/fuzz/fuzz_replica_answer.c hypervisor/vm_replica/send_answer.c
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
 tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c
@@ -1534,6 +1539,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	$(SCENARIO_READER) $(VM_FILES_PARTS) hypervisor/programs/overlay_scan.c hypervisor/programs/storage_marker.c \
 	$(filter clusterd/requests/% clusterd/%_mirror.c,$(libclusterd_a_SOURCES)) \
 	$(filter hypervisor/compat/% hypervisor/guest/% hypervisor/query/%,$(libhypervisor_a_SOURCES)) \
+	cli/image/checks.c \
 	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \
 	clusterd/belief.c clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
