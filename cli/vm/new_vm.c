@@ -7,6 +7,7 @@
 #include "cli/vm/labels.h"
 #include "cli/vm/task.h"
 #include "cli/storages.h"
+#include "proto/image_name.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -18,7 +19,7 @@
 /* Links in an absolute path stay: they may lead to another place on each host. */
 enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
 {
-	_cleanup_free_ char *real = path ? realpath(path, NULL) : NULL;
+	_cleanup_free_ char *real = NULL;
 
 	if (!path)
 		return HV_OK;
@@ -29,10 +30,13 @@ enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
 			message_set(field, real);
 		return rc;
 	}
+	real = realpath(path, NULL);
 	if (!real)
 		return cli_fail(cli, HV_NOT_FOUND,
-				"check the path, and that its storage is mounted", "%s: %s", path,
-				strerror(errno));
+				image_kind_of(path) && !strchr(path, '/')
+				    ? "its path, or STORAGE:NAME from 'hvcluster image list'"
+				    : "check the path, and that its storage is mounted",
+				"%s: %s", path, strerror(errno));
 	message_set(field, *path == '/' ? path : real);
 	for (size_t len = strlen(*field); len && (*field)[len - 1] == '/'; len--)
 		(*field)[len - 1] = '\0';

@@ -43,14 +43,19 @@ def test_an_image_is_added_used_by_its_name_and_removed_when_nothing_needs_it(la
     assert (added["image"]["id"], added["sha256"], added["warning"]) == (name, hashlib.sha256(iso).hexdigest(), "")
     assert (lab.shared / "new" / "a b.iso").read_bytes() == iso
     refused(cluster, "exists already", "image", "add", ISO)
-    lab.exec("host1", "sh", "-ec", "cd /tmp; truncate -s 64M d; echo boot | dd of=d conv=notrunc; cat d | hvcluster image add - --name d.raw")
+    lab.exec("host1", "sh", "-c", "{ echo boot; cat /dev/zero; } | head -c 64M | hvcluster image add - --name d.raw")
     disk = (lab.shared / "new" / "d.raw").stat()
     assert disk.st_size == 64 << 20 and disk.st_blocks < 2048 and disk.st_mode & 0o777 == 0o600
 
     refused(cluster, "has no image 'b.iso'", "vm", "create", "web", "--cdrom", f"{STORAGE}:b.iso")
+    refused(cluster, "STORAGE:NAME", "vm", "create", "web", "--cdrom", "a b.iso")
     refused(cluster, "there is no storage 'nas'", "vm", "create", "web", "--cdrom", "nas:b.iso")
     cluster.run("vm", "create", "web", "--memory", "64M", "--image", f"{STORAGE}:d.raw", "--cdrom", name, "--stopped", "--wait")
     assert images(cluster) == {name: ["web"], f"{STORAGE}:d.raw": []}
+    attached = cluster.json("disk", "attach", "web", f"{STORAGE}:d.raw")
+    assert list(images(cluster)) == [name]
+    refused(cluster, "is used by VM web", "image", "remove", "d.raw")
+    cluster.run("disk", "remove", "web", attached["disk"]["target"])
     cluster.run("image", "remove", "d.raw")
     refused(cluster, "is used by VM web", "image", "remove", name)
     cluster.run("media", "eject", "web")
