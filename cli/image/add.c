@@ -19,14 +19,14 @@ static enum hv_rc read_name(struct cli *cli, char **ret)
 	const char *source = cli->args[0];
 	_cleanup_free_ char *why = NULL;
 
-	if (!cli->options.name && strcmp(source, "-") == 0)
-		return cli_fail(cli, HV_USAGE, "hvcluster image add - --name debian.iso",
-				"an image from the standard input needs --name");
 	if (cli->options.name)
 		*ret = hv_xstrdup(cli->options.name);
 	else
 		*ret =
 		    image_is_url(source) ? image_name_of_url(source) : hv_xstrdup(basename(source));
+	if (!cli->options.name && strcmp(source, "-") == 0)
+		return cli_fail(cli, HV_USAGE, "hvcluster image add - --name debian.iso",
+				"an image from the standard input needs --name");
 	why = image_check_new_name(*ret);
 	if (why)
 		return cli_fail(cli, HV_BAD_INPUT, cli->options.name ? HELP : "--name NAME; " HELP,

@@ -89,8 +89,11 @@ enum hv_rc image_path(struct cli *cli, const char *word, char **ret)
 {
 	_cleanup_replies_ struct host_replies found = {0};
 	enum hv_rc rc = image_find(cli, word, &found);
+	const Hv__ImageList *list = found.at[0].body;
 
-	if (rc == HV_OK)
-		*ret = hv_xstrdup(((const Hv__ImageList *)found.at[0].body)->images[0]->path);
-	return rc;
+	if (rc != HV_OK)
+		return rc;
+	hv_assert(list);
+	*ret = hv_xstrdup(list->images[0]->path);
+	return HV_OK;
 }
