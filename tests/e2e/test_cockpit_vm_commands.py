@@ -83,5 +83,5 @@ def test_each_setting_and_attribute_has_words(build, tmp_path):
         ["node", "--input-type=module", "-e", "console.log(JSON.stringify(await import(process.argv[1])))", tmp_path / "words.mjs"]))
     for table, command in (("SETTINGS", ["set"]), ("ATTRIBUTES", ["vm", "set"])):
         text = subprocess.check_output([build / "cli/hvcluster", "help", *command], text=True, env={"ASAN_OPTIONS": "detect_leaks=0"})
-        listed = set(re.findall(r"^  ([a-z_]+)  ", text, re.MULTILINE)) - set(resource_keys()) - {"tags"}
+        listed = set(re.findall(r"^  ([a-z_]+)  ", text, re.MULTILINE)) - set(resource_keys()) - {"tags", "notes"}
         assert {key for topic in words[table].values() for key in topic} == listed, "edit cockpit/settings/words.js"
