@@ -17,7 +17,7 @@
 
 /**
  * @typedef {{
- *   vm: import("../lib/types.js").Vm, events: import("../lib/types.js").ClusterEvent[], rules: import("../lib/types.js").Rule[],
+ *   vm: import("../lib/types.js").Vm, rules: import("../lib/types.js").Rule[],
  *   attributes: {key: string, value: string}[], attribute_help: Record<string, string>, resources: Resources | null,
  *   attribute_choices: Record<string, string[]>, changed_attributes: {key: string, value: string}[],
  *   addresses: string[], system: string, hostname: string, os: string, firmware: string, secure_boot: boolean, tpm: string,
@@ -28,7 +28,12 @@
  * }} Details
  */
 
-/** @typedef {{explain: string[], placement: {node: string, why: string, fits: boolean, chosen: boolean}[]}} Explanation */
+/**
+ * @typedef {{
+ *   explain: string[], placement: {node: string, why: string, fits: boolean, chosen: boolean}[],
+ *   events: import("../lib/types.js").ClusterEvent[]
+ * }} Explanation
+ */
 
 /**
  * @typedef {{

@@ -59,6 +59,7 @@ def test_create_first_card_and_finished_tasks(lab: Lab, cluster: Cluster, page: 
     page.click("link", "shop")
     for text in ("no guest agent", "Linux", "vda: 16 MiB", "lan", "no backup target"):
         page.wait_text(text, "region", "Overview")
+    page.wait_text("running", "region", "Latest events")
 
     start = page.find("button", "Start")
     assert not start.is_enabled() and start.get_attribute("title") == "The VM is running"

@@ -62,7 +62,7 @@ export function summaryTab(details) {
                 card("Details", factsView(details)),
                 card("Where the VM could run", loaded(explanation, (data) => placementView(data, node))))),
         node && card("Last hour", loadView(details)),
-        card("Latest events", eventList([...details.events].reverse()),
+        card("Latest events", loaded(explanation, ({ events }) => eventList([...events].reverse())),
             h("a", { href: href(["events"], { object: `vm ${name}` }) }, "All events")),
     ];
 }
