@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from labkit import PATIENCE, TOP, Cluster, Lab, wait_until
+from labkit import PATIENCE, TOP, Cluster, Lab, LabError, wait_until
 from new_vms import prepare
 
 PROMPT = "Press a key: "
@@ -35,7 +35,10 @@ def typed(lab: Lab, name: str) -> str | None:
 
 
 def wait_typed(lab: Lab, name: str, text: str) -> None:
-    wait_until(lambda: typed(lab, name) == text, PATIENCE, f"{name} shows {text!r} behind its prompt", step=0.3)
+    try:
+        wait_until(lambda: typed(lab, name) == text, PATIENCE, f"{name} shows {text!r} behind its prompt", step=0.3)
+    except LabError as error:
+        raise type(error)(f"{error}; it shows {typed(lab, name)!r}") from None
 
 
 def boot_menu(lab: Lab, cluster: Cluster) -> None:

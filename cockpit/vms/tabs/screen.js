@@ -35,17 +35,18 @@ function open(name, stage) {
 
 /** @param {Display} current @param {Vm} vm */
 function controls(current, vm) {
-    const ctrlAltDel = () => {
-        current.rfb?.sendCtrlAltDel();
+    // The guest keeps the keyboard, also after a dialog.
+    const keysButton = (/** @type {string} */ label, /** @type {() => void} */ action) => button(label, () => {
         current.focus();
-    };
+        action();
+    });
     const leave = document.fullscreenElement && button("Leave full screen", () => document.exitFullscreen());
     if (current.error) return [button("Connect again", () => current.retry()), leave];
     if (!current.node) return [current.wanted && badge("warning", "connecting"), leave];
     return [
         badge("ok", `connected to ${current.node}`),
-        button("Ctrl-Alt-Del", ctrlAltDel),
-        button(sendKeys.label, () => perform(sendKeys, vm)),
+        keysButton("Ctrl-Alt-Del", () => current.rfb?.sendCtrlAltDel()),
+        keysButton(sendKeys.label, () => perform(sendKeys, vm)),
         leave || (document.fullscreenEnabled && button("Full screen", () => current.stage.closest("section")?.requestFullscreen())),
     ];
 }
