@@ -265,7 +265,7 @@ enum hv_rc keyboard_press(struct keyboard *k, const char *combination, char **re
 {
 	const char *rest = combination;
 	struct press p = {0};
-	uint32_t character;
+	uint32_t character = 0;
 
 	if (*rest && utf8_decode((const uint8_t *)rest, &character) == strlen(rest))
 		return type_character(k, character, ret_why);
