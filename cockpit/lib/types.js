@@ -21,7 +21,7 @@
  *   guest_text: string, mem_mib: number, vcpus: number, priority: number, since_wall_ms: number, op: number, attempts: number,
  *   retry_in_ms: number, protection: string, protection_reason: string, protection_remedy: string, backup: string, backup_wall_ms: number,
  *   task_kind: string,
- *   replica_role: string
+ *   tags: string[], replica_role: string
  * }} Vm
  */
 
@@ -99,7 +99,7 @@
 /**
  * @typedef {{
  *   name: string, kind: string, hard: boolean, mandatory: boolean, vms: string[], broken_by: string[],
- *   agent: boolean, delay_s: number, limit_s: number,
+ *   agent: boolean, delay_s: number, limit_s: number, tags: string[],
  *   nodes: {node: string, priority: number}[]
  * }} Rule
  */

@@ -24,7 +24,8 @@
  *   boot_order: string[], drives: Disk[], nics: Nic[], disks: import("../storage/types.js").DiskUsage[] | null,
  *   statistics: Statistics | null, statistics_error: string, changed: string[], next_mem_mib: number, next_vcpus: number,
  *   task: {summary: string, step: string, undoing: boolean, permille: number} | null, reset_wall_ms: number, evidence: string,
- *   evidence_node: string, backup: import("../backups/types.js").VmBackups | null, replica: import("../replicas/types.js").Replica | null
+ *   evidence_node: string, backup: import("../backups/types.js").VmBackups | null, replica: import("../replicas/types.js").Replica | null,
+ *   notes: string
  * }} Details
  */
 

@@ -13,10 +13,13 @@ from labkit import TOP
 
 GROUPS = ("vm", "disk", "nic", "media")
 COMMON_OPTIONS = {"--json", "--color", "--help", "--wait", "--exit-status"}  # the page reads the last from the JSON
+# The page selects VMs in its list, and sends a command for each.
+SELECTORS = ("the VMs with this tag", "all VMs to which")
 # Commands whose output the page shows, with the options that need no form.
 VIEWS = {
     "vm display": set(),
-    "vm list": {"--node"}, "vm show": {"--xml"}, "vm explain": set(), "vm history": set(), "vm snapshot-list": set(),
+    "vm list": {"--node", "--state", "--wide"}, "vm notes": {"--file"},
+    "vm show": {"--xml"}, "vm explain": set(), "vm history": set(), "vm snapshot-list": set(),
     "vm info": set(), "vm console": {"--read-only", "--force"}, "vm screenshot": {"--overwrite"}, "disk list": set(), "nic list": set(),
     "vm systems": set(),
 }
@@ -65,6 +68,7 @@ def test_options(offered, helps):
     for command, args in (offered | VIEWS).items():
         lines = re.findall(r"^  (?:-\w,|   ) (--[\w-]+)(.*)", helps[command], re.MULTILINE)
         options = {option for option, meaning in lines if "with --wait" not in meaning} - COMMON_OPTIONS
+        options -= {option for option, meaning in lines if meaning.strip().removeprefix("TAG").strip().startswith(SELECTORS)}
         assert {arg for arg in args if arg.startswith("--")} == options, command
 
 

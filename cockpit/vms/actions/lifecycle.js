@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions that add, copy and remove VMs.
+import { LABELS } from "./labels.js";
 
 /** @typedef {import("./action.js").Action} Action */
 /** @typedef {import("./action.js").Field} Field */
@@ -34,6 +35,7 @@ export const NETWORK_CONFIG = {
 const NEW_VM = [
     NETWORK_CONFIG,
     FOLDER,
+    ...LABELS,
     FORCE,
 ];
 
@@ -58,7 +60,7 @@ export const importVm = {
 export const adopt = {
     command: "vm adopt", label: "Adopt from libvirt", submit: "Adopt",
     text: "Adds a VM that libvirt has on one of the hosts. A running VM keeps running. Its disks must be on shared storage.",
-    fields: [{ arg: "NAME", label: "Name", required: true }, { arg: "NODE", label: "Host", type: "host" }, PRIORITY, FORCE],
+    fields: [{ arg: "NAME", label: "Name", required: true }, { arg: "NODE", label: "Host", type: "host" }, PRIORITY, ...LABELS, FORCE],
 };
 
 /** @type {Action} */
@@ -69,6 +71,7 @@ export const add = {
         { arg: "--name", label: "Name", placeholder: "As in the XML" },
         STOPPED,
         PRIORITY,
+        ...LABELS,
         { arg: "--stop-timeout", label: "Seconds to shut down", type: "number", advanced: true },
         { arg: "--live-migration", label: "Live migration", choices: ["", "on", "off"], advanced: true },
         { arg: "--force", label: "Go on if it is not known whether another VM needs the disks", type: "checkbox", advanced: true },
@@ -78,7 +81,7 @@ export const add = {
 /** @type {Action} */
 export const clone = {
     command: "vm clone", label: "Clone", ...WHILE_STOPPED, dryRun: true,
-    text: "The copy gets disks, a UUID and MAC addresses of its own. Snapshots and rules are not copied.",
+    text: "The copy gets disks, a UUID and MAC addresses of its own. It keeps the tags; snapshots and rules are not copied.",
     fields: [NEW_NAME, { ...NETWORKS, placeholder: "As the original" }, ...NEW_VM, START],
 };
 
@@ -88,7 +91,7 @@ export const rename = { command: "vm rename", label: "Rename", ...WHILE_STOPPED,
 /** @type {Action} */
 export const exportVm = {
     command: "vm export", label: "Export", ...WHILE_STOPPED,
-    text: "Definition and disks are written into one archive. Snapshots, attributes and rules are left out.",
+    text: "Definition, disks, tags and notes are written into one archive. Snapshots, attributes and rules are left out.",
     fields: [{ arg: "FILE", label: "File", required: true, help: ON_THIS_HOST }],
 };
 

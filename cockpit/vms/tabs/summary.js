@@ -7,6 +7,7 @@ import { dateTime, duration, mib } from "../../lib/format.js";
 import { href } from "../../lib/router.js";
 import { query } from "../../lib/store.js";
 import { ago, badge, card, commaList, empty, facts, iconText, loaded, prose } from "../../lib/widgets.js";
+import { labelsCard } from "../labels.js";
 import { overviewCard } from "./overview.js";
 
 /** @typedef {import("../types.js").Details} Details */
@@ -59,6 +60,7 @@ export function summaryTab(details) {
                 overviewCard(details),
                 card("Why", loaded(explanation, ({ explain }) => explain.map((sentence) => h("p", {}, prose(sentence)))))),
             h("div.stack", {},
+                labelsCard(details),
                 card("Details", factsView(details)),
                 card("Where the VM could run", loaded(explanation, (data) => placementView(data, node))))),
         node && card("Last hour", loadView(details)),
