@@ -190,6 +190,8 @@ Hv__VmPlan *plan_make(const Hv__VmSpec *spec)
 	Hv__VmPlan *plan = plan_new(spec);
 	_cleanup_doc_ xmlDocPtr doc = portable_of(spec, plan->files);
 
+	if (*spec->archive)
+		import_labels(spec->archive, plan);
 	plan_place(plan, doc, spec);
 	return plan;
 }
