@@ -50,19 +50,6 @@ static struct answer check_add(const struct cluster *c, const struct vm *vm,
 	return check_settings(cmd->settings);
 }
 
-struct vm_replica *replica_begin(struct cluster *c, struct vm *vm, const struct peer_site *s,
-				 const char *link, const Hv__ReplicaSettings *settings,
-				 const char *cause)
-{
-	struct vm_replica *r = replica_make(c, vm, s, link);
-
-	vm->replica_declined = false;
-	r->origin = r->offered = r->absent = true;
-	replica_settings_set(&r->settings, settings, false);
-	replica_move(c, vm, ROLE(SOURCE), 1, SEV_NOTICE, cause);
-	return r;
-}
-
 static struct answer add_vm(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd)
 {
 	const struct peer_site *s = cluster_peer_site(c, cmd->site);
