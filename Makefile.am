@@ -1100,6 +1100,9 @@ libcli_a_SOURCES = \
 	cli/vm/task.c cli/vm/task.h \
 	cli/vm/adopt.c \
 	cli/vm/cloud_init.c \
+	cli/vm/cloud_network.c \
+	cli/vm/ssh_key.c cli/vm/ssh_key.h \
+	cli/vm/user_data.c cli/vm/user_data.h \
 	cli/vm/systems.c \
 	cli/vm/create.c \
 	cli/vm/files.c \
@@ -1115,7 +1118,8 @@ libcli_a_SOURCES = \
 	cli/vm/raw_terminal.c cli/vm/raw_terminal.h \
 	cli/vm/cmd_snapshot.c \
 	cli/wait.c
-CLI_LDADD = libcli.a libjudge.a libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(RESOURCE_LDADD) $(GNUTLS_LIBS) $(QB_LIBS) $(JANSSON_LIBS)
+CLOUD_INIT_LIBS = $(YAML_LIBS) $(CRYPT_LIBS)
+CLI_LDADD = libcli.a libjudge.a libsetup.a libclient.a libchild.a libpki.a libcorosync_conf.a $(RESOURCE_LDADD) $(GNUTLS_LIBS) $(QB_LIBS) $(JANSSON_LIBS) $(CLOUD_INIT_LIBS)
 CLI_LDADD += $(XKB_LIBS)
 
 sbin_PROGRAMS += cli/hvcluster
@@ -1154,7 +1158,8 @@ TESTS += tests/monitoring/rules tests/integration/alert_settings
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
 LDADD = $(TEST_HELPERS) libbackup.a libcli.a libclusterd.a libjournald.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
 	libjudge.a libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
-	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(BACKUP_LIBS) $(XKB_LIBS) $(CRITERION_LIBS) -lpthread
+	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(BACKUP_LIBS) $(XKB_LIBS) \
+	$(CLOUD_INIT_LIBS) $(CRITERION_LIBS) -lpthread
 
 LOG_COMPILER = $(srcdir)/tests/unit/with-limit
 .PHONY: list-tests
@@ -1250,6 +1255,7 @@ UNIT_TESTS = \
 	tests/unit/test_needs_next \
 	tests/unit/test_storage_have \
 	tests/unit/test_change_plan \
+	tests/unit/test_cloud_init \
 	tests/unit/test_check_gather \
 	tests/unit/test_check_judge \
 	tests/unit/test_child \
@@ -1383,6 +1389,7 @@ tests_unit_test_storage_have_SOURCES = tests/unit/test_storage_have.c hypervisor
 	hypervisor/programs/file_rights.c hypervisor/storage/image.c
 tests_unit_test_member_CPPFLAGS = $(AM_CPPFLAGS) -DUNIT='"$(abs_srcdir)/clusterd/clusterd.service.in"'
 tests_unit_test_permit_CPPFLAGS = $(AM_CPPFLAGS) -DHOOK='"$(abs_builddir)/hypervisor/qemu-hook"'
+tests_unit_test_cloud_init_CPPFLAGS = $(AM_CPPFLAGS) -DINPUTS='"$(abs_top_srcdir)/../shared/inputs"'
 tests_unit_test_vm_files_SOURCES = tests/unit/test_vm_files.c tests/unit/test_vm_files_tasks.c
 tests_unit_test_firmware_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS) -DCOMPAT='"$(abs_srcdir)/tests/compat"'
 tests_unit_test_images_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
@@ -1492,7 +1499,9 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_site \
 	tests/fuzz/fuzz_site_word \
 	tests/fuzz/fuzz_snapshot \
+	tests/fuzz/fuzz_ssh_key \
 	tests/fuzz/fuzz_storage_marker \
+	tests/fuzz/fuzz_user_data \
 	tests/fuzz/fuzz_token
 check_PROGRAMS += $(FUZZ_TESTS) tests/fuzz/write_seeds
 TESTS += $(FUZZ_TESTS)
@@ -1541,6 +1550,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	$(filter hypervisor/compat/% hypervisor/guest/% hypervisor/query/%,$(libhypervisor_a_SOURCES)) \
 	cli/image/checks.c \
 	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \
+	cli/vm/ssh_key.c cli/vm/user_data.c \
 	clusterd/belief.c clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
 	setup/address.c setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \

@@ -134,8 +134,8 @@ static enum hv_rc read_name(struct cli *cli, const char *name, Hv__VmSpec *spec)
 enum hv_rc cmd_vm_create(struct cli *cli)
 {
 	static enum hv_rc (*const readers[])(struct cli *, Hv__VmSpec *) = {
-	    read_hardware, read_resources,  read_disks,
-	    read_media,	   cloud_init_read, read_cluster_cpu};
+	    read_hardware,	read_resources,	 read_disks,	  read_media,
+	    cloud_network_read, cloud_init_read, read_cluster_cpu};
 	const struct new_vm vm = {"create", "created", .start = !cli->options.stopped};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
 	enum hv_rc rc = read_name(cli, cli->args[0], spec);
@@ -151,6 +151,8 @@ enum hv_rc cmd_vm_clone(struct cli *cli)
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
 	enum hv_rc rc = read_name(cli, cli->args[1], spec);
 
+	if (rc == HV_OK)
+		rc = cloud_network_read(cli, spec);
 	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
 }
 

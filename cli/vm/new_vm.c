@@ -8,6 +8,7 @@
 #include "cli/vm/task.h"
 #include "cli/storages.h"
 #include "proto/image_name.h"
+#include "proto/text_decode.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -54,6 +55,7 @@ enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field)
 	rc = file_read(path, cli->in, TEXT_MAX, &text, &len, &why);
 	if (rc != HV_OK)
 		return cli_fail(cli, rc, NULL, "%s", why);
+	text_normalize(&text, &len);
 	if (!len || strlen(text) != len)
 		return cli_fail(cli, HV_BAD_INPUT, NULL, "%s is %s", path,
 				len ? "not a text file" : "empty");
@@ -216,7 +218,7 @@ static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const char
 
 enum hv_rc new_vm_complete(struct cli *cli, Hv__VmSpec *spec)
 {
-	enum hv_rc rc = new_vm_text(cli, cli->options.network_config, &spec->network_config);
+	enum hv_rc rc = cloud_init_read_network(cli, spec);
 
 	for (size_t i = 0; i < cli->options.nets.count; i++)
 		MESSAGE_APPEND(spec, networks, hv_xstrdup(cli->options.nets.items[i]));

@@ -101,6 +101,12 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 		return HV_OK;
 	if (!vm_xml(vm, &xml, &len, &plan->text))
 		return HV_BAD_XML;
+	if (strcmp(change->verb, "disk set") == 0 && change_setting(change, "bus") &&
+	    vm->snapshots.n_files) {
+		plan->text = hv_xstrdup("a disk cannot change its bus while the VM has snapshots");
+		command_plan_hint(plan, "hvcluster vm snapshot-delete %s --all", vm->name);
+		return HV_REFUSED;
+	}
 	change->dynamic_memory = vm->memory_floor_mib != 0;
 	if (strcmp(change->verb, "vm edit") == 0)
 		machine_type_pin(c, &change->xml, xml);
