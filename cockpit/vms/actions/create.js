@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The fields of "Create VM", by the parts of its dialog.
-import { FORCE, LIST, NETWORK_CONFIG, PRIORITY, STOPPED } from "./lifecycle.js";
+import { ADDRESSES, FORCE, LIST, NETWORK_CONFIG, PRIORITY, STOPPED } from "./lifecycle.js";
 
 /** @typedef {import("./action.js").Field} Field */
 
@@ -32,10 +32,7 @@ export const PARTS = {
             arg: "--ssh-key", label: "Public SSH keys", type: "textarea", separator: /\n/, help: "A key on each line.",
             when: withoutUserData,
         },
-        { arg: "--ip", label: "Address", separator: LIST, placeholder: "DHCP", help: "One for each network: 192.0.2.10/24" },
-        { arg: "--gateway", label: "Gateway", separator: LIST },
-        { arg: "--dns", label: "DNS servers", separator: LIST },
-        { arg: "--dns-search", label: "Search domains", separator: LIST },
+        ...ADDRESSES,
     ],
     more: [
         { arg: "--net", name: "second-net", label: "Second network", list: "networks", placeholder: "None" },

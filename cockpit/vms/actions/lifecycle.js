@@ -31,6 +31,13 @@ export const FOLDER = { arg: "--folder", label: "Folder", placeholder: "The sett
 export const NETWORK_CONFIG = {
     arg: "--network-config", label: "cloud-init network file", placeholder: "DHCP", help: ON_THIS_HOST, advanced: true,
 };
+/** For cloud-init. @type {Field[]} */
+export const ADDRESSES = [
+    { arg: "--ip", label: "Address", separator: LIST, placeholder: "DHCP", help: "One for each network: 192.0.2.10/24" },
+    { arg: "--gateway", label: "Gateway", separator: LIST },
+    { arg: "--dns", label: "DNS servers", separator: LIST },
+    { arg: "--dns-search", label: "Search domains", separator: LIST },
+];
 /** @type {Field[]} */
 const NEW_VM = [
     NETWORK_CONFIG,
@@ -82,7 +89,10 @@ export const add = {
 export const clone = {
     command: "vm clone", label: "Clone", ...WHILE_STOPPED, dryRun: true,
     text: "The copy gets disks, a UUID and MAC addresses of its own. It keeps the tags; snapshots and rules are not copied.",
-    fields: [NEW_NAME, { ...NETWORKS, placeholder: "As the original" }, ...NEW_VM, START],
+    fields: [
+        NEW_NAME, { ...NETWORKS, placeholder: "As the original" }, ...ADDRESSES.map((field) => ({ ...field, advanced: true })),
+        ...NEW_VM, START,
+    ],
 };
 
 /** @type {Action} */
