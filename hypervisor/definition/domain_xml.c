@@ -343,6 +343,8 @@ static bool emulate(xmlNodePtr root)
 	xmlNodePtr cpu = tree_child(root, "cpu");
 
 	tree_set(root, NULL, "type", "qemu");
+	/* Enlightenments are KVM's, and QEMU 7.2 does not start with vpindex without it. */
+	tree_drop_all(tree_child(root, "features"), "hyperv");
 	if (!tree_is(cpu, NULL, "mode", "host-passthrough"))
 		return false;
 	tree_set(cpu, NULL, "mode", "maximum");
