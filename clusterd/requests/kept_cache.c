@@ -11,7 +11,6 @@
 struct definition {
 	uint8_t names[2][CONTENT_NAME_LEN]; /* of the XML and of its changes */
 	struct kept_list list;
-	struct xpath_values bridges;
 };
 
 static struct definition key_of(const struct vm *vm)
@@ -31,24 +30,12 @@ static int compare(const void *a, const void *b)
 	return memcmp(x->names, y->names, sizeof(x->names));
 }
 
-static const struct definition *entry_of(const struct kept_cache *cache, const struct vm *vm)
+const struct kept_list *kept_cache_of(const struct kept_cache *cache, const struct vm *vm)
 {
 	const struct definition key = key_of(vm);
 	struct definition **found = tfind(&key, &cache->entries, compare);
 
-	return found ? *found : NULL;
-}
-
-const struct kept_list *kept_cache_of(const struct kept_cache *cache, const struct vm *vm)
-{
-	const struct definition *entry = entry_of(cache, vm);
-
-	return entry ? &entry->list : NULL;
-}
-
-const struct xpath_values *kept_cache_bridges(const struct kept_cache *cache, const struct vm *vm)
-{
-	return &entry_of(cache, vm)->bridges;
+	return found ? &(*found)->list : NULL;
 }
 
 static void read_vm(struct kept_cache *cache, const struct vm *vm)
@@ -65,7 +52,6 @@ static void read_vm(struct kept_cache *cache, const struct vm *vm)
 		if (vm->changes)
 			kept_read_changes(vm->changes->data, vm->changes->len, &entry->list);
 	}
-	entry->bridges = vm_xml_bridges(vm);
 	hv_assert(tsearch(entry, &cache->entries, compare));
 	cache->count++;
 }
@@ -104,7 +90,6 @@ bool kept_cache_fill(struct kept_cache *cache, const struct cluster *c)
 static void entry_free(void *entry)
 {
 	kept_list_done(&((struct definition *)entry)->list);
-	xpath_values_done(&((struct definition *)entry)->bridges);
 	free(entry);
 }
 

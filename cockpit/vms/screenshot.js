@@ -8,6 +8,7 @@ const EVERY_MS = 5000;
 
 /** @type {{url?: string, wallMs?: number, error?: string}} */
 let latest = {};
+let enlarged = false;
 
 /** Cockpit's content security policy allows images from data: URLs, but not from blob: URLs. @param {Uint8Array} png */
 export function dataUrl(png) {
@@ -41,10 +42,11 @@ function watch(name) {
 }
 
 /** @param {string} name */
-export function screenshotCard(name) {
+export function screenCard(name) {
     const { url, wallMs = 0, error } = latest;
-    const picture = url && h("img.vm-screenshot", { src: url, alt: `Screen of ${name}` });
-    return card("Screenshot",
+    const picture = url && h("button", { title: "Enlarge", "aria-pressed": enlarged, onclick: () => (enlarged = !enlarged) },
+        h("img.vm-screenshot", { src: url, alt: `Screen of ${name}` }));
+    return card("Screen",
         h("div", { onmount: () => watch(name) }, picture || empty(error ? h("p.lines", {}, prose(error)) : spinner())),
         url && [h("span.muted", {}, ago(wallMs)), h("a", { href: url, download: `${name}.png` }, "Download")]);
 }

@@ -141,10 +141,8 @@ char *cluster_watchdog_text(const struct cluster *c, const struct node *n)
 	if (n->both_go_on)
 		return hv_xasprintf(
 		    "watchdog %s s; with two_node both hosts go on without each other, so time "
-		    "proves nothing: %s",
-		    watchdog,
-		    n->n_devices ? "only its fence devices prove it off"
-				 : "add a quorum device or a fence device");
+		    "proves nothing: add a quorum device or a fence device",
+		    watchdog);
 	return hv_xasprintf("watchdog %s s, lease %s s: proven off %s s after its loss", watchdog,
 			    lease, deadline);
 }

@@ -41,8 +41,6 @@
 	X(storage)                                                                                 \
 	X(storage_sight)                                                                           \
 	X(storage_fault)                                                                           \
-	X(network)                                                                                 \
-	X(host_uplink)                                                                             \
 	X(host_setup)                                                                              \
 	X(roll)                                                                                    \
 	X(roll_host)                                                                               \
@@ -60,7 +58,6 @@
 	X(site_grant)                                                                              \
 	X(site_token)                                                                              \
 	X(site_note)                                                                               \
-	X(site_tag)                                                                                \
 	X(vm_replica)                                                                              \
 	X(replica_settings)                                                                        \
 	X(replica_map)                                                                             \
