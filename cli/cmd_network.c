@@ -142,6 +142,8 @@ static void warn_of_hosts(struct cli *cli, const char *name)
 			cli_note(cli, "warning: %s has not said whether it has network %s", h->node,
 				 name);
 	}
+	if (*net->warning)
+		cli_note(cli, "warning: %s", net->warning);
 	if (meant == 1 && net->n_hosts > 1)
 		cli_note(cli,
 			 "warning: only one host has this network, so its VMs cannot fail over");
@@ -236,6 +238,8 @@ static void show_remarks(struct cli *cli, const Hv__NetworkItem *net)
 		if (*net->hosts[i]->text)
 			out_printf(&cli->out, YELLOW, "%s on %s: %s\n", net->name,
 				   net->hosts[i]->node, net->hosts[i]->text);
+	if (*net->warning)
+		out_printf(&cli->out, YELLOW, "%s: %s\n", net->name, net->warning);
 	for (size_t i = 0; i < net->n_only_hosts; i++)
 		if (!has_node(net, net->only_hosts[i]))
 			out_printf(&cli->out, YELLOW, "%s is for %s, which is not in the cluster\n",

@@ -53,10 +53,31 @@ static void take_sight(Hv__NetworkItem *net, const struct host_reply *from)
 	for (size_t i = 0; seen && i < seen->n_sights; i++) {
 		if (strcmp(seen->sights[i]->name, net->name) != 0)
 			continue;
+		host->mtu = seen->sights[i]->mtu;
 		host->usable = !*seen->sights[i]->problem;
 		message_set(&host->state, host->usable ? "ready" : "lacking");
 		message_set(&host->text, seen->sights[i]->problem);
 	}
+}
+
+static void compare_mtus(Hv__NetworkItem *net)
+{
+	const Hv__NetworkHost *low = NULL, *high = NULL;
+	_cleanup_free_ char *text = NULL;
+
+	for (size_t i = 0; i < net->n_hosts; i++) {
+		const Hv__NetworkHost *h = net->hosts[i];
+
+		if (!h->usable || !h->mtu)
+			continue;
+		low = !low || h->mtu < low->mtu ? h : low;
+		high = !high || h->mtu > high->mtu ? h : high;
+	}
+	if (low != high)
+		text = hv_xasprintf(
+		    "the MTU is %u on %s and %u on %s, where guests lose larger packets", high->mtu,
+		    high->node, low->mtu, low->node);
+	message_set(&net->warning, text ? text : "");
 }
 
 static Hv__HostInterface *listed(Hv__NetworkListResponse *list, const Hv__HostInterface *like)
@@ -96,4 +117,6 @@ void networks_ask_hosts(struct cli *cli, Hv__NetworkListResponse *list)
 			MESSAGE_APPEND(item, nodes, hv_xstrdup(r->node));
 		}
 	}
+	for (size_t i = 0; i < list->n_networks; i++)
+		compare_mtus(list->networks[i]);
 }

@@ -6,7 +6,7 @@ import { query } from "../lib/store.js";
 /**
  * @typedef {{
  *   name: string, kind: "bridge" | "vlan", bridge: string, vlan: number, uplink: string, host_uplinks: {node: string, uplink: string}[],
- *   only_hosts: string[], vms: number, names: string[], hosts: NetworkHost[]
+ *   only_hosts: string[], vms: number, names: string[], hosts: NetworkHost[], warning: string
  * }} Network
  */
 /** @typedef {{name: string, kind: "bridge" | "bond" | "vlan" | "adapter", nodes: string[], network: string}} HostInterface */

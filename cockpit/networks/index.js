@@ -38,7 +38,7 @@ const COLUMNS = [
     { title: "Network", sort: ({ name }) => name, cell: ({ name }) => h("strong", {}, name) },
     { title: "Kind", sort: ({ vlan }) => vlan, cell: networkKind },
     { title: "Uplink", class: "wide-only", cell: uplinkCell },
-    { title: "State", cell: stateCell },
+    { title: "State", cell: (network) => [stateCell(network), network.warning && h("div", {}, badge("warning", network.warning))] },
     { title: "VMs", class: "wide-only", sort: ({ vms }) => vms, cell: vmsCell },
     { title: "Actions", class: "actions", cell: networkMenu },
 ];

@@ -136,12 +136,20 @@ static void judge_vlan(const struct host_links *links, const Hv__NetworkAdd *net
 		found(s, LACKING, "uplink %s is down", name);
 }
 
+static const struct host_link *bridge_or_uplink(const struct host_links *links,
+						const Hv__NetworkAdd *net, const char *node)
+{
+	return host_link_named(links, net->vlan ? network_uplink_on(net, node) : net->bridge);
+}
+
 Hv__NetworkSight *network_judge(const struct host_links *links, const Hv__NetworkAdd *net,
 				const char *node)
 {
 	Hv__NetworkSight *s = MESSAGE_NEW(network_sight);
+	const struct host_link *link = bridge_or_uplink(links, net, node);
 
 	s->name = hv_xstrdup(net->name);
+	s->mtu = link ? link->mtu : 0;
 	if (!network_is_for(net, node))
 		found(s, LACKING, "it is only for other hosts");
 	else if (net->vlan)
@@ -168,13 +176,14 @@ Hv__NetworkSight *network_judge_planned(const struct host_links *links, const Hv
 	return s;
 }
 
-/* The guests' taps give a bridge a carrier, so only its other ports count. */
+/* Taps and dummies give a bridge a carrier and lead nowhere, so only its other ports count. */
 static const struct host_link *dead_port(const struct host_links *links, const char *bridge)
 {
 	const struct host_link *dead = NULL;
 
 	for (const struct host_link *l = links->at; l < links->at + links->count; l++) {
-		if (strcmp(l->master, bridge) != 0 || strcmp(l->kind, "tun") == 0)
+		if (strcmp(l->master, bridge) != 0 || strcmp(l->kind, "tun") == 0 ||
+		    strcmp(l->kind, "dummy") == 0)
 			continue;
 		if (l->up && !l->no_carrier)
 			return NULL;
@@ -183,17 +192,22 @@ static const struct host_link *dead_port(const struct host_links *links, const c
 	return dead;
 }
 
+char *bridge_link_fault(const struct host_links *links, const char *bridge)
+{
+	const struct host_link *link = host_link_named(links, bridge);
+	const struct host_link *port = is_bridge(link) ? dead_port(links, link->name) : NULL;
+
+	return port ? hv_xasprintf("port %s of bridge %s %s", port->name, link->name,
+				   port->up ? "has no link" : "is down")
+		    : NULL;
+}
+
 char *network_link_fault(const struct host_links *links, const Hv__NetworkAdd *net,
 			 const char *node)
 {
-	const struct host_link *link =
-	    host_link_named(links, net->vlan ? network_uplink_on(net, node) : net->bridge);
-	const struct host_link *port = is_bridge(link) ? dead_port(links, link->name) : NULL;
+	const struct host_link *link = bridge_or_uplink(links, net, node);
 
-	if (port)
-		return hv_xasprintf("port %s of bridge %s %s", port->name, link->name,
-				    port->up ? "has no link" : "is down");
-	if (link && !is_bridge(link) && link->no_carrier)
-		return hv_xasprintf("uplink %s has no link", link->name);
-	return NULL;
+	if (is_bridge(link))
+		return bridge_link_fault(links, link->name);
+	return link && link->no_carrier ? hv_xasprintf("uplink %s has no link", link->name) : NULL;
 }

@@ -18,6 +18,8 @@ Hv__NetworkSight *network_judge_planned(const struct host_links *links, const Hv
  */
 char *network_link_fault(const struct host_links *links, const Hv__NetworkAdd *net,
 			 const char *node);
+/* The same for a bridge, named or not. */
+char *bridge_link_fault(const struct host_links *links, const char *bridge);
 /* Has somebody given this interface of ours an address, an interface on top, or another bridge? */
 bool network_link_is_hosts(const struct host_links *links, const char *name);
 /* The VLAN interface in the bridge that hosts make: "hv.dmz" for "hv-dmz". The caller frees. */

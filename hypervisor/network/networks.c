@@ -29,12 +29,12 @@ static struct {
 } inbox = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake = -1};
 
 static struct {
-	pthread_mutex_t lock;	/* held during a pass */
-	Hv__HvNetworks *wanted; /* NULL: clusterd has not said, so nothing is removed */
-	Hv__HostNetworks *seen; /* a sight for each of `wanted`; NULL: ip has failed */
-	uint64_t seen_us;	/* 0: a pass is due */
-	bool has_leftovers;	/* bridges of former networks, with guests on them */
-	bool has_loose_taps;
+	pthread_mutex_t lock;	 /* held during a pass */
+	Hv__HvNetworks *wanted;	 /* NULL: clusterd has not said, so nothing is removed */
+	Hv__HostNetworks *seen;	 /* a sight for each of `wanted`; NULL: ip has failed */
+	uint64_t seen_us;	 /* 0: a pass is due */
+	bool has_leftovers;	 /* bridges of former networks, with guests on them */
+	struct host_links links; /* as the last pass found them */
 	bool *unlinked;		 /* for each sight: its only problem is the link */
 	char *lacking, *cut_off; /* sentences about networks and about guests; NULL: none */
 	char *told;
@@ -150,7 +150,7 @@ static void tell(void)
 
 static void pass(void)
 {
-	_cleanup_links_ struct host_links links = {0};
+	struct host_links links = {0};
 	_cleanup_free_ char *failure = host_links_read(&links);
 	const size_t count = keeper.wanted->n_networks;
 
@@ -158,7 +158,8 @@ static void pass(void)
 		host_links_done(&links);
 		failure = host_links_read(&links);
 	}
-	keeper.has_loose_taps = guest_ports_any_loose(&links);
+	host_links_done(&keeper.links);
+	keeper.links = links;
 	message_freep(&keeper.seen);
 	keeper.seen = failure ? NULL : MESSAGE_NEW(host_networks);
 	free(keeper.unlinked);
@@ -204,7 +205,7 @@ static void *run(void *data _unused_)
 		take_news();
 		if (changed || !keeper.seen_us || keeper.wanted->n_networks || keeper.has_leftovers)
 			pass();
-		loose = keeper.has_loose_taps;
+		loose = guest_ports_any_loose(&keeper.links);
 		pthread_mutex_unlock(&keeper.lock);
 
 		if (loose) /* without the lock, because libvirt may hang */
@@ -244,6 +245,18 @@ void networks_want(const Hv__HvNetworks *networks)
 
 /* ---- questions */
 
+/* Each change of a link brings a pass soon, so only a refusal is worth one now. */
+static char *unnamed_link_fault(const char *bridge)
+{
+	char *fault = bridge_link_fault(&keeper.links, bridge);
+
+	if (!fault || mono_us() - keeper.seen_us <= FRESH_US)
+		return fault;
+	free(fault);
+	pass();
+	return bridge_link_fault(&keeper.links, bridge);
+}
+
 static char *obstacle_of(const char *bridge, bool needs_link)
 {
 	const Hv__NetworkSight *sight = NULL;
@@ -260,6 +273,8 @@ static char *obstacle_of(const char *bridge, bool needs_link)
 	if (sight && *sight->problem &&
 	    (needs_link || !keeper.unlinked[net - keeper.wanted->networks]))
 		obstacle = hv_xasprintf("network %s: %s", sight->name, sight->problem);
+	if (!net && needs_link)
+		obstacle = unnamed_link_fault(bridge);
 	pthread_mutex_unlock(&keeper.lock);
 	return obstacle;
 }
@@ -358,6 +373,7 @@ static enum hv_rc answer(struct query *q, const Hv__NetworkAdd *planned, Hv__Hos
 		sight->name = hv_xstrdup(keeper.seen->sights[i]->name);
 		sight->problem = hv_xstrdup(keeper.seen->sights[i]->problem);
 		sight->conflict = keeper.seen->sights[i]->conflict;
+		sight->mtu = keeper.seen->sights[i]->mtu;
 		MESSAGE_APPEND(reply, sights, sight);
 	}
 	return HV_OK;

@@ -26,7 +26,7 @@ void networks_init(struct mailbox *mailbox, struct conn *conn, const char *state
 void networks_want(const Hv__HvNetworks *networks);
 
 /* ---- other threads. These may block; the caller frees. */
-/* Why the named network that is this bridge cannot be used. NULL: it can, or there is none. */
+/* Why this bridge's named network cannot be used, or why any bridge has no link. Else NULL. */
 char *networks_obstacle(const char *bridge);
 /* The same for all bridges of a domain XML that is to be started. */
 char *networks_obstacle_of_vm(const char *xml);

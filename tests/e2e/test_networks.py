@@ -141,6 +141,27 @@ def test_guests_are_put_back_into_a_bridge(lab: Lab, cluster: Cluster) -> None:
     wait_warnings(cluster, "cut off")
 
 
+def test_an_unnamed_bridge_without_a_link(lab: Lab, cluster: Cluster) -> None:
+    join_bridges(lab)
+    Talkers(lab, cluster).start("a", "br0", "host1")
+    wait_protection(cluster, "a", "protected")
+    lab.exec("host2", "ip", "link", "set", "cable", "down")
+    wait_protection(cluster, "a", "unprotected", "port cable of bridge br0 is down")
+    lab.exec("host2", "ip", "link", "set", "cable", "up")
+    wait_protection(cluster, "a", "protected")
+
+
+def test_mtus_that_differ(lab: Lab, cluster: Cluster) -> None:
+    join_bridges(lab)
+    lab.exec("host2", "ip", "link", "set", "cable", "mtu", "9000")
+    warning = "the MTU is 9000 on host2 and 1500 on host1"
+    assert warning in cluster.run("network", "add", "lan", "--bridge", "br0").stderr
+    assert warning in cluster.run("network", "list").stdout
+    lab.exec("host1", "ip", "link", "set", "cable", "mtu", "9000")
+    network, = cluster.json("network", "list")["networks"]
+    assert network["warning"] == "" and [host["mtu"] for host in network["hosts"]] == [9000, 9000]
+
+
 def test_a_network_without_a_link(lab: Lab, cluster: Cluster) -> None:
     join_bridges(lab)
     cluster.run("network", "add", "lan", "--bridge", "br0")
