@@ -60,8 +60,8 @@ static bool number(struct reader *r, const char *key, const char *value, uint32_
 	int64_t n;
 
 	if (!hv_parse_number(value, min, UINT32_MAX, &n))
-		return wrong(r, "%s is '%.40s': write a whole number from %" PRIu32, key, value,
-			     min);
+		return wrong(r, "%s is '%.40s': write a whole number from %" PRIu32 " to %" PRIu32,
+			     key, value, min, UINT32_MAX);
 	*ret = (uint32_t)n;
 	return true;
 }

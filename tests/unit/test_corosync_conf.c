@@ -148,7 +148,7 @@ Test(corosync_conf, a_wrong_file_is_refused_with_the_line_and_what_to_write)
 	refused("totem {\n  version 2\n}\n", "line 2: 'version 2' is neither");
 	refused("quorum {\n two_node: perhaps\n}\n", "line 2: two_node is 'perhaps': write 1 or 0");
 	refused("totem {\n config_version: -1\n}\n", "line 2: config_version is '-1'");
-	refused("totem {\n config_version: 99999999999\n}\n", "write a whole number");
+	refused("totem {\n config_version: 99999999999\n}\n", "from 0 to 4294967295");
 	refused("a {\nb {\nc {\nd {\ne {\nf {\ng {\nh {\ni {\n", "line 9: the sections are nested");
 }
 
