@@ -35,7 +35,7 @@ const COLUMNS = [
     { title: "Points", class: "number wide-only", cell: ({ targets }) => targets.reduce((sum, { points }) => sum + points, 0) },
     { title: "Test boot", sort: ({ test }) => test?.result ?? "", cell: ({ test }) => testBadge(test) },
     { title: "Jobs", sort: ({ jobs }) => jobs.join(), cell: ({ jobs }) => jobs.join(", ") || badge("warning", "no job") },
-    { title: "Remark", cell: (vm) => [prose(vm.text || vm.copy_text), h("div.muted", {}, activity(vm))] },
+    { title: "Remark", cell: (vm) => [prose(vm.text || vm.copy_text), activity(vm) && h("div.muted", {}, activity(vm))] },
 ];
 
 const shownVms = memo((/** @type {VmBackups[]} */ vms, /** @type {string} */ search) =>

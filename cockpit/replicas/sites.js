@@ -125,7 +125,7 @@ const COLUMNS = [
     {
         title: "Remark",
         cell: ({ problem, without_room: vms }) =>
-            [h("div", {}, prose(problem)), vms > 0 && iconText("warning", `no room to start ${count(vms, "VM")}`)],
+            [problem && h("div", {}, prose(problem)), vms > 0 && iconText("warning", `no room to start ${count(vms, "VM")}`)],
     },
     { title: "Actions", class: "actions", cell: siteMenu },
 ];

@@ -10,7 +10,7 @@ LINUX_GUEST = "app1"
 
 
 def populate(lab: Lab) -> None:
-    """Users, fence devices, VMs, rules, a snapshot, a lock and a past failover."""
+    """Users, fence devices, VMs, rules, a snapshot, backups, a lock and a past failover."""
     cluster = Cluster(lab)
     add_users(lab, "host1")
     cluster.protect()
@@ -41,3 +41,8 @@ def populate(lab: Lab) -> None:
     cluster.run("vm", "notes", LINUX_GUEST, "The shop's application server. Ask the web team before a restart.")
     cluster.run("vm", "lock", "db1", "nightly backup")
     cluster.run("vm", "snapshot-create", LINUX_GUEST, "before-upgrade", "--wait")
+    (lab.shared / "backups").mkdir()
+    cluster.run("backups", "target", "add", "nas", "/srv/vms/backups")
+    cluster.run("backups", "job", "add", "nightly", "--tag", "production", "--schedule", "daily", "--target", "nas")
+    for name in "web1", "web2", "web3", LINUX_GUEST:
+        cluster.run("vm", "backup", name, "--wait")
