@@ -1856,6 +1856,7 @@ EXTRA_DIST = \
 	tests/compat/level11-snapshot.tar.xz tests/compat/level11.tar.xz \
 	tests/compat/level12-snapshot.tar.xz tests/compat/level12.tar.xz \
 	tests/compat/level13-snapshot.tar.xz tests/compat/level13.tar.xz \
+	tests/compat/level14-snapshot.tar.xz tests/compat/level14.tar.xz \
 	tests/compat/level9-snapshot.tar.xz tests/compat/level9.tar.xz tests/compat/record \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
 	tests/bench/backup tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
