@@ -687,6 +687,7 @@ VM_FILES_PARTS = \
 	hypervisor/storage/image.c \
 	hypervisor/vm_files/bundle.c \
 	hypervisor/vm_files/bundle.h \
+	hypervisor/vm_files/create.c \
 	hypervisor/vm_files/delete.c \
 	hypervisor/vm_files/disk_map.c \
 	hypervisor/vm_files/disk_map.h \
@@ -712,7 +713,6 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/portable.c \
 	hypervisor/vm_files/raw_image.c \
 	hypervisor/vm_files/seed.c \
-	hypervisor/vm_files/template.c \
 	hypervisor/vm_files/untrusted.c \
 	hypervisor/vm_files/unneeded.c \
 	hypervisor/vm_files/usage.c \

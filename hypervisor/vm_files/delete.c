@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Deletes the files that only this VM uses. Media, shared disks, devices and templates stay. */
+/* Deletes the files that only this VM uses. Media, shared disks, devices and bases stay. */
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>

@@ -261,7 +261,7 @@ xmlDocPtr foreign_definition(const Hv__VmSpec *spec, Hv__VmPlan *plan)
 	Hv__VmFiles *files = plan->files;
 	_cleanup_(bundle_close) struct bundle b = {0};
 	const Hv__ForeignVm *vm = spec->foreign;
-	xmlDocPtr doc = template_make(spec, files);
+	xmlDocPtr doc = create_definition(spec, files);
 	size_t disks = 0, nics = 0;
 
 	for (size_t i = 0; i < files->n_files && disks < vm->n_disks; i++)

@@ -14,7 +14,7 @@ static void copy_image(const Hv__NewFile *file, const char *path)
 	uint64_t bytes = foreign_image_convert(&image, path, file->bytes);
 
 	if (foreign_image_is_compressed(&image))
-		template_check_size(file->source, bytes, file->bytes);
+		create_check_size(file->source, bytes, file->bytes);
 }
 
 static void make_disk(const Hv__NewFile *file, const char *path)

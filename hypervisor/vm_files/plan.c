@@ -129,7 +129,7 @@ static xmlDocPtr portable_of(const Hv__VmSpec *spec, Hv__VmFiles *files)
 		return portable_make(spec->source_xml, false, files);
 	}
 	if (!*spec->archive)
-		return template_make(spec, files);
+		return create_definition(spec, files);
 	xml = import_definition(spec->archive);
 	files->archive = hv_xstrdup(spec->archive);
 	files->source_sum = sum_of_text(xml);

@@ -16,11 +16,11 @@ const char *xml_nvram(xmlDocPtr doc);
 
 /*
  * A portable definition names the VM's own files without a folder, and has nothing that libvirt
- * generates for one run. template.c and portable.c make one and list its files; plan.c places it.
+ * generates for one run. create.c and portable.c make one and list its files; plan.c places it.
  */
-xmlDocPtr template_make(const Hv__VmSpec *spec, Hv__VmFiles *files);
+xmlDocPtr create_definition(const Hv__VmSpec *spec, Hv__VmFiles *files);
 /* Refuses a --disk of `disk_bytes` that is smaller than its image. */
-void template_check_size(const char *image, uint64_t image_bytes, uint64_t disk_bytes);
+void create_check_size(const char *image, uint64_t image_bytes, uint64_t disk_bytes);
 /* An export also takes shared disks along, and ejects media. */
 xmlDocPtr portable_make(const char *xml, bool for_export, Hv__VmFiles *files);
 /* Its two halves, for a restore: a disk gets a file of the VM; the rest is done, for a copy with `detach`. */
@@ -76,7 +76,7 @@ bool import_has_id(const char *archive, const char *id);
 /* ---- foreign_vm.c: a VM of VMware, VirtualBox or Proxmox VE */
 /* Fills in only VmPlan.foreign, and leaves that empty for an export. */
 Hv__VmPlan *foreign_survey(const Hv__VmSpec *spec);
-/* As template_make(), with the disks, NICs and labels of spec->foreign. */
+/* As create_definition(), with the disks, NICs and labels of spec->foreign. */
 xmlDocPtr foreign_definition(const Hv__VmSpec *spec, Hv__VmPlan *plan);
 /* Is files->archive an OVA or OVF, and no export? */
 bool foreign_has_bundle(const Hv__VmFiles *files);

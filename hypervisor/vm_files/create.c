@@ -60,7 +60,7 @@ static void put_machine(struct draft *d)
 		s->max_vcpus, s->cpu_xml);
 }
 
-void template_check_size(const char *image, uint64_t image_bytes, uint64_t disk_bytes)
+void create_check_size(const char *image, uint64_t image_bytes, uint64_t disk_bytes)
 {
 	if (disk_bytes && disk_bytes < image_bytes)
 		fail(HV_BAD_INPUT, "the image %s needs a disk of %s: give a larger --disk, or none",
@@ -71,7 +71,7 @@ static void check_image(const char *path, uint64_t disk_bytes)
 {
 	const struct foreign_image image = {.path = path, .name = path};
 
-	template_check_size(path, foreign_image_bytes(&image), disk_bytes);
+	create_check_size(path, foreign_image_bytes(&image), disk_bytes);
 }
 
 static bool on_bus(const struct draft *d, const char *bus)
@@ -249,7 +249,7 @@ static char *with_hardware(const struct draft *d, const char *xml)
 	return tree_text(xmlDocGetRootElement(doc));
 }
 
-xmlDocPtr template_make(const Hv__VmSpec *spec, Hv__VmFiles *files)
+xmlDocPtr create_definition(const Hv__VmSpec *spec, Hv__VmFiles *files)
 {
 	_cleanup_free_ char *os = choose("--os", GUEST_OS_NAMES, spec->os, guest_os_at(0)->name);
 	_cleanup_free_ char *bus = NULL, *xml = NULL, *whole = NULL;
