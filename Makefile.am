@@ -33,6 +33,7 @@ PROTOS = proto/log.proto proto/backup.proto proto/check.proto proto/hypervisor.p
 PROTOS += proto/compat.proto
 PROTOS += proto/network.proto
 PROTOS += proto/change.proto
+PROTOS += proto/diskmove.proto
 PROTOS += proto/guest.proto proto/query.proto
 PROTOS += proto/vmfiles.proto
 PROTOS += proto/stats.proto
@@ -330,6 +331,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/create.c \
 	resource/controller/task/delete.c \
 	resource/controller/task/replace.c \
+	resource/controller/task/move.c \
 	resource/controller/task/fill.c resource/controller/task/fill.h \
 	resource/controller/task/rename.c \
 	resource/controller/task/discard.c \
@@ -627,6 +629,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/task/files.c hypervisor/task/files.h \
 	hypervisor/task/firmware.c \
 	hypervisor/task/replace.c \
+	hypervisor/move/move_files.c hypervisor/move/move_mirror.c hypervisor/move/move_step.h \
 	hypervisor/snapshot/snapshot_files.c \
 	hypervisor/snapshot/snapshot_inspect.c \
 	hypervisor/snapshot/merge_apparmor.c hypervisor/snapshot/merge_apparmor.h \
@@ -673,6 +676,7 @@ hypervisor_storage_probe_LDADD = libchild.a libpki.a libproto.a
 pkglibexec_PROGRAMS += hypervisor/vm-files
 hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c hypervisor/vm_files/replace.c $(VM_FILES_PARTS) \
 	hypervisor/vm_files/image_list.c hypervisor/vm_files/image_remove.c hypervisor/vm_files/images.h \
+	hypervisor/vm_files/move.c hypervisor/vm_files/move.h \
 	hypervisor/running/qemu_proc.c hypervisor/vm_files/snapshot_lock.c hypervisor/vm_files/snapshot_make.c \
 	hypervisor/vm_files/snapshot_room.c hypervisor/vm_files/snapshot_survey.c hypervisor/vm_files/snapshots.h
 VM_FILES_PARTS = \
@@ -888,6 +892,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/task_change.c \
 	clusterd/requests/backup_gates.c clusterd/requests/backup_gates.h \
 	clusterd/requests/task_replace.c \
+	clusterd/requests/disk_move_plan.c clusterd/requests/disk_move_plan.h clusterd/requests/view_storage_drain.c \
 	clusterd/requests/task_snapshot.c \
 	clusterd/requests/task_host.c clusterd/requests/task_host.h \
 	clusterd/requests/site_warning.c clusterd/requests/site_warning.h \
@@ -1121,6 +1126,7 @@ libcli_a_SOURCES = \
 	cli/steady.c cli/steady.h \
 	cli/suggest.c \
 	cli/vm/change.c cli/vm/change.h \
+	cli/vm/disk_move.c \
 	cli/vm/edit.c \
 	cli/vm/task.c cli/vm/task.h \
 	cli/vm/adopt.c \
@@ -1261,6 +1267,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_boot_test \
 	tests/unit/test_boot_test_xml \
 	tests/unit/test_brain_replace \
+	tests/unit/test_brain_disk_move \
 	tests/unit/test_brain_fill \
 	tests/unit/test_backup_dates \
 	tests/unit/test_view_backup \
@@ -1718,6 +1725,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_backup.c tests/sim/vms_backup.h \
 	tests/sim/vms_task.c tests/sim/vms_task.h \
 	tests/sim/vms_task_change.c \
+	tests/sim/vms_task_move.c \
 	tests/sim/vms_task_replace.c \
 	tests/sim/vms_task_snapshot.c \
 	tests/sim/vms_turn.c \
@@ -1860,7 +1868,7 @@ EXTRA_DIST = \
 	tests/compat/level9-snapshot.tar.xz tests/compat/level9.tar.xz tests/compat/record \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
 	tests/bench/backup tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
-	tests/bench/replica tests/bench/writer.S \
+	tests/bench/disk_move tests/bench/replica tests/bench/writer.S \
 	tests/compat/level13.export.xz \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \

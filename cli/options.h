@@ -76,6 +76,9 @@ enum option_id {
 	OPT_REASON,
 	OPT_XML,
 	OPT_DELETE_FILE,
+	OPT_KEEP_OLD,
+	OPT_MOVE_BANDWIDTH,
+	OPT_TO_STORAGE,
 	OPT_EJECT_FORCE, /* media --force */
 	OPT_SKIP_HOST_CHECK,
 	OPT_HTML,
@@ -259,7 +262,7 @@ struct options {
 	const char *reboot;
 	bool restart_vms, stop_tied_vms, skip;
 	uint32_t update_timeout_s, host_timeout_s;
-	bool delete_file, skip_host_check, ignore_images;
+	bool delete_file, keep_old, skip_host_check, ignore_images;
 	const char *description, *reason;
 	bool with_memory, without_memory;
 	uint32_t delay_s, delay_random_s;

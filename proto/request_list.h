@@ -41,6 +41,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(TAG_LIST,        tag_list,        TagListRequest,   ANY_NODE,    VIEWER) \
 	ANSWER(STORAGE,         storage,         StorageRequest,   ANY_NODE,    VIEWER) \
 	ANSWER(STORAGE_LIST,    storage_list,    StorageListRequest, ANY_NODE,  VIEWER) \
+	ANSWER(STORAGE_DRAIN,   storage_drain,   StorageDrainRequest, ANY_NODE, VIEWER) \
 	ANSWER(NETWORK_LIST,    network_list,    NetworkListRequest, ANY_NODE,  VIEWER) \
 	ANSWER(CHECK,           check,           CheckRequest,     ANY_NODE,    ADMIN) \
 	ANSWER(QUORUM,          quorum,          QuorumRequest,    ANY_NODE,    VIEWER) \

@@ -17,6 +17,12 @@ COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk, or change its 
 	3, CLI_ARGS_MAX, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)
 COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
 	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize)
+COMMAND("disk", "move", "VM DISK STORAGE", "move a disk to another storage or folder, also while the VM runs",
+	"DISK may be 'all'. The copy is a sparse qcow2 file without a backing file. The old file is deleted unless something\n"
+	"else needs it. The seed for cloud-init follows the first disk, and so does the NVRAM file of a stopped VM.\n\n"
+	"  hvcluster disk move web1 vdb fast --wait\n"
+	"  hvcluster disk move web1 all /srv/new --bandwidth 100M",
+	3, 3, OPTIONS(ACTS, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_disk_move)
 DESTROYS("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept",
 	"Unmount the disk in the guest first.",
 	2, 2, OPTIONS(ACTS, OPT_DELETE_FILE, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_device_change, loss_of_disk)

@@ -4,6 +4,7 @@
 #include "clusterd/requests/clash.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/change.pb-c.h"
+#include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
 #include "resource/controller/task/snapshot_plan.h"
 
@@ -184,6 +185,16 @@ static void of_replaced(const struct asking *a)
 	}
 }
 
+static void of_moved(const struct asking *a)
+{
+	_cleanup_message_ Hv__DiskMove *move = data_of(a->vm, &hv__disk_move__descriptor);
+
+	if (move && !move->keep_old && move->at < move->n_volumes)
+		add_file(a->q, move->volumes[move->at]->from);
+	for (size_t i = 0; i < a->kept->count; i++)
+		add_other(a->q, a->vm, &a->kept->at[i]);
+}
+
 static void of_resize(const struct asking *a)
 {
 	_cleanup_message_ Hv__DiskResize *resize = data_of(a->vm, &hv__disk_resize__descriptor);
@@ -308,6 +319,8 @@ static const struct row {
     {"change-delete", of_detached, "keep the file, which is detached now"},
     {"replace-check", of_replace, "restore only the disks, with --disk"},
     {"files-drop", of_replaced, "keep the file"},
+    {"move-drop", of_moved, "keep the file"},
+    {"move-drop-own", of_moved, "keep the file"},
     {"resize-measure", of_resize, "leave the disk's size as it is"},
     {"snapshot-inspect", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-check", of_snapshot_task, KEEP_SNAPSHOTS},

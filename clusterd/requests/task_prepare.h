@@ -12,6 +12,7 @@
 	X("delete", prepare_delete) \
 	X("replace", prepare_replace) \
 	X("change", prepare_change) \
+	X("move", prepare_move) \
 	X("snapshot", prepare_snapshot) \
 	/* end of the list */
 /* clang-format on */

@@ -7,6 +7,7 @@ import { checkField, textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
 import { may, status } from "../lib/store.js";
+import { drainStorage } from "./drain.js";
 
 /** @typedef {import("./types.js").Storage} Storage */
 
@@ -47,6 +48,7 @@ function removeStorage({ name, vms }) {
 export function storageMenu(storage) {
     return menu(`Actions for ${storage.name}`, [
         storage.automatic && may("storage add") && { label: "Name it", run: () => addStorage(storage) },
+        may("storage drain") && { label: "Drain", run: () => drainStorage(storage.name), reason: !storage.vms && "No VM uses it" },
         may("storage remove") && {
             label: "Remove", danger: true, run: () => removeStorage(storage), reason: storage.automatic && "Only a named storage",
         },

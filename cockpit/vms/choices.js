@@ -29,6 +29,13 @@ function folders() {
         .map(({ name, folder, is_default: isDefault, free_bytes: free }) => [isDefault ? "" : folder, `${name} (${bytes(free)} free)`]);
 }
 
+/** The storages that disks can move to. */
+function storages() {
+    /** @type {import("../storage/types.js").Storage[]} */
+    const all = query({ verb: "storage list" }).data?.storages ?? [];
+    return all.filter(({ kind }) => kind !== "device" && kind !== "pool").map(({ name }) => [name, name]);
+}
+
 /** `other` labels the field for a value that is not in the list. @type {Record<string, {choices: () => string[][], other?: string}>} */
 export const LISTS = {
     systems: { choices: () => systems().map(({ name, title }) => [name, title]) },
@@ -36,5 +43,6 @@ export const LISTS = {
     images: { choices: () => images("disk"), other: "A path on this host" },
     archives: { choices: () => images("archive"), other: "A path on this host" },
     folders: { choices: folders, other: "A folder on shared storage" },
+    storages: { choices: storages, other: "A folder" },
     networks: { choices: networkChoices, other: "A bridge, or network:NAME of libvirt" },
 };

@@ -27,6 +27,22 @@ struct program *qemu_img_convert(const char *from, const char *from_format, cons
 			to);
 }
 
+struct program *qemu_img_convert_at(const char *from, const char *from_format, const char *to,
+				    uint64_t bytes_per_s)
+{
+	_cleanup_free_ char *rate = hv_xasprintf("%" PRIu64, bytes_per_s);
+
+	if (!bytes_per_s)
+		return qemu_img_convert(from, from_format, to);
+	return QEMU_IMG("convert", "-p", "-r", rate, "-t", "writeback", "-f", from_format, "-O",
+			"qcow2", from, to);
+}
+
+struct program *qemu_img_measure(const char *path, const char *format)
+{
+	return QEMU_IMG("measure", "-U", "--output=json", "-f", format, "-O", "qcow2", path);
+}
+
 struct program *qemu_img_resize(const char *path, const char *format, uint64_t bytes)
 {
 	_cleanup_free_ char *size = hv_xasprintf("%" PRIu64, bytes);
@@ -77,6 +93,7 @@ enum hv_rc qemu_img_info(const char *path, const char *format, struct disk_image
 	*ret = (struct disk_image){
 	    .virtual_bytes = (uint64_t)json_integer_value(json_object_get(info, "virtual-size")),
 	    .allocated_bytes = (uint64_t)json_integer_value(json_object_get(info, "actual-size")),
+	    .has_snapshots = json_array_size(json_object_get(info, "snapshots")) > 0,
 	};
 	backing = text_of(info, "full-backing-filename");
 	snprintf(ret->backing, sizeof(ret->backing), "%s",

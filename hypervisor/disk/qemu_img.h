@@ -21,6 +21,11 @@ struct program *qemu_img_create_overlay(const char *path, const char *base,
 					const char *base_format);
 /* Copies a disk with its whole backing chain into one file. */
 struct program *qemu_img_convert(const char *from, const char *from_format, const char *to);
+/* The same with a limit; 0: none. */
+struct program *qemu_img_convert_at(const char *from, const char *from_format, const char *to,
+				    uint64_t bytes_per_s);
+/* Prints JSON with the bytes that such a copy takes, as "required". A VM may use the disk. */
+struct program *qemu_img_measure(const char *path, const char *format);
 /* Refuses to shrink. */
 struct program *qemu_img_resize(const char *path, const char *format, uint64_t bytes);
 /* Merges an overlay into its base. The overlay keeps its data, so the call can be repeated. */
@@ -36,6 +41,7 @@ struct disk_image {
 	char format[16];
 	uint64_t virtual_bytes, allocated_bytes;
 	char backing[PATH_MAX], backing_format[16]; /* "": none */
+	bool has_snapshots;			    /* internal ones */
 };
 /*
  * Reads an image's header, also while a VM uses the image. Blocks for up to QEMU_IMG_QUICK_MS.

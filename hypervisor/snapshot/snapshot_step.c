@@ -59,6 +59,11 @@ bool snapshot_unpause(struct step *s)
 
 bool snapshot_confirm_use(struct step *s, const char *overlay, bool expected)
 {
+	return snapshot_confirm_name(s, basename(overlay), expected);
+}
+
+bool snapshot_confirm_name(struct step *s, const char *name, bool expected)
+{
 	_cleanup_free_ char *text = NULL;
 	json_auto_t *reply = NULL;
 	const json_t *disks;
@@ -76,7 +81,7 @@ bool snapshot_confirm_use(struct step *s, const char *overlay, bool expected)
 		const char *file = json_string_value(json_object_get(medium, "file"));
 
 		/* The file may be given as "json:{...}". */
-		used |= file && strstr(file, basename(overlay));
+		used |= file && strstr(file, name);
 	}
 	if (used == expected)
 		return true;

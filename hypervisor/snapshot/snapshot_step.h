@@ -34,5 +34,7 @@ bool snapshot_unpause(struct step *s);
  * cluster starts it on the overlay, which has all writes in both cases. False: the job has failed.
  */
 bool snapshot_confirm_use(struct step *s, const char *overlay, bool expected);
+/* The same for any volume, by a part of its name that no other has. */
+bool snapshot_confirm_name(struct step *s, const char *name, bool expected);
 
 #endif

@@ -46,29 +46,39 @@ enum job_step step_firmware_copied(struct step *s, const char *xml, const char *
 			  firmware_words(files), s->job->last_host, *said ? "; " : "", said);
 }
 
+bool step_firmware_fetch(struct step *s, const char *xml, const char *former)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_message_ Hv__FirmwareFiles *local = firmware_files(s->xml, strlen(s->xml));
+	_cleanup_free_ char *to = NULL, *why = NULL;
+	Hv__FirmwareFiles files = HV__FIRMWARE_FILES__INIT;
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+
+	kept_read(xml, strlen(xml), &kept);
+	job.former_copy = (char *)former;
+	files.copy = to = kept_beside(&kept, basename(former));
+	if (!kept.folder || strcmp(former, to) == 0 || !file_call(FILE_MODE, former, NULL))
+		return true;
+	files.uuid = s->job->uuid;
+	/* The local files of a VM that has this definition already may be ahead of both copies. */
+	job.files = local && strcmp(local->copy, to) == 0 ? local : &files;
+	if (program_run(firmware_program("sync", job), FIRMWARE_COPY_MS, &why) != HV_OK)
+		job_finish(s->job, HV_IO, "the VM's firmware state cannot follow its disks: %s",
+			   why);
+	return !why;
+}
+
 bool step_firmware_follow(struct step *s, const char *xml)
 {
 	_cleanup_kept_ struct kept_list before = {0};
 	_cleanup_kept_ struct kept_list after = {0};
-	_cleanup_free_ char *name = hv_xasprintf("%s" FIRMWARE_SUFFIX, s->job->uuid);
-	_cleanup_free_ char *from = NULL, *to = NULL, *why = NULL;
-	Hv__FirmwareFiles files = HV__FIRMWARE_FILES__INIT;
-	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+	_cleanup_free_ char *name = hv_xasprintf("%s" FIRMWARE_SUFFIX, s->job->uuid), *from = NULL;
 
 	kept_read(s->xml, strlen(s->xml), &before);
 	kept_read(xml, strlen(xml), &after);
-	job.former_copy = from = kept_beside(&before, name);
-	files.copy = to = kept_beside(&after, name);
-	if (!after.folder || strcmp(from, to) == 0 ||
-	    (kept_first(&before, KEPT_FIRMWARE) && kept_first(&after, KEPT_FIRMWARE)) ||
-	    !file_call(FILE_MODE, from, NULL))
-		return true;
-	files.uuid = s->job->uuid;
-	job.files = &files;
-	if (program_run(firmware_program("sync", job), FIRMWARE_COPY_MS, &why) != HV_OK)
-		job_finish(s->job, HV_IO,
-			   "the state of the VM's former TPM cannot follow its disks: %s", why);
-	return !why;
+	from = kept_beside(&before, name);
+	return (kept_first(&before, KEPT_FIRMWARE) && kept_first(&after, KEPT_FIRMWARE)) ||
+	       step_firmware_fetch(s, xml, from);
 }
 
 /* The disks are gone already, so a failure here is no reason to keep the VM. */

@@ -28,6 +28,17 @@
 	X("change-undo", change_undo) \
 	X("resize-measure", resize_measure) \
 	X("resize-grow", resize_grow) \
+	X("move-check", move_check_step) \
+	X("move-begin", move_files_step) \
+	X("move-hosts", move_files_step) \
+	X("move-copy", move_copy_step) \
+	X("move-switch", move_switch_step) \
+	X("move-resume", snapshot_resume_step) \
+	X("move-abort", move_abort_step) \
+	X("move-drop", move_drop_step) \
+	X("move-drop-own", move_drop_step) \
+	X("move-undo", move_files_step) \
+	X("move-undo-own", move_files_step) \
 	X("snapshot-inspect", snapshot_inspect_step) \
 	X("snapshot-repoint", snapshot_repoint_step) \
 	X("snapshot-check", snapshot_check_step) \
@@ -46,6 +57,8 @@
 /* clang-format on */
 
 /* The steps that may leave the guest paused: STEP_PAUSES in their kind's table. */
-#define PAUSING_STEPS "snapshot-take", "snapshot-pivot", "snapshot-resume", "snapshot-abort"
+#define PAUSING_STEPS                                                                              \
+	"snapshot-take", "snapshot-pivot", "snapshot-resume", "snapshot-abort", "move-switch",     \
+	    "move-resume", "move-abort"
 
 #endif

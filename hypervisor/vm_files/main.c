@@ -12,10 +12,12 @@
  *   vm-files write-definition, read-definition <SnapshotDefinition    the latter prints it filled in
  *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
  *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
+ *   vm-files move-VERB <DiskMoveJob        works on the files of a move to another storage
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
  */
 #include "hypervisor/vm_files/images.h"
+#include "hypervisor/vm_files/move.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
@@ -145,6 +147,14 @@ static int carry_out(void (*verb)(const Hv__VmPlan *plan))
 	return HV_OK;
 }
 
+static int move(const char *verb)
+{
+	_cleanup_message_ Hv__DiskMoveJob *job = read_message(&hv__disk_move_job__descriptor);
+
+	move_carry_out(verb, job);
+	return HV_OK;
+}
+
 static int keep_firmware(const char *verb)
 {
 	static const struct {
@@ -188,6 +198,8 @@ int main(int argc, char **argv)
 		return print_definition();
 	if (strncmp(verb, "firmware-", strlen("firmware-")) == 0)
 		return keep_firmware(verb + strlen("firmware-"));
+	if (strncmp(verb, "move-", strlen("move-")) == 0)
+		return move(verb + strlen("move-"));
 	if (strcmp(verb, "leave") == 0)
 		return carry_out(leave_definition);
 	if (strcmp(verb, "leave-undo") == 0)

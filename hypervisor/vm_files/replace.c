@@ -83,7 +83,12 @@ static void check_unused(const char *path)
 void replace_drop(const Hv__VmPlan *plan)
 {
 	const Hv__Replacement *r = plan->files->replacement;
-	const char *path = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "";
+
+	replace_drop_file(r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "", plan->uuid);
+}
+
+void replace_drop_file(const char *path, const char *uuid)
+{
 	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL;
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, path);
 
@@ -92,8 +97,8 @@ void replace_drop(const Hv__VmPlan *plan)
 	check_unused(path);
 	file_delete(firmware); /* a snapshot's definition has one */
 	file_delete(path);
-	folder_delete_replica_files(folder, plan->uuid); /* of a time when the VM was a copy */
+	folder_delete_replica_files(folder, uuid); /* of a time when the VM was a copy */
 	path_sync(folder);
-	if (folder_belongs_to(folder, plan->uuid) && folder_is_empty(folder))
-		folder_discard(folder, plan->uuid);
+	if (folder_belongs_to(folder, uuid) && folder_is_empty(folder))
+		folder_discard(folder, uuid);
 }

@@ -19,7 +19,7 @@ static void sync_with_folder(const char *path)
 }
 
 /* QEMU could not open an overlay that root_squash has left to the user nobody. */
-static void copy_owner(const char *overlay, const struct stat *base)
+void snapshot_copy_owner(const char *overlay, const struct stat *base)
 {
 	int error = chown(overlay, base->st_uid, base->st_gid) == 0 ? 0 : errno;
 	struct stat st;
@@ -49,7 +49,7 @@ void snapshot_make_overlay(const Hv__SnapshotDisk *disk)
 	if (!file_exists(disk->overlay) || !qemu_img_is_overlay_of(disk->overlay, disk->image))
 		finish_program(qemu_img_create_overlay(disk->overlay, disk->image, disk->format),
 			       disk->overlay);
-	copy_owner(disk->overlay, &base);
+	snapshot_copy_owner(disk->overlay, &base);
 	sync_with_folder(disk->overlay);
 }
 

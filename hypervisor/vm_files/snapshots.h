@@ -18,6 +18,8 @@ void snapshot_check_locks(const Hv__SnapshotSurvey *survey);
 
 /* Each function may be repeated, and its files are durable afterwards. */
 void snapshot_make_overlay(const Hv__SnapshotDisk *disk);
+/* Gives a new file the owner and the mode of the disk that it continues. */
+void snapshot_copy_owner(const char *overlay, const struct stat *base);
 void snapshot_write_definition(const Hv__SnapshotDefinition *file);
 /* Fills in file->xml. */
 void snapshot_read_definition(Hv__SnapshotDefinition *file);

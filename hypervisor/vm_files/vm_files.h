@@ -104,6 +104,7 @@ void leave_undo(const Hv__VmPlan *plan);
 void replace_ready(const Hv__VmPlan *plan);
 /* Deletes the last of the old files, and its folder if that is the VM's and empty then. */
 void replace_drop(const Hv__VmPlan *plan);
+void replace_drop_file(const char *path, const char *uuid);
 
 /* ---- make.c, delete.c */
 void make_folder(const Hv__VmPlan *plan);

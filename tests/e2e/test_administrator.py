@@ -7,7 +7,7 @@ import os
 
 import pytest
 
-from administrator import backup_actions, firmware_actions, foreign_actions, image_actions, replica_actions
+from administrator import backup_actions, firmware_actions, foreign_actions, image_actions, move_actions, replica_actions
 from administrator.administrator import Administrator
 from administrator.two_sites import TwoSites
 
@@ -32,6 +32,23 @@ def test_each_backup_has_what_the_disks_held(cluster, seed):
     outcomes = Administrator(cluster, seed).work(STEPS, backup_actions.FIRST_ACTIONS, backup_actions.ACTIONS)
     print(sorted(outcomes.items()))
     assert outcomes["back_up", "done"] > 3
+
+
+@pytest.mark.parametrize("seed", seeds(1, 2))
+def test_moved_disks_and_their_backups_keep_their_data(cluster, seed):
+    outcomes = Administrator(cluster, seed).work(STEPS, move_actions.FIRST_ACTIONS, move_actions.ACTIONS)
+    print(sorted(outcomes.items()))
+    assert outcomes["disk_move", "done"] > 3
+
+
+@pytest.mark.site_hosts(2, 1)
+@pytest.mark.parametrize("seed", seeds(1))
+def test_the_copies_of_moved_disks_keep_up(sites, seed):
+    admin = TwoSites(sites, seed)
+    outcomes = admin.work(STEPS // 3, move_actions.FIRST_REPLICA_ACTIONS, move_actions.REPLICA_ACTIONS)
+    admin.step(replica_actions.compare_copies)
+    print(sorted(outcomes.items()))
+    assert outcomes["disk_move", "done"] > 2
 
 
 @pytest.mark.parametrize("seed", seeds(1))

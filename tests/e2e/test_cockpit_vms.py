@@ -8,6 +8,8 @@ from browser import Browser
 from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
 from foreign_vms import blank, make_ova
 from inside import boot
+from labkit import PATIENCE, wait_until
+from moved_disks import sources
 from new_vms import KEY, file_of, folders, prepare
 
 pytestmark = pytest.mark.hosts(2)
@@ -213,6 +215,22 @@ def test_console_guest_and_power(lab, cluster, page):
         page.wait(lambda: boot_id() not in ("", before), f"a new boot after {label}")
     page.click("link", "Downtime")
     page.wait_text("paused", "table", "Outages")
+
+
+def test_a_disk_moves_and_its_storage_is_drained(cluster, page):
+    def wait_in(storage):
+        wait_until(lambda: f"/{storage}/" in sources(cluster, "db")["vda"] and not cluster.status()["tasks"], PATIENCE, "the move")
+
+    for name in ("slow", "fast"):
+        (cluster.lab.shared / name).mkdir()
+        cluster.run("storage", "add", name, f"/srv/vms/{name}")
+    create(cluster, "db", "--stopped")
+    page.go("/vms/db/hardware")
+    page.do("Move to storage", {"Storage": "slow"}, "Actions for vda", "Move")
+    wait_in("slow")
+    page.go("/storage")
+    page.do("Drain", {"To storage": "fast"}, "Actions for slow")
+    wait_in("fast")
 
 
 def test_hardware_and_policy(lab, cluster, page):

@@ -62,6 +62,8 @@ struct domain {
 	bool finds_overlays;	     /* before it is started */
 	bool restores;		     /* its start reads the memory file */
 	uint64_t register_until_us;  /* hypervisord does not yet take its absence for proven */
+	/* Of a disk that moves (vms_task_move.c): */
+	enum { MIRROR_NONE, MIRROR_READY, MIRROR_PIVOTED } mirror;
 };
 
 /* A VM's latest complete memory file. */

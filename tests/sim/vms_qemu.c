@@ -197,6 +197,7 @@ void vms_set(struct sim *s, struct host *h, int k, enum dom to, Hv__Cause cause)
 	d->left = to == DOM_ABSENT && cause == HV__CAUSE__CAUSE_MIGRATED;
 	d->stalled = d->stalled && to != DOM_ABSENT;
 	d->reboot_op = to == DOM_ABSENT ? 0 : d->reboot_op;
+	d->mirror = to == DOM_ABSENT ? MIRROR_NONE : d->mirror;
 	if (to == DOM_ABSENT) {
 		bool owed = d->owed, whole = from != DOM_INCOMING || d->whole;
 

@@ -18,6 +18,7 @@
 #define SIM_TASKS(X) \
 	X(snapshot) /* first: only with --snapshots */ \
 	X(change) \
+	X(move) \
 	X(replace) /* last: only with --backups, and takes all other steps */ \
 	/* end of the list */
 /* clang-format on */

@@ -139,6 +139,7 @@ struct vms_world {
 	struct sim_rolls *rolls;     /* NULL: none (vms_roll.h) */
 	struct vm_images *images;    /* of each VM (vms_images.h) */
 	bool new_file[VMS];	     /* of a change task: made, and not attached */
+	bool spare_volume[VMS];	     /* of a move: both the old and the new one exist */
 	struct alert_receipt receipts[SIM_ALERT_PROGRAMS][SIM_ALERTS]; /* by id, a ring */
 	uint64_t alert_runs;
 	struct sim_loads loads;

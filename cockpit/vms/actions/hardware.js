@@ -132,6 +132,19 @@ export const changeBus = {
 };
 
 /** @type {Action} */
+export const moveDisk = {
+    command: "disk move", label: "Move to storage", submit: "Move",
+    text: "The VM may run meanwhile. The copy is a qcow2 file, and the old file is deleted unless something else needs it.",
+    fields: [
+        { arg: "DISK", label: "Disk", required: true, help: "Or all, for all of the VM's own files." },
+        { arg: "STORAGE", label: "Storage", list: "storages", required: true },
+        { arg: "--keep-old", label: "Keep the old file", type: "checkbox" },
+        { arg: "--bandwidth", label: "Bandwidth", help: "Bytes a second, such as 100M.", advanced: true },
+        { arg: "--force", label: "Go on although some hosts lack that storage", type: "checkbox", advanced: true },
+    ],
+};
+
+/** @type {Action} */
 export const growDisk = {
     command: "disk resize", label: "Grow", text: "A disk cannot shrink again. Afterwards grow the file system in the guest.",
     fields: [DISK, { arg: "SIZE", label: "Size", required: true, help: "To 60G, or by +20G." }],

@@ -76,7 +76,8 @@ function firmwareCard({ vm, os, firmware, secure_boot: secureBoot, tpm, boot_ord
 function diskMenu(vm, { target, device, source, iops, throughput }) {
     const values = { DISK: target, DRIVE: target, "iops=": String(iops || "unlimited"), "throughput=": sizeWord(throughput) };
     const eject = { ...actions.ejectMedia, when: () => Boolean(source), why: "The drive is empty" };
-    const ofKind = device === "cdrom" ? [actions.insertMedia, eject] : [actions.growDisk, actions.limitDisk, actions.changeBus];
+    const ofKind = device === "cdrom" ? [actions.insertMedia, eject]
+        : [actions.growDisk, actions.moveDisk, actions.limitDisk, actions.changeBus];
     return menu(`Actions for ${target}`, [...ofKind, actions.detachDisk].map((action) => actionItem(action, vm, values)));
 }
 

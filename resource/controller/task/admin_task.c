@@ -106,6 +106,14 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 	return a;
 }
 
+struct answer task_would_begin(const struct cluster *c, Hv__VmTask *task)
+{
+	const Hv__Command cmd = {.body_case = HV__COMMAND__BODY_VM_TASK, .vm_task = task};
+	struct answer a = replica_guard(c, &cmd);
+
+	return a.rc == HV_OK ? admit(c, task_kind_find(task->kind), task) : a;
+}
+
 static struct vm_task *task_new(struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd)
 {
 	struct vm_task *t = hv_xcalloc(1, sizeof(*t));

@@ -36,6 +36,8 @@ void tasks_settle(struct cluster *c);
 uint64_t tasks_deadline_us(const struct cluster *c);
 
 /* ---- admin_task.c */
+/* For a dry run: the answer to a command of a known kind. */
+struct answer task_would_begin(const struct cluster *c, Hv__VmTask *task);
 /* Begins the task that a pending VM with `compare_snapshots` waits for. Does nothing for others. */
 void task_compare_if_due(struct cluster *c, struct vm *vm);
 /* Before an administrator's request sets the intent: a restore then neither starts the VM nor keeps it stopped. */

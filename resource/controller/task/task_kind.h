@@ -27,6 +27,7 @@
 	X(discard) \
 	X(change) \
 	X(resize) \
+	X(move) \
 	X(snapshot) \
 	/* end of the list */
 /* clang-format on */

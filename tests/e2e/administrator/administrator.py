@@ -98,9 +98,10 @@ class Administrator:
 
     def wait_copied(self, vm, uuid):
         """A host copies local firmware state in the background."""
-        copy = shared_path(self.lab, f"{FOLDER}/{uuid}.firmware")
+        top = shared_path(self.lab, FOLDER)
         data = b"".join(bytes([byte]) * CELL for byte in vm.variables if byte is not None)
-        wait_until(lambda: copy.exists() and data in copy.read_bytes(), PATIENCE, f"the copy of {vm.name}'s firmware state")
+        wait_until(lambda: any(data in copy.read_bytes() for copy in top.rglob(f"{uuid}.firmware")), PATIENCE,
+                   f"the copy of {vm.name}'s firmware state")
 
     def step(self, action):
         self.refused, self.announced = False, []

@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/disk_move_plan.h"
+
+#include "clusterd/requests/task_prepare.h"
+#include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/firmware_files.h"
+#include "hypervisor/definition/places.h"
+#include "proto/message.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/storage.h"
+
+#include <string.h>
+#include <sys/random.h>
+
+#define KIND(name) HV__MOVED_VOLUME__KIND__##name
+#define NAMES_MAX 40 /* bytes of a new path beside the place and the VM's name */
+
+struct planner {
+	const struct cluster *c;
+	const struct vm *vm;
+	Hv__DiskMove *move;
+	xmlDocPtr doc;
+	const struct kept_list *kept;
+	const struct kept *first; /* the disk beside which the firmware state lies; may be NULL */
+	uint32_t token;		  /* makes the new names unique */
+	bool new_folder;
+};
+
+static enum hv_rc refuse(struct command_plan *plan, enum hv_rc rc, const char *hint, char *text)
+{
+	plan->text = text;
+	plan->hint = hint;
+	return rc;
+}
+
+/* Takes `text`. */
+static void warn(struct command_plan *plan, char *text)
+{
+	_cleanup_free_ char *taken = text, *before = plan->warning;
+
+	plan->warning = hv_xasprintf("%s%s%s", before ? before : "", before ? "; " : "", taken);
+}
+
+/* ---- the target */
+
+static bool is_plain_folder(const char *place)
+{
+	_cleanup_free_ char *flat = hv_xasprintf("%s/", place);
+
+	hv_text_flatten(flat);
+	return *place == '/' && place[1] && strncmp(flat, place, strlen(place)) == 0 &&
+	       storage_kind_at(flat) == STORAGE_KIND_FOLDER && !strstr(flat, "/../") &&
+	       !strstr(flat, VM_FOLDER_SUFFIX "/");
+}
+
+enum hv_rc disk_move_find_place(const struct cluster *c, Hv__DiskMove *move,
+				struct command_plan *plan)
+{
+	const struct storage *to = cluster_storage_by_name(c, move->to);
+	const struct storage *from = cluster_storage_by_name(c, move->from);
+	bool no_source = *move->from && !from;
+
+	if (no_source || (!to && *move->to != '/'))
+		return refuse(
+		    plan, HV_NOT_FOUND, "hvcluster storage list",
+		    hv_xasprintf("there is no storage '%.64s'", no_source ? move->from : move->to));
+	message_set(&move->place, to ? to->place : move->to);
+	storage_place_tidy(move->place);
+	if (!is_plain_folder(move->place))
+		return refuse(
+		    plan, HV_BAD_INPUT, "hvcluster storage list",
+		    hv_xasprintf("disks cannot move to %.255s: the target must be a folder "
+				 "for VMs, named without '..'",
+				 move->place));
+	if (from && from == cluster_storage_of(c, move->place))
+		return refuse(
+		    plan, HV_BAD_INPUT, "another storage after --to",
+		    hv_xasprintf("%.255s is in storage '%s' itself", move->place, from->name));
+	return HV_OK;
+}
+
+/* A host that has the VM's disks now, and would lack them afterwards; NULL: none. */
+static const struct node *host_lost(const struct planner *p, const struct storage *target)
+{
+	for (size_t i = 0; cluster_node_count(p->c) > 1 && i < cluster_node_count(p->c); i++) {
+		const struct node *n = cluster_node_at(p->c, i);
+		enum storage_standing standing = storage_standing(target, n);
+		bool has = target->marker
+			       ? standing == STANDING_WAITING || storage_standing_usable(standing)
+			       : n->id == fitness_disk_host(p->vm);
+
+		if (!has && !fitness_lacks_storage(p->c, p->vm, n) &&
+		    !fitness_lacks_disk(p->c, p->vm, n))
+			return n;
+	}
+	return NULL;
+}
+
+static enum hv_rc check_hosts(const struct planner *p, struct command_plan *plan)
+{
+	Hv__DiskMove *move = p->move;
+	const struct storage *target = cluster_storage_of(p->c, move->place);
+	const struct node *lost = target ? host_lost(p, target) : NULL;
+	char *loss;
+
+	if (target && target->look_us)
+		return refuse(
+		    plan, HV_TRY_AGAIN, "repeat the command",
+		    hv_xasprintf("the hosts are still looking at storage '%s'", target->name));
+	move->shared = target && target->marker;
+	move->asks_hosts = !target && !move->force;
+	if (!target && move->force)
+		warn(plan, hv_xasprintf("unless %s is shared, the VM cannot fail over from there",
+					move->place));
+	if (!lost)
+		return HV_OK;
+	loss = move->shared
+		   ? hv_xasprintf("%s lacks storage '%s', so VM '%s' cannot fail over to "
+				  "it after the move",
+				  lost->name, target->name, p->vm->name)
+		   : hv_xasprintf("storage '%s' is not shared, so VM '%s' cannot fail over "
+				  "after the move",
+				  target->name, p->vm->name);
+	if (!move->force)
+		return refuse(plan, HV_REFUSED, "another storage, or --force to accept that", loss);
+	warn(plan, loss);
+	return HV_OK;
+}
+
+/* ---- the volumes */
+
+static const struct storage *storage_of(const struct planner *p, const struct kept *k)
+{
+	_cleanup_free_ char *place = kept_place(k);
+
+	return place ? cluster_storage_of(p->c, place) : NULL;
+}
+
+static bool is_in(const struct planner *p, const struct kept *k, const char *storage)
+{
+	const struct storage *s = storage_of(p, k);
+
+	return s && strcmp(s->name, storage) == 0;
+}
+
+static bool is_in_place(const struct planner *p, const struct kept *k)
+{
+	_cleanup_free_ char *place = kept_place(k);
+
+	return place && strcmp(place, p->move->place) == 0;
+}
+
+static bool is_shared(const struct planner *p, const struct kept *k)
+{
+	const struct storage *s = storage_of(p, k);
+
+	return s && s->marker;
+}
+
+static char *folder_of(const struct kept *k)
+{
+	const char *slash = *k->name == '/' ? strrchr(k->name, '/') : k->name;
+
+	return hv_xstrndup(k->name, (size_t)(slash - k->name));
+}
+
+/* A disk's backing files follow it in the list. */
+static bool needs_source(const struct planner *p, const struct kept *k)
+{
+	bool needs = is_in(p, k, p->move->from);
+
+	while (++k < p->kept->at + p->kept->count && k->kind == KEPT_BASE)
+		needs |= is_in(p, k, p->move->from);
+	return needs;
+}
+
+/* The seed and the NVRAM go with the first disk. */
+static bool is_asked_for(const struct planner *p, const struct kept *k)
+{
+	const Hv__DiskMove *move = p->move;
+	bool there = is_in_place(p, k) || is_in(p, k, move->to);
+	bool follows = k->seed || k->kind == KEPT_NVRAM;
+
+	if (k->local || k->kind == KEPT_BASE || k->kind == KEPT_FIRMWARE)
+		return false;
+	if (*move->from)
+		return needs_source(p, k);
+	if (!*move->device)
+		return !there && (follows || k->kind == KEPT_DISK);
+	if (strcasecmp(k->target, move->device) == 0)
+		return !there || (move->force && !follows);
+	return follows && !there && p->first && strcasecmp(p->first->target, move->device) == 0;
+}
+
+/* Why it stays, as words that follow its name; NULL: it can move. */
+static const char *obstacle_of(const struct planner *p, const struct kept *k)
+{
+	xmlNodePtr disk = *k->target ? device_find(p->doc, k->target) : NULL;
+	xmlNodePtr source = tree_child(disk, "source");
+	_cleanup_free_ char *folder = folder_of(k);
+
+	if (k->kind == KEPT_MEDIUM && !k->seed)
+		return "is a medium: eject it, or insert a copy";
+	if (k->use != KEPT_OWN && !k->seed)
+		return "may be used by other VMs: copy it, and name the copy with 'vm edit'";
+	if (*k->pool || k->device || !kept_dies_with_vm(k) || tree_child(source, "slices"))
+		return "is no plain file: copy its data to a new disk in the guest";
+	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
+		return "is encrypted, and its copy would not be: copy the file, and use 'vm edit'";
+	if (k->kind == KEPT_NVRAM && !is_shared(p, k) && !storage_is_vm_folder(folder) &&
+	    !firmware_nvram_beside(p->kept))
+		return "is a file of each host";
+	if (disk && !hv_name_valid(k->target))
+		return "has a target that is not valid";
+	if (p->vm->node && k->kind == KEPT_NVRAM)
+		return "moves only while the VM is stopped: repeat the command then";
+	return NULL;
+}
+
+static void choose_folder(struct planner *p)
+{
+	_cleanup_free_ char *chosen = NULL;
+
+	hv_assert(getrandom(&p->token, sizeof(p->token), 0) == sizeof(p->token));
+	for (const struct kept *k = p->kept->at; k < p->kept->at + p->kept->count; k++) {
+		_cleanup_free_ char *folder = folder_of(k);
+
+		if (!p->first && k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY &&
+		    p->kept->folder && storage_lies_in(k->path, p->kept->folder))
+			p->first = k;
+		if (!chosen && kept_dies_with_vm(k) && storage_is_vm_folder(folder) &&
+		    is_in_place(p, k))
+			chosen = steal_ptr(folder);
+	}
+	p->new_folder = !chosen;
+	if (!chosen)
+		chosen = hv_xasprintf("%s/%s-%08x" VM_FOLDER_SUFFIX, p->move->place, p->vm->name,
+				      p->token);
+	message_set(&p->move->folder, chosen);
+}
+
+static Hv__MovedVolume *volume_of(const struct planner *p, const struct kept *k)
+{
+	_cleanup_free_ char *token =
+	    p->new_folder ? hv_xstrdup("") : hv_xasprintf("-%08x", p->token);
+	_cleanup_free_ char *folder = folder_of(k);
+	Hv__MovedVolume *v = MESSAGE_NEW(moved_volume);
+
+	v->kind = k->seed ? KIND(SEED) : k->kind == KEPT_NVRAM ? KIND(NVRAM) : KIND(DISK);
+	v->device = hv_xstrdup(v->kind == KIND(NVRAM) ? "nvram" : k->target);
+	v->from = hv_xstrdup(k->path);
+	v->from_shared = is_shared(p, k);
+	v->from_format =
+	    hv_xstrdup(k->raw ? "raw" : tree_get(device_find(p->doc, k->target), "driver", "type"));
+	/* QEMU's mirror would fill the holes of a raw file. */
+	v->to_format = hv_xstrdup(v->kind == KIND(DISK) ? "qcow2" : v->from_format);
+	v->to = k->seed ? hv_xasprintf("%s/" SEED_NAME, p->move->folder)
+			: hv_xasprintf("%s/%s%s.%s", p->move->folder, v->device, token,
+				       v->kind == KIND(DISK) ? "qcow2" : "fd");
+	if (k == p->first)
+		v->former_firmware = hv_xasprintf("%s/%s" FIRMWARE_SUFFIX, folder, p->vm->uuid);
+	return v;
+}
+
+enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__DiskMove *move,
+			  Hv__DrainedVm *words, struct command_plan *plan)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_doc_ xmlDocPtr doc = NULL;
+	_cleanup_free_ char *xml = NULL;
+	struct planner p = {.c = c, .vm = vm, .move = move, .kept = &kept};
+	size_t len;
+
+	if (!vm_xml(vm, &xml, &len, &plan->text))
+		return HV_BAD_XML;
+	p.doc = doc = tree_read(xml);
+	kept_read_doc(doc, &kept);
+	if (*move->device && (!tree_child(device_find(doc, move->device), "source") ||
+			      !tree_is_element(device_find(doc, move->device), "disk"))) {
+		plan->text = hv_xasprintf("VM '%s' has no disk '%.64s'", vm->name, move->device);
+		command_plan_hint(plan, "hvcluster disk list %s", vm->name);
+		return HV_NOT_FOUND;
+	}
+	if (strlen(move->place) + strlen(vm->name) + NAMES_MAX > HV_PATH_MAX)
+		return refuse(
+		    plan, HV_BAD_INPUT, "a shorter folder",
+		    hv_xasprintf("the new paths would be longer than %d bytes", HV_PATH_MAX));
+	choose_folder(&p);
+	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++) {
+		const char *obstacle = obstacle_of(&p, k);
+
+		if (!is_asked_for(&p, k))
+			continue;
+		if (obstacle) {
+			MESSAGE_APPEND(words, stays, hv_xasprintf("%s %s", k->name, obstacle));
+			continue;
+		}
+		MESSAGE_APPEND(move, volumes, volume_of(&p, k));
+		MESSAGE_APPEND(words, moves, hv_xstrdup(k->name));
+	}
+	return move->n_volumes ? check_hosts(&p, plan) : HV_OK;
+}
+
+/* ---- the command */
+
+enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
+{
+	_cleanup_message_ Hv__DiskMove *move =
+	    message_unpack(&hv__disk_move__descriptor, task->data);
+	_cleanup_message_ Hv__DrainedVm *words = MESSAGE_NEW(drained_vm);
+	const struct vm *vm = cluster_vm_by_name(c, task->name);
+	enum hv_rc rc;
+
+	if (!move || move->n_volumes)
+		return refuse(plan, HV_BAD_INPUT, NULL, hv_xstrdup("the request is malformed"));
+	if (!vm)
+		return HV_OK; /* the brain refuses */
+	rc = disk_move_find_place(c, move, plan);
+	if (rc == HV_OK)
+		rc = disk_move_plan(c, vm, move, words, plan);
+	if (rc != HV_OK)
+		return rc;
+	if (!move->n_volumes && words->n_stays)
+		return refuse(plan, HV_REFUSED, "hvcluster help disk move",
+			      hv_xstrdup(words->stays[0]));
+	if (!move->n_volumes)
+		return refuse(plan, HV_EXISTS,
+			      "another storage; with --force a disk that is named is copied anyway",
+			      hv_xasprintf("%s of VM '%s' is in %s already",
+					   *move->device ? move->device : "each disk", vm->name,
+					   move->place));
+	for (size_t i = 0; !*move->from && i < words->n_stays; i++)
+		warn(plan, hv_xstrdup(words->stays[i]));
+	if (vm_replica(vm))
+		warn(plan,
+		     hv_xstrdup("its replica gets no rounds during the move, and falls behind"));
+	for (size_t i = 0; i < move->n_volumes && task->n_claims + 2 <= TASK_CLAIMS_MAX; i++) {
+		MESSAGE_APPEND(task, claims, hv_xstrdup(move->volumes[i]->to));
+		MESSAGE_APPEND(task, claims, hv_xstrdup(move->volumes[i]->from));
+	}
+	free(task->data.data);
+	task->data = message_pack(&move->base);
+	return HV_OK;
+}

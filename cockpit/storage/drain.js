@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The dialog that drains a storage: which files would move, and which cannot.
+import { submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { checkField, selectField, textField } from "../lib/form.js";
+import { query } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { iconText, loaded, prose } from "../lib/widgets.js";
+import { LISTS } from "../vms/choices.js";
+
+/** @typedef {{name: string, moves: string[], stays: string[], refusal: string}} DrainedVm */
+
+/** @param {DrainedVm} vm */
+function files({ moves, stays, refusal }) {
+    if (refusal) return iconText("error", prose(refusal));
+    return iconText(stays.length ? "warning" : "ok", [...moves, ...stays].map((line) => h("p", {}, prose(line))));
+}
+
+/** @type {import("../lib/table.js").Column<DrainedVm>[]} */
+const COLUMNS = [{ title: "VM", width: "25%", cell: (vm) => vm.name }, { title: "Files", cell: files }];
+
+/** @param {{vms: DrainedVm[]}} plan */
+const planView = ({ vms }) => table({ label: "Planned moves", columns: COLUMNS, rows: vms, key: (vm) => vm.name, empty: "No VM to move." });
+
+/** @param {string} name */
+export function drainStorage(name) {
+    const title = `Drain storage ${name}`;
+    /** @param {import("../lib/dialog.js").Values} values @param {object} more */
+    const command = ({ to, force }, more) => ({ verb: "storage drain", args: [name], options: { to, force: Boolean(force), ...more } });
+    openDialog({
+        title,
+        label: "Drain",
+        wide: true,
+        body: (values) => [
+            h("p", {}, "The VMs' disks move one after the other. If you close Cockpit, the drain ends after the present VM."),
+            selectField("to", "To storage", [["", "Choose…"], ...LISTS.storages.choices().filter(([other]) => other !== name)]),
+            textField("bandwidth", "Bandwidth", { help: "Bytes a second, such as 100M. Empty for no limit." }),
+            checkField("keep", "Keep the old files"),
+            checkField("force", "Go on although some hosts lack that storage"),
+            values.to && loaded(query(command(values, { "dry-run": true })), planView),
+        ],
+        ready: (values) => Boolean(values.to),
+        submit: (values) => submit(title, command(values, { bandwidth: values.bandwidth.trim(), "keep-old": Boolean(values.keep) })),
+    });
+}

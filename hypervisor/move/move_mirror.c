@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The steps of a move that copy a disk and switch to the copy. For a running VM QEMU keeps a *mirror*:
+ * it copies the whole chain and then each new write, until the *pivot*. A mirror outlives hypervisord
+ * and libvirtd. If its target fails it vanishes, and the guest goes on.
+ */
+#include "hypervisor/change/apply.h"
+#include "hypervisor/move/move_step.h"
+#include "hypervisor/snapshot/snapshot_step.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct mirror {
+	const Hv__MovedVolume *volume;
+	bool on_old, on_new; /* the guest */
+	bool copying, ready;
+	virDomainBlockJobInfo job;
+};
+
+/* The disk is read after its job, because the job's end changes it. False: the step has failed. */
+static bool look(struct step *s, struct mirror *ret)
+{
+	const Hv__MovedVolume *v = move_state_of(s)->volume;
+	_cleanup_doc_ xmlDocPtr live = NULL;
+	xmlNodePtr disk, mirror;
+	int jobs;
+
+	*ret = (struct mirror){.volume = v};
+	if (!s->domain)
+		return true;
+	jobs = virDomainGetBlockJobInfo(s->domain, v->device, &ret->job, 0);
+	live = change_read_live(s->domain);
+	disk = device_find(live, v->device);
+	if (!live || (disk && jobs < 0)) {
+		job_finish(s->job, HV_HYPERVISOR, "libvirt does not tell the state of %s",
+			   v->device);
+		return false;
+	}
+	mirror = tree_child(disk, "mirror");
+	ret->on_old = strcmp(device_source(disk), v->from) == 0;
+	ret->on_new = strcmp(device_source(disk), v->to) == 0;
+	ret->copying = jobs > 0 && strcmp(device_source(mirror), v->to) == 0;
+	ret->ready = ret->copying && tree_is(mirror, NULL, "ready", "yes");
+	return true;
+}
+
+/* Is QEMU on the volume that libvirt names? The new name is unique from its folder on. */
+static bool confirm(struct step *s, const struct mirror *m)
+{
+	const char *name = m->volume->to + strlen(move_state_of(s)->move->place) + 1;
+
+	return !s->domain || snapshot_confirm_name(s, name, m->on_new);
+}
+
+static enum job_step target_failed(struct step *s)
+{
+	const struct move_state *state = move_state_of(s);
+
+	return job_finish(
+	    s->job, HV_IO,
+	    "QEMU has given up the copy of %s: check that %s has free space, and that "
+	    "both storages work",
+	    state->volume->device, state->move->place);
+}
+
+/* ---- copy */
+
+static enum job_step begin_mirror(struct step *s)
+{
+	struct move_state *state = move_state_of(s);
+	_cleanup_doc_ xmlDocPtr doc = tree_read("<disk type='file'><source/></disk>");
+	virTypedParameter limit = {.field = VIR_DOMAIN_BLOCK_COPY_BANDWIDTH,
+				   .type = VIR_TYPED_PARAM_ULLONG,
+				   .value.ul = state->move->bytes_per_s};
+	_cleanup_free_ char *xml = NULL;
+	enum job_step instead;
+
+	if (!move_run(s, "move-make", &instead))
+		return instead;
+	move_set_source(xmlDocGetRootElement(doc), state->volume);
+	xml = tree_text(xmlDocGetRootElement(doc));
+	state->asked = true;
+	if (virDomainBlockCopy(s->domain, state->volume->device, xml, &limit, 1,
+			       VIR_DOMAIN_BLOCK_COPY_REUSE_EXT |
+				   VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB) != 0)
+		return step_libvirt_failed(s, "beginning the copy");
+	return job_wait(s->job, MOVE_POLL_MS);
+}
+
+enum job_step move_copy_step(struct step *s)
+{
+	const struct move_state *state = move_state_of(s);
+	enum job_step instead;
+	struct mirror m;
+
+	/* In one step, so that the VM cannot run between the copy and the switch. */
+	if (!s->domain)
+		return move_run(s, "move-make", &instead) ? move_switched(s) : instead;
+	if (state->program)
+		return begin_mirror(s);
+	if (step_cancelled(s))
+		return job_finish(s->job, HV_CANCELLED, "cancelled");
+	if (!look(s, &m))
+		return JOB_DONE;
+	if (m.ready || m.on_new)
+		return step_done(s);
+	if (!m.on_old)
+		return job_finish(s->job, HV_REFUSED,
+				  "%s cannot move in this run of the VM: stop the VM, and repeat "
+				  "the command",
+				  m.volume->device);
+	if (!m.copying)
+		return state->asked ? target_failed(s) : begin_mirror(s);
+	s->job->permille = m.job.end ? (uint32_t)(m.job.cur * 1000 / m.job.end) : 0;
+	snprintf(s->job->progress, sizeof(s->job->progress), "moving %s", m.volume->device);
+	return job_wait(s->job, 2 * MOVE_POLL_MS);
+}
+
+/* ---- switch, abort */
+
+enum job_step move_switch_step(struct step *s)
+{
+	struct mirror m;
+
+	if (!look(s, &m))
+		return JOB_DONE;
+	if (m.on_new)
+		return confirm(s, &m) ? move_switched(s) : JOB_DONE;
+	if (!m.copying)
+		return target_failed(s);
+	if (!m.ready) /* an earlier pivot is under way */
+		return job_wait(s->job, MOVE_POLL_MS);
+	/* The guest was resumed from outside. The brain must hear so, or it would leave it paused. */
+	if (s->task->want_paused && s->job->observed == HV__OBSERVED__OBSERVED_RUNNING) {
+		step_set_next(s, "move-copy");
+		return step_done(s);
+	}
+	/* The limit would prolong the pause. */
+	if (move_state_of(s)->move->bytes_per_s)
+		virDomainBlockJobSetSpeed(s->domain, m.volume->device, 0, 0);
+	if (virDomainSuspend(s->domain) != 0 ||
+	    virDomainBlockJobAbort(s->domain, m.volume->device, VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT) !=
+		0)
+		return step_libvirt_failed(s, "switching to the copy");
+	return job_wait(s->job, 1);
+}
+
+enum job_step move_abort_step(struct step *s)
+{
+	struct mirror m;
+
+	if (!look(s, &m))
+		return JOB_DONE;
+	if (m.copying) {
+		virDomainBlockJobAbort(s->domain, m.volume->device, 0);
+		return job_wait(s->job, MOVE_POLL_MS);
+	}
+	if (!m.on_new)
+		return confirm(s, &m) ? snapshot_resume_step(s) : JOB_DONE;
+	/* The pivot has happened after all: the guest stays paused until the definition follows. */
+	step_set_next(s, "move-switch");
+	return step_done(s);
+}

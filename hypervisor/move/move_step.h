@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* move_step.h - helpers for the steps of the task "move" (resource/controller/task/move.c). */
+#ifndef HV_HYPERVISOR_MOVE_MOVE_STEP_H
+#define HV_HYPERVISOR_MOVE_MOVE_STEP_H
+
+#include "hypervisor/task/step.h"
+#include "hypervisor/xml/tree.h"
+#include "proto/diskmove.pb-c.h"
+
+#define MOVE_POLL_MS 50
+
+struct move_state {
+	Hv__DiskMove *move;
+	Hv__MovedVolume *volume; /* whose turn it is */
+	struct program *program;
+	bool asked; /* libvirt, for a mirror */
+};
+
+/* ---- move_files.c */
+struct move_state *move_state_of(struct step *s);
+/* Runs "vm-files VERB". False: the job waits or has failed, and the step returns *ret. */
+bool move_run(struct step *s, const char *verb, enum job_step *ret);
+/* Makes this <disk> or <nvram> name the new volume. */
+void move_set_source(xmlNodePtr device, const Hv__MovedVolume *v);
+/* Ends the step with the definition that names the new volume. */
+enum job_step move_switched(struct step *s);
+
+#endif

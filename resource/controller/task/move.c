@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The task "move": takes a VM's volumes to another storage, one after the other. PURE.
+ * (*): changes the definition.
+ *
+ *   first         check, begin, hosts
+ *   running VM    copy, switch (*), resume, drop
+ *   stopped VM    copy (*), drop
+ *   on failure    abort, undo
+ *
+ * Until the definition names the new volume the old one has all the guest's writes, because the guest
+ * is paused from before the pivot until then. So the VM may die in any step. That ends the move: a
+ * failover does not wait for a copy.
+ */
+#include "proto/diskmove.pb-c.h"
+#include "proto/message.h"
+#include "resource/controller/admin.h"
+#include "resource/controller/task/task_kind.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/storage.h"
+#include "resource/state/journal.h"
+#include "resource/state/level.h"
+
+#define CHECK "move-check"
+#define BEGIN "move-begin"
+#define HOSTS "move-hosts"
+#define COPY "move-copy"
+#define SWITCH "move-switch"
+#define RESUME "move-resume"
+#define ABORT "move-abort"
+#define DROP "move-drop"
+#define UNDO "move-undo"
+/* For a volume that may be its host's own: elsewhere the name may be another disk's. */
+#define DROP_OWN "move-drop-own"
+#define UNDO_OWN "move-undo-own"
+#define PREPARES (STEP_CANCELLABLE | STEP_YIELDS)
+#define SLOW_S 3600 /* for measuring or deleting a large file */
+
+/* clang-format off */
+static const struct task_step steps[] = {
+	{CHECK, PREPARES | STEP_ON_NAMED_HOST, .next = BEGIN, .on_interrupt = TASK_END, .timeout_s = SLOW_S},
+	{BEGIN, PREPARES | STEP_ON_NAMED_HOST, .next = HOSTS, .on_error = UNDO, .on_interrupt = UNDO},
+	{HOSTS, PREPARES | STEP_ON_EVERY_HOST, .next = COPY, .on_error = UNDO, .on_interrupt = UNDO, .timeout_s = 30},
+	{COPY, PREPARES | STEP_ON_NAMED_HOST, .next = SWITCH, .on_error = ABORT, .on_interrupt = UNDO, .timeout_s = STEP_LONG_S},
+	{SWITCH, STEP_PAUSES, .next = RESUME, .on_error = ABORT, .on_interrupt = UNDO},
+	{RESUME, STEP_PAUSES, .next = DROP, .on_error = DROP, .on_interrupt = DROP},
+	{ABORT, STEP_PAUSES, .next = UNDO, .on_error = ABORT, .on_interrupt = UNDO},
+	{DROP, STEP_YIELDS, .timeout_s = SLOW_S, .optional = true},
+	{DROP_OWN, STEP_YIELDS | STEP_ON_NAMED_HOST, .timeout_s = SLOW_S, .optional = true},
+	{UNDO, STEP_YIELDS, .timeout_s = SLOW_S},
+	{UNDO_OWN, STEP_YIELDS | STEP_ON_NAMED_HOST, .timeout_s = SLOW_S},
+};
+/* clang-format on */
+
+/* ---- admission */
+
+static bool has_both_ends(const struct cluster *c, const struct vm *vm, const Hv__DiskMove *d,
+			  const struct node *n)
+{
+	const struct storage *target = cluster_storage_of(c, d->place);
+
+	if (target && !storage_standing_usable(storage_standing(target, n)))
+		return false;
+	if (vm->node)
+		return n->id == vm->node;
+	return node_reachable(n) && !n->in_transit && !n->said_goodbye &&
+	       !fitness_lacks_storage(c, vm, n) && !fitness_lacks_disk(c, vm, n);
+}
+
+/* Of a VM that has never run, only the hosts' verdicts say where its local disks are. */
+static unsigned rank_of(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	return (fitness_of(c, vm, n, NULL) != FITNESS_UNFIT ? 4U : 0) +
+	       (node_takes_vms(n) ? 2U : 0) + (n->id == fitness_disk_host(vm) ? 1U : 0);
+}
+
+/* The host that copies; 0: none can. */
+static hv_node_id choose_host(const struct cluster *c, const struct vm *vm, const Hv__DiskMove *d)
+{
+	const struct node *best = NULL;
+
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if (has_both_ends(c, vm, d, n) &&
+		    (!best || rank_of(c, vm, n) > rank_of(c, vm, best)))
+			best = n;
+	}
+	return best ? best->id : 0;
+}
+
+static struct answer check_snapshots(const struct vm *vm, const Hv__DiskMove *d)
+{
+	_cleanup_free_ char *delete =
+	    hv_xasprintf("hvcluster vm snapshot-delete %s --all --wait", vm->name);
+
+	if (vm->snapshots.n_items)
+		return answer_no(HV_REFUSED, delete, "VM '%s' has snapshots, which cannot move",
+				 vm->name);
+	for (size_t i = 0; i < d->n_volumes; i++)
+		if (snapshot_file_find(&vm->snapshots, d->volumes[i]->from))
+			return answer_no(HV_REFUSED, delete,
+					 "disk %.64s of VM '%s' has layers of former snapshots",
+					 d->volumes[i]->device, vm->name);
+	return answer_ok(0);
+}
+
+static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
+			   const void *data)
+{
+	const Hv__DiskMove *d = data;
+
+	if (!gate_open(c, GATE_DISK_MOVE))
+		return answer_closed(gate_level(GATE_DISK_MOVE), gate_what(GATE_DISK_MOVE));
+	if (!d->n_volumes || d->at || *cmd->other)
+		return answer_no(HV_BAD_INPUT, NULL, "the request to move a disk is malformed");
+	if (vm->find_overlays || vm->n_overlays)
+		return answer_disks_in_doubt(vm);
+	if (choose_host(c, vm, d))
+		return check_snapshots(vm, d);
+	if (vm->node)
+		return answer_no(HV_REFUSED, "'hvcluster storage list', and migrate the VM first",
+				 "%.255s cannot be used on %s, where VM '%s' runs", d->place,
+				 node_name(c, vm->node), vm->name);
+	return answer_no(HV_REFUSED, "'hvcluster storage list'; or go by way of a shared storage",
+			 "no host has both the disks of VM '%s' and %.255s", vm->name, d->place);
+}
+
+static const char *begin(struct cluster *c, struct vm *vm, const char *next)
+{
+	_cleanup_task_data_ Hv__DiskMove *d = task_data(vm, &hv__disk_move__descriptor);
+
+	vm->task->named = choose_host(c, vm, d);
+	return next;
+}
+
+/* ---- the outcome in words */
+
+static void add_words(struct vm_task *t, char *words)
+{
+	_cleanup_free_ char *taken = words, *before = t->text;
+	_cleanup_free_ char *all =
+	    hv_xasprintf("%s%s%s", before ? before : "", before ? "; " : "", taken);
+
+	t->text = hv_xstrndup(all, HV_TEXT_MAX);
+}
+
+static const char *finish(struct vm *vm, const Hv__DiskMove *d)
+{
+	for (size_t i = 0; i < d->n_volumes; i++) {
+		const Hv__MovedVolume *v = d->volumes[i];
+
+		if (!v->switched) {
+			add_words(vm->task, hv_xasprintf("%s stays where it was", v->device));
+			continue;
+		}
+		add_words(vm->task, hv_xasprintf("%s is now %s", v->device, v->to));
+		if (d->keep_old)
+			add_words(vm->task, hv_xasprintf("%s is kept", v->from));
+		else if (v->drop_rc)
+			add_words(vm->task,
+				  hv_xasprintf("%s is kept (%s)", v->from,
+					       v->drop_rc == HV_REFUSED
+						   ? "something else needs it"
+						   : "it could not be checked or deleted"));
+	}
+	return TASK_END;
+}
+
+/* ---- choosing the next step */
+
+static bool is_step(const char *step, const char *name)
+{
+	return step && strcmp(step, name) == 0;
+}
+
+/* A VM is tied to a local disk from this entry on, not only when a host has checked its definition. */
+static void switched(struct cluster *c, struct vm *vm, const Hv__DiskMove *d)
+{
+	const Hv__MovedVolume *v = d->volumes[d->at];
+
+	journal(c, SEV_NOTICE, "vm", vm->name, "disk", "moved", v->to);
+	for (size_t i = 0; i < vm->n_storage; i++)
+		if (v->kind == HV__MOVED_VOLUME__KIND__DISK &&
+		    strcmp(vm->storage[i], d->place) == 0)
+			vm->fitness.disk_places |= 1U << i;
+	if (!vm->node)
+		vm->fitness.disk_host = vm->task->node;
+	/* A pivot that was reported as failed has happened after all. */
+	vm->task->rc = HV_OK;
+	free(steal_ptr(vm->task->text));
+}
+
+/* Chooses among the variants of the step `next`. */
+static const char *route(struct vm *vm, const Hv__DiskMove *d, const char *next)
+{
+	if (task_ends(next) || d->at >= d->n_volumes)
+		return finish(vm, d);
+	if (is_step(next, HOSTS) && !d->asks_hosts)
+		return COPY;
+	if (is_step(next, DROP) && !d->volumes[d->at]->from_shared)
+		return DROP_OWN;
+	if (is_step(next, UNDO) || (is_step(next, ABORT) && !vm->node))
+		return d->shared ? UNDO : UNDO_OWN;
+	return next;
+}
+
+static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
+{
+	_cleanup_task_data_ Hv__DiskMove *d = task_data(vm, &hv__disk_move__descriptor);
+	Hv__MovedVolume *v = d->at < d->n_volumes ? d->volumes[d->at] : NULL;
+
+	if (!v)
+		return TASK_END;
+	if (task_at(vm, HOSTS) && rc == HV_OK)
+		d->shared = true;
+	if (v->switched && (task_at(vm, COPY) || task_at(vm, SWITCH))) {
+		switched(c, vm, d);
+		next = task_at(vm, COPY) ? DROP : RESUME;
+	}
+	if (task_at(vm, DROP) || task_at(vm, DROP_OWN)) {
+		/* wrong_host() refuses too, and knows of no other user. */
+		v->drop_rc = is_step(next, TASK_END) ? HV_NODE_LOST : rc;
+		d->at++;
+		next = vm->task->rc ? TASK_END : COPY;
+	}
+	if ((task_at(vm, UNDO) || task_at(vm, UNDO_OWN)) && rc != HV_OK)
+		add_words(vm->task, hv_xasprintf("delete %s on %s, if it is left", v->to,
+						 node_name(c, vm->task->named)));
+	task_set_data(vm, &d->base);
+	return route(vm, d, next);
+}
+
+static const char *interrupted(struct cluster *c, struct vm *vm, const char *next)
+{
+	_cleanup_task_data_ Hv__DiskMove *d = task_data(vm, &hv__disk_move__descriptor);
+
+	if (d->n_volumes && !d->volumes[d->n_volumes - 1]->switched)
+		task_fail(vm, HV_TRY_AGAIN,
+			  "the VM or its host has ended during the move: repeat the command");
+	return route(vm, d, next);
+}
+
+static char *wrong_host(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	_cleanup_task_data_ Hv__DiskMove *d = task_data(vm, &hv__disk_move__descriptor);
+
+	if (n->id == vm->task->named || !(vm->task->flags & STEP_ON_NAMED_HOST) ||
+	    (d->shared && !task_at(vm, DROP_OWN)))
+		return NULL;
+	return hv_xasprintf("the VM has left %s, which has files of the move",
+			    node_name(c, vm->task->named));
+}
+
+const struct task_kind task_move = {
+    .name = "move",
+    .data = &hv__disk_move__descriptor,
+    .steps = steps,
+    .n_steps = ARRAY_SIZE(steps),
+    .asks_need = true,
+    .admit = admit,
+    .begin = begin,
+    .result = result,
+    .interrupted = interrupted,
+    .wrong_host = wrong_host,
+};

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A disk moves, with a kill in each step: each synced record is on the VM's disk afterwards, and no other file is left.
+
+All cases share one lab and one guest. Choose with -k, for example -k "libvirtd and switch".
+"""
+
+import pytest
+
+from labkit import Cluster, wait_until
+from moved_disks import STORAGES, Mover, add_storages, contents
+from snapshots import NAME, SLOW
+
+from .ring import one
+from .test_snapshot_steps import VICTIMS, kill, lab_with_relay  # noqa: F401
+
+# The steps and moments (job_relay.py) at which the victim dies. A move that reaches abort or undo was cancelled.
+EARLY = "check:after", "begin:after", "copy:during", "copy:after", "switch:during", "switch:after"
+LATE = "resume:before", "resume:after", "drop:before", "drop:after"
+CANCELLED = "abort:before", "undo:before"
+
+
+@pytest.fixture(name="db", scope="module")
+def guest(lab):
+    cluster = Cluster(lab)
+    cluster.protect()
+    for setting in ("fence_window_s", "quarantine_fences", "restart_window_s"):
+        cluster.run("set", setting, 0)
+    add_storages(cluster)
+    return Mover(cluster, NAME)
+
+
+def wait_idle(db, state="running"):
+    """Returns the VM's host."""
+    def idle():
+        shown = db.cluster.json("vm", "show", NAME)
+        return not shown.get("task") and shown["vm"]["state"] == state and shown["vm"]
+    wait_until(lambda: one(db.cluster), SLOW, "all hosts online", step=0.3)
+    return wait_until(idle, SLOW, f"{NAME} is {state} without a task", step=0.3)["node"]
+
+
+def move_until(db, point, *options):
+    """Returns the file that holds the step, and the step's host."""
+    (db.lab.shared / "hold").write_text(f"move-{point.replace(':', ' ')}")
+    target = next(name for name in STORAGES if f"/{name}/" not in db.disk)
+    op = db.cluster.json("disk", "move", NAME, "vda", target, *options)["op"]
+    if options:
+        wait_until(lambda: db.cluster.json("op", "show", op)["permille"], SLOW, "the copy is under way")
+    if point in CANCELLED:
+        db.cluster.run("op", "cancel", op)
+    [held] = wait_until(lambda: list(db.lab.shared.glob("held-*")), SLOW, f"the task reaches {point}", step=0.01)
+    return held, held.name.split("-")[1]
+
+
+def kill_and_release(db, held, host, victim):
+    db.cluster.host = next(other for other in db.lab.hosts if other != host)
+    kill(db, host, victim)
+    held.unlink()
+    if victim == "host":
+        db.cluster.wait_node(host, "offline", timeout=SLOW)
+        db.lab.on(host)
+
+
+def verify_running(db):
+    wait_until(lambda: db.lab.guests().get(NAME), SLOW, "a QEMU runs")
+    host = wait_idle(db)
+    wait_until(lambda: "running" in db.lab.exec(host, "virsh", "domstate", NAME, check=False).stdout, SLOW, "libvirt has the guest")
+    db.write(host)
+    db.verify()
+    assert contents(db.lab) == {db.disk} and db.lab.guests()[NAME] == [host]
+
+
+@pytest.mark.parametrize("victim", VICTIMS)
+@pytest.mark.parametrize("point", EARLY + LATE + CANCELLED)
+def test_a_kill_in_a_step(lab, db, victim, point):
+    db.do("start")
+    former, slow = db.disk, point in ("copy:during", *CANCELLED)
+    held, host = move_until(db, point, *["--bandwidth", "64K"] * slow)
+    # Writes at the critical moment are the ones that a wrong order loses.
+    if point != "switch:during" and "running" in lab.exec(host, "virsh", "domstate", NAME).stdout:
+        db.write(host)
+    kill_and_release(db, held, host, victim)
+    survives = victim not in ("host", "qemu")
+    if point == "copy:during" and survives:
+        wait_until(lambda: not lab.exec(host, "virsh", "blockjob", NAME, "vda", "--bandwidth", "0", check=False).returncode,
+                   SLOW, "the mirror has survived")
+    verify_running(db)
+    # Within the switch either disk is right.
+    if not point.startswith("switch") or victim in ("hypervisord", "clusterd"):
+        assert (db.disk != former) == (point in LATE or (survives and point in EARLY))
+
+
+def test_libvirtd_dies_before_it_has_recorded_a_pivot(lab, db):
+    status = f"/run/libvirt/qemu/{NAME}.xml"
+    db.do("start")
+    held, host = move_until(db, "switch:before")
+    db.write(host)
+    lab.exec(host, "sh", "-ec", f"virsh suspend {NAME}; cp {status} /run/status; virsh blockjob {NAME} vda --pivot;"
+             f"pid=$(pgrep -o -x libvirtd); kill -STOP $pid; cp /run/status {status}; kill -KILL $pid")
+    held.unlink()
+    verify_running(db)
+
+
+@pytest.mark.parametrize("victim", ["host", "hypervisord"])
+@pytest.mark.parametrize("point", ["copy:during", "copy:after", "drop:before"])
+def test_a_kill_while_the_vm_is_stopped(lab, db, victim, point):
+    db.do("stop", "--force")
+    former = db.disk
+    kill_and_release(db, *move_until(db, point), victim)
+    wait_idle(db, "stopped")
+    db.verify()
+    assert contents(lab) == {db.disk} and (db.disk != former) == (victim != "host" or point in LATE)

@@ -1,0 +1,196 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`disk move` and `storage drain`. drills/test_disk_move_steps.py has the kills."""
+
+import json
+
+import pytest
+
+from labkit import PATIENCE, wait_until
+from moved_disks import Mover, add_storages, contents, sources
+from snapshots import Guest
+from test_fitness import wait_protection
+from test_kept import TPM, Firmware, disk_xml, run, sh, with_nvram
+
+pytestmark = pytest.mark.hosts(2)
+OWN = "/mnt"
+
+
+@pytest.fixture(autouse=True)
+def storages(cluster):
+    add_storages(cluster)
+
+
+def refused(cluster, line, words):
+    done = cluster.run(*line.split(), "--wait", check=False)
+    assert done.returncode and words in done.stderr, done
+
+
+def image(lab, path):
+    return json.loads(sh(lab, "host1", f"qemu-img info -U --output=json {path}"))
+
+
+def slow_move(cluster, *words):
+    """Returns the operation, once it shows progress."""
+    op = cluster.json("disk", "move", *words, "--bandwidth", "64K")["op"]
+    wait_until(lambda: cluster.json("op", "show", op)["permille"], PATIENCE, "the copy shows progress")
+    return op
+
+
+@pytest.mark.telling
+def test_a_disk_moves_while_its_vm_runs_and_while_it_is_stopped(lab, cluster):
+    vm = Mover(cluster, "web")
+    vm.do("start", "host1")
+    vm.write("host1")
+    qemu = lab.run("guests")
+    vm.move("new")
+    vm.write("host1")
+    assert lab.run("guests") == qemu and cluster.vms()["web"]["state"] == "running"
+    assert contents(lab) == {vm.disk} and vm.disk.startswith("/srv/vms/new/") and image(lab, vm.disk)["actual-size"] < 20 << 20
+    vm.do("migrate", "host2")
+    vm.write("host2")
+    vm.do("pause")
+    vm.move("old")
+    assert sh(lab, "host2", "virsh domstate web") == "paused"
+    vm.do("stop", "--force")
+    former = vm.disk
+    assert f"{former} is kept" in vm.move("/srv/vms/new/", "--keep-old").stdout
+    assert contents(lab) == {former, vm.disk} and image(lab, vm.disk)["actual-size"] < 20 << 20
+    vm.do("start")
+    vm.verify()
+
+
+def test_a_guest_writes_through_the_moves_of_its_two_disks(cluster):
+    db = Guest(cluster)
+    db.write("first")
+    db.start_writer("w")
+    for storage in ("new", "old"):
+        run(cluster, f"disk move db all {storage}")
+        db.wait_synced("w")
+    run(cluster, "vm stop db --force")
+    run(cluster, "vm start db")
+    db.wait()
+    assert db.synced("w") <= db.files() and db.second_disk() == "first"
+    assert contents(cluster.lab) == set(sources(cluster, "db").values())
+
+
+def test_refusals_a_cancel_and_a_full_target_leave_nothing(lab, cluster):
+    vm = Mover(cluster, "web")
+    before = {vm.disk}
+    sh(lab, "host1", f"mount -t tmpfs -o size=8m,mode=755 none {OWN}")
+    vm.do("start", "host1")
+    for line, words in {"vda nowhere": "no storage", "vdq new": "no disk", "vda old": "already", "vda /srv/vms/none": "No such file",
+                        "vda /dev/sda": "must be a folder", "vda /srv/../etc": "must be a folder", "vda new --bandwidth 5": "--bandwidth",
+                        f"vda {OWN} --force": "make room"}.items():
+        refused(cluster, f"disk move web {line}", words)
+    vm.do("snapshot-create", "s")
+    refused(cluster, "disk move web vda new", "snapshot-delete")
+    vm.do("snapshot-delete", "--all")
+    sh(lab, "host1", f"mount -o remount,size=24m {OWN}")
+    refused(cluster, f"disk move web vda {OWN}", "not shared")
+
+    op = slow_move(cluster, "web", "vda", OWN, "--force")
+    sh(lab, "host1", f"head -c 24M /dev/zero >{OWN}/.filler || true")
+    vm.write("host1")
+    sh(lab, "host1", "virsh blockjob web vda --bandwidth 0 || true")
+    refused(cluster, f"op show {op}", "free space")
+    assert not contents(lab, folders=OWN)
+
+    for state in ("running", "stopped"):
+        op = slow_move(cluster, "web", "vda", "new")
+        cluster.run("op", "cancel", op)
+        refused(cluster, f"op show {op}", "cancelled")
+        assert contents(lab) == before == {vm.disk} and cluster.vms()["web"]["state"] == state
+        vm.do("stop", "--force")
+    vm.verify()
+
+
+def test_linked_clones_become_independent_and_a_drain_names_what_stays(lab, cluster):
+    base = Mover(cluster, "base")
+    shared = base.disk
+    live, stopped, held = (Mover(cluster, name, base=shared) for name in ("live", "stopped", "held"))
+    live.do("start", "host1")
+    live.write("host1")
+    held.do("snapshot-create", "s")
+    before = contents(lab)
+    done = cluster.run("storage", "drain", "old", "--to", "new", "--dry-run", "--json", check=False)
+    plan = {vm["name"]: vm for vm in json.loads(done.stdout)["vms"]}
+    assert plan["live"]["moves"] == [live.disk] and "snapshots" in plan["held"]["refusal"] and contents(lab) == before
+    refused(cluster, "storage drain old --to old", "itself")
+
+    assert f"{shared} is kept (something else needs it)" in base.move("new").stdout
+    done = cluster.run("storage", "drain", "old", "--to", "new", "--json", check=False)
+    assert done.returncode == 4 and {vm["name"] for vm in json.loads(done.stdout)["vms"] if vm["moved"]} == {"live", "stopped"}
+    held.do("snapshot-delete", "--all")
+    assert "old: drained" in run(cluster, "storage drain old --to new")
+    assert contents(lab) == {shared, base.disk, live.disk, stopped.disk, held.disk}
+    for vm in (live, stopped, held):
+        assert "backing-filename" not in image(lab, vm.disk)
+        vm.verify()
+
+    sh(lab, "host1", f"qemu-img rebase -u -F qcow2 -b {shared} {stopped.disk}")
+    refused(cluster, "storage drain old --to new", "backing files")
+    stopped.move("new", "--force")
+    run(cluster, "storage drain old --to new")
+
+
+def test_firmware_state_nvram_and_seed_follow(lab, cluster):
+    sh(lab, "host1", "qemu-img create -f qcow2 /srv/vms/old/keeper.qcow2 8M; echo '#cloud-config' >/root/user-data")
+    run(cluster, f"vm add {with_nvram(lab, 'keeper', TPM + disk_xml('/srv/vms/old/keeper.qcow2'))} --stopped")
+    run(cluster, "vm start keeper host1")
+    vm = Firmware(cluster, "keeper")
+    certificate = vm.certificate()
+    run(cluster, "disk move keeper vda new")
+    assert not contents(lab, folders="/srv/vms/old")
+    vm.write("one")
+    run(cluster, "vm stop keeper --force")
+    run(cluster, "disk move keeper vda old")
+    assert not contents(lab, folders="/srv/vms/new")
+    vm.restart("host2")
+    assert (vm.word(), vm.certificate()) == ("one", certificate)
+    run(cluster, "vm stop keeper --force")
+
+    # A clone has its NVRAM beside its disk.
+    run(cluster, "vm clone keeper twin --folder /srv/vms/old --start")
+    for system in ("linux", "other"):       # the seed is a disk, or a CD
+        run(cluster, f"vm create {system} --os {system} --memory 32M --disk 1M --cloud-init /root/user-data --folder /srv/vms/old")
+    for name, words in {"twin": "only while the VM is stopped", "linux": "seed.iso", "other": "seed.iso"}.items():
+        assert words in run(cluster, f"disk move {name} all new")
+        assert not any("/old/" in source for source in sources(cluster, name).values())
+        run(cluster, f"vm migrate {name}")
+        run(cluster, f"vm stop {name} --force")
+    run(cluster, "storage drain old --to new")
+    assert not contents(lab, folders="/srv/vms/old") and len(list((lab.shared / "new").glob("*.hvm"))) == 4
+    run(cluster, "vm start twin")
+    assert Firmware(cluster, "twin").word() == "one"
+    run(cluster, "vm stop twin --force")
+    for name in ("keeper", "twin", "linux", "other"):
+        run(cluster, f"vm remove {name} --delete-disks --yes")
+    assert not contents(lab)
+
+
+def test_a_folder_of_one_host_ties_the_vm_until_the_disk_leaves_it(lab, cluster):
+    for host in lab.hosts:
+        sh(lab, host, f"mount -t tmpfs -o size=64m,mode=755 none {OWN}")
+    cluster.run("storage", "add", "own", OWN)
+    vm = Mover(cluster, "web")
+    vm.do("start", "host2")
+    wait_until(lambda: "not shared" in vm.move("own", check=False).stderr, PATIENCE, "the refusal")
+    assert "cannot fail over" in vm.move("own", "--force").stderr
+    wait_protection(cluster, "web", "unprotected", "host2")
+    vm.write("host2")
+    vm.do("stop", "--force")
+    namesake = vm.disk
+    sh(lab, "host1", f"mkdir $(dirname {namesake}); qemu-img create -f qcow2 {namesake} 1G")
+    vm.move("new")
+    assert not contents(lab, "host2", OWN) and contents(lab, "host1", OWN) == {namesake}
+    vm.do("start", "host1")
+    wait_protection(cluster, "web", "protected")
+    vm.verify()
+
+    # Unlike the lab's shared folder, this file system tells where a raw file has holes.
+    raw = Mover(cluster, "raw", "raw", folder=OWN)
+    raw.do("start", "host1")
+    raw.move("new")
+    assert image(lab, raw.disk)["actual-size"] < 20 << 20
+    raw.do("migrate", "host2")
+    raw.verify()
