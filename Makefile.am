@@ -329,6 +329,9 @@ libcontroller_a_SOURCES = \
 	resource/controller/replica/word.c \
 	resource/controller/task/admin_task.c \
 	resource/controller/task/create.c \
+	resource/controller/task/clone.c resource/controller/task/clone.h \
+	resource/controller/task/clone_live.c \
+	resource/controller/task/template.c resource/controller/task/template.h \
 	resource/controller/task/delete.c \
 	resource/controller/task/replace.c \
 	resource/controller/task/move.c \
@@ -393,6 +396,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/change/plan_values.c \
 	hypervisor/xml/tree.c hypervisor/xml/tree.h \
 	hypervisor/definition/attribute_needs.c hypervisor/definition/attribute_needs.h \
+	hypervisor/definition/bases.c hypervisor/definition/bases.h \
 	hypervisor/definition/changes.c hypervisor/definition/changes.h \
 	hypervisor/definition/kept.c hypervisor/definition/kept.h \
 	hypervisor/definition/media.c hypervisor/definition/media.h \
@@ -677,7 +681,7 @@ pkglibexec_PROGRAMS += hypervisor/vm-files
 hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c hypervisor/vm_files/replace.c $(VM_FILES_PARTS) \
 	hypervisor/vm_files/image_list.c hypervisor/vm_files/image_remove.c hypervisor/vm_files/images.h \
 	hypervisor/vm_files/move.c hypervisor/vm_files/move.h \
-	hypervisor/running/qemu_proc.c hypervisor/vm_files/snapshot_lock.c hypervisor/vm_files/snapshot_make.c \
+	hypervisor/running/qemu_proc.c hypervisor/vm_files/snapshot_lock.c \
 	hypervisor/vm_files/snapshot_room.c hypervisor/vm_files/snapshot_survey.c hypervisor/vm_files/snapshots.h
 VM_FILES_PARTS = \
 	hypervisor/foreign/foreign.c \
@@ -691,6 +695,7 @@ VM_FILES_PARTS = \
 	hypervisor/storage/image.c \
 	hypervisor/vm_files/bundle.c \
 	hypervisor/vm_files/bundle.h \
+	hypervisor/vm_files/clone.c \
 	hypervisor/vm_files/create.c \
 	hypervisor/vm_files/delete.c \
 	hypervisor/vm_files/disk_map.c \
@@ -717,6 +722,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/portable.c \
 	hypervisor/vm_files/raw_image.c \
 	hypervisor/vm_files/seed.c \
+	hypervisor/vm_files/snapshot_make.c \
 	hypervisor/vm_files/untrusted.c \
 	hypervisor/vm_files/unneeded.c \
 	hypervisor/vm_files/usage.c \
@@ -883,6 +889,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/name_lookup.c clusterd/requests/name_lookup.h \
 	clusterd/requests/peer.c clusterd/requests/peer.h \
 	clusterd/requests/prepare_files.c \
+	clusterd/requests/templates.c clusterd/requests/templates.h \
 	clusterd/requests/progress.c clusterd/requests/progress.h \
 	clusterd/requests/query_plan.c clusterd/requests/query_plan.h \
 	clusterd/requests/quorum_force.c clusterd/requests/quorum_force.h \
@@ -1136,6 +1143,7 @@ libcli_a_SOURCES = \
 	cli/vm/user_data.c cli/vm/user_data.h \
 	cli/vm/systems.c \
 	cli/vm/create.c \
+	cli/vm/clone.c \
 	cli/vm/files.c \
 	cli/vm/remove.c \
 	cli/vm/write_check.c cli/vm/write_check.h \
@@ -1274,6 +1282,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_replica \
 	tests/unit/test_brain_replica_switch \
 	tests/unit/test_brain_tags \
+	tests/unit/test_brain_template \
 	tests/unit/test_view_replica \
 	tests/unit/test_brain_task \
 	tests/unit/test_brain_tries \
@@ -1726,6 +1735,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_task.c tests/sim/vms_task.h \
 	tests/sim/vms_task_change.c \
 	tests/sim/vms_task_move.c \
+	tests/sim/vms_task_clone.c \
 	tests/sim/vms_task_replace.c \
 	tests/sim/vms_task_snapshot.c \
 	tests/sim/vms_turn.c \
@@ -1867,8 +1877,8 @@ EXTRA_DIST = \
 	tests/compat/level14-snapshot.tar.xz tests/compat/level14.tar.xz \
 	tests/compat/level9-snapshot.tar.xz tests/compat/level9.tar.xz tests/compat/record \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
-	tests/bench/backup tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/bench/disk_move tests/bench/replica tests/bench/writer.S \
+	tests/bench/backup tests/bench/clone tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level13.export.xz \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \

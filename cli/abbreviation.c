@@ -34,7 +34,9 @@ static const struct {
 		"dns dns-search gateway ip nic-model no-secure-boot no-tpm os password-file secure-boot tpm,"
 		" notes tag"},
 	{"vm clone", "dry-run folder force net network-config start timeout wait, dns dns-search gateway ip notes "
-		"tag"},
+		"tag, cloud-init disk full live max-memory max-vcpus memory password-file snapshot ssh-key user vcpus"},
+	{"vm template", "timeout wait"},
+	{"vm untemplate", "timeout wait"},
 	{"vm rename", "timeout wait"},
 	{"vm export", "timeout wait"},
 	{"vm import", "dry-run folder force net network-config priority start timeout trust wait, notes tag, disk "

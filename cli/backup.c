@@ -51,6 +51,7 @@ Hv__Command *backup_vm(const struct vm *vm)
 	struct record_writer tree = {0};
 
 	add->restored = true;
+	add->is_template = vm->is_template;
 	add->name = hv_xstrdup(vm->name);
 	add->uuid = hv_xstrdup(vm->uuid);
 	add->xml = hv_xstrdup((const char *)vm->xml->data);

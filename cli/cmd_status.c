@@ -69,9 +69,11 @@ static void show_counts(const struct out *o, const Hv__StatusResponse *s)
 	for (size_t i = 0; i < s->n_vm_states; i++) {
 		const Hv__Count *c = s->vm_states[i];
 		uint32_t saved = strcmp(c->name, "stopped") == 0 ? s->vms_saved : 0;
+		uint32_t templates = strcmp(c->name, "stopped") == 0 ? s->vms_templates : 0;
 
-		show_count(o, c->count - saved, c->name, &first);
+		show_count(o, c->count - saved - templates, c->name, &first);
 		show_count(o, saved, "saved", &first);
+		show_count(o, templates, templates == 1 ? "template" : "templates", &first);
 	}
 	fputc('\n', o->file);
 }

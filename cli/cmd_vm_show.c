@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/lookup.h"
 #include "cli/backups/status.h"
 #include "cli/cli.h"
 #include "cli/format.h"
@@ -161,6 +162,15 @@ static void show_changed(const struct out *o, const Hv__VmShowResponse *r)
 		out_wrapped(o, 4, r->changed[i]);
 }
 
+static void show_names(const struct out *o, const char *title, char **names, size_t n, bool more)
+{
+	_cleanup_free_ char *list = names_joined(names, n);
+	_cleanup_free_ char *line = hv_xasprintf("%s %s%s", title, list, more ? ", and more" : "");
+
+	if (n)
+		out_wrapped(o, 2, line);
+}
+
 static void show_guest(const struct out *o, const Hv__VmShowResponse *r)
 {
 	char ago[FORMAT_LEN];
@@ -197,6 +207,8 @@ static void show_vm(struct cli *cli, const Hv__VmShowResponse *r)
 	out_printf(o, PLAIN, "\n  uuid %s, had %" PRIu64 " owner%s so far\n", vm->uuid, vm->epoch,
 		   vm->epoch == 1 ? "" : "s");
 	show_vm_labels(o, r);
+	show_names(o, "thin clone of", r->templates, r->n_templates, false);
+	show_names(o, "thin clones:", r->thin_clones, r->n_thin_clones, r->more_thin_clones);
 	if (r->resources)
 		show_resources(o, r->resources);
 	show_vm_protection(o, vm);

@@ -50,6 +50,12 @@ enum option_id {
 	OPT_NEW_START,
 	OPT_NEW_FORCE,
 	OPT_TRUST,
+	OPT_CLONE_FULL,
+	OPT_CLONE_LIVE,
+	OPT_CLONE_SNAPSHOT,
+	OPT_CLONE_DISKS,
+	OPT_CLONE_MAX_MEMORY,
+	OPT_CLONE_MAX_VCPUS,
 	OPT_IMPORT_DISKS, /* vm import --disk */
 	OPT_IMPORT_VM,
 	OPT_IMPORT_MEMORY,
@@ -265,6 +271,8 @@ struct options {
 	bool delete_file, keep_old, skip_host_check, ignore_images;
 	const char *description, *reason;
 	bool with_memory, without_memory;
+	const char *snapshot;
+	bool live;
 	uint32_t delay_s, delay_random_s;
 	bool ready_agent;
 	uint32_t limit_s;

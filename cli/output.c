@@ -175,9 +175,9 @@ enum colour colour_of_state(const char *state)
 		const char *state;
 		enum colour colour;
 	} rows[] = {
-	    {"running", GREEN}, {"online", GREEN}, {"done", GREEN}, {"stopped", DIM},
-	    {"saved", DIM},	{"offline", DIM},  {"lost", RED},   {"failed", RED},
-	    {"blocked", RED},	{"active", PLAIN},
+	    {"running", GREEN}, {"online", GREEN}, {"done", GREEN},   {"stopped", DIM},
+	    {"saved", DIM},	{"template", DIM}, {"offline", DIM},  {"lost", RED},
+	    {"failed", RED},	{"blocked", RED},  {"active", PLAIN},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {

@@ -110,7 +110,7 @@ void show_nodes(struct cli *cli, Hv__NodeInfo *const *nodes, size_t n, unsigned 
 /* Is the VM in the state that its administrator wants? Then the reason is left out. */
 static bool is_as_meant(const Hv__VmInfo *vm)
 {
-	if (strcmp(vm->state, "saved") == 0)
+	if (strcmp(vm->state, "saved") == 0 || strcmp(vm->state, "template") == 0)
 		return strcmp(vm->intent, "stopped") == 0;
 	return strcmp(vm->state, strcmp(vm->intent, "started") == 0 ? "running" : "stopped") == 0;
 }

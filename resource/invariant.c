@@ -125,6 +125,8 @@ static const char *check_vm(const struct cluster *c, const struct vm *vm)
 	     "a VM is moved by stop and start and does not stop");
 	MUST(vm->state == VM_RUNNING || vm->state == VM_STOPPED || vm->reason.code != REASON_NONE,
 	     "a VM is not where it should be, without a reason");
+	MUST(!vm->is_template || (vm->intent == INTENT_STOPPED && vm->state != VM_STARTING),
+	     "a template is started");
 	return check_guest(vm) ? check_guest(vm) : check_vm_op(c, vm);
 }
 
@@ -140,7 +142,7 @@ static const char *check_task(const struct cluster *c, const struct vm *vm)
 	MUST(!t->step_op || (step && step->state == OP_RUNNING && step->kind == OP_TASK_STEP &&
 			     step->node == t->node),
 	     "a task's step is not in progress");
-	MUST(!t->other || (other && other->held_by_task == t->op),
+	MUST(!t->other || (other && (t->shares_other || other->held_by_task == t->op)),
 	     "a task's second VM is not held");
 	MUST(!vm_held_outside(vm) && !vm->removing && !vm->target,
 	     "a VM with a task is locked, removed or migrated");

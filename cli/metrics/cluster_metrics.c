@@ -10,7 +10,7 @@
 
 #define X(name, text, meaning) text,
 static const char *const node_states[] = {NODE_STATE_LIST(X)};
-static const char *const vm_states[] = {VM_STATE_LIST(X) "saved"};
+static const char *const vm_states[] = {VM_STATE_LIST(X) "saved", "template"};
 #undef X
 
 static bool is(const char *word, const char *expected)
@@ -69,7 +69,10 @@ static uint32_t vms_in(const Hv__StatusResponse *s, const char *state)
 {
 	for (size_t i = 0; i < s->n_vm_states; i++)
 		if (is(s->vm_states[i]->name, state))
-			return s->vm_states[i]->count - (is(state, "stopped") ? s->vms_saved : 0);
+			return s->vm_states[i]->count -
+			       (is(state, "stopped") ? s->vms_saved + s->vms_templates : 0);
+	if (is(state, "template"))
+		return s->vms_templates;
 	return is(state, "saved") ? s->vms_saved : 0;
 }
 

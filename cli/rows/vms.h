@@ -13,9 +13,19 @@ COMMAND("vm", "create", "NAME", "make a new VM with its disks, and start it",
 	SENDS_COMMAND(VM_TASK), cmd_vm_create)
 COMMAND("vm", "systems", "", "the hardware that 'vm create --os' gives each system",
 	NULL, 0, 0, OPTIONS(SHOWS), ANY_USER, cmd_vm_systems)
-COMMAND("vm", "clone", "VM NAME", "copy a stopped VM with its disks",
-	"The copy has a new UUID and new MAC addresses. Snapshots and rules are not copied.",
-	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH), SENDS_COMMAND(VM_TASK), cmd_vm_clone)
+COMMAND("vm", "clone", "VM NAME", "make a new VM from a template, a VM or a snapshot",
+	"hvcluster vm clone debian web1 --disk 40G --memory 4G --ssh-key ~/.ssh/id_ed25519.pub --start --wait\n\n"
+	"A template's clone is thin: it stores only its own changes. Other clones are full copies. "
+	"The clone has a new UUID and new MAC addresses. Snapshots and rules are not copied.",
+	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_CLONE_FULL, OPT_CLONE_LIVE,
+		OPT_CLONE_SNAPSHOT, OPT_CLONE_DISKS, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_CLONE_MAX_MEMORY, OPT_CLONE_MAX_VCPUS,
+		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD),
+	SENDS_COMMAND(VM_TASK), cmd_vm_clone)
+COMMAND("vm", "template", "VM", "make a stopped VM a template for thin clones",
+	"A template cannot be started, and its disks cannot be changed. 'hvcluster vm clone' makes VMs of it.",
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template)
+COMMAND("vm", "untemplate", "VM", "make a template without thin clones a VM again",
+	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template)
 COMMAND("vm", "rename", "VM NAME", "give a stopped VM another name",
 	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_rename)
 COMMAND("vm", "export", "VM FILE", "write a stopped VM with its disks into one file",

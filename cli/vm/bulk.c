@@ -21,8 +21,8 @@ static const struct verb {
 	enum words words;
 	int order; /* 1: VMs go before those that depend on them; -1: after them */
 } verbs[] = {
-    {"start", "started", "! running paused migrating copy superseded ", THEN_NODE, 1},
-    {"stop", "stopped", "! stopped saved copy superseded ", ONLY_VMS, -1},
+    {"start", "started", "! running paused migrating template copy superseded ", THEN_NODE, 1},
+    {"stop", "stopped", "! stopped saved template copy superseded ", ONLY_VMS, -1},
     {"migrate", "migrated", " running paused ", THEN_NODE, 0},
     {"save", "saved", " running paused ", ONLY_VMS, -1},
     {"pause", "paused", " running ", ONLY_VMS, -1},

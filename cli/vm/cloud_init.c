@@ -214,7 +214,7 @@ enum hv_rc cloud_init_read(struct cli *cli, Hv__VmSpec *spec)
 
 	if (rc != HV_OK)
 		return rc;
-	if (wanted && !o->image)
+	if (wanted && !o->image && !*spec->source_xml)
 		cli_note(cli,
 			 "warning: users, keys and addresses are for cloud-init in an --image; "
 			 "most installers ignore them");

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm create and clone. */
+/* vm create. */
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
 #include "proto/size.h"
 
-/* Rounds up to whole MiB. */
-static enum hv_rc read_mib(struct cli *cli, const char *option, const char *text, unsigned least,
-			   uint64_t *ret)
+enum hv_rc new_vm_mib(struct cli *cli, const char *option, const char *text, unsigned least,
+		      uint64_t *ret)
 {
 	_cleanup_free_ char *why = NULL;
 	uint64_t bytes;
@@ -56,11 +55,12 @@ enum hv_rc new_vm_resources(struct cli *cli, const char *usual_memory, unsigned 
 	const struct options *o = &cli->options;
 	const struct guest_os *os = guest_os_find(spec->os);
 	const char *memory = o->memory_size ? o->memory_size : usual_memory;
-	enum hv_rc rc = read_mib(cli, "--memory", memory, NEW_VM_MEMORY_MIN_MIB, &spec->memory_mib);
+	enum hv_rc rc =
+	    new_vm_mib(cli, "--memory", memory, NEW_VM_MEMORY_MIN_MIB, &spec->memory_mib);
 
 	if (rc == HV_OK)
-		rc = read_mib(cli, "--max-memory", o->max_memory ? o->max_memory : memory,
-			      (unsigned)spec->memory_mib, &spec->max_memory_mib);
+		rc = new_vm_mib(cli, "--max-memory", o->max_memory ? o->max_memory : memory,
+				(unsigned)spec->memory_mib, &spec->max_memory_mib);
 	spec->vcpus = o->vcpus ? o->vcpus : usual_vcpus;
 	if (!o->vcpus && o->max_vcpus == 1)
 		spec->vcpus = 1;
@@ -81,21 +81,30 @@ static enum hv_rc read_resources(struct cli *cli, Hv__VmSpec *spec)
 	return new_vm_resources(cli, os->memory, os->vcpus, spec);
 }
 
-static enum hv_rc read_disks(struct cli *cli, Hv__VmSpec *spec)
+enum hv_rc new_vm_disk_sizes(struct cli *cli, Hv__VmSpec *spec)
 {
 	const struct options *o = &cli->options;
 	enum hv_rc rc = HV_OK;
 
-	if (!o->disks.count && !o->image && !o->cdroms.count && !o->nets.count)
-		return cli_fail(cli, HV_USAGE, "--image FILE, or --disk 40G --cdrom ISO",
-				"the VM has nothing to boot from");
 	spec->disk_bytes = hv_xcalloc(o->disks.count + 1, sizeof(uint64_t));
 	for (size_t i = 0; rc == HV_OK && i < o->disks.count; i++) {
 		uint64_t mib = 0;
 
-		rc = read_mib(cli, "--disk", o->disks.items[i], 1, &mib);
+		rc = new_vm_mib(cli, "--disk", o->disks.items[i], 1, &mib);
 		spec->disk_bytes[spec->n_disk_bytes++] = mib * HV_MIB;
 	}
+	return rc;
+}
+
+static enum hv_rc read_disks(struct cli *cli, Hv__VmSpec *spec)
+{
+	const struct options *o = &cli->options;
+	enum hv_rc rc;
+
+	if (!o->disks.count && !o->image && !o->cdroms.count && !o->nets.count)
+		return cli_fail(cli, HV_USAGE, "--image FILE, or --disk 40G --cdrom ISO",
+				"the VM has nothing to boot from");
+	rc = new_vm_disk_sizes(cli, spec);
 	return rc == HV_OK ? new_vm_path(cli, o->image, &spec->image) : rc;
 }
 
@@ -130,7 +139,7 @@ enum hv_rc new_vm_cluster_cpu(struct cli *cli, Hv__VmSpec *spec)
 	return HV_OK;
 }
 
-static enum hv_rc read_name(struct cli *cli, const char *name, Hv__VmSpec *spec)
+enum hv_rc new_vm_name(struct cli *cli, const char *name, Hv__VmSpec *spec)
 {
 	message_set(&spec->name, name);
 	return cli_check_name(cli, "VM", name);
@@ -143,20 +152,9 @@ enum hv_rc cmd_vm_create(struct cli *cli)
 	    cloud_network_read, cloud_init_read, new_vm_cluster_cpu};
 	const struct new_vm vm = {"create", "created", .start = !cli->options.stopped};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
-	enum hv_rc rc = read_name(cli, cli->args[0], spec);
+	enum hv_rc rc = new_vm_name(cli, cli->args[0], spec);
 
 	for (size_t i = 0; rc == HV_OK && i < ARRAY_SIZE(readers); i++)
 		rc = readers[i](cli, spec);
-	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
-}
-
-enum hv_rc cmd_vm_clone(struct cli *cli)
-{
-	const struct new_vm vm = {"clone", "cloned", cli->args[0], .start = cli->options.start};
-	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
-	enum hv_rc rc = read_name(cli, cli->args[1], spec);
-
-	if (rc == HV_OK)
-		rc = cloud_network_read(cli, spec);
 	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
 }

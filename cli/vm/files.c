@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm export, vm rename and vm remove --delete-disks. */
+/* vm export, vm rename, vm template and vm remove --delete-disks. */
 #include "cli/confirm.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
@@ -71,6 +71,18 @@ enum hv_rc cmd_vm_rename(struct cli *cli)
 	data.name = (char *)cli->args[1];
 	cli->options.wait = true; /* the task ends in the entry that begins it */
 	return rc == HV_OK ? cli_task(cli, &task, &data.base, done) : rc;
+}
+
+enum hv_rc cmd_vm_template(struct cli *cli)
+{
+	bool undo = strcmp(cli->command->name, "untemplate") == 0;
+	Hv__VmTask task =
+	    task_of(cli, "template", undo ? "make it a VM again" : "make it a template");
+	Hv__VmTemplate data = HV__VM_TEMPLATE__INIT;
+
+	data.undo = undo;
+	cli->options.wait = true; /* a refusal because of thin clones is the task's result */
+	return cli_task(cli, &task, &data.base, undo ? "made a VM again" : "made a template");
 }
 
 enum hv_rc cli_delete_vm(struct cli *cli)

@@ -15,7 +15,7 @@
 #define ADDRESSES_WAIT_MS 6000
 
 #define X(name, text, meaning) text ","
-static const char all_states[] = VM_STATE_LIST(X) "saved,copy,superseded";
+static const char all_states[] = VM_STATE_LIST(X) "saved,template,copy,superseded";
 #undef X
 
 /* ---- selecting */

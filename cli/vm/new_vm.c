@@ -256,7 +256,8 @@ static enum hv_rc ask_for_plan(struct cli *cli, const char *original, Hv__VmSpec
 			       struct host_replies *ret)
 {
 	_cleanup_response_ Hv__ControlResponse *shown = NULL;
-	enum hv_rc rc = original ? cli_ask_vm(cli, true, false, &shown) : HV_OK;
+	enum hv_rc rc =
+	    original && !*spec->source_xml ? cli_ask_vm(cli, true, false, &shown) : HV_OK;
 
 	if (rc != HV_OK)
 		return rc;

@@ -37,6 +37,11 @@ enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field);
 enum hv_rc new_vm_resources(struct cli *cli, const char *usual_memory, unsigned usual_vcpus,
 			    Hv__VmSpec *spec);
 enum hv_rc new_vm_cluster_cpu(struct cli *cli, Hv__VmSpec *spec);
+enum hv_rc new_vm_name(struct cli *cli, const char *name, Hv__VmSpec *spec);
+enum hv_rc new_vm_disk_sizes(struct cli *cli, Hv__VmSpec *spec);
+/* Reads an option's size, and rounds it up to whole MiB. */
+enum hv_rc new_vm_mib(struct cli *cli, const char *option, const char *text, unsigned least,
+		      uint64_t *ret);
 
 /* cloud_init.c: sets the user data from --cloud-init, or from --user, --ssh-key and --password-file. */
 enum hv_rc cloud_init_read(struct cli *cli, Hv__VmSpec *spec);

@@ -114,6 +114,13 @@ static void of_delete(const struct asking *a)
 	add_memory(a, a->vm->saved.leftover);
 }
 
+static void of_template(const struct asking *a)
+{
+	for (size_t i = 0; i < a->kept->count; i++)
+		if (a->kept->at[i].kind == KEPT_DISK && a->kept->at[i].use == KEPT_OWN)
+			add_file(a->q, a->kept->at[i].path);
+}
+
 /* Files that the edit drops are no obstacle: the new name may be that of the same file. */
 static void of_change(const struct asking *a)
 {
@@ -315,6 +322,8 @@ static const struct row {
 } rows[] = {
     {"files-check-delete", of_delete, "leave out --delete-disks"},
     {"files-delete", of_delete, "leave out --delete-disks"},
+    {"template-check", of_template,
+     "delete the thin clones first, or make a VM with 'vm clone --full'"},
     {"change-check", of_change, "leave this file as it is"},
     {"change-delete", of_detached, "keep the file, which is detached now"},
     {"replace-check", of_replace, "restore only the disks, with --disk"},
@@ -469,7 +478,7 @@ bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, 
 		if (vm)
 			of_overlays(add, q);
 		add = NULL;
-	} else if (vm && !vm->node) {
+	} else if (vm && !vm->node && !vm->is_template) { /* the brain refuses to start one */
 		add_written(q, vm->name, kept_cache_read(cache, c, vm), false);
 		/* After a restore or a host's loss the start itself looks for overlays. */
 		q->before_start = !vm->find_overlays && !vm->n_overlays && !vm->restored;

@@ -9,6 +9,8 @@
 /* Optional for a kind. The function may change the command, as command_prepare() may. */
 #define TASK_PREPARE_LIST(X) \
 	X("rename", prepare_rename) \
+	X("template", prepare_template) \
+	X("clone", prepare_clone) \
 	X("delete", prepare_delete) \
 	X("replace", prepare_replace) \
 	X("change", prepare_change) \

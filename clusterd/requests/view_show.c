@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One VM, one node, one operation. */
 #include "clusterd/requests/clash.h"
+#include "clusterd/requests/templates.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
@@ -129,6 +130,8 @@ enum hv_rc view_vm_show(const struct view *v, const Hv__VmShowRequest *req, Hv__
 	add_attributes(vm, &budget, show);
 	add_resets(v, vm, show);
 	add_changed(vm, show);
+	templates_show(v->c, vm, show);
+	budget.left -= (show->n_templates + show->n_thin_clones) * (HV_NAME_MAX + 4);
 	show->task = vm->task ? view_task_info(v, vm->task) : NULL;
 	view_vm_hardware(v, vm, &budget, show);
 	show->backup = cluster_backup_target_count(v->c) ? view_vm_backups(v, vm) : NULL;

@@ -222,6 +222,7 @@ static void add_vms(const struct view *v, struct view_budget *b, Hv__StatusRespo
 			add_copy(v, vm, vm->seen_on,
 				 "was seen, and the cluster asks the VM's own host", s);
 		s->vms_saved += vm->state == VM_STOPPED && vm->saved.file;
+		s->vms_templates += vm->state == VM_STOPPED && vm->is_template;
 		s->vms_down += view_vm_is_down(vm);
 		if (!view_vm_needs_attention(vm))
 			continue;

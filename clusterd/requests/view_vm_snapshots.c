@@ -22,11 +22,14 @@ static Hv__VmSnapshotInfo *snapshot_info(const struct snapshot_tree *t, const st
 				     : s->running ? "crash"
 						  : "stopped");
 	info->memory_file = view_str(s->memory ? snapshot_file_get(t, s->memory)->path : NULL);
+	info->definition_file = view_str(snapshot_file_get(t, s->definition)->path);
+	info->definition_hash = view_str(s->definition_hash);
 	for (size_t i = 0; i < s->n_disks; i++) {
 		Hv__VmSnapshotDisk *disk = MESSAGE_NEW(vm_snapshot_disk);
 
 		disk->target = view_str(s->disks[i].target);
 		disk->file = view_str(snapshot_file_get(t, s->disks[i].file)->path);
+		disk->format = view_str(snapshot_file_get(t, s->disks[i].file)->format);
 		MESSAGE_APPEND(info, disks, disk);
 	}
 	return info;

@@ -12,7 +12,7 @@ import { href } from "./router.js";
 /** Other states are transitions. @type {Record<string, Tone>} */
 const STATE_TONES = {
     running: "ok", online: "ok", done: "ok",
-    stopped: "neutral", saved: "neutral", offline: "neutral",
+    stopped: "neutral", saved: "neutral", template: "neutral", offline: "neutral",
     lost: "error", fencing: "error", failed: "error", blocked: "error",
     recovering: "warning", paused: "warning", frozen: "warning", "manager-down": "warning",
 };

@@ -11,7 +11,7 @@ const RECONNECT_MS = 200;
 const SHORT_SESSION_MS = 3000;
 const SHORT_SESSIONS_MAX = 4;
 /** In other states the VM runs, or is about to. */
-const OFF_STATES = ["stopped", "saved", "failed", "blocked", "frozen"];
+const OFF_STATES = ["stopped", "saved", "template", "failed", "blocked", "frozen"];
 const NEWLINE = 10;
 /** The keysym of each code. @type {Record<string, number>} */
 const MODIFIERS = {

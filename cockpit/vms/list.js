@@ -31,7 +31,7 @@ let selection = new Set();
 function why(vm) {
     const halted = ["stopped", "saved", "paused"].includes(vm.state);
     if (halted && vm.stopped_by) return [`by ${vm.stopped_by}`, vm.stop_reason].filter(Boolean).join(": ");
-    return vm.state === "running" && !vm.attention ? "" : vm.reason;
+    return ["running", "template"].includes(vm.state) && !vm.attention ? "" : vm.reason;
 }
 
 /** @param {Vm} vm */

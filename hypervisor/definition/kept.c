@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/kept.h"
 
+#include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
 #include "proto/storage_kind.h"
@@ -191,6 +192,10 @@ static void read_disk(xmlNodePtr disk, struct kept_list *list)
 		like.raw = tree_is(n, "format", "type", "raw");
 		like.base_named = tree_child(n, "backingStore") != NULL;
 		add_source(list, like, tree_child(n, "source"));
+	}
+	for (xmlNodePtr n = NULL; !tree_child(disk, "backingStore") && (n = bases_next(disk, n));) {
+		like.raw = tree_is(n, NULL, "format", "raw");
+		add_path(list, like, tree_get(n, NULL, "file"));
 	}
 }
 

@@ -35,7 +35,7 @@ bool disk_is_own(xmlNodePtr disk);
 enum kept_kind {
 	KEPT_DISK,
 	KEPT_MEDIUM,
-	KEPT_BASE, /* a <backingStore> */
+	KEPT_BASE, /* a <backingStore>, or a template's disk (bases.h) */
 	KEPT_NVRAM,
 	KEPT_BOOT_FILE, /* firmware, kernel, initrd */
 	KEPT_LOG,	/* of a serial port */

@@ -76,6 +76,12 @@ enum job_step files_step(struct step *s)
 	return JOB_DONE;
 }
 
+/* The step is only called if nothing lies on the disks. */
+enum job_step template_check_step(struct step *s)
+{
+	return step_done(s);
+}
+
 bool files_are_free(struct step *s, enum job_step *ret)
 {
 	const Hv__NeedQuestion *question = s->task->question;

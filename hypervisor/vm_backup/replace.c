@@ -5,6 +5,7 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/snapshot/snapshot_xml.h"
@@ -167,6 +168,7 @@ static char *with_whole_point(const Hv__VmPlan *plan, const char *present)
 	if (!stored->n_disks)
 		fail(HV_REFUSED, "the point has none of the VM's disks: restore a copy, with --as");
 	tree_set_content(tree_section(doc, "name"), xml_content(tree_section(now, "name")));
+	bases_take(doc, now);
 	renamed = xml_text(doc);
 	xml = snapshot_xml_with_present_disks(renamed, present, stored, &gone);
 	if (!xml)

@@ -17,24 +17,35 @@ static void copy_image(const Hv__NewFile *file, const char *path)
 		create_check_size(file->source, bytes, file->bytes);
 }
 
-static void make_disk(const Hv__NewFile *file, const char *path)
+static void make_disk(const Hv__NewFile *file, const char *path, bool thin)
 {
 	if (!*file->source) {
 		finish_program(qemu_img_create(path, file->bytes), path);
 	} else if (!*file->source_format) {
 		copy_image(file, path);
 	} else {
-		finish_program(qemu_img_convert(file->source, file->source_format, path), path);
+		finish_program(
+		    thin ? qemu_img_create_overlay(path, file->source, file->source_format)
+			 : qemu_img_convert(file->source, file->source_format, path),
+		    path);
 		if (file->bytes)
 			finish_program(qemu_img_resize(path, "qcow2", file->bytes), path);
 	}
 }
 
+static Hv__FirmwareState *firmware_of_source(const Hv__VmPlan *plan)
+{
+	_cleanup_free_ char *then =
+	    hv_xasprintf("%s" FIRMWARE_SUFFIX, plan->files->snapshot_definition);
+
+	return *plan->files->snapshot ? firmware_state_read(then)
+				      : firmware_latest(plan->source_xml, plan->state_dir);
+}
+
 static void make_each(const Hv__VmPlan *plan)
 {
 	const Hv__VmFiles *files = plan->files;
-	_cleanup_message_ Hv__FirmwareState *firmware =
-	    firmware_latest(plan->source_xml, plan->state_dir);
+	_cleanup_message_ Hv__FirmwareState *firmware = firmware_of_source(plan);
 	_cleanup_(bundle_close) struct bundle bundle = {0};
 	size_t disks_done = 0, passes = *files->archive ? 2 : 1; /* checksum, then copy */
 
@@ -48,7 +59,7 @@ static void make_each(const Hv__VmPlan *plan)
 		if (foreign_make(&bundle, files, file, path)) {
 			path_sync(path);
 		} else if (file->kind == HV__NEW_FILE__KIND__DISK) {
-			make_disk(file, path);
+			make_disk(file, path, files->thin);
 			path_sync(path);
 		} else if (firmware_is_file(file) && *plan->source_xml) {
 			firmware_extract(firmware, file,
@@ -86,7 +97,7 @@ void make_files(const Hv__VmPlan *plan)
 	const Hv__VmFiles *files = plan->files;
 	_cleanup_free_ char *sum = sum_of_text(plan->source_xml);
 
-	if (*plan->source_xml && strcmp(sum, files->source_sum) != 0)
+	if (*plan->source_xml && !*files->snapshot && strcmp(sum, files->source_sum) != 0)
 		fail(HV_TRY_AGAIN, "the original was changed meanwhile: repeat the command");
 	if (!files->n_files)
 		return;

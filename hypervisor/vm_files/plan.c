@@ -124,10 +124,8 @@ static xmlDocPtr portable_of(const Hv__VmSpec *spec, Hv__VmFiles *files)
 	_cleanup_free_ char *xml = NULL;
 	xmlDocPtr doc;
 
-	if (*spec->source_xml) {
-		files->source_sum = sum_of_text(spec->source_xml);
-		return portable_make(spec->source_xml, false, files);
-	}
+	if (*spec->source_xml)
+		return clone_definition(spec, files);
 	if (!*spec->archive)
 		return create_definition(spec, files);
 	xml = import_definition(spec->archive);
@@ -169,7 +167,8 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 {
 	if (*spec->network_config && !files_count(plan->files, HV__NEW_FILE__KIND__SEED))
 		fail(HV_BAD_INPUT,
-		     "--ip and --network-config need a VM that was created with cloud-init");
+		     "--ip and --network-config need a VM that was created with cloud-init; a "
+		     "clone gets it with --user, --ssh-key or --cloud-init");
 	connect_interfaces(doc, spec);
 	if (*spec->archive && !spec->foreign && !spec->trust)
 		untrusted_check_xml(doc, "read " EXPORT_XML
@@ -181,6 +180,8 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 	hardware_next_generation(doc);
 	name_plan(plan, doc, spec->parent_folder);
 	place_files(doc, plan->files->folder);
+	if (plan->files->thin)
+		clone_note_bases(doc, spec->source_xml);
 	plan->xml = xml_text(doc);
 }
 

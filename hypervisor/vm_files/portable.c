@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Turns the definition of an existing VM into that of its copy. */
+#include "hypervisor/definition/bases.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>
@@ -122,6 +123,7 @@ void portable_finish(xmlDocPtr doc, const char *xml, bool detach, Hv__VmFiles *f
 			 tree_is_element(n, "channel"))
 			detach_port(n);
 	}
+	bases_take(doc, NULL);
 	name_nvram(doc, xml);
 	take_nvram(doc, files);
 	firmware_list(doc, files);

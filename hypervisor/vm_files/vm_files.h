@@ -37,6 +37,12 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec);
 /* `network`: "br0" or "network:default". */
 void plan_connect(xmlNodePtr interface, const char *network);
 
+/* ---- clone.c */
+/* The portable definition of a clone, with the size and the seed that `spec` asks for. */
+xmlDocPtr clone_definition(const Hv__VmSpec *spec, Hv__VmFiles *files);
+/* For a thin clone whose folder is chosen (hypervisor/definition/bases.h). */
+void clone_note_bases(xmlDocPtr doc, const char *template_xml);
+
 /* ---- untrusted.c */
 /* Refuses a portable definition that gives the guest files, devices or sockets of the host. */
 void untrusted_check_xml(xmlDocPtr doc, const char *advice);

@@ -5,6 +5,7 @@
  */
 #include "hypervisor/vm_replica/keep.h"
 
+#include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
 #include "proto/network_name.h"
@@ -314,6 +315,7 @@ char *definition_adopt(const struct arrival *a)
 	if (own && is_unchanged(a, doc, own))
 		return NULL;
 	place_files(a, doc, own);
+	bases_take(doc, own);
 	EACH_DEVICE (nic, doc, "interface") {
 		xmlNodePtr mine = fitting_nic(a, own, nic);
 

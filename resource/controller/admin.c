@@ -5,6 +5,7 @@
 #include "resource/controller/arm.h"
 #include "resource/controller/no_change.h"
 #include "resource/controller/replica/replica.h"
+#include "resource/controller/task/template.h"
 #include "resource/state/action.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -97,6 +98,8 @@ static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 	const char *actor = *cmd->actor ? cmd->actor : "an administrator";
 	struct answer refusal = replica_guard(c, cmd);
 
+	if (refusal.rc == HV_OK)
+		refusal = template_guard(c, cmd);
 	if (refusal.rc != HV_OK)
 		return refusal;
 	switch (cmd->body_case) {

@@ -6,6 +6,7 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/stop_note.h"
 #include "resource/controller/tagging.h"
+#include "resource/controller/task/clone.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/controller/vm_machine.h"
@@ -74,7 +75,9 @@ static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 	for (size_t i = 0; i < vm->snapshots.n_files; i++)
 		vm->snapshots.files[i].loose = false;
 	vm->compare_snapshots = vm->snapshots.n_files && gate_open(c, GATE_SNAPSHOT_FILES);
-	overlay_doubt(c, vm);
+	vm->is_template = cmd->is_template && !cmd->started && gate_open(c, GATE_TEMPLATES);
+	if (!vm->is_template) /* only a start would end the doubt */
+		overlay_doubt(c, vm);
 	for (size_t i = 0; i < cmd->n_attributes; i++)
 		if (!attribute_is_label(cmd->attributes[i]->key))
 			vm_attribute_set(c, vm, cmd->attributes[i]->key, cmd->attributes[i]->value);
@@ -183,10 +186,11 @@ static struct answer refuse_paused(const struct vm *vm)
 struct answer admin_vm_remove(struct cluster *c, const char *actor, const Hv__VmRemove *cmd)
 {
 	struct vm *vm = vm_find_name(c, cmd->name);
+	struct answer a = vm ? clone_check_unshared(c, vm, NULL) : answer_no_vm(cmd->name);
 	char hint[256];
 
-	if (!vm)
-		return answer_no_vm(cmd->name);
+	if (!vm || a.rc != HV_OK)
+		return a;
 	if (vm->lock || vm_in_task(vm))
 		return answer_held(vm);
 	if (vm_is_saved(vm))
@@ -594,7 +598,8 @@ struct answer admin_vm_cancel(struct cluster *c, const char *actor, struct opera
 		vm->removing = false;
 		break;
 	case REQ_STOP:
-		set_intent(c, vm, INTENT_STARTED, actor);
+		if (!vm->is_template)
+			set_intent(c, vm, INTENT_STARTED, actor);
 		break;
 	case REQ_PAUSE:
 		vm->want_paused = false;

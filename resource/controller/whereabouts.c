@@ -101,6 +101,7 @@ bool whereabouts_seen(struct cluster *c, struct vm *vm, hv_node_id node, Hv__Obs
 	/* INCOMING: somebody migrates the VM; the host where it runs afterwards will say so. */
 	if ((!runs && observed != HV__OBSERVED__OBSERVED_PAUSED) || vm->removing)
 		return true;
+	vm->is_template = false; /* the restored backup is older than `vm untemplate` */
 	leave_running(c, vm, n);
 	search_over(c, vm);
 	if (runs) {

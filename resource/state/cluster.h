@@ -221,7 +221,7 @@ const char *node_state_name(enum node_state s);
 const char *node_state_meaning(enum node_state s); /* a sentence */
 const char *node_admin_name(enum node_admin a);
 const char *vm_state_name(enum vm_state s);
-const char *vm_state_shown(const struct vm *vm); /* the same, or "saved", "copy", "superseded" */
+const char *vm_state_shown(const struct vm *vm); /* or "saved", "template", "copy", "superseded" */
 const char *vm_state_meaning(enum vm_state s);
 const char *vm_intent_name(enum vm_intent i);
 const char *fence_said_name(enum fence_said s);

@@ -228,7 +228,7 @@ static inline bool vm_start_held(const struct vm *vm)
 {
 	const struct vm_task *t = vm->task;
 
-	if (vm_held_outside(vm) || vm->held_by_task || vm_start_barred(vm))
+	if (vm_held_outside(vm) || vm->held_by_task || vm_start_barred(vm) || vm->is_template)
 		return true;
 	if (!t)
 		return false;

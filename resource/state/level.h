@@ -109,6 +109,7 @@
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \
+	X(TEMPLATES, 15, "templates, and clones of snapshots and of running VMs")                  \
 	X(IMAGES, 13, "adding and removing images")                                                \
 	X(UNDO_OWN, 14,                                                                            \
 	  "a forced new VM that fails is also cleaned up on the host that was asked")              \

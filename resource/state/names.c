@@ -78,6 +78,8 @@ const char *vm_state_name(enum vm_state s)
 
 const char *vm_state_shown(const struct vm *vm)
 {
+	if (vm->state == VM_STOPPED && vm->is_template)
+		return "template";
 	if (vm->state == VM_STOPPED && vm->replica && role_receives(vm->replica->role))
 		return "copy";
 	if (vm->state == VM_STOPPED && vm->replica && vm->replica->role == ROLE(SUPERSEDED))

@@ -49,6 +49,8 @@ struct vm_task {
 	hv_node_id named;   /* VmTask.node */
 	hv_node_id visited; /* STEP_ON_EVERY_HOST: hosts up to this id are done */
 	char *other;	    /* UUID of the second VM; NULL: none */
+	bool
+	    shares_other; /* it is not held: the files that are read do not change (task/clone.h) */
 	char **claims;
 	size_t n_claims;
 	bool live;	   /* the VM had an owner when the latest step began */

@@ -31,6 +31,7 @@ static const struct field vm_task_fields[] = {
 	NUMBER(22, begun),
 	NUMBER(23, repeats),
 	SENTENCE(24, last_error),
+	NUMBER(1560, shares_other),
 };
 TABLE(vm_task, "a VM's task is damaged");
 #undef OF

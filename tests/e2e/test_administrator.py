@@ -7,7 +7,7 @@ import os
 
 import pytest
 
-from administrator import backup_actions, firmware_actions, foreign_actions, image_actions, move_actions, replica_actions
+from administrator import backup_actions, firmware_actions, foreign_actions, image_actions, move_actions, replica_actions, template_actions
 from administrator.administrator import Administrator
 from administrator.two_sites import TwoSites
 
@@ -56,6 +56,13 @@ def test_no_image_that_is_needed_is_removed(cluster, seed):
     outcomes = Administrator(cluster, seed).work(STEPS, image_actions.FIRST_ACTIONS, image_actions.ACTIONS)
     print(sorted(outcomes.items()))
     assert sum(count for (action, outcome), count in outcomes.items() if "remove" in action and outcome == "refused") > 3
+
+
+@pytest.mark.parametrize("seed", seeds(1, 2))
+def test_templates_stay_as_they_are_under_their_clones(cluster, seed):
+    outcomes = template_actions.WithTemplates(cluster, seed).work(STEPS, template_actions.FIRST_ACTIONS, template_actions.ACTIONS)
+    print(sorted(outcomes.items()))
+    assert sum(count for (action, _), count in outcomes.items() if "clone" in action) > 2
 
 
 @pytest.mark.parametrize("seed", seeds(1, 2))

@@ -123,6 +123,16 @@ def test_table_bulk_actions_and_roles(lab, cluster, page):
         assert not page.all("button", within=page.find("main")) and not page.all("link", "Console")
 
 
+def test_template(cluster, page):
+    cluster.run("vm", "create", "gold", "--memory", "32M", "--disk", "8M", "--stopped", "--wait")
+    page.do("Convert to template", {}, "Actions for gold")
+    page.expect("gold", state="template")
+    page.do("New VM from template", {"New name": "thin", "Memory": "48M"}, "Actions for gold", submit="Create")
+    page.expect("thin", state="stopped", mem_mib=48)
+    page.click("link", "thin")
+    page.wait_text("Thin clone of")
+
+
 def test_lifecycle(lab, cluster, page):
     page.do("Create VM", {"Name": "new", "Network": "Other…", "Network: other": "br9"}, submit="Create", refused="br9")
     page.press("Create VM")

@@ -42,6 +42,7 @@ static const char usage[] =
     "  --days N         so many days of backup jobs, under faults; idle time is skipped\n"
     "  --tasks          administrators begin VM tasks, and hosts die in their steps\n"
     "  --snapshots      the same with snapshots, on disks that remember what was written\n"
+    "  --clones         --snapshots, with templates and with clones of all kinds\n"
     "  --fitness        hosts cannot start some VMs, and say so, late or wrongly\n"
     "  --site           the site is shut down by command and by systemd, and comes back\n"
     "  --alerts         every host has alert programs: no alert may be lost\n"
@@ -143,6 +144,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.tasks = true;
 	else if (strcmp(word, "--snapshots") == 0)
 		o->sim.tasks = o->sim.snapshots = true;
+	else if (strcmp(word, "--clones") == 0)
+		o->sim.tasks = o->sim.snapshots = o->sim.clones = true;
 	else if (strcmp(word, "--fitness") == 0)
 		o->sim.fitness = true;
 	else if (strcmp(word, "--site") == 0)

@@ -17,6 +17,11 @@ struct vm_images *images_of(struct sim *s, int k)
 	return &w->images[k];
 }
 
+size_t images_index_of(const char *snapshot)
+{
+	return strstr(snapshot, "clone-") ? IMAGE_SNAPSHOTS_MAX - 1 : strtoul(snapshot, NULL, 10);
+}
+
 struct sim_image *image_at(struct vm_images *v, const char *path)
 {
 	for (size_t i = 0; i < v->n_files; i++)

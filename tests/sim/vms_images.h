@@ -43,6 +43,8 @@ struct vm_images {
 };
 
 struct vm_images *images_of(struct sim *s, int k);
+/* In `taken`. The last place is that of the latest live clone. */
+size_t images_index_of(const char *snapshot);
 /* A path that is new gets a place, without existing yet. */
 struct sim_image *image_at(struct vm_images *v, const char *path);
 struct sim_image *image_top(struct vm_images *v, unsigned disks, size_t disk);

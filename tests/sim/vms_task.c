@@ -102,6 +102,8 @@ void vms_task_ask(struct sim *s)
 
 	if (vm && vm->task && happens(s, 100, "task cancel"))
 		cancel(s, h, vm);
+	else if (vm && s->options->clones && happens(s, 500, "clone or template"))
+		sim_task_clone.ask(s, h, vm, k);
 	else if (vm && happens(s, 400, "task"))
 		kind->ask(s, h, vm, k);
 	ask_restore(s);
@@ -232,6 +234,8 @@ static enum hv_rc run(struct sim_step *step)
 
 	sim_trace(step->s, "host %u: step %s of %s", step->h->id, step->name,
 		  vms_of(step->s)->name[step->k]);
+	if (step->s->options->clones && !strstr(step->name, sim_task_snapshot.prefix))
+		return sim_task_clone.step(step, fails);
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
 		if (strncmp(step->name, kinds[i]->prefix, strlen(kinds[i]->prefix)) == 0)
 			return kinds[i]->step(step, fails);

@@ -59,6 +59,8 @@ void *sim_step_data(const struct sim_step *step, const ProtobufCMessageDescripto
 void sim_step_set_data(struct sim_step *step, const ProtobufCMessage *data);
 /* The answer gets a definition with these disks. */
 void sim_step_set_disks(struct sim_step *step, unsigned disks);
+/* vms_task_clone.c: with --clones, in place of the rows for "files-" steps. */
+extern const struct sim_task sim_task_clone;
 /* vms_task_replace.c: before and after each entry. */
 void vms_replace_look(struct mind *m);
 /* Is the step a fill that is not over yet? */

@@ -17,7 +17,7 @@ struct work {
 	bool fails;
 };
 
-/* The snapshot that a revert leaves if the VM does not start. Its content is not modelled. */
+/* A snapshot that a revert or a live clone has left. Its content is not modelled. */
 static bool is_former(const char *snapshot)
 {
 	return *snapshot > '9';
@@ -32,7 +32,7 @@ static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
 	uint64_t x = t->n_items ? prng_range(r, 0, 99) : 0;
 	char name[16];
 
-	if (vm->task || v->names == IMAGE_SNAPSHOTS_MAX || v->n_files > IMAGES_MAX / 2)
+	if (vm->task || v->names == IMAGE_SNAPSHOTS_MAX - 1 || v->n_files > IMAGES_MAX / 2)
 		return;
 	snprintf(name, sizeof(name), "%u", v->names);
 	v->names += x < 40;
@@ -45,11 +45,6 @@ static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
 		d.action = HV__SNAPSHOT_ACTION__SNAPSHOT_DELETE;
 	d.memory = vm->node && prng_chance(r, 500);
 	sim_task_begin(s, h, k, "snapshot", &d.base);
-}
-
-static size_t index_of(const char *snapshot)
-{
-	return strtoul(snapshot, NULL, 10);
 }
 
 static void set_state(const struct work *w, enum dom state)
@@ -142,7 +137,7 @@ static enum hv_rc prepare(struct work *w)
 
 static enum hv_rc take(struct work *w)
 {
-	size_t index = index_of(w->d->name);
+	size_t index = images_index_of(w->d->name);
 
 	if (w->d->memory)
 		image_at(w->v, w->d->memory_file)->exists = true;
@@ -159,7 +154,7 @@ static enum hv_rc take(struct work *w)
 static enum hv_rc branch(struct work *w)
 {
 	for (size_t i = 0; i < w->d->n_disks; i++) {
-		const struct blocks *taken = &w->v->taken[index_of(w->d->name)][i];
+		const struct blocks *taken = &w->v->taken[images_index_of(w->d->name)][i];
 
 		if (!image_reads(image_at(w->v, w->d->disks[i]->image), taken))
 			sim_fail(w->step->s, "S2: %s has changed", w->d->disks[i]->image);
@@ -273,6 +268,8 @@ static enum hv_rc run(struct sim_step *step, bool fails)
 		w.overlay = image_at(w.v, d->disks[0]->overlay);
 		w.base = image_at(w.v, d->disks[0]->image);
 	}
+	if (sim_step_is(step, "snapshot-prepare")) /* live clones have one place in turn */
+		w.v->is_taken[IMAGE_SNAPSHOTS_MAX - 1] = false;
 	images_write(step->s, step->h->id, step->k);
 	images_check(step->s, step->k, step->disks, step->name);
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
@@ -297,7 +294,7 @@ static const char *wrong(struct sim *s, const struct vm *vm, int k)
 			const char *path = snapshot_file_get(t, t->items[i].disks[disk].file)->path;
 
 			if (!image_reads(image_at(v, path),
-					 &v->taken[index_of(t->items[i].name)][disk]))
+					 &v->taken[images_index_of(t->items[i].name)][disk]))
 				return "S2: a snapshot has changed";
 		}
 	for (size_t i = IMAGE_DISKS; i < v->n_files; i++)

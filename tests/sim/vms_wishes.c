@@ -312,6 +312,8 @@ void vms_check_wishes(struct mind *m, uint64_t index, const struct operation *op
 	/* A migration that was under way is brought to its end: its copy is let run. */
 	if (!vm->managed && op->kind != OP_VM_RESUME)
 		why = "is not managed";
+	else if (vm->is_template && op->kind == OP_VM_START)
+		why = "is a template";
 	else if (vm->lock)
 		why = "is locked";
 	else if (vm->task && op->kind != OP_VM_START && op->kind != OP_VM_STOP &&

@@ -106,11 +106,12 @@ export function appliesTo(action, vm) {
 
 /** The state as it follows "The VM is". @param {Vm} vm */
 export function stateWords({ state }) {
+    if (state === "template") return "a template";
     return state === "copy" ? "a replica's copy" : state;
 }
 
 /** Empty if the action can be used now. @param {Action} action @param {Vm} vm */
 export function reasonAgainst(action, vm) {
-    if (!appliesTo(action, vm)) return action.why ?? `The VM is ${stateWords(vm)}`;
+    if (!appliesTo(action, vm)) return (vm.state !== "template" && action.why) || `The VM is ${stateWords(vm)}`;
     return action.unlocked && vm.lock ? "The VM is locked" : "";
 }

@@ -8,10 +8,10 @@ import { LABELS } from "./labels.js";
 export const LIST = /[\s,]+/;
 const ON_THIS_HOST = "A path on this host.";
 export const ONLY_STOPPED = "Only while it is stopped";
-const WHILE_STOPPED = { states: ["stopped"], why: ONLY_STOPPED };
+const WHILE_STOPPED = { states: ["stopped", "template"], why: ONLY_STOPPED };
 
 /** @type {Field} */
-const NEW_NAME = { arg: "NAME", label: "New name", required: true };
+export const NEW_NAME = { arg: "NAME", label: "New name", required: true };
 /** @type {Field} */
 export const START = { arg: "--start", label: "Start the new VM", type: "checkbox" };
 /** @type {Field} */
@@ -40,7 +40,7 @@ export const ADDRESSES = [
     { arg: "--dns-search", label: "Search domains", separator: LIST },
 ];
 /** @type {Field[]} */
-const NEW_VM = [
+export const NEW_VM = [
     NETWORK_CONFIG,
     FOLDER,
     ...LABELS,
@@ -66,16 +66,6 @@ export const add = {
         { arg: "--stop-timeout", label: "Seconds to shut down", type: "number", advanced: true },
         { arg: "--live-migration", label: "Live migration", choices: ["", "on", "off"], advanced: true },
         { arg: "--force", label: "Go on if it is not known whether another VM needs the disks", type: "checkbox", advanced: true },
-    ],
-};
-
-/** @type {Action} */
-export const clone = {
-    command: "vm clone", label: "Clone", ...WHILE_STOPPED, dryRun: true,
-    text: "The copy gets disks, a UUID and MAC addresses of its own. It keeps the tags; snapshots and rules are not copied.",
-    fields: [
-        NEW_NAME, { ...NETWORKS, placeholder: "As the original" }, ...ADDRESSES.map((field) => ({ ...field, advanced: true })),
-        ...NEW_VM, START,
     ],
 };
 

@@ -8,7 +8,7 @@ const SNAPSHOT = { arg: "SNAPSHOT", label: "Snapshot", type: "hidden" };
 
 /** @type {Action} */
 export const take = {
-    command: "vm snapshot-create", label: "Take snapshot", bulk: true,
+    command: "vm snapshot-create", label: "Take snapshot", bulk: true, when: (vm) => vm.state !== "template",
     fields: [
         { arg: "NAME", label: "Name", required: true },
         { arg: "--description", label: "Description" },

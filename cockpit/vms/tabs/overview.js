@@ -49,6 +49,11 @@ function drivesView({ drives, disks }) {
     return lines.length ? lines : muted("None");
 }
 
+/** @param {string[]} names */
+function vmLinks(names, more = false) {
+    return names.length > 0 && h("div.row", {}, names.map((name) => h("a", { href: href(["vms", name]) }, name)), more && "and more");
+}
+
 /** @param {Details} details */
 function backupView({ vm }) {
     if (!vm.backup) return iconText("warning", "None: the cluster has no ", h("a", { href: href(["backups"]) }, "backup target"));
@@ -71,6 +76,8 @@ export function overviewCard(details) {
         ["Size", `${count(vm.vcpus, "vCPU")}, ${mib(vm.mem_mib)}`],
         ["Firmware", boot && [boot, bootOrder.length > 0 && muted(` · boots from ${bootWords(bootOrder)}`)]],
         ["Disks", drivesView(details)],
+        ["Thin clone of", vmLinks(details.templates)],
+        ["Thin clones", vmLinks(details.thin_clones, details.more_thin_clones)],
         ["Network", nics.length > 0 && nics.map((nic) => h("div", {}, nic.network || nic.source || nic.type, muted(` · ${nic.mac}`)))],
         ["Backup", backupView(details)],
         ["Protection", protectionView(details)],

@@ -3,6 +3,7 @@
 import { h } from "../../lib/dom.js";
 import { query } from "../../lib/store.js";
 import { ago, alertBox, badge, card, empty, loaded } from "../../lib/widgets.js";
+import { cloneSnapshot } from "../actions/clone.js";
 import { deleteAll, deleteOne, merge, revert, take } from "../actions/snapshots.js";
 import { actionButton } from "../perform.js";
 
@@ -19,7 +20,8 @@ function snapshotView(vm, { name, description, consistency, wall_ms: wallMs }) {
         badge(consistency === "memory" ? "info" : "neutral", CONSISTENCY[consistency] ?? consistency),
         h("span.muted", {}, ago(wallMs)),
         h("span", {}, description),
-        h("span.row.vm-end", {}, [revert, deleteOne].map((action) => actionButton(action, vm, { SNAPSHOT: name }, "link"))));
+        h("span.row.vm-end", {}, actionButton(cloneSnapshot, vm, { "--snapshot": name }, "link"),
+            [revert, deleteOne].map((action) => actionButton(action, vm, { SNAPSHOT: name }, "link"))));
 }
 
 /** @param {Vm} vm @param {SnapshotTree} tree @param {string} parent @returns {import("../../lib/dom.js").Child} */

@@ -3,8 +3,10 @@
 #include "proto/message.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/replica/replica.h"
+#include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/task.h"
+#include "resource/controller/task/template.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
@@ -41,6 +43,17 @@ static struct answer check_vm(const struct cluster *c, const char *name, uint32_
 	if ((needs & TASK_OWNS_DISKS) && (vm->find_overlays || vm->n_overlays))
 		return answer_disks_in_doubt(vm);
 	return answer_ok(0);
+}
+
+static struct answer check_own_vm(const struct cluster *c, const struct task_kind *kind,
+				  const char *name, const void *data)
+{
+	struct answer a =
+	    check_vm(c, name, kind->flags | (kind->supersedes_fill ? TASK_SUPERSEDES_FILL : 0));
+
+	if (a.rc == HV_OK)
+		a = template_check_task(cluster_vm_by_name(c, name), kind, data);
+	return a.rc == HV_OK ? clone_check_unshared(c, cluster_vm_by_name(c, name), kind) : a;
 }
 
 static struct answer check_claims(const struct cluster *c, const Hv__VmTask *cmd)
@@ -85,7 +98,6 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 	    kind->data ? protobuf_c_message_unpack(kind->data, NULL, cmd->data.len, cmd->data.data)
 		       : NULL;
 	bool creates = kind->flags & TASK_CREATES;
-	uint32_t needs = kind->flags | (kind->supersedes_fill ? TASK_SUPERSEDES_FILL : 0);
 	struct answer a;
 
 	if ((kind->data && !data) || creates != (cmd->create != NULL) ||
@@ -96,9 +108,11 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 		return answer_no_node(cmd->node);
 	if (!has_room_for(c, kind, cmd, data))
 		return answer_no(HV_LIMIT, "hvcluster status", "too many tasks are in progress");
-	a = creates ? answer_ok(0) : check_vm(c, cmd->name, needs);
+	a = creates ? answer_ok(0) : check_own_vm(c, kind, cmd->name, data);
 	if (a.rc == HV_OK && *cmd->other)
-		a = check_vm(c, cmd->other, TASK_NEEDS_STOPPED | TASK_OWNS_DISKS);
+		a = check_vm(c, cmd->other,
+			     TASK_OWNS_DISKS |
+				 (clone_shares(c, cmd) ? TASK_ALLOWS_SAVED : TASK_NEEDS_STOPPED));
 	if (a.rc == HV_OK)
 		a = check_claims(c, cmd);
 	if (a.rc == HV_OK && kind->admit)
@@ -132,8 +146,9 @@ static struct vm_task *task_new(struct cluster *c, const struct vm *vm, const Hv
 	t->claims = cmd->n_claims ? hv_xcalloc(cmd->n_claims, sizeof(char *)) : NULL;
 	for (; t->n_claims < cmd->n_claims; t->n_claims++)
 		t->claims[t->n_claims] = hv_xstrdup(cmd->claims[t->n_claims]);
-	if (other) {
-		t->other = hv_xstrdup(other->uuid);
+	t->other = other ? hv_xstrdup(other->uuid) : NULL;
+	t->shares_other = clone_shares(c, cmd);
+	if (other && !t->shares_other) {
 		other->held_by_task = t->op;
 		vm_hold_changed(c, other);
 	}

@@ -5,25 +5,29 @@
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/tagging.h"
+#include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/state/level.h"
 
 /* clang-format off */
-#define NEW_VM_STEPS(make, where) { \
+#define NEW_VM_STEPS(make, where, ...) { \
 	{"files-begin", STEP_CANCELLABLE | STEP_ON_NAMED_HOST, "files-check-shared", .on_error = "files-undo"}, \
 	{"files-check-shared", STEP_CANCELLABLE | STEP_ON_EVERY_HOST, make, .on_error = "files-undo"}, \
 	{make, STEP_CANCELLABLE | (where), .on_error = "files-undo", .timeout_s = STEP_LONG_S}, \
 	{"start", .flags = STEP_START}, \
 	{"files-undo", .timeout_s = STEP_LONG_S}, \
 	{"files-undo-own", .flags = STEP_ON_NAMED_HOST}, \
+	__VA_ARGS__ \
 }
 /* clang-format on */
 
 /* An image or an archive may be a local file of the host that was asked. */
 static const struct task_step create_steps[] = NEW_VM_STEPS("files-make", STEP_ON_NAMED_HOST);
 /* A clone needs shared storage only, so another host takes over from one that dies. */
-static const struct task_step clone_steps[] = NEW_VM_STEPS("files-make", 0);
+static const struct task_step clone_steps[] =
+    NEW_VM_STEPS("files-make", 0, {CLONE_TAKE, .next = "files-make", .on_error = "files-undo"},
+		 {.name = CLONE_MERGE});
 static const struct task_step restore_steps[] = NEW_VM_STEPS("backup-restore", 0);
 
 static const struct task_step export_steps[] = {
@@ -50,14 +54,12 @@ static const char *begin_clone(struct cluster *c, struct vm *vm, const char *nex
 		if (!attribute_is_label(vm_attribute_at(i)->key))
 			vm_attribute_set(c, vm, vm_attribute_at(i)->key, value);
 	}
+	/* The clone may have less memory than its original. */
+	if (gate_open(c, GATE_TEMPLATES) && vm->memory_ceiling_mib > vm->mem_mib)
+		vm_attribute_set(c, vm, "memory_ceiling", "off");
+	if (gate_open(c, GATE_TEMPLATES) && vm->memory_floor_mib > vm->mem_mib)
+		vm_attribute_set(c, vm, "memory_floor", "off");
 	return next;
-}
-
-static struct answer admit_clone(const struct cluster *c, const struct vm *vm,
-				 const Hv__VmTask *cmd, const void *data)
-{
-	return *cmd->other ? answer_ok(0)
-			   : answer_no(HV_BAD_INPUT, NULL, "a clone needs an original");
 }
 
 static struct answer admit_restore(const struct cluster *c, const struct vm *vm,
@@ -140,6 +142,13 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	return next;
 }
 
+static const char *take_clone_result(struct cluster *c, struct vm *vm, enum hv_rc rc,
+				     const char *next)
+{
+	next = take_result(c, vm, rc, next);
+	return vm->task->shares_other ? clone_next(c, vm, next) : next;
+}
+
 static char *copies_other_disk(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	const struct vm *original = cluster_vm(c, vm->task->other);
@@ -181,9 +190,9 @@ const struct task_kind task_clone = {
     .name = "clone",
     .flags = TASK_CREATES,
     FILES_TASK(clone_steps),
-    .admit = admit_clone,
+    .admit = clone_admit,
     .begin = begin_clone,
-    .result = take_result,
+    .result = take_clone_result,
     .wrong_host = copies_other_disk,
 };
 

@@ -65,7 +65,7 @@ static void end(struct cluster *c, struct vm *vm)
 	vm->task = NULL;
 	vm->n_task = 0;
 	release_vm(c, vm, t);
-	if (other) {
+	if (other && !t->shares_other) {
 		other->held_by_task = 0;
 		vm_hold_changed(c, other);
 	}

@@ -16,6 +16,7 @@
 #define TASK_KINDS(X) \
 	X(create) \
 	X(clone) \
+	X(template) \
 	X(import) \
 	X(restore) \
 	X(replace) \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides when and where the present step of each task is carried out. */
 #include "resource/controller/arm.h"
+#include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_machine.h"
@@ -179,7 +180,7 @@ static bool awaits_hold(const struct cluster *c, const struct vm *vm)
 	const struct vm *read = vm->task->other ? cluster_vm(c, vm->task->other) : vm;
 
 	return vm_is_replica_copy(read) && !replica_is_readable(read->replica) && !vm->task->rc &&
-	       task_kind_find(vm->task->kind) != &task_delete;
+	       !vm->task->shares_other && task_kind_find(vm->task->kind) != &task_delete;
 }
 
 static void settle_job(struct cluster *c, struct vm *vm)
@@ -304,13 +305,15 @@ static void settle(struct cluster *c, struct vm *vm)
 		settle_stop(c, vm);
 	else if (t->flags & STEP_START)
 		settle_start(c, vm);
+	else if (t->shares_other && clone_at_snapshot(vm))
+		clone_settle(c, vm);
 	else
 		settle_job(c, vm);
 }
 
 void tasks_settle(struct cluster *c)
 {
-	/* Backwards, because a task that ends leaves the set. */
+	/* Backwards, because a task that ends leaves the set. One that begins causes another round. */
 	for (size_t i = c->tasks.count; i-- > 0;)
 		settle(c, c->tasks.items[i]);
 }

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Templates, and clones of templates, VMs and snapshots.
+import { PARTS } from "./create.js";
+import { LIST, NETWORKS, NEW_NAME, NEW_VM, ONLY_STOPPED, START } from "./lifecycle.js";
+
+/** @typedef {import("./action.js").Action} Action */
+/** @typedef {import("./action.js").Field} Field */
+
+const placeholder = "As the original";
+
+/** @type {Field[]} */
+const OWN_SETTINGS = [
+    { arg: "--memory", label: "Memory", placeholder },
+    { arg: "--vcpus", label: "vCPUs", type: "number", placeholder },
+    { arg: "--disk", label: "Disks", separator: LIST, placeholder, help: "A larger size for each disk: 40G" },
+    ...PARTS.login,
+];
+
+/** @param {boolean} advanced hides size and login at first @returns {Field[]} */
+function fieldsOf(advanced) {
+    const more = PARTS.more.filter(({ arg }) => ["--max-memory", "--max-vcpus", "--cloud-init"].includes(arg));
+    return [
+        NEW_NAME, { ...NETWORKS, placeholder }, ...OWN_SETTINGS.map((field) => ({ ...field, advanced })),
+        ...more.map((field) => ({ ...field, placeholder, advanced: true })), ...NEW_VM, START,
+    ];
+}
+
+/** @type {Action} */
+export const clone = {
+    command: "vm clone", label: "Clone", states: ["stopped"], why: ONLY_STOPPED, dryRun: true, fields: fieldsOf(true),
+    text: "The copy gets disks, a UUID and MAC addresses of its own. It keeps the tags; snapshots and rules are not copied.",
+};
+
+/** @type {Action} */
+export const cloneLive = {
+    ...clone, options: { live: true }, label: "Live clone", states: ["running", "paused"], rare: true,
+    text: "All disks are copied as they are at one instant, by way of a temporary snapshot. The VM keeps running.",
+};
+
+/** @type {Action} */
+export const cloneSnapshot = {
+    command: "vm clone", label: "Clone", dryRun: true,
+    text: "The new VM is a full copy of the snapshot's disks and definition.",
+    fields: [{ arg: "--snapshot", label: "Snapshot", type: "hidden" }, ...fieldsOf(true)],
+};
+
+/** @type {Action} */
+export const cloneTemplate = {
+    command: "vm clone", label: "New VM from template", submit: "Create", states: ["template"], rare: true, dryRun: true,
+    text: "The new VM is a thin clone: it stores only its own changes, and needs the template's disks.",
+    fields: [...fieldsOf(false), { arg: "--full", label: "Copy the disks, so that it does not need the template", type: "checkbox" }],
+};
+
+/** @type {Action} */
+export const makeTemplate = {
+    command: "vm template", label: "Convert to template", states: ["stopped"], rare: true,
+    text: "A template cannot be started, and its disks cannot be changed. It can become a VM again while it has no thin clones.",
+};
+
+/** @type {Action} */
+export const untemplate = { command: "vm untemplate", label: "Convert to VM", states: ["template"], rare: true };

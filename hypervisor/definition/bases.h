@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * bases.h - the note in a thin clone's <metadata> that names the files below its disks:
+ *
+ *   <base overlay='/srv/vms/web1-1a2b3c4d.hvm/vda.qcow2' file='/srv/golden/vda.qcow2' format='qcow2'/>
+ *
+ * So placement knows the template's storage, and a host that cannot read the clone's disk still knows
+ * its base. A <backingStore> would not do: it must name the whole chain, and goes with each snapshot.
+ * An entry counts while a disk is its overlay, or a snapshot's overlay of it.
+ */
+#ifndef HV_HYPERVISOR_DEFINITION_BASES_H
+#define HV_HYPERVISOR_DEFINITION_BASES_H
+
+#include "hypervisor/xml/tree.h"
+
+#define BASES_NAMESPACE "urn:hvcluster:bases"
+
+/* The <base> of this <disk> that follows `after`, or with NULL its first. */
+xmlNodePtr bases_next(xmlNodePtr disk, xmlNodePtr after);
+void bases_add(xmlDocPtr doc, const char *overlay, const char *file, const char *format);
+/* Replaces the note with the entries of `from` (may be NULL) that count for the disks of `doc`. */
+void bases_take(xmlDocPtr doc, xmlDocPtr from);
+
+#endif
