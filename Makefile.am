@@ -31,6 +31,7 @@ DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 # ---------------------------------------------------------------- proto: the vocabulary
 PROTOS = proto/log.proto proto/backup.proto proto/check.proto proto/hypervisor.proto proto/control.proto proto/join.proto
 PROTOS += proto/compat.proto
+PROTOS += proto/ceph.proto
 PROTOS += proto/network.proto
 PROTOS += proto/change.proto
 PROTOS += proto/diskmove.proto
@@ -68,6 +69,7 @@ libproto_a_SOURCES = \
 	proto/query_kind.c proto/query_kind.h \
 	proto/file_system.h proto/storage_kind.h \
 	proto/request_list.h proto/role.c proto/role.h \
+	proto/rbd_source.c proto/rbd_source.h \
 	proto/rc.c proto/rc.h \
 	proto/size.c proto/size.h \
 	proto/tags.c proto/tags.h \
@@ -399,6 +401,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/definition/bases.c hypervisor/definition/bases.h \
 	hypervisor/definition/changes.c hypervisor/definition/changes.h \
 	hypervisor/definition/kept.c hypervisor/definition/kept.h \
+	hypervisor/definition/rbd_disk.c hypervisor/definition/rbd_disk.h \
 	hypervisor/definition/media.c hypervisor/definition/media.h \
 	hypervisor/definition/places.c hypervisor/definition/places.h \
 	hypervisor/migration/owner_label.c hypervisor/migration/owner_label.h \
@@ -525,6 +528,7 @@ libfence_agent_a_SOURCES = \
 noinst_LIBRARIES += libhvjobs.a libhypervisor.a
 libhvjobs_a_SOURCES = \
 	hypervisor/guest/beat.c hypervisor/guest/beat.h \
+	hypervisor/ceph/rbd_program.c hypervisor/ceph/rbd_program.h \
 	hypervisor/disk/program.c hypervisor/disk/program.h \
 	hypervisor/disk/qemu_img.c hypervisor/disk/qemu_img.h \
 	hypervisor/disk/sync.h \
@@ -550,6 +554,10 @@ libhypervisor_a_SOURCES = \
 	hypervisor/replica/plan.c \
 	hypervisor/replica/run.c hypervisor/replica/run.h \
 	hypervisor/migration/addresses.c hypervisor/migration/addresses.h \
+	hypervisor/ceph/rbd_keys.c hypervisor/ceph/rbd_keys.h \
+	hypervisor/ceph/rbd_locks.c hypervisor/ceph/rbd_locks.h \
+	hypervisor/ceph/rbd_qemu.c hypervisor/ceph/rbd_qemu.h \
+	hypervisor/ceph/rbd_step.c hypervisor/ceph/rbd_step.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
 	hypervisor/change/apply_devices.c \
 	hypervisor/change/apply_resources.c \
@@ -676,6 +684,13 @@ hypervisor_storage_probe_SOURCES = \
 	hypervisor/storage/image.c hypervisor/storage/image.h
 hypervisor_storage_probe_LDADD = libchild.a libpki.a libproto.a
 
+# rbd-volume: the only program that needs Ceph's libraries.
+pkglibexec_PROGRAMS += hypervisor/rbd-volume
+hypervisor_rbd_volume_SOURCES = \
+	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
+	hypervisor/rbd_volume/rbd_volume.h hypervisor/rbd_volume/volume.c
+hypervisor_rbd_volume_LDADD = libchild.a $(PROTO_LDADD) $(JANSSON_LIBS) -lrbd -lrados
+
 # vm-files: hypervisord runs one to create, copy, export or delete the files of a VM.
 pkglibexec_PROGRAMS += hypervisor/vm-files
 hypervisor_vm_files_SOURCES = hypervisor/vm_files/main.c hypervisor/vm_files/replace.c $(VM_FILES_PARTS) \
@@ -721,6 +736,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/plan.c \
 	hypervisor/vm_files/portable.c \
 	hypervisor/vm_files/raw_image.c \
+	hypervisor/vm_files/rbd.c hypervisor/vm_files/rbd.h \
 	hypervisor/vm_files/seed.c \
 	hypervisor/vm_files/snapshot_make.c \
 	hypervisor/vm_files/untrusted.c \
@@ -893,6 +909,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/progress.c clusterd/requests/progress.h \
 	clusterd/requests/query_plan.c clusterd/requests/query_plan.h \
 	clusterd/requests/quorum_force.c clusterd/requests/quorum_force.h \
+	clusterd/requests/rbd_use.c clusterd/requests/rbd_use.h \
 	clusterd/requests/relay.c clusterd/requests/relay.h \
 	clusterd/requests/ring_text.c clusterd/requests/ring_text.h \
 	clusterd/requests/backup_readers.c clusterd/requests/backup_readers.h \
@@ -1061,6 +1078,7 @@ libcli_a_SOURCES = \
 	cli/cmd_rule.c \
 	cli/cmd_balance.c \
 	cli/cmd_storage.c \
+	cli/storage_rbd.c cli/storage_rbd.h \
 	cli/storages.c cli/storages.h \
 	cli/cmd_network.c \
 	cli/networks.c cli/networks.h \
@@ -1398,6 +1416,7 @@ UNIT_TESTS = \
 	tests/unit/test_what_if \
 	tests/unit/test_stats \
 	tests/unit/test_storage \
+	tests/unit/test_rbd \
 	tests/unit/test_storage_told \
 	tests/unit/test_survive \
 	tests/unit/test_survive_bound \
@@ -1543,6 +1562,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_new_image \
 	tests/fuzz/fuzz_peer \
 	tests/fuzz/fuzz_query \
+	tests/fuzz/fuzz_rbd_source \
 	tests/fuzz/fuzz_replica_answer \
 	tests/fuzz/fuzz_repository \
 	tests/fuzz/fuzz_s3_answer \
@@ -1886,7 +1906,7 @@ EXTRA_DIST = \
 	tests/integration/content_cases.py tests/integration/lock_cases.py tests/integration/plan_cases.py \
 	tests/integration/alert_settings tests/integration/vm_replica.py tests/integration/keeper tests/compat/format1.replica \
 	tests/compat/format1.repository.tar.xz tests/compat/level10.repository.tar.xz tests/compat/level10.backup \
-	tests/fresh tests/lab/host tests/lab/lab tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
+	tests/fresh tests/lab/host tests/lab/lab tests/lab/lab-ceph tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/runner tests/times tests/unit/with-limit tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
 include cockpit/cockpit.am
 # ./check has the name of a target, which would be made if it stood in EXTRA_DIST.

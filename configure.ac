@@ -32,6 +32,7 @@ PKG_CHECK_MODULES([NBD], [libnbd >= 1.14])
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.88])
 PKG_CHECK_MODULES([SYSTEMD], [libsystemd])
 PKG_CHECK_MODULES([XKB], [xkbcommon >= 1.0])
+AC_CHECK_HEADER([rbd/librbd.h], [], [AC_MSG_ERROR([librbd not found: install librbd-dev])])
 PKG_CHECK_MODULES([CRITERION], [criterion], [have_criterion=yes], [have_criterion=no])
 AM_CONDITIONAL([HAVE_CRITERION], [test "x$have_criterion" = xyes])
 # The lab's watchdogs only.

@@ -32,7 +32,7 @@ static const struct {
 	{"vm create", "cdrom cloud-init disk dry-run folder force image max-memory max-vcpus memory net "
 		"network-config priority ssh-key stopped timeout uefi user vcpus wait, bios boot disk-bus "
 		"dns dns-search gateway ip nic-model no-secure-boot no-tpm os password-file secure-boot tpm,"
-		" notes tag"},
+		" notes tag, storage"},
 	{"vm clone", "dry-run folder force net network-config start timeout wait, dns dns-search gateway ip notes "
 		"tag, cloud-init disk full live max-memory max-vcpus memory password-file snapshot ssh-key user vcpus"},
 	{"vm template", "timeout wait"},
@@ -87,7 +87,7 @@ static const struct {
 	{"media eject", "force timeout wait"},
 	{"cpu", "xml"},
 	{"storage", "node"},
-	{"storage add", "hosts nfs"},
+	{"storage add", "hosts nfs, key-file monitors pool skip-host-check user"},
 	{"storage remove", "force"},
 	{"storage drain", "bandwidth dry-run force keep-old timeout to wait"},
 	{"network add", "bridge hosts skip-host-check uplink vlan"},

@@ -4,6 +4,7 @@
 
 #include "cli/format.h"
 #include "cli/path_word.h"
+#include "cli/storage_rbd.h"
 #include "cli/usage.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
@@ -34,30 +35,38 @@ static enum hv_rc take_hosts(struct cli *cli, Hv__StorageAdd *add)
 	return rc;
 }
 
-enum hv_rc cmd_storage_add(struct cli *cli)
+static enum hv_rc read_place(struct cli *cli, Hv__StorageAdd *add)
 {
-	_cleanup_message_ Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
-	Hv__Command command = HV__COMMAND__INIT;
-	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
 	const char *source = cli->options.nfs;
 	struct stat st;
 
 	path_words_resolve(cli, 1);
 	/* An export that is mounted already may hang. */
-	if (rc == HV_OK && !source && stat(cli->args[1], &st) == 0 && S_ISREG(st.st_mode))
+	if (!source && stat(cli->args[1], &st) == 0 && S_ISREG(st.st_mode))
 		return cli_fail(cli, HV_BAD_INPUT, "the same command with the file's folder",
 				"%s is a file, and a storage is a folder or a device",
 				cli->args[1]);
-	if (rc == HV_OK)
-		rc = take_hosts(cli, add);
-	if (rc != HV_OK)
-		return rc;
-	add->name = hv_xstrdup(cli->args[0]);
 	add->place = hv_xstrdup(cli->args[1]);
 	storage_place_tidy(add->place);
 	add->kind =
 	    hv_xstrdup(storage_kind_name(source ? STORAGE_KIND_NFS : storage_kind_at(add->place)));
 	add->source = hv_xstrdup(source ? source : "");
+	return HV_OK;
+}
+
+enum hv_rc cmd_storage_add(struct cli *cli)
+{
+	_cleanup_message_ Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
+	Hv__Command command = HV__COMMAND__INIT;
+	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
+
+	if (rc == HV_OK)
+		rc = take_hosts(cli, add);
+	if (rc == HV_OK)
+		rc = storage_rbd_is_meant(cli) ? storage_rbd_read(cli, add) : read_place(cli, add);
+	if (rc != HV_OK)
+		return rc;
+	add->name = hv_xstrdup(cli->args[0]);
 	command.body_case = HV__COMMAND__BODY_STORAGE_ADD;
 	command.storage_add = add;
 	rc = storage_command(cli, &command, "added");

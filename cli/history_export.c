@@ -171,6 +171,8 @@ static uint8_t *strip_event(const ProtobufCBinaryData *in, struct secrets *s, si
 		strip_text(c->backup_target_add->target->password, s);
 		strip_text(c->backup_target_add->target->secret_key, s);
 	}
+	if (c && c->body_case == HV__COMMAND__BODY_STORAGE_ADD && *c->storage_add->key)
+		strip_text(c->storage_add->key, s);
 	if (c && c->body_case == HV__COMMAND__BODY_VM_ADD)
 		strip_definition(c->vm_add->xml, s);
 	if (c && c->body_case == HV__COMMAND__BODY_VM_TASK)
@@ -218,6 +220,9 @@ static uint8_t *strip_state(const struct image *image, struct secrets *s, size_t
 		secrets_add(s, cluster_backup_target_at(c, i)->password);
 		secrets_add(s, cluster_backup_target_at(c, i)->secret_key);
 	}
+	for (size_t i = 0; i < cluster_storage_count(c); i++)
+		if (cluster_storage_at(c, i)->key)
+			secrets_add(s, cluster_storage_at(c, i)->key);
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		learn_passwords(cluster_vm_at(c, i), s);
 	cluster_forget_secrets(c);

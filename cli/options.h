@@ -115,7 +115,13 @@ enum option_id {
 	OPT_ONCE,
 	OPT_HOSTS,
 	OPT_NFS,
-	OPT_ONLY_HOSTS,	    /* storage add --hosts */
+	OPT_ONLY_HOSTS, /* storage add --hosts */
+	OPT_RBD_MONITORS,
+	OPT_RBD_POOL,
+	OPT_RBD_USER,
+	OPT_RBD_KEY_FILE,
+	OPT_RBD_SKIP_HOSTS,
+	OPT_NEW_STORAGE,    /* vm create --storage */
 	OPT_STORAGE_FORCE,  /* storage remove --force */
 	OPT_NETWORK_BRIDGE, /* network add --bridge */
 	OPT_VLAN,
@@ -281,6 +287,7 @@ struct options {
 	const char *from_cluster;
 	const char *html, *output;
 	const char *nfs, *only_hosts;
+	const char *monitors, *pool, *key_file, *new_storage;
 	const char *bridge;
 	uint32_t vlan;
 	struct option_list uplinks;

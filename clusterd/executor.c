@@ -325,6 +325,8 @@ static void propose_result(struct executor *e, const struct cluster *c, struct j
 	if (op && op->kind == OP_TASK_STEP && op->deadline_us)
 		return;
 	r.step = j->found ? j->found->step : NULL;
+	if (r.step && r.step->definition)
+		cluster_places_trim(c, r.step->definition->storage, &r.step->definition->n_storage);
 	r.op = j->id;
 	r.attempt = j->attempt;
 	r.node = e->self;

@@ -39,6 +39,7 @@ struct intake {
 	/* report */
 	uint64_t joining_since_us;
 	uint64_t report_mark, health_mark, shown_mark, media_mark;
+	bool rbd_places_known;
 	struct vm_search search;
 	/* when to compare the VMs */
 	bool compare_now;
@@ -547,6 +548,9 @@ void intake_reconcile(struct intake *in, const struct cluster *c, uint64_t now_u
 	reconcile_vms(in, c, now_us);
 	if (!in_flight(in, in->media_mark))
 		in->media_mark = media_places_propose(c, in->self, &in->ops, in->user);
+	if (!in->rbd_places_known && !in_flight(in, in->media_mark))
+		in->media_mark =
+		    rbd_places_propose(c, in->self, &in->ops, in->user, &in->rbd_places_known);
 	look_again_at(in, guest_mirror_reconcile(in->guests, c, in->self, now_us));
 }
 

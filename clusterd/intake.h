@@ -43,6 +43,7 @@ struct intake_ops {
 	Hv__VmDefinition *(*compare)(const struct cluster *c, const struct vm *vm,
 				     const char *devices);
 	uint32_t (*media_places)(const struct vm *vm); /* vm_xml.h; NULL: they are not read */
+	Hv__VmMediaPlaces *(*rbd_places)(const struct vm *vm); /* likewise */
 };
 /*
  * hypervisord's reports are taken from the start; set_self() follows when corosync has told the

@@ -11,5 +11,8 @@
 /* Proposes it for the next few VMs. Returns the proposal's mark; 0: there was nothing to do. */
 uint64_t media_places_propose(const struct cluster *c, hv_node_id self,
 			      const struct intake_ops *ops, void *user);
+/* The same for Ceph pools, which were no places before level 15. *ret_done: no VM lacks one. */
+uint64_t rbd_places_propose(const struct cluster *c, hv_node_id self, const struct intake_ops *ops,
+			    void *user, bool *ret_done);
 
 #endif

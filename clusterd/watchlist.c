@@ -202,6 +202,7 @@ static Hv__HvStorages *storages_of(const struct cluster *c, const struct node *s
 		item->kind = hv_xstrdup(storage_kind_name(s->kind));
 		item->place = hv_xstrdup(s->place);
 		item->source = hv_xstrdup(s->source ? s->source : "");
+		item->key = hv_xstrdup(s->key ? s->key : "");
 		MESSAGE_APPEND(list, storages, item);
 	}
 	return list;
@@ -215,6 +216,7 @@ static bool same_storages(const Hv__HvStorages *a, const Hv__HvStorages *b)
 		same = strcmp(a->paths[i], b->paths[i]) == 0;
 	for (size_t i = 0; same && i < a->n_storages; i++)
 		same = strcmp(a->storages[i]->place, b->storages[i]->place) == 0 &&
+		       strcmp(a->storages[i]->key, b->storages[i]->key) == 0 &&
 		       strcmp(a->storages[i]->source, b->storages[i]->source) == 0;
 	return same;
 }

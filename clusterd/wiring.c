@@ -560,7 +560,8 @@ const struct intake_ops clusterd_intake_ops = {.propose = propose_plain,
 					       .pending = pending,
 					       .look = look,
 					       .compare = vm_xml_compare,
-					       .media_places = vm_xml_media_places};
+					       .media_places = vm_xml_media_places,
+					       .rbd_places = vm_xml_rbd_places};
 const struct executor_ops clusterd_executor_ops = {
     .request = to_hypervisord,
     .propose = propose_result,

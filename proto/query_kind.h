@@ -17,6 +17,7 @@
 #include "proto/base.h"
 #include "proto/compat.pb-c.h"
 #include "proto/guest.pb-c.h"
+#include "proto/log.pb-c.h"
 #include "proto/network.pb-c.h"
 #include "proto/query.pb-c.h"
 #include "proto/replicaduty.pb-c.h"
@@ -70,6 +71,7 @@ enum query_flag {
 	X(620, USAGE, usage, UsageQuery, usage_query, Usage, usage, VIEWER, 35, 0) \
 	X(1360, IMAGE_LIST, image_list, ImageQuery, image_query, ImageList, image_list, VIEWER, 20, 0) \
 	X(1361, IMAGE_REMOVE, image_remove, ImageQuery, image_query, StoredImage, stored_image, ADMIN, 70, QUERY_AUDITED) \
+	X(1500, RBD_CHECK, rbd_check, StorageAdd, storage_add, NoArguments, no_arguments, ADMIN, 40, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(1300, NETWORKS, networks, NetworkQuery, network_query, HostNetworks, host_networks, VIEWER, 30, 0) \
 	X(900, BACKUP_TARGET, backup_target, BackupQuery, backup_query, BackupTargetState, backup_target_state, ADMIN, 60, 0) \

@@ -20,7 +20,8 @@
 	X(FOLDER, "folder", false) \
 	X(DEVICE, "device", false) \
 	X(POOL,   "pool",   false) \
-	X(NFS,    "nfs",    true)
+	X(NFS,    "nfs",    true) \
+	X(RBD,    "rbd",    false)
 /* clang-format on */
 
 enum storage_kind {
@@ -29,6 +30,8 @@ enum storage_kind {
 #undef X
 	    STORAGE_KIND_COUNT
 };
+
+#define HV_RBD "rbd:" /* "rbd:vms" is the pool vms of Ceph. Such places sort after all others */
 
 /* Stands for the marker of a storage that shows itself without one. */
 #define STORAGE_NO_MARKER 1
@@ -72,6 +75,8 @@ static inline enum storage_kind storage_kind_at(const char *place)
 {
 	if (strncmp(place, HV_POOL, strlen(HV_POOL)) == 0)
 		return STORAGE_KIND_POOL;
+	if (strncmp(place, HV_RBD, strlen(HV_RBD)) == 0)
+		return STORAGE_KIND_RBD;
 	return strncmp(place, "/dev/", strlen("/dev/")) == 0 ? STORAGE_KIND_DEVICE
 							     : STORAGE_KIND_FOLDER;
 }

@@ -143,7 +143,9 @@ static bool shown_valid(const Hv__StorageShown *s, const char **ret_why)
 static bool media_places_valid(const Hv__MediaPlaces *m, const char **ret_why)
 {
 	for (size_t i = 0; i < m->n_vms; i++)
-		TRY(hv_uuid_valid(m->vms[i]->uuid), "media places: bad uuid");
+		TRY(hv_uuid_valid(m->vms[i]->uuid) &&
+			storage_paths_valid(m->vms[i]->storage, m->vms[i]->n_storage),
+		    "media places: bad uuid or place");
 	return true;
 }
 
@@ -174,7 +176,8 @@ static bool vm_task_valid(const Hv__VmTask *t, const char **ret_why)
 	TRY(text_clean(t->summary, HV_TEXT_MAX), "task: bad summary");
 	TRY(t->n_claims <= TASK_CLAIMS_MAX, "task: too many files");
 	for (size_t i = 0; i < t->n_claims; i++)
-		TRY(t->claims[i][0] == '/' && text_clean(t->claims[i], HV_OPTION_MAX),
+		TRY((t->claims[i][0] == '/' || storage_kind_at(t->claims[i]) == STORAGE_KIND_RBD) &&
+			text_clean(t->claims[i], HV_OPTION_MAX),
 		    "task: a path is not absolute, too long or not printable");
 	return !t->create || vm_add_valid(t->create, ret_why);
 }

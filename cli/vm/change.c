@@ -187,6 +187,14 @@ static enum hv_rc read_file_word(struct cli *cli, const char *word, char **ret)
 	return HV_OK;
 }
 
+static bool has_setting(const struct cli *cli, const char *start)
+{
+	for (size_t i = 2; i < cli->n_args; i++)
+		if (cli->args[i] && strncmp(cli->args[i], start, strlen(start)) == 0)
+			return true;
+	return false;
+}
+
 enum hv_rc cmd_device_add(struct cli *cli)
 {
 	bool disk = strcmp(cli->command->group, "disk") == 0;
@@ -196,7 +204,7 @@ enum hv_rc cmd_device_add(struct cli *cli)
 	enum hv_rc rc = HV_OK;
 	json_t *document;
 
-	if (strcmp(cli->command->name, "attach") == 0)
+	if (strcmp(cli->command->name, "attach") == 0 && !has_setting(cli, "storage="))
 		rc = read_file_word(cli, cli->args[1], &file);
 	if (rc != HV_OK)
 		return rc;
@@ -219,19 +227,11 @@ enum hv_rc cmd_device_add(struct cli *cli)
 }
 
 /* A disk gets another name with its bus. */
-static bool changes_bus(const struct cli *cli)
-{
-	for (size_t i = 2; i < cli->n_args; i++)
-		if (cli->args[i] && strncmp(cli->args[i], "bus=", strlen("bus=")) == 0)
-			return true;
-	return false;
-}
-
 enum hv_rc cmd_device_change(struct cli *cli)
 {
 	const int body = HV__CONTROL_REQUEST__BODY_DISK_LIST;
 	_cleanup_response_ Hv__ControlResponse *before =
-	    changes_bus(cli) ? ask_devices(cli, body) : NULL;
+	    has_setting(cli, "bus=") ? ask_devices(cli, body) : NULL;
 	enum hv_rc rc = change_device(cli, cli->args[1], NULL);
 	_cleanup_response_ Hv__ControlResponse *after =
 	    rc == HV_OK && before ? ask_devices(cli, body) : NULL;

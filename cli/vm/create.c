@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm create. */
+#include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
 #include "proto/size.h"
+#include "proto/storage_kind.h"
 
 enum hv_rc new_vm_mib(struct cli *cli, const char *option, const char *text, unsigned least,
 		      uint64_t *ret)
@@ -108,6 +110,30 @@ static enum hv_rc read_disks(struct cli *cli, Hv__VmSpec *spec)
 	return rc == HV_OK ? new_vm_path(cli, o->image, &spec->image) : rc;
 }
 
+static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
+{
+	const char *name = cli->options.new_storage;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = name ? cli_check_name(cli, "storage", name) : HV_OK;
+	const Hv__StorageItem *s;
+
+	if (name && rc == HV_OK)
+		rc = cli_storages(cli, name, false, &r);
+	if (!r || rc != HV_OK || !r->storage_list->n_storages)
+		return rc;
+	s = r->storage_list->storages[0];
+	if (storage_kind_at(s->place) == STORAGE_KIND_FOLDER)
+		return cli->options.folder ? refuse_both(cli, "--storage with a folder", "--folder")
+					   : new_vm_path(cli, s->place, &spec->parent_folder);
+	if (storage_kind_at(s->place) != STORAGE_KIND_RBD || s->automatic)
+		return cli_fail(cli, HV_BAD_INPUT, "hvcluster storage list",
+				"storage %s is neither a folder nor a Ceph pool that was added",
+				name);
+	message_set(&spec->rbd_place, s->place);
+	message_set(&spec->rbd_source, s->source);
+	return HV_OK;
+}
+
 static enum hv_rc read_media(struct cli *cli, Hv__VmSpec *spec)
 {
 	const struct option_list *media = &cli->options.cdroms;
@@ -148,8 +174,8 @@ enum hv_rc new_vm_name(struct cli *cli, const char *name, Hv__VmSpec *spec)
 enum hv_rc cmd_vm_create(struct cli *cli)
 {
 	static enum hv_rc (*const readers[])(struct cli *, Hv__VmSpec *) = {
-	    read_hardware,	read_resources,	 read_disks,	    read_media,
-	    cloud_network_read, cloud_init_read, new_vm_cluster_cpu};
+	    read_hardware, read_resources,     read_disks,	read_storage,
+	    read_media,	   cloud_network_read, cloud_init_read, new_vm_cluster_cpu};
 	const struct new_vm vm = {"create", "created", .start = !cli->options.stopped};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
 	enum hv_rc rc = new_vm_name(cli, cli->args[0], spec);

@@ -87,7 +87,8 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 	if (!folder || !*folder)
 		return cli_fail(cli, HV_USAGE,
 				"hvcluster set vm_folder /srv/vms, or --folder /srv/vms",
-				"no folder on shared storage is named for the VM's disks");
+				"no folder on shared storage is named for the VM's %s",
+				*spec->rbd_place ? "files beside its Ceph images" : "disks");
 	return new_vm_path(cli, folder, &spec->parent_folder);
 }
 
@@ -249,7 +250,7 @@ enum hv_rc new_vm_complete(struct cli *cli, Hv__VmSpec *spec)
 
 	for (size_t i = 0; i < cli->options.nets.count; i++)
 		MESSAGE_APPEND(spec, networks, hv_xstrdup(cli->options.nets.items[i]));
-	return rc == HV_OK ? choose_folder(cli, spec) : rc;
+	return rc == HV_OK && !*spec->parent_folder ? choose_folder(cli, spec) : rc;
 }
 
 static enum hv_rc ask_for_plan(struct cli *cli, const char *original, Hv__VmSpec *spec,

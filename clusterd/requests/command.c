@@ -7,6 +7,7 @@
 #include "clusterd/requests/network_use.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/prepare_tags.h"
+#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/ring_text.h"
 #include "clusterd/requests/site_warning.h"
 #include "clusterd/requests/task_host.h"
@@ -135,6 +136,7 @@ static void give_storage(const struct cluster *c, Hv__VmAdd *add, const struct d
 	for (size_t i = 0; i < info->n_storage; i++)
 		if (pools || info->storage[i][0] == '/')
 			add->storage[add->n_storage++] = hv_xstrdup(info->storage[i]);
+	cluster_places_trim(c, add->storage, &add->n_storage);
 }
 
 /* If the name is taken, the brain refuses the command with a better message. */
@@ -257,6 +259,7 @@ static enum hv_rc prepare_new_vm(const struct cluster *c, Hv__VmAdd *add, bool c
 	if (rc == HV_OK && *info.unwatched)
 		warn(plan, hv_xstrdup(info.unwatched));
 	warn(plan, firmware_without_folder(add->xml));
+	warn(plan, rbd_pool_warning(c, &info));
 	warn(plan, tags_add_warning(c, add, comes_back));
 	return rc == HV_OK ? judge_live_migration(c, add, &info, plan) : rc;
 }
@@ -439,6 +442,17 @@ static enum hv_rc prepare_rule_add(const struct cluster *c, const Hv__RuleAdd *a
 		warn(plan,
 		     hv_xasprintf("every start will wait until the limit, because of VM %s: %s",
 				  other->name, domain_guest_missing(&info, DOMAIN_NEEDS_AGENT)));
+	return HV_OK;
+}
+
+static enum hv_rc prepare_storage_add(const struct cluster *c, const Hv__StorageAdd *add,
+				      struct command_plan *plan)
+{
+	if (storage_kind_find(add->kind) != STORAGE_KIND_RBD)
+		return HV_OK;
+	if (!gate_open(c, GATE_RBD))
+		return refuse_closed(c, GATE_RBD, plan);
+	warn(plan, rbd_source_warning(c, add));
 	return HV_OK;
 }
 

@@ -205,6 +205,8 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 		return "may be used by other VMs: copy it, and name the copy with 'vm edit'";
 	if (*k->pool || k->device || !kept_dies_with_vm(k) || tree_child(source, "slices"))
 		return "is no plain file: copy its data to a new disk in the guest";
+	if (!p->first && p->kept->folder && storage_lies_in(k->path, p->kept->folder))
+		return "is in the folder of a VM whose disks are on Ceph, which cannot move";
 	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
 		return "is encrypted, and its copy would not be: copy the file, and use 'vm edit'";
 	if (k->kind == KEPT_NVRAM && !is_shared(p, k) && !storage_is_vm_folder(folder) &&

@@ -54,7 +54,7 @@ static void add_storages(const struct cluster *c, Hv__ImageQuestion *q)
 	for (size_t i = 0; i < cluster_storage_count(c); i++) {
 		const struct storage *s = cluster_storage_at(c, i);
 
-		if (s->kind != STORAGE_KIND_DEVICE)
+		if (s->kind != STORAGE_KIND_DEVICE && s->kind != STORAGE_KIND_RBD)
 			add_storage(q, s->name, s->place)->is_default = s == of_vms;
 	}
 	if (q->n_storages == 1)

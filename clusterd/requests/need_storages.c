@@ -92,7 +92,7 @@ static bool is_doubt(const struct storage *s, const struct node *host, const str
 {
 	bool local = is_local(s, host);
 
-	if (has_now(s, host) && !local)
+	if (s->kind == STORAGE_KIND_RBD || (has_now(s, host) && !local))
 		return false;
 	for (size_t i = 0; i < hosts->count; i++)
 		if (is_meant_for(s, hosts->at[i]) && !(local && hosts->at[i] == host))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Completes the data of the tasks rename and delete from the cluster's state. */
 #include "clusterd/requests/clash.h"
+#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/kept.h"
@@ -86,6 +87,7 @@ enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct comm
 		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.file));
 	if (vm->saved.leftover)
 		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.leftover));
+	plan->warning = rbd_list_own(c, vm, files);
 	files->local_files = true; /* a TPM that was taken out is in no definition */
 	add_other_folders(c, files);
 	repack(task, &files->base);

@@ -4,6 +4,7 @@
 #include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/network_use.h"
 #include "clusterd/requests/prepare_replica.h"
+#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
@@ -16,7 +17,8 @@
 #include <string.h>
 
 /* Claims the files that the VM will write to. Returns whether it gets any new disk. */
-static bool claim_disks(Hv__VmTask *task, const char *old_xml, const Hv__VmChange *change)
+static bool claim_disks(const struct cluster *c, Hv__VmTask *task, const char *old_xml,
+			const Hv__VmChange *change)
 {
 	_cleanup_kept_ struct kept_list before = {0};
 	_cleanup_kept_ struct kept_list after = {0};
@@ -32,6 +34,8 @@ static bool claim_disks(Hv__VmTask *task, const char *old_xml, const Hv__VmChang
 		any |= kept_is_device(k);
 		if (k->use == KEPT_OWN && *k->name == '/')
 			MESSAGE_APPEND(task, claims, hv_xstrdup(k->name));
+		else if (k->use == KEPT_OWN && rbd_storage_of(c, k->image))
+			MESSAGE_APPEND(task, claims, hv_xasprintf(HV_RBD "%s", k->image));
 	}
 	if (*change->old_file)
 		MESSAGE_APPEND(task, claims, hv_xstrdup(change->old_file));
@@ -61,7 +65,7 @@ static char *detached_overlay(const struct vm *vm, const char *old_xml, const ch
 
 static char *warning_of(const struct cluster *c, const struct vm *vm, const char *xml)
 {
-	char *homeless = firmware_without_folder(xml);
+	char *homeless = firmware_without_folder(xml), *same_mac;
 	struct domain_info info;
 
 	if (homeless)
@@ -74,7 +78,8 @@ static char *warning_of(const struct cluster *c, const struct vm *vm, const char
 		return hv_xasprintf(
 		    "%s cannot be migrated live: 'hvcluster vm set %s live_migration=off'",
 		    info.fixed, vm->name);
-	return clash_mac(c, vm->uuid, xml);
+	same_mac = clash_mac(c, vm->uuid, xml);
+	return same_mac ? same_mac : rbd_pool_warning(c, &info);
 }
 
 static void hint_at(const Hv__VmChange *change, const char *vm, struct command_plan *plan)
@@ -111,6 +116,9 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (strcmp(change->verb, "vm edit") == 0)
 		machine_type_pin(c, &change->xml, xml);
 	network_resolve_change(c, change);
+	rc = rbd_resolve_change(c, change, xml, plan);
+	if (rc != HV_OK)
+		return rc;
 	rc = change_plan(change, xml, vm->node, &plan->text);
 	if (rc == HV_NOT_FOUND || rc == HV_REFUSED || rc == HV_EXISTS)
 		hint_at(change, vm->name, plan);
@@ -122,7 +130,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 		plan->hint = "'hvcluster vm set' for that attribute first";
 		return HV_REFUSED;
 	}
-	if (claim_disks(task, xml, change))
+	if (claim_disks(c, task, xml, change))
 		plan->text = clash_disk(c, vm->uuid, change->xml, strlen(change->xml), true);
 	if (plan->text) {
 		plan->hint = CLASH_HINT;

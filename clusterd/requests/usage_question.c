@@ -33,6 +33,8 @@ static void add_kept(Hv__UsageQuestion *q, const struct vm *vm, const struct kep
 
 	if (*k->pool)
 		message_set(&file->pool, k->pool);
+	if (k->image)
+		message_set(&file->image, k->image);
 	if (!is_attached(list, k))
 		return;
 	message_set(&file->vm, vm->name);

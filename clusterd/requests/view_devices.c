@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `disk list`, `nic list`, and the hardware in `vm show`: all from the VM's definition. */
+#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
@@ -48,7 +49,7 @@ static void add_limit(char **limits, const char *key, uint64_t value, bool bytes
 		message_set(limits, text);
 }
 
-static Hv__DiskInfo *disk_info(xmlNodePtr n, const struct kept_list *kept)
+static Hv__DiskInfo *disk_info(const struct cluster *c, xmlNodePtr n, const struct kept_list *kept)
 {
 	const struct kept *k = kept_find(kept, device_source(n));
 	Hv__DiskInfo *d = MESSAGE_NEW(disk_info);
@@ -61,7 +62,8 @@ static Hv__DiskInfo *disk_info(xmlNodePtr n, const struct kept_list *kept)
 	d->source = view_str(device_source(n));
 	d->readonly = tree_child(n, "readonly") != NULL;
 	d->shareable = tree_child(n, "shareable") != NULL;
-	d->own_file = k && kept_dies_with_vm(k);
+	d->own_file =
+	    (k && kept_dies_with_vm(k)) || (disk_is_own(n) && rbd_storage_of(c, disk_image(n)));
 	d->iops = tree_number(tree_child(tree_child(n, "iotune"), "total_iops_sec"));
 	d->throughput = tree_number(tree_child(tree_child(n, "iotune"), "total_bytes_sec"));
 	message_set(&d->limits, d->readonly ? "read-only" : "");
@@ -108,7 +110,7 @@ enum hv_rc view_disk_list(const struct view *v, const Hv__DeviceListRequest *req
 	TREE_EACH (n, tree_section(doc, "devices")) {
 		if (tree_is_element(n, "disk"))
 			view_add(&budget, &r->disk_list->disks, &r->disk_list->n_disks,
-				 disk_info(n, &kept));
+				 disk_info(v->c, n, &kept));
 	}
 	return HV_OK;
 }
@@ -205,7 +207,7 @@ void view_vm_hardware(const struct view *v, const struct vm *vm, struct view_bud
 	add_boot_order(os, devices, show);
 	kept_read_doc(doc, &kept);
 	TREE_NAMED (n, devices, "disk")
-		view_add(b, &show->drives, &show->n_drives, disk_info(n, &kept));
+		view_add(b, &show->drives, &show->n_drives, disk_info(v->c, n, &kept));
 	TREE_NAMED (n, devices, "interface")
 		view_add(b, &show->nics, &show->n_nics, nic_info(v->c, n, show->n_nics + 1));
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
@@ -85,6 +86,16 @@ static void add_full_storage(const struct view *v, Hv__StatusResponse *s)
 				 count - MAX_STORAGE));
 }
 
+static void add_unadded_pools(const struct view *v, Hv__StatusResponse *s)
+{
+	for (size_t i = 0, count = 0; i < cluster_storage_count(v->c); i++) {
+		const struct storage *pool = cluster_storage_at(v->c, i);
+
+		if (pool->kind == STORAGE_KIND_RBD && pool->automatic && count++ < MAX_STORAGE)
+			add_string(&s->warnings, &s->n_warnings, rbd_unadded_warning(pool->place));
+	}
+}
+
 /* Only the first such host is named: `hvcluster check` lists all. */
 static void add_capacity(Hv__StatusResponse *s)
 {
@@ -160,6 +171,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 	add_capacity(s);
 	add_survive(v, s);
 	add_full_storage(v, s);
+	add_unadded_pools(v, s);
 	if (!cluster_migration_tls(v->c))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));

@@ -82,7 +82,7 @@ static Hv__StorageInfo *storage_item(struct storage_page *p, const char *path)
 
 static bool is_storage(const char *name)
 {
-	return *name == '/' || strncmp(name, HV_POOL, strlen(HV_POOL)) == 0;
+	return *name == '/' || storage_kind_at(name) != STORAGE_KIND_FOLDER;
 }
 
 static void add_needs(struct storage_page *p, const struct vm *vm, const Hv__StorageRequest *req)

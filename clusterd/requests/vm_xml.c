@@ -5,6 +5,7 @@
 #include "clusterd/requests/machine_type.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "proto/message.h"
 
 #include <string.h>
 
@@ -92,6 +93,7 @@ Hv__VmDefinition *vm_xml_compare(const struct cluster *c, const struct vm *vm, c
 	d->changes = hv_xstrdup(changes ? changes : "");
 	d->text = changes ? sentence(changes, strlen(changes)) : hv_xstrdup("as its XML says");
 	fill_storage(d, &info);
+	cluster_places_trim(c, d->storage, &d->n_storage);
 	return d;
 }
 
@@ -110,4 +112,33 @@ uint32_t vm_xml_media_places(const struct vm *vm)
 			    strcmp(vm->storage[i], info.storage[k]) == 0)
 				bits |= 1U << i;
 	return bits;
+}
+
+static bool mentions_rbd(const struct content *text)
+{
+	return text && memmem(text->data, text->len, "rbd", strlen("rbd"));
+}
+
+Hv__VmMediaPlaces *vm_xml_rbd_places(const struct vm *vm)
+{
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	struct domain_info info;
+	Hv__VmMediaPlaces *item;
+	size_t len;
+
+	if ((vm->n_storage &&
+	     storage_kind_at(vm->storage[vm->n_storage - 1]) == STORAGE_KIND_RBD) ||
+	    (!mentions_rbd(vm->xml) && !mentions_rbd(vm->changes)))
+		return NULL;
+	if (!vm_xml(vm, &xml, &len, &why) || domain_xml_parse(xml, len, &info, NULL) != HV_OK ||
+	    !info.n_storage ||
+	    storage_kind_at(info.storage[info.n_storage - 1]) != STORAGE_KIND_RBD)
+		return NULL;
+	item = MESSAGE_NEW(vm_media_places);
+	message_set(&item->uuid, vm->uuid);
+	item->definition = vm_definition(vm);
+	item->media_places = info.media_places;
+	for (size_t i = 0; i < info.n_storage; i++)
+		MESSAGE_APPEND(item, storage, hv_xstrdup(info.storage[i]));
+	return item;
 }

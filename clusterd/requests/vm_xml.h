@@ -18,5 +18,7 @@ struct xpath_values vm_xml_bridges(const struct vm *vm);
 Hv__VmDefinition *vm_xml_compare(const struct cluster *c, const struct vm *vm, const char *devices);
 /* VmAdd.media_places for the places that the VM has now. */
 uint32_t vm_xml_media_places(const struct vm *vm);
+/* All places of the VM, if the state lacks its Ceph pools; else NULL. The caller frees. */
+Hv__VmMediaPlaces *vm_xml_rbd_places(const struct vm *vm);
 
 #endif

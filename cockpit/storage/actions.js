@@ -33,6 +33,27 @@ export function addStorage(storage) {
     });
 }
 
+/** @param {Storage} [storage] an automatic one */
+export function addCephPool(storage) {
+    openDialog({
+        title: "Add Ceph pool",
+        label: "Add",
+        body: () => [
+            textField("name", "Name", { required: true, value: storage?.name }),
+            textField("monitors", "Monitors", { required: true, help: "Names or addresses: mon1, mon2, mon3" }),
+            textField("pool", "Pool", { required: true, value: storage?.place.slice("rbd:".length) }),
+            textField("user", "User", { required: true }),
+            textField("key", "Key", { required: true, type: "password", autocomplete: "new-password", help: "From ceph auth get-key." }),
+        ],
+        submit: ({ name, monitors, pool, user, key }) => submit("Add Ceph pool", {
+            verb: "storage add",
+            args: [name.trim(), "rbd"],
+            options: { monitors: monitors.trim().split(/[\s,]+/).join(), pool: pool.trim(), user: user.trim(), "key-file": "-" },
+            input: key,
+        }),
+    });
+}
+
 /** @param {Storage} storage */
 function removeStorage({ name, vms }) {
     confirmAction({
@@ -46,8 +67,9 @@ function removeStorage({ name, vms }) {
 
 /** @param {Storage} storage */
 export function storageMenu(storage) {
+    const add = storage.kind === "rbd" ? addCephPool : addStorage;
     return menu(`Actions for ${storage.name}`, [
-        storage.automatic && may("storage add") && { label: "Name it", run: () => addStorage(storage) },
+        storage.automatic && may("storage add") && { label: "Name it", run: () => add(storage) },
         may("storage drain") && { label: "Drain", run: () => drainStorage(storage.name), reason: !storage.vms && "No VM uses it" },
         may("storage remove") && {
             label: "Remove", danger: true, run: () => removeStorage(storage), reason: storage.automatic && "Only a named storage",

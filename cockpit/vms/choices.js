@@ -29,12 +29,19 @@ function folders() {
         .map(({ name, folder, is_default: isDefault, free_bytes: free }) => [isDefault ? "" : folder, `${name} (${bytes(free)} free)`]);
 }
 
-/** The storages that disks can move to. */
-function storages() {
+/** @param {(storage: import("../storage/types.js").Storage) => boolean} fits */
+function storagesThat(fits) {
     /** @type {import("../storage/types.js").Storage[]} */
     const all = query({ verb: "storage list" }).data?.storages ?? [];
-    return all.filter(({ kind }) => kind !== "device" && kind !== "pool").map(({ name }) => [name, name]);
+    return all.filter(fits).map(({ name }) => [name, name]);
 }
+
+/** The storages that disks can move to. */
+const storages = () => storagesThat(({ kind }) => !["device", "pool", "rbd"].includes(kind));
+const cephPools = () => storagesThat(({ kind, automatic }) => kind === "rbd" && !automatic);
+
+/** A field that only a cluster with Ceph has. @type {Omit<import("./actions/action.js").Field, "arg">} */
+export const CEPH_POOL = { label: "Ceph pool", list: "pools", placeholder: "None", when: () => cephPools().length > 0 };
 
 /** `other` labels the field for a value that is not in the list. @type {Record<string, {choices: () => string[][], other?: string}>} */
 export const LISTS = {
@@ -44,5 +51,6 @@ export const LISTS = {
     archives: { choices: () => images("archive"), other: "A path on this host" },
     folders: { choices: folders, other: "A folder on shared storage" },
     storages: { choices: storages, other: "A folder" },
+    pools: { choices: cephPools },
     networks: { choices: networkChoices, other: "A bridge, or network:NAME of libvirt" },
 };

@@ -3,6 +3,8 @@
  * The steps before a change touches anything. A fault that the old definition has, too, is no reason
  * to refuse the new one: otherwise a broken VM could not be repaired piece by piece.
  */
+#include "hypervisor/ceph/rbd_keys.h"
+#include "hypervisor/ceph/rbd_step.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
@@ -31,6 +33,7 @@ char *change_objection(virConnectPtr v, const char *xml)
 
 	if (domain_xml_prepare(xml, strlen(xml), host_has_kvm(), &prepared, &note, &why) != HV_OK)
 		return why;
+	rbd_keys_provide_all(v, prepared);
 	command = virConnectDomainXMLToNative(v, "qemu-argv", prepared, 0);
 	return command ? NULL : hv_xstrdup(conn_error());
 }
@@ -81,10 +84,18 @@ static enum job_step check_image(struct step *s, const Hv__VmChange *change)
 	return step_done(s);
 }
 
+static enum job_step check_rbd_image(struct step *s, const Hv__VmChange *change)
+{
+	return *change->new_file ? step_done(s)
+				 : rbd_step_xml(s, *change->old_file ? "check-remove" : "holder",
+						change->rbd_disk, 0);
+}
+
 enum job_step change_check(struct step *s)
 {
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
-	_cleanup_free_ char *objection = change_new_objection(s->v, s->xml, change->xml);
+	_cleanup_free_ char *objection =
+	    s->state ? NULL : change_new_objection(s->v, s->xml, change->xml);
 	char why[HV_TEXT_MAX] = "";
 
 	if (!change_is_current(change, s->xml))
@@ -95,6 +106,8 @@ enum job_step change_check(struct step *s)
 	if (strcmp(change->verb, "vm edit") == 0 && breaks_schema(s->xml, change->xml, why))
 		return job_finish(s->job, HV_BAD_XML, "the XML does not match libvirt's schema: %s",
 				  why);
+	if (*change->rbd_disk)
+		return check_rbd_image(s, change);
 	if (*change->new_file && file_call(FILE_LINK_MODE, change->new_file, NULL))
 		return job_finish(s->job, HV_EXISTS,
 				  "%s exists already: 'hvcluster disk attach' adds such a file",
@@ -123,7 +136,7 @@ enum job_step change_hosts(struct step *s)
 
 	query.xml = change->xml;
 	query.new_files = &change->new_file;
-	query.n_new_files = *change->new_file ? 1 : 0;
+	query.n_new_files = *change->new_file == '/' ? 1 : 0;
 	can_run(s->v, &query, &new);
 	for (size_t i = 0; !s->domain && i < new.n_obstacles; i++)
 		if (strcmp(new.obstacles[i]->kind, "excluded") == 0) /* the VM never runs here */

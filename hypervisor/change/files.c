@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps that create, delete and grow the files of disks. */
 #include "hypervisor/backup/bitmap.h"
+#include "hypervisor/ceph/rbd_step.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/disk/qemu_img.h"
@@ -16,6 +17,8 @@ enum job_step change_create(struct step *s)
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
 	_cleanup_free_ char *why = NULL;
 
+	if (*change->rbd_disk)
+		return rbd_step_xml(s, "create", change->rbd_disk, change->new_bytes);
 	if (program_run(qemu_img_create(change->new_file, change->new_bytes), QEMU_IMG_QUICK_MS,
 			&why) != HV_OK)
 		return job_finish(s->job, HV_IO, "%s", why);
@@ -40,6 +43,20 @@ static const char *delete_unused(xmlDocPtr live, const char *path)
 	return file_call(FILE_DELETE, path, NULL) ? NULL : strerror(errno);
 }
 
+/* Ceph refuses to delete an image that is open. */
+static enum job_step delete_image(struct step *s, const char *disk, const char *name)
+{
+	_cleanup_free_ char *why = NULL;
+
+	if (rbd_step_xml(s, "remove", disk, 0) == JOB_WAIT)
+		return JOB_WAIT;
+	if (s->job->rc == HV_OK)
+		return job_finish(s->job, HV_OK, "%s is deleted", name);
+	why = hv_xstrdup(s->job->text);
+	return job_finish(s->job, s->job->rc, "the disk is detached, but %s is not deleted: %s",
+			  name, why);
+}
+
 static enum job_step delete_file(struct step *s, const char *done, const char *path)
 {
 	_cleanup_doc_ xmlDocPtr live = s->domain ? change_read_live(s->domain) : NULL;
@@ -58,6 +75,8 @@ enum job_step change_delete(struct step *s)
 {
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
 
+	if (*change->rbd_disk)
+		return delete_image(s, change->rbd_disk, change->old_file);
 	return delete_file(
 	    s, strcmp(change->verb, "vm set") == 0 ? "firmware is changed" : "disk is detached",
 	    change->old_file);
@@ -67,6 +86,8 @@ enum job_step change_undo(struct step *s)
 {
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
 
+	if (*change->rbd_disk)
+		return delete_image(s, change->rbd_disk, change->new_file);
 	return delete_file(s, "disk is detached", change->new_file);
 }
 
@@ -75,6 +96,16 @@ enum job_step change_undo(struct step *s)
 static const char *format_of(xmlNodePtr disk)
 {
 	return *tree_get(disk, "driver", "type") ? tree_get(disk, "driver", "type") : "raw";
+}
+
+/* Is it an image of Ceph that no QEMU has open, and whose size is the disk's? */
+static bool is_idle_image(const struct step *s, xmlNodePtr disk)
+{
+	xmlNodePtr source = tree_child(disk, "source");
+
+	return !s->domain && disk_image(disk) && strcmp(format_of(disk), "raw") == 0 &&
+	       !tree_child(disk, "encryption") && !tree_child(source, "encryption") &&
+	       !tree_child(source, "slices");
 }
 
 /* False: the job has failed. */
@@ -109,8 +140,15 @@ enum job_step resize_measure(struct step *s)
 				  resize->device, s->job->name);
 	if (!disk_is_own(disk) && !tree_child(disk, "transient"))
 		return job_finish(s->job, HV_REFUSED, "%s is read-only or shared", resize->device);
-	if (!measure(s, disk, &bytes))
+	if (is_idle_image(s, disk)) {
+		enum job_step step = rbd_step(s, "size", disk, 0);
+
+		if (step == JOB_WAIT || s->job->rc != HV_OK)
+			return step;
+		bytes = strtoull(s->job->text, NULL, 10);
+	} else if (!measure(s, disk, &bytes)) {
 		return JOB_DONE;
+	}
 	resize->bytes = (resize->bytes + (resize->relative ? bytes : 0) + 4095) / 4096 * 4096;
 	resize->relative = false;
 	if (resize->bytes < bytes)
@@ -130,8 +168,15 @@ enum job_step resize_grow(struct step *s)
 	_cleanup_free_ char *why = NULL;
 	uint64_t bytes;
 
-	if (!measure(s, disk, &bytes))
+	if (is_idle_image(s, disk)) {
+		enum job_step step = rbd_step(s, "grow", disk, resize->bytes);
+
+		if (step == JOB_WAIT || s->job->rc != HV_OK)
+			return step;
+		bytes = resize->bytes;
+	} else if (!measure(s, disk, &bytes)) {
 		return JOB_DONE;
+	}
 	if (bytes < resize->bytes && strcmp(format_of(disk), "qcow2") == 0)
 		bitmaps_remove_broken(s->domain, device_source(disk));
 	if (bytes < resize->bytes && s->domain &&

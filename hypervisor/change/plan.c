@@ -33,8 +33,8 @@ static const struct {
 } verbs[] = {
     {"vm edit", "", plan_edit},
     {"vm set", RESOURCE_KEYS(KEY), plan_set},
-    {"disk add", "file bus iops throughput", plan_disk_add},
-    {"disk attach", "format readonly bus iops throughput", plan_disk_attach},
+    {"disk add", "file bus iops throughput storage", plan_disk_add},
+    {"disk attach", "format readonly bus iops throughput storage", plan_disk_attach},
     {"disk remove", "", plan_disk_remove},
     {"disk set", "bus iops throughput", plan_disk_set},
     {"media insert", "", plan_media_insert},
@@ -173,6 +173,7 @@ enum hv_rc change_plan(Hv__VmChange *change, const char *xml, bool running, char
 		message_set(&change->origin, digest);
 	message_set(&change->new_file, "");
 	message_set(&change->old_file, "");
+	message_set(&change->rbd_disk, "");
 	p.doc = tree_read(xml);
 	if (!change_is_current(change, xml))
 		plan_refuse(&p, HV_REFUSED, CHANGE_STALE);

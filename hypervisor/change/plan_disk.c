@@ -4,6 +4,7 @@
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
+#include "hypervisor/definition/rbd_disk.h"
 #include "proto/message.h"
 #include "proto/size.h"
 #include "proto/storage_kind.h"
@@ -132,15 +133,50 @@ static bool set_limits(struct plan *p, xmlNodePtr disk)
 	return true;
 }
 
-static bool complete_disk(struct plan *p, xmlNodePtr disk, const char *path, const char *format)
+static bool complete_disk(struct plan *p, xmlNodePtr disk)
 {
-	if (!set_source(p, disk, path, format))
-		return false;
 	tree_set(disk, "driver", "cache",
 		 "none"); /* libvirt refuses to migrate with a host cache */
 	tree_set(disk, "driver", "discard", "unmap");
-	plan_note(p, "%s is %s", device_key(disk), path);
+	plan_note(p, "%s is %s", device_key(disk), device_source(disk));
 	return set_limits(p, disk);
+}
+
+static bool set_image(struct plan *p, xmlNodePtr disk, const char *name)
+{
+	if (!*name || strlen(name) > HV_PATH_MAX || strpbrk(name, "/@:") ||
+	    !xmlCheckUTF8(BAD_CAST name))
+		return plan_refuse(p, HV_BAD_INPUT,
+				   "'%.80s' is no image's name: give it without pool or snapshot",
+				   name);
+	rbd_disk_write(disk, p->change->rbd_place, p->change->rbd_source, name);
+	return true;
+}
+
+/* `file`: the change's new_file or old_file, or NULL. */
+static void note_image(struct plan *p, xmlNodePtr disk, char **file)
+{
+	_cleanup_free_ char *xml = tree_text(disk),
+			    *name = hv_xasprintf(HV_RBD "%s", disk_image(disk));
+
+	message_set(&p->change->rbd_disk, xml);
+	if (file)
+		message_set(file, name);
+}
+
+/* The name must be new: an image that has it is taken for the remains of an earlier try. */
+static bool add_image(struct plan *p, xmlNodePtr disk)
+{
+	_cleanup_free_ char *name = hv_xasprintf("%s-%06x%06x-%s", p->vm, plan_random24(),
+						 plan_random24(), device_key(disk));
+
+	if (change_setting(p->change, "file"))
+		return plan_refuse(p, HV_BAD_INPUT, "give file=PATH or storage=NAME, not both");
+	if (!set_image(p, disk, name))
+		return false;
+	p->change->new_bytes = (p->change->new_bytes + 4095) / 4096 * 4096;
+	note_image(p, disk, &p->change->new_file);
+	return complete_disk(p, disk);
 }
 
 /* The random part avoids files that `disk remove` has left. */
@@ -164,6 +200,8 @@ bool plan_disk_add(struct plan *p)
 		return false;
 	if (p->change->new_bytes < HV_MIB)
 		return plan_refuse(p, HV_BAD_INPUT, "a disk has at least 1M");
+	if (*p->change->rbd_place)
+		return add_image(p, disk);
 	file = given ? hv_xstrdup(given) : default_file(p, device_key(disk));
 	if (!file)
 		return plan_refuse(
@@ -174,7 +212,7 @@ bool plan_disk_add(struct plan *p)
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "a block device is added with 'hvcluster disk attach'");
 	message_set(&p->change->new_file, file);
-	return complete_disk(p, disk, file, "qcow2");
+	return set_source(p, disk, file, "qcow2") && complete_disk(p, disk);
 }
 
 /* Never by the content, which a guest may have written. */
@@ -190,7 +228,8 @@ static const char *format_by_name(const char *path)
 bool plan_disk_attach(struct plan *p)
 {
 	xmlNodePtr disk = new_disk(p);
-	const char *format = format_by_name(p->change->source), *readonly = "off";
+	const char *format = *p->change->rbd_place ? "raw" : format_by_name(p->change->source);
+	const char *readonly = "off";
 
 	if (!disk || !plan_word(p, "format", "qcow2 raw", &format) ||
 	    !plan_word(p, "readonly", "on off", &readonly))
@@ -202,7 +241,13 @@ bool plan_disk_attach(struct plan *p)
 		    p->change->source);
 	if (strcmp(readonly, "on") == 0)
 		tree_add(disk, "readonly");
-	return complete_disk(p, disk, p->change->source, format);
+	if (!*p->change->rbd_place)
+		return set_source(p, disk, p->change->source, format) && complete_disk(p, disk);
+	if (!set_image(p, disk, p->change->source))
+		return false;
+	tree_set(disk, "driver", "type", format);
+	note_image(p, disk, NULL);
+	return complete_disk(p, disk);
 }
 
 bool plan_disk_remove(struct plan *p)
@@ -212,7 +257,9 @@ bool plan_disk_remove(struct plan *p)
 
 	if (!disk)
 		return false;
-	if (p->change->delete_file) {
+	if (p->change->delete_file && *p->change->rbd_place && disk_is_own(disk)) {
+		note_image(p, disk, &p->change->old_file);
+	} else if (p->change->delete_file) {
 		if (*file != '/' || !disk_is_own(disk))
 			return plan_refuse(p, HV_REFUSED,
 					   "%s is not a file of this VM alone: leave out --delete",

@@ -4,7 +4,7 @@
  *
  * Reading and probing are apart, so that the background check parses a definition once, and probes a
  * bridge once for all of its VMs (fitness_watch.h). Only a definite answer is an obstacle. No probe
- * takes a lock or writes. Any thread but the main loop's.
+ * takes a lock or writes; that of a Ceph key gives it to libvirt. Any thread but the main loop's.
  */
 #ifndef HV_HYPERVISOR_COMPAT_NEEDS_H
 #define HV_HYPERVISOR_COMPAT_NEEDS_H
@@ -34,6 +34,7 @@
 	X(FILTER,     "network",    "network filter") \
 	X(ADDRESS,    "network",    "address")           /* on which the display listens */ \
 	X(SECRET,     "file",       "secret")            /* its UUID, or with a `use` its usage */ \
+	X(RBD_KEY,    "file",       "secret")            /* lines: pool, user, UUID, usage */ \
 	X(PCI,        "device",     "PCI device")        /* "0000:03:00.0" */ \
 	X(USB,        "device",     "USB device")        /* "046d:c52b" */ \
 	X(CGROUP,     "machine",    "cgroup controller") \

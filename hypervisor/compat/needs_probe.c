@@ -2,6 +2,7 @@
 /* Finds out whether this host has what definitions need. Each lack_*() returns an obstacle, or NULL. */
 #include "hypervisor/compat/needs.h"
 
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/xml/xpath.h"
@@ -300,6 +301,24 @@ static char *lack_secret(virConnectPtr v, const struct need *n)
 	return lack_if(empty, n, "has no value ('virsh secret-set-value')");
 }
 
+/* The target of a migration is asked just before, so it has the key when the VM arrives. */
+static char *lack_rbd_key(virConnectPtr v, const struct need *n)
+{
+	_cleanup_free_ char *lines = hv_xstrdup(n->value);
+	Hv__RbdImage image = HV__RBD_IMAGE__INIT;
+	struct need secret = {.kind = NEED_SECRET};
+	char *rest = lines;
+
+	image.pool = strsep(&rest, "\n");
+	image.user = strsep(&rest, "\n");
+	image.secret_uuid = strsep(&rest, "\n");
+	image.secret_usage = rest;
+	rbd_keys_provide(v, &image);
+	secret.value = *image.secret_uuid ? image.secret_uuid : image.secret_usage;
+	secret.use = (char *)(*image.secret_uuid ? "" : "ceph");
+	return lack_secret(v, &secret);
+}
+
 /* libvirt starts a VM only with volumes that it has listed, and does not see those of other hosts. */
 static char *lack_listing(virConnectPtr v, const struct need *n)
 {
@@ -445,6 +464,8 @@ static char *lack(virConnectPtr v, const struct need *n)
 		return lack_if(!has_address(n->value), n, "of the VM's display is not this host's");
 	case NEED_SECRET:
 		return lack_secret(v, n);
+	case NEED_RBD_KEY:
+		return lack_rbd_key(v, n);
 	case NEED_PCI:
 		return lack_pci(n);
 	case NEED_USB:

@@ -253,7 +253,8 @@ struct named {
 	const char *path, *value, *use;
 };
 
-#define SECRETS DEVICES "*//secret"
+/* Those of Ceph's users are in needs_remote.c. */
+#define SECRETS DEVICES "*//secret[not(@type='ceph' and ../@username)]"
 static const struct named always[] = {
     {NEED_WATCHDOGS, DEVICES "watchdog[2]", .value = ""},
     {NEED_CGROUP, "/domain/cputune[shares > 0 or global_quota > 0]", .value = "cpu"},

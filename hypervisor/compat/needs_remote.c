@@ -2,9 +2,11 @@
 /* The needs of network disks: QEMU's driver for the protocol, and a server that takes connections. */
 #include "hypervisor/compat/needs.h"
 
+#include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/disk/program.h"
 #include "hypervisor/migration/reach.h"
 #include "hypervisor/storage/file_use.h"
+#include "proto/message.h"
 
 #include <string.h>
 
@@ -48,6 +50,18 @@ static char *servers_of(xmlNodePtr source, const struct protocol *p)
 	return count <= SERVERS_MAX ? steal_ptr(servers) : NULL;
 }
 
+static void read_rbd_key(xmlNodePtr disk, struct need_list *list)
+{
+	_cleanup_message_ Hv__RbdImage *image = rbd_disk_read(disk);
+	_cleanup_free_ char *value = NULL;
+
+	if (!image || !*image->user)
+		return;
+	value = hv_xasprintf("%s\n%s\n%s\n%s", image->pool, image->user, image->secret_uuid,
+			     image->secret_usage);
+	needs_add(list, NEED_RBD_KEY, value);
+}
+
 static void read_source(xmlNodePtr source, bool next, struct need_list *list)
 {
 	const struct protocol *p = protocols;
@@ -60,6 +74,7 @@ static void read_source(xmlNodePtr source, bool next, struct need_list *list)
 	if (p == protocols + ARRAY_SIZE(protocols))
 		return;
 	needs_add(list, NEED_DRIVER, p->name);
+	read_rbd_key(source->parent, list);
 	if (!next)
 		return;
 	if (*socket && !tree_next(tree_child(source, "host")->next, "host"))

@@ -117,6 +117,13 @@ bool disk_is_own(xmlNodePtr disk)
 	return !device_is_drive(disk) && disk_use(disk) == KEPT_OWN;
 }
 
+const char *disk_image(xmlNodePtr disk)
+{
+	const char *name = tree_get(disk, "source", "name");
+
+	return tree_is(disk, "source", "protocol", "rbd") && strchr(name, '/') ? name : NULL;
+}
+
 /* ---- the list */
 
 /* `like` has borrowed texts, and takes its `name`. */
@@ -125,6 +132,7 @@ static void add(struct kept_list *list, struct kept like, const char *last_part)
 	like.word = word_of(last_part);
 	like.path = hv_xstrdup(like.path ? like.path : "");
 	like.pool = hv_xstrdup(like.pool ? like.pool : "");
+	like.image = like.image ? hv_xstrdup(like.image) : NULL;
 	like.target = hv_xstrdup(like.target ? like.target : "");
 	list->at = hv_xrealloc(list->at, list->count + 1, sizeof(*list->at));
 	list->at[list->count++] = like;
@@ -153,6 +161,7 @@ static void add_source(struct kept_list *list, struct kept like, xmlNodePtr sour
 		add_path(list, like, *file ? file : dev);
 	} else if (*protocol && *name) {
 		like.name = hv_xasprintf("%s %s%s%s", protocol, name, *host ? " on " : "", host);
+		like.image = (char *)disk_image(source->parent);
 		add(list, like, name);
 	} else if (*pool && *volume) {
 		like.name = hv_xasprintf("volume %s of pool %s", volume, pool);
@@ -289,6 +298,33 @@ static void add_firmware(const char *uuid, struct kept_list *list)
 		add_path(list, like, path);
 }
 
+/* ---- the folder of a VM on Ceph */
+
+/* `vm create` names images after the VM's folder: "web1-3f2a91c0-vda" belongs to web1-3f2a91c0.hvm. */
+static bool has_image_of(const struct kept_list *list, const char *folder)
+{
+	const char *name = strrchr(folder, '/');
+
+	for (size_t i = 0; name && storage_is_vm_folder(name) && i < list->count; i++) {
+		const char *image = list->at[i].image ? strchr(list->at[i].image, '/') : NULL;
+
+		if (image && strncmp(image, name, strlen(name) - strlen(VM_FOLDER_SUFFIX)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A VM that was made on Ceph has a folder if it has NVRAM or a seed. */
+static void find_folder_of_images(struct kept_list *list)
+{
+	for (size_t i = 0; !list->folder && i < list->count; i++) {
+		_cleanup_free_ char *folder = folder_of(list->at[i].path);
+
+		if (has_image_of(list, folder))
+			list->folder = steal_ptr(folder);
+	}
+}
+
 /* ---- the seed */
 
 /* The folder keeps its name when the VM is renamed, and may have no disk. */
@@ -304,8 +340,8 @@ static bool is_own_folder(const struct kept_list *list, const char *folder, cons
 		if (list->at[i].use == KEPT_OWN && strcmp(other, folder) == 0)
 			return true;
 	}
-	return strncmp(name + 1, vm, strlen(vm)) == 0 &&
-	       name + 1 + strlen(vm) == strrchr(name, '-');
+	return has_image_of(list, folder) || (strncmp(name + 1, vm, strlen(vm)) == 0 &&
+					      name + 1 + strlen(vm) == strrchr(name, '-'));
 }
 
 static void mark_seed(struct kept_list *list, const char *vm)
@@ -328,6 +364,7 @@ void kept_read_doc(xmlDocPtr doc, struct kept_list *list)
 	read_devices(tree_section(doc, "devices"), list);
 	read_os(tree_section(doc, "os"), list);
 	read_nvram(tree_section(doc, "os"), name ? name : "", list);
+	find_folder_of_images(list);
 	mark_seed(list, name ? name : "");
 	if (!domain_xml_uuid(xmlDocGetRootElement(doc), uuid))
 		return;
@@ -360,7 +397,11 @@ void kept_read_changes(const void *changes, size_t len, struct kept_list *list)
 
 void kept_add_disk(const char *path, struct kept_list *list)
 {
-	add_path(list, (struct kept){.kind = KEPT_DISK, .use = KEPT_OWN}, path);
+	struct kept like = {.kind = KEPT_DISK, .use = KEPT_OWN};
+
+	if (path && storage_kind_at(path) == STORAGE_KIND_RBD)
+		like.image = (char *)path + strlen(HV_RBD);
+	add_path(list, like, path);
 }
 
 void kept_add_memory(const char *file, struct kept_list *list)
@@ -377,6 +418,7 @@ void kept_list_done(struct kept_list *list)
 		free(list->at[i].word);
 		free(list->at[i].path);
 		free(list->at[i].pool);
+		free(list->at[i].image);
 		free(list->at[i].target);
 	}
 	free(list->at);
@@ -426,9 +468,15 @@ bool kept_is_device(const struct kept *k)
 	return k->kind == KEPT_DISK || k->kind == KEPT_MEDIUM;
 }
 
-/* A stopped VM may be the template of linked clones, so a base clashes with nothing. */
+/*
+ * A stopped VM may be the template of linked clones, so a base file clashes with nothing: hosts check
+ * its use. Nothing does so for an image of Ceph, whose monitors can also be named in many ways.
+ */
 bool kept_clash(const struct kept *a, const struct kept *b)
 {
-	return strcmp(a->name, b->name) == 0 && (a->use == KEPT_OWN || b->use == KEPT_OWN) &&
-	       a->kind != KEPT_BASE && b->kind != KEPT_BASE && !a->detached && !b->detached;
+	bool same = a->image && b->image ? strcmp(a->image, b->image) == 0
+					 : strcmp(a->name, b->name) == 0 && a->kind != KEPT_BASE &&
+					       b->kind != KEPT_BASE;
+
+	return same && (a->use == KEPT_OWN || b->use == KEPT_OWN) && !a->detached && !b->detached;
 }

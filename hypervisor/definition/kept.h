@@ -31,6 +31,8 @@ enum kept_use {
 enum kept_use disk_use(xmlNodePtr disk);
 bool disk_is_written(xmlNodePtr disk);
 bool disk_is_own(xmlNodePtr disk);
+/* "POOL/IMAGE" of a disk on Ceph, borrowed; else NULL. */
+const char *disk_image(xmlNodePtr disk);
 
 enum kept_kind {
 	KEPT_DISK,
@@ -52,6 +54,7 @@ struct kept {
 	char *word;   /* occurs in each XML that names it, however the path is written */
 	char *path;   /* of a file or device, as it is written; with `pool` the volume */
 	char *pool;   /* of libvirt */
+	char *image;  /* "POOL/IMAGE" of Ceph; else NULL */
 	char *target; /* "vda" */
 	bool raw;     /* its bytes are the guest's, even if they look like an image's header */
 	bool base_named; /* a <backingStore> names its base, or is empty */
@@ -65,7 +68,7 @@ struct kept {
 struct kept_list {
 	struct kept *at;
 	size_t count;
-	char *folder; /* of the first writable disk file; NULL: there is none */
+	char *folder; /* of the first writable disk file, or of a VM made on Ceph; NULL: none */
 };
 
 /* Adds all that the XML names. One that cannot be read names nothing. */
@@ -76,7 +79,7 @@ void kept_read_doc(xmlDocPtr doc, struct kept_list *list);
  * detached. A disk that was replaced stays, because it may be the base of the new one.
  */
 void kept_read_changes(const void *changes, size_t len, struct kept_list *list);
-/* Adds a disk that is the VM's own. */
+/* Adds a disk that is the VM's own: a path, or "rbd:POOL/IMAGE". */
 void kept_add_disk(const char *path, struct kept_list *list);
 /* Adds a file of saved memory, which is named as for kept_beside(). */
 void kept_add_memory(const char *file, struct kept_list *list);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/places.h"
 
-#include "proto/storage_kind.h"
+#include "proto/rbd_source.h"
 
 #include <stdio.h>
 
@@ -16,6 +16,8 @@ char *kept_place(const struct kept *k)
 {
 	char *place;
 
+	if (k->image)
+		return rbd_place_of(k->image);
 	if (*k->pool)
 		return hv_xasprintf(HV_POOL "%s", k->pool);
 	if (*k->path != '/')

@@ -9,7 +9,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/kept.h"
 
-/* The caller frees. NULL: it is on the network, which is QEMU's own affair, or its path is relative. */
+/* The caller frees. NULL: it is on the network but not on Ceph, or its path is relative. */
 char *kept_place(const struct kept *k);
 /* Sets info->storage, media_places and unwatched. Called by domain_xml_parse(). */
 void places_note(xmlDocPtr doc, struct domain_info *info);

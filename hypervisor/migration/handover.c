@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/handover.h"
 
+#include "hypervisor/ceph/rbd_qemu.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/qemu_proc.h"
+#include "proto/clock.h"
 
 #include <poll.h>
 #include <sys/inotify.h>
@@ -10,6 +12,7 @@
 
 #define GIVE_UP_POLL_MS 250
 #define EXIT_POLL_MS 1
+#define CLOSE_POLL_MS 10
 
 static bool wait_for_line(int watch, const char *name, const atomic_bool *give_up)
 {
@@ -26,12 +29,14 @@ static bool wait_for_line(int watch, const char *name, const atomic_bool *give_u
 }
 
 /* While threads end, one look at /proc may miss a thread that the next look finds. */
-static bool end_qemu(pid_t pid, const char *uuid, const atomic_bool *give_up)
+static bool end_qemu(pid_t pid, const char *uuid, uint32_t grace_ms, const atomic_bool *give_up)
 {
-	while (qemu_proc_kill(pid, uuid) || !qemu_proc_cannot_run(uuid)) {
+	uint64_t kill_ms = mono_ms() + grace_ms;
+
+	while ((mono_ms() >= kill_ms && qemu_proc_kill(pid, uuid)) || !qemu_proc_cannot_run(uuid)) {
 		if (atomic_load(give_up))
 			return false;
-		poll(NULL, 0, EXIT_POLL_MS);
+		poll(NULL, 0, grace_ms ? CLOSE_POLL_MS : EXIT_POLL_MS);
 	}
 	return true;
 }
@@ -41,11 +46,13 @@ void handover_watch(const struct handover *h)
 	_cleanup_free_ char *log = hv_xasprintf(DOMAIN_LOG_DIR "/%s.log", h->name);
 	pid_t pid = qemu_proc_find(h->uuid);
 	int watch = pid > 0 ? inotify_init1(IN_CLOEXEC) : -1;
+	uint32_t grace_ms = pid > 0 && rbd_qemu_has_images(pid) ? RBD_CLOSE_MS : 0;
 
 	if (watch < 0)
 		return;
 	if (inotify_add_watch(watch, log, IN_MODIFY) >= 0 &&
-	    wait_for_line(watch, h->name, h->give_up) && end_qemu(pid, h->uuid, h->give_up))
+	    wait_for_line(watch, h->name, h->give_up) &&
+	    end_qemu(pid, h->uuid, grace_ms, h->give_up))
 		h->left(h->user);
 	close(watch); /* takes milliseconds, so it comes last */
 }

@@ -6,6 +6,7 @@
  * whether the source's QEMU has ended. Before that it writes "shutting down, reason=migrated" into
  * the domain's log: the target has the whole guest then, and the source is never resumed. At that
  * line QEMU is killed. The line and the missing process together prove that the VM has left.
+ * A QEMU with images of Ceph first gets time to obey libvirt, and so to give up their locks.
  */
 #ifndef HV_HYPERVISOR_MIGRATION_HANDOVER_H
 #define HV_HYPERVISOR_MIGRATION_HANDOVER_H

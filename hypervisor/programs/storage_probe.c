@@ -243,7 +243,8 @@ int main(int argc, char **argv)
 	static _Alignas(BLOCK) char block[BLOCK];
 
 	memset(block, 'h', BLOCK);
-	if (argc == 5 && strcmp(argv[1], "--show") == 0 && kind != STORAGE_KIND_COUNT)
+	if (argc == 5 && strcmp(argv[1], "--show") == 0 && kind != STORAGE_KIND_COUNT &&
+	    kinds[kind].show)
 		return show(&kinds[kind], argv[3], argv[4], block);
 	if (argc == 4 && strcmp(argv[1], "--detach") == 0 && kind != STORAGE_KIND_COUNT)
 		return kinds[kind].detach ? kinds[kind].detach(argv[3]) : 0;

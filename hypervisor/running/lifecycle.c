@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/lifecycle.h"
 
+#include "hypervisor/ceph/rbd_keys.h"
+#include "hypervisor/ceph/rbd_locks.h"
+#include "hypervisor/ceph/rbd_qemu.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/running/devices.h"
@@ -209,16 +212,20 @@ static enum job_step create(struct job *j, virConnectPtr v)
 {
 	_cleanup_free_ char *xml = NULL, *note = NULL, *text = NULL;
 	_cleanup_domain_ virDomainPtr d = NULL;
+	struct rbd_guard guard;
 	struct sight s;
 	bool exists, lost;
 
 	if (start_xml(j, &xml, &note) != HV_OK || !networks_ready(j, xml) ||
 	    !start_files_ready(j, &xml, &note))
 		return JOB_DONE;
+	rbd_keys_provide_all(v, xml);
 	start_register_begin(j->uuid);
 	doing(j, *j->memory_file ? "virDomainRestoreFlags" : "virDomainCreateXML");
 	j->began_us = mono_us();
+	rbd_guard_begin(&guard, j, j->deadline_us);
 	d = *j->memory_file ? save_restore(j, v, xml, &text) : virDomainCreateXML(v, xml, 0);
+	rbd_guard_end(&guard);
 	j->ended_us = mono_us();
 	exists = !d && conn_domain_exists(virGetLastError(), j->name);
 	j->phase |= !d && is_lock_error(conn_error()) ? PHASE_LOCKED : 0;
@@ -242,10 +249,14 @@ static enum job_step create(struct job *j, virConnectPtr v)
 
 static enum job_step start_absent(struct job *j, virConnectPtr v, const struct sight *s)
 {
+	enum job_step step = JOB_DONE;
+
 	if (atomic_load(&j->cancel))
 		return lifecycle_cancelled(j);
 	if (job_expired(j))
 		return job_finish(j, HV_TIMEOUT, "the VM could not be started in time");
+	if (!rbd_locks_before_start(j, v, &step))
+		return step;
 	if (*j->leftover)
 		save_delete(j->xml, j->xml_len, j->leftover);
 	if (steering_delays(j->accepted_us) && j->deadline_us > mono_us() + STEERING_START_WAIT_US)
@@ -333,6 +344,14 @@ static void kill_arriving(const struct job *j)
 		qemu_proc_kill(pid, j->uuid);
 }
 
+static bool destroy(const struct job *j, virDomainPtr d)
+{
+	_cleanup_(rbd_guard_end) struct rbd_guard guard;
+
+	rbd_guard_begin(&guard, j, mono_us() + RBD_CLOSE_MS * HV_US_PER_MS);
+	return virDomainDestroyFlags(d, VIR_DOMAIN_DESTROY_DEFAULT) == 0;
+}
+
 static enum job_step destroy_step(struct job *j, virConnectPtr v, struct sight *s)
 {
 	_cleanup_domain_ virDomainPtr d = NULL;
@@ -354,7 +373,7 @@ static enum job_step destroy_step(struct job *j, virConnectPtr v, struct sight *
 	doing(j, "virDomainDestroy");
 	if (!j->began_us)
 		j->began_us = mono_us();
-	if (virDomainDestroyFlags(d, VIR_DOMAIN_DESTROY_DEFAULT) == 0)
+	if (destroy(j, d))
 		j->phase |= PHASE_DESTROYED;
 	else if (job_expired(j))
 		return job_finish(j, HV_HYPERVISOR, "%s", conn_error());
@@ -538,8 +557,10 @@ static enum job_step resume_step(struct job *j, virConnectPtr v, struct sight *s
 
 	if (step != JOB_DONE || j->rc != HV_OK)
 		return step;
-	d = j->set_clock ? lookup(v, j) : NULL;
-	if (d && !agent_set_time(d))
+	d = lookup(v, j);
+	if (d)
+		rbd_locks_after_resume(d);
+	if (d && j->set_clock && !agent_set_time(d))
 		job_finish(j, HV_OK, "the guest's agent did not set the clock");
 	if (*j->leftover)
 		save_delete(j->xml, j->xml_len, j->leftover);

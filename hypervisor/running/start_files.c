@@ -2,6 +2,7 @@
 #include "hypervisor/running/start_files.h"
 
 #include "hypervisor/backup/fill.h"
+#include "hypervisor/ceph/rbd_locks.h"
 #include "hypervisor/definition/media.h"
 #include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/storage/pool_place.h"
@@ -100,6 +101,10 @@ bool start_files_ready(struct job *j, char **xml, char **note)
 {
 	if (!fill_prepare_start(j, xml) || !firmware_ready(j, note))
 		return false;
+	if (rbd_locks_trouble(j))
+		warn(note, hv_xasprintf("the locks of its Ceph images are not known, so a first "
+					"write may wait 30 s (%s)",
+					rbd_locks_trouble(j)));
 	atomic_store(&j->doing, "looking for its media");
 	if (!*j->memory_file)
 		eject_missing(xml, note);

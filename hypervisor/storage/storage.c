@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/storage.h"
 
+#include "hypervisor/ceph/rbd_keys.h"
+#include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/child.h"
@@ -12,10 +14,12 @@
 #include <qb/qblog.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define GATHER_MS 10 /* changes of many places are told together */
+#define GATHER_MS 10		      /* changes of many places are told together */
+#define RBD_REST_US (5 * HV_US_PER_S) /* each probe is a new session of a monitor */
 
 /* The numbers that a probe of a storage prints. */
 struct sight {
@@ -139,6 +143,14 @@ static struct sight read_sight(char *text)
 	return s;
 }
 
+static void rbd_failed(struct place *p, int status)
+{
+	if (status == HV_TIMEOUT)
+		judge(p, true, true, p->said);
+	else
+		failed(p, false, status == RBD_STATUS_NO_LIBRARY ? RBD_NO_LIBRARY : p->said);
+}
+
 static void ended(struct place *p)
 {
 	int status = 0;
@@ -158,6 +170,8 @@ static void ended(struct place *p)
 		tell_soon(p->owner);
 	else if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		succeeded(p, read_sight(p->said));
+	else if (p->kind == STORAGE_KIND_RBD && WIFEXITED(status))
+		rbd_failed(p, WEXITSTATUS(status));
 	else /* a probe that hung and was killed at last tells nothing new */
 		failed(p, p->hangs && WIFSIGNALED(status),
 		       p->said[0] ? p->said
@@ -177,10 +191,10 @@ static int32_t on_output(int32_t fd, int32_t revents, void *user)
 	return 0;
 }
 
-static void spawn(struct place *p, const char *const argv[])
+static void spawn(struct place *p, const char *const argv[], int input)
 {
 	/* A probe that cannot be started says nothing of the storage. */
-	if (child_start_piped(argv, &(struct child_files){0}, &p->pid, &p->out) != 0)
+	if (child_start_piped(argv, &(struct child_files){.in = input}, &p->pid, &p->out) != 0)
 		return;
 	p->said_len = 0;
 	qb_loop_poll_add(p->owner->loop, QB_LOOP_LOW, p->out, POLLIN, p, on_output);
@@ -192,7 +206,33 @@ static void probe(struct place *p, const char *path)
 	const char *const show[] = {p->owner->program, "--show", storage_kind_name(p->kind), path,
 				    p->source,	       NULL};
 
-	spawn(p, p->source ? show : plain);
+	spawn(p, p->source ? show : plain, 0);
+}
+
+/* A pool that was not added has no key, and counts as shared. */
+static void probe_rbd(struct place *p)
+{
+	_cleanup_message_ Hv__RbdImage *pool = rbd_keys_pool(p->path);
+	_cleanup_free_ char *program = child_program(RBD_PROGRAM);
+	int input = pool ? memfd_create("input", MFD_CLOEXEC) : -1;
+	ProtobufCBinaryData packed;
+
+	if (!pool)
+		succeeded(p, (struct sight){.marker = STORAGE_NO_MARKER, .remote = true});
+	if (input < 0)
+		return;
+	pool->timeout_s = RBD_PROBE_S;
+	packed = message_pack(&pool->base);
+	if (pwrite(input, packed.data, packed.len, 0) == (ssize_t)packed.len)
+		spawn(p, (const char *const[]){program, "show", NULL}, input);
+	free(packed.data);
+	close(input);
+}
+
+static bool rests(const struct place *p)
+{
+	return p->kind == STORAGE_KIND_RBD && !p->bad && !p->errors &&
+	       mono_us() - p->began_us < RBD_REST_US;
 }
 
 static void begin(struct place *p)
@@ -204,7 +244,9 @@ static void begin(struct place *p)
 	p->outdated = p->to_detach != NULL;
 	p->to_detach = NULL;
 	if (p->outdated)
-		spawn(p, detach);
+		spawn(p, detach, 0);
+	else if (storage_kind_at(p->path) == STORAGE_KIND_RBD)
+		probe_rbd(p);
 	else if (storage_kind_at(p->path) != STORAGE_KIND_POOL)
 		probe(p, p->path);
 	else if (!pool_place(POOL_PLACE_DIR, p->path + strlen(HV_POOL), &folder))
@@ -279,7 +321,7 @@ static void on_timer(void *data)
 	for (struct place *p = s->first; p; p = p->next) {
 		if (p->pid)
 			look_after(p);
-		else if (p->wanted && i % turns == s->turn % turns)
+		else if (p->wanted && i % turns == s->turn % turns && !rests(p))
 			begin(p);
 		i += p->wanted;
 	}
@@ -340,6 +382,7 @@ void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted)
 	struct place **at = &s->first;
 	size_t k = 0;
 
+	rbd_keys_set(wanted);
 	for (struct place *p = s->first; p; p = p->next)
 		p->wanted = false;
 	for (size_t i = 0; i < wanted->n_paths; i++) {

@@ -6,6 +6,7 @@
  * Metrics ask about all VMs several times a minute, and on slow storage that survey takes longer than
  * they wait. So it goes on after the reply, and its result serves the next queries.
  */
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/files.h"
 #include "proto/clock.h"
@@ -119,6 +120,12 @@ enum hv_rc query_usage(struct query *q, const Hv__UsageQuery *request, Hv__Usage
 	if (recent) {
 		query_reply(q, HV_OK, &recent->base);
 		return HV_OK;
+	}
+	for (size_t i = 0; i < q->head->usage->n_storages; i++) {
+		Hv__UsagePlace *storage = q->head->usage->storages[i];
+
+		message_freep(&storage->pool);
+		storage->pool = rbd_keys_pool(storage->place);
 	}
 	if (atomic_fetch_add(&surveys, 1) < SURVEYS_MAX)
 		survey(q, all, request->wait_ms < WAIT_MAX_MS ? request->wait_ms : WAIT_MAX_MS);

@@ -2,6 +2,7 @@
 /* Runs the program vm-files: for the steps "files-VERB", questions of need, and host queries. */
 #include "hypervisor/task/files.h"
 
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/step.h"
 #include "proto/child.h"
@@ -45,6 +46,21 @@ static void release(void *program)
 	program_free(program);
 }
 
+static struct program *start_with_images(const struct step *s, const char *verb, Hv__VmPlan *plan)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(s->xml);
+	struct program *p;
+
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		if (disk_image(disk))
+			MESSAGE_APPEND(plan, images, rbd_keys_image(s->v, disk));
+	p = vm_files_start(verb, &plan->base);
+	while (plan->n_images)
+		message_freep(&plan->images[--plan->n_images]);
+	free(steal_ptr(plan->images));
+	return p;
+}
+
 enum job_step files_step(struct step *s)
 {
 	const char *verb = s->task->step + strlen("files-");
@@ -61,7 +77,7 @@ enum job_step files_step(struct step *s)
 		plan.source_xml = s->task->other_xml;
 		plan.state_dir = (char *)state_dir;
 		plan.files = step_data(s, &hv__vm_files__descriptor);
-		s->state = vm_files_start(verb, &plan.base);
+		s->state = start_with_images(s, verb, &plan);
 		s->release = release;
 	}
 	if (!program_poll(s->state, s->job, copies ? "writing the disks" : ""))

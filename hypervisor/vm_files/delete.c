@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Deletes the files that only this VM uses. Media, shared disks, devices and bases stay. */
+#include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/plural.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -69,7 +71,8 @@ void delete_check(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 
-	if (!own.n_paths)
+	rbd_each_old(plan, "check-remove");
+	if (!own.n_paths && !plan->files->n_old_images)
 		fail(HV_NOT_FOUND, "no disk file of the VM was found: check its storage, or leave "
 				   "out --delete-disks");
 }
@@ -91,7 +94,11 @@ void delete_files(const Hv__VmPlan *plan)
 	/* The VM's last host may be writing this copy just now. */
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, plan->uuid);
 
+	rbd_each_old(plan, "remove");
 	leave_undo(plan); /* the VM may have been removed and added again */
+	if (plan->files->n_old_images)
+		printf("%zu Ceph image%s and ", plan->files->n_old_images,
+		       plural(plan->files->n_old_images));
 	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");
 	for (size_t i = 0; i < own.n_paths; i++)
 		delete_one(own.paths[i]);

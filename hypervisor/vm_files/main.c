@@ -19,6 +19,7 @@
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/move.h"
 #include "hypervisor/vm_files/pack.h"
+#include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 
@@ -133,6 +134,7 @@ static void undo(const Hv__VmPlan *plan)
 {
 	if (*plan->files->folder == '/')
 		folder_discard(plan->files->folder, plan->uuid);
+	rbd_undo(plan);
 }
 
 static int carry_out(void (*verb)(const Hv__VmPlan *plan))

@@ -3,6 +3,7 @@
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/bundle.h"
 #include "hypervisor/vm_files/foreign_image.h"
+#include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>
@@ -108,4 +109,5 @@ void make_files(const Hv__VmPlan *plan)
 		make_each(plan);
 	firmware_adopt(plan);
 	path_sync(files->folder);
+	rbd_make(plan);
 }

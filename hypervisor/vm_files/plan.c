@@ -4,6 +4,7 @@
 
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/vm_files/rbd.h"
 #include "proto/network_name.h"
 #include "proto/storage_kind.h"
 
@@ -179,6 +180,7 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 		isolate(doc, plan->files);
 	hardware_next_generation(doc);
 	name_plan(plan, doc, spec->parent_folder);
+	rbd_place_disks(plan->files, doc, spec);
 	place_files(doc, plan->files->folder);
 	if (plan->files->thin)
 		clone_note_bases(doc, spec->source_xml);

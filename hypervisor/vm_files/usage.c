@@ -6,6 +6,7 @@
 #include "hypervisor/vm_files/usage.h"
 
 #include "hypervisor/storage/pool_place.h"
+#include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/ids.h"
 #include "proto/storage_kind.h"
@@ -67,7 +68,7 @@ static void add_place(struct survey *s, const Hv__UsagePlace *given)
 	struct statvfs fs;
 	struct stat st;
 
-	if (!path || !walk_find(&s->walk, path, &st))
+	if (!path || *path != '/' || !walk_find(&s->walk, path, &st))
 		return;
 	if (S_ISDIR(st.st_mode) && statvfs(path, &fs) == 0)
 		place.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
@@ -256,6 +257,8 @@ static void add_disks(struct survey *s, const struct place *only, Hv__Usage *usa
 	for (size_t i = 0; i < s->question->n_kept; i++) {
 		_cleanup_message_ Hv__DiskUsage *disk = measure(s, s->question->kept[i]);
 
+		if (rbd_is_measured(s->question, s->question->kept[i]))
+			continue;
 		if (*disk->target && (!only || strcmp(disk->storage, only->name) == 0))
 			MESSAGE_APPEND(usage, disks, steal_ptr(disk));
 	}
@@ -325,6 +328,9 @@ Hv__Usage *usage_measure(const Hv__UsageQuestion *question)
 	const struct place *only;
 	struct survey s;
 
+	rbd_measure(question, usage);
+	if (*question->only && usage->n_storages)
+		return usage;
 	survey_init(&s, question);
 	only = place_named(&s, question->only);
 	if (*question->only && !only)

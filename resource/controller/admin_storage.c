@@ -2,7 +2,9 @@
 /* storage add, storage remove. */
 #include "resource/controller/admin.h"
 
+#include "proto/rbd_source.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/storage_list.h"
 
 #define HELP "hvcluster help storage add"
@@ -44,23 +46,8 @@ static bool source_valid(const char *source)
 	       storage_path_valid(path + 1);
 }
 
-static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
+static struct answer check_hosts(struct cluster *c, const Hv__StorageAdd *cmd)
 {
-	enum storage_kind kind = storage_kind_find(cmd->kind);
-
-	if (!hv_name_valid(cmd->name))
-		return answer_no(HV_BAD_INPUT, HELP, "that is no name for a storage");
-	if (kind == STORAGE_KIND_COUNT)
-		return answer_no(HV_BAD_INPUT, HELP, "there is no such kind of storage");
-	if (!place_valid(cmd->place, kind))
-		return answer_no(
-		    HV_BAD_INPUT, HELP,
-		    "a storage needs the full path of a %s below /, without '..' and of at "
-		    "most %u bytes",
-		    storage_kind_attached(kind) ? "folder" : "folder or device", HV_PATH_MAX);
-	if (storage_kind_attached(kind) ? !source_valid(cmd->source) : *cmd->source != '\0')
-		return answer_no(HV_BAD_INPUT, HELP,
-				 "an NFS export is given as SERVER:/PATH, such as nas:/vms");
 	for (size_t i = 0; i < cmd->n_hosts; i++) {
 		if (!node_find_name(c, cmd->hosts[i]))
 			return answer_no_node(cmd->hosts[i]);
@@ -70,6 +57,38 @@ static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
 						 cmd->hosts[i]);
 	}
 	return answer_ok(0);
+}
+
+/* The key is not looked at: an exported history has none, and must give the same decisions. */
+static struct answer check_rbd(struct cluster *c, const Hv__StorageAdd *cmd)
+{
+	if (storage_kind_at(cmd->place) != STORAGE_KIND_RBD ||
+	    !hv_name_valid(cmd->place + strlen(HV_RBD)) || !rbd_source_valid(cmd->source))
+		return answer_no(HV_BAD_INPUT, HELP,
+				 "a Ceph storage needs a pool, a user and monitors");
+	return check_hosts(c, cmd);
+}
+
+static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
+{
+	enum storage_kind kind = storage_kind_find(cmd->kind);
+
+	if (!hv_name_valid(cmd->name))
+		return answer_no(HV_BAD_INPUT, HELP, "that is no name for a storage");
+	if (kind == STORAGE_KIND_COUNT)
+		return answer_no(HV_BAD_INPUT, HELP, "there is no such kind of storage");
+	if (kind == STORAGE_KIND_RBD && gate_open(c, GATE_RBD))
+		return check_rbd(c, cmd);
+	if (!place_valid(cmd->place, kind))
+		return answer_no(
+		    HV_BAD_INPUT, HELP,
+		    "a storage needs the full path of a %s below /, without '..' and of at "
+		    "most %u bytes",
+		    storage_kind_attached(kind) ? "folder" : "folder or device", HV_PATH_MAX);
+	if (storage_kind_attached(kind) ? !source_valid(cmd->source) : *cmd->source != '\0')
+		return answer_no(HV_BAD_INPUT, HELP,
+				 "an NFS export is given as SERVER:/PATH, such as nas:/vms");
+	return check_hosts(c, cmd);
 }
 
 /* ---- the request against the VMs and the other storages */
@@ -117,8 +136,8 @@ static struct answer check_vms(const struct cluster *c, const struct storage *ol
 		const struct vm *vm = c->vms.items[i];
 		const hv_node_id at[] = {vm->node, vm->target};
 
-		if (!same_source(old, s) && (vm->node || vm_in_task(vm)) &&
-		    has_place_in(vm, s->place))
+		if (s->kind != STORAGE_KIND_RBD && !same_source(old, s) &&
+		    (vm->node || vm_in_task(vm)) && has_place_in(vm, s->place))
 			return answer_no(
 			    HV_REFUSED, "stop the VMs that 'hvcluster storage PATH' lists",
 			    "VM '%s' is using %s, so what is mounted there cannot change", vm->name,
@@ -153,6 +172,7 @@ static struct storage *storage_from(const struct cluster *c, const Hv__StorageAd
 	struct storage *s = storage_new(cmd->name, storage_kind_find(cmd->kind), cmd->place);
 
 	s->source = *cmd->source ? hv_xstrdup(cmd->source) : NULL;
+	s->key = s->kind == STORAGE_KIND_RBD ? hv_xstrndup(cmd->key, RBD_KEY_MAX) : NULL;
 	s->hosts = cmd->n_hosts ? hv_xcalloc(cmd->n_hosts, sizeof(char *)) : NULL;
 	for (; s->n_hosts < cmd->n_hosts; s->n_hosts++)
 		s->hosts[s->n_hosts] = hv_xstrdup(cmd->hosts[s->n_hosts]);
@@ -208,6 +228,7 @@ static struct answer refuse_used(const struct storage *s)
 
 	return answer_no(HV_REFUSED, hint, "VMs have files in storage '%s'; %s", s->name,
 			 s->automatic ? "it goes by itself with the last of them"
+			 : s->key     ? "without it the hosts would lack its key"
 			 : s->source  ? "without it they would not be mounted"
 				      : "with --force their folders become storages of their own");
 }

@@ -37,12 +37,16 @@ void definition_seen(struct cluster *c, const Hv__VmDefinition *ev)
 void definition_media_places(struct cluster *c, const Hv__MediaPlaces *ev)
 {
 	for (size_t i = 0; i < ev->n_vms && gate_open(c, GATE_STORAGES); i++) {
-		struct vm *vm = vm_get(c, ev->vms[i]->uuid);
+		const Hv__VmMediaPlaces *item = ev->vms[i];
+		struct vm *vm = vm_get(c, item->uuid);
+		bool pools = item->n_storage && gate_open(c, GATE_RBD);
 
 		/* A VM whose places have changed meanwhile has got the bits with them. */
-		if (!vm || vm->media_places)
+		if (!vm || (pools ? item->definition != vm_definition(vm) : vm->media_places != 0))
 			continue;
-		vm->media_places = ev->vms[i]->media_places;
+		if (pools)
+			storage_needs(c, vm, item->storage, item->n_storage, item->media_places);
+		vm->media_places = item->media_places;
 		vm_touch(c, vm);
 		c->freed = true;
 	}

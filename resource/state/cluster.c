@@ -163,6 +163,12 @@ void cluster_forget_secrets(struct cluster *c)
 		explicit_bzero(t->password, strlen(t->password));
 		explicit_bzero(t->secret_key, strlen(t->secret_key));
 	}
+	for (size_t i = 0; i < c->storages.count; i++) {
+		struct storage *s = c->storages.items[i];
+
+		if (s->key)
+			explicit_bzero(s->key, strlen(s->key));
+	}
 }
 
 void node_forget(struct cluster *c, struct node *n)

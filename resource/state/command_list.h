@@ -38,7 +38,7 @@
 	X(BALANCE,        balance,        Balance,       any_valid,          prepare_nothing,       GATE_LOAD,           true,  false) \
 	X(BALANCE_STEP,   balance_step,   BalanceStep,   step_of_balance_valid, prepare_refused,    GATE_LOAD,           true,  false) \
 	X(RULE_REMOVE,    rule_remove,    RuleRemove,    any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(STORAGE_ADD,    storage_add,    StorageAdd,    any_valid,          prepare_nothing,       GATE_STORAGES,       false, false) \
+	X(STORAGE_ADD,    storage_add,    StorageAdd,    any_valid,          prepare_storage_add,   GATE_STORAGES,       false, false) \
 	X(STORAGE_REMOVE, storage_remove, StorageRemove, any_valid,          prepare_nothing,       GATE_STORAGES,       false, false) \
 	X(IMAGE_CHANGE,   image_change,   ImageChange,   image_change_valid, prepare_nothing,       GATE_IMAGES,         false, false) \
 	X(NETWORK_ADD,    network_add,    NetworkAdd,    any_valid,          prepare_nothing,       GATE_NETWORKS,       false, false) \

@@ -73,6 +73,13 @@ const struct storage *cluster_storage_of(const struct cluster *c, const char *pl
 	return s || !c->storages.count ? s : added_above(c, place);
 }
 
+void cluster_places_trim(const struct cluster *c, char **places, size_t *count)
+{
+	while (*count && !gate_open(c, GATE_RBD) &&
+	       storage_kind_at(places[*count - 1]) == STORAGE_KIND_RBD)
+		free(places[--*count]);
+}
+
 const struct storage_sight *storage_sight(const struct storage *s, hv_node_id node)
 {
 	for (size_t i = 0; i < s->n_sights; i++)

@@ -2,7 +2,7 @@
 /*
  * storage.h - the storages of the cluster, and what each host has shown of them.
  *
- * PURE. A *place* is a folder, a device or a pool of libvirt (HV_POOL); vm->storage has the places of
+ * PURE. A *place* is a folder, a device, or a pool of libvirt or Ceph; vm->storage has the places of
  * what a VM keeps. The storage of a place is the one at that place, else the innermost added one
  * above it. Where there is neither, an *automatic* storage is made, which goes with its last VM. So
  * each place of a VM has exactly one storage, once GATE_STORAGES is open.
@@ -42,7 +42,8 @@ struct storage_sight {
 struct storage {
 	char *name, *place;
 	enum storage_kind kind;
-	char *source; /* of a kind that is attached; else NULL */
+	char *source; /* of a kind that is attached, and of a Ceph pool that was added; else NULL */
+	char *key;    /* of such a pool; else NULL */
 	char **hosts; /* names of the only hosts that use it; none: all */
 	size_t n_hosts;
 	bool automatic;
@@ -65,6 +66,8 @@ const struct storage *cluster_storage_by_name(const struct cluster *c, const cha
 const struct storage *cluster_storage_by_place(const struct cluster *c, const char *place);
 /* The storage that a place belongs to; NULL: none. */
 const struct storage *cluster_storage_of(const struct cluster *c, const char *place);
+/* For a proposal: frees the Ceph pools of an ascending list, as long as some host cannot read them. */
+void cluster_places_trim(const struct cluster *c, char **places, size_t *count);
 /* The name that an automatic storage at this place would get now. Malloc'ed. */
 char *cluster_storage_name_for(const struct cluster *c, const char *place);
 

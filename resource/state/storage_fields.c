@@ -35,6 +35,7 @@ static const struct field storage_fields[] = {
 	NUMBER(8, look_us),
 	OWNED(9, sights, storage_sight, HV_MAX_NODES),
 	NUMBER(40, nearly_full),
+	SIZED(1500, key, TEXT, .flags = FIELD_SECRET),
 };
 TABLE(storage, "a storage is damaged");
 #undef OF

@@ -15,12 +15,18 @@ bool storage_path_valid(const char *path)
 	       strlen(path) <= HV_PATH_MAX && printable(path);
 }
 
+bool storage_place_valid(const char *place)
+{
+	return storage_path_valid(place) || (storage_kind_at(place) == STORAGE_KIND_RBD &&
+					     strlen(place) <= HV_PATH_MAX && printable(place));
+}
+
 bool storage_paths_valid(char *const *paths, size_t count)
 {
 	if (count > HV_MAX_VM_STORAGE)
 		return false;
 	for (size_t i = 0; i < count; i++)
-		if (!storage_path_valid(paths[i]) || (i && strcmp(paths[i - 1], paths[i]) >= 0))
+		if (!storage_place_valid(paths[i]) || (i && strcmp(paths[i - 1], paths[i]) >= 0))
 			return false;
 	return true;
 }
@@ -30,7 +36,7 @@ bool storage_list_valid(Hv__StorageSeen *const *list, size_t count)
 	if (count > HV_MAX_BAD_STORAGE)
 		return false;
 	for (size_t i = 0; i < count; i++)
-		if (!storage_path_valid(list[i]->path) || strlen(list[i]->text) >= HV_TEXT_MAX ||
+		if (!storage_place_valid(list[i]->path) || strlen(list[i]->text) >= HV_TEXT_MAX ||
 		    !printable(list[i]->text) ||
 		    (i && strcmp(list[i - 1]->path, list[i]->path) >= 0))
 			return false;
@@ -40,7 +46,7 @@ bool storage_list_valid(Hv__StorageSeen *const *list, size_t count)
 bool storage_sights_valid(Hv__StorageSight *const *list, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (!storage_path_valid(list[i]->place) || strlen(list[i]->text) >= HV_TEXT_MAX ||
+		if (!storage_place_valid(list[i]->place) || strlen(list[i]->text) >= HV_TEXT_MAX ||
 		    !printable(list[i]->text) || list[i]->used_percent > 100)
 			return false;
 	return true;

@@ -10,6 +10,7 @@
 #include "resource/state/cluster_priv.h"
 
 bool storage_path_valid(const char *path);
+bool storage_place_valid(const char *place); /* the same, or a pool of Ceph */
 bool storage_paths_valid(char *const *paths, size_t count);
 bool storage_list_valid(Hv__StorageSeen *const *list, size_t count);
 bool storage_faults_ascend(const struct node *n);

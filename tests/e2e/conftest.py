@@ -6,6 +6,7 @@ whichever has clusterd). A test has a lab of its own, so that it starts from not
 
 import contextlib
 import os
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -16,6 +17,7 @@ TOP = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TOP / "tests" / "lab"), str(TOP / "tests" / "browser")]
 
 # pylint: disable=wrong-import-position
+from ceph_lab import Ceph  # noqa: E402
 from labkit import Cluster, Lab, LabError, wait_until  # noqa: E402
 from machines import debian, emulated_image  # noqa: E402
 from releases import former_build  # noqa: E402
@@ -191,6 +193,14 @@ def cluster(request, lab):
     if not request.node.get_closest_marker("harmless"):
         made.protect()
     return made
+
+
+@pytest.fixture
+def ceph(cluster):
+    """A Ceph in the lab, not yet a storage. It ends with the lab."""
+    if not shutil.which("ceph-osd"):
+        pytest.skip("Ceph is not installed: tests/packages/install ceph")
+    return Ceph(cluster)
 
 
 @pytest.fixture

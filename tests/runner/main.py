@@ -118,7 +118,7 @@ def run(tests: list[Test], seconds: dict[str, float], results: dict[str, Result]
 def main() -> int:
     args = options()
     if not args.list and not args.keep_times:
-        install("build", "check", "lab", "machines", "cockpit", "browser")
+        install("build", "check", "lab", "ceph", "machines", "cockpit", "browser")
     began = time.monotonic()
     RESULTS.mkdir(exist_ok=True)
     try:

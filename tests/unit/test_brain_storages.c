@@ -306,7 +306,7 @@ static void rise(struct world *w)
 	Hv__Event ev = HV__EVENT__INIT;
 	Hv__RaiseFeature raise = HV__RAISE_FEATURE__INIT;
 
-	raise.level = 5;
+	raise.level = cluster_feature(w->c) + 1;
 	ev.body_case = HV__EVENT__BODY_RAISE_FEATURE;
 	ev.raise_feature = &raise;
 	step(w, &ev, 1);
@@ -448,5 +448,76 @@ Test(storages, bad_requests_change_nothing)
 	cr_assert_eq(storage_add(w, "t", "/a", NULL, NULL), HV_EXISTS);
 	all_show(w, "/a", nas);
 	expect(w, "/a", "waiting waiting waiting"); /* they have looked at a plain folder */
+	world_free(w);
+}
+
+/* ---- Ceph */
+
+#define POOL "rbd:vms"
+
+static enum hv_rc pool_add(struct world *w, const char *place, const char *source)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__StorageAdd m = HV__STORAGE_ADD__INIT;
+
+	m.name = "ceph";
+	m.kind = "rbd";
+	m.place = (char *)place;
+	m.source = (char *)source;
+	m.key = "secret";
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &m;
+	command(w, &cmd);
+	return w->rc;
+}
+
+Test(storages, a_ceph_pool_is_added_under_its_running_vms)
+{
+	struct world *w = three_hosts();
+
+	add(w, "web1", POOL);
+	all_show(w, POOL, by_itself);
+	vm_start(w, "web1", "host1");
+	cr_assert_eq(pool_add(w, "/srv", "hv@mon1"), HV_BAD_INPUT);
+	cr_assert_eq(pool_add(w, "rbd:", "hv@mon1"), HV_BAD_INPUT);
+	cr_assert_eq(pool_add(w, POOL, ""), HV_BAD_INPUT);
+	cr_assert_eq(pool_add(w, POOL, "hv@mon1"), HV_OK);
+	expect(w, POOL, "waiting waiting waiting");
+	assert_vm(w, "web1", VM_STARTING, 1);
+	cr_assert_eq(storage_remove(w, "ceph", true), HV_REFUSED);
+	cr_assert_str_eq(cluster_storage_of(w->c, POOL)->key, "secret");
+	cluster_forget_secrets(w->c);
+	cr_assert_str_empty(cluster_storage_of(w->c, POOL)->key);
+	world_free(w);
+}
+
+Test(storages, ceph_pools_of_earlier_vms_are_told_after_the_upgrade)
+{
+	struct world *w = world_of_level(3, 14);
+	Hv__VmMediaPlaces item = HV__VM_MEDIA_PLACES__INIT, *list[] = {&item};
+	Hv__MediaPlaces body = HV__MEDIA_PLACES__INIT;
+	char *places[] = {VMS, hv_xstrdup(POOL)};
+	Hv__Event ev = HV__EVENT__INIT;
+	size_t count = 2;
+
+	cluster_places_trim(w->c, places, &count);
+	cr_assert_eq(count, 1);
+	cr_assert_eq(pool_add(w, POOL, "hv@mon1"), HV_BAD_INPUT);
+	add(w, "web1", VMS);
+	rise(w);
+	places[1] = POOL;
+	item.uuid = vm(w, "web1")->uuid;
+	item.storage = places;
+	item.n_storage = 2;
+	item.definition = vm_definition(vm(w, "web1")) + 1;
+	body.vms = list;
+	body.n_vms = 1;
+	ev.body_case = HV__EVENT__BODY_MEDIA_PLACES;
+	ev.media_places = &body;
+	step(w, &ev, 1);
+	cr_assert_null(cluster_storage_of(w->c, POOL), "the VM has changed meanwhile");
+	item.definition--;
+	step(w, &ev, 1);
+	cr_assert_eq(cluster_storage_of(w->c, POOL)->users, 1);
 	world_free(w);
 }

@@ -12,7 +12,7 @@
  * @property {"text" | "number" | "password" | "checkbox" | "textarea" | "host" | "target" | "hidden" | "flag"} [type]
  *   The caller supplies a hidden value. The choices of a flag are options, such as "--uefi".
  * @property {(string | string[])[]} [choices] Values, or values with their labels.
- * @property {"systems" | "isos" | "images" | "archives" | "folders" | "storages" | "networks"} [list]
+ * @property {"systems" | "isos" | "images" | "archives" | "folders" | "storages" | "pools" | "networks"} [list]
  *   Choices that the cluster has; `placeholder` labels "".
  * @property {string} [none] The label of a required list's choice that gives no value.
  * @property {(values: Values) => boolean} [when]

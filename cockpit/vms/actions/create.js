@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The fields of "Create VM", by the parts of its dialog.
+import { CEPH_POOL } from "../choices.js";
 import { BUSES, MODELS } from "./hardware.js";
 import { ADDRESSES, FORCE, LIST, NETWORK_CONFIG, PRIORITY, STOPPED } from "./lifecycle.js";
 
@@ -23,6 +24,7 @@ export const PARTS = {
         { arg: "--vcpus", label: "vCPUs", type: "number" },
         { arg: "--disk", label: "Disks", separator: LIST, help: "A size for each disk: 20G, 1.5T" },
         { arg: "--folder", label: "Storage", list: "folders" },
+        { arg: "--storage", ...CEPH_POOL, help: "For the disks. Other files stay in the storage above." },
         { arg: "--net", label: "Network", list: "networks", required: true, none: "No network" },
         { arg: "--tag", label: "Tags", separator: LIST, placeholder: "web, production" },
     ],

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions that change a VM's definition and attributes.
+import { CEPH_POOL } from "../choices.js";
 import { ONLY_STOPPED } from "./lifecycle.js";
 
 /** @typedef {import("./action.js").Action} Action */
@@ -102,6 +103,7 @@ export const addDisk = {
     fields: [
         { arg: "SIZE", label: "Size", required: true, placeholder: "40G" },
         { arg: "file=", label: "File", placeholder: "Beside the first disk" },
+        { arg: "storage=", ...CEPH_POOL, placeholder: "That of the first disk, if any" },
         NEW_BUS,
         ...advanced(DISK_LIMITS),
         SKIP_HOST_CHECK,
@@ -113,6 +115,7 @@ export const attachDisk = {
     command: "disk attach", label: "Attach image",
     fields: [
         { arg: "FILE", label: "File", required: true, help: "An image or a block device on shared storage." },
+        { arg: "storage=", ...CEPH_POOL, help: "With a pool, the file is the name of an image in it." },
         { arg: "format=", label: "Format", choices: ["", "qcow2", "raw"] },
         { arg: "readonly=", label: "Read-only", choices: ["off", "on"] },
         NEW_BUS,

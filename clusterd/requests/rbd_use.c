@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/rbd_use.h"
+
+#include "clusterd/requests/vm_xml.h"
+#include "hypervisor/change/plan.h"
+#include "hypervisor/definition/kept.h"
+#include "proto/message.h"
+#include "proto/rbd_source.h"
+
+const struct storage *rbd_storage_of(const struct cluster *c, const char *image)
+{
+	_cleanup_free_ char *place = image ? rbd_place_of(image) : NULL;
+	const struct storage *s = place ? cluster_storage_by_place(c, place) : NULL;
+
+	return s && !s->automatic ? s : NULL;
+}
+
+/* ---- warnings */
+
+char *rbd_unadded_warning(const char *place)
+{
+	const char *pool = place + strlen(HV_RBD);
+
+	return hv_xasprintf("Ceph pool %.64s is not watched, and the hosts do not get its key, "
+			    "until you add it: " RBD_ADD_COMMAND,
+			    pool, pool);
+}
+
+char *rbd_pool_warning(const struct cluster *c, const struct domain_info *info)
+{
+	for (size_t i = 0; i < info->n_storage; i++)
+		if (storage_kind_at(info->storage[i]) == STORAGE_KIND_RBD &&
+		    !rbd_storage_of(c, info->storage[i] + strlen(HV_RBD)))
+			return rbd_unadded_warning(info->storage[i]);
+	return NULL;
+}
+
+char *rbd_source_warning(const struct cluster *c, const Hv__StorageAdd *add)
+{
+	const struct storage *old = cluster_storage_by_place(c, add->place);
+
+	if (!old || !old->users || !old->source || strcmp(old->source, add->source) == 0)
+		return NULL;
+	return hv_xstrdup("existing disks keep the monitors and the user in their definitions: "
+			  "change those with 'hvcluster vm edit'");
+}
+
+/* ---- tasks */
+
+static xmlNodePtr first_written(xmlDocPtr doc)
+{
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		if (disk_is_written(disk))
+			return disk;
+	return NULL;
+}
+
+enum hv_rc rbd_resolve_change(const struct cluster *c, Hv__VmChange *change, const char *xml,
+			      struct command_plan *plan)
+{
+	const char *name = change_setting(change, "storage");
+	const struct storage *s = name ? cluster_storage_by_name(c, name) : NULL;
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	if (name && (!s || s->kind != STORAGE_KIND_RBD || s->automatic)) {
+		plan->text = hv_xasprintf("no Ceph storage '%.64s' has been added", name);
+		plan->hint = "hvcluster storage list; a disk in a folder is named by its path";
+		return HV_NOT_FOUND;
+	}
+	if (change->delete_file)
+		s = rbd_storage_of(c, disk_image(device_find(doc, change->device)));
+	else if (!s && strcmp(change->verb, "disk add") == 0 && !change_setting(change, "file"))
+		s = rbd_storage_of(c, disk_image(first_written(doc)));
+	message_set(&change->rbd_place, s ? s->place : "");
+	message_set(&change->rbd_source, s ? s->source : "");
+	return HV_OK;
+}
+
+char *rbd_list_own(const struct cluster *c, const struct vm *vm, Hv__VmFiles *files)
+{
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+	_cleanup_doc_ xmlDocPtr doc = tree_read(vm_xml(vm, &xml, &len, &why) ? xml : NULL);
+	const char *stays = NULL;
+
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		const char *image = disk_is_own(disk) ? disk_image(disk) : NULL;
+
+		if (rbd_storage_of(c, image))
+			MESSAGE_APPEND(files, old_images, hv_xstrdup(image));
+		else if (image)
+			stays = image;
+	}
+	return stays
+		   ? hv_xasprintf(
+			 "image %.200s is kept, because its pool was not added as a storage", stays)
+		   : NULL;
+}

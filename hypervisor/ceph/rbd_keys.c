@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/ceph/rbd_keys.h"
+
+#include "hypervisor/ceph/rbd_program.h"
+#include "hypervisor/compat/needs.h"
+#include "hypervisor/query/query.h"
+
+#include <nettle/base64.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+
+#define SECRETS "/etc/libvirt/secrets/"
+#define DESCRIPTION "The key of a storage of hvcluster"
+#define FIRST_LIST_MS 1000 /* a new hypervisord gets its jobs just before the storages */
+#define CHECK_MS 30000
+
+static struct {
+	pthread_mutex_t lock;
+	Hv__RbdImage **pools;
+	size_t n_pools;
+	atomic_bool known;
+} all = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* ---- the storages */
+
+static bool is_added_pool(const Hv__StorageAdd *s)
+{
+	return storage_kind_at(s->place) == STORAGE_KIND_RBD && rbd_source_valid(s->source);
+}
+
+static Hv__RbdImage *pool_of(const Hv__StorageAdd *s)
+{
+	Hv__RbdImage *pool = MESSAGE_NEW(rbd_image);
+
+	pool->pool = hv_xstrdup(s->place + strlen(HV_RBD));
+	pool->monitors = hv_xstrdup(rbd_source_monitors(s->source));
+	pool->user = rbd_source_user(s->source);
+	pool->key = hv_xstrndup(s->key, RBD_KEY_MAX);
+	return pool;
+}
+
+void rbd_keys_set(const Hv__HvStorages *list)
+{
+	pthread_mutex_lock(&all.lock);
+	while (all.n_pools)
+		message_freep(&all.pools[--all.n_pools]);
+	for (size_t i = 0; i < list->n_storages; i++)
+		if (is_added_pool(list->storages[i]))
+			MESSAGE_APPEND(&all, pools, pool_of(list->storages[i]));
+	pthread_mutex_unlock(&all.lock);
+	atomic_store(&all.known, true);
+}
+
+static Hv__RbdImage *pool_named(const char *name)
+{
+	ProtobufCBinaryData packed = {0};
+	Hv__RbdImage *copy;
+
+	for (unsigned ms = 0; !atomic_load(&all.known) && ms < FIRST_LIST_MS; ms++)
+		poll(NULL, 0, 1);
+	pthread_mutex_lock(&all.lock);
+	for (size_t i = 0; !packed.data && i < all.n_pools; i++)
+		if (strcmp(all.pools[i]->pool, name) == 0)
+			packed = message_pack(&all.pools[i]->base);
+	pthread_mutex_unlock(&all.lock);
+	copy = packed.data ? message_unpack(&hv__rbd_image__descriptor, packed) : NULL;
+	free(packed.data);
+	return copy;
+}
+
+Hv__RbdImage *rbd_keys_pool(const char *place)
+{
+	return storage_kind_at(place) == STORAGE_KIND_RBD ? pool_named(place + strlen(HV_RBD))
+							  : NULL;
+}
+
+/* Malloc'ed; NULL: no storage has this pool and user. */
+static char *storage_key(const Hv__RbdImage *image)
+{
+	_cleanup_message_ Hv__RbdImage *pool = pool_named(image->pool);
+
+	return pool && strcmp(pool->user, image->user) == 0 ? hv_xstrdup(pool->key) : NULL;
+}
+
+enum hv_rc query_rbd_check(struct query *q, const Hv__StorageAdd *request, Hv__NoArguments *reply)
+{
+	_cleanup_message_ Hv__RbdImage *pool = is_added_pool(request) ? pool_of(request) : NULL;
+	_cleanup_free_ char *no_driver = pool ? need_lack_driver("rbd") : NULL;
+	_cleanup_program_ struct program *p = NULL;
+
+	if (!pool || no_driver)
+		return query_fail(q, HV_OBSTACLE, NULL, "%s",
+				  pool ? no_driver : "the query is malformed");
+	p = rbd_program_start("check", pool, RBD_PROBE_S);
+	if (!program_wait(p, CHECK_MS))
+		return query_fail(q, HV_OBSTACLE, NULL, "Ceph does not answer: see 'ceph status'");
+	return program_error(p) ? query_fail(q, HV_OBSTACLE, NULL, "%s", rbd_program_error(p))
+				: HV_OK;
+}
+
+/* ---- libvirt's secrets */
+
+static void secret_freep(virSecretPtr *secret)
+{
+	if (*secret)
+		virSecretFree(*secret);
+}
+#define _cleanup_secret_ _cleanup_(secret_freep)
+
+static virSecretPtr find_secret(virConnectPtr v, const Hv__RbdImage *image)
+{
+	return *image->secret_uuid
+		   ? virSecretLookupByUUIDString(v, image->secret_uuid)
+		   : virSecretLookupByUsage(v, VIR_SECRET_USAGE_TYPE_CEPH, image->secret_usage);
+}
+
+static virSecretPtr define_secret(virConnectPtr v, const Hv__RbdImage *image)
+{
+	_cleanup_doc_ xmlDocPtr doc =
+	    tree_read("<secret ephemeral='yes' private='yes'><description>" DESCRIPTION
+		      "</description><usage type='ceph'/></secret>");
+	_cleanup_free_ char *usage = hv_xasprintf(RBD_SECRET_USAGE "%s", image->secret_uuid),
+			    *xml = NULL;
+	xmlNodePtr root = xmlDocGetRootElement(doc);
+	virSecretPtr secret;
+
+	if (*image->secret_uuid)
+		tree_set_content(tree_add(root, "uuid"), image->secret_uuid);
+	tree_set_content(tree_add(tree_child(root, "usage"), "name"),
+			 *image->secret_uuid ? usage : image->secret_usage);
+	xml = tree_text(root);
+	secret = virSecretDefineXML(v, xml, 0);
+	return secret ? secret : find_secret(v, image); /* another thread may have been faster */
+}
+
+void rbd_keys_provide(virConnectPtr v, const Hv__RbdImage *image)
+{
+	_cleanup_free_ char *key = storage_key(image), *xml = NULL;
+	_cleanup_secret_ virSecretPtr secret = key ? find_secret(v, image) : NULL;
+	struct base64_decode_ctx decoder;
+	uint8_t value[RBD_KEY_MAX];
+	size_t len = sizeof(value);
+
+	if (!key)
+		return;
+	if (!secret && virGetLastErrorCode() == VIR_ERR_NO_SECRET)
+		secret = define_secret(v, image);
+	xml = secret ? virSecretGetXMLDesc(secret, 0) : NULL;
+	base64_decode_init(&decoder);
+	if (xml && strstr(xml, DESCRIPTION) &&
+	    base64_decode_update(&decoder, &len, value, strlen(key), key))
+		virSecretSetValue(secret, value, len, 0);
+}
+
+static void provide_below(virConnectPtr v, xmlNodePtr parent)
+{
+	_cleanup_message_ Hv__RbdImage *image = rbd_disk_read(parent);
+
+	if (image)
+		rbd_keys_provide(v, image);
+	TREE_EACH (n, parent)
+		provide_below(v, n);
+}
+
+void rbd_keys_provide_all(virConnectPtr v, const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(strstr(xml, "rbd") ? xml : NULL);
+
+	provide_below(v, xmlDocGetRootElement(doc));
+}
+
+/* The value of an administrator's secret, from libvirt's file. Malloc'ed, or NULL. */
+static char *stored_key(virConnectPtr v, const Hv__RbdImage *image)
+{
+	_cleanup_secret_ virSecretPtr secret = find_secret(v, image);
+	char uuid[VIR_UUID_STRING_BUFLEN], key[RBD_KEY_MAX + 1];
+	_cleanup_free_ char *path = NULL;
+	FILE *file;
+
+	if (!secret || virSecretGetUUIDString(secret, uuid) != 0)
+		return NULL;
+	path = hv_xasprintf(SECRETS "%s.base64", uuid);
+	file = fopen(path, "re");
+	if (!file)
+		return NULL;
+	key[fread(key, 1, RBD_KEY_MAX, file)] = '\0';
+	fclose(file);
+	return rbd_key_find(key, image->user);
+}
+
+Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk)
+{
+	Hv__RbdImage *image = rbd_disk_read(disk);
+	char *key;
+
+	if (!image || !*image->user)
+		return image;
+	key = stored_key(v, image);
+	if (!key)
+		key = storage_key(image);
+	if (key)
+		image->key = key;
+	return image;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/ceph/rbd_program.h"
+
+#include "proto/child.h"
+#include "proto/message.h"
+
+struct program *rbd_program_start(const char *verb, const Hv__RbdImage *image, uint32_t timeout_s)
+{
+	_cleanup_free_ char *path = child_program(RBD_PROGRAM);
+	Hv__RbdImage request = *image;
+	ProtobufCBinaryData packed;
+	struct program *p;
+
+	request.timeout_s = timeout_s;
+	packed = message_pack(&request.base);
+	p = program_start((const char *const[]){path, verb, NULL}, packed.data, packed.len);
+	free(packed.data);
+	return p;
+}
+
+enum hv_rc rbd_program_rc(const struct program *p)
+{
+	int status = program_status(p);
+
+	return status >= HV_OK && status <= HV_INTERNAL ? (enum hv_rc)status : HV_FAILED;
+}
+
+const char *rbd_program_error(const struct program *p)
+{
+	return program_status(p) == RBD_STATUS_NO_LIBRARY ? RBD_NO_LIBRARY : program_error(p);
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* rbd_program.h - runs rbd-volume (hypervisor/rbd_volume/main.c). Any thread. */
+#ifndef HV_HYPERVISOR_CEPH_RBD_PROGRAM_H
+#define HV_HYPERVISOR_CEPH_RBD_PROGRAM_H
+
+#include "hypervisor/disk/program.h"
+#include "proto/ceph.pb-c.h"
+
+#define RBD_PROGRAM "rbd-volume"
+#define RBD_PROBE_S 6 /* below STORAGE_HANG_MS */
+#define RBD_CALL_S 60 /* outlasts the loss of an OSD */
+#define RBD_STATUS_NO_LIBRARY 127
+#define RBD_NO_LIBRARY                                                                             \
+	"Ceph's libraries are missing: install the packages librbd1 and qemu-block-extra"
+
+struct program *rbd_program_start(const char *verb, const Hv__RbdImage *image, uint32_t timeout_s);
+/* After the end. The text is NULL for HV_OK. */
+enum hv_rc rbd_program_rc(const struct program *p);
+const char *rbd_program_error(const struct program *p);
+
+#endif

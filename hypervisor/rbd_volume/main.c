@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * rbd-volume VERB <RbdImage - all that the cluster does on Ceph. A program of its own, because calls
+ * to Ceph hang instead of failing, and because hosts without Ceph need not have its libraries.
+ *
+ * Each verb can be repeated. The exit status is an enum hv_rc; HV_TIMEOUT means that a guest would
+ * hang on this pool, too.
+ */
+#include "hypervisor/rbd_volume/rbd_volume.h"
+
+#include "proto/ids.h"
+
+#include <syslog.h>
+#include <unistd.h>
+
+static const struct {
+	const char *verb;
+	void (*run)(const struct ceph *c);
+} verbs[] = {
+    {"show", pool_show},    /* writes an object, and prints as `storage-probe --show` does */
+    {"check", pool_check},  /* the same, and has the user all rights? */
+    {"holder", lock_show},  /* prints who has the lock; HV_BUSY if that client answers */
+    {"unlock", lock_break}, /* unless its holder answers */
+    {"size", volume_size},
+    {"measure", volume_measure}, /* a line "SIZE USED" for each of `names` */
+    {"create", volume_create},
+    {"import", volume_import}, /* makes the image anew, from `file` */
+    {"grow", volume_grow},
+    {"check-remove", volume_check_remove},
+    {"remove", volume_remove},
+};
+
+static const char *verb = "";
+
+/* The watch of storages reads only the output, and nobody waits for an unlock. */
+void fail_exit(enum hv_rc rc, const char *text)
+{
+	if (strcmp(verb, "unlock") == 0)
+		syslog(LOG_WARNING, "%s", text);
+	dprintf(strcmp(verb, "show") == 0 ? STDOUT_FILENO : STDERR_FILENO, "%s\n", text);
+	_exit((int)rc);
+}
+
+static const Hv__RbdImage *read_request(void)
+{
+	static uint8_t input[HV_HV_FRAME_MAX];
+	const Hv__RbdImage *request =
+	    hv__rbd_image__unpack(NULL, fread(input, 1, sizeof(input), stdin), input);
+
+	if (!request || !*request->pool)
+		fail(HV_PROTOCOL, "the input names no pool");
+	return request;
+}
+
+int main(int argc, char **argv)
+{
+	for (size_t i = 0; argc == 2 && i < ARRAY_SIZE(verbs); i++) {
+		struct ceph c = {0};
+
+		if (strcmp(argv[1], verbs[i].verb) != 0)
+			continue;
+		verb = argv[1];
+		c.request = read_request();
+		ceph_connect(&c);
+		verbs[i].run(&c);
+		fflush(stdout);
+		_exit(HV_OK); /* an orderly end would wait for calls that were given up */
+	}
+	fail(HV_USAGE, "rbd-volume is a helper of hypervisord: see 'hvcluster help storage add'");
+}

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Connects to a pool, explains Ceph's errors, and finds out whether the pool works. */
+#include "hypervisor/rbd_volume/rbd_volume.h"
+
+#include "proto/storage_kind.h"
+
+#include <jansson.h>
+#include <unistd.h>
+
+void ceph_must(const struct ceph *c, int result, const char *doing)
+{
+	const Hv__RbdImage *r = c->request;
+
+	if (result >= 0)
+		return;
+	if (result == -EPERM || result == -EACCES)
+		fail(HV_REFUSED,
+		     "client.%s lacks the right to %s pool %s: give it mon 'profile rbd' and osd "
+		     "'profile rbd pool=%s' with 'ceph auth caps'",
+		     r->user, *r->name ? "use the images of" : doing, r->pool, r->pool);
+	if (result == -ETIMEDOUT)
+		fail(HV_TIMEOUT,
+		     "Ceph's monitors answer, but pool %s does not: see 'ceph health detail', and "
+		     "the network to the OSDs",
+		     r->pool);
+	if (result == -EDQUOT || result == -ENOSPC)
+		fail(HV_TIMEOUT, "pool %s is full, so guests' writes wait: %s", r->pool,
+		     result == -EDQUOT ? "raise its quota with 'ceph osd pool set-quota'"
+				       : "add or free space ('ceph df')");
+	if (result == -ESHUTDOWN)
+		fail(HV_REFUSED, "this host is on Ceph's blocklist: see 'ceph osd blocklist ls'");
+	if (result == -ENOENT && *r->name)
+		fail(HV_NOT_FOUND, "pool %s has no image %s: see 'rbd ls %s'", r->pool, r->name,
+		     r->pool);
+	fail(HV_IO, "cannot %s %s%s%s: %s", doing, r->pool, *r->name ? "/" : "", r->name,
+	     strerror(-result));
+}
+
+/* The host's ceph.conf counts, as it does for QEMU. */
+static void configure(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	_cleanup_free_ char *seconds = hv_xasprintf("%u", r->timeout_s);
+	const char *const settings[][2] = {
+	    {"log_file", ""},
+	    {"admin_socket", ""},
+	    {"log_to_stderr", "false"},
+	    {"err_to_stderr", "false"},
+	    {"client_mount_timeout", seconds},
+	    {"rados_mon_op_timeout", seconds},
+	    {"rados_osd_op_timeout", seconds},
+	};
+
+	rados_conf_read_file(c->cluster, *r->config ? r->config : NULL);
+	for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
+		rados_conf_set(c->cluster, settings[i][0], settings[i][1]);
+	if (*r->monitors)
+		rados_conf_set(c->cluster, "mon_host", r->monitors);
+	if (*r->key) {
+		rados_conf_set(c->cluster, "keyring", "");
+		rados_conf_set(c->cluster, "key", r->key);
+	}
+}
+
+void ceph_connect(struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	int result;
+
+	ceph_must(c, rados_create(&c->cluster, *r->user ? r->user : NULL), "connect to");
+	configure(c);
+	result = rados_connect(c->cluster);
+	if (result == -ETIMEDOUT)
+		fail(HV_TIMEOUT,
+		     "no monitor of Ceph answers (%s): check the addresses, TCP ports 3300 and "
+		     "6789, and 'ceph status'",
+		     r->monitors);
+	if (result == -EPERM || result == -EACCES)
+		fail(HV_REFUSED,
+		     "Ceph does not accept client.%s with this key: compare with 'ceph auth get "
+		     "client.%s'",
+		     r->user, r->user);
+	if (result < 0)
+		fail(
+		    HV_BAD_INPUT,
+		    "cannot connect to Ceph (%s): check the key, and that this host can resolve %s",
+		    strerror(-result), r->monitors);
+	result = rados_ioctx_create(c->cluster, r->pool, &c->pool);
+	if (result == -ENOENT)
+		fail(HV_BAD_INPUT, "Ceph has no pool %s: see 'ceph osd pool ls'", r->pool);
+	ceph_must(c, result, "open");
+	rados_set_pool_full_try(c->pool); /* else a write to a full pool waits */
+}
+
+const char *ceph_enter(const struct ceph *c, const char *name)
+{
+	const char *slash = strchr(name, '/');
+	_cleanup_free_ char *space = hv_xstrndup(name, slash ? (size_t)(slash - name) : 0);
+
+	rados_ioctx_set_namespace(c->pool, space);
+	return slash ? slash + 1 : name;
+}
+
+/* *ret_answer is NULL if there is none. */
+static int ask_monitor(const struct ceph *c, const char *command, json_t **ret_answer)
+{
+	char *out = NULL;
+	size_t len = 0;
+	int result = rados_mon_command(c->cluster, &command, 1, "", 0, &out, &len, NULL, NULL);
+
+	*ret_answer = out ? json_loadb(out, len, 0, NULL) : NULL;
+	rados_buffer_free(out);
+	return result;
+}
+
+static uint64_t figure(const json_t *pool, const char *key)
+{
+	return (uint64_t)json_integer_value(json_object_get(json_object_get(pool, "stats"), key));
+}
+
+/* In guests' bytes, without the replicas. A Ceph without a manager has no figures. */
+static void print_space(const struct ceph *c)
+{
+	json_auto_t *df = NULL;
+	uint64_t used = 0, size = 0;
+	const json_t *pools;
+
+	ask_monitor(c, "{\"prefix\": \"df\", \"detail\": \"detail\", \"format\": \"json\"}", &df);
+	pools = json_object_get(df, "pools");
+	for (size_t i = 0; i < json_array_size(pools); i++) {
+		const json_t *pool = json_array_get(pools, i);
+		uint64_t quota = figure(pool, "quota_bytes");
+
+		if (json_integer_value(json_object_get(pool, "id")) !=
+			rados_ioctx_get_id(c->pool) ||
+		    !figure(pool, "max_avail"))
+			continue;
+		used = figure(pool, "stored");
+		size = used + figure(pool, "max_avail");
+		if (quota && quota < size)
+			size = quota > used ? quota : used;
+	}
+	printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", size, size - used,
+	       size ? used * 100 / size : 0);
+}
+
+/* Hosts with the same marker reach the same Ceph, whatever the monitors' names mean to each. */
+static uint64_t marker_of(const struct ceph *c)
+{
+	char fsid[HV_UUID_LEN + 1];
+	uint64_t marker = 0;
+
+	ceph_must(c, rados_cluster_fsid(c->cluster, fsid, sizeof(fsid)), "identify");
+	for (const char *at = fsid; *at; at++)
+		marker = marker * 31 + (uint8_t)*at;
+	return marker | (STORAGE_NO_MARKER + 1);
+}
+
+/* A full pool refuses only what makes it fuller. Another probe of this host may remove the object. */
+void pool_show(const struct ceph *c)
+{
+	char host[HV_NAME_MAX + 1] = "";
+	_cleanup_free_ char *object = NULL;
+
+	gethostname(host, sizeof(host) - 1);
+	object = hv_xasprintf("hvcluster-probe-%s", host);
+	ceph_must(c, rados_append(c->pool, object, "h", 1), "write to");
+	rados_remove(c->pool, object);
+	printf("%" PRIu64 " 1 0 ", marker_of(c));
+	print_space(c);
+}
+
+/* The monitor checks the right before it refuses the address, so nothing gets on the blocklist. */
+void pool_check(const struct ceph *c)
+{
+	json_auto_t *answer = NULL;
+	rbd_mirror_mode_t mode;
+	int result;
+
+	pool_show(c);
+	ceph_must(c, rbd_mirror_mode_get(c->pool, &mode), "use the images of");
+	result = ask_monitor(
+	    c, "{\"prefix\": \"osd blocklist\", \"blocklistop\": \"add\", \"addr\": \"none/0\"}",
+	    &answer);
+	ceph_must(c, result == -EINVAL ? 0 : result, "break dead clients' locks in");
+}

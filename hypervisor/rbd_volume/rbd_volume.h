@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* rbd_volume.h - the parts of rbd-volume. An error ends the program (proto/fail.h). */
+#ifndef HV_HYPERVISOR_RBD_VOLUME_RBD_VOLUME_H
+#define HV_HYPERVISOR_RBD_VOLUME_RBD_VOLUME_H
+
+#include "proto/ceph.pb-c.h"
+#include "proto/fail.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <rbd/librbd.h>
+#include <stdio.h>
+#include <string.h>
+
+struct ceph {
+	const Hv__RbdImage *request;
+	rados_t cluster;
+	rados_ioctx_t pool;
+};
+
+/* ---- pool.c */
+void ceph_connect(struct ceph *c);
+/* Fails if `result` is an error of librados: "cannot DOING image NAME", with the next step. */
+void ceph_must(const struct ceph *c, int result, const char *doing);
+/* Enters the namespace of "NAMESPACE/IMAGE", and returns the rest. */
+const char *ceph_enter(const struct ceph *c, const char *name);
+void pool_show(const struct ceph *c);
+void pool_check(const struct ceph *c);
+
+/* ---- lock.c */
+void lock_show(const struct ceph *c);
+void lock_break(const struct ceph *c);
+
+/* ---- volume.c */
+rbd_image_t volume_open(const struct ceph *c, bool writes);
+void volume_size(const struct ceph *c);
+void volume_measure(const struct ceph *c);
+void volume_create(const struct ceph *c);
+void volume_import(const struct ceph *c);
+void volume_grow(const struct ceph *c);
+void volume_check_remove(const struct ceph *c);
+void volume_remove(const struct ceph *c);
+
+#endif

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes, measures, grows and removes images. */
+#include "hypervisor/rbd_volume/rbd_volume.h"
+
+#include "proto/clock.h"
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#define WATCH_MS 40000 /* Ceph forgets a dead client after 30 s */
+
+static int open_named(const struct ceph *c, const char *name, bool writes, rbd_image_t *ret)
+{
+	return (writes ? rbd_open : rbd_open_read_only)(c->pool, ceph_enter(c, name), ret, NULL);
+}
+
+rbd_image_t volume_open(const struct ceph *c, bool writes)
+{
+	rbd_image_t image = NULL;
+
+	ceph_must(c, open_named(c, c->request->name, writes, &image), "open");
+	return image;
+}
+
+static uint64_t size_of(const struct ceph *c, rbd_image_t image)
+{
+	uint64_t bytes = 0;
+
+	ceph_must(c, rbd_get_size(image, &bytes), "measure");
+	return bytes;
+}
+
+void volume_size(const struct ceph *c)
+{
+	printf("%" PRIu64, size_of(c, volume_open(c, false)));
+}
+
+static int add_extent(uint64_t offset, size_t len, int exists, void *sum)
+{
+	*(uint64_t *)sum += exists ? len : 0;
+	return 0;
+}
+
+/* Without a valid map of its objects each would have to be looked up, so the use stays unknown. */
+static uint64_t use_of(rbd_image_t image, uint64_t size)
+{
+	uint64_t features = 0, flags = 0, used = 0;
+
+	if (rbd_get_features(image, &features) < 0 || !(features & RBD_FEATURE_FAST_DIFF) ||
+	    rbd_get_flags(image, &flags) < 0 || (flags & RBD_FLAG_FAST_DIFF_INVALID) ||
+	    rbd_diff_iterate2(image, NULL, 0, size, false, true, add_extent, &used) < 0)
+		return UINT64_MAX;
+	return used;
+}
+
+void volume_measure(const struct ceph *c)
+{
+	for (size_t i = 0; i < c->request->n_names; i++) {
+		uint64_t size = UINT64_MAX, used = UINT64_MAX;
+		rbd_image_t image = NULL;
+		int result = open_named(c, c->request->names[i], false, &image);
+
+		if (result != -ENOENT) {
+			ceph_must(c, result, "read");
+			size = size_of(c, image);
+			used = use_of(image, size);
+			rbd_close(image);
+		}
+		printf("%" PRIu64 " %" PRIu64 "\n", size, used);
+	}
+}
+
+/* The name is a new one, so an image that has it is what an interrupted run has left. */
+void volume_create(const struct ceph *c)
+{
+	rbd_image_options_t defaults;
+
+	volume_remove(c);
+	rbd_image_options_create(&defaults);
+	ceph_must(
+	    c, rbd_create4(c->pool, ceph_enter(c, c->request->name), c->request->bytes, defaults),
+	    "create");
+	rbd_image_options_destroy(defaults);
+}
+
+/* qemu-img gets the key in a ceph.conf that is only in memory. */
+void volume_import(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	int conf = memfd_create("ceph.conf", 0);
+	_cleanup_free_ char *target =
+	    hv_xasprintf("rbd:%s/%s:id=%s:conf=/proc/self/fd/%d", r->pool, r->name, r->user, conf);
+
+	if (conf < 0 || dprintf(conf,
+				"[global]\nmon_host = \"%s\"\nkey = \"%s\"\nkeyring "
+				"=\nclient_mount_timeout = %u\nrados_osd_op_timeout = %u\n",
+				r->monitors, r->key, r->timeout_s, r->timeout_s) < 0)
+		fail_errno("write", "a ceph.conf in memory");
+	volume_create(c);
+	execlp("qemu-img", "qemu-img", "convert", "-p", "-n", "-W", "--target-is-zero", "-t",
+	       "writeback", "-f", "qcow2", "-O", "raw", r->file, target, NULL);
+	fail_errno("run", "qemu-img");
+}
+
+void volume_grow(const struct ceph *c)
+{
+	rbd_image_t image = volume_open(c, true);
+	int result =
+	    size_of(c, image) < c->request->bytes ? rbd_resize(image, c->request->bytes) : 0;
+
+	rbd_close(image);
+	ceph_must(c, result, "grow");
+}
+
+/* A snapshot that was deleted while it has clones is still listed. */
+void volume_check_remove(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	rbd_image_t image = NULL;
+	rbd_snap_info_t end;
+	int room = 1, result = open_named(c, r->name, false, &image);
+
+	if (result == -ENOENT)
+		return;
+	ceph_must(c, result, "open");
+	if (rbd_snap_list(image, &end, &room) == -ERANGE)
+		fail(HV_REFUSED,
+		     "image %s/%s has snapshots or clones in Ceph: see 'rbd snap ls --all %s/%s'",
+		     r->pool, r->name, r->pool, r->name);
+}
+
+void volume_remove(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	uint64_t end_ms = mono_ms() + WATCH_MS;
+	int result;
+
+	while ((result = rbd_remove(c->pool, ceph_enter(c, r->name))) == -EBUSY &&
+	       mono_ms() < end_ms)
+		sleep(1);
+	if (result == -EBUSY)
+		fail(HV_BUSY, "image %s/%s is still open: see 'rbd status %s/%s'", r->pool, r->name,
+		     r->pool, r->name);
+	ceph_must(c, result == -ENOENT ? 0 : result, "delete");
+}

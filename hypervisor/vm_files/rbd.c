@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/vm_files/rbd.h"
+
+#include "hypervisor/ceph/rbd_program.h"
+#include "hypervisor/definition/rbd_disk.h"
+#include "hypervisor/disk/qemu_img.h"
+#include "proto/texts.h"
+
+#define MEASURE_MS 25000
+
+/* NULL: the image is in another pool. */
+static const char *name_in(const char *image, const char *pool)
+{
+	return *image && storage_lies_in(image, pool) && image[strlen(pool)]
+		   ? image + strlen(pool) + 1
+		   : NULL;
+}
+
+static Hv__RbdImage *image_of(const Hv__VmPlan *plan, const char *image)
+{
+	for (size_t i = 0; i < plan->n_images; i++) {
+		const char *name = name_in(image, plan->images[i]->pool);
+
+		if (name && strcmp(name, plan->images[i]->name) == 0)
+			return plan->images[i];
+	}
+	fail(HV_TRY_AGAIN, "image %s is no longer a disk of the VM: repeat the command", image);
+}
+
+static void run(const char *verb, const Hv__RbdImage *image)
+{
+	_cleanup_program_ struct program *p = rbd_program_start(verb, image, RBD_CALL_S);
+
+	await_program(p);
+	if (program_error(p))
+		fail(rbd_program_rc(p) == HV_REFUSED ? HV_REFUSED : HV_IO, "%s/%s: %s", image->pool,
+		     image->name, rbd_program_error(p));
+}
+
+/* ---- making and deleting */
+
+/* The folder's name is unique, and ties the images to it (hypervisor/definition/kept.c). */
+void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
+{
+	const char *folder = strrchr(files->folder, '/') + 1;
+
+	for (size_t i = 0;
+	     storage_kind_at(spec->rbd_place) == STORAGE_KIND_RBD && i < files->n_files; i++) {
+		xmlNodePtr disk = device_find_source(doc, files->files[i]->name);
+		_cleanup_free_ char *name = NULL;
+
+		if (!disk || files->files[i]->kind != HV__NEW_FILE__KIND__DISK)
+			continue;
+		name = hv_xasprintf("%.*s-%s", (int)(strlen(folder) - strlen(VM_FOLDER_SUFFIX)),
+				    folder, device_key(disk));
+		rbd_disk_write(disk, spec->rbd_place, spec->rbd_source, name);
+		message_set(&files->files[i]->image, disk_image(disk));
+	}
+}
+
+static void make_image(Hv__RbdImage *image, const char *path)
+{
+	_cleanup_free_ char *why = NULL;
+	struct disk_image file;
+
+	if (qemu_img_info(path, "qcow2", &file, &why) != HV_OK)
+		fail(HV_IO, "%s", why);
+	image->bytes = file.virtual_bytes;
+	message_set(&image->file, path);
+	run("import", image);
+	file_delete(path);
+}
+
+void rbd_make(const Hv__VmPlan *plan)
+{
+	const Hv__VmFiles *files = plan->files;
+	size_t count = 0;
+
+	for (size_t i = 0; i < files->n_files; i++) {
+		_cleanup_free_ char *path = path_join(files->folder, files->files[i]->name);
+
+		if (!*files->files[i]->image)
+			continue;
+		make_image(image_of(plan, files->files[i]->image), path);
+		count++;
+	}
+	if (count == files->n_files)
+		folder_discard(files->folder, plan->uuid);
+}
+
+void rbd_undo(const Hv__VmPlan *plan)
+{
+	for (size_t i = 0; i < plan->files->n_files; i++)
+		if (*plan->files->files[i]->image)
+			run("remove", image_of(plan, plan->files->files[i]->image));
+}
+
+void rbd_each_old(const Hv__VmPlan *plan, const char *verb)
+{
+	for (size_t i = 0; i < plan->files->n_old_images; i++)
+		run(verb, image_of(plan, plan->files->old_images[i]));
+}
+
+/* ---- sizes */
+
+static bool is_disk_in(const Hv__KeptFile *kept, const Hv__UsagePlace *storage)
+{
+	return storage->pool && *kept->target && name_in(kept->image, storage->pool->pool);
+}
+
+bool rbd_is_measured(const Hv__UsageQuestion *q, const Hv__KeptFile *kept)
+{
+	for (size_t i = 0; *kept->image && i < q->n_storages; i++)
+		if (is_disk_in(kept, q->storages[i]))
+			return true;
+	return false;
+}
+
+/* The lines of `rbd-volume measure`, malloc'ed; NULL: Ceph does not tell. */
+static char *ask_sizes(const Hv__UsageQuestion *q, const Hv__UsagePlace *storage)
+{
+	_cleanup_program_ struct program *p = NULL;
+	Hv__RbdImage *pool = storage->pool;
+
+	if (texts_have(q->failing, q->n_failing, storage->place))
+		return NULL;
+	for (size_t i = 0; i < q->n_kept; i++)
+		if (is_disk_in(q->kept[i], storage))
+			MESSAGE_APPEND(pool, names,
+				       hv_xstrdup(name_in(q->kept[i]->image, pool->pool)));
+	p = rbd_program_start("measure", pool, RBD_PROBE_S);
+	return program_wait(p, MEASURE_MS) && !program_error(p) ? hv_xstrdup(program_output(p))
+								: NULL;
+}
+
+static void measure_pool(const Hv__UsageQuestion *q, const Hv__UsagePlace *storage,
+			 Hv__Usage *usage)
+{
+	_cleanup_message_ Hv__StorageUsage *sum = MESSAGE_NEW(storage_usage);
+	_cleanup_free_ char *sizes = ask_sizes(q, storage);
+	char *next = sizes;
+
+	if (!sizes && *q->only)
+		fail(HV_IO, "the images of storage %s cannot be read", q->only);
+	for (size_t i = 0; i < q->n_kept; i++) {
+		const Hv__KeptFile *kept = q->kept[i];
+		Hv__DiskUsage *disk;
+
+		if (!is_disk_in(kept, storage))
+			continue;
+		disk = MESSAGE_NEW(disk_usage);
+		MESSAGE_APPEND(usage, disks, disk);
+		message_set(&disk->vm, kept->vm);
+		message_set(&disk->target, kept->target);
+		message_set(&disk->storage, storage->name);
+		disk->medium = !kept->disk;
+		disk->size_bytes = next ? strtoull(next, &next, 10) : UINT64_MAX;
+		disk->used_bytes = next ? strtoull(next, &next, 10) : UINT64_MAX;
+		if (disk->size_bytes == UINT64_MAX) {
+			message_set(&disk->error, sizes ? "its image does not exist"
+							: "its storage cannot be read");
+			continue;
+		}
+		disk->layers = 1;
+		sum->provisioned_bytes += kept->written ? disk->size_bytes : 0;
+		sum->used_bytes += disk->used_bytes == UINT64_MAX ? 0 : disk->used_bytes;
+	}
+	message_set(&sum->name, storage->name);
+	if (sizes)
+		MESSAGE_APPEND(usage, storages, steal_ptr(sum));
+}
+
+void rbd_measure(const Hv__UsageQuestion *q, Hv__Usage *usage)
+{
+	for (size_t i = 0; i < q->n_storages; i++)
+		if (q->storages[i]->pool &&
+		    (!*q->only || strcmp(q->only, q->storages[i]->name) == 0))
+			measure_pool(q, q->storages[i], usage);
+}

@@ -1,0 +1,76 @@
+"""A real Ceph in a lab (tests/lab/lab-ceph), and guests on it."""
+
+import json
+import os
+import subprocess
+from pathlib import Path
+
+from labkit import HERE, PATIENCE, wait_until
+
+MONITOR = "10.77.1.200"
+SECRET = "11111111-2222-4333-8444-555555555555"
+
+
+class Ceph:
+    """The pool vms, with the user hv."""
+
+    def __init__(self, cluster):
+        self.cluster, self.lab = cluster, cluster.lab
+        self.run("up")
+        self.key = Path(f"/var/lib/hvlab/{self.lab.name}/ceph/hv.key").read_text().strip()
+
+    def run(self, *words):
+        done = subprocess.run([HERE / "lab-ceph", *map(str, words)], env=os.environ | {"LAB_NAME": self.lab.name},
+                              stdin=subprocess.DEVNULL, capture_output=True, timeout=3 * PATIENCE, check=False)
+        assert done.returncode == 0, done.stderr.decode()
+        return done.stdout
+
+    def ceph(self, *words):
+        return self.run("do", "ceph", *words).decode()
+
+    def rbd(self, *words):
+        return self.run("do", "rbd", *words)
+
+    def images(self):
+        return self.rbd("ls", "vms").decode().split()
+
+    def contents(self, image):
+        return self.rbd("export", "--no-progress", image, "-")
+
+    def lock_holders(self, name):
+        return ["host" + lock["address"].split(":")[0].split(".")[-1]
+                for lock in json.loads(self.rbd("lock", "ls", "--format=json", f"vms/{name}"))]
+
+    def blocklist(self):
+        return self.ceph("osd", "blocklist", "ls").splitlines()
+
+    def never_expire_locks(self):
+        """Then a write after a QEMU's death proves that somebody has broken its lock."""
+        self.ceph("config", "set", "osd", "osd_client_watch_timeout", 3600)
+
+    def try_storage(self, key=None, monitors=MONITOR, pool="vms", user="hv"):
+        return self.lab.exec("host1", "hvcluster", "storage", "add", "ceph", "rbd", "--monitors", monitors, "--pool", pool,
+                             "--user", user, "--key-file", "-", stdin=key or self.key, check=False)
+
+    def add_storage(self, **how):
+        done = self.try_storage(**how)
+        assert done.returncode == 0, done.stderr
+        self.wait_storage("shown")
+
+    def storage(self):
+        return self.cluster.json("storage", "show", "ceph")["storages"][0]
+
+    def wait_storage(self, state, words=""):
+        wait_until(lambda: all(host["state"] == state and words in host.get("text", "") for host in self.storage()["hosts"]),
+                   PATIENCE, f"the storage: {state} {words}", step=1)
+
+    def guest(self, name, image=None, host=f"name='{MONITOR}' port='3300'"):
+        """The XML of a tiny guest, as an administrator writes it. Without `image` it gets a new one."""
+        [path] = self.lab.mkguest(name, tiny=True)
+        if not image:
+            self.rbd("create", f"vms/{name}", "--size", "8M")
+        disk = (f"<disk type='network'><driver type='raw' cache='none'/><source protocol='rbd' name='vms/{image or name}'><host {host}/>"
+                f"</source><auth username='hv'><secret type='ceph' uuid='{SECRET}'/></auth><target dev='vda' bus='virtio'/></disk>")
+        xml = self.lab.shared / f"{name}.xml"
+        xml.write_text(xml.read_text().replace("</devices>", f"{disk}</devices>"))
+        return path

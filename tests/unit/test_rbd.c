@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sources, keys and definitions of disks on Ceph. */
+#include "hypervisor/definition/rbd_disk.h"
+
+#include "proto/message.h"
+
+#include <criterion/criterion.h>
+
+#define KEY "AQAAAAAAAAAAABAAaaaaaaaaaaaaaaaaaaaaaa=="
+#define OTHER_KEY "AQAAAAAAAAAAABAAbbbbbbbbbbbbbbbbbbbbbb=="
+#define SOURCE(name, host) "<source protocol='rbd' name='" name "'><host name='" host "'/></source>"
+#define VM(disk) "<domain><name>a</name><devices><disk>" disk "</disk></devices></domain>"
+
+Test(rbd, a_source_is_a_user_and_monitors)
+{
+	static const char *const bad[] = {"",	     "hv",	  "hv@",    "@a",     "hv@a,",
+					  "hv@,a",   "hv@a b",	  "hv@a:",  "hv@a:0", "hv@a:65536",
+					  "hv@[::1", "hv@[::1]x", "hv@::1", "h v@a",  "hv@a\"\nb"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
+		cr_assert(!rbd_source_valid(bad[i]), "%s", bad[i]);
+	cr_assert(rbd_source_valid("hv@mon1,192.0.2.7:3300,[2001:db8::7]"));
+}
+
+Test(rbd, the_key_of_the_user_is_found)
+{
+	static const char *const rows[][2] = {
+	    {KEY, KEY},
+	    {" " KEY "\r\n", KEY},
+	    {"[client.hv2]\n\tkey = " OTHER_KEY "\n[client.hv]\r\ncaps mon = \"x\"\nkey=" KEY, KEY},
+	    {"[client.hv]\n[client.admin]\nkey = " OTHER_KEY "\n", ""},
+	    {KEY "\n" OTHER_KEY, ""},
+	    {"AQAA", ""},
+	    {"", ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		_cleanup_free_ char *key = rbd_key_find(rows[i][0], "hv");
+
+		cr_assert_str_eq(key ? key : "", rows[i][1], "row %zu", i);
+	}
+}
+
+Test(rbd, a_written_disk_reads_back)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read("<disk><source file='/a'/></disk>");
+	_cleanup_message_ Hv__RbdImage *image = NULL;
+
+	cr_assert_null(rbd_disk_read(xmlDocGetRootElement(doc)));
+	rbd_disk_write(xmlDocGetRootElement(doc), "rbd:vms", "hv@mon1,[2001:db8::7]:3300", "db");
+	image = rbd_disk_read(xmlDocGetRootElement(doc));
+	cr_assert_str_eq(image->monitors, "mon1,[2001:db8::7]:3300");
+	cr_assert_str_eq(image->name, "db");
+	cr_assert_str_eq(image->secret_usage, "hvcluster-vms");
+}
+
+static bool clashes_with_db(const char *xml)
+{
+	_cleanup_kept_ struct kept_list list = {0};
+
+	kept_add_disk("rbd:vms/db", &list);
+	kept_read(xml, strlen(xml), &list);
+	return kept_clash(&list.at[0], &list.at[list.count - 1]);
+}
+
+Test(rbd, an_image_is_known_by_pool_and_name)
+{
+	cr_assert(clashes_with_db(VM(SOURCE("vms/db", "192.0.2.7"))));
+	cr_assert(clashes_with_db(
+	    VM("<source file='/a'/><backingStore>" SOURCE("vms/db", "a") "</backingStore>")));
+	cr_assert(!clashes_with_db(VM(SOURCE("fast/db", "a"))));
+}
+
+Test(rbd, a_renamed_vm_keeps_the_folder_of_its_images)
+{
+	const char *xml = VM(
+	    SOURCE("vms/old-12345678-vda",
+		   "a") "</disk><disk><readonly/><source file='/srv/old-12345678.hvm/seed.iso'/>");
+	_cleanup_kept_ struct kept_list list = {0};
+
+	kept_read(xml, strlen(xml), &list);
+	cr_assert_str_eq(list.folder, "/srv/old-12345678.hvm");
+	cr_assert(list.at[1].seed);
+}
