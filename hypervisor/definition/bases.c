@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/bases.h"
 
-#include <string.h>
-
 static xmlNodePtr note_of(xmlDocPtr doc)
 {
 	TREE_EACH (n, doc ? tree_section(doc, "metadata") : NULL) {
@@ -12,17 +10,9 @@ static xmlNodePtr note_of(xmlDocPtr doc)
 	return NULL;
 }
 
-/* A snapshot puts FOLDER/VM-ID.vda.qcow2 on FOLDER/vda.qcow2. */
 static bool counts_for(xmlNodePtr base, xmlNodePtr disk)
 {
-	const char *overlay = tree_get(base, NULL, "overlay"), *name = strrchr(overlay, '/');
-	const char *path = tree_get(disk, "source", "file"), *end;
-
-	if (!name || strlen(path) < strlen(overlay) ||
-	    strncmp(path, overlay, (size_t)(name + 1 - overlay)) != 0)
-		return false;
-	end = path + strlen(path) - strlen(name);
-	return strcmp(path, overlay) == 0 || (*end == '.' && strcmp(end + 1, name + 1) == 0);
+	return *device_source(disk) && tree_is(base, NULL, "overlay", device_source(disk));
 }
 
 xmlNodePtr bases_next(xmlNodePtr disk, xmlNodePtr after)
@@ -47,6 +37,12 @@ void bases_add(xmlDocPtr doc, const char *overlay, const char *file, const char 
 	tree_set(base, NULL, "overlay", overlay);
 	tree_set(base, NULL, "file", file);
 	tree_set(base, NULL, "format", format);
+}
+
+void bases_follow(xmlNodePtr disk, const char *path)
+{
+	for (xmlNodePtr n = NULL; (n = bases_next(disk, n));)
+		tree_set(n, NULL, "overlay", path);
 }
 
 void bases_take(xmlDocPtr doc, xmlDocPtr from)

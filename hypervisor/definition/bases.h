@@ -6,7 +6,7 @@
  *
  * So placement knows the template's storage, and a host that cannot read the clone's disk still knows
  * its base. A <backingStore> would not do: it must name the whole chain, and goes with each snapshot.
- * An entry counts while a disk is its overlay, or a snapshot's overlay of it.
+ * An entry counts while a disk has the file `overlay`, so it ends when the disk is moved or restored.
  */
 #ifndef HV_HYPERVISOR_DEFINITION_BASES_H
 #define HV_HYPERVISOR_DEFINITION_BASES_H
@@ -18,6 +18,8 @@
 /* The <base> of this <disk> that follows `after`, or with NULL its first. */
 xmlNodePtr bases_next(xmlNodePtr disk, xmlNodePtr after);
 void bases_add(xmlDocPtr doc, const char *overlay, const char *file, const char *format);
+/* Call it before the disk gets another file of the same chain. */
+void bases_follow(xmlNodePtr disk, const char *path);
 /* Replaces the note with the entries of `from` (may be NULL) that count for the disks of `doc`. */
 void bases_take(xmlDocPtr doc, xmlDocPtr from);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_xml.h"
 
+#include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
@@ -177,6 +178,7 @@ static bool set_source(xmlNodePtr disk, const char *path, const char *format)
 
 	if (!tree_child(disk, "source"))
 		return false;
+	bases_follow(disk, path);
 	tree_set(tree_child(disk, "source"), NULL, "file", path);
 	tree_set(driver ? driver : add_child(disk, "driver", "name", "qemu"), NULL, "type", format);
 	tree_drop(chain);

@@ -12,7 +12,7 @@ from administrator.model import MIB
 from administrator.two_sites import TwoSites
 from holds import Hold
 from labkit import PATIENCE, wait_until
-from new_vms import KEY, cloud_image, file_of, folders, login_screen, prepare, refused
+from new_vms import FOLDER, KEY, cloud_image, file_of, folders, login_screen, prepare, refused
 
 
 @pytest.fixture(autouse=True)
@@ -102,6 +102,28 @@ def test_a_thin_clone_does_all_that_other_vms_do(lab, cluster):
     admin.model.points = {point: then for point, then in admin.model.points.items() if then.name == vm.name}
     steps(admin, backup_actions.restore_in_place, template_actions.untemplate)
     assert template.state == "stopped" and (base.read_bytes(), base.stat().st_mtime_ns) == before[:2]
+
+
+@pytest.mark.hosts(2)
+def test_a_template_of_a_thin_clone_and_a_move_that_frees_its_clone(lab, cluster):
+    prepare(lab, cluster)
+
+    def show(name):
+        return cluster.json("vm", "show", name)
+
+    cluster.run("vm", "create", "gold", "--memory", "32M", "--disk", "2M", "--stopped", "--wait")
+    for number, (name, clone) in enumerate((("gold", "silver"), ("silver", "web"))):
+        lab.exec("host1", "qemu-io", "-c", f"write -P {number + 1} {number}M 1M", show(name)["drives"][0]["source"])
+        cluster.run("vm", "template", name)
+        cluster.run("vm", "clone", name, clone, "--wait")
+    cluster.run("vm", "start", "web", "--wait")
+    assert show("web")["templates"] == ["gold", "silver"]
+    assert "is a template" in cluster.run("disk", "move", "gold", "vda", FOLDER, "--force", check=False).stderr
+    cluster.run("disk", "move", "web", "vda", FOLDER, "--force", "--wait")
+    cluster.run("vm", "snapshot-create", "web", "free", "--wait")
+    for name in "silver", "gold":
+        cluster.run("vm", "remove", name, "--delete-disks", "--yes", "--wait")
+    lab.exec("host1", "qemu-io", "-r", "-U", "-c", "read -P 1 0 1M", "-c", "read -P 2 1M 1M", show("web")["drives"][0]["source"])
 
 
 @pytest.mark.site_hosts(1, 1)
