@@ -217,6 +217,7 @@ libplacement_a_SOURCES = \
 	resource/placement/replica_host.c resource/placement/replica_host.h \
 	resource/placement/boot_test_host.c resource/placement/boot_test_host.h \
 	resource/placement/fitness.c resource/placement/fitness.h \
+	resource/placement/local_disks.c resource/placement/local_disks.h \
 	resource/placement/followers.c resource/placement/followers.h \
 	resource/placement/placement.c resource/placement/placement.h \
 	resource/placement/placement_pick.c \
@@ -287,6 +288,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/node_state.c resource/controller/node_state.h \
 	resource/controller/protection_note.c resource/controller/protection_note.h \
 	resource/controller/obstacle.c resource/controller/obstacle.h \
+	resource/controller/carry.c resource/controller/carry.h \
 	resource/controller/outage.c resource/controller/outage.h \
 	resource/controller/overlay.c resource/controller/overlay.h \
 	resource/controller/placement_settle.c \
@@ -595,6 +597,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/guest/guest_health_schedule.c \
 	hypervisor/guest/guest_query.c hypervisor/guest/guest_query.h \
 	hypervisor/migration/handover.c hypervisor/migration/handover.h \
+	hypervisor/migration/carry.c hypervisor/migration/carry.h \
 	hypervisor/host/health.c hypervisor/host/health.h \
 	hypervisor/running/inventory.c hypervisor/running/inventory.h \
 	hypervisor/running/job_lock.c hypervisor/running/job_lock.h \
@@ -712,6 +715,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/bundle.h \
 	hypervisor/vm_files/clone.c \
 	hypervisor/vm_files/create.c \
+	hypervisor/vm_files/carry.c \
 	hypervisor/vm_files/delete.c \
 	hypervisor/vm_files/disk_map.c \
 	hypervisor/vm_files/disk_map.h \
@@ -1307,6 +1311,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_trust \
 	tests/unit/test_brain_upgrade \
 	tests/unit/test_brain_fitness \
+	tests/unit/test_brain_local \
 	tests/unit/test_brain_lock_wait \
 	tests/unit/test_brain_vm \
 	tests/unit/test_brain_watchdog \
@@ -1750,6 +1755,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_readiness.c \
 	tests/sim/vms_stack.c \
 	tests/sim/vms_storage.c \
+	tests/sim/vms_local.c tests/sim/vms_local.h \
 	tests/sim/vms_network.c \
 	tests/sim/vms_backup.c tests/sim/vms_backup.h \
 	tests/sim/vms_task.c tests/sim/vms_task.h \

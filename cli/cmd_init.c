@@ -79,6 +79,9 @@ static enum hv_rc say_done(struct cli *cli, const struct member *m)
 	if (!cli->options.json) {
 		out_printf(&cli->out, GREEN, "\nThe cluster '%s' works, with one host.\n",
 			   m->cluster);
+		out_printf(&cli->out, PLAIN,
+			   "Without shared storage VMs can migrate, though not fail over:\n"
+			   "  hvcluster storage add NAME FOLDER --local\n");
 		setup_offer_bmc(cli, m);
 	}
 	rc = setup_make_token(cli, &address, &token);

@@ -50,6 +50,8 @@ static enum hv_rc read_place(struct cli *cli, Hv__StorageAdd *add)
 	storage_place_tidy(add->place);
 	add->kind =
 	    hv_xstrdup(storage_kind_name(source ? STORAGE_KIND_NFS : storage_kind_at(add->place)));
+	if (cli->options.local)
+		message_set(&add->kind, storage_kind_name(STORAGE_KIND_LOCAL));
 	add->source = hv_xstrdup(source ? source : "");
 	return HV_OK;
 }
@@ -60,6 +62,9 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "storage", cli->args[0]);
 
+	if (rc == HV_OK && cli->options.local && (cli->options.nfs || storage_rbd_is_meant(cli)))
+		return cli_fail(cli, HV_USAGE, "the same command without --local",
+				"NFS and RBD are shared, not local");
 	if (rc == HV_OK)
 		rc = take_hosts(cli, add);
 	if (rc == HV_OK)
@@ -70,7 +75,9 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	command.body_case = HV__COMMAND__BODY_STORAGE_ADD;
 	command.storage_add = add;
 	rc = storage_command(cli, &command, "added");
-	if (rc == HV_OK && add->n_hosts == 1)
+	if (rc == HV_OK && cli->options.local)
+		cli_note(cli, "warning: VMs on a local storage migrate, but cannot fail over");
+	else if (rc == HV_OK && add->n_hosts == 1)
 		cli_note(cli, "warning: only %s has this storage, so its VMs cannot fail over",
 			 add->hosts[0]);
 	if (rc == HV_OK && !cli->options.json)

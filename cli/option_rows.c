@@ -251,6 +251,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"from the beginning of DATE: 2026, 2026-11, 2026-11-05 or 2026-11-05T14:30"},
 	[OPT_UNTIL_DATE] = {"until", 0, TEXT, FIELD(until_date), 0, 0, "DATE",
 		"up to the beginning of DATE (default: now)"},
+	[OPT_LOCAL_STORAGE] = {"local", 0, FLAG, FIELD(local), 0, 0, NULL,
+		"each host has this folder for itself"},
 	[OPT_NFS] = {"nfs", 0, TEXT, FIELD(nfs), 0, 0, "SERVER:/EXPORT",
 		"the hosts mount this export at PATH"},
 	[OPT_ONLY_HOSTS] = {"hosts", 0, TEXT, FIELD(only_hosts), 0, 0, "NODE,...",

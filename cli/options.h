@@ -114,6 +114,7 @@ enum option_id {
 	OPT_SORT,
 	OPT_ONCE,
 	OPT_HOSTS,
+	OPT_LOCAL_STORAGE,
 	OPT_NFS,
 	OPT_ONLY_HOSTS, /* storage add --hosts */
 	OPT_RBD_MONITORS,

@@ -9,6 +9,7 @@
 #include "hypervisor/job/job_kind.h"
 #include "proto/message.h"
 #include "resource/controller/guest_plan.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
 static_assert((int)RESET_ASKED == HV__HV_RESET_IF__HV_RESET_ASKED &&
@@ -224,6 +225,7 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	_cleanup_free_ char *uri = target ? migration_uri(target, tls) : NULL;
 	_cleanup_free_ char *xml = NULL, *why = NULL, **places = NULL;
 	_cleanup_(vm_job_task_freep) Hv__HvTask *task = vm_job_task(c, op, e->ops.xml);
+	char *local[HV_MAX_VM_STORAGE];
 	Hv__HvJob job = HV__HV_JOB__INIT;
 
 	job.id = op->id;
@@ -236,7 +238,13 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 		job.paused_ok = op->kind == OP_VM_STOP ? vm_job_may_resume(vm, op->node)
 						       : op->flags & OP_F_PAUSED;
 	}
-	if (vm && (move_job_fill(c, vm, op, &job) || task) &&
+	if (op->kind == OP_DROP_COPY)
+		job.migration = op->parent;
+	if (vm && (op->id == vm->carry || op->kind == OP_VM_RECHECK)) {
+		job.n_places = local_places(c, vm, local);
+		job.places = local;
+	}
+	if (vm && (move_job_fill(c, vm, op, &job) || task || job.n_places) &&
 	    !e->ops.xml(vm, &xml, &job.xml.len, &why)) {
 		executor_job_done(j, HV_BAD_XML, why, HV__OBSERVED__OBSERVED_UNKNOWN);
 		return;
@@ -322,7 +330,7 @@ static void propose_result(struct executor *e, const struct cluster *c, struct j
 	if (op && op->kind == OP_VM_DESTROY && op->deadline_us &&
 	    j->observed != HV__OBSERVED__OBSERVED_ABSENT)
 		return;
-	if (op && op->kind == OP_TASK_STEP && op->deadline_us)
+	if (op && (op->kind == OP_TASK_STEP || op->kind == OP_DROP_COPY) && op->deadline_us)
 		return;
 	r.step = j->found ? j->found->step : NULL;
 	if (r.step && r.step->definition)

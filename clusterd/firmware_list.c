@@ -4,6 +4,8 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "proto/message.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 
 #include <string.h>
 
@@ -72,11 +74,18 @@ static struct item *item_of(struct firmware_list *l, const char *uuid)
 	return it;
 }
 
+/* A host that the VM has left would write its outdated state into its own local storage. */
+static bool has_left(const struct cluster *c, const struct vm *vm, hv_node_id self)
+{
+	return fitness_disk_host(vm) && fitness_disk_host(vm) != self && local_place(c, vm);
+}
+
 /* Returns the work done. A VM that is being created has no folder yet. */
-static size_t compare(const struct turn *t, const struct vm *vm)
+static size_t compare(const struct turn *t, const struct cluster *c, const struct vm *vm)
 {
 	struct item *it = item_of(t->l, vm->uuid);
-	bool watched = vm->managed && !(vm->task && vm->task->provisional),
+	bool watched =
+		 vm->managed && !(vm->task && vm->task->provisional) && !has_left(c, vm, t->self),
 	     had = it->told || it->lost_files, same;
 	bool runs = vm->node == t->self && vm->state == VM_RUNNING;
 	uint8_t names[2][CONTENT_NAME_LEN] = {0};
@@ -137,7 +146,7 @@ uint64_t firmware_list_reconcile(struct firmware_list *l, const struct cluster *
 	for (size_t work = 0; l->at < cluster_vm_count(c); l->at++) {
 		if (work >= WORK_A_TURN)
 			return now_us + 1;
-		work += compare(&t, cluster_vm_at(c, l->at));
+		work += compare(&t, c, cluster_vm_at(c, l->at));
 	}
 	drop_gone(&t, c);
 	l->at = 0;

@@ -48,13 +48,14 @@ enum query_flag {
 /* clang-format off */
 /*        number, NAME, name, request, reply, role, seconds, flags */
 #define QUERY_KINDS(X) \
-	X(540, VM_PLAN, vm_plan, VmSpec, vm_spec, VmPlan, vm_plan, ADMIN, 60, 0) \
+	X(540, VM_PLAN, vm_plan, VmSpec, vm_spec, VmPlan, vm_plan, ADMIN, 60, QUERY_HERE) \
 	X(541, FIND_DOMAIN, find_domain, DomainQuery, domain_query, DomainFound, domain_found, ADMIN, 20, 0) \
 	X(520, SNAPSHOT_FILES, snapshot_files, SnapshotSurvey, snapshot_survey, SnapshotSurvey, snapshot_survey, ADMIN, 20, QUERY_XML) \
 	X(740, LEAVE_DEFINITION, leave_definition, LeaveDefinition, leave_definition, DefinitionLeft, definition_left, ADMIN, 30, QUERY_XML | QUERY_HERE) \
 	X(741, ADD_CHECK, add_check, AddCheck, add_check, NoArguments, no_arguments, ADMIN, 15, QUERY_HERE) \
 	X(742, START_CHECK, start_check, NoArguments, no_arguments, NoArguments, no_arguments, OPERATOR, 15, QUERY_HERE) \
 	X(600, CAN_RUN, can_run, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, 0) \
+	X(1520, CARRY, carry, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, 0) \
 	X(601, MOVE_CHECK, move_check, MoveCheckQuery, move_check_query, MoveCheckAnswer, move_check_answer, OPERATOR, 30, QUERY_GUEST | QUERY_XML) \
 	X(560, GUEST_INFO, guest_info, NoArguments, no_arguments, GuestInfo, guest_info, VIEWER, 30, QUERY_GUEST) \
 	X(561, GUEST_TIME, guest_time, NoArguments, no_arguments, GuestTime, guest_time, VIEWER, 20, QUERY_GUEST) \

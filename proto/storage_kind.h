@@ -21,7 +21,8 @@
 	X(DEVICE, "device", false) \
 	X(POOL,   "pool",   false) \
 	X(NFS,    "nfs",    true) \
-	X(RBD,    "rbd",    false)
+	X(RBD,    "rbd",    false) \
+	X(LOCAL,  "local",  false)
 /* clang-format on */
 
 enum storage_kind {

@@ -17,6 +17,7 @@
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/calendar.h"
 #include "resource/controller/balance_step.h"
+#include "resource/controller/carry.h"
 #include "resource/controller/definition.h"
 #include "resource/controller/drain.h"
 #include "resource/controller/fence_test.h"
@@ -94,6 +95,8 @@ static void apply_result(struct cluster *c, const Hv__OpResult *res)
 		task_step_result(c, op, res);
 	else if (op_is_backup_step(op->kind))
 		backup_step_result(c, op, res);
+	else if (op->kind == OP_DROP_COPY)
+		drop_result(c, op, res);
 	else if (roll_is_step(op))
 		roll_result(c, op, res);
 	else if (list_is_ours(op))
@@ -304,6 +307,7 @@ void brain_step(struct cluster *c, uint64_t index, const Hv__Event *ev, struct a
 					   : c->now_us);
 		apply(c, ev);
 		settle(c);
+		drops_settle(c);
 		balance_op_settle(c);
 		load_settle(c);
 		upgrade_settle(c);
@@ -350,6 +354,7 @@ uint64_t brain_next_deadline_us(const struct cluster *c)
 		return deadline;
 	earlier(&deadline, c->trial_us);
 	earlier(&deadline, new_storages_deadline_us(c));
+	earlier(&deadline, drops_deadline_us(c));
 	earlier(&deadline, tasks_deadline_us(c));
 	earlier(&deadline, backups_deadline_us(c));
 	earlier(&deadline, replicas_deadline_us(c));

@@ -100,6 +100,7 @@ static const char *check_vm(const struct cluster *c, const struct vm *vm)
 	     "a VM that does not migrate has a target");
 	MUST(vm->state != VM_MIGRATING || (vm->target && vm->target != vm->node),
 	     "a migrating VM has no target");
+	MUST(!vm->carry || vm->target, "a VM's disks are copied to no target");
 	MUST(!vm->n_sought || !vm->node, "a VM is looked for, and has an owner");
 	for (size_t i = 0; i < vm->n_sought; i++)
 		MUST(cluster_node(c, vm->sought[i]), "a VM is looked for on a node that is none");
@@ -233,7 +234,9 @@ static const char *check_op(const struct cluster *c, const struct operation *op)
 	     "a task is not its VM's");
 	MUST(op->kind != OP_TASK_STEP || (vm && vm->task && vm->task->step_op == op->id),
 	     "a step is not its task's");
-	if (op_kind_info(op->kind)->traits & OP_ASIDE) {
+	MUST(op->kind != OP_DROP_COPY || !vm || vm->node != op->node,
+	     "the disks of a VM's owner are deleted as an unused copy");
+	if ((op_kind_info(op->kind)->traits & OP_ASIDE) && op->kind != OP_DROP_COPY) {
 		const struct backup_run *run = cluster_backup_run(c, op->vm);
 
 		MUST(run && op->id == (op->kind == OP_BACKUP ? run->op : run->step_op),

@@ -19,10 +19,11 @@ COMMAND("storage", "add", "NAME PATH", "name a folder, a device or a Ceph pool, 
 	"PATH is the same on all hosts, and includes the folders below it. Folders of VMs that are in no storage\n"
 	"become storages by themselves. Adding the same NAME and PATH again replaces the storage.\n\n"
 	"  hvcluster storage add vms /srv/vms\n"
+	"  hvcluster storage add own /data/vms --local\n"
 	"  hvcluster storage add ceph rbd --monitors mon1,mon2,mon3 --pool vms --user hv --key-file hv.keyring\n"
 	"  hvcluster storage add nas /srv/nas --nfs nas1:/export/vms\n"
 	"  hvcluster storage add fast /srv/fast --hosts host1,host2",
-	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_ONLY_HOSTS,
+	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_LOCAL_STORAGE, OPT_ONLY_HOSTS,
 		OPT_RBD_MONITORS, OPT_RBD_POOL, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_SKIP_HOSTS), SENDS_COMMAND(STORAGE_ADD), cmd_storage_add)
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove)

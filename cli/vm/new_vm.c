@@ -264,8 +264,11 @@ static enum hv_rc ask_for_plan(struct cli *cli, const char *original, Hv__VmSpec
 		return rc;
 	if (shown)
 		message_set(&spec->source_xml, shown->vm_show->xml);
-	return cli_query_one(
-	    cli, &(struct host_query){.kind = HV_QUERY_VM_PLAN, .request = &spec->base}, ret);
+	return cli_query_one(cli,
+			     &(struct host_query){.kind = HV_QUERY_VM_PLAN,
+						  .vm = original ? cli->args[0] : NULL,
+						  .request = &spec->base},
+			     ret);
 }
 
 enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *spec)

@@ -9,6 +9,7 @@
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
 #include <stdio.h>
@@ -93,6 +94,15 @@ static void leave_on_host_if_lacking(const struct view *v, const struct vm *vm, 
 	query->body = message_pack(&leave->base);
 }
 
+static void add_local_places(const struct view *v, const struct vm *vm, Hv__Query *query)
+{
+	char *places[HV_MAX_VM_STORAGE];
+	size_t count = local_places(v->c, vm, places);
+
+	for (size_t i = 0; i < count; i++)
+		MESSAGE_APPEND(query, local_places, hv_xstrdup(places[i]));
+}
+
 static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,
 			 Hv__ControlResponse *r)
 {
@@ -107,12 +117,19 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 	plan->query->uuid = hv_xstrdup(vm->uuid);
 	if (req->kind == HV_QUERY_USAGE)
 		return add_usage(v, vm, plan, r);
+	if (req->kind == HV_QUERY_MOVE_CHECK)
+		add_local_places(v, vm, plan->query);
 	if (req->kind == HV_QUERY_LEAVE_DEFINITION)
 		leave_on_host_if_lacking(v, vm, plan->query);
 	if (query_kind_has(req->kind, QUERY_XML)) {
 		if (!vm_xml(vm, &xml, &len, &why))
 			return view_fail(r, HV_BAD_XML, NULL, "%s", why);
 		plan->query->xml = hv_xstrndup(xml, len);
+	}
+	if ((req->kind == HV_QUERY_LEAVE_DEFINITION || req->kind == HV_QUERY_VM_PLAN) &&
+	    local_host(v->c, vm)) {
+		add_target(v, local_host(v->c, vm), plan);
+		return HV_OK;
 	}
 	return req->all || *req->node || query_kind_has(req->kind, QUERY_HERE)
 		   ? add_targets(v, req, plan, r)
@@ -134,7 +151,8 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 				 "clusterd is still reading the VMs' definitions");
 	if (!plan->query->need)
 		return view_fail(r, HV_NOT_FOUND, NULL, "there is no file to check");
-	host = need_storages_host(v->c, plan->query->need, host);
+	host = local_host(v->c, vm) ? local_host(v->c, vm)
+				    : need_storages_host(v->c, plan->query->need, host);
 	need_storages_add(v->c, plan->query->need, host);
 	add_target(v, host, plan);
 	return HV_OK;

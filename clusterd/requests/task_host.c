@@ -3,6 +3,7 @@
 
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
 #include <string.h>
@@ -103,6 +104,11 @@ static enum hv_rc check_named(const struct cluster *c, Hv__VmTask *task, struct 
 
 	if (!files || !n)
 		return HV_OK; /* the brain refuses */
+	able = local_host(c, needs.vm);
+	if (able && can_move(c, task, files)) {
+		n = able; /* no other host can read the disks */
+		message_set(&task->node, n->name);
+	}
 	needs.files = &files->folder;
 	needs.n_files = 1;
 	s = lacking(c, &needs, n);

@@ -3,6 +3,8 @@
 
 #include "clusterd/requests/kept_cache.h"
 #include "proto/message.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
 #include <string.h>
@@ -98,7 +100,10 @@ static bool can_measure(const struct cluster *c, const struct node *n, const str
 static const struct node *host_for(const struct view *v, const struct vm *vm,
 				   const struct storage *only)
 {
-	const struct node *owner = vm ? cluster_node(v->c, vm->node) : NULL,
+	const struct node *owner =
+			      vm ? cluster_node(v->c, local_place(v->c, vm) ? fitness_disk_host(vm)
+									    : vm->node)
+				 : NULL,
 			  *self = cluster_node(v->c, v->self);
 
 	if (can_measure(v->c, owner, vm, only))

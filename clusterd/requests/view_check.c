@@ -315,7 +315,8 @@ static bool plan_place(const struct view *v, const char *place, const char *vm, 
 	const struct storage *s = cluster_storage_of(v->c, place);
 	Hv__CheckStorage *storage;
 
-	if (storage_kind_at(place) == STORAGE_KIND_RBD || planned(plan, place))
+	if (storage_kind_at(place) == STORAGE_KIND_RBD || (s && s->kind == STORAGE_KIND_LOCAL) ||
+	    planned(plan, place))
 		return true;
 	if (plan->n_storage == CHECK_STORAGE_MAX)
 		return false;

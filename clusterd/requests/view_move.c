@@ -38,7 +38,7 @@ static Hv__MoveTarget *target_of(const struct cluster *c, const struct vm *vm, c
 
 	target->node = view_str(n->name);
 	target->free_mib = placement_free_mib(n);
-	if (fit == FIT_UNFIT && fitness_bar(c, vm, n, true, NULL) == BAR_VERDICT)
+	if (fit == FIT_UNFIT && fitness_bar_yields(fitness_bar(c, vm, n, true, NULL)))
 		fit = FIT_OK; /* hvcluster asks the node afresh */
 	if (fit != FIT_OK && fit != FIT_BUSY && fit != FIT_AVOIDED) {
 		placement_describe(c, vm, n, fit, text, sizeof(text));

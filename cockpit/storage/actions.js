@@ -22,13 +22,14 @@ export function addStorage(storage) {
             textField("name", "Name", { required: true, value: storage?.name }),
             textField("place", "Folder", { required: true, value: storage?.place, help: "The same path on every host, such as /srv/vms." }),
             textField("nfs", "NFS export", { help: "SERVER:/EXPORT, if the cluster is to mount it. Empty for a folder that you mount." }),
+            checkField("local", "Local: each host has this folder for itself, and its VMs cannot fail over"),
             h("fieldset", {}, h("legend", {}, "Hosts"), hosts().map((name) => checkField(`host:${name}`, name, { checked: true }))),
         ],
         ready: (values) => chosen(values).length > 0,
         submit: (values) => submit("Add storage", {
             verb: "storage add",
             args: [values.name.trim(), values.place.trim()],
-            options: { nfs: values.nfs.trim(), hosts: chosen(values).length < hosts().length && chosen(values).join() },
+            options: { local: values.local, nfs: values.nfs.trim(), hosts: chosen(values).length < hosts().length && chosen(values).join() },
         }),
     });
 }

@@ -46,6 +46,9 @@ void needs_done(struct need_list *list)
 /* A new folder stands for the files in it. */
 static bool is_new(const struct reader *r, const char *path)
 {
+	for (size_t i = 0; r->query->carry && i < r->query->carry->n_files; i++)
+		if (strcmp(path, r->query->carry->files[i]->path) == 0)
+			return true;
 	for (size_t i = 0; i < r->query->n_new_files; i++)
 		if (storage_lies_in(path, r->query->new_files[i]))
 			return true;

@@ -3,6 +3,7 @@
 
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
+#include "hypervisor/migration/carry.h"
 #include "hypervisor/xml/xpath.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/running/lifecycle.h"
@@ -102,7 +103,7 @@ static void ask_nodes(const Hv__CanRunQuery *needs, char *const *nodes, size_t c
 	int fd;
 
 	plan->query = MESSAGE_NEW(query);
-	plan->query->kind = HV_QUERY_CAN_RUN;
+	plan->query->kind = needs->carry ? HV_QUERY_CARRY : HV_QUERY_CAN_RUN;
 	plan->query->body = message_pack(&needs->base);
 	for (size_t i = 0; i < count; i++) {
 		MESSAGE_APPEND(plan, targets, MESSAGE_NEW(query_target));
@@ -134,29 +135,45 @@ static void refuse(struct job *j, const Hv__MoveTarget *target)
 	job_finish(j, HV_OBSTACLE, "%s", text);
 }
 
-bool target_accepts(struct job *j, virConnectPtr v)
+bool target_prepares(struct job *j, virConnectPtr v, Hv__Carry **ret_carry)
 {
 	_cleanup_message_ Hv__MoveCheckAnswer *answer = MESSAGE_NEW(move_check_answer);
 	_cleanup_message_ Hv__CanRunQuery *needs = NULL;
 	_cleanup_domain_ virDomainPtr d = NULL;
-	_cleanup_free_ char *definition = NULL;
+	_cleanup_free_ char *definition = NULL, *why = NULL;
 	char *node = j->target_name;
 
-	if (!j->check_target)
+	if (!j->check_target && !j->n_places)
 		return true;
 	j->check_target = false;
 	d = virDomainLookupByUUIDString(v, j->uuid);
-	if (!d)
+	if (!d && !j->n_places)
 		return true;
 	atomic_store(&j->doing, "checking the target");
 	definition = hv_xstrndup(j->xml_len ? (char *)j->xml : "", j->xml_len);
 	needs = needs_of(j->restarts ? NULL : d, definition, *j->memory_file);
-	ask_nodes(needs, &node, 1, &j->cancel, answer);
+	why = carry_offer(
+	    &(struct carry_request){d, definition, j->places, j->n_places, ret_carry ? j->id : 0},
+	    needs);
+	if (!why)
+		ask_nodes(needs, &node, 1, &j->cancel, answer);
 	if (atomic_load(&j->cancel))
 		lifecycle_cancelled(j);
+	else if (why)
+		job_finish(j, HV_OBSTACLE, "%s", why);
+	else if (needs->carry && *answer->targets[0]->unchecked)
+		job_finish(j, HV_FAILED, "%s cannot prepare for the local disks: %s", node,
+			   answer->targets[0]->unchecked);
 	else if (answer->targets[0]->n_obstacles)
 		refuse(j, answer->targets[0]);
+	else if (ret_carry)
+		*ret_carry = steal_ptr(needs->carry);
 	return j->rc == HV_OK;
+}
+
+bool target_accepts(struct job *j, virConnectPtr v)
+{
+	return target_prepares(j, v, NULL);
 }
 
 static enum job_step recheck_step(struct job *j, virConnectPtr v, struct sight *s _unused_)
@@ -182,11 +199,33 @@ enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__Ca
 	return HV_OK;
 }
 
+enum hv_rc query_carry(struct query *q, const Hv__CanRunQuery *request, Hv__CanRunAnswer *reply)
+{
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc;
+
+	if (!request->carry)
+		return query_fail(q, HV_BAD_INPUT, NULL, "the query names no files");
+	rc = query_can_run(q, request, reply);
+	if (rc != HV_OK || reply->n_obstacles)
+		return rc;
+	if (query_abandoned(q))
+		return query_fail(q, HV_CANCELLED, NULL, "the source has given up");
+	why = carry_receive(request->carry);
+	if (why) {
+		MESSAGE_APPEND(reply, obstacles, MESSAGE_NEW(obstacle));
+		message_set(&reply->obstacles[0]->kind, "file");
+		message_set(&reply->obstacles[0]->text, why);
+	}
+	return HV_OK;
+}
+
 enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 			    Hv__MoveCheckAnswer *reply)
 {
 	bool restarts = strcmp(request->method, "restart") == 0;
 	_cleanup_message_ Hv__CanRunQuery *needs = NULL;
+	_cleanup_free_ char *why = NULL;
 	struct domain_info info;
 
 	for (size_t i = 0; i < request->n_nodes; i++)
@@ -199,6 +238,11 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 				  "libvirt neither migrates nor saves a VM with %s", info.fixed);
 	needs = needs_of(restarts ? NULL : q->domain, q->head->xml,
 			 strcmp(request->method, "save") == 0);
+	why = carry_offer(&(struct carry_request){q->domain, q->head->xml, q->head->local_places,
+						  q->head->n_local_places, 0},
+			  needs);
+	if (why)
+		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);
 	ask_nodes(needs, request->nodes, request->n_nodes, NULL, reply);
 	return HV_OK;
 }

@@ -3,14 +3,18 @@
  * target.h - asks the target of a move whether it can run the VM (can_run.h), from the VM's host.
  *
  * A target that does not answer is no obstacle: its query port may be closed while migrations work.
+ * Only a VM with local disks needs the answer (migration/carry.h).
  */
 #ifndef HV_HYPERVISOR_COMPAT_TARGET_H
 #define HV_HYPERVISOR_COMPAT_TARGET_H
 
 #include "hypervisor/conn.h"
 #include "hypervisor/job/job.h"
+#include "proto/compat.pb-c.h"
 
 /* Asks once, and only if the job says so. False: the job is finished, and the VM untouched. */
 bool target_accepts(struct job *j, virConnectPtr v);
+/* The same before each call of a migration. *ret_carry: the files that the target has made, if any. */
+bool target_prepares(struct job *j, virConnectPtr v, Hv__Carry **ret_carry);
 
 #endif

@@ -285,6 +285,8 @@ static bool excludes(const struct job_private *earlier, const struct job_private
 {
 	if (strcmp(earlier->job->uuid, later->job->uuid) != 0)
 		return false;
+	if (earlier->job->kind == HV_JOB_DROP_COPY || later->job->kind == HV_JOB_DROP_COPY)
+		return false; /* it waits by itself until the VM is absent */
 	if (earlier->job->backup || later->job->backup)
 		return backup_excludes(earlier, later->job);
 	if (job_kind_has(earlier->job->kind, JOB_OF_TASK))
@@ -391,7 +393,8 @@ static void supersede(struct job_private *by)
 	for (struct job_private *p = by->table->first; p != by; p = p->next) {
 		if (p->phase == ABANDONED || strcmp(p->job->uuid, by->job->uuid) != 0 ||
 		    job_kind_has(p->job->kind, JOB_SUPERSEDES) ||
-		    job_kind_has(p->job->kind, JOB_OF_TASK) || p->job->backup)
+		    job_kind_has(p->job->kind, JOB_OF_TASK) || p->job->backup ||
+		    p->job->kind == HV_JOB_DROP_COPY)
 			continue;
 		atomic_store(&p->job->superseded, true);
 		end_early(p);
@@ -480,6 +483,7 @@ static struct job_private *append(struct job_table *t, const Hv__HvJob *r)
 	j->last_host = hv_xstrdup(r->last_host);
 	j->last_uncopied = r->last_uncopied;
 	j->set_clock = r->set_clock;
+	j->migration = r->migration;
 	j->find_overlays = r->find_overlays;
 	j->starts_at_a_time = r->starts_at_a_time;
 	j->overlays = copy_texts(r->overlays, r->n_overlays);

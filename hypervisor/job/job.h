@@ -82,6 +82,7 @@ struct job {
 	bool last_uncopied;
 	char *memory_file, *leftover; /* save.h; "": none */
 	bool set_clock;
+	uint64_t migration; /* DROP_COPY */
 	Hv__HvResetIf reset_if;
 	uint64_t accepted_us;
 

@@ -65,6 +65,8 @@ enum job_trait {
 	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_LONG | JOB_GOES_ON, JOB_SEES(ABSENT)) \
 	X(RECHECK, 601, "recheck", target_recheck, job_keeps_nothing, 60000, \
 	  JOB_LOOKS, JOB_SEES(RUNNING) | JOB_SEES(PAUSED)) \
+	X(DROP_COPY, 1520, "drop-copy", carry_drop_step, carry_drop_release, 600000, \
+	  JOB_LOOKS, JOB_SEES(ABSENT)) \
 	X(BACKUP_READ, 900, "backup-read", backup_step, backup_release, 604800000, \
 	  JOB_NEEDS_NAME | JOB_NEEDS_XML | JOB_OF_BACKUP | JOB_GIVES_WAY, JOB_SEES(ABSENT) | JOB_SEES(RUNNING) | JOB_SEES(PAUSED)) \
 	X(BACKUP_KEEP, 901, "backup-keep", backup_step, backup_release, 604800000, \

@@ -11,6 +11,7 @@
 #include "hypervisor/migration/stuck.h"
 #include "pki/nodes.h"
 #include "proto/clock.h"
+#include "proto/message.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -257,6 +258,7 @@ static enum job_step job_not_reported(struct job *j, struct migration *m, virDom
 static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, struct conn *c,
 			   const struct sight *s)
 {
+	_cleanup_message_ Hv__Carry *carry = NULL;
 	_cleanup_free_ char *fault = NULL;
 	struct progress p;
 
@@ -278,9 +280,10 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	fault = tls_fault(j);
 	if (fault)
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);
-	if (!target_accepts(j, virDomainGetConnect(d)) || !activate_disks(j, d, j->paused_ok))
+	if (!target_prepares(j, virDomainGetConnect(d), &carry) ||
+	    !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;
-	m->call = migrate_call_start(j, c, s->defined, m->first_us > 0);
+	m->call = migrate_call_start(j, c, s->defined, m->first_us > 0, steal_ptr(carry));
 	if (!m->call)
 		return job_finish(j, HV_LIMIT, MIGRATE_NO_THREAD);
 	j->began_us = mono_us();

@@ -5,6 +5,7 @@
 #include "hypervisor/migration/migrate.h"
 #include "hypervisor/migration/migrate_hint.h"
 #include "proto/clock.h"
+#include "proto/message.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -27,6 +28,7 @@ void migrate_call_put(struct call *call)
 	free(call->host);
 	free(call->name);
 	free(call->memory);
+	message_freep(&call->carry);
 	free(call);
 }
 
@@ -35,14 +37,24 @@ static int migrate_to(virDomainPtr d, const struct call *call)
 {
 	virTypedParameterPtr p = NULL;
 	int n = 0, max = 0, r = 0;
+	unsigned flags = call->flags;
 
 	if (!call->clear_text)
 		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_TLS_DESTINATION,
 					    call->name);
 	if (r == 0 && call->memory)
 		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_URI, call->memory);
+	/* Without a list libvirt would also copy the shared disks, onto themselves. */
+	for (size_t i = 0; r == 0 && call->carry && i < call->carry->n_files; i++) {
+		const char *disk = call->carry->files[i]->disk;
+
+		if (!*disk)
+			continue;
+		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_MIGRATE_DISKS, disk);
+		flags |= VIR_MIGRATE_NON_SHARED_DISK | VIR_MIGRATE_NON_SHARED_SYNCHRONOUS_WRITES;
+	}
 	if (r == 0)
-		r = virDomainMigrateToURI3(d, call->uri, p, (unsigned)n, call->flags);
+		r = virDomainMigrateToURI3(d, call->uri, p, (unsigned)n, flags);
 	virTypedParamsFree(p, n);
 	return r;
 }
@@ -206,7 +218,8 @@ static char *memory_uri(const char *address)
 	return hv_xasprintf(strchr(address, ':') ? "tcp://[%s]" : "tcp://%s", address);
 }
 
-struct call *migrate_call_start(struct job *j, struct conn *c, bool defined, bool repeat)
+struct call *migrate_call_start(struct job *j, struct conn *c, bool defined, bool repeat,
+				Hv__Carry *carry)
 {
 	struct call *call = hv_xcalloc(1, sizeof(*call));
 
@@ -224,6 +237,7 @@ struct call *migrate_call_start(struct job *j, struct conn *c, bool defined, boo
 		call->flags |= VIR_MIGRATE_TLS;
 	call->clear_text = j->clear_text;
 	call->repeat = repeat;
+	call->carry = carry;
 	reach_address(j->target_uri, &call->host, call->port);
 	call->name = hv_xstrdup(*j->target_name ? j->target_name : call->host);
 	call->memory = memory_uri(j->memory_address);

@@ -6,6 +6,7 @@
 #include "hypervisor/conn.h"
 #include "hypervisor/job/job.h"
 #include "hypervisor/migration/reach.h"
+#include "proto/compat.pb-c.h"
 #include "proto/thread.h"
 
 #define MIGRATE_NO_THREAD "no thread could be made for the migration"
@@ -24,8 +25,9 @@ struct call {
 	char *uri;
 	char *host; /* the host in `uri` */
 	char port[REACH_PORT_LEN];
-	char *name;   /* the name that the certificate of the target's QEMU must have */
-	char *memory; /* the URI to which QEMU sends the guest; NULL: libvirt chooses it */
+	char *name;	  /* the name that the certificate of the target's QEMU must have */
+	char *memory;	  /* the URI to which QEMU sends the guest; NULL: libvirt chooses it */
+	Hv__Carry *carry; /* carry.h; NULL: the VM has no local files */
 	bool clear_text, repeat;
 	unsigned int flags;
 	char uuid[HV_UUID_LEN + 1], vm_name[HV_NAME_MAX + 1];
@@ -41,8 +43,12 @@ struct call {
 	uint64_t began_us, ended_us;
 };
 
-/* NULL: there is no thread for it. The job is woken when the call has ended or handed over. */
-struct call *migrate_call_start(struct job *j, struct conn *c, bool defined, bool repeat);
+/*
+ * Takes `carry`. NULL: there is no thread for it. The job is woken when the call has ended or handed
+ * over.
+ */
+struct call *migrate_call_start(struct job *j, struct conn *c, bool defined, bool repeat,
+				Hv__Carry *carry);
 /* NULL is fine. */
 void migrate_call_put(struct call *call);
 

@@ -206,6 +206,7 @@ static const struct verbs {
 } kinds[STORAGE_KIND_COUNT] = {
     [STORAGE_KIND_FOLDER] = {.show = show_path},
     [STORAGE_KIND_DEVICE] = {.show = show_path},
+    [STORAGE_KIND_LOCAL] = {.show = folder_show},
     [STORAGE_KIND_POOL] = {.show = folder_show},
     [STORAGE_KIND_NFS] = {nfs_attach, folder_show, nfs_detach},
 };

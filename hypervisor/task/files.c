@@ -24,6 +24,11 @@ void vm_files_init(const char *dir)
 	state_dir = dir;
 }
 
+const char *vm_files_state_dir(void)
+{
+	return state_dir;
+}
+
 struct program *vm_files_start(const char *verb, const ProtobufCMessage *input)
 {
 	_cleanup_free_ char *path = child_program("vm-files");

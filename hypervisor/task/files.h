@@ -9,6 +9,7 @@
 
 /* `state_dir` is borrowed for good. */
 void vm_files_init(const char *state_dir);
+const char *vm_files_state_dir(void);
 struct program *vm_files_start(const char *verb, const ProtobufCMessage *input);
 /* The message that the program has printed. NULL: it is not understood. */
 void *vm_files_output(const struct program *p, const ProtobufCMessageDescriptor *type);

@@ -11,6 +11,7 @@
  *   vm-files overlay <SnapshotDisk        makes an overlay
  *   vm-files write-definition, read-definition <SnapshotDefinition    the latter prints it filled in
  *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
+ *   vm-files carry-offer, carry-receive, carry-drop <Carry    the first prints it filled in
  *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
  *   vm-files move-VERB <DiskMoveJob        works on the files of a move to another storage
  *
@@ -130,6 +131,27 @@ static int answer(void)
 	return HV_OK;
 }
 
+static int carry_files(const char *verb)
+{
+	_cleanup_message_ Hv__Carry *carry = read_message(&hv__carry__descriptor);
+	bool valid = hv_uuid_valid(carry->uuid) && carry->n_files <= FILES_MAX;
+
+	for (size_t i = 0; i < carry->n_files; i++)
+		valid &= *carry->files[i]->path == '/';
+	umask(022);
+	if (valid && strcmp(verb, "offer") == 0) {
+		carry_files_offer(carry);
+		return print_message(&steal_ptr(carry)->base);
+	}
+	if (valid && strcmp(verb, "receive") == 0)
+		carry_files_receive(carry);
+	else if (valid && strcmp(verb, "drop") == 0)
+		carry_files_drop(carry);
+	else
+		fail(HV_PROTOCOL, "the list of the VM's local files is malformed or too long");
+	return HV_OK;
+}
+
 static void undo(const Hv__VmPlan *plan)
 {
 	if (*plan->files->folder == '/')
@@ -202,6 +224,8 @@ int main(int argc, char **argv)
 		return keep_firmware(verb + strlen("firmware-"));
 	if (strncmp(verb, "move-", strlen("move-")) == 0)
 		return move(verb + strlen("move-"));
+	if (strncmp(verb, "carry-", strlen("carry-")) == 0)
+		return carry_files(verb + strlen("carry-"));
 	if (strcmp(verb, "leave") == 0)
 		return carry_out(leave_definition);
 	if (strcmp(verb, "leave-undo") == 0)

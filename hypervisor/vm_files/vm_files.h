@@ -4,6 +4,7 @@
 #define HV_HYPERVISOR_VM_FILES_VM_FILES_H
 
 #include "hypervisor/vm_files/firmware.h"
+#include "proto/compat.pb-c.h"
 #include "proto/usage.pb-c.h"
 
 /* ---- xml.c. A node may be NULL. */
@@ -90,6 +91,12 @@ bool foreign_has_bundle(const Hv__VmFiles *files);
 struct bundle;
 bool foreign_make(struct bundle *b, const Hv__VmFiles *files, const Hv__NewFile *file,
 		  const char *path);
+
+/* ---- carry.c: local files in a migration. Without its number the first two only check. */
+/* Describes the files, reads the small ones, and leaves out those that do not exist. */
+void carry_files_offer(Hv__Carry *carry);
+void carry_files_receive(Hv__Carry *carry);
+void carry_files_drop(Hv__Carry *carry);
 
 /* ---- need.c */
 /* Fails if something else needs one of the files, or if that cannot be told. */

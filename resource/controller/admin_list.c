@@ -7,6 +7,7 @@
 #include "resource/controller/node_replace.h"
 #include "resource/controller/node_shutdown.h"
 #include "resource/controller/quorum_device.h"
+#include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
 
 #include <stdio.h>
@@ -466,6 +467,20 @@ static struct answer may_leave(const struct cluster *c, const struct node *n)
 	return other ? refuse_out_of_reach(other) : answer_ok(0);
 }
 
+/* A drain leaves stopped VMs where they are. A dead host's disks cannot be saved by waiting. */
+static struct answer check_local_disks(const struct cluster *c, const struct node *n)
+{
+	for (size_t i = 0; i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+
+		if (local_host(c, vm) == n)
+			return answer_no(HV_REFUSED, "migrate the VM while it runs, or remove it",
+					 "%s has the only copy of the local disks of VM '%s'",
+					 n->name, vm->name);
+	}
+	return answer_ok(0);
+}
+
 struct answer admin_node_remove(struct cluster *c, const char *actor, const Hv__NodeRemove *cmd)
 {
 	struct host_list *l = &c->list;
@@ -480,7 +495,9 @@ struct answer admin_node_remove(struct cluster *c, const char *actor, const Hv__
 		return refuse_busy(c);
 	if (!n->configured && n->state == NODE_OFFLINE && !rules_need_node(c, n->id))
 		return forget(c, n, actor);
-	a = take_ring(c, cmd->ring);
+	a = check_local_disks(c, n);
+	if (a.rc == HV_OK)
+		a = take_ring(c, cmd->ring);
 	if (a.rc == HV_OK)
 		a = may_leave(c, n);
 	return a.rc == HV_OK ? answer_ok(list_leave(c, n, actor)) : a;

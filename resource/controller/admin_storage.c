@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 
 #include "proto/rbd_source.h"
+#include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/storage_list.h"
@@ -19,6 +20,11 @@ struct answer answer_no_more_storages(void)
 
 /* ---- the request by itself */
 
+static bool is_folder(enum storage_kind kind)
+{
+	return storage_kind_attached(kind) || kind == STORAGE_KIND_LOCAL;
+}
+
 static bool place_valid(const char *place, enum storage_kind kind)
 {
 	_cleanup_free_ char *tidy = hv_xstrdup(place);
@@ -27,7 +33,7 @@ static bool place_valid(const char *place, enum storage_kind kind)
 	storage_place_tidy(tidy);
 	return storage_path_valid(place) && strcmp(tidy, place) == 0 && !strstr(ended, "/../") &&
 	       strcmp(place, "/") != 0 && strcmp(place, HV_POOL) != 0 &&
-	       storage_kind_at(place) == (storage_kind_attached(kind) ? STORAGE_KIND_FOLDER : kind);
+	       storage_kind_at(place) == (is_folder(kind) ? STORAGE_KIND_FOLDER : kind);
 }
 
 /* SERVER:/EXPORT, where an IPv6 address stands in brackets. */
@@ -75,6 +81,8 @@ static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
 
 	if (!hv_name_valid(cmd->name))
 		return answer_no(HV_BAD_INPUT, HELP, "that is no name for a storage");
+	if (kind == STORAGE_KIND_LOCAL && !gate_open(c, GATE_LOCAL_STORAGE))
+		return answer_closed(gate_level(GATE_LOCAL_STORAGE), gate_what(GATE_LOCAL_STORAGE));
 	if (kind == STORAGE_KIND_COUNT)
 		return answer_no(HV_BAD_INPUT, HELP, "there is no such kind of storage");
 	if (kind == STORAGE_KIND_RBD && gate_open(c, GATE_RBD))
@@ -84,7 +92,7 @@ static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
 		    HV_BAD_INPUT, HELP,
 		    "a storage needs the full path of a %s below /, without '..' and of at "
 		    "most %u bytes",
-		    storage_kind_attached(kind) ? "folder" : "folder or device", HV_PATH_MAX);
+		    is_folder(kind) ? "folder" : "folder or device", HV_PATH_MAX);
 	if (storage_kind_attached(kind) ? !source_valid(cmd->source) : *cmd->source != '\0')
 		return answer_no(HV_BAD_INPUT, HELP,
 				 "an NFS export is given as SERVER:/PATH, such as nas:/vms");
@@ -129,6 +137,38 @@ static struct answer refuse_hosts(const struct vm *vm, const struct storage *s, 
 			 s->place, host);
 }
 
+/* Which files a migration carries must not change while it runs. */
+static struct answer check_migrations(const struct cluster *c, const struct storage *s)
+{
+	for (size_t i = 0; i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+
+		if ((vm->carry || (vm->target && s->kind == STORAGE_KIND_LOCAL)) &&
+		    has_place_in(vm, s->place))
+			return answer_no(HV_BUSY, "hvcluster status",
+					 "VM '%s' has files in %s, and is migrating", vm->name,
+					 s->place);
+	}
+	return answer_ok(0);
+}
+
+/* A storage that `s` would replace, and that two hosts share; NULL: none. */
+static const struct storage *shared_within(const struct cluster *c, const struct storage *s)
+{
+	for (size_t i = 0; i < c->storages.count; i++) {
+		const struct storage *old = c->storages.items[i];
+
+		if (old->automatic ? !storage_lies_in(old->place, s->place)
+				   : strcmp(old->place, s->place) != 0)
+			continue;
+		for (size_t a = 0; a < old->n_sights; a++)
+			for (size_t b = 0; b < a; b++)
+				if (local_is_shared(old, old->sights[a].node, old->sights[b].node))
+					return old;
+	}
+	return NULL;
+}
+
 static struct answer check_vms(const struct cluster *c, const struct storage *old,
 			       const struct storage *s)
 {
@@ -146,14 +186,18 @@ static struct answer check_vms(const struct cluster *c, const struct storage *ol
 			if (at[k] && !storage_is_for(s, node_name(c, at[k])) && would_use(c, vm, s))
 				return refuse_hosts(vm, s, node_name(c, at[k]));
 	}
-	return answer_ok(0);
+	return check_migrations(c, s);
 }
 
 static struct answer check_others(const struct cluster *c, const struct storage *old,
 				  const struct storage *s)
 {
 	const struct storage *named = cluster_storage_by_name(c, s->name);
+	const struct storage *shared = s->kind == STORAGE_KIND_LOCAL ? shared_within(c, s) : NULL;
 
+	if (shared)
+		return answer_no(HV_REFUSED, "the same command without --local",
+				 "the hosts share %s, so it is not local", shared->place);
 	if (named && named != old)
 		return answer_no(HV_EXISTS, ALL_STORAGES, "there is a storage '%s' already, at %s",
 				 named->name, named->place);
@@ -237,12 +281,16 @@ struct answer admin_storage_remove(struct cluster *c, const char *actor,
 				   const Hv__StorageRemove *cmd)
 {
 	struct storage *s = (struct storage *)cluster_storage_by_name(c, cmd->name);
+	struct answer a;
 
 	if (!s)
 		return answer_no(HV_NOT_FOUND, ALL_STORAGES, "there is no storage '%s'",
 				 hv_name_valid(cmd->name) ? cmd->name : "?");
 	if (s->users && (!cmd->force || s->automatic || s->source))
 		return refuse_used(s);
+	a = check_migrations(c, s);
+	if (a.rc != HV_OK)
+		return a;
 	journal_why(c, SEV_NOTICE, "storage", s->name, storage_kind_name(s->kind), "removed",
 		    WHY(ADMIN, .subject = actor));
 	storage_delete(c, s);

@@ -12,6 +12,7 @@
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
@@ -407,12 +408,13 @@ static void migrate_group(struct cluster *c, struct vm *vm, hv_node_id target)
 /* A verdict may be outdated, and the move checks its target afresh. `named` may be NULL. */
 static bool is_worth_asking(const struct cluster *c, const struct vm *vm, const struct node *named)
 {
-	for (size_t i = 0; i < c->n_nodes && !c->verdicts_final; i++) {
+	for (size_t i = 0; i < c->n_nodes; i++) {
 		const struct node *n = c->nodes[i];
+		enum fitness_bar bar = fitness_bar(c, vm, n, true, NULL);
 
 		if ((named ? n == named : !vm->group) &&
 		    placement_fit(c, vm, n, true) == FIT_UNFIT &&
-		    fitness_bar(c, vm, n, true, NULL) == BAR_VERDICT)
+		    (c->verdicts_final ? bar == BAR_COPY : fitness_bar_yields(bar)))
 			return true;
 	}
 	return false;
@@ -434,6 +436,10 @@ struct answer admin_vm_migrate(struct cluster *c, const char *actor, const Hv__V
 	a = admin_check_migrate(c, vm);
 	if (a.rc != HV_OK)
 		return a;
+	if (how && local_place(c, vm))
+		return answer_no(HV_REFUSED, "the same command without --save",
+				 "VM '%s' has local disks, which only a live migration takes along",
+				 vm->name);
 	if (n)
 		forget_refusals(c, vm);
 	fit = n ? placement_fit(c, vm, n, true) : moves_pick_asked(c, vm, &placed);

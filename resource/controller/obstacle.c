@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/obstacle.h"
 
+#include "resource/controller/carry.h"
 #include "resource/controller/saved.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/placement.h"
@@ -68,7 +69,7 @@ bool obstacle_result(struct cluster *c, struct vm *vm, const struct operation *o
 	if (op->kind != OP_VM_RECHECK && !runs && !stays_paused)
 		return false;
 	remember(c, vm, op->target, res->text);
-	vm_set_target(c, vm, 0);
+	carry_end(c, vm, vm->node);
 	if (op->kind == OP_VM_SAVE)
 		saved_cleaned_up(c, vm);
 	if (op->kind == OP_VM_RECHECK)

@@ -2,6 +2,7 @@
 /* Requests: what a client waits for, ended when the VM has arrived where it was asked to, or
  * cannot. */
 #include "resource/controller/balance_step.h"
+#include "resource/controller/carry.h"
 #include "resource/controller/fencing.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/moves.h"
@@ -36,6 +37,8 @@ static uint64_t request_limit_us(const struct cluster *c, const struct vm *vm, e
 		s += stop_s;
 		break;
 	case REQ_MIGRATE:
+		s += carry_timeout_s(c, vm) + stop_s;
+		break;
 	case REQ_SAVE:
 		s += c->tuning.migrate_timeout_s + stop_s;
 		break;

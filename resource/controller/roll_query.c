@@ -51,12 +51,13 @@ char *roll_obstacle(const struct cluster *c)
 	return trouble;
 }
 
-/* A storage without a marker is one host's own. */
+/* A folder without a marker may be one host's own. */
 static bool lacks(const struct storage *s, const struct node *n)
 {
 	enum storage_standing standing = storage_standing(s, n);
 
-	return s->marker && standing != STANDING_EXCLUDED && !storage_standing_usable(standing);
+	return (s->marker || s->kind == STORAGE_KIND_LOCAL) && standing != STANDING_EXCLUDED &&
+	       !storage_standing_usable(standing);
 }
 
 uint32_t roll_storages_lacking(const struct cluster *c, const struct node *n)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/vm_machine.h"
 
+#include "resource/controller/carry.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/moves.h"
 #include "resource/controller/node_shutdown.h"
@@ -10,6 +11,7 @@
 #include "resource/controller/roll_tied.h"
 #include "resource/controller/route.h"
 #include "resource/controller/saved.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/readiness.h"
 #include "resource/state/failover.h"
 #include "resource/state/guest_facts.h"
@@ -84,6 +86,9 @@ void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 	vm->given_up = false;
 	if (to == VM_RUNNING)
 		overlay_settled(vm);
+	/* A guest may have written to its disks there without ever being seen to run. */
+	if (vm->node && to != VM_STARTING && local_place(c, vm))
+		vm->fitness.disk_host = vm->node;
 	outage_update(c, vm);
 	/* Whoever waits for room may have it from this one, now that it can be moved. */
 	if (to == VM_RUNNING && c->tuning.preemption && c->blocked.count)
@@ -247,7 +252,7 @@ void vm_absent(struct cluster *c, struct vm *vm, struct why why)
 		return;
 	if (vm->state == VM_RECOVERING || vm->state == VM_FROZEN)
 		overlay_doubt(c, vm);
-	vm_set_target(c, vm, 0);
+	carry_end(c, vm, vm->node);
 	vm_set_node(c, vm, 0);
 	if (vm->next_size.mem_mib && !vm_is_saved(vm)) /* a restored guest has its former size */
 		vm_set_size(c, vm, vm->next_size);
@@ -302,7 +307,7 @@ void vm_owner_lost(struct cluster *c, struct vm *vm)
 
 	if (vm->op)
 		op_end(c, op_get(c, vm->op), HV_NODE_LOST, NULL);
-	vm_set_target(c, vm, 0);
+	carry_end(c, vm, vm->node);
 	vm->seen_on = 0;
 	/* The target's paused copy is never resumed: the source may have run on. */
 	if (target)

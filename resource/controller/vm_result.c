@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What an executor answered. `observed` is believed first, the result code second. */
+#include "resource/controller/carry.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/lock_wait.h"
 #include "resource/controller/node_machine.h"
@@ -166,7 +167,7 @@ static void migrate_arrived(struct cluster *c, struct vm *vm, bool stay_paused)
 
 	if (req && op_request(req) == REQ_MIGRATE)
 		op_progress(c, req, 1, 1);
-	vm_set_target(c, vm, 0);
+	carry_end(c, vm, target);
 	vm_set_node(c, vm, target);
 	vm->epoch++;
 	vm->migrate_attempts = 0;
@@ -199,7 +200,7 @@ void vm_migrate_failed(struct cluster *c, struct vm *vm, Hv__Observed source, bo
 	struct why why = WHY(MIGRATION_FAILED, .subject = node_name(c, target), .text = text);
 	const struct operation *req = request_of(c, vm);
 
-	vm_set_target(c, vm, 0);
+	carry_end(c, vm, vm->node);
 	/* A target that is not a member reports its copy when it comes back; it is not fenced for
 	 * that. */
 	if (node_is_member(node_get(c, target)))

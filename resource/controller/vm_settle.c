@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What is done with a VM next: operations are begun, and called off where they serve nothing. */
 #include "resource/controller/arm.h"
+#include "resource/controller/carry.h"
 #include "resource/controller/guest_stop.h"
 #include "resource/controller/lock_wait.h"
 #include "resource/controller/route.h"
@@ -82,9 +83,11 @@ bool vm_migrate_to(struct cluster *c, struct vm *vm, hv_node_id target, hv_op_id
 		vm->n_refused = 0; /* the next round */
 	if (vm->state == VM_PAUSED)
 		spec.flags = OP_F_PAUSED;
+	spec.timeout_s = carry_timeout_s(c, vm);
 	vm_set_target(c, vm, target);
 	vm_move(c, vm, VM_MIGRATING, why);
 	op_begin(c, &spec, vm);
+	carry_begin(c, vm);
 	return true;
 }
 

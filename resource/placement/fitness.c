@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/placement/fitness.h"
 
+#include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
@@ -23,14 +24,16 @@ bool fitness_may_have_local_disk(const struct cluster *c, const struct vm *vm)
 		if (s && !s->marker && (!known || (vm->fitness.disk_places & 1U << i)))
 			return true;
 	}
-	return false;
+	return local_place(c, vm);
 }
 
 /*
- * A place of the VM's disks for which the node has a folder of its own; NULL: none. Until a new
- * definition is checked, the disks are taken to be where those of the former one were.
+ * A place of the VM's disks for which the node has a folder of its own, though that is no local
+ * storage; NULL: none. Until a new definition is checked, the disks are taken to be where those of
+ * the former one were.
  */
-static const char *foreign_place(const struct cluster *c, const struct vm *vm, const struct node *n)
+static const char *unshared_place(const struct cluster *c, const struct vm *vm,
+				  const struct node *n)
 {
 	hv_node_id last = fitness_disk_host(vm);
 
@@ -39,10 +42,19 @@ static const char *foreign_place(const struct cluster *c, const struct vm *vm, c
 					      ? cluster_storage_of(c, vm->storage[i])
 					      : NULL;
 
-		if (s && !s->marker && storage_standing(s, n) == STANDING_LOCAL)
+		if (s && !s->marker && s->kind != STORAGE_KIND_LOCAL &&
+		    storage_standing(s, n) == STANDING_LOCAL)
 			return vm->storage[i];
 	}
 	return NULL;
+}
+
+static const char *foreign_place(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	const char *place = unshared_place(c, vm, n);
+	hv_node_id last = fitness_disk_host(vm);
+
+	return place || !last || last == n->id ? place : local_place(c, vm);
 }
 
 bool fitness_lacks_disk(const struct cluster *c, const struct vm *vm, const struct node *n)
@@ -131,6 +143,19 @@ static bool runs_in_spite(const struct cluster *c, const struct vm *vm, const st
 	return own && vm->live_migration && vm_verdict(vm, own) == vm_verdict(vm, n);
 }
 
+/* The host's verdict says nothing here: it lacks the disks. */
+static enum fitness_bar bar_of_carrying(const struct cluster *c, const struct vm *vm,
+					const struct node *n, char why[FITNESS_WHY_SIZE])
+{
+	const char *hindrance = local_hindrance(c, vm, n);
+
+	if (why)
+		snprintf(why, FITNESS_WHY_SIZE, "%s",
+			 hindrance ? hindrance
+				   : "its local disks are copied only by 'vm migrate' or a drain");
+	return hindrance ? BAR_LOCAL_DISK : BAR_COPY;
+}
+
 static enum fitness_bar bar_of_member(const struct cluster *c, const struct vm *vm,
 				      const struct node *n, bool migrate,
 				      char why[FITNESS_WHY_SIZE])
@@ -138,6 +163,8 @@ static enum fitness_bar bar_of_member(const struct cluster *c, const struct vm *
 	bool there = vm->node == n->id || vm->target == n->id;
 	enum fitness_bar bar = there ? BAR_NONE : bar_of(c, vm, n, why);
 
+	if (bar == BAR_LOCAL_DISK && migrate && vm->node && !unshared_place(c, vm, n))
+		return bar_of_carrying(c, vm, n, why);
 	return bar == BAR_VERDICT && migrate && runs_in_spite(c, vm, n) ? BAR_NONE : bar;
 }
 

@@ -45,7 +45,18 @@ uint64_t fitness_checkers(const struct cluster *c);
 bool fitness_awaited_from(const struct cluster *c, uint64_t checkers, const struct vm *vm);
 
 /* The causes that keep a VM from a host; a later one weighs more. */
-enum fitness_bar { BAR_NONE, BAR_VERDICT, BAR_LOCAL_DISK };
+enum fitness_bar {
+	BAR_NONE,
+	BAR_COPY, /* a live migration would have to carry its disks there (local_disks.h) */
+	BAR_VERDICT,
+	BAR_LOCAL_DISK,
+};
+
+/* May an administrator's migration go there, after a fresh check of the host? */
+static inline bool fitness_bar_yields(enum fitness_bar bar)
+{
+	return bar == BAR_COPY || bar == BAR_VERDICT;
+}
 
 /* For the VM and all of its group that would come along. `migrate` as for placement_fit(). */
 enum fitness_bar fitness_bar(const struct cluster *c, const struct vm *vm, const struct node *n,

@@ -3,6 +3,7 @@
 
 #include "resource/placement/fitness.h"
 #include "resource/placement/followers.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
@@ -275,7 +276,7 @@ static enum fit fit_if_able(const struct cluster *c, const struct vm *vm, const 
 	if (migrate ? n->migrations_running >= c->tuning.migrate_parallel
 		    : n->starts_running >= c->tuning.start_parallel)
 		return FIT_BUSY;
-	return storage_awaited(c, vm, n) ? FIT_BUSY : FIT_OK;
+	return storage_awaited(c, vm, n) || local_host_is_busy(c, vm, n) ? FIT_BUSY : FIT_OK;
 }
 
 /* ---- hosts that cannot start the VM; fitness.h says when one is tried nevertheless */
@@ -340,6 +341,8 @@ enum fit placement_fit(const struct cluster *c, const struct vm *vm, const struc
 	enum fitness_bar bar =
 	    has_room(fit) || lacks_room(fit) ? fitness_bar(c, vm, n, migrate, NULL) : BAR_NONE;
 
+	if (bar == BAR_COPY && vm->node && (lacks_room(fit) || local_move_is_wanted(c, vm, n)))
+		return fit;
 	return bar == BAR_NONE || (has_room(fit) && is_tried(c, vm, n, migrate, bar)) ? fit
 										      : FIT_UNFIT;
 }
@@ -348,7 +351,7 @@ bool placement_barred(const struct cluster *c, const struct vm *vm, const struct
 		      bool migrate)
 {
 	return storage_lacking_group(c, vm, n, NULL) || placement_rule(c, vm, n, migrate) ||
-	       fitness_bar(c, vm, n, migrate, NULL) != BAR_NONE;
+	       fitness_bar(c, vm, n, migrate, NULL) > BAR_COPY;
 }
 
 bool placement_stays(const struct cluster *c, const struct vm *vm, const struct node *n)

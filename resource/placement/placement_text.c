@@ -2,6 +2,7 @@
 /* Why a node takes a VM or does not, in words. */
 #include "resource/placement/fitness.h"
 #include "proto/plural.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
@@ -162,7 +163,7 @@ static void describe_unfit(const struct cluster *c, const struct vm *vm, const s
 {
 	char why[FITNESS_WHY_SIZE] = "";
 
-	fitness_bar(c, vm, n, false, why);
+	fitness_bar(c, vm, n, vm->node && local_place(c, vm), why);
 	snprintf(buf, len, "%s", why);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/placement/storage.h"
 
+#include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 
 /* ---- faults of storage, and the VMs that they concern */
@@ -84,6 +85,10 @@ const char *storage_standing_text(const struct storage *s, const struct node *n)
 	const struct storage_fault *fault = storage_fault_at(n, s->place);
 	const struct storage_sight *sight = storage_sight(s, n->id);
 
+	for (size_t i = 0; s->kind == STORAGE_KIND_LOCAL && i < s->n_sights; i++)
+		if (standing == STANDING_LOCAL && local_is_shared(s, n->id, s->sights[i].node))
+			return "another host has the same folder: add the storage again without "
+			       "--local";
 	if (standing != STANDING_FAILS)
 		return standings[standing].text;
 	return fault ? fault->text : sight->text ? sight->text : standings[standing].text;

@@ -104,6 +104,7 @@ struct cluster {
 	struct set by_uuid;
 	struct set storage_names; /* the storages, by name */
 	struct set new_storages;  /* those that have a look_us, by place */
+	size_t local_storages;	  /* how many are of the kind `local` */
 	bool places_without_storage;
 	bool verdicts_final;   /* in a forecast: no unfit host is tried (placement/fitness.h) */
 	struct set ready;      /* PENDING and not pausing, by rank */
@@ -113,6 +114,7 @@ struct cluster {
 	struct set away;       /* have a home, by name */
 	struct set movers;     /* have a request to migrate that has not begun, by rank */
 	struct set stale;      /* operations that destroy a copy that is nobody's, by id */
+	struct set drops;      /* operations that delete a copy of local disks, by id */
 	struct set sought;     /* VMs that are looked for, by name (whereabouts.h) */
 	struct set relocating; /* VMs that stop to be started elsewhere, by name */
 	struct set tasks;      /* VMs that have a task, by the id of its operation */

@@ -96,6 +96,7 @@
 	X(RESUME_ONCE, 8, "a resume or pause that is over is not carried out later")               \
 	X(DISK_PLACES, 8, "a VM stays tied to its local disk while its other places change")       \
 	X(DISK_MOVE, 15, "moving disks to another storage")                                        \
+	X(LOCAL_STORAGE, 15, "local storages")                                                     \
 	X(BACKUP, 9, "backups of VMs")                                                             \
 	X(REPLACE, 10, "restoring a VM in place or at once")                                       \
 	X(BOOT_TEST, 10, "test boots of backups")                                                  \

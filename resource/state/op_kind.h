@@ -130,7 +130,9 @@ enum op_success {
 	X(BACKUP_KEEP,   "backup-keep",   "work on backups", OP_VM_JOB | OP_ASIDE, 7 * 86400, \
 	  BACKUP_KEEP, 0, 0, NULL, admin_backup_cancel) \
 	X(REPLICA,       "replica",       "change of replication", OP_WAITABLE, 0, \
-	  NONE, 0, 0, NULL, admin_replica_cancel)
+	  NONE, 0, 0, NULL, admin_replica_cancel) \
+	X(DROP_COPY,     "drop-copy",     "deletion of an unused disk copy", OP_VM_JOB | OP_ASIDE | OP_URGENT, 600, \
+	  DROP_COPY, 0, 0, NULL, refuse_cancel)
 /* clang-format on */
 
 enum op_kind {

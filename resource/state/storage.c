@@ -172,6 +172,7 @@ bool storage_index(struct cluster *c, struct storage *s)
 	if (cluster_storage_by_name(c, s->name) || !set_add(&c->storages, s))
 		return false;
 	set_add(&c->storage_names, s);
+	c->local_storages += s->kind == STORAGE_KIND_LOCAL;
 	storage_changed(c, s);
 	return true;
 }
@@ -180,6 +181,7 @@ void storage_delete(struct cluster *c, struct storage *s)
 {
 	set_remove(&c->storages, s);
 	set_remove(&c->storage_names, s);
+	c->local_storages -= s->kind == STORAGE_KIND_LOCAL;
 	set_remove(&c->new_storages, s);
 	set_hash(c, s, 0);
 	storage_free(s);

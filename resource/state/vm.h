@@ -81,6 +81,7 @@ struct vm {
 	struct obstacle *obstacles;
 	size_t n_obstacles;
 	struct vm_fitness fitness;
+	hv_op_id carry; /* the migration that copies its local disks to `target`; 0: none */
 	enum vm_departure departure;
 	struct vm_saved saved;
 	uint64_t retry_us;

@@ -163,6 +163,7 @@ static const struct field vm_fields[] = {
 	TEXT(1420, tags),
 	SIZED(1421, notes, TEXT, .flags = FIELD_SECRET),
 	NUMBER(1422, replica_declined),
+	NUMBER(1520, carry),
 	NUMBER(1560, is_template),
 };
 static bool vm_valid(const void *item)

@@ -22,7 +22,7 @@ struct vm_fitness {
 	struct unfit_hosts *unfit;
 	size_t n_unfit;
 	uint32_t disk_places; /* bit N: the VM writes to a disk in vm->storage[N] */
-	uint32_t disk_host;   /* has made the stopped VM's first local disk; 0: its last host has */
+	uint32_t disk_host;   /* has got its local disks since it ran last; 0: its last host has */
 };
 
 struct cluster;

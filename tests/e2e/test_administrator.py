@@ -8,6 +8,7 @@ import os
 import pytest
 
 from administrator import backup_actions, firmware_actions, foreign_actions, image_actions, move_actions, replica_actions, template_actions
+from administrator import local
 from administrator.administrator import Administrator
 from administrator.two_sites import TwoSites
 
@@ -78,6 +79,14 @@ def test_changes_of_firmware_and_tpm_lose_and_leave_nothing(cluster, seed):
     outcomes = Administrator(cluster, seed).work(STEPS, firmware_actions.FIRST_ACTIONS, firmware_actions.ACTIONS)
     print(sorted(outcomes.items()))
     assert outcomes["set_firmware", "done"] and outcomes["set_tpm", "done"]
+
+
+@pytest.mark.hosts(2)
+@pytest.mark.parametrize("seed", seeds(1, 2))
+def test_local_disks_are_on_one_host_and_lose_nothing(cluster, seed):
+    outcomes = local.LocalAdministrator(cluster, seed).work(STEPS, local.FIRST_ACTIONS, local.ACTIONS)
+    print(sorted(outcomes.items()))
+    assert outcomes["migrate", "done"] > 2
 
 
 @pytest.mark.site_hosts(2, 1)

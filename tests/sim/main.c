@@ -38,6 +38,7 @@ static const char usage[] =
     "                   token time: nobody may be fenced for it\n"
     "  --stacks         VMs that rules tie to each other in each seed, not in one of five\n"
     "  --readiness      the same, with 'after' rules that wait for agents and delays\n"
+    "  --local          two of three VMs have disks on local storage\n"
     "  --backups        jobs and commands back VMs up\n"
     "  --days N         so many days of backup jobs, under faults; idle time is skipped\n"
     "  --tasks          administrators begin VM tasks, and hosts die in their steps\n"
@@ -136,6 +137,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.calm = o->sim.lossy = true;
 	else if (strcmp(word, "--stacks") == 0)
 		o->sim.stacks = true;
+	else if (strcmp(word, "--local") == 0)
+		o->sim.local = true;
 	else if (strcmp(word, "--readiness") == 0)
 		o->sim.stacks = o->sim.readiness = true;
 	else if (strcmp(word, "--backups") == 0)

@@ -516,6 +516,7 @@ struct sim_options {
 	const struct mind_ops *mind;
 	bool storm, calm; /* each seed, not only some */
 	bool stacks;	  /* VMs that rules tie to each other in each seed (vms_stack.c) */
+	bool local;	  /* VMs have local disks (vms_local.h) */
 	bool readiness;	  /* their `after` rules wait (vms_readiness.c) */
 	bool tasks;	  /* administrators begin VM tasks (vms_task.h) */
 	bool snapshots;	  /* of this kind only (vms_images.h) */

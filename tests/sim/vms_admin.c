@@ -6,6 +6,7 @@
 #include "fence/fence_plan.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/vms_admin.h"
+#include "tests/sim/vms_local.h"
 
 #include <string.h>
 
@@ -55,8 +56,11 @@ bool admin_ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confi
 	bool add = cmd->body_case == HV__COMMAND__BODY_VM_ADD;
 	int added = -1;
 
-	if (s->options->snapshots && cmd->body_case == HV__COMMAND__BODY_VM_REMOVE)
+	if ((s->options->snapshots || s->options->local) &&
+	    cmd->body_case == HV__COMMAND__BODY_VM_REMOVE)
 		return false; /* the simulated images last for the whole run */
+	if (add && local_storage_comes_first(s, h))
+		return false;
 	cmd->actor = "root@sim";
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;

@@ -262,6 +262,7 @@ static uint64_t duration(struct sim *s, const struct call *call)
 	case OP_VM_REBOOT:
 	case OP_VM_SAVE:
 	case OP_VM_RECHECK:
+	case OP_DROP_COPY:
 	case OP_NONE:
 	case OP_NODE_DRAIN:
 	case OP_NODE_SHUTDOWN:
@@ -343,6 +344,7 @@ void vms_call(struct mind *m, const struct operation *op)
 			      .powers = m->h->powers,
 			      .incarnation = m->h->proc.incarnation};
 	call->op = op->id;
+	call->parent = op->parent;
 	call->attempt = op->attempt;
 	call->kind = op->kind;
 	call->vm = op->vm ? vms_find(s, op->vm) : -1;

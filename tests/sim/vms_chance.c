@@ -4,6 +4,7 @@
  * own mix; every fault is undone after a while.
  */
 #include "tests/sim/vms.h"
+#include "tests/sim/vms_local.h"
 
 #define CUT_GROUP 9 /* of one that is cut off; parts are 0 to 2 */
 
@@ -236,6 +237,8 @@ static void outside(struct sim *s, struct host *h, int k, uint64_t ms)
 	if (!h->power || h->hung || vms_of(s)->hyper[h->id - 1].hung ||
 	    vms_of(s)->hyper[h->id - 1].down)
 		return;
+	if (local_vm(s, k) && ms % 100 >= 50)
+		return; /* whoever runs a copy by hand answers for its disks */
 	sim_trace(s, "host %u: a person does something with %s", h->id, vms_of(s)->name[k]);
 	if (ms % 100 < 30) {
 		vms_set(s, h, k, DOM_ABSENT, HV__CAUSE__CAUSE_DESTROYED);

@@ -5,6 +5,7 @@
  * under way at the hypervisors.
  */
 #include "resource/state/cluster_priv.h"
+#include "tests/sim/vms_local.h"
 #include "tests/sim/vms_roll.h"
 
 #include <string.h>
@@ -406,6 +407,7 @@ static hv_node_id host_with_room(struct sim *s, const struct cluster *c, int k)
 		const struct node *n = cluster_node(c, s->hosts[i].id);
 
 		if (n && n->admin == NODE_ACTIVE && n->hypervisor_ok && !n->quarantined &&
+		    !local_lacks_disk(s, n->id, k) &&
 		    vms_used_mib(s, n->id, true) + vms_guaranteed_mib(s, k) <= w->host_mem_mib[i])
 			return n->id;
 	}
@@ -556,7 +558,7 @@ const char *vms_check_unsettled(struct sim *s, char *buf, size_t size)
 		}
 	}
 	if (alerts_wrong(s, c, buf, size) || vms_fitness_wrong(s, c, buf, size) ||
-	    vms_backup_wrong(c, buf, size))
+	    vms_backup_wrong(c, buf, size) || local_wrong(s, buf, size))
 		return buf;
 	/* One that was moved too often goes on an hour after: no seed with VMs lasts as long. */
 	if (due && due != c->trial_us &&

@@ -124,7 +124,7 @@ static void propose_result(struct mind *m, struct job *j)
 	if (op && op->kind == OP_VM_DESTROY && op->deadline_us &&
 	    j->observed != HV__OBSERVED__OBSERVED_ABSENT)
 		return;
-	if (op && op->kind == OP_TASK_STEP && op->deadline_us)
+	if (op && (op->kind == OP_TASK_STEP || op->kind == OP_DROP_COPY) && op->deadline_us)
 		return;
 	if (op && op->kind == OP_TASK_STEP)
 		r.step = vms_task_result(m, op);

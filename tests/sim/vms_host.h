@@ -127,7 +127,7 @@ struct call {
 	uint32_t gen; /* of the slot: timers of an earlier use are void */
 	hv_node_id host;
 	uint64_t powers, incarnation; /* of the host and of the process that asked */
-	hv_op_id op;
+	hv_op_id op, parent;
 	uint32_t attempt;
 	enum op_kind kind;
 	int vm;

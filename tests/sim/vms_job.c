@@ -5,6 +5,7 @@
  * vms_call.c says when.
  */
 #include "tests/sim/vms_call.h"
+#include "tests/sim/vms_local.h"
 
 #define LOOK_AGAIN_US (300 * MS)
 #define SETTLE_US (20 * SEC) /* a migration that was aborted */
@@ -63,7 +64,8 @@ static void late_create(struct sim *s, struct host *h, uint64_t arg)
 		return;
 	}
 	d->create_lost = false;
-	if (d->state == DOM_ABSENT && !vms_devices_held(s, h->id, k)) {
+	if (d->state == DOM_ABSENT && !vms_devices_held(s, h->id, k) &&
+	    !local_lacks_disk(s, h->id, k)) {
 		sim_trace(s, "host %u: libvirt carries out a start whose caller has gone", h->id);
 		create(s, h, k, DOM_RUNNING);
 	}
@@ -88,8 +90,8 @@ static void do_start(struct sim *s, struct host *h, size_t n)
 	struct call *call = &w->calls[n];
 	int k = call->vm;
 	enum dom here = vms_dom(s, h->id, k)->state;
-	bool hooked =
-	    (w->hooks.start_fails && w->hooks.start_fails(s, h->id, k)) || vms_unable(s, h->id, k);
+	bool hooked = (w->hooks.start_fails && w->hooks.start_fails(s, h->id, k)) ||
+		      vms_unable(s, h->id, k) || local_lacks_disk(s, h->id, k);
 	uint64_t how = prng_range(chance(s), 0, 99);
 	bool fails = prng_chance(chance(s), w->swarm.start_fails) && sim_inject(s, "start-fails");
 
@@ -196,7 +198,8 @@ static void do_move(struct sim *s, struct host *h, size_t n)
 		call_done_seen(s, h, n, HV_CANCELLED);
 	} else if (here == DOM_INCOMING || (here == DOM_PAUSED && !(call->flags & OP_F_PAUSED))) {
 		call_done_seen(s, h, n, HV_REFUSED);
-	} else if (!vms_move_begin(s, h, call->vm, call->target, false)) {
+	} else if (!local_receive(s, call) ||
+		   !vms_move_begin(s, h, call->vm, call->target, false)) {
 		call_done_seen(s, h, n, HV_HYPERVISOR);
 	} else {
 		w->calls[n].out.rc = HV_TRY_AGAIN; /* under way: waits for its end */
@@ -235,23 +238,22 @@ void job_carry_out(struct sim *s, struct host *h, size_t n)
 		do_move(s, h, n);
 		return;
 	case OP_VM_RESUME:
-		do_vcpus(s, h, n, DOM_RUNNING);
-		return;
 	case OP_VM_PAUSE:
-		do_vcpus(s, h, n, DOM_PAUSED);
+		do_vcpus(s, h, n, call->kind == OP_VM_PAUSE ? DOM_PAUSED : DOM_RUNNING);
 		return;
 	case OP_VM_SAVE:
 		job_save(s, h, n);
+		return;
+	case OP_DROP_COPY:
+		local_drop(s, h, n);
 		return;
 	case OP_VM_RECHECK:
 	case OP_VM_PROBE:
 		do_probe(s, h, n);
 		return;
 	case OP_VM_RESET:
-		job_reset(s, h, n);
-		return;
 	case OP_VM_REBOOT:
-		job_reboot(s, h, n);
+		(call->kind == OP_VM_RESET ? job_reset : job_reboot)(s, h, n);
 		return;
 	case OP_TASK_STEP:
 		vms_task_carry_out(s, h, n);

@@ -13,6 +13,7 @@
  * source's libvirtd ends between PERFORM and CONFIRM, the source stays stopped.
  */
 #include "tests/sim/vms.h"
+#include "tests/sim/vms_local.h"
 
 #define LOOK_AGAIN_US (300 * MS)
 #define SILENCE_US (5 * SEC) /* keepalive of the connection between the two */
@@ -198,6 +199,7 @@ static bool finish(struct sim *s, struct move *v)
 	if (!target_there(s, v) || d->state != DOM_INCOMING || d->whole)
 		return false;
 	d->whole = true;
+	local_copied(s, v);
 	vms_guest_moves(s, v->src, v->dst, v->vm);
 	if (v->hot && !v->was_paused) {
 		d->stray = true;

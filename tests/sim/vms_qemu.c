@@ -9,6 +9,7 @@
  * the cluster has taken it over, and must be gone, or taken over, in the end.
  */
 #include "tests/sim/vms_images.h"
+#include "tests/sim/vms_local.h"
 
 #include <string.h>
 
@@ -171,6 +172,7 @@ void vms_tell(struct sim *s, struct host *h, int k, Hv__Cause cause)
 void vms_runs_on(struct sim *s, hv_node_id host, int k)
 {
 	vms_of(s)->memory[k].outdated = true;
+	local_runs(s, host, k);
 	for (size_t i = 0; i < s->n; i++) {
 		struct domain *d = vms_dom(s, s->hosts[i].id, k);
 

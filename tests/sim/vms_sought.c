@@ -8,6 +8,7 @@
 #include "resource/controller/whereabouts.h"
 #include "resource/state/sought.h"
 #include "tests/sim/vms.h"
+#include "tests/sim/vms_local.h"
 
 void vms_runs_already(struct sim *s, struct prng *r, int k)
 {
@@ -22,7 +23,7 @@ void vms_runs_already(struct sim *s, struct prng *r, int k)
 		if (d->state != DOM_ABSENT || d->owed || d->create_lost)
 			return;
 	}
-	if (!sim_inject(s, "vm runs before it is added"))
+	if (local_vm(s, k) || !sim_inject(s, "vm runs before it is added"))
 		return;
 	vms_dom(s, h->id, k)->stray = true;
 	vms_set(s, h, k, DOM_RUNNING, HV__CAUSE__CAUSE_ADMIN);

@@ -48,9 +48,10 @@ static void show_each(const struct mind *m, Hv__HvStorage *body, Hv__StorageSigh
 	for (size_t i = 0; i < STORAGES; i++) {
 		hv__storage_sight__init(&sights[i]);
 		sights[i].place = paths[i];
-		sights[i].marker = y->storage_bad[i]	? 0
-				   : y->storage_bare[i] ? 100 + m->h->id
-							: 10 + i;
+		sights[i].marker = y->storage_bad[i] ? 0
+				   : y->storage_bare[i] || (i && m->s->options->local)
+				       ? 100 + m->h->id
+				       : 10 + i;
 		sights[i].remote = !y->storage_bare[i];
 		sights[i].empty = y->storage_bare[i];
 		list[body->n_sights++] = &sights[i];
@@ -215,7 +216,7 @@ void vms_storage_wish(struct sim *s, struct host *h, struct prng *r)
 		cmd.storage_add = &add;
 	else
 		cmd.storage_remove = &gone;
-	if (sim_inject(s, adds ? "storage add" : "storage remove"))
+	if (!s->options->local && sim_inject(s, adds ? "storage add" : "storage remove"))
 		admin_ask(s, h, &cmd, 0);
 }
 

@@ -184,6 +184,10 @@ struct vms_world {
 	struct vms_swarm swarm;
 	struct vms_hooks hooks;
 	struct world_fitness fitness;
+	struct local_copy { /* vms_local.h */
+		bool exists, whole;
+		hv_op_id migration; /* in the host's record */
+	} local_copies[HV_MAX_NODES][VMS];
 	uint32_t most_starts, most_migrations; /* highest settings so far */
 	uint64_t starts, stops, migrations, fences, commands;
 	struct vms_event *log;

@@ -483,6 +483,7 @@ static bool answer(struct world *w, const struct operation *o)
 		result_of(w, o, HV_OK, RUNNING, "");
 		return true;
 	case OP_VM_STOP:
+	case OP_DROP_COPY:
 	case OP_VM_DESTROY:
 	case OP_VM_SAVE:
 	case OP_VM_MIGRATE:

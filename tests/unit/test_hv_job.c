@@ -503,7 +503,7 @@ Test(hv_job, no_two_kinds_share_a_word_or_number)
 {
 	size_t n = 0;
 
-	for (uint32_t number = 0; number < 1000; number++) {
+	for (uint32_t number = 0; number < 10000; number++) {
 		const struct job_kind *k = job_kind_get(number);
 
 		if (!k)

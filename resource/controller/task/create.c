@@ -8,6 +8,7 @@
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/vm_attribute.h"
+#include "resource/placement/local_disks.h"
 #include "resource/state/level.h"
 
 /* clang-format off */
@@ -111,8 +112,8 @@ static bool may_have_own_files(const struct cluster *c, const struct vm *vm,
 {
 	const struct node *named = cluster_node(c, vm->task->named);
 
-	return gate_open(c, GATE_UNDO_OWN) && files->force && named &&
-	       named->id != vm->task->node && node_reachable(named);
+	return gate_open(c, GATE_UNDO_OWN) && (files->force || local_path(c, files->folder)) &&
+	       named && named->id != vm->task->node && node_reachable(named);
 }
 
 /* A VM with complete files stays, also if its first start fails. */
@@ -120,6 +121,12 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
+	if (rc == HV_OK && vm->task->provisional && local_path(c, files->folder)) {
+		vm->fitness.disk_host = vm->task->node;
+		if (task_at(vm, "files-begin"))
+			return task_step_find(task_kind_find(vm->task->kind), "files-check-shared")
+			    ->next;
+	}
 	if (task_at(vm, "files-check-shared"))
 		vm->task->node =
 		    vm->task->named; /* the next step prefers the host that made the folder */

@@ -12,6 +12,7 @@
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/task/fill.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -150,7 +151,8 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 	fill_give_up(c, vm);
 	if (!vm->task->named)
 		vm->task->named = vm->task->node;
-	if (files->force) /* the new folder may be this host's own */
+	/* The new folder may be this host's own. */
+	if (files->force || local_path(c, files->folder))
 		vm->fitness.disk_host = vm->task->node;
 	if (files->stop_first && !(vm->task->flags & TASK_OVERRULED))
 		task_set_intent(c, vm, INTENT_STOPPED);
@@ -195,6 +197,8 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
+	if (task_at(vm, "files-begin") && rc == HV_OK && local_path(c, files->folder))
+		return "backup-restore";
 	if (!files->replacement || !files->backup ||
 	    !(task_at(vm, SWITCH) || task_at(vm, DROP) || task_at(vm, START)))
 		return next;

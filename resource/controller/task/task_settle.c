@@ -6,6 +6,7 @@
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -133,11 +134,22 @@ static const struct node *best_host(const struct cluster *c, const struct vm *vm
 	return best;
 }
 
+/* The other hosts lack the VM's local files, and are checked when it migrates. */
+static bool checks_one_host(const struct cluster *c, const struct vm *vm)
+{
+	bool local = local_place(c, vm);
+
+	for (size_t i = 0; i < vm->task->n_claims; i++)
+		local |= local_path(c, vm->task->claims[i]);
+	return local && task_at(vm, "change-hosts");
+}
+
 static void send_to_next_host(struct cluster *c, struct vm *vm)
 {
 	for (size_t i = 0; i < c->n_nodes; i++)
 		if (c->nodes[i]->id > vm->task->visited && node_reachable(c->nodes[i]) &&
-		    !storage_excludes(c, vm, c->nodes[i])) {
+		    !storage_excludes(c, vm, c->nodes[i]) &&
+		    (c->nodes[i]->id == vm->task->node || !checks_one_host(c, vm))) {
 			send_step(c, vm, c->nodes[i]->id);
 			return;
 		}

@@ -11,6 +11,7 @@ from .model import CELL, NVRAM, Model
 
 
 class Administrator:
+    reader = Images
     formats = "qcow2", "qcow2", "raw"
     nvram_template, first_variables = NVRAM_TEMPLATE, (0, 0)
 
@@ -27,7 +28,7 @@ class Administrator:
         for host in self.lab.hosts:
             self.lab.exec(host, "install", "-d", "-o", "tss", "-g", "tss", "/var/lib/swtpm-localca")
         self.sight = self.look()
-        self.images = Images(cluster)
+        self.images = self.reader(cluster)
 
     def pick(self, things):
         things = list(things)

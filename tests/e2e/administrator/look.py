@@ -11,7 +11,7 @@ from pathlib import Path
 from .model import CELL, NVRAM
 
 FOLDER = "/srv/vms/site"
-SCRATCH = "/root/look"
+SCRATCH = "/srv/vms/.look"
 MARKER = re.compile(r"\.hvcluster-(storage|probe-host\d|[-0-9a-f]{36})")
 
 
@@ -77,14 +77,14 @@ def shared_path(lab, file):
     return lab.shared / Path(file).relative_to("/srv/vms")
 
 
-def files_in(lab):
+def files_in(lab, top=None):
     """All files but markers, and the folders that have no other."""
     def entries(folder):
         return [path for path in folder.iterdir() if not MARKER.fullmatch(path.name)]
 
     def leaves(path):
         return [leaf for entry in entries(path) for leaf in leaves(entry)] or [path] if path.is_dir() else [path]
-    top = shared_path(lab, FOLDER)
+    top = top or shared_path(lab, FOLDER)
     return {f"{FOLDER}/{path.relative_to(top)}" for path in leaves(top) if path != top}
 
 
@@ -105,7 +105,7 @@ class Images:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.scratch = Path(cluster.lab.run("path", "host1").strip() + SCRATCH)
+        self.scratch = shared_path(cluster.lab, SCRATCH)
         self.scratch.mkdir()
         self.known = {}     # {file: (cells, chain, the chain's checksums)}
 
@@ -113,12 +113,12 @@ class Images:
         paths = (shared_path(self.cluster.lab, file) for file in chain)
         return [path.exists() and zlib.crc32(path.read_bytes()) for path in paths]
 
-    def read(self, files):
+    def read(self, files, host="host1"):
         """{file: (its cells, its chain of files)}"""
         changed = [file for file in files if file not in self.known or self.checksums(self.known[file][1]) != self.known[file][2]]
         commands = [*(("qemu-img", "info", "-U", "--backing-chain", "--output=json", file) for file in changed),
                     *(("qemu-img", "convert", "-U", file, f"{SCRATCH}/{i}") for i, file in enumerate(changed))]
-        infos = batch(self.cluster, commands, "host1") if changed else []
+        infos = batch(self.cluster, commands, host) if changed else []
         for i, file in enumerate(changed):
             chain = [layer["filename"] for layer in json.loads(infos[i])]
             self.known[file] = cells_of((self.scratch / str(i)).read_bytes()), chain, self.checksums(chain)

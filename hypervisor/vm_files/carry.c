@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The files that a live migration takes along (hypervisor/migration/carry.h).
+ *
+ * Source and target each keep a *record* in their state directory: the migration's number, and the
+ * path, inode and birth time of each file. Only a file that matches the record of that very migration
+ * is deleted, and a new file gets its name only after it is in the record. A record without files
+ * says that the copy was dropped, so that a late request makes no new one.
+ */
+#include "hypervisor/vm_files/vm_files.h"
+
+#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/disk/sync.h"
+#include "hypervisor/storage/image.h"
+#include "proto/size.h"
+#include "proto/storage_kind.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/file.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define RECORDS "carried"
+#define DATA_MAX (HV_HV_FRAME_MAX - 2 * HV_XML_MAX) /* of all small files together */
+#define SPARE_BYTES (64 << 20)			    /* stay free, for the guests' next writes */
+#define QCOW2_SNAPSHOTS_AT 60
+
+/* ---- the record */
+
+/* The VM's record stays locked until the program ends. */
+static char *record_lock(const Hv__Carry *carry)
+{
+	_cleanup_free_ char *folder = path_join(carry->state_dir, RECORDS);
+	_cleanup_free_ char *lock = hv_xasprintf("%s/%s.lock", folder, carry->uuid);
+	int fd;
+
+	if (mkdir(folder, 0700) == 0)
+		path_sync(carry->state_dir);
+	fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || flock(fd, LOCK_EX) != 0)
+		fail_errno("lock", lock);
+	return path_join(folder, carry->uuid);
+}
+
+/* NULL: there is none of this migration. */
+static Hv__Carry *record_read(const char *path, uint64_t migration)
+{
+	ProtobufCBinaryData packed = firmware_file_read(path);
+	_cleanup_message_ Hv__Carry *record =
+	    packed.len ? message_unpack(&hv__carry__descriptor, packed) : NULL;
+
+	free(packed.data);
+	return record && record->migration == migration ? steal_ptr(record) : NULL;
+}
+
+/* Without the files' data, which has the TPM's keys. */
+static void record_write(const char *path, const Hv__Carry *carry)
+{
+	ProtobufCBinaryData packed = message_pack(&carry->base);
+	_cleanup_message_ Hv__Carry *record = message_unpack(&hv__carry__descriptor, packed);
+
+	free(packed.data);
+	for (size_t i = 0; i < record->n_files; i++)
+		record->files[i]->data.len = 0;
+	packed = message_pack(&record->base);
+	file_replace(path, packed.data, packed.len, NULL);
+	free(packed.data);
+}
+
+static struct statx identify(const char *path, Hv__CarriedFile *file)
+{
+	struct statx st;
+
+	if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &st) != 0)
+		fail_errno("read", path);
+	file->inode = st.stx_ino;
+	file->born_ns = st.stx_mask & STATX_BTIME
+			    ? (uint64_t)st.stx_btime.tv_sec * 1000000000 + st.stx_btime.tv_nsec
+			    : 0;
+	return st;
+}
+
+/* Its name says whose it is. Any host may write one, and each write makes a new file. */
+static bool is_firmware_copy(const Hv__Carry *carry, const Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *name = hv_xasprintf("/%s" FIRMWARE_SUFFIX, carry->uuid);
+
+	return !*file->disk && path_has_suffix(file->path, name);
+}
+
+static char *partial_path(const Hv__Carry *carry, const Hv__CarriedFile *file)
+{
+	return hv_xasprintf("%s.%" PRIu64 ".partial", file->path, carry->migration);
+}
+
+/* The folder that each host has, also without the VM. */
+static char *place_of(const Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *folder = path_folder(file->path);
+
+	return storage_is_vm_folder(folder) ? path_folder(folder) : steal_ptr(folder);
+}
+
+/* ---- dropping */
+
+static bool is_replaced(const Hv__Carry *record, const Hv__CarriedFile *file)
+{
+	Hv__CarriedFile now;
+
+	if (!file_exists(file->path) || is_firmware_copy(record, file))
+		return false;
+	identify(file->path, &now);
+	return now.inode != file->inode || now.born_ns != file->born_ns;
+}
+
+static void delete_recorded(const Hv__Carry *record)
+{
+	bool replaced = false;
+
+	for (size_t i = 0; i < record->n_files; i++)
+		replaced |= is_replaced(record, record->files[i]);
+	for (size_t i = 0; i < record->n_files; i++) {
+		const Hv__CarriedFile *file = record->files[i];
+		_cleanup_free_ char *partial = partial_path(record, file), *place = place_of(file);
+		_cleanup_free_ char *folder = path_folder(file->path);
+
+		if (!file_exists(place))
+			fail(HV_IO, "%s does not exist: is the storage mounted?", place);
+		if (!file_exists(folder))
+			continue;
+		file_delete(partial);
+		if (!(is_firmware_copy(record, file) ? replaced : is_replaced(record, file)))
+			file_delete(file->path);
+		path_sync(folder);
+		if (storage_is_vm_folder(folder) && folder_is_empty(folder))
+			folder_discard(folder, record->uuid);
+	}
+}
+
+void carry_files_drop(Hv__Carry *carry)
+{
+	_cleanup_free_ char *path = record_lock(carry);
+	_cleanup_message_ Hv__Carry *record = record_read(path, carry->migration);
+
+	if (record)
+		delete_recorded(record);
+	record_write(path, carry);
+}
+
+/* ---- offering */
+
+/* QEMU copies only what the guest sees. */
+static void check_format(const Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *data_file = NULL;
+	uint32_t snapshots;
+	int fd;
+
+	if (strcmp(file->format, "raw") == 0)
+		return;
+	if (strcmp(file->format, "qcow2") != 0)
+		fail(HV_REFUSED, "%s cannot move, because it is neither qcow2 nor raw", file->path);
+	fd = file_open(file->path);
+	if (pread(fd, &snapshots, sizeof(snapshots), QCOW2_SNAPSHOTS_AT) != sizeof(snapshots))
+		fail_errno("read", file->path);
+	data_file = image_data_file(fd, file->path);
+	close(fd);
+	if (snapshots || data_file)
+		fail(HV_REFUSED, "%s cannot move, because it has %s", file->path,
+		     snapshots ? "internal snapshots" : "an external data file");
+}
+
+static void describe(const Hv__Carry *carry, Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *folder = path_folder(file->path);
+	struct statx st = identify(file->path, file);
+
+	if (!S_ISREG(st.stx_mode))
+		fail(HV_REFUSED, "%s cannot move, because it is a link or a device", file->path);
+	file->uid = st.stx_uid;
+	file->gid = st.stx_gid;
+	file->mode = st.stx_mode;
+	file->own_folder = folder_belongs_to(folder, carry->uuid);
+	file->room = st.stx_size; /* the copy may fill holes, and lack the source's compression */
+	if (*file->disk)
+		check_format(file);
+	else
+		file->data = firmware_file_read(file->path);
+}
+
+void carry_files_offer(Hv__Carry *carry)
+{
+	_cleanup_free_ char *record = carry->migration ? record_lock(carry) : NULL;
+	size_t kept = 0, bytes = 0;
+
+	for (size_t i = 0; i < carry->n_files; i++) {
+		Hv__CarriedFile *file = carry->files[i];
+
+		if (!*file->disk && !file_exists(file->path)) {
+			message_freep(&file);
+			continue;
+		}
+		describe(carry, file);
+		carry->files[kept++] = file;
+		bytes += file->data.len;
+		if (bytes > DATA_MAX)
+			fail(HV_TOO_LARGE, "%s is too large to move with the VM", file->path);
+	}
+	carry->n_files = kept;
+	if (record)
+		record_write(record, carry);
+}
+
+/* ---- receiving */
+
+static dev_t device_of(const Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *place = place_of(file);
+	struct stat st;
+
+	if (stat(place, &st) != 0)
+		fail_errno("read", place);
+	return st.st_dev;
+}
+
+/* A folder that is in fact shared has the source's own files. */
+static void check_place(const Hv__Carry *carry, const Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *place = place_of(file);
+	uint64_t needed = SPARE_BYTES;
+	struct statvfs fs;
+
+	if (file_exists(file->path) && !is_firmware_copy(carry, file))
+		fail(HV_EXISTS, "%s exists there already, and is not overwritten: move it away",
+		     file->path);
+	for (size_t i = 0; i < carry->n_files; i++)
+		if (device_of(carry->files[i]) == device_of(file))
+			needed += carry->files[i]->room;
+	if (statvfs(place, &fs) != 0)
+		fail_errno("read", place);
+	if (needed > (uint64_t)fs.f_bavail * fs.f_frsize)
+		fail(HV_NO_CAPACITY, "%s has %s free, and the VM's disks need %s", place,
+		     HV_SIZE_TEXT((uint64_t)fs.f_bavail * fs.f_frsize), HV_SIZE_TEXT(needed));
+}
+
+static void make_partial(const Hv__Carry *carry, Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *path = partial_path(carry, file), *folder = path_folder(file->path);
+	int fd;
+
+	if (!file_exists(folder) && file->own_folder)
+		folder_begin(folder, carry->uuid);
+	else if (mkdir(folder, 0755) == 0)
+		sync_folder_of(folder);
+	fd = file_create(path);
+	if (strcmp(file->format, "qcow2") == 0)
+		finish_program(qemu_img_create(path, file->size), path);
+	else if (ftruncate(fd, (off_t)file->size) != 0)
+		fail_errno("write", path);
+	file_write(fd, path, file->data.data, file->data.len);
+	if (fchown(fd, file->uid, file->gid) != 0 || fchmod(fd, file->mode & 0666) != 0)
+		fail_errno("set the owner of", path);
+	file_finish(fd, path);
+	identify(path, file);
+}
+
+/* link() replaces no file. */
+static void give_name(const Hv__Carry *carry, const Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *path = partial_path(carry, file), *folder = path_folder(file->path);
+
+	if ((is_firmware_copy(carry, file) ? rename : link)(path, file->path) != 0)
+		fail_errno("create", file->path);
+	file_delete(path);
+	path_sync(folder);
+}
+
+void carry_files_receive(Hv__Carry *carry)
+{
+	_cleanup_free_ char *path = carry->migration && carry->n_files ? record_lock(carry) : NULL;
+	_cleanup_message_ Hv__Carry *former = path ? record_read(path, carry->migration) : NULL;
+
+	if (former && !former->n_files)
+		fail(HV_CANCELLED, "the migration has ended");
+	if (former)
+		delete_recorded(former);
+	for (size_t i = 0; i < carry->n_files; i++) {
+		check_place(carry, carry->files[i]);
+		carry->files[i]->inode = 0;
+	}
+	if (!path)
+		return;
+	record_write(path, carry);
+	for (size_t i = 0; i < carry->n_files; i++)
+		make_partial(carry, carry->files[i]);
+	record_write(path, carry);
+	for (size_t i = 0; i < carry->n_files; i++)
+		give_name(carry, carry->files[i]);
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/placement/local_disks.h"
+
+#include "resource/placement/fitness.h"
+#include "resource/placement/storage.h"
+
+static bool is_local(const struct storage *s)
+{
+	return s && s->kind == STORAGE_KIND_LOCAL;
+}
+
+const char *local_place(const struct cluster *c, const struct vm *vm)
+{
+	for (size_t i = 0; c->local_storages && i < vm->n_storage; i++)
+		if (!(vm->media_places & 1U << i) &&
+		    is_local(cluster_storage_of(c, vm->storage[i])))
+			return vm->storage[i];
+	return NULL;
+}
+
+size_t local_places(const struct cluster *c, const struct vm *vm, char *ret[HV_MAX_VM_STORAGE])
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < vm->n_storage; i++)
+		if (is_local(cluster_storage_of(c, vm->storage[i])))
+			ret[count++] = vm->storage[i];
+	return local_place(c, vm) ? count : 0;
+}
+
+const struct node *local_host(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n =
+	    vm && local_place(c, vm) ? cluster_node(c, fitness_disk_host(vm)) : NULL;
+
+	return n && n->state == NODE_ONLINE ? n : NULL;
+}
+
+bool local_path(const struct cluster *c, const char *path)
+{
+	return is_local(storage_of_path(c, path));
+}
+
+bool local_is_shared(const struct storage *s, hv_node_id a, hv_node_id b)
+{
+	const struct storage_sight *x = storage_sight(s, a), *y = storage_sight(s, b);
+
+	return x && y && x != y && x->marker > STORAGE_NO_MARKER && x->marker == y->marker;
+}
+
+static const struct operation *drop_on(const struct cluster *c, const struct vm *vm,
+				       const struct node *n)
+{
+	for (size_t i = 0; i < c->drops.count; i++) {
+		const struct operation *op = c->drops.items[i];
+
+		if (op->node == n->id && strcmp(op->vm, vm->uuid) == 0)
+			return op;
+	}
+	return NULL;
+}
+
+const char *local_hindrance(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	const struct operation *req = cluster_op(c, vm->request), *drop = drop_on(c, vm, n);
+
+	if (!vm->live_migration || (req && (req->flags & OP_F_SAVE)))
+		return "only a live migration takes its local disks along";
+	if (vm->snapshots.n_files)
+		return "its local disks have snapshots, which cannot move: delete them first";
+	if (drop && (drop->deadline_us || drop->attempt > 1))
+		return "a former copy of its disks cannot be deleted there: see 'hvcluster events'";
+	for (size_t i = 0; i < vm->n_storage; i++) {
+		const struct storage *s = cluster_storage_of(c, vm->storage[i]);
+
+		if (is_local(s) && local_is_shared(s, vm->node, n->id))
+			return "its local storage is in fact shared: add the storage again without "
+			       "--local";
+	}
+	return NULL;
+}
+
+bool local_move_is_wanted(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	const struct operation *req = cluster_op(c, vm->request);
+	const struct node *own = cluster_node(c, vm->node);
+
+	if (req && op_request(req) == REQ_MIGRATE)
+		return !(req->flags & OP_F_BALANCE);
+	return own->admin != NODE_ACTIVE || own->leaving != NODE_STAYS || vm->home == n->id;
+}
+
+/* One VM at a time, or each would count on the same free space. */
+bool local_host_is_busy(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	for (size_t i = 0; vm->node && !vm->carry && i < n->incoming.count; i++)
+		if (((const struct vm *)n->incoming.items[i])->carry && local_place(c, vm))
+			return true;
+	return drop_on(c, vm, n) && local_place(c, vm);
+}

@@ -1,0 +1,84 @@
+"""A local storage in a lab, and tiny guests on it whose writes are remembered."""
+
+import itertools
+import subprocess
+from pathlib import Path
+
+from backups import write
+from labkit import PATIENCE, wait_until
+
+OWN = "/var/own"
+MIB = 8
+
+
+def add_storage(cluster):
+    for host in cluster.lab.hosts:
+        cluster.lab.exec(host, "mkdir", OWN)
+    cluster.run("storage", "add", "own", OWN, "--local")
+
+
+def on_host(lab, host, path):
+    """A host's own file, as seen from here."""
+    return Path(lab.run("path", host).strip() + path)
+
+
+def files(lab, host):
+    """All files and folders of a host's storage, but for the hidden ones."""
+    top = on_host(lab, host, OWN)
+    return sorted(str(path.relative_to(top)) for path in top.rglob("[!.]*"))
+
+
+def refused(cluster, text, *words):
+    done = cluster.run(*words, check=False)
+    assert done.returncode and text in done.stdout + done.stderr, done.stdout + done.stderr
+
+
+class Writer:
+    """Starts on host1. A disk's suffix is its format."""
+
+    def __init__(self, cluster, name, *disks, options=(), edit=lambda xml: xml):
+        self.cluster, self.lab, self.name = cluster, cluster.lab, name
+        self.disks = disks or (f"{OWN}/{name}.qcow2",)
+        self.data = bytearray(MIB << 20)
+        self.count = itertools.count(1)
+        [path] = self.lab.mkguest(name, tiny=True, options=options)
+        devices = ""
+        for letter, disk in zip("abc", self.disks):
+            kind = Path(disk).suffix[1:]
+            self.lab.exec("host1", "qemu-img", "create", "-f", kind, disk, f"{MIB}M")
+            devices += (f"<disk type='file' device='disk'><driver name='qemu' type='{kind}' cache='none'/>"
+                        f"<source file='{disk}'/><target dev='vd{letter}' bus='virtio'/></disk>")
+        xml = self.lab.shared / f"{name}.xml"
+        xml.write_text(edit(xml.read_text().replace("</devices>", devices + "</devices>")))
+        cluster.run("vm", "add", path, "--stopped", "--wait", host="host1")
+        cluster.run("vm", "start", name, "host1", "--wait")
+
+    def host(self):
+        return self.cluster.wait_running([self.name], 3 * PATIENCE)[self.name]["node"]
+
+    def write(self):
+        """The next block of each disk, flushed."""
+        number = next(self.count)
+        for disk in range(len(self.disks)):
+            write(self.lab, self.name, number, number * 68, disk)
+        self.data[number * 68 << 10:(number * 68 + 4) << 10] = bytes([number]) * 4096
+
+    def check(self):
+        """The VM runs once, its host has all that was written, and no other host has anything. Returns that host."""
+        self.host()
+        self.cluster.wait_settled(3 * PATIENCE)
+        host, raw = self.host(), self.lab.shared / "read.raw"
+        wait_until(lambda: self.lab.guests().get(self.name) == [host], PATIENCE, "one QEMU")
+        for disk in self.disks:
+            file = on_host(self.lab, host, disk) if disk.startswith(OWN) else self.lab.shared / Path(disk).relative_to("/srv/vms")
+            subprocess.run(["qemu-img", "convert", "-U", file, raw], check=True)
+            same = raw.read_bytes() == self.data
+            assert same, f"{disk} on {host} has other data"
+        left = [(other, file) for other in self.lab.hosts if other != host for file in files(self.lab, other)]
+        assert not left, f"left over: {left}"
+        return host
+
+    def move(self, host):
+        self.write()
+        self.cluster.run("vm", "migrate", self.name, host, "--wait")
+        assert self.check() == host

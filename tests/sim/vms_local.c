@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tests/sim/vms_local.h"
+
+#include "tests/sim/vms_call.h"
+
+#include <stdio.h>
+
+bool local_vm(struct sim *s, int k)
+{
+	return s->options->local && k % 3 != 0;
+}
+
+bool local_storage_comes_first(struct sim *s, struct host *h)
+{
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	size_t count;
+
+	if (!s->options->local || cluster_storage_by_name(h->proc.mind->c, "own"))
+		return false;
+	add.name = "own";
+	add.kind = "local";
+	add.place = *vms_storage_of(1, &count);
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	admin_ask(s, h, &cmd, 0);
+	return true;
+}
+
+static struct local_copy *copy_on(struct sim *s, hv_node_id host, int k)
+{
+	return &vms_of(s)->local_copies[host - 1][k];
+}
+
+static unsigned copies(struct sim *s, int k, bool only_whole)
+{
+	unsigned count = 0;
+
+	for (hv_node_id id = 1; id <= s->n; id++)
+		count += only_whole ? copy_on(s, id, k)->whole : copy_on(s, id, k)->exists;
+	return count;
+}
+
+bool local_lacks_disk(struct sim *s, hv_node_id host, int k)
+{
+	return copies(s, k, false) && !copy_on(s, host, k)->exists;
+}
+
+/* A VM's disks are where it runs first. */
+void local_runs(struct sim *s, hv_node_id host, int k)
+{
+	struct local_copy *own = copy_on(s, host, k);
+
+	if (!local_vm(s, k))
+		return;
+	if (copies(s, k, false) && !own->whole)
+		sim_fail(s, "I9: %s runs on host %u, whose copy of its disks is %s",
+			 vms_of(s)->name[k], host, own->exists ? "stale" : "gone");
+	for (hv_node_id id = 1; id <= s->n; id++)
+		copy_on(s, id, k)->whole = id == host;
+	own->exists = true;
+}
+
+bool local_receive(struct sim *s, const struct call *call)
+{
+	struct local_copy *there = copy_on(s, call->target, call->vm);
+
+	if (!local_vm(s, call->vm))
+		return true;
+	local_runs(s, call->host, call->vm);
+	copy_on(s, call->host, call->vm)->migration = call->op;
+	if (!sim_host(s, call->target)->power ||
+	    vms_dom(s, call->target, call->vm)->state != DOM_ABSENT ||
+	    there->exists != (there->migration == call->op))
+		return false;
+	*there = (struct local_copy){.exists = true, .migration = call->op};
+	return true;
+}
+
+void local_copied(struct sim *s, const struct move *v)
+{
+	struct local_copy *there = copy_on(s, v->dst, v->vm);
+
+	there->whole = there->exists;
+}
+
+void local_drop(struct sim *s, struct host *h, size_t n)
+{
+	const struct call *call = &vms_of(s)->calls[n];
+	struct local_copy *own = copy_on(s, h->id, call->vm);
+
+	if (call->cancelled || vms_dom(s, h->id, call->vm)->state != DOM_ABSENT ||
+	    (prng_chance(sim_stream(s, STREAM_HYPERVISOR), 100) && sim_inject(s, "drop-fails"))) {
+		call_done_seen(s, h, n, HV_IO);
+		return;
+	}
+	if (own->migration == call->parent)
+		own->exists = own->whole = false;
+	if (!own->exists && own->migration == call->parent && !copies(s, call->vm, true))
+		sim_fail(s, "I9: host %u has deleted the disks of %s", h->id,
+			 vms_of(s)->name[call->vm]);
+	if (!own->exists)
+		own->migration = call->parent;
+	call_done_seen(s, h, n, HV_OK);
+}
+
+bool local_wrong(struct sim *s, char *buf, size_t size)
+{
+	for (int k = 0; s->options->local && k < VMS; k++)
+		if (copies(s, k, false) > 1) {
+			snprintf(buf, size, "a copy of the disks of %s is left over",
+				 vms_of(s)->name[k]);
+			return true;
+		}
+	return false;
+}

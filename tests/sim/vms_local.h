@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vms_local.h - seeds with --local: each host has the second storage for itself.
+ *
+ * I9: no VM runs on a copy of its disks that lacks a write, and the last whole copy is never deleted.
+ * At the end each VM has one copy.
+ */
+#ifndef HV_TESTS_SIM_VMS_LOCAL_H
+#define HV_TESTS_SIM_VMS_LOCAL_H
+
+#include "tests/sim/vms.h"
+
+bool local_vm(struct sim *s, int k);
+/* No VM is added before the storage: asks for that instead, and returns true. */
+bool local_storage_comes_first(struct sim *s, struct host *h);
+bool local_lacks_disk(struct sim *s, hv_node_id host, int k);
+void local_runs(struct sim *s, hv_node_id host, int k);
+/* The target of this migration makes empty disks. False: it refuses. */
+bool local_receive(struct sim *s, const struct call *call);
+void local_copied(struct sim *s, const struct move *v);
+void local_drop(struct sim *s, struct host *h, size_t n);
+bool local_wrong(struct sim *s, char *buf, size_t size);
+
+#endif

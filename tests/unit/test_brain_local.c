@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* VMs on local storage: where they may go, and which copy of their disks counts. */
+#include "resource/controller/roll_tied.h"
+#include "resource/placement/fitness.h"
+#include "tests/unit/brain_world.h"
+
+#include <criterion/criterion.h>
+
+#define OWN "/srv/own"
+
+static struct world *w;
+
+static enum hv_rc add_storage(const char *kind)
+{
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	add.name = "own";
+	add.place = OWN;
+	add.kind = (char *)kind;
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	command(w, &cmd);
+	return w->rc;
+}
+
+static void shows(hv_node_id id, uint64_t marker)
+{
+	_cleanup_free_ char *boot = hv_xstrdup(node(w, id)->boot_id);
+	Hv__StorageSight sight = HV__STORAGE_SIGHT__INIT, *list = &sight;
+	Hv__StorageShown shown = HV__STORAGE_SHOWN__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	sight.place = OWN;
+	sight.marker = marker;
+	shown.boot_id = boot;
+	shown.n_sights = 1;
+	shown.sights = &list;
+	ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
+	ev.storage_shown = &shown;
+	step(w, &ev, id);
+}
+
+static void start_on_host1(const char *name)
+{
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	add.name = (char *)name;
+	add.uuid = (char *)uuid_of(name);
+	add.xml = "<domain/>";
+	add.mem_mib = add.vcpus = add.n_storage = 1;
+	add.storage = (char *[]){OWN};
+	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
+	cmd.vm_add = &add;
+	command(w, &cmd);
+	vm_start(w, name, "host1");
+}
+
+static void run_on_host1(const char *name)
+{
+	start_on_host1(name);
+	all_succeed(w);
+	assert_vm(w, name, VM_RUNNING, 1);
+}
+
+static void setup(void)
+{
+	w = world_new(3);
+	cr_assert_eq(add_storage("local"), HV_OK, "%s", w->text);
+	for (hv_node_id id = 1; id <= 3; id++)
+		shows(id, 100 + id);
+	run_on_host1("db");
+}
+
+static void teardown(void)
+{
+	world_free(w);
+}
+
+TestSuite(local, .init = setup, .fini = teardown);
+
+static const struct operation *drop(void)
+{
+	return running(w, OP_DROP_COPY, 0);
+}
+
+static void arrive_on_host2(void)
+{
+	vm_migrate(w, "db", "host2");
+	cr_assert_null(drop());
+	result(w, "db", HV_OK, ABSENT);
+}
+
+static void assert_refused(const char *text)
+{
+	cr_assert(w->rc != HV_OK && strstr(w->text, text), "%s", w->text);
+}
+
+Test(local, the_kind_waits_for_its_level)
+{
+	world_free(w);
+	w = world_of_level(3, 14);
+	cr_assert_neq(add_storage("local"), HV_OK);
+	cr_assert_eq(add_storage("folder"), HV_OK);
+}
+
+Test(local, the_targets_disks_count_even_if_the_guest_is_never_seen_to_run_there)
+{
+	arrive_on_host2();
+	cr_assert_eq(drop()->node, 1);
+	cr_assert_eq(op(w, drop()->parent)->kind, OP_VM_MIGRATE);
+	result(w, "db", HV_NOT_FOUND, ABSENT);
+	assert_vm(w, "db", VM_STARTING, 2);
+}
+
+Test(local, a_target_that_dies_before_the_resume_is_waited_for)
+{
+	arrive_on_host2();
+	view(w, "13", "", false);
+	all_succeed(w);
+	assert_vm(w, "db", VM_BLOCKED, 0);
+	cr_assert_eq(fitness_disk_host(vm(w, "db")), 2);
+}
+
+Test(local, a_first_start_without_an_answer_ties_the_vm)
+{
+	start_on_host1("web");
+	view(w, "23", "", false);
+	all_succeed(w);
+	assert_vm(w, "web", VM_BLOCKED, 0);
+}
+
+Test(local, a_failed_migration_drops_the_targets_copy)
+{
+	vm_migrate(w, "db", "host2");
+	result(w, "db", HV_HYPERVISOR, RUNNING);
+	assert_vm(w, "db", VM_RUNNING, 1);
+	cr_assert_eq(drop()->node, 2);
+}
+
+Test(local, a_source_that_dies_keeps_the_disks)
+{
+	vm_migrate(w, "db", "host2");
+	view(w, "23", "", false);
+	cr_assert_eq(drop()->node, 2);
+	all_succeed(w);
+	assert_vm(w, "db", VM_BLOCKED, 0);
+	cr_assert_eq(fitness_disk_host(vm(w, "db")), 1);
+}
+
+Test(local, the_way_back_waits_until_the_former_copy_is_gone)
+{
+	arrive_on_host2();
+	result(w, "db", HV_OK, RUNNING);
+	vm_migrate(w, "db", "host1");
+	assert_vm(w, "db", VM_RUNNING, 2);
+	result_of(w, drop(), HV_OK, ABSENT, "");
+	assert_vm(w, "db", VM_MIGRATING, 2);
+}
+
+Test(local, not_even_force_starts_the_former_copy)
+{
+	Hv__VmStart start = HV__VM_START__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	arrive_on_host2();
+	result(w, "db", HV_OK, RUNNING);
+	vm_stop(w, "db", true);
+	result(w, "db", HV_OK, ABSENT);
+	start.name = "db";
+	start.node = "host1";
+	start.force = true;
+	cmd.body_case = HV__COMMAND__BODY_VM_START;
+	cmd.vm_start = &start;
+	command(w, &cmd);
+	assert_vm(w, "db", VM_PENDING, 0);
+}
+
+Test(local, a_drop_that_fails_is_told_and_repeated_and_outlives_its_vm)
+{
+	arrive_on_host2();
+	result(w, "db", HV_OK, RUNNING);
+	result_of(w, drop(), HV_IO, ABSENT, "read-only");
+	vm_migrate(w, "db", "host1");
+	assert_refused("cannot be deleted");
+	vm_remove(w, "db", true);
+	result(w, "db", HV_OK, ABSENT);
+	cr_assert_null(vm(w, "db"));
+	tick(w, 60000);
+	cr_assert_eq(drop()->attempt, 2);
+}
+
+Test(local, a_drain_carries_the_disks_and_so_does_the_return)
+{
+	set(w, "maintenance_return", "on");
+	cr_assert_not(roll_vm_is_tied(w->c, vm(w, "db")));
+	node_drain(w, "host1");
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 2);
+	node_resume(w, "host1");
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 1);
+}
+
+Test(local, failback_copies_no_disk)
+{
+	rule_add(w, "likes", HV__RULE_KIND__RULE_NODES, "db", "host2=5", false);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	assert_vm(w, "db", VM_RUNNING, 1);
+}
+
+Test(local, a_host_receives_one_vm_at_a_time)
+{
+	run_on_host1("web");
+	vm_migrate(w, "db", "host2");
+	vm_migrate(w, "web", "host2");
+	cr_assert_eq(running_count(w, OP_VM_MIGRATE), 1);
+	all_succeed(w);
+	assert_vm(w, "web", VM_RUNNING, 2);
+}
+
+Test(local, a_group_moves_together)
+{
+	run_on_host1("web");
+	rule_add(w, "pair", HV__RULE_KIND__RULE_TOGETHER, "db web", "", true);
+	vm_migrate(w, "db", "host3");
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 3);
+	assert_vm(w, "web", VM_RUNNING, 3);
+	node_drain(w, "host3");
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 1);
+	assert_vm(w, "web", VM_RUNNING, 1);
+}
+
+Test(local, the_host_of_a_stopped_vm_is_not_removed)
+{
+	Hv__NodeRemove gone = HV__NODE_REMOVE__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	gone.node = "host1";
+	cmd.body_case = HV__COMMAND__BODY_NODE_REMOVE;
+	cmd.node_remove = &gone;
+	command(w, &cmd);
+	assert_refused("only copy");
+}
+
+Test(local, no_move_by_restart)
+{
+	vm_set(w, "db", "live_migration", "off");
+	vm_migrate(w, "db", "host2");
+	assert_refused("only a live migration");
+	node_drain(w, "host1");
+	assert_vm(w, "db", VM_RUNNING, 1);
+}
+
+Test(local, a_shared_folder_is_not_copied_onto_itself)
+{
+	shows(2, 101);
+	vm_migrate(w, "db", "host2");
+	assert_refused("in fact shared");
+	add_storage("local");
+	assert_refused("not local");
+}
+
+Test(local, the_storage_keeps_its_kind_during_a_migration)
+{
+	vm_migrate(w, "db", "host2");
+	cr_assert_eq(add_storage("folder"), HV_BUSY);
+}
