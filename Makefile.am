@@ -398,6 +398,7 @@ libdomainxml_a_SOURCES = \
 	hypervisor/change/plan_nic.c \
 	hypervisor/change/plan_resources.c \
 	hypervisor/change/plan_values.c \
+	hypervisor/move/move_xml.c hypervisor/move/move_xml.h \
 	hypervisor/xml/tree.c hypervisor/xml/tree.h \
 	hypervisor/definition/attribute_needs.c hypervisor/definition/attribute_needs.h \
 	hypervisor/definition/bases.c hypervisor/definition/bases.h \

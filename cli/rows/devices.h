@@ -19,7 +19,7 @@ COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk, or change its 
 COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
 	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize)
 COMMAND("disk", "move", "VM DISK STORAGE", "move a disk to another storage or folder, also while the VM runs",
-	"DISK may be 'all'. The copy is a sparse qcow2 file without a backing file. The old file is deleted unless something\n"
+	"DISK may be 'all'. The copy is a sparse qcow2 file, or a raw image on Ceph. The old one is deleted unless something\n"
 	"else needs it. The seed for cloud-init follows the first disk, and so does the NVRAM file of a stopped VM.\n\n"
 	"  hvcluster disk move web1 vdb fast --wait\n"
 	"  hvcluster disk move web1 all /srv/new --bandwidth 100M",

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/disk_move_plan.h"
 
+#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "hypervisor/definition/places.h"
+#include "hypervisor/definition/rbd_disk.h"
+#include "hypervisor/move/move_xml.h"
 #include "proto/message.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -19,11 +23,12 @@ struct planner {
 	const struct cluster *c;
 	const struct vm *vm;
 	Hv__DiskMove *move;
-	xmlDocPtr doc;
-	const struct kept_list *kept;
-	const struct kept *first; /* the disk beside which the firmware state lies; may be NULL */
-	uint32_t token;		  /* makes the new names unique */
-	bool new_folder;
+	const struct storage *pool;   /* the target, if it is on Ceph */
+	xmlDocPtr doc;		      /* with the volumes moved that are planned so far */
+	const struct kept_list *kept; /* before the move */
+	const struct kept *first;     /* of the VM's own disks; may be NULL */
+	char *prefix;		      /* of the new names */
+	char suffix[sizeof("-01234567")];
 };
 
 static enum hv_rc refuse(struct command_plan *plan, enum hv_rc rc, const char *hint, char *text)
@@ -66,11 +71,12 @@ enum hv_rc disk_move_find_place(const struct cluster *c, Hv__DiskMove *move,
 		    hv_xasprintf("there is no storage '%.64s'", no_source ? move->from : move->to));
 	message_set(&move->place, to ? to->place : move->to);
 	storage_place_tidy(move->place);
-	if (!is_plain_folder(move->place))
+	if (!is_plain_folder(move->place) &&
+	    !(to && to->kind == STORAGE_KIND_RBD && !to->automatic))
 		return refuse(
 		    plan, HV_BAD_INPUT, "hvcluster storage list",
 		    hv_xasprintf("disks cannot move to %.255s: the target must be a folder "
-				 "for VMs, named without '..'",
+				 "without '..', or a pool of Ceph that was added",
 				 move->place));
 	if (from && from == cluster_storage_of(c, move->place))
 		return refuse(
@@ -174,21 +180,21 @@ static bool needs_source(const struct planner *p, const struct kept *k)
 	return needs;
 }
 
-/* The seed and the NVRAM go with the first disk. */
+/* The seed and the NVRAM go with the first disk, unless that goes to Ceph. */
 static bool is_asked_for(const struct planner *p, const struct kept *k)
 {
 	const Hv__DiskMove *move = p->move;
 	bool there = is_in_place(p, k) || is_in(p, k, move->to);
-	bool follows = k->seed || k->kind == KEPT_NVRAM;
+	bool small = k->seed || k->kind == KEPT_NVRAM, follows = small && !p->pool;
 
 	if (k->local || k->kind == KEPT_BASE || k->kind == KEPT_FIRMWARE)
 		return false;
 	if (*move->from)
 		return needs_source(p, k);
 	if (!*move->device)
-		return !there && (follows || k->kind == KEPT_DISK);
+		return !there && (small ? follows : k->kind == KEPT_DISK);
 	if (strcasecmp(k->target, move->device) == 0)
-		return !there || (move->force && !follows);
+		return !there || (move->force && !small);
 	return follows && !there && p->first && strcasecmp(p->first->target, move->device) == 0;
 }
 
@@ -203,10 +209,13 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 		return "is a medium: eject it, or insert a copy";
 	if (k->use != KEPT_OWN && !k->seed)
 		return "may be used by other VMs: copy it, and name the copy with 'vm edit'";
-	if (*k->pool || k->device || !kept_dies_with_vm(k) || tree_child(source, "slices"))
+	if (p->pool && (k->seed || k->kind == KEPT_NVRAM))
+		return "cannot be on Ceph: move it to a folder";
+	if (k->image && (!rbd_storage_of(p->c, k->image) || !k->raw))
+		return "is not raw, or its pool was not added as a storage";
+	if (*k->pool || k->device || !(k->image || kept_dies_with_vm(k)) ||
+	    tree_child(source, "slices"))
 		return "is no plain file: copy its data to a new disk in the guest";
-	if (!p->first && p->kept->folder && storage_lies_in(k->path, p->kept->folder))
-		return "is in the folder of a VM whose disks are on Ceph, which cannot move";
 	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
 		return "is encrypted, and its copy would not be: copy the file, and use 'vm edit'";
 	if (k->kind == KEPT_NVRAM && !is_shared(p, k) && !storage_is_vm_folder(folder) &&
@@ -219,49 +228,123 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 	return NULL;
 }
 
-static void choose_folder(struct planner *p)
+/* The VM's folder in the target. For Ceph: the one that its images are named after (kept.c). Or NULL. */
+static char *present_folder(const struct planner *p)
 {
-	_cleanup_free_ char *chosen = NULL;
-
-	hv_assert(getrandom(&p->token, sizeof(p->token), 0) == sizeof(p->token));
 	for (const struct kept *k = p->kept->at; k < p->kept->at + p->kept->count; k++) {
 		_cleanup_free_ char *folder = folder_of(k);
 
-		if (!p->first && k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY &&
-		    p->kept->folder && storage_lies_in(k->path, p->kept->folder))
-			p->first = k;
-		if (!chosen && kept_dies_with_vm(k) && storage_is_vm_folder(folder) &&
-		    is_in_place(p, k))
-			chosen = steal_ptr(folder);
+		if (kept_dies_with_vm(k) && storage_is_vm_folder(folder) &&
+		    (p->pool ? k->seed || k->kind == KEPT_NVRAM : is_in_place(p, k)))
+			return steal_ptr(folder);
 	}
-	p->new_folder = !chosen;
-	if (!chosen)
-		chosen = hv_xasprintf("%s/%s-%08x" VM_FOLDER_SUFFIX, p->move->place, p->vm->name,
-				      p->token);
-	message_set(&p->move->folder, chosen);
+	return NULL;
+}
+
+/* A random number makes the names unique. It is in the folder's name if that is new. */
+static void choose_names(struct planner *p)
+{
+	_cleanup_free_ char *folder = present_folder(p);
+	uint32_t token;
+
+	hv_assert(getrandom(&token, sizeof(token), 0) == sizeof(token));
+	if (folder)
+		snprintf(p->suffix, sizeof(p->suffix), "-%08x", token);
+	else
+		folder =
+		    hv_xasprintf("%s/%s-%08x" VM_FOLDER_SUFFIX, p->move->place, p->vm->name, token);
+	message_set(&p->move->folder, p->pool ? "" : folder);
+	if (p->pool)
+		*strrchr(folder, '.') = '\0';
+	p->prefix = p->pool ? hv_xasprintf("%s-", basename(folder)) : hv_xasprintf("%s/", folder);
+}
+
+/* A new file is qcow2, which stays thin on any file system. */
+static void name_target(const struct planner *p, Hv__MovedVolume *v)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read("<disk type='file'/>");
+	xmlNodePtr disk = xmlDocGetRootElement(doc);
+	const char *ending = p->pool ? "" : v->kind == KIND(DISK) ? ".qcow2" : ".fd";
+	_cleanup_free_ char *name =
+	    v->kind == KIND(SEED)
+		? hv_xasprintf("%s" SEED_NAME, p->prefix)
+		: hv_xasprintf("%s%s%s%s", p->prefix, v->device, p->suffix, ending);
+
+	if (p->pool) {
+		rbd_disk_write(disk, p->pool->place, p->pool->source, name);
+	} else {
+		tree_set(disk, "driver", "type", v->kind == KIND(DISK) ? "qcow2" : v->from_format);
+		tree_set(disk, "source", "file", name);
+	}
+	v->to = hv_xstrdup(device_source(disk));
+	v->to_disk = tree_text(disk);
 }
 
 static Hv__MovedVolume *volume_of(const struct planner *p, const struct kept *k)
 {
-	_cleanup_free_ char *token =
-	    p->new_folder ? hv_xstrdup("") : hv_xasprintf("-%08x", p->token);
-	_cleanup_free_ char *folder = folder_of(k);
+	xmlNodePtr disk = device_find(p->doc, k->target);
 	Hv__MovedVolume *v = MESSAGE_NEW(moved_volume);
 
 	v->kind = k->seed ? KIND(SEED) : k->kind == KEPT_NVRAM ? KIND(NVRAM) : KIND(DISK);
 	v->device = hv_xstrdup(v->kind == KIND(NVRAM) ? "nvram" : k->target);
-	v->from = hv_xstrdup(k->path);
+	v->from = hv_xstrdup(k->image ? k->image : k->path);
 	v->from_shared = is_shared(p, k);
-	v->from_format =
-	    hv_xstrdup(k->raw ? "raw" : tree_get(device_find(p->doc, k->target), "driver", "type"));
-	/* QEMU's mirror would fill the holes of a raw file. */
-	v->to_format = hv_xstrdup(v->kind == KIND(DISK) ? "qcow2" : v->from_format);
-	v->to = k->seed ? hv_xasprintf("%s/" SEED_NAME, p->move->folder)
-			: hv_xasprintf("%s/%s%s.%s", p->move->folder, v->device, token,
-				       v->kind == KIND(DISK) ? "qcow2" : "fd");
-	if (k == p->first)
-		v->former_firmware = hv_xasprintf("%s/%s" FIRMWARE_SUFFIX, folder, p->vm->uuid);
+	v->from_format = hv_xstrdup(k->raw ? "raw" : tree_get(disk, "driver", "type"));
+	if (k->image)
+		v->from_disk = tree_text(disk);
+	name_target(p, v);
 	return v;
+}
+
+/* Plays the switch, to see where the firmware state goes. Returns as obstacle_of() does. */
+static const char *add_volume(struct planner *p, const struct kept *k)
+{
+	_cleanup_free_ char *name = hv_xasprintf("%s" FIRMWARE_SUFFIX, p->vm->uuid);
+	_cleanup_message_ Hv__MovedVolume *v = volume_of(p, k);
+	_cleanup_doc_ xmlDocPtr trial = xmlCopyDoc(p->doc, 1);
+	_cleanup_kept_ struct kept_list before = {0};
+	_cleanup_kept_ struct kept_list after = {0};
+
+	if (p->move->n_volumes == TASK_CLAIMS_MAX / 2)
+		return "is one too many for one move: repeat the command";
+	move_xml_switch(trial, v);
+	kept_read_doc(p->doc, &before);
+	kept_read_doc(trial, &after);
+	if (before.folder && !after.folder && kept_first(&after, KEPT_FIRMWARE))
+		return "marks the folder of the VM's TPM state or UEFI settings, which cannot be "
+		       "on "
+		       "Ceph: give the VM a small disk in a folder first";
+	if (after.folder && !(before.folder && strcmp(before.folder, after.folder) == 0)) {
+		v->former_firmware = kept_beside(&before, name);
+		v->new_firmware = kept_beside(&after, name);
+	}
+	move_xml_switch(p->doc, v);
+	MESSAGE_APPEND(p->move, volumes, steal_ptr(v));
+	return NULL;
+}
+
+static void add_volumes(struct planner *p, Hv__DrainedVm *words)
+{
+	const struct kept *end = p->kept->at + p->kept->count;
+
+	choose_names(p);
+	for (const struct kept *k = p->kept->at; k < end && !p->first; k++)
+		if (k->kind == KEPT_DISK && k->use == KEPT_OWN)
+			p->first = k;
+	for (const struct kept *k = p->kept->at; k < end; k++) {
+		const char *obstacle;
+
+		if (!is_asked_for(p, k))
+			continue;
+		obstacle = obstacle_of(p, k);
+		if (!obstacle)
+			obstacle = add_volume(p, k);
+		if (obstacle)
+			MESSAGE_APPEND(words, stays, hv_xasprintf("%s %s", k->name, obstacle));
+		else
+			MESSAGE_APPEND(words, moves, hv_xstrdup(k->name));
+	}
+	free(p->prefix);
 }
 
 enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__DiskMove *move,
@@ -287,23 +370,26 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 		return refuse(
 		    plan, HV_BAD_INPUT, "a shorter folder",
 		    hv_xasprintf("the new paths would be longer than %d bytes", HV_PATH_MAX));
-	choose_folder(&p);
-	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++) {
-		const char *obstacle = obstacle_of(&p, k);
-
-		if (!is_asked_for(&p, k))
-			continue;
-		if (obstacle) {
-			MESSAGE_APPEND(words, stays, hv_xasprintf("%s %s", k->name, obstacle));
-			continue;
-		}
-		MESSAGE_APPEND(move, volumes, volume_of(&p, k));
-		MESSAGE_APPEND(words, moves, hv_xstrdup(k->name));
-	}
+	if (storage_kind_at(move->place) == STORAGE_KIND_RBD)
+		p.pool = cluster_storage_by_place(c, move->place);
+	if (p.pool && vm_replica(vm))
+		return refuse(
+		    plan, HV_REFUSED, "another storage, or 'hvcluster replica remove'",
+		    hv_xasprintf("VM '%s' has a replica, and disks on Ceph are not replicated",
+				 vm->name));
+	if (p.pool)
+		warn(plan,
+		     hv_xstrdup("a VM on Ceph has no snapshots, and backups only while it runs"));
+	add_volumes(&p, words);
 	return move->n_volumes ? check_hosts(&p, plan) : HV_OK;
 }
 
 /* ---- the command */
+
+static void claim(Hv__VmTask *task, const char *volume)
+{
+	MESSAGE_APPEND(task, claims, hv_xasprintf("%s%s", *volume == '/' ? "" : HV_RBD, volume));
+}
 
 enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
@@ -336,9 +422,9 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 	if (vm_replica(vm))
 		warn(plan,
 		     hv_xstrdup("its replica gets no rounds during the move, and falls behind"));
-	for (size_t i = 0; i < move->n_volumes && task->n_claims + 2 <= TASK_CLAIMS_MAX; i++) {
-		MESSAGE_APPEND(task, claims, hv_xstrdup(move->volumes[i]->to));
-		MESSAGE_APPEND(task, claims, hv_xstrdup(move->volumes[i]->from));
+	for (size_t i = 0; i < move->n_volumes; i++) {
+		claim(task, move->volumes[i]->to);
+		claim(task, move->volumes[i]->from);
 	}
 	free(task->data.data);
 	task->data = message_pack(&move->base);

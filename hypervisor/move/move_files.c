@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps of a move that work on volumes and on the definition. */
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/move/move_step.h"
 #include "hypervisor/task/files.h"
+#include "proto/message.h"
 
 #include <string.h>
-
-#define KIND(name) HV__MOVED_VOLUME__KIND__##name
 
 static void release(void *state)
 {
@@ -28,18 +28,40 @@ struct move_state *move_state_of(struct step *s)
 	return state;
 }
 
+static void add_image(const struct step *s, Hv__DiskMoveJob *job, const char *disk)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(*disk ? disk : NULL);
+	Hv__RbdImage *image = rbd_keys_image(s->v, xmlDocGetRootElement(doc));
+
+	if (image)
+		MESSAGE_APPEND(job, images, image);
+}
+
+static struct program *start(const struct step *s, const char *verb, Hv__DiskMove *move)
+{
+	_cleanup_message_ Hv__DiskMoveJob *job = MESSAGE_NEW(disk_move_job);
+	struct program *p;
+
+	message_set(&job->uuid, s->job->uuid);
+	message_set(&job->xml, s->xml);
+	job->running = s->domain != NULL;
+	for (size_t i = 0; i < move->n_volumes; i++) {
+		add_image(s, job, move->volumes[i]->from_disk);
+		add_image(s, job, move->volumes[i]->to_disk);
+	}
+	job->move = move;
+	p = vm_files_start(verb, &job->base);
+	job->move = NULL;
+	return p;
+}
+
 bool move_run(struct step *s, const char *verb, enum job_step *ret)
 {
 	struct move_state *state = move_state_of(s);
 	_cleanup_free_ char *doing = hv_xasprintf("moving %s", state->volume->device);
-	Hv__DiskMoveJob job = HV__DISK_MOVE_JOB__INIT;
 
-	job.move = state->move;
-	job.uuid = s->job->uuid;
-	job.xml = (char *)s->xml;
-	job.running = s->domain != NULL;
 	if (!state->program) {
-		state->program = vm_files_start(verb, &job.base);
+		state->program = start(s, verb, state->move);
 		program_wait(state->program, 10 * MOVE_POLL_MS);
 	}
 	*ret = program_poll(state->program, s->job, doing) ? JOB_DONE : JOB_WAIT;
@@ -53,28 +75,6 @@ bool move_run(struct step *s, const char *verb, enum job_step *ret)
 
 /* ---- the definition */
 
-/* NULL: the VM does not have the old volume there. */
-static xmlNodePtr find_device(xmlDocPtr doc, const Hv__MovedVolume *v)
-{
-	xmlNodePtr n = v->kind == KIND(NVRAM) ? tree_child(tree_section(doc, "os"), "nvram")
-					      : device_find(doc, v->device);
-	_cleanup_xml_ char *text = tree_child(n, "source") ? NULL : tree_content(n);
-
-	return strcmp(text ? text : device_source(n), v->from) == 0 ? n : NULL;
-}
-
-void move_set_source(xmlNodePtr device, const Hv__MovedVolume *v)
-{
-	if (tree_child(device, "source"))
-		tree_set(device, "source", "file", v->to);
-	else
-		tree_set_content(device, v->to);
-	if (v->kind == KIND(NVRAM))
-		return;
-	tree_set(tree_ensure(device, "driver"), NULL, "type", v->to_format);
-	tree_drop_all(device, "backingStore");
-}
-
 /* The definition with these volumes moved. NULL: the job has failed. */
 static char *moved_xml(struct step *s, Hv__MovedVolume *const *volumes, size_t count)
 {
@@ -84,13 +84,10 @@ static char *moved_xml(struct step *s, Hv__MovedVolume *const *volumes, size_t c
 	char *xml;
 
 	for (size_t i = 0; i < count; i++) {
-		xmlNodePtr device = find_device(doc, volumes[i]);
-
-		if (!device) {
+		if (!move_xml_switch(doc, volumes[i])) {
 			job_finish(s->job, HV_TRY_AGAIN, CHANGE_STALE ": repeat the command");
 			return NULL;
 		}
-		move_set_source(device, volumes[i]);
 	}
 	xml = domain_doc_text(doc, &len, &verdict);
 	if (!xml)

@@ -4,6 +4,7 @@
  * it copies the whole chain and then each new write, until the *pivot*. A mirror outlives hypervisord
  * and libvirtd. If its target fails it vanishes, and the guest goes on.
  */
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/move/move_step.h"
 #include "hypervisor/snapshot/snapshot_step.h"
@@ -45,10 +46,12 @@ static bool look(struct step *s, struct mirror *ret)
 	return true;
 }
 
-/* Is QEMU on the volume that libvirt names? The new name is unique from its folder on. */
+/* Is QEMU on the volume that libvirt names? A new file's name is unique from its folder on. */
 static bool confirm(struct step *s, const struct mirror *m)
 {
-	const char *name = m->volume->to + strlen(move_state_of(s)->move->place) + 1;
+	const char *to = m->volume->to;
+	const char *name =
+	    *to == '/' ? to + strlen(move_state_of(s)->move->place) + 1 : basename(to);
 
 	return !s->domain || snapshot_confirm_name(s, name, m->on_new);
 }
@@ -69,17 +72,15 @@ static enum job_step target_failed(struct step *s)
 static enum job_step begin_mirror(struct step *s)
 {
 	struct move_state *state = move_state_of(s);
-	_cleanup_doc_ xmlDocPtr doc = tree_read("<disk type='file'><source/></disk>");
 	virTypedParameter limit = {.field = VIR_DOMAIN_BLOCK_COPY_BANDWIDTH,
 				   .type = VIR_TYPED_PARAM_ULLONG,
 				   .value.ul = state->move->bytes_per_s};
-	_cleanup_free_ char *xml = NULL;
+	const char *xml = state->volume->to_disk;
 	enum job_step instead;
 
 	if (!move_run(s, "move-make", &instead))
 		return instead;
-	move_set_source(xmlDocGetRootElement(doc), state->volume);
-	xml = tree_text(xmlDocGetRootElement(doc));
+	rbd_keys_provide_all(s->v, xml);
 	state->asked = true;
 	if (virDomainBlockCopy(s->domain, state->volume->device, xml, &limit, 1,
 			       VIR_DOMAIN_BLOCK_COPY_REUSE_EXT |
@@ -153,7 +154,8 @@ enum job_step move_abort_step(struct step *s)
 	if (!look(s, &m))
 		return JOB_DONE;
 	if (m.copying) {
-		virDomainBlockJobAbort(s->domain, m.volume->device, 0);
+		virDomainBlockJobAbort(s->domain, m.volume->device,
+				       VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
 		return job_wait(s->job, MOVE_POLL_MS);
 	}
 	if (!m.on_new)

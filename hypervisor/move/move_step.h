@@ -3,9 +3,8 @@
 #ifndef HV_HYPERVISOR_MOVE_MOVE_STEP_H
 #define HV_HYPERVISOR_MOVE_MOVE_STEP_H
 
+#include "hypervisor/move/move_xml.h"
 #include "hypervisor/task/step.h"
-#include "hypervisor/xml/tree.h"
-#include "proto/diskmove.pb-c.h"
 
 #define MOVE_POLL_MS 50
 
@@ -20,8 +19,6 @@ struct move_state {
 struct move_state *move_state_of(struct step *s);
 /* Runs "vm-files VERB". False: the job waits or has failed, and the step returns *ret. */
 bool move_run(struct step *s, const char *verb, enum job_step *ret);
-/* Makes this <disk> or <nvram> name the new volume. */
-void move_set_source(xmlNodePtr device, const Hv__MovedVolume *v);
 /* Ends the step with the definition that names the new volume. */
 enum job_step move_switched(struct step *s);
 

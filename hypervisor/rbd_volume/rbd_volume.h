@@ -37,6 +37,7 @@ void volume_size(const struct ceph *c);
 void volume_measure(const struct ceph *c);
 void volume_create(const struct ceph *c);
 void volume_import(const struct ceph *c);
+void volume_export(const struct ceph *c);
 void volume_grow(const struct ceph *c);
 void volume_check_remove(const struct ceph *c);
 void volume_remove(const struct ceph *c);

@@ -84,22 +84,49 @@ void volume_create(const struct ceph *c)
 }
 
 /* qemu-img gets the key in a ceph.conf that is only in memory. */
-void volume_import(const struct ceph *c)
+static char *qemu_name(const Hv__RbdImage *r, uint32_t timeout_s)
 {
-	const Hv__RbdImage *r = c->request;
 	int conf = memfd_create("ceph.conf", 0);
-	_cleanup_free_ char *target =
-	    hv_xasprintf("rbd:%s/%s:id=%s:conf=/proc/self/fd/%d", r->pool, r->name, r->user, conf);
 
+	if (strpbrk(r->name, ":@\\"))
+		fail(HV_REFUSED, "qemu-img cannot open an image with this name");
 	if (conf < 0 || dprintf(conf,
 				"[global]\nmon_host = \"%s\"\nkey = \"%s\"\nkeyring "
 				"=\nclient_mount_timeout = %u\nrados_osd_op_timeout = %u\n",
-				r->monitors, r->key, r->timeout_s, r->timeout_s) < 0)
+				r->monitors, r->key, timeout_s, timeout_s) < 0)
 		fail_errno("write", "a ceph.conf in memory");
-	volume_create(c);
+	return hv_xasprintf("rbd:%s/%s:id=%s:conf=/proc/self/fd/%d", r->pool, r->name, r->user,
+			    conf);
+}
+
+/* The target exists, and is empty. */
+static void convert(const Hv__RbdImage *r, const char *from, const char *from_format,
+		    const char *to, const char *to_format)
+{
+	_cleanup_free_ char *rate = hv_xasprintf("-r%" PRIu64, r->bytes_per_s);
+
 	execlp("qemu-img", "qemu-img", "convert", "-p", "-n", "-W", "--target-is-zero", "-t",
-	       "writeback", "-f", "qcow2", "-O", "raw", r->file, target, NULL);
+	       "writeback", "-f", from_format, "-O", to_format, from, to,
+	       r->bytes_per_s ? rate : NULL, NULL);
 	fail_errno("run", "qemu-img");
+}
+
+void volume_import(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	_cleanup_free_ char *original = r->original ? qemu_name(r->original, r->timeout_s) : NULL;
+	_cleanup_free_ char *image = qemu_name(r, r->timeout_s);
+
+	volume_create(c);
+	convert(r, original ? original : r->file, *r->file_format ? r->file_format : "qcow2", image,
+		"raw");
+}
+
+void volume_export(const struct ceph *c)
+{
+	_cleanup_free_ char *image = qemu_name(c->request, c->request->timeout_s);
+
+	convert(c->request, image, "raw", c->request->file, "qcow2");
 }
 
 void volume_grow(const struct ceph *c)

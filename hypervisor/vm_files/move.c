@@ -3,6 +3,7 @@
 #include "hypervisor/vm_files/move.h"
 
 #include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/size.h"
@@ -13,6 +14,8 @@
 #include <sys/statvfs.h>
 
 #define SPARE_MAX HV_GIB /* guests on the target go on writing */
+
+enum { MEASURE_USED = 1, SHOW_SIZE = 3, SHOW_FREE = 4 }; /* for ask_number() */
 
 static bool is_disk(const Hv__MovedVolume *v)
 {
@@ -27,6 +30,33 @@ static struct disk_image image_of(const char *path, const char *format)
 	if (qemu_img_info(path, format, &image, &why) != HV_OK)
 		fail(HV_IO, "%s", why);
 	return image;
+}
+
+/* NULL: the volume is a file. */
+static Hv__RbdImage *on_ceph(const Hv__DiskMoveJob *job, const char *volume)
+{
+	return *volume == '/' ? NULL : rbd_find(job->images, job->n_images, volume);
+}
+
+/* The number at this position, from 0, in an answer of rbd-volume. */
+static uint64_t ask_number(const char *verb, const Hv__RbdImage *image, unsigned position)
+{
+	_cleanup_free_ char *answer = rbd_ask(verb, image);
+	uint64_t number = 0;
+	char *next = answer;
+
+	for (unsigned i = 0; i <= position; i++)
+		number = strtoull(next, &next, 10);
+	return number;
+}
+
+/* As the guest sees it. */
+static uint64_t size_of(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
+{
+	const Hv__RbdImage *image = on_ceph(job, v->from);
+
+	return image ? ask_number("size", image, 0)
+		     : image_of(v->from, v->from_format).virtual_bytes;
 }
 
 /* ---- check */
@@ -67,45 +97,68 @@ static uint64_t bytes_of_copy(const Hv__MovedVolume *v)
 	return (uint64_t)json_integer_value(json_object_get(sizes, "required"));
 }
 
-static void check_room(const char *place, uint64_t bytes)
+/* Returns the bytes that its data takes, as does check_image(). */
+static uint64_t check_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v, xmlNodePtr disk)
 {
+	struct disk_image image = image_of(v->from, v->from_format);
+
+	if (!job->move->keep_old && image.has_snapshots)
+		fail(HV_REFUSED, "%s has internal snapshots, which a copy lacks: add --keep-old",
+		     v->from);
+	if (job->running)
+		return bytes_of_copy(v);
+	check_chain(disk, v->from_format);
+	/* qemu-img finds the holes also of a file system that does not tell them. */
+	return strcmp(v->from_format, "raw") == 0 ? image.allocated_bytes : bytes_of_copy(v);
+}
+
+static uint64_t check_image(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
+{
+	Hv__RbdImage *image = on_ceph(job, v->from);
+	uint64_t used;
+
+	if (!job->running)
+		rbd_do("holder", image); /* fails if somebody else writes to it */
+	MESSAGE_APPEND(image, names, hv_xstrdup(image->name));
+	used = ask_number("measure", image, MEASURE_USED);
+	return used == UINT64_MAX ? size_of(job, v) : used;
+}
+
+/* UINT64_MAX: the target does not tell. */
+static uint64_t free_bytes(const Hv__DiskMoveJob *job)
+{
+	const Hv__RbdImage *pool = on_ceph(job, job->move->volumes[0]->to);
 	struct statvfs fs;
 
-	if (statvfs(place, &fs) != 0)
-		fail_errno("find", place);
-	bytes += HV_MIB + (bytes / 16 < SPARE_MAX ? bytes / 16 : SPARE_MAX);
-	if (fs.f_blocks && (uint64_t)fs.f_bavail * fs.f_frsize < bytes)
-		fail(HV_NO_CAPACITY,
-		     "the move needs %s in %s, which has %s free: make room there, or choose "
-		     "another "
-		     "storage",
-		     HV_SIZE_TEXT(bytes), place, HV_SIZE_TEXT((uint64_t)fs.f_bavail * fs.f_frsize));
+	if (pool)
+		return ask_number("show", pool, SHOW_SIZE) ? ask_number("show", pool, SHOW_FREE)
+							   : UINT64_MAX;
+	if (statvfs(job->move->place, &fs) != 0)
+		fail_errno("find", job->move->place);
+	return fs.f_blocks ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
 }
 
 static void check(const Hv__DiskMoveJob *job)
 {
 	_cleanup_doc_ xmlDocPtr doc = xml_read(job->xml);
-	uint64_t bytes = 0;
+	uint64_t bytes = 0, room = free_bytes(job);
 
 	for (size_t i = 0; i < job->move->n_volumes; i++) {
 		const Hv__MovedVolume *v = job->move->volumes[i];
+		xmlNodePtr disk = device_find(doc, v->device);
 
-		if (file_exists(v->to))
+		if (*v->to == '/' && file_exists(v->to))
 			fail(HV_EXISTS, "%s is in the way: delete it if nothing needs it", v->to);
 		if (!is_disk(v))
 			continue;
-		if (!job->move->keep_old && image_of(v->from, v->from_format).has_snapshots)
-			fail(HV_REFUSED,
-			     "%s has internal snapshots, which a copy lacks: add --keep-old",
-			     v->from);
-		if (!job->running)
-			check_chain(device_find(doc, v->device), v->from_format);
-		/* qemu-img finds the holes also of a file system that does not tell them. */
-		bytes += !job->running && strcmp(v->from_format, "raw") == 0
-			     ? image_of(v->from, "raw").allocated_bytes
-			     : bytes_of_copy(v);
+		bytes += *v->from == '/' ? check_file(job, v, disk) : check_image(job, v);
 	}
-	check_room(job->move->place, bytes);
+	bytes += HV_MIB + (bytes / 16 < SPARE_MAX ? bytes / 16 : SPARE_MAX);
+	if (room < bytes)
+		fail(HV_NO_CAPACITY,
+		     "the move needs %s in %s, which has %s free: make room there, "
+		     "or choose another storage",
+		     HV_SIZE_TEXT(bytes), job->move->place, HV_SIZE_TEXT(room));
 }
 
 /* ---- the new volume */
@@ -113,7 +166,8 @@ static void check(const Hv__DiskMoveJob *job)
 /* The folder may hold other disks of the VM. */
 static void begin(const Hv__DiskMoveJob *job)
 {
-	if (!file_exists(job->move->folder) || folder_is_empty(job->move->folder))
+	if (*job->move->folder &&
+	    (!file_exists(job->move->folder) || folder_is_empty(job->move->folder)))
 		folder_begin(job->move->folder, job->uuid);
 }
 
@@ -132,76 +186,103 @@ static void check_unnamed(const Hv__DiskMoveJob *job, const char *volume)
 	_cleanup_kept_ struct kept_list kept = {0};
 
 	kept_read(job->xml, strlen(job->xml), &kept);
-	if (kept_find(&kept, volume))
-		fail(HV_REFUSED, "the VM uses %s", volume);
+	for (size_t i = 0; i < kept.count; i++)
+		if (strcmp(kept.at[i].image ? kept.at[i].image : kept.at[i].path, volume) == 0)
+			fail(HV_REFUSED, "the VM uses %s", volume);
 }
 
-/* Where the firmware state goes with this disk; NULL: it stays. */
-static char *new_firmware(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
+/* Two paths may lead to one folder. */
+static bool moves_firmware(const Hv__MovedVolume *v)
 {
-	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *from = *v->new_firmware ? path_folder(v->former_firmware) : NULL;
+	_cleanup_free_ char *to = from ? path_folder(v->new_firmware) : NULL;
 
-	kept_read(job->xml, strlen(job->xml), &kept);
-	if (!*v->former_firmware || !kept.folder || is_same_file(kept.folder, job->move->folder))
-		return NULL;
-	return path_join(job->move->folder, basename(v->former_firmware));
+	return from && !is_same_file(from, to);
+}
+
+static void make_image(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
+{
+	Hv__RbdImage image = *rbd_find(job->images, job->n_images, v->to);
+
+	image.bytes = size_of(job, v);
+	image.file = v->from;
+	image.file_format = v->from_format;
+	image.original = on_ceph(job, v->from);
+	image.bytes_per_s = job->move->bytes_per_s;
+	rbd_do(job->running ? "create" : "import", &image);
+}
+
+static void make_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
+{
+	Hv__RbdImage *image = on_ceph(job, v->from);
+	uint64_t limit = job->move->bytes_per_s;
+	struct stat old;
+
+	file_delete(v->to);
+	if (v->kind == HV__MOVED_VOLUME__KIND__NVRAM && !file_exists(v->from))
+		return; /* libvirt makes it at the first start */
+	if (!is_disk(v))
+		file_copy(v->from, v->to);
+	else if (job->running || image)
+		finish_program(qemu_img_create(v->to, size_of(job, v)), v->to);
+	else
+		finish_program(qemu_img_convert_at(v->from, v->from_format, v->to, limit), v->to);
+	if (image && !job->running) {
+		message_set(&image->file, v->to);
+		image->bytes_per_s = limit;
+		rbd_do("export", image);
+	}
+	if (!image && stat(v->from, &old) == 0)
+		snapshot_copy_owner(v->to, &old);
+	path_sync(v->to);
+	path_sync(job->move->folder);
 }
 
 /* A running VM's disk stays empty: QEMU fills it. */
 static void make(const Hv__DiskMoveJob *job)
 {
 	const Hv__MovedVolume *v = job->move->volumes[job->move->at];
-	_cleanup_free_ char *firmware = new_firmware(job, v);
 	_cleanup_message_ Hv__FirmwareState *state = NULL;
-	struct stat old;
 
 	check_unnamed(job, v->to);
-	file_delete(v->to);
-	if (v->kind == HV__MOVED_VOLUME__KIND__NVRAM && !file_exists(v->from))
-		return; /* libvirt makes it at the first start */
-	if (stat(v->from, &old) != 0)
-		fail_errno("find", v->from);
-	if (!is_disk(v))
-		file_copy(v->from, v->to);
-	else if (job->running)
-		finish_program(
-		    qemu_img_create(v->to, image_of(v->from, v->from_format).virtual_bytes), v->to);
-	else
-		finish_program(
-		    qemu_img_convert_at(v->from, v->from_format, v->to, job->move->bytes_per_s),
-		    v->to);
-	snapshot_copy_owner(v->to, &old);
-	path_sync(v->to);
-	path_sync(job->move->folder);
-	state = firmware ? firmware_state_read(v->former_firmware) : NULL;
+	(*v->to == '/' ? make_file : make_image)(job, v);
+	state = moves_firmware(v) ? firmware_state_read(v->former_firmware) : NULL;
 	if (state)
-		firmware_state_write(firmware, state);
+		firmware_state_write(v->new_firmware, state);
 }
 
 static void undo(const Hv__DiskMoveJob *job)
 {
 	const Hv__MovedVolume *v = job->move->volumes[job->move->at];
-	_cleanup_free_ char *firmware = new_firmware(job, v);
 
-	if (!file_exists(job->move->folder))
-		return;
 	check_unnamed(job, v->to);
-	file_delete(v->to);
-	if (firmware)
-		file_delete(firmware);
-	if (folder_is_empty(job->move->folder))
+	if (*v->to == '/')
+		file_delete(v->to);
+	else
+		rbd_do("remove", on_ceph(job, v->to));
+	if (moves_firmware(v)) {
+		check_unnamed(job, v->new_firmware);
+		file_delete(v->new_firmware);
+	}
+	if (file_exists(job->move->folder) && folder_is_empty(job->move->folder))
 		folder_discard(job->move->folder, job->uuid);
 }
 
 /* ---- the old volume */
 
-/* The step has asked who else needs it. */
+/* The step has asked who else needs a file. The task's claim keeps other VMs off an image. */
 static void drop(const Hv__DiskMoveJob *job)
 {
 	const char *old = job->move->volumes[job->move->at]->from;
+	const Hv__RbdImage *image = on_ceph(job, old);
 
 	check_unnamed(job, old);
-	replace_drop_file(old, job->uuid);
+	if (!image) {
+		replace_drop_file(old, job->uuid);
+		return;
+	}
+	rbd_do("check-remove", image);
+	rbd_do("remove", image);
 }
 
 void move_carry_out(const char *verb, const Hv__DiskMoveJob *job)

@@ -16,18 +16,23 @@ static const char *name_in(const char *image, const char *pool)
 		   : NULL;
 }
 
-static Hv__RbdImage *image_of(const Hv__VmPlan *plan, const char *image)
+Hv__RbdImage *rbd_find(Hv__RbdImage *const *images, size_t count, const char *image)
 {
-	for (size_t i = 0; i < plan->n_images; i++) {
-		const char *name = name_in(image, plan->images[i]->pool);
+	for (size_t i = 0; i < count; i++) {
+		const char *name = name_in(image, images[i]->pool);
 
-		if (name && strcmp(name, plan->images[i]->name) == 0)
-			return plan->images[i];
+		if (name && strcmp(name, images[i]->name) == 0)
+			return images[i];
 	}
 	fail(HV_TRY_AGAIN, "image %s is no longer a disk of the VM: repeat the command", image);
 }
 
-static void run(const char *verb, const Hv__RbdImage *image)
+static Hv__RbdImage *image_of(const Hv__VmPlan *plan, const char *image)
+{
+	return rbd_find(plan->images, plan->n_images, image);
+}
+
+char *rbd_ask(const char *verb, const Hv__RbdImage *image)
 {
 	_cleanup_program_ struct program *p = rbd_program_start(verb, image, RBD_CALL_S);
 
@@ -35,6 +40,12 @@ static void run(const char *verb, const Hv__RbdImage *image)
 	if (program_error(p))
 		fail(rbd_program_rc(p) == HV_REFUSED ? HV_REFUSED : HV_IO, "%s/%s: %s", image->pool,
 		     image->name, rbd_program_error(p));
+	return hv_xstrdup(program_output(p));
+}
+
+void rbd_do(const char *verb, const Hv__RbdImage *image)
+{
+	free(rbd_ask(verb, image));
 }
 
 /* ---- making and deleting */
@@ -67,7 +78,7 @@ static void make_image(Hv__RbdImage *image, const char *path)
 		fail(HV_IO, "%s", why);
 	image->bytes = file.virtual_bytes;
 	message_set(&image->file, path);
-	run("import", image);
+	rbd_do("import", image);
 	file_delete(path);
 }
 
@@ -92,13 +103,13 @@ void rbd_undo(const Hv__VmPlan *plan)
 {
 	for (size_t i = 0; i < plan->files->n_files; i++)
 		if (*plan->files->files[i]->image)
-			run("remove", image_of(plan, plan->files->files[i]->image));
+			rbd_do("remove", image_of(plan, plan->files->files[i]->image));
 }
 
 void rbd_each_old(const Hv__VmPlan *plan, const char *verb)
 {
 	for (size_t i = 0; i < plan->files->n_old_images; i++)
-		run(verb, image_of(plan, plan->files->old_images[i]));
+		rbd_do(verb, image_of(plan, plan->files->old_images[i]));
 }
 
 /* ---- sizes */

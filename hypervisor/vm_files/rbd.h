@@ -6,6 +6,12 @@
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/usage.pb-c.h"
 
+/* `image` is "POOL/IMAGE". Fails if it is not among them. */
+Hv__RbdImage *rbd_find(Hv__RbdImage *const *images, size_t count, const char *image);
+/* Run a verb of rbd-volume, which must succeed. The first returns its output. */
+char *rbd_ask(const char *verb, const Hv__RbdImage *image);
+void rbd_do(const char *verb, const Hv__RbdImage *image);
+
 /* Makes images of the plan's new disks, if the spec asks for that. */
 void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec);
 /* Turns those disks' files in the VM's folder into images. */

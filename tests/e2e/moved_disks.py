@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A tiny guest whose disk moves. QEMU writes numbered records for it, and qemu-io reads them from the disk that the cluster names."""
 
+from ceph_lab import MONITOR
 from labkit import PATIENCE, wait_until
 
 STORAGES = "old", "new"
@@ -21,6 +22,10 @@ def contents(lab, host="host1", folders="/srv/vms/old /srv/vms/new"):
     return {path for path in found if not any(other.startswith(f"{path}/") for other in found)}
 
 
+def volumes(lab, ceph):
+    return contents(lab) | {f"vms/{name}" for name in (ceph.images() if ceph else ())}
+
+
 def sources(cluster, name):
     return {disk["target"]: disk["source"] for disk in cluster.json("disk", "list", name)["disks"] if disk["source"]}
 
@@ -29,7 +34,7 @@ class Mover:
     def __init__(self, cluster, name, kind="qcow2", base=None, folder="/srv/vms/old"):
         self.cluster, self.lab, self.name, self.records = cluster, cluster.lab, name, 0
         disk = f"{folder}/{name}.{kind}"
-        self.lab.exec("host1", "qemu-img", "create", "-f", kind, *(["-F", "qcow2", "-b", base] if base else []), disk, "1G")
+        self.lab.exec("host1", "qemu-img", "create", "-f", kind, *(["-F", "qcow2", "-b", base] if base else []), disk, "128M")
         if not base:
             self.lab.exec("host1", "qemu-io", "-f", kind, "-c", f"write {BALLAST}", disk)
         [path], file = self.lab.mkguest(name, tiny=True), self.lab.shared / f"{name}.xml"
@@ -58,6 +63,9 @@ class Mover:
     def record(number):
         return f"-P {number % 250 + 1} {number * 16}k 4k"
 
-    def verify(self, host="host1"):
+    def verify(self, ceph=None):
+        disk = self.disk
+        if not disk.startswith("/"):
+            disk = f"rbd:{disk}:id=hv:conf=/dev/null:mon_host={MONITOR}:key={ceph.key}"
         reads = [f"-cread {place}" for place in (BALLAST, *map(self.record, range(1, self.records + 1)))]
-        assert "failed" not in self.lab.exec(host, "qemu-io", "-r", "-U", *reads, self.disk).stdout
+        assert "failed" not in self.lab.exec("host1", "qemu-io", "-r", "-U", *reads, disk).stdout

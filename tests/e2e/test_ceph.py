@@ -191,8 +191,8 @@ def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
     assert (usage["provisioned_bytes"], usage["used_bytes"]) == (32 * MIB, 4 * MIB)
     for words in ("clone", "a", "c", "--folder", "/srv/vms"), ("export", "a", "/srv/vms/a.tar"), ("snapshot-create", "a", "s"):
         refused(cluster, "vda", "vm", *words, "--wait")
-    (lab.shared / "other").mkdir()
-    refused(cluster, "is no plain file", "disk", "move", "b", "all", "/srv/vms/other", "--wait")
+    for target in "/srv/vms", "ceph":
+        assert "vda is now" in cluster.run("disk", "move", "b", "all", target, "--wait").stdout
     backups = Backups(cluster)
     refused(cluster, "only while the VM runs", "vm", "backup", "a", "--wait")
 

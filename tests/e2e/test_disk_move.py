@@ -6,7 +6,7 @@ import json
 import pytest
 
 from labkit import PATIENCE, wait_until
-from moved_disks import Mover, add_storages, contents, sources
+from moved_disks import Mover, add_storages, contents, sources, volumes
 from snapshots import Guest
 from test_fitness import wait_protection
 from test_kept import TPM, Firmware, disk_xml, run, sh, with_nvram
@@ -194,3 +194,76 @@ def test_a_folder_of_one_host_ties_the_vm_until_the_disk_leaves_it(lab, cluster)
     assert image(lab, raw.disk)["actual-size"] < 20 << 20
     raw.do("migrate", "host2")
     raw.verify()
+
+
+def test_a_disk_moves_to_ceph_within_it_and_back(lab, cluster, ceph):
+    def move(*words):
+        vm.move(*words)
+        assert volumes(lab, ceph) == {vm.disk}
+        if words[0] == "ceph":
+            assert json.loads(ceph.rbd("du", "--format=json", vm.disk))["images"][0]["used_size"] < 24 << 20
+        else:
+            assert image(lab, vm.disk)["actual-size"] < 24 << 20
+        vm.verify(ceph)
+
+    ceph.add_storage()
+    vm = Mover(cluster, "web")
+    route = ("ceph",), ("ceph", "--force", "--bandwidth", "1G"), ("new",)
+    for words in route:
+        move(*words)
+    vm.do("start", "host1")
+    op = slow_move(cluster, "web", "vda", "ceph")
+    cluster.run("op", "cancel", op)
+    refused(cluster, f"op show {op}", "cancelled")
+    assert not ceph.images()
+    for words in route:
+        move(*words)
+        vm.do("migrate")
+        vm.write(cluster.vms()["web"]["node"])
+    move("ceph")
+    former = vm.disk
+    ceph.rbd("snap", "create", f"{former}@mine")
+    assert f"{former} is kept (something else needs it)" in run(cluster, "storage drain ceph --to old")
+    vm.verify()
+
+    # A TPM's state needs a folder. The clone has one, for its NVRAM.
+    sh(lab, "host1", "qemu-img create -f qcow2 /srv/vms/keeper.qcow2 8M")
+    run(cluster, f"vm add {with_nvram(lab, 'keeper', TPM + disk_xml('/srv/vms/keeper.qcow2'))}")
+    certificate = Firmware(cluster, "keeper").certificate()
+    refused(cluster, "disk move keeper all ceph", "TPM state")
+    run(cluster, "vm stop keeper --force")
+    run(cluster, "vm clone keeper twin --folder /srv/vms/new")
+    for storage, host in (("ceph", "host1"), ("old", "host2")):
+        run(cluster, f"disk move twin all {storage}")
+        run(cluster, f"vm start twin {host}")
+        assert Firmware(cluster, "twin").certificate() == certificate
+        run(cluster, "vm stop twin --force")
+    assert not contents(lab, folders="/srv/vms/new")
+
+
+def test_a_pool_without_room_is_refused_and_one_that_fills_up_holds_only_the_move(lab, cluster, ceph):
+    def quota(mib):
+        ceph.ceph("osd", "pool", "set-quota", "vms", "max_bytes", mib << 20)
+
+    ceph.run("start", "mgr")
+    ceph.add_storage()
+    vm = Mover(cluster, "web")
+    former = vm.disk
+    vm.do("start", "host1")
+    quota(8)
+    wait_until(lambda: ceph.storage().get("size_bytes") == 8 << 20, PATIENCE, "the pool's size", step=2)
+    refused(cluster, "disk move web vda ceph", "make room")
+    quota(0)
+    op = slow_move(cluster, "web", "vda", "ceph")
+    ceph.rbd("create", "--thick-provision", "--size", "4M", "vms/filler")
+    quota(1)
+    ceph.wait_storage("fails", "is full")
+    vm.write("host1")
+    sh(lab, "host1", "virsh blockjob web vda --bandwidth 0")
+    cluster.run("op", "cancel", op)
+    vm.write("host1")
+    assert sh(lab, "host1", "virsh domstate web") == "running"
+    quota(0)
+    refused(cluster, f"op show {op}", "cancelled")
+    assert volumes(lab, ceph) == {former, "vms/filler"} and vm.disk == former
+    vm.verify()

@@ -4,10 +4,13 @@
 All cases share one lab and one guest. Choose with -k, for example -k "libvirtd and switch".
 """
 
+import shutil
+
 import pytest
 
+from ceph_lab import Ceph
 from labkit import Cluster, wait_until
-from moved_disks import STORAGES, Mover, add_storages, contents
+from moved_disks import STORAGES, Mover, add_storages, contents, volumes
 from snapshots import NAME, SLOW
 
 from .ring import one
@@ -38,10 +41,10 @@ def wait_idle(db, state="running"):
     return wait_until(idle, SLOW, f"{NAME} is {state} without a task", step=0.3)["node"]
 
 
-def move_until(db, point, *options):
+def move_until(db, point, *options, target=None):
     """Returns the file that holds the step, and the step's host."""
     (db.lab.shared / "hold").write_text(f"move-{point.replace(':', ' ')}")
-    target = next(name for name in STORAGES if f"/{name}/" not in db.disk)
+    target = target or next(name for name in STORAGES if f"/{name}/" not in db.disk)
     op = db.cluster.json("disk", "move", NAME, "vda", target, *options)["op"]
     if options:
         wait_until(lambda: db.cluster.json("op", "show", op)["permille"], SLOW, "the copy is under way")
@@ -60,13 +63,13 @@ def kill_and_release(db, held, host, victim):
         db.lab.on(host)
 
 
-def verify_running(db):
+def verify_running(db, ceph=None):
     wait_until(lambda: db.lab.guests().get(NAME), SLOW, "a QEMU runs")
     host = wait_idle(db)
     wait_until(lambda: "running" in db.lab.exec(host, "virsh", "domstate", NAME, check=False).stdout, SLOW, "libvirt has the guest")
     db.write(host)
-    db.verify()
-    assert contents(db.lab) == {db.disk} and db.lab.guests()[NAME] == [host]
+    db.verify(ceph)
+    assert volumes(db.lab, ceph) == {db.disk} and db.lab.guests()[NAME] == [host]
 
 
 @pytest.mark.parametrize("victim", VICTIMS)
@@ -109,3 +112,28 @@ def test_a_kill_while_the_vm_is_stopped(lab, db, victim, point):
     wait_idle(db, "stopped")
     db.verify()
     assert contents(lab) == {db.disk} and (db.disk != former) == (victim != "host" or point in LATE)
+
+
+@pytest.fixture(name="pool", scope="module")
+def ceph_storage(db):
+    if not shutil.which("ceph-osd"):
+        pytest.skip("Ceph is not installed: tests/packages/install ceph")
+    ceph = Ceph(db.cluster)
+    ceph.ceph("config", "set", "osd", "osd_client_watch_timeout", 10)       # an image is deleted only when its dead user is forgotten
+    ceph.add_storage()
+    return ceph
+
+
+@pytest.mark.parametrize("victim, point", [("qemu", "copy:after"), ("host", "switch:after"), ("host", "resume:before"),
+                                           ("libvirtd", "copy:after")])
+@pytest.mark.parametrize("source, target", [("old", "ceph"), ("ceph", "old")])
+def test_a_kill_on_the_way_to_and_from_ceph(lab, db, pool, source, target, victim, point):
+    pool.wait_storage("shown")
+    db.do("start")
+    db.move(source, "--force")
+    held, host = move_until(db, point, target=target)
+    if point == "copy:after":
+        db.write(host)
+    kill_and_release(db, held, host, victim)
+    verify_running(db, pool)
+    db.move("new", "--force")

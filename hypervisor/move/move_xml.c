@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/move/move_xml.h"
+
+#include <string.h>
+
+/* From file to file the rest of the <source> stays, such as its labels. */
+static void switch_disk(xmlNodePtr disk, const Hv__MovedVolume *v)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(v->to_disk);
+	xmlNodePtr to = xmlDocGetRootElement(doc);
+
+	if (*v->from == '/' && *v->to == '/')
+		tree_set(disk, "source", "file", v->to);
+	else
+		tree_copy_child(disk, to, "source");
+	tree_set(disk, NULL, "type", tree_get(to, NULL, "type"));
+	tree_set(disk, "driver", "type", tree_get(to, "driver", "type"));
+	tree_drop_all(disk, "backingStore");
+	tree_drop_all(disk, "auth");
+}
+
+bool move_xml_switch(xmlDocPtr doc, const Hv__MovedVolume *v)
+{
+	bool nvram = v->kind == HV__MOVED_VOLUME__KIND__NVRAM;
+	xmlNodePtr n =
+	    nvram ? tree_child(tree_section(doc, "os"), "nvram") : device_find(doc, v->device);
+	_cleanup_xml_ char *text = tree_child(n, "source") ? NULL : tree_content(n);
+
+	if (strcmp(text ? text : device_source(n), v->from) != 0)
+		return false;
+	if (!nvram)
+		switch_disk(n, v);
+	else if (text)
+		tree_set_content(n, v->to);
+	else
+		tree_set(n, "source", "file", v->to);
+	return true;
+}
