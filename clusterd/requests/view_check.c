@@ -276,6 +276,25 @@ static void add_full_storage(struct findings *all, const struct view *v)
 	}
 }
 
+/* The probes of a check have no key, so the hosts' regular looks count. */
+static void add_failing_pools(struct findings *all, const struct view *v)
+{
+	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+
+		for (size_t k = 0; node_is_member(n) && k < n->n_bad_storage; k++) {
+			const struct storage_fault *f = &n->bad_storage[k];
+
+			if (storage_kind_at(f->path) == STORAGE_KIND_RBD)
+				add(all, f->hangs ? CHECK_STORAGE_HANGS : CHECK_STORAGE_MISSING,
+				    n->name,
+				    hv_xasprintf("%s cannot be used on %s: %s", f->path, n->name,
+						 f->text),
+				    hv_xstrdup("ceph health detail"));
+		}
+	}
+}
+
 /* ---- the plan */
 
 static void plan_nodes(const struct view *v, Hv__CheckPlan *plan)
@@ -390,6 +409,7 @@ enum hv_rc view_check(const struct view *v, const Hv__CheckRequest *req, Hv__Con
 		    hv_xstrdup("hvcluster check PATH..."));
 	add_cluster(&all, v);
 	add_full_storage(&all, v);
+	add_failing_pools(&all, v);
 	add_protection(&all, v);
 	all.budget.left = RESERVE_BYTES;
 	if (all.cut)

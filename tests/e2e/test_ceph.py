@@ -89,6 +89,11 @@ def test_adding_a_pool_names_each_fault_and_hides_the_key(lab, cluster, ceph):
     lab.exec("host1", "tar", "-xf", "/root/bundle.tar.gz", "-C", "/var/log")
     assert not lab.exec("host1", "grep", "-rlFf", "-", "/var/log", "/etc/libvirt", stdin=ceph.key, check=False).stdout
 
+    lab.exec("host1", "sh", "-c", "mount --bind /dev/null /usr/lib/*/librbd.so.1")
+    wait_until(lambda: "install the packages librbd1" in cluster.run("status").stdout, PATIENCE, "the missing library")
+    assert "rbd:vms cannot be used on host1" in cluster.run("check", check=False).stdout
+    refused(cluster, "librbd1", "vm", "migrate", "db", "--to", "host1")
+
 
 def test_only_a_dead_qemu_loses_its_lock(lab, cluster, ceph):
     """First with secrets of the administrator and no storage."""
@@ -193,6 +198,7 @@ def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
         refused(cluster, "vda", "vm", *words, "--wait")
     for target in "/srv/vms", "ceph":
         assert "vda is now" in cluster.run("disk", "move", "b", "all", target, "--wait").stdout
+    refused(cluster, "must be files", "vm", "template", "a")
     backups = Backups(cluster)
     refused(cluster, "only while the VM runs", "vm", "backup", "a", "--wait")
 

@@ -9,6 +9,7 @@ from backups import Backups
 from browser import NARROW, Browser
 from cockpit_server import ADMINISTRATOR, OPERATOR, VIEWER, CockpitServer
 from cockpit_steps import MARKUP, choose, held_migration, press, submit, wait_no_trouble
+from ceph_lab import MONITOR, Ceph
 from labkit import Cluster, Lab
 from support import add_guests, allow_slow_restarts, names
 from test_backup_boot import add_silent
@@ -143,6 +144,26 @@ def test_roll(lab: Lab, page: Browser) -> None:
     page.click("button", "Continue")
     submit(page, "Continue")
     page.wait_text("1 of 1 hosts updated", "region", "Roll")
+    assert not page.errors()
+
+
+@pytest.mark.hosts(2)
+def test_ceph(cluster: Cluster, ceph: Ceph, page: Browser) -> None:
+    page.click("link", "Storage")
+    page.click("button", "Add Ceph pool")
+    for label, value in {"Name": "ceph", "Monitors": MONITOR, "Pool": "vms", "User": "hv", "Key": ceph.key}.items():
+        page.fill(label, value)
+    submit(page, "Add")
+    ceph.wait_storage("shown")
+    cluster.run(*"vm create db --memory 32M --disk 8M --folder /srv/vms --stopped --wait".split())
+    page.go("/vms/db/hardware")
+    page.click("button", "Add disk")
+    page.fill("Size", "4M")
+    page.fill("Ceph pool", "ceph")
+    submit(page, "Add disk")
+    page.wait_text("vms/db-", "table", "Disks")
+    page.go("/storage/ceph")
+    page.wait_text("db", "table", "Disks")
     assert not page.errors()
 
 
