@@ -60,6 +60,7 @@ static Hv__RbdImage *pool_named(const char *name)
 
 	for (unsigned ms = 0; !atomic_load(&all.known) && ms < FIRST_LIST_MS; ms++)
 		poll(NULL, 0, 1);
+	atomic_store(&all.known, true); /* nobody waits a second time */
 	pthread_mutex_lock(&all.lock);
 	for (size_t i = 0; !packed.data && i < all.n_pools; i++)
 		if (strcmp(all.pools[i]->pool, name) == 0)

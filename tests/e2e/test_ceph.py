@@ -230,6 +230,22 @@ def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
     assert not ceph.images() and not list(lab.shared.glob("*.hvm"))
 
 
+@pytest.mark.hosts(2)
+def test_a_migration_copies_the_local_disk_and_not_the_image(lab, cluster, ceph):
+    for host in lab.hosts:
+        lab.exec(host, "mkdir", "/var/own")
+    cluster.run("storage", "add", "own", "/var/own", "--local")
+    ceph.add_storage()
+    cluster.run("vm", "create", "a", "--storage", "own", "--disk", "8M", "--memory", "64M", "--wait")
+    cluster.run("disk", "add", "a", "4M", "storage=ceph")
+    image = disks(cluster, "a")["vdb"]["source"]
+    write(lab, "a", 1, 0, disk=1)
+    cluster.run("vm", "migrate", "a", "--to", "host2", "--wait")
+    assert not ceph.lock_holders(image.removeprefix("vms/")), "the target has not written to it"
+    write(lab, "a", 2, 4, disk=1)
+    assert ceph.contents(image)[:8192:4096] == b"\1\2"
+
+
 @pytest.mark.former("c9a725d")
 def test_vms_of_the_former_release_join_their_pool(lab, cluster, ceph):
     def upgrade(host):

@@ -72,7 +72,7 @@ int __wrap_relay_spawn(const char *program, const Hv__QueryPlan *plan, pid_t *re
 	return ENOENT;
 }
 
-/* Queries that hand their request to the program vm-files. */
+/* Queries that hand their request to another program. */
 #define SKIP_QUERY(name, Request, Reply)                                                           \
 	FUZZ_WRAP(query_##name);                                                                   \
 	enum hv_rc __wrap_query_##name(struct query *q, const Hv__##Request *request,              \
@@ -84,6 +84,7 @@ SKIP_QUERY(add_check, AddCheck, NoArguments)
 SKIP_QUERY(start_check, NoArguments, NoArguments)
 SKIP_QUERY(leave_definition, LeaveDefinition, DefinitionLeft)
 SKIP_QUERY(backup_files, BackupQuery, NoArguments)
+SKIP_QUERY(rbd_check, StorageAdd, NoArguments)
 
 FUZZ_WRAP(query_usage);
 enum hv_rc __wrap_query_usage(struct query *q, const Hv__UsageQuery *request, Hv__Usage *reply)
