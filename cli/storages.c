@@ -74,7 +74,7 @@ enum hv_rc cli_storages(struct cli *cli, const char *name, bool quiet, Hv__Contr
 	return rc;
 }
 
-bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node)
+bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node, const char *maker)
 {
 	Hv__StorageListRequest query = HV__STORAGE_LIST_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
@@ -90,6 +90,9 @@ bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node)
 		    (!inner || storage_lies_in(s->place, inner->place)))
 			inner = s;
 	}
+	if (inner && maker && storage_kind_find(inner->kind) == STORAGE_KIND_LOCAL &&
+	    strcmp(node, maker) != 0)
+		return true;
 	for (size_t i = 0; inner && i < inner->n_only_hosts; i++)
 		if (strcmp(inner->only_hosts[i], node) == 0)
 			return false;

@@ -11,8 +11,11 @@
  * not reported.
  */
 enum hv_rc cli_storages(struct cli *cli, const char *name, bool quiet, Hv__ControlResponse **ret);
-/* Is the folder in a storage that is only for other hosts? False if that cannot be found out. */
-bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node);
+/*
+ * Is the folder in a storage that is only for other hosts? A local one is for the host that makes the
+ * folder (NULL: not known). False if that cannot be found out.
+ */
+bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node, const char *maker);
 
 /* Asks all hosts whether they see a new file; see cli_file_is_missing(). False: none was asked. */
 struct host_replies;

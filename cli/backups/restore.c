@@ -308,7 +308,7 @@ static enum hv_rc send_replacement(struct cli *cli, const char *from, const Hv__
 						    *disks ? " " : "", from, plan->files->folder);
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	Hv__VmFiles *files = plan->files;
-	enum hv_rc rc = new_vm_check_hosts(cli, plan->xml, files);
+	enum hv_rc rc = new_vm_check_hosts(cli, plan->xml, files, NULL);
 
 	if (rc == HV_OK)
 		rc = confirm_plan(cli, answer);

@@ -115,7 +115,8 @@ static char *warning_of_unshared(struct cli *cli, const char *folder, const char
 
 	cli_file_ask(cli, path, &hosts);
 	for (const struct host_reply *h = hosts.at; h < hosts.at + hosts.count; h++)
-		if (cli_file_is_missing(h->body) && !cli_storage_excludes(cli, folder, h->node)) {
+		if (cli_file_is_missing(h->body) &&
+		    !cli_storage_excludes(cli, folder, h->node, NULL)) {
 			_cleanup_free_ char *before = names;
 
 			names = hv_xasprintf("%s%s%s", before ? before : "", before ? ", " : "",

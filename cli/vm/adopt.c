@@ -96,6 +96,6 @@ enum hv_rc cmd_vm_adopt(struct cli *cli)
 		return cli_fail(cli, HV_NOT_FOUND, "virsh list --all, on the VM's host",
 				"libvirt has no domain '%s' on %s", request.name,
 				query.all ? "any host" : query.node);
-	rc = new_vm_check_hosts(cli, found_on(best)->xml, NULL);
+	rc = new_vm_check_hosts(cli, found_on(best)->xml, NULL, NULL);
 	return rc == HV_OK ? add(cli, best) : rc;
 }

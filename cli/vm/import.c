@@ -253,7 +253,7 @@ static enum hv_rc dry_run(struct import *im, const struct host_replies *surveyed
 	else if ((rc = plan_vm(im, &planned)) == HV_OK)
 		plan = planned.at[0].body;
 	if (plan)
-		rc = new_vm_check_hosts(cli, plan->xml, plan->files);
+		rc = new_vm_check_hosts(cli, plan->xml, plan->files, planned.at[0].node);
 	if (rc == HV_OK && cli->options.json)
 		json_show(
 		    cli, surveyed->response,

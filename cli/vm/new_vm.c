@@ -142,7 +142,8 @@ static const char *remedy(const struct host_replies *hosts, bool is_new)
 	return "fix that, or add --force to go on without those hosts";
 }
 
-enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files)
+enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files,
+			      const char *maker)
 {
 	_cleanup_message_ Hv__CanRunQuery *request = MESSAGE_NEW(can_run_query);
 	const struct host_query query = {
@@ -170,7 +171,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 		if (is_excluded(answer) && excluded < hosts.count)
 			continue;
 		if (!files || !answer || !answer->n_obstacles ||
-		    !cli_storage_excludes(cli, files->folder, hosts.at[i].node))
+		    !cli_storage_excludes(cli, files->folder, hosts.at[i].node, maker))
 			unable += list_obstacles(cli, &hosts.at[i], copy, out) > 0;
 	}
 	fclose(out);
@@ -285,7 +286,7 @@ enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *sp
 enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char *from,
 			    const Hv__VmPlan *plan, const struct host_replies *planned)
 {
-	enum hv_rc rc = new_vm_check_hosts(cli, plan->xml, plan->files);
+	enum hv_rc rc = new_vm_check_hosts(cli, plan->xml, plan->files, planned->at[0].node);
 
 	if (rc != HV_OK)
 		return rc;

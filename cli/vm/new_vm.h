@@ -26,8 +26,9 @@ enum hv_rc new_vm_begin(struct cli *cli, const struct new_vm *vm, Hv__VmSpec *sp
 enum hv_rc new_vm_complete(struct cli *cli, Hv__VmSpec *spec);
 enum hv_rc new_vm_carry_out(struct cli *cli, const struct new_vm *vm, const char *from,
 			    const Hv__VmPlan *plan, const struct host_replies *planned);
-/* With --force an obstacle is only a warning. `files` are still to be made; may be NULL. */
-enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files);
+/* With --force an obstacle is only a warning. `files` are still to be made, on `maker`; both may be NULL. */
+enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files,
+			      const char *maker);
 /* Sets a message's field to the absolute path of an existing file, folder or STORAGE:NAME. NULL is skipped. */
 enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field);
 /* Sets a message's field to a file's text, in UTF-8 and with LF. NULL is skipped. */

@@ -8,6 +8,7 @@
 #include "resource/controller/moves.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/whereabouts.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/state/operation.h"
@@ -109,6 +110,9 @@ static char *lost_on_the_way(struct cluster *c, const struct vm *vm)
 	_cleanup_free_ char *why = reason_sentence(&vm->reason);
 	const char *node = node_name(c, vm->node);
 
+	if (vm->state == VM_RECOVERING && local_place(c, vm))
+		return hv_xasprintf(
+		    "%s was lost, and has the VM's disks: the VM waits for that host", node);
 	if (vm->state == VM_RECOVERING && vm->managed)
 		return hv_xasprintf("%s was lost before the VM had moved: the VM starts elsewhere "
 				    "when %s is proven off",

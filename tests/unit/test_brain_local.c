@@ -144,6 +144,7 @@ Test(local, a_source_that_dies_keeps_the_disks)
 	vm_migrate(w, "db", "host2");
 	view(w, "23", "", false);
 	cr_assert_eq(drop()->node, 2);
+	cr_assert(strstr(op(w, w->op)->text, "waits for that host"));
 	all_succeed(w);
 	assert_vm(w, "db", VM_BLOCKED, 0);
 	cr_assert_eq(fitness_disk_host(vm(w, "db")), 1);
