@@ -2,6 +2,7 @@
 """`disk move` and `storage drain`. drills/test_disk_move_steps.py has the kills."""
 
 import json
+import random
 
 import pytest
 
@@ -266,4 +267,45 @@ def test_a_pool_without_room_is_refused_and_one_that_fills_up_holds_only_the_mov
     quota(0)
     refused(cluster, f"op show {op}", "cancelled")
     assert volumes(lab, ceph) == {former, "vms/filler"} and vm.disk == former
+    vm.verify()
+
+
+def test_an_nvram_that_stays_in_a_folder_of_one_host_keeps_the_vm_unprotected(lab, cluster):
+    for host in lab.hosts:
+        sh(lab, host, f"mount -t tmpfs -o size=64m,mode=755 none {OWN}")
+    sh(lab, "host1", "qemu-img create -f qcow2 /srv/vms/keeper.qcow2 8M")
+    run(cluster, f"vm add {with_nvram(lab, 'keeper', disk_xml('/srv/vms/keeper.qcow2'))}")
+    Firmware(cluster, "keeper").write("one")
+    for line in ("vm stop keeper --force", "vm clone keeper twin --folder /srv/vms/old", f"disk move twin all {OWN} --force",
+                 "vm start twin", "disk move twin all new"):
+        run(cluster, line)
+    home = cluster.vms()["twin"]["node"]
+    wait_protection(cluster, "twin", "unprotected", f"{OWN}/twin")
+    run(cluster, "vm stop twin --force")
+    run(cluster, "disk move twin all new")
+    run(cluster, f"vm start twin {next(host for host in lab.hosts if host != home)}")
+    wait_protection(cluster, "twin", "protected")
+    assert Firmware(cluster, "twin").word() == "one" and not contents(lab, home, OWN)
+
+
+@pytest.mark.parametrize("seed", [1])
+def test_random_moves_among_a_shared_folder_a_local_storage_and_ceph(lab, cluster, ceph, seed):
+    chance, running = random.Random(seed), False
+    for host in lab.hosts:
+        sh(lab, host, f"mount -t tmpfs -o size=256m,mode=755 none {OWN}")
+    cluster.run("storage", "add", "own", OWN, "--local")
+    ceph.add_storage()
+    vm = Mover(cluster, "web")
+    for _ in range(20):
+        if chance.random() < 0.4:
+            vm.do(*(["stop", "--force"] if running else ["start"]))
+            running = not running
+        vm.move(chance.choice(["new", "own", "ceph"]), "--force")
+        if running and chance.random() < 0.5:
+            vm.do("migrate")
+        if running:
+            vm.write(cluster.vms()["web"]["node"])
+        cluster.wait_settled()
+        assert [*volumes(lab, ceph), *(file for host in lab.hosts for file in contents(lab, host, OWN))] == [vm.disk]
+    vm.move("old")
     vm.verify()

@@ -63,6 +63,11 @@ static bool has_both_ends(const struct cluster *c, const struct vm *vm, const Hv
 		return false;
 	if (vm->node)
 		return n->id == vm->node;
+	/* Fitness ties a VM only to its disks, not to its NVRAM or seed. */
+	for (size_t i = 0; i < d->n_volumes; i++)
+		if (!d->volumes[i]->from_shared && fitness_disk_host(vm) &&
+		    fitness_disk_host(vm) != n->id)
+			return false;
 	return node_reachable(n) && !n->in_transit && !n->said_goodbye &&
 	       !fitness_lacks_storage(c, vm, n) && !fitness_lacks_disk(c, vm, n);
 }
@@ -184,7 +189,7 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__DiskMove *d)
 		if (v->kind == HV__MOVED_VOLUME__KIND__DISK &&
 		    strcmp(vm->storage[i], d->place) == 0)
 			vm->fitness.disk_places |= 1U << i;
-	if (!vm->node)
+	if (!vm->node && !d->shared)
 		vm->fitness.disk_host = vm->task->node;
 	/* A pivot that was reported as failed has happened after all. */
 	vm->task->rc = HV_OK;
