@@ -29,7 +29,11 @@ export function addStorage(storage) {
         submit: (values) => submit("Add storage", {
             verb: "storage add",
             args: [values.name.trim(), values.place.trim()],
-            options: { local: values.local, nfs: values.nfs.trim(), hosts: chosen(values).length < hosts().length && chosen(values).join() },
+            options: {
+                local: values.local,
+                nfs: values.nfs.trim(),
+                hosts: chosen(values).length < hosts().length && chosen(values).join(),
+            },
         }),
     });
 }

@@ -22,7 +22,8 @@ from test_roll import write_program
 def test_a_vm_takes_its_local_disks_along(lab, cluster):
     add_storage(cluster)
     db = Writer(cluster, "db", f"{OWN}/db.qcow2", "/srv/vms/db.qcow2", f"{OWN}/db.raw")
-    assert "db can move" in cluster.run("vm", "migrate", "db", "--dry-run").stdout
+    # A host that has just booted may not have reported its TLS port yet.
+    wait_until(lambda: "db can move" in cluster.run("vm", "migrate", "db", "--dry-run", check=False).stdout, PATIENCE, "no obstacle")
     assert not files(lab, "host2")
     db.move("host2")
     db.write()
