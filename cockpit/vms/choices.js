@@ -36,9 +36,9 @@ function storagesThat(fits) {
     return all.filter(fits).map(({ name }) => [name, name]);
 }
 
-/** The storages that disks can move to. */
-const storages = () => storagesThat(({ kind }) => !["device", "pool", "rbd"].includes(kind));
 const cephPools = () => storagesThat(({ kind, automatic }) => kind === "rbd" && !automatic);
+/** The storages that disks can move to. */
+const storages = () => [...storagesThat(({ kind }) => !["device", "pool", "rbd"].includes(kind)), ...cephPools()];
 
 /** A field that only a cluster with Ceph has. @type {Omit<import("./actions/action.js").Field, "arg">} */
 export const CEPH_POOL = { label: "Ceph pool", list: "pools", placeholder: "None", when: () => cephPools().length > 0 };
