@@ -33,6 +33,18 @@ def test_a_vm_takes_its_local_disks_along(lab, cluster):
 
 
 @pytest.mark.hosts(2)
+def test_a_restored_definition_finds_disks_that_have_moved(cluster):
+    add_storage(cluster)
+    db = Writer(cluster, "db")
+    cluster.run("backup", "/srv/vms/night.backup")
+    db.move("host2")
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    cluster.run("vm", "remove", "db", "--wait")
+    assert f"disks in {OWN} on two hosts" in cluster.run("restore", "/srv/vms/night.backup", "--start", "--yes").stderr
+    assert db.check() == "host2"
+
+
+@pytest.mark.hosts(2)
 def test_what_cannot_move_is_refused_and_nothing_changes(lab, cluster):
     add_storage(cluster)
     db = Writer(cluster, "db")
