@@ -1399,6 +1399,7 @@ UNIT_TESTS = \
 	tests/unit/test_machine_type \
 	tests/unit/test_manual \
 	tests/unit/test_member \
+	tests/unit/test_carry \
 	tests/unit/test_need \
 	tests/unit/test_need_question \
 	tests/unit/test_nfs_source \
@@ -1467,6 +1468,7 @@ tests_unit_test_foreign_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS) -DINPUTS='"$
 	-DSEEDS='"$(abs_srcdir)/tests/fuzz/seeds"'
 tests_unit_test_foreign_image_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
 tests_unit_test_images_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
+tests_unit_test_carry_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
 tests_unit_test_usage_CPPFLAGS = $(tests_unit_test_need_CPPFLAGS)
 tests_unit_test_need_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"'
 tests_unit_test_vm_files_CPPFLAGS = $(AM_CPPFLAGS) -DVM_FILES='"$(abs_builddir)/hypervisor/vm-files"' \

@@ -105,3 +105,16 @@ Test(kept, a_medium_is_optional_unless_it_is_the_only_thing_to_boot_from)
 		cr_expect_eq(kept_find(&list, "/iso")->optional, cases[i].optional, "case %zu", i);
 	}
 }
+
+Test(kept, the_stored_note_of_a_thin_clone_names_its_base)
+{
+	static const char note[] =
+	    "<metadata><hvcluster:bases xmlns:hvcluster='urn:hvcluster:bases'>"
+	    "<base overlay='/srv/a/vda' file='/srv/gold/vda' format='qcow2'/>"
+	    "</hvcluster:bases></metadata>";
+	_cleanup_kept_ struct kept_list clone = read_vm(note, VDA);
+	_cleanup_kept_ struct kept_list moved = read_vm(note, DISK("/srv/b/vda", ""));
+
+	cr_assert_str_eq(path_of(&clone, KEPT_BASE), "/srv/gold/vda");
+	cr_assert_str_eq(path_of(&moved, KEPT_BASE), "");
+}
