@@ -256,7 +256,7 @@ struct named {
 	const char *path, *value, *use;
 };
 
-/* Those of Ceph's users are in needs_remote.c. */
+/* The secrets of Ceph's users are read in needs_remote.c. */
 #define SECRETS DEVICES "*//secret[not(@type='ceph' and ../@username)]"
 static const struct named always[] = {
     {NEED_WATCHDOGS, DEVICES "watchdog[2]", .value = ""},

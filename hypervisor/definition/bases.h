@@ -4,7 +4,7 @@
  *
  *   <base overlay='/srv/vms/web1-1a2b3c4d.hvm/vda.qcow2' file='/srv/golden/vda.qcow2' format='qcow2'/>
  *
- * So placement knows the template's storage, and a host that cannot read the clone's disk still knows
+ * The note tells placement the template's storage, and a host that cannot read the clone's disk
  * its base. A <backingStore> would not do: it must name the whole chain, and goes with each snapshot.
  * An entry counts while a disk has the file `overlay`, so it ends when the disk is moved or restored.
  */

@@ -75,7 +75,7 @@ static const char *add_disk(const struct carry_request *r, const struct kept *k,
 	return NULL;
 }
 
-/* What the VM only reads stays, since other VMs may need it: the target must have its own. */
+/* Read-only files stay, since other VMs may need them: the target must have its own. */
 static char *list_files(const struct carry_request *r, const char *live_xml, Hv__Carry *carry)
 {
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, carry->uuid);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a clone's definition has beyond that of any copy: its sources, its size and its seed. */
+/* A clone's definition: its source files, its size and its cloud-init seed. */
 #include "hypervisor/vm_files/vm_files.h"
 
 #include "hypervisor/change/plan.h"

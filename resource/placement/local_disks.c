@@ -90,7 +90,7 @@ bool local_move_is_wanted(const struct cluster *c, const struct vm *vm, const st
 	return own->admin != NODE_ACTIVE || own->leaving != NODE_STAYS || vm->home == n->id;
 }
 
-/* One VM at a time, or each would count on the same free space. */
+/* A host receives one VM's disks at a time, or each VM would count on the same free space. */
 bool local_host_is_busy(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	for (size_t i = 0; vm->node && !vm->carry && i < n->incoming.count; i++)
