@@ -40,9 +40,6 @@ const cephPools = () => storagesThat(({ kind, automatic }) => kind === "rbd" && 
 /** The storages that disks can move to. */
 const storages = () => [...storagesThat(({ kind }) => !["device", "pool", "rbd"].includes(kind)), ...cephPools()];
 
-/** A field that only a cluster with Ceph has. @type {Omit<import("./actions/action.js").Field, "arg">} */
-export const CEPH_POOL = { label: "Ceph pool", list: "pools", placeholder: "None", when: () => cephPools().length > 0 };
-
 /** `other` labels the field for a value that is not in the list. @type {Record<string, {choices: () => string[][], other?: string}>} */
 export const LISTS = {
     systems: { choices: () => systems().map(({ name, title }) => [name, title]) },

@@ -55,7 +55,8 @@ function fieldView(field, initial, values) {
 /** @param {Field[]} fields @param {Values} initial @param {Values} [values] as they are in the form now */
 export function fieldsView(fields, initial, values = {}) {
     const shown = fields.filter((field) =>
-        field.type !== "hidden" && (!field.permission || permitted(field.permission)) && (field.when?.(values) ?? true));
+        field.type !== "hidden" && (!field.permission || permitted(field.permission)) && (field.when?.(values) ?? true)
+        && (!field.needsChoices || LISTS[field.list ?? ""].choices().length > 0));
     return shown.length > 0 && h("div.vm-form", {}, shown.map((field) => fieldView(field, initial, values)));
 }
 

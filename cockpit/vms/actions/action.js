@@ -14,6 +14,7 @@
  * @property {(string | string[])[]} [choices] Values, or values with their labels.
  * @property {"systems" | "isos" | "images" | "archives" | "folders" | "storages" | "pools" | "networks"} [list]
  *   Choices that the cluster has; `placeholder` labels "".
+ * @property {boolean} [needsChoices] The field is hidden while its list is empty.
  * @property {string} [none] The label of a required list's choice that gives no value.
  * @property {(values: Values) => boolean} [when]
  * @property {boolean} [local] The dialog uses the value itself.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The fields of "Create VM", by the parts of its dialog.
-import { CEPH_POOL } from "../choices.js";
-import { BUSES, MODELS } from "./hardware.js";
+import { BUSES, CEPH_POOL, MODELS } from "./hardware.js";
 import { ADDRESSES, FORCE, LIST, NETWORK_CONFIG, PRIORITY, STOPPED } from "./lifecycle.js";
 
 /** @typedef {import("./action.js").Field} Field */

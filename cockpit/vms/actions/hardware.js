@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Actions that change a VM's definition and attributes.
-import { CEPH_POOL } from "../choices.js";
 import { ONLY_STOPPED } from "./lifecycle.js";
 
 /** @typedef {import("./action.js").Action} Action */
@@ -35,6 +34,8 @@ const LINK = [
     { arg: "outbound=", label: "Outbound limit", help: RATE },
 ];
 
+/** @type {Omit<import("./action.js").Field, "arg">} */
+export const CEPH_POOL = { label: "Ceph pool", list: "pools", placeholder: "None", needsChoices: true };
 export const BUSES = ["virtio", "sata", "scsi"];
 export const MODELS = ["virtio", "e1000e", "e1000", "rtl8139", "vmxnet3"];
 /** @type {Field} */
