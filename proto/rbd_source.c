@@ -24,7 +24,7 @@ bool rbd_monitor_next(const char **list, struct rbd_monitor *ret)
 	const char *at = *list + brackets;
 	int64_t port;
 
-	*ret->port = '\0';
+	*ret = (struct rbd_monitor){0};
 	if (!take(&at, brackets ? "]" : ":,", ret->host, sizeof(ret->host)) ||
 	    !hv_address_valid(ret->host) || (brackets && *at++ != ']'))
 		return false;
