@@ -38,6 +38,14 @@ def missing_keys(old, new, where=""):
         yield from missing_keys(old[0], new[0], where + "[]")
 
 
+def without_new_keys(old, new):
+    if isinstance(old, dict):
+        return {key: without_new_keys(value, new[key]) for key, value in old.items()}
+    if isinstance(old, list):
+        return [without_new_keys(*pair) for pair in zip(old, new, strict=True)]
+    return new
+
+
 def by_name(items, names):
     return {tuple(item[name] for name in names): item for item in items}
 
@@ -99,7 +107,7 @@ def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored)
     for name, old in says.get("snapshots", {}).items():
         now = cluster.json("vm", "snapshot-list", name)
         assert now["current"] == old["current"]
-        assert [{key: new[key] for key in item} for item, new in zip(old["snapshots"], now["snapshots"], strict=True)] == old["snapshots"]
+        assert without_new_keys(old["snapshots"], now["snapshots"]) == old["snapshots"]
     for name in in_task:
         wait_until(lambda: not cluster.json("vm", "show", name).get("task"), 60, "the former release's task has ended")
     barred = {vm["name"] for vm in says.get("replicas", {}).get("vms", []) if vm["role"] in ("copy", "superseded")}
