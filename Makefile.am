@@ -692,6 +692,7 @@ hypervisor_storage_probe_LDADD = libchild.a libpki.a libproto.a
 pkglibexec_PROGRAMS += hypervisor/rbd-volume
 hypervisor_rbd_volume_SOURCES = \
 	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
+	hypervisor/rbd_volume/snapshot.c \
 	hypervisor/rbd_volume/rbd_volume.h hypervisor/rbd_volume/volume.c
 hypervisor_rbd_volume_LDADD = libchild.a $(PROTO_LDADD) $(JANSSON_LIBS) -lrbd -lrados
 

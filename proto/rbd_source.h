@@ -9,6 +9,11 @@
 #define RBD_KEY_MAX 128
 /* With the pool's name, the usage of libvirt's secret in the disks that the cluster defines. */
 #define RBD_SECRET_USAGE "hvcluster-"
+/* The names of the cluster's own snapshots in Ceph begin so. */
+#define RBD_SNAPSHOT_OF_VM "hvcluster-snapshot-"
+#define RBD_SNAPSHOT_OF_BACKUP "hvcluster-backup-"
+#define RBD_SNAPSHOT_OF_REPLICA "hvcluster-replica-"
+#define RBD_SNAPSHOT_OF_BASE "hvcluster-base-"
 #define RBD_ADD_COMMAND                                                                            \
 	"hvcluster storage add NAME rbd --pool %.64s --monitors HOST,... --user USER --key-file "  \
 	"FILE"

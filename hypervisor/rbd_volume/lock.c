@@ -35,6 +35,7 @@ static bool find_holder(const struct ceph *c, struct holder *h)
 	return found;
 }
 
+/* An empty `client` stands for any. */
 static bool has_answer_of(char *reply, size_t len, const char *client)
 {
 	struct notify_timeout_t *silent = NULL;
@@ -48,7 +49,7 @@ static bool has_answer_of(char *reply, size_t len, const char *client)
 	for (size_t i = 0; i < n_answers; i++) {
 		_cleanup_free_ char *name = hv_xasprintf("client.%" PRIu64, answers[i].notifier_id);
 
-		found |= strcmp(name, client) == 0;
+		found |= !*client || strcmp(name, client) == 0;
 	}
 	rados_free_notify_response(answers, n_answers, silent);
 	return found;
@@ -95,21 +96,47 @@ static bool is_on_this_host(const struct ceph *c, const struct holder *h)
 }
 
 /* librbd puts the holder on the blocklist, so that none of its writes arrives later. */
-void lock_break(const struct ceph *c)
+static void break_if_silent(const struct ceph *c, const struct holder *h)
 {
-	const Hv__RbdImage *r = c->request;
 	rbd_image_t image;
-	struct holder h;
 	int result;
 
-	if (!find_holder(c, &h) ||
-	    (*r->holder ? strcmp(h.client, r->holder) != 0 : is_on_this_host(c, &h)) ||
-	    is_alive(c, &h, false))
+	if (is_alive(c, h, false))
 		return;
 	image = volume_open(c, true);
-	result = rbd_break_lock(image, h.client, h.cookie);
+	result = rbd_break_lock(image, h->client, h->cookie);
 	rbd_close(image);
 	ceph_must(c, result == -ENOENT ? 0 : result, "break the lock of");
-	syslog(LOG_NOTICE, "%s/%s: the lock of %s at %s is broken", r->pool, r->name, h.client,
-	       h.address);
+	syslog(LOG_NOTICE, "%s/%s: the lock of %s at %s is broken", c->request->pool,
+	       c->request->name, h->client, h->address);
+}
+
+void lock_break(const struct ceph *c)
+{
+	const char *named = c->request->holder;
+	struct holder h;
+
+	if (find_holder(c, &h) && (*named ? strcmp(h.client, named) == 0 : !is_on_this_host(c, &h)))
+		break_if_silent(c, &h);
+}
+
+void lock_break_dead(const struct ceph *c)
+{
+	struct holder h;
+
+	if (find_holder(c, &h))
+		break_if_silent(c, &h);
+}
+
+void lock_check_unused(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	rbd_image_t image = volume_open(c, false);
+	struct holder anybody = {0};
+
+	ceph_must(c, rbd_get_id(image, anybody.image_id, WORD_SIZE), "identify");
+	rbd_close(image);
+	if (is_alive(c, &anybody, false))
+		fail(HV_BUSY, "image %s/%s is still open: see 'rbd status %s/%s'", r->pool, r->name,
+		     r->pool, r->name);
 }

@@ -16,20 +16,25 @@
 static const struct {
 	const char *verb;
 	void (*run)(const struct ceph *c);
-} verbs[] =
-    {
-	{"show", pool_show},	/* writes an object, and prints as `storage-probe --show` does */
-	{"check", pool_check},	/* the same, and has the user all rights? */
-	{"holder", lock_show},	/* prints who has the lock; HV_BUSY if that client answers */
-	{"unlock", lock_break}, /* unless its holder answers */
-	{"size", volume_size},
-	{"measure", volume_measure}, /* a line "SIZE USED" for each of `names` */
-	{"create", volume_create},
-	{"import", volume_import}, /* makes the image anew, from `file` */
-	{"export", volume_export},
-	{"grow", volume_grow},
-	{"check-remove", volume_check_remove},
-	{"remove", volume_remove},
+} verbs[] = {
+    {"show", pool_show},    /* writes an object, and prints as `storage-probe --show` does */
+    {"check", pool_check},  /* the same, and has the user all rights? */
+    {"holder", lock_show},  /* prints who has the lock; HV_BUSY if that client answers */
+    {"unlock", lock_break}, /* unless its holder answers */
+    {"size", volume_size},
+    {"measure", volume_measure}, /* a line "SIZE USED" for each of `names` */
+    {"create", volume_create},
+    {"import", volume_import}, /* makes the image anew, from `file` */
+    {"export", volume_export},
+    {"grow", volume_grow},
+    {"check-remove", volume_check_remove},
+    {"remove", volume_remove},	     /* with the cluster's own snapshots */
+    {"snapshots", snapshot_list},    /* a line "NAME ID SIZE" for each of those, oldest first */
+    {"snapshot", snapshot_take},     /* keeps one that has the name */
+    {"resnapshot", snapshot_retake}, /* replaces it */
+    {"unsnapshot", snapshot_delete},
+    {"check-unused", lock_check_unused},
+    {"rollback", snapshot_roll_back}, /* HV_BUSY while a living client has the image open */
 };
 
 static const char *verb = "";

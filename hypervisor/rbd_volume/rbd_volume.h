@@ -30,8 +30,26 @@ void pool_check(const struct ceph *c);
 /* ---- lock.c */
 void lock_show(const struct ceph *c);
 void lock_break(const struct ceph *c);
+/* Breaks the lock of a holder on any host, unless it answers. */
+void lock_break_dead(const struct ceph *c);
+/* Fails with HV_BUSY if a living client has the image open for writing, also without the lock. */
+void lock_check_unused(const struct ceph *c);
+
+/* ---- snapshot.c */
+void snapshot_list(const struct ceph *c);
+void snapshot_take(const struct ceph *c);
+void snapshot_retake(const struct ceph *c);
+void snapshot_delete(const struct ceph *c);
+void snapshot_roll_back(const struct ceph *c);
+/* Fails if the image has clones, or snapshots that are not the cluster's. False: it has no snapshot. */
+bool snapshot_check_purge(const struct ceph *c);
+/* Deletes all snapshots of an image that passes that check. */
+void snapshot_purge(const struct ceph *c);
 
 /* ---- volume.c */
+bool volume_exists(const struct ceph *c);
+/* Prints progress as qemu-img does; a callback for librbd. */
+int volume_progress(uint64_t done, uint64_t total, void *unused);
 rbd_image_t volume_open(const struct ceph *c, bool writes);
 void volume_size(const struct ceph *c);
 void volume_measure(const struct ceph *c);

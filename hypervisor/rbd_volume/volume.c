@@ -22,6 +22,29 @@ rbd_image_t volume_open(const struct ceph *c, bool writes)
 	return image;
 }
 
+bool volume_exists(const struct ceph *c)
+{
+	rbd_image_t image = NULL;
+	int result = open_named(c, c->request->name, false, &image);
+
+	if (result == -ENOENT)
+		return false;
+	ceph_must(c, result, "open");
+	rbd_close(image);
+	return true;
+}
+
+int volume_progress(uint64_t done, uint64_t total, void *unused)
+{
+	static _Atomic uint64_t told;
+	uint64_t percent = total ? done * 100 / total : 0;
+
+	if (percent != told)
+		dprintf(STDOUT_FILENO, "    (%" PRIu64 ".00/100%%)\r", percent);
+	told = percent;
+	return 0;
+}
+
 static uint64_t size_of(const struct ceph *c, rbd_image_t image)
 {
 	uint64_t bytes = 0;
@@ -139,21 +162,10 @@ void volume_grow(const struct ceph *c)
 	ceph_must(c, result, "grow");
 }
 
-/* A snapshot that was deleted while it has clones is still listed. */
 void volume_check_remove(const struct ceph *c)
 {
-	const Hv__RbdImage *r = c->request;
-	rbd_image_t image = NULL;
-	rbd_snap_info_t end;
-	int room = 1, result = open_named(c, r->name, false, &image);
-
-	if (result == -ENOENT)
-		return;
-	ceph_must(c, result, "open");
-	if (rbd_snap_list(image, &end, &room) == -ERANGE)
-		fail(HV_REFUSED,
-		     "image %s/%s has snapshots or clones in Ceph: see 'rbd snap ls --all %s/%s'",
-		     r->pool, r->name, r->pool, r->name);
+	if (volume_exists(c))
+		snapshot_check_purge(c);
 }
 
 void volume_remove(const struct ceph *c)
@@ -162,6 +174,7 @@ void volume_remove(const struct ceph *c)
 	uint64_t end_ms = mono_ms() + WATCH_MS;
 	int result;
 
+	snapshot_purge(c);
 	while ((result = rbd_remove(c->pool, ceph_enter(c, r->name))) == -EBUSY &&
 	       mono_ms() < end_ms)
 		sleep(1);

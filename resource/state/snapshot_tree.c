@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/snapshot_tree.h"
 
-#include "proto/ids.h"
+#include "proto/storage_kind.h"
 #include "resource/state/state_fields.h"
 
 #include <string.h>
@@ -38,6 +38,34 @@ struct snapshot_file *snapshot_file_find(const struct snapshot_tree *t, const ch
 		if (strcmp(t->files[i].path, path) == 0)
 			return &t->files[i];
 	return NULL;
+}
+
+bool snapshot_in_pool(const char *path)
+{
+	return storage_kind_at(path) == STORAGE_KIND_RBD;
+}
+
+bool snapshot_is_of_image(const char *path, const char *image)
+{
+	size_t len = strlen(image);
+
+	return snapshot_in_pool(path) && strncmp(path, image, len) == 0 && path[len] == '@';
+}
+
+const struct snapshot_file *snapshot_image_find(const struct snapshot_tree *t, const char *image)
+{
+	for (size_t i = 0; i < t->n_files; i++)
+		if (snapshot_is_of_image(t->files[i].path, image))
+			return &t->files[i];
+	return NULL;
+}
+
+bool snapshot_tree_uses_pool(const struct snapshot_tree *t)
+{
+	for (size_t i = 0; i < t->n_files; i++)
+		if (snapshot_in_pool(t->files[i].path))
+			return true;
+	return t->half_reverted;
 }
 
 uint32_t snapshot_file_root(const struct snapshot_tree *t, uint32_t id)

@@ -12,6 +12,9 @@
  *
  * A file is listed before it is created and until it is removed, so the same rules clean up after a
  * task that failed.
+ *
+ * A disk on Ceph has no overlays. Each of its RBD snapshots is listed as a raw file without a backing
+ * file, "rbd:POOL/IMAGE@hvcluster-snapshot-ID". The image itself is not listed.
  */
 #ifndef HV_RESOURCE_STATE_SNAPSHOT_TREE_H
 #define HV_RESOURCE_STATE_SNAPSHOT_TREE_H
@@ -62,12 +65,20 @@ struct snapshot_tree {
 	struct snapshot_file *files;
 	size_t n_files;
 	char *current; /* the snapshot from which the VM's present state descends, or NULL */
+	bool
+	    half_reverted; /* the rollback of its RBD images has not ended: the VM must not start */
 };
 
 /* Pointers into the tree last until it is changed. */
 struct vm_snapshot *snapshot_find(const struct snapshot_tree *t, const char *name);
 struct snapshot_file *snapshot_file_get(const struct snapshot_tree *t, uint32_t id);
 struct snapshot_file *snapshot_file_find(const struct snapshot_tree *t, const char *path);
+/* Is the path that of an RBD snapshot of `image`, which is "rbd:POOL/IMAGE"? */
+bool snapshot_is_of_image(const char *path, const char *image);
+/* The first RBD snapshot of that image, or NULL. */
+const struct snapshot_file *snapshot_image_find(const struct snapshot_tree *t, const char *image);
+bool snapshot_in_pool(const char *path);
+bool snapshot_tree_uses_pool(const struct snapshot_tree *t);
 /* The lowest known image below a file. Files of one disk have the same root. */
 uint32_t snapshot_file_root(const struct snapshot_tree *t, uint32_t id);
 /* The first snapshot that names the file, or NULL. */

@@ -51,6 +51,7 @@ static const struct field snapshot_tree_fields[] = {
 	OWNED(1, items, vm_snapshot, VM_SNAPSHOTS_MAX + 1),
 	OWNED(2, files, snapshot_file, SNAPSHOT_FILES_MAX),
 	TEXT(3, current),
+	NUMBER(1630, half_reverted),
 };
 TABLE(snapshot_tree, "a VM's snapshot tree is damaged");
 #undef OF

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes, lists, deletes and rolls back the snapshots of an image. Only the cluster's own are changed. */
+#include "hypervisor/rbd_volume/rbd_volume.h"
+
+#include "proto/rbd_source.h"
+
+#define ROLLING_BACK "hvcluster.rolling-back" /* in the image's metadata */
+
+static bool begins(const char *name, const char *prefix)
+{
+	return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+static bool is_basis(const char *name)
+{
+	return begins(name, RBD_SNAPSHOT_OF_BACKUP) || begins(name, RBD_SNAPSHOT_OF_REPLICA);
+}
+
+static bool is_own(const char *name)
+{
+	return is_basis(name) || begins(name, RBD_SNAPSHOT_OF_VM) ||
+	       begins(name, RBD_SNAPSHOT_OF_BASE);
+}
+
+/* Oldest first; the last entry has no name. */
+static rbd_snap_info_t *list_of(const struct ceph *c, rbd_image_t image)
+{
+	rbd_snap_info_t *list = NULL;
+	int room = 1, result;
+
+	do {
+		list = hv_xrealloc(list, (size_t)room, sizeof(*list));
+		result = rbd_snap_list(image, list, &room);
+	} while (result == -ERANGE);
+	ceph_must(c, result, "list the snapshots of");
+	return list;
+}
+
+static void list_freep(rbd_snap_info_t **list)
+{
+	rbd_snap_list_end(*list);
+	free(*list);
+}
+#define _cleanup_list_ _cleanup_(list_freep)
+
+void snapshot_list(const struct ceph *c)
+{
+	_cleanup_list_ rbd_snap_info_t *list = list_of(c, volume_open(c, false));
+
+	for (const rbd_snap_info_t *s = list; s->name; s++)
+		if (is_own(s->name))
+			printf("%s %" PRIu64 " %" PRIu64 "\n", s->name, s->id, s->size);
+}
+
+/* The caller closes the image also after an error, or its lock would stay for 30 s. */
+static rbd_image_t open_to_change(const struct ceph *c)
+{
+	if (!is_own(c->request->snapshot))
+		fail(HV_PROTOCOL, "'%s' is no snapshot of the cluster", c->request->snapshot);
+	if (c->request->stopped)
+		lock_break_dead(c);
+	return volume_open(c, true);
+}
+
+static int no_progress(uint64_t done, uint64_t total, void *unused)
+{
+	return 0;
+}
+
+void snapshot_take(const struct ceph *c)
+{
+	rbd_image_t image = open_to_change(c);
+	/* QEMU does not act on the request to quiesce, and a dead client would delay it. */
+	int result = rbd_snap_create2(image, c->request->snapshot, RBD_SNAP_CREATE_SKIP_QUIESCE,
+				      no_progress, NULL);
+
+	rbd_close(image);
+	ceph_must(c, result == -EEXIST ? 0 : result, "take a snapshot of");
+}
+
+/* Ceph hides a snapshot that has clones, and deletes it with the last of them. */
+void snapshot_delete(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	rbd_image_t image;
+	int result;
+
+	if (!volume_exists(c))
+		return;
+	image = open_to_change(c);
+	result = rbd_snap_remove(image, r->snapshot);
+	rbd_close(image);
+	if (result == -EBUSY)
+		fail(HV_REFUSED,
+		     "%s/%s@%s is protected: see 'rbd children' and 'rbd snap unprotect'", r->pool,
+		     r->name, r->snapshot);
+	ceph_must(c, result == -ENOENT ? 0 : result, "delete a snapshot of");
+}
+
+void snapshot_retake(const struct ceph *c)
+{
+	snapshot_delete(c);
+	snapshot_take(c);
+}
+
+static int delete_each(const struct ceph *c, rbd_image_t image, bool (*chosen)(const char *name))
+{
+	_cleanup_list_ rbd_snap_info_t *list = list_of(c, image);
+
+	for (const rbd_snap_info_t *s = list; s->name; s++) {
+		int result = chosen(s->name) ? rbd_snap_remove(image, s->name) : 0;
+
+		if (result < 0 && result != -ENOENT)
+			return result;
+	}
+	return 0;
+}
+
+/*
+ * librbd rolls the object map back first, and skips objects that the map lacks. So a repeated
+ * rollback would leave objects that are newer than the snapshot, unless the map is rebuilt.
+ */
+static int roll_back(rbd_image_t image, const char *snapshot)
+{
+	char mark[2];
+	size_t len = sizeof(mark);
+	uint64_t features = 0;
+	int result = rbd_get_features(image, &features);
+
+	if (result == 0 && (features & RBD_FEATURE_OBJECT_MAP) &&
+	    rbd_metadata_get(image, ROLLING_BACK, mark, &len) != -ENOENT)
+		result = rbd_rebuild_object_map(image, no_progress, NULL);
+	if (result == 0)
+		result = rbd_metadata_set(image, ROLLING_BACK, "1");
+	if (result == 0)
+		result = rbd_snap_rollback_with_progress(image, snapshot, volume_progress, NULL);
+	return result == 0 ? rbd_metadata_remove(image, ROLLING_BACK) : result;
+}
+
+/*
+ * The image gets the snapshot's size, too. Ceph's differences across a rollback cannot be trusted, so
+ * the revert of a VM first deletes the snapshots from which backups and replicas would go on.
+ */
+void snapshot_roll_back(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	rbd_image_t image;
+	int result;
+
+	lock_check_unused(c);
+	image = open_to_change(c);
+	result = begins(r->snapshot, RBD_SNAPSHOT_OF_VM) ? delete_each(c, image, is_basis) : 0;
+	if (result == 0)
+		result = roll_back(image, r->snapshot);
+	rbd_close(image);
+	if (result == -ENOENT)
+		fail(HV_NOT_FOUND, "image %s/%s has no snapshot %s", r->pool, r->name, r->snapshot);
+	ceph_must(c, result, "roll back");
+}
+
+static bool has_clones(const struct ceph *c, rbd_image_t image, uint64_t id)
+{
+	rbd_linked_image_spec_t none;
+	size_t room = 0;
+	int result = rbd_snap_set_by_id(image, id);
+
+	if (result == 0)
+		result = rbd_list_children3(image, &none, &room);
+	ceph_must(c, result == -ERANGE ? 0 : result, "list the clones of");
+	return result == -ERANGE;
+}
+
+/* A snapshot that was deleted while it has clones is still listed, under another name. */
+bool snapshot_check_purge(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	rbd_image_t image = volume_open(c, false);
+	_cleanup_list_ rbd_snap_info_t *list = list_of(c, image);
+
+	for (const rbd_snap_info_t *s = list; s->name; s++)
+		if (!is_own(s->name) || has_clones(c, image, s->id))
+			fail(HV_REFUSED,
+			     "image %s/%s has snapshots or clones in Ceph: see 'rbd snap ls --all "
+			     "%s/%s'",
+			     r->pool, r->name, r->pool, r->name);
+	rbd_close(image);
+	return list->name != NULL;
+}
+
+void snapshot_purge(const struct ceph *c)
+{
+	rbd_image_t image;
+	int result;
+
+	if (!volume_exists(c) || !snapshot_check_purge(c))
+		return;
+	lock_check_unused(c);
+	image = volume_open(c, true);
+	result = delete_each(c, image, is_own);
+	rbd_close(image);
+	ceph_must(c, result, "delete the snapshots of");
+}
