@@ -89,6 +89,7 @@ PROTO_LDADD = libproto.a $(PROTOBUF_C_LIBS) $(NETTLE_LIBS)
 noinst_LIBRARIES += libchild.a
 libchild_a_SOURCES = \
 	proto/child.c proto/child.h \
+	proto/rbd_pools.c proto/rbd_pools.h \
 	proto/relay_spawn.c proto/relay_spawn.h \
 	proto/fail.c proto/fail.h \
 	proto/frame_io.c proto/frame_io.h \
@@ -531,6 +532,7 @@ libfence_agent_a_SOURCES = \
 noinst_LIBRARIES += libhvjobs.a libhypervisor.a
 libhvjobs_a_SOURCES = \
 	hypervisor/guest/beat.c hypervisor/guest/beat.h \
+	hypervisor/ceph/rbd_object.c hypervisor/ceph/rbd_object.h \
 	hypervisor/ceph/rbd_program.c hypervisor/ceph/rbd_program.h \
 	hypervisor/disk/program.c hypervisor/disk/program.h \
 	hypervisor/disk/qemu_img.c hypervisor/disk/qemu_img.h \
@@ -691,6 +693,7 @@ hypervisor_storage_probe_LDADD = libchild.a libpki.a libproto.a
 # rbd-volume: the only program that needs Ceph's libraries.
 pkglibexec_PROGRAMS += hypervisor/rbd-volume
 hypervisor_rbd_volume_SOURCES = \
+	hypervisor/rbd_volume/object.c hypervisor/rbd_volume/stream.c \
 	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
 	hypervisor/rbd_volume/snapshot.c \
 	hypervisor/rbd_volume/rbd_volume.h hypervisor/rbd_volume/volume.c
@@ -744,6 +747,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/raw_image.c \
 	hypervisor/vm_files/rbd.c hypervisor/vm_files/rbd.h \
 	hypervisor/vm_files/seed.c \
+	hypervisor/vm_files/small_file.c hypervisor/vm_files/small_file.h \
 	hypervisor/vm_files/snapshot_make.c \
 	hypervisor/vm_files/untrusted.c \
 	hypervisor/vm_files/unneeded.c \
@@ -755,6 +759,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/vmdk.c \
 	hypervisor/vm_files/walk.c \
 	hypervisor/vm_files/walk.h \
+	hypervisor/vm_files/work_folder.c \
 	hypervisor/vm_files/xml.c
 hypervisor_vm_files_LDADD = libhvjobs.a libchild.a libdomainxml.a $(PROTO_LDADD) $(LIBARCHIVE_LIBS) $(ZLIB_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(QB_LIBS) \
 	-lpthread

@@ -186,6 +186,7 @@ static Hv__HvStorages *storages_of(const struct cluster *c, const struct node *s
 	size_t n, others = 0;
 	_cleanup_free_ char **paths = all_places(c, &n);
 
+	list->pools_keep_files = gate_open(c, GATE_POOL_FILES);
 	for (size_t i = 0; i < n; i++) {
 		const struct storage *s = cluster_storage_of(c, paths[i]);
 		bool own_place = s && strcmp(s->place, paths[i]) == 0;
@@ -210,7 +211,8 @@ static Hv__HvStorages *storages_of(const struct cluster *c, const struct node *s
 
 static bool same_storages(const Hv__HvStorages *a, const Hv__HvStorages *b)
 {
-	bool same = a && a->n_paths == b->n_paths && a->n_storages == b->n_storages;
+	bool same = a && a->n_paths == b->n_paths && a->n_storages == b->n_storages &&
+		    a->pools_keep_files == b->pools_keep_files;
 
 	for (size_t i = 0; same && i < a->n_paths; i++)
 		same = strcmp(a->paths[i], b->paths[i]) == 0;
@@ -374,7 +376,8 @@ static uint64_t compare(struct watchlist *w, const struct cluster *c, hv_node_id
 		if (w->sent)
 			return now_us + 1;
 	}
-	if (w->storages_wait)
+	if (w->storages_wait ||
+	    (w->storages && w->storages->pools_keep_files != gate_open(c, GATE_POOL_FILES)))
 		send_storages(w, c, self);
 	w->storages_wait = false;
 	send_guests(w, c, self);

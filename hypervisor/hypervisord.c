@@ -44,6 +44,7 @@
 #include "hypervisor/tell.h"
 #include "proto/child.h"
 #include "proto/clock.h"
+#include "proto/rbd_pools.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -461,6 +462,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		break;
 	case HV__HV_REQUEST__BODY_STORAGES:
 		storage_watch(h->storage, r->storages);
+		firmware_watch_pools();
 		break;
 	case HV__HV_REQUEST__BODY_NETWORKS:
 		networks_want(r->networks);
@@ -603,6 +605,7 @@ int main(int argc, char **argv)
 	the_one = h;
 	options_parse(&h->opt, argc, argv);
 	mallopt(M_ARENA_MAX, 2); /* threads that mostly wait need no heaps of their own */
+	rbd_pools_init(h->opt.run_dir);
 	options_start_logging(&h->opt);
 	failed = compose(h);
 	if (failed) {

@@ -17,6 +17,10 @@
 #define RBD_ADD_COMMAND                                                                            \
 	"hvcluster storage add NAME rbd --pool %.64s --monitors HOST,... --user USER --key-file "  \
 	"FILE"
+#define RBD_NO_STORAGE "%s is in no Ceph storage of this host: see 'hvcluster storage list'"
+#define RBD_NO_OBJECT UINT64_MAX /* the version of an object that is missing */
+/* With its name, the RBD image that has the bytes of an ISO or a disk image (proto/image_name.h). */
+#define RBD_STORED_IMAGE "hvcluster-image-"
 
 struct rbd_monitor {
 	char host[HV_NAME_MAX + 1];

@@ -84,15 +84,21 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 	for (size_t i = 0; !folder && i < response->settings->n_settings; i++)
 		if (strcmp(response->settings->settings[i]->key, "vm_folder") == 0)
 			folder = response->settings->settings[i]->value;
+	if ((!folder || !*folder) && *spec->rbd_place)
+		return HV_OK; /* the host that plans the VM knows whether it needs one */
 	if (!folder || !*folder)
 		return cli_fail(cli, HV_USAGE,
 				"hvcluster set vm_folder /srv/vms, or --folder /srv/vms",
-				"no folder on shared storage is named for the VM's %s",
-				*spec->rbd_place ? "files beside its Ceph images" : "disks");
+				"no folder on shared storage is named for the VM's disks");
 	return new_vm_path(cli, folder, &spec->parent_folder);
 }
 
 /* ---- the hosts */
+
+static const char *place_of(const Hv__VmFiles *files)
+{
+	return *files->pool ? files->pool : files->folder;
+}
 
 /* Returns the number of obstacles. A `copy` of a VM starts without a medium, as its original does. */
 static size_t list_obstacles(struct cli *cli, const struct host_reply *host, bool copy, FILE *out)
@@ -157,7 +163,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 
 	message_set(&request->xml, xml);
 	if (files)
-		MESSAGE_APPEND(request, new_files, hv_xstrdup(files->folder));
+		MESSAGE_APPEND(request, new_files, hv_xstrdup(place_of(files)));
 	rc = cli_query(cli, &query, &hosts);
 	if (rc != HV_OK)
 		return rc;
@@ -171,7 +177,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 		if (is_excluded(answer) && excluded < hosts.count)
 			continue;
 		if (!files || !answer || !answer->n_obstacles ||
-		    !cli_storage_excludes(cli, files->folder, hosts.at[i].node, maker))
+		    !cli_storage_excludes(cli, place_of(files), hosts.at[i].node, maker))
 			unable += list_obstacles(cli, &hosts.at[i], copy, out) > 0;
 	}
 	fclose(out);
@@ -220,7 +226,7 @@ static enum hv_rc send_task(struct cli *cli, const struct new_vm *vm, const char
 			    const Hv__VmPlan *plan, const struct host_reply *planner)
 {
 	_cleanup_free_ char *summary = hv_xasprintf("%s%s%s in %s", vm->kind, *from ? " from " : "",
-						    from, plan->files->folder);
+						    from, place_of(plan->files));
 	_cleanup_free_ char *done = hv_xasprintf("%s%s", vm->done, vm->start ? " and started" : "");
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;

@@ -258,7 +258,7 @@ static enum hv_rc prepare_new_vm(const struct cluster *c, Hv__VmAdd *add, bool c
 	rc = check_clash(c, add, plan);
 	if (rc == HV_OK && *info.unwatched)
 		warn(plan, hv_xstrdup(info.unwatched));
-	warn(plan, firmware_without_folder(add->xml));
+	warn(plan, rbd_firmware_warning(c, add->xml));
 	warn(plan, rbd_pool_warning(c, &info));
 	warn(plan, tags_add_warning(c, add, comes_back));
 	return rc == HV_OK ? judge_live_migration(c, add, &info, plan) : rc;

@@ -3,9 +3,11 @@
 
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
-#include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/firmware_files.h"
+#include "hypervisor/definition/media.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
+#include "resource/state/level.h"
 
 const struct storage *rbd_storage_of(const struct cluster *c, const char *image)
 {
@@ -15,7 +17,20 @@ const struct storage *rbd_storage_of(const struct cluster *c, const char *image)
 	return s && !s->automatic ? s : NULL;
 }
 
+bool rbd_keeps_files(const struct cluster *c, const char *name)
+{
+	return storage_kind_at(name) == STORAGE_KIND_RBD && gate_open(c, GATE_POOL_FILES) &&
+	       rbd_storage_of(c, name + strlen(HV_RBD));
+}
+
 /* ---- warnings */
+
+char *rbd_firmware_warning(const struct cluster *c, const char *xml)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(xml, strlen(xml));
+
+	return files && rbd_keeps_files(c, files->copy) ? NULL : firmware_without_folder(files);
+}
 
 char *rbd_unadded_warning(const char *place)
 {
@@ -84,7 +99,10 @@ char *rbd_list_own(const struct cluster *c, const struct vm *vm, Hv__VmFiles *fi
 	const char *stays = NULL;
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
-		const char *image = disk_is_own(disk) ? disk_image(disk) : NULL;
+		const char *image =
+		    disk_is_own(disk) || is_seed_image_of(device_source(disk), vm->uuid)
+			? disk_image(disk)
+			: NULL;
 
 		if (rbd_storage_of(c, image))
 			MESSAGE_APPEND(files, old_images, hv_xstrdup(image));

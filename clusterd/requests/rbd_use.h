@@ -10,6 +10,10 @@
 
 /* The storage of "POOL/IMAGE", if an administrator has added it; else NULL. Takes NULL. */
 const struct storage *rbd_storage_of(const struct cluster *c, const char *image);
+/* Is "rbd:POOL/..." in a pool that may hold firmware state, seeds and stored images? */
+bool rbd_keeps_files(const struct cluster *c, const char *name);
+/* A warning if the VM's firmware state has neither a folder nor such a pool, else NULL. Malloc'ed. */
+char *rbd_firmware_warning(const struct cluster *c, const char *xml);
 
 /* Warnings are malloc'ed, or NULL. */
 char *rbd_unadded_warning(const char *place);

@@ -65,7 +65,7 @@ static char *detached_overlay(const struct vm *vm, const char *old_xml, const ch
 
 static char *warning_of(const struct cluster *c, const struct vm *vm, const char *xml)
 {
-	char *homeless = firmware_without_folder(xml), *same_mac;
+	char *homeless = rbd_firmware_warning(c, xml), *same_mac;
 	struct domain_info info;
 
 	if (homeless)

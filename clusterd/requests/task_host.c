@@ -100,6 +100,7 @@ static enum hv_rc check_named(const struct cluster *c, Hv__VmTask *task, struct 
 	    message_unpack(&hv__vm_files__descriptor, task->data);
 	const struct node *n = cluster_node_by_name(c, task->node), *able;
 	struct needs needs = {.vm = cluster_vm_by_name(c, task->create ? task->other : task->name)};
+	_cleanup_free_ char *in_pool = NULL;
 	const struct storage *s;
 
 	if (!files || !n)
@@ -109,7 +110,8 @@ static enum hv_rc check_named(const struct cluster *c, Hv__VmTask *task, struct 
 		n = able; /* no other host can read the disks */
 		message_set(&task->node, n->name);
 	}
-	needs.files = &files->folder;
+	in_pool = hv_xasprintf("%s/image", files->pool);
+	needs.files = *files->pool ? &in_pool : &files->folder;
 	needs.n_files = 1;
 	s = lacking(c, &needs, n);
 	able = s && can_move(c, task, files) ? first_able(c, &needs) : NULL;

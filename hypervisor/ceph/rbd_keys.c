@@ -4,10 +4,13 @@
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/compat/needs.h"
 #include "hypervisor/query/query.h"
+#include "proto/rbd_pools.h"
 
+#include <errno.h>
 #include <nettle/base64.h>
 #include <poll.h>
 #include <pthread.h>
+#include <qb/qblog.h>
 #include <stdatomic.h>
 #include <stdio.h>
 
@@ -43,12 +46,20 @@ static Hv__RbdImage *pool_of(const Hv__StorageAdd *s)
 
 void rbd_keys_set(const Hv__HvStorages *list)
 {
+	Hv__RbdPools shared = HV__RBD_POOLS__INIT;
+
 	pthread_mutex_lock(&all.lock);
 	while (all.n_pools)
 		message_freep(&all.pools[--all.n_pools]);
 	for (size_t i = 0; i < list->n_storages; i++)
 		if (is_added_pool(list->storages[i]))
 			MESSAGE_APPEND(&all, pools, pool_of(list->storages[i]));
+	shared.pools = all.pools;
+	shared.n_pools = all.n_pools;
+	shared.keep_files = list->pools_keep_files;
+	if (!rbd_pools_write(&shared))
+		qb_log(LOG_ERR, "cannot pass Ceph's keys to the helper programs: %s",
+		       strerror(errno));
 	pthread_mutex_unlock(&all.lock);
 	atomic_store(&all.known, true);
 }

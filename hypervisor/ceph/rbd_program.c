@@ -6,6 +6,12 @@
 
 struct program *rbd_program_start(const char *verb, const Hv__RbdImage *image, uint32_t timeout_s)
 {
+	return rbd_program_start_with(verb, image, timeout_s, -1);
+}
+
+struct program *rbd_program_start_with(const char *verb, const Hv__RbdImage *image,
+				       uint32_t timeout_s, int fd)
+{
 	_cleanup_free_ char *path = child_program(RBD_PROGRAM);
 	Hv__RbdImage request = *image;
 	ProtobufCBinaryData packed;
@@ -13,7 +19,8 @@ struct program *rbd_program_start(const char *verb, const Hv__RbdImage *image, u
 
 	request.timeout_s = timeout_s;
 	packed = message_pack(&request.base);
-	p = program_start((const char *const[]){path, verb, NULL}, packed.data, packed.len);
+	p = program_start_with((const char *const[]){path, verb, NULL}, packed.data, packed.len,
+			       fd);
 	free(packed.data);
 	return p;
 }

@@ -343,7 +343,8 @@ void needs_read(const Hv__CanRunQuery *q, xmlDocPtr doc, struct need_list *list)
 	for (size_t i = 0; i < q->n_files; i++)
 		add(&r, NEED_FILE, q->files[i]);
 	for (size_t i = 0; i < q->n_new_files; i++)
-		add_folder_of(&r, q->new_files[i], "");
+		if (storage_kind_at(q->new_files[i]) != STORAGE_KIND_RBD)
+			add_folder_of(&r, q->new_files[i], "");
 }
 
 void needs_read_next(xmlDocPtr doc, const struct kept_list *kept, struct need_list *list)

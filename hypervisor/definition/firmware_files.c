@@ -61,12 +61,11 @@ const char *firmware_words(const Hv__FirmwareFiles *files)
 	return files->nvram_local ? "UEFI settings and TPM state" : "TPM state";
 }
 
-char *firmware_without_folder(const char *xml)
+char *firmware_without_folder(const Hv__FirmwareFiles *files)
 {
-	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(xml, strlen(xml));
-
 	if (!files || (!files->nvram_local && !*files->tpm) ||
-	    strncmp(files->copy, KEPT_SPARE_FOLDER "/", strlen(KEPT_SPARE_FOLDER "/")) != 0)
+	    !(storage_lies_in(files->copy, KEPT_SPARE_FOLDER) ||
+	      storage_kind_at(files->copy) == STORAGE_KIND_RBD))
 		return NULL;
 	return hv_xasprintf(
 	    "the VM has no disk file to keep its %s beside: a start on another host "

@@ -27,7 +27,7 @@ const struct kept *firmware_nvram_beside(const struct kept_list *kept);
 /* "UEFI settings and TPM state": those that are local. */
 const char *firmware_words(const Hv__FirmwareFiles *files);
 /* A warning if the VM has local files and no folder for their copy, else NULL. Malloc'ed. */
-char *firmware_without_folder(const char *xml);
+char *firmware_without_folder(const Hv__FirmwareFiles *files);
 
 #define FIRMWARE_EACH(kind)                                                                        \
 	for (Hv__FirmwarePart__Kind kind = 0; kind <= HV__FIRMWARE_PART__KIND__TPM12; kind++)

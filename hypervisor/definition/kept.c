@@ -254,7 +254,7 @@ static void read_nvram(xmlNodePtr os, const char *vm, struct kept_list *list)
 	const struct kept like = {.kind = KEPT_NVRAM, .use = KEPT_OWN, .raw = true};
 	xmlNodePtr nvram = tree_child(os, "nvram");
 	_cleanup_free_ char *usual =
-	    hv_xasprintf(QEMU_FOLDER "nvram/%s_VARS.%s", vm,
+	    hv_xasprintf(KEPT_NVRAM_FOLDER "%s_VARS.%s", vm,
 			 tree_is(os, "loader", "format", "qcow2") ? "qcow2" : "fd");
 	size_t at = list->count;
 
@@ -291,8 +291,7 @@ static void add_firmware(const char *uuid, struct kept_list *list)
 {
 	const struct kept like = {.kind = KEPT_FIRMWARE, .raw = true, .optional = true};
 	const struct kept *nvram = kept_first(list, KEPT_NVRAM);
-	_cleanup_free_ char *file = hv_xasprintf("%s" FIRMWARE_SUFFIX, uuid);
-	_cleanup_free_ char *path = kept_beside(list, file);
+	_cleanup_free_ char *path = kept_firmware_copy(list, uuid);
 
 	if (kept_first(list, KEPT_TPM) || (nvram && may_be_local(list, nvram)))
 		add_path(list, like, path);
@@ -314,7 +313,7 @@ static bool has_image_of(const struct kept_list *list, const char *folder)
 	return false;
 }
 
-/* A VM that was made on Ceph has a folder if it has NVRAM or a seed. */
+/* A VM that level 15 has made on Ceph has a folder if it has NVRAM or a seed. */
 static void find_folder_of_images(struct kept_list *list)
 {
 	for (size_t i = 0; !list->folder && i < list->count; i++) {
@@ -368,6 +367,8 @@ void kept_read_doc(xmlDocPtr doc, struct kept_list *list)
 	mark_seed(list, name ? name : "");
 	if (!domain_xml_uuid(xmlDocGetRootElement(doc), uuid))
 		return;
+	for (size_t i = 0; i < list->count; i++)
+		list->at[i].seed |= list->at[i].image && is_seed_image_of(list->at[i].image, uuid);
 	read_tpm(tree_section(doc, "devices"), uuid, list);
 	add_firmware(uuid, list);
 }
@@ -431,6 +432,22 @@ char *kept_beside(const struct kept_list *list, const char *file)
 	if (*file == '/')
 		return hv_xstrdup(file);
 	return hv_xasprintf("%s/%s", list->folder ? list->folder : KEPT_SPARE_FOLDER, file);
+}
+
+const char *kept_first_image(const struct kept_list *list)
+{
+	for (const struct kept *k = list->at; k < list->at + list->count; k++)
+		if (k->image && k->kind == KEPT_DISK && k->use == KEPT_OWN && !k->detached)
+			return k->image;
+	return NULL;
+}
+
+char *kept_firmware_copy(const struct kept_list *list, const char *uuid)
+{
+	_cleanup_free_ char *file = hv_xasprintf("%s" FIRMWARE_SUFFIX, uuid);
+	const char *image = list->folder ? NULL : kept_first_image(list);
+
+	return image ? hv_xasprintf(HV_RBD "%s/%s", image, file) : kept_beside(list, file);
 }
 
 const struct kept *kept_first(const struct kept_list *list, enum kept_kind kind)

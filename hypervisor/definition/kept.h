@@ -17,7 +17,8 @@
 /* Stands in for the folder of a VM that has no disk file. Administrators link it to shared storage. */
 #define KEPT_SPARE_FOLDER "/var/lib/hvcluster/saved"
 #define KEPT_TPM_FOLDER "/var/lib/libvirt/swtpm/" /* has a folder for each VM's UUID */
-#define SEED_NAME "seed.iso"
+#define KEPT_NVRAM_FOLDER "/var/lib/libvirt/qemu/nvram/"
+#define SEED_NAME "seed.iso" /* the name of a seed on Ceph ends with "UUID.seed.iso" */
 /* "UUID.firmware" beside the disks, and "FILE.firmware" beside a snapshot's definition FILE. */
 #define FIRMWARE_SUFFIX ".firmware"
 
@@ -88,6 +89,13 @@ void kept_list_done(struct kept_list *list);
 
 /* The path of a file that lies beside the VM's disks; an absolute `file` stays. Malloc'ed. */
 char *kept_beside(const struct kept_list *list, const char *file);
+/*
+ * The shared copy of the VM's firmware state, whether or not it has any. Without a folder it is the object
+ * "rbd:POOL/IMAGE/UUID.firmware", named after the first own image. Malloc'ed.
+ */
+char *kept_firmware_copy(const struct kept_list *list, const char *uuid);
+/* "POOL/IMAGE" of the first own disk on Ceph; or NULL. */
+const char *kept_first_image(const struct kept_list *list);
 /* The first of this kind, or NULL. */
 const struct kept *kept_first(const struct kept_list *list, enum kept_kind kind);
 /* Is it a file on a storage that `vm remove --delete-disks` deletes? */

@@ -2,6 +2,8 @@
 #include "hypervisor/definition/media.h"
 
 #include "hypervisor/definition/kept.h"
+#include "proto/image_name.h"
+#include "proto/rbd_source.h"
 
 #include <string.h>
 
@@ -11,16 +13,24 @@ static bool has_medium(xmlNodePtr n)
 	       (*device_source(n) || *tree_get(n, "source", "protocol"));
 }
 
+bool is_seed_image_of(const char *image, const char *uuid)
+{
+	_cleanup_free_ char *end = hv_xasprintf("%s." SEED_NAME, uuid);
+
+	return *image != '/' && !strstr(image, "/" RBD_STORED_IMAGE) &&
+	       image_has_suffix(image, strlen(image), end);
+}
+
 bool is_named_as_seed(const char *path)
 {
-	return strcmp(basename(path), SEED_NAME) == 0;
+	return strcmp(basename(path), SEED_NAME) == 0 || is_seed_image_of(path, "");
 }
 
 /* The seed for cloud-init holds no system. */
 static bool is_hard_disk(xmlNodePtr n)
 {
 	return tree_is_element(n, "disk") && !device_is_drive(n) &&
-	       !is_named_as_seed(tree_get(n, "source", "file"));
+	       !is_named_as_seed(device_source(n));
 }
 
 static bool is_listed(xmlNodePtr os, const char *dev)

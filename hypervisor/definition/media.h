@@ -10,5 +10,7 @@ bool medium_is_spare(xmlNodePtr disk);
 void medium_eject(xmlNodePtr drive);
 /* Has the file the name of a volume for cloud-init? Its folder tells whose it is. */
 bool is_named_as_seed(const char *path);
+/* `image` is "POOL/IMAGE". */
+bool is_seed_image_of(const char *image, const char *uuid);
 
 #endif

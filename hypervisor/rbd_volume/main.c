@@ -17,8 +17,12 @@ static const struct {
 	const char *verb;
 	void (*run)(const struct ceph *c);
 } verbs[] = {
-    {"show", pool_show},    /* writes an object, and prints as `storage-probe --show` does */
-    {"check", pool_check},  /* the same, and has the user all rights? */
+    {"show", pool_show},	/* writes an object, and prints as `storage-probe --show` does */
+    {"check", pool_check},	/* the same, and has the user all rights? */
+    {"get-object", object_get}, /* prints its version */
+    {"put-object", object_put},
+    {"remove-object", object_remove},
+    {"read", stream_read},
     {"holder", lock_show},  /* prints who has the lock; HV_BUSY if that client answers */
     {"unlock", lock_break}, /* unless its holder answers */
     {"size", volume_size},

@@ -27,6 +27,13 @@ const char *ceph_enter(const struct ceph *c, const char *name);
 void pool_show(const struct ceph *c);
 void pool_check(const struct ceph *c);
 
+/* ---- object.c and stream.c, which have their data on this descriptor */
+#define DATA_FD 3
+void object_get(const struct ceph *c);
+void object_put(const struct ceph *c);
+void object_remove(const struct ceph *c);
+void stream_read(const struct ceph *c);
+
 /* ---- lock.c */
 void lock_show(const struct ceph *c);
 void lock_break(const struct ceph *c);

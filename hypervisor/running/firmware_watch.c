@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/firmware_watch.h"
 
+#include "hypervisor/ceph/rbd_object.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/task/files.h"
 #include "proto/clock.h"
 #include "proto/message.h"
+#include "proto/rbd_pools.h"
 #include "proto/thread.h"
 
 #include <qb/qblog.h>
@@ -27,6 +29,7 @@ struct watched {
 	char *former;	/* copy, until it is moved */
 	char *uncopied; /* why the copy lacks changes of the local files; NULL: it does not */
 	bool told;
+	bool in_pool; /* the copy is an object, and no longer in the spare folder */
 	/* The thread's: */
 	Hv__FirmwareFiles *own;
 	struct program *program;
@@ -340,9 +343,21 @@ void firmware_watch(const Hv__FirmwareFiles *files)
 	}
 	message_freep(&w->files);
 	w->files = copy_of(files);
+	w->in_pool = rbd_is_object(files->copy) && rbd_pools_keep_files(files->copy);
 	if (w->uncopied) /* the VM may have a new name */
 		mailbox_post(watch.mailbox, tell_uncopied, NULL);
 	w->told = watch.told = true;
+	pthread_cond_signal(&watch.news);
+	pthread_mutex_unlock(&watch.lock);
+}
+
+void firmware_watch_pools(void)
+{
+	pthread_mutex_lock(&watch.lock);
+	for (struct watched *w = watch.list; w; w = w->next)
+		if (!w->in_pool && rbd_is_object(w->files->copy) &&
+		    rbd_pools_keep_files(w->files->copy))
+			w->in_pool = w->told = watch.told = true;
 	pthread_cond_signal(&watch.news);
 	pthread_mutex_unlock(&watch.lock);
 }

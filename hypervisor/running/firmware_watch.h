@@ -29,6 +29,8 @@ void firmware_watch_init(struct mailbox *mailbox, const char *state_dir,
 			 void *user);
 /* Main loop. Takes what clusterd has sent. Without a `copy` the watch ends. */
 void firmware_watch(const Hv__FirmwareFiles *files);
+/* Main loop. The storages have changed, so a pool may take its VMs' copies now. */
+void firmware_watch_pools(void);
 
 /* Any thread. */
 /* Starts "vm-files firmware-VERB", and adds to the job what this host knows. */

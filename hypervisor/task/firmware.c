@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The NVRAM and TPM state of a VM in the steps of tasks. */
+#include "hypervisor/ceph/rbd_object.h"
 #include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/step.h"
@@ -56,8 +57,9 @@ bool step_firmware_fetch(struct step *s, const char *xml, const char *former)
 
 	kept_read(xml, strlen(xml), &kept);
 	job.former_copy = (char *)former;
-	files.copy = to = kept_beside(&kept, basename(former));
-	if (!kept.folder || strcmp(former, to) == 0 || !file_call(FILE_MODE, former, NULL))
+	files.copy = to = kept_firmware_copy(&kept, s->job->uuid);
+	if ((!kept.folder && !rbd_is_object(to)) || strcmp(former, to) == 0 ||
+	    (!rbd_is_object(former) && !file_call(FILE_MODE, former, NULL)))
 		return true;
 	files.uuid = s->job->uuid;
 	/* The local files of a VM that has this definition already may be ahead of both copies. */
@@ -72,13 +74,17 @@ bool step_firmware_follow(struct step *s, const char *xml)
 {
 	_cleanup_kept_ struct kept_list before = {0};
 	_cleanup_kept_ struct kept_list after = {0};
-	_cleanup_free_ char *name = hv_xasprintf("%s" FIRMWARE_SUFFIX, s->job->uuid), *from = NULL;
+	_cleanup_free_ char *tpm = hv_xasprintf(KEPT_TPM_FOLDER "%s", s->job->uuid), *from = NULL;
 
 	kept_read(s->xml, strlen(s->xml), &before);
 	kept_read(xml, strlen(xml), &after);
-	from = kept_beside(&before, name);
-	return (kept_first(&before, KEPT_FIRMWARE) && kept_first(&after, KEPT_FIRMWARE)) ||
-	       step_firmware_fetch(s, xml, from);
+	from = kept_firmware_copy(&before, s->job->uuid);
+	if (kept_first(&before, KEPT_FIRMWARE) && kept_first(&after, KEPT_FIRMWARE))
+		return true;
+	/* Only a TPM that was taken out leaves a copy. Other VMs can be taken off a Ceph that hangs. */
+	if (rbd_is_object(from) && !kept_first(&before, KEPT_FIRMWARE) && access(tpm, F_OK) != 0)
+		return true;
+	return step_firmware_fetch(s, xml, from);
 }
 
 /* The disks are gone already, so a failure here is no reason to keep the VM. */

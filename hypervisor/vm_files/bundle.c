@@ -255,7 +255,7 @@ void bundle_close(struct bundle *b)
 
 bool bundle_image(const struct bundle *b, const struct bundle_file *file, struct foreign_image *ret)
 {
-	*ret = (struct foreign_image){file->path, file->name, file->start, file->size};
+	*ret = (struct foreign_image){file->path, file->name, file->start, file->size, NULL};
 	return (b->folder || file->start) && !foreign_image_is_compressed(ret);
 }
 
@@ -372,7 +372,7 @@ static void join_parts(const struct bundle *b, const char *reference, const char
 		read_checked(b, &p, part->name, fd, to);
 		if (start)
 			refuse_whole_image(
-			    &(struct foreign_image){to, part->name, start, part->size});
+			    &(struct foreign_image){to, part->name, start, part->size, NULL});
 	}
 	progress_piece(0, 1);
 	pack_close(&p);

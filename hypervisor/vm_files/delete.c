@@ -95,6 +95,8 @@ void delete_files(const Hv__VmPlan *plan)
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, plan->uuid);
 
 	rbd_each_old(plan, "remove");
+	if (plan->files->n_old_images)
+		rbd_delete_firmware(plan);
 	leave_undo(plan); /* the VM may have been removed and added again */
 	if (plan->files->n_old_images)
 		printf("%zu Ceph image%s and ", plan->files->n_old_images,

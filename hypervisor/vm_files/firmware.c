@@ -16,6 +16,7 @@
 
 #define OFFER_S 2 /* for the other hosts to offer their files, when a VM is new in the cluster */
 #define READ_TRIES 20
+#define WRITE_TRIES 8 /* all hosts may offer their files at once */
 
 enum ahead {
 	NOT_AHEAD,
@@ -27,6 +28,8 @@ struct keeper {
 	const Hv__FirmwareFiles *files;
 	Hv__FirmwareState *state; /* of the copy */
 	char *sum;		  /* of the copy as it was read */
+	char *copy, *former;	  /* as firmware_state_place() has them; may be empty */
+	uint64_t version;	  /* of the copy as it was read */
 	enum ahead ahead;
 	bool changed;
 	bool used;	 /* the change is the guest's, or the guest is about to start */
@@ -41,6 +44,8 @@ static void keeper_done(struct keeper *k)
 {
 	message_freep(&k->state);
 	free(k->sum);
+	free(k->copy);
+	free(k->former);
 	if (k->mark >= 0)
 		close(k->mark);
 }
@@ -181,9 +186,21 @@ static enum ahead ahead_read(const Hv__FirmwareJob *job, const char *sum)
 }
 
 /* A folder that root may not search (root_squash) has taken no copy, and must not hold up a start. */
-static Hv__FirmwareState *copy_read(const char *path)
+static Hv__FirmwareState *copy_read(const char *place, uint64_t *ret_version)
 {
-	return access(path, F_OK) != 0 && errno == EACCES ? NULL : firmware_state_read(path);
+	if (!*place || (*place == '/' && access(place, F_OK) != 0 && errno == EACCES))
+		return NULL;
+	return firmware_state_load(place, ret_version);
+}
+
+/* A VM had its copy in the spare folder before its pool kept files. */
+static char *former_place(const Hv__FirmwareJob *job, const char *copy)
+{
+	_cleanup_free_ char *spare = firmware_spare_file(copy);
+
+	if (!*job->former_copy && rbd_is_object(copy) && access(spare, F_OK) == 0)
+		return steal_ptr(spare);
+	return firmware_state_place(*copy ? job->former_copy : "");
 }
 
 /* The former copy is read first: another host deletes it once it has written the new one. */
@@ -197,10 +214,12 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 		k.mark = open_mark(job, &st);
 	k.own_disk = firmware_find_local(job->files);
 	k.first_time = !st.st_size;
+	k.copy = firmware_state_place(k.files->copy);
+	k.former = former_place(job, k.copy);
+	former = copy_read(k.former, NULL);
+	k.state = copy_read(k.copy, &k.version);
+	/* Only now: while the storage hung, the guest may have gone on to another host. */
 	k.runs = job->qemu > 0 && kill(job->qemu, 0) == 0;
-	if (*job->former_copy && *k.files->copy)
-		former = copy_read(job->former_copy);
-	k.state = *k.files->copy ? copy_read(k.files->copy) : NULL;
 	if (!k.state)
 		k.state = MESSAGE_NEW(firmware_state);
 	take_former(&k, former);
@@ -217,37 +236,46 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 }
 
 /* Two paths or mounts may lead to one folder. Files may be replaced between two looks, folders not. */
-static void delete_former(const char *former, const char *copy)
+static bool are_apart(const char *former, const char *copy)
 {
-	_cleanup_free_ char *from = path_folder(former), *to = path_folder(copy);
+	_cleanup_free_ char *from = NULL, *to = NULL;
 	struct stat a, b;
 
-	if (stat(from, &a) == 0 && stat(to, &b) == 0 && a.st_ino != b.st_ino && file_exists(copy))
-		file_delete(former);
+	if (rbd_is_object(former) || rbd_is_object(copy))
+		return strcmp(former, copy) != 0;
+	from = path_folder(former);
+	to = path_folder(copy);
+	return stat(from, &a) == 0 && stat(to, &b) == 0 && a.st_ino != b.st_ino;
 }
 
-static void keeper_save(const struct keeper *k, const Hv__FirmwareJob *job)
+/* False: the copy no longer has `version` (small_file.h). */
+static bool keeper_save(const struct keeper *k, const Hv__FirmwareJob *job, uint64_t version)
 {
 	_cleanup_free_ char *ahead = ahead_path(job);
 
 	if (k->used && k->ahead != AHEAD)
 		firmware_mark_write(ahead, k->sum);
-	if (k->changed)
-		firmware_state_write(k->files->copy, k->state);
+	if (k->changed && !firmware_state_store(k->copy, k->state, version))
+		return false;
 	unlink(ahead);
-	if (*job->former_copy && *k->files->copy)
-		delete_former(job->former_copy, k->files->copy);
+	if (*k->former && are_apart(k->former, k->copy) && small_file_exists(k->copy))
+		small_file_delete(k->former);
 	if (k->first_time)
 		file_write(k->mark, job->state_dir, "offered\n", strlen("offered\n"));
+	return true;
 }
 
 void firmware_sync(const Hv__FirmwareJob *job)
 {
-	_cleanup_keeper_ struct keeper k = keeper_open(job);
+	for (int i = 0; i < WRITE_TRIES; i++) {
+		_cleanup_keeper_ struct keeper k = keeper_open(job);
 
-	if (k.own_disk)
-		dprintf(STDOUT_FILENO, FIRMWARE_OWN_DISK);
-	keeper_save(&k, job);
+		if (k.own_disk)
+			dprintf(STDOUT_FILENO, FIRMWARE_OWN_DISK);
+		if (keeper_save(&k, job, k.version))
+			return;
+	}
+	fail(HV_BUSY, "%s keeps changing", job->files->copy);
 }
 
 /* ---- from the copy to the local files */
@@ -323,13 +351,14 @@ void firmware_start(const Hv__FirmwareJob *job)
 		    firmware_words(k.files), job->last_host);
 	/* Also without a part: a folder that takes no copy is noticed now. */
 	k.changed = k.used = true;
-	keeper_save(&k, job);
+	keeper_save(&k, job, 0);
 }
 
 void firmware_delete(const Hv__FirmwareJob *job)
 {
 	_cleanup_free_ char *ahead = ahead_path(job);
-	_cleanup_free_ char *folder = *job->files->copy ? path_folder(job->files->copy) : NULL;
+	_cleanup_free_ char *folder =
+	    *job->files->copy == '/' ? path_folder(job->files->copy) : NULL;
 	struct stat st;
 	int mark = open_mark(job, &st);
 
@@ -340,7 +369,9 @@ void firmware_delete(const Hv__FirmwareJob *job)
 	unlink(ahead);
 	rmdir(job->files->tpm);
 	/* A late offer may have made the copy again, and so kept the VM's folder from going. */
-	if (unlink(job->files->copy) == 0 && folder && storage_is_vm_folder(folder))
+	if (rbd_is_object(job->files->copy))
+		firmware_state_delete(job->files->copy);
+	else if (unlink(job->files->copy) == 0 && folder && storage_is_vm_folder(folder))
 		rmdir(folder);
 	if (mark >= 0)
 		close(mark);
@@ -387,7 +418,7 @@ void firmware_snapshot(const Hv__FirmwareJob *job)
 
 void firmware_former(const Hv__FirmwareJob *job)
 {
-	if (!file_exists(job->snapshot))
+	if (!small_file_exists(job->snapshot))
 		firmware_snapshot(job);
 }
 
@@ -406,7 +437,7 @@ void firmware_check(const Hv__FirmwareJob *job)
 	const Hv__FirmwareFiles *files = job->files;
 	Hv__KeptFile *nvram;
 
-	if (now && (files->nvram_local || *files->tpm))
+	if (now && !rbd_is_object(files->copy) && (files->nvram_local || *files->tpm))
 		check_writable(files->copy);
 	if (!*files->nvram || !firmware_part(then, HV__FIRMWARE_PART__KIND__NVRAM))
 		return;
@@ -450,5 +481,5 @@ void firmware_revert(const Hv__FirmwareJob *job)
 			revert_shared(path, part->data);
 		}
 	}
-	keeper_save(&k, job);
+	keeper_save(&k, job, 0);
 }

@@ -4,7 +4,8 @@
  *
  * libvirt keeps the TPM's state, and the NVRAM of most VMs, on the host's own disk, and swtpm before
  * 0.8 cannot migrate a state that is shared. So these files stay local, and one file beside the VM's
- * disks has a copy of them. Each host brings the copy up to date when its files change
+ * disks, or an object in their Ceph pool, has a copy of them.
+ * Each host brings the copy up to date when its files change
  * (hypervisor/running/firmware_watch.h), and puts it in place before each start.
  *
  * The copy counts, with these exceptions. A local file replaces its part of the copy
@@ -23,14 +24,25 @@
 #define HV_HYPERVISOR_VM_FILES_FIRMWARE_H
 
 #include "hypervisor/definition/firmware_files.h"
+#include "hypervisor/vm_files/small_file.h"
 #include "hypervisor/vm_files/util.h"
 
 #define FIRMWARE_KINDS 3
 
 /* ---- firmware_state.c: the file, which HACKING.md describes */
-/* NULL: there is no such file. */
+/*
+ * `path` may name an object (small_file.h). A file in KEPT_SPARE_FOLDER stands in for it until its pool keeps
+ * files (proto/rbd_pools.h). NULL: there is no such file.
+ */
 Hv__FirmwareState *firmware_state_read(const char *path);
 void firmware_state_write(const char *path, const Hv__FirmwareState *state);
+void firmware_state_delete(const char *path);
+/* The file that stands in for an object; and whichever of the two is written now. Malloc'ed. */
+char *firmware_spare_file(const char *object);
+char *firmware_state_place(const char *path);
+/* For such a place, with the version of small_file.h. */
+Hv__FirmwareState *firmware_state_load(const char *place, uint64_t *ret_version);
+bool firmware_state_store(const char *place, const Hv__FirmwareState *state, uint64_t version);
 /* NULL if there is none. `state` may be NULL. */
 Hv__FirmwarePart *firmware_part(const Hv__FirmwareState *state, Hv__FirmwarePart__Kind kind);
 /* Replaces the part of this kind with one that has a copy of the data, as of now. */
@@ -80,7 +92,7 @@ bool firmware_is_file(const Hv__NewFile *file);
 bool firmware_extract(const Hv__FirmwareState *state, const Hv__NewFile *file, const char *path);
 /* Prints which parts have no data. */
 void firmware_tell_missing(const Hv__FirmwareState *state);
-/* Turns the TPM's plain files in the new VM's folder into its copy. */
+/* Turns the plain files of local parts in the new VM's folder into its copy. */
 void firmware_adopt(const Hv__VmPlan *plan);
 
 #endif

@@ -92,7 +92,8 @@ void firmware_adopt(const Hv__VmPlan *plan)
 	if (!files || !state->n_parts)
 		return;
 	firmware_state_write(files->copy, state);
-	if (!plan->files->keeps_identity)
+	if (!plan->files->keeps_identity && (firmware_part(state, HV__FIRMWARE_PART__KIND__TPM2) ||
+					     firmware_part(state, HV__FIRMWARE_PART__KIND__TPM12)))
 		printf(
 		    "%sits TPM is a copy, with the original's keys: clear it in the guest if the "
 		    "two must differ",

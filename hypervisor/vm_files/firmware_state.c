@@ -2,6 +2,7 @@
 #include "hypervisor/vm_files/firmware.h"
 
 #include "proto/clock.h"
+#include "proto/rbd_pools.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -54,9 +55,9 @@ static char *head_of(const uint8_t *packed, size_t len)
 	return hv_xasprintf(HEAD "%s\n", text);
 }
 
-Hv__FirmwareState *firmware_state_read(const char *path)
+Hv__FirmwareState *firmware_state_load(const char *place, uint64_t *ret_version)
 {
-	ProtobufCBinaryData bytes = firmware_file_read(path);
+	ProtobufCBinaryData bytes = small_file_read(place, ret_version);
 	_cleanup_free_ uint8_t *data = bytes.data;
 	_cleanup_free_ char *head = NULL;
 	Hv__FirmwareState *state = NULL;
@@ -71,11 +72,11 @@ Hv__FirmwareState *firmware_state_read(const char *path)
 		fail(HV_CORRUPT,
 		     "%s is damaged, or of a later release: restore it, or delete it to go on "
 		     "without the UEFI settings and TPM state in it",
-		     path);
+		     place);
 	return state;
 }
 
-void firmware_state_write(const char *path, const Hv__FirmwareState *state)
+bool firmware_state_store(const char *place, const Hv__FirmwareState *state, uint64_t version)
 {
 	size_t len = hv__firmware_state__get_packed_size(state);
 	_cleanup_free_ uint8_t *data = hv_xcalloc(HEAD_LEN + len, 1);
@@ -83,7 +84,46 @@ void firmware_state_write(const char *path, const Hv__FirmwareState *state)
 	    head_of(data + HEAD_LEN, hv__firmware_state__pack(state, data + HEAD_LEN));
 
 	memcpy(data, head, HEAD_LEN);
-	file_replace(path, data, HEAD_LEN + len, NULL);
+	return small_file_write(place, data, HEAD_LEN + len, version);
+}
+
+char *firmware_spare_file(const char *object)
+{
+	return path_join(KEPT_SPARE_FOLDER, basename(object));
+}
+
+char *firmware_state_place(const char *path)
+{
+	_cleanup_message_ Hv__RbdPools *pools = NULL;
+
+	if (!rbd_is_object(path))
+		return hv_xstrdup(path);
+	pools = rbd_pools_read();
+	if (!pools)
+		fail(HV_IO, "this host does not know the cluster's Ceph storages yet");
+	return rbd_pools_keep_files(path) ? hv_xstrdup(path) : firmware_spare_file(path);
+}
+
+Hv__FirmwareState *firmware_state_read(const char *path)
+{
+	_cleanup_free_ char *place = firmware_state_place(path), *spare = firmware_spare_file(path);
+	Hv__FirmwareState *state = firmware_state_load(place, NULL);
+
+	return !state && rbd_is_object(place) ? firmware_state_load(spare, NULL) : state;
+}
+
+void firmware_state_write(const char *path, const Hv__FirmwareState *state)
+{
+	_cleanup_free_ char *place = firmware_state_place(path);
+
+	firmware_state_store(place, state, 0);
+}
+
+void firmware_state_delete(const char *path)
+{
+	_cleanup_free_ char *place = firmware_state_place(path);
+
+	small_file_delete(place);
 }
 
 Hv__FirmwarePart *firmware_part(const Hv__FirmwareState *state, Hv__FirmwarePart__Kind kind)

@@ -4,6 +4,7 @@
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/image_checks.h"
 #include "hypervisor/vm_files/pack.h"
+#include "hypervisor/vm_files/rbd.h"
 
 #include <dirent.h>
 #include <fnmatch.h>
@@ -277,6 +278,12 @@ static uint64_t convert_plain(const struct foreign_image *image, const char *to,
 
 	if (strcmp(format, "qcow2") == 0)
 		check_references(address, image->name);
+	if (image->into && *image->into) {
+		rbd_import(image->into,
+			   ((bytes > own ? bytes : own) + SECTOR - 1) / SECTOR * SECTOR, address,
+			   format);
+		return own;
+	}
 	copy_data(address, format, image->name, to);
 	if (bytes > own)
 		finish_program(qemu_img_resize(to, "qcow2", (bytes + SECTOR - 1) / SECTOR * SECTOR),
@@ -301,7 +308,8 @@ uint64_t foreign_image_convert(const struct foreign_image *image, const char *to
 	progress_next_half();
 	if (path_has_suffix(name, suffix))
 		name[strlen(name) - strlen(suffix)] = '\0';
-	own = convert_plain(&(struct foreign_image){.path = path, .name = name}, to, bytes);
+	own = convert_plain(
+	    &(struct foreign_image){.path = path, .name = name, .into = image->into}, to, bytes);
 	file_delete(path);
 	return own;
 }

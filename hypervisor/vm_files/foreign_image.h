@@ -16,6 +16,7 @@ struct foreign_image {
 	const char *path;
 	const char *name;     /* for messages; its suffix counts where there is no header */
 	uint64_t start, size; /* of a member of a tar archive; start 0: the whole file */
+	const char *into;     /* "POOL/IMAGE" in place of the qcow2 file; may be NULL or "" */
 };
 
 /* "a VMDK image", "compressed: run unzip first"; NULL: the header says nothing. Checks nothing. */

@@ -11,7 +11,8 @@
 /* The plan could not know the size of a compressed image. */
 static void copy_image(const Hv__NewFile *file, const char *path)
 {
-	const struct foreign_image image = {.path = file->source, .name = file->source};
+	const struct foreign_image image = {
+	    .path = file->source, .name = file->source, .into = file->image};
 	uint64_t bytes = foreign_image_convert(&image, path, file->bytes);
 
 	if (foreign_image_is_compressed(&image))
@@ -20,7 +21,9 @@ static void copy_image(const Hv__NewFile *file, const char *path)
 
 static void make_disk(const Hv__NewFile *file, const char *path, bool thin)
 {
-	if (!*file->source) {
+	if (!*file->source && *file->image) {
+		rbd_import(file->image, file->bytes, "", "");
+	} else if (!*file->source) {
 		finish_program(qemu_img_create(path, file->bytes), path);
 	} else if (!*file->source_format) {
 		copy_image(file, path);
@@ -61,12 +64,15 @@ static void make_each(const Hv__VmPlan *plan)
 			path_sync(path);
 		} else if (file->kind == HV__NEW_FILE__KIND__DISK) {
 			make_disk(file, path, files->thin);
-			path_sync(path);
+			if (!*file->image)
+				path_sync(path);
 		} else if (firmware_is_file(file) && *plan->source_xml) {
 			firmware_extract(firmware, file,
 					 path); /* else libvirt makes it at the first start */
-		} else if (firmware_is_file(file) || *file->source_format) {
-			file_copy(file->source, path); /* also an isolated clone's seed */
+		} else if (firmware_is_file(file)) {
+			file_copy(file->source, path);
+		} else if (*file->source_format) {
+			seed_copy(file->source, path); /* of an isolated clone */
 		} else if (*file->source) {
 			seed_renew(file->source, path, plan);
 		} else {
@@ -78,7 +84,7 @@ static void make_each(const Hv__VmPlan *plan)
 
 void make_folder(const Hv__VmPlan *plan)
 {
-	if (plan->files->n_files)
+	if (plan->files->n_files && !*plan->files->pool)
 		folder_begin(plan->files->folder, plan->uuid);
 }
 
@@ -86,11 +92,23 @@ void make_check_shared(const Hv__VmPlan *plan)
 {
 	_cleanup_free_ char *parent = path_folder(plan->files->folder);
 
-	if (plan->files->n_files && !plan->files->force &&
+	if (plan->files->n_files && !*plan->files->pool && !plan->files->force &&
 	    !folder_belongs_to(plan->files->folder, plan->uuid))
 		fail(HV_REFUSED,
 		     "%s is not shared with the other hosts: mount the shared storage there",
 		     parent);
+}
+
+void make_begin(const Hv__VmPlan *plan)
+{
+	(*plan->files->pool ? work_folder_begin : folder_begin)(plan->files->folder, plan->uuid);
+}
+
+void make_finish(const Hv__VmPlan *plan)
+{
+	firmware_adopt(plan);
+	path_sync(plan->files->folder);
+	rbd_make(plan);
 }
 
 void make_files(const Hv__VmPlan *plan)
@@ -102,12 +120,10 @@ void make_files(const Hv__VmPlan *plan)
 		fail(HV_TRY_AGAIN, "the original was changed meanwhile: repeat the command");
 	if (!files->n_files)
 		return;
-	folder_begin(files->folder, plan->uuid);
+	make_begin(plan);
 	if (*files->archive && !foreign_has_bundle(files))
 		import_files(plan);
 	else
 		make_each(plan);
-	firmware_adopt(plan);
-	path_sync(files->folder);
-	rbd_make(plan);
+	make_finish(plan);
 }

@@ -6,6 +6,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/vm_files/rbd.h"
 #include "proto/network_name.h"
+#include "proto/rbd_pools.h"
 #include "proto/storage_kind.h"
 
 #include <string.h>
@@ -104,14 +105,25 @@ static void isolate(xmlDocPtr doc, Hv__VmFiles *files)
 			message_set(&files->files[i]->source_format, "raw");
 }
 
-static void place_files(xmlDocPtr doc, const char *folder)
+/* A VM in a pool has its NVRAM on each host, and a shared copy (firmware.h). */
+static char *nvram_path(const Hv__VmFiles *files)
 {
-	_cleanup_free_ char *nvram = path_join(folder, NVRAM_NAME);
+	const char *name = basename(files->folder);
+
+	if (!*files->pool)
+		return path_join(files->folder, NVRAM_NAME);
+	return hv_xasprintf(KEPT_NVRAM_FOLDER "%.*s-" NVRAM_NAME,
+			    (int)(strlen(name) - strlen(VM_FOLDER_SUFFIX)), name);
+}
+
+static void place_files(xmlDocPtr doc, const Hv__VmFiles *files)
+{
+	_cleanup_free_ char *nvram = nvram_path(files);
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
 		xmlNodePtr source = tree_child(disk, "source");
 		const char *name = tree_get(source, NULL, "file");
-		_cleanup_free_ char *path = path_join(folder, name);
+		_cleanup_free_ char *path = path_join(files->folder, name);
 
 		if (*name && *name != '/')
 			tree_set(source, NULL, "file", path);
@@ -154,6 +166,25 @@ static void name_plan(Hv__VmPlan *plan, xmlDocPtr doc, const char *parent)
 		     HV_PATH_MAX);
 }
 
+/* Sets files->pool if no file stays in the folder. The firmware state is named after a disk. */
+static const char *choose_parent(Hv__VmFiles *files, const Hv__VmSpec *spec)
+{
+	bool has_disk = files_count(files, HV__NEW_FILE__KIND__DISK);
+
+	if (*spec->rbd_place && (has_disk || !files->n_files) &&
+	    rbd_pools_keep_files(spec->rbd_place))
+		message_set(&files->pool, spec->rbd_place);
+	if (*spec->parent_folder || !*spec->rbd_place)
+		return spec->parent_folder;
+	if (!*files->pool)
+		fail(HV_USAGE,
+		     "%s: name a shared folder with --folder, or with 'hvcluster set vm_folder'",
+		     has_disk ? "this host lacks the Ceph storage, or the upgrade of the cluster "
+				"is not finished"
+			      : "a VM without a disk cannot keep its files on Ceph");
+	return WORK_FOLDERS;
+}
+
 Hv__VmPlan *plan_new(const Hv__VmSpec *spec)
 {
 	Hv__VmPlan *plan = MESSAGE_NEW(vm_plan);
@@ -179,9 +210,9 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 	if (spec->isolated)
 		isolate(doc, plan->files);
 	hardware_next_generation(doc);
-	name_plan(plan, doc, spec->parent_folder);
+	name_plan(plan, doc, choose_parent(plan->files, spec));
 	rbd_place_disks(plan->files, doc, spec);
-	place_files(doc, plan->files->folder);
+	place_files(doc, plan->files);
 	if (plan->files->thin)
 		clone_note_bases(doc, spec->source_xml);
 	plan->xml = xml_text(doc);

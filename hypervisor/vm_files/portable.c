@@ -51,7 +51,7 @@ static void copy_disk(xmlNodePtr disk, Hv__VmFiles *files)
 
 static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
 {
-	const char *path = tree_get(disk, "source", "file");
+	const char *path = device_source(disk);
 
 	if (seed_belongs_to(path, xml_content(tree_section(disk->doc, "uuid")))) {
 		files_add(files, HV__NEW_FILE__KIND__SEED, SEED_NAME, path);

@@ -4,6 +4,7 @@
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/disk/qemu_img.h"
+#include "proto/rbd_pools.h"
 #include "proto/texts.h"
 
 #define MEASURE_MS 25000
@@ -32,15 +33,44 @@ static Hv__RbdImage *image_of(const Hv__VmPlan *plan, const char *image)
 	return rbd_find(plan->images, plan->n_images, image);
 }
 
-char *rbd_ask(const char *verb, const Hv__RbdImage *image)
+Hv__RbdImage *rbd_in_storage(const char *image)
 {
-	_cleanup_program_ struct program *p = rbd_program_start(verb, image, RBD_CALL_S);
+	Hv__RbdImage *found = rbd_pools_find(image);
+
+	if (!found)
+		fail(HV_IO, RBD_NO_STORAGE, image);
+	return found;
+}
+
+static char *ask_with(const char *verb, const Hv__RbdImage *image, int fd)
+{
+	_cleanup_program_ struct program *p = rbd_program_start_with(verb, image, RBD_CALL_S, fd);
 
 	await_program(p);
 	if (program_error(p))
 		fail(rbd_program_rc(p) == HV_REFUSED ? HV_REFUSED : HV_IO, "%s/%s: %s", image->pool,
 		     image->name, rbd_program_error(p));
 	return hv_xstrdup(program_output(p));
+}
+
+char *rbd_ask(const char *verb, const Hv__RbdImage *image)
+{
+	return ask_with(verb, image, -1);
+}
+
+void rbd_read_into(const char *image, int fd)
+{
+	_cleanup_message_ Hv__RbdImage *found = rbd_in_storage(image);
+
+	free(ask_with("read", found, fd));
+}
+
+void rbd_fetch(const char *image, const char *new_path)
+{
+	int fd = file_create(new_path);
+
+	rbd_read_into(image, fd);
+	file_finish(fd, new_path);
 }
 
 void rbd_do(const char *verb, const Hv__RbdImage *image)
@@ -54,31 +84,49 @@ void rbd_do(const char *verb, const Hv__RbdImage *image)
 void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
 {
 	const char *folder = strrchr(files->folder, '/') + 1;
+	_cleanup_free_ char *seed =
+	    hv_xasprintf("%s." SEED_NAME, xml_content(tree_section(doc, "uuid")));
 
 	for (size_t i = 0;
 	     storage_kind_at(spec->rbd_place) == STORAGE_KIND_RBD && i < files->n_files; i++) {
 		xmlNodePtr disk = device_find_source(doc, files->files[i]->name);
+		bool is_seed = files->files[i]->kind == HV__NEW_FILE__KIND__SEED;
 		_cleanup_free_ char *name = NULL;
 
-		if (!disk || files->files[i]->kind != HV__NEW_FILE__KIND__DISK)
+		if (!disk || (is_seed && !*files->pool))
 			continue;
 		name = hv_xasprintf("%.*s-%s", (int)(strlen(folder) - strlen(VM_FOLDER_SUFFIX)),
-				    folder, device_key(disk));
+				    folder, is_seed ? seed : device_key(disk));
 		rbd_disk_write(disk, spec->rbd_place, spec->rbd_source, name);
 		message_set(&files->files[i]->image, disk_image(disk));
 	}
 }
 
-static void make_image(Hv__RbdImage *image, const char *path)
+void rbd_import(const char *image, uint64_t bytes, const char *from, const char *format)
 {
-	_cleanup_free_ char *why = NULL;
-	struct disk_image file;
+	_cleanup_message_ Hv__RbdImage *target = rbd_in_storage(image);
 
-	if (qemu_img_info(path, "qcow2", &file, &why) != HV_OK)
+	target->bytes = bytes;
+	message_set(&target->file, from);
+	message_set(&target->file_format, format);
+	rbd_do(*from ? "import" : "create", target);
+}
+
+static void make_image(const Hv__NewFile *file, const char *path)
+{
+	const char *format = file->kind == HV__NEW_FILE__KIND__DISK ? "qcow2" : "raw";
+	_cleanup_free_ char *why = NULL;
+	struct disk_image info;
+
+	if (!file_exists(path)) {
+		_cleanup_message_ Hv__RbdImage *made = rbd_in_storage(file->image);
+
+		rbd_do("size", made);
+		return;
+	}
+	if (qemu_img_info(path, format, &info, &why) != HV_OK)
 		fail(HV_IO, "%s", why);
-	image->bytes = file.virtual_bytes;
-	message_set(&image->file, path);
-	rbd_do("import", image);
+	rbd_import(file->image, info.virtual_bytes, path, format);
 	file_delete(path);
 }
 
@@ -92,15 +140,38 @@ void rbd_make(const Hv__VmPlan *plan)
 
 		if (!*files->files[i]->image)
 			continue;
-		make_image(image_of(plan, files->files[i]->image), path);
+		make_image(files->files[i], path);
 		count++;
 	}
-	if (count == files->n_files)
+	if (*files->pool || count == files->n_files)
 		folder_discard(files->folder, plan->uuid);
+}
+
+void rbd_delete_firmware(const Hv__VmPlan *plan)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *copy = NULL;
+
+	kept_read(plan->xml, strlen(plan->xml), &kept);
+	copy = kept_firmware_copy(&kept, plan->uuid);
+	if (rbd_is_object(copy))
+		firmware_state_delete(copy);
+}
+
+/* The copy is named after a new image, so it is never that of the VM that a restore was to replace. */
+static void undo_firmware(const Hv__VmPlan *plan, const Hv__NewFile *file)
+{
+	_cleanup_free_ char *copy =
+	    hv_xasprintf(HV_RBD "%s/%s" FIRMWARE_SUFFIX, file->image, plan->uuid);
+
+	if (file->kind == HV__NEW_FILE__KIND__DISK && *file->image)
+		small_file_delete(copy);
 }
 
 void rbd_undo(const Hv__VmPlan *plan)
 {
+	for (size_t i = 0; *plan->files->pool && i < plan->files->n_files; i++)
+		undo_firmware(plan, plan->files->files[i]);
 	for (size_t i = 0; i < plan->files->n_files; i++)
 		if (*plan->files->files[i]->image)
 			rbd_do("remove", image_of(plan, plan->files->files[i]->image));

@@ -12,10 +12,20 @@ Hv__RbdImage *rbd_find(Hv__RbdImage *const *images, size_t count, const char *im
 char *rbd_ask(const char *verb, const Hv__RbdImage *image);
 void rbd_do(const char *verb, const Hv__RbdImage *image);
 
-/* Makes images of the plan's new disks, if the spec asks for that. */
+/* The way to "POOL/IMAGE" with the key of its storage. The caller frees. */
+Hv__RbdImage *rbd_in_storage(const char *image);
+/* Copies the bytes of such an image into an empty file. */
+void rbd_read_into(const char *image, int fd);
+void rbd_fetch(const char *image, const char *new_path);
+
+/* Makes images of the plan's new disks, if the spec asks for that; with files->pool also of its seed. */
 void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec);
-/* Turns those disks' files in the VM's folder into images. */
+/* Makes the image anew with this size, and copies `from` into it, as qemu-img names that. */
+void rbd_import(const char *image, uint64_t bytes, const char *from, const char *format);
+/* Turns the files in the VM's folder into their images. One without a file must be in the pool already. */
 void rbd_make(const Hv__VmPlan *plan);
+/* Deletes the VM's firmware state, if that is in a pool. */
+void rbd_delete_firmware(const Hv__VmPlan *plan);
 void rbd_undo(const Hv__VmPlan *plan);
 /* Runs "check-remove" or "remove" on the images that go with the VM. */
 void rbd_each_old(const Hv__VmPlan *plan, const char *verb);

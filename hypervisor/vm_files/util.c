@@ -12,8 +12,13 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
+#define RESERVE_BYTES (UINT64_C(512) << 20)
+
+static const char *watched_folder;
+static uint64_t reserve;
 static size_t part_index, part_count = 1, piece_index, piece_count = 1;
 
 void progress_part(size_t index, size_t count)
@@ -39,6 +44,22 @@ void progress_piece(size_t index, size_t count)
 	piece_count = count;
 }
 
+static uint64_t room_in(const char *folder)
+{
+	struct statvfs fs;
+
+	return statvfs(folder, &fs) == 0 && fs.f_blocks ? (uint64_t)fs.f_bavail * fs.f_frsize
+							: UINT64_MAX;
+}
+
+void progress_keep_room(const char *folder)
+{
+	uint64_t half = room_in(folder) / 2;
+
+	watched_folder = folder;
+	reserve = half < RESERVE_BYTES ? half : RESERVE_BYTES;
+}
+
 void progress(uint64_t done, uint64_t total)
 {
 	static unsigned shown;
@@ -46,6 +67,11 @@ void progress(uint64_t done, uint64_t total)
 	    (piece_index * 100 + (done < total ? done * 100 / total : 100)) / piece_count;
 	unsigned percent = (unsigned)((part_index * 100 + of_part) / part_count);
 
+	if (watched_folder && room_in(watched_folder) < reserve)
+		fail(HV_IO,
+		     "%s has no room for the VM's files on their way to Ceph: name a larger folder "
+		     "with --folder",
+		     watched_folder);
 	if (percent > shown) {
 		shown = percent;
 		dprintf(STDOUT_FILENO, "(%u/100%%)\r", percent);

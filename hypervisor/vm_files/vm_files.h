@@ -61,8 +61,15 @@ void folder_discard(const char *folder, const char *uuid);
 #define REPLICA_SUFFIX ".replica"
 void folder_delete_replica_files(const char *folder, const char *uuid);
 
-/* ---- seed.c: cloud-init's NoCloud volume */
+/* ---- work_folder.c: the folder of a new VM whose files go to a pool */
+#define WORK_FOLDERS "/var/lib/hvcluster/work" /* their parent, unless another is named */
+void work_folder_begin(const char *folder, const char *uuid);
+
+/* ---- seed.c: cloud-init's NoCloud volume. An existing one is a path or "POOL/IMAGE": device_source(). */
 bool seed_belongs_to(const char *path, const char *uuid);
+/* The caller frees `data`, which is NULL for a missing file. */
+ProtobufCBinaryData seed_read(const char *from);
+void seed_copy(const char *from, const char *to);
 void seed_write(const char *path, const Hv__VmPlan *plan, const char *user_data);
 /* Copies a seed with the plan's instance id and host name. The paths may be the same. */
 void seed_renew(const char *from, const char *to, const Hv__VmPlan *plan);
@@ -123,6 +130,12 @@ void replace_drop_file(const char *path, const char *uuid);
 void make_folder(const Hv__VmPlan *plan);
 /* Fails on a host that does not see the new folder. */
 void make_check_shared(const Hv__VmPlan *plan);
+/*
+ * Between these two the plan's files are written to its folder, whether they stay there or go to a pool. A
+ * disk with an `image` may also be made there directly (rbd.h).
+ */
+void make_begin(const Hv__VmPlan *plan);
+void make_finish(const Hv__VmPlan *plan);
 void make_files(const Hv__VmPlan *plan);
 void delete_check(const Hv__VmPlan *plan);
 void delete_files(const Hv__VmPlan *plan);

@@ -141,6 +141,9 @@ static const struct setting table[] = {
     {{"vm_folder", "",
       "the folder on shared storage for the disks of new VMs: a path such as /srv/vms, or empty"},
      {.folder = true, .level = 4}},
+    {{"vm_storage", "",
+      "the storage for new VMs and images, in place of vm_folder: its name, or empty"},
+     {.group = true, .level = 16}},
 };
 
 size_t setting_count(void)

@@ -14,7 +14,7 @@
 struct value_kind {
 	const char *words; /* "off, on": stand for 0, 1 and so on; NULL: a number */
 	int64_t min, max;
-	bool group;	     /* neither: the name of a UNIX group, or "" */
+	bool group;	     /* neither: the name of a UNIX group or a storage, or "" */
 	bool mib;	     /* a size with a unit, kept in MiB; "off" is 0 */
 	int64_t least_but_0; /* a number is 0, or at least this */
 	int64_t unlimited;   /* what that word stands for; 0: it is not taken */

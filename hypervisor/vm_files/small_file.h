@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * small_file.h - a file that is read and written as a whole: a path, or "rbd:POOL/NAME" for an object in
+ * a Ceph storage (hypervisor/ceph/rbd_object.h). Errors end the program.
+ */
+#ifndef HV_HYPERVISOR_VM_FILES_SMALL_FILE_H
+#define HV_HYPERVISOR_VM_FILES_SMALL_FILE_H
+
+#include "hypervisor/ceph/rbd_object.h"
+
+/* `data` is malloc'ed and zero-terminated; NULL: the file is missing. `ret_version` may be NULL. */
+ProtobufCBinaryData small_file_read(const char *name, uint64_t *ret_version);
+bool small_file_exists(const char *name);
+/* Atomic and durable. False: an object has changed since the read that gave `version`; 0 always writes. */
+bool small_file_write(const char *name, const void *data, size_t len, uint64_t version);
+/* A missing file is no error. */
+void small_file_delete(const char *name);
+
+#endif

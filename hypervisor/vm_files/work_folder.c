@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/vm_files/vm_files.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* -1: the folder is in use, or gone. */
+static int lock_folder(const char *folder, int flags)
+{
+	int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || flock(fd, LOCK_EX | flags) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* No other host can clean up after a crash of this one. */
+static void discard_abandoned(void)
+{
+	DIR *dir = opendir(WORK_FOLDERS);
+
+	if (!dir)
+		fail_errno("read", WORK_FOLDERS);
+	for (const struct dirent *entry; (entry = readdir(dir));) {
+		_cleanup_free_ char *folder = path_join(WORK_FOLDERS, entry->d_name);
+		int lock = storage_is_vm_folder(folder) ? lock_folder(folder, LOCK_NB) : -1;
+
+		if (lock < 0)
+			continue;
+		folder_clear(folder);
+		rmdir(folder);
+		close(lock);
+	}
+	closedir(dir);
+}
+
+void work_folder_begin(const char *folder, const char *uuid)
+{
+	int parent = -1;
+	struct stat st;
+
+	if (storage_lies_in(folder, WORK_FOLDERS)) {
+		mkdir(WORK_FOLDERS, 0700);
+		/* A link may lead to folders that VMs have. */
+		if (lstat(WORK_FOLDERS, &st) == 0 && S_ISDIR(st.st_mode))
+			parent = lock_folder(WORK_FOLDERS, 0);
+		progress_keep_room(WORK_FOLDERS);
+	}
+	if (parent >= 0)
+		discard_abandoned();
+	folder_begin(folder, uuid);
+	if (parent < 0)
+		return;
+	lock_folder(folder, 0); /* until the program ends */
+	close(parent);
+}

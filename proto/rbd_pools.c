@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "proto/rbd_pools.h"
+
+#include "proto/message.h"
+#include "proto/storage_kind.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILE_NAME "/ceph-pools"
+#define VARIABLE "HVCLUSTER_POOLS"
+
+void rbd_pools_init(const char *run_dir)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s" FILE_NAME, run_dir);
+
+	setenv(VARIABLE, path, 1);
+}
+
+bool rbd_pools_write(const Hv__RbdPools *pools)
+{
+	ProtobufCBinaryData packed = message_pack(&pools->base);
+	_cleanup_free_ uint8_t *data = packed.data;
+	const char *path = getenv(VARIABLE);
+	_cleanup_free_ char *partial = NULL;
+	bool ok;
+	int fd;
+
+	if (!path)
+		return true;
+	partial = hv_xasprintf("%s.partial", path);
+	fd = open(partial, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return false;
+	ok = write(fd, data, packed.len) == (ssize_t)packed.len && rename(partial, path) == 0;
+	close(fd);
+	return ok;
+}
+
+Hv__RbdPools *rbd_pools_read(void)
+{
+	const char *path = getenv(VARIABLE);
+	int fd = open(path ? path : HV_RUN_DIR FILE_NAME, O_RDONLY | O_CLOEXEC);
+	_cleanup_free_ uint8_t *data = NULL;
+	ssize_t len = -1;
+	struct stat st;
+
+	if (fd < 0)
+		return NULL;
+	if (fstat(fd, &st) == 0) {
+		data = hv_xcalloc((size_t)st.st_size + 1, 1);
+		len = read(fd, data, (size_t)st.st_size);
+	}
+	close(fd);
+	return len < 0 ? NULL : hv__rbd_pools__unpack(NULL, (size_t)len, data);
+}
+
+Hv__RbdImage *rbd_pools_find(const char *name)
+{
+	_cleanup_message_ Hv__RbdPools *all = rbd_pools_read();
+
+	if (storage_kind_at(name) == STORAGE_KIND_RBD)
+		name += strlen(HV_RBD);
+	for (size_t i = 0; all && i < all->n_pools; i++) {
+		Hv__RbdImage *pool = all->pools[i];
+
+		if (!storage_lies_in(name, pool->pool))
+			continue;
+		name += strlen(pool->pool);
+		message_set(&pool->name, *name ? name + 1 : "");
+		all->pools[i] = all->pools[--all->n_pools];
+		return pool;
+	}
+	return NULL;
+}
+
+bool rbd_pools_keep_files(const char *name)
+{
+	_cleanup_message_ Hv__RbdPools *all = rbd_pools_read();
+	_cleanup_message_ Hv__RbdImage *pool = rbd_pools_find(name);
+
+	return all && all->keep_files && pool;
+}
