@@ -103,6 +103,22 @@ static char *place_of(const Hv__CarriedFile *file)
 	return storage_is_vm_folder(folder) ? path_folder(folder) : steal_ptr(folder);
 }
 
+/* An overlay that somebody has made by hand would lose its base. */
+static void check_need(const Hv__Carry *carry)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	for (size_t i = 0; i < carry->n_files; i++) {
+		if (!*carry->files[i]->disk)
+			continue;
+		MESSAGE_APPEND(q, files, hv_xstrdup(carry->files[i]->path));
+		MESSAGE_APPEND(q, places, place_of(carry->files[i]));
+	}
+	message_set(&q->way_out, "a migration deletes it on this host, so delete or convert that "
+				 "image first");
+	need_check(q);
+}
+
 /* ---- dropping */
 
 static bool is_replaced(const Hv__Carry *record, const Hv__CarriedFile *file)
@@ -144,8 +160,10 @@ void carry_files_drop(Hv__Carry *carry)
 	_cleanup_free_ char *path = record_lock(carry);
 	_cleanup_message_ Hv__Carry *record = record_read(path, carry->migration);
 
-	if (record)
+	if (record) {
+		check_need(record);
 		delete_recorded(record);
+	}
 	record_write(path, carry);
 }
 
@@ -209,6 +227,7 @@ void carry_files_offer(Hv__Carry *carry)
 			fail(HV_TOO_LARGE, "%s is too large to move with the VM", file->path);
 	}
 	carry->n_files = kept;
+	check_need(carry);
 	if (record)
 		record_write(record, carry);
 }

@@ -55,6 +55,9 @@ def test_what_cannot_move_is_refused_and_nothing_changes(lab, cluster):
     cluster.wait_settled()
     assert foreign.read_text() == "somebody else's"
     foreign.unlink()
+    lab.exec("host1", "qemu-img", "create", "-u", "-f", "qcow2", "-F", "qcow2", "-b", "db.qcow2", f"{OWN}/overlay", "8M")
+    refused(cluster, f"is a backing file of {OWN}/overlay", *move)
+    on_host(lab, "host1", f"{OWN}/overlay").unlink()
 
     lab.exec("host2", "mount", "-n", "-t", "tmpfs", "-o", "size=4m", "tmpfs", OWN)
     refused(cluster, "disks need", "vm", "migrate", "db", "--dry-run")

@@ -39,14 +39,19 @@ static void enter(void)
 
 TestSuite(carry, .init = enter, .fini = box_leave);
 
-static bool drop_deletes(uint64_t migration)
+static int drop(uint64_t migration)
 {
 	Hv__Carry carry = HV__CARRY__INIT;
 
 	carry.uuid = (char *)UUID;
 	carry.migration = migration;
 	carry.state_dir = folder;
-	cr_assert_eq(vm_files("carry-drop", &carry), HV_OK, "%s", said);
+	return vm_files("carry-drop", &carry);
+}
+
+static bool drop_deletes(uint64_t migration)
+{
+	cr_assert_eq(drop(migration), HV_OK, "%s", said);
 	return access("own/vda", F_OK) != 0;
 }
 
@@ -64,4 +69,13 @@ Test(carry, another_file_of_the_same_name_stays)
 {
 	shell("echo other >own/new; mv own/new own/vda");
 	cr_assert_not(drop_deletes(MIGRATION));
+}
+
+Test(carry, the_base_of_an_overlay_stays)
+{
+	shell("mkdir own/tests; qemu-img create -q -f qcow2 -F raw -b ../vda own/tests/overlay");
+	cr_assert_eq(drop(MIGRATION), HV_REFUSED, "%s", said);
+	cr_assert_eq(access("own/vda", F_OK), 0);
+	shell("rm own/tests/overlay");
+	cr_assert(drop_deletes(MIGRATION));
 }
