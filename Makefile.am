@@ -559,6 +559,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/replica/plan.c \
 	hypervisor/replica/run.c hypervisor/replica/run.h \
 	hypervisor/migration/addresses.c hypervisor/migration/addresses.h \
+	hypervisor/ceph/rbd_hosts.c hypervisor/ceph/rbd_hosts.h \
 	hypervisor/ceph/rbd_keys.c hypervisor/ceph/rbd_keys.h \
 	hypervisor/ceph/rbd_locks.c hypervisor/ceph/rbd_locks.h \
 	hypervisor/ceph/rbd_qemu.c hypervisor/ceph/rbd_qemu.h \
@@ -694,6 +695,7 @@ hypervisor_storage_probe_LDADD = libchild.a libpki.a libproto.a
 pkglibexec_PROGRAMS += hypervisor/rbd-volume
 hypervisor_rbd_volume_SOURCES = \
 	hypervisor/rbd_volume/object.c hypervisor/rbd_volume/stream.c \
+	hypervisor/ceph/rbd_qemu.c hypervisor/running/qemu_proc.c hypervisor/rbd_volume/blocklist.c \
 	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
 	hypervisor/rbd_volume/snapshot.c \
 	hypervisor/rbd_volume/rbd_volume.h hypervisor/rbd_volume/volume.c
@@ -892,6 +894,7 @@ libclusterd_a_SOURCES = \
 	clusterd/vm_job.c clusterd/vm_job.h \
 	clusterd/vm_search.c clusterd/vm_search.h \
 	clusterd/watchdog_acts.c \
+	clusterd/rbd_hosts.c clusterd/rbd_hosts.h \
 	clusterd/watchlist.c clusterd/watchlist.h \
 	clusterd/wiring.c \
 	clusterd/words.c \

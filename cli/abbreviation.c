@@ -87,7 +87,7 @@ static const struct {
 	{"media eject", "force timeout wait"},
 	{"cpu", "xml"},
 	{"storage", "node"},
-	{"storage add", "hosts nfs, key-file local monitors pool skip-host-check user"},
+	{"storage add", "hosts nfs, key-file local monitors pool skip-host-check user, blocklist"},
 	{"storage remove", "force"},
 	{"storage drain", "bandwidth dry-run force keep-old timeout to wait"},
 	{"network add", "bridge hosts skip-host-check uplink vlan"},

@@ -106,6 +106,7 @@ Hv__Command *backup_storage(const struct storage *s)
 	add->place = hv_xstrdup(s->place);
 	add->source = hv_xstrdup(s->source ? s->source : "");
 	add->key = hv_xstrdup(s->key ? s->key : "");
+	add->blocklist = s->blocklist;
 	for (size_t i = 0; i < s->n_hosts; i++)
 		APPEND(add, hosts, hv_xstrdup(s->hosts[i]));
 	return cmd;

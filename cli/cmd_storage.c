@@ -176,6 +176,8 @@ static void show_details(struct cli *cli, const Hv__StorageItem *s)
 		table_cell(&t, PLAIN, "%s", s->hosts[i]->text);
 	}
 	table_print(&t, &cli->out);
+	if (s->blocklist)
+		out_printf(&cli->out, PLAIN, "\nFenced hosts are put on Ceph's blocklist.\n");
 	for (size_t i = 0; i < s->n_names; i++)
 		append(&names, s->names[i], "");
 	if (s->n_names)

@@ -265,6 +265,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"rbd: Ceph's user"},
 	[OPT_RBD_KEY_FILE] = {"key-file", 0, TEXT, FIELD(key_file), 0, 0, "FILE",
 		"rbd: the user's keyring, or only its key; '-' is standard input"},
+	[OPT_RBD_BLOCKLIST] = {"blocklist", 0, FLAG, FIELD(blocklist), 0, 0, NULL,
+		"rbd: also put a fenced host on Ceph's blocklist, until it is back"},
 	[OPT_RBD_SKIP_HOSTS] = {"skip-host-check", 0, FLAG, FIELD(skip_host_check), 0, 0, NULL,
 		"rbd: also if some hosts cannot use the pool now"},
 	[OPT_NEW_STORAGE] = {"storage", 0, TEXT, FIELD(new_storage), 0, 0, "STORAGE",

@@ -121,6 +121,7 @@ enum option_id {
 	OPT_RBD_POOL,
 	OPT_RBD_USER,
 	OPT_RBD_KEY_FILE,
+	OPT_RBD_BLOCKLIST,
 	OPT_RBD_SKIP_HOSTS,
 	OPT_NEW_STORAGE,    /* vm create --storage */
 	OPT_STORAGE_FORCE,  /* storage remove --force */
@@ -275,7 +276,7 @@ struct options {
 	const char *reboot;
 	bool restart_vms, stop_tied_vms, skip;
 	uint32_t update_timeout_s, host_timeout_s;
-	bool delete_file, keep_old, skip_host_check, ignore_images;
+	bool delete_file, keep_old, skip_host_check, ignore_images, blocklist;
 	const char *description, *reason;
 	bool with_memory, without_memory;
 	const char *snapshot;

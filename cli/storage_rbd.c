@@ -19,7 +19,7 @@ bool storage_rbd_is_meant(const struct cli *cli)
 
 	return strcmp(cli->args[1], "rbd") == 0 ||
 	       storage_kind_at(cli->args[1]) == STORAGE_KIND_RBD || o->monitors || o->pool ||
-	       o->user || o->key_file;
+	       o->user || o->key_file || o->blocklist;
 }
 
 static enum hv_rc read_key(struct cli *cli, const char *user, Hv__StorageAdd *add)
@@ -100,6 +100,7 @@ enum hv_rc storage_rbd_read(struct cli *cli, Hv__StorageAdd *add)
 	if (rc != HV_OK)
 		return rc;
 	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_RBD));
+	add->blocklist = o->blocklist;
 	add->place = rbd_place_of(o->pool);
 	add->source = hv_xasprintf("%s@%s", user, o->monitors);
 	if (!rbd_source_valid(add->source))

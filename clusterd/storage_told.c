@@ -29,6 +29,7 @@ static Hv__StorageSight *copy_sight(const Hv__StorageSight *said)
 
 	sight->place = hv_xstrdup(said->place);
 	sight->source = hv_xstrdup(said->source);
+	sight->address = hv_xstrdup(hv_address_valid(said->address) ? said->address : "");
 	sight->marker = said->marker;
 	sight->remote = said->remote;
 	sight->empty = said->empty;
@@ -103,6 +104,10 @@ static bool is_news(const struct cluster *c, const struct storage *s, const stru
 
 	if (!known || !known->current || known->works != (seen->marker != 0))
 		return true;
+	if (known->works && *seen->address && gate_open(c, GATE_BLOCKLIST) &&
+	    (!known->address || strcmp(known->address, seen->address) != 0 ||
+	     !known->text != !*seen->text))
+		return true;
 	return known->works &&
 	       (known->marker != seen->marker ||
 		storage_sees_full(c, known, seen->used_percent) != (known->full_percent != 0));
@@ -114,15 +119,15 @@ size_t storage_told_news(struct storage_told *t, const struct cluster *c, const 
 	size_t count = 0, room = EVENT_ROOM;
 
 	*ret = NULL;
-	if (t->agrees && t->inventory == cluster_inventory(c) &&
+	if (t->agrees && t->inventory == cluster_inventory(c) && t->level == cluster_feature(c) &&
 	    t->warn_percent == cluster_storage_warn_percent(c))
 		return 0;
 	*ret = hv_xcalloc(t->n_sights + 1, sizeof(**ret));
 	for (size_t i = 0; i < t->n_sights; i++) {
 		Hv__StorageSight *seen = t->sights[i];
 		const struct storage *s = storage_looked_at(c, n, seen);
-		size_t bytes =
-		    strlen(seen->place) + strlen(seen->source) + strlen(seen->text) + ITEM_BYTES;
+		size_t bytes = strlen(seen->place) + strlen(seen->source) + strlen(seen->address) +
+			       strlen(seen->text) + ITEM_BYTES;
 
 		if (bytes > room || !s || !is_news(c, s, n, seen))
 			continue;
@@ -130,6 +135,7 @@ size_t storage_told_news(struct storage_told *t, const struct cluster *c, const 
 		(*ret)[count++] = seen;
 	}
 	t->agrees = !count;
+	t->level = cluster_feature(c);
 	t->inventory = cluster_inventory(c);
 	t->warn_percent = cluster_storage_warn_percent(c);
 	return count;

@@ -17,6 +17,7 @@ struct storage_told {
 	size_t n_sights;
 	bool agrees;	       /* the state had all of them ... */
 	uint64_t inventory;    /* ... at this cluster_inventory() ... */
+	uint32_t level;	       /* ... this level ... */
 	uint32_t warn_percent; /* ... and this setting */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/watchlist.h"
 
+#include "clusterd/rbd_hosts.h"
 #include "proto/message.h"
 #include "resource/placement/readiness.h"
 #include "resource/state/level.h"
@@ -36,7 +37,8 @@ struct watchlist {
 	bool storages_wait;  /* the VMs have been compared, but not their storage */
 	uint64_t compare_us; /* when to compare the whole list; 0: nothing has changed */
 	uint64_t renew_us;
-	uint64_t networks_hash; /* of those that were sent; 0: none were */
+	uint64_t networks_hash;	       /* of those that were sent; 0: none were */
+	ProtobufCBinaryData rbd_hosts; /* as sent */
 };
 
 static void uuids_add(struct uuids *l, const char *uuid)
@@ -87,6 +89,7 @@ void watchlist_free(struct watchlist *w)
 	free(w->incoming.items);
 	message_freep(&w->storages);
 	free(w->guests);
+	free(w->rbd_hosts.data);
 	free(w);
 }
 
@@ -94,6 +97,7 @@ void watchlist_forget(struct watchlist *w)
 {
 	w->sent = w->storages_wait = false;
 	w->networks_hash = 0;
+	w->rbd_hosts.len = 0;
 }
 
 #define FETCH_AHEAD 16
@@ -352,6 +356,22 @@ void watchlist_send_networks(struct watchlist *w, const struct cluster *c, hv_no
 		MESSAGE_APPEND(body, networks, network_command(cluster_network_at(c, i)));
 	req.body_case = HV__HV_REQUEST__BODY_NETWORKS;
 	req.networks = body;
+	w->ops.request(w->user, &req);
+}
+
+void watchlist_send_rbd_hosts(struct watchlist *w, const struct cluster *c, bool current)
+{
+	_cleanup_message_ Hv__RbdHostsList *body =
+	    current ? rbd_hosts_of(c) : MESSAGE_NEW(rbd_hosts_list);
+	_cleanup_free_ uint8_t *before = w->rbd_hosts.data;
+	Hv__HvRequest req = HV__HV_REQUEST__INIT;
+	size_t len = w->rbd_hosts.len;
+
+	w->rbd_hosts = message_pack(&body->base);
+	if (len == w->rbd_hosts.len && (!len || memcmp(before, w->rbd_hosts.data, len) == 0))
+		return;
+	req.body_case = HV__HV_REQUEST__BODY_RBD_HOSTS;
+	req.rbd_hosts = body;
 	w->ops.request(w->user, &req);
 }
 

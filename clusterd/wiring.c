@@ -299,6 +299,8 @@ static void on_settled(void *user)
 		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
 		watchlist_send_networks(d->watchlist, c, driver_self(d->driver));
 	}
+	if (hv_client_up(d->hv))
+		watchlist_send_rbd_hosts(d->watchlist, c, current);
 	at_us = reconcile_replicas(d, current); /* before jobs: a sender gives way to them */
 	at_us = deadline_sooner(
 	    at_us, executor_reconcile(d->executor, c, current, hv_client_up(d->hv), mono_us()));

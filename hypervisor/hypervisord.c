@@ -464,6 +464,9 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		storage_watch(h->storage, r->storages);
 		firmware_watch_pools();
 		break;
+	case HV__HV_REQUEST__BODY_RBD_HOSTS:
+		storage_watch_hosts(h->storage, r->rbd_hosts);
+		break;
 	case HV__HV_REQUEST__BODY_NETWORKS:
 		networks_want(r->networks);
 		break;

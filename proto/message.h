@@ -46,6 +46,15 @@ static inline void *message_unpack(const ProtobufCMessageDescriptor *type,
 	return protobuf_c_message_unpack(type, NULL, packed.len, packed.data);
 }
 
+static inline void *message_copy(const ProtobufCMessage *message)
+{
+	ProtobufCBinaryData packed = message_pack(message);
+	void *copy = message_unpack(message->descriptor, packed);
+
+	free(packed.data);
+	return copy;
+}
+
 static inline void message_freep(void *message)
 {
 	protobuf_c_message_free_unpacked(*(void **)message, NULL);

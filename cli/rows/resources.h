@@ -24,7 +24,8 @@ COMMAND("storage", "add", "NAME PATH", "name a folder, a device or a Ceph pool, 
 	"  hvcluster storage add nas /srv/nas --nfs nas1:/export/vms\n"
 	"  hvcluster storage add fast /srv/fast --hosts host1,host2",
 	2, 2, OPTIONS(SHOWS, OPT_NFS, OPT_LOCAL_STORAGE, OPT_ONLY_HOSTS,
-		OPT_RBD_MONITORS, OPT_RBD_POOL, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_SKIP_HOSTS), SENDS_COMMAND(STORAGE_ADD), cmd_storage_add)
+		OPT_RBD_MONITORS, OPT_RBD_POOL, OPT_RBD_USER, OPT_RBD_KEY_FILE, OPT_RBD_BLOCKLIST, OPT_RBD_SKIP_HOSTS),
+	SENDS_COMMAND(STORAGE_ADD), cmd_storage_add)
 COMMAND("storage", "remove", "STORAGE", "forget a storage, and unmount what the cluster has mounted; no file is deleted",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_STORAGE_FORCE), SENDS_COMMAND(STORAGE_REMOVE), cmd_storage_remove)
 COMMAND("storage", "drain", "STORAGE", "move the disks of all VMs out of a storage, and name what cannot move",

@@ -452,6 +452,8 @@ static enum hv_rc prepare_storage_add(const struct cluster *c, const Hv__Storage
 		return HV_OK;
 	if (!gate_open(c, GATE_RBD))
 		return refuse_closed(c, GATE_RBD, plan);
+	if (add->blocklist && !gate_open(c, GATE_BLOCKLIST))
+		return refuse_closed(c, GATE_BLOCKLIST, plan);
 	warn(plan, rbd_source_warning(c, add));
 	return HV_OK;
 }

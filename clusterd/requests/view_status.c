@@ -86,13 +86,23 @@ static void add_full_storage(const struct view *v, Hv__StatusResponse *s)
 				 count - MAX_STORAGE));
 }
 
-static void add_unadded_pools(const struct view *v, Hv__StatusResponse *s)
+static void add_pool_warnings(const struct view *v, Hv__StatusResponse *s)
 {
 	for (size_t i = 0, count = 0; i < cluster_storage_count(v->c); i++) {
 		const struct storage *pool = cluster_storage_at(v->c, i);
 
 		if (pool->kind == STORAGE_KIND_RBD && pool->automatic && count++ < MAX_STORAGE)
 			add_string(&s->warnings, &s->n_warnings, rbd_unadded_warning(pool->place));
+		for (size_t k = 0; pool->blocklist && k < pool->n_sights; k++) {
+			const struct storage_sight *x = &pool->sights[k];
+
+			if (!x->works || !x->text ||
+			    cluster_node(v->c, x->node)->state != NODE_ONLINE)
+				continue;
+			add_string(&s->warnings, &s->n_warnings,
+				   hv_xasprintf("storage %s: %s", pool->name, x->text));
+			break;
+		}
 	}
 }
 
@@ -171,7 +181,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 	add_capacity(s);
 	add_survive(v, s);
 	add_full_storage(v, s);
-	add_unadded_pools(v, s);
+	add_pool_warnings(v, s);
 	if (!cluster_migration_tls(v->c))
 		add_string(&s->warnings, &s->n_warnings,
 			   hv_xstrdup("live migrations are not encrypted (migration_tls=off)"));

@@ -230,6 +230,7 @@ static Hv__StorageItem *list_item(const struct cluster *c, const struct storage 
 	item->place = view_str(s->place);
 	item->source = view_str(s->source);
 	item->automatic = s->automatic;
+	item->blocklist = s->blocklist;
 	item->nearly_full = s->nearly_full;
 	item->shared = s->marker != 0;
 	for (size_t i = 0; i < s->n_hosts; i++)

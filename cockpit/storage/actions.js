@@ -49,11 +49,12 @@ export function addCephPool(storage) {
             textField("pool", "Pool", { required: true, value: storage?.place.slice("rbd:".length) }),
             textField("user", "User", { required: true }),
             textField("key", "Key", { required: true, type: "password", autocomplete: "new-password", help: "From ceph auth get-key." }),
+            checkField("blocklist", "Also put a fenced host on Ceph's blocklist, until it is back"),
         ],
-        submit: ({ name, monitors, pool, user, key }) => submit("Add Ceph pool", {
+        submit: ({ name, monitors, pool, user, key, blocklist }) => submit("Add Ceph pool", {
             verb: "storage add",
             args: [name.trim(), "rbd"],
-            options: { monitors: monitors.trim().split(/[\s,]+/).join(), pool: pool.trim(), user: user.trim(), "key-file": "-" },
+            options: { monitors: monitors.trim().split(/[\s,]+/).join(), pool: pool.trim(), user: user.trim(), "key-file": "-", blocklist },
             input: key,
         }),
     });

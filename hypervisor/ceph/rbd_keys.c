@@ -105,6 +105,8 @@ enum hv_rc query_rbd_check(struct query *q, const Hv__StorageAdd *request, Hv__N
 	if (!pool || no_driver)
 		return query_fail(q, HV_OBSTACLE, NULL, "%s",
 				  pool ? no_driver : "the query is malformed");
+	pool->hosts = MESSAGE_NEW(rbd_hosts);
+	pool->hosts->blocklist = request->blocklist;
 	p = rbd_program_start("check", pool, RBD_PROBE_S);
 	if (!program_wait(p, CHECK_MS))
 		return query_fail(q, HV_OBSTACLE, NULL, "Ceph does not answer: see 'ceph status'");

@@ -2,9 +2,11 @@
 /*
  * The exclusive lock of an image. The caller has proof that the VM's former QEMU is dead, but the
  * holder may be a client outside the cluster. So the holder is asked first, and one that answers
- * keeps the lock.
+ * keeps the lock. So does a silent one on another machine, until Ceph itself gives it up.
  */
 #include "hypervisor/rbd_volume/rbd_volume.h"
+
+#include "proto/texts.h"
 
 #include <poll.h>
 #include <syslog.h>
@@ -13,6 +15,7 @@
 #define SILENCE_MS 1000 /* the least that an OSD waits */
 #define POLL_MS 5
 #define WORD_SIZE 256
+#define WATCHERS_MAX 64
 
 struct holder {
 	char client[WORD_SIZE], cookie[WORD_SIZE], address[WORD_SIZE];
@@ -74,25 +77,45 @@ static bool is_alive(const struct ceph *c, const struct holder *h, bool glance)
 	return has_answer_of(reply, len, h->client);
 }
 
+static bool is_connected_outsider(const struct ceph *c, const struct holder *h)
+{
+	_cleanup_free_ char *host = ceph_host_of(h->address);
+	const Hv__RbdHosts *hosts = c->request->hosts;
+	rbd_image_watcher_t watchers[WATCHERS_MAX];
+	size_t count = WATCHERS_MAX;
+	bool connected = false;
+	rbd_image_t image;
+
+	if (!hosts || !hosts->complete || texts_have(hosts->addresses, hosts->n_addresses, host))
+		return false;
+	image = volume_open(c, false);
+	ceph_must(c, rbd_watchers_list(image, watchers, &count), "list the users of");
+	for (size_t i = 0; i < count; i++)
+		connected |= watchers[i].id == strtoll(h->client + strlen("client."), NULL, 10);
+	rbd_watchers_list_cleanup(watchers, count);
+	rbd_close(image);
+	return connected;
+}
+
 void lock_show(const struct ceph *c)
 {
 	struct holder h;
 
 	if (!find_holder(c, &h))
 		return;
-	if (is_alive(c, &h, true))
+	if (is_connected_outsider(c, &h) || is_alive(c, &h, true))
 		fail(HV_BUSY,
 		     "image %s/%s is being written by %s at %s: stop that program or VM first",
 		     c->request->pool, c->request->name, h.client, h.address);
 	fputs(h.client, stdout);
 }
 
-/* A client's address is "HOST:0/NONCE". In doubt it is this host's. */
+/* True in doubt. */
 static bool is_on_this_host(const struct ceph *c, const struct holder *h)
 {
-	_cleanup_free_ char *host = hv_xstrndup(h->address, strcspn(h->address, "/")), *own = NULL;
+	_cleanup_free_ char *host = ceph_host_of(h->address), *own = ceph_own_host(c);
 
-	return rados_getaddrs(c->cluster, &own) < 0 || strstr(own, host);
+	return !*own || strcmp(own, host) == 0;
 }
 
 /* librbd puts the holder on the blocklist, so that none of its writes arrives later. */
@@ -101,7 +124,7 @@ static void break_if_silent(const struct ceph *c, const struct holder *h)
 	rbd_image_t image;
 	int result;
 
-	if (is_alive(c, h, false))
+	if (is_connected_outsider(c, h) || is_alive(c, h, false))
 		return;
 	image = volume_open(c, true);
 	result = rbd_break_lock(image, h->client, h->cookie);

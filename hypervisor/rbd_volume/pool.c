@@ -4,7 +4,6 @@
 
 #include "proto/storage_kind.h"
 
-#include <jansson.h>
 #include <unistd.h>
 
 void ceph_must(const struct ceph *c, int result, const char *doing)
@@ -101,14 +100,13 @@ const char *ceph_enter(const struct ceph *c, const char *name)
 	return slash ? slash + 1 : name;
 }
 
-/* *ret_answer is NULL if there is none. */
-static int ask_monitor(const struct ceph *c, const char *command, json_t **ret_answer)
+int ceph_ask_monitor(const struct ceph *c, const char *command, json_t **ret_answer)
 {
 	char *out = NULL;
 	size_t len = 0;
 	int result = rados_mon_command(c->cluster, &command, 1, "", 0, &out, &len, NULL, NULL);
 
-	*ret_answer = out ? json_loadb(out, len, 0, NULL) : NULL;
+	*ret_answer = out ? json_loadb(out, len, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
 	rados_buffer_free(out);
 	return result;
 }
@@ -125,7 +123,8 @@ static void print_space(const struct ceph *c)
 	uint64_t used = 0, size = 0;
 	const json_t *pools;
 
-	ask_monitor(c, "{\"prefix\": \"df\", \"detail\": \"detail\", \"format\": \"json\"}", &df);
+	ceph_ask_monitor(c, "{\"prefix\": \"df\", \"detail\": \"detail\", \"format\": \"json\"}",
+			 &df);
 	pools = json_object_get(df, "pools");
 	for (size_t i = 0; i < json_array_size(pools); i++) {
 		const json_t *pool = json_array_get(pools, i);
@@ -160,27 +159,27 @@ static uint64_t marker_of(const struct ceph *c)
 void pool_show(const struct ceph *c)
 {
 	char host[HV_NAME_MAX + 1] = "";
+	_cleanup_free_ char *warning = blocklist_add_fenced(c), *address = ceph_own_host(c);
 	_cleanup_free_ char *object = NULL;
+	int result;
 
 	gethostname(host, sizeof(host) - 1);
 	object = hv_xasprintf("hvcluster-probe-%s", host);
-	ceph_must(c, rados_append(c->pool, object, "h", 1), "write to");
+	result = rados_append(c->pool, object, "h", 1);
+	if (result == -ESHUTDOWN)
+		blocklist_leave(c);
+	ceph_must(c, result, "write to");
 	rados_remove(c->pool, object);
 	printf("%" PRIu64 " 1 0 ", marker_of(c));
 	print_space(c);
+	printf("%s %s\n", *address ? address : "-", warning ? warning : "");
 }
 
-/* The monitor checks the right before it refuses the address, so nothing gets on the blocklist. */
 void pool_check(const struct ceph *c)
 {
-	json_auto_t *answer = NULL;
 	rbd_mirror_mode_t mode;
-	int result;
 
 	pool_show(c);
 	ceph_must(c, rbd_mirror_mode_get(c->pool, &mode), "use the images of");
-	result = ask_monitor(
-	    c, "{\"prefix\": \"osd blocklist\", \"blocklistop\": \"add\", \"addr\": \"none/0\"}",
-	    &answer);
-	ceph_must(c, result == -EINVAL ? 0 : result, "break dead clients' locks in");
+	blocklist_check(c);
 }

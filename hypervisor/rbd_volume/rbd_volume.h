@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <jansson.h>
 #include <rbd/librbd.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +25,8 @@ void ceph_connect(struct ceph *c);
 void ceph_must(const struct ceph *c, int result, const char *doing);
 /* Enters the namespace of "NAMESPACE/IMAGE", and returns the rest. */
 const char *ceph_enter(const struct ceph *c, const char *name);
+/* *ret_answer is NULL if there is none. */
+int ceph_ask_monitor(const struct ceph *c, const char *command, json_t **ret_answer);
 void pool_show(const struct ceph *c);
 void pool_check(const struct ceph *c);
 
@@ -33,6 +36,16 @@ void object_get(const struct ceph *c);
 void object_put(const struct ceph *c);
 void object_remove(const struct ceph *c);
 void stream_read(const struct ceph *c);
+
+/* ---- blocklist.c */
+/* The IP address in a client's "HOST:0/NONCE"; that of this client, or "". Both malloc'ed. */
+char *ceph_host_of(const char *address);
+char *ceph_own_host(const struct ceph *c);
+void blocklist_check(const struct ceph *c);
+/* Returns a warning (malloc'ed), or NULL. */
+char *blocklist_add_fenced(const struct ceph *c);
+/* Returns if the cluster has not blocked this host, or the host is outside the cluster. */
+void blocklist_leave(const struct ceph *c);
 
 /* ---- lock.c */
 void lock_show(const struct ceph *c);

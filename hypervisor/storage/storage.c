@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/storage.h"
 
+#include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/query/query.h"
@@ -21,9 +22,10 @@
 #define GATHER_MS 10		      /* changes of many places are told together */
 #define RBD_REST_US (5 * HV_US_PER_S) /* each probe is a new session of a monitor */
 
-/* The numbers that a probe of a storage prints. */
+/* The words that a probe of a storage prints. A warning may follow them. */
 struct sight {
 	uint64_t marker, remote, empty, size_bytes, free_bytes, used_percent;
+	char address[HV_NAME_MAX + 1]; /* of this host, as Ceph sees it */
 };
 
 struct place {
@@ -85,7 +87,8 @@ static void tell_soon(struct storage_watch *s)
 static void see(struct place *p, struct sight sight)
 {
 	if (!p->looked || p->sight.marker != sight.marker || p->sight.empty != sight.empty ||
-	    p->sight.used_percent != sight.used_percent)
+	    p->sight.used_percent != sight.used_percent ||
+	    strcmp(p->sight.address, sight.address) != 0)
 		tell_soon(p->owner);
 	p->looked = true;
 	p->sight = sight;
@@ -99,7 +102,7 @@ static void judge(struct place *p, bool bad, bool hangs, const char *why)
 	if (bad && !p->bad)
 		p->bad_us = now;
 	lasts = bad && now - p->bad_us >= STORAGE_LASTS_MS * HV_US_PER_MS;
-	same = p->bad == bad && p->hangs == hangs && p->lasts == lasts;
+	same = p->bad == bad && p->hangs == hangs && p->lasts == lasts && !*p->why == !*why;
 	p->bad = bad;
 	p->hangs = hangs;
 	p->lasts = lasts;
@@ -123,24 +126,29 @@ static void failed(struct place *p, bool hangs, const char *why)
 	}
 }
 
-static void succeeded(struct place *p, struct sight sight)
+static void succeeded(struct place *p, struct sight sight, const char *warning)
 {
 	p->errors = 0;
 	see(p, sight);
-	judge(p, false, false, "");
+	judge(p, false, false, warning);
 }
 
 /* ---- a probe */
 
-static struct sight read_sight(char *text)
+static void read_sight(struct place *p)
 {
+	char *text = p->said;
 	struct sight s = {0};
 	uint64_t *const numbers[] = {&s.marker,	    &s.remote,	   &s.empty,
 				     &s.size_bytes, &s.free_bytes, &s.used_percent};
 
 	for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
 		*numbers[i] = strtoull(text, &text, 10);
-	return s;
+	text += *text == ' ';
+	snprintf(s.address, sizeof(s.address), "%s", strsep(&text, " "));
+	if (p->kind == STORAGE_KIND_RBD && !text)
+		rbd_hosts_blocked(p->path + strlen(HV_RBD));
+	succeeded(p, s, text ? text : "");
 }
 
 static void rbd_failed(struct place *p, int status)
@@ -169,7 +177,7 @@ static void ended(struct place *p)
 	if (p->outdated)
 		tell_soon(p->owner);
 	else if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
-		succeeded(p, read_sight(p->said));
+		read_sight(p);
 	else if (p->kind == STORAGE_KIND_RBD && WIFEXITED(status))
 		rbd_failed(p, WEXITSTATUS(status));
 	else /* a probe that hung and was killed at last tells nothing new */
@@ -218,10 +226,11 @@ static void probe_rbd(struct place *p)
 	ProtobufCBinaryData packed;
 
 	if (!pool)
-		succeeded(p, (struct sight){.marker = STORAGE_NO_MARKER, .remote = true});
+		succeeded(p, (struct sight){.marker = STORAGE_NO_MARKER, .remote = true}, "");
 	if (input < 0)
 		return;
 	pool->timeout_s = RBD_PROBE_S;
+	rbd_hosts_give(pool);
 	packed = message_pack(&pool->base);
 	if (pwrite(input, packed.data, packed.len, 0) == (ssize_t)packed.len)
 		spawn(p, (const char *const[]){program, "show", NULL}, input);
@@ -254,7 +263,7 @@ static void begin(struct place *p)
 	else if (folder)
 		probe(p, folder);
 	else
-		succeeded(p, (struct sight){.marker = STORAGE_NO_MARKER, .remote = true});
+		succeeded(p, (struct sight){.marker = STORAGE_NO_MARKER, .remote = true}, "");
 }
 
 static void look_after(struct place *p)
@@ -404,6 +413,19 @@ void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted)
 	tell_now(s);
 }
 
+void storage_watch_hosts(struct storage_watch *s, const Hv__RbdHostsList *hosts)
+{
+	rbd_hosts_set(hosts);
+	for (struct place *p = s->first; p; p = p->next) {
+		if (p->kind != STORAGE_KIND_RBD)
+			continue;
+		p->outdated = true;
+		if (p->pid) /* it may be about to block a host that is back */
+			kill(p->pid, SIGKILL);
+	}
+	begin_due(s);
+}
+
 /* ---- telling */
 
 Hv__HvStorage *storage_report(const struct storage_watch *s)
@@ -425,6 +447,7 @@ Hv__HvStorage *storage_report(const struct storage_watch *s)
 
 			sight->place = hv_xstrdup(p->path);
 			sight->source = hv_xstrdup(p->source);
+			sight->address = hv_xstrdup(p->sight.address);
 			sight->marker = p->sight.marker;
 			sight->remote = p->sight.remote;
 			sight->empty = p->sight.empty;

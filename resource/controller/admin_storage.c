@@ -217,6 +217,7 @@ static struct storage *storage_from(const struct cluster *c, const Hv__StorageAd
 
 	s->source = *cmd->source ? hv_xstrdup(cmd->source) : NULL;
 	s->key = s->kind == STORAGE_KIND_RBD ? hv_xstrndup(cmd->key, RBD_KEY_MAX) : NULL;
+	s->blocklist = s->key && cmd->blocklist && gate_open(c, GATE_BLOCKLIST);
 	s->hosts = cmd->n_hosts ? hv_xcalloc(cmd->n_hosts, sizeof(char *)) : NULL;
 	for (; s->n_hosts < cmd->n_hosts; s->n_hosts++)
 		s->hosts[s->n_hosts] = hv_xstrdup(cmd->hosts[s->n_hosts]);
@@ -236,6 +237,7 @@ static void keep_sights(const struct cluster *c, const struct storage *old, stru
 		to = storage_sight_make(s, from->node);
 		*to = *from;
 		to->text = NULL;
+		to->address = from->address ? hv_xstrdup(from->address) : NULL;
 		to->inherited = false;
 	}
 }

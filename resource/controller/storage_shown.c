@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/storage_shown.h"
 
+#include "proto/texts.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -157,6 +158,8 @@ static void take_sight(const struct cluster *c, struct storage_sight *sight,
 		sight->inherited = false;
 	sight->marker = seen->marker;
 	sight->remote = seen->remote;
+	if (gate_open(c, GATE_BLOCKLIST) && hv_address_valid(seen->address))
+		text_set(&sight->address, seen->address);
 	sight->empty = seen->empty;
 	sight->full_percent =
 	    storage_sees_full(c, sight, seen->used_percent) ? seen->used_percent : 0;

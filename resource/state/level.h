@@ -111,6 +111,7 @@
 	X(RBD, 15, "Ceph as a storage")                                                            \
 	X(RBD_SNAPSHOTS, 16, "snapshots of disks on Ceph")                                         \
 	X(POOL_FILES, 16, "firmware state, seeds and images in a Ceph pool")                       \
+	X(BLOCKLIST, 16, "fenced hosts on Ceph's blocklist")                                       \
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \
 	X(TEMPLATES, 15, "templates, and clones of snapshots and of running VMs")                  \

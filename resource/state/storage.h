@@ -29,7 +29,8 @@ struct storage_sight {
 	hv_node_id node;
 	bool current;	    /* it has looked since it booted */
 	bool works;	    /* that look has succeeded */
-	char *text;	    /* why not */
+	char *text;	    /* why not; else a warning, or NULL */
+	char *address;	    /* of the host, as Ceph sees it; NULL: not known */
 	uint64_t marker;    /* of the latest look that succeeded; 0: none has */
 	bool remote, empty; /* as in StorageSight */
 	bool inherited;	    /* VMs could use this folder before the upgrade, whatever its marker */
@@ -47,6 +48,7 @@ struct storage {
 	char **hosts; /* names of the only hosts that use it; none: all */
 	size_t n_hosts;
 	bool automatic;
+	bool blocklist;	  /* fenced hosts are put on that of Ceph */
 	bool nearly_full; /* a host that has it says so */
 	uint64_t marker;  /* 0: no host has shown that it is shared */
 	uint64_t look_us; /* it is new, and gets no VMs before all hosts have looked, or then */

@@ -19,6 +19,7 @@ static const struct field storage_sight_fields[] = {
 	NUMBER(9, had),
 	NUMBER(10, differs),
 	NUMBER(40, full_percent),
+	TEXT(1695, address),
 };
 TABLE(storage_sight, "what a host has seen of a storage is damaged");
 #undef OF
@@ -36,6 +37,7 @@ static const struct field storage_fields[] = {
 	OWNED(9, sights, storage_sight, HV_MAX_NODES),
 	NUMBER(40, nearly_full),
 	SIZED(1500, key, TEXT, .flags = FIELD_SECRET),
+	NUMBER(1695, blocklist),
 };
 TABLE(storage, "a storage is damaged");
 #undef OF

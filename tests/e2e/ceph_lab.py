@@ -48,9 +48,9 @@ class Ceph:
         """Then a write after a QEMU's death proves that somebody has broken its lock."""
         self.ceph("config", "set", "osd", "osd_client_watch_timeout", 3600)
 
-    def try_storage(self, key=None, monitors=MONITOR, pool="vms", user="hv"):
+    def try_storage(self, key=None, monitors=MONITOR, pool="vms", user="hv", options=()):
         return self.lab.exec("host1", "hvcluster", "storage", "add", "ceph", "rbd", "--monitors", monitors, "--pool", pool,
-                             "--user", user, "--key-file", "-", stdin=key or self.key, check=False)
+                             "--user", user, "--key-file", "-", *options, stdin=key or self.key, check=False)
 
     def add_storage(self, **how):
         done = self.try_storage(**how)
