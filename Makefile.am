@@ -1913,6 +1913,7 @@ EXTRA_DIST = \
 	tests/compat/level12-snapshot.tar.xz tests/compat/level12.tar.xz \
 	tests/compat/level13-snapshot.tar.xz tests/compat/level13.tar.xz \
 	tests/compat/level14-snapshot.tar.xz tests/compat/level14.tar.xz \
+	tests/compat/level15-snapshot.tar.xz tests/compat/level15.tar.xz \
 	tests/compat/level9-snapshot.tar.xz tests/compat/level9.tar.xz tests/compat/record \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
 	tests/bench/disk_move tests/bench/replica tests/bench/writer.S \
