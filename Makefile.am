@@ -1099,6 +1099,7 @@ libcli_a_SOURCES = \
 	cli/image/add.c cli/image/list.c \
 	cli/image/checks.c cli/image/checks.h \
 	cli/image/lookup.c cli/image/lookup.h \
+	cli/image/upload.c cli/image/upload.h \
 	cli/image/source.c cli/image/source.h \
 	cli/image/store.c cli/image/store.h \
 	cli/new_file.c cli/new_file.h \

@@ -2,13 +2,14 @@
 /*
  * image_name.h - the names of ISOs and disk images. Pure.
  *
- * An image is a file in a storage's folder, or in a folder below it, with a known suffix. STORAGE:NAME
- * stands for it. Hidden files and the folders of VMs have no such name, so it never reaches them.
+ * An image is a file in a storage's folder, or in a folder below it, with a known suffix; on Ceph it is
+ * an RBD image with the bytes of such a file (RBD_STORED_IMAGE). STORAGE:NAME stands for it. Hidden
+ * files and the folders of VMs have no such name, so it never reaches them.
  */
 #ifndef HV_PROTO_IMAGE_NAME_H
 #define HV_PROTO_IMAGE_NAME_H
 
-#include "proto/storage_kind.h"
+#include "proto/rbd_source.h"
 #include "proto/utf8.h"
 
 #define IMAGE_SUFFIXES ".iso, .qcow2, .img, .raw, .vmdk, .vdi, .vhd, .vhdx, .ova or .tar"
@@ -55,6 +56,14 @@ static inline bool image_name_valid(const char *name)
 			return false;
 	return image_kind_of(name) && *name != '.' && *name != '/' && !strstr(name, "/.") &&
 	       !strstr(name, VM_FOLDER_SUFFIX "/") && strlen(name) <= HV_PATH_MAX;
+}
+
+/* A path, or "rbd:POOL/IMAGE". Malloc'ed. */
+static inline char *image_path_in(const char *place, const char *name)
+{
+	return hv_xasprintf("%s/%s%s", place,
+			    storage_kind_at(place) == STORAGE_KIND_RBD ? RBD_STORED_IMAGE : "",
+			    name);
 }
 
 #endif

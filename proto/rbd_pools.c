@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "proto/rbd_pools.h"
 
+#include "proto/child.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 
@@ -19,6 +20,14 @@ void rbd_pools_init(const char *run_dir)
 	setenv(VARIABLE, path, 1);
 }
 
+static bool link_program(const char *path, const char *partial)
+{
+	_cleanup_free_ char *program = child_program("rbd-volume");
+	_cleanup_free_ char *name = hv_xasprintf("%s.program", path);
+
+	return symlink(program, partial) == 0 && rename(partial, name) == 0;
+}
+
 bool rbd_pools_write(const Hv__RbdPools *pools)
 {
 	ProtobufCBinaryData packed = message_pack(&pools->base);
@@ -31,12 +40,13 @@ bool rbd_pools_write(const Hv__RbdPools *pools)
 	if (!path)
 		return true;
 	partial = hv_xasprintf("%s.partial", path);
-	fd = open(partial, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	unlink(partial);
+	fd = open(partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return false;
 	ok = write(fd, data, packed.len) == (ssize_t)packed.len && rename(partial, path) == 0;
 	close(fd);
-	return ok;
+	return ok && (!pools->n_pools || link_program(path, partial));
 }
 
 Hv__RbdPools *rbd_pools_read(void)

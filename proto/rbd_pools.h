@@ -11,6 +11,9 @@
 
 #include <stdbool.h>
 
+/* A link beside that file leads the command line to the program rbd-volume. */
+#define RBD_PROGRAM_LINK HV_RUN_DIR "/ceph-pools.program"
+
 /* For hypervisord, before its first thread. Its children inherit the choice. */
 void rbd_pools_init(const char *run_dir);
 /* False: errno. Does nothing without rbd_pools_init(). */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* image add. */
+#include "cli/format.h"
 #include "cli/image/lookup.h"
 #include "cli/image/store.h"
 #include "cli/storages.h"
@@ -70,10 +71,22 @@ static enum hv_rc read_options(struct cli *cli, struct new_image *image)
 	return o->image_storage ? cli_check_name(cli, "storage", o->image_storage) : HV_OK;
 }
 
+static enum hv_rc check_for_pool(struct cli *cli, const char *name)
+{
+	if (strcmp(image_kind_of(name), "archive") == 0)
+		return cli_fail(cli, HV_REFUSED, "hvcluster vm import FILE",
+				"an archive cannot be kept on Ceph");
+	if (strpbrk(name, "@:"))
+		return cli_fail(cli, HV_BAD_INPUT, "--name NAME",
+				"the name of an image on Ceph cannot contain '@' or ':'");
+	return HV_OK;
+}
+
 static enum hv_rc check_place(struct cli *cli, const struct host_reply *host, const char *name)
 {
 	const Hv__ImageList *list = host->body;
 	const Hv__ImageStorage *s = list->storages[0];
+	_cleanup_free_ char *path = image_path_in(s->folder, name);
 
 	if (list->n_images)
 		return cli_fail(cli, HV_EXISTS, "another name, or 'hvcluster image remove' first",
@@ -84,10 +97,10 @@ static enum hv_rc check_place(struct cli *cli, const struct host_reply *host, co
 	if (!s->writable)
 		return cli_fail(cli, HV_REFUSED, "another storage, with --storage",
 				"storage %s is mounted read-only", s->name);
-	if (strlen(s->folder) + strlen("/") + strlen(name) > HV_PATH_MAX)
+	if (strlen(path) > HV_PATH_MAX)
 		return cli_fail(cli, HV_BAD_INPUT, "a shorter name",
 				"the image's path would be longer than %d bytes", HV_PATH_MAX);
-	return HV_OK;
+	return *path == '/' ? HV_OK : check_for_pool(cli, name);
 }
 
 /* Before the copy, so that a lost quorum does not throw away a long download. */
@@ -136,14 +149,15 @@ static void show_added(struct cli *cli, const struct host_replies *place,
 	struct stat st = {0};
 
 	added->id = hv_xasprintf("%s:%s", s->name, image->name);
-	added->path = hv_xasprintf("%s/%s", s->folder, image->name);
+	added->path = image_path_in(s->folder, image->name);
 	message_set(&added->storage, s->name);
 	message_set(&added->name, image->name);
 	message_set(&added->kind, image_kind_of(image->name));
-	stat(added->path, &st);
-	added->size_bytes = (uint64_t)st.st_size;
-	added->modified_wall_ms = (uint64_t)st.st_mtime * 1000;
-	warning = warning_of_unshared(cli, s->folder, added->path);
+	added->size_bytes = image->bytes;
+	added->modified_wall_ms =
+	    stat(added->path, &st) == 0 ? (uint64_t)st.st_mtime * 1000 : format_now_ms();
+	if (*added->path == '/')
+		warning = warning_of_unshared(cli, s->folder, added->path);
 	if (warning)
 		cli_note(cli, "warning: %s", warning);
 	if (cli->options.json)
@@ -183,6 +197,7 @@ enum hv_rc cmd_image_add(struct cli *cli)
 	storage = ((const Hv__ImageList *)place.at[0].body)->storages[0];
 	image.name = name;
 	image.folder = storage->folder;
+	image.pool_free = storage->free_bytes;
 	rc = audit(cli, storage->name, name);
 	if (rc == HV_OK)
 		rc = image_store(cli, &image, &sha256);

@@ -10,7 +10,7 @@
 /* Is the word STORAGE:NAME or a URL, and not the relative path of a file? */
 bool image_is_named(const char *word);
 bool image_is_url(const char *word);
-/* The path of an existing image, malloc'ed. This host may lack its storage. */
+/* The path of an existing image, or "rbd:POOL/IMAGE"; malloc'ed. This host may lack its storage. */
 enum hv_rc image_path(struct cli *cli, const char *word, char **ret);
 
 /* As cli_query_one(), with the members of an ImageQuery; either may be NULL. */

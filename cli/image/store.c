@@ -3,6 +3,7 @@
 #include "cli/image/store.h"
 
 #include "cli/image/source.h"
+#include "cli/image/upload.h"
 #include "cli/new_file.h"
 #include "cli/progress.h"
 #include "proto/clock.h"
@@ -31,6 +32,7 @@ struct copy {
 	const struct new_image *image;
 	struct source source;
 	struct new_file made;
+	struct upload upload; /* in place of `made` */
 	struct progress progress;
 	gnutls_hash_hd_t sha256, other; /* `other`: for a checksum of another algorithm, or NULL */
 	uint64_t bytes, total;		/* total 0: not known */
@@ -43,6 +45,7 @@ static void copy_done(struct copy *c)
 	progress_end(&c->progress);
 	source_done(&c->source);
 	new_file_done(&c->made);
+	upload_done(&c->upload);
 	if (c->sha256)
 		gnutls_hash_deinit(c->sha256, NULL);
 	if (c->other)
@@ -60,8 +63,15 @@ static enum hv_rc refuse(struct copy *c, enum hv_rc rc, const char *hint, char *
 	return rc;
 }
 
+static bool in_pool(const struct copy *c)
+{
+	return storage_kind_at(c->image->folder) == STORAGE_KIND_RBD;
+}
+
 static enum hv_rc fail_to_write(struct copy *c)
 {
+	if (in_pool(c))
+		return refuse(c, HV_IO, "hvcluster storage list", hv_xstrdup(c->upload.error));
 	if (errno == EEXIST)
 		return refuse(c, HV_EXISTS, "another name",
 			      hv_xstrdup("a file of that name exists already"));
@@ -73,9 +83,11 @@ static enum hv_rc fail_to_write(struct copy *c)
 static enum hv_rc need_room(struct copy *c, uint64_t bytes)
 {
 	uint64_t reserve, available;
-	struct statvfs fs;
+	/* Ceph's figures lag, so a pool is measured once, and `unsynced` only grows. */
+	struct statvfs fs = {
+	    .f_frsize = 1, .f_blocks = c->image->pool_free, .f_bavail = c->image->pool_free};
 
-	if (fstatvfs(fileno(c->made.file), &fs) != 0)
+	if (!in_pool(c) && fstatvfs(fileno(c->made.file), &fs) != 0)
 		return fail_to_write(c);
 	reserve = (uint64_t)fs.f_blocks * fs.f_frsize / 100 * RESERVE_PERCENT;
 	reserve = reserve < RESERVE_BYTES ? reserve : RESERVE_BYTES;
@@ -113,6 +125,7 @@ static void report(struct copy *c)
 static enum hv_rc begin(struct copy *c)
 {
 	const struct new_image *image = c->image;
+	_cleanup_free_ char *path = image_path_in(image->folder, image->name);
 	enum hv_rc rc = source_open(c->cli, image->source, &c->source);
 
 	if (rc != HV_OK)
@@ -122,10 +135,23 @@ static enum hv_rc begin(struct copy *c)
 	     gnutls_hash_init(&c->other, image->checksum.algorithm) != 0))
 		return refuse(c, HV_FAILED, "a checksum of SHA-256",
 			      hv_xstrdup("this host does not allow that kind of checksum"));
-	if (!new_file_open(&c->made, image->folder))
+	if (in_pool(c) ? !upload_begin(&c->upload, path) : !new_file_open(&c->made, image->folder))
 		return fail_to_write(c);
 	c->total = image->bytes ? image->bytes : c->source.bytes;
 	return need_room(c, c->total > c->source.holes ? c->total - c->source.holes : 0);
+}
+
+static bool is_zero(const struct copy *c, size_t len)
+{
+	return !c->chunk[0] && memcmp(c->chunk, c->chunk + 1, len - 1) == 0;
+}
+
+static enum hv_rc upload_chunk(struct copy *c, size_t len)
+{
+	c->unsynced += is_zero(c, len) ? 0 : len;
+	if (c->unsynced > c->room)
+		return need_room(c, c->unsynced);
+	return upload_write(&c->upload, c->chunk, (uint32_t)len) ? HV_OK : fail_to_write(c);
 }
 
 /* Zeros become holes, so a raw disk takes no more room than its data. */
@@ -133,7 +159,7 @@ static enum hv_rc write_chunk(struct copy *c, size_t len)
 {
 	int fd = fileno(c->made.file);
 
-	if (!c->chunk[0] && memcmp(c->chunk, c->chunk + 1, len - 1) == 0)
+	if (is_zero(c, len))
 		return HV_OK;
 	if (c->unsynced >= SYNC_BYTES || c->unsynced + len > c->room) {
 		enum hv_rc rc = fdatasync(fd) == 0 ? need_room(c, len) : fail_to_write(c);
@@ -161,7 +187,7 @@ static enum hv_rc copy_all(struct copy *c)
 		gnutls_hash(c->sha256, c->chunk, len);
 		if (c->other)
 			gnutls_hash(c->other, c->chunk, len);
-		rc = write_chunk(c, len);
+		rc = (in_pool(c) ? upload_chunk : write_chunk)(c, len);
 		c->bytes += len;
 		if (rc == HV_OK && c->image->bytes && c->bytes > c->image->bytes)
 			rc = refuse(c, HV_BAD_INPUT, NULL,
@@ -219,7 +245,7 @@ static enum hv_rc publish(struct copy *c)
 	return HV_OK;
 }
 
-enum hv_rc image_store(struct cli *cli, const struct new_image *image, struct checksum *ret_sha256)
+enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum *ret_sha256)
 {
 	_cleanup_(copy_done) struct copy c = {.cli = cli,
 					      .image = image,
@@ -235,5 +261,8 @@ enum hv_rc image_store(struct cli *cli, const struct new_image *image, struct ch
 		return rc;
 	*ret_sha256 = sum_of(c.sha256, GNUTLS_DIG_SHA256);
 	rc = check(&c, ret_sha256);
+	image->bytes = c.bytes;
+	if (rc == HV_OK && in_pool(&c))
+		return upload_finish(&c.upload) ? HV_OK : fail_to_write(&c);
 	return rc == HV_OK ? publish(&c) : rc;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* store.h - writes a new image into its folder: whole and checked, or not at all. */
+/* store.h - writes a new image into its folder or pool: whole and checked, or not at all. */
 #ifndef HV_CLI_IMAGE_STORE_H
 #define HV_CLI_IMAGE_STORE_H
 
@@ -9,11 +9,12 @@
 struct new_image {
 	const char *source; /* as for source_open() */
 	const char *folder, *name;
+	uint64_t pool_free;	  /* if `folder` is "rbd:POOL"; 0: not known */
 	uint64_t bytes;		  /* that it must have; 0: any number */
 	struct checksum checksum; /* that it must have, unless `hex` is empty */
 };
 
-/* Shows its progress. A failure is reported. *ret_sha256 is the image's. */
-enum hv_rc image_store(struct cli *cli, const struct new_image *image, struct checksum *ret_sha256);
+/* Shows its progress. A failure is reported. *ret_sha256 is the image's, and `bytes` becomes its size. */
+enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum *ret_sha256);
 
 #endif

@@ -107,7 +107,7 @@ static enum hv_rc read_disks(struct cli *cli, Hv__VmSpec *spec)
 		return cli_fail(cli, HV_USAGE, "--image FILE, or --disk 40G --cdrom ISO",
 				"the VM has nothing to boot from");
 	rc = new_vm_disk_sizes(cli, spec);
-	return rc == HV_OK ? new_vm_path(cli, o->image, &spec->image) : rc;
+	return rc == HV_OK ? new_vm_image(cli, o->image, &spec->image) : rc;
 }
 
 static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
@@ -115,8 +115,13 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 	const char *name = cli->options.new_storage;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	enum hv_rc rc = name ? cli_check_name(cli, "storage", name) : HV_OK;
+	_cleanup_free_ char *usual = NULL;
 	const Hv__StorageItem *s;
 
+	if (!name && !cli->options.folder) {
+		rc = new_vm_setting(cli, "vm_storage", &usual);
+		name = usual;
+	}
 	if (name && rc == HV_OK)
 		rc = cli_storages(cli, name, false, &r);
 	if (!r || rc != HV_OK || !r->storage_list->n_storages)
@@ -137,11 +142,11 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 static enum hv_rc read_media(struct cli *cli, Hv__VmSpec *spec)
 {
 	const struct option_list *media = &cli->options.cdroms;
-	enum hv_rc rc = media->count ? new_vm_path(cli, media->items[0], &spec->cdrom) : HV_OK;
+	enum hv_rc rc = media->count ? new_vm_image(cli, media->items[0], &spec->cdrom) : HV_OK;
 
 	for (size_t i = 1; rc == HV_OK && i < media->count; i++) {
 		MESSAGE_APPEND(spec, more_cdroms, hv_xstrdup(""));
-		rc = new_vm_path(cli, media->items[i], &spec->more_cdroms[i - 1]);
+		rc = new_vm_image(cli, media->items[i], &spec->more_cdroms[i - 1]);
 	}
 	return rc;
 }

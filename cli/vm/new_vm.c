@@ -18,7 +18,7 @@
 #define TEXT_MAX 32768 /* user data and network configuration fit in a task's data together */
 
 /* Links in an absolute path stay: they may lead to another place on each host. */
-enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
+enum hv_rc new_vm_image(struct cli *cli, const char *path, char **field)
 {
 	_cleanup_free_ char *real = NULL;
 
@@ -44,6 +44,16 @@ enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
 	return HV_OK;
 }
 
+enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field)
+{
+	enum hv_rc rc = new_vm_image(cli, path, field);
+
+	if (rc == HV_OK && path && storage_kind_at(*field) == STORAGE_KIND_RBD)
+		return cli_fail(cli, HV_BAD_INPUT, "a file, or 'hvcluster vm create --image'",
+				"%s is on Ceph, and cannot be used here", path);
+	return rc;
+}
+
 enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field)
 {
 	_cleanup_free_ char *text = NULL, *why = NULL;
@@ -63,32 +73,37 @@ enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field)
 	return HV_OK;
 }
 
-static enum hv_rc ask_settings(struct cli *cli, Hv__ControlResponse **ret)
+enum hv_rc new_vm_setting(struct cli *cli, const char *key, char **ret)
 {
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__SettingsRequest settings = HV__SETTINGS_REQUEST__INIT;
+	enum hv_rc rc;
 
 	request.body_case = HV__CONTROL_REQUEST__BODY_SETTINGS;
 	request.settings = &settings;
-	return cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_SETTINGS, ret);
+	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_SETTINGS, &r);
+	for (size_t i = 0; rc == HV_OK && !*ret && i < r->settings->n_settings; i++)
+		if (strcmp(r->settings->settings[i]->key, key) == 0 &&
+		    *r->settings->settings[i]->value)
+			*ret = hv_xstrdup(r->settings->settings[i]->value);
+	return rc;
 }
 
 static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 {
-	_cleanup_response_ Hv__ControlResponse *response = NULL;
-	const char *folder = cli->options.folder;
-	enum hv_rc rc = ask_settings(cli, &response);
+	_cleanup_free_ char *usual = NULL;
+	enum hv_rc rc = new_vm_setting(cli, "vm_folder", &usual);
+	const char *folder = cli->options.folder ? cli->options.folder : usual;
 
 	if (rc != HV_OK)
 		return rc;
-	for (size_t i = 0; !folder && i < response->settings->n_settings; i++)
-		if (strcmp(response->settings->settings[i]->key, "vm_folder") == 0)
-			folder = response->settings->settings[i]->value;
 	if ((!folder || !*folder) && *spec->rbd_place)
 		return HV_OK; /* the host that plans the VM knows whether it needs one */
 	if (!folder || !*folder)
 		return cli_fail(cli, HV_USAGE,
-				"hvcluster set vm_folder /srv/vms, or --folder /srv/vms",
+				"hvcluster set vm_folder /srv/vms, or --folder /srv/vms; for Ceph: "
+				"hvcluster set vm_storage NAME",
 				"no folder on shared storage is named for the VM's disks");
 	return new_vm_path(cli, folder, &spec->parent_folder);
 }

@@ -31,6 +31,10 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 			      const char *maker);
 /* Sets a message's field to the absolute path of an existing file, folder or STORAGE:NAME. NULL is skipped. */
 enum hv_rc new_vm_path(struct cli *cli, const char *path, char **field);
+/* The same, and an image on Ceph becomes "rbd:POOL/IMAGE". */
+enum hv_rc new_vm_image(struct cli *cli, const char *path, char **field);
+/* *ret is malloc'ed, and stays NULL for an empty setting. */
+enum hv_rc new_vm_setting(struct cli *cli, const char *key, char **ret);
 /* Sets a message's field to a file's text, in UTF-8 and with LF. NULL is skipped. */
 enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field);
 

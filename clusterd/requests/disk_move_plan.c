@@ -24,6 +24,7 @@ struct planner {
 	const struct vm *vm;
 	Hv__DiskMove *move;
 	const struct storage *pool;   /* the target, if it is on Ceph */
+	bool disks_only;	      /* that pool cannot take a seed or firmware state yet */
 	xmlDocPtr doc;		      /* with the volumes moved that are planned so far */
 	const struct kept_list *kept; /* before the move */
 	const struct kept *first;     /* of the VM's own disks; may be NULL */
@@ -180,12 +181,12 @@ static bool needs_source(const struct planner *p, const struct kept *k)
 	return needs;
 }
 
-/* The seed and the NVRAM go with the first disk, unless that goes to Ceph. */
+/* The seed and the NVRAM go with the first disk. */
 static bool is_asked_for(const struct planner *p, const struct kept *k)
 {
 	const Hv__DiskMove *move = p->move;
 	bool there = is_in_place(p, k) || is_in(p, k, move->to);
-	bool small = k->seed || k->kind == KEPT_NVRAM, follows = small && !p->pool;
+	bool small = k->seed || k->kind == KEPT_NVRAM, follows = small && !p->disks_only;
 
 	if (k->local || k->kind == KEPT_BASE || k->kind == KEPT_FIRMWARE)
 		return false;
@@ -209,8 +210,8 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 		return "is a medium: eject it, or insert a copy";
 	if (k->use != KEPT_OWN && !k->seed)
 		return "may be used by other VMs: copy it, and name the copy with 'vm edit'";
-	if (p->pool && (k->seed || k->kind == KEPT_NVRAM))
-		return "cannot be on Ceph: move it to a folder";
+	if (p->disks_only && (k->seed || k->kind == KEPT_NVRAM))
+		return "cannot be on Ceph until the upgrade is finished: move it to a folder";
 	if (k->image && (!rbd_storage_of(p->c, k->image) || !k->raw))
 		return "is not raw, or its pool was not added as a storage";
 	if (*k->pool || k->device || !(k->image || kept_dies_with_vm(k)) ||
@@ -259,18 +260,28 @@ static void choose_names(struct planner *p)
 	p->prefix = p->pool ? hv_xasprintf("%s-", basename(folder)) : hv_xasprintf("%s/", folder);
 }
 
+/* The NVRAM of a VM on Ceph is a file of each host, with a copy in the pool. */
+static char *new_name(const struct planner *p, const Hv__MovedVolume *v)
+{
+	if (v->kind == KIND(SEED) && p->pool)
+		return hv_xasprintf("%s%s%s-%s." SEED_NAME, p->prefix, v->device, p->suffix,
+				    p->vm->uuid);
+	if (v->kind == KIND(SEED))
+		return hv_xasprintf("%s" SEED_NAME, p->prefix);
+	if (v->kind == KIND(NVRAM))
+		return hv_xasprintf("%s%snvram%s.fd", p->pool ? KEPT_NVRAM_FOLDER : "", p->prefix,
+				    p->suffix);
+	return hv_xasprintf("%s%s%s%s", p->prefix, v->device, p->suffix, p->pool ? "" : ".qcow2");
+}
+
 /* A new file is qcow2, which stays thin on any file system. */
 static void name_target(const struct planner *p, Hv__MovedVolume *v)
 {
 	_cleanup_doc_ xmlDocPtr doc = tree_read("<disk type='file'/>");
 	xmlNodePtr disk = xmlDocGetRootElement(doc);
-	const char *ending = p->pool ? "" : v->kind == KIND(DISK) ? ".qcow2" : ".fd";
-	_cleanup_free_ char *name =
-	    v->kind == KIND(SEED)
-		? hv_xasprintf("%s" SEED_NAME, p->prefix)
-		: hv_xasprintf("%s%s%s%s", p->prefix, v->device, p->suffix, ending);
+	_cleanup_free_ char *name = new_name(p, v);
 
-	if (p->pool) {
+	if (p->pool && v->kind != KIND(NVRAM)) {
 		rbd_disk_write(disk, p->pool->place, p->pool->source, name);
 	} else {
 		tree_set(disk, "driver", "type", v->kind == KIND(DISK) ? "qcow2" : v->from_format);
@@ -296,27 +307,37 @@ static Hv__MovedVolume *volume_of(const struct planner *p, const struct kept *k)
 	return v;
 }
 
+static char *firmware_copy(const struct planner *p, const struct kept_list *kept)
+{
+	_cleanup_free_ char *copy = kept_firmware_copy(kept, p->vm->uuid);
+
+	return rbd_keeps_files(p->c, copy) ? steal_ptr(copy) : kept_beside(kept, basename(copy));
+}
+
 /* Plays the switch, to see where the firmware state goes. Returns as obstacle_of() does. */
 static const char *add_volume(struct planner *p, const struct kept *k)
 {
-	_cleanup_free_ char *name = hv_xasprintf("%s" FIRMWARE_SUFFIX, p->vm->uuid);
+	_cleanup_free_ char *from = NULL, *to = NULL;
 	_cleanup_message_ Hv__MovedVolume *v = volume_of(p, k);
 	_cleanup_doc_ xmlDocPtr trial = xmlCopyDoc(p->doc, 1);
 	_cleanup_kept_ struct kept_list before = {0};
 	_cleanup_kept_ struct kept_list after = {0};
+	bool homeless;
 
 	if (p->move->n_volumes == TASK_CLAIMS_MAX / 2)
 		return "is one too many for one move: repeat the command";
 	move_xml_switch(trial, v);
 	kept_read_doc(p->doc, &before);
 	kept_read_doc(trial, &after);
-	if (before.folder && !after.folder && kept_first(&after, KEPT_FIRMWARE))
+	from = firmware_copy(p, &before);
+	to = firmware_copy(p, &after);
+	homeless = !after.folder && *to == '/';
+	if (homeless && strcmp(from, to) != 0 && kept_first(&after, KEPT_FIRMWARE))
 		return "marks the folder of the VM's TPM state or UEFI settings, which cannot be "
-		       "on "
-		       "Ceph: give the VM a small disk in a folder first";
-	if (after.folder && !(before.folder && strcmp(before.folder, after.folder) == 0)) {
-		v->former_firmware = kept_beside(&before, name);
-		v->new_firmware = kept_beside(&after, name);
+		       "on Ceph yet: finish the upgrade, and add the pools of all its disks";
+	if (!homeless && strcmp(from, to) != 0) {
+		v->former_firmware = steal_ptr(from);
+		v->new_firmware = steal_ptr(to);
 	}
 	move_xml_switch(p->doc, v);
 	MESSAGE_APPEND(p->move, volumes, steal_ptr(v));
@@ -380,6 +401,7 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 	if (p.pool)
 		warn(plan,
 		     hv_xstrdup("a VM on Ceph has no snapshots, and backups only while it runs"));
+	p.disks_only = p.pool && !rbd_keeps_files(c, move->place);
 	add_volumes(&p, words);
 	return move->n_volumes ? check_hosts(&p, plan) : HV_OK;
 }

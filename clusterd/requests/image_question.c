@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
+#include "clusterd/requests/rbd_use.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
 #include "resource/placement/storage.h"
@@ -43,21 +44,31 @@ static Hv__ImageStorage *add_storage(Hv__ImageQuestion *q, const char *name, con
 static void add_storages(const struct cluster *c, Hv__ImageQuestion *q)
 {
 	_cleanup_free_ char *folder = hv_xstrdup(cluster_setting(c, "vm_folder")), *name = NULL;
+	const struct storage *named = cluster_storage_by_name(c, cluster_setting(c, "vm_storage"));
 	const struct storage *of_vms;
+	size_t folders;
 
 	storage_place_tidy(folder);
 	of_vms = *folder ? cluster_storage_of(c, folder) : NULL;
 	if (*folder && !of_vms) {
 		name = cluster_storage_name_for(c, folder);
-		add_storage(q, name, folder)->is_default = true;
+		add_storage(q, name, folder)->is_default = !named;
 	}
 	for (size_t i = 0; i < cluster_storage_count(c); i++) {
 		const struct storage *s = cluster_storage_at(c, i);
 
 		if (s->kind != STORAGE_KIND_DEVICE && s->kind != STORAGE_KIND_RBD)
-			add_storage(q, s->name, s->place)->is_default = s == of_vms;
+			add_storage(q, s->name, s->place)->is_default =
+			    s == (named ? named : of_vms);
 	}
-	if (q->n_storages == 1)
+	folders = q->n_storages;
+	for (size_t i = 0; i < cluster_storage_count(c); i++) {
+		const struct storage *s = cluster_storage_at(c, i);
+
+		if (rbd_keeps_files(c, s->place))
+			add_storage(q, s->name, s->place)->is_default = s == named;
+	}
+	if (!named && (folders == 1 || q->n_storages == 1))
 		q->storages[0]->is_default = true;
 }
 
@@ -89,11 +100,18 @@ static void judge_storage(const struct cluster *c, const struct node *self, cons
 
 static enum hv_rc fail_no_storage(const struct cluster *c, const char *name, Hv__ControlResponse *r)
 {
+	const struct storage *s = cluster_storage_by_name(c, name);
+
 	if (!*name)
 		return view_fail(r, HV_USAGE,
 				 "name a storage, or: hvcluster set vm_folder /srv/vms",
 				 "there is no default storage for images");
-	if (cluster_storage_by_name(c, name))
+	if (s && s->kind == STORAGE_KIND_RBD)
+		return view_fail(r, HV_REFUSED,
+				 s->automatic ? "hvcluster help storage add" : "hvcluster upgrade",
+				 "storage %s takes images once %s", name,
+				 s->automatic ? "its pool is added" : "the upgrade is finished");
+	if (s)
 		return view_fail(r, HV_BAD_INPUT, "hvcluster image list",
 				 "storage %s is a device, and images need a folder", name);
 	return view_fail(r, HV_NOT_FOUND, "hvcluster image list", "there is no storage '%.64s'",
@@ -106,7 +124,7 @@ static void add_file(Hv__NeedQuestion *need, const struct vm *vm, const char *pa
 {
 	Hv__KeptFile *file;
 
-	if (*path != '/')
+	if (*path != '/' && storage_kind_at(path) != STORAGE_KIND_RBD)
 		return;
 	file = MESSAGE_NEW(kept_file);
 	message_set(&file->vm, vm->name);
@@ -132,6 +150,26 @@ static void add_task_sources(Hv__NeedQuestion *need, const struct vm *vm)
 		add_file(need, vm, files->files[i]->source, false);
 }
 
+/* A medium that is being inserted is in no definition yet. */
+static void add_pool_images(Hv__NeedQuestion *need, const struct vm *vm,
+			    const struct kept_list *kept)
+{
+	const struct content *data = vm->task ? vm->task->data : NULL;
+	_cleanup_message_ Hv__VmChange *change = NULL;
+
+	if (data && strcmp(vm->task->kind, "change") == 0)
+		change = hv__vm_change__unpack(NULL, data->len, data->data);
+	if (change && *change->source != '/')
+		add_file(need, vm, change->source, false);
+	for (size_t i = 0; i < kept->count; i++) {
+		const char *image = kept->at[i].image;
+		_cleanup_free_ char *path = image ? hv_xasprintf(HV_RBD "%s", image) : NULL;
+
+		if (path && strstr(path, "/" RBD_STORED_IMAGE))
+			add_file(need, vm, path, false);
+	}
+}
+
 static Hv__NeedQuestion *files_of_vms(const struct view *v)
 {
 	Hv__NeedQuestion *need = MESSAGE_NEW(need_question);
@@ -141,6 +179,7 @@ static Hv__NeedQuestion *files_of_vms(const struct view *v)
 		const struct vm *vm = cluster_vm_at(v->c, i);
 
 		add_task_sources(need, vm);
+		add_pool_images(need, vm, kept_cache_of(v->kept, vm));
 		for (size_t k = 0; k < vm->snapshots.n_files; k++)
 			if (vm->snapshots.files[k].format)
 				add_file(need, vm, vm->snapshots.files[k].path, true);
@@ -178,7 +217,15 @@ static void add_snapshots(Hv__ImageQuestion *q, const struct vm *vm)
 static const struct node *plan_removal(const struct view *v, Hv__ImageQuestion *q,
 				       const struct node *host)
 {
+	size_t count = 0;
+
 	q->need = files_of_vms(v);
+	for (size_t i = 0; i < q->need->n_others; i++)
+		if (storage_kind_at(q->need->others[i]->path) == STORAGE_KIND_RBD)
+			MESSAGE_APPEND(q, kept, q->need->others[i]);
+		else
+			q->need->others[count++] = q->need->others[i];
+	q->need->n_others = count;
 	message_set(&q->need->way_out, "the image stays while it is needed");
 	MESSAGE_APPEND(q->need, files, hv_xasprintf("%s/%s", q->storages[0]->folder, q->name));
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++)

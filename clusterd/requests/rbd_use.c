@@ -82,7 +82,11 @@ enum hv_rc rbd_resolve_change(const struct cluster *c, Hv__VmChange *change, con
 		plan->hint = "hvcluster storage list; a disk in a folder is named by its path";
 		return HV_NOT_FOUND;
 	}
-	if (change->delete_file)
+	if (strcmp(change->verb, "media insert") == 0 && rbd_keeps_files(c, change->source))
+		s = rbd_storage_of(c, change->source + strlen(HV_RBD));
+	else if (strcmp(change->verb, "vm set") == 0 && gate_open(c, GATE_POOL_FILES))
+		s = rbd_storage_of(c, disk_image(first_written(doc)));
+	else if (change->delete_file)
 		s = rbd_storage_of(c, disk_image(device_find(doc, change->device)));
 	else if (!s && strcmp(change->verb, "disk add") == 0 && !change_setting(change, "file"))
 		s = rbd_storage_of(c, disk_image(first_written(doc)));

@@ -10,6 +10,7 @@ export const SETTINGS = {
     },
     "Storage and backups": {
         vm_folder: ["Folder for new VMs"],
+        vm_storage: ["Storage for new VMs"],
         storage_warn_percent: ["Warn of a storage this full (%)", { 0: "never" }],
         storage_loss: ["When a host loses a storage", { evacuate: "move its VMs", stay: "leave its VMs", fence: "move them, or fence it" }],
         disk_lock: ["Lock manager for disks"],

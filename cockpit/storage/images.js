@@ -144,7 +144,7 @@ const COLUMNS = [
 function imageTable({ images, storages }, only) {
     const troubled = storages.filter(({ name, error }) => error && (!only || name === only));
     const rows = only ? images.filter(({ storage }) => storage === only) : images;
-    const empty = storages.length ? "No ISOs or disk images." : "Images need a folder on shared storage: add a storage.";
+    const empty = storages.length ? "No ISOs or disk images." : "Images need a shared folder or a Ceph pool: add a storage.";
     return [
         troubled.map(({ name, error }) => h("p", { key: name }, iconText("warning", `Images of ${name} are missing here: ${error}`))),
         table({ label: "Images", columns: COLUMNS, rows, key: ({ id }) => id, empty }),

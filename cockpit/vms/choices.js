@@ -23,9 +23,10 @@ function images(kind) {
         .map((image) => [image.id, `${image.name} (${bytes(image.size_bytes)}, ${image.storage})`]);
 }
 
-/** The default storage has no value: the CLI takes the setting vm_folder. */
+/** The default storage has no value: the CLI takes the setting vm_storage or vm_folder. */
 function folders() {
-    return (imageList().data?.storages ?? []).filter((storage) => storage.writable || storage.is_default)
+    return (imageList().data?.storages ?? [])
+        .filter((storage) => storage.is_default || (storage.writable && storage.folder.startsWith("/")))
         .map(({ name, folder, is_default: isDefault, free_bytes: free }) => [isDefault ? "" : folder, `${name} (${bytes(free)} free)`]);
 }
 

@@ -26,7 +26,8 @@ function loginWarning(values) {
 function formOf(values, uploaded) {
     const system = systems().find(({ name }) => name === values["--os"]) ?? systems()[0];
     const initial = { ...system && { "--memory": system.memory, "--vcpus": String(system.vcpus), "--disk": system.disk }, ...uploaded };
-    const folder = setting("vm_folder") === "" ? { required: true } : { placeholder: "Default" };
+    const lacksPlace = setting("vm_folder") === "" && !setting("vm_storage") && !values["--storage"];
+    const folder = lacksPlace ? { required: true } : { placeholder: "Default" };
     const part = (/** @type {import("./actions/action.js").Field[]} */ fields) =>
         fieldsView(fields.map((field) => (field.list === "folders" ? { ...field, ...folder } : field)), initial, values);
     return [

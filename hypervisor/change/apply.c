@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/change/apply.h"
 
+#include "hypervisor/definition/firmware_files.h"
+#include "proto/message.h"
+
+#include <string.h>
+
 #define LOOK_AGAIN_MS 200
 
 static enum apply_result (*const parts[])(struct apply *a) = {
@@ -86,12 +91,24 @@ static enum job_step finish(struct apply *a)
 			  a->later);
 }
 
+/* A local NVRAM is made from the shared copy, which still has the former firmware's. */
+static bool blank_new_nvram(struct step *s, const Hv__VmChange *change)
+{
+	_cleanup_message_ Hv__FirmwareFiles *old = firmware_files(s->xml, strlen(s->xml));
+	_cleanup_message_ Hv__FirmwareFiles *new = firmware_files(change->xml, strlen(change->xml));
+
+	return strcmp(change->verb, "vm set") != 0 || !new || !new->nvram_local ||
+	       (old && strcmp(old->nvram, new->nvram) == 0) ||
+	       step_firmware(s, "blank", change->xml, "", NULL);
+}
+
 static enum job_step apply(struct step *s, const Hv__VmChange *change)
 {
 	struct apply *a;
 
 	if (!s->domain)
-		return step_firmware_follow(s, change->xml) && step_set_definition(s, change->xml)
+		return step_firmware_follow(s, change->xml) && blank_new_nvram(s, change) &&
+			       step_set_definition(s, change->xml)
 			   ? job_finish(s->job, HV_OK, "%s", change->note)
 			   : JOB_DONE;
 	for (a = state_of(s, change); a->part < ARRAY_SIZE(parts); a->part++, a->asked_us = 0) {

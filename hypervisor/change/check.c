@@ -86,6 +86,8 @@ static enum job_step check_image(struct step *s, const Hv__VmChange *change)
 
 static enum job_step check_rbd_image(struct step *s, const Hv__VmChange *change)
 {
+	if (strcmp(change->verb, "media insert") == 0)
+		return rbd_step_xml(s, "size", change->rbd_disk, 0);
 	return *change->new_file ? step_done(s)
 				 : rbd_step_xml(s, *change->old_file ? "check-remove" : "holder",
 						change->rbd_disk, 0);

@@ -29,6 +29,11 @@ static bool is_block_device(const char *path)
 
 static bool set_source(struct plan *p, xmlNodePtr disk, const char *path, const char *format)
 {
+	if (storage_kind_at(path) == STORAGE_KIND_RBD)
+		return plan_refuse(
+		    p, HV_BAD_INPUT,
+		    "%.200s is no file: an image on Ceph is for 'media insert' and 'vm create'",
+		    path);
 	if (*path != '/' || strlen(path) > HV_PATH_MAX || !xmlCheckUTF8(BAD_CAST path))
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "'%.80s' is not an absolute path of at most %d bytes", path,
@@ -352,7 +357,13 @@ bool plan_media_insert(struct plan *p)
 	if (!find_drive(p, &drive))
 		return false;
 	drive = drive ? drive : plan_new_drive(p);
-	return drive && set_source(p, drive, p->change->source, "raw");
+	if (!drive || !*p->change->rbd_place)
+		return drive && set_source(p, drive, p->change->source, "raw");
+	medium_eject(drive);
+	if (!set_image(p, drive, basename(p->change->source)))
+		return false;
+	note_image(p, drive, NULL);
+	return true;
 }
 
 bool plan_media_eject(struct plan *p)

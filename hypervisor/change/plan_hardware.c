@@ -48,7 +48,7 @@ static bool replace_firmware(struct plan *p, bool uefi, bool secure_boot)
 		    "VM %s is no x86-64 machine: change its firmware with 'hvcluster "
 		    "vm edit'",
 		    p->vm);
-	if (uefi && (!kept.folder || *kept.folder != '/'))
+	if (uefi && (kept.folder ? *kept.folder != '/' : !*p->change->rbd_place))
 		return plan_refuse(p, HV_REFUSED,
 				   "VM %s has no disk file to keep its UEFI settings beside: add a "
 				   "disk, or name a file in <nvram> with 'hvcluster vm edit'",
@@ -60,7 +60,9 @@ static bool replace_firmware(struct plan *p, bool uefi, bool secure_boot)
 	if (old)
 		message_set(&p->change->old_file, old->path);
 	if (uefi)
-		path = hv_xasprintf("%s/%s-nvram-%06x.fd", kept.folder, p->vm, plan_random24());
+		path = hv_xasprintf("%s%s%s-nvram-%06x.fd",
+				    kept.folder ? kept.folder : KEPT_NVRAM_FOLDER,
+				    kept.folder ? "/" : "", p->vm, plan_random24());
 	hardware_set_firmware(p->doc, path, secure_boot);
 	return true;
 }

@@ -99,5 +99,6 @@ void medium_eject(xmlNodePtr drive)
 {
 	tree_drop_all(drive, "source");
 	tree_drop_all(drive, "backingStore");
+	tree_drop_all(drive, "auth");
 	tree_set(drive, NULL, "type", "file");
 }

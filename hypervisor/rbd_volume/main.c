@@ -23,8 +23,10 @@ static const struct {
     {"put-object", object_put},
     {"remove-object", object_remove},
     {"read", stream_read},
-    {"holder", lock_show},  /* prints who has the lock; HV_BUSY if that client answers */
-    {"unlock", lock_break}, /* unless its holder answers */
+    {"upload", stream_upload},
+    {"stored", stream_list}, /* the space, then "SIZE TIME NAME" of each ISO or disk image */
+    {"holder", lock_show},   /* prints who has the lock; HV_BUSY if that client answers */
+    {"unlock", lock_break},  /* unless its holder answers */
     {"size", volume_size},
     {"measure", volume_measure}, /* a line "SIZE USED" for each of `names` */
     {"create", volume_create},

@@ -117,7 +117,7 @@ static uint64_t figure(const json_t *pool, const char *key)
 }
 
 /* In guests' bytes, without the replicas. A Ceph without a manager has no figures. */
-static void print_space(const struct ceph *c)
+void pool_print_space(const struct ceph *c)
 {
 	json_auto_t *df = NULL;
 	uint64_t used = 0, size = 0;
@@ -171,7 +171,7 @@ void pool_show(const struct ceph *c)
 	ceph_must(c, result, "write to");
 	rados_remove(c->pool, object);
 	printf("%" PRIu64 " 1 0 ", marker_of(c));
-	print_space(c);
+	pool_print_space(c);
 	printf("%s %s\n", *address ? address : "-", warning ? warning : "");
 }
 

@@ -27,6 +27,8 @@ void ceph_must(const struct ceph *c, int result, const char *doing);
 const char *ceph_enter(const struct ceph *c, const char *name);
 /* *ret_answer is NULL if there is none. */
 int ceph_ask_monitor(const struct ceph *c, const char *command, json_t **ret_answer);
+/* A line "SIZE FREE PERCENT". */
+void pool_print_space(const struct ceph *c);
 void pool_show(const struct ceph *c);
 void pool_check(const struct ceph *c);
 
@@ -36,6 +38,9 @@ void object_get(const struct ceph *c);
 void object_put(const struct ceph *c);
 void object_remove(const struct ceph *c);
 void stream_read(const struct ceph *c);
+/* Reads chunks, each after its length as a uint32_t. Only an empty one gives the image its name. */
+void stream_upload(const struct ceph *c);
+void stream_list(const struct ceph *c);
 
 /* ---- blocklist.c */
 /* The IP address in a client's "HOST:0/NONCE"; that of this client, or "". Both malloc'ed. */

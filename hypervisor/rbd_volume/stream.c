@@ -2,8 +2,15 @@
 /* Images that hold the bytes of a file: a seed, an ISO, or a disk image in any format. */
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
+#include "proto/clock.h"
+#include "proto/rbd_source.h"
+
+#include <signal.h>
 #include <unistd.h>
 
+#define PARTIAL "hvcluster-partial-"
+#define GROWTH_BYTES (UINT64_C(256) << 20)
+#define ABANDONED_S 60	      /* a younger partial image may be between two calls of its upload */
 #define CHUNK_BYTES (4 << 20) /* the usual size of an image's objects */
 
 static bool is_zero(const char *data, size_t len)
@@ -26,8 +33,133 @@ void stream_read(const struct ceph *c)
 		errno = ENOSPC; /* the cause of a short write */
 		if (!is_zero(chunk, len) && pwrite(DATA_FD, chunk, len, (off_t)at) != (ssize_t)len)
 			fail_errno("copy", c->request->name);
-		dprintf(STDOUT_FILENO, "(%" PRIu64 "/100%%)\r", at * 100 / bytes);
+		volume_progress(at, bytes, NULL);
 	}
 	if (ftruncate(DATA_FD, (off_t)bytes) != 0)
 		fail_errno("copy", c->request->name);
+}
+
+/* ---- listing */
+
+struct listed {
+	const char *name;
+	uint64_t bytes;
+	struct timespec made;
+};
+
+static void each_image(const struct ceph *c, const char *prefix,
+		       void (*visit)(const struct ceph *c, const struct listed *image))
+{
+	_cleanup_free_ rbd_image_spec_t *all = NULL;
+	size_t count = 1024;
+	int result;
+
+	do {
+		all = hv_xrealloc(all, count, sizeof(*all));
+		result = rbd_list2(c->pool, all, &count);
+	} while (result == -ERANGE);
+	ceph_must(c, result, "list");
+	for (size_t i = 0; i < count; i++) {
+		struct listed found = {.name = all[i].name};
+		rbd_image_t image = NULL;
+
+		if (strncmp(found.name, prefix, strlen(prefix)) != 0 ||
+		    (result = rbd_open_read_only(c->pool, found.name, &image, NULL)) == -ENOENT)
+			continue;
+		ceph_must(c, result, "read");
+		ceph_must(c, rbd_get_size(image, &found.bytes), "measure");
+		rbd_get_create_timestamp(image, &found.made);
+		rbd_close(image);
+		visit(c, &found);
+	}
+	rbd_image_spec_list_cleanup(all, count);
+}
+
+static void print_image(const struct ceph *c, const struct listed *image)
+{
+	if (!strpbrk(image->name, "\r\n"))
+		printf("%" PRIu64 " %" PRIu64 " %s\n", image->bytes, (uint64_t)image->made.tv_sec,
+		       image->name + strlen(RBD_STORED_IMAGE));
+}
+
+void stream_list(const struct ceph *c)
+{
+	pool_print_space(c);
+	each_image(c, RBD_STORED_IMAGE, print_image);
+}
+
+/* ---- uploading */
+
+/* Ceph refuses this while an upload has the image open. */
+static void remove_abandoned(const struct ceph *c, const struct listed *image)
+{
+	if ((uint64_t)image->made.tv_sec + ABANDONED_S < clock_us(CLOCK_REALTIME) / HV_US_PER_S)
+		rbd_remove(c->pool, image->name);
+}
+
+/* Collects chunks until the buffer is half full. Returns their bytes, or -ECANCELED. */
+static ssize_t collect(FILE *in, char *buffer, bool *ret_last)
+{
+	size_t filled = 0;
+	uint32_t len;
+
+	do {
+		if (fread(&len, sizeof(len), 1, in) != 1 || len > CHUNK_BYTES ||
+		    fread(buffer + filled, 1, len, in) != len)
+			return -ECANCELED;
+		filled += len;
+	} while (len && filled < CHUNK_BYTES);
+	*ret_last = !len;
+	return (ssize_t)filled;
+}
+
+static int fill(rbd_image_t image, FILE *in)
+{
+	_cleanup_free_ char *buffer = hv_xcalloc(2, CHUNK_BYTES);
+	uint64_t at = 0, size = 0;
+	int result = 0;
+
+	for (bool last = false; !last && result >= 0;) {
+		ssize_t len = collect(in, buffer, &last);
+
+		if (len < 0)
+			return (int)len;
+		if (at + (uint64_t)len > size)
+			result = rbd_resize(image, size += GROWTH_BYTES);
+		if (result >= 0 && !is_zero(buffer, (size_t)len))
+			result = (int)rbd_write(image, at, (size_t)len, buffer);
+		at += (uint64_t)len;
+	}
+	if (result >= 0)
+		result = rbd_flush(image);
+	return result < 0 ? result : rbd_resize(image, at);
+}
+
+/* Many VMs read the image at once, so it has no lock. A Ctrl-C shows as the end of the input. */
+void stream_upload(const struct ceph *c)
+{
+	_cleanup_free_ char *partial =
+	    hv_xasprintf(PARTIAL "%" PRIu64, rados_get_instance_id(c->cluster));
+	FILE *in = fdopen(DATA_FD, "r");
+	rbd_image_t image = NULL;
+	int order = 0, result;
+
+	if (!in)
+		fail_errno("read", "the image");
+	signal(SIGINT, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
+	rados_conf_set(c->cluster, "rbd_cache", "false"); /* each write reports its own error */
+	each_image(c, PARTIAL, remove_abandoned);
+	ceph_must(c, rbd_create2(c->pool, partial, 0, RBD_FEATURE_LAYERING, &order), "create");
+	result = rbd_open(c->pool, partial, &image, NULL);
+	if (result >= 0) {
+		result = fill(image, in);
+		if (result >= 0)
+			result = rbd_rename(c->pool, partial, c->request->name);
+		rbd_close(image);
+	}
+	fclose(in);
+	if (result < 0)
+		rbd_remove(c->pool, partial);
+	ceph_must(c, result, "write");
 }

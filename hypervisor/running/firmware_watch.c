@@ -21,6 +21,7 @@
 #define CONFIRM_US (2 * HV_US_PER_S)
 #define REPEAT_US (60 * HV_US_PER_S)
 #define RETRY_US (10 * HV_US_PER_S)
+#define POOL_RETRY_US HV_US_PER_S /* a start on another host waits only some seconds for it */
 
 struct watched {
 	struct watched *next;
@@ -29,7 +30,8 @@ struct watched {
 	char *former;	/* copy, until it is moved */
 	char *uncopied; /* why the copy lacks changes of the local files; NULL: it does not */
 	bool told;
-	bool in_pool; /* the copy is an object, and no longer in the spare folder */
+	bool in_pool;	  /* the copy is an object, and no longer in the spare folder */
+	uint64_t settled; /* the stamp that was copied and confirmed; 0: none */
 	/* The thread's: */
 	Hv__FirmwareFiles *own;
 	struct program *program;
@@ -144,31 +146,6 @@ static void set_uncopied(struct watched *w, const char *why)
 	mailbox_post(watch.mailbox, tell_uncopied, NULL);
 }
 
-void firmware_flush(const char *uuid)
-{
-	_cleanup_message_ Hv__FirmwareFiles *files = NULL;
-	_cleanup_free_ char *why = NULL;
-	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
-	struct watched *w;
-
-	pthread_mutex_lock(&watch.lock);
-	w = find(uuid);
-	job.files = files = w && *w->files->copy ? copy_of(w->files) : NULL;
-	pthread_mutex_unlock(&watch.lock);
-	if (!files)
-		return;
-	if (program_run(firmware_program("sync", job), FIRMWARE_FLUSH_MS, &why) != HV_OK &&
-	    !has_mark(files, FIRMWARE_AHEAD))
-		return;
-	pthread_mutex_lock(&watch.lock);
-	w = find(uuid);
-	if (w)
-		set_uncopied(w, why);
-	pthread_mutex_unlock(&watch.lock);
-}
-
-/* ---- the thread */
-
 /* Changes with each write. 0: this host has no file of the VM. */
 static uint64_t stamp_of(const Hv__FirmwareFiles *files)
 {
@@ -184,6 +161,41 @@ static uint64_t stamp_of(const Hv__FirmwareFiles *files)
 	}
 	return stamp;
 }
+
+/* A pool is asked only if the files have changed, so that a Ceph that hangs delays no other stop. */
+void firmware_flush(const char *uuid)
+{
+	_cleanup_message_ Hv__FirmwareFiles *files = NULL;
+	_cleanup_free_ char *why = NULL;
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+	struct watched *w;
+	uint64_t settled, stamp;
+	bool in_pool;
+
+	pthread_mutex_lock(&watch.lock);
+	w = find(uuid);
+	job.files = files = w && *w->files->copy ? copy_of(w->files) : NULL;
+	in_pool = files && w->in_pool && (files->nvram_local || !*files->nvram);
+	settled = in_pool ? w->settled : 0;
+	pthread_mutex_unlock(&watch.lock);
+	stamp = in_pool ? stamp_of(files) : 0;
+	if (!files || (in_pool && (!stamp || stamp == settled) && !has_mark(files, FIRMWARE_AHEAD)))
+		return;
+	if (program_run(firmware_program("sync", job), FIRMWARE_FLUSH_MS, &why) != HV_OK &&
+	    !in_pool && !has_mark(files, FIRMWARE_AHEAD))
+		return;
+	pthread_mutex_lock(&watch.lock);
+	w = find(uuid);
+	if (w)
+		set_uncopied(w, why);
+	if (w && why && in_pool) {
+		w->told = watch.told = true; /* the thread tries again */
+		pthread_cond_signal(&watch.news);
+	}
+	pthread_mutex_unlock(&watch.lock);
+}
+
+/* ---- the thread */
 
 /* A guest that has arrived paused has not written its NVRAM here yet, hence `runs_here`. */
 static void begin(struct watched *w, uint64_t stamp)
@@ -221,6 +233,10 @@ static void finish(struct watched *w, const char *error)
 	pthread_mutex_lock(&watch.lock);
 	if (behind || !error)
 		set_uncopied(w, error);
+	if (w->uncopied && w->in_pool)
+		w->due_us = mono_us() + POOL_RETRY_US;
+	if (!error && (!w->confirming || !w->guest))
+		w->settled = w->stamp;
 	if (!error && !w->told)
 		free(steal_ptr(w->former));
 	pthread_mutex_unlock(&watch.lock);

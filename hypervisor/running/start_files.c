@@ -3,11 +3,14 @@
 
 #include "hypervisor/backup/fill.h"
 #include "hypervisor/ceph/rbd_locks.h"
+#include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/definition/media.h"
 #include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/child.h"
 #include "proto/message.h"
+#include "proto/rbd_pools.h"
+#include "proto/rbd_source.h"
 
 #include <string.h>
 
@@ -56,6 +59,17 @@ static bool firmware_ready(struct job *j, char **note)
 	return j->rc == HV_OK;
 }
 
+static char *fault_on_ceph(const char *name)
+{
+	_cleanup_message_ Hv__RbdImage *image = rbd_pools_find(name);
+	char *why = NULL;
+
+	if (!image)
+		return hv_xasprintf(RBD_NO_STORAGE, name);
+	program_run(rbd_program_start("size", image, RBD_PROBE_S), 2 * RBD_PROBE_S * 1000, &why);
+	return why;
+}
+
 /* NULL: the medium is there, or is on the network. Else what is wrong. */
 static char *fault_of(xmlNodePtr drive)
 {
@@ -64,6 +78,8 @@ static char *fault_of(xmlNodePtr drive)
 	char cause[128] = "";
 	int status;
 
+	if (disk_image(drive) && strstr(source, "/" RBD_STORED_IMAGE))
+		return fault_on_ceph(source);
 	if (*pool && !pool_place(POOL_PLACE_DIR, pool, &folder))
 		return hv_xasprintf("storage pool %s is not active", pool);
 	path = folder ? hv_xasprintf("%s/%s", folder, source) : hv_xstrdup(source);

@@ -14,7 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define OFFER_S 2 /* for the other hosts to offer their files, when a VM is new in the cluster */
+#define OFFER_S 2    /* for the other hosts to offer their files, when a VM is new in the cluster */
+#define CATCH_UP_S 8 /* for the last host to write its state, when Ceph answers again */
 #define READ_TRIES 20
 #define WRITE_TRIES 8 /* all hosts may offer their files at once */
 
@@ -291,6 +292,22 @@ static void wait_for_offers(const Hv__FirmwareJob *job)
 		sleep(OFFER_S);
 }
 
+/* Ceph comes back for all hosts at once, so a start that has waited for it races with the last host. */
+static void wait_for_last_host(const Hv__FirmwareJob *job)
+{
+	_cleanup_free_ char *place = firmware_state_place(job->files->copy);
+	uint64_t first = 0, version = 0;
+
+	if (!job->last_uncopied || !rbd_is_object(place))
+		return;
+	free(small_file_read(place, &first).data);
+	for (uint64_t end_s = firmware_now_s() + CATCH_UP_S; firmware_now_s() < end_s; sleep(1)) {
+		free(small_file_read(place, &version).data);
+		if (version != first)
+			return;
+	}
+}
+
 /* A host of this release offers its files as soon as it is up, unless it says that it cannot. */
 static bool lacks_last_run(const struct keeper *k, const Hv__FirmwareJob *job)
 {
@@ -317,6 +334,7 @@ void firmware_start(const Hv__FirmwareJob *job)
 		return;
 	}
 	wait_for_offers(job);
+	wait_for_last_host(job);
 	k = keeper_open(job);
 	stale = lacks_last_run(&k, job);
 	blank = k.foreign && !firmware_part(k.state, HV__FIRMWARE_PART__KIND__NVRAM);
@@ -351,6 +369,15 @@ void firmware_start(const Hv__FirmwareJob *job)
 		    firmware_words(k.files), job->last_host);
 	/* Also without a part: a folder that takes no copy is noticed now. */
 	k.changed = k.used = true;
+	keeper_save(&k, job, 0);
+}
+
+void firmware_blank(const Hv__FirmwareJob *job)
+{
+	_cleanup_keeper_ struct keeper k = keeper_open(job);
+
+	firmware_part_set(k.state, HV__FIRMWARE_PART__KIND__NVRAM, (ProtobufCBinaryData){0});
+	k.changed = true;
 	keeper_save(&k, job, 0);
 }
 

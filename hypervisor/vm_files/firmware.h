@@ -4,9 +4,8 @@
  *
  * libvirt keeps the TPM's state, and the NVRAM of most VMs, on the host's own disk, and swtpm before
  * 0.8 cannot migrate a state that is shared. So these files stay local, and one file beside the VM's
- * disks, or an object in their Ceph pool, has a copy of them.
- * Each host brings the copy up to date when its files change
- * (hypervisor/running/firmware_watch.h), and puts it in place before each start.
+ * disks, or an object in their Ceph pool, has a copy of them. Each host brings the copy up to date when
+ * its files change (hypervisor/running/firmware_watch.h), and puts it in place before each start.
  *
  * The copy counts, with these exceptions. A local file replaces its part of the copy
  *  - while the guest runs with it;
@@ -80,6 +79,8 @@ void firmware_snapshot(const Hv__FirmwareJob *job);
 void firmware_former(const Hv__FirmwareJob *job);
 void firmware_check(const Hv__FirmwareJob *job);
 void firmware_revert(const Hv__FirmwareJob *job);
+/* The next start takes the template of the NVRAM. */
+void firmware_blank(const Hv__FirmwareJob *job);
 void firmware_delete(const Hv__FirmwareJob *job);
 /* The latest state of a stopped VM, with a shared NVRAM too. A part that is missing has no data. */
 Hv__FirmwareState *firmware_latest(const char *xml, const char *state_dir);

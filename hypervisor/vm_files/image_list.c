@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the images by their names. No file is opened. */
+#include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/clock.h"
 #include "proto/image_name.h"
+#include "proto/rbd_pools.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,6 +16,7 @@
 #define DEPTH 2		/* Proxmox VE has its ISOs in template/iso */
 #define IMAGES_MAX 2000 /* fit in one reply */
 #define FOLDERS_MS 5000 /* for those below the storages' own, which may be anybody's */
+#define POOL_S 4
 
 struct listing {
 	const Hv__ImageQuestion *question;
@@ -30,6 +33,8 @@ static bool is_same(const Hv__KeptFile *kept, const char *path, const struct sta
 	_cleanup_free_ char *its = NULL;
 	struct stat other;
 
+	if (*path != '/')
+		return strcmp(kept->path, path) == 0;
 	if (strcmp(basename(kept->path), basename(path)) != 0)
 		return false;
 	its = *kept->pool ? pool_volume_path(kept->pool, kept->path) : hv_xstrdup(kept->path);
@@ -76,18 +81,12 @@ static void note_error(struct listing *l, const char *path, const char *cause)
 		l->storage->error = hv_xasprintf("cannot read %s: %s", path, cause);
 }
 
-static void add_image(struct listing *l, const char *name)
+static void add_found(struct listing *l, const char *name, const struct stat *st)
 {
 	_cleanup_message_ Hv__StoredImage *image = MESSAGE_NEW(stored_image);
-	struct stat st;
 
-	image->path = path_join(l->storage->folder, name);
-	if (stat(image->path, &st) != 0) {
-		if (errno != ENOENT && errno != ENOTDIR && errno != ELOOP)
-			note_error(l, image->path, strerror(errno));
-		return;
-	}
-	if (!S_ISREG(st.st_mode) || (add_users(l->question, image, &st) && !*l->question->name))
+	image->path = image_path_in(l->storage->folder, name);
+	if (add_users(l->question, image, st) && !*l->question->name)
 		return;
 	if (l->list->n_images == IMAGES_MAX) {
 		note_error(l, l->storage->folder, "there are too many images");
@@ -97,9 +96,20 @@ static void add_image(struct listing *l, const char *name)
 	message_set(&image->storage, l->storage->name);
 	message_set(&image->name, name);
 	message_set(&image->kind, image_kind_of(name));
-	image->size_bytes = (uint64_t)st.st_size;
-	image->modified_wall_ms = st.st_mtime > 0 ? (uint64_t)st.st_mtime * 1000 : 0;
+	image->size_bytes = (uint64_t)st->st_size;
+	image->modified_wall_ms = st->st_mtime > 0 ? (uint64_t)st->st_mtime * 1000 : 0;
 	MESSAGE_APPEND(l->list, images, steal_ptr(image));
+}
+
+static void add_image(struct listing *l, const char *name)
+{
+	_cleanup_free_ char *path = path_join(l->storage->folder, name);
+	struct stat st = {0};
+
+	if (stat(path, &st) != 0 && errno != ENOENT && errno != ENOTDIR && errno != ELOOP)
+		note_error(l, path, strerror(errno));
+	if (S_ISREG(st.st_mode))
+		add_found(l, name, &st);
 }
 
 static bool may_enter(const struct listing *l, const char *name)
@@ -168,6 +178,45 @@ static void add_storage(struct listing *l)
 		add_folder(l, "", DEPTH);
 }
 
+/* ---- pools of Ceph */
+
+/* Malloc'ed. Empty after an error, which is noted. */
+static char *ask_pool(struct listing *l)
+{
+	_cleanup_message_ Hv__RbdImage *pool = rbd_pools_find(l->storage->folder);
+	_cleanup_program_ struct program *p = NULL;
+
+	if (pool && !*l->storage->error)
+		p = rbd_program_start("stored", pool, POOL_S);
+	if (!p || !program_wait(p, 2 * POOL_S * 1000))
+		note_error(l, l->storage->folder,
+			   pool ? "Ceph does not answer" : "this host lacks its key");
+	else if (program_error(p))
+		note_error(l, l->storage->folder, rbd_program_error(p));
+	else
+		return hv_xstrdup(program_output(p));
+	return hv_xstrdup("");
+}
+
+static void add_ceph_pool(struct listing *l)
+{
+	_cleanup_free_ char *lines = ask_pool(l);
+	const char *only = l->question->name;
+	char *rest = lines;
+	const char *free_space = strchrnul(strsep(&rest, "\n"), ' ');
+
+	l->storage->free_bytes = strtoull(free_space, NULL, 10);
+	for (char *at; (at = strsep(&rest, "\n"));) {
+		struct stat st = {0};
+
+		st.st_size = strtoll(at, &at, 10);
+		st.st_mtime = strtoll(at, &at, 10);
+		if (*at++ && image_name_valid(at) && (!*only || strcmp(only, at) == 0))
+			add_found(l, at, &st);
+	}
+	l->storage->writable &= !*l->storage->error;
+}
+
 static int by_id(const void *a, const void *b)
 {
 	return strcmp((*(Hv__StoredImage *const *)a)->id, (*(Hv__StoredImage *const *)b)->id);
@@ -186,7 +235,8 @@ Hv__ImageList *images_list(Hv__ImageQuestion *question)
 			continue;
 		}
 		MESSAGE_APPEND(l.list, storages, l.storage);
-		add_storage(&l);
+		(storage_kind_at(l.storage->folder) == STORAGE_KIND_RBD ? add_ceph_pool
+									: add_storage)(&l);
 	}
 	question->n_storages = 0;
 	if (l.list->n_images)

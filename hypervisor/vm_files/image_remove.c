@@ -4,6 +4,7 @@
 #include "hypervisor/storage/image.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/images.h"
+#include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/storage_kind.h"
@@ -31,6 +32,7 @@ static const Hv__LackedStorage *lacked_at(const Hv__NeedQuestion *need, const ch
 	return NULL;
 }
 
+/* `st` is NULL for an image on Ceph. */
 static void check_snapshot(const Hv__NeedQuestion *need, const Hv__SnapshotDefinitionFile *s,
 			   const Hv__StoredImage *image, const struct stat *st)
 {
@@ -51,7 +53,9 @@ static void check_snapshot(const Hv__NeedQuestion *need, const Hv__SnapshotDefin
 	snapshot_read_definition(file);
 	kept_read(file->xml, strlen(file->xml), &kept);
 	for (size_t i = 0; i < kept.count; i++)
-		if (names_image(&kept.at[i], st))
+		if (st ? names_image(&kept.at[i], st)
+		       : kept.at[i].image &&
+			     strcmp(kept.at[i].image, image->path + strlen(HV_RBD)) == 0)
 			fail(HV_REFUSED,
 			     "snapshot %s of VM %s uses %s: delete that snapshot first "
 			     "('hvcluster vm snapshot-delete %s %s')",
@@ -78,6 +82,19 @@ static int lock_alone(const Hv__StoredImage *image, const struct stat *st)
 	return fd;
 }
 
+/* Ceph itself keeps an image that a QEMU has opened since the question was asked. */
+static void remove_from_pool(const Hv__ImageQuestion *question, const Hv__StoredImage *image)
+{
+	_cleanup_message_ Hv__RbdImage *stored = rbd_in_storage(image->path);
+
+	if (image->n_used_by)
+		fail(HV_REFUSED, "%s is used by VM %s", image->id, image->used_by[0]);
+	for (size_t i = 0; i < question->n_snapshots; i++)
+		check_snapshot(question->need, question->snapshots[i], image, NULL);
+	rbd_do("check-remove", stored);
+	rbd_do("remove", stored);
+}
+
 Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
 {
 	_cleanup_message_ Hv__ImageList *list = images_list(question);
@@ -93,6 +110,10 @@ Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
 	if (!list->n_images)
 		fail(HV_NOT_FOUND, "there is no such image");
 	image = list->images[0];
+	if (*image->path != '/') {
+		remove_from_pool(question, image);
+		return list->images[--list->n_images];
+	}
 	if (stat(image->path, &st) != 0)
 		fail_errno("find", image->path);
 	message_set(&question->need->files[0], image->path); /* clusterd lacks a pool's folder */

@@ -8,15 +8,27 @@
 
 #include <string.h>
 
-/* The plan could not know the size of a compressed image. */
+/*
+ * The checks of a foreign image read a file, so one on Ceph is fetched first. The plan could know neither its
+ * size nor that of a compressed one.
+ */
 static void copy_image(const Hv__NewFile *file, const char *path)
 {
+	bool fetches = storage_kind_at(file->source) == STORAGE_KIND_RBD;
+	_cleanup_free_ char *fetched = hv_xasprintf("%s.fetched", path);
 	const struct foreign_image image = {
-	    .path = file->source, .name = file->source, .into = file->image};
-	uint64_t bytes = foreign_image_convert(&image, path, file->bytes);
+	    .path = fetches ? fetched : file->source, .name = file->source, .into = file->image};
+	uint64_t bytes;
 
-	if (foreign_image_is_compressed(&image))
+	if (fetches) {
+		progress_halve();
+		rbd_fetch(file->source, fetched);
+		progress_next_half();
+	}
+	bytes = foreign_image_convert(&image, path, file->bytes);
+	if (fetches || foreign_image_is_compressed(&image))
 		create_check_size(file->source, bytes, file->bytes);
+	file_delete(fetched);
 }
 
 static void make_disk(const Hv__NewFile *file, const char *path, bool thin)

@@ -3,6 +3,7 @@
 #include "hypervisor/vm_files/move.h"
 
 #include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/move/move_xml.h"
 #include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
@@ -127,7 +128,8 @@ static uint64_t check_image(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v
 /* UINT64_MAX: the target does not tell. */
 static uint64_t free_bytes(const Hv__DiskMoveJob *job)
 {
-	const Hv__RbdImage *pool = on_ceph(job, job->move->volumes[0]->to);
+	_cleanup_message_ Hv__RbdImage *pool =
+	    *job->move->folder ? NULL : rbd_in_storage(job->move->place);
 	struct statvfs fs;
 
 	if (pool)
@@ -194,10 +196,33 @@ static void check_unnamed(const Hv__DiskMoveJob *job, const char *volume)
 /* Two paths may lead to one folder. */
 static bool moves_firmware(const Hv__MovedVolume *v)
 {
-	_cleanup_free_ char *from = *v->new_firmware ? path_folder(v->former_firmware) : NULL;
-	_cleanup_free_ char *to = from ? path_folder(v->new_firmware) : NULL;
+	_cleanup_free_ char *from = NULL, *to = NULL;
 
-	return from && !is_same_file(from, to);
+	if (*v->former_firmware != '/' || *v->new_firmware != '/')
+		return *v->new_firmware;
+	from = path_folder(v->former_firmware);
+	to = path_folder(v->new_firmware);
+	return !is_same_file(from, to);
+}
+
+/* An NVRAM goes to Ceph as a part of the firmware state, from which each host makes its file. */
+static void make_nvram_part(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
+{
+	_cleanup_doc_ xmlDocPtr doc = xml_read(job->xml);
+	_cleanup_message_ Hv__FirmwareState *state = NULL;
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *copy = NULL;
+	ProtobufCBinaryData bytes = firmware_file_read(v->from);
+
+	move_xml_switch(doc, v);
+	kept_read_doc(doc, &kept);
+	copy = kept_firmware_copy(&kept, job->uuid);
+	state = firmware_state_read(copy);
+	if (!state)
+		state = MESSAGE_NEW(firmware_state);
+	firmware_part_set(state, HV__FIRMWARE_PART__KIND__NVRAM, bytes);
+	free(bytes.data);
+	firmware_state_write(copy, state);
 }
 
 static void make_image(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
@@ -221,13 +246,15 @@ static void make_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 	file_delete(v->to);
 	if (v->kind == HV__MOVED_VOLUME__KIND__NVRAM && !file_exists(v->from))
 		return; /* libvirt makes it at the first start */
-	if (!is_disk(v))
+	if (!is_disk(v) && image)
+		rbd_fetch(v->from, v->to);
+	else if (!is_disk(v))
 		file_copy(v->from, v->to);
 	else if (job->running || image)
 		finish_program(qemu_img_create(v->to, size_of(job, v)), v->to);
 	else
 		finish_program(qemu_img_convert_at(v->from, v->from_format, v->to, limit), v->to);
-	if (image && !job->running) {
+	if (image && is_disk(v) && !job->running) {
 		message_set(&image->file, v->to);
 		image->bytes_per_s = limit;
 		rbd_do("export", image);
@@ -243,12 +270,16 @@ static void make(const Hv__DiskMoveJob *job)
 {
 	const Hv__MovedVolume *v = job->move->volumes[job->move->at];
 	_cleanup_message_ Hv__FirmwareState *state = NULL;
+	bool becomes_part = v->kind == HV__MOVED_VOLUME__KIND__NVRAM && !*job->move->folder;
 
 	check_unnamed(job, v->to);
-	(*v->to == '/' ? make_file : make_image)(job, v);
+	if (!becomes_part)
+		(*v->to == '/' ? make_file : make_image)(job, v);
 	state = moves_firmware(v) ? firmware_state_read(v->former_firmware) : NULL;
 	if (state)
 		firmware_state_write(v->new_firmware, state);
+	if (becomes_part)
+		make_nvram_part(job, v);
 }
 
 static void undo(const Hv__DiskMoveJob *job)
@@ -262,7 +293,7 @@ static void undo(const Hv__DiskMoveJob *job)
 		rbd_do("remove", on_ceph(job, v->to));
 	if (moves_firmware(v)) {
 		check_unnamed(job, v->new_firmware);
-		file_delete(v->new_firmware);
+		firmware_state_delete(v->new_firmware);
 	}
 	if (file_exists(job->move->folder) && folder_is_empty(job->move->folder))
 		folder_discard(job->move->folder, job->uuid);

@@ -2,6 +2,7 @@
 #include "hypervisor/vm_files/rbd.h"
 
 #include "hypervisor/ceph/rbd_program.h"
+#include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "proto/rbd_pools.h"
@@ -84,9 +85,11 @@ void rbd_do(const char *verb, const Hv__RbdImage *image)
 void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
 {
 	const char *folder = strrchr(files->folder, '/') + 1;
-	_cleanup_free_ char *seed =
-	    hv_xasprintf("%s." SEED_NAME, xml_content(tree_section(doc, "uuid")));
+	_cleanup_free_ char *seed = NULL;
+	char uuid[HV_UUID_LEN + 1] = "";
 
+	domain_xml_uuid(xmlDocGetRootElement(doc), uuid);
+	seed = hv_xasprintf("%s." SEED_NAME, uuid);
 	for (size_t i = 0;
 	     storage_kind_at(spec->rbd_place) == STORAGE_KIND_RBD && i < files->n_files; i++) {
 		xmlNodePtr disk = device_find_source(doc, files->files[i]->name);

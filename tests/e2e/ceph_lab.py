@@ -34,6 +34,12 @@ class Ceph:
     def images(self):
         return self.rbd("ls", "vms").decode().split()
 
+    def rados(self, *words):
+        return self.run("do", "rados", "-p", "vms", *words)
+
+    def small_files(self):
+        return [name for name in self.rados("ls").decode().splitlines() if name.startswith("hvcluster/")]
+
     def contents(self, image):
         return self.rbd("export", "--no-progress", image, "-")
 
@@ -64,13 +70,17 @@ class Ceph:
         wait_until(lambda: all(host["state"] == state and words in host.get("text", "") for host in self.storage()["hosts"]),
                    PATIENCE, f"the storage: {state} {words}", step=1)
 
+    @staticmethod
+    def disk_xml(image, host=f"name='{MONITOR}' port='3300'"):
+        return (f"<disk type='network'><driver type='raw' cache='none'/><source protocol='rbd' name='vms/{image}'><host {host}/>"
+                f"</source><auth username='hv'><secret type='ceph' uuid='{SECRET}'/></auth><target dev='vda' bus='virtio'/></disk>")
+
     def guest(self, name, image=None, host=f"name='{MONITOR}' port='3300'"):
         """The XML of a tiny guest, as an administrator writes it. Without `image` it gets a new one."""
         [path] = self.lab.mkguest(name, tiny=True)
         if not image:
             self.rbd("create", f"vms/{name}", "--size", "8M")
-        disk = (f"<disk type='network'><driver type='raw' cache='none'/><source protocol='rbd' name='vms/{image or name}'><host {host}/>"
-                f"</source><auth username='hv'><secret type='ceph' uuid='{SECRET}'/></auth><target dev='vda' bus='virtio'/></disk>")
+        disk = self.disk_xml(image or name, host)
         xml = self.lab.shared / f"{name}.xml"
         xml.write_text(xml.read_text().replace("</devices>", f"{disk}</devices>"))
         return path

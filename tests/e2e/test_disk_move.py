@@ -227,11 +227,12 @@ def test_a_disk_moves_to_ceph_within_it_and_back(lab, cluster, ceph):
     assert f"{former} is kept (something else needs it)" in run(cluster, "storage drain ceph --to old")
     vm.verify()
 
-    # A TPM's state needs a folder. The clone has one, for its NVRAM.
+    # A TPM's state follows the disk. The clone has its NVRAM in its folder.
     sh(lab, "host1", "qemu-img create -f qcow2 /srv/vms/keeper.qcow2 8M")
     run(cluster, f"vm add {with_nvram(lab, 'keeper', TPM + disk_xml('/srv/vms/keeper.qcow2'))}")
     certificate = Firmware(cluster, "keeper").certificate()
-    refused(cluster, "disk move keeper all ceph", "TPM state")
+    for storage in "ceph", "old":
+        run(cluster, f"disk move keeper all {storage}")
     run(cluster, "vm stop keeper --force")
     run(cluster, "vm clone keeper twin --folder /srv/vms/new")
     for storage, host in (("ceph", "host1"), ("old", "host2")):

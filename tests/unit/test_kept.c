@@ -118,3 +118,29 @@ Test(kept, the_stored_note_of_a_thin_clone_names_its_base)
 	cr_assert_str_eq(path_of(&clone, KEPT_BASE), "/srv/gold/vda");
 	cr_assert_str_eq(path_of(&moved, KEPT_BASE), "");
 }
+
+#define IMAGE(name, more)                                                                          \
+	"<disk type='network'><source protocol='rbd' name='vms/" name "'/>" more "</disk>"
+
+Test(kept, a_vm_on_ceph_has_its_firmware_state_in_the_pool_unless_it_has_a_folder)
+{
+	_cleanup_kept_ struct kept_list pool =
+	    read_vm("", IMAGE("common", "<shareable/>") IMAGE("a-1-vda", "") TPM);
+	_cleanup_kept_ struct kept_list level15 =
+	    read_vm("<os><nvram>/srv/a-1.hvm/nvram.fd</nvram></os>", IMAGE("a-1-vda", "") TPM);
+
+	cr_assert_str_eq(path_of(&pool, KEPT_FIRMWARE), "rbd:vms/a-1-vda/" UUID ".firmware");
+	cr_assert_str_eq(path_of(&level15, KEPT_FIRMWARE), "/srv/a-1.hvm/" UUID ".firmware");
+}
+
+Test(kept, a_seed_on_ceph_belongs_to_the_vm_in_its_name)
+{
+	_cleanup_kept_ struct kept_list own =
+	    read_vm("", IMAGE("a-1-" UUID ".seed.iso", "<readonly/>"));
+	_cleanup_kept_ struct kept_list other =
+	    read_vm("", IMAGE("a-1-other.seed.iso", "<readonly/>"));
+	_cleanup_kept_ struct kept_list stored =
+	    read_vm("", IMAGE("hvcluster-image-" UUID ".seed.iso", "<readonly/>"));
+
+	cr_assert(own.at[0].seed && !other.at[0].seed && !stored.at[0].seed);
+}

@@ -23,7 +23,7 @@ export const PARTS = {
         { arg: "--vcpus", label: "vCPUs", type: "number" },
         { arg: "--disk", label: "Disks", separator: LIST, help: "A size for each disk: 20G, 1.5T" },
         { arg: "--folder", label: "Storage", list: "folders" },
-        { arg: "--storage", ...CEPH_POOL, help: "For the disks. Other files stay in the storage above." },
+        { arg: "--storage", ...CEPH_POOL, help: "Keeps the VM in place of the storage above." },
         { arg: "--net", label: "Network", list: "networks", required: true, none: "No network" },
         { arg: "--tag", label: "Tags", separator: LIST, placeholder: "web, production" },
     ],
