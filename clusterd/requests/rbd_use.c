@@ -4,7 +4,6 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/firmware_files.h"
-#include "hypervisor/definition/media.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
 #include "resource/state/level.h"
@@ -100,13 +99,14 @@ char *rbd_list_own(const struct cluster *c, const struct vm *vm, Hv__VmFiles *fi
 	_cleanup_free_ char *xml = NULL, *why = NULL;
 	size_t len;
 	_cleanup_doc_ xmlDocPtr doc = tree_read(vm_xml(vm, &xml, &len, &why) ? xml : NULL);
+	_cleanup_kept_ struct kept_list kept = {0};
 	const char *stays = NULL;
 
-	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+	kept_read_doc(doc, &kept);
+	for (size_t i = 0; i < kept.count; i++) {
+		const struct kept *k = &kept.at[i];
 		const char *image =
-		    disk_is_own(disk) || is_seed_image_of(device_source(disk), vm->uuid)
-			? disk_image(disk)
-			: NULL;
+		    k->seed || (k->kind == KEPT_DISK && k->use == KEPT_OWN) ? k->image : NULL;
 
 		if (rbd_storage_of(c, image))
 			MESSAGE_APPEND(files, old_images, hv_xstrdup(image));

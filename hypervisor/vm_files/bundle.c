@@ -384,7 +384,8 @@ static void join_parts(const struct bundle *b, const char *reference, const char
 	pack_close(&p);
 }
 
-void bundle_convert(const struct bundle *b, const char *reference, const char *to, uint64_t bytes)
+void bundle_convert(const struct bundle *b, const char *reference, const char *to, const char *into,
+		    uint64_t bytes)
 {
 	const struct bundle_file *file = bundle_find(b, reference);
 	_cleanup_free_ char *packed = hv_xasprintf("%s.packed", to);
@@ -405,6 +406,7 @@ void bundle_convert(const struct bundle *b, const char *reference, const char *t
 		bundle_check_size(&image, "the disk", bytes);
 	}
 	progress_next_half();
+	image.into = into;
 	foreign_image_convert(&image, to, bytes);
 	file_delete(packed);
 }

@@ -39,7 +39,8 @@ void bundle_check_size(const struct foreign_image *image, const char *disk, uint
 /* False: the image must be unpacked or decompressed first. */
 bool bundle_image(const struct bundle *b, const struct bundle_file *file,
 		  struct foreign_image *ret);
-/* Checks a disk against the manifest, and copies it to a new qcow2 file of at least `bytes`. */
-void bundle_convert(const struct bundle *b, const char *reference, const char *to, uint64_t bytes);
+/* Checks a disk against the manifest, and copies it as foreign_image_convert() does. */
+void bundle_convert(const struct bundle *b, const char *reference, const char *to, const char *into,
+		    uint64_t bytes);
 
 #endif

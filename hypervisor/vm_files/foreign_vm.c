@@ -341,6 +341,6 @@ bool foreign_make(struct bundle *b, const Hv__VmFiles *files, const Hv__NewFile 
 		bundle_open(b, files->archive, true);
 	if (!b->sum || strcmp(b->sum, files->source_sum) != 0)
 		fail(HV_TRY_AGAIN, "%s was replaced meanwhile: repeat the command", files->archive);
-	bundle_convert(b, file->source, path, file->bytes);
+	bundle_convert(b, file->source, path, file->image, file->bytes);
 	return true;
 }

@@ -73,7 +73,8 @@ static void make_each(const Hv__VmPlan *plan)
 			progress_part(passes * disks_done++,
 				      passes * files_count(files, file->kind));
 		if (foreign_make(&bundle, files, file, path)) {
-			path_sync(path);
+			if (!*file->image)
+				path_sync(path);
 		} else if (file->kind == HV__NEW_FILE__KIND__DISK) {
 			make_disk(file, path, files->thin);
 			if (!*file->image)

@@ -6,6 +6,7 @@ import os
 
 import pytest
 
+from conftest import bindir
 from labkit import PATIENCE, wait_until
 from media import write_iso
 from test_ceph import MIB, disks
@@ -188,3 +189,35 @@ def test_isos_and_disk_images_in_the_pool(lab, cluster, ceph):
     for name in "a b.iso", "base.qcow2.gz", "thin.qcow2.gz":
         cluster.run("image", "remove", f"ceph:{name}", "--yes")
     assert_nothing_left(lab, ceph)
+
+
+@pytest.mark.hosts(2)
+@pytest.mark.former("ac644b6")
+def test_a_pool_takes_files_only_when_the_upgrade_is_finished(lab, cluster, ceph):
+    prepare(lab, ceph)
+    for host in lab.hosts:
+        sh(lab, host, "mkdir -p /srv/vms/saved; rm -rf /var/lib/hvcluster/saved; ln -s /srv/vms/saved /var/lib/hvcluster/saved")
+    run(cluster, f"vm create made {UEFI} --storage ceph --folder /srv/vms")
+    ceph.rbd("create", "vms/added", "--size", "8M")
+    run(cluster, f"vm add {with_nvram(lab, 'added', TPM + ceph.disk_xml('added'))}")
+    certificates = {vm: vm.certificate() for vm in (Ovmf(cluster, "made"), Firmware(cluster, "added"))}
+
+    def restart_all(host, word):
+        for vm, certificate in certificates.items():
+            vm.write(word)
+            vm.restart(host)
+            assert (vm.word(), vm.certificate()) == (word, certificate)
+
+    for host in lab.hosts:
+        lab.install(host, bindir())
+        cluster.run("upgrade", "restart", host=host)
+        cluster.wait_settled()
+        restart_all("host1", "one")
+        restart_all("host2", "two")
+    refused(cluster, "upgrade", *f"vm create new {UEFI} --storage ceph".split())
+    refused(cluster, "upgrade", "image", "list", "ceph")
+    assert not ceph.small_files()
+    cluster.run("upgrade", "finish")
+    wait_until(lambda: not list(lab.shared.glob("saved/*.firmware")), PATIENCE, "the move of the copy")
+    restart_all("host1", "new")
+    assert [name.split("/")[1] for name in ceph.small_files()] == ["added"] and list(lab.shared.glob("made-*.hvm/*.firmware"))

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* VMs on local storage: where they may go, and which copy of their disks counts. */
+#include "proto/message.h"
+#include "proto/vmfiles.pb-c.h"
 #include "resource/controller/roll_tied.h"
 #include "resource/placement/fitness.h"
 #include "tests/unit/brain_world.h"
@@ -265,6 +267,33 @@ Test(local, a_shared_folder_is_not_copied_onto_itself)
 	assert_refused("in fact shared");
 	add_storage("local");
 	assert_refused("not local");
+}
+
+Test(local, a_work_folder_there_does_not_tie_a_vm_on_ceph)
+{
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	files.folder = OWN "/web-1.hvm";
+	files.pool = "rbd:vms";
+	add.name = task.name = "web";
+	add.uuid = (char *)uuid_of("web");
+	add.xml = "<domain/>";
+	add.mem_mib = add.vcpus = 1;
+	task.kind = "create";
+	task.node = "host1";
+	task.create = &add;
+	task.new_uuid = true;
+	task.data = message_pack(&files.base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	command(w, &cmd);
+	free(task.data.data);
+	result_of(w, op(w, vm(w, "web")->task->step_op), HV_OK, ABSENT, "");
+	cr_assert_str_eq(vm(w, "web")->task->step, "files-check-shared");
+	cr_assert_eq(vm(w, "web")->fitness.disk_host, 0);
 }
 
 Test(local, the_storage_keeps_its_kind_during_a_migration)
