@@ -347,6 +347,8 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/snapshot.c \
 	resource/controller/task/snapshot_compare.c resource/controller/task/snapshot_compare.h \
 	resource/controller/task/snapshot_review.c resource/controller/task/snapshot_review.h \
+	resource/controller/task/snapshot_inspect.c \
+	resource/controller/task/snapshot_rollback.c resource/controller/task/snapshot_rollback.h \
 	resource/controller/task/snapshot_cleanup.c resource/controller/task/snapshot_plan.c resource/controller/task/snapshot_plan.h \
 	resource/controller/task/task.c resource/controller/task/task.h \
 	resource/controller/task/task_data.c \
@@ -562,6 +564,8 @@ libhypervisor_a_SOURCES = \
 	hypervisor/ceph/rbd_hosts.c hypervisor/ceph/rbd_hosts.h \
 	hypervisor/ceph/rbd_keys.c hypervisor/ceph/rbd_keys.h \
 	hypervisor/ceph/rbd_locks.c hypervisor/ceph/rbd_locks.h \
+	hypervisor/ceph/rbd_call.c hypervisor/ceph/rbd_call.h \
+	hypervisor/ceph/rbd_memory.c hypervisor/ceph/rbd_memory.h \
 	hypervisor/ceph/rbd_qemu.c hypervisor/ceph/rbd_qemu.h \
 	hypervisor/ceph/rbd_step.c hypervisor/ceph/rbd_step.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
@@ -654,6 +658,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/snapshot/merge_apparmor.c hypervisor/snapshot/merge_apparmor.h \
 	hypervisor/snapshot/snapshot_merge.c \
 	hypervisor/snapshot/snapshot_step.c hypervisor/snapshot/snapshot_step.h \
+	hypervisor/snapshot/snapshot_rbd.c hypervisor/snapshot/snapshot_rbd.h \
 	hypervisor/snapshot/snapshot_take.c \
 	hypervisor/snapshot/snapshot_xml.c hypervisor/snapshot/snapshot_xml.h \
 	hypervisor/task/step.c hypervisor/task/step.h \
@@ -697,6 +702,7 @@ hypervisor_rbd_volume_SOURCES = \
 	hypervisor/rbd_volume/object.c hypervisor/rbd_volume/stream.c \
 	hypervisor/ceph/rbd_qemu.c hypervisor/running/qemu_proc.c hypervisor/rbd_volume/blocklist.c \
 	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
+	hypervisor/rbd_volume/memory.c hypervisor/rbd_volume/survey.c \
 	hypervisor/rbd_volume/snapshot.c \
 	hypervisor/rbd_volume/rbd_volume.h hypervisor/rbd_volume/volume.c
 hypervisor_rbd_volume_LDADD = libchild.a $(PROTO_LDADD) $(JANSSON_LIBS) -lrbd -lrados
@@ -1294,6 +1300,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_site \
 	tests/unit/test_brain_snapshot \
 	tests/unit/test_brain_snapshot_faults \
+	tests/unit/test_brain_snapshot_rbd \
 	tests/unit/test_brain_state \
 	tests/unit/test_brain_storage \
 	tests/unit/test_brain_storages \

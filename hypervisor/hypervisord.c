@@ -13,6 +13,7 @@
  *    |                                |                                              |
  *    +------ messages ------------- guests <------ a pool of its own, which asks ----+
  */
+#include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/compat/fitness_watch.h"
 #include "hypervisor/backup/backup.h"
 #include "hypervisor/conn.h"
@@ -573,6 +574,7 @@ static const char *compose(struct hypervisord *h)
 	open_register(h);
 	migrate_init(wake_from_thread);
 	vm_files_init(h->opt.state_dir);
+	rbd_memory_init(h->opt.state_dir, h->opt.run_dir);
 	backup_init(h->opt.uri, h->opt.state_dir, h->opt.run_dir);
 	firmware_watch_init(h->mailbox, h->opt.state_dir, setup_take_uncopied, h->setup);
 	reset_init(h->opt.uri, h->opt.state_dir);

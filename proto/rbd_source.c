@@ -99,3 +99,15 @@ char *rbd_place_of(const char *image)
 {
 	return hv_xasprintf(HV_RBD "%.*s", (int)strcspn(image, "/"), image);
 }
+
+bool rbd_is_memory(const char *name)
+{
+	return strstr(name, RBD_MEMORY_MARK) && strcmp(strrchr(name, '.'), ".save") == 0;
+}
+
+char *rbd_memory_name(const char *image, const char *uuid, const char *file)
+{
+	_cleanup_free_ char *place = rbd_place_of(image);
+
+	return hv_xasprintf("%s/%s" RBD_MEMORY_MARK "%s", place, uuid, file);
+}

@@ -38,6 +38,12 @@ bool rbd_key_valid(const char *key);
 /* The user's key in a keyring, or the text itself if it is only a key. Malloc'ed; NULL: none. */
 char *rbd_key_find(const char *text, const char *user);
 
+/* The name of an image with saved memory has this mark, and ends with ".save". */
+#define RBD_MEMORY_MARK ".memory."
+bool rbd_is_memory(const char *name);
+/* "rbd:POOL/UUID.memory.FILE" for the memory of `vm save`, in the pool of `image`. Malloc'ed. */
+char *rbd_memory_name(const char *image, const char *uuid, const char *file);
+
 /* "rbd:vms" for the image "vms/db". Malloc'ed. */
 char *rbd_place_of(const char *image);
 

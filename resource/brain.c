@@ -40,6 +40,7 @@
 #include "resource/controller/stop_note.h"
 #include "resource/controller/storage_loss.h"
 #include "resource/controller/storage_shown.h"
+#include "resource/controller/task/snapshot_rollback.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/unfence.h"
 #include "resource/controller/upgrade.h"
@@ -190,6 +191,7 @@ static void settle_vms(struct cluster *c)
 		if (vm->request)
 			vm_touch(c, vm); /* and its request is looked at */
 		vm_settle(c, vm);
+		rollback_refuse_start(c, vm);
 		task_compare_if_due(c, vm);
 	}
 }

@@ -27,8 +27,14 @@ static void read_vm(const struct vm *vm, struct kept_list *ret)
 		kept_read_changes(vm->changes->data, vm->changes->len, ret);
 	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
 		kept_add_disk(vm->task->claims[i], ret);
-	for (size_t i = 0; i < vm->snapshots.n_files; i++)
-		kept_add_disk(vm->snapshots.files[i].path, ret);
+	for (size_t i = 0; i < vm->snapshots.n_files; i++) {
+		const char *path = vm->snapshots.files[i].path;
+		/* A revert would roll the image back, also a detached one. */
+		_cleanup_free_ char *disk =
+		    hv_xstrndup(path, strcspn(path, snapshot_in_pool(path) ? "@" : ""));
+
+		kept_add_disk(disk, ret);
+	}
 }
 
 /* An XML need not name its NVRAM: libvirt names it after the VM then. */

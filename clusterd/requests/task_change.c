@@ -42,6 +42,18 @@ static bool claim_disks(const struct cluster *c, Hv__VmTask *task, const char *o
 	return any;
 }
 
+static bool has_image_of(const struct kept_list *list, const struct snapshot_file *f)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		_cleanup_free_ char *image =
+		    list->at[i].image ? hv_xasprintf(HV_RBD "%s", list->at[i].image) : NULL;
+
+		if (image && snapshot_is_of_image(f->path, image))
+			return true;
+	}
+	return false;
+}
+
 /* The name of an overlay lasts only until the merge. */
 static char *detached_overlay(const struct vm *vm, const char *old_xml, const char *xml)
 {
@@ -54,6 +66,10 @@ static char *detached_overlay(const struct vm *vm, const char *old_xml, const ch
 	for (size_t i = 0; i < t->n_files; i++) {
 		const struct snapshot_file *f = &t->files[i];
 
+		if (has_image_of(&before, f) && !has_image_of(&after, f))
+			return hv_xstrdup(
+			    "the disk has snapshots: a revert to one of them attaches it "
+			    "again, and discards its later data");
 		if (f->backing && kept_find(&before, f->path) && !kept_find(&after, f->path))
 			return hv_xasprintf(
 			    "the disk has snapshots: its data is in %s until they are "

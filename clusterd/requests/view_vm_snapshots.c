@@ -3,6 +3,7 @@
 #include "clusterd/requests/view_items.h"
 
 #include "proto/message.h"
+#include "resource/controller/task/snapshot_rollback.h"
 
 #include <inttypes.h>
 
@@ -76,6 +77,11 @@ static char *warning_of(const struct view *v, const struct vm *vm)
 	uint64_t days =
 	    t->n_items && now_ms > t->items->wall_ms ? (now_ms - t->items->wall_ms) / DAY_MS : 0;
 
+	if (t->half_reverted && !vm->task) {
+		_cleanup_free_ char *remedy = rollback_remedy(vm);
+
+		return hv_xasprintf("VM %s: " HALF_REVERTED_TEXT ": %s", vm->name, remedy);
+	}
 	if (merge_is_due(vm))
 		return hv_xasprintf("VM %s: the merge of a deleted snapshot is not finished: "
 				    "hvcluster vm snapshot-merge %s",
@@ -95,7 +101,8 @@ void view_snapshot_summary(const struct view *v, Hv__StatusResponse *s)
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
 		const struct snapshot_tree *t = &vm->snapshots;
-		_cleanup_free_ char *warning = t->n_files ? warning_of(v, vm) : NULL;
+		_cleanup_free_ char *warning =
+		    t->n_files || t->half_reverted ? warning_of(v, vm) : NULL;
 
 		if (warning && s->snapshot_warnings++ < VMS_WARNED_MAX)
 			MESSAGE_APPEND(s, warnings, steal_ptr(warning));

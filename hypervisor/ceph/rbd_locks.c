@@ -6,7 +6,6 @@
 #include "hypervisor/ceph/rbd_program.h"
 #include "proto/clock.h"
 #include "proto/message.h"
-#include "proto/thread.h"
 
 #define POLL_MS 50
 #define SLOW_POLL_MS 500
@@ -24,19 +23,9 @@ struct looks {
 	const char *trouble;
 };
 
-static void *await_unlock(void *program)
-{
-	program_wait(program, RBD_CALL_S * 1000);
-	program_free(program);
-	return NULL;
-}
-
 static void unlock(const Hv__RbdImage *image)
 {
-	struct program *p = rbd_program_start("unlock", image, RBD_CALL_S);
-
-	if (!thread_start(await_unlock, p))
-		program_free(p);
+	rbd_program_detach(rbd_program_start("unlock", image, RBD_CALL_S));
 }
 
 /* Other VMs may have the lock of a shared disk. */

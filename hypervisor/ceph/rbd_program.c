@@ -3,6 +3,7 @@
 
 #include "proto/child.h"
 #include "proto/message.h"
+#include "proto/thread.h"
 
 struct program *rbd_program_start(const char *verb, const Hv__RbdImage *image, uint32_t timeout_s)
 {
@@ -23,6 +24,19 @@ struct program *rbd_program_start_with(const char *verb, const Hv__RbdImage *ima
 			       fd);
 	free(packed.data);
 	return p;
+}
+
+static void *await_detached(void *program)
+{
+	program_wait(program, RBD_CALL_S * 1000);
+	program_free(program);
+	return NULL;
+}
+
+void rbd_program_detach(struct program *p)
+{
+	if (p && !thread_start(await_detached, p))
+		program_free(p);
 }
 
 enum hv_rc rbd_program_rc(const struct program *p)

@@ -17,6 +17,8 @@ struct program *rbd_program_start(const char *verb, const Hv__RbdImage *image, u
 /* For the verbs that read or write their data on a descriptor. */
 struct program *rbd_program_start_with(const char *verb, const Hv__RbdImage *image,
 				       uint32_t timeout_s, int fd);
+/* Takes a program whose result nobody waits for. NULL is fine. */
+void rbd_program_detach(struct program *p);
 /* After the end. The text is NULL for HV_OK. */
 enum hv_rc rbd_program_rc(const struct program *p);
 const char *rbd_program_error(const struct program *p);

@@ -2,6 +2,7 @@
 #include "hypervisor/compat/target.h"
 
 #include "hypervisor/compat/can_run.h"
+#include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/migration/carry.h"
 #include "hypervisor/xml/xpath.h"
@@ -52,7 +53,7 @@ static Hv__CanRunQuery *needs_of(virDomainPtr d, const char *definition, bool sa
 	needs->running = d != NULL;
 	message_set(&needs->xml, xml ? xml : definition);
 	message_set(&needs->cpu, cpu ? cpu : "");
-	if (saves)
+	if (saves && !rbd_memory_is_pooled(definition))
 		MESSAGE_APPEND(needs, new_files,
 			       save_path(definition, strlen(definition), "memory"));
 	return needs;

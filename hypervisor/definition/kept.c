@@ -429,7 +429,7 @@ void kept_list_done(struct kept_list *list)
 
 char *kept_beside(const struct kept_list *list, const char *file)
 {
-	if (*file == '/')
+	if (*file == '/' || storage_kind_at(file) == STORAGE_KIND_RBD)
 		return hv_xstrdup(file);
 	return hv_xasprintf("%s/%s", list->folder ? list->folder : KEPT_SPARE_FOLDER, file);
 }

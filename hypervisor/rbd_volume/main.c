@@ -18,6 +18,7 @@ static const struct {
 	void (*run)(const struct ceph *c);
 } verbs[] = {
     {"show", pool_show},	/* writes an object, and prints as `storage-probe --show` does */
+    {"probe", pool_show},	/* the same, with errors where the other verbs have them */
     {"check", pool_check},	/* the same, and has the user all rights? */
     {"get-object", object_get}, /* prints its version */
     {"put-object", object_put},
@@ -40,6 +41,9 @@ static const struct {
     {"resnapshot", snapshot_retake}, /* replaces it */
     {"unsnapshot", snapshot_delete},
     {"check-unused", lock_check_unused},
+    {"survey", survey_parts}, /* "1" or "0" for each snapshot, memory or object in `names` */
+    {"store-memory", memory_store},
+    {"remove-memory", memory_remove}, /* all such images that begin with the name */
     {"rollback", snapshot_roll_back}, /* HV_BUSY while a living client has the image open */
 };
 

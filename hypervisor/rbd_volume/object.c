@@ -24,6 +24,13 @@ static uint64_t version_of(const struct ceph *c, const char *object, uint64_t *r
 	return rados_get_last_version(c->pool);
 }
 
+bool object_exists(const struct ceph *c)
+{
+	_cleanup_free_ char *object = object_name(c);
+
+	return version_of(c, object, &(uint64_t){0}) != RBD_NO_OBJECT;
+}
+
 /* False: the object has another version by now. */
 static bool read_version(const struct ceph *c, const char *object, uint64_t version, uint64_t bytes)
 {

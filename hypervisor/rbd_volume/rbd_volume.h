@@ -34,6 +34,7 @@ void pool_check(const struct ceph *c);
 
 /* ---- object.c and stream.c, which have their data on this descriptor */
 #define DATA_FD 3
+bool object_exists(const struct ceph *c);
 void object_get(const struct ceph *c);
 void object_put(const struct ceph *c);
 void object_remove(const struct ceph *c);
@@ -51,6 +52,11 @@ void blocklist_check(const struct ceph *c);
 char *blocklist_add_fenced(const struct ceph *c);
 /* Returns if the cluster has not blocked this host, or the host is outside the cluster. */
 void blocklist_leave(const struct ceph *c);
+
+/* ---- memory.c, survey.c */
+void memory_store(const struct ceph *c);
+void memory_remove(const struct ceph *c);
+void survey_parts(const struct ceph *c);
 
 /* ---- lock.c */
 void lock_show(const struct ceph *c);

@@ -258,7 +258,7 @@ static enum job_step start_absent(struct job *j, virConnectPtr v, const struct s
 	if (!rbd_locks_before_start(j, v, &step))
 		return step;
 	if (*j->leftover)
-		save_delete(j->xml, j->xml_len, j->leftover);
+		save_delete_leftover(j);
 	if (steering_delays(j->accepted_us) && j->deadline_us > mono_us() + STEERING_START_WAIT_US)
 		return job_wait(j, LIFECYCLE_AGAIN_MS);
 	if (!overlays_settle(j))
@@ -316,7 +316,11 @@ static enum job_step start_step(struct job *j, virConnectPtr v, struct sight *s)
 
 enum job_step lifecycle_start(struct job *j, struct conn *c)
 {
-	return lifecycle_after_look(j, c, start_step);
+	enum job_step step = lifecycle_after_look(j, c, start_step);
+
+	if (step == JOB_DONE)
+		save_unstage(j);
+	return step;
 }
 
 /* ---- DESTROY and STOP */
@@ -563,7 +567,7 @@ static enum job_step resume_step(struct job *j, virConnectPtr v, struct sight *s
 	if (d && j->set_clock && !agent_set_time(d))
 		job_finish(j, HV_OK, "the guest's agent did not set the clock");
 	if (*j->leftover)
-		save_delete(j->xml, j->xml_len, j->leftover);
+		save_delete_leftover(j);
 	return JOB_DONE;
 }
 

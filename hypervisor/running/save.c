@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/save.h"
 
+#include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/devices.h"
@@ -25,16 +26,20 @@ struct save {
 	atomic_uint users;
 	struct conn *conn;
 	char *path;
+	char *image; /* `path` is its staging file; NULL: the memory stays in a folder */
+	struct program *storing;
 	char uuid[HV_UUID_LEN + 1];
 	atomic_bool calling;
 	char error[HV_TEXT_MAX]; /* the thread's while `calling` */
-	bool called, timed_out;
+	bool called, timed_out, complete;
 };
 
 static void save_put(struct save *save)
 {
 	if (!save || atomic_fetch_sub(&save->users, 1) > 1)
 		return;
+	program_free(save->storing);
+	free(save->image);
 	free(save->path);
 	free(save);
 }
@@ -59,12 +64,44 @@ static void *run_call(void *data)
 	return NULL;
 }
 
-static enum job_step vm_gone(struct job *j, virConnectPtr v, const struct save *save)
+/* The guest has ended, so its memory counts even if Ceph does not take it. */
+static enum job_step keep_here(struct job *j, const struct save *save)
+{
+	_cleanup_free_ char *kept = rbd_memory_kept(save->image), *why = hv_xstrdup(j->text);
+
+	if (save->complete)
+		rename(save->path, kept);
+	if (!file_call(FILE_SYNC, kept, NULL))
+		return job_finish(j, HV_IO, "the VM has ended, and its memory is not saved: %s",
+				  why);
+	return job_finish(j, HV_OK,
+			  "%s (warning: only this host can resume the VM, because Ceph did not "
+			  "take the memory: %s)",
+			  kept, why);
+}
+
+static enum job_step store(struct job *j, const struct save *save)
+{
+	if (save->storing && !program_poll(save->storing, j, "writing the memory to Ceph"))
+		return JOB_WAIT;
+	if (!save->storing || program_error(save->storing))
+		return keep_here(j, save);
+	return job_finish(j, HV_OK, "%s", save->image);
+}
+
+static enum job_step vm_gone(struct job *j, virConnectPtr v, struct save *save)
 {
 	_cleanup_free_ char *xml = virDomainSaveImageGetXMLDesc(v, save->path, 0);
 
 	if (!xml && virConnectIsAlive(v) != 1)
 		return lifecycle_again(j, POLL_MS, "the connection to libvirt was lost");
+	if (save->image) {
+		save->complete = xml;
+		/* Without the file, an earlier hypervisord may have stored it. */
+		save->storing = xml ? rbd_memory_store(j, save->image)
+				    : rbd_call_start(j, "size", save->image, -1);
+		return store(j, save);
+	}
 	if (!xml)
 		return job_finish(j, HV_NOT_FOUND, "the VM ended before its memory was saved");
 	/*
@@ -105,8 +142,8 @@ static enum job_step begin(struct job *j, virConnectPtr v, virDomainPtr d, struc
 
 	if (freeze_pending(j->uuid))
 		return job_finish(j, HV_BUSY, FREEZE_PENDING_TEXT);
-	if (!has_room(j, d, save->path) || (runs && !target_accepts(j, v)) ||
-	    !activate_disks(j, d, false))
+	if (!(save->image ? rbd_memory_fits(j, d, save->image) : has_room(j, d, save->path)) ||
+	    (runs && !target_accepts(j, v)) || !activate_disks(j, d, false))
 		return JOB_DONE;
 	devices_tell_now(d);
 	atomic_store(&j->doing, "virDomainSuspend");
@@ -171,16 +208,24 @@ static enum job_step step(struct job *j, virConnectPtr v, struct sight *s)
 
 enum job_step save_step(struct job *j, struct conn *c)
 {
+	struct save *save = j->state;
+	enum job_step next;
+
 	if (!*j->memory_file)
 		return job_finish(j, HV_BAD_INPUT, "the job names no memory file");
-	if (!j->state) {
-		struct save *save = hv_xcalloc(1, sizeof(*save));
-
+	if (!save) {
+		save = hv_xcalloc(1, sizeof(*save));
 		atomic_store(&save->users, 1);
 		save->conn = c;
-		save->path = save_path(j->xml, j->xml_len, j->memory_file);
+		save->image = rbd_memory_image(j, j->memory_file);
+		save->path = save->image ? rbd_memory_staging(save->image)
+					 : save_path(j->xml, j->xml_len, j->memory_file);
 		memcpy(save->uuid, j->uuid, sizeof(save->uuid));
 		j->state = save;
 	}
-	return lifecycle_after_look(j, c, step);
+	next = save->storing ? store(j, save) : lifecycle_after_look(j, c, step);
+	/* A job that could not see its VM is sent again, and may find a complete file. */
+	if (next == JOB_DONE && save->image && j->observed != HV__OBSERVED__OBSERVED_UNKNOWN)
+		rbd_memory_unstage(save->image);
+	return next;
 }

@@ -6,7 +6,8 @@
  * itself, so a complete file proves that the guest has not run since, also to a job that is sent
  * again after a crash. resource/controller/saved.h has the cluster's side.
  *
- * A file name without a folder is beside the VM's first disk file, or in KEPT_SPARE_FOLDER if it has none.
+ * A file name without a folder is beside the VM's first disk file. If it has none, the memory is in its
+ * Ceph pool (hypervisor/ceph/rbd_memory.h), or else in KEPT_SPARE_FOLDER.
  */
 #ifndef HV_HYPERVISOR_RUNNING_SAVE_H
 #define HV_HYPERVISOR_RUNNING_SAVE_H
@@ -16,9 +17,11 @@
 #include "hypervisor/storage/save_path.h"
 
 /* ---- save_file.c. `xml` is the VM's definition. */
-/* False: errno says why. */
-bool save_delete(const void *xml, size_t len, const char *file);
+/* Failures are ignored, and Ceph is not waited for. */
+void save_delete_leftover(struct job *j);
+/* At the end of a START. */
+void save_unstage(const struct job *j);
 /* Restores the job's memory file, paused, on the disks of `xml`. NULL: *ret_why, which the caller frees. */
-virDomainPtr save_restore(const struct job *j, virConnectPtr v, const char *xml, char **ret_why);
+virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char **ret_why);
 
 #endif

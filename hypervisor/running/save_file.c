@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
+#include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/xml/xpath.h"
 #include "hypervisor/migration/owner_label.h"
 #include "hypervisor/running/save.h"
@@ -12,21 +13,43 @@
 
 #define DISKS "/domain/devices/disk"
 
-bool save_delete(const void *xml, size_t len, const char *file)
+static bool save_delete(const void *xml, size_t len, const char *file)
 {
 	_cleanup_free_ char *path = save_path(xml, len, file);
 
 	return file_call(FILE_DELETE, path, NULL) || errno == ENOENT;
 }
 
+void save_delete_leftover(struct job *j)
+{
+	_cleanup_free_ char *image = rbd_memory_image(j, j->leftover);
+
+	if (image)
+		rbd_program_detach(rbd_memory_delete(j, image));
+	else
+		save_delete(j->xml, j->xml_len, j->leftover);
+}
+
+void save_unstage(const struct job *j)
+{
+	_cleanup_free_ char *image = rbd_memory_image(j, j->memory_file);
+
+	if (image)
+		rbd_memory_unstage(image);
+}
+
 enum job_step discard_step(struct step *s)
 {
 	const Hv__DiscardTask *data = step_data(s, &hv__discard_task__descriptor);
+	_cleanup_free_ char *image = rbd_memory_image(s->job, data->file), *why = NULL;
+	_cleanup_program_ struct program *p = image ? rbd_memory_delete(s->job, image) : NULL;
 
-	if (save_delete(s->xml, strlen(s->xml), data->file))
+	if (image ? rbd_call_wait(s->job, p, s->job->deadline_us - JOB_STUCK_US)
+		  : save_delete(s->xml, strlen(s->xml), data->file))
 		return step_done(s);
+	why = hv_xstrdup(image ? s->job->text : strerror(errno));
 	return job_finish(s->job, HV_IO, "the memory is given up, but %s was not deleted: %s",
-			  data->file, strerror(errno));
+			  image ? image : data->file, why);
 }
 
 static void copy_type(xmlNodePtr to, xmlNodePtr from)
@@ -49,21 +72,24 @@ static void use_disks(xmlDocPtr saved, xmlDocPtr defined)
 		copy_type(to, from);
 		copy_type(tree_child(to, "driver"), tree_child(from, "driver"));
 		tree_copy_child(to, from, "source");
+		tree_copy_child(to, from, "auth");
 		tree_copy_child(to, from, "backingStore");
 	}
 }
 
-virDomainPtr save_restore(const struct job *j, virConnectPtr v, const char *xml, char **ret_why)
+virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char **ret_why)
 {
-	_cleanup_free_ char *path = save_path(j->xml, j->xml_len, j->memory_file);
+	_cleanup_free_ char *image = rbd_memory_image(j, j->memory_file);
+	_cleanup_free_ char *path =
+	    image ? rbd_memory_fetch(j, image) : save_path(j->xml, j->xml_len, j->memory_file);
 	_cleanup_free_ char *stored =
-	    virDomainSaveImageGetXMLDesc(v, path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
+	    path ? virDomainSaveImageGetXMLDesc(v, path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE) : NULL;
 	_cleanup_doc_ xmlDocPtr saved = tree_read(stored), defined = tree_read(xml);
 	_cleanup_free_ char *uuid = xpath_first(saved, "/domain/uuid"), *joined = NULL;
 	bool foreign = uuid && strcmp(uuid, j->uuid) != 0;
 	virDomainPtr d = NULL;
 
-	if (*j->memory_file == '/') /* a snapshot's */
+	if (strchr(j->memory_file, '/')) /* a snapshot's */
 		use_disks(saved, defined);
 	owner_label_drop_all(saved, defined);
 	joined = xpath_xml(saved, "/domain");
@@ -74,6 +100,9 @@ virDomainPtr save_restore(const struct job *j, virConnectPtr v, const char *xml,
 		*ret_why =
 		    hv_xasprintf("%s cannot be restored: %.250s; put back what is missing, or give "
 				 "the saved memory up with 'hvcluster vm stop' and 'vm discard'",
-				 path, foreign ? "the file is of another VM" : conn_error());
+				 image ? image : path,
+				 !path	   ? j->text
+				 : foreign ? "the file is of another VM"
+					   : conn_error());
 	return d;
 }

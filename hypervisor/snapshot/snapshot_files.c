@@ -5,7 +5,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "hypervisor/disk/qemu_img.h"
-#include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/snapshot/snapshot_rbd.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
@@ -48,7 +48,8 @@ static bool run(struct step *s, struct program *p)
 static bool create_overlays(struct step *s, const Hv__SnapshotTask *d)
 {
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (!vm_files(s, "overlay", &d->disks[i]->base, NULL))
+		if (!rbd_is_object(d->disks[i]->image) &&
+		    !vm_files(s, "overlay", &d->disks[i]->base, NULL))
 			return false;
 	return true;
 }
@@ -206,9 +207,9 @@ enum job_step snapshot_branch_step(struct step *s)
 	_cleanup_free_ char *xml = read_definition(s, d), *saved = NULL;
 	_cleanup_(reverted_done) struct reverted r = {0};
 
-	if (!xml)
+	if (!xml || !snapshot_rbd_probe(s, d))
 		return JOB_DONE;
-	if (*d->memory_file) {
+	if (*d->memory_file == '/') {
 		saved = virDomainSaveImageGetXMLDesc(s->v, d->memory_file, 0);
 		if (!saved)
 			return step_libvirt_failed(
@@ -247,7 +248,8 @@ static void remark_on_added_disks(char **remarks, const char *present, const Hv_
 	for (size_t i = 0; i < d->n_replaced; i++)
 		kept_add_disk(d->replaced[i]->image, &after);
 	for (const struct kept *k = before.at; d->compares && k < before.at + before.count; k++)
-		if (k->kind == KEPT_DISK && !kept_find(&after, k->path))
+		if (k->kind == KEPT_DISK &&
+		    !(k->image ? kept_has_like(&after, k) : kept_find(&after, k->path) != NULL))
 			add_remark(remarks, hv_xasprintf("disk %s is detached, and %s is kept",
 							 k->target, k->name));
 }
@@ -323,14 +325,16 @@ enum job_step snapshot_remove_step(struct step *s)
 {
 	const Hv__SnapshotTask *d = snapshot_data(s);
 
-	for (size_t i = 0; i < d->n_files; i++) {
+	for (size_t i = 0; !s->state && i < d->n_files; i++) {
 		_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, d->files[i]);
 		const char *suffix = strrchr(d->files[i], '.');
 		bool is_definition = suffix && strcmp(suffix, ".xml") == 0;
 
+		if (rbd_is_object(d->files[i]))
+			continue;
 		if ((is_definition && !delete_file(firmware)) || !delete_file(d->files[i]))
 			return job_finish(s->job, HV_IO, "cannot remove %s: %s", d->files[i],
 					  strerror(errno));
 	}
-	return step_done(s);
+	return snapshot_rbd_remove(s);
 }

@@ -2,7 +2,7 @@
 /* The snapshot steps that change no file: inspect, repoint, check, review. */
 #include "hypervisor/host/apparmor.h"
 #include "hypervisor/query/query.h"
-#include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/snapshot/snapshot_rbd.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
 
@@ -40,6 +40,7 @@ static bool runs_as_defined(struct step *s, const Hv__SnapshotTask *d)
 		step_libvirt_failed(s, "reading the VM's disks");
 		return false;
 	}
+	live->takes_images = d->takes_images;
 	free(snapshot_xml_disks(xml, live));
 	same = live->n_disks == d->n_disks;
 	for (size_t i = 0; same && i < d->n_disks; i++)
@@ -80,7 +81,9 @@ static bool may_be_bases(struct step *s, const Hv__SnapshotTask *d)
 		return true;
 	for (size_t i = 0; i < d->n_disks; i++) {
 		_cleanup_free_ char *real =
-		    d->disks[i]->left_out ? NULL : file_real_path(d->disks[i]->image);
+		    d->disks[i]->left_out || rbd_is_object(d->disks[i]->image)
+			? NULL
+			: file_real_path(d->disks[i]->image);
 
 		if (!real || !apparmor_hides_from_helper("", real))
 			continue;
@@ -100,6 +103,7 @@ static bool read_disks(struct step *s, Hv__SnapshotTask *d)
 {
 	bool creates = d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE;
 	_cleanup_free_ char *obstacle = NULL;
+	const Hv__SnapshotDisk *file;
 
 	while (d->n_disks) /* of an earlier call */
 		hv__snapshot_disk__free_unpacked(d->disks[--d->n_disks], NULL);
@@ -108,10 +112,11 @@ static bool read_disks(struct step *s, Hv__SnapshotTask *d)
 		job_finish(s->job, HV_REFUSED, "%s", obstacle);
 		return false;
 	}
-	if ((creates && !may_be_bases(s, d)) || (s->domain && !runs_as_defined(s, d)))
+	if ((creates && (!may_be_bases(s, d) || !snapshot_rbd_probe(s, d))) ||
+	    (s->domain && !runs_as_defined(s, d)))
 		return false;
-	return !creates || !d->memory || !s->domain || !d->n_disks ||
-	       memory_fits(s, d->disks[0]->image);
+	file = snapshot_first_disk(d, false);
+	return !creates || !d->memory || !s->domain || !file || memory_fits(s, file->image);
 }
 
 /* Up to level 4. An image counts as deleted only if its backing file is there. */

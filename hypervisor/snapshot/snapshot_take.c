@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The snapshot step "take": switches a running VM to its overlays, and saves its memory. */
+/*
+ * The snapshot step "take": switches a running VM to its overlays, and saves its memory.
+ *
+ * RBD snapshots come first, within the same pause. So a QEMU that is on its overlays proves that they
+ * are complete. In any other case a repeated step takes them again.
+ */
 #include "hypervisor/guest/freeze.h"
+#include "hypervisor/running/activate.h"
 #include "hypervisor/running/job_lock.h"
-#include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/snapshot/snapshot_rbd.h"
 #include "hypervisor/storage/file_call.h"
 
 #include <errno.h>
@@ -30,6 +36,8 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 {
 	if (!snapshot_unpause(s))
 		return step_libvirt_failed(s, "resuming the VM");
+	if (rbd_is_object(d->memory_file))
+		return snapshot_rbd_store_memory(s);
 	/* libvirt marks the file as complete without a sync. */
 	if (d->memory && !file_call(FILE_SYNC, d->memory_file, NULL))
 		return job_finish(s->job, HV_IO, "cannot write %s: %s", d->memory_file,
@@ -44,33 +52,75 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 }
 
 /* Without the flag LIVE the guest is paused while its memory is written, which bounds the file. */
-static enum job_step take(struct step *s, Hv__SnapshotTask *d, const char *xml)
+static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *xml)
 {
-	_cleanup_free_ char *request = snapshot_xml_request(xml, d), *error = NULL;
-	struct not_frozen cause = {.why = "the freeze ended too early"};
-	struct freeze *freeze =
-	    d->memory ? NULL : freeze_begin(s->domain, s->task->freeze_timeout_s, &cause);
+	_cleanup_free_ char *memory = rbd_is_object(d->memory_file)
+					  ? rbd_memory_staging(d->memory_file)
+					  : hv_xstrdup(d->memory_file);
+	_cleanup_free_ char *request = snapshot_xml_request(xml, d, memory);
 	virDomainSnapshotPtr snapshot;
 
 	if (d->memory) /* a writer of an earlier call may still have it open */
-		file_call(FILE_DELETE, d->memory_file, NULL);
+		file_call(FILE_DELETE, memory, NULL);
+	else if (!snapshot_first_disk(d, false))
+		return true;
 	atomic_store(&s->job->doing, "virDomainSnapshotCreateXML");
 	snapshot = virDomainSnapshotCreateXML(
 	    s->domain, request, FLAGS | (d->memory ? 0 : VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY));
-	if (snapshot)
-		virDomainSnapshotFree(snapshot);
-	else
-		error = hv_xstrdup(conn_error());
-	d->frozen = freeze_end(freeze) && !error;
-	if (!error)
-		return taken(s, d, cause.why);
-	snapshot_unpause(s);
-	return job_finish(s->job, HV_HYPERVISOR, "taking the snapshot: %s", error);
+	if (!snapshot) {
+		step_libvirt_failed(s, "taking the snapshot");
+		return false;
+	}
+	virDomainSnapshotFree(snapshot);
+	return true;
 }
 
-enum job_step snapshot_take_step(struct step *s)
+/* An earlier hypervisord may have left the guest paused, with its memory written. */
+static bool ceph_is_ready(struct step *s, const Hv__SnapshotTask *d)
 {
-	Hv__SnapshotTask *d = snapshot_data(s);
+	snapshot_unpause(s);
+	return snapshot_rbd_probe(s, d) &&
+	       (!rbd_is_object(d->memory_file) ||
+		rbd_memory_fits(s->job, s->domain, d->memory_file)) &&
+	       activate_disks(s->job, s->domain, s->task->want_paused);
+}
+
+static bool take_in_ceph(struct step *s, const Hv__SnapshotTask *d)
+{
+	atomic_store(&s->job->doing, "virDomainSuspend");
+	if (virDomainSuspend(s->domain) == 0)
+		return snapshot_rbd_take(s, d);
+	step_libvirt_failed(s, "pausing the VM");
+	return false;
+}
+
+static enum job_step take(struct step *s, Hv__SnapshotTask *d, const char *xml)
+{
+	struct not_frozen cause = {.why = "the freeze ended too early"};
+	bool on_ceph = snapshot_first_disk(d, true), ok;
+	struct freeze *freeze;
+
+	if (on_ceph && !ceph_is_ready(s, d))
+		return JOB_DONE;
+	freeze = d->memory ? NULL : freeze_begin(s->domain, s->task->freeze_timeout_s, &cause);
+	ok = (!on_ceph || take_in_ceph(s, d)) && take_in_qemu(s, d, xml);
+	snapshot_unpause(s); /* a paused guest cannot thaw */
+	d->frozen = freeze_end(freeze) && ok;
+	return ok ? taken(s, d, cause.why) : JOB_DONE;
+}
+
+static enum job_step take_stopped(struct step *s, const Hv__SnapshotTask *d)
+{
+	/* The guest may have written to its overlays and its images after the snapshot. */
+	if (d->running && snapshot_first_disk(d, false) && snapshot_first_disk(d, true))
+		return job_finish(s->job, HV_FAILED,
+				  "the VM ended during the snapshot: take it again");
+	return snapshot_rbd_take(s, d) ? step_done(s) : JOB_DONE;
+}
+
+static enum job_step look_and_take(struct step *s, Hv__SnapshotTask *d)
+{
+	const Hv__SnapshotDisk *file = snapshot_first_disk(d, false);
 	_cleanup_free_ char *xml = NULL;
 
 	/* A memory file may exist, but the guest may have written to the disks after it. */
@@ -79,7 +129,7 @@ enum job_step snapshot_take_step(struct step *s)
 		    s->job, HV_FAILED,
 		    "the VM ended before its memory was saved: take the snapshot again");
 	if (!s->domain || !d->n_disks)
-		return step_done(s);
+		return take_stopped(s, d);
 	if (is_under_way(s->domain))
 		return job_lock_lacks_data() && job_lock_is_lost(s->domain)
 			   ? job_finish(s->job, HV_HYPERVISOR, JOB_LOCK_LOST_TEXT)
@@ -87,7 +137,7 @@ enum job_step snapshot_take_step(struct step *s)
 	xml = virDomainGetXMLDesc(s->domain, 0);
 	if (!xml)
 		return step_libvirt_failed(s, "reading the VM's disks");
-	if (snapshot_xml_locate(xml, d->disks[0]->overlay).top)
+	if (file && snapshot_xml_locate(xml, file->overlay).top)
 		return taken(s, d, "a daemon was restarted meanwhile");
 	/* A guest that is restored frozen would have no guard. */
 	if (d->memory && freeze_pending(s->job->uuid))
@@ -95,4 +145,14 @@ enum job_step snapshot_take_step(struct step *s)
 				  "the guest's file systems may still be frozen: try again when "
 				  "its agent answers");
 	return take(s, d, xml);
+}
+
+enum job_step snapshot_take_step(struct step *s)
+{
+	Hv__SnapshotTask *d = snapshot_data(s);
+	enum job_step step = s->state ? snapshot_rbd_store_memory(s) : look_and_take(s, d);
+
+	if (step == JOB_DONE && rbd_is_object(d->memory_file))
+		rbd_memory_unstage(d->memory_file);
+	return step;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_xml.h"
 
+#include "hypervisor/ceph/rbd_object.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
@@ -62,8 +63,26 @@ static xmlNodePtr add_child(xmlNodePtr parent, const char *name, const char *att
 
 /* ---- reading */
 
+/* A path, "rbd:POOL/IMAGE", or "". Malloc'ed. */
+static char *source_of(xmlNodePtr disk, bool images)
+{
+	return images && disk_image(disk) ? hv_xasprintf(HV_RBD "%s", disk_image(disk))
+					  : hv_xstrdup(tree_get(disk, "source", "file"));
+}
+
+static bool has_source(xmlNodePtr disk, const char *path)
+{
+	_cleanup_free_ char *source = source_of(disk, true);
+
+	return strcmp(source, path) == 0;
+}
+
 static const char *obstacle_of(xmlNodePtr disk, const char *path, const char *format)
 {
+	if (disk_image(disk) && !*path)
+		return "is on Ceph, and the cluster's upgrade is not finished";
+	if (disk_image(disk) && *format && strcmp(format, "raw") != 0)
+		return "is on Ceph and not raw";
 	if (!*path)
 		return "is not given as a file";
 	if (disk_use(disk) == KEPT_SHARED)
@@ -115,7 +134,7 @@ char *snapshot_xml_disks(const char *xml, Hv__SnapshotTask *ret)
 	message_set(&ret->left_out, "");
 	for (xmlNodePtr n = first_disk(doc); n; n = next_disk(n)) {
 		const char *target = device_key(n);
-		const char *path = tree_get(n, "source", "file");
+		_cleanup_free_ char *path = source_of(n, ret->takes_images);
 		const char *format = tree_get(n, "driver", "type");
 		const char *obstacle = obstacle_of(n, path, format);
 		bool left_out = ret->compares && is_left_out(n);
@@ -156,7 +175,7 @@ struct chain_place snapshot_xml_locate(const char *xml, const char *path)
 		const char *target = device_key(disk);
 		xmlNodePtr n = disk;
 
-		while (n && !tree_is(n, "source", "file", path))
+		while (n && !has_source(n, path))
 			n = tree_child(n, "backingStore");
 		if (!n || !*path || !*target || !disk_is_written(disk))
 			continue;
@@ -190,7 +209,8 @@ char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__Snap
 	_cleanup_doc_ xmlDocPtr doc = parse(xml);
 
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (!set_source(find_disk(doc, "target", "dev", d->disks[i]->target),
+		if (!rbd_is_object(d->disks[i]->image) &&
+		    !set_source(find_disk(doc, "target", "dev", d->disks[i]->target),
 				d->disks[i]->overlay, "qcow2"))
 			return NULL;
 	xmlNodeSetContent(tree_section(doc, "name"), (const xmlChar *)name);
@@ -301,22 +321,21 @@ char *snapshot_xml_on_base(const char *xml, const Hv__SnapshotDisk *disk)
 	return text_of(doc);
 }
 
-char *snapshot_xml_request(const char *xml, const Hv__SnapshotTask *d)
+char *snapshot_xml_request(const char *xml, const Hv__SnapshotTask *d, const char *memory)
 {
 	_cleanup_doc_ xmlDocPtr domain = parse(xml);
 	_cleanup_doc_ xmlDocPtr doc = parse("<domainsnapshot><disks/></domainsnapshot>");
 	xmlNodePtr root = xmlDocGetRootElement(doc);
 
-	if (*d->memory_file)
-		tree_set(add_child(root, "memory", "snapshot", "external"), NULL, "file",
-			 d->memory_file);
+	if (*memory)
+		tree_set(add_child(root, "memory", "snapshot", "external"), NULL, "file", memory);
 	for (xmlNodePtr n = first_disk(domain); n; n = next_disk(n)) {
 		const char *target = device_key(n);
 		xmlNodePtr disk = add_child(tree_child(root, "disks"), "disk", "name", target);
 
 		tree_set(disk, NULL, "snapshot", "no");
 		for (size_t i = 0; i < d->n_disks; i++) {
-			if (strcmp(d->disks[i]->target, target) != 0)
+			if (strcmp(d->disks[i]->target, target) != 0 || disk_image(n))
 				continue;
 			tree_set(disk, NULL, "snapshot", "external");
 			add_child(disk, "driver", "type", "qcow2");

@@ -8,7 +8,7 @@
 #include "proto/snapshot.pb-c.h"
 
 /*
- * Appends the writable disks that are files to ret->disks. Returns why a snapshot of the VM is not
+ * Appends the writable disks (files, and RBD images) to ret->disks. Returns why a snapshot of the VM is not
  * possible, or NULL. With ret->compares, disks with snapshot='no' and LUNs are left out.
  */
 char *snapshot_xml_disks(const char *xml, Hv__SnapshotTask *ret);
@@ -37,7 +37,7 @@ char *snapshot_xml_without_lost_media(const char *xml, char **ret_lost);
 char *snapshot_xml_next_generation(const char *xml);
 /* The XML with the base in place of the overlay. NULL: no disk is on the overlay. */
 char *snapshot_xml_on_base(const char *xml, const Hv__SnapshotDisk *disk);
-/* The <domainsnapshot> that puts a running domain on the overlays. */
-char *snapshot_xml_request(const char *xml, const Hv__SnapshotTask *d);
+/* The <domainsnapshot> that puts a running domain on the overlays. `memory` is a path, or "". */
+char *snapshot_xml_request(const char *xml, const Hv__SnapshotTask *d, const char *memory);
 
 #endif

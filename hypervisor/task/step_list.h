@@ -46,6 +46,8 @@
 	X("snapshot-prepare", snapshot_prepare_step) \
 	X("snapshot-take", snapshot_take_step) \
 	X("snapshot-branch", snapshot_branch_step) \
+	X("snapshot-claim", snapshot_claim_step) \
+	X("snapshot-rollback", snapshot_rollback_step) \
 	X("snapshot-switch", snapshot_switch_step) \
 	X("snapshot-remove", snapshot_remove_step) \
 	X("snapshot-commit", snapshot_commit_step) \

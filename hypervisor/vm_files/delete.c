@@ -3,6 +3,8 @@
 #include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/plural.h"
+#include "proto/rbd_pools.h"
+#include "proto/rbd_source.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -88,12 +90,26 @@ static void delete_one(const char *path)
 	file_delete(path);
 }
 
+/* Also memory whose deletion has failed after a resume. */
+static void delete_pooled_memory(const Hv__VmPlan *plan)
+{
+	for (size_t i = 0; i < plan->files->n_old_images; i++) {
+		_cleanup_free_ char *all =
+		    rbd_memory_name(plan->files->old_images[i], plan->uuid, "");
+		_cleanup_message_ Hv__RbdImage *images = rbd_pools_find(all);
+
+		if (images)
+			rbd_do("remove-memory", images);
+	}
+}
+
 void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 	/* The VM's last host may be writing this copy just now. */
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, plan->uuid);
 
+	delete_pooled_memory(plan);
 	rbd_each_old(plan, "remove");
 	if (plan->files->n_old_images)
 		rbd_delete_firmware(plan);

@@ -5,6 +5,7 @@
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/small_file.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/storage_kind.h"
@@ -40,7 +41,7 @@ static void check_snapshot(const Hv__NeedQuestion *need, const Hv__SnapshotDefin
 	const Hv__LackedStorage *lacked = lacked_at(need, s->path);
 	_cleanup_kept_ struct kept_list kept = {0};
 
-	if (!file_exists(s->path)) {
+	if (!small_file_exists(s->path)) {
 		if (lacked && !lacked->trusts_vm_folders)
 			fail(
 			    HV_IO,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes the files of a snapshot: overlays, and the file with the definition. */
 #include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/vm_files/small_file.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/ids.h"
 
@@ -55,8 +56,13 @@ void snapshot_make_overlay(const Hv__SnapshotDisk *disk)
 
 void snapshot_write_definition(const Hv__SnapshotDefinition *file)
 {
-	int fd = open(file->path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	int fd;
 
+	if (rbd_is_object(file->path)) {
+		small_file_write(file->path, file->xml, strlen(file->xml), 0);
+		return;
+	}
+	fd = open(file->path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		fail_errno("write", file->path);
 	file_write(fd, file->path, file->xml, strlen(file->xml));
@@ -66,7 +72,7 @@ void snapshot_write_definition(const Hv__SnapshotDefinition *file)
 	sync_with_folder(file->path);
 }
 
-void snapshot_read_definition(Hv__SnapshotDefinition *file)
+static void read_definition_file(Hv__SnapshotDefinition *file)
 {
 	_cleanup_free_ char *xml = hv_xcalloc(1, HV_XML_MAX + 1);
 	int fd = file_open(file->path);
@@ -79,4 +85,18 @@ void snapshot_read_definition(Hv__SnapshotDefinition *file)
 		fail_errno("read", file->path);
 	close(fd);
 	message_set(&file->xml, xml);
+}
+
+void snapshot_read_definition(Hv__SnapshotDefinition *file)
+{
+	_cleanup_free_ uint8_t *xml = NULL;
+
+	if (!rbd_is_object(file->path)) {
+		read_definition_file(file);
+		return;
+	}
+	xml = small_file_read(file->path, NULL).data;
+	if (!xml)
+		fail(HV_NOT_FOUND, "%s is missing", file->path);
+	message_set(&file->xml, (const char *)xml);
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds out which files of a VM's snapshots are there, what each lies on, and which the VM uses. */
+#include "hypervisor/ceph/rbd_object.h"
+#include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/walk.h"
 
@@ -80,6 +83,31 @@ static void doubt_empty_folders(const Hv__SnapshotSurvey *s)
 		if (!mounted)
 			s->files[i]->state = STATE(UNKNOWN);
 	}
+}
+
+/* One call asks for all parts in the pool of this one. */
+static void look_in_pool(const Hv__SnapshotSurvey *s, const char *part)
+{
+	_cleanup_free_ char *place = hv_xstrndup(part, strcspn(part, "/"));
+	_cleanup_message_ Hv__RbdImage *pool = rbd_in_storage(place + strlen(HV_RBD));
+	_cleanup_program_ struct program *p = NULL;
+	Hv__SnapshotFile *asked[SURVEY_FILES_MAX] = {0};
+
+	for (size_t i = 0; i < s->n_files; i++) {
+		const char *path = s->files[i]->path;
+
+		if (!storage_lies_in(path, place) || !path[strlen(place)])
+			continue;
+		asked[pool->n_names] = s->files[i];
+		MESSAGE_APPEND(pool, names, hv_xstrdup(path + strlen(place) + 1));
+	}
+	p = rbd_program_start("survey", pool, 2 * RBD_PROBE_S);
+	await_program(p);
+	if (program_error(p) || strlen(program_output(p)) != pool->n_names)
+		fail(HV_IO, "%s",
+		     program_error(p) ? rbd_program_error(p) : "Ceph's answer is incomplete");
+	for (size_t i = 0; i < pool->n_names; i++)
+		asked[i]->state = program_output(p)[i] == '1' ? STATE(PRESENT) : STATE(GONE);
 }
 
 /* ---- strangers */
@@ -182,7 +210,11 @@ void snapshot_survey(Hv__SnapshotSurvey *survey)
 		fail(HV_PROTOCOL, "the survey has too many files");
 	for (size_t i = 0; i < survey->n_files; i++)
 		look_at(survey, survey->files[i]);
-	doubt_empty_folders(survey);
+	doubt_empty_folders(survey); /* leaves the parts in pools unknown */
+	for (size_t i = 0; i < survey->n_files; i++)
+		if (rbd_is_object(survey->files[i]->path) &&
+		    survey->files[i]->state == STATE(UNKNOWN))
+			look_in_pool(survey, survey->files[i]->path);
 	if (hv_uuid_valid(survey->uuid) && !survey->n_cleanup)
 		find_strangers(survey);
 	follow_chains(survey);

@@ -73,6 +73,11 @@ static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 	    !snapshot_tree_decode(cmd->snapshots.data, cmd->snapshots.len, &vm->snapshots))
 		journal(c, SEV_NOTICE, "vm", vm->name, "snapshots", "not restored",
 			"the list in the backup is damaged");
+	if (snapshot_tree_uses_pool(&vm->snapshots) && !gate_open(c, GATE_RBD_SNAPSHOTS)) {
+		snapshot_tree_done(&vm->snapshots);
+		journal(c, SEV_NOTICE, "vm", vm->name, "snapshots", "not restored",
+			"snapshots on Ceph need 'hvcluster upgrade finish'");
+	}
 	for (size_t i = 0; i < vm->snapshots.n_files; i++)
 		vm->snapshots.files[i].loose = false;
 	vm->compare_snapshots = vm->snapshots.n_files && gate_open(c, GATE_SNAPSHOT_FILES);

@@ -123,6 +123,8 @@ static const char *unreadable(const struct cluster *c, const struct vm *vm, bool
 		return "the VM is locked";
 	if (vm_in_task(vm))
 		return "a task works on the VM";
+	if (vm->snapshots.half_reverted)
+		return HALF_REVERTED_TEXT;
 	if (vm->stale_ops || vm->n_sought)
 		return "it is not certain where the VM runs";
 	if (vm->op || vm->request || vm->removing || !(stays_up(vm) || stays_down(c, vm)))

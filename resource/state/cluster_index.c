@@ -160,7 +160,8 @@ void vm_dirty(struct cluster *c, struct vm *vm)
 static void vm_queue(struct cluster *c, struct vm *vm)
 {
 	bool ready = !vm->gone && vm->state == VM_PENDING && vm->retry_us == 0 &&
-		     !vm_start_held(vm) && !vm->n_sought && !vm->compare_snapshots;
+		     !vm_start_held(vm) && !vm->n_sought && !vm->compare_snapshots &&
+		     !vm->snapshots.half_reverted;
 
 	if (ready == vm->ready)
 		return;

@@ -279,12 +279,18 @@ void snapshot_tree_done(struct snapshot_tree *t)
 
 /* ---- validating */
 
-bool snapshot_path_valid(const char *path)
+bool snapshot_place_valid(const char *path)
 {
 	for (const char *p = path; *p; p++)
 		if ((unsigned char)*p < ' ')
 			return false;
-	return *path == '/' && strlen(path) <= HV_PATH_MAX;
+	return (*path == '/' || (snapshot_in_pool(path) && strchr(path, '/'))) &&
+	       strlen(path) <= HV_PATH_MAX;
+}
+
+bool snapshot_path_valid(const char *path)
+{
+	return *path == '/' && snapshot_place_valid(path);
 }
 
 static bool is_image(const struct snapshot_tree *t, uint32_t id)
@@ -303,9 +309,11 @@ static bool file_valid(const struct snapshot_tree *t, const struct snapshot_file
 {
 	if (f->id <= f->backing || (f > t->files && f->id <= f[-1].id))
 		return false;
+	if (snapshot_in_pool(f->path) && f->format && !strchr(f->path, '@'))
+		return false;
 	if (f->backing && (!f->created || !f->format || !is_image(t, f->backing)))
 		return false;
-	return snapshot_path_valid(f->path) && snapshot_file_find(t, f->path) == f;
+	return snapshot_place_valid(f->path) && snapshot_file_find(t, f->path) == f;
 }
 
 static bool snapshot_valid(const struct snapshot_tree *t, const struct vm_snapshot *s)

@@ -27,6 +27,8 @@
 #define SNAPSHOT_FILES_MAX 200 /* of a VM; the tree and the XML fit in one entry of a restore */
 #define SNAPSHOT_DESCRIPTION_MAX 200
 
+#define HALF_REVERTED_TEXT "its disks on Ceph are only partly reverted"
+
 struct snapshot_file {
 	uint32_t id;	  /* ascending */
 	uint32_t backing; /* of an overlay: a lower id; 0: none that the cluster knows */
@@ -115,6 +117,8 @@ void snapshot_tree_done(struct snapshot_tree *t);
 #define _cleanup_tree_ _cleanup_(snapshot_tree_done)
 
 bool snapshot_path_valid(const char *path);
+/* Also a name in a pool. */
+bool snapshot_place_valid(const char *path);
 bool snapshot_tree_valid(const struct snapshot_tree *t);
 /* Decodes a tree from a backup into a zeroed *ret. False: damaged, and *ret is empty. */
 bool snapshot_tree_decode(const uint8_t *data, size_t len, struct snapshot_tree *ret);

@@ -194,7 +194,7 @@ def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
     assert ceph.contents(first) == data + bytes(23 * MIB)
     usage = ceph.storage()["usage"]
     assert (usage["provisioned_bytes"], usage["used_bytes"]) == (32 * MIB, 4 * MIB)
-    for words in ("clone", "a", "c", "--folder", "/srv/vms"), ("export", "a", "/srv/vms/a.tar"), ("snapshot-create", "a", "s"):
+    for words in ("clone", "a", "c", "--folder", "/srv/vms"), ("export", "a", "/srv/vms/a.tar"):
         refused(cluster, "vda", "vm", *words, "--wait")
     for target in "/srv/vms", "ceph":
         assert "vda is now" in cluster.run("disk", "move", "b", "all", target, "--wait").stdout
@@ -224,7 +224,8 @@ def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
     ceph.rbd("snap", "purge", f"vms/{second}")
     cluster.run("disk", "remove", "b", "vdb", "--delete", "--yes")
     cluster.run("disk", "add", "copy", "4M", "storage=ceph")
-    refused(cluster, "vdc", "vm", "snapshot-create", "copy", "s", "--wait")
+    for verb in "snapshot-create", "snapshot-delete":
+        cluster.run("vm", verb, "copy", "s", "--wait")
     for name in "a", "b", "copy":
         cluster.run("vm", "remove", name, "--stop", "--delete-disks", "--yes", "--wait")
     assert not ceph.images() and not list(lab.shared.glob("*.hvm"))

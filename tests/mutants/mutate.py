@@ -33,6 +33,7 @@ HUNTS: dict[str, list[str]] = {
     "alerts": ["--alerts"],         # the same with alert programs
     "readiness": ["--readiness"],   # the same with rules that wait for guests
     "snapshots": ["--snapshots"],   # the same with snapshots, on disks that remember what was written
+    "ceph": ["--ceph"],             # the same on RBD images
     "local": ["--local"],           # the same with local disks
     "backups": ["--backups"],       # the same with backups
     "days": ["--days", "60"],       # two months of backup jobs

@@ -43,6 +43,7 @@ static const char usage[] =
     "  --days N         so many days of backup jobs, under faults; idle time is skipped\n"
     "  --tasks          administrators begin VM tasks, and hosts die in their steps\n"
     "  --snapshots      the same with snapshots, on disks that remember what was written\n"
+    "  --ceph           --snapshots, with one or both disks of each VM on Ceph\n"
     "  --clones         --snapshots, with templates and with clones of all kinds\n"
     "  --fitness        hosts cannot start some VMs, and say so, late or wrongly\n"
     "  --site           the site is shut down by command and by systemd, and comes back\n"
@@ -147,6 +148,8 @@ static bool parse_switch(const char *word, struct options *o)
 		o->sim.tasks = true;
 	else if (strcmp(word, "--snapshots") == 0)
 		o->sim.tasks = o->sim.snapshots = true;
+	else if (strcmp(word, "--ceph") == 0)
+		o->sim.tasks = o->sim.snapshots = o->sim.ceph = true;
 	else if (strcmp(word, "--clones") == 0)
 		o->sim.tasks = o->sim.snapshots = o->sim.clones = true;
 	else if (strcmp(word, "--fitness") == 0)

@@ -520,6 +520,7 @@ struct sim_options {
 	bool readiness;	  /* their `after` rules wait (vms_readiness.c) */
 	bool tasks;	  /* administrators begin VM tasks (vms_task.h) */
 	bool snapshots;	  /* of this kind only (vms_images.h) */
+	bool ceph;	  /* on RBD images */
 	bool clones;	  /* and templates and clones (vms_task_clone.c) */
 	bool backups;	  /* jobs and commands back VMs up (vms_backup.h) */
 	bool fitness;	  /* hosts check definitions, and cannot start some (vms_fitness.h) */

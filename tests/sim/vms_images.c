@@ -11,8 +11,11 @@ struct vm_images *images_of(struct sim *s, int k)
 	if (!w->images)
 		w->images = hv_xcalloc(VMS, sizeof(*w->images));
 	if (!w->images[k].n_files) {
-		image_at(&w->images[k], "/vms/vda")->exists = true;
-		image_at(&w->images[k], "/vms/vdb")->exists = true;
+		size_t files = s->options->ceph ? (size_t)k % IMAGE_DISKS : IMAGE_DISKS;
+
+		w->images[k].file_disks = files;
+		image_at(&w->images[k], files > 0 ? "/vms/vda" : "rbd:vms/vda")->exists = true;
+		image_at(&w->images[k], files > 1 ? "/vms/vdb" : "rbd:vms/vdb")->exists = true;
 	}
 	return &w->images[k];
 }
@@ -86,6 +89,7 @@ void images_check(struct sim *s, int k, unsigned disks, const char *when)
 	for (size_t i = 0; i < IMAGE_DISKS; i++) {
 		struct sim_image *top = image_top(v, disks, i);
 
+		v->torn |= top->reverts_to && v->file_disks < IMAGE_DISKS;
 		if (top->reverts_to)
 			v->written[i] = *steal_ptr(top->reverts_to);
 		if (!image_reads(top, &v->written[i]))
@@ -103,6 +107,8 @@ void images_write(struct sim *s, hv_node_id host, int k)
 		return;
 	v = images_of(s, k);
 	images_check(s, k, d->disks, "running");
+	if (v->torn)
+		sim_fail(s, "S4: %s runs on disks that are partly rolled back", vms_of(s)->name[k]);
 	for (size_t i = 0; i < IMAGE_DISKS; i++) {
 		uint64_t block = prng_range(sim_stream(s, STREAM_DEVICES), 0, IMAGE_BLOCKS - 1);
 

@@ -8,6 +8,7 @@
  * S1: the running guest's disks, and those of its definition, read as the guest has written them.
  * S2: a snapshot reads as the disks did when it was taken.
  * S3: each file is known to the cluster, or removed.
+ * S4: no guest runs on disks that are partly rolled back (option --ceph).
  */
 #ifndef HV_TESTS_SIM_VMS_IMAGES_H
 #define HV_TESTS_SIM_VMS_IMAGES_H
@@ -39,7 +40,10 @@ struct vm_images {
 	struct blocks taken[IMAGE_SNAPSHOTS_MAX][IMAGE_DISKS]; /* a snapshot's name is its index */
 	bool is_taken[IMAGE_SNAPSHOTS_MAX];
 	unsigned names, writes;
-	bool mirrors; /* QEMU has an active commit that is ready */
+	size_t
+	    file_disks; /* the later disks are RBD images, and their snapshots are whole copies */
+	bool torn;	/* a revert has changed some of the data */
+	bool mirrors;	/* QEMU has an active commit that is ready */
 };
 
 struct vm_images *images_of(struct sim *s, int k);

@@ -105,7 +105,7 @@ static enum hv_rc inspect(struct work *w)
 
 static enum hv_rc create_overlays(struct work *w)
 {
-	for (size_t i = 0; i < w->d->n_disks; i++) {
+	for (size_t i = 0; i < w->v->file_disks; i++) {
 		struct sim_image *overlay = image_at(w->v, w->d->disks[i]->overlay);
 
 		overlay->exists = true;
@@ -120,7 +120,7 @@ static unsigned on_overlays(const struct work *w)
 {
 	unsigned disks = 0;
 
-	for (size_t i = 0; i < w->d->n_disks; i++)
+	for (size_t i = 0; i < w->v->file_disks; i++)
 		disks = images_with(w->v, disks, image_at(w->v, w->d->disks[i]->overlay));
 	return disks;
 }
@@ -135,10 +135,30 @@ static enum hv_rc prepare(struct work *w)
 	return HV_OK;
 }
 
+/* A failure leaves the first snapshot behind. */
+static void take_images(const struct work *w, Hv__SnapshotDisk *const *disks, size_t n)
+{
+	for (size_t i = w->v->file_disks; i < n && *disks[i]->overlay; i++) {
+		struct sim_image *snapshot = image_at(w->v, disks[i]->overlay);
+
+		snapshot->exists = true;
+		snapshot->data = image_at(w->v, disks[i]->image)->data;
+		if (w->fails)
+			return;
+	}
+}
+
 static enum hv_rc take(struct work *w)
 {
 	size_t index = images_index_of(w->d->name);
+	bool mixed = w->v->file_disks && w->v->file_disks < IMAGE_DISKS;
 
+	if (mixed && w->d->running && !w->step->live)
+		return HV_FAILED;
+	if (!w->v->file_disks || (mixed && !qemu_writes_to(w, w->overlay))) {
+		w->v->is_taken[index] = false;
+		take_images(w, w->d->disks, w->d->n_disks);
+	}
 	if (w->d->memory)
 		image_at(w->v, w->d->memory_file)->exists = true;
 	if (w->fails || (w->d->memory && !w->step->live))
@@ -153,7 +173,7 @@ static enum hv_rc take(struct work *w)
 
 static enum hv_rc branch(struct work *w)
 {
-	for (size_t i = 0; i < w->d->n_disks; i++) {
+	for (size_t i = 0; i < w->v->file_disks; i++) {
 		const struct blocks *taken = &w->v->taken[images_index_of(w->d->name)][i];
 
 		if (!image_reads(image_at(w->v, w->d->disks[i]->image), taken))
@@ -173,6 +193,35 @@ static enum hv_rc switch_disks(struct work *w)
 		return HV_IO;
 	sim_step_set_disks(w->step, on_overlays(w));
 	return HV_OK;
+}
+
+static enum hv_rc claim(struct work *w)
+{
+	take_images(w, w->d->replaced, w->d->n_replaced);
+	return w->fails ? HV_BUSY : HV_OK;
+}
+
+/* Half of the failures are for good. */
+static enum hv_rc roll_back(struct work *w)
+{
+	struct prng *r = sim_stream(w->step->s, STREAM_TASKS);
+	const struct blocks *taken = w->v->taken[images_index_of(w->d->name)];
+
+	w->v->torn = w->fails || w->step->cancelled || prng_chance(r, 200);
+	for (size_t i = w->v->file_disks; i < w->d->n_disks; i++) {
+		struct sim_image *image = image_at(w->v, w->d->disks[i]->image);
+		const struct sim_image *snapshot = image_at(w->v, w->d->disks[i]->overlay);
+
+		if (!image_reads(snapshot, &taken[i]))
+			sim_fail(w->step->s, "S2: %s has changed", snapshot->path);
+		memcpy(&image->data, &snapshot->data, sizeof(image->data) / (w->v->torn ? 2 : 1));
+		w->v->written[i] = image->data;
+	}
+	if (!w->v->torn)
+		return HV_OK;
+	if (prng_chance(r, 500))
+		w->step->result.next = "end";
+	return w->step->cancelled ? HV_CANCELLED : HV_IO;
 }
 
 /* ---- cleanup */
@@ -254,7 +303,8 @@ static const struct {
     {"snapshot-commit", commit},       {"snapshot-rebase", rebase},
     {"snapshot-pivot", pivot},	       {"snapshot-resume", resume},
     {"snapshot-abort", abort_merge},   {"snapshot-check", check},
-    {"snapshot-review", inspect},
+    {"snapshot-review", inspect},      {"snapshot-claim", claim},
+    {"snapshot-rollback", roll_back},
 };
 
 static enum hv_rc run(struct sim_step *step, bool fails)

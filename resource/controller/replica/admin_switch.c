@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm_machine.h"
+#include "resource/controller/task/snapshot_rollback.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 #include "resource/state/overlay_list.h"
@@ -20,6 +21,8 @@ static struct answer check_disks(const struct vm *vm)
 		return answer_held(vm);
 	if (vm_is_saved(vm))
 		return answer_saved(vm->name);
+	if (vm->snapshots.half_reverted)
+		return answer_half_reverted(vm);
 	if (vm->compare_snapshots)
 		return answer_no(HV_REFUSED, merge,
 				 "the snapshots of VM '%s' have not been compared with their files",

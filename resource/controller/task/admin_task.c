@@ -5,6 +5,7 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
+#include "resource/controller/task/snapshot_rollback.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/task/template.h"
 #include "resource/state/journal.h"
@@ -113,6 +114,9 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 		a = check_vm(c, cmd->other,
 			     TASK_OWNS_DISKS |
 				 (clone_shares(c, cmd) ? TASK_ALLOWS_SAVED : TASK_NEEDS_STOPPED));
+	if (a.rc == HV_OK)
+		a = rollback_check_task(cluster_vm_by_name(c, creates ? cmd->other : cmd->name),
+					kind, data);
 	if (a.rc == HV_OK)
 		a = check_claims(c, cmd);
 	if (a.rc == HV_OK && kind->admit)

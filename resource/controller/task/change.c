@@ -49,7 +49,8 @@ static struct answer change_admit(const struct cluster *c, const struct vm *vm,
 
 	if (a.rc != HV_OK)
 		return a;
-	if (snapshot_file_find(&vm->snapshots, change->old_file))
+	if (snapshot_file_find(&vm->snapshots, change->old_file) ||
+	    snapshot_image_find(&vm->snapshots, change->old_file))
 		return answer_no(HV_REFUSED,
 				 "the same command without --delete, or delete the snapshots first",
 				 "the disk is part of the snapshots of VM '%s'", vm->name);

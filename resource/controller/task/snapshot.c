@@ -5,6 +5,7 @@
  *
  *   create    inspect, prepare (*), take
  *   revert    inspect, check, branch, stop, switch (*), start, cleanup
+ *             with disks on Ceph: ..., stop, claim, switch (*), rollback, start, cleanup
  *   delete    inspect, check, cleanup
  *   compare   inspect
  *   inspect   where a disk's file is no longer the latest (snapshot_compare.h): repoint (*), inspect
@@ -16,12 +17,14 @@
  *
  * Create: the definition names the overlay before QEMU does. An empty overlay reads like its base.
  * Revert: the state that it replaces is a snapshot of its own, until the VM has started.
+ * Ceph: take makes RBD snapshots, and the disks keep their names. See also snapshot_rollback.h.
  * Merge: the guest is paused from before the pivot until the definition names the base. Both files
  * have the same data meanwhile.
  */
 #include "resource/controller/saved.h"
 #include "resource/controller/task/snapshot_plan.h"
 #include "resource/controller/task/snapshot_review.h"
+#include "resource/controller/task/snapshot_rollback.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -36,6 +39,8 @@
 #define BRANCH "snapshot-branch"
 #define STOP "snapshot-stop"
 #define SWITCH "snapshot-switch"
+#define CLAIM "snapshot-claim"
+#define ROLLBACK "snapshot-rollback"
 #define START "snapshot-start"
 #define REMOVE "snapshot-remove"
 #define COMMIT "snapshot-commit"
@@ -55,7 +60,9 @@ static const struct task_step steps[] = {
 	{TAKE, STEP_PAUSES, .on_error = CLEANUP, .timeout_s = STEP_LONG_S},
 	{BRANCH, 0, .next = STOP, .on_error = CLEANUP},
 	{STOP, STEP_DESTROY, .next = SWITCH, .on_error = CLEANUP},
+	{CLAIM, 0, .next = SWITCH, .on_error = CLEANUP, .timeout_s = 3600},
 	{SWITCH, 0, .next = START, .on_error = CLEANUP},
+	{ROLLBACK, STEP_CANCELLABLE, .next = START, .on_error = ROLLBACK, .timeout_s = STEP_LONG_S},
 	{START, STEP_START, .next = CLEANUP, .on_error = CLEANUP, .on_interrupt = CLEANUP},
 	{REMOVE, STEP_YIELDS, .next = CLEANUP, .timeout_s = 3600},
 	{COMMIT, STEP_YIELDS | STEP_CANCELLABLE, .next = PIVOT, .on_error = ABORT, .timeout_s = STEP_LONG_S},
@@ -210,22 +217,63 @@ static void settle_former(struct vm *vm, const Hv__SnapshotTask *d, enum hv_rc r
 	t->text = hv_xstrndup(text, HV_TEXT_MAX);
 }
 
-static const char *switched(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
+/* A `vm stop` that came after the revert has the last word. */
+static bool starts(const struct vm *vm, const Hv__SnapshotTask *d)
 {
-	/* A `vm stop` that came after the revert has the last word. */
-	bool starts =
-	    vm->intent == INTENT_STARTED || (*d->memory_file && !(d->compares && d->was_started));
+	return vm->intent == INTENT_STARTED ||
+	       (*d->memory_file && !(d->compares && d->was_started));
+}
 
-	if (!snapshot_find(&vm->snapshots, d->name) || !snapshot_record_overlays(c, vm, d))
-		return TASK_END;
-	if (starts)
-		snapshot_record_former(c, vm, d);
-	snapshot_set_current(&vm->snapshots, d->name);
+static const char *reverted(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
+{
+	vm->snapshots.half_reverted = false;
 	journal(c, SEV_NOTICE, "vm", vm->name, "disks", "reverted", d->name);
 	saved_drop(c, vm);
 	if (*d->memory_file && !vm->node)
 		saved_set(c, vm, d->memory_file, SAVED_SNAPSHOT);
-	return starts ? START : CLEANUP;
+	return starts(vm, d) ? START : CLEANUP;
+}
+
+static const char *switched(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
+{
+	if (!snapshot_find(&vm->snapshots, d->name) || !snapshot_record_overlays(c, vm, d))
+		return TASK_END;
+	if (starts(vm, d))
+		snapshot_record_former(c, vm, d);
+	snapshot_set_current(&vm->snapshots, d->name);
+	if (!snapshot_has_images(d))
+		return reverted(c, vm, d);
+	vm->snapshots.half_reverted = true;
+	return ROLLBACK;
+}
+
+/* A cancel that came too late for its step would otherwise hit the rollback. */
+static const char *claimed(const struct cluster *c, struct vm *vm)
+{
+	if (!cluster_op(c, vm->task->op)->cancel)
+		return SWITCH;
+	task_fail(vm, HV_CANCELLED, "cancelled");
+	return CLEANUP;
+}
+
+static const char *rolled_back(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d)
+{
+	if (!starts(vm, d))
+		settle_former(vm, d, HV_OK);
+	return reverted(c, vm, d);
+}
+
+static const char *rollback_failed(struct vm *vm)
+{
+	struct vm_task *t = vm->task;
+	_cleanup_free_ char *remedy = rollback_remedy(vm);
+	_cleanup_free_ char *text =
+	    hv_xasprintf("%.200s. The VM cannot start, because " HALF_REVERTED_TEXT ": %s",
+			 t->text ? t->text : hv_rc_text(t->rc), remedy);
+
+	free(t->text);
+	t->text = hv_xstrndup(text, HV_TEXT_MAX);
+	return TASK_END;
 }
 
 static const char *succeeded(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d,
@@ -243,6 +291,12 @@ static const char *succeeded(struct cluster *c, struct vm *vm, Hv__SnapshotTask 
 		return snapshot_record_taken(c, vm, d) ? next : CLEANUP;
 	if (task_at(vm, BRANCH))
 		return memory_fits(c, vm, d) ? next : CLEANUP;
+	if (task_at(vm, STOP) && snapshot_has_images(d))
+		return CLAIM;
+	if (task_at(vm, CLAIM))
+		return claimed(c, vm);
+	if (task_at(vm, ROLLBACK))
+		return rolled_back(c, vm, d);
 	if (task_at(vm, SWITCH))
 		return switched(c, vm, d);
 	if (task_at(vm, COMMIT)) {
@@ -263,6 +317,7 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 	_cleanup_task_data_ Hv__SnapshotTask *d = task_data(vm, &hv__snapshot_task__descriptor);
 
 	d->compares = gate_open(c, GATE_SNAPSHOT_FILES);
+	d->takes_images = gate_open(c, GATE_RBD_SNAPSHOTS);
 	d->was_started = d->compares && vm->intent == INTENT_STARTED;
 	snapshot_plan_inspect(vm, d);
 	task_set_data(vm, &d->base);
@@ -275,6 +330,8 @@ static const char *advance(struct cluster *c, struct vm *vm, enum hv_rc rc, cons
 
 	if (rc == HV_OK)
 		next = succeeded(c, vm, d, next);
+	if (task_at(vm, ROLLBACK) && vm->task->rc)
+		next = rollback_failed(vm);
 	if (task_at(vm, START))
 		settle_former(vm, d, rc);
 	if (d->action == ACTION(COMPARE) && vm->task->rc && vm->state == VM_PENDING)

@@ -104,8 +104,9 @@ static bool is_covered(const struct comparison *c, uint32_t id, bool by_stranger
 
 static bool is_branch(const struct comparison *c, const struct snapshot_file *f)
 {
-	return f->format && !is_gone(c, f->id) && !c->waste[place_of(c, f)] &&
-	       !snapshot_of_file(c->t, f->id) && !is_covered(c, f->id, true);
+	return f->format && !snapshot_in_pool(f->path) && !is_gone(c, f->id) &&
+	       !c->waste[place_of(c, f)] && !snapshot_of_file(c->t, f->id) &&
+	       !is_covered(c, f->id, true);
 }
 
 /* Adds the strangers. False: the survey is not of this tree. */

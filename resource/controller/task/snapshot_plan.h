@@ -11,6 +11,9 @@
 #include "proto/snapshot.pb-c.h"
 #include "resource/controller/task/task_kind.h"
 
+#define SNAPSHOT_MALFORMED "a host has sent a malformed result"
+
+/* snapshot_inspect.c */
 void snapshot_plan_inspect(const struct vm *vm, Hv__SnapshotTask *d);
 /* Compares the tree with the survey. With *ret_moves the definition is to be changed first. */
 bool snapshot_record_survey(struct cluster *c, struct vm *vm, Hv__SnapshotTask *d, bool *ret_moves);
@@ -19,7 +22,7 @@ void snapshot_drop_asked(struct snapshot_tree *t, const Hv__SnapshotTask *d);
 void snapshot_plan_check(const struct vm *vm, Hv__SnapshotTask *d);
 bool snapshot_record_disks(struct vm *vm, const Hv__SnapshotTask *d);
 
-/* Both list the new files in the tree. */
+/* snapshot_plan.c. Both list the new files in the tree. */
 bool snapshot_plan_create(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d);
 bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d);
 /* Lists the state that a revert replaces as the snapshot d->former. */
@@ -28,6 +31,10 @@ void snapshot_record_former(const struct cluster *c, struct vm *vm, Hv__Snapshot
 bool snapshot_record_overlays(struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d);
 bool snapshot_record_taken(const struct cluster *c, struct vm *vm, const Hv__SnapshotTask *d);
 
+/* Is one of d->disks on Ceph? */
+bool snapshot_has_images(const Hv__SnapshotTask *d);
+/* Fails the task, and returns false. */
+_printf_(3, 4) bool snapshot_fail(struct vm *vm, enum hv_rc rc, const char *fmt, ...);
 void snapshot_clear_lists(Hv__SnapshotTask *d);
 Hv__SnapshotDisk *snapshot_new_disk(const struct snapshot_tree *t, uint32_t base,
 				    const char *overlay);

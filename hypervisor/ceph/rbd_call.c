@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/ceph/rbd_call.h"
+
+#include "proto/clock.h"
+#include "proto/rbd_pools.h"
+#include "proto/rbd_source.h"
+#include "proto/size.h"
+
+#define POLL_MS 100
+#define PROBE_US (20 * HV_US_PER_S)
+
+static Hv__RbdImage *find(struct job *j, const char *name)
+{
+	_cleanup_free_ char *copy = hv_xstrdup(name);
+	char *snapshot = copy;
+	Hv__RbdImage *image = rbd_pools_find(strsep(&snapshot, "@"));
+
+	if (!image) {
+		copy[strcspn(copy, "/")] = '\0';
+		job_finish(j, HV_REFUSED,
+			   "the Ceph pool must be a storage for this: " RBD_ADD_COMMAND,
+			   copy + strlen(HV_RBD));
+		return NULL;
+	}
+	message_set(&image->snapshot, snapshot ? snapshot : "");
+	image->stopped = j->task && !j->task->live;
+	return image;
+}
+
+struct program *rbd_call_start(struct job *j, const char *verb, const char *name, int fd)
+{
+	_cleanup_message_ Hv__RbdImage *image = find(j, name);
+
+	return image ? rbd_program_start_with(verb, image, RBD_CALL_S, fd) : NULL;
+}
+
+bool rbd_call_wait(struct job *j, struct program *p, uint64_t until_us)
+{
+	while (p && !program_wait(p, POLL_MS)) {
+		if (atomic_load(&j->cancel))
+			job_finish(j, HV_CANCELLED, "cancelled");
+		else if (mono_us() >= until_us)
+			job_finish(j, HV_IO, RBD_SILENT_TEXT);
+		else
+			continue;
+		return false;
+	}
+	if (p && program_error(p))
+		job_finish(j, HV_IO, "%s", rbd_program_error(p));
+	return p && !program_error(p);
+}
+
+bool rbd_call_probe(struct job *j, const char *name, uint64_t bytes)
+{
+	enum { SIZE = 3, FREE, FIGURES }; /* in the output of "show"; a size of 0 is unknown */
+	_cleanup_message_ Hv__RbdImage *pool = find(j, name);
+	_cleanup_program_ struct program *p =
+	    pool ? rbd_program_start("probe", pool, RBD_PROBE_S) : NULL;
+	uint64_t figures[FIGURES];
+	char *next;
+
+	if (!rbd_call_wait(j, p, mono_us() + PROBE_US))
+		return false;
+	next = (char *)program_output(p);
+	for (size_t i = 0; i < FIGURES; i++)
+		figures[i] = strtoull(next, &next, 10);
+	if (!figures[SIZE] || bytes <= figures[FREE])
+		return true;
+	job_finish(j, HV_IO, "the memory needs up to %s, and pool %s has %s free",
+		   HV_SIZE_TEXT(bytes), pool->pool, HV_SIZE_TEXT(figures[FREE] / HV_MIB * HV_MIB));
+	return false;
+}

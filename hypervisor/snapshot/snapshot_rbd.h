@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* snapshot_rbd.h - the part of the snapshot steps that works in Ceph pools. False: the job has failed. */
+#ifndef HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_RBD_H
+#define HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_RBD_H
+
+#include "hypervisor/ceph/rbd_memory.h"
+#include "hypervisor/snapshot/snapshot_step.h"
+
+/* The first of d->disks that is a file, or with `on_ceph` an image; or NULL. */
+const Hv__SnapshotDisk *snapshot_first_disk(const Hv__SnapshotTask *d, bool on_ceph);
+/* Do the pools of d->disks take writes? A guest is neither paused nor stopped for one that hangs. */
+bool snapshot_rbd_probe(struct step *s, const Hv__SnapshotTask *d);
+/* Takes the RBD snapshots of d->disks anew, side by side. Blocks, but not for long if the VM runs. */
+bool snapshot_rbd_take(struct step *s, const Hv__SnapshotTask *d);
+
+/* These use step.state, and are called until they return JOB_DONE. */
+enum job_step snapshot_rbd_store_memory(struct step *s);
+/* Removes those of d->files that are in a pool. */
+enum job_step snapshot_rbd_remove(struct step *s);
+
+#endif
