@@ -701,6 +701,7 @@ pkglibexec_PROGRAMS += hypervisor/rbd-volume
 hypervisor_rbd_volume_SOURCES = \
 	hypervisor/rbd_volume/object.c hypervisor/rbd_volume/stream.c \
 	hypervisor/ceph/rbd_qemu.c hypervisor/running/qemu_proc.c hypervisor/rbd_volume/blocklist.c \
+	hypervisor/rbd_volume/clone.c \
 	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
 	hypervisor/rbd_volume/memory.c hypervisor/rbd_volume/survey.c \
 	hypervisor/rbd_volume/snapshot.c \
@@ -754,6 +755,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/portable.c \
 	hypervisor/vm_files/raw_image.c \
 	hypervisor/vm_files/rbd.c hypervisor/vm_files/rbd.h \
+	hypervisor/vm_files/rbd_copy.c hypervisor/vm_files/rbd_copy.h \
 	hypervisor/vm_files/seed.c \
 	hypervisor/vm_files/small_file.c hypervisor/vm_files/small_file.h \
 	hypervisor/vm_files/snapshot_make.c \

@@ -34,13 +34,14 @@ static const struct {
 		"dns dns-search gateway ip nic-model no-secure-boot no-tpm os password-file secure-boot tpm,"
 		" notes tag, storage"},
 	{"vm clone", "dry-run folder force net network-config start timeout wait, dns dns-search gateway ip notes "
-		"tag, cloud-init disk full live max-memory max-vcpus memory password-file snapshot ssh-key user vcpus"},
+		"tag, cloud-init disk full live max-memory max-vcpus memory password-file snapshot ssh-key user vcpus,"
+		" storage"},
 	{"vm template", "timeout wait"},
 	{"vm untemplate", "timeout wait"},
 	{"vm rename", "timeout wait"},
 	{"vm export", "timeout wait"},
 	{"vm import", "dry-run folder force net network-config priority start timeout trust wait, notes tag, disk "
-		"disk-bus memory new-identity nic-model os profile vcpus vm"},
+		"disk-bus memory new-identity nic-model os profile vcpus vm, storage"},
 	{"vm adopt", "force priority timeout wait, notes tag"},
 	{"vm add", "force live-migration name priority stop-timeout stopped timeout wait, notes tag"},
 	{"vm remove", "abandon delete-disks stop timeout wait yes"},

@@ -19,7 +19,7 @@ COMMAND("vm", "clone", "VM NAME", "make a new VM from a template, a VM or a snap
 	"The clone has a new UUID and new MAC addresses. Snapshots and rules are not copied.",
 	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_CLONE_FULL, OPT_CLONE_LIVE,
 		OPT_CLONE_SNAPSHOT, OPT_CLONE_DISKS, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_CLONE_MAX_MEMORY, OPT_CLONE_MAX_VCPUS,
-		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD),
+		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD, OPT_NEW_STORAGE),
 	SENDS_COMMAND(VM_TASK), cmd_vm_clone)
 COMMAND("vm", "template", "VM", "make a stopped VM a template for thin clones",
 	"A template cannot be started, and its disks cannot be changed. 'hvcluster vm clone' makes VMs of it.",
@@ -35,7 +35,7 @@ COMMAND("vm", "import", "FILE [NAME]", "add a VM from an OVA, an OVF, a .conf of
 	"what is dropped, and which options are still needed. Give --net for each of its interfaces; 'none' leaves one out.\n\n"
 	"An export keeps its name, UUID and MAC addresses. With NAME it is a copy with new ones.",
 	1, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_TRUST, OPT_PRIORITY, OPT_IMPORT_DISKS, OPT_IMPORT_VM, OPT_PROFILE,
-		OPT_NEW_IDENTITY, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_OS, OPT_DISK_BUS, OPT_NIC_MODEL),
+		OPT_NEW_IDENTITY, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_OS, OPT_DISK_BUS, OPT_NIC_MODEL, OPT_NEW_STORAGE),
 	SENDS_COMMAND(VM_TASK), cmd_vm_import)
 COMMAND("vm", "adopt", "NAME [NODE]", "add a VM that libvirt, virt-install or virt-manager made on a host",
 	"A running VM keeps running. Its disks must be on shared storage.",

@@ -2,6 +2,7 @@
 /* vm clone. */
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
+#include "proto/storage_kind.h"
 
 #include <string.h>
 
@@ -94,10 +95,59 @@ static enum hv_rc read_user_data(struct cli *cli, Hv__VmSpec *spec)
 		   : HV_OK;
 }
 
+/* An image in a namespace does not count: its copy is to stay there. */
+static bool has_all_disks(const char *pool, const Hv__DiskListResponse *list)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < list->n_disks; i++) {
+		const Hv__DiskInfo *d = list->disks[i];
+
+		if (d->readonly || d->shareable || !*d->source)
+			continue;
+		if (!d->own_file || !storage_lies_in(d->source, pool) ||
+		    strrchr(d->source, '/') != d->source + strlen(pool))
+			return false;
+		count++;
+	}
+	return count;
+}
+
+/* The clone of a VM that is all in one pool needs no folder. */
+static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
+{
+	_cleanup_response_ Hv__ControlResponse *disks = NULL, *all = NULL;
+	Hv__DeviceListRequest of_vm = HV__DEVICE_LIST_REQUEST__INIT;
+	Hv__StorageListRequest any = HV__STORAGE_LIST_REQUEST__INIT;
+	enum hv_rc rc = new_vm_storage(cli, spec);
+
+	if (rc != HV_OK || cli->options.new_storage)
+		return rc;
+	if (spec->thin) /* it cannot follow the setting vm_storage to another pool */
+		message_set(&spec->rbd_place, "");
+	if (!strstr(spec->source_xml, "rbd"))
+		return HV_OK;
+	of_vm.vm = (char *)cli->args[0];
+	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &of_vm.base, &disks);
+	if (rc == HV_OK)
+		rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STORAGE_LIST, &any.base, &all);
+	for (size_t i = 0; rc == HV_OK && i < all->storage_list->n_storages; i++) {
+		const Hv__StorageItem *s = all->storage_list->storages[i];
+
+		if (storage_kind_at(s->place) == STORAGE_KIND_RBD &&
+		    has_all_disks(s->place + strlen(HV_RBD), disks->disk_list)) {
+			message_set(&spec->rbd_place, s->place);
+			message_set(&spec->rbd_source, s->source);
+		}
+	}
+	return rc;
+}
+
 enum hv_rc cmd_vm_clone(struct cli *cli)
 {
 	static enum hv_rc (*const readers[])(struct cli *, Hv__VmSpec *) = {
-	    read_resources, new_vm_disk_sizes, cloud_network_read, read_original, read_user_data};
+	    read_resources, new_vm_disk_sizes, cloud_network_read,
+	    read_original,  read_user_data,    read_storage};
 	const struct new_vm vm = {"clone", "cloned", cli->args[0], .start = cli->options.start};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);
 	enum hv_rc rc = new_vm_name(cli, cli->args[1], spec);

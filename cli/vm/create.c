@@ -110,7 +110,7 @@ static enum hv_rc read_disks(struct cli *cli, Hv__VmSpec *spec)
 	return rc == HV_OK ? new_vm_image(cli, o->image, &spec->image) : rc;
 }
 
-static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
+enum hv_rc new_vm_storage(struct cli *cli, Hv__VmSpec *spec)
 {
 	const char *name = cli->options.new_storage;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
@@ -179,7 +179,7 @@ enum hv_rc new_vm_name(struct cli *cli, const char *name, Hv__VmSpec *spec)
 enum hv_rc cmd_vm_create(struct cli *cli)
 {
 	static enum hv_rc (*const readers[])(struct cli *, Hv__VmSpec *) = {
-	    read_hardware, read_resources,     read_disks,	read_storage,
+	    read_hardware, read_resources,     read_disks,	new_vm_storage,
 	    read_media,	   cloud_network_read, cloud_init_read, new_vm_cluster_cpu};
 	const struct new_vm vm = {"create", "created", .start = !cli->options.stopped};
 	_cleanup_message_ Hv__VmSpec *spec = MESSAGE_NEW(vm_spec);

@@ -330,6 +330,8 @@ enum hv_rc cmd_vm_import(struct cli *cli)
 	if (rc == HV_OK)
 		rc = new_vm_path(cli, cli->args[0], &spec->archive);
 	if (rc == HV_OK)
+		rc = new_vm_storage(cli, spec);
+	if (rc == HV_OK)
 		rc = ask_host(cli, spec, &surveyed);
 	if (rc != HV_OK)
 		return rc;

@@ -284,6 +284,7 @@ static enum hv_rc ask_for_plan(struct cli *cli, const char *original, Hv__VmSpec
 
 	if (rc != HV_OK)
 		return rc;
+	spec->keeps_pools = original && !cli->options.new_storage;
 	if (shown)
 		message_set(&spec->source_xml, shown->vm_show->xml);
 	return cli_query_one(cli,

@@ -41,6 +41,8 @@ enum hv_rc new_vm_text(struct cli *cli, const char *path, char **field);
 /* create.c: sets memory and vCPUs from the options, or else to the usual values. Needs spec->os. */
 enum hv_rc new_vm_resources(struct cli *cli, const char *usual_memory, unsigned usual_vcpus,
 			    Hv__VmSpec *spec);
+/* Sets the folder or the pool from --storage. */
+enum hv_rc new_vm_storage(struct cli *cli, Hv__VmSpec *spec);
 enum hv_rc new_vm_cluster_cpu(struct cli *cli, Hv__VmSpec *spec);
 enum hv_rc new_vm_name(struct cli *cli, const char *name, Hv__VmSpec *spec);
 enum hv_rc new_vm_disk_sizes(struct cli *cli, Hv__VmSpec *spec);

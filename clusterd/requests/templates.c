@@ -6,6 +6,7 @@
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/state/level.h"
 
@@ -29,6 +30,16 @@ static bool is_own_disk(const struct kept *k)
 
 /* ---- before a task is proposed */
 
+static enum hv_rc check_gate(const struct cluster *c, enum gate gate, struct command_plan *plan)
+{
+	if (gate_open(c, gate))
+		return HV_OK;
+	plan->text =
+	    hv_xasprintf("%s need level %u on all hosts", gate_what(gate), gate_level(gate));
+	plan->hint = "hvcluster upgrade";
+	return HV_REFUSED;
+}
+
 enum hv_rc prepare_template(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
@@ -39,14 +50,20 @@ enum hv_rc prepare_template(const struct cluster *c, Hv__VmTask *task, struct co
 	for (size_t i = 0; d && !d->undo && i < kept.count; i++) {
 		const struct kept *k = &kept.at[i];
 
-		if (!is_own_disk(k) || (*k->path == '/' && kept_dies_with_vm(k)))
+		d->on_ceph |= is_own_disk(k) && k->image;
+		if (!is_own_disk(k) || (k->image ? k->raw : kept_dies_with_vm(k)))
 			continue;
-		plan->text = hv_xasprintf("a template's disks must be files, and disk %s is %s",
-					  k->target, k->name);
+		plan->text = hv_xasprintf(
+		    "a template's disks must be files or raw images of Ceph, and disk %s is %s",
+		    k->target, k->name);
 		plan->hint = "a VM whose disks are in a shared folder";
 		return HV_REFUSED;
 	}
-	return HV_OK;
+	if (!d || !d->on_ceph)
+		return HV_OK;
+	free(task->data.data);
+	task->data = message_pack(&d->base);
+	return check_gate(c, GATE_RBD_CLONES, plan);
 }
 
 /* Older hosts would accept these clones and ignore their options, so the brain cannot refuse them. */
@@ -55,13 +72,13 @@ enum hv_rc prepare_clone(const struct cluster *c, Hv__VmTask *task, struct comma
 	_cleanup_message_ Hv__VmFiles *files =
 	    message_unpack(&hv__vm_files__descriptor, task->data);
 
-	if (!files || gate_open(c, GATE_TEMPLATES) ||
-	    !(files->thin || files->live || *files->snapshot))
-		return HV_OK;
-	plan->text = hv_xasprintf("%s need level %u on all hosts", gate_what(GATE_TEMPLATES),
-				  gate_level(GATE_TEMPLATES));
-	plan->hint = "hvcluster upgrade";
-	return HV_REFUSED;
+	for (size_t i = 0; files && i < files->n_files; i++)
+		if (*files->files[i]->image ||
+		    storage_kind_at(files->files[i]->source) == STORAGE_KIND_RBD)
+			return check_gate(c, GATE_RBD_CLONES, plan);
+	return files && (files->thin || files->live || *files->snapshot)
+		   ? check_gate(c, GATE_TEMPLATES, plan)
+		   : HV_OK;
 }
 
 /* ---- vm show */
@@ -71,15 +88,35 @@ static bool mentions(const struct vm *vm, const char *text)
 	return memmem(vm->xml->data, vm->xml->len, text, strlen(text));
 }
 
+static bool lies_on_file(const struct vm *vm, const char *path)
+{
+	_cleanup_kept_ struct kept_list kept = kept_of(mentions(vm, path) ? vm : NULL);
+	const struct kept *k = kept_find(&kept, path);
+
+	return k && k->kind == KEPT_BASE;
+}
+
+static bool lies_on_image(const struct vm *vm, const char *image)
+{
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+	_cleanup_doc_ xmlDocPtr doc =
+	    tree_read(mentions(vm, image) && vm_xml(vm, &xml, &len, &why) ? xml : NULL);
+
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		for (xmlNodePtr base = NULL; (base = bases_next(disk, base));)
+			if (strcmp(bases_source(base), image) == 0)
+				return true;
+	return false;
+}
+
 static bool lies_on(const struct vm *vm, const struct kept_list *template)
 {
 	for (size_t i = 0; i < template->count; i++) {
 		const struct kept *disk = &template->at[i];
-		_cleanup_kept_ struct kept_list kept =
-		    kept_of(is_own_disk(disk) && mentions(vm, disk->path) ? vm : NULL);
-		const struct kept *k = kept_find(&kept, disk->path);
 
-		if (k && k->kind == KEPT_BASE)
+		if (is_own_disk(disk) &&
+		    (disk->image ? lies_on_image(vm, disk->image) : lies_on_file(vm, disk->path)))
 			return true;
 	}
 	return false;

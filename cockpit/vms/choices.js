@@ -49,6 +49,7 @@ export const LISTS = {
     archives: { choices: () => images("archive"), other: "A path on this host" },
     folders: { choices: folders, other: "A folder on shared storage" },
     storages: { choices: storages, other: "A folder" },
+    namedStorages: { choices: storages },
     pools: { choices: cephPools },
     networks: { choices: networkChoices, other: "A bridge, or network:NAME of libvirt" },
 };

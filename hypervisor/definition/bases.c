@@ -25,7 +25,12 @@ xmlNodePtr bases_next(xmlNodePtr disk, xmlNodePtr after)
 	return n;
 }
 
-void bases_add(xmlDocPtr doc, const char *overlay, const char *file, const char *format)
+const char *bases_source(xmlNodePtr base)
+{
+	return tree_get(base, NULL, *tree_get(base, NULL, "image") ? "image" : "file");
+}
+
+void bases_add(xmlDocPtr doc, const char *overlay, const char *source, const char *format)
 {
 	xmlNodePtr note = note_of(doc), base;
 
@@ -35,7 +40,7 @@ void bases_add(xmlDocPtr doc, const char *overlay, const char *file, const char 
 	}
 	base = xmlAddChild(note, xmlNewDocNode(doc, NULL, BAD_CAST "base", NULL));
 	tree_set(base, NULL, "overlay", overlay);
-	tree_set(base, NULL, "file", file);
+	tree_set(base, NULL, *source == '/' ? "file" : "image", source);
 	tree_set(base, NULL, "format", format);
 }
 
@@ -53,8 +58,7 @@ void bases_take(xmlDocPtr doc, xmlDocPtr from)
 	TREE_NAMED (base, note_of(from), "base") {
 		TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
 			if (counts_for(base, disk))
-				bases_add(doc, tree_get(base, NULL, "overlay"),
-					  tree_get(base, NULL, "file"),
+				bases_add(doc, tree_get(base, NULL, "overlay"), bases_source(base),
 					  tree_get(base, NULL, "format"));
 		}
 	}

@@ -4,6 +4,8 @@
  *
  *   <base overlay='/srv/vms/web1-1a2b3c4d.hvm/vda.qcow2' file='/srv/golden/vda.qcow2' format='qcow2'/>
  *
+ * A clone on Ceph has image='POOL/IMAGE' in place of `file`, which only `vm show` reads.
+ *
  * The note tells placement the template's storage, and a host that cannot read the clone's disk
  * its base. A <backingStore> would not do: it must name the whole chain, and goes with each snapshot.
  * An entry counts while a disk has the file `overlay`, so it ends when the disk is moved or restored.
@@ -17,7 +19,9 @@
 
 /* The <base> of this <disk> that follows `after`, or with NULL its first. */
 xmlNodePtr bases_next(xmlNodePtr disk, xmlNodePtr after);
-void bases_add(xmlDocPtr doc, const char *overlay, const char *file, const char *format);
+/* The path, or "POOL/IMAGE". */
+const char *bases_source(xmlNodePtr base);
+void bases_add(xmlDocPtr doc, const char *overlay, const char *source, const char *format);
 /* Call it before the disk gets another file of the same chain. */
 void bases_follow(xmlNodePtr disk, const char *path);
 /* Replaces the note with the entries of `from` (may be NULL) that count for the disks of `doc`. */

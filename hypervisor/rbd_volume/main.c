@@ -33,6 +33,9 @@ static const struct {
     {"create", volume_create},
     {"import", volume_import}, /* makes the image anew, from `file` */
     {"export", volume_export},
+    {"clone", clone_create}, /* makes the image anew, on the snapshot `original` */
+    {"check-clonable", clone_check_possible},
+    {"check-no-clones", clone_check_none},
     {"grow", volume_grow},
     {"check-remove", volume_check_remove},
     {"remove", volume_remove},	     /* with the cluster's own snapshots */

@@ -19,6 +19,11 @@ struct ceph {
 	rados_ioctx_t pool;
 };
 
+/* ---- clone.c */
+void clone_check_possible(const struct ceph *c);
+void clone_check_none(const struct ceph *c);
+void clone_create(const struct ceph *c);
+
 /* ---- pool.c */
 void ceph_connect(struct ceph *c);
 /* Fails if `result` is an error of librados: "cannot DOING image NAME", with the next step. */

@@ -4,9 +4,12 @@
 
 #include "proto/clock.h"
 
+#include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
+#define CONFIG_MAX (1 << 20)
 #define WATCH_MS 40000 /* Ceph forgets a dead client after 30 s */
 
 static int open_named(const struct ceph *c, const char *name, bool writes, rbd_image_t *ret)
@@ -55,7 +58,12 @@ static uint64_t size_of(const struct ceph *c, rbd_image_t image)
 
 void volume_size(const struct ceph *c)
 {
-	printf("%" PRIu64, size_of(c, volume_open(c, false)));
+	const Hv__RbdImage *r = c->request;
+	rbd_image_t image = volume_open(c, false);
+
+	if (*r->snapshot && rbd_snap_set(image, r->snapshot) < 0)
+		fail(HV_NOT_FOUND, "image %s/%s has no snapshot %s", r->pool, r->name, r->snapshot);
+	printf("%" PRIu64, size_of(c, image));
 }
 
 static int add_extent(uint64_t offset, size_t len, int exists, void *sum)
@@ -65,13 +73,13 @@ static int add_extent(uint64_t offset, size_t len, int exists, void *sum)
 }
 
 /* Without a valid map of its objects each would have to be looked up, so the use stays unknown. */
-static uint64_t use_of(rbd_image_t image, uint64_t size)
+static uint64_t use_of(rbd_image_t image, uint64_t size, bool with_parent)
 {
 	uint64_t features = 0, flags = 0, used = 0;
 
 	if (rbd_get_features(image, &features) < 0 || !(features & RBD_FEATURE_FAST_DIFF) ||
 	    rbd_get_flags(image, &flags) < 0 || (flags & RBD_FLAG_FAST_DIFF_INVALID) ||
-	    rbd_diff_iterate2(image, NULL, 0, size, false, true, add_extent, &used) < 0)
+	    rbd_diff_iterate2(image, NULL, 0, size, with_parent, true, add_extent, &used) < 0)
 		return UINT64_MAX;
 	return used;
 }
@@ -86,7 +94,7 @@ void volume_measure(const struct ceph *c)
 		if (result != -ENOENT) {
 			ceph_must(c, result, "read");
 			size = size_of(c, image);
-			used = use_of(image, size);
+			used = use_of(image, size, c->request->with_parent);
 			rbd_close(image);
 		}
 		printf("%" PRIu64 " %" PRIu64 "\n", size, used);
@@ -106,20 +114,35 @@ void volume_create(const struct ceph *c)
 	rbd_image_options_destroy(defaults);
 }
 
+/* A disk's definition may leave the monitors or the key to a ceph.conf. */
+static void copy_config(const Hv__RbdImage *r, int conf)
+{
+	int fd = open(*r->config ? r->config : "/etc/ceph/ceph.conf", O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	if (sendfile(conf, fd, NULL, CONFIG_MAX) < 0)
+		fail_errno("copy", "ceph.conf");
+	close(fd);
+}
+
 /* qemu-img gets the key in a ceph.conf that is only in memory. */
 static char *qemu_name(const Hv__RbdImage *r, uint32_t timeout_s)
 {
+	const char *user = *r->user ? r->user : "admin";
 	int conf = memfd_create("ceph.conf", 0);
 
-	if (strpbrk(r->name, ":@\\"))
+	if (strpbrk(r->name, ":@\\") || strpbrk(r->snapshot, ":@\\"))
 		fail(HV_REFUSED, "qemu-img cannot open an image with this name");
-	if (conf < 0 || dprintf(conf,
-				"[global]\nmon_host = \"%s\"\nkey = \"%s\"\nkeyring "
-				"=\nclient_mount_timeout = %u\nrados_osd_op_timeout = %u\n",
-				r->monitors, r->key, timeout_s, timeout_s) < 0)
+	if (!*r->monitors || !*r->key)
+		copy_config(r, conf);
+	if (dprintf(conf, "\n[client.%s]\nclient_mount_timeout = %u\nrados_osd_op_timeout = %u\n",
+		    user, timeout_s, timeout_s) < 0 ||
+	    (*r->monitors && dprintf(conf, "mon_host = \"%s\"\n", r->monitors) < 0) ||
+	    (*r->key && dprintf(conf, "key = \"%s\"\nkeyring =\n", r->key) < 0))
 		fail_errno("write", "a ceph.conf in memory");
-	return hv_xasprintf("rbd:%s/%s:id=%s:conf=/proc/self/fd/%d", r->pool, r->name, r->user,
-			    conf);
+	return hv_xasprintf("rbd:%s/%s%s%s:id=%s:conf=/proc/self/fd/%d", r->pool, r->name,
+			    *r->snapshot ? "@" : "", r->snapshot, user, conf);
 }
 
 /* The target exists, and is empty. */
@@ -164,8 +187,10 @@ void volume_grow(const struct ceph *c)
 
 void volume_check_remove(const struct ceph *c)
 {
-	if (volume_exists(c))
-		snapshot_check_purge(c);
+	if (!volume_exists(c))
+		return;
+	clone_check_none(c);
+	snapshot_check_purge(c);
 }
 
 void volume_remove(const struct ceph *c)

@@ -51,14 +51,21 @@ static void release(void *program)
 	program_free(program);
 }
 
-static struct program *start_with_images(const struct step *s, const char *verb, Hv__VmPlan *plan)
+static void add_images(const struct step *s, const char *xml, Hv__VmPlan *plan)
 {
-	_cleanup_doc_ xmlDocPtr doc = tree_read(s->xml);
-	struct program *p;
+	_cleanup_doc_ xmlDocPtr doc = tree_read(*xml ? xml : NULL);
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
 		if (disk_image(disk))
 			MESSAGE_APPEND(plan, images, rbd_keys_image(s->v, disk));
+}
+
+static struct program *start_with_images(const struct step *s, const char *verb, Hv__VmPlan *plan)
+{
+	struct program *p;
+
+	add_images(s, plan->xml, plan);
+	add_images(s, plan->source_xml, plan);
 	p = vm_files_start(verb, &plan->base);
 	while (plan->n_images)
 		message_freep(&plan->images[--plan->n_images]);
@@ -66,9 +73,8 @@ static struct program *start_with_images(const struct step *s, const char *verb,
 	return p;
 }
 
-enum job_step files_step(struct step *s)
+static enum job_step carry_out(struct step *s, const char *verb, Hv__VmFiles *files)
 {
-	const char *verb = s->task->step + strlen("files-");
 	bool copies = strcmp(verb, "make") == 0 || strcmp(verb, "export") == 0;
 	Hv__VmPlan plan = HV__VM_PLAN__INIT;
 
@@ -81,7 +87,7 @@ enum job_step files_step(struct step *s)
 		plan.xml = (char *)s->xml;
 		plan.source_xml = s->task->other_xml;
 		plan.state_dir = (char *)state_dir;
-		plan.files = step_data(s, &hv__vm_files__descriptor);
+		plan.files = files;
 		s->state = start_with_images(s, verb, &plan);
 		s->release = release;
 	}
@@ -97,10 +103,16 @@ enum job_step files_step(struct step *s)
 	return JOB_DONE;
 }
 
-/* The step is only called if nothing lies on the disks. */
-enum job_step template_check_step(struct step *s)
+enum job_step files_step(struct step *s)
 {
-	return step_done(s);
+	return carry_out(s, s->task->step + strlen("files-"),
+			 step_data(s, &hv__vm_files__descriptor));
+}
+
+/* "template-check" is only called if nothing lies on the files. */
+enum job_step template_step(struct step *s)
+{
+	return carry_out(s, s->task->step, &(Hv__VmFiles)HV__VM_FILES__INIT);
 }
 
 bool files_are_free(struct step *s, enum job_step *ret)

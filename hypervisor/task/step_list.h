@@ -13,7 +13,9 @@
 	X("files-undo-own", files_step) \
 	X("files-check-delete", files_step) \
 	X("files-delete", files_step) \
-	X("template-check", template_check_step) \
+	X("template-check", template_step) \
+	X("template-snapshot", template_step) \
+	X("template-unsnapshot", template_step) \
 	X("backup-restore", backup_restore_step) \
 	X("backup-fill", backup_fill_step) \
 	X("replace-check", replace_check_step) \

@@ -5,6 +5,7 @@
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/vm_files/rbd_copy.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/guest_os.h"
 #include "proto/size.h"
@@ -28,7 +29,12 @@ static void put_on_snapshot(xmlNodePtr disk, const Hv__ClonedSnapshot *s)
 {
 	for (size_t i = 0; i < s->n_disks; i++)
 		if (strcmp(s->disks[i]->name, device_key(disk)) == 0) {
-			portable_set_source(disk, s->disks[i]->source, s->disks[i]->source_format);
+			const char *source = s->disks[i]->source, *at = strrchr(source, '@');
+
+			if (disk_image(disk) && at)
+				tree_set(tree_child(disk, "source"), "snapshot", "name", at + 1);
+			else
+				portable_set_source(disk, source, s->disks[i]->source_format);
 			return;
 		}
 	fail_left_out(disk);
@@ -57,8 +63,8 @@ static void check_live(const char *xml)
 	_cleanup_doc_ xmlDocPtr doc = xml_read(xml);
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (disk_is_own(disk) &&
-		    (tree_is(disk, NULL, "snapshot", "no") || !*tree_get(disk, "source", "file")))
+		if (disk_is_own(disk) && (tree_is(disk, NULL, "snapshot", "no") ||
+					  !(*tree_get(disk, "source", "file") || disk_image(disk))))
 			fail_left_out(disk);
 }
 
@@ -85,10 +91,12 @@ static void size_disk(Hv__NewFile *file, uint64_t bytes)
 	_cleanup_free_ char *why = NULL;
 	struct disk_image image;
 
+	file->bytes = bytes;
+	if (rbd_copy_applies(file))
+		return; /* only the copy itself has the key of Ceph */
 	if (qemu_img_info(file->source, file->source_format, &image, &why) != HV_OK)
 		fail(HV_IO, "%s", why);
 	create_check_size(file->source, image.virtual_bytes, bytes);
-	file->bytes = bytes;
 }
 
 static void size_disks(const Hv__VmSpec *spec, Hv__VmFiles *files)

@@ -2,6 +2,7 @@
 /* Writes a VM into an archive, which gets its name only when it is complete. */
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/pack.h"
+#include "hypervisor/vm_files/rbd_copy.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <jansson.h>
@@ -55,13 +56,18 @@ static void add_files(struct pack *tar, FILE *sums, const Hv__VmPlan *plan,
 
 		if (file->kind == HV__NEW_FILE__KIND__DISK) {
 			progress_part(part++, parts);
-			finish_program(qemu_img_convert(file->source, file->source_format, copy),
-				       copy);
+			if (rbd_copy_applies(file))
+				rbd_copy_make(plan, file, copy);
+			else
+				finish_program(
+				    qemu_img_convert(file->source, file->source_format, copy),
+				    copy);
 			progress_part(part++, parts);
 			add_file(tar, sums, file, copy);
 			file_delete(copy);
 		} else if (file->kind == HV__NEW_FILE__KIND__SEED) {
-			add_file(tar, sums, file, file->source);
+			seed_copy(file->source, copy);
+			add_file(tar, sums, file, copy);
 		} else if (firmware_extract(firmware, file, copy)) {
 			add_file(tar, sums, file, copy);
 			file_delete(copy);

@@ -20,7 +20,7 @@
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/move.h"
 #include "hypervisor/vm_files/pack.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/rbd_copy.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 
@@ -240,6 +240,12 @@ int main(int argc, char **argv)
 		return carry_out(export_vm);
 	if (strcmp(verb, "undo") == 0 || strcmp(verb, "undo-own") == 0)
 		return carry_out(undo);
+	if (strcmp(verb, "template-snapshot") == 0)
+		return carry_out(rbd_template_snapshot);
+	if (strcmp(verb, "template-unsnapshot") == 0)
+		return carry_out(rbd_template_unsnapshot);
+	if (strcmp(verb, "template-check") == 0)
+		return carry_out(rbd_template_end);
 	if (strcmp(verb, "ready") == 0)
 		return carry_out(replace_ready);
 	if (strcmp(verb, "drop") == 0)

@@ -3,7 +3,7 @@
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/bundle.h"
 #include "hypervisor/vm_files/foreign_image.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/rbd_copy.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>
@@ -75,6 +75,8 @@ static void make_each(const Hv__VmPlan *plan)
 		if (foreign_make(&bundle, files, file, path)) {
 			if (!*file->image)
 				path_sync(path);
+		} else if (rbd_copy_applies(file)) {
+			rbd_copy_make(plan, file, path);
 		} else if (file->kind == HV__NEW_FILE__KIND__DISK) {
 			make_disk(file, path, files->thin);
 			if (!*file->image)

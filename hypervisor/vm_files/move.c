@@ -121,6 +121,7 @@ static uint64_t check_image(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v
 	if (!job->running)
 		rbd_do("holder", image); /* fails if somebody else writes to it */
 	MESSAGE_APPEND(image, names, hv_xstrdup(image->name));
+	image->with_parent = true;
 	used = ask_number("measure", image, MEASURE_USED);
 	return used == UINT64_MAX ? size_of(job, v) : used;
 }

@@ -4,7 +4,7 @@
 
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_xml.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/rbd_copy.h"
 #include "proto/network_name.h"
 #include "proto/rbd_pools.h"
 #include "proto/storage_kind.h"
@@ -212,6 +212,7 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 	hardware_next_generation(doc);
 	name_plan(plan, doc, choose_parent(plan->files, spec));
 	rbd_place_disks(plan->files, doc, spec);
+	rbd_copy_plan(plan->files, doc, spec);
 	place_files(doc, plan->files);
 	if (plan->files->thin)
 		clone_note_bases(doc, spec->source_xml);

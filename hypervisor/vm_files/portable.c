@@ -2,6 +2,7 @@
 /* Turns the definition of an existing VM into that of its copy. */
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/storage_kind.h"
 
 #include <string.h>
 
@@ -11,6 +12,7 @@ void portable_set_source(xmlNodePtr disk, const char *name, const char *format)
 
 	tree_drop_all(disk, "source");
 	tree_drop_all(disk, "backingStore");
+	tree_drop_all(disk, "auth");
 	tree_set(disk, NULL, "type", "file");
 	tree_set(driver, NULL, "type", format);
 	if (!name)
@@ -29,17 +31,30 @@ static char *disk_file_name(xmlNodePtr disk)
 	return hv_xasprintf("%s.qcow2", target);
 }
 
+/* As NewFile.source; "": the disk is of another kind. */
+static char *source_of(xmlNodePtr disk, const char *format)
+{
+	const char *path =
+	    tree_get(disk, "source", tree_is(disk, NULL, "type", "block") ? "dev" : "file");
+	const char *snapshot = tree_get(tree_child(disk, "source"), "snapshot", "name");
+
+	if (disk_image(disk) && (!*format || strcmp(format, "raw") == 0))
+		return hv_xasprintf(HV_RBD "%s%s%s", disk_image(disk), *snapshot ? "@" : "",
+				    snapshot);
+	return hv_xstrdup(*path == '/' ? path : "");
+}
+
 static void copy_disk(xmlNodePtr disk, Hv__VmFiles *files)
 {
 	xmlNodePtr source = tree_child(disk, "source");
-	const char *path =
-	    tree_get(source, NULL, tree_is(disk, NULL, "type", "block") ? "dev" : "file");
 	const char *format = tree_get(disk, "driver", "type");
 	const char *target = tree_get(disk, "target", "dev");
-	_cleanup_free_ char *name = disk_file_name(disk);
+	_cleanup_free_ char *name = disk_file_name(disk), *path = source_of(disk, format);
 
-	if (*path != '/' || tree_is(disk, NULL, "device", "lun") || tree_child(source, "slices"))
-		fail(HV_REFUSED, "disk %s cannot be copied: only whole files and block devices can",
+	if (!*path || tree_is(disk, NULL, "device", "lun") || tree_child(source, "slices"))
+		fail(HV_REFUSED,
+		     "disk %s cannot be copied: only whole files, block devices and raw images of "
+		     "Ceph can",
 		     target);
 	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
 		fail(HV_REFUSED, "disk %s cannot be copied: it is encrypted", target);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/rbd_copy.h"
 
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -82,9 +82,16 @@ void rbd_do(const char *verb, const Hv__RbdImage *image)
 /* ---- making and deleting */
 
 /* The folder's name is unique, and ties the images to it (hypervisor/definition/kept.c). */
-void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
+char *rbd_new_name(const Hv__VmFiles *files, const char *part)
 {
 	const char *folder = strrchr(files->folder, '/') + 1;
+
+	return hv_xasprintf("%.*s-%s", (int)(strlen(folder) - strlen(VM_FOLDER_SUFFIX)), folder,
+			    part);
+}
+
+void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
+{
 	_cleanup_free_ char *seed = NULL;
 	char uuid[HV_UUID_LEN + 1] = "";
 
@@ -98,8 +105,7 @@ void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
 
 		if (!disk || (is_seed && !*files->pool))
 			continue;
-		name = hv_xasprintf("%.*s-%s", (int)(strlen(folder) - strlen(VM_FOLDER_SUFFIX)),
-				    folder, is_seed ? seed : device_key(disk));
+		name = rbd_new_name(files, is_seed ? seed : device_key(disk));
 		rbd_disk_write(disk, spec->rbd_place, spec->rbd_source, name);
 		message_set(&files->files[i]->image, disk_image(disk));
 	}
@@ -143,7 +149,8 @@ void rbd_make(const Hv__VmPlan *plan)
 
 		if (!*files->files[i]->image)
 			continue;
-		make_image(files->files[i], path);
+		if (!rbd_copy_applies(files->files[i]))
+			make_image(files->files[i], path);
 		count++;
 	}
 	if (*files->pool || count == files->n_files)

@@ -115,6 +115,7 @@
 	X(NETWORKS, 13, "named networks")                                                          \
 	X(TAGS, 13, "tags and notes of VMs")                                                       \
 	X(TEMPLATES, 15, "templates, and clones of snapshots and of running VMs")                  \
+	X(RBD_CLONES, 16, "templates and clones of VMs on Ceph")                                   \
 	X(IMAGES, 13, "adding and removing images")                                                \
 	X(UNDO_OWN, 14,                                                                            \
 	  "a forced new VM that fails is also cleaned up on the host that was asked")              \

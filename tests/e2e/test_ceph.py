@@ -194,11 +194,8 @@ def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
     assert ceph.contents(first) == data + bytes(23 * MIB)
     usage = ceph.storage()["usage"]
     assert (usage["provisioned_bytes"], usage["used_bytes"]) == (32 * MIB, 4 * MIB)
-    for words in ("clone", "a", "c", "--folder", "/srv/vms"), ("export", "a", "/srv/vms/a.tar"):
-        refused(cluster, "vda", "vm", *words, "--wait")
     for target in "/srv/vms", "ceph":
         assert "vda is now" in cluster.run("disk", "move", "b", "all", target, "--wait").stdout
-    refused(cluster, "must be files", "vm", "template", "a")
     backups = Backups(cluster)
     refused(cluster, "only while the VM runs", "vm", "backup", "a", "--wait")
 

@@ -65,6 +65,7 @@ static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
 	Hv__VmTemplate d = HV__VM_TEMPLATE__INIT;
 
 	d.undo = vm->is_template;
+	d.on_ceph = k % 2;
 	if (prng_chance(sim_stream(s, STREAM_TASKS),
 			vm->state == VM_STOPPED && !vm->is_template ? 800 : 150))
 		sim_task_begin(s, h, k, "template", &d.base);

@@ -86,6 +86,44 @@ Test(brain_template, level_14_has_no_templates)
 	cr_assert_not(db()->is_template);
 }
 
+static void template_on_ceph(void)
+{
+	Hv__VmTemplate d = HV__VM_TEMPLATE__INIT;
+
+	d.on_ceph = true;
+	cr_assert_eq(try_task("template", &d.base), HV_OK);
+}
+
+Test(brain_template, level_15_takes_no_snapshot_on_ceph)
+{
+	stopped_db(15);
+	template_on_ceph();
+	cr_assert_null(db()->task);
+}
+
+Test(brain_template, on_ceph_clones_wait_for_the_snapshot)
+{
+	stopped_db(HV_LEVEL);
+	template_on_ceph();
+	cr_assert_eq(clone_db("one", "thin", "rbd:vms/db"), HV_BUSY);
+	step_ends("db", "template-snapshot", HV_OK);
+	cr_assert_eq(clone_db("one", "thin", "rbd:vms/db"), HV_OK);
+}
+
+Test(brain_template, a_failed_snapshot_on_ceph_leaves_the_vm_what_it_was)
+{
+	stopped_db(HV_LEVEL);
+	template_on_ceph();
+	step_ends("db", "template-snapshot", HV_IO);
+	step_ends("db", "template-unsnapshot", HV_OK);
+	cr_assert_not(db()->is_template || db()->task);
+	template_on_ceph();
+	step_ends("db", "template-snapshot", HV_OK);
+	template_on_ceph();
+	step_ends("db", "template-snapshot", HV_IO);
+	cr_assert(db()->is_template && !db()->task);
+}
+
 Test(brain_template, only_a_stopped_vm_without_snapshots_becomes_one)
 {
 	running_db();

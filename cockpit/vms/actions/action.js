@@ -12,7 +12,7 @@
  * @property {"text" | "number" | "password" | "checkbox" | "textarea" | "host" | "target" | "hidden" | "flag"} [type]
  *   The caller supplies a hidden value. The choices of a flag are options, such as "--uefi".
  * @property {(string | string[])[]} [choices] Values, or values with their labels.
- * @property {"systems" | "isos" | "images" | "archives" | "folders" | "storages" | "pools" | "networks"} [list]
+ * @property {"systems" | "isos" | "images" | "archives" | "folders" | "storages" | "namedStorages" | "pools" | "networks"} [list]
  *   Choices that the cluster has; `placeholder` labels "".
  * @property {boolean} [needsChoices] The field is hidden while its list is empty.
  * @property {string} [none] The label of a required list's choice that gives no value.

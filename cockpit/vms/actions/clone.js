@@ -21,7 +21,9 @@ function fieldsOf(advanced) {
     const more = PARTS.more.filter(({ arg }) => ["--max-memory", "--max-vcpus", "--cloud-init"].includes(arg));
     return [
         NEW_NAME, { ...NETWORKS, placeholder }, ...OWN_SETTINGS.map((field) => ({ ...field, advanced })),
-        ...more.map((field) => ({ ...field, placeholder, advanced: true })), ...NEW_VM, START,
+        ...more.map((field) => ({ ...field, placeholder, advanced: true })),
+        { arg: "--storage", label: "Storage of all disks", list: "namedStorages", placeholder: "Their pool, or the folder", advanced: true },
+        ...NEW_VM, START,
     ];
 }
 

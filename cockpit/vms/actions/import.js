@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The fields of "Import VM". The file decides which parts its dialog has.
+import { CEPH_POOL } from "./hardware.js";
 import { LABELS } from "./labels.js";
 import { FOLDER, FORCE, NETWORKS, NETWORK_CONFIG, PRIORITY, START } from "./lifecycle.js";
 
@@ -45,7 +46,10 @@ export const PARTS = {
         },
         { arg: "--new-identity", label: "New MAC addresses and a new UUID", type: "checkbox", advanced: true },
     ],
-    common: [{ arg: "--folder", label: "Storage", list: "folders", placeholder: FOLDER.placeholder }, ...LABELS, PRIORITY, FORCE, START],
+    common: [
+        { arg: "--folder", label: "Storage", list: "folders", placeholder: FOLDER.placeholder }, { arg: "--storage", ...CEPH_POOL },
+        ...LABELS, PRIORITY, FORCE, START,
+    ],
 };
 
 /** @type {import("./action.js").Action} */

@@ -8,6 +8,7 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 
 static struct answer ask_original(struct cluster *c, const struct vm *vm, const struct vm *original,
 				  char *name)
@@ -85,6 +86,23 @@ static void begin_step(struct cluster *c, struct vm *vm, Hv__VmFiles *files)
 	free(a.hint);
 }
 
+/* A file becomes the snapshot itself, but an image of Ceph is still written to. */
+static void read_from_snapshot(const struct vm *original, Hv__VmFiles *files)
+{
+	const struct vm_snapshot *s = snapshot_find(&original->snapshots, files->snapshot);
+
+	for (size_t k = 0; s && k < s->n_disks; k++) {
+		const char *path = snapshot_file_get(&original->snapshots, s->disks[k].file)->path;
+
+		for (size_t i = 0; *path != '/' && i < files->n_files; i++) {
+			size_t len = strlen(files->files[i]->source);
+
+			if (strncmp(path, files->files[i]->source, len) == 0 && path[len] == '@')
+				message_set(&files->files[i]->source, path);
+		}
+	}
+}
+
 void clone_settle(struct cluster *c, struct vm *vm)
 {
 	_cleanup_task_data_ Hv__VmFiles *files = NULL;
@@ -98,6 +116,8 @@ void clone_settle(struct cluster *c, struct vm *vm)
 		begin_step(c, vm, files);
 	} else if (!op || op->state != OP_RUNNING) {
 		files->awaited_op = 0;
+		if (gate_open(c, GATE_RBD_CLONES))
+			read_from_snapshot(cluster_vm(c, vm->task->other), files);
 		task_set_data(vm, &files->base);
 		end_step(c, vm, files, op ? op->rc : HV_OK, op && op->text ? op->text : "");
 	}

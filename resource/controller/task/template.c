@@ -64,9 +64,13 @@ struct answer template_check_task(const struct vm *vm, const struct task_kind *k
 	return check(vm, "its disks cannot change");
 }
 
-/* ---- the task: making a template needs no step, undoing it one */
+/* ---- the task: undoing a template needs a step; making one only on Ceph */
 
-static const struct task_step steps[] = {{"template-check", .flags = STEP_CANCELLABLE}};
+static const struct task_step steps[] = {
+    {"template-check", .flags = STEP_CANCELLABLE},
+    {"template-snapshot", STEP_CANCELLABLE, .on_error = "template-unsnapshot"},
+    {.name = "template-unsnapshot"},
+};
 
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			   const void *data)
@@ -100,13 +104,23 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 
 	if (d->undo)
 		return vm->is_template ? next : TASK_END;
+	d->repeated = vm->is_template;
 	vm->is_template = true;
-	return TASK_END;
+	if (!d->on_ceph || !gate_open(c, GATE_RBD_CLONES))
+		return TASK_END;
+	task_set_data(vm, &d->base);
+	return "template-snapshot";
 }
 
 static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *next)
 {
-	if (rc != HV_OK)
+	if (task_at(vm, "template-snapshot") && rc != HV_OK) {
+		_cleanup_task_data_ Hv__VmTemplate *d = task_data(vm, &hv__vm_template__descriptor);
+
+		vm->is_template = d->repeated;
+		return d->repeated ? TASK_END : next;
+	}
+	if (rc != HV_OK || !task_at(vm, "template-check"))
 		return next;
 	vm->is_template = false;
 	if (vm->restored) /* it may have run between the backup and the restore */

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Thin clones. In Ceph's clone format 2 the parent's snapshot needs no protection. */
+#include "hypervisor/rbd_volume/rbd_volume.h"
+
+#define CLONE_FORMAT 2
+
+void clone_check_possible(const struct ceph *c)
+{
+	uint64_t features = 0;
+
+	ceph_must(c, rbd_get_features(volume_open(c, false), &features), "read");
+	if (!(features & RBD_FEATURE_LAYERING))
+		fail(HV_REFUSED, "thin clones need the feature layering: make a clone of the VM, "
+				 "and make that the template");
+}
+
+void clone_check_none(const struct ceph *c)
+{
+	rbd_image_t image = volume_open(c, false);
+	rbd_linked_image_spec_t *clones = NULL;
+	size_t count = 1;
+	int result;
+
+	do {
+		clones = hv_xrealloc(clones, count, sizeof(*clones));
+		result = rbd_list_children3(image, clones, &count);
+	} while (result == -ERANGE);
+	ceph_must(c, result, "list the clones of");
+	if (count)
+		fail(HV_REFUSED,
+		     "image %s/%s lies on it: delete its thin clones first, or free them with "
+		     "'hvcluster disk move'",
+		     clones->pool_name, clones->image_name);
+	free(clones);
+}
+
+/* Both are in one pool, but may be in different namespaces. */
+void clone_create(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+	struct ceph parent = {.request = r->original, .cluster = c->cluster};
+	rbd_image_options_t options;
+	int result;
+
+	if (!r->original)
+		fail(HV_PROTOCOL, "the input names no original");
+	volume_remove(c);
+	ceph_must(c, rados_ioctx_create(c->cluster, r->pool, &parent.pool), "open");
+	rbd_image_options_create(&options);
+	rbd_image_options_set_uint64(options, RBD_IMAGE_OPTION_CLONE_FORMAT, CLONE_FORMAT);
+	result = rbd_clone3(parent.pool, ceph_enter(&parent, r->original->name),
+			    r->original->snapshot, c->pool, ceph_enter(c, r->name), options);
+	rbd_image_options_destroy(options);
+	if (result == -ENOENT)
+		fail(HV_NOT_FOUND, "snapshot %s@%s is gone: repeat 'hvcluster vm template'",
+		     r->original->name, r->original->snapshot);
+	ceph_must(c, result, "create");
+	volume_grow(c);
+}
