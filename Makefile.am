@@ -207,6 +207,7 @@ libstate_a_SOURCES = \
 	resource/state/vm_task.h \
 	resource/state/backup.c resource/state/backup.h resource/state/backup_fields.c \
 	resource/state/replica.c resource/state/replica.h resource/state/replica_fields.c \
+	resource/state/host_copy.h proto/host_copy.h \
 	resource/state/roll.h resource/state/roll_fields.c \
 	resource/state/vm_task_fields.c \
 	resource/state/vm_move.h \
@@ -219,6 +220,7 @@ libplacement_a_SOURCES = \
 	resource/placement/boot_test_host.c resource/placement/boot_test_host.h \
 	resource/placement/fitness.c resource/placement/fitness.h \
 	resource/placement/local_disks.c resource/placement/local_disks.h \
+	resource/placement/copy_takeover.c resource/placement/copy_takeover.h \
 	resource/placement/followers.c resource/placement/followers.h \
 	resource/placement/placement.c resource/placement/placement.h \
 	resource/placement/placement_pick.c \
@@ -290,6 +292,13 @@ libcontroller_a_SOURCES = \
 	resource/controller/protection_note.c resource/controller/protection_note.h \
 	resource/controller/obstacle.c resource/controller/obstacle.h \
 	resource/controller/carry.c resource/controller/carry.h \
+	resource/controller/host_copy/admin_copy.c \
+	resource/controller/host_copy/copy_duty.c \
+	resource/controller/host_copy/copy_guard.c \
+	resource/controller/host_copy/copy_settle.c \
+	resource/controller/host_copy/direction.c \
+	resource/controller/host_copy/host_copy.h \
+	resource/controller/host_copy/takeover.c \
 	resource/controller/outage.c resource/controller/outage.h \
 	resource/controller/overlay.c resource/controller/overlay.h \
 	resource/controller/placement_settle.c \
@@ -809,6 +818,8 @@ hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/server.c \
 	hypervisor/vm_backup/source.c \
 	hypervisor/vm_backup/source_live.c \
+	hypervisor/vm_replica/host_chores.c \
+	hypervisor/vm_replica/host_files.c hypervisor/vm_replica/host_files.h \
 	hypervisor/vm_replica/keep.c hypervisor/vm_replica/keep.h \
 	hypervisor/vm_replica/keep_check.c \
 	hypervisor/vm_replica/keep_copy.c \
@@ -973,6 +984,7 @@ libclusterd_a_SOURCES = \
 	clusterd/requests/view_backup_copy.c \
 	clusterd/requests/prepare_replica.c clusterd/requests/prepare_replica.h \
 	clusterd/requests/view_replica.c \
+	clusterd/requests/host_copy.h clusterd/requests/prepare_host_copy.c clusterd/requests/view_host_copy.c \
 	clusterd/requests/view_site_call.c \
 	clusterd/requests/view_task.c \
 	clusterd/requests/view_upgrade.c \
@@ -1332,6 +1344,7 @@ UNIT_TESTS = \
 	tests/unit/test_brain_upgrade \
 	tests/unit/test_brain_fitness \
 	tests/unit/test_brain_local \
+	tests/unit/test_brain_host_copy \
 	tests/unit/test_brain_lock_wait \
 	tests/unit/test_brain_vm \
 	tests/unit/test_brain_watchdog \
@@ -1508,7 +1521,7 @@ libtest_a_SOURCES = \
 	tests/unit/forecast_child.h \
 	tests/unit/node_list_world.h tests/unit/small_cluster.h \
 	tests/unit/roll_world.h \
-	tests/unit/backup_world.h tests/unit/replica_world.h \
+	tests/unit/backup_world.h tests/unit/replica_world.h tests/unit/local_world.h \
 	tests/unit/site_world.h \
 	tests/unit/small_view.h \
 	tests/unit/store_box.h \
@@ -1778,6 +1791,7 @@ tests_sim_hvsim_SOURCES = \
 	tests/sim/vms_stack.c \
 	tests/sim/vms_storage.c \
 	tests/sim/vms_local.c tests/sim/vms_local.h \
+	tests/sim/vms_copies.c \
 	tests/sim/vms_network.c \
 	tests/sim/vms_backup.c tests/sim/vms_backup.h \
 	tests/sim/vms_task.c tests/sim/vms_task.h \

@@ -232,6 +232,23 @@ static void add_replica(Hv__Backup *b, const struct vm *vm)
 	add->settings = replica_settings_message(&vm->replica->settings, false);
 }
 
+/* Never sent either: the two hosts may have changed parts. */
+static void add_host_copy(Hv__Backup *b, const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n = vm->copy ? cluster_node(c, vm->copy->host) : NULL;
+	Hv__ReplicaAdd *add;
+
+	if (!n)
+		return;
+	add = add_command(b, HV__COMMAND__BODY_REPLICA_ADD)->replica_add;
+	add->to_host = true;
+	add->vm = hv_xstrdup(vm->name);
+	add->site = hv_xstrdup(n->name);
+	add->link = hv_xstrdup(vm->copy->rounds.link);
+	add->settings = replica_settings_message(&vm->copy->rounds.settings, false);
+	add->settings->max_loss_s = vm->copy->max_loss_s;
+}
+
 static void add_replicated_tag(Hv__Backup *b, const struct peer_site *s, const struct site_tag *t)
 {
 	Hv__ReplicaAdd *add = add_command(b, HV__COMMAND__BODY_REPLICA_ADD)->replica_add;
@@ -304,7 +321,7 @@ static void add_starts(Hv__Backup *b, const struct cluster *c)
 	qsort(vms, n, sizeof(*vms), by_priority);
 	for (size_t i = 0; i < n; i++)
 		if (vms[i]->intent == INTENT_STARTED && vms[i]->managed && is_complete(vms[i]) &&
-		    !vm_replica(vms[i]))
+		    !vm_replica(vms[i]) && !(vms[i]->copy && vms[i]->copy->host))
 			add_command(b, HV__COMMAND__BODY_VM_START)->vm_start->name =
 			    hv_xstrdup(vms[i]->name);
 }
@@ -339,6 +356,8 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (vm_replica(cluster_vm_at(c, i)))
 			add_replica(b, cluster_vm_at(c, i));
+		else
+			add_host_copy(b, c, cluster_vm_at(c, i));
 	add_sites(b, cluster_peer_sites(c));
 	add_starts(b, c);
 	return b;

@@ -76,7 +76,8 @@ enum hv_rc cmd_storage_add(struct cli *cli)
 	command.storage_add = add;
 	rc = storage_command(cli, &command, "added");
 	if (rc == HV_OK && cli->options.local)
-		cli_note(cli, "warning: VMs on a local storage migrate, but cannot fail over");
+		cli_note(cli, "warning: VMs on a local storage cannot fail over without a copy: "
+			      "'hvcluster help replica add'");
 	else if (rc == HV_OK && add->n_hosts == 1)
 		cli_note(cli, "warning: only %s has this storage, so its VMs cannot fail over",
 			 add->hosts[0]);

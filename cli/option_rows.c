@@ -433,6 +433,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"bytes a second that the VM's rounds may send, such as 50M (default 0: no limit)"},
 	[OPT_AFTER_OUTAGE] = {"after-outage", 0, TEXT, FIELD(after_outage), 0, 0, "wait|start",
 		"after an outage of its whole site, the VM waits for the other site's answer (the default), or starts at once"},
+	[OPT_MAX_LOSS] = {"max-loss", 0, TEXT, FIELD(max_loss), 0, 0, "TIME",
+		"copy on a host: the VM starts there by itself if it loses at most the writes of TIME (default: none, it waits)"},
 	[OPT_SITE] = {"site", 0, TEXT, FIELD(site), 0, 0, "SITE",
 		"all VMs that are replicated with SITE, and to which the command applies"},
 	[OPT_GRANT_STORAGES] = {"storage", 0, LIST, FIELD(granted_storages), 0, 0, "STORAGE",

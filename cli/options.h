@@ -228,6 +228,7 @@ enum option_id {
 	OPT_SKIP_DISKS,
 	OPT_LINE_BANDWIDTH, /* replica add --bandwidth */
 	OPT_AFTER_OUTAGE,
+	OPT_MAX_LOSS,
 	OPT_SITE,
 	OPT_GRANT_STORAGES, /* site token --storage */
 	OPT_GRANT_BRIDGES,
@@ -310,7 +311,7 @@ struct options {
 	bool adopt;
 	uint32_t valid_s;
 	const char *certificate;
-	const char *interval, *after_outage, *site;
+	const char *interval, *after_outage, *max_loss, *site;
 	struct option_list storage_map, bridge_map;
 	bool end;
 	const char *point;

@@ -448,6 +448,8 @@ static char *replica_command(const Hv__ReplicaAdd *add)
 		append(&text, " --storage %s=%s", s->storages[i]->from, s->storages[i]->to);
 	for (size_t i = 0; i < s->n_bridges; i++)
 		append(&text, " --bridge %s=%s", s->bridges[i]->from, s->bridges[i]->to);
+	if (s->max_loss_s)
+		append(&text, " --max-loss %us", s->max_loss_s);
 	if (s->starts_unasked)
 		append(&text, " --after-outage start");
 	return text;
@@ -460,9 +462,14 @@ static void plan_replica(struct planner *p, Hv__Command *cmd)
 	struct restore_step *step = step_new(p, cmd, hv_xasprintf("replica of vm %s", add->vm));
 	_cleanup_free_ char *again = replica_command(add);
 
-	if (vm_replica(vm))
+	if (vm_replica(vm) || (vm && vm->copy))
 		return;
-	if (json_object_get(p->restored, add->vm))
+	if (add->to_host)
+		decide(step, RESTORE_SKIP,
+		       "is not restored, and the VM not started: a failover may have left disks on "
+		       "two hosts. Start it where the newer ones are, then '%s'",
+		       again);
+	else if (json_object_get(p->restored, add->vm))
 		decide(step, RESTORE_SKIP,
 		       "is not restored, and the VM not started: site %s may have taken it over. "
 		       "If it has not: 'hvcluster vm start %s', and once paired '%s'",

@@ -77,7 +77,8 @@ static struct item *item_of(struct firmware_list *l, const char *uuid)
 /* A host that the VM has left would write its outdated state into its own local storage. */
 static bool has_left(const struct cluster *c, const struct vm *vm, hv_node_id self)
 {
-	return fitness_disk_host(vm) && fitness_disk_host(vm) != self && local_place(c, vm);
+	return vm_takes_copy(vm) ||
+	       (fitness_disk_host(vm) && fitness_disk_host(vm) != self && local_place(c, vm));
 }
 
 /* Returns the work done. A VM that is being created has no folder yet. */

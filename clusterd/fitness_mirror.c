@@ -18,7 +18,8 @@ struct item {
 	/* As sent: */
 	uint64_t definition, serial; /* 0: nothing was */
 	char *repository;	     /* NULL: none */
-	bool in_flux;		     /* it is checked again when that is over */
+	bool has_copy;
+	bool in_flux; /* it is checked again when that is over */
 	/* The verdict: */
 	char *obstacle; /* NULL: none has come */
 	char **disk_places;
@@ -174,10 +175,12 @@ static bool is_in_flux(const struct cluster *c, const struct node *n, const stru
 
 /* False: the definition has to wait for the next batch. */
 static bool ask(struct fitness_mirror *m, struct batch *b, const struct cluster *c,
-		const struct vm *vm, struct item *it, bool in_flux)
+		const struct node *n, const struct vm *vm, struct item *it)
 {
+	bool has_copy = vm_copy_host(vm) == n->id || vm_takes_copy(vm);
+	bool in_flux = is_in_flux(c, n, vm, it);
 	_cleanup_free_ char *repository = backup_work_repository(c, vm);
-	bool same = it->definition == vm_definition(vm) &&
+	bool same = it->definition == vm_definition(vm) && it->has_copy == has_copy &&
 		    strcmp(repository ? repository : "", it->repository ? it->repository : "") == 0;
 	Hv__HvDefinition *d;
 
@@ -189,6 +192,7 @@ static bool ask(struct fitness_mirror *m, struct batch *b, const struct cluster 
 	if (!d)
 		return false;
 	d->serial = it->serial = ++m->serial;
+	d->has_copy = it->has_copy = has_copy;
 	d->xml = (ProtobufCBinaryData){vm->xml->len, vm->xml->data};
 	if (vm->changes)
 		d->changes = (ProtobufCBinaryData){vm->changes->len, vm->changes->data};
@@ -328,7 +332,7 @@ static bool look_at_some(struct fitness_mirror *m, const struct cluster *c, cons
 
 		if (vm->task && vm->task->provisional)
 			continue; /* its files are still being made */
-		goes_on = ask(m, &b, c, vm, it, is_in_flux(c, n, vm, it));
+		goes_on = ask(m, &b, c, n, vm, it);
 		if (!goes_on)
 			break;
 		if (!it->obstacle || (it->in_flux && *it->obstacle))

@@ -432,6 +432,18 @@ static const char *check_replica(const struct cluster *c, const struct vm *vm)
 	return NULL;
 }
 
+static const char *check_host_copy(const struct cluster *c, const struct vm *vm)
+{
+	const struct host_copy *k = vm->copy;
+	const struct operation *op = cluster_op(c, k->rounds.op);
+
+	MUST(!vm->replica && k->host != k->source, "a VM has two replicas, or one on its own host");
+	MUST(k->host || k->phase != COPY_CLOSING, "a VM fails over to no copy");
+	MUST(!k->rounds.op || (op && op->kind == OP_REPLICA && op->state == OP_RUNNING),
+	     "a host copy's operation is not one");
+	return NULL;
+}
+
 static const char *check_replicas(const struct cluster *c)
 {
 	const char *bad = NULL;
@@ -443,6 +455,8 @@ static const char *check_replicas(const struct cluster *c)
 		keepers += vm->replica->keeper != 0;
 		bad = check_replica(c, vm);
 	}
+	for (size_t i = 0; !bad && i < c->sites.copied.count; i++)
+		bad = check_host_copy(c, c->sites.copied.items[i]);
 	for (size_t i = 0; i < c->n_nodes; i++)
 		keepers -= c->nodes[i]->keepers;
 	MUST(bad || !keepers, "the keepers are counted wrongly");

@@ -6,12 +6,14 @@
 #include "proto/client.h"
 #include "proto/clock.h"
 #include "proto/control.pb-c.h"
+#include "proto/host_copy.h"
 #include "setup/adoption.h"
 #include "setup/check/gather.h"
 #include "setup/corosync_conf.h"
 #include "setup/join_peer.h"
 #include "setup/qdevice.h"
 #include "setup/query/tunnel.h"
+#include "setup/site/stream.h"
 #include "setup/token.h"
 
 #include <inttypes.h>
@@ -390,7 +392,19 @@ static enum hv_rc check_member(struct call *c)
 		  "%s", why);
 }
 
-static enum hv_rc tunnel(struct call *c)
+static enum hv_rc open_keeper(const char *root, const char *uuid, int *ret_fd, char **ret_why)
+{
+	Hv__ReplicaCaller caller = HV__REPLICA_CALLER__INIT;
+
+	caller.ca = (ProtobufCBinaryData){strlen(HOST_COPY_CA), (uint8_t *)HOST_COPY_CA};
+	*ret_fd = tunnel_to_keeper(root, uuid, &caller);
+	if (*ret_fd >= 0)
+		return HV_OK;
+	*ret_why = hv_xstrdup("its keeper does not run");
+	return HV_TRY_AGAIN;
+}
+
+static enum hv_rc tunnel(struct call *c, const char *keeper)
 {
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc = check_member(c);
@@ -398,13 +412,16 @@ static enum hv_rc tunnel(struct call *c)
 
 	if (rc != HV_OK)
 		return rc;
-	rc = tunnel_open_local(c->place->root, &fd, &why);
+	rc = *keeper ? open_keeper(c->place->root, keeper, &fd, &why)
+		     : tunnel_open_local(c->place->root, &fd, &why);
 	if (rc != HV_OK)
 		return no(c, rc, NULL, "%s", why);
 	c->sent = true;
 	alarm(0); /* a console stays open for as long as its peer is a member */
 	rc = join_wire_send(c->wire, &c->response.base, &why);
-	while (rc == HV_OK && join_wire_forward(c->wire, fd))
+	if (rc == HV_OK && *keeper)
+		site_stream(c->wire, fd);
+	while (rc == HV_OK && !*keeper && join_wire_forward(c->wire, fd))
 		rc = check_member(c);
 	close(fd);
 	return rc;
@@ -545,7 +562,7 @@ static enum hv_rc handle(struct call *c, const Hv__JoinRequest *r)
 			  "the cluster has not made a token yet");
 	switch (r->body_case) {
 	case HV__JOIN_REQUEST__BODY_TUNNEL:
-		return tunnel(c);
+		return tunnel(c, r->tunnel->keeper);
 	case HV__JOIN_REQUEST__BODY_HELLO:
 		return hello(c);
 	case HV__JOIN_REQUEST__BODY_HOST:

@@ -7,6 +7,7 @@
  * With --queries-only it refuses every other request.
  */
 #include "proto/ipc.h"
+#include "proto/host_copy.h"
 #include "proto/query_kind.h"
 #include "setup/corosync_conf.h"
 #include "setup/join_answer.h"
@@ -30,7 +31,7 @@
 #define LIST_MS 120000
 #define CALL_S 240 /* of one process: longer than all that it waits for */
 /* At a time: all hosts in a check, and queries. Further calls are closed. */
-#define CALLS_MAX (48 + 2 * QUERY_MAX_CALLS)
+#define CALLS_MAX (48 + 2 * QUERY_MAX_CALLS + HOST_COPIES_MAX)
 #define RETRY_S 2 /* an address may come later than the service, or change */
 #define BACKLOG CALLS_MAX
 

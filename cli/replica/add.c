@@ -145,6 +145,8 @@ static enum hv_rc send_and_follow(struct cli *cli, Hv__Command *command)
 	if (rc != HV_OK)
 		return rc;
 	if (!cli->options.json) {
+		if (!whole && !ended)
+			out_printf(&cli->out, PLAIN, "%s: added\n", subject);
 		if (!whole)
 			out_printf(&cli->out, DIM, "  follow the first copy: %s\n", look);
 		return HV_OK;

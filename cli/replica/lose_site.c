@@ -30,6 +30,8 @@ static const char *why_lost(const Hv__ReplicaInfo *r)
 {
 	if (!r)
 		return "it is not replicated";
+	if (replica_is_on_host(r))
+		return "its copy is at this site, too";
 	if (replica_has_role(r, "taken-over") || replica_has_role(r, "taking-over"))
 		return "the other site has at most its state from before the failover";
 	if (replica_has_state(r, "refused") || replica_has_state(r, "ended"))

@@ -60,7 +60,7 @@ static enum hv_rc choose(struct cli *cli, const struct wanted *w, struct chosen 
 
 		if (!r)
 			return replica_fail_missing(cli, cli->args[i]);
-		if (!w->fits(r))
+		if (!replica_is_on_host(r) && !w->fits(r))
 			return cli_fail(cli, HV_REFUSED, w->hint,
 					"VM %s is not %s: its role at this site is %s", r->name,
 					w->what, r->role);
@@ -160,6 +160,32 @@ static bool is_of_chosen(const struct chosen *c, const Hv__SiteInfo *s)
 	return false;
 }
 
+static enum hv_rc loss_on_host(struct cli *cli, struct loss *loss, const struct chosen *c)
+{
+	char age[FORMAT_LEN], moment[FORMAT_LEN];
+
+	if (cli->options.point)
+		return cli_fail(cli, HV_USAGE, "hvcluster vm restore",
+				"--point is for a copy at another site");
+	for (size_t i = 0; i < c->count; i++) {
+		const Hv__ReplicaInfo *r = c->vms[i];
+
+		if (!r->whole || !*r->copy_host)
+			return cli_fail(cli, HV_REFUSED, "hvcluster replica list",
+					"VM %s has no whole copy on a host", r->name);
+		loss_add(loss,
+			 "%s goes on with its copy on %s (%s), which lacks the writes of up to %s.",
+			 r->name, r->copy_host,
+			 format_moment(moment, r->point_wall_ms, format_now_ms()),
+			 replica_age(age, r->loss_ms));
+		if (*r->text)
+			loss_add(loss, "  %s", r->text);
+	}
+	loss_add(loss,
+		 "The former host keeps the old disks until you run 'hvcluster replica discard'.");
+	return HV_OK;
+}
+
 enum hv_rc loss_of_failover(struct cli *cli, struct loss *loss)
 {
 	static const struct wanted copies = {
@@ -167,6 +193,8 @@ enum hv_rc loss_of_failover(struct cli *cli, struct loss *loss)
 	_cleanup_(chosen_done) struct chosen c = {0};
 	enum hv_rc rc = choose(cli, &copies, &c);
 
+	if (rc == HV_OK && replica_is_on_host(c.vms[0]))
+		return loss_on_host(cli, loss, &c);
 	if (rc == HV_OK)
 		rc = lookup_vms(cli, &c.lookup);
 	if (rc != HV_OK)
@@ -205,6 +233,15 @@ enum hv_rc loss_of_discard(struct cli *cli, struct loss *loss)
 	if (rc != HV_OK)
 		return rc;
 	loss->word = "discard";
+	if (replica_is_on_host(c.vms[0])) {
+		loss_add(loss,
+			 "The old disks are deleted, with the writes that a failover has lost:");
+		for (size_t i = 0; i < c.count; i++)
+			for (size_t k = 0; k < c.vms[i]->n_old_disks; k++)
+				loss_add(loss, "  %s on %s", c.vms[i]->name,
+					 c.vms[i]->old_disks[k]);
+		return HV_OK;
+	}
 	loss_add(loss, "This site's disks are overwritten with the other site's. Lost for good:");
 	for (size_t i = 0; i < c.count; i++)
 		loss_add(loss,

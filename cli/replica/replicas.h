@@ -19,6 +19,12 @@ enum hv_rc replica_fail_missing(struct cli *cli, const char *vm);
 /* Rounded up to seconds, because an age must never seem too small. */
 const char *replica_age(char buf[FORMAT_LEN], uint64_t ms);
 
+/* Is or was the copy on a host of this cluster? */
+static inline bool replica_is_on_host(const Hv__ReplicaInfo *r)
+{
+	return !*r->site;
+}
+
 static inline bool replica_has_role(const Hv__ReplicaInfo *r, const char *role)
 {
 	return strcmp(r->role, role) == 0;

@@ -10,13 +10,14 @@
 
 /* ---- the options */
 
-static enum hv_rc read_interval(struct cli *cli, const char *text, uint32_t *ret)
+static enum hv_rc read_time(struct cli *cli, const char *option, const char *text, uint32_t *ret)
 {
 	static const struct {
 		const char *word;
 		int64_t seconds;
 	} units[] = {{"", 1}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}};
 	_cleanup_free_ char *digits = hv_xstrndup(text, strspn(text, "0123456789"));
+	_cleanup_free_ char *hint = hv_xasprintf("%s 30s, or %s 5m", option, option);
 	int64_t n;
 
 	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
@@ -27,9 +28,8 @@ static enum hv_rc read_interval(struct cli *cli, const char *text, uint32_t *ret
 		*ret = (uint32_t)(n * units[i].seconds);
 		return HV_OK;
 	}
-	return cli_fail(cli, HV_BAD_INPUT, "--interval 30s, or --interval 5m",
-			"--interval takes a time from %ds to %dh, not '%.80s'",
-			REPLICA_INTERVAL_MIN_S, REPLICA_INTERVAL_MAX_S / 3600, text);
+	return cli_fail(cli, HV_BAD_INPUT, hint, "%s takes a time from %ds to %dh, not '%.80s'",
+			option, REPLICA_INTERVAL_MIN_S, REPLICA_INTERVAL_MAX_S / 3600, text);
 }
 
 static size_t count_unless_none(const struct option_list *list)
@@ -77,8 +77,13 @@ enum hv_rc replica_read_settings(struct cli *cli, Hv__ReplicaSettings *s)
 {
 	const struct options *o = &cli->options;
 	_cleanup_free_ char *why = NULL;
-	enum hv_rc rc = o->interval ? read_interval(cli, o->interval, &s->interval_s) : HV_OK;
+	enum hv_rc rc =
+	    o->interval ? read_time(cli, "--interval", o->interval, &s->interval_s) : HV_OK;
 
+	if (o->max_loss && strcmp(o->max_loss, "none") == 0)
+		s->max_loss_s = 0;
+	else if (rc == HV_OK && o->max_loss)
+		rc = read_time(cli, "--max-loss", o->max_loss, &s->max_loss_s);
 	if (rc != HV_OK)
 		return rc;
 	if (o->bandwidth && !hv_parse_size(o->bandwidth, &s->bytes_per_s, &why))
@@ -142,7 +147,7 @@ enum hv_rc cmd_replica_set(struct cli *cli)
 	const struct options *o = &cli->options;
 	enum hv_rc rc;
 
-	if (!o->interval && !o->bandwidth && !o->after_outage && !o->disks.count &&
+	if (!o->interval && !o->bandwidth && !o->after_outage && !o->max_loss && !o->disks.count &&
 	    !o->storage_map.count && !o->bridge_map.count)
 		return cli_fail(cli, HV_USAGE, "hvcluster help replica set",
 				"'replica set' needs an option that says what to change");
@@ -206,5 +211,6 @@ enum hv_rc cmd_replica_remove(struct cli *cli)
 		return replica_send_tag(cli, &command, &remove.tag,
 					"selects no more VMs; those that are replicated stay so");
 	remove.vm = (char *)cli->args[0];
-	return send_change(cli, &command, "removed; no disk is deleted at either site");
+	return send_change(cli, &command,
+			   "removed; no disk is deleted at either site, but a copy on a host is");
 }

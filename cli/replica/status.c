@@ -6,6 +6,7 @@
 #include "cli/replica/replicas.h"
 #include "cli/show_protection.h"
 #include "cli/stats/figures.h"
+#include "proto/host_copy.h"
 
 static enum colour colour_of(const char *state)
 {
@@ -74,14 +75,38 @@ static void show_map(const struct out *o, const char *what, Hv__ReplicaMap *cons
 		out_printf(o, PLAIN, "  %s %s is %s at the copy\n", what, map[i]->from, map[i]->to);
 }
 
-static void show_settings(const struct out *o, const Hv__ReplicaSettings *s)
+static void show_pace(const struct out *o, const Hv__ReplicaSettings *s)
 {
-	_cleanup_free_ char *disks = names_joined(s->skipped_disks, s->n_skipped_disks);
 	char buf[FORMAT_LEN];
 
 	out_printf(o, PLAIN, "  a round every %s", format_duration(buf, s->interval_s * 1000ULL));
 	if (s->bytes_per_s)
 		out_printf(o, PLAIN, ", at most %s a second", size(buf, s->bytes_per_s));
+}
+
+static void show_host_copy(const struct out *o, const Hv__ReplicaInfo *r)
+{
+	char buf[FORMAT_LEN];
+
+	show_pace(o, r->settings);
+	out_printf(o, PLAIN, "; accepted loss: %s; failover: %s\n",
+		   r->settings->max_loss_s ? format_duration(buf, r->settings->max_loss_s * 1000ULL)
+					   : "none",
+		   r->automatic ? "automatic" : "on request");
+	if (r->whole)
+		out_printf(o, PLAIN, "  the copy lacks the writes of up to %s\n",
+			   replica_age(buf, r->loss_ms));
+	for (size_t i = 0; i < r->n_old_disks; i++)
+		out_printf(o, YELLOW,
+			   "  %s keeps old disks, in " OLD_DISKS_FOLDER "* of its local storage\n",
+			   r->old_disks[i]);
+}
+
+static void show_settings(const struct out *o, const Hv__ReplicaSettings *s)
+{
+	_cleanup_free_ char *disks = names_joined(s->skipped_disks, s->n_skipped_disks);
+
+	show_pace(o, s);
 	out_printf(o, PLAIN, "; after an outage of its site it %s\n",
 		   s->starts_unasked ? "starts at once" : "waits for the other site");
 	show_map(o, "storage", s->storages, s->n_storages);
@@ -95,8 +120,9 @@ static void show_details(const struct out *o, const Hv__ReplicaInfo *r)
 	char a[FORMAT_LEN], b[FORMAT_LEN];
 
 	out_printf(o, colour_of(r->state), "  %s", r->state);
-	out_printf(o, PLAIN, "; role here: %s%s%s; other site: %s\n", r->role,
-		   *r->node ? ", on " : "", r->node, r->site);
+	out_printf(o, PLAIN, "; role here: %s%s%s; %s: %s%s\n", r->role, *r->node ? ", on " : "",
+		   r->node, replica_is_on_host(r) ? "the copy's host" : "other site", r->site,
+		   r->copy_host);
 	if (*r->text)
 		out_wrapped(o, 2, r->text);
 	if (*r->remedy)
@@ -110,6 +136,10 @@ static void show_details(const struct out *o, const Hv__ReplicaInfo *r)
 	if (r->disk_bytes)
 		out_printf(o, PLAIN, "  disks of %s; the latest round sent %s\n",
 			   size(a, r->disk_bytes), size(b, r->sent_bytes));
+	if (r->settings && replica_is_on_host(r)) {
+		show_host_copy(o, r);
+		return;
+	}
 	if (r->settings)
 		show_settings(o, r->settings);
 	out_printf(o, r->tested_wall_ms ? PLAIN : YELLOW, "  last test failover: %s%s%s\n",
@@ -132,7 +162,7 @@ static void vm_row(struct table *t, const Hv__ReplicaInfo *r)
 
 	table_cell(t, PLAIN, "%s", r->name);
 	table_cell(t, PLAIN, "%s", r->role);
-	table_cell(t, PLAIN, "%s", r->site);
+	table_cell(t, PLAIN, "%s%s", *r->copy_host ? "host " : r->site, r->copy_host);
 	if (r->comparing || replica_has_state(r, "first-copy"))
 		table_cell(t, colour_of(r->state), "%s, %s%u %%", r->state,
 			   r->comparing ? "comparing " : "", r->permille / 10);
@@ -141,7 +171,11 @@ static void vm_row(struct table *t, const Hv__ReplicaInfo *r)
 	table_cell(t, PLAIN, "%s", r->whole ? replica_age(buf, r->behind_ms) : "-");
 	table_cell(t, DIM, "%s",
 		   r->settings ? format_duration(buf, r->settings->interval_s * 1000ULL) : "");
-	table_cell(t, PLAIN, "%s%s", *r->test_vm ? "now, as " : tested(buf, r), r->test_vm);
+	table_cell(t, PLAIN, "%s%s",
+		   *r->test_vm		   ? "now, as "
+		   : replica_is_on_host(r) ? "-"
+					   : tested(buf, r),
+		   r->test_vm);
 	table_cell(t, PLAIN, "%s", r->text);
 }
 

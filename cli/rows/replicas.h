@@ -19,9 +19,11 @@ COMMAND("site", "set", "SITE", "change what another site may use here, or its ad
 COMMAND("site", "remove", "SITE", "end the pairing with another site",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_SITE_FORCE), SENDS_COMMAND(SITE_REMOVE), cmd_site_remove)
 
-COMMAND("replica", "add", "VM SITE", "keep a copy of a VM at another site, seconds behind",
+COMMAND("replica", "add", "VM SITE", "keep a copy of a VM at another site or on another host, seconds behind",
 	"Pair the sites first: 'hvcluster site token' there. The command waits until SITE has accepted or refused the\n"
-	"VM, and with --wait also for the first copy. The VM may run meanwhile.\n\n"
+	"VM, and with --wait also for the first copy. The VM may run meanwhile.\n"
+	"For a VM on local storage, SITE may be a host of this cluster, to which the VM can then fail over.\n\n"
+	"  hvcluster replica add db1 host2 --max-loss 3m --wait\n"
 	"  hvcluster replica add web1 berlin --interval 10s --bridge br0=br-dmz --wait\n"
 	"  hvcluster replica add --tag prod berlin",
 	1, 2, OPTIONS(ACTS, REPLICATES, OPT_REPLICA_TAG), SENDS_COMMAND(REPLICA_ADD), cmd_replica_add)
@@ -37,7 +39,7 @@ COMMAND("replica", "resume", "VM", "go on with a paused replication",
 COMMAND("replica", "resync", "VM", "compare a VM's disks with the copy, and send what differs",
 	"Replication does this by itself when it has lost track of the changes. Use it if you doubt the copy's storage.",
 	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync)
-COMMAND("replica", "remove", "VM", "end the replication of a VM; no disk is deleted",
+COMMAND("replica", "remove", "VM", "end the replication of a VM; a copy on a host is deleted, one at a site stays",
 	"With --tag no more VMs are replicated for that tag. Those that are replicated already stay so.",
 	0, 1, OPTIONS(ACTS, OPT_REPLICA_TAG), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove)
 COMMAND("replica", "test", "VM", "start a clone of a copy without network, while replication goes on",
@@ -47,7 +49,7 @@ COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the oth
 	"Run it at the site that runs the VMs. They are shut down, their last changes are sent, and they start there\n"
 	"in the order of their rules. Then they are replicated to this site.",
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_SWITCH_TAGS), SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_handover)
-DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start this site's copies, when the other site is lost",
+DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start VMs on their copies, when their site or host is lost",
 	"Says first how old each copy is; --dry-run says only that. Nothing can fence a site: if the other one is only\n"
 	"cut off, the VMs run at both until the sites talk again. A script needs --yes.\n\n"
 	"  hvcluster replica failover --site hamburg --wait\n"
@@ -56,7 +58,8 @@ DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start this site'
 	SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_failover, loss_of_failover)
 DESTROYS("replica", "discard", "[VM...]", "after an unplanned failover: give up this site's disks, and replicate again",
 	"Run it at the site whose data is NOT to be kept, usually the one that was lost. Its disks become the copy, and\n"
-	"only differences are sent. Clone or back up the VMs first if you need that data. A script needs --yes.",
+	"only differences are sent. Clone or back up the VMs first if you need that data. A script needs --yes.\n"
+	"For a copy on a host it deletes the old disks that a failover has left.",
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_YES, OPT_DRY_RUN), SENDS_COMMAND(REPLICA_SWITCH),
 	cmd_replica_discard, loss_of_discard)
 COMMAND("replica", "release", "[VM...]", "after an outage of this site: start VMs without the other site's answer",

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/prepare_replica.h"
+#include "clusterd/requests/host_copy.h"
 #include "clusterd/requests/prepare_tags.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/network_name.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/state/network.h"
 
 #include <string.h>
@@ -163,6 +165,14 @@ static enum hv_rc check_settings(const struct cluster *c, const struct vm *vm,
 	return HV_REFUSED;
 }
 
+static enum hv_rc refuse_max_loss(struct command_plan *plan)
+{
+	plan->text =
+	    hv_xstrdup("--max-loss is for a copy on a host: no site takes a VM over by itself");
+	plan->hint = "the same command without it; 'hvcluster node list' has the hosts";
+	return HV_BAD_INPUT;
+}
+
 /* The brain refuses a VM that does not exist, or has another role. */
 enum hv_rc prepare_replica_add(const struct cluster *c, const Hv__ReplicaAdd *add,
 			       struct command_plan *plan)
@@ -170,6 +180,11 @@ enum hv_rc prepare_replica_add(const struct cluster *c, const Hv__ReplicaAdd *ad
 	static const Hv__ReplicaSettings none = HV__REPLICA_SETTINGS__INIT;
 	const struct vm *vm = cluster_vm_by_name(c, add->vm);
 
+	if (copy_host_named(c, add))
+		return vm ? prepare_copy_add(c, vm, add->settings ? add->settings : &none, plan)
+			  : HV_OK;
+	if (add->settings && add->settings->max_loss_s)
+		return refuse_max_loss(plan);
 	if (*add->tag)
 		plan->warning = tags_replica_warning(c, add);
 	if (!vm || vm_replica(vm) || !cluster_peer_site(c, add->site))
@@ -185,6 +200,10 @@ enum hv_rc prepare_replica_set(const struct cluster *c, const Hv__ReplicaSet *se
 	const Hv__ReplicaSettings *s = set->settings;
 	bool disks;
 
+	if (s && vm_copy_host(vm))
+		plan->warning = copy_settings_warning(c, vm, s);
+	if (s && r && s->max_loss_s)
+		return refuse_max_loss(plan);
 	if (!r || !role_may_run(r->role) || !s)
 		return HV_OK;
 	disks = s->n_skipped_disks != r->settings.n_skipped_disks;

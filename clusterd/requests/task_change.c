@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plans the task "change", and checks the new definition against the other VMs. */
 #include "clusterd/requests/clash.h"
+#include "clusterd/requests/host_copy.h"
 #include "clusterd/requests/machine_type.h"
 #include "clusterd/requests/network_use.h"
 #include "clusterd/requests/prepare_replica.h"
@@ -13,6 +14,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 #include "resource/controller/task/task_kind.h"
+#include "resource/placement/copy_takeover.h"
 
 #include <string.h>
 
@@ -138,6 +140,8 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	rc = change_plan(change, xml, vm->node, &plan->text);
 	if (rc == HV_NOT_FOUND || rc == HV_REFUSED || rc == HV_EXISTS)
 		hint_at(change, vm->name, plan);
+	if (rc == HV_OK && vm_copy_host(vm))
+		rc = prepare_copy_definition(c, change->xml, plan);
 	if (rc != HV_OK)
 		return rc;
 	attributes = task_attributes(vm);

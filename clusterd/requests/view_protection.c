@@ -138,7 +138,11 @@ Hv__VmInfo *view_judged_vm(const struct protection_basis *basis, const struct vm
 		return info;
 	info->protection =
 	    view_str(words[judge(basis, vm, n, view_can_be_fenced(basis->v, n), &found)]);
-	info->protection_reason = view_str(found.lack.why);
+	info->protection_reason =
+	    vm_copy_host(vm) && is_up(vm) && !found.lack.why
+		? hv_xasprintf("by its copy on %s, with the loss of up to %u s of writes",
+			       view_node_name(basis->v, vm->copy->host), vm->copy->max_loss_s)
+		: view_str(found.lack.why);
 	info->protection_remedy = view_str(found.lack.remedy);
 	return info;
 }

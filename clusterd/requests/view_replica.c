@@ -1,12 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Views of other sites and of replicated VMs. */
 #include "clusterd/requests/view_items.h"
+#include "clusterd/requests/host_copy.h"
 #include "proto/message.h"
+#include "resource/controller/replica/query.h"
 #include "resource/placement/replica_host.h"
 
 enum standing { DECIDE, WAITING, ENDED, REFUSED, PAUSED, FIRST_COPY, BEHIND, GOOD, STANDINGS };
 static const char *const state_names[] = {"decide", "waiting",	  "ended",  "refused",
 					  "paused", "first-copy", "behind", "ok"};
+
+/* At another site, or on another host. NULL: neither. */
+static const struct vm_replica *any_replica(const struct vm *vm)
+{
+	return vm->copy ? &vm->copy->rounds : vm_replica(vm);
+}
 
 static bool both_have_discarded(const struct vm_replica *r)
 {
@@ -15,9 +23,11 @@ static bool both_have_discarded(const struct vm_replica *r)
 
 static enum standing standing_of(const struct view *v, const struct vm *vm)
 {
-	const struct vm_replica *r = vm->replica;
-	bool ended = replica_has_ended(v->c, r);
+	const struct vm_replica *r = any_replica(vm);
+	bool ended = vm->copy ? !vm->copy->host : replica_has_ended(v->c, r);
 
+	if (vm->copy && vm->copy->waits)
+		return DECIDE;
 	if (!ended &&
 	    (r->role == ROLE(TAKEN) || r->role == ROLE(SUPERSEDED) || both_have_discarded(r)))
 		return DECIDE;
@@ -138,7 +148,7 @@ static void explain(const struct view *v, const struct vm *vm, enum standing sta
 
 Hv__ReplicaInfo *view_replica_info(const struct view *v, const struct vm *vm)
 {
-	const struct vm_replica *r = vm_replica(vm);
+	const struct vm_replica *r = any_replica(vm);
 	const struct vm *test = r ? cluster_vm(v->c, r->test_vm) : NULL;
 	Hv__ReplicaInfo *i = r ? MESSAGE_NEW(replica_info) : NULL;
 	enum standing standing;
@@ -150,7 +160,6 @@ Hv__ReplicaInfo *view_replica_info(const struct view *v, const struct vm *vm)
 	i->site = view_str(r->site);
 	i->role = view_str(replica_role_name(r->role));
 	i->state = view_str(state_names[standing]);
-	explain(v, vm, standing, i);
 	i->whole = r->whole;
 	if (r->whole) {
 		i->behind_ms = replica_age_ms(v->c, r, v->now_us);
@@ -167,12 +176,16 @@ Hv__ReplicaInfo *view_replica_info(const struct view *v, const struct vm *vm)
 	i->test_vm = view_str(test ? test->name : "");
 	i->started =
 	    role_may_run(r->role) ? vm->intent == INTENT_STARTED || r->start_due : r->started;
+	if (vm->copy)
+		view_host_copy(v, vm, i);
+	else
+		explain(v, vm, standing, i);
 	return i;
 }
 
 void view_replica_of_vm(const struct view *v, const struct vm *vm, Hv__VmInfo *info)
 {
-	const struct vm_replica *r = vm_replica(vm);
+	const struct vm_replica *r = any_replica(vm);
 
 	if (!r)
 		return;
@@ -192,7 +205,7 @@ enum hv_rc view_replica_list(const struct view *v, const Hv__ReplicaListRequest 
 	if (req && *req->vm && !only)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.63s'",
 				 req->vm);
-	if (only && !vm_replica(only))
+	if (only && !any_replica(only))
 		return view_fail(r, HV_NOT_FOUND, "hvcluster replica add VM SITE",
 				 "VM '%s' is not replicated", only->name);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_REPLICA_LIST;
@@ -200,7 +213,7 @@ enum hv_rc view_replica_list(const struct view *v, const Hv__ReplicaListRequest 
 	for (; at < cluster_vm_count(v->c) && !list->more; at++) {
 		const struct vm *vm = cluster_vm_at(v->c, at);
 
-		if (vm_replica(vm) && (!only || vm == only))
+		if (any_replica(vm) && (!only || vm == only))
 			list->more =
 			    !view_add(&budget, &list->vms, &list->n_vms, view_replica_info(v, vm));
 	}
@@ -287,17 +300,19 @@ void view_replica_summary(const struct view *v, Hv__StatusResponse *s)
 	uint32_t *const counts[STANDINGS] = {&sum->decide,  &sum->waiting, &sum->ended,
 					     &sum->refused, &sum->paused,  &sum->first_copy,
 					     &sum->behind,  &sum->ok};
+	uint32_t with_old_disks = 0;
 
 	count_sites(all, sum, s);
-	for (size_t i = 0; i < all->vms.count; i++) {
-		const struct vm *vm = all->vms.items[i];
-		const struct vm_replica *r = vm_replica(vm);
+	for (size_t i = 0; i < replica_vm_count(v->c); i++) {
+		const struct vm *vm = replica_vm_at(v->c, i);
+		const struct vm_replica *r = any_replica(vm);
 		enum standing standing = r ? standing_of(v, vm) : STANDINGS;
 		uint64_t age_ms = r && r->whole ? replica_age_ms(v->c, r, v->now_us) : 0;
 
 		if (!r)
 			continue;
 		++*counts[standing];
+		with_old_disks += view_copy_has_old_disks(vm);
 		role_receives(r->role) ? sum->copies++ : sum->sources++;
 		if ((standing == GOOD || standing == BEHIND) && age_ms > sum->most_behind_ms)
 			sum->most_behind_ms = age_ms;
@@ -306,6 +321,8 @@ void view_replica_summary(const struct view *v, Hv__StatusResponse *s)
 		"VMs wait for a decision after a failover");
 	warn_of(s, sum->waiting, "VM waits for another site's word",
 		"VMs wait for another site's word");
+	warn_of(s, with_old_disks, "VM has old disks from before a failover",
+		"VMs have old disks from before a failover");
 	warn_of(s, sum->behind, "replica is behind", "replicas are behind");
 	warn_of(s, sum->refused, "replica is refused", "replicas are refused");
 	if (sum->sites || sum->sources || sum->copies)

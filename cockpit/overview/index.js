@@ -83,7 +83,7 @@ function siteCard() {
     const { sources, copies, ok, most_behind_ms: ms, unreachable_sites: away } = replicas;
     const total = sources + copies;
     const details = [ms > 0 && `at most ${copyAge(ms)} behind`, away > 0 && `${count(away, "site")} unreachable`];
-    return card("If a site fails", iconText(total && ok >= total && !away ? "ok" : "warning",
+    return card(replicas.sites ? "If a site fails" : "Replicas", iconText(total && ok >= total && !away ? "ok" : "warning",
         h("strong", {}, total ? `${ok} of ${count(total, "replica")} up to date` : "No VM is replicated"),
         h("p.muted", {}, details.filter(Boolean).join("; "))), h("a", { href: href(["replicas"]) }, "All replicas"));
 }

@@ -11,7 +11,7 @@ import { editReplica } from "./settings.js";
 
 /** @typedef {import("./types.js").Replica} Replica */
 /** @typedef {import("../lib/cli.js").Command} Command */
-/** @typedef {{title: string, args?: string[], site?: string}} Subject one VM, or a site's */
+/** @typedef {{title: string, args?: string[], site?: string, onHost?: boolean}} Subject one VM, or a site's */
 
 const NOT_THE_SOURCE = "Only at the site that sends";
 const NOT_THE_COPY = "Only at the site with the copy";
@@ -56,7 +56,8 @@ function failover(subject) {
         label: "Take over",
         typed: "failover",
         fields: [
-            subject.args && status().backups && textField("point", "Older point", { placeholder: "The newest copy", help }),
+            subject.args && !subject.onHost && status().backups
+                && textField("point", "Older point", { placeholder: "The newest copy", help }),
             checkField("stopped", "Do not start"),
         ],
         command: ({ point, stopped }) => commandOf("failover", subject, { point: point?.trim(), stopped: Boolean(stopped), yes: true }),
@@ -66,7 +67,8 @@ function failover(subject) {
 /** @param {Subject} subject */
 function discard(subject) {
     const command = () => commandOf("discard", subject, { yes: true });
-    confirmLoss({ title: `Discard this site's disks of ${subject.title}`, label: "Discard", typed: "discard", command });
+    const title = `Discard ${subject.onHost ? "the old" : "this site's"} disks of ${subject.title}`;
+    confirmLoss({ title, label: "Discard", typed: "discard", command });
 }
 
 /** @param {Subject} subject */
@@ -113,11 +115,26 @@ export function switchItems(subject, replicas) {
     ];
 }
 
-/** @param {string} name */
-function remove(name) {
+/** @param {Replica} replica */
+function hostItems({ name, whole, old_disks: old }) {
+    const subject = { title: name, args: [name], onHost: true };
+    return [
+        may("replica failover") && {
+            label: "Take over", danger: true, run: () => failover(subject), reason: !whole && "The copy is not complete",
+        },
+        may("replica discard") && {
+            label: "Discard old disks", danger: true, run: () => discard(subject), reason: !old.length && "Only after a failover",
+        },
+    ];
+}
+
+/** @param {Replica} replica */
+function remove({ name, site }) {
     confirmAction({
         title: `End the replication of ${name}`,
-        text: "The VM no longer survives the loss of its site. No disk is deleted at either site.",
+        text: site
+            ? "The VM no longer survives the loss of its site. No disk is deleted at either site."
+            : "The VM no longer survives the loss of its host. Its copy is deleted.",
         label: "End",
         command: { verb: "replica remove", args: [name] },
     });
@@ -138,8 +155,8 @@ export function replicaItems(replica) {
         item("Compare the disks", commandOf("resync", subject), notSending, `The disks of ${name} will be compared with the copy`),
         testVm
             ? item("End the test", commandOf("test", subject, { end: true }), false)
-            : item("Test failover", commandOf("test", subject), untestable),
-        ...switchItems(subject, [replica]),
-        may("replica remove") && { label: "End replication", danger: true, run: () => remove(name) },
+            : Boolean(replica.site) && item("Test failover", commandOf("test", subject), untestable),
+        ...(replica.site ? switchItems(subject, [replica]) : hostItems(replica)),
+        may("replica remove") && { label: "End replication", danger: true, run: () => remove(replica) },
     ];
 }

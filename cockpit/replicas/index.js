@@ -30,16 +30,16 @@ function rank(vm) {
 const COLUMNS = [
     { title: "VM", sort: ({ name }) => name, cell: ({ name }) => h("a", { href: href(["vms", name, "replica"]) }, name) },
     { title: "Role here", sort: ({ role }) => role, cell: ({ role }) => role },
-    { title: "Other site", sort: ({ site }) => site, cell: ({ site }) => site },
+    { title: "Other site or host", sort: (vm) => vm.site || vm.copy_host, cell: (vm) => vm.site || vm.copy_host },
     { title: "State", sort: rank, cell: replicaBadge },
     { title: "Behind", class: "number", sort: (vm) => vm.behind_ms, cell: (vm) => vm.whole && copyAge(vm.behind_ms) },
-    { title: "Last test", sort: (vm) => -vm.tested_wall_ms, cell: lastTest },
+    { title: "Last test", sort: (vm) => -vm.tested_wall_ms, cell: (vm) => vm.site && lastTest(vm) },
     { title: "Remark", cell: ({ text, remedy }) => reasonAndRemedy(text, remedy) },
     { title: "Actions", class: "actions", cell: (vm) => menu(`Actions for replica ${vm.name}`, replicaItems(vm)) },
 ];
 
 const shownVms = memo((/** @type {Replica[]} */ vms, /** @type {string} */ search) =>
-    vms.filter((vm) => matches(`${vm.name} ${vm.role} ${vm.site} ${vm.state}`, search)).sort((a, b) => rank(a) - rank(b)));
+    vms.filter((vm) => matches(`${vm.name} ${vm.role} ${vm.site}${vm.copy_host} ${vm.state}`, search)).sort((a, b) => rank(a) - rank(b)));
 
 /** @param {string} search */
 function vmsCard(search) {

@@ -4,7 +4,7 @@ import { confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
 import { checkField, selectField, textField } from "../lib/form.js";
-import { vmList } from "../lib/store.js";
+import { status, vmList } from "../lib/store.js";
 import { loaded } from "../lib/widgets.js";
 import { tagField } from "../vms/labels.js";
 import { siteList, sizeText, wordsOrNone } from "./parts.js";
@@ -17,6 +17,12 @@ function mapText(pairs = []) {
 }
 
 /** @param {import("./types.js").Settings | null} settings */
+function bandwidthField(settings) {
+    return textField("bandwidth", "Bandwidth",
+        { value: sizeText(settings?.bytes_per_s), placeholder: "No limit", help: "Bytes a second: 50M" });
+}
+
+/** @param {import("./types.js").Settings | null} settings */
 function settingFields(settings) {
     const outage = "If the other site has taken the VM over meanwhile, it runs at both until the sites talk.";
     return [
@@ -25,8 +31,7 @@ function settingFields(settings) {
             textField("storages", "Storages", { value: mapText(settings?.storages), help: "This site's name, and the other's: fast=ssd" }),
             textField("bridges", "Bridges", { value: mapText(settings?.bridges), help: "Likewise: br0=br-dmz" }),
             textField("skipped", "Disks left out", { value: settings?.skipped_disks.join(", "), help: "Such as vdb" }),
-            textField("bandwidth", "Bandwidth",
-                { value: sizeText(settings?.bytes_per_s), placeholder: "No limit", help: "Bytes a second: 50M" }),
+            bandwidthField(settings),
             checkField("unasked", "After an outage of its site, start without the other site's answer",
                 { checked: settings?.starts_unasked, help: outage }))),
     ];
@@ -38,6 +43,33 @@ function optionsOf({ interval, storages, bridges, skipped, bandwidth, unasked })
         interval: interval.trim(), storage: wordsOrNone(storages), bridge: wordsOrNone(bridges), "skip-disk": wordsOrNone(skipped),
         bandwidth: bandwidth.trim() || "0", "after-outage": unasked ? "start" : "wait",
     };
+}
+
+/** @param {import("./types.js").Settings | null} settings */
+function hostFields(settings) {
+    const help = "The VM fails over by itself if it loses at most the writes of this time, such as 3m. Otherwise it waits for you.";
+    return [
+        textField("loss", "Accepted loss", { value: settings?.max_loss_s ? `${settings.max_loss_s}s` : "", placeholder: "None", help }),
+        textField("interval", "Interval", { value: `${settings?.interval_s ?? 10}s`, help: "Between two rounds: from 10s" }),
+        bandwidthField(settings),
+    ];
+}
+
+/** @param {Values} values */
+function hostOptions({ interval, loss, bandwidth }) {
+    return { interval: interval.trim(), "max-loss": loss.trim() || "none", bandwidth: bandwidth.trim() || "0" };
+}
+
+/** @param {{name: string, node: string}} vm */
+export function addHostCopy({ name, node }) {
+    const title = `Keep a copy of ${name} on another host`;
+    const hosts = status().nodes.map((host) => host.name).filter((host) => host !== node);
+    openDialog({
+        title,
+        label: "Replicate",
+        body: () => [selectField("host", "To host", hosts), hostFields(null)],
+        submit: (values) => submit(title, { verb: "replica add", args: [name, values.host], options: hostOptions(values) }),
+    });
 }
 
 function vmField() {
@@ -84,12 +116,12 @@ export function removeReplicaTag(tag) {
 }
 
 /** @param {import("./types.js").Replica} replica */
-export function editReplica({ name, settings }) {
+export function editReplica({ name, site, settings }) {
     const title = `Replication of ${name}`;
     openDialog({
         title,
         label: "Save",
-        body: () => settingFields(settings),
-        submit: (values) => submit(title, { verb: "replica set", args: [name], options: optionsOf(values) }),
+        body: () => (site ? settingFields : hostFields)(settings),
+        submit: (values) => submit(title, { verb: "replica set", args: [name], options: (site ? optionsOf : hostOptions)(values) }),
     });
 }

@@ -13,7 +13,7 @@
 /**
  * @typedef {{
  *   interval_s: number, bytes_per_s: number, skipped_disks: string[], storages: Pair[], bridges: Pair[], paused: boolean,
- *   starts_unasked: boolean
+ *   starts_unasked: boolean, max_loss_s: number
  * }} Settings
  */
 
@@ -21,7 +21,8 @@
  * @typedef {{
  *   name: string, site: string, role: string, state: string, text: string, remedy: string, whole: boolean, point_wall_ms: number,
  *   behind_ms: number, permille: number, comparing: boolean, node: string, settings: Settings | null, disk_bytes: number,
- *   sent_bytes: number, tested_wall_ms: number, test_vm: string
+ *   sent_bytes: number, tested_wall_ms: number, test_vm: string, copy_host: string, automatic: boolean, loss_ms: number,
+ *   old_disks: string[]
  * }} Replica
  */
 

@@ -22,7 +22,7 @@ export function addStorage(storage) {
             textField("name", "Name", { required: true, value: storage?.name }),
             textField("place", "Folder", { required: true, value: storage?.place, help: "The same path on every host, such as /srv/vms." }),
             textField("nfs", "NFS export", { help: "SERVER:/EXPORT, if the cluster is to mount it. Empty for a folder that you mount." }),
-            checkField("local", "Local: each host has this folder for itself, and its VMs cannot fail over"),
+            checkField("local", "Local: each host has this folder for itself, and its VMs fail over only to a replica"),
             h("fieldset", {}, h("legend", {}, "Hosts"), hosts().map((name) => checkField(`host:${name}`, name, { checked: true }))),
         ],
         ready: (values) => chosen(values).length > 0,

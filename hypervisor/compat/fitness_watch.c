@@ -86,7 +86,7 @@ static void parse(const Hv__HvDefinition *d, struct fitness_vm *vm)
 		return;
 	}
 	kept_read_doc(doc, &kept);
-	needs_read_next(doc, &kept, &vm->needs);
+	(d->has_copy ? needs_read_next_on_copy : needs_read_next)(doc, &kept, &vm->needs);
 	needs_read_repository(d->repository, &vm->needs);
 	needs_add(&vm->needs, NEED_DEFINITION, xml);
 	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++) {

@@ -81,6 +81,8 @@ void needs_done(struct need_list *list);
 void needs_read(const Hv__CanRunQuery *q, xmlDocPtr doc, struct need_list *list);
 /* For a start in the future: without media that it would eject; with rights, chains and servers. */
 void needs_read_next(xmlDocPtr doc, const struct kept_list *kept, struct need_list *list);
+/* The same without the VM's own files, which its replica on this host brings. */
+void needs_read_next_on_copy(xmlDocPtr doc, const struct kept_list *kept, struct need_list *list);
 
 /* ---- needs_remote.c */
 /* Adds the needs of network disks. `next`: as for needs_read_next(). */

@@ -4,6 +4,7 @@
 
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/xml/xpath.h"
+#include "proto/message.h"
 #include "proto/storage_kind.h"
 
 #include <libgen.h>
@@ -352,4 +353,14 @@ void needs_read_next(xmlDocPtr doc, const struct kept_list *kept, struct need_li
 	static const Hv__CanRunQuery start = HV__CAN_RUN_QUERY__INIT;
 
 	read_all(&(struct reader){&start, doc, list, true}, kept);
+}
+
+void needs_read_next_on_copy(xmlDocPtr doc, const struct kept_list *kept, struct need_list *list)
+{
+	_cleanup_message_ Hv__CanRunQuery *start = MESSAGE_NEW(can_run_query);
+
+	for (size_t i = 0; i < kept->count; i++)
+		if (kept_dies_with_vm(&kept->at[i]))
+			MESSAGE_APPEND(start, new_files, hv_xstrdup(kept->at[i].path));
+	read_all(&(struct reader){start, doc, list, true}, kept);
 }

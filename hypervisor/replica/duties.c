@@ -290,6 +290,8 @@ static bool same_program(const Hv__ReplicaDuty *a, const Hv__ReplicaDuty *b)
 {
 	if (a->send && b->send)
 		return same_sender(a, b);
+	if (a->keep && b->keep && (a->keep->chores || b->keep->chores))
+		return a->keep->chores == b->keep->chores && a->serial == b->serial;
 	return a->keep && b->keep && a->term == b->term && strcmp(a->link, b->link) == 0;
 }
 

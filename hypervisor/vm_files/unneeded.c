@@ -6,6 +6,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/vm_files/usage.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/host_copy.h"
 #include "proto/storage_kind.h"
 
 #include <string.h>
@@ -122,12 +123,25 @@ static bool is_keepers(const char *path)
 	return strstr(basename(path), REPLICA_SUFFIX ".") == basename(path) + HV_UUID_LEN;
 }
 
+/* `replica list` names the folders of a copy on this host, and of old disks. */
+static bool is_of_host_copy(const char *folder)
+{
+	const char *name = basename(folder);
+	char uuid[HV_UUID_LEN + 1];
+
+	return (sscanf(name, HOST_COPY_FOLDER "%36s", uuid) == 1 ||
+		sscanf(name, OLD_DISKS_FOLDER "%36s", uuid) == 1) &&
+	       hv_uuid_valid(uuid);
+}
+
 static void judge(struct survey *s, const struct stray *f, Hv__UnneededFiles *list)
 {
 	_cleanup_free_ char *folder = vm_folder_of(f->path);
 	const char *kind;
 	struct stat st;
 
+	if (folder && is_of_host_copy(folder))
+		return;
 	if (folder && walk_find(&s->walk, folder, &st) && !walk_has_seen(&s->used_folders, &st))
 		add(list, folder, "VM folder", f);
 	else if (!walk_has_seen(&strays.bases, &f->st) && !is_keepers(f->path) &&

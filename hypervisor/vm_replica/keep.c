@@ -2,6 +2,7 @@
 /* The verb `keep`: waits for duties, callers and the one sender's frames, and reports. */
 #include "hypervisor/vm_replica/keep.h"
 
+#include "hypervisor/vm_replica/host_files.h"
 #include "proto/clock.h"
 #include "proto/frame_io.h"
 #include "proto/wire.h"
@@ -51,6 +52,8 @@ void keep_report(struct keeper *k)
 		seen.age_ms = copy->latest->age_ms;
 		seen.frozen = copy->latest->frozen;
 		seen.last_round = copy->latest->last_round;
+		seen.round_serial = copy->latest->serial;
+		seen.round_id = k->duty->keep->of_host ? copy->latest->date_ms : 0;
 	}
 	if (copy->applied) {
 		seen.xml = copy->applied->xml;
@@ -209,6 +212,7 @@ static bool hear_duty(struct keeper *k)
 	if (strcmp(owned->link, k->duty->link) != 0 || owned->term != k->duty->term ||
 	    (k->copy->closed && !owned->keep->close))
 		fail(HV_TRY_AGAIN, "the copy begins anew");
+	host_redirect(owned);
 	same_site = firmware_same(owned->keep->ca, k->duty->keep->ca);
 	k->session.changed |= strcmp(owned->name, k->duty->name) != 0; /* it is in the definition */
 	k->duty = owned;
@@ -253,6 +257,9 @@ int replica_keep(const Hv__ReplicaRun *run)
 	if (!run->duty || !run->duty->keep || !hv_uuid_valid(run->duty->uuid))
 		fail(HV_PROTOCOL, "the duty is incomplete");
 	umask(022); /* QEMU's user must be able to enter the folders */
+	if (run->duty->keep->chores)
+		return host_do_chores(run->duty);
+	host_redirect(run->duty);
 	k->run = run;
 	k->duty = run->duty;
 	for (struct caller *c = callers; c < callers + CALLERS_MAX; c++)

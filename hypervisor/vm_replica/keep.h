@@ -117,6 +117,8 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level);
 enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d);
 /* For QEMU: the file with all below it. */
 char *level_image(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+struct statvfs;
+uint64_t level_spare_bytes(const struct statvfs *fs);
 /* Fails if that file's storage has only the space left that is spared for running VMs. */
 void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* Fails unless the storages have room to merge all overlays. */

@@ -27,6 +27,8 @@ char *check_hello(const Hv__ReplicaDuty *duty, const Hv__ReplicaCaller *caller,
 				    ", and the copy in term %" PRIu64
 				    ": one site has not heard of a failover yet",
 				    hello->term, duty->term);
+	if (duty->keep->of_host && hello->serial > duty->serial)
+		return hv_xstrdup("this host has not heard of the VM's latest change yet");
 	if (duty->keep->close)
 		return hv_xstrdup("the copy is being taken over, and takes no more rounds");
 	return NULL;

@@ -10,6 +10,7 @@
 
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_guest.h"
+#include "hypervisor/vm_replica/host_files.h"
 #include "proto/clock.h"
 
 #include <string.h>
@@ -109,7 +110,7 @@ static void remove_kept(struct keeper *k, size_t index)
 
 	level_delete(k, d, LEVEL_ROUND);
 	level_delete(k, d, LEVEL_LAYER);
-	if (d->made) {
+	if (d->made || k->duty->keep->of_host) {
 		level_delete(k, d, LEVEL_DISK);
 		tidy_folder(k, folder);
 	}
@@ -175,10 +176,13 @@ static void add_announced(struct keeper *k, xmlDocPtr own, const Hv__RoundDisk *
 {
 	xmlNodePtr mine = device_find(own, disk->name);
 	const char *planned = own_file(mine);
-	_cleanup_free_ char *path =
-	    planned && !file_exists(planned) ? hv_xstrdup(planned) : new_path(k, disk);
+	_cleanup_free_ char *path = planned && (k->duty->keep->of_host || !file_exists(planned))
+					? hv_xstrdup(planned)
+					: new_path(k, disk);
 	Hv__KeptDisk *d;
 
+	if (!planned && k->duty->keep->of_host)
+		fail(HV_REFUSED, "disk %s is not on local storage", disk->name);
 	if (mine && disk_is_own(mine) && is_skipped(k->duty->keep, disk->name))
 		fail(HV_REFUSED, "disk %s is left out at the copy's site, which has its own",
 		     disk->name);
@@ -247,7 +251,7 @@ static void take_files(struct keeper *k, Hv__RoundPoint *point, Hv__KeptRound *r
 		d->bytes = is_announced(k, d) ? round_disk(s->disks, d->name)->bytes : 0;
 		d->fresh = false;
 	}
-	xml = adopt(k, s->files);
+	xml = k->duty->keep->of_host ? NULL : adopt(k, s->files);
 	if (xml)
 		message_set(&round->xml, xml);
 	levels_check_room(k);
@@ -269,6 +273,7 @@ void copy_seal(struct keeper *k, Hv__RoundPoint *point)
 	round->frozen = point->frozen;
 	round->stopped = point->stopped;
 	round->last_round = point->last_round;
+	round->serial = k->duty->keep->of_host ? s->serial : 0;
 	message_freep(&copy->latest);
 	copy->latest = round;
 	copy->sealed = !idle;
@@ -397,7 +402,8 @@ static void drop_open_round(struct keeper *k)
 static bool still_counts(const struct keeper *k)
 {
 	const Hv__KeptCopy *copy = k->copy;
-	bool needed = k->duty->keep->close || (copy->applied && *copy->applied->xml);
+	bool needed = k->duty->keep->close || k->duty->keep->of_host ||
+		      (copy->applied && *copy->applied->xml);
 
 	return strcmp(copy->link, k->duty->link) == 0 &&
 	       (!copy->closed || (needed && copy->term == k->duty->term));
@@ -445,7 +451,9 @@ static void sync_files(const struct keeper *k)
 
 void copy_open(struct keeper *k)
 {
-	k->home = state_home(k, k->duty->xml);
+	k->home = host_home(k->duty);
+	if (!k->home)
+		k->home = state_home(k, k->duty->xml);
 	load(k);
 	sync_files(k);
 	copy_merge(k);
@@ -486,7 +494,7 @@ static void follow_definition(struct keeper *k)
 		copy_store(k);
 		state_mark_torn(k, false);
 	}
-	if (strcmp(home, k->home) != 0)
+	if (strcmp(home, k->home) != 0 && !k->duty->keep->of_host)
 		move_home(k, steal_ptr(home));
 	if (has_moved(k))
 		fail(HV_TRY_AGAIN, "a disk of the copy has another file, so it is compared anew");

@@ -215,7 +215,7 @@ static void check_device(const struct keeper *k, const Hv__KeptDisk *d)
 		     HV_SIZE_TEXT(d->bytes), d->path);
 }
 
-static uint64_t spare_bytes(const struct statvfs *fs)
+uint64_t level_spare_bytes(const struct statvfs *fs)
 {
 	uint64_t spare = (uint64_t)fs->f_blocks * fs->f_frsize / 100 * SPARE_PERCENT;
 
@@ -228,11 +228,11 @@ void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level
 	struct statvfs fs;
 
 	if (storage_kind_at(path) != STORAGE_KIND_DEVICE && statvfs(path, &fs) == 0 &&
-	    (uint64_t)fs.f_bavail * fs.f_frsize < spare_bytes(&fs))
+	    (uint64_t)fs.f_bavail * fs.f_frsize < level_spare_bytes(&fs))
 		fail(HV_NO_CAPACITY,
 		     "the storage of %s is nearly full, and its last %s are left to running VMs: "
 		     "free some space there",
-		     d->path, HV_SIZE_TEXT(spare_bytes(&fs)));
+		     d->path, HV_SIZE_TEXT(level_spare_bytes(&fs)));
 }
 
 void levels_check_room(const struct keeper *k)
@@ -250,7 +250,7 @@ void levels_check_room(const struct keeper *k)
 				need += room_to_merge(k, other);
 		if (!need || !fs.f_blocks)
 			continue;
-		need += RESERVE_BYTES + spare_bytes(&fs);
+		need += RESERVE_BYTES + level_spare_bytes(&fs);
 		if ((uint64_t)fs.f_bavail * fs.f_frsize < need)
 			fail(HV_NO_CAPACITY,
 			     "the storage of %s lacks the %s to merge a round: free some space "

@@ -61,9 +61,14 @@ static void drop_forgotten(struct line *l)
 		message_freep(&l->answers[l->taken++ % LINE_QUESTIONS_MAX]);
 }
 
+static const char *peer_kind(const struct sender *s)
+{
+	return s->send.peer->ca.len ? "site" : "host";
+}
+
 static _noreturn_ void fail_garbled(const struct sender *s)
 {
-	fail(HV_PROTOCOL, "site %s sends what this version does not understand",
+	fail(HV_PROTOCOL, "%s %s sends what this version does not understand", peer_kind(s),
 	     s->send.peer->name);
 }
 
@@ -80,7 +85,7 @@ static void take_frame(struct sender *s, const uint8_t *payload, size_t len)
 	if (f->rc && !l->answered)
 		fail(HV_TRY_AGAIN, "%.400s", f->text);
 	if (f->rc)
-		fail(HV_REFUSED, "site %s says: %.400s", s->send.peer->name, f->text);
+		fail(HV_REFUSED, "%s %s says: %.400s", peer_kind(s), s->send.peer->name, f->text);
 	l->answers[place] = f;
 	l->answered++;
 	drop_forgotten(l);
@@ -97,7 +102,8 @@ static void read_some(struct sender *s)
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	if (n <= 0)
-		fail(HV_TRY_AGAIN, "the connection to site %s has ended", s->send.peer->name);
+		fail(HV_TRY_AGAIN, "the connection to %s %s has ended", peer_kind(s),
+		     s->send.peer->name);
 	wire_reader_added(&l->in, (size_t)n);
 	while ((got = wire_reader_next(&l->in, &payload, &len)) > 0)
 		take_frame(s, payload, len);

@@ -473,6 +473,9 @@ static struct answer check_local_disks(const struct cluster *c, const struct nod
 	for (size_t i = 0; i < c->vms.count; i++) {
 		const struct vm *vm = c->vms.items[i];
 
+		if (vm_copy_host(vm) == n->id && node_is_member(n))
+			return answer_no(HV_REFUSED, "hvcluster replica remove VM --wait",
+					 "%s keeps the replica of VM '%s'", n->name, vm->name);
 		if (local_host(c, vm) == n)
 			return answer_no(HV_REFUSED, "migrate the VM while it runs, or remove it",
 					 "%s has the only copy of the local disks of VM '%s'",

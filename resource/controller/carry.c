@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/carry.h"
 
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/local_disks.h"
@@ -24,6 +25,10 @@ void carry_end(struct cluster *c, struct vm *vm, hv_node_id keeper)
 				     .node = keeper == vm->node ? vm->target : vm->node,
 				     .parent = vm->carry};
 
+	if (vm->carry && keeper == vm->target && copy_migrated(c, vm)) {
+		vm->carry = 0;
+		vm->fitness.disk_host = vm->target;
+	}
 	if (vm->carry) {
 		vm->carry = 0;
 		vm->fitness.disk_host = keeper;

@@ -3,6 +3,7 @@
 #include "resource/controller/preempt.h"
 #include "resource/controller/reservation.h"
 #include "resource/controller/vm_machine.h"
+#include "resource/placement/copy_takeover.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/readiness.h"
 #include "resource/placement/rule.h"
@@ -32,6 +33,18 @@ static bool any_place(const struct cluster *c)
 	return false;
 }
 
+/* NULL: the VM does not wait for a decision on its host copy. */
+static char *why_not_on_copy(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_free_ char *why =
+	    copy_is_needed(c, vm) && !vm_takes_copy(vm) ? copy_why_waiting(c, vm) : NULL;
+
+	return why ? hv_xasprintf("it waits for %s, or for 'hvcluster replica failover' to its "
+				  "copy on %s: %s",
+				  node_name(c, vm->copy->source), node_name(c, vm->copy->host), why)
+		   : NULL;
+}
+
 static void block(struct cluster *c, struct vm *vm)
 {
 	_cleanup_free_ char *text = NULL;
@@ -42,6 +55,8 @@ static void block(struct cluster *c, struct vm *vm)
 		why = WHY(NEEDS, .subject = other->name);
 	} else if (vm->reason.code == REASON_PREEMPTED) {
 		why = why_same(&vm->reason);
+	} else if ((text = why_not_on_copy(c, vm))) {
+		why = WHY(REPLICA, .text = text);
 	} else {
 		text = placement_why_none(c, vm, false);
 		why = WHY(NO_NODE_FITS, .text = text);

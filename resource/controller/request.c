@@ -110,7 +110,7 @@ static char *lost_on_the_way(struct cluster *c, const struct vm *vm)
 	_cleanup_free_ char *why = reason_sentence(&vm->reason);
 	const char *node = node_name(c, vm->node);
 
-	if (vm->state == VM_RECOVERING && local_place(c, vm))
+	if (vm->state == VM_RECOVERING && local_place(c, vm) && !vm_copy_host(vm))
 		return hv_xasprintf(
 		    "%s was lost, and has the VM's disks: the VM waits for that host", node);
 	if (vm->state == VM_RECOVERING && vm->managed)

@@ -281,6 +281,8 @@ struct why vm_held_why(const struct vm *vm)
 {
 	if (vm_in_task(vm))
 		return WHY(TASK, .text = vm->task ? vm->task->summary : "copy to another VM");
+	if (vm_takes_copy(vm))
+		return WHY(REPLICA, .text = "it is failing over to its copy");
 	if (!vm_held_outside(vm) && vm_start_barred(vm))
 		return WHY(REPLICA_WAITS, .subject = vm->replica->site, .text = vm->name);
 	return vm->managed ? WHY(LOCKED, .text = vm->lock) : WHY(UNMANAGED);

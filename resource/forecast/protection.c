@@ -82,8 +82,7 @@ static uint64_t essence(const struct vm *vm)
 	rest.downtime = (struct vm_downtime){0};
 	rest.load_known = false;
 	rest.load_cpu = rest.load_mib = 0;
-	rest.n_replica = 0;
-	return record_mix(record_hash(0, &record_vm, &rest), vm_start_barred(vm));
+	return vm_hash_for_forecast(&rest);
 }
 
 static int by_value(const void *a, const void *b)

@@ -2,7 +2,9 @@
 #include "resource/forecast/remedy.h"
 
 #include "resource/controller/drain.h"
+#include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
@@ -93,7 +95,10 @@ static char *for_a_place(const struct cluster *c, const struct vm *vm)
 	if (fit == FIT_STORAGE)
 		return for_a_storage(c, vm, n);
 	if (fit == FIT_UNFIT && fitness_bar(c, vm, n, false, NULL) == BAR_LOCAL_DISK)
-		return hv_xstrdup("move the VM's disks to a shared storage");
+		return hv_xasprintf("move the VM's disks to a shared storage%s",
+				    local_place(c, vm) && !vm->node
+					? ", or give it a copy: 'hvcluster replica add VM HOST'"
+					: "");
 	if (fit == FIT_UNFIT)
 		return hv_xasprintf(
 		    "give %s what it lacks, or change the VM: 'hvcluster vm edit %s'", n->name,
@@ -146,6 +151,9 @@ void remedy_down(const struct cluster *c, const struct vm *vm, struct what_if_vm
 	} else if (vm->reason.code == REASON_NEEDS) {
 		ret->why = reason_sentence(&vm->reason);
 		ret->remedy = hv_xasprintf("see to VM %s, which it needs", vm->reason.subject);
+	} else if (copy_is_needed(c, vm)) {
+		ret->why = reason_sentence(&vm->reason);
+		ret->remedy = hv_xasprintf("see 'hvcluster replica list %s'", vm->name);
 	} else {
 		ret->why = reason_sentence(&vm->reason);
 		ret->lacks_room = vm->state == VM_BLOCKED && lacks_room(c, vm);

@@ -177,6 +177,9 @@ static bool judge(struct inquiry *in, const struct vm *vm, struct what_if_vm *re
 		ret->change = WHAT_IF_STUCK;
 	} else if (t->started) {
 		ret->change = t->stopped ? WHAT_IF_RESTARTED : WHAT_IF_STARTED;
+		if (t->node && vm_copy_host(vm) == t->node)
+			ret->why = hv_xasprintf("on its copy, which lacks the writes of up to %u s",
+						vm->copy->max_loss_s);
 	} else {
 		ret->change = WHAT_IF_MIGRATED;
 		ret->to = vm->node;

@@ -127,7 +127,8 @@ static const char *unreadable(const struct cluster *c, const struct vm *vm, bool
 		return HALF_REVERTED_TEXT;
 	if (vm->stale_ops || vm->n_sought)
 		return "it is not certain where the VM runs";
-	if (vm->op || vm->request || vm->removing || !(stays_up(vm) || stays_down(c, vm)))
+	if (vm->op || vm->request || vm->removing || vm_takes_copy(vm) ||
+	    !(stays_up(vm) || stays_down(c, vm)))
 		return "the VM is being started, stopped, moved or recovered";
 	if ((vm->find_overlays && !finds_overlays) || vm->n_overlays || vm->compare_snapshots)
 		return "the VM's disks are in doubt until its next start";

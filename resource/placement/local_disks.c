@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/placement/local_disks.h"
 
+#include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
 
@@ -48,6 +49,17 @@ bool local_is_shared(const struct storage *s, hv_node_id a, hv_node_id b)
 	return x && y && x != y && x->marker > STORAGE_NO_MARKER && x->marker == y->marker;
 }
 
+bool local_shares_folder(const struct cluster *c, const struct vm *vm, hv_node_id a, hv_node_id b)
+{
+	for (size_t i = 0; i < vm->n_storage; i++) {
+		const struct storage *s = cluster_storage_of(c, vm->storage[i]);
+
+		if (is_local(s) && local_is_shared(s, a, b))
+			return true;
+	}
+	return false;
+}
+
 static const struct operation *drop_on(const struct cluster *c, const struct vm *vm,
 				       const struct node *n)
 {
@@ -70,13 +82,10 @@ const char *local_hindrance(const struct cluster *c, const struct vm *vm, const 
 		return "its local disks have snapshots, which cannot move: delete them first";
 	if (drop && (drop->deadline_us || drop->attempt > 1))
 		return "a former copy of its disks cannot be deleted there: see 'hvcluster events'";
-	for (size_t i = 0; i < vm->n_storage; i++) {
-		const struct storage *s = cluster_storage_of(c, vm->storage[i]);
-
-		if (is_local(s) && local_is_shared(s, vm->node, n->id))
-			return "its local storage is in fact shared: add the storage again without "
-			       "--local";
-	}
+	if ((copy_chores(vm, n->id) & CHORES_OF_LEAVING) && copy_holder(vm, n->id)->problem)
+		return "its former disks there cannot be moved away: see 'hvcluster replica list'";
+	if (local_shares_folder(c, vm, vm->node, n->id))
+		return "its local storage is in fact shared: add the storage again without --local";
 	return NULL;
 }
 
@@ -96,5 +105,6 @@ bool local_host_is_busy(const struct cluster *c, const struct vm *vm, const stru
 	for (size_t i = 0; vm->node && !vm->carry && i < n->incoming.count; i++)
 		if (((const struct vm *)n->incoming.items[i])->carry && local_place(c, vm))
 			return true;
-	return drop_on(c, vm, n) && local_place(c, vm);
+	return (drop_on(c, vm, n) || (copy_chores(vm, n->id) & CHORES_OF_LEAVING)) &&
+	       local_place(c, vm);
 }

@@ -20,6 +20,7 @@ const struct node *local_host(const struct cluster *c, const struct vm *vm);
 bool local_path(const struct cluster *c, const char *path);
 /* Do the two hosts show the same folder? */
 bool local_is_shared(const struct storage *s, hv_node_id a, hv_node_id b);
+bool local_shares_folder(const struct cluster *c, const struct vm *vm, hv_node_id a, hv_node_id b);
 
 /* Why the files of a running VM cannot be carried to the host; NULL: they can. */
 const char *local_hindrance(const struct cluster *c, const struct vm *vm, const struct node *n);

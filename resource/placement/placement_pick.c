@@ -52,10 +52,11 @@ int64_t placement_score(const struct cluster *c, const struct vm *vm, const stru
 	return 0;
 }
 
-/* A node that has the VM's media comes before all that lack one. */
+/* A node that has the VM's media comes before all that lack one, and then the one with its copy. */
 static int64_t score_with_media(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	return placement_score(c, vm, n) + (storage_lacks_medium(c, vm, n) ? INT64_MAX / 4 : 0);
+	return placement_score(c, vm, n) + (storage_lacks_medium(c, vm, n) ? INT64_MAX / 4 : 0) -
+	       (vm_copy_host(vm) == n->id ? INT64_MAX / 8 : 0);
 }
 
 /* ---- choice */

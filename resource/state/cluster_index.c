@@ -232,6 +232,8 @@ void replica_index(struct cluster *c, struct vm *vm, bool add)
 
 	if (vm->replica)
 		add ? set_add(&c->sites.vms, vm) : set_remove(&c->sites.vms, vm);
+	if (vm->copy)
+		add ? set_add(&c->sites.copied, vm) : set_remove(&c->sites.copied, vm);
 	if (keeper)
 		keeper->keepers += add ? 1 : -1U;
 }

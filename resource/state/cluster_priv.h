@@ -219,10 +219,23 @@ static inline bool vm_fills(const struct vm *vm)
 {
 	return vm->task && (vm->task->flags & STEP_FILLS);
 }
-/* Another site has the right to run the VM, or may have it. */
+/* The other host that keeps a replica of the VM's local disks; 0: none. */
+static inline hv_node_id vm_copy_host(const struct vm *vm)
+{
+	return vm && vm->copy ? vm->copy->host : 0;
+}
+/* A failover to that replica is under way. */
+static inline bool vm_takes_copy(const struct vm *vm)
+{
+	return vm && vm->copy && vm->copy->phase != COPY_KEPT;
+}
+/* A hash of the VM in which the figures of its replica, which change with each round, have no part. */
+uint64_t vm_hash_for_forecast(const struct vm *vm);
+/* Another site has the right to run the VM, or may have it; or its disks are being exchanged. */
 static inline bool vm_start_barred(const struct vm *vm)
 {
-	return vm->replica && (!role_may_run(vm->replica->role) || vm->replica->waits);
+	return vm_takes_copy(vm) ||
+	       (vm->replica && (!role_may_run(vm->replica->role) || vm->replica->waits));
 }
 
 /* A task lets its VM start where a step asks for that, and after a crash. */

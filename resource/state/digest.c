@@ -22,12 +22,18 @@ static uint64_t hash_vm(const struct vm *vm)
 	return record_hash(SEED_VM, &record_vm, vm);
 }
 
-static uint64_t hash_for_forecast(const struct vm *vm)
+uint64_t vm_hash_for_forecast(const struct vm *vm)
 {
 	struct vm rest = *vm;
+	const struct host_copy *k = vm->copy;
+	uint64_t h;
 
-	rest.n_replica = 0;
-	return record_mix(hash_vm(&rest), vm_start_barred(vm));
+	rest.n_replica = rest.n_copy = 0;
+	h = record_mix(hash_vm(&rest), vm_start_barred(vm));
+	if (!k)
+		return h;
+	h = record_mix(record_mix(h, k->host), k->max_loss_s);
+	return record_mix(record_mix(h, k->covered), k->rounds.whole);
 }
 
 static uint64_t hash_inventory(const struct vm *vm)
@@ -91,7 +97,7 @@ static void renew_vm(struct cluster *c, struct vm *vm)
 	uint64_t inventory = hash_inventory(vm);
 
 	renew(c, &vm->hash, hash_vm(vm));
-	vm->forecast_hash = vm->replica ? hash_for_forecast(vm) : vm->hash;
+	vm->forecast_hash = vm->replica || vm->copy ? vm_hash_for_forecast(vm) : vm->hash;
 	c->inventory += inventory - vm->inventory_hash;
 	vm->inventory_hash = inventory;
 }
@@ -149,6 +155,18 @@ uint64_t digest_full(const struct cluster *c)
 	return sum;
 }
 
+static uint64_t figures_of(const struct set *vms)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < vms->count; i++) {
+		const struct vm *vm = vms->items[i];
+
+		sum += vm->hash - vm->forecast_hash;
+	}
+	return sum;
+}
+
 /* A field that is added later counts unless it is taken out here, which errs on the safe side. */
 uint64_t cluster_forecast_stamp(const struct cluster *c)
 {
@@ -164,11 +182,7 @@ uint64_t cluster_forecast_stamp(const struct cluster *c)
 	rest->backups = (struct backups){0};
 	rest->sites = (struct peer_sites){0};
 	sum += hash_globals(rest);
-	for (size_t i = 0; i < c->sites.vms.count; i++) {
-		const struct vm *vm = c->sites.vms.items[i];
-
-		sum += vm->forecast_hash - vm->hash;
-	}
+	sum -= figures_of(&c->sites.vms) + figures_of(&c->sites.copied);
 	for (size_t i = 0; i < c->ops.count; i++)
 		sum -= ((const struct operation *)c->ops.items[i])->hash;
 	for (size_t i = 0; i < c->n_failovers; i++)

@@ -95,12 +95,14 @@ static int uuid_cmp(const void *a, const void *b)
 void peer_sites_init(struct peer_sites *s)
 {
 	set_init(&s->vms, uuid_cmp);
+	set_init(&s->copied, uuid_cmp);
 }
 
 void peer_sites_done(struct peer_sites *s)
 {
 	record_clear(&record_peer_sites, s);
 	set_done(&s->vms);
+	set_done(&s->copied);
 }
 
 /* ---- replicas */

@@ -98,8 +98,9 @@ struct peer_sites {
 	struct site_token *tokens;
 	size_t n_tokens;
 	/* derived: */
-	struct set vms; /* that have a struct vm_replica, by uuid */
-	bool still;	/* in a forecast: nothing is begun */
+	struct set vms;	   /* that have a struct vm_replica, by uuid */
+	struct set copied; /* that have a struct host_copy, by uuid */
+	bool still;	   /* in a forecast: nothing is begun */
 };
 
 struct replica_map {

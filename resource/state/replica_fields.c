@@ -188,4 +188,37 @@ static const struct field vm_replica_fields[] = {
 TABLE(vm_replica, "a VM's replica is damaged");
 #undef OF
 
+#define OF struct copy_holder
+static const struct field copy_holder_fields[] = {
+	NUMBER(1, node),
+	NUMBER(2, chores),
+	NUMBER(3, serial),
+	NUMBER(4, term),
+	NUMBER(5, has_old_disks),
+	SENTENCE(6, problem),
+};
+TABLE(copy_holder, "a host's part in a replica is damaged");
+#undef OF
+
+#define OF struct host_copy
+static const struct field host_copy_fields[] = {
+	RECORD(1, rounds, vm_replica),
+	NUMBER(2, source),
+	NUMBER(3, host),
+	NUMBER(4, max_loss_s),
+	UPTO(5, phase, COPY_INSTALLING),
+	NUMBER(6, asked),
+	NUMBER(7, covered),
+	NUMBER(8, waits),
+	NUMBER(9, definition),
+	NUMBER(10, changed_index),
+	NUMBER(11, round_serial),
+	NUMBER(12, round_id),
+	NUMBER(13, rests_us),
+	NUMBER(14, loss_ms),
+	OWNED(15, holders, copy_holder, HV_MAX_NODES),
+};
+TABLE(host_copy, "a VM's replica on another host is damaged");
+#undef OF
+
 /* clang-format on */

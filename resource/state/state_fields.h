@@ -64,6 +64,8 @@
 	X(vm_replica)                                                                              \
 	X(replica_settings)                                                                        \
 	X(replica_map)                                                                             \
+	X(host_copy)                                                                               \
+	X(copy_holder)                                                                             \
 	X(join_token)                                                                              \
 	X(host_list)                                                                               \
 	X(option)

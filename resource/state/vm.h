@@ -7,6 +7,7 @@
 #include "resource/state/backup.h"
 #include "resource/state/downtime.h"
 #include "resource/state/guest.h"
+#include "resource/state/host_copy.h"
 #include "resource/state/node.h"
 #include "resource/state/replica.h"
 #include "resource/state/snapshot_tree.h"
@@ -135,6 +136,8 @@ struct vm {
 	struct vm_backup backup;
 	struct vm_replica *replica;	/* NULL: none; see vm_replica() */
 	size_t n_replica;		/* 0 or 1 */
+	struct host_copy *copy;		/* NULL: none */
+	size_t n_copy;			/* 0 or 1 */
 	bool tests_replica;		/* a clone of a copy, for a test failover */
 	bool replica_declined;		/* no tag begins its replication (replica/by_tag.c) */
 	char *stopped_by, *stop_reason; /* (stop_note.h) */

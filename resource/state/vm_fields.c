@@ -165,6 +165,7 @@ static const struct field vm_fields[] = {
 	NUMBER(1422, replica_declined),
 	NUMBER(1520, carry),
 	NUMBER(1560, is_template),
+	OWNED(1600, copy, host_copy, 1),
 };
 static bool vm_valid(const void *item)
 {

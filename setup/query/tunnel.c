@@ -2,6 +2,7 @@
 #include "setup/query/tunnel.h"
 
 #include "pki/nodes.h"
+#include "proto/frame_io.h"
 #include "proto/query_kind.h"
 #include "proto/thread.h"
 #include "setup/join_ask.h"
@@ -28,6 +29,17 @@ int tunnel_connect(const char *root, const char *name)
 	error = errno;
 	close(fd);
 	errno = error;
+	return -1;
+}
+
+int tunnel_to_keeper(const char *root, const char *uuid, const Hv__ReplicaCaller *caller)
+{
+	_cleanup_free_ char *name = hv_xasprintf("replica/%s.sock", uuid);
+	int fd = hv_uuid_valid(uuid) ? tunnel_connect(root, name) : -1;
+
+	if (fd < 0 || frame_send(fd, &caller->base, HANDSHAKE_MS))
+		return fd;
+	close(fd);
 	return -1;
 }
 
@@ -81,13 +93,14 @@ static enum hv_rc verify_node(struct join_wire *wire, const char *node, char **r
 	return HV_REFUSED;
 }
 
-static enum hv_rc request_tunnel(struct join_wire *wire, char **ret_why)
+static enum hv_rc request_tunnel(struct join_wire *wire, const char *keeper, char **ret_why)
 {
 	_cleanup_answer_ Hv__JoinResponse *answer = NULL;
 	Hv__JoinRequest request = HV__JOIN_REQUEST__INIT;
 	Hv__JoinTunnel tunnel = HV__JOIN_TUNNEL__INIT;
 	ProtobufCMessage *message;
 
+	tunnel.keeper = (char *)keeper;
 	request.version = JOIN_VERSION;
 	request.body_case = HV__JOIN_REQUEST__BODY_TUNNEL;
 	request.tunnel = &tunnel;
@@ -133,7 +146,7 @@ static enum hv_rc start_forwarding(struct join_wire *wire, int *ret_fd, char **r
 	return HV_LIMIT;
 }
 
-enum hv_rc tunnel_open(const char *node, int *ret_fd, char **ret_why)
+enum hv_rc tunnel_dial(const char *node, const char *keeper, struct join_wire **ret, char **ret_why)
 {
 	int fd = connect_node(node, ret_why);
 	struct join_wire *wire;
@@ -146,7 +159,19 @@ enum hv_rc tunnel_open(const char *node, int *ret_fd, char **ret_why)
 		return rc == HV_PROTOCOL ? HV_TRY_AGAIN : rc;
 	rc = verify_node(wire, node, ret_why);
 	if (rc == HV_OK)
-		rc = request_tunnel(wire, ret_why);
+		rc = request_tunnel(wire, keeper, ret_why);
+	if (rc == HV_OK)
+		*ret = wire;
+	else
+		join_wire_close(wire);
+	return rc;
+}
+
+enum hv_rc tunnel_open(const char *node, int *ret_fd, char **ret_why)
+{
+	struct join_wire *wire = NULL;
+	enum hv_rc rc = tunnel_dial(node, "", &wire, ret_why);
+
 	if (rc == HV_OK)
 		rc = start_forwarding(wire, ret_fd, ret_why);
 	if (rc != HV_OK)

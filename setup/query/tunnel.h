@@ -7,11 +7,18 @@
 #define HV_SETUP_QUERY_TUNNEL_H
 
 #include "proto/rc.h"
+#include "proto/replicawire.pb-c.h"
 
 /* A connection that does not block, to a socket in the run directory. -1: see errno. */
 int tunnel_connect(const char *root, const char *name);
+/* The same to the keeper of that VM's copy, which is told who calls. */
+int tunnel_to_keeper(const char *root, const char *uuid, const Hv__ReplicaCaller *caller);
 /* Both block for some seconds at most. The caller closes *ret_fd, or frees *ret_why. */
 enum hv_rc tunnel_open_local(const char *root, int *ret_fd, char **ret_why);
 enum hv_rc tunnel_open(const char *node, int *ret_fd, char **ret_why);
+/* The bare connection. `keeper` as in JoinTunnel. */
+struct join_wire;
+enum hv_rc tunnel_dial(const char *node, const char *keeper, struct join_wire **ret,
+		       char **ret_why);
 
 #endif

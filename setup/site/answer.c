@@ -148,7 +148,6 @@ static Hv__SiteResponse *stream(struct call *c, const char *uuid)
 {
 	_cleanup_message_ Hv__SiteResponse *judged = ask_for_caller(c, AFTER_ALL, "", "");
 	_cleanup_message_ Hv__SiteResponse *why = NULL;
-	_cleanup_free_ char *socket_name = hv_xasprintf("replica/%s.sock", uuid);
 	Hv__ReplicaCaller caller = HV__REPLICA_CALLER__INIT;
 
 	if (judged->rc != HV_OK)
@@ -157,8 +156,8 @@ static Hv__SiteResponse *stream(struct call *c, const char *uuid)
 		return site_failure(HV_REFUSED, "it has ended the pairing");
 	caller.ca = (ProtobufCBinaryData){sizeof(c->ca), c->ca};
 	caller.host = c->host;
-	c->keeper = tunnel_connect(c->place->root, socket_name);
-	if (c->keeper >= 0 && frame_send(c->keeper, &caller.base, CLUSTERD_MS))
+	c->keeper = tunnel_to_keeper(c->place->root, uuid, &caller);
+	if (c->keeper >= 0)
 		return MESSAGE_NEW(site_response);
 	why = ask_for_caller(c, AFTER_ALL, "", uuid);
 	/* A clusterd of 0.11.0 does not know the question, and answers with its word. */

@@ -40,6 +40,7 @@ class Writer:
         self.cluster, self.lab, self.name = cluster, cluster.lab, name
         self.disks = disks or (f"{OWN}/{name}.qcow2",)
         self.data = bytearray(MIB << 20)
+        self.copy_hosts = ()
         self.count = itertools.count(1)
         [path] = self.lab.mkguest(name, tiny=True, options=options)
         devices = ""
@@ -64,7 +65,7 @@ class Writer:
         self.data[number * 68 << 10:(number * 68 + 4) << 10] = bytes([number]) * 4096
 
     def check(self):
-        """The VM runs once, its host has all that was written, and no other host has anything. Returns that host."""
+        """The VM runs once, its host has all that was written, and no other but `copy_hosts` has anything. Returns that host."""
         self.host()
         self.cluster.wait_settled(3 * PATIENCE)
         host, raw = self.host(), self.lab.shared / "read.raw"
@@ -74,7 +75,7 @@ class Writer:
             subprocess.run(["qemu-img", "convert", "-U", file, raw], check=True)
             same = raw.read_bytes() == self.data
             assert same, f"{disk} on {host} has other data"
-        left = [(other, file) for other in self.lab.hosts if other != host for file in files(self.lab, other)]
+        left = [(other, file) for other in self.lab.hosts if other not in (host, *self.copy_hosts) for file in files(self.lab, other)]
         assert not left, f"left over: {left}"
         return host
 

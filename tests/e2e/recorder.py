@@ -43,9 +43,9 @@ def records_of(disk: Path) -> list[str]:
 
 
 class Recorder:
-    """Adds and starts the VM. It has an agent, and obeys the power button."""
+    """Makes the VM, and adds and starts it unless `add` is false. It has an agent, and obeys the power button."""
 
-    def __init__(self, site: Site, name: str) -> None:
+    def __init__(self, site: Site, name: str, add: bool = True) -> None:
         self.name = name
         self.acks: list[Ack] = []
         shared = site.lab.shared
@@ -62,7 +62,8 @@ class Recorder:
         text = re.sub(r"<kernel.*</cmdline>|<sysinfo.*</sysinfo>|<disk.*</disk>|<serial.*</serial>|<video.*</video>", "",
                       file.read_text(), flags=re.S)
         file.write_text(text.replace("</devices>", f"{devices}</devices>"))
-        site.add(f"/srv/vms/{name}.xml")
+        if add:
+            site.add(f"/srv/vms/{name}.xml")
 
     def listen(self, site: Site, name: str = "") -> Ack:
         """Waits until the guest runs at the site, and returns its next word. `acks` grows until that QEMU ends."""
@@ -78,7 +79,7 @@ class Recorder:
                         self.acks.append(Ack(int(said[1]), said[2], (int(said[3]), int(said[4])), time.time()))
                         first[:] = first or self.acks[-1:]
         threading.Thread(target=follow, daemon=True).start()
-        return wait_until(lambda: first, 3 * PATIENCE, f"{name} writes at {site.name}")[0]
+        return wait_until(lambda: first, 3 * PATIENCE, f"{name} writes on {host}")[0]
 
     def acked(self, boot: str, before: float = float("inf")) -> int:
         """The highest number that this boot was heard to acknowledge before a moment; 0: none."""

@@ -7,7 +7,8 @@ import os
 
 import pytest
 
-from administrator import backup_actions, firmware_actions, foreign_actions, image_actions, move_actions, replica_actions, template_actions
+from administrator import (backup_actions, firmware_actions, foreign_actions, host_copies, image_actions, move_actions,
+                           replica_actions, template_actions)
 from administrator import local
 from administrator.administrator import Administrator
 from administrator.two_sites import TwoSites
@@ -87,6 +88,17 @@ def test_local_disks_are_on_one_host_and_lose_nothing(cluster, seed):
     outcomes = local.LocalAdministrator(cluster, seed).work(STEPS, local.FIRST_ACTIONS, local.ACTIONS)
     print(sorted(outcomes.items()))
     assert outcomes["migrate", "done"] > 2
+
+
+@pytest.mark.hosts(2)
+@pytest.mark.parametrize("seed", seeds(1))
+def test_a_copy_on_a_host_has_what_the_disks_hold(cluster, seed):
+    admin = host_copies.WithCopies(cluster, seed)
+    outcomes = admin.work(STEPS // 2, host_copies.FIRST_ACTIONS, host_copies.ACTIONS)
+    while any(vm.replica for vm in admin.model.vms):
+        admin.step(host_copies.replica_remove)
+    print(sorted(outcomes.items()))
+    assert outcomes["failover", "done"] > 1
 
 
 @pytest.mark.site_hosts(2, 1)

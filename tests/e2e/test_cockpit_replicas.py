@@ -1,8 +1,12 @@
 """The Cockpit page Replicas, at the site that keeps the copy."""
 
+import pytest
+
 from browser import Browser
 from cockpit_server import ADMINISTRATOR, CockpitServer
 from cockpit_steps import choose, press, submit
+from labkit import Cluster
+from local_disks import Writer, add_storage
 from sites import Sites
 
 TABLE = ("table", "Replicated VMs")
@@ -55,3 +59,22 @@ def test_from_pairing_to_the_way_back(sites: Sites) -> None:
         page.go("/")
         page.wait_text("1 of 1 replica up to date")
         assert not page.errors()
+
+
+@pytest.mark.hosts(2)
+def test_a_copy_on_a_host(cluster: Cluster) -> None:
+    add_storage(cluster)
+    Writer(cluster, "db")
+    with CockpitServer(cluster.lab) as server, Browser(server.url, record_requests=False) as page:
+        page.login(ADMINISTRATOR, server.password, administrative=True)
+        page.go("/vms/db/replica")
+        page.click("button", "Copy to a host")
+        page.fill("Accepted loss", "10m")
+        submit(page, "Replicate")
+        page.wait_text("Accepted loss", "region", "Replica")
+        cluster.run("vm", "stop", "db", "--force", "--wait")
+        page.wait_text("Latest round", "region", "Replica")
+        choose(page, "replica db", "Take over")
+        page.wait_text("its copy on host2", "dialog")
+        submit(page, "Take over", typed="failover")
+        page.wait_text("Old disks on", "region", "Replica")

@@ -27,7 +27,7 @@ bool local_storage_comes_first(struct sim *s, struct host *h)
 	return true;
 }
 
-static struct local_copy *copy_on(struct sim *s, hv_node_id host, int k)
+struct local_copy *local_copy_on(struct sim *s, hv_node_id host, int k)
 {
 	return &vms_of(s)->local_copies[host - 1][k];
 }
@@ -37,57 +37,70 @@ static unsigned copies(struct sim *s, int k, bool only_whole)
 	unsigned count = 0;
 
 	for (hv_node_id id = 1; id <= s->n; id++)
-		count += only_whole ? copy_on(s, id, k)->whole : copy_on(s, id, k)->exists;
+		count +=
+		    only_whole ? local_copy_on(s, id, k)->whole : local_copy_on(s, id, k)->exists;
 	return count;
 }
 
 bool local_lacks_disk(struct sim *s, hv_node_id host, int k)
 {
-	return copies(s, k, false) && !copy_on(s, host, k)->exists;
+	return vms_of(s)->local_history[k].has_run && !local_copy_on(s, host, k)->exists;
 }
 
 /* A VM's disks are where it runs first. */
 void local_runs(struct sim *s, hv_node_id host, int k)
 {
-	struct local_copy *own = copy_on(s, host, k);
+	struct local_copy *own = local_copy_on(s, host, k);
 
 	if (!local_vm(s, k))
 		return;
-	if (copies(s, k, false) && !own->whole)
+	if (vms_of(s)->local_history[k].has_run && !own->whole)
 		sim_fail(s, "I9: %s runs on host %u, whose copy of its disks is %s",
 			 vms_of(s)->name[k], host, own->exists ? "stale" : "gone");
 	for (hv_node_id id = 1; id <= s->n; id++)
-		copy_on(s, id, k)->whole = id == host;
-	own->exists = true;
+		local_copy_on(s, id, k)->whole = id == host;
+	own->exists = vms_of(s)->local_history[k].has_run = true;
+	own->current_us = s->now_us;
 }
 
 bool local_receive(struct sim *s, const struct call *call)
 {
-	struct local_copy *there = copy_on(s, call->target, call->vm);
+	struct local_copy *there = local_copy_on(s, call->target, call->vm);
 
 	if (!local_vm(s, call->vm))
 		return true;
 	local_runs(s, call->host, call->vm);
-	copy_on(s, call->host, call->vm)->migration = call->op;
+	local_copy_on(s, call->host, call->vm)->migration = call->op;
 	if (!sim_host(s, call->target)->power ||
 	    vms_dom(s, call->target, call->vm)->state != DOM_ABSENT ||
 	    there->exists != (there->migration == call->op))
 		return false;
-	*there = (struct local_copy){.exists = true, .migration = call->op};
+	there->exists = true;
+	there->whole = false;
+	there->migration = call->op;
 	return true;
 }
 
 void local_copied(struct sim *s, const struct move *v)
 {
-	struct local_copy *there = copy_on(s, v->dst, v->vm);
+	struct local_copy *there = local_copy_on(s, v->dst, v->vm);
 
 	there->whole = there->exists;
+}
+
+/* In a failover the old disks may be set aside before the replica has taken their place. */
+static bool is_being_installed(struct sim *s, int k)
+{
+	for (hv_node_id id = 1; id <= s->n; id++)
+		if (local_copy_on(s, id, k)->has_old_disks)
+			return true;
+	return false;
 }
 
 void local_drop(struct sim *s, struct host *h, size_t n)
 {
 	const struct call *call = &vms_of(s)->calls[n];
-	struct local_copy *own = copy_on(s, h->id, call->vm);
+	struct local_copy *own = local_copy_on(s, h->id, call->vm);
 
 	if (call->cancelled || vms_dom(s, h->id, call->vm)->state != DOM_ABSENT ||
 	    (prng_chance(sim_stream(s, STREAM_HYPERVISOR), 100) && sim_inject(s, "drop-fails"))) {
@@ -96,7 +109,8 @@ void local_drop(struct sim *s, struct host *h, size_t n)
 	}
 	if (own->migration == call->parent)
 		own->exists = own->whole = false;
-	if (!own->exists && own->migration == call->parent && !copies(s, call->vm, true))
+	if (!own->exists && own->migration == call->parent && !copies(s, call->vm, true) &&
+	    !is_being_installed(s, call->vm))
 		sim_fail(s, "I9: host %u has deleted the disks of %s", h->id,
 			 vms_of(s)->name[call->vm]);
 	if (!own->exists)
@@ -104,10 +118,20 @@ void local_drop(struct sim *s, struct host *h, size_t n)
 	call_done_seen(s, h, n, HV_OK);
 }
 
+static bool has_replica(struct sim *s, int k)
+{
+	const struct vm *vm = cluster_vm(s->hosts[0].proc.mind->c, vms_of(s)->uuid[k]);
+
+	for (hv_node_id id = 1; id <= s->n; id++)
+		if (local_copy_on(s, id, k)->round_us || local_copy_on(s, id, k)->has_old_disks)
+			return true;
+	return vm && vm->copy;
+}
+
 bool local_wrong(struct sim *s, char *buf, size_t size)
 {
 	for (int k = 0; s->options->local && k < VMS; k++)
-		if (copies(s, k, false) > 1) {
+		if (copies(s, k, false) > 1 || has_replica(s, k)) {
 			snprintf(buf, size, "a copy of the disks of %s is left over",
 				 vms_of(s)->name[k]);
 			return true;

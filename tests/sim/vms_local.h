@@ -3,6 +3,7 @@
  * vms_local.h - seeds with --local: each host has the second storage for itself.
  *
  * I9: no VM runs on a copy of its disks that lacks a write, and the last whole copy is never deleted.
+ * A replica takes its place only on request or within the accepted loss, and lacks no more than is said.
  * At the end each VM has one copy.
  */
 #ifndef HV_TESTS_SIM_VMS_LOCAL_H
@@ -11,6 +12,8 @@
 #include "tests/sim/vms.h"
 
 bool local_vm(struct sim *s, int k);
+struct local_copy *local_copy_on(struct sim *s, hv_node_id host, int k);
+void local_replicas_setup(struct sim *s); /* vms_copies.c */
 /* No VM is added before the storage: asks for that instead, and returns true. */
 bool local_storage_comes_first(struct sim *s, struct host *h);
 bool local_lacks_disk(struct sim *s, hv_node_id host, int k);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One node's brain, as clusterd's driver and wiring have it. */
 #include "tests/sim/vms_roll.h"
+#include "tests/sim/vms_local.h"
 
 #include <string.h>
 
@@ -397,6 +398,7 @@ static void vms_start(struct sim *s)
 	vms_chance_setup(s);
 	vms_guest_setup(s);
 	vms_crash_setup(s);
+	local_replicas_setup(s);
 	vms_room_setup(s);
 	vms_stack_setup(s);
 	vms_storage_setup(s);

@@ -186,8 +186,15 @@ struct vms_world {
 	struct world_fitness fitness;
 	struct local_copy { /* vms_local.h */
 		bool exists, whole;
-		hv_op_id migration; /* in the host's record */
+		hv_op_id migration;		       /* in the host's record */
+		uint64_t current_us;		       /* when it was whole last */
+		uint64_t term, round_us, round_serial; /* of the replica there; no round: 0 */
+		bool has_old_disks;
 	} local_copies[HV_MAX_NODES][VMS];
+	struct local_history {
+		bool has_run, failover_asked;
+		uint64_t written_us;
+	} local_history[VMS];
 	uint32_t most_starts, most_migrations; /* highest settings so far */
 	uint64_t starts, stops, migrations, fences, commands;
 	struct vms_event *log;

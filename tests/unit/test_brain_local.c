@@ -4,81 +4,7 @@
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/roll_tied.h"
 #include "resource/placement/fitness.h"
-#include "tests/unit/brain_world.h"
-
-#include <criterion/criterion.h>
-
-#define OWN "/srv/own"
-
-static struct world *w;
-
-static enum hv_rc add_storage(const char *kind)
-{
-	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
-	Hv__Command cmd = HV__COMMAND__INIT;
-
-	add.name = "own";
-	add.place = OWN;
-	add.kind = (char *)kind;
-	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
-	cmd.storage_add = &add;
-	command(w, &cmd);
-	return w->rc;
-}
-
-static void shows(hv_node_id id, uint64_t marker)
-{
-	_cleanup_free_ char *boot = hv_xstrdup(node(w, id)->boot_id);
-	Hv__StorageSight sight = HV__STORAGE_SIGHT__INIT, *list = &sight;
-	Hv__StorageShown shown = HV__STORAGE_SHOWN__INIT;
-	Hv__Event ev = HV__EVENT__INIT;
-
-	sight.place = OWN;
-	sight.marker = marker;
-	shown.boot_id = boot;
-	shown.n_sights = 1;
-	shown.sights = &list;
-	ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
-	ev.storage_shown = &shown;
-	step(w, &ev, id);
-}
-
-static void start_on_host1(const char *name)
-{
-	Hv__VmAdd add = HV__VM_ADD__INIT;
-	Hv__Command cmd = HV__COMMAND__INIT;
-
-	add.name = (char *)name;
-	add.uuid = (char *)uuid_of(name);
-	add.xml = "<domain/>";
-	add.mem_mib = add.vcpus = add.n_storage = 1;
-	add.storage = (char *[]){OWN};
-	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
-	cmd.vm_add = &add;
-	command(w, &cmd);
-	vm_start(w, name, "host1");
-}
-
-static void run_on_host1(const char *name)
-{
-	start_on_host1(name);
-	all_succeed(w);
-	assert_vm(w, name, VM_RUNNING, 1);
-}
-
-static void setup(void)
-{
-	w = world_new(3);
-	cr_assert_eq(add_storage("local"), HV_OK, "%s", w->text);
-	for (hv_node_id id = 1; id <= 3; id++)
-		shows(id, 100 + id);
-	run_on_host1("db");
-}
-
-static void teardown(void)
-{
-	world_free(w);
-}
+#include "tests/unit/local_world.h"
 
 TestSuite(local, .init = setup, .fini = teardown);
 
@@ -92,11 +18,6 @@ static void arrive_on_host2(void)
 	vm_migrate(w, "db", "host2");
 	cr_assert_null(drop());
 	result(w, "db", HV_OK, ABSENT);
-}
-
-static void assert_refused(const char *text)
-{
-	cr_assert(w->rc != HV_OK && strstr(w->text, text), "%s", w->text);
 }
 
 Test(local, the_kind_waits_for_its_level)

@@ -9,25 +9,32 @@ import { may, status } from "../../lib/store.js";
 import { button, card, empty, facts, hostLink } from "../../lib/widgets.js";
 import { replicaItems } from "../../replicas/actions.js";
 import { copyAge, lastTest, replicaBadge } from "../../replicas/parts.js";
-import { addReplica } from "../../replicas/settings.js";
+import { addHostCopy, addReplica } from "../../replicas/settings.js";
 
 /** @param {import("../types.js").Details} details */
 export function replicaTab({ vm, replica }) {
     const pageLink = (/** @type {string} */ text) => h("a", { href: href(["replicas"]) }, text);
-    if (!status().replicas) return card("Replica", empty("The cluster is paired with no other site. ", pageLink("Pair one")));
     if (!replica) {
-        return card("Replica", empty("The VM is not replicated."),
-            may("replica add") && button("Replicate", () => addReplica(vm.name), "primary"));
+        const paired = Boolean(status().replicas?.sites);
+        const unpaired = !paired && [" The cluster is paired with no other site. ", pageLink("Pair one")];
+        return card("Replica", empty("The VM is not replicated.", unpaired), may("replica add") && [
+            button("Copy to a host", () => addHostCopy(vm)),
+            paired && button("Replicate", () => addReplica(vm.name), "primary"),
+        ]);
     }
     const { settings } = replica;
     return card("Replica", facts([
         ["State", [replicaBadge(replica), reasonAndRemedy(replica.text, replica.remedy)]],
         ["Role here", [replica.role, replica.node && [", on ", hostLink(replica.node)]]],
-        ["Other site", pageLink(replica.site)],
+        ["Other site", replica.site && pageLink(replica.site)],
+        ["Copy on", replica.copy_host && hostLink(replica.copy_host)],
+        ["Failover", replica.copy_host && (replica.automatic ? "automatic" : "on request")],
+        ["Accepted loss", replica.copy_host && (settings?.max_loss_s ? duration(settings.max_loss_s * 1000) : "none")],
+        ["Old disks on", replica.old_disks.join(", ")],
         ["Behind", replica.whole && `${copyAge(replica.behind_ms)} (${moment(replica.point_wall_ms)})`],
         ["Interval", settings && duration(settings.interval_s * 1000)],
         ["Latest round", replica.whole && bytes(replica.sent_bytes)],
         ["Disks left out", settings?.skipped_disks.join(", ")],
-        ["Last test", lastTest(replica)],
+        ["Last test", replica.site && lastTest(replica)],
     ]), menu(`Actions for replica ${vm.name}`, replicaItems(replica), "Actions"));
 }

@@ -2,6 +2,7 @@
 /* Requests to begin, change and end a replication, and the answer to another site's offer. */
 #include "proto/message.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/state/journal.h"
@@ -75,6 +76,8 @@ struct answer admin_replica_add(struct cluster *c, const char *actor, const Hv__
 {
 	if (*cmd->tag && !gate_open(c, GATE_TAGS))
 		return answer_closed(gate_level(GATE_TAGS), gate_what(GATE_TAGS));
+	if (gate_open(c, GATE_HOST_COPY) && copy_host_named(c, cmd))
+		return admin_copy_add(c, actor, cmd);
 	return (*cmd->tag ? replica_tag_add : add_vm)(c, actor, cmd);
 }
 
@@ -131,6 +134,8 @@ struct answer admin_replica_set(struct cluster *c, const char *actor, const Hv__
 	struct vm_replica *r;
 	bool was_paused;
 
+	if (vm_copy_host(vm))
+		return admin_copy_set(c, actor, cmd);
 	if (a.rc != HV_OK)
 		return a;
 	r = vm->replica;
@@ -164,6 +169,8 @@ struct answer admin_replica_remove(struct cluster *c, const char *actor,
 	if (*cmd->tag && gate_open(c, GATE_TAGS))
 		return replica_tag_remove(c, actor, cmd->tag);
 	a = find_replica(c, cmd->vm, &vm);
+	if (vm_copy_host(vm))
+		return admin_copy_remove(c, vm, cause);
 	if (a.rc != HV_OK || vm->replica->removed)
 		return a;
 	if (vm->replica->role == ROLE(HANDING_OVER) || vm->replica->role == ROLE(TAKING_OVER))

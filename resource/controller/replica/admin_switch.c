@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests that pass VMs from one site to the other: handover, failover, discard and release. */
 #include "resource/controller/admin.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/controller/task/snapshot_rollback.h"
@@ -244,11 +245,14 @@ struct answer admin_replica_switch(struct cluster *c, const char *actor,
 			       .flags = cmd->how == HOW(PLANNED)     ? REPLICA_OP_HANDOVER
 					: cmd->how == HOW(UNPLANNED) ? REPLICA_OP_FAILOVER
 								     : REPLICA_OP_OTHER};
+	const struct vm *first = cmd->n_vms ? vm_find_name(c, cmd->vms[0]) : NULL;
 	_cleanup_(set_done) struct set vms;
 	struct operation *op;
 	struct answer a;
 
 	set_init(&vms, vm_cmp_name);
+	if (first && first->copy)
+		return admin_copy_switch(c, cmd, cause);
 	a = choose(c, cmd, &vms);
 	if (a.rc == HV_OK && cmd->how == HOW(PLANNED) && !cmd->stay_stopped)
 		a = check_room(c, &vms);
@@ -275,7 +279,7 @@ struct answer admin_replica_switch(struct cluster *c, const char *actor,
 struct answer admin_replica_cancel(struct cluster *c, const char *actor, struct operation *op)
 {
 	_cleanup_free_ char *cause = hv_xasprintf("cancelled by %s", actor);
-	bool any = false;
+	bool any = admin_copy_cancel(c, op, cause);
 
 	EACH_REPLICA (vm, c) {
 		struct vm_replica *r = vm->replica;

@@ -11,8 +11,7 @@ static bool is_watched(const struct cluster *c, const struct vm_replica *r)
 	       !r->settings.paused && !replica_has_ended(c, r);
 }
 
-/* When the copy counts as behind. A first copy does when it makes no progress. */
-static uint64_t late_us(const struct cluster *c, const struct vm_replica *r)
+uint64_t rounds_late_us(const struct cluster *c, const struct vm_replica *r)
 {
 	uint64_t age_ms = replica_age_ms(c, r, c->now_us), limit_ms = replica_late_ms(r);
 	uint64_t left_us = (age_ms < limit_ms ? limit_ms - age_ms : 0) * HV_US_PER_MS;
@@ -22,14 +21,13 @@ static uint64_t late_us(const struct cluster *c, const struct vm_replica *r)
 			       replica_failing_us(c, r));
 }
 
-static void tell_late(struct cluster *c, struct vm *vm)
+void rounds_tell_late(struct cluster *c, struct vm *vm, struct vm_replica *r)
 {
-	struct vm_replica *r = vm->replica;
 	uint64_t age_ms = replica_age_ms(c, r, c->now_us);
 	_cleanup_free_ char *cause = NULL;
 
 	if (r->late ? !r->whole || r->problem || age_ms > replica_late_ms(r) / 2
-		    : late_us(c, r) > c->now_us)
+		    : rounds_late_us(c, r) > c->now_us)
 		return;
 	r->late = !r->late;
 	vm_touch(c, vm);
@@ -58,12 +56,12 @@ static void tell_wait(struct cluster *c, struct vm *vm)
 void replica_alarm_settle(struct cluster *c, struct vm *vm)
 {
 	if (is_watched(c, vm->replica))
-		tell_late(c, vm);
+		rounds_tell_late(c, vm, vm->replica);
 	if (vm->replica->waits)
 		tell_wait(c, vm);
 }
 
 uint64_t replica_alarm_deadline_us(const struct cluster *c, const struct vm_replica *r)
 {
-	return !r->late && is_watched(c, r) ? late_us(c, r) : 0;
+	return !r->late && is_watched(c, r) ? rounds_late_us(c, r) : 0;
 }

@@ -86,6 +86,8 @@ const char *replica_tag_obstacle(const struct cluster *c, const struct vm *vm,
 		return "the site has ended the pairing";
 	if (vm->tests_replica)
 		return "it is a test failover";
+	if (vm->copy)
+		return "it has a replica on a host of this cluster";
 	if (vm->is_template)
 		return "it is a template";
 	if (!vm->managed)

@@ -2,6 +2,7 @@
 /* Who sends a VM and who keeps a copy, and the duties that follow for the hosts. */
 #include "proto/message.h"
 #include "resource/controller/arm.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/network.h"
 #include "resource/placement/fitness.h"
@@ -101,7 +102,6 @@ static uint64_t situation_of(const struct cluster *c, const struct vm *vm)
 void replica_duty_settle(struct cluster *c, struct vm *vm)
 {
 	struct vm_replica *r = vm->replica;
-	uint64_t situation;
 
 	drop_dead_keeper(c, vm);
 	settle_hold(c, vm);
@@ -113,7 +113,11 @@ void replica_duty_settle(struct cluster *c, struct vm *vm)
 	}
 	if (vm_replica(vm) && replica_sender(c, vm, &r->sender))
 		r->sender = 0;
-	situation = situation_of(c, vm);
+	rounds_renew_serial(c, vm, r, situation_of(c, vm));
+}
+
+void rounds_renew_serial(struct cluster *c, struct vm *vm, struct vm_replica *r, uint64_t situation)
+{
 	if (situation == r->situation)
 		return;
 	r->situation = situation;
@@ -171,13 +175,12 @@ void replica_add_places(const struct cluster *c, const struct vm_replica *r,
 	}
 }
 
-static Hv__SendDuty *send_duty(const struct cluster *c, const struct vm *vm)
+Hv__SendDuty *rounds_send_duty(const struct cluster *c, const struct vm *vm,
+			       const struct vm_replica *r)
 {
-	const struct vm_replica *r = vm->replica;
 	const struct replica_settings *s = &r->settings;
 	Hv__SendDuty *send = MESSAGE_NEW(send_duty);
 
-	send->peer = peer_of(cluster_peer_site_by_ca(c, r->ca));
 	send->live = vm->node != 0;
 	send->confirmed = r->confirmed;
 	send->interval_s = replica_interval_s(r);
@@ -218,12 +221,26 @@ static Hv__KeepDuty *keep_duty(const struct cluster *c, const struct vm *vm)
 
 size_t replica_vm_count(const struct cluster *c)
 {
-	return c->sites.vms.count;
+	return c->sites.vms.count + c->sites.copied.count;
 }
 
 const struct vm *replica_vm_at(const struct cluster *c, size_t i)
 {
-	return i < c->sites.vms.count ? c->sites.vms.items[i] : NULL;
+	if (i < c->sites.vms.count)
+		return c->sites.vms.items[i];
+	return i < replica_vm_count(c) ? c->sites.copied.items[i - c->sites.vms.count] : NULL;
+}
+
+Hv__ReplicaDuty *rounds_duty(const struct vm *vm, const struct vm_replica *r)
+{
+	Hv__ReplicaDuty *duty = MESSAGE_NEW(replica_duty);
+
+	message_set(&duty->uuid, vm->uuid);
+	message_set(&duty->name, vm->name);
+	message_set(&duty->link, r->link);
+	duty->serial = r->serial;
+	duty->term = r->term;
+	return duty;
 }
 
 Hv__ReplicaDuty *replica_duty(const struct cluster *c, const struct vm *vm, hv_node_id node)
@@ -231,18 +248,17 @@ Hv__ReplicaDuty *replica_duty(const struct cluster *c, const struct vm *vm, hv_n
 	const struct vm_replica *r = vm->replica;
 	Hv__ReplicaDuty *duty;
 
+	if (vm->copy)
+		return copy_duty(c, vm, node);
 	if (!r || !node || (node != r->keeper && node != r->sender))
 		return NULL;
-	duty = MESSAGE_NEW(replica_duty);
-	message_set(&duty->uuid, vm->uuid);
-	message_set(&duty->name, vm->name);
-	message_set(&duty->link, r->link);
-	duty->serial = r->serial;
-	duty->term = r->term;
+	duty = rounds_duty(vm, r);
 	duty->ended = !vm_replica(vm);
 	if (node == r->keeper)
 		duty->keep = r->releasing ? NULL : keep_duty(c, vm);
 	else if (vm_replica(vm))
-		duty->send = send_duty(c, vm);
+		duty->send = rounds_send_duty(c, vm, r);
+	if (duty->send)
+		duty->send->peer = peer_of(cluster_peer_site_by_ca(c, r->ca));
 	return duty;
 }

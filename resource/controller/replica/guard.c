@@ -2,6 +2,7 @@
 /* Refuses the commands that do not suit a replicated VM's role. */
 #include "proto/message.h"
 #include "proto/snapshot.pb-c.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/level.h"
 
@@ -165,6 +166,10 @@ static struct answer check_set(const struct cluster *c, const Hv__VmSet *set)
 
 struct answer replica_guard(const struct cluster *c, const Hv__Command *cmd)
 {
+	struct answer a = copy_guard(c, cmd);
+
+	if (a.rc != HV_OK)
+		return a;
 	if (IS(cmd, VM_START))
 		return check_free(c, cluster_vm_by_name(c, cmd->vm_start->name));
 	if (IS(cmd, VM_OVERLAY) && !is_at_rest(c, cluster_vm_by_name(c, cmd->vm_overlay->name)))

@@ -17,6 +17,7 @@
 
 #define REPLICA_PATIENCE_US (600 * HV_US_PER_S) /* for a step that makes no progress */
 #define WORD_RULES_BYTES 24576
+#define REPLICA_AGE_MAX_MS (BACKUP_LATEST_S * 1000)
 
 /* operation.flags of an OP_REPLICA. */
 enum replica_op { REPLICA_OP_ADD, REPLICA_OP_HANDOVER, REPLICA_OP_FAILOVER, REPLICA_OP_OTHER };
@@ -48,6 +49,26 @@ static inline bool vm_is_made_or_deleted(const struct vm *vm)
 	return vm->task && (vm->task->provisional || !strcmp(vm->task->kind, "delete") ||
 			    !strcmp(vm->task->kind, "abandon"));
 }
+
+/* ---- shared with host copies, for which `r` is vm->copy->rounds. In the files of their topics. */
+
+void rounds_op_leave(struct cluster *c, struct vm *vm, struct vm_replica *r, enum hv_rc rc,
+		     const char *text);
+/* Ends the VM's part in a failover's operation when it runs, or cannot. */
+void rounds_await_start(struct cluster *c, struct vm *vm, struct vm_replica *r);
+/* When the copy counts as behind. A first copy does when it makes no progress. */
+uint64_t rounds_late_us(const struct cluster *c, const struct vm_replica *r);
+void rounds_tell_late(struct cluster *c, struct vm *vm, struct vm_replica *r);
+void rounds_renew_serial(struct cluster *c, struct vm *vm, struct vm_replica *r,
+			 uint64_t situation);
+/* Without `send` and `keep`; without `peer`. */
+Hv__ReplicaDuty *rounds_duty(const struct vm *vm, const struct vm_replica *r);
+Hv__SendDuty *rounds_send_duty(const struct cluster *c, const struct vm *vm,
+			       const struct vm_replica *r);
+/* Takes all of the report but the age. */
+void rounds_sender_says(struct cluster *c, struct vm *vm, struct vm_replica *r,
+			const Hv__ReplicaSeen *seen);
+void replica_set_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *add);
 
 /* ---- role.c: the changes of role */
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Carries handovers and failovers on, step by step, and ends their operations. */
 #include "proto/deadline.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
@@ -96,28 +97,30 @@ static void settle_start(struct cluster *c, struct vm *vm)
 /* ---- operations that clients wait for */
 
 /* Does a rule make the VM wait for one that runs now, or that the same command starts? */
-static bool waits_its_turn(const struct cluster *c, const struct vm *vm)
+static bool waits_its_turn(const struct cluster *c, const struct vm *vm, hv_op_id op)
 {
 	const struct vm *first =
 	    vm->reason.code == REASON_NEEDS ? cluster_vm_by_name(c, vm->reason.subject) : NULL;
 
-	return first && (first->state == VM_RUNNING ||
-			 (first->replica && first->replica->op == vm->replica->op));
+	return first &&
+	       (first->state == VM_RUNNING || (first->replica && first->replica->op == op) ||
+		(first->copy && first->copy->rounds.op == op));
 }
 
-static void settle_failover_op(struct cluster *c, struct vm *vm)
+void rounds_await_start(struct cluster *c, struct vm *vm, struct vm_replica *r)
 {
 	_cleanup_free_ char *why = NULL, *text = NULL;
 
-	if (!role_may_run(vm->replica->role) || vm->replica->start_due)
+	if (!role_may_run(r->role) || r->start_due)
 		return;
 	if (vm->intent == INTENT_STOPPED || vm->state == VM_RUNNING || vm->state == VM_PAUSED) {
-		replica_op_leave(c, vm, HV_OK, NULL);
+		rounds_op_leave(c, vm, r, HV_OK, NULL);
 	} else if (vm->state == VM_FAILED ||
-		   (vm->state == VM_BLOCKED && !vm->request && !waits_its_turn(c, vm))) {
+		   (vm->state == VM_BLOCKED && !vm->request && !waits_its_turn(c, vm, r->op))) {
 		why = reason_sentence(&vm->reason);
 		text = hv_xasprintf("it is taken over, but does not run: %s", why);
-		replica_op_leave(c, vm, vm->state == VM_FAILED ? HV_FAILED : HV_NO_CAPACITY, text);
+		rounds_op_leave(c, vm, r, vm->state == VM_FAILED ? HV_FAILED : HV_NO_CAPACITY,
+				text);
 	}
 }
 
@@ -133,7 +136,7 @@ static void settle_op(struct cluster *c, struct vm *vm)
 	_cleanup_free_ char *text = NULL;
 
 	if (kind == REPLICA_OP_FAILOVER) {
-		settle_failover_op(c, vm);
+		rounds_await_start(c, vm, r);
 	} else if (kind == REPLICA_OP_ADD && !r->offered) {
 		replica_op_leave(c, vm, HV_OK, NULL);
 	} else if (kind == REPLICA_OP_ADD && r->their_problem) {
@@ -184,6 +187,7 @@ static void settle_vm(struct cluster *c, struct vm *vm)
 
 void replicas_settle(struct cluster *c)
 {
+	copies_settle(c);
 	if (c->sites.still)
 		return;
 	replica_tags_settle(c);
@@ -206,6 +210,7 @@ void replicas_close(struct cluster *c)
 {
 	if (c->sites.still)
 		return;
+	copies_close(c);
 	peer_sites_settle(c);
 	for (size_t i = c->sites.vms.count; i-- > 0;) {
 		struct vm *vm = c->sites.vms.items[i];
@@ -243,7 +248,7 @@ static uint64_t step_deadline_us(const struct cluster *c, const struct vm *vm)
 
 uint64_t replicas_deadline_us(const struct cluster *c)
 {
-	uint64_t first = peer_sites_deadline_us(c);
+	uint64_t first = deadline_sooner(peer_sites_deadline_us(c), copies_deadline_us(c));
 
 	if (c->sites.still)
 		return 0;

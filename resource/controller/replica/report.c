@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Stores the reports of senders and keepers. */
 #include "resource/controller/replica/replica.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/replica_host.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
-
-#define AGE_MAX_MS (BACKUP_LATEST_S * 1000)
 
 static uint64_t at_most(uint64_t value, uint64_t max)
 {
@@ -42,14 +41,20 @@ static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 			uint64_t at_us)
 {
 	struct vm_replica *r = vm->replica;
-	uint64_t age_ms = at_most(seen->age_ms, AGE_MAX_MS);
+	uint64_t age_ms = at_most(seen->age_ms, REPLICA_AGE_MAX_MS);
 
-	take_problem(c, r, seen->problem);
-	take_figures(c, r, seen);
 	if (seen->whole && (!r->whole || age_ms < replica_age_ms(c, r, c->now_us))) {
 		r->whole = true;
 		replica_set_age(c, r, age_ms, at_us);
 	}
+	rounds_sender_says(c, vm, r, seen);
+}
+
+void rounds_sender_says(struct cluster *c, struct vm *vm, struct vm_replica *r,
+			const Hv__ReplicaSeen *seen)
+{
+	take_problem(c, r, seen->problem);
+	take_figures(c, r, seen);
 	if (seen->serial != r->serial || vm->node)
 		return;
 	r->confirmed = seen->read;
@@ -62,8 +67,7 @@ static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 		r->last_whole = true;
 }
 
-/* Returns why it is refused, or NULL. */
-static char *take_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *add)
+void replica_set_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *add)
 {
 	const Hv__StepDefinition d = {.xml = add->xml,
 				      .mem_mib = add->mem_mib,
@@ -72,11 +76,18 @@ static char *take_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *
 				      .n_storage = add->n_storage,
 				      .storage = add->storage,
 				      .media_places = add->media_places};
+
+	task_set_definition(c, vm, &d);
+}
+
+/* Returns why it is refused, or NULL. */
+static char *take_definition(struct cluster *c, struct vm *vm, const Hv__VmAdd *add)
+{
 	const char *place = replica_foreign_place(c, peer_site_of(c, vm->replica), vm, add);
 
 	if (place)
 		return hv_xasprintf("its definition uses %s, which is not granted", place);
-	task_set_definition(c, vm, &d);
+	replica_set_definition(c, vm, add);
 	return NULL;
 }
 
@@ -105,7 +116,7 @@ static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 	take_figures(c, r, seen);
 	count_bytes(c, r);
 	if (seen->whole)
-		replica_set_age(c, r, at_most(seen->age_ms, AGE_MAX_MS), ev->at_us);
+		replica_set_age(c, r, at_most(seen->age_ms, REPLICA_AGE_MAX_MS), ev->at_us);
 	/* The hosts have found no disks so far, and check again. */
 	for (size_t i = 0; seen->whole && !r->whole && i < c->n_nodes; i++)
 		if (vm_verdict(vm, c->nodes[i]))
@@ -142,6 +153,8 @@ void replica_reported(struct cluster *c, const Hv__Event *ev)
 		struct vm *vm = vm_get(c, seen->uuid);
 		struct vm_replica *r = vm ? vm->replica : NULL;
 
+		if (vm && vm->copy)
+			copy_reported(c, vm, seen, ev);
 		if (!r || seen->serial < r->keeper_serial || seen->serial > r->serial)
 			continue;
 		if (ev->proposer == r->keeper && r->releasing && seen->released)
@@ -161,6 +174,8 @@ bool replica_seen_is_awaited(const struct cluster *c, hv_node_id node, const Hv_
 	const struct vm *vm = cluster_vm(c, seen->uuid);
 	const struct vm_replica *r = vm ? vm->replica : NULL;
 
+	if (vm && vm->copy)
+		return copy_seen_is_awaited(vm, node, seen);
 	if (!r || !node || seen->serial < (seen->released ? r->keeper_serial : r->serial))
 		return false;
 	if (seen->released)

@@ -61,12 +61,18 @@ void replica_set_intent(struct cluster *c, struct vm *vm, enum vm_intent intent,
 
 void replica_op_leave(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *text)
 {
-	struct operation *op = vm->replica->op ? op_get(c, vm->replica->op) : NULL;
+	rounds_op_leave(c, vm, vm->replica, rc, text);
+}
+
+void rounds_op_leave(struct cluster *c, struct vm *vm, struct vm_replica *r, enum hv_rc rc,
+		     const char *text)
+{
+	struct operation *op = r->op ? op_get(c, r->op) : NULL;
 	_cleanup_free_ char *first = NULL;
 
 	if (!op)
 		return;
-	vm->replica->op = 0;
+	r->op = 0;
 	vm_touch(c, vm);
 	if (rc != HV_OK && op->rc == HV_OK) {
 		op->rc = rc;

@@ -40,11 +40,14 @@ class LocalAdministrator(Administrator):
             self.lab.exec(host, "mount", "-n", "--bind", f"/srv/vms/own-{host}", FOLDER)
         cluster.run("storage", "add", "site", FOLDER, "--local")
 
+    def files_on(self, host):
+        return files_in(self.lab, own_folder(self.lab, host))
+
     def look(self):
         self.cluster.wait_settled()
         sight = super().look()
         for host in self.lab.hosts:
-            own = files_in(self.lab, own_folder(self.lab, host))
+            own = self.files_on(host)
             assert not own & sight.files, f"two hosts have {own & sight.files}"
             sight.files |= own
         return sight

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The checks of a host copy that need the VM's XML. */
+#include "clusterd/requests/host_copy.h"
+
+#include "clusterd/requests/prepare_replica.h"
+#include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/kept.h"
+#include "resource/placement/copy_takeover.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
+#include "resource/state/level.h"
+
+static char *files_fault(const struct cluster *c, const char *xml)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	kept_read(xml, strlen(xml), &kept);
+	for (size_t i = 0; i < kept.count; i++) {
+		const struct kept *k = &kept.at[i];
+		bool written = (k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY) ||
+			       (k->kind == KEPT_NVRAM && !k->local);
+
+		if (k->kind == KEPT_BASE)
+			return hv_xasprintf("it lies on %.200s, which the copy would lack",
+					    k->name);
+		if (written && (*k->name != '/' || !local_path(c, k->name)))
+			return hv_xasprintf(
+			    "%.200s is not on local storage, and would be newer than "
+			    "the copy after a failover",
+			    k->name);
+	}
+	return replica_disks_fault(xml, NULL, 0);
+}
+
+enum hv_rc prepare_copy_definition(const struct cluster *c, const char *xml,
+				   struct command_plan *plan)
+{
+	_cleanup_free_ char *fault = files_fault(c, xml);
+
+	if (!fault)
+		return HV_OK;
+	plan->text = hv_xasprintf("such a VM cannot have a replica on a host: %s", fault);
+	plan->hint =
+	    "independent qcow2 disks, all on local storage; see 'hvcluster help disk move'";
+	return HV_REFUSED;
+}
+
+char *copy_settings_warning(const struct cluster *c, const struct vm *vm,
+			    const Hv__ReplicaSettings *s)
+{
+	uint32_t least_s = copy_least_loss_s(
+	    c, fitness_disk_host(vm), s->interval_s ? s->interval_s : REPLICA_INTERVAL_MIN_S);
+
+	if (s->max_loss_s >= least_s)
+		return NULL;
+	return hv_xasprintf(
+	    "the VM %s wait for a decision when its host fails. To protect it, accept "
+	    "a loss of at least %u s: 'hvcluster replica set %s --max-loss TIME'",
+	    s->max_loss_s ? "may" : "will", least_s, vm->name);
+}
+
+enum hv_rc prepare_copy_add(const struct cluster *c, const struct vm *vm,
+			    const Hv__ReplicaSettings *s, struct command_plan *plan)
+{
+	_cleanup_free_ char *xml = NULL;
+	size_t len;
+
+	if (!gate_open(c, GATE_HOST_COPY)) {
+		plan->text = hv_xasprintf("%s need level %u", gate_what(GATE_HOST_COPY),
+					  gate_level(GATE_HOST_COPY));
+		plan->hint = "hvcluster upgrade";
+		return HV_REFUSED;
+	}
+	if (!local_place(c, vm) || vm->snapshots.n_files)
+		return HV_OK; /* the brain refuses it */
+	if (!vm_xml(vm, &xml, &len, &plan->text))
+		return HV_BAD_XML;
+	plan->warning = copy_settings_warning(c, vm, s);
+	return prepare_copy_definition(c, xml, plan);
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A host copy in `replica list`: whether the VM would fail over, and what it would lose. */
+#include "clusterd/requests/host_copy.h"
+
+#include "proto/message.h"
+#include "resource/controller/host_copy/host_copy.h"
+
+bool view_copy_has_old_disks(const struct vm *vm)
+{
+	for (size_t i = 0; vm->copy && i < vm->copy->n_holders; i++)
+		if (copy_has_old_disks(&vm->copy->holders[i]))
+			return true;
+	return false;
+}
+
+/* Why no round is made; NULL: no cause is known. */
+static char *hindrance(const struct view *v, const struct vm *vm)
+{
+	const struct host_copy *k = vm->copy;
+	const char *why = copy_sender(v->c, vm, &(hv_node_id){0});
+
+	for (size_t i = 0; i < k->n_holders; i++)
+		if (k->holders[i].problem)
+			return hv_xasprintf("%s: %s", view_node_name(v, k->holders[i].node),
+					    k->holders[i].problem);
+	if (!k->host)
+		return hv_xstrdup("the replication has ended, and a host still has files of it");
+	if (k->rounds.refusal)
+		return hv_xasprintf("%s: %s", view_node_name(v, k->host), k->rounds.refusal);
+	if (k->rounds.settings.paused)
+		return hv_xstrdup("paused by an administrator");
+	why = why ? why : k->rounds.problem;
+	return why ? hv_xstrdup(why) : NULL;
+}
+
+static char *remedy(const struct view *v, const struct vm *vm, bool automatic)
+{
+	const struct host_copy *k = vm->copy;
+	uint32_t least_s = copy_least_loss_s(v->c, k->source, replica_interval_s(&k->rounds));
+
+	if (k->waits)
+		return hv_xasprintf(
+		    "bring %s back, which loses nothing; or hvcluster replica failover %s",
+		    view_node_name(v, k->source), vm->name);
+	if (k->host && k->rounds.settings.paused)
+		return hv_xasprintf("hvcluster replica resume %s", vm->name);
+	if (view_copy_has_old_disks(vm))
+		return hv_xasprintf("hvcluster replica discard %s, if its old disks are not needed",
+				    vm->name);
+	if (k->host && !automatic && k->max_loss_s < least_s)
+		return hv_xasprintf("hvcluster replica set %s --max-loss %us, or more", vm->name,
+				    least_s);
+	return view_str("");
+}
+
+void view_host_copy(const struct view *v, const struct vm *vm, Hv__ReplicaInfo *i)
+{
+	const struct host_copy *k = vm->copy;
+	_cleanup_free_ char *waiting = k->host ? copy_why_waiting(v->c, vm) : NULL;
+	_cleanup_free_ char *hindered = k->waits ? NULL : hindrance(v, vm);
+
+	message_set(&i->site, "");
+	i->copy_host = view_str(view_node_name(v, k->host));
+	i->automatic = k->host && !waiting;
+	i->loss_ms = k->rounds.whole ? copy_loss_ms(v->c, k, v->now_us) : 0;
+	i->settings->max_loss_s = k->max_loss_s;
+	i->text = waiting && !hindered ? hv_xasprintf("no automatic failover: %s", waiting)
+				       : view_str(hindered);
+	i->remedy = remedy(v, vm, i->automatic);
+	for (size_t n = 0; n < k->n_holders; n++)
+		if (copy_has_old_disks(&k->holders[n]))
+			MESSAGE_APPEND(i, old_disks,
+				       hv_xstrdup(view_node_name(v, k->holders[n].node)));
+}

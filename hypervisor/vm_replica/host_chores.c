@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A host's chores for a VM's copy (proto/host_copy.h). Each can be repeated after a crash at any point. */
+#include "hypervisor/vm_replica/host_files.h"
+
+#include "hypervisor/backup/bitmap.h"
+#include "hypervisor/definition/hardware.h"
+#include "hypervisor/running/qemu_proc.h"
+#include "hypervisor/storage/image.h"
+#include "proto/frame_io.h"
+#include "proto/size.h"
+#include "proto/storage_kind.h"
+
+#include <dirent.h>
+#include <poll.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define REPORT_MS 30000
+#define QEMU_LOOK_MS 100
+#define QEMU_ENDS_MS 5000
+
+static Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
+
+static void report(void)
+{
+	if (!frame_send(STDOUT_FILENO, &seen.base, FRAME_SEND_MS))
+		fail(HV_IO, "hypervisord does not listen");
+}
+
+/* A missing file has been moved already, or the VM has never had it. */
+static void move(const char *from, const char *to, const char *uuid)
+{
+	_cleanup_free_ char *former = path_folder(from), *folder = path_folder(to);
+
+	if (file_exists(from)) {
+		host_make_folder(to, uuid);
+		if (rename(from, to) != 0)
+			fail_errno("create", to);
+	}
+	if (file_exists(folder))
+		path_sync(folder);
+	if (file_exists(former))
+		path_sync(former);
+	if (folder_belongs_to(former, uuid) && folder_is_empty(former))
+		folder_discard(former, uuid);
+}
+
+/* ---- the VM's own files */
+
+static void need_no_qemu(const char *uuid)
+{
+	for (unsigned ms = 0; qemu_proc_find(uuid); ms += QEMU_LOOK_MS) {
+		if (ms >= QEMU_ENDS_MS)
+			fail(HV_BUSY, "a QEMU of the VM is still there");
+		poll(NULL, 0, QEMU_LOOK_MS);
+	}
+}
+
+/* A file that is in the way is kept among the old disks. */
+static void install(const Hv__ReplicaDuty *duty, const struct host_files *files)
+{
+	_cleanup_doc_ xmlDocPtr doc = xml_read(duty->xml);
+	bool has_disk = false;
+
+	HOST_FILES_EACH (f, files) {
+		_cleanup_free_ char *aside = hv_xasprintf("%s.found", f->old);
+
+		if (file_exists(f->copy))
+			move(f->own, aside, duty->uuid);
+		move(f->copy, f->own, duty->uuid);
+		has_disk |= f->is_disk && file_exists(f->own);
+	}
+	if (!has_disk)
+		fail(HV_NOT_FOUND, "the copy's disks are missing: mount their storage");
+	if (hardware_next_generation(doc))
+		seen.xml = xml_text(doc);
+}
+
+/* ---- inheriting */
+
+/* An overlay would lose its base in another folder, and a link would lead out of the copy. */
+static bool can_be_inherited(const struct host_file *f, const char *path)
+{
+	_cleanup_free_ char *base = NULL, *data = NULL;
+	uint64_t bytes;
+	struct stat st;
+	bool image;
+	int fd;
+
+	if (!firmware_is_plain(path, &st))
+		return false;
+	fd = file_open(path);
+	image = image_size(fd, &bytes);
+	base = image_base(fd, path);
+	data = image_data_file(fd, path);
+	close(fd);
+	return !f->is_disk || (image && !base && !data);
+}
+
+static bool run_cp(const char *how, const char *from, const char *to)
+{
+	_cleanup_program_ struct program *p =
+	    program_start((const char *const[]){"cp", how, "--", from, to, NULL}, NULL, 0);
+
+	while (!program_wait(p, REPORT_MS))
+		report();
+	if (program_error(p))
+		file_delete(to);
+	return !program_error(p);
+}
+
+static void duplicate(const Hv__ReplicaDuty *duty, const struct host_file *f)
+{
+	_cleanup_free_ char *partial = hv_xasprintf("%s.partial", f->copy);
+	struct statvfs fs;
+	struct stat st;
+	uint64_t need;
+
+	host_make_folder(partial, duty->uuid);
+	if (!run_cp("--reflink=always", f->old, partial)) {
+		if (stat(f->old, &st) != 0 || statvfs(f->old, &fs) != 0)
+			fail_errno("read", f->old);
+		need = (uint64_t)st.st_blocks * 512 + level_spare_bytes(&fs);
+		if (need > (uint64_t)fs.f_bavail * fs.f_frsize ||
+		    !run_cp("--sparse=auto", f->old, partial))
+			fail(HV_NO_CAPACITY,
+			     "no new copy can be made beside the old disks, which needs %s: free "
+			     "some "
+			     "space, or run 'hvcluster replica discard %s'",
+			     HV_SIZE_TEXT(need), duty->name);
+	}
+	path_sync(partial);
+	move(partial, f->copy, duty->uuid);
+}
+
+static void inherit(const Hv__ReplicaDuty *duty, const struct host_file *f)
+{
+	if (file_exists(f->copy) || !can_be_inherited(f, f->old))
+		return;
+	if (duty->keep->chores & CHORE_DISCARD)
+		move(f->old, f->copy, duty->uuid);
+	else
+		duplicate(duty, f);
+}
+
+/* ---- whole folders */
+
+enum sweep { SWEEP_NONE, SWEEP_OTHER_TERMS, SWEEP_ALL };
+
+/* Returns whether one of the VM's folders with that prefix is left. */
+static bool sweep(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep what)
+{
+	_cleanup_free_ char *start = hv_xasprintf("%s%s-", prefix, duty->uuid);
+	bool left = false;
+
+	for (size_t i = 0; i < duty->keep->n_storages; i++) {
+		const char *storage = duty->keep->storages[i]->to;
+		_cleanup_free_ char *present = host_folder(duty, storage, prefix);
+		DIR *dir = opendir(storage);
+
+		for (const struct dirent *e; dir && (e = readdir(dir));) {
+			_cleanup_free_ char *folder = path_join(storage, e->d_name);
+
+			if (strncmp(e->d_name, start, strlen(start)) != 0 ||
+			    !storage_is_vm_folder(folder))
+				continue;
+			if (what == SWEEP_ALL ||
+			    (what == SWEEP_OTHER_TERMS && strcmp(folder, present) != 0))
+				folder_discard(folder, duty->uuid);
+			else
+				left = true;
+		}
+		if (dir)
+			closedir(dir);
+	}
+	return left;
+}
+
+static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores)
+{
+	_cleanup_(host_files_done) struct host_files files = host_files_of(duty);
+
+	need_no_qemu(duty->uuid);
+	if (chores & CHORE_INSTALL) {
+		install(duty, &files);
+		return;
+	}
+	HOST_FILES_EACH (f, &files)
+		move(f->own,
+		     (chores & CHORE_TURN) && can_be_inherited(f, f->own) ? f->copy : f->old,
+		     duty->uuid);
+	sweep(duty, HOST_COPY_FOLDER, SWEEP_OTHER_TERMS);
+	HOST_FILES_EACH (f, &files) {
+		if (chores & CHORE_INHERIT)
+			inherit(duty, f);
+		if (f->is_disk && file_exists(f->copy))
+			bitmaps_remove_of_image(f->copy, BITMAP_PREFIX);
+	}
+}
+
+/* hypervisord hands on only duties with the same chores. */
+static bool await_input(void)
+{
+	_cleanup_message_ Hv__ReplicaDuty *again = NULL;
+
+	return poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, REPORT_MS) <= 0 ||
+	       frame_receive(STDIN_FILENO, &hv__replica_duty__descriptor, FRAME_SEND_MS, &again) ==
+		   HV_OK;
+}
+
+int host_do_chores(const Hv__ReplicaDuty *duty)
+{
+	uint32_t chores = duty->keep->chores;
+
+	seen.uuid = duty->uuid;
+	seen.serial = duty->serial;
+	if (chores & (CHORE_INSTALL | CHORE_TURN | CHORE_SET_ASIDE))
+		move_files(duty, chores);
+	if (chores & (CHORE_PRUNE | CHORE_DROP))
+		sweep(duty, HOST_COPY_FOLDER, chores & CHORE_DROP ? SWEEP_ALL : SWEEP_OTHER_TERMS);
+	seen.has_old_disks =
+	    sweep(duty, OLD_DISKS_FOLDER, chores & CHORE_DISCARD ? SWEEP_ALL : SWEEP_NONE);
+	seen.chores_done = true;
+	do
+		report();
+	while (await_input());
+	return HV_OK;
+}

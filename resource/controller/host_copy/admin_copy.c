@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The commands `replica add`, `set`, `remove`, `failover` and `discard` for a host copy. */
+#include "resource/controller/host_copy/host_copy.h"
+#include "resource/controller/replica/stranger.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
+#include "resource/state/journal.h"
+#include "resource/state/level.h"
+#include "resource/state/operation.h"
+
+#define LIST "hvcluster replica list"
+
+static struct answer check_settings(const Hv__ReplicaSettings *s)
+{
+	const char *fault = replica_settings_fault(s);
+
+	if (s && (s->n_skipped_disks || s->n_storages || s->n_bridges || s->starts_unasked))
+		fault = "--skip-disk, --storage, --bridge and --after-outage are for another site";
+	return fault ? answer_no(HV_BAD_INPUT, "hvcluster help replica add", "%s", fault)
+		     : answer_ok(0);
+}
+
+static void take_settings(struct host_copy *k, const Hv__ReplicaSettings *s)
+{
+	replica_settings_set(&k->rounds.settings, s, false);
+	if (!k->rounds.settings.interval_s)
+		k->rounds.settings.interval_s = REPLICA_INTERVAL_MIN_S;
+	k->max_loss_s = s ? s->max_loss_s : 0;
+}
+
+static struct answer check_room_for_op(const struct cluster *c)
+{
+	return op_room(c)
+		   ? answer_ok(0)
+		   : answer_no(HV_LIMIT, "hvcluster status", "too many operations are in progress");
+}
+
+static void join_op(struct cluster *c, struct vm *vm, struct operation *op)
+{
+	struct vm_replica *r = &vm->copy->rounds;
+
+	if (r->op == op->id)
+		return;
+	rounds_op_leave(c, vm, r, HV_SUPERSEDED, "another command has followed");
+	op_progress(c, op, 0, op->total + 1);
+	r->op = op->id;
+	r->role_us = c->now_us;
+	vm_touch(c, vm);
+}
+
+/* ---- add, set and remove */
+
+const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd *cmd)
+{
+	const struct peer_site *s = cluster_peer_site(c, cmd->site);
+
+	return *cmd->tag || (s && !s->forget_us) ? NULL : cluster_node_by_name(c, cmd->site);
+}
+
+static size_t copies_with(const struct cluster *c, hv_node_id node)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < c->sites.copied.count; i++) {
+		const struct host_copy *k = ((const struct vm *)c->sites.copied.items[i])->copy;
+
+		count += k->host && (k->host == node || k->source == node);
+	}
+	return count;
+}
+
+static struct answer check_vm(const struct cluster *c, const struct vm *vm)
+{
+	if (vm_copy_host(vm) || vm->replica)
+		return answer_no(HV_EXISTS, "hvcluster replica set, or hvcluster replica remove",
+				 "VM '%s' has a replica already, and can have only one", vm->name);
+	if (vm_takes_copy(vm))
+		return answer_copy_taken(vm);
+	if (vm_held(vm))
+		return answer_held(vm);
+	if (vm->removing || vm->target || vm->state == VM_STARTING)
+		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
+	if (!local_place(c, vm))
+		return answer_no(
+		    HV_REFUSED, "hvcluster storage list",
+		    "VM '%s' has no disk on a local storage, so it needs no copy on a host",
+		    vm->name);
+	if (!fitness_disk_host(vm))
+		return answer_no(HV_REFUSED, "start the VM once",
+				 "it is not known which host has the disks of VM '%s'", vm->name);
+	if (vm->snapshots.n_files)
+		return answer_no(HV_REFUSED, "hvcluster vm snapshot-delete VM --all",
+				 "VM '%s' has snapshots, which a copy on a host would lack",
+				 vm->name);
+	return answer_ok(0);
+}
+
+static struct answer check_host(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	hv_node_id source = fitness_disk_host(vm);
+
+	if (n->id == source)
+		return answer_no(HV_REFUSED, "another host", "%s has the disks of VM '%s' itself",
+				 n->name, vm->name);
+	if (!node_reachable(n) || n->in_transit || fitness_lacks_storage(c, vm, n))
+		return answer_no(HV_REFUSED, "hvcluster status; hvcluster storage list",
+				 "%s is not online, or lacks a storage of VM '%s'", n->name,
+				 vm->name);
+	if (local_shares_folder(c, vm, source, n->id))
+		return answer_no(HV_REFUSED, "add the storage again without --local",
+				 "the local storage of VM '%s' is in fact shared", vm->name);
+	if (copies_with(c, source) >= HOST_COPIES_MAX || copies_with(c, n->id) >= HOST_COPIES_MAX)
+		return answer_no(HV_LIMIT, LIST, "a host sends or keeps at most %d copies",
+				 HOST_COPIES_MAX);
+	return answer_ok(0);
+}
+
+struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd)
+{
+	const struct node *n = copy_host_named(c, cmd);
+	struct vm *vm = vm_find_name(c, cmd->vm);
+	struct answer a = vm ? check_vm(c, vm) : answer_no_vm(cmd->vm);
+	_cleanup_free_ char *cause = hv_xasprintf("to %s, requested by %s", n->name, actor);
+	struct vm_replica *r;
+
+	if (a.rc == HV_OK)
+		a = check_host(c, vm, n);
+	if (a.rc == HV_OK)
+		a = check_settings(cmd->settings);
+	if (a.rc != HV_OK)
+		return a;
+	if (!vm->copy) {
+		vm->copy = hv_xcalloc(1, sizeof(*vm->copy));
+		vm->n_copy = 1;
+		set_add(&c->sites.copied, vm);
+	}
+	r = &vm->copy->rounds;
+	r->role = ROLE(SOURCE);
+	text_set(&r->site, HOST_COPY_CA);
+	text_set(&r->ca, HOST_COPY_CA);
+	text_set(&r->link, cmd->link);
+	replica_set_age(c, r, 0, c->now_us);
+	take_settings(vm->copy, cmd->settings);
+	vm->copy->source = fitness_disk_host(vm);
+	copy_begin_term(c, vm, n->id);
+	journal(c, SEV_NOTICE, "vm", vm->name, "replica", "added", cause);
+	return a;
+}
+
+struct answer admin_copy_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd)
+{
+	struct vm *vm = vm_find_name(c, cmd->vm);
+	struct answer a = check_settings(cmd->settings);
+
+	if (a.rc != HV_OK)
+		return a;
+	if (cmd->settings)
+		take_settings(vm->copy, cmd->settings);
+	vm->copy->rounds.resyncs += cmd->resync;
+	vm_touch(c, vm);
+	c->freed = true;
+	journal_why(c, SEV_NOTICE, "vm", vm->name, "replica",
+		    vm->copy->rounds.settings.paused ? "paused" : "changed",
+		    WHY(ADMIN, .subject = actor));
+	return a;
+}
+
+struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause)
+{
+	const struct op_spec spec = {.kind = OP_REPLICA, .vm = vm, .flags = REPLICA_OP_OTHER};
+	const struct host_copy *k = vm->copy;
+	struct answer a = vm_takes_copy(vm) ? answer_copy_taken(vm) : check_room_for_op(c);
+
+	if (a.rc != HV_OK)
+		return a;
+	if ((k->rounds.whole || k->rounds.whole_s) && !node_is_member(cluster_node(c, k->source)))
+		return answer_no(HV_REFUSED, "hvcluster replica failover VM first",
+				 "the host of VM '%s' is away, so its copy may be all that is left",
+				 vm->name);
+	copy_end(c, vm, SEV_NOTICE, cause);
+	join_op(c, vm, op_begin(c, &spec, NULL));
+	return answer_ok(k->rounds.op);
+}
+
+/* ---- failover and discard */
+
+static struct answer check_failover(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_free_ char *why = vm_copy_host(vm) ? copy_why_unusable(c, vm) : NULL;
+
+	if (!vm_copy_host(vm))
+		return answer_no(HV_NOT_FOUND, LIST, "VM '%s' is not replicated", vm->name);
+	if (vm->node && node_is_member(cluster_node(c, vm->node)))
+		return answer_no(HV_REFUSED,
+				 "hvcluster vm migrate, which loses nothing; or stop the VM",
+				 "VM '%s' is %s on %s", vm->name, vm_state_name(vm->state),
+				 node_name(c, vm->node));
+	if (vm->node || vm->state == VM_FROZEN)
+		return answer_no(HV_REFUSED, "hvcluster status; hvcluster help fence confirm",
+				 "%s is not proven off, or has announced its return",
+				 node_name(c, vm->copy->source));
+	return why ? answer_no(HV_REFUSED, LIST, "VM '%s' cannot fail over: %s", vm->name, why)
+		   : answer_ok(0);
+}
+
+/* A host that is away is left out: its disks may yet turn out to be the better ones. */
+static bool can_discard(const struct cluster *c, const struct copy_holder *h)
+{
+	return copy_has_old_disks(h) && node_is_member(cluster_node(c, h->node));
+}
+
+static struct answer check_switch(const struct cluster *c, const char *name,
+				  Hv__ReplicaSwitch__How how)
+{
+	const struct vm *vm = cluster_vm_by_name(c, name);
+
+	if (!vm)
+		return answer_no_vm(name);
+	if (!vm->copy)
+		return answer_no(HV_REFUSED, "a command of its own for that VM",
+				 "VM '%s' has no copy on a host", name);
+	if (how == HV__REPLICA_SWITCH__HOW__UNPLANNED)
+		return check_failover(c, vm);
+	if (how != HV__REPLICA_SWITCH__HOW__DISCARD)
+		return answer_no(HV_REFUSED, "hvcluster vm migrate, or hvcluster replica failover",
+				 "the copy of VM '%s' is on a host, not at another site", name);
+	if (vm_takes_copy(vm))
+		return answer_copy_taken(vm);
+	for (size_t i = 0; i < vm->copy->n_holders; i++)
+		if (can_discard(c, &vm->copy->holders[i]))
+			return answer_ok(0);
+	return answer_no(HV_REFUSED, LIST, "no host that is online has old disks of VM '%s'", name);
+}
+
+static void discard(struct cluster *c, struct vm *vm)
+{
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		const struct copy_holder *h = copy_holder(vm, c->nodes[i]->id);
+
+		if (h && can_discard(c, h))
+			copy_add_chores(c, vm, h->node, CHORE_DISCARD);
+	}
+}
+
+struct answer admin_copy_switch(struct cluster *c, const Hv__ReplicaSwitch *cmd, const char *cause)
+{
+	bool fails_over = cmd->how == HV__REPLICA_SWITCH__HOW__UNPLANNED;
+	const struct op_spec spec = {.kind = OP_REPLICA,
+				     .vm = cmd->n_vms == 1 ? vm_find_name(c, cmd->vms[0]) : NULL,
+				     .flags = fails_over ? REPLICA_OP_FAILOVER : REPLICA_OP_OTHER};
+	struct answer a = check_room_for_op(c);
+	struct operation *op;
+
+	for (size_t i = 0; a.rc == HV_OK && i < cmd->n_vms; i++)
+		a = check_switch(c, cmd->vms[i], cmd->how);
+	if (a.rc != HV_OK)
+		return a;
+	op = op_begin(c, &spec, NULL);
+	for (size_t i = 0; i < cmd->n_vms; i++) {
+		struct vm *vm = vm_find_name(c, cmd->vms[i]);
+
+		join_op(c, vm, op);
+		journal(c, SEV_NOTICE, "vm", vm->name, "replica",
+			fails_over ? "taking over" : "old disks discarded", cause);
+		if (fails_over)
+			copy_begin_failover(c, vm, true);
+		else
+			discard(c, vm);
+		if (fails_over && cmd->stay_stopped)
+			replica_set_intent(c, vm, INTENT_STOPPED, cause);
+	}
+	return answer_ok(op->id);
+}
+
+bool admin_copy_cancel(struct cluster *c, const struct operation *op, const char *cause)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < c->sites.copied.count; i++) {
+		struct vm *vm = c->sites.copied.items[i];
+
+		if (vm->copy->rounds.op != op->id || vm->copy->phase != COPY_CLOSING)
+			continue;
+		copy_call_off(c, vm, HV_CANCELLED, cause);
+		any = true;
+	}
+	return any;
+}

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The hosts' duties for a host copy, and their reports. A host's chores come before its other duty. */
+#include "proto/message.h"
+#include "resource/controller/host_copy/host_copy.h"
+#include "resource/controller/replica/stranger.h"
+#include "resource/controller/task/task_kind.h"
+#include "resource/placement/backup_host.h"
+#include "resource/placement/replica_host.h"
+#include "resource/state/journal.h"
+#include "resource/state/record.h"
+
+#define CLOCK_SLACK_MS 1000 /* hosts' estimates of cluster time differ */
+
+const char *copy_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node)
+{
+	const struct host_copy *k = vm->copy;
+
+	if (!k->host || k->rounds.settings.paused)
+		return "the VM is not sent";
+	if (!node_is_member(cluster_node(c, k->host)))
+		return "the copy's host is away";
+	if (copy_chores(vm, k->host) || copy_chores(vm, k->source))
+		return "the hosts are preparing the copy's files";
+	if (cluster_barrier(c))
+		return "lost hosts are not proven off yet";
+	return backup_disk_reader(c, vm, replica_finds_overlays(c, vm), ret_node);
+}
+
+static uint64_t situation_of(const struct cluster *c, const struct vm *vm)
+{
+	const struct host_copy *k = vm->copy;
+	const uint64_t facts[] = {
+	    vm->epoch,	    vm->node,	      k->changed_index,	 k->phase,
+	    k->rounds.term, k->rounds.sender, k->rounds.resyncs, replica_finds_overlays(c, vm)};
+	uint64_t h = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(facts); i++)
+		h = record_mix(h, facts[i]);
+	return h;
+}
+
+void copy_duty_settle(struct cluster *c, struct vm *vm)
+{
+	struct vm_replica *r = &vm->copy->rounds;
+
+	if (copy_sender(c, vm, &r->sender))
+		r->sender = 0;
+	rounds_renew_serial(c, vm, r, situation_of(c, vm));
+}
+
+/* ---- duties */
+
+static Hv__KeepDuty *keep_duty(const struct cluster *c, const struct host_copy *k, uint32_t chores)
+{
+	Hv__KeepDuty *keep = MESSAGE_NEW(keep_duty);
+
+	keep->of_host = true;
+	keep->chores = chores;
+	keep->ca = (ProtobufCBinaryData){strlen(HOST_COPY_CA), (uint8_t *)hv_xstrdup(HOST_COPY_CA)};
+	for (size_t i = 0; i < cluster_storage_count(c); i++) {
+		const struct storage *s = cluster_storage_at(c, i);
+
+		if (s->kind == STORAGE_KIND_LOCAL)
+			MESSAGE_APPEND(keep, storages, replica_map_message(s->name, s->place));
+	}
+	keep->whole = k->rounds.whole_s != 0;
+	keep->whole_s = k->rounds.whole_s;
+	keep->close = k->phase == COPY_CLOSING;
+	return keep;
+}
+
+Hv__ReplicaDuty *copy_duty(const struct cluster *c, const struct vm *vm, hv_node_id node)
+{
+	const struct host_copy *k = vm->copy;
+	uint32_t chores = copy_chores(vm, node);
+	bool ended = !k->host && node == k->source;
+	Hv__ReplicaDuty *duty;
+
+	/* A task may be making new files of the VM there. */
+	if ((chores & CHORES_OF_LEAVING) && vm->task && vm->task->node == node)
+		return NULL;
+	if (!node || (!chores && !ended && node != k->host && node != k->rounds.sender))
+		return NULL;
+	duty = rounds_duty(vm, &k->rounds);
+	if (chores) {
+		duty->serial = copy_holder(vm, node)->serial;
+		duty->term = copy_holder(vm, node)->term;
+	}
+	if (chores || node == k->host) {
+		duty->keep = keep_duty(c, k, chores);
+	} else if (ended) {
+		duty->ended = true;
+		duty->serial = duty->term;
+	} else {
+		duty->send = rounds_send_duty(c, vm, &k->rounds);
+		duty->send->peer = MESSAGE_NEW(replica_peer);
+		message_set(&duty->send->peer->name, node_name(c, k->host));
+	}
+	return duty;
+}
+
+/* ---- reports */
+
+static void holder_says(struct cluster *c, struct vm *vm, struct copy_holder *h,
+			const Hv__ReplicaSeen *seen, const Hv__VmAdd *definition)
+{
+	_cleanup_free_ char *problem = stranger_text(seen->problem, REPLICA_PROBLEM_MAX);
+
+	if (!seen->chores_done) {
+		if (*problem && !h->problem)
+			journal(c, SEV_WARNING, "vm", vm->name, "replica", "held up", problem);
+		if (*problem)
+			text_set_optional(&h->problem, problem);
+		return;
+	}
+	/* The guest has gone back in time, and gets a new generation ID. */
+	if ((h->chores & CHORE_INSTALL) && definition && strcmp(definition->uuid, vm->uuid) == 0)
+		replica_set_definition(c, vm, definition);
+	h->chores = 0;
+	h->has_old_disks = seen->has_old_disks;
+	text_set_optional(&h->problem, NULL);
+	c->freed = true;
+}
+
+/*
+ * Cluster time may run slow, so the keeper's own clock measures the loss, once it has the duty from after
+ * the VM's end. Inherited disks have no serial, and are at least as old as the log says.
+ */
+static void take_round(struct cluster *c, struct host_copy *k, const Hv__ReplicaSeen *seen,
+		       uint64_t at_us)
+{
+	uint64_t age_ms = seen->age_ms < REPLICA_AGE_MAX_MS ? seen->age_ms : REPLICA_AGE_MAX_MS;
+	uint64_t rested_ms = (c->now_us - k->rests_us) / HV_US_PER_MS;
+
+	if (seen->round_serial || age_ms > replica_age_ms(c, &k->rounds, c->now_us))
+		replica_set_age(c, &k->rounds, age_ms + CLOCK_SLACK_MS, at_us);
+	age_ms = replica_age_ms(c, &k->rounds, c->now_us);
+	k->loss_ms = age_ms > rested_ms ? age_ms - rested_ms : 0;
+	k->round_id = seen->serial == k->rounds.serial ? seen->round_id : 0;
+	k->round_serial = seen->round_serial;
+}
+
+static void keeper_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen,
+			uint64_t at_us)
+{
+	_cleanup_free_ char *problem = stranger_text(seen->problem, REPLICA_PROBLEM_MAX);
+	struct host_copy *k = vm->copy;
+	struct vm_replica *r = &k->rounds;
+
+	text_set_optional(&r->refusal, problem);
+	if (*problem && !seen->whole && !seen->closed)
+		return; /* the program has failed, and hypervisord knows no more */
+	if (seen->whole && (!r->whole || seen->round_id != k->round_id))
+		take_round(c, k, seen, at_us);
+	r->whole = seen->whole;
+	r->whole_s = 0;
+	r->closed = k->phase == COPY_CLOSING && seen->closed && seen->serial == r->serial;
+	c->freed |= vm->state == VM_BLOCKED;
+}
+
+void copy_reported(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen,
+		   const Hv__Event *ev)
+{
+	struct copy_holder *h = copy_holder(vm, ev->proposer);
+	struct vm_replica *r = &vm->copy->rounds;
+
+	vm_touch(c, vm);
+	if (h && h->chores) {
+		if (seen->serial == h->serial)
+			holder_says(c, vm, h, seen, ev->replica_report->definition);
+		return;
+	}
+	if (seen->released || seen->chores_done || seen->serial < r->term ||
+	    seen->serial > r->serial)
+		return;
+	if (ev->proposer == vm->copy->host)
+		keeper_says(c, vm, seen, ev->at_us);
+	else if (ev->proposer == r->sender)
+		rounds_sender_says(c, vm, r, seen);
+}
+
+bool copy_seen_is_awaited(const struct vm *vm, hv_node_id node, const Hv__ReplicaSeen *seen)
+{
+	const struct host_copy *k = vm->copy;
+
+	if (copy_chores(vm, node))
+		return seen->chores_done;
+	if (node == k->host)
+		return seen->closed || seen->whole != k->rounds.whole ||
+		       seen->round_serial != k->round_serial;
+	return !vm->node && (seen->read != k->rounds.confirmed || seen->no_overlays);
+}

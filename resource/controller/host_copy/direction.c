@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Which host has a VM's disks and which its copy, and the chores that follow from a change. */
+#include "resource/controller/host_copy/host_copy.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
+#include "resource/state/journal.h"
+#include "resource/state/state_fields.h"
+
+static void forget_holders(struct cluster *c, struct vm *vm)
+{
+	struct host_copy *k = vm->copy;
+
+	for (size_t i = k->n_holders; i-- > 0;) {
+		struct copy_holder *h = &k->holders[i];
+
+		if (cluster_node(c, h->node) && (h->chores || h->has_old_disks) && !c->sites.still)
+			continue;
+		record_list_remove(k->holders, &k->n_holders, &record_copy_holder, h);
+		vm_touch(c, vm);
+	}
+}
+
+void copy_add_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores)
+{
+	struct host_copy *k = vm->copy;
+	struct copy_holder *h;
+
+	forget_holders(c, vm);
+	if (!cluster_node(c, node) || c->sites.still)
+		return;
+	h = copy_holder(vm, node);
+	if (!h)
+		h = record_list_insert(&k->holders, &k->n_holders, sizeof(*h), k->n_holders);
+	if (!(h->chores & CHORE_INSTALL))
+		h->term = k->rounds.term;
+	h->node = node;
+	h->chores |= chores;
+	h->serial = c->index;
+	text_set_optional(&h->problem, NULL);
+	vm_touch(c, vm);
+}
+
+static void cancel_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores)
+{
+	struct copy_holder *h = copy_holder(vm, node);
+
+	if (!h || !(h->chores & chores))
+		return;
+	h->chores &= ~chores;
+	h->serial = c->index;
+}
+
+static void set_source(struct cluster *c, struct vm *vm, hv_node_id node)
+{
+	vm->copy->source = node;
+	cancel_chores(c, vm, node, CHORES_OF_LEAVING | CHORE_INHERIT);
+	vm_touch(c, vm);
+}
+
+void copy_begin_term(struct cluster *c, struct vm *vm, hv_node_id host)
+{
+	struct host_copy *k = vm->copy;
+	struct vm_replica *r = &k->rounds;
+
+	k->host = host;
+	k->round_serial = k->round_id = 0;
+	r->term = c->index;
+	r->whole = r->closed = r->comparing = false;
+	r->whole_s = r->permille = 0;
+	r->progress_us = c->now_us;
+	text_set_optional(&r->problem, NULL);
+	text_set_optional(&r->refusal, NULL);
+	copy_add_chores(c, vm, host, CHORE_PRUNE);
+	vm_touch(c, vm);
+}
+
+void copy_turn(struct cluster *c, struct vm *vm, uint32_t chores)
+{
+	struct host_copy *k = vm->copy;
+	hv_node_id former = k->source;
+
+	set_source(c, vm, k->host);
+	if (c->sites.still) { /* a forecast looks beyond the first round */
+		k->host = former;
+		return;
+	}
+	copy_add_chores(c, vm, k->source, CHORE_DROP);
+	cancel_chores(c, vm, former, CHORE_INSTALL | CHORE_DROP | CHORE_DISCARD);
+	copy_begin_term(c, vm, former);
+	copy_add_chores(c, vm, former, chores);
+	if (chores & (CHORE_TURN | CHORE_INHERIT))
+		k->rounds.whole_s = replica_date_s(&k->rounds);
+}
+
+/* The former disks are at least as new as the migration's beginning, and as any round. */
+bool copy_migrated(struct cluster *c, struct vm *vm)
+{
+	const struct operation *op = cluster_op(c, vm->carry);
+
+	if (vm_copy_host(vm) != vm->target)
+		return false;
+	if (op)
+		replica_set_age(c, &vm->copy->rounds, 0, op->began_us);
+	copy_turn(c, vm, CHORE_TURN);
+	return true;
+}
+
+void copy_end(struct cluster *c, struct vm *vm, enum severity severity, const char *cause)
+{
+	struct host_copy *k = vm->copy;
+
+	cancel_chores(c, vm, k->host, CHORE_INHERIT);
+	copy_add_chores(c, vm, k->host, CHORE_DROP);
+	copy_begin_term(c, vm, 0);
+	k->rounds.late = false;
+	journal(c, severity, "vm", vm->name, "replica", "ended", cause);
+}
+
+void copy_follow(struct cluster *c, struct vm *vm)
+{
+	struct host_copy *k = vm->copy;
+	hv_node_id now = fitness_disk_host(vm);
+
+	forget_holders(c, vm);
+	if (k->host && !cluster_node(c, k->host))
+		copy_end(c, vm, SEV_WARNING, "the copy's host has left the cluster");
+	else if (k->host && !local_place(c, vm))
+		copy_end(c, vm, SEV_WARNING, "the VM has no disk on local storage any more");
+	if (k->phase == COPY_CLOSING || vm->state == VM_STARTING || !now || now == k->source)
+		return;
+	if (now == k->host)
+		copy_turn(c, vm, CHORE_SET_ASIDE);
+	else
+		set_source(c, vm, now);
+}

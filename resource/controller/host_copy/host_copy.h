@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * host_copy.h - replicas on other hosts of the cluster (doc/internals/host-replica.md).
+ *
+ * PURE. The commands, duties and reports are those of replicas at other sites, and controller/replica/
+ * passes them on. No VM has a host copy while GATE_HOST_COPY is closed.
+ */
+#ifndef HV_RESOURCE_CONTROLLER_HOST_COPY_HOST_COPY_H
+#define HV_RESOURCE_CONTROLLER_HOST_COPY_HOST_COPY_H
+
+#include "resource/controller/replica/replica.h"
+#include "resource/placement/copy_takeover.h"
+
+/* ---- direction.c: which host has what */
+void copy_add_chores(struct cluster *c, struct vm *vm, hv_node_id node, uint32_t chores);
+/* Begins a term with an empty copy on that host. */
+void copy_begin_term(struct cluster *c, struct vm *vm, hv_node_id host);
+/* The two hosts change parts. `chores` are for the former source. */
+void copy_turn(struct cluster *c, struct vm *vm, uint32_t chores);
+/* The VM's migration has arrived. False: not at the copy's host, so the former disks are of no use. */
+bool copy_migrated(struct cluster *c, struct vm *vm);
+void copy_end(struct cluster *c, struct vm *vm, enum severity severity, const char *cause);
+/* Follows disks that have moved, and hosts that have left. */
+void copy_follow(struct cluster *c, struct vm *vm);
+
+/* ---- takeover.c */
+void copy_begin_failover(struct cluster *c, struct vm *vm, bool asked);
+void copy_call_off(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause);
+void copy_failover_settle(struct cluster *c, struct vm *vm);
+
+/* ---- copy_settle.c: as the functions of replica_settle.c */
+void copies_settle(struct cluster *c);
+void copies_close(struct cluster *c);
+uint64_t copies_deadline_us(const struct cluster *c);
+
+/* ---- copy_duty.c */
+/* The host that is to send the VM now. Returns why none is (static), or NULL. */
+const char *copy_sender(const struct cluster *c, const struct vm *vm, hv_node_id *ret_node);
+void copy_duty_settle(struct cluster *c, struct vm *vm);
+Hv__ReplicaDuty *copy_duty(const struct cluster *c, const struct vm *vm, hv_node_id node);
+void copy_reported(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen,
+		   const Hv__Event *ev);
+bool copy_seen_is_awaited(const struct vm *vm, hv_node_id node, const Hv__ReplicaSeen *seen);
+
+/* ---- admin_copy.c */
+/* The host that `replica add` names; NULL: it names a site, or nothing. */
+const struct node *copy_host_named(const struct cluster *c, const Hv__ReplicaAdd *cmd);
+struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd);
+struct answer admin_copy_set(struct cluster *c, const char *actor, const Hv__ReplicaSet *cmd);
+struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *cause);
+struct answer admin_copy_switch(struct cluster *c, const Hv__ReplicaSwitch *cmd, const char *cause);
+/* False: the operation has no failover that can be called off. */
+bool admin_copy_cancel(struct cluster *c, const struct operation *op, const char *cause);
+
+/* ---- copy_guard.c */
+struct answer copy_guard(const struct cluster *c, const Hv__Command *cmd);
+struct answer answer_copy_taken(const struct vm *vm);
+
+#endif

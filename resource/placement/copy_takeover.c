@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/placement/copy_takeover.h"
+
+#include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
+#include "resource/placement/placement.h"
+
+#define ROUND_S 10 /* for a round and its report */
+#define PROOF_S 20 /* to notice a host's loss, and for its fence device */
+
+struct copy_holder *copy_holder(const struct vm *vm, hv_node_id node)
+{
+	for (size_t i = 0; vm->copy && i < vm->copy->n_holders; i++)
+		if (vm->copy->holders[i].node == node)
+			return &vm->copy->holders[i];
+	return NULL;
+}
+
+uint32_t copy_chores(const struct vm *vm, hv_node_id node)
+{
+	const struct copy_holder *h = copy_holder(vm, node);
+
+	return h ? h->chores : 0;
+}
+
+/* ---- the loss */
+
+uint64_t copy_loss_ms(const struct cluster *c, const struct host_copy *k, uint64_t now_us)
+{
+	return k->rests_us ? k->loss_ms : replica_age_ms(c, &k->rounds, now_us);
+}
+
+unsigned long long copy_loss_s(const struct cluster *c, const struct host_copy *k)
+{
+	return (copy_loss_ms(c, k, c->now_us) + 999) / 1000;
+}
+
+/* A host that is only cut off writes on until the proof. A power cut also silences its BMC. */
+static uint32_t proof_s(const struct cluster *c, hv_node_id source)
+{
+	const struct node *n = cluster_node(c, source);
+	uint32_t s = PROOF_S;
+
+	for (size_t i = 0; n && i < n->n_devices; i++)
+		s += n->devices[i]->delay_s + n->devices[i]->delay_random_s;
+	if (n && n->watch.watchdog_ms)
+		s += (uint32_t)(timing_deadline_us(&n->watch, false) / HV_US_PER_S);
+	return s;
+}
+
+uint32_t copy_least_loss_s(const struct cluster *c, hv_node_id source, uint32_t interval_s)
+{
+	return interval_s + ROUND_S + proof_s(c, source);
+}
+
+static bool fits_vm(const struct host_copy *k)
+{
+	return k->definition && k->round_serial >= k->changed_index;
+}
+
+uint64_t copy_covered_until_us(const struct cluster *c, const struct host_copy *k)
+{
+	uint64_t loss_ms =
+	    replica_age_ms(c, &k->rounds, c->now_us) + proof_s(c, k->source) * 1000ULL;
+	uint64_t max_ms = k->max_loss_s * 1000ULL;
+
+	if (!k->rounds.whole || !fits_vm(k) || loss_ms >= max_ms ||
+	    k->max_loss_s < copy_least_loss_s(c, k->source, replica_interval_s(&k->rounds)))
+		return 0;
+	return c->now_us + (max_ms - loss_ms) * HV_US_PER_MS;
+}
+
+/* ---- causes */
+
+char *copy_why_unusable(const struct cluster *c, const struct vm *vm)
+{
+	const struct host_copy *k = vm->copy;
+	const struct node *n = cluster_node(c, k->host);
+
+	if (!node_reachable(n))
+		return hv_xstrdup("the copy's host does not answer");
+	if (!k->rounds.whole)
+		return hv_xstrdup("the copy is not whole yet");
+	if (vm_held(vm))
+		return hv_xstrdup("the VM is locked, or a task works on it");
+	if (vm->stale_ops || vm->n_sought || local_host_is_busy(c, vm, n))
+		return hv_xstrdup("the remains of a migration are being removed");
+	return NULL;
+}
+
+/* A forecast proves a host off at once, and so goes by the estimate, as a VM that still runs does. */
+char *copy_why_unaccepted(const struct cluster *c, const struct vm *vm)
+{
+	const struct host_copy *k = vm->copy;
+	uint32_t least_s = copy_least_loss_s(c, k->source, replica_interval_s(&k->rounds));
+
+	if (!k->max_loss_s)
+		return hv_xstrdup("no loss is accepted (--max-loss)");
+	if (!fits_vm(k))
+		return hv_xstrdup("the copy has had no round since the VM was changed or moved");
+	if (vm_is_saved(vm))
+		return hv_xstrdup("the copy lacks the VM's saved memory");
+	if (k->rests_us ? copy_loss_s(c, k) <= k->max_loss_s : k->covered)
+		return NULL;
+	if (k->rests_us)
+		return hv_xasprintf("the copy lacks up to %llu s, and %u s are accepted",
+				    copy_loss_s(c, k), k->max_loss_s);
+	if (k->max_loss_s < least_s)
+		return hv_xasprintf("a failover may lose %u s, and %u s are accepted", least_s,
+				    k->max_loss_s);
+	return hv_xasprintf("the copy is too far behind for the accepted loss of %u s",
+			    k->max_loss_s);
+}
+
+static char *why_not_alone(const struct cluster *c, const struct vm *vm)
+{
+	char *why = copy_why_unusable(c, vm);
+
+	return why ? why : copy_why_unaccepted(c, vm);
+}
+
+static bool can_follow(const struct cluster *c, const struct vm *member, const struct node *n)
+{
+	_cleanup_free_ char *why = NULL;
+
+	if (!placement_counts(member) || !fitness_lacks_disk(c, member, n))
+		return true;
+	return vm_copy_host(member) == n->id && !(why = why_not_alone(c, member));
+}
+
+char *copy_why_waiting(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n = cluster_node(c, vm->copy->host);
+	char *why = why_not_alone(c, vm);
+	struct load load = {0};
+	const char *verdict;
+
+	if (why)
+		return why;
+	verdict = vm_verdict(vm, n);
+	if (verdict && *verdict)
+		return hv_xasprintf("it cannot start there: %.200s", verdict);
+	if (!placement_stays(c, vm, n))
+		return hv_xstrdup(
+		    "that host is out of service, lacks a storage, or a rule forbids it");
+	load_add(&load, vm, +1);
+	if (vm->reserved != n->id && placement_room(c, n, &load) != FIT_OK)
+		return hv_xstrdup("that host has no room for it");
+	for (size_t i = 0; vm->group && i < vm->group->n_vms; i++)
+		if (!can_follow(c, vm->group->vms[i], n))
+			return hv_xasprintf("VM %s of its group cannot come along",
+					    vm->group->vms[i]->name);
+	return NULL;
+}
+
+bool copy_is_needed(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *source;
+
+	if (!vm_copy_host(vm) || vm->node || vm->intent != INTENT_STARTED || vm->state == VM_FROZEN)
+		return false;
+	source = cluster_node(c, vm->copy->source);
+	return !source || source->state == NODE_OFFLINE;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * host_copy.h - the replicated part of a *host copy*: the replica of a VM's local disks on another host
+ * of the cluster (doc/internals/host-replica.md). PURE.
+ */
+#ifndef HV_RESOURCE_STATE_HOST_COPY_H
+#define HV_RESOURCE_STATE_HOST_COPY_H
+
+#include "resource/state/replica.h"
+
+enum copy_phase {
+	COPY_KEPT,
+	COPY_CLOSING,	 /* a failover that can still be called off */
+	COPY_INSTALLING, /* the copy counts, and is getting the names of the VM's files */
+};
+
+/* A host that has chores or old disks. */
+struct copy_holder {
+	hv_node_id node;
+	uint32_t chores; /* proto/host_copy.h */
+	uint64_t serial; /* of their duty */
+	uint64_t term;	 /* of the copy that they concern */
+	bool has_old_disks;
+	char *problem;
+};
+
+struct host_copy {
+	/* Settings, sender and figures as between sites. The term is an index of the log, and `refusal` the keeper's problem. */
+	struct vm_replica rounds;
+	hv_node_id source; /* its disks count */
+	hv_node_id host;   /* keeps the copy; 0: the replication has ended, and `holders` remain */
+	uint32_t max_loss_s;
+	enum copy_phase phase;
+	bool asked;		/* CLOSING: by an administrator */
+	bool covered;		/* a failover would be within `max_loss_s` */
+	bool waits;		/* the journal has said that the VM waits for a decision */
+	uint64_t definition;	/* vm_definition(); 0: a task is at work */
+	uint64_t changed_index; /* of its latest change; earlier rounds may not fit the VM */
+	uint64_t round_serial, round_id; /* as in ReplicaSeen */
+	uint64_t rests_us; /* since when nothing writes to the disks; 0: something may */
+	uint64_t loss_ms;  /* from the copy's round until then */
+	struct copy_holder *holders;
+	size_t n_holders;
+};
+
+#endif

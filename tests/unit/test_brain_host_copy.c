@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Replicas on other hosts: when a VM fails over, what it is said to lose, and who keeps which files. */
+#include "proto/message.h"
+#include "resource/controller/replica/query.h"
+#include "resource/forecast/protection.h"
+#include "resource/placement/copy_takeover.h"
+#include "tests/unit/local_world.h"
+
+#define DB vm(w, "db")
+
+TestSuite(host_copy, .init = setup, .fini = teardown);
+
+static uint64_t round_us, round_serial;
+
+/* The host does its chores, or tells of the latest round. */
+static void answers(const char *name, hv_node_id host)
+{
+	_cleanup_message_ Hv__ReplicaDuty *duty = replica_duty(w->c, vm(w, name), host);
+	Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
+	Hv__ReplicaReport body = HV__REPLICA_REPORT__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	cr_assert(duty && duty->keep);
+	ev.body_case = HV__EVENT__BODY_REPLICA_REPORT;
+	ev.replica_report = &body;
+	body.n_vms = 1;
+	body.vms = (Hv__ReplicaSeen *[]){&seen};
+	seen.serial = duty->serial;
+	seen.uuid = duty->uuid;
+	seen.whole = !duty->keep->chores;
+	seen.chores_done = !seen.whole;
+	seen.has_old_disks = (duty->keep->chores & CHORE_SET_ASIDE) != 0;
+	seen.closed = duty->keep->close;
+	seen.round_id = round_us;
+	seen.round_serial = round_serial;
+	seen.age_ms = (w->now_us - round_us) / 1000;
+	step(w, &ev, host);
+}
+
+static void round_of(const char *name)
+{
+	round_us = w->now_us;
+	round_serial = vm(w, name)->copy->rounds.serial;
+	answers(name, vm(w, name)->copy->host);
+}
+
+static void replicate(char *name, uint32_t max_loss_s)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__ReplicaAdd add = HV__REPLICA_ADD__INIT;
+	Hv__ReplicaSettings settings = HV__REPLICA_SETTINGS__INIT;
+
+	cmd.body_case = HV__COMMAND__BODY_REPLICA_ADD;
+	cmd.replica_add = &add;
+	add.vm = name;
+	add.site = "host3";
+	add.link = "0123456789abcdef0123456789abcdef";
+	add.settings = &settings;
+	settings.max_loss_s = max_loss_s;
+	command(w, &cmd);
+	if (w->rc != HV_OK)
+		return;
+	answers(name, 3);
+	round_of(name);
+}
+
+static void fail_over(void)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__ReplicaSwitch body = HV__REPLICA_SWITCH__INIT;
+
+	cmd.body_case = HV__COMMAND__BODY_REPLICA_SWITCH;
+	cmd.replica_switch = &body;
+	body.how = HV__REPLICA_SWITCH__HOW__UNPLANNED;
+	body.vms = (char *[]){"db"};
+	body.n_vms = 1;
+	command(w, &cmd);
+}
+
+static void lose_host1(uint64_t proof_ms)
+{
+	view(w, "23", "", false);
+	tick(w, proof_ms);
+	all_succeed(w);
+}
+
+static void host1_returns(void)
+{
+	rebooted(w, 1);
+	view(w, "123", "", false);
+	report(w, 1, "");
+	shows(1, 101);
+}
+
+static bool is_protected(void)
+{
+	struct image *image = brain_encode(w->c);
+	struct protection *p = protection_of(image, NULL, NULL);
+	bool all = !p->n_vms;
+
+	protection_free(p);
+	image_unref(image);
+	return all;
+}
+
+Test(host_copy, it_waits_for_its_level)
+{
+	world_free(w);
+	w = world_of_level(3, 15);
+	running_vm(w, "db", 1);
+	replicate("db", 60);
+	assert_refused("no site 'host3'");
+}
+
+Test(host_copy, a_vm_starts_on_its_copy_once_that_is_installed)
+{
+	replicate("db", 60);
+	lose_host1(5000);
+	cr_assert_eq(DB->reserved, 3);
+	answers("db", 3);
+	assert_vm(w, "db", VM_PENDING, 0);
+	cr_assert(copy_chores(DB, 1) & CHORE_SET_ASIDE);
+	answers("db", 3);
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 3);
+	host1_returns();
+	cr_assert_eq(DB->copy->rounds.sender, 0);
+	answers("db", 1);
+	cr_assert(DB->copy->rounds.sender == 3 && copy_holder(DB, 1)->has_old_disks);
+}
+
+Test(host_copy, the_loss_counts_until_the_proof_and_no_further)
+{
+	replicate("db", 60);
+	view(w, "23", "", false);
+	fail_over();
+	assert_refused("not proven off");
+	lose_host1(70000);
+	assert_vm(w, "db", VM_BLOCKED, 0);
+	cr_assert(journal_has(w, "vm db", "replica", "waiting"));
+	tick(w, 3600000);
+	fail_over();
+	cr_assert(copy_loss_s(w->c, DB->copy) >= 70 && copy_loss_s(w->c, DB->copy) < 75);
+	answers("db", 3);
+	answers("db", 3);
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 3);
+	cr_assert_null(running(w, OP_REPLICA, 0));
+}
+
+Test(host_copy, a_host_that_returns_before_the_copy_counts_keeps_its_vm)
+{
+	replicate("db", 60);
+	lose_host1(1000);
+	host1_returns();
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 1);
+	cr_assert_eq(copy_chores(DB, 1), 0);
+}
+
+Test(host_copy, a_keeper_that_finds_an_older_round_calls_the_failover_off)
+{
+	tick(w, 200000);
+	replicate("db", 60);
+	lose_host1(1000);
+	round_us -= 100 * HV_US_PER_S;
+	answers("db", 3);
+	assert_vm(w, "db", VM_BLOCKED, 0);
+	cr_assert_eq(DB->copy->source, 1);
+}
+
+Test(host_copy, protection_ends_before_the_accepted_loss_does)
+{
+	uint64_t stamp;
+
+	replicate("db", 60);
+	cr_assert(is_protected());
+	stamp = cluster_forecast_stamp(w->c);
+	tick(w, 10000);
+	round_of("db");
+	cr_assert_eq(cluster_forecast_stamp(w->c), stamp);
+	cr_assert_lt(brain_next_deadline_us(w->c), w->now_us + 45 * HV_US_PER_S);
+	tick(w, 45000);
+	cr_assert_not(is_protected());
+	cr_assert_neq(cluster_forecast_stamp(w->c), stamp);
+}
+
+Test(host_copy, a_drain_prefers_the_copys_host_and_turns_the_direction)
+{
+	replicate("db", 60);
+	node_drain(w, "host1");
+	result(w, "db", HV_OK, ABSENT);
+	cr_assert(DB->node == 3 && DB->copy->host == 1 && !running(w, OP_DROP_COPY, 0));
+	cr_assert((copy_chores(DB, 1) & CHORE_TURN) && copy_chores(DB, 3) == CHORE_DROP);
+}
+
+Test(host_copy, the_copy_stays_when_the_vm_moves_to_a_third_host)
+{
+	replicate("db", 60);
+	vm_migrate(w, "db", "host2");
+	all_succeed(w);
+	cr_assert(DB->copy->rounds.sender == 2 && DB->copy->host == 3 && is_protected());
+}
+
+Test(host_copy, a_group_fails_over_only_as_a_whole)
+{
+	run_on_host1("web");
+	rule_add(w, "both", HV__RULE_KIND__RULE_TOGETHER, "db web", "", true);
+	replicate("db", 60);
+	cr_assert_not(is_protected());
+	replicate("web", 60);
+	cr_assert(is_protected());
+}
