@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_call.h"
 
+#include "hypervisor/ceph/rbd_hosts.h"
 #include "proto/clock.h"
 #include "proto/rbd_pools.h"
 #include "proto/rbd_source.h"
@@ -24,6 +25,8 @@ static Hv__RbdImage *find(struct job *j, const char *name)
 	}
 	message_set(&image->snapshot, snapshot ? snapshot : "");
 	image->stopped = j->task && !j->task->live;
+	if (image->stopped)
+		rbd_hosts_give(image);
 	return image;
 }
 

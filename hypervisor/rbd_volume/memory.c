@@ -49,28 +49,21 @@ void memory_store(const struct ceph *c)
 		  "name");
 }
 
+static void remove_listed(const struct ceph *c, const struct listed *image)
+{
+	Hv__RbdImage request = *c->request;
+	int space = (int)(ceph_enter(c, request.name) - request.name);
+	_cleanup_free_ char *name = hv_xasprintf("%.*s%s", space, request.name, image->name);
+
+	request.name = name;
+	volume_remove(&(struct ceph){&request, c->cluster, c->pool});
+}
+
 void memory_remove(const struct ceph *c)
 {
 	const char *prefix = ceph_enter(c, c->request->name);
-	_cleanup_free_ rbd_image_spec_t *all = NULL;
-	size_t count = 1;
-	int result;
 
 	if (!strstr(prefix, RBD_MEMORY_MARK))
 		fail(HV_PROTOCOL, "%s is no image of saved memory", c->request->name);
-	do {
-		all = hv_xrealloc(all, count, sizeof(*all));
-		result = rbd_list2(c->pool, all, &count);
-	} while (result == -ERANGE);
-	ceph_must(c, result, "find");
-	for (size_t i = 0; i < count; i++) {
-		Hv__RbdImage request = *c->request;
-
-		if (strncmp(all[i].name, prefix, strlen(prefix)) != 0)
-			continue;
-		request.name = hv_xasprintf("%s%s", request.name, all[i].name + strlen(prefix));
-		volume_remove(&(struct ceph){&request, c->cluster, c->pool});
-		free(request.name);
-	}
-	rbd_image_spec_list_cleanup(all, count);
+	stream_each_image(c, prefix, remove_listed);
 }

@@ -43,6 +43,13 @@ bool object_exists(const struct ceph *c);
 void object_get(const struct ceph *c);
 void object_put(const struct ceph *c);
 void object_remove(const struct ceph *c);
+struct listed {
+	const char *name;
+	uint64_t bytes;
+	struct timespec made;
+};
+void stream_each_image(const struct ceph *c, const char *prefix,
+		       void (*visit)(const struct ceph *c, const struct listed *image));
 void stream_read(const struct ceph *c);
 /* Reads chunks, each after its length as a uint32_t. Only an empty one gives the image its name. */
 void stream_upload(const struct ceph *c);

@@ -41,13 +41,7 @@ void stream_read(const struct ceph *c)
 
 /* ---- listing */
 
-struct listed {
-	const char *name;
-	uint64_t bytes;
-	struct timespec made;
-};
-
-static void each_image(const struct ceph *c, const char *prefix,
+void stream_each_image(const struct ceph *c, const char *prefix,
 		       void (*visit)(const struct ceph *c, const struct listed *image))
 {
 	_cleanup_free_ rbd_image_spec_t *all = NULL;
@@ -85,7 +79,7 @@ static void print_image(const struct ceph *c, const struct listed *image)
 void stream_list(const struct ceph *c)
 {
 	pool_print_space(c);
-	each_image(c, RBD_STORED_IMAGE, print_image);
+	stream_each_image(c, RBD_STORED_IMAGE, print_image);
 }
 
 /* ---- uploading */
@@ -149,7 +143,7 @@ void stream_upload(const struct ceph *c)
 	signal(SIGINT, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
 	rados_conf_set(c->cluster, "rbd_cache", "false"); /* each write reports its own error */
-	each_image(c, PARTIAL, remove_abandoned);
+	stream_each_image(c, PARTIAL, remove_abandoned);
 	ceph_must(c, rbd_create2(c->pool, partial, 0, RBD_FEATURE_LAYERING, &order), "create");
 	result = rbd_open(c->pool, partial, &image, NULL);
 	if (result >= 0) {

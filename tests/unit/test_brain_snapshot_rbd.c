@@ -102,7 +102,7 @@ Test(snapshot_rbd, a_cancelled_rollback_bars_starts_and_backups_until_the_next_r
 	cr_assert_eq(db()->state, VM_RUNNING);
 }
 
-Test(snapshot_rbd, a_stored_tree_is_read)
+Test(stored_tree, has_an_rbd_snapshot)
 {
 	static const char sample[] = "\022\052\010\001\032\037rbd:vms/"
 				     "db@hvcluster-snapshot-1\042\003raw\050\001\360\145\001";
