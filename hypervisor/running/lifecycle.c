@@ -316,11 +316,7 @@ static enum job_step start_step(struct job *j, virConnectPtr v, struct sight *s)
 
 enum job_step lifecycle_start(struct job *j, struct conn *c)
 {
-	enum job_step step = lifecycle_after_look(j, c, start_step);
-
-	if (step == JOB_DONE)
-		save_unstage(j);
-	return step;
+	return save_after_start(j, lifecycle_after_look(j, c, start_step));
 }
 
 /* ---- DESTROY and STOP */

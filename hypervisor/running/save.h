@@ -19,8 +19,8 @@
 /* ---- save_file.c. `xml` is the VM's definition. */
 /* Failures are ignored, and Ceph is not waited for. */
 void save_delete_leftover(struct job *j);
-/* At the end of a START. */
-void save_unstage(const struct job *j);
+/* Deletes the staging file if the START has ended. Returns `step`. */
+enum job_step save_after_start(const struct job *j, enum job_step step);
 /* Restores the job's memory file, paused, on the disks of `xml`. NULL: *ret_why, which the caller frees. */
 virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char **ret_why);
 

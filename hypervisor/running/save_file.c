@@ -30,12 +30,13 @@ void save_delete_leftover(struct job *j)
 		save_delete(j->xml, j->xml_len, j->leftover);
 }
 
-void save_unstage(const struct job *j)
+enum job_step save_after_start(const struct job *j, enum job_step step)
 {
-	_cleanup_free_ char *image = rbd_memory_image(j, j->memory_file);
+	_cleanup_free_ char *image = step == JOB_DONE ? rbd_memory_image(j, j->memory_file) : NULL;
 
 	if (image)
 		rbd_memory_unstage(image);
+	return step;
 }
 
 enum job_step discard_step(struct step *s)

@@ -48,6 +48,24 @@ def assert_nothing_left(lab, ceph):
         assert not sh(lab, host, "find /var/lib/hvcluster /var/lib/libvirt -name '*.hvm' -o -name '*.permall' -o -name '*.firmware'")
 
 
+@pytest.mark.hosts(2)
+def test_a_snapshot_has_variables_and_keys_in_the_pool(lab, cluster, ceph):
+    prepare(lab, ceph)
+    run(cluster, f"vm create db {UEFI} --storage ceph")
+    vm = Ovmf(cluster, "db")
+    certificate = vm.certificate()
+    wait_copied(ceph, "BootOrder".encode("utf-16-le"))
+    for word in "one", "two":
+        vm.write(word)
+        run(cluster, f"vm snapshot-create db {word}")
+    for word in "one", "two":
+        run(cluster, f"vm snapshot-revert db {word}")
+        assert (vm.word(), vm.certificate()) == (word, certificate)
+    for line in "vm stop db --force", "vm snapshot-delete db --all", "vm remove db --delete-disks --yes":
+        run(cluster, line)
+    assert_nothing_left(lab, ceph)
+
+
 def test_variables_keys_and_seed_survive_a_migration_and_a_power_cut(lab, cluster, ceph):
     prepare(lab, ceph)
     refused(cluster, "without a disk", *"vm create none --storage ceph --uefi --net br0".split())

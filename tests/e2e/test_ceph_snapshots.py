@@ -80,14 +80,11 @@ class Db:
         done = self.cluster.run("op", "show", self.op, "--wait", check=check, timeout=SLOW)
         return done.stdout + done.stderr
 
-    def objects(self):
-        return self.ceph.run("do", "rados", "-p", "vms", "ls").decode().split()
-
     def leftovers(self):
         images = json.loads(self.ceph.rbd("ls", "-l", "--format=json", "vms"))
         staged = [name for host in self.lab.hosts for name in self.lab.exec(host, "ls", STAGING, check=False).stdout.split()]
         return [one for one in images if "snapshot" in one or ".memory." in one["image"]] + staged + \
-            [name for name in self.objects() if ".domain.xml" in name] + list(self.lab.shared.glob("db-*"))
+            self.ceph.small_files() + list(self.lab.shared.glob("db-*"))
 
     def delete_all(self):
         self.snapshot("delete", "--all")

@@ -25,11 +25,11 @@ static bool needs_present_disks(const struct task_kind *kind, const void *data)
 	const Hv__SnapshotTask *snapshot = data;
 	const Hv__VmFiles *files = data;
 
-	if (kind == &task_snapshot)
+	if (strcmp(kind->name, "snapshot") == 0)
 		return snapshot->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE;
-	if (kind == &task_replace)
+	if (strcmp(kind->name, "replace") == 0)
 		return !files->replacement || files->replacement->keeps_disks;
-	return kind != &task_delete;
+	return strcmp(kind->name, "delete") != 0;
 }
 
 struct answer rollback_check_task(const struct vm *vm, const struct task_kind *kind,
