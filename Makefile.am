@@ -577,6 +577,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/ceph/rbd_memory.c hypervisor/ceph/rbd_memory.h \
 	hypervisor/ceph/rbd_qemu.c hypervisor/ceph/rbd_qemu.h \
 	hypervisor/ceph/rbd_step.c hypervisor/ceph/rbd_step.h \
+	hypervisor/ceph/rbd_tidy.c hypervisor/ceph/rbd_tidy.h \
 	hypervisor/change/apply.c hypervisor/change/apply.h \
 	hypervisor/change/apply_devices.c \
 	hypervisor/change/apply_resources.c \
@@ -711,6 +712,7 @@ hypervisor_rbd_volume_SOURCES = \
 	hypervisor/rbd_volume/object.c hypervisor/rbd_volume/stream.c \
 	hypervisor/ceph/rbd_qemu.c hypervisor/running/qemu_proc.c hypervisor/rbd_volume/blocklist.c \
 	hypervisor/rbd_volume/clone.c \
+	backup/nbd_server.c hypervisor/rbd_volume/overlay.c hypervisor/rbd_volume/read.c \
 	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
 	hypervisor/rbd_volume/memory.c hypervisor/rbd_volume/survey.c \
 	hypervisor/rbd_volume/snapshot.c \
@@ -795,6 +797,7 @@ hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/fish.c hypervisor/vm_backup/fish.h \
 	hypervisor/vm_backup/fish_mount.c \
 	hypervisor/vm_backup/fish_text.c hypervisor/vm_backup/fish_text.h \
+	hypervisor/vm_backup/image.c hypervisor/vm_backup/image.h hypervisor/vm_backup/source_image.c \
 	hypervisor/vm_backup/keep.c \
 	hypervisor/vm_backup/list.c \
 	hypervisor/vm_backup/main.c \
@@ -803,7 +806,7 @@ hypervisor_vm_backup_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_backup/read_live.c \
 	hypervisor/vm_backup/read_stopped.c \
 	hypervisor/vm_backup/replace.c \
-	hypervisor/vm_backup/restore.c \
+	hypervisor/vm_backup/restore.c hypervisor/vm_backup/restore_pools.c \
 	hypervisor/vm_backup/server.c \
 	hypervisor/vm_backup/source.c hypervisor/vm_backup/source.h hypervisor/vm_backup/source_live.c \
 	hypervisor/vm_backup/test_boot.c hypervisor/vm_backup/test_boot.h \
@@ -816,6 +819,7 @@ pkglibexec_PROGRAMS += hypervisor/vm-replica
 hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/programs/overlay_scan.c \
 	hypervisor/vm_backup/server.c \
+	hypervisor/vm_backup/image.c hypervisor/vm_backup/source_image.c \
 	hypervisor/vm_backup/source.c \
 	hypervisor/vm_backup/source_live.c \
 	hypervisor/vm_replica/host_chores.c \
@@ -826,6 +830,7 @@ hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_replica/keep_definition.c \
 	hypervisor/vm_replica/keep_layers.c \
 	hypervisor/vm_replica/keep_places.c \
+	hypervisor/vm_replica/keep_pool.c \
 	hypervisor/vm_replica/keep_session.c \
 	hypervisor/vm_replica/keep_state.c \
 	hypervisor/vm_replica/main.c \

@@ -72,7 +72,7 @@ static const struct {
 	{"vm snapshot-merge", "timeout wait"},
 	{"vm backup", "full target timeout wait, all tag"},
 	{"vm restore", "as dry-run folder force net off start target timeout wait, disk replace stop yes, "
-		"delete-snapshots instant notes tag"},
+		"delete-snapshots instant notes tag, storage"},
 	{"vm list", "node state tag wide"},
 	{"vm show", "xml"},
 	{"disk add", "skip-host-check timeout wait"},

@@ -47,6 +47,14 @@ char *restore_find_copy(void *user, const Hv__VmAdd *add, uint64_t since_wall_ms
 		    "this VM or a later one was handed over to another site after the backup",
 		    add->name);
 	}
+	if (!search->met_ceph &&
+	    (strstr(add->xml, "protocol='rbd'") || strstr(add->xml, "protocol=\"rbd\""))) {
+		search->met_ceph = true;
+		cli_note(search->cli,
+			 "warning: of VMs on Ceph, such as %s, it is not known whether they were "
+			 "handed over to another site after the backup: if so, do not start them",
+			 add->name);
+	}
 	while (--n)
 		free((char *)argv[n]);
 	return *found == '/' ? hv_xstrndup(found, strcspn(found, "\n")) : NULL;

@@ -8,6 +8,7 @@
 
 struct copy_search {
 	struct cli *cli;
+	bool met_ceph;
 	bool failed; /* a warning was given, and no more VMs are looked at */
 };
 

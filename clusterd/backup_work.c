@@ -4,6 +4,7 @@
 #include "proto/message.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/backup_host.h"
+#include "resource/state/level.h"
 
 static void add_attribute(Hv__BackupWork *w, const char *key, const char *value)
 {
@@ -63,6 +64,8 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	w->test_memory_mib = run->test_mib;
 	if (vm)
 		add_vm(vm, w);
+	for (size_t i = 0; vm && gate_open(c, GATE_RBD_BACKUP) && i < c->backups.n_targets; i++)
+		MESSAGE_APPEND(w, writers, hv_xstrdup(c->backups.targets[i].writer));
 	if (w->verb == HV__BACKUP_WORK__VERB__COPY)
 		w->source = backup_target_message(cluster_backup_target(c, run->source));
 	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT)

@@ -110,6 +110,15 @@ static void warn_of_folder(struct cli *cli, const struct lookup *l, const char *
 				 folder, list->targets[i]->name);
 }
 
+/* The setting vm_storage moves no VM that the cluster has, and --instant needs a folder. */
+static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
+{
+	const struct options *o = &cli->options;
+
+	spec->keeps_pools = !o->new_storage && !o->folder;
+	return o->new_storage || !(o->replace || o->instant) ? new_vm_storage(cli, spec) : HV_OK;
+}
+
 /* The VM of that name in the cluster comes first: its points may have a former name. */
 static enum hv_rc ask_for_plan(struct cli *cli, const struct lookup *l, const char *target,
 			       Hv__VmSpec *spec, struct host_replies *ret)
@@ -125,6 +134,8 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct lookup *l, const ch
 	request.vm = vm ? vm->uuid : (char *)cli->args[0];
 	request.point = (char *)(cli->args[1] ? cli->args[1] : "");
 	request.spec = spec;
+	/* A fill takes long, and another VM could get the image meanwhile. */
+	request.drops_images = !cli->options.instant;
 	request.disks = (char **)cli->options.disks.items;
 	request.n_disks = cli->options.disks.count;
 	rc = cli_query_one(cli, &query, ret);
@@ -140,6 +151,12 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct lookup *l, const ch
 	    (cli->options.replace && !answer->plan->files->replacement))
 		return cli_fail(cli, HV_PROTOCOL, "hvcluster upgrade",
 				"the host's answer has no plan in it");
+	for (size_t i = 0; cli->options.instant && i < answer->plan->files->n_files; i++)
+		if (*answer->plan->files->files[i]->image)
+			return cli_fail(cli, HV_REFUSED,
+					"leave out --instant; or add --folder, and later use "
+					"'hvcluster disk move'",
+					"--instant makes files, and cannot restore into Ceph");
 	warn_of_folder(cli, l, answer->plan->files->folder);
 	return HV_OK;
 }
@@ -266,6 +283,8 @@ static enum hv_rc plan_in_place(struct cli *cli, struct host_replies *ret)
 		MESSAGE_APPEND(spec, networks, hv_xstrdup(cli->options.nets.items[i]));
 	rc = new_vm_path(cli, cli->options.folder, &spec->parent_folder);
 	if (rc == HV_OK)
+		rc = read_storage(cli, spec);
+	if (rc == HV_OK)
 		rc = ask_for_definition(cli, vm->name, spec);
 	if (rc == HV_OK)
 		rc = ask_for_plan(cli, &l, target->name, spec, ret);
@@ -304,8 +323,9 @@ static enum hv_rc send_replacement(struct cli *cli, const char *from, const Hv__
 	const Hv__VmPlan *plan = answer->plan;
 	_cleanup_free_ char *disks =
 	    names_joined((char *const *)cli->options.disks.items, cli->options.disks.count);
-	_cleanup_free_ char *summary = hv_xasprintf("restore %s%sfrom %s in %s", disks,
-						    *disks ? " " : "", from, plan->files->folder);
+	_cleanup_free_ char *summary =
+	    hv_xasprintf("restore %s%sfrom %s in %s", disks, *disks ? " " : "", from,
+			 *plan->files->pool ? plan->files->pool : plan->files->folder);
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	Hv__VmFiles *files = plan->files;
 	enum hv_rc rc = new_vm_check_hosts(cli, plan->xml, files, NULL);
@@ -362,6 +382,8 @@ static enum hv_rc plan_new_vm(struct cli *cli, struct host_replies *ret)
 		rc = lookup_vms(cli, &l);
 	if (rc == HV_OK)
 		rc = check_unused(cli, &l, copy ? copy : cli->args[0]);
+	if (rc == HV_OK)
+		rc = read_storage(cli, spec);
 	if (rc == HV_OK)
 		rc = new_vm_complete(cli, spec);
 	if (rc == HV_OK)

@@ -4,6 +4,8 @@
 #include "cli/backups/status.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
+#include "cli/storages.h"
+#include "proto/rbd_source.h"
 #include "proto/size.h"
 
 static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
@@ -57,8 +59,41 @@ enum hv_rc cmd_backups_targets(struct cli *cli)
 	return HV_OK;
 }
 
+static void sweep_pool(struct cli *cli, const Hv__StorageItem *s, char *writer)
+{
+	Hv__BackupSweep request = HV__BACKUP_SWEEP__INIT;
+	struct host_query query = {
+	    .kind = HV_QUERY_BACKUP_SWEEP, .request = &request.base, .quiet = true};
+	_cleanup_replies_ struct host_replies replies = {0};
+
+	request.pool = s->place + strlen(HV_RBD);
+	request.writer = writer;
+	query.vm = s->automatic && s->n_names ? s->names[0] : NULL;
+	for (size_t i = 0; !query.node && !s->automatic && i < s->n_hosts; i++)
+		if (s->hosts[i]->usable)
+			query.node = s->hosts[i]->node;
+	if (cli_query_one(cli, &query, &replies) != HV_OK)
+		cli_note(cli,
+			 "warning: images in pool %s may keep a snapshot " RBD_SNAPSHOT_OF_BACKUP
+			 "%.8s-* until their next backup, or 'rbd snap rm': %s",
+			 request.pool, writer,
+			 replies.count ? replies.at[0].text : "no host answers");
+}
+
+static void sweep_pools(struct cli *cli, char *writer)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	if (cli_storages(cli, NULL, true, &r) != HV_OK)
+		return;
+	for (size_t i = 0; i < r->storage_list->n_storages; i++)
+		if (storage_kind_at(r->storage_list->storages[i]->place) == STORAGE_KIND_RBD)
+			sweep_pool(cli, r->storage_list->storages[i], writer);
+}
+
 enum hv_rc cmd_backups_target_remove(struct cli *cli)
 {
+	_cleanup_lookup_ struct lookup l = {0};
 	_cleanup_free_ char *subject = hv_xasprintf("backup target %s", cli->args[0]);
 	const struct request_words words = {subject, "removed; its backups stay where they are",
 					    "hvcluster backups targets", NULL, NULL};
@@ -69,7 +104,13 @@ enum hv_rc cmd_backups_target_remove(struct cli *cli)
 	body.name = (char *)cli->args[0];
 	command.body_case = HV__COMMAND__BODY_BACKUP_TARGET_REMOVE;
 	command.backup_target_remove = &body;
-	return rc == HV_OK ? cli_command(cli, &command, &words) : rc;
+	if (rc == HV_OK)
+		rc = lookup_targets(cli, &l);
+	if (rc == HV_OK)
+		rc = cli_command(cli, &command, &words);
+	if (rc == HV_OK && lookup_target_named(&l, body.name))
+		sweep_pools(cli, lookup_target_named(&l, body.name)->writer);
+	return rc;
 }
 
 enum hv_rc loss_of_target(struct cli *cli, struct loss *loss)

@@ -154,7 +154,7 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"  hvcluster vm restore web1 --replace --stop --instant\n"
 	"  hvcluster vm restore web1 --as web1-old --wait",
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
-		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_DRY_RUN, OPT_YES, LABELS),
+		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_NEW_STORAGE, OPT_DRY_RUN, OPT_YES, LABELS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's host is lost.",

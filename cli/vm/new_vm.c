@@ -98,7 +98,7 @@ static enum hv_rc choose_folder(struct cli *cli, Hv__VmSpec *spec)
 
 	if (rc != HV_OK)
 		return rc;
-	if ((!folder || !*folder) && *spec->rbd_place)
+	if ((!folder || !*folder) && (*spec->rbd_place || spec->keeps_pools))
 		return HV_OK; /* the host that plans the VM knows whether it needs one */
 	if (!folder || !*folder)
 		return cli_fail(cli, HV_USAGE,

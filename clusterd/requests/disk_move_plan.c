@@ -11,6 +11,7 @@
 #include "proto/message.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
+#include "resource/state/level.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -393,12 +394,12 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 		    hv_xasprintf("the new paths would be longer than %d bytes", HV_PATH_MAX));
 	if (storage_kind_at(move->place) == STORAGE_KIND_RBD)
 		p.pool = cluster_storage_by_place(c, move->place);
-	if (p.pool && vm_replica(vm))
-		return refuse(
-		    plan, HV_REFUSED, "another storage, or 'hvcluster replica remove'",
-		    hv_xasprintf("VM '%s' has a replica, and disks on Ceph are not replicated",
-				 vm->name));
-	if (p.pool)
+	if (p.pool && vm_replica(vm) && !gate_open(c, GATE_RBD_BACKUP))
+		return refuse(plan, HV_REFUSED, "another storage, or 'hvcluster replica remove'",
+			      hv_xasprintf("VM '%s' has a replica, and disks on Ceph are not "
+					   "replicated before the upgrade is finished",
+					   vm->name));
+	if (p.pool && !gate_open(c, GATE_RBD_BACKUP))
 		warn(plan,
 		     hv_xstrdup("a VM on Ceph has no snapshots, and backups only while it runs"));
 	p.disks_only = p.pool && !rbd_keeps_files(c, move->place);

@@ -29,7 +29,7 @@ static char *files_fault(const struct cluster *c, const char *xml)
 			    "the copy after a failover",
 			    k->name);
 	}
-	return replica_disks_fault(xml, NULL, 0);
+	return replica_disks_fault(c, xml, NULL, 0);
 }
 
 enum hv_rc prepare_copy_definition(const struct cluster *c, const char *xml,

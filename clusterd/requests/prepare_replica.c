@@ -2,16 +2,18 @@
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/host_copy.h"
 #include "clusterd/requests/prepare_tags.h"
+#include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/vm_xml.h"
-#include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/rbd_disk.h"
 #include "proto/network_name.h"
 #include "resource/controller/host_copy/host_copy.h"
+#include "resource/state/level.h"
 #include "resource/state/network.h"
 
 #include <string.h>
 
 /* Why the disk cannot be replicated; NULL: it can, or the guest does not write to it. */
-static const char *disk_fault(xmlNodePtr disk)
+static const char *disk_fault(const struct cluster *c, xmlNodePtr disk)
 {
 	if (!disk_is_written(disk))
 		return NULL;
@@ -19,6 +21,10 @@ static const char *disk_fault(xmlNodePtr disk)
 		return "is shared with other VMs";
 	if (tree_is(disk, NULL, "device", "lun"))
 		return "is a LUN";
+	if (rbd_disk_is_plain(disk) && gate_open(c, GATE_RBD_BACKUP))
+		return rbd_storage_of(c, disk_image(disk))
+			   ? NULL
+			   : "is in a Ceph pool that was not added with 'hvcluster storage add'";
 	if (tree_is(disk, NULL, "type", "network"))
 		return "is a network disk";
 	if (tree_is(disk, NULL, "type", "block") || !tree_is(disk, "driver", "type", "qcow2"))
@@ -26,10 +32,11 @@ static const char *disk_fault(xmlNodePtr disk)
 	return NULL;
 }
 
-static xmlNodePtr first_faulty(xmlDocPtr doc, char *const *skipped, size_t n_skipped)
+static xmlNodePtr first_faulty(const struct cluster *c, xmlDocPtr doc, char *const *skipped,
+			       size_t n_skipped)
 {
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (disk_fault(disk) && !texts_have(skipped, n_skipped, device_key(disk)))
+		if (disk_fault(c, disk) && !texts_have(skipped, n_skipped, device_key(disk)))
 			return disk;
 	return NULL;
 }
@@ -41,7 +48,8 @@ static bool is_plain(xmlNodePtr disk)
 	       !tree_child(disk, "serial") && !tree_child(disk, "iotune");
 }
 
-static enum hv_rc refuse_disk(const struct vm *vm, xmlNodePtr disk, struct command_plan *plan)
+static enum hv_rc refuse_disk(const struct cluster *c, const struct vm *vm, xmlNodePtr disk,
+			      struct command_plan *plan)
 {
 	const char *name = device_key(disk), *source = device_source(disk);
 	const char *format = tree_get(disk, "driver", "type");
@@ -55,7 +63,7 @@ static enum hv_rc refuse_disk(const struct vm *vm, xmlNodePtr disk, struct comma
 		: hv_xasprintf("hvcluster vm edit %s # give %s that file, and the type qcow2",
 			       vm->name, name);
 
-	plan->text = hv_xasprintf("disk %.32s of VM '%s' %s", name, vm->name, disk_fault(disk));
+	plan->text = hv_xasprintf("disk %.32s of VM '%s' %s", name, vm->name, disk_fault(c, disk));
 	if (*source == '/' && disk_is_own(disk))
 		command_plan_hint(plan,
 				  "--skip-disk %s leaves it out. To convert it: hvcluster vm stop "
@@ -127,13 +135,14 @@ static bool has_disk_left(xmlDocPtr doc, char *const *skipped, size_t n_skipped)
 	return false;
 }
 
-char *replica_disks_fault(const char *xml, char *const *skipped, size_t n_skipped)
+char *replica_disks_fault(const struct cluster *c, const char *xml, char *const *skipped,
+			  size_t n_skipped)
 {
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
-	xmlNodePtr disk = first_faulty(doc, skipped, n_skipped);
+	xmlNodePtr disk = first_faulty(c, doc, skipped, n_skipped);
 
 	if (disk)
-		return hv_xasprintf("its disk %.32s %s", device_key(disk), disk_fault(disk));
+		return hv_xasprintf("its disk %.32s %s", device_key(disk), disk_fault(c, disk));
 	return has_disk_left(doc, skipped, n_skipped) ? NULL
 						      : hv_xstrdup("it has no disk to replicate");
 }
@@ -155,9 +164,9 @@ static enum hv_rc check_settings(const struct cluster *c, const struct vm *vm,
 	rc = check_names(c, vm, doc, s, plan);
 	if (rc != HV_OK || !disks)
 		return rc;
-	faulty = first_faulty(doc, s->skipped_disks, s->n_skipped_disks);
+	faulty = first_faulty(c, doc, s->skipped_disks, s->n_skipped_disks);
 	if (faulty)
-		return refuse_disk(vm, faulty, plan);
+		return refuse_disk(c, vm, faulty, plan);
 	if (has_disk_left(doc, s->skipped_disks, s->n_skipped_disks))
 		return HV_OK;
 	plan->text = hv_xasprintf("VM '%s' has no disk to replicate", vm->name);
@@ -293,16 +302,17 @@ static char *new_disk_is_skipped(const struct vm *vm, const char *before, xmlDoc
 	return NULL;
 }
 
-char *replica_disk_warning(const struct vm *vm, const char *before, const char *xml)
+char *replica_disk_warning(const struct cluster *c, const struct vm *vm, const char *before,
+			   const char *xml)
 {
 	const struct vm_replica *r = vm_replica(vm);
 	_cleanup_doc_ xmlDocPtr doc = r ? tree_read(xml) : NULL;
 	xmlNodePtr disk =
-	    r ? first_faulty(doc, r->settings.skipped_disks, r->settings.n_skipped_disks) : NULL;
+	    r ? first_faulty(c, doc, r->settings.skipped_disks, r->settings.n_skipped_disks) : NULL;
 
 	if (!disk)
 		return r ? new_disk_is_skipped(vm, before, doc) : NULL;
 	return hv_xasprintf("disk %s %s: THE VM IS NOT REPLICATED until you leave it out with "
 			    "'hvcluster replica set %s --skip-disk %s'",
-			    device_key(disk), disk_fault(disk), vm->name, device_key(disk));
+			    device_key(disk), disk_fault(c, disk), vm->name, device_key(disk));
 }

@@ -16,8 +16,10 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 enum hv_rc prepare_site_remove(const struct cluster *c, const Hv__SiteRemove *remove,
 			       struct command_plan *plan);
 /* For a change of a VM: a disk in the new XML that is not replicated. Malloc'ed, or NULL. */
-char *replica_disk_warning(const struct vm *vm, const char *before, const char *xml);
+char *replica_disk_warning(const struct cluster *c, const struct vm *vm, const char *before,
+			   const char *xml);
 /* Why a VM of this definition cannot be replicated; NULL: it can. The caller frees. */
-char *replica_disks_fault(const char *xml, char *const *skipped, size_t n_skipped);
+char *replica_disks_fault(const struct cluster *c, const char *xml, char *const *skipped,
+			  size_t n_skipped);
 
 #endif

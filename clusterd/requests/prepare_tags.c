@@ -66,19 +66,22 @@ static void warn_of_jobs(const struct cluster *c, const struct vm *vm, const cha
 		add_sentence(text, hv_xstrdup("NO JOB COVERS IT NOW"));
 }
 
-static char *not_replicable(const char *name, const char *xml, const struct replica_settings *s)
+static char *not_replicable(const struct cluster *c, const char *name, const char *xml,
+			    const struct replica_settings *s)
 {
-	_cleanup_free_ char *fault = replica_disks_fault(xml, s->skipped_disks, s->n_skipped_disks);
+	_cleanup_free_ char *fault =
+	    replica_disks_fault(c, xml, s->skipped_disks, s->n_skipped_disks);
 
 	return fault ? hv_xasprintf("VM %s GETS NO USABLE REPLICA: %s", name, fault) : NULL;
 }
 
-static char *vm_not_replicable(const struct vm *vm, const struct replica_settings *s)
+static char *vm_not_replicable(const struct cluster *c, const struct vm *vm,
+			       const struct replica_settings *s)
 {
 	_cleanup_free_ char *xml = NULL, *why = NULL;
 	size_t len;
 
-	return vm_xml(vm, &xml, &len, &why) ? not_replicable(vm->name, xml, s) : NULL;
+	return vm_xml(vm, &xml, &len, &why) ? not_replicable(c, vm->name, xml, s) : NULL;
 }
 
 static char *replica_warning(const struct cluster *c, const struct vm *vm, const char *tags)
@@ -88,7 +91,7 @@ static char *replica_warning(const struct cluster *c, const struct vm *vm, const
 	const struct site_tag *after = site_tag_find(c, tags, &site);
 
 	if (!vm_replica(vm))
-		return after && !before ? vm_not_replicable(vm, &after->settings) : NULL;
+		return after && !before ? vm_not_replicable(c, vm, &after->settings) : NULL;
 	if (site == was || (site && vm_replica_at(vm, site)))
 		return NULL;
 	return hv_xasprintf(
@@ -154,7 +157,7 @@ char *tags_add_warning(const struct cluster *c, const Hv__VmAdd *add, bool comes
 		    "its tag %s does NOT replicate it, because site %s may have a newer "
 		    "copy. To overwrite that: hvcluster replica add %s %s",
 		    t->tag, site->name, add->name, site->name);
-	return t ? not_replicable(add->name, add->xml, &t->settings) : NULL;
+	return t ? not_replicable(c, add->name, add->xml, &t->settings) : NULL;
 }
 
 char *tags_unused_warning(const struct cluster *c, const char *tags)
@@ -182,7 +185,7 @@ char *tags_replica_warning(const struct cluster *c, const Hv__ReplicaAdd *add)
 		const struct vm *vm = cluster_vm_at(c, i);
 
 		if (!vm_replica(vm) && tags_have(vm->tags, add->tag))
-			text = vm_not_replicable(vm, &s);
+			text = vm_not_replicable(c, vm, &s);
 	}
 	return text;
 }

@@ -161,7 +161,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 		plan->hint = "another file in <nvram>";
 		return HV_REFUSED;
 	}
-	plan->warning = replica_disk_warning(vm, xml, change->xml);
+	plan->warning = replica_disk_warning(c, vm, xml, change->xml);
 	if (!plan->warning)
 		plan->warning = change_firmware_warning(xml, change->xml);
 	if (!plan->warning)

@@ -7,6 +7,7 @@
 #include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 #include "resource/controller/task/task_kind.h"
 
 #include <string.h>
@@ -105,8 +106,12 @@ enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct com
 		return rc;
 	add_snapshot_files(&vm->snapshots, files->replacement);
 	for (size_t i = 0; i < files->n_files && task->n_claims < TASK_CLAIMS_MAX; i++)
-		MESSAGE_APPEND(task, claims,
-			       hv_xasprintf("%s/%s", files->folder, files->files[i]->name));
+		if (*files->files[i]->image)
+			MESSAGE_APPEND(task, claims,
+				       hv_xasprintf(HV_RBD "%s", files->files[i]->image));
+		else if (!*files->pool)
+			MESSAGE_APPEND(task, claims,
+				       hv_xasprintf("%s/%s", files->folder, files->files[i]->name));
 	free(task->data.data);
 	task->data = message_pack(&files->base);
 	return HV_OK;

@@ -3,6 +3,7 @@
 
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/running/activate.h"
@@ -48,11 +49,16 @@ void backup_libvirt_up(struct conn *c)
 		thread_start(end_left_jobs, c);
 }
 
-static struct program *start(const char *verb, const Hv__BackupRun *run)
+static struct program *start(const char *verb, Hv__BackupRun *run, virConnectPtr v)
 {
 	_cleanup_free_ char *path = child_program("vm-backup");
-	ProtobufCBinaryData packed = message_pack(&run->base);
-	_cleanup_free_ uint8_t *input = packed.data;
+	_cleanup_free_ uint8_t *input = NULL;
+	ProtobufCBinaryData packed;
+
+	rbd_keys_gather(v, run->xml, &run->images, &run->n_images);
+	packed = message_pack(&run->base);
+	input = packed.data;
+	rbd_keys_release(run->images, run->n_images);
 
 	return program_start((const char *const[]){path, verb, NULL}, input, packed.len);
 }
@@ -74,7 +80,7 @@ static const char *doing(const Hv__BackupWork *work)
 							     : "updating the points";
 }
 
-static void start_work(struct job *j, struct backup_job *b)
+static void start_work(struct job *j, struct backup_job *b, virConnectPtr v)
 {
 	_cleanup_free_ char *xml = hv_xstrndup((const char *)j->xml, j->xml_len);
 	Hv__BackupRun run = host;
@@ -83,7 +89,7 @@ static void start_work(struct job *j, struct backup_job *b)
 	run.name = j->name;
 	run.uuid = j->uuid;
 	run.xml = xml;
-	b->program = start("work", &run);
+	b->program = start("work", &run, v);
 }
 
 static void take_result(struct job *j, const struct program *p)
@@ -110,7 +116,7 @@ static void take_result(struct job *j, const struct program *p)
 static enum job_step keep_step(struct job *j, struct backup_job *b)
 {
 	if (!b->program)
-		start_work(j, b);
+		start_work(j, b, NULL);
 	if (!program_poll(b->program, j, doing(j->backup)))
 		return JOB_WAIT;
 	if (j->rc == HV_OK || j->rc == HV_IO)
@@ -148,7 +154,7 @@ static enum job_step begin_read(struct job *j, virConnectPtr v, struct sight *s)
 		return job_finish(j, HV_TRY_AGAIN, "the VM is not as the cluster has it");
 	if (d && !activate_disks(j, d, false))
 		return JOB_DONE;
-	start_work(j, j->state);
+	start_work(j, j->state, v);
 	return job_wait(j, 1);
 }
 
@@ -235,7 +241,7 @@ enum job_step backup_restore_step(struct step *s)
 		plan.xml = plan.files->replacement ? plan.files->replacement->xml : (char *)s->xml;
 		run.work = &work;
 		run.plan = &plan;
-		s->state = start("restore", &run);
+		s->state = start("restore", &run, NULL);
 		s->release = release_program;
 	}
 	if (!program_poll(s->state, s->job, "writing the disks"))
@@ -263,7 +269,7 @@ static enum hv_rc ask(struct query *q, const char *verb, const Hv__BackupQuery *
 	run.work = &work;
 	run.query = (Hv__BackupQuery *)request;
 	run.patience_s = QUERY_PATIENCE_S;
-	p = start(verb, &run);
+	p = start(verb, &run, NULL);
 	while (!program_wait(p, QUERY_POLL_MS))
 		if (query_abandoned(q))
 			return query_fail(q, HV_CANCELLED, NULL, "cancelled");

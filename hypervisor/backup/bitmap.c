@@ -46,8 +46,11 @@ static const json_t *find_named(const json_t *array, const char *key, const char
 const json_t *bitmap_node(const json_t *nodes, const char *index)
 {
 	_cleanup_free_ char *name = hv_xasprintf("libvirt-%s-format", index);
+	_cleanup_free_ char *bare = hv_xasprintf("libvirt-%s-storage", index);
+	const json_t *node = find_named(nodes, "node-name", name);
 
-	return find_named(nodes, "node-name", name);
+	/* libvirt 10 gives a raw image no node for its format. */
+	return node ? node : find_named(nodes, "node-name", bare);
 }
 
 const json_t *bitmap_find(const json_t *node, const char *name)
@@ -94,6 +97,47 @@ void bitmaps_remove_others(virDomainPtr d, const json_t *nodes, const char *pref
 			   const char *keep)
 {
 	remove_of_nodes(d, nodes, prefix, keep, false);
+}
+
+static bool tell_qemu(virDomainPtr d, const char *command, json_t *arguments)
+{
+	json_auto_t *answer = ask_qemu(d, command, arguments);
+
+	return answer != NULL;
+}
+
+static bool add_bitmap(virDomainPtr d, const json_t *node, const char *name, bool disabled)
+{
+	return tell_qemu(d, "block-dirty-bitmap-add",
+			 json_pack("{ss ss sb}", "node", name_of(node, "node-name"), "name", name,
+				   "disabled", disabled));
+}
+
+bool bitmap_add_transient(virDomainPtr d, const json_t *node, const char *name)
+{
+	return add_bitmap(d, node, name, false);
+}
+
+/* QEMU exports no bitmap that is recording. A former job may have left the copy. */
+bool bitmaps_export(virDomainPtr d, const json_t *node, const char *export,
+		    const char *const *names)
+{
+	const char *node_name = name_of(node, "node-name");
+	json_auto_t *copies = json_array();
+
+	for (; *names; names++) {
+		_cleanup_free_ char *copy = hv_xasprintf("%s" BITMAP_COPY, *names);
+
+		if ((!bitmap_find(node, copy) && !add_bitmap(d, node, copy, true)) ||
+		    !tell_qemu(d, "block-dirty-bitmap-merge",
+			       json_pack("{ss ss s[s]}", "node", node_name, "target", copy,
+					 "bitmaps", *names)))
+			return false;
+		json_array_append_new(copies, json_string(copy));
+	}
+	return tell_qemu(d, "block-export-add",
+			 json_pack("{ss ss ss ss sO}", "type", "nbd", "id", export, "name", export,
+				   "node-name", node_name, "bitmaps", copies));
 }
 
 /* With their flags, as qemu-img lists them. NULL: the image has none. */

@@ -23,6 +23,15 @@ bool bitmap_is_sound(const json_t *bitmap);
 void bitmaps_remove_others(virDomainPtr d, const json_t *nodes, const char *prefix,
 			   const char *keep);
 
+/*
+ * Bitmaps that are only in QEMU's memory, as a raw image can have them. False: QEMU refuses.
+ * The second exports a copy of each of `names`, as NAME BITMAP_COPY, until libvirt's open job ends.
+ */
+#define BITMAP_COPY ".copy"
+bool bitmap_add_transient(virDomainPtr d, const json_t *node, const char *name);
+bool bitmaps_export(virDomainPtr d, const json_t *node, const char *export,
+		    const char *const *names);
+
 /* Has QEMU closed this bitmap in the qcow2 image, so that it has noted each write? */
 bool bitmap_of_image_is_sound(const char *path, const char *name);
 /* Removes the bitmaps whose names begin with `prefix` from a qcow2 image that no VM has open. */

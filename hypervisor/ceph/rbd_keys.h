@@ -20,6 +20,10 @@ Hv__RbdImage *rbd_keys_pool(const char *place);
 /* As rbd_disk_read(), with the key that QEMU gets, if this host has it. */
 Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk);
 
+/* For a program's input: the images of a definition. Without `v` there are none. */
+void rbd_keys_gather(virConnectPtr v, const char *xml, Hv__RbdImage ***ret, size_t *ret_count);
+void rbd_keys_release(Hv__RbdImage **images, size_t count);
+
 /* Failures are left to whoever needs the secret. */
 void rbd_keys_provide(virConnectPtr v, const Hv__RbdImage *image);
 void rbd_keys_provide_all(virConnectPtr v, const char *xml);

@@ -34,6 +34,26 @@ Hv__RbdImage *rbd_disk_read(xmlNodePtr disk)
 	return image;
 }
 
+const char *rbd_image_at(const char *path)
+{
+	return storage_kind_at(path) == STORAGE_KIND_RBD ? path + strlen(HV_RBD) : NULL;
+}
+
+char *disk_path(xmlNodePtr disk)
+{
+	return hv_xasprintf("%s%s", disk_image(disk) ? HV_RBD : "", device_source(disk));
+}
+
+bool rbd_disk_is_plain(xmlNodePtr disk)
+{
+	xmlNodePtr source = tree_child(disk, "source");
+
+	return disk_image(disk) &&
+	       (tree_is(disk, "driver", "type", "raw") || tree_is(disk, "driver", "type", "")) &&
+	       !tree_child(source, "slices") && !tree_child(source, "snapshot") &&
+	       !tree_child(source, "encryption") && !tree_child(disk, "encryption");
+}
+
 void rbd_disk_write(xmlNodePtr disk, const char *place, const char *source, const char *name)
 {
 	const char *pool = place + strlen(HV_RBD), *monitors = rbd_source_monitors(source);

@@ -9,6 +9,12 @@
 
 /* The image as QEMU will open it, without a key. The caller frees. NULL: the disk is not on Ceph. */
 Hv__RbdImage *rbd_disk_read(xmlNodePtr disk);
+/* "POOL/IMAGE" of "rbd:POOL/IMAGE"; NULL for the path of a file. */
+const char *rbd_image_at(const char *path);
+/* device_source(), with "rbd:" before an image. Malloc'ed. */
+char *disk_path(xmlNodePtr disk);
+/* Does the guest see an image of Ceph byte for byte? */
+bool rbd_disk_is_plain(xmlNodePtr disk);
 /* Puts the disk on a raw image in the storage with this place and source. */
 void rbd_disk_write(xmlNodePtr disk, const char *place, const char *source, const char *name);
 

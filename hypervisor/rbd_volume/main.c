@@ -28,6 +28,12 @@ static const struct {
     {"stored", stream_list}, /* the space, then "SIZE TIME NAME" of each ISO or disk image */
     {"holder", lock_show},   /* prints who has the lock; HV_BUSY if that client answers */
     {"unlock", lock_break},  /* unless its holder answers */
+    {"identify", read_identity},
+    {"changes", read_changes},
+    {"serve", read_serve},
+    {"tidy", snapshot_tidy},
+    {"overlay", overlay_create},
+    {"overlay-size", overlay_size},
     {"size", volume_size},
     {"measure", volume_measure}, /* a line "SIZE USED" for each of `names` */
     {"create", volume_create},

@@ -78,12 +78,27 @@ void lock_break_dead(const struct ceph *c);
 /* Fails with HV_BUSY if a living client has the image open for writing, also without the lock. */
 void lock_check_unused(const struct ceph *c);
 
+/* ---- overlay.c */
+/* From `file`, an empty qcow2 image. */
+void overlay_create(const struct ceph *c);
+/* Prints the virtual size; nothing if there is no such overlay. */
+void overlay_size(const struct ceph *c);
+
+/* ---- read.c */
+/* Prints "BYTES WRITTEN_S HAS_LOCK IDENTITY". */
+void read_identity(const struct ceph *c);
+/* Sets a bit in `file` for each change from `since` to `snapshot`, or to now, within `bytes`. */
+void read_changes(const struct ceph *c);
+void read_serve(const struct ceph *c);
+
 /* ---- snapshot.c */
 void snapshot_list(const struct ceph *c);
 void snapshot_take(const struct ceph *c);
 void snapshot_retake(const struct ceph *c);
 void snapshot_delete(const struct ceph *c);
 void snapshot_roll_back(const struct ceph *c);
+/* Deletes those that begin with `snapshot` and with none of `names`; without a `name`, of all images. */
+void snapshot_tidy(const struct ceph *c);
 /* Fails if the image has clones, or snapshots that are not the cluster's. False: it has no snapshot. */
 bool snapshot_check_purge(const struct ceph *c);
 /* Deletes all snapshots of an image that passes that check. */

@@ -200,3 +200,65 @@ void snapshot_purge(const struct ceph *c)
 	rbd_close(image);
 	ceph_must(c, result, "delete the snapshots of");
 }
+
+/* ---- snapshots that backups and replicas no longer need */
+
+static bool is_spare(const Hv__RbdImage *r, const char *name)
+{
+	for (size_t i = 0; i < r->n_names; i++)
+		if (begins(name, r->names[i]))
+			return false;
+	return is_basis(name) && begins(name, r->snapshot);
+}
+
+static void tidy_open(const struct ceph *c, rbd_image_t seen, const char *name)
+{
+	_cleanup_list_ rbd_snap_info_t *list = list_of(c, seen);
+
+	for (const rbd_snap_info_t *s = list; s->name; s++) {
+		rbd_image_t image = NULL;
+		int result;
+
+		if (!is_spare(c->request, s->name))
+			continue;
+		ceph_must(c, rbd_open(c->pool, name, &image, NULL), "open");
+		result = rbd_snap_remove(image, s->name);
+		rbd_close(image);
+		/* EBUSY: somebody has protected it. */
+		ceph_must(c, result == -ENOENT || result == -EBUSY ? 0 : result,
+			  "delete a snapshot of");
+	}
+}
+
+static void tidy_named(const struct ceph *c, const char *name)
+{
+	rbd_image_t image = NULL;
+	int result = rbd_open_read_only(c->pool, name, &image, NULL);
+
+	if (result == -ENOENT)
+		return;
+	ceph_must(c, result, "open");
+	tidy_open(c, image, name);
+	rbd_close(image);
+}
+
+void snapshot_tidy(const struct ceph *c)
+{
+	const char *name = ceph_enter(c, c->request->name);
+	_cleanup_free_ rbd_image_spec_t *all = NULL;
+	size_t count = 1;
+	int result;
+
+	if (*name) {
+		tidy_named(c, name);
+		return;
+	}
+	do {
+		all = hv_xrealloc(all, count, sizeof(*all));
+		result = rbd_list2(c->pool, all, &count);
+	} while (result == -ERANGE);
+	ceph_must(c, result, "list");
+	for (size_t i = 0; i < count; i++)
+		tidy_named(c, all[i].name);
+	rbd_image_spec_list_cleanup(all, count);
+}

@@ -3,6 +3,7 @@
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
 #include "proto/clock.h"
+#include "proto/rbd_source.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -193,7 +194,7 @@ void volume_check_remove(const struct ceph *c)
 	snapshot_check_purge(c);
 }
 
-void volume_remove(const struct ceph *c)
+static void remove_one(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
 	uint64_t end_ms = mono_ms() + WATCH_MS;
@@ -207,4 +208,21 @@ void volume_remove(const struct ceph *c)
 		fail(HV_BUSY, "image %s/%s is still open: see 'rbd status %s/%s'", r->pool, r->name,
 		     r->pool, r->name);
 	ceph_must(c, result == -ENOENT ? 0 : result, "delete");
+}
+
+void volume_remove(const struct ceph *c)
+{
+	static const char *const overlays[] = {"round", "layer"};
+
+	remove_one(c);
+	for (size_t i = 0; i < ARRAY_SIZE(overlays); i++) {
+		_cleanup_free_ char *name =
+		    hv_xasprintf("%s" RBD_OVERLAY "%s", c->request->name, overlays[i]);
+		Hv__RbdImage request = *c->request;
+		const struct ceph overlay = {&request, c->cluster, c->pool};
+
+		request.name = name;
+		if (volume_exists(&overlay))
+			remove_one(&overlay);
+	}
 }

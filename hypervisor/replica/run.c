@@ -3,6 +3,7 @@
 
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/backup/pull.h"
+#include "hypervisor/ceph/rbd_tidy.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/vm_files/vm_files.h"
@@ -285,6 +286,7 @@ static void free_vm(const struct run *r)
 	if (r->duty->ended) {
 		remove_bitmaps(r, d);
 		remove_state(r->duty);
+		rbd_tidy_replica(r->duty->xml, r->duty->uuid);
 	}
 	for (int ms = 0; d && ms < THAW_MS && freeze_pending(r->duty->uuid); ms += LOOK_MS)
 		poll(NULL, 0, LOOK_MS);

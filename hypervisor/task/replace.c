@@ -25,7 +25,8 @@ static Hv__VmFiles *current_plan(struct step *s)
 static bool loses_snapshots(const Hv__Replacement *r)
 {
 	for (size_t i = 0; !r->deletes_snapshots && i < r->n_snapshot_images; i++)
-		if (file_call(FILE_MODE, r->snapshot_images[i], NULL) || errno != ENOENT)
+		if (*r->snapshot_images[i] != '/' ||
+		    file_call(FILE_MODE, r->snapshot_images[i], NULL) || errno != ENOENT)
 			return true;
 	return false;
 }

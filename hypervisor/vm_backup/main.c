@@ -172,6 +172,7 @@ int main(int argc, char **argv)
 		fail(HV_USAGE,
 		     "vm-backup is a helper of hypervisord: see 'hvcluster help backups'");
 	run = read_run();
+	images_init(run->images, run->n_images);
 	mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
 	mallopt(M_TRIM_THRESHOLD, MAPPED_BYTES);
 	if (strcmp(verb, "serve") == 0)

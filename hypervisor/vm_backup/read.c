@@ -50,11 +50,11 @@ static void add_firmware(struct reading *r, json_t *top)
 
 static void add_seed(struct reading *r, json_t *top, json_t *manifest, xmlNodePtr disk)
 {
-	const char *path = tree_get(disk, "source", "file");
+	const char *path = device_source(disk);
 	ProtobufCBinaryData seed = {0};
 
 	if (!dir_find(top, SEED_NAME) && seed_belongs_to(path, r->run->uuid))
-		seed = firmware_file_read(path);
+		seed = seed_read(path);
 	if (!seed.len)
 		return;
 	add_bytes(r, top, SEED_NAME, seed.data, seed.len);
@@ -103,7 +103,7 @@ static struct id store_top(struct reading *r)
 	return dir_store(&r->writer.trees, top);
 }
 
-static void add_note(struct reading *r, const char *text, const char *disk)
+void add_note(struct reading *r, const char *text, const char *disk)
 {
 	size_t len = strlen(r->note);
 

@@ -70,6 +70,19 @@ static void note_not_frozen(struct reading *r, const struct not_frozen *cause)
 		 cause->failed ? "warning: " : "", cause->why);
 }
 
+static void note_untracked(struct reader *l)
+{
+	LIVE_EACH (d, &l->vm) {
+		_cleanup_free_ char *text =
+		    d->image && !d->tracked
+			? hv_xasprintf("disk %s was read whole: %.200s", d->name, d->image->trouble)
+			: NULL;
+
+		if (text)
+			add_note(l->r, text, "");
+	}
+}
+
 static void begin_job(struct reader *l, bool last)
 {
 	struct live_job job = {
@@ -141,12 +154,12 @@ static bool read_disks(struct reader *l, const char *socket, bool last)
 		if (!last && !d->tracked)
 			continue;
 		nbd_open(&nbd, socket, d->disk->name);
-		if (nbd.bytes != d->disk->bytes)
+		if (nbd.bytes != d->disk->bytes || nbd.bytes != d->live->bytes)
 			fail(HV_TRY_AGAIN, "disk %s has changed its size", d->disk->name);
 		if (d->live->incremental)
-			nbd_find_changes(&nbd, socket, LIVE_CHANGES, d->disk->chunk_bytes,
-					 d->disk->unread.data);
-		if (d->live->incremental && !d->opened)
+			live_mark_changes(&l->vm, d->live, d->disk->chunk_bytes,
+					  d->disk->unread.data);
+		if (d->live->incremental && !d->opened && !d->live->image)
 			disk_find_cuts(l->r->writer.repo, d->disk, &nbd);
 		d->opened = true;
 		/* A disk that is left incomplete has used up the job's time. */
@@ -156,19 +169,37 @@ static bool read_disks(struct reader *l, const char *socket, bool last)
 	return complete;
 }
 
+/* The basis is that of an image's snapshot, which is a little older than the job. */
+static Hv__BasisDisk as_stored(const struct read_disk *d)
+{
+	Hv__BasisDisk disk = *d->disk;
+
+	disk.unread.data = hv_xmemdup(disk.unread.data, disk.unread.len + 1);
+	if (d->live->image)
+		changes_mark(d->live->image->window, disk.bytes, disk.chunk_bytes,
+			     disk.unread.data);
+	return disk;
+}
+
 static void save_basis(struct reader *l)
 {
 	Hv__BackupBasis basis = HV__BACKUP_BASIS__INIT;
-	Hv__BasisDisk *tracked[FILES_MAX];
+	Hv__BasisDisk stored[FILES_MAX], *tracked[FILES_MAX];
 
 	basis.bitmap = l->vm.bitmap;
 	basis.full_run = l->r->run->work->full_run;
 	basis.disks = tracked;
-	DISK_EACH (d, l)
-		if (d->tracked)
-			tracked[basis.n_disks++] = d->disk;
+	DISK_EACH (d, l) {
+		if (!d->tracked)
+			continue;
+		stored[basis.n_disks] = as_stored(d);
+		tracked[basis.n_disks] = &stored[basis.n_disks];
+		basis.n_disks++;
+	}
 	disk_writer_flush(&l->r->writer);
 	basis_save(l->r->writer.repo, &basis);
+	for (size_t i = 0; i < basis.n_disks; i++)
+		free(stored[i].unread.data);
 	/* Only now: until then the former basis needs its bitmap. */
 	live_tidy(&l->vm, l->vm.prefix);
 }
@@ -192,6 +223,11 @@ static void connect_to_vm(struct reader *l)
 {
 	const Hv__BackupRun *run = l->r->run;
 
+	l->vm.tracks_images = run->work->n_writers > 0;
+	for (size_t i = 0; i < run->work->n_writers; i++)
+		if (strcmp(run->work->writers[i], run->work->target->writer) != 0)
+			MESSAGE_APPEND(&l->vm, others,
+				       hv_xasprintf(BITMAP_PREFIX "%.8s-", run->work->writers[i]));
 	live_connect(&l->vm, run->uri, run->uuid);
 	await_turn(l);
 	pull_turn_end(l->vm.domain, l->vm.turn);
@@ -215,9 +251,10 @@ void read_live(struct reading *r)
 
 	message_set(&r->draft->consistency, "crash");
 	connect_to_vm(&l);
-	look(&l);
+	live_look(&l.vm);
 	/* Each run that gave way has left one. */
 	live_tidy(&l.vm, l.vm.prefix);
+	look(&l);
 	for (unsigned rounds = 0; rounds < LIVE_PASSES_MAX && bytes_left(&l, true) > little;
 	     look(&l)) {
 		if (!read_slice(&l, false))
@@ -228,6 +265,7 @@ void read_live(struct reading *r)
 	end_round(&l);
 	if (l.vm.count) {
 		read_slice(&l, true);
+		note_untracked(&l);
 	} else {
 		r->draft->time_s = wall_ms() / 1000;
 		r->firmware = firmware_latest(r->run->xml, r->run->state_dir);

@@ -3,7 +3,7 @@
  * Reads the disks of a VM that runs nowhere. Nothing is written to them and no lock is taken, so a
  * start never waits; the cluster discards what was read if there was one.
  *
- * Without a write there is no new bitmap. So the basis stays as it is, and the changes since it are
+ * Without a write there is no new bitmap or snapshot. So the basis stays as it is, and the changes since it are
  * read again each time until the VM has been backed up while it runs.
  */
 #include "hypervisor/vm_backup/vm_backup.h"
@@ -19,6 +19,18 @@ static bool has_bitmap(const struct reading *r, xmlNodePtr disk)
 	return former && source_has_bitmap(disk, r->former->bitmap, former->layer);
 }
 
+static void inherit_image(struct reading *r, xmlNodePtr disk, Hv__BasisDisk *d)
+{
+	const Hv__BasisDisk *former = basis_disk(r->former, d->name);
+	_cleanup_free_ uint8_t *changes =
+	    former ? source_image_changes(disk, d->bytes, r->former->bitmap, former->layer) : NULL;
+
+	if (!changes)
+		return;
+	disk_inherit(r->writer.repo, d, former);
+	changes_mark(changes, d->bytes, d->chunk_bytes, d->unread.data);
+}
+
 static void read_disk(struct reading *r, xmlNodePtr disk, size_t place, size_t count)
 {
 	const char *bitmap = has_bitmap(r, disk) ? r->former->bitmap : NULL;
@@ -27,6 +39,7 @@ static void read_disk(struct reading *r, xmlNodePtr disk, size_t place, size_t c
 
 	server_start_reading(&server, r->run->run_dir, r->run->uuid, disk, bitmap);
 	d = add_disk(r, device_key(disk), server.nbd.bytes);
+	inherit_image(r, disk, d);
 	if (bitmap) {
 		disk_inherit(r->writer.repo, d, basis_disk(r->former, d->name));
 		nbd_find_changes(&server.nbd, server.socket, bitmap, d->chunk_bytes,

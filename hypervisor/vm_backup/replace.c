@@ -9,6 +9,7 @@
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/snapshot/snapshot_xml.h"
+#include "proto/rbd_pools.h"
 #include "proto/storage_kind.h"
 #include "proto/text_digest.h"
 
@@ -81,6 +82,14 @@ static char *parent_folder(const struct kept_list *now, const Hv__BackupQuery *q
 	return file_exists(folder) ? steal_ptr(folder) : storage_above(folder);
 }
 
+char *replace_folder(const Hv__BackupQuery *q)
+{
+	_cleanup_kept_ struct kept_list now = {0};
+
+	kept_read(q->spec->source_xml, strlen(q->spec->source_xml), &now);
+	return parent_folder(&now, q);
+}
+
 /* ---- the new definition */
 
 /* Another device may have got the disk's address and its place in the boot order meanwhile. */
@@ -129,8 +138,9 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 		if (!disk)
 			disk = add_lost_disk(doc, answer->plan->xml, q->disks[i]);
 		check_replaceable(disk, q->disks[i]);
-		tree_drop_all(disk, "auth");
 		portable_set_source(disk, path, "qcow2");
+		if (*file->image)
+			image_attach(disk, file->image);
 	}
 	for (size_t i = 0; i < files->n_files; i++) {
 		Hv__NewFile *file = files->files[i];
@@ -182,11 +192,13 @@ static char *with_whole_point(const Hv__VmPlan *plan, const char *present)
 /* The copy of a TPM's state lies beside the first disk, and must change with the definition. */
 static void check_tpm(const Hv__VmFiles *files, const struct kept_list *after)
 {
-	if (files_count(files, HV__NEW_FILE__KIND__TPM) &&
-	    (!after->folder || strcmp(after->folder, files->folder) != 0))
+	const struct kept *copy = kept_first(after, KEPT_FIRMWARE);
+
+	if (files_have_firmware_copy(files) && (!copy || !files_lie_beside(files, copy->path)))
 		fail(HV_REFUSED,
-		     "the VM's first disk is not in the point, so its TPM cannot go back "
-		     "in one step with the others: " DISKS_ONLY);
+		     "the VM's first disk is not in the point, so its %s cannot go back "
+		     "in one step with the others: " DISKS_ONLY,
+		     files_count(files, HV__NEW_FILE__KIND__TPM) ? "TPM" : "NVRAM");
 }
 
 /* ---- the old files */
@@ -194,7 +206,8 @@ static void check_tpm(const Hv__VmFiles *files, const struct kept_list *after)
 static bool names(const struct kept_list *list, const struct kept *k)
 {
 	for (size_t i = 0; i < list->count; i++)
-		if (strcmp(list->at[i].name, k->name) == 0)
+		if (strcmp(list->at[i].name, k->name) == 0 ||
+		    (k->image && list->at[i].image && strcmp(list->at[i].image, k->image) == 0))
 			return true;
 	return false;
 }
@@ -227,22 +240,35 @@ static void list_left_firmware(const Hv__VmPlan *plan, const struct kept_list *n
 		MESSAGE_APPEND(plan->files->replacement, old_files, steal_ptr(path));
 }
 
+/* As in Replacement.old_files; NULL: it stays. Only a storage's pool is the cluster's to delete from. */
+static char *old_name(const struct kept *k, bool drops_images)
+{
+	_cleanup_free_ char *name =
+	    k->image ? hv_xasprintf(HV_RBD "%s", k->image) : hv_xstrdup(k->path);
+	bool goes = rbd_image_at(name) ? drops_images && (k->seed || k->use == KEPT_OWN) &&
+					     rbd_pools_keep_files(name)
+				       : kept_dies_with_vm(k);
+
+	return goes ? steal_ptr(name) : NULL;
+}
+
 /* A file that the point itself names was left out of it, under whatever target it is now. */
 static void list_old_files(const Hv__VmPlan *plan, const struct kept_list *now,
-			   const struct kept_list *after)
+			   const struct kept_list *after, bool drops_images)
 {
 	Hv__Replacement *r = plan->files->replacement;
 	_cleanup_kept_ struct kept_list then = {0};
 
 	kept_read(plan->xml, strlen(plan->xml), &then);
 	for (const struct kept *k = now->at; k < now->at + now->count; k++) {
+		_cleanup_free_ char *old = old_name(k, drops_images);
+
 		r->keeps_disks |=
 		    names(after, k) && k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
 		if (names(after, k))
 			continue;
-		if (is_replaced(plan->files, now, after, k) && kept_dies_with_vm(k) &&
-		    !names(&then, k))
-			MESSAGE_APPEND(r, old_files, hv_xstrdup(k->path));
+		if (is_replaced(plan->files, now, after, k) && old && !names(&then, k))
+			MESSAGE_APPEND(r, old_files, steal_ptr(old));
 		else if (k->kind == KEPT_DISK && is_replaced(plan->files, now, after, k))
 			remark(r, k->target,
 			       "is a new file, and the former disk is kept: ", k->name);
@@ -262,8 +288,6 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	char *xml;
 
 	kept_read(present, strlen(present), &now);
-	if (!*q->spec->parent_folder)
-		q->spec->parent_folder = parent_folder(&now, q);
 	answer = restore_plan(run);
 	files = answer->plan->files;
 	files->replacement = MESSAGE_NEW(replacement);
@@ -271,7 +295,7 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	xml = q->n_disks ? with_some_disks(answer, q) : with_whole_point(answer->plan, present);
 	kept_read(xml, strlen(xml), &after);
 	check_tpm(files, &after);
-	list_old_files(answer->plan, &now, &after);
+	list_old_files(answer->plan, &now, &after, q->drops_images);
 	list_left_firmware(answer->plan, &now, &after);
 	files->replacement->xml = xml;
 	message_set(&answer->plan->xml, "");

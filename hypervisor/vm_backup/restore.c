@@ -8,6 +8,7 @@
 #include "hypervisor/backup/fill.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "proto/clock.h"
+#include "proto/rbd_pools.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -92,6 +93,36 @@ static Hv__BackupSource *source_of(const struct contents *c, const Hv__BackupPoi
 	return source;
 }
 
+static void choose_folder(const Hv__BackupQuery *q)
+{
+	Hv__VmSpec *spec = q->spec;
+
+	if (*spec->rbd_place && !rbd_pools_keep_files(spec->rbd_place))
+		fail(HV_REFUSED, "this host lacks the Ceph storage, or the upgrade of the cluster "
+				 "is not finished: use another host, or --folder");
+	if (*spec->rbd_place)
+		message_set(&spec->parent_folder, "");
+	else if (!*spec->parent_folder && *spec->source_xml)
+		spec->parent_folder = replace_folder(q);
+	else if (!*spec->parent_folder)
+		fail(HV_USAGE, "no folder on shared storage is named for the VM's disks: add "
+			       "--folder or --storage, or use 'hvcluster set vm_folder /srv/vms'");
+}
+
+static void place(const struct contents *c, const Hv__BackupQuery *q, const char *xml,
+		  xmlDocPtr doc, Hv__VmPlan *plan)
+{
+	_cleanup_doc_ xmlDocPtr then = q->spec->keeps_pools ? xml_read(xml) : NULL;
+
+	q->spec->keeps_pools = false; /* plan_place() would look for the original of a clone */
+	if (then)
+		pools_choose(c, q, then);
+	choose_folder(q);
+	plan_place(plan, doc, q->spec);
+	if (then)
+		pools_place_disks(q, then, doc, plan);
+}
+
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 {
 	const Hv__VmSpec *spec = run->query->spec;
@@ -111,20 +142,25 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 	ret->plan->files->backup = source_of(&c, ret->point, run->work->target->name);
 	plan_disks(&c, doc, *spec->name, ret);
 	portable_finish(doc, (char *)xml.data, *spec->name, ret->plan->files);
-	plan_place(ret->plan, doc, spec);
+	place(&c, run->query, (char *)xml.data, doc, ret->plan);
 	return ret;
 }
 
 /* ---- the files */
 
-static void restore_disk(const struct contents *c, const Hv__BackupRun *run, const char *file,
-			 const char *path)
+static void restore_disk(const struct contents *c, const Hv__BackupRun *run,
+			 const Hv__NewFile *file, const char *path)
 {
-	_cleanup_free_ char *name = hv_xstrndup(file, strcspn(file, "."));
+	_cleanup_free_ char *name = hv_xstrndup(file->name, strcspn(file->name, "."));
+	_cleanup_free_ char *image = *file->image ? image_for_qemu(file->image, "raw") : NULL;
 	_cleanup_message_ Hv__BasisDisk *d = point_disk(c, name);
+	uint64_t bytes = (d->bytes + SECTOR - 1) / SECTOR * SECTOR;
 	struct server server;
 
-	finish_program(qemu_img_create(path, (d->bytes + SECTOR - 1) / SECTOR * SECTOR), path);
+	if (image)
+		image_do("create", file->image, bytes);
+	else
+		finish_program(qemu_img_create(path, bytes), path);
 	if (run->plan->files->instant) {
 		_cleanup_free_ char *base =
 		    fill_base(run->plan->name, run->plan->files->backup, name);
@@ -133,10 +169,11 @@ static void restore_disk(const struct contents *c, const Hv__BackupRun *run, con
 		path_sync(path);
 		return;
 	}
-	server_start_writing(&server, run->run_dir, run->plan->uuid, name, path);
+	server_start_writing(&server, run->run_dir, run->plan->uuid, name, image ? image : path);
 	disk_restore(c->repo, d, &server.nbd);
 	server_stop(&server, true);
-	path_sync(path);
+	if (!image)
+		path_sync(path);
 }
 
 static void restore_small(const struct contents *c, const Hv__VmPlan *plan, const Hv__NewFile *file,
@@ -163,7 +200,7 @@ void restore_files(const Hv__BackupRun *run)
 		return;
 	c = open_point(open_target(run, false), files->backup->uuid, files->backup->point, true);
 	umask(022); /* QEMU's user must be able to enter the folder */
-	folder_begin(files->folder, plan->uuid);
+	make_begin(plan);
 	for (size_t i = 0; i < files->n_files; i++)
 		activity.total += files->files[i]->bytes;
 	for (size_t i = 0; i < files->n_files; i++) {
@@ -171,7 +208,7 @@ void restore_files(const Hv__BackupRun *run)
 		_cleanup_free_ char *path = path_join(files->folder, file->name);
 
 		if (file->kind == HV__NEW_FILE__KIND__DISK)
-			restore_disk(&c, run, file->name, path);
+			restore_disk(&c, run, file, path);
 		else
 			restore_small(&c, plan, file, path);
 	}
@@ -181,6 +218,5 @@ void restore_files(const Hv__BackupRun *run)
 		file_delete(mark); /* of an earlier try */
 		file_finish(file_create(mark), mark);
 	}
-	firmware_adopt(plan);
-	path_sync(files->folder);
+	make_finish(plan);
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs qemu-nbd, which dies with this program, on a socket in a folder that only root can enter. */
+/* Runs a server, which dies with this program, on a socket in a folder that only root can enter. */
 #include "hypervisor/vm_backup/vm_backup.h"
+
+#include "hypervisor/ceph/rbd_program.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,26 +30,20 @@ static char *option_value(const char *text)
 	return value;
 }
 
-/* qemu-nbd writes its pid file when the image is open and the socket listens. */
-static void serve(struct server *s, const char *run_dir, const char *id, const char *name,
-		  const char *const more[])
+/* Returns the file that the server makes when the image is open and the socket listens. */
+static char *make_socket_folder(struct server *s, const char *run_dir, const char *id)
 {
-	const char *argv[18] = {"env",		 KEEP_BUFFERS, "qemu-nbd", "--shared=8",
-				"--export-name", name,	       "--socket"};
-	_cleanup_free_ char *pid_file = NULL;
-	size_t n = 7;
-
 	/* A run that was killed has left the same one. */
 	s->folder = hv_xasprintf("%s/backup-%s", run_dir, id);
 	if (mkdir(s->folder, 0700) != 0 && errno != EEXIST)
 		fail_errno("create", s->folder);
 	folder_clear(s->folder);
-	argv[n++] = s->socket = path_join(s->folder, "socket");
-	argv[n++] = "--pid-file";
-	argv[n++] = pid_file = path_join(s->folder, "pid");
-	while (*more)
-		argv[n++] = *more++;
-	s->program = program_start(argv, NULL, 0);
+	s->socket = path_join(s->folder, "socket");
+	return path_join(s->folder, "pid");
+}
+
+static void connect_when_ready(struct server *s, const char *name, const char *pid_file)
+{
 	while (access(pid_file, F_OK) != 0 && !program_wait(s->program, START_POLL_MS))
 		continue;
 	if (program_wait(s->program, 0)) {
@@ -58,6 +54,32 @@ static void serve(struct server *s, const char *run_dir, const char *id, const c
 	}
 	nbd_open(&s->nbd, s->socket, name);
 	s->nbd.request_bytes = REQUEST_BYTES;
+}
+
+static void serve(struct server *s, const char *run_dir, const char *id, const char *name,
+		  const char *const more[])
+{
+	_cleanup_free_ char *pid_file = make_socket_folder(s, run_dir, id);
+	const char *argv[18] = {"env", KEEP_BUFFERS, "qemu-nbd", "--shared=8", "--export-name",
+				name,  "--socket",   s->socket,	 "--pid-file", pid_file};
+	size_t n = 10;
+
+	while (*more)
+		argv[n++] = *more++;
+	s->program = program_start(argv, NULL, 0);
+	connect_when_ready(s, name, pid_file);
+}
+
+static void serve_image(struct server *s, const char *run_dir, const char *id, xmlNodePtr disk)
+{
+	_cleanup_free_ char *pid_file = make_socket_folder(s, run_dir, id);
+	char *names[] = {(char *)device_key(disk), s->socket, pid_file};
+	Hv__RbdImage request = image_request(source_image(disk));
+
+	request.names = names;
+	request.n_names = ARRAY_SIZE(names);
+	s->program = rbd_program_start("serve", &request, RBD_CALL_S);
+	connect_when_ready(s, device_key(disk), pid_file);
 }
 
 /* This host's cache may have what another host has overwritten since, and filling it costs time. */
@@ -85,6 +107,10 @@ void server_start_reading(struct server *s, const char *run_dir, const char *id,
 	    hv_xasprintf("driver=%s,force-share=on,file.driver=%s,file.filename=%s", driver,
 			 device ? "host_device" : "file", file);
 
+	if (source_image(disk)) {
+		serve_image(s, run_dir, id, disk);
+		return;
+	}
 	serve(s, run_dir, id, device_key(disk),
 	      (const char *const[]){"--read-only", cache_option(path), "--image-opts", options,
 				    bitmap ? "--bitmap" : NULL, bitmap, NULL});
@@ -96,7 +122,8 @@ void server_start_writing(struct server *s, const char *run_dir, const char *id,
 			  const char *path)
 {
 	serve(s, run_dir, id, name,
-	      (const char *const[]){"--format=qcow2", cache_option(path), path, NULL});
+	      (const char *const[]){cache_option(path), path,
+				    *path == '/' ? "--format=qcow2" : NULL, NULL});
 }
 
 void server_stop(struct server *s, bool written)

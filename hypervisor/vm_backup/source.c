@@ -24,7 +24,8 @@ const char *source_obstacle(xmlNodePtr disk, bool live)
 		return "is encrypted, and would be restored in plain text";
 	if (tree_is(disk, NULL, "device", "lun"))
 		return "is passed through to the guest";
-	if (!live && (*device_source(disk) != '/' || tree_child(source, "slices")))
+	if (!live && !source_image(disk) &&
+	    (*device_source(disk) != '/' || tree_child(source, "slices")))
 		return "is no whole file or device, and is read only while the VM runs";
 	return NULL;
 }
@@ -34,4 +35,22 @@ bool source_has_bitmap(xmlNodePtr disk, const char *bitmap, const char *origin)
 {
 	return tree_is(disk, "driver", "type", "qcow2") && *origin &&
 	       strcmp(origin, device_source(disk)) == 0 && bitmap_of_image_is_sound(origin, bitmap);
+}
+
+const char *source_image(xmlNodePtr disk)
+{
+	return rbd_disk_is_plain(disk) ? disk_image(disk) : NULL;
+}
+
+uint8_t *source_image_changes(xmlNodePtr disk, uint64_t bytes, const char *bitmap,
+			      const char *origin)
+{
+	const char *image = source_image(disk);
+	struct image_facts facts;
+
+	if (!image || !*origin)
+		return NULL;
+	facts = image_facts(image);
+	return strcmp(facts.identity, origin) == 0 ? image_changes(image, bytes, bitmap, NULL)
+						   : NULL;
 }

@@ -14,6 +14,7 @@
 
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/guest/freeze.h"
+#include "hypervisor/vm_backup/image.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <jansson.h>
@@ -37,12 +38,28 @@ bool source_has(const struct source *s, xmlNodePtr disk);
 const char *source_obstacle(xmlNodePtr disk, bool live);
 /* For a stopped VM. `origin` is the layer in which the bitmap was made. */
 bool source_has_bitmap(xmlNodePtr disk, const char *bitmap, const char *origin);
+/* "POOL/IMAGE" if the disk is a whole raw image of Ceph; else NULL. */
+const char *source_image(xmlNodePtr disk);
+/* For a stopped VM: the changes of such an image since the basis; else NULL. The caller frees. */
+uint8_t *source_image_changes(xmlNodePtr disk, uint64_t bytes, const char *bitmap,
+			      const char *origin);
 
 /* ---- source_live.c */
+struct live_image {
+	struct image_facts facts;
+	uint64_t bytes;
+	char *trouble;	  /* why it is not tracked; "": it is; NULL: not known yet */
+	bool prepared;	  /* it has the next bitmap and snapshot */
+	uint8_t *changes; /* since the former job or basis; NULL: not known */
+	uint8_t
+	    *window; /* where the latest job may differ from its snapshot; NULL: there was no job */
+};
 /* The pointers are valid until the next look. */
 struct live_disk {
 	const char *name, *layer; /* the top one */
 	xmlNodePtr top;
+	const json_t *node;
+	struct live_image *image; /* NULL: it is none of Ceph */
 	uint64_t bytes;
 	bool tracked;	  /* it can have a bitmap */
 	bool incremental; /* it has the latest one, which can be trusted */
@@ -53,11 +70,16 @@ struct live {
 	const struct source *source;
 	enum pull_user user;
 	char *prefix, *bitmap; /* of the caller's bitmaps; the latest */
+	bool tracks_images;
+	char **others; /* prefixes of other targets, whose snapshots stay */
+	size_t n_others;
 
 	virDomainPtr domain;
 	char *folder, *socket; /* of the scratch files; of the job */
 	int turn;
-	bool had_turn;
+	bool had_turn, had_job;
+	char *next; /* the bitmap that the next job begins */
+	struct live_image images[FILES_MAX];
 	json_t *nodes;
 	xmlDocPtr doc;
 	struct live_disk disks[FILES_MAX];
@@ -68,7 +90,10 @@ struct live {
 void live_connect(struct live *l, const char *uri, const char *uuid);
 /* Before each job, because somebody may change the VM with virsh between two. */
 void live_look(struct live *l);
-/* Sets `incremental` and `changed_bytes`. `origin` is the layer in which the bitmap was made. */
+/*
+ * Sets `incremental` and `changed_bytes`; for an image also `tracked` and `layer`. `origin` is the layer
+ * in which the bitmap was made. No live_tidy() may follow before the job.
+ */
 void live_find_bitmap(const struct live *l, struct live_disk *d, const char *origin);
 /* False: another program's job is open. */
 bool live_try_turn(struct live *l);
@@ -83,9 +108,19 @@ struct live_job {
 	struct not_frozen cause;
 };
 void live_begin(struct live *l, struct live_job *job);
+/* In a job, for an incremental disk: sets the bit of each chunk that has changed. */
+void live_mark_changes(const struct live *l, const struct live_disk *d, uint32_t chunk_bytes,
+		       uint8_t *bits);
 /* Ends the job, and the turn. */
 void live_end(struct live *l);
 /* Removes the bitmaps that had this prefix at the last look, but for the latest. */
 void live_tidy(const struct live *l, const char *prefix);
+
+/* ---- source_image.c, for source_live.c */
+void live_image_find(const struct live *l, struct live_disk *d, const char *origin);
+/* Before a job begins, and right after that. */
+void live_images_prepare(struct live *l);
+void live_images_take(struct live *l);
+void live_images_tidy(const struct live *l);
 
 #endif

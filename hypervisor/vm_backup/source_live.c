@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_backup/source.h"
 
+#include "backup/nbd.h"
 #include "backup/repo/store.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/conn.h"
@@ -62,6 +63,10 @@ void live_find_bitmap(const struct live *l, struct live_disk *d, const char *ori
 
 	d->incremental = false;
 	d->changed_bytes = 0;
+	if (d->image) {
+		live_image_find(l, d, origin);
+		return;
+	}
 	for (xmlNodePtr layer = d->top; layer; layer = layer_below(layer)) {
 		const json_t *bitmap = bitmap_find(node_of(l, layer), l->bitmap);
 
@@ -95,11 +100,15 @@ static void add_live_disk(struct live *l, const char *name)
 		fail(HV_LIMIT, "the VM has more than %d disks", FILES_MAX);
 	if (!top)
 		fail(HV_TRY_AGAIN, "the running VM has no disk %s", name);
-	l->disks[l->count++] = (struct live_disk){.name = name,
-						  .layer = device_source(top),
-						  .top = top,
-						  .bytes = size_of(l, name, node_of(l, top)),
-						  .tracked = can_have_bitmap(node_of(l, top))};
+	l->disks[l->count] = (struct live_disk){.name = name,
+						.layer = device_source(top),
+						.top = top,
+						.node = node_of(l, top),
+						.bytes = size_of(l, name, node_of(l, top)),
+						.tracked = can_have_bitmap(node_of(l, top))};
+	if (l->tracks_images && source_image(top))
+		l->disks[l->count].image = &l->images[l->count];
+	l->count++;
 }
 
 void live_look(struct live *l)
@@ -125,6 +134,7 @@ void live_look(struct live *l)
 void live_tidy(const struct live *l, const char *prefix)
 {
 	bitmaps_remove_others(l->domain, l->nodes, prefix, l->bitmap);
+	live_images_tidy(l);
 }
 
 /* ---- libvirt's job */
@@ -139,8 +149,9 @@ static char *checkpoint_xml(const struct live *l, const char *name, bool is_new)
 	if (!is_new)
 		tree_set_number(tree_add(root, "creationTime"), 1);
 	for (const struct live_disk *d = l->disks; d < l->disks + l->count; d++) {
-		xmlNodePtr disk =
-		    (is_new ? d->tracked : d->incremental) ? tree_add(disks, "disk") : NULL;
+		xmlNodePtr disk = !d->image && (is_new ? d->tracked : d->incremental)
+				      ? tree_add(disks, "disk")
+				      : NULL;
 
 		if (!disk)
 			continue;
@@ -167,9 +178,10 @@ static char *backup_xml(const struct live *l, bool all)
 		tree_set(disk, NULL, "name", d->name);
 		tree_set(disk, NULL, "backup", "yes");
 		tree_set(disk, NULL, "type", "file");
-		tree_set(disk, NULL, "backupmode", d->incremental ? "incremental" : "full");
+		tree_set(disk, NULL, "backupmode",
+			 d->incremental && !d->image ? "incremental" : "full");
 		tree_set(tree_add(disk, "scratch"), NULL, "file", scratch);
-		if (!d->incremental)
+		if (!d->incremental || d->image)
 			continue;
 		tree_set(disk, NULL, "incremental", l->bitmap);
 		tree_set(disk, NULL, "exportbitmap", LIVE_CHANGES);
@@ -197,6 +209,13 @@ static void make_scratch_files(struct live *l, bool all)
 			fail_in_folder(l);
 }
 
+static char *new_bitmap(const struct live *l)
+{
+	_cleanup_free_ char *suffix = random_hex(16);
+
+	return hv_xasprintf("%s%s", l->prefix, suffix);
+}
+
 void live_connect(struct live *l, const char *uri, const char *uuid)
 {
 	virConnectPtr v = virConnectOpen(uri);
@@ -204,6 +223,7 @@ void live_connect(struct live *l, const char *uri, const char *uuid)
 	l->domain = v ? virDomainLookupByUUIDString(v, uuid) : NULL;
 	if (!l->domain)
 		fail_libvirt(l, "the VM");
+	l->next = new_bitmap(l);
 	l->folder = pull_folder(l->domain);
 	l->socket = pull_path(l->domain, PULL_SOCKET);
 	l->turn = pull_turn_open(l->domain);
@@ -228,12 +248,12 @@ bool live_try_turn(struct live *l)
 
 void live_begin(struct live *l, struct live_job *job)
 {
-	_cleanup_free_ char *suffix = random_hex(16), *xml = backup_xml(l, job->all), *error = NULL;
-	char *next = hv_xasprintf("%s%s", l->prefix, suffix);
-	_cleanup_free_ char *checkpoint = checkpoint_xml(l, next, true);
+	_cleanup_free_ char *xml = backup_xml(l, job->all), *error = NULL;
+	_cleanup_free_ char *checkpoint = checkpoint_xml(l, l->next, true);
 	struct freeze *frozen = NULL;
 
 	job->cause = (struct not_frozen){true, "the freeze has ended early"};
+	live_images_prepare(l);
 	make_scratch_files(l, job->all);
 	declare_checkpoint(l);
 	if (job->freeze)
@@ -246,8 +266,21 @@ void live_begin(struct live *l, struct live_job *job)
 	if (error)
 		fail(virDomainIsActive(l->domain) == 1 ? HV_HYPERVISOR : HV_TRY_AGAIN,
 		     "libvirt begins no backup: %s", error);
+	live_images_take(l);
 	free(l->bitmap);
-	l->bitmap = next;
+	l->bitmap = l->next;
+	l->next = new_bitmap(l);
+	l->had_job = true;
+}
+
+void live_mark_changes(const struct live *l, const struct live_disk *d, uint32_t chunk_bytes,
+		       uint8_t *bits)
+{
+	if (d->image)
+		changes_mark(d->image->changes, d->bytes, chunk_bytes, bits);
+	else
+		nbd_find_changes(&(struct nbd){.name = d->name, .bytes = d->bytes}, l->socket,
+				 LIVE_CHANGES, chunk_bytes, bits);
 }
 
 void live_end(struct live *l)

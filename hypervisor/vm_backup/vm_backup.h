@@ -38,6 +38,7 @@ struct reading {
 Hv__BackupResult *read_vm(const Hv__BackupRun *run);
 /* Does this <disk> go into the point? */
 bool is_stored(const struct reading *r, xmlNodePtr disk);
+void add_note(struct reading *r, const char *text, const char *disk);
 /* Adds a disk with everything unread. */
 Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);
 
@@ -45,7 +46,7 @@ Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes);
 void read_live(struct reading *r);
 void read_stopped(struct reading *r);
 
-/* ---- server.c: qemu-nbd, for a disk that no VM has open. `id` names the folder of its socket. */
+/* ---- server.c: qemu-nbd or rbd-volume, for a disk that no VM has open. `id` names the folder of its socket. */
 struct server {
 	struct program *program;
 	char *folder, *socket;
@@ -54,6 +55,7 @@ struct server {
 /* Takes no lock, so the VM may start meanwhile. `bitmap` is exported too, unless it is NULL. */
 void server_start_reading(struct server *s, const char *run_dir, const char *id, xmlNodePtr disk,
 			  const char *bitmap);
+/* `path` is that of a qcow2 image, or "json:" and a block node. */
 void server_start_writing(struct server *s, const char *run_dir, const char *id, const char *name,
 			  const char *path);
 void server_stop(struct server *s, bool written);
@@ -108,7 +110,15 @@ Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery 
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 void restore_files(const Hv__BackupRun *run);
 
+/* ---- restore_pools.c. `then` is the point's definition. */
+/* Before plan_place(): gives the spec a pool, if the VM needs no folder. */
+void pools_choose(const struct contents *c, const Hv__BackupQuery *q, xmlDocPtr then);
+/* After it: each disk goes to its own pool. */
+void pools_place_disks(const Hv__BackupQuery *q, xmlDocPtr then, xmlDocPtr doc, Hv__VmPlan *plan);
+
 /* ---- replace.c. The new definition is in the plan's Replacement. */
 Hv__BackupPlan *replace_plan(const Hv__BackupRun *run);
+/* The parent of the new folder, unless one is named. */
+char *replace_folder(const Hv__BackupQuery *q);
 
 #endif

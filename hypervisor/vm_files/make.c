@@ -142,3 +142,18 @@ void make_files(const Hv__VmPlan *plan)
 		make_each(plan);
 	make_finish(plan);
 }
+
+bool files_have_firmware_copy(const Hv__VmFiles *files)
+{
+	return files_count(files, HV__NEW_FILE__KIND__TPM) ||
+	       (*files->pool && files_count(files, HV__NEW_FILE__KIND__NVRAM));
+}
+
+bool files_lie_beside(const Hv__VmFiles *files, const char *path)
+{
+	for (size_t i = 0; rbd_is_object(path) && i < files->n_files; i++)
+		if (*files->files[i]->image &&
+		    storage_lies_in(path + strlen(HV_RBD), files->files[i]->image))
+			return true;
+	return storage_lies_in(path, files->folder);
+}

@@ -106,19 +106,19 @@ static void isolate(xmlDocPtr doc, Hv__VmFiles *files)
 }
 
 /* A VM in a pool has its NVRAM on each host, and a shared copy (firmware.h). */
-static char *nvram_path(const Hv__VmFiles *files)
+char *plan_nvram_path(const char *folder, bool in_pool)
 {
-	const char *name = basename(files->folder);
+	const char *name = basename(folder);
 
-	if (!*files->pool)
-		return path_join(files->folder, NVRAM_NAME);
+	if (!in_pool)
+		return path_join(folder, NVRAM_NAME);
 	return hv_xasprintf(KEPT_NVRAM_FOLDER "%.*s-" NVRAM_NAME,
 			    (int)(strlen(name) - strlen(VM_FOLDER_SUFFIX)), name);
 }
 
 static void place_files(xmlDocPtr doc, const Hv__VmFiles *files)
 {
-	_cleanup_free_ char *nvram = nvram_path(files);
+	_cleanup_free_ char *nvram = plan_nvram_path(files->folder, *files->pool);
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
 		xmlNodePtr source = tree_child(disk, "source");

@@ -59,6 +59,13 @@ char *rbd_ask(const char *verb, const Hv__RbdImage *image)
 	return ask_with(verb, image, -1);
 }
 
+void rbd_do_in_storage(const char *verb, const char *image)
+{
+	_cleanup_message_ Hv__RbdImage *found = rbd_in_storage(image);
+
+	rbd_do(verb, found);
+}
+
 void rbd_read_into(const char *image, int fd)
 {
 	_cleanup_message_ Hv__RbdImage *found = rbd_in_storage(image);
@@ -166,6 +173,13 @@ void rbd_delete_firmware(const Hv__VmPlan *plan)
 	copy = kept_firmware_copy(&kept, plan->uuid);
 	if (rbd_is_object(copy))
 		firmware_state_delete(copy);
+	for (int torn = 0; rbd_is_object(copy) && rbd_pools_keep_files(copy) && torn <= 1; torn++) {
+		_cleanup_free_ char *state =
+		    hv_xasprintf(HV_RBD "%s/%s" REPLICA_SUFFIX "%s", kept_first_image(&kept),
+				 plan->uuid, torn ? REPLICA_TORN : "");
+
+		small_file_delete(state);
+	}
 }
 
 /* The copy is named after a new image, so it is never that of the VM that a restore was to replace. */
@@ -183,7 +197,9 @@ void rbd_undo(const Hv__VmPlan *plan)
 	for (size_t i = 0; *plan->files->pool && i < plan->files->n_files; i++)
 		undo_firmware(plan, plan->files->files[i]);
 	for (size_t i = 0; i < plan->files->n_files; i++)
-		if (*plan->files->files[i]->image)
+		if (*plan->files->files[i]->image && plan->files->replacement)
+			rbd_do_in_storage("remove", plan->files->files[i]->image);
+		else if (*plan->files->files[i]->image)
 			rbd_do("remove", image_of(plan, plan->files->files[i]->image));
 }
 

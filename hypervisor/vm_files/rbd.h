@@ -14,6 +14,7 @@ void rbd_do(const char *verb, const Hv__RbdImage *image);
 
 /* The way to "POOL/IMAGE" with the key of its storage. The caller frees. */
 Hv__RbdImage *rbd_in_storage(const char *image);
+void rbd_do_in_storage(const char *verb, const char *image);
 /* Copies the bytes of such an image into an empty file. */
 void rbd_read_into(const char *image, int fd);
 void rbd_fetch(const char *image, const char *new_path);
@@ -26,7 +27,7 @@ void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec);
 void rbd_import(const char *image, uint64_t bytes, const char *from, const char *format);
 /* Turns the files in the VM's folder into their images. One without a file must be in the pool already. */
 void rbd_make(const Hv__VmPlan *plan);
-/* Deletes the VM's firmware state, if that is in a pool. */
+/* Deletes the VM's firmware state, and the state of a copy's keeper, if they are in a pool. */
 void rbd_delete_firmware(const Hv__VmPlan *plan);
 void rbd_undo(const Hv__VmPlan *plan);
 /* Runs "check-remove" or "remove" on the images that go with the VM. */

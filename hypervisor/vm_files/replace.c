@@ -2,6 +2,7 @@
 /* The files of a restore in place, right before and after the VM gets its new definition. */
 #include "hypervisor/vm_files/vm_files.h"
 
+#include "hypervisor/vm_files/rbd.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
@@ -40,7 +41,7 @@ static void carry_firmware(const Hv__VmPlan *plan)
 	_cleanup_message_ Hv__FirmwareFiles *to = firmware_files(plan->xml, strlen(plan->xml));
 	_cleanup_message_ Hv__FirmwareState *state = NULL;
 
-	if (from && to && *from->copy && storage_lies_in(to->copy, plan->files->folder))
+	if (from && to && *from->copy && files_lie_beside(plan->files, to->copy))
 		state = firmware_state_read(from->copy);
 	if (state)
 		firmware_state_write(to->copy, state);
@@ -53,10 +54,12 @@ void replace_ready(const Hv__VmPlan *plan)
 	for (size_t i = 0; i < files->n_files; i++) {
 		_cleanup_free_ char *path = path_join(files->folder, files->files[i]->name);
 
-		if (!firmware_is_file(files->files[i]))
+		if (*files->files[i]->image)
+			rbd_do_in_storage("size", files->files[i]->image);
+		else if (!firmware_is_file(files->files[i]))
 			close(file_open(path));
 	}
-	if (files_count(files, HV__NEW_FILE__KIND__TPM))
+	if (files_have_firmware_copy(files))
 		renew_firmware(plan);
 	else
 		carry_firmware(plan);
@@ -79,12 +82,32 @@ static void check_unused(const char *path)
 	close(fd);
 }
 
+/* An image, a snapshot of one, or an object. Ceph refuses to delete an image that is open. */
+static void drop_in_pool(const char *name)
+{
+	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, name);
+	_cleanup_message_ Hv__RbdImage *image = rbd_in_storage(name);
+	char *at = strchr(image->name, '@');
+
+	if (at) {
+		*at = '\0';
+		message_set(&image->snapshot, at + 1);
+	}
+	rbd_do(at ? "unsnapshot" : "remove", image);
+	small_file_delete(firmware);
+	small_file_delete(name);
+}
+
 /* The step has asked who else needs the file. */
 void replace_drop(const Hv__VmPlan *plan)
 {
 	const Hv__Replacement *r = plan->files->replacement;
+	const char *last = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "";
 
-	replace_drop_file(r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "", plan->uuid);
+	if (rbd_is_object(last))
+		drop_in_pool(last);
+	else
+		replace_drop_file(last, plan->uuid);
 }
 
 void replace_drop_file(const char *path, const char *uuid)

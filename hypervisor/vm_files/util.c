@@ -3,10 +3,12 @@
 
 #include "hypervisor/disk/sync.h"
 #include "proto/texts.h"
+#include "proto/storage_kind.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -60,9 +62,15 @@ void progress_keep_room(const char *folder)
 	reserve = half < RESERVE_BYTES ? half : RESERVE_BYTES;
 }
 
+static unsigned shown;
+
+void progress_mute(void)
+{
+	shown = UINT_MAX;
+}
+
 void progress(uint64_t done, uint64_t total)
 {
-	static unsigned shown;
 	uint64_t of_part =
 	    (piece_index * 100 + (done < total ? done * 100 / total : 100)) / piece_count;
 	unsigned percent = (unsigned)((part_index * 100 + of_part) / part_count);
@@ -101,7 +109,7 @@ char *path_folder(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
-	if (*path != '/')
+	if (*path != '/' && !(slash && storage_kind_at(path) == STORAGE_KIND_RBD))
 		fail(HV_BAD_INPUT, "'%s' is not an absolute path", path);
 	return hv_xstrndup(path, slash > path ? (size_t)(slash - path) : 1);
 }

@@ -26,6 +26,8 @@ void progress_next_half(void);
 /* The present part has `count` pieces, and piece `index` begins. */
 void progress_piece(size_t index, size_t count);
 void progress(uint64_t done, uint64_t total);
+/* For a program whose output is a stream of frames. */
+void progress_mute(void);
 /* From now on progress() fails before the file system of `folder` (borrowed) fills up. */
 void progress_keep_room(const char *folder);
 /* Waits for qemu-img, and passes its progress on. */

@@ -35,6 +35,7 @@ Hv__VmPlan *plan_make(const Hv__VmSpec *spec);
 /* The same in two steps, between which the caller makes a portable definition and lists its files. */
 Hv__VmPlan *plan_new(const Hv__VmSpec *spec);
 void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec);
+char *plan_nvram_path(const char *folder, bool in_pool);
 /* `network`: "br0" or "network:default". */
 void plan_connect(xmlNodePtr interface, const char *network);
 
@@ -59,6 +60,7 @@ bool folder_has_only(const char *folder, const char *prefix);
 void folder_discard(const char *folder, const char *uuid);
 /* The files of a copy's keeper (hypervisor/vm_replica/keep.h) begin with the UUID and this. */
 #define REPLICA_SUFFIX ".replica"
+#define REPLICA_TORN ".torn"
 void folder_delete_replica_files(const char *folder, const char *uuid);
 
 /* ---- work_folder.c: the folder of a new VM whose files go to a pool */
@@ -137,6 +139,10 @@ void make_check_shared(const Hv__VmPlan *plan);
 void make_begin(const Hv__VmPlan *plan);
 void make_finish(const Hv__VmPlan *plan);
 void make_files(const Hv__VmPlan *plan);
+/* Do some of the new files end up in the shared copy of the firmware's state? */
+bool files_have_firmware_copy(const Hv__VmFiles *files);
+/* Is that file in the new folder, or that object named after a new image? */
+bool files_lie_beside(const Hv__VmFiles *files, const char *path);
 void delete_check(const Hv__VmPlan *plan);
 void delete_files(const Hv__VmPlan *plan);
 

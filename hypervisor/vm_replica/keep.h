@@ -125,7 +125,23 @@ void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level
 void levels_check_room(const struct keeper *k);
 char *disk_stamp(const struct keeper *k, const Hv__KeptDisk *d);
 
-/* ---- keep_places.c: folders, and the small files */
+/* ---- keep_pool.c: images of Ceph, whose paths are "rbd:POOL/IMAGE". The first three also take a file's. */
+bool disk_exists(const char *path);
+/* NULL: there is no such image. Of an overlay only `bytes` is known. */
+const struct image_facts *pooled_look(const char *path, enum level level);
+/* After another program may have changed it. */
+void pooled_forget(const char *path);
+void pooled_make(const struct keeper *k, const char *path, enum level level, uint64_t bytes);
+void pooled_delete(const char *path, enum level level);
+uint64_t pooled_used(const char *path);
+/* Fails unless the pool has `need` beyond what is spared for running VMs. */
+void pooled_check_room(const char *path, uint64_t need);
+void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryData seed);
+
+/* ---- keep_places.c: folders, and the small files. A pool has no folders: there one only names images. */
+/* The path of a new disk, and of the seed. */
+char *place_disk_path(const char *folder, const char *name);
+char *place_seed_path(const char *folder, const char *uuid);
 /* The VM's folder on the granted storage of that name; "": the default. */
 char *place_folder(const Hv__KeepDuty *grant, const char *storage, const char *name,
 		   const char *link);

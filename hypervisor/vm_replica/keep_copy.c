@@ -8,6 +8,7 @@
  */
 #include "hypervisor/vm_replica/keep.h"
 
+#include "hypervisor/backup/bitmap.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_guest.h"
 #include "hypervisor/vm_replica/host_files.h"
@@ -61,6 +62,8 @@ static bool was_touched(const struct keeper *k, const Hv__KeptDisk *d)
 
 void copy_need_untouched(const struct keeper *k)
 {
+	KEPT_EACH (d, k->copy)
+		pooled_forget(d->path);
 	KEPT_EACH (d, k->copy)
 		if (was_touched(k, d))
 			fail(HV_TRY_AGAIN,
@@ -150,23 +153,26 @@ static void remove_gone(struct keeper *k)
 	}
 }
 
-/* The file of a disk that only this VM writes to; NULL: it is no such disk. */
-static const char *own_file(xmlNodePtr disk)
+/* The path of a disk that only this VM writes to, malloc'ed; NULL: it is no such disk. */
+static char *own_file(xmlNodePtr disk)
 {
 	return disk && tree_is_element(disk, "disk") && disk_is_own(disk) &&
-		       *device_source(disk) == '/' && tree_is(disk, "driver", "type", "qcow2")
-		   ? device_source(disk)
+		       (source_image(disk) ||
+			(*device_source(disk) == '/' && tree_is(disk, "driver", "type", "qcow2")))
+		   ? disk_path(disk)
 		   : NULL;
 }
 
 static char *new_path(const struct keeper *k, const Hv__RoundDisk *disk)
 {
 	_cleanup_free_ char *folder = place_new_folder(k, disk->place);
-	char *path = hv_xasprintf("%s/%s.qcow2", folder, disk->name);
+	char *path = place_disk_path(folder, disk->name);
 
-	for (unsigned i = 2; file_exists(path); i++) {
+	for (unsigned i = 2; disk_exists(path); i++) {
+		_cleanup_free_ char *name = hv_xasprintf("%s-%u", disk->name, i);
+
 		free(path);
-		path = hv_xasprintf("%s/%s-%u.qcow2", folder, disk->name, i);
+		path = place_disk_path(folder, name);
 	}
 	return path;
 }
@@ -175,8 +181,8 @@ static char *new_path(const struct keeper *k, const Hv__RoundDisk *disk)
 static void add_announced(struct keeper *k, xmlDocPtr own, const Hv__RoundDisk *disk)
 {
 	xmlNodePtr mine = device_find(own, disk->name);
-	const char *planned = own_file(mine);
-	_cleanup_free_ char *path = planned && (k->duty->keep->of_host || !file_exists(planned))
+	_cleanup_free_ char *planned = own_file(mine);
+	_cleanup_free_ char *path = planned && (k->duty->keep->of_host || !disk_exists(planned))
 					? hv_xstrdup(planned)
 					: new_path(k, disk);
 	Hv__KeptDisk *d;
@@ -336,16 +342,19 @@ static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 	message_freep(&k->copy);
 	k->copy = copy;
 	TREE_NAMED (disk, tree_section(own, "devices"), "disk") {
+		_cleanup_free_ char *path = own_file(disk);
 		Hv__KeptDisk *d;
 
-		if (!own_file(disk) || is_skipped(k->duty->keep, device_key(disk)))
+		if (!path || is_skipped(k->duty->keep, device_key(disk)))
 			continue;
-		place_prepare(k, own_file(disk));
-		if (!file_exists(own_file(disk))) {
+		place_prepare(k, path);
+		if (!disk_exists(path)) {
 			whole = false;
 			continue;
 		}
-		d = add_kept(copy, device_key(disk), own_file(disk));
+		d = add_kept(copy, device_key(disk), path);
+		if (rbd_image_at(path)) /* it was the source until now */
+			image_tidy(rbd_image_at(path), REPLICA_BITMAP_PREFIX, NULL, 0);
 		level_delete(k, d, LEVEL_ROUND);
 		level_delete(k, d, LEVEL_LAYER);
 		d->bytes = level_bytes(k, d, LEVEL_DISK);
@@ -362,7 +371,7 @@ static bool has_moved(const struct keeper *k)
 	_cleanup_doc_ xmlDocPtr own = xml_read(definition_of(k, k->copy->latest));
 
 	KEPT_EACH (d, k->copy) {
-		const char *path = own_file(device_find(own, d->name));
+		_cleanup_free_ char *path = own_file(device_find(own, d->name));
 
 		if (d->bytes && path && strcmp(path, d->path) != 0)
 			return true;
@@ -373,7 +382,7 @@ static bool has_moved(const struct keeper *k)
 static bool has_lost_a_file(const struct keeper *k)
 {
 	KEPT_EACH (d, k->copy) {
-		if (d->bytes && !file_exists(d->path)) {
+		if (d->bytes && !disk_exists(d->path)) {
 			place_prepare(k, d->path);
 			return true;
 		}
@@ -443,7 +452,8 @@ static void load(struct keeper *k)
  */
 static void sync_files(const struct keeper *k)
 {
-	path_sync(k->home);
+	if (!rbd_image_at(k->home))
+		path_sync(k->home);
 	KEPT_EACH (d, k->copy)
 		for (enum level level = LEVEL_DISK; level <= LEVEL_ROUND; level++)
 			level_sync(k, d, level);

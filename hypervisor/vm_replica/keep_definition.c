@@ -9,6 +9,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
 #include "proto/network_name.h"
+#include "proto/rbd_pools.h"
 
 #include <net/if.h>
 #include <string.h>
@@ -53,8 +54,14 @@ static const Hv__KeptDisk *in_round(const struct arrival *a, xmlNodePtr disk)
 
 static bool is_seed(const struct arrival *a, xmlNodePtr disk)
 {
-	return a->has_seed && !disk_is_written(disk) &&
-	       is_named_as_seed(tree_get(disk, "source", "file"));
+	return a->has_seed && !disk_is_written(disk) && is_named_as_seed(device_source(disk));
+}
+
+static bool is_at(xmlNodePtr disk, const char *path)
+{
+	_cleanup_free_ char *its = disk_path(disk);
+
+	return strcmp(its, path) == 0;
 }
 
 /* The device of the same kind and key in `doc`, which may be NULL. */
@@ -205,12 +212,15 @@ static void connect_by_map(const struct arrival *a, xmlDocPtr own, xmlNodePtr ni
 static bool stays(const struct arrival *a, xmlNodePtr disk)
 {
 	const char *name = device_key(disk), *path = device_source(disk);
-	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL;
+	_cleanup_free_ char *folder = *path == '/' ? path_folder(path) : NULL,
+			    *image = disk_path(disk);
 
 	if (device_is_drive(disk) || copy_disk_named(a->copy, name) ||
 	    (disk_is_own(disk) && !is_skipped(a->grant, name)))
 		return false;
 	/* A disk that was left out before the first round was planned, and never made. */
+	if (disk_image(disk) && rbd_pools_keep_files(path))
+		return disk_exists(image);
 	return !folder || file_exists(path) || !place_is_mounted(a->grant, folder);
 }
 
@@ -231,7 +241,7 @@ static bool is_unchanged(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 	EACH_DEVICE (disk, own, "disk") {
 		const Hv__KeptDisk *d = in_round(a, disk);
 
-		if (d ? strcmp(d->path, device_source(disk)) != 0
+		if (d ? !is_at(disk, d->path)
 		      : !device_is_drive(disk) && !is_seed(a, disk) && !stays(a, disk))
 			return false;
 	}
@@ -248,22 +258,33 @@ static void take_source(xmlNodePtr device, xmlNodePtr own)
 	tree_set(device, NULL, "type", tree_get(own, NULL, "type"));
 	tree_copy_child(device, own, "source");
 	tree_copy_child(device, own, "backingStore");
+	tree_copy_child(device, own, "auth");
+	if (disk_image(own))
+		tree_set(device, "driver", "type", "raw");
+}
+
+static void put_at(xmlNodePtr disk, const char *path)
+{
+	if (rbd_image_at(path))
+		image_attach(disk, rbd_image_at(path));
+	else
+		tree_set(disk, "source", "file", path);
 }
 
 /* The other site decides whether the guest writes, so only a drive gets this site's medium. */
 static void place_disk(const struct arrival *a, xmlNodePtr disk, xmlNodePtr own)
 {
 	const Hv__KeptDisk *d = in_round(a, disk);
-	_cleanup_free_ char *seed = path_join(a->folder, SEED_NAME);
+	_cleanup_free_ char *seed = place_seed_path(a->folder, a->uuid);
 
-	if (d && own && strcmp(device_source(own), d->path) == 0) {
+	if (d && own && is_at(own, d->path)) {
 		take_source(disk, own);
 	} else if (d) {
-		tree_set(disk, "source", "file", d->path);
+		put_at(disk, d->path);
 	} else if (tree_child(disk, "source")) {
-		const char *path = tree_get(own, "source", "file");
+		_cleanup_free_ char *path = disk_path(own);
 
-		tree_set(disk, "source", "file", seed_belongs_to(path, a->uuid) ? path : seed);
+		put_at(disk, seed_belongs_to(device_source(own), a->uuid) ? path : seed);
 	} else if (own && device_is_drive(own) && tree_child(own, "source")) {
 		xmlFreeNode(xmlReplaceNode(disk, xmlDocCopyNode(own, disk->doc, 1)));
 	}
@@ -288,7 +309,7 @@ static void add_own_disk(xmlDocPtr doc, xmlNodePtr own)
 static void place_files(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(a->own, strlen(a->own));
-	_cleanup_free_ char *nvram = path_join(a->folder, NVRAM_NAME);
+	_cleanup_free_ char *nvram = plan_nvram_path(a->folder, rbd_image_at(a->folder));
 	xmlNodePtr disk = tree_child(tree_section(doc, "devices"), "disk");
 
 	for (xmlNodePtr next; disk; disk = next) {
@@ -350,22 +371,27 @@ static void check_free(const char *folder, const char *uuid)
 		     folder);
 }
 
-static void plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant, xmlNodePtr disk,
-		      Hv__KeptCopy *copy)
+/* Returns its folder. */
+static char *plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant, xmlNodePtr disk,
+		       Hv__KeptCopy *copy)
 {
-	const char *storage = place_of(offer->places, offer->n_places, device_source(disk));
-	_cleanup_free_ char *folder =
-	    place_folder(grant, storage, offer->word->name, offer->word->link);
+	_cleanup_free_ char *theirs = disk_path(disk);
+	const char *storage = place_of(offer->places, offer->n_places, theirs);
+	char *folder = place_folder(grant, storage, offer->word->name, offer->word->link);
 	Hv__KeptDisk *d = MESSAGE_NEW(kept_disk);
 
 	MESSAGE_APPEND(copy, disks, d);
 	d->name = hv_xstrdup(device_key(disk));
-	d->path = hv_xasprintf("%s/%s.qcow2", folder, d->name);
+	d->path = place_disk_path(folder, d->name);
 	d->bytes = 1; /* it is in the rounds, which will tell its size */
 	check_free(folder, offer->word->uuid);
 	if (strlen(d->path) > HV_PATH_MAX)
 		fail(HV_BAD_INPUT, "the paths of the VM's files would be longer than %d bytes",
 		     HV_PATH_MAX);
+	/* An image has no marker, and the other site chooses its name. */
+	if (rbd_image_at(d->path) && disk_exists(d->path))
+		fail(HV_EXISTS, "%s exists already: remove the replica, and add it again", d->path);
+	return folder;
 }
 
 char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
@@ -383,13 +409,16 @@ char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
 		fail(HV_BAD_INPUT, "the VM's name or UUID is invalid");
 	EACH_DEVICE (disk, doc, "disk")
 		if (disk_is_own(disk) && tree_child(disk, "source") &&
-		    !is_in(settings->skipped_disks, settings->n_skipped_disks, device_key(disk)))
-			plan_disk(offer, grant, disk, copy);
+		    !is_in(settings->skipped_disks, settings->n_skipped_disks, device_key(disk))) {
+			_cleanup_free_ char *its = plan_disk(offer, grant, disk, copy);
+
+			folder = folder ? folder : steal_ptr(its);
+		}
 	kept_read_doc(doc, &kept);
 	for (size_t i = 0; i < kept.count; i++)
 		has_seed |= kept.at[i].seed;
-	folder = copy->n_disks ? path_folder(copy->disks[0]->path)
-			       : place_folder(grant, "", word->name, word->link);
+	if (!folder)
+		folder = place_folder(grant, "", word->name, word->link);
 	check_free(folder, word->uuid);
 	return definition_adopt(
 	    &(struct arrival){offer->xml, "", word->uuid, word->name, grant,

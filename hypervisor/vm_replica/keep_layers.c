@@ -27,6 +27,9 @@ char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level
 
 	if (level == LEVEL_DISK)
 		return hv_xstrdup(d->path);
+	if (rbd_image_at(d->path))
+		return hv_xasprintf("%s" RBD_OVERLAY "%s", d->path,
+				    level == LEVEL_LAYER ? "layer" : "round");
 	folder = storage_kind_at(d->path) == STORAGE_KIND_DEVICE ? hv_xstrdup(k->home)
 								 : path_folder(d->path);
 	suffix = hv_xasprintf(".%s.%s", d->name, level == LEVEL_LAYER ? "layer" : "round");
@@ -37,13 +40,15 @@ bool level_exists(const struct keeper *k, const Hv__KeptDisk *d, enum level leve
 {
 	_cleanup_free_ char *path = level_path(k, d, level);
 
-	return file_exists(path);
+	return pooled_look(path, level) || file_exists(path);
 }
 
 void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level), *folder = path_folder(path);
 
+	if (rbd_image_at(path))
+		pooled_delete(path, level);
 	if (!file_exists(path))
 		return;
 	file_delete(path);
@@ -68,9 +73,12 @@ enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d)
 uint64_t level_bytes(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level);
+	const struct image_facts *image = pooled_look(path, level);
 	uint64_t bytes = 0;
 	int fd;
 
+	if (image)
+		return image->bytes;
 	if (!file_exists(path))
 		return level == LEVEL_DISK ? 0 : level_bytes(k, d, level - 1);
 	fd = file_open(path);
@@ -85,8 +93,10 @@ static json_t *chain_of(const struct keeper *k, const Hv__KeptDisk *d, enum leve
 	_cleanup_free_ char *path = level_path(k, d, level);
 	struct stat st;
 	bool device = stat(path, &st) == 0 && S_ISBLK(st.st_mode);
-	json_t *chain = json_pack("{ss s{ss ss}}", "driver", "qcow2", "file", "driver",
-				  device ? "host_device" : "file", "filename", path);
+	json_t *chain = rbd_image_at(path)
+			    ? image_node(rbd_image_at(path), level == LEVEL_DISK ? "raw" : "qcow2")
+			    : json_pack("{ss s{ss ss}}", "driver", "qcow2", "file", "driver",
+					device ? "host_device" : "file", "filename", path);
 	bool on_layer = level == LEVEL_ROUND && level_exists(k, d, LEVEL_LAYER);
 
 	if (!chain)
@@ -123,7 +133,7 @@ static void resize(const struct keeper *k, const Hv__KeptDisk *d, enum level lev
 	const char *const argv[] = {"qemu-img", "resize", "-q", "--shrink", image, size, NULL};
 
 	/* QEMU resizes no image with a bitmap that a crash has left open, and notes a cut in none. */
-	if (level == LEVEL_DISK)
+	if (level == LEVEL_DISK && !rbd_image_at(d->path))
 		bitmaps_remove_of_image(d->path, BITMAP_PREFIX);
 	finish(program_start(argv, NULL, 0), "resize", d);
 }
@@ -142,9 +152,15 @@ void level_make(const struct keeper *k, const Hv__KeptDisk *d, enum level level,
 	_cleanup_free_ char *path = level_path(k, d, level), *folder = path_folder(path);
 	_cleanup_free_ char *partial = state_path(k, folder, ".partial");
 
-	if (file_exists(path)) {
-		if (level_bytes(k, d, level) != bytes)
-			resize(k, d, level, bytes);
+	if (level_exists(k, d, level)) {
+		if (level_bytes(k, d, level) == bytes)
+			return;
+		resize(k, d, level, bytes);
+		pooled_forget(path);
+		return;
+	}
+	if (rbd_image_at(path)) {
+		pooled_make(k, path, level, bytes);
 		return;
 	}
 	if (storage_kind_at(path) == STORAGE_KIND_DEVICE)
@@ -159,23 +175,31 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level), *below = level_path(k, d, level - 1);
 	_cleanup_free_ char *image = NULL;
+	bool first = level == LEVEL_ROUND && !level_exists(k, d, LEVEL_LAYER);
+	enum level into = level - 1;
 	struct program *p;
 
-	if (!file_exists(path))
+	if (!level_exists(k, d, level))
 		return;
-	if (level == LEVEL_ROUND && !file_exists(below)) {
+	if (first && !rbd_image_at(path)) {
 		move_file(path, below);
 		return;
 	}
-	if (!file_exists(below))
-		fail(HV_NOT_FOUND, "%s is missing: mount its storage", below);
-	level_make(k, d, level - 1, level_bytes(k, d, level));
+	/* An image cannot be renamed safely, so only a held copy gets a layer. */
+	if (first && k->copy->lowering) {
+		state_mark_torn(k, true);
+		into = LEVEL_DISK;
+	}
+	if (into == LEVEL_DISK && !disk_exists(d->path))
+		fail(HV_NOT_FOUND, "%s is missing: mount its storage", d->path);
+	level_make(k, d, into, level_bytes(k, d, level));
 	image = level_image(k, d, level);
 	p = qemu_img_commit(image);
 	/* A silent keeper is killed, and the next one would begin a slow merge again, for ever. */
 	while (!program_wait(p, BEAT_MS))
 		keep_report(k);
 	finish(p, "merge a round into", d);
+	pooled_forget(d->path);
 	level_delete(k, d, level);
 }
 
@@ -186,6 +210,8 @@ static uint64_t allocated(const struct keeper *k, const Hv__KeptDisk *d, enum le
 	_cleanup_free_ char *path = level_path(k, d, level);
 	struct stat st;
 
+	if (pooled_look(path, level))
+		return pooled_used(path);
 	return stat(path, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
 }
 
@@ -227,6 +253,8 @@ void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level
 	_cleanup_free_ char *path = level_path(k, d, level);
 	struct statvfs fs;
 
+	if (rbd_image_at(path))
+		pooled_check_room(path, 0);
 	if (storage_kind_at(path) != STORAGE_KIND_DEVICE && statvfs(path, &fs) == 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < level_spare_bytes(&fs))
 		fail(HV_NO_CAPACITY,
@@ -237,12 +265,18 @@ void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level
 
 void levels_check_room(const struct keeper *k)
 {
+	uint64_t pooled = 0;
+
 	KEPT_EACH (d, k->copy) {
 		uint64_t need = 0;
 		struct stat st, other_st;
 		struct statvfs fs;
 
 		check_device(k, d);
+		if (rbd_image_at(d->path)) {
+			pooled += allocated(k, d, LEVEL_ROUND) + allocated(k, d, LEVEL_LAYER);
+			pooled_check_room(d->path, pooled);
+		}
 		if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode) || statvfs(d->path, &fs) != 0)
 			continue;
 		KEPT_EACH (other, k->copy)
@@ -262,8 +296,12 @@ void levels_check_room(const struct keeper *k)
 /* Only the inode for a file that blocks are written to directly. A device has no stamp. */
 char *disk_stamp(const struct keeper *k, const Hv__KeptDisk *d)
 {
+	const struct image_facts *image = pooled_look(d->path, LEVEL_DISK);
 	struct stat st;
 
+	if (image)
+		return hv_xasprintf("%s %" PRIu64, image->identity,
+				    level_for_blocks(k, d) == LEVEL_DISK ? 0 : image->written_s);
 	if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode))
 		return hv_xstrdup("");
 	if (level_for_blocks(k, d) == LEVEL_DISK)

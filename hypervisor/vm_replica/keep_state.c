@@ -12,7 +12,6 @@
 #define MAGIC "hvcluster-replica "
 #define HEAD MAGIC "1 "
 #define HEAD_LEN (sizeof(HEAD) + 2 * (size_t)SHA256_DIGEST_SIZE) /* with the sum and a newline */
-#define TORN ".torn"
 #define FILE_TIME_SLACK_MS 1000 /* a file is dated coarsely, and after its ages were taken */
 
 static char *head_of(const uint8_t *packed, size_t len)
@@ -29,7 +28,7 @@ static char *head_of(const uint8_t *packed, size_t len)
 static bool is_valid(const Hv__KeptCopy *copy)
 {
 	KEPT_EACH (d, copy)
-		if (!hv_name_valid(d->name) || *d->path != '/')
+		if (!hv_name_valid(d->name) || (*d->path != '/' && !rbd_image_at(d->path)))
 			return false;
 	if (!copy->latest && (copy->applied || copy->sealed || copy->ahead || copy->lowering))
 		return false;
@@ -38,7 +37,7 @@ static bool is_valid(const Hv__KeptCopy *copy)
 
 Hv__KeptCopy *state_read(const char *path)
 {
-	ProtobufCBinaryData bytes = firmware_file_read(path);
+	ProtobufCBinaryData bytes = small_file_read(path, NULL);
 	_cleanup_free_ char *data = (char *)bytes.data, *head = NULL;
 	_cleanup_message_ Hv__KeptCopy *copy = NULL;
 
@@ -64,6 +63,9 @@ char *state_home(const struct keeper *k, const char *xml)
 	kept_read(xml, strlen(xml), &kept);
 	if (kept.folder && *kept.folder == '/')
 		return steal_ptr(kept.folder);
+	for (const struct kept *at = kept.at; at < kept.at + kept.count; at++)
+		if (at->image && at->use == KEPT_OWN && !is_skipped(k->duty->keep, at->target))
+			return hv_xasprintf(HV_RBD "%s", at->image);
 	return place_folder(k->duty->keep, "", "replica", k->duty->link);
 }
 
@@ -160,7 +162,7 @@ static void write_to(const struct keeper *k, const char *folder, const void *dat
 {
 	_cleanup_free_ char *path = state_path(k, folder, "");
 
-	file_replace(path, data, len, NULL);
+	small_file_write(path, data, len, 0);
 }
 
 void state_store(struct keeper *k)
@@ -181,12 +183,16 @@ void state_store(struct keeper *k)
 
 static void mark_in(const struct keeper *k, const char *folder, bool torn)
 {
-	_cleanup_free_ char *path = state_path(k, folder, TORN);
+	_cleanup_free_ char *path = state_path(k, folder, REPLICA_TORN);
 
-	if (torn == file_exists(path))
+	if (torn == small_file_exists(path))
 		return;
 	if (!torn) {
-		file_delete(path);
+		small_file_delete(path);
+		return;
+	}
+	if (rbd_is_object(path)) {
+		small_file_write(path, "\n", 1, 0);
 		return;
 	}
 	file_finish(file_create(path), path);
@@ -204,16 +210,17 @@ void state_mark_torn(const struct keeper *k, bool torn)
 
 bool state_is_torn(const struct keeper *k)
 {
-	_cleanup_free_ char *path = state_path(k, k->home, TORN);
+	_cleanup_free_ char *path = state_path(k, k->home, REPLICA_TORN);
 
-	return file_exists(path);
+	return small_file_exists(path);
 }
 
 void state_leave(const struct keeper *k, const char *folder)
 {
 	_cleanup_free_ char *path = state_path(k, folder, "");
 
-	file_delete(path);
+	small_file_delete(path);
 	mark_in(k, folder, false);
-	path_sync(folder);
+	if (!rbd_is_object(path))
+		path_sync(folder);
 }

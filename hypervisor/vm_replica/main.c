@@ -12,6 +12,7 @@
 #include "hypervisor/vm_replica/vm_replica.h"
 
 #include "backup/repo/crypto.h"
+#include "hypervisor/vm_files/util.h"
 #include "proto/frame_io.h"
 #include "proto/ids.h"
 
@@ -70,6 +71,7 @@ int main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	virSetErrorFunc(NULL, keep_quiet);
 	crypto_init();
+	progress_mute();
 	if (strcmp(verb, "send") == 0)
 		replica_send(begin_duty());
 	if (strcmp(verb, "keep") == 0)

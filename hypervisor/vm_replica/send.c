@@ -4,6 +4,7 @@
 
 #include "hypervisor/backup/bitmap.h"
 #include "proto/clock.h"
+#include "proto/rbd_pools.h"
 #include "proto/texts.h"
 
 #include <inttypes.h>
@@ -58,11 +59,11 @@ void round_announce(struct sender *s)
 	frame->disks = MESSAGE_NEW(round_disks);
 	s->seen.disk_bytes = 0;
 	SEND_EACH (d, s) {
+		_cleanup_free_ char *path = disk_path(d->node);
 		Hv__RoundDisk *disk = MESSAGE_NEW(round_disk);
 
 		message_set(&disk->name, d->name);
-		message_set(&disk->place,
-			    place_of(s->send.places, s->send.n_places, device_source(d->node)));
+		message_set(&disk->place, place_of(s->send.places, s->send.n_places, path));
 		disk->bytes = d->bytes;
 		MESSAGE_APPEND(frame->disks, disks, disk);
 		s->seen.disk_bytes += d->bytes;
@@ -110,10 +111,10 @@ Hv__RoundPoint *point_make(const struct sender *s)
 	texts_set(&files->remapped, &files->n_remapped, s->send.remapped, s->send.n_remapped);
 	files->firmware = firmware_latest(s->duty->xml, s->run->state_dir);
 	TREE_NAMED (disk, tree_section(s->source.doc, "devices"), "disk") {
-		const char *path = tree_get(disk, "source", "file");
+		const char *path = device_source(disk);
 
 		if (!files->seed.data && seed_belongs_to(path, s->duty->uuid))
-			files->seed = firmware_file_read(path);
+			files->seed = seed_read(path);
 	}
 	return point;
 }
@@ -194,6 +195,12 @@ void refuse_without_bitmap(const struct sender *s, const struct send_disk *d)
 	    d->name, s->duty->name, d->name);
 }
 
+void refuse_image(const struct sender *s, const struct send_disk *d, const char *why)
+{
+	fail(HV_REFUSED, "the changes of disk %s cannot be tracked: %.200s; fix that, or " WAY_OUT,
+	     d->name, why, s->duty->name, d->name);
+}
+
 static void add_disk_of(struct sender *s, xmlNodePtr node)
 {
 	const char *obstacle = source_obstacle(node, s->send.live), *name = device_key(node);
@@ -203,7 +210,11 @@ static void add_disk_of(struct sender *s, xmlNodePtr node)
 	if (s->count == FILES_MAX)
 		fail(HV_LIMIT, "the VM has more than %d disks", FILES_MAX);
 	s->disks[s->count++] = (struct send_disk){.node = node, .name = name};
-	if (!tree_is(node, "driver", "type", "qcow2"))
+	if (source_image(node) && !rbd_pools_keep_files(source_image(node)))
+		refuse_image(
+		    s, &s->disks[s->count - 1],
+		    "its pool is no storage, or the upgrade of the cluster is not finished");
+	if (!tree_is(node, "driver", "type", "qcow2") && !source_image(node))
 		refuse_without_bitmap(s, &s->disks[s->count - 1]);
 }
 
@@ -221,6 +232,11 @@ static const char *say_hello(struct sender *s)
 	frame.hello = &hello;
 	line_put(s, &frame);
 	return basis_take(s, line_await(s));
+}
+
+static void while_waiting(void *sender)
+{
+	line_wait(sender, 0);
 }
 
 void replica_send(const Hv__ReplicaRun *run)
@@ -250,6 +266,7 @@ void replica_send(const Hv__ReplicaRun *run)
 		if (source_has(&s->source, disk))
 			add_disk_of(s, disk);
 	line_open(s);
+	images_on_wait(while_waiting, s);
 	if (s->send.live)
 		send_live(s, say_hello(s));
 	send_stopped(s, say_hello(s));

@@ -23,6 +23,8 @@ struct send_disk {
 	char *stamp;	 /* of a stopped VM's image, before it was read; NULL: the VM runs */
 	uint8_t *unsent; /* NULL before disk_fit() */
 	uint64_t unsent_count;
+	const uint8_t
+	    *window; /* blocks that the keeper may have otherwise than the basis's snapshot */
 	uint64_t compare_from; /* unsent blocks from here on are sent only if they differ */
 	bool searched;	       /* by disk_search_cut() */
 	struct nbd *from;      /* while its blocks can be read */
@@ -104,6 +106,8 @@ bool disk_was_begun(const struct sender *s, const struct send_disk *d);
 void disk_fit(struct sender *s, struct send_disk *d, uint64_t bytes, bool trusted);
 /* Marks what the exported bitmap has. */
 void disk_take_changes(struct send_disk *d, const char *socket, const char *bitmap);
+/* The same for an image of Ceph, whose changes also show a cut. NULL: all is unsent anyway. */
+void disk_take_image(struct send_disk *d, const uint8_t *changes);
 /* Once after the changes, as the image may have been shrunk and grown while the VM was stopped. */
 void disk_search_cut(struct sender *s, struct send_disk *d);
 uint64_t unsent_bytes(const struct sender *s);
@@ -126,6 +130,7 @@ Hv__RoundPoint *point_make(const struct sender *s);
 void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point);
 /* False: the deadline has come before the interval's end. */
 bool round_await_next(struct sender *s, uint64_t deadline_us);
+_noreturn_ void refuse_image(const struct sender *s, const struct send_disk *d, const char *why);
 _noreturn_ void refuse_without_bitmap(const struct sender *s, const struct send_disk *d);
 
 /* ---- send_overlays.c */

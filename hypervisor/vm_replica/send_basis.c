@@ -66,17 +66,21 @@ bool disk_was_begun(const struct sender *s, const struct send_disk *d)
 static Hv__RoundDisk *entry_make(const struct send_disk *d, size_t room)
 {
 	Hv__RoundDisk *entry = MESSAGE_NEW(round_disk);
+	_cleanup_free_ uint8_t *both =
+	    d->window ? hv_xmemdup(d->unsent, bits_len(d->blocks) + 1) : NULL;
 
 	message_set(&entry->name, d->name);
 	message_set(&entry->layer, d->layer);
 	message_set(&entry->stamp, d->stamp ? d->stamp : "");
 	entry->bytes = d->bytes;
-	entry->compare = d->unsent_count && d->compare_from < d->blocks;
-	if (!d->unsent_count)
+	entry->compare = both || (d->unsent_count && d->compare_from < d->blocks);
+	if (both)
+		changes_mark(d->window, d->bytes, BLOCK_BYTES, both);
+	else if (!d->unsent_count)
 		return entry;
 	entry->unsent.data = hv_xcalloc(room, 1);
-	entry->unsent.len =
-	    ZSTD_compress(entry->unsent.data, room, d->unsent, bits_len(d->blocks), 1);
+	entry->unsent.len = ZSTD_compress(entry->unsent.data, room, both ? both : d->unsent,
+					  bits_len(d->blocks), 1);
 	/* Without a layer and a stamp the next sender compares the whole disk. */
 	if (ZSTD_isError(entry->unsent.len)) {
 		entry->unsent.len = 0;
@@ -161,6 +165,15 @@ void disk_take_changes(struct send_disk *d, const char *socket, const char *bitm
 	nbd_find_changes(&(struct nbd){.name = d->name, .bytes = d->bytes}, socket, bitmap,
 			 BLOCK_BYTES, d->unsent);
 	count_unsent(d);
+}
+
+void disk_take_image(struct send_disk *d, const uint8_t *changes)
+{
+	_Static_assert(BLOCK_BYTES == RBD_CHANGE_BYTES, "unsent blocks serve as a window");
+	if (changes)
+		changes_mark(changes, d->bytes, BLOCK_BYTES, d->unsent);
+	count_unsent(d);
+	d->searched = true;
 }
 
 /*

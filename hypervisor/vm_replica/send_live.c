@@ -18,6 +18,7 @@
 struct view {
 	bool freeze;	 /* the keeper wants it, and may have it */
 	bool same_basis; /* each disk has the basis's bitmap, in the same layer */
+	bool has_images; /* Ceph's differences lack a write that was discarded again */
 	uint64_t changed_bytes;
 };
 
@@ -77,9 +78,12 @@ static struct view look(struct sender *s, struct live *l)
 		struct live_disk *now = &l->disks[i];
 		struct send_disk *d = &s->disks[i];
 
+		live_find_bitmap(l, now, d->layer);
+		if (!now->tracked && now->image)
+			refuse_image(s, d, now->image->trouble);
 		if (!now->tracked)
 			refuse_without_bitmap(s, d);
-		live_find_bitmap(l, now, d->layer);
+		v.has_images |= now->image != NULL;
 		disk_fit(s, d, now->bytes, now->incremental);
 		v.same_basis &= strcmp(d->layer, now->layer) == 0;
 		v.changed_bytes += now->incremental ? now->changed_bytes : 0;
@@ -114,7 +118,10 @@ static void open_disk(struct sender *s, struct send_disk *d, const struct live *
 {
 	const struct live_disk *now = &l->disks[d - s->disks];
 
-	if (now->incremental)
+	d->window = now->image ? now->image->window : NULL;
+	if (now->image)
+		disk_take_image(d, now->image->changes);
+	else if (now->incremental)
 		disk_take_changes(d, l->socket, LIVE_CHANGES);
 	message_set(&d->layer, now->layer);
 	if (d->searched && !d->unsent_count)
@@ -142,7 +149,7 @@ static Hv__RoundPoint *run_job(struct sender *s, struct live *l, const struct vi
 	point->frozen = job.frozen;
 	SEND_EACH (d, s)
 		open_disk(s, d, l);
-	if (!v->same_basis)
+	if (!v->same_basis || v->has_images)
 		round_mark_ahead(s, l->bitmap);
 	whole = blocks_send(s, last || job.frozen ? 0 : mono_us() + LIVE_JOB_MS * HV_US_PER_MS);
 	SEND_EACH (d, s) {
@@ -190,6 +197,7 @@ void send_live(struct sender *s, const char *bitmap)
 	struct live l = {.source = &s->source,
 			 .user = PULL_REPLICA,
 			 .prefix = s->prefix,
+			 .tracks_images = true,
 			 .bitmap = hv_xstrdup(bitmap)};
 
 	live_connect(&l, s->run->uri, s->duty->uuid);

@@ -16,7 +16,7 @@
 #define FIRST_SLICE_MS 1000 /* so that a short connection saves progress, too */
 
 /* Opening makes an NFS client ask the server. A device has no date, but each run changes the serial. */
-static char *stamp_of(const struct sender *s, const struct send_disk *d)
+static char *file_stamp(const struct sender *s, const struct send_disk *d)
 {
 	const char *path = device_source(d->node);
 	int fd = file_open(path);
@@ -29,6 +29,17 @@ static char *stamp_of(const struct sender *s, const struct send_disk *d)
 			    (intmax_t)st.st_size, (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
 }
 
+static char *stamp_of(const struct sender *s, const struct send_disk *d)
+{
+	struct image_facts facts;
+
+	if (!source_image(d->node))
+		return file_stamp(s, d);
+	facts = image_facts(source_image(d->node));
+	return hv_xasprintf("%" PRIu64 " %s %" PRIu64 " %" PRIu64, s->duty->serial, facts.identity,
+			    facts.bytes, facts.written_s);
+}
+
 /* The cluster knows nothing of qemu-img, and this host may hear late of a start on another one. */
 static void need_unchanged(const struct sender *s, const struct send_disk *d)
 {
@@ -37,6 +48,18 @@ static void need_unchanged(const struct sender *s, const struct send_disk *d)
 	if (strcmp(now, d->stamp) != 0)
 		fail(HV_TRY_AGAIN,
 		     "disk %s of the stopped VM has been written to, and is read again", d->name);
+}
+
+/* The basis keeps its snapshot, to which a rollback may return. So all that is sent stays in the window. */
+static void open_image(struct sender *s, struct send_disk *d, const char *bitmap, bool begun)
+{
+	_cleanup_free_ uint8_t *changes =
+	    source_image_changes(d->node, d->from->bytes, bitmap, d->layer);
+
+	disk_fit(s, d, d->from->bytes, changes || (begun && !*d->layer));
+	disk_take_image(d, changes);
+	if (*d->layer)
+		d->window = hv_xmemdup(d->unsent, RBD_CHANGE_LEN(d->bytes));
 }
 
 static void open_disk(struct sender *s, struct send_disk *d, struct server *server,
@@ -49,6 +72,10 @@ static void open_disk(struct sender *s, struct send_disk *d, struct server *serv
 
 	server_start_reading(server, folder, name, d->node, trusted ? bitmap : NULL);
 	d->from = &server->nbd;
+	if (source_image(d->node)) {
+		open_image(s, d, bitmap, begun);
+		return;
+	}
 	disk_fit(s, d, d->from->bytes, begun || trusted);
 	d->searched |= begun;
 	if (trusted)

@@ -43,6 +43,21 @@ class Ceph:
     def contents(self, image):
         return self.rbd("export", "--no-progress", image, "-")
 
+    def snapshots(self, image):
+        return [snapshot["name"] for snapshot in json.loads(self.rbd("snap", "ls", "--format=json", image))]
+
+    def disks(self, vm):
+        """The contents of the VM's disks, be they images or qcow2 files."""
+        def read(source):
+            if not source.startswith("/"):
+                return self.contents(source)
+            self.lab.exec("host1", "qemu-img", "convert", "-U", source, "/srv/vms/contents")
+            return (self.lab.shared / "contents").read_bytes()
+        return [read(source) for source in self.sources(vm)]
+
+    def sources(self, vm):
+        return [disk["source"] for disk in self.cluster.json("disk", "list", vm)["disks"] if disk["target"].startswith("vd")]
+
     def lock_holders(self, name):
         return ["host" + lock["address"].split(":")[0].split(".")[-1]
                 for lock in json.loads(self.rbd("lock", "ls", "--format=json", f"vms/{name}"))]

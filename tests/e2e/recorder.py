@@ -35,10 +35,14 @@ def records_of(disk: Path) -> list[str]:
     """The boot that wrote each record, from number 1 on. Fails on a gap, so the disk must be at rest."""
     with tempfile.NamedTemporaryFile() as raw:
         subprocess.run(["qemu-img", "convert", "-U", "-f", "qcow2", "-O", "raw", disk, raw.name], check=True)
-        area = Path(raw.name).read_bytes()[START:]
+        return records_in(Path(raw.name).read_bytes())
+
+
+def records_in(contents: bytes) -> list[str]:
+    area = contents[START:]
     places = (number * STRIDE % SLOTS * SECTOR for number in range(1, SLOTS))
     records = [area[at:at + SECTOR].rstrip(b"\0").decode().split() for at in places if area[at]]
-    assert [int(words[1]) for words in records] == list(range(1, len(records) + 1)), f"{disk} has a gap"
+    assert [int(words[1]) for words in records] == list(range(1, len(records) + 1)), "the disk has a gap"
     return [words[3] for words in records]
 
 

@@ -197,7 +197,7 @@ def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
     for target in "/srv/vms", "ceph":
         assert "vda is now" in cluster.run("disk", "move", "b", "all", target, "--wait").stdout
     backups = Backups(cluster)
-    refused(cluster, "only while the VM runs", "vm", "backup", "a", "--wait")
+    assert backups.disk(backups.take("a")) == data + bytes(23 * MIB)
 
     cluster.run("vm", "start", "a", "host1", "--wait")
     cluster.run("disk", "add", "a", "4M")

@@ -491,6 +491,33 @@ Test(storages, a_ceph_pool_is_added_under_its_running_vms)
 	world_free(w);
 }
 
+static enum hv_rc grant_pool(struct world *w)
+{
+	Hv__SiteTokenAdd token = HV__SITE_TOKEN_ADD__INIT;
+	Hv__SiteGrant grant = HV__SITE_GRANT__INIT;
+	uint8_t hash[32] = {1};
+
+	grant.storages = (char *[]){"ceph"};
+	grant.n_storages = 1;
+	token.id = "abcdef";
+	token.secret_hash = (ProtobufCBinaryData){sizeof(hash), hash};
+	token.valid_s = 60;
+	token.grant = &grant;
+	SEND(SITE_TOKEN_ADD, site_token_add, token);
+	return w->rc;
+}
+
+Test(storages, a_ceph_pool_takes_copies_only_after_the_upgrade)
+{
+	struct world *w = world_of_level(3, 15);
+
+	cr_assert_eq(pool_add(w, POOL, "hv@mon1"), HV_OK);
+	cr_assert_eq(grant_pool(w), HV_REFUSED);
+	rise(w);
+	cr_assert_eq(grant_pool(w), HV_OK);
+	world_free(w);
+}
+
 Test(storages, ceph_pools_of_earlier_vms_are_told_after_the_upgrade)
 {
 	struct world *w = world_of_level(3, 14);

@@ -159,7 +159,7 @@ Test(view_replica, a_disk_without_a_bitmap_is_refused_unless_it_is_left_out)
 	char *vdb = "vdb";
 	const Hv__ReplicaSettings all = {.n_skipped_disks = 0},
 				  without = {.n_skipped_disks = 1, .skipped_disks = &vdb};
-	_cleanup_free_ char *warning = replica_disk_warning(vm(east, "web1"), raw, raw);
+	_cleanup_free_ char *warning = replica_disk_warning(east->c, vm(east, "web1"), raw, raw);
 
 	cr_assert_eq(prepare(raw, all), HV_REFUSED);
 	cr_assert(strstr(plan.hint,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Backing a VM up, and restoring one from a point.
+import { CEPH_POOL } from "./hardware.js";
 import { LABELS } from "./labels.js";
 import { FOLDER, FORCE, NETWORKS, START, STOP_FIRST } from "./lifecycle.js";
 
@@ -15,8 +16,10 @@ const INSTANT = {
     arg: "--instant", label: "Start the VM at once, from the backup", type: "checkbox",
     help: "Its disks fill while it runs. Until they are whole it needs the target, and cannot be migrated or changed.",
 };
+/** @type {Field} */
+const POOL = { arg: "--storage", ...CEPH_POOL, placeholder: "That of each disk, if any" };
 /** @type {Field[]} */
-const FROM_POINT = [...POINT, { ...NETWORKS, placeholder: "As they were" }, FOLDER, ...LABELS, FORCE, START, INSTANT];
+const FROM_POINT = [...POINT, { ...NETWORKS, placeholder: "As they were" }, FOLDER, POOL, ...LABELS, FORCE, START, INSTANT];
 
 /** @type {Action} */
 export const backUp = {
@@ -59,6 +62,7 @@ export const restoreInPlace = {
         ...POINT,
         { arg: "--disk", label: "Only these disks", placeholder: "The whole VM", separator: /[\s,]+/, help: "For example vdb." },
         { ...FOLDER, placeholder: "Beside the present disks" },
+        POOL,
         { arg: "--delete-snapshots", label: "Delete the VM's snapshots", type: "checkbox" },
         FORCE,
         STOP_FIRST,

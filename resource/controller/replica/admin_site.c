@@ -19,9 +19,10 @@ static struct answer check_grant(const struct cluster *c, const Hv__SiteGrant *g
 		if (!s)
 			return answer_no(HV_NOT_FOUND, "hvcluster storage list",
 					 "there is no storage '%s'", grant->storages[i]);
-		if (s->place[0] != '/' || s->kind == STORAGE_KIND_DEVICE)
+		if (!replica_fits_storage(c, s))
 			return answer_no(HV_REFUSED, "hvcluster storage list",
-					 "storage '%s' is no folder, and copies are qcow2 files",
+					 "storage '%s' is no folder; a Ceph pool needs to be "
+					 "added, and level 16",
 					 s->name);
 	}
 	return answer_ok(0);

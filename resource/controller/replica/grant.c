@@ -2,14 +2,22 @@
 /* The storages, bridges and space that another site's copy may use. */
 #include "proto/message.h"
 #include "resource/controller/replica/replica.h"
+#include "resource/state/level.h"
 #include "resource/state/network.h"
 
-static void grant_storage(Hv__KeepDuty *keep, const struct storage *s)
+bool replica_fits_storage(const struct cluster *c, const struct storage *s)
+{
+	if (s->kind == STORAGE_KIND_RBD)
+		return !s->automatic && gate_open(c, GATE_RBD_BACKUP);
+	return s->place[0] == '/' && s->kind != STORAGE_KIND_DEVICE;
+}
+
+static void grant_storage(const struct cluster *c, Hv__KeepDuty *keep, const struct storage *s)
 {
 	for (size_t i = 0; s && i < keep->n_storages; i++)
 		if (strcmp(keep->storages[i]->from, s->name) == 0)
 			return;
-	if (s && s->place[0] == '/' && s->kind != STORAGE_KIND_DEVICE)
+	if (s && replica_fits_storage(c, s))
 		MESSAGE_APPEND(keep, storages, replica_map_message(s->name, s->place));
 }
 
@@ -22,11 +30,11 @@ Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s, 
 
 	for (size_t i = 0; origin && i < vm->n_storage; i++)
 		if (!(vm->media_places & 1U << i))
-			grant_storage(keep, cluster_storage_of(c, vm->storage[i]));
+			grant_storage(c, keep, cluster_storage_of(c, vm->storage[i]));
 	for (size_t i = 0; s && i < s->grant.n_storages; i++)
-		grant_storage(keep, cluster_storage_by_name(c, s->grant.storages[i]));
+		grant_storage(c, keep, cluster_storage_by_name(c, s->grant.storages[i]));
 	for (size_t i = 0; vm && !origin && !keep->n_storages && i < vm->n_storage; i++)
-		grant_storage(keep, cluster_storage_of(c, vm->storage[i]));
+		grant_storage(c, keep, cluster_storage_of(c, vm->storage[i]));
 	for (size_t i = 0; i < cluster_network_count(c); i++) {
 		const struct network *net = cluster_network_at(c, i);
 

@@ -153,6 +153,8 @@ void replica_add_places(const struct cluster *c, const struct vm_replica *r,
 /* The site's grant for this VM; `vm` NULL: for a new one. On the heap. */
 Hv__KeepDuty *replica_grant(const struct cluster *c, const struct peer_site *s,
 			    const struct vm *vm);
+/* Can a copy be kept there? */
+bool replica_fits_storage(const struct cluster *c, const struct storage *s);
 /* A place of the definition that is neither granted nor the VM's already; NULL: none. */
 const char *replica_foreign_place(const struct cluster *c, const struct peer_site *s,
 				  const struct vm *vm, const Hv__VmAdd *definition);

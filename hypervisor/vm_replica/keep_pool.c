@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A copy in a pool of Ceph: its disks are raw images, and their overlays are images with qcow2 in them.
+ * Each question to Ceph costs a process, and the keeper is the only writer, so answers are remembered.
+ */
+#include "hypervisor/vm_replica/keep.h"
+
+#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/vm_files/rbd.h"
+#include "proto/clock.h"
+#include "proto/size.h"
+
+#include <sys/statvfs.h>
+
+#define ROOM_EVERY_MS 10000
+
+struct answer {
+	struct answer *next;
+	char *image;
+	bool valid, exists;
+	struct image_facts facts;
+};
+
+static struct answer *answer_for(const char *image)
+{
+	static struct answer *first;
+	struct answer *a = first;
+
+	while (a && strcmp(a->image, image) != 0)
+		a = a->next;
+	if (!a)
+		a = first = hv_xmemdup(&(struct answer){.next = first, .image = hv_xstrdup(image)},
+				       sizeof(*a));
+	return a;
+}
+
+static const struct image_facts *look(const char *image, enum level level)
+{
+	const Hv__RbdImage request = image_request(image);
+	struct answer *a = answer_for(image);
+
+	if (!a->valid && level == LEVEL_DISK) {
+		enum hv_rc rc = image_identify(image, &a->facts);
+
+		if (rc != HV_OK && rc != HV_NOT_FOUND)
+			fail(HV_IO, "%s", image_error());
+		a->exists = rc == HV_OK;
+	} else if (!a->valid) {
+		const char *size = image_ask("overlay-size", &request);
+
+		a->exists = *size;
+		a->facts.bytes = strtoull(size, NULL, 10);
+	}
+	a->valid = true;
+	return a->exists ? &a->facts : NULL;
+}
+
+const struct image_facts *pooled_look(const char *path, enum level level)
+{
+	return rbd_image_at(path) ? look(rbd_image_at(path), level) : NULL;
+}
+
+bool disk_exists(const char *path)
+{
+	return rbd_image_at(path) ? pooled_look(path, LEVEL_DISK) != NULL : file_exists(path);
+}
+
+void pooled_forget(const char *path)
+{
+	if (rbd_image_at(path))
+		answer_for(rbd_image_at(path))->valid = false;
+}
+
+void pooled_delete(const char *path, enum level level)
+{
+	if (pooled_look(path, level))
+		image_do("remove", rbd_image_at(path), 0);
+	answer_for(rbd_image_at(path))->exists = false;
+}
+
+static char *work_file(const struct keeper *k)
+{
+	return hv_xasprintf("%s/replica/%s.new", k->run->run_dir, k->duty->uuid);
+}
+
+void pooled_make(const struct keeper *k, const char *path, enum level level, uint64_t bytes)
+{
+	_cleanup_free_ char *file = work_file(k), *why = NULL;
+	Hv__RbdImage request = image_request(rbd_image_at(path));
+
+	if (level != LEVEL_DISK &&
+	    program_run(qemu_img_create(file, bytes), QEMU_IMG_QUICK_MS, &why) != HV_OK)
+		fail(HV_IO, "%s", why);
+	request.file = file;
+	request.bytes = bytes;
+	image_ask(level == LEVEL_DISK ? "create" : "overlay", &request);
+	file_delete(file);
+	pooled_forget(path);
+}
+
+void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryData seed)
+{
+	ProtobufCBinaryData now =
+	    look(image, LEVEL_DISK) ? seed_read(image) : (ProtobufCBinaryData){0};
+	_cleanup_free_ char *file = work_file(k);
+	Hv__RbdImage request = image_request(image);
+	bool same = firmware_same(now, seed);
+
+	free(now.data);
+	if (same)
+		return;
+	file_replace(file, seed.data, seed.len, NULL);
+	request.file = file;
+	request.file_format = (char *)"raw";
+	request.bytes = (seed.len + 511) / 512 * 512;
+	image_ask("import", &request);
+	file_delete(file);
+	answer_for(image)->valid = false;
+}
+
+/* The `n`th number of an answer, from 0 on. */
+static uint64_t number_in(const char *text, unsigned n)
+{
+	char *at = (char *)text;
+
+	while (n--)
+		strtoull(at, &at, 10);
+	return strtoull(at, NULL, 10);
+}
+
+uint64_t pooled_used(const char *path)
+{
+	Hv__RbdImage request = image_request(rbd_image_at(path));
+	uint64_t used;
+
+	request.names = &request.name;
+	request.n_names = 1;
+	used = number_in(image_ask("measure", &request), 1);
+	return used == UINT64_MAX ? 0 : used;
+}
+
+/* A Ceph without a manager tells no size. */
+void pooled_check_room(const char *path, uint64_t need)
+{
+	const Hv__RbdImage request = image_request(rbd_image_at(path));
+	struct statvfs fs = {.f_frsize = 1};
+	static uint64_t next_ms;
+	const char *shown;
+
+	if (!need && mono_ms() < next_ms)
+		return;
+	next_ms = mono_ms() + ROOM_EVERY_MS;
+	shown = image_ask("show", &request);
+	fs.f_blocks = number_in(shown, 3);
+	need += level_spare_bytes(&fs);
+	if (fs.f_blocks && number_in(shown, 4) < need)
+		fail(HV_NO_CAPACITY,
+		     "pool %s lacks the %s for a round and for running VMs: free some space there",
+		     request.pool, HV_SIZE_TEXT(need));
+}

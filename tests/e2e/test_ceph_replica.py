@@ -1,0 +1,118 @@
+"""Replicas at another site, from and into a real Ceph."""
+
+import os
+import shutil
+
+import pytest
+
+from backups import Backups, write
+from ceph_lab import Ceph
+from labkit import PATIENCE, wait_until
+from recorder import Recorder, records_in
+from test_ceph_only import UEFI, Ovmf, assert_nothing_left, emulated_guests, prepare  # noqa: F401
+from test_kept import run
+
+pytestmark = pytest.mark.skipif(not shutil.which("ceph-osd"), reason="Ceph is not installed: tests/packages/install ceph")
+
+
+def pool_of(site):
+    ceph = Ceph(site)
+    prepare(site.lab, ceph)
+    return ceph
+
+
+def settled_copy(site, ceph):
+    """A round is shown before it is merged, so this waits for the next one, too."""
+    site.wait_copies("db")
+    site.wait_copies("db")
+    return ceph.disks("db")
+
+
+def test_a_writing_guest_goes_to_a_site_without_ceph_and_back(sites):
+    east, west = sites.east, sites.west
+    ceph, guest = pool_of(east), Recorder(east, "db")
+    boot = guest.listen(east).boot
+    run(east, "disk move db all ceph")
+    images = ceph.sources("db")
+    sites.pair()
+    run(east, "replica add db west --interval 10")
+    for old, new in (east, west), (west, east):
+        new.wait_copies("db")
+        new.wait_copies("db")
+        run(old, "replica handover db")
+        ack = guest.listen(new)
+        assert ack.found[0] - ack.found[1] in (0, 1) and ack.found[1] >= guest.acked(boot) > 0
+        boot = ack.boot
+    west.wait_copies("db")
+    run(east, "vm stop db")
+    assert ceph.sources("db") == images and all(len(records_in(disk)) >= guest.acked(boot) for disk in ceph.disks("db"))
+    assert ceph.snapshots(images[0])
+    east.run("replica", "remove", "db")
+    wait_until(lambda: not any(map(ceph.snapshots, images)) and not ceph.small_files(), PATIENCE, "nothing of the replica", step=1)
+    assert len(ceph.images()) == 2
+
+
+def test_a_copy_in_a_pool_follows_each_change(sites):
+    east, west = sites.east, sites.west
+    here, there = pool_of(east), pool_of(west)
+    sites.pair("ceph")
+    (east.lab.shared / "data").write_bytes(os.urandom(8 << 20))
+    run(east, "vm create db --storage ceph --memory 64M --vcpus 1 --image /srv/vms/data --disk 16M")
+    [image] = here.sources("db")
+    run(east, "replica add db west --interval 10")
+    here.rbd("snap", "create", f"{image}@mine")
+    write(east.lab, "db", 1, 5000)
+    east.run("disk", "resize", "db", "vda", "20M")
+    assert settled_copy(west, there) == here.disks("db")
+    idle = here.snapshots(image)
+    west.wait_copies("db")
+    assert here.snapshots(image) == idle and len(idle) == 2
+
+    # A backup of the copy holds it, and rounds go to a layer meanwhile.
+    backups, held = Backups(west, "--bandwidth", "150K"), here.disks("db")
+    command = backups.begin("db")
+    wait_until(lambda: any(backups.folder.glob("*/config")),
+               2 * PATIENCE, "the backup reads")
+    write(east.lab, "db", 2, 18000)
+    wait_until(lambda: any(name.endswith("-layer") for name in there.images()), PATIENCE, "a layer", step=1)
+    assert [backups.disk(backups.finish("db", command))] == held and settled_copy(west, there) == here.disks("db")
+
+    east.run("replica", "pause", "db")
+    run(east, "vm stop db --force")
+    here.rbd("snap", "rollback", f"{image}@mine")
+    east.run("replica", "resume", "db")
+    assert settled_copy(west, there) == here.disks("db")
+
+    run(east, "vm start db")
+    write(east.lab, "db", 3, 0)
+    last = settled_copy(west, there)
+    east.power_off()
+    run(west, "replica failover db --yes")
+    assert there.disks("db") == last == [here.contents(image)] and len(there.images()) == 1
+    write(west.lab, "db", 4, 0)
+    east.power_on()
+    east.wait_replica("db", role="superseded")
+    run(east, "replica discard db --yes")
+    assert settled_copy(east, here) == there.disks("db") and here.snapshots(image) == ["mine"]
+
+
+def test_firmware_state_and_seed_change_sites_that_have_only_ceph(sites):
+    east, west = sites.east, sites.west
+    here, there = pool_of(east), pool_of(west)
+    sites.pair("ceph")
+    run(east, f"vm create db {UEFI} --storage ceph")
+    certificate = Ovmf(east, "db").certificate()
+    run(east, "replica add db west --interval 10")
+    for old, new, word in (east, west, "one"), (west, east, "two"):
+        Ovmf(old, "db").write(word)
+        write(old.lab, "db", ord(word[0]), 0)
+        run(old, "vm stop db --force")
+        new.wait_copies("db")
+        run(old, "replica handover db")
+        new.wait_replica("db", role="source")
+        run(new, "vm start db")
+        assert (Ovmf(new, "db").word(), Ovmf(new, "db").certificate()) == (word, certificate) and here.disks("db") == there.disks("db")
+    east.run("replica", "remove", "db")
+    west.wait_replica("db", state="ended")
+    run(west, "vm remove db --delete-disks --yes")
+    assert_nothing_left(west.lab, there)
