@@ -64,6 +64,12 @@ def test_increments_outlive_moves_and_power_cuts(lab, cluster, ceph):
     cluster.wait_running(["db"])
     assert db.take() == 0.25
     assert len(ceph.snapshots("vms/db")) == 1 and len(bitmaps(lab, "db")) <= 2
+    run(cluster, "vm snapshot-create db before")
+    write(lab, "db", 4, 0)
+    assert db.take() == 0.25
+    db.stop()
+    run(cluster, "vm snapshot-revert db before --yes")
+    assert db.take_both() == (12, 12)
 
 
 @pytest.mark.hosts(1)
@@ -177,7 +183,7 @@ def test_the_disks_of_a_writing_guest_are_of_one_moment(lab, cluster, ceph):
     assert guest.listen(site).found == (first, second)
     assert len(ceph.images()) == 2 and not set(former) & set(ceph.images())
     run(cluster, "vm stop db --force")
-    assert "passed" in run(cluster, "backups test db")
+    assert "its agent answered" in run(cluster, "backups test db")
 
 
 @pytest.mark.hosts(2)
@@ -228,8 +234,11 @@ def test_firmware_state_and_seed_come_back_without_a_folder(lab, cluster, ceph):
     vm.write("one")
     run(cluster, "vm stop db --force")
     Backups(cluster).take("db")
+    run(cluster, "vm snapshot-create db before")
+    refused(cluster, "has snapshots", *"vm restore db --replace --yes --wait".split())
     run(cluster, "vm start db")
-    for lines, word in ((["vm restore db --replace --disk vda --yes"], "two"), (["vm restore db --replace --yes"], "one"),
+    for lines, word in ((["vm restore db --replace --disk vda --delete-snapshots --yes"], "two"),
+                        (["vm restore db --replace --yes"], "one"),
                         (["vm remove db --delete-disks --yes", "vm restore db"], "one")):
         vm.write("two")
         for line in "vm stop db --force", *lines, "vm start db":

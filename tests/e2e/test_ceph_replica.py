@@ -113,6 +113,6 @@ def test_firmware_state_and_seed_change_sites_that_have_only_ceph(sites):
         run(new, "vm start db")
         assert (Ovmf(new, "db").word(), Ovmf(new, "db").certificate()) == (word, certificate) and here.disks("db") == there.disks("db")
     east.run("replica", "remove", "db")
-    west.wait_replica("db", state="ended")
+    west.wait_replica("db", state="ended", node="")
     run(west, "vm remove db --delete-disks --yes")
     assert_nothing_left(west.lab, there)

@@ -81,7 +81,8 @@ class Contents(Case):
         for rc, words, disk in (
                 ("REFUSED", "encrypted", f"type='file'><source file='{overlay}'><encryption format='luks'/></source>"),
                 ("REFUSED", "passed through", f"type='block' device='lun'><source dev='{overlay}'/>"),
-                ("REFUSED", "only while the VM runs", "type='network'><source protocol='rbd' name='pool/image'/>"),
+                ("REFUSED", "only while the VM runs", "type='network'><driver type='qcow2'/><source protocol='rbd' name='pool/image'/>"),
+                ("IO", "in no Ceph storage", "type='network'><source protocol='rbd' name='pool/image'/>"),
                 ("IO", "cannot open disk vdb", f"type='file'><source file='{self.folder}/gone'/>"),
                 ("IO", "cannot open disk vdb", f"type='file'><driver type='qcow2'/><source file='{overlay}'/>")):
             with self.subTest(disk):

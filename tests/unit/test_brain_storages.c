@@ -495,6 +495,7 @@ static enum hv_rc grant_pool(struct world *w)
 {
 	Hv__SiteTokenAdd token = HV__SITE_TOKEN_ADD__INIT;
 	Hv__SiteGrant grant = HV__SITE_GRANT__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
 	uint8_t hash[32] = {1};
 
 	grant.storages = (char *[]){"ceph"};
@@ -503,7 +504,9 @@ static enum hv_rc grant_pool(struct world *w)
 	token.secret_hash = (ProtobufCBinaryData){sizeof(hash), hash};
 	token.valid_s = 60;
 	token.grant = &grant;
-	SEND(SITE_TOKEN_ADD, site_token_add, token);
+	cmd.body_case = HV__COMMAND__BODY_SITE_TOKEN_ADD;
+	cmd.site_token_add = &token;
+	command(w, &cmd);
 	return w->rc;
 }
 
