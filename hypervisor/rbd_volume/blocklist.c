@@ -7,9 +7,9 @@
 
 #include "hypervisor/ceph/rbd_qemu.h"
 #include "hypervisor/running/qemu_proc.h"
+#include "proto/clock.h"
 
 #include <syslog.h>
-#include <time.h>
 
 /* Each entry needs an end, before 2106. The year also tells our entries from an administrator's. */
 #define END_YEAR "2100-"
@@ -47,7 +47,7 @@ static int change(const struct ceph *c, const char *how, const char *host)
 	_cleanup_free_ char *command = hv_xasprintf(
 	    "{\"prefix\": \"osd blocklist\", \"blocklistop\": \"%s\", \"addr\": \"%s\", "
 	    "\"expire\": %lld.0}",
-	    how, entry, END_S - time(NULL));
+	    how, entry, END_S - (long long)(wall_ms() / 1000));
 	json_auto_t *answer = NULL;
 
 	return ceph_ask_monitor(c, command, &answer);

@@ -22,7 +22,7 @@ function fieldsOf(advanced) {
     return [
         NEW_NAME, { ...NETWORKS, placeholder }, ...OWN_SETTINGS.map((field) => ({ ...field, advanced })),
         ...more.map((field) => ({ ...field, placeholder, advanced: true })),
-        { arg: "--storage", label: "Storage of all disks", list: "namedStorages", placeholder: "Their pool, or the folder", advanced: true },
+        { arg: "--storage", label: "Storage of all disks", list: "namedStorages", placeholder: "Their pool or folder", advanced: true },
         ...NEW_VM, START,
     ];
 }
