@@ -7,6 +7,7 @@ import os
 import pytest
 
 from conftest import bindir
+from foreign_vms import make_ova
 from labkit import PATIENCE, wait_until
 from media import write_iso
 from test_ceph import MIB, disks
@@ -239,3 +240,34 @@ def test_a_pool_takes_files_only_when_the_upgrade_is_finished(lab, cluster, ceph
     wait_until(lambda: not list(lab.shared.glob("saved/*.firmware")), PATIENCE, "the move of the copy")
     restart_all("host1", "new")
     assert [name.split("/")[1] for name in ceph.small_files()] == ["added"] and list(lab.shared.glob("made-*.hvm/*.firmware"))
+
+
+@pytest.mark.hosts(2)
+def test_interrupted_work_leaves_nothing_and_the_state_outlives_the_first_disk(lab, cluster, ceph):
+    prepare(lab, ceph)
+    cluster.run("set", "vm_storage", "ceph")
+    sh(lab, "host1", "mkfifo /root/pipe; hvcluster image add - --name cut.raw </root/pipe & exec 3>/root/pipe;"
+                     "head -c 12M /dev/urandom >&3; kill -KILL $!")
+    wait_until(lambda: not ceph.images(), PATIENCE, "the end of the upload", step=1)
+
+    work, data = "/var/lib/hvcluster/work", os.urandom(6 * MIB)
+    (lab.shared / "base.raw").write_bytes(data)
+    sh(lab, "host1", f"gzip -k /srv/vms/base.raw; mkdir {work}; mount -t tmpfs -o size=8m none {work}; mkdir {work}/crashed-1.hvm")
+    refused(cluster, "name a larger folder", *"vm create big --memory 64M --image /srv/vms/base.raw.gz --wait".split())
+    assert_nothing_left(lab, ceph)
+    run(cluster, f"vm import {make_ova(lab, lab.shared / 'base.raw')} --net none --net none")
+    assert ceph.contents(disks(cluster, "Web-Shop")["sda"]["source"]).startswith(data)
+    run(cluster, "vm remove Web-Shop --delete-disks --yes")
+
+    run(cluster, f"vm create db {UEFI} --disk 8M --stopped")
+    run(cluster, "vm start db host1")
+    vm = Ovmf(cluster, "db")
+    certificate = vm.certificate()
+    vm.write("one")
+    for line in "vm stop db --force", "disk remove db vda --delete --yes", "vm clone db twin", "vm start db host2", "vm start twin":
+        run(cluster, line)
+    for each in vm, Ovmf(cluster, "twin"):
+        assert (each.word(), each.certificate()) == ("one", certificate)
+        run(cluster, f"vm stop {each.name} --force")
+        run(cluster, f"vm remove {each.name} --delete-disks --yes")
+    assert_nothing_left(lab, ceph)
