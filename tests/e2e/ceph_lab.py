@@ -2,8 +2,11 @@
 
 import json
 import os
+import shutil
 import subprocess
 from pathlib import Path
+
+import pytest
 
 from labkit import HERE, PATIENCE, wait_until
 
@@ -15,6 +18,8 @@ class Ceph:
     """The pool vms, with the user hv."""
 
     def __init__(self, cluster):
+        if not shutil.which("ceph-osd"):
+            pytest.skip("Ceph is not installed: tests/packages/install ceph")
         self.cluster, self.lab = cluster, cluster.lab
         self.run("up")
         self.key = Path(f"/var/lib/hvlab/{self.lab.name}/ceph/hv.key").read_text().strip()
@@ -39,6 +44,11 @@ class Ceph:
 
     def small_files(self):
         return [name for name in self.rados("ls").decode().splitlines() if name.startswith("hvcluster/")]
+
+    def objects(self):
+        """Those of the pool itself and of the hosts' probes are left out."""
+        names = {line.split()[-1] for line in self.rados("--all", "ls").decode().splitlines()}
+        return {name for name in names if not name.startswith("hvcluster-probe")} - {"rbd_directory", "rbd_info", "rbd_trash"}
 
     def contents(self, image):
         return self.rbd("export", "--no-progress", image, "-")

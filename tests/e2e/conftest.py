@@ -6,7 +6,6 @@ whichever has clusterd). A test has a lab of its own, so that it starts from not
 
 import contextlib
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -198,8 +197,6 @@ def cluster(request, lab):
 @pytest.fixture
 def ceph(cluster):
     """A Ceph in the lab, not yet a storage. It ends with the lab."""
-    if not shutil.which("ceph-osd"):
-        pytest.skip("Ceph is not installed: tests/packages/install ceph")
     return Ceph(cluster)
 
 

@@ -28,3 +28,8 @@ def blank(path: Path, mib: int) -> Path:
     path.touch()
     os.truncate(path, mib << 20)
     return path
+
+
+def small_ovf() -> str:
+    """Two disks of 1 MiB: shop-disk1.vmdk, and a blank one."""
+    return (SAMPLES / "vmware.ovf").read_text().replace('capacity="64"', 'capacity="1"').replace("8388608", "1048576")

@@ -9,7 +9,7 @@ import pytest
 
 from administrator import (backup_actions, firmware_actions, foreign_actions, host_copies, image_actions, move_actions,
                            replica_actions, template_actions)
-from administrator import local
+from administrator import all_kinds, local
 from administrator.administrator import Administrator
 from administrator.two_sites import TwoSites
 
@@ -99,6 +99,15 @@ def test_a_copy_on_a_host_has_what_the_disks_hold(cluster, seed):
         admin.step(host_copies.replica_remove)
     print(sorted(outcomes.items()))
     assert outcomes["failover", "done"] > 1
+
+
+@pytest.mark.hosts(2)
+@pytest.mark.parametrize("seed", seeds(1, 2))
+def test_disks_on_all_kinds_of_storage_lose_and_leave_nothing(cluster, ceph, seed):
+    admin = all_kinds.AllKinds(cluster, ceph, seed)
+    outcomes = admin.work(STEPS + 20, all_kinds.FIRST_ACTIONS, all_kinds.ACTIONS)
+    print(sorted(outcomes.items()), admin.moves)
+    assert {kind for move in admin.moves for kind in move} == set(all_kinds.PLACES)
 
 
 @pytest.mark.site_hosts(2, 1)

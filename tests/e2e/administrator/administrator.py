@@ -79,7 +79,8 @@ class Administrator:
         """QEMU writes for the guest. It keeps the NVRAM in its memory, so that is written while the VM is stopped."""
         for vm in self.model.vms:
             if vm.state == "stopped" and NVRAM in vm.disks:
-                self.shell(("qemu-io", "-f", "raw", "-c", self.write_command(vm.disks[NVRAM]), self.sight.file(vm, NVRAM)))
+                file = self.sight.file(vm, NVRAM)
+                self.lab.exec(self.images.host_of(file), "qemu-io", "-f", "raw", "-c", self.write_command(vm.disks[NVRAM]), file)
             if vm.state == "running":
                 self.guest_writes(vm, self.lab, self.sight.host(vm))
 
@@ -97,12 +98,13 @@ class Administrator:
             with self.sight.local_nvram(vm).open("r+b") as file:
                 file.write(b"".join(bytes([byte]) * CELL for byte in vm.variables))
 
+    def firmware_copies(self, uuid):
+        return (copy.read_bytes() for copy in shared_path(self.lab, FOLDER).rglob(f"{uuid}.firmware"))
+
     def wait_copied(self, vm, uuid):
         """A host copies local firmware state in the background."""
-        top = shared_path(self.lab, FOLDER)
         data = b"".join(bytes([byte]) * CELL for byte in vm.variables if byte is not None)
-        wait_until(lambda: any(data in copy.read_bytes() for copy in top.rglob(f"{uuid}.firmware")), PATIENCE,
-                   f"the copy of {vm.name}'s firmware state")
+        wait_until(lambda: any(data in copy for copy in self.firmware_copies(uuid)), PATIENCE, f"the copy of {vm.name}'s firmware state")
 
     def step(self, action):
         self.refused, self.announced = False, []

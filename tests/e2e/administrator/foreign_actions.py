@@ -3,7 +3,7 @@
 import uuid
 from pathlib import Path
 
-from foreign_vms import SAMPLES
+from foreign_vms import small_ovf
 
 from . import actions, backup_actions
 from .actions import free_name, new_vm
@@ -28,8 +28,7 @@ def written_disk(admin: Administrator, file: str, *format_options: str) -> Disk:
 def write_ova(admin: Administrator, damaged: bool = False) -> tuple[str, Disk]:
     """The second disk of the descriptor is blank. The first may come in parts, and the archive may be compressed."""
     folder = new_folder(admin)
-    descriptor = (SAMPLES / "vmware.ovf").read_text().replace('capacity="64"', 'capacity="1"').replace("8388608", "1048576")
-    shared_path(admin.lab, f"{folder}/shop.ovf").write_text(descriptor)
+    shared_path(admin.lab, f"{folder}/shop.ovf").write_text(small_ovf())
     disk = written_disk(admin, f"{folder}/shop-disk1.vmdk", "vmdk", "-o", "subformat=streamOptimized")
     script = [f"cd {folder}", *["split -n 3 -d -a 9 *.vmdk shop-disk1.vmdk.", "rm *.vmdk"] * admin.chance(0.5), "sha256sum --tag * >../m",
               "mv ../m shop.mf", *["echo >>$(ls shop-disk1* | tail -1)"] * damaged,

@@ -8,6 +8,8 @@ import zlib
 from dataclasses import dataclass
 from pathlib import Path
 
+from local_disks import OWN
+
 from .model import CELL, NVRAM
 
 FOLDER = "/srv/vms/site"
@@ -24,9 +26,10 @@ def batch(cluster, commands, host=None):
 def files_of(xml):
     """{target: file}"""
     domain = ElementTree.fromstring(xml)
-    found = {disk.find("target").get("dev"): disk.find("source").get("file") for disk in domain.iterfind("devices/disk[@device='disk']")}
+    found = {disk.find("target").get("dev"): disk.find("source").get("file") or f"rbd:{disk.find('source').get('name')}"
+             for disk in domain.iterfind("devices/disk[@device='disk']")}
     nvram = domain.findtext("os/nvram")
-    return {**found, NVRAM: nvram} if nvram and nvram.startswith(FOLDER) else found
+    return {**found, NVRAM: nvram} if nvram and nvram.startswith((FOLDER, OWN)) else found
 
 
 def cells_of(data):
@@ -77,7 +80,7 @@ def shared_path(lab, file):
     return lab.shared / Path(file).relative_to("/srv/vms")
 
 
-def files_in(lab, top=None):
+def files_in(lab, top=None, place=FOLDER):
     """All files but markers, and the folders that have no other."""
     def entries(folder):
         return [path for path in folder.iterdir() if not MARKER.fullmatch(path.name)]
@@ -85,7 +88,7 @@ def files_in(lab, top=None):
     def leaves(path):
         return [leaf for entry in entries(path) for leaf in leaves(entry)] or [path] if path.is_dir() else [path]
     top = top or shared_path(lab, FOLDER)
-    return {f"{FOLDER}/{path.relative_to(top)}" for path in leaves(top) if path != top}
+    return {f"{place}/{path.relative_to(top)}" for path in leaves(top) if path != top}
 
 
 def look(cluster):
@@ -108,6 +111,9 @@ class Images:
         self.scratch = shared_path(cluster.lab, SCRATCH)
         self.scratch.mkdir()
         self.known = {}     # {file: (cells, chain, the chain's checksums)}
+
+    def host_of(self, _file):
+        return self.cluster.host
 
     def checksums(self, chain):
         paths = (shared_path(self.cluster.lab, file) for file in chain)

@@ -16,24 +16,29 @@ def add_folders(admin):
         admin.model.isos.add(f"{folder}/note")
 
 
+def moving(vm, word, away):
+    """The targets in `away` that `disk move VM WORD` takes."""
+    return [target for target in away if (word in ("all", "vda") and not vm.active if target == NVRAM else word in ("all", target))]
+
+
 def disk_move(admin):
     model, vm, folder = admin.model, some_vm(admin), admin.pick(TARGETS)
     away = [target for target in vm.disks if not admin.sight.file(vm, target).startswith(folder)]
     word = admin.pick(target for target in away if target != NVRAM)
     word, keep = "all" if admin.chance(0.4) else word, admin.chance(0.2)
-    moving = [target for target in away if (word in ("all", "vda") and not vm.active if target == NVRAM else word in ("all", target))]
+    moved = moving(vm, word, away)
     admin.cluster.wait_settled()
     if not admin.attempt("disk", "move", vm.name, word, folder, *["--keep-old"] * keep, "--wait",
                          must=all(model.is_one_file(vm, disk) for disk in vm.disks.values()),
                          never=bool(vm.snapshots) or vm.state == "saved"):
         return
-    for target in moving:
+    for target in moved:
         old = vm.disks[target]
         if keep or model.is_base(old):
             detach_in_model(admin, vm, target)
         vm.disks[target] = Disk(list(old.cells))
     firmware = {file for file in vm.files if file.endswith(".firmware")}
-    if "vda" in moving and firmware:
+    if "vda" in moved and firmware:
         vm.files -= firmware
         admin.announce(vm.files, ".firmware")
     for vms in model.backups.values():      # they name the old files

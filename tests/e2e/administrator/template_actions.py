@@ -33,12 +33,12 @@ def untemplate(admin):
         vm.state = "stopped"
 
 
-def clone_template(admin, full=False):
-    name, template, grows = free_name(admin), some_template(admin), admin.chance(0.5)
+def clone_template(admin, full=False, template=None, options=()):
+    name, template, grows = free_name(admin), template or some_template(admin), admin.chance(0.5)
     vm = template.copy(name)
     vm.disks["vda"].cells += [0] * MIB * grows
     size = ["--disk", f"{len(vm.disks['vda'].cells) // MIB}M"] * grows
-    admin.attempt("vm", "clone", template.name, name, *["--full"] * full, *size, "--start", "--wait")
+    admin.attempt("vm", "clone", template.name, name, *["--full"] * full, *size, *options, "--start", "--wait")
     for target, disk in [] if full else vm.real_disks():
         disk.base, disk.base_file = template.disks[target], admin.sight.file(template, target)
     vm.state = "running"

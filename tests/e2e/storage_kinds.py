@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A cluster with a storage of each kind, and VMs whose disks are compared with what was written to them."""
+
+import os
+import random
+
+import local_disks
+from backups import Backups, write
+from labkit import PATIENCE, wait_until
+from moved_disks import contents, sources
+
+MIB = 1 << 20
+SHARED = "/srv/vms/shared"
+PLACES = {"shared": f"{SHARED}/", "own": f"{local_disks.OWN}/", "ceph": "vms/"}     # {storage: how its disks' sources begin}
+
+
+class Storages:
+    """The setting vm_folder stays empty, so a command that needs more than the VM's own storage fails."""
+
+    def __init__(self, cluster, ceph):
+        self.cluster, self.lab, self.ceph = cluster, cluster.lab, ceph
+        self.random = random.Random(1)
+        (self.lab.shared / "shared").mkdir()
+        cluster.run("storage", "add", "shared", SHARED)
+        local_disks.add_storage(cluster)
+        ceph.add_storage()
+        self.backups = Backups(cluster)
+
+    def everything(self):
+        own = {f"{host}:{path}" for host in self.lab.hosts for path in local_disks.files(self.lab, host)}
+        return own | contents(self.lab, folders=SHARED) | self.ceph.objects()
+
+    def read(self, source):
+        if not source.startswith("/"):
+            return self.ceph.contents(source)
+        host = "host1"
+        if source.startswith(local_disks.OWN):
+            self.cluster.wait_settled()
+            [host] = [host for host in self.lab.hosts if local_disks.on_host(self.lab, host, source).exists()]
+        self.lab.exec(host, "qemu-img", "convert", "-U", source, "/srv/vms/contents")
+        return (self.lab.shared / "contents").read_bytes()
+
+    def create(self, name, kind, *options):
+        """A stopped VM from an image. The disk is larger than one object of Ceph, and has data in two."""
+        data = os.urandom(MIB // 4) + bytes(4 * MIB) + os.urandom(MIB // 4)
+        (self.lab.shared / "image.raw").write_bytes(data)
+        self.cluster.run("vm", "create", name, "--storage", kind, "--image", "/srv/vms/image.raw", "--disk", "6M", "--memory", "32M",
+                         *options, "--stopped", "--wait")
+        return Vm(self, name, {"vda": data.ljust(6 * MIB, b"\0")})
+
+    def remove_vms(self, before):
+        """Nothing but `before` may be left. Ceph deletes the data of snapshots in the background."""
+        for name, vm in sorted(self.cluster.vms().items(), key=lambda pair: pair[1]["state"] == "template"):
+            if vm["state"] not in ("stopped", "template"):
+                self.cluster.run("vm", "stop", name, "--force", "--wait")
+            if self.cluster.json("vm", "snapshot-list", name).get("snapshots"):
+                self.cluster.run("vm", "snapshot-delete", name, "--all", "--wait")
+            Vm(self, name, {}).remove()
+        try:
+            wait_until(lambda: self.everything() <= before, PATIENCE, "the storages are empty", step=1)
+        finally:
+            assert not self.everything() - before
+
+
+class Vm:
+    def __init__(self, storages, name, disks):
+        self.storages, self.cluster, self.name = storages, storages.cluster, name
+        self.disks = {target: bytearray(data) for target, data in disks.items()}
+
+    def do(self, verb, *words):
+        return self.cluster.run("vm", verb, self.name, *words, "--wait").stdout
+
+    def refuses(self, text, verb, *words):
+        local_disks.refused(self.cluster, text, "vm", verb, self.name, *words, "--wait")
+
+    def remove(self):
+        self.do("remove", "--delete-disks", "--yes")
+
+    def source(self, target="vda"):
+        return sources(self.cluster, self.name)[target]
+
+    def as_now(self, name=None):
+        return Vm(self.storages, name or self.name, self.disks)
+
+    def clone(self, name, *options):
+        self.do("clone", name, *options)
+        return self.as_now(name)
+
+    def add_disk(self, *settings):
+        self.cluster.run("disk", "add", self.name, "1M", *settings)
+        self.disks[f"vd{'abc'[len(self.disks)]}"] = bytearray(MIB)
+
+    def write(self):
+        for target, data in self.disks.items():
+            byte, block = self.storages.random.randrange(1, 256), self.storages.random.randrange(len(data) // 4096)
+            write(self.cluster.lab, self.name, byte, 4 * block, disk="abc".index(target[-1]))
+            data[4096 * block:4096 * (block + 1)] = bytes([byte]) * 4096
+
+    def run_and_write(self):
+        self.do("start")
+        self.write()
+        self.do("stop", "--force")
+
+    def check(self, *kinds):
+        """One storage for all disks, or one for each."""
+        found = {target: source for target, source in sources(self.cluster, self.name).items() if target != "vdz"}
+        assert set(found) == set(self.disks)
+        for (target, data), kind in zip(self.disks.items(), kinds * len(found)):
+            assert found[target].startswith(PLACES[kind])
+            same = self.storages.read(found[target]) == data       # pytest would print megabytes
+            assert same, f"{target} of {self.name} has other data"
