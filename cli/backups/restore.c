@@ -115,7 +115,7 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 {
 	const struct options *o = &cli->options;
 
-	spec->keeps_pools = !o->new_storage && !o->folder;
+	spec->keeps_pools = !o->new_storage && !o->folder && !o->instant;
 	return o->new_storage || !(o->replace || o->instant) ? new_vm_storage(cli, spec) : HV_OK;
 }
 

@@ -202,8 +202,9 @@ def test_a_restore_goes_where_the_disks_were_or_where_it_is_sent(lab, cluster, c
     then = ceph.disks("db")
     refused(cluster, "no folder", *"vm restore db --as a".split())
     cluster.run("set", "vm_folder", "/srv/vms")
-    refused(cluster, "cannot restore into Ceph", *"vm restore db --as a --instant".split())
-    for how, places in (("", [True, False]), ("--storage ceph", [True, True]), ("--storage files --instant", [False, False])):
+    refused(cluster, "cannot restore into Ceph", *"vm restore db --as a --instant --storage ceph".split())
+    for how, places in (("", [True, False]), ("--storage ceph", [True, True]), ("--storage files --instant", [False, False]),
+                        ("--instant", [False, False])):
         run(cluster, f"vm restore db --as a {how}")
         wait_until(lambda: not list(lab.shared.glob("*.hvm/.filling")), PATIENCE, "whole disks")
         assert pooled("a") == places and ceph.disks("a") == then
