@@ -12,6 +12,9 @@ enum hv_rc prepare_copy_definition(const struct cluster *c, const char *xml,
 				   struct command_plan *plan);
 enum hv_rc prepare_copy_add(const struct cluster *c, const struct vm *vm,
 			    const Hv__ReplicaSettings *s, struct command_plan *plan);
+/* Refuses the discard of old disks that a VM has attached, as for a rescue of the lost writes. */
+enum hv_rc prepare_copy_discard(const struct cluster *c, const Hv__ReplicaSwitch *cmd,
+				struct command_plan *plan);
 /* Why the VM would not fail over by itself, on the heap; or NULL. */
 char *copy_settings_warning(const struct cluster *c, const struct vm *vm,
 			    const Hv__ReplicaSettings *s);

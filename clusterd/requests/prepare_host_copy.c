@@ -78,3 +78,34 @@ enum hv_rc prepare_copy_add(const struct cluster *c, const struct vm *vm,
 	plan->warning = copy_settings_warning(c, vm, s);
 	return prepare_copy_definition(c, xml, plan);
 }
+
+static const struct vm *user_of_old_disks(const struct cluster *c, const struct vm *owner)
+{
+	_cleanup_free_ char *folder = hv_xasprintf("/" OLD_DISKS_FOLDER "%s-", owner->uuid);
+
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		if (strstr((const char *)vm->xml->data, folder) ||
+		    (vm->changes && strstr((const char *)vm->changes->data, folder)))
+			return vm;
+	}
+	return NULL;
+}
+
+enum hv_rc prepare_copy_discard(const struct cluster *c, const Hv__ReplicaSwitch *cmd,
+				struct command_plan *plan)
+{
+	for (size_t i = 0; i < cmd->n_vms; i++) {
+		const struct vm *vm = cluster_vm_by_name(c, cmd->vms[i]);
+		const struct vm *user = vm && vm->copy ? user_of_old_disks(c, vm) : NULL;
+
+		if (!user)
+			continue;
+		plan->text =
+		    hv_xasprintf("VM '%s' uses an old disk of VM '%s'", user->name, vm->name);
+		plan->hint = "hvcluster disk remove, or hvcluster disk move";
+		return HV_REFUSED;
+	}
+	return HV_OK;
+}

@@ -276,6 +276,8 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 	const struct set *vms = &cluster_peer_sites(c)->vms;
 	bool planned = cmd->how == HV__REPLICA_SWITCH__HOW__PLANNED;
 
+	if (cmd->how == HV__REPLICA_SWITCH__HOW__DISCARD)
+		return prepare_copy_discard(c, cmd, plan);
 	if (!planned && cmd->how != HV__REPLICA_SWITCH__HOW__UNPLANNED)
 		return HV_OK;
 	for (size_t i = 0; i < vms->count && !plan->warning; i++) {

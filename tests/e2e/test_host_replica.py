@@ -198,6 +198,13 @@ def test_a_created_vm_changes_and_what_a_copy_would_lack_is_refused(lab, cluster
     assert lab.exec("host2", "sh", "-c", f"cd {OWN}; ls -d * */*").stdout.split() == made
     lab.exec("host2", "cp", seed, "/srv/vms/seed")
     assert (lab.shared / "seed").read_bytes() == data
+    wait_replica(cluster, copy_host="host1", whole=True)
+    old = old_disks(lab, "host1")[0].relative_to(on_host(lab, "host1", OWN))
+    cluster.run("vm", "create", "rescue", "--memory", "32M", "--disk", "4M", "--stopped", "--wait")
+    cluster.run("disk", "attach", "rescue", f"{OWN}/{old}", "--skip-host-check")
+    refused(cluster, "VM 'rescue' uses an old disk", "replica", "discard", "db", "--yes", "--wait")
+    cluster.run("disk", "remove", "rescue", "vdb")
+    cluster.run("vm", "remove", "rescue", "--delete-disks", "--yes", "--wait")
 
     cluster.run("replica", "discard", "db", "--yes", "--wait")
     cluster.run("replica", "remove", "db", "--wait")
