@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/sim/vms_local.h"
 
+#include "resource/placement/copy_takeover.h"
+
 #include "tests/sim/vms_call.h"
 
 #include <stdio.h>
@@ -89,10 +91,13 @@ void local_copied(struct sim *s, const struct move *v)
 }
 
 /* In a failover the old disks may be set aside before the replica has taken their place. */
-static bool is_being_installed(struct sim *s, int k)
+static bool is_being_installed(struct sim *s, const struct host *h, int k)
 {
+	const struct vm *vm = cluster_vm(h->proc.mind->c, vms_of(s)->uuid[k]);
+
 	for (hv_node_id id = 1; id <= s->n; id++)
-		if (local_copy_on(s, id, k)->has_old_disks)
+		if (local_copy_on(s, id, k)->round_us && vm &&
+		    (copy_chores(vm, id) & CHORE_INSTALL))
 			return true;
 	return false;
 }
@@ -110,7 +115,7 @@ void local_drop(struct sim *s, struct host *h, size_t n)
 	if (own->migration == call->parent)
 		own->exists = own->whole = false;
 	if (!own->exists && own->migration == call->parent && !copies(s, call->vm, true) &&
-	    !is_being_installed(s, call->vm))
+	    !is_being_installed(s, h, call->vm))
 		sim_fail(s, "I9: host %u has deleted the disks of %s", h->id,
 			 vms_of(s)->name[call->vm]);
 	if (!own->exists)
