@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_keys.h"
 
+#include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/compat/needs.h"
 #include "hypervisor/query/query.h"
@@ -211,6 +212,7 @@ Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk)
 
 	if (!image || !*image->user)
 		return image;
+	rbd_hosts_give(image);
 	key = stored_key(v, image);
 	if (!key)
 		key = storage_key(image);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_locks.h"
 
-#include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "proto/clock.h"
@@ -38,8 +37,7 @@ static struct looks *own_images(virConnectPtr v, const char *xml)
 		if (!disk_is_own(disk) || !disk_image(disk))
 			continue;
 		looks->at = hv_xrealloc(looks->at, looks->count + 1, sizeof(*looks->at));
-		looks->at[looks->count] = (struct look){.image = rbd_keys_image(v, disk)};
-		rbd_hosts_give(looks->at[looks->count++].image);
+		looks->at[looks->count++] = (struct look){.image = rbd_keys_image(v, disk)};
 	}
 	return looks;
 }

@@ -16,10 +16,10 @@ def blocked(ceph):
 
 
 def test_a_host_that_was_wrongly_confirmed_off_cannot_write(lab, cluster, ceph):
-    def try_writes():
+    def try_writes(byte=9):
         for name in "db", "outsider":
             lab.exec("host3", "timeout", 10, "virsh", "qemu-monitor-command", name, "--hmp",
-                     'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P 9 0 4k"', check=False)
+                     f'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P {byte} 0 4k"', check=False)
             assert ceph.contents(f"vms/{name}")[0] == 1
 
     assert RIGHTS in ceph.try_storage(options=["--blocklist"]).stderr
@@ -30,8 +30,7 @@ def test_a_host_that_was_wrongly_confirmed_off_cannot_write(lab, cluster, ceph):
     outsider = ceph.guest("outsider")
     ceph.rbd("feature", "disable", "vms/outsider", "fast-diff", "object-map", "exclusive-lock")  # such a client would write again
     lab.exec("host3", "virsh", "create", outsider)
-    for name in "db", "outsider":
-        write(lab, name, 1, 0)
+    try_writes(1)
 
     cluster.run("disarm")
     lab.run("cut", "host3", "cluster")

@@ -2,6 +2,8 @@
 /* Storages in the state, and hosts that show them: BEFORE / EVENT / AFTER. */
 #include "resource/placement/storage.h"
 
+#include "clusterd/rbd_hosts.h"
+#include "proto/message.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>
@@ -27,7 +29,8 @@ static struct seen own_files(hv_node_id id)
 }
 
 /* Without a place: the first word of a boot. */
-static void show(struct world *w, hv_node_id id, const char *place, struct seen seen)
+static void show_from(struct world *w, hv_node_id id, const char *place, struct seen seen,
+		      const char *address)
 {
 	Hv__Event ev = HV__EVENT__INIT;
 	Hv__StorageShown body = HV__STORAGE_SHOWN__INIT;
@@ -35,6 +38,8 @@ static void show(struct world *w, hv_node_id id, const char *place, struct seen 
 	_cleanup_free_ char *boot = hv_xstrdup(node(w, id)->boot_id);
 
 	sight.place = (char *)place;
+	sight.source = *address ? "hv@mon1" : "";
+	sight.address = (char *)address;
 	sight.marker = seen.marker;
 	sight.remote = seen.remote;
 	sight.empty = seen.empty;
@@ -44,6 +49,11 @@ static void show(struct world *w, hv_node_id id, const char *place, struct seen 
 	ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
 	ev.storage_shown = &body;
 	step(w, &ev, id);
+}
+
+static void show(struct world *w, hv_node_id id, const char *place, struct seen seen)
+{
+	show_from(w, id, place, seen, "");
 }
 
 static void all_show(struct world *w, const char *place, struct seen seen)
@@ -465,6 +475,7 @@ static enum hv_rc pool_add(struct world *w, const char *place, const char *sourc
 	m.place = (char *)place;
 	m.source = (char *)source;
 	m.key = "secret";
+	m.blocklist = true;
 	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
 	cmd.storage_add = &m;
 	command(w, &cmd);
@@ -519,6 +530,39 @@ Test(storages, a_ceph_pool_takes_copies_only_after_the_upgrade)
 	rise(w);
 	cr_assert_eq(grant_pool(w), HV_OK);
 	world_free(w);
+}
+
+static size_t count_blocked(const struct world *w)
+{
+	_cleanup_message_ Hv__RbdHostsList *list = rbd_hosts_of(w->c);
+
+	return list->pools[0]->n_fenced;
+}
+
+Test(storages, only_a_fenced_host_with_an_address_of_its_own_is_blocked)
+{
+	static const struct {
+		uint32_t level;
+		const char *address;
+		size_t blocked;
+	} rows[] = {{16, "192.0.2.3", 1}, {16, "192.0.2.1", 0}, {15, "192.0.2.3", 0}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct world *w = world_of_level(3, rows[i].level);
+
+		cr_assert_eq(pool_add(w, POOL, "hv@mon1"), HV_OK);
+		for (hv_node_id id = 1; id <= 3; id++)
+			show_from(w, id, POOL, nas, id == 3 ? rows[i].address : "192.0.2.1");
+		add(w, "web1", POOL);
+		vm_start(w, "web1", "host3");
+		view(w, "12", "", false);
+		cr_assert_eq(count_blocked(w), 0);
+		fence_result(w, 3, HV_OK);
+		cr_assert_eq(count_blocked(w), rows[i].blocked, "row %zu", i);
+		view(w, "123", "", false);
+		cr_assert_eq(count_blocked(w), 0);
+		world_free(w);
+	}
 }
 
 Test(storages, ceph_pools_of_earlier_vms_are_told_after_the_upgrade)
