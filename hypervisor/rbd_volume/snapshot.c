@@ -138,7 +138,7 @@ static int roll_back(rbd_image_t image, const char *snapshot)
 }
 
 /*
- * The image gets the snapshot's size, too. Ceph's differences across a rollback cannot be trusted, so
+ * The image gets the snapshot's size, too. Ceph's fast-diff misses a rollback's changes; to be safe,
  * the revert of a VM first deletes the snapshots from which backups and replicas would go on.
  */
 void snapshot_roll_back(const struct ceph *c)

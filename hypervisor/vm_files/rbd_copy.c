@@ -2,6 +2,7 @@
 #include "hypervisor/vm_files/rbd_copy.h"
 
 #include "hypervisor/definition/bases.h"
+#include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/disk/qemu_img.h"
 #include "proto/rbd_source.h"
 
@@ -10,8 +11,7 @@
 /* "POOL/IMAGE" or "POOL/IMAGE@SNAPSHOT"; NULL: the source is a file. */
 static const char *source_image(const Hv__NewFile *file)
 {
-	return storage_kind_at(file->source) == STORAGE_KIND_RBD ? file->source + strlen(HV_RBD)
-								 : NULL;
+	return rbd_image_at(file->source);
 }
 
 bool rbd_copy_applies(const Hv__NewFile *file)

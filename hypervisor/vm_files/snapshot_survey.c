@@ -85,7 +85,7 @@ static void doubt_empty_folders(const Hv__SnapshotSurvey *s)
 	}
 }
 
-/* One call asks for all parts in the pool of this one. */
+/* Surveys all files in the pool of `part`, with one call to Ceph. */
 static void look_in_pool(const Hv__SnapshotSurvey *s, const char *part)
 {
 	_cleanup_free_ char *place = hv_xstrndup(part, strcspn(part, "/"));

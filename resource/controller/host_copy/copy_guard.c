@@ -23,7 +23,7 @@ static struct answer check_none(const struct cluster *c, const struct vm *vm, co
 			 node_name(c, vm->copy->host), so);
 }
 
-/* Nobody would know of these files any more. */
+/* Old disks and copies are recorded only in the VM's state, so they must go first. */
 static struct answer check_nothing_left(const struct cluster *c, const struct vm *vm,
 					const char *so)
 {
