@@ -1644,7 +1644,8 @@ FUZZED_VM_BACKUP = hypervisor/vm_backup/test_record.c \
 	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
 tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
 FUZZED_KEEPER = hypervisor/vm_replica/keep_check.c hypervisor/vm_replica/keep_definition.c \
-	hypervisor/vm_replica/keep_places.c hypervisor/vm_replica/keep_state.c
+	hypervisor/vm_replica/keep_places.c hypervisor/vm_replica/keep_state.c \
+	hypervisor/vm_replica/keep_pool.c hypervisor/vm_backup/image.c
 tests_fuzz_fuzz_keeper_SOURCES = tests/fuzz/fuzz_keeper.c $(FUZZED_KEEPER) $(VM_FILES_PARTS)
 tests_fuzz_fuzz_fish_text_SOURCES = tests/fuzz/fuzz_fish_text.c hypervisor/vm_backup/fish_text.c
 tests_fuzz_fuzz_new_image_SOURCES = tests/fuzz/fuzz_new_image.c cli/image/checks.c

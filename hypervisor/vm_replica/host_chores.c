@@ -120,7 +120,7 @@ static void duplicate(const Hv__ReplicaDuty *duty, const struct host_file *f)
 	if (!run_cp("--reflink=always", f->old, partial)) {
 		if (stat(f->old, &st) != 0 || statvfs(f->old, &fs) != 0)
 			fail_errno("read", f->old);
-		need = (uint64_t)st.st_blocks * 512 + level_spare_bytes(&fs);
+		need = (uint64_t)st.st_blocks * 512 + place_spare_bytes(&fs);
 		if (need > (uint64_t)fs.f_bavail * fs.f_frsize ||
 		    !run_cp("--sparse=auto", f->old, partial))
 			fail(HV_NO_CAPACITY,

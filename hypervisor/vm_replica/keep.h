@@ -117,8 +117,6 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level);
 enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d);
 /* For QEMU: the file with all below it. */
 char *level_image(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
-struct statvfs;
-uint64_t level_spare_bytes(const struct statvfs *fs);
 /* Fails if that file's storage has only the space left that is spared for running VMs. */
 void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
 /* Fails unless the storages have room to merge all overlays. */
@@ -139,6 +137,8 @@ void pooled_check_room(const char *path, uint64_t need);
 void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryData seed);
 
 /* ---- keep_places.c: folders, and the small files. A pool has no folders: there one only names images. */
+struct statvfs;
+uint64_t place_spare_bytes(const struct statvfs *fs);
 /* The path of a new disk, and of the seed. */
 char *place_disk_path(const char *folder, const char *name);
 char *place_seed_path(const char *folder, const char *uuid);

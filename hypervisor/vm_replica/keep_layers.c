@@ -18,8 +18,6 @@
 
 #define BEAT_MS 30000
 #define RESERVE_BYTES (4ULL << 20) /* for the image's tables and the state */
-#define SPARE_PERCENT 2		   /* of a storage, since guests pause when it is full */
-#define SPARE_MAX_BYTES (16ULL << 30)
 
 char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
@@ -241,13 +239,6 @@ static void check_device(const struct keeper *k, const Hv__KeptDisk *d)
 		     HV_SIZE_TEXT(d->bytes), d->path);
 }
 
-uint64_t level_spare_bytes(const struct statvfs *fs)
-{
-	uint64_t spare = (uint64_t)fs->f_blocks * fs->f_frsize / 100 * SPARE_PERCENT;
-
-	return spare < SPARE_MAX_BYTES ? spare : SPARE_MAX_BYTES;
-}
-
 void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level);
@@ -256,11 +247,11 @@ void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level
 	if (rbd_image_at(path))
 		pooled_check_room(path, 0);
 	if (storage_kind_at(path) != STORAGE_KIND_DEVICE && statvfs(path, &fs) == 0 &&
-	    (uint64_t)fs.f_bavail * fs.f_frsize < level_spare_bytes(&fs))
+	    (uint64_t)fs.f_bavail * fs.f_frsize < place_spare_bytes(&fs))
 		fail(HV_NO_CAPACITY,
 		     "the storage of %s is nearly full, and its last %s are left to running VMs: "
 		     "free some space there",
-		     d->path, HV_SIZE_TEXT(level_spare_bytes(&fs)));
+		     d->path, HV_SIZE_TEXT(place_spare_bytes(&fs)));
 }
 
 void levels_check_room(const struct keeper *k)
@@ -284,7 +275,7 @@ void levels_check_room(const struct keeper *k)
 				need += room_to_merge(k, other);
 		if (!need || !fs.f_blocks)
 			continue;
-		need += RESERVE_BYTES + level_spare_bytes(&fs);
+		need += RESERVE_BYTES + place_spare_bytes(&fs);
 		if ((uint64_t)fs.f_bavail * fs.f_frsize < need)
 			fail(HV_NO_CAPACITY,
 			     "the storage of %s lacks the %s to merge a round: free some space "

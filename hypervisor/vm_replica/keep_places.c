@@ -7,6 +7,17 @@
 
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define SPARE_PERCENT 2 /* of a storage, since guests pause when it is full */
+#define SPARE_MAX_BYTES (16ULL << 30)
+
+uint64_t place_spare_bytes(const struct statvfs *fs)
+{
+	uint64_t spare = (uint64_t)fs->f_blocks * fs->f_frsize / 100 * SPARE_PERCENT;
+
+	return spare < SPARE_MAX_BYTES ? spare : SPARE_MAX_BYTES;
+}
 
 /* The same on each host and after each crash, and apart from that of a former replication. */
 static char *folder_in(const char *parent, const char *name, const char *link)

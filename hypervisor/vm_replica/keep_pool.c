@@ -152,7 +152,7 @@ void pooled_check_room(const char *path, uint64_t need)
 	next_ms = mono_ms() + ROOM_EVERY_MS;
 	shown = image_ask("show", &request);
 	fs.f_blocks = number_in(shown, 3);
-	need += level_spare_bytes(&fs);
+	need += place_spare_bytes(&fs);
 	if (fs.f_blocks && number_in(shown, 4) < need)
 		fail(HV_NO_CAPACITY,
 		     "pool %s lacks the %s for a round and for running VMs: free some space there",
