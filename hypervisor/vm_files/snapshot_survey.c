@@ -106,7 +106,7 @@ static void look_in_pool(const Hv__SnapshotSurvey *s, const char *part)
 	if (program_error(p) || strlen(program_output(p)) != pool->n_names)
 		fail(HV_IO, "%s",
 		     program_error(p) ? rbd_program_error(p) : "Ceph's answer is incomplete");
-	for (size_t i = 0; i < pool->n_names; i++)
+	for (size_t i = 0; i < pool->n_names && asked[i]; i++)
 		asked[i]->state = program_output(p)[i] == '1' ? STATE(PRESENT) : STATE(GONE);
 }
 

@@ -123,8 +123,9 @@ struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__Rep
 	_cleanup_free_ char *cause = hv_xasprintf("to %s, requested by %s", n->name, actor);
 	struct vm_replica *r;
 
-	if (a.rc == HV_OK)
-		a = check_host(c, vm, n);
+	if (!vm || a.rc != HV_OK)
+		return a;
+	a = check_host(c, vm, n);
 	if (a.rc == HV_OK)
 		a = check_settings(cmd->settings);
 	if (a.rc != HV_OK)
