@@ -1641,7 +1641,8 @@ tests_fuzz_fuzz_archive_SOURCES = tests/fuzz/fuzz_archive.c tests/fuzz/vm_files_
 FUZZED_VM_BACKUP = hypervisor/vm_backup/test_record.c \
 	hypervisor/vm_backup/configuration.c hypervisor/vm_backup/copy.c \
 	hypervisor/vm_backup/contents.c hypervisor/vm_backup/keep.c hypervisor/vm_backup/list.c \
-	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c
+	hypervisor/vm_backup/image.c hypervisor/vm_backup/replace.c hypervisor/vm_backup/restore_pools.c \
+	hypervisor/vm_backup/restore.c hypervisor/vm_backup/server.c hypervisor/vm_backup/source.c
 tests_fuzz_fuzz_repository_SOURCES = tests/fuzz/fuzz_repository.c $(FUZZED_VM_BACKUP) $(VM_FILES_PARTS)
 FUZZED_KEEPER = hypervisor/vm_replica/keep_check.c hypervisor/vm_replica/keep_definition.c \
 	hypervisor/vm_replica/keep_places.c hypervisor/vm_replica/keep_state.c \
