@@ -95,7 +95,8 @@ def test_the_former_releases_state_says_the_same(lab, cluster, tmp_path, stored)
         new = by_name(now[items], names)
         for name, item in by_name(says[what][items], names).items():
             assert name in new, f"{what}: {name} is gone"
-            assert {f: item[f] for f in fields} == {f: new[name][f] for f in fields}, f"{what}: {name}"
+            stored_fields = {f: item[f] for f in fields}
+            assert without_new_keys(stored_fields, new[name]) == stored_fields, f"{what}: {name}"
     for name, old in says["show"].items():
         now = cluster.json("vm", "show", name)
         assert name in in_task or not list(missing_keys(old, now, f"vm {name}"))
