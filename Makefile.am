@@ -1117,6 +1117,7 @@ libcli_a_SOURCES = \
 	cli/cmd_rule.c \
 	cli/cmd_balance.c \
 	cli/cmd_storage.c \
+	cli/init_local.c \
 	cli/storage_rbd.c cli/storage_rbd.h \
 	cli/storages.c cli/storages.h \
 	cli/cmd_network.c \
@@ -1945,9 +1946,10 @@ EXTRA_DIST = \
 	tests/compat/level13-snapshot.tar.xz tests/compat/level13.tar.xz \
 	tests/compat/level14-snapshot.tar.xz tests/compat/level14.tar.xz \
 	tests/compat/level15-snapshot.tar.xz tests/compat/level15.tar.xz \
+	tests/compat/level16-snapshot.tar.xz tests/compat/level16.tar.xz \
 	tests/compat/level9-snapshot.tar.xz tests/compat/level9.tar.xz tests/compat/record \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
-	tests/bench/disk_move tests/bench/replica tests/bench/writer.S \
+	tests/bench/disk_move tests/bench/replica tests/bench/writer.S tests/bench/writer.py tests/bench/ceph \
 	tests/bench/backup tests/bench/clone tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
 	tests/compat/level13.export.xz \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \

@@ -19,7 +19,7 @@ static const struct {
 	{"top", "hosts node once sort"},
 	{"metrics", "output"},
 	{"check", "html"},
-	{"init", "address link2 watchdog yes, adopt"},
+	{"init", "address link2 watchdog yes, adopt, local"},
 	{"token", "valid"},
 	{"join", "address link2 watchdog yes"},
 	{"node drain", "dry-run timeout wait"},

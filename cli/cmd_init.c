@@ -61,6 +61,7 @@ static void describe(struct cli *cli, const struct member *m)
 	out_printf(&cli->out, PLAIN, "This host becomes the first one of a new cluster:\n\n");
 	setup_line(cli, "cluster", "%s", m->cluster);
 	setup_describe(cli, m);
+	init_describe_storage(cli);
 	fputc('\n', cli->out.file);
 	out_paragraphs(
 	    &cli->out,
@@ -79,9 +80,7 @@ static enum hv_rc say_done(struct cli *cli, const struct member *m)
 	if (!cli->options.json) {
 		out_printf(&cli->out, GREEN, "\nThe cluster '%s' works, with one host.\n",
 			   m->cluster);
-		out_printf(&cli->out, PLAIN,
-			   "Without shared storage VMs can migrate, though not fail over:\n"
-			   "  hvcluster storage add NAME FOLDER --local\n");
+		init_offer_local_storage(cli);
 		setup_offer_bmc(cli, m);
 	}
 	rc = setup_make_token(cli, &address, &token);
@@ -104,6 +103,10 @@ enum hv_rc cmd_init(struct cli *cli)
 	struct member m = {.root = ""};
 	enum hv_rc rc = cli->args[0] ? cli_check_name(cli, "cluster", cli->args[0]) : HV_OK;
 
+	if (rc == HV_OK && cli->options.adopt && cli->options.local)
+		return cli_fail(cli, HV_USAGE,
+				"hvcluster storage add NAME FOLDER --local, afterwards",
+				"--local is for a new cluster, not for --adopt");
 	if (rc == HV_OK && cli->options.adopt)
 		return setup_adopt(cli);
 	if (rc == HV_OK)
@@ -126,5 +129,7 @@ enum hv_rc cmd_init(struct cli *cli)
 		rc = setup_await(cli);
 	if (rc == HV_OK)
 		check_after_setup(cli);
+	if (rc == HV_OK && cli->options.local)
+		rc = init_add_local_storage(cli);
 	return rc == HV_OK ? say_done(cli, &m) : rc;
 }

@@ -355,6 +355,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"this host's address for the other hosts (default: the one of its default route)"},
 	[OPT_LINK2] = {"link2", 0, TEXT, FIELD(link2), 0, 0, "IP",
 		"its address in a second network, by which the hosts hear each other when the first one fails"},
+	[OPT_INIT_LOCAL] = {"local", 0, FLAG, FIELD(local), 0, 0, NULL,
+		"keep new VMs on the hosts' own disks, so that no shared storage is needed"},
 	[OPT_ADOPT] = {"adopt", 0, FLAG, FIELD(adopt), 0, 0, NULL,
 		"use the corosync cluster that runs on this host, without restarting it"},
 	[OPT_VALID] = {"valid", 0, U32, FIELD(valid_s), 1, 604800, "S",

@@ -35,6 +35,11 @@ void setup_say_protection(struct cli *cli, bool wait);
 /* The command that makes a fence device of this host's BMC, if it has one. */
 void setup_offer_bmc(struct cli *cli, const struct member *m);
 
+/* ---- init_local.c */
+void init_describe_storage(struct cli *cli);
+enum hv_rc init_add_local_storage(struct cli *cli);
+void init_offer_local_storage(struct cli *cli);
+
 /* ---- cmd_adopt.c: init --adopt */
 enum hv_rc setup_adopt(struct cli *cli);
 

@@ -20,7 +20,7 @@ COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster"
 	"Says what it is going to do, and asks once. A cluster of one host works; the others join it. After a\n"
 	"failure or a crash the same command goes on. A host with another cluster on it is left as it is.\n"
 	"To take over an existing corosync cluster, run 'hvcluster init --adopt' on each of its hosts.",
-	0, 1, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_ADOPT), LOCAL_ROOT, cmd_init)
+	0, 1, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_ADOPT, OPT_INIT_LOCAL), LOCAL_ROOT, cmd_init)
 COMMAND("", "token", "", "print the command with which one more host joins the cluster",
 	"The token in it is for one host and for an hour. Any host of the cluster can make one, and any can answer\n"
 	"the host that joins.",

@@ -6,7 +6,7 @@ import time
 import pytest
 
 from labkit import Cluster, wait_until
-from machines import Reader, bring, by_hand, install, packages
+from machines import Reader, bring, by_hand, install, packages, use_lab_watchdog
 from new_vms import KEY, cloud_image, login_screen
 from support import assert_once
 
@@ -47,8 +47,7 @@ def test_the_readmes_commands(lab):
     packages()
     began = time.monotonic()
     install(lab, *lab.hosts)
-    for host in lab.hosts:  # the lab's watchdog is no device
-        lab.exec(host, "sh", "-c", "echo CLUSTERD_OPTIONS=--watchdog-any-file >/etc/default/hvcluster")
+    use_lab_watchdog(lab, *lab.hosts)
     reader = Reader(lab, "README.md", {"10.0.0.": "10.77.0.", "--memory 1G": "--memory 256M"})
     assert len({" ".join(command.split()[:2]) for _, command in reader.commands("first steps")}) <= 4, "beside apt-get"
     reader.type("first steps")
@@ -57,6 +56,22 @@ def test_the_readmes_commands(lab):
     bring(cluster, "db1", cluster.vms()["web1"]["node"])
     survives(lab, cluster, "web1", "db1")
     assert time.monotonic() - began < 300
+
+
+@pytest.mark.alone  # `init` sets a token of 1 s
+@pytest.mark.watchdog("1", None)
+def test_a_first_cluster_without_shared_storage(lab):
+    prepare_for_create(lab)
+    install(lab, *lab.hosts)
+    use_lab_watchdog(lab, *lab.hosts)
+    Reader(lab, "doc/operate/local-disks.md", {"10.0.0.": "10.77.0.", "--memory 1G": "--memory 256M"}).type("first cluster")
+    cluster = Cluster(lab)
+    cluster.run("init", "lab", "--local", "--yes")  # as after a crash
+    assert [storage["kind"] for storage in cluster.json("storage", "list")["storages"]] == ["local"]
+    cluster.run("vm", "migrate", "web1", "host2", "--wait", timeout=180)
+    wait_until(lambda: cluster.vms()["web1"]["protection"] == "protected", 180, "the copy on host1")
+    survives(lab, cluster, "web1")
+    assert cluster.vms()["web1"]["node"] == "host1" and not list(lab.shared.glob("web1*"))
 
 
 @pytest.mark.alone  # `init` sets a token of 1 s
