@@ -96,8 +96,10 @@ static enum hv_rc read_user_data(struct cli *cli, Hv__VmSpec *spec)
 }
 
 /* An image in a namespace does not count: its copy is to stay there. */
-static bool has_all_disks(const char *pool, const Hv__DiskListResponse *list)
+static bool has_all_disks(const char *place, const Hv__DiskListResponse *list)
 {
+	bool pool = storage_kind_at(place) == STORAGE_KIND_RBD;
+	const char *prefix = pool ? place + strlen(HV_RBD) : place;
 	size_t count = 0;
 
 	for (size_t i = 0; i < list->n_disks; i++) {
@@ -105,28 +107,32 @@ static bool has_all_disks(const char *pool, const Hv__DiskListResponse *list)
 
 		if (d->readonly || d->shareable || !*d->source)
 			continue;
-		if (!d->own_file || !storage_lies_in(d->source, pool) ||
-		    strrchr(d->source, '/') != d->source + strlen(pool))
+		if (!d->own_file || !storage_lies_in(d->source, prefix) ||
+		    (pool && strrchr(d->source, '/') != d->source + strlen(prefix)))
 			return false;
 		count++;
 	}
 	return count;
 }
 
-/* The clone of a VM that is all in one pool needs no folder. */
+/* The clone of a VM that is all in one storage stays there: in a folder, unless another place is named. */
 static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 {
 	_cleanup_response_ Hv__ControlResponse *disks = NULL, *all = NULL;
 	Hv__DeviceListRequest of_vm = HV__DEVICE_LIST_REQUEST__INIT;
 	Hv__StorageListRequest any = HV__STORAGE_LIST_REQUEST__INIT;
+	_cleanup_free_ char *usual = NULL;
 	enum hv_rc rc = new_vm_storage(cli, spec);
+	bool named;
 
 	if (rc != HV_OK || cli->options.new_storage)
 		return rc;
 	if (spec->thin) /* it cannot follow the setting vm_storage to another pool */
 		message_set(&spec->rbd_place, "");
-	if (!strstr(spec->source_xml, "rbd"))
-		return HV_OK;
+	rc = new_vm_setting(cli, "vm_folder", &usual);
+	named = usual || cli->options.folder || *spec->parent_folder || *spec->rbd_place;
+	if (rc != HV_OK || (named && !strstr(spec->source_xml, "rbd")))
+		return rc;
 	of_vm.vm = (char *)cli->args[0];
 	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &of_vm.base, &disks);
 	if (rc == HV_OK)
@@ -134,10 +140,14 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 	for (size_t i = 0; rc == HV_OK && i < all->storage_list->n_storages; i++) {
 		const Hv__StorageItem *s = all->storage_list->storages[i];
 
-		if (storage_kind_at(s->place) == STORAGE_KIND_RBD &&
-		    has_all_disks(s->place + strlen(HV_RBD), disks->disk_list)) {
+		if (!has_all_disks(s->place, disks->disk_list))
+			continue;
+		if (storage_kind_at(s->place) == STORAGE_KIND_RBD) {
 			message_set(&spec->rbd_place, s->place);
 			message_set(&spec->rbd_source, s->source);
+		} else if (!named && !s->automatic &&
+			   strlen(s->place) > strlen(spec->parent_folder)) {
+			message_set(&spec->parent_folder, s->place);
 		}
 	}
 	return rc;

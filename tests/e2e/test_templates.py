@@ -196,3 +196,15 @@ def test_the_original_of_a_live_clone_fails_over_during_the_copy(lab, cluster):
         cluster.run("op", "show", str(op), "--wait")
         cluster.wait_node(host, "online")
     admin.step(clone_with_power_cut)
+
+
+@pytest.mark.hosts(1)
+def test_a_clone_stays_in_its_storage_if_no_folder_is_named(lab, cluster):
+    for name in "fast", "slow":
+        (lab.shared / name).mkdir()
+        cluster.run("storage", "add", name, f"/srv/vms/{name}")
+    cluster.run("vm", "create", "gold", "--storage", "fast", "--memory", "32M", "--disk", "8M", "--stopped", "--wait")
+    cluster.run("vm", "clone", "gold", "near", "--wait")
+    cluster.run("set", "vm_folder", "/srv/vms/slow")
+    cluster.run("vm", "clone", "gold", "far", "--wait")
+    assert [len(list(lab.shared.glob(pattern))) for pattern in ("fast/near*", "slow/far*")] == [1, 1]
