@@ -43,6 +43,10 @@ write:
         movw    $packet, %si
         int     $0x13
 1:      jc      1b
+        .if     SERIAL
+        movw    $0x3f8, %dx
+        outb    %al, %dx
+        .endif
 
         rdtsc
         shrdl   $10, %edx, %eax
