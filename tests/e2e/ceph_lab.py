@@ -11,6 +11,7 @@ import pytest
 from labkit import HERE, PATIENCE, wait_until
 
 MONITOR = "10.77.1.200"
+BLOCKLIST_RIGHTS = 'profile rbd, allow command "osd blocklist", allow command "osd blocklist ls"'
 SECRET = "11111111-2222-4333-8444-555555555555"
 
 
@@ -74,6 +75,9 @@ class Ceph:
 
     def blocklist(self):
         return self.ceph("osd", "blocklist", "ls").splitlines()
+
+    def allow_blocklist(self):
+        self.ceph("auth", "caps", "client.hv", "mon", BLOCKLIST_RIGHTS, "osd", "profile rbd pool=vms")
 
     def never_expire_locks(self):
         """Then a write after a QEMU's death proves that somebody has broken its lock."""

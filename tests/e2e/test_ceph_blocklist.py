@@ -3,11 +3,11 @@
 import pytest
 
 from backups import write
+from ceph_lab import BLOCKLIST_RIGHTS
 from labkit import PATIENCE, wait_until
 from test_ceph import qemu_of, start_on
 from test_storages import refused
 
-RIGHTS = 'profile rbd, allow command "osd blocklist", allow command "osd blocklist ls"'
 HOST3 = "10.77.1.3:0/0"
 
 
@@ -22,8 +22,8 @@ def test_a_host_that_was_wrongly_confirmed_off_cannot_write(lab, cluster, ceph):
                      f'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P {byte} 0 4k"', check=False)
             assert ceph.contents(f"vms/{name}")[0] == 1
 
-    assert RIGHTS in ceph.try_storage(options=["--blocklist"]).stderr
-    ceph.ceph("auth", "caps", "client.hv", "mon", RIGHTS, "osd", "profile rbd pool=vms")
+    assert BLOCKLIST_RIGHTS in ceph.try_storage(options=["--blocklist"]).stderr
+    ceph.allow_blocklist()
     ceph.add_storage(options=["--blocklist"])
     assert ceph.storage()["blocklist"] and not ceph.blocklist()
     start_on(cluster, ceph.guest("db"), "db", "host3")
