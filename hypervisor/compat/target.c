@@ -5,6 +5,7 @@
 #include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/migration/carry.h"
+#include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/xml/xpath.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/running/lifecycle.h"
@@ -190,6 +191,20 @@ enum job_step target_recheck(struct job *j, struct conn *c)
 
 /* ---- host queries */
 
+/* libvirt makes the NVRAM of an arriving guest only from a template. A failure is left to libvirt. */
+static void provide_nvram(const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(xml, strlen(xml));
+	_cleanup_free_ char *why = NULL;
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+
+	job.files = files;
+	if (files && *files->nvram && *files->copy &&
+	    !xpath_node(doc, "/domain/os/nvram[@template]"))
+		program_run(firmware_program("expect", job), FIRMWARE_FLUSH_MS, &why);
+}
+
 enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__CanRunAnswer *reply)
 {
 	virConnectPtr v = query_libvirt(q);
@@ -197,6 +212,8 @@ enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__Ca
 	if (!v)
 		return HV_HYPERVISOR_DOWN;
 	can_run(v, request, reply);
+	if (request->running && !reply->n_obstacles)
+		provide_nvram(request->xml);
 	return HV_OK;
 }
 

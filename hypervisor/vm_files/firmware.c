@@ -372,6 +372,24 @@ void firmware_start(const Hv__FirmwareJob *job)
 	keeper_save(&k, job, 0);
 }
 
+/* The file gets the oldest date, so that it never counts as newer than the copy. */
+void firmware_expect(const Hv__FirmwareJob *job)
+{
+	_cleanup_keeper_ struct keeper k = {.mark = -1};
+	const Hv__FirmwarePart *part;
+
+	firmware_find_local(job->files);
+	if (!job->files->nvram_local || file_exists(job->files->nvram))
+		return;
+	k = keeper_open(job);
+	part = firmware_part(k.state, HV__FIRMWARE_PART__KIND__NVRAM);
+	if (!part || file_exists(k.files->nvram))
+		return;
+	firmware_put_local(k.files, part);
+	utimensat(AT_FDCWD, k.files->nvram, (struct timespec[2]){{0}}, AT_SYMLINK_NOFOLLOW);
+	firmware_note_owner(job);
+}
+
 void firmware_blank(const Hv__FirmwareJob *job)
 {
 	_cleanup_keeper_ struct keeper k = keeper_open(job);

@@ -74,6 +74,8 @@ void firmware_delete_local(const Hv__FirmwareFiles *files, Hv__FirmwarePart__Kin
 void firmware_sync(const Hv__FirmwareJob *job);
 /* Prints FIRMWARE_IN_PLACE as soon as the VM may start, whether or not the rest succeeds; then a warning. */
 void firmware_start(const Hv__FirmwareJob *job);
+/* Before a migration to this host: makes a missing NVRAM, which the guest then overwrites. */
+void firmware_expect(const Hv__FirmwareJob *job);
 void firmware_snapshot(const Hv__FirmwareJob *job);
 /* A snapshot right before a revert: a repeated step must not take the reverted state. */
 void firmware_former(const Hv__FirmwareJob *job);

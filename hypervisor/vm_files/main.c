@@ -187,7 +187,8 @@ static int keep_firmware(const char *verb)
 	} rows[] = {{"sync", firmware_sync},	     {"start", firmware_start},
 		    {"snapshot", firmware_snapshot}, {"former", firmware_former},
 		    {"check", firmware_check},	     {"revert", firmware_revert},
-		    {"blank", firmware_blank},	     {"delete", firmware_delete}};
+		    {"blank", firmware_blank},	     {"delete", firmware_delete},
+		    {"expect", firmware_expect}};
 	_cleanup_message_ Hv__FirmwareJob *job = read_message(&hv__firmware_job__descriptor);
 
 	umask(022);
