@@ -13,6 +13,8 @@
 #define FIRMWARE_MARKS "firmware"
 /* The suffix of a second one, which exists while the copy lacks a run of the guest on this host. */
 #define FIRMWARE_AHEAD ".ahead"
+/* The same where the copy could not even be read. The local files do not win by it, but are kept. */
+#define FIRMWARE_UNCOPIED ".uncopied"
 
 /* NULL: the VM has neither. The caller frees the message. */
 Hv__FirmwareFiles *firmware_files(const void *xml, size_t len);

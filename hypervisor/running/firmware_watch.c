@@ -9,6 +9,7 @@
 #include "proto/rbd_pools.h"
 #include "proto/thread.h"
 
+#include <fcntl.h>
 #include <qb/qblog.h>
 #include <stdio.h>
 #include <string.h>
@@ -101,10 +102,25 @@ struct program *firmware_program(const char *verb, Hv__FirmwareJob job)
 
 /* ---- copies that fail */
 
+static char *mark_path(const Hv__FirmwareFiles *files, const char *suffix)
+{
+	return hv_xasprintf("%s/" FIRMWARE_MARKS "/%s%s", watch.state_dir, files->uuid, suffix);
+}
+
+static void mark_uncopied(const Hv__FirmwareFiles *files)
+{
+	_cleanup_free_ char *mark = mark_path(files, FIRMWARE_UNCOPIED);
+	int fd = open(mark, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return;
+	fsync(fd);
+	close(fd);
+}
+
 static bool has_mark(const Hv__FirmwareFiles *files, const char *suffix)
 {
-	_cleanup_free_ char *mark =
-	    hv_xasprintf("%s/" FIRMWARE_MARKS "/%s%s", watch.state_dir, files->uuid, suffix);
+	_cleanup_free_ char *mark = mark_path(files, suffix);
 	struct stat st;
 
 	return stat(mark, &st) == 0 && st.st_size;
@@ -181,8 +197,9 @@ void firmware_flush(const char *uuid)
 	stamp = in_pool ? stamp_of(files) : 0;
 	if (!files || (in_pool && (!stamp || stamp == settled) && !has_mark(files, FIRMWARE_AHEAD)))
 		return;
-	if (program_run(firmware_program("sync", job), FIRMWARE_FLUSH_MS, &why) != HV_OK &&
-	    !in_pool && !has_mark(files, FIRMWARE_AHEAD))
+	if (program_run(firmware_program("sync", job), FIRMWARE_FLUSH_MS, &why) != HV_OK)
+		mark_uncopied(files);
+	if (why && !in_pool && !has_mark(files, FIRMWARE_AHEAD))
 		return;
 	pthread_mutex_lock(&watch.lock);
 	w = find(uuid);
@@ -224,6 +241,8 @@ static void finish(struct watched *w, const char *error)
 	if (program_wait(w->program, 0) &&
 	    strcmp(program_output(w->program), FIRMWARE_OWN_DISK) == 0)
 		w->own->nvram_local = true;
+	if (behind)
+		mark_uncopied(w->own);
 	if (!error)
 		w->copied = w->stamp;
 	if (error)
@@ -294,7 +313,7 @@ static void drop_unwatched(void)
 			at = &w->next;
 			continue;
 		}
-		mark = hv_xasprintf("%s/" FIRMWARE_MARKS "/%s", watch.state_dir, w->files->uuid);
+		mark = mark_path(w->files, "");
 		if (!*w->files->name)
 			unlink(mark);
 		set_uncopied(w, NULL);

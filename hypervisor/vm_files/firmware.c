@@ -32,6 +32,7 @@ struct keeper {
 	char *copy, *former;	  /* as firmware_state_place() has them; may be empty */
 	uint64_t version;	  /* of the copy as it was read */
 	enum ahead ahead;
+	bool uncopied; /* FIRMWARE_UNCOPIED */
 	bool changed;
 	bool used;	 /* the change is the guest's, or the guest is about to start */
 	bool own_disk;	 /* firmware_find_local() */
@@ -102,7 +103,7 @@ static void take_local(struct keeper *k, Hv__FirmwarePart__Kind kind)
 		return;
 	if (!local_wins(k, part, ours, (uint64_t)st.st_mtime)) {
 		/* Not only at the next start: a guest that migrates here overwrites the file, too. */
-		if (k->first_time || k->ahead == DIVERGED)
+		if (k->first_time || k->ahead == DIVERGED || k->uncopied)
 			firmware_set_aside(k->files, part);
 		return;
 	}
@@ -170,15 +171,23 @@ static char *sum_of(const struct keeper *k)
 	return sum_finish(&sum);
 }
 
-static char *ahead_path(const Hv__FirmwareJob *job)
+static char *mark_path(const Hv__FirmwareJob *job, const char *suffix)
 {
-	return hv_xasprintf("%s/" FIRMWARE_MARKS "/%s" FIRMWARE_AHEAD, job->state_dir,
-			    job->files->uuid);
+	return hv_xasprintf("%s/" FIRMWARE_MARKS "/%s%s", job->state_dir, job->files->uuid, suffix);
+}
+
+static void drop_marks(const Hv__FirmwareJob *job)
+{
+	_cleanup_free_ char *ahead = mark_path(job, FIRMWARE_AHEAD);
+	_cleanup_free_ char *uncopied = mark_path(job, FIRMWARE_UNCOPIED);
+
+	unlink(ahead);
+	unlink(uncopied);
 }
 
 static enum ahead ahead_read(const Hv__FirmwareJob *job, const char *sum)
 {
-	_cleanup_free_ char *path = ahead_path(job);
+	_cleanup_free_ char *path = mark_path(job, FIRMWARE_AHEAD);
 	_cleanup_free_ char *then = (char *)firmware_file_read(path).data;
 
 	if (!then)
@@ -209,6 +218,7 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 {
 	struct keeper k = {.files = job->files, .mark = -1};
 	_cleanup_message_ Hv__FirmwareState *former = NULL;
+	_cleanup_free_ char *uncopied = mark_path(job, FIRMWARE_UNCOPIED);
 	struct stat st = {.st_size = 1};
 
 	if (*job->state_dir)
@@ -226,6 +236,7 @@ static struct keeper keeper_open(const Hv__FirmwareJob *job)
 	take_former(&k, former);
 	k.sum = sum_of(&k);
 	k.ahead = k.mark >= 0 ? ahead_read(job, k.sum) : NOT_AHEAD;
+	k.uncopied = k.mark >= 0 && access(uncopied, F_OK) == 0;
 	k.foreign = !k.runs && firmware_is_foreign(job);
 	FIRMWARE_EACH (kind)
 		if (firmware_is_local(k.files, kind) &&
@@ -252,13 +263,13 @@ static bool are_apart(const char *former, const char *copy)
 /* False: the copy no longer has `version` (small_file.h). */
 static bool keeper_save(const struct keeper *k, const Hv__FirmwareJob *job, uint64_t version)
 {
-	_cleanup_free_ char *ahead = ahead_path(job);
+	_cleanup_free_ char *ahead = mark_path(job, FIRMWARE_AHEAD);
 
 	if (k->used && k->ahead != AHEAD)
 		firmware_mark_write(ahead, k->sum);
 	if (k->changed && !firmware_state_store(k->copy, k->state, version))
 		return false;
-	unlink(ahead);
+	drop_marks(job);
 	if (*k->former && are_apart(k->former, k->copy) && small_file_exists(k->copy))
 		small_file_delete(k->former);
 	if (k->first_time)
@@ -401,7 +412,6 @@ void firmware_blank(const Hv__FirmwareJob *job)
 
 void firmware_delete(const Hv__FirmwareJob *job)
 {
-	_cleanup_free_ char *ahead = ahead_path(job);
 	_cleanup_free_ char *folder =
 	    *job->files->copy == '/' ? path_folder(job->files->copy) : NULL;
 	struct stat st;
@@ -411,7 +421,7 @@ void firmware_delete(const Hv__FirmwareJob *job)
 	FIRMWARE_EACH (kind)
 		if (firmware_is_local(job->files, kind))
 			firmware_delete_local(job->files, kind);
-	unlink(ahead);
+	drop_marks(job);
 	rmdir(job->files->tpm);
 	/* A late offer may have made the copy again, and so kept the VM's folder from going. */
 	if (rbd_is_object(job->files->copy))

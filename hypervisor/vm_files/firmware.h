@@ -16,8 +16,8 @@
  *
  * An NVRAM that a former VM of the same name has left never counts.
  *
- * A local file that loses is kept as FILE.replaced if this host has never offered it, and before it is
- * overwritten if it is newer or the first.
+ * A local file that loses is kept as FILE.replaced if this host has never offered it or has failed to,
+ * and before it is overwritten if it is newer or the first.
  */
 #ifndef HV_HYPERVISOR_VM_FILES_FIRMWARE_H
 #define HV_HYPERVISOR_VM_FILES_FIRMWARE_H
