@@ -7,10 +7,14 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define FILE_NAME "/ceph-pools"
+#define USUAL_CONFIG "/etc/ceph/ceph.conf"
+#define CONFIG_MAX (1 << 20)
 #define VARIABLE "HVCLUSTER_POOLS"
 
 void rbd_pools_init(const char *run_dir)
@@ -92,4 +96,48 @@ bool rbd_pools_keep_files(const char *name)
 	_cleanup_message_ Hv__RbdImage *pool = rbd_pools_find(name);
 
 	return all && all->keep_files && pool;
+}
+
+/* ---- files in memory */
+
+static int keep_if(bool ok, int fd)
+{
+	if (!ok && fd >= 0)
+		close(fd);
+	return ok ? fd : -1;
+}
+
+int rbd_request_file(const Hv__RbdImage *request)
+{
+	ProtobufCBinaryData packed = message_pack(&request->base);
+	_cleanup_free_ uint8_t *data = packed.data;
+	int fd = memfd_create("input", MFD_CLOEXEC);
+
+	return keep_if(fd >= 0 && pwrite(fd, data, packed.len, 0) == (ssize_t)packed.len, fd);
+}
+
+/* A disk's definition may leave the monitors or the key to a ceph.conf. */
+static bool copy_config(const Hv__RbdImage *r, int to)
+{
+	int fd = open(*r->config ? r->config : USUAL_CONFIG, O_RDONLY | O_CLOEXEC);
+	bool ok;
+
+	if (fd < 0)
+		return true;
+	ok = sendfile(to, fd, NULL, CONFIG_MAX) >= 0;
+	close(fd);
+	return ok;
+}
+
+int rbd_config_file(const Hv__RbdImage *r, uint32_t timeout_s)
+{
+	int fd = memfd_create("ceph.conf", MFD_CLOEXEC);
+	bool ok =
+	    fd >= 0 && copy_config(r, fd) &&
+	    dprintf(fd, "\n[client.%s]\nclient_mount_timeout = %u\nrados_osd_op_timeout = %u\n",
+		    *r->user ? r->user : "admin", timeout_s, timeout_s) > 0 &&
+	    (!*r->monitors || dprintf(fd, "mon_host = \"%s\"\n", r->monitors) > 0) &&
+	    (!*r->key || dprintf(fd, "key = \"%s\"\nkeyring =\n", r->key) > 0);
+
+	return keep_if(ok, fd);
 }

@@ -26,4 +26,9 @@ Hv__RbdImage *rbd_pools_find(const char *name);
 /* Is that pool a storage, and may the cluster keep more than disks there (GATE_POOL_FILES)? */
 bool rbd_pools_keep_files(const char *name);
 
+/* Files that are only in memory, because they have a key. -1: errno. The input of rbd-volume: */
+int rbd_request_file(const Hv__RbdImage *request);
+/* A ceph.conf for QEMU's tools: */
+int rbd_config_file(const Hv__RbdImage *r, uint32_t timeout_s);
+
 #endif

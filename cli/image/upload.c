@@ -18,11 +18,10 @@
 /* 0, or errno. A socket, because a write to it can do without SIGPIPE. */
 static int start(struct upload *u, const Hv__RbdImage *image)
 {
-	ProtobufCBinaryData packed = message_pack(&image->base);
-	int input = memfd_create("input", MFD_CLOEXEC), ends[2], error;
+	int input = rbd_request_file(image), ends[2], error;
 
 	u->errors = memfd_create("errors", MFD_CLOEXEC);
-	if (input < 0 || u->errors < 0 || pwrite(input, packed.data, packed.len, 0) < 0 ||
+	if (input < 0 || u->errors < 0 ||
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
 		error = errno;
 	} else {
@@ -34,7 +33,6 @@ static int start(struct upload *u, const Hv__RbdImage *image)
 	}
 	if (input >= 0)
 		close(input);
-	free(packed.data);
 	return error;
 }
 

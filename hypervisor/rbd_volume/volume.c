@@ -3,14 +3,12 @@
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
 #include "proto/clock.h"
+#include "proto/rbd_pools.h"
 #include "proto/rbd_source.h"
 
 #include <fcntl.h>
-#include <sys/mman.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
-#define CONFIG_MAX (1 << 20)
 #define WATCH_MS 40000 /* Ceph forgets a dead client after 30 s */
 
 static int open_named(const struct ceph *c, const char *name, bool writes, rbd_image_t *ret)
@@ -115,32 +113,15 @@ void volume_create(const struct ceph *c)
 	rbd_image_options_destroy(defaults);
 }
 
-/* A disk's definition may leave the monitors or the key to a ceph.conf. */
-static void copy_config(const Hv__RbdImage *r, int conf)
-{
-	int fd = open(*r->config ? r->config : "/etc/ceph/ceph.conf", O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	if (sendfile(conf, fd, NULL, CONFIG_MAX) < 0)
-		fail_errno("copy", "ceph.conf");
-	close(fd);
-}
-
 /* qemu-img gets the key in a ceph.conf that is only in memory. */
 static char *qemu_name(const Hv__RbdImage *r, uint32_t timeout_s)
 {
 	const char *user = *r->user ? r->user : "admin";
-	int conf = memfd_create("ceph.conf", 0);
+	int conf = rbd_config_file(r, timeout_s);
 
 	if (strpbrk(r->name, ":@\\") || strpbrk(r->snapshot, ":@\\"))
 		fail(HV_REFUSED, "qemu-img cannot open an image with this name");
-	if (!*r->monitors || !*r->key)
-		copy_config(r, conf);
-	if (dprintf(conf, "\n[client.%s]\nclient_mount_timeout = %u\nrados_osd_op_timeout = %u\n",
-		    user, timeout_s, timeout_s) < 0 ||
-	    (*r->monitors && dprintf(conf, "mon_host = \"%s\"\n", r->monitors) < 0) ||
-	    (*r->key && dprintf(conf, "key = \"%s\"\nkeyring =\n", r->key) < 0))
+	if (conf < 0 || fcntl(conf, F_SETFD, 0) != 0)
 		fail_errno("write", "a ceph.conf in memory");
 	return hv_xasprintf("rbd:%s/%s%s%s:id=%s:conf=/proc/self/fd/%d", r->pool, r->name,
 			    *r->snapshot ? "@" : "", r->snapshot, user, conf);

@@ -8,6 +8,7 @@
 #include "hypervisor/storage/pool_place.h"
 #include "proto/child.h"
 #include "proto/clock.h"
+#include "proto/rbd_pools.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
@@ -15,7 +16,6 @@
 #include <qb/qblog.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -222,19 +222,18 @@ static void probe_rbd(struct place *p)
 {
 	_cleanup_message_ Hv__RbdImage *pool = rbd_keys_pool(p->path);
 	_cleanup_free_ char *program = child_program(RBD_PROGRAM);
-	int input = pool ? memfd_create("input", MFD_CLOEXEC) : -1;
-	ProtobufCBinaryData packed;
+	int input;
 
-	if (!pool)
+	if (!pool) {
 		succeeded(p, (struct sight){.marker = STORAGE_NO_MARKER, .remote = true}, "");
-	if (input < 0)
 		return;
+	}
 	pool->timeout_s = RBD_PROBE_S;
 	rbd_hosts_give(pool);
-	packed = message_pack(&pool->base);
-	if (pwrite(input, packed.data, packed.len, 0) == (ssize_t)packed.len)
-		spawn(p, (const char *const[]){program, "show", NULL}, input);
-	free(packed.data);
+	input = rbd_request_file(pool);
+	if (input < 0)
+		return;
+	spawn(p, (const char *const[]){program, "show", NULL}, input);
 	close(input);
 }
 

@@ -6,13 +6,13 @@
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/vm_files/rbd.h"
+#include "proto/rbd_pools.h"
 
 #include <sys/mman.h>
 #include <unistd.h>
 
 #define BEAT_MS 3000
 #define BRIEF_MS (2 * RBD_CALL_S * 1000) /* librbd waits for the holder of a lock without a limit */
-#define USUAL_CONFIG "/etc/ceph/ceph.conf"
 
 /* To one image, or to all of a storage. */
 struct way {
@@ -122,10 +122,9 @@ char *image_pool_source(const char *image)
 
 char *image_named_after(const char *neighbour, const char *folder, const char *ending)
 {
-	const char *name = basename(folder);
+	_cleanup_free_ char *name = rbd_new_name(folder, ending);
 
-	return hv_xasprintf("%.*s/%.*s-%s", (int)strcspn(neighbour, "/"), neighbour,
-			    (int)(strlen(name) - strlen(VM_FOLDER_SUFFIX)), name, ending);
+	return hv_xasprintf("%.*s/%s", (int)strcspn(neighbour, "/"), neighbour, name);
 }
 
 void image_attach(xmlNodePtr disk, const char *image)
@@ -141,21 +140,6 @@ static char *path_for_child(int fd)
 	return hv_xasprintf("/proc/%d/fd/%d", (int)getpid(), fd);
 }
 
-static int config_with_key(const Hv__RbdImage *r)
-{
-	ProtobufCBinaryData usual = firmware_file_read(*r->config ? r->config : USUAL_CONFIG);
-	_cleanup_free_ char *text = (char *)usual.data;
-	int fd = memfd_create("ceph.conf", MFD_CLOEXEC);
-
-	if (fd < 0 ||
-	    dprintf(fd, "%.*s\n[client]\nclient_mount_timeout = %d\nrados_osd_op_timeout = %d\n",
-		    (int)usual.len, text ? text : "", RBD_CALL_S, RBD_CALL_S) < 0 ||
-	    (*r->monitors && dprintf(fd, "mon_host = \"%s\"\n", r->monitors) < 0) ||
-	    (*r->key && dprintf(fd, "key = \"%s\"\nkeyring =\n", r->key) < 0))
-		fail_errno("write", "a ceph.conf in memory");
-	return fd;
-}
-
 json_t *image_node(const char *image, const char *format)
 {
 	const Hv__RbdImage r = image_request(image);
@@ -165,7 +149,9 @@ json_t *image_node(const char *image, const char *format)
 	int *config = &way_to(image)->config;
 
 	if (!*config)
-		*config = config_with_key(&r);
+		*config = rbd_config_file(&r, RBD_CALL_S);
+	if (*config < 0)
+		fail_errno("write", "a ceph.conf in memory");
 	path = path_for_child(*config);
 	return json_pack("{ss s{ss ss ss* ss ss* ss}}", "driver", format, "file", "driver", "rbd",
 			 "pool", r.pool, "namespace", space, "image", slash ? slash + 1 : r.name,

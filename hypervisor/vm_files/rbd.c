@@ -89,12 +89,11 @@ void rbd_do(const char *verb, const Hv__RbdImage *image)
 /* ---- making and deleting */
 
 /* The folder's name is unique, and ties the images to it (hypervisor/definition/kept.c). */
-char *rbd_new_name(const Hv__VmFiles *files, const char *part)
+char *rbd_new_name(const char *folder, const char *part)
 {
-	const char *folder = strrchr(files->folder, '/') + 1;
+	const char *name = basename(folder);
 
-	return hv_xasprintf("%.*s-%s", (int)(strlen(folder) - strlen(VM_FOLDER_SUFFIX)), folder,
-			    part);
+	return hv_xasprintf("%.*s-%s", (int)(strlen(name) - strlen(VM_FOLDER_SUFFIX)), name, part);
 }
 
 void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
@@ -112,7 +111,7 @@ void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
 
 		if (!disk || (is_seed && !*files->pool))
 			continue;
-		name = rbd_new_name(files, is_seed ? seed : device_key(disk));
+		name = rbd_new_name(files->folder, is_seed ? seed : device_key(disk));
 		rbd_disk_write(disk, spec->rbd_place, spec->rbd_source, name);
 		message_set(&files->files[i]->image, disk_image(disk));
 	}

@@ -20,7 +20,7 @@ void rbd_read_into(const char *image, int fd);
 void rbd_fetch(const char *image, const char *new_path);
 
 /* The name of a new VM's image, without the pool. `part` is the disk's target. */
-char *rbd_new_name(const Hv__VmFiles *files, const char *part);
+char *rbd_new_name(const char *folder, const char *part);
 /* Makes images of the plan's new disks, if the spec asks for that; with files->pool also of its seed. */
 void rbd_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec);
 /* Makes the image anew with this size, and copies `from` into it, as qemu-img names that. */

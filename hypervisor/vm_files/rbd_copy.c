@@ -61,7 +61,7 @@ void rbd_copy_plan(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
 		if (!rbd_copy_applies(file))
 			continue;
 		if (disk && disk_image(original)) {
-			_cleanup_free_ char *name = rbd_new_name(files, device_key(disk));
+			_cleanup_free_ char *name = rbd_new_name(files->folder, device_key(disk));
 
 			put_beside(disk, original, name);
 			message_set(&file->image, disk_image(disk));
