@@ -277,7 +277,7 @@ static void warn_of_local_storages(struct cli *cli, const Hv__Backup *b)
 
 enum hv_rc cmd_restore(struct cli *cli)
 {
-	struct copy_search search = {.cli = cli};
+	struct copy_search search = {0};
 	const struct restore_options options = {.vms = cli->args + 1,
 						.n_vms = cli->n_args - 1,
 						.start = cli->options.start,
@@ -295,6 +295,7 @@ enum hv_rc cmd_restore(struct cli *cli)
 		rc = check_cluster(cli, b, &now);
 	if (rc != HV_OK)
 		return rc;
+	search.backup = b;
 	restore_plan_init(&plan, b, now.c, &options);
 	if (!cli->options.json)
 		show_plan(cli, b, &plan);

@@ -11,6 +11,8 @@
 #include <jansson.h>
 #include <string.h>
 
+#define UNSEARCHED "its storage cannot be searched, so it may have been handed over to another site"
+
 struct planner {
 	struct restore_plan *plan;
 	const Hv__Backup *backup;
@@ -19,6 +21,7 @@ struct planner {
 	/* Sets of VM names. */
 	json_t *restored;   /* added by this restore, or by an earlier one and not run since */
 	json_t *lacks_rule; /* in a rule that is skipped */
+	json_t *unsearched; /* may have become a copy */
 	json_t *targets;    /* the name that each backup target will have, by its saved name */
 };
 
@@ -278,9 +281,12 @@ static bool may_be_merged(const Hv__VmAdd *add, const struct vm *vm)
 static bool skip_if_copy(const struct planner *p, struct restore_step *step)
 {
 	const struct restore_options *o = p->options;
+	bool unknown = false;
 	_cleanup_free_ char *file =
-	    o->find_copy ? o->find_copy(o->user, step->command->vm_add, p->backup->wall_ms) : NULL;
+	    o->find_copy ? o->find_copy(o->user, step->command->vm_add, &unknown) : NULL;
 
+	if (unknown)
+		set_put(p->unsearched, step->command->vm_add->name);
 	if (file)
 		decide(step, RESTORE_SKIP,
 		       "has become a copy since the backup, so another site may run it. "
@@ -302,10 +308,12 @@ static void plan_vm(struct planner *p, Hv__Command *cmd)
 		    "its disks fill from a backup target that is missing; restore the whole file");
 		return;
 	}
-	if (!vm && skip_if_copy(p, step))
+	if ((!vm || (vm->restored && !vm_replica(vm))) && skip_if_copy(p, step))
 		return;
 	if (!vm && named)
 		decide(step, RESTORE_SKIP, "another VM has this name now");
+	else if (!vm && json_object_get(p->unsearched, add->name))
+		decide(step, RESTORE_ADD, "stopped; " UNSEARCHED);
 	else if (!vm)
 		decide(step, RESTORE_ADD, "stopped, unless a host runs it already");
 	else if (vm != named)
@@ -420,6 +428,9 @@ static void plan_start(struct planner *p, Hv__Command *cmd)
 	if (json_object_get(p->lacks_rule, name))
 		decide(step, RESTORE_SKIP,
 		       "not started without its rules; 'hvcluster vm start' starts it");
+	else if (json_object_get(p->unsearched, name))
+		decide(step, RESTORE_SKIP,
+		       "not started: " UNSEARCHED ". If it was not: 'hvcluster vm start %s'", name);
 	else
 		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
 }
@@ -608,7 +619,8 @@ static void plan_job(struct planner *p, Hv__Command *cmd)
 void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct cluster *c,
 		       const struct restore_options *options)
 {
-	struct planner p = {ret, b, c, options, json_object(), json_object(), json_object()};
+	struct planner p = {
+	    ret, b, c, options, json_object(), json_object(), json_object(), json_object()};
 	bool all = options->n_vms == 0;
 	Hv__Command *survive = NULL;
 
@@ -652,6 +664,7 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 		plan_setting(&p, survive);
 	json_decref(p.restored);
 	json_decref(p.lacks_rule);
+	json_decref(p.unsearched);
 	json_decref(p.targets);
 }
 

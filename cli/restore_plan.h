@@ -31,8 +31,11 @@ struct restore_options {
 	size_t n_vms;
 	bool start;
 	bool same_fencing; /* the fence devices are right for other machines of the same names */
-	/* A file that shows the VM's disks as a copy since that date, to be freed; or NULL. May be NULL. */
-	char *(*find_copy)(void *user, const Hv__VmAdd *add, uint64_t since_wall_ms);
+	/*
+	 * Names what shows the VM's disks as a copy since the backup, to be freed; or NULL. Sets *unknown
+	 * if a storage cannot be searched. May be NULL.
+	 */
+	char *(*find_copy)(void *user, const Hv__VmAdd *add, bool *unknown);
 	void *user;
 };
 

@@ -2,12 +2,17 @@
 #include "cli/restore_replica.h"
 
 #include "proto/child.h"
+#include "proto/message.h"
+#include "proto/rbd_pools.h"
+#include "proto/rbd_source.h"
 
 #include <inttypes.h>
 #include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
 #define SEARCH_MS 10000
+#define CEPH_S 8     /* for each call, below SEARCH_MS */
 #define FILES_MAX 64 /* a copy's state lies beside the first disk */
 
 /* The path of the copy's state if it lay beside the XML's next file. NULL: there is no more. */
@@ -26,38 +31,103 @@ static char *next_state_path(const char **xml, const char *uuid)
 }
 
 /* A keeper rewrites that file with each round. find(1) looks, because the storage may hang. */
-char *restore_find_copy(void *user, const Hv__VmAdd *add, uint64_t since_wall_ms)
+static char *find_in_folders(struct copy_search *search, const Hv__VmAdd *add, bool *unknown)
 {
 	static const struct child_files quiet = {.in = CHILD_NOTHING, .err = CHILD_NOTHING};
-	_cleanup_free_ char *since = hv_xasprintf("@%" PRIu64, since_wall_ms / 1000);
+	_cleanup_free_ char *since = hv_xasprintf("@%" PRIu64, search->backup->wall_ms / 1000);
 	const char *const test[] = {"-maxdepth", "0", "-newermt", since, "-print", "-quit", NULL};
 	const char *argv[1 + FILES_MAX + ARRAY_SIZE(test)] = {"find"}, *xml = add->xml;
-	struct copy_search *search = user;
 	char found[PATH_MAX] = "";
 	size_t n = 1;
 
-	while (!search->failed && n <= FILES_MAX && (argv[n] = next_state_path(&xml, add->uuid)))
+	while (n <= FILES_MAX && (argv[n] = next_state_path(&xml, add->uuid)))
 		n++;
 	memcpy(argv + n, test, sizeof(test));
-	if (n > 1 && child_ask_with(argv, &quiet, SEARCH_MS, found, sizeof(found)) < 0) {
-		search->failed = true;
-		cli_note(
-		    search->cli,
-		    "warning: the storage of VM %s cannot be searched, so it is not known whether "
-		    "this VM or a later one was handed over to another site after the backup",
-		    add->name);
-	}
-	if (!search->met_ceph &&
-	    (strstr(add->xml, "protocol='rbd'") || strstr(add->xml, "protocol=\"rbd\""))) {
-		search->met_ceph = true;
-		cli_note(search->cli,
-			 "warning: of VMs on Ceph, such as %s, it is not known whether they were "
-			 "handed over to another site after the backup: if so, do not start them",
-			 add->name);
-	}
+	if (n > 1 && !search->folders_fail)
+		search->folders_fail =
+		    child_ask_with(argv, &quiet, SEARCH_MS, found, sizeof(found)) < 0;
+	*unknown |= n > 1 && search->folders_fail;
 	while (--n)
 		free((char *)argv[n]);
 	return *found == '/' ? hv_xstrndup(found, strcspn(found, "\n")) : NULL;
+}
+
+/* "POOL/IMAGE" of the XML's next disk on Ceph. Malloc'ed; NULL: there is no more. */
+static char *next_image(const char **xml)
+{
+	while ((*xml = strstr(*xml, "<source"))) {
+		_cleanup_free_ char *tag = hv_xstrndup(*xml, strcspn(*xml, ">"));
+		const char *name = strstr(tag, "name");
+
+		*xml += strlen(tag);
+		name = name ? strpbrk(name, "'\"") : NULL;
+		if (name && (strstr(tag, "'rbd'") || strstr(tag, "\"rbd\"")))
+			return hv_xstrndup(name + 1,
+					   (size_t)(strchrnul(name + 1, *name) - name - 1));
+	}
+	return NULL;
+}
+
+/* A new cluster has the pool's key only in the backup. The caller frees. NULL: it is no storage. */
+static Hv__RbdImage *way_to(const Hv__Backup *b, const char *image)
+{
+	_cleanup_free_ char *place = rbd_place_of(image);
+	Hv__RbdImage *pool = rbd_pools_find(place);
+
+	for (size_t i = 0; !pool && i < b->n_commands; i++) {
+		const Hv__Command *cmd = b->commands[i];
+
+		if (cmd->body_case == HV__COMMAND__BODY_STORAGE_ADD &&
+		    strcmp(cmd->storage_add->place, place) == 0)
+			pool = rbd_pool_new(place, cmd->storage_add->source, cmd->storage_add->key);
+	}
+	return pool;
+}
+
+static bool ask_date(const Hv__RbdImage *object, uint64_t *ret_s)
+{
+	const char *const argv[] = {RBD_PROGRAM_LINK, "date-object", NULL};
+	const struct child_files files = {.in = rbd_request_file(object), .err = CHILD_NOTHING};
+	char date[32] = "";
+	int status;
+
+	if (files.in < 0)
+		return false;
+	status = child_ask_with(argv, &files, SEARCH_MS, date, sizeof(date));
+	close(files.in);
+	*ret_s = strtoull(date, NULL, 10);
+	return status == 0;
+}
+
+static char *find_in_pool(struct copy_search *search, const char *image, const char *uuid,
+			  bool *unknown)
+{
+	_cleanup_message_ Hv__RbdImage *object = way_to(search->backup, image);
+	const char *slash = strchr(image, '/');
+	_cleanup_free_ char *name = slash ? hv_xasprintf("%s/%s.replica", slash + 1, uuid) : NULL;
+	uint64_t written_s = 0;
+
+	if (search->pools_fail || !object || !name || strchr(name, '&')) {
+		*unknown = true;
+		return NULL;
+	}
+	message_set(&object->name, name);
+	object->timeout_s = CEPH_S;
+	if (!ask_date(object, &written_s))
+		*unknown = search->pools_fail = true;
+	if (!written_s || written_s < search->backup->wall_ms / 1000)
+		return NULL;
+	return hv_xasprintf("its state with 'rados -p %s rm hvcluster/%s'", object->pool, name);
+}
+
+char *restore_find_copy(void *user, const Hv__VmAdd *add, bool *unknown)
+{
+	char *found = find_in_folders(user, add, unknown);
+	const char *xml = add->xml;
+
+	for (char *image; !found && (image = next_image(&xml)); free(image))
+		found = find_in_pool(user, image, add->uuid, unknown);
+	return found;
 }
 
 void restore_name_sites(struct cli *cli, const Hv__Backup *b, const struct cluster *c)

@@ -7,13 +7,12 @@
 #include "cli/restore_plan.h"
 
 struct copy_search {
-	struct cli *cli;
-	bool met_ceph;
-	bool failed; /* a warning was given, and no more VMs are looked at */
+	const Hv__Backup *backup;
+	bool folders_fail, pools_fail; /* no more are searched, as each may take long */
 };
 
 /* For restore_options.find_copy. `user` is a struct copy_search. */
-char *restore_find_copy(void *user, const Hv__VmAdd *add, uint64_t since_wall_ms);
+char *restore_find_copy(void *user, const Hv__VmAdd *add, bool *unknown);
 /* Names the pairings of the backup that the cluster lacks, with the commands that make them. */
 void restore_name_sites(struct cli *cli, const Hv__Backup *b, const struct cluster *c);
 

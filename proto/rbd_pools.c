@@ -3,7 +3,7 @@
 
 #include "proto/child.h"
 #include "proto/message.h"
-#include "proto/storage_kind.h"
+#include "proto/rbd_source.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -50,7 +50,7 @@ bool rbd_pools_write(const Hv__RbdPools *pools)
 		return false;
 	ok = write(fd, data, packed.len) == (ssize_t)packed.len && rename(partial, path) == 0;
 	close(fd);
-	return ok && (!pools->n_pools || link_program(path, partial));
+	return ok && link_program(path, partial);
 }
 
 Hv__RbdPools *rbd_pools_read(void)
@@ -69,6 +69,17 @@ Hv__RbdPools *rbd_pools_read(void)
 	}
 	close(fd);
 	return len < 0 ? NULL : hv__rbd_pools__unpack(NULL, (size_t)len, data);
+}
+
+Hv__RbdImage *rbd_pool_new(const char *place, const char *source, const char *key)
+{
+	Hv__RbdImage *pool = MESSAGE_NEW(rbd_image);
+
+	pool->pool = hv_xstrdup(place + strlen(HV_RBD));
+	pool->monitors = hv_xstrdup(rbd_source_monitors(source));
+	pool->user = rbd_source_user(source);
+	pool->key = hv_xstrndup(key, RBD_KEY_MAX);
+	return pool;
 }
 
 Hv__RbdImage *rbd_pools_find(const char *name)

@@ -21,6 +21,8 @@ bool rbd_pools_write(const Hv__RbdPools *pools);
 
 /* NULL: hypervisord has not heard of the storages since the boot. The caller frees. */
 Hv__RbdPools *rbd_pools_read(void);
+/* The way to a storage with these fields. The caller frees. */
+Hv__RbdImage *rbd_pool_new(const char *place, const char *source, const char *key);
 /* The way to "POOL" or "POOL/NAME", with or without "rbd:". The caller frees. NULL: no such storage. */
 Hv__RbdImage *rbd_pools_find(const char *name);
 /* Is that pool a storage, and may the cluster keep more than disks there (GATE_POOL_FILES)? */

@@ -36,13 +36,7 @@ static bool is_added_pool(const Hv__StorageAdd *s)
 
 static Hv__RbdImage *pool_of(const Hv__StorageAdd *s)
 {
-	Hv__RbdImage *pool = MESSAGE_NEW(rbd_image);
-
-	pool->pool = hv_xstrdup(s->place + strlen(HV_RBD));
-	pool->monitors = hv_xstrdup(rbd_source_monitors(s->source));
-	pool->user = rbd_source_user(s->source);
-	pool->key = hv_xstrndup(s->key, RBD_KEY_MAX);
-	return pool;
+	return rbd_pool_new(s->place, s->source, s->key);
 }
 
 void rbd_keys_set(const Hv__HvStorages *list)

@@ -17,10 +17,11 @@ static const struct {
 	const char *verb;
 	void (*run)(const struct ceph *c);
 } verbs[] = {
-    {"show", pool_show},	/* writes an object, and prints as `storage-probe --show` does */
-    {"probe", pool_show},	/* the same, with errors where the other verbs have them */
-    {"check", pool_check},	/* the same, and has the user all rights? */
-    {"get-object", object_get}, /* prints its version */
+    {"show", pool_show},	  /* writes an object, and prints as `storage-probe --show` does */
+    {"probe", pool_show},	  /* the same, with errors where the other verbs have them */
+    {"check", pool_check},	  /* the same, and has the user all rights? */
+    {"get-object", object_get},	  /* prints its version */
+    {"date-object", object_date}, /* prints when it was written; 0: it is missing */
     {"put-object", object_put},
     {"remove-object", object_remove},
     {"read", stream_read},

@@ -31,6 +31,16 @@ bool object_exists(const struct ceph *c)
 	return version_of(c, object, &(uint64_t){0}) != RBD_NO_OBJECT;
 }
 
+void object_date(const struct ceph *c)
+{
+	_cleanup_free_ char *object = object_name(c);
+	time_t written = 0;
+	int result = rados_stat(c->pool, object, NULL, &written);
+
+	ceph_must(c, result == -ENOENT ? 0 : result, "read");
+	printf("%jd", (intmax_t)written);
+}
+
 /* False: the object has another version by now. */
 static bool read_version(const struct ceph *c, const char *object, uint64_t version, uint64_t bytes)
 {

@@ -40,6 +40,7 @@ void pool_check(const struct ceph *c);
 /* ---- object.c and stream.c, which have their data on this descriptor */
 #define DATA_FD 3
 bool object_exists(const struct ceph *c);
+void object_date(const struct ceph *c);
 void object_get(const struct ceph *c);
 void object_put(const struct ceph *c);
 void object_remove(const struct ceph *c);
