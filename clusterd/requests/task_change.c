@@ -71,7 +71,7 @@ static char *detached_overlay(const struct vm *vm, const char *old_xml, const ch
 		if (has_image_of(&before, f) && !has_image_of(&after, f))
 			return hv_xstrdup(
 			    "the disk has snapshots: a revert to one of them attaches it "
-			    "again, and discards its later data");
+			    "again, and is refused if that discards its later data");
 		if (f->backing && kept_find(&before, f->path) && !kept_find(&after, f->path))
 			return hv_xasprintf(
 			    "the disk has snapshots: its data is in %s until they are "

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Refuses a snapshot that the brain of level 4 could not undo safely. */
+/* Refuses a snapshot that the brain of level 4 could not undo safely, and a revert of another VM's image. */
+#include "clusterd/requests/clash.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
@@ -25,6 +26,22 @@ static bool has_unfinished_merge(const struct vm *vm)
 	return snapshot_next_merge(&t) != NULL;
 }
 
+/* A restored tree may name an image that another VM has got since the backup. */
+static char *clash_of_revert(const struct cluster *c, const struct vm *vm, const char *name)
+{
+	const struct vm_snapshot *s = snapshot_find(&vm->snapshots, name);
+	char *clash = NULL;
+
+	for (size_t i = 0; s && !clash && i < s->n_disks; i++) {
+		const char *path = snapshot_file_get(&vm->snapshots, s->disks[i].file)->path;
+		_cleanup_free_ char *image = hv_xstrndup(path, strcspn(path, "@"));
+
+		if (snapshot_in_pool(path))
+			clash = clash_files(c, vm->uuid, &image, 1);
+	}
+	return clash;
+}
+
 /*
  * After a failed snapshot that brain takes an unfinished merge first, although QEMU still writes to
  * its overlay (resource/controller/task/snapshot_cleanup.c). The guest's later writes would be lost.
@@ -35,6 +52,11 @@ enum hv_rc prepare_snapshot(const struct cluster *c, Hv__VmTask *task, struct co
 	    message_unpack(&hv__snapshot_task__descriptor, task->data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
 
+	if (vm && d && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT &&
+	    (plan->text = clash_of_revert(c, vm, d->name))) {
+		plan->hint = CLASH_HINT;
+		return HV_REFUSED;
+	}
 	if (gate_open(c, GATE_SNAPSHOT_FILES) || !d ||
 	    d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE || !vm || vm->task ||
 	    (!vm->node && vm->intent == INTENT_STOPPED) || !has_unfinished_merge(vm))

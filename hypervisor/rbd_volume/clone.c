@@ -34,6 +34,17 @@ void clone_check_none(const struct ceph *c)
 	free(clones);
 }
 
+/* A template that a backup of the configuration has brought back may have run meanwhile. */
+static void check_base(const struct ceph *c)
+{
+	const Hv__RbdImage *r = c->request;
+
+	if (snapshot_differs(c, r->snapshot, true) && snapshot_differs(c, r->snapshot, false))
+		fail(HV_REFUSED,
+		     "snapshot %s@%s is gone or outdated: repeat 'hvcluster vm template'", r->name,
+		     r->snapshot);
+}
+
 /* Both are in one pool, but may be in different namespaces. */
 void clone_create(const struct ceph *c)
 {
@@ -46,14 +57,12 @@ void clone_create(const struct ceph *c)
 		fail(HV_PROTOCOL, "the input names no original");
 	volume_remove(c);
 	ceph_must(c, rados_ioctx_create(c->cluster, r->pool, &parent.pool), "open");
+	check_base(&parent);
 	rbd_image_options_create(&options);
 	rbd_image_options_set_uint64(options, RBD_IMAGE_OPTION_CLONE_FORMAT, CLONE_FORMAT);
 	result = rbd_clone3(parent.pool, ceph_enter(&parent, r->original->name),
 			    r->original->snapshot, c->pool, ceph_enter(c, r->name), options);
 	rbd_image_options_destroy(options);
-	if (result == -ENOENT)
-		fail(HV_NOT_FOUND, "snapshot %s@%s is gone: repeat 'hvcluster vm template'",
-		     r->original->name, r->original->snapshot);
 	ceph_must(c, result, "create");
 	volume_grow(c);
 }

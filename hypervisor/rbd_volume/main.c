@@ -50,6 +50,7 @@ static const struct {
     {"snapshot", snapshot_take},     /* keeps one that has the name */
     {"resnapshot", snapshot_retake}, /* replaces it */
     {"unsnapshot", snapshot_delete},
+    {"unsaved", snapshot_show_unsaved},
     {"check-unused", lock_check_unused},
     {"survey", survey_parts}, /* "1" or "0" for each snapshot, memory or object in `names` */
     {"store-memory", memory_store},

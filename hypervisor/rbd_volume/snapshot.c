@@ -158,6 +158,40 @@ void snapshot_roll_back(const struct ceph *c)
 	ceph_must(c, result, "roll back");
 }
 
+static int stop_at_change(uint64_t offset, size_t len, int exists, void *unused)
+{
+	return -ECANCELED;
+}
+
+bool snapshot_differs(const struct ceph *c, const char *snapshot, bool by_map)
+{
+	rbd_image_t image = volume_open(c, false);
+	uint64_t bytes = 0, then = 0;
+	int result;
+
+	ceph_must(c, rbd_get_size(image, &bytes), "measure");
+	result = rbd_diff_iterate2(image, snapshot, 0, bytes, false, by_map, stop_at_change, NULL);
+	if (result == 0)
+		result = rbd_snap_set(image, snapshot);
+	if (result == 0)
+		result = rbd_get_size(image, &then);
+	rbd_close(image);
+	ceph_must(c, result == -ECANCELED || result == -ENOENT ? 0 : result, "compare");
+	return result < 0 || bytes != then;
+}
+
+void snapshot_show_unsaved(const struct ceph *c)
+{
+	_cleanup_list_ rbd_snap_info_t *list = list_of(c, volume_open(c, false));
+	const char *newest = NULL;
+
+	for (const rbd_snap_info_t *s = list; s->name; s++)
+		if (begins(s->name, RBD_SNAPSHOT_OF_VM))
+			newest = s->name;
+	if (!newest || snapshot_differs(c, newest, false))
+		putchar('1');
+}
+
 static bool has_clones(const struct ceph *c, rbd_image_t image, uint64_t id)
 {
 	rbd_linked_image_spec_t none;

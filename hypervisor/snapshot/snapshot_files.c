@@ -207,7 +207,7 @@ enum job_step snapshot_branch_step(struct step *s)
 	_cleanup_free_ char *xml = read_definition(s, d), *saved = NULL;
 	_cleanup_(reverted_done) struct reverted r = {0};
 
-	if (!xml || !snapshot_rbd_probe(s, d))
+	if (!xml || !snapshot_rbd_probe(s, d) || !snapshot_rbd_check_detached(s, d))
 		return JOB_DONE;
 	if (*d->memory_file == '/') {
 		saved = virDomainSaveImageGetXMLDesc(s->v, d->memory_file, 0);

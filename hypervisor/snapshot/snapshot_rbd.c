@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_rbd.h"
 
-#include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/rbd_disk.h"
 #include "proto/clock.h"
 #include "proto/rbd_source.h"
 
@@ -135,6 +135,37 @@ enum job_step snapshot_rbd_remove(struct step *s)
 }
 
 /* ---- revert */
+
+static bool is_detached(const Hv__SnapshotTask *d, const char *image)
+{
+	for (size_t i = 0; i < d->n_replaced; i++)
+		if (strcmp(d->replaced[i]->image, image) == 0)
+			return false;
+	return true;
+}
+
+bool snapshot_rbd_check_detached(struct step *s, const Hv__SnapshotTask *d)
+{
+	for (size_t i = 0; i < d->n_disks; i++) {
+		const char *image = d->disks[i]->image;
+		_cleanup_program_ struct program *p = NULL;
+
+		if (!rbd_is_object(image) || !is_detached(d, image))
+			continue;
+		p = rbd_call_start(s->job, "unsaved", image, -1);
+		if (!rbd_call_wait(s->job, p, mono_us() + CALL_US))
+			return false;
+		if (!*program_output(p))
+			continue;
+		job_finish(s->job, HV_REFUSED,
+			   "the revert would overwrite the detached image %s, which has changed "
+			   "since its last snapshot: attach it again with 'hvcluster disk attach', "
+			   "and take a snapshot if you need its data",
+			   rbd_image_at(image));
+		return false;
+	}
+	return true;
+}
 
 static struct program *start_claim(struct job *j, const Hv__SnapshotTask *d, size_t i)
 {

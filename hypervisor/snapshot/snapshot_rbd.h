@@ -10,6 +10,8 @@
 const Hv__SnapshotDisk *snapshot_first_disk(const Hv__SnapshotTask *d, bool on_ceph);
 /* Do the pools of d->disks take writes? A guest is neither paused nor stopped for one that hangs. */
 bool snapshot_rbd_probe(struct step *s, const Hv__SnapshotTask *d);
+/* A revert discards the present state of the VM, but not that of an image which it has given up. */
+bool snapshot_rbd_check_detached(struct step *s, const Hv__SnapshotTask *d);
 /* Takes the RBD snapshots of d->disks anew, side by side. Blocks, but not for long if the VM runs. */
 bool snapshot_rbd_take(struct step *s, const Hv__SnapshotTask *d);
 

@@ -144,7 +144,7 @@ def restore_in_place(admin):
 
 
 def disk_add(admin):
-    """On Ceph a revert also rolls back a disk that an earlier revert has detached, so the VM has no snapshots."""
+    """On Ceph a revert is refused for a changed disk that an earlier revert has detached, so the VM has no snapshots."""
     vm = some_vm(admin, having=lambda vm: actions.with_room(vm) and not vm.snapshots and vm.state != "saved")
     place = admin.pick([[], ["storage=ceph"], [f"file={FOLDER}/{admin.fresh('disk')}.qcow2"]])
     if admin.attempt("disk", "add", vm.name, "1M", *place):
