@@ -2,6 +2,8 @@
 #include "clusterd/requests/clash.h"
 
 #include "hypervisor/definition/kept.h"
+#include "proto/message.h"
+#include "proto/vmfiles.pb-c.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -20,6 +22,20 @@ static bool has_word(const struct vm *vm, const char *word)
 
 /* ---- disks */
 
+/* A restore in place deletes its old images last. It cannot claim them: their pool may be gone. */
+static void read_replaced(const struct vm_task *t, struct kept_list *ret)
+{
+	_cleanup_message_ Hv__VmFiles *files =
+	    t && t->data && strcmp(t->kind, "replace") == 0
+		? hv__vm_files__unpack(NULL, t->data->len, t->data->data)
+		: NULL;
+	const Hv__Replacement *r = files ? files->replacement : NULL;
+
+	for (size_t i = 0; r && i < r->n_old_files; i++)
+		if (snapshot_in_pool(r->old_files[i]))
+			kept_add_disk(r->old_files[i], ret);
+}
+
 static void read_vm(const struct vm *vm, struct kept_list *ret)
 {
 	kept_read(vm->xml->data, vm->xml->len, ret);
@@ -27,6 +43,7 @@ static void read_vm(const struct vm *vm, struct kept_list *ret)
 		kept_read_changes(vm->changes->data, vm->changes->len, ret);
 	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
 		kept_add_disk(vm->task->claims[i], ret);
+	read_replaced(vm->task, ret);
 	for (size_t i = 0; i < vm->snapshots.n_files; i++) {
 		const char *path = vm->snapshots.files[i].path;
 		/* A revert would roll the image back, also a detached one. */
