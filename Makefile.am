@@ -711,7 +711,7 @@ pkglibexec_PROGRAMS += hypervisor/rbd-volume
 hypervisor_rbd_volume_SOURCES = \
 	hypervisor/rbd_volume/object.c hypervisor/rbd_volume/stream.c \
 	hypervisor/ceph/rbd_qemu.c hypervisor/running/qemu_proc.c hypervisor/rbd_volume/blocklist.c \
-	hypervisor/rbd_volume/clone.c \
+	hypervisor/rbd_volume/clone.c hypervisor/rbd_volume/health.c \
 	backup/nbd_server.c hypervisor/rbd_volume/overlay.c hypervisor/rbd_volume/read.c \
 	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
 	hypervisor/rbd_volume/memory.c hypervisor/rbd_volume/survey.c \

@@ -93,7 +93,7 @@ static void add_pool_warnings(const struct view *v, Hv__StatusResponse *s)
 
 		if (pool->kind == STORAGE_KIND_RBD && pool->automatic && count++ < MAX_STORAGE)
 			add_string(&s->warnings, &s->n_warnings, rbd_unadded_warning(pool->place));
-		for (size_t k = 0; pool->blocklist && k < pool->n_sights; k++) {
+		for (size_t k = 0; pool->kind == STORAGE_KIND_RBD && k < pool->n_sights; k++) {
 			const struct storage_sight *x = &pool->sights[k];
 
 			if (!x->works || !x->text ||

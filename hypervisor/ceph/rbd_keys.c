@@ -91,6 +91,17 @@ static char *storage_key(const Hv__RbdImage *image)
 	return pool && strcmp(pool->user, image->user) == 0 ? hv_xstrdup(pool->key) : NULL;
 }
 
+/* Former monitors that do not answer may have been replaced. */
+static enum hv_rc check_former(struct query *q, const Hv__RbdImage *pool)
+{
+	_cleanup_message_ Hv__RbdImage *former = pool_named(pool->pool);
+	_cleanup_free_ char *why = NULL;
+
+	if (former && rbd_check_same(pool, former, &why) == HV_EXISTS)
+		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);
+	return HV_OK;
+}
+
 enum hv_rc query_rbd_check(struct query *q, const Hv__StorageAdd *request, Hv__NoArguments *reply)
 {
 	_cleanup_message_ Hv__RbdImage *pool = is_added_pool(request) ? pool_of(request) : NULL;
@@ -106,7 +117,7 @@ enum hv_rc query_rbd_check(struct query *q, const Hv__StorageAdd *request, Hv__N
 	if (!program_wait(p, CHECK_MS))
 		return query_fail(q, HV_OBSTACLE, NULL, "Ceph does not answer: see 'ceph status'");
 	return program_error(p) ? query_fail(q, HV_OBSTACLE, NULL, "%s", rbd_program_error(p))
-				: HV_OK;
+				: check_former(q, pool);
 }
 
 /* ---- libvirt's secrets */

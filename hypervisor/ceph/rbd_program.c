@@ -3,7 +3,10 @@
 
 #include "proto/child.h"
 #include "proto/message.h"
+#include "proto/rbd_pools.h"
 #include "proto/thread.h"
+
+#include <string.h>
 
 struct program *rbd_program_start(const char *verb, const Hv__RbdImage *image, uint32_t timeout_s)
 {
@@ -49,4 +52,33 @@ enum hv_rc rbd_program_rc(const struct program *p)
 const char *rbd_program_error(const struct program *p)
 {
 	return program_status(p) == RBD_STATUS_NO_LIBRARY ? RBD_NO_LIBRARY : program_error(p);
+}
+
+enum hv_rc rbd_check_same(const Hv__RbdImage *pool, const Hv__RbdImage *other, char **ret_why)
+{
+	_cleanup_program_ struct program *p = NULL;
+	Hv__RbdImage request = *pool;
+
+	if (strcmp(pool->monitors, other->monitors) == 0)
+		return HV_OK;
+	request.original = (Hv__RbdImage *)other;
+	p = rbd_program_start("check-same", &request, RBD_PROBE_S);
+	if (!program_wait(p, 2 * RBD_PROBE_S * 1000)) {
+		*ret_why = hv_xstrdup("Ceph does not answer");
+		return HV_TIMEOUT;
+	}
+	if (program_error(p))
+		*ret_why = hv_xstrdup(rbd_program_error(p));
+	return rbd_program_rc(p);
+}
+
+char *rbd_outside_storage(Hv__RbdImage *disk)
+{
+	_cleanup_message_ Hv__RbdImage *taken = disk;
+	_cleanup_message_ Hv__RbdImage *pool = taken ? rbd_pools_find(taken->pool) : NULL;
+	char *why = NULL;
+
+	if (pool)
+		rbd_check_same(pool, taken, &why);
+	return why;
 }

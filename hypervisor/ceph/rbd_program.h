@@ -23,4 +23,12 @@ void rbd_program_detach(struct program *p);
 enum hv_rc rbd_program_rc(const struct program *p);
 const char *rbd_program_error(const struct program *p);
 
+/* These block for some seconds. HV_EXISTS: `other` is in another Ceph than `pool`, which has a key. */
+enum hv_rc rbd_check_same(const Hv__RbdImage *pool, const Hv__RbdImage *other, char **ret_why);
+/*
+ * Why the storage with the name of the disk's pool may lead to another image than the disk does;
+ * malloc'ed, or NULL. Takes the result of rbd_disk_read().
+ */
+char *rbd_outside_storage(Hv__RbdImage *disk);
+
 #endif

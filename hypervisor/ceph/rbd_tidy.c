@@ -11,16 +11,18 @@
 
 #define POLL_MS 250
 
-static void tidy_image(const char *name, const char *uuid)
+static void tidy_image(xmlNodePtr disk, const char *uuid)
 {
+	const char *name = disk_image(disk);
 	_cleanup_free_ char *state = hv_xasprintf(HV_RBD "%s/%s" REPLICA_SUFFIX, name, uuid),
-			    *why = NULL;
+			    *why = rbd_outside_storage(rbd_disk_read(disk));
 	_cleanup_message_ Hv__RbdImage *image = rbd_pools_find(name);
 
 	if (!image)
 		return;
 	message_set(&image->snapshot, RBD_SNAPSHOT_OF_REPLICA);
-	if (program_run(rbd_program_start("tidy", image, RBD_CALL_S), 2 * RBD_CALL_S * 1000,
+	if (why ||
+	    program_run(rbd_program_start("tidy", image, RBD_CALL_S), 2 * RBD_CALL_S * 1000,
 			&why) != HV_OK ||
 	    rbd_object_delete(state, &why) != HV_OK)
 		syslog(LOG_WARNING, "%s may keep the snapshot of its former replica: %s", name,
@@ -33,7 +35,7 @@ void rbd_tidy_replica(const char *xml, const char *uuid)
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
 		if (disk_is_own(disk) && disk_image(disk))
-			tidy_image(disk_image(disk), uuid);
+			tidy_image(disk, uuid);
 }
 
 /* A pool that was not added is reached as a disk of the query's VM is. */

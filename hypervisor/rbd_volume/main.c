@@ -17,9 +17,10 @@ static const struct {
 	const char *verb;
 	void (*run)(const struct ceph *c);
 } verbs[] = {
-    {"show", pool_show},	  /* writes an object, and prints as `storage-probe --show` does */
-    {"probe", pool_show},	  /* the same, with errors where the other verbs have them */
-    {"check", pool_check},	  /* the same, and has the user all rights? */
+    {"show", pool_show},   /* writes an object, and prints as `storage-probe --show` does */
+    {"probe", pool_show},  /* the same, with errors where the other verbs have them */
+    {"check", pool_check}, /* the same, and has the user all rights? */
+    {"check-same", pool_check_same},
     {"get-object", object_get},	  /* prints its version */
     {"date-object", object_date}, /* prints when it was written; 0: it is missing */
     {"put-object", object_put},

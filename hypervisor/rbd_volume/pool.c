@@ -61,14 +61,19 @@ static void configure(const struct ceph *c)
 	}
 }
 
+static int try_connect(struct ceph *c)
+{
+	ceph_must(c, rados_create(&c->cluster, *c->request->user ? c->request->user : NULL),
+		  "connect to");
+	configure(c);
+	return rados_connect(c->cluster);
+}
+
 void ceph_connect(struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
-	int result;
+	int result = try_connect(c);
 
-	ceph_must(c, rados_create(&c->cluster, *r->user ? r->user : NULL), "connect to");
-	configure(c);
-	result = rados_connect(c->cluster);
 	if (result == -ETIMEDOUT)
 		fail(HV_TIMEOUT,
 		     "no monitor of Ceph answers (%s): check the addresses, TCP ports 3300 and "
@@ -165,11 +170,16 @@ void pool_show(const struct ceph *c)
 
 	gethostname(host, sizeof(host) - 1);
 	object = hv_xasprintf("hvcluster-probe-%s", host);
+	/* One placement group for all hosts: its loss must not look like the fault of one host. */
+	rados_ioctx_locator_set_key(c->pool, "hvcluster-probe");
 	result = rados_append(c->pool, object, "h", 1);
 	if (result == -ESHUTDOWN)
 		blocklist_leave(c);
 	ceph_must(c, result, "write to");
 	rados_remove(c->pool, object);
+	rados_ioctx_locator_set_key(c->pool, NULL);
+	if (!warning)
+		warning = health_warning(c, object);
 	printf("%" PRIu64 " 1 0 ", marker_of(c));
 	pool_print_space(c);
 	printf("%s %s\n", *address ? address : "-", warning ? warning : "");
@@ -182,4 +192,26 @@ void pool_check(const struct ceph *c)
 	pool_show(c);
 	ceph_must(c, rbd_mirror_mode_get(c->pool, &mode), "use the images of");
 	blocklist_check(c);
+}
+
+/* The same Ceph accepts the same key, so no other is needed. Ceph's login does not disclose it. */
+void pool_check_same(const struct ceph *c)
+{
+	Hv__RbdImage way = *c->request;
+	struct ceph other = {.request = &way};
+	const char *name;
+	int result;
+
+	if (!way.original)
+		fail(HV_PROTOCOL, "the input names no original");
+	way.monitors = way.original->monitors;
+	way.config = way.original->config;
+	name = *way.monitors ? way.monitors : "ceph.conf";
+	result = try_connect(&other);
+	if (result < 0 && result != -EPERM && result != -EACCES)
+		fail(HV_IO, "no monitor of Ceph answers (%s): %s", name, strerror(-result));
+	if (result < 0 || marker_of(&other) != marker_of(c))
+		fail(HV_EXISTS,
+		     "%s and %s are two Ceph clusters, and only one pool %s can be a storage", name,
+		     c->request->monitors, way.pool);
 }

@@ -24,6 +24,10 @@ void clone_check_possible(const struct ceph *c);
 void clone_check_none(const struct ceph *c);
 void clone_create(const struct ceph *c);
 
+/* ---- health.c */
+/* Malloc'ed, or NULL. `stem` chooses the objects that are asked for. */
+char *health_warning(const struct ceph *c, const char *stem);
+
 /* ---- pool.c */
 void ceph_connect(struct ceph *c);
 /* Fails if `result` is an error of librados: "cannot DOING image NAME", with the next step. */
@@ -36,6 +40,8 @@ int ceph_ask_monitor(const struct ceph *c, const char *command, json_t **ret_ans
 void pool_print_space(const struct ceph *c);
 void pool_show(const struct ceph *c);
 void pool_check(const struct ceph *c);
+/* Fails with HV_EXISTS if the monitors of `original` are those of another Ceph. */
+void pool_check_same(const struct ceph *c);
 
 /* ---- object.c and stream.c, which have their data on this descriptor */
 #define DATA_FD 3

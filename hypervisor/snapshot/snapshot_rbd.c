@@ -17,6 +17,26 @@ const Hv__SnapshotDisk *snapshot_first_disk(const Hv__SnapshotTask *d, bool on_c
 	return NULL;
 }
 
+/* Snapshots are reached through the storage, and QEMU goes by the disk's own monitors. */
+static bool are_in_storages(struct step *s, const Hv__SnapshotTask *d)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(s->xml);
+
+	for (size_t i = 0; i < d->n_disks; i++) {
+		const char *image = d->disks[i]->left_out ? NULL : rbd_image_at(d->disks[i]->image);
+		_cleanup_free_ char *why =
+		    image ? rbd_outside_storage(rbd_disk_read(device_find_source(doc, image)))
+			  : NULL;
+
+		if (why) {
+			job_finish(s->job, HV_REFUSED, "image %s must be in a storage for this: %s",
+				   image, why);
+			return false;
+		}
+	}
+	return true;
+}
+
 bool snapshot_rbd_probe(struct step *s, const Hv__SnapshotTask *d)
 {
 	const char *probed = "";
@@ -31,7 +51,7 @@ bool snapshot_rbd_probe(struct step *s, const Hv__SnapshotTask *d)
 			return false;
 		probed = image;
 	}
-	return true;
+	return !*probed || are_in_storages(s, d);
 }
 
 bool snapshot_rbd_take(struct step *s, const Hv__SnapshotTask *d)

@@ -5,6 +5,7 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -277,6 +278,18 @@ static void list_old_files(const Hv__VmPlan *plan, const struct kept_list *now,
 	}
 }
 
+/* Old images are deleted through their storage, which may be another Ceph's pool of that name. */
+static bool are_in_storages(const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = xml_read(xml);
+	_cleanup_free_ char *why = NULL;
+
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		if (!why && disk_is_own(disk))
+			why = rbd_outside_storage(rbd_disk_read(disk));
+	return !why;
+}
+
 Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 {
 	const Hv__BackupQuery *q = run->query;
@@ -295,7 +308,7 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	xml = q->n_disks ? with_some_disks(answer, q) : with_whole_point(answer->plan, present);
 	kept_read(xml, strlen(xml), &after);
 	check_tpm(files, &after);
-	list_old_files(answer->plan, &now, &after, q->drops_images);
+	list_old_files(answer->plan, &now, &after, q->drops_images && are_in_storages(present));
 	list_left_firmware(answer->plan, &now, &after);
 	files->replacement->xml = xml;
 	message_set(&answer->plan->xml, "");

@@ -3,6 +3,7 @@
 #include "hypervisor/vm_replica/send.h"
 
 #include "hypervisor/backup/bitmap.h"
+#include "hypervisor/ceph/rbd_program.h"
 #include "proto/clock.h"
 #include "proto/rbd_pools.h"
 #include "proto/texts.h"
@@ -204,6 +205,7 @@ void refuse_image(const struct sender *s, const struct send_disk *d, const char 
 static void add_disk_of(struct sender *s, xmlNodePtr node)
 {
 	const char *obstacle = source_obstacle(node, s->send.live), *name = device_key(node);
+	_cleanup_free_ char *outside = rbd_outside_storage(rbd_disk_read(node));
 
 	if (obstacle)
 		fail(HV_REFUSED, "disk %s %s; " WAY_OUT, name, obstacle, s->duty->name, name);
@@ -214,6 +216,8 @@ static void add_disk_of(struct sender *s, xmlNodePtr node)
 		refuse_image(
 		    s, &s->disks[s->count - 1],
 		    "its pool is no storage, or the upgrade of the cluster is not finished");
+	if (outside)
+		refuse_image(s, &s->disks[s->count - 1], outside);
 	if (!tree_is(node, "driver", "type", "qcow2") && !source_image(node))
 		refuse_without_bitmap(s, &s->disks[s->count - 1]);
 }
