@@ -12,21 +12,23 @@ from labkit import HERE, PATIENCE, wait_until
 
 MONITOR = "10.77.1.200"
 BLOCKLIST_RIGHTS = 'profile rbd, allow command "osd blocklist", allow command "osd blocklist ls"'
+SECOND_MONITOR = "10.77.1.201"
 SECRET = "11111111-2222-4333-8444-555555555555"
 
 
 class Ceph:
     """The pool vms, with the user hv."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, second=False):
         if not shutil.which("ceph-osd"):
             pytest.skip("Ceph is not installed: tests/packages/install ceph")
         self.cluster, self.lab = cluster, cluster.lab
+        self.env = {"LAB_NAME": self.lab.name, "SECOND": "1" * second}
         self.run("up")
-        self.key = Path(f"/var/lib/hvlab/{self.lab.name}/ceph/hv.key").read_text().strip()
+        self.key = Path(f"/var/lib/hvlab/{self.lab.name}/ceph{self.env['SECOND']}/hv.key").read_text().strip()
 
     def run(self, *words):
-        done = subprocess.run([HERE / "lab-ceph", *map(str, words)], env=os.environ | {"LAB_NAME": self.lab.name},
+        done = subprocess.run([HERE / "lab-ceph", *map(str, words)], env=os.environ | self.env,
                               stdin=subprocess.DEVNULL, capture_output=True, timeout=3 * PATIENCE, check=False)
         assert done.returncode == 0, done.stderr.decode()
         return done.stdout

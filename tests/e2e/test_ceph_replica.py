@@ -9,6 +9,7 @@ from backups import Backups, write
 from ceph_lab import Ceph
 from labkit import PATIENCE, wait_until
 from recorder import Recorder, records_in
+from test_backup import FILE, lose_all_hosts
 from test_ceph_only import UEFI, Ovmf, assert_nothing_left, emulated_guests, prepare  # noqa: F401
 from test_kept import run
 
@@ -116,3 +117,26 @@ def test_firmware_state_and_seed_change_sites_that_have_only_ceph(sites):
     west.wait_replica("db", state="ended", node="")
     run(west, "vm remove db --delete-disks --yes")
     assert_nothing_left(west.lab, there)
+
+
+def test_a_restore_starts_no_vm_that_was_handed_over_since(sites):
+    east, ceph = sites.east, pool_of(sites.east)
+    sites.pair()
+    for name in "db", "web":
+        run(east, f"vm create {name} --storage ceph --memory 32M --vcpus 1 --disk 4M")
+    east.run("backup", FILE)
+    for line in "vm stop db --force", "replica add db west", "replica handover db":
+        run(east, line)
+    east.wait_copies("db")
+    lose_all_hosts(east.lab, east)
+    steps = east.json("restore", FILE, "--start", "--dry-run")["steps"]
+    assert [(step["object"], step["action"]) for step in steps if step["object"] == "vm db" or step["action"] == "start"] == \
+        [("vm db", "skip"), ("vm web", "start")]
+
+    ceph.run("hang", "osd")
+    assert "cannot be searched" in east.run("restore", FILE, "--start", "--yes", check=False).stdout
+    assert {vm["intent"] for vm in east.vms().values()} == {"stopped"}
+    ceph.run("unhang", "osd")
+    assert "has become a copy" in east.run("restore", FILE, "--start", "--yes", check=False).stdout
+    east.wait_running(["web"])
+    assert east.vms()["db"]["intent"] == "stopped"

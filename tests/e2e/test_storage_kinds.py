@@ -15,6 +15,7 @@ from labkit import PATIENCE, Cluster, Lab, wait_until
 from local_disks import refused
 from new_vms import KEY
 from storage_kinds import MIB, PLACES, SHARED, Storages, Vm
+from test_ceph_snapshots import Db
 
 each_kind = pytest.mark.parametrize("kind", PLACES)
 
@@ -264,6 +265,52 @@ def test_a_template_that_left_the_cluster_and_changed_gives_new_clones(storages)
     gold.do("template")
     gold.clone("new").check("ceph")
     old.check("ceph")
+
+
+def test_a_restored_template_that_has_run_gives_no_outdated_clone(storages):
+    path = storages.ceph.guest("gold")
+    gold = add_by_xml(storages, "gold", path)
+    gold.do("template")
+    storages.cluster.run("backup", "/root/gold.backup")
+    gold.do("remove")
+    gold = add_by_xml(storages, "gold", path)
+    gold.run_and_write()
+    gold.do("remove")
+    storages.cluster.run("restore", "/root/gold.backup", "gold", "--yes")
+    gold.refuses("repeat 'hvcluster vm template'", "clone", "new")
+    gold.do("template")
+    gold.clone("new").check("ceph")
+
+
+def test_a_revert_spares_a_detached_image(storages):
+    cluster, vm = storages.cluster, storages.create("db", "ceph")
+    vm.add_disk()
+    image, then = vm.source("vdb").removeprefix("vms/"), vm.as_now()
+    vm.do("snapshot-create", "one")
+    vm.run_and_write()
+    cluster.run("disk", "remove", "db", "vdb")
+    vm.refuses("would overwrite the detached image", "snapshot-revert", "one")
+    cluster.run("disk", "attach", "db", image, "storage=ceph")
+    vm.check("ceph")
+    vm.do("snapshot-create", "two")
+    cluster.run("disk", "remove", "db", "vdb")
+    for name, expected in ("one", then), ("two", vm):
+        vm.do("snapshot-revert", name)
+        expected.check("ceph")
+
+
+def test_nobody_gets_an_image_that_a_restore_is_about_to_delete(storages):
+    vm, db = storages.create("db", "ceph"), Db(storages.ceph)
+    old = vm.source().removeprefix("vms/")
+    storages.backups.take("db")
+    db.hold("remove", "before", "restore", "db", "--replace", "--yes")
+    try:
+        assert vm.source() != f"vms/{old}"
+        refused(storages.cluster, "is that of VM db", "vm", "add", storages.ceph.guest("other", image=old), "--stopped")
+    finally:
+        db.held.unlink()
+        db.outcome()
+    vm.check("ceph")
 
 
 def test_an_image_without_layering_makes_no_template(storages):
