@@ -6,7 +6,7 @@ COMMAND("disk", "list", "VM", "a VM's disks and drives, with their sizes",
 	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(DISK_LIST), cmd_disk_list)
 COMMAND("disk", "add", "VM SIZE [SETTING=VALUE]...", "create an empty disk, and attach it",
 	"SIZE has a unit: 40G. The qcow2 file lies beside the VM's first disk, or at file=PATH. The other\n"
-	"settings are those of 'disk set'. With storage=NAME, or a first disk on Ceph, it is an image there.",
+	"settings are those of 'disk set'. With storage=NAME it is in that storage; on Ceph it is an image.",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
 COMMAND("disk", "attach", "VM FILE [SETTING=VALUE]...", "attach an existing image or block device",
 	"Settings: format=qcow2 or raw, where the name does not tell it; readonly=on; those of 'disk set'.\n"

@@ -109,6 +109,25 @@ static void hint_at(const Hv__VmChange *change, const char *vm, struct command_p
 				  strncmp(change->verb, "nic ", 4) == 0 ? "nic" : "disk", vm);
 }
 
+/* For a storage that is a folder, storage=NAME becomes file=PATH, which hosts of any level know. */
+static void resolve_folder(const struct cluster *c, const struct vm *vm, Hv__VmChange *change)
+{
+	if (strcmp(change->verb, "disk add") != 0 || change_setting(change, "file"))
+		return;
+	for (size_t i = 0; i < change->n_settings; i++) {
+		Hv__KeyValue *setting = change->settings[i];
+		const struct storage *s = cluster_storage_by_name(c, setting->value);
+		_cleanup_free_ char *file = NULL;
+
+		if (strcmp(setting->key, "storage") != 0 || !s ||
+		    storage_kind_at(s->place) != STORAGE_KIND_FOLDER)
+			continue;
+		file = hv_xasprintf("%s/%s-%06x.qcow2", s->place, vm->name, plan_random24());
+		message_set(&setting->key, "file");
+		message_set(&setting->value, file);
+	}
+}
+
 /* The brain refuses a VM that does not exist, and malformed data. */
 enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
@@ -134,6 +153,7 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (strcmp(change->verb, "vm edit") == 0)
 		machine_type_pin(c, &change->xml, xml);
 	network_resolve_change(c, change);
+	resolve_folder(c, vm, change);
 	rc = rbd_resolve_change(c, change, xml, plan);
 	if (rc != HV_OK)
 		return rc;

@@ -111,6 +111,20 @@ static void check_lost_node(const struct view *v, const struct node *n, struct w
 		      n->state == NODE_FENCING ? "is being fenced" : "not yet proven off");
 }
 
+static bool fails_on_others(const struct cluster *c, const struct node *n, const char *place)
+{
+	struct storage_trouble bad;
+
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *other = cluster_node_at(c, i);
+
+		if (other != n && other->state == NODE_ONLINE &&
+		    view_storage_trouble(c, other, 1, &bad) && strcmp(bad.place, place) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void check_online_node(const struct cluster *c, const struct node *n, struct worst *w)
 {
 	const char *name = n->name;
@@ -121,7 +135,8 @@ static void check_online_node(const struct cluster *c, const struct node *n, str
 	if (n->log_lost_us)
 		found(w, PROBLEM_NODE_FAULT, name, "Host %s cannot write the cluster's log.", name);
 	if (view_storage_trouble(c, n, 1, &bad))
-		found(w, PROBLEM_STORAGE, "", "Storage %s cannot be used on %s.", bad.place, name);
+		found(w, PROBLEM_STORAGE, "", "Storage %s cannot be used on %s.", bad.place,
+		      fails_on_others(c, n, bad.place) ? "several hosts" : name);
 	if (n->quarantined)
 		found(w, PROBLEM_QUARANTINED, name, "Host %s was fenced too often and gets no VMs.",
 		      name);

@@ -28,9 +28,10 @@ void clone_check_none(const struct ceph *c)
 	ceph_must(c, result, "list the clones of");
 	if (count)
 		fail(HV_REFUSED,
-		     "image %s/%s lies on it: delete its thin clones first, or free them with "
+		     "image %s/%s%s lies on it: delete its thin clones first, or free them with "
 		     "'hvcluster disk move'",
-		     clones->pool_name, clones->image_name);
+		     clones->pool_name, clones->image_name,
+		     clones->trash ? " (in Ceph's trash: see 'rbd trash ls')" : "");
 	free(clones);
 }
 

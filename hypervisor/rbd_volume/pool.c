@@ -77,8 +77,9 @@ void ceph_connect(struct ceph *c)
 	if (result == -ETIMEDOUT)
 		fail(HV_TIMEOUT,
 		     "no monitor of Ceph answers (%s): check the addresses, TCP ports 3300 and "
-		     "6789, and 'ceph status'",
-		     r->monitors);
+		     "6789, and 'ceph status'%s",
+		     r->monitors,
+		     strchr(r->monitors, ',') ? "; if only some are down, also the key" : "");
 	if (result == -EPERM || result == -EACCES)
 		fail(HV_REFUSED,
 		     "Ceph does not accept client.%s with this key: compare with 'ceph auth get "

@@ -155,6 +155,7 @@ def test_a_ceph_that_hangs_or_is_full_holds_nothing_else_up(lab, cluster, ceph):
              'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "aio_write 0 4k"')
     ceph.wait_storage("fails", "does not")
     assert "storage rbd:vms cannot be used on host1" in cluster.run("status", check=False).stdout
+    assert "rbd:vms cannot be used on several hosts" in cluster.run("status", check=False).stdout
     cluster.run("vm", "stop", "late", "--force", "--wait")
     add_tiny(cluster, "web")
     for host in lab.hosts:

@@ -159,7 +159,7 @@ def test_ceph(cluster: Cluster, ceph: Ceph, page: Browser) -> None:
     page.go("/vms/db/hardware")
     page.click("button", "Add disk")
     page.fill("Size", "4M")
-    page.fill("Ceph pool", "ceph")
+    page.fill("Storage", "ceph")
     submit(page, "Add disk")
     page.wait_text("vms/db-", "table", "Disks")
     page.go("/storage/ceph")

@@ -282,6 +282,14 @@ def test_a_restored_template_that_has_run_gives_no_outdated_clone(storages):
     gold.clone("new").check("ceph")
 
 
+def test_a_disk_is_added_in_a_storage_of_any_kind(storages):
+    vm = storages.create("db", "own")
+    for kind in "shared", "own":
+        vm.add_disk(f"storage={kind}")
+    vm.run_and_write()
+    vm.check("own", "shared", "own")
+
+
 def test_a_revert_spares_a_detached_image(storages):
     cluster, vm = storages.cluster, storages.create("db", "ceph")
     vm.add_disk()

@@ -104,7 +104,7 @@ export const addDisk = {
     fields: [
         { arg: "SIZE", label: "Size", required: true, placeholder: "40G" },
         { arg: "file=", label: "File", placeholder: "Beside the first disk" },
-        { arg: "storage=", ...CEPH_POOL, placeholder: "That of the first disk, if any" },
+        { arg: "storage=", label: "Storage", list: "namedStorages", placeholder: "That of the first disk" },
         NEW_BUS,
         ...advanced(DISK_LIMITS),
         SKIP_HOST_CHECK,
