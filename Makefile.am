@@ -565,6 +565,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/backup/bitmap.c hypervisor/backup/bitmap.h \
 	hypervisor/backup/boot_test.c hypervisor/backup/boot_test.h \
 	hypervisor/backup/fill.h hypervisor/backup/fill_start.c hypervisor/backup/fill_step.c \
+	hypervisor/backup/mirror.c hypervisor/backup/mirror.h \
 	hypervisor/backup/pull.c hypervisor/backup/pull.h hypervisor/backup/scratch.c \
 	hypervisor/replica/duties.c hypervisor/replica/duties.h \
 	hypervisor/replica/plan.c \
@@ -615,6 +616,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/guest/guest_health_schedule.c \
 	hypervisor/guest/guest_query.c hypervisor/guest/guest_query.h \
 	hypervisor/migration/handover.c hypervisor/migration/handover.h \
+	hypervisor/migration/via_copy.c hypervisor/migration/via_copy.h \
 	hypervisor/migration/carry.c hypervisor/migration/carry.h \
 	hypervisor/host/health.c hypervisor/host/health.h \
 	hypervisor/running/inventory.c hypervisor/running/inventory.h \
@@ -825,6 +827,7 @@ hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_replica/host_chores.c \
 	hypervisor/vm_replica/host_files.c hypervisor/vm_replica/host_files.h \
 	hypervisor/vm_replica/keep.c hypervisor/vm_replica/keep.h \
+	hypervisor/vm_replica/keep_arrival.c \
 	hypervisor/vm_replica/keep_check.c \
 	hypervisor/vm_replica/keep_copy.c \
 	hypervisor/vm_replica/keep_definition.c \
@@ -841,8 +844,10 @@ hypervisor_vm_replica_SOURCES = $(VM_FILES_PARTS) \
 	hypervisor/vm_replica/send_duty.c \
 	hypervisor/vm_replica/send_line.c \
 	hypervisor/vm_replica/send_live.c \
+	hypervisor/vm_replica/send_migration.c \
 	hypervisor/vm_replica/send_overlays.c \
 	hypervisor/vm_replica/send_stopped.c \
+	hypervisor/vm_replica/send_writes.c hypervisor/vm_replica/send_writes.h \
 	hypervisor/vm_replica/vm_replica.h
 hypervisor_vm_replica_LDADD = $(hypervisor_vm_backup_LDADD)
 
@@ -1609,6 +1614,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_peer \
 	tests/fuzz/fuzz_query \
 	tests/fuzz/fuzz_rbd_source \
+	tests/fuzz/fuzz_guest_writes \
 	tests/fuzz/fuzz_replica_answer \
 	tests/fuzz/fuzz_repository \
 	tests/fuzz/fuzz_s3_answer \
@@ -1651,6 +1657,7 @@ FUZZED_KEEPER = hypervisor/vm_replica/keep_check.c hypervisor/vm_replica/keep_de
 tests_fuzz_fuzz_keeper_SOURCES = tests/fuzz/fuzz_keeper.c $(FUZZED_KEEPER) $(VM_FILES_PARTS)
 tests_fuzz_fuzz_fish_text_SOURCES = tests/fuzz/fuzz_fish_text.c hypervisor/vm_backup/fish_text.c
 tests_fuzz_fuzz_new_image_SOURCES = tests/fuzz/fuzz_new_image.c cli/image/checks.c
+tests_fuzz_fuzz_guest_writes_SOURCES = tests/fuzz/fuzz_guest_writes.c hypervisor/vm_replica/send_writes.c
 tests_fuzz_fuzz_replica_answer_SOURCES = tests/fuzz/fuzz_replica_answer.c hypervisor/vm_replica/send_answer.c
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
 tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c
@@ -1677,7 +1684,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	setup/address.c setup/adoption.c setup/check/gather.c setup/join_answer.c setup/join_wire.c setup/token.c \
 	setup/site/answer.c setup/site/ask.c setup/site/dial.c setup/site/hosts.c \
 	$(libbackup_a_SOURCES) $(FUZZED_VM_BACKUP) hypervisor/vm_backup/fish_text.c \
-	hypervisor/vm_replica/send_answer.c $(FUZZED_KEEPER) \
+	hypervisor/vm_replica/send_answer.c hypervisor/vm_replica/send_writes.c $(FUZZED_KEEPER) \
 	tests/fuzz/fuzz.c
 FUZZED_OBJECTS = $(patsubst %.c,tests/fuzz/obj/%.o,$(filter %.c,$(FUZZED)))
 FUZZERS = $(FUZZ_TESTS:tests/fuzz/fuzz_%=tests/fuzz/%.fuzzer)

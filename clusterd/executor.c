@@ -9,6 +9,7 @@
 #include "hypervisor/job/job_kind.h"
 #include "proto/message.h"
 #include "resource/controller/guest_plan.h"
+#include "resource/controller/replica/query.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
@@ -225,6 +226,7 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	_cleanup_free_ char *uri = target ? migration_uri(target, tls) : NULL;
 	_cleanup_free_ char *xml = NULL, *why = NULL, **places = NULL;
 	_cleanup_(vm_job_task_freep) Hv__HvTask *task = vm_job_task(c, op, e->ops.xml);
+	_cleanup_message_ Hv__ReplicaDuty *rounds = NULL;
 	char *local[HV_MAX_VM_STORAGE];
 	Hv__HvJob job = HV__HV_JOB__INIT;
 
@@ -243,6 +245,7 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	if (vm && (op->id == vm->carry || op->kind == OP_VM_RECHECK)) {
 		job.n_places = local_places(c, vm, local);
 		job.places = local;
+		job.rounds = rounds = vm->via_copy ? copy_migration_duty(c, vm) : NULL;
 	}
 	if (vm && (move_job_fill(c, vm, op, &job) || task || job.n_places) &&
 	    !e->ops.xml(vm, &xml, &job.xml.len, &why)) {

@@ -31,6 +31,7 @@
 #include "hypervisor/running/managed.h"
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/migration/migrate.h"
+#include "hypervisor/migration/via_copy.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/options.h"
 #include "hypervisor/running/permit.h"
@@ -573,6 +574,7 @@ static const char *compose(struct hypervisord *h)
 	add_signals(h);
 	open_register(h);
 	migrate_init(wake_from_thread);
+	via_copy_init(h->opt.uri, h->opt.run_dir);
 	vm_files_init(h->opt.state_dir);
 	rbd_memory_init(h->opt.state_dir, h->opt.run_dir);
 	backup_init(h->opt.uri, h->opt.state_dir, h->opt.run_dir);

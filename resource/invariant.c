@@ -101,6 +101,7 @@ static const char *check_vm(const struct cluster *c, const struct vm *vm)
 	MUST(vm->state != VM_MIGRATING || (vm->target && vm->target != vm->node),
 	     "a migrating VM has no target");
 	MUST(!vm->carry || vm->target, "a VM's disks are copied to no target");
+	MUST(!vm->via_copy || vm->carry, "a VM goes via its copy without a migration");
 	MUST(!vm->n_sought || !vm->node, "a VM is looked for, and has an owner");
 	for (size_t i = 0; i < vm->n_sought; i++)
 		MUST(cluster_node(c, vm->sought[i]), "a VM is looked for on a node that is none");

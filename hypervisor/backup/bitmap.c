@@ -18,8 +18,7 @@ static bool has_prefix(const json_t *bitmap, const char *prefix)
 	return strncmp(name_of(bitmap, "name"), prefix, strlen(prefix)) == 0;
 }
 
-/* Takes `arguments`. */
-static json_t *ask_qemu(virDomainPtr d, const char *command, json_t *arguments)
+json_t *qemu_ask(virDomainPtr d, const char *command, json_t *arguments)
 {
 	json_auto_t *request = json_pack("{ss so}", "execute", command, "arguments", arguments);
 	_cleanup_free_ char *text = json_dumps(request, JSON_COMPACT), *said = NULL;
@@ -32,7 +31,7 @@ static json_t *ask_qemu(virDomainPtr d, const char *command, json_t *arguments)
 
 json_t *bitmap_nodes(virDomainPtr d)
 {
-	return ask_qemu(d, "query-named-block-nodes", json_pack("{sb}", "flat", true));
+	return qemu_ask(d, "query-named-block-nodes", json_pack("{sb}", "flat", true));
 }
 
 static const json_t *find_named(const json_t *array, const char *key, const char *name)
@@ -68,7 +67,7 @@ bool bitmap_is_sound(const json_t *bitmap)
 /* Not by libvirt, which would also write to the backing files that linked clones may be using. */
 static void remove_bitmap(virDomainPtr d, const json_t *node, const json_t *bitmap)
 {
-	json_decref(ask_qemu(d, "block-dirty-bitmap-remove",
+	json_decref(qemu_ask(d, "block-dirty-bitmap-remove",
 			     json_pack("{ss ss}", "node", name_of(node, "node-name"), "name",
 				       name_of(bitmap, "name"))));
 }
@@ -99,16 +98,16 @@ void bitmaps_remove_others(virDomainPtr d, const json_t *nodes, const char *pref
 	remove_of_nodes(d, nodes, prefix, keep, false);
 }
 
-static bool tell_qemu(virDomainPtr d, const char *command, json_t *arguments)
+bool qemu_tell(virDomainPtr d, const char *command, json_t *arguments)
 {
-	json_auto_t *answer = ask_qemu(d, command, arguments);
+	json_auto_t *answer = qemu_ask(d, command, arguments);
 
 	return answer != NULL;
 }
 
 static bool add_bitmap(virDomainPtr d, const json_t *node, const char *name, bool disabled)
 {
-	return tell_qemu(d, "block-dirty-bitmap-add",
+	return qemu_tell(d, "block-dirty-bitmap-add",
 			 json_pack("{ss ss sb}", "node", name_of(node, "node-name"), "name", name,
 				   "disabled", disabled));
 }
@@ -129,13 +128,13 @@ bool bitmaps_export(virDomainPtr d, const json_t *node, const char *export,
 		_cleanup_free_ char *copy = hv_xasprintf("%s" BITMAP_COPY, *names);
 
 		if ((!bitmap_find(node, copy) && !add_bitmap(d, node, copy, true)) ||
-		    !tell_qemu(d, "block-dirty-bitmap-merge",
+		    !qemu_tell(d, "block-dirty-bitmap-merge",
 			       json_pack("{ss ss s[s]}", "node", node_name, "target", copy,
 					 "bitmaps", *names)))
 			return false;
 		json_array_append_new(copies, json_string(copy));
 	}
-	return tell_qemu(d, "block-export-add",
+	return qemu_tell(d, "block-export-add",
 			 json_pack("{ss ss ss ss sO}", "type", "nbd", "id", export, "name", export,
 				   "node-name", node_name, "bitmaps", copies));
 }

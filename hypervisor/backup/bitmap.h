@@ -11,6 +11,10 @@
 #define BITMAP_PREFIX "hvcluster-"
 #define REPLICA_BITMAP_PREFIX BITMAP_PREFIX "replica-"
 
+/* A command of QMP. Both take `arguments`. NULL or false: QEMU refuses, or does not answer. */
+json_t *qemu_ask(virDomainPtr d, const char *command, json_t *arguments);
+bool qemu_tell(virDomainPtr d, const char *command, json_t *arguments);
+
 /* QEMU's block nodes. NULL: it does not answer. */
 json_t *bitmap_nodes(virDomainPtr d);
 /* The node of the layer with this `index` in the live XML; NULL: it has none. Borrowed. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/backup/pull.h"
 
-#include "hypervisor/backup/bitmap.h"
+#include "hypervisor/backup/mirror.h"
 #include "hypervisor/running/job_lock.h"
 
 #include <fcntl.h>
@@ -140,6 +140,7 @@ void pull_end(virDomainPtr d)
 {
 	_cleanup_free_ char *pattern = pull_path(d, "*");
 
+	mirrors_end(d);
 	abort_lost_job(d, pattern);
 	abort_job(d);
 	forget_checkpoints(d);

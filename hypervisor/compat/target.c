@@ -137,7 +137,7 @@ static void refuse(struct job *j, const Hv__MoveTarget *target)
 	job_finish(j, HV_OBSTACLE, "%s", text);
 }
 
-bool target_prepares(struct job *j, virConnectPtr v, Hv__Carry **ret_carry)
+bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **ret_carry)
 {
 	_cleanup_message_ Hv__MoveCheckAnswer *answer = MESSAGE_NEW(move_check_answer);
 	_cleanup_message_ Hv__CanRunQuery *needs = NULL;
@@ -157,6 +157,8 @@ bool target_prepares(struct job *j, virConnectPtr v, Hv__Carry **ret_carry)
 	why = carry_offer(
 	    &(struct carry_request){d, definition, j->places, j->n_places, ret_carry ? j->id : 0},
 	    needs);
+	if (needs->carry) /* not in the source's record, whose files are no links */
+		needs->carry->via_copy = via_copy;
 	if (!why)
 		ask_nodes(needs, &node, 1, &j->cancel, answer);
 	if (atomic_load(&j->cancel))
@@ -175,7 +177,7 @@ bool target_prepares(struct job *j, virConnectPtr v, Hv__Carry **ret_carry)
 
 bool target_accepts(struct job *j, virConnectPtr v)
 {
-	return target_prepares(j, v, NULL);
+	return target_prepares(j, v, false, NULL);
 }
 
 static enum job_step recheck_step(struct job *j, virConnectPtr v, struct sight *s _unused_)

@@ -15,6 +15,6 @@
 /* Asks once, and only if the job says so. False: the job is finished, and the VM untouched. */
 bool target_accepts(struct job *j, virConnectPtr v);
 /* The same before each call of a migration. *ret_carry: the files that the target has made, if any. */
-bool target_prepares(struct job *j, virConnectPtr v, Hv__Carry **ret_carry);
+bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **ret_carry);
 
 #endif

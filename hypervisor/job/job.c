@@ -83,6 +83,7 @@ static void job_freep(struct job **j)
 	free((*j)->target_uri);
 	hv__hv_task__free_unpacked((*j)->task, NULL);
 	hv__backup_work__free_unpacked((*j)->backup, NULL);
+	hv__replica_duty__free_unpacked((*j)->rounds, NULL);
 	free((*j)->memory_file);
 	free((*j)->leftover);
 	free((*j)->last_host);
@@ -475,6 +476,7 @@ static struct job_private *append(struct job_table *t, const Hv__HvJob *r)
 	j->xml_len = r->xml.len;
 	j->task = r->task ? copy_message(&r->task->base) : NULL;
 	j->backup = r->backup ? copy_message(&r->backup->base) : NULL;
+	j->rounds = r->rounds ? copy_message(&r->rounds->base) : NULL;
 	j->target_uri = hv_xstrdup(r->target_uri);
 	j->check_target = r->check_target;
 	j->restarts = r->restarts;

@@ -9,6 +9,7 @@
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/migration/migrate_call.h"
 #include "hypervisor/migration/stuck.h"
+#include "hypervisor/migration/via_copy.h"
 #include "pki/nodes.h"
 #include "proto/clock.h"
 #include "proto/message.h"
@@ -16,12 +17,13 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { LOOK, CALLING, WATCH, SETTLE };
+enum { LOOK, CALLING, WATCH, SETTLE, DELIVER };
 
 /* The job's state between steps. */
 struct migration {
 	struct call *call;
 	struct stuck_watch *watch;
+	struct via_copy copy;
 	enum hv_rc why;	     /* why the migration is to end early; HV_OK: it is not */
 	uint64_t aborted_us; /* when virDomainAbortJob() was last called */
 	char error[HV_TEXT_MAX];
@@ -39,6 +41,7 @@ void migrate_release(struct job *j)
 		return;
 	migrate_call_put(m->call);
 	stuck_end(m->watch);
+	program_free(m->copy.sender);
 	free(m);
 	j->state = NULL;
 }
@@ -84,7 +87,7 @@ static enum job_step calling(struct job *j, struct migration *m)
 	pthread_mutex_lock(&m->call->lock);
 	show_progress(j, &m->call->progress);
 	pthread_mutex_unlock(&m->call->lock);
-	atomic_store(&m->call->abort, ends_early(j, m));
+	atomic_store(&m->call->abort, ends_early(j, m) || via_copy_is_broken(&m->copy));
 	return job_wait(j, MIGRATE_PROGRESS_MS);
 }
 
@@ -132,7 +135,7 @@ static enum job_step failed(struct job *j, const struct migration *m)
  * The VM is no longer here. Only if libvirt confirms that it left by migration does the copy at the
  * target count: otherwise the VM may have gone on here and ended later, and that copy is outdated.
  */
-static enum job_step gone(struct job *j, const struct migration *m)
+static enum job_step gone(struct job *j, struct migration *m)
 {
 	j->cause = m->left ? HV__CAUSE__CAUSE_MIGRATED : domain_log_cause(j->name);
 	if (j->cause != HV__CAUSE__CAUSE_MIGRATED)
@@ -141,7 +144,8 @@ static enum job_step gone(struct job *j, const struct migration *m)
 				  "that it left by migration%s%s",
 				  m->error[0] ? ": " : "", m->error);
 	j->permille = 1000;
-	return job_finish(j, HV_OK, "%s", "");
+	j->phase = DELIVER;
+	return j->rounds ? via_copy_deliver(&m->copy, j) : job_finish(j, HV_OK, "%s", "");
 }
 
 /* The call is over. The job ends when libvirt reports where the VM is. */
@@ -151,6 +155,8 @@ static enum job_step settle(struct job *j, struct migration *m, const struct sig
 	case HV__OBSERVED__OBSERVED_ABSENT:
 		return gone(j, m);
 	case HV__OBSERVED__OBSERVED_RUNNING:
+		if (via_copy_is_broken(&m->copy) && !ends_early(j, m))
+			return again(j, m);
 		return once_more(j, m) ? again(j, m) : failed(j, m);
 	case HV__OBSERVED__OBSERVED_PAUSED: /* one that the migration has paused must be resumed first */
 		return j->paused_ok && m->exists && once_more(j, m) ? again(j, m) : failed(j, m);
@@ -195,7 +201,7 @@ static enum job_step watch(struct job *j, struct migration *m, virDomainPtr d,
 		migrate_progress(d, &p);
 	if (p.known && !p.migrating)
 		return enter_settle(j, m, s);
-	if (ends_early(j, m) && d) {
+	if ((ends_early(j, m) || via_copy_is_broken(&m->copy)) && d) {
 		atomic_store(&j->doing, "virDomainAbortJob");
 		migrate_abort(d, &m->aborted_us);
 	}
@@ -280,7 +286,11 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	fault = tls_fault(j);
 	if (fault)
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);
-	if (!target_prepares(j, virDomainGetConnect(d), &carry) ||
+	if (via_copy_is_broken(&m->copy) && !activate_disks(j, d, j->paused_ok))
+		return JOB_DONE;
+	if (!via_copy_is_ready(&m->copy, j, d))
+		return job_wait(j, MIGRATE_PROGRESS_MS);
+	if (!target_prepares(j, virDomainGetConnect(d), m->copy.owes, &carry) ||
 	    !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;
 	m->call = migrate_call_start(j, c, s->defined, m->first_us > 0, steal_ptr(carry));
@@ -318,6 +328,23 @@ static enum job_step look(struct job *j, struct migration *m, virDomainPtr d, st
 	return begin(j, m, d, c, s);
 }
 
+static enum job_step after_look(struct job *j, struct migration *m, virDomainPtr d, struct conn *c,
+				const struct sight *s)
+{
+	switch (j->phase) {
+	case LOOK:
+		return look(j, m, d, c, s);
+	case CALLING:
+		if (d)
+			migrate_progress(d, &(struct progress){0});
+		return calling(j, m);
+	case WATCH:
+		return watch(j, m, d, s);
+	default:
+		return settle(j, m, s);
+	}
+}
+
 enum job_step migrate_step(struct job *j, struct conn *c)
 {
 	_cleanup_lease_ struct conn_lease lease = {0};
@@ -329,8 +356,11 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 	if (!j->state) {
 		j->state = m = hv_xcalloc(1, sizeof(*m));
 		m->watch = stuck_begin(j->uuid, j->target_uri, &j->cancel);
+		via_copy_begin(&m->copy, j);
 	}
 	m = j->state;
+	if (j->phase == DELIVER)
+		return via_copy_deliver(&m->copy, j);
 	if (m->call && atomic_load(&m->call->handed_over)) {
 		m->left = true;
 		j->ended_us = mono_us();
@@ -346,16 +376,8 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 	if (!lifecycle_look(j, lease.v, &s, &step))
 		return step;
 	d = virDomainLookupByUUIDString(lease.v, j->uuid);
-	switch (j->phase) {
-	case LOOK:
-		return look(j, m, d, c, &s);
-	case CALLING:
-		if (d)
-			migrate_progress(d, &(struct progress){0});
-		return calling(j, m);
-	case WATCH:
-		return watch(j, m, d, &s);
-	default:
-		return settle(j, m, &s);
-	}
+	step = after_look(j, m, d, c, &s);
+	if (step == JOB_DONE && d && s.observed != HV__OBSERVED__OBSERVED_ABSENT)
+		via_copy_stop(&m->copy, d);
+	return step;
 }

@@ -13,6 +13,9 @@
  *   [calling] -- the call ended --> [settle]: until libvirt says running, paused or absent
  *       \----> handed over (handover.h): HV_OK
  *
+ * Via the VM's copy (via_copy.h), [look] lasts until the sender follows the guest, and [deliver] comes
+ * before each HV_OK. A migration that has lost its sender is aborted, and begins again.
+ *
  * VIR_MIGRATE_PAUSED: the destination never runs before its RESUME. libvirt documents that when the
  * last message of a migration is lost the source goes on while the destination may run; paused, it
  * does not. A call that failed because one of the two libvirtds went away, and left the VM running

@@ -48,7 +48,7 @@ static int migrate_to(virDomainPtr d, const struct call *call)
 	for (size_t i = 0; r == 0 && call->carry && i < call->carry->n_files; i++) {
 		const char *disk = call->carry->files[i]->disk;
 
-		if (!*disk)
+		if (!*disk || call->carry->via_copy)
 			continue;
 		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_MIGRATE_DISKS, disk);
 		flags |= VIR_MIGRATE_NON_SHARED_DISK | VIR_MIGRATE_NON_SHARED_SYNCHRONOUS_WRITES;
@@ -231,7 +231,7 @@ struct call *migrate_call_start(struct job *j, struct conn *c, bool defined, boo
 	memcpy(call->vm_name, j->name, sizeof(call->vm_name));
 	call->flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_PAUSED |
 		      VIR_MIGRATE_ABORT_ON_ERROR | VIR_MIGRATE_AUTO_CONVERGE;
-	if (j->unsafe)
+	if (j->unsafe || (carry && carry->via_copy)) /* libvirt sees disks that it does not copy */
 		call->flags |= VIR_MIGRATE_UNSAFE;
 	if (!j->clear_text)
 		call->flags |= VIR_MIGRATE_TLS;

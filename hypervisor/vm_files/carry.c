@@ -6,23 +6,28 @@
  * path, inode and birth time of each file. Only a file that matches the record of that very migration
  * is deleted, and a new file gets its name only after it is in the record. A record without files
  * says that the copy was dropped, so that a late request makes no new one.
+ *
+ * Via the VM's copy, the target's disks are hard links to the copy's, so a drop leaves the copy.
  */
 #include "hypervisor/vm_files/vm_files.h"
 
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/disk/sync.h"
 #include "hypervisor/storage/image.h"
+#include "proto/host_copy.h"
 #include "proto/size.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <sys/file.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #define RECORDS "carried"
+#define ANY_MIGRATION UINT64_MAX
 #define DATA_MAX (HV_HV_FRAME_MAX - 2 * HV_XML_MAX) /* of all small files together */
 #define SPARE_BYTES (64 << 20)			    /* stay free, for the guests' next writes */
 #define QCOW2_SNAPSHOTS_AT 60
@@ -52,7 +57,9 @@ static Hv__Carry *record_read(const char *path, uint64_t migration)
 	    packed.len ? message_unpack(&hv__carry__descriptor, packed) : NULL;
 
 	free(packed.data);
-	return record && record->migration == migration ? steal_ptr(record) : NULL;
+	return record && (record->migration == migration || migration == ANY_MIGRATION)
+		   ? steal_ptr(record)
+		   : NULL;
 }
 
 /* Without the files' data, which has the TPM's keys. */
@@ -167,6 +174,35 @@ void carry_files_drop(Hv__Carry *carry)
 	record_write(path, carry);
 }
 
+static bool has_files(const Hv__Carry *record)
+{
+	for (size_t i = 0; i < record->n_files; i++) {
+		_cleanup_free_ char *partial = partial_path(record, record->files[i]);
+
+		if (file_exists(partial) || file_exists(record->files[i]->path))
+			return true;
+	}
+	return false;
+}
+
+void carry_files_unlink_copy(const char *state_dir, const char *uuid)
+{
+	_cleanup_message_ Hv__Carry *record = NULL;
+	_cleanup_free_ char *path = NULL;
+	Hv__Carry dropped = HV__CARRY__INIT;
+
+	dropped.state_dir = (char *)state_dir;
+	dropped.uuid = (char *)uuid;
+	path = record_lock(&dropped);
+	record = record_read(path, ANY_MIGRATION);
+	if (!record || !record->via_copy)
+		return;
+	if (has_files(record))
+		delete_recorded(record);
+	dropped.migration = record->migration;
+	record_write(path, &dropped);
+}
+
 /* ---- offering */
 
 /* QEMU copies only what the guest sees. */
@@ -244,6 +280,36 @@ static dev_t device_of(const Hv__CarriedFile *file)
 	return st.st_dev;
 }
 
+/* The disk in the VM's copy on this host, which lies at the top of its storage; NULL: it has none. */
+static char *copy_of(const Hv__Carry *carry, const Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *folder = hv_xstrdup(file->path);
+	char *path = NULL;
+
+	for (char *slash; !path && *file->disk && (slash = strrchr(folder, '/'));) {
+		_cleanup_free_ char *pattern = NULL;
+		glob_t found;
+
+		*slash = '\0';
+		pattern = hv_xasprintf("%s/" HOST_COPY_FOLDER "%s-*/%s.qcow2", folder, carry->uuid,
+				       file->disk);
+		if (glob(pattern, 0, NULL, &found) != 0)
+			continue;
+		path = found.gl_pathc == 1 ? hv_xstrdup(found.gl_pathv[0]) : NULL;
+		globfree(&found);
+	}
+	return path;
+}
+
+/* A mere check expects that the migration will use a copy that is there. */
+static uint64_t room_for(const Hv__Carry *carry, const Hv__CarriedFile *file)
+{
+	_cleanup_free_ char *copy =
+	    carry->via_copy || !carry->migration ? copy_of(carry, file) : NULL;
+
+	return copy ? 0 : file->room;
+}
+
 /* A folder that is in fact shared has the source's own files. */
 static void check_place(const Hv__Carry *carry, const Hv__CarriedFile *file)
 {
@@ -256,12 +322,36 @@ static void check_place(const Hv__Carry *carry, const Hv__CarriedFile *file)
 		     file->path);
 	for (size_t i = 0; i < carry->n_files; i++)
 		if (device_of(carry->files[i]) == device_of(file))
-			needed += carry->files[i]->room;
+			needed += room_for(carry, carry->files[i]);
 	if (statvfs(place, &fs) != 0)
 		fail_errno("read", place);
 	if (needed > (uint64_t)fs.f_bavail * fs.f_frsize)
 		fail(HV_NO_CAPACITY, "%s has %s free, and the VM's disks need %s", place,
 		     HV_SIZE_TEXT((uint64_t)fs.f_bavail * fs.f_frsize), HV_SIZE_TEXT(needed));
+}
+
+static int create_file(const Hv__CarriedFile *file, const char *path)
+{
+	int fd = file_create(path);
+
+	if (strcmp(file->format, "qcow2") == 0)
+		finish_program(qemu_img_create(path, file->size), path);
+	else if (ftruncate(fd, (off_t)file->size) != 0)
+		fail_errno("write", path);
+	file_write(fd, path, file->data.data, file->data.len);
+	return fd;
+}
+
+static int link_copy(const Hv__Carry *carry, const Hv__CarriedFile *file, const char *path)
+{
+	_cleanup_free_ char *copy = copy_of(carry, file);
+
+	if (!copy)
+		fail(HV_NOT_FOUND, "the VM's copy lacks disk %s: run 'hvcluster replica remove'",
+		     file->disk);
+	if (link(copy, path) != 0)
+		fail_errno("create", path);
+	return file_open(path);
 }
 
 static void make_partial(const Hv__Carry *carry, Hv__CarriedFile *file)
@@ -273,12 +363,8 @@ static void make_partial(const Hv__Carry *carry, Hv__CarriedFile *file)
 		folder_begin(folder, carry->uuid);
 	else if (mkdir(folder, 0755) == 0)
 		sync_folder_of(folder);
-	fd = file_create(path);
-	if (strcmp(file->format, "qcow2") == 0)
-		finish_program(qemu_img_create(path, file->size), path);
-	else if (ftruncate(fd, (off_t)file->size) != 0)
-		fail_errno("write", path);
-	file_write(fd, path, file->data.data, file->data.len);
+	fd =
+	    carry->via_copy && *file->disk ? link_copy(carry, file, path) : create_file(file, path);
 	if (fchown(fd, file->uid, file->gid) != 0 || fchmod(fd, file->mode & 0666) != 0)
 		fail_errno("set the owner of", path);
 	file_finish(fd, path);

@@ -208,12 +208,14 @@ static bool await_input(void)
 		   HV_OK;
 }
 
-int host_do_chores(const Hv__ReplicaDuty *duty)
+int host_do_chores(const Hv__ReplicaDuty *duty, const char *state_dir)
 {
 	uint32_t chores = duty->keep->chores;
 
 	seen.uuid = duty->uuid;
 	seen.serial = duty->serial;
+	if (chores & CHORE_INSTALL)
+		carry_files_unlink_copy(state_dir, duty->uuid);
 	if (chores & (CHORE_INSTALL | CHORE_TURN | CHORE_SET_ASIDE))
 		move_files(duty, chores);
 	if (chores & (CHORE_PRUNE | CHORE_DROP))

@@ -84,6 +84,12 @@ void copy_seal(struct keeper *k, Hv__RoundPoint *point);
 /* Finishes the steps that the state names. */
 void copy_merge(struct keeper *k);
 
+/* ---- keep_arrival.c: a VM that migrates to its copy */
+/* Before a tool opens the disk: takes it from the VM's QEMU, if that waits here for its last writes. */
+void arrival_free_disk(const struct keeper *k, const Hv__KeptDisk *d);
+/* Fails unless the VM can run on the copy's disks now. */
+void arrival_check(const struct keeper *k);
+
 /* ---- keep_state.c */
 /* NULL: it is missing or damaged. Fails on one of a later release. */
 Hv__KeptCopy *state_read(const char *path);

@@ -80,6 +80,15 @@ uint64_t range_bytes(const struct session *s, const Hv__RoundRange *range)
 	return range->count * BLOCK_BYTES < rest ? range->count * BLOCK_BYTES : rest;
 }
 
+static char *check_blocks(const struct session *s, const Hv__RoundBlocks *blocks)
+{
+	char *why = check_range(s, blocks->range, blocks->data.len ? FRAME_BLOCKS : RANGE_BLOCKS);
+
+	if (!why && (uint64_t)blocks->head + blocks->tail >= range_bytes(s, blocks->range))
+		return hv_xstrdup("the sender leaves out more than its blocks have");
+	return why;
+}
+
 /* libvirt may open an NVRAM as qcow2, whose header could name a file of this site. */
 static bool names_files(const Hv__FirmwarePart *nvram)
 {
@@ -111,8 +120,7 @@ char *check_frame(const struct session *s, const Hv__SenderFrame *f)
 	if (f->body_case == HV__SENDER_FRAME__BODY_DISKS)
 		return check_disks(f->disks);
 	if (f->body_case == HV__SENDER_FRAME__BODY_BLOCKS)
-		return check_range(s, f->blocks->range,
-				   f->blocks->data.len ? FRAME_BLOCKS : RANGE_BLOCKS);
+		return check_blocks(s, f->blocks);
 	if (f->body_case == HV__SENDER_FRAME__BODY_HASHES)
 		return check_range(s, f->hashes, RANGE_BLOCKS);
 	if (f->body_case == HV__SENDER_FRAME__BODY_MARK)

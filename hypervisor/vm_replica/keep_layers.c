@@ -192,6 +192,7 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
 		fail(HV_NOT_FOUND, "%s is missing: mount its storage", d->path);
 	level_make(k, d, into, level_bytes(k, d, level));
 	image = level_image(k, d, level);
+	arrival_free_disk(k, d);
 	p = qemu_img_commit(image);
 	/* A silent keeper is killed, and the next one would begin a slow merge again, for ever. */
 	while (!program_wait(p, BEAT_MS))

@@ -83,6 +83,7 @@ static struct nbd *open_disk(struct keeper *k, uint32_t index)
 
 		level_make(k, d, level_for_blocks(k, d), disk->bytes);
 		image = level_image(k, d, level_for_blocks(k, d));
+		arrival_free_disk(k, d);
 		server_start_writing(server, k->run->run_dir, id, disk->name, image);
 		k->session.changed = true;
 	}
@@ -99,8 +100,8 @@ static void check_spare(struct keeper *k, uint32_t index)
 
 static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
 {
-	uint64_t len = range_bytes(&k->session, blocks->range);
-	uint64_t offset = blocks->range->first * BLOCK_BYTES;
+	uint64_t len = range_bytes(&k->session, blocks->range) - blocks->head - blocks->tail;
+	uint64_t offset = blocks->range->first * BLOCK_BYTES + blocks->head;
 
 	if (!blocks->data.len) {
 		nbd_write_zeros(open_disk(k, blocks->range->disk), 0, len, offset);
@@ -163,12 +164,14 @@ static bool take_hashes(struct keeper *k, const Hv__RoundRange *r)
 
 /* ---- rounds */
 
-static bool take_begin(struct keeper *k)
+static bool take_begin(struct keeper *k, const Hv__RoundBegin *begin)
 {
 	Hv__KeeperFrame frame = HV__KEEPER_FRAME__INIT;
 	Hv__RoundBegun begun = HV__ROUND_BEGUN__INIT;
 
 	copy_need_untouched(k);
+	if (begin->arrives)
+		arrival_check(k);
 	k->session.begun_ms = boot_us() / HV_US_PER_MS;
 	k->session.begun_date_ms = wall_ms();
 	begun.want_frozen = k->duty->keep->hold && k->duty->keep->want_frozen && !k->copy->held;
@@ -240,7 +243,7 @@ bool session_take(struct keeper *k, Hv__SenderFrame *f)
 	if (why)
 		session_end(k, HV_PROTOCOL, why);
 	else if (f->body_case == HV__SENDER_FRAME__BODY_BEGIN)
-		ok = take_begin(k);
+		ok = take_begin(k, f->begin);
 	else if (f->body_case == HV__SENDER_FRAME__BODY_DISKS)
 		ok = take_disks(k, steal_ptr(f->disks));
 	else if (f->body_case == HV__SENDER_FRAME__BODY_BLOCKS)

@@ -4,6 +4,7 @@
  *
  *   vm-replica send    sends the VM's rounds
  *   vm-replica keep    keeps its copy
+ *   vm-replica migrate sends them in a migration. Reads a ReplicaRun without a frame, and prints its progress
  *   vm-replica plan    reads a ReplicaPlanQuery without a frame, and prints a ReplicaPlan in hexadecimal
  *
  * Standard input and output are a stream socket. In come a ReplicaRun and then each changed ReplicaDuty,
@@ -64,6 +65,17 @@ static const Hv__ReplicaRun *begin_duty(void)
 	return run;
 }
 
+static const Hv__ReplicaRun *read_run(void)
+{
+	static uint8_t input[HV_HV_FRAME_MAX];
+	const Hv__ReplicaRun *run =
+	    hv__replica_run__unpack(NULL, fread(input, 1, sizeof(input), stdin), input);
+
+	if (!run || !run->duty)
+		fail(HV_PROTOCOL, "the input is no duty of a replica");
+	return run;
+}
+
 int main(int argc, char **argv)
 {
 	const char *verb = argc == 2 ? argv[1] : "";
@@ -73,7 +85,9 @@ int main(int argc, char **argv)
 	crypto_init();
 	progress_mute();
 	if (strcmp(verb, "send") == 0)
-		replica_send(begin_duty());
+		replica_send(begin_duty(), false);
+	if (strcmp(verb, "migrate") == 0)
+		replica_send(read_run(), true);
 	if (strcmp(verb, "keep") == 0)
 		return replica_keep(begin_duty());
 	if (strcmp(verb, "plan") == 0)

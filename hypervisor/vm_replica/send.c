@@ -25,6 +25,7 @@ static void put_begin(struct sender *s)
 
 	frame.body_case = HV__SENDER_FRAME__BODY_BEGIN;
 	frame.begin = &begin;
+	begin.arrives = s->arrives;
 	s->begun_us = mono_us();
 	line_put(s, &frame);
 }
@@ -152,7 +153,7 @@ void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point)
 	_cleanup_message_ Hv__KeeperFrame *done = NULL;
 
 	frame->mark->point = point;
-	if (point) {
+	if (point && point->files) {
 		struct id sum = sum_of_files(point->files);
 
 		if (id_equal(&sum, &s->files_sum))
@@ -243,14 +244,17 @@ static void while_waiting(void *sender)
 	line_wait(sender, 0);
 }
 
-void replica_send(const Hv__ReplicaRun *run)
+void replica_send(const Hv__ReplicaRun *run, bool migrates)
 {
 	const Hv__ReplicaDuty *duty = run->duty;
 	struct sender *s = hv_xcalloc(1, sizeof(*s));
 
 	if (!duty->send || !duty->send->peer || !hv_uuid_valid(duty->uuid))
 		fail(HV_PROTOCOL, "the duty is not one to send a VM");
-	setpriority(PRIO_PROCESS, 0, NICENESS);
+	if (!migrates)
+		setpriority(PRIO_PROCESS, 0, NICENESS);
+	s->migrates = migrates;
+	s->guest_waits = migrates && !duty->send->live;
 	s->run = run;
 	s->duty = duty;
 	s->send = *duty->send;

@@ -49,6 +49,10 @@ struct sender {
 	struct source source;
 	struct line line;
 	struct live *open_job; /* NULL: none */
+	bool migrates;	       /* it works for a migration's job, and gets no changed duties */
+	bool follows;	       /* the keeper gets each write, so the migration may begin */
+	bool guest_waits;      /* for the keeper, which therefore gets little time */
+	bool arrives;	       /* as in RoundBegin */
 
 	char *prefix;		/* of this replication's bitmaps */
 	Hv__KeeperFrame *basis; /* as the keeper has stored it */
@@ -132,6 +136,11 @@ void round_mark(struct sender *s, const char *bitmap, Hv__RoundPoint *point);
 bool round_await_next(struct sender *s, uint64_t deadline_us);
 _noreturn_ void refuse_image(const struct sender *s, const struct send_disk *d, const char *why);
 _noreturn_ void refuse_without_bitmap(const struct sender *s, const struct send_disk *d);
+
+/* ---- send_migration.c. Both end the program with HV_OK when the VM can run on its copy. */
+/* After a whole round and a look, with the turn: sends the guest's writes until the VM has left. */
+_noreturn_ void migration_follow(struct sender *s, struct live *l);
+_noreturn_ void migration_arrive(struct sender *s);
 
 /* ---- send_overlays.c */
 /* Reports that no overlay lies on the VM's disks, or fails. */

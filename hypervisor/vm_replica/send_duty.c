@@ -43,7 +43,10 @@ void duty_report(struct sender *s)
 	s->seen.problem = (char *)(stuck ? s->waits_for : "");
 	s->seen.age_ms = s->seen.whole ? (now - s->whole_us) / HV_US_PER_MS + 1 : 0;
 	s->reported_us = now;
-	if (!frame_send(STDOUT_FILENO, &s->seen.base, FRAME_SEND_MS))
+	if (s->migrates)
+		dprintf(STDOUT_FILENO, "(%.2f/100%%)\r",
+			s->follows ? 100 : s->seen.permille / 10.0);
+	else if (!frame_send(STDOUT_FILENO, &s->seen.base, FRAME_SEND_MS))
 		leave(s);
 }
 

@@ -14,6 +14,7 @@
 #define READ_BYTES 65536
 #define BURSTS_PER_S 10
 #define PATIENCE_MIN 30 /* site-tunnel notices a dead line much sooner */
+#define GUEST_PATIENCE_S 60
 
 static void expect(struct line *l, Hv__KeeperFrame__BodyCase answer, uint32_t blocks)
 {
@@ -134,7 +135,8 @@ static void write_some(struct sender *s)
 
 void line_wait(struct sender *s, uint64_t deadline_us)
 {
-	struct pollfd fds[] = {{STDIN_FILENO, POLLIN, 0}, {s->line.fd, POLLIN, 0}};
+	struct pollfd fds[] = {{s->migrates ? -1 : STDIN_FILENO, POLLIN, 0},
+			       {s->line.fd, POLLIN, 0}};
 	uint64_t until_us = duty_tick(s), now = mono_us();
 	bool has_output = s->line.out_at < s->line.out_len;
 
@@ -183,10 +185,11 @@ void line_forget(struct sender *s)
 
 Hv__KeeperFrame *line_await(struct sender *s)
 {
+	uint64_t patience_s = s->guest_waits ? GUEST_PATIENCE_S : PATIENCE_MIN * 60;
 	Hv__KeeperFrame *answer = NULL;
 
 	duty_wait(s, "the copy's host does not answer: check the line, and that host's storage");
-	while (!answer && mono_us() - s->waits_since_us < PATIENCE_MIN * 60 * HV_US_PER_S)
+	while (!answer && mono_us() - s->waits_since_us < patience_s * HV_US_PER_S)
 		answer = line_answer(s, mono_us() + HV_US_PER_S);
 	if (!answer)
 		fail(HV_TIMEOUT, "%s", s->waits_for);

@@ -4,6 +4,7 @@
 
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/running/activate.h"
+#include "hypervisor/vm_replica/send_writes.h"
 #include "proto/clock.h"
 
 #include <fcntl.h>
@@ -192,6 +193,19 @@ static void await_round(struct sender *s)
 			return;
 }
 
+/* The writes during a short round are few, so the guest need not wait long while they are sent. */
+static _noreturn_ void migrate(struct sender *s, struct live *l)
+{
+	for (unsigned i = 0; i < LIVE_PASSES_MAX; i++) {
+		while (!advance(s, l))
+			continue;
+		if (look(s, l).changed_bytes <= WRITES_BYTES)
+			break;
+	}
+	await_turn(s, l);
+	migration_follow(s, l);
+}
+
 void send_live(struct sender *s, const char *bitmap)
 {
 	struct live l = {.source = &s->source,
@@ -205,6 +219,8 @@ void send_live(struct sender *s, const char *bitmap)
 	live_look(&l);
 	/* Each sender that was killed in a job has left a bitmap, and so has a former replication. */
 	live_tidy(&l, REPLICA_BITMAP_PREFIX);
+	if (s->migrates)
+		migrate(s, &l);
 	for (;;)
 		if (advance(s, &l))
 			await_round(s);

@@ -112,6 +112,10 @@ void send_stopped(struct sender *s, const char *bitmap)
 	SEND_EACH (d, s)
 		d->stamp = stamp_of(s, d);
 	read_disks(s, bitmap);
+	if (s->migrates) { /* the VM has left, and runs nowhere before its job has ended */
+		round_mark(s, bitmap, point_make(s));
+		migration_arrive(s);
+	}
 	while (!s->seen.last_round) {
 		Hv__RoundPoint *point;
 

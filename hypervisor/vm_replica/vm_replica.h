@@ -24,7 +24,7 @@ const char *place_of(Hv__ReplicaMap *const *places, size_t count, const char *pa
 /* Called by fail() before the end, unless it is NULL. */
 extern void (*replica_last_words)(enum hv_rc rc, const char *text);
 
-_noreturn_ void replica_send(const Hv__ReplicaRun *run);
+_noreturn_ void replica_send(const Hv__ReplicaRun *run, bool migrates);
 /* Both return the exit status. */
 int replica_keep(const Hv__ReplicaRun *run);
 int replica_plan(void);

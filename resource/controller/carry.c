@@ -2,10 +2,12 @@
 #include "resource/controller/carry.h"
 
 #include "resource/controller/host_copy/host_copy.h"
+#include "resource/controller/outage.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 uint32_t carry_timeout_s(const struct cluster *c, const struct vm *vm)
@@ -16,6 +18,15 @@ uint32_t carry_timeout_s(const struct cluster *c, const struct vm *vm)
 void carry_begin(const struct cluster *c, struct vm *vm)
 {
 	vm->carry = local_place(c, vm) ? vm->op : 0;
+	vm->via_copy = vm->carry && vm_copy_host(vm) == vm->target && gate_open(c, GATE_VIA_COPY);
+}
+
+void carry_report(struct cluster *c, struct vm *vm, const Hv__OpResult *res)
+{
+	if (*res->text)
+		journal(c, SEV_NOTICE, "vm", vm->name, "replica", "disks moved", res->text);
+	if (vm->state == VM_RESUMING && res->ended_us)
+		outage_began_at(c, vm, res->ended_us);
 }
 
 void carry_end(struct cluster *c, struct vm *vm, hv_node_id keeper)
@@ -25,6 +36,7 @@ void carry_end(struct cluster *c, struct vm *vm, hv_node_id keeper)
 				     .node = keeper == vm->node ? vm->target : vm->node,
 				     .parent = vm->carry};
 
+	vm->via_copy = false;
 	if (vm->carry && keeper == vm->target && copy_migrated(c, vm)) {
 		vm->carry = 0;
 		vm->fitness.disk_host = vm->target;

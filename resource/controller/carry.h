@@ -6,6 +6,9 @@
  * from then on. The guest does not run at the target before that entry, so the copy that counts has
  * all its writes. However the migration ends, the other host gets an operation DROP_COPY. That waits
  * for a host that is away and outlives the VM; until it ends the VM does not come to that host.
+ *
+ * A migration *via the copy* sends the last writes after libvirt has finished. Only its job's success
+ * says that the target has them (doc/internals/host-replica.md).
  */
 #ifndef HV_RESOURCE_CONTROLLER_CARRY_H
 #define HV_RESOURCE_CONTROLLER_CARRY_H
@@ -16,6 +19,8 @@
 uint32_t carry_timeout_s(const struct cluster *c, const struct vm *vm);
 /* The VM's migration has just begun. */
 void carry_begin(const struct cluster *c, struct vm *vm);
+/* It has arrived via the copy: notes what was sent, and the guest's wait for its last writes. */
+void carry_report(struct cluster *c, struct vm *vm, const Hv__OpResult *res);
 /* Takes the VM's target away. `keeper` is that target if the VM has arrived, else its source. */
 void carry_end(struct cluster *c, struct vm *vm, hv_node_id keeper);
 

@@ -260,6 +260,18 @@ void outage_update(struct cluster *c, struct vm *vm)
 	}
 }
 
+void outage_began_at(struct cluster *c, struct vm *vm, uint64_t at_us)
+{
+	struct outage *o = vm->downtime.ongoing;
+	uint64_t ms = elapsed(at_us, c->now_us) / HV_US_PER_MS;
+
+	if (!o || o->phase != OUTAGE_SWITCHOVER)
+		return;
+	o->phase_ms[OUTAGE_SWITCHOVER] += ms;
+	o->began_wall_ms = elapsed(ms, o->began_wall_ms);
+	vm_touch(c, vm);
+}
+
 void outage_settle(struct cluster *c, const Hv__Event *ev)
 {
 	if (!gate_open(c, GATE_DOWNTIME))

@@ -14,6 +14,8 @@
 void outage_advance_clock(struct cluster *c, const Hv__Event *ev, uint64_t wall_ms);
 /* Call at each change of state: the next one in the same step overwrites the VM's reason. */
 void outage_update(struct cluster *c, struct vm *vm);
+/* The switchover that this event has begun had in fact begun earlier. */
+void outage_began_at(struct cluster *c, struct vm *vm, uint64_t at_us);
 /* Call at the end of a step. */
 void outage_settle(struct cluster *c, const Hv__Event *ev);
 /* Is every member's clusterd newly started? Ask before the view is applied. */

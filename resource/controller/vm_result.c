@@ -251,16 +251,20 @@ static bool left_by_migration(const Hv__OpResult *res)
 static void migrate_result(struct cluster *c, struct vm *vm, const struct operation *op,
 			   const Hv__OpResult *res)
 {
-	bool stay_paused = op->flags & OP_F_PAUSED;
+	bool stay_paused = op->flags & OP_F_PAUSED, via_copy = vm->via_copy;
+	bool arrived = left_by_migration(res) && !(op->flags & OP_F_REBOOTED) &&
+		       (!via_copy || res->rc == HV_OK);
 
 	switch (res->observed) {
 	case HV__OBSERVED__OBSERVED_ABSENT:
-		if (left_by_migration(res) && !(op->flags & OP_F_REBOOTED))
+		if (arrived)
 			migrate_arrived(c, vm, stay_paused);
 		else /* whole at the target or not, no one knows: destroyed there, started afresh */
 			vm_absent(c, vm,
 				  WHY(MIGRATION_FAILED, .subject = node_name(c, op->target),
 				      .text = res->text));
+		if (arrived && via_copy)
+			carry_report(c, vm, res);
 		return;
 	case HV__OBSERVED__OBSERVED_RUNNING:
 	case HV__OBSERVED__OBSERVED_PAUSED:
@@ -338,7 +342,7 @@ static void probe_result(struct cluster *c, struct vm *vm, const struct operatio
 		 !vm->seen_on)
 		vm_start_failed(c, vm, "it does not run");
 	else if (res->observed == HV__OBSERVED__OBSERVED_ABSENT && vm->target &&
-		 res->cause == HV__CAUSE__CAUSE_MIGRATED)
+		 res->cause == HV__CAUSE__CAUSE_MIGRATED && !vm->via_copy)
 		found_arrived(c, vm);
 	else
 		vm_owner_says(c, vm, res->observed, WHY(GONE, .subject = node_name(c, vm->node)));

@@ -105,6 +105,7 @@
 	X(REPLICA, 11, "other sites, and replicas")                                                \
 	X(FAILOVER_WAIT, 12, "a failover at another site also holds up a waiting or removed VM")   \
 	X(REPLICA_REMAP, 12, "a map of bridges that is given after a failover moves interfaces")   \
+	X(VIA_COPY, 17, "migrations that send only what the copy lacks")                           \
 	X(HOST_COPY, 16, "replicas on other hosts of the cluster")                                 \
 	X(NEW_VM_STOP, 13, "'vm stop' calls off the start of a VM that is being made")             \
 	X(FENCE_SET, 13, "'fence set'")                                                            \

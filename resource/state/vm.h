@@ -83,6 +83,7 @@ struct vm {
 	size_t n_obstacles;
 	struct vm_fitness fitness;
 	hv_op_id carry; /* the migration that copies its local disks to `target`; 0: none */
+	bool via_copy;	/* that migration may send them as rounds, to the VM's copy there */
 	enum vm_departure departure;
 	struct vm_saved saved;
 	uint64_t retry_us;

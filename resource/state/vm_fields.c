@@ -166,6 +166,7 @@ static const struct field vm_fields[] = {
 	NUMBER(1520, carry),
 	NUMBER(1560, is_template),
 	OWNED(1600, copy, host_copy, 1),
+	NUMBER(1700, via_copy),
 };
 static bool vm_valid(const void *item)
 {

@@ -118,8 +118,8 @@ def add_tiny(cluster, name, mib=8, filled=4):
     cluster.run("vm", "add", path, "--wait")
 
 
-def write(lab, vm, byte, kib, disk=0, length="4k"):
-    """QEMU writes for the guest."""
+def write(lab, vm, byte, kib, disk=0, length="4k", host=None):
+    """QEMU writes for the guest. A VM that migrates has two, and `host` is its source."""
     lines = [f"qemu-monitor-command {vm} --hmp 'qemu-io -d /machine/peripheral/virtio-disk{disk}/virtio-backend \"{command}\"'"
              for command in (f"write -P {byte} {kib}k {length}", "flush")]
-    assert not lab.exec(lab.guests()[vm][0], "virsh", ";".join(lines)).stdout.strip()
+    assert not lab.exec(host or lab.guests()[vm][0], "virsh", ";".join(lines)).stdout.strip()

@@ -57,11 +57,11 @@ class Writer:
     def host(self):
         return self.cluster.wait_running([self.name], 3 * PATIENCE)[self.name]["node"]
 
-    def write(self):
+    def write(self, host=None):
         """The next block of each disk, flushed."""
         number = next(self.count)
         for disk in range(len(self.disks)):
-            write(self.lab, self.name, number, number * 68, disk)
+            write(self.lab, self.name, number, number * 68, disk, host=host)
         self.data[number * 68 << 10:(number * 68 + 4) << 10] = bytes([number]) * 4096
 
     def check(self):

@@ -74,13 +74,18 @@ def test_a_vm_fails_over_to_its_copy(lab, cluster):
     assert "lacks the writes of up to" in cluster.run("events").stdout
 
 
-def test_the_manuals_vm_loses_no_record_older_than_is_said(lab, cluster):
+def local_recorder(lab, cluster):
     add_storage(cluster)
-    cluster.host = "host3"
+    cluster.host = lab.hosts[-1]
     guest = Recorder(cluster, "db", add=False)
     lab.exec("host1", "sh", "-ec", f"mv /srv/vms/db-vd?.qcow2 {OWN}; sed -i s,/srv/vms/db-vd,{OWN}/db-vd,g /srv/vms/db.xml")
     cluster.run("vm", "add", "/srv/vms/db.xml", "--stopped", "--wait", host="host1")
     cluster.run("vm", "start", "db", "host1", "--wait")
+    return guest
+
+
+def test_the_manuals_vm_loses_no_record_older_than_is_said(lab, cluster):
+    guest = local_recorder(lab, cluster)
     boot = guest.listen(cluster).boot
     manual = re.findall(r"^    host1# hvcluster (.*)", (TOP / "doc/operate/host-replica.md").read_text(), re.M)
     *setup, discard = (shlex.split(line, comments=True) for line in manual)

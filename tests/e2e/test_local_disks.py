@@ -223,7 +223,7 @@ def test_clones_move_and_a_dead_hosts_vm_is_restored_elsewhere(lab, cluster):
     assert all(same)
 
 
-def migrate_and_kill(db, actor, phase):
+def migrate_and_kill(db, actor, phase, cut):
     lab, source = db.lab, db.host()
     target = "host2" if source == "host1" else "host1"
     side, what = actor.split()
@@ -233,9 +233,9 @@ def migrate_and_kill(db, actor, phase):
     try:
         hold.until_there()
         if phase == "Perform":
-            db.write()
+            db.write(source)
         if what == "power":
-            lab.off(victim)
+            cut(victim)
         else:
             pids = qemus(lab, victim, db.name) if what == "QEMU" else processes(lab, victim, what)
             assert pids
@@ -249,6 +249,15 @@ def migrate_and_kill(db, actor, phase):
         db.cluster.wait_node(victim, "online", 2 * PATIENCE)
 
 
+def kill_in_phase(db, actor, phase, cut):
+    db.write()
+    try:
+        migrate_and_kill(db, actor, phase, cut)
+    except Missed:
+        db.check()
+        migrate_and_kill(db, actor, phase, cut)
+
+
 @pytest.mark.parametrize("actor", [pytest.param(actor, id=actor.replace(" ", "-")) for actor in ACTORS if " " in actor])
 def test_no_death_in_any_phase_loses_a_write(lab, cluster, actor):
     cluster.host = "host3"
@@ -260,10 +269,5 @@ def test_no_death_in_any_phase_loses_a_write(lab, cluster, actor):
         install_hook(lab, host)
     db = Writer(cluster, "db", options=["--full"])
     for phase in (phase for phase in PHASES if (actor, phase) not in NOBODY):
-        db.write()
-        try:
-            migrate_and_kill(db, actor, phase)
-        except Missed:
-            db.check()
-            migrate_and_kill(db, actor, phase)
+        kill_in_phase(db, actor, phase, lab.off)
         db.check()

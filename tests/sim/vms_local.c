@@ -68,6 +68,8 @@ void local_runs(struct sim *s, hv_node_id host, int k)
 bool local_receive(struct sim *s, const struct call *call)
 {
 	struct local_copy *there = local_copy_on(s, call->target, call->vm);
+	const struct vm *vm =
+	    cluster_vm(sim_host(s, call->host)->proc.mind->c, vms_of(s)->uuid[call->vm]);
 
 	if (!local_vm(s, call->vm))
 		return true;
@@ -79,6 +81,7 @@ bool local_receive(struct sim *s, const struct call *call)
 		return false;
 	there->exists = true;
 	there->whole = false;
+	there->awaits_writes = vm && vm->via_copy;
 	there->migration = call->op;
 	return true;
 }
@@ -87,7 +90,22 @@ void local_copied(struct sim *s, const struct move *v)
 {
 	struct local_copy *there = local_copy_on(s, v->dst, v->vm);
 
-	there->whole = there->exists;
+	there->whole = there->exists && !there->awaits_writes;
+}
+
+enum hv_rc local_deliver(struct sim *s, const struct call *call)
+{
+	struct local_copy *there = local_copy_on(s, call->target, call->vm);
+
+	if (!there->awaits_writes || there->migration != call->op)
+		return HV_OK;
+	if (!there->exists || !sim_host(s, call->target)->power ||
+	    (prng_chance(sim_stream(s, STREAM_HYPERVISOR), 300) &&
+	     sim_inject(s, "last-writes-lost")))
+		return HV_FAILED;
+	there->awaits_writes = false;
+	there->whole = true;
+	return HV_OK;
 }
 
 /* In a failover the old disks may be set aside before the replica has taken their place. */

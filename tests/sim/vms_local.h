@@ -21,6 +21,8 @@ void local_runs(struct sim *s, hv_node_id host, int k);
 /* The target of this migration makes empty disks. False: it refuses. */
 bool local_receive(struct sim *s, const struct call *call);
 void local_copied(struct sim *s, const struct move *v);
+/* The VM has left. Via its copy, its last writes follow only now. */
+enum hv_rc local_deliver(struct sim *s, const struct call *call);
 void local_drop(struct sim *s, struct host *h, size_t n);
 bool local_wrong(struct sim *s, char *buf, size_t size);
 

@@ -186,6 +186,7 @@ struct vms_world {
 	struct world_fitness fitness;
 	struct local_copy { /* vms_local.h */
 		bool exists, whole;
+		bool awaits_writes;		       /* of a migration via the copy */
 		hv_op_id migration;		       /* in the host's record */
 		uint64_t current_us;		       /* when it was whole last */
 		uint64_t term, round_us, round_serial; /* of the replica there; no round: 0 */

@@ -65,13 +65,18 @@ static void run_on_host1(const char *name)
 	assert_vm(w, name, VM_RUNNING, 1);
 }
 
-static void setup(void)
+static void setup_in(struct world *world)
 {
-	w = world_new(3);
+	w = world;
 	cr_assert_eq(add_storage("local"), HV_OK, "%s", w->text);
 	for (hv_node_id id = 1; id <= 3; id++)
 		shows(id, 100 + id);
 	run_on_host1("db");
+}
+
+static void setup(void)
+{
+	setup_in(world_new(3));
 }
 
 static void teardown(void)

@@ -194,6 +194,39 @@ Test(host_copy, a_drain_prefers_the_copys_host_and_turns_the_direction)
 	cr_assert((copy_chores(DB, 1) & CHORE_TURN) && copy_chores(DB, 3) == CHORE_DROP);
 }
 
+Test(host_copy, libvirts_word_does_not_give_the_copy_its_last_writes)
+{
+	replicate("db", 60);
+	vm_migrate(w, "db", "host3");
+	cr_assert(DB->via_copy);
+	result_absent(w, "db", HV_FAILED, HV__CAUSE__CAUSE_MIGRATED);
+	cr_assert(running(w, OP_DROP_COPY, 0) && !DB->via_copy);
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 1);
+	cr_assert(DB->copy->host == 3 && DB->copy->rounds.whole);
+}
+
+Test(host_copy, a_probe_does_not_either)
+{
+	replicate("db", 60);
+	vm_migrate(w, "db", "host3");
+	result(w, "db", HV_TIMEOUT, HV__OBSERVED__OBSERVED_UNKNOWN);
+	result_absent(w, "db", HV_OK, HV__CAUSE__CAUSE_MIGRATED);
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 1);
+}
+
+Test(host_copy, level_16_copies_the_whole_disks_and_believes_libvirt)
+{
+	teardown();
+	setup_in(world_of_level(3, 16));
+	replicate("db", 60);
+	vm_migrate(w, "db", "host3");
+	cr_assert(DB->carry && !DB->via_copy);
+	result_absent(w, "db", HV_FAILED, HV__CAUSE__CAUSE_MIGRATED);
+	cr_assert(DB->node == 3 && DB->copy->host == 1);
+}
+
 Test(host_copy, the_copy_stays_when_the_vm_moves_to_a_third_host)
 {
 	replicate("db", 60);

@@ -174,6 +174,10 @@ struct answer admin_copy_remove(struct cluster *c, struct vm *vm, const char *ca
 
 	if (a.rc != HV_OK)
 		return a;
+	if (vm->via_copy)
+		return answer_no(HV_BUSY,
+				 "wait for the migration, or end it with 'hvcluster op cancel'",
+				 "VM '%s' is migrating to its copy", vm->name);
 	if ((k->rounds.whole || k->rounds.whole_s) && !node_is_member(cluster_node(c, k->source)))
 		return answer_no(HV_REFUSED, "hvcluster replica failover VM first",
 				 "the host of VM '%s' is away, so its copy may be all that is left",

@@ -69,6 +69,15 @@ static Hv__KeepDuty *keep_duty(const struct cluster *c, const struct host_copy *
 	return keep;
 }
 
+static Hv__SendDuty *send_duty(const struct cluster *c, const struct vm *vm)
+{
+	Hv__SendDuty *send = rounds_send_duty(c, vm, &vm->copy->rounds);
+
+	send->peer = MESSAGE_NEW(replica_peer);
+	message_set(&send->peer->name, node_name(c, vm->copy->host));
+	return send;
+}
+
 Hv__ReplicaDuty *copy_duty(const struct cluster *c, const struct vm *vm, hv_node_id node)
 {
 	const struct host_copy *k = vm->copy;
@@ -92,10 +101,22 @@ Hv__ReplicaDuty *copy_duty(const struct cluster *c, const struct vm *vm, hv_node
 		duty->ended = true;
 		duty->serial = duty->term;
 	} else {
-		duty->send = rounds_send_duty(c, vm, &k->rounds);
-		duty->send->peer = MESSAGE_NEW(replica_peer);
-		message_set(&duty->send->peer->name, node_name(c, k->host));
+		duty->send = send_duty(c, vm);
 	}
+	return duty;
+}
+
+Hv__ReplicaDuty *copy_migration_duty(const struct cluster *c, const struct vm *vm)
+{
+	Hv__ReplicaDuty *duty;
+
+	/* The job must learn of the copy also if that has ended, or it would believe libvirt. */
+	if (!vm_copy_host(vm))
+		return MESSAGE_NEW(replica_duty);
+	duty = rounds_duty(vm, &vm->copy->rounds);
+	duty->send = send_duty(c, vm);
+	duty->send->bytes_per_s = 0;
+	duty->send->find_overlays = false;
 	return duty;
 }
 

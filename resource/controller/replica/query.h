@@ -50,6 +50,8 @@ size_t replica_vm_count(const struct cluster *c);
 const struct vm *replica_vm_at(const struct cluster *c, size_t i);
 /* Without `xml`. NULL: that node has none. */
 Hv__ReplicaDuty *replica_duty(const struct cluster *c, const struct vm *vm, hv_node_id node);
+/* The same for the job of a migration via the VM's copy. */
+Hv__ReplicaDuty *copy_migration_duty(const struct cluster *c, const struct vm *vm);
 /* Does a step wait for this report, so that it is to be proposed at once? */
 bool replica_seen_is_awaited(const struct cluster *c, hv_node_id node, const Hv__ReplicaSeen *seen);
 
