@@ -316,7 +316,7 @@ static enum job_step start_step(struct job *j, virConnectPtr v, struct sight *s)
 
 enum job_step lifecycle_start(struct job *j, struct conn *c)
 {
-	return save_after_start(j, lifecycle_after_look(j, c, start_step));
+	return start_files_explain(j, save_after_start(j, lifecycle_after_look(j, c, start_step)));
 }
 
 /* ---- DESTROY and STOP */

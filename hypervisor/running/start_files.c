@@ -4,14 +4,17 @@
 #include "hypervisor/backup/fill.h"
 #include "hypervisor/ceph/rbd_locks.h"
 #include "hypervisor/ceph/rbd_program.h"
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
 #include "hypervisor/running/firmware_watch.h"
+#include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/child.h"
 #include "proto/message.h"
 #include "proto/rbd_pools.h"
 #include "proto/rbd_source.h"
 
+#include <errno.h>
 #include <string.h>
 
 #define MEDIUM_PROBE_MS 5000
@@ -125,4 +128,29 @@ bool start_files_ready(struct job *j, char **xml, char **note)
 	if (!*j->memory_file)
 		eject_missing(xml, note);
 	return true;
+}
+
+static bool lacks_disk(const struct job *j)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	kept_read(j->xml, j->xml_len, &kept);
+	for (size_t i = 0; i < kept.count; i++) {
+		const struct kept *k = &kept.at[i];
+
+		if (k->kind == KEPT_DISK && k->use == KEPT_OWN && *k->path == '/' &&
+		    !file_call(FILE_MODE, k->path, NULL))
+			return errno == ENOENT;
+	}
+	return false;
+}
+
+/* A storage that hangs is not asked again: that would delay the start on the next host. */
+enum job_step start_files_explain(struct job *j, enum job_step step)
+{
+	if (step == JOB_DONE && (j->rc == HV_HYPERVISOR || j->rc == HV_IO) &&
+	    j->observed == HV__OBSERVED__OBSERVED_ABSENT && !strstr(j->text, "does not answer") &&
+	    lacks_disk(j))
+		j->rc = HV_NOT_FOUND;
+	return step;
 }

@@ -10,5 +10,7 @@
  * started. A loss is put before *note, after HV_WARNING. False: the job is finished.
  */
 bool start_files_ready(struct job *j, char **xml, char **note);
+/* Gives a start that has failed the result HV_NOT_FOUND, if this host lacks a disk's file. Returns `step`. */
+enum job_step start_files_explain(struct job *j, enum job_step step);
 
 #endif

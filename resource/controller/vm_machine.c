@@ -65,6 +65,16 @@ static enum severity vm_severity(enum vm_state to)
 	return to == VM_RUNNING || to == VM_STOPPED ? SEV_NOTICE : SEV_INFO;
 }
 
+/* A guest may have written to its local disks there without ever being seen to run. */
+static void tie_to_host(const struct cluster *c, struct vm *vm)
+{
+	if (vm->state == VM_RUNNING || vm->state == VM_PAUSED)
+		vm->fitness.guessed_host = 0;
+	else if (!vm->fitness.disk_host && !vm->downtime.node && gate_open(c, GATE_DISK_GUESS))
+		vm->fitness.guessed_host = vm->node;
+	vm->fitness.disk_host = vm->node;
+}
+
 void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 {
 	hv_assert(!vm->gone);
@@ -86,9 +96,8 @@ void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 	vm->given_up = false;
 	if (to == VM_RUNNING)
 		overlay_settled(vm);
-	/* A guest may have written to its disks there without ever being seen to run. */
 	if (vm->node && to != VM_STARTING && local_place(c, vm))
-		vm->fitness.disk_host = vm->node;
+		tie_to_host(c, vm);
 	outage_update(c, vm);
 	/* Whoever waits for room may have it from this one, now that it can be moved. */
 	if (to == VM_RUNNING && c->tuning.preemption && c->blocked.count)

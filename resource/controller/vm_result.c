@@ -8,6 +8,7 @@
 #include "resource/controller/overlay.h"
 #include "resource/controller/saved.h"
 #include "resource/controller/vm_machine.h"
+#include "resource/placement/fitness.h"
 #include "resource/state/failover.h"
 #include "resource/state/guest_facts.h"
 #include "resource/state/journal.h"
@@ -100,6 +101,10 @@ static void start_result(struct cluster *c, struct vm *vm, const struct operatio
 			overlay_found(c, vm, res);
 			return;
 		}
+		/* A host that lacks a disk has not run the guest. */
+		if (res->rc == HV_NOT_FOUND && fitness_disk_host_is_guessed(vm) &&
+		    vm->fitness.disk_host == vm->node)
+			vm->fitness.disk_host = vm->fitness.guessed_host = 0;
 		count_attempt(vm);
 		vm_start_failed(c, vm, res->text);
 		return;

@@ -14,6 +14,11 @@ hv_node_id fitness_disk_host(const struct vm *vm)
 	return !vm->node && vm->fitness.disk_host ? vm->fitness.disk_host : journal_vm_node(vm);
 }
 
+bool fitness_disk_host_is_guessed(const struct vm *vm)
+{
+	return vm->fitness.guessed_host && vm->fitness.guessed_host == vm->fitness.disk_host;
+}
+
 bool fitness_may_have_local_disk(const struct cluster *c, const struct vm *vm)
 {
 	bool known = vm->fitness.definition == vm_definition(vm);

@@ -34,6 +34,8 @@ enum fitness fitness_of(const struct cluster *c, const struct vm *vm, const stru
 bool fitness_lacks_storage(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* The host whose folders count where they are not shared; 0: the VM has never run. */
 hv_node_id fitness_disk_host(const struct vm *vm);
+/* Is that only the host of a first start without an answer, which may never have had the disks? */
+bool fitness_disk_host_is_guessed(const struct vm *vm);
 /* Does the VM write to a place that is not known to be shared? */
 bool fitness_may_have_local_disk(const struct cluster *c, const struct vm *vm);
 /* Has the VM a disk in a folder of another host? */

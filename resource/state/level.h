@@ -97,6 +97,8 @@
 	X(DISK_PLACES, 8, "a VM stays tied to its local disk while its other places change")       \
 	X(DISK_MOVE, 15, "moving disks to another storage")                                        \
 	X(LOCAL_STORAGE, 15, "local storages")                                                     \
+	X(DISK_GUESS, 17,                                                                          \
+	  "a first start without an answer ties no VM to a host without its disks")                \
 	X(BACKUP, 9, "backups of VMs")                                                             \
 	X(REPLACE, 10, "restoring a VM in place or at once")                                       \
 	X(BOOT_TEST, 10, "test boots of backups")                                                  \

@@ -167,6 +167,7 @@ static const struct field vm_fields[] = {
 	NUMBER(1560, is_template),
 	OWNED(1600, copy, host_copy, 1),
 	NUMBER(1700, via_copy),
+	NUMBER(1740, fitness.guessed_host),
 };
 static bool vm_valid(const void *item)
 {

@@ -21,8 +21,9 @@ struct vm_fitness {
 	uint32_t checked;    /* the hosts that have given a verdict */
 	struct unfit_hosts *unfit;
 	size_t n_unfit;
-	uint32_t disk_places; /* bit N: the VM writes to a disk in vm->storage[N] */
-	uint32_t disk_host;   /* has got its local disks since it ran last; 0: its last host has */
+	uint32_t disk_places;  /* bit N: the VM writes to a disk in vm->storage[N] */
+	uint32_t disk_host;    /* has got its local disks since it ran last; 0: its last host has */
+	uint32_t guessed_host; /* became `disk_host` only by a first start without an answer */
 };
 
 struct cluster;

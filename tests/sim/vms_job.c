@@ -108,6 +108,8 @@ static void do_start(struct sim *s, struct host *h, size_t n)
 		call_done_seen(s, h, n, HV_HELD);
 	} else if (s->now_us < w->locked_us[k] && !s->healing && sim_inject(s, "disk-locked")) {
 		call_done_seen(s, h, n, HV_BUSY);
+	} else if (local_lacks_disk(s, h->id, k)) {
+		call_done_seen(s, h, n, HV_NOT_FOUND);
 	} else if (hooked || (fails && how < 55)) {
 		call_done_seen(s, h, n, hooked ? HV_HYPERVISOR : failures[how % 6]);
 	} else if (fails && how < 65) { /* nobody knows, and it is not there */

@@ -54,6 +54,27 @@ Test(local, a_first_start_without_an_answer_ties_the_vm)
 	assert_vm(w, "web", VM_BLOCKED, 0);
 }
 
+static hv_node_id disk_host_after_failed_start(const char *name, enum hv_rc rc)
+{
+	assert_vm(w, name, VM_STARTING, 1);
+	result(w, name, rc, ABSENT);
+	return vm(w, name)->fitness.disk_host;
+}
+
+Test(local, that_tie_ends_only_when_the_host_lacks_a_disk)
+{
+	start_on_host1("web");
+	result(w, "web", HV_TIMEOUT, HV__OBSERVED__OBSERVED_UNKNOWN);
+	view(w, "23", "", false);
+	all_succeed(w);
+	join(w, 1);
+	cr_assert_eq(disk_host_after_failed_start("web", HV_HYPERVISOR), 1);
+	tick(w, 10000);
+	cr_assert_eq(disk_host_after_failed_start("web", HV_NOT_FOUND), 0);
+	assert_vm(w, "web", VM_STARTING, 2);
+	cr_assert_eq(disk_host_after_failed_start("db", HV_NOT_FOUND), 1, "db has run there");
+}
+
 Test(local, a_failed_migration_drops_the_targets_copy)
 {
 	vm_migrate(w, "db", "host2");

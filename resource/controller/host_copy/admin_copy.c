@@ -85,7 +85,7 @@ static struct answer check_vm(const struct cluster *c, const struct vm *vm)
 		    HV_REFUSED, "hvcluster storage list",
 		    "VM '%s' has no disk on a local storage, so it needs no copy on a host",
 		    vm->name);
-	if (!fitness_disk_host(vm))
+	if (!fitness_disk_host(vm) || fitness_disk_host_is_guessed(vm))
 		return answer_no(HV_REFUSED, "start the VM once",
 				 "it is not known which host has the disks of VM '%s'", vm->name);
 	if (vm->snapshots.n_files)
