@@ -392,6 +392,11 @@ static enum hv_rc check_member(struct call *c)
 		  "%s", why);
 }
 
+static bool is_member(void *call)
+{
+	return check_member(call) == HV_OK;
+}
+
 static enum hv_rc open_keeper(const char *root, const char *uuid, int *ret_fd, char **ret_why)
 {
 	Hv__ReplicaCaller caller = HV__REPLICA_CALLER__INIT;
@@ -417,10 +422,10 @@ static enum hv_rc tunnel(struct call *c, const char *keeper)
 	if (rc != HV_OK)
 		return no(c, rc, NULL, "%s", why);
 	c->sent = true;
-	alarm(0); /* a console stays open for as long as its peer is a member */
+	alarm(0); /* a tunnel stays open for as long as its peer is a member */
 	rc = join_wire_send(c->wire, &c->response.base, &why);
 	if (rc == HV_OK && *keeper)
-		site_stream(c->wire, fd);
+		site_stream(c->wire, fd, is_member, c);
 	while (rc == HV_OK && !*keeper && join_wire_forward(c->wire, fd))
 		rc = check_member(c);
 	close(fd);

@@ -210,7 +210,7 @@ static bool answer_one(struct call *c)
 	if (join_wire_send(c->wire, &response->base, &why) != HV_OK || response->rc != HV_OK)
 		return false;
 	if (c->keeper >= 0)
-		site_stream(c->wire, c->keeper);
+		site_stream(c->wire, c->keeper, NULL, NULL);
 	return c->keeper < 0;
 }
 

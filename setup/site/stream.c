@@ -140,9 +140,10 @@ static void linger(struct stream *s)
 		;
 }
 
-void site_stream(struct join_wire *w, int fd)
+void site_stream(struct join_wire *w, int fd, bool (*allowed)(void *user), void *user)
 {
 	_cleanup_free_ struct stream *s = hv_xcalloc(1, sizeof(*s));
+	uint64_t ask_ms = 0;
 
 	s->session = join_wire_session(w);
 	s->line = gnutls_transport_get_int(s->session);
@@ -156,6 +157,11 @@ void site_stream(struct join_wire *w, int fd)
 
 		if (!sent && !received && !await(s))
 			return;
+		if (!allowed || mono_ms() < ask_ms)
+			continue;
+		if (!allowed(user))
+			return;
+		ask_ms = mono_ms() + LOOK_MS;
 	}
 	if (!s->in.ended)
 		linger(s);

@@ -10,7 +10,8 @@
 /*
  * Copies bytes both ways, until one side has ended and all that it wrote is delivered, or until the
  * other host has been silent for SITE_DEAD_S. A side that only reads nothing is waited for.
+ * `allowed` (may be NULL) is asked each second, and ends the stream at once by returning false.
  */
-void site_stream(struct join_wire *w, int fd);
+void site_stream(struct join_wire *w, int fd, bool (*allowed)(void *user), void *user);
 
 #endif

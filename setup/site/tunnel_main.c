@@ -66,7 +66,7 @@ int main(int argc, char **argv)
 	if (text)
 		frame.text = text;
 	if (frame_send(STDIN_FILENO, &frame.base, FRAME_SEND_MS) && wire)
-		site_stream(wire, STDIN_FILENO);
+		site_stream(wire, STDIN_FILENO, NULL, NULL);
 	join_wire_close(wire);
 	return frame.rc != HV_OK;
 }

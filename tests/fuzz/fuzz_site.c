@@ -109,7 +109,7 @@ int __wrap_tunnel_connect(const char *root, const char *name)
 }
 
 FUZZ_WRAP(site_stream);
-void __wrap_site_stream(struct join_wire *w, int fd)
+void __wrap_site_stream(struct join_wire *w, int fd, bool (*allowed)(void *user), void *user)
 {
 	hv_assert(run.paired && run.keeper);
 }

@@ -20,6 +20,7 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -442,6 +443,49 @@ Test(join, only_hosts_of_the_list_reach_hypervisord)
 	must_have(r->out, "NOT_FOUND: host9 is no host of the cluster any more");
 	must_have(r->out, "TRY_AGAIN: hypervisord does not listen");
 	must_have(r->out, "the cluster has not made a token yet");
+}
+
+#define KEPT_UUID "0b7c1c2e-1e38-45ad-9a3c-0413e4fae211"
+
+static int writes_while_it_is_removed(const char *service, FILE *out)
+{
+	Hv__JoinRequest request = HV__JOIN_REQUEST__INIT;
+	struct sockaddr_un at = {.sun_family = AF_UNIX};
+	int keeper = socket(AF_UNIX, SOCK_STREAM, 0);
+	char conf[] = CONF, got[256];
+	struct join_wire *wire;
+	unsigned n = 0;
+
+	put(member, HV_RUN_DIR "/replica/none", "");
+	snprintf(at.sun_path, sizeof(at.sun_path), "%.32s" HV_RUN_DIR "/replica/" KEPT_UUID ".sock",
+		 member);
+	give_certificate(guest, "host2");
+	serve(service);
+	request.version = JOIN_VERSION;
+	request.body_case = HV__JOIN_REQUEST__BODY_TUNNEL;
+	request.tunnel = &(Hv__JoinTunnel)HV__JOIN_TUNNEL__INIT;
+	request.tunnel->keeper = KEPT_UUID;
+	if (bind(keeper, (struct sockaddr *)&at, sizeof(at)) != 0 || listen(keeper, 1) != 0 ||
+	    join_wire_open(join_connect("127.0.0.1", port, &why), true, guest, 30000, &wire,
+			   &why) != HV_OK ||
+	    join_wire_send(wire, &request.base, &why) != HV_OK)
+		return end_server();
+	signal(SIGPIPE, SIG_IGN);
+	strstr(conf, "host2")[4] = '3';
+	for (int fd = accept(keeper, NULL, NULL); n < 200 && read(fd, got, sizeof(got)) > 0;
+	     usleep(100000)) {
+		if (++n == 20)
+			put(member, COROSYNC_CONF, conf);
+		gnutls_record_send(join_wire_session(wire), "block", 5);
+	}
+	fputs(n < 20 ? "ended too early" : n < 200 ? "ended after the removal" : "goes on", out);
+	join_wire_close(wire);
+	return end_server();
+}
+
+Test(join, a_removed_host_loses_its_tunnel_to_a_keeper)
+{
+	must_have(run(writes_while_it_is_removed)->out, "ended after the removal");
 }
 
 static int asks_for_facts(const char *service, FILE *out)

@@ -130,7 +130,7 @@ static int start_end(int line, bool client, const char *root, int other)
 		close(other);
 		if (join_wire_open(line, client, root, 30000, &w, &why) != HV_OK)
 			_exit(1);
-		site_stream(w, ends[1]);
+		site_stream(w, ends[1], NULL, NULL);
 		join_wire_close(w);
 		_exit(0);
 	}
