@@ -270,6 +270,7 @@ static uint64_t reconcile_replicas(struct clusterd *d, bool current)
 	return replica_service_look(
 	    d->replicas,
 	    &(struct replica_moment){.c = driver_cluster(d->driver),
+				     .kept = &d->kept,
 				     .self = self,
 				     .current = current,
 				     .coordinator = driver_status(d->driver)->coordinator == self,

@@ -3,6 +3,8 @@
 
 #include "clusterd/overlay_facts.h"
 #include "clusterd/process/logging.h"
+#include "clusterd/requests/need_question.h"
+#include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
 #include "proto/sorted.h"
@@ -87,6 +89,19 @@ static void add_overlay_places(const struct cluster *c, Hv__SendDuty *send)
 	texts_set(&send->overlay_places, &send->n_overlay_places, places, count);
 }
 
+/* The host finds the files. Meanwhile a name in each local storage tells where they may be. */
+static void add_need(const struct replica_moment *m, Hv__KeepDuty *keep)
+{
+	Hv__NeedQuestion *q = keep->need = MESSAGE_NEW(need_question);
+
+	for (size_t i = 0; i < keep->n_storages; i++)
+		MESSAGE_APPEND(q, files, hv_xasprintf("%s/file", keep->storages[i]->to));
+	need_question_add_vms(m->kept, m->c, q);
+	need_storages_add(m->c, q, cluster_node(m->c, m->self));
+	while (q->n_files)
+		free(q->files[--q->n_files]);
+}
+
 static void look_at_vm(struct duties *d, const struct replica_world *world,
 		       const struct replica_moment *m, const struct vm *vm)
 {
@@ -106,6 +121,16 @@ static void look_at_vm(struct duties *d, const struct replica_world *world,
 		add_overlay_places(m->c, wanted->send);
 	if (!remember(duty, vm, wanted))
 		return;
+	if (wanted->keep && wanted->keep->chores) {
+		if (!d->index || !kept_cache_fill(m->kept, m->c)) {
+			/* Forgetting these makes the next turn tell the duty. */
+			memset(duty->definition, 0, sizeof(duty->definition));
+			d->index = 0;
+			world->ops.wake(world->user);
+			return;
+		}
+		add_need(m, wanted->keep);
+	}
 	/* Without a definition the program fails, and that is reported as its problem. */
 	if (vm_xml(vm, &xml, &len, &why))
 		wanted->xml = hv_xstrndup(xml, len);
@@ -136,7 +161,7 @@ void duties_look(struct duties *d, const struct replica_world *world,
 	uint64_t index = m->current && m->hypervisor_up ? cluster_index(m->c) : 0;
 	size_t kept = 0;
 
-	if (index == d->index)
+	if (index == d->index && (index || !d->count))
 		return;
 	d->index = index;
 	d->pass++;

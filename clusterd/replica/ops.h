@@ -3,6 +3,7 @@
 #ifndef HV_CLUSTERD_REPLICA_OPS_H
 #define HV_CLUSTERD_REPLICA_OPS_H
 
+#include "clusterd/requests/kept_cache.h"
 #include "proto/hypervisor.pb-c.h"
 #include "resource/state/cluster.h"
 
@@ -25,6 +26,7 @@ struct replica_world {
 /* The state and this host's part in it, at one call of replica_service_look(). */
 struct replica_moment {
 	const struct cluster *c;
+	struct kept_cache *kept;
 	hv_node_id self;
 	bool current, coordinator, hypervisor_up;
 	uint64_t now_us; /* CLOCK_MONOTONIC */

@@ -6,6 +6,7 @@
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/image.h"
+#include "proto/child.h"
 #include "proto/frame_io.h"
 #include "proto/size.h"
 #include "proto/storage_kind.h"
@@ -20,6 +21,7 @@
 #define QEMU_ENDS_MS 5000
 
 static Hv__ReplicaSeen seen = HV__REPLICA_SEEN__INIT;
+static char kept_because[HV_TEXT_MAX];
 
 static void report(void)
 {
@@ -133,11 +135,11 @@ static void duplicate(const Hv__ReplicaDuty *duty, const struct host_file *f)
 	move(partial, f->copy, duty->uuid);
 }
 
-static void inherit(const Hv__ReplicaDuty *duty, const struct host_file *f)
+static void inherit(const Hv__ReplicaDuty *duty, const struct host_file *f, bool takes_old)
 {
 	if (file_exists(f->copy) || !can_be_inherited(f, f->old))
 		return;
-	if (duty->keep->chores & CHORE_DISCARD)
+	if (takes_old)
 		move(f->old, f->copy, duty->uuid);
 	else
 		duplicate(duty, f);
@@ -147,8 +149,9 @@ static void inherit(const Hv__ReplicaDuty *duty, const struct host_file *f)
 
 enum sweep { SWEEP_NONE, SWEEP_OTHER_TERMS, SWEEP_ALL };
 
-/* Returns whether one of the VM's folders with that prefix is left. */
-static bool sweep(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep what)
+/* Visits the VM's folders with that prefix. Returns whether `what` leaves one out. */
+static bool each_folder(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep what,
+			void (*visit)(const Hv__ReplicaDuty *duty, const char *folder))
 {
 	_cleanup_free_ char *start = hv_xasprintf("%s%s-", prefix, duty->uuid);
 	bool left = false;
@@ -166,7 +169,7 @@ static bool sweep(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep wh
 				continue;
 			if (what == SWEEP_ALL ||
 			    (what == SWEEP_OTHER_TERMS && strcmp(folder, present) != 0))
-				folder_discard(folder, duty->uuid);
+				visit(duty, folder);
 			else
 				left = true;
 		}
@@ -176,9 +179,65 @@ static bool sweep(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep wh
 	return left;
 }
 
+static void discard(const Hv__ReplicaDuty *duty, const char *folder)
+{
+	folder_discard(folder, duty->uuid);
+}
+
+/* The keeper's state is left out, so that a failover, which leaves only that, waits for no search. */
+static void add_to_question(const Hv__ReplicaDuty *duty, const char *folder)
+{
+	DIR *dir = opendir(folder);
+
+	if (!dir)
+		fail_errno("read", folder);
+	for (const struct dirent *e; (e = readdir(dir));)
+		if (*e->d_name != '.' && (strncmp(e->d_name, duty->uuid, HV_UUID_LEN) != 0 ||
+					  !(duty->keep->chores & CHORE_INSTALL)))
+			MESSAGE_APPEND(duty->keep->need, files, path_join(folder, e->d_name));
+	closedir(dir);
+}
+
+/*
+ * Folders that a VM or an image needs are kept, and the report says why. The chore is done even so,
+ * or it would hold up the replication. vm-files searches, because another storage may hang.
+ */
+static bool may_delete(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep what)
+{
+	_cleanup_free_ char *program = child_program("vm-files"), *why = NULL;
+	Hv__NeedQuestion *q = duty->keep->need;
+	bool is_copy = strcmp(prefix, HOST_COPY_FOLDER) == 0;
+	ProtobufCBinaryData packed;
+
+	each_folder(duty, prefix, what, add_to_question);
+	if (!q->n_files)
+		return true;
+	message_set(&q->way_out, is_copy ? "delete its folder when nothing needs it"
+					 : "repeat the command when nothing needs them");
+	packed = message_pack(&q->base);
+	while (q->n_files)
+		free(q->files[--q->n_files]);
+	report();
+	program_run(
+	    program_start((const char *const[]){program, "need", NULL}, packed.data, packed.len),
+	    REPORT_MS, &why);
+	free(packed.data);
+	if (why)
+		snprintf(kept_because, sizeof(kept_because), "%s kept: %s",
+			 is_copy ? "a former copy is" : "the old disks are", why);
+	return !why;
+}
+
+/* Returns whether one of the VM's folders with that prefix is left. */
+static bool sweep(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep what)
+{
+	return !may_delete(duty, prefix, what) || each_folder(duty, prefix, what, discard);
+}
+
 static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores)
 {
 	_cleanup_(host_files_done) struct host_files files = host_files_of(duty);
+	bool takes_old;
 
 	need_no_qemu(duty->uuid);
 	if (chores & CHORE_INSTALL) {
@@ -190,9 +249,10 @@ static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores)
 		     (chores & CHORE_TURN) && can_be_inherited(f, f->own) ? f->copy : f->old,
 		     duty->uuid);
 	sweep(duty, HOST_COPY_FOLDER, SWEEP_OTHER_TERMS);
+	takes_old = (chores & CHORE_DISCARD) && may_delete(duty, OLD_DISKS_FOLDER, SWEEP_ALL);
 	HOST_FILES_EACH (f, &files) {
 		if (chores & CHORE_INHERIT)
-			inherit(duty, f);
+			inherit(duty, f, takes_old);
 		if (f->is_disk && file_exists(f->copy))
 			bitmaps_remove_of_image(f->copy, BITMAP_PREFIX);
 	}
@@ -212,6 +272,8 @@ int host_do_chores(const Hv__ReplicaDuty *duty, const char *state_dir)
 {
 	uint32_t chores = duty->keep->chores;
 
+	if (!duty->keep->need) /* an older clusterd may still run after an upgrade */
+		duty->keep->need = MESSAGE_NEW(need_question);
 	seen.uuid = duty->uuid;
 	seen.serial = duty->serial;
 	if (chores & CHORE_INSTALL)
@@ -222,6 +284,7 @@ int host_do_chores(const Hv__ReplicaDuty *duty, const char *state_dir)
 		sweep(duty, HOST_COPY_FOLDER, chores & CHORE_DROP ? SWEEP_ALL : SWEEP_OTHER_TERMS);
 	seen.has_old_disks =
 	    sweep(duty, OLD_DISKS_FOLDER, chores & CHORE_DISCARD ? SWEEP_ALL : SWEEP_NONE);
+	seen.problem = kept_because;
 	seen.chores_done = true;
 	do
 		report();

@@ -217,3 +217,28 @@ def test_a_created_vm_changes_and_what_a_copy_would_lack_is_refused(lab, cluster
     cluster.run("vm", "remove", "db", "--wait")
     plan = " ".join(cluster.run("restore", "/srv/vms/night.backup", "--start", "--yes", check=False).stdout.split())
     assert "replica add db host2 --interval 10s --max-loss 600s" in plan and cluster.vms()["db"]["state"] == "stopped"
+
+
+@pytest.mark.hosts(2)
+def test_old_disks_and_copies_stay_while_something_needs_them(lab, cluster):
+    replicated(cluster)
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    cluster.run("replica", "failover", "db", "--yes", "--wait")
+    wait_replica(cluster, whole=True, copy_host="host1", old_disks=["host1"])
+    [old] = old_disks(lab, "host1")
+    discard = "replica", "discard", "db", "--yes", "--wait"
+    Writer(cluster, "rescue")
+    cluster.run("vm", "stop", "rescue", "--force", "--wait")
+    lab.exec("host1", "ln", "-sf", f"{old.parent.name}/{old.name}", f"{OWN}/rescue.qcow2")
+    refused(cluster, "VM rescue uses", *discard)
+    assert old.exists()
+    cluster.run("vm", "start", "db", "--wait")
+    wait_round(cluster)
+    cluster.run("vm", "remove", "rescue", "--wait")
+    cluster.run(*discard)
+    assert not old.exists()
+
+    [copy] = [f"{OWN}/{file}" for file in files(lab, "host1") if file.endswith(".hvm/vda.qcow2")]
+    lab.exec("host1", "qemu-img", "create", "-u", "-f", "qcow2", "-F", "qcow2", "-b", copy, f"{OWN}/overlay", "8M")
+    refused(cluster, f"is a backing file of {OWN}/overlay", "replica", "remove", "db", "--wait")
+    assert on_host(lab, "host1", copy).exists()

@@ -7,6 +7,7 @@
 #include "resource/placement/backup_host.h"
 #include "resource/placement/replica_host.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/record.h"
 
 #define CLOCK_SLACK_MS 1000 /* hosts' estimates of cluster time differ */
@@ -122,6 +123,17 @@ Hv__ReplicaDuty *copy_migration_duty(const struct cluster *c, const struct vm *v
 
 /* ---- reports */
 
+/* The chores are done, but have spared files that something needs. */
+static void tell_kept(struct cluster *c, struct vm *vm, hv_node_id node, const char *problem)
+{
+	_cleanup_free_ char *cause = hv_xasprintf("on %s %s", node_name(c, node), problem);
+	const struct operation *op = cluster_op(c, vm->copy->rounds.op);
+
+	journal(c, SEV_WARNING, "vm", vm->name, "replica", "not deleted", cause);
+	if (op && op->flags == REPLICA_OP_OTHER)
+		rounds_op_leave(c, vm, &vm->copy->rounds, HV_REFUSED, cause);
+}
+
 static void holder_says(struct cluster *c, struct vm *vm, struct copy_holder *h,
 			const Hv__ReplicaSeen *seen, const Hv__VmAdd *definition)
 {
@@ -137,6 +149,8 @@ static void holder_says(struct cluster *c, struct vm *vm, struct copy_holder *h,
 	/* The guest has gone back in time, and gets a new generation ID. */
 	if ((h->chores & CHORE_INSTALL) && definition && strcmp(definition->uuid, vm->uuid) == 0)
 		replica_set_definition(c, vm, definition);
+	if (*problem && gate_open(c, GATE_COPY_KEPT))
+		tell_kept(c, vm, h->node, problem);
 	h->chores = 0;
 	h->has_old_disks = seen->has_old_disks;
 	text_set_optional(&h->problem, NULL);
