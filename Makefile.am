@@ -348,6 +348,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/task/template.c resource/controller/task/template.h \
 	resource/controller/task/delete.c \
 	resource/controller/task/replace.c \
+	resource/controller/task/carry_stopped.c resource/controller/task/carry_stopped.h \
 	resource/controller/task/move.c \
 	resource/controller/task/fill.c resource/controller/task/fill.h \
 	resource/controller/task/rename.c \
@@ -617,6 +618,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/guest/guest_query.c hypervisor/guest/guest_query.h \
 	hypervisor/migration/handover.c hypervisor/migration/handover.h \
 	hypervisor/migration/via_copy.c hypervisor/migration/via_copy.h \
+	hypervisor/migration/carry_stopped.c \
 	hypervisor/migration/carry.c hypervisor/migration/carry.h \
 	hypervisor/host/health.c hypervisor/host/health.h \
 	hypervisor/running/inventory.c hypervisor/running/inventory.h \
@@ -743,6 +745,7 @@ VM_FILES_PARTS = \
 	hypervisor/vm_files/clone.c \
 	hypervisor/vm_files/create.c \
 	hypervisor/vm_files/carry.c \
+	hypervisor/vm_files/carry_stream.c hypervisor/vm_files/carry_stream.h \
 	hypervisor/vm_files/delete.c \
 	hypervisor/vm_files/disk_map.c \
 	hypervisor/vm_files/disk_map.h \

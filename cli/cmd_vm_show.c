@@ -142,6 +142,8 @@ static void show_task(const struct out *o, const Hv__VmShowResponse *r)
 	const Hv__TaskInfo *t = r->task;
 	char buf[FORMAT_LEN];
 
+	if (*r->vm->disk_host && !*r->vm->node)
+		out_printf(o, PLAIN, "  local disks: on %s\n", r->vm->disk_host);
 	if (r->next_mem_mib)
 		out_printf(o, PLAIN, "  from its next start: memory %s, %u vCPU%s\n",
 			   format_mib(buf, r->next_mem_mib), r->next_vcpus,

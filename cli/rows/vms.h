@@ -66,7 +66,8 @@ COMMAND("vm", "stop", "VM...", "shut a VM down, and keep it stopped",
 	SENDS_COMMAND(VM_STOP), cmd_vm_stop)
 COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another host; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
-	"would stop the move, for each host. Several VMs are given as VM,VM or with --all or --tag.",
+	"would stop the move, for each host. Several VMs are given as VM,VM or with --all or --tag.\n"
+	"A stopped VM with local disks is migrated by copying them.",
 	1, 2, OPTIONS(ACTS, OPT_TO, OPT_SAVE, OPT_DRY_RUN, MANY_VMS), SENDS_COMMAND(VM_MIGRATE), cmd_vm_migrate)
 VM_ASK("save", "write a VM's memory to a file, and stop it",
 	"'hvcluster vm start' lets the guest go on where it was, on any host. The file is beside the VM's first\n"

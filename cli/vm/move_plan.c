@@ -20,7 +20,9 @@ static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan)
 	_cleanup_replies_ struct host_replies replies = {0};
 	Hv__MoveCheckQuery check = HV__MOVE_CHECK_QUERY__INIT;
 	const struct host_query query = {
-	    .kind = HV_QUERY_MOVE_CHECK, .request = &check.base, .vm = plan->vm};
+	    .kind = strcmp(plan->method, "copy") == 0 ? HV_QUERY_CARRY_CHECK : HV_QUERY_MOVE_CHECK,
+	    .request = &check.base,
+	    .vm = plan->vm};
 	const Hv__MoveCheckAnswer *answer;
 	Hv__MoveTarget *asked[HV_MAX_NODES];
 	char *nodes[HV_MAX_NODES];
@@ -192,6 +194,13 @@ static void forecast_migration(struct cli *cli, const Hv__MovePlanRequest *asked
 	Hv__VmMigrate migrate = HV__VM_MIGRATE__INIT;
 	Hv__Command command = HV__COMMAND__INIT;
 
+	if (strcmp(plan->method, "copy") == 0) { /* no guest moves, so the plan has the target */
+		_cleanup_free_ char *chosen = hv_xstrdup(plan->target);
+
+		message_set(&plan->target, "");
+		take_target(plan, chosen);
+		return;
+	}
 	migrate.name = asked->vm;
 	migrate.node = asked->node;
 	migrate.save = asked->save;

@@ -4,8 +4,10 @@
 #include "clusterd/requests/clash.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/change.pb-c.h"
+#include "proto/compat.pb-c.h"
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 #include "resource/controller/task/snapshot_plan.h"
 
 #include <string.h>
@@ -202,6 +204,16 @@ static void of_moved(const struct asking *a)
 		add_other(a->q, a->vm, &a->kept->at[i]);
 }
 
+static void of_carry(const struct asking *a)
+{
+	_cleanup_message_ Hv__CarryTask *carry = data_of(a->vm, &hv__carry_task__descriptor);
+
+	for (const struct kept *k = a->kept->at; carry && k < a->kept->at + a->kept->count; k++)
+		for (size_t i = 0; i < carry->n_places; i++)
+			if (kept_dies_with_vm(k) && storage_lies_in(k->path, carry->places[i]))
+				add_file(a->q, k->path);
+}
+
 static void of_resize(const struct asking *a)
 {
 	_cleanup_message_ Hv__DiskResize *resize = data_of(a->vm, &hv__disk_resize__descriptor);
@@ -332,6 +344,7 @@ static const struct row {
     {"files-drop", of_replaced, "keep the file"},
     {"move-drop", of_moved, "keep the file"},
     {"move-drop-own", of_moved, "keep the file"},
+    {"carry-send", of_carry, "leave the VM on its host while that is so"},
     {"resize-measure", of_resize, "leave the disk's size as it is"},
     {"snapshot-inspect", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-check", of_snapshot_task, KEEP_SNAPSHOTS},

@@ -117,7 +117,7 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 	plan->query->uuid = hv_xstrdup(vm->uuid);
 	if (req->kind == HV_QUERY_USAGE)
 		return add_usage(v, vm, plan, r);
-	if (req->kind == HV_QUERY_MOVE_CHECK)
+	if (req->kind == HV_QUERY_MOVE_CHECK || req->kind == HV_QUERY_CARRY_CHECK)
 		add_local_places(v, vm, plan->query);
 	if (req->kind == HV_QUERY_LEAVE_DEFINITION)
 		leave_on_host_if_lacking(v, vm, plan->query);
@@ -126,7 +126,8 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 			return view_fail(r, HV_BAD_XML, NULL, "%s", why);
 		plan->query->xml = hv_xstrndup(xml, len);
 	}
-	if ((req->kind == HV_QUERY_LEAVE_DEFINITION || req->kind == HV_QUERY_VM_PLAN) &&
+	if ((req->kind == HV_QUERY_LEAVE_DEFINITION || req->kind == HV_QUERY_VM_PLAN ||
+	     req->kind == HV_QUERY_CARRY_CHECK) &&
 	    local_host(v->c, vm)) {
 		add_target(v, local_host(v->c, vm), plan);
 		return HV_OK;

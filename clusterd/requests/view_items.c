@@ -7,6 +7,7 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/roll.h"
 #include "resource/controller/guest_health.h"
+#include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
 
 #include <stdarg.h>
@@ -240,6 +241,7 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->lock = view_str(vm->lock);
 	i->task = view_str(vm->task ? vm->task->summary : NULL);
 	i->task_kind = view_str(vm->task ? vm->task->kind : NULL);
+	i->disk_host = view_str(local_host_name(v->c, vm));
 	i->snapshots = (uint32_t)vm->snapshots.n_items;
 	tags_split(vm->tags, &i->tags, &i->n_tags);
 	view_backup_of_vm(v, vm, i);

@@ -4,6 +4,7 @@
 
 #include "proto/message.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/task/carry_stopped.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
 
@@ -58,6 +59,23 @@ static const char *method_of(const struct vm *vm, bool save)
 	return save || (vm->saved.for_moves && !vm->saved.failed) ? "save" : "restart";
 }
 
+static void add_carry_target(const struct cluster *c, const struct vm *vm, const struct node *n,
+			     bool named, Hv__MovePlan *plan)
+{
+	_cleanup_free_ char *obstacle = carry_stopped_obstacle(c, vm, n);
+	Hv__MoveTarget *target = MESSAGE_NEW(move_target);
+
+	target->node = view_str(n->name);
+	target->free_mib = placement_free_mib(n);
+	if (obstacle) {
+		add_obstacle(target, "cluster", obstacle);
+		target->unchecked = view_str("the cluster rules the host out");
+	} else if (named || n == carry_stopped_pick(c, vm)) {
+		plan->target = view_str(n->name);
+	}
+	MESSAGE_APPEND(plan, targets, target);
+}
+
 enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
 			  Hv__ControlResponse *r)
 {
@@ -66,6 +84,7 @@ enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
 	struct load load = {0};
 	struct answer allowed;
 	Hv__MovePlan *plan;
+	bool copies = vm && carry_stopped_applies(v->c, vm);
 
 	if (!vm)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%.64s'",
@@ -77,8 +96,8 @@ enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
 	load_add(&load, vm, 1);
 	plan->vm = view_str(vm->name);
 	plan->mem_mib = (uint64_t)load.mem_mib;
-	plan->method = view_str(method_of(vm, req->save));
-	allowed = admin_check_migrate(v->c, vm);
+	plan->method = view_str(copies ? "copy" : method_of(vm, req->save));
+	allowed = (copies ? carry_stopped_check : admin_check_migrate)(v->c, vm);
 	plan->refusal = view_str(site_text(v->c)	      ? site_text(v->c)
 				 : cluster_arm(v->c) == ARMED ? allowed.text
 							      : "the cluster is disarmed");
@@ -87,7 +106,11 @@ enum hv_rc view_move_plan(const struct view *v, const Hv__MovePlanRequest *req,
 	for (size_t i = 0; !*plan->refusal && i < cluster_node_count(v->c); i++) {
 		const struct node *n = cluster_node_at(v->c, i);
 
-		if (named ? n == named : n->configured && n->id != vm->node)
+		if (named ? n != named : !n->configured || n->id == fitness_disk_host(vm))
+			continue;
+		if (copies)
+			add_carry_target(v->c, vm, n, named, plan);
+		else
 			MESSAGE_APPEND(plan, targets, target_of(v->c, vm, n, req));
 	}
 	return HV_OK;

@@ -20,7 +20,7 @@
  *   name: string, uuid: string, state: string, intent: string, node: string, target: string, reason: string, guest: string,
  *   guest_text: string, mem_mib: number, vcpus: number, priority: number, since_wall_ms: number, op: number, attempts: number,
  *   retry_in_ms: number, protection: string, protection_reason: string, protection_remedy: string, backup: string, backup_wall_ms: number,
- *   task_kind: string,
+ *   task_kind: string, disk_host: string,
  *   tags: string[], replica_role: string
  * }} Vm
  */

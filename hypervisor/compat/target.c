@@ -62,6 +62,14 @@ static Hv__CanRunQuery *needs_of(virDomainPtr d, const char *definition, bool sa
 
 /* ---- asking */
 
+/* Beside the path by which clusterd has started this program, as clusterd finds it. */
+char *target_relay_program(void)
+{
+	_cleanup_free_ char *self = hv_xstrdup(program_invocation_name);
+
+	return hv_xasprintf("%s/query-relay", dirname(self));
+}
+
 static void take_reply(const Hv__QueryReply *reply, Hv__MoveTarget *target)
 {
 	_cleanup_message_ Hv__CanRunAnswer *answer =
@@ -98,9 +106,7 @@ static void ask_nodes(const Hv__CanRunQuery *needs, char *const *nodes, size_t c
 		      const atomic_bool *cancel, Hv__MoveCheckAnswer *answer)
 {
 	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
-	/* Beside the path by which clusterd has started this program, as clusterd finds it. */
-	_cleanup_free_ char *self = hv_xstrdup(program_invocation_name);
-	_cleanup_free_ char *program = hv_xasprintf("%s/query-relay", dirname(self));
+	_cleanup_free_ char *program = target_relay_program();
 	pid_t pid;
 	int fd;
 
@@ -154,9 +160,9 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 	atomic_store(&j->doing, "checking the target");
 	definition = hv_xstrndup(j->xml_len ? (char *)j->xml : "", j->xml_len);
 	needs = needs_of(j->restarts ? NULL : d, definition, *j->memory_file);
-	why = carry_offer(
-	    &(struct carry_request){d, definition, j->places, j->n_places, ret_carry ? j->id : 0},
-	    needs);
+	why = carry_offer(&(struct carry_request){d, definition, j->places, j->n_places,
+						  ret_carry ? j->id : 0, NULL},
+			  needs);
 	if (needs->carry) /* not in the source's record, whose files are no links */
 		needs->carry->via_copy = via_copy;
 	if (!why)
@@ -243,7 +249,7 @@ enum hv_rc query_carry(struct query *q, const Hv__CanRunQuery *request, Hv__CanR
 enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 			    Hv__MoveCheckAnswer *reply)
 {
-	bool restarts = strcmp(request->method, "restart") == 0;
+	bool restarts = !q->domain || strcmp(request->method, "restart") == 0;
 	_cleanup_message_ Hv__CanRunQuery *needs = NULL;
 	_cleanup_free_ char *why = NULL;
 	struct domain_info info;
@@ -259,7 +265,8 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 	needs = needs_of(restarts ? NULL : q->domain, q->head->xml,
 			 strcmp(request->method, "save") == 0);
 	why = carry_offer(&(struct carry_request){q->domain, q->head->xml, q->head->local_places,
-						  q->head->n_local_places, 0},
+						  q->head->n_local_places, 0,
+						  q->domain ? NULL : q->head->uuid},
 			  needs);
 	if (why)
 		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);

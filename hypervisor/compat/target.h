@@ -12,6 +12,8 @@
 #include "hypervisor/job/job.h"
 #include "proto/compat.pb-c.h"
 
+/* The path of query-relay, malloc'ed. */
+char *target_relay_program(void);
 /* Asks once, and only if the job says so. False: the job is finished, and the VM untouched. */
 bool target_accepts(struct job *j, virConnectPtr v);
 /* The same before each call of a migration. *ret_carry: the files that the target has made, if any. */

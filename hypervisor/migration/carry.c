@@ -54,7 +54,7 @@ static const char *add_disk(const struct carry_request *r, const struct kept *k,
 			    Hv__Carry *carry)
 {
 	xmlNodePtr source = tree_child(disk, "source");
-	virDomainBlockInfo info;
+	virDomainBlockInfo info = {0};
 	Hv__CarriedFile *file;
 
 	if (!disk)
@@ -66,7 +66,7 @@ static const char *add_disk(const struct carry_request *r, const struct kept *k,
 	if (tree_child(disk, "encryption") || tree_child(source, "encryption") ||
 	    tree_child(source, "slices"))
 		return "is encrypted, or a slice of its file";
-	if (virDomainGetBlockInfo(r->domain, device_key(disk), &info, 0) != 0)
+	if (r->domain && virDomainGetBlockInfo(r->domain, device_key(disk), &info, 0) != 0)
 		return "has a size that libvirt does not tell";
 	file = add_file(carry, k->path);
 	message_set(&file->disk, device_key(disk));
@@ -111,11 +111,12 @@ char *carry_offer(const struct carry_request *r, Hv__CanRunQuery *needs)
 	if (!r->n_places)
 		return NULL;
 	live = r->domain ? virDomainGetXMLDesc(r->domain, 0) : NULL;
-	if (!live || virDomainGetUUIDString(r->domain, uuid) != 0)
+	if (!r->stopped_uuid && (!live || virDomainGetUUIDString(r->domain, uuid) != 0))
 		return hv_xstrdup("libvirt does not tell the VM's disks");
-	message_set(&list->uuid, uuid);
+	message_set(&list->uuid, r->stopped_uuid ? r->stopped_uuid : uuid);
+	list->stopped = r->stopped_uuid != NULL;
 	list->migration = r->migration;
-	why = list_files(r, live, list);
+	why = list_files(r, live ? live : r->definition, list);
 	if (why)
 		return why;
 	p = start("carry-offer", *list);

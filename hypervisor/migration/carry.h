@@ -17,7 +17,8 @@ struct carry_request {
 	const char *definition; /* of its next start */
 	char *const *places;	/* those on local storage */
 	size_t n_places;
-	uint64_t migration; /* 0: only a check */
+	uint64_t migration;	  /* 0: only a check */
+	const char *stopped_uuid; /* NULL: the VM must run */
 };
 
 /* Both return an obstacle (malloc'ed), or NULL. This one sets needs->carry, if there are places. */

@@ -29,14 +29,19 @@ const char *vm_files_state_dir(void)
 	return state_dir;
 }
 
-struct program *vm_files_start(const char *verb, const ProtobufCMessage *input)
+struct program *vm_files_start_with(const char *verb, const ProtobufCMessage *input, int fd)
 {
 	_cleanup_free_ char *path = child_program("vm-files");
 	_cleanup_free_ uint8_t *packed =
 	    hv_xcalloc(protobuf_c_message_get_packed_size(input) + 1, 1);
 	const char *const argv[] = {path, verb, NULL};
 
-	return program_start(argv, packed, protobuf_c_message_pack(input, packed));
+	return program_start_with(argv, packed, protobuf_c_message_pack(input, packed), fd);
+}
+
+struct program *vm_files_start(const char *verb, const ProtobufCMessage *input)
+{
+	return vm_files_start_with(verb, input, -1);
 }
 
 enum hv_rc vm_files_failure(const struct program *p)

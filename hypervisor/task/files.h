@@ -11,6 +11,8 @@
 void vm_files_init(const char *state_dir);
 const char *vm_files_state_dir(void);
 struct program *vm_files_start(const char *verb, const ProtobufCMessage *input);
+/* The same, with a copy of `fd` as its descriptor 3. */
+struct program *vm_files_start_with(const char *verb, const ProtobufCMessage *input, int fd);
 /* The message that the program has printed. NULL: it is not understood. */
 void *vm_files_output(const struct program *p, const ProtobufCMessageDescriptor *type);
 /* After a failure: the result that its exit status stands for. */

@@ -42,6 +42,7 @@
 	X("move-drop-own", move_drop_step) \
 	X("move-undo", move_files_step) \
 	X("move-undo-own", move_files_step) \
+	X("carry-send", carry_send_step) \
 	X("snapshot-inspect", snapshot_inspect_step) \
 	X("snapshot-repoint", snapshot_repoint_step) \
 	X("snapshot-check", snapshot_check_step) \

@@ -14,6 +14,7 @@
 #include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/disk/sync.h"
 #include "hypervisor/storage/image.h"
+#include "hypervisor/vm_files/carry_stream.h"
 #include "proto/host_copy.h"
 #include "proto/size.h"
 #include "proto/storage_kind.h"
@@ -205,14 +206,14 @@ void carry_files_unlink_copy(const char *state_dir, const char *uuid)
 
 /* ---- offering */
 
-/* QEMU copies only what the guest sees. */
-static void check_format(const Hv__CarriedFile *file)
+/* QEMU copies only what the guest sees. The definition of a stopped VM may not name a base. */
+static void check_format(const Hv__Carry *carry, const Hv__CarriedFile *file)
 {
-	_cleanup_free_ char *data_file = NULL;
+	_cleanup_free_ char *data_file = NULL, *base = NULL;
 	uint32_t snapshots;
 	int fd;
 
-	if (strcmp(file->format, "raw") == 0)
+	if (!*file->format || strcmp(file->format, "raw") == 0)
 		return;
 	if (strcmp(file->format, "qcow2") != 0)
 		fail(HV_REFUSED, "%s cannot move, because it is neither qcow2 nor raw", file->path);
@@ -220,10 +221,16 @@ static void check_format(const Hv__CarriedFile *file)
 	if (pread(fd, &snapshots, sizeof(snapshots), QCOW2_SNAPSHOTS_AT) != sizeof(snapshots))
 		fail_errno("read", file->path);
 	data_file = image_data_file(fd, file->path);
+	base = carry->stopped ? image_base(fd, file->path) : NULL;
 	close(fd);
-	if (snapshots || data_file)
+	if (base)
+		fail(HV_REFUSED,
+		     "%s cannot move, because it has a backing file: 'hvcluster disk move --force' "
+		     "makes it independent",
+		     file->path);
+	if ((snapshots && !carry->stopped) || data_file)
 		fail(HV_REFUSED, "%s cannot move, because it has %s", file->path,
-		     snapshots ? "internal snapshots" : "an external data file");
+		     data_file ? "an external data file" : "internal snapshots");
 }
 
 static void describe(const Hv__Carry *carry, Hv__CarriedFile *file)
@@ -238,8 +245,13 @@ static void describe(const Hv__Carry *carry, Hv__CarriedFile *file)
 	file->mode = st.stx_mode;
 	file->own_folder = folder_belongs_to(folder, carry->uuid);
 	file->room = st.stx_size; /* the copy may fill holes, and lack the source's compression */
+	if (*file->disk && carry->stopped) {
+		file->size = st.stx_size;
+		file->written_ns =
+		    (uint64_t)st.stx_mtime.tv_sec * 1000000000 + st.stx_mtime.tv_nsec;
+	}
 	if (*file->disk)
-		check_format(file);
+		check_format(carry, file);
 	else
 		file->data = firmware_file_read(file->path);
 }
@@ -305,7 +317,7 @@ static char *copy_of(const Hv__Carry *carry, const Hv__CarriedFile *file)
 static uint64_t room_for(const Hv__Carry *carry, const Hv__CarriedFile *file)
 {
 	_cleanup_free_ char *copy =
-	    carry->via_copy || !carry->migration ? copy_of(carry, file) : NULL;
+	    carry->via_copy || (!carry->migration && !carry->stopped) ? copy_of(carry, file) : NULL;
 
 	return copy ? 0 : file->room;
 }
@@ -330,14 +342,16 @@ static void check_place(const Hv__Carry *carry, const Hv__CarriedFile *file)
 		     HV_SIZE_TEXT((uint64_t)fs.f_bavail * fs.f_frsize), HV_SIZE_TEXT(needed));
 }
 
-static int create_file(const Hv__CarriedFile *file, const char *path)
+static int create_file(const Hv__Carry *carry, const Hv__CarriedFile *file, const char *path)
 {
 	int fd = file_create(path);
 
-	if (strcmp(file->format, "qcow2") == 0)
+	if (strcmp(file->format, "qcow2") == 0 && !carry->stopped)
 		finish_program(qemu_img_create(path, file->size), path);
 	else if (ftruncate(fd, (off_t)file->size) != 0)
 		fail_errno("write", path);
+	if (carry->stopped)
+		carry_stream_fetch(carry, file, fd);
 	file_write(fd, path, file->data.data, file->data.len);
 	return fd;
 }
@@ -363,8 +377,8 @@ static void make_partial(const Hv__Carry *carry, Hv__CarriedFile *file)
 		folder_begin(folder, carry->uuid);
 	else if (mkdir(folder, 0755) == 0)
 		sync_folder_of(folder);
-	fd =
-	    carry->via_copy && *file->disk ? link_copy(carry, file, path) : create_file(file, path);
+	fd = carry->via_copy && *file->disk ? link_copy(carry, file, path)
+					    : create_file(carry, file, path);
 	if (fchown(fd, file->uid, file->gid) != 0 || fchmod(fd, file->mode & 0666) != 0)
 		fail_errno("set the owner of", path);
 	file_finish(fd, path);
@@ -382,6 +396,27 @@ static void give_name(const Hv__Carry *carry, const Hv__CarriedFile *file)
 	path_sync(folder);
 }
 
+/* The files of an earlier attempt may count already, if it has brought them all. */
+static bool has_arrived(const Hv__Carry *former, const Hv__Carry *carry)
+{
+	bool same = former->n_files == carry->n_files;
+
+	for (size_t i = 0; i < former->n_files; i++) {
+		const Hv__CarriedFile *file = former->files[i];
+		_cleanup_free_ char *partial = partial_path(former, file),
+				    *folder = path_folder(file->path);
+
+		if (!file->inode || !file_exists(file->path) || file_exists(partial) ||
+		    is_replaced(former, file))
+			return false;
+		path_sync(folder);
+		same = same && file->written_ns == carry->files[i]->written_ns;
+	}
+	if (!same)
+		fail(HV_BUSY, "the VM's files were changed during the copy: repeat the command");
+	return true;
+}
+
 void carry_files_receive(Hv__Carry *carry)
 {
 	_cleanup_free_ char *path = carry->migration && carry->n_files ? record_lock(carry) : NULL;
@@ -389,6 +424,10 @@ void carry_files_receive(Hv__Carry *carry)
 
 	if (former && !former->n_files)
 		fail(HV_CANCELLED, "the migration has ended");
+	if (former && carry->stopped && has_arrived(former, carry))
+		return;
+	if (path && carry->stopped) /* a request that comes late must change nothing */
+		carry_stream_greet();
 	if (former)
 		delete_recorded(former);
 	for (size_t i = 0; i < carry->n_files; i++) {

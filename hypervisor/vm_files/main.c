@@ -11,12 +11,13 @@
  *   vm-files overlay <SnapshotDisk        makes an overlay
  *   vm-files write-definition, read-definition <SnapshotDefinition    the latter prints it filled in
  *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
- *   vm-files carry-offer, carry-receive, carry-drop <Carry    the first prints it filled in
+ *   vm-files carry-offer, carry-send, carry-receive, carry-drop <Carry    the first prints it filled in
  *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
  *   vm-files move-VERB <DiskMoveJob        works on the files of a move to another storage
  *
  * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
  */
+#include "hypervisor/vm_files/carry_stream.h"
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/move.h"
 #include "hypervisor/vm_files/pack.h"
@@ -145,6 +146,8 @@ static int carry_files(const char *verb)
 	}
 	if (valid && strcmp(verb, "receive") == 0)
 		carry_files_receive(carry);
+	else if (valid && strcmp(verb, "send") == 0)
+		carry_stream_send(carry);
 	else if (valid && strcmp(verb, "drop") == 0)
 		carry_files_drop(carry);
 	else

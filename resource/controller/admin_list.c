@@ -477,7 +477,8 @@ static struct answer check_local_disks(const struct cluster *c, const struct nod
 			return answer_no(HV_REFUSED, "hvcluster replica remove VM --wait",
 					 "%s keeps the replica of VM '%s'", n->name, vm->name);
 		if (local_host(c, vm) == n)
-			return answer_no(HV_REFUSED, "migrate the VM while it runs, or remove it",
+			return answer_no(HV_REFUSED,
+					 "hvcluster vm migrate VM --wait, or remove the VM",
 					 "%s has the only copy of the local disks of VM '%s'",
 					 n->name, vm->name);
 	}

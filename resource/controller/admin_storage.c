@@ -3,6 +3,7 @@
 #include "resource/controller/admin.h"
 
 #include "proto/rbd_source.h"
+#include "resource/controller/task/carry_stopped.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -143,7 +144,8 @@ static struct answer check_migrations(const struct cluster *c, const struct stor
 	for (size_t i = 0; i < c->vms.count; i++) {
 		const struct vm *vm = c->vms.items[i];
 
-		if ((vm->carry || (vm->target && s->kind == STORAGE_KIND_LOCAL)) &&
+		if ((vm->carry || carry_stopped_runs(vm) ||
+		     (vm->target && s->kind == STORAGE_KIND_LOCAL)) &&
 		    has_place_in(vm, s->place))
 			return answer_no(HV_BUSY, "hvcluster status",
 					 "VM '%s' has files in %s, and is migrating", vm->name,

@@ -6,6 +6,7 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/stop_note.h"
 #include "resource/controller/tagging.h"
+#include "resource/controller/task/carry_stopped.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_attribute.h"
@@ -438,6 +439,8 @@ struct answer admin_vm_migrate(struct cluster *c, const char *actor, const Hv__V
 		return answer_no_vm(cmd->name);
 	if (*cmd->node && !n)
 		return answer_no_node(cmd->node);
+	if (carry_stopped_applies(c, vm))
+		return admin_carry_stopped(c, actor, cmd);
 	a = admin_check_migrate(c, vm);
 	if (a.rc != HV_OK)
 		return a;

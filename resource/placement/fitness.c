@@ -32,13 +32,9 @@ bool fitness_may_have_local_disk(const struct cluster *c, const struct vm *vm)
 	return local_place(c, vm);
 }
 
-/*
- * A place of the VM's disks for which the node has a folder of its own, though that is no local
- * storage; NULL: none. Until a new definition is checked, the disks are taken to be where those of
- * the former one were.
- */
-static const char *unshared_place(const struct cluster *c, const struct vm *vm,
-				  const struct node *n)
+/* Until a new definition is checked, the disks are taken to be where those of the former one were. */
+const char *fitness_unshared_place(const struct cluster *c, const struct vm *vm,
+				   const struct node *n)
 {
 	hv_node_id last = fitness_disk_host(vm);
 
@@ -56,7 +52,7 @@ static const char *unshared_place(const struct cluster *c, const struct vm *vm,
 
 static const char *foreign_place(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	const char *place = unshared_place(c, vm, n);
+	const char *place = fitness_unshared_place(c, vm, n);
 	hv_node_id last = fitness_disk_host(vm);
 
 	return place || !last || last == n->id ? place : local_place(c, vm);
@@ -168,7 +164,7 @@ static enum fitness_bar bar_of_member(const struct cluster *c, const struct vm *
 	bool there = vm->node == n->id || vm->target == n->id;
 	enum fitness_bar bar = there ? BAR_NONE : bar_of(c, vm, n, why);
 
-	if (bar == BAR_LOCAL_DISK && migrate && vm->node && !unshared_place(c, vm, n))
+	if (bar == BAR_LOCAL_DISK && migrate && vm->node && !fitness_unshared_place(c, vm, n))
 		return bar_of_carrying(c, vm, n, why);
 	return bar == BAR_VERDICT && migrate && runs_in_spite(c, vm, n) ? BAR_NONE : bar;
 }

@@ -38,6 +38,9 @@ hv_node_id fitness_disk_host(const struct vm *vm);
 bool fitness_disk_host_is_guessed(const struct vm *vm);
 /* Does the VM write to a place that is not known to be shared? */
 bool fitness_may_have_local_disk(const struct cluster *c, const struct vm *vm);
+/* A place of the VM's disks for which the host has its own folder, though that is no local storage; or NULL. */
+const char *fitness_unshared_place(const struct cluster *c, const struct vm *vm,
+				   const struct node *n);
 /* Has the VM a disk in a folder of another host? */
 bool fitness_lacks_disk(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* Has a host that answers, and has the VM's storages, not yet checked its present definition? */

@@ -37,6 +37,13 @@ const struct node *local_host(const struct cluster *c, const struct vm *vm)
 	return n && n->state == NODE_ONLINE ? n : NULL;
 }
 
+const char *local_host_name(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n = local_place(c, vm) ? cluster_node(c, fitness_disk_host(vm)) : NULL;
+
+	return n ? n->name : NULL;
+}
+
 bool local_path(const struct cluster *c, const char *path)
 {
 	return is_local(storage_of_path(c, path));
@@ -76,7 +83,7 @@ const char *local_hindrance(const struct cluster *c, const struct vm *vm, const 
 {
 	const struct operation *req = cluster_op(c, vm->request), *drop = drop_on(c, vm, n);
 
-	if (!vm->live_migration || (req && (req->flags & OP_F_SAVE)))
+	if (vm->node && (!vm->live_migration || (req && (req->flags & OP_F_SAVE))))
 		return "only a live migration takes its local disks along";
 	if (vm->snapshots.n_files)
 		return "its local disks have snapshots, which cannot move: delete them first";
@@ -84,7 +91,7 @@ const char *local_hindrance(const struct cluster *c, const struct vm *vm, const 
 		return "a former copy of its disks cannot be deleted there: see 'hvcluster events'";
 	if ((copy_chores(vm, n->id) & CHORES_OF_LEAVING) && copy_holder(vm, n->id)->problem)
 		return "its former disks there cannot be moved away: see 'hvcluster replica list'";
-	if (local_shares_folder(c, vm, vm->node, n->id))
+	if (local_shares_folder(c, vm, fitness_disk_host(vm), n->id))
 		return "its local storage is in fact shared: add the storage again without --local";
 	return NULL;
 }
@@ -99,12 +106,24 @@ bool local_move_is_wanted(const struct cluster *c, const struct vm *vm, const st
 	return own->admin != NODE_ACTIVE || own->leaving != NODE_STAYS || vm->home == n->id;
 }
 
-/* A host receives one VM's disks at a time, or each VM would count on the same free space. */
+bool local_host_receives(const struct cluster *c, const struct node *n)
+{
+	for (size_t i = 0; i < n->incoming.count; i++)
+		if (((const struct vm *)n->incoming.items[i])->carry)
+			return true;
+	for (size_t i = 0; i < c->tasks.count; i++) {
+		const struct vm_task *t = ((const struct vm *)c->tasks.items[i])->task;
+
+		if (t->target == n->id && t->step_op)
+			return true;
+	}
+	return false;
+}
+
 bool local_host_is_busy(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	for (size_t i = 0; vm->node && !vm->carry && i < n->incoming.count; i++)
-		if (((const struct vm *)n->incoming.items[i])->carry && local_place(c, vm))
-			return true;
+	if (vm->node && !vm->carry && local_place(c, vm) && local_host_receives(c, n))
+		return true;
 	return (drop_on(c, vm, n) || (copy_chores(vm, n->id) & CHORES_OF_LEAVING)) &&
 	       local_place(c, vm);
 }

@@ -17,15 +17,19 @@ const char *local_place(const struct cluster *c, const struct vm *vm);
 size_t local_places(const struct cluster *c, const struct vm *vm, char *ret[HV_MAX_VM_STORAGE]);
 /* The host with the VM's local files. NULL: there is no VM, no such file, or the host is not online. */
 const struct node *local_host(const struct cluster *c, const struct vm *vm);
+/* Its name, also while it is away; or NULL. */
+const char *local_host_name(const struct cluster *c, const struct vm *vm);
 bool local_path(const struct cluster *c, const char *path);
 /* Do the two hosts show the same folder? */
 bool local_is_shared(const struct storage *s, hv_node_id a, hv_node_id b);
 bool local_shares_folder(const struct cluster *c, const struct vm *vm, hv_node_id a, hv_node_id b);
 
-/* Why the files of a running VM cannot be carried to the host; NULL: they can. */
+/* Why the files of a VM cannot be carried to the host; NULL: they can. */
 const char *local_hindrance(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* Is the move worth copying disks: was it asked for, or is it part of a host's maintenance? */
 bool local_move_is_wanted(const struct cluster *c, const struct vm *vm, const struct node *n);
+/* A host receives one VM's disks at a time, or each VM would count on the same free space. */
+bool local_host_receives(const struct cluster *c, const struct node *n);
 /* Must the VM wait until the host has deleted its former copy, or has received another VM's disks? */
 bool local_host_is_busy(const struct cluster *c, const struct vm *vm, const struct node *n);
 

@@ -47,6 +47,7 @@ struct vm_task {
 	hv_op_id step_op;   /* 0: no host works on the step */
 	hv_node_id node;    /* of the latest step */
 	hv_node_id named;   /* VmTask.node */
+	hv_node_id target;  /* of the kind "carry": gets the VM's local disks */
 	hv_node_id visited; /* STEP_ON_EVERY_HOST: hosts up to this id are done */
 	char *other;	    /* UUID of the second VM; NULL: none */
 	bool

@@ -32,6 +32,7 @@ static const struct field vm_task_fields[] = {
 	NUMBER(23, repeats),
 	SENTENCE(24, last_error),
 	NUMBER(1560, shares_other),
+	NUMBER(1740, target),
 };
 TABLE(vm_task, "a VM's task is damaged");
 #undef OF

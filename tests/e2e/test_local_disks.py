@@ -134,10 +134,18 @@ def test_nvram_and_tpm_move_and_backups_stay_right(lab, cluster):
     cluster.run("vm", "pause", "db", "--wait")      # so that QEMU never writes these files at the target
     cluster.run("vm", "migrate", "db", "--wait")
     cluster.run("vm", "stop", "db", "--force", "--wait")
-    assert "TPM" not in cluster.run("vm", "start", "db", "--wait").stderr
-    assert db.check() == "host2"
-    assert on_host(lab, "host2", f"{OWN}/db.fd").read_bytes() == variables
-    assert tpm_key_in(on_host(lab, "host2", tpm)) == key
+    for host in "host2", "host1":
+        if host == "host1":
+            cluster.run("vm", "stop", "db", "--force", "--wait")
+            on_host(lab, host, tpm).unlink(missing_ok=True)
+            cluster.run("vm", "migrate", "db", "--wait")
+        assert "TPM" not in cluster.run("vm", "start", "db", "--wait").stderr
+        assert db.check() == host
+        assert on_host(lab, host, f"{OWN}/db.fd").read_bytes() == variables
+        assert tpm_key_in(on_host(lab, host, tpm)) == key
+        db.write()
+        same = backups.disk(backups.take("db")) == db.data
+        assert same
     assert "not copied" not in cluster.run("events").stdout
 
 

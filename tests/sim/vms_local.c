@@ -4,6 +4,7 @@
 #include "resource/placement/copy_takeover.h"
 
 #include "tests/sim/vms_call.h"
+#include "tests/sim/vms_task.h"
 
 #include <stdio.h>
 
@@ -106,6 +107,44 @@ enum hv_rc local_deliver(struct sim *s, const struct call *call)
 	there->awaits_writes = false;
 	there->whole = true;
 	return HV_OK;
+}
+
+/* A step that fails may leave a part of the disks at the target, or all. */
+enum hv_rc local_send_stopped(struct sim_step *step, bool fails)
+{
+	struct sim *s = step->s;
+	struct local_copy *own = local_copy_on(s, step->h->id, step->k);
+	struct local_copy *there = local_copy_on(s, step->target, step->k);
+
+	if (!own->exists || step->cancelled || !sim_host(s, step->target)->power ||
+	    there->exists != (there->migration == step->task))
+		return HV_IO;
+	own->migration = there->migration = step->task;
+	there->exists = true;
+	if (!fails || step->op % 2)
+		there->whole = own->whole;
+	there->current_us = own->current_us;
+	return fails ? HV_IO : HV_OK;
+}
+
+void local_ask_stopped(struct sim *s)
+{
+	struct host *h = s->options->local && s->seed % 3 == 0 ? admin_host(s) : NULL;
+	Hv__VmMigrate move = HV__VM_MIGRATE__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	cmd.body_case = HV__COMMAND__BODY_VM_MIGRATE;
+	cmd.vm_migrate = &move;
+	for (int k = 0; h && k < VMS; k++) {
+		const struct vm *vm = cluster_vm(h->proc.mind->c, vms_of(s)->uuid[k]);
+
+		if (!vm || vm->state != VM_STOPPED || vm->task ||
+		    !vms_of(s)->local_history[k].has_run || !sim_inject(s, "stopped vm migrate"))
+			continue;
+		move.name = vms_of(s)->name[k];
+		admin_ask(s, h, &cmd, 0);
+		return;
+	}
 }
 
 /* In a failover the old disks may be set aside before the replica has taken their place. */

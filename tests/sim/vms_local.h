@@ -23,6 +23,9 @@ bool local_receive(struct sim *s, const struct call *call);
 void local_copied(struct sim *s, const struct move *v);
 /* The VM has left. Via its copy, its last writes follow only now. */
 enum hv_rc local_deliver(struct sim *s, const struct call *call);
+/* The migration of a stopped VM: the command, and the step. */
+void local_ask_stopped(struct sim *s);
+enum hv_rc local_send_stopped(struct sim_step *step, bool fails);
 void local_drop(struct sim *s, struct host *h, size_t n);
 bool local_wrong(struct sim *s, char *buf, size_t size);
 

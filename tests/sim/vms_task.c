@@ -3,6 +3,7 @@
 
 #include "resource/controller/task/fill.h"
 #include "tests/sim/vms_call.h"
+#include "tests/sim/vms_local.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -107,6 +108,7 @@ void vms_task_ask(struct sim *s)
 	else if (vm && happens(s, 400, "task"))
 		kind->ask(s, h, vm, k);
 	ask_restore(s);
+	local_ask_stopped(s);
 }
 
 /* ---- steps */
@@ -151,6 +153,8 @@ void vms_task_sent(struct mind *m, const struct operation *op, int k)
 				  .h = m->h,
 				  .k = k,
 				  .op = op->id,
+				  .task = vm->task->op,
+				  .target = vm->task->target,
 				  .live = vm->task->live,
 				  .want_paused = vm->want_paused,
 				  .xml = content_ref(vm->xml),
@@ -234,6 +238,8 @@ static enum hv_rc run(struct sim_step *step)
 
 	sim_trace(step->s, "host %u: step %s of %s", step->h->id, step->name,
 		  vms_of(step->s)->name[step->k]);
+	if (sim_step_is(step, "carry-send"))
+		return local_send_stopped(step, fails);
 	if (step->s->options->clones && !strstr(step->name, sim_task_snapshot.prefix))
 		return sim_task_clone.step(step, fails);
 	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)

@@ -28,7 +28,8 @@ struct sim_step {
 	struct sim *s;
 	struct host *h;
 	int k;
-	hv_op_id op;
+	hv_op_id op, task;
+	hv_node_id target;
 	char name[HV_NAME_MAX + 1];
 	bool live, want_paused, cancelled;
 	struct content *xml, *data; /* `data` may be NULL */

@@ -65,9 +65,7 @@ Test(local, that_tie_ends_only_when_the_host_lacks_a_disk)
 {
 	start_on_host1("web");
 	result(w, "web", HV_TIMEOUT, HV__OBSERVED__OBSERVED_UNKNOWN);
-	view(w, "23", "", false);
-	all_succeed(w);
-	join(w, 1);
+	fenced_and_back(w, 1, "23", "123");
 	cr_assert_eq(disk_host_after_failed_start("web", HV_HYPERVISOR), 1);
 	tick(w, 10000);
 	cr_assert_eq(disk_host_after_failed_start("web", HV_NOT_FOUND), 0);
@@ -242,4 +240,95 @@ Test(local, the_storage_keeps_its_kind_during_a_migration)
 {
 	vm_migrate(w, "db", "host2");
 	cr_assert_eq(add_storage("folder"), HV_BUSY);
+}
+
+/* ---- a stopped VM */
+
+static const struct operation *sending(void)
+{
+	return running(w, OP_TASK_STEP, 0);
+}
+
+static void migrate_stopped(const char *name)
+{
+	vm_stop(w, name, true);
+	result(w, name, HV_OK, ABSENT);
+	vm_migrate(w, name, "host2");
+}
+
+static void assert_disks(hv_node_id keeper, hv_node_id dropper)
+{
+	cr_assert_null(vm(w, "db")->task);
+	cr_assert_eq(fitness_disk_host(vm(w, "db")), keeper);
+	cr_assert_eq(drop()->node, dropper);
+}
+
+Test(local, a_start_waits_for_the_copy_and_follows_the_disks)
+{
+	migrate_stopped("db");
+	cr_assert_eq(sending()->node, 1);
+	vm_start(w, "db", "host1");
+	cr_assert_eq(add_storage("folder"), HV_BUSY);
+	cr_assert_eq(vm(w, "db")->node, 0);
+	result_of(w, sending(), HV_OK, ABSENT, "");
+	assert_disks(2, 1);
+	assert_vm(w, "db", VM_STARTING, 2);
+}
+
+Test(local, a_failed_copy_is_dropped_before_the_next_attempt)
+{
+	migrate_stopped("db");
+	result_of(w, sending(), HV_IO, ABSENT, "full");
+	assert_disks(1, 2);
+	vm_migrate(w, "db", "host2");
+	cr_assert(w->rc == HV_OK && !sending());
+	result_of(w, drop(), HV_OK, ABSENT, "");
+	cr_assert(sending());
+}
+
+Test(local, a_whole_copy_on_a_lost_target_does_not_count)
+{
+	migrate_stopped("db");
+	view(w, "13", "", false);
+	result_of(w, sending(), HV_OK, ABSENT, "");
+	assert_disks(1, 2);
+}
+
+Test(local, the_lost_source_of_a_stopped_vm_keeps_the_disks)
+{
+	migrate_stopped("db");
+	view(w, "23", "", false);
+	fence_confirm(w, "host1");
+	assert_disks(1, 2);
+	vm_migrate(w, "db", "host3");
+	assert_refused("host1 has the disks");
+}
+
+Test(local, a_host_receives_one_stopped_vm_at_a_time)
+{
+	run_on_host1("web");
+	migrate_stopped("db");
+	migrate_stopped("web");
+	cr_assert_eq(running_count(w, OP_TASK_STEP), 1);
+	result_of(w, sending(), HV_OK, ABSENT, "");
+	cr_assert_str_eq(sending()->vm, uuid_of("web"));
+}
+
+Test(local, a_stopped_vm_leaves_a_drained_host_and_keeps_its_rules)
+{
+	rule_add(w, "only", HV__RULE_KIND__RULE_NODES, "db", "host1=1 host3=1", true);
+	migrate_stopped("db");
+	assert_refused("host2 cannot take");
+	node_drain(w, "host1");
+	vm_migrate(w, "db", "");
+	result_of(w, sending(), HV_OK, ABSENT, "");
+	assert_disks(3, 1);
+}
+
+Test(local, a_stopped_vm_stays_at_level_16)
+{
+	world_free(w);
+	setup_in(world_of_level(3, 16));
+	migrate_stopped("db");
+	assert_refused("nothing to migrate");
 }

@@ -50,6 +50,14 @@ export const migrate = {
 };
 
 /** @type {Action} */
+export const migrateStopped = {
+    command: "vm migrate", label: "Move to another host", submit: "Move", states: ["stopped", "template"],
+    when: (vm) => Boolean(vm.disk_host), rare: true, unlocked: true, dryRun: true,
+    text: "The VM's local disks are copied to the other host, and then deleted on this one.",
+    fields: [{ arg: "--to", label: "Host", type: "host" }],
+};
+
+/** @type {Action} */
 export const reboot = {
     command: "vm reboot", label: "Reboot", states: ["running"], bulk: true, danger: true,
     text: "The guest is asked to restart. Its services are down meanwhile.",

@@ -4,11 +4,11 @@
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/state/state_fields.h"
 
-/* A clone or an export only reads the disks. Any other task may write to them, or exchange them. */
+/* A clone, an export or a migration only reads the disks. Any other task may write to them, or exchange them. */
 static void watch_disks(struct cluster *c, struct vm *vm)
 {
 	struct host_copy *k = vm->copy;
-	bool changing = vm->task && strcmp(vm->task->kind, "export") != 0;
+	bool changing = vm->task && strcmp(vm->task->kind, "export") != 0 && !vm->task->target;
 	uint64_t definition = changing ? 0 : vm_definition(vm);
 	bool rests = !vm->node && !changing;
 

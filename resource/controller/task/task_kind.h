@@ -29,6 +29,7 @@
 	X(change) \
 	X(resize) \
 	X(move) \
+	X(carry) \
 	X(snapshot) \
 	/* end of the list */
 /* clang-format on */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides when and where the present step of each task is carried out. */
 #include "resource/controller/arm.h"
+#include "resource/controller/task/carry_stopped.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/task.h"
@@ -203,7 +204,7 @@ static void settle_job(struct cluster *c, struct vm *vm)
 	if (!is_steady(vm) || (!vm->node && !is_armed(c)))
 		return;
 	if ((vm->state == VM_PENDING && !vm_start_held(vm)) || fill_awaits_prune(c, vm) ||
-	    awaits_hold(c, vm))
+	    awaits_hold(c, vm) || carry_stopped_waits(c, vm))
 		return;
 	if (vm->task->flags & STEP_ON_EVERY_HOST)
 		send_to_next_host(c, vm);

@@ -58,7 +58,7 @@ static bool leaves_disks(const Hv__VmChange *change)
 struct answer template_check_task(const struct vm *vm, const struct task_kind *kind,
 				  const void *data)
 {
-	if (tags_have("delete,export,rename,template", kind->name) ||
+	if (tags_have("carry,delete,export,rename,template", kind->name) ||
 	    (strcmp(kind->name, "change") == 0 && leaves_disks(data)))
 		return answer_ok(0);
 	return check(vm, "its disks cannot change");

@@ -61,7 +61,7 @@ def add(admin):
 
 
 def migrate(admin):
-    vm = admin.pick(vm for vm in admin.model.vms if vm.active)
+    vm = admin.pick(admin.model.vms)
     admin.attempt("vm", "migrate", vm.name, "--wait", never=bool(vm.snapshots))
 
 

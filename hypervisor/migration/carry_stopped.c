@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The migration of a stopped VM's local files: the step "carry-send", and its target's side.
+ *
+ *   vm-files carry-send <--> query-relay <--TLS--> the query CARRY_STOPPED <--> vm-files carry-receive
+ */
+#include "hypervisor/compat/target.h"
+#include "hypervisor/migration/carry.h"
+#include "hypervisor/query/query.h"
+#include "hypervisor/task/files.h"
+#include "hypervisor/task/step.h"
+#include "proto/frame_io.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define LOOK_MS 100
+
+/* ---- the source */
+
+struct sending {
+	struct program *relay, *files;
+};
+
+static void release(void *state)
+{
+	struct sending *s = state;
+
+	program_free(s->files);
+	program_free(s->relay);
+	free(s);
+}
+
+static struct program *start_relay(const char *target, const Hv__CanRunQuery *needs, int fd)
+{
+	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
+	_cleanup_free_ char *program = target_relay_program();
+	ProtobufCBinaryData packed;
+	struct program *p;
+
+	plan->query = MESSAGE_NEW(query);
+	plan->query->kind = HV_QUERY_CARRY_STOPPED;
+	plan->query->body = message_pack(&needs->base);
+	MESSAGE_APPEND(plan, targets, MESSAGE_NEW(query_target));
+	message_set(&plan->targets[0]->node, target);
+	packed = message_pack(&plan->base);
+	p = program_start_with((const char *const[]){program, NULL}, packed.data, packed.len, fd);
+	free(packed.data);
+	return p;
+}
+
+static enum job_step begin_sending(struct step *s)
+{
+	const Hv__CarryTask *d = step_data(s, &hv__carry_task__descriptor);
+	const struct carry_request request = {.definition = s->xml,
+					      .places = d->places,
+					      .n_places = d->n_places,
+					      .migration = s->task->id,
+					      .stopped_uuid = s->job->uuid};
+	_cleanup_message_ Hv__CanRunQuery *needs = MESSAGE_NEW(can_run_query);
+	_cleanup_free_ char *why = NULL;
+	struct sending *sending;
+	int ends[2];
+
+	if (!step_firmware(s, "sync", s->xml, "", NULL))
+		return JOB_DONE;
+	message_set(&needs->xml, s->xml);
+	why = carry_offer(&request, needs);
+	if (why || !needs->carry)
+		return job_finish(s->job, HV_OBSTACLE, "%s",
+				  why ? why : "the VM has no local files");
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+		return job_finish(s->job, HV_IO, "no socket can be made: %s", strerror(errno));
+	s->state = sending = hv_xcalloc(1, sizeof(*sending));
+	s->release = release;
+	sending->relay = start_relay(d->target, needs, ends[0]);
+	sending->files = vm_files_start_with("carry-send", &needs->carry->base, ends[1]);
+	close(ends[0]);
+	close(ends[1]);
+	return job_wait(s->job, LOOK_MS);
+}
+
+enum job_step carry_send_step(struct step *s)
+{
+	const struct sending *sending = s->state;
+
+	if (!sending)
+		return begin_sending(s);
+	if (!program_poll(sending->files, s->job, "copying the disks"))
+		return JOB_WAIT;
+	return program_error(sending->files) ? JOB_DONE : step_done(s);
+}
+
+enum hv_rc query_carry_check(struct query *q, const Hv__MoveCheckQuery *request,
+			     Hv__MoveCheckAnswer *reply)
+{
+	if (!q->head->n_local_places)
+		return query_fail(q, HV_BAD_INPUT, NULL, "the query names no VM with local disks");
+	return query_move_check(q, request, reply);
+}
+
+/* ---- the target */
+
+static void receive(const struct query *q, Hv__Carry carry)
+{
+	_cleanup_program_ struct program *p = NULL;
+	Hv__CarriedPiece last = HV__CARRIED_PIECE__INIT;
+
+	carry.state_dir = (char *)vm_files_state_dir();
+	p = vm_files_start_with("carry-receive", &carry.base, q->fd);
+	while (!program_wait(p, LOOK_MS))
+		if (query_abandoned(q))
+			return;
+	last.end = true;
+	if (program_error(p))
+		last.error = (char *)(*program_error(p) ? program_error(p) : "vm-files has failed");
+	frame_send(q->fd, &last.base, FRAME_SEND_MS);
+}
+
+enum hv_rc query_carry_stopped(struct query *q, const Hv__CanRunQuery *request,
+			       Hv__CanRunAnswer *reply)
+{
+	enum hv_rc rc = request->carry && request->carry->stopped && request->carry->migration
+			    ? query_can_run(q, request, reply)
+			    : query_fail(q, HV_BAD_INPUT, NULL, "the query names no files");
+
+	if (rc != HV_OK)
+		return rc;
+	if (reply->n_obstacles)
+		return query_fail(q, HV_OBSTACLE, NULL, "%s", reply->obstacles[0]->text);
+	query_leave_libvirt(q);
+	if (query_reply(q, HV_OK, &reply->base))
+		receive(q, *request->carry);
+	return HV_OK;
+}
