@@ -643,6 +643,7 @@ libhypervisor_a_SOURCES = \
 	hypervisor/query/guest_info.c \
 	hypervisor/query/addresses.c \
 	hypervisor/query/guest_time.c \
+	hypervisor/query/local_disks.c \
 	hypervisor/query/query.c hypervisor/query/query.h \
 	hypervisor/query/screenshot.c \
 	hypervisor/query/server.c hypervisor/query/server.h \
@@ -1183,6 +1184,7 @@ libcli_a_SOURCES = \
 	cli/replica/status.c cli/replica/status.h \
 	cli/replica/switch.c cli/replica/switch.h cli/replica/test.c \
 	cli/replace_offer.c cli/replace_offer.h \
+	cli/restore_local.c cli/restore_local.h \
 	cli/restore_plan.c cli/restore_plan.h \
 	cli/restore_replica.c cli/restore_replica.h \
 	cli/setting_up.c cli/setting_up.h \

@@ -4,6 +4,7 @@
 #include "fence/fence_plan.h"
 #include "proto/message.h"
 #include "resource/placement/backup_host.h"
+#include "resource/placement/local_disks.h"
 #include "resource/state/network.h"
 #include "resource/state/state_fields.h"
 
@@ -303,6 +304,15 @@ Hv__VmFiles *backup_fill_data(const Hv__Command *cmd)
 		   : NULL;
 }
 
+static void add_vm(Hv__Backup *b, const struct cluster *c, const struct vm *vm)
+{
+	const char *host = local_host_name(c, vm);
+
+	APPEND(b, commands, backup_vm(vm));
+	if (host)
+		APPEND(b, disk_hosts, pair(vm->uuid, host));
+}
+
 static int by_priority(const void *left, const void *right)
 {
 	const struct vm *a = *(const struct vm *const *)left, *b = *(const struct vm *const *)right;
@@ -344,7 +354,7 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 		APPEND(b, commands, backup_network(cluster_network_at(c, i)));
 	for (size_t i = 0; i < cluster_vm_count(c); i++)
 		if (is_complete(cluster_vm_at(c, i)))
-			APPEND(b, commands, backup_vm(cluster_vm_at(c, i)));
+			add_vm(b, c, cluster_vm_at(c, i));
 	for (size_t i = 0; i < cluster_rule_count(c); i++)
 		APPEND(b, commands, backup_rule(c, cluster_rule_at(c, i)));
 	for (size_t i = 0; i < cluster_backup_target_count(c); i++)

@@ -2,11 +2,11 @@
 /* hvcluster restore: shows the plan (restore_plan.h), asks, and sends its commands. */
 #include "cli/backup_file.h"
 #include "cli/format.h"
+#include "cli/restore_local.h"
 #include "cli/restore_replica.h"
 #include "cli/setting_up.h"
 #include "cli/snapshot.h"
 #include "cli/vm/write_check.h"
-#include "proto/storage_kind.h"
 #include "resource/state/level.h"
 
 #include <jansson.h>
@@ -260,30 +260,18 @@ static enum hv_rc carry_out(struct cli *cli, const struct restore_plan *plan)
 	return HV_OK;
 }
 
-/* A backup does not say which host has a VM's local disks: they may have moved since. */
-static void warn_of_local_storages(struct cli *cli, const Hv__Backup *b)
-{
-	for (size_t i = 0; i < b->n_commands; i++) {
-		const Hv__Command *cmd = b->commands[i];
-
-		if (cmd->body_case == HV__COMMAND__BODY_STORAGE_ADD &&
-		    storage_kind_find(cmd->storage_add->kind) == STORAGE_KIND_LOCAL)
-			cli_note(cli,
-				 "warning: an interrupted migration may have left a VM's disks in "
-				 "%s on two hosts: move the wrong copy away before the VM starts",
-				 cmd->storage_add->place);
-	}
-}
-
 enum hv_rc cmd_restore(struct cli *cli)
 {
 	struct copy_search search = {0};
+	struct disk_search disks = {.cli = cli};
 	const struct restore_options options = {.vms = cli->args + 1,
 						.n_vms = cli->n_args - 1,
 						.start = cli->options.start,
 						.same_fencing = cli->options.same_fencing,
 						.find_copy = restore_find_copy,
-						.user = &search};
+						.user = &search,
+						.find_disks = restore_find_disks,
+						.disks = &disks};
 	_cleanup_backup_ Hv__Backup *b = NULL;
 	_cleanup_(snapshot_done) struct snapshot now = {0};
 	_cleanup_(restore_plan_done) struct restore_plan plan = {0};
@@ -296,6 +284,8 @@ enum hv_rc cmd_restore(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	search.backup = b;
+	disks.backup = b;
+	disks.c = now.c;
 	restore_plan_init(&plan, b, now.c, &options);
 	if (!cli->options.json)
 		show_plan(cli, b, &plan);
@@ -306,8 +296,6 @@ enum hv_rc cmd_restore(struct cli *cli)
 		    cli,
 		    "disks that were moved, merged or attached after the backup are not detected: "
 		    "if in doubt, read 'hvcluster vm show VM --xml' before a VM starts");
-	if (brings_vms(&plan))
-		warn_of_local_storages(cli, b);
 	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */
 	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
 		rc = check_old_hosts(cli, b, now.c);

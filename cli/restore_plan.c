@@ -23,6 +23,7 @@ struct planner {
 	json_t *lacks_rule; /* in a rule that is skipped */
 	json_t *unsearched; /* may have become a copy */
 	json_t *targets;    /* the name that each backup target will have, by its saved name */
+	json_t *doubts;	    /* why a VM's local disks may be stale, by its name */
 };
 
 static void set_put(json_t *set, const char *name)
@@ -295,6 +296,23 @@ static bool skip_if_copy(const struct planner *p, struct restore_step *step)
 	return file != NULL;
 }
 
+static bool skip_for_local_disks(const struct planner *p, struct restore_step *step)
+{
+	const struct restore_options *o = p->options;
+	Hv__VmAdd *add = step->command->vm_add;
+	bool skip = false;
+	_cleanup_free_ char *doubt = o->find_disks ? o->find_disks(o->disks, add, &skip) : NULL;
+
+	if (doubt)
+		json_object_set_new(p->doubts, add->name, json_string_nocheck(doubt));
+	if (doubt && skip)
+		decide(step, RESTORE_SKIP, "%s", doubt);
+	else if (doubt || *add->disk_host)
+		append(&step->remark, "%s%s%s", *step->remark ? "; " : "",
+		       doubt ? "" : "its disks are on ", doubt ? doubt : add->disk_host);
+	return skip;
+}
+
 static void plan_vm(struct planner *p, Hv__Command *cmd)
 {
 	const Hv__VmAdd *add = cmd->vm_add;
@@ -324,7 +342,8 @@ static void plan_vm(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_KEEP, "exists");
 	else
 		compare(step, backup_vm(vm));
-	if (vm == named && (!vm || (vm->restored && !vm->removing)))
+	if (vm == named && (!vm || (vm->restored && !vm->removing)) &&
+	    !skip_for_local_disks(p, step))
 		set_put(p->restored, add->name);
 }
 
@@ -419,6 +438,7 @@ static void plan_rule(struct planner *p, Hv__Command *cmd)
 static void plan_start(struct planner *p, Hv__Command *cmd)
 {
 	const char *name = cmd->vm_start->name;
+	const char *doubt = json_string_value(json_object_get(p->doubts, name));
 	const struct vm *vm = cluster_vm_by_name(p->c, name);
 	struct restore_step *step;
 
@@ -431,6 +451,9 @@ static void plan_start(struct planner *p, Hv__Command *cmd)
 	else if (json_object_get(p->unsearched, name))
 		decide(step, RESTORE_SKIP,
 		       "not started: " UNSEARCHED ". If it was not: 'hvcluster vm start %s'", name);
+	else if (doubt)
+		decide(step, RESTORE_SKIP, "not started: %s. 'hvcluster vm start' starts it",
+		       doubt);
 	else
 		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
 }
@@ -619,8 +642,15 @@ static void plan_job(struct planner *p, Hv__Command *cmd)
 void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct cluster *c,
 		       const struct restore_options *options)
 {
-	struct planner p = {
-	    ret, b, c, options, json_object(), json_object(), json_object(), json_object()};
+	struct planner p = {.plan = ret,
+			    .backup = b,
+			    .c = c,
+			    .options = options,
+			    .restored = json_object(),
+			    .lacks_rule = json_object(),
+			    .unsearched = json_object(),
+			    .targets = json_object(),
+			    .doubts = json_object()};
 	bool all = options->n_vms == 0;
 	Hv__Command *survive = NULL;
 
@@ -666,6 +696,7 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 	json_decref(p.lacks_rule);
 	json_decref(p.unsearched);
 	json_decref(p.targets);
+	json_decref(p.doubts);
 }
 
 void restore_plan_done(struct restore_plan *plan)

@@ -26,6 +26,7 @@ struct restore_step {
 	Hv__Command *command; /* in the backup */
 };
 
+struct disk_search;
 struct restore_options {
 	const char *const *vms; /* only these, and their rules; none: everything */
 	size_t n_vms;
@@ -37,6 +38,9 @@ struct restore_options {
 	 */
 	char *(*find_copy)(void *user, const Hv__VmAdd *add, bool *unknown);
 	void *user;
+	/* As restore_find_disks() (restore_local.h). May be NULL. */
+	char *(*find_disks)(struct disk_search *search, Hv__VmAdd *add, bool *ret_skip);
+	struct disk_search *disks;
 };
 
 struct restore_plan {

@@ -69,7 +69,11 @@ uint64_t largest_node_mib(const struct cluster *c)
 
 static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 {
+	const struct node *disk_host = node_find_name(c, cmd->disk_host);
+
 	vm->restored = true;
+	if (disk_host && gate_open(c, GATE_RESTORE_DISK_HOST))
+		vm->fitness.disk_host = disk_host->id;
 	if (gate_open(c, GATE_VM_TASK) &&
 	    !snapshot_tree_decode(cmd->snapshots.data, cmd->snapshots.len, &vm->snapshots))
 		journal(c, SEV_NOTICE, "vm", vm->name, "snapshots", "not restored",

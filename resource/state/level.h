@@ -98,6 +98,7 @@
 	X(DISK_MOVE, 15, "moving disks to another storage")                                        \
 	X(LOCAL_STORAGE, 15, "local storages")                                                     \
 	X(CARRY_STOPPED, 17, "migrating a stopped VM with its local disks")                        \
+	X(RESTORE_DISK_HOST, 17, "a restored VM is tied to the host of its local disks")           \
 	X(DISK_GUESS, 17,                                                                          \
 	  "a first start without an answer ties no VM to a host without its disks")                \
 	X(BACKUP, 9, "backups of VMs")                                                             \

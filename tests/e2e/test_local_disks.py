@@ -33,14 +33,34 @@ def test_a_vm_takes_its_local_disks_along(lab, cluster):
 
 
 @pytest.mark.hosts(2)
-def test_a_restored_definition_finds_disks_that_have_moved(cluster):
+def test_a_restored_definition_finds_disks_that_have_moved(lab, cluster):
     add_storage(cluster)
     db = Writer(cluster, "db")
     cluster.run("backup", "/srv/vms/night.backup")
+    stale = on_host(lab, "host1", f"{OWN}/db.qcow2")
+    former = stale.read_bytes()
     db.move("host2")
     cluster.run("vm", "stop", "db", "--force", "--wait")
     cluster.run("vm", "remove", "db", "--wait")
-    assert f"disks in {OWN} on two hosts" in cluster.run("restore", "/srv/vms/night.backup", "--start", "--yes").stderr
+    restore = "restore", "/srv/vms/night.backup", "--start", "--yes"
+    stale.write_bytes(former)
+    refused(cluster, "both host1 and host2", *restore)
+    assert not cluster.vms()
+    stale.unlink()
+    cluster.run(*restore)
+    assert db.check() == "host2"
+
+    cluster.run("backup", "/srv/vms/night.backup")
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    cluster.run("vm", "remove", "db", "--wait")
+    stale.write_bytes(former)
+    lab.off("host2")
+    cluster.wait_node("host2", "offline", 2 * PATIENCE)
+    refused(cluster, "not started: host2", *restore)
+    refused(cluster, "its disk is on host2", "vm", "start", "db", "host1")
+    lab.on("host2")
+    cluster.run("vm", "start", "db")
+    db.copy_hosts = ["host1"]
     assert db.check() == "host2"
 
 
