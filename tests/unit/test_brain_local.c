@@ -66,6 +66,7 @@ Test(local, that_tie_ends_only_when_the_host_lacks_a_disk)
 	start_on_host1("web");
 	result(w, "web", HV_TIMEOUT, HV__OBSERVED__OBSERVED_UNKNOWN);
 	fenced_and_back(w, 1, "23", "123");
+	shows(1, 101);
 	cr_assert_eq(disk_host_after_failed_start("web", HV_HYPERVISOR), 1);
 	tick(w, 10000);
 	cr_assert_eq(disk_host_after_failed_start("web", HV_NOT_FOUND), 0);

@@ -62,7 +62,8 @@ def add(admin):
 
 def migrate(admin):
     vm = admin.pick(admin.model.vms)
-    admin.attempt("vm", "migrate", vm.name, "--wait", never=bool(vm.snapshots))
+    known = admin.cluster.vms()[vm.name]["disk_host"]
+    admin.attempt("vm", "migrate", vm.name, "--wait", must=vm.active or bool(known), never=bool(vm.snapshots) or vm.state == "saved")
 
 
 FIRST_ACTIONS = add, migrate, actions.create
