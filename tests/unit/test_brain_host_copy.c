@@ -103,6 +103,20 @@ static bool is_protected(void)
 	return all;
 }
 
+Test(host_copy, only_a_newer_round_shrinks_the_loss)
+{
+	replicate("db", 0);
+	tick(w, 20000);
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	tick(w, 200000);
+	round_us += 8 * HV_US_PER_S; /* the keeper's clock is 4 % slower */
+	answers("db", 3);
+	cr_assert_geq(DB->copy->loss_ms, 20000);
+	round_of("db");
+	cr_assert_eq(DB->copy->loss_ms, 0);
+}
+
 Test(host_copy, it_waits_for_its_level)
 {
 	world_free(w);

@@ -157,6 +157,20 @@ static void holder_says(struct cluster *c, struct vm *vm, struct copy_holder *h,
 	c->freed = true;
 }
 
+/* Cluster time may run fast and overstate the rest. So the loss shrinks only by what no clock's error explains. */
+static uint64_t loss_of(const struct cluster *c, const struct host_copy *k, uint64_t age_ms)
+{
+	uint64_t rested_ms = (c->now_us - k->rests_us) / HV_US_PER_MS;
+	uint64_t surely_ms =
+	    rested_ms * (100 - TIMING_CLOCK_PERCENT) / (100 + TIMING_CLOCK_PERCENT);
+	uint64_t likely_ms = age_ms > rested_ms ? age_ms - rested_ms : 0;
+	uint64_t most_ms = age_ms > surely_ms ? age_ms - surely_ms : 0;
+
+	if (!k->rests_us || likely_ms >= k->loss_ms || !gate_open(c, GATE_LOSS_DRIFT))
+		return likely_ms;
+	return most_ms < k->loss_ms ? most_ms : k->loss_ms;
+}
+
 /*
  * Cluster time may run slow, so the keeper's own clock measures the loss, once it has the duty from after
  * the VM's end. Inherited disks have no serial, and are at least as old as the log says.
@@ -165,12 +179,11 @@ static void take_round(struct cluster *c, struct host_copy *k, const Hv__Replica
 		       uint64_t at_us)
 {
 	uint64_t age_ms = seen->age_ms < REPLICA_AGE_MAX_MS ? seen->age_ms : REPLICA_AGE_MAX_MS;
-	uint64_t rested_ms = (c->now_us - k->rests_us) / HV_US_PER_MS;
 
 	if (seen->round_serial || age_ms > replica_age_ms(c, &k->rounds, c->now_us))
 		replica_set_age(c, &k->rounds, age_ms + CLOCK_SLACK_MS, at_us);
 	age_ms = replica_age_ms(c, &k->rounds, c->now_us);
-	k->loss_ms = age_ms > rested_ms ? age_ms - rested_ms : 0;
+	k->loss_ms = loss_of(c, k, age_ms);
 	k->round_id = seen->serial == k->rounds.serial ? seen->round_id : 0;
 	k->round_serial = seen->round_serial;
 }
