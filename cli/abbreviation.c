@@ -118,7 +118,7 @@ static const struct {
 	{"site remove", "force"},
 	{"replica add", "after-outage bandwidth bridge interval skip-disk storage timeout wait, tag, max-loss"},
 	{"replica set", "after-outage bandwidth bridge interval skip-disk storage, max-loss"},
-	{"replica remove", "timeout wait, tag"},
+	{"replica remove", "timeout wait, tag, force"},
 	{"replica test", "end folder force timeout wait"},
 	{"replica handover", "site stopped timeout wait, tag"},
 	{"replica failover", "dry-run point site stopped target timeout wait yes, tag"},

@@ -238,6 +238,7 @@ enum option_id {
 	OPT_SITE_ADDRESSES, /* site set --address */
 	OPT_SITE_AS,
 	OPT_SITE_FORCE, /* site remove --force */
+	OPT_COPY_FORCE, /* replica remove --force */
 	OPT_STAY_STOPPED,
 	OPT_OLDER_POINT, /* replica failover --point */
 	OPT_END,

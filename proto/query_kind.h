@@ -58,7 +58,7 @@ enum query_flag {
 	X(1520, CARRY, carry, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, 0) \
 	X(1740, CARRY_STOPPED, carry_stopped, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, QUERY_STREAM) \
 	X(1741, CARRY_CHECK, carry_check, MoveCheckQuery, move_check_query, MoveCheckAnswer, move_check_answer, OPERATOR, 30, QUERY_XML) \
-	X(1742, LOCAL_DISKS, local_disks, LocalDisksQuery, local_disks_query, LocalDisks, local_disks, ADMIN, 30, 0) \
+	X(1742, LOCAL_DISKS, local_disks, LocalDisksQuery, local_disks_query, LocalDisks, local_disks, ADMIN, 30, QUERY_XML) \
 	X(601, MOVE_CHECK, move_check, MoveCheckQuery, move_check_query, MoveCheckAnswer, move_check_answer, OPERATOR, 30, QUERY_GUEST | QUERY_XML) \
 	X(560, GUEST_INFO, guest_info, NoArguments, no_arguments, GuestInfo, guest_info, VIEWER, 30, QUERY_GUEST) \
 	X(561, GUEST_TIME, guest_time, NoArguments, no_arguments, GuestTime, guest_time, VIEWER, 20, QUERY_GUEST) \

@@ -2,6 +2,7 @@
 /* replica set, pause, resume, resync and remove. */
 #include "cli/replica/settings.h"
 
+#include "cli/query.h"
 #include "cli/replica/replicas.h"
 #include "cli/vm/labels.h"
 #include "proto/message.h"
@@ -197,6 +198,24 @@ enum hv_rc replica_send_tag(struct cli *cli, Hv__Command *command, char **tag, c
 	    cli, command, &(struct request_words){subject, done, "hvcluster tag list", NULL, NULL});
 }
 
+/* The brain refuses for a host that is away. A host of an older release cannot be asked. */
+static enum hv_rc check_own_disks(struct cli *cli, const char *vm)
+{
+	const struct host_query query = {.kind = HV_QUERY_LOCAL_DISKS, .vm = vm, .quiet = true};
+	_cleanup_free_ char *hint = hv_xasprintf(
+	    "stop the VM, then 'hvcluster replica failover %s'; --force deletes the copy", vm);
+	_cleanup_replies_ struct host_replies replies = {0};
+	enum hv_rc rc = cli_query_one(cli, &query, &replies);
+	const Hv__LocalDisks *disks = rc == HV_OK ? replies.at[0].body : NULL;
+
+	if (disks ? !*disks->missing : !replies.count || (rc != HV_IO && rc != HV_TIMEOUT))
+		return HV_OK;
+	return cli_fail(cli, HV_REFUSED, hint,
+			"the copy of VM '%s' may be all that is left: %s%s %s", vm,
+			replies.at[0].node, disks ? " lacks" : ":",
+			disks ? disks->missing : replies.at[0].text);
+}
+
 enum hv_rc cmd_replica_remove(struct cli *cli)
 {
 	Hv__Command command = HV__COMMAND__INIT;
@@ -211,6 +230,9 @@ enum hv_rc cmd_replica_remove(struct cli *cli)
 		return replica_send_tag(cli, &command, &remove.tag,
 					"selects no more VMs; those that are replicated stay so");
 	remove.vm = (char *)cli->args[0];
+	if (!cli->options.force && hv_name_valid(remove.vm) &&
+	    check_own_disks(cli, remove.vm) != HV_OK)
+		return HV_REFUSED;
 	return send_change(cli, &command,
 			   "removed; no disk is deleted at either site, but a copy on a host is");
 }

@@ -41,7 +41,7 @@ COMMAND("replica", "resync", "VM", "compare a VM's disks with the copy, and send
 	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync)
 COMMAND("replica", "remove", "VM", "end the replication of a VM; a copy on a host is deleted, one at a site stays",
 	"With --tag no more VMs are replicated for that tag. Those that are replicated already stay so.",
-	0, 1, OPTIONS(ACTS, OPT_REPLICA_TAG), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove)
+	0, 1, OPTIONS(ACTS, OPT_REPLICA_TAG, OPT_COPY_FORCE), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove)
 COMMAND("replica", "test", "VM", "start a clone of a copy without network, while replication goes on",
 	"Run it at the site that keeps the copy. The clone is called VM-test, and lies beside the copy.",
 	1, 1, OPTIONS(ACTS, OPT_END, OPT_FOLDER, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_replica_test)

@@ -23,5 +23,7 @@ char *copy_settings_warning(const struct cluster *c, const struct vm *vm,
 /* Fills in the fields that differ from those of a replica at another site. */
 void view_host_copy(const struct view *v, const struct vm *vm, Hv__ReplicaInfo *i);
 bool view_copy_has_old_disks(const struct vm *vm);
+/* Has the VM's host lost its disks, while the copy is whole? */
+bool view_copy_is_way_out(const struct cluster *c, const struct vm *vm);
 
 #endif

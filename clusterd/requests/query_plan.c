@@ -107,17 +107,22 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 			 Hv__ControlResponse *r)
 {
 	const struct vm *vm = cluster_vm_by_name(v->c, req->vm);
+	bool of_local_disks =
+	    req->kind == HV_QUERY_CARRY_CHECK || req->kind == HV_QUERY_LOCAL_DISKS;
 	_cleanup_free_ char *xml = NULL, *why = NULL;
 	size_t len;
 
 	if (!vm)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster vm list", "there is no VM '%s'",
 				 req->vm);
+	if (req->kind == HV_QUERY_LOCAL_DISKS &&
+	    !(vm->copy && (vm->copy->rounds.whole || vm->copy->rounds.whole_s)))
+		return view_fail(r, HV_NOT_FOUND, NULL, "the VM has no whole copy on a host");
 	plan->query->vm = hv_xstrdup(vm->name);
 	plan->query->uuid = hv_xstrdup(vm->uuid);
 	if (req->kind == HV_QUERY_USAGE)
 		return add_usage(v, vm, plan, r);
-	if (req->kind == HV_QUERY_MOVE_CHECK || req->kind == HV_QUERY_CARRY_CHECK)
+	if (req->kind == HV_QUERY_MOVE_CHECK || of_local_disks)
 		add_local_places(v, vm, plan->query);
 	if (req->kind == HV_QUERY_LEAVE_DEFINITION)
 		leave_on_host_if_lacking(v, vm, plan->query);
@@ -127,7 +132,7 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 		plan->query->xml = hv_xstrndup(xml, len);
 	}
 	if ((req->kind == HV_QUERY_LEAVE_DEFINITION || req->kind == HV_QUERY_VM_PLAN ||
-	     req->kind == HV_QUERY_CARRY_CHECK) &&
+	     of_local_disks) &&
 	    local_host(v->c, vm)) {
 		add_target(v, local_host(v->c, vm), plan);
 		return HV_OK;

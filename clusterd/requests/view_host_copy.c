@@ -4,6 +4,8 @@
 
 #include "proto/message.h"
 #include "resource/controller/host_copy/host_copy.h"
+#include "resource/placement/local_disks.h"
+#include "resource/placement/storage.h"
 
 bool view_copy_has_old_disks(const struct vm *vm)
 {
@@ -11,6 +13,20 @@ bool view_copy_has_old_disks(const struct vm *vm)
 		if (copy_has_old_disks(&vm->copy->holders[i]))
 			return true;
 	return false;
+}
+
+/* Hosts report a missing file only in words. */
+bool view_copy_is_way_out(const struct cluster *c, const struct vm *vm)
+{
+	const struct host_copy *k = vm->copy;
+	const struct node *n =
+	    k && k->rounds.whole && k->phase == COPY_KEPT && !vm->node ? local_host(c, vm) : NULL;
+	const struct vm disks = {.storage = (char *[]){(char *)local_place(c, vm)}, .n_storage = 1};
+
+	return n && (storage_lacking(c, &disks, n, NULL) ||
+		     (k->rounds.problem && !k->rounds.refusal &&
+		      strstr(k->rounds.problem, "cannot read /")) ||
+		     (vm->reason.text && strstr(vm->reason.text, "Cannot access storage file")));
 }
 
 /* Why no round is made; NULL: no cause is known. */
@@ -42,6 +58,9 @@ static char *remedy(const struct view *v, const struct vm *vm, bool automatic)
 		return hv_xasprintf(
 		    "bring %s back, which loses nothing; or hvcluster replica failover %s",
 		    view_node_name(v, k->source), vm->name);
+	if (view_copy_is_way_out(v->c, vm))
+		return hv_xasprintf("repair its storage on %s; or hvcluster replica failover %s",
+				    view_node_name(v, k->source), vm->name);
 	if (k->host && k->rounds.settings.paused)
 		return hv_xasprintf("hvcluster replica resume %s", vm->name);
 	if (view_copy_has_old_disks(vm))

@@ -26,7 +26,7 @@ static enum standing standing_of(const struct view *v, const struct vm *vm)
 	const struct vm_replica *r = any_replica(vm);
 	bool ended = vm->copy ? !vm->copy->host : replica_has_ended(v->c, r);
 
-	if (vm->copy && vm->copy->waits)
+	if (vm->copy && (vm->copy->waits || view_copy_is_way_out(v->c, vm)))
 		return DECIDE;
 	if (!ended &&
 	    (r->role == ROLE(TAKEN) || r->role == ROLE(SUPERSEDED) || both_have_discarded(r)))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* For `restore`: has this host the local disks of a VM? */
+/* For `restore` and `replica remove`: has this host the local disks of a VM? */
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/running/qemu_proc.h"
@@ -25,8 +25,7 @@ static const char *local_place_of(const Hv__LocalDisksQuery *request, const char
 	return *found ? found : NULL;
 }
 
-enum hv_rc query_local_disks(struct query *q, const Hv__LocalDisksQuery *request,
-			     Hv__LocalDisks *reply)
+static enum hv_rc look(struct query *q, const Hv__LocalDisksQuery *request, Hv__LocalDisks *reply)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
 
@@ -35,7 +34,7 @@ enum hv_rc query_local_disks(struct query *q, const Hv__LocalDisksQuery *request
 	kept_read(request->xml, strlen(request->xml), &kept);
 	if (*request->changes)
 		kept_read_changes(request->changes, strlen(request->changes), &kept);
-	for (size_t i = 0; i < kept.count && !*reply->found; i++) {
+	for (size_t i = 0; i < kept.count; i++) {
 		const struct kept *k = &kept.at[i];
 		const char *place = local_place_of(request, k->name);
 
@@ -47,9 +46,22 @@ enum hv_rc query_local_disks(struct query *q, const Hv__LocalDisksQuery *request
 		else if (errno != ENOENT)
 			return query_fail(q, HV_IO, NULL, "cannot read %s: %s", k->path,
 					  strerror(errno));
-		else if (!file_call(FILE_MODE, place, NULL))
-			reply->lacks_place = true;
+		else
+			message_set(&reply->missing, k->path);
+		reply->lacks_place |= *reply->missing && !file_call(FILE_MODE, place, NULL);
 	}
 	reply->runs = *reply->found && qemu_proc_find(request->uuid) > 0;
 	return HV_OK;
+}
+
+enum hv_rc query_local_disks(struct query *q, const Hv__LocalDisksQuery *request,
+			     Hv__LocalDisks *reply)
+{
+	Hv__LocalDisksQuery named = HV__LOCAL_DISKS_QUERY__INIT;
+
+	named.uuid = q->head->uuid;
+	named.xml = q->head->xml;
+	named.places = q->head->local_places;
+	named.n_places = q->head->n_local_places;
+	return look(q, *named.uuid ? &named : request, reply);
 }

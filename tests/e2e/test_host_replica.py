@@ -242,3 +242,18 @@ def test_old_disks_and_copies_stay_while_something_needs_them(lab, cluster):
     lab.exec("host1", "qemu-img", "create", "-u", "-f", "qcow2", "-F", "qcow2", "-b", copy, f"{OWN}/overlay", "8M")
     refused(cluster, f"is a backing file of {OWN}/overlay", "replica", "remove", "db", "--wait")
     assert on_host(lab, "host1", copy).exists()
+
+
+@pytest.mark.hosts(2)
+def test_the_copy_of_a_lost_disk_is_offered_and_not_removed(lab, cluster):
+    db = replicated(cluster)
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    on_host(lab, "host1", db.disks[0]).unlink()
+    refused(cluster, "all that is left: host1 lacks", "replica", "remove", "db")
+    refused(cluster, db.disks[0], "vm", "start", "db", "--wait")
+    wait_replica(cluster, state="decide")
+    wait_until(lambda: "starts it on its copy" in " ".join(cluster.run("vm", "explain", "db").stdout.split()), PATIENCE, "the remedy")
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    cluster.run("replica", "failover", "db", "--yes", "--wait")
+    cluster.run("vm", "start", "db", "--wait")
+    assert db.check() == "host2"
