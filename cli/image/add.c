@@ -189,7 +189,7 @@ enum hv_rc cmd_image_add(struct cli *cli)
 		return cli_fail(cli, HV_NOT_PERMITTED, "the same command with sudo",
 				"only root may add an image");
 	if (rc == HV_OK)
-		rc = image_look(cli, cli->options.image_storage, name, &place);
+		rc = image_look(cli, NULL, cli->options.image_storage, name, &place);
 	if (rc == HV_OK)
 		rc = check_place(cli, &place.at[0], name);
 	if (rc != HV_OK)

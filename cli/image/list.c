@@ -105,7 +105,7 @@ enum hv_rc cmd_image_list(struct cli *cli)
 static enum hv_rc find_unused(struct cli *cli, struct host_replies *found,
 			      const Hv__StoredImage **ret)
 {
-	enum hv_rc rc = image_find(cli, cli->args[0], found);
+	enum hv_rc rc = image_find(cli, NULL, cli->args[0], found);
 	_cleanup_free_ char *users = NULL, *hint = NULL;
 
 	if (rc != HV_OK)

@@ -46,11 +46,11 @@ enum hv_rc image_ask(struct cli *cli, struct host_query query, const char *stora
 	return rc == HV_OK || quiet ? rc : cli_query_report(cli, ret);
 }
 
-enum hv_rc image_look(struct cli *cli, const char *storage, const char *name,
+enum hv_rc image_look(struct cli *cli, const char *vm, const char *storage, const char *name,
 		      struct host_replies *ret)
 {
-	enum hv_rc rc =
-	    image_ask(cli, (struct host_query){.kind = HV_QUERY_IMAGE_LIST}, storage, name, ret);
+	enum hv_rc rc = image_ask(cli, (struct host_query){.kind = HV_QUERY_IMAGE_LIST, .vm = vm},
+				  storage, name, ret);
 	const Hv__ImageList *list = ret->at[0].body;
 
 	if (rc != HV_OK)
@@ -64,7 +64,7 @@ enum hv_rc image_look(struct cli *cli, const char *storage, const char *name,
 	return HV_OK;
 }
 
-enum hv_rc image_find(struct cli *cli, const char *word, struct host_replies *ret)
+enum hv_rc image_find(struct cli *cli, const char *vm, const char *word, struct host_replies *ret)
 {
 	_cleanup_free_ char *storage = storage_in(word);
 	const char *name = storage ? word + strlen(storage) + 1 : word;
@@ -77,7 +77,7 @@ enum hv_rc image_find(struct cli *cli, const char *word, struct host_replies *re
 	if (!*name || *word == '/')
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster image list",
 				"an image is named STORAGE:NAME, not '%.200s'", word);
-	rc = image_look(cli, storage, name, ret);
+	rc = image_look(cli, vm, storage, name, ret);
 	list = ret->at[0].body;
 	if (rc == HV_OK && !list->n_images)
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster image list",
@@ -85,10 +85,10 @@ enum hv_rc image_find(struct cli *cli, const char *word, struct host_replies *re
 	return rc;
 }
 
-enum hv_rc image_path(struct cli *cli, const char *word, char **ret)
+enum hv_rc image_path(struct cli *cli, const char *vm, const char *word, char **ret)
 {
 	_cleanup_replies_ struct host_replies found = {0};
-	enum hv_rc rc = image_find(cli, word, &found);
+	enum hv_rc rc = image_find(cli, vm, word, &found);
 	const Hv__ImageList *list = found.at[0].body;
 
 	if (rc != HV_OK)

@@ -179,7 +179,7 @@ static enum hv_rc read_file_word(struct cli *cli, const char *word, char **ret)
 				"unpack it first; 'vm create --image' does so itself",
 				"%s is compressed, and a VM cannot use it as it is", word);
 	if (image_is_named(word))
-		return image_path(cli, word, ret);
+		return image_path(cli, cli->args[0], word, ret);
 	if (image_kind_of(word) && !strchr(word, '/') && access(word, F_OK) != 0)
 		return cli_fail(cli, HV_NOT_FOUND, IMAGE_NAME_HINT, "%s: %s", word,
 				strerror(errno));

@@ -25,7 +25,7 @@ enum hv_rc new_vm_image(struct cli *cli, const char *path, char **field)
 	if (!path)
 		return HV_OK;
 	if (image_is_named(path)) {
-		enum hv_rc rc = image_path(cli, path, &real);
+		enum hv_rc rc = image_path(cli, NULL, path, &real);
 
 		if (rc == HV_OK)
 			message_set(field, real);

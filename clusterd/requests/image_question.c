@@ -6,6 +6,7 @@
 #include "clusterd/requests/rbd_use.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
 /* ---- storages, and the host */
@@ -235,8 +236,8 @@ static const struct node *plan_removal(const struct view *v, Hv__ImageQuestion *
 	return host;
 }
 
-enum hv_rc image_question(const struct view *v, Hv__Query *query, const struct node **ret_host,
-			  Hv__ControlResponse *r)
+enum hv_rc image_question(const struct view *v, const struct vm *user, Hv__Query *query,
+			  const struct node **ret_host, Hv__ControlResponse *r)
 {
 	_cleanup_message_ Hv__ImageQuery *asked =
 	    message_unpack(&hv__image_query__descriptor, query->body);
@@ -257,10 +258,17 @@ enum hv_rc image_question(const struct view *v, Hv__Query *query, const struct n
 	message_set(&q->name, asked->name);
 	add_storages(v->c, q);
 	if (*asked->storage || *asked->name) {
+		const struct storage *s;
+
 		keep_only(q, asked->storage);
 		if (!q->n_storages)
 			return fail_no_storage(v->c, asked->storage, r);
-		host = host_for(v->c, cluster_storage_by_name(v->c, q->storages[0]->name), self);
+		s = cluster_storage_by_name(v->c, q->storages[0]->name);
+		host = host_for(v->c, s, self);
+		/* Each host has other images there, and the VM that is to use one needs its own host's. */
+		if (user && !removes && s && s->kind == STORAGE_KIND_LOCAL &&
+		    (user->node || local_host(v->c, user)))
+			host = user->node ? cluster_node(v->c, user->node) : local_host(v->c, user);
 	}
 	if (removes)
 		host = plan_removal(v, q, host);

@@ -7,7 +7,7 @@
 #include "proto/query_kind.h"
 
 /* Fills query->images, and chooses a host that has the storage. A failure is written to `r`. */
-enum hv_rc image_question(const struct view *v, Hv__Query *query, const struct node **ret_host,
-			  Hv__ControlResponse *r);
+enum hv_rc image_question(const struct view *v, const struct vm *user, Hv__Query *query,
+			  const struct node **ret_host, Hv__ControlResponse *r);
 
 #endif

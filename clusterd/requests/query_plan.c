@@ -70,10 +70,11 @@ static enum hv_rc add_usage(const struct view *v, const struct vm *vm, Hv__Query
 	return rc;
 }
 
-static enum hv_rc add_images(const struct view *v, Hv__QueryPlan *plan, Hv__ControlResponse *r)
+static enum hv_rc add_images(const struct view *v, const char *vm, Hv__QueryPlan *plan,
+			     Hv__ControlResponse *r)
 {
 	const struct node *host = NULL;
-	enum hv_rc rc = image_question(v, plan->query, &host, r);
+	enum hv_rc rc = image_question(v, cluster_vm_by_name(v->c, vm), plan->query, &host, r);
 
 	if (rc == HV_OK)
 		add_target(v, host, plan);
@@ -240,7 +241,7 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 	if (req->kind == HV_QUERY_ADD_CHECK || req->kind == HV_QUERY_START_CHECK)
 		return add_need(v, req, plan, r);
 	if (kind->request == &hv__image_query__descriptor)
-		return add_images(v, plan, r);
+		return add_images(v, req->vm, plan, r);
 	if (req->kind == HV_QUERY_USAGE && !*req->vm)
 		return add_usage(v, NULL, plan, r);
 	return *req->vm ? add_vm(v, req, plan, r) : add_targets(v, req, plan, r);

@@ -204,6 +204,11 @@ void vm_migrate_failed(struct cluster *c, struct vm *vm, Hv__Observed source, bo
 	hv_node_id target = vm->target;
 	struct why why = WHY(MIGRATION_FAILED, .subject = node_name(c, target), .text = text);
 	const struct operation *req = request_of(c, vm);
+	_cleanup_free_ char *lost =
+	    node_is_member(node_get(c, target))
+		? NULL
+		: hv_xasprintf("%s was lost, so the VM stays on %s%s%s", node_name(c, target),
+			       node_name(c, vm->node), text && *text ? ": " : "", text ? text : "");
 
 	carry_end(c, vm, vm->node);
 	/* A target that is not a member reports its copy when it comes back; it is not fenced for
@@ -213,7 +218,7 @@ void vm_migrate_failed(struct cluster *c, struct vm *vm, Hv__Observed source, bo
 	if (!cancelled)
 		vm_migration_refused(c, vm, target);
 	if (req && op_request(req) == REQ_MIGRATE)
-		request_end(c, vm, rc == HV_OK ? HV_FAILED : rc, text);
+		request_end(c, vm, rc == HV_OK ? HV_FAILED : rc, lost ? lost : text);
 	vm_touch(c, vm);
 	if (source == HV__OBSERVED__OBSERVED_RUNNING) {
 		vm_running(c, vm, why);

@@ -125,6 +125,10 @@ def test_a_created_vm_moves_with_its_folder_and_seed(lab, cluster):
     cluster.host = "host2"
     cluster.run("vm", "stop", "web", "--force", "--wait")
     cluster.run("disk", "remove", "web", "vdb", "--delete")
+    on_host(lab, "host1", f"{OWN}/only.iso").write_bytes(data)
+    cluster.run("media", "insert", "web", "own:only.iso")
+    cluster.run("media", "eject", "web")
+    on_host(lab, "host1", f"{OWN}/only.iso").unlink()
     cluster.run("vm", "clone", "web", "twin", "--wait")
     cluster.run("vm", "start", "twin", "--wait")
     assert lab.guests() == {"twin": ["host1"]}

@@ -82,6 +82,14 @@ Test(local, a_failed_migration_drops_the_targets_copy)
 	cr_assert_eq(drop()->node, 2);
 }
 
+Test(local, a_lost_target_is_named_as_the_cause)
+{
+	vm_migrate(w, "db", "host2");
+	view(w, "13", "", false);
+	result(w, "db", HV_FAILED, RUNNING);
+	cr_assert(strstr(op(w, w->op)->text, "host2 was lost, so the VM stays on host1"));
+}
+
 Test(local, a_source_that_dies_keeps_the_disks)
 {
 	vm_migrate(w, "db", "host2");
