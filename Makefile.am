@@ -1571,7 +1571,7 @@ tests_integration_vm_backup_faulty_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=target_ope
 
 # The keeper of a copy on image files.
 check_PROGRAMS += tests/integration/vm_replica_faulty
-TESTS += tests/integration/keeper
+TESTS += tests/integration/keeper tests/integration/host_copy
 tests_integration_vm_replica_faulty_SOURCES = $(hypervisor_vm_replica_SOURCES) tests/integration/vm_replica_faulty.c
 tests_integration_vm_replica_faulty_LDADD = $(hypervisor_vm_replica_LDADD)
 tests_integration_vm_replica_faulty_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rename,--wrap=unlink,--wrap=program_start,--wrap=fsync,--wrap=statvfs,--wrap=clock_gettime
@@ -1969,6 +1969,7 @@ EXTRA_DIST = \
 	tests/integration/vm_backup.py tests/integration/repository tests/integration/repository_cases.py tests/integration/copy_cases.py \
 	tests/integration/content_cases.py tests/integration/lock_cases.py tests/integration/plan_cases.py \
 	tests/integration/alert_settings tests/integration/vm_replica.py tests/integration/keeper tests/compat/format1.replica \
+	tests/integration/host_copy tests/compat/level16.host-copy.xz \
 	tests/compat/format1.repository.tar.xz tests/compat/level10.repository.tar.xz tests/compat/level10.backup \
 	tests/fresh tests/lab/host tests/lab/lab tests/lab/lab-ceph tests/lab/labkit.py tests/lab/lib tests/machines tests/model tests/mutants tests/packages \
 	tests/runner tests/times tests/unit/with-limit tests/scenarios tests/sim/scenarios tests/sim/seeds tests/structure
