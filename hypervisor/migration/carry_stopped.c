@@ -84,10 +84,13 @@ static enum job_step begin_sending(struct step *s)
 
 enum job_step carry_send_step(struct step *s)
 {
-	const struct sending *sending = s->state;
+	struct sending *sending = s->state;
 
 	if (!sending)
 		return begin_sending(s);
+	/* Freeing the relay closes its socket, by which vm-files learns that the line has ended. */
+	if (sending->relay && program_wait(sending->relay, 0))
+		program_free(steal_ptr(sending->relay));
 	if (!program_poll(sending->files, s->job, "copying the disks"))
 		return JOB_WAIT;
 	return program_error(sending->files) ? JOB_DONE : step_done(s);

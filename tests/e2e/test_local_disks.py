@@ -50,7 +50,7 @@ def test_a_restored_definition_finds_disks_that_have_moved(lab, cluster):
     cluster.run(*restore)
     assert db.check() == "host2"
 
-    cluster.run("backup", "/srv/vms/night.backup")
+    cluster.run("backup", "/srv/vms/night.backup", "--overwrite")
     cluster.run("vm", "stop", "db", "--force", "--wait")
     cluster.run("vm", "remove", "db", "--wait")
     stale.write_bytes(former)
