@@ -243,6 +243,7 @@ libcontroller_a_SOURCES = \
 	resource/controller/admin_quorum_device.c \
 	resource/controller/admin_rule.c \
 	resource/controller/admin_storage.c \
+	resource/controller/admin_migrate.c \
 	resource/controller/admin_network.c \
 	resource/controller/admin_vm.c \
 	resource/controller/admin_vm_set.c \

@@ -32,6 +32,8 @@ struct answer admin_balance_cancel(struct cluster *c, const char *actor, struct 
 bool admin_op_cancellable(const struct cluster *c, const struct operation *op);
 /* May the VM be moved now, wherever to? */
 struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm);
+struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct vm *vm,
+				  const Hv__VmMigrate *cmd);
 /* May a VM get these attributes? */
 struct answer admin_check_attributes(const struct cluster *c, Hv__KeyValue *const *pairs, size_t n);
 

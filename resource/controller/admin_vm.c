@@ -6,7 +6,6 @@
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/stop_note.h"
 #include "resource/controller/tagging.h"
-#include "resource/controller/task/carry_stopped.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_attribute.h"
@@ -430,21 +429,15 @@ static bool is_worth_asking(const struct cluster *c, const struct vm *vm, const 
 	return false;
 }
 
-struct answer admin_vm_migrate(struct cluster *c, const char *actor, const Hv__VmMigrate *cmd)
+struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct vm *vm,
+				  const Hv__VmMigrate *cmd)
 {
-	struct vm *vm = vm_find_name(c, cmd->name);
 	const struct node *n = *cmd->node ? node_find_name(c, cmd->node) : NULL;
 	uint32_t how = cmd->save && gate_open(c, GATE_VM_SAVE) ? OP_F_SAVE : 0;
 	hv_node_id placed = 0;
 	struct answer a;
 	enum fit fit;
 
-	if (!vm)
-		return answer_no_vm(cmd->name);
-	if (*cmd->node && !n)
-		return answer_no_node(cmd->node);
-	if (carry_stopped_applies(c, vm))
-		return admin_carry_stopped(c, actor, cmd);
 	a = admin_check_migrate(c, vm);
 	if (a.rc != HV_OK)
 		return a;

@@ -189,7 +189,7 @@ step_what_cannot_start_says_why() {
 until complete
 start /run/t/bad.xml
 wait 1
-expect 1 HYPERVISOR ABSENT
+expect 1 NOT_FOUND ABSENT
 start /run/t/a.xml
 start /run/t/a-as-c.xml
 wait 2

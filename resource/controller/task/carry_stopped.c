@@ -4,7 +4,7 @@
 #include "proto/compat.pb-c.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/host_copy/host_copy.h"
-#include "resource/controller/task/task.h"
+#include "resource/controller/task/task_kind.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
@@ -123,36 +123,6 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 		return a;
 	return answer_no(HV_REFUSED, "hvcluster vm migrate VM --dry-run", "%s cannot take '%s': %s",
 			 n->name, vm->name, obstacle);
-}
-
-struct answer carry_stopped_check(const struct cluster *c, const struct vm *vm)
-{
-	Hv__VmTask task = HV__VM_TASK__INIT;
-
-	task.name = vm->name;
-	task.kind = (char *)task_carry.name;
-	return task_would_begin(c, &task);
-}
-
-struct answer admin_carry_stopped(struct cluster *c, const char *actor, const Hv__VmMigrate *cmd)
-{
-	const struct vm *vm = vm_find_name(c, cmd->name);
-	const struct node *n =
-	    *cmd->node ? node_find_name(c, cmd->node) : carry_stopped_pick(c, vm);
-	struct answer a = carry_stopped_check(c, vm);
-	Hv__VmTask task = HV__VM_TASK__INIT;
-	_cleanup_free_ char *summary = NULL;
-
-	if (a.rc != HV_OK)
-		return a;
-	if (!n)
-		return answer_no(HV_REFUSED, "the same command with --dry-run shows why",
-				 "no other host can take '%s'", vm->name);
-	task.name = vm->name;
-	task.kind = (char *)task_carry.name;
-	task.node = n->name;
-	task.summary = summary = hv_xasprintf("migrate to %s", n->name);
-	return admin_vm_task(c, actor, &task);
 }
 
 /* ---- the task */

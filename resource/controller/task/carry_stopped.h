@@ -12,13 +12,12 @@
 
 /* Does `vm migrate` mean this task? */
 bool carry_stopped_applies(const struct cluster *c, const struct vm *vm);
-/* The refusals that hold for any target. */
+/* admin_migrate.c: the refusals that hold for any target. */
 struct answer carry_stopped_check(const struct cluster *c, const struct vm *vm);
 /* Why the host cannot be the target, on the heap; or NULL. */
 char *carry_stopped_obstacle(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* The best target; NULL: there is none. */
 const struct node *carry_stopped_pick(const struct cluster *c, const struct vm *vm);
-struct answer admin_carry_stopped(struct cluster *c, const char *actor, const Hv__VmMigrate *cmd);
 bool carry_stopped_runs(const struct vm *vm);
 /* Does the step wait until the target has deleted a former copy, or has received another VM's disks? */
 bool carry_stopped_waits(const struct cluster *c, const struct vm *vm);

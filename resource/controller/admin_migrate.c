@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* `vm migrate` moves a guest, or only the local disks of a stopped VM. */
+#include "resource/controller/admin.h"
+#include "resource/controller/task/carry_stopped.h"
+#include "resource/controller/task/task.h"
+
+struct answer carry_stopped_check(const struct cluster *c, const struct vm *vm)
+{
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	task.name = vm->name;
+	task.kind = (char *)task_carry.name;
+	return task_would_begin(c, &task);
+}
+
+static struct answer migrate_stopped(struct cluster *c, const char *actor, const struct vm *vm,
+				     const Hv__VmMigrate *cmd)
+{
+	const struct node *n =
+	    *cmd->node ? node_find_name(c, cmd->node) : carry_stopped_pick(c, vm);
+	struct answer a = carry_stopped_check(c, vm);
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	_cleanup_free_ char *summary = NULL;
+
+	if (a.rc != HV_OK)
+		return a;
+	if (!n)
+		return answer_no(HV_REFUSED, "the same command with --dry-run shows why",
+				 "no other host can take '%s'", vm->name);
+	task.name = vm->name;
+	task.kind = (char *)task_carry.name;
+	task.node = n->name;
+	task.summary = summary = hv_xasprintf("migrate to %s", n->name);
+	return admin_vm_task(c, actor, &task);
+}
+
+struct answer admin_vm_migrate(struct cluster *c, const char *actor, const Hv__VmMigrate *cmd)
+{
+	struct vm *vm = vm_find_name(c, cmd->name);
+
+	if (!vm)
+		return answer_no_vm(cmd->name);
+	if (*cmd->node && !node_find_name(c, cmd->node))
+		return answer_no_node(cmd->node);
+	return carry_stopped_applies(c, vm) ? migrate_stopped(c, actor, vm, cmd)
+					    : admin_migrate_guest(c, actor, vm, cmd);
+}
