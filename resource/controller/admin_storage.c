@@ -4,6 +4,7 @@
 
 #include "proto/rbd_source.h"
 #include "resource/controller/task/carry_stopped.h"
+#include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -171,6 +172,60 @@ static const struct storage *shared_within(const struct cluster *c, const struct
 	return NULL;
 }
 
+/* Copies and old disks are found by their local storage's folder. */
+static struct answer refuse_copied(const struct vm *vm, const struct storage *now)
+{
+	return answer_no(HV_REFUSED, "'hvcluster replica remove' and 'replica discard' first",
+			 "VM '%s' has a replica or old disks in local storage '%s'", vm->name,
+			 now->name);
+}
+
+/* `s` would take the place of the local storage `now` for this VM. */
+static struct answer check_local_vm(const struct cluster *c, const struct vm *vm,
+				    const struct storage *now, const struct storage *s)
+{
+	const struct node *own = cluster_node(c, fitness_disk_host(vm));
+	const struct node *keeper = vm->copy ? cluster_node(c, vm->copy->host) : NULL;
+
+	if (s->kind != STORAGE_KIND_LOCAL && !shared_within(c, now))
+		return answer_no(
+		    HV_REFUSED,
+		    "the same command with --local; or 'hvcluster storage remove --force' first",
+		    "VM '%s' has local disks in storage '%s', which would not be local any more",
+		    vm->name, now->name);
+	if (own && s->kind == STORAGE_KIND_LOCAL && !storage_is_for(s, own->name))
+		return refuse_hosts(vm, s, own->name);
+	if (vm->copy && (s->kind != STORAGE_KIND_LOCAL || strcmp(s->place, now->place) != 0 ||
+			 (keeper && !storage_is_for(s, keeper->name))))
+		return refuse_copied(vm, now);
+	return answer_ok(0);
+}
+
+/* The storage `s` is added or removed. */
+static struct answer check_local_vms(const struct cluster *c, const struct storage *s, bool removed)
+{
+	struct answer a = check_migrations(c, s);
+
+	for (size_t i = 0; gate_open(c, GATE_LOCAL_STAYS) && i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+
+		for (size_t k = 0; a.rc == HV_OK && k < vm->n_storage; k++) {
+			const struct storage *now = cluster_storage_of(c, vm->storage[k]);
+
+			if (!now || now->kind != STORAGE_KIND_LOCAL ||
+			    (vm->media_places & 1U << k) ||
+			    !storage_lies_in(vm->storage[k], s->place) ||
+			    !storage_lies_in(s->place, now->place))
+				continue;
+			if (!removed)
+				a = check_local_vm(c, vm, now, s);
+			else if (vm->copy)
+				a = refuse_copied(vm, now);
+		}
+	}
+	return a;
+}
+
 static struct answer check_vms(const struct cluster *c, const struct storage *old,
 			       const struct storage *s)
 {
@@ -188,7 +243,7 @@ static struct answer check_vms(const struct cluster *c, const struct storage *ol
 			if (at[k] && !storage_is_for(s, node_name(c, at[k])) && would_use(c, vm, s))
 				return refuse_hosts(vm, s, node_name(c, at[k]));
 	}
-	return check_migrations(c, s);
+	return check_local_vms(c, s, false);
 }
 
 static struct answer check_others(const struct cluster *c, const struct storage *old,
@@ -292,7 +347,7 @@ struct answer admin_storage_remove(struct cluster *c, const char *actor,
 				 hv_name_valid(cmd->name) ? cmd->name : "?");
 	if (s->users && (!cmd->force || s->automatic || s->source))
 		return refuse_used(s);
-	a = check_migrations(c, s);
+	a = check_local_vms(c, s, true);
 	if (a.rc != HV_OK)
 		return a;
 	journal_why(c, SEV_NOTICE, "storage", s->name, storage_kind_name(s->kind), "removed",

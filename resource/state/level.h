@@ -99,6 +99,7 @@
 	X(LOCAL_STORAGE, 15, "local storages")                                                     \
 	X(CARRY_STOPPED, 17, "migrating a stopped VM with its local disks")                        \
 	X(RESTORE_DISK_HOST, 17, "a restored VM is tied to the host of its local disks")           \
+	X(LOCAL_STAYS, 17, "a local storage keeps the kind and the hosts that its VMs rely on")    \
 	X(DISK_GUESS, 17,                                                                          \
 	  "a first start without an answer ties no VM to a host without its disks")                \
 	X(BACKUP, 9, "backups of VMs")                                                             \

@@ -258,3 +258,35 @@ Test(host_copy, a_group_fails_over_only_as_a_whole)
 	replicate("web", 60);
 	cr_assert(is_protected());
 }
+
+Test(host_copy, no_change_of_the_storage_ends_a_replica)
+{
+	Hv__StorageRemove gone = HV__STORAGE_REMOVE__INIT;
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	replicate("db", 0);
+	vm_stop(w, "db", true);
+	all_succeed(w);
+	add_storage("folder");
+	assert_refused("would not be local");
+	add.name = gone.name = "own";
+	add.place = OWN;
+	add.kind = "local";
+	add.hosts = (char *[]){"host2", "host1", "host3"};
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	while (add.n_hosts < 3) {
+		add.n_hosts++;
+		command(w, &cmd);
+		if (add.n_hosts < 3)
+			assert_refused(add.n_hosts == 1 ? "on host1" : "has a replica");
+	}
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	gone.force = true;
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_REMOVE;
+	cmd.storage_remove = &gone;
+	command(w, &cmd);
+	assert_refused("has a replica");
+	cr_assert_eq(vm_copy_host(DB), 3);
+}

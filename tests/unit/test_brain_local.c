@@ -216,6 +216,7 @@ Test(local, a_shared_folder_is_not_copied_onto_itself)
 	assert_refused("in fact shared");
 	add_storage("local");
 	assert_refused("not local");
+	cr_assert_eq(add_storage("folder"), HV_OK, "%s", w->text);
 }
 
 Test(local, a_work_folder_there_does_not_tie_a_vm_on_ceph)
