@@ -184,7 +184,7 @@ enum hv_rc cmd_replica_discard(struct cli *cli)
 
 	if (rc != HV_OK || cli->options.dry_run)
 		return rc;
-	return send_switch(cli, HV__REPLICA_SWITCH__HOW__DISCARD, "its former disks are discarded");
+	return send_switch(cli, HV__REPLICA_SWITCH__HOW__DISCARD, "former disks discarded");
 }
 
 enum hv_rc cmd_replica_release(struct cli *cli)

@@ -3,6 +3,7 @@
 
 #include "hypervisor/definition/places.h"
 #include "proto/message.h"
+#include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
 
 /* NULL: it is on none. */
@@ -143,6 +144,23 @@ static Hv__LackedStorage *lacked_of(const struct storage *s, const struct node *
 	return lacked;
 }
 
+/* A disk on local storage can lie only on files that its own host has. */
+static bool may_have_users(const struct cluster *c, const struct storage *s,
+			   const struct hosts *hosts)
+{
+	for (size_t i = 0; s->kind == STORAGE_KIND_LOCAL && i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+		bool there = !fitness_disk_host(vm) || vm->target;
+
+		for (size_t k = 0; k < hosts->count; k++)
+			there |= hosts->at[k]->id == fitness_disk_host(vm);
+		for (size_t k = 0; there && k < vm->n_storage; k++)
+			if (storage_lies_in(vm->storage[k], s->place))
+				return true;
+	}
+	return s->kind != STORAGE_KIND_LOCAL;
+}
+
 void need_storages_add(const struct cluster *c, Hv__NeedQuestion *q, const struct node *host)
 {
 	struct hosts hosts = {0};
@@ -157,7 +175,7 @@ void need_storages_add(const struct cluster *c, Hv__NeedQuestion *q, const struc
 
 		if (has_now(s, host) || storage_standing(s, host) == STANDING_WAITING)
 			MESSAGE_APPEND(q, places, hv_xstrdup(s->place));
-		if (is_doubt(s, host, &hosts))
+		if (is_doubt(s, host, &hosts) && (has_now(s, host) || may_have_users(c, s, &hosts)))
 			MESSAGE_APPEND(q, lacked, lacked_of(s, host, better));
 	}
 }

@@ -160,6 +160,10 @@ enum hv_rc usage_question(const struct view *v, const struct vm *vm, Hv__Query *
 				 "there is no such storage");
 	if (!host || !v->kept)
 		return view_fail(r, HV_NO_QUORUM, NULL, "this host knows no hosts yet");
+	if (vm && local_host_name(v->c, vm) && !local_host(v->c, vm))
+		return view_fail(r, HV_NODE_LOST, "hvcluster status",
+				 "its local disks are on %s, which is not online",
+				 local_host_name(v->c, vm));
 	if (!vm && !kept_cache_fill(v->kept, v->c))
 		return view_fail(r, HV_TRY_AGAIN, "the same command again",
 				 "clusterd is still reading the VMs' definitions");

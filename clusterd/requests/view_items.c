@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/requests/host_copy.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
@@ -81,12 +80,6 @@ static char *vm_reason_text(const struct cluster *c, const struct vm *vm)
 		return view_str(site_text(c));
 	if (went_down && cluster_arm(c) != ARMED)
 		return view_str("shut down with its host, and waits for 'hvcluster arm'");
-	if (vm->copy && vm->intent == INTENT_STARTED && view_copy_is_way_out(c, vm)) {
-		_cleanup_free_ char *why = reason_sentence(&vm->reason);
-
-		return hv_xasprintf("%s. 'hvcluster replica failover %s' starts it on its copy",
-				    why, vm->name);
-	}
 	return reason_text(&vm->reason);
 }
 

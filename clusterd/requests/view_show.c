@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* One VM, one node, one operation. */
 #include "clusterd/requests/clash.h"
+#include "clusterd/requests/host_copy.h"
 #include "clusterd/requests/templates.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
@@ -77,6 +78,12 @@ static char **explain_lines(const struct view *v, const struct vm *vm, size_t *r
 	char **lines = brain_explain_vm(v->c, vm, ret_n);
 	_cleanup_free_ char *clash = clash_disk_of(v->c, vm);
 
+	if (view_copy_is_way_out(v->c, vm)) {
+		lines = hv_xrealloc(lines, *ret_n + 1, sizeof(*lines));
+		lines[(*ret_n)++] = hv_xasprintf("Its host cannot read its disks. 'hvcluster "
+						 "replica failover %s' starts it on its copy.",
+						 vm->name);
+	}
 	if (!clash)
 		return lines;
 	lines = hv_xrealloc(lines, *ret_n + 1, sizeof(*lines));

@@ -18,6 +18,8 @@ const char *migrate_hint(const char *error, bool encrypted)
 	    {"x509", SEE_PKI, true},
 	    {".pem", SEE_PKI, true},
 	    {"': Permission denied", "; QEMU's user needs the same uid on both hosts", false},
+	    {"failed: No space left",
+	     "; the target's local storage is full: make room there, and migrate again", false},
 	    {"cannot migrate domain: ", GO_COLD, false}, /* QEMU's messages about its devices */
 	    {"cannot migrate a domain with", GO_COLD, false},
 	    {"cannot be migrated", GO_COLD, false},

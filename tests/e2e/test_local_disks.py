@@ -58,6 +58,8 @@ def test_a_restored_definition_finds_disks_that_have_moved(lab, cluster):
     cluster.wait_node("host2", "offline", 2 * PATIENCE)
     refused(cluster, "not started: host2", *restore)
     refused(cluster, "its disk is on host2", "vm", "start", "db", "host1")
+    listed = cluster.run("disk", "list", "db")
+    assert "host2, which is not online" in listed.stdout + listed.stderr
     lab.on("host2")
     cluster.run("vm", "start", "db")
     db.copy_hosts = ["host1"]

@@ -36,11 +36,14 @@ def test_a_stopped_vm_and_a_template_move(lab, cluster):
     cluster.run("vm", "start", "db", "--wait")
     assert db.check() == "host2"
 
+    lab.exec("host1", "mkdir", "/var/small")        # host2 lacks it, and cannot have the bases of its disks
+    cluster.run("storage", "add", "small", "/var/small", "--local")
+    Writer(cluster, "other", "/var/small/other.qcow2")
     cluster.run("set", "vm_folder", OWN)
     cluster.run("vm", "clone", "db", "model", "--live", "--wait")
     cluster.run("vm", "template", "model")
     cluster.run("vm", "migrate", "model", "--wait")
-    cluster.run("vm", "clone", "model", "thin", "--wait")
+    assert "holds up a drain" in cluster.run("vm", "clone", "model", "thin", "--wait").stderr
     assert cluster.vms()["thin"]["disk_host"] == "host1"
     refused(cluster, "VM thin", "vm", "migrate", "model", "--wait")
     refused(cluster, "has a backing file", "vm", "migrate", "thin", "--wait")

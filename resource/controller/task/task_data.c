@@ -37,8 +37,8 @@ void task_set_data(struct vm *vm, const ProtobufCMessage *data)
 char *task_disks_apart(const struct cluster *c, const struct vm *vm)
 {
 	return hv_xasprintf(
-	    "VM '%s' has a disk on %s only, and no other host can work on its files. Try again "
-	    "on that host, when it and its storages are there",
+	    "VM '%s' has a disk on %s only, and no other host can work on its files. Give the "
+	    "command on that host; it must be online and have the VM's storages",
 	    vm->name, node_name(c, fitness_disk_host(vm)));
 }
 
