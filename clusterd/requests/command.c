@@ -139,6 +139,16 @@ static void give_storage(const struct cluster *c, Hv__VmAdd *add, const struct d
 	cluster_places_trim(c, add->storage, &add->n_storage);
 }
 
+static void warn(struct command_plan *plan, char *text)
+{
+	_cleanup_free_ char *before = plan->warning, *more = text;
+
+	if (!more)
+		plan->warning = steal_ptr(before);
+	else
+		plan->warning = before ? hv_xasprintf("%s; %s", before, more) : steal_ptr(more);
+}
+
 /* If the name is taken, the brain refuses the command with a better message. */
 static enum hv_rc check_clash(const struct cluster *c, const Hv__VmAdd *add,
 			      struct command_plan *plan)
@@ -151,18 +161,8 @@ static enum hv_rc check_clash(const struct cluster *c, const Hv__VmAdd *add,
 			     "<shareable/> or <readonly/> in both";
 		return HV_REFUSED;
 	}
-	plan->warning = clash_mac(c, add->uuid, add->xml);
+	warn(plan, clash_mac(c, add->uuid, add->xml));
 	return HV_OK;
-}
-
-static void warn(struct command_plan *plan, char *text)
-{
-	_cleanup_free_ char *before = plan->warning, *more = text;
-
-	if (!more)
-		plan->warning = steal_ptr(before);
-	else
-		plan->warning = before ? hv_xasprintf("%s; %s", before, more) : steal_ptr(more);
 }
 
 #define IS_MOVED_COLD "is shut down and started elsewhere when it has to leave its host"

@@ -184,18 +184,37 @@ static void discard(const Hv__ReplicaDuty *duty, const char *folder)
 	folder_discard(folder, duty->uuid);
 }
 
-/* The keeper's state is left out, so that a failover, which leaves only that, waits for no search. */
+static void forget_files(Hv__NeedQuestion *q, size_t but)
+{
+	while (q->n_files > but)
+		free(q->files[--q->n_files]);
+}
+
+/*
+ * A copy that has become the VM's files needs no search: a failover has taken its disks, and a migration
+ * has made hard links to them. The names of the keeper's own files begin with the UUID.
+ */
 static void add_to_question(const Hv__ReplicaDuty *duty, const char *folder)
 {
+	Hv__NeedQuestion *q = duty->keep->need;
+	bool has_disk = strstr(folder, "/" OLD_DISKS_FOLDER);
+	size_t before = q->n_files;
 	DIR *dir = opendir(folder);
+	struct stat st;
 
 	if (!dir)
 		fail_errno("read", folder);
-	for (const struct dirent *e; (e = readdir(dir));)
-		if (*e->d_name != '.' && (strncmp(e->d_name, duty->uuid, HV_UUID_LEN) != 0 ||
-					  !(duty->keep->chores & CHORE_INSTALL)))
-			MESSAGE_APPEND(duty->keep->need, files, path_join(folder, e->d_name));
+	for (const struct dirent *e; (e = readdir(dir));) {
+		if (*e->d_name == '.')
+			continue;
+		MESSAGE_APPEND(q, files, path_join(folder, e->d_name));
+		has_disk |= path_has_suffix(e->d_name, ".qcow2") &&
+			    strncmp(e->d_name, duty->uuid, HV_UUID_LEN) != 0 &&
+			    (fstatat(dirfd(dir), e->d_name, &st, 0) != 0 || st.st_nlink == 1);
+	}
 	closedir(dir);
+	if (!has_disk)
+		forget_files(q, before);
 }
 
 /*
@@ -215,8 +234,7 @@ static bool may_delete(const Hv__ReplicaDuty *duty, const char *prefix, enum swe
 	message_set(&q->way_out, is_copy ? "delete its folder when nothing needs it"
 					 : "repeat the command when nothing needs them");
 	packed = message_pack(&q->base);
-	while (q->n_files)
-		free(q->files[--q->n_files]);
+	forget_files(q, 0);
 	report();
 	program_run(
 	    program_start((const char *const[]){program, "need", NULL}, packed.data, packed.len),
