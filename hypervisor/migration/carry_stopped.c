@@ -125,16 +125,18 @@ static void receive(const struct query *q, Hv__Carry carry)
 enum hv_rc query_carry_stopped(struct query *q, const Hv__CanRunQuery *request,
 			       Hv__CanRunAnswer *reply)
 {
-	enum hv_rc rc = request->carry && request->carry->stopped && request->carry->migration
-			    ? query_can_run(q, request, reply)
-			    : query_fail(q, HV_BAD_INPUT, NULL, "the query names no files");
+	const Hv__Carry *carry = request->carry;
+	enum hv_rc rc;
 
+	if (!carry || !carry->stopped || !carry->migration)
+		return query_fail(q, HV_BAD_INPUT, NULL, "the query names no files");
+	rc = query_can_run(q, request, reply);
 	if (rc != HV_OK)
 		return rc;
 	if (reply->n_obstacles)
 		return query_fail(q, HV_OBSTACLE, NULL, "%s", reply->obstacles[0]->text);
 	query_leave_libvirt(q);
 	if (query_reply(q, HV_OK, &reply->base))
-		receive(q, *request->carry);
+		receive(q, *carry);
 	return HV_OK;
 }
