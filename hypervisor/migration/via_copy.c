@@ -9,7 +9,9 @@
 #include "proto/message.h"
 #include "proto/replicawire.pb-c.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <qb/qblog.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -57,13 +59,14 @@ void via_copy_begin(struct via_copy *v, const struct job *j)
 }
 
 /* Without the mark a repeated job only does more than is needed, or fails. */
-static bool settle(struct via_copy *v, const struct job *j)
+static void settle(struct via_copy *v, const struct job *j)
 {
 	_cleanup_free_ char *path = mark_path(j), *text = mark_text(j, v->note);
 
 	v->owes = false;
 	unlink(path);
-	return symlink(text, path) == 0;
+	if (symlink(text, path) != 0)
+		qb_log(LOG_WARNING, "cannot create %s: %s", path, strerror(errno));
 }
 
 /* ---- the sender */
