@@ -11,6 +11,8 @@
 #include <errno.h>
 #include <string.h>
 
+#define QEMU_8_2 8002000
+
 static _noreturn_ void fail_libvirt(const struct live *l, const char *what)
 {
 	_cleanup_free_ char *why = hv_xstrdup(conn_error());
@@ -92,6 +94,31 @@ static uint64_t size_of(const struct live *l, const char *name, const json_t *no
 	return info.capacity;
 }
 
+static bool has_iothread(const struct live *l, xmlNodePtr disk)
+{
+	TREE_NAMED (controller, tree_section(l->doc, "devices"), "controller")
+		if (tree_is(controller, NULL, "type", tree_get(disk, "target", "bus")) &&
+		    tree_is(controller, NULL, "index", tree_get(disk, "address", "controller")))
+			return *tree_get(controller, "driver", "iothread");
+	return *tree_get(disk, "driver", "iothread");
+}
+
+/* QEMU 7.2 aborts in nbd_blockdev_client_closed() when a reader of such a disk hangs up. */
+static void check_iothread(const struct live *l, xmlNodePtr disk)
+{
+	unsigned long version;
+
+	if (!has_iothread(l, disk))
+		return;
+	if (virConnectGetVersion(virDomainGetConnect(l->domain), &version) != 0)
+		fail_libvirt(l, "QEMU's version");
+	if (version < QEMU_8_2)
+		fail(HV_REFUSED,
+		     "disk %s has an I/O thread, and reading it would crash this QEMU: take "
+		     "'iothread' out with 'hvcluster vm edit', then stop and start the VM",
+		     device_key(disk));
+}
+
 static void add_live_disk(struct live *l, const char *name)
 {
 	xmlNodePtr top = device_find(l->doc, name);
@@ -100,6 +127,7 @@ static void add_live_disk(struct live *l, const char *name)
 		fail(HV_LIMIT, "the VM has more than %d disks", FILES_MAX);
 	if (!top)
 		fail(HV_TRY_AGAIN, "the running VM has no disk %s", name);
+	check_iothread(l, top);
 	l->disks[l->count] = (struct live_disk){.name = name,
 						.layer = device_source(top),
 						.top = top,

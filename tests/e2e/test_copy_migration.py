@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import signal
 import subprocess
 import time
@@ -11,10 +12,10 @@ import pytest
 from backups import Backups, write
 from drills.phases import Hold, processes, qemus, send
 from labkit import PATIENCE, wait_until
-from local_disks import OWN, files, on_host, refused
+from local_disks import OWN, Writer, add_storage, files, on_host, refused
 from recorder import records_of
 from support import boots
-from test_host_replica import local_recorder, replicated, wait_replica, wait_round
+from test_host_replica import local_recorder, replica, replicated, wait_replica, wait_round
 
 pytestmark = pytest.mark.hosts(2)
 DIFFERENCE, WHOLE = "only what the copy lacked", "whole disks, as the copy was of no use"
@@ -161,3 +162,21 @@ def test_the_guest_waits_for_its_last_writes_and_the_history_says_so(lab, cluste
     db.write()      # a QEMU with outdated tables would put this over the last writes
     assert check_copy(db) == "host2"
     assert max(pauses_ms(cluster)) >= 3000 and len(boots(lab, "db")) == 1
+
+
+def test_a_disk_with_an_io_thread_does_not_crash_qemu(lab, cluster):
+    def with_thread(xml):       # SeaBIOS sets the disk up, which starts the thread
+        xml = re.sub(r"<loader.*</loader>|<feature .*?/>", "", xml)
+        return xml.replace("<devices>", "<iothreads>1</iothreads><devices>").replace("cache=", "iothread='1' cache=")
+    add_storage(cluster)
+    db = Writer(cluster, "db", options=["--accel", "qemu"], edit=with_thread)
+    db.copy_hosts = lab.hosts
+    cluster.run("replica", "add", "db", "host2")
+    cluster.run("vm", "migrate", "db", "host2", "--wait")
+    if "QEMU 7." in lab.exec("host2", "virsh", "version").stdout:
+        wait_until(lambda: "has an I/O thread" in replica(cluster)["text"], PATIENCE, "the refusal")
+        assert said(cluster, WHOLE) == 1
+    else:
+        wait_round(cluster)
+        assert said(cluster, DIFFERENCE) == 1
+    assert db.check() == "host2" and not said(cluster, "QEMU process ended")
