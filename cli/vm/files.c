@@ -4,6 +4,7 @@
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
+#include "cli/vm/write_check.h"
 #include "proto/clock.h"
 
 #include <inttypes.h>
@@ -79,7 +80,10 @@ enum hv_rc cmd_vm_template(struct cli *cli)
 	Hv__VmTask task =
 	    task_of(cli, "template", undo ? "make it a VM again" : "make it a template");
 	Hv__VmTemplate data = HV__VM_TEMPLATE__INIT;
+	enum hv_rc rc = undo ? write_check_template(cli, task.name) : HV_OK;
 
+	if (rc != HV_OK)
+		return rc;
 	data.undo = undo;
 	cli->options.wait = true; /* a refusal because of thin clones is the task's result */
 	return cli_task(cli, &task, &data.base, undo ? "made a VM again" : "made a template");
@@ -91,11 +95,13 @@ enum hv_rc cli_delete_vm(struct cli *cli)
 			      ? task_of(cli, "delete", "remove with its disks")
 			      : task_of(cli, "abandon", "remove without its disks");
 	Hv__VmFiles files = HV__VM_FILES__INIT;
+	enum hv_rc rc;
 
 	/* A whole VM is too much to lose by a slip in a script. */
 	if (!cli->options.yes && !confirm_is_possible(cli))
 		return cli_fail(cli, HV_USAGE, "the same command with --yes",
 				"there is no terminal to ask on; nothing was deleted");
 	files.stop_first = cli->options.stop_first;
-	return cli_task(cli, &task, &files.base, "removed");
+	rc = cli->options.delete_disks ? write_check_template(cli, task.name) : HV_OK;
+	return rc == HV_OK ? cli_task(cli, &task, &files.base, "removed") : rc;
 }

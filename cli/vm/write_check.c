@@ -119,6 +119,31 @@ enum hv_rc write_check_copy(struct cli *cli, const char *vm)
 	return rc == HV_OK ? rc : warn(cli, why);
 }
 
+enum hv_rc write_check_template(struct cli *cli, const char *vm)
+{
+	const struct host_query query = {
+	    .kind = HV_QUERY_START_CHECK, .vm = vm, .all = true, .quiet = true};
+	_cleanup_replies_ struct host_replies replies = {0};
+	enum hv_rc rc = cli_check_name(cli, "VM", vm);
+	const char *why = "";
+
+	if (rc != HV_OK)
+		return rc;
+	ask(cli, &query, &replies, &why);
+	if (replies.result != CLIENT_ANSWERED)
+		return cli_query_report(cli, &replies);
+	for (const struct host_reply *h = replies.at; h < replies.at + replies.count; h++)
+		if (h->rc == HV_REFUSED)
+			return cli_fail(cli, h->rc, NULL, "on %s: %s", h->node, h->text);
+	for (const struct host_reply *h = replies.at; h < replies.at + replies.count; h++)
+		if (h->rc != HV_OK)
+			cli_note(
+			    cli,
+			    "warning: %s was not searched for the disks of removed thin clones: %s",
+			    h->node, h->text);
+	return HV_OK;
+}
+
 enum hv_rc write_check_overlay(struct cli *cli, const Hv__VmOverlay *overlay)
 {
 	Hv__AddCheck check = HV__ADD_CHECK__INIT;

@@ -17,7 +17,9 @@ enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, bool runs);
 enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late);
 /* The same before the other site's rounds write to a VM's disks. */
 enum hv_rc write_check_copy(struct cli *cli, const char *vm);
-/* The same for the files that `vm overlay` names. */
+/* Before a template becomes a VM or is deleted: asks all hosts. Any other VM passes. */
+enum hv_rc write_check_template(struct cli *cli, const char *vm);
+/* As before a start, for the files that `vm overlay` names. */
 enum hv_rc write_check_overlay(struct cli *cli, const Hv__VmOverlay *overlay);
 
 #endif

@@ -9,6 +9,7 @@
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "resource/controller/task/snapshot_plan.h"
+#include "resource/state/storage.h"
 
 #include <string.h>
 
@@ -327,6 +328,7 @@ static void of_branch(const struct asking *a)
 	a->q->vms_only = true;
 }
 
+#define FREE_TEMPLATE "delete the thin clones first, or make a VM with 'vm clone --full'"
 #define KEEP_SNAPSHOTS "leave the snapshots as they are while it is needed"
 
 static const struct row {
@@ -336,8 +338,7 @@ static const struct row {
 } rows[] = {
     {"files-check-delete", of_delete, "leave out --delete-disks"},
     {"files-delete", of_delete, "leave out --delete-disks"},
-    {"template-check", of_template,
-     "delete the thin clones first, or make a VM with 'vm clone --full'"},
+    {"template-check", of_template, FREE_TEMPLATE},
     {"change-check", of_change, "leave this file as it is"},
     {"change-delete", of_detached, "keep the file, which is detached now"},
     {"replace-check", of_replace, "restore only the disks, with --disk"},
@@ -386,11 +387,18 @@ static void add_vm(Hv__NeedQuestion *q, const struct vm *vm, const struct kept_l
 	add_snapshots(q, vm, kept);
 }
 
+static void add_vms_but(const struct kept_cache *cache, const struct cluster *c,
+			const struct vm *vm, Hv__NeedQuestion *q)
+{
+	for (size_t i = 0; i < cluster_vm_count(c); i++)
+		if (cluster_vm_at(c, i) != vm)
+			add_vm(q, cluster_vm_at(c, i), kept_cache_of(cache, cluster_vm_at(c, i)));
+}
+
 void need_question_add_vms(const struct kept_cache *cache, const struct cluster *c,
 			   Hv__NeedQuestion *q)
 {
-	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		add_vm(q, cluster_vm_at(c, i), kept_cache_of(cache, cluster_vm_at(c, i)));
+	add_vms_but(cache, c, NULL, q);
 }
 
 bool need_question(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
@@ -409,9 +417,32 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 	if (!q->n_files && !q->n_attached && row->fill != of_branch)
 		return true;
 	message_set(&q->way_out, row->way_out);
-	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		if (cluster_vm_at(c, i) != vm)
-			add_vm(q, cluster_vm_at(c, i), kept_cache_of(cache, cluster_vm_at(c, i)));
+	add_vms_but(cache, c, vm, q);
+	*ret = steal_ptr(q);
+	return true;
+}
+
+bool need_question_of_template(struct kept_cache *cache, const struct cluster *c,
+			       const struct vm *vm, Hv__NeedQuestion **ret)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	*ret = NULL;
+	if (!vm || !vm->is_template)
+		return true;
+	if (!kept_cache_fill(cache, c))
+		return false;
+	of_template(&(struct asking){.vm = vm, .kept = kept_cache_of(cache, vm), .q = q});
+	for (size_t i = 0; i < cluster_storage_count(c); i++) {
+		const struct storage *s = cluster_storage_at(c, i);
+
+		if (*s->place == '/' && !s->marker)
+			MESSAGE_APPEND(q, places, hv_xstrdup(s->place));
+	}
+	if (!q->n_files || !q->n_places)
+		return true;
+	message_set(&q->way_out, FREE_TEMPLATE);
+	add_vms_but(cache, c, vm, q);
 	*ret = steal_ptr(q);
 	return true;
 }

@@ -25,6 +25,9 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
  */
 bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 			     const Hv__AddCheck *add, Hv__NeedQuestion **ret);
+/* The same for all hosts, before a template ends: only each can search its own storages for clones. */
+bool need_question_of_template(struct kept_cache *cache, const struct cluster *c,
+			       const struct vm *vm, Hv__NeedQuestion **ret);
 /* Adds what each VM keeps to `others`, after kept_cache_fill(). */
 void need_question_add_vms(const struct kept_cache *cache, const struct cluster *c,
 			   Hv__NeedQuestion *q);

@@ -153,11 +153,15 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 	const struct vm *vm = add ? NULL : cluster_vm_by_name(v->c, req->vm);
 	const struct node *host = cluster_node(v->c, v->self);
 
-	if (host && v->kept && !need_question_of_writer(v->kept, v->c, vm, add, &plan->query->need))
+	if (host && v->kept &&
+	    !(req->all ? need_question_of_template(v->kept, v->c, vm, &plan->query->need)
+		       : need_question_of_writer(v->kept, v->c, vm, add, &plan->query->need)))
 		return view_fail(r, HV_TRY_AGAIN, "the same command again",
 				 "clusterd is still reading the VMs' definitions");
 	if (!plan->query->need)
 		return view_fail(r, HV_NOT_FOUND, NULL, "there is no file to check");
+	if (req->all)
+		return add_targets(v, req, plan, r);
 	host = local_host(v->c, vm) ? local_host(v->c, vm)
 				    : need_storages_host(v->c, plan->query->need, host);
 	need_storages_add(v->c, plan->query->need, host);

@@ -282,6 +282,19 @@ def test_a_restored_template_that_has_run_gives_no_outdated_clone(storages):
     gold.clone("new").check("ceph")
 
 
+@pytest.mark.parametrize("host", ["host1", "host2"])
+def test_a_removed_clone_on_any_host_keeps_its_template(storages, host):
+    gold = storages.create("gold", "shared")
+    gold.do("template")
+    storages.cluster.run("vm", "clone", "gold", "thin", "--storage", "own", "--wait", host=host)
+    thin = gold.as_now("thin")
+    file = thin.source()
+    thin.do("remove")
+    for words in ["untemplate"], ["remove", "--delete-disks", "--yes"]:
+        gold.refuses(f"is a backing file of {file}", *words)
+    storages.lab.exec(host, "rm", "-r", os.path.dirname(file))
+
+
 def test_a_disk_is_added_in_a_storage_of_any_kind(storages):
     vm = storages.create("db", "own")
     for kind in "shared", "own":
