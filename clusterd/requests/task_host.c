@@ -123,6 +123,26 @@ static enum hv_rc check_named(const struct cluster *c, Hv__VmTask *task, struct 
 	return HV_OK;
 }
 
+/* A backup or a removal is accepted while its pool hangs or is full. */
+static void warn_of_wait(const struct cluster *c, const struct vm *vm, struct command_plan *plan)
+{
+	const struct needs needs = {.vm = vm};
+	const struct node *n = vm && vm->node ? cluster_node(c, vm->node) : any_host(c, &needs);
+	const struct storage *s = n ? lacking(c, &needs, n) : NULL;
+
+	if (s && s->kind == STORAGE_KIND_RBD && !plan->warning)
+		plan->warning =
+		    hv_xasprintf("this may wait, because storage '%s' cannot be used: %s", s->name,
+				 storage_standing_text(s, n));
+}
+
+enum hv_rc prepare_vm_backup(const struct cluster *c, const Hv__VmBackup *backup,
+			     struct command_plan *plan)
+{
+	warn_of_wait(c, cluster_vm_by_name(c, backup->name), plan);
+	return HV_OK;
+}
+
 /* A change needs only its own files, so that a VM whose storage is gone can be repaired. */
 enum hv_rc task_host_check(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)
 {
@@ -134,6 +154,8 @@ enum hv_rc task_host_check(const struct cluster *c, Hv__VmTask *task, struct com
 		return check_named(c, task, plan);
 	if (!vm)
 		return HV_OK;
+	if (strcmp(task->kind, "delete") == 0)
+		warn_of_wait(c, vm, plan);
 	return check(c, &needs, vm->node ? cluster_node(c, vm->node) : any_host(c, &needs), plan);
 }
 

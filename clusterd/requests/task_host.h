@@ -13,5 +13,8 @@ enum hv_rc task_host_check(const struct cluster *c, Hv__VmTask *task, struct com
 /* For saving the memory of the VM with this name. */
 enum hv_rc task_host_check_save(const struct cluster *c, const char *name,
 				struct command_plan *plan);
+/* Only warns. */
+enum hv_rc prepare_vm_backup(const struct cluster *c, const Hv__VmBackup *backup,
+			     struct command_plan *plan);
 
 #endif

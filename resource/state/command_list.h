@@ -48,7 +48,7 @@
 	X(BACKUP_JOB_ADD, backup_job_add, BackupJobAdd,  any_valid,          prepare_backup_job,    GATE_BACKUP,         false, false) \
 	X(BACKUP_JOB_REMOVE, backup_job_remove, BackupJobRemove, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false) \
 	X(BACKUP_JOB_RUN, backup_job_run, BackupJobRun,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
-	X(VM_BACKUP,      vm_backup,      VmBackup,      any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
+	X(VM_BACKUP,      vm_backup,      VmBackup,      any_valid,          prepare_vm_backup,     GATE_BACKUP,         true,  false) \
 	X(BACKUP_UPKEEP,  backup_upkeep,  BackupUpkeep,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
 	X(SITE_TOKEN_ADD, site_token_add, SiteTokenAdd,  site_token_add_valid, prepare_nothing,       GATE_REPLICA,        false, false) \
 	X(SITE_ADD,       site_add,       SiteAdd,       site_add_valid,     prepare_site_add,      GATE_REPLICA,        false, false) \

@@ -175,6 +175,10 @@ def test_a_ceph_that_hangs_or_is_full_holds_nothing_else_up(lab, cluster, ceph):
     refused(cluster, "is full", "vm", "create", "new", "--storage", "ceph", "--folder", "/srv/vms", "--disk", "8M", "--memory", "64M",
             "--wait")
     assert ceph.images() == ["db", "late"] and not list(lab.shared.glob("*.hvm"))
+    Backups(cluster)
+    for words in ("backup", "db"), ("remove", "late", "--delete-disks", "--yes"):
+        done = cluster.run("vm", *words)
+        assert "pool vms is full" in done.stdout + done.stderr
     cluster.run("vm", "start", "db")
     ceph.ceph("osd", "pool", "set-quota", "vms", "max_bytes", 0)
     cluster.wait_running(["db"])
