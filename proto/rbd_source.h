@@ -26,6 +26,12 @@
 /* With its name, the RBD image that has the bytes of an ISO or a disk image (proto/image_name.h). */
 #define RBD_STORED_IMAGE "hvcluster-image-"
 
+/* Is the name "rbd:POOL/...": an image, a snapshot or an object? */
+static inline bool rbd_in_pool(const char *name)
+{
+	return storage_kind_at(name) == STORAGE_KIND_RBD;
+}
+
 struct rbd_monitor {
 	char host[HV_NAME_MAX + 1];
 	char port[sizeof("65535")]; /* "": Ceph's two usual ones */

@@ -3,6 +3,7 @@
 
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
+#include "proto/rbd_source.h"
 #include "proto/vmfiles.pb-c.h"
 
 #include <ctype.h>
@@ -32,7 +33,7 @@ static void read_replaced(const struct vm_task *t, struct kept_list *ret)
 	const Hv__Replacement *r = files ? files->replacement : NULL;
 
 	for (size_t i = 0; r && i < r->n_old_files; i++)
-		if (snapshot_in_pool(r->old_files[i]))
+		if (rbd_in_pool(r->old_files[i]))
 			kept_add_disk(r->old_files[i], ret);
 }
 
@@ -48,7 +49,7 @@ static void read_vm(const struct vm *vm, struct kept_list *ret)
 		const char *path = vm->snapshots.files[i].path;
 		/* A revert would roll the image back, also a detached one. */
 		_cleanup_free_ char *disk =
-		    hv_xstrndup(path, strcspn(path, snapshot_in_pool(path) ? "@" : ""));
+		    hv_xstrndup(path, strcspn(path, rbd_in_pool(path) ? "@" : ""));
 
 		kept_add_disk(disk, ret);
 	}

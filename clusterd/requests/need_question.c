@@ -8,6 +8,7 @@
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
+#include "proto/rbd_source.h"
 #include "resource/controller/task/snapshot_plan.h"
 #include "resource/state/storage.h"
 
@@ -282,7 +283,7 @@ static void play_revert(struct snapshot_tree *t, const struct vm_snapshot *s)
 		uint32_t root = snapshot_file_root(t, s->disks[k].file);
 		struct snapshot_file *overlay;
 
-		if (snapshot_in_pool(snapshot_file_get(t, root)->path))
+		if (rbd_in_pool(snapshot_file_get(t, root)->path))
 			continue;
 		for (size_t i = 0; i < t->n_files; i++)
 			if (t->files[i].attached && snapshot_file_root(t, t->files[i].id) == root)

@@ -5,6 +5,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
+#include "proto/rbd_source.h"
 #include "proto/snapshot.pb-c.h"
 #include "resource/state/level.h"
 
@@ -36,7 +37,7 @@ static char *clash_of_revert(const struct cluster *c, const struct vm *vm, const
 		const char *path = snapshot_file_get(&vm->snapshots, s->disks[i].file)->path;
 		_cleanup_free_ char *image = hv_xstrndup(path, strcspn(path, "@"));
 
-		if (snapshot_in_pool(path))
+		if (rbd_in_pool(path))
 			clash = clash_files(c, vm->uuid, &image, 1);
 	}
 	return clash;

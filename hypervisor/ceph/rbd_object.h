@@ -9,15 +9,10 @@
 #define HV_HYPERVISOR_CEPH_RBD_OBJECT_H
 
 #include "proto/message.h"
+#include "proto/rbd_source.h"
 #include "proto/rc.h"
-#include "proto/storage_kind.h"
 
 #define RBD_OBJECT_MS 15000
-
-static inline bool rbd_is_object(const char *name)
-{
-	return storage_kind_at(name) == STORAGE_KIND_RBD;
-}
 
 /* ret->data is malloc'ed and zero-terminated; NULL: the object is missing. `ret_version` may be NULL. */
 enum hv_rc rbd_object_read(const char *name, ProtobufCBinaryData *ret, uint64_t *ret_version,

@@ -36,7 +36,7 @@ Hv__RbdImage *rbd_disk_read(xmlNodePtr disk)
 
 const char *rbd_image_at(const char *path)
 {
-	return storage_kind_at(path) == STORAGE_KIND_RBD ? path + strlen(HV_RBD) : NULL;
+	return rbd_in_pool(path) ? path + strlen(HV_RBD) : NULL;
 }
 
 char *disk_path(xmlNodePtr disk)

@@ -48,7 +48,7 @@ static bool run(struct step *s, struct program *p)
 static bool create_overlays(struct step *s, const Hv__SnapshotTask *d)
 {
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (!rbd_is_object(d->disks[i]->image) &&
+		if (!rbd_in_pool(d->disks[i]->image) &&
 		    !vm_files(s, "overlay", &d->disks[i]->base, NULL))
 			return false;
 	return true;
@@ -330,7 +330,7 @@ enum job_step snapshot_remove_step(struct step *s)
 		const char *suffix = strrchr(d->files[i], '.');
 		bool is_definition = suffix && strcmp(suffix, ".xml") == 0;
 
-		if (rbd_is_object(d->files[i]))
+		if (rbd_in_pool(d->files[i]))
 			continue;
 		if ((is_definition && !delete_file(firmware)) || !delete_file(d->files[i]))
 			return job_finish(s->job, HV_IO, "cannot remove %s: %s", d->files[i],

@@ -12,7 +12,7 @@
 const Hv__SnapshotDisk *snapshot_first_disk(const Hv__SnapshotTask *d, bool on_ceph)
 {
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (!d->disks[i]->left_out && rbd_is_object(d->disks[i]->image) == on_ceph)
+		if (!d->disks[i]->left_out && rbd_in_pool(d->disks[i]->image) == on_ceph)
 			return d->disks[i];
 	return NULL;
 }
@@ -44,7 +44,7 @@ bool snapshot_rbd_probe(struct step *s, const Hv__SnapshotTask *d)
 	for (size_t i = 0; i < d->n_disks; i++) {
 		const char *image = d->disks[i]->image;
 
-		if (d->disks[i]->left_out || !rbd_is_object(image) ||
+		if (d->disks[i]->left_out || !rbd_in_pool(image) ||
 		    strncmp(probed, image, strcspn(image, "/") + 1) == 0)
 			continue;
 		if (!rbd_call_probe(s->job, image, 0))
@@ -62,7 +62,7 @@ bool snapshot_rbd_take(struct step *s, const Hv__SnapshotTask *d)
 	bool ok = true;
 
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (rbd_is_object(d->disks[i]->image))
+		if (rbd_in_pool(d->disks[i]->image))
 			calls[count++] =
 			    rbd_call_start(s->job, "resnapshot", d->disks[i]->overlay, -1);
 	/* A call that is killed early may leave the image's lock behind. */
@@ -120,7 +120,7 @@ static enum job_step run_series(struct step *s, start_fn *start, size_t count, u
 
 static struct program *start_on(struct job *j, const char *verb, const char *name)
 {
-	return rbd_is_object(name) ? rbd_call_start(j, verb, name, -1) : NULL;
+	return rbd_in_pool(name) ? rbd_call_start(j, verb, name, -1) : NULL;
 }
 
 static struct program *start_store(struct job *j, const Hv__SnapshotTask *d, size_t i)
@@ -139,7 +139,7 @@ static struct program *start_remove(struct job *j, const Hv__SnapshotTask *d, si
 	const char *file = d->files[i / 2];
 	_cleanup_free_ char *object = hv_xasprintf("%s%s", file, i % 2 ? "" : FIRMWARE_SUFFIX);
 
-	if (!rbd_is_object(file))
+	if (!rbd_in_pool(file))
 		return NULL;
 	if (strchr(file, '@'))
 		return i % 2 ? start_on(j, "unsnapshot", file) : NULL;
@@ -170,7 +170,7 @@ bool snapshot_rbd_check_detached(struct step *s, const Hv__SnapshotTask *d)
 		const char *image = d->disks[i]->image;
 		_cleanup_program_ struct program *p = NULL;
 
-		if (!rbd_is_object(image) || !is_detached(d, image))
+		if (!rbd_in_pool(image) || !is_detached(d, image))
 			continue;
 		p = rbd_call_start(s->job, "unsaved", image, -1);
 		if (!rbd_call_wait(s->job, p, mono_us() + CALL_US))

@@ -36,7 +36,7 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 {
 	if (!snapshot_unpause(s))
 		return step_libvirt_failed(s, "resuming the VM");
-	if (rbd_is_object(d->memory_file))
+	if (rbd_in_pool(d->memory_file))
 		return snapshot_rbd_store_memory(s);
 	/* libvirt marks the file as complete without a sync. */
 	if (d->memory && !file_call(FILE_SYNC, d->memory_file, NULL))
@@ -54,7 +54,7 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 /* Without the flag LIVE the guest is paused while its memory is written, which bounds the file. */
 static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *xml)
 {
-	_cleanup_free_ char *memory = rbd_is_object(d->memory_file)
+	_cleanup_free_ char *memory = rbd_in_pool(d->memory_file)
 					  ? rbd_memory_staging(d->memory_file)
 					  : hv_xstrdup(d->memory_file);
 	_cleanup_free_ char *request = snapshot_xml_request(xml, d, memory);
@@ -80,7 +80,7 @@ static bool ceph_is_ready(struct step *s, const Hv__SnapshotTask *d)
 {
 	snapshot_unpause(s);
 	return snapshot_rbd_probe(s, d) &&
-	       (!rbd_is_object(d->memory_file) ||
+	       (!rbd_in_pool(d->memory_file) ||
 		rbd_memory_fits(s->job, s->domain, d->memory_file)) &&
 	       activate_disks(s->job, s->domain, s->task->want_paused);
 }
@@ -152,7 +152,7 @@ enum job_step snapshot_take_step(struct step *s)
 	Hv__SnapshotTask *d = snapshot_data(s);
 	enum job_step step = s->state ? snapshot_rbd_store_memory(s) : look_and_take(s, d);
 
-	if (step == JOB_DONE && rbd_is_object(d->memory_file))
+	if (step == JOB_DONE && rbd_in_pool(d->memory_file))
 		rbd_memory_unstage(d->memory_file);
 	return step;
 }

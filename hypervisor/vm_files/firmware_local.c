@@ -23,7 +23,7 @@ bool firmware_find_local(Hv__FirmwareFiles *files)
 	if (files->nvram_local || !*files->nvram || !*files->copy)
 		return false;
 	folder = path_folder(files->nvram);
-	disks = rbd_is_object(files->copy) ? hv_xstrdup("") : path_folder(files->copy);
+	disks = rbd_in_pool(files->copy) ? hv_xstrdup("") : path_folder(files->copy);
 	/* A link may lead to a shared file. */
 	if ((lstat(files->nvram, &here) == 0 && !S_ISREG(here.st_mode)) ||
 	    statfs(folder, &fs) != 0 || stat(folder, &here) != 0)

@@ -96,7 +96,7 @@ char *firmware_state_place(const char *path)
 {
 	_cleanup_message_ Hv__RbdPools *pools = NULL;
 
-	if (!rbd_is_object(path))
+	if (!rbd_in_pool(path))
 		return hv_xstrdup(path);
 	pools = rbd_pools_read();
 	if (!pools)
@@ -109,7 +109,7 @@ Hv__FirmwareState *firmware_state_read(const char *path)
 	_cleanup_free_ char *place = firmware_state_place(path), *spare = firmware_spare_file(path);
 	Hv__FirmwareState *state = firmware_state_load(place, NULL);
 
-	return !state && rbd_is_object(place) ? firmware_state_load(spare, NULL) : state;
+	return !state && rbd_in_pool(place) ? firmware_state_load(spare, NULL) : state;
 }
 
 void firmware_state_write(const char *path, const Hv__FirmwareState *state)

@@ -151,7 +151,7 @@ bool files_have_firmware_copy(const Hv__VmFiles *files)
 
 bool files_lie_beside(const Hv__VmFiles *files, const char *path)
 {
-	for (size_t i = 0; rbd_is_object(path) && i < files->n_files; i++)
+	for (size_t i = 0; rbd_in_pool(path) && i < files->n_files; i++)
 		if (*files->files[i]->image &&
 		    storage_lies_in(path + strlen(HV_RBD), files->files[i]->image))
 			return true;

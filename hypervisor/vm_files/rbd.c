@@ -170,9 +170,9 @@ void rbd_delete_firmware(const Hv__VmPlan *plan)
 
 	kept_read(plan->xml, strlen(plan->xml), &kept);
 	copy = kept_firmware_copy(&kept, plan->uuid);
-	if (rbd_is_object(copy))
+	if (rbd_in_pool(copy))
 		firmware_state_delete(copy);
-	for (int torn = 0; rbd_is_object(copy) && rbd_pools_keep_files(copy) && torn <= 1; torn++) {
+	for (int torn = 0; rbd_in_pool(copy) && rbd_pools_keep_files(copy) && torn <= 1; torn++) {
 		_cleanup_free_ char *state =
 		    hv_xasprintf(HV_RBD "%s/%s" REPLICA_SUFFIX "%s", kept_first_image(&kept),
 				 plan->uuid, torn ? REPLICA_TORN : "");

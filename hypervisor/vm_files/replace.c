@@ -104,7 +104,7 @@ void replace_drop(const Hv__VmPlan *plan)
 	const Hv__Replacement *r = plan->files->replacement;
 	const char *last = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "";
 
-	if (rbd_is_object(last))
+	if (rbd_in_pool(last))
 		drop_in_pool(last);
 	else
 		replace_drop_file(last, plan->uuid);

@@ -8,7 +8,7 @@ ProtobufCBinaryData small_file_read(const char *name, uint64_t *ret_version)
 	_cleanup_free_ char *why = NULL;
 	ProtobufCBinaryData bytes;
 
-	if (!rbd_is_object(name))
+	if (!rbd_in_pool(name))
 		return firmware_file_read(name);
 	if (rbd_object_read(name, &bytes, ret_version, &why) != HV_OK)
 		fail(HV_IO, "%s", why);
@@ -17,10 +17,9 @@ ProtobufCBinaryData small_file_read(const char *name, uint64_t *ret_version)
 
 bool small_file_exists(const char *name)
 {
-	_cleanup_free_ uint8_t *data =
-	    rbd_is_object(name) ? small_file_read(name, NULL).data : NULL;
+	_cleanup_free_ uint8_t *data = rbd_in_pool(name) ? small_file_read(name, NULL).data : NULL;
 
-	return rbd_is_object(name) ? data != NULL : file_exists(name);
+	return rbd_in_pool(name) ? data != NULL : file_exists(name);
 }
 
 bool small_file_write(const char *name, const void *data, size_t len, uint64_t version)
@@ -28,7 +27,7 @@ bool small_file_write(const char *name, const void *data, size_t len, uint64_t v
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc = HV_OK;
 
-	if (rbd_is_object(name))
+	if (rbd_in_pool(name))
 		rc = rbd_object_write(name, (ProtobufCBinaryData){len, (uint8_t *)data}, version,
 				      &why);
 	else
@@ -42,7 +41,7 @@ void small_file_delete(const char *name)
 {
 	_cleanup_free_ char *why = NULL;
 
-	if (!rbd_is_object(name))
+	if (!rbd_in_pool(name))
 		file_delete(name);
 	else if (rbd_object_delete(name, &why) != HV_OK)
 		fail(HV_IO, "%s", why);

@@ -58,7 +58,7 @@ void snapshot_write_definition(const Hv__SnapshotDefinition *file)
 {
 	int fd;
 
-	if (rbd_is_object(file->path)) {
+	if (rbd_in_pool(file->path)) {
 		small_file_write(file->path, file->xml, strlen(file->xml), 0);
 		return;
 	}
@@ -91,7 +91,7 @@ void snapshot_read_definition(Hv__SnapshotDefinition *file)
 {
 	_cleanup_free_ uint8_t *xml = NULL;
 
-	if (!rbd_is_object(file->path)) {
+	if (!rbd_in_pool(file->path)) {
 		read_definition_file(file);
 		return;
 	}

@@ -212,7 +212,7 @@ void snapshot_survey(Hv__SnapshotSurvey *survey)
 		look_at(survey, survey->files[i]);
 	doubt_empty_folders(survey); /* leaves the parts in pools unknown */
 	for (size_t i = 0; i < survey->n_files; i++)
-		if (rbd_is_object(survey->files[i]->path) &&
+		if (rbd_in_pool(survey->files[i]->path) &&
 		    survey->files[i]->state == STATE(UNKNOWN))
 			look_in_pool(survey, survey->files[i]->path);
 	if (hv_uuid_valid(survey->uuid) && !survey->n_cleanup)

@@ -191,7 +191,7 @@ static void mark_in(const struct keeper *k, const char *folder, bool torn)
 		small_file_delete(path);
 		return;
 	}
-	if (rbd_is_object(path)) {
+	if (rbd_in_pool(path)) {
 		small_file_write(path, "\n", 1, 0);
 		return;
 	}
@@ -221,6 +221,6 @@ void state_leave(const struct keeper *k, const char *folder)
 
 	small_file_delete(path);
 	mark_in(k, folder, false);
-	if (!rbd_is_object(path))
+	if (!rbd_in_pool(path))
 		path_sync(folder);
 }

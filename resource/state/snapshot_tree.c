@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/snapshot_tree.h"
 
+#include "proto/rbd_source.h"
 #include "proto/storage_kind.h"
 #include "resource/state/state_fields.h"
 
@@ -40,16 +41,11 @@ struct snapshot_file *snapshot_file_find(const struct snapshot_tree *t, const ch
 	return NULL;
 }
 
-bool snapshot_in_pool(const char *path)
-{
-	return storage_kind_at(path) == STORAGE_KIND_RBD;
-}
-
 bool snapshot_is_of_image(const char *path, const char *image)
 {
 	size_t len = strlen(image);
 
-	return snapshot_in_pool(path) && strncmp(path, image, len) == 0 && path[len] == '@';
+	return rbd_in_pool(path) && strncmp(path, image, len) == 0 && path[len] == '@';
 }
 
 const struct snapshot_file *snapshot_image_find(const struct snapshot_tree *t, const char *image)
@@ -63,7 +59,7 @@ const struct snapshot_file *snapshot_image_find(const struct snapshot_tree *t, c
 bool snapshot_tree_uses_pool(const struct snapshot_tree *t)
 {
 	for (size_t i = 0; i < t->n_files; i++)
-		if (snapshot_in_pool(t->files[i].path))
+		if (rbd_in_pool(t->files[i].path))
 			return true;
 	return t->half_reverted;
 }
@@ -284,7 +280,7 @@ bool snapshot_place_valid(const char *path)
 	for (const char *p = path; *p; p++)
 		if ((unsigned char)*p < ' ')
 			return false;
-	return (*path == '/' || (snapshot_in_pool(path) && strchr(path, '/'))) &&
+	return (*path == '/' || (rbd_in_pool(path) && strchr(path, '/'))) &&
 	       strlen(path) <= HV_PATH_MAX;
 }
 
@@ -309,7 +305,7 @@ static bool file_valid(const struct snapshot_tree *t, const struct snapshot_file
 {
 	if (f->id <= f->backing || (f > t->files && f->id <= f[-1].id))
 		return false;
-	if (snapshot_in_pool(f->path) && f->format && !strchr(f->path, '@'))
+	if (rbd_in_pool(f->path) && f->format && !strchr(f->path, '@'))
 		return false;
 	if (f->backing && (!f->created || !f->format || !is_image(t, f->backing)))
 		return false;

@@ -79,7 +79,6 @@ struct snapshot_file *snapshot_file_find(const struct snapshot_tree *t, const ch
 bool snapshot_is_of_image(const char *path, const char *image);
 /* The first RBD snapshot of that image, or NULL. */
 const struct snapshot_file *snapshot_image_find(const struct snapshot_tree *t, const char *image);
-bool snapshot_in_pool(const char *path);
 bool snapshot_tree_uses_pool(const struct snapshot_tree *t);
 /* The lowest known image below a file. Files of one disk have the same root. */
 uint32_t snapshot_file_root(const struct snapshot_tree *t, uint32_t id);

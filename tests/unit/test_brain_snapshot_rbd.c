@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "snapshot" for a disk on Ceph. */
+#include "proto/rbd_source.h"
 #include "resource/placement/backup_host.h"
 #include "tests/unit/snapshot_world.h"
 
@@ -59,7 +60,7 @@ Test(snapshot_rbd, is_listed_without_an_overlay_and_deleted_without_a_merge)
 	cr_assert_eq(create_at(HV_LEVEL)->rc, HV_OK);
 	cr_assert_eq(db()->snapshots.n_files, 2);
 	cr_assert(snapshot_image_find(&db()->snapshots, IMAGE));
-	cr_assert(snapshot_in_pool(db()->snapshots.files[1].path));
+	cr_assert(rbd_in_pool(db()->snapshots.files[1].path));
 
 	ask(ACTION(DELETE), "a");
 	found_image();

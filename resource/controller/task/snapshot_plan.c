@@ -47,7 +47,7 @@ Hv__SnapshotDisk *snapshot_new_disk(const struct snapshot_tree *t, uint32_t base
 
 static bool is_on_ceph(const Hv__SnapshotTask *d, const Hv__SnapshotDisk *disk)
 {
-	return d->takes_images && snapshot_in_pool(disk->image);
+	return d->takes_images && rbd_in_pool(disk->image);
 }
 
 bool snapshot_has_images(const Hv__SnapshotTask *d)
