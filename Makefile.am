@@ -1964,7 +1964,7 @@ EXTRA_DIST = \
 	tests/compat/format1.backup tests/compat/format1.export.xz tests/compat/format1.firmware tests/compat/format2.export.xz \
 	tests/bench/disk_move tests/bench/replica tests/bench/writer.S tests/bench/writer.py tests/bench/ceph \
 	tests/bench/backup tests/bench/clone tests/bench/forecast tests/bench/page tests/bench/page_probe.js tests/bench/stats \
-	tests/compat/level13.export.xz tests/compat/level16.pool.xz tests/integration/pool_copy \
+	tests/compat/level13.export.xz tests/compat/level16.pool.xz tests/integration/pool_copy.py \
 	tests/compat/level2-snapshot.tar.xz tests/compat/level2.tar.xz tests/compat/stored tests/coverage tests/e2e \
 	tests/fuzz/arena.c tests/fuzz/fuzzers tests/fuzz/seeds tests/integration/hypervisord.sh tests/lab/demo.py tests/lab/guest \
 	tests/integration/vm_backup.py tests/integration/repository tests/integration/repository_cases.py tests/integration/copy_cases.py \

@@ -69,7 +69,7 @@ def test_an_image_of_the_same_name_in_another_ceph_is_left_alone(all_kinds):
 
 
 def test_the_stored_copy_in_a_pool_is_taken_over(all_kinds):
-    all_kinds.ceph.run("do", HERE.parent / "integration/pool_copy", bindir(), MONITOR)
+    all_kinds.ceph.run("do", "/usr/bin/python3", HERE.parent / "integration/pool_copy.py", bindir(), MONITOR)
 
 
 def test_status_warns_of_a_pool_that_is_down_in_part(all_kinds):

@@ -1,6 +1,5 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""pool_copy BUILD MONITOR [--record] - a keeper takes over the stored sample of a copy in a Ceph pool. Run by `lab-ceph do`.
+"""pool_copy.py BUILD MONITOR [--record] - a keeper takes over the stored sample of a copy in a Ceph pool. Run by `lab-ceph do`.
 
 The sample is a `rados export` of a held copy: its disk has the first round, and its layer the second.
 """
