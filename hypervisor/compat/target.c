@@ -220,7 +220,7 @@ enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__Ca
 	if (!v)
 		return HV_HYPERVISOR_DOWN;
 	can_run(v, request, reply);
-	if (request->running && !reply->n_obstacles)
+	if (request->running && !request->carry && !reply->n_obstacles)
 		provide_nvram(request->xml);
 	return HV_OK;
 }
@@ -242,6 +242,8 @@ enum hv_rc query_carry(struct query *q, const Hv__CanRunQuery *request, Hv__CanR
 		MESSAGE_APPEND(reply, obstacles, MESSAGE_NEW(obstacle));
 		message_set(&reply->obstacles[0]->kind, "file");
 		message_set(&reply->obstacles[0]->text, why);
+	} else if (request->running && request->carry->migration) {
+		provide_nvram(request->xml); /* its copy may have come only now */
 	}
 	return HV_OK;
 }

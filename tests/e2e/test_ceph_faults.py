@@ -21,6 +21,10 @@ def test_an_nvram_without_a_template_migrates(all_kinds):
     for line in f"vm add {path} --stopped", "disk move moved all ceph", "vm start moved host1", "vm migrate moved host2":
         run(cluster, line)
     assert Firmware(cluster, "moved").word() == "mine"
+    run(cluster, "disk move moved all own --force")
+    sh(lab, "host1", f"rm {Firmware(cluster, 'moved').nvram()}")
+    run(cluster, "vm migrate moved host1")
+    assert Firmware(cluster, "moved").word() == "mine"
     run(cluster, "vm stop moved --force")
 
 
@@ -85,5 +89,16 @@ def test_status_warns_of_a_pool_that_is_down_in_part(all_kinds):
     ceph.ceph("osd", "pg-upmap", group, 1)
     wait_until(warns, PATIENCE, "the warning", step=1)
     ceph.wait_storage("shown")
+
+    # While the manager stands still, only Ceph's last report says that the group is down.
+    ceph.ceph("config", "set", "global", "mon_pg_stuck_threshold", 1)
+    ceph.ceph("config", "set", "global", "mon_mgr_beacon_grace", 3600)
+    ceph.run("start", "mgr")
+    wait_until(lambda: f"pg {group} is stuck" in ceph.ceph("health", "detail"), PATIENCE, "Ceph's report", step=2)
+    ceph.run("hang", "mgr")
     ceph.ceph("osd", "rm-pg-upmap", group)
+    ceph.objects()
+    ceph.add_storage(monitors=f"{MONITOR}:6789")        # the hosts look anew
+    assert warns()
+    ceph.run("unhang", "mgr")
     wait_until(lambda: not warns(), PATIENCE, "the end of the warning", step=1)
