@@ -1611,6 +1611,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_history \
 	tests/fuzz/fuzz_hv_message \
 	tests/fuzz/fuzz_hv_request \
+	tests/fuzz/fuzz_carried_piece \
 	tests/fuzz/fuzz_firmware \
 	tests/fuzz/fuzz_image \
 	tests/fuzz/fuzz_join \
@@ -1668,6 +1669,7 @@ tests_fuzz_fuzz_replica_answer_SOURCES = tests/fuzz/fuzz_replica_answer.c hyperv
 tests_fuzz_fuzz_disk_map_SOURCES = tests/fuzz/fuzz_disk_map.c hypervisor/vm_files/disk_map.c
 tests_fuzz_fuzz_storage_marker_SOURCES = tests/fuzz/fuzz_storage_marker.c hypervisor/programs/storage_marker.c
 tests_fuzz_fuzz_firmware_SOURCES = tests/fuzz/fuzz_firmware.c tests/fuzz/state_file.h $(VM_FILES_PARTS)
+tests_fuzz_fuzz_carried_piece_SOURCES = tests/fuzz/fuzz_carried_piece.c $(VM_FILES_PARTS)
 tests_fuzz_fuzz_foreign_SOURCES = tests/fuzz/fuzz_foreign.c $(VM_FILES_PARTS)
 tests_fuzz_fuzz_image_SOURCES = tests/fuzz/fuzz_image.c hypervisor/programs/overlay_scan.c $(VM_FILES_PARTS)
 tests_fuzz_write_seeds_SOURCES = tests/fuzz/write_seeds.c tests/fuzz/seeds_brain.c tests/fuzz/seeds_hosts.c tests/fuzz/seeds_ipc.c \
