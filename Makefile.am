@@ -1186,7 +1186,7 @@ libcli_a_SOURCES = \
 	cli/replica/switch.c cli/replica/switch.h cli/replica/test.c \
 	cli/replace_offer.c cli/replace_offer.h \
 	cli/restore_local.c cli/restore_local.h \
-	cli/restore_plan.c cli/restore_plan.h \
+	cli/restore_plan.c cli/restore_plan.h cli/restore_plan_vms.c cli/restore_planner.h \
 	cli/restore_replica.c cli/restore_replica.h \
 	cli/setting_up.c cli/setting_up.h \
 	cli/show.c \
@@ -1685,7 +1685,7 @@ FUZZED = $(libproto_a_SOURCES) $(PB_C) $(libreplog_a_SOURCES) $(libfence_pure_a_
 	$(filter clusterd/requests/% clusterd/%_mirror.c,$(libclusterd_a_SOURCES)) \
 	$(filter hypervisor/compat/% hypervisor/guest/% hypervisor/query/%,$(libhypervisor_a_SOURCES)) \
 	cli/image/checks.c \
-	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c \
+	cli/backup.c cli/backup_file.c cli/history.c cli/history_export.c cli/restore_plan.c cli/restore_plan_vms.c \
 	cli/vm/ssh_key.c cli/vm/user_data.c \
 	clusterd/belief.c clusterd/host_setup.c clusterd/intake.c clusterd/media_places.c clusterd/storage_told.c clusterd/vm_search.c clusterd/words.c \
 	hypervisor/stats/report.c pki/nodes.c pki/request.c proto/frame_io.c \
