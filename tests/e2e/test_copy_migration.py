@@ -170,13 +170,15 @@ def test_a_disk_with_an_io_thread_does_not_crash_qemu(lab, cluster):
         return xml.replace("<devices>", "<iothreads>1</iothreads><devices>").replace("cache=", "iothread='1' cache=")
     add_storage(cluster)
     db = Writer(cluster, "db", options=["--accel", "qemu"], edit=with_thread)
-    db.copy_hosts = lab.hosts
+    db.copy_hosts, backups = lab.hosts, Backups(cluster)
     cluster.run("replica", "add", "db", "host2")
     cluster.run("vm", "migrate", "db", "host2", "--wait")
     if "QEMU 7." in lab.exec("host2", "virsh", "version").stdout:
         wait_until(lambda: "has an I/O thread" in replica(cluster)["text"], PATIENCE, "the refusal")
         assert said(cluster, WHOLE) == 1
+        refused(cluster, "has an I/O thread", "vm", "backup", "db", "--wait")
     else:
         wait_round(cluster)
+        backups.take("db")
         assert said(cluster, DIFFERENCE) == 1
     assert db.check() == "host2" and not said(cluster, "QEMU process ended")

@@ -257,3 +257,9 @@ def test_the_copy_of_a_lost_disk_is_offered_and_not_removed(lab, cluster):
     cluster.run("replica", "failover", "db", "--yes", "--wait")
     cluster.run("vm", "start", "db", "--wait")
     assert db.check() == "host2"
+
+    wait_round(cluster)
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    on_host(lab, "host2", db.disks[0]).unlink()
+    cluster.run("replica", "remove", "db", "--force", "--wait")
+    assert not files(lab, "host1")

@@ -8,11 +8,10 @@ import pytest
 from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
 from local_disks import OWN, Writer, add_storage, files, on_host, refused
-from test_host_replica import wait_replica, wait_round
-
-pytestmark = pytest.mark.hosts(2)
+from test_host_replica import bring_back, cut, wait_replica, wait_round
 
 
+@pytest.mark.hosts(2)
 def test_a_stopped_vm_and_a_template_move(lab, cluster):
     add_storage(cluster)
     db = Writer(cluster, "db", f"{OWN}/db.qcow2", "/srv/vms/db.qcow2", f"{OWN}/db.raw")
@@ -49,6 +48,7 @@ def test_a_stopped_vm_and_a_template_move(lab, cluster):
     refused(cluster, "has a backing file", "vm", "migrate", "thin", "--wait")
 
 
+@pytest.mark.hosts(2)
 def test_a_move_to_the_copys_host_turns_the_replica(cluster):
     add_storage(cluster)
     db = Writer(cluster, "db")
@@ -68,13 +68,27 @@ def test_a_move_to_the_copys_host_turns_the_replica(cluster):
     assert db.check() == "host1"
 
 
-def test_an_interrupted_copy_leaves_one_whole_disk(lab, cluster):
+def stopped_behind_a_slow_link(lab, cluster):
     add_storage(cluster)
     disk = f"{OWN}/db.raw"
     Writer(cluster, "db", disk)
     cluster.run("vm", "stop", "db", "--force", "--wait")
     lab.exec("host1", "sh", "-ec", f"head -c 24M /dev/urandom | tee /srv/vms/same >{disk}")
     lab.exec("host1", "tc", "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", "32mbit", "burst", "64k", "latency", "20ms")
+    return disk
+
+
+def assert_one_whole_disk(cluster, operation, disk, keeper):
+    lab, done = cluster.lab, cluster.run("op", "show", operation, "--wait", check=False)
+    cluster.wait_settled()
+    assert {host: files(lab, host) for host in lab.hosts if files(lab, host)} == {keeper: ["db.raw"]}, done.stdout + done.stderr
+    assert cluster.vms()["db"]["disk_host"] == keeper
+    assert filecmp.cmp(on_host(lab, keeper, disk), lab.shared / "same", shallow=False)
+
+
+@pytest.mark.hosts(2)
+def test_an_interrupted_copy_leaves_one_whole_disk(lab, cluster):
+    disk = stopped_behind_a_slow_link(lab, cluster)
 
     def kill(host):
         return lambda _: send(processes(lab, host, "hypervisord"), signal.SIGKILL)
@@ -83,8 +97,17 @@ def test_an_interrupted_copy_leaves_one_whole_disk(lab, cluster):
         operation = cluster.json("vm", "migrate", "db")["op"]
         wait_until(lambda: files(lab, "host2"), PATIENCE, "the copy has begun")
         fault(operation)
-        done = cluster.run("op", "show", operation, "--wait", check=False)
-        cluster.wait_settled()
-        assert {host: files(lab, host) for host in lab.hosts if files(lab, host)} == {keeper: ["db.raw"]}, done.stdout + done.stderr
-        assert cluster.vms()["db"]["disk_host"] == keeper
-        assert filecmp.cmp(on_host(lab, keeper, disk), lab.shared / "same", shallow=False)
+        assert_one_whole_disk(cluster, operation, disk, keeper)
+
+
+def test_a_power_cut_of_either_host_leaves_the_disk_at_the_source(lab, cluster):
+    disk = stopped_behind_a_slow_link(lab, cluster)
+    for setting in "fence_window_s", "quarantine_fences":
+        cluster.run("set", setting, "0")
+    cluster.host = "host3"
+    for victim in "host2", "host1":
+        operation = cluster.json("vm", "migrate", "db", "host2")["op"]
+        wait_until(lambda: files(lab, "host2"), PATIENCE, "the copy has begun")
+        cut(cluster, victim)
+        bring_back(cluster, victim)
+        assert_one_whole_disk(cluster, operation, disk, "host1")
