@@ -8,6 +8,7 @@
 #include "proto/clock.h"
 #include "proto/ids.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -46,13 +47,13 @@ struct memory {
 
 /* ---- one look */
 
-static bool read_text(pid_t pid, const char *what, char *buf, size_t size)
+static bool read_text(pid_t pid, pid_t thread, const char *what, char *buf, size_t size)
 {
 	char path[64];
 	ssize_t n;
 	int fd;
 
-	snprintf(path, sizeof(path), "/proc/%d/task/%d/%s", (int)pid, (int)pid, what);
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/%s", (int)pid, (int)thread, what);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return false;
@@ -76,19 +77,48 @@ static bool parse_call(const char *text, int *ret_fd)
 	return number == SYS_recvmsg || number == SYS_sendmsg;
 }
 
-bool stuck_look(pid_t pid, struct stuck_look *ret)
+/* Returns the number of the system call in which the thread waits, or -1. */
+static long look_at_thread(pid_t pid, pid_t thread, struct stuck_look *ret)
 {
 	static const char key[] = "\nvoluntary_ctxt_switches:";
 	char status[8192];
 	const char *at;
-	int fd;
+	long number;
 
 	memset(ret, 0, sizeof(*ret));
-	if (!read_text(pid, "syscall", ret->call, sizeof(ret->call)) ||
-	    !parse_call(ret->call, &fd) || !read_text(pid, "status", status, sizeof(status)))
-		return false;
+	if (!read_text(pid, thread, "syscall", ret->call, sizeof(ret->call)) ||
+	    sscanf(ret->call, "%ld", &number) != 1 ||
+	    !read_text(pid, thread, "status", status, sizeof(status)))
+		return -1;
 	at = strstr(status, key);
-	return at && sscanf(at + sizeof(key) - 1, "%llu", &ret->switches) == 1;
+	return at && sscanf(at + sizeof(key) - 1, "%llu", &ret->switches) == 1 ? number : -1;
+}
+
+static bool find_sender(pid_t pid, struct stuck_look *ret)
+{
+	_cleanup_free_ char *path = hv_xasprintf("/proc/%d/task", (int)pid);
+	DIR *threads = opendir(path);
+	bool found = false;
+
+	if (!threads)
+		return false;
+	for (const struct dirent *e; !found && (e = readdir(threads));)
+		found = look_at_thread(pid, (pid_t)strtol(e->d_name, NULL, 10), ret) == SYS_sendmsg;
+	closedir(threads);
+	return found;
+}
+
+bool stuck_look(pid_t pid, struct stuck_look *ret)
+{
+	long number = look_at_thread(pid, pid, ret);
+	unsigned long long switches = ret->switches;
+
+	if (number != SYS_futex)
+		return number == SYS_recvmsg || number == SYS_sendmsg;
+	if (!find_sender(pid, ret))
+		return false;
+	ret->switches += switches;
+	return true;
 }
 
 /* ---- freeing it */

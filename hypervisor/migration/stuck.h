@@ -10,9 +10,11 @@
  * connection for STUCK_MS (STUCK_ABORT_MS where the cluster wants an end) has this connection shut
  * down: the migration fails, the guest goes on.
  *
+ * After the handshake another thread sends, and libvirt's abort works. But that thread holds the same
+ * lock for the last of the memory, so its send counts while the main thread waits for a lock.
+ *
  * Any other wait of a QEMU is not touched: its main thread polls, and what it sends to storage or
- * consoles does not block. Once the handshake is done a thread of its own sends, and libvirt's
- * abort works.
+ * consoles does not block.
  *
  * But the abort of a migration whose target is lost takes as long as libvirt waits for the other
  * libvirtd. Where the cluster wants it to end, and the target takes no connections, these are
@@ -31,7 +33,7 @@
 #define STUCK_ABORT_MS 2000
 #define STUCK_TEXT 256
 
-/* A look at the main thread: if two are equal, it has not run in between. */
+/* A look at the main thread, and any sender that it waits for: if two are equal, neither has run. */
 struct stuck_look {
 	char call[STUCK_TEXT];	     /* its system call by /proc: number, arguments, stack, place */
 	unsigned long long switches; /* how often it has waited */

@@ -8,7 +8,7 @@ import pytest
 from labkit import wait_until
 
 from .oracle import downtimes
-from .phases import Hold, install_hook
+from .phases import Hold, install_hook, lose, qemus
 
 
 def begin(drill, *words):
@@ -81,6 +81,25 @@ def test_a_greeting_that_is_not_answered(drill):
     drill.speak([vm], elsewhere_than=["host1", "host3"])
     drill.untouched([vm])
     assert downtimes(drill.record(), drill.began)[vm] < 15
+
+
+def test_a_link_that_fails_in_the_switchover(drill):
+    """the last memory does not reach the target, while QEMU holds its global lock: the guest goes on"""
+    lab, cluster = drill.lab, drill.cluster
+    cluster.run("vm", "add", *lab.mkguest("db", tiny=True, options=["--full"]), "--stopped")
+    cluster.run("vm", "start", "db", "host2", "--wait")
+    process = qemus(lab, "host2", "db")
+    hold = Hold(lab, "db", "host2", "host1", "Perform")
+    operation = cluster.json("vm", "migrate", "db", "host1")["op"]
+    hold.until_there()
+    lab.exec("host2", "tc", "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", "32mbit", "burst", "64k", "latency", "20ms")
+    lab.exec("host2", "virsh", "migrate-setmaxdowntime", "db", 2000000)     # the rest is sent while the guest is paused
+    wait_until(lambda: "paused" in lab.exec("host2", "virsh", "list").stdout, 30, "the switchover", step=0.02)
+    lose(lab, "host1", "tcp sport 49152-49215")
+    done = cluster.run("op", "show", operation, "--wait", timeout=60, check=False)
+    assert "stood still" in done.stdout + done.stderr, done.stdout + done.stderr
+    assert cluster.wait_running(["db"])["db"]["node"] == "host2" and qemus(lab, "host2", "db") == process
+    assert "running" in lab.exec("host2", "virsh", "domstate", "db").stdout
 
 
 def test_a_drained_host_stays_empty_when_another_is_lost(drill):
