@@ -51,9 +51,9 @@ def check_copy(db):
 
 def migrate_slowly(db, source, target):
     hold = Hold(db.lab, "db", source, target, "Perform")
+    db.lab.exec(source, "virsh", "migrate-setspeed", "db", 1)
     operation = db.cluster.json("vm", "migrate", "db", target)["op"]
     hold.until_there()
-    db.lab.exec(source, "virsh", "migrate-setspeed", "db", 1)
     return operation
 
 
