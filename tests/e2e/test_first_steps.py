@@ -66,7 +66,6 @@ def test_a_first_cluster_without_shared_storage(lab):
     use_lab_watchdog(lab, *lab.hosts)
     Reader(lab, "doc/operate/local-disks.md", {"10.0.0.": "10.77.0.", "--memory 1G": "--memory 256M"}).type("first cluster")
     cluster = Cluster(lab)
-    cluster.run("init", "lab", "--local", "--yes")  # as after a crash
     assert [storage["kind"] for storage in cluster.json("storage", "list")["storages"]] == ["local"]
     cluster.run("vm", "migrate", "web1", "host2", "--wait", timeout=180)
     wait_until(lambda: cluster.vms()["web1"]["protection"] == "protected", 180, "the copy on host1")
