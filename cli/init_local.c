@@ -70,5 +70,5 @@ void init_offer_local_storage(struct cli *cli)
 			   "  " ADD "\n  " SET "\n");
 	out_printf(&cli->out, PLAIN,
 		   "A VM on local disks survives its host if it has a copy on another one:\n"
-		   "  hvcluster replica add VM HOST\n");
+		   "  hvcluster replica add VM HOST --max-loss 3m\n");
 }

@@ -115,7 +115,7 @@ static bool has_all_disks(const char *place, const Hv__DiskListResponse *list)
 	return count;
 }
 
-/* The clone of a VM that is all in one storage stays there: in a folder, unless another place is named. */
+/* A clone stays in the pool that has all its original's disks. Such a folder is only the last default. */
 static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 {
 	_cleanup_response_ Hv__ControlResponse *disks = NULL, *all = NULL;

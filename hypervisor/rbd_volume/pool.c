@@ -171,7 +171,7 @@ void pool_show(const struct ceph *c)
 
 	gethostname(host, sizeof(host) - 1);
 	object = hv_xasprintf("hvcluster-probe-%s", host);
-	/* One placement group for all hosts: its loss must not look like the fault of one host. */
+	/* All hosts probe the same placement group, or its loss would look like one host's fault. */
 	rados_ioctx_locator_set_key(c->pool, "hvcluster-probe");
 	result = rados_append(c->pool, object, "h", 1);
 	if (result == -ESHUTDOWN)

@@ -19,7 +19,7 @@
 uint32_t carry_timeout_s(const struct cluster *c, const struct vm *vm);
 /* The VM's migration has just begun. */
 void carry_begin(const struct cluster *c, struct vm *vm);
-/* It has arrived via the copy: notes what was sent, and the guest's wait for its last writes. */
+/* The VM has arrived via its copy. Notes what was sent, and how long the guest was paused. */
 void carry_report(struct cluster *c, struct vm *vm, const Hv__OpResult *res);
 /* Takes the VM's target away. `keeper` is that target if the VM has arrived, else its source. */
 void carry_end(struct cluster *c, struct vm *vm, hv_node_id keeper);
