@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from ceph_lab import Ceph
 from labkit import Cluster, wait_until
 from machines import packages
 
@@ -182,3 +183,39 @@ def test_backups_under_apparmor(lab):
     create_on_mounted_storage(site)
     a_running_vm_is_backed_up_and_tested(site)
     a_copy_runs_from_its_backup(site)
+
+
+@pytest.mark.hosts(2)
+def test_local_disks_under_apparmor(lab):
+    """AppArmor lets QEMU write a move's new file, a migration's target, and the socket of the sender to a copy."""
+    site = Site(lab)
+    set_up(site)
+    site.run("storage", "add", "own", "/var/lib/libvirt/images", "--local")
+    site.run("vm", "create", VM, "--memory", "32M", "--disk", "8M", "--disk", "8M", "--folder", "/srv/vms", "--wait")
+    first = site.host()
+    for command in f"disk move {VM} all own --force", f"vm migrate {VM}", f"replica add {VM} {first}", f"vm migrate {VM}":
+        site.write()
+        site.run(*command.split(), "--wait")
+    site.write()
+    assert site.host() == first and not site.denied() & set(site.files())
+    assert "only what the copy lacked" in " ".join(site.run("events").stdout.split())
+    site.assert_data()
+
+
+@pytest.mark.hosts(1)
+def test_ceph_under_apparmor(lab):
+    """AppArmor lets QEMU load librbd, also while it runs, and pass its memory to the pool and back."""
+    site = Site(lab)
+    set_up(site)
+    ceph = Ceph(site.cluster)
+    ceph.add_storage()
+    site.run("backups", "target", "add", "nas", "/srv/vms/backups")
+    site.run("vm", "create", VM, "--memory", "32M", "--disk", "8M", "--disk", "8M", "--folder", "/srv/vms", "--wait")
+    for commands in ([f"disk move {VM} all ceph"], [f"vm backup {VM}"], [f"vm save {VM}", f"vm start {VM}"],
+                     [f"vm snapshot-create {VM} one --with-memory", f"vm snapshot-delete {VM} one"], [f"disk move {VM} all /srv/vms"]):
+        site.write()
+        for command in commands:
+            site.run(*command.split(), "--wait")
+    site.write()
+    assert not site.denied() & set(site.files()) and not ceph.images()
+    site.assert_data()
