@@ -40,7 +40,7 @@ static void check_base(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
 
-	if (snapshot_differs(c, r->snapshot, true) && snapshot_differs(c, r->snapshot, false))
+	if (snapshot_is_outdated(c))
 		fail(HV_REFUSED,
 		     "snapshot %s@%s is gone or outdated: repeat 'hvcluster vm template'", r->name,
 		     r->snapshot);

@@ -104,8 +104,8 @@ void snapshot_take(const struct ceph *c);
 void snapshot_retake(const struct ceph *c);
 void snapshot_delete(const struct ceph *c);
 void snapshot_roll_back(const struct ceph *c);
-/* Has the image changed since, or is the snapshot gone? `by_map` is quick, and less exact. */
-bool snapshot_differs(const struct ceph *c, const char *snapshot, bool by_map);
+/* Is `snapshot` gone, or has a guest run on the image since? If not, the time does not depend on the size. */
+bool snapshot_is_outdated(const struct ceph *c);
 /* Prints "1" if the image has changed since the newest snapshot of its VM. */
 void snapshot_show_unsaved(const struct ceph *c);
 /* Deletes those that begin with `snapshot` and with none of `names`; without a `name`, of all images. */

@@ -3,6 +3,7 @@
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
 #include "proto/rbd_source.h"
+#include "proto/size.h"
 
 #define ROLLING_BACK "hvcluster.rolling-back" /* in the image's metadata */
 
@@ -163,14 +164,16 @@ static int stop_at_change(uint64_t offset, size_t len, int exists, void *unused)
 	return -ECANCELED;
 }
 
-bool snapshot_differs(const struct ceph *c, const char *snapshot, bool by_map)
+/* Compares the sizes, and the first `limit` bytes. `by_map` is quick, and less exact. */
+static bool differs(const struct ceph *c, const char *snapshot, uint64_t limit, bool by_map)
 {
 	rbd_image_t image = volume_open(c, false);
 	uint64_t bytes = 0, then = 0;
 	int result;
 
 	ceph_must(c, rbd_get_size(image, &bytes), "measure");
-	result = rbd_diff_iterate2(image, snapshot, 0, bytes, false, by_map, stop_at_change, NULL);
+	result = rbd_diff_iterate2(image, snapshot, 0, bytes < limit ? bytes : limit, false, by_map,
+				   stop_at_change, NULL);
 	if (result == 0)
 		result = rbd_snap_set(image, snapshot);
 	if (result == 0)
@@ -178,6 +181,28 @@ bool snapshot_differs(const struct ceph *c, const char *snapshot, bool by_map)
 	rbd_close(image);
 	ceph_must(c, result == -ECANCELED || result == -ENOENT ? 0 : result, "compare");
 	return result < 0 || bytes != then;
+}
+
+static bool is_dated_later(const struct ceph *c, const char *snapshot)
+{
+	rbd_image_t image = volume_open(c, false);
+	struct timespec written, taken;
+	uint64_t id;
+	bool later = rbd_snap_get_id(image, snapshot, &id) < 0 ||
+		     rbd_snap_get_timestamp(image, id, &taken) < 0 ||
+		     rbd_get_modify_timestamp(image, &written) < 0 || written.tv_sec > taken.tv_sec;
+
+	rbd_close(image);
+	return later;
+}
+
+/* Ceph renews an image's date only once a minute, so the part with the superblocks is always compared. */
+bool snapshot_is_outdated(const struct ceph *c)
+{
+	const char *snapshot = c->request->snapshot;
+	uint64_t limit = is_dated_later(c, snapshot) ? UINT64_MAX : HV_GIB;
+
+	return differs(c, snapshot, limit, true) && differs(c, snapshot, limit, false);
 }
 
 void snapshot_show_unsaved(const struct ceph *c)
@@ -188,7 +213,7 @@ void snapshot_show_unsaved(const struct ceph *c)
 	for (const rbd_snap_info_t *s = list; s->name; s++)
 		if (begins(s->name, RBD_SNAPSHOT_OF_VM))
 			newest = s->name;
-	if (!newest || snapshot_differs(c, newest, false))
+	if (!newest || differs(c, newest, UINT64_MAX, false))
 		putchar('1');
 }
 

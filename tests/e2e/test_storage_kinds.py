@@ -282,6 +282,17 @@ def test_a_restored_template_that_has_run_gives_no_outdated_clone(storages):
     gold.clone("new").check("ceph")
 
 
+def test_a_template_that_was_written_far_from_its_start_gives_no_outdated_clone(storages):
+    ceph = storages.ceph
+    path = ceph.guest("gold")
+    ceph.rbd("resize", "--no-progress", "--size", "4G", "vms/gold")
+    gold = add_by_xml(storages, "gold", path)
+    gold.do("template")
+    image = f"rbd:vms/gold:id=hv:conf=/dev/null:mon_host={MONITOR}:key={ceph.key}:rbd_mtime_update_interval=1"
+    ceph.lab.exec("host1", "qemu-io", "-f", "raw", "-c", "sleep 2000", "-c", "write 3G 4k", image)
+    gold.refuses("repeat 'hvcluster vm template'", "clone", "new")
+
+
 @pytest.mark.parametrize("host", ["host1", "host2"])
 def test_a_removed_clone_on_any_host_keeps_its_template(storages, host):
     gold = storages.create("gold", "shared")
