@@ -547,6 +547,7 @@ libhvjobs_a_SOURCES = \
 	hypervisor/guest/beat.c hypervisor/guest/beat.h \
 	hypervisor/ceph/rbd_object.c hypervisor/ceph/rbd_object.h \
 	hypervisor/ceph/rbd_program.c hypervisor/ceph/rbd_program.h \
+	hypervisor/ceph/rbd_watch.c hypervisor/ceph/rbd_watch.h \
 	hypervisor/disk/program.c hypervisor/disk/program.h \
 	hypervisor/disk/qemu_img.c hypervisor/disk/qemu_img.h \
 	hypervisor/disk/sync.h \

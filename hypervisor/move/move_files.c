@@ -8,10 +8,21 @@
 
 #include <string.h>
 
-static void release(void *state)
+static void release(void *user)
 {
-	program_free(((struct move_state *)state)->program);
+	struct move_state *state = user;
+
+	program_free(state->program);
+	rbd_watch_done(&state->pool);
+	message_freep(&state->target);
 	free(state);
+}
+
+static Hv__RbdImage *image_of(const struct step *s, const char *disk)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(*disk ? disk : NULL);
+
+	return rbd_keys_image(s->v, xmlDocGetRootElement(doc));
 }
 
 struct move_state *move_state_of(struct step *s)
@@ -25,13 +36,13 @@ struct move_state *move_state_of(struct step *s)
 	state->move = step_data(s, &hv__disk_move__descriptor);
 	hv_assert(state->move->at < state->move->n_volumes);
 	state->volume = state->move->volumes[state->move->at];
+	state->target = image_of(s, state->volume->to_disk);
 	return state;
 }
 
 static void add_image(const struct step *s, Hv__DiskMoveJob *job, const char *disk)
 {
-	_cleanup_doc_ xmlDocPtr doc = tree_read(*disk ? disk : NULL);
-	Hv__RbdImage *image = rbd_keys_image(s->v, xmlDocGetRootElement(doc));
+	Hv__RbdImage *image = image_of(s, disk);
 
 	if (image)
 		MESSAGE_APPEND(job, images, image);

@@ -2,7 +2,7 @@
 /*
  * The steps of a move that copy a disk and switch to the copy. For a running VM QEMU keeps a *mirror*:
  * it copies the whole chain and then each new write, until the *pivot*. A mirror outlives hypervisord
- * and libvirtd. If its target fails it vanishes, and the guest goes on.
+ * and libvirtd. If a file fails as its target it vanishes; on Ceph it waits. The guest goes on.
  */
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/change/apply.h"
@@ -16,6 +16,7 @@ struct mirror {
 	const Hv__MovedVolume *volume;
 	bool on_old, on_new; /* the guest */
 	bool copying, ready;
+	bool aborted; /* no pivot can follow */
 	virDomainBlockJobInfo job;
 };
 
@@ -43,6 +44,7 @@ static bool look(struct step *s, struct mirror *ret)
 	ret->on_new = strcmp(device_source(disk), v->to) == 0;
 	ret->copying = jobs > 0 && strcmp(device_source(mirror), v->to) == 0;
 	ret->ready = ret->copying && tree_is(mirror, NULL, "ready", "yes");
+	ret->aborted = ret->copying && ret->on_old && tree_is(mirror, NULL, "ready", "abort");
 	return true;
 }
 
@@ -65,6 +67,18 @@ static enum job_step target_failed(struct step *s)
 	    "QEMU has given up the copy of %s: check that %s has free space, and that "
 	    "both storages work",
 	    state->volume->device, state->move->place);
+}
+
+/* Shows why the mirror stands still, if Ceph is the cause. */
+static void show_progress(struct step *s, const char *doing)
+{
+	struct move_state *state = move_state_of(s);
+
+	if (state->target)
+		rbd_watch_poll(&state->pool, state->target);
+	snprintf(s->job->progress, sizeof(s->job->progress), "%s %.32s%s%.400s", doing,
+		 state->volume->device, *state->pool.fault ? ", which waits: " : "",
+		 state->pool.fault);
 }
 
 /* ---- copy */
@@ -114,7 +128,9 @@ enum job_step move_copy_step(struct step *s)
 	if (!m.copying)
 		return state->asked ? target_failed(s) : begin_mirror(s);
 	s->job->permille = m.job.end ? (uint32_t)(m.job.cur * 1000 / m.job.end) : 0;
-	snprintf(s->job->progress, sizeof(s->job->progress), "moving %s", m.volume->device);
+	show_progress(s, "moving");
+	if (state->pool.full)
+		return job_finish(s->job, HV_IO, "%s", state->pool.fault);
 	return job_wait(s->job, 2 * MOVE_POLL_MS);
 }
 
@@ -147,6 +163,13 @@ enum job_step move_switch_step(struct step *s)
 	return job_wait(s->job, 1);
 }
 
+/* QEMU ends a mirror only after its writes, and those wait for room, as do all guests on the pool. */
+static void give_room_back(struct move_state *state)
+{
+	if (state->pool.full && !state->program)
+		state->program = rbd_program_start("drop-data", state->target, RBD_CALL_S);
+}
+
 enum job_step move_abort_step(struct step *s)
 {
 	struct mirror m;
@@ -154,6 +177,9 @@ enum job_step move_abort_step(struct step *s)
 	if (!look(s, &m))
 		return JOB_DONE;
 	if (m.copying) {
+		show_progress(s, "giving up the copy of");
+		if (m.aborted)
+			give_room_back(move_state_of(s));
 		virDomainBlockJobAbort(s->domain, m.volume->device,
 				       VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
 		return job_wait(s->job, MOVE_POLL_MS);

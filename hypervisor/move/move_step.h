@@ -3,6 +3,7 @@
 #ifndef HV_HYPERVISOR_MOVE_MOVE_STEP_H
 #define HV_HYPERVISOR_MOVE_MOVE_STEP_H
 
+#include "hypervisor/ceph/rbd_watch.h"
 #include "hypervisor/move/move_xml.h"
 #include "hypervisor/task/step.h"
 
@@ -12,7 +13,9 @@ struct move_state {
 	Hv__DiskMove *move;
 	Hv__MovedVolume *volume; /* whose turn it is */
 	struct program *program;
-	bool asked; /* libvirt, for a mirror */
+	bool asked;	      /* libvirt, for a mirror */
+	Hv__RbdImage *target; /* NULL: a file */
+	struct rbd_watch pool;
 };
 
 /* ---- move_files.c */

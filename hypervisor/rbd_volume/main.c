@@ -20,6 +20,7 @@ static const struct {
     {"show", pool_show},   /* writes an object, and prints as `storage-probe --show` does */
     {"probe", pool_show},  /* the same, with errors where the other verbs have them */
     {"check", pool_check}, /* the same, and has the user all rights? */
+    {"check-room", pool_check_room}, /* HV_NO_CAPACITY if the pool is full */
     {"check-same", pool_check_same},
     {"get-object", object_get},	  /* prints its version */
     {"date-object", object_date}, /* prints when it was written; 0: it is missing */
@@ -45,6 +46,7 @@ static const struct {
     {"check-clonable", clone_check_possible},
     {"check-no-clones", clone_check_none},
     {"grow", volume_grow},
+    {"drop-data", volume_drop_data},
     {"check-remove", volume_check_remove},
     {"remove", volume_remove},	     /* with the cluster's own snapshots */
     {"snapshots", snapshot_list},    /* a line "NAME ID SIZE" for each of those, oldest first */

@@ -6,6 +6,14 @@
 
 #include <unistd.h>
 
+/* NULL: the error is not that of a full pool. */
+static const char *way_to_room(int result)
+{
+	if (result == -EDQUOT)
+		return "raise its quota with 'ceph osd pool set-quota'";
+	return result == -ENOSPC ? "add or free space ('ceph df')" : NULL;
+}
+
 void ceph_must(const struct ceph *c, int result, const char *doing)
 {
 	const Hv__RbdImage *r = c->request;
@@ -22,10 +30,9 @@ void ceph_must(const struct ceph *c, int result, const char *doing)
 		     "Ceph's monitors answer, but pool %s does not: see 'ceph health detail', and "
 		     "the network to the OSDs",
 		     r->pool);
-	if (result == -EDQUOT || result == -ENOSPC)
+	if (way_to_room(result))
 		fail(HV_TIMEOUT, "pool %s is full, so guests' writes wait: %s", r->pool,
-		     result == -EDQUOT ? "raise its quota with 'ceph osd pool set-quota'"
-				       : "add or free space ('ceph df')");
+		     way_to_room(result));
 	if (result == -ESHUTDOWN)
 		fail(HV_REFUSED, "this host is on Ceph's blocklist: see 'ceph osd blocklist ls'");
 	if (result == -ENOENT && *r->name)
@@ -161,29 +168,64 @@ static uint64_t marker_of(const struct ceph *c)
 	return marker | (STORAGE_NO_MARKER + 1);
 }
 
-/* A full pool refuses only what makes it fuller. Another probe of this host may remove the object. */
-void pool_show(const struct ceph *c)
+static char *probe_object(void)
 {
 	char host[HV_NAME_MAX + 1] = "";
-	_cleanup_free_ char *warning = blocklist_add_fenced(c), *address = ceph_own_host(c);
-	_cleanup_free_ char *object = NULL;
-	int result;
 
 	gethostname(host, sizeof(host) - 1);
-	object = hv_xasprintf("hvcluster-probe-%s", host);
+	return hv_xasprintf("hvcluster-probe-%s", host);
+}
+
+/* A full pool refuses only what makes it fuller. Another probe of this host may remove the object. */
+static int try_write(const struct ceph *c, const char *object)
+{
+	int result;
+
 	/* All hosts probe the same placement group, or its loss would look like one host's fault. */
 	rados_ioctx_locator_set_key(c->pool, "hvcluster-probe");
 	result = rados_append(c->pool, object, "h", 1);
+	if (result >= 0)
+		rados_remove(c->pool, object);
+	rados_ioctx_locator_set_key(c->pool, NULL);
+	return result;
+}
+
+void pool_check_room(const struct ceph *c)
+{
+	_cleanup_free_ char *object = probe_object();
+	int result = try_write(c, object);
+
+	if (way_to_room(result))
+		fail(HV_NO_CAPACITY, "pool %s has filled up: %s", c->request->pool,
+		     way_to_room(result));
+	ceph_must(c, result, "write to");
+}
+
+void pool_show(const struct ceph *c)
+{
+	_cleanup_free_ char *warning = blocklist_add_fenced(c), *address = ceph_own_host(c);
+	_cleanup_free_ char *object = probe_object();
+	int result = try_write(c, object);
+
 	if (result == -ESHUTDOWN)
 		blocklist_leave(c);
 	ceph_must(c, result, "write to");
-	rados_remove(c->pool, object);
-	rados_ioctx_locator_set_key(c->pool, NULL);
 	if (!warning)
 		warning = health_warning(c, object);
 	printf("%" PRIu64 " 1 0 ", marker_of(c));
 	pool_print_space(c);
 	printf("%s %s\n", *address ? address : "-", warning ? warning : "");
+}
+
+/* librbd removes an image by way of this object, which a full pool no longer lets it make. */
+void pool_make_trash(const struct ceph *c)
+{
+	rados_write_op_t op = rados_create_write_op();
+
+	ceph_enter(c, c->request->name);
+	rados_write_op_create(op, LIBRADOS_CREATE_EXCLUSIVE, NULL);
+	rados_write_op_operate(op, c->pool, "rbd_trash", NULL, LIBRADOS_OPERATION_FULL_TRY);
+	rados_release_write_op(op);
 }
 
 void pool_check(const struct ceph *c)
@@ -193,6 +235,7 @@ void pool_check(const struct ceph *c)
 	pool_show(c);
 	ceph_must(c, rbd_mirror_mode_get(c->pool, &mode), "use the images of");
 	blocklist_check(c);
+	pool_make_trash(c);
 }
 
 /* The same Ceph accepts the same key, so no other is needed. Ceph's login does not disclose it. */

@@ -40,6 +40,8 @@ int ceph_ask_monitor(const struct ceph *c, const char *command, json_t **ret_ans
 void pool_print_space(const struct ceph *c);
 void pool_show(const struct ceph *c);
 void pool_check(const struct ceph *c);
+void pool_make_trash(const struct ceph *c);
+void pool_check_room(const struct ceph *c);
 /* Fails with HV_EXISTS if the monitors of `original` are those of another Ceph. */
 void pool_check_same(const struct ceph *c);
 
@@ -126,6 +128,8 @@ void volume_create(const struct ceph *c);
 void volume_import(const struct ceph *c);
 void volume_export(const struct ceph *c);
 void volume_grow(const struct ceph *c);
+/* Frees the room of an image that a hanging client holds. The image is only fit for removal then. */
+void volume_drop_data(const struct ceph *c);
 void volume_check_remove(const struct ceph *c);
 void volume_remove(const struct ceph *c);
 

@@ -105,6 +105,7 @@ void volume_create(const struct ceph *c)
 {
 	rbd_image_options_t defaults;
 
+	pool_make_trash(c);
 	volume_remove(c);
 	rbd_image_options_create(&defaults);
 	ceph_must(
@@ -167,6 +168,40 @@ void volume_grow(const struct ceph *c)
 	ceph_must(c, result, "grow");
 }
 
+struct objects {
+	rados_ioctx_t pool;
+	char prefix[RBD_MAX_IMAGE_NAME_SIZE];
+	uint64_t bytes; /* of each */
+};
+
+static int drop_objects(uint64_t offset, size_t len, int exists, void *user)
+{
+	const struct objects *o = user;
+
+	for (uint64_t i = offset / o->bytes; i * o->bytes < offset + len; i++) {
+		_cleanup_free_ char *name = hv_xasprintf("%s.%016" PRIx64, o->prefix, i);
+		int result = rados_remove(o->pool, name);
+
+		if (result < 0 && result != -ENOENT)
+			return result;
+	}
+	return 0;
+}
+
+/* librbd would first ask for the lock, which its holder gives up only after its writes. */
+void volume_drop_data(const struct ceph *c)
+{
+	rbd_image_t image = volume_open(c, false);
+	struct objects o = {.pool = c->pool};
+	rbd_image_info_t info;
+
+	ceph_must(c, rbd_stat(image, &info, sizeof(info)), "measure");
+	ceph_must(c, rbd_get_block_name_prefix(image, o.prefix, sizeof(o.prefix)), "identify");
+	o.bytes = info.obj_size;
+	ceph_must(c, rbd_diff_iterate2(image, NULL, 0, info.size, false, true, drop_objects, &o),
+		  "empty");
+}
+
 void volume_check_remove(const struct ceph *c)
 {
 	if (!volume_exists(c))
@@ -181,6 +216,8 @@ static void remove_one(const struct ceph *c)
 	uint64_t end_ms = mono_ms() + WATCH_MS;
 	int result;
 
+	if (r->stopped && volume_exists(c))
+		lock_break_dead(c);
 	snapshot_purge(c);
 	while ((result = rbd_remove(c->pool, ceph_enter(c, r->name))) == -EBUSY &&
 	       mono_ms() < end_ms)
@@ -188,6 +225,8 @@ static void remove_one(const struct ceph *c)
 	if (result == -EBUSY)
 		fail(HV_BUSY, "image %s/%s is still open: see 'rbd status %s/%s'", r->pool, r->name,
 		     r->pool, r->name);
+	if (result == -ENOENT && volume_exists(c)) /* it is the trash that is missing */
+		result = -ENOSPC;
 	ceph_must(c, result == -ENOENT ? 0 : result, "delete");
 }
 

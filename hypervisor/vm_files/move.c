@@ -235,7 +235,10 @@ static void make_image(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 	image.file_format = v->from_format;
 	image.original = on_ceph(job, v->from);
 	image.bytes_per_s = job->move->bytes_per_s;
-	rbd_do(job->running ? "create" : "import", &image);
+	if (job->running)
+		rbd_do("create", &image);
+	else
+		rbd_fill(&image);
 }
 
 static void make_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
@@ -291,7 +294,7 @@ static void undo(const Hv__DiskMoveJob *job)
 	if (*v->to == '/')
 		file_delete(v->to);
 	else
-		rbd_do("remove", on_ceph(job, v->to));
+		rbd_discard(rbd_find(job->images, job->n_images, v->to));
 	if (moves_firmware(v)) {
 		check_unnamed(job, v->new_firmware);
 		firmware_state_delete(v->new_firmware);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/rbd_copy.h"
 
-#include "hypervisor/ceph/rbd_program.h"
+#include "hypervisor/ceph/rbd_watch.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/disk/qemu_img.h"
@@ -9,6 +9,7 @@
 #include "proto/texts.h"
 
 #define MEASURE_MS 25000
+#define POLL_MS 200
 
 /* NULL: the image is in another pool. */
 static const char *name_in(const char *image, const char *pool)
@@ -43,14 +44,19 @@ Hv__RbdImage *rbd_in_storage(const char *image)
 	return found;
 }
 
+static void check_result(const struct program *p, const Hv__RbdImage *image)
+{
+	if (program_error(p))
+		fail(rbd_program_rc(p) == HV_REFUSED ? HV_REFUSED : HV_IO, "%s/%s: %s", image->pool,
+		     image->name, rbd_program_error(p));
+}
+
 static char *ask_with(const char *verb, const Hv__RbdImage *image, int fd)
 {
 	_cleanup_program_ struct program *p = rbd_program_start_with(verb, image, RBD_CALL_S, fd);
 
 	await_program(p);
-	if (program_error(p))
-		fail(rbd_program_rc(p) == HV_REFUSED ? HV_REFUSED : HV_IO, "%s/%s: %s", image->pool,
-		     image->name, rbd_program_error(p));
+	check_result(p, image);
 	return hv_xstrdup(program_output(p));
 }
 
@@ -88,6 +94,33 @@ void rbd_do(const char *verb, const Hv__RbdImage *image)
 
 /* ---- making and deleting */
 
+void rbd_discard(const Hv__RbdImage *image)
+{
+	Hv__RbdImage request = *image;
+
+	request.stopped = true;
+	rbd_do("remove", &request);
+}
+
+/* All guests on a full pool hang, so the image gives its room back at once. */
+void rbd_fill(const Hv__RbdImage *image)
+{
+	_cleanup_program_ struct program *p = rbd_program_start("import", image, RBD_CALL_S);
+	_cleanup_(rbd_watch_done) struct rbd_watch watch = {0};
+
+	while (!program_wait(p, POLL_MS)) {
+		progress(program_permille(p), 1000);
+		rbd_watch_poll(&watch, image);
+		if (watch.full)
+			program_kill(p);
+	}
+	if (program_error(p) && watch.full)
+		rbd_discard(image);
+	if (program_error(p) && *watch.fault)
+		fail(HV_IO, "%s", watch.fault);
+	check_result(p, image);
+}
+
 /* The folder's name is unique, and ties the images to it (hypervisor/definition/kept.c). */
 char *rbd_new_name(const char *folder, const char *part)
 {
@@ -124,7 +157,10 @@ void rbd_import(const char *image, uint64_t bytes, const char *from, const char 
 	target->bytes = bytes;
 	message_set(&target->file, from);
 	message_set(&target->file_format, format);
-	rbd_do(*from ? "import" : "create", target);
+	if (*from)
+		rbd_fill(target);
+	else
+		rbd_do("create", target);
 }
 
 static void make_image(const Hv__NewFile *file, const char *path)

@@ -11,6 +11,10 @@ Hv__RbdImage *rbd_find(Hv__RbdImage *const *images, size_t count, const char *im
 /* Run a verb of rbd-volume, which must succeed. The first returns its output. */
 char *rbd_ask(const char *verb, const Hv__RbdImage *image);
 void rbd_do(const char *verb, const Hv__RbdImage *image);
+/* The verb "import", which fails as soon as the pool is full. */
+void rbd_fill(const Hv__RbdImage *image);
+/* Removes an image that no guest has used, without waiting for the lock of a writer that was killed. */
+void rbd_discard(const Hv__RbdImage *image);
 
 /* The way to "POOL/IMAGE" with the key of its storage. The caller frees. */
 Hv__RbdImage *rbd_in_storage(const char *image);

@@ -134,7 +134,10 @@ void rbd_copy_make(const Hv__VmPlan *plan, const Hv__NewFile *file, const char *
 	to.file = file->source;
 	to.file_format = file->source_format;
 	to.original = from;
-	rbd_do(thin ? "clone" : "import", &to);
+	if (thin)
+		rbd_do("clone", &to);
+	else
+		rbd_fill(&to);
 }
 
 /* ---- templates */

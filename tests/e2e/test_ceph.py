@@ -185,6 +185,24 @@ def test_a_ceph_that_hangs_or_is_full_holds_nothing_else_up(lab, cluster, ceph):
     write(lab, "db", 2, 0)
 
 
+@pytest.mark.hosts(1)
+def test_deleting_a_vm_frees_a_full_pool_or_says_that_it_cannot(lab, cluster, ceph):
+    ceph.run("start", "mgr")
+    ceph.add_storage()
+    for name in "db", "web":
+        start_on(cluster, ceph.guest(name), name, "host1")
+        write(lab, name, 1, 0, length="4M")
+        cluster.run("vm", "stop", name, "--force", "--wait")
+    ceph.ceph("osd", "pool", "set-quota", "vms", "max_bytes", MIB)
+    ceph.wait_storage("fails", "pool vms is full")
+    cluster.run("vm", "remove", "db", "--delete-disks", "--yes", "--wait")
+    assert ceph.images() == ["web"]
+    ceph.rados("rm", "--force-full", "rbd_trash")
+    cluster.run("vm", "remove", "web", "--delete-disks", "--yes")
+    wait_until(lambda: "add or free space" in " ".join(cluster.run("op", "list", "--all").stdout.split()), PATIENCE, "the cause", step=1)
+    assert ceph.images() == ["web"] == list(cluster.vms())
+
+
 @pytest.mark.hosts(2)
 def test_images_are_made_grown_attached_and_deleted(lab, cluster, ceph):
     ceph.add_storage()

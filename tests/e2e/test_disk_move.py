@@ -243,32 +243,82 @@ def test_a_disk_moves_to_ceph_within_it_and_back(lab, cluster, ceph):
     assert not contents(lab, folders="/srv/vms/new")
 
 
-def test_a_pool_without_room_is_refused_and_one_that_fills_up_holds_only_the_move(lab, cluster, ceph):
-    def quota(mib):
-        ceph.ceph("osd", "pool", "set-quota", "vms", "max_bytes", mib << 20)
+def quota(ceph, mib):
+    ceph.ceph("osd", "pool", "set-quota", "vms", "max_bytes", mib << 20)
 
+
+def fill_under_a_write(ceph, vm):
+    """hypervisord sees the full pool only when a write of the mirror hangs."""
+    pid = sh(vm.lab, "host1", "pidof hypervisord")
+    sh(vm.lab, "host1", f"kill -STOP {pid}")
+    quota(ceph, 1)
+    wait_until(lambda: "full_quota" in ceph.ceph("osd", "pool", "ls", "detail"), PATIENCE, "the pool is full", step=1)
+    vm.write("host1")
+    sh(vm.lab, "host1", f"virsh blockjob {vm.name} vda --bandwidth 0; kill -CONT {pid} || true")
+
+
+def wait_reason(cluster, words):
+    wait_until(lambda: words in " ".join(cluster.run("op", "list").stdout.split()), PATIENCE, words, step=1)
+
+
+def test_a_pool_without_room_is_refused_and_one_that_fills_up_holds_only_the_move(lab, cluster, ceph):
     ceph.run("start", "mgr")
     ceph.add_storage()
     vm = Mover(cluster, "web")
     former = vm.disk
     vm.do("start", "host1")
-    quota(8)
+    quota(ceph, 8)
     wait_until(lambda: ceph.storage().get("size_bytes") == 8 << 20, PATIENCE, "the pool's size", step=2)
     refused(cluster, "disk move web vda ceph", "make room")
-    quota(0)
+    quota(ceph, 0)
     op = slow_move(cluster, "web", "vda", "ceph")
     ceph.rbd("create", "--thick-provision", "--size", "4M", "vms/filler")
-    quota(1)
-    ceph.wait_storage("fails", "is full")
-    vm.write("host1")
-    sh(lab, "host1", "virsh blockjob web vda --bandwidth 0")
-    cluster.run("op", "cancel", op)
+    fill_under_a_write(ceph, vm)
+    wait_reason(cluster, "giving up the copy of vda, which waits: pool vms has filled up")
     vm.write("host1")
     assert sh(lab, "host1", "virsh domstate web") == "running"
-    quota(0)
-    refused(cluster, f"op show {op}", "cancelled")
+    vm.do("stop", "--force")
+    vm.do("start", "host1")
+    refused(cluster, f"op show {op}", "raise its quota")
     assert volumes(lab, ceph) == {former, "vms/filler"} and vm.disk == former
     vm.verify()
+
+
+def test_a_copy_that_fills_its_pool_fails_and_gives_the_room_back(lab, cluster, ceph):
+    ceph.run("start", "mgr")
+    ceph.add_storage()
+    vm = Mover(cluster, "web")
+    former = vm.disk
+    sh(lab, "host1", f"qemu-io -c 'write 0 16M' -c 'write 32M 64M' {former}")     # the first chunk fills the pool
+    vm.do("start", "host1")
+    for state in "running", "stopped":
+        op = slow_move(cluster, "web", "vda", "ceph")
+        if state == "running":
+            fill_under_a_write(ceph, vm)
+        else:
+            quota(ceph, 1)
+        refused(cluster, f"op show {op}", "pool vms has filled up: raise its quota")
+        assert volumes(lab, ceph) == {former} and vm.disk == former and cluster.vms()["web"]["state"] == state
+        ceph.wait_storage("shown")
+        quota(ceph, 0)
+        vm.do("stop", "--force")
+    vm.do("start")
+    vm.verify()
+
+
+def test_a_move_says_that_its_pool_hangs_and_goes_on_after_that(lab, cluster, ceph):
+    ceph.add_storage()
+    vm = Mover(cluster, "web")
+    vm.do("start", "host1")
+    op = slow_move(cluster, "web", "vda", "ceph")
+    ceph.run("stop", "osd")
+    wait_reason(cluster, "moving vda, which waits: Ceph's monitors answer, but pool vms does not")
+    vm.write("host1")
+    sh(lab, "host1", "virsh blockjob web vda --bandwidth 0")
+    ceph.run("start", "osd")
+    run(cluster, f"op show {op}")
+    assert volumes(lab, ceph) == {vm.disk} and vm.disk.startswith("vms/")
+    vm.verify(ceph)
 
 
 def test_an_nvram_that_stays_in_a_folder_of_one_host_keeps_the_vm_unprotected(lab, cluster):
