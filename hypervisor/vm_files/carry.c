@@ -186,6 +186,19 @@ static bool has_files(const Hv__Carry *record)
 	return false;
 }
 
+/* Such a disk has no second name in the copy. The failover keeps it among the old disks. */
+static bool has_sole_disk(const Hv__Carry *record)
+{
+	for (size_t i = 0; i < record->n_files; i++) {
+		struct stat st;
+
+		if (*record->files[i]->disk && lstat(record->files[i]->path, &st) == 0 &&
+		    st.st_nlink == 1)
+			return true;
+	}
+	return false;
+}
+
 void carry_files_unlink_copy(const char *state_dir, const char *uuid)
 {
 	_cleanup_message_ Hv__Carry *record = NULL;
@@ -198,7 +211,7 @@ void carry_files_unlink_copy(const char *state_dir, const char *uuid)
 	record = record_read(path, ANY_MIGRATION);
 	if (!record || !record->via_copy)
 		return;
-	if (has_files(record))
+	if (has_files(record) && !has_sole_disk(record))
 		delete_recorded(record);
 	dropped.migration = record->migration;
 	record_write(path, &dropped);
