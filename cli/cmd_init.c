@@ -11,7 +11,7 @@
 
 static enum hv_rc is_member(struct cli *cli, const struct host_found *f)
 {
-	return cli_fail(cli, HV_EXISTS, "hvcluster status",
+	return cli_fail(cli, HV_EXISTS, cli->options.local ? init_local_steps : "hvcluster status",
 			"this host is in the cluster '%s' already (%s); nothing was changed",
 			f->cluster ? f->cluster : "", f->members);
 }

@@ -10,6 +10,8 @@
 #define ADD "hvcluster storage add " NAME " " FOLDER " --local"
 #define SET "hvcluster set vm_folder " FOLDER
 
+const char init_local_steps[] = "'" ADD "', '" SET "' and 'hvcluster token'";
+
 static bool has_shared_mount(void)
 {
 	_cleanup_message_ Hv__CheckPlan *plan = MESSAGE_NEW(check_plan);
@@ -55,8 +57,7 @@ enum hv_rc init_add_local_storage(struct cli *cli)
 	if (rc == HV_OK)
 		rc = send_quietly(cli, &command);
 	if (rc != HV_OK)
-		cli_note(cli, "the cluster works; go on with '" ADD "', '" SET
-			      "' and 'hvcluster token'");
+		cli_note(cli, "the cluster works; go on with %s", init_local_steps);
 	return rc;
 }
 

@@ -36,6 +36,7 @@ void setup_say_protection(struct cli *cli, bool wait);
 void setup_offer_bmc(struct cli *cli, const struct member *m);
 
 /* ---- init_local.c */
+extern const char init_local_steps[]; /* finish --local in a cluster that runs */
 void init_describe_storage(struct cli *cli);
 enum hv_rc init_add_local_storage(struct cli *cli);
 void init_offer_local_storage(struct cli *cli);

@@ -67,6 +67,11 @@ def test_a_first_cluster_without_shared_storage(lab):
     Reader(lab, "doc/operate/local-disks.md", {"10.0.0.": "10.77.0.", "--memory 1G": "--memory 256M"}).type("first cluster")
     cluster = Cluster(lab)
     assert [storage["kind"] for storage in cluster.json("storage", "list")["storages"]] == ["local"]
+    repeated = lab.exec("host1", "hvcluster", "init", "lab", "--local", "--yes", check=False)
+    hints = re.findall(r"'(hvcluster [^']+)'", " ".join(repeated.stderr.split()))
+    assert repeated.returncode and len(hints) == 3
+    for command in hints:
+        lab.exec("host1", *command.split())
     cluster.run("vm", "migrate", "web1", "host2", "--wait", timeout=180)
     wait_until(lambda: cluster.vms()["web1"]["protection"] == "protected", 180, "the copy on host1")
     survives(lab, cluster, "web1")
