@@ -220,7 +220,7 @@ enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__Ca
 	if (!v)
 		return HV_HYPERVISOR_DOWN;
 	can_run(v, request, reply);
-	if (request->running && !request->carry && !reply->n_obstacles)
+	if (request->running && !request->carry && !request->dry_run && !reply->n_obstacles)
 		provide_nvram(request->xml);
 	return HV_OK;
 }
@@ -272,6 +272,7 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 			  needs);
 	if (why)
 		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);
+	needs->dry_run = true;
 	ask_nodes(needs, request->nodes, request->n_nodes, NULL, reply);
 	return HV_OK;
 }

@@ -18,8 +18,11 @@ def test_an_nvram_without_a_template_migrates(all_kinds):
     path, xml = with_nvram(lab, "moved", disk(lab, "moved")), lab.shared / "moved.xml"
     (lab.shared / "moved.fd").write_bytes(b"mine".ljust(65536, b"\0"))
     xml.write_text(re.sub("<nvram .*?/>", "<nvram>/srv/vms/moved.fd</nvram>", xml.read_text()))
-    for line in f"vm add {path} --stopped", "disk move moved all ceph", "vm start moved host1", "vm migrate moved host2":
+    for line in f"vm add {path} --stopped", "disk move moved all ceph", "vm start moved host1":
         run(cluster, line)
+    cluster.run("vm", "migrate", "moved", "host2", "--dry-run")
+    sh(lab, "host2", f"test ! -e {Firmware(cluster, 'moved').nvram()}")
+    run(cluster, "vm migrate moved host2")
     assert Firmware(cluster, "moved").word() == "mine"
     run(cluster, "disk move moved all own --force")
     sh(lab, "host1", f"rm {Firmware(cluster, 'moved').nvram()}")
