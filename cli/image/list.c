@@ -73,6 +73,10 @@ static void show_images(const struct out *o, const Hv__ImageList *list)
 		if (*list->storages[i]->error)
 			out_printf(o, YELLOW, "Images of %s are missing here: %s\n",
 				   list->storages[i]->name, list->storages[i]->error);
+		else if (list->storages[i]->local)
+			out_printf(o, DIM,
+				   "Storage %s is local: other hosts have their own images.\n",
+				   list->storages[i]->name);
 }
 
 enum hv_rc cmd_image_list(struct cli *cli)
@@ -148,6 +152,10 @@ enum hv_rc cmd_image_remove(struct cli *cli)
 	if (cli->options.json)
 		json_show(cli, removed.response,
 			  json_pack("{so}", "image", json_of(removed.at[0].body)), false);
+	else if (((const Hv__ImageList *)found.at[0].body)->storages[0]->local)
+		out_printf(&cli->out, PLAIN,
+			   "image %s: removed on %s; other hosts keep their own\n", image->id,
+			   removed.at[0].node);
 	else
 		out_printf(&cli->out, PLAIN, "image %s: removed\n", image->id);
 	return HV_OK;

@@ -92,6 +92,7 @@ static void judge_storage(const struct cluster *c, const struct node *self, cons
 	const struct storage *s = cluster_storage_by_name(c, item->name);
 	const struct storage_fault *fault = storage_fault_at(host, item->folder);
 
+	item->local = s && s->kind == STORAGE_KIND_LOCAL;
 	item->writable = !s || has(self, s);
 	item->elsewhere = host_for(c, s, self) != self;
 	if (s && !has(host, s))
