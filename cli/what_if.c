@@ -3,6 +3,7 @@
 
 #include "cli/format.h"
 #include "cli/show_protection.h"
+#include "cli/vm/move_plan.h"
 
 #include <string.h>
 
@@ -142,6 +143,7 @@ static enum hv_rc ask_and_show(struct cli *cli, Hv__WhatIfRequest *question)
 
 	if (rc != HV_OK || !r)
 		return rc;
+	move_plan_check_disks(cli, r->what_if);
 	if (cli->options.json) {
 		json_show(cli, r, json_of(&r->what_if->base), false);
 		return HV_OK;

@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define UNCHECKED_DISKS "its local files were not checked"
+
 static void merge(Hv__MoveTarget *to, Hv__MoveTarget *from)
 {
 	message_set(&to->unchecked, from->unchecked);
@@ -15,14 +17,15 @@ static void merge(Hv__MoveTarget *to, Hv__MoveTarget *from)
 	from->n_obstacles = 0;
 }
 
-static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan)
+static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan, bool quiet)
 {
 	_cleanup_replies_ struct host_replies replies = {0};
 	Hv__MoveCheckQuery check = HV__MOVE_CHECK_QUERY__INIT;
 	const struct host_query query = {
 	    .kind = strcmp(plan->method, "copy") == 0 ? HV_QUERY_CARRY_CHECK : HV_QUERY_MOVE_CHECK,
 	    .request = &check.base,
-	    .vm = plan->vm};
+	    .vm = plan->vm,
+	    .quiet = quiet};
 	const Hv__MoveCheckAnswer *answer;
 	Hv__MoveTarget *asked[HV_MAX_NODES];
 	char *nodes[HV_MAX_NODES];
@@ -55,7 +58,8 @@ static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan)
 	return HV_OK;
 }
 
-static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, Hv__ControlResponse **ret)
+static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, bool quiet,
+			   Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	enum hv_rc rc;
@@ -63,7 +67,7 @@ static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, Hv__Contr
 	request.body_case = HV__CONTROL_REQUEST__BODY_MOVE_PLAN;
 	request.move_plan = body;
 	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_MOVE_PLAN, ret);
-	return rc == HV_OK ? add_host_obstacles(cli, (*ret)->move_plan) : rc;
+	return rc == HV_OK ? add_host_obstacles(cli, (*ret)->move_plan, quiet) : rc;
 }
 
 static const Hv__WhatIfVm *outcome_of(const Hv__WhatIfResponse *forecast, const char *vm)
@@ -222,7 +226,7 @@ enum hv_rc migrate_dry_run(struct cli *cli, const char *node)
 	request.node = (char *)(node ? node : "");
 	request.save = cli->options.save;
 	if (rc == HV_OK)
-		rc = ask_plan(cli, &request, &r);
+		rc = ask_plan(cli, &request, false, &r);
 	if (rc != HV_OK)
 		return rc;
 	forecast_migration(cli, &request, r->move_plan);
@@ -260,7 +264,7 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 		Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
 
 		request.vm = list->vm_list->vms[i]->name;
-		rc = ask_plan(cli, &request, &r);
+		rc = ask_plan(cli, &request, false, &r);
 		if (rc != HV_OK)
 			return rc;
 		take_forecast(r->move_plan, forecast->what_if);
@@ -272,4 +276,57 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 	else
 		show_plans(cli, list, drain->vms, drain->n_vms);
 	return drain->possible ? HV_OK : HV_REFUSED;
+}
+
+/* ---- what-if */
+
+/* The forecast's target, else a free one, as a drain tries the next host. NULL: see *ret_why. */
+static const Hv__MoveTarget *usable_target(Hv__MovePlan *plan, const char *to, const char **ret_why)
+{
+	const Hv__MoveTarget *usable = NULL;
+
+	*ret_why = plan->refusal;
+	for (size_t i = 0; !*plan->refusal && i < plan->n_targets; i++) {
+		Hv__MoveTarget *t = plan->targets[i];
+		bool chosen = strcmp(t->node, to) == 0;
+
+		if (chosen)
+			drop_cluster_obstacles(t);
+		if (!t->n_obstacles && (chosen || !usable))
+			usable = t;
+		else if (chosen)
+			*ret_why = t->obstacles[0]->text;
+	}
+	return usable;
+}
+
+/* False: the VM cannot leave. A viewer may not ask the hosts. */
+static bool check_disks(struct cli *cli, Hv__WhatIfVm *vm)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
+	const Hv__MoveTarget *target;
+	const char *why;
+
+	request.vm = vm->name;
+	if (ask_plan(cli, &request, true, &r) != HV_OK) {
+		message_set(&vm->reason, UNCHECKED_DISKS);
+		return true;
+	}
+	target = usable_target(r->move_plan, vm->to, &why);
+	message_set(&vm->to, target ? target->node : "");
+	if (!target) {
+		message_set(&vm->change, "stuck");
+		message_set(&vm->reason, why);
+	} else if (*target->unchecked) {
+		message_set(&vm->reason, UNCHECKED_DISKS);
+	}
+	return target;
+}
+
+void move_plan_check_disks(struct cli *cli, Hv__WhatIfResponse *forecast)
+{
+	for (size_t i = 0; i < forecast->n_vms; i++)
+		if (forecast->vms[i]->with_disks && !check_disks(cli, forecast->vms[i]))
+			forecast->vms_stuck++;
 }

@@ -10,6 +10,7 @@
 #include "resource/forecast/setback.h"
 #include "resource/forecast/survive.h"
 #include "resource/forecast/what_if.h"
+#include "resource/placement/local_disks.h"
 
 #define PROTECTION_WORK_MAX                                                                        \
 	16000 /* VMs times hosts: above it protection takes too long to wait for */
@@ -188,6 +189,7 @@ static Hv__WhatIfVm *vm_item(const struct cluster *c, const struct what_if_vm *v
 	    [WHAT_IF_RESTARTED] = "restarted", [WHAT_IF_STOPPED] = "stopped",
 	    [WHAT_IF_DOWN] = "down",	       [WHAT_IF_STUCK] = "stuck"};
 	Hv__WhatIfVm *item = MESSAGE_NEW(what_if_vm);
+	const struct vm *after = cluster_vm_by_name(c, vm->name);
 
 	item->name = view_str(vm->name);
 	item->change = view_str(words[vm->change]);
@@ -196,6 +198,7 @@ static Hv__WhatIfVm *vm_item(const struct cluster *c, const struct what_if_vm *v
 	item->reason = view_str(vm->why);
 	item->remedy = view_str(vm->remedy);
 	item->after_ms = vm->after_us / HV_US_PER_MS;
+	item->with_disks = vm->change == WHAT_IF_MIGRATED && after && local_place(c, after);
 	return item;
 }
 

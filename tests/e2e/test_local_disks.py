@@ -97,6 +97,8 @@ def test_what_cannot_move_is_refused_and_nothing_changes(lab, cluster):
     lab.exec("host2", "sh", "-ec", f"cd {OWN}; mv db.qcow2 base; qemu-img create -f qcow2 -F qcow2 -b base db.qcow2")
     cluster.run("vm", "start", "db", "--wait")
     refused(cluster, "has a backing file", "vm", "migrate", "db", "--wait")
+    forecast = cluster.json("what-if", "drain", "host2")
+    assert forecast["vms_stuck"] == 1 and "has a backing file" in forecast["vms"][0]["reason"]
     assert db.check() == "host2"
 
     (lab.shared / "both").mkdir()
@@ -104,6 +106,25 @@ def test_what_cannot_move_is_refused_and_nothing_changes(lab, cluster):
     Writer(cluster, "web", "/srv/vms/both/web.qcow2")
     refused(cluster, "in fact shared", "vm", "migrate", "web", "host2", "--wait")
     assert (lab.shared / "both/web.qcow2").exists()
+
+
+def test_the_forecast_of_a_drain_knows_which_host_has_room_for_the_disks(lab, cluster):
+    add_storage(cluster)
+    Writer(cluster, "db")
+
+    def forecast():
+        [vm] = cluster.json("what-if", "drain", "host1")["vms"]
+        return vm
+    wait_until(lambda: forecast()["change"] == "migrated", PATIENCE, "the hosts accept migrations")
+    first = forecast()["to"]
+    [second] = {"host2", "host3"} - {first}
+    lab.exec(first, "mount", "-n", "-t", "tmpfs", "-o", "size=4m", "tmpfs", OWN)
+    assert forecast()["to"] == second
+    lab.exec(second, "mount", "-n", "-t", "tmpfs", "-o", "size=4m", "tmpfs", OWN)
+    assert forecast()["change"] == "stuck" and "disks need" in forecast()["reason"]
+    lab.exec(second, "umount", "-n", "-l", OWN)
+    cluster.run("node", "drain", "host1", "--wait")
+    assert lab.guests() == {"db": [second]}
 
 
 @pytest.mark.hosts(2)
@@ -130,7 +151,8 @@ def test_a_created_vm_moves_with_its_folder_and_seed(lab, cluster):
     on_host(lab, "host1", f"{OWN}/only.iso").write_bytes(data)
     cluster.run("media", "insert", "web", "own:only.iso")
     cluster.run("media", "eject", "web")
-    on_host(lab, "host1", f"{OWN}/only.iso").unlink()
+    assert "other hosts have their own images" in cluster.run("image", "list").stdout
+    assert "removed on host1" in cluster.run("image", "remove", "own:only.iso", "--yes", host="host1").stdout
     cluster.run("vm", "clone", "web", "twin", "--wait")
     cluster.run("vm", "start", "twin", "--wait")
     assert lab.guests() == {"twin": ["host1"]}
