@@ -19,11 +19,14 @@ export function unprotectedLine({ vm, reason, remedy }) {
     return iconText("warning", h("strong", {}, vmLink(vm), " is not protected"), reasonAndRemedy(reason, remedy));
 }
 
+/** @type {Record<string, string>} */
+const HARMS = { down: "stays down", stuck: "cannot leave" };
+
 /** @param {ForecastVm} vm */
 function outcomeCell({ change, to, reason, remedy }) {
-    const harm = change === "down" ? "stays down" : "cannot leave";
-    if (reason) return iconText("error", h("strong", {}, harm), reasonAndRemedy(reason, remedy));
-    return iconText("ok", change, to && [change === "migrated" ? " to " : " on ", h("strong", {}, to)]);
+    const notes = reasonAndRemedy(reason, remedy);
+    if (HARMS[change]) return iconText("error", h("strong", {}, HARMS[change]), notes);
+    return iconText(reason ? "warning" : "ok", change, to && [change === "migrated" ? " to " : " on ", h("strong", {}, to)], notes);
 }
 
 /** @type {import("./table.js").Column<ForecastVm>[]} */
@@ -31,7 +34,7 @@ const COLUMNS = [
     { title: "VM", width: "22%", cell: (vm) => vm.name },
     { title: "From", width: "16%", class: "wide-only", cell: (vm) => vm.from },
     { title: "Outcome", cell: outcomeCell },
-    { title: "After", width: "14%", class: "wide-only", cell: (vm) => !vm.reason && vm.after_ms > 0 && duration(vm.after_ms) },
+    { title: "After", width: "14%", class: "wide-only", cell: (vm) => !HARMS[vm.change] && vm.after_ms > 0 && duration(vm.after_ms) },
 ];
 
 /** @param {Forecast} forecast */

@@ -78,3 +78,24 @@ def test_a_copy_on_a_host(cluster: Cluster) -> None:
         page.wait_text("its copy on host2", "dialog")
         submit(page, "Take over", typed="failover")
         page.wait_text("Old disks on", "region", "Replica")
+
+
+def test_the_forecast_of_a_failover_and_the_move_of_stopped_disks(cluster: Cluster) -> None:
+    add_storage(cluster)
+    Writer(cluster, "db")
+    cluster.run("replica", "add", "db", "host2", "--max-loss", "10m", "--wait")
+    with CockpitServer(cluster.lab) as server, Browser(server.url, record_requests=False) as page:
+        page.login(ADMINISTRATOR, server.password, administrative=True)
+        page.click("link", "What if")
+        page.click("checkbox", "host1")
+        page.wait_text("on its copy", "dialog")
+        assert "started on host2" in page.text("dialog")
+        page.click("button", "Close")
+
+        cluster.run("vm", "stop", "db", "--force", "--wait")
+        page.go("/vms")
+        page.wait_text("stopped", "table")
+        choose(page, "db", "Move to another host")
+        page.fill("Host", "host3")
+        submit(page, "Move")
+        page.wait(lambda: cluster.vms()["db"]["disk_host"] == "host3", "host3 has the disks")
