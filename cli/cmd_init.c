@@ -11,7 +11,10 @@
 
 static enum hv_rc is_member(struct cli *cli, const struct host_found *f)
 {
-	return cli_fail(cli, HV_EXISTS, cli->options.local ? init_local_steps : "hvcluster status",
+	_cleanup_free_ char *rest = hv_xasprintf(
+	    "hvcluster status; if the cluster has no storage yet: %s", init_local_steps);
+
+	return cli_fail(cli, HV_EXISTS, cli->options.local ? rest : "hvcluster status",
 			"this host is in the cluster '%s' already (%s); nothing was changed",
 			f->cluster ? f->cluster : "", f->members);
 }
