@@ -143,7 +143,8 @@ static enum hv_rc ask_and_show(struct cli *cli, Hv__WhatIfRequest *question)
 
 	if (rc != HV_OK || !r)
 		return rc;
-	move_plan_check_disks(cli, r->what_if);
+	if (question->command && question->command->body_case == HV__COMMAND__BODY_NODE_DRAIN)
+		move_plan_check_disks(cli, r->what_if);
 	if (cli->options.json) {
 		json_show(cli, r, json_of(&r->what_if->base), false);
 		return HV_OK;

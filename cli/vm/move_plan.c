@@ -3,10 +3,12 @@
 
 #include "cli/query.h"
 #include "cli/what_if.h"
+#include "proto/clock.h"
 #include "proto/message.h"
 
 #include <string.h>
 
+#define CHECKS_MS 20000 /* for all VMs of a forecast */
 #define UNCHECKED_DISKS "its local files were not checked"
 
 static void merge(Hv__MoveTarget *to, Hv__MoveTarget *from)
@@ -58,8 +60,7 @@ static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan, bool q
 	return HV_OK;
 }
 
-static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, bool quiet,
-			   Hv__ControlResponse **ret)
+static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	enum hv_rc rc;
@@ -67,7 +68,7 @@ static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, bool quie
 	request.body_case = HV__CONTROL_REQUEST__BODY_MOVE_PLAN;
 	request.move_plan = body;
 	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_MOVE_PLAN, ret);
-	return rc == HV_OK ? add_host_obstacles(cli, (*ret)->move_plan, quiet) : rc;
+	return rc == HV_OK ? add_host_obstacles(cli, (*ret)->move_plan, false) : rc;
 }
 
 static const Hv__WhatIfVm *outcome_of(const Hv__WhatIfResponse *forecast, const char *vm)
@@ -226,7 +227,7 @@ enum hv_rc migrate_dry_run(struct cli *cli, const char *node)
 	request.node = (char *)(node ? node : "");
 	request.save = cli->options.save;
 	if (rc == HV_OK)
-		rc = ask_plan(cli, &request, false, &r);
+		rc = ask_plan(cli, &request, &r);
 	if (rc != HV_OK)
 		return rc;
 	forecast_migration(cli, &request, r->move_plan);
@@ -264,7 +265,7 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 		Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
 
 		request.vm = list->vm_list->vms[i]->name;
-		rc = ask_plan(cli, &request, false, &r);
+		rc = ask_plan(cli, &request, &r);
 		if (rc != HV_OK)
 			return rc;
 		take_forecast(r->move_plan, forecast->what_if);
@@ -300,16 +301,31 @@ static const Hv__MoveTarget *usable_target(Hv__MovePlan *plan, const char *to, c
 	return usable;
 }
 
-/* False: the VM cannot leave. A viewer may not ask the hosts. */
-static bool check_disks(struct cli *cli, Hv__WhatIfVm *vm)
+/* False for a viewer, and for a VM that is busy: a drain waits for that. */
+static bool ask_quietly(struct cli *cli, char *vm, Hv__ControlResponse **ret)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__MovePlanRequest body = HV__MOVE_PLAN_REQUEST__INIT;
+
+	body.vm = vm;
+	request.version = HV_IPC_VERSION;
+	request.body_case = HV__CONTROL_REQUEST__BODY_MOVE_PLAN;
+	request.move_plan = &body;
+	return client_ask(&cli->client, cli->service, &request, CHECKS_MS, ret) ==
+		   CLIENT_ANSWERED &&
+	       (*ret)->body_case == HV__CONTROL_RESPONSE__BODY_MOVE_PLAN &&
+	       !*(*ret)->move_plan->refusal &&
+	       add_host_obstacles(cli, (*ret)->move_plan, true) == HV_OK;
+}
+
+/* False: the VM cannot leave. */
+static bool check_disks(struct cli *cli, Hv__WhatIfVm *vm, uint64_t end_ms)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
 	const Hv__MoveTarget *target;
 	const char *why;
 
-	request.vm = vm->name;
-	if (ask_plan(cli, &request, true, &r) != HV_OK) {
+	if (mono_ms() > end_ms || !ask_quietly(cli, vm->name, &r)) {
 		message_set(&vm->reason, UNCHECKED_DISKS);
 		return true;
 	}
@@ -326,7 +342,9 @@ static bool check_disks(struct cli *cli, Hv__WhatIfVm *vm)
 
 void move_plan_check_disks(struct cli *cli, Hv__WhatIfResponse *forecast)
 {
+	uint64_t end_ms = mono_ms() + CHECKS_MS;
+
 	for (size_t i = 0; i < forecast->n_vms; i++)
-		if (forecast->vms[i]->with_disks && !check_disks(cli, forecast->vms[i]))
+		if (forecast->vms[i]->with_disks && !check_disks(cli, forecast->vms[i], end_ms))
 			forecast->vms_stuck++;
 }

@@ -9,7 +9,7 @@
 enum hv_rc migrate_dry_run(struct cli *cli, const char *node);
 /* `command`: the drain, which is not sent. */
 enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command);
-/* Corrects the forecast's migrations with local disks by what the hosts say of the files. */
+/* Corrects a drain's migrations with local disks by what the hosts say of the files. */
 void move_plan_check_disks(struct cli *cli, Hv__WhatIfResponse *forecast);
 
 #endif
