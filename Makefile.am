@@ -721,6 +721,7 @@ hypervisor_rbd_volume_SOURCES = \
 	hypervisor/rbd_volume/clone.c hypervisor/rbd_volume/health.c \
 	backup/nbd_server.c hypervisor/rbd_volume/overlay.c hypervisor/rbd_volume/read.c \
 	hypervisor/rbd_volume/lock.c hypervisor/rbd_volume/main.c hypervisor/rbd_volume/pool.c \
+	hypervisor/rbd_volume/probe.c \
 	hypervisor/rbd_volume/memory.c hypervisor/rbd_volume/survey.c \
 	hypervisor/rbd_volume/snapshot.c \
 	hypervisor/rbd_volume/rbd_volume.h hypervisor/rbd_volume/volume.c

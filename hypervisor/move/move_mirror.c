@@ -166,8 +166,11 @@ enum job_step move_switch_step(struct step *s)
 /* QEMU ends a mirror only after its writes, and those wait for room, as do all guests on the pool. */
 static void give_room_back(struct move_state *state)
 {
-	if (state->pool.full && !state->program)
-		state->program = rbd_program_start("drop-data", state->target, RBD_CALL_S);
+	if (!state->pool.full || (state->program && !program_wait(state->program, 0)))
+		return;
+	program_free(state->program);
+	state->program = rbd_program_start("drop-data", state->target, RBD_CALL_S);
+	state->pool.full = false; /* until the next probe */
 }
 
 enum job_step move_abort_step(struct step *s)

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Connects to a pool, explains Ceph's errors, and finds out whether the pool works. */
+/* Connects to a pool, and explains Ceph's errors. */
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
-#include "proto/storage_kind.h"
-
-#include <unistd.h>
-
-/* NULL: the error is not that of a full pool. */
-static const char *way_to_room(int result)
+const char *ceph_way_to_room(int result)
 {
 	if (result == -EDQUOT)
 		return "raise its quota with 'ceph osd pool set-quota'";
@@ -30,9 +25,9 @@ void ceph_must(const struct ceph *c, int result, const char *doing)
 		     "Ceph's monitors answer, but pool %s does not: see 'ceph health detail', and "
 		     "the network to the OSDs",
 		     r->pool);
-	if (way_to_room(result))
+	if (ceph_way_to_room(result))
 		fail(HV_TIMEOUT, "pool %s is full, so guests' writes wait: %s", r->pool,
-		     way_to_room(result));
+		     ceph_way_to_room(result));
 	if (result == -ESHUTDOWN)
 		fail(HV_REFUSED, "this host is on Ceph's blocklist: see 'ceph osd blocklist ls'");
 	if (result == -ENOENT && *r->name)
@@ -68,7 +63,7 @@ static void configure(const struct ceph *c)
 	}
 }
 
-static int try_connect(struct ceph *c)
+int ceph_try_connect(struct ceph *c)
 {
 	ceph_must(c, rados_create(&c->cluster, *c->request->user ? c->request->user : NULL),
 		  "connect to");
@@ -79,7 +74,7 @@ static int try_connect(struct ceph *c)
 void ceph_connect(struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
-	int result = try_connect(c);
+	int result = ceph_try_connect(c);
 
 	if (result == -ETIMEDOUT)
 		fail(HV_TIMEOUT,
@@ -122,140 +117,4 @@ int ceph_ask_monitor(const struct ceph *c, const char *command, json_t **ret_ans
 	*ret_answer = out ? json_loadb(out, len, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
 	rados_buffer_free(out);
 	return result;
-}
-
-static uint64_t figure(const json_t *pool, const char *key)
-{
-	return (uint64_t)json_integer_value(json_object_get(json_object_get(pool, "stats"), key));
-}
-
-/* In guests' bytes, without the replicas. A Ceph without a manager has no figures. */
-void pool_print_space(const struct ceph *c)
-{
-	json_auto_t *df = NULL;
-	uint64_t used = 0, size = 0;
-	const json_t *pools;
-
-	ceph_ask_monitor(c, "{\"prefix\": \"df\", \"detail\": \"detail\", \"format\": \"json\"}",
-			 &df);
-	pools = json_object_get(df, "pools");
-	for (size_t i = 0; i < json_array_size(pools); i++) {
-		const json_t *pool = json_array_get(pools, i);
-		uint64_t quota = figure(pool, "quota_bytes");
-
-		if (json_integer_value(json_object_get(pool, "id")) !=
-			rados_ioctx_get_id(c->pool) ||
-		    !figure(pool, "max_avail"))
-			continue;
-		used = figure(pool, "stored");
-		size = used + figure(pool, "max_avail");
-		if (quota && quota < size)
-			size = quota > used ? quota : used;
-	}
-	printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", size, size - used,
-	       size ? used * 100 / size : 0);
-}
-
-/* Hosts with the same marker reach the same Ceph, whatever the monitors' names mean to each. */
-static uint64_t marker_of(const struct ceph *c)
-{
-	char fsid[HV_UUID_LEN + 1];
-	uint64_t marker = 0;
-
-	ceph_must(c, rados_cluster_fsid(c->cluster, fsid, sizeof(fsid)), "identify");
-	for (const char *at = fsid; *at; at++)
-		marker = marker * 31 + (uint8_t)*at;
-	return marker | (STORAGE_NO_MARKER + 1);
-}
-
-static char *probe_object(void)
-{
-	char host[HV_NAME_MAX + 1] = "";
-
-	gethostname(host, sizeof(host) - 1);
-	return hv_xasprintf("hvcluster-probe-%s", host);
-}
-
-/* A full pool refuses only what makes it fuller. Another probe of this host may remove the object. */
-static int try_write(const struct ceph *c, const char *object)
-{
-	int result;
-
-	/* All hosts probe the same placement group, or its loss would look like one host's fault. */
-	rados_ioctx_locator_set_key(c->pool, "hvcluster-probe");
-	result = rados_append(c->pool, object, "h", 1);
-	if (result >= 0)
-		rados_remove(c->pool, object);
-	rados_ioctx_locator_set_key(c->pool, NULL);
-	return result;
-}
-
-void pool_check_room(const struct ceph *c)
-{
-	_cleanup_free_ char *object = probe_object();
-	int result = try_write(c, object);
-
-	if (way_to_room(result))
-		fail(HV_NO_CAPACITY, "pool %s has filled up: %s", c->request->pool,
-		     way_to_room(result));
-	ceph_must(c, result, "write to");
-}
-
-void pool_show(const struct ceph *c)
-{
-	_cleanup_free_ char *warning = blocklist_add_fenced(c), *address = ceph_own_host(c);
-	_cleanup_free_ char *object = probe_object();
-	int result = try_write(c, object);
-
-	if (result == -ESHUTDOWN)
-		blocklist_leave(c);
-	ceph_must(c, result, "write to");
-	if (!warning)
-		warning = health_warning(c, object);
-	printf("%" PRIu64 " 1 0 ", marker_of(c));
-	pool_print_space(c);
-	printf("%s %s\n", *address ? address : "-", warning ? warning : "");
-}
-
-/* librbd removes an image by way of this object, which a full pool no longer lets it make. */
-void pool_make_trash(const struct ceph *c)
-{
-	rados_write_op_t op = rados_create_write_op();
-
-	ceph_enter(c, c->request->name);
-	rados_write_op_create(op, LIBRADOS_CREATE_EXCLUSIVE, NULL);
-	rados_write_op_operate(op, c->pool, "rbd_trash", NULL, LIBRADOS_OPERATION_FULL_TRY);
-	rados_release_write_op(op);
-}
-
-void pool_check(const struct ceph *c)
-{
-	rbd_mirror_mode_t mode;
-
-	pool_show(c);
-	ceph_must(c, rbd_mirror_mode_get(c->pool, &mode), "use the images of");
-	blocklist_check(c);
-	pool_make_trash(c);
-}
-
-/* The same Ceph accepts the same key, so no other is needed. Ceph's login does not disclose it. */
-void pool_check_same(const struct ceph *c)
-{
-	Hv__RbdImage way = *c->request;
-	struct ceph other = {.request = &way};
-	const char *name;
-	int result;
-
-	if (!way.original)
-		fail(HV_PROTOCOL, "the input names no original");
-	way.monitors = way.original->monitors;
-	way.config = way.original->config;
-	name = *way.monitors ? way.monitors : "ceph.conf";
-	result = try_connect(&other);
-	if (result < 0 && result != -EPERM && result != -EACCES)
-		fail(HV_IO, "no monitor of Ceph answers (%s): %s", name, strerror(-result));
-	if (result < 0 || marker_of(&other) != marker_of(c))
-		fail(HV_EXISTS,
-		     "%s and %s are two Ceph clusters, and only one pool %s can be a storage", name,
-		     c->request->monitors, way.pool);
 }

@@ -30,17 +30,22 @@ char *health_warning(const struct ceph *c, const char *stem);
 
 /* ---- pool.c */
 void ceph_connect(struct ceph *c);
+/* Only to the monitors. Returns the result of librados. */
+int ceph_try_connect(struct ceph *c);
+/* NULL: the error is not that of a full pool. */
+const char *ceph_way_to_room(int result);
 /* Fails if `result` is an error of librados: "cannot DOING image NAME", with the next step. */
 void ceph_must(const struct ceph *c, int result, const char *doing);
 /* Enters the namespace of "NAMESPACE/IMAGE", and returns the rest. */
 const char *ceph_enter(const struct ceph *c, const char *name);
 /* *ret_answer is NULL if there is none. */
 int ceph_ask_monitor(const struct ceph *c, const char *command, json_t **ret_answer);
+
+/* ---- probe.c */
 /* A line "SIZE FREE PERCENT". */
 void pool_print_space(const struct ceph *c);
 void pool_show(const struct ceph *c);
 void pool_check(const struct ceph *c);
-void pool_make_trash(const struct ceph *c);
 void pool_check_room(const struct ceph *c);
 /* Fails with HV_EXISTS if the monitors of `original` are those of another Ceph. */
 void pool_check_same(const struct ceph *c);

@@ -105,7 +105,6 @@ void volume_create(const struct ceph *c)
 {
 	rbd_image_options_t defaults;
 
-	pool_make_trash(c);
 	volume_remove(c);
 	rbd_image_options_create(&defaults);
 	ceph_must(
@@ -192,11 +191,13 @@ static int drop_objects(uint64_t offset, size_t len, int exists, void *user)
 void volume_drop_data(const struct ceph *c)
 {
 	rbd_image_t image = volume_open(c, false);
-	struct objects o = {.pool = c->pool};
+	struct objects o;
 	rbd_image_info_t info;
 
 	ceph_must(c, rbd_stat(image, &info, sizeof(info)), "measure");
 	ceph_must(c, rbd_get_block_name_prefix(image, o.prefix, sizeof(o.prefix)), "identify");
+	ceph_must(c, rados_ioctx_create2(c->cluster, rbd_get_data_pool_id(image), &o.pool), "open");
+	rados_set_pool_full_try(o.pool);
 	o.bytes = info.obj_size;
 	ceph_must(c, rbd_diff_iterate2(image, NULL, 0, info.size, false, true, drop_objects, &o),
 		  "empty");

@@ -63,6 +63,11 @@ static struct way *way_to(const char *image)
 	return add_way(pool);
 }
 
+const Hv__RbdImage *image_way(const char *image)
+{
+	return way_to(image)->to;
+}
+
 Hv__RbdImage image_request(const char *image)
 {
 	Hv__RbdImage request = *way_to(image)->to;

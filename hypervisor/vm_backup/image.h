@@ -19,6 +19,8 @@
 void images_init(Hv__RbdImage *const *known, size_t count);
 /* `beat` is called every few seconds while Ceph is at work. */
 void images_on_wait(void (*beat)(void *user), void *user);
+/* Its pool, monitors and key, valid while this program runs. */
+const Hv__RbdImage *image_way(const char *image);
 /* For rbd-volume. The texts are borrowed. */
 Hv__RbdImage image_request(const char *image);
 /* Both run a verb that must succeed. The output is valid until the next call. */

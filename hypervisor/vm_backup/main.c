@@ -20,6 +20,7 @@
 
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
+#include "hypervisor/ceph/rbd_watch.h"
 #include "hypervisor/vm_backup/test_boot.h"
 #include "proto/clock.h"
 #include "proto/thread.h"
@@ -64,9 +65,11 @@ static void *watch(void *data)
 	const Hv__BackupRun *run = data;
 	uint32_t patience_s = run->patience_s ? run->patience_s : PATIENCE_S;
 	uint64_t beats = 0, beat_us = mono_us();
+	struct rbd_watch pool = {0};
 
 	for (;; usleep(WATCH_US)) {
 		const char *scratch = scratch_folder;
+		const Hv__RbdImage *filled = filled_pool;
 
 		if (beats != activity.beats) {
 			beats = activity.beats;
@@ -83,6 +86,10 @@ static void *watch(void *data)
 			     "%s has less than 256 MiB left for what the guest overwrites during a "
 			     "backup: free some space there",
 			     scratch);
+		if (filled)
+			rbd_watch_poll(&pool, filled);
+		if (pool.full)
+			fail(HV_IO, "%s", pool.fault);
 		pthread_mutex_lock(&output);
 		if (activity.total)
 			progress(activity.done, activity.total + 1);

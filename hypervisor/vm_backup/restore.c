@@ -16,6 +16,8 @@
 #define DISK_SUFFIX ".qcow2"
 #define SECTOR 512
 
+const Hv__RbdImage *_Atomic filled_pool;
+
 /* ---- the plan */
 
 Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q)
@@ -170,8 +172,10 @@ static void restore_disk(const struct contents *c, const Hv__BackupRun *run,
 		return;
 	}
 	server_start_writing(&server, run->run_dir, run->plan->uuid, name, image ? image : path);
+	filled_pool = image ? image_way(file->image) : NULL;
 	disk_restore(c->repo, d, &server.nbd);
 	server_stop(&server, true);
+	filled_pool = NULL;
 	if (!image)
 		path_sync(path);
 }

@@ -102,7 +102,7 @@ void rbd_discard(const Hv__RbdImage *image)
 	rbd_do("remove", &request);
 }
 
-/* All guests on a full pool hang, so the image gives its room back at once. */
+/* All guests on a full pool hang, so the task's undo must not wait for qemu-img's time-out. */
 void rbd_fill(const Hv__RbdImage *image)
 {
 	_cleanup_program_ struct program *p = rbd_program_start("import", image, RBD_CALL_S);
@@ -114,8 +114,6 @@ void rbd_fill(const Hv__RbdImage *image)
 		if (watch.full)
 			program_kill(p);
 	}
-	if (program_error(p) && watch.full)
-		rbd_discard(image);
 	if (program_error(p) && *watch.fault)
 		fail(HV_IO, "%s", watch.fault);
 	check_result(p, image);
@@ -231,11 +229,14 @@ void rbd_undo(const Hv__VmPlan *plan)
 {
 	for (size_t i = 0; *plan->files->pool && i < plan->files->n_files; i++)
 		undo_firmware(plan, plan->files->files[i]);
-	for (size_t i = 0; i < plan->files->n_files; i++)
-		if (*plan->files->files[i]->image && plan->files->replacement)
-			rbd_do_in_storage("remove", plan->files->files[i]->image);
-		else if (*plan->files->files[i]->image)
-			rbd_do("remove", image_of(plan, plan->files->files[i]->image));
+	for (size_t i = 0; i < plan->files->n_files; i++) {
+		const char *image = plan->files->files[i]->image;
+		_cleanup_message_ Hv__RbdImage *found =
+		    *image && plan->files->replacement ? rbd_in_storage(image) : NULL;
+
+		if (*image)
+			rbd_discard(found ? found : image_of(plan, image));
+	}
 }
 
 void rbd_each_old(const Hv__VmPlan *plan, const char *verb)

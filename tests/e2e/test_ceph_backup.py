@@ -248,3 +248,23 @@ def test_firmware_state_and_seed_come_back_without_a_folder(lab, cluster, ceph):
     run(cluster, "vm stop db --force")
     run(cluster, "vm remove db --delete-disks --yes")
     assert_nothing_left(lab, ceph)
+
+
+@pytest.mark.hosts(1)
+def test_a_restore_clone_or_import_that_fills_the_pool_fails_and_leaves_nothing(lab, cluster, ceph):
+    ceph.run("start", "mgr")
+    ceph.add_storage()
+    db = Subject(cluster, ceph)
+    db.stop()
+    db.take()
+    lab.exec("host1", *"tc qdisc add dev eth1 root tbf rate 2mbit burst 32k latency 200ms".split())
+    for line in ("vm restore db --as new", "vm restore db --replace --yes", "vm clone db new",
+                 "vm create new --memory 32M --storage ceph --image /srv/vms/data"):
+        op = cluster.json(*line.split())["op"]
+        wait_until(lambda: any(map(ceph.lock_holders, set(ceph.images()) - {"db"})), PATIENCE, "the new image is written")
+        ceph.ceph("osd", "pool", "set-quota", "vms", "max_bytes", MIB)
+        refused(cluster, "pool vms has filled up: raise its quota", "op", "show", op, "--wait")
+        assert ceph.images() == ["db"]
+        ceph.wait_storage("fails")
+        ceph.ceph("osd", "pool", "set-quota", "vms", "max_bytes", 0)
+        ceph.wait_storage("shown")

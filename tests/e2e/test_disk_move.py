@@ -243,15 +243,15 @@ def test_a_disk_moves_to_ceph_within_it_and_back(lab, cluster, ceph):
     assert not contents(lab, folders="/srv/vms/new")
 
 
-def quota(ceph, mib):
-    ceph.ceph("osd", "pool", "set-quota", "vms", "max_bytes", mib << 20)
+def quota(ceph, mib, pool="vms"):
+    ceph.ceph("osd", "pool", "set-quota", pool, "max_bytes", mib << 20)
 
 
-def fill_under_a_write(ceph, vm):
+def fill_under_a_write(ceph, vm, pool="vms"):
     """hypervisord sees the full pool only when a write of the mirror hangs."""
     pid = sh(vm.lab, "host1", "pidof hypervisord")
     sh(vm.lab, "host1", f"kill -STOP {pid}")
-    quota(ceph, 1)
+    quota(ceph, 1, pool)
     wait_until(lambda: "full_quota" in ceph.ceph("osd", "pool", "ls", "detail"), PATIENCE, "the pool is full", step=1)
     vm.write("host1")
     sh(vm.lab, "host1", f"virsh blockjob {vm.name} vda --bandwidth 0; kill -CONT {pid} || true")
@@ -284,7 +284,13 @@ def test_a_pool_without_room_is_refused_and_one_that_fills_up_holds_only_the_mov
     vm.verify()
 
 
-def test_a_copy_that_fills_its_pool_fails_and_gives_the_room_back(lab, cluster, ceph):
+@pytest.mark.parametrize("pool", ["vms", "data"])
+def test_a_copy_that_fills_its_pool_fails_and_gives_the_room_back(lab, cluster, ceph, pool):
+    if pool == "data":
+        ceph.ceph("osd", "pool", "create", pool, 8)
+        ceph.rbd("pool", "init", pool)
+        ceph.ceph("auth", "caps", "client.hv", "mon", "profile rbd", "osd", "profile rbd")
+        ceph.rbd("config", "pool", "set", "vms", "rbd_default_data_pool", pool)
     ceph.run("start", "mgr")
     ceph.add_storage()
     vm = Mover(cluster, "web")
@@ -294,13 +300,14 @@ def test_a_copy_that_fills_its_pool_fails_and_gives_the_room_back(lab, cluster, 
     for state in "running", "stopped":
         op = slow_move(cluster, "web", "vda", "ceph")
         if state == "running":
-            fill_under_a_write(ceph, vm)
+            fill_under_a_write(ceph, vm, pool)
         else:
-            quota(ceph, 1)
-        refused(cluster, f"op show {op}", "pool vms has filled up: raise its quota")
+            quota(ceph, 1, pool)
+        refused(cluster, f"op show {op}", f"pool {pool} has filled up: raise its quota")
         assert volumes(lab, ceph) == {former} and vm.disk == former and cluster.vms()["web"]["state"] == state
+        wait_until(lambda: "full_quota" not in ceph.ceph("osd", "pool", "ls", "detail"), PATIENCE, "the pool has room", step=1)
         ceph.wait_storage("shown")
-        quota(ceph, 0)
+        quota(ceph, 0, pool)
         vm.do("stop", "--force")
     vm.do("start")
     vm.verify()
