@@ -202,7 +202,9 @@ char *op_title(const Hv__OpInfo *op)
 /* "3 of 10", "45 %", or how it ended */
 static void op_progress(struct table *t, const Hv__OpInfo *op)
 {
-	if (op->ended)
+	if (op->ended && op->rc == HV_NO_CAPACITY) /* on a host, a storage or a backup target */
+		table_cell(t, RED, "%s", "not enough room");
+	else if (op->ended)
 		table_cell(t, op->rc ? RED : GREEN, "%s", op->rc ? hv_rc_text(op->rc) : "done");
 	else if (op->total > 1)
 		table_cell(t, PLAIN, "%u of %u", op->done, op->total);

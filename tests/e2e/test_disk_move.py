@@ -83,6 +83,7 @@ def test_refusals_a_cancel_and_a_full_target_leave_nothing(lab, cluster):
                         "vda /dev/sda": "must be a folder", "vda /srv/../etc": "must be a folder", "vda new --bandwidth 5": "--bandwidth",
                         f"vda {OWN} --force": "make room"}.items():
         refused(cluster, f"disk move web {line}", words)
+    assert "not enough room" in cluster.run("op", "list", "--all").stdout
     vm.do("snapshot-create", "s")
     refused(cluster, "disk move web vda new", "snapshot-delete")
     vm.do("snapshot-delete", "--all")
