@@ -56,6 +56,10 @@ class Process:
         self.deadline = time.monotonic() + min(GRACE_SECONDS, self.limit)
         self.send(signal.SIGINT)
 
+    def restart_limit(self) -> None:
+        if not self.interrupted:
+            self.deadline = time.monotonic() + self.limit
+
     def ended(self) -> bool:
         before = children_seconds()
         if self.child.poll() is None:

@@ -43,11 +43,19 @@ class Run:
         while waiting or self.running:
             waiting = [batch for batch in waiting if not self.take(batch)]
             time.sleep(0.1)
+            self.excuse_idle_tests()
             for process in [process for process in self.running if process.ended()]:
                 self.running.remove(process)
                 results = process.results()
                 for test in process.tests:
                     self.end(test, results[test.name])
+
+    def excuse_idle_tests(self) -> None:
+        """Labs can keep every processor busy for hours, so an idle test's limit counts from the end of the other tests."""
+        idle = [process for process in self.running if process.tests[0].pool == Pool.IDLE]
+        if len(idle) < len(self.running):
+            for process in idle:
+                process.restart_limit()
 
     def take(self, batch: list[Test]) -> bool:
         """Starts the batch or gives it up; False if it has to wait."""
