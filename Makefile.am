@@ -1268,10 +1268,11 @@ TESTS += tests/monitoring/rules tests/integration/alert_settings
 
 # ---------------------------------------------------------------- tests
 # What has no _LDADD of its own is linked with all of it, and takes what it uses.
+# TEST_HELPERS is repeated at the end, so that Criterion's calls to libgit2 link to tests/unit/no_libgit2.c.
 LDADD = $(TEST_HELPERS) libbackup.a libcli.a libclusterd.a libjournald.a libhypervisor.a libhvjobs.a libfence_agent.a libquorum_link.a liblog_store.a \
 	libjudge.a libsetup.a libclient.a libchild.a libdomainxml.a libpki.a libreplog.a libcorosync_conf.a $(RESOURCE_LDADD) $(COROSYNC_LIBS) $(SQLITE_LIBS) $(ZLIB_LIBS) \
 	$(LIBVIRT_LIBS) $(GNUTLS_LIBS) $(LIBXML_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(BACKUP_LIBS) $(XKB_LIBS) \
-	$(CLOUD_INIT_LIBS) $(CRITERION_LIBS) -lpthread
+	$(CLOUD_INIT_LIBS) $(CRITERION_LIBS) $(TEST_HELPERS) -lpthread
 
 LOG_COMPILER = $(srcdir)/tests/unit/with-limit
 .PHONY: list-tests
@@ -1536,6 +1537,7 @@ libtest_a_SOURCES = \
 	tests/unit/cli_backup_hosts.h \
 	tests/unit/cli_check.h \
 	tests/unit/cli_harness.c tests/unit/cli_harness.h \
+	tests/unit/no_libgit2.c \
 	tests/unit/rack.c tests/unit/rack.h \
 	tests/unit/forecast_child.h \
 	tests/unit/node_list_world.h tests/unit/small_cluster.h \
