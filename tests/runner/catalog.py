@@ -22,6 +22,9 @@ QUICK_LINKER = "-fuse-ld=gold" if shutil.which("ld.gold") else ""
 BUILD_OF = {SANITIZED: "build/sanitized", ORDINARY: "build/ordinary"}
 PYTEST = (sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "pytest_plugin", f"--rootdir={TOP}")
 PYTEST_ENV = {"PYTHONPATH": str(TOP / "tests/runner")}
+# Recording whole stacks of allocations takes a tenth of the time. A deterministic test shows them when it is run by hand.
+SHORT_STACKS = {"ASAN_OPTIONS": "malloc_context_size=2"}
+DETERMINISTIC = ("tests/sim/", "tests/unit/test_brain_")
 # tests/sim/seeds has the first hundred.
 SEEDS, SHORT_SEEDS, SEEDS_A_TEST = range(101, 2001), 300, 100
 
@@ -78,16 +81,15 @@ def programs() -> list[Test]:
         program = f"../{path}" if (TOP / path).exists() else path
         # The runner's own limit follows the usual time, and comes first.
         found.append(Test(path.removeprefix("tests/"), Pool.PROGRAM, ("../tests/unit/with-limit", program), True, ("build/unit-tests",),
-                          SANITIZED, {"srcdir": "..", "TEST_LIMIT": "86400"}))
+                          SANITIZED, {"srcdir": "..", "TEST_LIMIT": "86400"} | (SHORT_STACKS if path.startswith(DETERMINISTIC) else {})))
     seeds = next(test for test in found if test.name == "sim/seeds")
     return [*(test for test in found if test is not seeds), replace(seeds, env=seeds.env | {"SEEDS_DIVISOR": "4"}),
             replace(seeds, name="sim/seeds-of-each-mode", pool=Pool.IDLE, short=False)]
 
 
 def simulator() -> list[Test]:
-    # Recording whole stacks of allocations takes a tenth of the time; a failed seed shows them when run again.
     seeds = [Test(f"sim/seeds-{first}..{last}", Pool.IDLE, ("tests/sim/hvsim", "run", "--seeds", f"{first}..{last}"), last <= SHORT_SEEDS,
-                  (BUILD_OF[SANITIZED],), SANITIZED, {"ASAN_OPTIONS": "malloc_context_size=2"})
+                  (BUILD_OF[SANITIZED],), SANITIZED, SHORT_STACKS)
              for first in SEEDS[::SEEDS_A_TEST] for last in [first + SEEDS_A_TEST - 1]]
     mutants = [Test(f"mutants/{path.stem}", Pool.IDLE, ("../tests/mutants/hunt", "--jobs", "1", *names), False,
                     ("build/mutants",), ORDINARY)
