@@ -81,11 +81,13 @@ def summary(tests: list[Test], results: dict[str, Result], took: float) -> None:
         for test in tests:
             if results[test.name].outcome == outcome:
                 print(f"{outcome.value}: {test.name}: {results[test.name].note}")
-    failed = sum(results[test.name].outcome.bad for test in tests)
+    bad = sum(results[test.name].outcome.bad for test in tests)
     skipped = sum(results[test.name].outcome == Outcome.SKIPPED for test in tests)
-    if failed:
+    left = sum(results[test.name].outcome == Outcome.NOT_REACHED for test in tests)
+    if bad:
         print("  try: ./check --failed")
-    print(f"{len(tests) - failed - skipped} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
+    print(f"{len(tests) - bad - skipped} passed, {bad - left} failed" + (f", {skipped} skipped" if skipped else "") +
+          (f", {left} not reached" if left else ""))
 
 
 def run(tests: list[Test], seconds: dict[str, float], results: dict[str, Result], labs: int) -> None:
