@@ -56,7 +56,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "needs(build, ...): other builds that ./check makes first, such as packages-COMMIT")
     config.addinivalue_line("markers", "telling: the one test of its feature that plain ./check runs")
     config.addinivalue_line("markers", "harmless: changes nothing but VMs of its own, so it shares a lab with other such tests")
-    config.addinivalue_line("markers", "alone: a test of detection: a token of 1 s, and nothing else runs meanwhile")
+    config.addinivalue_line("markers", "alone: a test of detection, or of a large guest: a token of 1 s, and nothing else runs meanwhile")
     config.addinivalue_line("markers", "timing: measures; runs alone, on the ordinary build")
     config.addinivalue_line("markers", "plain: runs on the ordinary build, because a sanitized one cannot do it, or not in time")
 

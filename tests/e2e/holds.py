@@ -20,9 +20,10 @@ cat >wrapper <<'END'
 #!/bin/sh
 real=/run/held/${{0##*/}}
 {{ read -r verb file </srv/vms/hold; }} 2>/dev/null && [ "$verb" = "$1" ] || exec "$real" "$@"
-[ -z "$file" ] || FAULT_PAUSE=$file exec "$real.held" "$@"
+[ -z "$file" ] || FAULT_PAUSE=$file FAULT_WHILE=/srv/vms/holding exec "$real.held" "$@"
 "$real" "$@" || exit
 : >/srv/vms/backups/paused
+[ -e /srv/vms/holding ] || rm -f /srv/vms/backups/paused
 while [ -e /srv/vms/backups/paused ]; do sleep 0.1; done
 END
 chmod +x wrapper
@@ -35,11 +36,12 @@ class Hold:
 
     def __init__(self, lab, verb, file=""):
         self.lab, self.program = lab, "vm-backup.held" if file else "vm-files"
-        self.order, self.paused = lab.shared / "hold", lab.shared / "backups/paused"
+        self.order, self.holding, self.paused = lab.shared / "hold", lab.shared / "holding", lab.shared / "backups/paused"
         if lab.exec(lab.hosts[0], "test", "-x", FAULTY, check=False).returncode:
             pytest.skip("tests/integration/vm_backup_faulty is not built")
         for host in lab.hosts:
             lab.exec(host, "sh", "-c", INSTALL)
+        self.holding.touch()
         self.order.write_text(f"{verb} {file}\n")
 
     def host(self):
@@ -54,5 +56,7 @@ class Hold:
         self.order.unlink(missing_ok=True)
 
     def release(self):
+        """Lets the stopped program continue. One that has started but not yet stopped will not stop."""
         self.spare_later_runs()
+        self.holding.unlink(missing_ok=True)
         self.paused.unlink(missing_ok=True)

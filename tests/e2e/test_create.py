@@ -96,8 +96,9 @@ def test_uefi_settings_are_on_shared_storage(lab, cluster):
     assert folders(lab) == ["efi", "third"] and not lab.guests()
 
 
+@pytest.mark.alone
 def test_debian_with_the_real_cloud_init(lab, cluster):
-    """The guest has no network interface, and its cloud-init knows only the NoCloud source."""
+    """The guest has no network interface, and its cloud-init knows only the NoCloud source. Emulated, its boot needs a whole core."""
     prepare(lab, cluster)
     cluster.run("vm", "create", "deb", "--memory", "768M", "--disk", "2G", "--image", cloud_image(lab, "debian"),
                 "--user", "tester", "--ssh-key", KEY, "--wait")

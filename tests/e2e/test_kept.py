@@ -163,7 +163,12 @@ def test_an_nvram_on_the_hosts_own_disks_is_copied_or_the_cluster_says_that_it_i
 @pytest.mark.skipif(not os.path.exists("/usr/share/OVMF"), reason="needs the package ovmf")
 def test_the_clone_of_a_vm_whose_firmware_libvirt_chooses_has_its_nvram(lab, cluster):
     efi = "<os firmware='efi'><type machine='q35'>hvm</type><firmware><feature enabled='no' name='secure-boot'/></firmware></os>"
-    run(cluster, f"vm add {guest(lab, 'chosen', disk(lab, 'chosen'), lambda xml: re.sub('(?s)<os>.*</os>', efi, xml))} --stopped")
+
+    def on_q35(xml):
+        # Without KVM a tiny guest has no APIC, which q35 needs.
+        return re.sub("(?s)<os>.*</os>", efi, xml).replace("<feature policy='disable' name='apic'/>", "")
+
+    run(cluster, f"vm add {guest(lab, 'chosen', disk(lab, 'chosen'), on_q35)} --stopped")
     assert "without UEFI settings" in run(cluster, "vm export chosen /srv/vms/chosen.tar")
     run(cluster, "vm start chosen host2")
     Firmware(cluster, "chosen").write("mine")

@@ -7,6 +7,7 @@
  *   FAULT_PAUSE=TEXT     the first get or put of a name with TEXT makes the file `paused` in the
  *                        location, and waits until that is removed. ">TEXT" is only for a put,
  *                        and "thaw" pauses while the guest is frozen
+ *   FAULT_WHILE=PATH     FAULT_PAUSE does not wait if PATH is gone by then
  *   FAULT_ROOM=BYTES     the size of the target, which like a bucket cannot tell what is free
  *   FAULT_READ_ONLY=1    each change fails
  *   FAULT_NO_REMOVE=1    each remove fails
@@ -53,12 +54,14 @@ static void pause_at(const char *name, bool is_put)
 {
 	static atomic_flag paused = ATOMIC_FLAG_INIT;
 	_cleanup_free_ char *path = hv_xasprintf("%s/paused", location);
-	const char *text = getenv("FAULT_PAUSE");
+	const char *text = getenv("FAULT_PAUSE"), *holding = getenv("FAULT_WHILE");
 
 	if (!text || !strstr(name, text + (is_put && *text == '>')) ||
 	    atomic_flag_test_and_set(&paused))
 		return;
 	close(creat(path, 0600));
+	if (holding && access(holding, F_OK) != 0)
+		unlink(path);
 	while (access(path, F_OK) == 0)
 		usleep(POLL_US);
 }
