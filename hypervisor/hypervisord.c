@@ -268,6 +268,13 @@ static void on_event(const struct domain_event *ev, void *user)
 	} else {
 		f = facts_event(h->facts, ev->uuid, ev->name, ev->observed, ev->cause, ev->arrived);
 	}
+	/*
+	 * The short resume is reported as paused, or the cluster would drop the administrator's pause.
+	 * If the VM is not paused again, the next inventory corrects this.
+	 */
+	if (ev->activating)
+		f = facts_event(h->facts, ev->uuid, ev->name, HV__OBSERVED__OBSERVED_PAUSED,
+				HV__CAUSE__CAUSE_ADMIN, false);
 	if (f)
 		tell_fact(h->link, f);
 	guest_health_facts(h->guest_health, h->facts, false);

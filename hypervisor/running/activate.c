@@ -84,6 +84,17 @@ struct waiter {
 static struct waiter *waiters;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
+bool activate_is_resuming(const char *uuid)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&lock);
+	for (struct waiter *w = waiters; w; w = w->next)
+		found |= strcmp(w->uuid, uuid) == 0 && !atomic_load(&w->saw_pause);
+	pthread_mutex_unlock(&lock);
+	return found;
+}
+
 void activate_saw_pause(const char *uuid)
 {
 	pthread_mutex_lock(&lock);
@@ -93,10 +104,7 @@ void activate_saw_pause(const char *uuid)
 	pthread_mutex_unlock(&lock);
 }
 
-/*
- * The cluster ignores the VM's events while the job lasts. It would take a later event of the resume
- * for an administrator's, so the job waits until both events have come.
- */
+/* Waits for both events, because a later one would not be recognised as this run's. */
 static bool run_briefly(virDomainPtr d, const char *uuid)
 {
 	struct waiter *w = hv_xcalloc(1, sizeof(*w)), **at = &waiters;

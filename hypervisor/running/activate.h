@@ -22,6 +22,8 @@
 bool activate_disks(struct job *j, virDomainPtr d, bool stays_paused);
 /* For a paused VM. Blocks. */
 bool activate_is_needed(virDomainPtr d);
+/* Whether libvirt's event of a resume comes from activate_disks(). Any thread. */
+bool activate_is_resuming(const char *uuid);
 /* Tells that libvirt's event of a pause is on its way to the main loop. Any thread. */
 void activate_saw_pause(const char *uuid);
 

@@ -162,9 +162,12 @@ static int on_lifecycle(virConnectPtr c _unused_, virDomainPtr d, int event, int
 {
 	struct domain_event ev = {.what = ""};
 
+	if (virDomainGetUUIDString(d, ev.uuid) != 0)
+		return 0;
+	ev.activating = event == VIR_DOMAIN_EVENT_RESUMED && activate_is_resuming(ev.uuid);
 	if (events_translate(event, detail, &ev))
 		post(d, &ev);
-	if (event == VIR_DOMAIN_EVENT_SUSPENDED && virDomainGetUUIDString(d, ev.uuid) == 0)
+	if (event == VIR_DOMAIN_EVENT_SUSPENDED)
 		activate_saw_pause(ev.uuid);
 	return 0;
 }

@@ -133,6 +133,20 @@ def test_disks_are_added_and_grown_and_a_lun_is_read_whole(lab, cluster):
         assert backups.disk(point, "vdc") == held and mib_read(point) == len(held) / MIB and int(point["stored_bytes"]) < MIB
 
 
+def test_a_backup_that_activates_the_disks_keeps_the_administrators_pause(lab, cluster):
+    backups = Backups(cluster)
+    add_tiny(cluster, VM)
+    cluster.run("vm", "pause", VM, "--wait")
+    cluster.run("vm", "migrate", VM, "--wait")
+    backups.take(VM)
+    cluster.wait_settled()
+    assert "not by the cluster" not in cluster.run("events").stdout
+    assert cluster.vms()[VM]["state"] == "paused"
+
+    lab.exec(cluster.vms()[VM]["node"], "virsh", "resume", VM)
+    wait_until(lambda: cluster.vms()[VM]["state"] == "running", PATIENCE, "the cluster follows a resume by hand")
+
+
 @pytest.mark.timing
 def test_a_backup_gives_way_within_15_s(lab, cluster):
     backups = Backups(cluster, "--bandwidth", "1M")
