@@ -11,6 +11,8 @@ import subprocess
 
 import pytest
 
+from labkit import PATIENCE, wait_until
+
 pytestmark = pytest.mark.hosts(2)
 REFUSED = 4
 
@@ -204,7 +206,8 @@ def test_layers_are_bounded(lab, cluster):
     site.run("vm start db host1")
     tool = f"for n in $(seq 31); do virsh snapshot-create-as db --disk-only --no-metadata --diskspec vda,file={folder}/tool$n || exit; done"
     if lab.exec("host1", "sh", "-c", tool, check=False).returncode == 0:    # libvirt 11.3 gives up earlier
-        assert "too many layers" in site.fails("vm snapshot-merge db")
+        wait_until(lambda: site.top() == f"{folder}/tool31", PATIENCE, "the cluster follows the tool")
+        site.refused("has 32 layers", "vm snapshot-create db more")
 
 
 def test_a_restored_vm_starts_on_its_latest_data(lab, cluster):
