@@ -62,6 +62,7 @@ struct listed {
 	uint64_t bytes;
 	struct timespec made;
 };
+/* An image whose removal was interrupted is visited once, without size and date. */
 void stream_each_image(const struct ceph *c, const char *prefix,
 		       void (*visit)(const struct ceph *c, const struct listed *image));
 void stream_read(const struct ceph *c);

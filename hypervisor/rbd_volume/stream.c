@@ -41,6 +41,20 @@ void stream_read(const struct ceph *c)
 
 /* ---- listing */
 
+/* True only for the first entry: Ceph may list the image from both its trash and its directory. */
+static bool is_half_removed(const struct ceph *c, const rbd_image_spec_t *all, size_t i)
+{
+	rbd_trash_image_info_t entry;
+
+	for (size_t before = 0; before < i; before++)
+		if (strcmp(all[before].id, all[i].id) == 0)
+			return false;
+	if (rbd_trash_get(c->pool, all[i].id, &entry) < 0)
+		return false;
+	rbd_trash_get_cleanup(&entry);
+	return true;
+}
+
 void stream_each_image(const struct ceph *c, const char *prefix,
 		       void (*visit)(const struct ceph *c, const struct listed *image))
 {
@@ -57,9 +71,14 @@ void stream_each_image(const struct ceph *c, const char *prefix,
 		struct listed found = {.name = all[i].name};
 		rbd_image_t image = NULL;
 
-		if (strncmp(found.name, prefix, strlen(prefix)) != 0 ||
-		    (result = rbd_open_read_only(c->pool, found.name, &image, NULL)) == -ENOENT)
+		if (strncmp(found.name, prefix, strlen(prefix)) != 0)
 			continue;
+		result = rbd_open_read_only(c->pool, found.name, &image, NULL);
+		if (result == -ENOENT) {
+			if (is_half_removed(c, all, i))
+				visit(c, &found);
+			continue;
+		}
 		ceph_must(c, result, "read");
 		ceph_must(c, rbd_get_size(image, &found.bytes), "measure");
 		rbd_get_create_timestamp(image, &found.made);

@@ -211,6 +211,7 @@ void volume_check_remove(const struct ceph *c)
 	snapshot_check_purge(c);
 }
 
+/* Also finishes an interrupted removal, after which volume_exists() is false. */
 static void remove_one(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
@@ -243,7 +244,6 @@ void volume_remove(const struct ceph *c)
 		const struct ceph overlay = {&request, c->cluster, c->pool};
 
 		request.name = name;
-		if (volume_exists(&overlay))
-			remove_one(&overlay);
+		remove_one(&overlay);
 	}
 }

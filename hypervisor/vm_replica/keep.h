@@ -136,7 +136,7 @@ const struct image_facts *pooled_look(const char *path, enum level level);
 /* After another program may have changed it. */
 void pooled_forget(const char *path);
 void pooled_make(const struct keeper *k, const char *path, enum level level, uint64_t bytes);
-void pooled_delete(const char *path, enum level level);
+void pooled_delete(const char *path);
 uint64_t pooled_used(const char *path);
 /* Fails unless the pool has `need` beyond what is spared for running VMs. */
 void pooled_check_room(const char *path, uint64_t need);

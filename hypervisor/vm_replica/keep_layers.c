@@ -46,7 +46,7 @@ void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level leve
 	_cleanup_free_ char *path = level_path(k, d, level), *folder = path_folder(path);
 
 	if (rbd_image_at(path))
-		pooled_delete(path, level);
+		pooled_delete(path);
 	if (!file_exists(path))
 		return;
 	file_delete(path);
@@ -177,8 +177,11 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
 	enum level into = level - 1;
 	struct program *p;
 
-	if (!level_exists(k, d, level))
+	if (!level_exists(k, d, level)) {
+		if (rbd_image_at(path)) /* a merge may have been killed in its last step */
+			pooled_delete(path);
 		return;
+	}
 	if (first && !rbd_image_at(path)) {
 		move_file(path, below);
 		return;

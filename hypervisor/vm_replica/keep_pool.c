@@ -17,7 +17,7 @@
 struct answer {
 	struct answer *next;
 	char *image;
-	bool valid, exists;
+	bool valid, exists, removed;
 	struct image_facts facts;
 };
 
@@ -51,6 +51,7 @@ static const struct image_facts *look(const char *image, enum level level)
 		a->exists = *size;
 		a->facts.bytes = strtoull(size, NULL, 10);
 	}
+	a->removed &= !a->exists;
 	a->valid = true;
 	return a->exists ? &a->facts : NULL;
 }
@@ -71,11 +72,15 @@ void pooled_forget(const char *path)
 		answer_for(rbd_image_at(path))->valid = false;
 }
 
-void pooled_delete(const char *path, enum level level)
+/* Does not look first: an image that a killed keeper has half made or half removed seems absent. */
+void pooled_delete(const char *path)
 {
-	if (pooled_look(path, level))
-		image_do("remove", rbd_image_at(path), 0);
-	answer_for(rbd_image_at(path))->exists = false;
+	struct answer *a = answer_for(rbd_image_at(path));
+
+	if (!a->valid || !a->removed)
+		image_do("remove", a->image, 0);
+	a->valid = a->removed = true;
+	a->exists = false;
 }
 
 static char *work_file(const struct keeper *k)

@@ -42,6 +42,9 @@ class Ceph:
     def images(self):
         return self.rbd("ls", "vms").decode().split()
 
+    def half_remove(self, moment, *names):
+        self.run("do", "/usr/bin/python3", Path(__file__).with_name("half_remove.py"), moment, *names)
+
     def rados(self, *words):
         return self.run("do", "rados", "-p", "vms", *words)
 

@@ -242,6 +242,24 @@ def test_a_pool_takes_files_only_when_the_upgrade_is_finished(lab, cluster, ceph
     assert [name.split("/")[1] for name in ceph.small_files()] == ["added"] and list(lab.shared.glob("made-*.hvm/*.firmware"))
 
 
+@pytest.mark.hosts(1)
+def test_half_removed_images_are_removed_at_the_next_attempt(lab, cluster, ceph):
+    ceph.add_storage()
+    write_iso(lab.shared / "new.iso", 9)
+    for moment in "early", "late":
+        run(cluster, "vm create db --storage ceph --memory 64M --disk 8M --stopped")
+        [disk] = ceph.images()
+        memory = f"{cluster.vms()['db']['uuid']}.memory.1.save"
+        ceph.half_remove(moment, f"{disk}.hvcluster-layer", memory, "hvcluster-partial-1", "hvcluster-image-old.iso")
+        run(cluster, "vm remove db --delete-disks --yes")
+        cluster.run("image", "add", "/srv/vms/new.iso", "--storage", "ceph")
+        assert set(ceph.images()) == {"hvcluster-image-new.iso", "hvcluster-image-old.iso"}
+        assert cluster.run("image", "list").stdout.count("ceph:old.iso") == 1
+        for name in "old", "new":
+            cluster.run("image", "remove", f"ceph:{name}.iso", "--yes")
+        assert not ceph.images() and not ceph.objects()
+
+
 @pytest.mark.hosts(2)
 def test_interrupted_work_leaves_nothing_and_the_state_outlives_the_first_disk(lab, cluster, ceph):
     prepare(lab, ceph)

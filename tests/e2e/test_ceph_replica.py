@@ -2,11 +2,13 @@
 
 import os
 import shutil
+import signal
 
 import pytest
 
 from backups import Backups, write
 from ceph_lab import Ceph
+from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
 from recorder import Recorder, records_in
 from test_backup import FILE, lose_all_hosts
@@ -95,6 +97,22 @@ def test_a_copy_in_a_pool_follows_each_change(sites):
     east.wait_replica("db", role="superseded")
     run(east, "replica discard db --yes")
     assert settled_copy(east, here) == there.disks("db") and here.snapshots(image) == ["mine"]
+
+
+def test_a_killed_keeper_leaves_no_half_removed_overlay(sites):
+    east, west = sites.east, sites.west
+    pool_of(east)
+    ceph = pool_of(west)
+    sites.pair("ceph")
+    run(east, "vm create db --storage ceph --memory 64M --disk 8M --stopped")
+    run(east, "replica add db west --interval 10")
+    west.wait_copies("db")
+    east.power_off()
+    [disk] = ceph.images()
+    ceph.half_remove("early", f"{disk}.hvcluster-round")
+    send(processes(west.lab, "host1", "vm-replica"), signal.SIGKILL)
+    run(west, "replica failover db --yes")
+    assert ceph.images() == [disk]
 
 
 def test_firmware_state_and_seed_change_sites_that_have_only_ceph(sites):
