@@ -29,9 +29,7 @@ def two_hosts(lab, witness):
     install(lab, *pair)
     use_lab_watchdog(lab, *pair)
     init(lab)
-    lab.exec("host1", "systemctl", "restart", "clusterd")  # the watchdog's timeout follows from the lab's token
     cluster = Cluster(lab)
-    cluster.wait_settled()
     cluster.run("join", cluster.json("token")["token"], "--yes", host="host2", timeout=300)
     if witness:
         cluster.run("quorum", "device", "add", "10.77.0.3", check=False)  # writes the request that the next line needs
