@@ -24,11 +24,15 @@ def usual_seconds(tests: Iterable[Test]) -> dict[str, float]:
     return {test.name: known.get(test.name, UNKNOWN_SECONDS[test.pool]) for test in tests}
 
 
-def keep_times(tests: Iterable[Test], results: dict[str, Result]) -> None:
-    known = {name: int(seconds) for seconds, name in rows(TIMES)}
-    known |= {name: max(1, round(result.seconds)) for name, result in results.items() if result.outcome == Outcome.PASSED}
-    TIMES.write_text("# Seconds of each test on 2 cores, beside other tests. ./check --keep-times writes this file.\n" +
-                     "".join(f"{known[name]}\t{name}\n" for name in sorted(test.name for test in tests) if name in known))
+def keep_times(tests: Iterable[Test], results: dict[str, Result], path: Path = TIMES) -> None:
+    known = {name: int(seconds) for seconds, name in rows(path)}
+    for name, result in results.items():
+        if result.outcome == Outcome.PASSED:
+            # A build that was up to date says nothing about how long it takes.
+            least = known.get(name, 1) if name.startswith("build/") else 1
+            known[name] = max(least, round(result.seconds))
+    path.write_text("# Seconds of each test on 2 cores, beside other tests. ./check --keep-times writes this file.\n" +
+                    "".join(f"{known[name]}\t{name}\n" for name in sorted(test.name for test in tests) if name in known))
 
 
 def read_results(folder: Path = RESULTS) -> dict[str, Result]:
