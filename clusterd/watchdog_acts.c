@@ -47,9 +47,15 @@ static bool dog_open(void *user, uint32_t *ret_ms)
 {
 	struct clusterd *d = user;
 	_cleanup_free_ char *text = NULL;
-	enum hv_rc rc = watchdog_open(d->dog, d->watchdog_s, ret_ms, &text);
 
-	if (rc != HV_OK) {
+	/* Lease and timeout are chosen at the start. systemd starts clusterd again. */
+	if (timing_wrong(&d->timing, d->list.token_ms, d->list.consensus_ms)) {
+		log_warning("the watchdog's lease does not fit corosync's new timeouts: "
+			    "starting again");
+		clusterd_end(d, HV_OK);
+		return false;
+	}
+	if (watchdog_open(d->dog, d->watchdog_s, ret_ms, &text) != HV_OK) {
 		log_error("watchdog: %s", text);
 		return false;
 	}

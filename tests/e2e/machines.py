@@ -151,7 +151,7 @@ def init(lab, name="lab", host="host1"):
     """`hvcluster init`, and then the lab's token in place of its 1 s. Returns what it printed."""
     said = Cluster(lab).run("init", name, "--yes", host=host).stdout
     lab.exec(host, "sh", "-ec", f"sed -i 's/ token: .*/ token: {lab.token_ms}/' /etc/corosync/corosync.conf; corosync-cfgtool -R")
-    # The watchdog's lease follows from the token. clusterd ends rather than arm it with the former lease.
+    # The watchdog's lease follows from the token, and is chosen when clusterd starts.
     lab.exec(host, "sh", "-ec", "! grep -qs '^CLUSTERD_OPTIONS=.*--watchdog' /etc/default/hvcluster || systemctl restart clusterd")
     Cluster(lab).wait_settled(host=host)
     return said

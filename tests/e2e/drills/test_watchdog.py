@@ -128,6 +128,29 @@ def test_disarmed_watchdogs_bite_nobody(guarded, drill):
     drill.untouched(wanted)
 
 
+@pytest.mark.watchdog("1", TOKEN)
+def test_the_token_is_raised_while_disarmed(drill):
+    """watchdogs only: disarm, raise corosync's token, arm: each host has a longer timeout, and no VM is touched"""
+    cluster, lab = drill.cluster, drill.lab
+
+    def timeouts():
+        cluster.wait_settled()
+        return [node.get("watchdog_ms", 0) for node in cluster.nodes().values()]
+    wanted = drill.guests(1, on="host3", linux=0)
+    before = wait_until(lambda: min(timeouts()), 90, "every host's watchdog is known")
+    cluster.run("disarm")
+    cluster.wait_settled()
+    for host in lab.hosts:
+        lab.exec(host, "sed", "-i", f"s/ token: .*/ token: {TOKEN + 2000}/", "/etc/corosync/corosync.conf")
+    lab.exec("host1", "corosync-cfgtool", "-R")
+    for host in lab.hosts:
+        wait_until(lambda host=host: "timeouts were changed" in lab.exec(host, "cat", "/var/log/hvcluster/clusterd.log").stdout, 60,
+                   f"{host} has read the new token")
+    cluster.run("arm")
+    wait_until(lambda: min(timeouts()) > before, 90, "every watchdog has a longer timeout")
+    drill.untouched(wanted)
+
+
 def test_figures_that_cannot_hold_are_refused(guarded, drill):
     """clusterd with timeouts that do not fit together, or a device that is none"""
     drill.lab.forbid_restart("host3", "clusterd")
