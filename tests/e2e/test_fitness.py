@@ -15,11 +15,11 @@ PORT = "<parallel type='dev'><source path='/dev/parport9'/></parallel>"
 NO_BRIDGE = "bridge br7 does not exist"
 
 
-def add(lab, cluster, name, device, start=True):
+def add(lab, cluster, name, device, *options, start=True):
     [path] = lab.mkguest(name, tiny=True)
     file = lab.shared / f"{name}.xml"
     file.write_text(file.read_text().replace("</devices>", device + "</devices>"))
-    cluster.run("vm", "add", path, "--stopped")
+    cluster.run("vm", "add", path, "--stopped", *options)
     if start:
         cluster.run("vm", "start", name, "host1", "--wait")
 
@@ -48,7 +48,7 @@ def an_edit_that_cannot_start(lab, cluster):
 
 def what_only_libvirt_or_an_image_knows(lab, cluster):
     add(lab, cluster, "odd", "<interface type='user'><model type='virtio'/><teaming type='transient' persistent='ua-x'/></interface>",
-        start=False)
+        "--force", start=False)
     wait_until(lambda: "libvirt refuses" in cluster.run("vm", "explain", "odd").stdout, PATIENCE, "libvirt's objection")
     lab.exec("host1", "sh", "-ec", "truncate -s 1M /var/base.img; cd /srv/vms; qemu-img create -f qcow2 -b /var/base.img -F raw mid.qcow2;"
              "qemu-img create -f qcow2 -b mid.qcow2 -F qcow2 top.qcow2")
