@@ -887,6 +887,7 @@ libclusterd_a_SOURCES = \
 	clusterd/driver.c clusterd/driver.h \
 	clusterd/driver_ask.c \
 	clusterd/driver_clock.c \
+	clusterd/driver_stall.c \
 	clusterd/driver_priv.h \
 	clusterd/event_log.c clusterd/event_log.h \
 	clusterd/executor.c clusterd/executor.h clusterd/executor_fence.c clusterd/executor_priv.h \

@@ -17,11 +17,6 @@
 #define AHEAD_BYTES (8U << 20)	   /* of contents at a time: a slow disk takes them in a second */
 #define MAX_IN_FLIGHT 1024
 #define APPLY_AT_ONCE 200 /* entries: some milliseconds */
-/*
- * The host stood still for so long (frozen, suspended) that the others have long gone on without
- * us, though corosync may take another second to tell. Nothing is done on what was true before.
- */
-#define STALL_US (2 * HV_US_PER_S)
 
 /* ---- inputs */
 
@@ -59,7 +54,8 @@ static void on_confchg(void *user, struct rl_ring ring, const hv_node_id *member
 			      .members = members,
 			      .n_members = n_members,
 			      .ring_members = ring_members,
-			      .n_ring_members = n_ring_members};
+			      .n_ring_members = n_ring_members,
+			      .stalled_us = d->stalled_us};
 
 	log_info("corosync: ring %u/%llu, %zu of %zu nodes in the group", ring.node,
 		 (unsigned long long)ring.seq, n_members, n_ring_members);
@@ -184,18 +180,9 @@ static void on_tick(void *user)
 {
 	struct driver *d = user;
 	struct rl_input in = {.kind = RL_IN_TICK};
-	/* Unlike CLOCK_MONOTONIC it also runs while the host is suspended. */
-	uint64_t now = boot_us();
-	uint64_t gap = d->last_tick_us ? now - d->last_tick_us : 0;
 
-	d->last_tick_us = now;
 	qb_loop_timer_add(d->loop, QB_LOOP_HIGH, TICK_US * 1000, d, on_tick, &d->tick);
-	if (gap > STALL_US) {
-		log_warning("this host stood still for %llu ms",
-			    (unsigned long long)(gap / HV_US_PER_MS));
-		d->must_leave = true;
-		d->ops.stalled(d->user);
-	}
+	driver_notice_stall(d);
 	if (rl_status(d->log)->too_old)
 		leave_for_good(d);
 	else if (d->must_leave)

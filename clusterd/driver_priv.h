@@ -35,6 +35,8 @@ struct driver {
 	char *store_warning;
 	qb_loop_timer_handle tick;
 	uint64_t last_tick_us;
+	/* Since when corosync reads nothing, and when a stall began; 0: none (driver_stall.c). */
+	uint64_t unread_us, stalled_us;
 	uint64_t clock_mark, clock_quiet_us; /* driver_clock.c */
 	/* The rest of the committed entries is applied in the next turn of the loop. */
 	bool going_on;
@@ -52,6 +54,8 @@ struct driver {
 void driver_force_log(struct driver *d);
 /* Proposes a tick if the cluster does not know this host's wall clock. A turn must follow. */
 void driver_tell_clock(struct driver *d);
+/* At each tick. Sets stalled_us, and must_leave if the whole host stood still. */
+void driver_notice_stall(struct driver *d);
 /* Carries out what the log has put out, and settles. */
 void driver_turn(struct driver *d);
 

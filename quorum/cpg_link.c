@@ -7,7 +7,9 @@
 #include "quorum/corosync_client.h"
 
 #include <corosync/cpg.h>
+#include <linux/sockios.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 /*
@@ -399,6 +401,18 @@ void cpg_link_free(struct cpg_link *l)
 	disconnect(l); /* finalise leaves the group */
 	corosync_retry_done(&l->retry);
 	free(l);
+}
+
+/*
+ * libqb announces each request by a byte on the socket, and cpg_mcast_joined() waits for no answer.
+ * A corosync that says "try again" stops reading on purpose.
+ */
+bool cpg_link_unread(const struct cpg_link *l)
+{
+	int bytes = 0;
+
+	return l->state == UP && l->send_delay_ms == SEND_RETRY_MIN_MS &&
+	       ioctl(l->fd, SIOCOUTQ, &bytes) == 0 && bytes > 0;
 }
 
 bool cpg_link_up(const struct cpg_link *l)

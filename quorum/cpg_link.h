@@ -32,6 +32,8 @@ struct cpg_link_ops {
 struct cpg_link *cpg_link_new(qb_loop_t *loop, const struct cpg_link_ops *ops, void *user);
 /* Copies. HV_OK, HV_LIMIT (queue full: 4,096 messages or 64 MiB), HV_COROSYNC_DOWN. */
 enum hv_rc cpg_link_send(struct cpg_link *l, const uint8_t *data, size_t len);
+/* Has corosync yet to read a message that it has accepted? If that lasts, corosync stands still. */
+bool cpg_link_unread(const struct cpg_link *l);
 bool cpg_link_up(const struct cpg_link *l);
 hv_node_id cpg_link_self(const struct cpg_link *l); /* 0 while down */
 uint64_t cpg_link_unsent(const struct cpg_link *l, uint64_t *ret_oldest_us);

@@ -243,6 +243,8 @@ static void confchg(struct replog *log, const struct rl_input *in)
 	struct node_set view, ring_members;
 
 	leave_view(log);
+	if (in->stalled_us && (!log->no_quorum_us || in->stalled_us < log->no_quorum_us))
+		log->no_quorum_us = in->stalled_us;
 	if (too_old(log) || !node_set_from(&view, in->members, in->n_members) ||
 	    !node_set_has(&view, log->self) ||
 	    !node_set_from(&ring_members, in->ring_members, in->n_ring_members))

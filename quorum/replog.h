@@ -140,6 +140,8 @@ struct rl_input {
 	bool quorate;
 	uint32_t quorum;
 	uint32_t device_votes;
+	/* CONFCHG: this node has not worked since it or its corosync began to stand still then. */
+	uint64_t stalled_us;
 	/* DELIVER */
 	hv_node_id sender;
 	const uint8_t *data;

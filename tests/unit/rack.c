@@ -289,8 +289,10 @@ static void regroup(struct rack *r)
 	in.ring = (struct rl_ring){r->view[0], r->ring};
 	in.ring_members = r->view;
 	in.n_ring_members = r->n_view;
-	for (size_t i = 0; i < r->n_view; i++)
+	for (size_t i = 0; i < r->n_view; i++) {
+		in.stalled_us = rack_node(r, r->view[i])->stalled_us;
 		rack_input(r, r->view[i], &in);
+	}
 	/* Whoever is not in the view has lost corosync. */
 	for (size_t i = 0; i < r->n; i++) {
 		bool member = false;

@@ -44,6 +44,7 @@ struct rack_node {
 	/* what the view that it applied last says of the time, and of when it was seen to change */
 	uint64_t view_us, detected_us;
 	uint32_t outage_ms;
+	uint64_t stalled_us; /* told with each view */
 	/* network: messages of the view not yet delivered */
 	size_t pos;
 };

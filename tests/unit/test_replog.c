@@ -429,6 +429,22 @@ Test(replog, one_that_goes_on_in_the_next_ring_was_not_without, .fini = cleanup)
 	cr_assert_eq(rack_node(&r, 1)->outage_ms / 100, 80, "who boots was not at work");
 }
 
+Test(replog, a_stall_is_an_outage_only_if_all_members_had_one, .fini = cleanup)
+{
+	start(3);
+	rack_view(&r, 1, 2, 3, 0);
+	rack_settle(&r);
+	rack_pass(&r, 9000000);
+	rack_node(&r, 1)->stalled_us = r.now_us - 8000000;
+	rack_node(&r, 2)->stalled_us = r.now_us - 6000000;
+	rack_view(&r, 1, 2, 3, 0);
+	rack_settle(&r);
+	cr_assert_eq(rack_node(&r, 1)->outage_ms, 0);
+	rack_view(&r, 1, 2, 0);
+	rack_settle(&r);
+	cr_assert_eq(rack_node(&r, 1)->outage_ms / 100, 60, "%u", rack_node(&r, 1)->outage_ms);
+}
+
 Test(replog, a_change_is_as_long_ago_as_it_took_whatever_the_time_was_taken_for, .fini = cleanup)
 {
 	uint64_t seen_us;

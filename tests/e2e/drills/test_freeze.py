@@ -3,6 +3,7 @@
 Nobody has quorum meanwhile, so nobody is fenced; the VMs run on; and afterwards all three are one cluster.
 """
 
+import json
 import os
 import time
 
@@ -31,6 +32,36 @@ def test_corosync_freezes_on_two_of_three_hosts(drill):
         wait_one(drill.cluster, f"one cluster after freeze {turn + 1} ({length} s of {pair})")
         drill.note(f"freeze {turn + 1}: {length} s of {' and '.join(pair)}, one cluster {time.monotonic() - began:.1f} s later")
         drill.untouched(wanted)
+
+
+@pytest.mark.parametrize("what", ["corosync", "host"])
+def test_a_majority_that_stood_still_waits_for_the_rest(drill, what):
+    """two of three hosts or their corosyncs stand still, and their first ring lacks the third host: it is waited for, not fenced"""
+    lab, cluster = drill.lab, drill.cluster
+
+    def stand_still(still):
+        for host in ("host1", "host2"):
+            if what == "host":
+                lab.run("hang" if still else "unhang", host)
+            else:
+                lab.signal(host, "corosync", "STOP" if still else "CONT")
+
+    def state_of_host3():
+        status = json.loads(cluster.run("status", "--json", check=False).stdout)
+        return next((node["state"] for node in status.get("nodes", []) if node["name"] == "host3" and node["state"] != "online"), None)
+    drill.set(startup_grace_ms=120000)
+    wanted = drill.guests(1, on="host3", linux=0)
+    stand_still(True)
+    lab.run("cut", "host3")
+    time.sleep(10)
+    stand_still(False)
+    assert wait_until(state_of_host3, 120, "the two go on without host3") == "lost"
+    lab.run("join", "host3")
+    wait_one(cluster)
+    drill.untouched(wanted)
+
+    drill.cut("host3")
+    cluster.wait_node("host3", "offline", timeout=90)  # the stall is over: a loss has no grace
 
 
 @pytest.mark.quorum("last_man_standing: 1", "last_man_standing_window: 3000", "wait_for_all: 1")
