@@ -25,7 +25,7 @@ struct points {
 	size_t count;
 };
 #define POINTS_EACH(p, points)                                                                     \
-	for (struct point *p = (points)->at; p < (points)->at + (points)->count; p++)
+	for (struct point *p = (points)->at; p && p < (points)->at + (points)->count; p++)
 
 void points_load(struct repo *r, struct points *ret);
 void points_done(struct points *points);

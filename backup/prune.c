@@ -97,7 +97,7 @@ static void choose_copies(struct repo *r)
 {
 	struct index *x = r->index;
 
-	for (struct blob *b = x->blobs; b < x->blobs + x->n_blobs; b++) {
+	for (struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++) {
 		const struct blob *first = index_find_key(x, b->key, b->tree);
 
 		if (first == b || !first->used)
@@ -162,7 +162,7 @@ const char *prune(struct repo *r, const struct points *points)
 	if (doubt)
 		return doubt;
 	choose_copies(r);
-	for (const struct blob *b = x->blobs; b < x->blobs + x->n_blobs; b++)
+	for (const struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++)
 		*(b->used ? &usage[b->pack].used : &usage[b->pack].unused) += b->length;
 	for (size_t i = 0; i < x->n_packs; i++) {
 		usage[i].pack = (uint32_t)i;

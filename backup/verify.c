@@ -56,10 +56,10 @@ void verify_blobs(struct repo *r)
 	struct index *x = r->index;
 	struct ids damaged = find_damaged_packs(r);
 
-	for (struct blob *b = x->blobs; b < x->blobs + x->n_blobs; b++)
+	for (struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++)
 		for (size_t i = 0; i < damaged.count; i++)
 			b->damaged |= id_equal(&x->packs[b->pack].id, &damaged.at[i]);
-	for (const struct blob *b = x->blobs; b < x->blobs + x->n_blobs; b++)
+	for (const struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++)
 		if (b->damaged)
 			index_reject(x, *b);
 	free(damaged.at);

@@ -436,7 +436,7 @@ char *kept_beside(const struct kept_list *list, const char *file)
 
 const char *kept_first_image(const struct kept_list *list)
 {
-	for (const struct kept *k = list->at; k < list->at + list->count; k++)
+	for (const struct kept *k = list->at; k && k < list->at + list->count; k++)
 		if (k->image && k->kind == KEPT_DISK && k->use == KEPT_OWN && !k->detached)
 			return k->image;
 	return NULL;
