@@ -40,6 +40,7 @@ enum part {
 
 FUZZ_WRAP(gcry_kdf_derive);
 FUZZ_WRAP(target_open_folder);
+FUZZ_WRAP(repo_lock);
 FUZZ_WRAP(repo_need_lock);
 FUZZ_WRAP(repo_check_lock);
 
@@ -126,6 +127,12 @@ gpg_error_t __wrap_gcry_kdf_derive(const void *password, size_t len, int algorit
 {
 	memset(ret, 0, size);
 	return 0;
+}
+
+/* A real lock sleeps, and its thread would outlive the input. */
+char *__wrap_repo_lock(struct repo *r, enum lock_kind kind)
+{
+	return NULL;
 }
 
 void __wrap_repo_need_lock(struct repo *r, enum lock_kind kind)
