@@ -37,6 +37,7 @@ struct driver {
 	uint64_t last_tick_us;
 	/* Since when corosync reads nothing, and when a stall began; 0: none (driver_stall.c). */
 	uint64_t unread_us, stalled_us;
+	uint64_t stall_end_us;
 	uint64_t clock_mark, clock_quiet_us; /* driver_clock.c */
 	/* The rest of the committed entries is applied in the next turn of the loop. */
 	bool going_on;

@@ -14,6 +14,13 @@
  */
 #define STALL_US (2 * HV_US_PER_S)
 
+static void note_stall(struct driver *d, uint64_t since_us, uint64_t now_us)
+{
+	if (!d->stalled_us)
+		d->stalled_us = since_us;
+	d->stall_end_us = now_us;
+}
+
 static void look_at_host(struct driver *d, uint64_t now_us)
 {
 	/* Unlike CLOCK_MONOTONIC it also runs while the host is suspended. */
@@ -25,29 +32,28 @@ static void look_at_host(struct driver *d, uint64_t now_us)
 		return;
 	log_warning("this host stood still for %llu ms",
 		    (unsigned long long)(gap_us / HV_US_PER_MS));
-	if (!d->stalled_us)
-		d->stalled_us = gap_us < now_us ? now_us - gap_us : 1;
+	note_stall(d, gap_us < now_us ? now_us - gap_us : 1, now_us);
 	d->must_leave = true;
 	d->ops.stalled(d->user);
 }
 
-static void look_at_corosync(struct driver *d, uint64_t now_us)
+static void look_at_corosync(struct driver *d, uint64_t now_us, uint64_t heartbeat_us)
 {
+	if (d->unread_us && now_us - d->unread_us > STALL_US)
+		note_stall(d, d->unread_us, now_us);
 	if (!d->cpg || !cpg_link_unread(d->cpg))
 		d->unread_us = 0;
-	else if (!d->unread_us)
+	else if (!d->unread_us || heartbeat_us > d->unread_us) /* then corosync is only busy */
 		d->unread_us = now_us;
-	else if (!d->stalled_us && now_us - d->unread_us > STALL_US)
-		d->stalled_us = d->unread_us;
 }
 
 void driver_notice_stall(struct driver *d)
 {
-	uint64_t now_us = mono_us();
+	uint64_t now_us = mono_us(), heartbeat_us = rl_status(d->log)->heartbeat_back_us;
 
-	look_at_corosync(d, now_us);
-	/* A later heartbeat has come back: the ring works, or corosync is only busy. */
-	if (rl_status(d->log)->heartbeat_back_us > d->stalled_us)
+	/* Only a heartbeat that was sent after the stall shows that the ring works. */
+	if (heartbeat_us > d->stall_end_us)
 		d->stalled_us = 0;
 	look_at_host(d, now_us);
+	look_at_corosync(d, now_us, heartbeat_us);
 }

@@ -183,8 +183,8 @@ struct replog {
 	} votes;
 	bool worked; /* this node was in an epoch that has committed something */
 	/*
-	 * Since when there is no quorum or no corosync; 0: there is, or this node has not worked
-	 * yet.
+	 * Since when there is no quorum, no corosync or a stall; 0: this node works, or has not
+	 * worked yet.
 	 */
 	uint64_t no_quorum_us;
 	uint64_t seen;		 /* highest activate number delivered in this view */
