@@ -26,6 +26,35 @@ static uint64_t suspended_us(void)
 
 /* ---- the device */
 
+static struct timing choose_figures(const struct clusterd *d)
+{
+	const struct options *o = d->options;
+	uint32_t least = timing_least_lease_ms(d->list.token_ms, d->list.consensus_ms);
+	uint32_t lease = o->watchdog_lease_ms ? o->watchdog_lease_ms : least;
+	uint32_t least_s = (lease + TIMING_FEED_MARGIN_MS + 999) / 1000;
+	uint32_t timeout_s = least_s > LEAST_TIMEOUT_S ? least_s : LEAST_TIMEOUT_S;
+
+	if (o->watchdog_timeout_s)
+		timeout_s = o->watchdog_timeout_s;
+	return (struct timing){
+	    .watchdog_ms = timeout_s * 1000, .lease_ms = lease, .device_ms = d->list.device_ms};
+}
+
+/* Lease and timeout are chosen at the start. systemd starts clusterd again. */
+static void restart_if_it_helps(struct clusterd *d)
+{
+	struct timing next = choose_figures(d);
+	const char *wrong = timing_wrong(&next, d->list.token_ms, d->list.consensus_ms);
+
+	if (wrong) {
+		log_error("the watchdog stays closed until corosync's timeouts are shorter: %s",
+			  wrong);
+		return;
+	}
+	log_warning("the watchdog's lease does not fit corosync's new timeouts: starting again");
+	clusterd_end(d, HV_OK);
+}
+
 /* Does the timeout that the device has chosen fit the lease? If not, the device must not be fed. */
 static bool figures_hold(struct clusterd *d, uint32_t watchdog_ms)
 {
@@ -48,11 +77,8 @@ static bool dog_open(void *user, uint32_t *ret_ms)
 	struct clusterd *d = user;
 	_cleanup_free_ char *text = NULL;
 
-	/* Lease and timeout are chosen at the start. systemd starts clusterd again. */
 	if (timing_wrong(&d->timing, d->list.token_ms, d->list.consensus_ms)) {
-		log_warning("the watchdog's lease does not fit corosync's new timeouts: "
-			    "starting again");
-		clusterd_end(d, HV_OK);
+		restart_if_it_helps(d);
 		return false;
 	}
 	if (watchdog_open(d->dog, d->watchdog_s, ret_ms, &text) != HV_OK) {
@@ -119,20 +145,6 @@ static const struct feeder_ops feeder_ops = {.open = dog_open,
 
 /* ---- start */
 
-static void choose_figures(struct clusterd *d)
-{
-	const struct options *o = d->options;
-	uint32_t least = timing_least_lease_ms(d->list.token_ms, d->list.consensus_ms);
-	uint32_t lease = o->watchdog_lease_ms ? o->watchdog_lease_ms : least;
-	uint32_t least_s = (lease + TIMING_FEED_MARGIN_MS + 999) / 1000;
-
-	d->watchdog_s = least_s > LEAST_TIMEOUT_S ? least_s : LEAST_TIMEOUT_S;
-	if (o->watchdog_timeout_s)
-		d->watchdog_s = o->watchdog_timeout_s;
-	d->timing = (struct timing){
-	    .watchdog_ms = d->watchdog_s * 1000, .lease_ms = lease, .device_ms = d->list.device_ms};
-}
-
 /* The process before may have left the watchdog running. */
 static void resume(struct clusterd *d)
 {
@@ -150,7 +162,8 @@ enum hv_rc clusterd_watch_start(struct clusterd *d)
 
 	if (!d->options->watchdog)
 		return HV_OK;
-	choose_figures(d);
+	d->timing = choose_figures(d);
+	d->watchdog_s = d->timing.watchdog_ms / 1000;
 	if (!figures_hold(d, d->timing.watchdog_ms))
 		return HV_BAD_CONFIG;
 	mkdir(RECORD_DIR, 0700);
@@ -171,6 +184,8 @@ enum hv_rc clusterd_watch_start(struct clusterd *d)
 
 void clusterd_watch_recheck(struct clusterd *d)
 {
+	struct timing next = choose_figures(d);
+
 	if (!d->feeder)
 		return;
 	d->timing.device_ms = d->list.device_ms;
@@ -178,7 +193,10 @@ void clusterd_watch_recheck(struct clusterd *d)
 	feeder_set_both_go_on(d->feeder, d->list.two_node);
 	if (!figures_hold(d, d->timing.watchdog_ms))
 		log_error("corosync's timeouts were changed, and the watchdog may reset healthy "
-			  "hosts: restart clusterd, which then chooses a lease that fits");
+			  "hosts: %s",
+			  timing_wrong(&next, d->list.token_ms, d->list.consensus_ms)
+			      ? "shorten them again, since clusterd cannot start with them"
+			      : "restart clusterd, which then chooses a lease that fits");
 }
 
 uint64_t clusterd_watch_look(struct clusterd *d)

@@ -128,6 +128,33 @@ def test_disarmed_watchdogs_bite_nobody(guarded, drill):
     drill.untouched(wanted)
 
 
+def set_token(lab, token):
+    for host in lab.hosts:
+        lab.exec(host, "sed", "-i", f"s/ token: .*/ token: {token}/", "/etc/corosync/corosync.conf")
+    lab.exec("host1", "corosync-cfgtool", "-R")
+
+
+def raise_token(lab, token):
+    set_token(lab, token)
+    for host in lab.hosts:
+        wait_until(lambda host=host: "timeouts were changed" in lab.exec(host, "cat", "/var/log/hvcluster/clusterd.log").stdout, 60,
+                   f"{host} has read the new token")
+
+
+def test_the_token_is_raised_too_far(guarded, drill):
+    """watchdogs only: disarm, a token that no lease fits, arm: clusterd runs on and warns; the former token brings the watchdogs back"""
+    cluster = drill.cluster
+    cluster.run("disarm")
+    cluster.wait_settled()
+    raise_token(drill.lab, 10000)
+    cluster.run("arm")
+    wait_until(lambda: "cannot be opened" in cluster.run("status").stdout, 60, "the warning")
+    cluster.wait_settled()
+    assert not any(node.get("watchdog_ms") for node in cluster.nodes().values())
+    set_token(drill.lab, TOKEN)
+    wait_known(cluster)
+
+
 @pytest.mark.watchdog("1", TOKEN)
 def test_the_token_is_raised_while_disarmed(drill):
     """watchdogs only: disarm, raise corosync's token, arm: each host has a longer timeout, and no VM is touched"""
@@ -140,12 +167,7 @@ def test_the_token_is_raised_while_disarmed(drill):
     before = wait_until(lambda: min(timeouts()), 90, "every host's watchdog is known")
     cluster.run("disarm")
     cluster.wait_settled()
-    for host in lab.hosts:
-        lab.exec(host, "sed", "-i", f"s/ token: .*/ token: {TOKEN + 2000}/", "/etc/corosync/corosync.conf")
-    lab.exec("host1", "corosync-cfgtool", "-R")
-    for host in lab.hosts:
-        wait_until(lambda host=host: "timeouts were changed" in lab.exec(host, "cat", "/var/log/hvcluster/clusterd.log").stdout, 60,
-                   f"{host} has read the new token")
+    raise_token(lab, TOKEN + 2000)
     cluster.run("arm")
     wait_until(lambda: min(timeouts()) > before, 90, "every watchdog has a longer timeout")
     drill.untouched(wanted)
