@@ -201,6 +201,16 @@ def test_local_disks_under_apparmor(lab):
     site.assert_data()
 
 
+def run_with_ceph(site, ceph, command):
+    """An emulated core needs seconds to load librbd, so calls can exceed their time limits. Any other error fails at once."""
+    for _ in range(3):
+        ceph.wait_storage("shown")
+        done = site.run(*command.split(), "--wait", check=False)
+        if done.returncode == 0 or "does not answer" not in done.stderr:
+            break
+    assert done.returncode == 0, done.stderr
+
+
 @pytest.mark.hosts(1)
 def test_ceph_under_apparmor(lab):
     """AppArmor lets QEMU load librbd, also while it runs, and pass its memory to the pool and back."""
@@ -215,7 +225,7 @@ def test_ceph_under_apparmor(lab):
                      [f"vm snapshot-create {VM} one --with-memory", f"vm snapshot-delete {VM} one"], [f"disk move {VM} all /srv/vms"]):
         site.write()
         for command in commands:
-            site.run(*command.split(), "--wait")
+            run_with_ceph(site, ceph, command)
     site.write()
     assert not site.denied() & set(site.files()) and not ceph.images()
     site.assert_data()
