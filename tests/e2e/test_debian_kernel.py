@@ -13,11 +13,12 @@ pytestmark = [pytest.mark.emulated, pytest.mark.plain]
 VM = "web"
 SLOW = 900      # seconds
 TOKEN_MS = 20000
+DISKS = "vda", "vdb"
 
 
 class Site:
-    def __init__(self, lab, disks=("vda", "vdb")):
-        self.lab, self.cluster, self.disks = lab, Cluster(lab), disks
+    def __init__(self, lab):
+        self.lab, self.cluster = lab, Cluster(lab)
         self.written = 0
 
     def sh(self, host, script):
@@ -35,11 +36,11 @@ class Site:
         """QEMU fills the next 64 KiB of each disk with their number."""
         self.written += 1
         lines = [f"qemu-monitor-command {VM} --hmp 'qemu-io -d /machine/peripheral/virtio-disk{i}/virtio-backend \"{command}\"'"
-                 for i in range(len(self.disks)) for command in (f"write -P {self.written} {self.written * 64}k 64k", "flush")]
+                 for i in range(len(DISKS)) for command in (f"write -P {self.written} {self.written * 64}k 64k", "flush")]
         assert not self.lab.exec(self.host(), "virsh", ";".join(lines), timeout=SLOW).stdout.strip()
 
     def files(self):
-        return [disk["source"] for disk in self.cluster.json("disk", "list", VM)["disks"] if disk["target"] in self.disks]
+        return [disk["source"] for disk in self.cluster.json("disk", "list", VM)["disks"] if disk["target"] in DISKS]
 
     def assert_data(self):
         reads = [word for n in range(1, self.written + 1) for word in ("-c", f"read -q -P {n} {n * 64}k 64k")]
@@ -201,31 +202,20 @@ def test_local_disks_under_apparmor(lab):
     site.assert_data()
 
 
-def run_with_ceph(site, ceph, command):
-    """An emulated core needs seconds to load librbd, so calls can exceed their time limits. Any other error fails at once."""
-    for _ in range(3):
-        ceph.wait_storage("shown")
-        done = site.run(*command.split(), "--wait", check=False)
-        if done.returncode == 0 or "does not answer" not in done.stderr:
-            break
-    assert done.returncode == 0, done.stderr
-
-
 @pytest.mark.hosts(1)
 def test_ceph_under_apparmor(lab):
     """AppArmor lets QEMU load librbd, also while it runs, and pass its memory to the pool and back."""
-    # One disk: on an emulated core, two snapshots in Ceph take longer than a guest may be paused.
-    site = Site(lab, disks=("vda",))
+    site = Site(lab)
     set_up(site)
     ceph = Ceph(site.cluster)
     ceph.add_storage()
     site.run("backups", "target", "add", "nas", "/srv/vms/backups")
-    site.run("vm", "create", VM, "--memory", "32M", "--disk", "8M", "--folder", "/srv/vms", "--wait")
+    site.run("vm", "create", VM, "--memory", "32M", "--disk", "8M", "--disk", "8M", "--folder", "/srv/vms", "--wait")
     for commands in ([f"disk move {VM} all ceph"], [f"vm backup {VM}"], [f"vm save {VM}", f"vm start {VM}"],
                      [f"vm snapshot-create {VM} one --with-memory", f"vm snapshot-delete {VM} one"], [f"disk move {VM} all /srv/vms"]):
         site.write()
         for command in commands:
-            run_with_ceph(site, ceph, command)
+            site.run(*command.split(), "--wait")
     site.write()
     assert not site.denied() & set(site.files()) and not ceph.images()
     site.assert_data()
