@@ -35,9 +35,10 @@ struct driver {
 	char *store_warning;
 	qb_loop_timer_handle tick;
 	uint64_t last_tick_us;
-	/* Since when corosync reads nothing, and when a stall began; 0: none (driver_stall.c). */
-	uint64_t unread_us, stalled_us;
-	uint64_t stall_end_us;
+	/* Since when corosync has left our messages unread; 0: it has read all. */
+	uint64_t unread_us;
+	/* Start (0: none) and end of a stall of this host or its corosync (driver_stall.c). */
+	uint64_t stalled_us, stall_end_us;
 	uint64_t clock_mark, clock_quiet_us; /* driver_clock.c */
 	/* The rest of the committed entries is applied in the next turn of the loop. */
 	bool going_on;

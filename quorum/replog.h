@@ -140,7 +140,7 @@ struct rl_input {
 	bool quorate;
 	uint32_t quorum;
 	uint32_t device_votes;
-	/* CONFCHG: this node has not worked since it or its corosync began to stand still then. */
+	/* CONFCHG: when a stall of this host or its corosync began; 0: none, or it has recovered. */
 	uint64_t stalled_us;
 	/* DELIVER */
 	hv_node_id sender;
