@@ -49,6 +49,7 @@ host_bridge() {
 host_run() {
     local i=$1 net nics=() line="root=/dev/vda console=ttyS0 quiet no_timer_check net.ifnames=0 systemd.hostname=host$1"
     line+=" systemd.mask=e2scrub_reap.service"
+    local cores=$(($(nproc) >= 2 * LAB_HOSTS ? 2 : 1))      # on one, Ceph's tools exceed the limits that the product gives them
     host_bridge "$i"
     for net in 0 1; do
         nics+=(-nic "tap,ifname=tap$net,script=no,downscript=no,model=virtio-net-pci,mac=$(printf 02:77:00:01:%02x:%02x $net "$i")")
@@ -57,7 +58,7 @@ host_run() {
     echo "$BASHPID" >"$2/cgroup.procs"
     echo "$BASHPID" >"$STATE/hosts/host$i.pid"
     echo up >"$STATE/hosts/host$i.booted"
-    exec setsid ip netns exec "$(host_netns "$i")" qemu-system-x86_64 -accel tcg -m 1536 -nodefaults -display none \
+    exec setsid ip netns exec "$(host_netns "$i")" qemu-system-x86_64 -accel tcg -smp "$cores" -m 1536 -nodefaults -display none \
         -uuid "$(host_uuid "$i")" -serial stdio -device virtio-rng-pci "${nics[@]}" \
         -drive "file=$DISKS/host$i/root.qcow2,if=virtio" -kernel "$LAB_ROOT/vmlinuz" -initrd "$LAB_ROOT/initrd.img" -append "$line"
 }
