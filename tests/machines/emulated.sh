@@ -6,7 +6,7 @@
 # shellcheck shell=bash
 
 NAS=10.77.1.201
-NAS_LEASE_S=90    # as Linux's own server
+NAS_LEASE_S=180   # must outlast the two minutes that an emulated host needs to fence its peer and start a QEMU
 # shellcheck disable=SC2034
 READY_S=900
 
