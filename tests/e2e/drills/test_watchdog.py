@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from labkit import wait_until
+from labkit import LabError, wait_until
 from support import qemu_starts
 
 from .drill import SETTLE
@@ -162,7 +162,10 @@ def test_the_token_is_raised_while_disarmed(drill):
 
     def timeouts():
         cluster.wait_settled()
-        return [node.get("watchdog_ms", 0) for node in cluster.nodes().values()]
+        try:
+            return [node.get("watchdog_ms", 0) for node in cluster.nodes().values()]
+        except LabError:    # clusterd restarts to take the longer lease
+            return [0]
     wanted = drill.guests(1, on="host3", linux=0)
     before = wait_until(lambda: min(timeouts()), 90, "every host's watchdog is known")
     cluster.run("disarm")
