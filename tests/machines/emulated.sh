@@ -49,7 +49,7 @@ host_bridge() {
 host_run() {
     local i=$1 net nics=() line="root=/dev/vda console=ttyS0 quiet no_timer_check net.ifnames=0 systemd.hostname=host$1"
     line+=" systemd.mask=e2scrub_reap.service"
-    local cores=$(($(nproc) >= 2 * LAB_HOSTS ? 2 : 1))      # on one, Ceph's tools exceed the limits that the product gives them
+    local cores=$(($(nproc) >= 2 * LAB_HOSTS ? 2 : 1))      # with one core, Ceph's commands run into the product's timeouts
     host_bridge "$i"
     for net in 0 1; do
         nics+=(-nic "tap,ifname=tap$net,script=no,downscript=no,model=virtio-net-pci,mac=$(printf 02:77:00:01:%02x:%02x $net "$i")")
