@@ -42,13 +42,20 @@ class Run:
     def drain(self, waiting: list[list[Test]]) -> None:
         while waiting or self.running:
             waiting = [batch for batch in waiting if not self.take(batch)]
-            time.sleep(0.1)
-            self.excuse_idle_tests()
-            for process in [process for process in self.running if process.ended()]:
+            for process in self.wait_for_ends():
                 self.running.remove(process)
                 results = process.results()
                 for test in process.tests:
                     self.end(test, results[test.name])
+
+    def wait_for_ends(self) -> list[Process]:
+        """No waiting test can start before another one ends."""
+        while self.running:
+            time.sleep(0.1)
+            self.excuse_idle_tests()
+            if ended := [process for process in self.running if process.ended()]:
+                return ended
+        return []
 
     def excuse_idle_tests(self) -> None:
         """Labs can keep every processor busy for hours, so an idle test's limit counts from the end of the other tests."""
