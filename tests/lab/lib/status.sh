@@ -79,16 +79,16 @@ lab_status() {
 host_ready() {
     ! is_witness "$1" || return 0
     [ "$(host_quorum "$1")" = "$2/$LAB_HOSTS quorate" ] || return 1
-    timeout 20 "$LAB_SRC/lab" exec "host$1" virsh -q version >/dev/null 2>&1 || return 1
     [ "$(host_processes "$1" supervise)" -lt 3 ] ||
-        timeout 20 "$LAB_SRC/lab" exec "host$1" hvcluster status >/dev/null 2>&1
+        timeout 20 "$LAB_SRC/lab" exec "host$1" hvcluster status >/dev/null 2>&1 || return 1
+    timeout 20 "$LAB_SRC/lab" exec "host$1" virsh -q version >/dev/null 2>&1
 }
 
 wait_host_ready() {
     local deadline=$3
     until host_ready "$1" "$2"; do
         [ "$EPOCHSECONDS" -lt "$deadline" ] || return 1
-        sleep 0.1
+        sleep 0.3
     done
 }
 
