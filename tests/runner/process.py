@@ -15,6 +15,7 @@ from job import TOP, Outcome, Pool, Result, Test
 
 SKIP_STATUS = 77
 GRACE_SECONDS = 60      # to clean up after the limit
+FAILURE = re.compile(r"\[FAIL\].*|ERROR: \w+Sanitizer.*|runtime error:.*")     # as Criterion and the sanitizers report one
 # The kernel shares processors between sessions (autogroup), and each host of a lab is one. A build would starve among them.
 PRIORITY = {Pool.BUILD: '{ echo -5 >/proc/self/autogroup; } 2>/dev/null; exec "$@"',
             Pool.IDLE: '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"'}
@@ -85,8 +86,11 @@ class Process:
         status, seconds, log = self.child.returncode, time.monotonic() - self.began, str(self.log)
         if self.tests[0].pool == Pool.IDLE:     # its wait for a processor says nothing about it
             seconds = self.computed
-        last = (self.log.read_text(errors="replace").strip().splitlines() or [""])[-1][:200]
-        if self.interrupted:
+        said = self.log.read_text(errors="replace")
+        last = (said.strip().splitlines() or [""])[-1][:200]
+        if self.interrupted and not self.tests[0].pytest and (failure := FAILURE.search(said)):
+            whole = Result(Outcome.FAILED, seconds, failure[0][:200], log)
+        elif self.interrupted:
             whole = Result(Outcome.TIMED_OUT, seconds, f"no end within {self.limit:.0f} s", log)
         elif self.tests[0].pytest:
             whole = Result(Outcome.FAILED, seconds, f"pytest ended with status {status} and did not report it", log)
