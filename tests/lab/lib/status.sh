@@ -79,9 +79,8 @@ lab_status() {
 host_ready() {
     ! is_witness "$1" || return 0
     [ "$(host_quorum "$1")" = "$2/$LAB_HOSTS quorate" ] || return 1
-    [ "$(host_processes "$1" supervise)" -lt 3 ] ||
-        timeout 20 "$LAB_SRC/lab" exec "host$1" hvcluster status >/dev/null 2>&1 || return 1
-    timeout 20 "$LAB_SRC/lab" exec "host$1" virsh -q version >/dev/null 2>&1
+    timeout 40 "$LAB_SRC/lab" exec "host$1" sh -c \
+        '{ [ ! -x /run/lab/bin/clusterd ] || hvcluster status; } && virsh -q version' >/dev/null 2>&1
 }
 
 wait_host_ready() {
