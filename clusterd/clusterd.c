@@ -59,6 +59,7 @@ static void on_nodes_changed(void *user, const struct nodelist *list)
 	keep_identity(d, list);
 	d->list = *list;
 	intake_set_list_version(d->intake, list->version);
+	corosync_hold_token(d->hold, list->token_ms);
 	clusterd_watch_recheck(d);
 	driver_nodes_changed(d->driver, list);
 	driver_wake(d->driver);

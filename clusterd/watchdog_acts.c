@@ -190,6 +190,8 @@ void clusterd_watch_recheck(struct clusterd *d)
 		return;
 	d->timing.device_ms = d->list.device_ms;
 	feeder_set_device_ms(d->feeder, d->list.device_ms);
+	feeder_set_timeouts(d->feeder, d->list.token_ms * HV_US_PER_MS,
+			    timing_left_us(d->list.consensus_ms));
 	feeder_set_both_go_on(d->feeder, d->list.two_node);
 	if (!figures_hold(d, d->timing.watchdog_ms))
 		log_error("corosync's timeouts were changed, and the watchdog may reset healthy "

@@ -45,6 +45,12 @@ void feeder_set_device_ms(struct feeder *f, uint32_t device_ms)
 	f->cfg.timing.device_ms = device_ms;
 }
 
+void feeder_set_timeouts(struct feeder *f, uint64_t token_us, uint64_t left_us)
+{
+	f->cfg.token_us = token_us;
+	f->cfg.left_us = left_us;
+}
+
 void feeder_set_self(struct feeder *f, hv_node_id self, uint64_t incarnation)
 {
 	f->self = self;
@@ -154,13 +160,13 @@ static void tell_closed(struct feeder *f, const struct cluster *c)
 
 static void close_it(struct feeder *f)
 {
+	f->tried_us = 0;
 	if (!f->open)
 		return;
 	f->stuck = !f->ops.close(f->user);
 	if (f->stuck)
 		return;
 	f->open = f->hungry = false;
-	f->tried_us = 0;
 	f->recorded_us = 0;
 	f->ops.record(f->user, 0);
 }

@@ -62,6 +62,8 @@ void feeder_free(struct feeder *f); /* leaves the device as it is */
 void feeder_set_both_go_on(struct feeder *f, bool both_go_on);
 /* A quorum device was added or removed. With timeouts beyond TIMING_LONGEST_MS the watchdog is no proof. */
 void feeder_set_device_ms(struct feeder *f, uint32_t device_ms);
+/* corosync's token or consensus was changed. The lease and the device's timeout stay. */
+void feeder_set_timeouts(struct feeder *f, uint64_t token_us, uint64_t left_us);
 void feeder_set_self(struct feeder *f, hv_node_id self, uint64_t incarnation);
 /*
  * At the start, with the time that the process before has recorded (0: none), in this process's

@@ -267,6 +267,26 @@ Test(feeder, a_device_that_does_not_open_is_tried_again, .fini = done)
 	cr_assert_eq(says, 1);
 }
 
+Test(feeder, disarming_ends_the_warning_of_a_device_that_did_not_open, .fini = done)
+{
+	make(5000);
+	open_works = false;
+	look(999600, 999500, true);
+	look(1000000, 999900, true);
+	cr_assert_not_null(feeder_trouble(f));
+	arm(true);
+	look(1000250, 1000200, true);
+	cr_assert_null(feeder_trouble(f));
+}
+
+Test(feeder, a_lowered_consensus_shortens_the_lease_after_a_pause, .fini = done)
+{
+	at_work();
+	feeder_set_timeouts(f, S / 2, S / 2);
+	look(1001400, 1001300, true);
+	cr_assert_eq(record, 1000900 * MS, "half a second after the heartbeat before the pause");
+}
+
 /* ---- absence */
 
 Test(absence, is_counted_from_the_view_by_our_own_clock)
