@@ -11,7 +11,7 @@ RPC_CFLAGS = $(TIRPC_CFLAGS:-I%=-isystem%)
 AM_CFLAGS = $(HV_CFLAGS) $(DEPENDENCY_CFLAGS)
 AM_LDFLAGS = $(HV_LDFLAGS) -Wl,--as-needed
 # For ./check: sanitizers compile twice as fast with -Og. Only the code that the simulator computes with is worth -O2.
-QUICK_CFLAGS = -g1 $(if $(filter proto/% quorum/% fence/% resource/% tests/sim/%,$@),-O2,-Og -Wno-maybe-uninitialized)
+QUICK_CFLAGS = -g1 $(if $(filter base/% proto/% quorum/% fence/% resource/% tests/sim/%,$@),-O2,-Og -Wno-maybe-uninitialized)
 # $(builddir) first: the generated protobuf headers.
 PLAIN_CPPFLAGS = -I$(builddir) -I$(srcdir) -D_GNU_SOURCE
 AM_CPPFLAGS = $(PLAIN_CPPFLAGS) -DHV_VERSION='"$(VERSION)"' -DHV_LIBEXEC_DIR='"$(pkglibexecdir)"' \
@@ -34,11 +34,13 @@ DISTCHECK_CONFIGURE_FLAGS = --enable-werror
 # Each may use libproto, those before it, and a part of libc (tests/structure/check).
 PURE = libcorosync_conf libjudge libreplog libfence_pure libstate libplacement libcontroller libresource
 
+include base/base.am
 include proto/proto.am
 include quorum/quorum.am
 include fence/fence.am
 include resource/resource.am
 include pki/pki.am
+include storage/storage.am
 include setup/setup.am
 include backup/backup.am
 include hypervisor/hypervisor.am

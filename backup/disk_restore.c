@@ -2,7 +2,7 @@
 /* Writes a disk of a point back. Each thread takes one segment after the other. */
 #include "backup/disk.h"
 
-#include "proto/fail.h"
+#include "base/fail.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
 /* Reads a disk's unread chunks into the repository. Each thread takes one segment after the other. */
 #include "backup/disk.h"
 
-#include "proto/clock.h"
-#include "proto/fail.h"
+#include "base/clock.h"
+#include "base/fail.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #include "backup/nbd.h"
 
 #include "backup/repo/store.h"
-#include "proto/fail.h"
+#include "base/fail.h"
 
 #include <errno.h>
 #include <libnbd.h>

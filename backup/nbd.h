@@ -2,12 +2,12 @@
 /*
  * nbd.h - a disk that QEMU or qemu-nbd serves on a Unix socket.
  *
- * Errors end the program (proto/fail.h): with HV_TRY_AGAIN if the server has gone, else with HV_IO.
+ * Errors end the program (base/fail.h): with HV_TRY_AGAIN if the server has gone, else with HV_IO.
  */
 #ifndef HV_BACKUP_NBD_H
 #define HV_BACKUP_NBD_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define NBD_LINKS 4 /* connections for data; each is for one thread at a time */
 

@@ -6,7 +6,7 @@
 #ifndef HV_BACKUP_NBD_SERVER_H
 #define HV_BACKUP_NBD_SERVER_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define NBD_READ_MAX (32U << 20) /* the protocol's limit where a server names none */
 

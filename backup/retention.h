@@ -15,7 +15,7 @@
 #ifndef HV_BACKUP_RETENTION_H
 #define HV_BACKUP_RETENTION_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/vmbackup.pb-c.h"
 
 /*

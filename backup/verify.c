@@ -2,7 +2,7 @@
 #include "backup/upkeep.h"
 
 #include "backup/repo/dir.h"
-#include "proto/fail.h"
+#include "base/fail.h"
 
 #include <string.h>
 

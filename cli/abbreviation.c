@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/abbreviation.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <string.h>
 

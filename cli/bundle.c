@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/bundle.h"
 
+#include "base/child.h"
+#include "base/clock.h"
 #include "cli/cli.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 
 #include <dirent.h>
 #include <errno.h>

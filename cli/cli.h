@@ -13,7 +13,7 @@
 #ifndef HV_CLI_CLI_H
 #define HV_CLI_CLI_H
 
-#include "proto/client.h"
+#include "base/client.h"
 #include "cli/options.h"
 #include "proto/control.pb-c.h"
 #include "proto/role.h"

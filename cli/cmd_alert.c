@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `alert test`: raises a test alert and waits for each program's result. */
+#include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/steady.h"
-#include "proto/clock.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `balance` and `balance apply`. */
+#include "base/plural.h"
 #include "cli/cli.h"
 #include "cli/format.h"
-#include "proto/plural.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -2,11 +2,11 @@
 /* hvcluster check: asks clusterd and all hosts, has the facts judged, and shows the findings. */
 #include "cli/check.h"
 
+#include "base/clock.h"
+#include "base/plural.h"
 #include "cli/output_file.h"
 #include "cli/path_word.h"
 #include "pki/nodes.h"
-#include "proto/clock.h"
-#include "proto/plural.h"
 #include "setup/check/gather.h"
 #include "setup/check/survey.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm history` and `report availability`. */
+#include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/format.h"
-#include "proto/clock.h"
 
 #include <inttypes.h>
 #include <string.h>

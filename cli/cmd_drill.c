@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* drill: plans a VM for each shared storage, and leaves the rest to the cluster. */
+#include "base/size.h"
 #include "cli/cmd_roll.h"
 #include "cli/confirm.h"
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
-#include "proto/size.h"
 #include "proto/storage_kind.h"
 #include "resource/controller/drill.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts that go down on purpose or by force, and hands off the whole cluster. */
+#include "base/child.h"
 #include "cli/cli.h"
 #include "cli/format.h"
-#include "proto/child.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster join, node replace: this host becomes a member of a cluster that exists. */
+#include "base/clock.h"
 #include "cli/check.h"
 #include "cli/replace_offer.h"
 #include "cli/setting_up.h"
-#include "proto/clock.h"
 #include "resource/state/level.h"
 #include "setup/address.h"
 #include "setup/adoption.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/clock.h"
+#include "base/plural.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/stats/section.h"
 #include "cli/steady.h"
 #include "cli/vm/move_plan.h"
-#include "proto/clock.h"
-#include "proto/plural.h"
 
 #include <inttypes.h>
 #include <jansson.h>

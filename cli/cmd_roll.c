@@ -2,9 +2,9 @@
 /* Rolls: begin, continue and cancel one, and show or follow it. */
 #include "cli/cmd_roll.h"
 
+#include "base/clock.h"
 #include "cli/confirm.h"
 #include "cli/steady.h"
-#include "proto/clock.h"
 
 #include <string.h>
 #include <time.h>

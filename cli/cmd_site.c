@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The shutdown of all hosts, and the start after it. */
+#include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/confirm.h"
 #include "cli/steady.h"
-#include "proto/clock.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Upgrades: how far they are, the restart of a host's clusterd as the new release, and the end. */
+#include "base/child.h"
+#include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/steady.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 
 #include <signal.h>
 #include <stdio.h>

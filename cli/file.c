@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/file.h"
 
+#include "base/text_decode.h"
 #include "proto/ids.h"
-#include "proto/text_decode.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,7 +8,7 @@
 #ifndef HV_CLI_FORMAT_H
 #define HV_CLI_FORMAT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define FORMAT_LEN 48
 #define FORMAT_NEVER UINT64_MAX /* "has not happened" in the times of a failover's report */

@@ -9,7 +9,7 @@
 #ifndef HV_CLI_HISTORY_H
 #define HV_CLI_HISTORY_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 #include "proto/image.h"
 #include "proto/log.pb-c.h"

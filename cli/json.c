@@ -4,9 +4,9 @@
  * Fields of that file keep their names for ever, so the keys do too. Every key is always there:
  * what is absent is null, "", 0, false or []. A moment that has not come (all ones) is null.
  */
+#include "base/utf8.h"
 #include "cli/cli.h"
 #include "cli/format.h"
-#include "proto/utf8.h"
 
 #include <jansson.h>
 

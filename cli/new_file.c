@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/new_file.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -8,7 +8,7 @@
 #ifndef HV_CLI_NEW_FILE_H
 #define HV_CLI_NEW_FILE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <stdio.h>
 

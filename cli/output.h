@@ -8,7 +8,7 @@
 #ifndef HV_CLI_OUTPUT_H
 #define HV_CLI_OUTPUT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <stdio.h>
 

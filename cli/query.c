@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/query.h"
 
-#include "proto/clock.h"
-#include "proto/frame_io.h"
+#include "base/clock.h"
+#include "base/frame_io.h"
 #include "proto/message.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/restore_replica.h"
 
-#include "proto/child.h"
+#include "base/child.h"
 #include "proto/message.h"
-#include "proto/rbd_pools.h"
 #include "proto/rbd_source.h"
+#include "storage/rbd/pools.h"
 
 #include <inttypes.h>
 #include <limits.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/setting_up.h"
 
+#include "base/clock.h"
 #include "cli/show_protection.h"
 #include "cli/steady.h"
 #include "pki/files.h"
 #include "pki/nodes.h"
-#include "proto/clock.h"
 #include "setup/address.h"
 #include "setup/host.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/steady.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <string.h>
 #include <time.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/storage_rbd.h"
 
+#include "base/text.h"
 #include "cli/file.h"
 #include "cli/query.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
-#include "proto/texts.h"
 
 #include <unistd.h>
 

@@ -2,9 +2,9 @@
 /* The part of `storage list` and `storage show` that tells what disks take, and what else is there. */
 #include "cli/usage.h"
 
+#include "base/clock.h"
+#include "base/size.h"
 #include "cli/format.h"
-#include "proto/clock.h"
-#include "proto/size.h"
 
 #include <jansson.h>
 #include <string.h>

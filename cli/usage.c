@@ -2,9 +2,9 @@
 /* Asks for the sizes of disks, and shows those of one VM: `disk list`, and a section of `vm show`. */
 #include "cli/usage.h"
 
+#include "base/clock.h"
+#include "base/size.h"
 #include "cli/format.h"
-#include "proto/clock.h"
-#include "proto/size.h"
 
 #include <jansson.h>
 #include <string.h>

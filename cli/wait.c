@@ -6,11 +6,11 @@
  * (steady.h), for example when clusterd is restarted, and an interrupt only ends the waiting and
  * says how to wait again.
  */
+#include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/progress.h"
 #include "cli/steady.h"
-#include "proto/clock.h"
 
 #include <signal.h>
 #include <string.h>

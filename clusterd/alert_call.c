@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/alert_call.h"
 
-#include "proto/child.h"
+#include "base/child.h"
 #include "resource/state/journal.h"
 
 #include <ctype.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/alert_service.h"
 
+#include "base/clock.h"
+#include "base/condition.h"
 #include "clusterd/alert_call.h"
 #include "clusterd/alert_sender.h"
 #include "clusterd/process/logging.h"
-#include "proto/clock.h"
-#include "proto/condition.h"
 
 #include <dirent.h>
 #include <errno.h>

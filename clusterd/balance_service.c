@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/balance_service.h"
 
+#include "base/clock.h"
 #include "clusterd/clusterd_priv.h"
 #include "clusterd/requests/forecaster.h"
-#include "proto/clock.h"
 
 #define PLAN_LIMIT_MS 120000
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/clusterd_priv.h"
 
+#include "base/clock.h"
+#include "base/condition.h"
 #include "clusterd/host_control.h"
 #include "clusterd/identity.h"
 #include "clusterd/process/last_words.h"
 #include "clusterd/process/logging.h"
-#include "clusterd/requests/relay.h"
 #include "clusterd/process/loop_watch.h"
-#include "proto/clock.h"
-#include "proto/condition.h"
+#include "clusterd/requests/relay.h"
 #include "proto/ipc.h"
 #include "quorum/corosync_call.h"
 #include "resource/state/level.h"

@@ -2,9 +2,9 @@
 /* Gathers the conditions of clusterd and hypervisord once a second, and proposes what is new. */
 #include "clusterd/clusterd_priv.h"
 
+#include "base/clock.h"
+#include "base/condition.h"
 #include "clusterd/requests/vm_xml.h"
-#include "proto/clock.h"
-#include "proto/condition.h"
 #include "proto/message.h"
 #include "resource/controller/node_condition.h"
 

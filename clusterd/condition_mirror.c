@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/condition_mirror.h"
 
+#include "base/condition.h"
 #include "clusterd/process/logging.h"
-#include "proto/condition.h"
 #include "proto/message.h"
 #include "resource/controller/node_condition.h"
 #include "resource/state/level.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * condition_mirror.h - this host's conditions (proto/condition.h), damped and compared with the
+ * condition_mirror.h - this host's conditions (base/condition.h), damped and compared with the
  * state. No clock, no I/O.
  *
  * A condition begins at once, and ends when it has been gone for its hold time. That time doubles

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/corosync_hold.h"
 
+#include "base/child.h"
+#include "base/clock.h"
 #include "clusterd/process/logging.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/definition_mirror.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "resource/state/level.h"
 #include "resource/state/set.h"
 

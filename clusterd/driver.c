@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/driver_priv.h"
 
+#include "base/clock.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/watchdog/quorum_loss.h"
-#include "proto/clock.h"
 #include "resource/state/level.h"
 
 #include <string.h>

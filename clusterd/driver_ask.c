@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/driver_priv.h"
 
+#include "base/clock.h"
 #include "clusterd/process/logging.h"
-#include "proto/clock.h"
 
 uint64_t driver_propose(struct driver *d, const Hv__Event *ev, enum rl_entry_type type,
 			hv_node_id fenced)

@@ -2,7 +2,7 @@
 /* Tells the cluster when this host's wall clock was set (resource/controller/calendar.h). */
 #include "clusterd/driver_priv.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "resource/controller/calendar.h"
 
 #define PAUSE_US (3 * HV_US_PER_S) /* a clock that keeps jumping must not fill the log */

@@ -5,8 +5,8 @@
  */
 #include "clusterd/driver_priv.h"
 
+#include "base/clock.h"
 #include "clusterd/process/logging.h"
-#include "proto/clock.h"
 
 /*
  * The host stood still for so long (frozen, suspended) that the others have long gone on without

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/event_log.h"
 
+#include "base/journald.h"
 #include "clusterd/process/logging.h"
-#include "proto/journald.h"
 #include "resource/state/journal.h"
 
 static void log_line(const struct journal_line *l, const struct node *n, uint8_t level)

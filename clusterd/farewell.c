@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/farewell.h"
 
+#include "base/child.h"
 #include "clusterd/process/logging.h"
-#include "proto/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

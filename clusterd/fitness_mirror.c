@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/fitness_mirror.h"
 
+#include "base/deadline.h"
 #include "clusterd/backup_work.h"
 #include "clusterd/uplink_mirror.h"
-#include "proto/deadline.h"
 #include "proto/message.h"
 #include "resource/controller/arm.h"
 #include "resource/placement/fitness.h"

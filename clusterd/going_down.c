@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/going_down.h"
 
-#include "proto/stall.h"
+#include "base/stall.h"
 #include "resource/placement/rule.h"
 #include "resource/state/level.h"
 #include "resource/state/roll.h"

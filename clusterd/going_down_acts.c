@@ -2,10 +2,10 @@
 /* This host goes down: connects going_down.h with the log, hypervisord and systemd. */
 #include "clusterd/clusterd_priv.h"
 
+#include "base/clock.h"
+#include "base/condition.h"
 #include "clusterd/host_control.h"
 #include "clusterd/process/logging.h"
-#include "proto/clock.h"
-#include "proto/condition.h"
 #include "resource/state/roll.h"
 
 static uint64_t propose(void *user, const Hv__Event *ev)

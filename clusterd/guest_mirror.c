@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/guest_mirror.h"
 
-#include "proto/base.h"
-#include "proto/sorted.h"
+#include "base/base.h"
+#include "base/sorted.h"
 
 #include <string.h>
 

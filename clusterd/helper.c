@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/helper.h"
 
-#include "proto/clock.h"
-#include "proto/condition.h"
+#include "base/clock.h"
+#include "base/condition.h"
 
 #include <errno.h>
 #include <signal.h>

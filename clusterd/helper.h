@@ -3,7 +3,7 @@
 #ifndef HV_CLUSTERD_HELPER_H
 #define HV_CLUSTERD_HELPER_H
 
-#include "proto/child.h"
+#include "base/child.h"
 
 struct helper {
 	char *path;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/history.h"
 
+#include "base/condition.h"
 #include "clusterd/process/logging.h"
-#include "proto/condition.h"
 #include "proto/content_set.h"
 #include "proto/log.pb-c.h"
 #include "proto/wire.h"

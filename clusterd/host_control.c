@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/host_control.h"
 
-#include "proto/child.h"
+#include "base/child.h"
 #include "proto/ids.h"
 
 #include <errno.h>

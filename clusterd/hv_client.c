@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/hv_client.h"
 
+#include "base/child.h"
+#include "base/clock.h"
 #include "clusterd/process/logging.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 #include "proto/wire.h"
 
 #include <errno.h>

@@ -14,7 +14,7 @@
 #ifndef HV_CLUSTERD_HV_CLIENT_H
 #define HV_CLUSTERD_HV_CLIENT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/hypervisor.pb-c.h"
 #include "proto/ids.h"
 

@@ -2,8 +2,8 @@
 /* Hands hypervisord's messages to the parts that they concern. */
 #include "clusterd/clusterd_priv.h"
 
+#include "base/clock.h"
 #include "clusterd/balance_service.h"
-#include "proto/clock.h"
 
 static void wake(struct clusterd *d)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/join_service.h"
 
+#include "base/clock.h"
+#include "base/text.h"
 #include "clusterd/helper.h"
-#include "proto/clock.h"
-#include "proto/texts.h"
 #include "setup/corosync_conf.h"
 
 #include <unistd.h>

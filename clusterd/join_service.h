@@ -9,7 +9,7 @@
 #ifndef HV_CLUSTERD_JOIN_SERVICE_H
 #define HV_CLUSTERD_JOIN_SERVICE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <qb/qbloop.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/list_keeper.h"
 
+#include "base/child.h"
 #include "clusterd/process/logging.h"
-#include "proto/child.h"
 #include "resource/controller/list_address.h"
 #include "resource/controller/list_change.h"
 #include "setup/corosync_conf.h"

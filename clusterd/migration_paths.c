@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/migration_paths.h"
 
-#include "proto/condition.h"
+#include "base/condition.h"
 #include "proto/ipc.h"
 #include "resource/state/migration_link.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/options.h"
 
+#include "base/base.h"
 #include "clusterd/history.h"
-#include "proto/base.h"
 #include "resource/state/level.h"
 
 #define HISTORY_MIB_MAX 1048576U

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/overlay_facts.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <stdio.h>
 #include <string.h>

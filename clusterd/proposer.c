@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/proposer.h"
 
-#include "proto/sorted.h"
+#include "base/sorted.h"
 
 #include <string.h>
 

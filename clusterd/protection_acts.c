@@ -2,7 +2,7 @@
 /* Connects the forecast of protection and its alarm with the driver. */
 #include "clusterd/clusterd_priv.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 static void wake(void *user)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/protection_keeper.h"
 
+#include "base/clock.h"
 #include "clusterd/requests/forecast_answer.h"
-#include "proto/clock.h"
 #include "resource/forecast/protection.h"
 #include "resource/state/record.h"
 

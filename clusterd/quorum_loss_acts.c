@@ -2,10 +2,10 @@
 /* Loss of quorum on this host: jobs for hypervisord, and the reset. */
 #include "clusterd/clusterd_priv.h"
 
+#include "base/condition.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/vm_job.h"
 #include "hypervisor/job/job_kind.h"
-#include "proto/condition.h"
 
 #include <errno.h>
 #include <pthread.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/rbd_hosts.h"
 
+#include "base/text.h"
 #include "proto/message.h"
-#include "proto/texts.h"
 
 static bool is_fenced(const struct node *n)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/roll_step.h"
 
+#include "base/clock.h"
+#include "base/utf8.h"
 #include "clusterd/host_control.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/storage_server.h"
-#include "proto/clock.h"
 #include "proto/message.h"
-#include "proto/utf8.h"
 #include "resource/controller/roll.h"
 
 #include <stdio.h>

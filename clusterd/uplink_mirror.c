@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/uplink_mirror.h"
 
-#include "proto/deadline.h"
+#include "base/deadline.h"
+#include "base/sorted.h"
 #include "proto/message.h"
-#include "proto/sorted.h"
 
 struct cut_off {
 	char *uuid, *fault;

@@ -5,10 +5,10 @@
  */
 #include "clusterd/clusterd_priv.h"
 
+#include "base/clock.h"
+#include "base/condition.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/watchdog/watchdog.h"
-#include "proto/clock.h"
-#include "proto/condition.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/clusterd_priv.h"
 
+#include "base/clock.h"
+#include "base/deadline.h"
 #include "clusterd/balance_service.h"
 #include "clusterd/event_log.h"
 #include "clusterd/process/logging.h"
@@ -9,8 +11,6 @@
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/job/job_kind.h"
-#include "proto/clock.h"
-#include "proto/deadline.h"
 #include "resource/state/migration_link.h"
 
 /* ---- between the parts and the driver */

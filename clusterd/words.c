@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/clusterd_priv.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "quorum/view.h"
 #include "resource/state/level.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "fence/bmc_agent.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <string.h>
 

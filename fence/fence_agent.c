@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "fence/fence_agent.h"
 
+#include "base/child.h"
+#include "base/clock.h"
 #include "fence/agent_text.h"
 #include "fence/fence_agent_dirs.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 
 #include <errno.h>
 #include <signal.h>

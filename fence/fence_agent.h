@@ -21,7 +21,7 @@
 #ifndef HV_FENCE_FENCE_AGENT_H
 #define HV_FENCE_FENCE_AGENT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 
 #include <qb/qbloop.h>

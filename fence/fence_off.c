@@ -13,7 +13,7 @@
  */
 #include "fence/fence_agent.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include "fence/agent_text.h"
 

@@ -17,8 +17,8 @@
  *
  *     # machine 03000200040005000006000700080009
  */
-#include "proto/base.h"
-#include "proto/child.h"
+#include "base/base.h"
+#include "base/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "fence/selfguard.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 
 /* Two clocks that are read one after the other differ by less. */
 #define SUSPENDED_US (10 * HV_US_PER_MS)

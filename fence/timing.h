@@ -85,7 +85,7 @@
 #ifndef HV_FENCE_TIMING_H
 #define HV_FENCE_TIMING_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <stdbool.h>
 #include <stdint.h>

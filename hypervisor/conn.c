@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/conn.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "proto/ids.h"
 
 #include <errno.h>

@@ -8,7 +8,7 @@
 #ifndef HV_HYPERVISOR_LINK_H
 #define HV_HYPERVISOR_LINK_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/hypervisor.pb-c.h"
 
 #include <qb/qbloop.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/options.h"
 
-#include "proto/base.h"
+#include "base/base.h"
+#include "base/journald.h"
 #include "proto/ids.h"
-#include "proto/journald.h"
 
 #include <argp.h>
 #include <limits.h>

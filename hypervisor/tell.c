@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/tell.h"
 
+#include "base/clock.h"
+#include "base/condition.h"
 #include "hypervisor/migration/channels.h"
-#include "proto/clock.h"
-#include "proto/condition.h"
 #include "proto/message.h"
 
 #include <unistd.h>

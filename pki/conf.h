@@ -3,7 +3,7 @@
 #ifndef HV_PKI_CONF_H
 #define HV_PKI_CONF_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define CONF_LIBVIRTD "/etc/libvirt/libvirtd.conf"
 #define CONF_QEMU "/etc/libvirt/qemu.conf"

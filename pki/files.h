@@ -5,7 +5,7 @@
 #ifndef HV_PKI_FILES_H
 #define HV_PKI_FILES_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 
 #include <gnutls/gnutls.h>

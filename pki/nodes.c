@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "pki/nodes.h"
 
-#include "proto/text_decode.h"
+#include "base/text_decode.h"
 
 #include <ctype.h>
 #include <netdb.h>

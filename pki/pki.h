@@ -21,7 +21,7 @@
 #ifndef HV_PKI_PKI_H
 #define HV_PKI_PKI_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 
 #define PKI_DIR "/etc/hvcluster/pki"

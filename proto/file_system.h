@@ -3,7 +3,7 @@
 #ifndef HV_PROTO_FILE_SYSTEM_H
 #define HV_PROTO_FILE_SYSTEM_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <linux/magic.h>
 

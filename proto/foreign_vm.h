@@ -3,7 +3,7 @@
 #ifndef HV_PROTO_FOREIGN_VM_H
 #define HV_PROTO_FOREIGN_VM_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/vmfiles.pb-c.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef HV_PROTO_GUEST_OS_H
 #define HV_PROTO_GUEST_OS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <strings.h>
 

@@ -9,8 +9,8 @@
 #ifndef HV_PROTO_IMAGE_NAME_H
 #define HV_PROTO_IMAGE_NAME_H
 
+#include "base/utf8.h"
 #include "proto/rbd_source.h"
-#include "proto/utf8.h"
 
 #define IMAGE_SUFFIXES ".iso, .qcow2, .img, .raw, .vmdk, .vdi, .vhd, .vhdx, .ova or .tar"
 

@@ -3,7 +3,7 @@
 #ifndef HV_PROTO_MESSAGE_H
 #define HV_PROTO_MESSAGE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <protobuf-c/protobuf-c.h>
 

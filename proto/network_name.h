@@ -8,8 +8,8 @@
 #ifndef HV_PROTO_NETWORK_NAME_H
 #define HV_PROTO_NETWORK_NAME_H
 
+#include "base/text.h"
 #include "proto/network.pb-c.h"
-#include "proto/texts.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -14,18 +14,18 @@
 #ifndef HV_PROTO_QUERY_KIND_H
 #define HV_PROTO_QUERY_KIND_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/compat.pb-c.h"
 #include "proto/guest.pb-c.h"
 #include "proto/log.pb-c.h"
 #include "proto/network.pb-c.h"
 #include "proto/query.pb-c.h"
 #include "proto/replicaduty.pb-c.h"
-#include "proto/usage.pb-c.h"
 #include "proto/snapshot.pb-c.h"
+#include "proto/stats.pb-c.h"
+#include "proto/usage.pb-c.h"
 #include "proto/vmbackup.pb-c.h"
 #include "proto/vmfiles.pb-c.h"
-#include "proto/stats.pb-c.h"
 
 #define QUERY_SOCKET "query.sock" /* hypervisord's, in its run directory; for root only */
 #define QUERY_MAX_CALLS 96	  /* that one hypervisord serves at a time */

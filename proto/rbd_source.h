@@ -3,7 +3,7 @@
 #ifndef HV_PROTO_RBD_SOURCE_H
 #define HV_PROTO_RBD_SOURCE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/storage_kind.h"
 
 #define RBD_KEY_MAX 128

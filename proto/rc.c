@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "proto/rc.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 
 static const struct rc_row {
 	const char *name;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "proto/tags.h"
 
-#include "proto/utf8.h"
+#include "base/utf8.h"
 
 #define TAG_FIRST "abcdefghijklmnopqrstuvwxyz0123456789_"
 

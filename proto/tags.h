@@ -8,7 +8,7 @@
 #ifndef HV_PROTO_TAGS_H
 #define HV_PROTO_TAGS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #define TAGS_MAX 512   /* bytes of a list: those of 1,000 replicas fit in a site's word */

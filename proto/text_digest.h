@@ -3,9 +3,9 @@
 #ifndef HV_PROTO_TEXT_DIGEST_H
 #define HV_PROTO_TEXT_DIGEST_H
 
-#include "proto/base.h"
+#include "base/base.h"
+#include "base/text.h"
 #include "proto/image.h"
-#include "proto/texts.h"
 
 #include <string.h>
 

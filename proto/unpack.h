@@ -16,7 +16,7 @@
 #ifndef HV_PROTO_UNPACK_H
 #define HV_PROTO_UNPACK_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <protobuf-c/protobuf-c.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/corosync_call.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include "quorum/corosync_client.h"
 

@@ -10,7 +10,7 @@
 #ifndef HV_QUORUM_COROSYNC_CALL_H
 #define HV_QUORUM_COROSYNC_CALL_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define COROSYNC_CALL_MAX_US (3 * HV_US_PER_S)
 

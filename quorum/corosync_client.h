@@ -9,7 +9,7 @@
 #ifndef HV_QUORUM_COROSYNC_CLIENT_H
 #define HV_QUORUM_COROSYNC_CLIENT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <corosync/corotypes.h>
 #include <qb/qbloop.h>

@@ -18,7 +18,7 @@
 #ifndef HV_QUORUM_LOG_STORE_FILES_H
 #define HV_QUORUM_LOG_STORE_FILES_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 
 #define STORE_KEEP_DAMAGED 3

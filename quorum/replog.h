@@ -45,7 +45,7 @@
 #ifndef HV_QUORUM_REPLOG_H
 #define HV_QUORUM_REPLOG_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 #include "proto/image.h"
 #include "proto/rc.h"

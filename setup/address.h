@@ -5,7 +5,7 @@
 #ifndef HV_SETUP_ADDRESS_H
 #define HV_SETUP_ADDRESS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <net/if.h>
 #include <netinet/in.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/command.h"
 
-#include "proto/child.h"
+#include "base/child.h"
 #include "proto/ids.h"
 
 #include <errno.h>

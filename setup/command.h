@@ -7,7 +7,7 @@
 #ifndef HV_SETUP_COMMAND_H
 #define HV_SETUP_COMMAND_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 
 #define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/corosync_conf.h"
 
-#include "proto/text_decode.h"
+#include "base/text_decode.h"
 #include "setup/corosync_text.h"
 
 #include <inttypes.h>

@@ -11,7 +11,7 @@
 #ifndef HV_SETUP_COROSYNC_CONF_H
 #define HV_SETUP_COROSYNC_CONF_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 

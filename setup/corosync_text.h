@@ -3,7 +3,7 @@
 #ifndef HV_SETUP_COROSYNC_TEXT_H
 #define HV_SETUP_COROSYNC_TEXT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 enum line_kind { NOTHING, OPENS, SETS, CLOSES, STRANGE };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/host.h"
 
+#include "base/child.h"
 #include "pki/files.h"
-#include "proto/child.h"
 #include "setup/command.h"
 
 #include <limits.h>

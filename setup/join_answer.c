@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/join_answer.h"
 
+#include "base/client.h"
+#include "base/clock.h"
 #include "fence/bmc_agent.h"
 #include "pki/files.h"
-#include "proto/client.h"
-#include "proto/clock.h"
 #include "proto/control.pb-c.h"
 #include "proto/host_copy.h"
 #include "setup/adoption.h"

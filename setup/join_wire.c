@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/join_wire.h"
 
+#include "base/clock.h"
+#include "base/frame_io.h"
 #include "pki/files.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
 #include "proto/wire.h"
 
 #include <gnutls/x509.h>

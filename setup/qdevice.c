@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/qdevice.h"
 
+#include "base/clock.h"
 #include "pki/files.h"
-#include "proto/clock.h"
 #include "setup/command.h"
 #include "setup/host.h"
 

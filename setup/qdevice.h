@@ -8,7 +8,7 @@
 #ifndef HV_SETUP_QDEVICE_H
 #define HV_SETUP_QDEVICE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/join.pb-c.h"
 #include "proto/rc.h"
 

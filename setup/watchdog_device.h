@@ -7,7 +7,7 @@
 #ifndef HV_SETUP_WATCHDOG_DEVICE_H
 #define HV_SETUP_WATCHDOG_DEVICE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 
 #define WATCHDOG_DEFAULTS "/etc/default/hvcluster"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/repo/crypto.h"
 
-#include "proto/fail.h"
+#include "base/fail.h"
 
 #include <errno.h>
 #include <gcrypt.h>

@@ -2,8 +2,8 @@
 /* restic's lock files, which keep restic and other clusters from pruning what is in use here. */
 #include "backup/repo/repo.h"
 
-#include "proto/clock.h"
-#include "proto/fail.h"
+#include "base/clock.h"
+#include "base/fail.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -3,7 +3,7 @@
  * repo.h - the repository of one VM, in restic's format: its keys, small files and locks.
  *
  * doc/internals/backup.md has the invariants. Damage is a result; all else that goes wrong ends the
- * program (proto/fail.h).
+ * program (base/fail.h).
  */
 #ifndef HV_BACKUP_REPO_REPO_H
 #define HV_BACKUP_REPO_REPO_H

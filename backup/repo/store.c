@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/repo/store.h"
 
-#include "proto/clock.h"
-#include "proto/fail.h"
+#include "base/clock.h"
+#include "base/fail.h"
 #include "proto/ids.h"
 #include "proto/message.h"
 

@@ -2,7 +2,7 @@
 /*
  * store.h - a target that is known to be the right one, with its limit on bandwidth.
  *
- * A storage that fails ends the program (proto/fail.h). Any thread.
+ * A storage that fails ends the program (base/fail.h). Any thread.
  */
 #ifndef HV_BACKUP_REPO_STORE_H
 #define HV_BACKUP_REPO_STORE_H

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #define CONNECT_TIMEOUT_S 10L
 /* A transfer ends if it is slower than this for so long. */

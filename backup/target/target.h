@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 #include "proto/vmbackup.pb-c.h"
 

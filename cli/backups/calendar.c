@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backups/calendar.h"
 
-#include "proto/child.h"
+#include "base/child.h"
 
 #include <ctype.h>
 #include <limits.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The configurations that jobs have stored on the targets: listed, and written to a file. */
+#include "base/size.h"
 #include "cli/backups/lookup.h"
 #include "cli/cmd_backup.h"
 #include "cli/format.h"
 #include "proto/configuration_id.h"
-#include "proto/size.h"
 
 #include <errno.h>
 #include <string.h>

@@ -3,9 +3,9 @@
  * backups extract. The new file has no name until it is whole. A folder's archive comes from the
  * guest's file systems, so it is never unpacked here.
  */
+#include "base/size.h"
 #include "cli/backups/files.h"
 #include "cli/new_file.h"
-#include "proto/size.h"
 
 #include <errno.h>
 #include <jansson.h>

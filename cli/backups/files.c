@@ -2,11 +2,11 @@
 /* The session of files.h, and `backups files`. */
 #include "cli/backups/files.h"
 
+#include "base/clock.h"
+#include "base/frame_io.h"
+#include "base/size.h"
 #include "cli/format.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
 #include "proto/message.h"
-#include "proto/size.h"
 
 #include <jansson.h>
 #include <poll.h>

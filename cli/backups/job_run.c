@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* backups job run. The cluster has an operation for each VM and none for the job, so --wait polls. */
+#include "base/clock.h"
 #include "cli/backups/lookup.h"
 #include "cli/format.h"
 #include "cli/steady.h"
-#include "proto/clock.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 /* Points: made by `vm backup`, listed, verified, pinned and forgotten. */
 #include "cli/backups/points.h"
 
+#include "base/size.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
-#include "proto/size.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -3,12 +3,12 @@
  * backups target add: this host makes or opens the target, all hosts look at it, and then the
  * cluster takes it. A password that is made here is shown as soon as a target may have it.
  */
+#include "base/size.h"
 #include "cli/backups/location.h"
 #include "cli/backups/lookup.h"
 #include "cli/backups/secrets.h"
 #include "cli/format.h"
 #include "proto/message.h"
-#include "proto/size.h"
 #include "proto/storage_kind.h"
 #include "resource/state/level.h"
 

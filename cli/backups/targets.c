@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Backup targets: listed and removed. */
+#include "base/size.h"
 #include "cli/backups/lookup.h"
 #include "cli/backups/status.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/storages.h"
 #include "proto/rbd_source.h"
-#include "proto/size.h"
 
 static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* image add. */
+#include "base/size.h"
 #include "cli/format.h"
 #include "cli/image/lookup.h"
 #include "cli/image/store.h"
 #include "cli/storages.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
-#include "proto/size.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #ifndef HV_CLI_IMAGE_CHECKS_H
 #define HV_CLI_IMAGE_CHECKS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <gnutls/gnutls.h>
 

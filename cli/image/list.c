@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* image list and image remove. */
+#include "base/size.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/image/lookup.h"
 #include "proto/message.h"
-#include "proto/size.h"
 
 #include <jansson.h>
 #include <string.h>

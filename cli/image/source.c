@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/image/source.h"
 
+#include "base/child.h"
 #include "cli/image/lookup.h"
-#include "proto/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

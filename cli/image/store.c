@@ -2,13 +2,13 @@
 /* The command writes the file itself, so a storage that hangs holds up no daemon. */
 #include "cli/image/store.h"
 
+#include "base/clock.h"
+#include "base/size.h"
 #include "cli/image/source.h"
 #include "cli/image/upload.h"
 #include "cli/new_file.h"
 #include "cli/progress.h"
-#include "proto/clock.h"
 #include "proto/image_name.h"
-#include "proto/size.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #ifndef HV_CLI_IMAGE_UPLOAD_H
 #define HV_CLI_IMAGE_UPLOAD_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #include <sys/types.h>

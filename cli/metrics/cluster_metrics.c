@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/metrics/cluster_metrics.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "resource/state/cluster.h"
 
 #include <string.h>

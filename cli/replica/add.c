@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* replica add. The command's operation ends with the other site's answer, before the first copy. */
+#include "base/clock.h"
+#include "base/text.h"
 #include "cli/backups/secrets.h"
 #include "cli/format.h"
 #include "cli/progress.h"
@@ -7,9 +9,7 @@
 #include "cli/replica/settings.h"
 #include "cli/steady.h"
 #include "cli/usage.h"
-#include "proto/clock.h"
 #include "proto/message.h"
-#include "proto/texts.h"
 
 #include <jansson.h>
 #include <unistd.h>

@@ -2,11 +2,11 @@
 /* replica set, pause, resume, resync and remove. */
 #include "cli/replica/settings.h"
 
+#include "base/size.h"
 #include "cli/query.h"
 #include "cli/replica/replicas.h"
 #include "cli/vm/labels.h"
 #include "proto/message.h"
-#include "proto/size.h"
 #include "resource/state/replica.h"
 
 /* ---- the options */

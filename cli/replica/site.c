@@ -2,8 +2,8 @@
 /* hvcluster site list, set and remove. */
 #include "cli/replica/site.h"
 
+#include "base/size.h"
 #include "cli/replica/replicas.h"
-#include "proto/size.h"
 #include "resource/controller/replica/stranger.h"
 #include "setup/address.h"
 #include "setup/site/dial.h"

@@ -2,9 +2,9 @@
 /* hvcluster site token and site pair: two clusters get to know each other. */
 #include "cli/replica/site.h"
 
+#include "base/clock.h"
 #include "cli/replica/replicas.h"
 #include "pki/nodes.h"
-#include "proto/clock.h"
 #include "setup/address.h"
 #include "setup/join_ask.h"
 #include "setup/site/dial.h"

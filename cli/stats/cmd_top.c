@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `hvcluster top`: live on a terminal, once otherwise. */
+#include "base/clock.h"
 #include "cli/format.h"
 #include "cli/stats/screen.h"
 #include "cli/stats/top_tables.h"
-#include "proto/clock.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef HV_CLI_STATS_SCREEN_H
 #define HV_CLI_STATS_SCREEN_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <stdio.h>
 

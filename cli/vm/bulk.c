@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/bulk.h"
 
+#include "base/clock.h"
+#include "base/plural.h"
 #include "cli/backups/lookup.h"
 #include "cli/confirm.h"
 #include "cli/vm/labels.h"
-#include "proto/clock.h"
-#include "proto/plural.h"
 #include "proto/tags.h"
 
 #include <jansson.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/change.h"
 
+#include "base/size.h"
 #include "cli/commands.h"
 #include "cli/image/lookup.h"
 #include "cli/path_word.h"
@@ -10,7 +11,6 @@
 #include "proto/image_name.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
-#include "proto/size.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The user data for cloud-init in a new VM. */
+#include "base/text_decode.h"
 #include "cli/file.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/ssh_key.h"
 #include "cli/vm/user_data.h"
 #include "proto/guest_os.h"
-#include "proto/text_decode.h"
 
 #include <crypt.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 /* --ip, --gateway and --dns as cloud-init's network configuration, version 1, which all its releases read. */
 #include "cli/vm/new_vm.h"
 
-#include "proto/subnet.h"
+#include "base/subnet.h"
 
 #include <arpa/inet.h>
 #include <jansson.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm console`. When the stream ends, the cluster is asked again where the VM is. */
+#include "base/frame_io.h"
 #include "cli/query.h"
 #include "cli/vm/raw_terminal.h"
 #include "cli/vm/retry.h"
-#include "proto/frame_io.h"
 #include "proto/message.h"
 
 #include <jansson.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm create. */
+#include "base/size.h"
 #include "cli/storages.h"
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
-#include "proto/size.h"
 #include "proto/storage_kind.h"
 
 enum hv_rc new_vm_mib(struct cli *cli, const char *option, const char *text, unsigned least,

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `disk move`, and `storage drain`, which is one such move for each VM. */
+#include "base/size.h"
 #include "cli/path_word.h"
 #include "cli/usage.h"
 #include "cli/vm/task.h"
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
-#include "proto/size.h"
 
 #include <jansson.h>
 #include <string.h>

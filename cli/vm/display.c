@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm display`. A VNC session cannot move to another QEMU, so the viewer connects again itself. */
+#include "base/frame_io.h"
 #include "cli/vm/retry.h"
-#include "proto/frame_io.h"
 
 #include <jansson.h>
 #include <poll.h>

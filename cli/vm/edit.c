@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm edit`. The editor's file is deleted only when the cluster has taken its text. */
+#include "base/child.h"
 #include "cli/file.h"
 #include "cli/vm/change.h"
-#include "proto/child.h"
 #include "proto/text_digest.h"
 
 #include <errno.h>

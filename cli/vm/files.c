@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm export, vm rename, vm template and vm remove --delete-disks. */
+#include "base/clock.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 #include "cli/vm/write_check.h"
-#include "proto/clock.h"
 
 #include <inttypes.h>
 #include <libgen.h>

@@ -2,8 +2,8 @@
 /* The disks and NICs of an imported VM. The guest is not changed, so it gets devices that it has drivers for. */
 #include "cli/vm/import.h"
 
+#include "base/text.h"
 #include "proto/guest_os.h"
-#include "proto/texts.h"
 
 #include <net/if.h>
 

@@ -2,8 +2,8 @@
 /* Tells what `vm import` makes of a foreign definition. The text is made from the JSON. */
 #include "cli/vm/import.h"
 
+#include "base/size.h"
 #include "cli/format.h"
-#include "proto/size.h"
 
 static json_t *disk_report(const struct import *im, size_t i)
 {

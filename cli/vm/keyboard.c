@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/keyboard.h"
 
-#include "proto/utf8.h"
+#include "base/utf8.h"
 
 #include <ctype.h>
 #include <linux/input-event-codes.h>

@@ -2,12 +2,12 @@
 /* vm tag, vm untag and vm notes; the labels of new VMs. */
 #include "cli/vm/labels.h"
 
+#include "base/text_decode.h"
+#include "base/utf8.h"
 #include "cli/backups/lookup.h"
 #include "cli/file.h"
 #include "cli/format.h"
 #include "proto/tags.h"
-#include "proto/text_decode.h"
-#include "proto/utf8.h"
 
 #include <jansson.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/move_plan.h"
 
+#include "base/clock.h"
 #include "cli/query.h"
 #include "cli/what_if.h"
-#include "proto/clock.h"
 #include "proto/message.h"
 
 #include <string.h>

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/new_vm.h"
 
+#include "base/text_decode.h"
 #include "cli/file.h"
 #include "cli/image/lookup.h"
 #include "cli/query.h"
+#include "cli/storages.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/task.h"
-#include "cli/storages.h"
 #include "proto/image_name.h"
-#include "proto/text_decode.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/retry.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <poll.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm send-keys`. All keys are worked out first, so that a mistake presses none. */
+#include "base/text_decode.h"
 #include "cli/file.h"
 #include "cli/query.h"
 #include "cli/vm/keyboard.h"
-#include "proto/text_decode.h"
 
 #include <jansson.h>
 

@@ -2,7 +2,7 @@
 /* The formats: sshd(8), "AUTHORIZED_KEYS FILE FORMAT"; RFC 4253, 6.6; RFC 5656, 3.1; RFC 8709; RFC 4716. */
 #include "cli/vm/ssh_key.h"
 
-#include "proto/utf8.h"
+#include "base/utf8.h"
 
 #include <nettle/base64.h>
 

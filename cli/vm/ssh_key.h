@@ -3,7 +3,7 @@
 #ifndef HV_CLI_VM_SSH_KEY_H
 #define HV_CLI_VM_SSH_KEY_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <jansson.h>
 

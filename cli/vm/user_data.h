@@ -6,7 +6,7 @@
 #ifndef HV_CLI_VM_USER_DATA_H
 #define HV_CLI_VM_USER_DATA_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 /* Texts are malloc'ed, and quote no value: the file may have secrets. */
 struct cloud_verdict {

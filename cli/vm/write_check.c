@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/write_check.h"
 
+#include "base/clock.h"
 #include "cli/query.h"
-#include "proto/clock.h"
 
 #include <time.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/process/last_words.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/process/logging.h"
 
-#include "proto/journald.h"
+#include "base/journald.h"
 
 #include <signal.h>
 #include <stdio.h>

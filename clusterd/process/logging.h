@@ -12,7 +12,7 @@
 #ifndef HV_CLUSTERD_PROCESS_LOGGING_H
 #define HV_CLUSTERD_PROCESS_LOGGING_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <qb/qblog.h>
 

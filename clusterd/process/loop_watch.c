@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/process/loop_watch.h"
 
+#include "base/clock.h"
 #include "clusterd/process/logging.h"
-#include "proto/clock.h"
 
 #include <dlfcn.h>
 #include <sys/epoll.h>

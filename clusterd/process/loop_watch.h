@@ -13,7 +13,7 @@
 #ifndef HV_CLUSTERD_PROCESS_LOOP_WATCH_H
 #define HV_CLUSTERD_PROCESS_LOOP_WATCH_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define LOOP_TURN_MAX_US (20 * HV_US_PER_MS)
 

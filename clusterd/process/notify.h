@@ -6,7 +6,7 @@
 #ifndef HV_CLUSTERD_PROCESS_NOTIFY_H
 #define HV_CLUSTERD_PROCESS_NOTIFY_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <qb/qbloop.h>
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/replica/duties.h"
 
+#include "base/sorted.h"
+#include "base/text.h"
 #include "clusterd/overlay_facts.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
-#include "proto/sorted.h"
-#include "proto/texts.h"
 #include "resource/controller/replica/query.h"
 
 #include <stdio.h>

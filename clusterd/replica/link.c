@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/replica/link.h"
 
+#include "base/frame_io.h"
 #include "clusterd/helper.h"
 #include "clusterd/replica/offer.h"
-#include "proto/frame_io.h"
 #include "proto/message.h"
 #include "proto/sitewire.pb-c.h"
 #include "resource/controller/replica/query.h"

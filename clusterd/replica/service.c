@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/replica/service.h"
 
+#include "base/deadline.h"
 #include "clusterd/helper.h"
 #include "clusterd/replica/duties.h"
 #include "clusterd/replica/link.h"
-#include "proto/deadline.h"
 #include "proto/message.h"
 #include "resource/controller/replica/query.h"
 

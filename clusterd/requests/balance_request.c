@@ -2,7 +2,7 @@
 /* `hvcluster balance`: the plan, made outside the main loop. */
 #include "clusterd/requests/control_priv.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "resource/forecast/balance_plan.h"
 
 /* The client waits 10 s. */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/control.h"
 
+#include "base/clock.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/control_priv.h"
-#include "proto/clock.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Admits a request: decodes it, finds the client's role (access.h), and only then has it handled. */
+#include "base/clock.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/control_priv.h"
-#include "proto/clock.h"
 
 #define RETRY_MS 4
 

@@ -4,9 +4,9 @@
  * until the brain has answered, because each outdates the judgement of the next. One that a command
  * of another host has outdated is judged again (resource/controller/admission.h).
  */
+#include "base/clock.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/control_priv.h"
-#include "proto/clock.h"
 #include "proto/message.h"
 #include "resource/controller/admission.h"
 #include "resource/state/level.h"

@@ -8,10 +8,10 @@
  * comparing, which allow a burst and then a twentieth of the time. Without the first the answer does
  * not wait, and without the second the command gets none.
  */
+#include "base/clock.h"
 #include "clusterd/requests/control_priv.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
-#include "proto/clock.h"
 #include "proto/message.h"
 #include "resource/controller/admission.h"
 #include "resource/placement/fitness.h"

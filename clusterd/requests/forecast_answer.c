@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/forecast_answer.h"
 
+#include "base/clock.h"
 #include "clusterd/requests/forecast_state.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/what_if_request.h"
-#include "proto/clock.h"
 #include "proto/message.h"
 #include "resource/forecast/balance_plan.h"
 #include "resource/forecast/drill_forecast.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/forecast_process.h"
 
-#include "proto/child.h"
-#include "proto/clock.h"
+#include "base/child.h"
+#include "base/clock.h"
+#include "base/utf8.h"
 #include "proto/ids.h"
 #include "proto/message.h"
-#include "proto/utf8.h"
 
 #include <errno.h>
 #include <fcntl.h>

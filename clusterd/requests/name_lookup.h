@@ -8,7 +8,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_NAME_LOOKUP_H
 #define HV_CLUSTERD_REQUESTS_NAME_LOOKUP_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #include <qb/qbloop.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/network_use.h"
 
+#include "base/text.h"
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
 #include "proto/query_kind.h"
-#include "proto/texts.h"
 #include "resource/state/network.h"
 
 static void resolve(const struct cluster *c, char **word)

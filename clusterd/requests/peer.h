@@ -5,7 +5,7 @@
 #ifndef HV_CLUSTERD_REQUESTS_PEER_H
 #define HV_CLUSTERD_REQUESTS_PEER_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <sys/types.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/relay.h"
 
-#include "proto/relay_spawn.h"
+#include "base/relay_spawn.h"
 
 #include <errno.h>
 #include <limits.h>

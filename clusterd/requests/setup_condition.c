@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/setup_condition.h"
 
-#include "proto/utf8.h"
+#include "base/utf8.h"
 #include "resource/controller/node_condition.h"
 #include "resource/state/migration_link.h"
 #include "resource/state/setup.h"

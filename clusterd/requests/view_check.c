@@ -7,8 +7,8 @@
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
 
+#include "base/plural.h"
 #include "proto/message.h"
-#include "proto/plural.h"
 #include "resource/controller/nfs_client.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"

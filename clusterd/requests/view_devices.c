@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `disk list`, `nic list`, and the hardware in `vm show`: all from the VM's definition. */
+#include "base/size.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/vm_xml.h"
@@ -7,7 +8,6 @@
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
-#include "proto/size.h"
 #include "resource/state/network.h"
 
 #include <stdio.h>

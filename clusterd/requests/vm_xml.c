@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/vm_xml.h"
 
+#include "base/condition.h"
 #include "clusterd/requests/machine_type.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
-#include "proto/condition.h"
 #include "proto/message.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/watchdog/reset_note.h"
 
-#include "proto/base.h"
+#include "base/base.h"
+#include "base/thread.h"
 #include "proto/ids.h"
-#include "proto/thread.h"
 
 #include <fcntl.h>
 #include <poll.h>

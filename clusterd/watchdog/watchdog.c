@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/watchdog/watchdog.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/backup/backup.h"
 
+#include "base/child.h"
+#include "base/clock.h"
+#include "base/frame_io.h"
+#include "base/thread.h"
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/guest/freeze.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/step.h"
-#include "proto/child.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
 #include "proto/guestfiles.pb-c.h"
-#include "proto/thread.h"
 
 #include <string.h>
 

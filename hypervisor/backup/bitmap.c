@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/backup/bitmap.h"
 
-#include "hypervisor/disk/qemu_img.h"
+#include "storage/qemu_img.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_BACKUP_BITMAP_H
 #define HV_HYPERVISOR_BACKUP_BITMAP_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <jansson.h>
 #include <libvirt/libvirt.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/backup/boot_test.h"
 
+#include "base/thread.h"
 #include "hypervisor/running/qemu_proc.h"
-#include "proto/thread.h"
 
 #include <ftw.h>
 #include <glob.h>

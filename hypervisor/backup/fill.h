@@ -13,9 +13,11 @@
 #ifndef HV_HYPERVISOR_BACKUP_FILL_H
 #define HV_HYPERVISOR_BACKUP_FILL_H
 
-#include "hypervisor/disk/program.h"
 #include "proto/text_digest.h"
 #include "proto/vmfiles.pb-c.h"
+#include "storage/program.h"
+
+struct job;
 
 #define FILL_STEP_NAME "backup-fill"
 #define FILL_FOLDER "/run/libvirt/hvcluster"

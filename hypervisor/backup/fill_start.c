@@ -2,12 +2,12 @@
 /* Starts the server of a point, and gives a VM's start the point as the base of its disks. */
 #include "hypervisor/backup/fill.h"
 
-#include "hypervisor/disk/qemu_img.h"
+#include "base/child.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/xml/tree.h"
-#include "proto/child.h"
 #include "proto/message.h"
+#include "storage/qemu_img.h"
 
 #include <errno.h>
 #include <stdio.h>

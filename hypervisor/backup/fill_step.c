@@ -5,12 +5,13 @@
  */
 #include "hypervisor/backup/fill.h"
 
-#include "hypervisor/disk/qemu_img.h"
+#include "base/clock.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/running/disk_flush.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/step.h"
 #include "hypervisor/xml/tree.h"
-#include "proto/clock.h"
+#include "storage/qemu_img.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -11,7 +11,7 @@
 #ifndef HV_HYPERVISOR_BACKUP_PULL_H
 #define HV_HYPERVISOR_BACKUP_PULL_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <libvirt/libvirt.h>
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_call.h"
 
+#include "base/clock.h"
+#include "base/size.h"
 #include "hypervisor/ceph/rbd_hosts.h"
-#include "proto/clock.h"
-#include "proto/rbd_pools.h"
+#include "hypervisor/job/job_program.h"
 #include "proto/rbd_source.h"
-#include "proto/size.h"
+#include "storage/rbd/pools.h"
 
 #define POLL_MS 100
 #define PROBE_US (20 * HV_US_PER_S)

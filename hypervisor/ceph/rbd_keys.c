@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_keys.h"
 
+#include "base/condition.h"
 #include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/compat/needs.h"
 #include "hypervisor/query/query.h"
-#include "proto/condition.h"
-#include "proto/rbd_pools.h"
+#include "storage/rbd/pools.h"
 
 #include <errno.h>
 #include <nettle/base64.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_locks.h"
 
+#include "base/clock.h"
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/ceph/rbd_program.h"
-#include "proto/clock.h"
 #include "proto/message.h"
 
 #define POLL_MS 50

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_memory.h"
 
+#include "base/size.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/storage/file_call.h"
-#include "proto/rbd_pools.h"
 #include "proto/rbd_source.h"
-#include "proto/size.h"
+#include "storage/rbd/pools.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -2,8 +2,8 @@
 #include "hypervisor/ceph/rbd_object.h"
 
 #include "hypervisor/ceph/rbd_program.h"
-#include "proto/rbd_pools.h"
 #include "proto/rbd_source.h"
+#include "storage/rbd/pools.h"
 
 #include <errno.h>
 #include <sys/mman.h>

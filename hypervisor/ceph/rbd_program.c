@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_program.h"
 
-#include "proto/child.h"
-#include "proto/clock.h"
+#include "base/child.h"
+#include "base/clock.h"
+#include "base/thread.h"
 #include "proto/message.h"
-#include "proto/rbd_pools.h"
-#include "proto/thread.h"
+#include "storage/rbd/pools.h"
 
 #include <string.h>
 

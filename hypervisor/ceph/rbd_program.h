@@ -3,8 +3,8 @@
 #ifndef HV_HYPERVISOR_CEPH_RBD_PROGRAM_H
 #define HV_HYPERVISOR_CEPH_RBD_PROGRAM_H
 
-#include "hypervisor/disk/program.h"
 #include "proto/ceph.pb-c.h"
+#include "storage/program.h"
 
 #define RBD_PROGRAM "rbd-volume"
 #define RBD_PROBE_S 6 /* below STORAGE_HANG_MS */

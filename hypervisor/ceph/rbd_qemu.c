@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_qemu.h"
 
+#include "base/clock.h"
 #include "hypervisor/running/qemu_proc.h"
-#include "proto/clock.h"
 
 #include <poll.h>
 #include <stdio.h>

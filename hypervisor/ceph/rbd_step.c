@@ -3,6 +3,7 @@
 
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/ceph/rbd_program.h"
+#include "hypervisor/job/job_program.h"
 #include "proto/message.h"
 
 static void release(void *program)

@@ -5,7 +5,7 @@
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/vm_files/vm_files.h"
-#include "proto/rbd_pools.h"
+#include "storage/rbd/pools.h"
 
 #include <syslog.h>
 

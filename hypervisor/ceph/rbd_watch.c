@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_watch.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plugs, unplugs and updates the disks, media and interfaces of a running VM. */
+#include "base/clock.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/running/disk_tuning.h"
-#include "proto/clock.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Changes the weights, vCPUs and memory of a running VM, and says what the guest has afterwards. */
+#include "base/clock.h"
+#include "base/size.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/guest/agent.h"
-#include "proto/clock.h"
-#include "proto/size.h"
 
 #include <inttypes.h>
 #include <stdio.h>

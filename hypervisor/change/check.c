@@ -8,9 +8,9 @@
 #include "hypervisor/change/apply.h"
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/storage/file_call.h"
+#include "storage/qemu_img.h"
 
 #include <errno.h>
 #include <libxml/relaxng.h>

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps that create, delete and grow the files of disks. */
+#include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/ceph/rbd_step.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/kept.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/storage/file_call.h"
-#include "proto/size.h"
+#include "storage/qemu_img.h"
 
 #include <errno.h>
 #include <string.h>

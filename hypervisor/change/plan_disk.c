@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands `disk` and `media` in the domain XML. */
+#include "base/size.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/hardware.h"
@@ -7,7 +8,6 @@
 #include "hypervisor/definition/media.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "proto/message.h"
-#include "proto/size.h"
 #include "proto/storage_kind.h"
 
 #include <stdio.h>

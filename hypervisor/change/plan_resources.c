@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm set`: memory, vCPUs, weights and limits in the domain XML. */
+#include "base/size.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/domain_xml.h"
-#include "proto/size.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads the values of a request, and other helpers of plans. */
+#include "base/size.h"
 #include "hypervisor/change/plan.h"
 #include "proto/message.h"
-#include "proto/size.h"
 
 #include <string.h>
 #include <sys/random.h>

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/compat/fitness_watch.h"
 
+#include "base/child.h"
+#include "base/clock.h"
+#include "base/thread.h"
 #include "hypervisor/compat/fitness_table.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/places.h"
 #include "hypervisor/tell.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 #include "proto/message.h"
-#include "proto/thread.h"
 
 #include <sys/stat.h>
 

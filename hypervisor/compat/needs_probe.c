@@ -2,12 +2,12 @@
 /* Finds out whether this host has what definitions need. Each lack_*() returns an obstacle, or NULL. */
 #include "hypervisor/compat/needs.h"
 
-#include "hypervisor/compat/host_cpu.h"
+#include "base/child.h"
 #include "hypervisor/ceph/rbd_keys.h"
+#include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/xml/xpath.h"
-#include "proto/child.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -3,10 +3,10 @@
 #include "hypervisor/compat/needs.h"
 
 #include "hypervisor/definition/rbd_disk.h"
-#include "hypervisor/disk/program.h"
 #include "hypervisor/migration/reach.h"
 #include "hypervisor/storage/file_use.h"
 #include "proto/message.h"
+#include "storage/program.h"
 
 #include <string.h>
 

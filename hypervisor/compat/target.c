@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/compat/target.h"
 
-#include "hypervisor/compat/can_run.h"
+#include "base/clock.h"
+#include "base/frame_io.h"
+#include "base/relay_spawn.h"
 #include "hypervisor/ceph/rbd_memory.h"
+#include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
+#include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/migration/carry.h"
 #include "hypervisor/network/networks.h"
-#include "hypervisor/running/firmware_watch.h"
-#include "hypervisor/xml/xpath.h"
-#include "hypervisor/definition/domain_xml.h"
-#include "hypervisor/running/lifecycle.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/running/firmware_watch.h"
+#include "hypervisor/running/lifecycle.h"
 #include "hypervisor/running/save.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
-#include "proto/relay_spawn.h"
+#include "hypervisor/xml/xpath.h"
 
 #include <errno.h>
 #include <libgen.h>

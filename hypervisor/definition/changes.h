@@ -31,7 +31,7 @@
 #ifndef HV_HYPERVISOR_DEFINITION_CHANGES_H
 #define HV_HYPERVISOR_DEFINITION_CHANGES_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 
 /* The devices of a running domain; NULL: its XML cannot be read. */

@@ -17,7 +17,7 @@
 #ifndef HV_HYPERVISOR_DEFINITION_DOMAIN_XML_H
 #define HV_HYPERVISOR_DEFINITION_DOMAIN_XML_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/foreign/foreign.h"
 
+#include "base/text.h"
+#include "base/utf8.h"
 #include "proto/tags.h"
-#include "proto/texts.h"
-#include "proto/utf8.h"
 
 #include <ctype.h>
 

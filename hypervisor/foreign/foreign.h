@@ -3,12 +3,12 @@
  * foreign.h - reads the definitions of other products into ForeignVm (proto/vmfiles.proto).
  *
  * The readers get UTF-8 text with LF line ends, and open no file. Errors end the program
- * (proto/fail.h); `name` is the file's name in their messages.
+ * (base/fail.h); `name` is the file's name in their messages.
  */
 #ifndef HV_HYPERVISOR_FOREIGN_FOREIGN_H
 #define HV_HYPERVISOR_FOREIGN_FOREIGN_H
 
-#include "proto/fail.h"
+#include "base/fail.h"
 #include "proto/foreign_vm.h"
 #include "proto/message.h"
 

@@ -2,7 +2,7 @@
 /* The items of an OVF's VirtualHardwareSection: processors, memory and devices. */
 #include "hypervisor/foreign/ovf_xml.h"
 
-#include "proto/size.h"
+#include "base/size.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 /* A VM's definition in Proxmox VE: qm.conf(5). */
 #include "hypervisor/foreign/foreign.h"
 
+#include "base/size.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/ids.h"
-#include "proto/size.h"
 
 #include <ctype.h>
 #include <stdio.h>

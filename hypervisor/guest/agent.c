@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/agent.h"
 
+#include "base/clock.h"
 #include "hypervisor/guest/text.h"
-#include "proto/clock.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>

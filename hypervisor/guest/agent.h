@@ -8,7 +8,7 @@
 #ifndef HV_HYPERVISOR_GUEST_AGENT_H
 #define HV_HYPERVISOR_GUEST_AGENT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 

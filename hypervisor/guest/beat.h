@@ -26,7 +26,7 @@
 #ifndef HV_HYPERVISOR_GUEST_BEAT_H
 #define HV_HYPERVISOR_GUEST_BEAT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/log.pb-c.h"
 
 #define BEAT_SILENT_MIN 2 /* asks in a row without an answer: a single one may be an accident */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/freeze.h"
 
+#include "base/child.h"
+#include "base/thread.h"
 #include "hypervisor/guest/agent.h"
-#include "proto/child.h"
-#include "proto/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -11,7 +11,7 @@
 #ifndef HV_HYPERVISOR_GUEST_FREEZE_H
 #define HV_HYPERVISOR_GUEST_FREEZE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #include <libvirt/libvirt.h>

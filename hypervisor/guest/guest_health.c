@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/guest_health_priv.h"
 
+#include "base/clock.h"
+#include "base/sorted.h"
 #include "hypervisor/guest/guest_marks.h"
-#include "proto/clock.h"
-#include "proto/sorted.h"
 
 #include <stdio.h>
 #include <string.h>

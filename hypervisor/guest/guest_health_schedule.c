@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/guest_health_priv.h"
 
+#include "base/clock.h"
 #include "hypervisor/guest/guest_marks.h"
-#include "proto/clock.h"
 
 #include <stdatomic.h>
 #include <string.h>

@@ -12,7 +12,7 @@
 #ifndef HV_HYPERVISOR_GUEST_GUEST_MARKS_H
 #define HV_HYPERVISOR_GUEST_GUEST_MARKS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 /* `dir` is made if need be. False: errno says why, and nothing is remembered. */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/guest_query.h"
 
-#include "hypervisor/guest/agent.h"
+#include "base/child.h"
+#include "base/clock.h"
 #include "hypervisor/conn.h"
-#include "hypervisor/storage/storage.h"
-#include "proto/child.h"
+#include "hypervisor/guest/agent.h"
 #include "hypervisor/running/job_lock.h"
-#include "proto/clock.h"
+#include "hypervisor/storage/storage.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>

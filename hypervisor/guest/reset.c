@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/reset.h"
 
+#include "base/child.h"
+#include "base/clock.h"
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/guest/guest_marks.h"
 #include "hypervisor/guest/guest_query.h"
 #include "hypervisor/running/lifecycle.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/guest/terminal_filter.h"
 
+#include "base/utf8.h"
 #include "hypervisor/guest/text.h"
-#include "proto/utf8.h"
 
 #include <stdio.h>
 #include <string.h>

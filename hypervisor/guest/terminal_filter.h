@@ -10,7 +10,7 @@
 #ifndef HV_HYPERVISOR_GUEST_TERMINAL_FILTER_H
 #define HV_HYPERVISOR_GUEST_TERMINAL_FILTER_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define TERMINAL_SEQUENCE_MAX 64
 /* The room that the output of `len` bytes may need. */

@@ -8,7 +8,7 @@
 #ifndef HV_HYPERVISOR_GUEST_TEXT_H
 #define HV_HYPERVISOR_GUEST_TEXT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 bool guest_char_safe(uint32_t c);
 /* A single line, which ends in "..." if it was cut. NULL counts as "". */

@@ -13,7 +13,7 @@
 #ifndef HV_HYPERVISOR_HOST_APPARMOR_H
 #define HV_HYPERVISOR_HOST_APPARMOR_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define APPARMOR_FOLDER "/etc/apparmor.d/"
 #define APPARMOR_HELPER "usr.lib.libvirt.virt-aa-helper"

@@ -10,7 +10,7 @@
 #ifndef HV_HYPERVISOR_HOST_HEALTH_H
 #define HV_HYPERVISOR_HOST_HEALTH_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #define HEALTH_DOWN_US (HV_US_PER_S / 2)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/host/setup.h"
 
-#include "hypervisor/migration/channels.h"
+#include "base/clock.h"
 #include "hypervisor/host/apparmor.h"
+#include "hypervisor/migration/channels.h"
 #include "pki/conf.h"
-#include "proto/clock.h"
 
 #include <dirent.h>
 #include <limits.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/job/job.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "proto/message.h"
 
 #include <stdio.h>

@@ -15,7 +15,7 @@
  *                            v
  *                       [abandoned] -- the call returns after all --> backend's `late`
  *
- * Work that grows with size has a `stall_ms`: each progress (proto/stall.h) moves its deadline that far
+ * Work that grows with size has a `stall_ms`: each progress (base/stall.h) moves its deadline that far
  * ahead, but not beyond `timeout_ms`, if there is one, and not after a cancel.
  *
  * Jobs of one VM run one after the other in the order of arrival. Exceptions, which the rows of
@@ -38,11 +38,11 @@
 #ifndef HV_HYPERVISOR_JOB_JOB_H
 #define HV_HYPERVISOR_JOB_JOB_H
 
+#include "base/stall.h"
 #include "hypervisor/job/job_kind.h"
 #include "hypervisor/job/pool.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
-#include "proto/stall.h"
 
 #include <stdatomic.h>
 #include <sys/types.h>

@@ -2,8 +2,8 @@
 /* A job's deadline, and the progress that moves it. */
 #include "hypervisor/job/job.h"
 
-#include "hypervisor/job/proc_figures.h"
-#include "proto/clock.h"
+#include "base/clock.h"
+#include "base/proc_figures.h"
 
 #include <sys/param.h>
 

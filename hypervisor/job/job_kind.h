@@ -14,7 +14,7 @@
 #ifndef HV_HYPERVISOR_JOB_JOB_KIND_H
 #define HV_HYPERVISOR_JOB_JOB_KIND_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/hypervisor.pb-c.h"
 
 enum job_trait {

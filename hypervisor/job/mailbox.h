@@ -6,7 +6,7 @@
 #ifndef HV_HYPERVISOR_JOB_MAILBOX_H
 #define HV_HYPERVISOR_JOB_MAILBOX_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <qb/qbloop.h>
 

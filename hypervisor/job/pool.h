@@ -10,8 +10,8 @@
 #ifndef HV_HYPERVISOR_JOB_POOL_H
 #define HV_HYPERVISOR_JOB_POOL_H
 
+#include "base/thread.h"
 #include "hypervisor/job/mailbox.h"
-#include "proto/thread.h"
 
 struct pool;
 struct pool_task {

@@ -10,7 +10,7 @@
 #ifndef HV_HYPERVISOR_MEMORY_POLICY_H
 #define HV_HYPERVISOR_MEMORY_POLICY_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define MEMORY_FRESH_MS 5000  /* older reports are not used */
 #define MEMORY_SETTLE_MS 5000 /* a guest has this long to follow a step */

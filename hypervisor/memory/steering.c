@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/memory/steering.h"
 
+#include "base/clock.h"
+#include "base/condition.h"
 #include "hypervisor/host/health.h"
 #include "hypervisor/stats/host_sample.h"
-#include "proto/clock.h"
-#include "proto/condition.h"
 
 #include <inttypes.h>
 #include <qb/qblog.h>

@@ -2,6 +2,7 @@
 #include "hypervisor/migration/carry.h"
 
 #include "hypervisor/definition/places.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/task/files.h"

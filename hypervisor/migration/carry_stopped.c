@@ -4,12 +4,13 @@
  *
  *   vm-files carry-send <--> query-relay <--TLS--> the query CARRY_STOPPED <--> vm-files carry-receive
  */
+#include "base/frame_io.h"
 #include "hypervisor/compat/target.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/migration/carry.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/step.h"
-#include "proto/frame_io.h"
 
 #include <errno.h>
 #include <string.h>

@@ -18,7 +18,7 @@
 #ifndef HV_HYPERVISOR_MIGRATION_CHANNELS_H
 #define HV_HYPERVISOR_MIGRATION_CHANNELS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/hypervisor.pb-c.h"
 
 #include <libvirt/libvirt.h>

@@ -11,7 +11,7 @@
 #ifndef HV_HYPERVISOR_MIGRATION_CONVERGE_H
 #define HV_HYPERVISOR_MIGRATION_CONVERGE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define THROTTLE_FIRST_PERCENT 50
 #define THROTTLE_STEP_PERCENT 25

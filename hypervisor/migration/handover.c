@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/handover.h"
 
+#include "base/clock.h"
 #include "hypervisor/ceph/rbd_qemu.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/qemu_proc.h"
-#include "proto/clock.h"
 
 #include <poll.h>
 #include <sys/inotify.h>

@@ -11,7 +11,7 @@
 #ifndef HV_HYPERVISOR_MIGRATION_HANDOVER_H
 #define HV_HYPERVISOR_MIGRATION_HANDOVER_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <stdatomic.h>
 

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/migrate.h"
 
+#include "base/clock.h"
 #include "hypervisor/compat/target.h"
-#include "hypervisor/running/activate.h"
-#include "hypervisor/running/domain_log.h"
 #include "hypervisor/guest/freeze.h"
-#include "hypervisor/running/job_lock.h"
-#include "hypervisor/running/lifecycle.h"
 #include "hypervisor/migration/migrate_call.h"
 #include "hypervisor/migration/migrate_hint.h"
 #include "hypervisor/migration/stuck.h"
 #include "hypervisor/migration/via_copy.h"
+#include "hypervisor/running/activate.h"
+#include "hypervisor/running/domain_log.h"
+#include "hypervisor/running/job_lock.h"
+#include "hypervisor/running/lifecycle.h"
 #include "pki/nodes.h"
-#include "proto/clock.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/migrate_call.h"
 
+#include "base/clock.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/migration/handover.h"
 #include "hypervisor/migration/migrate.h"
-#include "proto/clock.h"
 #include "proto/message.h"
 
 #include <errno.h>

@@ -3,12 +3,12 @@
 #ifndef HV_HYPERVISOR_MIGRATION_MIGRATE_CALL_H
 #define HV_HYPERVISOR_MIGRATION_MIGRATE_CALL_H
 
+#include "base/thread.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/job/job.h"
 #include "hypervisor/migration/reach.h"
 #include "hypervisor/migration/steer.h"
 #include "proto/compat.pb-c.h"
-#include "proto/thread.h"
 
 /* A call to libvirt, shared by its threads and its job; the last user frees it. */
 struct call {

@@ -6,7 +6,7 @@
 #ifndef HV_HYPERVISOR_MIGRATION_MIGRATE_HINT_H
 #define HV_HYPERVISOR_MIGRATION_MIGRATE_HINT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 /* Text to append to the error; "": there is no hint. Static. */
 const char *migrate_hint(const char *error, bool encrypted);

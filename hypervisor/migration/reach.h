@@ -9,7 +9,7 @@
 #ifndef HV_HYPERVISOR_MIGRATION_REACH_H
 #define HV_HYPERVISOR_MIGRATION_REACH_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define REACH_MS 3000
 #define REACH_PORT_LEN 6

@@ -9,7 +9,7 @@
 #ifndef HV_HYPERVISOR_MIGRATION_SEVER_H
 #define HV_HYPERVISOR_MIGRATION_SEVER_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <sys/types.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/steer.h"
 
+#include "base/clock.h"
+#include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/migration/channels.h"
-#include "proto/clock.h"
-#include "proto/size.h"
 
 #include <inttypes.h>
 #include <stdio.h>

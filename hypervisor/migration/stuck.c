@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/stuck.h"
 
+#include "base/clock.h"
 #include "hypervisor/job/pool.h"
-#include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/migration/reach.h"
 #include "hypervisor/migration/sever.h"
+#include "hypervisor/running/qemu_proc.h"
 #include "pki/conf.h"
-#include "proto/clock.h"
 #include "proto/ids.h"
 
 #include <dirent.h>

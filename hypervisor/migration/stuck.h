@@ -27,7 +27,7 @@
 #ifndef HV_HYPERVISOR_MIGRATION_STUCK_H
 #define HV_HYPERVISOR_MIGRATION_STUCK_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <stdatomic.h>
 #include <sys/types.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/via_copy.h"
 
+#include "base/child.h"
+#include "base/clock.h"
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/task/files.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 #include "proto/message.h"
 #include "proto/replicawire.pb-c.h"
 

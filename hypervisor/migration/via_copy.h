@@ -9,8 +9,8 @@
 #define HV_HYPERVISOR_MIGRATION_VIA_COPY_H
 
 #include "hypervisor/conn.h"
-#include "hypervisor/disk/program.h"
 #include "hypervisor/job/job.h"
+#include "storage/program.h"
 
 struct via_copy {
 	bool owes;

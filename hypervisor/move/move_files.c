@@ -2,6 +2,7 @@
 /* The steps of a move that work on volumes and on the definition. */
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/change/apply.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/move/move_step.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"

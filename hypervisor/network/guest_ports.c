@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/network/guest_ports.h"
 
+#include "base/text.h"
 #include "hypervisor/network/network_judge.h"
 #include "hypervisor/running/permit.h"
 #include "proto/message.h"
-#include "proto/texts.h"
 
 #include <errno.h>
 #include <linux/sockios.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/network/host_links.h"
 
-#include "proto/child.h"
+#include "base/child.h"
 
 #include <errno.h>
 #include <jansson.h>

@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_NETWORK_HOST_LINKS_H
 #define HV_HYPERVISOR_NETWORK_HOST_LINKS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 /* The group of the interfaces that the cluster has made ("hv"). The kernel sets it as it makes them. */
 #define OWN_LINK_GROUP "26742"

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/network/networks.h"
 
+#include "base/clock.h"
+#include "base/thread.h"
 #include "hypervisor/network/guest_ports.h"
 #include "hypervisor/network/network_judge.h"
 #include "hypervisor/network/vlan_bridge.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/tell.h"
 #include "hypervisor/xml/xpath.h"
-#include "proto/clock.h"
 #include "proto/network_name.h"
-#include "proto/thread.h"
 
 #include <poll.h>
 #include <sys/eventfd.h>

@@ -12,9 +12,9 @@
  * has ended the locks. A mount after that look voids the record on nfs-ganesha, but not on Linux's
  * server. The brain's hold covers that moment (resource/controller/nfs_release.h).
  */
+#include "base/child.h"
+#include "base/fail.h"
 #include "hypervisor/nfs/nfs_call.h"
-#include "proto/child.h"
-#include "proto/fail.h"
 #include "proto/ids.h"
 #include "proto/nfs.h"
 

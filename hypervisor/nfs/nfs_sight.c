@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/nfs/nfs_sight.h"
 
-#include "proto/clock.h"
-#include "proto/nfs_mount.h"
+#include "base/clock.h"
+#include "storage/nfs/mount.h"
 
 #include <errno.h>
 #include <stdio.h>

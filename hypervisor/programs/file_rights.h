@@ -9,7 +9,7 @@
 #ifndef HV_HYPERVISOR_PROGRAMS_FILE_RIGHTS_H
 #define HV_HYPERVISOR_PROGRAMS_FILE_RIGHTS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <sys/types.h>
 

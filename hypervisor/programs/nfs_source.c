@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/programs/nfs_source.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/storage_kind.h"
 
 #include <netdb.h>

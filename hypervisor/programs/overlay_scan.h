@@ -9,7 +9,7 @@
 #ifndef HV_HYPERVISOR_PROGRAMS_OVERLAY_SCAN_H
 #define HV_HYPERVISOR_PROGRAMS_OVERLAY_SCAN_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <stdio.h>
 

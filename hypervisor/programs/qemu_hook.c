@@ -12,10 +12,10 @@
  */
 #include "config.h"
 
+#include "base/clock.h"
 #include "hypervisor/migration/owner_label.h"
 #include "hypervisor/running/permit.h"
 #include "hypervisor/storage/pool_place.h"
-#include "proto/clock.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,11 +2,11 @@
 /* The calls of hypervisor/storage/file_call.h. */
 #include "hypervisor/programs/storage_probe.h"
 
-#include "hypervisor/disk/sync.h"
+#include "base/file.h"
+#include "base/progress_mark.h"
+#include "base/slow_unlink.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/image.h"
-#include "proto/progress_mark.h"
-#include "proto/slow_unlink.h"
 
 #include <inttypes.h>
 #include <sys/stat.h>

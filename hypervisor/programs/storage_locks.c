@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* storage-probe's part in the release of NFS locks (hypervisor/nfs/nfs_locks.c). */
+#include "base/child.h"
 #include "hypervisor/nfs/nfs_sight.h"
 #include "hypervisor/programs/storage_probe.h"
-#include "proto/child.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 

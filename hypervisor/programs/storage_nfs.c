@@ -8,9 +8,9 @@
  * made, because the kernel may list an export under another name than it was mounted by: without
  * the server's links, or as an earlier mount of the same export has named it.
  */
+#include "base/child.h"
 #include "hypervisor/programs/nfs_source.h"
 #include "hypervisor/programs/storage_probe.h"
-#include "proto/child.h"
 #include "proto/ids.h"
 
 #include <fcntl.h>

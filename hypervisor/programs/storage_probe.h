@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_PROGRAMS_STORAGE_PROBE_H
 #define HV_HYPERVISOR_PROGRAMS_STORAGE_PROBE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,10 +3,10 @@
  * The guests' addresses for lists: from their agents, else from the host's ARP table. Answers are
  * kept for a while, so that open pages do not keep the agents busy.
  */
+#include "base/clock.h"
+#include "base/text.h"
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/query/query.h"
-#include "proto/clock.h"
-#include "proto/texts.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>

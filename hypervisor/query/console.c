@@ -3,10 +3,10 @@
  * `vm console`. libvirt gives a console to one reader, so the thread of a VM's first viewer reads it
  * for all, until the last one has left. The threads of later viewers hand over their sockets and end.
  */
+#include "base/clock.h"
+#include "base/frame_io.h"
 #include "hypervisor/guest/terminal_filter.h"
 #include "hypervisor/query/query.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
 
 #include <fcntl.h>
 #include <poll.h>

@@ -4,9 +4,9 @@
  * copies. Nothing is queued: a slow viewer makes QEMU skip pictures, and one that does not read for
  * FRAME_SEND_MS is cut off.
  */
+#include "base/frame_io.h"
 #include "hypervisor/query/guest_call.h"
 #include "hypervisor/query/screen_call.h"
-#include "proto/frame_io.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/query/guest_call.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <pthread.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm exec`: has the guest's agent run a program, and waits for its end. */
+#include "base/clock.h"
 #include "hypervisor/guest/text.h"
 #include "hypervisor/query/guest_call.h"
-#include "proto/clock.h"
 
 #include <nettle/base64.h>
 #include <string.h>

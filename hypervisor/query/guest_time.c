@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm time`: reads and sets the guest's clock. */
+#include "base/clock.h"
 #include "hypervisor/query/guest_call.h"
-#include "proto/clock.h"
 
 enum hv_rc query_guest_time(struct query *q, const Hv__NoArguments *request _unused_,
 			    Hv__GuestTime *reply)

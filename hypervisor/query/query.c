@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/query/query.h"
 
+#include "base/frame_io.h"
 #include "hypervisor/guest/text.h"
-#include "proto/frame_io.h"
 
 #include <poll.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/query/server.h"
 
+#include "base/frame_io.h"
+#include "base/thread.h"
 #include "hypervisor/query/query.h"
-#include "proto/frame_io.h"
-#include "proto/thread.h"
 
 #include <semaphore.h>
 #include <stdatomic.h>

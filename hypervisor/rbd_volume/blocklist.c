@@ -5,9 +5,9 @@
  */
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
+#include "base/clock.h"
 #include "hypervisor/ceph/rbd_qemu.h"
 #include "hypervisor/running/qemu_proc.h"
-#include "proto/clock.h"
 
 #include <syslog.h>
 

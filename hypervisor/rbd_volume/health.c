@@ -2,7 +2,7 @@
 /* Finds out whether a pool that takes a write is down in part. */
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <poll.h>
 

@@ -6,7 +6,7 @@
  */
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
-#include "proto/texts.h"
+#include "base/text.h"
 
 #include <poll.h>
 #include <syslog.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* rbd_volume.h - the parts of rbd-volume. An error ends the program (proto/fail.h). */
+/* rbd_volume.h - the parts of rbd-volume. An error ends the program (base/fail.h). */
 #ifndef HV_HYPERVISOR_RBD_VOLUME_RBD_VOLUME_H
 #define HV_HYPERVISOR_RBD_VOLUME_RBD_VOLUME_H
 
+#include "base/fail.h"
 #include "proto/ceph.pb-c.h"
-#include "proto/fail.h"
 
 #include <errno.h>
 #include <inttypes.h>

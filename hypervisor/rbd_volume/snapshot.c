@@ -2,8 +2,8 @@
 /* Takes, lists, deletes and rolls back the snapshots of an image. Only the cluster's own are changed. */
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
+#include "base/size.h"
 #include "proto/rbd_source.h"
-#include "proto/size.h"
 
 #define ROLLING_BACK "hvcluster.rolling-back" /* in the image's metadata */
 

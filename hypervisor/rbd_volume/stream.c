@@ -2,7 +2,7 @@
 /* Images that hold the bytes of a file: a seed, an ISO, or a disk image in any format. */
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "proto/rbd_source.h"
 
 #include <signal.h>

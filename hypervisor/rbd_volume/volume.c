@@ -2,10 +2,10 @@
 /* Makes, measures, grows and removes images. */
 #include "hypervisor/rbd_volume/rbd_volume.h"
 
-#include "proto/clock.h"
-#include "proto/progress_mark.h"
-#include "proto/rbd_pools.h"
+#include "base/clock.h"
+#include "base/progress_mark.h"
 #include "proto/rbd_source.h"
+#include "storage/rbd/pools.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/replica/duties.h"
 
+#include "base/clock.h"
 #include "hypervisor/tell.h"
-#include "proto/clock.h"
 #include "proto/message.h"
 
 #include <dirent.h>

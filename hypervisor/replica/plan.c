@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The host query that makes a copy's definition of another site's offer, in a process of its own. */
+#include "base/child.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/files.h"
-#include "proto/child.h"
 
 #define POLL_MS 200
 

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/replica/run.h"
 
+#include "base/child.h"
+#include "base/clock.h"
+#include "base/frame_io.h"
+#include "base/thread.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/ceph/rbd_tidy.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/vm_files/vm_files.h"
-#include "proto/child.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
 #include "proto/message.h"
-#include "proto/thread.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/devices.h"
 
+#include "base/clock.h"
 #include "hypervisor/definition/changes.h"
-#include "proto/clock.h"
 
 #include <stdatomic.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/disk_tuning.h"
 
+#include "base/size.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/definition/disk_driver.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/storage/file_call.h"
-#include "proto/size.h"
+#include "storage/qemu_img.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -14,7 +14,7 @@
 #ifndef HV_HYPERVISOR_RUNNING_DOMAIN_LOG_H
 #define HV_HYPERVISOR_RUNNING_DOMAIN_LOG_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/log.pb-c.h"
 
 #define DOMAIN_LOG_DIR "/var/log/libvirt/qemu"

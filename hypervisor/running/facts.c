@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/facts.h"
 
-#include "proto/sorted.h"
+#include "base/sorted.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -16,7 +16,7 @@
 #ifndef HV_HYPERVISOR_RUNNING_FACTS_H
 #define HV_HYPERVISOR_RUNNING_FACTS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 #include "proto/log.pb-c.h"
 

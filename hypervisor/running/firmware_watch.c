@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/firmware_watch.h"
 
+#include "base/clock.h"
+#include "base/thread.h"
 #include "hypervisor/ceph/rbd_object.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/task/files.h"
-#include "proto/clock.h"
 #include "proto/message.h"
-#include "proto/rbd_pools.h"
-#include "proto/thread.h"
+#include "storage/rbd/pools.h"
 
 #include <fcntl.h>
 #include <qb/qblog.h>

@@ -10,9 +10,9 @@
 #define HV_HYPERVISOR_RUNNING_FIRMWARE_WATCH_H
 
 #include "hypervisor/definition/firmware_files.h"
-#include "hypervisor/disk/program.h"
 #include "hypervisor/job/mailbox.h"
 #include "proto/ids.h"
+#include "storage/program.h"
 
 #define FIRMWARE_LOOK_MS 200
 #define FIRMWARE_COPY_MS 20000

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/inventory.h"
 
+#include "base/clock.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/running/start_register.h"
-#include "proto/clock.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #ifndef HV_HYPERVISOR_RUNNING_JOB_LOCK_H
 #define HV_HYPERVISOR_RUNNING_JOB_LOCK_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <libvirt/libvirt.h>
 

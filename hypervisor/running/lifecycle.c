@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/lifecycle.h"
 
+#include "base/clock.h"
+#include "base/proc_figures.h"
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/ceph/rbd_locks.h"
 #include "hypervisor/ceph/rbd_qemu.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/compat/target.h"
-#include "hypervisor/job/proc_figures.h"
-#include "hypervisor/running/devices.h"
-#include "hypervisor/running/domain_log.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/network/networks.h"
-#include "hypervisor/running/memory_meter.h"
-#include "hypervisor/storage/overlays.h"
-#include "hypervisor/running/qemu_proc.h"
+#include "hypervisor/running/devices.h"
+#include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/firmware_watch.h"
+#include "hypervisor/running/memory_meter.h"
+#include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/running/save.h"
 #include "hypervisor/running/start_files.h"
 #include "hypervisor/running/start_register.h"
-#include "proto/clock.h"
+#include "hypervisor/storage/overlays.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>

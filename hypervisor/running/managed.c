@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/managed.h"
 
+#include "base/condition.h"
 #include "hypervisor/running/permit.h"
-#include "proto/condition.h"
 
 #include <errno.h>
 #include <string.h>

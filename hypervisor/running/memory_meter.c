@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/memory_meter.h"
 
-#include "hypervisor/job/proc_figures.h"
+#include "base/proc_figures.h"
 #include "hypervisor/running/qemu_proc.h"
 
 #include <poll.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/observe.h"
 
+#include "base/clock.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/running/start_register.h"
-#include "proto/clock.h"
 
 #include <libvirt/virterror.h>
 #include <stdio.h>

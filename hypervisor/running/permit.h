@@ -16,7 +16,7 @@
 #ifndef HV_HYPERVISOR_RUNNING_PERMIT_H
 #define HV_HYPERVISOR_RUNNING_PERMIT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #define PERMIT_STARTING "starting"

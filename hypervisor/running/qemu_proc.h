@@ -12,7 +12,7 @@
 #ifndef HV_HYPERVISOR_RUNNING_QEMU_PROC_H
 #define HV_HYPERVISOR_RUNNING_QEMU_PROC_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #include <sys/types.h>

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/save.h"
 
+#include "base/clock.h"
 #include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/compat/target.h"
+#include "hypervisor/guest/freeze.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/devices.h"
-#include "hypervisor/storage/file_call.h"
-#include "hypervisor/guest/freeze.h"
 #include "hypervisor/running/job_lock.h"
 #include "hypervisor/running/lifecycle.h"
-#include "proto/clock.h"
+#include "hypervisor/storage/file_call.h"
 
 #include <errno.h>
 #include <inttypes.h>

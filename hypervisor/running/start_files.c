@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/start_files.h"
 
+#include "base/child.h"
 #include "hypervisor/backup/fill.h"
 #include "hypervisor/ceph/rbd_locks.h"
 #include "hypervisor/ceph/rbd_program.h"
@@ -11,10 +12,9 @@
 #include "hypervisor/snapshot/merge_flush.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/pool_place.h"
-#include "proto/child.h"
 #include "proto/message.h"
-#include "proto/rbd_pools.h"
 #include "proto/rbd_source.h"
+#include "storage/rbd/pools.h"
 
 #include <errno.h>
 #include <string.h>

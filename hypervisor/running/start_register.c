@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/start_register.h"
 
+#include "base/clock.h"
 #include "hypervisor/running/permit.h"
-#include "proto/clock.h"
 
 #include <dirent.h>
 #include <fcntl.h>

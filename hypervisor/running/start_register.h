@@ -16,7 +16,7 @@
 #ifndef HV_HYPERVISOR_RUNNING_START_REGISTER_H
 #define HV_HYPERVISOR_RUNNING_START_REGISTER_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 #define START_SETTLE_US (5 * HV_US_PER_S)

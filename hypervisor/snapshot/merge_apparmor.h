@@ -10,7 +10,7 @@
 #ifndef HV_HYPERVISOR_SNAPSHOT_MERGE_APPARMOR_H
 #define HV_HYPERVISOR_SNAPSHOT_MERGE_APPARMOR_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <libvirt/libvirt.h>
 

@@ -3,10 +3,10 @@
 
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/change/apply.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/running/disk_flush.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/message.h"
+#include "storage/qemu_img.h"
 
 #include <string.h>
 

@@ -5,12 +5,12 @@
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/snapshot/snapshot_rbd.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
 #include "proto/text_digest.h"
+#include "storage/qemu_img.h"
 
 #include <errno.h>
 #include <string.h>

@@ -4,12 +4,13 @@
  *
  * A commit only copies data that the overlay hides, so it may be interrupted and repeated.
  */
-#include "hypervisor/disk/qemu_img.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/snapshot/merge_apparmor.h"
 #include "hypervisor/snapshot/merge_flush.h"
 #include "hypervisor/snapshot/snapshot_step.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/message.h"
+#include "storage/qemu_img.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_rbd.h"
 
+#include "base/clock.h"
 #include "hypervisor/definition/rbd_disk.h"
-#include "proto/clock.h"
+#include "hypervisor/job/job_program.h"
 #include "proto/rbd_source.h"
 
 #define PAUSE_US (8 * HV_US_PER_S) /* below FREEZE_DEADLINE_S */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/task/files.h"
 
 #include <jansson.h>

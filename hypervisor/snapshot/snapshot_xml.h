@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_XML_H
 #define HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_XML_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 #include "proto/snapshot.pb-c.h"
 

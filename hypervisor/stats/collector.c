@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/stats/collector.h"
 
-#include "hypervisor/running/events.h"
-#include "hypervisor/memory/steering.h"
+#include "base/clock.h"
 #include "hypervisor/job/pool.h"
+#include "hypervisor/memory/steering.h"
+#include "hypervisor/running/events.h"
 #include "hypervisor/stats/host_sample.h"
 #include "hypervisor/tell.h"
-#include "proto/clock.h"
 
 #include <stdatomic.h>
 #include <qb/qblog.h>

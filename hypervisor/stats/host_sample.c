@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/stats/host_sample.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <stdio.h>
 #include <string.h>

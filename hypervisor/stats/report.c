@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Answers the host query for statistics from table.h, without asking libvirt. */
+#include "base/clock.h"
 #include "hypervisor/host/health.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/stats/table.h"
-#include "proto/clock.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #ifndef HV_HYPERVISOR_STATS_SERIES_H
 #define HV_HYPERVISOR_STATS_SERIES_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define SERIES_MINUTES 60
 #define FIGURE_UNKNOWN UINT64_MAX

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/stats/vm_sample.h"
 
+#include "base/clock.h"
 #include "hypervisor/definition/domain_guest.h"
-#include "proto/clock.h"
 
 #include <string.h>
 #include <sys/param.h>

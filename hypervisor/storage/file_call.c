@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/file_call.h"
 
-#include "hypervisor/disk/program.h"
-#include "proto/child.h"
-#include "proto/clock.h"
+#include "base/child.h"
+#include "base/clock.h"
+#include "hypervisor/job/job_program.h"
 
 #include <errno.h>
 #include <limits.h>

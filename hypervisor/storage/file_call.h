@@ -8,7 +8,7 @@
 #ifndef HV_HYPERVISOR_STORAGE_FILE_CALL_H
 #define HV_HYPERVISOR_STORAGE_FILE_CALL_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 /* NAME, word, seconds that it may take (DELETE: without progress), and what it does or returns */
 #define FILE_CALLS(X)                                                                              \

@@ -8,7 +8,7 @@
 #ifndef HV_HYPERVISOR_STORAGE_IMAGE_H
 #define HV_HYPERVISOR_STORAGE_IMAGE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <sys/stat.h>
 

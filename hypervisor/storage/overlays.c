@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/overlays.h"
 
+#include "base/child.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/storage/file_call.h"
-#include "proto/child.h"
 #include "proto/storage_kind.h"
 
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #ifndef HV_HYPERVISOR_STORAGE_POOL_PLACE_H
 #define HV_HYPERVISOR_STORAGE_POOL_PLACE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define POOL_PLACE_DIR "/run/libvirt/storage"
 #define POOL_DEFINED_DIR "/etc/libvirt/storage"

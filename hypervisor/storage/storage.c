@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/storage.h"
 
+#include "base/child.h"
+#include "base/clock.h"
 #include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/nfs/nfs_watch.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/storage/pool_place.h"
-#include "proto/child.h"
-#include "proto/clock.h"
-#include "proto/rbd_pools.h"
 #include "proto/storage_kind.h"
+#include "storage/rbd/pools.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -20,7 +20,7 @@
 #ifndef HV_HYPERVISOR_STORAGE_STORAGE_H
 #define HV_HYPERVISOR_STORAGE_STORAGE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/hypervisor.pb-c.h"
 #include "proto/ids.h"
 

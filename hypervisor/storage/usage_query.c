@@ -6,10 +6,10 @@
  * Metrics ask about all VMs several times a minute, and on slow storage that survey takes longer than
  * they wait. So it goes on after the reply, and its result serves the next queries.
  */
+#include "base/clock.h"
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/files.h"
-#include "proto/clock.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -2,11 +2,12 @@
 /* Runs the program vm-files: for the steps "files-VERB", questions of need, and host queries. */
 #include "hypervisor/task/files.h"
 
+#include "base/child.h"
+#include "base/clock.h"
 #include "hypervisor/ceph/rbd_keys.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/step.h"
-#include "proto/child.h"
-#include "proto/clock.h"
 
 #include <nettle/base16.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_TASK_FILES_H
 #define HV_HYPERVISOR_TASK_FILES_H
 
-#include "hypervisor/disk/program.h"
+#include "storage/program.h"
 
 #include <protobuf-c/protobuf-c.h>
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/task/step.h"
 
+#include "base/clock.h"
 #include "hypervisor/definition/changes.h"
+#include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/devices.h"
 #include "hypervisor/running/domain_log.h"
-#include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/running/qemu_proc.h"
-#include "proto/clock.h"
 
 #include <string.h>
 

@@ -18,9 +18,9 @@
 #define HV_HYPERVISOR_TASK_STEP_H
 
 #include "hypervisor/conn.h"
-#include "hypervisor/disk/program.h"
 #include "hypervisor/job/job.h"
 #include "hypervisor/task/step_list.h"
+#include "storage/program.h"
 
 struct step {
 	struct job *job;

@@ -2,7 +2,7 @@
 /* The cluster's configuration as a point with one file, which 'hvcluster backup' writes. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "proto/configuration_id.h"
 
 #include <string.h>

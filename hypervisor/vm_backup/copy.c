@@ -4,8 +4,8 @@
 
 #include "backup/copy.h"
 #include "backup/retention.h"
-#include "proto/clock.h"
-#include "proto/size.h"
+#include "base/clock.h"
+#include "base/size.h"
 
 #include <string.h>
 

@@ -3,8 +3,8 @@
  * Answers a client's requests for a guest's files (proto/guestfiles.proto). The point is not locked,
  * since a client may idle, and a prune would have to wait for it.
  */
+#include "base/frame_io.h"
 #include "hypervisor/vm_backup/fish.h"
-#include "proto/frame_io.h"
 
 #include <errno.h>
 #include <string.h>

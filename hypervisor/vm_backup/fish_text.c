@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_backup/fish_text.h"
 
+#include "base/utf8.h"
 #include "hypervisor/guest/text.h"
 #include "proto/message.h"
-#include "proto/utf8.h"
 
 #include <stdio.h>
 #include <sys/stat.h>

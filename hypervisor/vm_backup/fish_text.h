@@ -6,7 +6,7 @@
 #ifndef HV_HYPERVISOR_VM_BACKUP_FISH_TEXT_H
 #define HV_HYPERVISOR_VM_BACKUP_FISH_TEXT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/guestfiles.pb-c.h"
 
 /*

@@ -6,7 +6,7 @@
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/vm_files/rbd.h"
-#include "proto/rbd_pools.h"
+#include "storage/rbd/pools.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

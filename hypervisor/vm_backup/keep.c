@@ -3,9 +3,9 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "backup/retention.h"
+#include "base/clock.h"
+#include "base/size.h"
 #include "hypervisor/vm_backup/test_boot.h"
-#include "proto/clock.h"
-#include "proto/size.h"
 
 #include <string.h>
 

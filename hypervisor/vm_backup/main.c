@@ -14,17 +14,17 @@
  *   vm-backup end-jobs   ends the test boot and libvirt's jobs that were left; has no input
  *   vm-backup serve      leaves a server of the point from which the disks of a VmPlan fill
  *
- * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
+ * The exit status is an enum hv_rc. Progress is printed as storage/program.h expects it.
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "base/clock.h"
+#include "base/progress_mark.h"
+#include "base/thread.h"
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/ceph/rbd_watch.h"
 #include "hypervisor/vm_backup/test_boot.h"
-#include "proto/clock.h"
-#include "proto/progress_mark.h"
-#include "proto/thread.h"
 
 #include <libvirt/virterror.h>
 #include <malloc.h>

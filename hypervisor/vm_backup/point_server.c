@@ -2,8 +2,8 @@
 /* Serves the disks of a point on a Unix socket, until the program ends. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "proto/clock.h"
-#include "proto/thread.h"
+#include "base/clock.h"
+#include "base/thread.h"
 
 #include <poll.h>
 #include <string.h>

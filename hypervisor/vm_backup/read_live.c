@@ -8,8 +8,8 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "base/clock.h"
 #include "hypervisor/backup/bitmap.h"
-#include "proto/clock.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -8,7 +8,7 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <string.h>
 

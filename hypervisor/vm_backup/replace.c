@@ -7,12 +7,12 @@
 
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/definition/bases.h"
-#include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/hardware.h"
 #include "hypervisor/snapshot/snapshot_xml.h"
-#include "proto/rbd_pools.h"
 #include "proto/storage_kind.h"
 #include "proto/text_digest.h"
+#include "storage/rbd/pools.h"
 
 #include <string.h>
 #include <unistd.h>

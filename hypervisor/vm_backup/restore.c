@@ -5,10 +5,10 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "base/clock.h"
 #include "hypervisor/backup/fill.h"
-#include "hypervisor/disk/qemu_img.h"
-#include "proto/clock.h"
-#include "proto/rbd_pools.h"
+#include "storage/qemu_img.h"
+#include "storage/rbd/pools.h"
 
 #include <string.h>
 #include <sys/stat.h>

@@ -2,8 +2,8 @@
 /* Plans the disks of a restore back into the pools of Ceph in which they are, or were. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "proto/rbd_pools.h"
-#include "proto/texts.h"
+#include "base/text.h"
+#include "storage/rbd/pools.h"
 
 static bool is_restored(const struct contents *c, const Hv__BackupQuery *q, const char *target)
 {

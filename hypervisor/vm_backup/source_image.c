@@ -8,7 +8,7 @@
 #include "backup/nbd.h"
 #include "backup/repo/store.h"
 #include "hypervisor/backup/bitmap.h"
-#include "proto/rbd_pools.h"
+#include "storage/rbd/pools.h"
 
 /* Returns NULL, or why the image has got no snapshot. */
 static const char *prepare(const struct live *l, const struct live_disk *d)

@@ -3,10 +3,10 @@
 
 #include "backup/nbd.h"
 #include "backup/repo/store.h"
+#include "base/clock.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/running/job_lock.h"
-#include "proto/clock.h"
 
 #include <errno.h>
 #include <string.h>

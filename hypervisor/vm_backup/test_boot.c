@@ -2,6 +2,8 @@
 /* Starts the domain of a test boot, and waits for its agent. hypervisord removes the files. */
 #include "hypervisor/vm_backup/test_boot.h"
 
+#include "base/clock.h"
+#include "base/thread.h"
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/conn.h"
@@ -10,8 +12,6 @@
 #include "hypervisor/guest/screen.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/stats/host_sample.h"
-#include "proto/clock.h"
-#include "proto/thread.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #include "hypervisor/vm_backup/test_boot.h"
 
 #include "hypervisor/backup/boot_test.h"
-#include "hypervisor/disk/qemu_img.h"
+#include "storage/qemu_img.h"
 
 #include <string.h>
 #include <sys/stat.h>

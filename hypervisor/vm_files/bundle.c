@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/bundle.h"
 
+#include "base/size.h"
+#include "base/text.h"
+#include "base/text_decode.h"
 #include "hypervisor/foreign/foreign.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/vm_files.h"
-#include "proto/size.h"
-#include "proto/text_decode.h"
-#include "proto/texts.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -11,13 +11,13 @@
  */
 #include "hypervisor/vm_files/vm_files.h"
 
-#include "hypervisor/disk/qemu_img.h"
-#include "hypervisor/disk/sync.h"
+#include "base/file.h"
+#include "base/size.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/vm_files/carry_stream.h"
 #include "proto/host_copy.h"
-#include "proto/size.h"
 #include "proto/storage_kind.h"
+#include "storage/qemu_img.h"
 
 #include <errno.h>
 #include <fcntl.h>

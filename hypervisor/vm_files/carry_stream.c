@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/carry_stream.h"
 
+#include "base/clock.h"
+#include "base/frame_io.h"
+#include "base/size.h"
 #include "hypervisor/vm_files/util.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
 #include "proto/query.pb-c.h"
-#include "proto/size.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,14 +2,14 @@
 /* A clone's definition: its source files, its size and its cloud-init seed. */
 #include "hypervisor/vm_files/vm_files.h"
 
+#include "base/size.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/bases.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/rbd_copy.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/guest_os.h"
-#include "proto/size.h"
 #include "proto/text_digest.h"
+#include "storage/qemu_img.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -2,13 +2,13 @@
 /* The definition that `vm create` gives a VM. */
 #include "hypervisor/vm_files/vm_files.h"
 
-#include "hypervisor/vm_files/foreign_image.h"
+#include "base/size.h"
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/domain_guest.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/rbd_disk.h"
+#include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/rbd.h"
-#include "proto/size.h"
 
 #include <inttypes.h>
 #include <string.h>

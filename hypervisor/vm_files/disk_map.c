@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/disk_map.h"
 
-#include "proto/size.h"
+#include "base/size.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_VM_FILES_DISK_MAP_H
 #define HV_HYPERVISOR_VM_FILES_DISK_MAP_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 /* The ranges are ascending, apart and not empty. The owner frees `at`. */
 struct map {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Writes a VM into an archive, which gets its name only when it is complete. */
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/rbd_copy.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "storage/qemu_img.h"
 
 #include <jansson.h>
 #include <string.h>

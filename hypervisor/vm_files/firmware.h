@@ -31,7 +31,7 @@
 /* ---- firmware_state.c: the file, which HACKING.md describes */
 /*
  * `path` may name an object (small_file.h). A file in KEPT_SPARE_FOLDER stands in for it until its pool keeps
- * files (proto/rbd_pools.h). NULL: there is no such file.
+ * files (storage/rbd/pools.h). NULL: there is no such file.
  */
 Hv__FirmwareState *firmware_state_read(const char *path);
 void firmware_state_write(const char *path, const Hv__FirmwareState *state);

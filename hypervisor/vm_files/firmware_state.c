@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/firmware.h"
 
-#include "proto/clock.h"
-#include "proto/rbd_pools.h"
+#include "base/clock.h"
+#include "storage/rbd/pools.h"
 
 #include <errno.h>
 #include <fcntl.h>

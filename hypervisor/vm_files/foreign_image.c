@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/foreign_image.h"
 
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/image_checks.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/rbd.h"
+#include "storage/qemu_img.h"
 
 #include <dirent.h>
 #include <fnmatch.h>

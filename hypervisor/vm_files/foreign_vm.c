@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A VM of another product: reads its definition, finds its disks, and puts both into a plan. */
+#include "base/size.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/foreign/foreign.h"
 #include "hypervisor/vm_files/bundle.h"
 #include "hypervisor/vm_files/vm_files.h"
-#include "proto/size.h"
 
 #include <endian.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* The checks of all formats with a header, but VMDK. */
 #include "hypervisor/vm_files/image_checks.h"
 
-#include "proto/size.h"
+#include "base/size.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the images by their names. No file is opened. */
+#include "base/clock.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/util.h"
-#include "proto/clock.h"
 #include "proto/image_name.h"
-#include "proto/rbd_pools.h"
+#include "storage/rbd/pools.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,10 +3,10 @@
  * Reads an export, which may have been compressed, or unpacked and packed again in any order.
  * Its names never become paths: only the files that the plan lists are written.
  */
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "storage/qemu_img.h"
 
 #include <jansson.h>
 #include <string.h>

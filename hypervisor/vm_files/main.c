@@ -15,7 +15,7 @@
  *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
  *   vm-files move-VERB <DiskMoveJob        works on the files of a move to another storage
  *
- * The exit status is an enum hv_rc. Progress is printed as hypervisor/disk/program.h expects it.
+ * The exit status is an enum hv_rc. Progress is printed as storage/program.h expects it.
  */
 #include "hypervisor/vm_files/carry_stream.h"
 #include "hypervisor/vm_files/images.h"

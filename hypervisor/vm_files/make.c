@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes the files of a new VM. A repeated run begins again from nothing. */
 #include "hypervisor/definition/disk_driver.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/bundle.h"
 #include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/rbd_copy.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "storage/qemu_img.h"
 
 #include <string.h>
 

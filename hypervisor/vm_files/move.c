@@ -2,12 +2,12 @@
 /* The files of a move to another storage (resource/controller/task/move.c). Each verb can be repeated. */
 #include "hypervisor/vm_files/move.h"
 
-#include "hypervisor/disk/qemu_img.h"
+#include "base/size.h"
 #include "hypervisor/move/move_xml.h"
 #include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
-#include "proto/size.h"
+#include "storage/qemu_img.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -9,10 +9,10 @@
  *
  * The other way round, a file is not attached if a VM writes to one of its bases.
  */
+#include "base/clock.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/walk.h"
-#include "proto/clock.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/pack.h"
 
+#include "base/clock.h"
 #include "hypervisor/vm_files/util.h"
-#include "proto/clock.h"
 #include "proto/ids.h"
 
 #include <locale.h>

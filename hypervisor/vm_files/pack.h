@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_VM_FILES_PACK_H
 #define HV_HYPERVISOR_VM_FILES_PACK_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <archive.h>
 #include <archive_entry.h>

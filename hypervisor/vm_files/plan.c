@@ -2,12 +2,12 @@
 /* Plans a new VM: its definition, its folder and the files to make. Changes nothing. */
 #include "hypervisor/vm_files/vm_files.h"
 
-#include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/hardware.h"
 #include "hypervisor/vm_files/rbd_copy.h"
 #include "proto/network_name.h"
-#include "proto/rbd_pools.h"
 #include "proto/storage_kind.h"
+#include "storage/rbd/pools.h"
 
 #include <string.h>
 

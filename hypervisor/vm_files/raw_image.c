@@ -2,7 +2,7 @@
 /* The checks of a raw disk. It has no header, so other signs count. */
 #include "hypervisor/vm_files/image_checks.h"
 
-#include "proto/size.h"
+#include "base/size.h"
 
 #include <ctype.h>
 #include <inttypes.h>

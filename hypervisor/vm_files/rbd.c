@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/rbd_copy.h"
 
+#include "base/text.h"
 #include "hypervisor/ceph/rbd_watch.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/rbd_disk.h"
-#include "hypervisor/disk/qemu_img.h"
-#include "proto/rbd_pools.h"
-#include "proto/texts.h"
+#include "storage/qemu_img.h"
+#include "storage/rbd/pools.h"
 
 #define MEASURE_MS 25000
 #define POLL_MS 200

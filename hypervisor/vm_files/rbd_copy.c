@@ -3,8 +3,8 @@
 
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/rbd_disk.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "proto/rbd_source.h"
+#include "storage/qemu_img.h"
 
 #define BASE RBD_SNAPSHOT_OF_BASE "template"
 

@@ -6,11 +6,11 @@
  * The overlays' sizes are a quick bound. Where that does not fit, the files' maps are compared:
  * the merge of data that was only overwritten needs nothing, and is how a full storage is freed.
  */
-#include "hypervisor/disk/qemu_img.h"
+#include "base/size.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/vm_files/disk_map.h"
 #include "hypervisor/vm_files/snapshots.h"
-#include "proto/size.h"
+#include "storage/qemu_img.h"
 
 #include <jansson.h>
 #include <string.h>

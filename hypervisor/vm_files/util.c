@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/util.h"
 
-#include "hypervisor/disk/sync.h"
-#include "proto/progress_mark.h"
-#include "proto/slow_unlink.h"
-#include "proto/texts.h"
+#include "base/file.h"
+#include "base/progress_mark.h"
+#include "base/slow_unlink.h"
+#include "base/text.h"
 #include "proto/storage_kind.h"
 
 #include <dirent.h>

@@ -7,10 +7,10 @@
 #ifndef HV_HYPERVISOR_VM_FILES_UTIL_H
 #define HV_HYPERVISOR_VM_FILES_UTIL_H
 
-#include "hypervisor/disk/program.h"
-#include "proto/fail.h"
+#include "base/fail.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
+#include "storage/program.h"
 
 #include <nettle/nettle-meta.h>
 #include <nettle/sha2.h>

@@ -8,7 +8,7 @@
  */
 #include "hypervisor/vm_files/image_checks.h"
 
-#include "proto/text_decode.h"
+#include "base/text_decode.h"
 
 #include <inttypes.h>
 #include <limits.h>

@@ -2,13 +2,13 @@
 /* A host's chores for a VM's copy (proto/host_copy.h). Each can be repeated after a crash at any point. */
 #include "hypervisor/vm_replica/host_files.h"
 
+#include "base/child.h"
+#include "base/frame_io.h"
+#include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/image.h"
-#include "proto/child.h"
-#include "proto/frame_io.h"
-#include "proto/size.h"
 #include "proto/storage_kind.h"
 
 #include <dirent.h>

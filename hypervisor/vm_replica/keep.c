@@ -2,9 +2,9 @@
 /* The verb `keep`: waits for duties, callers and the one sender's frames, and reports. */
 #include "hypervisor/vm_replica/keep.h"
 
+#include "base/clock.h"
+#include "base/frame_io.h"
 #include "hypervisor/vm_replica/host_files.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
 #include "proto/wire.h"
 
 #include <errno.h>

@@ -8,11 +8,11 @@
  */
 #include "hypervisor/vm_replica/keep.h"
 
+#include "base/clock.h"
 #include "hypervisor/backup/bitmap.h"
-#include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/domain_guest.h"
+#include "hypervisor/definition/hardware.h"
 #include "hypervisor/vm_replica/host_files.h"
-#include "proto/clock.h"
 
 #include <string.h>
 

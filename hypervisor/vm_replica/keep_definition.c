@@ -9,7 +9,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
 #include "proto/network_name.h"
-#include "proto/rbd_pools.h"
+#include "storage/rbd/pools.h"
 
 #include <net/if.h>
 #include <string.h>

@@ -5,13 +5,13 @@
  */
 #include "hypervisor/vm_replica/keep.h"
 
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
-#include "hypervisor/disk/qemu_img.h"
-#include "hypervisor/disk/sync.h"
 #include "hypervisor/storage/image.h"
-#include "proto/clock.h"
-#include "proto/size.h"
 #include "proto/storage_kind.h"
+#include "storage/qemu_img.h"
 
 #include <inttypes.h>
 #include <string.h>

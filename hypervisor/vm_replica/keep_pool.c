@@ -5,10 +5,10 @@
  */
 #include "hypervisor/vm_replica/keep.h"
 
-#include "hypervisor/disk/qemu_img.h"
+#include "base/clock.h"
+#include "base/size.h"
 #include "hypervisor/vm_files/rbd.h"
-#include "proto/clock.h"
-#include "proto/size.h"
+#include "storage/qemu_img.h"
 
 #include <sys/statvfs.h>
 

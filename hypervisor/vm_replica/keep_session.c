@@ -3,9 +3,9 @@
 #include "hypervisor/vm_replica/keep.h"
 
 #include "backup/repo/crypto.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
-#include "proto/size.h"
+#include "base/clock.h"
+#include "base/frame_io.h"
+#include "base/size.h"
 
 #include <string.h>
 #include <unistd.h>

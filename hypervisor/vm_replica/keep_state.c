@@ -2,7 +2,7 @@
 /* The keeper's stored state, which HACKING.md describes, and the ages in it. */
 #include "hypervisor/vm_replica/keep.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <fcntl.h>
 #include <string.h>

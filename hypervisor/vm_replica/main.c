@@ -13,8 +13,8 @@
 #include "hypervisor/vm_replica/vm_replica.h"
 
 #include "backup/repo/crypto.h"
+#include "base/frame_io.h"
 #include "hypervisor/vm_files/util.h"
-#include "proto/frame_io.h"
 #include "proto/ids.h"
 
 #include <errno.h>

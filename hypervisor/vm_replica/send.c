@@ -2,11 +2,11 @@
 /* "vm-replica send": its beginning, and the steps that the rounds of running and stopped VMs share. */
 #include "hypervisor/vm_replica/send.h"
 
+#include "base/clock.h"
+#include "base/text.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/ceph/rbd_program.h"
-#include "proto/clock.h"
-#include "proto/rbd_pools.h"
-#include "proto/texts.h"
+#include "storage/rbd/pools.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_VM_REPLICA_SEND_ANSWER_H
 #define HV_HYPERVISOR_VM_REPLICA_SEND_ANSWER_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/replicawire.pb-c.h"
 
 #define HASH_BYTES 32

@@ -2,8 +2,8 @@
 /* Sends unsent blocks. The keeper's hashes are asked for ahead, so that a round trip does not hold up the line. */
 #include "hypervisor/vm_replica/send.h"
 
-#include "proto/clock.h"
-#include "proto/progress_mark.h"
+#include "base/clock.h"
+#include "base/progress_mark.h"
 
 #include <string.h>
 #include <zstd.h>

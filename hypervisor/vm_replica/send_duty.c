@@ -2,8 +2,8 @@
 /* The sender's side towards hypervisord: changed duties in, reports out. */
 #include "hypervisor/vm_replica/send.h"
 
-#include "proto/clock.h"
-#include "proto/frame_io.h"
+#include "base/clock.h"
+#include "base/frame_io.h"
 
 #include <unistd.h>
 

@@ -2,9 +2,9 @@
 /* The stream to the keeper. Answers are read also while frames are written, so neither side blocks the other. */
 #include "hypervisor/vm_replica/send.h"
 
-#include "proto/child.h"
-#include "proto/clock.h"
-#include "proto/progress_mark.h"
+#include "base/child.h"
+#include "base/clock.h"
+#include "base/progress_mark.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -2,10 +2,10 @@
 /* The rounds of a running VM, in short jobs of libvirt (hypervisor/vm_backup/source.h). */
 #include "hypervisor/vm_replica/send.h"
 
+#include "base/clock.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/vm_replica/send_writes.h"
-#include "proto/clock.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -7,11 +7,11 @@
  */
 #include "hypervisor/vm_replica/send.h"
 
+#include "base/clock.h"
+#include "base/thread.h"
 #include "hypervisor/backup/mirror.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/vm_replica/send_writes.h"
-#include "proto/clock.h"
-#include "proto/thread.h"
 
 #include <sys/param.h>
 #include <sys/socket.h>

@@ -6,7 +6,7 @@
  */
 #include "hypervisor/vm_replica/send.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

@@ -9,7 +9,7 @@
 #ifndef HV_HYPERVISOR_VM_REPLICA_SEND_WRITES_H
 #define HV_HYPERVISOR_VM_REPLICA_SEND_WRITES_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #define WRITES_BYTES (16ULL << 20) /* a longer queue slows the guest down */
 

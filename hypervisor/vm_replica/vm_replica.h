@@ -3,8 +3,8 @@
 #ifndef HV_HYPERVISOR_VM_REPLICA_VM_REPLICA_H
 #define HV_HYPERVISOR_VM_REPLICA_VM_REPLICA_H
 
-#include "proto/clock.h"
-#include "proto/fail.h"
+#include "base/clock.h"
+#include "base/fail.h"
 #include "proto/replicawire.pb-c.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef HV_HYPERVISOR_XML_DOMAIN_DOC_H
 #define HV_HYPERVISOR_XML_DOMAIN_DOC_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 

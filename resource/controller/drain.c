@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/drain.h"
 
-#include "proto/plural.h"
+#include "base/plural.h"
 #include "resource/controller/drain_deaths.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_state.h"

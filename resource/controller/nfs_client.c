@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/nfs_client.h"
 
+#include "base/text.h"
 #include "fence/bmc_agent.h"
 #include "fence/fence_plan.h"
-#include "proto/texts.h"
 #include "resource/controller/fence_trust.h"
 #include "resource/state/level.h"
 

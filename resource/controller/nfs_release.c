@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/nfs_release.h"
 
-#include "proto/deadline.h"
+#include "base/deadline.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/nfs_client.h"
 #include "resource/controller/node_state.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/storage_shown.h"
 
-#include "proto/texts.h"
+#include "base/text.h"
 #include "resource/controller/nfs_client.h"
 #include "resource/controller/roll_ceph.h"
 #include "resource/placement/storage.h"

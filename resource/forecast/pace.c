@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/forecast/pace.h"
 
-#include "proto/size.h"
+#include "base/size.h"
 #include "resource/controller/lock_wait.h"
 #include "resource/state/failover.h"
 #include "resource/state/migration_link.h"

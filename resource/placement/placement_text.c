@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Why a node takes a VM or does not, in words. */
+#include "base/plural.h"
 #include "resource/placement/fitness.h"
-#include "proto/plural.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"

@@ -6,7 +6,7 @@
 #ifndef HV_RESOURCE_STATE_COPY_DOUBT_H
 #define HV_RESOURCE_STATE_COPY_DOUBT_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "resource/state/replica.h"
 
 #define COPY_IN_DOUBT "the copy is in doubt"

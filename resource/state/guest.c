@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/guest.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 
 void guest_init(struct guest *g)
 {

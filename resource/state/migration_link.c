@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/migration_link.h"
 
-#include "proto/subnet.h"
+#include "base/subnet.h"
 #include "resource/state/cluster_priv.h"
 
 static char *address_of(const struct node *n, const char *subnet)

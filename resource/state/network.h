@@ -9,7 +9,7 @@
 #ifndef HV_RESOURCE_STATE_NETWORK_H
 #define HV_RESOURCE_STATE_NETWORK_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/network.pb-c.h"
 
 #define NETWORKS_MAX 256 /* each step hashes them all */

@@ -3,8 +3,8 @@
 #ifndef HV_RESOURCE_STATE_NODE_H
 #define HV_RESOURCE_STATE_NODE_H
 
+#include "base/base.h"
 #include "fence/timing.h"
-#include "proto/base.h"
 #include "proto/ids.h"
 #include "resource/state/reason.h"
 #include "resource/state/set.h"

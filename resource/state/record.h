@@ -17,7 +17,7 @@
 #ifndef HV_RESOURCE_STATE_RECORD_H
 #define HV_RESOURCE_STATE_RECORD_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/image.h"
 
 #define RECORD_FORMAT 2 /* 1 is that of commit dd12675 */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lookups, books and messages of other sites and of replicas. */
+#include "base/sorted.h"
 #include "proto/message.h"
 #include "proto/tags.h"
-#include "proto/sorted.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/state_fields.h"
 

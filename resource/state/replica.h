@@ -7,9 +7,9 @@
 #ifndef HV_RESOURCE_STATE_REPLICA_H
 #define HV_RESOURCE_STATE_REPLICA_H
 
+#include "base/text.h"
 #include "proto/ids.h"
 #include "proto/log.pb-c.h"
-#include "proto/texts.h"
 #include "resource/state/set.h"
 
 #include <stdbool.h>

@@ -6,7 +6,7 @@
 #ifndef HV_RESOURCE_STATE_SETTING_H
 #define HV_RESOURCE_STATE_SETTING_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 
 struct cluster;

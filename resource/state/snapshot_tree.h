@@ -19,7 +19,7 @@
 #ifndef HV_RESOURCE_STATE_SNAPSHOT_TREE_H
 #define HV_RESOURCE_STATE_SNAPSHOT_TREE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "resource/state/record.h"
 
 #define VM_SNAPSHOTS_MAX 24    /* and one more, which holds the former state during a revert */

@@ -15,7 +15,7 @@
 #ifndef HV_RESOURCE_STATE_STORAGE_H
 #define HV_RESOURCE_STATE_STORAGE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/nfs.h"
 #include "proto/storage_kind.h"
 

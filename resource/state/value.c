@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/state/value.h"
 
-#include "proto/base.h"
+#include "base/base.h"
+#include "base/size.h"
+#include "base/subnet.h"
 #include "proto/ids.h"
 #include "resource/state/storage_list.h"
-#include "proto/size.h"
-#include "proto/subnet.h"
 
 #include <string.h>
 

@@ -19,7 +19,7 @@ struct value_kind {
 	int64_t least_but_0; /* a number is 0, or at least this */
 	int64_t unlimited;   /* what that word stands for; 0: it is not taken */
 	bool folder;	     /* an absolute path, or "" */
-	bool subnet;	     /* as in proto/subnet.h, or "" */
+	bool subnet;	     /* as in base/subnet.h, or "" */
 	uint32_t level;	     /* until the cluster has it (level.h), nobody may set it */
 };
 /* "0 to 32", for help texts. */

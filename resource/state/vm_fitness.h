@@ -9,7 +9,7 @@
 #ifndef HV_RESOURCE_STATE_VM_FITNESS_H
 #define HV_RESOURCE_STATE_VM_FITNESS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 struct unfit_hosts {
 	uint32_t hosts;

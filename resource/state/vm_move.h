@@ -3,7 +3,7 @@
 #ifndef HV_RESOURCE_STATE_VM_MOVE_H
 #define HV_RESOURCE_STATE_VM_MOVE_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/ids.h"
 
 enum saved_kind {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/check/gather.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "proto/ipc.h"
 #include "setup/check/codes.h"
 #include "setup/check/parallel.h"

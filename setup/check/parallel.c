@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/check/parallel.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <fcntl.h>
 #include <signal.h>

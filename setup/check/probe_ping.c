@@ -2,7 +2,7 @@
 /* Loss, round-trip time and MTU by ICMP echo. The peer's kernel answers, however busy the peer is. */
 #include "setup/check/probe.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <netdb.h>
 #include <netinet/icmp6.h>

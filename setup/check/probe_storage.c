@@ -8,11 +8,11 @@
  */
 #include "setup/check/probe.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 #include "proto/file_system.h"
-#include "proto/nfs_mount.h"
 #include "proto/storage_kind.h"
 #include "setup/command.h"
+#include "storage/nfs/mount.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/check/survey.h"
 
+#include "base/clock.h"
 #include "pki/nodes.h"
-#include "proto/clock.h"
 #include "setup/check/gather.h"
 #include "setup/check/parallel.h"
 #include "setup/join_ask.h"

@@ -6,11 +6,11 @@
  * descriptor 3. The client never gets the host's key, and cannot change the query: its bytes are
  * read only as the input of a stream that hypervisord has accepted.
  */
-#include "proto/frame_io.h"
+#include "base/frame_io.h"
+#include "base/thread.h"
 #include "proto/ids.h"
 #include "proto/message.h"
 #include "proto/query_kind.h"
-#include "proto/thread.h"
 #include "setup/query/tunnel.h"
 
 #include <poll.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/query/tunnel.h"
 
+#include "base/frame_io.h"
+#include "base/thread.h"
 #include "pki/nodes.h"
-#include "proto/frame_io.h"
 #include "proto/query_kind.h"
-#include "proto/thread.h"
 #include "setup/join_ask.h"
 
 #include <errno.h>

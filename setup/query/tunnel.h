@@ -6,7 +6,7 @@
 #ifndef HV_SETUP_QUERY_TUNNEL_H
 #define HV_SETUP_QUERY_TUNNEL_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/rc.h"
 #include "proto/replicawire.pb-c.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/site/answer.h"
 
-#include "proto/client.h"
-#include "proto/frame_io.h"
+#include "base/client.h"
+#include "base/frame_io.h"
 #include "proto/message.h"
 #include "proto/replicawire.pb-c.h"
 #include "setup/query/tunnel.h"

@@ -8,7 +8,7 @@
 #ifndef HV_SETUP_SITE_CALLERS_H
 #define HV_SETUP_SITE_CALLERS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <netinet/in.h>
 #include <stdatomic.h>

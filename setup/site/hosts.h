@@ -3,7 +3,7 @@
 #ifndef HV_SETUP_SITE_HOSTS_H
 #define HV_SETUP_SITE_HOSTS_H
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/replica.pb-c.h"
 
 /*

@@ -4,7 +4,7 @@
  *
  * Its standard input is a socket. Each frame SiteQuestion is answered there with a SiteResponse.
  */
-#include "proto/frame_io.h"
+#include "base/frame_io.h"
 #include "proto/message.h"
 #include "setup/site/ask.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/site/stream.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,10 +8,10 @@
  * A stream that has fallen back to corosync's link ends when the migration network works again, so that
  * the next sender takes that network. With --stay the stream goes on.
  */
-#include "proto/frame_io.h"
+#include "base/frame_io.h"
+#include "base/thread.h"
 #include "proto/message.h"
 #include "proto/replicawire.pb-c.h"
-#include "proto/thread.h"
 #include "setup/query/tunnel.h"
 #include "setup/site/dial.h"
 #include "setup/site/stream.h"

@@ -9,7 +9,7 @@
 #ifndef HV_TESTS_BENCH_H
 #define HV_TESTS_BENCH_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <time.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The forecast in a large cluster: the loss of one host, and the protection of all VMs. */
+#include "base/clock.h"
 #include "clusterd/requests/forecaster.h"
-#include "proto/clock.h"
 #include "resource/forecast/protection.h"
 #include "resource/forecast/setback.h"
 #include "resource/forecast/what_if.h"

@@ -5,8 +5,8 @@
  */
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/usage_question.h"
-#include "hypervisor/disk/qemu_img.h"
 #include "proto/message.h"
+#include "storage/qemu_img.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/rack.h"
 

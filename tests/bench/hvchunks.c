@@ -5,7 +5,7 @@
  * Standard input is a BackupRun.
  */
 #include "backup/basis.h"
-#include "proto/fail.h"
+#include "base/fail.h"
 #include "proto/message.h"
 
 #include <stdio.h>

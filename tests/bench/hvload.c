@@ -9,8 +9,8 @@
  * Prints how long commands took, from the request to the answer:
  * {"n":20000,"p50_us":..,"max_us":..}
  */
-#include "proto/base.h"
-#include "proto/client.h"
+#include "base/base.h"
+#include "base/client.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 

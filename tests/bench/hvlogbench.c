@@ -5,9 +5,9 @@
  * `measure` on one: when the cluster has NODES members it proposes entries one by one, then many at
  * a time, each for at most SECONDS, and prints JSON lines. tests/bench/commit does this in a lab.
  */
+#include "base/clock.h"
 #include "clusterd/driver.h"
 #include "clusterd/process/logging.h"
-#include "proto/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,9 +6,9 @@
  * Prints "ready". Then each line of standard input is a node's number: the node fails and its VMs
  * are recovered, while the node that failed before returns. Ends with its input.
  */
+#include "base/clock.h"
 #include "clusterd/protection_keeper.h"
 #include "clusterd/requests/control.h"
-#include "proto/clock.h"
 #include "clusterd/requests/forecast_answer.h"
 #include "clusterd/requests/forecast_process.h"
 #include "clusterd/requests/ipc_server.h"

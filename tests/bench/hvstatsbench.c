@@ -6,8 +6,8 @@
  *   calls  the libvirt calls that hypervisord makes, on one thread and without an event loop
  *   bulk   the same figures by virConnectGetAllDomainStats()
  */
+#include "base/clock.h"
 #include "hypervisor/stats/vm_sample.h"
-#include "proto/clock.h"
 
 #include <poll.h>
 #include <stdio.h>

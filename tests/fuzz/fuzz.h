@@ -6,7 +6,7 @@
 #ifndef HV_TESTS_FUZZ_H
 #define HV_TESTS_FUZZ_H
 
-#include "proto/base.h"
+#include "base/base.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,9 +5,9 @@
  *
  * The input is two secrets, each a length (one byte, at most 63) and its bytes, then the output.
  */
+#include "base/utf8.h"
 #include "fence/agent_text.h"
 #include "proto/ids.h"
-#include "proto/utf8.h"
 
 #include "tests/fuzz/fuzz.h"
 

@@ -8,8 +8,8 @@
  * letter for its type, its name, a newline and its content. They get right headers, and an empty
  * SHA256SUMS gets the right sums, so that what they hold is looked at.
  */
-#include "hypervisor/disk/qemu_img.h"
 #include "hypervisor/vm_files/pack.h"
+#include "storage/qemu_img.h"
 
 #include "tests/fuzz/vm_files_run.h"
 

@@ -2,7 +2,7 @@
 /* Any pieces of a stopped VM's disk from another host, each behind a byte with its length: the file keeps its size. */
 #include "hypervisor/vm_files/carry_stream.h"
 
-#include "proto/frame_io.h"
+#include "base/frame_io.h"
 #include "tests/fuzz/vm_files_run.h"
 
 #include <unistd.h>

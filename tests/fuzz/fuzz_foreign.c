@@ -3,9 +3,9 @@
  * Any text as an OVF descriptor, a definition of Proxmox VE and a manifest: a printable reason, or
  * VMs with clean texts and valid addresses. libxml2 opens no file.
  */
+#include "base/text_decode.h"
 #include "hypervisor/foreign/ovf_xml.h"
 #include "proto/tags.h"
-#include "proto/text_decode.h"
 
 #include "tests/fuzz/vm_files_run.h"
 

@@ -8,9 +8,9 @@
  * no search would hit is filled in for the word "right": a certificate request, and an adoption's
  * MAC. A host's clock is relative to ours. clusterd's answers are prepared, and no probe runs.
  */
+#include "base/client.h"
+#include "base/clock.h"
 #include "pki/files.h"
-#include "proto/client.h"
-#include "proto/clock.h"
 #include "proto/query_kind.h"
 #include "proto/wire.h"
 #include "setup/adoption.h"

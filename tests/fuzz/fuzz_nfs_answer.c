@@ -2,7 +2,7 @@
 /* Any bytes as an NFS server's answer to each operation: no success without a whole result. */
 #include "hypervisor/nfs/nfs_call.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -7,13 +7,13 @@
  * The input is a Query, which gets a right frame; one that begins with 'H' is sent as it is. The
  * handlers ask libvirt's own test driver, which has one running domain. None may start a program.
  */
+#include "base/child.h"
+#include "base/frame_io.h"
+#include "base/relay_spawn.h"
 #include "hypervisor/compat/host_cpu.h"
-#include "hypervisor/storage/pool_place.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/query/server.h"
-#include "proto/child.h"
-#include "proto/frame_io.h"
-#include "proto/relay_spawn.h"
+#include "hypervisor/storage/pool_place.h"
 #include "proto/wire.h"
 
 #include "tests/fuzz/fuzz.h"

@@ -8,7 +8,7 @@
  *
  * The first byte has the flags of seeds.h. Each message follows a byte with its length.
  */
-#include "proto/client.h"
+#include "base/client.h"
 #include "proto/message.h"
 #include "setup/query/tunnel.h"
 #include "setup/site/answer.h"

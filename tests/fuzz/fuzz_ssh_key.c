@@ -2,8 +2,8 @@
 /* Any bytes as a file of `vm create --ssh-key`. */
 #include "cli/vm/ssh_key.h"
 
+#include "base/text_decode.h"
 #include "cli/vm/user_data.h"
-#include "proto/text_decode.h"
 #include "tests/fuzz/fuzz.h"
 
 /* A key that was taken is taken again as it is, and cloud-init can read it. */

@@ -2,7 +2,7 @@
 /* Any bytes as a file of `vm create --cloud-init` and of `--network-config`. */
 #include "cli/vm/user_data.h"
 
-#include "proto/text_decode.h"
+#include "base/text_decode.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check(struct cloud_verdict v)

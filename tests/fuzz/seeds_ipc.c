@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Seeds of fuzz_control and fuzz_hv_message. */
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/change.pb-c.h"
 #include "proto/control.pb-c.h"
 #include "proto/hypervisor.pb-c.h"

@@ -3,7 +3,7 @@
  * standalone - runs a fuzz entry over its seeds (or the FILEs given) and over damaged copies of
  * them, the same ones each time: an ordinary test where there is no libFuzzer.
  */
-#include "proto/base.h"
+#include "base/base.h"
 
 #include "tests/fuzz/fuzz.h"
 

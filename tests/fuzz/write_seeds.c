@@ -4,7 +4,7 @@
  * cluster and of three logs that talk to each other. Run it again when a message has changed (make
  * fuzz-seeds).
  */
-#include "proto/base.h"
+#include "base/base.h"
 
 #include "tests/fuzz/seeds.h"
 

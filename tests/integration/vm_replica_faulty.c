@@ -9,8 +9,8 @@
  *   FAULT_HASTE=1     the keeper's reports during a tool's work come a hundred times as often
  *   FAULT_SYNCS=FILE  no fault: the path of each fsync() is appended to FILE
  */
-#include "hypervisor/disk/program.h"
 #include "hypervisor/vm_replica/keep.h"
+#include "storage/program.h"
 
 #include <limits.h>
 #include <signal.h>

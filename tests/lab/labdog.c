@@ -13,7 +13,7 @@
  * SETOPTIONS' argument, so that it is refused.
  */
 #define FUSE_USE_VERSION 35
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -6,7 +6,7 @@
 #ifndef HV_TESTS_UNIT_CLI_BACKUP_HOSTS_H
 #define HV_TESTS_UNIT_CLI_BACKUP_HOSTS_H
 
-#include "proto/frame_io.h"
+#include "base/frame_io.h"
 #include "proto/query_kind.h"
 #include "resource/state/backup.h"
 #include "tests/unit/world_server.h"

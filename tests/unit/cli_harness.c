@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tests/unit/cli_harness.h"
 
+#include "base/client_qb.h"
+#include "base/clock.h"
 #include "cli/cli.h"
-#include "proto/client_qb.h"
-#include "proto/clock.h"
 #include "proto/query_kind.h"
 #include "proto/wire.h"
 

@@ -40,7 +40,7 @@ typedef enum server_act (*server_fn)(const Hv__ControlRequest *request, unsigned
 struct server {
 	server_fn answer; /* NULL: nobody listens */
 	unsigned back_ms;
-	bool libqb;	   /* as releases up to 0.2.0 (proto/client_qb.h) */
+	bool libqb;	   /* as releases up to 0.2.0 (base/client_qb.h) */
 	int refuse;	   /* connections are refused: EMFILE, or with libqb any errno */
 	const char *in;	   /* the program's standard input; NULL: nothing */
 	bool checks_files; /* `answer` also gets the queries ADD_CHECK and START_CHECK */

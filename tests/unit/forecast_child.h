@@ -3,9 +3,9 @@
 #ifndef HV_TESTS_UNIT_FORECAST_CHILD_H
 #define HV_TESTS_UNIT_FORECAST_CHILD_H
 
+#include "base/base.h"
 #include "clusterd/requests/forecast_answer.h"
 #include "clusterd/requests/forecast_process.h"
-#include "proto/base.h"
 
 #include <signal.h>
 #include <string.h>

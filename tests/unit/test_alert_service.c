@@ -2,8 +2,8 @@
 /* Real alert programs in a folder, called from a real main loop for a brain of one node. */
 #include "tests/unit/brain_world.h"
 
+#include "base/child.h"
 #include "clusterd/alert_service.h"
-#include "proto/child.h"
 #include "resource/state/alert.h"
 
 #include <criterion/criterion.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Obstacles that depend on the host's libvirt, which here is the library with its test driver. */
+#include "base/child.h"
 #include "hypervisor/compat/can_run.h"
-#include "proto/child.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

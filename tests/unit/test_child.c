@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "proto/child.h"
-#include "proto/clock.h"
+#include "base/child.h"
+#include "base/clock.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>

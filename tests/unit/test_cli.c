@@ -3,11 +3,11 @@
  * when it goes wrong. */
 #include "tests/unit/cli_check.h"
 
+#include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/steady.h"
 #include "clusterd/process/last_words.h"
-#include "proto/clock.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What people and scripts meet every day: vm show and stop, events, set, node resume. */
+#include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/format.h"
-#include "proto/clock.h"
 #include "tests/unit/cli_check.h"
 
 #include <string.h>

@@ -2,9 +2,9 @@
 /* Fence devices, events and reports as the program shows them, against a server of our own. */
 #include "tests/unit/cli_check.h"
 
+#include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/format.h"
-#include "proto/clock.h"
 
 #include <errno.h>
 #include <stdio.h>

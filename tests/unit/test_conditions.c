@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Conditions: from the daemon that raises one, through the log, to every view. */
+#include "base/condition.h"
 #include "clusterd/condition_mirror.h"
 #include "clusterd/requests/vm_xml.h"
-#include "proto/condition.h"
 #include "resource/controller/node_condition.h"
 #include "resource/state/alert.h"
 #include "setup/check/report.h"

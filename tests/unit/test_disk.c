@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sizes, background programs, and the real qemu-img. */
-#include "hypervisor/disk/qemu_img.h"
+#include "base/size.h"
 #include "hypervisor/job/job.h"
-#include "proto/size.h"
+#include "hypervisor/job/job_program.h"
+#include "storage/qemu_img.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>

@@ -265,7 +265,7 @@ Test(forecaster, runaway_memory_meets_a_limit)
 #ifdef __SANITIZE_ADDRESS__
 	cr_skip_test("there is no limit under AddressSanitizer");
 #endif
-	expect_fault("memory", "proto/base.c");
+	expect_fault("memory", "base/base.c");
 }
 
 Test(forecaster, an_endless_loop_is_killed)

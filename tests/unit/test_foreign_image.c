@@ -2,7 +2,7 @@
 /* `vm create --image` with files as people bring them: the same disk, or the cause. */
 #include "tests/unit/vm_files_box.h"
 
-#include "proto/size.h"
+#include "base/size.h"
 
 /* disk.raw has data at both ends, and its size is no whole number of a VHD's cylinders. */
 static void enter(void)

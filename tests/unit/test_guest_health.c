@@ -3,9 +3,9 @@
  * What hypervisord tells of guests from libvirt's facts and events, and what it remembers in /run.
  * Asking agents needs a libvirt: tests/e2e/test_guest_health.py.
  */
+#include "base/child.h"
 #include "hypervisor/guest/guest_health_priv.h"
 #include "hypervisor/guest/guest_marks.h"
-#include "proto/child.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Text and console output of a hostile guest. */
+#include "base/utf8.h"
 #include "hypervisor/guest/terminal_filter.h"
 #include "hypervisor/guest/text.h"
-#include "proto/utf8.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What hypervisord says about VMs: facts, the start register, libvirt's words in ours, health. */
-#include "hypervisor/running/events.h"
-#include "hypervisor/running/facts.h"
+#include "base/clock.h"
 #include "hypervisor/host/health.h"
 #include "hypervisor/job/job.h"
 #include "hypervisor/migration/migrate_hint.h"
+#include "hypervisor/running/events.h"
+#include "hypervisor/running/facts.h"
 #include "hypervisor/running/observe.h"
 #include "hypervisor/running/start_register.h"
-#include "proto/clock.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

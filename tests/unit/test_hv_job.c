@@ -3,7 +3,7 @@
  */
 #include "hypervisor/job/job.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <criterion/criterion.h>
 #include <semaphore.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "proto/base.h"
+#include "base/base.h"
 #include "proto/image.h"
 
 #include <criterion/criterion.h>

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A job's progress, and how it moves the deadline; with real child programs. */
-#include "hypervisor/disk/qemu_img.h"
+#include "base/clock.h"
+#include "base/proc_figures.h"
+#include "base/size.h"
 #include "hypervisor/job/job.h"
-#include "hypervisor/job/proc_figures.h"
-#include "proto/clock.h"
-#include "proto/size.h"
+#include "hypervisor/job/job_program.h"
+#include "storage/qemu_img.h"
 
 #include <criterion/criterion.h>
 #include <pthread.h>

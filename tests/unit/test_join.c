@@ -3,15 +3,15 @@
  * A host joins: the real client and the real server, over loopback, each with a folder instead of
  * "/". clusterd's answers are prepared.
  */
+#include "base/clock.h"
 #include "pki/files.h"
-#include "proto/clock.h"
 #include "resource/state/level.h"
 #include "setup/adoption.h"
-#include "setup/qdevice.h"
 #include "setup/corosync_conf.h"
 #include "setup/join_answer.h"
 #include "setup/join_ask.h"
 #include "setup/new_member.h"
+#include "setup/qdevice.h"
 #include "tests/unit/cli_harness.h"
 
 #include <arpa/inet.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which rules leave a VM's AppArmor profile before a merge. */
+#include "base/child.h"
 #include "hypervisor/snapshot/merge_apparmor.h"
-#include "proto/child.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* "Who else needs this file?", asked of the program vm-files about real images. */
-#include "hypervisor/disk/program.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
+#include "storage/program.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A host's name and server as a client of NFS, from the kernel's files. */
+#include "base/child.h"
 #include "hypervisor/nfs/nfs_watch.h"
-#include "proto/child.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

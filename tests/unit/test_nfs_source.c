@@ -2,7 +2,7 @@
 /* The spellings of an export. No case needs a name server. */
 #include "hypervisor/programs/nfs_source.h"
 
-#include "proto/base.h"
+#include "base/base.h"
 
 #include <criterion/criterion.h>
 

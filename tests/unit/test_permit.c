@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What hypervisord writes and libvirt's hook reads; and the hook itself, as libvirtd would call it.
  */
+#include "base/clock.h"
 #include "hypervisor/running/permit.h"
 #include "hypervisor/running/start_register.h"
-#include "proto/clock.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>

@@ -6,9 +6,9 @@
 #include "setup/site/stream.h"
 #include "setup/token.h"
 
-#include "proto/child.h"
-#include "proto/clock.h"
-#include "proto/frame_io.h"
+#include "base/child.h"
+#include "base/clock.h"
+#include "base/frame_io.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>

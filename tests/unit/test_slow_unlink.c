@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A deletion that lasts until its file system was looked at five times. */
-#include "proto/slow_unlink.h"
+#include "base/slow_unlink.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>

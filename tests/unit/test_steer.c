@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Migrations of sizes and times that no lab has: the test gives libvirt's and QEMU's answers. */
+#include "base/clock.h"
+#include "base/size.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/migration/steer.h"
-#include "proto/clock.h"
-#include "proto/size.h"
 
 #include <criterion/criterion.h>
 #include <jansson.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* storage-probe on real images and rights, in a folder that also stands in for /etc. */
-#include "hypervisor/disk/program.h"
 #include "hypervisor/programs/storage_probe.h"
 #include "hypervisor/storage/file_use.h"
+#include "storage/program.h"
 
 #include <criterion/criterion.h>
 #include <linux/capability.h>

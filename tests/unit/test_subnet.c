@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "proto/subnet.h"
+#include "base/subnet.h"
 
 #include <criterion/criterion.h>
 

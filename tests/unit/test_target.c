@@ -6,7 +6,7 @@
  */
 #include "tests/unit/target_box.h"
 
-#include "proto/clock.h"
+#include "base/clock.h"
 
 #include <pthread.h>
 #include <unistd.h>

@@ -6,7 +6,7 @@
 #include "tests/unit/target_box.h"
 
 #include "backup/target/s3_request.h"
-#include "proto/thread.h"
+#include "base/thread.h"
 
 #include <net/if.h>
 #include <netinet/in.h>

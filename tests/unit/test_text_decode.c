@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "proto/text_decode.h"
+#include "base/text_decode.h"
 
 #include <criterion/criterion.h>
 

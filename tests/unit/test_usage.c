@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sizes and unneeded files, asked of the program vm-files about real images. */
+#include "base/size.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
-#include "proto/size.h"
 #include "proto/usage.pb-c.h"
 
 #include <criterion/criterion.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Protection and what-if, from the brain's state to the command's output; the keeper and the alarm. */
+#include "base/clock.h"
 #include "clusterd/protection_alarm.h"
 #include "clusterd/protection_keeper.h"
 #include "clusterd/requests/view_protection.h"
-#include "proto/clock.h"
 #include "tests/unit/brain_rules.h"
 #include "tests/unit/forecast_child.h"
 #include "tests/unit/site_world.h"

@@ -2,11 +2,11 @@
 /* Replicas in clusterd: views, the checks that need a VM's XML, and the configuration's backup. */
 #include "tests/unit/replica_world.h"
 
+#include "base/clock.h"
 #include "cli/restore_plan.h"
 #include "clusterd/protection_keeper.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/views.h"
-#include "proto/clock.h"
 #include "resource/forecast/protection.h"
 #include "tests/unit/forecast_child.h"
 

@@ -3,9 +3,9 @@
 #ifndef HV_TESTS_VM_FILES_BOX_H
 #define HV_TESTS_VM_FILES_BOX_H
 
-#include "hypervisor/disk/program.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
+#include "storage/program.h"
 
 #include <criterion/criterion.h>
 #include <nettle/base16.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Cancels the steps that are in the way, sends those that can go, and takes VMs from the queue. */
-#include "proto/deadline.h"
+#include "base/deadline.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
 #include "resource/state/operation.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Looks at each host copy after an entry: the loss, a failover, the client's operation, alarms. */
-#include "proto/deadline.h"
+#include "base/deadline.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/state/state_fields.h"
 

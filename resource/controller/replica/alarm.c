@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The journal's lines, and so the alerts, for a copy that is behind and for a VM that waits. */
-#include "proto/deadline.h"
+#include "base/deadline.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/journal.h"

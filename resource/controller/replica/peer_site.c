@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Timers for other sites: the alarm, and the end of tokens, refusals and removed sites. */
-#include "proto/deadline.h"
+#include "base/deadline.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Carries handovers and failovers on, step by step, and ends their operations. */
-#include "proto/deadline.h"
+#include "base/deadline.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/state/journal.h"

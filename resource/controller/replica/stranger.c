@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/replica/stranger.h"
+#include "base/utf8.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
 #include "proto/tags.h"
-#include "proto/utf8.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/state/record.h"

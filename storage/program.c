@@ -1,0 +1,351 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "storage/program.h"
+
+#include "base/clock.h"
+#include "base/proc_figures.h"
+#include "base/progress_mark.h"
+#include "base/stall.h"
+#include "proto/ids.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define OUTPUT_MAX (2 * (size_t)HV_HV_FRAME_MAX) /* a message in hexadecimal */
+#define FAILED_FLUSH "qemu-img: Failed to flush "
+#define METER_MS 500
+#define METER_BYTES (4U << 20) /* more than an idle connection to Ceph reads in half an hour */
+
+/*
+ * The kernel sends PR_SET_PDEATHSIG's signal when the parent *thread* ends, and workers come and
+ * go. So each child has a thread of its own, which also reads the output and reaps the child.
+ */
+struct program {
+	atomic_int references; /* the caller and the thread */
+	char **argv;
+	int input, errors; /* files in memory */
+	int stop, ended;   /* eventfds */
+	int fd3;	   /* -1: none */
+	atomic_bool done;  /* the members below `permille` are final */
+	_Atomic uint64_t progress_us;
+	atomic_uint permille;
+	struct stall shown, moved; /* by the percentage, and by the bytes of qemu-img */
+	int status;
+	char *output, *error;
+	size_t output_len, output_max;
+};
+
+static void release(struct program *p)
+{
+	const int fds[] = {p->input, p->errors, p->stop, p->ended, p->fd3};
+
+	if (atomic_fetch_sub(&p->references, 1) > 1)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+		if (fds[i] >= 0)
+			close(fds[i]);
+	for (char **arg = p->argv; *arg; arg++)
+		free(*arg);
+	free(p->argv);
+	free(p->output);
+	free(p->error);
+	free(p);
+}
+
+static _noreturn_ void exec_child(const struct program *p, pid_t parent, int output)
+{
+	sigset_t none;
+
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || dup2(p->input, 0) < 0 ||
+	    dup2(output, 1) < 0 || dup2(p->errors, 2) < 0)
+		_exit(126);
+	if (p->fd3 >= 0 && (dup2(p->fd3, 3) < 0 || fcntl(3, F_SETFD, 0) != 0))
+		_exit(126);
+	closefrom(p->fd3 >= 0 ? 4 : 3);
+	umask(077);
+	execvp(p->argv[0], p->argv);
+	_exit(127);
+}
+
+static void note_remainder(struct program *p, struct stall *s, uint64_t left)
+{
+	if (stall_note(s, left, mono_us()))
+		atomic_store(&p->progress_us, s->progress_us);
+}
+
+/*
+ * qemu-img prints a line for each whole percent only. It goes over its images once, so each byte that it
+ * moves shrinks its remainder. The name is looked up because rbd-volume may become qemu-img.
+ */
+static void meter(struct program *p, pid_t child)
+{
+	if (proc_is_named(child, "qemu-img"))
+		note_remainder(p, &p->moved, UINT64_MAX - proc_moved_bytes(child) / METER_BYTES);
+}
+
+/* A carriage return ends a progress line, which is not kept. */
+static void take_output(struct program *p, const char *chunk, size_t len)
+{
+	p->output = hv_xrealloc(p->output, p->output_len + len + 1, 1);
+	for (size_t i = 0; i < len && p->output_len < p->output_max; i++) {
+		const char *number = chunk[i] == '\r' ? strrchr(p->output, '(') : NULL;
+
+		if (chunk[i] == '\r' && p->output_len &&
+		    p->output[p->output_len - 1] == PROGRESS_MARK) {
+			atomic_store(&p->progress_us, mono_us());
+			p->output_len--;
+		} else if (number) {
+			double percent = strtod(number + 1, NULL);
+
+			if (percent >= 0 && percent <= 100)
+				atomic_store(&p->permille, (unsigned)(percent * 10));
+			note_remainder(p, &p->shown, 1000 - atomic_load(&p->permille));
+			p->output_len = 0;
+		} else {
+			p->output[p->output_len++] = chunk[i];
+		}
+		p->output[p->output_len] = '\0';
+	}
+}
+
+static void read_output(struct program *p, pid_t child, int output)
+{
+	struct pollfd fds[] = {{.fd = output, .events = POLLIN}, {.fd = p->stop, .events = POLLIN}};
+	uint64_t metered_ms = mono_ms();
+	char chunk[4096];
+
+	for (;;) {
+		int ready = poll(fds, 2, METER_MS);
+		ssize_t n;
+
+		if (mono_ms() - metered_ms >= METER_MS) {
+			metered_ms = mono_ms();
+			meter(p, child);
+		}
+		if (ready <= 0)
+			continue;
+		if (fds[1].revents) {
+			kill(child, SIGKILL);
+			return;
+		}
+		n = read(output, chunk, sizeof(chunk));
+		if (n > 0)
+			take_output(p, chunk, (size_t)n);
+		else if (n == 0 || errno != EINTR)
+			return;
+	}
+}
+
+static char *error_text(const struct program *p)
+{
+	char text[2 * HV_TEXT_MAX];
+	ssize_t n = pread(p->errors, text, sizeof(text), 0);
+
+	while (n > 0 && text[n - 1] == '\n')
+		n--;
+	for (ssize_t i = 0; i < n; i++) /* messages quote bytes of untrusted images */
+		if (text[i] < ' ' || text[i] > '~')
+			text[i] = text[i] == '\n' ? ' ' : '?';
+	if (n > 0)
+		return hv_xstrndup(text, (size_t)n);
+	if (p->status == 127)
+		return hv_xasprintf("%s is not installed", p->argv[0]);
+	return hv_xasprintf("%s %s", p->argv[0], p->status < 0 ? "was killed" : "failed");
+}
+
+/* Returns 0, or errno if the child could not be started. */
+static int run_child(struct program *p)
+{
+	pid_t parent = getpid(), child;
+	int pipe_fds[2], status = -1, err;
+
+	if (pipe2(pipe_fds, O_CLOEXEC) != 0)
+		return errno;
+	child = fork();
+	err = child < 0 ? errno : 0;
+	if (child == 0)
+		exec_child(p, parent, pipe_fds[1]);
+	close(pipe_fds[1]);
+	if (child > 0) {
+		read_output(p, child, pipe_fds[0]);
+		if (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && WIFEXITED(status))
+			p->status = WEXITSTATUS(status);
+	}
+	close(pipe_fds[0]);
+	return err;
+}
+
+/*
+ * qemu-img exits with 0 when the flush at its end fails, and only its qcow2 driver prints a line. A
+ * later fsync() would succeed, because the kernel has reported the error already.
+ */
+static void check_flush(struct program *p)
+{
+	off_t len = lseek(p->errors, 0, SEEK_END);
+	_cleanup_free_ char *text = len > 0 ? hv_xcalloc((size_t)len, 1) : NULL;
+	_cleanup_free_ char *said = NULL;
+	ssize_t n = text ? pread(p->errors, text, (size_t)len, 0) : 0;
+
+	if (n <= 0 || !memmem(text, (size_t)n, FAILED_FLUSH, strlen(FAILED_FLUSH)))
+		return;
+	said = error_text(p);
+	p->error = hv_xasprintf("the storage has not kept the data, and may be full: %s", said);
+	p->status = HV_IO;
+}
+
+static void conclude(struct program *p, int err)
+{
+	if (err)
+		p->error = hv_xasprintf("%s cannot be started: %s", p->argv[0], strerror(err));
+	else if (p->status)
+		p->error = error_text(p);
+	else
+		check_flush(p);
+	atomic_store(&p->done, true);
+	eventfd_write(p->ended, 1);
+}
+
+static void *supervise(void *program)
+{
+	conclude(program, run_child(program));
+	release(program);
+	return NULL;
+}
+
+/* Returns 0 or errno. */
+static int open_files(struct program *p, const void *input, size_t len, int fd)
+{
+	p->fd3 = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 3);
+	p->input = memfd_create("input", MFD_CLOEXEC);
+	p->errors = memfd_create("errors", MFD_CLOEXEC);
+	p->stop = eventfd(0, EFD_CLOEXEC);
+	p->ended = eventfd(0, EFD_CLOEXEC);
+	if (p->input < 0 || p->errors < 0 || p->stop < 0 || p->ended < 0 || (fd >= 0 && p->fd3 < 0))
+		return errno;
+	return len && pwrite(p->input, input, len, 0) != (ssize_t)len ? ENOMEM : 0;
+}
+
+static struct program *start(const char *const argv[], const void *input, size_t input_len, int fd,
+			     size_t output_max)
+{
+	struct program *p = hv_xcalloc(1, sizeof(*p));
+	pthread_t thread;
+	size_t n = 0;
+	int err;
+
+	while (argv[n])
+		n++;
+	p->argv = hv_xcalloc(n + 1, sizeof(char *));
+	while (n--)
+		p->argv[n] = hv_xstrdup(argv[n]);
+	p->output = hv_xstrdup("");
+	p->output_max = output_max;
+	p->status = -1;
+	p->progress_us = mono_us();
+	p->references = 2;
+	err = open_files(p, input, input_len, fd);
+	if (!err)
+		err = pthread_create(&thread, NULL, supervise, p);
+	if (err) {
+		p->references = 1;
+		conclude(p, err);
+	} else {
+		pthread_detach(thread);
+	}
+	return p;
+}
+
+struct program *program_start(const char *const argv[], const void *input, size_t input_len)
+{
+	return start(argv, input, input_len, -1, OUTPUT_MAX);
+}
+
+struct program *program_start_with(const char *const argv[], const void *input, size_t input_len,
+				   int fd)
+{
+	return start(argv, input, input_len, fd, OUTPUT_MAX);
+}
+
+struct program *program_start_wordy(const char *const argv[], size_t output_max)
+{
+	return start(argv, NULL, 0, -1, output_max);
+}
+
+bool program_wait(struct program *p, uint32_t ms)
+{
+	struct pollfd ended = {.fd = p->ended, .events = POLLIN};
+
+	if (!atomic_load(&p->done))
+		TEMP_FAILURE_RETRY(poll(&ended, 1, (int)ms));
+	return atomic_load(&p->done);
+}
+
+uint32_t program_permille(struct program *p)
+{
+	return atomic_load(&p->permille);
+}
+
+uint64_t program_progress_us(struct program *p)
+{
+	return atomic_load(&p->progress_us);
+}
+
+void program_kill(struct program *p)
+{
+	eventfd_write(p->stop, 1);
+}
+
+void program_free(struct program *p)
+{
+	if (!p)
+		return;
+	program_kill(p);
+	program_wait(p, PROGRAM_KILL_WAIT_MS);
+	release(p);
+}
+
+void program_freep(struct program **p)
+{
+	program_free(*p);
+}
+
+const char *program_error(const struct program *p)
+{
+	return p->error;
+}
+
+const char *program_output(const struct program *p)
+{
+	return p->output;
+}
+
+int program_status(const struct program *p)
+{
+	return p->status;
+}
+
+enum hv_rc program_run(struct program *p, uint32_t ms, char **ret_why)
+{
+	enum hv_rc rc = !program_wait(p, ms) ? HV_TIMEOUT : p->error ? HV_IO : HV_OK;
+
+	if (rc == HV_TIMEOUT)
+		*ret_why = hv_xasprintf("%s took more than %u s: check the storage", p->argv[0],
+					ms / 1000);
+	else if (rc == HV_IO)
+		*ret_why = hv_xstrdup(p->error);
+	program_free(p);
+	return rc;
+}

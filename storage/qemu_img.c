@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "storage/qemu_img.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#define QEMU_IMG(...) program_start((const char *const[]){"qemu-img", __VA_ARGS__, NULL}, NULL, 0)
+
+struct program *qemu_img_create(const char *path, uint64_t bytes)
+{
+	_cleanup_free_ char *size = hv_xasprintf("%" PRIu64, bytes);
+
+	return QEMU_IMG("create", "-q", "-f", "qcow2", path, size);
+}
+
+struct program *qemu_img_create_overlay(const char *path, const char *base, const char *base_format,
+					bool subclusters)
+{
+	_cleanup_free_ char *options =
+	    subclusters ? hv_xasprintf("extended_l2=on,cluster_size=%d", SUBCLUSTERED_BYTES)
+			: hv_xstrdup("extended_l2=off");
+
+	return QEMU_IMG("create", "-q", "-f", "qcow2", "-o", options, "-b", base, "-F", base_format,
+			path);
+}
+
+/* The default cache mode of convert never flushes; "writeback" does at the end. */
+struct program *qemu_img_convert(const char *from, const char *from_format, const char *to)
+{
+	return QEMU_IMG("convert", "-p", "-t", "writeback", "-f", from_format, "-O", "qcow2", from,
+			to);
+}
+
+struct program *qemu_img_convert_at(const char *from, const char *from_format, const char *to,
+				    uint64_t bytes_per_s)
+{
+	_cleanup_free_ char *rate = hv_xasprintf("%" PRIu64, bytes_per_s);
+
+	if (!bytes_per_s)
+		return qemu_img_convert(from, from_format, to);
+	return QEMU_IMG("convert", "-p", "-r", rate, "-t", "writeback", "-f", from_format, "-O",
+			"qcow2", from, to);
+}
+
+struct program *qemu_img_measure(const char *path, const char *format)
+{
+	return QEMU_IMG("measure", "-U", "--output=json", "-f", format, "-O", "qcow2", path);
+}
+
+struct program *qemu_img_resize(const char *path, const char *format, uint64_t bytes)
+{
+	_cleanup_free_ char *size = hv_xasprintf("%" PRIu64, bytes);
+
+	return QEMU_IMG("resize", "-q", "-f", format, path, size);
+}
+
+struct program *qemu_img_commit(const char *overlay)
+{
+	return QEMU_IMG("commit", "-p", "-d", "-t", "writeback", "-f", "qcow2", overlay);
+}
+
+struct program *qemu_img_rebase(const char *overlay, const char *base, const char *base_format,
+				bool header_only)
+{
+	const char *mode = header_only ? "-u" : "-p";
+
+	if (!base)
+		return QEMU_IMG("rebase", mode, "-f", "qcow2", "-b", "", overlay);
+	return QEMU_IMG("rebase", mode, "-f", "qcow2", "-b", base, "-F", base_format, overlay);
+}
+
+static const char *text_of(const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return text ? text : "";
+}
+
+enum hv_rc qemu_img_info(const char *path, const char *format, struct disk_image *ret,
+			 char **ret_why)
+{
+	_cleanup_program_ struct program *p =
+	    QEMU_IMG("info", "-U", "--output=json", "-f", format, path);
+	json_auto_t *info = NULL;
+	const char *backing;
+
+	if (!program_wait(p, QEMU_IMG_QUICK_MS)) {
+		*ret_why = hv_xasprintf("reading %s takes too long: check the storage", path);
+		return HV_TIMEOUT;
+	}
+	info = program_error(p) ? NULL : json_loads(program_output(p), 0, NULL);
+	if (!info) {
+		*ret_why = hv_xstrdup(program_error(p) ? program_error(p)
+						       : "qemu-img info printed no JSON");
+		return HV_IO;
+	}
+	*ret = (struct disk_image){
+	    .virtual_bytes = (uint64_t)json_integer_value(json_object_get(info, "virtual-size")),
+	    .allocated_bytes = (uint64_t)json_integer_value(json_object_get(info, "actual-size")),
+	    .has_snapshots = json_array_size(json_object_get(info, "snapshots")) > 0,
+	};
+	backing = text_of(info, "full-backing-filename");
+	snprintf(ret->backing, sizeof(ret->backing), "%s",
+		 *backing ? backing : text_of(info, "backing-filename"));
+	snprintf(ret->backing_format, sizeof(ret->backing_format), "%s",
+		 text_of(info, "backing-filename-format"));
+	snprintf(ret->format, sizeof(ret->format), "%s", text_of(info, "format"));
+	return HV_OK;
+}
+
+bool qemu_img_is_overlay_of(const char *path, const char *base)
+{
+	_cleanup_free_ char *why = NULL;
+	struct disk_image image;
+
+	return qemu_img_info(path, "qcow2", &image, &why) == HV_OK &&
+	       strcmp(image.backing, base) == 0;
+}
