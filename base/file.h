@@ -1,48 +1,68 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* file.h - makes files and their names durable. False: errno has the cause. */
+/*
+ * file.h - reads, writes and replaces files as a whole, and makes them durable. Any thread.
+ *
+ * After false or NULL, errno has the cause. Each call blocks for as long as the file system does, so a
+ * daemon gives it only files of its own host.
+ */
 #ifndef HV_BASE_FILE_H
 #define HV_BASE_FILE_H
 
 #include "base/base.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
+#include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-/* A file or a folder. Some file systems cannot sync folders (EINVAL), and need not. */
-static inline bool sync_path(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	bool ok = fd >= 0 && (fsync(fd) == 0 || errno == EINVAL);
-	int cause = errno;
+/* These keep errno, and take -1 or NULL. */
+void closep(const int *fd);
+void fclosep(FILE *const *f);
+void closedirp(DIR *const *dir);
+#define _cleanup_close_ _cleanup_(closep)
+#define _cleanup_fclose_ _cleanup_(fclosep)
+#define _cleanup_closedir_ _cleanup_(closedirp)
 
-	if (fd >= 0)
-		close(fd);
-	errno = cause;
-	return ok;
-}
+bool fd_write_all(int fd, const void *data, size_t len);
+/* Fewer than `len` bytes only at the end of the file; -1: errno. */
+ssize_t fd_read_all(int fd, void *data, size_t len);
+/* The rest, malloc'ed and zero-terminated. EFBIG: more than `max` bytes. `ret_len` may be NULL. */
+char *fd_load(int fd, size_t max, size_t *ret_len);
+char *file_load(const char *path, size_t max, size_t *ret_len);
 
+enum file_flags {
+	FILE_VOLATILE = 1 << 0, /* no sync: for /run, and for what a crash may take */
+	FILE_NEW = 1 << 1,	/* EEXIST if the name is taken */
+	FILE_GROUP = 1 << 2,	/* the file must get `group` */
+};
+
+struct file_options {
+	unsigned flags;
+	mode_t mode; /* 0: 0600. The umask does not count */
+	gid_t group;
+	const struct stat
+	    *like; /* gives its owner and a regular file's mode, where that is allowed */
+};
+
+/*
+ * Atomic and durable; `options` may be NULL. The data goes through "PATH.HOST.partial", so the next
+ * attempt removes what a crash has left. One writer of a host at a time.
+ */
+bool file_replace(const char *path, const void *data, size_t len,
+		  const struct file_options *options);
+/* Renames a file or a folder, and syncs both parents. The caller has synced the data. */
+bool file_rename(const char *from, const char *to, unsigned flags);
+
+/* A file or a folder. */
+bool sync_path(const char *path);
+/* After the file was created or deleted. */
+bool sync_folder_of(const char *path);
 /*
  * Pages whose flush has failed stay in the cache, and count as written. Work that is repeated on a
  * file must not see them, or it would skip what the storage lacks.
  */
-static inline void uncache_path(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-	close(fd);
-}
-
-/* After the file was created, renamed or deleted. */
-static inline bool sync_folder_of(const char *path)
-{
-	_cleanup_free_ char *copy = hv_xstrdup(path);
-
-	return sync_path(dirname(copy));
-}
+void uncache_path(const char *path);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* text.h - texts on the heap, and lists of them. Pure. */
+/* text.h - texts on the heap, lists of them, a growing buffer, and paths as text. Pure. */
 #ifndef HV_BASE_TEXT_H
 #define HV_BASE_TEXT_H
 
@@ -10,50 +10,38 @@
 #include <string.h>
 
 /* Replaces a text with a copy. */
-static inline void text_set(char **field, const char *text)
-{
-	char *copy = hv_xstrdup(text);
-
-	free(*field);
-	*field = copy;
-}
-
+void text_set(char **field, const char *text);
 /* The same with at most HV_TEXT_MAX bytes, and with NULL for "". */
-static inline void text_set_optional(char **field, const char *text)
-{
-	char *copy = text && *text ? hv_xstrndup(text, HV_TEXT_MAX) : NULL;
-
-	free(*field);
-	*field = copy;
-}
-
+void text_set_optional(char **field, const char *text);
 /* Replaces a list with a copy. */
-static inline void texts_set(char ***list, size_t *count, char *const *from, size_t n)
-{
-	for (size_t i = 0; i < *count; i++)
-		free((*list)[i]);
-	free(*list);
-	*list = n ? hv_xcalloc(n, sizeof(char *)) : NULL;
-	for (*count = 0; *count < n; (*count)++)
-		(*list)[*count] = hv_xstrdup(from[*count]);
-}
-
-static inline bool texts_have(char *const *list, size_t count, const char *text)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(list[i], text) == 0)
-			return true;
-	return false;
-}
-
+void texts_set(char ***list, size_t *count, char *const *from, size_t n);
+bool texts_have(char *const *list, size_t count, const char *text);
 /* In small letters. The caller frees. */
-static inline char *hex_of(const void *bytes, size_t len)
-{
-	char *hex = hv_xcalloc(2 * len + 1, 1);
+char *hex_of(const void *bytes, size_t len);
 
-	for (size_t i = 0; i < len; i++)
-		snprintf(hex + 2 * i, 3, "%02x", ((const uint8_t *)bytes)[i]);
-	return hex;
-}
+bool text_starts(const char *text, const char *prefix);
+bool text_ends(const char *text, const char *suffix);
+/* The rest behind the prefix; NULL: the text begins otherwise. */
+const char *text_after(const char *text, const char *prefix);
+
+/* Begins as {0}. From the first addition on, `data` is zero-terminated. */
+struct buffer {
+	char *data;
+	size_t len, size;
+};
+void buffer_add(struct buffer *b, const void *bytes, size_t len);
+void buffer_printf(struct buffer *b, const char *fmt, ...) _printf_(2, 3);
+/* The same, after `separator` unless the buffer is empty. */
+void buffer_join(struct buffer *b, const char *separator, const char *fmt, ...) _printf_(3, 4);
+/* Never NULL. The caller frees, and the buffer is empty again. */
+char *buffer_take(struct buffer *b);
+void buffer_done(struct buffer *b);
+#define _cleanup_buffer_ _cleanup_(buffer_done)
+
+/* The part behind the last slash. */
+const char *path_base(const char *path);
+/* Malloc'ed, as dirname(3) gives it. */
+char *path_parent(const char *path);
+char *path_join(const char *folder, const char *name);
 
 #endif

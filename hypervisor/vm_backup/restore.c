@@ -189,7 +189,7 @@ static void restore_small(const struct contents *c, const Hv__VmPlan *plan, cons
 	if (firmware_is_file(file) && !dir_find(c->top, file->name))
 		return;
 	data = point_file(c, file->name);
-	file_replace(path, data.data, data.len, NULL);
+	file_put(path, data.data, data.len, NULL);
 	if (file->kind == HV__NEW_FILE__KIND__SEED && !plan->files->keeps_identity)
 		seed_renew(path, path, plan);
 }

@@ -25,7 +25,7 @@ static void extract(const struct contents *c, const char *name, const char *path
 {
 	_cleanup_bytes_ struct bytes data = point_file(c, name);
 
-	file_replace(path, data.data, data.len, NULL);
+	file_put(path, data.data, data.len, NULL);
 	give_to_qemu(path);
 }
 

@@ -73,7 +73,7 @@ static void record_write(const char *path, const Hv__Carry *carry)
 	for (size_t i = 0; i < record->n_files; i++)
 		record->files[i]->data.len = 0;
 	packed = message_pack(&record->base);
-	file_replace(path, packed.data, packed.len, NULL);
+	file_put(path, packed.data, packed.len, NULL);
 	free(packed.data);
 }
 

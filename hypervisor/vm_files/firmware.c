@@ -512,8 +512,8 @@ static void revert_shared(const char *path, ProtobufCBinaryData data)
 	struct stat st;
 
 	if (data.len)
-		file_replace(real ? real : path, data.data, data.len,
-			     stat(path, &st) == 0 ? &st : NULL);
+		file_put(real ? real : path, data.data, data.len,
+			 stat(path, &st) == 0 ? &st : NULL);
 	else if (real)
 		file_delete(real);
 }

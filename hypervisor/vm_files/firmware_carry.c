@@ -43,7 +43,7 @@ bool firmware_extract(const Hv__FirmwareState *state, const Hv__NewFile *file, c
 		const Hv__FirmwarePart *part = part_with_data(state, kind);
 
 		if (part && strcmp(file->name, names[kind]) == 0) {
-			file_replace(path, part->data.data, part->data.len, NULL);
+			file_put(path, part->data.data, part->data.len, NULL);
 			return true;
 		}
 	}

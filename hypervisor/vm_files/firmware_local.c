@@ -85,7 +85,7 @@ void firmware_set_aside(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *
 		kept = file_has(aside, bytes);
 		if (kept || (file_exists(aside) && i < ASIDE_MAX - 1))
 			continue;
-		file_replace(aside, bytes.data, bytes.len, &st);
+		file_put(aside, bytes.data, bytes.len, &st);
 		kept = true;
 	}
 	free(bytes.data);
@@ -205,7 +205,7 @@ void firmware_put_local(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *
 	mkdir(folder, 0700);
 	if (!exists && stat(folder, &st) != 0)
 		fail_errno("create", folder);
-	file_replace(path, part->data.data, part->data.len, &st);
+	file_put(path, part->data.data, part->data.len, &st);
 }
 
 void firmware_delete_local(const Hv__FirmwareFiles *files, Hv__FirmwarePart__Kind kind)

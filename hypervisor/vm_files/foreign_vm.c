@@ -324,7 +324,7 @@ static void make_nvram(const Hv__NewFile *file, const char *path)
 		    "%s holds no UEFI variables of the 4 MB firmware: give another file, or --disk "
 		    "efidisk0=none",
 		    file->source);
-	file_replace(path, variables.data, variables.len, NULL);
+	file_put(path, variables.data, variables.len, NULL);
 	free(variables.data);
 }
 

@@ -26,7 +26,7 @@ void leave_definition(const Hv__VmPlan *plan)
 	if (*plan->files->folder)
 		mkdir(plan->files->folder, 0700);
 	existed = file_exists(path);
-	file_replace(path, plan->xml, strlen(plan->xml), NULL);
+	file_put(path, plan->xml, strlen(plan->xml), NULL);
 	printf("%c%s", existed ? '=' : '+', path);
 }
 

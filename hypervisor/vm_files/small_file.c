@@ -31,7 +31,7 @@ bool small_file_write(const char *name, const void *data, size_t len, uint64_t v
 		rc = rbd_object_write(name, (ProtobufCBinaryData){len, (uint8_t *)data}, version,
 				      &why);
 	else
-		file_replace(name, data, len, NULL);
+		file_put(name, data, len, NULL);
 	if (rc != HV_OK && !(rc == HV_TRY_AGAIN && version))
 		fail(HV_IO, "%s", why);
 	return rc == HV_OK;

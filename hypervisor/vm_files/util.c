@@ -11,7 +11,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
@@ -123,11 +122,6 @@ void finish_program(struct program *p, const char *path)
 	program_free(p);
 }
 
-char *path_join(const char *folder, const char *name)
-{
-	return hv_xasprintf("%s/%s", folder, name);
-}
-
 char *path_folder(const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -228,13 +222,8 @@ int file_create(const char *path)
 
 void file_write(int fd, const char *path, const void *data, size_t len)
 {
-	for (size_t done = 0; done < len;) {
-		ssize_t n = write(fd, (const char *)data + done, len - done);
-
-		if (n < 0)
-			fail_errno("write", path);
-		done += (size_t)n;
-	}
+	if (!fd_write_all(fd, data, len))
+		fail_errno("write", path);
 }
 
 void file_finish(int fd, const char *path)
@@ -243,33 +232,12 @@ void file_finish(int fd, const char *path)
 		fail_errno("write", path);
 }
 
-/* Each host has a temporary name of its own, which its next attempt uses again. */
-void file_replace(const char *path, const void *data, size_t len, const struct stat *like)
+void file_put(const char *path, const void *data, size_t len, const struct stat *like)
 {
-	_cleanup_free_ char *folder = path_folder(path), *partial = NULL;
-	char host[HOST_NAME_MAX + 1] = "";
-	int fd, error;
-	bool ok;
-
-	gethostname(host, sizeof(host) - 1);
-	partial = hv_xasprintf("%s.%s.partial", path, host);
-	unlink(partial);
-	fd = open(partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
+	if (*path != '/')
+		fail(HV_BAD_INPUT, "'%s' is not an absolute path", path);
+	if (!file_replace(path, data, len, &(struct file_options){.like = like}))
 		fail_errno("write", path);
-	/* libvirt changes the owner again, unless dynamic_ownership is off. */
-	if (like && fchown(fd, like->st_uid, like->st_gid) == 0 && S_ISREG(like->st_mode))
-		fchmod(fd, like->st_mode & 0666);
-	errno = ENOSPC; /* the cause of a short write */
-	ok = write(fd, data, len) == (ssize_t)len && fsync(fd) == 0 && rename(partial, path) == 0;
-	error = errno;
-	close(fd);
-	if (!ok) {
-		unlink(partial);
-		errno = error;
-		fail_errno("write", path);
-	}
-	path_sync(folder);
 }
 
 void folder_clear(const char *folder)

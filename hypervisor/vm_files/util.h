@@ -8,6 +8,7 @@
 #define HV_HYPERVISOR_VM_FILES_UTIL_H
 
 #include "base/fail.h"
+#include "base/text.h"
 #include "proto/message.h"
 #include "proto/vmfiles.pb-c.h"
 #include "storage/program.h"
@@ -40,7 +41,6 @@ void finish_program(struct program *p, const char *path);
 /* Case does not count. */
 bool path_has_suffix(const char *path, const char *suffix);
 /* Texts are malloc'ed. */
-char *path_join(const char *folder, const char *name);
 char *path_folder(const char *path);
 char *random_hex(size_t digits);
 char *random_uuid(void);
@@ -59,7 +59,7 @@ void file_write(int fd, const char *path, const void *data, size_t len);
 void file_finish(int fd, const char *path);
 /* Atomic and durable. The file gets the owner of `like`, if that is not NULL. */
 struct stat;
-void file_replace(const char *path, const void *data, size_t len, const struct stat *like);
+void file_put(const char *path, const void *data, size_t len, const struct stat *like);
 /* Deletes all files in it, hidden ones too. */
 void folder_clear(const char *folder);
 void file_copy(const char *from, const char *to);

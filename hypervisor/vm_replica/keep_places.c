@@ -153,8 +153,8 @@ static void put_file(const struct keeper *k, const char *path, ProtobufCBinaryDa
 		return;
 	place_prepare(k, path);
 	if (data.len) {
-		file_replace(real ? real : path, data.data, data.len,
-			     stat(path, &st) == 0 ? &st : NULL);
+		file_put(real ? real : path, data.data, data.len,
+			 stat(path, &st) == 0 ? &st : NULL);
 	} else if (real) {
 		_cleanup_free_ char *folder = path_folder(real);
 

@@ -114,7 +114,7 @@ void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryD
 	free(now.data);
 	if (same)
 		return;
-	file_replace(file, seed.data, seed.len, NULL);
+	file_put(file, seed.data, seed.len, NULL);
 	request.file = file;
 	request.file_format = (char *)"raw";
 	request.bytes = (seed.len + 511) / 512 * 512;
