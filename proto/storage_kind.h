@@ -2,8 +2,8 @@
 /*
  * storage_kind.h - the kinds of storage. PURE.
  *
- * A row here is all that the brain and the commands know of a kind. Its verbs are a row in
- * hypervisor/programs/storage_probe.c, which runs them in a process that can be killed.
+ * A row here is all that the brain, clusterd and the commands know of a kind. They ask what a storage
+ * can do, never which kind it is. The verbs are in the kind's folder of storage/.
  */
 #ifndef HV_PROTO_STORAGE_KIND_H
 #define HV_PROTO_STORAGE_KIND_H
@@ -13,16 +13,35 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* Stored as numbers: rows are added at the end. `attached`: hosts attach it, from a source. */
+#define HV_RBD "rbd:" /* "rbd:vms" is the pool vms of Ceph. Such places sort after all others */
+
+enum storage_ability {
+	CAN_SHARE = 1 << 0, /* several hosts may see the same volumes */
+	CAN_MAKE = 1 << 1,  /* the cluster makes, grows and removes volumes */
+	CAN_FOLDERS =
+	    1 << 2, /* a VM gets a folder, and snapshots and thin clones are qcow2 overlays */
+	CAN_SNAPSHOT = 1 << 3,	  /* the storage takes snapshots itself: "VOLUME@SNAPSHOT" */
+	CAN_CLONE = 1 << 4,	  /* and makes thin clones of them */
+	CAN_TRACK = 1 << 5,	  /* and tells the changes between two of them */
+	CAN_SMALL_FILES = 1 << 6, /* firmware state, a replica's state, definitions */
+	NEEDS_MOUNT = 1 << 7,	  /* hosts attach it, from a source */
+	NEEDS_OPEN = 1 << 8, /* a volume has no path: it is "PLACE/NAME", and is opened by a verb */
+	NEEDS_KEY = 1 << 9,
+	NEEDS_UNLOCK = 1 << 10, /* a dead host's lock on a volume stays until it is broken */
+};
+#define AS_FOLDER (CAN_MAKE | CAN_FOLDERS | CAN_SMALL_FILES)
+
+/* Stored as numbers: rows are added at the end. A place that begins with `prefix` is of this kind. */
 /* clang-format off */
 #define STORAGE_KINDS(X) \
-	/*NAME    name      attached */ \
-	X(FOLDER, "folder", false) \
-	X(DEVICE, "device", false) \
-	X(POOL,   "pool",   false) \
-	X(NFS,    "nfs",    true) \
-	X(RBD,    "rbd",    false) \
-	X(LOCAL,  "local",  false)
+	/*NAME    name      title                prefix   abilities */ \
+	X(FOLDER, "folder", "a folder",          "",      CAN_SHARE | AS_FOLDER) \
+	X(DEVICE, "device", "a block device",    "/dev/", CAN_SHARE) \
+	X(POOL,   "pool",   "a pool of libvirt", HV_POOL, CAN_SHARE) \
+	X(NFS,    "nfs",    "NFS",               "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT) \
+	X(RBD,    "rbd",    "Ceph",              HV_RBD,  CAN_SHARE | CAN_MAKE | CAN_SNAPSHOT | CAN_CLONE | CAN_TRACK | \
+	                                                  CAN_SMALL_FILES | NEEDS_OPEN | NEEDS_KEY | NEEDS_UNLOCK) \
+	X(LOCAL,  "local",  "a local storage",   "",      AS_FOLDER)
 /* clang-format on */
 
 enum storage_kind {
@@ -31,8 +50,6 @@ enum storage_kind {
 #undef X
 	    STORAGE_KIND_COUNT
 };
-
-#define HV_RBD "rbd:" /* "rbd:vms" is the pool vms of Ceph. Such places sort after all others */
 
 /* Stands for the marker of a storage that shows itself without one. */
 #define STORAGE_NO_MARKER 1
@@ -44,44 +61,18 @@ enum storage_kind {
 /* Beside the bits of VmAdd.media_places, which an earlier release has left 0. */
 #define MEDIA_PLACES_KNOWN (1U << HV_MAX_VM_STORAGE)
 
-static inline const char *storage_kind_name(enum storage_kind kind)
-{
-#define X(NAME, name, attached) name,
-	static const char *const names[] = {STORAGE_KINDS(X)};
-#undef X
-
-	return kind < STORAGE_KIND_COUNT ? names[kind] : "?";
-}
-
-static inline bool storage_kind_attached(enum storage_kind kind)
-{
-#define X(NAME, name, attached) attached,
-	static const bool rows[] = {STORAGE_KINDS(X)};
-#undef X
-
-	return kind < STORAGE_KIND_COUNT && rows[kind];
-}
-
+const char *storage_kind_name(enum storage_kind kind);
+/* For sentences: "the disk is on TITLE". */
+const char *storage_kind_title(enum storage_kind kind);
 /* STORAGE_KIND_COUNT: there is none of that name. */
-static inline enum storage_kind storage_kind_find(const char *name)
-{
-	enum storage_kind kind = STORAGE_KIND_FOLDER;
+enum storage_kind storage_kind_find(const char *name);
+/* The kind of a place or a volume by its name alone. Only a storage's record tells NFS and LOCAL. */
+enum storage_kind storage_kind_at(const char *place);
 
-	while (kind < STORAGE_KIND_COUNT && strcmp(storage_kind_name(kind), name) != 0)
-		kind++;
-	return kind;
-}
-
-/* The kind of a place that the hosts have without the cluster's help. */
-static inline enum storage_kind storage_kind_at(const char *place)
-{
-	if (strncmp(place, HV_POOL, strlen(HV_POOL)) == 0)
-		return STORAGE_KIND_POOL;
-	if (strncmp(place, HV_RBD, strlen(HV_RBD)) == 0)
-		return STORAGE_KIND_RBD;
-	return strncmp(place, "/dev/", strlen("/dev/")) == 0 ? STORAGE_KIND_DEVICE
-							     : STORAGE_KIND_FOLDER;
-}
+/* Has the kind all these abilities? */
+bool storage_kind_has(enum storage_kind kind, unsigned abilities);
+/* The same for storage_kind_at(), so not for CAN_SHARE and NEEDS_MOUNT. */
+bool storage_at_has(const char *place, unsigned abilities);
 
 /* Is the path `folder`, or below it? "" contains every path. */
 static inline bool storage_lies_in(const char *path, const char *folder)

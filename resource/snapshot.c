@@ -217,11 +217,11 @@ static const char *get_alert(struct cluster *c, struct record_reader *r, struct 
 static const char *get_storage(struct cluster *c, struct record_reader *r, struct record_bytes in)
 {
 	struct storage *s = hv_xcalloc(1, sizeof(*s));
-	bool good =
-	    !record_get(r, &record_storage, in, s) && hv_name_valid(s->name) &&
-	    storage_place_valid(s->place) &&
-	    (s->source == NULL) ==
-		(s->kind == STORAGE_KIND_RBD ? s->automatic : !storage_kind_attached(s->kind));
+	bool good = !record_get(r, &record_storage, in, s) && hv_name_valid(s->name) &&
+		    storage_place_valid(s->place) &&
+		    (s->source == NULL) == (s->kind == STORAGE_KIND_RBD
+						? s->automatic
+						: !storage_kind_has(s->kind, NEEDS_MOUNT));
 
 	for (size_t i = 0; good && i < s->n_sights; i++)
 		good = node_get(c, s->sights[i].node) &&

@@ -355,7 +355,7 @@ static void set_storage(struct place *p, const Hv__StorageAdd *storage)
 	if (storage ? p->source && p->kind == kind && strcmp(p->source, storage->source) == 0
 		    : !p->source)
 		return;
-	if (p->source && p->kind != kind && storage_kind_attached(p->kind))
+	if (p->source && p->kind != kind && storage_kind_has(p->kind, NEEDS_MOUNT))
 		p->to_detach = storage_kind_name(p->kind);
 	free(p->source);
 	p->source = storage ? hv_xstrdup(storage->source) : NULL;

@@ -24,7 +24,7 @@ struct answer answer_no_more_storages(void)
 
 static bool is_folder(enum storage_kind kind)
 {
-	return storage_kind_attached(kind) || kind == STORAGE_KIND_LOCAL;
+	return storage_kind_has(kind, NEEDS_MOUNT) || kind == STORAGE_KIND_LOCAL;
 }
 
 static bool place_valid(const char *place, enum storage_kind kind)
@@ -95,7 +95,7 @@ static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
 		    "a storage needs the full path of a %s below /, without '..' and of at "
 		    "most %u bytes",
 		    is_folder(kind) ? "folder" : "folder or device", HV_PATH_MAX);
-	if (storage_kind_attached(kind) ? !source_valid(cmd->source) : *cmd->source != '\0')
+	if (storage_kind_has(kind, NEEDS_MOUNT) ? !source_valid(cmd->source) : *cmd->source != '\0')
 		return answer_no(HV_BAD_INPUT, HELP,
 				 "an NFS export is given as SERVER:/PATH, such as nas:/vms");
 	return check_hosts(c, cmd);

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "proto/storage_kind.h"
+
+#include "base/text.h"
+
+static const struct {
+	const char *name, *title, *prefix;
+	unsigned abilities;
+} rows[] = {
+#define X(NAME, ...) {__VA_ARGS__},
+    STORAGE_KINDS(X)
+#undef X
+};
+
+const char *storage_kind_name(enum storage_kind kind)
+{
+	return kind < STORAGE_KIND_COUNT ? rows[kind].name : "?";
+}
+
+const char *storage_kind_title(enum storage_kind kind)
+{
+	return kind < STORAGE_KIND_COUNT ? rows[kind].title : "an unknown storage";
+}
+
+enum storage_kind storage_kind_find(const char *name)
+{
+	enum storage_kind kind = STORAGE_KIND_FOLDER;
+
+	while (kind < STORAGE_KIND_COUNT && strcmp(rows[kind].name, name) != 0)
+		kind++;
+	return kind;
+}
+
+enum storage_kind storage_kind_at(const char *place)
+{
+	for (enum storage_kind kind = STORAGE_KIND_FOLDER; kind < STORAGE_KIND_COUNT; kind++)
+		if (*rows[kind].prefix && text_starts(place, rows[kind].prefix))
+			return kind;
+	return STORAGE_KIND_FOLDER;
+}
+
+bool storage_kind_has(enum storage_kind kind, unsigned abilities)
+{
+	return kind < STORAGE_KIND_COUNT && (rows[kind].abilities & abilities) == abilities;
+}
+
+bool storage_at_has(const char *place, unsigned abilities)
+{
+	return storage_kind_has(storage_kind_at(place), abilities);
+}
