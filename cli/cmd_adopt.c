@@ -84,7 +84,7 @@ static enum hv_rc check_rivals(struct adopting *a)
 		if (a->conf.nodes[i].id == id)
 			host = a->conf.nodes[i].name;
 	return cli_fail(a->cli, HV_REFUSED,
-			"doc/setup/by-hand.md says how to stop it while the VMs keep running",
+			"doc/reference/by-hand.md says how to stop it while the VMs keep running",
 			"%s runs on %s and may start and stop VMs, too" UNCHANGED, rival, host);
 }
 
@@ -105,7 +105,7 @@ static enum hv_rc check_keys(struct adopting *a)
 		if (access(uses.at[i].ca, F_OK) == 0)
 			return cli_fail(a->cli, HV_REFUSED,
 					"move libvirt's certificates and keys away; or keep them, "
-					"and follow doc/setup/by-hand.md from step 3",
+					"and follow doc/reference/by-hand.md from step 3",
 					"libvirt has certificates already (%s), which would be "
 					"replaced" UNCHANGED,
 					uses.at[i].ca);
@@ -138,7 +138,7 @@ static enum hv_rc choose_watchdog(struct adopting *a)
 
 	if (!obstacle)
 		return setup_choose_watchdog(a->cli, &a->m);
-	cli_note(a->cli, "no watchdog is used: %s (doc/setup/by-hand.md)", obstacle);
+	cli_note(a->cli, "no watchdog is used: %s (doc/reference/by-hand.md)", obstacle);
 	return HV_OK;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * restore_plan.h - compares a backup with a cluster, and decides what `restore` does
- * (doc/operate/backup.md). No I/O.
+ * (doc/reference/backups.md). No I/O.
  *
  * Only what is missing is added, each object by one command. So a restore that was interrupted can
  * be repeated.

@@ -30,13 +30,13 @@ enum hv_rc setup_allowed(struct cli *cli)
 				"only root can set up a host");
 	if (access("/run/systemd/system", F_OK) != 0)
 		return cli_fail(
-		    cli, HV_REFUSED, "doc/setup/by-hand.md says how to do it by hand",
+		    cli, HV_REFUSED, "doc/reference/by-hand.md says how to do it by hand",
 		    "systemd does not run here, and corosync, libvirtd and clusterd are "
 		    "started by it");
 	if (!host_rival(&name, &unit))
 		return HV_OK;
 	hint = hv_xasprintf("systemctl disable --now %s, if nothing here needs it. That may stop "
-			    "its VMs: see doc/setup/by-hand.md",
+			    "its VMs: see doc/reference/by-hand.md",
 			    unit);
 	return cli_fail(cli, HV_REFUSED, hint,
 			"%s is set up on this host and may start and stop VMs, too; nothing was "

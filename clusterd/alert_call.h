@@ -3,7 +3,7 @@
  * alert_call.h - one call of an alert program, as a child process that the main loop watches.
  *
  * The program gets the alert in HVCLUSTER_* variables and as JSON on standard input
- * (doc/operate/monitoring.md). Exit status 0 means delivered.
+ * (doc/reference/monitoring.md). Exit status 0 means delivered.
  */
 #ifndef HV_CLUSTERD_ALERT_CALL_H
 #define HV_CLUSTERD_ALERT_CALL_H

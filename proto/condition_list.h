@@ -5,7 +5,7 @@
  *
  * status, check, protection, what-if, metrics, alerts and the Cockpit page follow from the row. A
  * host reports the whole row, so a release that lacks the row still shows it, and a new row needs
- * no gate. doc/operate/monitoring.md lists each code.
+ * no gate. doc/reference/monitoring.md lists each code.
  *
  *   code        scripts match on it: never renamed or used again
  *   severity    warning or error

@@ -11,7 +11,7 @@
  *
  *   asked of   ANY_NODE: also of one that is not part of the active cluster; its answer is marked
  *              as stale. ACTIVE_NODE: any other refuses.
- *   role       the least that may ask (doc/setup/access.md). A view for VIEWER shows no secret, and
+ *   role       the least that may ask (doc/reference/access.md). A view for VIEWER shows no secret, and
  *              starts no program. The role for a known kind of QUERY is in proto/query_kind.h.
  */
 #ifndef HV_PROTO_REQUEST_LIST_H

@@ -3,7 +3,7 @@
  * cluster_metrics.h - the metrics of the whole cluster, which every active host reports alike.
  *
  * Only the series of disks, backups and replicas grow with the VMs. Every state has a series, also at 0,
- * because a series that vanishes breaks alerts. doc/operate/monitoring.md lists the names, which are
+ * because a series that vanishes breaks alerts. doc/reference/monitoring.md lists the names, which are
  * never changed.
  */
 #ifndef HV_CLI_METRICS_CLUSTER_METRICS_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * policy.h - decides the next balloon size of each guest with dynamic memory. doc/operate/memory.md
+ * policy.h - decides the next balloon size of each guest with dynamic memory. doc/reference/guests.md
  * has the rules with their numbers.
  *
  * Pure. A guest's *minimum* is the memory that it uses plus a small reserve, its *goal* has room

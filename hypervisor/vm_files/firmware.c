@@ -370,13 +370,13 @@ void firmware_start(const Hv__FirmwareJob *job)
 		dprintf(
 		    STDOUT_FILENO,
 		    "the VM starts with blank UEFI settings: %s was that of a former VM of this "
-		    "name, and is set aside (doc/operate/vms.md says how to get it back)",
+		    "name, and is set aside (doc/reference/vms.md says how to get it back)",
 		    k.files->nvram);
 	else if (stale)
 		dprintf(
 		    STDOUT_FILENO,
 		    "the VM may have started with older or blank %s: the latest are on %s, which "
-		    "will set them aside (doc/operate/vms.md says how to get them back)",
+		    "will set them aside (doc/reference/vms.md says how to get them back)",
 		    firmware_words(k.files), job->last_host);
 	/* Also without a part: a folder that takes no copy is noticed now. */
 	k.changed = k.used = true;

@@ -28,7 +28,7 @@
 
 #define FIRMWARE_KINDS 3
 
-/* ---- firmware_state.c: the file, which HACKING.md describes */
+/* ---- firmware_state.c: the file, which doc/internals/formats.md describes */
 /*
  * `path` may name an object (small_file.h). A file in KEPT_SPARE_FOLDER stands in for it until its pool keeps
  * files (storage/rbd/pools.h). NULL: there is no such file.

@@ -76,7 +76,7 @@ void seed_write(const char *path, const Hv__VmPlan *plan, const char *user_data)
 /* Copies a seed with the plan's instance id and host name. The paths may be the same. */
 void seed_renew(const char *from, const char *to, const Hv__VmPlan *plan);
 
-/* ---- export.c and import.c. HACKING.md describes the format. */
+/* ---- export.c and import.c. doc/internals/formats.md describes the format. */
 #define EXPORT_FORMAT 2
 #define EXPORT_MANIFEST "hvcluster-vm.json"
 #define EXPORT_XML "domain.xml"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The keeper's stored state, which HACKING.md describes, and the ages in it. */
+/* The keeper's stored state, which doc/internals/formats.md describes, and the ages in it. */
 #include "hypervisor/vm_replica/keep.h"
 
 #include "base/clock.h"

@@ -3,7 +3,7 @@
  * outage.h - decides when an outage of a VM begins and ends, and whether it is planned.
  *
  * PURE. Fills the downtime ledger (resource/state/downtime.h); no decision about a VM depends on
- * it. doc/operate/monitoring.md has the rules.
+ * it. doc/reference/monitoring.md has the rules.
  */
 #ifndef HV_RESOURCE_CONTROLLER_OUTAGE_H
 #define HV_RESOURCE_CONTROLLER_OUTAGE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * rule.h - what each kind of rule means for one VM: where it may not be, where it is better, when
- * it may start, when it must not run. doc/operate/placement.md says the same with examples.
+ * it may start, when it must not run. doc/guide/placement.md says the same with examples.
  *
  *     nodes     hard: only there. Among them those of the highest priority that are available come
  *               first. Not hard: rather there; elsewhere when none of them is available.

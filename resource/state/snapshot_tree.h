@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * snapshot_tree.h - a VM's snapshots, and the files that hold them (doc/operate/snapshots.md).
+ * snapshot_tree.h - a VM's snapshots, and the files that hold them (doc/reference/snapshots.md).
  *
  * PURE. A snapshot names one image for each disk, which is never written again: the guest writes to
  * an overlay of it. Snapshots and files are kept apart. Deleting a snapshot only takes it off the

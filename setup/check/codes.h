@@ -2,7 +2,7 @@
 /*
  * codes.h - the findings of `hvcluster check`: code, severity, and what the finding means for VMs.
  *
- * Scripts match on the codes: none is renamed or used again. doc/setup/check.md lists each.
+ * Scripts match on the codes: none is renamed or used again. doc/reference/check.md lists each.
  */
 #ifndef HV_SETUP_CHECK_CODES_H
 #define HV_SETUP_CHECK_CODES_H

@@ -134,8 +134,8 @@ class Reader:
 
 
 def by_hand(lab, words=None):
-    """A cluster as doc/setup/by-hand.md makes it, without its fence devices, and with the lab's token."""
-    reader = Reader(lab, "doc/setup/by-hand.md", {"10.0.0.": "10.77.0.", "token: 1000": f"token: {lab.token_ms}", **(words or {})})
+    """A cluster as doc/reference/by-hand.md makes it, without its fence devices, and with the lab's token."""
+    reader = Reader(lab, "doc/reference/by-hand.md", {"10.0.0.": "10.77.0.", "token: 1000": f"token: {lab.token_ms}", **(words or {})})
     reader.write("/etc/corosync/corosync.conf", *lab.hosts)
     for block in ("corosync", "certificates", "services"):
         reader.type(block)

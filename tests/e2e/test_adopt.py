@@ -60,7 +60,7 @@ def test_two_hosts_with_a_running_vm(lab):
     lab.exec("host2", "virsh", "create", xml)
     before = must_stay(lab, PAIR)
     assert_refused(lab, "host2", "on host1.example.org first")
-    Reader(lab, "doc/setup/by-hand.md", {}).type("adopt")
+    Reader(lab, "doc/reference/by-hand.md", {}).type("adopt")
     cluster = take_over(lab, xml)
     assert must_stay(lab, PAIR) == before
     cluster.run("vm", "migrate", "web1", "--to", "host1.example.org", "--wait")

@@ -105,7 +105,7 @@ def test_a_restored_site_starts_no_vm_of_the_other_and_replicates_again(sites):
     assert "nor is the VM" in steps["replica of vm db"]
     assert east.run("restore", FILE, "db", check=False).returncode == 4
 
-    # The way back of doc/operate/backup.md, with the command that the plan has named.
+    # The way back of doc/reference/replicas.md, with the command that the plan has named.
     east.run("vm", "start", "web", "--wait")
     west.run("site", "remove", "east", "--force")
     sites.pair()

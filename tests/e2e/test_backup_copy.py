@@ -17,7 +17,7 @@ JOB = "backups job add nightly web1 --schedule 2099-01-01 --keep-last 1 --copy-t
 
 
 def by_the_manual(name, **words):
-    script = re.search(rf"<!-- tested: {name} -->\n\n((?:    .*\n)+)", (TOP / "doc/operate/backups.md").read_text())[1]
+    script = re.search(rf"<!-- tested: {name} -->\n\n((?:    .*\n)+)", "".join(p.read_text() for p in TOP.glob("doc/*/backups.md")))[1]
     for there, here in words.items():
         script = script.replace(f"/srv/{there}", here)
     return script

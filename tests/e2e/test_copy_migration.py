@@ -1,4 +1,4 @@
-"""A migration to the host of the VM's copy sends only what that lacks (doc/operate/host-replica.md)."""
+"""A migration to the host of the VM's copy sends only what that lacks (doc/guide/replicas.md)."""
 
 import json
 import random

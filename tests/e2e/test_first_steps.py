@@ -64,7 +64,7 @@ def test_a_first_cluster_without_shared_storage(lab):
     prepare_for_create(lab)
     install(lab, *lab.hosts)
     use_lab_watchdog(lab, *lab.hosts)
-    Reader(lab, "doc/operate/local-disks.md", {"10.0.0.": "10.77.0.", "--memory 1G": "--memory 256M"}).type("first cluster")
+    Reader(lab, "doc/guide/storage.md", {"10.0.0.": "10.77.0.", "--memory 1G": "--memory 256M"}).type("first cluster")
     cluster = Cluster(lab)
     assert [storage["kind"] for storage in cluster.json("storage", "list")["storages"]] == ["local"]
     repeated = lab.exec("host1", "hvcluster", "init", "lab", "--local", "--yes", check=False)
@@ -89,7 +89,7 @@ def test_the_manuals_new_vm(lab):
     for host in lab.hosts:
         cluster.wait_node(host, "online")
     prepare_for_create(lab)
-    Reader(lab, "doc/operate/vms.md", {"--memory 1G": "--memory 256M"}).type("new vm")
+    Reader(lab, "doc/guide/vms.md", {"--memory 1G": "--memory 256M"}).type("new vm")
     assert "boot 1, BIOS, 20480 MiB" in login_screen(lab, "web2")
     cluster.run("disk", "add", "web2", "1G", timeout=120)
     for command in ("snapshot-create web2 warm --with-memory", "migrate web2", "snapshot-revert web2 warm", "save web2",
@@ -102,7 +102,7 @@ def test_the_manuals_new_vm(lab):
 
 
 def test_setup_by_hand(lab):
-    """doc/setup/by-hand.md, from the first step to the last."""
+    """doc/reference/by-hand.md, from the first step to the last."""
     guest(lab, "web1")
     install(lab, *lab.hosts)
     cluster = by_hand(lab)
@@ -110,7 +110,7 @@ def test_setup_by_hand(lab):
     for host in lab.hosts:
         lab.exec("host1", "sh", "-c", f"umask 077; cat >/root/bmc{host[-1]}", stdin=secret)
     # What the lab's BMCs want, and real ones do not.
-    reader = Reader(lab, "doc/setup/by-hand.md", {"10.9.0.": "10.77.1.10", "lanplus=1": "lanplus=1 -o cipher=3 -o power_wait=0"})
+    reader = Reader(lab, "doc/reference/by-hand.md", {"10.9.0.": "10.77.1.10", "lanplus=1": "lanplus=1 -o cipher=3 -o power_wait=0"})
     reader.type("fencing")
     reader.type("vm")
     wait_until(lambda: not cluster.status()["warnings"], 40, "nothing is left to be mended")

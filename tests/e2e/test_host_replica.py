@@ -1,4 +1,4 @@
-"""VMs on local storage with a copy on another host (doc/operate/host-replica.md)."""
+"""VMs on local storage with a copy on another host (doc/guide/replicas.md)."""
 
 import re
 import shlex
@@ -118,7 +118,7 @@ def local_recorder(lab, cluster):
 def test_the_manuals_vm_loses_no_record_older_than_is_said(lab, cluster):
     guest = local_recorder(lab, cluster)
     boot = guest.listen(cluster).boot
-    manual = re.findall(r"^    host1# hvcluster (.*)", (TOP / "doc/operate/host-replica.md").read_text(), re.M)
+    manual = re.findall(r"^    host1# hvcluster (.*)", (TOP / "doc/guide/replicas.md").read_text(), re.M)
     *setup, discard = (shlex.split(line, comments=True) for line in manual)
     for words in setup:
         cluster.run(*words)

@@ -23,7 +23,7 @@ def prometheus(lab):
 def assert_names_agree(text):
     """The manual has every metric, and the rules and the dashboard use no other."""
     names = set(re.findall(r"# TYPE hvcluster_(\w+)", text)) | {"quorum_device_voting"}  # the lab has no witness
-    assert names <= set(re.findall(r"`(\w+)`", (MONITORING.parent / "doc/operate/monitoring.md").read_text()))
+    assert names <= set(re.findall(r"`(\w+)`", (MONITORING.parent / "doc/reference/monitoring.md").read_text()))
     for file in ("alerts.yml", "dashboard.json"):
         assert set(re.findall(r"hvcluster_(\w+)", (MONITORING / file).read_text())) <= names
 

@@ -1,4 +1,4 @@
-"""Live migrations of large and of busy guests, and their network (doc/operate/migration.md)."""
+"""Live migrations of large and of busy guests, and their network (doc/reference/migration.md)."""
 
 import json
 import re

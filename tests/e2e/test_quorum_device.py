@@ -1,4 +1,4 @@
-"""A witness is added and removed under running VMs (doc/setup/two-hosts.md). host3 runs corosync-qnetd."""
+"""A witness is added and removed under running VMs (doc/guide/fencing.md). host3 runs corosync-qnetd."""
 
 import pytest
 
@@ -32,7 +32,7 @@ def make_pair(lab, watchdog=False):
 
 
 def manual(lab):
-    return Reader(lab, "doc/setup/two-hosts.md", {"10.0.0.": "10.77.0."})
+    return Reader(lab, "doc/guide/fencing.md", {"10.0.0.": "10.77.0."})
 
 
 def assert_not_added(cluster, words, *arguments):

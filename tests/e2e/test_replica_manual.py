@@ -1,4 +1,4 @@
-"""The first steps of doc/operate/replica.md, typed at two sites."""
+"""The first steps of doc/guide/replicas.md, typed at two sites."""
 
 import re
 
@@ -12,7 +12,7 @@ from machines import Reader
 def test_from_two_clusters_to_a_test_failover(sites):
     at = {"hamburg": sites.east, "berlin": sites.west}
     sites.east.add_tiny("web1")
-    reader = Reader(None, "doc/operate/replica.md", {})
+    reader = Reader(None, "doc/guide/replicas.md", {})
     commands = reader.commands("replica")
     assert len(commands) <= 5
     tested = False

@@ -33,7 +33,7 @@ def two_hosts(lab, witness):
     cluster.run("join", cluster.json("token")["token"], "--yes", host="host2", timeout=300)
     if witness:
         cluster.run("quorum", "device", "add", "10.77.0.3", check=False)  # writes the request that the next line needs
-        Reader(lab, "doc/setup/two-hosts.md", {"10.0.0.": "10.77.0."}).type("without ssh")
+        Reader(lab, "doc/guide/fencing.md", {"10.0.0.": "10.77.0."}).type("without ssh")
     else:
         cluster.protect()
     return Site(lab, cluster, pair)

@@ -42,7 +42,7 @@ def test_a_storage_that_hangs_on_one_host(lab, cluster):
 def test_a_storage_that_is_gone_on_one_host(lab, cluster):
     """It answers with errors: who needs it is told to leave; what cannot stays, whole; nobody is fenced.
 
-    QEMU cannot flush what it has open there, so that its migration fails (doc/operate/storage.md).
+    QEMU cannot flush what it has open there, so that its migration fails (doc/reference/storage.md).
     """
     wanted = names(2)
     guests_on_extra(lab, cluster, wanted)

@@ -40,7 +40,7 @@ def away_from(lab, cluster, vm):
 
 def by_the_manual(backups, point, folder):
     """The disk vda, by the manual's commands for restic alone."""
-    script = re.search(r"<!-- tested: restic -->\n\n((?:    .*\n)+)", (TOP / "doc/operate/backups.md").read_text())[1]
+    script = re.search(r"<!-- tested: restic -->\n\n((?:    .*\n)+)", (TOP / "doc/reference/backups.md").read_text())[1]
     script = script.replace("/srv/backup/UUID", str(backups.folder / point["uuid"])).replace("3fa81c07", point["id"])
     subprocess.run(["bash", "-euo", "pipefail", "-c", script], cwd=folder, check=True, timeout=PATIENCE,
                    env={"RESTIC_PASSWORD": PASSWORD, "RESTIC_CACHE_DIR": str(folder), "PATH": "/usr/bin"})

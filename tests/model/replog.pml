@@ -2,7 +2,7 @@
 /*
  * replog.pml - the replicated log's view change and commit (quorum/), for spin.
  *
- * doc/internals/protocol.md, "The model", says which rule of the code each part stands for and what is left
+ * doc/internals/protocol.md, "The model", says which code it stands for and what is left
  * out. tests/model/run checks it, and checks that it fails with one rule taken out (NO_...).
  *
  * One process; each turn of its loop is one event of one node, so spin tries every order of events.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The list of configured nodes changes: one at a time, the highest, and only while all of them are
- * members (doc/operate/hosts.md). Every node hears of it at a time of its own.
+ * members (doc/reference/hosts.md). Every node hears of it at a time of its own.
  */
 #include "tests/sim/faults.h"
 

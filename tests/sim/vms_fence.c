@@ -244,7 +244,7 @@ void vms_fence_effect(struct sim *s, struct host *h, struct call *call)
 		    sim_host(s, call->victim)->powers;
 		return;
 	}
-	/* doc/setup/fencing.md: nobody misses a host that is shot by mistake as it boots. */
+	/* doc/reference/fencing.md: nobody misses a host that is shot by mistake as it boots. */
 	if (!victim || (d->wired && !(call->flags & OP_F_POWER_ON) && !works(victim)))
 		return;
 	if (call->flags & OP_F_POWER_ON) {
