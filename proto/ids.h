@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ids.h - id types and every maximum, each with its reason.
+ * ids.h - id types, and the maxima that several folders share.
  *
  * A limit that is reached is an answer (HV_LIMIT, HV_TOO_LARGE), never a crash and never silent.
  */

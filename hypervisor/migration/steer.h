@@ -61,7 +61,7 @@ enum steer_fallback {
 	FALLBACK_SINGLE,  /* one connection in place of parallel ones */
 	FALLBACK_NETWORK, /* corosync's link in place of the migration network */
 };
-/* What to try after the call to `address` has ended with libvirt's `error`. Pure. */
+/* The next attempt after the call to `address` has ended with libvirt's `error`. Pure. */
 enum steer_fallback steer_fallback(const struct steering *s, const char *error,
 				   const char *address);
 

@@ -4,11 +4,12 @@
  *
  * PURE, and the same in every release: hosts of two releases compute it together.
  *
- *     a host speaks the former level           the upgrade waits for it. A host that is off keeps
- * the level that it spoke last all configured hosts speak a higher one  the trial: for a day each
- * host may go back to the former release, which ends the trial the day is over, or 'upgrade finish'
- * the cluster's level rises to the lowest that is spoken; a daemon of a lower level takes part no
- * more
+ * 1. While a host speaks the former level, the upgrade waits for it. A host that is off keeps the
+ *    level that it spoke last.
+ * 2. When all configured hosts speak a higher one, the trial begins. For a day each host may go back
+ *    to the former release, which ends the trial.
+ * 3. After that day, or 'upgrade finish', the cluster's level rises to the lowest that is spoken. A
+ *    daemon of a lower level takes part no more.
  *
  * A new cluster has the level of its first members at once, and so has one that comes from level 1,
  * whose release never takes part in a group with later ones (quorum/cpg_link.c).
