@@ -378,8 +378,6 @@ Test(cloud_init, files_of_users_in_every_encoding)
 						"UTF-16BE", "UTF-32", "LATIN1"};
 	static const char *const line_ends[] = {"\n", "\r\n", "\r"};
 
-	if (access(INPUTS, F_OK) != 0)
-		cr_skip_test("there is no " INPUTS);
 	for (const struct sample *s = samples; s < samples + ARRAY_SIZE(samples); s++) {
 		_cleanup_free_ char *path = hv_xasprintf(INPUTS "/%s", s->file);
 		FILE *f = fopen(path, "r");
