@@ -73,6 +73,15 @@ def release_build(name: str) -> Test:
     return Test(name, Pool.BUILD, (*tool[kind], commit))
 
 
+def inputs(path: str) -> tuple[str, ...]:
+    """Of a test of `make check`; none if it is not deterministic. passes.py tells which unit tests are."""
+    known = {"tests/unit/": (f"{SANITIZED}/{path}",),
+             "tests/fuzz/": (f"{SANITIZED}/{path}", "tests/fuzz/seeds"),
+             "tests/sim/": (f"{SANITIZED}/tests/sim/hvsim", path, "tests/scenarios"),
+             "tests/compat/": (f"{SANITIZED}/tests/compat/opens", "tests/compat")}
+    return next(((*files, "tests/unit/with-limit") for folder, files in known.items() if path.startswith(folder)), ())
+
+
 def programs() -> list[Test]:
     """The tests of `make check`."""
     output("tests/build", SANITIZED, *CONFIGURE[SANITIZED], env={"MAKE_GOAL": "Makefile"})
@@ -81,7 +90,8 @@ def programs() -> list[Test]:
         program = f"../{path}" if (TOP / path).exists() else path
         # The runner's own limit follows the usual time, and comes first.
         found.append(Test(path.removeprefix("tests/"), Pool.PROGRAM, ("../tests/unit/with-limit", program), True, ("build/unit-tests",),
-                          SANITIZED, {"srcdir": "..", "TEST_LIMIT": "86400"} | (SHORT_STACKS if path.startswith(DETERMINISTIC) else {})))
+                          SANITIZED, {"srcdir": "..", "TEST_LIMIT": "86400"} | (SHORT_STACKS if path.startswith(DETERMINISTIC) else {}),
+                          inputs=inputs(path)))
     seeds = next(test for test in found if test.name == "sim/seeds")
     return [*(test for test in found if test is not seeds), replace(seeds, env=seeds.env | {"SEEDS_DIVISOR": "4"}),
             replace(seeds, name="sim/seeds-of-each-mode", pool=Pool.IDLE, short=False)]
@@ -89,14 +99,14 @@ def programs() -> list[Test]:
 
 def simulator() -> list[Test]:
     seeds = [Test(f"sim/seeds-{first}..{last}", Pool.IDLE, ("tests/sim/hvsim", "run", "--seeds", f"{first}..{last}"), last <= SHORT_SEEDS,
-                  (BUILD_OF[SANITIZED],), SANITIZED, SHORT_STACKS)
+                  (BUILD_OF[SANITIZED],), SANITIZED, SHORT_STACKS, inputs=(f"{SANITIZED}/tests/sim/hvsim",))
              for first in SEEDS[::SEEDS_A_TEST] for last in [first + SEEDS_A_TEST - 1]]
     mutants = [Test(f"mutants/{path.stem}", Pool.IDLE, ("../tests/mutants/hunt", "--jobs", "1", *names), False,
-                    ("build/mutants",), ORDINARY)
+                    ("build/mutants",), ORDINARY, inputs=(f"{ORDINARY}/tests/sim/hvsim-mutants", "tests/mutants"))
                for path in sorted((TOP / "tests/mutants").glob("*.list"))
                for names in [re.findall(r"^mutant (\S+)", path.read_text(), re.M)]]
     days = [Test(f"sim/days-{numbers}", Pool.IDLE, ("tests/sim/hvsim", "run", "--days", "60", "--seeds", numbers), short,
-                 (BUILD_OF[ORDINARY],), ORDINARY)
+                 (BUILD_OF[ORDINARY],), ORDINARY, inputs=(f"{ORDINARY}/tests/sim/hvsim",))
             for numbers, short in (("1..2", True), ("3..200", False))]
     return seeds + days + mutants
 
@@ -107,7 +117,7 @@ def others() -> list[Test]:
     # Two runs of make lint in one folder would remove each other's distdir.
     lint = replace(changed, name="lint/all", short=False, needs=(changed.name,), env={"LINT_ALL": "1"})
     fuzz = Test("fuzz/libfuzzer", Pool.IDLE, ("../tests/fuzz/fuzzers", "run", "10000"), False, ("build/fuzzers",), ORDINARY)
-    model = [Test("model/" + re.sub(r"\W+", "-", name), Pool.IDLE, ("tests/model/run", name))
+    model = [Test("model/" + re.sub(r"\W+", "-", name), Pool.IDLE, ("tests/model/run", name), inputs=("tests/model",))
              for name in output("tests/model/run", "--list").splitlines()]
     bench = [Test(f"bench/{name}", Pool.ALONE, ("tests/bench/run", "--short", ORDINARY, name), False, ("build/benchmarks",))
              for name in output("tests/bench/run", "--list").split()]

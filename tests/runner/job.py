@@ -20,6 +20,7 @@ class Pool(Enum):
 
 class Outcome(str, Enum):
     PASSED = "passed"
+    UNCHANGED = "unchanged"  # passed earlier, with the same program and inputs
     FLAKY = "flaky"         # ran into a time-out, then passed alone
     SKIPPED = "skipped"
     TIMED_OUT = "timed out"
@@ -42,6 +43,7 @@ class Test:
     folder: str = "."
     env: dict[str, str] = field(default_factory=dict, compare=False)
     batch: str = ""                 # end-to-end tests with the same word can share a lab
+    inputs: tuple[str, ...] = ()    # of a deterministic test: its program, and all files and folders that it reads
 
     @property
     def part(self) -> str:

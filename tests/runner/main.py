@@ -5,6 +5,7 @@ and one end-to-end test of each feature. Labs of hosts need root; without it the
 import argparse
 import fcntl
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -17,7 +18,7 @@ import catalog
 import choice
 import history
 from job import RESULTS, TOP, Outcome, Pool, Result, Test
-from schedule import Run
+from schedule import PASSES, Run
 
 LOG_LINES = 120
 
@@ -30,6 +31,7 @@ def options() -> argparse.Namespace:
     which.add_argument("--share", type=int, metavar="N", help="ten minutes of the tests that only --all runs; N goes round")
     parser.add_argument("-k", action="append", default=[], metavar="WORD", dest="words",
                         help="the tests with WORD in their name, of both levels; may be repeated")
+    parser.add_argument("--again", action="store_true", help="also run deterministic tests that have passed and are unchanged")
     parser.add_argument("--list", action="store_true", help="name the chosen tests with their usual seconds, and run none")
     parser.add_argument("--labs", type=int, choices=range(1, 33), metavar="N", default=min(2 * cores(), 16),
                         help="labs of hosts at a time (default: %(default)s)")
@@ -140,6 +142,8 @@ def main() -> int:
         return 0
     if any(not test.short and test.part != "build" for test in tests):
         install("model", "extra", *(["files"] if any(test.name == "build/appliance" for test in tests) else []))
+    if args.again:
+        shutil.rmtree(RESULTS / PASSES, ignore_errors=True)
     run(tests, seconds, results, args.labs)
     summary(tests, results, time.monotonic() - began)
     return int(any(results[test.name].outcome.bad for test in tests))

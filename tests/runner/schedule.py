@@ -9,10 +9,12 @@ from pathlib import Path
 
 from choice import batches, longest_first
 from job import Outcome, Pool, Result, Test
+from passes import Passes
 from process import Process
 
 # The least limit of a test; a long one has five times its usual time. Idle tests may wait long for a processor.
 LIMIT_SECONDS = {Pool.BUILD: 1800, Pool.PROGRAM: 900, Pool.LAB: 600, Pool.IDLE: 7200, Pool.ALONE: 600}
+PASSES = "passes"
 
 
 @dataclass
@@ -26,6 +28,9 @@ class Run:
     limits: dict[Pool, int] = field(default_factory=LIMIT_SECONDS.copy)
     results: dict[str, Result] = field(default_factory=dict)
     running: list[Process] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self.passes = Passes(self.logs / PASSES)
 
     def run(self) -> None:
         ordered = longest_first(batches(self.tests, self.seconds), self.seconds)
@@ -77,6 +82,9 @@ class Run:
             return True
         if sum(process.tests[0].pool == pool for process in self.running) >= self.width[pool]:
             return False
+        if self.passes.holds(batch[0]):
+            self.end(batch[0], Result(Outcome.UNCHANGED))
+            return True
         taken = {process.lab for process in self.running}
         lab = next(name for number in itertools.count() if (name := f"{self.lab}{number:02}") not in taken)
         limit = max(self.limits[pool], *(5 * self.seconds[test.name] for test in batch))
@@ -89,6 +97,8 @@ class Run:
             result = replace(first, outcome=Outcome.FLAKY, seconds=result.seconds)
         elif first and result.outcome == Outcome.SKIPPED:
             result = first
+        if result.outcome == Outcome.PASSED:
+            self.passes.keep(test)
         self.results[test.name] = result
         self.tell(test, result)
 
