@@ -2,9 +2,12 @@
 /* Rows of command_rows.h: events, alerts, operations, settings, certificates and debugging. */
 /* clang-format off */
 COMMAND("", "events", "", "the latest events, oldest first",
-	NULL, 0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES, OPT_EVENTS_VM, OPT_EVENTS_NODE, OPT_EVENTS_SINCE), SENDS_REQUEST(EVENTS), cmd_events)
+	"The cluster keeps the latest 1024 events. --vm and --node also work for a VM or host that was removed.",
+	0, 0, OPTIONS(SHOWS, OPT_FOLLOW, OPT_LINES, OPT_EVENTS_VM, OPT_EVENTS_NODE, OPT_EVENTS_SINCE), SENDS_REQUEST(EVENTS), cmd_events)
 COMMAND("report", "failover", "[N]", "the phases of a failover with their times (default: the latest)",
-	NULL, 0, 1, OPTIONS(SHOWS, OPT_ALL_FAILOVERS), SENDS_REQUEST(REPORT_FAILOVER), cmd_report_failover)
+	"Times are seconds after corosync has reported the loss. The own share of hvcluster is the time until the\n"
+	"first or last VM ran, without the fencing and libvirt's work. The latest 16 failovers are kept.",
+	0, 1, OPTIONS(SHOWS, OPT_ALL_FAILOVERS), SENDS_REQUEST(REPORT_FAILOVER), cmd_report_failover)
 COMMAND("report", "availability", "[VM]", "planned and unplanned downtime of each VM in a period",
 	"Dates are in local time. November alone:\n\n"
 	"  hvcluster report availability --since 2026-11 --until 2026-12",
@@ -20,34 +23,43 @@ LIST("alert", "list", "", "the alert programs, and what each has delivered",
 	"PROGRAM=name|ON=nodes|SENDER=sender|>WAITING=waiting|>DELIVERED=delivered|>DROPPED=dropped|PROBLEM=!problem",
 	"No host has an alert program; see 'hvcluster alert list --help'.")
 COMMAND("alert", "test", "", "send a test alert, and wait for each program's result",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test)
+	"The command waits up to 70 s, and fails if a program fails.",
+	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ALERT_TEST), cmd_alert_test)
 
 COMMAND("op", "list", "", "the operations in progress",
-	NULL, 0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list)
+	"--all adds the latest 20 that have ended, without their steps and without fence tests that have passed.",
+	0, 0, OPTIONS(SHOWS, OPT_ALL_OPS), SENDS_REQUEST(STATUS), cmd_op_list)
 COMMAND("op", "show", "ID", "one operation; with --wait until it has ended",
-	NULL, 1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show)
+	"The cluster keeps the results of at most 256 operations that have ended.",
+	1, 1, OPTIONS(ACTS), SENDS_REQUEST(OP), cmd_op_show)
 COMMAND("op", "cancel", "ID", "cancel an operation; what it has done so far stays",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(OP_CANCEL), cmd_op_cancel)
 
 COMMAND("", "set", "KEY VALUE", "change a setting of the cluster",
+	"All values are checked first, and then set in their order.\n"
 	"KEY=VALUE works, too, also for several settings. An empty value means the default. 'hvcluster settings'\n"
 	"shows what they are now. KEY is one of:", 1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS), SENDS_COMMAND(SETTING_SET), cmd_set)
 LIST("", "settings", "[KEY]", "the settings, and what they mean",
 	NULL, 0, 1, OPTIONS(SHOWS), SETTINGS, "SETTING=key|>VALUE=*value|>DEFAULT=-preset|MEANING=help", "No settings.")
 COMMAND("", "backup", "FILE", "save the cluster's configuration: VMs, rules, settings, fence devices",
 	"The file shows one moment of the running cluster. It holds passwords, so only root can read it. The\n"
-	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.",
+	"disks of VMs are not in it: see 'hvcluster vm backup' and 'hvcluster backups'.\n\n"
+	"The keys of --json are vms, rules, settings, fence_devices, backup_targets, backup_jobs, stale,\n"
+	"omitted_sites and omitted_replicas. The last two count what a restore does not bring back.",
 	1, 1, OPTIONS(SHOWS, OPT_OVERWRITE, OPT_STALE), SENDS_REQUEST(SNAPSHOT), cmd_backup)
 COMMAND("", "restore", "FILE [VM...]", "add from a backup what the cluster lacks, or only these VMs",
 	"Shows what it is going to do, and asks once. Nothing is removed or replaced, so the command can be\n"
 	"repeated. VMs come back stopped, unless a host runs them already or --start is given. After the loss\n"
-	"of all hosts, first make the cluster again with 'init' and 'join'.",
+	"of all hosts, first make the cluster again with 'init' and 'join'.\n\n"
+	"Named VMs come with their rules and their places in backup jobs. The exit status is 4 if something was\n"
+	"skipped. The keys of --json are wall_ms and steps (action, object, remark).",
 	1, CLI_ARGS_MAX - 1, OPTIONS(SHOWS, OPT_YES, OPT_DRY_RUN, OPT_START, OPT_OLD_HOSTS_OFF, OPT_SAME_FENCING,
 		OPT_FROM_CLUSTER),
 	SENDS_COMMAND(VM_ADD), cmd_restore)
 COMMAND("pki", "init", "[CLUSTER]", "make the cluster's CA, which signs the hosts' certificates",
 	"In /etc/hvcluster/pki, or the folder in HVCLUSTER_PKI_DIR. Do this once, on one host or on another\n"
-	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.",
+	"machine. Keep ca-key.pem safe: whoever has it can add a host to the cluster.\n"
+	"That key is needed only for new certificates. The pki commands need no clusterd.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_init)
 COMMAND("pki", "issue", "HOST [NAME,...]", "make or renew a host's certificate",
 	"HOST is the host's name; NAMEs are further host names and addresses that it is reached by. Those\n"
@@ -55,21 +67,28 @@ COMMAND("pki", "issue", "HOST [NAME,...]", "make or renew a host's certificate",
 	"over a safe connection, and run 'hvcluster pki install' there.",
 	1, 2, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_issue)
 COMMAND("pki", "install", "[FOLDER]", "install this host's certificate for libvirt and QEMU",
-	"FOLDER is what 'pki issue' made (default: the one of this host beside the CA).",
+	"FOLDER is what 'pki issue' made (default: the one of this host beside the CA).\n"
+	"The files go to /etc/pki/CA, /etc/pki/libvirt and /etc/pki/qemu, or where libvirtd.conf and qemu.conf say. A\n"
+	"certificate that other hosts would refuse is not installed.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_install)
 COMMAND("pki", "show", "", "this host's certificates, and whether other hosts would accept them",
-	NULL, 0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show)
+	"The exit status is 4 if other hosts would not accept them.",
+	0, 0, OPTIONS(SHOWS), LOCAL_ROOT, cmd_pki_show)
 COMMAND("", "replay", "[FILE]", "what the cluster decided, entry by entry, and why",
 	"FILE is a history that clusterd kept (DIR/history of its state directory, or one file of it),\n"
 	"or the one of a debug bundle. It runs through the same code that decided then, on any machine.\n"
 	"The last line compares the digest of the state with the recorded one: if they differ, this program\n"
-	"decides differently. Nothing is changed, and clusterd may run. --json: one line for each decision.",
+	"decides differently. Nothing is changed, and clusterd may run. --json: one line for each decision.\n"
+	"Its keys are index, wall_ms, what, object and text. The last line has end (index, entries, digest, recorded,\n"
+	"equal, differs_at), where equal is null if secrets were removed. The exit status is not 0 if the digests\n"
+	"differ.",
 	0, 1, OPTIONS(SHOWS, OPT_LOCAL, OPT_UNTIL), LOCAL_ROOT, cmd_replay)
 COMMAND("debug", "bundle", "[FILE]", "collect what a bug report needs, without secrets",
 	"FILE ends with .tar.zst or .tar.gz; without it, one is named after the host and the time. It holds\n"
 	"clusterd's history for 'hvcluster replay', its logs and blackbox, what it says of the cluster,\n"
 	"corosync's configuration without keys, and versions. Passwords are taken out of the history, and\n"
-	"then each is looked for in every file.",
+	"then each is looked for in every file.\n"
+	"The README in the archive says what was found, and what is missing.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle)
 COMMAND("", "help", "[COMMAND]", "explain a command",
 	NULL, 0, 3, NULL, ANY_USER, cmd_help)

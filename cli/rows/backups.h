@@ -5,7 +5,9 @@ COMMAND("backups", "status", "[VM]", "each VM's last good backup, its jobs, and 
 	NULL, 0, 1, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_STATUS), cmd_backups_status)
 COMMAND("backups", "list", "[VM]", "the points to which VMs can be restored",
 	"The list is read from the targets, so it also has VMs that the cluster does not have. VM is a name or a UUID.\n"
-	"SIZE is that of the disks, and STORED what the point has added to the target.",
+	"SIZE is that of the disks, and STORED what the point has added to the target.\n"
+	"Other commands take a point's id, or its beginning. The exit status is 1 if a target or a repository cannot\n"
+	"be read; the others are still listed.",
 	0, 1, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_list)
 COMMAND("backups", "files", "VM [PATH]", "list a folder of a guest as it was at a point",
 	"Needs the package guestfish. Without an operating system, or with several, each file system is a folder, such\n"
@@ -22,14 +24,16 @@ COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
 	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify)
 COMMAND("backups", "test", "VM [POINT]", "boot a point without network, until its agent answers",
 	"Without POINT the newest undamaged one is booted. The VM itself is not touched, and may run meanwhile.\n"
-	"The result is shown by 'hvcluster backups status VM'.",
+	"The result is shown by 'hvcluster backups status VM'.\n"
+	"All that the guest writes is thrown away.",
 	1, 2, OPTIONS(OPT_JSON, OPT_WAIT, OPT_BOOT_TIMEOUT, OPT_TARGET, OPT_SCREENSHOT, OPT_OVERWRITE),
 	SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_test)
 COMMAND("backups", "screenshot", "VM [FILE]", "save the screen of a VM's latest test boot",
 	"FILE is VM.png by default; '-' is standard output.",
 	1, 2, OPTIONS(OPT_JSON, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_TEST), cmd_backups_screenshot)
 COMMAND("backups", "pin", "VM POINT NOTE", "keep a point, whatever its job's retention says",
-	NULL, 3, 3, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_pin)
+	"'backups forget' does not delete a pinned point either.",
+	3, 3, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_pin)
 COMMAND("backups", "unpin", "VM POINT", "let retention delete a point again",
 	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_unpin)
 DESTROYS("backups", "forget", "VM POINT", "delete a point, and the data that no other point needs",
@@ -40,22 +44,27 @@ COMMAND("backups", "copy", "VM [POINT]", "copy a VM's points to a second target"
 	"  hvcluster backups copy web1 --to cloud --wait",
 	1, 2, OPTIONS(ACTS, OPT_TO_TARGET, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_copy)
 COMMAND("backups", "configurations", "", "the cluster's configurations that jobs have stored on the targets",
-	NULL, 0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_configurations)
+	"The keys of --json are those of 'backups list'.",
+	0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_LIST), cmd_backups_configurations)
 COMMAND("backups", "configuration", "FILE [POINT]", "write a stored configuration to a file, for 'hvcluster restore'",
-	"Without POINT the newest is taken. The file is that of 'hvcluster backup', and holds passwords.",
+	"Without POINT the newest is taken. The file is that of 'hvcluster backup', and holds passwords.\n"
+	"POINT is needed if several clusters have stored theirs. The keys of --json are those of 'backup'.",
 	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_CONFIGURATION), cmd_backups_configuration)
 COMMAND("backups", "jobs", "", "the backup jobs, and when they run next",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
 COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and delete old points",
 	"A job of that name is replaced. A calendar without a time zone is in this host's. A point stays if any --keep\n"
-	"option keeps it; without them all stay. Pinned points and the newest undamaged one always stay.\n\n"
+	"option keeps it; without them all stay. Pinned points and the newest undamaged one always stay.\n"
+	"All points also stay if each --keep option is 0.\n\n"
 	"  hvcluster backups job add nightly --all --schedule 02:30 --keep-daily 7 --keep-weekly 4 --verify-days 30\n"
 	"  hvcluster backups job add hourly --tag db --schedule hourly --keep-last 24",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_ANY_TAGS, OPT_KEEP_LAST, OPT_KEEP_DAILY, OPT_KEEP_WEEKLY,
 		OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT, OPT_COPY_TO),
 	SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add)
 COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
-	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run)
+	"With --wait the exit status is 1 if a VM was not backed up or copied, or the configuration was not stored. A\n"
+	"point with a warning counts as made, and the warning goes to standard error.",
+	1, 1, OPTIONS(ACTS), SENDS_COMMAND(BACKUP_JOB_RUN), cmd_backups_job_run)
 COMMAND("backups", "job remove", "JOB", "remove a job; its points stay",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_REMOVE), cmd_backups_job_remove)
 COMMAND("backups", "targets", "", "the places where backups are kept",
@@ -64,10 +73,15 @@ COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of 
 	"LOCATION is a folder that all hosts share, a storage by its name (its folder 'backups' is used), or a bucket.\n"
 	"A new target gets a random password, which is shown once: keep it outside the cluster. A location that has\n"
 	"backups needs its password. Adding the same NAME and LOCATION again changes the options that are given.\n\n"
+	"A folder's parent must exist. A bucket is s3:https://HOST/BUCKET[/PREFIX]. If both files are '-', the\n"
+	"password is the first line of standard input. --parallel counts backups and copies separately.\n\n"
+	"Further keys of --json, also beside an error, are password (empty unless it is new), created and\n"
+	"storage_warning. A new password then also goes to standard error.\n\n"
 	"  hvcluster backups target add nas /srv/backup\n"
 	"  hvcluster backups target add cloud s3:https://s3.example.org/lab --key-id ID --secret-key-file /root/key",
 	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE),
 	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add)
 DESTROYS("backups", "target remove", "TARGET", "forget a target and its password; no backup is deleted",
-	NULL, 1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target)
+	"If the target is added again, its points count as another cluster's, and retention leaves them alone.",
+	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target)
 /* clang-format on */

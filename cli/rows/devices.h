@@ -2,11 +2,13 @@
 /* Rows of command_rows.h: a VM's disks, interfaces and CD drives. */
 /* clang-format off */
 COMMAND("disk", "list", "VM", "a VM's disks and drives, with their sizes",
-	"SIZE is what the guest sees. USED is what the disk's file and all files below it take on storage.",
+	"SIZE is what the guest sees. USED is what the disk's file and all files below it take on storage.\n"
+	"That includes a base which other disks share. Both are left out if the storage does not answer within 2 s.",
 	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(DISK_LIST), cmd_disk_list)
 COMMAND("disk", "add", "VM SIZE [SETTING=VALUE]...", "create an empty disk, and attach it",
 	"SIZE has a unit: 40G. The qcow2 file lies beside the VM's first disk, or at file=PATH. The other\n"
-	"settings are those of 'disk set'. With storage=NAME it is in that storage; on Ceph it is an image.",
+	"settings are those of 'disk set'. With storage=NAME it is in that storage; on Ceph it is an image.\n"
+	"A VM whose first disk is on Ceph gets an image there by default. PATH is not checked on the other hosts.",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
 COMMAND("disk", "attach", "VM FILE [SETTING=VALUE]...", "attach an existing image or block device",
 	"Settings: format=qcow2 or raw, where the name does not tell it; readonly=on; those of 'disk set'.\n"
@@ -14,7 +16,8 @@ COMMAND("disk", "attach", "VM FILE [SETTING=VALUE]...", "attach an existing imag
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_device_add)
 COMMAND("disk", "set", "VM DISK SETTING=VALUE...", "limit a disk, or change its bus",
 	"iops=500 limits requests a second, throughput=100M bytes a second. 'unlimited' removes a limit.\n"
-	"bus=virtio, sata or scsi moves the disk of a stopped VM, and may give it another name.",
+	"bus=virtio, sata or scsi moves the disk of a stopped VM, and may give it another name.\n"
+	"That VM must have no snapshots.",
 	3, CLI_ARGS_MAX, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_device_change)
 COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
 	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize)

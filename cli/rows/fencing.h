@@ -4,7 +4,9 @@
 COMMAND("fence", "add", "[NODE] DEVICE", "add a device that powers a host off",
 	"AGENT is a fence agent (see 'ls /usr/sbin/fence_*' and its man page); its options are given\n"
 	"with -o. Passwords are read from a file or from standard input, because every user can see a\n"
-	"command line. All devices of a level are used, one after the other; the next level when one fails.\n\n"
+	"command line. All devices of a level are used, one after the other; the next level when one fails.\n"
+	"The keys of -o are those of the agent's standard input, and --map sets its option plug. The levels of a host\n"
+	"go from 1 to 8.\n\n"
 	"  hvcluster fence add host1 ipmi --agent fence_ipmilan -o ip=10.0.9.1 -o username=admin \\\n"
 	"      -o lanplus=1 --secret-file password=/root/bmc1\n"
 	"  hvcluster fence test host1\n\n"
@@ -38,11 +40,14 @@ COMMAND("fence", "test", "[NODE [DEVICE]]", "ask a fence device for the host's p
 	0, 2, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_ALL), SENDS_COMMAND(FENCE_TEST), cmd_fence_test)
 COMMAND("fence", "confirm", "NODE", "confirm that a lost host is off, when no device can prove it",
 	"The cluster then starts the host's VMs elsewhere at once. If the host is not off, they run\n"
-	"twice and destroy their disks. Look at the machine itself: its power LED, its cable.",
+	"twice and destroy their disks. Look at the machine itself: its power LED, its cable.\n"
+	"The host's name must be typed on a terminal, unless --yes is given.",
 	1, 1, OPTIONS(OPT_JSON, OPT_YES), SENDS_COMMAND(FENCE_CONFIRM), cmd_fence_confirm)
 
 COMMAND("fence", "node", "NODE", "switch a host off now, whether it works or not",
-	"Its VMs are started elsewhere when it is proven off.",
+	"Its VMs are started elsewhere when it is proven off.\n"
+	"The command needs --yes, a fence device, and another host to run it. The limit of fence_window_s does not\n"
+	"hold it back.",
 	1, 1, OPTIONS(ACTS, OPT_YES), SENDS_COMMAND(NODE_FENCE), cmd_fence_node)
 
 COMMAND("", "quorum", "", "the votes, how many more hosts may be lost, and what each loss would mean",
@@ -50,12 +55,14 @@ COMMAND("", "quorum", "", "the votes, how many more hosts may be lost, and what 
 COMMAND("quorum", "device", "add|remove [HOST]", "add or remove a witness, which breaks ties between two hosts",
 	"HOST is a machine outside of the cluster with the package corosync-qnetd; the cluster's hosts need\n"
 	"corosync-qdevice. 'add' logs in there once by ssh to get a certificate: as root, or as USER@HOST with\n"
-	"sudo. All hosts must be online. VMs keep running, and a change that fails is undone.",
+	"sudo. All hosts must be online. VMs keep running, and a change that fails is undone.\n"
+	"'add' needs an even number of hosts. 'remove' also works while the witness is down.",
 	1, 2, OPTIONS(ACTS, OPT_CERTIFICATE), SENDS_COMMAND(QUORUM_DEVICE), cmd_quorum_device)
 COMMAND("quorum", "force", "", "go on without a quorum, when the missing hosts are gone for good",
 	"For when most of the hosts are destroyed, or one of two that were both down. Run it on a host\n"
 	"that is left. It asks for the name of each missing host: you confirm that it is off and stays\n"
 	"off. If one of them still runs, VMs run twice and destroy their disks. Refused while the\n"
-	"cluster has a quorum, or a majority may still be at work.",
+	"cluster has a quorum, or a majority may still be at work.\n"
+	"A script gives --yes, and names exactly the missing hosts with --off.",
 	0, 0, OPTIONS(OPT_JSON, OPT_YES, OPT_OFF), SENDS_REQUEST(QUORUM_FORCE), cmd_quorum_force)
 /* clang-format on */

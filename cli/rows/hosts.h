@@ -2,42 +2,60 @@
 /* Rows of command_rows.h: the overview, making a cluster, and its hosts. */
 /* clang-format off */
 COMMAND("", "status", "", "the cluster on one screen: who is there, what needs attention",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status)
+	"A host can be fenced if its watchdog is a proof, or if all devices of one level have answered the latest\n"
+	"test from some host that is online.",
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_status)
 COMMAND("", "top", "[NODE]", "CPU, memory, disk and network of each host and VM",
 	"Live on a terminal ('q' quits), once otherwise. A CPU figure of 100% is all processors of the host or VM;\n"
-	"rates are bytes a second. 'vm show' and 'node show' have the last hour of every figure.",
+	"rates are bytes a second. 'vm show' and 'node show' have the last hour of every figure.\n"
+	"The screen is renewed every 2 s. The keys c, m, d, n and v order the VMs as --sort does.",
 	0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_SORT, OPT_ONCE, OPT_HOSTS), SENDS_QUERY(STATS), cmd_top)
 COMMAND("", "metrics", "", "the cluster's state in Prometheus' text format",
 	"Prints 'hvcluster_up 0' if clusterd does not answer. On hosts with prometheus-node-exporter,\n"
-	"hvcluster-metrics.timer writes the metrics for its textfile collector every 15 s.",
+	"hvcluster-metrics.timer writes the metrics for its textfile collector every 15 s.\n"
+	"The exit status is 0 also without clusterd. A host without quorum reports only about itself. All users can\n"
+	"read the file of --output.",
 	0, 0, OPTIONS(OPT_OUTPUT), SENDS_REQUEST(STATUS), cmd_metrics)
 COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, from each host to each",
 	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
-	"is tested, or each PATH instead. The exit status is 1 if there are errors.",
+	"is tested, or each PATH instead. The exit status is 1 if there are errors.\n"
+	"Warnings alone give 0. A PATH is a folder, a block device, or libvirt's pool:NAME.",
 	0, CLI_ARGS_MAX, OPTIONS(OPT_JSON, OPT_HTML), SENDS_REQUEST(CHECK), cmd_check)
 
 COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster",
 	"Says what it is going to do, and asks once. A cluster of one host works; the others join it. After a\n"
 	"failure or a crash the same command goes on. A host with another cluster on it is left as it is.\n"
-	"To take over an existing corosync cluster, run 'hvcluster init --adopt' on each of its hosts.",
+	"To take over an existing corosync cluster, run 'hvcluster init --adopt' on each of its hosts.\n"
+	"The command writes /etc/corosync/corosync.conf, makes keys and certificates, installs libvirt's hook, opens\n"
+	"libvirt's port for migrations, and starts corosync and clusterd. VMs on the host keep running.\n\n"
+	"--local uses /var/lib/libvirt/images. If it is interrupted once the cluster runs, finish with 'storage add\n"
+	"--local' and 'set vm_folder'.\n\n"
+	"The keys of --json are cluster, node, address and token. With --adopt, pending lists the hosts that are not\n"
+	"adopted yet.",
 	0, 1, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_ADOPT, OPT_INIT_LOCAL), LOCAL_ROOT, cmd_init)
 COMMAND("", "token", "", "print the command with which one more host joins the cluster",
 	"The token in it is for one host and for an hour. Any host of the cluster can make one, and any can answer\n"
-	"the host that joins.",
+	"the host that joins.\n"
+	"--valid allows up to 7 days. The keys of --json are address, token and valid_s.",
 	0, 0, OPTIONS(SHOWS, OPT_VALID), SENDS_COMMAND(TOKEN_ADD), cmd_token)
 COMMAND("", "join", "[ADDRESS] TOKEN", "make this host a member of a cluster that exists",
 	"'hvcluster token', on a host of the cluster, prints the whole command. With '-' for TOKEN it is read from\n"
 	"standard input. Says what it is going to do, and asks once. After a failure or a crash the same command\n"
-	"goes on; what the cluster refuses is undone.",
+	"goes on; what the cluster refuses is undone.\n"
+	"Nothing changes before the token, name, addresses, release and clock are checked. The host's private key\n"
+	"never leaves it. The keys of --json are cluster, node and address.",
 	1, 2, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG), LOCAL_ROOT, cmd_join)
 
 COMMAND("node", "list", "", "the hosts",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_node_list)
+	"The coordinator has a star. A host that was taken out of corosync.conf is listed until it is off, has no VM\n"
+	"and no fence device, and no rule needs it.",
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STATUS), cmd_node_list)
 COMMAND("node", "show", "NODE", "one host: its VMs, its fence devices, and its latest events",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(NODE_SHOW), cmd_node_show)
 COMMAND("node", "drain", "NODE", "move every VM off a host by live migration, and keep the host empty",
 	"The host stays a member of the cluster; it may be rebooted or repaired when the drain is\n"
-	"done. With --wait the command shows the progress and what holds the drain.",
+	"done. With --wait the command shows the progress and what holds the drain.\n"
+	"The exit status is then 1 if a guest has died meanwhile. With --dry-run it is 4 if a VM could not leave.",
 	1, 1, OPTIONS(ACTS, OPT_DRY_RUN), SENDS_COMMAND(NODE_DRAIN), cmd_node_drain)
 COMMAND("node", "resume", "NODE", "let a drained host hold VMs again",
 	"VMs that the drain has moved go back, live, unless they were moved by hand meanwhile or the\n"
@@ -51,7 +69,8 @@ NODE_ASK("release", "let a host out of quarantine: it may hold VMs again",
 COMMAND("node", "shutdown", "NODE", "announce that a host will be powered off, and wait until that is safe",
 	"Its VMs are shut down and started elsewhere, leave live, or wait for the host: see the setting\n"
 	"node_shutdown. The host is not fenced for going down. Without --execute, power it off yourself\n"
-	"when the command has ended.",
+	"when the command has ended.\n"
+	"--execute works only on NODE itself.",
 	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT, OPT_EXECUTE, OPT_CANCEL), SENDS_COMMAND(NODE_SHUTDOWN), cmd_node_shutdown)
 COMMAND("node", "reboot", "NODE", "announce that a host will be rebooted, and wait until that is safe",
 	"As 'node shutdown'; with node_shutdown=conditional its VMs are shut down and wait for it, up to\n"
@@ -61,12 +80,17 @@ COMMAND("node", "remove", "NODE", "take a host out of the cluster for good",
 	"Its VMs leave by live migration. Then it loses its vote, clusterd and corosync stop there, and every\n"
 	"other host gets a corosync.conf without it. A host that is lost must be proven off before. Run this\n"
 	"command on another host. 'hvcluster node list' shows how far it is, and 'hvcluster node resume' calls\n"
-	"it off while VMs leave.",
+	"it off while VMs leave.\n"
+	"A VM that cannot leave ends the removal, too. The new corosync.conf is made from that of the host where you\n"
+	"run the command. The removed host's fence devices are forgotten. A host that is no longer in corosync.conf\n"
+	"is only forgotten.",
 	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_REMOVE), cmd_node_remove)
 COMMAND("node", "replace", "OLD [ADDRESS] TOKEN", "make this new machine a member in the place of a host that is off",
 	"Run it on the new machine, with ADDRESS and TOKEN from 'hvcluster token'. OLD must be proven off. The new\n"
 	"machine may have OLD's name and addresses, and takes its place in rules. OLD's BMC is dropped; its other\n"
-	"fence devices are offered. After a failure or a crash the same command goes on.",
+	"fence devices are offered. After a failure or a crash the same command goes on.\n"
+	"A device that is kept counts once it has reported the new host as on. VMs that a drain has moved off OLD\n"
+	"return to the new host.",
 	2, 3, OPTIONS(OPT_JSON, OPT_YES, OPT_ADDRESS, OPT_LINK2, OPT_WATCHDOG, OPT_FENCE_DEVICES),
 	LOCAL_ROOT, cmd_node_replace)
 COMMAND("node", "set", "NODE address=IP|link2=IP", "change a host's address while its VMs run",

@@ -4,7 +4,9 @@
 COMMAND("", "disarm", "", "fence, start, stop and move nothing until 'hvcluster arm'",
 	"For work on the network, the storage or the fence devices. The cluster goes on watching the VMs. A\n"
 	"host that is lost meanwhile is fenced when the cluster is armed. With --ignore you may start, stop\n"
-	"and move VMs by hand; when the cluster is armed, it takes them over where they are.",
+	"and move VMs by hand; when the cluster is armed, it takes them over where they are.\n"
+	"Work in progress is finished. 'vm start' and 'vm stop' are kept until the cluster is armed, and other\n"
+	"requests about VMs are refused.",
 	0, 0, OPTIONS(SHOWS, OPT_IGNORE), SENDS_COMMAND(ARM), cmd_disarm)
 COMMAND("", "arm", "", "let the cluster act again",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_COMMAND(ARM), cmd_arm)
@@ -20,11 +22,15 @@ COMMAND("", "startup", "", "start the VMs that ran before 'hvcluster shutdown --
 DESTROYS("", "roll", "[NODE...]", "update the hosts one after the other, while the VMs run",
 	"Each host is drained, runs /etc/hvcluster/update (without that file: apt), reboots if that asks for it,\n"
 	"and is resumed when it is healthy. All hosts are checked first. The first failure stops the roll. It goes\n"
-	"on without this command, also when this host reboots.",
+	"on without this command, also when this host reboots.\n\n"
+	"Named hosts are updated in that order. All hosts must be online, and one that was in maintenance stays so.\n"
+	"The checks cover each host's update program, the quorum without it, and a place for its VMs. With\n"
+	"--restart-vms a reboot may also shut down VMs that are not the cluster's.",
 	0, HV_MAX_NODES, OPTIONS(ACTS, OPT_YES, OPT_DRY_RUN, OPT_REBOOT, OPT_RESTART_VMS, OPT_STOP_TIED_VMS, OPT_UPDATE_TIMEOUT, OPT_HOST_TIMEOUT),
 	SENDS_COMMAND(ROLL), cmd_roll, roll_loses)
 COMMAND("roll", "status", "[NODE]", "the latest roll host by host, and the last output of an update program",
-	NULL, 0, 1, OPTIONS(ACTS), SENDS_REQUEST(ROLL), cmd_roll_status)
+	"Only root sees the output. --wait follows the roll, and ends with its result.",
+	0, 1, OPTIONS(ACTS), SENDS_REQUEST(ROLL), cmd_roll_status)
 COMMAND("roll", "continue", "", "go on with a roll that has stopped; hosts that are done are left alone",
 	NULL, 0, 0, OPTIONS(ACTS, OPT_SKIP, OPT_RESTART_VMS, OPT_STOP_TIED_VMS, OPT_UPDATE_TIMEOUT, OPT_HOST_TIMEOUT),
 	SENDS_COMMAND(ROLL_CONTINUE), cmd_roll_continue)
@@ -35,7 +41,8 @@ COMMAND("roll", "cancel", "", "end a roll, or give up one that has stopped",
 DESTROYS("", "drill", "NODE", "test a failover: drain a host, and really take it away",
 	"The drained host gets a small VM on each shared storage, and is then switched off by its fence device or\n"
 	"reset by its watchdog. Each phase is reported beside its forecast. The cluster brings the host back and\n"
-	"deletes those VMs. A drill is a roll: see 'roll status' and 'roll cancel'. A script needs --yes.",
+	"deletes those VMs. A drill is a roll: see 'roll status' and 'roll cancel'. A script needs --yes.\n"
+	"With --json the warnings are in the key warning.",
 	1, 1, OPTIONS(ACTS, OPT_YES, OPT_DRY_RUN, OPT_DRILL_BY, OPT_TRUST_WIRING, OPT_HOST_TIMEOUT),
 	SENDS_COMMAND(DRILL), cmd_drill, drill_loses)
 
@@ -48,6 +55,7 @@ COMMAND("upgrade", "restart", "", "restart this host's clusterd with the install
 	"0.1.0 does not work together with later releases. Later releases are upgraded host by host.",
 	0, 0, NULL, LOCAL_ROOT, cmd_upgrade_restart)
 COMMAND("upgrade", "finish", "", "end an upgrade: what is new is used from now on, and no host can go back",
-	"Without this command the upgrade ends a day after every host runs the new release.",
+	"Without this command the upgrade ends a day after every host runs the new release.\n"
+	"That day begins anew if a host goes back meanwhile.",
 	0, 0, OPTIONS(SHOWS), SENDS_COMMAND(UPGRADE_FINISH), cmd_upgrade_finish)
 /* clang-format on */

@@ -11,7 +11,8 @@ COMMAND("rule", "add", "NAME KIND VM[,VM...] [NODE[=PRIORITY],...|VM]",
 	"  follow    VM runs where the other VM runs, and only while that runs\n"
 	"  after     VM runs only while the other VM runs, and starts after it\n"
 	"With --soft a rule is a preference; 'after' then only orders starts. The first four kinds take --tag\n"
-	"in place of the VMs.\n\n"
+	"in place of the VMs.\n"
+	"A host's PRIORITY is 0 by default.\n\n"
 	"  hvcluster rule add home nodes db1,db2 host1=2,host2=1 --soft\n"
 	"  hvcluster rule add spread apart web1,web2,web3\n"
 	"  hvcluster rule add licensed nodes --tag oracle host1,host2\n"
@@ -24,10 +25,14 @@ COMMAND("rule", "list", "", "the rules, and the VMs that are where they should n
 	NULL, 0, 0, OPTIONS(SHOWS, OPT_VM), SENDS_REQUEST(RULE_LIST), cmd_rule_list)
 
 COMMAND("what-if", "lose", "NODE...", "forecast the loss of hosts: what is fenced, where VMs start, and which stay down",
-	"Each what-if runs the cluster's own decisions on a copy of its state, and changes nothing.",
+	"Each what-if runs the cluster's own decisions on a copy of its state, and changes nothing.\n"
+	"It assumes that every operation succeeds, and needs a quorum. The exit status is 0 whatever the outcome. In\n"
+	"a large cluster, VMs that would lose their protection are not named.",
 	1, HV_MAX_NODES, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_lose)
 COMMAND("what-if", "lose-site", "", "forecast the loss of this whole site: what each VM loses, and whether the other site has room",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_what_if_lose_site)
+	"The keys of --json are vms (name, lost, reason, site, behind_ms, skipped_disks), vms_lost, and sites as in\n"
+	"'site list'.",
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_what_if_lose_site)
 COMMAND("what-if", "drain", "NODE", "forecast a drain: where each VM goes, and which cannot leave",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_drain)
 COMMAND("what-if", "start", "VM [NODE]", "forecast a VM's start: where it runs, and which VMs lose their protection",

@@ -2,19 +2,25 @@
 /* Rows of command_rows.h: other sites, and copies of VMs there. */
 /* clang-format off */
 COMMAND("site", "list", "", "the other sites, and whether they answer",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(SITE_LIST), cmd_site_list)
+	"A silent site is shown as unreachable after about 20 s.",
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(SITE_LIST), cmd_site_list)
 COMMAND("site", "token", "[NAME]", "print the command with which another cluster pairs with this one",
 	"The token is for one site and for an hour. NAME is that site's name here (default: the name of its cluster).\n"
 	"The site can deliver replicas into the storages that are named, and nothing else.\n\n"
+	"The site calls TCP port 5421 of the addresses in corosync.conf, and of this host's address with the default\n"
+	"route. Behind NAT, give --address for each host. An IPv6 address with a port stands in brackets. The keys of\n"
+	"--json are token and valid_s.\n\n"
 	"  hvcluster site token --storage replicas --quota 2T",
 	0, 1, OPTIONS(SHOWS, OPT_GRANT_STORAGES, OPT_QUOTA, OPT_GRANT_BRIDGES, OPT_OWN_ADDRESSES, OPT_VALID),
 	SENDS_COMMAND(SITE_TOKEN_ADD), cmd_site_token)
 COMMAND("site", "pair", "TOKEN", "pair this cluster with the one that has made the token",
 	"'hvcluster site token' at the other site prints the whole command. With '-' for TOKEN it is read from standard\n"
-	"input. The sites must reach each other at TCP port 5421. If it breaks off, repeat it with the same token.",
+	"input. The sites must reach each other at TCP port 5421. If it breaks off, repeat it with the same token.\n"
+	"The key of --json is site.",
 	1, 1, OPTIONS(SHOWS, OPT_SITE_AS, OPT_GRANT_STORAGES, OPT_QUOTA, OPT_GRANT_BRIDGES, OPT_OWN_ADDRESSES), LOCAL_ROOT, cmd_site_pair)
 COMMAND("site", "set", "SITE", "change what another site may use here, or its addresses",
-	"An option that is given replaces its former values; the word 'none' clears them.",
+	"An option that is given replaces its former values; the word 'none' clears them.\n"
+	"The addresses of --address are tried before those of the site's hosts.",
 	1, 1, OPTIONS(SHOWS, OPT_GRANT_STORAGES, OPT_QUOTA, OPT_GRANT_BRIDGES, OPT_SITE_ADDRESSES), SENDS_COMMAND(SITE_SET), cmd_site_set)
 COMMAND("site", "remove", "SITE", "end the pairing with another site",
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_SITE_FORCE), SENDS_COMMAND(SITE_REMOVE), cmd_site_remove)
@@ -22,7 +28,11 @@ COMMAND("site", "remove", "SITE", "end the pairing with another site",
 COMMAND("replica", "add", "VM SITE", "keep a copy of a VM at another site or on another host, seconds behind",
 	"Pair the sites first: 'hvcluster site token' there. The command waits until SITE has accepted or refused the\n"
 	"VM, and with --wait also for the first copy. The VM may run meanwhile.\n"
-	"For a VM on local storage, SITE may be a host of this cluster, to which the VM can then fail over.\n\n"
+	"For a VM on local storage, SITE may be a host of this cluster, to which the VM can then fail over.\n"
+	"A copy on a host takes only the settings --interval, --bandwidth and --max-loss, which is 10s to 24h, or\n"
+	"none.\n\n"
+	"With --tag, a repeated command changes the options only for VMs to come. With --json the key replica is as\n"
+	"in 'replica list', and null without --wait.\n\n"
 	"  hvcluster replica add db1 host2 --max-loss 3m --wait\n"
 	"  hvcluster replica add web1 berlin --interval 10s --bridge br0=br-dmz --wait\n"
 	"  hvcluster replica add --tag prod berlin",
@@ -51,7 +61,8 @@ COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the oth
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_SWITCH_TAGS), SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_handover)
 DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start VMs on their copies, when their site or host is lost",
 	"Says first how old each copy is; --dry-run says only that. Nothing can fence a site: if the other one is only\n"
-	"cut off, the VMs run at both until the sites talk again. A script needs --yes.\n\n"
+	"cut off, the VMs run at both until the sites talk again. A script needs --yes.\n"
+	"--point takes one VM, and deletes its newest copy. With --json a dry run prints the list warnings.\n\n"
 	"  hvcluster replica failover --site hamburg --wait\n"
 	"  hvcluster replica failover db1 --point 3fa81c07",
 	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_OLDER_POINT, OPT_TARGET, OPT_DOUBT_FORCE, OPT_YES, OPT_DRY_RUN, OPT_SWITCH_TAGS),

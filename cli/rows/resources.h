@@ -12,12 +12,16 @@ LIST("", "storage", "[PATH]", "the storage of VMs' disks: which VMs need it, and
 	0, 1, OPTIONS(SHOWS, OPT_NODE), STORAGE, "STORAGE=path|>VMS=vms|NEEDED BY=names|CANNOT BE USED ON=!unusable",
 	"No VM of the cluster has a disk in such a folder or device.")
 COMMAND("storage", "list", "", "the storages: size, free space, and the hosts that have shown that they have them",
-	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
+	"A host has a folder if it reads the same marker file there as the others. A device and a read-only folder\n"
+	"need no marker.",
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
 COMMAND("storage", "show", "STORAGE", "one storage: what each host sees of it, its disks, and files that no VM needs",
-	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
+	"The cluster never deletes the files that no VM needs.",
+	1, 1, OPTIONS(SHOWS), SENDS_REQUEST(STORAGE_LIST), cmd_storage_list)
 COMMAND("storage", "add", "NAME PATH", "name a folder, a device or a Ceph pool, or let the hosts mount an NFS export",
 	"PATH is the same on all hosts, and includes the folders below it. Folders of VMs that are in no storage\n"
-	"become storages by themselves. Adding the same NAME and PATH again replaces the storage.\n\n"
+	"become storages by themselves. Adding the same NAME and PATH again replaces the storage.\n"
+	"PATH may also be libvirt's pool:NAME. --nfs mounts with the options hard,vers=4,lookupcache=pos.\n\n"
 	"  hvcluster storage add vms /srv/vms\n"
 	"  hvcluster storage add own /data/vms --local\n"
 	"  hvcluster storage add ceph rbd --monitors mon1,mon2,mon3 --pool vms --user hv --key-file hv.keyring\n"
@@ -47,15 +51,24 @@ COMMAND("network", "remove", "NETWORK", "forget a network that no VM uses; the h
 	NULL, 1, 1, OPTIONS(SHOWS, OPT_NETWORK_FORCE), SENDS_COMMAND(NETWORK_REMOVE), cmd_network_remove)
 
 COMMAND("image", "list", "[STORAGE]", "the ISOs and disk images in the storages, and the VMs that use them",
-	"Each is named STORAGE:NAME, which 'vm create', 'vm import', 'media insert' and 'disk attach' take in place of a file.",
+	"Each is named STORAGE:NAME, which 'vm create', 'vm import', 'media insert' and 'disk attach' take in place of a file.\n\n"
+	"An image's name ends in .iso, .qcow2, .img, .raw, .vmdk, .vdi, .vhd, .vhdx, .ova or .tar. All but an ISO may\n"
+	"be compressed, with .gz, .xz, .zst or .bz2 added. Disks that VMs write to are left out.\n\n"
+	"The keys of --json are images (id, storage, name, kind, path, size_bytes, modified_wall_ms, used_by) and\n"
+	"storages (name, folder, is_default, writable, elsewhere, local, free_bytes, error).",
 	0, 1, OPTIONS(SHOWS), SENDS_QUERY(IMAGE_LIST), cmd_image_list)
 COMMAND("image", "add", "FILE|URL", "copy an ISO or disk image into a storage, or fetch it from a URL",
-	"FILE '-' is the standard input. The image appears when it is whole, and never replaces another.\n\n"
+	"FILE '-' is the standard input. The image appears when it is whole, and never replaces another.\n"
+	"A URL is http or https. A checksum is its digits, alone or after a prefix such as sha256:, or the output of\n"
+	"sha256sum. Of several lines, the one with the file's name counts.\n\n"
+	"The keys of --json are image, sha256 and warning. --progress prints a line with progress (bytes,\n"
+	"total_bytes) at the start and after each MiB. A total of 0 is not known.\n\n"
 	"  hvcluster image add debian-13.iso\n"
 	"  hvcluster image add https://example.org/cloud.qcow2 --checksum sha512:9f3c...\n"
 	"  xzcat router.img.xz | hvcluster image add - --name router.img --storage nas",
 	1, 1, OPTIONS(SHOWS, OPT_IMAGE_STORAGE, OPT_IMAGE_NAME, OPT_CHECKSUM, OPT_IMAGE_SIZE, OPT_PROGRESS), LOCAL_ROOT, cmd_image_add)
 DESTROYS("image", "remove", "IMAGE", "delete an image that no VM and no snapshot uses",
-	"IMAGE is STORAGE:NAME, as in 'hvcluster image list'.",
+	"IMAGE is STORAGE:NAME, as in 'hvcluster image list'.\n"
+	"The command asks first only on a terminal.",
 	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_QUERY(IMAGE_REMOVE), cmd_image_remove, loss_of_image)
 /* clang-format on */

@@ -5,7 +5,10 @@ COMMAND("vm", "create", "NAME", "make a new VM with its disks, and start it",
 	"hvcluster vm create web1 --memory 4G --vcpus 2 --disk 40G --net br0 --image cloud.qcow2 \\\n"
 	"    --user admin --ssh-key ~/.ssh/id_ed25519.pub --wait\n\n"
 	"hvcluster vm create win1 --os windows --disk 64G --net br0 --cdrom /srv/vms/windows.iso\n\n"
-	"All hosts are asked first whether they can run the VM. --dry-run prints its definition.",
+	"All hosts are asked first whether they can run the VM. --dry-run prints its definition.\n"
+	"A size needs a unit, as in 512M, 4G or 1.5T. A VM takes at most four ISOs. Secure Boot starts only loaders\n"
+	"that Microsoft or Debian has signed. The extents of an image NAME.vmdk must lie beside it, as\n"
+	"NAME-flat.vmdk, NAME-f001.vmdk or NAME-s001.vmdk and so on.",
 	1, 1, OPTIONS(MAKES_VM, OPT_MEMORY_SIZE, OPT_MAX_MEMORY, OPT_VCPUS, OPT_MAX_VCPUS, OPT_DISKS, OPT_CDROM,
 		OPT_IMAGE, OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_UEFI, OPT_NEW_STOPPED, OPT_PRIORITY,
 		OPT_OS, OPT_BIOS, OPT_SECURE_BOOT, OPT_NO_SECURE_BOOT, OPT_TPM, OPT_NO_TPM, OPT_DISK_BUS, OPT_NIC_MODEL,
@@ -16,62 +19,88 @@ COMMAND("vm", "systems", "", "the hardware that 'vm create --os' gives each syst
 COMMAND("vm", "clone", "VM NAME", "make a new VM from a template, a VM or a snapshot",
 	"hvcluster vm clone debian web1 --disk 40G --memory 4G --ssh-key ~/.ssh/id_ed25519.pub --start --wait\n\n"
 	"A template's clone is thin: it stores only its own changes. Other clones are full copies. "
-	"The clone has a new UUID and new MAC addresses. Snapshots and rules are not copied.",
+	"The clone has a new UUID and new MAC addresses. Snapshots and rules are not copied.\n"
+	"Attributes, UEFI settings and the TPM are copied. Each of --user, --ssh-key, --password-file and\n"
+	"--cloud-init replaces the original's user data.",
 	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_CLONE_FULL, OPT_CLONE_LIVE,
 		OPT_CLONE_SNAPSHOT, OPT_CLONE_DISKS, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_CLONE_MAX_MEMORY, OPT_CLONE_MAX_VCPUS,
 		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD, OPT_NEW_STORAGE),
 	SENDS_COMMAND(VM_TASK), cmd_vm_clone)
 COMMAND("vm", "template", "VM", "make a stopped VM a template for thin clones",
-	"A template cannot be started, and its disks cannot be changed. 'hvcluster vm clone' makes VMs of it.",
+	"A template cannot be started, and its disks cannot be changed. 'hvcluster vm clone' makes VMs of it.\n"
+	"The VM must have neither snapshots nor a replica.",
 	1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template)
 COMMAND("vm", "untemplate", "VM", "make a template without thin clones a VM again",
 	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template)
 COMMAND("vm", "rename", "VM NAME", "give a stopped VM another name",
-	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_rename)
+	"The VM keeps its UUID, rules and files.",
+	2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_rename)
 COMMAND("vm", "export", "VM FILE", "write a stopped VM with its disks into one file",
-	NULL, 2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_export)
+	"FILE is a new tar archive on this host.",
+	2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_export)
 COMMAND("vm", "import", "FILE [NAME]", "add a VM from an OVA, an OVF, a .conf of Proxmox VE, or a file of 'vm export'",
 	"A VM of another product keeps its firmware and MAC addresses, also with NAME. --dry-run shows what it becomes, "
 	"what is dropped, and which options are still needed. Give --net for each of its interfaces; 'none' leaves one out.\n\n"
-	"An export keeps its name, UUID and MAC addresses. With NAME it is a copy with new ones.",
+	"An export keeps its name, UUID and MAC addresses. With NAME it is a copy with new ones.\n\n"
+	"An interface of another product without --net joins the named network with its VLAN tag. Without a tag it\n"
+	"joins the one with the name of its former network, or else the bridge that it had in Proxmox VE.\n\n"
+	"The exit status of --dry-run is 7 if options are still needed. Further keys of --json are definition\n"
+	"(origin, vms, name, uuid, os, memory_mib, vcpus, firmware, secure_boot, tpm, disks, nics), dropped, needs\n"
+	"(option, text) and warnings.",
 	1, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_TRUST, OPT_PRIORITY, OPT_IMPORT_DISKS, OPT_IMPORT_VM, OPT_PROFILE,
 		OPT_NEW_IDENTITY, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_OS, OPT_DISK_BUS, OPT_NIC_MODEL, OPT_NEW_STORAGE),
 	SENDS_COMMAND(VM_TASK), cmd_vm_import)
 COMMAND("vm", "adopt", "NAME [NODE]", "add a VM that libvirt, virt-install or virt-manager made on a host",
-	"A running VM keeps running. Its disks must be on shared storage.",
+	"A running VM keeps running. Its disks must be on shared storage.\n"
+	"--force also adopts a VM whose disks cannot be checked, or that has snapshots of libvirt. libvirt then\n"
+	"forgets these snapshots.",
 	1, 2, OPTIONS(ACTS, OPT_NEW_FORCE, OPT_PRIORITY, LABELS), SENDS_COMMAND(VM_ADD), cmd_vm_adopt)
 COMMAND("vm", "add", "FILE.xml", "add a VM to the cluster, which keeps it running",
 	"FILE.xml is a libvirt domain XML ('-': standard input). Its disks must lie on storage that\n"
 	"every host sees. The XML is kept by the cluster; libvirt knows the VM only while it runs.\n\n"
 	"If the VM runs on one of the hosts already, it goes on running: do not stop it. A new VM is\n"
-	"started only when every host has reported that it does not run it, or is proven off.",
+	"started only when every host has reported that it does not run it, or is proven off.\n\n"
+	"Two VMs may have the same disk only if both XMLs mark it <shareable/> or <readonly/>. Another VM's MAC\n"
+	"address is only a warning. A VM with a device or folder of the host, or with shared memory, gets\n"
+	"live_migration=off.",
 	1, 1, OPTIONS(ACTS, OPT_NAME, OPT_PRIORITY, OPT_STOPPED, OPT_STOP_TIMEOUT, OPT_LIVE_MIGRATION, OPT_ADD_FORCE, LABELS),
 	SENDS_COMMAND(VM_ADD), cmd_vm_add)
 DESTROYS("vm", "remove", "VM", "take a stopped VM out of the cluster; its disks stay, unless --delete-disks",
-	NULL, 1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_ABANDON, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm)
+	"--delete-disks and --abandon ask for the VM's name, so a script needs --yes.",
+	1, 1, OPTIONS(ACTS, OPT_STOP_FIRST, OPT_DELETE_DISKS, OPT_ABANDON, OPT_YES), SENDS_COMMAND(VM_REMOVE), cmd_vm_remove, loss_of_vm)
 COMMAND("vm", "start", "VM [NODE]", "start a VM, and keep it running",
 	"Several VMs may be named, or be selected with --all or --tag. Of two words the second is a host, if a\n"
-	"host has that name.",
+	"host has that name.\n\n"
+	"All commands for several VMs go in the order of rules and priorities. A refusal does not stop the others,\n"
+	"and the exit status is that of the first failure. A name that no VM has changes nothing.\n\n"
+	"--force takes your word that no silent host runs the VM, or that the file on NODE is a current copy of its\n"
+	"local disk.",
 	1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_START), cmd_vm_start)
 DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
 	"overlay: a file that names the VM's disk as its base. If it is not certain that the guest wrote to\n"
 	"it, the VM is not started before this command. With FILE the VM starts with that overlay, with\n"
 	"'none' with the disks that the cluster knows. 'latest' in place of the files takes, among the\n"
-	"branches of its snapshots, the one of each disk that was written last.",
+	"branches of its snapshots, the one of each disk that was written last.\n"
+	"A single overlay that was written after its base is used without this command.",
 	2, 1 + HV_MAX_OVERLAYS, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(VM_OVERLAY), cmd_vm_overlay, loss_of_overlay)
 COMMAND("vm", "stop", "VM...", "shut a VM down, and keep it stopped",
-	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.",
+	"The guest is asked to shut down. If it does not within its stop_timeout_s, the VM is switched off.\n"
+	"A VM that is being created, cloned, imported or restored is finished, but not started. The reason is one\n"
+	"line of up to 200 bytes, and is shown until the next start.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_WAIT, OPT_FORCE, OPT_GRACE, OPT_GRACE_TIMEOUT, OPT_REASON, MANY_VMS),
 	SENDS_COMMAND(VM_STOP), cmd_vm_stop)
 COMMAND("vm", "migrate", "VM [NODE]", "move a running VM to another host; the guest does not notice",
 	"The target is checked first: CPU, machine type, firmware, networks and files. --dry-run lists what\n"
 	"would stop the move, for each host. Several VMs are given as VM,VM or with --all or --tag.\n"
-	"A stopped VM with local disks is migrated by copying them.",
+	"A stopped VM with local disks is migrated by copying them.\n"
+	"It must be the only VM that is named. The exit status of --dry-run is 4 if the VM could not move.",
 	1, 2, OPTIONS(ACTS, OPT_TO, OPT_SAVE, OPT_DRY_RUN, MANY_VMS), SENDS_COMMAND(VM_MIGRATE), cmd_vm_migrate)
 VM_ASK("save", "write a VM's memory to a file, and stop it",
 	"'hvcluster vm start' lets the guest go on where it was, on any host. The file is beside the VM's first\n"
-	"disk. Until then the VM's hardware and disks cannot be changed.", VM_SAVE, "saved")
+	"disk. Until then the VM's hardware and disks cannot be changed.\n"
+	"The start sets the guest's clock through its agent, and deletes the file.",
+	VM_SAVE, "saved")
 DESTROYS("vm", "discard", "VM", "delete a saved VM's memory: it boots as after a power cut",
 	NULL, 1, 1, OPTIONS(ACTS, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_discard, loss_of_memory)
 VM_ASK("pause", "pause a VM: its processors stop", NULL, VM_PAUSE, "paused")
@@ -88,7 +117,11 @@ COMMAND("vm", "display", "VM", "a VM's screen, keyboard and mouse, as VNC on sta
 COMMAND("vm", "send-keys", "VM [KEYS...]", "press keys on a VM's keyboard, or type a text",
 	"Each of the KEYS is a key or a combination: enter, f12, y, ctrl-alt-del, win-r. The guest gets keys and\n"
 	"not characters, so name its layout with --layout unless that is us. The keys are not recorded.\n"
-	"  hvcluster vm send-keys web1 --text root enter",
+	"  hvcluster vm send-keys web1 --text root enter\n\n"
+	"A key is a character, or one of ctrl, shift, alt, altgr, win, rightctrl, rightshift, menu, enter, esc, tab,\n"
+	"space, backspace, del, ins, home, end, pageup, pagedown, up, down, left, right, capslock, numlock,\n"
+	"scrolllock, sysrq, pause, f1 to f12, kp0 to kp9, kpenter, kpdot, kpplus, kpminus, kpasterisk and kpslash.\n\n"
+	"A command has at most 800 presses, each of up to 6 keys. If the layout lacks a character, no key is pressed.",
 	1, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_TYPED_TEXT, OPT_LAYOUT), SENDS_QUERY(SEND_KEYS), cmd_vm_send_keys)
 COMMAND("vm", "screenshot", "VM [FILE]", "save a picture of a VM's screen",
 	"FILE is VM.png by default; '-' is standard output.",
@@ -100,7 +133,11 @@ COMMAND("vm", "time", "VM", "compare a guest's clock with its host's, or set it"
 COMMAND("vm", "exec", "VM PROGRAM...", "run a program in a guest, through its agent",
 	"Write '--' before a program with options: hvcluster vm exec web1 -- df -h. The exit status is 1 if the\n"
 	"program fails, or with --exit-status its own. The command line appears in 'hvcluster events', so pass\n"
-	"secrets with --input.",
+	"secrets with --input.\n\n"
+	"With --exit-status, a signal that ends the program gives 128 plus its number. A failure of hvcluster itself\n"
+	"gives 255, and so does a status above 255.\n\n"
+	"The program runs without a shell. The timeout is at most 3600 s. Each output stream is cut at 1 MiB, and the\n"
+	"result is lost beyond about 3 MB.",
 	2, CLI_EXEC_ARGS_MAX, OPTIONS(OPT_JSON, OPT_EXEC_TIMEOUT, OPT_INPUT, OPT_EXIT_STATUS), SENDS_QUERY(GUEST_EXEC), cmd_vm_exec)
 VM_ASK("reboot", "ask a VM's guest to restart",
 	"Its agent is asked if it answers, else the power button is pressed. With --wait the command returns\n"
@@ -111,11 +148,15 @@ VM_ASK("reset", "press a VM's reset button; a screenshot is saved first",
 	"the cluster also resets a guest again that had reached its limit.",
 	VM_RESET, "reset")
 DESTROYS("vm", "set", "VM KEY=VALUE...", "change memory, vCPUs, firmware, limits or attributes of a VM",
+	"Attributes change all together or not at all. Resources such as memory are changed first, and stay if the\n"
+	"attributes are then refused. A script needs --yes to delete the UEFI settings or take the TPM away.\n"
 	"'hvcluster vm show' shows what they are. KEY is one of:",
 	2, CLI_ARGS_MAX, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES), SENDS_COMMAND(VM_SET), cmd_vm_set, loss_of_firmware)
 COMMAND("vm", "tag", "VM[,VM...] TAG...", "give VMs tags",
 	"A tag has up to 63 letters, digits, '.', '_', '-', '+' and ':', and is kept in lower case. Backup jobs, rules\n"
-	"and replications that select by the tag apply to the VM at once. With --all or --tag all words are tags.",
+	"and replications that select by the tag apply to the VM at once. With --all or --tag all words are tags.\n"
+	"--tag also takes a list with commas. 'vm set' replaces all tags with tags=, and also takes tags+= and\n"
+	"tags-=.",
 	2, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, MANY_VMS), SENDS_COMMAND(VM_SET), cmd_vm_tag)
 COMMAND("vm", "untag", "VM[,VM...] TAG...", "take tags away from VMs",
 	"The VM leaves the backup jobs and rules of these tags, and the command says which. Its backups stay, and its\n"
@@ -127,7 +168,8 @@ COMMAND("vm", "notes", "VM [TEXT]", "print a VM's notes, or replace them",
 	1, 2, OPTIONS(SHOWS, OPT_NOTES_FILE), SENDS_COMMAND(VM_SET), cmd_vm_notes)
 COMMAND("vm", "edit", "VM [FILE.xml]", "change a VM's domain XML, in an editor or from a file",
 	"Says what applies now and what at the next start. The editor is $VISUAL or $EDITOR. A text that is\n"
-	"refused is kept in a file. An edit that drops the UEFI settings or the TPM needs a stopped VM and --yes.",
+	"refused is kept in a file. An edit that drops the UEFI settings or the TPM needs a stopped VM and --yes.\n"
+	"FILE.xml may be '-' for standard input.",
 	1, 2, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK, OPT_YES), SENDS_COMMAND(VM_TASK), cmd_vm_edit)
 COMMAND("vm", "snapshot-create", "VM NAME", "take a snapshot of a VM's disks and definition",
 	"The VM may run or be stopped. If the guest's agent answers, the file systems are frozen for the snapshot.",
@@ -150,7 +192,10 @@ COMMAND("vm", "backup", "VM...", "back up a VM's disks and definition now; it ma
 COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it from one",
 	"VM is a name or UUID of 'hvcluster backups list'. Without POINT the newest undamaged one is taken. With\n"
 	"--replace the VM's present disks are deleted once the point's are whole. With --as a copy is added. With\n"
-	"neither, a VM that the cluster has lost comes back with its name, UUID and MAC addresses.\n\n"
+	"neither, a VM that the cluster has lost comes back with its name, UUID and MAC addresses.\n"
+	"POINT is an id, or its beginning. Without --target all targets are searched, and an original comes before\n"
+	"its copy. A disk that was on Ceph goes back there, unless --folder or --storage is given. With --replace the\n"
+	"VM keeps its name, attributes, rules and jobs. Further keys of --json are point and skipped_disks.\n\n"
 	"  hvcluster vm restore web1 3fa81c07 --replace --stop --start --wait\n"
 	"  hvcluster vm restore web1 --replace --stop --instant\n"
 	"  hvcluster vm restore web1 --as web1-old --wait",
@@ -158,14 +203,20 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_NEW_STORAGE, OPT_DRY_RUN, OPT_YES, LABELS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
-	"The lock holds until 'hvcluster vm unlock', or until the VM's host is lost.",
+	"The lock holds until 'hvcluster vm unlock', or until the VM's host is lost.\n"
+	"A boot of that host ends it, too.",
 	2, 2, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_lock)
 COMMAND("vm", "unlock", "VM", "let the cluster move and stop a VM again",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(VM_LOCK), cmd_vm_unlock)
 COMMAND("vm", "list", "[NODE]", "the VMs, or those of a host",
-	NULL, 0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE), SENDS_REQUEST(VM_LIST), cmd_vm_list)
+	"With --wide, a CPU figure of 100% is all vCPUs of the VM. Addresses come from the guest's agent, or else\n"
+	"from the host's ARP table, and may be a minute old.",
+	0, 1, OPTIONS(SHOWS, OPT_NODE, OPT_WITH_TAGS, OPT_STATE, OPT_WIDE), SENDS_REQUEST(VM_LIST), cmd_vm_list)
 COMMAND("vm", "show", "VM", "one VM: its state, addresses, hardware and disks",
-	NULL, 1, 1, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(VM_SHOW), cmd_vm_show)
+	"The system and the addresses appear if the guest's agent answers within 1.5 s. Attributes appear if they\n"
+	"differ from their defaults. --xml prints the definition for the next start, with the disks, media and\n"
+	"interfaces that were changed while the VM ran.",
+	1, 1, OPTIONS(SHOWS, OPT_XML), SENDS_REQUEST(VM_SHOW), cmd_vm_show)
 COMMAND("vm", "explain", "VM", "why a VM is where it is, and which other hosts could run it",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(VM_SHOW), cmd_vm_explain)
 COMMAND("vm", "history", "VM", "a VM's outages: when, how long, why, and in which phase",
