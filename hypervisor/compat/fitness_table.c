@@ -224,10 +224,14 @@ size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t m
 
 /* ---- probes */
 
+/*
+ * A failed switch cuts off several hosts at once. Each must have told that within UPLINK_PATIENCE_US, or
+ * the others send it their VMs. So bridges always have the short period.
+ */
 static uint64_t period_us(const struct fitness_table *t, const struct need *n)
 {
-	uint64_t least =
-	    n->obstacle && n->kind != NEED_DEFINITION ? FITNESS_UNMET_US : FITNESS_MET_US;
+	bool often = n->kind == NEED_BRIDGE || (n->obstacle && n->kind != NEED_DEFINITION);
+	uint64_t least = often ? FITNESS_UNMET_US : FITNESS_MET_US;
 	uint64_t spread = need_is_path(n->kind)	       ? t->n_paths * US_A_PATH
 			  : n->kind == NEED_DEFINITION ? t->n_definitions * US_A_DEFINITION
 						       : 0;

@@ -3,8 +3,8 @@
  * fitness_watch.h - checks in the background whether this host can start each VM's next definition.
  *
  * A definition is parsed once, into needs (needs.h) that VMs share. A need is probed when a definition
- * names it, and then again and again: every 5 s while it is unmet, else every 20 s. With thousands
- * of files or refused definitions the periods grow, so that the load does not.
+ * names it, and then again and again: every 5 s for a bridge or an unmet need, else every 20 s. With
+ * thousands of files or refused definitions the periods grow, so that the load does not.
  *
  * Threads probe, one for libvirt, one for definitions, one for each folder, and one for the servers of
  * a network disk (fitness_table.h has their periods). So a storage that hangs delays only the VMs

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which needs hypervisord probes when, and the verdicts that follow. */
+#include "clusterd/uplink_mirror.h"
 #include "hypervisor/compat/fitness_table.h"
 #include "proto/message.h"
 
@@ -84,6 +85,14 @@ Test(fitness_table, a_verdict_is_told_when_it_is_new_or_changes)
 	cr_assert(after(FITNESS_MET_US) == 0 && probed == 0);
 }
 
+Test(fitness_table, a_lost_link_is_told_before_other_hosts_send_their_vms)
+{
+	define(1, "/srv");
+	cr_assert_eq(after(0), 1);
+	missing = "br7";
+	cr_assert_eq(after(UPLINK_PATIENCE_US / 2), 1);
+}
+
 Test(fitness_table, a_new_definition_gets_no_answer_that_is_older)
 {
 	struct fitness_probe *probes[FITNESS_LANES];
@@ -111,7 +120,9 @@ Test(fitness_table, a_storage_that_hangs_holds_up_its_own_vms_only)
 	cr_assert(after(0) == 1 && news[0]->serial == 3);
 	cr_assert_eq(after(FITNESS_MET_US), 0, "VM 1 keeps its verdict, and VM 2 gets none");
 	now_us += FITNESS_SILENT_US;
-	cr_assert_eq(fitness_table_due(t, now_us, false, probes), 0);
+	cr_assert_eq(fitness_table_due(t, now_us, false, probes), 1);
+	cr_assert(probes[0]->needs.count == 1 && probes[0]->needs.at[0].kind == NEED_BRIDGE);
+	answer(probes[0]);
 	hangs = "-";
 	cr_assert(after(0) == 1 && news[0]->serial == 2);
 }
