@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/fail.h"
 
+#include "base/utf8.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -12,10 +14,7 @@ void fail(enum hv_rc rc, const char *fmt, ...)
 	va_start(ap, fmt);
 	text = hv_xvasprintf(fmt, ap);
 	va_end(ap);
-	for (char *c = text; *c; c++) /* messages quote untrusted archives */
-		if (*c < ' ' || *c > '~')
-			*c = '?';
-	fail_exit(rc, text);
+	fail_exit(rc, utf8_clean(text)); /* messages quote untrusted archives */
 }
 
 void fail_errno(const char *verb, const char *path)

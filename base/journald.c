@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/journald.h"
 
+#include "base/utf8.h"
+
 #define SD_JOURNAL_SUPPRESS_LOCATION /* the caller's location is sent instead */
 
 #include <qb/qblog.h>
@@ -32,7 +34,8 @@ static void send_line(int32_t target, struct qb_log_callsite *site, struct times
 	_cleanup_free_ struct iovec *fields = hv_xcalloc(COMMON_FIELDS + n_extra, sizeof(*fields));
 	int n = 0;
 
-	fields[n++] = field(hv_xasprintf("MESSAGE=%s", message));
+	/* journalctl hides a whole message for one character that was cut. */
+	fields[n++] = field(utf8_clean(hv_xasprintf("MESSAGE=%s", message)));
 	fields[n++] = field(hv_xasprintf("PRIORITY=%d", site->priority));
 	fields[n++] = field(hv_xasprintf("SYSLOG_IDENTIFIER=%s", syslog_identifier));
 	fields[n++] = field(hv_xasprintf("SYSLOG_FACILITY=%d", LOG_FAC(LOG_DAEMON)));
@@ -41,7 +44,8 @@ static void send_line(int32_t target, struct qb_log_callsite *site, struct times
 	fields[n++] = field(hv_xasprintf("CODE_FUNC=%s", site->function));
 	for (size_t i = 0; i < n_extra; i++)
 		if (*extra[i].value)
-			fields[n++] = field(hv_xasprintf("%s=%s", extra[i].name, extra[i].value));
+			fields[n++] =
+			    field(utf8_clean(hv_xasprintf("%s=%s", extra[i].name, extra[i].value)));
 	sd_journal_sendv(fields, n);
 	while (n > 0)
 		free(fields[--n].iov_base);

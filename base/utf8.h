@@ -72,4 +72,43 @@ static inline void utf8_copy_lines(char *to, size_t size, const char *from, size
 	to[used] = '\0';
 }
 
+/*
+ * Makes one line of a message that quotes untrusted bytes, in place. A control character becomes a
+ * space, and what is invalid or rearranges the line becomes '?'. Returns `text`.
+ */
+static inline char *utf8_clean(char *text)
+{
+	char *to = text;
+
+	for (size_t i = 0, n; text[i]; i += n ? n : 1) {
+		uint32_t c = 0;
+
+		n = utf8_decode((const uint8_t *)text + i, &c);
+		if (!n || unicode_rearranges(c))
+			*to++ = '?';
+		else if (unicode_is_control(c))
+			*to++ = ' ';
+		else
+			to = (char *)memmove(to, text + i, n) + n;
+	}
+	*to = '\0';
+	return text;
+}
+
+/* The length of the longest beginning that has at most `max` bytes and ends between characters. */
+static inline size_t utf8_fit(const char *text, size_t max)
+{
+	size_t len = strnlen(text, max);
+
+	for (int i = 0; i < 3 && len && (uint8_t)text[len] >> 6 == 2; i++)
+		len--;
+	return len;
+}
+
+/* A cleaned copy of at most `max` bytes. The caller frees. */
+static inline char *utf8_line(const char *text, size_t max)
+{
+	return utf8_clean(hv_xstrndup(text, utf8_fit(text, max)));
+}
+
 #endif

@@ -198,7 +198,7 @@ static void print_json(const struct adopting *a)
 	json_t *pending = json_array(), *o;
 
 	for (size_t i = 0; i < a->n_pending; i++)
-		json_array_append_new(pending, json_string(a->pending[i]));
+		json_array_append_new(pending, json_text(a->pending[i]));
 	o = json_pack("{s:s, s:s, s:s, s:o}", "cluster", a->m.cluster, "node", a->m.name, "address",
 		      a->m.address[0], "pending", pending);
 	json_dumpf(o, a->cli->out.file, JSON_INDENT(2));

@@ -27,7 +27,7 @@ static json_t *attribute_choices(void)
 		json_t *list = json_array();
 
 		for (char *word; (word = vm_attribute_choice(i, json_array_size(list))); free(word))
-			json_array_append_new(list, json_string(word));
+			json_array_append_new(list, json_text(word));
 		json_object_set_new(object, vm_attribute_at(i)->key, list);
 	}
 	return object;

@@ -2,6 +2,7 @@
 #include "clusterd/alert_call.h"
 
 #include "base/child.h"
+#include "base/utf8.h"
 #include "resource/state/journal.h"
 
 #include <ctype.h>
@@ -37,15 +38,10 @@ struct alert_call {
 /* Causes quote other programs, whose text need not be UTF-8 or a single line. */
 static void set_text(json_t *fields, const char *key, const char *text)
 {
-	_cleanup_free_ char *clean = hv_xstrdup(text);
-	json_t *value;
+	_cleanup_free_ char *clean = utf8_clean(hv_xstrdup(text));
 
 	hv_text_flatten(clean);
-	value = json_string(clean);
-	for (char *p = clean; !value && *p; p++)
-		if (!isascii((unsigned char)*p))
-			*p = '?';
-	json_object_set_new(fields, key, value ? value : json_string(clean));
+	json_object_set_new(fields, key, json_string(clean));
 }
 
 static json_t *fields_of(const struct alert_call_spec *spec)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "fence/agent_text.h"
 
+#include "base/utf8.h"
 #include "proto/ids.h"
 
 #include <ctype.h>
@@ -276,23 +277,11 @@ bool agent_says_off(const char *buf, size_t len)
 /* The printable part of one line, without blanks around it; an empty line gives 0. */
 static size_t clean_line(const char *line, size_t n, char *out)
 {
-	size_t len = 0;
-
-	for (size_t i = 0; i < n; i++) {
-		unsigned char c = (unsigned char)line[i];
-
-		if (c <= ' ' || c == 0x7f)
-			c = ' ';
-		else if (c >= 0x80)
-			c = '?'; /* texts are stored as UTF-8; an agent's output may be anything */
-		if (c == ' ' && (len == 0 || out[len - 1] == ' '))
-			continue;
-		out[len++] = (char)c;
-	}
-	while (len && out[len - 1] == ' ')
-		len--;
-	out[len] = '\0';
-	return len;
+	for (size_t i = 0; i < n; i++)
+		out[i] = (char)(line[i] ? line[i] : ' ');
+	out[n] = '\0';
+	hv_text_flatten(utf8_clean(out));
+	return strlen(out);
 }
 
 char *agent_summary(const char *buf, size_t len)
@@ -314,8 +303,8 @@ char *agent_summary(const char *buf, size_t len)
 		if (n && !strstr(text, line)) {
 			if (*text && strlen(text) + n + 3 > SUMMARY_MAX)
 				break;
-			joined =
-			    hv_xasprintf("%.*s%s%s", SUMMARY_MAX, line, *text ? " | " : "", text);
+			joined = hv_xasprintf("%.*s%s%s", (int)utf8_fit(line, SUMMARY_MAX), line,
+					      *text ? " | " : "", text);
 			free(text);
 			text = joined;
 		}

@@ -5,6 +5,7 @@
 #include "base/proc_figures.h"
 #include "base/progress_mark.h"
 #include "base/stall.h"
+#include "base/utf8.h"
 #include "proto/ids.h"
 
 #include <errno.h>
@@ -156,11 +157,8 @@ static char *error_text(const struct program *p)
 
 	while (n > 0 && text[n - 1] == '\n')
 		n--;
-	for (ssize_t i = 0; i < n; i++) /* messages quote bytes of untrusted images */
-		if (text[i] < ' ' || text[i] > '~')
-			text[i] = text[i] == '\n' ? ' ' : '?';
 	if (n > 0)
-		return hv_xstrndup(text, (size_t)n);
+		return utf8_clean(hv_xstrndup(text, (size_t)n));
 	if (p->status == 127)
 		return hv_xasprintf("%s is not installed", p->argv[0]);
 	return hv_xasprintf("%s %s", p->argv[0], p->status < 0 ? "was killed" : "failed");

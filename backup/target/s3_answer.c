@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/target/s3_answer.h"
 
+#include "base/utf8.h"
+
 #include <libxml/parser.h>
 
 static void doc_freep(xmlDocPtr *doc)
@@ -99,11 +101,9 @@ void s3_page_done(struct s3_page *page)
 static void copy_printable(char *to, size_t size, xmlNodePtr parent, const char *name)
 {
 	_cleanup_free_ char *text = text_of(parent, name);
-	size_t len = strnlen(text, size - 1);
 
-	for (size_t i = 0; i < len; i++)
-		to[i] = (char)(text[i] >= ' ' && text[i] <= '~' ? text[i] : '?');
-	to[len] = '\0';
+	utf8_clean(text);
+	utf8_copy_lines(to, size, text, strlen(text));
 }
 
 void s3_error_read(long status, struct bytes xml, struct s3_error *ret)

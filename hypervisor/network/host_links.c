@@ -2,6 +2,7 @@
 #include "hypervisor/network/host_links.h"
 
 #include "base/child.h"
+#include "base/utf8.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -75,13 +76,10 @@ static struct host_link link_of(const json_t *link)
 
 bool host_links_parse(const char *text, struct host_links *ret)
 {
-	_cleanup_free_ char *ascii = hv_xstrdup(text);
-
 	/* ip prints an alias as it was given, which may be in any encoding. */
-	for (char *p = ascii; *p; p++)
-		if ((unsigned char)*p > '~')
-			*p = '?';
-	ret->json = json_loads(ascii, 0, NULL);
+	_cleanup_free_ char *clean = utf8_clean(hv_xstrdup(text));
+
+	ret->json = json_loads(clean, 0, NULL);
 	ret->at = hv_xcalloc(json_array_size(ret->json) + 1, sizeof(*ret->at));
 	for (ret->count = 0; ret->count < json_array_size(ret->json); ret->count++)
 		ret->at[ret->count] = link_of(json_array_get(ret->json, ret->count));

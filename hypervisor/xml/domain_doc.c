@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/xml/domain_doc.h"
 
+#include "base/utf8.h"
 #include "hypervisor/definition/domain_xml.h"
 
 #include <libxml/parser.h>
@@ -11,7 +12,7 @@
 
 bool domain_doc_refuse(struct verdict *v, enum hv_rc rc, const char *fmt, ...)
 {
-	char text[HV_TEXT_MAX];
+	char text[HV_TEXT_MAX + 1];
 	va_list ap;
 
 	if (v->rc != HV_OK)
@@ -19,11 +20,8 @@ bool domain_doc_refuse(struct verdict *v, enum hv_rc rc, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	for (char *p = text; *p; p++) /* the message quotes the input and is printed on terminals */
-		if (*p < ' ' || *p > '~')
-			*p = '?';
 	v->rc = rc;
-	v->why = hv_xstrdup(text);
+	v->why = utf8_line(text, HV_TEXT_MAX - 1); /* the message quotes the input */
 	return false;
 }
 

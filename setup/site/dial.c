@@ -2,6 +2,7 @@
 #include "setup/site/dial.h"
 
 #include "base/clock.h"
+#include "base/utf8.h"
 #include "proto/message.h"
 #include "setup/address.h"
 
@@ -54,10 +55,7 @@ Hv__SiteResponse *site_call(struct join_wire *w, Hv__SiteRequest *request)
 	r = (Hv__SiteResponse *)message;
 	if (r->rc == HV_OK)
 		return (Hv__SiteResponse *)steal_ptr(message);
-	why = hv_xstrndup(*r->text ? r->text : hv_rc_text(r->rc), HV_TEXT_MAX / 2);
-	for (char *p = why; *p; p++)
-		if (*p < ' ' || *p > '~')
-			*p = '?';
+	why = utf8_line(*r->text ? r->text : hv_rc_text(r->rc), HV_TEXT_MAX / 2);
 	return site_failure(r->rc <= HV_OBSTACLE ? (enum hv_rc)r->rc : HV_FAILED, "%s", why);
 }
 

@@ -53,8 +53,12 @@ static void check_summary(const char *buf, size_t len)
 	_cleanup_free_ char *line = agent_summary(buf, len);
 
 	hv_assert(strlen(line) < HV_TEXT_MAX);
-	for (const char *p = line; *p; p++)
-		hv_assert(*p >= ' ' && *p < 0x7f);
+	for (size_t i = 0, n; line[i]; i += n) {
+		uint32_t c = 0;
+
+		n = utf8_decode((const uint8_t *)line + i, &c);
+		hv_assert(n && !unicode_is_control(c));
+	}
 }
 
 static void check_lines(const uint8_t *data, size_t len, size_t size)

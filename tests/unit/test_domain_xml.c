@@ -132,7 +132,7 @@ static const struct {
     {"<domain type='kvm'><name>a/b</name>" MEM "</domain>", "'a/b'"},
     {"<domain type='kvm'><name>a b</name>" MEM "</domain>", "'a b'"},
     {"<domain type='kvm'><name>-a</name>" MEM "</domain>", "'-a'"},
-    {"<domain type='kvm'><name>a\nb</name>" MEM "</domain>", "'a?b'"},
+    {"<domain type='kvm'><name>a\nb</name>" MEM "</domain>", "'a b'"},
     {"<domain type='kvm'><name>a<b/></name>" MEM "</domain>", "name"},
     {"<domain type='kvm'><name>1234567890123456789012345678901234567890123456789012345678901234"
      "</name>" MEM "</domain>",

@@ -261,7 +261,7 @@ Test(s3, a_refusal_names_its_cause_and_is_not_tried_again)
 	    {507, HV_NO_CAPACITY, "", "", "the bucket is full"},
 	    {404, HV_FAILED, "NoSuchBucket", "", "the bucket does not exist"},
 	    {501, HV_FAILED, "NotImplemented", "<Message>a\nb&#x9b;</Message>",
-	     "(HTTP 501 NotImplemented: a?b?"},
+	     "(HTTP 501 NotImplemented: a b "},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
