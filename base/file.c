@@ -2,8 +2,13 @@
 #include "base/file.h"
 
 #include "base/text.h"
+#include "base/utf8.h"
 
 #include <limits.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+
+#define WRITERS_MAX 100 /* of one path on one host, at a time */
 
 #define KEEP_ERRNO(call)                                                                           \
 	do {                                                                                       \
@@ -89,6 +94,24 @@ char *file_load(const char *path, size_t max, size_t *ret_len)
 	return fd < 0 ? NULL : fd_load(fd, max, ret_len);
 }
 
+ssize_t file_peek(const char *path, char *text, size_t size)
+{
+	_cleanup_close_ int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+	ssize_t n = fd < 0 ? -1 : fd_read_all(fd, text, size - 1);
+
+	text[n > 0 ? n : 0] = '\0';
+	return n;
+}
+
+int file_in_memory(const char *name, const void *data, size_t len)
+{
+	_cleanup_close_ int fd = memfd_create(name, MFD_CLOEXEC);
+
+	if (fd < 0 || !fd_write_all(fd, data, len) || lseek(fd, 0, SEEK_SET) < 0)
+		return -1;
+	return fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+}
+
 static bool set_rights(int fd, const struct file_options *o)
 {
 	if (o->flags & FILE_GROUP && fchown(fd, (uid_t)-1, o->group) != 0)
@@ -100,30 +123,77 @@ static bool set_rights(int fd, const struct file_options *o)
 	return !o->mode || fchmod(fd, o->mode) == 0;
 }
 
-static bool write_new(const char *path, const void *data, size_t len, const struct file_options *o)
+static char *partial_name(const char *path, unsigned writer)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	const char *name = path_base(path);
+	_cleanup_free_ char *suffix = NULL;
+	char host[HOST_NAME_MAX + 1] = "";
 
-	if (fd >= 0 && set_rights(fd, o) && fd_write_all(fd, data, len) &&
-	    (o->flags & FILE_VOLATILE || fsync(fd) == 0))
-		return close(fd) == 0;
+	gethostname(host, sizeof(host) - 1);
+	suffix = writer ? hv_xasprintf(".%s.%u.partial", host, writer)
+			: hv_xasprintf(".%s.partial", host);
+	return hv_xasprintf(
+	    "%.*s%s", (int)(name + utf8_fit(name, NAME_MAX - strlen(suffix)) - path), path, suffix);
+}
+
+/* Only the holder of a partial file's lock may rename or delete it. A file system may lack locks. */
+static bool lock_partial(int fd, const char *partial)
+{
+	struct stat held, named;
+
+	return (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
+	       fstat(fd, &held) == 0 && lstat(partial, &named) == 0 && held.st_ino == named.st_ino;
+}
+
+/* EEXIST: another writer has this name. */
+static int open_partial(const char *partial)
+{
+	int fd = open(partial, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+
+	if (fd < 0 && errno == EISDIR)
+		return -1;
+	if (fd >= 0 && lock_partial(fd, partial))
+		unlink(partial);
 	closep(&fd);
-	return false;
+	fd = open(partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0 || lock_partial(fd, partial))
+		return fd;
+	close(fd);
+	errno = EEXIST;
+	return -1;
+}
+
+/* NFS reports a failed write when any copy of the descriptor is closed. */
+static bool flush(int fd, unsigned flags)
+{
+	int copy;
+
+	if (!(flags & FILE_VOLATILE))
+		return fsync(fd) == 0;
+	copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	return copy >= 0 && close(copy) == 0;
 }
 
 bool file_replace(const char *path, const void *data, size_t len,
 		  const struct file_options *options)
 {
 	const struct file_options o = options ? *options : (struct file_options){0};
-	_cleanup_free_ char *partial = NULL;
-	char host[HOST_NAME_MAX + 1] = "";
 
-	gethostname(host, sizeof(host) - 1);
-	partial = hv_xasprintf("%s.%s.partial", path, host);
-	unlink(partial);
-	if (write_new(partial, data, len, &o) && file_rename(partial, path, o.flags))
-		return true;
-	KEEP_ERRNO(unlink(partial));
+	for (unsigned writer = 0; writer < WRITERS_MAX; writer++) {
+		_cleanup_free_ char *partial = partial_name(path, writer);
+		_cleanup_close_ int fd = open_partial(partial);
+
+		if (fd < 0 && errno == EEXIST)
+			continue;
+		if (fd < 0)
+			return false;
+		if (set_rights(fd, &o) && fd_write_all(fd, data, len) && flush(fd, o.flags) &&
+		    file_rename(partial, path, o.flags | FILE_VOLATILE))
+			return o.flags & FILE_VOLATILE || sync_folder_of(path);
+		KEEP_ERRNO(unlink(partial));
+		return false;
+	}
+	errno = EBUSY;
 	return false;
 }
 
@@ -142,7 +212,7 @@ bool file_rename(const char *from, const char *to, unsigned flags)
 	if (flags & FILE_NEW ? !rename_to_new(from, to) : rename(from, to) != 0)
 		return false;
 	return flags & FILE_VOLATILE ||
-	       (sync_path(parent) && (strcmp(former, parent) == 0 || sync_path(former)));
+	       (sync_folder_of(to) && (strcmp(former, parent) == 0 || sync_folder_of(from)));
 }
 
 bool sync_path(const char *path)
@@ -157,7 +227,8 @@ bool sync_folder_of(const char *path)
 {
 	_cleanup_free_ char *parent = path_parent(path);
 
-	return sync_path(parent);
+	/* A folder that we may write but not read cannot be synced. */
+	return sync_path(parent) || errno == EACCES;
 }
 
 void uncache_path(const char *path)

@@ -32,6 +32,11 @@ ssize_t fd_read_all(int fd, void *data, size_t len);
 char *fd_load(int fd, size_t max, size_t *ret_len);
 char *file_load(const char *path, size_t max, size_t *ret_len);
 
+/* The first `size` - 1 bytes at most, zero-terminated; "" after an error. Returns their number, or -1. */
+ssize_t file_peek(const char *path, char *text, size_t size);
+/* A file in memory with these bytes, to be read from its beginning. Returns a descriptor above 2, or -1. */
+int file_in_memory(const char *name, const void *data, size_t len);
+
 enum file_flags {
 	FILE_VOLATILE = 1 << 0, /* no sync: for /run, and for what a crash may take */
 	FILE_NEW = 1 << 1,	/* EEXIST if the name is taken */
@@ -42,13 +47,14 @@ struct file_options {
 	unsigned flags;
 	mode_t mode; /* 0: 0600. The umask does not count */
 	gid_t group;
-	const struct stat
-	    *like; /* gives its owner and a regular file's mode, where that is allowed */
+	/* Gives its owner and a regular file's mode, where that is allowed. */
+	const struct stat *like;
 };
 
 /*
  * Atomic and durable; `options` may be NULL. The data goes through "PATH.HOST.partial", so the next
- * attempt removes what a crash has left. One writer of a host at a time.
+ * attempt removes what a crash has left. Further writers at the same time use "PATH.HOST.N.partial",
+ * and the last to finish wins. A long name is cut to make room for the suffix.
  */
 bool file_replace(const char *path, const void *data, size_t len,
 		  const struct file_options *options);

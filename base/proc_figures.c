@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/proc_figures.h"
 
+#include "base/file.h"
+
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
@@ -17,13 +19,8 @@ static char *read_text(pid_t pid, const char *file)
 	_cleanup_free_ char *path =
 	    pid ? hv_xasprintf("/proc/%d/%s", (int)pid, file) : hv_xasprintf("/proc/%s", file);
 	char *text = hv_xcalloc(1, TEXT_BYTES);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-	if (fd < 0)
-		return text;
-	if (read(fd, text, TEXT_BYTES - 1) < 0)
-		*text = '\0';
-	close(fd);
+	file_peek(path, text, TEXT_BYTES);
 	return text;
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backup_file.h"
 
+#include "base/file.h"
+#include "base/summed.h"
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/state/network.h"
@@ -9,74 +11,23 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
-#include <nettle/base16.h>
-#include <nettle/sha2.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SUM_LEN (2 * SHA256_DIGEST_SIZE)
-#define LENGTH_MAX INT32_MAX /* protobuf's limit; more than HV_MAX_VMS * HV_XML_MAX */
-
-static void checksum(const uint8_t *data, size_t len, char ret[SUM_LEN + 1])
-{
-	uint8_t digest[SHA256_DIGEST_SIZE];
-	struct sha256_ctx sha;
-
-	sha256_init(&sha);
-	sha256_update(&sha, len, data);
-	sha256_digest(&sha, sizeof(digest), digest);
-	base16_encode_update(ret, sizeof(digest), digest);
-	ret[SUM_LEN] = '\0';
-}
-
-static void close_filep(FILE **f)
-{
-	if (*f)
-		fclose(*f);
-}
+static const struct summed_kind backup_file = {BACKUP_MAGIC, BACKUP_FORMAT, true};
 
 /* ---- writing */
 
-static bool write_contents(int fd, const Hv__Backup *b)
-{
-	size_t len = hv__backup__get_packed_size(b);
-	_cleanup_free_ uint8_t *data = hv_xcalloc(1, len + 1);
-	_cleanup_(close_filep) FILE *f = fdopen(fd, "w");
-	char sum[SUM_LEN + 1];
-
-	hv__backup__pack(b, data);
-	checksum(data, len, sum);
-	return f && fprintf(f, BACKUP_MAGIC "%d %zu %s\n", BACKUP_FORMAT, len, sum) > 0 &&
-	       fwrite(data, 1, len, f) == len && fflush(f) == 0 && fsync(fd) == 0;
-}
-
-/* Not every file system can do this, so a failure is no error. */
-static void sync_folder_of(const char *path)
-{
-	_cleanup_free_ char *copy = hv_xstrdup(path);
-	int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	fsync(fd);
-	close(fd);
-}
-
 enum hv_rc backup_file_write(const char *path, const Hv__Backup *b, char **ret_why)
 {
-	_cleanup_free_ char *work = hv_xasprintf("%s.XXXXXX", path);
-	int fd = mkostemp(work, O_CLOEXEC);
+	size_t len;
+	_cleanup_free_ void *data = summed_pack(&backup_file, &b->base, &len);
 
-	if (fd >= 0 && write_contents(fd, b) && rename(work, path) == 0) {
-		sync_folder_of(path);
+	if (file_replace(path, data, len, NULL))
 		return HV_OK;
-	}
 	*ret_why = hv_xasprintf("%s cannot be written: %s", path, strerror(errno));
-	if (fd >= 0)
-		unlink(work);
 	return HV_IO;
 }
 
@@ -96,27 +47,25 @@ static enum hv_rc too_new(const char *what, int64_t found, int known, char **ret
 	return HV_REFUSED;
 }
 
-static bool next_number(char **rest, int64_t *ret)
+static enum hv_rc read_header(int fd, struct summed_head *ret, char **ret_why)
 {
-	return *rest && hv_parse_number(strsep(rest, " \n"), 1, LENGTH_MAX, ret);
-}
+	char line[SUMMED_HEAD_MAX];
+	ssize_t n = pread(fd, line, sizeof(line), 0);
 
-static enum hv_rc read_header(FILE *f, int64_t *ret_len, char ret_sum[SUM_LEN], char **ret_why)
-{
-	char line[128] = "", *rest = line + strlen(BACKUP_MAGIC);
-	int64_t format = 0;
-
-	if (!fgets(line, sizeof(line), f))
-		return fail(HV_BAD_INPUT, ferror(f) ? "cannot be read" : "is empty", ret_why);
-	if (strncmp(line, BACKUP_MAGIC, strlen(BACKUP_MAGIC)) != 0)
+	if (n <= 0)
+		return fail(HV_BAD_INPUT, n ? "cannot be read" : "is empty", ret_why);
+	switch (summed_read_head(&backup_file, line, (size_t)n, ret)) {
+	case SUMMED_FOREIGN:
 		return fail(HV_BAD_INPUT, "is not a backup of hvcluster", ret_why);
-	if (feof(f))
+	case SUMMED_CUT:
 		return fail(HV_BAD_INPUT, "is truncated in its first line", ret_why);
-	if (next_number(&rest, &format) && format > BACKUP_FORMAT)
-		return too_new("format", format, BACKUP_FORMAT, ret_why);
-	if (!format || !next_number(&rest, ret_len) || !rest || strlen(rest) != SUM_LEN + 1)
+	case SUMMED_LATER:
+		return too_new("format", ret->format, BACKUP_FORMAT, ret_why);
+	case SUMMED_DAMAGED:
 		return fail(HV_BAD_INPUT, "is damaged in its first line", ret_why);
-	memcpy(ret_sum, rest, SUM_LEN);
+	case SUMMED_OK:
+		break;
+	}
 	return HV_OK;
 }
 
@@ -169,29 +118,29 @@ static enum hv_rc decode(const uint8_t *data, size_t len, Hv__Backup **ret, char
 	return HV_OK;
 }
 
-static enum hv_rc read_contents(FILE *f, Hv__Backup **ret, char **ret_why)
+static enum hv_rc read_contents(int fd, Hv__Backup **ret, char **ret_why)
 {
 	_cleanup_free_ uint8_t *data = NULL;
-	char stated[SUM_LEN], sum[SUM_LEN + 1];
-	int64_t len = 0, missing;
+	struct summed_head head = {0};
+	int64_t len, missing;
 	struct stat st;
 	enum hv_rc rc;
 
-	if (fstat(fileno(f), &st) < 0 || !S_ISREG(st.st_mode))
+	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
 		return fail(HV_BAD_INPUT, "is not a regular file", ret_why);
-	rc = read_header(f, &len, stated, ret_why);
+	rc = read_header(fd, &head, ret_why);
 	if (rc != HV_OK)
 		return rc;
-	missing = ftello(f) + len - st.st_size;
+	len = head.body_len;
+	missing = (int64_t)head.len + len - st.st_size;
 	if (missing > 0) {
 		*ret_why = hv_xasprintf("is truncated: %lld bytes are missing", (long long)missing);
 		return HV_BAD_INPUT;
 	}
 	data = hv_xcalloc(1, (size_t)len);
-	if (fread(data, (size_t)len, 1, f) != 1)
+	if (lseek(fd, (off_t)head.len, SEEK_SET) < 0 || fd_read_all(fd, data, (size_t)len) != len)
 		return fail(HV_IO, "cannot be read to its end", ret_why);
-	checksum(data, (size_t)len, sum);
-	if (missing < 0 || memcmp(sum, stated, SUM_LEN) != 0)
+	if (missing < 0 || !summed_matches(&head, data, (size_t)len))
 		return fail(HV_BAD_INPUT, "is damaged: its checksum does not match", ret_why);
 	return decode(data, (size_t)len, ret, ret_why);
 }
@@ -206,15 +155,15 @@ enum hv_rc backup_file_read(const char *path, Hv__Backup **ret, char **ret_why)
 
 enum hv_rc backup_file_take(int fd, const char *path, Hv__Backup **ret, char **ret_why)
 {
-	_cleanup_(close_filep) FILE *f = fd < 0 ? NULL : fdopen(fd, "r");
+	_cleanup_close_ int file = fd;
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc;
 
-	if (!f) {
+	if (file < 0) {
 		*ret_why = hv_xasprintf("%s cannot be opened: %s", path, strerror(errno));
 		return HV_IO;
 	}
-	rc = read_contents(f, ret, &why);
+	rc = read_contents(file, ret, &why);
 	if (rc != HV_OK)
 		*ret_why = hv_xasprintf("%s %s", path, why);
 	return rc;

@@ -3,6 +3,8 @@
 
 #include "base/child.h"
 #include "base/clock.h"
+#include "base/file.h"
+#include "base/text.h"
 #include "cli/cli.h"
 
 #include <dirent.h>
@@ -116,25 +118,13 @@ void bundle_command(struct bundle *b, const char *name, const char *const argv[]
 	}
 }
 
-static void write_text(int fd, const char *text, size_t len)
-{
-	while (len) {
-		ssize_t n = write(fd, text, len);
-
-		if (n <= 0)
-			return;
-		text += n;
-		len -= (size_t)n;
-	}
-}
-
 void bundle_text(struct bundle *b, const char *name, const char *text)
 {
 	int fd = make_file(b, name);
 
 	if (fd < 0)
 		return;
-	write_text(fd, text, strlen(text));
+	fd_write_all(fd, text, strlen(text));
 	close(fd);
 }
 
@@ -161,9 +151,9 @@ static void copy_lines(int fd, const char *text, size_t len, bool keys)
 		size_t n = end ? (size_t)(end - text) + 1 : len;
 
 		if (keys && names_key(text, n))
-			write_text(fd, "# a key, left out\n", 18);
+			fd_write_all(fd, "# a key, left out\n", 18);
 		else
-			write_text(fd, text, n);
+			fd_write_all(fd, text, n);
 		text += n;
 		len -= n;
 	}
@@ -242,13 +232,6 @@ void bundle_history(struct bundle *b, const char *path)
 		unlink(to);
 }
 
-static bool ends_with(const char *text, const char *end)
-{
-	size_t n = strlen(text), m = strlen(end);
-
-	return n > m && strcmp(text + n - m, end) == 0;
-}
-
 /* ---- looking for secrets */
 
 void bundle_list(const struct bundle *b, bundle_fn fn, void *user)
@@ -297,12 +280,12 @@ static void clean_one(void *user, const char *name, uint64_t bytes)
 	c->files++;
 	unlinkat(c->b->fd, name, 0);
 	/* Stars would damage a history, so it is removed. It should have had no secret. */
-	fd = ends_with(name, ".history") ? -1 : make_file(c->b, name);
+	fd = text_ends(name, ".history") ? -1 : make_file(c->b, name);
 	bundle_note(c->b, "%s: a secret was in it, %s", name,
 		    fd < 0 ? "the file is left out" : "stars are there now");
 	if (fd < 0)
 		return;
-	write_text(fd, data, len);
+	fd_write_all(fd, data, len);
 	close(fd);
 }
 
@@ -318,8 +301,8 @@ size_t bundle_clean(struct bundle *b)
 
 enum hv_rc bundle_pack(const struct bundle *b, const char *path, char **ret_why)
 {
-	const char *how = ends_with(path, ".tar.zst")				  ? "--zstd"
-			  : ends_with(path, ".tar.gz") || ends_with(path, ".tgz") ? "--gzip"
+	const char *how = text_ends(path, ".tar.zst")				  ? "--zstd"
+			  : text_ends(path, ".tar.gz") || text_ends(path, ".tgz") ? "--gzip"
 										  : NULL;
 	const char *const argv[] = {"tar", "--create", how, "-C", b->parent, b->name, NULL};
 	int fd, status;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/duration.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/steady.h"
@@ -39,25 +40,12 @@ static void apply(const struct filter *f, Hv__EventsResponse *r)
 
 static bool parse_since(const char *text, uint64_t *ret_ms)
 {
-	static const struct {
-		const char *word;
-		uint64_t seconds;
-	} units[] = {{"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}, {"d", 86400}};
-	_cleanup_free_ char *digits = hv_xstrndup(text, strspn(text, "0123456789"));
-	uint64_t now_ms = format_now_ms();
-	int64_t n;
+	uint64_t now_ms = format_now_ms(), ago_s;
 
-	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
-		uint64_t ago_ms;
-
-		if (strcmp(text + strlen(digits), units[i].word) != 0 ||
-		    !hv_parse_number(digits, 0, INT32_MAX, &n))
-			continue;
-		ago_ms = (uint64_t)n * units[i].seconds * 1000;
-		*ret_ms = ago_ms < now_ms ? now_ms - ago_ms : 0;
-		return true;
-	}
-	return format_parse_date(text, ret_ms);
+	if (!duration_parse(text, 0, &ago_s))
+		return format_parse_date(text, ret_ms);
+	*ret_ms = ago_s * 1000 < now_ms ? now_ms - ago_s * 1000 : 0;
+	return true;
 }
 
 /* A VM or node need not exist: the events of one that was removed are still there. */

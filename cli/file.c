@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/file.h"
 
+#include "base/file.h"
 #include "base/text_decode.h"
 #include "proto/ids.h"
 
@@ -12,28 +13,17 @@
 #include <termios.h>
 #include <unistd.h>
 
-static void close_fdp(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
-
 /* Reads to the end, or to one byte more than `max`. */
 static enum hv_rc read_all(int fd, const char *name, size_t max, char **ret_data, size_t *ret_len,
 			   char **ret_why)
 {
 	_cleanup_free_ char *data = hv_xcalloc(1, max + 2);
-	size_t len = 0;
-	ssize_t n;
+	ssize_t n = fd_read_all(fd, data, max + 1); /* fd_load() would leave copies of a secret */
+	size_t len = (size_t)n;
 
-	while (len <= max && (n = read(fd, data + len, max + 1 - len)) != 0) {
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0) {
-			*ret_why = hv_xasprintf("%s cannot be read: %s", name, strerror(errno));
-			return HV_IO;
-		}
-		len += (size_t)n;
+	if (n < 0) {
+		*ret_why = hv_xasprintf("%s cannot be read: %s", name, strerror(errno));
+		return HV_IO;
 	}
 	if (len > max) {
 		explicit_bzero(data, len);
@@ -65,14 +55,14 @@ static int open_file(const char *path, struct stat *st, enum hv_rc *rc, char **r
 		*rc = HV_OK;
 		return fd;
 	}
-	close_fdp(&fd);
+	closep(&fd);
 	return -1;
 }
 
 enum hv_rc file_read_bytes(const char *path, FILE *in, size_t max, char **ret_data, size_t *ret_len,
 			   char **ret_why)
 {
-	_cleanup_(close_fdp) int fd = -1;
+	_cleanup_close_ int fd = -1;
 	struct stat st;
 	enum hv_rc rc;
 
@@ -149,7 +139,7 @@ static enum hv_rc make_secret(char *data, size_t len, const char *name, char **r
 
 enum hv_rc secret_from_file(const char *path, char **ret_secret, char **ret_warning, char **ret_why)
 {
-	_cleanup_(close_fdp) int fd = -1;
+	_cleanup_close_ int fd = -1;
 	struct stat st;
 	char *data;
 	size_t len;

@@ -2,6 +2,7 @@
 #include "cli/new_file.h"
 
 #include "base/clock.h"
+#include "base/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -96,22 +97,13 @@ static bool give_name(struct new_file *f, const char *path, bool overwrite)
 	}
 	if (!f->hidden || (errno == EEXIST && !overwrite))
 		return false;
-	return renameat2(AT_FDCWD, f->hidden, AT_FDCWD, path, overwrite ? 0 : RENAME_NOREPLACE) ==
-	       0;
+	return file_rename(f->hidden, path, FILE_VOLATILE | (overwrite ? 0 : FILE_NEW));
 }
 
 bool new_file_finish(struct new_file *f, const char *path, bool overwrite)
 {
-	int folder;
-
-	if (fflush(f->file) != 0 || fsync(fileno(f->file)) != 0 || !give_name(f, path, overwrite))
-		return false;
-	folder = open(f->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (folder >= 0) {
-		fsync(folder);
-		close(folder);
-	}
-	return true;
+	return fflush(f->file) == 0 && fsync(fileno(f->file)) == 0 &&
+	       give_name(f, path, overwrite) && sync_folder_of(path);
 }
 
 void new_file_done(struct new_file *f)

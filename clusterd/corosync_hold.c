@@ -3,6 +3,7 @@
 
 #include "base/child.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "clusterd/process/logging.h"
 
 #include <errno.h>
@@ -44,12 +45,8 @@ static void look(struct corosync_hold *h);
 static bool record_found(const struct corosync_hold *h)
 {
 	char text[sizeof(h->boot_id)] = "";
-	int fd = open(h->record, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd >= 0 ? read(fd, text, sizeof(text) - 1) : -1;
+	ssize_t n = file_peek(h->record, text, sizeof(text));
 
-	if (fd >= 0)
-		close(fd);
-	text[n > 0 ? n : 0] = '\0';
 	text[strcspn(text, "\n")] = '\0';
 	return n > 0 && strcmp(text, h->boot_id) == 0;
 }
@@ -60,13 +57,8 @@ static bool record_found(const struct corosync_hold *h)
  */
 static bool record_write(const struct corosync_hold *h)
 {
-	size_t len = strlen(h->boot_id);
-	int fd = open(h->record, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	bool ok = fd >= 0 && write(fd, h->boot_id, len) == (ssize_t)len;
-
-	if (fd >= 0)
-		close(fd);
-	return ok;
+	return file_replace(h->record, h->boot_id, strlen(h->boot_id),
+			    &(struct file_options){.flags = FILE_VOLATILE});
 }
 
 /* ---- the program */

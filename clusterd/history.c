@@ -2,6 +2,7 @@
 #include "clusterd/history.h"
 
 #include "base/condition.h"
+#include "base/file.h"
 #include "clusterd/process/logging.h"
 #include "proto/content_set.h"
 #include "proto/log.pb-c.h"
@@ -127,21 +128,6 @@ static int next_file(struct history *h)
 	return 0;
 }
 
-static int write_all(int fd, const uint8_t *data, size_t len)
-{
-	while (len) {
-		ssize_t n = write(fd, data, len);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			data += n;
-			len -= (size_t)n;
-		}
-	}
-	return 0;
-}
-
 static int write_pieces(int fd, const uint8_t *data, size_t len)
 {
 	_cleanup_free_ uint8_t *buf = hv_xcalloc(1, WIRE_HEADER_LEN + PIECE + PIECE_OVERHEAD);
@@ -158,7 +144,7 @@ static int write_pieces(int fd, const uint8_t *data, size_t len)
 		state.piece.len = len - at < PIECE ? len - at : PIECE;
 		size = hv__history_record__pack(&r, buf + WIRE_HEADER_LEN);
 		wire_header_put(buf, buf + WIRE_HEADER_LEN, size);
-		err = write_all(fd, buf, WIRE_HEADER_LEN + size);
+		err = fd_write_all(fd, buf, WIRE_HEADER_LEN + size) ? 0 : -errno;
 	}
 	return err;
 }
@@ -169,7 +155,7 @@ static int carry_out(struct history *h, const struct job *j)
 	int err = j->new_file || h->fd < 0 ? next_file(h) : 0;
 
 	if (!err)
-		err = write_all(h->fd, j->data, j->len);
+		err = fd_write_all(h->fd, j->data, j->len) ? 0 : -errno;
 	if (!err && j->image)
 		err = write_pieces(h->fd, j->image->record, j->image->record_len);
 	if (!err && j->image)

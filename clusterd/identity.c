@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/identity.h"
 
+#include "base/file.h"
+#include "base/text.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -8,17 +11,11 @@
 #define NO_NAME "-" /* corosync.conf need not name the cluster */
 _Static_assert(HV_NAME_MAX == 63, "the length that fscanf() is told");
 
-static FILE *open_file(const char *state_dir, const char *name, const char *mode)
-{
-	_cleanup_free_ char *path = hv_xasprintf("%s/%s", state_dir, name);
-
-	return fopen(path, mode);
-}
-
 /* Fills in names and ids only. False: the file is missing or cannot be read. */
 static bool read_identity(const char *state_dir, struct nodelist *ret)
 {
-	FILE *f = open_file(state_dir, "identity", "re");
+	_cleanup_free_ char *path = path_join(state_dir, "identity");
+	FILE *f = fopen(path, "re");
 	char name[HV_NAME_MAX + 1];
 	bool good;
 
@@ -76,19 +73,13 @@ char *identity_changed(const char *state_dir, const struct nodelist *now)
 
 bool identity_keep(const char *state_dir, const struct nodelist *now)
 {
-	_cleanup_free_ char *from = hv_xasprintf("%s/identity.new", state_dir);
-	_cleanup_free_ char *to = hv_xasprintf("%s/identity", state_dir);
-	FILE *f = open_file(state_dir, "identity.new", "we");
-	bool good;
+	_cleanup_free_ char *path = path_join(state_dir, "identity");
+	_cleanup_buffer_ struct buffer text = {0};
 
-	if (!f)
-		return false;
-	fprintf(f, "cluster %s\nnode %u %s\nnodes", now->cluster[0] ? now->cluster : NO_NAME,
-		now->self, own_name(now));
+	buffer_printf(&text, "cluster %s\nnode %u %s\nnodes",
+		      now->cluster[0] ? now->cluster : NO_NAME, now->self, own_name(now));
 	for (size_t i = 0; i < now->n_nodes; i++)
-		fprintf(f, " %u", now->nodes[i].id);
-	fputc('\n', f);
-	good = fflush(f) == 0 && fsync(fileno(f)) == 0;
-	good = fclose(f) == 0 && good;
-	return good && rename(from, to) == 0;
+		buffer_printf(&text, " %u", now->nodes[i].id);
+	buffer_printf(&text, "\n");
+	return file_replace(path, text.data, text.len, NULL);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "pki/files.h"
 
+#include "base/file.h"
 #include "pki/pki.h"
 
 #include <errno.h>
@@ -25,13 +26,6 @@ static enum hv_rc failed(const char *what, const char *path, char **ret_why)
 	return HV_IO;
 }
 
-static void closep(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
-#define _cleanup_close_ _cleanup_(closep)
-
 enum hv_rc pki_file_read(const char *path, gnutls_datum_t *ret, char **ret_why)
 {
 	_cleanup_close_ int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
@@ -48,7 +42,7 @@ enum hv_rc pki_file_read(const char *path, gnutls_datum_t *ret, char **ret_why)
 	}
 	d.data = gnutls_malloc((size_t)st.st_size + 1);
 	hv_assert(d.data);
-	n = pread(fd, d.data, (size_t)st.st_size, 0);
+	n = fd_read_all(fd, d.data, (size_t)st.st_size);
 	if (n < 0)
 		return failed("read", path, ret_why);
 	d.size = (unsigned)n;
@@ -58,38 +52,15 @@ enum hv_rc pki_file_read(const char *path, gnutls_datum_t *ret, char **ret_why)
 	return HV_OK;
 }
 
-static bool write_all(int fd, const gnutls_datum_t *data)
-{
-	size_t done = 0;
-
-	while (done < data->size) {
-		ssize_t n = write(fd, data->data + done, data->size - done);
-
-		if (n < 0 && errno != EINTR)
-			return false;
-		done += n > 0 ? (size_t)n : 0;
-	}
-	return fsync(fd) == 0;
-}
-
 enum hv_rc pki_file_write(const char *path, const gnutls_datum_t *data, mode_t mode, gid_t gid,
 			  char **ret_why)
 {
-	_cleanup_free_ char *work = hv_xasprintf("%s.new", path);
-	_cleanup_close_ int fd = -1;
+	const struct file_options options = {
+	    .flags = gid == (gid_t)-1 ? 0 : FILE_GROUP, .mode = mode, .group = gid};
 
-	unlink(work);
-	fd = open(work, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fd < 0)
-		return failed("make", work, ret_why);
-	if ((gid != (gid_t)-1 && fchown(fd, (uid_t)-1, gid) != 0) || fchmod(fd, mode) != 0 ||
-	    !write_all(fd, data) || rename(work, path) != 0) {
-		enum hv_rc rc = failed("write", path, ret_why);
-
-		unlink(work);
-		return rc;
-	}
-	return HV_OK;
+	return file_replace(path, data->data, data->size, &options)
+		   ? HV_OK
+		   : failed("write", path, ret_why);
 }
 
 enum hv_rc pki_folder_make(const char *path, mode_t mode, char **ret_why)

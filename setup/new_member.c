@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/new_member.h"
 
+#include "base/file.h"
 #include "pki/files.h"
 #include "pki/pki.h"
 #include "setup/command.h"
@@ -175,9 +176,10 @@ void new_member_undo(const char *root)
 	qdevice_db_delete(root);
 	command_run(ARGV("systemctl", "stop", "corosync"), &why);
 	free(steal_ptr(why));
-	if (access(former, F_OK) == 0 && rename(former, conf) == 0)
+	if (access(former, F_OK) == 0 && file_rename(former, conf, FILE_VOLATILE))
 		command_run(ARGV("systemctl", "start", "corosync"), &why);
 	else
 		unlink(conf);
+	sync_folder_of(conf);
 	drop_folder(root);
 }

@@ -7,6 +7,8 @@
  * Functions that return an int give a negative errno for a failure.
  */
 #include <dirent.h>
+
+#include "base/file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -20,6 +22,7 @@
 #include <unistd.h>
 
 #include "backup/target/target.h"
+#include "base/text.h"
 
 /* No valid name has a '_'. */
 #define TEMPORARY "put_"
@@ -38,13 +41,6 @@ static const char *location_of(const struct target *t)
 {
 	return ((const struct folder *)t)->location;
 }
-
-static void closep(const int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
-#define _cleanup_close_ _cleanup_(closep)
 
 static const char *next_step(int error)
 {
@@ -179,16 +175,9 @@ static int open_below(int root, const char *path, size_t len, int (*step)(int, c
 	return dir;
 }
 
-static const char *last_part(const char *name)
-{
-	const char *slash = strrchr(name, '/');
-
-	return slash ? slash + 1 : name;
-}
-
 static int open_parent(int root, const char *name, int (*step)(int, const char *))
 {
-	return open_below(root, name, (size_t)(last_part(name) - name), step);
+	return open_below(root, name, (size_t)(path_base(name) - name), step);
 }
 
 void *bytes_for_direct_io(size_t len)
@@ -259,7 +248,7 @@ static int put_below(int root, const char *name, struct bytes data)
 		return -errno;
 	snprintf(temporary, sizeof(temporary), TEMPORARY "%016" PRIx64, number);
 	int r = write_file(from, temporary, data);
-	if (r == 0 && renameat(from, temporary, to, last_part(name)) < 0)
+	if (r == 0 && renameat(from, temporary, to, path_base(name)) < 0)
 		r = -errno;
 	if (r == 0)
 		return sync_folder(to);
@@ -317,7 +306,7 @@ static enum hv_rc folder_get(struct target *t, const char *name, uint64_t offset
 	if (rc != HV_OK)
 		return rc;
 	_cleanup_close_ int dir = open_parent(root, name, open_entry);
-	int r = dir < 0 ? dir : look_at(dir, last_part(name), &st);
+	int r = dir < 0 ? dir : look_at(dir, path_base(name), &st);
 	if (r == 0 && !S_ISREG(st.st_mode)) {
 		*ret_why =
 		    hv_xasprintf("%s/%s is not a regular file; remove it", location_of(t), name);
@@ -325,7 +314,7 @@ static enum hv_rc folder_get(struct target *t, const char *name, uint64_t offset
 	}
 	if (r == 0) {
 		_cleanup_close_ int fd =
-		    openat(dir, last_part(name), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+		    openat(dir, path_base(name), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 		r = fd < 0 ? -errno : read_range(fd, offset, len, ret);
 	}
 	if (r != -ENOENT)
@@ -440,7 +429,7 @@ static enum hv_rc folder_remove(struct target *t, const char *name, char **ret_w
 	int r = dir;
 	/* A file that is missing may have been removed by a call that did not get to its sync. */
 	if (dir >= 0)
-		r = unlinkat(dir, last_part(name), 0) == 0 || errno == ENOENT ? sync_folder(dir)
+		r = unlinkat(dir, path_base(name), 0) == 0 || errno == ENOENT ? sync_folder(dir)
 									      : -errno;
 	if (r < 0 && r != -ENOENT)
 		return failed(t, "remove", name, r, ret_why);

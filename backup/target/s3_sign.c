@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/target/s3_sign.h"
 
+#include "base/text.h"
+
 #include <gcrypt.h>
 #include <nettle/base64.h>
 #include <nettle/md5.h>
@@ -12,8 +14,9 @@
 
 static void to_hex(const uint8_t digest[DIGEST_SIZE], char ret[S3_HASH_SIZE])
 {
-	for (size_t i = 0; i < DIGEST_SIZE; i++)
-		snprintf(ret + 2 * i, 3, "%02x", digest[i]);
+	_cleanup_free_ char *hex = hex_of(digest, DIGEST_SIZE);
+
+	memcpy(ret, hex, S3_HASH_SIZE);
 }
 
 void s3_hash(const void *data, size_t len, char ret[S3_HASH_SIZE])

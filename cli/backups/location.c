@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/text.h"
 #include "cli/backups/location.h"
 #include "cli/path_word.h"
 
@@ -8,14 +9,9 @@
 
 #define FORMS "/srv/backup, the name of a storage, or s3:https://HOST/BUCKET"
 
-static bool begins(const char *text, const char *with)
-{
-	return strncmp(text, with, strlen(with)) == 0;
-}
-
 bool location_is_s3(const char *location)
 {
-	return begins(location, "s3:");
+	return text_starts(location, "s3:");
 }
 
 static enum hv_rc read_s3(struct cli *cli, const char *word, char **ret)
@@ -23,7 +19,7 @@ static enum hv_rc read_s3(struct cli *cli, const char *word, char **ret)
 	const char *host = strstr(word, "://"), *bucket = host ? strchr(host + 3, '/') : NULL;
 	size_t len = strlen(word);
 
-	if ((!begins(word, "s3:https://") && !begins(word, "s3:http://")) || !bucket ||
+	if ((!text_starts(word, "s3:https://") && !text_starts(word, "s3:http://")) || !bucket ||
 	    bucket == host + 3 || !bucket[strspn(bucket, "/")])
 		return cli_fail(cli, HV_BAD_INPUT, "s3:https://HOST/BUCKET[/PREFIX]",
 				"'%.200s' does not name a server and a bucket", word);

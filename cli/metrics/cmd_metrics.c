@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `hvcluster metrics`. A clusterd that is dead, hangs or has no quorum is a result, not an error. */
+#include "base/file.h"
 #include "cli/cli.h"
 #include "cli/output_file.h"
 #include "cli/metrics/cluster_metrics.h"
@@ -134,31 +135,20 @@ static void put_metrics(FILE *file, const struct answers *a)
 	metrics_of_usage(&e, a->usage.figures);
 }
 
-/* Closes `fd`. */
-static bool write_metrics(int fd, const struct answers *a)
+static enum hv_rc replace_file(struct cli *cli, const char *path, const struct answers *a)
 {
-	FILE *file = fdopen(fd, "w");
-	bool written;
+	const struct file_options options = {.flags = FILE_VOLATILE, .mode = 0644};
+	_cleanup_free_ char *text = NULL;
+	size_t len = 0;
+	FILE *file = open_memstream(&text, &len);
 
 	hv_assert(file);
 	put_metrics(file, a);
-	written = !ferror(file) && fchmod(fd, 0644) == 0;
-	return fclose(file) == 0 && written;
-}
-
-static enum hv_rc replace_file(struct cli *cli, const char *path, const struct answers *a)
-{
-	/* node_exporter reads only *.prom, so it never sees this file. */
-	_cleanup_free_ char *temporary = hv_xasprintf("%s.XXXXXX", path);
-	int fd = mkostemp(temporary, O_CLOEXEC), error;
-
-	if (fd >= 0 && write_metrics(fd, a) && rename(temporary, path) == 0)
+	/* node_exporter reads only *.prom, so it never sees the partial file. */
+	if (fclose(file) == 0 && file_replace(path, text, len, &options))
 		return HV_OK;
-	error = errno;
-	if (fd >= 0)
-		unlink(temporary);
 	return cli_fail(cli, HV_IO, "a folder that exists, is writable and has room",
-			"%s cannot be written: %s", path, strerror(error));
+			"%s cannot be written: %s", path, strerror(errno));
 }
 
 enum hv_rc cmd_metrics(struct cli *cli)

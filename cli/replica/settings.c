@@ -2,6 +2,7 @@
 /* replica set, pause, resume, resync and remove. */
 #include "cli/replica/settings.h"
 
+#include "base/duration.h"
 #include "base/size.h"
 #include "cli/query.h"
 #include "cli/replica/replicas.h"
@@ -13,20 +14,12 @@
 
 static enum hv_rc read_time(struct cli *cli, const char *option, const char *text, uint32_t *ret)
 {
-	static const struct {
-		const char *word;
-		int64_t seconds;
-	} units[] = {{"", 1}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}};
-	_cleanup_free_ char *digits = hv_xstrndup(text, strspn(text, "0123456789"));
 	_cleanup_free_ char *hint = hv_xasprintf("%s 30s, or %s 5m", option, option);
-	int64_t n;
+	uint64_t s;
 
-	for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
-		if (strcmp(text + strlen(digits), units[i].word) != 0 ||
-		    !hv_parse_number(digits, 1, REPLICA_INTERVAL_MAX_S / units[i].seconds, &n) ||
-		    n * units[i].seconds < REPLICA_INTERVAL_MIN_S)
-			continue;
-		*ret = (uint32_t)(n * units[i].seconds);
+	if (duration_parse(text, 1, &s) && s >= REPLICA_INTERVAL_MIN_S &&
+	    s <= REPLICA_INTERVAL_MAX_S) {
+		*ret = (uint32_t)s;
 		return HV_OK;
 	}
 	return cli_fail(cli, HV_BAD_INPUT, hint, "%s takes a time from %ds to %dh, not '%.80s'",

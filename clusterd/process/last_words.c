@@ -2,9 +2,11 @@
 #include "clusterd/process/last_words.h"
 
 #include "base/base.h"
+#include "base/file.h"
 #include "proto/ids.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 static char *path_in(const char *state_dir)
@@ -16,12 +18,10 @@ static char *path_in(const char *state_dir)
 void last_words_write(const char *state_dir, const char *why)
 {
 	_cleanup_free_ char *path = path_in(state_dir);
-	FILE *f = fopen(path, "we");
+	_cleanup_free_ char *line = hv_xasprintf("%s\n", why);
 
-	if (!f)
-		return;
-	fprintf(f, "%s\n", why);
-	fclose(f);
+	file_replace(path, line, strlen(line),
+		     &(struct file_options){.flags = FILE_VOLATILE, .mode = 0644});
 }
 
 void last_words_clear(const char *state_dir)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/ring_text.h"
 
+#include "base/file.h"
 #include "setup/corosync_conf.h"
 
 #include <errno.h>
@@ -23,16 +24,8 @@ static const char *path(void)
 static char *read_file(void)
 {
 	char *text = hv_xcalloc(RING_CONF_MAX + 2, 1);
-	int fd = open(path(), O_RDONLY | O_CLOEXEC);
-	size_t len = 0;
-	ssize_t n = fd < 0 ? -1 : 0;
 
-	while (fd >= 0 && len <= RING_CONF_MAX &&
-	       (n = read(fd, text + len, RING_CONF_MAX + 1 - len)) > 0)
-		len += (size_t)n;
-	if (fd >= 0)
-		close(fd);
-	if (n >= 0)
+	if (file_peek(path(), text, RING_CONF_MAX + 2) >= 0)
 		return text;
 	free(text);
 	return NULL;

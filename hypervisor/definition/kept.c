@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/kept.h"
 
+#include "base/text.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
@@ -171,13 +172,6 @@ static void add_source(struct kept_list *list, struct kept like, xmlNodePtr sour
 	}
 }
 
-static char *folder_of(const char *path)
-{
-	_cleanup_free_ char *copy = hv_xstrdup(path);
-
-	return hv_xstrdup(dirname(copy));
-}
-
 static void read_disk(xmlNodePtr disk, struct kept_list *list)
 {
 	const char *file = tree_get(disk, "source", "file");
@@ -192,7 +186,7 @@ static void read_disk(xmlNodePtr disk, struct kept_list *list)
 
 	if (!list->folder && *file && !tree_child(disk, "readonly") &&
 	    !tree_is(disk, NULL, "device", "cdrom"))
-		list->folder = folder_of(file);
+		list->folder = path_parent(file);
 	like.base_named = tree_child(disk, "backingStore") != NULL;
 	add_source(list, like, tree_child(disk, "source"));
 	like.kind = KEPT_BASE;
@@ -280,7 +274,7 @@ static void read_tpm(xmlNodePtr devices, const char *uuid, struct kept_list *lis
 /* Only a host can tell whether a folder apart from the disks is shared. */
 static bool may_be_local(const struct kept_list *list, const struct kept *nvram)
 {
-	_cleanup_free_ char *folder = folder_of(nvram->path);
+	_cleanup_free_ char *folder = path_parent(nvram->path);
 
 	return nvram->local ||
 	       (*nvram->path == '/' && !nvram->device && !storage_is_vm_folder(folder) &&
@@ -317,7 +311,7 @@ static bool has_image_of(const struct kept_list *list, const char *folder)
 static void find_folder_of_images(struct kept_list *list)
 {
 	for (size_t i = 0; !list->folder && i < list->count; i++) {
-		_cleanup_free_ char *folder = folder_of(list->at[i].path);
+		_cleanup_free_ char *folder = path_parent(list->at[i].path);
 
 		if (has_image_of(list, folder))
 			list->folder = steal_ptr(folder);
@@ -334,7 +328,7 @@ static bool is_own_folder(const struct kept_list *list, const char *folder, cons
 	if (!name || !storage_is_vm_folder(folder))
 		return false;
 	for (size_t i = 0; i < list->count; i++) {
-		_cleanup_free_ char *other = folder_of(list->at[i].name);
+		_cleanup_free_ char *other = path_parent(list->at[i].name);
 
 		if (list->at[i].use == KEPT_OWN && strcmp(other, folder) == 0)
 			return true;
@@ -347,7 +341,8 @@ static void mark_seed(struct kept_list *list, const char *vm)
 {
 	for (size_t i = 0; i < list->count; i++) {
 		struct kept *k = &list->at[i];
-		_cleanup_free_ char *folder = is_named_as_seed(k->name) ? folder_of(k->name) : NULL;
+		_cleanup_free_ char *folder =
+		    is_named_as_seed(k->name) ? path_parent(k->name) : NULL;
 
 		k->seed = folder && kept_is_device(k) && is_own_folder(list, folder, vm);
 	}

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/host/apparmor.h"
 
+#include "base/file.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -187,12 +189,8 @@ static char *read_file(const char *root, const char *path)
 {
 	_cleanup_free_ char *full = hv_xasprintf("%s%s", root, path);
 	char *text = hv_xcalloc(1, TEXT_MAX);
-	FILE *f = fopen(full, "re");
 
-	if (f) {
-		text[fread(text, 1, TEXT_MAX - 1, f)] = '\0';
-		fclose(f);
-	}
+	file_peek(full, text, TEXT_MAX);
 	return text;
 }
 

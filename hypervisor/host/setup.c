@@ -2,6 +2,7 @@
 #include "hypervisor/host/setup.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "hypervisor/host/apparmor.h"
 #include "hypervisor/migration/channels.h"
 #include "pki/conf.h"
@@ -96,13 +97,6 @@ static bool called_by(const char *script, char *ret, size_t size)
 	return true;
 }
 
-static bool ends_in(const char *path, const char *end)
-{
-	size_t len = strlen(path), n = strlen(end);
-
-	return len >= n && strcmp(path + len - n, end) == 0;
-}
-
 struct hook {
 	char path[HV_PATH_MAX + 1];    /* in libvirt's folder of hooks */
 	char program[HV_PATH_MAX + 1]; /* the program that libvirtd runs for it */
@@ -116,7 +110,7 @@ static bool is_ours(const char *root, const char *path, struct hook *ret)
 
 	if (access(path, X_OK) != 0 || lstat(path, &ret->st) != 0 || !realpath(path, target))
 		return false;
-	if (!ends_in(target, HOOK_NAME)) {
+	if (!text_ends(target, HOOK_NAME)) {
 		_cleanup_free_ char *full = NULL;
 
 		if (!called_by(path, called, sizeof(called)))

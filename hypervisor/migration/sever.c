@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/sever.h"
 
+#include "base/file.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -24,18 +26,6 @@ struct wanted {
 	unsigned long *inodes;
 	size_t count;
 };
-
-static void file_closep(FILE **f)
-{
-	if (*f)
-		fclose(*f);
-}
-
-static void dir_closep(DIR **d)
-{
-	if (*d)
-		closedir(*d);
-}
 
 /* Each 32 bits of an address are written as a number in this machine's byte order. */
 bool tcp_row_parse(const char *line, struct tcp_row *ret)
@@ -89,7 +79,7 @@ static bool is_wanted(const struct tcp_row *row, const struct wanted *w)
 
 static void collect(const char *path, struct wanted *w)
 {
-	_cleanup_(file_closep) FILE *f = fopen(path, "re");
+	_cleanup_fclose_ FILE *f = fopen(path, "re");
 	struct tcp_row row;
 	char line[512];
 
@@ -186,7 +176,7 @@ static bool visit_socket(int process, int number, const struct wanted *w)
 
 static unsigned visit_process(const char *pid, const struct wanted *w)
 {
-	_cleanup_(dir_closep) DIR *dir = NULL;
+	_cleanup_closedir_ DIR *dir = NULL;
 	int process = (int)syscall(SYS_pidfd_open, (pid_t)strtol(pid, NULL, 10), 0);
 	const struct dirent *d;
 	unsigned count = 0;
@@ -207,7 +197,7 @@ static unsigned visit_process(const char *pid, const struct wanted *w)
 
 static unsigned visit_program(const char *program, const struct wanted *w)
 {
-	_cleanup_(dir_closep) DIR *dir = opendir("/proc");
+	_cleanup_closedir_ DIR *dir = opendir("/proc");
 	const struct dirent *d;
 	unsigned count = 0;
 

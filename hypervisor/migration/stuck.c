@@ -2,6 +2,7 @@
 #include "hypervisor/migration/stuck.h"
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "hypervisor/job/pool.h"
 #include "hypervisor/migration/reach.h"
 #include "hypervisor/migration/sever.h"
@@ -54,19 +55,9 @@ struct memory {
 static bool read_text(pid_t pid, pid_t thread, const char *what, char *buf, size_t size)
 {
 	char path[64];
-	ssize_t n;
-	int fd;
 
 	snprintf(path, sizeof(path), "/proc/%d/task/%d/%s", (int)pid, (int)thread, what);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	n = read(fd, buf, size - 1);
-	close(fd);
-	if (n <= 0)
-		return false;
-	buf[n] = '\0';
-	return true;
+	return file_peek(path, buf, size) > 0;
 }
 
 /* "47 0x10 0x7ffc..." is a system call with its arguments; "running" and "-1 ..." are not. */

@@ -16,6 +16,8 @@
  */
 #include "hypervisor/definition/domain_guest.h"
 
+#include "base/file.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -168,19 +170,6 @@ static int create(const char *name)
 	return openat(folder, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 }
 
-static bool write_all(int fd, const char *data, size_t len)
-{
-	while (len > 0) {
-		ssize_t n = write(fd, data, len);
-
-		if (n <= 0)
-			return false;
-		data += n;
-		len -= (size_t)n;
-	}
-	return true;
-}
-
 /* ---- what is kept */
 
 static void keep_serial(const char *path)
@@ -202,7 +191,7 @@ static void keep_serial(const char *path)
 	n = pread(in, text, SERIAL_MAX, st.st_size > SERIAL_MAX ? st.st_size - SERIAL_MAX : 0);
 	close(in);
 	out = n >= 0 ? create("serial.txt") : -1;
-	if (out < 0 || !write_all(out, text, (size_t)n))
+	if (out < 0 || !fd_write_all(out, text, (size_t)n))
 		note("serial port: %s", strerror(errno));
 	if (out >= 0)
 		close(out);
@@ -237,7 +226,7 @@ static bool receive(virStreamPtr s, int out)
 
 		if (n == 0)
 			return true;
-		if (n < 0 || (sum += (size_t)n) > SCREEN_MAX || !write_all(out, buf, (size_t)n))
+		if (n < 0 || (sum += (size_t)n) > SCREEN_MAX || !fd_write_all(out, buf, (size_t)n))
 			return false;
 	}
 }

@@ -3,6 +3,7 @@
 
 #include "base/child.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/frame_io.h"
 #include "base/thread.h"
 #include "hypervisor/backup/bitmap.h"
@@ -90,16 +91,6 @@ static void deliver_ended(void *data)
 
 /* ---- the process group */
 
-static bool read_line(const char *path, char *ret, int size)
-{
-	FILE *f = fopen(path, "re");
-	bool ok = f && fgets(ret, size, f);
-
-	if (f)
-		fclose(f);
-	return ok;
-}
-
 static void note_group(const struct run *r)
 {
 	FILE *f = fopen(r->group_file, "we");
@@ -114,7 +105,7 @@ static void recall_group(struct run *r)
 {
 	char line[32], *rest;
 
-	if (!read_line(r->group_file, line, sizeof(line)))
+	if (file_peek(r->group_file, line, sizeof(line)) <= 0)
 		return;
 	r->group = (pid_t)strtol(line, &rest, 10);
 	r->session = (pid_t)strtol(rest, NULL, 10);
@@ -124,7 +115,7 @@ static void recall_group(struct run *r)
 static bool is_member(const struct run *r, const char *pid)
 {
 	_cleanup_free_ char *path = hv_xasprintf("/proc/%s/stat", pid);
-	char line[1024], *at = read_line(path, line, sizeof(line)) ? strrchr(line, ')') : NULL;
+	char line[1024], *at = file_peek(path, line, sizeof(line)) > 0 ? strrchr(line, ')') : NULL;
 	long fields[STAT_THREADS + 1] = {0};
 	bool zombie;
 

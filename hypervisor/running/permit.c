@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/permit.h"
 
+#include "base/file.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -13,13 +15,6 @@
 #define HEAD "hvcluster-managed 1\n"
 #define TAIL "end\n"
 #define LINE (HV_UUID_LEN + 1)
-
-static void closep(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-}
-#define _cleanup_close_ _cleanup_(closep)
 
 /* ---- permits */
 
@@ -88,25 +83,10 @@ bool permit_set_incoming(const char *run_dir, char *const *uuids, size_t n, uint
 
 /* ---- the cluster's VMs */
 
-static bool write_all(int fd, const char *p, size_t len)
-{
-	while (len) {
-		ssize_t n = write(fd, p, len);
-
-		if (n < 0 && errno != EINTR)
-			return false;
-		p += n > 0 ? n : 0;
-		len -= n > 0 ? (size_t)n : 0;
-	}
-	return true;
-}
-
 bool permit_write_managed(const char *state_dir, char *const *uuids, size_t n)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s/" PERMIT_MANAGED, state_dir);
-	_cleanup_free_ char *work = hv_xasprintf("%s.new", path);
 	_cleanup_free_ char *text = hv_xcalloc(1, sizeof(HEAD) + n * LINE + sizeof(TAIL));
-	_cleanup_close_ int fd = -1;
 	char *p = stpcpy(text, HEAD);
 
 	for (size_t i = 0; i < n; i++) {
@@ -114,9 +94,7 @@ bool permit_write_managed(const char *state_dir, char *const *uuids, size_t n)
 		*p++ = '\n';
 	}
 	p = stpcpy(p, TAIL);
-	fd = open(work, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-	return fd >= 0 && write_all(fd, text, (size_t)(p - text)) && fsync(fd) == 0 &&
-	       rename(work, path) == 0;
+	return file_replace(path, text, (size_t)(p - text), NULL);
 }
 
 enum permit_answer permit_is_managed(const char *state_dir, const char *uuid)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/qemu_proc.h"
 
+#include "base/file.h"
+
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
@@ -13,27 +15,6 @@
 #include <unistd.h>
 
 #define CMDLINE_MAX 131072 /* a domain with hundreds of devices; the UUID comes early */
-
-static void dir_closep(DIR **d)
-{
-	if (*d)
-		closedir(*d);
-}
-
-/* Bytes read, -1 on error. Not terminated. */
-static ssize_t read_file(const char *path, char *buf, size_t size)
-{
-	size_t have = 0;
-	ssize_t n = -1;
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return -1;
-	while (have < size && (n = read(fd, buf + have, size - have)) > 0)
-		have += (size_t)n;
-	close(fd);
-	return n < 0 ? -1 : (ssize_t)have;
-}
 
 /* "guest=NAME,debug-threads=on" or plain "NAME". */
 static void take_name(const char *arg, char name[HV_NAME_MAX + 1])
@@ -72,7 +53,7 @@ static bool comm_is_qemu(pid_t pid)
 	ssize_t n;
 
 	snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
-	n = read_file(path, comm, sizeof(comm));
+	n = file_peek(path, comm, sizeof(comm));
 	return n >= 4 && (memcmp(comm, "qemu", 4) == 0 || (n >= 3 && memcmp(comm, "kvm", 3) == 0));
 }
 
@@ -88,7 +69,7 @@ static pid_t to_pid(const char *s)
 /* A thread that has ended has no command line. After a kill, another may still hang in a write. */
 static bool read_proc(pid_t pid, struct qemu_proc *ret)
 {
-	_cleanup_(dir_closep) DIR *threads = NULL;
+	_cleanup_closedir_ DIR *threads = NULL;
 	_cleanup_free_ char *buf = NULL;
 	char path[64];
 	ssize_t n;
@@ -97,13 +78,13 @@ static bool read_proc(pid_t pid, struct qemu_proc *ret)
 		return false;
 	buf = hv_xcalloc(1, CMDLINE_MAX + 1);
 	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	n = read_file(path, buf, CMDLINE_MAX);
+	n = file_peek(path, buf, CMDLINE_MAX);
 	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
 	threads = n > 0 ? NULL : opendir(path);
 	for (const struct dirent *d; n <= 0 && threads && (d = readdir(threads));) {
 		snprintf(path, sizeof(path), "/proc/%d/task/%d/cmdline", (int)pid,
 			 (int)to_pid(d->d_name));
-		n = read_file(path, buf, CMDLINE_MAX);
+		n = file_peek(path, buf, CMDLINE_MAX);
 	}
 	if (n <= 0 || !parse_cmdline(buf, (size_t)n, ret))
 		return false;
@@ -118,7 +99,7 @@ static bool has_ended(pid_t pid)
 	ssize_t n;
 
 	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
-	n = read_file(path, text, sizeof(text) - 1);
+	n = file_peek(path, text, sizeof(text));
 	text[n > 0 ? n : 0] = '\0';
 	return n <= 0 || ((strstr(text, "\nState:\tZ") || strstr(text, "\nState:\tX")) &&
 			  strstr(text, "\nThreads:\t1\n"));
@@ -173,7 +154,7 @@ static void remember(const struct qemu_proc *list, size_t count)
 
 bool qemu_proc_list(struct qemu_proc **ret_list, size_t *ret_count)
 {
-	_cleanup_(dir_closep) DIR *dir = opendir("/proc");
+	_cleanup_closedir_ DIR *dir = opendir("/proc");
 	struct qemu_proc *list = NULL, one;
 	const struct dirent *d;
 	size_t count = 0;
@@ -219,7 +200,7 @@ bool qemu_proc_cannot_run(const char *uuid)
 
 size_t qemu_proc_count(void)
 {
-	_cleanup_(dir_closep) DIR *dir = opendir("/proc");
+	_cleanup_closedir_ DIR *dir = opendir("/proc");
 	const struct dirent *d;
 	size_t count = 0;
 
@@ -240,7 +221,7 @@ pid_t qemu_proc_by_pidfile(const char *name)
 	if (!hv_name_valid(name))
 		return 0;
 	snprintf(path, sizeof(path), "/run/libvirt/qemu/%s.pid", name);
-	n = read_file(path, text, sizeof(text) - 1);
+	n = file_peek(path, text, sizeof(text));
 	if (n <= 0)
 		return 0;
 	text[n] = '\0';

@@ -2,6 +2,7 @@
 #include "hypervisor/running/save.h"
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/guest/freeze.h"
@@ -71,7 +72,7 @@ static enum job_step keep_here(struct job *j, const struct save *save)
 	_cleanup_free_ char *kept = rbd_memory_kept(save->image), *why = hv_xstrdup(j->text);
 
 	if (save->complete)
-		rename(save->path, kept);
+		file_rename(save->path, kept, FILE_VOLATILE);
 	if (!file_call(FILE_SYNC, kept, NULL))
 		return job_finish(j, HV_IO, "the VM has ended, and its memory is not saved: %s",
 				  why);

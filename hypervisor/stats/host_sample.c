@@ -2,18 +2,13 @@
 #include "hypervisor/stats/host_sample.h"
 
 #include "base/clock.h"
+#include "base/file.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #define LINE_SIZE 512
-
-static void file_closep(FILE **f)
-{
-	if (*f)
-		fclose(*f);
-}
 
 static void parse_numbers(char *text, uint64_t *ret, size_t n)
 {
@@ -37,7 +32,7 @@ static bool read_numbers(FILE *f, const char *key, uint64_t *ret, size_t n)
 
 bool host_memory(uint64_t *ret_total_mib, uint64_t *ret_available_mib)
 {
-	_cleanup_(file_closep) FILE *f = fopen("/proc/meminfo", "re");
+	_cleanup_fclose_ FILE *f = fopen("/proc/meminfo", "re");
 	uint64_t total_kib, available_kib;
 
 	if (!read_numbers(f, "MemTotal:", &total_kib, 1) ||
@@ -51,7 +46,7 @@ bool host_memory(uint64_t *ret_total_mib, uint64_t *ret_available_mib)
 static void read_cpu(struct readings *r)
 {
 	enum { USER, NICE, SYSTEM, IDLE, IOWAIT, IRQ, SOFTIRQ, COLUMNS };
-	_cleanup_(file_closep) FILE *f = fopen("/proc/stat", "re");
+	_cleanup_fclose_ FILE *f = fopen("/proc/stat", "re");
 	uint64_t t[COLUMNS];
 
 	if (read_numbers(f, "cpu ", t, COLUMNS))
@@ -61,7 +56,7 @@ static void read_cpu(struct readings *r)
 
 static void read_disks(struct readings *r)
 {
-	_cleanup_(file_closep) FILE *f = fopen("/proc/vmstat", "re");
+	_cleanup_fclose_ FILE *f = fopen("/proc/vmstat", "re");
 	uint64_t kib;
 
 	if (read_numbers(f, "pgpgin ", &kib, 1))
@@ -81,7 +76,7 @@ static bool is_adapter(const char *name)
 static void read_network(struct readings *r)
 {
 	enum { RECEIVED = 0, SENT = 8, COLUMNS };
-	_cleanup_(file_closep) FILE *f = fopen("/proc/net/dev", "re");
+	_cleanup_fclose_ FILE *f = fopen("/proc/net/dev", "re");
 	uint64_t in[2] = {0}, out[2] = {0}, column[COLUMNS];
 	bool any_adapter = false;
 	char line[LINE_SIZE];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/pool_place.h"
 
+#include "base/file.h"
 #include "hypervisor/xml/tree.h"
 
 #include <errno.h>
@@ -11,14 +12,8 @@
 static ssize_t read_file(const char *dir, const char *name, char text[HV_XML_MAX])
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s/%s.xml", dir, name);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : read(fd, text, HV_XML_MAX);
-	int error = errno;
 
-	if (fd >= 0)
-		close(fd);
-	errno = error;
-	return n;
+	return file_peek(path, text, HV_XML_MAX);
 }
 
 static bool has_files(xmlNodePtr pool)

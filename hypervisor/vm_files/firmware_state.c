@@ -2,6 +2,7 @@
 #include "hypervisor/vm_files/firmware.h"
 
 #include "base/clock.h"
+#include "base/summed.h"
 #include "storage/rbd/pools.h"
 
 #include <errno.h>
@@ -10,9 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define HEAD "hvcluster-firmware 1 "
-#define HEAD_LEN (sizeof(HEAD) + 2 * SHA256_DIGEST_SIZE) /* with the sum and a newline */
-#define FILE_MAX (80 << 20)				 /* the NVRAM of an ARM guest has 64 MiB */
+#define FILE_MAX (80 << 20) /* the NVRAM of an ARM guest has 64 MiB */
 
 uint64_t firmware_now_s(void)
 {
@@ -44,25 +43,11 @@ bool firmware_same(ProtobufCBinaryData a, ProtobufCBinaryData b)
 	return a.len == b.len && (!a.len || memcmp(a.data, b.data, a.len) == 0);
 }
 
-static char *head_of(const uint8_t *packed, size_t len)
-{
-	_cleanup_free_ char *text = NULL;
-	struct sha256_ctx sum;
-
-	sha256_init(&sum);
-	sha256_update(&sum, len, packed);
-	text = sum_finish(&sum);
-	return hv_xasprintf(HEAD "%s\n", text);
-}
+static const struct summed_kind state_file = {"hvcluster-firmware ", 1, false};
 
 static Hv__FirmwareState *unpack(ProtobufCBinaryData bytes)
 {
-	_cleanup_free_ char *head =
-	    bytes.len >= HEAD_LEN ? head_of(bytes.data + HEAD_LEN, bytes.len - HEAD_LEN) : NULL;
-
-	if (!head || memcmp(head, bytes.data, HEAD_LEN) != 0)
-		return NULL;
-	return hv__firmware_state__unpack(NULL, bytes.len - HEAD_LEN, bytes.data + HEAD_LEN);
+	return summed_unpack(&state_file, &hv__firmware_state__descriptor, bytes);
 }
 
 bool firmware_state_is_sound(const char *place)
@@ -90,13 +75,10 @@ Hv__FirmwareState *firmware_state_load(const char *place, uint64_t *ret_version)
 
 bool firmware_state_store(const char *place, const Hv__FirmwareState *state, uint64_t version)
 {
-	size_t len = hv__firmware_state__get_packed_size(state);
-	_cleanup_free_ uint8_t *data = hv_xcalloc(HEAD_LEN + len, 1);
-	_cleanup_free_ char *head =
-	    head_of(data + HEAD_LEN, hv__firmware_state__pack(state, data + HEAD_LEN));
+	size_t len;
+	_cleanup_free_ uint8_t *data = summed_pack(&state_file, &state->base, &len);
 
-	memcpy(data, head, HEAD_LEN);
-	return small_file_write(place, data, HEAD_LEN + len, version);
+	return small_file_write(place, data, len, version);
 }
 
 char *firmware_spare_file(const char *object)

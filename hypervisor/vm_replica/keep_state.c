@@ -3,27 +3,16 @@
 #include "hypervisor/vm_replica/keep.h"
 
 #include "base/clock.h"
+#include "base/summed.h"
 
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MAGIC "hvcluster-replica "
-#define HEAD MAGIC "1 "
-#define HEAD_LEN (sizeof(HEAD) + 2 * (size_t)SHA256_DIGEST_SIZE) /* with the sum and a newline */
 #define FILE_TIME_SLACK_MS 1000 /* a file is dated coarsely, and after its ages were taken */
 
-static char *head_of(const uint8_t *packed, size_t len)
-{
-	_cleanup_free_ char *text = NULL;
-	struct sha256_ctx sum;
-
-	sha256_init(&sum);
-	sha256_update(&sum, len, packed);
-	text = sum_finish(&sum);
-	return hv_xasprintf(HEAD "%s\n", text);
-}
+static const struct summed_kind state_file = {"hvcluster-replica ", 1, false};
 
 static bool is_valid(const Hv__KeptCopy *copy)
 {
@@ -38,16 +27,13 @@ static bool is_valid(const Hv__KeptCopy *copy)
 Hv__KeptCopy *state_read(const char *path)
 {
 	ProtobufCBinaryData bytes = small_file_read(path, NULL);
-	_cleanup_free_ char *data = (char *)bytes.data, *head = NULL;
+	_cleanup_free_ char *data = (char *)bytes.data;
 	_cleanup_message_ Hv__KeptCopy *copy = NULL;
 
-	if (bytes.len < HEAD_LEN || strncmp(data, MAGIC, strlen(MAGIC)) != 0)
-		return NULL;
-	if (strtoul(data + strlen(MAGIC), NULL, 10) > 1)
+	if (summed_read_head(&state_file, data, bytes.len, &(struct summed_head){0}) ==
+	    SUMMED_LATER)
 		fail(HV_CORRUPT, "%s is of a later release: upgrade this host", path);
-	head = head_of(bytes.data + HEAD_LEN, bytes.len - HEAD_LEN);
-	if (memcmp(head, data, HEAD_LEN) == 0)
-		copy = hv__kept_copy__unpack(NULL, bytes.len - HEAD_LEN, bytes.data + HEAD_LEN);
+	copy = summed_unpack(&state_file, &hv__kept_copy__descriptor, bytes);
 	return copy && is_valid(copy) ? steal_ptr(copy) : NULL;
 }
 
@@ -167,18 +153,15 @@ static void write_to(const struct keeper *k, const char *folder, const void *dat
 
 void state_store(struct keeper *k)
 {
-	_cleanup_free_ char *next = next_home(k), *head = NULL;
+	_cleanup_free_ char *next = next_home(k);
 	_cleanup_free_ uint8_t *data = NULL;
 	size_t len;
 
 	state_age(k);
-	len = hv__kept_copy__get_packed_size(k->copy);
-	data = hv_xcalloc(HEAD_LEN + len, 1);
-	head = head_of(data + HEAD_LEN, hv__kept_copy__pack(k->copy, data + HEAD_LEN));
-	memcpy(data, head, HEAD_LEN);
+	data = summed_pack(&state_file, &k->copy->base, &len);
 	if (next)
-		write_to(k, next, data, HEAD_LEN + len);
-	write_to(k, k->home, data, HEAD_LEN + len);
+		write_to(k, next, data, len);
+	write_to(k, k->home, data, len);
 }
 
 static void mark_in(const struct keeper *k, const char *folder, bool torn)

@@ -2,6 +2,7 @@
 /* This host's CPU, addresses and services. */
 #include "setup/check/probe.h"
 
+#include "base/text.h"
 #include "pki/conf.h"
 #include "setup/address.h"
 #include "setup/command.h"
@@ -12,11 +13,6 @@
 #include <unistd.h>
 
 #define MIGRATION_PORT_MAX 49215 /* libvirt's default */
-
-static bool begins(const char *line, const char *key)
-{
-	return strncmp(line, key, strlen(key)) == 0;
-}
 
 /* The first processor, with the keys of x86 and of ARM. */
 static void read_cpu(Hv__SystemFacts *f)
@@ -31,11 +27,11 @@ static void read_cpu(Hv__SystemFacts *f)
 			continue;
 		value += 2;
 		value[strcspn(value, "\n")] = '\0';
-		if (begins(line, "vendor_id") || begins(line, "CPU implementer"))
+		if (text_starts(line, "vendor_id") || text_starts(line, "CPU implementer"))
 			message_set(&f->cpu_vendor, value);
-		else if (begins(line, "model name") || begins(line, "CPU part"))
+		else if (text_starts(line, "model name") || text_starts(line, "CPU part"))
 			message_set(&f->cpu_model, value);
-		else if (begins(line, "flags") || begins(line, "Features"))
+		else if (text_starts(line, "flags") || text_starts(line, "Features"))
 			message_set(&f->cpu_flags, value);
 	}
 	if (file)

@@ -16,9 +16,9 @@ def node_list(lab: Lab, host: str) -> str:
 @contextmanager
 def file_held_back(lab: Lab, host: str) -> Iterator[None]:
     """The host cannot write its next corosync.conf, so a change stays in its phase."""
-    lab.exec(host, "mkdir", f"{CONF}.new")
+    lab.exec(host, "mkdir", f"{CONF}.new", f"{CONF}.{host}.partial")
     yield
-    lab.exec(host, "rmdir", f"{CONF}.new")
+    lab.exec(host, "rmdir", f"{CONF}.new", f"{CONF}.{host}.partial")
 
 
 def drop_address(lab: Lab, host: str, address: str) -> None:
