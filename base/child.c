@@ -1,272 +1,329 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/child.h"
 
+#include "base/child_spawn.h"
 #include "base/clock.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "base/thread.h"
 
-#include <errno.h>
-#include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
-#include <spawn.h>
-#include <string.h>
+#include <stdatomic.h>
+#include <sys/epoll.h>
 #include <sys/pidfd.h>
+#include <sys/timerfd.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
-extern char **environ;
+#define GRACE_MS 50
+#define CHUNK 16384
+#define READ_AT_ONCE 65536 /* of a flood of output, in one turn of a main loop */
+#define PIPE_MAX (1 << 20)
+
+struct child {
+	struct child_spec spec; /* `argv`, `env` and `input` are stale */
+	pid_t pid;
+	bool unreaped; /* so no other process or group can have its number */
+	bool expired, ended;
+	int events; /* an epoll of the next three */
+	int pidfd, timer, out;
+	int errors; /* a file in memory, which a descendant may go on writing to */
+	size_t printed;
+	struct buffer output;
+	struct child_result result;
+};
+
+static atomic_size_t left_behind;
+
+/* ---- watching */
+
+static bool watch(const struct child *c, int fd)
+{
+	return fd >= 0 && epoll_ctl(c->events, EPOLL_CTL_ADD, fd,
+				    &(struct epoll_event){.events = EPOLLIN}) == 0;
+}
+
+static void set_timer(const struct child *c, uint32_t ms)
+{
+	const struct itimerspec when = {.it_value = {ms / 1000, ms % 1000 * 1000000L}};
+
+	timerfd_settime(c->timer, 0, &when, NULL);
+}
+
+static void keep_output(struct child *c, const char *bytes, size_t len)
+{
+	size_t room = c->spec.output_max ? c->spec.output_max - c->output.len : len;
+
+	c->printed += len;
+	c->result.output_cut |= len > room;
+	if (c->spec.take_output)
+		c->spec.take_output(bytes, len, c->spec.user);
+	else
+		buffer_add(&c->output, bytes, len < room ? len : room);
+}
+
+static void read_output(struct child *c, size_t most)
+{
+	char chunk[CHUNK];
+
+	for (size_t before = c->printed; c->out >= 0 && c->printed - before < most;) {
+		ssize_t n = TEMP_FAILURE_RETRY(read(c->out, chunk, sizeof(chunk)));
+
+		if (n < 0 && errno == EAGAIN)
+			return;
+		if (n > 0) {
+			keep_output(c, chunk, (size_t)n);
+			explicit_bzero(chunk, (size_t)n);
+		}
+		if (n <= 0 || (c->spec.flood_max && c->printed > c->spec.flood_max)) {
+			epoll_ctl(c->events, EPOLL_CTL_DEL, c->out, NULL);
+			close(c->out);
+			c->out = -1;
+		}
+	}
+}
+
+static void conclude(struct child *c, int end, int code)
+{
+	struct child_result *r = &c->result;
+	struct stat st;
+	size_t len = c->errors >= 0 && fstat(c->errors, &st) == 0 ? (size_t)st.st_size : 0;
+
+	read_output(c, PIPE_MAX); /* not to its end, which a descendant may hold up */
+	c->ended = true;
+	r->end = end;
+	r->code = code;
+	r->status = end == CHILD_EXITED ? code : end == CHILD_NOT_STARTED ? -code : 128 + code;
+	r->output = c->output.data;
+	r->output_len = c->output.len;
+	r->errors = hv_xcalloc(len + 1, 1);
+	if (len && pread(c->errors, r->errors, len, 0) > 0)
+		r->errors_len = len;
+}
+
+static bool reap(struct child *c)
+{
+	siginfo_t info = {0};
+
+	/* After an error somebody else has reaped it, which counts as signal 0. */
+	if (waitid(P_PID, (id_t)c->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0) {
+		if (!info.si_pid)
+			return false;
+		if (c->spec.flags & CHILD_SWEEP)
+			child_kill(c);
+		waitpid(c->pid, NULL, WNOHANG);
+	}
+	c->unreaped = false;
+	if (c->expired)
+		conclude(c, CHILD_TIMED_OUT, SIGKILL);
+	else
+		conclude(c, info.si_code == CLD_EXITED ? CHILD_EXITED : CHILD_SIGNALLED,
+			 info.si_status);
+	return true;
+}
+
+static void work(struct child *c)
+{
+	uint64_t ticks;
+
+	read_output(c, READ_AT_ONCE);
+	if (reap(c) || c->timer < 0 || read(c->timer, &ticks, sizeof(ticks)) < 0)
+		return;
+	c->result.hangs = c->expired;
+	if (c->expired)
+		conclude(c, CHILD_TIMED_OUT, SIGKILL);
+	else
+		child_expire(c);
+}
+
+const struct child_result *child_wait(struct child *c, uint32_t ms)
+{
+	uint64_t now = mono_ms(), until = ms == CHILD_FOREVER ? UINT64_MAX : now + ms;
+
+	while (!c->ended) {
+		poll(&(struct pollfd){.fd = c->events, .events = POLLIN}, 1,
+		     until - now < INT_MAX ? (int)(until - now) : INT_MAX);
+		work(c);
+		now = mono_ms();
+		if (now >= until)
+			break;
+	}
+	return c->ended ? &c->result : NULL;
+}
 
 /* ---- starting */
 
-static int give(posix_spawn_file_actions_t *actions, int fd, int as)
+/* False: errno. `ret_out` is the child's end of the pipe. */
+static bool open_files(struct child *c, int *ret_out)
 {
-	if (fd == CHILD_NOTHING)
-		return posix_spawn_file_actions_addopen(actions, as, "/dev/null", O_RDWR, 0);
-	/* Needed even if fd == as. */
-	return fd ? posix_spawn_file_actions_adddup2(actions, fd, as) : 0;
+	int ends[2];
+
+	c->events = epoll_create1(EPOLL_CLOEXEC);
+	if (c->events < 0)
+		return false;
+	if (c->spec.timeout_ms) {
+		c->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+		if (!watch(c, c->timer))
+			return false;
+	}
+	if (c->spec.err == CHILD_KEEP) {
+		c->errors = file_in_memory("errors", NULL, 0);
+		if (c->errors < 0)
+			return false;
+	}
+	if (c->spec.out != CHILD_KEEP)
+		return true;
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return false;
+	c->out = ends[0];
+	*ret_out = ends[1];
+	return fcntl(c->out, F_SETFL, O_NONBLOCK) == 0 && watch(c, c->out);
 }
 
-static int give_all(posix_spawn_file_actions_t *actions, const struct child_files *files)
+/* Returns 0 or errno. The input is a file, because a pipe could fill up, or raise SIGPIPE. */
+static int start(struct child *c)
 {
-	const int fds[] = {files->in, files->out, files->err, files->fd3};
-	int err = 0;
+	const struct child_spec *s = &c->spec;
+	_cleanup_close_ int in = s->input ? file_in_memory("input", s->input, s->input_len) : -1;
+	_cleanup_close_ int out = -1;
+	int fds[CHILD_FDS] = {s->input ? in : s->in, s->out, s->err, s->fd3}, err;
 
-	for (int as = 0; !err && as < (int)ARRAY_SIZE(fds); as++)
-		err = give(actions, fds[as], as);
-	return err ? err : posix_spawn_file_actions_addclosefrom_np(actions, files->fd3 ? 4 : 3);
+	if ((s->input && in < 0) || !open_files(c, &out))
+		return errno;
+	if (s->out == CHILD_KEEP)
+		fds[1] = out;
+	if (s->err == CHILD_KEEP || s->err == CHILD_AS_OUT)
+		fds[2] = s->err == CHILD_KEEP ? c->errors : STDOUT_FILENO;
+	err = child_spawn(s, fds, &c->pid);
+	if (err)
+		return err;
+	c->unreaped = true;
+	if (s->timeout_ms)
+		set_timer(c, s->timeout_ms);
+	c->pidfd = pidfd_open(c->pid, 0);
+	return watch(c, c->pidfd) ? 0 : errno;
 }
 
-static int set_signals(posix_spawnattr_t *attr, bool apart)
+struct child *child_start(const struct child_spec *spec)
 {
-	sigset_t none, all;
-
-	sigemptyset(&none);
-	sigfillset(&all);
-	posix_spawnattr_setsigmask(attr, &none);
-	posix_spawnattr_setsigdefault(attr, &all);
-	posix_spawnattr_setpgroup(attr, 0);
-	return posix_spawnattr_setflags(
-	    attr,
-	    POSIX_SPAWN_SETSIGMASK | (apart ? POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP : 0));
-}
-
-/* `env` is NULL for a program of ours. */
-static int start(const char *const argv[], const char *const env[], const struct child_files *files,
-		 pid_t *ret_pid)
-{
-	posix_spawn_file_actions_t actions;
-	posix_spawnattr_t attr;
-	pid_t pid;
+	struct child *c = hv_xcalloc(1, sizeof(*c));
 	int err;
 
-	posix_spawn_file_actions_init(&actions);
-	posix_spawnattr_init(&attr);
-	err = set_signals(&attr, env != NULL);
-	if (!err)
-		err = give_all(&actions, files);
-	if (!err && env)
-		err = posix_spawn_file_actions_addchdir_np(&actions, "/");
-	if (!err)
-		err = posix_spawnp(&pid, argv[0], &actions, &attr, (char *const *)argv,
-				   env ? (char *const *)env : environ);
-	posix_spawn_file_actions_destroy(&actions);
-	posix_spawnattr_destroy(&attr);
-	if (!err)
-		*ret_pid = pid;
-	return err;
-}
-
-int child_start(const char *const argv[], const struct child_files *files, pid_t *ret_pid)
-{
-	return start(argv, NULL, files, ret_pid);
-}
-
-static int open_pipe(int fds[2])
-{
-	if (pipe2(fds, O_CLOEXEC) != 0)
-		return errno;
-	fcntl(fds[0], F_SETFL, O_NONBLOCK);
-	return 0;
-}
-
-/* Takes over both ends of the pipe. */
-static int keep_reader(int err, const int fds[2], int *ret_fd)
-{
-	close(fds[1]);
-	if (err)
-		close(fds[0]);
-	else
-		*ret_fd = fds[0];
-	return err;
-}
-
-int child_start_piped(const char *const argv[], const struct child_files *files, pid_t *ret_pid,
-		      int *ret_fd)
-{
-	struct child_files all = *files;
-	int fds[2], err = open_pipe(fds);
-
-	if (err)
-		return err;
-	all.out = fds[1];
-	return keep_reader(start(argv, NULL, &all, ret_pid), fds, ret_fd);
-}
-
-int child_start_apart(const char *const argv[], const char *const env[], int in, pid_t *ret_pid,
-		      int *ret_fd)
-{
-	int fds[2], err = open_pipe(fds);
-
-	if (err)
-		return err;
-	return keep_reader(start(argv, env,
-				 &(struct child_files){.in = in, .out = fds[1], .err = fds[1]},
-				 ret_pid),
-			   fds, ret_fd);
-}
-
-/* ---- running to the end */
-
-/* Returns its status as wait(2) has it, or -errno. */
-static int wait_for(pid_t pid)
-{
-	int status = 0;
-
-	while (waitpid(pid, &status, 0) < 0)
-		if (errno != EINTR)
-			return -errno;
-	return status;
-}
-
-/* `until_us` of CLOCK_MONOTONIC. False: not in time. */
-static bool readable_until(int fd, uint64_t until_us)
-{
-	struct pollfd p = {.fd = fd, .events = POLLIN};
-	uint64_t now;
-
-	while ((now = mono_us()) < until_us)
-		if (poll(&p, 1, (int)((until_us - now) / HV_US_PER_MS) + 1) > 0)
-			return true;
-	return false;
-}
-
-int child_run(const char *const argv[], const struct child_files *files, unsigned timeout_ms)
-{
-	pid_t pid;
-	int err = child_start(argv, files, &pid), fd, status;
-
-	if (err)
-		return -err;
-	if (timeout_ms) {
-		fd = pidfd_open(pid, 0);
-		if (fd < 0 || !readable_until(fd, mono_us() + timeout_ms * HV_US_PER_MS))
-			kill(pid, SIGKILL);
-		if (fd >= 0)
-			close(fd);
+	c->spec = *spec;
+	c->events = c->pidfd = c->timer = c->out = c->errors = -1;
+	/* A short output never moves, and so leaves no copy of a secret behind. */
+	c->output.size = (spec->output_max < READ_AT_ONCE ? spec->output_max : READ_AT_ONCE) + 1;
+	c->output.data = hv_xcalloc(c->output.size, 1);
+	err = start(c);
+	if (err) {
+		child_kill(c);
+		conclude(c, CHILD_NOT_STARTED, err);
 	}
-	status = wait_for(pid);
-	if (status < 0)
-		return status;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	return c;
 }
 
-/* ---- one that may hang */
+int child_start_error(const struct child *c)
+{
+	return c->result.end == CHILD_NOT_STARTED ? c->result.code : 0;
+}
 
-#define LEFT_MAX 64 /* that hang in the kernel and are dead only later */
-#define DIES_MS 50
+pid_t child_pid(const struct child *c)
+{
+	return c->pid;
+}
 
-static struct {
-	pthread_mutex_t lock;
-	pid_t pids[LEFT_MAX];
-	size_t count;
-} left = {.lock = PTHREAD_MUTEX_INITIALIZER};
+int child_fd(const struct child *c)
+{
+	return c->events;
+}
 
-/* Also reaps those that have died meanwhile. */
+int child_run(const struct child_spec *spec)
+{
+	_cleanup_child_ struct child *c = child_start(spec);
+
+	child_wait(c, CHILD_FOREVER);
+	return c->result.status;
+}
+
+/* ---- ending */
+
+void child_kill(struct child *c)
+{
+	if (!c->unreaped)
+		return;
+	kill(c->pid, SIGKILL); /* first, because it may be about to make its group */
+	kill(-c->pid, SIGKILL);
+}
+
+bool child_expire(struct child *c)
+{
+	if (c->expired || c->ended)
+		return false;
+	c->expired = true;
+	child_kill(c);
+	set_timer(c, c->spec.grace_ms ? c->spec.grace_ms : GRACE_MS);
+	return true;
+}
+
+struct orphan {
+	pid_t pid;
+	bool killed;
+};
+
+static void *reap_orphan(void *orphan)
+{
+	_cleanup_free_ struct orphan *o = orphan;
+
+	TEMP_FAILURE_RETRY(waitpid(o->pid, NULL, 0));
+	left_behind -= o->killed;
+	return NULL;
+}
+
+/* Without a thread the process stays a zombie until we end. */
+static void reap_later(pid_t pid, bool killed)
+{
+	struct orphan *o = hv_xmemdup(&(struct orphan){pid, killed}, sizeof(*o));
+
+	left_behind += killed;
+	if (thread_start(reap_orphan, o))
+		return;
+	left_behind -= killed;
+	free(o);
+}
+
+static void release(struct child *c, bool killed)
+{
+	const int fds[] = {c->events, c->pidfd, c->timer, c->out, c->errors};
+
+	if (c->unreaped && waitpid(c->pid, NULL, WNOHANG) == 0)
+		reap_later(c->pid, killed);
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+		closep(&fds[i]);
+	explicit_bzero(c->output.data, c->output.len);
+	buffer_done(&c->output);
+	free(c->result.errors);
+	free(c);
+}
+
+void child_free(struct child *c)
+{
+	if (!c)
+		return;
+	child_kill(c);
+	release(c, true);
+}
+
+void child_freep(struct child **c)
+{
+	child_free(*c);
+}
+
+void child_detach(struct child *c)
+{
+	release(c, false);
+}
+
 size_t child_left_behind(void)
 {
-	size_t kept = 0;
-
-	pthread_mutex_lock(&left.lock);
-	for (size_t i = 0; i < left.count; i++)
-		if (waitpid(left.pids[i], NULL, WNOHANG) == 0)
-			left.pids[kept++] = left.pids[i];
-	left.count = kept;
-	pthread_mutex_unlock(&left.lock);
-	return kept;
-}
-
-/* More than can be noted stay zombies until we end: each has cost a hung storage. */
-static void leave(pid_t pid)
-{
-	kill(pid, SIGKILL);
-	for (int i = 0; i < DIES_MS; i++) {
-		if (waitpid(pid, NULL, WNOHANG) != 0)
-			return;
-		usleep(1000);
-	}
-	pthread_mutex_lock(&left.lock);
-	if (left.count < LEFT_MAX)
-		left.pids[left.count++] = pid;
-	pthread_mutex_unlock(&left.lock);
-}
-
-/* Until it closes its output, which it does by ending. False: not in time. */
-static bool listen_until(int fd, uint64_t until_us, char *out, size_t size)
-{
-	size_t len = 0;
-
-	while (readable_until(fd, until_us)) {
-		char spill[256];
-		bool fits = len + 1 < size;
-		ssize_t n =
-		    read(fd, fits ? out + len : spill, fits ? size - 1 - len : sizeof(spill));
-
-		if (n == 0 || (n < 0 && errno != EINTR && errno != EAGAIN))
-			return true;
-		if (n > 0 && fits)
-			len += (size_t)n;
-		out[len] = '\0';
-	}
-	return false;
-}
-
-int child_ask(const char *const argv[], uint32_t ms, char *out, size_t size)
-{
-	return child_ask_with(argv, &(struct child_files){0}, ms, out, size);
-}
-
-int child_ask_with(const char *const argv[], const struct child_files *files, uint32_t ms,
-		   char *out, size_t size)
-{
-	uint64_t until_us = mono_us() + ms * HV_US_PER_MS;
-	int fd, status, err;
-	bool ended;
-	pid_t pid;
-
-	out[0] = '\0';
-	child_left_behind();
-	err = child_start_piped(argv, files, &pid, &fd);
-	if (err) {
-		errno = err;
-		return CHILD_FAILED;
-	}
-	ended = listen_until(fd, until_us, out, size);
-	close(fd);
-	if (!ended) {
-		leave(pid);
-		return CHILD_HANGS;
-	}
-	status = wait_for(pid);
-	return status >= 0 && WIFEXITED(status) ? WEXITSTATUS(status) : CHILD_FAILED;
-}
-
-char *child_program(const char *name)
-{
-	char self[4096];
-	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	char *slash;
-
-	self[n > 0 ? n : 0] = '\0';
-	slash = strrchr(self, '/');
-	return hv_xasprintf("%.*s/%s", slash ? (int)(slash - self) : 0, self, name);
+	return left_behind;
 }

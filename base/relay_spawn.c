@@ -5,39 +5,27 @@
 #include "proto/message.h"
 
 #include <errno.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The plan goes into a memory file, because a pipe could fill up. */
-static int spawn(const char *program, const Hv__QueryPlan *plan, int client_fd, pid_t *ret_pid)
+int relay_spawn(const char *program, const Hv__QueryPlan *plan, struct child **ret, int *ret_fd)
 {
 	const char *const argv[] = {program, NULL};
-	int error = ENOMEM, in = memfd_create("query", MFD_CLOEXEC);
-	ProtobufCBinaryData packed;
-
-	if (in < 0)
-		return errno;
-	packed = message_pack(&plan->base);
-	if (write(in, packed.data, packed.len) == (ssize_t)packed.len)
-		error =
-		    child_start(argv, &(struct child_files){.in = in, .fd3 = client_fd}, ret_pid);
-	free(packed.data);
-	close(in);
-	return error;
-}
-
-int relay_spawn(const char *program, const Hv__QueryPlan *plan, pid_t *ret_pid, int *ret_fd)
-{
-	int ends[2], error;
+	ProtobufCBinaryData packed = message_pack(&plan->base);
+	_cleanup_free_ uint8_t *input = packed.data;
+	_cleanup_child_ struct child *c = NULL;
+	int ends[2];
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return errno;
-	error = spawn(program, plan, ends[1], ret_pid);
+	c = child_start(&(struct child_spec){
+	    .argv = argv, .input = input, .input_len = packed.len, .fd3 = ends[1]});
 	close(ends[1]);
-	if (error)
+	if (child_start_error(c)) {
 		close(ends[0]);
-	else
-		*ret_fd = ends[0];
-	return error;
+		return child_start_error(c);
+	}
+	*ret = steal_ptr(c);
+	*ret_fd = ends[0];
+	return 0;
 }

@@ -3,11 +3,12 @@
 #ifndef HV_BASE_RELAY_SPAWN_H
 #define HV_BASE_RELAY_SPAWN_H
 
+#include "base/child.h"
 #include "proto/query.pb-c.h"
 
 #include <sys/types.h>
 
-/* Returns 0 or errno. A QueryReply for each target arrives at *ret_fd. The caller closes and reaps. */
-int relay_spawn(const char *program, const Hv__QueryPlan *plan, pid_t *ret_pid, int *ret_fd);
+/* Returns 0 or errno. A QueryReply for each target arrives at *ret_fd. The caller closes and frees. */
+int relay_spawn(const char *program, const Hv__QueryPlan *plan, struct child **ret, int *ret_fd);
 
 #endif

@@ -108,7 +108,8 @@ void bundle_command(struct bundle *b, const char *name, const char *const argv[]
 
 	if (fd < 0)
 		return;
-	status = child_run(argv, &(struct child_files){CHILD_NOTHING, fd, fd, 0}, COMMAND_MS);
+	status = child_run(&(struct child_spec){
+	    .argv = argv, .in = CHILD_NOTHING, .out = fd, .err = fd, .timeout_ms = COMMAND_MS});
 	close(fd);
 	if (status < 0) {
 		bundle_note(b, "%s: %s cannot be run: %s", name, argv[0], strerror(-status));
@@ -316,7 +317,8 @@ enum hv_rc bundle_pack(const struct bundle *b, const char *path, char **ret_why)
 		*ret_why = hv_xasprintf("cannot write %s: %s", path, strerror(errno));
 		return HV_IO;
 	}
-	status = child_run(argv, &(struct child_files){CHILD_NOTHING, fd, 0, 0}, PACK_MS);
+	status = child_run(&(struct child_spec){
+	    .argv = argv, .in = CHILD_NOTHING, .out = fd, .timeout_ms = PACK_MS});
 	close(fd);
 	if (status == 0)
 		return HV_OK;

@@ -24,7 +24,7 @@ static enum hv_rc systemctl(struct cli *cli, const char *verb)
 {
 	const char *const argv[] = {"systemctl", verb, NULL};
 
-	if (child_run(argv, &(struct child_files){0}, 0) != 0)
+	if (child_run(&(struct child_spec){.argv = argv}) != 0)
 		return cli_fail(cli, HV_FAILED, NULL, "systemctl %s failed", verb);
 	return HV_OK;
 }

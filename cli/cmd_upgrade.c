@@ -2,6 +2,7 @@
 /* Upgrades: how far they are, the restart of a host's clusterd as the new release, and the end. */
 #include "base/child.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/steady.h"
@@ -9,7 +10,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -126,24 +126,14 @@ static unsigned installed_level(pid_t pid)
 {
 	_cleanup_free_ char *path = hv_xasprintf("/proc/%d/cmdline", (int)pid);
 	char program[4096] = "", text[256] = "";
-	FILE *f = fopen(path, "r");
-	int fd = memfd_create("version", MFD_CLOEXEC);
-	unsigned level = 0;
+	const char *const argv[] = {program, "--version", NULL}, *word;
 
-	if (f && fread(program, 1, sizeof(program) - 1, f) > 0 && fd >= 0 &&
-	    child_run((const char *const[]){program, "--version", NULL},
-		      &(struct child_files){CHILD_NOTHING, fd, 0, 0}, VERSION_MS) == 0 &&
-	    pread(fd, text, sizeof(text) - 1, 0) > 0) {
-		const char *word = strstr(text, ", level ");
-
-		/* The release of level 1 does not say. */
-		level = word ? (unsigned)strtoul(word + strlen(", level "), NULL, 10) : 1;
-	}
-	if (f)
-		fclose(f);
-	if (fd >= 0)
-		close(fd);
-	return level;
+	if (file_peek(path, program, sizeof(program)) <= 0 ||
+	    child_ask(argv, VERSION_MS, text, sizeof(text)) != 0 || !*text)
+		return 0;
+	word = strstr(text, ", level ");
+	/* The release of level 1 does not say. */
+	return word ? (unsigned)strtoul(word + strlen(", level "), NULL, 10) : 1;
 }
 
 static enum hv_rc check(struct cli *cli, const Hv__StatusResponse *s, pid_t pid)
@@ -166,8 +156,11 @@ static enum hv_rc check(struct cli *cli, const Hv__StatusResponse *s, pid_t pid)
 
 static int systemctl(const char *verb, const char *unit)
 {
-	return child_run((const char *const[]){"systemctl", verb, unit, NULL},
-			 &(struct child_files){CHILD_NOTHING, STDERR_FILENO, 0, 0}, SYSTEMCTL_MS);
+	return child_run(
+	    &(struct child_spec){.argv = (const char *const[]){"systemctl", verb, unit, NULL},
+				 .in = CHILD_NOTHING,
+				 .out = STDERR_FILENO,
+				 .timeout_ms = SYSTEMCTL_MS});
 }
 
 /* If systemd has not started clusterd, its supervisor starts it again when it ends. */

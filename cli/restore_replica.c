@@ -33,10 +33,11 @@ static char *next_state_path(const char **xml, const char *uuid)
 /* A keeper rewrites that file with each round. find(1) looks, because the storage may hang. */
 static char *find_in_folders(struct copy_search *search, const Hv__VmAdd *add, bool *unknown)
 {
-	static const struct child_files quiet = {.in = CHILD_NOTHING, .err = CHILD_NOTHING};
 	_cleanup_free_ char *since = hv_xasprintf("@%" PRIu64, search->backup->wall_ms / 1000);
 	const char *const test[] = {"-maxdepth", "0", "-newermt", since, "-print", "-quit", NULL};
 	const char *argv[1 + FILES_MAX + ARRAY_SIZE(test)] = {"find"}, *xml = add->xml;
+	const struct child_spec find = {
+	    .argv = argv, .in = CHILD_NOTHING, .err = CHILD_NOTHING, .timeout_ms = SEARCH_MS};
 	char found[PATH_MAX] = "";
 	size_t n = 1;
 
@@ -44,8 +45,7 @@ static char *find_in_folders(struct copy_search *search, const Hv__VmAdd *add, b
 		n++;
 	memcpy(argv + n, test, sizeof(test));
 	if (n > 1 && !search->folders_fail)
-		search->folders_fail =
-		    child_ask_with(argv, &quiet, SEARCH_MS, found, sizeof(found)) < 0;
+		search->folders_fail = child_ask_with(&find, found, sizeof(found)) < 0;
 	*unknown |= n > 1 && search->folders_fail;
 	while (--n)
 		free((char *)argv[n]);
@@ -87,14 +87,17 @@ static Hv__RbdImage *way_to(const Hv__Backup *b, const char *image)
 static bool ask_date(const Hv__RbdImage *object, uint64_t *ret_s)
 {
 	const char *const argv[] = {RBD_PROGRAM_LINK, "date-object", NULL};
-	const struct child_files files = {.in = rbd_request_file(object), .err = CHILD_NOTHING};
+	const struct child_spec spec = {.argv = argv,
+					.timeout_ms = SEARCH_MS,
+					.in = rbd_request_file(object),
+					.err = CHILD_NOTHING};
 	char date[32] = "";
 	int status;
 
-	if (files.in < 0)
+	if (spec.in < 0)
 		return false;
-	status = child_ask_with(argv, &files, SEARCH_MS, date, sizeof(date));
-	close(files.in);
+	status = child_ask_with(&spec, date, sizeof(date));
+	close(spec.in);
 	*ret_s = strtoull(date, NULL, 10);
 	return status == 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/corosync_hold.h"
 
-#include "base/child.h"
+#include "base/child_watch.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "clusterd/process/logging.h"
@@ -11,8 +11,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define RUN_US (20 * HV_US_PER_S)  /* the program may take so long */
@@ -30,8 +28,7 @@ struct corosync_hold {
 	bool went_down; /* corosync was seen down since clusterd stopped it */
 	bool link_up;
 	uint64_t self_us;
-	pid_t child;
-	int pidfd;
+	struct child_watch control;
 	const char *verb;
 	uint64_t run_us; /* when the program was started last */
 	qb_loop_timer_handle timer;
@@ -63,49 +60,28 @@ static bool record_write(const struct corosync_hold *h)
 
 /* ---- the program */
 
-static void child_over(struct corosync_hold *h)
-{
-	qb_loop_poll_del(h->loop, h->pidfd);
-	close(h->pidfd);
-	h->pidfd = -1;
-	h->child = 0;
-}
-
-static int32_t on_exit_of_child(int32_t fd, int32_t events, void *user)
+static void on_end(const struct child_result *r, void *user)
 {
 	struct corosync_hold *h = user;
-	int status = 0;
 
-	if (waitpid(h->child, &status, WNOHANG) == 0)
-		return 0;
-	child_over(h);
-	if (!WIFEXITED(status) || WEXITSTATUS(status) != 0)
+	if (r->end == CHILD_NOT_STARTED)
+		log_error("%s cannot be run: %s; %s corosync by hand (clusterd's option "
+			  "--corosync-control)",
+			  h->program, strerror(r->code), h->verb);
+	else if (r->status)
 		log_error("'%s %s' failed (%s %d): %s corosync by hand", h->program, h->verb,
-			  WIFEXITED(status) ? "status" : "signal",
-			  WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status), h->verb);
+			  r->end == CHILD_EXITED ? "status" : "signal", r->code, h->verb);
 	look(h);
-	return 0;
 }
 
 static void run(struct corosync_hold *h, const char *verb)
 {
 	const char *const argv[] = {h->program, verb, NULL};
-	int r;
 
 	h->verb = verb;
 	h->run_us = mono_us();
-	r = child_start(argv, &(struct child_files){.in = CHILD_NOTHING}, &h->child);
-	if (r != 0) {
-		h->child = 0;
-		log_error("%s cannot be run: %s; %s corosync by hand (clusterd's option "
-			  "--corosync-control)",
-			  h->program, strerror(r), verb);
-		return;
-	}
-	h->pidfd = pidfd_open(h->child, 0);
-	hv_assert(h->pidfd >= 0);
-	fcntl(h->pidfd, F_SETFD, FD_CLOEXEC);
-	qb_loop_poll_add(h->loop, QB_LOOP_HIGH, h->pidfd, POLLIN, h, on_exit_of_child);
+	child_watch_start(&h->control, h->loop, QB_LOOP_HIGH,
+			  &(struct child_spec){.argv = argv, .in = CHILD_NOTHING}, on_end, h);
 }
 
 /* ---- looking */
@@ -159,9 +135,9 @@ static void changed(struct corosync_hold *h, bool down)
 /* Runs the program until corosync is as wanted. */
 static void see_to_it(struct corosync_hold *h, uint64_t now)
 {
-	if (h->child > 0) {
+	if (h->control.child) {
 		if (now > h->run_us + RUN_US)
-			kill(h->child, SIGKILL);
+			child_kill(h->control.child);
 		return;
 	}
 	if (!h->down && h->link_up) {
@@ -184,7 +160,7 @@ static void look(struct corosync_hold *h)
 		return;
 	h->went_down = h->went_down || (h->ours && !h->link_up);
 	/* An administrator has started corosync meanwhile. */
-	if (h->down && h->link_up && h->went_down && h->child == 0)
+	if (h->down && h->link_up && h->went_down && !h->control.child)
 		ringwatch_came_up(&h->watch);
 	down = ringwatch_step(&h->watch, now, h->self_us);
 	if (down != h->down)
@@ -243,7 +219,6 @@ struct corosync_hold *corosync_hold_new(qb_loop_t *loop, const struct corosync_h
 
 	h->loop = loop;
 	h->program = cfg->program;
-	h->pidfd = -1;
 	snprintf(h->boot_id, sizeof(h->boot_id), "%s", cfg->boot_id);
 	h->record = hv_xasprintf("%s/corosync-taken-down", cfg->state_dir);
 	ringwatch_init(&h->watch, &start);
@@ -264,12 +239,7 @@ void corosync_hold_free(struct corosync_hold *h)
 		return;
 	if (h->timer)
 		qb_loop_timer_del(h->loop, h->timer);
-	if (h->child > 0) {
-		kill(h->child, SIGKILL);
-		while (waitpid(h->child, NULL, 0) < 0 && errno == EINTR)
-			;
-		child_over(h);
-	}
+	child_watch_stop(&h->control);
 	free(h->record);
 	free(h);
 }

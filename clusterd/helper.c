@@ -7,7 +7,8 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
+
+#define DIES_MS 50 /* so that a successor finds the port free */
 
 char *helper_beside(const char *hypervisord, const char *name)
 {
@@ -23,25 +24,27 @@ void helper_start(struct helper *p, int in, uint64_t again_us)
 	uint64_t now = mono_us();
 	int r;
 
-	if (p->pid || (p->began_us && now < p->began_us + again_us))
+	if (p->child || (p->began_us && now < p->began_us + again_us))
 		return;
 	p->began_us = now;
-	r = child_start(argv, &(struct child_files){.in = in}, &p->pid);
+	p->child = child_start(&(struct child_spec){.argv = argv, .in = in});
+	r = child_start_error(p->child);
 	condition_set(CONDITION_HELPER_MISSING, p->path, r ? strerror(r) : NULL);
 	if (r != 0)
-		p->pid = 0;
+		child_free(steal_ptr(p->child));
 }
 
 void helper_reap(struct helper *p)
 {
-	if (p->pid && waitpid(p->pid, NULL, WNOHANG) != 0)
-		p->pid = 0;
+	if (p->child && child_wait(p->child, 0))
+		child_free(steal_ptr(p->child));
 }
 
 void helper_stop(struct helper *p)
 {
-	if (p->pid && kill(p->pid, SIGKILL) == 0)
-		while (waitpid(p->pid, NULL, 0) < 0 && errno == EINTR)
-			;
-	p->pid = 0;
+	if (!p->child)
+		return;
+	child_kill(p->child);
+	child_wait(p->child, DIES_MS);
+	child_free(steal_ptr(p->child));
 }

@@ -7,8 +7,8 @@
 
 struct helper {
 	char *path;
-	const char *option; /* NULL: none */
-	pid_t pid;	    /* 0: it does not run */
+	const char *option;  /* NULL: none */
+	struct child *child; /* NULL: it does not run */
 	uint64_t began_us;
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/hv_client.h"
 
-#include "base/child.h"
+#include "base/child_watch.h"
 #include "base/clock.h"
 #include "clusterd/process/logging.h"
 #include "proto/wire.h"
@@ -12,14 +12,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define PAUSE_MIN_US (50 * HV_US_PER_MS)
 #define PAUSE_MAX_US (5 * HV_US_PER_S)
 #define HEALTHY_US (10 * HV_US_PER_S)
+#define EXIT_MS 1000
 #define READ_ROOM 65536
 
 struct hv_client {
@@ -27,8 +26,8 @@ struct hv_client {
 	char *path, *uri, *state_dir;
 	struct hv_client_ops ops;
 	void *user;
-	pid_t pid; /* 0: none */
-	int sock, pidfd;
+	struct child_watch process;
+	int sock;
 	bool ready; /* hypervisord has sent Ready */
 	uint64_t began_us, heard_us, pause_us;
 	uint64_t ping_seq;
@@ -43,12 +42,13 @@ struct hv_client {
 
 static void start(void *user);
 static int32_t on_socket(int32_t fd, int32_t revents, void *user);
-static int32_t on_exit_of_child(int32_t fd, int32_t revents, void *user);
+static child_ended on_end;
 static void on_ping(void *user);
 
 /* ---- starting */
 
-static int spawn(struct hv_client *c, int child_sock, pid_t *ret_pid)
+/* Returns 0 or errno. */
+static int spawn(struct hv_client *c, int child_sock)
 {
 	const char *argv[8] = {c->path, "--fd", "3", "--state-dir", c->state_dir};
 
@@ -56,7 +56,9 @@ static int spawn(struct hv_client *c, int child_sock, pid_t *ret_pid)
 		argv[5] = "--uri";
 		argv[6] = c->uri;
 	}
-	return child_start(argv, &(struct child_files){.fd3 = child_sock}, ret_pid);
+	child_watch_start(&c->process, c->loop, QB_LOOP_MED,
+			  &(struct child_spec){.argv = argv, .fd3 = child_sock}, on_end, c);
+	return child_start_error(c->process.child);
 }
 
 static void start_later(struct hv_client *c)
@@ -78,23 +80,20 @@ static void start(void *user)
 		start_later(c);
 		return;
 	}
-	r = spawn(c, sv[1], &c->pid);
+	r = spawn(c, sv[1]);
 	close(sv[1]);
-	c->pidfd = r == 0 ? pidfd_open(c->pid, 0) : -1;
-	if (r != 0 || c->pidfd < 0) {
-		log_error("hypervisord: cannot start %s: %s", c->path, strerror(r ? r : errno));
-		c->pid = 0;
+	if (r != 0) {
+		log_error("hypervisord: cannot start %s: %s", c->path, strerror(r));
+		child_watch_stop(&c->process);
 		close(sv[0]);
 		start_later(c);
 		return;
 	}
-	fcntl(c->pidfd, F_SETFD, FD_CLOEXEC);
 	c->sock = sv[0];
 	c->began_us = c->heard_us = mono_us();
 	wire_reader_init(&c->reader);
 	qb_loop_poll_add(c->loop, QB_LOOP_HIGH, c->sock, POLLIN, c, on_socket);
-	qb_loop_poll_add(c->loop, QB_LOOP_MED, c->pidfd, POLLIN, c, on_exit_of_child);
-	log_info("hypervisord: started, pid %d", (int)c->pid);
+	log_info("hypervisord: started, pid %d", (int)child_pid(c->process.child));
 }
 
 /* ---- ending */
@@ -122,45 +121,23 @@ static void give_up(struct hv_client *c, const char *why)
 	log_warning("hypervisord: %s", why);
 	close_socket(c);
 	c->ready = false;
-	kill(c->pid, SIGKILL);
+	if (c->process.child)
+		child_kill(c->process.child);
 	if (was_ready)
 		c->ops.down(c->user, why);
 }
 
-static void describe_exit(int status, char *text, size_t size)
-{
-	if (WIFSIGNALED(status))
-		snprintf(text, size, "ended by signal %d", WTERMSIG(status));
-	else
-		snprintf(text, size, "ended with status %d", WEXITSTATUS(status));
-}
-
-static int32_t on_exit_of_child(int32_t fd, int32_t revents, void *user)
+static void on_end(const struct child_result *r, void *user)
 {
 	struct hv_client *c = user;
-	int status = 0;
 	char text[64];
 
-	if (waitpid(c->pid, &status, WNOHANG) == 0)
-		return 0;
-	describe_exit(status, text, sizeof(text));
-	qb_loop_poll_del(c->loop, c->pidfd);
-	close(c->pidfd);
-	c->pidfd = -1;
+	snprintf(text, sizeof(text), "ended %s %d",
+		 r->end == CHILD_EXITED ? "with status" : "by signal", r->code);
 	if (mono_us() - c->began_us > HEALTHY_US)
 		c->pause_us = PAUSE_MIN_US;
-	c->pid = 0;
-	if (c->sock >= 0) {
-		bool was_ready = c->ready;
-
-		log_warning("hypervisord: %s", text);
-		close_socket(c);
-		c->ready = false;
-		if (was_ready)
-			c->ops.down(c->user, text);
-	}
+	give_up(c, text);
 	start_later(c);
-	return 0;
 }
 
 /* ---- sending */
@@ -330,7 +307,7 @@ struct hv_client *hv_client_new(qb_loop_t *loop, const char *path, const char *u
 	c->state_dir = hv_xstrdup(state_dir);
 	c->ops = *ops;
 	c->user = user;
-	c->sock = c->pidfd = -1;
+	c->sock = -1;
 	c->pause_us = PAUSE_MIN_US;
 	start(c);
 	qb_loop_timer_add(loop, QB_LOOP_LOW, HV_CLIENT_PING_US * 1000, c, on_ping, &c->ping);
@@ -339,19 +316,16 @@ struct hv_client *hv_client_new(qb_loop_t *loop, const char *path, const char *u
 
 void hv_client_free(struct hv_client *c)
 {
-	struct pollfd p;
 
 	if (!c)
 		return;
 	close_socket(c);
-	if (c->pidfd >= 0) {
-		qb_loop_poll_del(c->loop, c->pidfd);
-		p = (struct pollfd){.fd = c->pidfd, .events = POLLIN};
-		if (poll(&p, 1, 1000) == 0)
-			kill(c->pid, SIGKILL);
-		waitpid(c->pid, NULL, 0);
-		close(c->pidfd);
+	if (c->process.child && !child_wait(c->process.child, EXIT_MS)) {
+		child_kill(c->process.child);
+		/* Only at clusterd's exit: the next one's hypervisord must not work beside this one. */
+		child_wait(c->process.child, CHILD_FOREVER);
 	}
+	child_watch_stop(&c->process);
 	if (c->restart)
 		qb_loop_timer_del(c->loop, c->restart);
 	qb_loop_timer_del(c->loop, c->ping);

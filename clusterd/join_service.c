@@ -33,7 +33,7 @@ void join_service_look(struct join_service *s)
 		s->server.option = NULL;
 		s->server.began_us = 0;
 	}
-	if (!s->server.pid && (!s->server.option || s->ops.quorate(s->user)))
+	if (!s->server.child && (!s->server.option || s->ops.quorate(s->user)))
 		helper_start(&s->server, CHILD_NOTHING, AGAIN_US);
 }
 

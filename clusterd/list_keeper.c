@@ -1,21 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/list_keeper.h"
 
-#include "base/child.h"
+#include "base/child_watch.h"
 #include "clusterd/process/logging.h"
 #include "resource/controller/list_address.h"
 #include "resource/controller/list_change.h"
 #include "setup/corosync_conf.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/pidfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#define RUN_US (20 * HV_US_PER_S)
+#define RUN_MS 20000
 
 static_assert(LIST_LINKS == RING_LINKS, "as many links in the state as in the file");
 
@@ -29,12 +25,10 @@ struct list_keeper {
 	hv_op_id op;
 	uint32_t attempt;
 	enum op_kind kind;
-	pid_t child; /* 0: it has ended, with this result: */
+	struct child_watch control; /* idle: it has ended, with this result: */
 	enum hv_rc rc;
 	char text[HV_TEXT_MAX];
 	uint64_t mark;
-	int pidfd, out;
-	qb_loop_timer_handle late;
 };
 
 /* ---- the file */
@@ -62,19 +56,6 @@ char *list_keeper_file(const struct cluster *c)
 	return ring_conf_write(&conf);
 }
 
-/* A file without a name that can be read from its beginning; -1: errno. */
-static int file_to_read(const char *text)
-{
-	size_t len = strlen(text);
-	int fd = memfd_create("corosync.conf", MFD_CLOEXEC);
-
-	if (fd >= 0 && (write(fd, text, len) != (ssize_t)len || lseek(fd, 0, SEEK_SET) < 0)) {
-		close(fd);
-		fd = -1;
-	}
-	return fd;
-}
-
 /* ---- the program */
 
 static void over(struct list_keeper *k, enum hv_rc rc, const char *text)
@@ -90,45 +71,19 @@ static void over(struct list_keeper *k, enum hv_rc rc, const char *text)
 			  k->text);
 }
 
-static void child_over(struct list_keeper *k)
-{
-	if (k->late)
-		qb_loop_timer_del(k->loop, k->late);
-	k->late = 0;
-	qb_loop_poll_del(k->loop, k->pidfd);
-	close(k->pidfd);
-	close(k->out);
-	k->child = 0;
-}
-
-static int32_t on_exit_of_child(int32_t fd, int32_t events, void *user)
+static void on_end(const struct child_result *r, void *user)
 {
 	struct list_keeper *k = user;
-	char said[HV_TEXT_MAX] = "";
-	int status = 0;
-	ssize_t n;
 
-	if (waitpid(k->child, &status, WNOHANG) == 0)
-		return 0;
-	n = read(k->out, said, sizeof(said) - 1);
-	said[n > 0 ? n : 0] = '\0';
-	child_over(k);
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+	if (r->status == 0)
 		over(k, HV_OK, "");
-	else if (WIFEXITED(status))
-		over(k, HV_FAILED, *said ? said : "the program says no reason");
+	else if (r->end == CHILD_NOT_STARTED)
+		over(k, HV_IO, strerror(r->code));
+	else if (r->end == CHILD_EXITED)
+		over(k, HV_FAILED, *r->output ? r->output : "the program says no reason");
 	else
 		over(k, HV_TIMEOUT, "the program was ended after 20 s");
 	k->ops.wake(k->user);
-	return 0;
-}
-
-static void on_late(void *user)
-{
-	struct list_keeper *k = user;
-
-	k->late = 0;
-	kill(k->child, SIGKILL);
 }
 
 /* The program's arguments for OP_RING_DEVICE. The caller frees the result, which is one of them. */
@@ -179,8 +134,13 @@ static void run(struct list_keeper *k, const struct cluster *c)
 	const char *argv[6] = {k->program, verb_of(k->kind)};
 	_cleanup_free_ char *witness _unused_ =
 	    k->kind == OP_RING_DEVICE ? device_arguments(c, argv + 1) : NULL;
-	struct child_files files = {.in = text ? file_to_read(text) : CHILD_NOTHING};
-	int err;
+	const struct child_spec spec = {.argv = argv,
+					.in = CHILD_NOTHING,
+					.input = text,
+					.input_len = text ? strlen(text) : 0,
+					.out = CHILD_KEEP,
+					.output_max = HV_TEXT_MAX,
+					.timeout_ms = RUN_MS};
 
 	if (!*k->program) {
 		over(k, HV_NOT_CONFIGURED,
@@ -188,34 +148,15 @@ static void run(struct list_keeper *k, const struct cluster *c)
 		     "--corosync-control)");
 		return;
 	}
-	if (text && files.in < 0) {
-		over(k, HV_IO, strerror(errno));
-		return;
-	}
-	err = child_start_piped(argv, &files, &k->child, &k->out);
-	if (text)
-		close(files.in);
-	if (err) {
-		k->child = 0;
-		over(k, HV_IO, strerror(err));
-		return;
-	}
-	k->pidfd = pidfd_open(k->child, 0);
-	hv_assert(k->pidfd >= 0);
-	qb_loop_poll_add(k->loop, QB_LOOP_HIGH, k->pidfd, POLLIN, k, on_exit_of_child);
-	qb_loop_timer_add(k->loop, QB_LOOP_HIGH, RUN_US * 1000, k, on_late, &k->late);
+	child_watch_start(&k->control, k->loop, QB_LOOP_HIGH, &spec, on_end, k);
 }
 
 /* What it was begun for is not wanted any more. */
 static void drop(struct list_keeper *k)
 {
-	if (k->child > 0 && k->kind != OP_RING_LEAVE) {
-		kill(k->child, SIGKILL);
-		while (waitpid(k->child, NULL, 0) < 0 && errno == EINTR)
-			;
-	}
-	if (k->child > 0)
-		child_over(k);
+	if (k->control.child && k->kind == OP_RING_LEAVE)
+		child_detach(child_watch_take(&k->control));
+	child_watch_stop(&k->control);
 	k->op = 0;
 }
 
@@ -264,7 +205,7 @@ void list_keeper_look(struct list_keeper *k, const struct cluster *c, bool curre
 		k->kind = op->kind;
 		run(k, c);
 	}
-	if (k->op && k->child == 0)
+	if (k->op && !k->control.child)
 		propose_result(k);
 }
 

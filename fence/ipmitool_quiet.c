@@ -85,8 +85,8 @@ static int password_file(char *input, size_t len)
 /* "ipmitool ... chassis power status" becomes "ipmitool ... raw 0x06 0x37": Get System GUID. */
 static void ask_machine(char *const args[], int n, int password)
 {
-	struct child_files files = {.fd3 = password};
 	const char *ask[ARGS_MAX + 5];
+	const struct child_spec spec = {.argv = ask, .fd3 = password, .timeout_ms = ASK_MS};
 	char said[256], line[64] = "# machine ", *byte, *rest = said;
 	size_t len = strlen(line), count = 0;
 	int fd;
@@ -99,7 +99,7 @@ static void ask_machine(char *const args[], int n, int password)
 	ask[n - 2] = "0x06";
 	ask[n - 1] = "0x37";
 	ask[n] = NULL;
-	if (child_ask_with(ask, &files, ASK_MS, said, sizeof(said)) != 0)
+	if (child_ask_with(&spec, said, sizeof(said)) != 0)
 		return;
 	while ((byte = strsep(&rest, " \n"))) {
 		if (strlen(byte) != 2 || count == GUID_BYTES)

@@ -19,14 +19,18 @@
 static int run(const char *const argv[], bool complaints, unsigned ms, char said[SAID_MAX])
 {
 	int fd = memfd_create("said", MFD_CLOEXEC), status;
-	const struct child_files files = {CHILD_NOTHING, fd, complaints ? fd : CHILD_NOTHING, 0};
+	const struct child_spec spec = {.argv = argv,
+					.in = CHILD_NOTHING,
+					.out = fd,
+					.err = complaints ? fd : CHILD_NOTHING,
+					.timeout_ms = ms};
 	ssize_t n;
 	off_t end;
 
 	*said = '\0';
 	if (fd < 0)
 		return -errno;
-	status = child_run(argv, &files, ms);
+	status = child_run(&spec);
 	end = lseek(fd, 0, SEEK_END);
 	n = pread(fd, said, SAID_MAX - 1, end < SAID_MAX ? 0 : end - (SAID_MAX - 1));
 	said[n > 0 ? n : 0] = '\0';

@@ -101,18 +101,18 @@ enum hv_rc witness_request(const char *cluster, char **ret_why)
 enum hv_rc witness_sign(const char *login, char **ret_why)
 {
 	const char *shell = strncmp(login, "root@", 5) == 0 ? "sh" : "sudo -n sh";
-	const struct child_files files = {
+	const struct child_spec ssh = {
+	    .argv = ARGV("ssh", "-o", "ConnectTimeout=10", "--", login, shell),
 	    .in = open(WITNESS_SCRIPT, O_RDONLY | O_CLOEXEC),
 	    .out = open(WITNESS_ANSWER, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
 	int status = -errno;
 
-	if (files.in >= 0 && files.out >= 0)
-		status = child_run(ARGV("ssh", "-o", "ConnectTimeout=10", "--", login, shell),
-				   &files, 0);
-	if (files.in >= 0)
-		close(files.in);
-	if (files.out >= 0)
-		close(files.out);
+	if (ssh.in >= 0 && ssh.out >= 0)
+		status = child_run(&ssh);
+	if (ssh.in >= 0)
+		close(ssh.in);
+	if (ssh.out >= 0)
+		close(ssh.out);
 	if (status == 0)
 		return HV_OK;
 	if (status < 0)

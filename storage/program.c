@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/program.h"
 
+#include "base/child.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/proc_figures.h"
 #include "base/progress_mark.h"
 #include "base/stall.h"
@@ -12,15 +14,11 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define OUTPUT_MAX (2 * (size_t)HV_HV_FRAME_MAX) /* a message in hexadecimal */
@@ -35,10 +33,10 @@
 struct program {
 	atomic_int references; /* the caller and the thread */
 	char **argv;
-	int input, errors; /* files in memory */
-	int stop, ended;   /* eventfds */
-	int fd3;	   /* -1: none */
-	atomic_bool done;  /* the members below `permille` are final */
+	int input;	  /* a file in memory */
+	int stop, ended;  /* eventfds */
+	int fd3;	  /* -1: none */
+	atomic_bool done; /* the members below `permille` are final */
 	_Atomic uint64_t progress_us;
 	atomic_uint permille;
 	struct stall shown, moved; /* by the percentage, and by the bytes of qemu-img */
@@ -49,7 +47,7 @@ struct program {
 
 static void release(struct program *p)
 {
-	const int fds[] = {p->input, p->errors, p->stop, p->ended, p->fd3};
+	const int fds[] = {p->input, p->stop, p->ended, p->fd3};
 
 	if (atomic_fetch_sub(&p->references, 1) > 1)
 		return;
@@ -64,21 +62,9 @@ static void release(struct program *p)
 	free(p);
 }
 
-static _noreturn_ void exec_child(const struct program *p, pid_t parent, int output)
+static void keep_files_private(void *user)
 {
-	sigset_t none;
-
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent || dup2(p->input, 0) < 0 ||
-	    dup2(output, 1) < 0 || dup2(p->errors, 2) < 0)
-		_exit(126);
-	if (p->fd3 >= 0 && (dup2(p->fd3, 3) < 0 || fcntl(3, F_SETFD, 0) != 0))
-		_exit(126);
-	closefrom(p->fd3 >= 0 ? 4 : 3);
 	umask(077);
-	execvp(p->argv[0], p->argv);
-	_exit(127);
 }
 
 static void note_remainder(struct program *p, struct stall *s, uint64_t left)
@@ -98,8 +84,10 @@ static void meter(struct program *p, pid_t child)
 }
 
 /* A carriage return ends a progress line, which is not kept. */
-static void take_output(struct program *p, const char *chunk, size_t len)
+static void take_output(const char *chunk, size_t len, void *user)
 {
+	struct program *p = user;
+
 	p->output = hv_xrealloc(p->output, p->output_len + len + 1, 1);
 	for (size_t i = 0; i < len && p->output_len < p->output_max; i++) {
 		const char *number = chunk[i] == '\r' ? strrchr(p->output, '(') : NULL;
@@ -122,104 +110,83 @@ static void take_output(struct program *p, const char *chunk, size_t len)
 	}
 }
 
-static void read_output(struct program *p, pid_t child, int output)
+static const struct child_result *await_end(struct program *p, struct child *c)
 {
-	struct pollfd fds[] = {{.fd = output, .events = POLLIN}, {.fd = p->stop, .events = POLLIN}};
+	struct pollfd fds[] = {{.fd = child_fd(c), .events = POLLIN},
+			       {.fd = p->stop, .events = POLLIN}};
 	uint64_t metered_ms = mono_ms();
-	char chunk[4096];
+	const struct child_result *r;
 
-	for (;;) {
-		int ready = poll(fds, 2, METER_MS);
-		ssize_t n;
-
+	while (!(r = child_wait(c, 0))) {
+		if (poll(fds, 2, METER_MS) > 0 && fds[1].revents) {
+			child_kill(c);
+			return child_wait(c, CHILD_FOREVER);
+		}
 		if (mono_ms() - metered_ms >= METER_MS) {
 			metered_ms = mono_ms();
-			meter(p, child);
+			meter(p, child_pid(c));
 		}
-		if (ready <= 0)
-			continue;
-		if (fds[1].revents) {
-			kill(child, SIGKILL);
-			return;
-		}
-		n = read(output, chunk, sizeof(chunk));
-		if (n > 0)
-			take_output(p, chunk, (size_t)n);
-		else if (n == 0 || errno != EINTR)
-			return;
 	}
+	return r;
 }
 
-static char *error_text(const struct program *p)
+static char *error_text(const struct program *p, const struct child_result *r)
 {
-	char text[2 * HV_TEXT_MAX];
-	ssize_t n = pread(p->errors, text, sizeof(text), 0);
+	size_t n = utf8_fit(r->errors, 2 * (size_t)HV_TEXT_MAX);
 
-	while (n > 0 && text[n - 1] == '\n')
+	while (n && r->errors[n - 1] == '\n')
 		n--;
-	if (n > 0)
-		return utf8_clean(hv_xstrndup(text, (size_t)n));
-	if (p->status == 127)
+	if (n) /* messages quote bytes of untrusted images */
+		return utf8_line(r->errors, n);
+	if (p->status == CHILD_NOT_FOUND)
 		return hv_xasprintf("%s is not installed", p->argv[0]);
 	return hv_xasprintf("%s %s", p->argv[0], p->status < 0 ? "was killed" : "failed");
-}
-
-/* Returns 0, or errno if the child could not be started. */
-static int run_child(struct program *p)
-{
-	pid_t parent = getpid(), child;
-	int pipe_fds[2], status = -1, err;
-
-	if (pipe2(pipe_fds, O_CLOEXEC) != 0)
-		return errno;
-	child = fork();
-	err = child < 0 ? errno : 0;
-	if (child == 0)
-		exec_child(p, parent, pipe_fds[1]);
-	close(pipe_fds[1]);
-	if (child > 0) {
-		read_output(p, child, pipe_fds[0]);
-		if (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && WIFEXITED(status))
-			p->status = WEXITSTATUS(status);
-	}
-	close(pipe_fds[0]);
-	return err;
 }
 
 /*
  * qemu-img exits with 0 when the flush at its end fails, and only its qcow2 driver prints a line. A
  * later fsync() would succeed, because the kernel has reported the error already.
  */
-static void check_flush(struct program *p)
+static void check_flush(struct program *p, const struct child_result *r)
 {
-	off_t len = lseek(p->errors, 0, SEEK_END);
-	_cleanup_free_ char *text = len > 0 ? hv_xcalloc((size_t)len, 1) : NULL;
 	_cleanup_free_ char *said = NULL;
-	ssize_t n = text ? pread(p->errors, text, (size_t)len, 0) : 0;
 
-	if (n <= 0 || !memmem(text, (size_t)n, FAILED_FLUSH, strlen(FAILED_FLUSH)))
+	if (!memmem(r->errors, r->errors_len, FAILED_FLUSH, strlen(FAILED_FLUSH)))
 		return;
-	said = error_text(p);
+	said = error_text(p, r);
 	p->error = hv_xasprintf("the storage has not kept the data, and may be full: %s", said);
 	p->status = HV_IO;
 }
 
-static void conclude(struct program *p, int err)
+static void conclude(struct program *p, const struct child_result *r)
 {
-	if (err)
-		p->error = hv_xasprintf("%s cannot be started: %s", p->argv[0], strerror(err));
+	p->status = r->end == CHILD_EXITED ? r->code : -1;
+	if (r->end == CHILD_NOT_STARTED)
+		p->error = hv_xasprintf("%s cannot be started: %s", p->argv[0], strerror(r->code));
 	else if (p->status)
-		p->error = error_text(p);
+		p->error = error_text(p, r);
 	else
-		check_flush(p);
+		check_flush(p, r);
 	atomic_store(&p->done, true);
 	eventfd_write(p->ended, 1);
 }
 
 static void *supervise(void *program)
 {
-	conclude(program, run_child(program));
-	release(program);
+	struct program *p = program;
+	_cleanup_child_ struct child *c =
+	    child_start(&(struct child_spec){.argv = (const char *const *)p->argv,
+					     .prepare = keep_files_private,
+					     .take_output = take_output,
+					     .user = p,
+					     .in = p->input,
+					     .out = CHILD_KEEP,
+					     .err = CHILD_KEEP,
+					     .fd3 = p->fd3 < 0 ? 0 : p->fd3,
+					     .flags = CHILD_TIED});
+
+	conclude(p, await_end(p, c));
+	release(p);
 	return NULL;
 }
 
@@ -227,13 +194,12 @@ static void *supervise(void *program)
 static int open_files(struct program *p, const void *input, size_t len, int fd)
 {
 	p->fd3 = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 3);
-	p->input = memfd_create("input", MFD_CLOEXEC);
-	p->errors = memfd_create("errors", MFD_CLOEXEC);
+	p->input = file_in_memory("input", input, len);
 	p->stop = eventfd(0, EFD_CLOEXEC);
 	p->ended = eventfd(0, EFD_CLOEXEC);
-	if (p->input < 0 || p->errors < 0 || p->stop < 0 || p->ended < 0 || (fd >= 0 && p->fd3 < 0))
+	if (p->input < 0 || p->stop < 0 || p->ended < 0 || (fd >= 0 && p->fd3 < 0))
 		return errno;
-	return len && pwrite(p->input, input, len, 0) != (ssize_t)len ? ENOMEM : 0;
+	return 0;
 }
 
 static struct program *start(const char *const argv[], const void *input, size_t input_len, int fd,
@@ -259,7 +225,7 @@ static struct program *start(const char *const argv[], const void *input, size_t
 		err = pthread_create(&thread, NULL, supervise, p);
 	if (err) {
 		p->references = 1;
-		conclude(p, err);
+		conclude(p, &(struct child_result){.end = CHILD_NOT_STARTED, .code = err});
 	} else {
 		pthread_detach(thread);
 	}

@@ -44,10 +44,11 @@ static bool is_zone(const char *name)
 enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone)
 {
 	const char *const argv[] = {"systemd-analyze", "calendar", "--", calendar, NULL};
-	const struct child_files files = {.in = CHILD_NOTHING, .err = CHILD_NOTHING};
+	const struct child_spec spec = {
+	    .argv = argv, .timeout_ms = ASK_MS, .in = CHILD_NOTHING, .err = CHILD_NOTHING};
 	_cleanup_free_ char *zone = NULL;
 	char said[4096] = "";
-	int status = child_ask_with(argv, &files, ASK_MS, said, sizeof(said));
+	int status = child_ask_with(&spec, said, sizeof(said));
 	const char *form = strstr(said, "Normalized form: ");
 
 	if (status < 0)

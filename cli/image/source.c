@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define LENGTH "content-length:"
@@ -34,20 +33,20 @@ static int start_curl(const char *url, struct source *s)
 		"--connect-timeout", "30", "--speed-limit", "1", "--speed-time", "60",
 		"--dump-header", "/proc/self/fd/3", "--url", url, NULL};
 	/* clang-format on */
-	int ends[2], error;
+	int ends[2];
 
 	s->headers = memory_file();
-	s->errors = memory_file();
-	if (!s->headers || !s->errors || pipe2(ends, O_CLOEXEC) != 0)
+	if (!s->headers || pipe2(ends, O_CLOEXEC) != 0)
 		return errno;
 	s->file = fdopen(ends[0], "r");
 	hv_assert(s->file);
-	error = child_start(
-	    argv,
-	    &(struct child_files){CHILD_NOTHING, ends[1], fileno(s->errors), fileno(s->headers)},
-	    &s->curl);
+	s->curl = child_start(&(struct child_spec){.argv = argv,
+						   .in = CHILD_NOTHING,
+						   .out = ends[1],
+						   .err = CHILD_KEEP,
+						   .fd3 = fileno(s->headers)});
 	close(ends[1]);
-	return error;
+	return child_start_error(s->curl);
 }
 
 /* Each redirection has headers of its own, and the last ones count. */
@@ -84,23 +83,13 @@ static enum hv_rc open_url(struct cli *cli, const char *url, struct source *s)
 	return HV_OK;
 }
 
-static bool curl_succeeds(struct source *s)
-{
-	int status = -1;
-
-	TEMP_FAILURE_RETRY(waitpid(s->curl, &status, 0));
-	s->curl = 0;
-	return status == 0;
-}
-
 /* The URL may have a password or a token, so it is not repeated. */
-static enum hv_rc fail_download(struct cli *cli, const struct source *s)
+static enum hv_rc fail_download(struct cli *cli, const char *errors)
 {
 	char text[256] = "";
 	const char *cause;
 
-	if (pread(fileno(s->errors), text, sizeof(text) - 1, 0) <= 0)
-		snprintf(text, sizeof(text), "curl was killed");
+	snprintf(text, sizeof(text), "%s", *errors ? errors : "curl was killed");
 	text[strcspn(text, "\n")] = '\0';
 	cause = strstr(text, ") "); /* "curl: (22) " */
 	return cli_fail(cli, HV_IO, "check the URL, and that this host can reach its server",
@@ -134,21 +123,19 @@ enum hv_rc source_open(struct cli *cli, const char *word, struct source *ret)
 
 enum hv_rc source_finish(struct cli *cli, struct source *s)
 {
+	const struct child_result *r;
+
 	if (ferror(s->file))
 		return cli_fail(cli, HV_IO, NULL, "cannot read the image: %s", strerror(errno));
-	return !s->curl || curl_succeeds(s) ? HV_OK : fail_download(cli, s);
+	r = s->curl ? child_wait(s->curl, CHILD_FOREVER) : NULL;
+	return r && r->status ? fail_download(cli, r->errors) : HV_OK;
 }
 
 void source_done(struct source *s)
 {
-	if (s->curl) {
-		kill(s->curl, SIGKILL);
-		curl_succeeds(s);
-	}
+	child_free(s->curl);
 	if (s->file && !s->borrowed)
 		fclose(s->file);
 	if (s->headers)
 		fclose(s->headers);
-	if (s->errors)
-		fclose(s->errors);
 }

@@ -19,8 +19,8 @@ struct source {
 	uint64_t holes; /* of these, in a sparse file */
 	/* private */
 	bool borrowed;
-	pid_t curl;
-	FILE *headers, *errors;
+	struct child *curl;
+	FILE *headers;
 };
 
 /* `word` is a path, "-" or a URL. Waits for a server's first byte. */

@@ -8,9 +8,7 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define CALL_S 60
@@ -20,14 +18,16 @@ static int start(struct upload *u, const Hv__RbdImage *image)
 {
 	int input = rbd_request_file(image), ends[2], error;
 
-	u->errors = memfd_create("errors", MFD_CLOEXEC);
-	if (input < 0 || u->errors < 0 ||
-	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+	if (input < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
 		error = errno;
 	} else {
-		error = child_start((const char *const[]){RBD_PROGRAM_LINK, "upload", NULL},
-				    &(struct child_files){input, CHILD_NOTHING, u->errors, ends[1]},
-				    &u->child);
+		u->child = child_start(&(struct child_spec){
+		    .argv = (const char *const[]){RBD_PROGRAM_LINK, "upload", NULL},
+		    .in = input,
+		    .out = CHILD_NOTHING,
+		    .err = CHILD_KEEP,
+		    .fd3 = ends[1]});
+		error = child_start_error(u->child);
 		u->socket = ends[0];
 		close(ends[1]);
 	}
@@ -54,15 +54,13 @@ bool upload_begin(struct upload *u, const char *path)
 
 static bool await_end(struct upload *u)
 {
-	int status = -1;
+	const struct child_result *r;
 
 	shutdown(u->socket, SHUT_WR);
-	TEMP_FAILURE_RETRY(waitpid(u->child, &status, 0));
-	u->child = 0;
-	if (pread(u->errors, u->error, sizeof(u->error) - 1, 0) <= 0)
-		snprintf(u->error, sizeof(u->error), "rbd-volume has ended");
+	r = child_wait(u->child, CHILD_FOREVER);
+	snprintf(u->error, sizeof(u->error), "%s", *r->errors ? r->errors : "rbd-volume has ended");
 	u->error[strcspn(u->error, "\n")] = '\0';
-	return status == 0;
+	return r->status == 0;
 }
 
 static bool send_all(int fd, const void *data, size_t len)
@@ -90,10 +88,9 @@ bool upload_finish(struct upload *u)
 
 void upload_done(struct upload *u)
 {
-	if (u->child > 0)
+	if (u->child)
 		await_end(u);
 	if (u->socket > 0)
 		close(u->socket);
-	if (u->errors > 0)
-		close(u->errors);
+	child_free(u->child);
 }

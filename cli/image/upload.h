@@ -12,8 +12,8 @@
 struct upload {
 	char error[HV_TEXT_MAX]; /* the cause, after a function has returned false */
 	/* private */
-	pid_t child;
-	int socket, errors;
+	struct child *child;
+	int socket;
 };
 
 /* `path` is "rbd:POOL/IMAGE". */

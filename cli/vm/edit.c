@@ -82,7 +82,7 @@ static enum hv_rc run_editor(struct cli *cli, const char *path)
 	if ((!editor || !*editor) && !isatty(fileno(cli->in)))
 		return cli_fail(cli, HV_USAGE, "hvcluster vm edit VM FILE.xml",
 				"there is no terminal for an editor");
-	status = child_run(argv, &(struct child_files){0}, 0);
+	status = child_run(&(struct child_spec){.argv = argv});
 	if (status != 0)
 		return cli_fail(cli, HV_FAILED, "EDITOR=nano hvcluster vm edit VM",
 				"the editor '%s' has ended with status %d", argv[2], status);

@@ -91,7 +91,7 @@ static void ask_host(struct offer *o, const struct replica_world *world, const s
 	plan.query = &query;
 	plan.targets = &targets;
 	plan.n_targets = 1;
-	o->relay = relay_start(world->loop, &plan, &fd);
+	o->relay = relay_start(&plan, &fd);
 	free(query.body.data);
 	if (o->relay)
 		inbox_open(&o->reply, world, fd, &hv__query_reply__descriptor);

@@ -54,7 +54,7 @@ bool control_query_start(struct control *ctl, uint64_t client, const struct view
 	if (!q)
 		return false;
 	r = control_response_new();
-	q->relay = relay_start(ctl->loop, q->plan, &fd);
+	q->relay = relay_start(q->plan, &fd);
 	if (!q->relay) {
 		view_fail(r, HV_FAILED, "the same command on another host",
 			  "query-relay cannot be started: %s", strerror(errno));

@@ -3,6 +3,7 @@
 
 #include "base/child.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/utf8.h"
 #include "proto/ids.h"
 #include "proto/message.h"
@@ -14,10 +15,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define ARGUMENT "--forecast"
@@ -122,49 +121,27 @@ void forecast_process_enter(char **argv, Hv__ForecastAnswer *(*answer)(const Hv_
 
 /* ---- in clusterd */
 
-static void close_files(const struct forecast_process *p)
-{
-	const int fds[] = {p->pidfd, p->out, p->err};
-
-	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
-		if (fds[i] >= 0)
-			close(fds[i]);
-}
-
-static int wait_for(pid_t pid)
-{
-	int status = 0;
-
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		;
-	return status;
-}
-
 /* 0, or errno. */
 static int spawn(int in, struct forecast_process *p)
 {
 	static const char *const argv[] = {"/proc/self/exe", ARGUMENT, NULL};
 	int err;
 
-	p->out = memfd_create("forecast-answer", MFD_CLOEXEC);
-	p->err = memfd_create("forecast-errors", MFD_CLOEXEC);
-	if (p->out < 0 || p->err < 0)
+	p->out = file_in_memory("forecast-answer", NULL, 0);
+	if (p->out < 0)
 		return errno;
-	err = child_start(argv, &(struct child_files){in, p->out, p->err, 0}, &p->pid);
-	if (err)
-		return err;
-	p->pidfd = pidfd_open(p->pid, 0);
-	if (p->pidfd >= 0)
-		return 0;
-	err = errno;
-	kill(p->pid, SIGKILL);
-	wait_for(p->pid);
+	p->child = child_start(
+	    &(struct child_spec){.argv = argv, .in = in, .out = p->out, .err = CHILD_KEEP});
+	err = child_start_error(p->child);
+	if (err) {
+		child_free(steal_ptr(p->child));
+		close(p->out);
+	}
 	return err;
 }
 
 int forecast_process_start(const Hv__ForecastJob *job, struct forecast_process *ret)
 {
-	struct forecast_process p = {.pidfd = -1, .out = -1, .err = -1};
 	int in = memfd_create("forecast-job", MFD_CLOEXEC), err;
 	FILE *file;
 
@@ -173,40 +150,33 @@ int forecast_process_start(const Hv__ForecastJob *job, struct forecast_process *
 		return errno;
 	file = fdopen(in, "w");
 	hv_assert(file);
-	err = message_write(file, &job->base) ? spawn(in, &p) : errno;
+	err = message_write(file, &job->base) ? spawn(in, ret) : errno;
 	fclose(file);
-	if (err)
-		close_files(&p);
-	else
-		*ret = p;
 	return err;
 }
 
-static char *failure_text(int status, int err)
+static char *failure_text(const struct child_result *r)
 {
-	char raw[256], said[sizeof(raw)];
-	ssize_t len = pread(err, raw, sizeof(raw), 0);
+	_cleanup_free_ char *said = utf8_line(r->errors, 255);
 
-	while (len > 0 && raw[len - 1] == '\n')
-		len--;
-	utf8_copy_lines(said, sizeof(said), raw, len > 0 ? (size_t)len : 0);
 	hv_text_flatten(said);
-	if (WIFSIGNALED(status))
-		return hv_xasprintf("its process was ended by signal %d (%s)%s%s", WTERMSIG(status),
-				    strsignal(WTERMSIG(status)), *said ? ": " : "", said);
-	return hv_xasprintf("its process gave no answer (exit status %d)%s%s", WEXITSTATUS(status),
+	if (r->end == CHILD_SIGNALLED)
+		return hv_xasprintf("its process was ended by signal %d (%s)%s%s", r->code,
+				    strsignal(r->code), *said ? ": " : "", said);
+	return hv_xasprintf("its process gave no answer (exit status %d)%s%s", r->code,
 			    *said ? ": " : "", said);
 }
 
 Hv__ForecastAnswer *forecast_process_reap(struct forecast_process *p, char **ret_failure)
 {
-	int status = wait_for(p->pid);
+	const struct child_result *r = child_wait(p->child, 0);
 	Hv__ForecastAnswer *answer =
-	    status == 0 ? message_read(p->out, &hv__forecast_answer__descriptor) : NULL;
+	    r && r->status == 0 ? message_read(p->out, &hv__forecast_answer__descriptor) : NULL;
 
 	if (!answer)
-		*ret_failure = failure_text(status, p->err);
-	close_files(p);
+		*ret_failure = r ? failure_text(r) : hv_xstrdup("its process was killed");
+	child_free(p->child);
+	close(p->out);
 	*p = (struct forecast_process){0};
 	return answer;
 }

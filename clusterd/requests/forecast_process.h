@@ -13,14 +13,14 @@
 #ifndef HV_CLUSTERD_REQUESTS_FORECAST_PROCESS_H
 #define HV_CLUSTERD_REQUESTS_FORECAST_PROCESS_H
 
+#include "base/child.h"
 #include "proto/forecast.pb-c.h"
 
 #include <sys/types.h>
 
 struct forecast_process {
-	pid_t pid;
-	int pidfd; /* readable when the process has ended */
-	int out, err;
+	struct child *child; /* child_fd() is readable when the process has ended */
+	int out;
 };
 
 /*
@@ -32,7 +32,7 @@ void forecast_process_enter(char **argv, Hv__ForecastAnswer *(*answer)(const Hv_
 /* 0, or errno. Only in the main thread, because the child dies with the thread that has started it. */
 int forecast_process_start(const Hv__ForecastJob *job, struct forecast_process *ret);
 /*
- * Reaps a process that has ended or was killed. NULL: there is no answer, and *ret_failure says why.
+ * Frees the process, and kills one that runs. NULL: there is no answer, and *ret_failure says why.
  * The caller frees either.
  */
 Hv__ForecastAnswer *forecast_process_reap(struct forecast_process *p, char **ret_failure);

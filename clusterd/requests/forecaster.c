@@ -51,9 +51,9 @@ static Hv__ForecastAnswer *take_out(struct forecast_job *job)
 	job->lane->count--;
 	if (job->timer)
 		qb_loop_timer_del(job->lane->loop, job->timer);
-	if (!job->process.pid)
+	if (!job->process.child)
 		return NULL;
-	qb_loop_poll_del(job->lane->loop, job->process.pidfd);
+	qb_loop_poll_del(job->lane->loop, child_fd(job->process.child));
 	answer = forecast_process_reap(&job->process, &failure);
 	if (!job->failure)
 		job->failure = steal_ptr(failure);
@@ -97,12 +97,12 @@ static void on_timer(void *user)
 	struct forecast_job *job = user;
 
 	job->timer = 0;
-	if (!job->process.pid) {
+	if (!job->process.child) {
 		finish(job);
 		return;
 	}
 	job->failure = hv_xasprintf("it had no result after %u s", job->limit_ms / 1000);
-	kill(job->process.pid, SIGKILL);
+	child_kill(job->process.child);
 }
 
 static void begin(struct forecast_job *job)
@@ -120,7 +120,8 @@ static void begin(struct forecast_job *job)
 	if (err)
 		job->failure = hv_xasprintf("its process cannot be started: %s", strerror(err));
 	else
-		qb_loop_poll_add(loop, QB_LOOP_MED, job->process.pidfd, POLLIN, job, on_ended);
+		qb_loop_poll_add(loop, QB_LOOP_MED, child_fd(job->process.child), POLLIN, job,
+				 on_ended);
 	qb_loop_timer_add(loop, QB_LOOP_MED, err ? 0 : job->limit_ms * QB_TIME_NS_IN_MSEC, job,
 			  on_timer, &job->timer);
 }
@@ -168,8 +169,6 @@ static void discard(struct forecast_job *job)
 {
 	_cleanup_message_ Hv__ForecastAnswer *answer = NULL;
 
-	if (job->process.pid)
-		kill(job->process.pid, SIGKILL);
 	answer = take_out(job);
 	job_free(job);
 }
@@ -179,8 +178,8 @@ void forecast_cancel(struct forecast_job *job)
 	if (!job)
 		return;
 	job->done = NULL;
-	if (job->process.pid)
-		kill(job->process.pid, SIGKILL); /* on_ended() follows */
+	if (job->process.child)
+		child_kill(job->process.child); /* on_ended() follows */
 	if (job != job->lane->jobs)
 		discard(job);
 }

@@ -16,7 +16,7 @@ void relay_set_program(const char *hypervisord);
 
 struct relay;
 /* A QueryReply for each target arrives at *ret_fd, which the caller closes. NULL: see errno. */
-struct relay *relay_start(qb_loop_t *loop, const Hv__QueryPlan *plan, int *ret_fd);
+struct relay *relay_start(const Hv__QueryPlan *plan, int *ret_fd);
 /* Also cancels. NULL is fine. */
 void relay_free(struct relay *r);
 

@@ -22,7 +22,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define ANSWER_MS 15000
@@ -127,7 +126,7 @@ static void ask_nodes(const Hv__CanRunQuery *needs, char *const *nodes, size_t c
 {
 	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
 	_cleanup_free_ char *program = target_relay_program();
-	pid_t pid;
+	_cleanup_child_ struct child *relay = NULL;
 	int fd;
 
 	plan->query = MESSAGE_NEW(query);
@@ -140,12 +139,10 @@ static void ask_nodes(const Hv__CanRunQuery *needs, char *const *nodes, size_t c
 		message_set(&answer->targets[i]->node, nodes[i]);
 		message_set(&answer->targets[i]->unchecked, "no answer");
 	}
-	if (!count || relay_spawn(program, plan, &pid, &fd) != 0)
+	if (!count || relay_spawn(program, plan, &relay, &fd) != 0)
 		return;
 	read_replies(fd, answer, cancel);
 	close(fd);
-	kill(pid, SIGKILL);
-	waitpid(pid, NULL, 0);
 }
 
 /* ---- before a move */

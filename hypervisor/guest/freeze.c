@@ -33,8 +33,9 @@ static bool start_guards(const char *uuid, int in)
 {
 	const char *const argv[] = {marks.program, marks.dir, uuid, NULL};
 
-	return child_run(argv, &(struct child_files){.in = in, .out = CHILD_NOTHING},
-			 GUARD_START_MS) == 0;
+	return child_run(&(struct child_spec){
+		   .argv = argv, .in = in, .out = CHILD_NOTHING, .timeout_ms = GUARD_START_MS}) ==
+	       0;
 }
 
 static void *sweep(void *arg _unused_)

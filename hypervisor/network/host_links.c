@@ -8,7 +8,6 @@
 #include <jansson.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -104,28 +103,18 @@ const struct host_link *host_link_named(const struct host_links *links, const ch
 
 /* ---- running ip */
 
-/* Closes the file. */
-static char *contents_of(int fd)
-{
-	off_t len = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
-	char *text = hv_xcalloc(len > 0 ? (size_t)len + 1 : 1, 1);
-
-	if (len > 0 && pread(fd, text, (size_t)len, 0) != len)
-		*text = '\0';
-	if (fd >= 0)
-		close(fd);
-	return text;
-}
-
 static char *run(const char *const argv[], char **ret_output)
 {
-	const struct child_files files = {.in = CHILD_NOTHING,
-					  .out = memfd_create("ip", MFD_CLOEXEC),
-					  .err = memfd_create("ip", MFD_CLOEXEC)};
-	int status = files.out < 0 || files.err < 0 ? -errno : child_run(argv, &files, IP_MS);
-	_cleanup_free_ char *errors = contents_of(files.err);
+	_cleanup_child_ struct child *ip = child_start(&(struct child_spec){.argv = argv,
+									    .in = CHILD_NOTHING,
+									    .out = CHILD_KEEP,
+									    .err = CHILD_KEEP,
+									    .timeout_ms = IP_MS});
+	const struct child_result *r = child_wait(ip, CHILD_FOREVER);
+	const char *errors = r->errors;
+	int status = r->status;
 
-	*ret_output = contents_of(files.out);
+	*ret_output = hv_xstrdup(r->output);
 	if (status < 0)
 		return hv_xasprintf("ip (package iproute2) cannot be run: %s", strerror(-status));
 	if (status && !*errors)

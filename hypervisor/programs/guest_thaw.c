@@ -9,6 +9,8 @@
  * acts when standard input ends or is silent until the deadline. A guard logs to syslog, because its
  * standard error may be that of vm-backup, which becomes the result of a job.
  */
+#include "base/child.h"
+#include "base/clock.h"
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/guest/freeze.h"
 
@@ -21,13 +23,17 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <syslog.h>
 #include <unistd.h>
 
 #define WAIT_S 2 /* delays clusterd's restart */
 /* A dead caller's freeze may still be queued in libvirtd, so one "thawed" is not enough. */
 #define CONFIRMATIONS 3
+#define MARK_FD 3
+
+/* Never freed, because the guards outlive this process. */
+static struct child **guards;
+static size_t n_guards;
 
 static void ignore_error(void *user _unused_, virErrorPtr error _unused_)
 {
@@ -84,21 +90,36 @@ static void guard(int mark, const char *uuid)
 		unlink(uuid);
 }
 
+static int run_guard(void *uuid)
+{
+	setsid();
+	guard(MARK_FD, uuid);
+	return 0;
+}
+
 static bool start_guard(const char *uuid)
 {
 	int mark = hv_uuid_valid(uuid) ? open(uuid, O_RDONLY | O_CLOEXEC) : -1;
-	pid_t pid;
+	struct child *c = NULL;
 
 	if (mark < 0)
 		return false;
-	pid = flock(mark, LOCK_EX | LOCK_NB) == 0 ? fork() : -1;
-	if (pid == 0) {
-		setsid();
-		guard(mark, uuid);
-		_exit(0);
+	if (flock(mark, LOCK_EX | LOCK_NB) == 0) {
+		c = child_start(
+		    &(struct child_spec){.function = run_guard, .user = (char *)uuid, .fd3 = mark});
+		guards = hv_xrealloc(guards, n_guards + 1, sizeof(struct child *));
+		guards[n_guards++] = c;
 	}
 	close(mark);
-	return pid > 0;
+	return c && !child_start_error(c);
+}
+
+static void await_guards(void)
+{
+	uint64_t now = mono_ms(), until = now + WAIT_S * 1000ULL;
+
+	for (size_t i = 0; i < n_guards && now < until; i++, now = mono_ms())
+		child_wait(guards[i], (uint32_t)(until - now));
 }
 
 int main(int argc, char **argv)
@@ -121,7 +142,7 @@ int main(int argc, char **argv)
 	for (const struct dirent *entry; (entry = readdir(dir));)
 		start_guard(entry->d_name);
 	closedir(dir);
-	for (unsigned i = 0; waits && i < 10 * WAIT_S && waitpid(-1, NULL, WNOHANG) >= 0; i++)
-		usleep(100000);
+	if (waits)
+		await_guards();
 	return 0;
 }

@@ -120,7 +120,8 @@ static int run_mount(const char *real, const char *source)
 
 	if (said < 0)
 		return failed("mount cannot be run");
-	status = child_run(argv, &(struct child_files){CHILD_NOTHING, said, said, 0}, 0);
+	status = child_run(
+	    &(struct child_spec){.argv = argv, .in = CHILD_NOTHING, .out = said, .err = said});
 	if (status < 0 || pread(said, text, sizeof(text) - 1, 0) <= 0)
 		snprintf(text, sizeof(text), "%s",
 			 status < 0 ? strerror(-status) : "mount has failed");

@@ -21,9 +21,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define SILENCE_MS 300000 /* the program reports at least every minute; a freeze may take 255 s */
@@ -160,9 +158,9 @@ static bool take_frame(struct run *r)
 }
 
 /* Until the program has ended, or is to be killed. False: it hangs. */
-static bool watch(struct run *r, int pidfd)
+static bool watch(struct run *r, int ended)
 {
-	struct pollfd fds[] = {{r->socket, POLLIN, 0}, {r->stop, POLLIN, 0}, {pidfd, POLLIN, 0}};
+	struct pollfd fds[] = {{r->socket, POLLIN, 0}, {r->stop, POLLIN, 0}, {ended, POLLIN, 0}};
 	uint64_t until_ms = mono_ms() + SILENCE_MS;
 	bool ending = false;
 
@@ -200,36 +198,36 @@ static void take_error(struct run *r)
 			 : "vm-replica was killed");
 }
 
-/* Returns the pid if the program could not be reaped yet, else 0. */
-static pid_t run_program(struct run *r)
+/* Returns the program, which is killed, but may not be dead yet. */
+static struct child *run_program(struct run *r)
 {
 	_cleanup_free_ char *path = child_program("vm-replica");
 	const char *const argv[] = {path, r->duty->send ? "send" : "keep", NULL};
-	struct child_files files = {
-	    .in = r->child_socket, .out = r->child_socket, .err = r->errors};
-	int err = child_start(argv, &files, &r->group), pidfd;
+	struct child *c = child_start(&(struct child_spec){.argv = argv,
+							   .in = r->child_socket,
+							   .out = r->child_socket,
+							   .err = r->errors,
+							   .flags = CHILD_GROUP});
+	int err = child_start_error(c);
 
 	close(r->child_socket);
 	r->child_socket = -1;
 	if (err) {
 		snprintf(r->why, sizeof(r->why), "%s cannot be started: %s", path, strerror(err));
-		return 0;
+		return c;
 	}
+	r->group = child_pid(c);
 	r->session = getsid(0);
 	note_group(r);
-	pidfd = pidfd_open(r->group, 0);
-	if (watch(r, pidfd))
+	if (watch(r, child_fd(c)))
 		take_error(r);
 	else
 		snprintf(r->why, sizeof(r->why),
 			 "vm-replica has hung for %d minutes: check libvirt and the VM's storage",
 			 SILENCE_MS / 60000);
-	kill(r->group, SIGKILL); /* which may not have made its group yet */
-	kill(-r->group, SIGKILL);
-	poll(&(struct pollfd){pidfd, POLLIN, 0}, 1, DIES_MS);
-	if (pidfd >= 0)
-		close(pidfd);
-	return waitpid(r->group, NULL, WNOHANG) == 0 ? r->group : 0;
+	child_kill(c);
+	child_wait(c, DIES_MS);
+	return c;
 }
 
 /* ---- clearing up */
@@ -287,7 +285,7 @@ static void *supervise(void *data)
 {
 	struct run *r = data;
 	bool withdrawn = !r->duty->send && !r->duty->keep;
-	pid_t child = withdrawn ? 0 : run_program(r);
+	_cleanup_child_ struct child *child = withdrawn ? NULL : run_program(r);
 
 	if (withdrawn)
 		recall_group(r);
@@ -298,7 +296,7 @@ static void *supervise(void *data)
 		free_vm(r);
 	mailbox_post(r->host->mailbox, deliver_stopped, r);
 	if (child)
-		waitpid(child, NULL, 0);
+		child_wait(child, CHILD_FOREVER);
 	for (int ms = LOOK_MS; kill_group(r); ms += ms < GROUP_LOOK_MAX_MS ? ms : 0)
 		poll(NULL, 0, ms);
 	unlink(r->group_file);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/storage.h"
 
-#include "base/child.h"
+#include "base/child_watch.h"
 #include "base/clock.h"
 #include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_keys.h"
@@ -17,7 +17,6 @@
 #include <qb/qblog.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define GATHER_MS 10		      /* changes of many places are told together */
@@ -38,12 +37,10 @@ struct place {
 	char *source;		/* NULL: no storage is at this place */
 	enum storage_kind kind; /* of that storage */
 	const char *to_detach;	/* the kind of a storage that was here; NULL: none */
-	pid_t pid;		/* the probe, 0: none runs */
-	int out;		/* the probe's output */
-	bool outdated;		/* the probe says nothing of what is wanted now */
-	uint64_t began_us;	/* 0: the first probe is due */
+	struct child_watch probe;
+	bool outdated;	   /* the probe says nothing of what is wanted now */
+	uint64_t began_us; /* 0: the first probe is due */
 	char said[HV_TEXT_MAX];
-	size_t said_len;
 	unsigned errors; /* failures in a row */
 	bool bad, hangs, lasts;
 	uint64_t bad_us; /* since when the storage fails */
@@ -168,53 +165,36 @@ static void rbd_failed(struct place *p, int status)
 		failed(p, false, status == RBD_STATUS_NO_LIBRARY ? RBD_NO_LIBRARY : p->said);
 }
 
-static void ended(struct place *p)
+static void ended(const struct child_result *r, void *user)
 {
-	int status = 0;
+	struct place *p = user;
 
-	qb_loop_poll_del(p->owner->loop, p->out);
-	close(p->out);
-	p->out = -1;
-	/* The probe has closed its output, so it no longer hangs. */
-	while (waitpid(p->pid, &status, 0) < 0 && errno == EINTR)
-		;
-	p->pid = 0;
-	p->said[p->said_len] = '\0';
+	snprintf(p->said, sizeof(p->said), "%s", r->output);
 	hv_text_flatten(p->said);
-	if (p->outdated && status != 0 && p->said[0])
+	if (p->outdated && r->status != 0 && p->said[0])
 		qb_log(LOG_WARNING, "former storage %s: %s", p->path, p->said);
 	if (p->outdated)
 		tell_soon(p->owner);
-	else if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+	else if (r->status == 0)
 		read_sight(p);
-	else if (p->kind == STORAGE_KIND_RBD && WIFEXITED(status))
-		rbd_failed(p, WEXITSTATUS(status));
+	else if (p->kind == STORAGE_KIND_RBD && r->end == CHILD_EXITED)
+		rbd_failed(p, r->code);
 	else /* a probe that hung and was killed at last tells nothing new */
-		failed(p, p->hangs && WIFSIGNALED(status),
+		failed(p, p->hangs && r->end == CHILD_SIGNALLED,
 		       p->said[0] ? p->said
 		       : p->hangs ? "it does not answer"
 				  : "its probe ended without an answer");
 }
 
-static int32_t on_output(int32_t fd, int32_t revents, void *user)
-{
-	struct place *p = user;
-	ssize_t n = read(fd, p->said + p->said_len, sizeof(p->said) - 1 - p->said_len);
-
-	if (n > 0)
-		p->said_len += (size_t)n;
-	else if (n == 0 || (errno != EAGAIN && errno != EINTR))
-		ended(p);
-	return 0;
-}
-
 static void spawn(struct place *p, const char *const argv[], int input)
 {
+	const struct child_spec spec = {
+	    .argv = argv, .in = input, .out = CHILD_KEEP, .output_max = sizeof(p->said)};
+
+	child_watch_start(&p->probe, p->owner->loop, QB_LOOP_LOW, &spec, ended, p);
 	/* A probe that cannot be started says nothing of the storage. */
-	if (child_start_piped(argv, &(struct child_files){.in = input}, &p->pid, &p->out) != 0)
-		return;
-	p->said_len = 0;
-	qb_loop_poll_add(p->owner->loop, QB_LOOP_LOW, p->out, POLLIN, p, on_output);
+	if (child_start_error(p->probe.child))
+		child_watch_stop(&p->probe);
 }
 
 static void probe(struct place *p, const char *path)
@@ -283,8 +263,7 @@ static void look_after(struct place *p)
 	if (p->wanted)
 		judge(p, true, true, "it does not answer");
 	/* Once it is dead the next one begins. A probe that attaches leads a process group. */
-	if (kill(-p->pid, SIGKILL) != 0)
-		kill(p->pid, SIGKILL);
+	child_kill(p->probe.child);
 }
 
 /* ---- places */
@@ -295,9 +274,10 @@ static void begin_due(struct storage_watch *s)
 	unsigned running = 0;
 
 	for (const struct place *p = s->first; p; p = p->next)
-		running += p->pid && !p->looked;
+		running += p->probe.child && !p->looked;
 	for (struct place *p = s->first; p && running < STORAGE_AT_ONCE; p = p->next) {
-		if (p->pid || !(p->to_detach || (p->wanted && (p->outdated || !p->began_us))))
+		if (p->probe.child ||
+		    !(p->to_detach || (p->wanted && (p->outdated || !p->began_us))))
 			continue;
 		begin(p);
 		running++;
@@ -309,7 +289,7 @@ static void drop_unwanted(struct storage_watch *s)
 	for (struct place **at = &s->first; *at;) {
 		struct place *p = *at;
 
-		if (p->wanted || p->pid || p->to_detach) {
+		if (p->wanted || p->probe.child || p->to_detach) {
 			at = &p->next;
 			continue;
 		}
@@ -338,7 +318,7 @@ static void on_timer(void *data)
 	turns = count_turns(s);
 	s->turn++;
 	for (struct place *p = s->first; p; p = p->next) {
-		if (p->pid)
+		if (p->probe.child)
 			look_after(p);
 		else if (p->wanted && i % turns == s->turn % turns && !rests(p))
 			begin(p);
@@ -375,7 +355,6 @@ static struct place **want(struct storage_watch *s, struct place **at, const cha
 
 		p->owner = s;
 		p->path = hv_xstrdup(path);
-		p->out = -1;
 		p->next = *at;
 		*at = p;
 	}
@@ -431,8 +410,8 @@ void storage_watch_hosts(struct storage_watch *s, const Hv__RbdHostsList *hosts)
 		if (p->kind != STORAGE_KIND_RBD)
 			continue;
 		p->outdated = true;
-		if (p->pid) /* it may be about to block a host that is back */
-			kill(p->pid, SIGKILL);
+		if (p->probe.child) /* it may be about to block a host that is back */
+			child_kill(p->probe.child);
 	}
 	begin_due(s);
 }

@@ -8,6 +8,7 @@
  */
 #include "hypervisor/vm_backup/fish.h"
 
+#include "base/child.h"
 #include "hypervisor/guest/text.h"
 
 #include <errno.h>
@@ -18,11 +19,11 @@
 #include <poll.h>
 #include <pwd.h>
 #include <sched.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define SOCKET "/tmp/point"
@@ -32,10 +33,9 @@
 #define PIECE_BYTES (64 << 10)
 #define ANSWER_MAX (64U << 20) /* the names of a million files */
 #define SILENCE_MIN 20
-#define NOT_INSTALLED 127
 
 static struct {
-	pid_t pid;
+	struct child *child;
 	uid_t uid;
 	int commands, output;
 	int errors; /* a file in memory */
@@ -80,14 +80,12 @@ static void offer_to_oom_killer(void)
 		dprintf(fd, "1000");
 }
 
-static _noreturn_ void exec_fish(int commands, int output, const gid_t groups[2])
+static void confine(void *user)
 {
+	const gid_t *groups = user;
 	static const char *const unset[] = {"LIBGUESTFS_DEBUG", "LIBGUESTFS_TRACE",
 					    "LIBGUESTFS_TMPDIR", "TMPDIR", "XDG_RUNTIME_DIR"};
 
-	need(dup2(fish.errors, 2) == 2 && dup2(commands, 0) == 0 && dup2(output, 1) == 1,
-	     "pass descriptors");
-	closefrom(3);
 	need(unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC) == 0 &&
 		 mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 &&
 		 mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) == 0 &&
@@ -107,8 +105,6 @@ static _noreturn_ void exec_fish(int commands, int output, const gid_t groups[2]
 	setenv("LIBGUESTFS_BACKEND", "direct", 1);
 	setenv("LIBGUESTFS_MEMSIZE", MEMORY_MIB, 0);
 	signal(SIGPIPE, SIG_DFL);
-	execlp("guestfish", "guestfish", "--no-sync", "--no-progress-bars", NULL);
-	_exit(NOT_INSTALLED);
 }
 
 /* ---- commands */
@@ -145,10 +141,7 @@ static bool take_error(void)
 
 static _noreturn_ void fail_ended(void)
 {
-	int status = 0;
-
-	waitpid(fish.pid, &status, 0);
-	if (WIFEXITED(status) && WEXITSTATUS(status) == NOT_INSTALLED)
+	if (child_wait(fish.child, CHILD_FOREVER)->status == CHILD_NOT_FOUND)
 		fail(HV_REFUSED, "single files are read by guestfish, which this host lacks: "
 				 "apt install guestfish");
 	take_error();
@@ -267,6 +260,7 @@ static void choose_user(gid_t ret_groups[2])
 
 void fish_start(void)
 {
+	const char *const argv[] = {"guestfish", "--no-sync", "--no-progress-bars", NULL};
 	int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC), in[2], out[2];
 	gid_t groups[2];
 
@@ -275,12 +269,17 @@ void fish_start(void)
 	fish.mark[MARK_LEN - 1] = '\n';
 	fish.errors = memfd_create("errors", MFD_CLOEXEC);
 	if (own < 0 || fish.errors < 0 || pipe2(in, O_CLOEXEC) != 0 || pipe2(out, O_CLOEXEC) != 0 ||
-	    unshare(CLONE_NEWPID) != 0 || (fish.pid = fork()) < 0)
+	    unshare(CLONE_NEWPID) != 0)
 		fail_errno("start", "guestfish");
-	if (fish.pid == 0)
-		exec_fish(in[0], out[1], groups);
+	fish.child = child_start(&(struct child_spec){.argv = argv,
+						      .prepare = confine,
+						      .user = groups,
+						      .in = in[0],
+						      .out = out[1],
+						      .err = fish.errors});
+	errno = child_start_error(fish.child);
 	/* Threads can be made only in the own namespace. */
-	if (setns(own, CLONE_NEWPID) != 0)
+	if (errno || setns(own, CLONE_NEWPID) != 0)
 		fail_errno("start", "guestfish");
 	close(own);
 	close(in[0]);
@@ -320,7 +319,8 @@ static void add_disks(const struct contents *c, xmlDocPtr doc)
 
 void fish_launch(const struct contents *c)
 {
-	_cleanup_free_ char *socket = hv_xasprintf("/proc/%d/root" SOCKET, (int)fish.pid);
+	_cleanup_free_ char *socket =
+	    hv_xasprintf("/proc/%d/root" SOCKET, (int)child_pid(fish.child));
 	_cleanup_bytes_ struct bytes xml = point_file(c, POINT_XML);
 	_cleanup_doc_ xmlDocPtr doc = xml_read((char *)xml.data);
 	_cleanup_free_ char *ready = NULL, *why = NULL;

@@ -31,7 +31,8 @@ struct send_disk {
 };
 
 struct line {
-	int fd; /* -1: closed */
+	struct child *tunnel; /* ends when the line is closed */
+	int fd;		      /* -1: closed */
 	struct wire_reader in;
 	uint8_t *out;
 	size_t out_at, out_len;

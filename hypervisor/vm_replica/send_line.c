@@ -218,15 +218,15 @@ void line_open(struct sender *s)
 {
 	_cleanup_free_ char *path = child_program("site-tunnel");
 	_cleanup_message_ Hv__KeeperFrame *connected = NULL;
+	const char *const argv[] = {path, s->duty->uuid,
+				    s->migrates || s->send.last_round ? "--stay" : NULL, NULL};
 	int ends[2], err;
-	pid_t pid;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
 		fail_errno("make a socket for", path);
-	err = child_start((const char *const[]){path, s->duty->uuid,
-						s->migrates || s->send.last_round ? "--stay" : NULL,
-						NULL},
-			  &(struct child_files){.in = ends[1], .out = ends[1]}, &pid);
+	s->line.tunnel =
+	    child_start(&(struct child_spec){.argv = argv, .in = ends[1], .out = ends[1]});
+	err = child_start_error(s->line.tunnel);
 	if (err)
 		fail(HV_IO, "%s cannot be started: %s", path, strerror(err));
 	close(ends[1]);

@@ -1,37 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "setup/check/parallel.h"
 
+#include "base/child.h"
 #include "base/clock.h"
+#include "base/file.h"
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define RESULT_FD 3
-#define POLL_NS 5000000L
 
 struct parallel_task {
 	void **slot;
-	pid_t pid;
+	void (*run)(void *message, const void *arg);
+	const void *arg;
+	struct child *child;
 	int fd;
 };
-
-/* A process that hangs must not keep its parent's sockets, or the pipe to a script, open. */
-static void detach(int result_fd)
-{
-	int null;
-
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	signal(SIGPIPE, SIG_IGN);
-	dup2(result_fd, RESULT_FD);
-	null = open("/dev/null", O_RDWR);
-	for (int fd = 0; null >= 0 && fd < RESULT_FD; fd++)
-		dup2(null, fd);
-	closefrom(RESULT_FD + 1);
-}
 
 static bool write_result(const ProtobufCMessage *message)
 {
@@ -39,27 +25,34 @@ static bool write_result(const ProtobufCMessage *message)
 	_cleanup_free_ uint8_t *packed = hv_xcalloc(1, len + 1);
 
 	protobuf_c_message_pack(message, packed);
-	return write(RESULT_FD, packed, len) == (ssize_t)len;
+	return fd_write_all(RESULT_FD, packed, len);
+}
+
+static int run_task(void *user)
+{
+	const struct parallel_task *task = user;
+
+	signal(SIGPIPE, SIG_IGN);
+	task->run(*task->slot, task->arg);
+	return write_result(*task->slot) ? 0 : 1;
 }
 
 void parallel_start(struct parallel *p, void *slot, void (*run)(void *message, const void *arg),
 		    const void *arg)
 {
-	struct parallel_task task = {.slot = slot, .fd = memfd_create("facts", MFD_CLOEXEC)};
+	struct parallel_task task = {
+	    .slot = slot, .run = run, .arg = arg, .fd = file_in_memory("facts", NULL, 0)};
 
 	if (task.fd < 0)
 		return;
-	signal(SIGCHLD, SIG_DFL); /* if it was inherited as ignored, exit statuses are lost */
-	task.pid = fork();
-	if (task.pid < 0) {
-		close(task.fd);
-		return;
-	}
-	if (task.pid == 0) {
-		detach(task.fd);
-		run(*task.slot, arg);
-		_exit(write_result(*task.slot) ? 0 : 1);
-	}
+	/* A process that hangs must not keep the pipe to a script open. */
+	task.child = child_start(&(struct child_spec){.function = run_task,
+						      .user = &task,
+						      .in = CHILD_NOTHING,
+						      .out = CHILD_NOTHING,
+						      .err = CHILD_NOTHING,
+						      .fd3 = task.fd,
+						      .flags = CHILD_TIED});
 	p->tasks = hv_xrealloc(p->tasks, p->count + 1, sizeof(task));
 	p->tasks[p->count++] = task;
 }
@@ -85,15 +78,13 @@ void parallel_wait(struct parallel *p, unsigned timeout_ms)
 
 	for (size_t i = 0; i < p->count; i++) {
 		const struct parallel_task *task = &p->tasks[i];
-		int status = -1;
-		pid_t ended;
+		uint64_t now = mono_ms();
+		const struct child_result *r =
+		    child_wait(task->child, now < end_ms ? (uint32_t)(end_ms - now) : 0);
 
-		while ((ended = waitpid(task->pid, &status, WNOHANG)) == 0 && mono_ms() < end_ms)
-			nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
-		if (ended == 0)
-			kill(task->pid, SIGKILL);
-		else if (status == 0)
+		if (r && r->status == 0)
 			read_result(task);
+		child_free(task->child);
 		close(task->fd);
 	}
 	free(p->tasks);

@@ -64,7 +64,8 @@ int __wrap_child_ask(const char *const argv[], uint32_t ms, char *out, size_t si
 }
 
 FUZZ_WRAP(relay_spawn);
-int __wrap_relay_spawn(const char *program, const Hv__QueryPlan *plan, pid_t *ret_pid, int *ret_fd)
+int __wrap_relay_spawn(const char *program, const Hv__QueryPlan *plan, struct child **ret,
+		       int *ret_fd)
 {
 	hv_assert(plan->n_targets <= HV_MAX_NODES);
 	for (size_t i = 0; i < plan->n_targets; i++)

@@ -78,7 +78,7 @@ static void teardown(void)
 	alert_service_free(service);
 	qb_loop_destroy(loop);
 	world_free(w);
-	child_run((const char *const[]){"rm", "-r", folder, NULL}, &(struct child_files){0}, 0);
+	child_run(&(struct child_spec){.argv = (const char *const[]){"rm", "-r", folder, NULL}});
 }
 
 TestSuite(alert_service, .init = setup, .fini = teardown, .timeout = 120);

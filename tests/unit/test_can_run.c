@@ -24,14 +24,6 @@ int child_ask(const char *const argv[], uint32_t ms _unused_, char *out, size_t 
 	return 0;
 }
 
-/* Without it the linker would take the real ones of the two above, too. */
-int child_run(const char *const argv[], const struct child_files *files _unused_,
-	      unsigned ms _unused_)
-{
-	cr_assert_fail("%s was run", argv[0]);
-	return CHILD_FAILED;
-}
-
 static bool has_obstacle(const char *xml, const char *words)
 {
 	virConnectPtr v = virConnectOpen("test:///default");

@@ -306,7 +306,7 @@ Test(forecaster, the_process_has_no_descriptor_of_the_daemon)
 	cr_expect_eq(found.gl_pathc, 3);
 	for (size_t i = 0; i < found.gl_pathc; i++)
 		cr_expect(readlink(found.gl_pathv[i], target, sizeof(target)) > 15 &&
-			  strncmp(target, "/memfd:forecast", 15) == 0);
+			  strncmp(target, "/memfd:", 7) == 0);
 	globfree(&found);
 }
 

@@ -28,9 +28,9 @@ static struct nfs_sight sight_of(const char *options, const char *change)
 	const char *const make[] = {"sh", "-ec", usual_host, mkdtemp(root), options, change, NULL};
 	struct nfs_sight s;
 
-	cr_assert_eq(child_run(make, &(struct child_files){0}, 0), 0);
+	cr_assert_eq(child_run(&(struct child_spec){.argv = make}), 0);
 	s = nfs_sight_find(root, "/srv/my vms/web1");
-	child_run((const char *const[]){"rm", "-r", root, NULL}, &(struct child_files){0}, 0);
+	child_run(&(struct child_spec){.argv = (const char *const[]){"rm", "-r", root, NULL}});
 	return s;
 }
 

@@ -193,7 +193,7 @@ Test(site_line, the_stream_changes_no_byte_and_delivers_the_last_words, .timeout
 	give_certificate(root);
 	open_line(root, fds);
 	exchange(fds, 64 << 20);
-	child_run((const char *const[]){"rm", "-r", root, NULL}, &(struct child_files){0}, 0);
+	child_run(&(struct child_spec){.argv = (const char *const[]){"rm", "-r", root, NULL}});
 
 	/* The keeper refuses, and ends while the line towards it is full. */
 	while (socket_send(fds[0], pattern, sizeof(pattern), 500))
