@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/hv_client.h"
 
+#include "base/channel.h"
 #include "base/child_watch.h"
 #include "base/clock.h"
 #include "clusterd/process/logging.h"
-#include "proto/wire.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,7 +19,6 @@
 #define PAUSE_MAX_US (5 * HV_US_PER_S)
 #define HEALTHY_US (10 * HV_US_PER_S)
 #define EXIT_MS 1000
-#define READ_ROOM 65536
 
 struct hv_client {
 	qb_loop_t *loop;
@@ -27,14 +26,10 @@ struct hv_client {
 	struct hv_client_ops ops;
 	void *user;
 	struct child_watch process;
-	int sock;
+	struct channel channel;
 	bool ready; /* hypervisord has sent Ready */
 	uint64_t began_us, heard_us, pause_us;
 	uint64_t ping_seq;
-	struct wire_reader reader;
-	uint8_t *out; /* bytes that the socket has not taken yet */
-	size_t out_len, out_cap;
-	bool wants_out;
 	/* hypervisord is killed for this reason as soon as no callback runs; "": it is not. */
 	char why[128];
 	qb_loop_timer_handle restart, ping;
@@ -89,10 +84,9 @@ static void start(void *user)
 		start_later(c);
 		return;
 	}
-	c->sock = sv[0];
+	c->channel.fd = sv[0];
 	c->began_us = c->heard_us = mono_us();
-	wire_reader_init(&c->reader);
-	qb_loop_poll_add(c->loop, QB_LOOP_HIGH, c->sock, POLLIN, c, on_socket);
+	qb_loop_poll_add(c->loop, QB_LOOP_HIGH, c->channel.fd, POLLIN, c, on_socket);
 	log_info("hypervisord: started, pid %d", (int)child_pid(c->process.child));
 }
 
@@ -100,15 +94,10 @@ static void start(void *user)
 
 static void close_socket(struct hv_client *c)
 {
-	if (c->sock < 0)
+	if (c->channel.fd < 0)
 		return;
-	qb_loop_poll_del(c->loop, c->sock);
-	close(c->sock);
-	c->sock = -1;
-	wire_reader_done(&c->reader);
-	free(steal_ptr(c->out));
-	c->out_len = c->out_cap = 0;
-	c->wants_out = false;
+	qb_loop_poll_del(c->loop, c->channel.fd);
+	channel_close(&c->channel);
 }
 
 /* Closes the socket and kills hypervisord. When the process has ended, the next one is started. */
@@ -116,7 +105,7 @@ static void give_up(struct hv_client *c, const char *why)
 {
 	bool was_ready = c->ready;
 
-	if (c->sock < 0)
+	if (c->channel.fd < 0)
 		return;
 	log_warning("hypervisord: %s", why);
 	close_socket(c);
@@ -142,58 +131,25 @@ static void on_end(const struct child_result *r, void *user)
 
 /* ---- sending */
 
-static void want_out(struct hv_client *c, bool on)
+/* `polled`: the events that the loop waits for. An error shows when the socket is read. */
+static void flush(struct hv_client *c, short polled)
 {
-	if (c->wants_out == on)
-		return;
-	c->wants_out = on;
-	qb_loop_poll_mod(c->loop, QB_LOOP_HIGH, c->sock, POLLIN | (on ? POLLOUT : 0), c, on_socket);
-}
-
-static void flush(struct hv_client *c)
-{
-	size_t done = 0;
-
-	while (done < c->out_len) {
-		ssize_t n = send(c->sock, c->out + done, c->out_len - done, MSG_NOSIGNAL);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			break; /* full, or gone: then reading finds out */
-		done += (size_t)n;
-	}
-	memmove(c->out, c->out + done, c->out_len - done);
-	c->out_len -= done;
-	want_out(c, c->out_len > 0);
-}
-
-static uint8_t *room(struct hv_client *c, size_t want)
-{
-	if (c->out_cap - c->out_len < want) {
-		c->out_cap = c->out_len + want;
-		c->out = hv_xrealloc(c->out, c->out_cap, 1);
-	}
-	return c->out + c->out_len;
+	channel_write(&c->channel, SIZE_MAX);
+	if (channel_events(&c->channel) != polled)
+		qb_loop_poll_mod(c->loop, QB_LOOP_HIGH, c->channel.fd, channel_events(&c->channel),
+				 c, on_socket);
 }
 
 void hv_client_send(struct hv_client *c, const Hv__HvRequest *req)
 {
-	size_t len = hv__hv_request__get_packed_size(req);
-	uint8_t *p;
+	size_t backlog = channel_backlog(&c->channel);
 
-	if (c->sock < 0 || !c->ready)
+	if (c->channel.fd < 0 || !c->ready)
 		return;
-	if (len > HV_HV_FRAME_MAX || c->out_len + len > HV_CLIENT_UNSENT_MAX) {
+	if (backlog > HV_CLIENT_UNSENT_MAX || !channel_put(&c->channel, &req->base))
 		snprintf(c->why, sizeof(c->why), "it takes no more requests");
-		return;
-	}
-	p = room(c, WIRE_HEADER_LEN + len);
-	hv__hv_request__pack(req, p + WIRE_HEADER_LEN);
-	wire_header_put(p, p + WIRE_HEADER_LEN, len);
-	c->out_len += WIRE_HEADER_LEN + len;
-	if (!c->wants_out)
-		flush(c);
+	else if (!backlog)
+		flush(c, POLLIN);
 }
 
 /* ---- receiving */
@@ -236,7 +192,7 @@ static bool take_frames(struct hv_client *c)
 	size_t len;
 	int r;
 
-	while ((r = wire_reader_next(&c->reader, &payload, &len)) == 1) {
+	while ((r = channel_next(&c->channel, &payload, &len)) == 1) {
 		Hv__HvMessage *msg = hv__hv_message__unpack(NULL, len, payload);
 
 		if (!msg)
@@ -250,19 +206,12 @@ static bool take_frames(struct hv_client *c)
 static int32_t on_socket(int32_t fd, int32_t revents, void *user)
 {
 	struct hv_client *c = user;
-	ssize_t n;
 
 	if (revents & POLLOUT)
-		flush(c);
-	n = recv(fd, wire_reader_room(&c->reader, READ_ROOM), READ_ROOM, 0);
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return 0;
-	if (n <= 0) {
-		give_up(c, n < 0 ? strerror(errno) : "closed its socket");
-		return 0;
-	}
-	wire_reader_added(&c->reader, (size_t)n);
-	if (!take_frames(c))
+		flush(c, POLLIN | POLLOUT);
+	if (!channel_read(&c->channel))
+		give_up(c, errno ? strerror(errno) : "closed its socket");
+	else if (!take_frames(c))
 		give_up(c, "sent what is not a message");
 	return 0;
 }
@@ -274,7 +223,7 @@ static void on_ping(void *user)
 	Hv__HvRequest req = HV__HV_REQUEST__INIT;
 
 	qb_loop_timer_add(c->loop, QB_LOOP_LOW, HV_CLIENT_PING_US * 1000, c, on_ping, &c->ping);
-	if (c->sock < 0)
+	if (c->channel.fd < 0)
 		return;
 	if (!c->why[0] && mono_us() - c->heard_us > HV_CLIENT_SILENCE_US)
 		snprintf(c->why, sizeof(c->why), "does not answer");
@@ -307,7 +256,7 @@ struct hv_client *hv_client_new(qb_loop_t *loop, const char *path, const char *u
 	c->state_dir = hv_xstrdup(state_dir);
 	c->ops = *ops;
 	c->user = user;
-	c->sock = -1;
+	c->channel.fd = -1;
 	c->pause_us = PAUSE_MIN_US;
 	start(c);
 	qb_loop_timer_add(loop, QB_LOOP_LOW, HV_CLIENT_PING_US * 1000, c, on_ping, &c->ping);

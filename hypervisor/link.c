@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/link.h"
 
+#include "base/channel.h"
 #include "proto/ids.h"
-#include "proto/wire.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,15 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define READ_AT_ONCE 65536
-
 struct link {
 	qb_loop_t *loop;
 	struct link_hooks hooks;
-	int fd;
-	struct wire_reader in;
-	uint8_t *out;
-	size_t out_len, out_cap;
+	struct channel channel;
 	bool over;
 };
 
@@ -35,60 +30,33 @@ static void end(struct link *l, const char *why)
 
 /* ---- out */
 
-static void want(struct link *l, bool writing)
+static void end_by_errno(struct link *l)
 {
-	qb_loop_poll_mod(l->loop, QB_LOOP_MED, l->fd, POLLIN | (writing ? POLLOUT : 0), l,
-			 on_ready);
+	end(l, !errno || errno == EPIPE || errno == ECONNRESET ? NULL : strerror(errno));
 }
 
-static void keep(struct link *l, const void *data, size_t len)
+/* `polled`: the events that the loop waits for. */
+static void flush(struct link *l, short polled)
 {
-	if (l->out_len + len > l->out_cap) {
-		l->out_cap = l->out_len + len;
-		l->out = hv_xrealloc(l->out, l->out_cap, 1);
-	}
-	memcpy(l->out + l->out_len, data, len);
-	l->out_len += len;
-}
-
-/* Returns true when everything is written. */
-static bool flush(struct link *l)
-{
-	size_t done = 0;
-	ssize_t n = 0;
-
-	while (done < l->out_len) {
-		n = send(l->fd, l->out + done, l->out_len - done, MSG_NOSIGNAL);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			break;
-		done += (size_t)n;
-	}
-	memmove(l->out, l->out + done, l->out_len - done);
-	l->out_len -= done;
-	if (n < 0 && errno != EAGAIN)
-		end(l, errno == EPIPE || errno == ECONNRESET ? NULL : strerror(errno));
-	return l->out_len == 0;
+	if (channel_write(&l->channel, SIZE_MAX) < 0)
+		end_by_errno(l);
+	else if (channel_events(&l->channel) != polled)
+		qb_loop_poll_mod(l->loop, QB_LOOP_MED, l->channel.fd, channel_events(&l->channel),
+				 l, on_ready);
 }
 
 void link_send(struct link *l, const Hv__HvMessage *m)
 {
-	size_t len = hv__hv_message__get_packed_size(m);
-	uint8_t header[WIRE_HEADER_LEN];
-	_cleanup_free_ uint8_t *packed = hv_xcalloc(1, len);
-	bool idle = l->out_len == 0;
+	bool idle = !channel_backlog(&l->channel);
+	size_t len;
 
 	if (l->over)
 		return;
-	hv_assert(len <= HV_HV_FRAME_MAX);
-	hv__hv_message__pack(m, packed);
-	wire_header_put(header, packed, len);
-	keep(l, header, sizeof(header));
-	keep(l, packed, len);
-	if (idle && !flush(l) && !l->over)
-		want(l, true);
-	if (l->out_len > LINK_BACKLOG_MAX)
+	len = channel_put(&l->channel, &m->base);
+	hv_assert(len);
+	if (idle)
+		flush(l, POLLIN);
+	if (channel_backlog(&l->channel) > LINK_BACKLOG_MAX)
 		end(l, "clusterd does not read the messages of hypervisord");
 }
 
@@ -109,19 +77,15 @@ static bool take_frame(struct link *l, const uint8_t *payload, size_t len)
 
 static void take_input(struct link *l)
 {
-	ssize_t n = recv(l->fd, wire_reader_room(&l->in, READ_AT_ONCE), READ_AT_ONCE, 0);
 	const uint8_t *payload;
 	size_t len;
 	int got;
 
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return;
-	if (n <= 0) {
-		end(l, n == 0 || errno == ECONNRESET ? NULL : strerror(errno));
+	if (!channel_read(&l->channel)) {
+		end_by_errno(l);
 		return;
 	}
-	wire_reader_added(&l->in, (size_t)n);
-	while ((got = wire_reader_next(&l->in, &payload, &len)) > 0)
+	while ((got = channel_next(&l->channel, &payload, &len)) > 0)
 		if (!take_frame(l, payload, len))
 			return;
 	if (got < 0)
@@ -132,8 +96,8 @@ static int32_t on_ready(int32_t fd _unused_, int32_t revents, void *data)
 {
 	struct link *l = data;
 
-	if (revents & POLLOUT && flush(l) && !l->over)
-		want(l, false);
+	if (revents & POLLOUT)
+		flush(l, POLLIN | POLLOUT);
 	if (!l->over && revents & (POLLIN | POLLHUP | POLLERR))
 		take_input(l);
 	return 0;
@@ -155,9 +119,8 @@ struct link *link_new(qb_loop_t *loop, int fd, const struct link_hooks *hooks)
 		return NULL;
 	l = hv_xcalloc(1, sizeof(*l));
 	l->loop = loop;
-	l->fd = fd;
+	l->channel.fd = fd;
 	l->hooks = *hooks;
-	wire_reader_init(&l->in);
 	qb_loop_poll_add(loop, QB_LOOP_MED, fd, POLLIN, l, on_ready);
 	return l;
 }

@@ -13,6 +13,7 @@
 #include "setup/join_peer.h"
 #include "setup/qdevice.h"
 #include "setup/query/tunnel.h"
+#include "setup/server.h"
 #include "setup/site/stream.h"
 #include "setup/token.h"
 
@@ -209,6 +210,7 @@ static enum hv_rc join(struct call *c, const Hv__JoinHost *h)
 	Hv__NodeJoin node_join = HV__NODE_JOIN__INIT;
 	uint8_t key[PKI_ID_LEN], hash[SHA256_DIGEST_SIZE];
 	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc;
 
 	if (pki_request_id(h->request, key, &why) != HV_OK)
 		return no(c, HV_BAD_INPUT, NULL, "%s", why);
@@ -226,7 +228,10 @@ static enum hv_rc join(struct call *c, const Hv__JoinHost *h)
 	command.node_join = &node_join;
 	request.body_case = HV__CONTROL_REQUEST__BODY_COMMAND;
 	request.command = &command;
-	return ask(c, &request, COMMIT_MS, &r);
+	rc = ask(c, &request, COMMIT_MS, &r);
+	if (rc == HV_OK)
+		server_knows_caller();
+	return rc;
 }
 
 /* 1: every member has the list with this host in it; 0: not yet; -1: answered with a no. */
@@ -386,8 +391,10 @@ static enum hv_rc check_member(struct call *c)
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc = join_peer_check(c->wire, c->place->root, &why);
 
-	if (rc == HV_OK)
+	if (rc == HV_OK) {
+		server_knows_caller();
 		return rc;
+	}
 	return no(c, rc, rc == HV_NOT_FOUND ? "hvcluster token, on a host of the cluster" : NULL,
 		  "%s", why);
 }
@@ -426,8 +433,8 @@ static enum hv_rc tunnel(struct call *c, const char *keeper)
 	rc = join_wire_send(c->wire, &c->response.base, &why);
 	if (rc == HV_OK && *keeper)
 		site_stream(c->wire, fd, is_member, c);
-	while (rc == HV_OK && !*keeper && join_wire_forward(c->wire, fd))
-		rc = check_member(c);
+	else if (rc == HV_OK)
+		join_wire_forward(c->wire, fd, is_member, c);
 	close(fd);
 	return rc;
 }
@@ -547,6 +554,7 @@ static enum hv_rc preview(struct call *c, const Hv__JoinPreview *p)
 	if (r->body_case != HV__CONTROL_RESPONSE__BODY_CHECK || !r->check->token_valid ||
 	    !r->check->plan)
 		return no(c, HV_REFUSED, "hvcluster token", "the token is not valid");
+	server_knows_caller();
 	if (!r->check->plan->n_storage) /* no VM tells yet which storage matters */
 		gather_plan_add_mounts(r->check->plan);
 	c->response.facts = gather_facts(r->check->plan);

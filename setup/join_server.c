@@ -14,23 +14,20 @@
 
 #include "pki/files.h"
 #include "pki/nodes.h"
+#include "setup/server.h"
 
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#define HANDSHAKE_MS 10000
 #define LIST_MS 120000
 #define CALL_S 240 /* of one process: longer than all that it waits for */
-/* At a time: all hosts in a check, and queries. Further calls are closed. */
+/* At a time: all hosts in a check, and queries. All may come at once, as strangers. */
 #define CALLS_MAX (48 + 2 * QUERY_MAX_CALLS + HOST_COPIES_MAX)
 #define RETRY_S 2 /* an address may come later than the service, or change */
 #define BACKLOG CALLS_MAX
@@ -40,7 +37,6 @@ static struct {
 	nfds_t n_listening;
 	char address[RING_LINKS][NI_MAXHOST]; /* listened on, by link; "": none */
 	char migration[NI_MAXHOST];	      /* listened on by the last socket; "": none */
-	unsigned calls;
 	bool queries_only, complained;
 	struct timespec conf_changed; /* of the corosync.conf that the addresses are from */
 } server;
@@ -57,7 +53,7 @@ static int listen_on(const char *address)
 	snprintf(port, sizeof(port), "%d", JOIN_PORT);
 	if (getaddrinfo(address, port, &hints, &a) != 0)
 		return -1;
-	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd >= 0)
 		setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
 	if (fd >= 0 && (bind(fd, a->ai_addr, a->ai_addrlen) != 0 || listen(fd, BACKLOG) != 0)) {
@@ -168,43 +164,14 @@ static bool conf_has_changed(void)
 
 /* ---------------------------------------------------------------- connections */
 
-static void reap(void)
-{
-	while (server.calls && waitpid(-1, NULL, WNOHANG) > 0)
-		server.calls--;
-}
-
-static _noreturn_ void serve(int fd)
+static void answer(struct join_wire *wire, const char *from)
 {
 	const struct join_place place = {.root = "",
 					 .service = HV_IPC_NAME,
 					 .list_ms = LIST_MS,
 					 .queries_only = server.queries_only};
-	_cleanup_free_ char *why = NULL;
-	struct join_wire *wire;
 
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	stop_listening();
-	alarm(CALL_S);
-	if (join_wire_open(fd, false, "", HANDSHAKE_MS, &wire, &why) == HV_OK) {
-		join_answer(wire, &place);
-		join_wire_close(wire);
-	}
-	_exit(0);
-}
-
-static void take_call(int listening)
-{
-	int fd = accept4(listening, NULL, NULL, SOCK_CLOEXEC);
-	pid_t pid;
-
-	if (fd < 0)
-		return;
-	pid = server.calls < CALLS_MAX ? fork() : -1;
-	if (pid == 0)
-		serve(fd);
-	server.calls += pid > 0;
-	close(fd);
+	join_answer(wire, &place);
 }
 
 static bool has_certificate(void)
@@ -217,8 +184,7 @@ static bool has_certificate(void)
 
 int main(int argc, char **argv)
 {
-	signal(SIGPIPE, SIG_IGN);
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
+	server_init(&(struct server_spec){2 * (size_t)CALLS_MAX, CALLS_MAX, CALL_S, answer});
 	server.queries_only = argc > 1 && strcmp(argv[1], "--queries-only") == 0;
 	while (server.queries_only && !has_certificate())
 		sleep(RETRY_S);
@@ -228,12 +194,6 @@ int main(int argc, char **argv)
 		    !server.n_listening)
 			listen_to_links();
 		listen_to_migration_network();
-		reap();
-		/* Woken from time to time, for connections that have ended. */
-		if (poll(server.listening, server.n_listening, RETRY_S * 1000) <= 0)
-			continue;
-		for (nfds_t i = 0; i < server.n_listening; i++)
-			if (server.listening[i].revents & POLLIN)
-				take_call(server.listening[i].fd);
+		server_turn(server.listening, server.n_listening, RETRY_S * 1000);
 	}
 }

@@ -6,21 +6,21 @@
 #include "pki/files.h"
 #include "proto/wire.h"
 
+#include <fcntl.h>
 #include <gnutls/x509.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #define ROOM 16384 /* a record of TLS */
-#define FORWARD_MS 5000
 #define DEAD_PEER_MS 10000
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3"
 
 struct join_wire {
+	bool ended; /* a pump has read all */
 	int fd;
 	gnutls_session_t session;
 	gnutls_certificate_credentials_t credentials;
@@ -288,34 +288,44 @@ static void detect_dead_peer(int fd)
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){DEAD_PEER_MS}, sizeof(int));
 }
 
-/* Reads a whole record, so that GnuTLS keeps nothing that poll() does not see. */
-static bool forward_in(struct join_wire *w, int fd)
+static ssize_t with_errno(ssize_t n)
 {
-	char data[ROOM];
-	ssize_t n = gnutls_record_recv(w->session, data, sizeof(data));
-
-	if (n < 0)
-		return !gnutls_error_is_fatal((int)n);
-	return n > 0 && socket_send(fd, data, (size_t)n, FRAME_SEND_MS);
+	if (n >= 0)
+		return n;
+	errno = gnutls_error_is_fatal((int)n) ? EIO : EAGAIN;
+	return -1;
 }
 
-static bool forward_out(struct join_wire *w, int fd)
+/* Reads whole records, so that GnuTLS keeps nothing that poll() does not see. */
+static ssize_t read_records(void *wire, void *data, size_t room)
 {
-	char data[ROOM / 2]; /* fits into one record */
-	ssize_t n = read(fd, data, sizeof(data));
+	struct join_wire *w = wire;
+	size_t len = 0;
 
-	return n > 0 && gnutls_record_send(w->session, data, (size_t)n) == n;
+	while (!w->ended && len + ROOM <= room) {
+		ssize_t n = with_errno(gnutls_record_recv(w->session, (char *)data + len, ROOM));
+
+		if (n < 0 && errno == EAGAIN)
+			return len ? (ssize_t)len : -1;
+		w->ended = n <= 0;
+		len += n > 0 ? (size_t)n : 0;
+	}
+	return (ssize_t)len;
 }
 
-bool join_wire_forward(struct join_wire *w, int fd)
+static ssize_t write_record(void *wire, const void *data, size_t len)
 {
-	struct pollfd ends[] = {{.fd = fd, .events = POLLIN}, {.fd = w->fd, .events = POLLIN}};
-	uint64_t end = mono_ms() + FORWARD_MS;
+	return with_errno(gnutls_record_send(join_wire_session(wire), data, len));
+}
 
+struct pump_end join_wire_end(struct join_wire *w)
+{
+	fcntl(w->fd, F_SETFL, fcntl(w->fd, F_GETFL) | O_NONBLOCK);
+	return (struct pump_end){w->fd, read_records, write_record, w};
+}
+
+void join_wire_forward(struct join_wire *w, int fd, bool (*allowed)(void *user), void *user)
+{
 	detect_dead_peer(w->fd);
-	while (mono_ms() < end && poll(ends, ARRAY_SIZE(ends), FORWARD_MS) > 0)
-		if ((ends[0].revents && !forward_out(w, fd)) ||
-		    (ends[1].revents && !forward_in(w, fd)))
-			return false;
-	return true;
+	pump_run(&(struct pump){join_wire_end(w), {.fd = fd}, FRAME_SEND_MS, allowed, user});
 }

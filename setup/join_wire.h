@@ -10,6 +10,7 @@
 #ifndef HV_SETUP_JOIN_WIRE_H
 #define HV_SETUP_JOIN_WIRE_H
 
+#include "base/pump.h"
 #include "pki/pki.h"
 #include "proto/ids.h"
 #include "proto/ipc.h"
@@ -38,8 +39,10 @@ enum hv_rc join_wire_send(struct join_wire *w, const ProtobufCMessage *message, 
 enum hv_rc join_wire_receive(struct join_wire *w, const ProtobufCMessageDescriptor *type,
 			     unsigned timeout_ms, ProtobufCMessage **ret, char **ret_why);
 
-/* Copies bytes between `w` and a socket, both ways, for some seconds. False: one side has ended. */
-bool join_wire_forward(struct join_wire *w, int fd);
+/* Makes the connection an end of a pump. No message can follow. */
+struct pump_end join_wire_end(struct join_wire *w);
+/* Pumps between `w` and a socket. `allowed` (may be NULL) is asked each second. */
+void join_wire_forward(struct join_wire *w, int fd, bool (*allowed)(void *user), void *user);
 /* For a caller that moves the bytes itself. The session's transport is the TCP socket. */
 struct gnutls_session_int *join_wire_session(struct join_wire *w);
 

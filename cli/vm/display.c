@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm display`. A VNC session cannot move to another QEMU, so the viewer connects again itself. */
 #include "base/frame_io.h"
+#include "base/pump.h"
 #include "cli/vm/retry.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define CHUNK 65536
+struct viewer {
+	int in; /* -1: it has ended */
+	FILE *out;
+};
 
 static enum hv_rc ask(struct cli *cli, enum query_number kind, struct host_replies *ret)
 {
@@ -35,29 +40,39 @@ static enum hv_rc connect_screen(struct cli *cli, struct host_replies *ret)
 	return rc;
 }
 
-/* Until either side ends. A viewer that does not read holds up this process alone. */
+/* Other processes may share the standard input, so it is not made non-blocking. */
+static ssize_t read_viewer(void *viewer, void *data, size_t len)
+{
+	const struct viewer *v = viewer;
+
+	if (ferror(v->out))
+		return 0;
+	if (poll(&(struct pollfd){.fd = v->in, .events = POLLIN}, 1, 0) > 0)
+		return read(v->in, data, len);
+	errno = EAGAIN;
+	return -1;
+}
+
+/* A viewer that does not read holds up this process alone. */
+static ssize_t write_viewer(void *viewer, const void *data, size_t len)
+{
+	const struct viewer *v = viewer;
+
+	return fwrite(data, 1, len, v->out) == len && fflush(v->out) == 0 ? (ssize_t)len : 0;
+}
+
 static void copy_streams(int host, int in, FILE *out)
 {
-	struct pollfd ends[] = {{.fd = host, .events = POLLIN}, {.fd = in, .events = POLLIN}};
-	char data[CHUNK];
+	struct viewer v = {in, out};
+	struct pump pump = {
+	    .a = {.fd = host}, .b = {in, read_viewer, write_viewer, &v}, .stall_ms = FRAME_SEND_MS};
 
-	while (fflush(out) == 0 && poll(ends, ARRAY_SIZE(ends), -1) > 0) {
-		ssize_t n;
-
-		if (ends[0].revents) {
-			n = read(host, data, sizeof(data));
-			if (n <= 0 || fwrite(data, 1, (size_t)n, out) != (size_t)n)
-				return;
-		}
-		if (!ends[1].revents)
-			continue;
-		n = read(in, data, sizeof(data));
-		if (n > 0 && socket_send(host, data, (size_t)n, FRAME_SEND_MS))
-			continue;
-		/* The host ends the stream when it has the last input. */
-		shutdown(host, SHUT_WR);
-		ends[1].fd = -1;
-	}
+	if (fflush(out) != 0 || pump_run(&pump) == PUMP_A_ENDED)
+		return;
+	/* The host ends the stream when it has the last input. */
+	shutdown(host, SHUT_WR);
+	pump.b.fd = v.in = -1;
+	pump_run(&pump);
 }
 
 enum hv_rc cmd_vm_display(struct cli *cli)

@@ -3,20 +3,14 @@
 
 #include "proto/message.h"
 
-#include <errno.h>
 #include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-#define ROOM 65536
 
 static void close_socket(struct inbox *in)
 {
 	if (!in->world)
 		return;
-	qb_loop_poll_del(in->world->loop, in->fd);
-	close(in->fd);
-	wire_reader_done(&in->reader);
+	qb_loop_poll_del(in->world->loop, in->channel.fd);
+	channel_close(&in->channel);
 	in->world = NULL;
 }
 
@@ -24,21 +18,16 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *user)
 {
 	struct inbox *in = user;
 	const struct replica_world *world = in->world;
-	ssize_t n = recv(fd, wire_reader_room(&in->reader, ROOM), ROOM, MSG_DONTWAIT);
 	const uint8_t *payload;
 	void *message = NULL;
 	int whole = -1;
 	size_t len;
 
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return 0;
-	if (n > 0 && !in->message) {
-		wire_reader_added(&in->reader, (size_t)n);
-		whole = wire_reader_next(&in->reader, &payload, &len);
-	}
+	if (channel_read(&in->channel))
+		whole = channel_next(&in->channel, &payload, &len);
 	if (whole == 0)
 		return 0;
-	if (whole > 0)
+	if (whole > 0 && !in->message)
 		message = protobuf_c_message_unpack(in->type, NULL, len, payload);
 	if (message)
 		in->message = message;
@@ -51,8 +40,7 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *user)
 void inbox_open(struct inbox *in, const struct replica_world *world, int fd,
 		const ProtobufCMessageDescriptor *type)
 {
-	*in = (struct inbox){.world = world, .type = type, .fd = fd};
-	wire_reader_init(&in->reader);
+	*in = (struct inbox){.world = world, .type = type, .channel = {.fd = fd}};
 	qb_loop_poll_add(world->loop, QB_LOOP_LOW, fd, POLLIN, in, on_readable);
 }
 

@@ -3,15 +3,14 @@
 #ifndef HV_CLUSTERD_REPLICA_INBOX_H
 #define HV_CLUSTERD_REPLICA_INBOX_H
 
+#include "base/channel.h"
 #include "clusterd/replica/ops.h"
-#include "proto/wire.h"
 
 /* Begins zeroed, and must not move while it is open. */
 struct inbox {
 	const struct replica_world *world; /* NULL: closed */
 	const ProtobufCMessageDescriptor *type;
-	int fd;
-	struct wire_reader reader;
+	struct channel channel;
 	void *message; /* has arrived; the owner takes it */
 };
 

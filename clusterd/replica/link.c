@@ -100,7 +100,7 @@ static void ask(struct link *l, const struct replica_moment *m, Hv__ReplicaPeer 
 	l->question = *offer ? ASKS_OFFER : ASKS_WORD;
 	l->asked_at = cluster_index(m->c);
 	l->asked_us = m->now_us;
-	if (l->answers.world && !frame_send(l->answers.fd, &question.base, 0))
+	if (l->answers.world && !frame_send(l->answers.channel.fd, &question.base, 0))
 		stop_program(l);
 }
 

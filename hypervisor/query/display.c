@@ -5,22 +5,22 @@
  * FRAME_SEND_MS is cut off.
  */
 #include "base/frame_io.h"
+#include "base/pump.h"
 #include "hypervisor/query/guest_call.h"
 #include "hypervisor/query/screen_call.h"
 
-#include <errno.h>
-#include <poll.h>
 #include <stdatomic.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #define VIEWERS_MAX 32 /* on a host; leaves room in QUERY_MAX_CALLS */
-#define CHUNK 65536
 #define VERSION_LEN 12 /* "RFB 003.008\n" */
 #define MINOR_DIGIT 10
 
 static atomic_uint viewers;
 
 struct handshake {
+	int viewer;
 	size_t position, shared_flag;
 };
 
@@ -38,30 +38,23 @@ static void force_sharing(struct handshake *h, uint8_t *data, size_t len)
 	}
 }
 
+static ssize_t read_viewer(void *handshake, void *data, size_t len)
+{
+	struct handshake *h = handshake;
+	ssize_t n = recv(h->viewer, data, len, MSG_DONTWAIT);
+
+	if (n > 0)
+		force_sharing(h, data, (size_t)n);
+	return n;
+}
+
 static void copy_streams(int viewer, int qemu)
 {
-	struct pollfd ends[] = {{.fd = viewer, .events = POLLIN}, {.fd = qemu, .events = POLLIN}};
-	struct handshake handshake = {.shared_flag = VERSION_LEN};
-	uint8_t data[CHUNK];
+	struct handshake handshake = {.viewer = viewer, .shared_flag = VERSION_LEN};
 
-	for (;;) {
-		if (poll(ends, ARRAY_SIZE(ends), -1) < 0) {
-			if (errno == EINTR)
-				continue;
-			return;
-		}
-		for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
-			ssize_t n;
-
-			if (!ends[i].revents)
-				continue;
-			n = read(ends[i].fd, data, sizeof(data));
-			if (n > 0 && ends[i].fd == viewer)
-				force_sharing(&handshake, data, (size_t)n);
-			if (n <= 0 || !socket_send(ends[1 - i].fd, data, (size_t)n, FRAME_SEND_MS))
-				return;
-		}
-	}
+	pump_run(&(struct pump){.a = {.fd = viewer, .read = read_viewer, .user = &handshake},
+				.b = {.fd = qemu},
+				.stall_ms = FRAME_SEND_MS});
 }
 
 static enum hv_rc serve_viewer(struct query *q, const Hv__NoArguments *reply)

@@ -267,7 +267,7 @@ void replica_send(const Hv__ReplicaRun *run, bool migrates)
 	hv__replica_seen__init(&s->seen);
 	s->seen.uuid = duty->uuid;
 	s->seen.serial = duty->serial;
-	s->line.fd = -1;
+	s->line.channel.fd = -1;
 	if (s->send.find_overlays) {
 		send_find_overlays(s);
 		line_retire(s);

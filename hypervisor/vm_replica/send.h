@@ -8,6 +8,7 @@
 #ifndef HV_HYPERVISOR_VM_REPLICA_SEND_H
 #define HV_HYPERVISOR_VM_REPLICA_SEND_H
 
+#include "base/channel.h"
 #include "hypervisor/vm_backup/vm_backup.h"
 #include "hypervisor/vm_replica/send_answer.h"
 #include "hypervisor/vm_replica/vm_replica.h"
@@ -32,10 +33,7 @@ struct send_disk {
 
 struct line {
 	struct child *tunnel; /* ends when the line is closed */
-	int fd;		      /* -1: closed */
-	struct wire_reader in;
-	uint8_t *out;
-	size_t out_at, out_len;
+	struct channel channel;
 	uint64_t write_at_us; /* by the limit on bandwidth */
 	/* A ring. The counts only grow: taken <= answered <= asked. */
 	struct question questions[LINE_QUESTIONS_MAX];

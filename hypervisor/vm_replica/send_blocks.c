@@ -60,7 +60,7 @@ static Hv__RoundRange wire_range(const struct work *w, uint64_t first, uint32_t 
 /* Each job gets at least one step further, unless the line stalls. */
 static uint64_t wait_until(const struct work *w)
 {
-	uint64_t limit = w->s->send.bytes_per_s, queued = w->s->line.out_len - w->s->line.out_at;
+	uint64_t limit = w->s->send.bytes_per_s, queued = channel_backlog(&w->s->line.channel);
 
 	if (w->deadline_us && w->advanced)
 		return w->deadline_us;

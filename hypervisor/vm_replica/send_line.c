@@ -12,7 +12,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define READ_BYTES 65536
 #define BURSTS_PER_S 10
 #define PATIENCE_MIN 30 /* site-tunnel notices a dead line much sooner */
 #define GUEST_PATIENCE_S 60
@@ -25,21 +24,12 @@ static void expect(struct line *l, Hv__KeeperFrame__BodyCase answer, uint32_t bl
 
 static void queue(struct sender *s, const ProtobufCMessage *message)
 {
-	size_t len = protobuf_c_message_get_packed_size(message);
-	struct line *l = &s->line;
-	uint8_t *frame;
+	size_t len = channel_put(&s->line.channel, message);
 
-	if (len > HV_HV_FRAME_MAX)
+	if (!len)
 		fail(HV_TOO_LARGE,
 		     "the VM's NVRAM, TPM state and seed are too large for a replica");
-	if (l->out_at == l->out_len)
-		l->out_at = l->out_len = 0;
-	l->out = hv_xrealloc(l->out, l->out_len + WIRE_HEADER_LEN + len, 1);
-	frame = l->out + l->out_len;
-	protobuf_c_message_pack(message, frame + WIRE_HEADER_LEN);
-	wire_header_put(frame, frame + WIRE_HEADER_LEN, len);
-	l->out_len += WIRE_HEADER_LEN + len;
-	s->round_bytes += WIRE_HEADER_LEN + len;
+	s->round_bytes += len;
 }
 
 void line_put(struct sender *s, const Hv__SenderFrame *frame)
@@ -112,18 +102,14 @@ static void take_frame(struct sender *s, const uint8_t *payload, size_t len)
 static void read_some(struct sender *s)
 {
 	struct line *l = &s->line;
-	ssize_t n = recv(l->fd, wire_reader_room(&l->in, READ_BYTES), READ_BYTES, MSG_DONTWAIT);
 	const uint8_t *payload;
 	size_t len;
 	int got;
 
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return;
-	if (n <= 0)
+	if (!channel_read(&l->channel))
 		fail(HV_TRY_AGAIN, "the connection to %s %s has ended", peer_kind(s),
 		     s->send.peer->name);
-	wire_reader_added(&l->in, (size_t)n);
-	while ((got = wire_reader_next(&l->in, &payload, &len)) > 0)
+	while ((got = channel_next(&l->channel, &payload, &len)) > 0)
 		take_frame(s, payload, len);
 	if (got < 0)
 		fail_garbled(s);
@@ -134,15 +120,11 @@ static void write_some(struct sender *s)
 {
 	struct line *l = &s->line;
 	uint64_t limit = s->send.bytes_per_s, earliest_us = mono_us() - HV_US_PER_S / BURSTS_PER_S;
-	size_t len = l->out_len - l->out_at;
-	ssize_t n;
+	ssize_t n =
+	    channel_write(&l->channel, limit ? (size_t)(limit / BURSTS_PER_S) + 1 : SIZE_MAX);
 
-	if (limit && len > limit / BURSTS_PER_S)
-		len = (size_t)(limit / BURSTS_PER_S) + 1;
-	n = send(l->fd, l->out + l->out_at, len, MSG_DONTWAIT | MSG_NOSIGNAL);
 	if (n <= 0)
 		return;
-	l->out_at += (size_t)n;
 	if (limit)
 		l->write_at_us = (l->write_at_us > earliest_us ? l->write_at_us : earliest_us) +
 				 (uint64_t)n * HV_US_PER_S / limit;
@@ -153,9 +135,9 @@ static void write_some(struct sender *s)
 void line_wait(struct sender *s, uint64_t deadline_us)
 {
 	struct pollfd fds[] = {{s->migrates ? -1 : STDIN_FILENO, POLLIN, 0},
-			       {s->line.fd, POLLIN, 0}};
+			       {s->line.channel.fd, POLLIN, 0}};
 	uint64_t until_us = duty_tick(s), now = mono_us();
-	bool has_output = s->line.out_at < s->line.out_len;
+	bool has_output = channel_backlog(&s->line.channel);
 
 	if (deadline_us < until_us)
 		until_us = deadline_us;
@@ -180,9 +162,9 @@ bool line_flush(struct sender *s, uint64_t deadline_us)
 	struct line *l = &s->line;
 
 	do
-		line_wait(s, l->out_at < l->out_len ? deadline_us : 0);
-	while (l->out_at < l->out_len && mono_us() < deadline_us);
-	return l->out_at == l->out_len;
+		line_wait(s, channel_backlog(&l->channel) ? deadline_us : 0);
+	while (channel_backlog(&l->channel) && mono_us() < deadline_us);
+	return !channel_backlog(&l->channel);
 }
 
 Hv__KeeperFrame *line_answer(struct sender *s, uint64_t deadline_us)
@@ -230,7 +212,7 @@ void line_open(struct sender *s)
 	if (err)
 		fail(HV_IO, "%s cannot be started: %s", path, strerror(err));
 	close(ends[1]);
-	s->line.fd = ends[0];
+	s->line.channel.fd = ends[0];
 	expect(&s->line, HV__KEEPER_FRAME__BODY__NOT_SET, 0);
 	queue(s, &s->send.peer->base);
 	connected = line_await(s);
@@ -238,9 +220,7 @@ void line_open(struct sender *s)
 
 void line_retire(struct sender *s)
 {
-	if (s->line.fd >= 0)
-		close(s->line.fd);
-	s->line.fd = -1;
+	channel_close(&s->line.channel);
 	for (;;)
 		line_wait(s, UINT64_MAX);
 }

@@ -7,6 +7,7 @@
  * read only as the input of a stream that hypervisord has accepted.
  */
 #include "base/frame_io.h"
+#include "base/pump.h"
 #include "base/thread.h"
 #include "proto/ids.h"
 #include "proto/message.h"
@@ -66,26 +67,15 @@ static Hv__QueryReply *ask(const Hv__QueryTarget *t, int *ret_fd)
 
 static void copy_stream(int host_fd)
 {
-	struct pollfd ends[] = {{.fd = host_fd, .events = POLLIN},
-				{.fd = CLIENT_FD, .events = POLLIN}};
 	unsigned send_ms = kind->timeout_ms > FRAME_SEND_MS ? kind->timeout_ms : FRAME_SEND_MS;
+	const struct pump pump = {
+	    .a = {.fd = host_fd}, .b = {.fd = CLIENT_FD}, .stall_ms = send_ms};
 
-	while (poll(ends, ARRAY_SIZE(ends), -1) > 0)
-		for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
-			char data[16384];
-			ssize_t n;
-
-			if (!ends[i].revents)
-				continue;
-			n = read(ends[i].fd, data, sizeof(data));
-			if (n == 0 && ends[i].fd == CLIENT_FD) {
-				/* The host ends the stream when it has all the input. */
-				shutdown(host_fd, SHUT_WR);
-				poll(&(struct pollfd){.fd = host_fd}, 1, LINGER_MS);
-			}
-			if (n <= 0 || !socket_send(ends[1 - i].fd, data, (size_t)n, send_ms))
-				return;
-		}
+	if (pump_run(&pump) != PUMP_B_ENDED)
+		return;
+	/* The host ends the stream when it has all the input. */
+	shutdown(host_fd, SHUT_WR);
+	poll(&(struct pollfd){.fd = host_fd}, 1, LINGER_MS);
 }
 
 static void *serve_target(void *arg)

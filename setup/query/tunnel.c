@@ -118,8 +118,7 @@ static void *forward(void *arg)
 {
 	struct tunnel *t = arg;
 
-	while (join_wire_forward(t->wire, t->fd))
-		;
+	join_wire_forward(t->wire, t->fd, NULL, NULL);
 	close(t->fd);
 	join_wire_close(t->wire);
 	free(t);

@@ -40,18 +40,18 @@ static struct site_caller *choose_evicted(struct site_caller *const *strangers, 
 struct site_caller *site_callers_admit(struct site_callers *s, const struct in6_addr *from,
 				       pid_t *ret_evicted)
 {
-	struct site_caller *strangers[SITE_STRANGERS_MAX], *place = NULL;
+	struct site_caller *strangers[SITE_CALLERS_MAX], *place = NULL;
 	size_t n = 0;
 
 	*ret_evicted = 0;
-	for (struct site_caller *c = s->at; c < s->at + SITE_CALLERS_MAX; c++)
+	for (struct site_caller *c = s->at; c < s->at + s->max; c++)
 		if (!c->pid)
 			place = place ? place : c;
-		else if (!c->known && !c->evicted && n < SITE_STRANGERS_MAX)
+		else if (!c->known && !c->evicted && n < s->strangers_max)
 			strangers[n++] = c;
 	if (!place)
 		return NULL;
-	if (n == SITE_STRANGERS_MAX) {
+	if (n == s->strangers_max) {
 		struct site_caller *evicted = choose_evicted(strangers, n, from);
 
 		if (!evicted)

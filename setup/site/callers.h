@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * callers.h - which connections site-server takes. No I/O.
+ * callers.h - which connections a server (setup/server.h) takes. No I/O.
  *
- * A caller is a *stranger* until clusterd has found it to be a host of a paired site. Strangers have
- * few places, which their addresses share evenly, so a flood cannot keep a paired site out.
+ * A caller is a *stranger* until it has proved to be a host of the cluster or of a paired site, or
+ * has shown a token. Their addresses share the strangers' places evenly, so a flood keeps no host out.
  */
 #ifndef HV_SETUP_SITE_CALLERS_H
 #define HV_SETUP_SITE_CALLERS_H
@@ -26,6 +26,7 @@ struct site_caller {
 };
 struct site_callers {
 	struct site_caller at[SITE_CALLERS_MAX];
+	size_t max, strangers_max; /* at most SITE_CALLERS_MAX */
 	uint64_t taken;
 };
 

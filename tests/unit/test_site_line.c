@@ -55,7 +55,7 @@ Test(site_line, addresses)
 
 /* ---- callers */
 
-static struct site_callers callers;
+static struct site_callers callers = {.max = SITE_CALLERS_MAX, .strangers_max = SITE_STRANGERS_MAX};
 static pid_t last_pid, evicted;
 
 static struct site_caller *call(const char *address)
