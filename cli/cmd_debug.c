@@ -144,10 +144,10 @@ static void show(struct cli *cli, const struct bundle *b, const char *path, size
 		out_printf(o, BOLD, "%s\n", path);
 	bundle_list(b, list_one, &l);
 	if (l.files) {
-		json_t *all =
-		    json_pack("{s:s,s:o,s:I,s:I,s:b,s:s}", "file", path, "files", l.files,
-			      "secrets_known", (json_int_t)b->secrets.count, "files_with_secrets",
-			      (json_int_t)found, "history", b->history, "missing", b->notes);
+		json_t *all = json_pack(
+		    "{s:o,s:o,s:I,s:I,s:b,s:s}", "file", json_text(path), "files", l.files,
+		    "secrets_known", (json_int_t)b->secrets.count, "files_with_secrets",
+		    (json_int_t)found, "history", b->history, "missing", b->notes);
 
 		json_dumpf(all, o->file, JSON_INDENT(2));
 		fputc('\n', o->file);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* drill: plans a VM for each shared storage, and leaves the rest to the cluster. */
 #include "base/size.h"
+#include "base/utf8.h"
 #include "cli/cmd_roll.h"
 #include "cli/confirm.h"
 #include "cli/storages.h"
@@ -27,7 +28,7 @@ _printf_(2, 3) static void add_warning(struct cli *cli, const char *fmt, ...)
 	va_end(ap);
 	cli_note(cli, HV_WARNING "%s", text);
 	json_object_set_new(cli->json_extra, "warning",
-			    json_sprintf("%s%s%s", so_far, *so_far ? "; " : "", text));
+			    json_sprintf("%s%s%s", so_far, *so_far ? "; " : "", utf8_clean(text)));
 }
 
 /* The guest is its firmware: QEMU opens and locks the empty disk as any other. */

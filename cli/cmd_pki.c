@@ -152,10 +152,10 @@ enum hv_rc cmd_pki_install(struct cli *cli)
 static void show_json(json_t *list, const struct pki_use *use, const struct pki_facts *facts,
 		      const char *why)
 {
-	json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:I, s:b, s:s}", "use", use->name,
+	json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:I, s:b, s:o}", "use", use->name,
 					      "file", use->cert, "subject", facts->subject,
 					      "expires", (json_int_t)facts->expires_s, "good",
-					      why == NULL, "fault", why ? why : ""));
+					      why == NULL, "fault", json_text(why)));
 }
 
 static void show_row(struct table *t, const struct pki_use *use, const struct pki_facts *facts,

@@ -37,9 +37,9 @@ static void add_phase(json_t *phases, const char *name, uint64_t us, const char 
 		return;
 	while (at && phase_us(json_array_get(phases, at - 1)) > us)
 		at--;
-	json_array_insert_new(
-	    phases, at,
-	    json_pack("{ss sI ss}", "name", name, "at_us", (json_int_t)us, "text", text));
+	json_array_insert_new(phases, at,
+			      json_pack("{ss sI so}", "name", name, "at_us", (json_int_t)us, "text",
+					json_text(text)));
 }
 
 static void add_vm_phase(json_t *phases, const char *name, uint64_t us, const char *what,

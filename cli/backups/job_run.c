@@ -99,7 +99,7 @@ static void tell_unreadable(struct cli *cli, const Hv__BackupJobInfo *job, json_
 		    (before && strcmp(before, vm->unreadable) == 0))
 			continue;
 		cli_note(cli, "the backup of %s waits: %s", vm->name, vm->unreadable);
-		json_object_set_new(told, vm->name, json_string(vm->unreadable));
+		json_object_set_new(told, vm->name, json_string_nocheck(vm->unreadable));
 	}
 }
 

@@ -72,8 +72,8 @@ static json_t *verdict_json(const struct verdict *v)
 
 	for (size_t i = 0; r && r->settings && i < r->settings->n_skipped_disks; i++)
 		json_array_append_new(disks, json_text(r->settings->skipped_disks[i]));
-	return json_pack("{so sb ss so sI so}", "name", json_text(v->vm->name), "lost", !r,
-			 "reason", r ? "" : v->lost, "site", json_text(r ? r->site : ""),
+	return json_pack("{so sb so so sI so}", "name", json_text(v->vm->name), "lost", !r,
+			 "reason", json_text(r ? "" : v->lost), "site", json_text(r ? r->site : ""),
 			 "behind_ms", (json_int_t)(r ? r->behind_ms : 0), "skipped_disks", disks);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/query_plan.h"
 
+#include "base/utf8.h"
 #include "clusterd/requests/image_question.h"
 #include "clusterd/requests/need_question.h"
 #include "clusterd/requests/need_storages.h"
@@ -253,17 +254,24 @@ enum hv_rc query_plan_fill(const struct view *v, const Hv__QueryRequest *req, Hv
 
 /* ---- the audit trail */
 
-/* Printable ASCII only, and the borders of arguments stay visible. */
+/* Printable characters only, and the borders of arguments stay visible. */
 static void put_argument(FILE *out, const char *argument)
 {
 	const char *quote = !*argument || strchr(argument, ' ') ? "'" : "";
 
 	fprintf(out, " %s", quote);
-	for (const unsigned char *p = (const unsigned char *)argument; *p; p++)
-		if (*p < ' ' || *p > '~' || *p == '\'' || *p == '\\')
-			fprintf(out, "\\x%02x", *p);
-		else
-			fputc(*p, out);
+	for (const uint8_t *p = (const uint8_t *)argument; *p;) {
+		uint32_t c = 0;
+		size_t n = utf8_decode(p, &c);
+
+		if (!n || unicode_is_control(c) || unicode_rearranges(c) || c == '\'' ||
+		    c == '\\') {
+			fprintf(out, "\\x%02x", *p++);
+		} else {
+			fwrite(p, 1, n, out);
+			p += n;
+		}
+	}
 	fputs(quote, out);
 }
 
