@@ -2,6 +2,7 @@
 /* Named networks: added, removed, listed. */
 #include "cli/networks.h"
 
+#include "base/text.h"
 #include "cli/query.h"
 #include "proto/message.h"
 #include "proto/network_name.h"
@@ -14,13 +15,6 @@
 #define ALL_NETWORKS "hvcluster network list"
 #define NEWS_TRIES 10 /* a host hears of a network a moment after the one that has answered */
 #define NEWS_PAUSE_US 200000
-
-static void append(char **text, const char *separator, const char *word)
-{
-	_cleanup_free_ char *before = *text;
-
-	*text = hv_xasprintf("%s%s%s", before ? before : "", before ? separator : "", word);
-}
 
 /* ---- network add */
 
@@ -80,7 +74,7 @@ static enum hv_rc check_hosts(struct cli *cli, Hv__NetworkAdd *add)
 	const struct host_query query = {
 	    .kind = HV_QUERY_NETWORKS, .request = &request.base, .all = true};
 	_cleanup_replies_ struct host_replies replies = {0};
-	_cleanup_free_ char *conflicts = NULL, *lacks = NULL;
+	_cleanup_buffer_ struct buffer conflicts = {0}, lacks = {0};
 	enum hv_rc rc;
 
 	request.planned = add;
@@ -94,19 +88,19 @@ static enum hv_rc check_hosts(struct cli *cli, Hv__NetworkAdd *add)
 		if (!seen || !seen->n_sights || !*seen->sights[0]->problem)
 			continue;
 		text = hv_xasprintf("on %s: %s", replies.at[i].node, seen->sights[0]->problem);
-		append(seen->sights[0]->conflict ? &conflicts : &lacks, "; ", text);
+		buffer_join(seen->sights[0]->conflict ? &conflicts : &lacks, "; ", "%s", text);
 	}
-	if (conflicts)
+	if (conflicts.len)
 		return cli_fail(cli, HV_REFUSED,
 				ALL_NETWORKS " shows the hosts' bridges and uplinks", "%s",
-				conflicts);
-	if (lacks && !cli->options.skip_host_check)
+				conflicts.data);
+	if (lacks.len && !cli->options.skip_host_check)
 		return cli_fail(cli, HV_REFUSED,
 				add->vlan
 				    ? "--uplink NODE=INTERFACE for a host that differs, --hosts "
 				      "for only some hosts, or --skip-host-check"
 				    : "--hosts for only some hosts, or --skip-host-check",
-				"%s", lacks);
+				"%s", lacks.data);
 	return rc;
 }
 
@@ -194,21 +188,21 @@ enum hv_rc cmd_network_remove(struct cli *cli)
 
 static void list_row(struct table *t, const Hv__NetworkItem *net)
 {
-	_cleanup_free_ char *uplinks = NULL, *with = NULL, *without = NULL;
+	_cleanup_buffer_ struct buffer uplinks = {0}, with = {0}, without = {0};
 
 	if (*net->uplink)
-		append(&uplinks, "", net->uplink);
+		buffer_join(&uplinks, "", "%s", net->uplink);
 	for (size_t i = 0; i < net->n_host_uplinks; i++) {
-		append(&uplinks, ", ", net->host_uplinks[i]->node);
-		append(&uplinks, "=", net->host_uplinks[i]->uplink);
+		buffer_join(&uplinks, ", ", "%s", net->host_uplinks[i]->node);
+		buffer_join(&uplinks, "=", "%s", net->host_uplinks[i]->uplink);
 	}
 	for (size_t i = 0; i < net->n_hosts; i++) {
 		const Hv__NetworkHost *h = net->hosts[i];
 
 		if (strcmp(h->state, "excluded") != 0)
-			append(h->usable ? &with : &without, ", ", h->node);
+			buffer_join(h->usable ? &with : &without, ", ", "%s", h->node);
 		if (strcmp(h->state, "unknown") == 0)
-			append(&without, " ", "(unknown)");
+			buffer_join(&without, " ", "%s", "(unknown)");
 	}
 	table_cell(t, BOLD, "%s", net->name);
 	table_cell(t, PLAIN, "%s", net->bridge);
@@ -216,10 +210,10 @@ static void list_row(struct table *t, const Hv__NetworkItem *net)
 		table_cell(t, PLAIN, "%u", net->vlan);
 	else
 		table_cell(t, PLAIN, "-");
-	table_cell(t, PLAIN, "%s", uplinks ? uplinks : "-");
+	table_cell(t, PLAIN, "%s", uplinks.len ? uplinks.data : "-");
 	table_cell(t, PLAIN, "%u", net->vms);
-	table_cell(t, PLAIN, "%s", with ? with : "");
-	table_cell(t, RED, "%s", without ? without : "");
+	table_cell(t, PLAIN, "%s", with.len ? with.data : "");
+	table_cell(t, RED, "%s", without.len ? without.data : "");
 }
 
 static bool has_node(const Hv__NetworkItem *net, const char *node)
@@ -232,7 +226,7 @@ static bool has_node(const Hv__NetworkItem *net, const char *node)
 
 static void show_remarks(struct cli *cli, const Hv__NetworkItem *net)
 {
-	_cleanup_free_ char *names = NULL;
+	_cleanup_buffer_ struct buffer names = {0};
 
 	for (size_t i = 0; i < net->n_hosts; i++)
 		if (*net->hosts[i]->text)
@@ -245,9 +239,9 @@ static void show_remarks(struct cli *cli, const Hv__NetworkItem *net)
 			out_printf(&cli->out, YELLOW, "%s is for %s, which is not in the cluster\n",
 				   net->name, net->only_hosts[i]);
 	for (size_t i = 0; cli->args[0] && i < net->n_names; i++)
-		append(&names, ", ", net->names[i]);
-	if (names)
-		out_printf(&cli->out, PLAIN, "\nUsed by %s%s\n", names,
+		buffer_join(&names, ", ", "%s", net->names[i]);
+	if (names.len)
+		out_printf(&cli->out, PLAIN, "\nUsed by %s%s\n", names.data,
 			   net->vms > net->n_names ? " and more" : "");
 }
 
@@ -258,15 +252,15 @@ static void show_interfaces(struct cli *cli, const Hv__NetworkListResponse *list
 	table_init(&t, 0, "INTERFACE|KIND|HOSTS");
 	for (size_t i = 0; i < list->n_interfaces; i++) {
 		const Hv__HostInterface *item = list->interfaces[i];
-		_cleanup_free_ char *nodes = NULL;
+		_cleanup_buffer_ struct buffer nodes = {0};
 
 		if (*item->network)
 			continue;
 		for (size_t k = 0; k < item->n_nodes; k++)
-			append(&nodes, ", ", item->nodes[k]);
+			buffer_join(&nodes, ", ", "%s", item->nodes[k]);
 		table_cell(&t, PLAIN, "%s", item->name);
 		table_cell(&t, PLAIN, "%s", item->kind);
-		table_cell(&t, PLAIN, "%s", nodes ? nodes : "");
+		table_cell(&t, PLAIN, "%s", nodes.len ? nodes.data : "");
 	}
 	if (table_rows(&t))
 		out_printf(&cli->out, PLAIN, "\nOther bridges, and possible uplinks:\n");

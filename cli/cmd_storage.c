@@ -2,6 +2,7 @@
 /* Storages: added, removed, shown. */
 #include "cli/storages.h"
 
+#include "base/text.h"
 #include "cli/format.h"
 #include "cli/path_word.h"
 #include "cli/storage_rbd.h"
@@ -105,26 +106,20 @@ enum hv_rc cmd_storage_remove(struct cli *cli)
 
 /* ---- showing */
 
-static void append(char **text, const char *word, const char *remark)
-{
-	_cleanup_free_ char *before = *text;
-
-	*text = hv_xasprintf("%s%s%s%s%s%s", before, *before ? ", " : "", word, *remark ? " (" : "",
-			     remark, *remark ? ")" : "");
-}
-
 static void list_row(struct table *t, const Hv__StorageItem *s, const Hv__StorageUsage *disks)
 {
-	_cleanup_free_ char *with = hv_xstrdup(""), *without = hv_xstrdup("");
+	_cleanup_buffer_ struct buffer with = {0}, without = {0};
 	bool has_space = s->size_bytes && storage_kind_find(s->kind) != STORAGE_KIND_DEVICE;
 	char buf[FORMAT_LEN];
 
 	for (size_t i = 0; i < s->n_hosts; i++) {
 		const Hv__StorageHost *h = s->hosts[i];
 
-		if (strcmp(h->state, "excluded") != 0)
-			append(h->usable ? &with : &without, h->node,
-			       strcmp(h->state, "shown") == 0 ? "" : h->state);
+		if (strcmp(h->state, "shown") == 0)
+			buffer_join(h->usable ? &with : &without, ", ", "%s", h->node);
+		else if (strcmp(h->state, "excluded") != 0)
+			buffer_join(h->usable ? &with : &without, ", ", "%s (%s)", h->node,
+				    h->state);
 	}
 	table_cell(t, BOLD, "%s", s->name);
 	table_cell(t, PLAIN, "%s", s->kind);
@@ -140,8 +135,8 @@ static void list_row(struct table *t, const Hv__StorageItem *s, const Hv__Storag
 	usage_cell(t, YELLOW,
 		   disks && disks->overcommit_bytes ? disks->overcommit_bytes : FORMAT_NEVER);
 	table_cell(t, PLAIN, "%u", s->vms);
-	table_cell(t, PLAIN, "%s", with);
-	table_cell(t, RED, "%s", without);
+	table_cell(t, PLAIN, "%s", with.len ? with.data : "");
+	table_cell(t, RED, "%s", without.len ? without.data : "");
 }
 
 static void show_list(struct cli *cli, const Hv__StorageListResponse *list, const struct usage *u)
@@ -167,7 +162,7 @@ static void show_list(struct cli *cli, const Hv__StorageListResponse *list, cons
 static void show_details(struct cli *cli, const Hv__StorageItem *s)
 {
 	_cleanup_(table_done) struct table t = {0};
-	_cleanup_free_ char *names = hv_xstrdup("");
+	_cleanup_buffer_ struct buffer names = {0};
 
 	fputc('\n', cli->out.file);
 	table_init(&t, 0, "HOST|STATE|WHY");
@@ -180,9 +175,9 @@ static void show_details(struct cli *cli, const Hv__StorageItem *s)
 	if (s->blocklist)
 		out_printf(&cli->out, PLAIN, "\nFenced hosts are put on Ceph's blocklist.\n");
 	for (size_t i = 0; i < s->n_names; i++)
-		append(&names, s->names[i], "");
+		buffer_join(&names, ", ", "%s", s->names[i]);
 	if (s->n_names)
-		out_printf(&cli->out, PLAIN, "\nNeeded by %s%s\n", names,
+		out_printf(&cli->out, PLAIN, "\nNeeded by %s%s\n", names.data,
 			   s->vms > s->n_names ? " and more: 'hvcluster storage PLACE' lists all"
 					       : "");
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/progress.h"
 
+#include "base/text.h"
 #include "cli/format.h"
 
 #include <string.h>
@@ -37,28 +38,21 @@ static int fraction(const Hv__OpInfo *op)
 	return f > 1000 ? 1000 : (int)f;
 }
 
-static void append(char **text, const char *more)
-{
-	char *joined = hv_xasprintf("%s%s", *text, more);
-
-	free(*text);
-	*text = joined;
-}
-
 static char *draw_bar(int permille, uint64_t elapsed_ms, bool utf8)
 {
 	const char *full = utf8 ? "\u2588" : "#", *empty = utf8 ? "\u2591" : "-";
-	char *bar = hv_xstrdup(utf8 ? "" : "[");
+	struct buffer bar = {0};
 	/* With unknown progress one block moves on with each drawing. */
 	int at = (int)(elapsed_ms / 250 % BAR_COLUMNS);
 
+	buffer_printf(&bar, "%s", utf8 ? "" : "[");
 	for (int i = 0; i < BAR_COLUMNS; i++) {
 		bool on = permille < 0 ? i == at : i < permille * BAR_COLUMNS / 1000;
 
-		append(&bar, on ? full : empty);
+		buffer_printf(&bar, "%s", on ? full : empty);
 	}
-	append(&bar, utf8 ? "" : "]");
-	return bar;
+	buffer_printf(&bar, "%s", utf8 ? "" : "]");
+	return buffer_take(&bar);
 }
 
 /* "3 of 10", "45 %", "" */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/summary.h"
 
+#include "base/text.h"
 #include "cli/query.h"
 
 #include <jansson.h>
@@ -84,12 +85,10 @@ static void add_row(struct table *t, const char *label, const char *value)
 }
 
 /* Appends to a list with commas; an empty item is left out. */
-static void append(char **list, const char *item)
+static void append(struct buffer *list, const char *item)
 {
-	char *before = *list;
-
-	*list = hv_xasprintf("%s%s%s", before, *before && *item ? ", " : "", item);
-	free(before);
+	if (*item)
+		buffer_join(list, ", ", "%s", item);
 }
 
 /* As `vm set boot=` takes it. */
@@ -105,7 +104,7 @@ static void show_machine(const struct out *o, const Hv__VmShowResponse *r,
 {
 	_cleanup_(table_done) struct table t = {0};
 	json_auto_t *list = addresses_of(r, guest);
-	_cleanup_free_ char *addresses = hv_xstrdup(""), *boot = hv_xstrdup("");
+	_cleanup_buffer_ struct buffer addresses = {0}, boot = {0};
 	_cleanup_free_ char *firmware =
 	    hv_xasprintf("%s%s%s%s", r->firmware, r->secure_boot ? ", Secure Boot" : "",
 			 *r->tpm ? ", TPM " : "", r->tpm);
@@ -117,9 +116,9 @@ static void show_machine(const struct out *o, const Hv__VmShowResponse *r,
 	table_init(&t, 2, "|");
 	add_row(&t, "system", *guest->os ? guest->os : r->os);
 	add_row(&t, "host name", guest->hostname);
-	add_row(&t, "addresses", addresses);
+	add_row(&t, "addresses", addresses.len ? addresses.data : "");
 	add_row(&t, "firmware", firmware);
-	add_row(&t, "boot order", boot);
+	add_row(&t, "boot order", boot.len ? boot.data : "");
 	add_row(&t, "machine type", r->machine);
 	add_row(&t, "CPU model", r->cpu);
 	for (size_t i = 0; i < r->n_drives; i++) {
@@ -131,14 +130,15 @@ static void show_machine(const struct out *o, const Hv__VmShowResponse *r,
 	}
 	for (size_t i = 0; i < r->n_nics; i++) {
 		const Hv__NicInfo *nic = r->nics[i];
-		_cleanup_free_ char *words = hv_xstrdup(nic->network);
+		_cleanup_buffer_ struct buffer words = {0};
 
+		append(&words, nic->network);
 		append(&words, *nic->source ? nic->source : nic->type);
 		append(&words, nic->mac);
 		append(&words, nic->model);
 		append(&words, strcmp(nic->link, "down") == 0 ? "link down" : "");
 		table_cell(&t, DIM, "nic %u", nic->number);
-		table_cell(&t, PLAIN, "%s", words);
+		table_cell(&t, PLAIN, "%s", words.len ? words.data : "");
 	}
 	if (table_rows(&t))
 		out_printf(o, BOLD, "\nMachine\n");

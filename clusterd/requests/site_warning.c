@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/site_warning.h"
 
+#include "base/text.h"
 #include "resource/placement/fitness.h"
 
 #define VMS_NAMED 5
@@ -8,17 +9,9 @@
 /* A sentence on a VM that the shutdown stops; NULL: none. */
 typedef char *vm_warning(const struct cluster *c, const struct vm *vm);
 
-static void append(char **text, const char *more)
-{
-	_cleanup_free_ char *before = *text;
-
-	*text = before ? hv_xasprintf("%s; %s", before, more) : hv_xstrdup(more);
-}
-
 static char *of_vms(const struct cluster *c, vm_warning *warning)
 {
-	_cleanup_free_ char *rest = NULL;
-	char *text = NULL;
+	struct buffer text = {0};
 	size_t count = 0;
 
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
@@ -26,13 +19,11 @@ static char *of_vms(const struct cluster *c, vm_warning *warning)
 		_cleanup_free_ char *one = vm->managed && vm->node ? warning(c, vm) : NULL;
 
 		if (one && count++ < VMS_NAMED)
-			append(&text, one);
+			buffer_join(&text, "; ", "%s", one);
 	}
-	if (count > VMS_NAMED) {
-		rest = hv_xasprintf("the same holds for %zu more", count - VMS_NAMED);
-		append(&text, rest);
-	}
-	return text;
+	if (count > VMS_NAMED)
+		buffer_join(&text, "; ", "the same holds for %zu more", count - VMS_NAMED);
+	return text.data;
 }
 
 static char *lock_of(const struct cluster *c, const struct vm *vm)
@@ -72,8 +63,10 @@ char *site_warning_update(const struct cluster *c)
 {
 	const struct roll *r = cluster_roll(c);
 	bool runs = r->state == ROLL_RUNNING && r->phase == ROLL_UPDATING;
-	char *text = runs ? hv_xstrdup("the roll stops") : NULL;
+	struct buffer text = {0};
 
+	if (runs)
+		buffer_printf(&text, "the roll stops");
 	for (size_t i = 0; i < cluster_node_count(c); i++) {
 		const struct node *n = cluster_node_at(c, i);
 		_cleanup_free_ char *one = NULL;
@@ -83,9 +76,9 @@ char *site_warning_update(const struct cluster *c)
 		one = hv_xasprintf(
 		    "%s stays on until its update program has ended, %d minutes at most", n->name,
 		    ROLL_SHUTDOWN_WAIT_S / 60);
-		append(&text, one);
+		buffer_join(&text, "; ", "%s", one);
 	}
-	return text;
+	return text.data;
 }
 
 char *site_warning_startup(const struct cluster *c)

@@ -2,6 +2,7 @@
 #include "hypervisor/ceph/rbd_keys.h"
 
 #include "base/condition.h"
+#include "base/file.h"
 #include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/compat/needs.h"
@@ -196,17 +197,11 @@ static char *stored_key(virConnectPtr v, const Hv__RbdImage *image)
 	_cleanup_secret_ virSecretPtr secret = find_secret(v, image);
 	char uuid[VIR_UUID_STRING_BUFLEN], key[RBD_KEY_MAX + 1];
 	_cleanup_free_ char *path = NULL;
-	FILE *file;
 
 	if (!secret || virSecretGetUUIDString(secret, uuid) != 0)
 		return NULL;
 	path = hv_xasprintf(SECRETS "%s.base64", uuid);
-	file = fopen(path, "re");
-	if (!file)
-		return NULL;
-	key[fread(key, 1, RBD_KEY_MAX, file)] = '\0';
-	fclose(file);
-	return rbd_key_find(key, image->user);
+	return file_peek(path, key, sizeof(key)) < 0 ? NULL : rbd_key_find(key, image->user);
 }
 
 Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk)

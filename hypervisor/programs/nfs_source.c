@@ -2,6 +2,7 @@
 #include "hypervisor/programs/nfs_source.h"
 
 #include "base/base.h"
+#include "base/text.h"
 #include "proto/storage_kind.h"
 
 #include <netdb.h>
@@ -25,7 +26,7 @@ static char *path_of(const char *source)
 
 static bool ends_with(const char *path, const char *end)
 {
-	return strlen(path) > strlen(end) && strcmp(path + strlen(path) - strlen(end), end) == 0;
+	return text_ends(path, end) && strcmp(path, end) != 0;
 }
 
 static bool share_an_address(const struct addrinfo *first, const struct addrinfo *second)
