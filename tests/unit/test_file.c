@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/file.h"
+
+#include <criterion/criterion.h>
+#include <limits.h>
+#include <pthread.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/resource.h>
+
+static char folder[] = "/tmp/test-file.XXXXXX";
+
+static void enter(void)
+{
+	cr_assert(mkdtemp(folder) && chdir(folder) == 0);
+}
+TestSuite(file, .init = enter);
+
+static void expect_only(const char *name, const char *text)
+{
+	_cleanup_free_ char *found = file_load(name, 99, NULL);
+
+	cr_assert_str_eq(found, text);
+	cr_assert(unlink(name) == 0 && rmdir(folder) == 0, "something else was left");
+}
+
+Test(file, is_replaced_with_its_mode_and_what_a_crash_has_left)
+{
+	char host[HOST_NAME_MAX + 1] = "", start[3];
+	_cleanup_free_ char *left = NULL;
+	struct stat st;
+
+	gethostname(host, sizeof(host) - 1);
+	left = hv_xasprintf("f.%s.partial", host);
+	cr_assert(file_replace(left, "rubbish", 7, NULL));
+	umask(077);
+	cr_assert(file_replace("f", "new", 3, &(struct file_options){.mode = 0644}));
+	cr_assert(stat("f", &st) == 0 && (st.st_mode & 0777) == 0644);
+	cr_assert(!file_load("f", 2, NULL) && errno == EFBIG);
+	cr_assert_eq(file_peek("f", start, sizeof(start)), 2);
+	cr_assert_str_eq(start, "ne");
+	expect_only("f", "new");
+}
+
+Test(file, may_have_the_longest_name)
+{
+	char name[NAME_MAX + 1] = "";
+
+	memset(name, 'x', NAME_MAX);
+	cr_assert(file_replace(name, "a", 1, NULL));
+	expect_only(name, "a");
+}
+
+Test(file, stays_after_a_failure)
+{
+	struct rlimit before;
+	bool failed;
+
+	cr_assert(file_replace("f", "old", 3, NULL));
+	cr_assert(!file_replace("f", "x", 1, &(struct file_options){.flags = FILE_NEW}) &&
+		  errno == EEXIST);
+	signal(SIGXFSZ, SIG_IGN);
+	getrlimit(RLIMIT_FSIZE, &before);
+	setrlimit(RLIMIT_FSIZE, &(struct rlimit){2, before.rlim_max});
+	failed = !file_replace("f", "new", 3, NULL) && errno == EFBIG;
+	setrlimit(RLIMIT_FSIZE, &before);
+	cr_assert(failed);
+	expect_only("f", "old");
+}
+
+static void *write_often(void *ret_good)
+{
+	bool *good = ret_good;
+	char seen[9];
+
+	*good = true;
+	for (int i = 0; *good && i < 50; i++)
+		*good =
+		    file_replace("f", "whole", 5, NULL) && file_peek("f", seen, sizeof(seen)) == 5;
+	return NULL;
+}
+
+Test(file, is_always_whole_among_several_writers)
+{
+	pthread_t threads[4];
+	bool good[4];
+
+	for (size_t i = 0; i < ARRAY_SIZE(threads); i++)
+		cr_assert_eq(pthread_create(&threads[i], NULL, write_often, &good[i]), 0);
+	for (size_t i = 0; i < ARRAY_SIZE(threads); i++)
+		cr_assert(pthread_join(threads[i], NULL) == 0 && good[i]);
+	expect_only("f", "whole");
+}
