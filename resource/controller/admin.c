@@ -3,9 +3,8 @@
 
 #include "resource/controller/admission.h"
 #include "resource/controller/arm.h"
+#include "resource/controller/conflicts.h"
 #include "resource/controller/no_change.h"
-#include "resource/controller/replica/replica.h"
-#include "resource/controller/task/template.h"
 #include "resource/state/action.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -81,7 +80,7 @@ static bool is_lost(const struct cluster *c, const char *node)
 static bool helps(const struct cluster *c, const Hv__Command *cmd)
 {
 	switch (cmd->body_case) {
-#define X(BODY, member, Type, valid, prepare, gate, acts, helps)                                   \
+#define X(BODY, member, Type, valid, prepare, gate, acts, helps, ...)                              \
 	case HV__COMMAND__BODY_##BODY:                                                             \
 		return helps;
 		COMMAND_LIST(X)
@@ -96,10 +95,8 @@ static bool helps(const struct cluster *c, const Hv__Command *cmd)
 static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 {
 	const char *actor = *cmd->actor ? cmd->actor : "an administrator";
-	struct answer refusal = replica_guard(c, cmd);
+	struct answer refusal = conflicts_check(c, cmd);
 
-	if (refusal.rc == HV_OK)
-		refusal = template_guard(c, cmd);
 	if (refusal.rc != HV_OK)
 		return refusal;
 	switch (cmd->body_case) {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests about VMs. */
 #include "resource/controller/admin.h"
+#include "resource/controller/conflicts.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/moves.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/stop_note.h"
 #include "resource/controller/tagging.h"
-#include "resource/controller/task/clone.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/controller/vm_machine.h"
@@ -196,21 +196,10 @@ static struct answer refuse_paused(const struct vm *vm)
 struct answer admin_vm_remove(struct cluster *c, const char *actor, const Hv__VmRemove *cmd)
 {
 	struct vm *vm = vm_find_name(c, cmd->name);
-	struct answer a = vm ? clone_check_unshared(c, vm, NULL) : answer_no_vm(cmd->name);
 	char hint[256];
 
-	if (!vm || a.rc != HV_OK)
-		return a;
-	if (vm->lock || vm_in_task(vm))
-		return answer_held(vm);
-	if (vm_is_saved(vm))
-		return answer_saved(vm->name);
-	/* The VM's original XML names a base, which lacks all writes since the first snapshot. */
-	if (vm->snapshots.n_files && vm->managed) {
-		snprintf(hint, sizeof(hint), "hvcluster vm snapshot-delete %s --all --wait",
-			 vm->name);
-		return answer_no(HV_REFUSED, hint, "VM '%s' has snapshots", vm->name);
-	}
+	if (!vm)
+		return answer_no_vm(cmd->name);
 	if (vm->state != VM_STOPPED && !cmd->stop_first && vm->managed) {
 		snprintf(hint, sizeof(hint),
 			 "hvcluster vm stop %s --wait, or hvcluster vm remove %s --stop", vm->name,
@@ -231,7 +220,7 @@ static struct answer refuse_removing(const struct vm *vm)
 	return answer_no(HV_REFUSED, "hvcluster vm list", "VM '%s' is being removed", vm->name);
 }
 
-/* The VM that something is asked of: not about to go, and not in someone else's hands. */
+/* The VM that something is asked of, unless it is about to go. */
 static struct answer find_ours(struct cluster *c, const char *name, struct vm **ret)
 {
 	struct vm *vm = vm_find_name(c, name);
@@ -240,18 +229,8 @@ static struct answer find_ours(struct cluster *c, const char *name, struct vm **
 		return answer_no_vm(name);
 	if (vm->removing)
 		return refuse_removing(vm);
-	if (vm_held_outside(vm))
-		return answer_held(vm);
 	*ret = vm;
 	return answer_ok(0);
-}
-
-/* The same for requests that cannot wait for a task. A fill does not hold them up. */
-static struct answer find_free(struct cluster *c, const char *name, struct vm **ret)
-{
-	struct answer a = find_ours(c, name, ret);
-
-	return *ret && vm_in_task(*ret) && !vm_fills(*ret) ? answer_held(*ret) : a;
 }
 
 /* May it be started on this node, if one is named? NULL rc: yes. */
@@ -270,6 +249,11 @@ static struct answer check_start_node(struct cluster *c, const struct vm *vm,
 		return answer_no(HV_REFUSED, hint, "VM '%s' is on %s already (%s)", vm->name,
 				 node_name(c, vm->node), vm_state_name(vm->state));
 	}
+	/* A forced start would make the files on that host count. */
+	if (vm->copy && !vm->node && fitness_lacks_disk(c, vm, n))
+		return answer_no(
+		    HV_REFUSED, "hvcluster replica failover VM, to start it on its copy",
+		    "the disks of VM '%s' are on %s", vm->name, node_name(c, vm->copy->source));
 	fit = vm->node ? FIT_OK : placement_fit(c, vm, n, false);
 	if (fit == FIT_OK || fit == FIT_BUSY || fit == FIT_AVOIDED ||
 	    (fit == FIT_UNFIT && (cmd->force || fitness_bar(c, vm, n, false, NULL) == BAR_VERDICT)))
@@ -340,12 +324,12 @@ struct answer admin_vm_stop(struct cluster *c, const char *actor, const Hv__VmSt
 struct answer admin_check_migrate(const struct cluster *c, const struct vm *vm)
 {
 	_cleanup_free_ char *start = hv_xasprintf("hvcluster vm start %s NODE", vm->name);
+	struct answer a = vm->removing ? refuse_removing(vm)
+				       : conflicts_check_vm(c, vm, DOES(MIGRATE), CONFLICTS_ALL);
 	char hint[128];
 
-	if (vm->removing)
-		return refuse_removing(vm);
-	if (vm_held(vm))
-		return answer_held(vm);
+	if (a.rc != HV_OK)
+		return a;
 	snprintf(hint, sizeof(hint), "hvcluster vm explain %s", vm->name);
 	if (vm->state == VM_STOPPED)
 		return answer_no(HV_REFUSED, start,
@@ -470,12 +454,10 @@ struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct v
 struct answer admin_vm_save(struct cluster *c, const char *actor, const Hv__VmSave *cmd)
 {
 	struct vm *vm = NULL;
-	struct answer a = find_free(c, cmd->name, &vm);
+	struct answer a = find_ours(c, cmd->name, &vm);
 
 	if (a.rc != HV_OK || (vm->state == VM_STOPPED && vm_is_saved(vm)))
 		return a;
-	if (vm_fills(vm))
-		return answer_held(vm);
 	if (vm->state != VM_RUNNING && vm->state != VM_PAUSED)
 		return answer_no(HV_REFUSED, "hvcluster vm list",
 				 "VM '%s' is %s: only a running or paused VM can be saved",
@@ -511,7 +493,7 @@ static struct answer want_paused(struct cluster *c, struct vm *vm, const char *a
 struct answer admin_vm_pause(struct cluster *c, const char *actor, const Hv__VmPause *cmd)
 {
 	struct vm *vm = NULL;
-	struct answer a = find_free(c, cmd->name, &vm);
+	struct answer a = find_ours(c, cmd->name, &vm);
 
 	if (a.rc != HV_OK)
 		return a;
@@ -525,7 +507,7 @@ struct answer admin_vm_pause(struct cluster *c, const char *actor, const Hv__VmP
 struct answer admin_vm_resume(struct cluster *c, const char *actor, const Hv__VmResume *cmd)
 {
 	struct vm *vm = NULL;
-	struct answer a = find_free(c, cmd->name, &vm);
+	struct answer a = find_ours(c, cmd->name, &vm);
 
 	if (a.rc != HV_OK)
 		return a;
@@ -538,7 +520,7 @@ struct answer admin_vm_resume(struct cluster *c, const char *actor, const Hv__Vm
 struct answer admin_vm_reset(struct cluster *c, const char *actor, const Hv__VmReset *cmd)
 {
 	struct vm *vm = NULL;
-	struct answer a = find_free(c, cmd->name, &vm);
+	struct answer a = find_ours(c, cmd->name, &vm);
 	char hint[128];
 
 	if (a.rc != HV_OK)
@@ -563,7 +545,7 @@ struct answer admin_vm_reset(struct cluster *c, const char *actor, const Hv__VmR
 struct answer admin_vm_reboot(struct cluster *c, const char *actor, const Hv__VmReboot *cmd)
 {
 	struct vm *vm = NULL;
-	struct answer a = find_free(c, cmd->name, &vm);
+	struct answer a = find_ours(c, cmd->name, &vm);
 	const struct operation *op;
 	char hint[128];
 

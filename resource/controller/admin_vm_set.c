@@ -67,9 +67,6 @@ struct answer admin_vm_set(struct cluster *c, const char *actor, const Hv__VmSet
 		a = tagging_check(c, vm, cmd->attributes, cmd->n_attributes);
 	if (a.rc != HV_OK)
 		return a;
-	for (size_t i = 0; vm_in_task(vm) && i < cmd->n_attributes; i++)
-		if (strcmp(cmd->attributes[i]->key, "managed") == 0)
-			return answer_held(vm);
 	for (size_t i = 0; i < cmd->n_attributes; i++)
 		set_pair(c, actor, vm, cmd->attributes[i]);
 	set_tags(c, actor, vm, cmd);
@@ -103,8 +100,6 @@ struct answer admin_vm_lock(struct cluster *c, const char *actor, const Hv__VmLo
 		vm_unlock(c, vm, WHY(ADMIN, .subject = actor));
 		return answer_ok(0);
 	}
-	if (vm_in_task(vm))
-		return answer_held(vm);
 	if (!lockable(vm))
 		return answer_no(HV_BUSY, explain,
 				 "VM '%s' is %s: it can be locked when that is over", vm->name,

@@ -117,12 +117,8 @@ struct answer answer_disks_in_doubt(const struct vm *vm)
 			 vm->name);
 }
 
-struct answer answer_saved(const char *name)
+struct answer answer_copy_taken(const struct vm *vm)
 {
-	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster vm start %s, or hvcluster vm discard %s", name, name);
-
-	return answer_no(HV_REFUSED, hint,
-			 "VM '%s' is saved: its memory fits only its present hardware and disks",
-			 name);
+	return answer_no(HV_BUSY, "hvcluster replica list", "VM '%s' is failing over to its copy",
+			 vm->name);
 }

@@ -3,6 +3,7 @@
 #include "proto/message.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/arm.h"
+#include "resource/controller/conflicts.h"
 #include "resource/controller/drill.h"
 #include "resource/state/journal.h"
 
@@ -53,8 +54,11 @@ static void make(struct cluster *c, struct drill_vm *it, size_t i)
 static void start(struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	const Hv__VmStart cmd = {.name = vm->name, .node = n->name};
-	_cleanup_answer_ struct answer a = admin_vm_start(c, DRILL_ACTOR, &cmd);
+	_cleanup_answer_ struct answer a =
+	    conflicts_check_vm(c, vm, DOES(START_ON), CONFLICTS_HOLD);
 
+	if (a.rc == HV_OK)
+		a = admin_vm_start(c, DRILL_ACTOR, &cmd);
 	if (a.rc != HV_OK)
 		drill_fault(c, a.rc, "%s", a.text);
 }
@@ -124,7 +128,9 @@ static void stop_or_delete(struct cluster *c, struct drill_vm *it, const struct 
 	if (!order || !is_as_made(vm, order->vms[i]->create->create)) {
 		keep(c, it, vm, "its definition was changed during the drill");
 	} else if (vm->intent == INTENT_STARTED) {
-		a = admin_vm_stop(c, DRILL_ACTOR, &stop);
+		a = conflicts_check_vm(c, vm, DOES(STOP), CONFLICTS_HOLD);
+		if (a.rc == HV_OK)
+			a = admin_vm_stop(c, DRILL_ACTOR, &stop);
 	} else {
 		task.name = vm->name;
 		task.kind = (char *)"delete";

@@ -12,80 +12,83 @@
  *   gate      until that is open nobody may say it (level.h); GATE_NONE: it always was there
  *   acts      a disarmed cluster refuses it, as it would begin something at once (from `cmd`)
  *   helps     it helps to lift a barrier and is taken behind one (from `c`, `cmd`)
+ *   effects   what it does to a VM (controller/conflicts.h). ON(field, EFFECT): the field names the VM.
+ *             BY(field, function): its arguments decide. AS_TASK: its kind does. PER_VM: its work judges
+ *             each VM when it reaches it. NO_VM: it touches no existing VM
  */
 #ifndef HV_RESOURCE_STATE_COMMAND_LIST_H
 #define HV_RESOURCE_STATE_COMMAND_LIST_H
 
 /* clang-format off */
 #define COMMAND_LIST(X) \
-	/*BODY            member          Type           valid               prepare                gate                 acts   helps */ \
-	X(VM_ADD,         vm_add,         VmAdd,         vm_add_valid,       prepare_vm_add,        GATE_NONE,           false, false) \
-	X(VM_REMOVE,      vm_remove,      VmRemove,      any_valid,          prepare_nothing,       GATE_NONE,           cmd->vm_remove->stop_first, false) \
-	X(VM_START,       vm_start,       VmStart,       any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(VM_STOP,        vm_stop,        VmStop,        vm_stop_valid,      prepare_vm_stop,       GATE_NONE,           false, false) \
-	X(VM_MIGRATE,     vm_migrate,     VmMigrate,     any_valid,          prepare_vm_migrate,    GATE_NONE,           true,  false) \
-	X(VM_PAUSE,       vm_pause,       VmPause,       any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \
-	X(VM_RESUME,      vm_resume,      VmResume,      any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \
-	X(VM_RESET,       vm_reset,       VmReset,       any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \
-	X(VM_REBOOT,      vm_reboot,      VmReboot,      any_valid,          prepare_vm_reboot,     GATE_VM_REBOOT,      true,  false) \
-	X(VM_OVERLAY,     vm_overlay,     VmOverlay,     vm_overlay_valid,   prepare_vm_overlay,    GATE_VM_OVERLAY,     false, false) \
-	X(VM_SAVE,        vm_save,        VmSave,        any_valid,          prepare_vm_save,       GATE_VM_SAVE,        true,  false) \
-	X(VM_TASK,        vm_task,        VmTask,        vm_task_valid,      prepare_vm_task,       GATE_VM_TASK,        true,  false) \
-	X(VM_SET,         vm_set,         VmSet,         vm_set_valid,       prepare_vm_set,        GATE_NONE,           false, false) \
-	X(VM_LOCK,        vm_lock,        VmLock,        vm_lock_valid,      prepare_nothing,       GATE_NONE,           false, false) \
-	X(GUEST_ACCESS,   guest_access,   GuestAccess,   guest_access_valid, prepare_nothing,       GATE_GUEST_ACCESS,   false, false) \
-	X(RULE_ADD,       rule_add,       RuleAdd,       rule_add_valid,     prepare_rule_add,      GATE_NONE,           false, false) \
-	X(BALANCE,        balance,        Balance,       any_valid,          prepare_nothing,       GATE_LOAD,           true,  false) \
-	X(BALANCE_STEP,   balance_step,   BalanceStep,   step_of_balance_valid, prepare_refused,    GATE_LOAD,           true,  false) \
-	X(RULE_REMOVE,    rule_remove,    RuleRemove,    any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(STORAGE_ADD,    storage_add,    StorageAdd,    any_valid,          prepare_storage_add,   GATE_STORAGES,       false, false) \
-	X(STORAGE_REMOVE, storage_remove, StorageRemove, any_valid,          prepare_nothing,       GATE_STORAGES,       false, false) \
-	X(IMAGE_CHANGE,   image_change,   ImageChange,   image_change_valid, prepare_nothing,       GATE_IMAGES,         false, false) \
-	X(NETWORK_ADD,    network_add,    NetworkAdd,    any_valid,          prepare_nothing,       GATE_NETWORKS,       false, false) \
-	X(NETWORK_REMOVE, network_remove, NetworkRemove, any_valid,          prepare_network_remove, GATE_NETWORKS,      false, false) \
-	X(BACKUP_TARGET_ADD, backup_target_add, BackupTargetAdd, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false) \
-	X(BACKUP_TARGET_REMOVE, backup_target_remove, BackupTargetRemove, any_valid, prepare_nothing, GATE_BACKUP,       false, false) \
-	X(BACKUP_JOB_ADD, backup_job_add, BackupJobAdd,  any_valid,          prepare_backup_job,    GATE_BACKUP,         false, false) \
-	X(BACKUP_JOB_REMOVE, backup_job_remove, BackupJobRemove, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false) \
-	X(BACKUP_JOB_RUN, backup_job_run, BackupJobRun,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
-	X(VM_BACKUP,      vm_backup,      VmBackup,      any_valid,          prepare_vm_backup,     GATE_BACKUP,         true,  false) \
-	X(BACKUP_UPKEEP,  backup_upkeep,  BackupUpkeep,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false) \
-	X(SITE_TOKEN_ADD, site_token_add, SiteTokenAdd,  site_token_add_valid, prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(SITE_ADD,       site_add,       SiteAdd,       site_add_valid,     prepare_site_add,      GATE_REPLICA,        false, false) \
-	X(SITE_SET,       site_set,       SiteSet,       site_set_valid,     prepare_nothing,       GATE_REPLICA,        false, false) \
-	X(SITE_REMOVE,    site_remove,    SiteRemove,    any_valid,          prepare_site_remove,   GATE_REPLICA,        false, false) \
-	X(REPLICA_ADD,    replica_add,    ReplicaAdd,    replica_add_valid,  prepare_replica_add,   GATE_REPLICA,        false, false) \
-	X(REPLICA_SET,    replica_set,    ReplicaSet,    any_valid,          prepare_replica_set,   GATE_REPLICA,        false, false) \
-	X(REPLICA_REMOVE, replica_remove, ReplicaRemove, any_valid,          prepare_replica_remove, GATE_REPLICA,        false, false) \
-	X(REPLICA_SWITCH, replica_switch, ReplicaSwitch, replica_switch_valid, prepare_replica_switch, GATE_REPLICA,        true,  false) \
-	X(REPLICA_ACCEPT, replica_accept, ReplicaAccept, replica_accept_valid, prepare_refused,       GATE_REPLICA,        false, false) \
-	X(NODE_DRAIN,     node_drain,     NodeDrain,     any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(NODE_RESUME,    node_resume,    NodeResume,    any_valid,          prepare_node_resume,   GATE_NONE,           false, false) \
-	X(NODE_SHUTDOWN,  node_shutdown,  NodeShutdown,  any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(NODE_FENCE,     node_fence,     NodeFence,     any_valid,          prepare_node_fence,    GATE_NONE,           true,  is_lost(c, cmd->node_fence->node)) \
-	X(NODE_RELEASE,   node_release,   NodeRelease,   any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(FENCE_ADD,      fence_add,      FenceAdd,      fence_add_valid,    prepare_fence_add,     GATE_NONE,           false, false) \
-	X(FENCE_REMOVE,   fence_remove,   FenceRemove,   any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(FENCE_LEVEL,    fence_level,    FenceLevel,    fence_level_valid,  prepare_nothing,       GATE_NONE,           false, false) \
-	X(FENCE_TEST,     fence_test,     FenceTest,     any_valid,          prepare_nothing,       GATE_NONE,           true,  false) \
-	X(FENCE_CONFIRM,  fence_confirm,  FenceConfirm,  any_valid,          prepare_fence_confirm, GATE_NONE,           false, true) \
-	X(OP_CANCEL,      op_cancel,      OpCancel,      any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(ALERT_TEST,     alert_test,     AlertTest,     any_valid,          prepare_nothing,       GATE_ALERTS,         false, false) \
-	X(SETTING_SET,    setting_set,    SettingSet,    setting_set_valid,  prepare_setting_set,   GATE_NONE,           false, false) \
-	X(ROLL,           roll,           Roll,          roll_valid,         prepare_nothing,       GATE_ROLL,           true,  false) \
-	X(ROLL_CONTINUE,  roll_continue,  RollContinue,  roll_continue_valid, prepare_nothing,      GATE_ROLL,           true,  false) \
-	X(DRILL,          drill,          Drill,         drill_valid,        prepare_drill,         GATE_DRILL,          true,  false) \
-	X(ROLL_CANCEL,    roll_cancel,    RollCancel,    any_valid,          prepare_nothing,       GATE_ROLL,           false, false) \
-	X(ARM,            arm,            Arm,           any_valid,          prepare_nothing,       GATE_NONE,           false, false) \
-	X(SITE_SHUTDOWN,  site_shutdown,  SiteShutdown,  any_valid,          prepare_site_shutdown, GATE_SITE,           false, false) \
-	X(SITE_STARTUP,   site_startup,   SiteStartup,   any_valid,          prepare_site_startup,  GATE_SITE,           false, false) \
-	X(UPGRADE_FINISH, upgrade_finish, UpgradeFinish, any_valid,          prepare_nothing,       GATE_UPGRADE_FINISH, false, false) \
-	X(QUORUM_FORCE,   quorum_force,   QuorumForce,   quorum_force_valid, prepare_refused,       GATE_NONE,           false, true) \
-	X(QUORUM_DEVICE,  quorum_device,  QuorumDevice,  quorum_device_valid, prepare_quorum_device, GATE_NODE_LIST,     false, false) \
-	X(TOKEN_ADD,      token_add,      TokenAdd,      token_add_valid,    prepare_token_add,     GATE_NODE_LIST,      false, false) \
-	X(NODE_JOIN,      node_join,      NodeJoin,      node_join_valid,    prepare_node_join,     GATE_NODE_LIST,      false, false) \
-	X(NODE_ADDRESS,   node_address,   NodeAddress,   node_address_valid, prepare_node_address,  GATE_NODE_LIST,      false, false) \
-	X(NODE_REMOVE,    node_remove,    NodeRemove,    node_remove_valid,  prepare_node_remove,   GATE_NODE_LIST,      true,  false)
+	/*BODY            member          Type           valid               prepare                gate                 acts   helps  effects */ \
+	X(VM_ADD,         vm_add,         VmAdd,         vm_add_valid,       prepare_vm_add,        GATE_NONE,           false, false, NO_VM) \
+	X(VM_REMOVE,      vm_remove,      VmRemove,      any_valid,          prepare_nothing,       GATE_NONE,           cmd->vm_remove->stop_first, false, ON(name, REMOVE)) \
+	X(VM_START,       vm_start,       VmStart,       any_valid,          prepare_nothing,       GATE_NONE,           false, false, BY(name, of_start)) \
+	X(VM_STOP,        vm_stop,        VmStop,        vm_stop_valid,      prepare_vm_stop,       GATE_NONE,           false, false, ON(name, STOP)) \
+	X(VM_MIGRATE,     vm_migrate,     VmMigrate,     any_valid,          prepare_vm_migrate,    GATE_NONE,           true,  false, ON(name, MIGRATE)) \
+	X(VM_PAUSE,       vm_pause,       VmPause,       any_valid,          prepare_nothing,       GATE_NONE,           true,  false, ON(name, CONTROL)) \
+	X(VM_RESUME,      vm_resume,      VmResume,      any_valid,          prepare_nothing,       GATE_NONE,           true,  false, ON(name, CONTROL)) \
+	X(VM_RESET,       vm_reset,       VmReset,       any_valid,          prepare_nothing,       GATE_NONE,           true,  false, ON(name, CONTROL)) \
+	X(VM_REBOOT,      vm_reboot,      VmReboot,      any_valid,          prepare_vm_reboot,     GATE_VM_REBOOT,      true,  false, ON(name, CONTROL)) \
+	X(VM_OVERLAY,     vm_overlay,     VmOverlay,     vm_overlay_valid,   prepare_vm_overlay,    GATE_VM_OVERLAY,     false, false, ON(name, CHOOSE_DISKS)) \
+	X(VM_SAVE,        vm_save,        VmSave,        any_valid,          prepare_vm_save,       GATE_VM_SAVE,        true,  false, ON(name, SAVE)) \
+	X(VM_TASK,        vm_task,        VmTask,        vm_task_valid,      prepare_vm_task,       GATE_VM_TASK,        true,  false, AS_TASK) \
+	X(VM_SET,         vm_set,         VmSet,         vm_set_valid,       prepare_vm_set,        GATE_NONE,           false, false, BY(name, of_set)) \
+	X(VM_LOCK,        vm_lock,        VmLock,        vm_lock_valid,      prepare_nothing,       GATE_NONE,           false, false, BY(name, of_lock)) \
+	X(GUEST_ACCESS,   guest_access,   GuestAccess,   guest_access_valid, prepare_nothing,       GATE_GUEST_ACCESS,   false, false, NO_VM) \
+	X(RULE_ADD,       rule_add,       RuleAdd,       rule_add_valid,     prepare_rule_add,      GATE_NONE,           false, false, NO_VM) \
+	X(BALANCE,        balance,        Balance,       any_valid,          prepare_nothing,       GATE_LOAD,           true,  false, PER_VM) \
+	X(BALANCE_STEP,   balance_step,   BalanceStep,   step_of_balance_valid, prepare_refused,    GATE_LOAD,           true,  false, PER_VM) \
+	X(RULE_REMOVE,    rule_remove,    RuleRemove,    any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
+	X(STORAGE_ADD,    storage_add,    StorageAdd,    any_valid,          prepare_storage_add,   GATE_STORAGES,       false, false, NO_VM) \
+	X(STORAGE_REMOVE, storage_remove, StorageRemove, any_valid,          prepare_nothing,       GATE_STORAGES,       false, false, NO_VM) \
+	X(IMAGE_CHANGE,   image_change,   ImageChange,   image_change_valid, prepare_nothing,       GATE_IMAGES,         false, false, NO_VM) \
+	X(NETWORK_ADD,    network_add,    NetworkAdd,    any_valid,          prepare_nothing,       GATE_NETWORKS,       false, false, NO_VM) \
+	X(NETWORK_REMOVE, network_remove, NetworkRemove, any_valid,          prepare_network_remove, GATE_NETWORKS,      false, false, NO_VM) \
+	X(BACKUP_TARGET_ADD, backup_target_add, BackupTargetAdd, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false, NO_VM) \
+	X(BACKUP_TARGET_REMOVE, backup_target_remove, BackupTargetRemove, any_valid, prepare_nothing, GATE_BACKUP,       false, false, NO_VM) \
+	X(BACKUP_JOB_ADD, backup_job_add, BackupJobAdd,  any_valid,          prepare_backup_job,    GATE_BACKUP,         false, false, NO_VM) \
+	X(BACKUP_JOB_REMOVE, backup_job_remove, BackupJobRemove, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false, NO_VM) \
+	X(BACKUP_JOB_RUN, backup_job_run, BackupJobRun,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false, PER_VM) \
+	X(VM_BACKUP,      vm_backup,      VmBackup,      any_valid,          prepare_vm_backup,     GATE_BACKUP,         true,  false, ON(name, BACK_UP)) \
+	X(BACKUP_UPKEEP,  backup_upkeep,  BackupUpkeep,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false, PER_VM) \
+	X(SITE_TOKEN_ADD, site_token_add, SiteTokenAdd,  site_token_add_valid, prepare_nothing,       GATE_REPLICA,        false, false, NO_VM) \
+	X(SITE_ADD,       site_add,       SiteAdd,       site_add_valid,     prepare_site_add,      GATE_REPLICA,        false, false, NO_VM) \
+	X(SITE_SET,       site_set,       SiteSet,       site_set_valid,     prepare_nothing,       GATE_REPLICA,        false, false, NO_VM) \
+	X(SITE_REMOVE,    site_remove,    SiteRemove,    any_valid,          prepare_site_remove,   GATE_REPLICA,        false, false, NO_VM) \
+	X(REPLICA_ADD,    replica_add,    ReplicaAdd,    replica_add_valid,  prepare_replica_add,   GATE_REPLICA,        false, false, BY(vm, of_replica_add)) \
+	X(REPLICA_SET,    replica_set,    ReplicaSet,    any_valid,          prepare_replica_set,   GATE_REPLICA,        false, false, PER_VM) \
+	X(REPLICA_REMOVE, replica_remove, ReplicaRemove, any_valid,          prepare_replica_remove, GATE_REPLICA,        false, false, PER_VM) \
+	X(REPLICA_SWITCH, replica_switch, ReplicaSwitch, replica_switch_valid, prepare_replica_switch, GATE_REPLICA,        true,  false, PER_VM) \
+	X(REPLICA_ACCEPT, replica_accept, ReplicaAccept, replica_accept_valid, prepare_refused,       GATE_REPLICA,        false, false, PER_VM) \
+	X(NODE_DRAIN,     node_drain,     NodeDrain,     any_valid,          prepare_nothing,       GATE_NONE,           false, false, PER_VM) \
+	X(NODE_RESUME,    node_resume,    NodeResume,    any_valid,          prepare_node_resume,   GATE_NONE,           false, false, PER_VM) \
+	X(NODE_SHUTDOWN,  node_shutdown,  NodeShutdown,  any_valid,          prepare_nothing,       GATE_NONE,           false, false, PER_VM) \
+	X(NODE_FENCE,     node_fence,     NodeFence,     any_valid,          prepare_node_fence,    GATE_NONE,           true,  is_lost(c, cmd->node_fence->node), NO_VM) \
+	X(NODE_RELEASE,   node_release,   NodeRelease,   any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
+	X(FENCE_ADD,      fence_add,      FenceAdd,      fence_add_valid,    prepare_fence_add,     GATE_NONE,           false, false, NO_VM) \
+	X(FENCE_REMOVE,   fence_remove,   FenceRemove,   any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
+	X(FENCE_LEVEL,    fence_level,    FenceLevel,    fence_level_valid,  prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
+	X(FENCE_TEST,     fence_test,     FenceTest,     any_valid,          prepare_nothing,       GATE_NONE,           true,  false, NO_VM) \
+	X(FENCE_CONFIRM,  fence_confirm,  FenceConfirm,  any_valid,          prepare_fence_confirm, GATE_NONE,           false, true, NO_VM) \
+	X(OP_CANCEL,      op_cancel,      OpCancel,      any_valid,          prepare_nothing,       GATE_NONE,           false, false, PER_VM) \
+	X(ALERT_TEST,     alert_test,     AlertTest,     any_valid,          prepare_nothing,       GATE_ALERTS,         false, false, NO_VM) \
+	X(SETTING_SET,    setting_set,    SettingSet,    setting_set_valid,  prepare_setting_set,   GATE_NONE,           false, false, NO_VM) \
+	X(ROLL,           roll,           Roll,          roll_valid,         prepare_nothing,       GATE_ROLL,           true,  false, PER_VM) \
+	X(ROLL_CONTINUE,  roll_continue,  RollContinue,  roll_continue_valid, prepare_nothing,      GATE_ROLL,           true,  false, PER_VM) \
+	X(DRILL,          drill,          Drill,         drill_valid,        prepare_drill,         GATE_DRILL,          true,  false, PER_VM) \
+	X(ROLL_CANCEL,    roll_cancel,    RollCancel,    any_valid,          prepare_nothing,       GATE_ROLL,           false, false, NO_VM) \
+	X(ARM,            arm,            Arm,           any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
+	X(SITE_SHUTDOWN,  site_shutdown,  SiteShutdown,  any_valid,          prepare_site_shutdown, GATE_SITE,           false, false, PER_VM) \
+	X(SITE_STARTUP,   site_startup,   SiteStartup,   any_valid,          prepare_site_startup,  GATE_SITE,           false, false, PER_VM) \
+	X(UPGRADE_FINISH, upgrade_finish, UpgradeFinish, any_valid,          prepare_nothing,       GATE_UPGRADE_FINISH, false, false, NO_VM) \
+	X(QUORUM_FORCE,   quorum_force,   QuorumForce,   quorum_force_valid, prepare_refused,       GATE_NONE,           false, true, NO_VM) \
+	X(QUORUM_DEVICE,  quorum_device,  QuorumDevice,  quorum_device_valid, prepare_quorum_device, GATE_NODE_LIST,     false, false, NO_VM) \
+	X(TOKEN_ADD,      token_add,      TokenAdd,      token_add_valid,    prepare_token_add,     GATE_NODE_LIST,      false, false, NO_VM) \
+	X(NODE_JOIN,      node_join,      NodeJoin,      node_join_valid,    prepare_node_join,     GATE_NODE_LIST,      false, false, NO_VM) \
+	X(NODE_ADDRESS,   node_address,   NodeAddress,   node_address_valid, prepare_node_address,  GATE_NODE_LIST,      false, false, NO_VM) \
+	X(NODE_REMOVE,    node_remove,    NodeRemove,    node_remove_valid,  prepare_node_remove,   GATE_NODE_LIST,      true,  false, NO_VM)
 /* clang-format on */
 
 #endif

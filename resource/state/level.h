@@ -121,6 +121,7 @@
 	X(HOST_COPY, 16, "replicas on other hosts of the cluster")                                 \
 	X(LOSS_DRIFT, 17, "a fast clock does not shrink the loss of a copy on a host")             \
 	X(COPY_DAMAGE, 18, "a damaged copy is reported")                                           \
+	X(CONFLICTS, 18, "a VM that fails over to its copy stays managed and unlocked")            \
 	X(TEST_NAMED, 18, "the disks of a test failover are named after its VM's UUID")            \
 	X(LAST_ROUND, 18, "an orderly shutdown loses no writes of a VM with a copy on a host")     \
 	X(COPY_KEPT, 17, "a copy or old disks that are still needed are reported")                 \

@@ -30,9 +30,9 @@ enum task_flag {
 	TASK_CREATES = 1 << 16, /* adds the VM, and removes it if the task fails */
 	TASK_NEEDS_STOPPED = 1 << 17,
 	TASK_NEEDS_RUNNING = 1 << 18, /* or paused */
-	/* Refused while the VM's disks are in doubt. No overlay search follows a host's loss. */
+	/* No overlay search follows a host's loss. */
 	TASK_OWNS_DISKS = 1 << 19,
-	TASK_ALLOWS_SAVED = 1 << 24,	/* other kinds are refused for a saved VM */
+	TASK_ALLOWS_SAVED = 1 << 24,	/* only stored; controller/conflicts.c decides */
 	TASK_SUPERSEDES_FILL = 1 << 25, /* its data is a VmFiles */
 	TASK_OVERRULED =
 	    1 << 26, /* in no table: `vm start` or `vm stop` has set the intent meanwhile */

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The answer to each command about a VM in each condition, against conflicts.golden.
- * With HV_REWRITE=1 the file is written instead. Conditions are planted, so that each stands alone.
+ * With HV_REWRITE=1 that file and doc/reference/conflicts.md are written instead.
+ * Conditions are planted, so that each stands alone.
  */
+#include "resource/controller/conflict_list.h"
 #include "tests/unit/local_world.h"
 
 #include "base/text.h"
@@ -293,4 +295,48 @@ Test(conflicts, a_refusal_names_the_condition, .init = setup, .fini = teardown)
 	vm_lock(w, "db", "a backup");
 	vm_stop(w, "db", false);
 	assert_refused("is locked: a backup");
+}
+
+static const struct {
+	const char *cells, *words;
+} effects[] = {
+#define X(name, cells, words) {cells, words},
+    EFFECT_LIST(X)
+#undef X
+};
+
+static void print_cell(struct buffer *b, size_t column, const char *verdicts)
+{
+	_cleanup_buffer_ struct buffer list = {0};
+
+	for (size_t i = 0; i < ARRAY_SIZE(effects); i++) {
+		cr_assert(strchr(".xg?", effects[i].cells[column]), "%s", effects[i].words);
+		if (strchr(verdicts, effects[i].cells[column]))
+			buffer_join(&list, "; ", "%s", effects[i].words);
+	}
+	buffer_printf(b, " %s |", list.len ? list.data : "-");
+}
+
+Test(conflicts, the_manual_has_the_table)
+{
+	static const char *const words[] = {
+#define X(name, group, refusal, text, test) text,
+	    VM_CONDITION_LIST(X)
+#undef X
+	};
+	_cleanup_buffer_ struct buffer b = {0};
+
+	buffer_printf(&b, "# What works with what\n\n"
+			  "<!-- generated from resource/controller/conflict_list.h -->\n"
+			  "Several rows may apply to one VM. A command may also need the VM "
+			  "running or stopped.\n\n"
+			  "| While the VM | refused | may wait or be refused |\n|---|---|---|\n");
+	for (size_t i = 0, column = 0; i < ARRAY_SIZE(words); i++, column++) {
+		column += effects[0].cells[column] == ' ';
+		buffer_printf(&b, "| %s |", words[i]);
+		print_cell(&b, column, "xg");
+		print_cell(&b, column, "?");
+		buffer_printf(&b, "\n");
+	}
+	assert_file(SOURCE "/doc/reference/conflicts.md", &b);
 }

@@ -63,9 +63,7 @@ struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__Vm
 		return answer_no_vm(cmd->name);
 	if (!t)
 		return answer_no_backup_target(c, cmd->target);
-	/* These do not pass by themselves, or not soon. */
-	if (vm_held_outside(vm) || vm_fills(vm))
-		return answer_held(vm);
+	/* Only a start ends the doubt. */
 	if (vm->intent == INTENT_STOPPED && (vm->find_overlays || vm->n_overlays))
 		return answer_disks_in_doubt(vm);
 	a = check_room(c, vm->uuid);

@@ -72,13 +72,6 @@ static size_t copies_with(const struct cluster *c, hv_node_id node)
 
 static struct answer check_vm(const struct cluster *c, const struct vm *vm)
 {
-	if (vm_copy_host(vm) || vm->replica)
-		return answer_no(HV_EXISTS, "hvcluster replica set, or hvcluster replica remove",
-				 "VM '%s' has a replica already, and can have only one", vm->name);
-	if (vm_takes_copy(vm))
-		return answer_copy_taken(vm);
-	if (vm_held(vm))
-		return answer_held(vm);
 	if (vm->removing || vm->target || vm->state == VM_STARTING)
 		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
 	if (!local_place(c, vm))
@@ -89,10 +82,6 @@ static struct answer check_vm(const struct cluster *c, const struct vm *vm)
 	if (!fitness_disk_host(vm) || fitness_disk_host_is_guessed(vm))
 		return answer_no(HV_REFUSED, "start the VM once",
 				 "it is not known which host has the disks of VM '%s'", vm->name);
-	if (vm->snapshots.n_files)
-		return answer_no(HV_REFUSED, "hvcluster vm snapshot-delete VM --all",
-				 "VM '%s' has snapshots, which a copy on a host would lack",
-				 vm->name);
 	return answer_ok(0);
 }
 

@@ -61,8 +61,4 @@ struct answer admin_copy_switch(struct cluster *c, const Hv__ReplicaSwitch *cmd,
 /* False: the operation has no failover that can be called off. */
 bool admin_copy_cancel(struct cluster *c, const struct operation *op, const char *cause);
 
-/* ---- copy_guard.c */
-struct answer copy_guard(const struct cluster *c, const Hv__Command *cmd);
-struct answer answer_copy_taken(const struct vm *vm);
-
 #endif

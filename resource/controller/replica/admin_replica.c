@@ -22,8 +22,6 @@ static struct answer check_settings(const Hv__ReplicaSettings *s)
 static struct answer check_add(const struct cluster *c, const struct vm *vm,
 			       const struct peer_site *s, const Hv__ReplicaAdd *cmd)
 {
-	_cleanup_free_ char *remove = NULL;
-
 	if (!vm)
 		return answer_no_vm(cmd->vm);
 	if (!s || s->forget_us)
@@ -31,17 +29,7 @@ static struct answer check_add(const struct cluster *c, const struct vm *vm,
 	if (s->ended)
 		return answer_no(HV_REFUSED, "hvcluster site token, to pair the sites again",
 				 "site %s has ended the pairing", s->name);
-	remove = hv_xasprintf("hvcluster replica set %s, or hvcluster replica remove %s", vm->name,
-			      vm->name);
-	if (vm_is_replica_copy(vm))
-		return answer_replica_role(c, vm);
-	if (vm_replica(vm))
-		return answer_no(HV_EXISTS, remove, "VM '%s' is replicated with site %s already",
-				 vm->name, vm->replica->site);
-	if (vm->tests_replica)
-		return answer_no(HV_REFUSED, "hvcluster replica list",
-				 "VM '%s' is a test failover, and is thrown away", vm->name);
-	if (!vm->managed || vm_is_made_or_deleted(vm))
+	if (vm_is_made_or_deleted(vm))
 		return answer_held(vm);
 	if (vm->removing || (vm->replica && vm->replica->keeper))
 		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests that pass VMs from one site to the other: handover, failover, discard and release. */
 #include "resource/controller/admin.h"
+#include "resource/controller/conflicts.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm_machine.h"
-#include "resource/controller/task/snapshot_rollback.h"
 #include "resource/state/copy_doubt.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -15,17 +15,14 @@
 #define LIST "hvcluster replica list"
 
 /* The disks are about to become a copy. Rounds go to their top files, so snapshots stay as they are. */
-static struct answer check_disks(const struct vm *vm)
+static struct answer check_disks(const struct cluster *c, const struct vm *vm)
 {
 	_cleanup_free_ char *merge =
 	    hv_xasprintf("hvcluster vm snapshot-merge %s --wait", vm->name);
+	struct answer a = conflicts_check_vm(c, vm, DOES(BECOME_COPY), CONFLICTS_ALL);
 
-	if (vm_held(vm))
-		return answer_held(vm);
-	if (vm_is_saved(vm))
-		return answer_saved(vm->name);
-	if (vm->snapshots.half_reverted)
-		return answer_half_reverted(vm);
+	if (a.rc != HV_OK)
+		return a;
 	if (vm->compare_snapshots)
 		return answer_no(HV_REFUSED, merge,
 				 "the snapshots of VM '%s' have not been compared with their files",
@@ -81,7 +78,7 @@ static struct answer check_handover(const struct cluster *c, const struct vm *vm
 		return answer_replica_role(c, vm);
 	a = check_other_site(c, vm, !stay_stopped && vm->intent == INTENT_STARTED);
 	if (a.rc == HV_OK)
-		a = check_disks(vm);
+		a = check_disks(c, vm);
 	if (a.rc != HV_OK)
 		return a;
 	if (vm->find_overlays || vm->n_overlays)
@@ -136,7 +133,7 @@ static struct answer check_discard(const struct cluster *c, const struct vm *vm)
 	if (vm->state != VM_STOPPED || vm->stale_ops || r->start_due)
 		return answer_no(HV_REFUSED, stop, "VM '%s' is %s: its disks are in use", vm->name,
 				 vm_state_name(vm->state));
-	return check_disks(vm);
+	return check_disks(c, vm);
 }
 
 static struct answer check_one(const struct cluster *c, const struct vm *vm,

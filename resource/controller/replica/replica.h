@@ -188,10 +188,10 @@ void replica_decline(struct cluster *c, struct vm *vm);
 void replica_decline_former(struct cluster *c, struct vm *vm);
 void replica_tags_settle(struct cluster *c);
 
-/* ---- guard.c */
+/* ---- commands.c */
 
-/* Refuses a command that does not suit the role of its VM. */
-struct answer replica_guard(const struct cluster *c, const Hv__Command *cmd);
+/* Refuses a test failover of a VM that is no copy, or has one already. */
+struct answer replica_check_test(const struct cluster *c, const Hv__VmTask *task);
 struct answer answer_replica_role(const struct cluster *c, const struct vm *vm);
 struct answer answer_no_site(const char *name);
 /* Records a task that was accepted. `vm` is the new one of a clone. */

@@ -2,29 +2,30 @@
 /* Requests to begin and to cancel a VM task. */
 #include "proto/message.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/conflicts.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
-#include "resource/controller/task/snapshot_rollback.h"
 #include "resource/controller/task/task.h"
-#include "resource/controller/task/template.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 /* `needs`: TASK_* of the kind. */
-static struct answer check_vm(const struct cluster *c, const char *name, uint32_t needs)
+static struct answer check_vm(const struct cluster *c, const char *name, uint64_t effects,
+			      uint32_t needs)
 {
 	const struct vm *vm = cluster_vm_by_name(c, name);
 	const struct operation *req = vm ? cluster_op(c, vm->request) : NULL;
 	_cleanup_free_ char *explain = hv_xasprintf("hvcluster vm explain %s", name);
 	_cleanup_free_ char *start = hv_xasprintf("hvcluster vm start %s --wait", name);
 	_cleanup_free_ char *stop = hv_xasprintf("hvcluster vm stop %s --wait", name);
+	struct answer a = conflicts_check_vm(c, vm, effects, CONFLICTS_HOLD);
 
 	if (!vm)
 		return answer_no_vm(name);
-	if (vm_held(vm) && !(vm_fills(vm) && (needs & TASK_SUPERSEDES_FILL)))
-		return answer_held(vm);
+	if (a.rc != HV_OK)
+		return a;
 	if (vm->node && vm->state != VM_RUNNING && vm->state != VM_PAUSED)
 		return answer_no(HV_BUSY, explain, "VM '%s' is %s", name, vm_state_name(vm->state));
 	if (vm->op || vm->removing || (req && vm->node))
@@ -33,28 +34,13 @@ static struct answer check_vm(const struct cluster *c, const char *name, uint32_
 		return answer_no(HV_TRY_AGAIN, explain,
 				 "%s, where VM '%s' runs, does not answer now",
 				 node_name(c, vm->node), name);
-	if (vm_is_saved(vm) && !(needs & TASK_ALLOWS_SAVED))
-		return answer_saved(name);
 	if ((needs & TASK_NEEDS_STOPPED) && vm->state != VM_STOPPED)
 		return answer_no(HV_REFUSED, stop, "VM '%s' is %s, not stopped", name,
 				 vm_state_name(vm->state));
 	if ((needs & TASK_NEEDS_RUNNING) && !vm->node)
 		return answer_no(HV_REFUSED, start, "VM '%s' is %s, not running", name,
 				 vm_state_name(vm->state));
-	if ((needs & TASK_OWNS_DISKS) && (vm->find_overlays || vm->n_overlays))
-		return answer_disks_in_doubt(vm);
-	return answer_ok(0);
-}
-
-static struct answer check_own_vm(const struct cluster *c, const struct task_kind *kind,
-				  const char *name, const void *data)
-{
-	struct answer a =
-	    check_vm(c, name, kind->flags | (kind->supersedes_fill ? TASK_SUPERSEDES_FILL : 0));
-
-	if (a.rc == HV_OK)
-		a = template_check_task(cluster_vm_by_name(c, name), kind, data);
-	return a.rc == HV_OK ? clone_check_unshared(c, cluster_vm_by_name(c, name), kind) : a;
+	return conflicts_check_vm(c, vm, effects, CONFLICTS_DISKS);
 }
 
 static struct answer check_claims(const struct cluster *c, const Hv__VmTask *cmd)
@@ -109,14 +95,13 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 		return answer_no_node(cmd->node);
 	if (!has_room_for(c, kind, cmd, data))
 		return answer_no(HV_LIMIT, "hvcluster status", "too many tasks are in progress");
-	a = creates ? answer_ok(0) : check_own_vm(c, kind, cmd->name, data);
+	a = cmd->tests_replica && gate_open(c, GATE_REPLICA) ? replica_check_test(c, cmd)
+							     : answer_ok(0);
+	if (a.rc == HV_OK && !creates)
+		a = check_vm(c, cmd->name, effects_of_task(cmd), kind->flags);
 	if (a.rc == HV_OK && *cmd->other)
-		a = check_vm(c, cmd->other,
-			     TASK_OWNS_DISKS |
-				 (clone_shares(c, cmd) ? TASK_ALLOWS_SAVED : TASK_NEEDS_STOPPED));
-	if (a.rc == HV_OK)
-		a = rollback_check_task(cluster_vm_by_name(c, creates ? cmd->other : cmd->name),
-					kind, data);
+		a = check_vm(c, cmd->other, effects_on_original(c, cmd),
+			     clone_shares(c, cmd) ? 0 : TASK_NEEDS_STOPPED);
 	if (a.rc == HV_OK)
 		a = check_claims(c, cmd);
 	if (a.rc == HV_OK && kind->admit)
@@ -127,7 +112,7 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 struct answer task_would_begin(const struct cluster *c, Hv__VmTask *task)
 {
 	const Hv__Command cmd = {.body_case = HV__COMMAND__BODY_VM_TASK, .vm_task = task};
-	struct answer a = replica_guard(c, &cmd);
+	struct answer a = conflicts_check(c, &cmd);
 
 	return a.rc == HV_OK ? admit(c, task_kind_find(task->kind), task) : a;
 }

@@ -7,11 +7,6 @@
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
 
-static struct answer need_known_disks(const struct vm *vm)
-{
-	return vm->find_overlays || vm->n_overlays ? answer_disks_in_doubt(vm) : answer_ok(0);
-}
-
 struct answer task_need_memory(const struct cluster *c, const struct vm *vm, uint64_t mem_mib)
 {
 	uint64_t largest = largest_node_mib(c);
@@ -54,7 +49,7 @@ static struct answer change_admit(const struct cluster *c, const struct vm *vm,
 		return answer_no(HV_REFUSED,
 				 "the same command without --delete, or delete the snapshots first",
 				 "the disk is part of the snapshots of VM '%s'", vm->name);
-	return *change->old_file ? need_known_disks(vm) : answer_ok(0);
+	return answer_ok(0);
 }
 
 static bool is(const char *step, const char *name)
@@ -209,18 +204,11 @@ static const struct task_step resize_steps[] = {
     {"resize-grow", STEP_YIELDS, .next = TASK_END},
 };
 
-static struct answer resize_admit(const struct cluster *c, const struct vm *vm,
-				  const Hv__VmTask *cmd, const void *data)
-{
-	return need_known_disks(vm);
-}
-
 const struct task_kind task_resize = {
     .name = "resize",
     .data = &hv__disk_resize__descriptor,
     .steps = resize_steps,
     .n_steps = ARRAY_SIZE(resize_steps),
     .asks_need = true,
-    .admit = resize_admit,
     .wrong_host = task_lacks_disk,
 };

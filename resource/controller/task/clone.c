@@ -17,24 +17,6 @@ bool clone_shares(const struct cluster *c, const Hv__VmTask *cmd)
 	return original->is_template || (files && (files->live || *files->snapshot));
 }
 
-struct answer clone_check_unshared(const struct cluster *c, const struct vm *vm,
-				   const struct task_kind *kind)
-{
-	for (size_t i = 0; i < c->tasks.count; i++) {
-		const struct vm *clone = c->tasks.items[i];
-		_cleanup_free_ char *hint = NULL;
-
-		if (!clone->task->shares_other || strcmp(clone->task->other, vm->uuid) != 0 ||
-		    (kind && strcmp(kind->name, "snapshot") == 0 && clone_at_snapshot(clone)))
-			continue;
-		hint = hv_xasprintf("hvcluster op show %llu --wait",
-				    (unsigned long long)clone->task->op);
-		return answer_no(HV_BUSY, hint, "VM '%s' is busy: it is being cloned to '%s'",
-				 vm->name, clone->name);
-	}
-	return answer_ok(0);
-}
-
 static bool has_file(const struct snapshot_tree *t, const struct vm_snapshot *s, const char *path)
 {
 	for (size_t i = 0; i < s->n_disks; i++)
@@ -71,8 +53,7 @@ struct answer clone_admit(const struct cluster *c, const struct vm *vm, const Hv
 				 "VM '%s' is no template", original->name);
 	if (*files->snapshot && !clone_copies_only_snapshot(original, files))
 		return answer_no(HV_TRY_AGAIN, "the same command again", CLONE_CHANGED);
-	/* The merge of a live clone would change the files that another clone reads. */
-	return original->is_template ? answer_ok(0) : clone_check_unshared(c, original, NULL);
+	return answer_ok(0);
 }
 
 /* ---- the order of steps */

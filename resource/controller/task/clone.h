@@ -23,9 +23,6 @@
 bool clone_shares(const struct cluster *c, const Hv__VmTask *cmd);
 struct answer clone_admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			  const void *data);
-/* Refuses a task of this kind, or with NULL the removal, of a VM that a clone shares. */
-struct answer clone_check_unshared(const struct cluster *c, const struct vm *vm,
-				   const struct task_kind *kind);
 /* The step that follows the present one, where any new VM would go on with `next`. */
 const char *clone_next(struct cluster *c, struct vm *vm, const char *next);
 /* Are all sources files of the snapshot? The guest may be writing to any other. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Takes and deletes the temporary snapshot of a live clone. */
+#include "resource/controller/conflicts.h"
 #include "resource/controller/task/clone.h"
 
 #include "proto/message.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/arm.h"
-#include "resource/controller/replica/replica.h"
 #include "resource/controller/task/task.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -32,7 +32,7 @@ static struct answer ask_original(struct cluster *c, const struct vm *vm, const 
 	task.data = message_pack(&d.base);
 	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
 	cmd.vm_task = &task;
-	a = replica_guard(c, &cmd);
+	a = conflicts_check(c, &cmd);
 	if (a.rc == HV_OK)
 		a = admin_vm_task(c, actor, &task);
 	free(task.data.data);

@@ -14,12 +14,8 @@ static const struct task_step steps[] = {
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			   const void *data)
 {
-	_cleanup_free_ char *hint =
-	    hv_xasprintf("hvcluster vm snapshot-delete %s --all --wait", vm->name);
 	const Hv__VmFiles *files = data;
 
-	if (vm->snapshots.n_files)
-		return answer_no(HV_REFUSED, hint, "VM '%s' has snapshots", vm->name);
 	if (vm->state != VM_STOPPED && !files->stop_first)
 		return answer_no(HV_REFUSED, "the same command with --stop",
 				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));

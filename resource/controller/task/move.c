@@ -119,8 +119,6 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 		return answer_closed(gate_level(GATE_DISK_MOVE), gate_what(GATE_DISK_MOVE));
 	if (!d->n_volumes || d->at || *cmd->other)
 		return answer_no(HV_BAD_INPUT, NULL, "the request to move a disk is malformed");
-	if (vm->find_overlays || vm->n_overlays)
-		return answer_disks_in_doubt(vm);
 	if (choose_host(c, vm, d))
 		return check_snapshots(vm, d);
 	if (vm->node)

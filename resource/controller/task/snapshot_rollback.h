@@ -13,10 +13,6 @@
 
 /* The command that mends such a VM. Malloc'ed. */
 char *rollback_remedy(const struct vm *vm);
-struct answer answer_half_reverted(const struct vm *vm);
-/* `vm` is the VM whose disks the task uses, or NULL. */
-struct answer rollback_check_task(const struct vm *vm, const struct task_kind *kind,
-				  const void *data);
 /* Lets such a VM fail when its start is due. Does nothing for others. */
 void rollback_refuse_start(struct cluster *c, struct vm *vm);
 

@@ -2,7 +2,7 @@
 #include "resource/controller/task/task_kind.h"
 
 static const struct task_kind *const kinds[] = {
-#define X(name) &task_##name,
+#define X(name, effects) &task_##name,
     TASK_KINDS(X)
 #undef X
 };

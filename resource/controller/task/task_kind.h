@@ -12,25 +12,28 @@
 #include "resource/controller/answer.h"
 
 /* clang-format off */
-/* A row NAME stands for `const struct task_kind task_NAME`, in a file of its own. */
+/*
+ * A row NAME stands for `const struct task_kind task_NAME`, in a file of its own. The second column has
+ * the effects on the task's VM (effects.c); a new VM has no conflicts.
+ */
 #define TASK_KINDS(X) \
-	X(create) \
-	X(clone) \
-	X(template) \
-	X(import) \
-	X(restore) \
-	X(replace) \
-	X(fill) \
-	X(abandon) \
-	X(export) \
-	X(rename) \
-	X(delete) \
-	X(discard) \
-	X(change) \
-	X(resize) \
-	X(move) \
-	X(carry) \
-	X(snapshot) \
+	X(create, 0) \
+	X(clone, 0) \
+	X(template, of_template(data)) \
+	X(import, 0) \
+	X(restore, 0) \
+	X(replace, of_replace(data)) \
+	X(fill, DOES(CHANGE_DISKS)) \
+	X(abandon, DOES(ABANDON)) \
+	X(export, DOES(EXPORT)) \
+	X(rename, DOES(REDEFINE)) \
+	X(delete, DOES(DELETE)) \
+	X(discard, DOES(DISCARD)) \
+	X(change, of_change(data)) \
+	X(resize, DOES(GROW)) \
+	X(move, DOES(MOVE_DISKS)) \
+	X(carry, DOES(CARRY)) \
+	X(snapshot, of_snapshot(data)) \
 	/* end of the list */
 /* clang-format on */
 
@@ -71,7 +74,7 @@ struct task_kind {
 	char *(*wrong_host)(const struct cluster *c, const struct vm *vm, const struct node *n);
 };
 
-#define X(name) extern const struct task_kind task_##name;
+#define X(name, effects) extern const struct task_kind task_##name;
 TASK_KINDS(X)
 #undef X
 
