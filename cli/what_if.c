@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/what_if.h"
 
+#include "base/clock.h"
 #include "cli/format.h"
 #include "cli/show_protection.h"
 #include "cli/vm/move_plan.h"
+#include "proto/message.h"
+#include "proto/move_obstacles.h"
 
 #include <string.h>
 
@@ -27,13 +30,14 @@ static enum hv_rc ask(struct cli *cli, Hv__WhatIfRequest *question, bool quiet,
 	return HV_OK;
 }
 
-enum hv_rc what_if_ask_command(struct cli *cli, Hv__Command *command, bool quiet,
-			       Hv__ControlResponse **ret)
+enum hv_rc what_if_ask_command(struct cli *cli, Hv__Command *command, Hv__MoveObstacles *obstacles,
+			       bool quiet, Hv__ControlResponse **ret)
 {
 	Hv__WhatIfRequest question = HV__WHAT_IF_REQUEST__INIT;
 
 	question.command = command;
 	question.tries_unfit = true;
+	question.obstacles = obstacles;
 	return ask(cli, &question, quiet, ret);
 }
 
@@ -139,15 +143,41 @@ static void show_answer(const struct out *o, const Hv__WhatIfResponse *w)
 	show_unprotected(o, w->unprotected, w->n_unprotected, w->unprotected_total);
 }
 
+/* The forecast names the VMs that take disks along, and is repeated with what hosts object to. */
+static enum hv_rc ask_about_drain(struct cli *cli, Hv__WhatIfRequest question,
+				  Hv__ControlResponse **ret)
+{
+	_cleanup_message_ Hv__MoveObstacles *obstacles = MESSAGE_NEW(move_obstacles);
+	_cleanup_message_ Hv__DrainPlan *plans = MESSAGE_NEW(drain_plan);
+	uint64_t end_ms = mono_ms() + MOVE_CHECKS_MS;
+
+	question.obstacles = obstacles;
+	for (;;) {
+		_cleanup_response_ Hv__ControlResponse *r = NULL;
+		enum hv_rc rc = ask(cli, &question, false, &r);
+		size_t known = obstacles->n_items;
+
+		if (rc != HV_OK || !r)
+			return rc;
+		move_plan_survey(cli, r->what_if, end_ms, plans, obstacles);
+		if (obstacles->n_items == known) {
+			move_plan_count_disks(plans, r->what_if);
+			*ret = steal_ptr(r);
+			return HV_OK;
+		}
+	}
+}
+
 static enum hv_rc ask_and_show(struct cli *cli, Hv__WhatIfRequest *question)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	enum hv_rc rc = ask(cli, question, false, &r);
+	bool drains =
+	    question->command && question->command->body_case == HV__COMMAND__BODY_NODE_DRAIN;
+	enum hv_rc rc =
+	    drains ? ask_about_drain(cli, *question, &r) : ask(cli, question, false, &r);
 
 	if (rc != HV_OK || !r)
 		return rc;
-	if (question->command && question->command->body_case == HV__COMMAND__BODY_NODE_DRAIN)
-		move_plan_check_disks(cli, r->what_if);
 	if (cli->options.json) {
 		json_show(cli, r, json_of(&r->what_if->base), false);
 		return HV_OK;

@@ -8,7 +8,7 @@
 /* Shows the forecast, as `hvcluster what-if` does. */
 enum hv_rc what_if_show_command(struct cli *cli, Hv__Command *command);
 /* Only gets it, for a dry run that asks the target hosts itself. A failure is reported unless `quiet`. */
-enum hv_rc what_if_ask_command(struct cli *cli, Hv__Command *command, bool quiet,
-			       Hv__ControlResponse **ret);
+enum hv_rc what_if_ask_command(struct cli *cli, Hv__Command *command, Hv__MoveObstacles *obstacles,
+			       bool quiet, Hv__ControlResponse **ret);
 
 #endif

@@ -31,13 +31,19 @@ static void progress(void *user, hv_op_id op, const char *text)
 	driver_gossip(((struct clusterd *)user)->driver, &g);
 }
 
-static bool keeps_quorum(void *user, const hv_node_id *without, size_t count)
+static bool view(void *user, struct view *ret)
 {
 	const char *why;
-	struct view v;
 	enum hv_rc rc;
 
-	return clusterd_view(user, &v, &rc, &why) && view_keeps_quorum(&v, without, count);
+	return clusterd_view(user, ret, &rc, &why);
+}
+
+static bool keeps_quorum(void *user, const hv_node_id *without, size_t count)
+{
+	struct view v;
+
+	return view(user, &v) && view_keeps_quorum(&v, without, count);
 }
 
 static const char *foreign_vm(void *user, const struct cluster *c)
@@ -62,6 +68,7 @@ static uint64_t detect_us(void *user)
 const struct roll_step_ops clusterd_roll_step_ops = {.propose = propose,
 						     .pending = pending,
 						     .wake = wake,
+						     .view = view,
 						     .progress = progress,
 						     .keeps_quorum = keeps_quorum,
 						     .foreign_vm = foreign_vm,

@@ -2,8 +2,10 @@
 #include "clusterd/roll_step.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "clusterd/host_control.h"
+#include "clusterd/move_survey.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/storage_server.h"
 #include "proto/message.h"
@@ -21,6 +23,7 @@ struct work {
 	hv_op_id op; /* 0: none */
 	enum op_kind kind;
 	struct host_control *call;
+	struct move_survey *survey;
 	struct forecast_job *forecast;
 	uint64_t next_us; /* not before then is host-control called, or a result repeated */
 	bool has_program; /* CHECK: `text` is its path */
@@ -128,19 +131,32 @@ static void call(struct roll_step *s, const char *verb, const char *argument)
 static void forecast_done(void *user, Hv__ForecastAnswer *answer, const char *failure)
 {
 	struct roll_step *s = user;
-	_cleanup_free_ char *both = NULL;
+	_cleanup_buffer_ struct buffer text = {0};
 
 	s->work.forecast = NULL;
 	if (failure) {
 		set_result(&s->work, HV_INTERNAL, failure);
-	} else if (answer->rc != HV_OK || !s->work.has_program) {
-		s->work.times = answer->drill ? message_copy(&answer->drill->base) : NULL;
-		set_result(&s->work, answer->rc, answer->text);
 	} else {
-		both = hv_xasprintf("%s; program: %s", answer->text, s->work.text);
-		set_result(&s->work, HV_OK, both);
+		s->work.times = answer->drill ? message_copy(&answer->drill->base) : NULL;
+		buffer_printf(&text, "%s", answer->text);
+		if (answer->rc == HV_OK && s->work.survey->unchecked)
+			buffer_printf(&text, "; VMs whose local files were not checked: %zu",
+				      s->work.survey->unchecked);
+		if (answer->rc == HV_OK && s->work.has_program)
+			buffer_printf(&text, "; program: %s", s->work.text);
+		set_result(&s->work, answer->rc, text.data);
 	}
 	s->ops.wake(s->user);
+}
+
+static bool survey_is_done(struct roll_step *s, const struct cluster *c)
+{
+	struct work *w = &s->work;
+	struct view v;
+
+	if (!w->survey)
+		w->survey = move_survey_new(s->loop, c, s->self, s->ops.wake, s->user);
+	return !w->survey->n_vms || (s->ops.view(s->user, &v) && move_survey_look(w->survey, &v));
 }
 
 static void ask_forecast(struct roll_step *s, const struct cluster *c)
@@ -150,6 +166,9 @@ static void ask_forecast(struct roll_step *s, const struct cluster *c)
 	const struct forecast_order order = {
 	    .lane = FORECAST_COMMAND, .question = &q, .done = forecast_done, .user = s};
 
+	if (!survey_is_done(s, c))
+		return;
+	roll.obstacles = s->work.survey->obstacles;
 	roll.node = (char *)cluster_node(c, s->self)->name;
 	roll.restart_vms = cluster_roll(c)->restart_vms;
 	roll.drill = cluster_roll(c)->drill.order != NULL;
@@ -324,6 +343,7 @@ static void drop(struct roll_step *s)
 {
 	host_control_cancel(s->work.call);
 	forecast_cancel(s->work.forecast);
+	move_survey_free(s->work.survey);
 	free(s->work.needed);
 	message_freep(&s->work.times);
 	s->work = (struct work){0};
@@ -352,6 +372,8 @@ uint64_t roll_step_look(struct roll_step *s, const struct cluster *c, uint64_t n
 		reboot(s, c);
 	if (w->done)
 		propose_result(s, op);
+	else if (w->survey && !w->forecast) /* not `next_us`, which would put off a reply */
+		return mono_us() + POLL_US;
 	return w->next_us;
 }
 

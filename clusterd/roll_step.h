@@ -15,6 +15,7 @@
 #include "clusterd/requests/forecaster.h"
 
 struct roll_step;
+struct view;
 struct roll_step_ops {
 	uint64_t (*propose)(void *user, const Hv__Event *ev); /* mark, or 0 */
 	bool (*pending)(void *user, uint64_t mark);
@@ -24,7 +25,8 @@ struct roll_step_ops {
 	bool (*keeps_quorum)(void *user, const hv_node_id *without, size_t count);
 	/* A VM that runs here and is not the cluster's; NULL: none. Borrowed. */
 	const char *(*foreign_vm)(void *user, const struct cluster *c);
-	uint64_t (*detect_us)(void *user); /* until corosync notices a loss */
+	uint64_t (*detect_us)(void *user);	    /* until corosync notices a loss */
+	bool (*view)(void *user, struct view *ret); /* false: there is none now */
 };
 struct roll_step *roll_step_new(qb_loop_t *loop, hv_node_id self, const char *boot_id,
 				struct forecaster *forecaster, const struct roll_step_ops *ops,

@@ -5,10 +5,10 @@
 #include "cli/query.h"
 #include "cli/what_if.h"
 #include "proto/message.h"
+#include "proto/move_obstacles.h"
 
 #include <string.h>
 
-#define CHECKS_MS 20000 /* for all VMs of a forecast */
 #define UNCHECKED_DISKS "its local files were not checked"
 
 static void merge(Hv__MoveTarget *to, Hv__MoveTarget *from)
@@ -19,7 +19,8 @@ static void merge(Hv__MoveTarget *to, Hv__MoveTarget *from)
 	from->n_obstacles = 0;
 }
 
-static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan, bool quiet)
+static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan,
+				     Hv__MoveObstacles *obstacles, bool quiet)
 {
 	_cleanup_replies_ struct host_replies replies = {0};
 	Hv__MoveCheckQuery check = HV__MOVE_CHECK_QUERY__INIT;
@@ -50,18 +51,22 @@ static enum hv_rc add_host_obstacles(struct cli *cli, Hv__MovePlan *plan, bool q
 		return rc;
 	answer = replies.at[0].body;
 	plan->disk_bytes = answer ? answer->disk_bytes : 0;
-	if (replies.at[0].rc == HV_OBSTACLE)
+	if (replies.at[0].rc == HV_OBSTACLE) {
 		message_set(&plan->refusal, replies.at[0].text);
+		move_obstacles_add(obstacles, plan->vm, "", plan->refusal);
+	}
 	for (size_t i = 0; i < count; i++) {
 		if (answer && i < answer->n_targets)
 			merge(asked[i], answer->targets[i]);
 		else
 			message_set(&asked[i]->unchecked, replies.at[0].text);
+		move_obstacles_add_target(obstacles, plan->vm, asked[i]);
 	}
 	return HV_OK;
 }
 
-static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, Hv__ControlResponse **ret)
+static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, Hv__MoveObstacles *obstacles,
+			   Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	enum hv_rc rc;
@@ -69,7 +74,7 @@ static enum hv_rc ask_plan(struct cli *cli, Hv__MovePlanRequest *body, Hv__Contr
 	request.body_case = HV__CONTROL_REQUEST__BODY_MOVE_PLAN;
 	request.move_plan = body;
 	rc = cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_MOVE_PLAN, ret);
-	return rc == HV_OK ? add_host_obstacles(cli, (*ret)->move_plan, false) : rc;
+	return rc == HV_OK ? add_host_obstacles(cli, (*ret)->move_plan, obstacles, false) : rc;
 }
 
 static const Hv__WhatIfVm *outcome_of(const Hv__WhatIfResponse *forecast, const char *vm)
@@ -194,7 +199,7 @@ static void show_plans(struct cli *cli, const Hv__ControlResponse *response,
 
 /* Without a forecast, as on a host without quorum, the obstacles are still worth showing. */
 static void forecast_migration(struct cli *cli, const Hv__MovePlanRequest *asked,
-			       Hv__MovePlan *plan)
+			       Hv__MoveObstacles *obstacles, Hv__MovePlan *plan)
 {
 	_cleanup_response_ Hv__ControlResponse *forecast = NULL;
 	Hv__VmMigrate migrate = HV__VM_MIGRATE__INIT;
@@ -212,7 +217,7 @@ static void forecast_migration(struct cli *cli, const Hv__MovePlanRequest *asked
 	migrate.save = asked->save;
 	command.body_case = HV__COMMAND__BODY_VM_MIGRATE;
 	command.vm_migrate = &migrate;
-	if (what_if_ask_command(cli, &command, true, &forecast) == HV_OK)
+	if (what_if_ask_command(cli, &command, obstacles, true, &forecast) == HV_OK)
 		take_forecast(plan, forecast->what_if);
 	else
 		take_target(plan, "");
@@ -220,6 +225,7 @@ static void forecast_migration(struct cli *cli, const Hv__MovePlanRequest *asked
 
 enum hv_rc migrate_dry_run(struct cli *cli, const char *node)
 {
+	_cleanup_message_ Hv__MoveObstacles *obstacles = MESSAGE_NEW(move_obstacles);
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
 	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
@@ -228,10 +234,10 @@ enum hv_rc migrate_dry_run(struct cli *cli, const char *node)
 	request.node = (char *)(node ? node : "");
 	request.save = cli->options.save;
 	if (rc == HV_OK)
-		rc = ask_plan(cli, &request, &r);
+		rc = ask_plan(cli, &request, obstacles, &r);
 	if (rc != HV_OK)
 		return rc;
-	forecast_migration(cli, &request, r->move_plan);
+	forecast_migration(cli, &request, obstacles, r->move_plan);
 	if (cli->options.json)
 		json_show(cli, r, json_of(&r->move_plan->base), false);
 	else
@@ -251,11 +257,10 @@ static int drain_order(const void *a, const void *b)
 enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 {
 	_cleanup_message_ Hv__DrainPlan *drain = MESSAGE_NEW(drain_plan);
+	_cleanup_message_ Hv__MoveObstacles *obstacles = MESSAGE_NEW(move_obstacles);
 	_cleanup_response_ Hv__ControlResponse *list = NULL, *forecast = NULL;
 	enum hv_rc rc = cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_VM_LIST, &list);
 
-	if (rc == HV_OK)
-		rc = what_if_ask_command(cli, command, false, &forecast);
 	if (rc != HV_OK)
 		return rc;
 	if (list->vm_list->n_vms)
@@ -266,12 +271,17 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 		Hv__MovePlanRequest request = HV__MOVE_PLAN_REQUEST__INIT;
 
 		request.vm = list->vm_list->vms[i]->name;
-		rc = ask_plan(cli, &request, &r);
+		rc = ask_plan(cli, &request, obstacles, &r);
 		if (rc != HV_OK)
 			return rc;
-		take_forecast(r->move_plan, forecast->what_if);
-		drain->possible = drain->possible && r->move_plan->possible;
 		MESSAGE_APPEND(drain, vms, steal_ptr(r->move_plan));
+	}
+	rc = what_if_ask_command(cli, command, obstacles, false, &forecast);
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < drain->n_vms; i++) {
+		take_forecast(drain->vms[i], forecast->what_if);
+		drain->possible = drain->possible && drain->vms[i]->possible;
 	}
 	if (cli->options.json)
 		json_show(cli, list, json_of(&drain->base), false);
@@ -282,28 +292,9 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 
 /* ---- what-if */
 
-/* The forecast's target, else a free one, as a drain tries the next host. NULL: see *ret_why. */
-static const Hv__MoveTarget *usable_target(Hv__MovePlan *plan, const char *to, const char **ret_why)
-{
-	const Hv__MoveTarget *usable = NULL;
-
-	*ret_why = plan->refusal;
-	for (size_t i = 0; !*plan->refusal && i < plan->n_targets; i++) {
-		Hv__MoveTarget *t = plan->targets[i];
-		bool chosen = strcmp(t->node, to) == 0;
-
-		if (chosen)
-			drop_cluster_obstacles(t);
-		if (!t->n_obstacles && (chosen || !usable))
-			usable = t;
-		else if (chosen)
-			*ret_why = t->obstacles[0]->text;
-	}
-	return usable;
-}
-
 /* False for a viewer, and for a VM that is busy: a drain waits for that. */
-static bool ask_quietly(struct cli *cli, char *vm, Hv__ControlResponse **ret)
+static bool ask_quietly(struct cli *cli, char *vm, Hv__MoveObstacles *obstacles,
+			Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__MovePlanRequest body = HV__MOVE_PLAN_REQUEST__INIT;
@@ -312,35 +303,11 @@ static bool ask_quietly(struct cli *cli, char *vm, Hv__ControlResponse **ret)
 	request.version = HV_IPC_VERSION;
 	request.body_case = HV__CONTROL_REQUEST__BODY_MOVE_PLAN;
 	request.move_plan = &body;
-	return client_ask(&cli->client, cli->service, &request, CHECKS_MS, ret) ==
+	return client_ask(&cli->client, cli->service, &request, MOVE_CHECKS_MS, ret) ==
 		   CLIENT_ANSWERED &&
 	       (*ret)->body_case == HV__CONTROL_RESPONSE__BODY_MOVE_PLAN &&
 	       !*(*ret)->move_plan->refusal &&
-	       add_host_obstacles(cli, (*ret)->move_plan, true) == HV_OK;
-}
-
-/* False: the VM cannot leave. */
-static bool check_disks(struct cli *cli, Hv__WhatIfVm *vm, uint64_t end_ms)
-{
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	const Hv__MoveTarget *target;
-	const char *why;
-
-	if (mono_ms() > end_ms || !ask_quietly(cli, vm->name, &r)) {
-		message_set(&vm->reason, UNCHECKED_DISKS);
-		return true;
-	}
-	target = usable_target(r->move_plan, vm->to, &why);
-	message_set(&vm->to, target ? target->node : "");
-	if (!target) {
-		message_set(&vm->change, "stuck");
-		message_set(&vm->reason, why);
-	} else if (*target->unchecked) {
-		message_set(&vm->reason, UNCHECKED_DISKS);
-	}
-	if (target && !vm->to_copy)
-		vm->disk_bytes = r->move_plan->disk_bytes;
-	return target;
+	       add_host_obstacles(cli, (*ret)->move_plan, obstacles, true) == HV_OK;
 }
 
 /* Disks share the source's link, so each VM also waits for the disks of those before it. */
@@ -363,16 +330,47 @@ static void add_disk_times(Hv__WhatIfResponse *f)
 	f->duration_ms += all * 1000 / f->disk_bytes_per_s;
 }
 
-void move_plan_check_disks(struct cli *cli, Hv__WhatIfResponse *forecast)
+static const Hv__MovePlan *plan_of(const Hv__DrainPlan *plans, const char *vm)
 {
-	uint64_t end_ms = mono_ms() + CHECKS_MS;
+	for (size_t i = 0; i < plans->n_vms; i++)
+		if (strcmp(plans->vms[i]->vm, vm) == 0)
+			return plans->vms[i];
+	return NULL;
+}
 
+void move_plan_survey(struct cli *cli, const Hv__WhatIfResponse *forecast, uint64_t end_ms,
+		      Hv__DrainPlan *plans, Hv__MoveObstacles *obstacles)
+{
+	for (size_t i = 0; i < forecast->n_vms && mono_ms() <= end_ms; i++) {
+		_cleanup_response_ Hv__ControlResponse *r = NULL;
+		const Hv__WhatIfVm *vm = forecast->vms[i];
+
+		if (vm->with_disks && !plan_of(plans, vm->name) &&
+		    ask_quietly(cli, vm->name, obstacles, &r))
+			MESSAGE_APPEND(plans, vms, steal_ptr(r->move_plan));
+	}
+}
+
+static bool is_checked(const Hv__MovePlan *plan, const char *node)
+{
+	for (size_t i = 0; plan && i < plan->n_targets; i++)
+		if (strcmp(plan->targets[i]->node, node) == 0)
+			return !*plan->targets[i]->unchecked;
+	return false;
+}
+
+void move_plan_count_disks(const Hv__DrainPlan *plans, Hv__WhatIfResponse *forecast)
+{
 	for (size_t i = 0; i < forecast->n_vms; i++) {
 		Hv__WhatIfVm *vm = forecast->vms[i];
-		bool stuck = vm->with_disks && !check_disks(cli, vm, end_ms);
+		const Hv__MovePlan *plan = plan_of(plans, vm->name);
 
-		forecast->vms_stuck += stuck;
-		if (forecast->vms_disks_uncounted && !vm->to_copy && (stuck || vm->disk_bytes))
+		if (!vm->with_disks)
+			continue;
+		if (!is_checked(plan, vm->to))
+			message_set(&vm->reason, UNCHECKED_DISKS);
+		vm->disk_bytes = plan && !vm->to_copy ? plan->disk_bytes : 0;
+		if (forecast->vms_disks_uncounted && vm->disk_bytes)
 			forecast->vms_disks_uncounted--;
 	}
 	if (forecast->disk_bytes_per_s)

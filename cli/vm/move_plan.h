@@ -9,7 +9,10 @@
 enum hv_rc migrate_dry_run(struct cli *cli, const char *node);
 /* `command`: the drain, which is not sent. */
 enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command);
-/* Corrects a drain's migrations with local disks by what the hosts say of the files. */
-void move_plan_check_disks(struct cli *cli, Hv__WhatIfResponse *forecast);
+/* Asks the hosts about those migrations with local disks that `plans` lacks, until `end_ms` of mono_ms(). */
+void move_plan_survey(struct cli *cli, const Hv__WhatIfResponse *forecast, uint64_t end_ms,
+		      Hv__DrainPlan *plans, Hv__MoveObstacles *obstacles);
+/* Adds the time for copying those disks. */
+void move_plan_count_disks(const Hv__DrainPlan *plans, Hv__WhatIfResponse *forecast);
 
 #endif

@@ -137,9 +137,11 @@ Hv__ForecastAnswer *forecast_answer(const Hv__ForecastJob *job)
 		break;
 	case HV__FORECAST_QUESTION__BODY_ROLL:
 		if (q->roll->drill)
-			a->rc = drill_forecast(state, q->roll->detect_us, &a->text, &a->drill);
+			a->rc = drill_forecast(state, q->roll->obstacles, q->roll->detect_us,
+					       &a->text, &a->drill);
 		else
-			a->rc = roll_forecast(state, q->roll->node, q->roll->restart_vms, &a->text);
+			a->rc = roll_forecast(state, q->roll->obstacles, q->roll->node,
+					      q->roll->restart_vms, &a->text);
 		break;
 	case HV__FORECAST_QUESTION__BODY__NOT_SET:
 	case _HV__FORECAST_QUESTION__BODY__CASE_IS_INT_SIZE:

@@ -162,6 +162,7 @@ enum hv_rc what_if_request_new(const struct view *v, Hv__WhatIfRequest *req, Hv_
 	q->proposer = v->self;
 	q->now_us = v->now_us;
 	q->tries_unfit = req->tries_unfit;
+	q->obstacles = req->obstacles ? message_copy(&req->obstacles->base) : NULL;
 	rc = take_question(v, req, q, r);
 	if (rc == HV_OK)
 		*ret = q;
@@ -302,6 +303,7 @@ Hv__ControlResponse *what_if_request_run(const Hv__ForecastWhatIf *q, const stru
 					      .n_lose = q->n_lose,
 					      .keeps_quorum = q->keeps_quorum,
 					      .tries_unfit = q->tries_unfit,
+					      .obstacles = q->obstacles,
 					      .loses_quorum = !q->keeps_quorum,
 					      .detect_us = q->detect_us,
 					      .now_us = q->now_us,

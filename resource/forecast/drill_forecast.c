@@ -26,9 +26,10 @@ static bool has_room(const struct cluster *drained)
 	return placed == count;
 }
 
-static enum hv_rc judge_drain(const struct image *state, const char *node, char **ret_text)
+static enum hv_rc judge_drain(const struct image *state, const Hv__MoveObstacles *obstacles,
+			      const char *node, char **ret_text)
 {
-	struct what_if *w = roll_forecast_drain(state, node);
+	struct what_if *w = roll_forecast_drain(state, obstacles, node);
 	char *text = steal_ptr(w->refusal);
 	size_t live = 0;
 
@@ -85,8 +86,8 @@ static enum hv_rc judge_loss(const struct image *state, const struct cluster *c,
 	return text ? HV_HELD : HV_OK;
 }
 
-enum hv_rc drill_forecast(const struct image *state, uint64_t detect_us, char **ret_text,
-			  Hv__DrillForecast **ret)
+enum hv_rc drill_forecast(const struct image *state, const Hv__MoveObstacles *obstacles,
+			  uint64_t detect_us, char **ret_text, Hv__DrillForecast **ret)
 {
 	struct what_if *now = what_if_ask(state, &(struct what_if_question){0});
 	const struct roll *r = cluster_roll(now->after);
@@ -96,7 +97,7 @@ enum hv_rc drill_forecast(const struct image *state, uint64_t detect_us, char **
 		*ret = MESSAGE_NEW(drill_forecast);
 		rc = judge_loss(state, now->after, detect_us, ret_text, *ret);
 	} else {
-		rc = judge_drain(state, r->hosts[0].name, ret_text);
+		rc = judge_drain(state, obstacles, r->hosts[0].name, ret_text);
 	}
 	what_if_free(now);
 	return rc;

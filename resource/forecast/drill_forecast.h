@@ -3,6 +3,7 @@
 #ifndef HV_RESOURCE_FORECAST_DRILL_FORECAST_H
 #define HV_RESOURCE_FORECAST_DRILL_FORECAST_H
 
+#include "proto/control.pb-c.h"
 #include "resource/brain.h"
 
 /*
@@ -10,7 +11,7 @@
  * Before the strike: no VM stays down after the host's loss; then *ret gets the times. The
  * caller has checked the votes, and frees both results.
  */
-enum hv_rc drill_forecast(const struct image *state, uint64_t detect_us, char **ret_text,
-			  Hv__DrillForecast **ret);
+enum hv_rc drill_forecast(const struct image *state, const Hv__MoveObstacles *obstacles,
+			  uint64_t detect_us, char **ret_text, Hv__DrillForecast **ret);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/forecast/rehearsal.h"
 
+#include "base/text.h"
+#include "proto/move_obstacles.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/placement/readiness.h"
@@ -164,11 +166,27 @@ static bool migration_fails(const struct cluster *c, const struct operation *op)
 					     !node_reachable(cluster_node(c, op->target)));
 }
 
+/* Malloc'ed, and fit for an event; NULL: none. */
+static char *obstacle_of(const struct rehearsal *r, const struct operation *op)
+{
+	const char *known = op->kind == OP_VM_MIGRATE
+				? move_obstacles_find(r->obstacles, cluster_vm(r->c, op->vm)->name,
+						      node_name(r->c, op->target))
+				: NULL;
+	char *text = NULL;
+
+	text_set_optional(&text, known ? known : "");
+	if (text)
+		hv_text_flatten(text);
+	return text;
+}
+
 static void answer(struct rehearsal *r, const struct job *job)
 {
 	const struct operation *op = cluster_op(r->c, job->op);
 	Hv__OpResult res = HV__OP_RESULT__INIT;
 	Hv__Event ev = HV__EVENT__INIT;
+	_cleanup_free_ char *obstacle = NULL;
 	char started[HV_UUID_LEN + 1];
 
 	if (!is_answered(r->c, op))
@@ -179,13 +197,15 @@ static void answer(struct rehearsal *r, const struct job *job)
 	res.node = ev.proposer = op->node;
 	res.began_us = job->began_us;
 	res.ended_us = r->now_us;
+	obstacle = obstacle_of(r, op);
 	if (op->kind == OP_VM_MIGRATE && !(op->flags & OP_F_PAUSED) && set_find(&r->busy, op->vm)) {
 		res.rc = HV_HELD;
 		res.text = (char *)"at the latest try the guest changed its memory too fast for "
 				   "its max_pause_ms";
 		res.observed = HV__OBSERVED__OBSERVED_RUNNING;
-	} else if (migration_fails(r->c, op)) {
-		res.rc = HV_FAILED;
+	} else if (obstacle || migration_fails(r->c, op)) {
+		res.rc = obstacle ? HV_OBSTACLE : HV_FAILED;
+		res.text = obstacle ? obstacle : res.text;
 		res.observed = op->flags & OP_F_PAUSED ? HV__OBSERVED__OBSERVED_PAUSED
 						       : HV__OBSERVED__OBSERVED_RUNNING;
 	} else if (op->vm) {

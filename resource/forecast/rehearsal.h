@@ -10,6 +10,7 @@
 #ifndef HV_RESOURCE_FORECAST_REHEARSAL_H
 #define HV_RESOURCE_FORECAST_REHEARSAL_H
 
+#include "proto/control.pb-c.h"
 #include "resource/brain.h"
 #include "resource/forecast/pace.h"
 
@@ -20,6 +21,7 @@ struct rehearsal {
 	struct action_list out; /* of the latest step */
 	struct set jobs;	/* operations that are still to be answered, by time */
 	struct set busy; /* uuids of too busy guests: a command makes the brain forget that */
+	const Hv__MoveObstacles *obstacles; /* these migrations fail; may be NULL */
 	/* Called before each answer; may be NULL. */
 	void (*on_done)(void *arg, const struct operation *op);
 	void *arg;

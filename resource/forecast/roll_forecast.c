@@ -33,16 +33,19 @@ static const Hv__Event *order_of(struct order *o, Hv__Command__BodyCase body, co
 	return &o->ev;
 }
 
-struct what_if *roll_forecast_drain(const struct image *state, const char *node)
+struct what_if *roll_forecast_drain(const struct image *state, const Hv__MoveObstacles *obstacles,
+				    const char *node)
 {
 	struct order o;
 	const Hv__Event *const events[] = {order_of(&o, HV__COMMAND__BODY_NODE_DRAIN, node)};
 
-	return what_if_ask(state, &(struct what_if_question){.events = events, .n_events = 1});
+	return what_if_ask(state, &(struct what_if_question){
+				      .events = events, .n_events = 1, .obstacles = obstacles});
 }
 
 /* The whole turn of a host on which the drain has left the tied VMs. */
-static struct what_if *ask_return(const struct image *state, const struct node *n)
+static struct what_if *ask_return(const struct image *state, const Hv__MoveObstacles *obstacles,
+				  const struct node *n)
 {
 	size_t tied = n->owned.count, count = 2 * tied + 2;
 	_cleanup_free_ struct order *orders = hv_xcalloc(count, sizeof(*orders));
@@ -56,7 +59,8 @@ static struct what_if *ask_return(const struct image *state, const struct node *
 		events[i + 1] = order_of(&orders[i + 1], HV__COMMAND__BODY_VM_STOP, vm->name);
 		events[k] = order_of(&orders[k], HV__COMMAND__BODY_VM_START, vm->name);
 	}
-	return what_if_ask(state, &(struct what_if_question){.events = events, .n_events = count});
+	return what_if_ask(state, &(struct what_if_question){
+				      .events = events, .n_events = count, .obstacles = obstacles});
 }
 
 static const char *why_of(const struct what_if_vm *vm)
@@ -128,9 +132,10 @@ static char *why_not_resumed(const struct image *state, const struct node *n)
 }
 
 /* The first answer has judged the VMs that the drain restarts; others here need a tied VM. */
-static char *why_no_return(const struct image *state, const struct node *n, bool restart_vms)
+static char *why_no_return(const struct image *state, const Hv__MoveObstacles *obstacles,
+			   const struct node *n, bool restart_vms)
 {
-	struct what_if *w = ask_return(state, n);
+	struct what_if *w = ask_return(state, obstacles, n);
 	char *text = steal_ptr(w->refusal);
 
 	for (size_t i = 0; i < w->n_vms && !text; i++) {
@@ -146,15 +151,15 @@ static char *why_no_return(const struct image *state, const struct node *n, bool
 	return text;
 }
 
-static enum hv_rc judge_tied(const struct image *state, const struct node *n, bool restart_vms,
-			     char **text)
+static enum hv_rc judge_tied(const struct image *state, const Hv__MoveObstacles *obstacles,
+			     const struct node *n, bool restart_vms, char **text)
 {
 	_cleanup_free_ char *moves = steal_ptr(*text);
 	const struct vm *first = n->owned.items[0];
 
 	*text = why_not_resumed(state, n);
 	if (!*text)
-		*text = why_no_return(state, n, restart_vms);
+		*text = why_no_return(state, obstacles, n, restart_vms);
 	if (*text)
 		return HV_HELD;
 	if (n->owned.count > 1)
@@ -165,10 +170,10 @@ static enum hv_rc judge_tied(const struct image *state, const struct node *n, bo
 	return HV_OK;
 }
 
-enum hv_rc roll_forecast(const struct image *state, const char *node, bool restart_vms,
-			 char **ret_text)
+enum hv_rc roll_forecast(const struct image *state, const Hv__MoveObstacles *obstacles,
+			 const char *node, bool restart_vms, char **ret_text)
 {
-	struct what_if *w = roll_forecast_drain(state, node);
+	struct what_if *w = roll_forecast_drain(state, obstacles, node);
 	const struct node *n = cluster_node_by_name(w->after, node);
 	enum hv_rc rc = w->rc;
 
@@ -177,7 +182,7 @@ enum hv_rc roll_forecast(const struct image *state, const char *node, bool resta
 	else
 		*ret_text = steal_ptr(w->refusal);
 	if (rc == HV_OK && cluster_roll(w->after)->stop_tied && n->owned.count)
-		rc = judge_tied(state, n, restart_vms, ret_text);
+		rc = judge_tied(state, obstacles, n, restart_vms, ret_text);
 	what_if_free(w);
 	return rc;
 }

@@ -295,6 +295,7 @@ struct what_if *what_if_ask(const struct image *state, const struct what_if_ques
 	bool at_once;
 
 	rehearsal_begin(&in.r, state, q->now_us);
+	in.r.obstacles = q->obstacles;
 	at_once = happens_at_once(in.r.c, q);
 	if (!at_once)
 		rehearsal_finish(&in.r);

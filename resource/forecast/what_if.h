@@ -9,6 +9,7 @@
 #ifndef HV_RESOURCE_FORECAST_WHAT_IF_H
 #define HV_RESOURCE_FORECAST_WHAT_IF_H
 
+#include "proto/control.pb-c.h"
 #include "resource/brain.h"
 
 /* The parts that are given happen in this order, each when the former has settled. */
@@ -24,8 +25,9 @@ struct what_if_question {
 	bool proven; /* ask about places alone: armed, with quorum, and the lost hosts proven off */
 	bool
 	    tries_unfit; /* as a last resort, like the cluster: the caller asks such a host afresh */
-	uint64_t detect_us; /* until corosync notices a loss */
-	uint64_t now_us;    /* the cluster's time; 0: that of the state's latest event */
+	const Hv__MoveObstacles *obstacles; /* that only hosts can see; may be NULL */
+	uint64_t detect_us;		    /* until corosync notices a loss */
+	uint64_t now_us; /* the cluster's time; 0: that of the state's latest event */
 };
 
 enum what_if_change {

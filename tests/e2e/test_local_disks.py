@@ -100,6 +100,9 @@ def test_what_cannot_move_is_refused_and_nothing_changes(lab, cluster):
     forecast = cluster.json("what-if", "drain", "host2")
     assert forecast["vms_stuck"] == 1 and "has a backing file" in forecast["vms"][0]["reason"]
     assert db.check() == "host2"
+    lab.exec("host2", "sh", "-ec", "mkdir -p /etc/hvcluster; cd /etc/hvcluster; echo '#!/bin/sh' >update; chmod 755 update")
+    dry = cluster.run("roll", "host2", "--dry-run", check=False)
+    assert dry.returncode and "has a backing file" in " ".join((dry.stdout + dry.stderr).split()), dry
 
     (lab.shared / "both").mkdir()
     cluster.run("storage", "add", "both", "/srv/vms/both", "--local")

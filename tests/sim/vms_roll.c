@@ -168,8 +168,8 @@ static bool check(struct sim *s, struct host *h, enum hv_rc *ret)
 	if (*ret != HV_OK)
 		return true;
 	state = brain_encode(c);
-	*ret =
-	    roll_forecast(state, cluster_node(c, h->id)->name, cluster_roll(c)->restart_vms, &text);
+	*ret = roll_forecast(state, NULL, cluster_node(c, h->id)->name,
+			     cluster_roll(c)->restart_vms, &text);
 	image_unref(state);
 	sim_trace(s, "node %u: forecast for the roll: %s", h->id, text);
 	return true;

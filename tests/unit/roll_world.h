@@ -79,7 +79,7 @@ static inline void checks(struct world *w)
 		struct image *state = brain_encode(w->c);
 		_cleanup_free_ char *text = NULL;
 		enum hv_rc rc =
-		    roll_forecast(state, node(w, o->node)->name, roll(w)->restart_vms, &text);
+		    roll_forecast(state, NULL, node(w, o->node)->name, roll(w)->restart_vms, &text);
 
 		image_unref(state);
 		host_says(w, OP_ROLL_CHECK, rc, text, false);

@@ -58,7 +58,7 @@ static void host_checks(void)
 		struct image *state = brain_encode(w->c);
 		_cleanup_message_ Hv__DrillForecast *times = NULL;
 		_cleanup_free_ char *text = NULL;
-		enum hv_rc rc = drill_forecast(state, HV_US_PER_S, &text, &times);
+		enum hv_rc rc = drill_forecast(state, NULL, HV_US_PER_S, &text, &times);
 
 		image_unref(state);
 		cr_assert(!times || (times->lost_us < times->proven_us &&
