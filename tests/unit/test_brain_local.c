@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* VMs on local storage: where they may go, and which copy of their disks counts. */
 #include "proto/message.h"
+#include "proto/move_obstacles.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/roll_tied.h"
+#include "resource/forecast/roll_forecast.h"
+#include "resource/forecast/what_if.h"
 #include "resource/placement/fitness.h"
 #include "tests/unit/local_world.h"
 
@@ -357,4 +360,23 @@ Test(local, a_stopped_vm_stays_at_level_16)
 	setup_in(world_of_level(3, 16));
 	migrate_stopped("db");
 	assert_refused("nothing to migrate");
+}
+
+Test(local, a_forecast_tries_the_next_host_after_an_obstacle_and_holds_a_roll_after_the_last)
+{
+	_cleanup_message_ Hv__MoveObstacles *obstacles = MESSAGE_NEW(move_obstacles);
+	struct image *state = brain_encode(w->c);
+	_cleanup_free_ char *text = NULL;
+	struct what_if *drain;
+
+	move_obstacles_add(obstacles, "db", "host2", "no room");
+	drain = roll_forecast_drain(state, obstacles, "host1");
+	cr_assert(drain->n_vms == 1 && drain->vms->change == WHAT_IF_MIGRATED &&
+		  drain->vms->to == 3);
+	what_if_free(drain);
+
+	move_obstacles_add(obstacles, "db", "", "a backing file");
+	cr_assert_eq(roll_forecast(state, obstacles, "host1", false, &text), HV_HELD, "%s", text);
+	cr_assert(strstr(text, "--stop-tied-vms") && strstr(text, "a backing file"), "%s", text);
+	image_unref(state);
 }
