@@ -2,6 +2,7 @@
 #include "cli/cli.h"
 #include "cli/file.h"
 #include "cli/format.h"
+#include "proto/redact.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -62,21 +63,11 @@ static bool is_key(const char *key, size_t len)
 	return true;
 }
 
-/*
- * Does the name look like a fence agent's secret: password, passwd, snmp_priv_passwd, api_token
- * ...? "password_script" is a path.
- */
 static bool names_secret(const char *given)
 {
-	static const char *const marks[] = {"passw",	 "passphrase", "secret", "token",
-					    "community", "priv_key",   "hmac"};
 	_cleanup_free_ char *key = hv_xstrndup(given, strcspn(given, "="));
 
-	for (size_t i = 0; i < ARRAY_SIZE(marks); i++) {
-		if (strstr(key, marks[i]) && !strstr(key, "script"))
-			return true;
-	}
-	return false;
+	return name_suggests_secret(key);
 }
 
 static enum hv_rc add_option(struct cli *cli, struct device *d, const char *given)

@@ -14,6 +14,7 @@
 #include "proto/image.h"
 #include "proto/log.pb-c.h"
 #include "proto/rc.h"
+#include "proto/redact.h"
 
 /* The start of a stretch with its whole state, or an entry. Borrowed. */
 struct history_item {
@@ -31,20 +32,9 @@ typedef bool (*history_fn)(void *user, const struct history_item *item);
  */
 enum hv_rc history_read(const char *path, history_fn fn, void *user, char **ret_why);
 
-/* Values that must not leave the cluster; each once, none shorter than SECRET_LEAST. */
-#define SECRET_LEAST 3
-struct secrets {
-	char **values;
-	size_t count, cap;
-};
-void secrets_add(struct secrets *s, const char *value);
-void secrets_done(struct secrets *s); /* overwrites them */
-/* The first secret that is in `data`, or NULL. */
-const char *secrets_in(const struct secrets *s, const uint8_t *data, size_t len);
-
 /*
- * Copies the history at `from` into one file `to` (0600), without secrets: the values of fence
- * devices' secrets and passwords in domain XML become empty, and are added to `secrets`.
+ * Copies the history at `from` into one file `to` (0600), without secrets: they are
+ * redacted (proto/redact.h), and added to `secrets`.
  * *ret_entries: the number of entries.
  */
 enum hv_rc history_export(const char *from, const char *to, struct secrets *secrets,

@@ -63,6 +63,9 @@ const char *brain_check(const struct cluster *c);
 /* The same without the digest, which costs as much as all the rest. */
 const char *brain_check_quick(const struct cluster *c);
 
+/* Empties the secrets of a state that was just decoded, and adds them to `found`. Contents keep theirs. */
+struct secrets;
+void brain_redact(struct cluster *c, struct secrets *found);
 /* Canonical text of the state for golden files and traces (no secrets). Caller frees. */
 char *brain_dump(const struct cluster *c);
 

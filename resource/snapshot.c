@@ -73,6 +73,25 @@ struct image *brain_encode(const struct cluster *c)
 	return image;
 }
 
+void brain_redact(struct cluster *c, struct secrets *found)
+{
+	record_redact(&record_cluster, c, found);
+	for (size_t i = 0; i < c->n_nodes; i++)
+		record_redact(&record_node, c->nodes[i], found);
+	for (size_t i = 0; i < c->vms.count; i++)
+		record_redact(&record_vm, c->vms.items[i], found);
+	for (size_t i = 0; i < c->ops.count; i++)
+		record_redact(&record_operation, c->ops.items[i], found);
+	for (size_t i = 0; i < c->n_failovers; i++)
+		record_redact(&record_failover, c->failovers[i], found);
+	for (size_t i = 0; i < c->n_rules; i++)
+		record_redact(&record_rule, c->rules[i], found);
+	for (size_t i = 0; i < c->alert_queue.count; i++)
+		record_redact(&record_alert, c->alert_queue.items[i], found);
+	for (size_t i = 0; i < c->storages.count; i++)
+		record_redact(&record_storage, c->storages.items[i], found);
+}
+
 /* ---- decode: one item. Each returns NULL, or why not. */
 
 static const char *get_node(struct cluster *c, struct record_reader *r, struct record_bytes in)

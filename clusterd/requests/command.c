@@ -22,6 +22,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "proto/message.h"
+#include "proto/redact.h"
 #include "resource/controller/replica/query.h"
 #include "resource/controller/roll.h"
 #include "resource/state/command_list.h"
@@ -320,19 +321,6 @@ static enum hv_rc prepare_vm_set(const struct cluster *c, const Hv__VmSet *set,
 
 /* ---- fencing */
 
-static bool is_secret(const char *key)
-{
-	static const char *const marks[] = {"passw",	 "passphrase", "secret", "token",
-					    "community", "priv_key",   "hmac"};
-
-	for (size_t i = 0; i < ARRAY_SIZE(marks); i++) {
-		/* passwd_script names a file and is no secret itself */
-		if (strstr(key, marks[i]) && !strstr(key, "script"))
-			return true;
-	}
-	return false;
-}
-
 /* A password that the client sent as an ordinary option is kept with the secrets. */
 static void set_secrets_apart(Hv__FenceAdd *add)
 {
@@ -341,7 +329,7 @@ static void set_secrets_apart(Hv__FenceAdd *add)
 	for (size_t i = 0; i < add->n_options; i++) {
 		Hv__KeyValue *kv = add->options[i];
 
-		if (!is_secret(kv->key) || (add->change && !*kv->value)) {
+		if (!name_suggests_secret(kv->key) || (add->change && !*kv->value)) {
 			add->options[kept++] = kv;
 			continue;
 		}

@@ -6,6 +6,7 @@
 #include "clusterd/requests/control_priv.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
+#include "proto/redact.h"
 #include "resource/controller/calendar.h"
 
 #include <string.h>
@@ -51,6 +52,8 @@ void control_respond(struct control *ctl, uint64_t client, const struct view *v,
 
 		r->node = n ? hv_xstrdup(n->name) : (char *)protobuf_c_empty_string;
 	}
+	if (v && (v->role == VIEWER || v->role == OPERATOR))
+		redact_message(&r->base, &(struct redaction){0});
 	len = hv__control_response__get_packed_size(r);
 	hv_assert(len <= HV_IPC_MAX - 64);
 	data = hv_xcalloc(1, len);

@@ -36,7 +36,7 @@ static const struct field backup_target_fields[] = {
 	NAME(2, location),
 	SECRET(3, password),
 	NAME(4, region),
-	NAME(5, key_id),
+	SIZED(5, key_id, TEXT, .flags = FIELD_FILLED | FIELD_PUBLIC),
 	SECRET(6, secret_key),
 	NUMBER(7, bytes_per_s),
 	NAME(8, cluster),

@@ -148,30 +148,6 @@ void cluster_free(struct cluster *c)
 	free(c);
 }
 
-void cluster_forget_secrets(struct cluster *c)
-{
-	for (size_t i = 0; i < c->n_nodes; i++) {
-		struct node *n = c->nodes[i];
-
-		for (size_t k = 0; k < n->n_devices; k++)
-			for (size_t s = 0; s < n->devices[k]->n_secrets; s++)
-				explicit_bzero(n->devices[k]->secrets[s].value,
-					       strlen(n->devices[k]->secrets[s].value));
-	}
-	for (size_t i = 0; i < c->backups.n_targets; i++) {
-		struct backup_target *t = &c->backups.targets[i];
-
-		explicit_bzero(t->password, strlen(t->password));
-		explicit_bzero(t->secret_key, strlen(t->secret_key));
-	}
-	for (size_t i = 0; i < c->storages.count; i++) {
-		struct storage *s = c->storages.items[i];
-
-		if (s->key)
-			explicit_bzero(s->key, strlen(s->key));
-	}
-}
-
 void node_forget(struct cluster *c, struct node *n)
 {
 	rules_forget_node(c, n);

@@ -158,8 +158,6 @@ struct cluster;
  * brain_step() */
 struct cluster *cluster_new(void);
 void cluster_free(struct cluster *c);
-/* The secrets of fence devices and backup targets become empty. */
-void cluster_forget_secrets(struct cluster *c);
 
 uint64_t cluster_index(const struct cluster *c); /* of the last entry applied */
 uint64_t cluster_now_us(const struct cluster *c);

@@ -9,11 +9,11 @@
 
 #define OF struct option
 static const struct field option_fields[] = {
-	NAME(1, key),
+	SIZED(1, key, TEXT, .flags = FIELD_FILLED | FIELD_PUBLIC),
 	NAME(2, value),
 };
 static const struct field secret_fields[] = {
-	NAME(1, key),
+	SIZED(1, key, TEXT, .flags = FIELD_FILLED | FIELD_PUBLIC),
 	SIZED(2, value, TEXT, .flags = FIELD_FILLED | FIELD_SECRET),
 };
 TABLE(option, "an option is damaged");

@@ -40,10 +40,14 @@ enum field_items {
 
 enum {
 	FIELD_SENTENCE = 1,  /* for people: not compared, not dumped */
-	FIELD_SECRET = 2,    /* not dumped */
+	FIELD_SECRET = 2,    /* not dumped, and emptied by record_redact() */
 	FIELD_HASHED = 4,    /* its items are hashed by digest.c, which keeps their hashes */
 	FIELD_FILLED = 8,    /* a text that is never NULL */
 	FIELD_OPTIONAL = 16, /* a RECORD that is there if its first text is not NULL */
+	FIELD_UNDUMPED = 32, /* no secret, but too long or of no use in a dump */
+	FIELD_XML = 64,	     /* a CONTENT with domain XML */
+	FIELD_PACKED = 128,  /* a CONTENT with a message */
+	FIELD_PUBLIC = 256,  /* no secret, in spite of its name or kind */
 };
 
 struct record;
@@ -137,5 +141,8 @@ struct record_text {
 void record_print(struct record_text *t, const char *fmt, ...) _printf_(2, 3);
 /* " name=value" for each field that is not at its default. */
 void record_dump(struct record_text *t, const struct record *type, const void *item);
+/* Empties the secrets, and tells them to `found` (proto/redact.h). Contents are only searched. */
+struct secrets;
+void record_redact(const struct record *type, void *item, struct secrets *found);
 
 #endif

@@ -93,6 +93,6 @@ static void dump_field(struct record_text *t, const struct field *f, const void 
 void record_dump(struct record_text *t, const struct record *type, const void *item)
 {
 	for (size_t i = 0; i < type->n_fields; i++)
-		if (!(type->fields[i].flags & (FIELD_SENTENCE | FIELD_SECRET)))
+		if (!(type->fields[i].flags & (FIELD_SENTENCE | FIELD_SECRET | FIELD_UNDUMPED)))
 			dump_field(t, &type->fields[i], item);
 }

@@ -34,7 +34,7 @@ TABLE(site_grant, "the grant for another site is damaged");
 #define OF struct site_token
 static const struct field site_token_fields[] = {
 	NAME(1, id),
-	SIZED(2, secret, TEXT, .flags = FIELD_FILLED | FIELD_SECRET),
+	SIZED(2, secret, TEXT, .flags = FIELD_FILLED | FIELD_UNDUMPED | FIELD_PUBLIC), /* a hash */
 	NAME(3, name),
 	NUMBER(4, until_us),
 	RECORD(5, grant, site_grant),

@@ -110,7 +110,7 @@ TABLE(drill_vm, "a VM of the drill is damaged");
 
 #define OF struct drill
 static const struct field drill_fields[] = {
-	SIZED(1, order, CONTENT, ),
+	SIZED(1, order, CONTENT, .flags = FIELD_PACKED),
 	NUMBER(2, by_watchdog),
 	HERE(3, vms, drill_vm),
 	NUMBER(4, struck_us),

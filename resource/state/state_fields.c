@@ -202,7 +202,7 @@ TABLE(downtime, "the downtime ledger is damaged");
 #define OF struct downtime_page
 static const struct field downtime_page_fields[] = {
 	UPTO(1, place, DOWNTIME_PAGES - 1),
-	SIZED(2, outages, CONTENT, ),
+	SIZED(2, outages, CONTENT, .flags = FIELD_PUBLIC),
 };
 TABLE(downtime_page, "a page of the downtime ledger is damaged");
 #undef OF
@@ -252,17 +252,17 @@ TABLE(alerts, "the list of alert programs is damaged");
 #define OF struct join_token
 static const struct field join_token_fields[] = {
 	NAME(1, id),
-	SIZED(2, secret, TEXT, .flags = FIELD_FILLED | FIELD_SECRET),
+	SIZED(2, secret, TEXT, .flags = FIELD_FILLED | FIELD_UNDUMPED | FIELD_PUBLIC), /* a hash */
 	NUMBER(3, until_us),
 	TEXT(4, host),
-	TEXT(5, key),
+	SIZED(5, key, TEXT, .flags = FIELD_PUBLIC),
 };
 TABLE(join_token, "a token for joining is damaged");
 #undef OF
 
 #define OF struct host_list
 static const struct field host_list_fields[] = {
-	SIZED(1, base, TEXT, .flags = FIELD_SECRET), /* has many lines: not dumped */
+	SIZED(1, base, TEXT, .flags = FIELD_UNDUMPED), /* has many lines: not dumped */
 	NUMBER(2, device),
 	NUMBER(3, version),
 	NUMBER(4, loaded),
@@ -281,7 +281,7 @@ static const struct field host_list_fields[] = {
 	UPTO(460, link, LIST_LINKS - 1),
 	TEXT(461, old_address),
 	TEXT(462, new_address),
-	SIZED(480, other_base, TEXT, .flags = FIELD_SECRET),
+	SIZED(480, other_base, TEXT, .flags = FIELD_UNDUMPED),
 	NUMBER(481, device_source),
 	NUMBER(482, device_done),
 	NUMBER(483, device_undoing),

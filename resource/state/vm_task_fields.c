@@ -10,7 +10,7 @@ static const struct field vm_task_fields[] = {
 	NAME(1, kind),
 	NAME(2, step),
 	NUMBER(3, flags),
-	SIZED(4, data, CONTENT, ),
+	SIZED(4, data, CONTENT, .flags = FIELD_PACKED),
 	SENTENCE(5, summary),
 	NUMBER(6, op),
 	NUMBER(7, step_op),

@@ -497,7 +497,7 @@ Test(storages, a_ceph_pool_is_added_under_its_running_vms)
 	assert_vm(w, "web1", VM_STARTING, 1);
 	cr_assert_eq(storage_remove(w, "ceph", true), HV_REFUSED);
 	cr_assert_str_eq(cluster_storage_of(w->c, POOL)->key, "secret");
-	cluster_forget_secrets(w->c);
+	brain_redact(w->c, NULL);
 	cr_assert_str_empty(cluster_storage_of(w->c, POOL)->key);
 	world_free(w);
 }
