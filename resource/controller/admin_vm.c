@@ -51,21 +51,6 @@ static struct answer ask(struct cluster *c, struct vm *vm, enum vm_request r, ui
 	return answer_ok(op->id);
 }
 
-uint64_t largest_node_mib(const struct cluster *c)
-{
-	uint64_t max = 0;
-
-	for (size_t i = 0; i < c->n_nodes; i++) {
-		if (!c->nodes[i]->configured)
-			continue;
-		if (c->nodes[i]->mem_mib == 0)
-			return 0;
-		if (c->nodes[i]->mem_mib > max)
-			max = c->nodes[i]->mem_mib;
-	}
-	return max;
-}
-
 static void restore(struct cluster *c, struct vm *vm, const Hv__VmAdd *cmd)
 {
 	const struct node *disk_host = node_find_name(c, cmd->disk_host);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/memory_bounds.h"
 
+#include "resource/controller/admin.h"
 #include "resource/controller/vm_attribute.h"
 #include "resource/placement/placement.h"
 #include "resource/state/vm_memory.h"
@@ -63,4 +64,19 @@ struct answer memory_bounds_check(const struct cluster *c, const struct vm *vm,
 				 "memory_ceiling has no effect without memory_floor");
 	after.memory_floor_mib = floor;
 	return new_floor ? check_room(c, vm, &after) : answer_ok(0);
+}
+
+uint64_t largest_node_mib(const struct cluster *c)
+{
+	uint64_t max = 0;
+
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		if (!c->nodes[i]->configured)
+			continue;
+		if (c->nodes[i]->mem_mib == 0)
+			return 0;
+		if (c->nodes[i]->mem_mib > max)
+			max = c->nodes[i]->mem_mib;
+	}
+	return max;
 }
