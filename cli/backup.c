@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backup.h"
 
+#include "base/text.h"
 #include "fence/fence_plan.h"
 #include "proto/message.h"
 #include "resource/placement/backup_host.h"
@@ -108,6 +109,8 @@ Hv__Command *backup_storage(const struct storage *s)
 	add->source = hv_xstrdup(s->source ? s->source : "");
 	add->key = hv_xstrdup(s->key ? s->key : "");
 	add->blocklist = s->blocklist;
+	texts_set(&add->former_sources, &add->n_former_sources, s->former_sources,
+		  s->n_former_sources);
 	for (size_t i = 0; i < s->n_hosts; i++)
 		APPEND(add, hosts, hv_xstrdup(s->hosts[i]));
 	return cmd;

@@ -43,7 +43,7 @@ static Hv__VmSpec *spec_for(const Hv__StorageItem *s)
 	spec->vcpus = spec->max_vcpus = 1;
 	spec->disk_bytes = hv_xcalloc(1, sizeof(*spec->disk_bytes));
 	spec->disk_bytes[spec->n_disk_bytes++] = DISK_MIB * HV_MIB;
-	if (storage_kind_at(s->place) == STORAGE_KIND_RBD) {
+	if (storage_at_has(s->place, NEEDS_OPEN)) {
 		message_set(&spec->rbd_place, s->place);
 		message_set(&spec->rbd_source, s->source);
 	} else {
@@ -101,9 +101,9 @@ static bool is_shared_by(const Hv__StorageItem *s, const char *node)
 
 static bool takes_new_vms(const Hv__StorageItem *s)
 {
-	if (storage_kind_at(s->place) == STORAGE_KIND_RBD)
+	if (storage_at_has(s->place, NEEDS_OPEN | CAN_MAKE))
 		return !s->automatic;
-	return storage_kind_at(s->place) == STORAGE_KIND_FOLDER && !storage_is_vm_folder(s->place);
+	return storage_at_has(s->place, CAN_FOLDERS) && !storage_is_vm_folder(s->place);
 }
 
 /* In a new cluster the folder for VMs is no storage yet. */

@@ -38,7 +38,7 @@ static void add_places(const struct disk_search *s, Hv__LocalDisksQuery *q)
 		const struct storage *there = cluster_storage_at(s->c, i);
 
 		if (!there->automatic)
-			add_place(q, there->place, there->kind == STORAGE_KIND_LOCAL);
+			add_place(q, there->place, !storage_kind_has(there->kind, CAN_SHARE));
 	}
 	for (size_t i = 0; i < s->backup->n_commands; i++) {
 		const Hv__Command *cmd = s->backup->commands[i];
@@ -49,7 +49,8 @@ static void add_places(const struct disk_search *s, Hv__LocalDisksQuery *q)
 		there = cluster_storage_by_place(s->c, cmd->storage_add->place);
 		if (!there || there->automatic)
 			add_place(q, cmd->storage_add->place,
-				  storage_kind_find(cmd->storage_add->kind) == STORAGE_KIND_LOCAL);
+				  !storage_kind_has(storage_kind_find(cmd->storage_add->kind),
+						    CAN_SHARE));
 	}
 }
 

@@ -4,6 +4,7 @@
 #include "base/child.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
+#include "proto/volume_name.h"
 #include "storage/rbd/pools.h"
 
 #include <inttypes.h>
@@ -71,7 +72,7 @@ static char *next_image(const char **xml)
 /* A new cluster has the pool's key only in the backup. The caller frees. NULL: it is no storage. */
 static Hv__RbdImage *way_to(const Hv__Backup *b, const char *image)
 {
-	_cleanup_free_ char *place = rbd_place_of(image);
+	_cleanup_free_ char *place = volume_name_place(image);
 	Hv__RbdImage *pool = rbd_pools_find(place);
 
 	for (size_t i = 0; !pool && i < b->n_commands; i++) {

@@ -17,9 +17,9 @@ bool storage_rbd_is_meant(const struct cli *cli)
 {
 	const struct options *o = &cli->options;
 
-	return strcmp(cli->args[1], "rbd") == 0 ||
-	       storage_kind_at(cli->args[1]) == STORAGE_KIND_RBD || o->monitors || o->pool ||
-	       o->user || o->key_file || o->blocklist;
+	return storage_kind_has(storage_kind_find(cli->args[1]), NEEDS_KEY) ||
+	       storage_at_has(cli->args[1], NEEDS_KEY) || o->monitors || o->pool || o->user ||
+	       o->key_file || o->blocklist;
 }
 
 static enum hv_rc read_key(struct cli *cli, const char *user, Hv__StorageAdd *add)

@@ -90,7 +90,7 @@ bool cli_storage_excludes(struct cli *cli, const char *folder, const char *node,
 		    (!inner || storage_lies_in(s->place, inner->place)))
 			inner = s;
 	}
-	if (inner && maker && storage_kind_find(inner->kind) == STORAGE_KIND_LOCAL &&
+	if (inner && maker && !storage_kind_has(storage_kind_find(inner->kind), CAN_SHARE) &&
 	    strcmp(node, maker) != 0)
 		return true;
 	for (size_t i = 0; inner && i < inner->n_only_hosts; i++)

@@ -347,7 +347,7 @@ static void stop(struct clusterd *d)
 	protection_keeper_free(d->protection);
 	control_free(d->control);
 	executor_free(d->executor);
-	kept_cache_done(&d->kept);
+	kept_cache_done(kept_cache_main());
 	firmware_list_done(&d->firmware);
 	alert_service_free(d->alerts);
 	list_keeper_free(d->list_keeper);

@@ -61,7 +61,6 @@ struct clusterd {
 	enum hv_rc waiting_rc;
 	struct intake *intake;
 	struct executor *executor;
-	struct kept_cache kept;
 	struct firmware_list firmware;
 	struct alert_service *alerts;
 	struct protection_keeper *protection;

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "proto/message.h"
+#include "proto/volume_name.h"
 
 static bool is_fenced(const struct node *n)
 {
@@ -24,7 +25,7 @@ static Hv__RbdHosts *hosts_of(const struct cluster *c, const struct storage *s)
 {
 	Hv__RbdHosts *hosts = MESSAGE_NEW(rbd_hosts);
 
-	message_set(&hosts->pool, s->place + strlen(HV_RBD));
+	message_set(&hosts->pool, volume_name_bare(s->place));
 	hosts->blocklist = s->blocklist;
 	hosts->complete = true;
 	for (size_t i = 0; i < cluster_node_count(c); i++) {

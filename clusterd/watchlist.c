@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/watchlist.h"
 
+#include "base/text.h"
 #include "clusterd/rbd_hosts.h"
 #include "proto/message.h"
 #include "resource/placement/readiness.h"
@@ -208,6 +209,8 @@ static Hv__HvStorages *storages_of(const struct cluster *c, const struct node *s
 		item->place = hv_xstrdup(s->place);
 		item->source = hv_xstrdup(s->source ? s->source : "");
 		item->key = hv_xstrdup(s->key ? s->key : "");
+		texts_set(&item->former_sources, &item->n_former_sources, s->former_sources,
+			  s->n_former_sources);
 		MESSAGE_APPEND(list, storages, item);
 	}
 	return list;
@@ -222,6 +225,7 @@ static bool same_storages(const Hv__HvStorages *a, const Hv__HvStorages *b)
 		same = strcmp(a->paths[i], b->paths[i]) == 0;
 	for (size_t i = 0; same && i < a->n_storages; i++)
 		same = strcmp(a->storages[i]->place, b->storages[i]->place) == 0 &&
+		       a->storages[i]->n_former_sources == b->storages[i]->n_former_sources &&
 		       strcmp(a->storages[i]->key, b->storages[i]->key) == 0 &&
 		       strcmp(a->storages[i]->source, b->storages[i]->source) == 0;
 	return same;

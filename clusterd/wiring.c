@@ -13,6 +13,8 @@
 #include "hypervisor/job/job_kind.h"
 #include "resource/state/migration_link.h"
 
+#define INDEX_PAUSE_US (10 * HV_US_PER_MS) /* between two batches of definitions */
+
 /* ---- between the parts and the driver */
 
 static uint64_t propose_typed(void *user, const Hv__Event *ev, enum rl_entry_type type,
@@ -111,7 +113,7 @@ static bool ask_need(void *user, const struct cluster *c, const struct vm *vm,
 		     Hv__NeedQuestion **ret)
 {
 	struct clusterd *d = user;
-	bool ready = need_question(&d->kept, c, vm, ret);
+	bool ready = need_question(kept_cache_main(), c, vm, ret);
 
 	if (*ret)
 		need_storages_add_for(c, vm, *ret, cluster_node(c, driver_self(d->driver)));
@@ -271,7 +273,7 @@ static uint64_t reconcile_replicas(struct clusterd *d, bool current)
 	return replica_service_look(
 	    d->replicas,
 	    &(struct replica_moment){.c = driver_cluster(d->driver),
-				     .kept = &d->kept,
+				     .kept = kept_cache_main(),
 				     .self = self,
 				     .current = current,
 				     .coordinator = driver_status(d->driver)->coordinator == self,
@@ -338,6 +340,8 @@ static void on_settled(void *user)
 	at_us = deadline_sooner(at_us, clusterd_watch_look(d));
 	at_us =
 	    deadline_sooner(at_us, quorum_loss_reconcile(d->quorum_loss, c, current, mono_us()));
+	if (current && !kept_cache_fill(kept_cache_main(), c))
+		at_us = deadline_sooner(at_us, mono_us() + INDEX_PAUSE_US);
 	arm_due(d, at_us);
 	control_set_current(d->control, current);
 	control_settled(d->control);

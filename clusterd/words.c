@@ -126,7 +126,7 @@ bool clusterd_view(void *user, struct view *ret, enum hv_rc *ret_rc, const char 
 	*ret = (struct view){.c = driver_cluster(d->driver),
 			     .status = driver_status(d->driver),
 			     .progress = &d->progress,
-			     .kept = &d->kept,
+			     .kept = kept_cache_main(),
 			     .self = driver_self(d->driver),
 			     .current = driver_current(d->driver),
 			     .now_us = driver_now_us(d->driver),

@@ -19,6 +19,7 @@
 #include "hypervisor/backup/backup.h"
 #include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/compat/fitness_watch.h"
+#include "hypervisor/compat/target.h"
 #include "hypervisor/conn.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/guest/guest_health.h"
@@ -610,6 +611,7 @@ int main(int argc, char **argv)
 	options_parse(&h->opt, argc, argv);
 	mallopt(M_ARENA_MAX, 2); /* threads that mostly wait need no heaps of their own */
 	rbd_pools_init(h->opt.run_dir);
+	target_relay_export();
 	options_start_logging(&h->opt);
 	failed = compose(h);
 	if (failed) {

@@ -62,8 +62,7 @@ static inline bool image_name_valid(const char *name)
 static inline char *image_path_in(const char *place, const char *name)
 {
 	return hv_xasprintf("%s/%s%s", place,
-			    storage_kind_at(place) == STORAGE_KIND_RBD ? RBD_STORED_IMAGE : "",
-			    name);
+			    storage_at_has(place, NEEDS_OPEN) ? RBD_STORED_IMAGE : "", name);
 }
 
 #endif

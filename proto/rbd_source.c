@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "proto/rbd_source.h"
+#include "proto/volume_name.h"
 
 #define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 #define KEY_MIN 40 /* a header of 12 bytes, and 128 bits */
@@ -107,7 +108,7 @@ bool rbd_is_memory(const char *name)
 
 char *rbd_memory_name(const char *image, const char *uuid, const char *file)
 {
-	_cleanup_free_ char *place = rbd_place_of(image);
+	_cleanup_free_ char *place = volume_name_place(image);
 
 	return hv_xasprintf("%s/%s" RBD_MEMORY_MARK "%s", place, uuid, file);
 }

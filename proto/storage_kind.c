@@ -2,6 +2,7 @@
 #include "proto/storage_kind.h"
 
 #include "base/text.h"
+#include "proto/volume_name.h"
 
 static const struct {
 	const char *name, *title, *prefix;
@@ -47,4 +48,29 @@ bool storage_kind_has(enum storage_kind kind, unsigned abilities)
 bool storage_at_has(const char *place, unsigned abilities)
 {
 	return storage_kind_has(storage_kind_at(place), abilities);
+}
+
+static const char *prefix_of(const char *name)
+{
+	return storage_at_has(name, NEEDS_OPEN) ? rows[storage_kind_at(name)].prefix : "";
+}
+
+const char *volume_name_bare(const char *name)
+{
+	return name + strlen(prefix_of(name));
+}
+
+char *volume_name_place(const char *name)
+{
+	char *place = volume_name_of_stored(name);
+
+	place[strcspn(place, "/")] = '\0';
+	return place;
+}
+
+char *volume_name_of_stored(const char *stored)
+{
+	bool whole = *stored == '/' || storage_at_has(stored, NEEDS_OPEN);
+
+	return hv_xasprintf("%s%s", whole ? "" : HV_RBD, stored);
 }

@@ -238,7 +238,7 @@ static const char *get_storage(struct cluster *c, struct record_reader *r, struc
 	struct storage *s = hv_xcalloc(1, sizeof(*s));
 	bool good = !record_get(r, &record_storage, in, s) && hv_name_valid(s->name) &&
 		    storage_place_valid(s->place) &&
-		    (s->source == NULL) == (s->kind == STORAGE_KIND_RBD
+		    (s->source == NULL) == (storage_kind_has(s->kind, NEEDS_KEY)
 						? s->automatic
 						: !storage_kind_has(s->kind, NEEDS_MOUNT));
 

@@ -42,7 +42,7 @@ static enum hv_rc read_storage(struct cli *cli, const char *name, char **ret)
 
 		if (strcmp(s->name, name) != 0)
 			continue;
-		if (storage_kind_at(s->place) != STORAGE_KIND_FOLDER)
+		if (!storage_at_has(s->place, CAN_FOLDERS))
 			return cli_fail(cli, HV_BAD_INPUT, FORMS,
 					"storage %s is a %s, and backups need a folder", name,
 					s->kind);

@@ -7,6 +7,7 @@
 #include "cli/format.h"
 #include "cli/storages.h"
 #include "proto/rbd_source.h"
+#include "proto/volume_name.h"
 
 static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
 {
@@ -66,7 +67,7 @@ static void sweep_pool(struct cli *cli, const Hv__StorageItem *s, char *writer)
 	    .kind = HV_QUERY_BACKUP_SWEEP, .request = &request.base, .quiet = true};
 	_cleanup_replies_ struct host_replies replies = {0};
 
-	request.pool = s->place + strlen(HV_RBD);
+	request.pool = (char *)volume_name_bare(s->place);
 	request.writer = writer;
 	query.vm = s->automatic && s->n_names ? s->names[0] : NULL;
 	for (size_t i = 0; !query.node && !s->automatic && i < s->n_hosts; i++)
@@ -87,7 +88,7 @@ static void sweep_pools(struct cli *cli, char *writer)
 	if (cli_storages(cli, NULL, true, &r) != HV_OK)
 		return;
 	for (size_t i = 0; i < r->storage_list->n_storages; i++)
-		if (storage_kind_at(r->storage_list->storages[i]->place) == STORAGE_KIND_RBD)
+		if (storage_at_has(r->storage_list->storages[i]->place, CAN_SNAPSHOT))
 			sweep_pool(cli, r->storage_list->storages[i], writer);
 }
 

@@ -3,6 +3,7 @@
 #include "cli/vm/new_vm.h"
 #include "proto/guest_os.h"
 #include "proto/storage_kind.h"
+#include "proto/volume_name.h"
 
 #include <string.h>
 
@@ -98,8 +99,8 @@ static enum hv_rc read_user_data(struct cli *cli, Hv__VmSpec *spec)
 /* An image in a namespace does not count: its copy is to stay there. */
 static bool has_all_disks(const char *place, const Hv__DiskListResponse *list)
 {
-	bool pool = storage_kind_at(place) == STORAGE_KIND_RBD;
-	const char *prefix = pool ? place + strlen(HV_RBD) : place;
+	bool pool = storage_at_has(place, NEEDS_OPEN);
+	const char *prefix = volume_name_bare(place);
 	size_t count = 0;
 
 	for (size_t i = 0; i < list->n_disks; i++) {
@@ -131,7 +132,7 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 		message_set(&spec->rbd_place, "");
 	rc = new_vm_setting(cli, "vm_folder", &usual);
 	named = usual || cli->options.folder || *spec->parent_folder || *spec->rbd_place;
-	if (rc != HV_OK || (named && !strstr(spec->source_xml, "rbd")))
+	if (rc != HV_OK || (named && !strstr(spec->source_xml, "protocol")))
 		return rc;
 	of_vm.vm = (char *)cli->args[0];
 	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &of_vm.base, &disks);
@@ -142,7 +143,7 @@ static enum hv_rc read_storage(struct cli *cli, Hv__VmSpec *spec)
 
 		if (!has_all_disks(s->place, disks->disk_list))
 			continue;
-		if (storage_kind_at(s->place) == STORAGE_KIND_RBD) {
+		if (storage_at_has(s->place, NEEDS_OPEN)) {
 			message_set(&spec->rbd_place, s->place);
 			message_set(&spec->rbd_source, s->source);
 		} else if (!named && !s->automatic &&

@@ -127,10 +127,10 @@ enum hv_rc new_vm_storage(struct cli *cli, Hv__VmSpec *spec)
 	if (!r || rc != HV_OK || !r->storage_list->n_storages)
 		return rc;
 	s = r->storage_list->storages[0];
-	if (storage_kind_at(s->place) == STORAGE_KIND_FOLDER)
+	if (storage_at_has(s->place, CAN_FOLDERS))
 		return cli->options.folder ? refuse_both(cli, "--storage with a folder", "--folder")
 					   : new_vm_path(cli, s->place, &spec->parent_folder);
-	if (storage_kind_at(s->place) != STORAGE_KIND_RBD || s->automatic)
+	if (!storage_at_has(s->place, NEEDS_OPEN | CAN_MAKE) || s->automatic)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster storage list",
 				"storage %s is neither a folder nor a Ceph pool that was added",
 				name);

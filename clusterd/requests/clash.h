@@ -6,8 +6,7 @@
  * hosts QEMU's locks do not meet on a block device. It happens when an XML is copied and its disk
  * is forgotten. Both VMs may have the disk if both say <shareable/> or <readonly/>.
  *
- * All of the cluster's XMLs are searched for a word of the name, and only those that have it are
- * parsed: with 10,000 VMs of 4 KiB that takes about 10 ms.
+ * The other VMs are looked up in the daemon's index (kept_cache.h), so this is for the main thread.
  */
 #ifndef HV_CLUSTERD_REQUESTS_CLASH_H
 #define HV_CLUSTERD_REQUESTS_CLASH_H

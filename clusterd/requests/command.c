@@ -25,6 +25,7 @@
 #include "proto/redact.h"
 #include "resource/controller/replica/query.h"
 #include "resource/controller/roll.h"
+#include "resource/controller/storage_rules.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
 #include "resource/state/overlay_list.h"
@@ -439,10 +440,13 @@ static enum hv_rc prepare_rule_add(const struct cluster *c, const Hv__RuleAdd *a
 static enum hv_rc prepare_storage_add(const struct cluster *c, const Hv__StorageAdd *add,
 				      struct command_plan *plan)
 {
-	if (storage_kind_find(add->kind) != STORAGE_KIND_RBD)
+	enum storage_kind kind = storage_kind_find(add->kind);
+
+	/* Older hosts cannot read a place that is no path, so the brain cannot be left to refuse it. */
+	if (!storage_kind_has(kind, NEEDS_OPEN))
 		return HV_OK;
-	if (!gate_open(c, GATE_RBD))
-		return refuse_closed(c, GATE_RBD, plan);
+	if (!gate_open(c, storage_rules_gate(kind)))
+		return refuse_closed(c, storage_rules_gate(kind), plan);
 	if (add->blocklist && !gate_open(c, GATE_BLOCKLIST))
 		return refuse_closed(c, GATE_BLOCKLIST, plan);
 	warn(plan, rbd_source_warning(c, add));

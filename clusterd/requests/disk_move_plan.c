@@ -8,7 +8,9 @@
 #include "hypervisor/definition/places.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/move/move_xml.h"
+#include "hypervisor/storage/pool_place.h"
 #include "proto/message.h"
+#include "proto/volume_name.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
@@ -56,7 +58,7 @@ static bool is_plain_folder(const char *place)
 
 	hv_text_flatten(flat);
 	return *place == '/' && place[1] && strncmp(flat, place, strlen(place)) == 0 &&
-	       storage_kind_at(flat) == STORAGE_KIND_FOLDER && !strstr(flat, "/../") &&
+	       storage_at_has(flat, CAN_FOLDERS) && !strstr(flat, "/../") &&
 	       !strstr(flat, VM_FOLDER_SUFFIX "/");
 }
 
@@ -74,7 +76,7 @@ enum hv_rc disk_move_find_place(const struct cluster *c, Hv__DiskMove *move,
 	message_set(&move->place, to ? to->place : move->to);
 	storage_place_tidy(move->place);
 	if (!is_plain_folder(move->place) &&
-	    !(to && to->kind == STORAGE_KIND_RBD && !to->automatic))
+	    !(to && storage_kind_has(to->kind, NEEDS_OPEN | CAN_MAKE) && !to->automatic))
 		return refuse(
 		    plan, HV_BAD_INPUT, "hvcluster storage list",
 		    hv_xasprintf("disks cannot move to %.255s: the target must be a folder "
@@ -200,12 +202,22 @@ static bool is_asked_for(const struct planner *p, const struct kept *k)
 	return follows && !there && p->first && strcasecmp(p->first->target, move->device) == 0;
 }
 
+/* Malloc'ed, or NULL. The VM's host refuses the move if its pool has another folder. */
+static char *file_in_pool(const struct kept *k)
+{
+	bool device = false;
+	_cleanup_free_ char *path =
+	    *k->pool ? pool_active_volume(POOL_PLACE_DIR, k->pool, k->path, &device) : NULL;
+
+	return device ? NULL : steal_ptr(path);
+}
+
 /* Why it stays, as words that follow its name; NULL: it can move. */
 static const char *obstacle_of(const struct planner *p, const struct kept *k)
 {
 	xmlNodePtr disk = *k->target ? device_find(p->doc, k->target) : NULL;
 	xmlNodePtr source = tree_child(disk, "source");
-	_cleanup_free_ char *folder = folder_of(k);
+	_cleanup_free_ char *folder = folder_of(k), *pooled = file_in_pool(k);
 
 	if (k->kind == KEPT_MEDIUM && !k->seed)
 		return "is a medium: eject it, or insert a copy";
@@ -215,7 +227,9 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 		return "cannot be on Ceph until the upgrade is finished: move it to a folder";
 	if (k->image && (!rbd_storage_of(p->c, k->image) || !k->raw))
 		return "is not raw, or its pool was not added as a storage";
-	if (*k->pool || k->device || !(k->image || kept_dies_with_vm(k)) ||
+	if (*k->pool && !pooled)
+		return "is no file of a libvirt pool that is active on this host";
+	if (k->device || !(pooled || k->image || kept_dies_with_vm(k)) ||
 	    tree_child(source, "slices"))
 		return "is no plain file: copy its data to a new disk in the guest";
 	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
@@ -296,10 +310,11 @@ static Hv__MovedVolume *volume_of(const struct planner *p, const struct kept *k)
 {
 	xmlNodePtr disk = device_find(p->doc, k->target);
 	Hv__MovedVolume *v = MESSAGE_NEW(moved_volume);
+	_cleanup_free_ char *pooled = file_in_pool(k);
 
 	v->kind = k->seed ? KIND(SEED) : k->kind == KEPT_NVRAM ? KIND(NVRAM) : KIND(DISK);
 	v->device = hv_xstrdup(v->kind == KIND(NVRAM) ? "nvram" : k->target);
-	v->from = hv_xstrdup(k->image ? k->image : k->path);
+	v->from = hv_xstrdup(pooled ? pooled : k->image ? k->image : k->path);
 	v->from_shared = is_shared(p, k);
 	v->from_format = hv_xstrdup(k->raw ? "raw" : tree_get(disk, "driver", "type"));
 	if (k->image)
@@ -392,7 +407,7 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 		return refuse(
 		    plan, HV_BAD_INPUT, "a shorter folder",
 		    hv_xasprintf("the new paths would be longer than %d bytes", HV_PATH_MAX));
-	if (storage_kind_at(move->place) == STORAGE_KIND_RBD)
+	if (storage_at_has(move->place, NEEDS_OPEN))
 		p.pool = cluster_storage_by_place(c, move->place);
 	if (p.pool && vm_replica(vm) && !gate_open(c, GATE_RBD_BACKUP))
 		return refuse(plan, HV_REFUSED, "another storage, or 'hvcluster replica remove'",
@@ -411,7 +426,7 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 
 static void claim(Hv__VmTask *task, const char *volume)
 {
-	MESSAGE_APPEND(task, claims, hv_xasprintf("%s%s", *volume == '/' ? "" : HV_RBD, volume));
+	MESSAGE_APPEND(task, claims, volume_name_of_stored(volume));
 }
 
 enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan)

@@ -58,7 +58,7 @@ static void add_storages(const struct cluster *c, Hv__ImageQuestion *q)
 	for (size_t i = 0; i < cluster_storage_count(c); i++) {
 		const struct storage *s = cluster_storage_at(c, i);
 
-		if (s->kind != STORAGE_KIND_DEVICE && s->kind != STORAGE_KIND_RBD)
+		if (storage_kind_has(s->kind, CAN_FOLDERS) || s->kind == STORAGE_KIND_POOL)
 			add_storage(q, s->name, s->place)->is_default =
 			    s == (named ? named : of_vms);
 	}
@@ -92,7 +92,7 @@ static void judge_storage(const struct cluster *c, const struct node *self, cons
 	const struct storage *s = cluster_storage_by_name(c, item->name);
 	const struct storage_fault *fault = storage_fault_at(host, item->folder);
 
-	item->local = s && s->kind == STORAGE_KIND_LOCAL;
+	item->local = s && !storage_kind_has(s->kind, CAN_SHARE);
 	item->writable = !s || has(self, s);
 	item->elsewhere = host_for(c, s, self) != self;
 	if (s && !has(host, s))
@@ -108,7 +108,7 @@ static enum hv_rc fail_no_storage(const struct cluster *c, const char *name, Hv_
 		return view_fail(r, HV_USAGE,
 				 "name a storage, or: hvcluster set vm_folder /srv/vms",
 				 "there is no default storage for images");
-	if (s && s->kind == STORAGE_KIND_RBD)
+	if (s && storage_kind_has(s->kind, NEEDS_OPEN | CAN_SMALL_FILES))
 		return view_fail(r, HV_REFUSED,
 				 s->automatic ? "hvcluster help storage add" : "hvcluster upgrade",
 				 "storage %s takes images once %s", name,
@@ -126,7 +126,7 @@ static void add_file(Hv__NeedQuestion *need, const struct vm *vm, const char *pa
 {
 	Hv__KeptFile *file;
 
-	if (*path != '/' && storage_kind_at(path) != STORAGE_KIND_RBD)
+	if (*path != '/' && !storage_at_has(path, NEEDS_OPEN))
 		return;
 	file = MESSAGE_NEW(kept_file);
 	message_set(&file->vm, vm->name);
@@ -164,8 +164,7 @@ static void add_pool_images(Hv__NeedQuestion *need, const struct vm *vm,
 	if (change && *change->source != '/')
 		add_file(need, vm, change->source, false);
 	for (size_t i = 0; i < kept->count; i++) {
-		const char *image = kept->at[i].image;
-		_cleanup_free_ char *path = image ? hv_xasprintf(HV_RBD "%s", image) : NULL;
+		const char *path = kept->at[i].volume;
 
 		if (path && strstr(path, "/" RBD_STORED_IMAGE))
 			add_file(need, vm, path, false);
@@ -223,7 +222,7 @@ static const struct node *plan_removal(const struct view *v, Hv__ImageQuestion *
 
 	q->need = files_of_vms(v);
 	for (size_t i = 0; i < q->need->n_others; i++)
-		if (storage_kind_at(q->need->others[i]->path) == STORAGE_KIND_RBD)
+		if (storage_at_has(q->need->others[i]->path, NEEDS_OPEN))
 			MESSAGE_APPEND(q, kept, q->need->others[i]);
 		else
 			q->need->others[count++] = q->need->others[i];
@@ -267,7 +266,7 @@ enum hv_rc image_question(const struct view *v, const struct vm *user, Hv__Query
 		s = cluster_storage_by_name(v->c, q->storages[0]->name);
 		host = host_for(v->c, s, self);
 		/* Each host has other images there, and the VM that is to use one needs its own host's. */
-		if (user && !removes && s && s->kind == STORAGE_KIND_LOCAL &&
+		if (user && !removes && s && !storage_kind_has(s->kind, CAN_SHARE) &&
 		    (user->node || local_host(v->c, user)))
 			host = user->node ? cluster_node(v->c, user->node) : local_host(v->c, user);
 	}

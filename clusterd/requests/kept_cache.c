@@ -1,115 +1,343 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/kept_cache.h"
 
+#include "base/text.h"
+#include "clusterd/requests/kept_records.h"
+#include "clusterd/requests/need_question.h"
 #include "clusterd/requests/vm_xml.h"
+#include "proto/message.h"
+#include "resource/state/vm_news.h"
 
-#include <search.h>
-#include <string.h>
+#include <ctype.h>
 
 #define READS_A_TURN 32
 
-struct definition {
+struct kept_vm {
+	char *uuid, *name;
+	uint64_t hash;			    /* of the VM, when it was read */
 	uint8_t names[2][CONTENT_NAME_LEN]; /* of the XML and of its changes */
-	struct kept_list list;
-	struct xpath_values bridges;
+	struct kept_list list, held;
+	size_t n_defined; /* the rest of `held` is of its task and its snapshots */
+	struct xpath_values bridges, macs;
+	struct use **uses;
+	size_t n_uses;
+	ProtobufCBinaryData record;
 };
 
-static struct definition key_of(const struct vm *vm)
-{
-	struct definition key = {0};
+enum use_kind { USE_ANY, USE_OWN, USE_MAC };
 
-	memcpy(key.names[0], vm->xml->name, CONTENT_NAME_LEN);
-	if (vm->changes)
-		memcpy(key.names[1], vm->changes->name, CONTENT_NAME_LEN);
-	return key;
+struct use {
+	enum use_kind kind;
+	const char *key;
+	const struct kept_vm *vm; /* NULL comes first */
+};
+
+struct kept_cache *kept_cache_main(void)
+{
+	static struct kept_cache cache;
+
+	return &cache;
 }
 
-static int compare(const void *a, const void *b)
+static int by_uuid(const void *a, const void *b)
 {
-	const struct definition *x = a, *y = b;
-
-	return memcmp(x->names, y->names, sizeof(x->names));
+	return strcmp(((const struct kept_vm *)a)->uuid, ((const struct kept_vm *)b)->uuid);
 }
 
-static const struct definition *entry_of(const struct kept_cache *cache, const struct vm *vm)
+static struct kept_vm *entry_of(const struct kept_cache *cache, const char *uuid)
 {
-	const struct definition key = key_of(vm);
-	struct definition **found = tfind(&key, &cache->entries, compare);
-
-	return found ? *found : NULL;
+	return set_find(&cache->vms, &(struct kept_vm){.uuid = (char *)uuid});
 }
 
-const struct kept_list *kept_cache_of(const struct kept_cache *cache, const struct vm *vm)
-{
-	const struct definition *entry = entry_of(cache, vm);
+/* ---- the index */
 
-	return entry ? &entry->list : NULL;
+static int by_key(const struct use *x, const struct use *y)
+{
+	return x->kind != y->kind ? (int)x->kind - (int)y->kind : strcmp(x->key, y->key);
 }
 
-const struct xpath_values *kept_cache_bridges(const struct kept_cache *cache, const struct vm *vm)
+static int by_use(const void *a, const void *b)
 {
-	return &entry_of(cache, vm)->bridges;
+	const struct use *x = a, *y = b;
+	int order = by_key(x, y);
+
+	if (order || !x->vm || !y->vm)
+		return order ? order : !y->vm - !x->vm;
+	order = strcmp(x->vm->name, y->vm->name);
+	return order ? order : by_uuid(x->vm, y->vm);
 }
 
-static void read_vm(struct kept_cache *cache, const struct vm *vm)
+/* As kept_clash() compares. NULL: it clashes with nothing. */
+static const char *key_of(const struct kept *k)
 {
-	_cleanup_free_ char *joined = NULL, *why = NULL;
-	struct definition *entry = hv_xcalloc(1, sizeof(*entry));
-	size_t len;
+	return k->volume ? k->volume : k->kind == KEPT_BASE ? NULL : k->name;
+}
 
-	*entry = key_of(vm);
-	if (vm_xml(vm, &joined, &len, &why)) {
-		kept_read(joined, len, &entry->list);
-	} else {
-		kept_read(vm->xml->data, vm->xml->len, &entry->list);
-		if (vm->changes)
-			kept_read_changes(vm->changes->data, vm->changes->len, &entry->list);
+static void add_use(struct kept_cache *cache, struct kept_vm *e, enum use_kind kind,
+		    const char *key)
+{
+	_cleanup_free_ struct use *use = hv_xcalloc(1, sizeof(*use));
+
+	*use = (struct use){kind, key, e};
+	if (key && *key && set_add(&cache->uses, use))
+		MESSAGE_APPEND(e, uses, steal_ptr(use));
+}
+
+static void add_uses(struct kept_cache *cache, struct kept_vm *e)
+{
+	for (size_t i = 0; i < e->held.count; i++) {
+		add_use(cache, e, USE_ANY, key_of(&e->held.at[i]));
+		if (e->held.at[i].use == KEPT_OWN)
+			add_use(cache, e, USE_OWN, key_of(&e->held.at[i]));
 	}
-	entry->bridges = vm_xml_bridges(vm);
-	hv_assert(tsearch(entry, &cache->entries, compare));
-	cache->count++;
+	for (size_t i = 0; i < e->macs.count; i++)
+		add_use(cache, e, USE_MAC, e->macs.at[i]);
 }
 
-/* Begins again when most entries are of former definitions. */
-static void trim(struct kept_cache *cache, const struct cluster *c)
+static void drop_uses(struct kept_cache *cache, struct kept_vm *e)
 {
-	if (cache->count > 2 * cluster_vm_count(c) + READS_A_TURN)
-		kept_cache_done(cache);
+	while (e->n_uses) {
+		set_remove(&cache->uses, e->uses[--e->n_uses]);
+		free(e->uses[e->n_uses]);
+	}
+	free(steal_ptr(e->uses));
+}
+
+static const char *user_at(const struct kept_cache *cache, struct use wanted, size_t n)
+{
+	size_t at = wanted.key ? set_lower(&cache->uses, &wanted) + n : cache->uses.count;
+	const struct use *use = at < cache->uses.count ? cache->uses.items[at] : NULL;
+
+	return use && by_key(use, &wanted) == 0 ? use->vm->uuid : NULL;
+}
+
+/* Readers of one ISO do not meet each other. */
+const char *kept_cache_rival(const struct kept_cache *cache, const struct kept *k, size_t n)
+{
+	return user_at(cache, (struct use){k->use == KEPT_OWN ? USE_ANY : USE_OWN, key_of(k), NULL},
+		       n);
+}
+
+const char *kept_cache_mac_user(const struct kept_cache *cache, const char *mac, size_t n)
+{
+	return user_at(cache, (struct use){USE_MAC, mac, NULL}, n);
+}
+
+/* ---- reading one VM */
+
+/* A restore in place deletes its old images last. It cannot claim them: their pool may be gone. */
+static void read_replaced(const struct vm_task *t, struct kept_list *ret)
+{
+	_cleanup_message_ Hv__VmFiles *files =
+	    t && t->data && strcmp(t->kind, "replace") == 0
+		? hv__vm_files__unpack(NULL, t->data->len, t->data->data)
+		: NULL;
+	const Hv__Replacement *r = files ? files->replacement : NULL;
+
+	for (size_t i = 0; r && i < r->n_old_files; i++)
+		if (storage_at_has(r->old_files[i], NEEDS_OPEN))
+			kept_add_disk(r->old_files[i], ret);
+}
+
+static void read_undefined(const struct vm *vm, struct kept_list *ret)
+{
+	for (size_t i = 0; vm->task && i < vm->task->n_claims; i++)
+		kept_add_disk(vm->task->claims[i], ret);
+	read_replaced(vm->task, ret);
+	for (size_t i = 0; i < vm->snapshots.n_files; i++) {
+		const char *path = vm->snapshots.files[i].path;
+		/* A revert would roll the image back, also a detached one. */
+		_cleanup_free_ char *disk =
+		    hv_xstrndup(path, strcspn(path, storage_at_has(path, CAN_SNAPSHOT) ? "@" : ""));
+
+		kept_add_disk(disk, ret);
+	}
+}
+
+static void read_given(const struct vm *vm, struct kept_list *ret)
+{
+	kept_read(vm->xml->data, vm->xml->len, ret);
+	if (vm->changes)
+		kept_read_changes(vm->changes->data, vm->changes->len, ret);
+}
+
+static void forget_definition(struct kept_vm *e)
+{
+	kept_list_done(&e->list);
+	kept_list_done(&e->held);
+	xpath_values_done(&e->bridges);
+	xpath_values_done(&e->macs);
+}
+
+static void read_definition(struct kept_vm *e, const struct vm *vm)
+{
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+	bool joined = vm_xml(vm, &xml, &len, &why);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(joined ? xml : (const char *)vm->xml->data);
+
+	forget_definition(e);
+	if (joined)
+		kept_read_doc(doc, &e->list);
+	else
+		read_given(vm, &e->list);
+	if (vm->changes)
+		read_given(vm, &e->held);
+	else
+		kept_read_doc(doc, &e->held);
+	e->n_defined = e->held.count;
+	e->bridges = xpath_all(doc, XPATH_BRIDGES);
+	e->macs = xpath_all(doc, "/domain/devices/interface/mac/@address");
+	for (size_t i = 0; i < e->macs.count; i++)
+		for (char *p = e->macs.at[i]; *p; p++)
+			*p = (char)tolower((unsigned char)*p);
+}
+
+/* `vm` is NULL if it has gone. */
+static void renew_record(struct kept_cache *cache, struct kept_vm *e, const struct vm *vm)
+{
+	ProtobufCBinaryData now = need_question_record(e->uuid, vm, &e->list);
+
+	if (now.len != e->record.len || memcmp(now.data, e->record.data, now.len) != 0)
+		kept_records_add(cache->records, now, e->record.len + (vm ? 0 : now.len));
+	free(e->record.data);
+	e->record = now;
+}
+
+/* True: its XML had to be parsed. */
+static bool read_vm(struct kept_cache *cache, const struct vm *vm)
+{
+	struct kept_vm *e = entry_of(cache, vm->uuid);
+	uint8_t names[2][CONTENT_NAME_LEN] = {0};
+	bool parses;
+
+	if (e && e->hash == vm->hash)
+		return false;
+	if (!e) {
+		e = hv_xcalloc(1, sizeof(*e));
+		e->uuid = hv_xstrdup(vm->uuid);
+		set_add(&cache->vms, e);
+	}
+	memcpy(names[0], vm->xml->name, CONTENT_NAME_LEN);
+	if (vm->changes)
+		memcpy(names[1], vm->changes->name, CONTENT_NAME_LEN);
+	parses = memcmp(names, e->names, sizeof(names)) != 0;
+	memcpy(e->names, names, sizeof(names));
+	e->hash = vm->hash;
+	/* Most changes, such as those of a failover, leave the index as it is. */
+	if (parses || vm->task || vm->snapshots.n_files || e->held.count > e->n_defined) {
+		drop_uses(cache, e);
+		text_set(&e->name, vm->name);
+		if (parses)
+			read_definition(e, vm);
+		kept_list_cut(&e->held, e->n_defined);
+		read_undefined(vm, &e->held);
+		add_uses(cache, e);
+	}
+	renew_record(cache, e, vm);
+	return parses;
+}
+
+static void forget_vm(struct kept_cache *cache, struct kept_vm *e)
+{
+	if (!e)
+		return;
+	if (cache->records)
+		renew_record(cache, e, NULL);
+	drop_uses(cache, e);
+	set_remove(&cache->vms, e);
+	forget_definition(e);
+	free(e->record.data);
+	free(e->name);
+	free(e->uuid);
+	free(e);
+}
+
+/* ---- all VMs */
+
+static void begin(struct kept_cache *cache)
+{
+	if (cache->records)
+		return;
+	set_init(&cache->vms, by_uuid);
+	set_init(&cache->uses, by_use);
+	cache->records = kept_records_new();
+}
+
+static bool read_all(struct kept_cache *cache, const struct cluster *c)
+{
+	for (size_t i = 0, reads = 0; i < cluster_vm_count(c); i++)
+		if (read_vm(cache, cluster_vm_at(c, i)) && ++reads > READS_A_TURN)
+			return false;
+	for (size_t i = cache->vms.count; i-- > 0 && cache->vms.count > cluster_vm_count(c);)
+		if (!cluster_vm(c, ((struct kept_vm *)cache->vms.items[i])->uuid))
+			forget_vm(cache, cache->vms.items[i]);
+	return true;
+}
+
+static bool read_news(struct kept_cache *cache, const struct cluster *c, size_t count)
+{
+	for (size_t age = 0, reads = 0; age < count; age++) {
+		const struct vm *vm = cluster_vm(c, vm_news_at(c, age));
+
+		if (!vm)
+			forget_vm(cache, entry_of(cache, vm_news_at(c, age)));
+		else if (read_vm(cache, vm) && ++reads > READS_A_TURN)
+			return false;
+	}
+	return true;
+}
+
+bool kept_cache_fill(struct kept_cache *cache, const struct cluster *c)
+{
+	size_t count;
+
+	begin(cache);
+	cache->whole = cache->whole && vm_news_since(c, cache->stamp, &count)
+			   ? read_news(cache, c, count)
+			   : read_all(cache, c);
+	cache->stamp = vm_news_stamp(c);
+	return cache->whole;
 }
 
 const struct kept_list *kept_cache_read(struct kept_cache *cache, const struct cluster *c,
 					const struct vm *vm)
 {
-	trim(cache, c);
-	if (!kept_cache_of(cache, vm))
+	if (!kept_cache_fill(cache, c))
 		read_vm(cache, vm);
 	return kept_cache_of(cache, vm);
 }
 
-bool kept_cache_fill(struct kept_cache *cache, const struct cluster *c)
+const struct kept_list *kept_cache_of(const struct kept_cache *cache, const struct vm *vm)
 {
-	size_t reads = 0;
-
-	trim(cache, c);
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		if (kept_cache_of(cache, cluster_vm_at(c, i)))
-			continue;
-		if (reads++ == READS_A_TURN)
-			return false;
-		read_vm(cache, cluster_vm_at(c, i));
-	}
-	return true;
+	return &entry_of(cache, vm->uuid)->list;
 }
 
-static void entry_free(void *entry)
+const struct kept_list *kept_cache_held(const struct kept_cache *cache, const char *uuid)
 {
-	kept_list_done(&((struct definition *)entry)->list);
-	xpath_values_done(&((struct definition *)entry)->bridges);
-	free(entry);
+	return &entry_of(cache, uuid)->held;
+}
+
+const struct xpath_values *kept_cache_bridges(const struct kept_cache *cache, const struct vm *vm)
+{
+	return &entry_of(cache, vm->uuid)->bridges;
+}
+
+char *kept_cache_records(struct kept_cache *cache, uint64_t *ret_bytes)
+{
+	if (kept_records_begin(cache->records))
+		for (size_t i = 0; i < cache->vms.count; i++)
+			kept_records_add(cache->records,
+					 ((struct kept_vm *)cache->vms.items[i])->record, 0);
+	return kept_records_path(cache->records, ret_bytes);
 }
 
 void kept_cache_done(struct kept_cache *cache)
 {
-	tdestroy(cache->entries, entry_free);
+	kept_records_free(steal_ptr(cache->records));
+	while (cache->vms.count)
+		forget_vm(cache, cache->vms.items[cache->vms.count - 1]);
+	set_done(&cache->vms);
+	set_done(&cache->uses);
 	*cache = (struct kept_cache){0};
 }

@@ -3,7 +3,7 @@
  * kept_cache.h - what each VM's present definition names (hypervisor/definition/kept.h).
  *
  * Reading thousands of definitions would hold up the main loop. So they are read a few in each turn,
- * and again only when they have changed.
+ * and again only when they have changed. An index leads from a file or a MAC address to its VMs.
  */
 #ifndef HV_CLUSTERD_REQUESTS_KEPT_CACHE_H
 #define HV_CLUSTERD_REQUESTS_KEPT_CACHE_H
@@ -11,12 +11,19 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/xml/xpath.h"
 #include "resource/state/cluster.h"
+#include "resource/state/set.h"
 
 /* Begins zeroed. */
 struct kept_cache {
-	void *entries; /* for tsearch() */
-	size_t count;
+	struct set vms;	 /* by UUID */
+	struct set uses; /* by key, then by the VM's name */
+	uint64_t stamp;	 /* vm_news_stamp() of the state that was read in full */
+	bool whole;
+	struct kept_records *records;
 };
+
+/* The daemon's own. Main thread only. */
+struct kept_cache *kept_cache_main(void);
 
 /* Reads some more definitions. False: not all yet, call again in the next turn. */
 bool kept_cache_fill(struct kept_cache *cache, const struct cluster *c);
@@ -26,6 +33,15 @@ const struct xpath_values *kept_cache_bridges(const struct kept_cache *cache, co
 /* For one VM, at once. Borrowed until the next read or fill. */
 const struct kept_list *kept_cache_read(struct kept_cache *cache, const struct cluster *c,
 					const struct vm *vm);
+
+/* The rest needs a filled cache. All that a VM holds: also by its task, snapshots and former disks. */
+const struct kept_list *kept_cache_held(const struct kept_cache *cache, const char *uuid);
+/* The UUID of the n-th VM, by name, whose files may clash with `k`. NULL: there are no more. */
+const char *kept_cache_rival(const struct kept_cache *cache, const struct kept *k, size_t n);
+const char *kept_cache_mac_user(const struct kept_cache *cache, const char *mac, size_t n);
+/* A file whose first *ret_bytes are all VMs' KeptRecords, for a child. Malloc'ed; NULL: errno. */
+char *kept_cache_records(struct kept_cache *cache, uint64_t *ret_bytes);
+
 void kept_cache_done(struct kept_cache *cache);
 
 #endif

@@ -10,6 +10,7 @@
 #include "proto/storage_kind.h"
 #include "proto/rbd_source.h"
 #include "resource/controller/task/snapshot_plan.h"
+#include "resource/placement/fitness.h"
 #include "resource/state/storage.h"
 
 #include <string.h>
@@ -46,6 +47,7 @@ static Hv__KeptFile *file_of(const struct vm *vm, const struct kept *k)
 	file->disk = k->kind == KEPT_DISK || k->kind == KEPT_BASE;
 	file->shared = k->use == KEPT_SHARED;
 	file->sole = k->use == KEPT_OWN;
+	file->host = !vm->node && fitness_disk_host_is_guessed(vm) ? 0 : fitness_disk_host(vm);
 	return file;
 }
 
@@ -283,7 +285,7 @@ static void play_revert(struct snapshot_tree *t, const struct vm_snapshot *s)
 		uint32_t root = snapshot_file_root(t, s->disks[k].file);
 		struct snapshot_file *overlay;
 
-		if (rbd_in_pool(snapshot_file_get(t, root)->path))
+		if (storage_at_has(snapshot_file_get(t, root)->path, CAN_SNAPSHOT))
 			continue;
 		for (size_t i = 0; i < t->n_files; i++)
 			if (t->files[i].attached && snapshot_file_root(t, t->files[i].id) == root)
@@ -483,6 +485,23 @@ static void add_vm_without_bases(Hv__NeedQuestion *q, const struct vm *vm,
 		q->others[i]->raw = true;
 }
 
+ProtobufCBinaryData need_question_record(const char *uuid, const struct vm *vm,
+					 const struct kept_list *kept)
+{
+	_cleanup_message_ Hv__KeptRecords *one = MESSAGE_NEW(kept_records);
+	Hv__KeptRecord *r = MESSAGE_NEW(kept_record);
+
+	MESSAGE_APPEND(one, records, r);
+	message_set(&r->uuid, uuid);
+	if (vm) {
+		r->started = MESSAGE_NEW(need_question);
+		r->stopped = MESSAGE_NEW(need_question);
+		add_vm(r->started, vm, kept);
+		add_vm_without_bases(r->stopped, vm, kept);
+	}
+	return message_pack(&one->base);
+}
+
 /* False: the command itself refuses this XML, with a better message. */
 static bool of_new_vm(const struct cluster *c, const Hv__AddCheck *add, Hv__NeedQuestion *q)
 {
@@ -532,18 +551,15 @@ bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, 
 		message_set(&q->way_out, "a start would damage that disk. Start a copy ('hvcluster "
 					 "vm clone'), or change the file ('hvcluster vm edit')");
 	}
+	if (add && !kept_cache_fill(cache, c))
+		return false;
 	if ((add && !of_new_vm(c, add, q)) || !q->n_attached)
 		return true;
 	if (!kept_cache_fill(cache, c))
 		return false;
 	q->vms_only = add ? !add->starts : !q->before_start;
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *other = cluster_vm_at(c, i);
-
-		if (other != vm)
-			(add && !add->starts ? add_vm_without_bases
-					     : add_vm)(q, other, kept_cache_of(cache, other));
-	}
+	if (!add)
+		add_vms_but(cache, c, vm, q);
 	*ret = steal_ptr(q);
 	return true;
 }

@@ -22,12 +22,16 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
  * The same for a VM that is about to write to its disks: `vm` before its start, or else `add`,
  * which may be about overlays. Images that no VM has count only for a new VM that starts. The
  * cluster's own starts do not ask: a failover must not wait for other storage.
+ * The question of a new VM has no `others`: query-relay adds those of kept_cache_records().
  */
 bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 			     const Hv__AddCheck *add, Hv__NeedQuestion **ret);
 /* The same for all hosts, before a template ends: only each can search its own storages for clones. */
 bool need_question_of_template(struct kept_cache *cache, const struct cluster *c,
 			       const struct vm *vm, Hv__NeedQuestion **ret);
+/* One VM's part of kept_cache_records(); NULL: it has gone. The caller frees. */
+ProtobufCBinaryData need_question_record(const char *uuid, const struct vm *vm,
+					 const struct kept_list *kept);
 /* Adds what each VM keeps to `others`, after kept_cache_fill(). */
 void need_question_add_vms(const struct kept_cache *cache, const struct cluster *c,
 			   Hv__NeedQuestion *q);

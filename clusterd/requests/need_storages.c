@@ -18,7 +18,7 @@ static const struct storage *storage_of_file(const struct cluster *c, const Hv__
 			 .pool = attached ? attached->pool : (char *)""};
 	_cleanup_free_ char *place = NULL;
 
-	k.device = storage_kind_at(k.path) == STORAGE_KIND_DEVICE;
+	k.device = !storage_at_has(k.path, CAN_FOLDERS);
 	place = kept_place(&k);
 	return place ? cluster_storage_of(c, place) : NULL;
 }
@@ -96,7 +96,7 @@ static bool is_doubt(const struct storage *s, const struct node *host, const str
 {
 	bool local = is_local(s, host);
 
-	if (s->kind == STORAGE_KIND_RBD || (has_now(s, host) && !local))
+	if (storage_kind_has(s->kind, CAN_SNAPSHOT) || (has_now(s, host) && !local))
 		return false;
 	for (size_t i = 0; i < hosts->count; i++)
 		if (is_meant_for(s, hosts->at[i]) && !(local && hosts->at[i] == host))
@@ -123,12 +123,42 @@ static const struct node *host_with_all(const struct cluster *c, const struct no
 	return NULL;
 }
 
-static Hv__LackedStorage *lacked_of(const struct storage *s, const struct node *host,
-				    const struct node *better)
+/* A host that misses a link of a chain would take the chain for ended. */
+static bool can_answer(const struct cluster *c, const struct storage *own, const struct node *n)
+{
+	for (size_t i = 0; i < cluster_storage_count(c); i++) {
+		const struct storage *s = cluster_storage_at(c, i);
+
+		if (s->marker && !storage_kind_has(s->kind, CAN_SNAPSHOT) && is_meant_for(s, n) &&
+		    !has_now(s, n))
+			return false;
+	}
+	return n->state == NODE_ONLINE && has_now(own, n);
+}
+
+static void add_disk_hosts(const struct cluster *c, const struct storage *s,
+			   const struct node *host, Hv__LackedStorage *lacked)
+{
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+		Hv__DiskHost *other;
+
+		if (n == host || !n->configured || !is_meant_for(s, n))
+			continue;
+		other = MESSAGE_NEW(disk_host);
+		other->id = n->id;
+		other->able = can_answer(c, s, n);
+		message_set(&other->name, n->name);
+		MESSAGE_APPEND(lacked, hosts, other);
+	}
+}
+
+static Hv__LackedStorage *lacked_of(const struct cluster *c, const struct storage *s,
+				    const struct node *host, const struct node *better)
 {
 	Hv__LackedStorage *lacked = MESSAGE_NEW(lacked_storage);
 	const struct node *awaited = is_meant_for(s, host) ? host : better;
-	bool local = is_local(s, host);
+	bool local = is_local(s, host) || !storage_kind_has(s->kind, CAN_SHARE);
 
 	message_set(&lacked->place, s->place);
 	if (!local && better && better->state == NODE_ONLINE && has_now(s, better)) {
@@ -141,6 +171,7 @@ static Hv__LackedStorage *lacked_of(const struct storage *s, const struct node *
 				 awaited->name, s->name);
 	} else {
 		lacked->trusts_vm_folders = true;
+		add_disk_hosts(c, s, host, lacked);
 		message_set(&lacked->way_out, "name that disk's base in its VM's definition, or "
 					      "say with <backingStore/> that it has none");
 	}
@@ -151,7 +182,7 @@ static Hv__LackedStorage *lacked_of(const struct storage *s, const struct node *
 static bool may_have_users(const struct cluster *c, const struct storage *s,
 			   const struct hosts *hosts)
 {
-	for (size_t i = 0; s->kind == STORAGE_KIND_LOCAL && i < cluster_vm_count(c); i++) {
+	for (size_t i = 0; !storage_kind_has(s->kind, CAN_SHARE) && i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
 		bool there = !fitness_disk_host(vm) || vm->target;
 
@@ -161,7 +192,7 @@ static bool may_have_users(const struct cluster *c, const struct storage *s,
 			if (storage_lies_in(vm->storage[k], s->place))
 				return true;
 	}
-	return s->kind != STORAGE_KIND_LOCAL;
+	return storage_kind_has(s->kind, CAN_SHARE);
 }
 
 void need_storages_add(const struct cluster *c, Hv__NeedQuestion *q, const struct node *host)
@@ -179,7 +210,7 @@ void need_storages_add(const struct cluster *c, Hv__NeedQuestion *q, const struc
 		if (has_now(s, host) || storage_standing(s, host) == STANDING_WAITING)
 			MESSAGE_APPEND(q, places, hv_xstrdup(s->place));
 		if (is_doubt(s, host, &hosts) && (has_now(s, host) || may_have_users(c, s, &hosts)))
-			MESSAGE_APPEND(q, lacked, lacked_of(s, host, better));
+			MESSAGE_APPEND(q, lacked, lacked_of(c, s, host, better));
 	}
 }
 

@@ -48,7 +48,7 @@ enum hv_rc prepare_rename(const struct cluster *c, Hv__VmTask *task, struct comm
 /* Returns the bytes added. */
 static size_t add_folder(Hv__VmFiles *files, const char *folder)
 {
-	if (*folder != '/' || storage_kind_at(folder) == STORAGE_KIND_DEVICE)
+	if (*folder != '/' || !storage_at_has(folder, CAN_FOLDERS))
 		return 0;
 	for (size_t i = 0; i < files->n_other_folders; i++)
 		if (strcmp(files->other_folders[i], folder) == 0)

@@ -13,6 +13,7 @@
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -161,6 +162,15 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 				 "clusterd is still reading the VMs' definitions");
 	if (!plan->query->need)
 		return view_fail(r, HV_NOT_FOUND, NULL, "there is no file to check");
+	if (add && !add->n_overlays) {
+		char *file = kept_cache_records(v->kept, &plan->kept_bytes);
+
+		if (!file)
+			return view_fail(r, HV_FAILED, "the same command on another host",
+					 "clusterd cannot list the VMs' files: %s",
+					 strerror(errno));
+		plan->kept_file = file;
+	}
 	if (req->all)
 		return add_targets(v, req, plan, r);
 	host = local_host(v->c, vm) ? local_host(v->c, vm)

@@ -37,7 +37,7 @@ static bool claim_disks(const struct cluster *c, Hv__VmTask *task, const char *o
 		if (k->use == KEPT_OWN && *k->name == '/')
 			MESSAGE_APPEND(task, claims, hv_xstrdup(k->name));
 		else if (k->use == KEPT_OWN && rbd_storage_of(c, k->image))
-			MESSAGE_APPEND(task, claims, hv_xasprintf(HV_RBD "%s", k->image));
+			MESSAGE_APPEND(task, claims, hv_xstrdup(k->volume));
 	}
 	if (*change->old_file)
 		MESSAGE_APPEND(task, claims, hv_xstrdup(change->old_file));
@@ -47,8 +47,7 @@ static bool claim_disks(const struct cluster *c, Hv__VmTask *task, const char *o
 static bool has_image_of(const struct kept_list *list, const struct snapshot_file *f)
 {
 	for (size_t i = 0; i < list->count; i++) {
-		_cleanup_free_ char *image =
-		    list->at[i].image ? hv_xasprintf(HV_RBD "%s", list->at[i].image) : NULL;
+		const char *image = list->at[i].volume;
 
 		if (image && snapshot_is_of_image(f->path, image))
 			return true;
@@ -120,7 +119,7 @@ static void resolve_folder(const struct cluster *c, const struct vm *vm, Hv__VmC
 		_cleanup_free_ char *file = NULL;
 
 		if (strcmp(setting->key, "storage") != 0 || !s ||
-		    storage_kind_at(s->place) != STORAGE_KIND_FOLDER)
+		    !storage_at_has(s->place, CAN_FOLDERS))
 			continue;
 		file = hv_xasprintf("%s/%s-%06x.qcow2", s->place, vm->name, plan_random24());
 		message_set(&setting->key, "file");

@@ -130,7 +130,7 @@ static void warn_of_wait(const struct cluster *c, const struct vm *vm, struct co
 	const struct node *n = vm && vm->node ? cluster_node(c, vm->node) : any_host(c, &needs);
 	const struct storage *s = n ? lacking(c, &needs, n) : NULL;
 
-	if (s && s->kind == STORAGE_KIND_RBD && !plan->warning)
+	if (s && storage_kind_has(s->kind, NEEDS_OPEN) && !plan->warning)
 		plan->warning =
 		    hv_xasprintf("this may wait, because storage '%s' cannot be used: %s", s->name,
 				 storage_standing_text(s, n));

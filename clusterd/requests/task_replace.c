@@ -8,6 +8,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
+#include "proto/volume_name.h"
 #include "resource/controller/task/task_kind.h"
 
 #include <string.h>
@@ -107,8 +108,7 @@ enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct com
 	add_snapshot_files(&vm->snapshots, files->replacement);
 	for (size_t i = 0; i < files->n_files && task->n_claims < TASK_CLAIMS_MAX; i++)
 		if (*files->files[i]->image)
-			MESSAGE_APPEND(task, claims,
-				       hv_xasprintf(HV_RBD "%s", files->files[i]->image));
+			MESSAGE_APPEND(task, claims, volume_name_of_stored(files->files[i]->image));
 		else if (!*files->pool)
 			MESSAGE_APPEND(task, claims,
 				       hv_xasprintf("%s/%s", files->folder, files->files[i]->name));

@@ -37,7 +37,7 @@ static char *clash_of_revert(const struct cluster *c, const struct vm *vm, const
 		const char *path = snapshot_file_get(&vm->snapshots, s->disks[i].file)->path;
 		_cleanup_free_ char *image = hv_xstrndup(path, strcspn(path, "@"));
 
-		if (rbd_in_pool(path))
+		if (storage_at_has(path, CAN_SNAPSHOT))
 			clash = clash_files(c, vm->uuid, &image, 1);
 	}
 	return clash;

@@ -74,8 +74,7 @@ enum hv_rc prepare_clone(const struct cluster *c, Hv__VmTask *task, struct comma
 	    message_unpack(&hv__vm_files__descriptor, task->data);
 
 	for (size_t i = 0; files && i < files->n_files; i++)
-		if (*files->files[i]->image ||
-		    storage_kind_at(files->files[i]->source) == STORAGE_KIND_RBD)
+		if (*files->files[i]->image || storage_at_has(files->files[i]->source, NEEDS_OPEN))
 			return check_gate(c, GATE_RBD_CLONES, plan);
 	if (files && files->thin && !plan->warning && *files->folder == '/' &&
 	    local_path(c, files->folder))

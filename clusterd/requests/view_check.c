@@ -291,7 +291,7 @@ static void add_failing_pools(struct findings *all, const struct view *v)
 		for (size_t k = 0; node_is_member(n) && k < n->n_bad_storage; k++) {
 			const struct storage_fault *f = &n->bad_storage[k];
 
-			if (storage_kind_at(f->path) == STORAGE_KIND_RBD)
+			if (storage_at_has(f->path, NEEDS_OPEN))
 				add(all, f->hangs ? CHECK_STORAGE_HANGS : CHECK_STORAGE_MISSING,
 				    n->name,
 				    hv_xasprintf("%s cannot be used on %s: %s", f->path, n->name,
@@ -389,7 +389,7 @@ static bool plan_place(const struct view *v, const char *place, const char *vm, 
 	const struct storage *s = cluster_storage_of(v->c, place);
 	Hv__CheckStorage *storage;
 
-	if (storage_kind_at(place) == STORAGE_KIND_RBD || (s && s->kind == STORAGE_KIND_LOCAL) ||
+	if (storage_at_has(place, NEEDS_OPEN) || (s && !storage_kind_has(s->kind, CAN_SHARE)) ||
 	    planned(plan, place))
 		return true;
 	if (plan->n_storage == CHECK_STORAGE_MAX)

@@ -95,9 +95,11 @@ static void add_pool_warnings(const struct view *v, Hv__StatusResponse *s)
 {
 	for (size_t i = 0, count = 0; i < cluster_storage_count(v->c); i++) {
 		const struct storage *pool = cluster_storage_at(v->c, i);
-		const char *text = pool->kind == STORAGE_KIND_RBD ? pool_warning(v, pool) : NULL;
+		const char *text =
+		    storage_kind_has(pool->kind, NEEDS_OPEN) ? pool_warning(v, pool) : NULL;
 
-		if (pool->kind == STORAGE_KIND_RBD && pool->automatic && count++ < MAX_STORAGE)
+		if (storage_kind_has(pool->kind, NEEDS_KEY) && pool->automatic &&
+		    count++ < MAX_STORAGE)
 			add_string(&s->warnings, &s->n_warnings, rbd_unadded_warning(pool->place));
 		if (text)
 			add_string(&s->warnings, &s->n_warnings,

@@ -149,9 +149,9 @@ uint32_t vm_xml_media_places(const struct vm *vm)
 	return bits;
 }
 
-static bool mentions_rbd(const struct content *text)
+static bool may_have_network_disk(const struct content *text)
 {
-	return text && memmem(text->data, text->len, "rbd", strlen("rbd"));
+	return text && memmem(text->data, text->len, "protocol", strlen("protocol"));
 }
 
 Hv__VmMediaPlaces *vm_xml_rbd_places(const struct vm *vm)
@@ -161,13 +161,11 @@ Hv__VmMediaPlaces *vm_xml_rbd_places(const struct vm *vm)
 	Hv__VmMediaPlaces *item;
 	size_t len;
 
-	if ((vm->n_storage &&
-	     storage_kind_at(vm->storage[vm->n_storage - 1]) == STORAGE_KIND_RBD) ||
-	    (!mentions_rbd(vm->xml) && !mentions_rbd(vm->changes)))
+	if ((vm->n_storage && storage_at_has(vm->storage[vm->n_storage - 1], NEEDS_OPEN)) ||
+	    (!may_have_network_disk(vm->xml) && !may_have_network_disk(vm->changes)))
 		return NULL;
 	if (!vm_xml(vm, &xml, &len, &why) || domain_xml_parse(xml, len, &info, NULL) != HV_OK ||
-	    !info.n_storage ||
-	    storage_kind_at(info.storage[info.n_storage - 1]) != STORAGE_KIND_RBD)
+	    !info.n_storage || !storage_at_has(info.storage[info.n_storage - 1], NEEDS_OPEN))
 		return NULL;
 	item = MESSAGE_NEW(vm_media_places);
 	message_set(&item->uuid, vm->uuid);

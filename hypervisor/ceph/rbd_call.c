@@ -6,6 +6,7 @@
 #include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/job/job_program.h"
 #include "proto/rbd_source.h"
+#include "proto/volume_name.h"
 #include "storage/rbd/pools.h"
 
 #define POLL_MS 100
@@ -21,7 +22,7 @@ static Hv__RbdImage *find(struct job *j, const char *name)
 		copy[strcspn(copy, "/")] = '\0';
 		job_finish(j, HV_REFUSED,
 			   "the Ceph pool must be a storage for this: " RBD_ADD_COMMAND,
-			   copy + strlen(HV_RBD));
+			   volume_name_bare(copy));
 		return NULL;
 	}
 	message_set(&image->snapshot, snapshot ? snapshot : "");

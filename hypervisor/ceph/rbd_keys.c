@@ -3,10 +3,13 @@
 
 #include "base/condition.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/compat/needs.h"
 #include "hypervisor/query/query.h"
+#include "proto/rbd_follow.h"
+#include "proto/volume_name.h"
 #include "storage/rbd/pools.h"
 
 #include <errno.h>
@@ -32,12 +35,16 @@ static struct {
 
 static bool is_added_pool(const Hv__StorageAdd *s)
 {
-	return storage_kind_at(s->place) == STORAGE_KIND_RBD && rbd_source_valid(s->source);
+	return storage_at_has(s->place, NEEDS_KEY) && rbd_source_valid(s->source);
 }
 
 static Hv__RbdImage *pool_of(const Hv__StorageAdd *s)
 {
-	return rbd_pool_new(s->place, s->source, s->key);
+	Hv__RbdImage *pool = rbd_pool_new(s->place, s->source, s->key);
+
+	texts_set(&pool->former_sources, &pool->n_former_sources, s->former_sources,
+		  s->n_former_sources);
+	return pool;
 }
 
 void rbd_keys_set(const Hv__HvStorages *list)
@@ -79,8 +86,14 @@ static Hv__RbdImage *pool_named(const char *name)
 
 Hv__RbdImage *rbd_keys_pool(const char *place)
 {
-	return storage_kind_at(place) == STORAGE_KIND_RBD ? pool_named(place + strlen(HV_RBD))
-							  : NULL;
+	return storage_at_has(place, NEEDS_KEY) ? pool_named(volume_name_bare(place)) : NULL;
+}
+
+bool rbd_keys_follow(Hv__RbdImage *image)
+{
+	_cleanup_message_ Hv__RbdImage *pool = image ? pool_named(image->pool) : NULL;
+
+	return rbd_follow(image, pool);
 }
 
 /* Malloc'ed; NULL: no storage has this pool and user. */
@@ -174,21 +187,34 @@ void rbd_keys_provide(virConnectPtr v, const Hv__RbdImage *image)
 		virSecretSetValue(secret, value, len, 0);
 }
 
-static void provide_below(virConnectPtr v, xmlNodePtr parent)
+bool rbd_keys_open(virConnectPtr v, xmlNodePtr top)
 {
-	_cleanup_message_ Hv__RbdImage *image = rbd_disk_read(parent);
+	_cleanup_message_ Hv__RbdImage *image = rbd_disk_read(top);
+	bool changed = rbd_keys_follow(image);
 
-	if (image)
+	if (changed)
+		rbd_disk_set_way(top, image);
+	if (image && v)
 		rbd_keys_provide(v, image);
-	TREE_EACH (n, parent)
-		provide_below(v, n);
+	TREE_EACH (n, top)
+		changed |= rbd_keys_open(v, n);
+	return changed;
 }
 
-void rbd_keys_provide_all(virConnectPtr v, const char *xml)
+static xmlDocPtr read_if_networked(const char *xml)
 {
-	_cleanup_doc_ xmlDocPtr doc = tree_read(strstr(xml, "rbd") ? xml : NULL);
+	return tree_read(xml && strstr(xml, "protocol") ? xml : NULL);
+}
 
-	provide_below(v, xmlDocGetRootElement(doc));
+bool rbd_keys_open_xml(virConnectPtr v, char **xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = read_if_networked(*xml);
+
+	if (!rbd_keys_open(v, xmlDocGetRootElement(doc)))
+		return false;
+	free(*xml);
+	*xml = tree_text(xmlDocGetRootElement(doc));
+	return true;
 }
 
 /* The value of an administrator's secret, from libvirt's file. Malloc'ed, or NULL. */
@@ -209,6 +235,7 @@ Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk)
 	Hv__RbdImage *image = rbd_disk_read(disk);
 	char *key;
 
+	rbd_keys_follow(image);
 	if (!image || !*image->user)
 		return image;
 	rbd_hosts_give(image);
@@ -222,7 +249,7 @@ Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk)
 
 void rbd_keys_gather(virConnectPtr v, const char *xml, Hv__RbdImage ***ret, size_t *ret_count)
 {
-	_cleanup_doc_ xmlDocPtr doc = tree_read(v && strstr(xml, "rbd") ? xml : NULL);
+	_cleanup_doc_ xmlDocPtr doc = read_if_networked(v ? xml : NULL);
 	struct {
 		Hv__RbdImage **images;
 		size_t n_images;

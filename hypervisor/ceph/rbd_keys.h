@@ -17,7 +17,7 @@
 void rbd_keys_set(const Hv__HvStorages *list);
 /* The pool of an added storage, with its key; else NULL. The caller frees. */
 Hv__RbdImage *rbd_keys_pool(const char *place);
-/* As rbd_disk_read(), with the key that QEMU gets, if this host has it. */
+/* As rbd_disk_read(), with the storage's settings, and QEMU's key if this host has it. */
 Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk);
 
 /* For a program's input: the images of a definition. Without `v` there are none. */
@@ -26,6 +26,13 @@ void rbd_keys_release(Hv__RbdImage **images, size_t count);
 
 /* Failures are left to whoever needs the secret. */
 void rbd_keys_provide(virConnectPtr v, const Hv__RbdImage *image);
-void rbd_keys_provide_all(virConnectPtr v, const char *xml);
+/* rbd_follow() with this host's storages. */
+bool rbd_keys_follow(Hv__RbdImage *image);
+/*
+ * For each XML that libvirt opens disks by: gives the images in it their storage's settings, and
+ * provides their secrets unless `v` is NULL. True: the XML has changed.
+ */
+bool rbd_keys_open(virConnectPtr v, xmlNodePtr top);
+bool rbd_keys_open_xml(virConnectPtr v, char **xml);
 
 #endif

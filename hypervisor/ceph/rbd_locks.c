@@ -30,7 +30,7 @@ static void unlock(const Hv__RbdImage *image)
 /* Other VMs may have the lock of a shared disk. */
 static struct looks *own_images(virConnectPtr v, const char *xml)
 {
-	_cleanup_doc_ xmlDocPtr doc = tree_read(xml && strstr(xml, "rbd") ? xml : NULL);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml && strstr(xml, "protocol") ? xml : NULL);
 	struct looks *looks = hv_xcalloc(1, sizeof(*looks));
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {

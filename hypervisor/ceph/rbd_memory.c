@@ -68,7 +68,7 @@ char *rbd_memory_image(const struct job *j, const char *file)
 	const char *disk;
 
 	if (!*file || strchr(file, '/'))
-		return rbd_in_pool(file) ? hv_xstrdup(file) : NULL;
+		return storage_at_has(file, NEEDS_OPEN) ? hv_xstrdup(file) : NULL;
 	kept_read(j->xml_len ? (const char *)j->xml : "", j->xml_len, &kept);
 	disk = pooled_disk(&kept);
 	if (!disk)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/thread.h"
 #include "proto/message.h"
+#include "proto/rbd_follow.h"
 #include "storage/rbd/pools.h"
 
 #include <string.h>
@@ -81,6 +82,7 @@ char *rbd_outside_storage(Hv__RbdImage *disk)
 	_cleanup_message_ Hv__RbdImage *pool = taken ? rbd_pools_find(taken->pool) : NULL;
 	char *why = NULL;
 
+	rbd_follow(taken, pool);
 	if (pool)
 		rbd_check_same(pool, taken, &why);
 	return why;

@@ -14,7 +14,8 @@
 static void tidy_image(xmlNodePtr disk, const char *uuid)
 {
 	const char *name = disk_image(disk);
-	_cleanup_free_ char *state = hv_xasprintf(HV_RBD "%s/%s" REPLICA_SUFFIX, name, uuid),
+	_cleanup_free_ char *volume = disk_path(disk);
+	_cleanup_free_ char *state = hv_xasprintf("%s/%s" REPLICA_SUFFIX, volume, uuid),
 			    *why = rbd_outside_storage(rbd_disk_read(disk));
 	_cleanup_message_ Hv__RbdImage *image = rbd_pools_find(name);
 
@@ -31,7 +32,7 @@ static void tidy_image(xmlNodePtr disk, const char *uuid)
 
 void rbd_tidy_replica(const char *xml, const char *uuid)
 {
-	_cleanup_doc_ xmlDocPtr doc = tree_read(strstr(xml, "rbd") ? xml : NULL);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(strstr(xml, "protocol") ? xml : NULL);
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
 		if (disk_is_own(disk) && disk_image(disk))

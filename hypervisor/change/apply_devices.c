@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plugs, unplugs and updates the disks, media and interfaces of a running VM. */
 #include "base/clock.h"
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/running/disk_tuning.h"
 
@@ -78,13 +79,14 @@ static bool is_attached(xmlDocPtr live, xmlNodePtr device)
 	return n && strcmp(device_source(n), device_source(device)) == 0;
 }
 
-static char *tuned_text(xmlNodePtr device)
+static char *tuned_text(virConnectPtr v, xmlNodePtr device)
 {
 	xmlNodePtr copy = xmlDocCopyNode(device, device->doc, 1);
 	char *text;
 
 	if (tree_is_element(copy, "disk"))
 		disk_tuning_apply(copy);
+	rbd_keys_open(v, copy);
 	text = tree_text(copy);
 	xmlFreeNode(copy);
 	return text;
@@ -92,7 +94,7 @@ static char *tuned_text(xmlNodePtr device)
 
 static bool attach(struct apply *a, xmlNodePtr device)
 {
-	_cleanup_free_ char *xml = tuned_text(device);
+	_cleanup_free_ char *xml = tuned_text(a->step->v, device);
 	bool done = virDomainAttachDeviceFlags(a->step->domain, xml, VIR_DOMAIN_AFFECT_LIVE) == 0;
 	xmlDocPtr after;
 
@@ -156,6 +158,7 @@ static bool change_medium(const struct apply *a, xmlNodePtr live, xmlNodePtr new
 	if (a->change->force && !update(a, live, VIR_DOMAIN_DEVICE_MODIFY_FORCE))
 		return false;
 	copy_source(live, new);
+	rbd_keys_open(a->step->v, live);
 	tree_set(live, "driver", "type", *format ? format : "raw");
 	return update(a, live, a->change->force ? VIR_DOMAIN_DEVICE_MODIFY_FORCE : 0);
 }

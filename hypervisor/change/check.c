@@ -33,7 +33,7 @@ char *change_objection(virConnectPtr v, const char *xml)
 
 	if (domain_xml_prepare(xml, strlen(xml), host_has_kvm(), &prepared, &note, &why) != HV_OK)
 		return why;
-	rbd_keys_provide_all(v, prepared);
+	rbd_keys_open_xml(v, &prepared);
 	command = virConnectDomainXMLToNative(v, "qemu-argv", prepared, 0);
 	return command ? NULL : hv_xstrdup(conn_error());
 }

@@ -5,6 +5,7 @@
 #include "hypervisor/ceph/rbd_step.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
 #include "storage/qemu_img.h"
 
@@ -130,7 +131,7 @@ static bool measure(struct step *s, xmlNodePtr disk, uint64_t *ret_bytes)
 enum job_step resize_measure(struct step *s)
 {
 	Hv__DiskResize *resize = step_data(s, &hv__disk_resize__descriptor);
-	_cleanup_doc_ xmlDocPtr doc = tree_read(s->xml);
+	_cleanup_doc_ xmlDocPtr doc = pool_disks_resolved(tree_read(s->xml));
 	xmlNodePtr disk = device_find(doc, resize->device);
 	uint64_t bytes;
 
@@ -163,7 +164,7 @@ enum job_step resize_measure(struct step *s)
 enum job_step resize_grow(struct step *s)
 {
 	const Hv__DiskResize *resize = step_data(s, &hv__disk_resize__descriptor);
-	_cleanup_doc_ xmlDocPtr doc = tree_read(s->xml);
+	_cleanup_doc_ xmlDocPtr doc = pool_disks_resolved(tree_read(s->xml));
 	xmlNodePtr disk = device_find(doc, resize->device);
 	_cleanup_free_ char *why = NULL;
 	uint64_t bytes;

@@ -30,11 +30,11 @@ static bool is_block_device(const char *path)
 
 static bool set_source(struct plan *p, xmlNodePtr disk, const char *path, const char *format)
 {
-	if (storage_kind_at(path) == STORAGE_KIND_RBD)
+	if (storage_at_has(path, NEEDS_OPEN))
 		return plan_refuse(
 		    p, HV_BAD_INPUT,
-		    "%.200s is no file: an image on Ceph is for 'media insert' and 'vm create'",
-		    path);
+		    "%.200s is no file: an image on %s is for 'media insert' and 'vm create'", path,
+		    storage_kind_title(storage_kind_at(path)));
 	if (*path != '/' || strlen(path) > HV_PATH_MAX || !xmlCheckUTF8(BAD_CAST path))
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "'%.80s' is not an absolute path of at most %d bytes", path,
@@ -160,8 +160,7 @@ static bool set_image(struct plan *p, xmlNodePtr disk, const char *name)
 /* `file`: the change's new_file or old_file, or NULL. */
 static void note_image(struct plan *p, xmlNodePtr disk, char **file)
 {
-	_cleanup_free_ char *xml = tree_text(disk),
-			    *name = hv_xasprintf(HV_RBD "%s", disk_image(disk));
+	_cleanup_free_ char *xml = tree_text(disk), *name = disk_path(disk);
 
 	message_set(&p->change->rbd_disk, xml);
 	if (file)

@@ -11,6 +11,7 @@
 
 #include "hypervisor/conn.h"
 #include "hypervisor/definition/kept.h"
+#include "proto/ceph.pb-c.h"
 #include "proto/compat.pb-c.h"
 
 /* `topic`: Obstacle.kind. Paths come first; a process probes them, because storage may hang. */
@@ -92,7 +93,9 @@ void needs_read_remote(xmlDocPtr doc, bool next, struct need_list *list);
 void needs_read_repository(const char *repository, struct need_list *list);
 /* An obstacle, or NULL. The second may block for REACH_MS a server, and as long as DNS does. */
 char *need_lack_driver(const char *name);
-char *need_lack_server(const char *servers);
+char *need_lack_server(const struct need *n);
+/* The image's way in the value of NEED_RBD_KEY, or the use of NEED_SERVERS. The caller frees. */
+Hv__RbdImage *need_way(const char *text);
 
 /* ---- needs_probe.c */
 const char *need_topic(enum need_kind kind);

@@ -8,6 +8,7 @@
 #include "hypervisor/network/networks.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/xml/xpath.h"
+#include "proto/message.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -312,18 +313,13 @@ static char *lack_secret(virConnectPtr v, const struct need *n)
 /* The target of a migration is asked just before, so it has the key when the VM arrives. */
 static char *lack_rbd_key(virConnectPtr v, const struct need *n)
 {
-	_cleanup_free_ char *lines = hv_xstrdup(n->value);
-	Hv__RbdImage image = HV__RBD_IMAGE__INIT;
+	_cleanup_message_ Hv__RbdImage *image = need_way(n->value);
 	struct need secret = {.kind = NEED_SECRET};
-	char *rest = lines;
 
-	image.pool = strsep(&rest, "\n");
-	image.user = strsep(&rest, "\n");
-	image.secret_uuid = strsep(&rest, "\n");
-	image.secret_usage = rest;
-	rbd_keys_provide(v, &image);
-	secret.value = *image.secret_uuid ? image.secret_uuid : image.secret_usage;
-	secret.use = (char *)(*image.secret_uuid ? "" : "ceph");
+	rbd_keys_follow(image);
+	rbd_keys_provide(v, image);
+	secret.value = *image->secret_uuid ? image->secret_uuid : image->secret_usage;
+	secret.use = (char *)(*image->secret_uuid ? "" : "ceph");
 	return lack_secret(v, &secret);
 }
 
@@ -507,7 +503,7 @@ void needs_probe(virConnectPtr v, struct need_list *list)
 {
 	for (struct need *n = list->at; n < list->at + list->count; n++) {
 		if (n->kind == NEED_SERVERS) {
-			n->obstacle = need_lack_server(n->value);
+			n->obstacle = need_lack_server(n);
 			n->answered = true;
 			continue;
 		}

@@ -347,7 +347,7 @@ void needs_read(const Hv__CanRunQuery *q, xmlDocPtr doc, struct need_list *list)
 	for (size_t i = 0; i < q->n_files; i++)
 		add(&r, NEED_FILE, q->files[i]);
 	for (size_t i = 0; i < q->n_new_files; i++)
-		if (storage_kind_at(q->new_files[i]) != STORAGE_KIND_RBD)
+		if (!storage_at_has(q->new_files[i], NEEDS_OPEN))
 			add_folder_of(&r, q->new_files[i], "");
 }
 

@@ -2,6 +2,7 @@
 /* The needs of network disks: QEMU's driver for the protocol, and a server that takes connections. */
 #include "hypervisor/compat/needs.h"
 
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/migration/reach.h"
 #include "hypervisor/storage/file_use.h"
@@ -50,16 +51,25 @@ static char *servers_of(xmlNodePtr source, const struct protocol *p)
 	return count <= SERVERS_MAX ? steal_ptr(servers) : NULL;
 }
 
-static void read_rbd_key(xmlNodePtr disk, struct need_list *list)
+/* A storage's settings change while a need is watched, so they are applied at each probe. */
+static char *way_text(const Hv__RbdImage *image)
 {
-	_cleanup_message_ Hv__RbdImage *image = rbd_disk_read(disk);
-	_cleanup_free_ char *value = NULL;
+	return image ? hv_xasprintf("%s\n%s\n%s\n%s\n%s", image->pool, image->user,
+				    image->secret_uuid, image->secret_usage, image->monitors)
+		     : hv_xstrdup("");
+}
 
-	if (!image || !*image->user)
-		return;
-	value = hv_xasprintf("%s\n%s\n%s\n%s", image->pool, image->user, image->secret_uuid,
-			     image->secret_usage);
-	needs_add(list, NEED_RBD_KEY, value);
+Hv__RbdImage *need_way(const char *text)
+{
+	Hv__RbdImage *image = MESSAGE_NEW(rbd_image);
+	char **fields[] = {&image->pool, &image->user, &image->secret_uuid, &image->secret_usage,
+			   &image->monitors};
+	_cleanup_free_ char *lines = hv_xstrdup(text);
+	char *rest = lines;
+
+	for (size_t i = 0; rest && i < ARRAY_SIZE(fields); i++)
+		message_set(fields[i], strsep(&rest, "\n"));
+	return image;
 }
 
 static void read_source(xmlNodePtr source, bool next, struct need_list *list)
@@ -67,14 +77,16 @@ static void read_source(xmlNodePtr source, bool next, struct need_list *list)
 	const struct protocol *p = protocols;
 	const char *socket = tree_get(source, "host", "socket");
 	const char *config = tree_get(source, "config", "file");
-	_cleanup_free_ char *servers = NULL;
+	_cleanup_message_ Hv__RbdImage *image = source ? rbd_disk_read(source->parent) : NULL;
+	_cleanup_free_ char *servers = NULL, *way = way_text(image);
 
 	while (p < protocols + ARRAY_SIZE(protocols) && !tree_is(source, NULL, "protocol", p->name))
 		p++;
 	if (p == protocols + ARRAY_SIZE(protocols))
 		return;
 	needs_add(list, NEED_DRIVER, p->name);
-	read_rbd_key(source->parent, list);
+	if (image && *image->user)
+		needs_add(list, NEED_RBD_KEY, way);
 	if (!next)
 		return;
 	if (*socket && !tree_next(tree_child(source, "host")->next, "host"))
@@ -83,7 +95,7 @@ static void read_source(xmlNodePtr source, bool next, struct need_list *list)
 		needs_add_used(list, NEED_FILE, config, USE_QEMU USE_OWNER);
 	servers = servers_of(source, p);
 	if (servers)
-		needs_add(list, NEED_SERVERS, servers);
+		needs_add_used(list, NEED_SERVERS, servers, way);
 }
 
 void needs_read_remote(xmlDocPtr doc, bool next, struct need_list *list)
@@ -138,10 +150,24 @@ char *need_lack_driver(const char *name)
 	return hv_xasprintf("QEMU has no driver for %s (package qemu-block-extra)", name);
 }
 
-/* The text has no cause, which may differ from try to try: each new text is an entry of the log. */
-char *need_lack_server(const char *servers)
+/* As servers_of(), with the present monitors of an image's storage. */
+static char *present_servers(const struct need *n)
 {
-	_cleanup_free_ char *copy = hv_xstrdup(servers);
+	_cleanup_message_ Hv__RbdImage *image = n->use && *n->use ? need_way(n->use) : NULL;
+	_cleanup_doc_ xmlDocPtr doc = NULL;
+
+	if (!rbd_keys_follow(image))
+		return hv_xstrdup(n->value);
+	doc = tree_read("<disk><source/></disk>");
+	rbd_disk_set_way(xmlDocGetRootElement(doc), image);
+	return servers_of(tree_section(doc, "source"), &protocols[0]);
+}
+
+/* The text has no cause, which may differ from try to try: each new text is an entry of the log. */
+char *need_lack_server(const struct need *n)
+{
+	_cleanup_free_ char *servers = present_servers(n),
+			    *copy = hv_xstrdup(servers ? servers : "");
 
 	for (char *rest = copy, *host; (host = strsep(&rest, " "));) {
 		char *colon = strrchr(host, ':');

@@ -14,6 +14,7 @@
 #include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/running/save.h"
+#include "hypervisor/vm_files/need_hosts.h"
 #include "hypervisor/xml/xpath.h"
 
 #include <errno.h>
@@ -87,6 +88,13 @@ char *target_relay_program(void)
 	_cleanup_free_ char *self = hv_xstrdup(program_invocation_name);
 
 	return hv_xasprintf("%s/query-relay", dirname(self));
+}
+
+void target_relay_export(void)
+{
+	_cleanup_free_ char *program = target_relay_program();
+
+	setenv(NEED_RELAY_VARIABLE, program, 1);
 }
 
 static void take_reply(const Hv__QueryReply *reply, Hv__MoveTarget *target)

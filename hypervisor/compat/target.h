@@ -14,6 +14,8 @@
 
 /* The path of query-relay, malloc'ed. */
 char *target_relay_program(void);
+/* Names it to the helper programs. Before the first thread. */
+void target_relay_export(void);
 /* Asks once, and only if the job says so. False: the job is finished, and the VM untouched. */
 bool target_accepts(struct job *j, virConnectPtr v);
 /* The same before each call of a migration. *ret_carry: the files that the target has made, if any. */

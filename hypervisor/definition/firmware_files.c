@@ -65,7 +65,7 @@ char *firmware_without_folder(const Hv__FirmwareFiles *files)
 {
 	if (!files || (!files->nvram_local && !*files->tpm) ||
 	    !(storage_lies_in(files->copy, KEPT_SPARE_FOLDER) ||
-	      storage_kind_at(files->copy) == STORAGE_KIND_RBD))
+	      storage_at_has(files->copy, NEEDS_OPEN)))
 		return NULL;
 	return hv_xasprintf(
 	    "the VM has no disk file to keep its %s beside: a start on another host "

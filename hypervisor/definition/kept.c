@@ -6,8 +6,8 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
 #include "proto/storage_kind.h"
+#include "proto/volume_name.h"
 
-#include <ctype.h>
 #include <libgen.h>
 #include <string.h>
 
@@ -78,26 +78,6 @@ static char *path_name(const char *path)
 	return mapper;
 }
 
-/* The longest part of the last component that every XML spells in the same way. */
-static char *word_of(const char *source)
-{
-	const char *slash = strrchr(source, '/'), *at = slash ? slash + 1 : source, *best = at;
-	size_t best_len = 0;
-
-	while (*at) {
-		size_t len = 0;
-
-		while (isalnum((unsigned char)at[len]) || (at[len] && strchr("._+", at[len])))
-			len++;
-		if (len > best_len) {
-			best = at;
-			best_len = len;
-		}
-		at += len ? len : 1;
-	}
-	return hv_xstrndup(best, best_len);
-}
-
 /* ---- disks */
 
 enum kept_use disk_use(xmlNodePtr disk)
@@ -128,12 +108,12 @@ const char *disk_image(xmlNodePtr disk)
 /* ---- the list */
 
 /* `like` has borrowed texts, and takes its `name`. */
-static void add(struct kept_list *list, struct kept like, const char *last_part)
+static void add(struct kept_list *list, struct kept like)
 {
-	like.word = word_of(last_part);
 	like.path = hv_xstrdup(like.path ? like.path : "");
 	like.pool = hv_xstrdup(like.pool ? like.pool : "");
 	like.image = like.image ? hv_xstrdup(like.image) : NULL;
+	like.volume = like.image ? volume_name_of_stored(like.image) : NULL;
 	like.target = hv_xstrdup(like.target ? like.target : "");
 	list->at = hv_xrealloc(list->at, list->count + 1, sizeof(*list->at));
 	list->at[list->count++] = like;
@@ -145,7 +125,7 @@ static void add_path(struct kept_list *list, struct kept like, const char *path)
 		return;
 	like.name = path_name(path);
 	like.path = (char *)path;
-	add(list, like, like.name);
+	add(list, like);
 }
 
 static void add_source(struct kept_list *list, struct kept like, xmlNodePtr source)
@@ -163,12 +143,12 @@ static void add_source(struct kept_list *list, struct kept like, xmlNodePtr sour
 	} else if (*protocol && *name) {
 		like.name = hv_xasprintf("%s %s%s%s", protocol, name, *host ? " on " : "", host);
 		like.image = (char *)disk_image(source->parent);
-		add(list, like, name);
+		add(list, like);
 	} else if (*pool && *volume) {
 		like.name = hv_xasprintf("volume %s of pool %s", volume, pool);
 		like.pool = (char *)pool;
 		like.path = (char *)volume;
-		add(list, like, volume);
+		add(list, like);
 	}
 }
 
@@ -395,8 +375,8 @@ void kept_add_disk(const char *path, struct kept_list *list)
 {
 	struct kept like = {.kind = KEPT_DISK, .use = KEPT_OWN};
 
-	if (path && storage_kind_at(path) == STORAGE_KIND_RBD)
-		like.image = (char *)path + strlen(HV_RBD);
+	if (path && storage_at_has(path, NEEDS_OPEN))
+		like.image = (char *)volume_name_bare(path);
 	add_path(list, like, path);
 }
 
@@ -407,16 +387,22 @@ void kept_add_memory(const char *file, struct kept_list *list)
 	add_path(list, (struct kept){.kind = KEPT_MEMORY, .use = KEPT_OWN, .raw = true}, path);
 }
 
-void kept_list_done(struct kept_list *list)
+void kept_list_cut(struct kept_list *list, size_t count)
 {
-	for (size_t i = 0; i < list->count; i++) {
+	for (size_t i = count; i < list->count; i++) {
 		free(list->at[i].name);
-		free(list->at[i].word);
 		free(list->at[i].path);
 		free(list->at[i].pool);
 		free(list->at[i].image);
+		free(list->at[i].volume);
 		free(list->at[i].target);
 	}
+	list->count = count;
+}
+
+void kept_list_done(struct kept_list *list)
+{
+	kept_list_cut(list, 0);
 	free(list->at);
 	free(list->folder);
 	*list = (struct kept_list){0};
@@ -424,7 +410,7 @@ void kept_list_done(struct kept_list *list)
 
 char *kept_beside(const struct kept_list *list, const char *file)
 {
-	if (*file == '/' || storage_kind_at(file) == STORAGE_KIND_RBD)
+	if (*file == '/' || storage_at_has(file, NEEDS_OPEN))
 		return hv_xstrdup(file);
 	return hv_xasprintf("%s/%s", list->folder ? list->folder : KEPT_SPARE_FOLDER, file);
 }
@@ -441,8 +427,9 @@ char *kept_firmware_copy(const struct kept_list *list, const char *uuid)
 {
 	_cleanup_free_ char *file = hv_xasprintf("%s" FIRMWARE_SUFFIX, uuid);
 	const char *image = list->folder ? NULL : kept_first_image(list);
+	_cleanup_free_ char *volume = image ? volume_name_of_stored(image) : NULL;
 
-	return image ? hv_xasprintf(HV_RBD "%s/%s", image, file) : kept_beside(list, file);
+	return volume ? hv_xasprintf("%s/%s", volume, file) : kept_beside(list, file);
 }
 
 const struct kept *kept_first(const struct kept_list *list, enum kept_kind kind)
@@ -455,7 +442,7 @@ const struct kept *kept_first(const struct kept_list *list, enum kept_kind kind)
 
 bool kept_dies_with_vm(const struct kept *k)
 {
-	return *k->path == '/' && !k->local && storage_kind_at(k->name) != STORAGE_KIND_DEVICE &&
+	return *k->path == '/' && !k->local && storage_at_has(k->name, CAN_MAKE) &&
 	       (k->seed || (k->use == KEPT_OWN && k->kind != KEPT_MEDIUM));
 }
 
@@ -467,10 +454,17 @@ const struct kept *kept_find(const struct kept_list *list, const char *path)
 	return NULL;
 }
 
+/* An image stays the same when its storage gets other monitors. */
+static bool is_same(const struct kept *a, const struct kept *b)
+{
+	return a->image && b->image ? strcmp(a->image, b->image) == 0
+				    : strcmp(a->name, b->name) == 0;
+}
+
 bool kept_has_like(const struct kept_list *list, const struct kept *like)
 {
 	for (size_t i = 0; i < list->count; i++)
-		if (strcmp(list->at[i].name, like->name) == 0 && list->at[i].use == like->use)
+		if (is_same(&list->at[i], like) && list->at[i].use == like->use)
 			return true;
 	return false;
 }

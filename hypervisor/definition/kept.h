@@ -52,10 +52,10 @@ struct kept {
 	enum kept_kind kind;
 	enum kept_use use;
 	char *name;   /* "/srv/web1.qcow2", "rbd pool/image on mon1", "volume web1 of pool vms" */
-	char *word;   /* occurs in each XML that names it, however the path is written */
 	char *path;   /* of a file or device, as it is written; with `pool` the volume */
 	char *pool;   /* of libvirt */
 	char *image;  /* "POOL/IMAGE" of Ceph; else NULL */
+	char *volume; /* the whole name of `image`, with its place; else NULL */
 	char *target; /* "vda" */
 	bool raw;     /* its bytes are the guest's, even if they look like an image's header */
 	bool base_named; /* a <backingStore> names its base, or is empty */
@@ -84,6 +84,8 @@ void kept_read_changes(const void *changes, size_t len, struct kept_list *list);
 void kept_add_disk(const char *path, struct kept_list *list);
 /* Adds a file of saved memory, which is named as for kept_beside(). */
 void kept_add_memory(const char *file, struct kept_list *list);
+/* Only the first `count` stay. */
+void kept_list_cut(struct kept_list *list, size_t count);
 void kept_list_done(struct kept_list *list);
 #define _cleanup_kept_ _cleanup_(kept_list_done)
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/places.h"
 
-#include "proto/rbd_source.h"
+#include "proto/volume_name.h"
 
 #include <stdio.h>
 
@@ -16,8 +16,8 @@ char *kept_place(const struct kept *k)
 {
 	char *place;
 
-	if (k->image)
-		return rbd_place_of(k->image);
+	if (k->volume)
+		return volume_name_place(k->volume);
 	if (*k->pool)
 		return hv_xasprintf(HV_POOL "%s", k->pool);
 	if (*k->path != '/')

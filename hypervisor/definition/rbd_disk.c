@@ -2,6 +2,7 @@
 #include "hypervisor/definition/rbd_disk.h"
 
 #include "proto/message.h"
+#include "proto/volume_name.h"
 
 static void add_monitor(Hv__RbdImage *image, const char *host, const char *port)
 {
@@ -36,12 +37,13 @@ Hv__RbdImage *rbd_disk_read(xmlNodePtr disk)
 
 const char *rbd_image_at(const char *path)
 {
-	return rbd_in_pool(path) ? path + strlen(HV_RBD) : NULL;
+	return rbd_in_pool(path) ? volume_name_bare(path) : NULL;
 }
 
 char *disk_path(xmlNodePtr disk)
 {
-	return hv_xasprintf("%s%s", disk_image(disk) ? HV_RBD : "", device_source(disk));
+	return disk_image(disk) ? volume_name_of_stored(disk_image(disk))
+				: hv_xstrdup(device_source(disk));
 }
 
 bool rbd_disk_is_plain(xmlNodePtr disk)
@@ -54,30 +56,44 @@ bool rbd_disk_is_plain(xmlNodePtr disk)
 	       !tree_child(source, "encryption") && !tree_child(disk, "encryption");
 }
 
-void rbd_disk_write(xmlNodePtr disk, const char *place, const char *source, const char *name)
+void rbd_disk_set_way(xmlNodePtr disk, const Hv__RbdImage *way)
 {
-	const char *pool = place + strlen(HV_RBD), *monitors = rbd_source_monitors(source);
-	_cleanup_free_ char *image = hv_xasprintf("%s/%s", pool, name);
-	_cleanup_free_ char *usage = hv_xasprintf(RBD_SECRET_USAGE "%s", pool);
-	_cleanup_free_ char *user = rbd_source_user(source);
+	xmlNodePtr source = tree_child(disk, "source"), auth;
+	const char *monitors = way->monitors;
 	struct rbd_monitor monitor;
-	xmlNodePtr n;
 
-	tree_set(disk, NULL, "type", "network");
-	tree_set(disk, "driver", "name", "qemu");
-	tree_set(disk, "driver", "type", "raw");
-	tree_drop_all(disk, "source");
-	n = tree_add(disk, "source");
-	tree_set(n, NULL, "protocol", "rbd");
-	tree_set(n, NULL, "name", image);
+	tree_drop_all(source, "host");
 	while (rbd_monitor_next(&monitors, &monitor)) {
-		xmlNodePtr host = tree_add(n, "host");
+		xmlNodePtr host = tree_add(source, "host");
 
 		tree_set(host, NULL, "name", monitor.host);
 		if (*monitor.port)
 			tree_set(host, NULL, "port", monitor.port);
 	}
-	tree_set(n, "auth", "username", user);
-	tree_set(tree_child(n, "auth"), "secret", "type", "ceph");
-	tree_set(tree_child(n, "auth"), "secret", "usage", usage);
+	if (!*way->secret_usage)
+		return;
+	tree_drop_all(disk, "auth");
+	tree_drop_all(source, "auth");
+	auth = tree_add(source, "auth");
+	tree_set(auth, NULL, "username", way->user);
+	tree_set(auth, "secret", "type", "ceph");
+	tree_set(auth, "secret", "usage", way->secret_usage);
+}
+
+void rbd_disk_write(xmlNodePtr disk, const char *place, const char *source, const char *name)
+{
+	const char *pool = volume_name_bare(place);
+	_cleanup_free_ char *image = hv_xasprintf("%s/%s", pool, name);
+	_cleanup_message_ Hv__RbdImage *way = MESSAGE_NEW(rbd_image);
+
+	way->monitors = hv_xstrdup(rbd_source_monitors(source));
+	way->user = rbd_source_user(source);
+	way->secret_usage = hv_xasprintf(RBD_SECRET_USAGE "%s", pool);
+	tree_set(disk, NULL, "type", "network");
+	tree_set(disk, "driver", "name", "qemu");
+	tree_set(disk, "driver", "type", "raw");
+	tree_drop_all(disk, "source");
+	tree_set(disk, "source", "protocol", "rbd");
+	tree_set(disk, "source", "name", image);
+	rbd_disk_set_way(disk, way);
 }

@@ -7,7 +7,7 @@
 #include "proto/ceph.pb-c.h"
 #include "proto/rbd_source.h"
 
-/* The image as QEMU will open it, without a key. The caller frees. NULL: the disk is not on Ceph. */
+/* The image as the XML has it, without a key. The caller frees. NULL: the disk is not on Ceph. */
 Hv__RbdImage *rbd_disk_read(xmlNodePtr disk);
 /* "POOL/IMAGE" of "rbd:POOL/IMAGE"; NULL for the path of a file. */
 const char *rbd_image_at(const char *path);
@@ -15,6 +15,8 @@ const char *rbd_image_at(const char *path);
 char *disk_path(xmlNodePtr disk);
 /* Does the guest see an image of Ceph byte for byte? */
 bool rbd_disk_is_plain(xmlNodePtr disk);
+/* Sets the monitors, and the user if the way names its secret by usage. */
+void rbd_disk_set_way(xmlNodePtr disk, const Hv__RbdImage *way);
 /* Puts the disk on a raw image in the storage with this place and source. */
 void rbd_disk_write(xmlNodePtr disk, const char *place, const char *source, const char *name);
 

@@ -2,6 +2,7 @@
 #include "hypervisor/migration/migrate_call.h"
 
 #include "base/clock.h"
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/migration/handover.h"
 #include "hypervisor/migration/migrate.h"
@@ -260,7 +261,7 @@ static void choose_network(struct call *call, const struct job *j, bool pathless
 static bool choose_channels(struct call *call, struct job *j, virDomainPtr d, bool single)
 {
 	_cleanup_free_ char *xml = NULL;
-	bool tls12;
+	bool tls12, reopens;
 
 	call->channels = single ? 0 : channels_count(d, j->terms);
 	if (call->channels)
@@ -269,9 +270,14 @@ static bool choose_channels(struct call *call, struct job *j, virDomainPtr d, bo
 	call->steering.parallel = call->channels > 0;
 	tls12 = !call->channels && !j->clear_text && *j->terms->target_tls12_file;
 	xml = virDomainGetXMLDesc(d, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
+	/* The target opens the disks again, and has only the storage's present key. */
+	reopens = rbd_keys_open_xml(NULL, &xml);
 	call->target_xml = channels_target_xml(xml, tls12 ? j->terms->target_tls12_file : "");
-	if (!tls12 || call->target_xml || (xml && strstr(xml, j->terms->target_tls12_file)))
+	if (!tls12 || call->target_xml || (xml && strstr(xml, j->terms->target_tls12_file))) {
+		if (reopens && !call->target_xml)
+			call->target_xml = steal_ptr(xml);
 		return true;
+	}
 	job_finish(j, HV_HYPERVISOR, "the running guest's XML cannot be read: %s", conn_error());
 	return false;
 }

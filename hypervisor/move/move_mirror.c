@@ -6,6 +6,7 @@
  */
 #include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/change/apply.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_step.h"
 #include "hypervisor/running/disk_tuning.h"
 #include "hypervisor/snapshot/snapshot_step.h"
@@ -33,7 +34,7 @@ static bool look(struct step *s, struct mirror *ret)
 	if (!s->domain)
 		return true;
 	jobs = virDomainGetBlockJobInfo(s->domain, v->device, &ret->job, 0);
-	live = change_read_live(s->domain);
+	live = pool_disks_resolved(change_read_live(s->domain));
 	disk = device_find(live, v->device);
 	if (!live || (disk && jobs < 0)) {
 		job_finish(s->job, HV_HYPERVISOR, "libvirt does not tell the state of %s",
@@ -104,7 +105,7 @@ static enum job_step begin_mirror(struct step *s)
 	if (!move_run(s, "move-make", &instead))
 		return instead;
 	xml = target_xml(s, state->volume);
-	rbd_keys_provide_all(s->v, xml);
+	rbd_keys_open_xml(s->v, &xml);
 	state->asked = true;
 	if (virDomainBlockCopy(s->domain, state->volume->device, xml, &limit, 1,
 			       VIR_DOMAIN_BLOCK_COPY_REUSE_EXT |

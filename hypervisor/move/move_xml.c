@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/move/move_xml.h"
+#include "hypervisor/definition/pool_disk.h"
 
 #include <string.h>
 
@@ -26,6 +27,7 @@ bool move_xml_switch(xmlDocPtr doc, const Hv__MovedVolume *v)
 	    nvram ? tree_child(tree_section(doc, "os"), "nvram") : device_find(doc, v->device);
 	_cleanup_xml_ char *text = tree_child(n, "source") ? NULL : tree_content(n);
 
+	pool_disk_resolve(n);
 	if (strcmp(text ? text : device_source(n), v->from) != 0)
 		return false;
 	if (!nvram)

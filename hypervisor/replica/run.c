@@ -10,6 +10,7 @@
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/ceph/rbd_tidy.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/message.h"
@@ -236,7 +237,8 @@ static struct child *run_program(struct run *r)
 static void remove_bitmaps(const struct run *r, virDomainPtr d)
 {
 	json_auto_t *nodes = d ? bitmap_nodes(d) : NULL;
-	_cleanup_doc_ xmlDocPtr doc = d || !*r->duty->xml ? NULL : tree_read(r->duty->xml);
+	_cleanup_doc_ xmlDocPtr doc =
+	    d || !*r->duty->xml ? NULL : pool_disks_resolved(tree_read(r->duty->xml));
 
 	if (d)
 		bitmaps_remove_others(d, nodes, REPLICA_BITMAP_PREFIX, "");

@@ -378,7 +378,7 @@ void firmware_watch(const Hv__FirmwareFiles *files)
 	}
 	message_freep(&w->files);
 	w->files = copy_of(files);
-	w->in_pool = rbd_in_pool(files->copy) && rbd_pools_keep_files(files->copy);
+	w->in_pool = storage_at_has(files->copy, NEEDS_OPEN) && rbd_pools_keep_files(files->copy);
 	if (w->uncopied) /* the VM may have a new name */
 		mailbox_post(watch.mailbox, tell_uncopied, NULL);
 	w->told = watch.told = true;
@@ -390,7 +390,7 @@ void firmware_watch_pools(void)
 {
 	pthread_mutex_lock(&watch.lock);
 	for (struct watched *w = watch.list; w; w = w->next)
-		if (!w->in_pool && rbd_in_pool(w->files->copy) &&
+		if (!w->in_pool && storage_at_has(w->files->copy, NEEDS_OPEN) &&
 		    rbd_pools_keep_files(w->files->copy))
 			w->in_pool = w->told = watch.told = true;
 	pthread_cond_signal(&watch.news);

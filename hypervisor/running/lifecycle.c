@@ -212,7 +212,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	if (start_xml(j, &xml, &note) != HV_OK || !networks_ready(j, xml) ||
 	    !start_files_ready(j, &xml, &note))
 		return JOB_DONE;
-	rbd_keys_provide_all(v, xml);
+	rbd_keys_open_xml(v, &xml);
 	start_register_begin(j->uuid);
 	doing(j, *j->memory_file ? "virDomainRestoreFlags" : "virDomainCreateXML");
 	j->began_us = mono_us();

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
+#include "hypervisor/ceph/rbd_keys.h"
 #include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/running/memory_meter.h"
 #include "hypervisor/xml/xpath.h"
@@ -96,6 +97,7 @@ virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char 
 		use_disks(saved, defined);
 	owner_label_drop_all(saved, defined);
 	disk_tuning_apply_all(saved);
+	rbd_keys_open(v, xmlDocGetRootElement(saved));
 	joined = xpath_xml(saved, "/domain");
 	memory_meter_begin(&meter, j);
 	if (joined && !foreign &&

@@ -2,6 +2,7 @@
 #include "hypervisor/snapshot/merge_apparmor.h"
 
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
 
 #include <errno.h>
@@ -64,7 +65,7 @@ int merge_apparmor_prepare(const char *root, const char *uuid, const char *xml, 
 	_cleanup_kept_ struct kept_list kept = {0};
 	int err = 0;
 
-	kept_read(xml, strlen(xml), &kept);
+	pool_disks_kept(xml, &kept);
 	/* A chain is listed from the top down. The file above the overlay gets a new header. */
 	for (size_t i = 0; i + 1 < kept.count && !err; i++) {
 		if (kept.at[i + 1].kind != KEPT_BASE)
@@ -87,7 +88,7 @@ bool merge_apparmor_under_way(virDomainPtr d, const char *uuid)
 		return false;
 	xml = virDomainGetXMLDesc(d, 0);
 	if (xml)
-		kept_read(xml, strlen(xml), &kept);
+		pool_disks_kept(xml, &kept);
 	for (size_t i = 0; i < kept.count; i++)
 		if (kept.at[i].kind == KEPT_DISK &&
 		    virDomainGetBlockJobInfo(d, kept.at[i].target, &job, 0) > 0)

@@ -3,6 +3,7 @@
 
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/change/apply.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/running/disk_flush.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/message.h"
@@ -29,7 +30,7 @@ static bool is_read_only(const json_t *nodes, xmlNodePtr layer)
 
 enum merge_flush merge_secure(struct step *s, const Hv__SnapshotDisk *merge, const char *target)
 {
-	_cleanup_doc_ xmlDocPtr live = change_read_live(s->domain);
+	_cleanup_doc_ xmlDocPtr live = pool_disks_resolved(change_read_live(s->domain));
 	json_auto_t *nodes = bitmap_nodes(s->domain);
 	xmlNodePtr disk = device_find(live, target), base = tree_child(disk, "backingStore");
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The snapshot steps that work on files only: prepare, branch, switch, rebase, remove. */
+#include "base/text.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/disk_driver.h"
@@ -269,7 +270,7 @@ static bool may_be_same(const struct kept *a, const struct kept *b)
 {
 	uint64_t mode = 0;
 
-	return strcmp(a->word, b->word) == 0 ||
+	return strcmp(path_base(a->name), path_base(b->name)) == 0 ||
 	       (file_call(FILE_LINK_MODE, b->path, &mode) && S_ISLNK(mode));
 }
 

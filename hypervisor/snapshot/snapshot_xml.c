@@ -7,6 +7,7 @@
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
@@ -19,8 +20,9 @@
 /* Without the limits of domain_doc_read(): libvirt nests one element for each file of a chain. */
 static xmlDocPtr parse(const char *xml)
 {
-	return xmlReadMemory(xml, (int)strlen(xml), NULL, "UTF-8",
-			     XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+	return pool_disks_resolved(
+	    xmlReadMemory(xml, (int)strlen(xml), NULL, "UTF-8",
+			  XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING));
 }
 
 static char *text_of(xmlDocPtr doc)

@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "hypervisor/xml/tree.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,14 +27,21 @@ static bool has_files(xmlNodePtr pool)
 	return false;
 }
 
-static char *folder_of(const char *text, size_t len)
+/* The volumes of iSCSI, SCSI and multipath pools are not named after their devices. */
+static bool has_devices(xmlNodePtr pool)
+{
+	return tree_is(pool, NULL, "type", "logical") || tree_is(pool, NULL, "type", "disk") ||
+	       tree_is(pool, NULL, "type", "zfs");
+}
+
+static char *folder_of(const char *text, size_t len, bool (*fits)(xmlNodePtr pool))
 {
 	struct verdict v = {.rc = HV_OK};
 	_cleanup_doc_ xmlDocPtr doc = domain_doc_read(text, len, &v);
 	xmlNodePtr root = doc ? xmlDocGetRootElement(doc) : NULL;
 	xmlNodePtr pool = root && tree_is_element(root, "pool") ? root : tree_child(root, "pool");
 	xmlNodePtr path = tree_child(tree_child(pool, "target"), "path");
-	_cleanup_xml_ char *folder = path && has_files(pool) ? tree_content(path) : NULL;
+	_cleanup_xml_ char *folder = path && fits(pool) ? tree_content(path) : NULL;
 
 	free(v.why);
 	return folder && *folder == '/' ? hv_xstrdup(folder) : NULL;
@@ -52,7 +60,7 @@ bool pool_place(const char *dir, const char *name, char **ret)
 		return false;
 	}
 	/* An unreadable file does not count as a fault of the pool. */
-	*ret = n > 0 ? folder_of(text, (size_t)n) : NULL;
+	*ret = n > 0 ? folder_of(text, (size_t)n, has_files) : NULL;
 	return true;
 }
 
@@ -67,4 +75,25 @@ char *pool_volume_path(const char *pool, const char *volume)
 			return folder ? hv_xasprintf("%s/%s", folder, volume) : NULL;
 	}
 	return NULL;
+}
+
+char *pool_active_volume(const char *dir, const char *pool, const char *volume, bool *ret_device)
+{
+	_cleanup_free_ char *file = hv_xasprintf("%s/%s.xml", dir, pool), *files = NULL,
+			    *devices = NULL;
+	bool valid = *volume && !strchr(volume, '/') && !strchr(pool, '/');
+	size_t len = 0;
+	_cleanup_free_ char *text = valid ? file_load(file, HV_XML_MAX, &len) : NULL;
+	char *path;
+
+	if (!text)
+		return NULL;
+	files = folder_of(text, len, has_files);
+	devices = folder_of(text, len, has_devices);
+	if (!files && !devices)
+		return NULL;
+	*ret_device = !files;
+	path = hv_xasprintf("%s/%s", files ? files : devices, volume);
+	storage_place_tidy(path);
+	return path;
 }

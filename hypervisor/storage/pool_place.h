@@ -18,5 +18,7 @@
 bool pool_place(const char *dir, const char *name, char **ret);
 /* The path of a volume, also if its pool is only defined. Malloc'ed; NULL: it is no file here. */
 char *pool_volume_path(const char *pool, const char *volume);
+/* The file or block device of a volume in an active pool. Malloc'ed; NULL: its name tells no path. */
+char *pool_active_volume(const char *dir, const char *pool, const char *volume, bool *ret_device);
 
 #endif

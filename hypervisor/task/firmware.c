@@ -58,8 +58,8 @@ bool step_firmware_fetch(struct step *s, const char *xml, const char *former)
 	kept_read(xml, strlen(xml), &kept);
 	job.former_copy = (char *)former;
 	files.copy = to = kept_firmware_copy(&kept, s->job->uuid);
-	if ((!kept.folder && !rbd_in_pool(to)) || strcmp(former, to) == 0 ||
-	    (!rbd_in_pool(former) && !file_call(FILE_MODE, former, NULL)))
+	if ((!kept.folder && !storage_at_has(to, NEEDS_OPEN)) || strcmp(former, to) == 0 ||
+	    (!storage_at_has(former, NEEDS_OPEN) && !file_call(FILE_MODE, former, NULL)))
 		return true;
 	files.uuid = s->job->uuid;
 	/* The local files of a VM that has this definition already may be ahead of both copies. */
@@ -82,7 +82,8 @@ bool step_firmware_follow(struct step *s, const char *xml)
 	if (kept_first(&before, KEPT_FIRMWARE) && kept_first(&after, KEPT_FIRMWARE))
 		return true;
 	/* Only a TPM that was taken out leaves a copy. Other VMs can be taken off a Ceph that hangs. */
-	if (rbd_in_pool(from) && !kept_first(&before, KEPT_FIRMWARE) && access(tpm, F_OK) != 0)
+	if (storage_at_has(from, NEEDS_OPEN) && !kept_first(&before, KEPT_FIRMWARE) &&
+	    access(tpm, F_OK) != 0)
 		return true;
 	return step_firmware_fetch(s, xml, from);
 }

@@ -9,6 +9,7 @@
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/hardware.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/snapshot/snapshot_xml.h"
 #include "proto/storage_kind.h"
 #include "proto/text_digest.h"
@@ -87,7 +88,7 @@ char *replace_folder(const Hv__BackupQuery *q)
 {
 	_cleanup_kept_ struct kept_list now = {0};
 
-	kept_read(q->spec->source_xml, strlen(q->spec->source_xml), &now);
+	pool_disks_kept(q->spec->source_xml, &now);
 	return parent_folder(&now, q);
 }
 
@@ -260,7 +261,7 @@ static void list_old_files(const Hv__VmPlan *plan, const struct kept_list *now,
 	Hv__Replacement *r = plan->files->replacement;
 	_cleanup_kept_ struct kept_list then = {0};
 
-	kept_read(plan->xml, strlen(plan->xml), &then);
+	pool_disks_kept(plan->xml, &then);
 	for (const struct kept *k = now->at; k < now->at + now->count; k++) {
 		_cleanup_free_ char *old = old_name(k, drops_images);
 
@@ -300,13 +301,13 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	Hv__VmFiles *files;
 	char *xml;
 
-	kept_read(present, strlen(present), &now);
+	pool_disks_kept(present, &now);
 	answer = restore_plan(run);
 	files = answer->plan->files;
 	files->replacement = MESSAGE_NEW(replacement);
 	files->source_sum = text_digest(present);
 	xml = q->n_disks ? with_some_disks(answer, q) : with_whole_point(answer->plan, present);
-	kept_read(xml, strlen(xml), &after);
+	pool_disks_kept(xml, &after);
 	check_tpm(files, &after);
 	list_old_files(answer->plan, &now, &after, q->drops_images && are_in_storages(present));
 	list_left_firmware(answer->plan, &now, &after);

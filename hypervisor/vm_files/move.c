@@ -3,6 +3,7 @@
 #include "hypervisor/vm_files/move.h"
 
 #include "base/size.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_xml.h"
 #include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/snapshots.h"
@@ -188,7 +189,7 @@ static void check_unnamed(const Hv__DiskMoveJob *job, const char *volume)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
 
-	kept_read(job->xml, strlen(job->xml), &kept);
+	pool_disks_kept(job->xml, &kept);
 	for (size_t i = 0; i < kept.count; i++)
 		if (strcmp(kept.at[i].image ? kept.at[i].image : kept.at[i].path, volume) == 0)
 			fail(HV_REFUSED, "the VM uses %s", volume);
@@ -209,7 +210,7 @@ static bool moves_firmware(const Hv__MovedVolume *v)
 /* An NVRAM goes to Ceph as a part of the firmware state, from which each host makes its file. */
 static void make_nvram_part(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 {
-	_cleanup_doc_ xmlDocPtr doc = xml_read(job->xml);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(job->xml);
 	_cleanup_message_ Hv__FirmwareState *state = NULL;
 	_cleanup_kept_ struct kept_list kept = {0};
 	_cleanup_free_ char *copy = NULL;

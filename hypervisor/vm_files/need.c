@@ -4,13 +4,16 @@
  *
  * A file is needed if a VM keeps it under any name, or if it is anywhere in the chain of an image:
  * of a VM's disk, or of any other image in the cluster's storages. A VM's disk that this host lacks
- * may need it too, and so may what cannot be read in the folders of disks. That is a failure (HV_IO),
+ * may need it too, unless its own host denies that (need_hosts.h). So may what cannot be read in
+ * the folders of disks. That is a failure (HV_IO),
  * but only if no user is found (HV_REFUSED): the start of a VM goes on after a failure.
  *
  * The other way round, a file is not attached if a VM writes to one of its bases.
  */
 #include "base/clock.h"
+#include "base/text.h"
 #include "hypervisor/storage/pool_place.h"
+#include "hypervisor/vm_files/need_hosts.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "hypervisor/vm_files/walk.h"
 #include "proto/storage_kind.h"
@@ -44,6 +47,7 @@ struct search {
 	char *doubt;	     /* the first thing that could not be found out */
 	struct walk checked; /* the images whose chain has been followed */
 	uint64_t end_ms;     /* of the walk through the storages */
+	struct need_hosts hosts;
 };
 
 static void cannot_tell(struct walk *w, const char *path)
@@ -98,25 +102,34 @@ static const struct target *endangered_image(const struct search *s)
 	return NULL;
 }
 
-/* An image of a VM was not found. On a storage that this host has, it is simply gone. */
-static void check_missing_image(struct search *s, const char *pool, const char *file,
-				const char *vm)
+/*
+ * `file` is the disk or in its chain. If it is missing on a storage that this host has, it is simply
+ * gone. If it is found on a local storage, the VM's host may have another file of that name.
+ */
+static void check_elsewhere(struct search *s, const Hv__KeptFile *disk, const char *pool,
+			    const char *file, bool missing)
 {
 	_cleanup_free_ char *path =
 	    *pool ? hv_xasprintf(HV_POOL "%s/%s", pool, file) : hv_xstrdup(file);
-	_cleanup_free_ char *folder = NULL;
+	_cleanup_free_ char *folder = NULL, *doubt = NULL;
 	const struct target *t = endangered_image(s);
 	const Hv__LackedStorage *lacked;
 
 	storage_place_tidy(path);
-	lacked = s->doubt || !t ? NULL : lacked_at(s->question, path);
+	lacked = t ? lacked_at(s->question, path) : NULL;
 	if (!lacked)
 		return;
-	folder = path_folder(path);
-	if (!lacked->trusts_vm_folders || !storage_is_vm_folder(folder))
-		s->doubt = hv_xasprintf("VM %s has %s on a storage that the checking host lacks, "
-					"so it is not known whether it needs %s: %s",
-					vm, path, t->path, lacked->way_out);
+	folder = path_parent(path);
+	if (missing && (!lacked->trusts_vm_folders || !storage_is_vm_folder(folder)))
+		doubt = hv_xasprintf("VM %s has %s on a storage that the checking host lacks, "
+				     "so it is not known whether it needs %s: %s%s",
+				     disk->vm, path, t->path,
+				     lacked->n_hosts ? "try again when its host answers, " : "",
+				     lacked->way_out);
+	if (!doubt && s->question->before_start) /* many VMs may start at once */
+		return;
+	if (!need_hosts_add(&s->hosts, lacked, disk, doubt) && !s->doubt)
+		s->doubt = steal_ptr(doubt);
 }
 
 /* ---- chains */
@@ -149,9 +162,11 @@ static void check_unspoiled(const char *base, const struct stat *base_st, const 
 	close(fd);
 }
 
-/* `vm` is NULL for an image that was found in a folder. */
-static void check_chain(struct search *s, const char *path, struct stat st, const char *vm)
+/* `disk` is NULL for an image that was found in a folder. */
+static void check_chain(struct search *s, const char *path, struct stat st,
+			const Hv__KeptFile *disk)
 {
+	const char *vm = disk ? disk->vm : NULL;
 	_cleanup_chain_ struct chain c = {.path = path, .st = st};
 
 	while (chain_next(&s->walk, &c)) {
@@ -164,7 +179,7 @@ static void check_chain(struct search *s, const char *path, struct stat st, cons
 			     vm ? ", a disk of VM " : "", vm ? vm : "", s->question->way_out);
 	}
 	if (vm && c.path)
-		check_missing_image(s, "", c.path, vm);
+		check_elsewhere(s, disk, "", c.path, true);
 }
 
 /* ---- what VMs keep */
@@ -213,13 +228,14 @@ static void check_kept(struct search *s, const Hv__KeptFile *kept)
 	_cleanup_free_ char *path = path_of(kept);
 	const struct target *t;
 	struct stat st;
+	bool missing = !path || !walk_find(&s->walk, path, &st);
 
-	if (!path || !walk_find(&s->walk, path, &st)) {
+	if (missing)
 		check_missing_volume(s, kept);
-		if (kept->disk && !kept->raw && !kept->base_named)
-			check_missing_image(s, kept->pool, kept->path, kept->vm);
+	if (kept->disk && !kept->raw && !kept->base_named)
+		check_elsewhere(s, kept, kept->pool, kept->path, missing);
+	if (missing)
 		return;
-	}
 	if (kept->written)
 		check_writer(s, kept->vm, path, identity_of(&st));
 	t = target_of(s, &st);
@@ -232,7 +248,7 @@ static void check_kept(struct search *s, const Hv__KeptFile *kept)
 	if (!S_ISDIR(st.st_mode))
 		walk_is_new(&s->walk, &st);
 	if (!kept->raw)
-		check_chain(s, path, st, kept->vm);
+		check_chain(s, path, st, kept);
 }
 
 /* ---- other images */
@@ -249,7 +265,7 @@ static void check_beside(struct search *s, const char *path)
 {
 	_cleanup_free_ char *folder = NULL, *parent = NULL;
 
-	if (!path || *path != '/' || storage_kind_at(path) == STORAGE_KIND_DEVICE)
+	if (!path || *path != '/' || !storage_at_has(path, CAN_FOLDERS))
 		return;
 	folder = path_folder(path);
 	parent = storage_is_vm_folder(folder) ? path_folder(folder) : NULL;
@@ -416,6 +432,7 @@ static void search(struct search *s)
 void need_check(const Hv__NeedQuestion *question)
 {
 	struct search s = {.walk.unreadable = cannot_tell, .question = question};
+	char *unanswered;
 
 	for (size_t i = 0; i < question->n_attached; i++)
 		add_target(&s, path_of(question->attached[i]), question->attached[i], false);
@@ -425,10 +442,11 @@ void need_check(const Hv__NeedQuestion *question)
 		add_target(&s, hv_xstrdup(question->joined[i]), NULL, true);
 	if (s.n_targets)
 		search(&s);
+	unanswered = need_hosts_ask(&s.hosts, question);
 	for (size_t i = 0; question->checks_format && i < s.n_targets; i++)
 		check_raw(&s.targets[i]);
-	if (s.doubt)
-		fail(HV_IO, "%s", s.doubt);
+	if (s.doubt || unanswered)
+		fail(HV_IO, "%s", s.doubt ? s.doubt : unanswered);
 	free(s.bases);
 	while (s.n_targets)
 		free(s.targets[--s.n_targets].path);

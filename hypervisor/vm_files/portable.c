@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Turns the definition of an existing VM into that of its copy. */
 #include "hypervisor/definition/bases.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/storage_kind.h"
 
@@ -74,6 +75,7 @@ static void take_disk(xmlNodePtr disk, bool for_export, Hv__VmFiles *files)
 	} else if (device_is_drive(disk) && for_export) {
 		portable_set_source(disk, NULL, "raw");
 	} else if (for_export || disk_is_own(disk)) {
+		pool_disk_resolve(disk);
 		copy_disk(disk, files);
 	}
 }

@@ -3,6 +3,7 @@
 #include "hypervisor/ceph/rbd_object.h"
 #include "hypervisor/ceph/rbd_program.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/vm_files/rbd.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/walk.h"
@@ -187,7 +188,7 @@ static void follow_chains(const Hv__SnapshotSurvey *s)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
 
-	kept_read(s->xml, strlen(s->xml), &kept);
+	pool_disks_kept(s->xml, &kept);
 	for (const struct kept *k = kept.at; k && k < kept.at + kept.count; k++) {
 		unsigned layers = kept_is_device(k) && *k->path == '/' ? follow_chain(s, k) : 0;
 

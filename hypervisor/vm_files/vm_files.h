@@ -8,7 +8,8 @@
 #include "proto/usage.pb-c.h"
 
 /* ---- xml.c. A node may be NULL. */
-xmlDocPtr xml_read(const char *xml);
+xmlDocPtr xml_read(const char *xml);	     /* with pool_disks_resolved() */
+xmlDocPtr xml_read_foreign(const char *xml); /* of another site, whose pools are not this host's */
 char *xml_text(xmlDocPtr doc);
 /* The text in an element, owned by the node. */
 const char *xml_content(xmlNodePtr n);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* XML for a program in which every error is the end. */
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/vm_files/vm_files.h"
 
 #include <string.h>
 
-xmlDocPtr xml_read(const char *xml)
+xmlDocPtr xml_read_foreign(const char *xml)
 {
 	struct verdict v = {.rc = HV_OK};
 	xmlDocPtr doc = domain_doc_read(xml, strlen(xml), &v);
@@ -12,6 +13,11 @@ xmlDocPtr xml_read(const char *xml)
 	if (!doc)
 		fail(v.rc, "the VM's definition cannot be read: %s", v.why);
 	return doc;
+}
+
+xmlDocPtr xml_read(const char *xml)
+{
+	return pool_disks_resolved(xml_read_foreign(xml));
 }
 
 char *xml_text(xmlDocPtr doc)

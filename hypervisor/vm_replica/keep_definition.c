@@ -375,7 +375,8 @@ static void check_free(const char *folder, const char *uuid)
 static char *plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant, xmlNodePtr disk,
 		       Hv__KeptCopy *copy)
 {
-	_cleanup_free_ char *theirs = disk_path(disk);
+	const char *pool = tree_get(disk, "source", "pool");
+	_cleanup_free_ char *theirs = *pool ? hv_xasprintf(HV_POOL "%s", pool) : disk_path(disk);
 	const char *storage = place_of(offer->places, offer->n_places, theirs);
 	char *folder = place_folder(grant, storage, offer->word->name, offer->word->link);
 	Hv__KeptDisk *d = MESSAGE_NEW(kept_disk);
@@ -400,7 +401,7 @@ char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
 	const Hv__ReplicaWord *word = offer->word;
 	const Hv__ReplicaSettings *settings = word->settings ? word->settings : &defaults;
 	_cleanup_message_ Hv__KeptCopy *copy = MESSAGE_NEW(kept_copy);
-	_cleanup_doc_ xmlDocPtr doc = xml_read(offer->xml);
+	_cleanup_doc_ xmlDocPtr doc = xml_read_foreign(offer->xml);
 	_cleanup_kept_ struct kept_list kept = {0};
 	_cleanup_free_ char *folder = NULL;
 	bool has_seed = false;

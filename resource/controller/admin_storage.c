@@ -2,7 +2,10 @@
 /* storage add, storage remove. */
 #include "resource/controller/admin.h"
 
+#include "base/text.h"
+#include "proto/message.h"
 #include "proto/rbd_source.h"
+#include "resource/controller/storage_rules.h"
 #include "resource/controller/task/carry_stopped.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/local_disks.h"
@@ -22,38 +25,6 @@ struct answer answer_no_more_storages(void)
 
 /* ---- the request by itself */
 
-static bool is_folder(enum storage_kind kind)
-{
-	return storage_kind_has(kind, NEEDS_MOUNT) || kind == STORAGE_KIND_LOCAL;
-}
-
-static bool place_valid(const char *place, enum storage_kind kind)
-{
-	_cleanup_free_ char *tidy = hv_xstrdup(place);
-	_cleanup_free_ char *ended = hv_xasprintf("%s/", place);
-
-	storage_place_tidy(tidy);
-	return storage_path_valid(place) && strcmp(tidy, place) == 0 && !strstr(ended, "/../") &&
-	       strcmp(place, "/") != 0 && strcmp(place, HV_POOL) != 0 &&
-	       storage_kind_at(place) == (is_folder(kind) ? STORAGE_KIND_FOLDER : kind);
-}
-
-/* SERVER:/EXPORT, where an IPv6 address stands in brackets. */
-static bool source_valid(const char *source)
-{
-	const char *path = strstr(source, ":/");
-	_cleanup_free_ char *server = NULL;
-	size_t len = path ? (size_t)(path - source) : 0;
-
-	if (!len || *source == '-' || strlen(source) > HV_PATH_MAX)
-		return false;
-	server = len > 2 && *source == '[' && source[len - 1] == ']'
-		     ? hv_xstrndup(source + 1, len - 2)
-		     : hv_xstrndup(source, len);
-	return hv_address_valid(server) && (*source == '[' || !strchr(server, ':')) &&
-	       storage_path_valid(path + 1);
-}
-
 static struct answer check_hosts(struct cluster *c, const Hv__StorageAdd *cmd)
 {
 	for (size_t i = 0; i < cmd->n_hosts; i++) {
@@ -67,38 +38,17 @@ static struct answer check_hosts(struct cluster *c, const Hv__StorageAdd *cmd)
 	return answer_ok(0);
 }
 
-/* The key is not looked at: an exported history has none, and must give the same decisions. */
-static struct answer check_rbd(struct cluster *c, const Hv__StorageAdd *cmd)
-{
-	if (storage_kind_at(cmd->place) != STORAGE_KIND_RBD ||
-	    !hv_name_valid(cmd->place + strlen(HV_RBD)) || !rbd_source_valid(cmd->source))
-		return answer_no(HV_BAD_INPUT, HELP,
-				 "a Ceph storage needs a pool, a user and monitors");
-	return check_hosts(c, cmd);
-}
-
 static struct answer check_request(struct cluster *c, const Hv__StorageAdd *cmd)
 {
 	enum storage_kind kind = storage_kind_find(cmd->kind);
+	struct answer a;
 
 	if (!hv_name_valid(cmd->name))
 		return answer_no(HV_BAD_INPUT, HELP, "that is no name for a storage");
-	if (kind == STORAGE_KIND_LOCAL && !gate_open(c, GATE_LOCAL_STORAGE))
-		return answer_closed(gate_level(GATE_LOCAL_STORAGE), gate_what(GATE_LOCAL_STORAGE));
 	if (kind == STORAGE_KIND_COUNT)
 		return answer_no(HV_BAD_INPUT, HELP, "there is no such kind of storage");
-	if (kind == STORAGE_KIND_RBD && gate_open(c, GATE_RBD))
-		return check_rbd(c, cmd);
-	if (!place_valid(cmd->place, kind))
-		return answer_no(
-		    HV_BAD_INPUT, HELP,
-		    "a storage needs the full path of a %s below /, without '..' and of at "
-		    "most %u bytes",
-		    is_folder(kind) ? "folder" : "folder or device", HV_PATH_MAX);
-	if (storage_kind_has(kind, NEEDS_MOUNT) ? !source_valid(cmd->source) : *cmd->source != '\0')
-		return answer_no(HV_BAD_INPUT, HELP,
-				 "an NFS export is given as SERVER:/PATH, such as nas:/vms");
-	return check_hosts(c, cmd);
+	a = storage_rules_check(c, kind, cmd);
+	return a.rc == HV_OK ? check_hosts(c, cmd) : a;
 }
 
 /* ---- the request against the VMs and the other storages */
@@ -146,7 +96,7 @@ static struct answer check_migrations(const struct cluster *c, const struct stor
 		const struct vm *vm = c->vms.items[i];
 
 		if ((vm->carry || carry_stopped_runs(vm) ||
-		     (vm->target && s->kind == STORAGE_KIND_LOCAL)) &&
+		     (vm->target && !storage_kind_has(s->kind, CAN_SHARE))) &&
 		    has_place_in(vm, s->place))
 			return answer_no(HV_BUSY, "hvcluster status",
 					 "VM '%s' has files in %s, and is migrating", vm->name,
@@ -187,16 +137,17 @@ static struct answer check_local_vm(const struct cluster *c, const struct vm *vm
 	const struct node *own = cluster_node(c, fitness_disk_host(vm));
 	const struct node *keeper = vm->copy ? cluster_node(c, vm->copy->host) : NULL;
 
-	if (s->kind != STORAGE_KIND_LOCAL && !shared_within(c, now))
+	if (storage_kind_has(s->kind, CAN_SHARE) && !shared_within(c, now))
 		return answer_no(
 		    HV_REFUSED,
 		    "the same command with --local; or 'hvcluster storage remove --force' first",
 		    "VM '%s' has local disks in storage '%s', which would not be local any more",
 		    vm->name, now->name);
-	if (own && s->kind == STORAGE_KIND_LOCAL && !storage_is_for(s, own->name))
+	if (own && !storage_kind_has(s->kind, CAN_SHARE) && !storage_is_for(s, own->name))
 		return refuse_hosts(vm, s, own->name);
-	if (vm->copy && (s->kind != STORAGE_KIND_LOCAL || strcmp(s->place, now->place) != 0 ||
-			 (keeper && !storage_is_for(s, keeper->name))))
+	if (vm->copy &&
+	    (storage_kind_has(s->kind, CAN_SHARE) || strcmp(s->place, now->place) != 0 ||
+	     (keeper && !storage_is_for(s, keeper->name))))
 		return refuse_copied(vm, now);
 	return answer_ok(0);
 }
@@ -212,7 +163,7 @@ static struct answer check_local_vms(const struct cluster *c, const struct stora
 		for (size_t k = 0; a.rc == HV_OK && k < vm->n_storage; k++) {
 			const struct storage *now = cluster_storage_of(c, vm->storage[k]);
 
-			if (!now || now->kind != STORAGE_KIND_LOCAL ||
+			if (!now || storage_kind_has(now->kind, CAN_SHARE) ||
 			    (vm->media_places & 1U << k) ||
 			    !storage_lies_in(vm->storage[k], s->place) ||
 			    !storage_lies_in(s->place, now->place))
@@ -233,7 +184,7 @@ static struct answer check_vms(const struct cluster *c, const struct storage *ol
 		const struct vm *vm = c->vms.items[i];
 		const hv_node_id at[] = {vm->node, vm->target};
 
-		if (s->kind != STORAGE_KIND_RBD && !same_source(old, s) &&
+		if (!storage_kind_has(s->kind, NEEDS_OPEN) && !same_source(old, s) &&
 		    (vm->node || vm_in_task(vm)) && has_place_in(vm, s->place))
 			return answer_no(
 			    HV_REFUSED, "stop the VMs that 'hvcluster storage PATH' lists",
@@ -250,7 +201,8 @@ static struct answer check_others(const struct cluster *c, const struct storage 
 				  const struct storage *s)
 {
 	const struct storage *named = cluster_storage_by_name(c, s->name);
-	const struct storage *shared = s->kind == STORAGE_KIND_LOCAL ? shared_within(c, s) : NULL;
+	const struct storage *shared =
+	    !storage_kind_has(s->kind, CAN_SHARE) ? shared_within(c, s) : NULL;
 
 	if (shared)
 		return answer_no(HV_REFUSED, "the same command without --local",
@@ -273,7 +225,7 @@ static struct storage *storage_from(const struct cluster *c, const Hv__StorageAd
 	struct storage *s = storage_new(cmd->name, storage_kind_find(cmd->kind), cmd->place);
 
 	s->source = *cmd->source ? hv_xstrdup(cmd->source) : NULL;
-	s->key = s->kind == STORAGE_KIND_RBD ? hv_xstrndup(cmd->key, RBD_KEY_MAX) : NULL;
+	s->key = storage_kind_has(s->kind, NEEDS_KEY) ? hv_xstrndup(cmd->key, RBD_KEY_MAX) : NULL;
 	s->blocklist = s->key && cmd->blocklist && gate_open(c, GATE_BLOCKLIST);
 	s->hosts = cmd->n_hosts ? hv_xcalloc(cmd->n_hosts, sizeof(char *)) : NULL;
 	for (; s->n_hosts < cmd->n_hosts; s->n_hosts++)
@@ -300,6 +252,24 @@ static void keep_sights(const struct cluster *c, const struct storage *old, stru
 	}
 }
 
+static void add_former(struct storage *s, char *const *sources, size_t count)
+{
+	for (size_t i = 0; i < count && s->n_former_sources < STORAGE_FORMER_MAX; i++)
+		if (rbd_source_valid(sources[i]) &&
+		    !texts_have(s->former_sources, s->n_former_sources, sources[i]))
+			MESSAGE_APPEND(s, former_sources, hv_xstrdup(sources[i]));
+}
+
+/* Hosts know the storage's disks by these (proto/rbd_follow.h). A restore brings them in `cmd`. */
+static void keep_sources(const struct storage *old, const Hv__StorageAdd *cmd, struct storage *s)
+{
+	if (old && old->source && old->users) {
+		add_former(s, &old->source, 1);
+		add_former(s, old->former_sources, old->n_former_sources);
+	}
+	add_former(s, cmd->former_sources, cmd->n_former_sources);
+}
+
 struct answer admin_storage_add(struct cluster *c, const char *actor, const Hv__StorageAdd *cmd)
 {
 	struct answer a = check_request(c, cmd);
@@ -318,6 +288,8 @@ struct answer admin_storage_add(struct cluster *c, const char *actor, const Hv__
 		    cmd->kind, WHY(ADMIN, .subject = actor));
 	if (old && same_source(old, s))
 		keep_sights(c, old, s);
+	if (storage_kind_has(s->kind, NEEDS_KEY) && gate_open(c, GATE_FORMER_SOURCES))
+		keep_sources(old, cmd, s);
 	if (old)
 		storage_delete(c, old);
 	hv_assert(storage_index(c, s));

@@ -31,7 +31,7 @@ static const struct storage *first_within(const struct cluster *c, enum redundan
 	for (size_t i = 0; i < cluster_storage_count(c); i++) {
 		const struct storage *s = cluster_storage_at(c, i);
 
-		if (s->kind == STORAGE_KIND_RBD && storage_redundancy(c, s) >= best &&
+		if (storage_kind_has(s->kind, NEEDS_KEY) && storage_redundancy(c, s) >= best &&
 		    storage_redundancy(c, s) <= worst)
 			return s;
 	}

@@ -72,8 +72,8 @@ static bool lacks(const struct storage *s, const struct node *n)
 {
 	enum storage_standing standing = storage_standing(s, n);
 
-	return (s->marker || s->kind == STORAGE_KIND_LOCAL) && standing != STANDING_EXCLUDED &&
-	       !storage_standing_usable(standing);
+	return (s->marker || !storage_kind_has(s->kind, CAN_SHARE)) &&
+	       standing != STANDING_EXCLUDED && !storage_standing_usable(standing);
 }
 
 uint32_t roll_storages_lacking(const struct cluster *c, const struct node *n)

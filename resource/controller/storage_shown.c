@@ -108,7 +108,7 @@ static void judge(struct cluster *c, struct storage *s)
 {
 	uint64_t hash = s->hash;
 
-	if (!s->look_us && s->kind != STORAGE_KIND_LOCAL)
+	if (!s->look_us && storage_kind_has(s->kind, CAN_SHARE))
 		choose_marker(c, s);
 	for (size_t i = 0; i < s->n_sights; i++) {
 		if (!counts(c, &s->sights[i]))

@@ -43,7 +43,7 @@ const char *fitness_unshared_place(const struct cluster *c, const struct vm *vm,
 					      ? cluster_storage_of(c, vm->storage[i])
 					      : NULL;
 
-		if (s && !s->marker && s->kind != STORAGE_KIND_LOCAL &&
+		if (s && !s->marker && storage_kind_has(s->kind, CAN_SHARE) &&
 		    storage_standing(s, n) == STANDING_LOCAL)
 			return vm->storage[i];
 	}

@@ -7,7 +7,7 @@
 
 static bool is_local(const struct storage *s)
 {
-	return s && s->kind == STORAGE_KIND_LOCAL;
+	return s && !storage_kind_has(s->kind, CAN_SHARE);
 }
 
 const char *local_place(const struct cluster *c, const struct vm *vm)

@@ -3,6 +3,7 @@
 
 #include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
+#include "resource/state/level.h"
 
 /* ---- faults of storage, and the VMs that they concern */
 
@@ -85,7 +86,7 @@ const char *storage_standing_text(const struct storage *s, const struct node *n)
 	const struct storage_fault *fault = storage_fault_at(n, s->place);
 	const struct storage_sight *sight = storage_sight(s, n->id);
 
-	for (size_t i = 0; s->kind == STORAGE_KIND_LOCAL && i < s->n_sights; i++)
+	for (size_t i = 0; !storage_kind_has(s->kind, CAN_SHARE) && i < s->n_sights; i++)
 		if (standing == STANDING_LOCAL && local_is_shared(s, n->id, s->sights[i].node))
 			return "another host has the same folder: add the storage again without "
 			       "--local";
@@ -184,15 +185,25 @@ const char *storage_lacking_group(const struct cluster *c, const struct vm *vm,
 	return found;
 }
 
+static void cut_last_part(char *path)
+{
+	size_t len = strlen(path);
+
+	while (len && path[len] != '/')
+		len--;
+	path[len] = '\0';
+}
+
 const struct storage *storage_of_path(const struct cluster *c, const char *path)
 {
 	_cleanup_free_ char *folder = hv_xstrdup(path);
-	size_t len;
 
 	storage_place_tidy(folder);
-	for (len = strlen(folder); len && folder[len] != '/';)
-		len--;
-	folder[len] = '\0';
+	cut_last_part(folder);
+	/* As among a VM's places, the parent stands for a VM's own folder. */
+	if (gate_open(c, GATE_VM_FOLDERS) && storage_is_vm_folder(folder) &&
+	    !cluster_storage_of(c, folder))
+		cut_last_part(folder);
 	return cluster_storage_of(c, folder);
 }
 

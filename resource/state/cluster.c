@@ -141,6 +141,7 @@ void cluster_free(struct cluster *c)
 	peer_sites_done(&c->sites);
 	sets_done(c);
 	written_free(c->written);
+	free(c->vm_news);
 	free(c->touched_vms);
 	free(c->touched_ops);
 	free(c->gone);

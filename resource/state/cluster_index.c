@@ -5,6 +5,7 @@
 #include "resource/state/guest_facts.h"
 #include "resource/state/state_fields.h"
 #include "resource/state/vm_load.h"
+#include "resource/state/vm_news.h"
 
 int vm_cmp_name(const void *a, const void *b)
 {
@@ -296,6 +297,7 @@ void vm_delete(struct cluster *c, struct vm *vm)
 	set_remove(&c->vms, vm);
 	set_remove(&c->by_uuid, vm);
 	c->vms_in_state[vm->state]--;
+	vm_news_note(c, vm, 0);
 	c->digest -= vm->hash;
 	c->inventory -= vm->inventory_hash;
 	if (c->n_gone == c->cap_gone) {

@@ -130,6 +130,7 @@ struct cluster {
 	struct written *written; /* the last image that was made (snapshot_vms.c) */
 	uint64_t digest;	 /* sum of the hashes below */
 	uint64_t inventory;	 /* sum of the VMs' inventory_hash and the storages' hash */
+	struct vm_news *vm_news; /* the latest changes of VMs (vm_news.h) */
 	uint64_t globals_hash;
 
 	/* of the step in progress */

@@ -8,6 +8,7 @@
 #include "resource/state/cluster_priv.h"
 #include "resource/state/snapshot_vms.h"
 #include "resource/state/state_fields.h"
+#include "resource/state/vm_news.h"
 
 /* Two objects of different kinds that hold the same are not the same. */
 enum { SEED_NODE = 1, SEED_VM, SEED_OP, SEED_FAILOVER, SEED_CLUSTER, SEED_RULE };
@@ -94,9 +95,10 @@ static void renew(struct cluster *c, uint64_t *old, uint64_t new)
 
 static void renew_vm(struct cluster *c, struct vm *vm)
 {
-	uint64_t inventory = hash_inventory(vm);
+	uint64_t inventory = hash_inventory(vm), hash = hash_vm(vm);
 
-	renew(c, &vm->hash, hash_vm(vm));
+	vm_news_note(c, vm, hash);
+	renew(c, &vm->hash, hash);
 	vm->forecast_hash = vm->replica || vm->copy ? vm_hash_for_forecast(vm) : vm->hash;
 	c->inventory += inventory - vm->inventory_hash;
 	vm->inventory_hash = inventory;

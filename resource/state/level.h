@@ -131,6 +131,8 @@
 	X(STALL, 18, "no time limit for work that makes progress")                                 \
 	X(REPLICA_OVERLAYS, 12, "a replica's sender looks for the overlays of a lost host's VM")   \
 	X(RBD, 15, "Ceph as a storage")                                                            \
+	X(FORMER_SOURCES, 18, "disks follow their storage's monitors and user")                    \
+	X(VM_FOLDERS, 18, "a file in a VM's folder belongs to the storage above")                  \
 	X(RBD_BACKUP, 16, "restores and replicas on Ceph")                                         \
 	X(SUBCLUSTERS, 18, "overlays with subclusters")                                            \
 	X(RBD_SNAPSHOTS, 16, "snapshots of disks on Ceph")                                         \

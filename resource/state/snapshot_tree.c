@@ -45,7 +45,8 @@ bool snapshot_is_of_image(const char *path, const char *image)
 {
 	size_t len = strlen(image);
 
-	return rbd_in_pool(path) && strncmp(path, image, len) == 0 && path[len] == '@';
+	return storage_at_has(path, CAN_SNAPSHOT) && strncmp(path, image, len) == 0 &&
+	       path[len] == '@';
 }
 
 const struct snapshot_file *snapshot_image_find(const struct snapshot_tree *t, const char *image)
@@ -59,7 +60,7 @@ const struct snapshot_file *snapshot_image_find(const struct snapshot_tree *t, c
 bool snapshot_tree_uses_pool(const struct snapshot_tree *t)
 {
 	for (size_t i = 0; i < t->n_files; i++)
-		if (rbd_in_pool(t->files[i].path))
+		if (storage_at_has(t->files[i].path, CAN_SNAPSHOT))
 			return true;
 	return t->half_reverted;
 }
@@ -280,7 +281,7 @@ bool snapshot_place_valid(const char *path)
 	for (const char *p = path; *p; p++)
 		if ((unsigned char)*p < ' ')
 			return false;
-	return (*path == '/' || (rbd_in_pool(path) && strchr(path, '/'))) &&
+	return (*path == '/' || (storage_at_has(path, NEEDS_OPEN) && strchr(path, '/'))) &&
 	       strlen(path) <= HV_PATH_MAX;
 }
 
@@ -305,7 +306,7 @@ static bool file_valid(const struct snapshot_tree *t, const struct snapshot_file
 {
 	if (f->id <= f->backing || (f > t->files && f->id <= f[-1].id))
 		return false;
-	if (rbd_in_pool(f->path) && f->format && !strchr(f->path, '@'))
+	if (storage_at_has(f->path, CAN_SNAPSHOT) && f->format && !strchr(f->path, '@'))
 		return false;
 	if (f->backing && (!f->created || !f->format || !is_image(t, f->backing)))
 		return false;

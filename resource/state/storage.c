@@ -75,8 +75,7 @@ const struct storage *cluster_storage_of(const struct cluster *c, const char *pl
 
 void cluster_places_trim(const struct cluster *c, char **places, size_t *count)
 {
-	while (*count && !gate_open(c, GATE_RBD) &&
-	       storage_kind_at(places[*count - 1]) == STORAGE_KIND_RBD)
+	while (*count && !gate_open(c, GATE_RBD) && storage_at_has(places[*count - 1], NEEDS_OPEN))
 		free(places[--*count]);
 }
 
@@ -172,7 +171,7 @@ bool storage_index(struct cluster *c, struct storage *s)
 	if (cluster_storage_by_name(c, s->name) || !set_add(&c->storages, s))
 		return false;
 	set_add(&c->storage_names, s);
-	c->local_storages += s->kind == STORAGE_KIND_LOCAL;
+	c->local_storages += !storage_kind_has(s->kind, CAN_SHARE);
 	storage_changed(c, s);
 	return true;
 }
@@ -181,7 +180,7 @@ void storage_delete(struct cluster *c, struct storage *s)
 {
 	set_remove(&c->storages, s);
 	set_remove(&c->storage_names, s);
-	c->local_storages -= s->kind == STORAGE_KIND_LOCAL;
+	c->local_storages -= !storage_kind_has(s->kind, CAN_SHARE);
 	set_remove(&c->new_storages, s);
 	set_hash(c, s, 0);
 	storage_free(s);

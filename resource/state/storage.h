@@ -25,6 +25,8 @@
 /* A storage stays nearly full until its use is so many points below storage_warn_percent. */
 #define STORAGE_WARN_BAND 5
 
+#define STORAGE_FORMER_MAX 64
+
 /* The result of a host's latest look at the storage's place. */
 struct storage_sight {
 	hv_node_id node;
@@ -52,6 +54,8 @@ struct storage {
 	char *key;    /* of such a pool; else NULL */
 	char **hosts; /* names of the only hosts that use it; none: all */
 	size_t n_hosts;
+	char **former_sources; /* which VMs' definitions may still have; latest first */
+	size_t n_former_sources;
 	bool automatic;
 	bool blocklist;	  /* fenced hosts are put on that of Ceph */
 	bool nearly_full; /* a host that has it says so */

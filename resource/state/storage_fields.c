@@ -42,6 +42,7 @@ static const struct field storage_fields[] = {
 	NUMBER(40, nearly_full),
 	SIZED(1500, key, TEXT, .flags = FIELD_SECRET),
 	NUMBER(1695, blocklist),
+	TEXTS(2040, former_sources, STORAGE_FORMER_MAX),
 };
 TABLE(storage, "a storage is damaged");
 #undef OF

@@ -17,7 +17,7 @@ bool storage_path_valid(const char *path)
 
 bool storage_place_valid(const char *place)
 {
-	return storage_path_valid(place) || (storage_kind_at(place) == STORAGE_KIND_RBD &&
+	return storage_path_valid(place) || (storage_at_has(place, NEEDS_OPEN) &&
 					     strlen(place) <= HV_PATH_MAX && printable(place));
 }
 

@@ -215,8 +215,7 @@ static bool pool_folder(Hv__StorageFacts *f, char *ret, size_t size)
 		message_set(&f->error, "libvirt's pool is not active");
 		return false;
 	}
-	return *ret == '/' && strcmp(ret, "/dev") != 0 &&
-	       storage_kind_at(ret) != STORAGE_KIND_DEVICE;
+	return *ret == '/' && strcmp(ret, "/dev") != 0 && storage_at_has(ret, CAN_FOLDERS);
 }
 
 void probe_storage(void *storage_facts, const void *plan)

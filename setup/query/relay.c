@@ -12,6 +12,7 @@
 #include "proto/ids.h"
 #include "proto/message.h"
 #include "proto/query_kind.h"
+#include "setup/query/kept_file.h"
 #include "setup/query/tunnel.h"
 
 #include <poll.h>
@@ -24,7 +25,7 @@
 #define CLIENT_FD 3
 #define LINGER_MS 2000
 
-static const Hv__QueryPlan *plan;
+static Hv__QueryPlan *plan;
 static const struct query_kind *kind;
 static pthread_mutex_t client_lock = PTHREAD_MUTEX_INITIALIZER;
 static atomic_size_t finished;
@@ -107,7 +108,7 @@ int main(void)
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	plan = len > 0 ? hv__query_plan__unpack(NULL, (size_t)len, packed) : NULL;
 	kind = plan && plan->query ? query_kind_find(plan->query->kind) : NULL;
-	if (!kind || !plan->n_targets) {
+	if (!kind || !plan->n_targets || !kept_file_apply(plan)) {
 		fputs("query-relay: no usable query; only clusterd starts this program\n", stderr);
 		return 2;
 	}

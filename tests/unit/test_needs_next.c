@@ -78,7 +78,7 @@ Test(needs_next, a_network_disk_needs_driver_secret_and_server)
 
 	cr_assert(needs(CEPH, NEED_DRIVER, "rbd", ""));
 	cr_assert(needs(CEPH, NEED_SECRET, "client.vm", "ceph"));
-	cr_assert(needs(CEPH, NEED_SERVERS, "m1:3300 m1:6789 m2:1", ""));
+	cr_assert(needs(CEPH, NEED_SERVERS, "m1:3300 m1:6789 m2:1", NULL));
 	cr_assert(needs(VM(DISK(QCOW2("file='/a'") "<backingStore><source protocol='nbd'><host "
 						   "name='::1'/></source></backingStore>")),
 			NEED_SERVERS, "::1:10809", ""));

@@ -65,7 +65,7 @@ static Hv__KeepDuty *keep_duty(const struct cluster *c, const struct host_copy *
 	for (size_t i = 0; i < cluster_storage_count(c); i++) {
 		const struct storage *s = cluster_storage_at(c, i);
 
-		if (s->kind == STORAGE_KIND_LOCAL)
+		if (!storage_kind_has(s->kind, CAN_SHARE))
 			MESSAGE_APPEND(keep, storages, replica_map_message(s->name, s->place));
 	}
 	keep->whole = k->rounds.whole_s != 0;

@@ -7,9 +7,9 @@
 
 bool replica_fits_storage(const struct cluster *c, const struct storage *s)
 {
-	if (s->kind == STORAGE_KIND_RBD)
+	if (storage_kind_has(s->kind, NEEDS_OPEN | CAN_TRACK))
 		return !s->automatic && gate_open(c, GATE_RBD_BACKUP);
-	return s->place[0] == '/' && s->kind != STORAGE_KIND_DEVICE;
+	return s->place[0] == '/' && storage_kind_has(s->kind, CAN_FOLDERS);
 }
 
 static void grant_storage(const struct cluster *c, Hv__KeepDuty *keep, const struct storage *s)

@@ -107,7 +107,7 @@ static const char *begin_restore(struct cluster *c, struct vm *vm, const char *n
 }
 
 /* The folder is only a work folder then, on the host that writes the files. */
-static bool is_in_pool(const struct cluster *c, const Hv__VmFiles *files)
+static bool keeps_no_folder(const struct cluster *c, const Hv__VmFiles *files)
 {
 	return *files->pool && gate_open(c, GATE_POOL_FILES);
 }
@@ -119,8 +119,8 @@ static bool may_have_own_files(const struct cluster *c, const struct vm *vm,
 	const struct node *named = cluster_node(c, vm->task->named);
 
 	return gate_open(c, GATE_UNDO_OWN) &&
-	       (files->force || is_in_pool(c, files) || local_path(c, files->folder)) && named &&
-	       named->id != vm->task->node && node_reachable(named);
+	       (files->force || keeps_no_folder(c, files) || local_path(c, files->folder)) &&
+	       named && named->id != vm->task->node && node_reachable(named);
 }
 
 /* A VM with complete files stays, also if its first start fails. */
@@ -128,7 +128,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
-	if (rc == HV_OK && vm->task->provisional && !is_in_pool(c, files) &&
+	if (rc == HV_OK && vm->task->provisional && !keeps_no_folder(c, files) &&
 	    local_path(c, files->folder)) {
 		vm->fitness.disk_host = vm->task->node;
 		if (task_at(vm, "files-begin"))

@@ -84,7 +84,7 @@ static hv_node_id host_of_local_disks(const struct cluster *c, const struct vm *
 	return 0;
 }
 
-/* A folder that `vm create` has made counts as part of its parent, as among a VM's places. */
+/* A VM's folder counts as part of its parent, here also before GATE_VM_FOLDERS. */
 static const struct storage *storage_of_file(const struct cluster *c, const char *file)
 {
 	_cleanup_free_ char *folder = hv_xstrdup(file);

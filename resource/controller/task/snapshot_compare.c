@@ -105,7 +105,7 @@ static bool is_covered(const struct comparison *c, uint32_t id, bool by_stranger
 
 static bool is_branch(const struct comparison *c, const struct snapshot_file *f)
 {
-	return f->format && !rbd_in_pool(f->path) && !is_gone(c, f->id) &&
+	return f->format && !storage_at_has(f->path, CAN_SNAPSHOT) && !is_gone(c, f->id) &&
 	       !c->waste[place_of(c, f)] && !snapshot_of_file(c->t, f->id) &&
 	       !is_covered(c, f->id, true);
 }

@@ -45,15 +45,15 @@ Hv__SnapshotDisk *snapshot_new_disk(const struct snapshot_tree *t, uint32_t base
 	return disk;
 }
 
-static bool is_on_ceph(const Hv__SnapshotTask *d, const Hv__SnapshotDisk *disk)
+static bool storage_takes_it(const Hv__SnapshotTask *d, const Hv__SnapshotDisk *disk)
 {
-	return d->takes_images && rbd_in_pool(disk->image);
+	return d->takes_images && storage_at_has(disk->image, CAN_SNAPSHOT);
 }
 
 bool snapshot_has_images(const Hv__SnapshotTask *d)
 {
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (is_on_ceph(d, d->disks[i]))
+		if (storage_takes_it(d, d->disks[i]))
 			return true;
 	return false;
 }
@@ -126,7 +126,7 @@ static bool plan_rbd_snapshot(const struct cluster *c, struct vm *vm, Hv__Snapsh
 static const char *home_of(const Hv__SnapshotTask *d, Hv__SnapshotDisk *const *disks, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (!is_on_ceph(d, disks[i]))
+		if (!storage_takes_it(d, disks[i]))
 			return disks[i]->image;
 	return disks[0]->image;
 }
@@ -157,8 +157,8 @@ bool snapshot_plan_create(const struct cluster *c, struct vm *vm, Hv__SnapshotTa
 	if (!has_room(vm, 2 * d->n_disks + 2 + SNAPSHOT_DISKS_MAX + d->compares))
 		return false;
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (!(is_on_ceph(d, d->disks[i]) ? plan_rbd_snapshot : plan_overlay)(c, vm,
-										     d->disks[i]))
+		if (!(storage_takes_it(d, d->disks[i]) ? plan_rbd_snapshot
+						       : plan_overlay)(c, vm, d->disks[i]))
 			return false;
 	first = home_of(d, d->disks, d->n_disks);
 	if (d->memory &&
@@ -225,7 +225,7 @@ static bool plan_former(const struct cluster *c, struct vm *vm, Hv__SnapshotTask
 		    "revert with --without-memory",
 		    VM_SNAPSHOTS_MAX);
 	for (size_t i = 0; i < d->n_replaced; i++)
-		if (is_on_ceph(d, d->replaced[i]) &&
+		if (storage_takes_it(d, d->replaced[i]) &&
 		    !(has_room(vm, 1) && plan_rbd_snapshot(c, vm, d->replaced[i])))
 			return false;
 	return has_room(vm, 1) &&
@@ -255,7 +255,7 @@ bool snapshot_plan_revert(const struct cluster *c, struct vm *vm, Hv__SnapshotTa
 			continue;
 		MESSAGE_APPEND(d, disks, disk);
 		message_set(&disk->target, s->disks[i].target);
-		if (is_on_ceph(d, disk)) {
+		if (storage_takes_it(d, disk)) {
 			message_set(&disk->overlay, disk->image);
 			disk->image[strcspn(disk->image, "@")] = '\0';
 		} else if (!plan_overlay(c, vm, disk)) {
@@ -283,7 +283,8 @@ static bool is_planned(const struct snapshot_tree *t, const Hv__SnapshotTask *d)
 	for (size_t i = 0; i < d->n_disks; i++) {
 		const struct snapshot_file *f = snapshot_file_find(t, d->disks[i]->overlay);
 
-		if (!f || !(is_on_ceph(d, d->disks[i]) ? f->format != NULL : f->backing != 0) ||
+		if (!f ||
+		    !(storage_takes_it(d, d->disks[i]) ? f->format != NULL : f->backing != 0) ||
 		    !hv_name_valid(d->disks[i]->target))
 			return false;
 	}
@@ -331,7 +332,7 @@ bool snapshot_record_overlays(struct cluster *c, struct vm *vm, const Hv__Snapsh
 	for (size_t i = 0; i < d->n_disks; i++) {
 		struct snapshot_file *f = snapshot_file_find(t, d->disks[i]->overlay);
 
-		f->top = f->attached = !is_on_ceph(d, d->disks[i]);
+		f->top = f->attached = !storage_takes_it(d, d->disks[i]);
 	}
 	return true;
 }
@@ -359,7 +360,7 @@ static const struct snapshot_file *former_file(const struct snapshot_tree *t,
 {
 	const Hv__SnapshotDisk *disk = d->replaced[i];
 
-	return snapshot_file_find(t, is_on_ceph(d, disk) ? disk->overlay : disk->image);
+	return snapshot_file_find(t, storage_takes_it(d, disk) ? disk->overlay : disk->image);
 }
 
 static bool former_is_planned(const struct snapshot_tree *t, const Hv__SnapshotTask *d)

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/definition/pool_disk.h"
+
+#include "hypervisor/storage/pool_place.h"
+
+static void resolve_layer(xmlNodePtr layer)
+{
+	xmlNodePtr source = tree_child(layer, "source");
+	bool device = false;
+	_cleanup_free_ char *path =
+	    pool_active_volume(POOL_PLACE_DIR, tree_get(source, NULL, "pool"),
+			       tree_get(source, NULL, "volume"), &device);
+
+	if (!path)
+		return;
+	xmlUnsetProp(source, BAD_CAST "pool");
+	xmlUnsetProp(source, BAD_CAST "volume");
+	xmlUnsetProp(source, BAD_CAST "mode");
+	tree_set(layer, NULL, "type", device ? "block" : "file");
+	tree_set(source, NULL, device ? "dev" : "file", path);
+}
+
+void pool_disk_resolve(xmlNodePtr disk)
+{
+	for (xmlNodePtr layer = disk; layer; layer = tree_child(layer, "backingStore"))
+		if (tree_is(layer, NULL, "type", "volume"))
+			resolve_layer(layer);
+}
+
+xmlDocPtr pool_disks_resolved(xmlDocPtr doc)
+{
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
+		if (disk_is_own(disk))
+			pool_disk_resolve(disk);
+	return doc;
+}
+
+void pool_disks_kept(const char *xml, struct kept_list *list)
+{
+	_cleanup_doc_ xmlDocPtr doc = pool_disks_resolved(tree_read(xml));
+
+	kept_read_doc(doc, list);
+}
