@@ -287,3 +287,37 @@ def test_vms_of_the_former_release_join_their_pool(lab, cluster, ceph):
     wait_until(lambda: "Ceph pool vms is not watched" in cluster.run("status").stdout, PATIENCE, "the warning")
     ceph.add_storage()
     assert ceph.storage()["names"] == ["between", "old"]
+
+
+@pytest.mark.hosts(2)
+def test_disks_follow_the_settings_of_their_storage(lab, cluster, ceph):
+    """The former user is deleted, and the former monitor's name leads nowhere."""
+    def name_monitor(address):
+        for host in lab.hosts:
+            lab.exec(host, "sh", "-ec", f'rest=$(grep -v former-mon /etc/hosts); printf "%s\\n" "$rest" "{address} former-mon" >/etc/hosts')
+
+    name_monitor(MONITOR)
+    ceph.add_storage(monitors="former-mon")
+    names = "moving", "saved", "reverted"
+    for name in names:
+        start_on(cluster, ceph.guest(name, host="name='former-mon'"), name, "host1")
+        write(lab, name, 1, 0)
+    cluster.run("vm", "add", ceph.guest("stranger", host=f"name='{MONITOR}' port='3301'"), "--stopped")
+    cluster.run("vm", "save", "saved", "--wait")
+    cluster.run("vm", "snapshot-create", "reverted", "old", "--with-memory", "--wait")
+    cluster.run("vm", "stop", "reverted", "--force", "--wait")
+
+    key = ceph.ceph("auth", "get-or-create-key", "client.next", "mon", "profile rbd", "osd", "profile rbd pool=vms")
+    assert "VM stranger" in ceph.try_storage(user="next", key=key).stderr
+    ceph.wait_storage("shown")
+    name_monitor("127.0.0.1")
+    cluster.run("vm", "migrate", "moving", "--to", "host2", "--wait")
+    ceph.ceph("auth", "del", "client.hv")
+    Backups(cluster)
+    cluster.run("vm", "backup", "reverted", "--wait")
+    cluster.run("vm", "clone", "reverted", "copy", "--wait")
+    cluster.run("vm", "snapshot-revert", "reverted", "old", "--yes", "--wait")
+    for name in *names, "copy":
+        cluster.run("vm", "start", name, "--wait")
+        write(lab, name, 2, 4)
+        assert ceph.disks(name)[0][:8192:4096] == b"\1\2"

@@ -111,3 +111,18 @@ def test_a_power_cut_of_either_host_leaves_the_disk_at_the_source(lab, cluster):
         cut(cluster, victim)
         bring_back(cluster, victim)
         assert_one_whole_disk(cluster, operation, disk, "host1")
+
+
+def test_the_host_of_a_local_disk_tells_what_it_needs(lab, cluster):
+    add_storage(cluster)
+    Writer(cluster, "db")
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    Writer(cluster, "web", "/srv/vms/web.qcow2")
+    cluster.run("vm", "migrate", "web", "host2", "--wait")
+    grow = "disk", "resize", "web", "vda", "+1M", "--wait"
+    cluster.run(*grow)
+    lab.exec("host1", "qemu-img", "rebase", "-u", "-F", "qcow2", "-b", "/srv/vms/web.qcow2", f"{OWN}/db.qcow2")
+    refused(cluster, "a disk of VM db", *grow)
+    cluster.host = "host2"
+    lab.off("host1")
+    refused(cluster, "when its host answers", *grow)

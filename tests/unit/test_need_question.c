@@ -6,6 +6,8 @@
 #include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/task_prepare.h"
 #include "proto/message.h"
+#include "resource/placement/storage.h"
+#include "setup/query/kept_file.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>
@@ -241,4 +243,101 @@ Test(need_question, nvram_that_no_xml_names_is_a_vms_own_too)
 	add_vm("web", EFI, "");
 	clash = clash_disk(w->c, "", xml, strlen(xml), false);
 	cr_assert(clash && strstr(clash, "is that of VM web"));
+}
+
+/* ---- the index */
+
+static void expect_owner(char *path, const char *owner)
+{
+	_cleanup_free_ char *clash = clash_files(w->c, "", &path, 1);
+	_cleanup_message_ Hv__QueryPlan *plan = MESSAGE_NEW(query_plan);
+	const Hv__NeedQuestion *q;
+	size_t found = 0;
+
+	cr_assert(owner ? clash && strstr(clash, owner) : !clash);
+	plan->query = MESSAGE_NEW(query);
+	q = plan->query->need = MESSAGE_NEW(need_question);
+	plan->kept_file = kept_cache_records(kept_cache_main(), &plan->kept_bytes);
+	cr_assert(kept_file_apply(plan));
+	for (size_t i = 0; i < q->n_others; i++)
+		if (strcmp(q->others[i]->path, path) == 0) {
+			cr_assert_str_eq(q->others[i]->vm, owner);
+			found++;
+		}
+	cr_assert_eq(found, owner ? 1 : 0);
+	plan->kept_bytes++;
+	cr_assert_not(kept_file_apply(plan));
+}
+
+Test(need_question, the_index_follows_few_changes_many_changes_and_another_state)
+{
+	expect_owner("/vms/a", NULL);
+	add_vm("first", "", DISK("/vms/a"));
+	expect_owner("/vms/a", "first");
+	vm_remove(w, "first", false);
+	add_vm("second", "", DISK("/vms/a"));
+	expect_owner("/vms/a", "second");
+	vm_remove(w, "second", false);
+	for (int i = 0; i < 150; i++) {
+		add_vm("brief", "", DISK("/vms/b"));
+		vm_remove(w, "brief", false);
+	}
+	add_vm("third", "", DISK("/vms/b"));
+	expect_owner("/vms/a", NULL);
+	expect_owner("/vms/b", "third");
+	world_free(w);
+	w = world_new(3);
+	add_vm("third", "", DISK("/vms/a"));
+	expect_owner("/vms/a", "third");
+	expect_owner("/vms/b", NULL);
+}
+
+/* ---- gates */
+
+static void begin_with_vm_on(uint32_t level, char *place)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+
+	world_free(w);
+	w = world_of_level(3, level);
+	add.name = "db";
+	add.uuid = (char *)uuid_of("db");
+	add.xml = "<domain/>";
+	add.mem_mib = add.vcpus = add.n_storage = 1;
+	add.storage = &place;
+	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
+	cmd.vm_add = &add;
+	command(w, &cmd);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+Test(need_question, a_vms_folder_is_in_the_automatic_storage_above)
+{
+	for (uint32_t level = 17; level <= 18; level++) {
+		begin_with_vm_on(level, "/vms");
+		cr_assert_eq(storage_of_path(w->c, "/vms/db.hvm/vda") != NULL, level == 18);
+		cr_assert_null(storage_of_path(w->c, "/vms/other/vda"));
+	}
+}
+
+Test(need_question, a_storage_remembers_each_former_source_once)
+{
+	static char *const sources[] = {"hv@a", "hv@b", "hv@a", "next@c"};
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	add.name = add.kind = "rbd";
+	add.place = "rbd:vms";
+	cmd.body_case = HV__COMMAND__BODY_STORAGE_ADD;
+	cmd.storage_add = &add;
+	for (uint32_t level = 17; level <= 18; level++) {
+		begin_with_vm_on(level, add.place);
+		for (size_t i = 0; i < ARRAY_SIZE(sources); i++) {
+			add.source = sources[i];
+			command(w, &cmd);
+		}
+		cr_assert_eq(cluster_storage_by_name(w->c, "rbd")->n_former_sources,
+			     level == 18 ? 2 : 0);
+	}
 }

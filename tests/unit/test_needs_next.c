@@ -12,7 +12,7 @@
 #define DISK(inside) "<disk><target dev='vda'/>" inside "</disk>"
 #define QCOW2(source) "<driver type='qcow2'/><source " source "/>"
 
-/* `value` NULL: any. */
+/* `value` or `use` NULL: any. */
 static bool needs(const char *xml, enum need_kind kind, const char *value, const char *use)
 {
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
@@ -23,8 +23,8 @@ static bool needs(const char *xml, enum need_kind kind, const char *value, const
 	kept_read_doc(doc, &kept);
 	needs_read_next(doc, &kept, &list);
 	for (const struct need *n = list.at; n < list.at + list.count; n++)
-		if (n->kind == kind &&
-		    (!value || (strcmp(n->value, value) == 0 && strcmp(n->use, use) == 0)))
+		if (n->kind == kind && (!value || (strcmp(n->value, value) == 0 &&
+						   (!use || strcmp(n->use, use) == 0))))
 			return true;
 	return false;
 }

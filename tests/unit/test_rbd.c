@@ -3,6 +3,7 @@
 #include "hypervisor/definition/rbd_disk.h"
 
 #include "proto/message.h"
+#include "proto/rbd_follow.h"
 
 #include <criterion/criterion.h>
 
@@ -81,4 +82,40 @@ Test(rbd, a_renamed_vm_keeps_the_folder_of_its_images)
 	kept_read(xml, strlen(xml), &list);
 	cr_assert_str_eq(list.folder, "/srv/old-12345678.hvm");
 	cr_assert(list.at[1].seed);
+}
+
+Test(rbd, only_the_disks_of_a_storage_follow_it)
+{
+	static const char *const rows[][3] = {
+	    {"hv", "old1,old2", "next@new hvcluster-vms"},
+	    {"hv", "old2:6789", "next@new hvcluster-vms"},
+	    {"hv", "alias,new:3300", "next@new hvcluster-vms"},
+	    {"own", "old1,new", "own@new mine"},
+	    {"own", "old1", "own@old1 mine"},
+	    {"hv", "other", "hv@other mine"},
+	    {"hv", "old1,other", "hv@old1,other mine"},
+	    {"hv", "new:3301", "hv@new:3301 mine"},
+	    {"hv", "", "hv@ mine"},
+	};
+	Hv__RbdImage pool = HV__RBD_IMAGE__INIT;
+
+	pool.pool = "vms";
+	pool.monitors = "new";
+	pool.user = "next";
+	pool.former_sources = (char *[]){"hv@old1,old2"};
+	pool.n_former_sources = 1;
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		_cleanup_message_ Hv__RbdImage *disk = MESSAGE_NEW(rbd_image);
+		_cleanup_free_ char *way = NULL;
+
+		message_set(&disk->user, rows[i][0]);
+		message_set(&disk->monitors, rows[i][1]);
+		message_set(&disk->secret_usage, "mine");
+		cr_assert_not(rbd_follow(disk, &pool), "another pool");
+		message_set(&disk->pool, "vms");
+		rbd_follow(disk, &pool);
+		way = hv_xasprintf("%s@%s %s", disk->user, disk->monitors, disk->secret_usage);
+		cr_expect_str_eq(way, rows[i][2]);
+		cr_assert_not(rbd_follow(disk, &pool));
+	}
 }
