@@ -47,5 +47,6 @@ bool bench_contents(void);
 bool bench_forecast(void);
 bool bench_balance(void);
 bool bench_need(void);
+bool bench_add(void);
 
 #endif

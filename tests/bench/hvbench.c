@@ -18,6 +18,7 @@ static const struct bench benches[] = {
      bench_forecast},
     {"balance", "reports of load, and a plan for balance, at 100 and 10000 VMs", bench_balance},
     {"need", "who else needs a file, asked among 2000 VMs on one storage", bench_need},
+    {"add", "an add and a clone among 300 and 3000 VMs", bench_add},
 };
 
 const char *bench_dir = "/var/tmp";
