@@ -3,8 +3,8 @@
 #ifndef HV_HYPERVISOR_CEPH_RBD_CALL_H
 #define HV_HYPERVISOR_CEPH_RBD_CALL_H
 
-#include "hypervisor/ceph/rbd_object.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_object.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/job/job.h"
 
 #define RBD_SILENT_TEXT "Ceph does not answer in time, or is full: see 'ceph health detail'"

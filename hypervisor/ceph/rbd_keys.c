@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "hypervisor/ceph/rbd_hosts.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/compat/needs.h"
 #include "hypervisor/query/query.h"
 #include "proto/rbd_follow.h"

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "hypervisor/ceph/rbd_keys.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "proto/message.h"
 
 #define POLL_MS 50

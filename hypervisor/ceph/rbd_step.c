@@ -2,7 +2,7 @@
 #include "hypervisor/ceph/rbd_step.h"
 
 #include "hypervisor/ceph/rbd_keys.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/job/job_program.h"
 #include "proto/message.h"
 

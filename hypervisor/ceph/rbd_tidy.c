@@ -2,7 +2,7 @@
 #include "hypervisor/ceph/rbd_tidy.h"
 
 #include "hypervisor/ceph/rbd_keys.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "storage/rbd/pools.h"

@@ -3,7 +3,7 @@
 #ifndef HV_HYPERVISOR_MOVE_MOVE_STEP_H
 #define HV_HYPERVISOR_MOVE_MOVE_STEP_H
 
-#include "hypervisor/ceph/rbd_watch.h"
+#include "storage/rbd/rbd_watch.h"
 #include "hypervisor/move/move_xml.h"
 #include "hypervisor/task/step.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/thread.h"
-#include "hypervisor/ceph/rbd_object.h"
+#include "storage/rbd/rbd_object.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"

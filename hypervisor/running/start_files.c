@@ -4,7 +4,7 @@
 #include "base/child.h"
 #include "hypervisor/backup/fill.h"
 #include "hypervisor/ceph/rbd_locks.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
 #include "hypervisor/running/disk_tuning.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_xml.h"
 
-#include "hypervisor/ceph/rbd_object.h"
+#include "storage/rbd/rbd_object.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/hardware.h"

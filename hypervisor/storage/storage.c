@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "hypervisor/ceph/rbd_hosts.h"
 #include "hypervisor/ceph/rbd_keys.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/nfs/nfs_watch.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/storage/pool_place.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The NVRAM and TPM state of a VM in the steps of tasks. */
-#include "hypervisor/ceph/rbd_object.h"
+#include "storage/rbd/rbd_object.h"
 #include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/step.h"

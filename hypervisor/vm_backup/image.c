@@ -4,8 +4,8 @@
 #include "backup/nbd.h"
 #include "backup/repo/store.h"
 #include "hypervisor/backup/bitmap.h"
-#include "hypervisor/ceph/rbd_program.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "storage/rbd/rbd_program.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "storage/rbd/pools.h"
 
 #include <sys/mman.h>

@@ -23,7 +23,7 @@
 #include "base/thread.h"
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
-#include "hypervisor/ceph/rbd_watch.h"
+#include "storage/rbd/rbd_watch.h"
 #include "hypervisor/vm_backup/test_boot.h"
 
 #include <libvirt/virterror.h>

@@ -5,7 +5,7 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/hardware.h"

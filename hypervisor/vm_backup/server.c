@@ -2,7 +2,7 @@
 /* Runs a server, which dies with this program, on a socket in a folder that only root can enter. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 
 #include <errno.h>
 #include <fcntl.h>

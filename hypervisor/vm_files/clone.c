@@ -5,7 +5,7 @@
 #include "base/size.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/bases.h"
-#include "hypervisor/vm_files/rbd_copy.h"
+#include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/guest_os.h"
 #include "proto/text_digest.h"

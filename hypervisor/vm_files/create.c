@@ -8,7 +8,7 @@
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/vm_files/foreign_image.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Deletes the files that only this VM uses. Media, shared disks, devices and bases stay. */
 #include "base/plural.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/rbd_source.h"
 #include "storage/rbd/pools.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Writes a VM into an archive, which gets its name only when it is complete. */
 #include "hypervisor/vm_files/pack.h"
-#include "hypervisor/vm_files/rbd_copy.h"
+#include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "storage/qemu_img.h"
 

@@ -23,7 +23,7 @@
 #define HV_HYPERVISOR_VM_FILES_FIRMWARE_H
 
 #include "hypervisor/definition/firmware_files.h"
-#include "hypervisor/vm_files/small_file.h"
+#include "storage/small_file.h"
 #include "hypervisor/vm_files/util.h"
 
 #define FIRMWARE_KINDS 3

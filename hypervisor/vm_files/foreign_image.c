@@ -3,7 +3,7 @@
 
 #include "hypervisor/vm_files/image_checks.h"
 #include "hypervisor/vm_files/pack.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "storage/qemu_img.h"
 
 #include <dirent.h>

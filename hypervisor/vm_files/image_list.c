@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the images by their names. No file is opened. */
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/images.h"

@@ -21,7 +21,7 @@
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/move.h"
 #include "hypervisor/vm_files/pack.h"
-#include "hypervisor/vm_files/rbd_copy.h"
+#include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 

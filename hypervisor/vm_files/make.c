@@ -3,7 +3,7 @@
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/vm_files/bundle.h"
 #include "hypervisor/vm_files/foreign_image.h"
-#include "hypervisor/vm_files/rbd_copy.h"
+#include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "storage/qemu_img.h"
 

@@ -5,7 +5,7 @@
 #include "base/size.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_xml.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "storage/qemu_img.h"

@@ -4,7 +4,7 @@
 
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/hardware.h"
-#include "hypervisor/vm_files/rbd_copy.h"
+#include "hypervisor/vm_files/disk_copy.h"
 #include "proto/network_name.h"
 #include "proto/storage_kind.h"
 #include "storage/rbd/pools.h"

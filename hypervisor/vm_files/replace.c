@@ -2,7 +2,7 @@
 /* The files of a restore in place, right before and after the VM gets its new definition. */
 #include "hypervisor/vm_files/vm_files.h"
 
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes the files of a snapshot: overlays, and the file with the definition. */
-#include "hypervisor/vm_files/small_file.h"
+#include "storage/small_file.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/ids.h"
 #include "storage/qemu_img.h"

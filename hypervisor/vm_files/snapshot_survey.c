@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds out which files of a VM's snapshots are there, what each lies on, and which the VM uses. */
-#include "hypervisor/ceph/rbd_object.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_object.h"
+#include "storage/rbd/rbd_program.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/walk.h"
 

@@ -6,7 +6,7 @@
 #include "hypervisor/vm_files/usage.h"
 
 #include "hypervisor/storage/pool_place.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/ids.h"
 #include "proto/storage_kind.h"

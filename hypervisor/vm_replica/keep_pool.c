@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/size.h"
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "storage/qemu_img.h"
 
 #include <sys/statvfs.h>

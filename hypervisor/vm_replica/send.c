@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "hypervisor/backup/bitmap.h"
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "storage/rbd/pools.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A roll takes no host while Ceph lacks redundancy. */
-#include "hypervisor/ceph/ceph_status.h"
+#include "storage/rbd/program/ceph_status.h"
 #include "resource/controller/roll_ceph.h"
 #include "tests/unit/roll_world.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/vm_files/rbd_copy.h"
+#include "hypervisor/vm_files/disk_copy.h"
 
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/rbd_disk.h"

@@ -3,10 +3,10 @@
  * rbd_object.h - a small file as an object in the pool of a Ceph storage, named "rbd:POOL/NAME".
  *
  * Any thread but the main loop's: a call takes up to RBD_OBJECT_MS. A failure sets *ret_why (malloc'ed).
- * Helper programs use hypervisor/vm_files/small_file.h, which also takes paths.
+ * Helper programs use storage/small_file.h, which also takes paths.
  */
-#ifndef HV_HYPERVISOR_CEPH_RBD_OBJECT_H
-#define HV_HYPERVISOR_CEPH_RBD_OBJECT_H
+#ifndef HV_STORAGE_RBD_RBD_OBJECT_H
+#define HV_STORAGE_RBD_RBD_OBJECT_H
 
 #include "proto/message.h"
 #include "proto/rbd_source.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/ceph_status.h"
+#include "storage/rbd/program/ceph_status.h"
 
 #include <stdbool.h>
 #include <string.h>

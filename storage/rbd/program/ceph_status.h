@@ -5,8 +5,8 @@
  * The whole Ceph counts, not one pool, because a host's OSDs serve all pools. A health check that
  * Ceph's administrator has muted does not count.
  */
-#ifndef HV_HYPERVISOR_CEPH_CEPH_STATUS_H
-#define HV_HYPERVISOR_CEPH_CEPH_STATUS_H
+#ifndef HV_STORAGE_RBD_PROGRAM_CEPH_STATUS_H
+#define HV_STORAGE_RBD_PROGRAM_CEPH_STATUS_H
 
 #include "proto/storage_kind.h"
 

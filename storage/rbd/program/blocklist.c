@@ -3,7 +3,7 @@
  * Fenced hosts on Ceph's blocklist. The other hosts put one there, and it removes its entry itself,
  * since only it knows whether a former QEMU is left. A blocked host still reaches the monitors.
  */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "base/clock.h"
 #include "hypervisor/ceph/rbd_qemu.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Images with a VM's saved memory. An image gets its name only when it is complete. */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "proto/rbd_source.h"
 
@@ -19,7 +19,7 @@ static int copy_in(rbd_image_t image, uint64_t bytes)
 		if (len < 0)
 			return (int)len;
 		at += (uint64_t)len;
-		volume_progress(at, bytes, NULL);
+		image_progress(at, bytes, NULL);
 	}
 	return rbd_flush(image);
 }
@@ -37,13 +37,13 @@ void memory_store(const struct ceph *c)
 		fail_errno("read", "the memory's file");
 	request.name = name;
 	request.bytes = (uint64_t)bytes;
-	volume_remove(c);
-	volume_create(&partial);
-	image = volume_open(&partial, true);
+	image_remove(c);
+	image_create(&partial);
+	image = image_open(&partial, true);
 	result = copy_in(image, request.bytes);
 	rbd_close(image);
 	if (result < 0) /* it may have filled the pool */
-		rbd_remove_with_progress(c->pool, ceph_enter(c, name), volume_advance, NULL);
+		rbd_remove_with_progress(c->pool, ceph_enter(c, name), image_advance, NULL);
 	ceph_must(c, result, "write");
 	ceph_must(c, rbd_rename(c->pool, ceph_enter(c, name), ceph_enter(c, c->request->name)),
 		  "name");
@@ -56,7 +56,7 @@ static void remove_listed(const struct ceph *c, const struct listed *image)
 	_cleanup_free_ char *name = hv_xasprintf("%.*s%s", space, request.name, image->name);
 
 	request.name = name;
-	volume_remove(&(struct ceph){&request, c->cluster, c->pool});
+	image_remove(&(struct ceph){&request, c->cluster, c->pool});
 }
 
 void memory_remove(const struct ceph *c)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* rbd.h - the disks of a VM that are images of Ceph. rbd-volume does the work. */
-#ifndef HV_HYPERVISOR_VM_FILES_RBD_H
-#define HV_HYPERVISOR_VM_FILES_RBD_H
+#ifndef HV_HYPERVISOR_VM_FILES_VOLUMES_H
+#define HV_HYPERVISOR_VM_FILES_VOLUMES_H
 
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/usage.pb-c.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes, measures, grows and removes images. */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "base/clock.h"
 #include "base/progress_mark.h"
@@ -17,7 +17,7 @@ static int open_named(const struct ceph *c, const char *name, bool writes, rbd_i
 	return (writes ? rbd_open : rbd_open_read_only)(c->pool, ceph_enter(c, name), ret, NULL);
 }
 
-rbd_image_t volume_open(const struct ceph *c, bool writes)
+rbd_image_t image_open(const struct ceph *c, bool writes)
 {
 	rbd_image_t image = NULL;
 
@@ -25,7 +25,7 @@ rbd_image_t volume_open(const struct ceph *c, bool writes)
 	return image;
 }
 
-bool volume_exists(const struct ceph *c)
+bool image_exists(const struct ceph *c)
 {
 	rbd_image_t image = NULL;
 	int result = open_named(c, c->request->name, false, &image);
@@ -37,13 +37,13 @@ bool volume_exists(const struct ceph *c)
 	return true;
 }
 
-int volume_advance(uint64_t done, uint64_t total, void *unused)
+int image_advance(uint64_t done, uint64_t total, void *unused)
 {
 	progress_mark();
 	return 0;
 }
 
-int volume_progress(uint64_t done, uint64_t total, void *unused)
+int image_progress(uint64_t done, uint64_t total, void *unused)
 {
 	static _Atomic uint64_t told;
 	uint64_t percent = total ? done * 100 / total : 0;
@@ -51,7 +51,7 @@ int volume_progress(uint64_t done, uint64_t total, void *unused)
 	if (percent != told)
 		dprintf(STDOUT_FILENO, "    (%" PRIu64 ".00/100%%)\r", percent);
 	told = percent;
-	return volume_advance(done, total, unused);
+	return image_advance(done, total, unused);
 }
 
 static uint64_t size_of(const struct ceph *c, rbd_image_t image)
@@ -62,10 +62,10 @@ static uint64_t size_of(const struct ceph *c, rbd_image_t image)
 	return bytes;
 }
 
-void volume_size(const struct ceph *c)
+void image_size(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 
 	if (*r->snapshot && rbd_snap_set(image, r->snapshot) < 0)
 		fail(HV_NOT_FOUND, "image %s/%s has no snapshot %s", r->pool, r->name, r->snapshot);
@@ -90,7 +90,7 @@ static uint64_t use_of(rbd_image_t image, uint64_t size, bool with_parent)
 	return used;
 }
 
-void volume_measure(const struct ceph *c)
+void image_measure(const struct ceph *c)
 {
 	for (size_t i = 0; i < c->request->n_names; i++) {
 		uint64_t size = UINT64_MAX, used = UINT64_MAX;
@@ -108,11 +108,11 @@ void volume_measure(const struct ceph *c)
 }
 
 /* The name is a new one, so an image that has it is what an interrupted run has left. */
-void volume_create(const struct ceph *c)
+void image_create(const struct ceph *c)
 {
 	rbd_image_options_t defaults;
 
-	volume_remove(c);
+	image_remove(c);
 	rbd_image_options_create(&defaults);
 	ceph_must(
 	    c, rbd_create4(c->pool, ceph_enter(c, c->request->name), c->request->bytes, defaults),
@@ -149,27 +149,27 @@ static void convert(const Hv__RbdImage *r, const char *from, const char *from_fo
 	fail_errno("run", "qemu-img");
 }
 
-void volume_import(const struct ceph *c)
+void image_import(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
 	_cleanup_free_ char *original = r->original ? qemu_name(r->original, r->timeout_s) : NULL;
 	_cleanup_free_ char *image = qemu_name(r, r->timeout_s);
 
-	volume_create(c);
+	image_create(c);
 	convert(r, original ? original : r->file, *r->file_format ? r->file_format : "qcow2", image,
 		"raw");
 }
 
-void volume_export(const struct ceph *c)
+void image_export(const struct ceph *c)
 {
 	_cleanup_free_ char *image = qemu_name(c->request, c->request->timeout_s);
 
 	convert(c->request, image, "raw", c->request->file, "qcow2");
 }
 
-void volume_grow(const struct ceph *c)
+void image_grow(const struct ceph *c)
 {
-	rbd_image_t image = volume_open(c, true);
+	rbd_image_t image = image_open(c, true);
 	int result =
 	    size_of(c, image) < c->request->bytes ? rbd_resize(image, c->request->bytes) : 0;
 
@@ -198,9 +198,9 @@ static int drop_objects(uint64_t offset, size_t len, int exists, void *user)
 }
 
 /* librbd would first ask for the lock, which its holder gives up only after its writes. */
-void volume_drop_data(const struct ceph *c)
+void image_drop_data(const struct ceph *c)
 {
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	struct objects o;
 	rbd_image_info_t info;
 
@@ -213,37 +213,37 @@ void volume_drop_data(const struct ceph *c)
 		  "empty");
 }
 
-void volume_check_remove(const struct ceph *c)
+void image_check_remove(const struct ceph *c)
 {
-	if (!volume_exists(c))
+	if (!image_exists(c))
 		return;
 	clone_check_none(c);
 	snapshot_check_purge(c);
 }
 
-/* Also finishes an interrupted removal, after which volume_exists() is false. */
+/* Also finishes an interrupted removal, after which image_exists() is false. */
 static void remove_one(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
 	uint64_t end_ms = mono_ms() + WATCH_MS;
 	int result;
 
-	if (r->stopped && volume_exists(c))
+	if (r->stopped && image_exists(c))
 		lock_break_dead(c);
 	snapshot_purge(c);
-	while ((result = rbd_remove_with_progress(c->pool, ceph_enter(c, r->name), volume_advance,
+	while ((result = rbd_remove_with_progress(c->pool, ceph_enter(c, r->name), image_advance,
 						  NULL)) == -EBUSY &&
 	       mono_ms() < end_ms)
 		sleep(1);
 	if (result == -EBUSY)
 		fail(HV_BUSY, "image %s/%s is still open: see 'rbd status %s/%s'", r->pool, r->name,
 		     r->pool, r->name);
-	if (result == -ENOENT && volume_exists(c)) /* it is the trash that is missing */
+	if (result == -ENOENT && image_exists(c)) /* it is the trash that is missing */
 		result = -ENOSPC;
 	ceph_must(c, result == -ENOENT ? 0 : result, "delete");
 }
 
-void volume_remove(const struct ceph *c)
+void image_remove(const struct ceph *c)
 {
 	static const char *const overlays[] = {"round", "layer"};
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* rbd_program.h - runs rbd-volume (hypervisor/rbd_volume/main.c). Any thread. */
-#ifndef HV_HYPERVISOR_CEPH_RBD_PROGRAM_H
-#define HV_HYPERVISOR_CEPH_RBD_PROGRAM_H
+/* rbd_program.h - runs rbd-volume (storage/rbd/program/main.c). Any thread. */
+#ifndef HV_STORAGE_RBD_RBD_PROGRAM_H
+#define HV_STORAGE_RBD_RBD_PROGRAM_H
 
 #include "proto/ceph.pb-c.h"
 #include "storage/program.h"

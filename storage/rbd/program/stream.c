@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Images that hold the bytes of a file: a seed, an ISO, or a disk image in any format. */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "base/clock.h"
 #include "proto/rbd_source.h"
@@ -22,7 +22,7 @@ static bool is_zero(const char *data, size_t len)
 void stream_read(const struct ceph *c)
 {
 	_cleanup_free_ char *chunk = hv_xcalloc(CHUNK_BYTES, 1);
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	uint64_t bytes = 0;
 
 	ceph_must(c, rbd_get_size(image, &bytes), "measure");
@@ -33,7 +33,7 @@ void stream_read(const struct ceph *c)
 		errno = ENOSPC; /* the cause of a short write */
 		if (!is_zero(chunk, len) && pwrite(DATA_FD, chunk, len, (off_t)at) != (ssize_t)len)
 			fail_errno("copy", c->request->name);
-		volume_progress(at, bytes, NULL);
+		image_progress(at, bytes, NULL);
 	}
 	if (ftruncate(DATA_FD, (off_t)bytes) != 0)
 		fail_errno("copy", c->request->name);

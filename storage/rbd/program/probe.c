@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds out whether a pool works, how full it is, and which Ceph it belongs to. */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
-#include "hypervisor/ceph/ceph_status.h"
+#include "storage/rbd/program/ceph_status.h"
 #include "proto/storage_kind.h"
 
 #include <unistd.h>

@@ -3,7 +3,7 @@
  * Reads an image for backups and replicas. The image is opened read-only, which leaves neither a watch
  * nor a lock, so its VM may start meanwhile. qemu-nbd cannot open an image in that way.
  */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "backup/nbd.h"
 #include "backup/nbd_server.h"
@@ -22,7 +22,7 @@
 /* Shrinking or flattening a clone changes the part that it reads from its parent. */
 void read_identity(const struct ceph *c)
 {
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	uint64_t overlap = 0, bytes = 0, features = 0;
 	struct timespec written = {0};
 	char id[RBD_MAX_IMAGE_NAME_SIZE] = "";
@@ -71,7 +71,7 @@ void read_changes(const struct ceph *c)
 	ceph_must(c, rbd_diff_iterate2(image, r->since, 0, r->bytes, true, false, mark, &m),
 		  "compare");
 	/* The answer is incomplete if a snapshot was deleted meanwhile. */
-	image = volume_open(c, false);
+	image = image_open(c, false);
 	ceph_must(c, rbd_snap_set(image, r->since), "compare");
 	ceph_must(c, rbd_snap_set(image, *r->snapshot ? r->snapshot : NULL), "compare");
 }
@@ -140,7 +140,7 @@ void read_serve(const struct ceph *c)
 	if (c->request->n_names != 3 || strlen(names[1]) >= sizeof(address.sun_path))
 		fail(HV_PROTOCOL, "the input names no socket");
 	memcpy(address.sun_path, names[1], strlen(names[1]));
-	s.image = volume_open(c, false);
+	s.image = image_open(c, false);
 	ceph_must(c, rbd_get_size(s.image, &s.data.bytes), "measure");
 	s.data.bits = hv_xcalloc(RBD_CHANGE_LEN(s.data.bytes), 1);
 	s.mapped = hv_xcalloc(s.data.bytes / MAPPED_BYTES + 1, sizeof(bool));

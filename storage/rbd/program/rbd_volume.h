@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* rbd_volume.h - the parts of rbd-volume. An error ends the program (base/fail.h). */
-#ifndef HV_HYPERVISOR_RBD_VOLUME_RBD_VOLUME_H
-#define HV_HYPERVISOR_RBD_VOLUME_RBD_VOLUME_H
+#ifndef HV_STORAGE_RBD_PROGRAM_RBD_VOLUME_H
+#define HV_STORAGE_RBD_PROGRAM_RBD_VOLUME_H
 
 #include "base/fail.h"
 #include "proto/ceph.pb-c.h"
@@ -123,22 +123,22 @@ bool snapshot_check_purge(const struct ceph *c);
 /* Deletes all snapshots of an image that passes that check. */
 void snapshot_purge(const struct ceph *c);
 
-/* ---- volume.c */
-bool volume_exists(const struct ceph *c);
+/* ---- image.c */
+bool image_exists(const struct ceph *c);
 /* Prints progress as qemu-img does; a callback for librbd. */
-int volume_progress(uint64_t done, uint64_t total, void *unused);
+int image_progress(uint64_t done, uint64_t total, void *unused);
 /* The same without a percentage, for work that is only a part of the verb. */
-int volume_advance(uint64_t done, uint64_t total, void *unused);
-rbd_image_t volume_open(const struct ceph *c, bool writes);
-void volume_size(const struct ceph *c);
-void volume_measure(const struct ceph *c);
-void volume_create(const struct ceph *c);
-void volume_import(const struct ceph *c);
-void volume_export(const struct ceph *c);
-void volume_grow(const struct ceph *c);
+int image_advance(uint64_t done, uint64_t total, void *unused);
+rbd_image_t image_open(const struct ceph *c, bool writes);
+void image_size(const struct ceph *c);
+void image_measure(const struct ceph *c);
+void image_create(const struct ceph *c);
+void image_import(const struct ceph *c);
+void image_export(const struct ceph *c);
+void image_grow(const struct ceph *c);
 /* Frees the room of an image that a hanging client holds. The image is only fit for removal then. */
-void volume_drop_data(const struct ceph *c);
-void volume_check_remove(const struct ceph *c);
-void volume_remove(const struct ceph *c);
+void image_drop_data(const struct ceph *c);
+void image_check_remove(const struct ceph *c);
+void image_remove(const struct ceph *c);
 
 #endif

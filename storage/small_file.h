@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * small_file.h - a file that is read and written as a whole: a path, or "rbd:POOL/NAME" for an object in
- * a Ceph storage (hypervisor/ceph/rbd_object.h). Errors end the program.
+ * a Ceph storage (storage/rbd/rbd_object.h). Errors end the program.
  */
-#ifndef HV_HYPERVISOR_VM_FILES_SMALL_FILE_H
-#define HV_HYPERVISOR_VM_FILES_SMALL_FILE_H
+#ifndef HV_STORAGE_SMALL_FILE_H
+#define HV_STORAGE_SMALL_FILE_H
 
-#include "hypervisor/ceph/rbd_object.h"
+#include "storage/rbd/rbd_object.h"
 
 /* `data` is malloc'ed and zero-terminated; NULL: the file is missing. `ret_version` may be NULL. */
 ProtobufCBinaryData small_file_read(const char *name, uint64_t *ret_version);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Small files as objects of the pool (hypervisor/ceph/rbd_object.h). */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+/* Small files as objects of the pool (storage/rbd/rbd_object.h). */
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "proto/rbd_source.h"
 

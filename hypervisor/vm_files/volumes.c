@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/vm_files/rbd_copy.h"
+#include "hypervisor/vm_files/disk_copy.h"
 
 #include "base/text.h"
-#include "hypervisor/ceph/rbd_watch.h"
+#include "storage/rbd/rbd_watch.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "storage/qemu_img.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Takes, lists, deletes and rolls back the snapshots of an image. Only the cluster's own are changed. */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "base/size.h"
 #include "proto/rbd_source.h"
@@ -46,7 +46,7 @@ static void list_freep(rbd_snap_info_t **list)
 
 void snapshot_list(const struct ceph *c)
 {
-	_cleanup_list_ rbd_snap_info_t *list = list_of(c, volume_open(c, false));
+	_cleanup_list_ rbd_snap_info_t *list = list_of(c, image_open(c, false));
 
 	for (const rbd_snap_info_t *s = list; s->name; s++)
 		if (is_own(s->name))
@@ -60,7 +60,7 @@ static rbd_image_t open_to_change(const struct ceph *c)
 		fail(HV_PROTOCOL, "'%s' is no snapshot of the cluster", c->request->snapshot);
 	if (c->request->stopped)
 		lock_break_dead(c);
-	return volume_open(c, true);
+	return image_open(c, true);
 }
 
 static int no_progress(uint64_t done, uint64_t total, void *unused)
@@ -86,7 +86,7 @@ void snapshot_delete(const struct ceph *c)
 	rbd_image_t image;
 	int result;
 
-	if (!volume_exists(c))
+	if (!image_exists(c))
 		return;
 	image = open_to_change(c);
 	result = rbd_snap_remove(image, r->snapshot);
@@ -130,11 +130,11 @@ static int roll_back(rbd_image_t image, const char *snapshot)
 
 	if (result == 0 && (features & RBD_FEATURE_OBJECT_MAP) &&
 	    rbd_metadata_get(image, ROLLING_BACK, mark, &len) != -ENOENT)
-		result = rbd_rebuild_object_map(image, volume_advance, NULL);
+		result = rbd_rebuild_object_map(image, image_advance, NULL);
 	if (result == 0)
 		result = rbd_metadata_set(image, ROLLING_BACK, "1");
 	if (result == 0)
-		result = rbd_snap_rollback_with_progress(image, snapshot, volume_progress, NULL);
+		result = rbd_snap_rollback_with_progress(image, snapshot, image_progress, NULL);
 	return result == 0 ? rbd_metadata_remove(image, ROLLING_BACK) : result;
 }
 
@@ -167,7 +167,7 @@ static int stop_at_change(uint64_t offset, size_t len, int exists, void *unused)
 /* Compares the sizes, and the first `limit` bytes. `by_map` is quick, and less exact. */
 static bool differs(const struct ceph *c, const char *snapshot, uint64_t limit, bool by_map)
 {
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	uint64_t bytes = 0, then = 0;
 	int result;
 
@@ -185,7 +185,7 @@ static bool differs(const struct ceph *c, const char *snapshot, uint64_t limit, 
 
 static bool is_dated_later(const struct ceph *c, const char *snapshot)
 {
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	struct timespec written, taken;
 	uint64_t id;
 	bool later = rbd_snap_get_id(image, snapshot, &id) < 0 ||
@@ -207,7 +207,7 @@ bool snapshot_is_outdated(const struct ceph *c)
 
 void snapshot_show_unsaved(const struct ceph *c)
 {
-	_cleanup_list_ rbd_snap_info_t *list = list_of(c, volume_open(c, false));
+	_cleanup_list_ rbd_snap_info_t *list = list_of(c, image_open(c, false));
 	const char *newest = NULL;
 
 	for (const rbd_snap_info_t *s = list; s->name; s++)
@@ -233,7 +233,7 @@ static bool has_clones(const struct ceph *c, rbd_image_t image, uint64_t id)
 bool snapshot_check_purge(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	_cleanup_list_ rbd_snap_info_t *list = list_of(c, image);
 
 	for (const rbd_snap_info_t *s = list; s->name; s++)
@@ -251,10 +251,10 @@ void snapshot_purge(const struct ceph *c)
 	rbd_image_t image;
 	int result;
 
-	if (!volume_exists(c) || !snapshot_check_purge(c))
+	if (!image_exists(c) || !snapshot_check_purge(c))
 		return;
 	lock_check_unused(c);
-	image = volume_open(c, true);
+	image = image_open(c, true);
 	result = delete_each(c, image, is_own);
 	rbd_close(image);
 	ceph_must(c, result, "delete the snapshots of");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Thin clones. In Ceph's clone format 2 the parent's snapshot needs no protection. */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #define CLONE_FORMAT 2
 
@@ -8,7 +8,7 @@ void clone_check_possible(const struct ceph *c)
 {
 	uint64_t features = 0;
 
-	ceph_must(c, rbd_get_features(volume_open(c, false), &features), "read");
+	ceph_must(c, rbd_get_features(image_open(c, false), &features), "read");
 	if (!(features & RBD_FEATURE_LAYERING))
 		fail(HV_REFUSED, "thin clones need the feature layering: make a clone of the VM, "
 				 "and make that the template");
@@ -16,7 +16,7 @@ void clone_check_possible(const struct ceph *c)
 
 void clone_check_none(const struct ceph *c)
 {
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	rbd_linked_image_spec_t *clones = NULL;
 	size_t count = 1;
 	int result;
@@ -56,7 +56,7 @@ void clone_create(const struct ceph *c)
 
 	if (!r->original)
 		fail(HV_PROTOCOL, "the input names no original");
-	volume_remove(c);
+	image_remove(c);
 	ceph_must(c, rados_ioctx_create(c->cluster, r->pool, &parent.pool), "open");
 	check_base(&parent);
 	rbd_image_options_create(&options);
@@ -65,5 +65,5 @@ void clone_create(const struct ceph *c)
 			    r->original->snapshot, c->pool, ceph_enter(c, r->name), options);
 	rbd_image_options_destroy(options);
 	ceph_must(c, result, "create");
-	volume_grow(c);
+	image_grow(c);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/rbd_object.h"
+#include "storage/rbd/rbd_object.h"
 
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "proto/rbd_source.h"
 #include "storage/rbd/pools.h"
 

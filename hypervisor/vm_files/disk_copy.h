@@ -5,10 +5,10 @@
  * Each image of a template has a snapshot in Ceph, on which its thin clones lie. `vm template`
  * replaces an older one, which Ceph keeps out of sight for as long as it has clones.
  */
-#ifndef HV_HYPERVISOR_VM_FILES_RBD_COPY_H
-#define HV_HYPERVISOR_VM_FILES_RBD_COPY_H
+#ifndef HV_HYPERVISOR_VM_FILES_DISK_COPY_H
+#define HV_HYPERVISOR_VM_FILES_DISK_COPY_H
 
-#include "hypervisor/vm_files/rbd.h"
+#include "hypervisor/vm_files/volumes.h"
 
 /* Is it the copy of a VM's disk, from or to Ceph? */
 bool rbd_copy_applies(const Hv__NewFile *file);

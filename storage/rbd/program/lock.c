@@ -4,7 +4,7 @@
  * holder may be a client outside the cluster. So the holder is asked first, and one that answers
  * keeps the lock. So does a silent one on another machine, until Ceph itself gives it up.
  */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "base/text.h"
 
@@ -26,7 +26,7 @@ struct holder {
 static bool find_holder(const struct ceph *c, struct holder *h)
 {
 	size_t sizes[] = {WORD_SIZE, WORD_SIZE, WORD_SIZE, WORD_SIZE};
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	char tag[WORD_SIZE];
 	int exclusive;
 	bool found = rbd_list_lockers(image, &exclusive, tag, &sizes[0], h->client, &sizes[1],
@@ -88,7 +88,7 @@ static bool is_connected_outsider(const struct ceph *c, const struct holder *h)
 
 	if (!hosts || !hosts->complete || texts_have(hosts->addresses, hosts->n_addresses, host))
 		return false;
-	image = volume_open(c, false);
+	image = image_open(c, false);
 	ceph_must(c, rbd_watchers_list(image, watchers, &count), "list the users of");
 	for (size_t i = 0; i < count; i++)
 		connected |= watchers[i].id == strtoll(h->client + strlen("client."), NULL, 10);
@@ -126,7 +126,7 @@ static void break_if_silent(const struct ceph *c, const struct holder *h)
 
 	if (is_connected_outsider(c, h) || is_alive(c, h, false))
 		return;
-	image = volume_open(c, true);
+	image = image_open(c, true);
 	result = rbd_break_lock(image, h->client, h->cookie);
 	rbd_close(image);
 	ceph_must(c, result == -ENOENT ? 0 : result, "break the lock of");
@@ -154,7 +154,7 @@ void lock_break_dead(const struct ceph *c)
 void lock_check_unused(const struct ceph *c)
 {
 	const Hv__RbdImage *r = c->request;
-	rbd_image_t image = volume_open(c, false);
+	rbd_image_t image = image_open(c, false);
 	struct holder anybody = {0};
 
 	ceph_must(c, rbd_get_id(image, anybody.image_id, WORD_SIZE), "identify");

@@ -3,7 +3,7 @@
  * The overlays of a copy's keeper: qcow2 within an image. Renaming an image is not atomic, so an overlay
  * counts from the one write that gives it its header and tables.
  */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include <endian.h>
 #include <fcntl.h>
@@ -23,12 +23,12 @@ void overlay_create(const struct ceph *c)
 	if (len < 0)
 		fail_errno("read", c->request->file);
 	close(fd);
-	volume_remove(c);
+	image_remove(c);
 	ceph_must(c,
 		  rbd_create3(c->pool, ceph_enter(c, c->request->name), FIRST_BYTES,
 			      RBD_FEATURES_DEFAULT, &order, sizeof(data), 1),
 		  "create");
-	image = volume_open(c, true);
+	image = image_open(c, true);
 	len = rbd_write(image, 0, (size_t)len, data);
 	if (len >= 0)
 		len = rbd_flush(image);
@@ -40,9 +40,8 @@ void overlay_size(const struct ceph *c)
 {
 	uint64_t header[4] = {0};
 
-	if (volume_exists(c))
-		ceph_must(c,
-			  (int)rbd_read(volume_open(c, false), 0, sizeof(header), (char *)header),
+	if (image_exists(c))
+		ceph_must(c, (int)rbd_read(image_open(c, false), 0, sizeof(header), (char *)header),
 			  "read");
 	if (memcmp(header, QCOW2_MAGIC, strlen(QCOW2_MAGIC)) == 0)
 		printf("%" PRIu64, (uint64_t)be64toh(header[3]));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/rbd_watch.h"
+#include "storage/rbd/rbd_watch.h"
 
 #include "base/clock.h"
 

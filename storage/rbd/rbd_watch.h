@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* rbd_watch.h - probes the pool that QEMU or qemu-img copies into. They wait without an error when it fails. */
-#ifndef HV_HYPERVISOR_CEPH_RBD_WATCH_H
-#define HV_HYPERVISOR_CEPH_RBD_WATCH_H
+#ifndef HV_STORAGE_RBD_RBD_WATCH_H
+#define HV_STORAGE_RBD_RBD_WATCH_H
 
-#include "hypervisor/ceph/rbd_program.h"
+#include "storage/rbd/rbd_program.h"
 #include "proto/ids.h"
 
 /* Initialise with {0}. */

@@ -6,7 +6,7 @@
  * Each verb can be repeated. The exit status is an enum hv_rc; HV_TIMEOUT means that a guest would
  * hang on this pool, too.
  */
-#include "hypervisor/rbd_volume/rbd_volume.h"
+#include "storage/rbd/program/rbd_volume.h"
 
 #include "proto/ids.h"
 
@@ -37,18 +37,18 @@ static const struct {
     {"tidy", snapshot_tidy},
     {"overlay", overlay_create},
     {"overlay-size", overlay_size},
-    {"size", volume_size},
-    {"measure", volume_measure}, /* a line "SIZE USED" for each of `names` */
-    {"create", volume_create},
-    {"import", volume_import}, /* makes the image anew, from `file` */
-    {"export", volume_export},
+    {"size", image_size},
+    {"measure", image_measure}, /* a line "SIZE USED" for each of `names` */
+    {"create", image_create},
+    {"import", image_import}, /* makes the image anew, from `file` */
+    {"export", image_export},
     {"clone", clone_create}, /* makes the image anew, on the snapshot `original` */
     {"check-clonable", clone_check_possible},
     {"check-no-clones", clone_check_none},
-    {"grow", volume_grow},
-    {"drop-data", volume_drop_data},
-    {"check-remove", volume_check_remove},
-    {"remove", volume_remove},	     /* with the cluster's own snapshots */
+    {"grow", image_grow},
+    {"drop-data", image_drop_data},
+    {"check-remove", image_check_remove},
+    {"remove", image_remove},	     /* with the cluster's own snapshots */
     {"snapshots", snapshot_list},    /* a line "NAME ID SIZE" for each of those, oldest first */
     {"snapshot", snapshot_take},     /* keeps one that has the name */
     {"resnapshot", snapshot_retake}, /* replaces it */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/vm_files/small_file.h"
+#include "storage/small_file.h"
 
 #include "hypervisor/vm_files/firmware.h"
 
