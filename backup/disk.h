@@ -75,6 +75,8 @@ void disk_writer_flush(struct disk_writer *w);
 void disk_store(struct disk_writer *w, Hv__BasisDisk *d, struct nbd *from, uint64_t deadline_us);
 
 /* ---- disk_restore.c */
+/* Of the chunks that are not all zeros. Reads each segment's tree. */
+uint64_t disk_data_bytes(struct repo *r, const Hv__BasisDisk *d);
 /* `to` must read as zeros. Fails if a chunk is missing or damaged. */
 void disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to);
 

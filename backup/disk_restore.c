@@ -14,6 +14,7 @@ struct pass {
 	struct nbd *to;
 	struct id zeros;
 	atomic_size_t next;
+	_Atomic uint64_t data_bytes;
 };
 
 /* Chunks in a row, which are written in one request. */
@@ -126,4 +127,27 @@ void disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to)
 
 	hv_assert(to->bytes >= d->bytes);
 	disk_work(restore_segments, &p);
+}
+
+/* A damaged segment counts as empty: the restore itself reports it. */
+static void count_segments(void *user, size_t link)
+{
+	struct pass *p = user;
+	struct segment s;
+
+	for (size_t number; (number = p->next++) < disk_segments(p->disk);) {
+		if (!segment_load(p->repo, p->disk, number, &s))
+			continue;
+		for (size_t i = 0; i < s.count; i++)
+			if (!id_equal(&s.chunks[i], &p->zeros))
+				p->data_bytes += chunk_length(p->disk, s.first + i);
+	}
+}
+
+uint64_t disk_data_bytes(struct repo *r, const Hv__BasisDisk *d)
+{
+	struct pass p = {.repo = r, .disk = d, .zeros = zero_chunk_id(d)};
+
+	disk_work(count_segments, &p);
+	return p.data_bytes;
 }

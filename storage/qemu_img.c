@@ -26,22 +26,71 @@ struct program *qemu_img_create_overlay(const char *path, const char *base, cons
 			path);
 }
 
-/* The default cache mode of convert never flushes; "writeback" does at the end. */
-struct program *qemu_img_convert(const char *from, const char *from_format, const char *to)
+struct program *qemu_img_convert(const struct conversion *c)
 {
-	return QEMU_IMG("convert", "-p", "-t", "writeback", "-f", from_format, "-O", "qcow2", from,
-			to);
+	_cleanup_free_ char *rate = hv_xasprintf("-r%" PRIu64, c->bytes_per_s);
+	_cleanup_free_ char *limit = hv_xasprintf("--fsize=%" PRIu64, c->file_max);
+	const char *argv[20] = {
+	    "prlimit", limit,	 "qemu-img", "convert",	     "-p", "-n",	"--target-is-zero",
+	    "-t",      c->cache, "-f",	     c->from_format, "-O", c->to_format};
+	size_t n = 0;
+
+	while (argv[n])
+		n++;
+	if (c->parallel)
+		argv[n++] = "-W";
+	if (c->bytes_per_s)
+		argv[n++] = rate;
+	argv[n++] = c->from;
+	argv[n] = c->to;
+	return program_start(c->file_max ? argv : argv + 2, NULL, 0);
 }
 
-struct program *qemu_img_convert_at(const char *from, const char *from_format, const char *to,
-				    uint64_t bytes_per_s)
+struct program *qemu_img_compare(const char *a, const char *a_format, const char *b,
+				 const char *b_format)
 {
-	_cleanup_free_ char *rate = hv_xasprintf("%" PRIu64, bytes_per_s);
+	return QEMU_IMG("compare", "-p", "-f", a_format, "-F", b_format, a, b);
+}
 
-	if (!bytes_per_s)
-		return qemu_img_convert(from, from_format, to);
-	return QEMU_IMG("convert", "-p", "-r", rate, "-t", "writeback", "-f", from_format, "-O",
-			"qcow2", from, to);
+struct program *qemu_img_check(const char *image)
+{
+	return QEMU_IMG("check", "-q", "-U", "-f", "qcow2", image);
+}
+
+struct program *qemu_img_map(const char *image, size_t output_max)
+{
+	return program_start_wordy(
+	    (const char *const[]){"qemu-img", "map", "-U", "--output=json", image, NULL},
+	    output_max);
+}
+
+struct program *qemu_img_describe(const char *path, const char *format)
+{
+	return QEMU_IMG("info", "-U", "--output=json", "-f", format, path);
+}
+
+struct program *qemu_img_remove_bitmap(const char *path, const char *bitmap)
+{
+	return QEMU_IMG("bitmap", "--remove", "-f", "qcow2", path, bitmap);
+}
+
+struct program *qemu_img_try_driver(const char *driver)
+{
+	_cleanup_free_ char *options = hv_xasprintf("driver=%s", driver);
+
+	return QEMU_IMG("info", "--image-opts", options);
+}
+
+struct program *qemu_img_set_size(const char *image, uint64_t bytes)
+{
+	_cleanup_free_ char *size = hv_xasprintf("%" PRIu64, bytes);
+
+	return QEMU_IMG("resize", "-q", "--shrink", image, size);
+}
+
+struct program *qemu_img_fill(const char *overlay, const char *cache)
+{
+	return QEMU_IMG("rebase", "-p", "-t", cache, "-f", "qcow2", "-b", "", overlay);
 }
 
 struct program *qemu_img_measure(const char *path, const char *format)
@@ -81,8 +130,7 @@ static const char *text_of(const json_t *object, const char *key)
 enum hv_rc qemu_img_info(const char *path, const char *format, struct disk_image *ret,
 			 char **ret_why)
 {
-	_cleanup_program_ struct program *p =
-	    QEMU_IMG("info", "-U", "--output=json", "-f", format, path);
+	_cleanup_program_ struct program *p = qemu_img_describe(path, format);
 	json_auto_t *info = NULL;
 	const char *backing;
 

@@ -5,7 +5,6 @@
  * Paths must be absolute: qemu-img takes others for options or protocols ("nbd:..."). Formats are
  * always given, because a guest can write any header into a raw disk. New files are qcow2, readable
  * by their owner only, and replace a file of the same name. Data is on disk when a program succeeds.
- * A convert to another format than qcow2 hides a failed last flush, and must flush each write.
  */
 #ifndef HV_STORAGE_QEMU_IMG_H
 #define HV_STORAGE_QEMU_IMG_H
@@ -25,11 +24,16 @@ struct program *qemu_img_create(const char *path, uint64_t bytes);
 #define SUBCLUSTERED_BYTES (128 << 10) /* of a cluster, which has 32 subclusters */
 struct program *qemu_img_create_overlay(const char *path, const char *base, const char *base_format,
 					bool subclusters);
-/* Copies a disk with its whole backing chain into one file. */
-struct program *qemu_img_convert(const char *from, const char *from_format, const char *to);
-/* The same with a limit; 0: none. */
-struct program *qemu_img_convert_at(const char *from, const char *from_format, const char *to,
-				    uint64_t bytes_per_s);
+struct conversion {
+	const char *from, *from_format;
+	const char *to, *to_format; /* exists, and reads as zeros */
+	const char *cache;	    /* of `to`; qemu-img's default never flushes */
+	bool parallel;
+	uint64_t bytes_per_s; /* 0: no limit */
+	uint64_t file_max;    /* a longer file fails with EFBIG; 0: no limit */
+};
+/* Copies a disk with its whole backing chain. Only for volume_copy(), which makes that durable. */
+struct program *qemu_img_convert(const struct conversion *c);
 /* Prints JSON with the bytes that such a copy takes, as "required". A VM may use the disk. */
 struct program *qemu_img_measure(const char *path, const char *format);
 /* Refuses to shrink. */
@@ -42,6 +46,24 @@ struct program *qemu_img_commit(const char *overlay);
  */
 struct program *qemu_img_rebase(const char *overlay, const char *base, const char *base_format,
 				bool header_only);
+
+#define QEMU_IMG_DIFFERENT 1
+/* Exits with QEMU_IMG_DIFFERENT if a guest would see a difference. */
+struct program *qemu_img_compare(const char *a, const char *a_format, const char *b,
+				 const char *b_format);
+/* Checks the tables of a qcow2 image; see qemu-img(1) for the exit status. */
+struct program *qemu_img_check(const char *image);
+/* Prints the extents of a "json:" image as JSON. */
+struct program *qemu_img_map(const char *image, size_t output_max);
+/* Prints the header as JSON. */
+struct program *qemu_img_describe(const char *path, const char *format);
+struct program *qemu_img_remove_bitmap(const char *path, const char *bitmap);
+/* Always fails; with "Unknown driver" if QEMU lacks it. */
+struct program *qemu_img_try_driver(const char *driver);
+/* Grows or shrinks a "json:" image. */
+struct program *qemu_img_set_size(const char *image, uint64_t bytes);
+/* Copies the base's data into the overlay, and drops the base before the last flush. */
+struct program *qemu_img_fill(const char *overlay, const char *cache);
 
 struct disk_image {
 	char format[16];

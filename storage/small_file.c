@@ -1,48 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/small_file.h"
 
-#include "hypervisor/vm_files/firmware.h"
+#include "base/text.h"
+#include "storage/verbs.h"
 
 ProtobufCBinaryData small_file_read(const char *name, uint64_t *ret_version)
 {
-	_cleanup_free_ char *why = NULL;
-	ProtobufCBinaryData bytes;
-
-	if (!rbd_in_pool(name))
-		return firmware_file_read(name);
-	if (rbd_object_read(name, &bytes, ret_version, &why) != HV_OK)
-		fail(HV_IO, "%s", why);
-	return bytes;
+	return verbs_at(name)->get(name, ret_version);
 }
 
 bool small_file_exists(const char *name)
 {
-	_cleanup_free_ uint8_t *data = rbd_in_pool(name) ? small_file_read(name, NULL).data : NULL;
-
-	return rbd_in_pool(name) ? data != NULL : file_exists(name);
+	return verbs_at(name)->has(name);
 }
 
 bool small_file_write(const char *name, const void *data, size_t len, uint64_t version)
 {
-	_cleanup_free_ char *why = NULL;
-	enum hv_rc rc = HV_OK;
-
-	if (rbd_in_pool(name))
-		rc = rbd_object_write(name, (ProtobufCBinaryData){len, (uint8_t *)data}, version,
-				      &why);
-	else
-		file_put(name, data, len, NULL);
-	if (rc != HV_OK && !(rc == HV_TRY_AGAIN && version))
-		fail(HV_IO, "%s", why);
-	return rc == HV_OK;
+	return verbs_at(name)->put(name, (ProtobufCBinaryData){len, (uint8_t *)data}, version);
 }
 
 void small_file_delete(const char *name)
 {
-	_cleanup_free_ char *why = NULL;
+	verbs_at(name)->drop(name);
+}
 
-	if (!rbd_in_pool(name))
-		file_delete(name);
-	else if (rbd_object_delete(name, &why) != HV_OK)
-		fail(HV_IO, "%s", why);
+bool small_file_is_possible(const char *name)
+{
+	return !verbs_at(name)->keeps_small_files || verbs_at(name)->keeps_small_files(name);
+}
+
+char *small_file_of(const char *volume, const char *name)
+{
+	const char *prefix = verbs_of(volume)->prefix;
+
+	return hv_xasprintf("%s%s/%s", text_starts(volume, prefix) ? "" : prefix, volume, name);
+}
+
+bool small_file_is_of(const char *small_file, const char *volume)
+{
+	_cleanup_free_ char *all = small_file_of(volume, "");
+
+	return storage_lies_in(small_file, all);
 }

@@ -6,10 +6,17 @@
 #ifndef HV_STORAGE_SMALL_FILE_H
 #define HV_STORAGE_SMALL_FILE_H
 
-#include "storage/rbd/rbd_object.h"
+#include "base/base.h"
+
+#include <protobuf-c/protobuf-c.h>
 
 /* `data` is malloc'ed and zero-terminated; NULL: the file is missing. `ret_version` may be NULL. */
 ProtobufCBinaryData small_file_read(const char *name, uint64_t *ret_version);
+/* In a storage without folders a small file is named after a volume. Malloc'ed. */
+char *small_file_of(const char *volume, const char *name);
+bool small_file_is_of(const char *small_file, const char *volume);
+/* False: the place is no storage of the cluster, or an upgrade is not finished. */
+bool small_file_is_possible(const char *name);
 bool small_file_exists(const char *name);
 /* Atomic and durable. False: an object has changed since the read that gave `version`; 0 always writes. */
 bool small_file_write(const char *name, const void *data, size_t len, uint64_t version);

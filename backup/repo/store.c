@@ -38,10 +38,22 @@ static void wait_for_bandwidth(struct store *s, size_t len)
 		usleep(at_us - now_us < PAUSE_US ? (useconds_t)(at_us - now_us) : PAUSE_US);
 }
 
+/* Only new data waits for room: a restore needs its lock, and a prune frees more than it writes. */
+static char *lacks_room(struct store *s, const char *name, uint64_t bytes)
+{
+	if (s->may_use_reserve || !s->target->kind->lacks_room || !strstr(name, "/data/"))
+		return NULL;
+	return s->target->kind->lacks_room(s->target, bytes);
+}
+
 enum hv_rc store_try_put(struct store *s, const char *name, struct bytes data, char **ret_why)
 {
-	enum hv_rc rc = s->target->kind->put(s->target, name, data, ret_why);
+	char *lack = lacks_room(s, name, data.len);
+	enum hv_rc rc =
+	    lack ? HV_NO_CAPACITY : s->target->kind->put(s->target, name, data, ret_why);
 
+	if (lack)
+		*ret_why = lack;
 	if (rc != HV_NO_CAPACITY || !s->may_use_reserve)
 		return rc;
 	store_remove(s, STORE_RESERVE);

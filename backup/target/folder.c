@@ -18,11 +18,11 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "backup/target/target.h"
 #include "base/text.h"
+#include "storage/room.h"
 
 /* No valid name has a '_'. */
 #define TEMPORARY "put_"
@@ -438,9 +438,18 @@ static enum hv_rc folder_remove(struct target *t, const char *name, char **ret_w
 
 static uint64_t folder_free_bytes(struct target *t)
 {
-	struct statvfs st;
+	struct space space;
 
-	return statvfs(location_of(t), &st) == 0 ? (uint64_t)st.f_bavail * st.f_frsize : 0;
+	path_space(location_of(t), &space);
+	return space.free_bytes;
+}
+
+/* Guests of any host may have their disks on this file system, and no host can tell. */
+static char *folder_lacks_room(struct target *t, uint64_t bytes)
+{
+	_cleanup_free_ char *lack = path_lacks_room(location_of(t), bytes, ROOM_ORDINARY);
+
+	return lack ? hv_xasprintf("%s, or keep fewer backups", lack) : NULL;
 }
 
 static void folder_close(struct target *t)
@@ -460,6 +469,7 @@ static const struct target_kind folder_kind = {
     .list_top = folder_list_top,
     .remove = folder_remove,
     .free_bytes = folder_free_bytes,
+    .lacks_room = folder_lacks_room,
     .sweep = folder_sweep,
     .close = folder_close,
 };

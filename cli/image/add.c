@@ -7,6 +7,7 @@
 #include "cli/storages.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -100,7 +101,7 @@ static enum hv_rc check_place(struct cli *cli, const struct host_reply *host, co
 	if (strlen(path) > HV_PATH_MAX)
 		return cli_fail(cli, HV_BAD_INPUT, "a shorter name",
 				"the image's path would be longer than %d bytes", HV_PATH_MAX);
-	return *path == '/' ? HV_OK : check_for_pool(cli, name);
+	return !storage_at_has(path, NEEDS_OPEN) ? HV_OK : check_for_pool(cli, name);
 }
 
 /* Before the copy, so that a lost quorum does not throw away a long download. */
@@ -156,7 +157,7 @@ static void show_added(struct cli *cli, const struct host_replies *place,
 	added->size_bytes = image->bytes;
 	added->modified_wall_ms =
 	    stat(added->path, &st) == 0 ? (uint64_t)st.st_mtime * 1000 : format_now_ms();
-	if (*added->path == '/')
+	if (!storage_at_has(added->path, NEEDS_OPEN))
 		warning = warning_of_unshared(cli, s->folder, added->path);
 	if (warning)
 		cli_note(cli, "warning: %s", warning);

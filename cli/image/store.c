@@ -9,6 +9,7 @@
 #include "cli/new_file.h"
 #include "cli/progress.h"
 #include "proto/image_name.h"
+#include "storage/room.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,16 +17,12 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define CHUNK_BYTES IMAGE_HEAD_BYTES
 #define SYNC_BYTES (64 * HV_MIB) /* the guests' own writes wait behind no more than these */
 #define REPORT_BYTES HV_MIB	 /* the page sends more only after a report */
 #define REPORT_MS 250
-/* A full storage pauses its guests, so the smaller of these stays free. */
-#define RESERVE_BYTES HV_GIB
-#define RESERVE_PERCENT 2
 
 struct copy {
 	struct cli *cli;
@@ -63,14 +60,14 @@ static enum hv_rc refuse(struct copy *c, enum hv_rc rc, const char *hint, char *
 	return rc;
 }
 
-static bool in_pool(const struct copy *c)
+static bool uploads(const struct copy *c)
 {
-	return storage_kind_at(c->image->folder) == STORAGE_KIND_RBD;
+	return storage_at_has(c->image->folder, NEEDS_OPEN);
 }
 
 static enum hv_rc fail_to_write(struct copy *c)
 {
-	if (in_pool(c))
+	if (uploads(c))
 		return refuse(c, HV_IO, "hvcluster storage list", hv_xstrdup(c->upload.error));
 	if (errno == EEXIST)
 		return refuse(c, HV_EXISTS, "another name",
@@ -82,24 +79,20 @@ static enum hv_rc fail_to_write(struct copy *c)
 /* Measures the room, and refuses if `bytes` more do not fit. */
 static enum hv_rc need_room(struct copy *c, uint64_t bytes)
 {
-	uint64_t reserve, available;
-	/* Ceph's figures lag, so a pool is measured once, and `unsynced` only grows. */
-	struct statvfs fs = {
-	    .f_frsize = 1, .f_blocks = c->image->pool_free, .f_bavail = c->image->pool_free};
+	/* An upload is measured once, and `unsynced` only grows. Its receiver keeps the reserve. */
+	struct space space = {.bytes = c->image->pool_free, .free_bytes = c->image->pool_free};
 
-	if (!in_pool(c) && fstatvfs(fileno(c->made.file), &fs) != 0)
+	if (!uploads(c) && !path_space(c->image->folder, &space))
 		return fail_to_write(c);
-	reserve = (uint64_t)fs.f_blocks * fs.f_frsize / 100 * RESERVE_PERCENT;
-	reserve = reserve < RESERVE_BYTES ? reserve : RESERVE_BYTES;
-	available = fs.f_blocks ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
-	c->room = available > reserve ? available - reserve : 0;
+	c->room = room_left(space);
 	if (bytes <= c->room)
 		return HV_OK;
 	return refuse(
 	    c, HV_IO, "free some space, or choose another storage",
 	    hv_xasprintf("there is no room for %s%s in %s, where %s stay free for the VMs",
 			 c->bytes ? "more than " : "", HV_SIZE_TEXT(c->bytes ? c->bytes : bytes),
-			 c->image->folder, HV_SIZE_TEXT(reserve)));
+			 c->image->folder,
+			 HV_SIZE_TEXT(room_reserve(space, bytes, ROOM_ORDINARY))));
 }
 
 static void report(struct copy *c)
@@ -135,7 +128,7 @@ static enum hv_rc begin(struct copy *c)
 	     gnutls_hash_init(&c->other, image->checksum.algorithm) != 0))
 		return refuse(c, HV_FAILED, "a checksum of SHA-256",
 			      hv_xstrdup("this host does not allow that kind of checksum"));
-	if (in_pool(c) ? !upload_begin(&c->upload, path) : !new_file_open(&c->made, image->folder))
+	if (uploads(c) ? !upload_begin(&c->upload, path) : !new_file_open(&c->made, image->folder))
 		return fail_to_write(c);
 	c->total = image->bytes ? image->bytes : c->source.bytes;
 	return need_room(c, c->total > c->source.holes ? c->total - c->source.holes : 0);
@@ -187,7 +180,7 @@ static enum hv_rc copy_all(struct copy *c)
 		gnutls_hash(c->sha256, c->chunk, len);
 		if (c->other)
 			gnutls_hash(c->other, c->chunk, len);
-		rc = (in_pool(c) ? upload_chunk : write_chunk)(c, len);
+		rc = (uploads(c) ? upload_chunk : write_chunk)(c, len);
 		c->bytes += len;
 		if (rc == HV_OK && c->image->bytes && c->bytes > c->image->bytes)
 			rc = refuse(c, HV_BAD_INPUT, NULL,
@@ -262,7 +255,7 @@ enum hv_rc image_store(struct cli *cli, struct new_image *image, struct checksum
 	*ret_sha256 = sum_of(c.sha256, GNUTLS_DIG_SHA256);
 	rc = check(&c, ret_sha256);
 	image->bytes = c.bytes;
-	if (rc == HV_OK && in_pool(&c))
+	if (rc == HV_OK && uploads(&c))
 		return upload_finish(&c.upload) ? HV_OK : fail_to_write(&c);
 	return rc == HV_OK ? publish(&c) : rc;
 }

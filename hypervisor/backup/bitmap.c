@@ -142,9 +142,7 @@ bool bitmaps_export(virDomainPtr d, const json_t *node, const char *export,
 /* With their flags, as qemu-img lists them. NULL: the image has none. */
 static json_t *bitmaps_of_image(const char *path)
 {
-	const char *const argv[] = {"qemu-img", "info",	 "-U", "--output=json",
-				    "-f",	"qcow2", path, NULL};
-	_cleanup_program_ struct program *p = program_start(argv, NULL, 0);
+	_cleanup_program_ struct program *p = qemu_img_describe(path, "qcow2");
 	json_auto_t *info = program_wait(p, QEMU_IMG_QUICK_MS) && !program_error(p)
 				? json_loads(program_output(p), 0, NULL)
 				: NULL;
@@ -176,14 +174,12 @@ static void remove_of_image(const char *path, const char *prefix, unsigned which
 
 	for (size_t i = 0; i < json_array_size(bitmaps); i++) {
 		const json_t *bitmap = json_array_get(bitmaps, i);
-		const char *const argv[] = {
-		    "qemu-img", "bitmap", "--remove", "-f", "qcow2", path, name_of(bitmap, "name"),
-		    NULL};
 		_cleanup_free_ char *why = NULL;
 
 		if (has_prefix(bitmap, prefix) &&
 		    (which & (bitmap_was_closed(bitmap) ? CLOSED : OPEN)))
-			program_run(program_start(argv, NULL, 0), QEMU_IMG_QUICK_MS, &why);
+			program_run(qemu_img_remove_bitmap(path, name_of(bitmap, "name")),
+				    QEMU_IMG_QUICK_MS, &why);
 	}
 }
 

@@ -9,6 +9,7 @@
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/running/disk_flush.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/room_watch.h"
 #include "hypervisor/task/step.h"
 #include "hypervisor/xml/tree.h"
 #include "storage/qemu_img.h"
@@ -33,6 +34,7 @@ struct filling {
 	struct program *server; /* while it starts */
 	unsigned server_starts, pulls, resumes;
 	size_t disk;
+	struct room_watch room;
 	uint64_t began_us; /* of the present copy, as far as this step has seen it */
 	/* Of a stopped VM: */
 	struct program *program;
@@ -44,6 +46,7 @@ static void release(void *state)
 {
 	program_free(((struct filling *)state)->server);
 	program_free(((struct filling *)state)->program);
+	room_watch_done(&((struct filling *)state)->room);
 	free(state);
 }
 
@@ -105,6 +108,24 @@ static bool has_server(struct step *s, struct filling *f, enum job_step *ret)
 	return !program_error(ended);
 }
 
+static enum job_step wait_for_room(struct step *s, const char *lack)
+{
+	return job_finish(s->job, HV_IO, "the fill waits, because %s", lack);
+}
+
+/* The step is repeated, and each try would write until the watch has looked. False: the job has failed. */
+static bool may_begin(struct step *s, const struct filling *f)
+{
+	struct space space;
+	_cleanup_free_ char *lack = room_measure(f->fill->folder, &space)
+					? room_lack(f->fill->folder, space, 0, ROOM_ORDINARY)
+					: NULL;
+
+	if (lack)
+		wait_for_room(s, lack);
+	return !lack;
+}
+
 /* ---- a running VM */
 
 /* A guest that has run out of space is resumed by the cluster, when there is room again. */
@@ -163,11 +184,17 @@ static enum job_step pull(struct step *s, struct filling *f)
 
 	if (jobs < 0)
 		return step_libvirt_failed(s, "asking for the progress");
+	if (jobs && room_watch_poll(&f->room, f->fill->folder, ROOM_ORDINARY)) {
+		virDomainBlockJobAbort(s->domain, disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
+		return wait_for_room(s, f->room.lack);
+	}
 	if (jobs) {
 		job_remainder(s->job, job.end - job.cur);
 		tell_progress(s, f, job.end ? job.cur * 1000 / job.end : 0);
 		return has_recovered(s, f) ? go_on_afresh(s, f) : job_wait(s->job, POLL_MS);
 	}
+	if (!may_begin(s, f))
+		return JOB_DONE;
 	if (f->pulls++ == TRIES)
 		return job_finish(s->job, HV_IO, "QEMU cannot fill disk %s: " DAMAGED_OR_FULL,
 				  disk);
@@ -218,10 +245,7 @@ static struct program *start_qemu_img(const struct step *s, const struct filling
 	file_call(FILE_UNCACHE, path, NULL);
 	if (!f->copies)
 		return qemu_img_rebase(path, base, "raw", true);
-	return program_start((const char *const[]){"qemu-img", "rebase", "-p", "-t",
-						   f->buffered ? "writeback" : "none", "-f",
-						   "qcow2", "-b", "", path, NULL},
-			     NULL, 0);
+	return qemu_img_fill(path, f->buffered ? "writeback" : "none");
 }
 
 static enum job_step program_ended(struct step *s, struct filling *f)
@@ -229,6 +253,8 @@ static enum job_step program_ended(struct step *s, struct filling *f)
 	_cleanup_program_ struct program *p = steal_ptr(f->program);
 	const char *error = program_error(p);
 
+	if (*f->room.lack)
+		return wait_for_room(s, f->room.lack);
 	if (f->recovered)
 		return go_on_afresh(s, f);
 	if (error && f->copies && !f->buffered && strstr(error, "O_DIRECT"))
@@ -253,6 +279,8 @@ static enum job_step fill_stopped(struct step *s, struct filling *f)
 	if (!f->program && !has_server(s, f, &instead))
 		return instead;
 	if (!f->program) {
+		if (f->copies && !may_begin(s, f))
+			return JOB_DONE;
 		f->program = start_qemu_img(s, f);
 		f->began_us = mono_us();
 	}
@@ -261,7 +289,8 @@ static enum job_step fill_stopped(struct step *s, struct filling *f)
 	program_follow(f->program, s->job);
 	tell_progress(s, f, program_permille(f->program));
 	f->recovered |= has_recovered(s, f);
-	if (f->recovered || step_cancelled(s))
+	if (f->recovered || step_cancelled(s) ||
+	    (f->copies && room_watch_poll(&f->room, f->fill->folder, ROOM_ORDINARY)))
 		program_kill(f->program);
 	return job_wait(s->job, f->recovered || step_cancelled(s) ? 1 : POLL_MS);
 }

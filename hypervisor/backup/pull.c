@@ -8,7 +8,6 @@
 #include <glob.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define QEMU_FOLDER "/var/lib/libvirt/qemu"
@@ -32,13 +31,6 @@ char *pull_path(virDomainPtr d, const char *name)
 	_cleanup_free_ char *folder = pull_folder(d);
 
 	return hv_xasprintf("%s/" FILE_PREFIX "%s", folder, name);
-}
-
-bool pull_has_room(const char *folder)
-{
-	struct statvfs fs;
-
-	return statvfs(folder, &fs) != 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= PULL_ROOM_MIN;
 }
 
 static bool has_files(const char *pattern)

@@ -16,13 +16,11 @@
 #include <libvirt/libvirt.h>
 
 #define PULL_SOCKET "sock"
-#define PULL_ROOM_MIN (256ULL << 20) /* a guest whose scratch file cannot grow is paused */
 
 /* The one folder that AppArmor gives this QEMU. */
 char *pull_folder(virDomainPtr d);
 /* The path of the socket or of a disk's scratch file there. */
 char *pull_path(virDomainPtr d, const char *name);
-bool pull_has_room(const char *folder);
 /* Has any job left files? */
 bool pull_any(void);
 

@@ -8,6 +8,7 @@
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
 #include "storage/rbd/pools.h"
+#include "storage/room.h"
 
 #define POLL_MS 100
 #define PROBE_US (20 * HV_US_PER_S)
@@ -58,21 +59,19 @@ bool rbd_call_wait(struct job *j, struct program *p, uint64_t until_us)
 
 bool rbd_call_probe(struct job *j, const char *name, uint64_t bytes)
 {
-	enum { SIZE = 3, FREE, FIGURES }; /* in the output of "show"; a size of 0 is unknown */
+	enum { SIZE = 3, FREE }; /* in the output of "show"; a size of 0 is unknown */
 	_cleanup_message_ Hv__RbdImage *pool = find(j, name);
 	_cleanup_program_ struct program *p =
 	    pool ? rbd_program_start("probe", pool, RBD_PROBE_S) : NULL;
-	uint64_t figures[FIGURES];
-	char *next;
+	_cleanup_free_ char *lack = NULL;
+	struct space space = {0};
 
 	if (!rbd_call_wait(j, p, mono_us() + PROBE_US))
 		return false;
-	next = (char *)program_output(p);
-	for (size_t i = 0; i < FIGURES; i++)
-		figures[i] = strtoull(next, &next, 10);
-	if (!figures[SIZE] || bytes <= figures[FREE])
-		return true;
-	job_finish(j, HV_IO, "the memory needs up to %s, and pool %s has %s free",
-		   HV_SIZE_TEXT(bytes), pool->pool, HV_SIZE_TEXT(figures[FREE] / HV_MIB * HV_MIB));
-	return false;
+	space.bytes = rbd_number_in(program_output(p), SIZE);
+	space.free_bytes = rbd_number_in(program_output(p), FREE);
+	lack = bytes ? room_lack(pool->pool, space, bytes, ROOM_ORDINARY) : NULL;
+	if (lack)
+		job_finish(j, HV_IO, "the memory needs more space in its pool: %s", lack);
+	return !lack;
 }

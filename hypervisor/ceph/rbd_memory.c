@@ -4,6 +4,7 @@
 #include "base/size.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/room_watch.h"
 #include "proto/rbd_source.h"
 #include "storage/rbd/pools.h"
 
@@ -15,8 +16,6 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define SPARE_BYTES (512 * HV_MIB) /* stay free: the cluster's log is on the same file system */
 
 /* Parallel saves and restores must fit together, and libvirt's files only grow bit by bit. */
 struct booking {
@@ -123,19 +122,21 @@ void rbd_memory_unstage(const char *image)
 
 static bool has_room(struct job *j, const char *image, uint64_t bytes)
 {
-	uint64_t free_bytes = 0;
+	_cleanup_free_ char *lack = NULL;
+	struct space space;
 
 	bytes += book(image, bytes);
 	mkdir(folder, 0700);
-	if (file_call(FILE_FREE_BYTES, folder, &free_bytes) && free_bytes >= bytes + SPARE_BYTES)
-		return true;
-	job_finish(
-	    j, HV_IO,
-	    "the memory passes through %s, which needs %s and has %s free: make room, or link "
-	    "that folder to a larger local disk",
-	    folder, HV_SIZE_TEXT((bytes + SPARE_BYTES) / HV_MIB * HV_MIB),
-	    HV_SIZE_TEXT(free_bytes / HV_MIB * HV_MIB));
-	return false;
+	/* Also a resume leaves some room: the cluster's log is on the same file system. */
+	lack = room_measure(folder, &space)
+		   ? room_lack(folder, space, bytes, ROOM_SCRATCH)
+		   : hv_xasprintf("%s cannot be measured (%m): check it", folder);
+	if (lack)
+		job_finish(j, HV_IO,
+			   "the memory passes through this host's disk, and %s, or link that "
+			   "folder to a larger local disk",
+			   lack);
+	return !lack;
 }
 
 bool rbd_memory_fits(struct job *j, virDomainPtr d, const char *image)

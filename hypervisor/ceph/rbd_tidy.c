@@ -2,6 +2,7 @@
 #include "hypervisor/ceph/rbd_tidy.h"
 
 #include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/rbd_object.h"
 #include "storage/rbd/rbd_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/vm_files/vm_files.h"

@@ -8,6 +8,7 @@
 #include "hypervisor/storage/file_use.h"
 #include "proto/message.h"
 #include "storage/program.h"
+#include "storage/qemu_img.h"
 
 #include <string.h>
 
@@ -140,9 +141,7 @@ void needs_read_repository(const char *repository, struct need_list *list)
  */
 char *need_lack_driver(const char *name)
 {
-	_cleanup_free_ char *options = hv_xasprintf("driver=%s", name);
-	_cleanup_program_ struct program *p = program_start(
-	    (const char *const[]){"qemu-img", "info", "--image-opts", options, NULL}, NULL, 0);
+	_cleanup_program_ struct program *p = qemu_img_try_driver(name);
 	const char *error = program_wait(p, DRIVER_MS) ? program_error(p) : NULL;
 
 	if (!error || !strstr(error, "Unknown driver"))

@@ -15,6 +15,7 @@ static void release(void *user)
 
 	program_free(state->program);
 	rbd_watch_done(&state->pool);
+	room_watch_done(&state->folder);
 	message_freep(&state->target);
 	free(state);
 }

@@ -116,7 +116,7 @@ static enum job_step begin_mirror(struct step *s)
 
 enum job_step move_copy_step(struct step *s)
 {
-	const struct move_state *state = move_state_of(s);
+	struct move_state *state = move_state_of(s);
 	enum job_step instead;
 	struct mirror m;
 
@@ -143,6 +143,8 @@ enum job_step move_copy_step(struct step *s)
 	show_progress(s, "moving");
 	if (state->pool.full)
 		return job_finish(s->job, HV_IO, "%s", state->pool.fault);
+	if (!state->target && room_watch_poll(&state->folder, state->move->place, ROOM_ORDINARY))
+		return job_finish(s->job, HV_NO_CAPACITY, "%s", state->folder.lack);
 	return job_wait(s->job, 2 * MOVE_POLL_MS);
 }
 

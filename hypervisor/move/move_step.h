@@ -3,6 +3,7 @@
 #ifndef HV_HYPERVISOR_MOVE_MOVE_STEP_H
 #define HV_HYPERVISOR_MOVE_MOVE_STEP_H
 
+#include "hypervisor/storage/room_watch.h"
 #include "storage/rbd/rbd_watch.h"
 #include "hypervisor/move/move_xml.h"
 #include "hypervisor/task/step.h"
@@ -16,6 +17,7 @@ struct move_state {
 	bool asked;	      /* libvirt, for a mirror */
 	Hv__RbdImage *target; /* NULL: a file */
 	struct rbd_watch pool;
+	struct room_watch folder;
 };
 
 /* ---- move_files.c */

@@ -2,6 +2,7 @@
 #include "hypervisor/programs/file_rights.h"
 
 #include "pki/conf.h"
+#include "storage/room.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -92,12 +92,12 @@ static bool is_denied(const char *path, int mode)
 static bool is_read_only(const char *path, const struct stat *st)
 {
 	_cleanup_free_ char *flag = NULL;
-	struct statvfs fs;
+	struct space space;
 	bool read_only;
 	FILE *f;
 
 	if (S_ISREG(st->st_mode) || S_ISDIR(st->st_mode))
-		return statvfs(path, &fs) == 0 && (fs.f_flag & ST_RDONLY);
+		return path_space(path, &space) && space.read_only;
 	flag = hv_xasprintf("/sys/dev/block/%u:%u/ro", major(st->st_rdev), minor(st->st_rdev));
 	f = S_ISBLK(st->st_mode) ? fopen(flag, "re") : NULL;
 	read_only = f && fgetc(f) == '1';

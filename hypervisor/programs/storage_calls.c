@@ -7,10 +7,10 @@
 #include "base/slow_unlink.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/image.h"
+#include "storage/room.h"
 
 #include <inttypes.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 /* Every QEMU locks some bytes of its images, also of backing files. */
 int path_locked(const char *path, int flags)
@@ -48,7 +48,7 @@ static bool read_header(enum file_call call, const char *path, uint64_t *ret)
 /* False: errno. */
 static bool make_call(enum file_call call, const char *path, uint64_t *ret)
 {
-	struct statvfs fs;
+	struct space space;
 	struct stat st;
 
 	switch (call) {
@@ -62,9 +62,9 @@ static bool make_call(enum file_call call, const char *path, uint64_t *ret)
 		*ret = path_locked(path, O_NONBLOCK) > 0;
 		return true;
 	case FILE_FREE_BYTES:
-		if (statvfs(path, &fs) != 0)
+		if (!path_space(path, &space))
 			return false;
-		*ret = (uint64_t)fs.f_bavail * fs.f_frsize;
+		*ret = space.free_bytes;
 		return true;
 	case FILE_DISK_BYTES:
 	case FILE_SUBCLUSTERS:

@@ -18,6 +18,8 @@
  * by? A device that has run out of space behind our back (a thin LUN) cannot be asked:
  * STORAGE_PROBE_BLIND.
  *
+ * storage-probe --space PATH - prints "ERRNO SIZE FREE" of its file system.
+ *
  * storage-probe --exists PATH - is it there? Nothing is read or written.
  *
  * storage-probe --have USE PATH... - can a VM use them so (file_use.h)? A line for each, which is
@@ -35,6 +37,7 @@
 #include "hypervisor/programs/overlay_scan.h"
 #include "hypervisor/storage/storage.h"
 #include "proto/storage_kind.h"
+#include "storage/room.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -43,7 +46,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define BLOCK 4096
@@ -118,17 +120,17 @@ static int probe_folder_of(const char *path, void *block)
 
 static int probe_room(const char *path, const struct stat *st)
 {
-	struct statvfs fs;
+	struct space space;
 	unsigned long long room, wanted;
 
 	if (!S_ISREG(st->st_mode)) {
 		printf("a device's room cannot be seen\n");
 		return STORAGE_PROBE_BLIND;
 	}
-	if (statvfs(path, &fs) != 0)
+	if (!path_space(path, &space))
 		return failed("its file system does not say");
-	room = (unsigned long long)fs.f_bavail * fs.f_frsize;
-	wanted = (unsigned long long)fs.f_blocks * fs.f_frsize / ROOM_PART;
+	room = space.free_bytes;
+	wanted = space.bytes / ROOM_PART;
 	if (wanted > ROOM_BYTES)
 		wanted = ROOM_BYTES;
 	printf("%llu MiB are free\n", room >> 20);
@@ -168,6 +170,15 @@ static int probe_many(int argc, char **argv)
 		printf("%.*s\n", HV_TEXT_MAX - 1, obstacle ? obstacle : "");
 		fflush(stdout); /* the next one may hang */
 	}
+	return 0;
+}
+
+static int print_space(const char *path)
+{
+	struct space space;
+	int error = path_space(path, &space) ? 0 : errno;
+
+	printf("%d %" PRIu64 " %" PRIu64 "\n", error, space.bytes, space.free_bytes);
 	return 0;
 }
 
@@ -265,6 +276,8 @@ int main(int argc, char **argv)
 		return probe_many(argc - 2, argv + 2);
 	if (strcmp(what, "--exists") == 0)
 		return probe_exists(argv[2]);
+	if (strcmp(what, "--space") == 0)
+		return print_space(argv[2]);
 	if (strcmp(what, "--resolve") == 0)
 		return resolve(argv[2]);
 	if (argc < 2 || argc > 3 ||

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/guest/freeze.h"
@@ -12,6 +13,7 @@
 #include "hypervisor/running/job_lock.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/room_watch.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -30,6 +32,7 @@ struct save {
 	char *path;
 	char *image; /* `path` is its staging file; NULL: the memory stays in a folder */
 	struct program *storing;
+	struct room_watch room;
 	char uuid[HV_UUID_LEN + 1];
 	atomic_bool calling;
 	char error[HV_TEXT_MAX]; /* the thread's while `calling` */
@@ -41,6 +44,7 @@ static void save_put(struct save *save)
 	if (!save || atomic_fetch_sub(&save->users, 1) > 1)
 		return;
 	program_free(save->storing);
+	room_watch_done(&save->room);
 	free(save->image);
 	free(save->path);
 	free(save);
@@ -121,9 +125,10 @@ static bool has_room(struct job *j, virDomainPtr d, const char *path)
 	_cleanup_free_ char *copy = hv_xstrdup(path);
 	const char *folder = dirname(copy);
 	virDomainInfo info;
-	uint64_t free_bytes = 0;
+	_cleanup_free_ char *lack = NULL;
+	struct space space;
 
-	if (!file_call(FILE_FREE_BYTES, folder, &free_bytes)) {
+	if (!room_measure(folder, &space)) {
 		job_finish(j, HV_IO, "folder %s: %s%s", folder, strerror(errno),
 			   strcmp(folder, KEPT_SPARE_FOLDER) == 0
 			       ? "; the VM has no disk file, so link this path to a shared folder "
@@ -131,11 +136,11 @@ static bool has_room(struct job *j, virDomainPtr d, const char *path)
 			       : "");
 		return false;
 	}
-	if (virDomainGetInfo(d, &info) != 0 || info.memory <= free_bytes >> 10)
-		return true;
-	job_finish(j, HV_IO, "the memory needs up to %lu MiB, and %s has %" PRIu64 " MiB free",
-		   info.memory / 1024, folder, free_bytes >> 20);
-	return false;
+	if (virDomainGetInfo(d, &info) == 0)
+		lack = room_lack(folder, space, (uint64_t)info.memory << 10, ROOM_ORDINARY);
+	if (lack)
+		job_finish(j, HV_IO, "the memory needs more space: %s", lack);
+	return !lack;
 }
 
 static enum job_step begin(struct job *j, virConnectPtr v, virDomainPtr d, struct save *save)
@@ -163,6 +168,8 @@ static enum job_step begin(struct job *j, virConnectPtr v, virDomainPtr d, struc
 static enum job_step watch(struct job *j, virDomainPtr d, struct save *save,
 			   const virDomainJobInfo *info)
 {
+	_cleanup_free_ char *folder = path_parent(save->path);
+
 	if (info->dataTotal)
 		job_remainder(j, info->dataRemaining);
 	job_flushes(j);
@@ -170,7 +177,8 @@ static enum job_step watch(struct job *j, virDomainPtr d, struct save *save,
 		save->timed_out = true;
 		j->deadline_us = mono_us() + ABORT_US;
 	}
-	if (save->timed_out || atomic_load(&j->cancel))
+	if (save->timed_out || atomic_load(&j->cancel) ||
+	    room_watch_poll(&save->room, folder, save->image ? ROOM_SCRATCH : ROOM_ORDINARY))
 		virDomainAbortJob(d);
 	if (info->dataTotal && info->dataRemaining <= info->dataTotal) {
 		j->permille = (uint32_t)(999 - info->dataRemaining * 999 / info->dataTotal);
@@ -206,6 +214,8 @@ static enum job_step step(struct job *j, virConnectPtr v, struct sight *s)
 		return lifecycle_cancelled(j);
 	if (save->timed_out || job_expired(j))
 		return job_time_out(j, "saving");
+	if (*save->room.lack)
+		return job_finish(j, HV_IO, "%s", save->room.lack);
 	if (save->called)
 		return job_finish(j, HV_HYPERVISOR, "%s", save->error);
 	return begin(j, v, d, save);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/merge_apparmor.h"
 
+#include "base/file.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
@@ -52,7 +53,7 @@ static int remove_denial(const char *rules, const char *path)
 	denial = denial_of(path);
 	err = denial ? copy_without(in, work, denial) : ETIMEDOUT;
 	fclose(in);
-	if (!err && rename(work, rules) != 0)
+	if (!err && !file_rename(work, rules, FILE_VOLATILE))
 		err = errno;
 	if (err)
 		unlink(work);

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The snapshot steps that change no file: inspect, repoint, check, review. */
+#include "base/text.h"
 #include "hypervisor/host/apparmor.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/snapshot/snapshot_rbd.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/room_watch.h"
 #include "hypervisor/task/files.h"
 
 #include <errno.h>
 #include <string.h>
 
-#define SPARE_MIB 64	/* stay free beside a memory file, for the guests' own writes */
 #define SURVEY_MS 15000 /* below the query's time limit */
 
 static void release(void *program)
@@ -55,20 +56,16 @@ static bool runs_as_defined(struct step *s, const Hv__SnapshotTask *d)
 static bool memory_fits(struct step *s, const char *beside)
 {
 	virDomainInfo info;
-	uint64_t free_bytes;
-	unsigned long free_mib, needed_mib;
+	_cleanup_free_ char *folder = path_parent(beside), *lack = NULL;
+	struct space space;
 
-	if (virDomainGetInfo(s->domain, &info) != 0 ||
-	    !file_call(FILE_FREE_BYTES, beside, &free_bytes))
+	if (virDomainGetInfo(s->domain, &info) != 0 || !room_measure(beside, &space))
 		return true; /* the snapshot itself reports these errors */
-	free_mib = free_bytes >> 20;
-	needed_mib = (info.memory >> 10) + SPARE_MIB;
-	if (free_mib < needed_mib)
+	lack = room_lack(folder, space, (uint64_t)info.memory << 10, ROOM_ORDINARY);
+	if (lack)
 		job_finish(s->job, HV_IO,
-			   "the memory needs up to %lu MiB beside %s, and %lu MiB are free: make "
-			   "room, or leave out --with-memory",
-			   needed_mib, beside, free_mib);
-	return free_mib >= needed_mib;
+			   "the memory needs more space: %s, or leave out --with-memory", lack);
+	return !lack;
 }
 
 /* Each disk becomes a backing file, which AppArmor may hide (apparmor.h). */

@@ -11,6 +11,7 @@
 #include "hypervisor/running/memory_meter.h"
 #include "hypervisor/snapshot/snapshot_rbd.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/room_watch.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -59,28 +60,33 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 /* Without the flag LIVE the guest is paused while its memory is written, which bounds the file. */
 static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *xml)
 {
-	_cleanup_free_ char *memory = rbd_in_pool(d->memory_file)
-					  ? rbd_memory_staging(d->memory_file)
-					  : hv_xstrdup(d->memory_file);
+	bool staged = rbd_in_pool(d->memory_file);
+	_cleanup_free_ char *memory =
+	    staged ? rbd_memory_staging(d->memory_file) : hv_xstrdup(d->memory_file);
 	_cleanup_free_ char *request = snapshot_xml_request(xml, d, memory);
 	virDomainSnapshotPtr snapshot;
 	struct memory_meter meter;
+	struct room_guard room;
 
 	if (d->memory) /* a writer of an earlier call may still have it open */
 		file_call(FILE_DELETE, memory, NULL);
 	else if (!snapshot_first_disk(d, false))
 		return true;
 	atomic_store(&s->job->doing, "virDomainSnapshotCreateXML");
+	room_guard_begin(&room, s->domain, d->memory ? memory : "",
+			 staged ? ROOM_SCRATCH : ROOM_ORDINARY);
 	memory_meter_begin(&meter, s->job);
 	snapshot = virDomainSnapshotCreateXML(
 	    s->domain, request, FLAGS | (d->memory ? 0 : VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY));
 	memory_meter_end(&meter);
-	if (!snapshot) {
+	room_guard_end(&room);
+	if (snapshot)
+		virDomainSnapshotFree(snapshot);
+	else if (*room.watch.lack)
+		job_finish(s->job, HV_IO, "%s", room.watch.lack);
+	else
 		step_libvirt_failed(s, "taking the snapshot");
-		return false;
-	}
-	virDomainSnapshotFree(snapshot);
-	return true;
+	return snapshot != NULL;
 }
 
 /* An earlier hypervisord may have left the guest paused, with its memory written. */

@@ -15,7 +15,7 @@
 	X(LINK_MODE, "link-mode", 20)	  /* st_mode; a link is not followed */                    \
 	X(MODE, "mode", 20)		  /* st_mode */                                            \
 	X(LOCKED, "locked", 20)		  /* 1 if a process has locked a part of the file */       \
-	X(FREE_BYTES, "free", 20)	  /* of its file system */                                 \
+	X(FREE_BYTES, "free", 20)	  /* only for a hypervisord of 0.17.0 */                   \
 	X(DISK_BYTES, "disk-bytes", 5)	  /* the guest's, of a regular qcow2 file; else 0 */       \
 	X(SUBCLUSTERS, "subclusters", 20) /* 1 for such a file with subclusters */                 \
 	X(UNCACHE, "uncache", 300)	  /* see uncache_path() */                                 \

@@ -2,6 +2,7 @@
 /* The verb "serve": the server from which a VM's disks fill (hypervisor/backup/fill.h). */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "base/file.h"
 #include "hypervisor/backup/fill.h"
 #include "hypervisor/programs/file_rights.h"
 #include "hypervisor/xml/xpath.h"
@@ -102,7 +103,7 @@ void fill_server_run(const Hv__BackupRun *run)
 	point_serve(&c, draft);
 	make_folder_passable(folder);
 	if (chown(draft, uid, (gid_t)-1) != 0 || lstat(draft, &own) != 0 ||
-	    rename(draft, socket) != 0)
+	    !file_rename(draft, socket, FILE_VOLATILE))
 		fail_errno("listen on", socket);
 	if (write(ready, "", 1) != 1 && errno != EPIPE)
 		fail_errno("report", "the server's start");

@@ -6,7 +6,6 @@
 #include "hypervisor/backup/bitmap.h"
 #include "storage/rbd/rbd_program.h"
 #include "hypervisor/vm_files/volumes.h"
-#include "storage/rbd/pools.h"
 
 #include <sys/mman.h>
 #include <unistd.h>
@@ -14,66 +13,16 @@
 #define BEAT_MS 3000
 #define BRIEF_MS (2 * RBD_CALL_S * 1000) /* librbd waits for the holder of a lock without a limit */
 
-/* To one image, or to all of a storage. */
-struct way {
-	const Hv__RbdImage *to;
-	int config; /* 0: none yet */
-};
-
 static struct {
-	struct way *ways;
-	size_t count;
 	void (*beat)(void *user);
 	void *user;
 	char said[HV_TEXT_MAX];
 } all;
 
-static struct way *add_way(const Hv__RbdImage *to)
-{
-	all.ways = hv_xrealloc(all.ways, all.count + 1, sizeof(*all.ways));
-	all.ways[all.count] = (struct way){.to = to};
-	return &all.ways[all.count++];
-}
-
-void images_init(Hv__RbdImage *const *known, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		add_way(known[i]);
-}
-
 void images_on_wait(void (*beat)(void *user), void *user)
 {
 	all.beat = beat;
 	all.user = user;
-}
-
-static struct way *way_to(const char *image)
-{
-	Hv__RbdImage *pool;
-
-	for (size_t i = 0; i < all.count; i++) {
-		const Hv__RbdImage *to = all.ways[i].to;
-
-		if (storage_lies_in(image, to->pool) &&
-		    (!*to->name || strcmp(to->name, image + strlen(to->pool) + 1) == 0))
-			return &all.ways[i];
-	}
-	pool = rbd_in_storage(image);
-	message_set(&pool->name, "");
-	return add_way(pool);
-}
-
-const Hv__RbdImage *image_way(const char *image)
-{
-	return way_to(image)->to;
-}
-
-Hv__RbdImage image_request(const char *image)
-{
-	Hv__RbdImage request = *way_to(image)->to;
-
-	request.name = (char *)image + strlen(request.pool) + 1;
-	return request;
 }
 
 /* `limit_ms` 0: the verb takes time with the image's size. */
@@ -118,57 +67,17 @@ void image_do(const char *verb, const char *image, uint64_t bytes)
 	image_ask(verb, &request);
 }
 
-char *image_pool_source(const char *image)
-{
-	_cleanup_message_ Hv__RbdImage *pool = rbd_in_storage(image);
-
-	return hv_xasprintf("%s@%s", pool->user, pool->monitors);
-}
-
 char *image_named_after(const char *neighbour, const char *folder, const char *ending)
 {
-	_cleanup_free_ char *name = rbd_new_name(folder, ending);
+	_cleanup_free_ char *name = volumes_new_name(folder, ending);
 
 	return hv_xasprintf("%.*s/%s", (int)strcspn(neighbour, "/"), neighbour, name);
-}
-
-void image_attach(xmlNodePtr disk, const char *image)
-{
-	_cleanup_free_ char *place = rbd_place_of(image), *source = image_pool_source(image);
-
-	rbd_disk_write(disk, place, source, image + strcspn(image, "/") + 1);
 }
 
 /* Only root can open it, and it is in no file system. */
 static char *path_for_child(int fd)
 {
 	return hv_xasprintf("/proc/%d/fd/%d", (int)getpid(), fd);
-}
-
-json_t *image_node(const char *image, const char *format)
-{
-	const Hv__RbdImage r = image_request(image);
-	const char *slash = strchr(r.name, '/');
-	_cleanup_free_ char *space = slash ? hv_xstrndup(r.name, (size_t)(slash - r.name)) : NULL,
-			    *path = NULL;
-	int *config = &way_to(image)->config;
-
-	if (!*config)
-		*config = rbd_config_file(&r, RBD_CALL_S);
-	if (*config < 0)
-		fail_errno("write", "a ceph.conf in memory");
-	path = path_for_child(*config);
-	return json_pack("{ss s{ss ss ss* ss ss* ss}}", "driver", format, "file", "driver", "rbd",
-			 "pool", r.pool, "namespace", space, "image", slash ? slash + 1 : r.name,
-			 "user", *r.user ? r.user : NULL, "conf", path);
-}
-
-char *image_for_qemu(const char *image, const char *format)
-{
-	json_auto_t *node = image_node(image, format);
-	_cleanup_free_ char *text = json_dumps(node, JSON_COMPACT);
-
-	return hv_xasprintf("json:%s", text);
 }
 
 enum hv_rc image_identify(const char *image, struct image_facts *ret)

@@ -10,31 +10,20 @@
 #define HV_HYPERVISOR_VM_BACKUP_IMAGE_H
 
 #include "hypervisor/definition/rbd_disk.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
+#include "storage/rbd/ways.h"
 
 #include <jansson.h>
 
-/* With the list of rbd_keys_gather(), which is borrowed. Other images get their storage's key. */
-void images_init(Hv__RbdImage *const *known, size_t count);
 /* `beat` is called every few seconds while Ceph is at work. */
 void images_on_wait(void (*beat)(void *user), void *user);
-/* Its pool, monitors and key, valid while this program runs. */
-const Hv__RbdImage *image_way(const char *image);
-/* For rbd-volume. The texts are borrowed. */
-Hv__RbdImage image_request(const char *image);
 /* Both run a verb that must succeed. The output is valid until the next call. */
 const char *image_ask(const char *verb, const Hv__RbdImage *request);
 void image_do(const char *verb, const char *image, uint64_t bytes);
-/* The image as a block node of QEMU's tools, valid while this program runs. */
-json_t *image_node(const char *image, const char *format);
-char *image_for_qemu(const char *image, const char *format);
-/* "USER@MONITORS" of the image's storage. Malloc'ed. */
-char *image_pool_source(const char *image);
 /* A new image beside `neighbour`, named after a VM's folder as by `vm create`. Malloc'ed. */
 char *image_named_after(const char *neighbour, const char *folder, const char *ending);
-/* Puts a <disk> on an image of a storage. */
-void image_attach(xmlNodePtr disk, const char *image);
 
 /* Why the latest of the following calls has failed. */
 const char *image_error(void);

@@ -23,8 +23,8 @@
 #include "base/thread.h"
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
-#include "storage/rbd/rbd_watch.h"
 #include "hypervisor/vm_backup/test_boot.h"
+#include "storage/volume.h"
 
 #include <libvirt/virterror.h>
 #include <malloc.h>
@@ -67,11 +67,11 @@ static void *watch(void *data)
 	const Hv__BackupRun *run = data;
 	uint32_t patience_s = run->patience_s ? run->patience_s : PATIENCE_S;
 	uint64_t beats = 0, beat_us = mono_us();
-	struct rbd_watch pool = {0};
 
 	for (;; usleep(WATCH_US)) {
 		const char *scratch = scratch_folder;
-		const Hv__RbdImage *filled = filled_pool;
+		_cleanup_free_ char *lack =
+		    scratch ? path_lacks_room(scratch, 0, ROOM_SCRATCH) : NULL;
 		bool beaten = beats != activity.beats;
 
 		if (beaten) {
@@ -84,15 +84,9 @@ static void *watch(void *data)
 			     "check them",
 			     patience_s, run->work->target->name, run->work->target->location,
 			     run->work->source ? run->work->source->location : "the VM's storage");
-		if (scratch && !pull_has_room(scratch))
-			fail(HV_NO_CAPACITY,
-			     "%s has less than 256 MiB left for what the guest overwrites during a "
-			     "backup: free some space there",
-			     scratch);
-		if (filled)
-			rbd_watch_poll(&pool, filled);
-		if (pool.full)
-			fail(HV_IO, "%s", pool.fault);
+		if (lack)
+			fail(HV_NO_CAPACITY, "a backup must keep what the guest overwrites, and %s",
+			     lack);
 		pthread_mutex_lock(&output);
 		/* Pruning and loading an index have no total, but each request leaves one less to make. */
 		if (beaten && mono_us() > activity.idle_us + IDLE_US)
@@ -185,7 +179,7 @@ int main(int argc, char **argv)
 		fail(HV_USAGE,
 		     "vm-backup is a helper of hypervisord: see 'hvcluster help backups'");
 	run = read_run();
-	images_init(run->images, run->n_images);
+	volumes_learn(run->images, run->n_images);
 	mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
 	mallopt(M_TRIM_THRESHOLD, MAPPED_BYTES);
 	if (strcmp(verb, "serve") == 0)

@@ -54,7 +54,7 @@ static void add_seed(struct reading *r, json_t *top, json_t *manifest, xmlNodePt
 	ProtobufCBinaryData seed = {0};
 
 	if (!dir_find(top, SEED_NAME) && seed_belongs_to(path, r->run->uuid))
-		seed = seed_read(path);
+		seed = volume_load(path);
 	if (!seed.len)
 		return;
 	add_bytes(r, top, SEED_NAME, seed.data, seed.len);

@@ -142,7 +142,7 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 		check_replaceable(disk, q->disks[i]);
 		portable_set_source(disk, path, "qcow2");
 		if (*file->image)
-			image_attach(disk, file->image);
+			volumes_attach(disk, file->image);
 	}
 	for (size_t i = 0; i < files->n_files; i++) {
 		Hv__NewFile *file = files->files[i];

@@ -58,7 +58,7 @@ void pools_place_disks(const Hv__BackupQuery *q, xmlDocPtr then, xmlDocPtr doc, 
 		if (!image)
 			continue;
 		message_set(&file->image, image);
-		image_attach(device_find(doc, target), image);
+		volumes_attach(device_find(doc, target), image);
 	}
 	free(plan->xml);
 	plan->xml = xml_text(doc);

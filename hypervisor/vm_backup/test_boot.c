@@ -12,10 +12,10 @@
 #include "hypervisor/guest/screen.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/stats/host_sample.h"
+#include "storage/room.h"
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define OUTCOME(name) HV__BOOT_TEST__OUTCOME__##name
@@ -24,7 +24,6 @@
 #define UNCONFIRMED_S 60 /* for which a guest without an agent runs */
 #define SETTLE_S 2	 /* the agent starts before the login prompt */
 #define SPARE_MEMORY_MIB 128
-#define SPARE_DISK_MIB 1024 /* well above PULL_ROOM_MIN, which running backups need */
 
 struct testing {
 	const Hv__BackupRun *run;
@@ -41,18 +40,14 @@ struct testing {
 static void need_room(uint64_t guest_mib)
 {
 	uint64_t total_mib, free_mib;
-	struct statvfs fs;
+	_cleanup_free_ char *lack = path_lacks_room(BOOT_TEST_PARENT, 0, ROOM_ORDINARY);
 
 	if (host_memory(&total_mib, &free_mib) && free_mib < guest_mib + SPARE_MEMORY_MIB)
 		fail(HV_NO_CAPACITY,
 		     "the host has only %" PRIu64 " MiB of memory left, too little for the guest",
 		     free_mib);
-	if (statvfs(BOOT_TEST_PARENT, &fs) == 0 &&
-	    (uint64_t)fs.f_bavail * fs.f_frsize >> 20 < SPARE_DISK_MIB)
-		fail(HV_NO_CAPACITY,
-		     BOOT_TEST_PARENT " has less than %u MiB left for what the guest writes: free "
-				      "some space there",
-		     SPARE_DISK_MIB);
+	if (lack)
+		fail(HV_NO_CAPACITY, "a test boot must keep what the guest writes, and %s", lack);
 }
 
 static void *guard_room(void *unused)

@@ -105,8 +105,6 @@ void fill_server_detach(void);
 void fill_server_run(const Hv__BackupRun *run);
 
 /* ---- restore.c */
-/* The program fails when this pool is full. NULL: it writes to none. */
-extern const Hv__RbdImage *_Atomic filled_pool;
 /* The query's `point`, or else the newest that is not damaged. */
 Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q);
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);

@@ -17,20 +17,18 @@
 #include "hypervisor/vm_files/carry_stream.h"
 #include "proto/host_copy.h"
 #include "proto/storage_kind.h"
-#include "storage/qemu_img.h"
+#include "storage/volume.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
 #include <sys/file.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define RECORDS "carried"
 #define ANY_MIGRATION UINT64_MAX
 #define DATA_MAX (HV_HV_FRAME_MAX - 2 * HV_XML_MAX) /* of all small files together */
-#define SPARE_BYTES (64 << 20)			    /* stay free, for the guests' next writes */
 #define QCOW2_SNAPSHOTS_AT 60
 
 /* ---- the record */
@@ -53,7 +51,7 @@ static char *record_lock(const Hv__Carry *carry)
 /* NULL: there is none of this migration. */
 static Hv__Carry *record_read(const char *path, uint64_t migration)
 {
-	ProtobufCBinaryData packed = firmware_file_read(path);
+	ProtobufCBinaryData packed = file_get(path);
 	_cleanup_message_ Hv__Carry *record =
 	    packed.len ? message_unpack(&hv__carry__descriptor, packed) : NULL;
 
@@ -267,7 +265,7 @@ static void describe(const Hv__Carry *carry, Hv__CarriedFile *file)
 	if (*file->disk)
 		check_format(carry, file);
 	else
-		file->data = firmware_file_read(file->path);
+		file->data = file_get(file->path);
 }
 
 void carry_files_offer(Hv__Carry *carry)
@@ -340,8 +338,8 @@ static uint64_t room_for(const Hv__Carry *carry, const Hv__CarriedFile *file)
 static void check_place(const Hv__Carry *carry, const Hv__CarriedFile *file)
 {
 	_cleanup_free_ char *place = place_of(file);
-	uint64_t needed = SPARE_BYTES;
-	struct statvfs fs;
+	_cleanup_free_ char *lack = NULL;
+	uint64_t needed = 0;
 
 	if (file_exists(file->path) && !is_firmware_copy(carry, file))
 		fail(HV_EXISTS, "%s exists there already, and is not overwritten: move it away",
@@ -349,11 +347,11 @@ static void check_place(const Hv__Carry *carry, const Hv__CarriedFile *file)
 	for (size_t i = 0; i < carry->n_files; i++)
 		if (device_of(carry->files[i]) == device_of(file))
 			needed += room_for(carry, carry->files[i]);
-	if (statvfs(place, &fs) != 0)
-		fail_errno("read", place);
-	if (needed > (uint64_t)fs.f_bavail * fs.f_frsize)
-		fail(HV_NO_CAPACITY, "%s has %s free, and the VM's disks need %s", place,
-		     HV_SIZE_TEXT((uint64_t)fs.f_bavail * fs.f_frsize), HV_SIZE_TEXT(needed));
+	/* A VM that moves onto its copy brings only small files. */
+	lack = room_lack(place, storage_space(place), needed,
+			 *file->disk && room_for(carry, file) ? ROOM_ORDINARY : ROOM_URGENT);
+	if (lack)
+		fail(HV_NO_CAPACITY, "the VM's disks need more space: %s", lack);
 }
 
 static int create_file(const Hv__Carry *carry, const Hv__CarriedFile *file, const char *path)
@@ -361,7 +359,7 @@ static int create_file(const Hv__Carry *carry, const Hv__CarriedFile *file, cons
 	int fd = file_create(path);
 
 	if (strcmp(file->format, "qcow2") == 0 && !carry->stopped)
-		finish_program(qemu_img_create(path, file->size), path);
+		volume_create((struct volume){path, file->format}, file->size);
 	else if (ftruncate(fd, (off_t)file->size) != 0)
 		fail_errno("write", path);
 	if (carry->stopped)
@@ -404,7 +402,8 @@ static void give_name(const Hv__Carry *carry, const Hv__CarriedFile *file)
 {
 	_cleanup_free_ char *path = partial_path(carry, file), *folder = path_folder(file->path);
 
-	if ((is_firmware_copy(carry, file) ? rename : link)(path, file->path) != 0)
+	if (is_firmware_copy(carry, file) ? !file_rename(path, file->path, 0)
+					  : link(path, file->path) != 0)
 		fail_errno("create", file->path);
 	file_delete(path);
 	path_sync(folder);

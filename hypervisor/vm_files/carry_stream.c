@@ -6,6 +6,7 @@
 #include "base/size.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/query.pb-c.h"
+#include "storage/copy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -150,6 +151,7 @@ void carry_stream_greet(void)
 
 void carry_stream_fetch(const Hv__Carry *carry, const Hv__CarriedFile *file, int fd)
 {
+	uint64_t credit = 0;
 	uint32_t index = 0;
 
 	while (carry->files[index] != file)
@@ -165,6 +167,7 @@ void carry_stream_fetch(const Hv__Carry *carry, const Hv__CarriedFile *file, int
 			     file->path);
 		if (lseek(fd, (off_t)piece->offset, SEEK_SET) < 0)
 			fail_errno("write", file->path);
+		room_take(file->path, piece->data.len, &credit);
 		file_write(fd, file->path, piece->data.data, piece->data.len);
 		/* Else the last sync could take longer than the source waits. */
 		if (sync_file_range(fd, 0, 0,

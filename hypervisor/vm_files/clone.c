@@ -5,11 +5,10 @@
 #include "base/size.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/bases.h"
-#include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/guest_os.h"
 #include "proto/text_digest.h"
-#include "storage/qemu_img.h"
+#include "storage/volume.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -88,15 +87,11 @@ void clone_note_bases(xmlDocPtr doc, const char *template_xml)
 
 static void size_disk(Hv__NewFile *file, uint64_t bytes)
 {
-	_cleanup_free_ char *why = NULL;
-	struct disk_image image;
+	const struct volume source = {file->source, file->source_format};
 
 	file->bytes = bytes;
-	if (rbd_copy_applies(file))
-		return; /* only the copy itself has the key of Ceph */
-	if (qemu_img_info(file->source, file->source_format, &image, &why) != HV_OK)
-		fail(HV_IO, "%s", why);
-	create_check_size(file->source, image.virtual_bytes, bytes);
+	if (!volume_has(source.name, NEEDS_KEY)) /* only the copy itself gets keys */
+		create_check_size(source.name, volume_bytes(source), bytes);
 }
 
 static void size_disks(const Hv__VmSpec *spec, Hv__VmFiles *files)

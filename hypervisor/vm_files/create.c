@@ -88,7 +88,7 @@ static void put_disk(struct draft *d, size_t index, uint64_t bytes)
 	    hv_xasprintf("%s%c.qcow2", on_bus(d, "virtio") ? "vd" : "sd", (char)('a' + index));
 	const char *image = index == 0 ? d->spec->image : "";
 
-	if (*image && storage_kind_at(image) != STORAGE_KIND_RBD) /* else when it is fetched */
+	if (*image && !storage_at_has(image, NEEDS_OPEN)) /* else when it is fetched */
 		check_image(image, bytes);
 	files_add(d->files, HV__NEW_FILE__KIND__DISK, name, image)->bytes = bytes;
 	fprintf(d->out,
@@ -230,15 +230,6 @@ static void put_interfaces(struct draft *d)
 	}
 }
 
-static void insert_from_pool(xmlNodePtr drive)
-{
-	_cleanup_message_ Hv__RbdImage *iso = rbd_in_storage(device_source(drive));
-	_cleanup_free_ char *place = rbd_place_of(iso->pool);
-	_cleanup_free_ char *source = hv_xasprintf("%s@%s", iso->user, iso->monitors);
-
-	rbd_disk_write(drive, place, source, iso->name);
-}
-
 /* Returns the definition with all that `vm set` can change later, indented afresh. */
 static char *with_hardware(const struct draft *d, const char *xml)
 {
@@ -248,8 +239,8 @@ static char *with_hardware(const struct draft *d, const char *xml)
 	struct verdict v = {.rc = HV_OK};
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (storage_kind_at(device_source(disk)) == STORAGE_KIND_RBD)
-			insert_from_pool(disk);
+		if (storage_at_has(device_source(disk), NEEDS_OPEN))
+			volumes_attach(disk, device_source(disk));
 		else if (disk_is_own(disk))
 			disk_driver_set_defaults(disk);
 	if (*spec->os)

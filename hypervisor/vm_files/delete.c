@@ -3,8 +3,6 @@
 #include "base/plural.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/vm_files.h"
-#include "proto/rbd_source.h"
-#include "storage/rbd/pools.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -73,7 +71,7 @@ void delete_check(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 
-	rbd_each_old(plan, "check-remove");
+	volumes_each_old(plan, volume_check_removable);
 	if (!own.n_paths && !plan->files->n_old_images)
 		fail(HV_NOT_FOUND, "no disk file of the VM was found: check its storage, or leave "
 				   "out --delete-disks");
@@ -90,29 +88,18 @@ static void delete_one(const char *path)
 	file_delete(path);
 }
 
-/* Also memory whose deletion has failed after a resume. */
-static void delete_pooled_memory(const Hv__VmPlan *plan)
-{
-	for (size_t i = 0; i < plan->files->n_old_images; i++) {
-		_cleanup_free_ char *all =
-		    rbd_memory_name(plan->files->old_images[i], plan->uuid, "");
-		_cleanup_message_ Hv__RbdImage *images = rbd_pools_find(all);
-
-		if (images)
-			rbd_do("remove-memory", images);
-	}
-}
-
 void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
 	/* The VM's last host may be writing this copy just now. */
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, plan->uuid);
 
-	delete_pooled_memory(plan);
-	rbd_each_old(plan, "remove");
+	/* Also memory whose deletion has failed after a resume. */
+	for (size_t i = 0; i < plan->files->n_old_images; i++)
+		volume_remove_memory(plan->files->old_images[i], plan->uuid);
+	volumes_each_old(plan, volume_remove);
 	if (plan->files->n_old_images)
-		rbd_delete_firmware(plan);
+		volumes_delete_firmware(plan);
 	leave_undo(plan); /* the VM may have been removed and added again */
 	if (plan->files->n_old_images)
 		printf("%zu Ceph image%s and ", plan->files->n_old_images,

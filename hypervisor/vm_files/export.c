@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Writes a VM into an archive, which gets its name only when it is complete. */
+#include "base/file.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/vm_files.h"
-#include "storage/qemu_img.h"
+#include "storage/copy.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -24,7 +25,9 @@ static void add_file(struct pack *tar, FILE *sums, const Hv__NewFile *file, cons
 	int fd = file_open(path);
 	off_t size = lseek(fd, 0, SEEK_END);
 	struct sha256_ctx hash;
+	uint64_t credit = 0;
 
+	room_need(tar->path, volume_space(tar->path), (uint64_t)size);
 	sha256_init(&hash);
 	pack_begin_member(tar, file->name, (uint64_t)size);
 	for (off_t done = 0; done < size;) {
@@ -33,6 +36,7 @@ static void add_file(struct pack *tar, FILE *sums, const Hv__NewFile *file, cons
 		if (n <= 0)
 			fail_errno("read", path);
 		sha256_update(&hash, (size_t)n, chunk);
+		room_take(tar->path, (uint64_t)n, &credit);
 		pack_write(tar, chunk, (size_t)n);
 		done += n;
 		if (file->kind == HV__NEW_FILE__KIND__DISK)
@@ -56,17 +60,12 @@ static void add_files(struct pack *tar, FILE *sums, const Hv__VmPlan *plan,
 
 		if (file->kind == HV__NEW_FILE__KIND__DISK) {
 			progress_part(part++, parts);
-			if (rbd_copy_applies(file))
-				rbd_copy_make(plan, file, copy);
-			else
-				finish_program(
-				    qemu_img_convert(file->source, file->source_format, copy),
-				    copy);
+			disk_copy_make(plan, file, copy);
 			progress_part(part++, parts);
 			add_file(tar, sums, file, copy);
 			file_delete(copy);
 		} else if (file->kind == HV__NEW_FILE__KIND__SEED) {
-			seed_copy(file->source, copy);
+			volume_fetch(file->source, copy);
 			add_file(tar, sums, file, copy);
 		} else if (firmware_extract(firmware, file, copy)) {
 			add_file(tar, sums, file, copy);
@@ -122,7 +121,7 @@ void export_vm(const Hv__VmPlan *plan)
 		write_archive(plan, partial, id);
 		/* link() never replaces a file, but not every file system has it. */
 		if (link(partial, archive) != 0 && !file_exists(archive) &&
-		    rename(partial, archive) != 0)
+		    !file_rename(partial, archive, 0))
 			fail_errno("create", archive);
 	}
 	/* The id tells a repeated run that its predecessor had finished. */

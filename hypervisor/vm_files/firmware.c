@@ -66,10 +66,10 @@ static char *origin_of(const char *path)
 /* QEMU writes to the NVRAM in place, so it is read until it holds still. */
 static ProtobufCBinaryData read_steady(const char *path)
 {
-	ProtobufCBinaryData bytes = firmware_file_read(path);
+	ProtobufCBinaryData bytes = file_get(path);
 
 	for (int i = 0; i < READ_TRIES; i++) {
-		ProtobufCBinaryData again = firmware_file_read(path);
+		ProtobufCBinaryData again = file_get(path);
 		bool same = firmware_same(bytes, again);
 
 		free(bytes.data);
@@ -188,7 +188,7 @@ static void drop_marks(const Hv__FirmwareJob *job)
 static enum ahead ahead_read(const Hv__FirmwareJob *job, const char *sum)
 {
 	_cleanup_free_ char *path = mark_path(job, FIRMWARE_AHEAD);
-	_cleanup_free_ char *then = (char *)firmware_file_read(path).data;
+	_cleanup_free_ char *then = (char *)file_get(path).data;
 
 	if (!then)
 		return NOT_AHEAD;
@@ -208,7 +208,7 @@ static char *former_place(const Hv__FirmwareJob *job, const char *copy)
 {
 	_cleanup_free_ char *spare = firmware_spare_file(copy);
 
-	if (!*job->former_copy && rbd_in_pool(copy) && access(spare, F_OK) == 0)
+	if (!*job->former_copy && storage_at_has(copy, NEEDS_OPEN) && access(spare, F_OK) == 0)
 		return steal_ptr(spare);
 	return firmware_state_place(*copy ? job->former_copy : "");
 }
@@ -253,7 +253,7 @@ static bool are_apart(const char *former, const char *copy)
 	_cleanup_free_ char *from = NULL, *to = NULL;
 	struct stat a, b;
 
-	if (rbd_in_pool(former) || rbd_in_pool(copy))
+	if (storage_at_has(former, NEEDS_OPEN) || storage_at_has(copy, NEEDS_OPEN))
 		return strcmp(former, copy) != 0;
 	from = path_folder(former);
 	to = path_folder(copy);
@@ -309,7 +309,7 @@ static void wait_for_last_host(const Hv__FirmwareJob *job)
 	_cleanup_free_ char *place = firmware_state_place(job->files->copy);
 	uint64_t first = 0, version = 0;
 
-	if (!job->last_uncopied || !rbd_in_pool(place))
+	if (!job->last_uncopied || !storage_at_has(place, NEEDS_OPEN))
 		return;
 	free(small_file_read(place, &first).data);
 	for (uint64_t end_s = firmware_now_s() + CATCH_UP_S; firmware_now_s() < end_s; sleep(1)) {
@@ -424,7 +424,7 @@ void firmware_delete(const Hv__FirmwareJob *job)
 	drop_marks(job);
 	rmdir(job->files->tpm);
 	/* A late offer may have made the copy again, and so kept the VM's folder from going. */
-	if (rbd_in_pool(job->files->copy))
+	if (storage_at_has(job->files->copy, NEEDS_OPEN))
 		firmware_state_delete(job->files->copy);
 	else if (unlink(job->files->copy) == 0 && folder && storage_is_vm_folder(folder))
 		rmdir(folder);
@@ -492,7 +492,7 @@ void firmware_check(const Hv__FirmwareJob *job)
 	const Hv__FirmwareFiles *files = job->files;
 	Hv__KeptFile *nvram;
 
-	if (now && !rbd_in_pool(files->copy) && (files->nvram_local || *files->tpm))
+	if (now && !storage_at_has(files->copy, NEEDS_OPEN) && (files->nvram_local || *files->tpm))
 		check_writable(files->copy);
 	if (!*files->nvram || !firmware_part(then, HV__FIRMWARE_PART__KIND__NVRAM))
 		return;

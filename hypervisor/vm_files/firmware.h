@@ -51,8 +51,6 @@ Hv__FirmwarePart *firmware_part_set(Hv__FirmwareState *state, Hv__FirmwarePart__
 				    ProtobufCBinaryData data);
 /* By the clock that dates files. */
 uint64_t firmware_now_s(void);
-/* A file of NVRAM or TPM state; `data` is NULL if it is missing. The caller frees `data`. */
-ProtobufCBinaryData firmware_file_read(const char *path);
 bool firmware_same(ProtobufCBinaryData a, ProtobufCBinaryData b);
 
 /* ---- firmware_local.c: this host's files */

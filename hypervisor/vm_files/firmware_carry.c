@@ -82,7 +82,7 @@ void firmware_adopt(const Hv__VmPlan *plan)
 		ProtobufCBinaryData bytes = {0};
 
 		if (files && firmware_is_local(files, kind))
-			bytes = firmware_file_read(path);
+			bytes = file_get(path);
 		if (!bytes.data)
 			continue;
 		firmware_part_set(state, kind, bytes);

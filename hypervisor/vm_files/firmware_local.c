@@ -2,6 +2,7 @@
 #include "hypervisor/vm_files/firmware.h"
 
 #include "proto/file_system.h"
+#include "proto/storage_kind.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -23,7 +24,7 @@ bool firmware_find_local(Hv__FirmwareFiles *files)
 	if (files->nvram_local || !*files->nvram || !*files->copy)
 		return false;
 	folder = path_folder(files->nvram);
-	disks = rbd_in_pool(files->copy) ? hv_xstrdup("") : path_folder(files->copy);
+	disks = storage_at_has(files->copy, NEEDS_OPEN) ? hv_xstrdup("") : path_folder(files->copy);
 	/* A link may lead to a shared file. */
 	if ((lstat(files->nvram, &here) == 0 && !S_ISREG(here.st_mode)) ||
 	    statfs(folder, &fs) != 0 || stat(folder, &here) != 0)
@@ -47,7 +48,7 @@ static bool file_has(const char *path, ProtobufCBinaryData data)
 	bool same;
 
 	if (firmware_is_plain(path, &st))
-		bytes = firmware_file_read(path);
+		bytes = file_get(path);
 	same = firmware_same(bytes, data);
 	free(bytes.data);
 	return same;
@@ -77,7 +78,7 @@ void firmware_set_aside(const Hv__FirmwareFiles *files, const Hv__FirmwarePart *
 
 	if (!firmware_is_plain(path, &st))
 		return;
-	bytes = firmware_file_read(path);
+	bytes = file_get(path);
 	kept = firmware_same(bytes, part->data);
 	for (int i = 0; !kept; i++) {
 		_cleanup_free_ char *aside = aside_path(files, part->kind, i);
@@ -114,7 +115,7 @@ static char *owner_text(const Hv__FirmwareFiles *files)
 
 	if (!firmware_is_plain(files->nvram, &st))
 		return NULL;
-	bytes = firmware_file_read(files->nvram);
+	bytes = file_get(files->nvram);
 	sha256_init(&sum);
 	if (bytes.len)
 		sha256_update(&sum, bytes.len, bytes.data);
@@ -126,7 +127,7 @@ static char *owner_text(const Hv__FirmwareFiles *files)
 bool firmware_is_foreign(const Hv__FirmwareJob *job)
 {
 	_cleanup_free_ char *path = owner_path(job);
-	_cleanup_free_ char *then = path ? (char *)firmware_file_read(path).data : NULL;
+	_cleanup_free_ char *then = path ? (char *)file_get(path).data : NULL;
 	_cleanup_free_ char *now = then ? owner_text(job->files) : NULL;
 
 	return now && strncmp(then, now, 2 * (size_t)SHA256_DIGEST_SIZE) == 0 &&

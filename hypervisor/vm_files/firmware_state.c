@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/summed.h"
-#include "storage/rbd/pools.h"
+#include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,31 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FILE_MAX (80 << 20) /* the NVRAM of an ARM guest has 64 MiB */
-
 uint64_t firmware_now_s(void)
 {
 	return clock_us(CLOCK_REALTIME_COARSE) / HV_US_PER_S;
-}
-
-ProtobufCBinaryData firmware_file_read(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	ProtobufCBinaryData bytes = {0};
-	struct stat st;
-
-	if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
-		return bytes;
-	if (fd < 0 || fstat(fd, &st) != 0)
-		fail_errno("read", path);
-	if (!S_ISREG(st.st_mode) || st.st_size > FILE_MAX)
-		fail(HV_BAD_INPUT, "%s is no file of a firmware or a TPM", path);
-	bytes.data = hv_xcalloc((size_t)st.st_size + 1, 1);
-	for (ssize_t n = 1; n && bytes.len < (size_t)st.st_size; bytes.len += (size_t)n)
-		if ((n = read(fd, bytes.data + bytes.len, (size_t)st.st_size - bytes.len)) < 0)
-			fail_errno("read", path);
-	close(fd);
-	return bytes;
 }
 
 bool firmware_same(ProtobufCBinaryData a, ProtobufCBinaryData b)
@@ -88,14 +66,7 @@ char *firmware_spare_file(const char *object)
 
 char *firmware_state_place(const char *path)
 {
-	_cleanup_message_ Hv__RbdPools *pools = NULL;
-
-	if (!rbd_in_pool(path))
-		return hv_xstrdup(path);
-	pools = rbd_pools_read();
-	if (!pools)
-		fail(HV_IO, "this host does not know the cluster's Ceph storages yet");
-	return rbd_pools_keep_files(path) ? hv_xstrdup(path) : firmware_spare_file(path);
+	return small_file_is_possible(path) ? hv_xstrdup(path) : firmware_spare_file(path);
 }
 
 Hv__FirmwareState *firmware_state_read(const char *path)
@@ -103,7 +74,8 @@ Hv__FirmwareState *firmware_state_read(const char *path)
 	_cleanup_free_ char *place = firmware_state_place(path), *spare = firmware_spare_file(path);
 	Hv__FirmwareState *state = firmware_state_load(place, NULL);
 
-	return !state && rbd_in_pool(place) ? firmware_state_load(spare, NULL) : state;
+	return !state && storage_at_has(place, NEEDS_OPEN) ? firmware_state_load(spare, NULL)
+							   : state;
 }
 
 void firmware_state_write(const char *path, const Hv__FirmwareState *state)

@@ -2,6 +2,7 @@
 #include "hypervisor/vm_files/vm_files.h"
 
 #include "hypervisor/backup/fill.h"
+#include "proto/storage_kind.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,7 +3,7 @@
 
 #include "hypervisor/vm_files/image_checks.h"
 #include "hypervisor/vm_files/pack.h"
-#include "hypervisor/vm_files/volumes.h"
+#include "storage/copy.h"
 #include "storage/qemu_img.h"
 
 #include <dirent.h>
@@ -246,26 +246,13 @@ uint64_t foreign_image_bytes(const struct foreign_image *image)
 
 static void check_references(const char *address, const char *name)
 {
-	const char *const argv[] = {"qemu-img", "check", "-q", "-f", "qcow2", address, NULL};
 	const int corrupt = 2;
-	_cleanup_program_ struct program *p = program_start(argv, NULL, 0);
+	_cleanup_program_ struct program *p = qemu_img_check(address);
 
 	await_program(p);
 	if (program_status(p) == corrupt)
 		fail(HV_CORRUPT,
 		     "%s is damaged or incomplete, says 'qemu-img check': copy it again", name);
-}
-
-/* A compressed block that is damaged shows only now, as EINVAL or EIO. */
-static void copy_data(const char *address, const char *format, const char *name, const char *to)
-{
-	struct program *p = qemu_img_convert(address, format, to);
-
-	await_program(p);
-	if (program_error(p) && strstr(program_error(p), "error while reading"))
-		fail(HV_IO, "%s is damaged, or its storage has failed (%s): copy it again", name,
-		     program_error(p));
-	finish_program(p, to);
 }
 
 static uint64_t convert_plain(const struct foreign_image *image, const char *to, uint64_t bytes)
@@ -277,16 +264,9 @@ static uint64_t convert_plain(const struct foreign_image *image, const char *to,
 
 	if (strcmp(format, "qcow2") == 0)
 		check_references(address, image->name);
-	if (image->into && *image->into) {
-		rbd_import(image->into,
-			   ((bytes > own ? bytes : own) + SECTOR - 1) / SECTOR * SECTOR, address,
-			   format);
-		return own;
-	}
-	copy_data(address, format, image->name, to);
-	if (bytes > own)
-		finish_program(qemu_img_resize(to, "qcow2", (bytes + SECTOR - 1) / SECTOR * SECTOR),
-			       to);
+	volume_copy((struct volume){address, format},
+		    volume_for_disk(image->into && *image->into ? image->into : to),
+		    (struct copy_options){.bytes = bytes, .foreign = image->name});
 	return own;
 }
 

@@ -5,6 +5,7 @@
 #include "hypervisor/foreign/foreign.h"
 #include "hypervisor/vm_files/bundle.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "storage/copy.h"
 
 #include <endian.h>
 #include <string.h>
@@ -305,17 +306,15 @@ static void make_nvram(const Hv__NewFile *file, const char *path)
 {
 	const struct foreign_image image = {.path = file->source, .name = file->source};
 	_cleanup_free_ char *copy = hv_xasprintf("%s.qcow2", path);
-	const char *const argv[] = {"qemu-img", "convert", "-t", "writethrough", "-f", "qcow2",
-				    "-O",	"raw",	   copy, path,		 NULL};
 	ProtobufCBinaryData variables;
 	uint64_t length = 0;
 
 	foreign_image_convert(&image, copy, file->bytes);
-	finish_program(program_start(argv, NULL, 0), path);
+	volume_copy(volume_for_disk(copy), (struct volume){path, "raw"}, (struct copy_options){0});
 	file_delete(copy);
 	if (truncate(path, (off_t)file->bytes) < 0)
 		fail_errno("write", path);
-	variables = firmware_file_read(path);
+	variables = file_get(path);
 	if (variables.len == file->bytes && memcmp(variables.data + FV_SIGNATURE, "_FVH", 4) == 0)
 		memcpy(&length, variables.data + FV_LENGTH, sizeof(length));
 	if (le64toh(length) != file->bytes)

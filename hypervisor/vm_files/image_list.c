@@ -1,22 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the images by their names. No file is opened. */
 #include "base/clock.h"
-#include "storage/rbd/rbd_program.h"
 #include "hypervisor/storage/image.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/image_name.h"
-#include "storage/rbd/pools.h"
+#include "storage/volume.h"
 
 #include <dirent.h>
 #include <errno.h>
-#include <sys/statvfs.h>
 
 #define DEPTH 2		/* Proxmox VE has its ISOs in template/iso */
 #define IMAGES_MAX 2000 /* fit in one reply */
 #define FOLDERS_MS 5000 /* for those below the storages' own, which may be anybody's */
-#define POOL_S 4
 
 struct listing {
 	const Hv__ImageQuestion *question;
@@ -33,7 +30,7 @@ static bool is_same(const Hv__KeptFile *kept, const char *path, const struct sta
 	_cleanup_free_ char *its = NULL;
 	struct stat other;
 
-	if (*path != '/')
+	if (volume_has(path, NEEDS_OPEN))
 		return strcmp(kept->path, path) == 0;
 	if (strcmp(basename(kept->path), basename(path)) != 0)
 		return false;
@@ -164,12 +161,12 @@ static bool find_folder(Hv__ImageStorage *s)
 static void add_storage(struct listing *l)
 {
 	Hv__ImageStorage *s = l->storage;
-	struct statvfs fs = {0};
+	struct space space = {0};
 
-	if (!*s->error && statvfs(s->folder, &fs) != 0)
+	if (!*s->error && !path_space(s->folder, &space))
 		note_error(l, s->folder, strerror(errno));
-	s->writable = s->writable && !*s->error && !(fs.f_flag & ST_RDONLY);
-	s->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	s->writable = s->writable && !*s->error && !space.read_only;
+	s->free_bytes = space.free_bytes;
 	if (*s->error)
 		return;
 	if (*l->question->name)
@@ -178,43 +175,29 @@ static void add_storage(struct listing *l)
 		add_folder(l, "", DEPTH);
 }
 
-/* ---- pools of Ceph */
+/* ---- storages without folders */
 
-/* Malloc'ed. Empty after an error, which is noted. */
-static char *ask_pool(struct listing *l)
+static void add_volume(const struct stored_image *image, void *user)
 {
-	_cleanup_message_ Hv__RbdImage *pool = rbd_pools_find(l->storage->folder);
-	_cleanup_program_ struct program *p = NULL;
+	struct listing *l = user;
+	const char *only = l->question->name;
+	const struct stat st = {.st_size = (off_t)image->bytes, .st_mtime = (time_t)image->made_s};
 
-	if (pool && !*l->storage->error)
-		p = rbd_program_start("stored", pool, POOL_S);
-	if (!p || !program_wait(p, 2 * POOL_S * 1000))
-		note_error(l, l->storage->folder,
-			   pool ? "Ceph does not answer" : "this host lacks its key");
-	else if (program_error(p))
-		note_error(l, l->storage->folder, rbd_program_error(p));
-	else
-		return hv_xstrdup(program_output(p));
-	return hv_xstrdup("");
+	if (image_name_valid(image->name) && (!*only || strcmp(only, image->name) == 0))
+		add_found(l, image->name, &st);
 }
 
-static void add_ceph_pool(struct listing *l)
+static void add_volumes(struct listing *l)
 {
-	_cleanup_free_ char *lines = ask_pool(l);
-	const char *only = l->question->name;
-	char *rest = lines;
-	const char *free_space = strchrnul(strsep(&rest, "\n"), ' ');
+	Hv__ImageStorage *s = l->storage;
+	struct space space = {0};
+	_cleanup_free_ char *error =
+	    *s->error ? NULL : storage_list_images(s->folder, add_volume, l, &space);
 
-	l->storage->free_bytes = strtoull(free_space, NULL, 10);
-	for (char *at; (at = strsep(&rest, "\n"));) {
-		struct stat st = {0};
-
-		st.st_size = strtoll(at, &at, 10);
-		st.st_mtime = strtoll(at, &at, 10);
-		if (*at++ && image_name_valid(at) && (!*only || strcmp(only, at) == 0))
-			add_found(l, at, &st);
-	}
-	l->storage->writable &= !*l->storage->error;
+	if (error)
+		note_error(l, s->folder, error);
+	s->free_bytes = space.free_bytes;
+	s->writable &= !*s->error;
 }
 
 static int by_id(const void *a, const void *b)
@@ -235,8 +218,7 @@ Hv__ImageList *images_list(Hv__ImageQuestion *question)
 			continue;
 		}
 		MESSAGE_APPEND(l.list, storages, l.storage);
-		(storage_kind_at(l.storage->folder) == STORAGE_KIND_RBD ? add_ceph_pool
-									: add_storage)(&l);
+		(storage_at_has(l.storage->folder, NEEDS_OPEN) ? add_volumes : add_storage)(&l);
 	}
 	question->n_storages = 0;
 	if (l.list->n_images)

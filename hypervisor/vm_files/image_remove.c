@@ -33,7 +33,7 @@ static const Hv__LackedStorage *lacked_at(const Hv__NeedQuestion *need, const ch
 	return NULL;
 }
 
-/* `st` is NULL for an image on Ceph. */
+/* `st` is NULL for an image without a path. */
 static void check_snapshot(const Hv__NeedQuestion *need, const Hv__SnapshotDefinitionFile *s,
 			   const Hv__StoredImage *image, const struct stat *st)
 {
@@ -55,8 +55,7 @@ static void check_snapshot(const Hv__NeedQuestion *need, const Hv__SnapshotDefin
 	kept_read(file->xml, strlen(file->xml), &kept);
 	for (size_t i = 0; i < kept.count; i++)
 		if (st ? names_image(&kept.at[i], st)
-		       : kept.at[i].image &&
-			     strcmp(kept.at[i].image, image->path + strlen(HV_RBD)) == 0)
+		       : kept.at[i].image && volume_is_same(kept.at[i].image, image->path))
 			fail(HV_REFUSED,
 			     "snapshot %s of VM %s uses %s: delete that snapshot first "
 			     "('hvcluster vm snapshot-delete %s %s')",
@@ -83,17 +82,15 @@ static int lock_alone(const Hv__StoredImage *image, const struct stat *st)
 	return fd;
 }
 
-/* Ceph itself keeps an image that a QEMU has opened since the question was asked. */
-static void remove_from_pool(const Hv__ImageQuestion *question, const Hv__StoredImage *image)
+/* The storage itself keeps an image that a QEMU has opened since the question was asked. */
+static void remove_volume(const Hv__ImageQuestion *question, const Hv__StoredImage *image)
 {
-	_cleanup_message_ Hv__RbdImage *stored = rbd_in_storage(image->path);
-
 	if (image->n_used_by)
 		fail(HV_REFUSED, "%s is used by VM %s", image->id, image->used_by[0]);
 	for (size_t i = 0; i < question->n_snapshots; i++)
 		check_snapshot(question->need, question->snapshots[i], image, NULL);
-	rbd_do("check-remove", stored);
-	rbd_do("remove", stored);
+	volume_check_removable(image->path);
+	volume_remove(image->path);
 }
 
 Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
@@ -111,8 +108,8 @@ Hv__StoredImage *images_remove(Hv__ImageQuestion *question)
 	if (!list->n_images)
 		fail(HV_NOT_FOUND, "there is no such image");
 	image = list->images[0];
-	if (*image->path != '/') {
-		remove_from_pool(question, image);
+	if (volume_has(image->path, NEEDS_OPEN)) {
+		remove_volume(question, image);
 		return list->images[--list->n_images];
 	}
 	if (stat(image->path, &st) != 0)

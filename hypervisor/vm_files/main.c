@@ -24,6 +24,7 @@
 #include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "hypervisor/vm_files/volumes.h"
 
 #include <errno.h>
 #include <string.h>
@@ -159,7 +160,7 @@ static void undo(const Hv__VmPlan *plan)
 {
 	if (*plan->files->folder == '/')
 		folder_discard(plan->files->folder, plan->uuid);
-	rbd_undo(plan);
+	volumes_undo(plan);
 }
 
 static int carry_out(void (*verb)(const Hv__VmPlan *plan))
@@ -169,6 +170,7 @@ static int carry_out(void (*verb)(const Hv__VmPlan *plan))
 	if (!plan->files || !hv_uuid_valid(plan->uuid))
 		fail(HV_PROTOCOL, "the plan is incomplete");
 	umask(022); /* QEMU's user must be able to enter the folder */
+	volumes_learn(plan->images, plan->n_images);
 	verb(plan);
 	hv__vm_plan__free_unpacked(plan, NULL);
 	return HV_OK;
@@ -245,11 +247,11 @@ int main(int argc, char **argv)
 	if (strcmp(verb, "undo") == 0 || strcmp(verb, "undo-own") == 0)
 		return carry_out(undo);
 	if (strcmp(verb, "template-snapshot") == 0)
-		return carry_out(rbd_template_snapshot);
+		return carry_out(template_disks_snapshot);
 	if (strcmp(verb, "template-unsnapshot") == 0)
-		return carry_out(rbd_template_unsnapshot);
+		return carry_out(template_disks_unsnapshot);
 	if (strcmp(verb, "template-check") == 0)
-		return carry_out(rbd_template_end);
+		return carry_out(template_disks_end);
 	if (strcmp(verb, "ready") == 0)
 		return carry_out(replace_ready);
 	if (strcmp(verb, "drop") == 0)

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes the files of a new VM. A repeated run begins again from nothing. */
-#include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/vm_files/bundle.h"
 #include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/vm_files.h"
-#include "storage/qemu_img.h"
+#include "hypervisor/vm_files/volumes.h"
+#include "storage/copy.h"
+#include "storage/small_file.h"
 
 #include <string.h>
 
 /*
- * The checks of a foreign image read a file, so one on Ceph is fetched first. The plan could know neither its
+ * The checks of a foreign image read a file, so one without a path is fetched first. The plan could know neither its
  * size nor that of a compressed one.
  */
 static void copy_image(const Hv__NewFile *file, const char *path)
 {
-	bool fetches = storage_kind_at(file->source) == STORAGE_KIND_RBD;
+	bool fetches = storage_at_has(file->source, NEEDS_OPEN);
 	_cleanup_free_ char *fetched = hv_xasprintf("%s.fetched", path);
 	const struct foreign_image image = {
 	    .path = fetches ? fetched : file->source, .name = file->source, .into = file->image};
@@ -23,7 +24,7 @@ static void copy_image(const Hv__NewFile *file, const char *path)
 
 	if (fetches) {
 		progress_halve();
-		rbd_fetch(file->source, fetched);
+		volume_fetch(file->source, fetched);
 		progress_next_half();
 	}
 	bytes = foreign_image_convert(&image, path, file->bytes);
@@ -32,22 +33,14 @@ static void copy_image(const Hv__NewFile *file, const char *path)
 	file_delete(fetched);
 }
 
-static void make_disk(const Hv__NewFile *file, const char *path, bool thin, bool subclusters)
+static void make_disk(const Hv__VmPlan *plan, const Hv__NewFile *file, const char *path)
 {
-	if (!*file->source && *file->image) {
-		rbd_import(file->image, file->bytes, "", "");
-	} else if (!*file->source) {
-		finish_program(qemu_img_create(path, file->bytes), path);
-	} else if (!*file->source_format) {
+	if (!*file->source)
+		volume_create(volume_of_disk(file, path), file->bytes);
+	else if (!*file->source_format)
 		copy_image(file, path);
-	} else {
-		finish_program(thin ? qemu_img_create_overlay(path, file->source,
-							      file->source_format, subclusters)
-				    : qemu_img_convert(file->source, file->source_format, path),
-			       path);
-		if (file->bytes)
-			finish_program(qemu_img_resize(path, "qcow2", file->bytes), path);
-	}
+	else
+		disk_copy_make(plan, file, path);
 }
 
 static Hv__FirmwareState *firmware_of_source(const Hv__VmPlan *plan)
@@ -73,23 +66,17 @@ static void make_each(const Hv__VmPlan *plan)
 		if (file->kind == HV__NEW_FILE__KIND__DISK)
 			progress_part(passes * disks_done++,
 				      passes * files_count(files, file->kind));
-		if (foreign_make(&bundle, files, file, path)) {
-			if (!*file->image)
-				path_sync(path);
-		} else if (rbd_copy_applies(file)) {
-			rbd_copy_make(plan, file, path);
-		} else if (file->kind == HV__NEW_FILE__KIND__DISK) {
-			make_disk(file, path, files->thin,
-				  plan->subclusters && disks_allow_subclusters(plan->xml));
-			if (!*file->image)
-				path_sync(path);
+		if (foreign_make(&bundle, files, file, path))
+			continue;
+		if (file->kind == HV__NEW_FILE__KIND__DISK) {
+			make_disk(plan, file, path);
 		} else if (firmware_is_file(file) && *plan->source_xml) {
 			firmware_extract(firmware, file,
 					 path); /* else libvirt makes it at the first start */
 		} else if (firmware_is_file(file)) {
 			file_copy(file->source, path);
 		} else if (*file->source_format) {
-			seed_copy(file->source, path); /* of an isolated clone */
+			volume_fetch(file->source, path); /* of an isolated clone */
 		} else if (*file->source) {
 			seed_renew(file->source, path, plan);
 		} else {
@@ -125,7 +112,7 @@ void make_finish(const Hv__VmPlan *plan)
 {
 	firmware_adopt(plan);
 	path_sync(plan->files->folder);
-	rbd_make(plan);
+	volumes_make(plan);
 }
 
 void make_files(const Hv__VmPlan *plan)
@@ -153,9 +140,8 @@ bool files_have_firmware_copy(const Hv__VmFiles *files)
 
 bool files_lie_beside(const Hv__VmFiles *files, const char *path)
 {
-	for (size_t i = 0; rbd_in_pool(path) && i < files->n_files; i++)
-		if (*files->files[i]->image &&
-		    storage_lies_in(path + strlen(HV_RBD), files->files[i]->image))
+	for (size_t i = 0; i < files->n_files; i++)
+		if (*files->files[i]->image && small_file_is_of(path, files->files[i]->image))
 			return true;
 	return storage_lies_in(path, files->folder);
 }

@@ -8,16 +8,11 @@
 #include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "storage/copy.h"
 #include "storage/qemu_img.h"
 
-#include <jansson.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
-
-#define SPARE_MAX HV_GIB /* guests on the target go on writing */
-
-enum { MEASURE_USED = 1, SHOW_SIZE = 3, SHOW_FREE = 4 }; /* for ask_number() */
 
 static bool is_disk(const Hv__MovedVolume *v)
 {
@@ -34,31 +29,14 @@ static struct disk_image image_of(const char *path, const char *format)
 	return image;
 }
 
-/* NULL: the volume is a file. */
-static Hv__RbdImage *on_ceph(const Hv__DiskMoveJob *job, const char *volume)
+static struct volume source_of(const Hv__MovedVolume *v)
 {
-	return *volume == '/' ? NULL : rbd_find(job->images, job->n_images, volume);
+	return (struct volume){v->from, v->from_format};
 }
 
-/* The number at this position, from 0, in an answer of rbd-volume. */
-static uint64_t ask_number(const char *verb, const Hv__RbdImage *image, unsigned position)
+static bool has_path(const char *volume)
 {
-	_cleanup_free_ char *answer = rbd_ask(verb, image);
-	uint64_t number = 0;
-	char *next = answer;
-
-	for (unsigned i = 0; i <= position; i++)
-		number = strtoull(next, &next, 10);
-	return number;
-}
-
-/* As the guest sees it. */
-static uint64_t size_of(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
-{
-	const Hv__RbdImage *image = on_ceph(job, v->from);
-
-	return image ? ask_number("size", image, 0)
-		     : image_of(v->from, v->from_format).virtual_bytes;
+	return !volume_has(volume, NEEDS_OPEN);
 }
 
 /* ---- check */
@@ -87,19 +65,7 @@ static void check_chain(xmlNodePtr layer, const char *format)
 	}
 }
 
-static uint64_t bytes_of_copy(const Hv__MovedVolume *v)
-{
-	_cleanup_program_ struct program *p = qemu_img_measure(v->from, v->from_format);
-	json_auto_t *sizes = NULL;
-
-	await_program(p);
-	if (program_error(p))
-		fail(HV_IO, "cannot read %s: %s", v->from, program_error(p));
-	sizes = json_loads(program_output(p), 0, NULL);
-	return (uint64_t)json_integer_value(json_object_get(sizes, "required"));
-}
-
-/* Returns the bytes that its data takes, as does check_image(). */
+/* Returns the bytes that its data takes. */
 static uint64_t check_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v, xmlNodePtr disk)
 {
 	struct disk_image image = image_of(v->from, v->from_format);
@@ -108,61 +74,36 @@ static uint64_t check_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v,
 		fail(HV_REFUSED, "%s has internal snapshots, which a copy lacks: add --keep-old",
 		     v->from);
 	if (job->running)
-		return bytes_of_copy(v);
+		return volume_data(source_of(v)).bytes;
 	check_chain(disk, v->from_format);
 	/* qemu-img finds the holes also of a file system that does not tell them. */
-	return strcmp(v->from_format, "raw") == 0 ? image.allocated_bytes : bytes_of_copy(v);
-}
-
-static uint64_t check_image(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
-{
-	Hv__RbdImage *image = on_ceph(job, v->from);
-	uint64_t used;
-
-	if (!job->running)
-		rbd_do("holder", image); /* fails if somebody else writes to it */
-	MESSAGE_APPEND(image, names, hv_xstrdup(image->name));
-	image->with_parent = true;
-	used = ask_number("measure", image, MEASURE_USED);
-	return used == UINT64_MAX ? size_of(job, v) : used;
-}
-
-/* UINT64_MAX: the target does not tell. */
-static uint64_t free_bytes(const Hv__DiskMoveJob *job)
-{
-	_cleanup_message_ Hv__RbdImage *pool =
-	    *job->move->folder ? NULL : rbd_in_storage(job->move->place);
-	struct statvfs fs;
-
-	if (pool)
-		return ask_number("show", pool, SHOW_SIZE) ? ask_number("show", pool, SHOW_FREE)
-							   : UINT64_MAX;
-	if (statvfs(job->move->place, &fs) != 0)
-		fail_errno("find", job->move->place);
-	return fs.f_blocks ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
+	return strcmp(v->from_format, "raw") == 0 ? image.allocated_bytes
+						  : volume_data(source_of(v)).bytes;
 }
 
 static void check(const Hv__DiskMoveJob *job)
 {
 	_cleanup_doc_ xmlDocPtr doc = xml_read(job->xml);
-	uint64_t bytes = 0, room = free_bytes(job);
+	const struct space space = storage_space(job->move->place);
+	_cleanup_free_ char *lack = NULL;
+	uint64_t bytes = HV_MIB; /* for tables and small files */
 
 	for (size_t i = 0; i < job->move->n_volumes; i++) {
 		const Hv__MovedVolume *v = job->move->volumes[i];
 		xmlNodePtr disk = device_find(doc, v->device);
 
-		if (*v->to == '/' && file_exists(v->to))
+		if (has_path(v->to) && file_exists(v->to))
 			fail(HV_EXISTS, "%s is in the way: delete it if nothing needs it", v->to);
 		if (!is_disk(v))
 			continue;
-		bytes += *v->from == '/' ? check_file(job, v, disk) : check_image(job, v);
+		if (!job->running)
+			volume_check_idle(v->from);
+		bytes +=
+		    has_path(v->from) ? check_file(job, v, disk) : volume_data(source_of(v)).bytes;
 	}
-	bytes += HV_MIB + (bytes / 16 < SPARE_MAX ? bytes / 16 : SPARE_MAX);
-	if (room < bytes)
-		fail(HV_NO_CAPACITY,
-		     "the move needs %s in %s, which has %s free: make room there, "
-		     "or choose another storage",
-		     HV_SIZE_TEXT(bytes), job->move->place, HV_SIZE_TEXT(room));
+	lack = room_lack(job->move->place, space, bytes, ROOM_ORDINARY);
+	if (lack)
+		fail(HV_NO_CAPACITY, "%s, or choose another storage", lack);
 }
 
 /* ---- the new volume */
@@ -214,7 +155,7 @@ static void make_nvram_part(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v
 	_cleanup_message_ Hv__FirmwareState *state = NULL;
 	_cleanup_kept_ struct kept_list kept = {0};
 	_cleanup_free_ char *copy = NULL;
-	ProtobufCBinaryData bytes = firmware_file_read(v->from);
+	ProtobufCBinaryData bytes = file_get(v->from);
 
 	move_xml_switch(doc, v);
 	kept_read_doc(doc, &kept);
@@ -227,44 +168,31 @@ static void make_nvram_part(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v
 	firmware_state_write(copy, state);
 }
 
-static void make_image(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
+/* A comparison has no limit of bandwidth, so a move that has one relies on the flush. */
+static void make_volume(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 {
-	Hv__RbdImage image = *rbd_find(job->images, job->n_images, v->to);
+	const struct copy_options options = {.bytes_per_s = job->move->bytes_per_s,
+					     .verify =
+						 !job->move->keep_old && !job->move->bytes_per_s};
 
-	image.bytes = size_of(job, v);
-	image.file = v->from;
-	image.file_format = v->from_format;
-	image.original = on_ceph(job, v->from);
-	image.bytes_per_s = job->move->bytes_per_s;
 	if (job->running)
-		rbd_do("create", &image);
+		volume_create(volume_for_disk(v->to), volume_bytes(source_of(v)));
 	else
-		rbd_fill(&image);
+		volume_copy(source_of(v), volume_for_disk(v->to), options);
 }
 
 static void make_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 {
-	Hv__RbdImage *image = on_ceph(job, v->from);
-	uint64_t limit = job->move->bytes_per_s;
 	struct stat old;
 
 	file_delete(v->to);
 	if (v->kind == HV__MOVED_VOLUME__KIND__NVRAM && !file_exists(v->from))
 		return; /* libvirt makes it at the first start */
-	if (!is_disk(v) && image)
-		rbd_fetch(v->from, v->to);
-	else if (!is_disk(v))
-		file_copy(v->from, v->to);
-	else if (job->running || image)
-		finish_program(qemu_img_create(v->to, size_of(job, v)), v->to);
+	if (is_disk(v))
+		make_volume(job, v);
 	else
-		finish_program(qemu_img_convert_at(v->from, v->from_format, v->to, limit), v->to);
-	if (image && is_disk(v) && !job->running) {
-		message_set(&image->file, v->to);
-		image->bytes_per_s = limit;
-		rbd_do("export", image);
-	}
-	if (!image && stat(v->from, &old) == 0)
+		volume_fetch(v->from, v->to);
+	if (has_path(v->from) && stat(v->from, &old) == 0)
 		snapshot_copy_owner(v->to, &old);
 	path_sync(v->to);
 	path_sync(job->move->folder);
@@ -279,7 +207,7 @@ static void make(const Hv__DiskMoveJob *job)
 
 	check_unnamed(job, v->to);
 	if (!becomes_part)
-		(*v->to == '/' ? make_file : make_image)(job, v);
+		(has_path(v->to) ? make_file : make_volume)(job, v);
 	state = moves_firmware(v) ? firmware_state_read(v->former_firmware) : NULL;
 	if (state)
 		firmware_state_write(v->new_firmware, state);
@@ -292,10 +220,8 @@ static void undo(const Hv__DiskMoveJob *job)
 	const Hv__MovedVolume *v = job->move->volumes[job->move->at];
 
 	check_unnamed(job, v->to);
-	if (*v->to == '/')
-		file_delete(v->to);
-	else
-		rbd_discard(rbd_find(job->images, job->n_images, v->to));
+	volume_check_learned(v->to);
+	volume_discard(v->to);
 	if (moves_firmware(v)) {
 		check_unnamed(job, v->new_firmware);
 		firmware_state_delete(v->new_firmware);
@@ -310,15 +236,15 @@ static void undo(const Hv__DiskMoveJob *job)
 static void drop(const Hv__DiskMoveJob *job)
 {
 	const char *old = job->move->volumes[job->move->at]->from;
-	const Hv__RbdImage *image = on_ceph(job, old);
 
 	check_unnamed(job, old);
-	if (!image) {
+	if (has_path(old)) {
 		replace_drop_file(old, job->uuid);
 		return;
 	}
-	rbd_do("check-remove", image);
-	rbd_do("remove", image);
+	volume_check_learned(old);
+	volume_check_removable(old);
+	volume_remove(old);
 }
 
 void move_carry_out(const char *verb, const Hv__DiskMoveJob *job)
@@ -337,5 +263,6 @@ void move_carry_out(const char *verb, const Hv__DiskMoveJob *job)
 	    !hv_uuid_valid(job->uuid))
 		fail(HV_PROTOCOL, "the move is not understood");
 	umask(022); /* QEMU's user must be able to enter the folder */
+	volumes_learn(job->images, job->n_images);
 	rows[i].run(job);
 }

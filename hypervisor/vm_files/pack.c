@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "hypervisor/vm_files/util.h"
 #include "proto/ids.h"
+#include "storage/copy.h"
 
 #include <locale.h>
 #include <string.h>
@@ -271,18 +272,21 @@ static void show_progress(const struct pack *p, uint64_t done)
 }
 
 /* Zeros become holes: a raw disk of 500 GiB may be nearly empty. */
-static void write_sparse(int fd, const char *path, const uint8_t *data, size_t len)
+static void write_sparse(int fd, const char *path, const uint8_t *data, size_t len,
+			 uint64_t *credit)
 {
-	if (*data || memcmp(data, data + 1, len - 1) != 0)
+	if (*data || memcmp(data, data + 1, len - 1) != 0) {
+		room_take(path, len, credit);
 		file_write(fd, path, data, len);
-	else if (lseek(fd, (off_t)len, SEEK_CUR) < 0)
+	} else if (lseek(fd, (off_t)len, SEEK_CUR) < 0) {
 		fail_errno("write", path);
+	}
 }
 
 char *pack_append(struct pack *p, int fd, const char *to, const struct nettle_hash *hash)
 {
 	_cleanup_free_ void *context = hash ? hv_xcalloc(1, hash->context_size) : NULL;
-	uint64_t done = 0;
+	uint64_t done = 0, credit = 0;
 
 	if (hash)
 		hash->init(context);
@@ -290,7 +294,7 @@ char *pack_append(struct pack *p, int fd, const char *to, const struct nettle_ha
 		if (hash)
 			hash->update(context, n, chunk);
 		if (to)
-			write_sparse(fd, to, chunk, n);
+			write_sparse(fd, to, chunk, n, &credit);
 		done += n;
 		show_progress(p, done);
 	}

@@ -5,6 +5,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/vm_files/disk_copy.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "proto/network_name.h"
 #include "proto/storage_kind.h"
 #include "storage/rbd/pools.h"
@@ -215,8 +216,8 @@ void plan_place(Hv__VmPlan *plan, xmlDocPtr doc, const Hv__VmSpec *spec)
 		isolate(doc, plan->files);
 	hardware_next_generation(doc);
 	name_plan(plan, doc, choose_parent(plan->files, spec), spec->isolated);
-	rbd_place_disks(plan->files, doc, spec);
-	rbd_copy_plan(plan->files, doc, spec);
+	volumes_place_disks(plan->files, doc, spec);
+	disk_copy_plan(plan->files, doc, spec);
 	place_files(doc, plan->files);
 	if (plan->files->thin)
 		clone_note_bases(doc, spec->source_xml);

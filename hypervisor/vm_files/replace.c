@@ -54,10 +54,8 @@ void replace_ready(const Hv__VmPlan *plan)
 	for (size_t i = 0; i < files->n_files; i++) {
 		_cleanup_free_ char *path = path_join(files->folder, files->files[i]->name);
 
-		if (*files->files[i]->image)
-			rbd_do_in_storage("size", files->files[i]->image);
-		else if (!firmware_is_file(files->files[i]))
-			close(file_open(path));
+		if (!firmware_is_file(files->files[i]))
+			volume_check_exists(volume_of_disk(files->files[i], path).name);
 	}
 	if (files_have_firmware_copy(files))
 		renew_firmware(plan);
@@ -65,35 +63,12 @@ void replace_ready(const Hv__VmPlan *plan)
 		carry_firmware(plan);
 }
 
-/* A QEMU outside the cluster shows only by its lock. */
-static void check_unused(const char *path)
-{
-	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-	struct stat st;
-	int fd;
-
-	if (lstat(path, &st) != 0 && errno == ENOENT)
-		return;
-	fd = file_open(path);
-	if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
-		fail(HV_IO, "%s is not a regular file", path);
-	if (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK)
-		fail(HV_REFUSED, "%s is still in use", path);
-	close(fd);
-}
-
-/* An image, a snapshot of one, or an object. Ceph refuses to delete an image that is open. */
-static void drop_in_pool(const char *name)
+/* The name does not tell whether it is that of a volume, a snapshot or a small file. */
+static void drop_without_folder(const char *name)
 {
 	_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, name);
-	_cleanup_message_ Hv__RbdImage *image = rbd_in_storage(name);
-	char *at = strchr(image->name, '@');
 
-	if (at) {
-		*at = '\0';
-		message_set(&image->snapshot, at + 1);
-	}
-	rbd_do(at ? "unsnapshot" : "remove", image);
+	volume_remove(name);
 	small_file_delete(firmware);
 	small_file_delete(name);
 }
@@ -104,8 +79,8 @@ void replace_drop(const Hv__VmPlan *plan)
 	const Hv__Replacement *r = plan->files->replacement;
 	const char *last = r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "";
 
-	if (rbd_in_pool(last))
-		drop_in_pool(last);
+	if (storage_at_has(last, NEEDS_OPEN))
+		drop_without_folder(last);
 	else
 		replace_drop_file(last, plan->uuid);
 }
@@ -117,9 +92,8 @@ void replace_drop_file(const char *path, const char *uuid)
 
 	if (!folder || !file_exists(folder))
 		return;
-	check_unused(path);
-	file_delete(firmware); /* a snapshot's definition has one */
-	file_delete(path);
+	volume_remove(path);
+	file_delete(firmware);			   /* a snapshot's definition has one */
 	folder_delete_replica_files(folder, uuid); /* of a time when the VM was a copy */
 	path_sync(folder);
 	if (folder_belongs_to(folder, uuid) && folder_is_empty(folder))

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/media.h"
 #include "hypervisor/vm_files/pack.h"
-#include "hypervisor/vm_files/volumes.h"
+#include "hypervisor/vm_files/vm_files.h"
+#include "storage/copy.h"
 
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 bool seed_belongs_to(const char *path, const char *uuid)
@@ -13,32 +13,6 @@ bool seed_belongs_to(const char *path, const char *uuid)
 
 	return folder ? is_named_as_seed(path) && folder_belongs_to(folder, uuid)
 		      : *uuid && is_seed_image_of(path, uuid);
-}
-
-ProtobufCBinaryData seed_read(const char *from)
-{
-	_cleanup_free_ char *path = NULL;
-	ProtobufCBinaryData bytes;
-	int fd;
-
-	if (*from == '/')
-		return firmware_file_read(from);
-	fd = memfd_create("seed", MFD_CLOEXEC);
-	if (fd < 0)
-		fail_errno("read", from);
-	rbd_read_into(from, fd);
-	path = hv_xasprintf("/proc/self/fd/%d", fd);
-	bytes = firmware_file_read(path);
-	close(fd);
-	return bytes;
-}
-
-void seed_copy(const char *from, const char *to)
-{
-	if (*from == '/')
-		file_copy(from, to);
-	else
-		rbd_fetch(from, to);
 }
 
 void seed_write(const char *path, const Hv__VmPlan *plan, const char *user_data)
@@ -62,9 +36,9 @@ void seed_renew(const char *from, const char *to, const Hv__VmPlan *plan)
 	_cleanup_free_ char *user_data = NULL;
 	struct pack iso;
 
-	if (*from != '/')
-		seed_copy(from, to);
-	if (pack_open(&iso, *from == '/' ? from : to, ARCHIVE_FORMAT_ISO9660))
+	if (strcmp(from, to) != 0)
+		volume_fetch(from, to);
+	if (pack_open(&iso, to, ARCHIVE_FORMAT_ISO9660))
 		for (const char *name; !user_data && (name = pack_next(&iso));)
 			if (strcmp(name, "user-data") == 0)
 				user_data = pack_read_text(&iso);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes the files of a snapshot: overlays, and the file with the definition. */
+#include "proto/storage_kind.h"
 #include "storage/small_file.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/ids.h"
@@ -59,7 +60,7 @@ void snapshot_write_definition(const Hv__SnapshotDefinition *file)
 {
 	int fd;
 
-	if (rbd_in_pool(file->path)) {
+	if (storage_at_has(file->path, NEEDS_OPEN)) {
 		small_file_write(file->path, file->xml, strlen(file->xml), 0);
 		return;
 	}
@@ -73,31 +74,13 @@ void snapshot_write_definition(const Hv__SnapshotDefinition *file)
 	sync_with_folder(file->path);
 }
 
-static void read_definition_file(Hv__SnapshotDefinition *file)
-{
-	_cleanup_free_ char *xml = hv_xcalloc(1, HV_XML_MAX + 1);
-	int fd = file_open(file->path);
-	size_t len = 0;
-	ssize_t n;
-
-	while ((n = read(fd, xml + len, HV_XML_MAX - len)) > 0)
-		len += (size_t)n;
-	if (n < 0)
-		fail_errno("read", file->path);
-	close(fd);
-	message_set(&file->xml, xml);
-}
-
 void snapshot_read_definition(Hv__SnapshotDefinition *file)
 {
-	_cleanup_free_ uint8_t *xml = NULL;
+	_cleanup_free_ uint8_t *xml = small_file_read(file->path, NULL).data;
 
-	if (!rbd_in_pool(file->path)) {
-		read_definition_file(file);
-		return;
-	}
-	xml = small_file_read(file->path, NULL).data;
 	if (!xml)
-		fail(HV_NOT_FOUND, "%s is missing", file->path);
+		fail(HV_IO, "%s is missing", file->path);
+	if (strlen((const char *)xml) > HV_XML_MAX)
+		xml[HV_XML_MAX] = 0; /* its checksum then tells of the change */
 	message_set(&file->xml, (const char *)xml);
 }

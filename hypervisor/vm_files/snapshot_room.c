@@ -11,17 +11,16 @@
 #include "hypervisor/vm_files/disk_map.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "storage/qemu_img.h"
+#include "storage/room.h"
 
 #include <jansson.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
-#define MAP_BYTES (256U << 20)	 /* two million extents */
-#define SPARE_MAX (256 * HV_MIB) /* stay free for the guests' own writes */
-#define TABLE_BYTES (64 << 10)	 /* a qcow2 table */
-#define MERGE_BYTES (64 << 10)	 /* a merge copies whole blocks, also for one subcluster */
+#define MAP_BYTES (256U << 20) /* two million extents */
+#define TABLE_BYTES (64 << 10) /* a qcow2 table */
+#define MERGE_BYTES (64 << 10) /* a merge copies whole blocks, also for one subcluster */
 
 struct layer {
 	const Hv__SnapshotFile *file;
@@ -47,8 +46,7 @@ static struct program *start_map(const Hv__SnapshotFile *file)
 		json_object_set_new(image, "backing", json_null());
 	text = json_dumps(image, 0);
 	name = hv_xasprintf("json:%s", text ? text : "");
-	return program_start_wordy(
-	    (const char *const[]){"qemu-img", "map", "-U", "--output=json", name, NULL}, MAP_BYTES);
+	return qemu_img_map(name, MAP_BYTES);
 }
 
 /* False: qemu-img has failed. */
@@ -119,11 +117,6 @@ static uint64_t growth_by_maps(const Hv__SnapshotSurvey *s, struct layer *overla
 	return growth < limit ? growth : limit;
 }
 
-static uint64_t with_spare(uint64_t growth)
-{
-	return growth + (growth / 8 < SPARE_MAX ? growth / 8 : SPARE_MAX);
-}
-
 /* ---- all of them, in their order */
 
 static int64_t *gain_of(struct layer *layers, const struct layer *l)
@@ -139,22 +132,23 @@ static char *play_merge(const Hv__SnapshotSurvey *s, struct layer *layers,
 {
 	struct layer *overlay = &layers[item->file], *base = &layers[item->backing];
 	uint64_t growth = exact ? growth_by_maps(s, overlay, base) : overlay->most;
-	struct statvfs fs;
+	struct space space;
 	int64_t left;
 
-	if (!S_ISREG(base->st.st_mode) || statvfs(base->file->path, &fs) != 0 || !fs.f_blocks)
+	if (!S_ISREG(base->st.st_mode) || !path_space(base->file->path, &space))
 		return NULL; /* the merge itself reports a missing file */
-	left = (int64_t)(fs.f_bavail * fs.f_frsize) + *gain_of(layers, base);
+	left = (int64_t)space.free_bytes + *gain_of(layers, base);
 	*gain_of(layers, base) -= (int64_t)growth;
 	base->bytes += growth;
 	base->most += growth;
-	if (!growth || left >= (int64_t)with_spare(growth))
+	space.free_bytes = left > 0 ? (uint64_t)left : 0;
+	if (room_fits(space, growth, ROOM_URGENT))
 		return NULL;
+	growth += room_reserve(space, growth, ROOM_URGENT);
 	return hv_xasprintf("the merge into %s needs %s of free space for a while, and would have "
 			    "%s: make room on that storage",
-			    base->file->path,
-			    HV_SIZE_TEXT((with_spare(growth) / HV_MIB + 1) * HV_MIB),
-			    HV_SIZE_TEXT(left > 0 ? (uint64_t)left / HV_MIB * HV_MIB : 0));
+			    base->file->path, HV_SIZE_TEXT((growth / HV_MIB + 1) * HV_MIB),
+			    HV_SIZE_TEXT(space.free_bytes / HV_MIB * HV_MIB));
 }
 
 static struct layer layer_of(const Hv__SnapshotFile *file)

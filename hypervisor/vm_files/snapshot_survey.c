@@ -7,6 +7,7 @@
 #include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/walk.h"
+#include "storage/rbd/ways.h"
 
 #include <dirent.h>
 #include <errno.h>

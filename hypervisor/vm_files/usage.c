@@ -6,15 +6,15 @@
 #include "hypervisor/vm_files/usage.h"
 
 #include "hypervisor/storage/pool_place.h"
-#include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/ids.h"
 #include "proto/storage_kind.h"
+#include "storage/rbd/usage.h"
+#include "storage/room.h"
 
 #include <errno.h>
 #include <glob.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define UNKNOWN UINT64_MAX
@@ -65,13 +65,13 @@ static void add_place(struct survey *s, const Hv__UsagePlace *given)
 {
 	_cleanup_free_ char *path = path_of_place(given->place);
 	struct place place = {.name = given->name, .free_bytes = UNKNOWN};
-	struct statvfs fs;
+	struct space space;
 	struct stat st;
 
 	if (!path || *path != '/' || !walk_find(&s->walk, path, &st))
 		return;
-	if (S_ISDIR(st.st_mode) && statvfs(path, &fs) == 0)
-		place.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (S_ISDIR(st.st_mode) && path_space(path, &space))
+		place.free_bytes = space.free_bytes;
 	place.file_system = st.st_dev;
 	place.path = realpath(path, NULL);
 	if (place.path)

@@ -1,132 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/util.h"
 
-#include "base/file.h"
-#include "base/progress_mark.h"
-#include "base/slow_unlink.h"
 #include "base/text.h"
 #include "proto/storage_kind.h"
 
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
-
-#define RESERVE_BYTES (UINT64_C(512) << 20)
-
-static const char *watched_folder;
-static uint64_t reserve;
-static size_t part_index, part_count = 1, piece_index, piece_count = 1;
-
-void progress_part(size_t index, size_t count)
-{
-	part_index = index;
-	part_count = count;
-}
-
-void progress_halve(void)
-{
-	progress_part(2 * part_index, 2 * part_count);
-}
-
-void progress_next_half(void)
-{
-	if (part_index + 1 < part_count)
-		part_index++;
-}
-
-void progress_piece(size_t index, size_t count)
-{
-	piece_index = index;
-	piece_count = count;
-}
-
-static uint64_t room_in(const char *folder)
-{
-	struct statvfs fs;
-
-	return statvfs(folder, &fs) == 0 && fs.f_blocks ? (uint64_t)fs.f_bavail * fs.f_frsize
-							: UINT64_MAX;
-}
-
-void progress_keep_room(const char *folder)
-{
-	uint64_t half = room_in(folder) / 2;
-
-	watched_folder = folder;
-	reserve = half < RESERVE_BYTES ? half : RESERVE_BYTES;
-}
-
-static unsigned shown;
-
-void progress_mute(void)
-{
-	shown = UINT_MAX;
-}
-
-static void mark_unless_muted(void)
-{
-	if (shown != UINT_MAX)
-		progress_mark();
-}
-
-void progress(uint64_t done, uint64_t total)
-{
-	static uint64_t former;
-	uint64_t of_part =
-	    (piece_index * 100 + (done < total ? done * 100 / total : 100)) / piece_count;
-	unsigned percent = (unsigned)((part_index * 100 + of_part) / part_count);
-
-	if (watched_folder && room_in(watched_folder) < reserve)
-		fail(HV_IO,
-		     "%s has no room for the VM's files on their way to Ceph: name a larger folder "
-		     "with --folder",
-		     watched_folder);
-	if (done != former)
-		mark_unless_muted();
-	former = done;
-	if (percent > shown) {
-		shown = percent;
-		dprintf(STDOUT_FILENO, "(%u/100%%)\r", percent);
-	}
-}
-
-void progress_pass_on(struct program *p)
-{
-	static uint64_t passed_us;
-	uint64_t at_us = program_progress_us(p);
-
-	if (at_us != passed_us)
-		mark_unless_muted();
-	passed_us = at_us;
-	progress(program_permille(p), 1000);
-}
-
-void await_program(struct program *p)
-{
-	while (!program_wait(p, 200))
-		progress_pass_on(p);
-}
-
-void finish_program(struct program *p, const char *path)
-{
-	await_program(p);
-	if (program_error(p))
-		fail(HV_IO, "cannot make %s: %s", path, program_error(p));
-	program_free(p);
-}
 
 char *path_folder(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
-	if (*path != '/' && !(slash && storage_kind_at(path) == STORAGE_KIND_RBD))
+	if (*path != '/' && !(slash && storage_at_has(path, NEEDS_OPEN)))
 		fail(HV_BAD_INPUT, "'%s' is not an absolute path", path);
 	return hv_xstrndup(path, slash > path ? (size_t)(slash - path) : 1);
 }
@@ -185,96 +71,6 @@ char *sum_of_text(const char *text)
 	sha256_init(&sum);
 	sha256_update(&sum, strlen(text), (const uint8_t *)text);
 	return sum_finish(&sum);
-}
-
-int file_open(const char *path)
-{
-	struct stat st;
-	int fd;
-
-	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode) && !S_ISBLK(st.st_mode))
-		fail(HV_BAD_INPUT, "%s is not a regular file", path);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		fail_errno("read", path);
-	return fd;
-}
-
-bool file_exists(const char *path)
-{
-	struct stat st;
-
-	if (lstat(path, &st) == 0)
-		return true;
-	if (errno != ENOENT && errno != ENOTDIR)
-		fail_errno("look for", path);
-	return false;
-}
-
-int file_create(const char *path)
-{
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-
-	if (fd < 0)
-		fail_errno("create", path);
-	return fd;
-}
-
-void file_write(int fd, const char *path, const void *data, size_t len)
-{
-	if (!fd_write_all(fd, data, len))
-		fail_errno("write", path);
-}
-
-void file_finish(int fd, const char *path)
-{
-	if (fsync(fd) != 0 || close(fd) != 0)
-		fail_errno("write", path);
-}
-
-void file_put(const char *path, const void *data, size_t len, const struct stat *like)
-{
-	if (*path != '/')
-		fail(HV_BAD_INPUT, "'%s' is not an absolute path", path);
-	if (!file_replace(path, data, len, &(struct file_options){.like = like}))
-		fail_errno("write", path);
-}
-
-void folder_clear(const char *folder)
-{
-	DIR *dir = opendir(folder);
-
-	if (!dir)
-		fail_errno("read", folder);
-	for (struct dirent *entry; (entry = readdir(dir));)
-		unlinkat(dirfd(dir), entry->d_name, 0);
-	closedir(dir);
-}
-
-void file_copy(const char *from, const char *to)
-{
-	int in = file_open(from), out = file_create(to);
-	char chunk[65536];
-	ssize_t n;
-
-	while ((n = read(in, chunk, sizeof(chunk))) > 0)
-		file_write(out, to, chunk, (size_t)n);
-	if (n < 0)
-		fail_errno("read", from);
-	close(in);
-	file_finish(out, to);
-}
-
-void file_delete(const char *path)
-{
-	if (slow_unlink(path, mark_unless_muted) != 0 && errno != ENOENT)
-		fail_errno("delete", path);
-}
-
-void path_sync(const char *path)
-{
-	if (!sync_path(path))
-		fail_errno("write", path);
 }
 
 Hv__NewFile *files_add(Hv__VmFiles *files, Hv__NewFile__Kind kind, const char *name,

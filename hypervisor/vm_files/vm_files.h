@@ -70,9 +70,6 @@ void work_folder_begin(const char *folder, const char *uuid);
 
 /* ---- seed.c: cloud-init's NoCloud volume. An existing one is a path or "POOL/IMAGE": device_source(). */
 bool seed_belongs_to(const char *path, const char *uuid);
-/* The caller frees `data`, which is NULL for a missing file. */
-ProtobufCBinaryData seed_read(const char *from);
-void seed_copy(const char *from, const char *to);
 void seed_write(const char *path, const Hv__VmPlan *plan, const char *user_data);
 /* Copies a seed with the plan's instance id and host name. The paths may be the same. */
 void seed_renew(const char *from, const char *to, const Hv__VmPlan *plan);
@@ -137,7 +134,7 @@ void make_folder(const Hv__VmPlan *plan);
 void make_check_shared(const Hv__VmPlan *plan);
 /*
  * Between these two the plan's files are written to its folder, whether they stay there or go to a pool. A
- * disk with an `image` may also be made there directly (rbd.h).
+ * disk with an `image` may also be made there directly (volumes.h).
  */
 void make_begin(const Hv__VmPlan *plan);
 void make_finish(const Hv__VmPlan *plan);

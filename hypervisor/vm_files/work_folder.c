@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_files/vm_files.h"
+#include "storage/copy.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -48,7 +49,7 @@ void work_folder_begin(const char *folder, const char *uuid)
 		/* A link may lead to folders that VMs have. */
 		if (lstat(WORK_FOLDERS, &st) == 0 && S_ISDIR(st.st_mode))
 			parent = lock_folder(WORK_FOLDERS, 0);
-		progress_keep_room(WORK_FOLDERS);
+		room_advise(WORK_FOLDERS, "name a larger folder with --folder");
 	}
 	if (parent >= 0)
 		discard_abandoned();

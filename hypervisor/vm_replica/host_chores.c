@@ -3,6 +3,7 @@
 #include "hypervisor/vm_replica/host_files.h"
 
 #include "base/child.h"
+#include "base/file.h"
 #include "base/frame_io.h"
 #include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
@@ -10,10 +11,10 @@
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/image.h"
 #include "proto/storage_kind.h"
+#include "storage/copy.h"
 
 #include <dirent.h>
 #include <poll.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define REPORT_MS 30000
@@ -36,7 +37,7 @@ static void move(const char *from, const char *to, const char *uuid)
 
 	if (file_exists(from)) {
 		host_make_folder(to, uuid);
-		if (rename(from, to) != 0)
+		if (!file_rename(from, to, FILE_VOLATILE)) /* synced below, also after a crash */
 			fail_errno("create", to);
 	}
 	if (file_exists(folder))
@@ -128,8 +129,14 @@ static bool run_cp(const char *how, const char *from, const char *to)
 	_cleanup_program_ struct program *p =
 	    program_start((const char *const[]){"cp", how, "--", from, to, NULL}, NULL, 0);
 
-	while (!program_wait(p, REPORT_MS))
-		report();
+	for (unsigned looks = 1; !program_wait(p, ROOM_LOOK_MS); looks++) {
+		_cleanup_free_ char *lack = path_lacks_room(to, 0, ROOM_ORDINARY);
+
+		if (lack)
+			program_kill(p);
+		if (looks % (REPORT_MS / ROOM_LOOK_MS) == 0)
+			report();
+	}
 	if (program_error(p))
 		file_delete(to);
 	return !program_error(p);
@@ -138,22 +145,23 @@ static bool run_cp(const char *how, const char *from, const char *to)
 static void duplicate(const Hv__ReplicaDuty *duty, const struct host_file *f)
 {
 	_cleanup_free_ char *partial = hv_xasprintf("%s.partial", f->copy);
-	struct statvfs fs;
+	struct space space;
 	struct stat st;
 	uint64_t need;
 
 	host_make_folder(partial, duty->uuid);
 	if (!run_cp("--reflink=always", f->old, partial)) {
-		if (stat(f->old, &st) != 0 || statvfs(f->old, &fs) != 0)
+		if (stat(f->old, &st) != 0 || !path_space(f->old, &space))
 			fail_errno("read", f->old);
-		need = (uint64_t)st.st_blocks * 512 + place_spare_bytes(&fs);
-		if (need > (uint64_t)fs.f_bavail * fs.f_frsize ||
+		need = (uint64_t)st.st_blocks * 512;
+		if (!room_fits(space, need, ROOM_ORDINARY) ||
 		    !run_cp("--sparse=auto", f->old, partial))
 			fail(HV_NO_CAPACITY,
 			     "no new copy can be made beside the old disks, which needs %s: free "
 			     "some "
 			     "space, or run 'hvcluster replica discard %s'",
-			     HV_SIZE_TEXT(need), duty->name);
+			     HV_SIZE_TEXT(need + room_reserve(space, need, ROOM_ORDINARY)),
+			     duty->name);
 	}
 	path_sync(partial);
 	move(partial, f->copy, duty->uuid);

@@ -12,6 +12,7 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 #include "hypervisor/vm_replica/vm_replica.h"
 #include "proto/replicakept.pb-c.h"
+#include "storage/room.h"
 
 #define KEEP_DISKS_MAX (2 * (size_t)FILES_MAX) /* with those that were removed while it is held */
 #define KEEP_BEAT_MS 30000		       /* between reports while a tool works */
@@ -27,6 +28,7 @@ struct session {
 	bool changed;	       /* the next point is not that of an idle round */
 	bool asked_frozen;     /* at the beginning of the latest round */
 	bool hears_merging;    /* as in RoundHello */
+	bool is_last;	       /* as in RoundBegin */
 	unsigned data_frames;
 	uint64_t begun_ms, begun_date_ms; /* by CLOCK_BOOTTIME and the wall clock; 0: never */
 	struct server servers[FILES_MAX]; /* as `disks`; without a `program` it does not run */
@@ -160,13 +162,11 @@ void pooled_forget(const char *path);
 void pooled_make(const struct keeper *k, const char *path, enum level level, uint64_t bytes);
 void pooled_delete(const char *path);
 uint64_t pooled_used(const char *path);
-/* Fails unless the pool has `need` beyond what is spared for running VMs. */
-void pooled_check_room(const char *path, uint64_t need);
+/* Unless it is `needed`, the pool is asked only now and then, and tells nothing in between. */
+struct space pooled_space(const char *path, bool needed);
 void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryData seed);
 
 /* ---- keep_places.c: folders, and the small files. A pool has no folders: there one only names images. */
-struct statvfs;
-uint64_t place_spare_bytes(const struct statvfs *fs);
 /* The path of a new disk, and of the seed. */
 char *place_disk_path(const char *folder, const char *name);
 char *place_seed_path(const char *folder, const char *uuid);

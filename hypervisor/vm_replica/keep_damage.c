@@ -10,6 +10,7 @@
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/storage/image.h"
 #include "proto/storage_kind.h"
+#include "storage/qemu_img.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -161,8 +162,7 @@ static const char *table_damage(struct keeper *k, const char *path)
 	if (what || !text || is_dirty(path))
 		return what;
 	image = hv_xasprintf("json:%s", text);
-	p = program_start((const char *const[]){"qemu-img", "check", "-q", "-U", image, NULL}, NULL,
-			  0);
+	p = qemu_img_check(image);
 	while (!program_wait(p, KEEP_BEAT_MS))
 		keep_report(k);
 	if (!program_error(p) || program_status(p) == CHECK_FOUND_LEAKS)

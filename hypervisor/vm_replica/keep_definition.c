@@ -266,7 +266,7 @@ static void take_source(xmlNodePtr device, xmlNodePtr own)
 static void put_at(xmlNodePtr disk, const char *path)
 {
 	if (rbd_image_at(path))
-		image_attach(disk, rbd_image_at(path));
+		volumes_attach(disk, rbd_image_at(path));
 	else
 		tree_set(disk, "source", "file", path);
 }

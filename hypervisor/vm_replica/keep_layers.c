@@ -15,10 +15,9 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
-#define RESERVE_BYTES (4ULL << 20) /* for the image's tables and the state */
+#define TABLES_BYTES (4ULL << 20) /* for the image's tables and the state */
 
 char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
@@ -127,23 +126,18 @@ static void finish(struct program *p, const char *verb, const Hv__KeptDisk *d)
 /* With its chain, so that what is added reads as zeros also above a longer base. */
 static void resize(const struct keeper *k, const Hv__KeptDisk *d, enum level level, uint64_t bytes)
 {
-	_cleanup_free_ char *image = level_image(k, d, level),
-			    *size = hv_xasprintf("%" PRIu64, bytes);
-	const char *const argv[] = {"qemu-img", "resize", "-q", "--shrink", image, size, NULL};
+	_cleanup_free_ char *image = level_image(k, d, level);
 
 	/* QEMU resizes no image with a bitmap that a crash has left open, and notes a cut in none. */
 	if (level == LEVEL_DISK && !rbd_image_at(d->path))
 		bitmaps_remove_of_image(d->path, BITMAP_PREFIX);
-	finish(program_start(argv, NULL, 0), "resize", d);
+	finish(qemu_img_set_size(image, bytes), "resize", d);
 }
 
 static void move_file(const char *from, const char *to)
 {
-	_cleanup_free_ char *folder = path_folder(to);
-
-	if (rename(from, to) != 0)
+	if (!file_rename(from, to, 0))
 		fail_errno("create", to);
-	path_sync(folder);
 }
 
 void level_make(const struct keeper *k, const Hv__KeptDisk *d, enum level level, uint64_t bytes)
@@ -245,24 +239,31 @@ static void check_device(const struct keeper *k, const Hv__KeptDisk *d)
 	fd = file_open(d->path);
 	bytes = lseek(fd, 0, SEEK_END);
 	close(fd);
-	if (bytes >= 0 && (uint64_t)bytes < d->bytes + RESERVE_BYTES)
+	if (bytes >= 0 && (uint64_t)bytes < d->bytes + TABLES_BYTES)
 		fail(HV_NO_CAPACITY, "disk %s has grown to %s: extend %s beyond that", d->name,
 		     HV_SIZE_TEXT(d->bytes), d->path);
+}
+
+/* A device tells nothing: see check_device(). */
+static void need_room(const struct keeper *k, const char *path, uint64_t bytes, const char *work)
+{
+	_cleanup_free_ char *folder = path_folder(path), *lack = NULL;
+	struct space space = {0};
+
+	if (volume_has(path, NEEDS_OPEN))
+		space = pooled_space(path, bytes);
+	else if (storage_kind_at(path) != STORAGE_KIND_DEVICE)
+		path_space(path, &space);
+	lack = room_lack(folder, space, bytes, k->session.is_last ? ROOM_URGENT : ROOM_ORDINARY);
+	if (lack)
+		fail(HV_NO_CAPACITY, "the storage is too full to %s a round: %s", work, lack);
 }
 
 void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level);
-	struct statvfs fs;
 
-	if (rbd_image_at(path))
-		pooled_check_room(path, 0);
-	if (storage_kind_at(path) != STORAGE_KIND_DEVICE && statvfs(path, &fs) == 0 &&
-	    (uint64_t)fs.f_bavail * fs.f_frsize < place_spare_bytes(&fs))
-		fail(HV_NO_CAPACITY,
-		     "the storage of %s is nearly full, and its last %s are left to running VMs: "
-		     "free some space there",
-		     d->path, HV_SIZE_TEXT(place_spare_bytes(&fs)));
+	need_room(k, path, 0, "take");
 }
 
 void levels_check_room(const struct keeper *k)
@@ -272,25 +273,18 @@ void levels_check_room(const struct keeper *k)
 	KEPT_EACH (d, k->copy) {
 		uint64_t need = 0;
 		struct stat st, other_st;
-		struct statvfs fs;
 
 		check_device(k, d);
 		if (rbd_image_at(d->path)) {
 			pooled += allocated(k, d, LEVEL_ROUND) + allocated(k, d, LEVEL_LAYER);
-			pooled_check_room(d->path, pooled);
+			need_room(k, d->path, pooled, "merge");
 		}
-		if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode) || statvfs(d->path, &fs) != 0)
+		if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode))
 			continue;
 		KEPT_EACH (other, k->copy)
 			if (stat(other->path, &other_st) == 0 && other_st.st_dev == st.st_dev)
 				need += room_to_merge(k, other);
-		if (!need || !fs.f_blocks)
-			continue;
-		need += RESERVE_BYTES + place_spare_bytes(&fs);
-		if ((uint64_t)fs.f_bavail * fs.f_frsize < need)
-			fail(HV_NO_CAPACITY,
-			     "the storage of %s lacks the %s to merge a round: free some space "
-			     "there",
-			     d->path, HV_SIZE_TEXT(need));
+		if (need)
+			need_room(k, d->path, need + TABLES_BYTES, "merge");
 	}
 }

@@ -7,17 +7,6 @@
 
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
-
-#define SPARE_PERCENT 2 /* of a storage, since guests pause when it is full */
-#define SPARE_MAX_BYTES (16ULL << 30)
-
-uint64_t place_spare_bytes(const struct statvfs *fs)
-{
-	uint64_t spare = (uint64_t)fs->f_blocks * fs->f_frsize / 100 * SPARE_PERCENT;
-
-	return spare < SPARE_MAX_BYTES ? spare : SPARE_MAX_BYTES;
-}
 
 /* The same on each host and after each crash, and apart from that of a former replication. */
 static char *folder_in(const char *parent, const char *name, const char *link)
@@ -144,7 +133,7 @@ char *place_new_folder(const struct keeper *k, const char *storage)
 static void put_file(const struct keeper *k, const char *path, ProtobufCBinaryData data)
 {
 	_cleanup_free_ char *real = realpath(path, NULL);
-	ProtobufCBinaryData now = firmware_file_read(path);
+	ProtobufCBinaryData now = file_get(path);
 	bool same = firmware_same(now, data);
 	struct stat st;
 

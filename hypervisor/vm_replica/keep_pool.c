@@ -8,9 +8,9 @@
 #include "base/clock.h"
 #include "base/size.h"
 #include "hypervisor/vm_files/volumes.h"
+#include "storage/copy.h"
 #include "storage/qemu_img.h"
-
-#include <sys/statvfs.h>
+#include "storage/rbd/rbd_program.h"
 
 #define ROOM_EVERY_MS 10000
 
@@ -106,31 +106,18 @@ void pooled_make(const struct keeper *k, const char *path, enum level level, uin
 void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryData seed)
 {
 	ProtobufCBinaryData now =
-	    look(image, LEVEL_DISK) ? seed_read(image) : (ProtobufCBinaryData){0};
+	    look(image, LEVEL_DISK) ? volume_load(image) : (ProtobufCBinaryData){0};
 	_cleanup_free_ char *file = work_file(k);
-	Hv__RbdImage request = image_request(image);
 	bool same = firmware_same(now, seed);
 
 	free(now.data);
 	if (same)
 		return;
 	file_put(file, seed.data, seed.len, NULL);
-	request.file = file;
-	request.file_format = (char *)"raw";
-	request.bytes = (seed.len + 511) / 512 * 512;
-	image_ask("import", &request);
+	volume_copy((struct volume){file, "raw"}, (struct volume){image, "raw"},
+		    (struct copy_options){0});
 	file_delete(file);
 	answer_for(image)->valid = false;
-}
-
-/* The `n`th number of an answer, from 0 on. */
-static uint64_t number_in(const char *text, unsigned n)
-{
-	char *at = (char *)text;
-
-	while (n--)
-		strtoull(at, &at, 10);
-	return strtoull(at, NULL, 10);
 }
 
 uint64_t pooled_used(const char *path)
@@ -140,26 +127,20 @@ uint64_t pooled_used(const char *path)
 
 	request.names = &request.name;
 	request.n_names = 1;
-	used = number_in(image_ask("measure", &request), 1);
+	used = rbd_number_in(image_ask("measure", &request), 1);
 	return used == UINT64_MAX ? 0 : used;
 }
 
-/* A Ceph without a manager tells no size. */
-void pooled_check_room(const char *path, uint64_t need)
+struct space pooled_space(const char *path, bool needed)
 {
 	const Hv__RbdImage request = image_request(rbd_image_at(path));
-	struct statvfs fs = {.f_frsize = 1};
 	static uint64_t next_ms;
 	const char *shown;
 
-	if (!need && mono_ms() < next_ms)
-		return;
+	if (!needed && mono_ms() < next_ms)
+		return (struct space){0};
 	next_ms = mono_ms() + ROOM_EVERY_MS;
 	shown = image_ask("show", &request);
-	fs.f_blocks = number_in(shown, 3);
-	need += place_spare_bytes(&fs);
-	if (fs.f_blocks && number_in(shown, 4) < need)
-		fail(HV_NO_CAPACITY,
-		     "pool %s lacks the %s for a round and for running VMs: free some space there",
-		     request.pool, HV_SIZE_TEXT(need));
+	return (struct space){.bytes = rbd_number_in(shown, 3),
+			      .free_bytes = rbd_number_in(shown, 4)};
 }

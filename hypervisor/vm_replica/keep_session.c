@@ -181,6 +181,7 @@ static bool take_begin(struct keeper *k, const Hv__RoundBegin *begin)
 	copy_need_untouched(k);
 	if (begin->arrives)
 		arrival_check(k);
+	k->session.is_last = begin->is_last;
 	k->session.begun_ms = boot_us() / HV_US_PER_MS;
 	k->session.begun_date_ms = wall_ms();
 	begun.want_frozen = k->duty->keep->hold && k->duty->keep->want_frozen && !k->copy->held;

@@ -26,6 +26,7 @@ static void put_begin(struct sender *s)
 	frame.body_case = HV__SENDER_FRAME__BODY_BEGIN;
 	frame.begin = &begin;
 	begin.arrives = s->arrives;
+	begin.is_last = s->send.last_round != 0;
 	s->begun_us = mono_us();
 	line_put(s, &frame);
 }
@@ -116,7 +117,7 @@ Hv__RoundPoint *point_make(const struct sender *s)
 		const char *path = device_source(disk);
 
 		if (!files->seed.data && seed_belongs_to(path, s->duty->uuid))
-			files->seed = seed_read(path);
+			files->seed = volume_load(path);
 	}
 	return point;
 }

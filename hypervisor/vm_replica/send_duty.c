@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/frame_io.h"
+#include "storage/room.h"
 
 #include <unistd.h>
 
@@ -59,16 +60,16 @@ void duty_wait(struct sender *s, const char *problem)
 
 uint64_t duty_tick(struct sender *s)
 {
+	_cleanup_free_ char *lack = NULL;
+
 	if (mono_us() - s->reported_us >= REPORT_US)
 		duty_report(s);
 	if (!s->open_job)
 		return s->reported_us + REPORT_US;
-	if (!pull_has_room(s->open_job->folder)) {
+	lack = path_lacks_room(s->open_job->folder, 0, ROOM_SCRATCH);
+	if (lack) {
 		live_end(s->open_job);
-		fail(HV_NO_CAPACITY,
-		     "%s has less than 256 MiB left for what the guest overwrites during a round: "
-		     "free some space there",
-		     s->open_job->folder);
+		fail(HV_NO_CAPACITY, "a round must keep what the guest overwrites, and %s", lack);
 	}
 	return mono_us() + SCRATCH_LOOK_US;
 }

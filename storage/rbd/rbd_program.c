@@ -87,3 +87,12 @@ char *rbd_outside_storage(Hv__RbdImage *disk)
 		rbd_check_same(pool, taken, &why);
 	return why;
 }
+
+uint64_t rbd_number_in(const char *text, unsigned n)
+{
+	char *at = (char *)text;
+
+	while (n--)
+		strtoull(at, &at, 10);
+	return strtoull(at, NULL, 10);
+}

@@ -22,6 +22,8 @@ void rbd_program_detach(struct program *p);
 /* After the end. The text is NULL for HV_OK. */
 enum hv_rc rbd_program_rc(const struct program *p);
 const char *rbd_program_error(const struct program *p);
+/* The `n`th number of its output, from 0 on. */
+uint64_t rbd_number_in(const char *text, unsigned n);
 
 /* These block for some seconds. HV_EXISTS: `other` is in another Ceph than `pool`, which has a key. */
 enum hv_rc rbd_check_same(const Hv__RbdImage *pool, const Hv__RbdImage *other, char **ret_why);

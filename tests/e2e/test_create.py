@@ -44,7 +44,7 @@ def check_bad_input(lab, cluster, image):
     refuse("not a public SSH key", *new, "--image", image, "--ssh-key", "/etc/hostname")
     refuse("cloud-init would ignore", *new, "--image", image, "--cloud-init", "/etc/hostname")
     refuse("/run/tight is not shared", *new, "--image", image, "--folder", "/run/tight")
-    refuse("No space left", *new, "--image", image, "--folder", "/run/tight", "--force")
+    refuse("no room", *new, "--image", image, "--folder", "/run/tight", "--force")
     assert lab.exec("host1", "ls", "/run/tight").stdout == ""
     refuse("not stopped", "clone", "web", "new")
     refuse("not stopped", "remove", "web", "--delete-disks", "--yes")
@@ -66,7 +66,7 @@ def test_from_a_cloud_image_to_a_login_prompt_and_copies_of_it(lab, cluster):
     assert len(copy) == 2 and not copy & identity(cluster, "web")
     assert len(cluster.json("storage")["storages"]) == 1
     cluster.run("vm", "rename", "copy", "zoo")
-    refused(lab, cluster, "No space left", "export", "zoo", "/run/tight/zoo.tar")
+    refused(lab, cluster, "no room", "export", "zoo", "/run/tight/zoo.tar")
     assert lab.exec("host1", "ls", "/run/tight").stdout == ""
     cluster.run("vm", "export", "zoo", "/run/zoo.tar", "--wait", host="host2")
     cluster.run("vm", "remove", "zoo", "--delete-disks", "--yes", "--wait")

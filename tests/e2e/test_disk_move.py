@@ -81,7 +81,7 @@ def test_refusals_a_cancel_and_a_full_target_leave_nothing(lab, cluster):
     vm.do("start", "host1")
     for line, words in {"vda nowhere": "no storage", "vdq new": "no disk", "vda old": "already", "vda /srv/vms/none": "No such file",
                         "vda /dev/sda": "must be a folder", "vda /srv/../etc": "must be a folder", "vda new --bandwidth 5": "--bandwidth",
-                        f"vda {OWN} --force": "make room"}.items():
+                        f"vda {OWN} --force": "no room"}.items():
         refused(cluster, f"disk move web {line}", words)
     assert "not enough room" in cluster.run("op", "list", "--all").stdout
     vm.do("snapshot-create", "s")
@@ -94,7 +94,7 @@ def test_refusals_a_cancel_and_a_full_target_leave_nothing(lab, cluster):
     sh(lab, "host1", f"head -c 24M /dev/zero >{OWN}/.filler || true")
     vm.write("host1")
     sh(lab, "host1", "virsh blockjob web vda --bandwidth 0 || true")
-    refused(cluster, f"op show {op}", "free space")
+    refused(cluster, f"op show {op}", " space")      # the watch or QEMU is first
     assert not contents(lab, folders=OWN)
 
     for state in ("running", "stopped"):
@@ -270,7 +270,7 @@ def test_a_pool_without_room_is_refused_and_one_that_fills_up_holds_only_the_mov
     vm.do("start", "host1")
     quota(ceph, 8)
     wait_until(lambda: ceph.storage().get("size_bytes") == 8 << 20, PATIENCE, "the pool's size", step=2)
-    refused(cluster, "disk move web vda ceph", "make room")
+    refused(cluster, "disk move web vda ceph", "no room")
     quota(ceph, 0)
     op = slow_move(cluster, "web", "vda", "ceph")
     ceph.rbd("create", "--thick-provision", "--size", "4M", "vms/filler")

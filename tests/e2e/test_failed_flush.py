@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Copies to a thin LUN whose pool is full: writes succeed, and only their flush fails."""
+"""Copies to a storage that is too small, and to a thin LUN whose pool is full: writes succeed, and only their flush fails."""
 
+import re
 import subprocess
+import time
 
 import pytest
 
 from backups import Backups
 from labkit import PATIENCE, wait_until
 from moved_disks import sources
+from test_disk_move import slow_move
 from test_kept import run, sh
 from test_vm_instant import task_of
 
@@ -18,6 +21,23 @@ THIN_LUN = """mount -t tmpfs -o size=24M none "$0"; truncate -s 256M "$0/lun"
     mkfs.ext4 -q -b 4096 -N 256 -J size=4 -E packed_meta_blocks=1,nodiscard,lazy_itable_init=0,lazy_journal_init=0 "$0/lun"
     fallocate -l 8M "$0/lun"; losetup -f --show "$0/lun"
 """
+SMALL = "/srv/small"
+# Each command that writes a disk.
+WRITERS = [
+    "disk move db vda {storage} --force --wait",
+    "disk move live vda {storage} --force --wait",
+    "vm clone db new --folder {folder} --force --wait",
+    "vm clone live new --live --folder {folder} --force --wait",
+    *("vm create new --folder {folder} --force --memory 32M --stopped --wait --image /srv/vms/data." + end for end in ("qcow2", "raw", "raw.gz")),
+    "vm export db {folder}/db.tar --wait",
+    "vm import /srv/vms/db.tar new --folder {folder} --force --wait",
+    "vm restore db --as new --folder {folder} --force --wait",
+    "vm restore db --replace --yes --folder {folder} --force --wait",
+    "image add /srv/vms/data.qcow2 --storage {storage}",
+]
+# These write after the command has ended, so a failed flush has a test of its own.
+LATE_WRITERS = ["vm restore db --as new --instant --folder {folder} --force --wait"]
+LOST = "has not kept the data|No space left|Input/output error|QEMU has given up"
 FITS_ONCE = "-P 7 0 11M"
 # hypervisord looks too soon after its own job for a test to get in between. So this vm-files holds it, and runs the job.
 MERGES_AND_CRASHES = """#!/bin/sh
@@ -31,6 +51,11 @@ exec /run/vm-files "$@"
 """
 
 
+def wait_storages(cluster):
+    wait_until(lambda: all(host["state"] == "shown" for one in cluster.json("storage", "list")["storages"] for host in one["hosts"]),
+               PATIENCE, "the hosts have the storage")
+
+
 @pytest.fixture(autouse=True)
 def thin_storage(lab, cluster, tmp_path):
     """The loop device ends with its mount, and so with the lab."""
@@ -42,8 +67,7 @@ def thin_storage(lab, cluster, tmp_path):
     finally:
         subprocess.run(["losetup", "-d", device], check=True)
     cluster.run("storage", "add", "thin", "/mnt")
-    wait_until(lambda: all(host["state"] == "shown" for one in cluster.json("storage", "list")["storages"] for host in one["hosts"]),
-               PATIENCE, "the hosts have the storage")
+    wait_storages(cluster)
     sh(lab, "host1", f"qemu-img create -f qcow2 /srv/vms/data.qcow2 64M; qemu-io -c 'write {DATA}' /srv/vms/data.qcow2")
 
 
@@ -56,14 +80,65 @@ def check_data(cluster, data=DATA):
     sh(cluster.lab, "host1", f"qemu-io -r -t none -c 'read {data}' {sources(cluster, 'db')['vda']}")
 
 
-def test_copies_of_a_file_fail_and_delete_nothing(lab, cluster):
-    run(cluster, "vm create db --folder /srv/vms --memory 32M --image /srv/vms/data.qcow2 --stopped")
-    fails(cluster, "disk move db vda thin")
-    fails(cluster, "vm clone db copy --storage thin")
-    fails(cluster, "vm create new --storage thin --memory 32M --image /srv/vms/data.qcow2 --stopped")
-    fails(cluster, "vm export db /mnt/db.tar")
-    assert set(cluster.vms()) == {"db"} and not sh(lab, "host1", "find /mnt -name '*.qcow2' -o -name '*.tar'")
+def prepare_writers(lab, cluster):
+    for name in "db", "live":
+        run(cluster, f"vm create {name} --folder /srv/vms --memory 32M --image /srv/vms/data.qcow2 --stopped")
+    run(cluster, "vm start live host1")
+    run(cluster, "vm export db /srv/vms/db.tar")
+    sh(lab, "host1", "cd /srv/vms; qemu-img convert data.qcow2 data.raw; gzip -1k data.raw")
+    Backups(cluster).take("db")
+
+
+def add_small_storage(lab, cluster, size):
+    sh(lab, "host1", f"mkdir {SMALL}; mount -t tmpfs -o size={size},mode=755 none {SMALL}")
+    cluster.run("storage", "add", "small", SMALL)
+    wait_storages(cluster)
+
+
+@pytest.mark.hosts(1)
+def test_each_writer_fails_on_a_small_storage_and_at_a_flush_and_loses_nothing(lab, cluster):
+    prepare_writers(lab, cluster)
+    add_small_storage(lab, cluster, "33m")      # the data would fit, but only with the reserve
+    before = {name: sources(cluster, name) for name in ("db", "live")}
+    wrong = []
+    for storage, folder, words, lines in (("small", SMALL, "there is no room", WRITERS + LATE_WRITERS), ("thin", "/mnt", LOST, WRITERS)):
+        for line in lines:
+            done = cluster.run(*line.format(storage=storage, folder=folder).split(), check=False)
+            print(storage, line, done.returncode, done.stderr)
+            cluster.wait_settled()
+            if not done.returncode or not re.search(words, done.stderr) or sh(lab, "host1", f"find {folder} -type f -size +8k"):
+                wrong.append((storage, line))
+            sh(lab, "host1", "sync -f /mnt || true; fstrim /mnt")
+    assert not wrong and {name: sources(cluster, name) for name in cluster.vms()} == before
     check_data(cluster)
+
+
+@pytest.mark.hosts(1)
+def test_the_reserve_ends_a_copy_that_has_begun_and_spares_a_copy_of_zeros(lab, cluster):
+    def leave_one_mib():
+        free = int(sh(lab, "host1", f"df -B1 --output=avail {SMALL}").split()[1])
+        sh(lab, "host1", f"fallocate -l {free - (1 << 20)} {SMALL}/filler")
+
+    add_small_storage(lab, cluster, "64m")
+    run(cluster, "vm create db --folder /srv/vms --memory 32M --image /srv/vms/data.qcow2 --stopped")
+    for then in "vm start db", "vm stop db --force":
+        op = slow_move(cluster, "db", "vda", "small", "--force")
+        time.sleep(2)       # for the writes of the first burst
+        leave_one_mib()
+        fails(cluster, f"op show {op}", "left to running VMs")
+        sh(lab, "host1", f"rm {SMALL}/filler")
+        run(cluster, then)
+    check_data(cluster)
+
+    sh(lab, "host1", "head -c 80M /dev/zero >/srv/vms/zeros.raw")
+    run(cluster, "vm create zeros --storage small --force --memory 32M --image /srv/vms/zeros.raw")
+    (lab.shared / "password").write_text("correct horse")
+    cluster.run("backups", "target", "add", "near", f"{SMALL}/backups", "--password-file", "/srv/vms/password")
+    run(cluster, "vm backup zeros")
+    leave_one_mib()
+    for line in "vm save zeros", "vm snapshot-create zeros one --with-memory", "vm backup db":
+        fails(cluster, line, "left to running VMs")
+    run(cluster, "vm restore zeros --as again --folder /srv/vms")
 
 
 def test_a_move_from_ceph_fails_and_keeps_the_image(cluster, ceph):

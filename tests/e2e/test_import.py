@@ -149,6 +149,6 @@ def test_an_import_that_fills_one_hosts_own_folder_leaves_nothing(lab, cluster):
     (lab.shared / "small").mkdir()
     lab.exec(cluster.host, "mount", "-t", "tmpfs", "-o", "size=2M", "small", "/srv/vms/small")
     (lab.shared / "full.raw").write_bytes(b"\1" * (4 << 20))
-    refused(lab, cluster, "No space left", "import", make_ova(lab, lab.shared / "full.raw"), "--net", "none", "--net", "none",
+    refused(lab, cluster, "no room", "import", make_ova(lab, lab.shared / "full.raw"), "--net", "none", "--net", "none",
             "--folder", "/srv/vms/small", "--force")
     assert not lab.exec(cluster.host, "ls", "/srv/vms/small").stdout

@@ -81,7 +81,7 @@ def test_what_cannot_move_is_refused_and_nothing_changes(lab, cluster):
     refused(cluster, f"is a backing file of {OWN}/overlay", *move)
     on_host(lab, "host1", f"{OWN}/overlay").unlink()
 
-    lab.exec("host2", "mount", "-n", "-t", "tmpfs", "-o", "size=4m", "tmpfs", OWN)
+    lab.exec("host2", "mount", "-n", "-t", "tmpfs", "-o", "size=64k", "tmpfs", OWN)
     refused(cluster, "disks need", "vm", "migrate", "db", "--dry-run")
     refused(cluster, "disks need", *move)
     lab.exec("host2", "umount", "-nl", OWN)
@@ -121,9 +121,9 @@ def test_the_forecast_of_a_drain_knows_which_host_has_room_for_the_disks(lab, cl
     wait_until(lambda: forecast()["change"] == "migrated", PATIENCE, "the hosts accept migrations")
     first = forecast()["to"]
     [second] = {"host2", "host3"} - {first}
-    lab.exec(first, "mount", "-n", "-t", "tmpfs", "-o", "size=4m", "tmpfs", OWN)
+    lab.exec(first, "mount", "-n", "-t", "tmpfs", "-o", "size=64k", "tmpfs", OWN)
     assert forecast()["to"] == second
-    lab.exec(second, "mount", "-n", "-t", "tmpfs", "-o", "size=4m", "tmpfs", OWN)
+    lab.exec(second, "mount", "-n", "-t", "tmpfs", "-o", "size=64k", "tmpfs", OWN)
     assert forecast()["change"] == "stuck" and "disks need" in forecast()["reason"]
     lab.exec(second, "umount", "-n", "-l", OWN)
     cluster.run("node", "drain", "host1", "--wait")

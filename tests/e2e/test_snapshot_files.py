@@ -200,7 +200,7 @@ def test_a_merge_of_subclusters_needs_room_for_whole_clusters(cluster):
               "<target dev='vdb' bus='virtio'/></disk></devices>")
     site.run("vm snapshot-create db one")
     site.sh(f"seq -f 'write -P 1 %gk 4k' 0 128 32767 | qemu-io -t writeback {site.top('vdb')}")     # 1 MiB here, 16 in the base
-    site.refused("needs 19 MiB of free space", "vm snapshot-delete db one")
+    site.refused("needs 17 MiB of free space", "vm snapshot-delete db one")
     site.sh("mount -o remount,size=21m /run/small")
     site.run("vm snapshot-delete db one")
     site.sh("qemu-io -r -c 'read -P 1 32640k 4k' -c 'read -P 0 32644k 4k' /run/small/db.qcow2")

@@ -175,7 +175,7 @@ def test_a_full_scratch_disk_ends_the_backup_and_not_the_guest(lab, cluster):
         lab.exec(host, "mount", "-t", "tmpfs", "-o", "size=300m", "tmpfs", "/var/lib/libvirt/qemu")
     backups, hold, command = begin_held(lab, cluster)
     host = hold.host()
-    lab.exec(host, "fallocate", "-l", "100M", "/var/lib/libvirt/qemu/filler")
+    lab.exec(host, "fallocate", "-l", "285M", "/var/lib/libvirt/qemu/filler")
     said, _ = command.communicate(timeout=PATIENCE)
     assert command.returncode != 0 and "free some space" in said
     assert not backups.has_open_job(VM)

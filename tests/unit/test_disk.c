@@ -120,7 +120,12 @@ Test(qemu_img, data_survives_every_command)
 	succeeds(qemu_img_create_overlay(top, base, "qcow2", true));
 	succeeds(START("qemu-io", "-c", "write -P 7 0 1M", top));
 	succeeds(qemu_img_commit(top));
-	succeeds(qemu_img_convert(base, "qcow2", copy));
+	succeeds(qemu_img_create(copy, 4 * HV_MIB));
+	succeeds(qemu_img_convert(&(struct conversion){.from = base,
+						       .from_format = "qcow2",
+						       .to = copy,
+						       .to_format = "qcow2",
+						       .cache = "writeback"}));
 	succeeds(qemu_img_resize(copy, "qcow2", 8 * HV_MIB));
 	fails(qemu_img_resize(copy, "qcow2", HV_MIB), "shrink");
 	succeeds(qemu_img_create_overlay(top, base, "qcow2", true));

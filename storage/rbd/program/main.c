@@ -20,7 +20,8 @@ static const struct {
     {"show", pool_show},   /* writes an object, and prints as `storage-probe --show` does */
     {"probe", pool_show},  /* the same, with errors where the other verbs have them */
     {"check", pool_check}, /* the same, and has the user all rights? */
-    {"check-room", pool_check_room}, /* HV_NO_CAPACITY if the pool is full */
+    {"check-room", pool_check_room}, /* HV_NO_CAPACITY if the pool is down to its reserve */
+    {"space", pool_print_space},
     {"check-same", pool_check_same},
     {"get-object", object_get},	  /* prints its version */
     {"date-object", object_date}, /* prints when it was written; 0: it is missing */
@@ -40,9 +41,9 @@ static const struct {
     {"size", image_size},
     {"measure", image_measure}, /* a line "SIZE USED" for each of `names` */
     {"create", image_create},
-    {"import", image_import}, /* makes the image anew, from `file` */
-    {"export", image_export},
-    {"clone", clone_create}, /* makes the image anew, on the snapshot `original` */
+    {"import", image_import}, /* only for helpers of 0.17.0 that outlive an upgrade */
+    {"export", image_export}, /* likewise */
+    {"clone", clone_create},  /* makes the image anew, on the snapshot `original` */
     {"check-clonable", clone_check_possible},
     {"check-no-clones", clone_check_none},
     {"grow", image_grow},

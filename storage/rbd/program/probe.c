@@ -4,6 +4,7 @@
 
 #include "storage/rbd/program/ceph_status.h"
 #include "proto/storage_kind.h"
+#include "storage/room.h"
 
 #include <unistd.h>
 
@@ -15,7 +16,7 @@ static uint64_t figure(const json_t *pool, const char *key)
 }
 
 /* In guests' bytes, without the replicas. A Ceph without a manager has no figures. */
-void pool_print_space(const struct ceph *c)
+static struct space space_of(const struct ceph *c, bool *ret_by_quota)
 {
 	json_auto_t *df = NULL;
 	uint64_t used = 0, size = 0;
@@ -34,11 +35,28 @@ void pool_print_space(const struct ceph *c)
 			continue;
 		used = figure(pool, "stored");
 		size = used + figure(pool, "max_avail");
-		if (quota && quota < size)
+		*ret_by_quota = quota && quota < size;
+		if (*ret_by_quota)
 			size = quota > used ? quota : used;
 	}
-	printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", size, size - used,
-	       size ? used * 100 / size : 0);
+	return (struct space){.bytes = size, .free_bytes = size - used};
+}
+
+int pool_room_error(const struct ceph *c)
+{
+	bool by_quota = false;
+
+	if (room_fits(space_of(c, &by_quota), 0, ROOM_ORDINARY))
+		return 0;
+	return by_quota ? -EDQUOT : -ENOSPC;
+}
+
+void pool_print_space(const struct ceph *c)
+{
+	const struct space s = space_of(c, &(bool){false});
+
+	printf("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", s.bytes, s.free_bytes,
+	       s.bytes ? (s.bytes - s.free_bytes) * 100 / s.bytes : 0);
 }
 
 /* Hosts with the same marker reach the same Ceph, whatever the monitors' names mean to each. */
@@ -120,9 +138,14 @@ static void must_have_room(const struct ceph *c, int result, const char *doing)
 void pool_check_room(const struct ceph *c)
 {
 	_cleanup_free_ char *object = probe_object();
+	const char *remedy;
 
 	must_have_room(c, try_write(c, object), "write to");
 	probe_data_pool(c, object, must_have_room);
+	remedy = ceph_way_to_room(pool_room_error(c));
+	if (remedy)
+		fail(HV_NO_CAPACITY, "pool %s has filled up: %s; the rest is left to running VMs",
+		     c->request->pool, remedy);
 }
 
 /* librbd removes an image by way of this object, which a full pool no longer lets it make. */

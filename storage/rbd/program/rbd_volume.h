@@ -44,6 +44,8 @@ int ceph_ask_monitor(const struct ceph *c, const char *command, json_t **ret_ans
 /* ---- probe.c */
 /* A line "SIZE FREE PERCENT". */
 void pool_print_space(const struct ceph *c);
+/* 0, or the error of a full pool if only its reserve is left (storage/room.h). */
+int pool_room_error(const struct ceph *c);
 void pool_show(const struct ceph *c);
 void pool_check(const struct ceph *c);
 void pool_check_room(const struct ceph *c);

@@ -126,7 +126,7 @@ static ssize_t collect(FILE *in, char *buffer, bool *ret_last)
 	return (ssize_t)filled;
 }
 
-static int fill(rbd_image_t image, FILE *in)
+static int fill(const struct ceph *c, rbd_image_t image, FILE *in)
 {
 	_cleanup_free_ char *buffer = hv_xcalloc(2, CHUNK_BYTES);
 	uint64_t at = 0, size = 0;
@@ -138,6 +138,8 @@ static int fill(rbd_image_t image, FILE *in)
 		if (len < 0)
 			return (int)len;
 		if (at + (uint64_t)len > size)
+			result = pool_room_error(c);
+		if (result >= 0 && at + (uint64_t)len > size)
 			result = rbd_resize(image, size += GROWTH_BYTES);
 		if (result >= 0 && !is_zero(buffer, (size_t)len))
 			result = (int)rbd_write(image, at, (size_t)len, buffer);
@@ -166,7 +168,7 @@ void stream_upload(const struct ceph *c)
 	ceph_must(c, rbd_create2(c->pool, partial, 0, RBD_FEATURE_LAYERING, &order), "create");
 	result = rbd_open(c->pool, partial, &image, NULL);
 	if (result >= 0) {
-		result = fill(image, in);
+		result = fill(c, image, in);
 		if (result >= 0)
 			result = rbd_rename(c->pool, partial, c->request->name);
 		rbd_close(image);

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "storage/copy.h"
+
+#include "base/file.h"
+#include "base/size.h"
+#include "base/text.h"
+#include "storage/folder/files.h"
+#include "storage/progress.h"
+#include "storage/qemu_img.h"
+#include "storage/verbs.h"
+
+#include <sys/param.h>
+
+#define SECTOR 512
+#define SMALL_BYTES HV_MIB	   /* a seed or an NVRAM, which a failover may need */
+#define LAG_S 10		   /* of a remote storage's figures */
+#define CREDIT_BYTES (16 * HV_MIB) /* others write, too */
+
+static struct {
+	const char *folder, *remedy;
+} advice;
+
+void room_advise(const char *folder, const char *remedy)
+{
+	advice.folder = folder;
+	advice.remedy = remedy;
+}
+
+void room_need(const char *name, struct space space, uint64_t bytes)
+{
+	_cleanup_free_ char *folder = path_parent(name);
+	_cleanup_free_ char *above = storage_is_vm_folder(folder) ? path_parent(folder) : NULL;
+	_cleanup_free_ char *lack = room_lack(above ? above : folder, space, bytes, ROOM_ORDINARY);
+
+	if (lack)
+		fail(HV_NO_CAPACITY, "%s, or %s", lack,
+		     advice.folder && storage_lies_in(name, advice.folder)
+			 ? advice.remedy
+			 : "choose another place");
+}
+
+void room_keep(struct open_volume *o)
+{
+	verbs_of(o->volume.name)->keep_room(o);
+}
+
+void room_take(const char *path, uint64_t bytes, uint64_t *credit)
+{
+	_cleanup_free_ char *folder = NULL;
+	struct space space;
+	uint64_t left;
+
+	if (bytes < *credit) {
+		*credit -= bytes;
+		return;
+	}
+	folder = path_parent(path); /* the file may get its name later */
+	path_space(folder, &space);
+	room_need(path, space, bytes);
+	left = room_left(space) - bytes;
+	*credit = MIN(left, CREDIT_BYTES);
+}
+
+void volume_fetch(const char *name, const char *path)
+{
+	int fd = file_create(path);
+
+	verbs_of(name)->read(name, fd, path);
+	file_finish(fd, path);
+}
+
+/*
+ * A source that may be mostly zeros is not refused, because only the copy finds that out. Returns the
+ * limits that keep such a copy from overrunning the reserve between two looks.
+ */
+static struct conversion ask_for_room(struct volume from, uint64_t bytes, struct volume to,
+				      struct space space)
+{
+	struct volume_data data = {.bytes = bytes};
+
+	if (!room_fits(space, bytes, ROOM_ORDINARY))
+		data = volume_data(from);
+	if (bytes < SMALL_BYTES || room_fits(space, data.bytes, ROOM_ORDINARY))
+		return (struct conversion){0};
+	if (!data.is_bound || room_left(space) < HV_MIB)
+		room_need(to.name, space, data.bytes);
+	if (!volume_has(to.name, NEEDS_OPEN))
+		return (struct conversion){.file_max = room_left(space)};
+	return (struct conversion){.bytes_per_s =
+				       HV_MIB + room_reserve(space, 0, ROOM_ORDINARY) / LAG_S};
+}
+
+/* A compressed block that is damaged shows only in the copy, as EINVAL or EIO. */
+static _noreturn_ void fail_to_copy(const struct open_volume *to, const char *foreign,
+				    const char *error)
+{
+	if (to->fault)
+		fail(HV_IO, "%s", to->fault);
+	if (foreign && strstr(error, "error while reading"))
+		fail(HV_IO, "%s is damaged, or its storage has failed (%s): copy it again", foreign,
+		     error);
+	fail(HV_IO, "cannot make %s: %s", to->volume.name, error);
+}
+
+static void verify(const struct open_volume *from, struct volume to)
+{
+	_cleanup_(volume_close) struct open_volume copy = volume_open(to, false);
+	_cleanup_program_ struct program *p =
+	    qemu_img_compare(from->address, from->volume.format, copy.address, to.format);
+
+	progress_next_half();
+	await_program(p);
+	if (program_status(p) == QEMU_IMG_DIFFERENT)
+		fail(HV_IO, "%s differs from its original %s: check both storages", to.name,
+		     from->volume.name);
+	if (program_error(p))
+		fail(HV_IO, "cannot read %s back: %s", to.name, program_error(p));
+}
+
+void volume_copy(struct volume from, struct volume to, struct copy_options o)
+{
+	const uint64_t bytes = volume_bytes(from);
+	const struct space space = volume_space(to.name);
+	struct conversion c = ask_for_room(from, bytes, to, space);
+	_cleanup_(volume_close) struct open_volume source = volume_open(from, false);
+	_cleanup_program_ struct program *p = NULL;
+	struct open_volume target;
+
+	if (o.verify)
+		progress_halve();
+	volume_create(to, (MAX(bytes, o.bytes) + SECTOR - 1) / SECTOR * SECTOR);
+	target = volume_open(to, true);
+	c.from = source.address;
+	c.from_format = from.format;
+	c.to = target.address;
+	c.to_format = to.format;
+	c.cache = target.cache;
+	c.parallel = source.is_remote || target.is_remote;
+	if (o.bytes_per_s && (!c.bytes_per_s || o.bytes_per_s < c.bytes_per_s))
+		c.bytes_per_s = o.bytes_per_s;
+	p = qemu_img_convert(&c);
+	while (!program_wait(p, ROOM_LOOK_MS)) {
+		progress_pass_on(p);
+		room_keep(&target);
+	}
+	if (program_error(p) && c.file_max && strstr(program_error(p), strerror(EFBIG)))
+		room_need(to.name, space, bytes);
+	if (program_error(p))
+		fail_to_copy(&target, o.foreign, program_error(p));
+	volume_close(&target);
+	if (o.verify)
+		verify(&source, to);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * copy.h - the one copy of a disk at rest, and its parts for writers that produce the bytes themselves.
+ *
+ * For helper programs: an error ends the program, a lack of room (storage/room.h) with HV_NO_CAPACITY.
+ * The task's undo step removes what was begun.
+ */
+#ifndef HV_STORAGE_COPY_H
+#define HV_STORAGE_COPY_H
+
+#include "storage/volume.h"
+
+struct copy_options {
+	uint64_t bytes;	      /* of the copy, if that is larger */
+	uint64_t bytes_per_s; /* 0: no limit */
+	bool verify;	      /* the source will be deleted: read the copy back, and compare */
+	const char *foreign;  /* the user's name of a source from elsewhere, which may be damaged */
+};
+/*
+ * Makes `to` anew from `from` and its bases. Asks for room before and meanwhile, reports progress, and
+ * returns when the data is durable.
+ */
+void volume_copy(struct volume from, struct volume to, struct copy_options o);
+/* The same byte for byte, into a new file. */
+void volume_fetch(const char *name, const char *path);
+
+/* Before a write to the volume or file `name`, whose storage has `space`. */
+void room_need(const char *name, struct space space, uint64_t bytes);
+/* While another process writes to the volume: call it every ROOM_LOOK_MS. */
+void room_keep(struct open_volume *o);
+#define ROOM_LOOK_MS 100
+/* Before each write of this process to a file; cheap. *credit begins as 0. */
+void room_take(const char *path, uint64_t bytes, uint64_t *credit);
+/* A lack of room below `folder` has this other remedy. Both are borrowed for good. */
+void room_advise(const char *folder, const char *remedy);
+
+#endif

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "storage/room.h"
+
+#include "base/size.h"
+
+#include <sys/param.h>
+#include <sys/statvfs.h>
+
+/*
+ * A folder is looked at twice a second or more, so 1 GiB outlasts a writer of 1 GB/s. Ceph's figures lag
+ * by about 10 s, which takes 16 GiB. A small storage gives only a part of itself.
+ */
+#define SMALL_PART 16
+#define SMALL_MAX HV_GIB
+#define LARGE_PART 50
+#define LARGE_MAX (16 * HV_GIB)
+#define LAST_BYTES (256 * HV_MIB)
+#define URGENT_PART 8 /* of the write, for what guests write meanwhile */
+
+uint64_t room_reserve(struct space s, uint64_t bytes, enum room_use use)
+{
+	uint64_t small = MIN(s.bytes / SMALL_PART, SMALL_MAX);
+	uint64_t large = MIN(s.bytes / LARGE_PART, LARGE_MAX);
+	uint64_t last = MIN(small, LAST_BYTES);
+
+	if (use == ROOM_URGENT)
+		return MIN(bytes / URGENT_PART, last);
+	return use == ROOM_SCRATCH ? last : MAX(small, large);
+}
+
+uint64_t room_left(struct space s)
+{
+	uint64_t reserve = room_reserve(s, 0, ROOM_ORDINARY);
+
+	return s.bytes ? s.free_bytes - MIN(s.free_bytes, reserve) : UINT64_MAX;
+}
+
+bool room_fits(struct space s, uint64_t bytes, enum room_use use)
+{
+	return !s.bytes ||
+	       (bytes <= s.free_bytes && s.free_bytes - bytes >= room_reserve(s, bytes, use));
+}
+
+char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use use)
+{
+	if (room_fits(s, bytes, use))
+		return NULL;
+	return hv_xasprintf("there is no room for %s in %s, which has %s free, and whose last %s "
+			    "are left to running VMs: free some space there",
+			    bytes ? HV_SIZE_TEXT(bytes) : "more", place, HV_SIZE_TEXT(s.free_bytes),
+			    HV_SIZE_TEXT(room_reserve(s, bytes, use)));
+}
+
+bool path_space(const char *path, struct space *ret)
+{
+	struct statvfs fs;
+
+	*ret = (struct space){0};
+	if (statvfs(path, &fs) != 0)
+		return false;
+	ret->bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
+	ret->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+	ret->read_only = fs.f_flag & ST_RDONLY;
+	return true;
+}
+
+char *path_lacks_room(const char *path, uint64_t bytes, enum room_use use)
+{
+	struct space s;
+
+	return path_space(path, &s) ? room_lack(path, s, bytes, use) : NULL;
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* verbs.h - what a kind of storage implements for volume.h, copy.h and small_file.h. Only for storage/. */
+#ifndef HV_STORAGE_VERBS_H
+#define HV_STORAGE_VERBS_H
+
+#include "storage/volume.h"
+
+struct storage_verbs {
+	const char *prefix; /* of its places, which the name of a volume may lack */
+	const char *disk_format;
+	struct space (*space)(const char *place);
+	struct space (*space_at)(const char *name);
+
+	uint64_t (*bytes)(struct volume v);
+	struct volume_data (*data)(struct volume v);
+	void (*check_exists)(const char *name);
+	ProtobufCBinaryData (*load)(const char *name);
+	/* Copies the bytes into the empty file `fd`, which is named `path`. */
+	void (*read)(const char *name, int fd, const char *path);
+	void (*open)(struct open_volume *o, bool writes);
+	/* Fails when the storage is down to its reserve. Called many times a second. */
+	void (*keep_room)(struct open_volume *o);
+	void (*close)(struct open_volume *o);
+
+	void (*create)(struct volume v, uint64_t bytes);
+	void (*clone)(struct volume base, const char *name, uint64_t bytes, bool subclusters);
+	void (*remove)(const char *name);
+	void (*discard)(const char *name);
+
+	/* With CAN_SMALL_FILES: */
+	ProtobufCBinaryData (*get)(const char *name, uint64_t *ret_version);
+	bool (*has)(const char *name);
+	bool (*put)(const char *name, ProtobufCBinaryData data, uint64_t version);
+	void (*drop)(const char *name);
+	bool (*keeps_small_files)(const char *name); /* NULL: always */
+
+	/* With NEEDS_OPEN: */
+	char *(*list_images)(const char *place, stored_image_found *found, void *user,
+			     struct space *ret);
+
+	/* NULL: there is nothing to do. */
+	void (*check_learned)(const char *name);
+	void (*check_idle)(const char *name);
+	void (*check_removable)(const char *name);
+	void (*remove_memory)(const char *name, const char *uuid);
+	void (*base)(const char *name, enum base_step step);
+};
+
+extern const struct storage_verbs folder_verbs, rbd_verbs;
+
+/* For a place or a small file, and for a volume. */
+const struct storage_verbs *verbs_at(const char *place);
+const struct storage_verbs *verbs_of(const char *name);
+
+#endif

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "storage/volume.h"
+
+#include "base/text.h"
+#include "storage/verbs.h"
+
+/* A row of STORAGE_KINDS without a line here does not compile. Volumes with a path share their verbs. */
+#define VERBS_FOLDER folder_verbs
+#define VERBS_DEVICE folder_verbs
+#define VERBS_POOL folder_verbs
+#define VERBS_NFS folder_verbs
+#define VERBS_RBD rbd_verbs
+#define VERBS_LOCAL folder_verbs
+
+static const struct storage_verbs *const verbs[] = {
+#define X(NAME, ...) &VERBS_##NAME,
+    STORAGE_KINDS(X)
+#undef X
+};
+
+/* Definitions and plans name an image of Ceph without a prefix. */
+static enum storage_kind kind_of(const char *name)
+{
+	enum storage_kind kind = storage_kind_at(name);
+	bool is_file = !*name || *name == '/' || text_starts(name, "json:");
+
+	return kind == STORAGE_KIND_FOLDER && !is_file ? STORAGE_KIND_RBD : kind;
+}
+
+const struct storage_verbs *verbs_at(const char *place)
+{
+	return verbs[storage_kind_at(place)];
+}
+
+const struct storage_verbs *verbs_of(const char *name)
+{
+	return verbs[kind_of(name)];
+}
+
+struct volume volume_for_disk(const char *name)
+{
+	return (struct volume){name, verbs_of(name)->disk_format};
+}
+
+static const char *without_prefix(const char *name)
+{
+	const char *rest = text_after(name, verbs_of(name)->prefix);
+
+	return rest ? rest : name;
+}
+
+bool volume_is_same(const char *a, const char *b)
+{
+	return verbs_of(a) == verbs_of(b) && strcmp(without_prefix(a), without_prefix(b)) == 0;
+}
+
+bool volume_has(const char *name, unsigned abilities)
+{
+	return storage_kind_has(kind_of(name), abilities);
+}
+
+uint64_t volume_bytes(struct volume v)
+{
+	return verbs_of(v.name)->bytes(v);
+}
+
+struct volume_data volume_data(struct volume v)
+{
+	return verbs_of(v.name)->data(v);
+}
+
+void volume_check_learned(const char *name)
+{
+	if (verbs_of(name)->check_learned)
+		verbs_of(name)->check_learned(name);
+}
+
+void volume_check_idle(const char *name)
+{
+	if (verbs_of(name)->check_idle)
+		verbs_of(name)->check_idle(name);
+}
+
+void volume_check_removable(const char *name)
+{
+	if (verbs_of(name)->check_removable)
+		verbs_of(name)->check_removable(name);
+}
+
+void volume_check_exists(const char *name)
+{
+	verbs_of(name)->check_exists(name);
+}
+
+ProtobufCBinaryData volume_load(const char *name)
+{
+	return verbs_of(name)->load(name);
+}
+
+struct space storage_space(const char *place)
+{
+	return verbs_at(place)->space(place);
+}
+
+struct space volume_space(const char *name)
+{
+	return verbs_of(name)->space_at(name);
+}
+
+char *storage_list_images(const char *place, stored_image_found *found, void *user,
+			  struct space *ret)
+{
+	return verbs_at(place)->list_images(place, found, user, ret);
+}
+
+struct open_volume volume_open(struct volume v, bool writes)
+{
+	struct open_volume o = {.volume = v, .fd = -1};
+
+	verbs_of(v.name)->open(&o, writes);
+	return o;
+}
+
+void volume_close(struct open_volume *o)
+{
+	verbs_of(o->volume.name)->close(o);
+	free(steal_ptr(o->address));
+}
+
+void volume_create(struct volume v, uint64_t bytes)
+{
+	verbs_of(v.name)->create(v, bytes);
+}
+
+void volume_clone(struct volume base, const char *name, uint64_t bytes, bool subclusters)
+{
+	hv_assert(verbs_of(base.name) == verbs_of(name));
+	verbs_of(name)->clone(base, name, bytes, subclusters);
+}
+
+void volume_remove(const char *name)
+{
+	verbs_of(name)->remove(name);
+}
+
+void volume_discard(const char *name)
+{
+	verbs_of(name)->discard(name);
+}
+
+void volume_base(const char *name, enum base_step step)
+{
+	if (verbs_of(name)->base)
+		verbs_of(name)->base(name, step);
+}
+
+void volume_remove_memory(const char *name, const char *uuid)
+{
+	if (verbs_of(name)->remove_memory)
+		verbs_of(name)->remove_memory(name, uuid);
+}
