@@ -9,8 +9,6 @@
 #define RBD_KEY_MAX 128
 /* A copy's keeper has images whose names are a disk's, this, and "round" or "layer". */
 #define RBD_OVERLAY ".hvcluster-"
-#define RBD_CHANGE_BYTES 65536 /* for each bit of `rbd-volume changes` */
-#define RBD_CHANGE_LEN(bytes) ((size_t)((bytes) / RBD_CHANGE_BYTES / 8 + 1))
 /* With the pool's name, the usage of libvirt's secret in the disks that the cluster defines. */
 #define RBD_SECRET_USAGE "hvcluster-"
 /* The names of the cluster's own snapshots in Ceph begin so. */

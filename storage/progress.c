@@ -73,6 +73,23 @@ void progress_pass_on(struct program *p)
 	progress(program_permille(p), 1000);
 }
 
+static struct {
+	void (*call)(void *user);
+	void *user;
+} on_beat;
+
+void progress_on_beat(void (*beat)(void *user), void *user)
+{
+	on_beat.call = beat;
+	on_beat.user = user;
+}
+
+void progress_beat(void)
+{
+	if (on_beat.call)
+		on_beat.call(on_beat.user);
+}
+
 void await_program(struct program *p)
 {
 	while (!program_wait(p, 200))

@@ -19,6 +19,10 @@ void progress_pass_on(struct program *p);
 void progress_mute(void);
 /* Tells of progress that has no percentage. */
 void progress_advance(void);
+/* `beat` is called every few seconds while this program waits for a storage that has its own time limit. */
+void progress_on_beat(void (*beat)(void *user), void *user);
+void progress_beat(void);
+#define PROGRESS_BEAT_MS 3000
 /* Waits for qemu-img, and passes its progress on. */
 void await_program(struct program *p);
 /* Waits for qemu-img, which must succeed in writing `path`. Frees `p`. */

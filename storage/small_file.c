@@ -31,9 +31,9 @@ bool small_file_is_possible(const char *name)
 
 char *small_file_of(const char *volume, const char *name)
 {
-	const char *prefix = verbs_of(volume)->prefix;
+	_cleanup_free_ char *full = volume_full_name(volume);
 
-	return hv_xasprintf("%s%s/%s", text_starts(volume, prefix) ? "" : prefix, volume, name);
+	return path_join(full, name);
 }
 
 bool small_file_is_of(const char *small_file, const char *volume)

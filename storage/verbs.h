@@ -3,7 +3,22 @@
 #ifndef HV_STORAGE_VERBS_H
 #define HV_STORAGE_VERBS_H
 
+#include "storage/tracking.h"
 #include "storage/volume.h"
+
+struct tracking_verbs {
+	enum hv_rc (*identify)(const char *name, struct volume_facts *ret);
+	bool (*snapshot)(const char *name, const char *snapshot);
+	uint8_t *(*changes)(const char *name, uint64_t bytes, const char *since, const char *until);
+	void (*tidy)(const char *name, const char *prefix, char **kept, size_t n_kept);
+	uint64_t (*used_bytes)(const char *name);
+	struct program *(*serve)(const char *name, const char *export, const char *socket,
+				 const char *ready_file);
+	void (*overlay_create)(const char *name, const char *empty, uint64_t bytes);
+	bool (*overlay_bytes)(const char *name, uint64_t *ret);
+	char *(*survey)(const char *place, char **names, size_t count);
+	const char *(*error)(const char *name);
+};
 
 struct storage_verbs {
 	const char *prefix; /* of its places, which the name of a volume may lack */
@@ -17,6 +32,7 @@ struct storage_verbs {
 	ProtobufCBinaryData (*load)(const char *name);
 	/* Copies the bytes into the empty file `fd`, which is named `path`. */
 	void (*read)(const char *name, int fd, const char *path);
+	struct json_t *(*node)(struct volume v);
 	void (*open)(struct open_volume *o, bool writes);
 	/* Fails when the storage is down to its reserve. Called many times a second. */
 	void (*keep_room)(struct open_volume *o);
@@ -34,6 +50,8 @@ struct storage_verbs {
 	void (*drop)(const char *name);
 	bool (*keeps_small_files)(const char *name); /* NULL: always */
 
+	const struct tracking_verbs *tracking; /* with CAN_TRACK */
+
 	/* With NEEDS_OPEN: */
 	char *(*list_images)(const char *place, stored_image_found *found, void *user,
 			     struct space *ret);
@@ -47,6 +65,7 @@ struct storage_verbs {
 };
 
 extern const struct storage_verbs folder_verbs, rbd_verbs;
+extern const struct tracking_verbs rbd_tracking;
 
 /* For a place or a small file, and for a volume. */
 const struct storage_verbs *verbs_at(const char *place);

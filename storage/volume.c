@@ -49,6 +49,11 @@ static const char *without_prefix(const char *name)
 	return rest ? rest : name;
 }
 
+char *volume_full_name(const char *name)
+{
+	return hv_xasprintf("%s%s", verbs_of(name)->prefix, without_prefix(name));
+}
+
 bool volume_is_same(const char *a, const char *b)
 {
 	return verbs_of(a) == verbs_of(b) && strcmp(without_prefix(a), without_prefix(b)) == 0;
@@ -125,6 +130,11 @@ void volume_close(struct open_volume *o)
 {
 	verbs_of(o->volume.name)->close(o);
 	free(steal_ptr(o->address));
+}
+
+struct json_t *volume_node(struct volume v)
+{
+	return verbs_of(v.name)->node(v);
 }
 
 void volume_create(struct volume v, uint64_t bytes)

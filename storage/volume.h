@@ -8,7 +8,7 @@
  * A name is opaque above this header. Each stored spelling is one: a path, "POOL/IMAGE", or
  * "rbd:POOL/IMAGE[@SNAPSHOT]". The source of a copy may also be a file in QEMU's "json:" notation.
  *
- * QEMU's tools reach the data only between volume_open() and volume_close(), a new volume reads as zeros,
+ * QEMU's tools reach the data only through volume_open() and volume_node(), a new volume reads as zeros,
  * and no verb renames one. So a kind may activate its volumes, as shared LVM must. Only the verbs under
  * "changes" alter a storage's metadata.
  */
@@ -27,6 +27,8 @@ struct volume {
 
 /* With the format that its kind gives new disks. */
 struct volume volume_for_disk(const char *name);
+/* The spelling that storage_at_has() understands. Malloc'ed. */
+char *volume_full_name(const char *name);
 /* Are these two spellings of one name? */
 bool volume_is_same(const char *a, const char *b);
 /* Has its kind all these abilities? Not for CAN_SHARE and NEEDS_MOUNT. */
@@ -77,6 +79,9 @@ struct open_volume {
 struct open_volume volume_open(struct volume v, bool writes);
 /* After a write: returns when that is durable. */
 void volume_close(struct open_volume *o);
+
+/* The volume as a block node, for a chain of several. The caller frees. NULL: the name is not UTF-8. */
+struct json_t *volume_node(struct volume v);
 
 /* ---- changes */
 

@@ -57,7 +57,8 @@ static bool create_overlays(struct step *s, const Hv__SnapshotTask *d)
 		Hv__SnapshotDisk disk = *d->disks[i];
 
 		disk.subclusters = subclusters;
-		if (!rbd_in_pool(disk.image) && !vm_files(s, "overlay", &disk.base, NULL))
+		if (!storage_at_has(disk.image, CAN_SNAPSHOT) &&
+		    !vm_files(s, "overlay", &disk.base, NULL))
 			return false;
 	}
 	return true;
@@ -341,7 +342,7 @@ enum job_step snapshot_remove_step(struct step *s)
 		const char *suffix = strrchr(d->files[i], '.');
 		bool is_definition = suffix && strcmp(suffix, ".xml") == 0;
 
-		if (rbd_in_pool(d->files[i]))
+		if (storage_at_has(d->files[i], NEEDS_OPEN))
 			continue;
 		if ((is_definition && !delete_file(s->job, firmware)) ||
 		    !delete_file(s->job, d->files[i]))

@@ -77,9 +77,10 @@ static bool may_be_bases(struct step *s, const Hv__SnapshotTask *d)
 	    strcmp(security.model, "apparmor") != 0)
 		return true;
 	for (size_t i = 0; i < d->n_disks; i++) {
-		_cleanup_free_ char *real = d->disks[i]->left_out || rbd_in_pool(d->disks[i]->image)
-						? NULL
-						: file_real_path(d->disks[i]->image);
+		_cleanup_free_ char *real =
+		    d->disks[i]->left_out || storage_at_has(d->disks[i]->image, CAN_SNAPSHOT)
+			? NULL
+			: file_real_path(d->disks[i]->image);
 
 		if (!real || !apparmor_hides_from_helper("", real))
 			continue;

@@ -42,7 +42,7 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 {
 	if (!snapshot_unpause(s))
 		return step_libvirt_failed(s, "resuming the VM");
-	if (rbd_in_pool(d->memory_file))
+	if (storage_at_has(d->memory_file, NEEDS_OPEN))
 		return snapshot_rbd_store_memory(s);
 	/* libvirt marks the file as complete without a sync. */
 	if (d->memory && !file_call(FILE_SYNC, d->memory_file, NULL))
@@ -60,7 +60,7 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 /* Without the flag LIVE the guest is paused while its memory is written, which bounds the file. */
 static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *xml)
 {
-	bool staged = rbd_in_pool(d->memory_file);
+	bool staged = storage_at_has(d->memory_file, NEEDS_OPEN);
 	_cleanup_free_ char *memory =
 	    staged ? rbd_memory_staging(d->memory_file) : hv_xstrdup(d->memory_file);
 	_cleanup_free_ char *request = snapshot_xml_request(xml, d, memory);
@@ -94,7 +94,7 @@ static bool ceph_is_ready(struct step *s, const Hv__SnapshotTask *d)
 {
 	snapshot_unpause(s);
 	return snapshot_rbd_probe(s, d) &&
-	       (!rbd_in_pool(d->memory_file) ||
+	       (!storage_at_has(d->memory_file, NEEDS_OPEN) ||
 		rbd_memory_fits(s->job, s->domain, d->memory_file)) &&
 	       activate_disks(s->job, s->domain, s->task->want_paused);
 }
@@ -166,7 +166,7 @@ enum job_step snapshot_take_step(struct step *s)
 	Hv__SnapshotTask *d = snapshot_data(s);
 	enum job_step step = s->state ? snapshot_rbd_store_memory(s) : look_and_take(s, d);
 
-	if (step == JOB_DONE && rbd_in_pool(d->memory_file))
+	if (step == JOB_DONE && storage_at_has(d->memory_file, NEEDS_OPEN))
 		rbd_memory_unstage(d->memory_file);
 	return step;
 }

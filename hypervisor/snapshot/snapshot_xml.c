@@ -212,7 +212,7 @@ char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__Snap
 	_cleanup_doc_ xmlDocPtr doc = parse(xml);
 
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (!rbd_in_pool(d->disks[i]->image) &&
+		if (!storage_at_has(d->disks[i]->image, CAN_SNAPSHOT) &&
 		    !set_source(find_disk(doc, "target", "dev", d->disks[i]->target),
 				d->disks[i]->overlay, "qcow2"))
 			return NULL;

@@ -150,6 +150,11 @@ static void keep_quiet(void *user, virErrorPtr error)
 {
 }
 
+static void note_beat(void *unused)
+{
+	activity.beats++;
+}
+
 static int end_jobs(void)
 {
 	virConnectPtr v;
@@ -180,6 +185,7 @@ int main(int argc, char **argv)
 		     "vm-backup is a helper of hypervisord: see 'hvcluster help backups'");
 	run = read_run();
 	volumes_learn(run->images, run->n_images);
+	progress_on_beat(note_beat, NULL);
 	mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
 	mallopt(M_TRIM_THRESHOLD, MAPPED_BYTES);
 	if (strcmp(verb, "serve") == 0)

@@ -245,11 +245,11 @@ static void list_left_firmware(const Hv__VmPlan *plan, const struct kept_list *n
 /* As in Replacement.old_files; NULL: it stays. Only a storage's pool is the cluster's to delete from. */
 static char *old_name(const struct kept *k, bool drops_images)
 {
-	_cleanup_free_ char *name =
-	    k->image ? hv_xasprintf(HV_RBD "%s", k->image) : hv_xstrdup(k->path);
-	bool goes = rbd_image_at(name) ? drops_images && (k->seed || k->use == KEPT_OWN) &&
-					     rbd_pools_keep_files(name)
-				       : kept_dies_with_vm(k);
+	_cleanup_free_ char *name = k->image ? volume_full_name(k->image) : hv_xstrdup(k->path);
+	bool goes =
+	    storage_at_has(name, NEEDS_OPEN)
+		? drops_images && (k->seed || k->use == KEPT_OWN) && rbd_pools_keep_files(name)
+		: kept_dies_with_vm(k);
 
 	return goes ? steal_ptr(name) : NULL;
 }

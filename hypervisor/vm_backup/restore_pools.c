@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "storage/rbd/pools.h"
+#include "storage/rbd/ways.h"
 
 static bool is_restored(const struct contents *c, const Hv__BackupQuery *q, const char *target)
 {

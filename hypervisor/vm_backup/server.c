@@ -2,8 +2,6 @@
 /* Runs a server, which dies with this program, on a socket in a folder that only root can enter. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "storage/rbd/rbd_program.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -73,12 +71,8 @@ static void serve(struct server *s, const char *run_dir, const char *id, const c
 static void serve_image(struct server *s, const char *run_dir, const char *id, xmlNodePtr disk)
 {
 	_cleanup_free_ char *pid_file = make_socket_folder(s, run_dir, id);
-	char *names[] = {(char *)device_key(disk), s->socket, pid_file};
-	Hv__RbdImage request = image_request(source_image(disk));
 
-	request.names = names;
-	request.n_names = ARRAY_SIZE(names);
-	s->program = rbd_program_start("serve", &request, RBD_CALL_S);
+	s->program = volume_serve(source_image(disk), device_key(disk), s->socket, pid_file);
 	connect_when_ready(s, device_key(disk), pid_file);
 }
 

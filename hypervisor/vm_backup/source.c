@@ -46,7 +46,7 @@ uint8_t *source_image_changes(xmlNodePtr disk, uint64_t bytes, const char *bitma
 			      const char *origin)
 {
 	const char *image = source_image(disk);
-	struct image_facts facts;
+	struct volume_facts facts;
 
 	if (!image || !*origin)
 		return NULL;

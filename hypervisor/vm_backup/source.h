@@ -46,7 +46,7 @@ uint8_t *source_image_changes(xmlNodePtr disk, uint64_t bytes, const char *bitma
 
 /* ---- source_live.c */
 struct live_image {
-	struct image_facts facts;
+	struct volume_facts facts;
 	uint64_t bytes;
 	char *trouble;	  /* why it is not tracked; "": it is; NULL: not known yet */
 	bool prepared;	  /* it has the next bitmap and snapshot */

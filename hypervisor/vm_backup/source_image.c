@@ -18,7 +18,7 @@ static const char *prepare(const struct live *l, const struct live_disk *d)
 	if (!bitmap_add_transient(l->domain, d->node, l->next))
 		return "QEMU makes no bitmap for it";
 	d->image->prepared = image_snapshot(disk_image(d->top), l->next);
-	return d->image->prepared ? NULL : image_error();
+	return d->image->prepared ? NULL : volume_error(disk_image(d->top));
 }
 
 static const char *begin_tracking(const struct live *l, const struct live_disk *d,
@@ -28,8 +28,8 @@ static const char *begin_tracking(const struct live *l, const struct live_disk *
 	const char *name = disk_image(d->top), *why;
 
 	im->bytes = d->bytes;
-	if (image_identify(name, &im->facts) != HV_OK)
-		return image_error();
+	if (volume_identify(name, &im->facts) != HV_OK)
+		return volume_error(name);
 	/* QEMU could hear of a snapshot late, and write into it. */
 	if (!im->facts.has_lock)
 		return "its image lacks the feature exclusive-lock ('rbd feature enable')";
@@ -60,8 +60,9 @@ void live_image_find(const struct live *l, struct live_disk *d, const char *orig
 	d->incremental = im->changes != NULL;
 	if (im->window)
 		d->changed_bytes = member_number(bitmap, "count");
-	for (size_t i = 0; !im->window && im->changes && i < RBD_CHANGE_LEN(d->bytes); i++)
-		d->changed_bytes += (uint64_t)__builtin_popcount(im->changes[i]) * RBD_CHANGE_BYTES;
+	for (size_t i = 0; !im->window && im->changes && i < VOLUME_CHANGE_LEN(d->bytes); i++)
+		d->changed_bytes +=
+		    (uint64_t)__builtin_popcount(im->changes[i]) * VOLUME_CHANGE_BYTES;
 }
 
 void live_images_prepare(struct live *l)
@@ -77,9 +78,9 @@ void live_images_prepare(struct live *l)
 static uint8_t *exported(const struct live *l, const struct nbd *export, const char *bitmap)
 {
 	_cleanup_free_ char *copy = hv_xasprintf("%s" BITMAP_COPY, bitmap);
-	uint8_t *bits = hv_xcalloc(RBD_CHANGE_LEN(export->bytes), 1);
+	uint8_t *bits = hv_xcalloc(VOLUME_CHANGE_LEN(export->bytes), 1);
 
-	nbd_find_changes(export, l->socket, copy, RBD_CHANGE_BYTES, bits);
+	nbd_find_changes(export, l->socket, copy, VOLUME_CHANGE_BYTES, bits);
 	return bits;
 }
 
@@ -96,11 +97,11 @@ static void take_bitmaps(const struct live *l, const struct live_disk *d)
 		free(im->changes);
 		im->changes = exported(l, &export, l->bitmap);
 	} else if (!im->changes) {
-		im->changes = hv_xcalloc(RBD_CHANGE_LEN(d->bytes), 1);
+		im->changes = hv_xcalloc(VOLUME_CHANGE_LEN(d->bytes), 1);
 	}
 	free(im->window);
 	im->window = exported(l, &export, l->next);
-	changes_mark(im->window, d->bytes, RBD_CHANGE_BYTES, im->changes);
+	changes_mark(im->window, d->bytes, VOLUME_CHANGE_BYTES, im->changes);
 	im->prepared = false;
 }
 

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds out which files of a VM's snapshots are there, what each lies on, and which the VM uses. */
 #include "storage/rbd/rbd_object.h"
-#include "storage/rbd/rbd_program.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/walk.h"
-#include "storage/rbd/ways.h"
+#include "storage/tracking.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -87,12 +86,13 @@ static void doubt_empty_folders(const Hv__SnapshotSurvey *s)
 	}
 }
 
-/* Surveys all files in the pool of `part`, with one call to Ceph. */
+/* Surveys all files in the storage of `part`, with one call. */
 static void look_in_pool(const Hv__SnapshotSurvey *s, const char *part)
 {
 	_cleanup_free_ char *place = hv_xstrndup(part, strcspn(part, "/"));
-	_cleanup_message_ Hv__RbdImage *pool = rbd_in_storage(place + strlen(HV_RBD));
-	_cleanup_program_ struct program *p = NULL;
+	_cleanup_free_ char *present = NULL;
+	char *names[SURVEY_FILES_MAX] = {0};
+	size_t count = 0;
 	Hv__SnapshotFile *asked[SURVEY_FILES_MAX] = {0};
 
 	for (size_t i = 0; i < s->n_files; i++) {
@@ -100,16 +100,12 @@ static void look_in_pool(const Hv__SnapshotSurvey *s, const char *part)
 
 		if (!storage_lies_in(path, place) || !path[strlen(place)])
 			continue;
-		asked[pool->n_names] = s->files[i];
-		MESSAGE_APPEND(pool, names, hv_xstrdup(path + strlen(place) + 1));
+		asked[count] = s->files[i];
+		names[count++] = s->files[i]->path;
 	}
-	p = rbd_program_start("survey", pool, 2 * RBD_PROBE_S);
-	await_program(p);
-	if (program_error(p) || strlen(program_output(p)) != pool->n_names)
-		fail(HV_IO, "%s",
-		     program_error(p) ? rbd_program_error(p) : "Ceph's answer is incomplete");
-	for (size_t i = 0; i < pool->n_names && asked[i]; i++)
-		asked[i]->state = program_output(p)[i] == '1' ? STATE(PRESENT) : STATE(GONE);
+	present = volume_survey(place, names, count);
+	for (size_t i = 0; i < count && asked[i]; i++)
+		asked[i]->state = present[i] == '1' ? STATE(PRESENT) : STATE(GONE);
 }
 
 /* ---- strangers */
@@ -214,7 +210,7 @@ void snapshot_survey(Hv__SnapshotSurvey *survey)
 		look_at(survey, survey->files[i]);
 	doubt_empty_folders(survey); /* leaves the parts in pools unknown */
 	for (size_t i = 0; i < survey->n_files; i++)
-		if (rbd_in_pool(survey->files[i]->path) &&
+		if (storage_at_has(survey->files[i]->path, CAN_SNAPSHOT) &&
 		    survey->files[i]->state == STATE(UNKNOWN))
 			look_in_pool(survey, survey->files[i]->path);
 	if (hv_uuid_valid(survey->uuid) && !survey->n_cleanup)

@@ -156,12 +156,11 @@ void levels_check_room(const struct keeper *k);
 /* ---- keep_pool.c: images of Ceph, whose paths are "rbd:POOL/IMAGE". The first three also take a file's. */
 bool disk_exists(const char *path);
 /* NULL: there is no such image. Of an overlay only `bytes` is known. */
-const struct image_facts *pooled_look(const char *path, enum level level);
+const struct volume_facts *pooled_look(const char *path, enum level level);
 /* After another program may have changed it. */
 void pooled_forget(const char *path);
 void pooled_make(const struct keeper *k, const char *path, enum level level, uint64_t bytes);
 void pooled_delete(const char *path);
-uint64_t pooled_used(const char *path);
 /* Unless it is `needed`, the pool is asked only now and then, and tells nothing in between. */
 struct space pooled_space(const char *path, bool needed);
 void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryData seed);

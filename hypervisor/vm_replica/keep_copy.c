@@ -334,8 +334,8 @@ static void begin_anew(struct keeper *k, const Hv__KeptRound *round)
 			continue;
 		}
 		d = add_kept(copy, device_key(disk), path);
-		if (rbd_image_at(path)) /* it was the source until now */
-			image_tidy(rbd_image_at(path), REPLICA_BITMAP_PREFIX, NULL, 0);
+		if (storage_at_has(path, CAN_TRACK)) /* it was the source until now */
+			image_tidy(path, REPLICA_BITMAP_PREFIX, NULL, 0);
 		level_delete(k, d, LEVEL_ROUND);
 		level_delete(k, d, LEVEL_LAYER);
 		if (damage_of_file(NULL, path, path, true))
@@ -442,7 +442,7 @@ static void load(struct keeper *k)
  */
 static void sync_files(const struct keeper *k)
 {
-	if (!rbd_image_at(k->home))
+	if (!storage_at_has(k->home, NEEDS_OPEN))
 		path_sync(k->home);
 	KEPT_EACH (d, k->copy)
 		for (enum level level = LEVEL_DISK; level <= LEVEL_ROUND; level++)

@@ -42,7 +42,7 @@ static char *file_stamp(const char *path, bool only_inode)
 /* Only the identity for a disk that blocks are written to directly. */
 static char *disk_stamp(const struct keeper *k, const Hv__KeptDisk *d)
 {
-	const struct image_facts *image = pooled_look(d->path, LEVEL_DISK);
+	const struct volume_facts *image = pooled_look(d->path, LEVEL_DISK);
 	bool direct = level_for_blocks(k, d) == LEVEL_DISK;
 
 	return image ? hv_xasprintf("%s %" PRIu64, image->identity, direct ? 0 : image->written_s)
@@ -278,7 +278,7 @@ static const char *find_in_disk(const struct keeper *k, const Hv__KeptDisk *d)
 {
 	if (!is_in_whole_round(k, d))
 		return NULL;
-	if (!rbd_image_at(d->path))
+	if (!storage_at_has(d->path, NEEDS_OPEN))
 		return found(k, d->path, image_damage(k->copy, d, d->path));
 	if (!disk_exists(d->path))
 		return found(k, d->path, missing);
@@ -316,7 +316,7 @@ static bool find_in_overlays(struct keeper *k, Hv__KeptDisk *d)
 
 static bool find_in_tables(struct keeper *k, Hv__KeptDisk *d, bool in_doubt)
 {
-	if (!is_in_whole_round(k, d) || rbd_image_at(d->path))
+	if (!is_in_whole_round(k, d) || storage_at_has(d->path, NEEDS_OPEN))
 		return false;
 	if (is_merging(k->copy) && find_in_overlays(k, d))
 		return true;
@@ -430,7 +430,7 @@ void damage_clear(struct keeper *k, Hv__KeptDisk *d)
 	bool own = d->made || k->duty->keep->of_host;
 	const char *what;
 
-	if (!d->suspect || rbd_image_at(d->path))
+	if (!d->suspect || storage_at_has(d->path, NEEDS_OPEN))
 		return;
 	what = table_damage(k, d->path);
 	if (what == unreadable)

@@ -265,8 +265,8 @@ static void take_source(xmlNodePtr device, xmlNodePtr own)
 
 static void put_at(xmlNodePtr disk, const char *path)
 {
-	if (rbd_image_at(path))
-		volumes_attach(disk, rbd_image_at(path));
+	if (storage_at_has(path, NEEDS_OPEN))
+		volumes_attach(disk, path);
 	else
 		tree_set(disk, "source", "file", path);
 }
@@ -309,7 +309,8 @@ static void add_own_disk(xmlDocPtr doc, xmlNodePtr own)
 static void place_files(const struct arrival *a, xmlDocPtr doc, xmlDocPtr own)
 {
 	_cleanup_message_ Hv__FirmwareFiles *files = firmware_files(a->own, strlen(a->own));
-	_cleanup_free_ char *nvram = plan_nvram_path(a->folder, rbd_image_at(a->folder));
+	_cleanup_free_ char *nvram =
+	    plan_nvram_path(a->folder, storage_at_has(a->folder, NEEDS_OPEN));
 	xmlNodePtr disk = tree_child(tree_section(doc, "devices"), "disk");
 
 	for (xmlNodePtr next; disk; disk = next) {
@@ -390,7 +391,7 @@ static char *plan_disk(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant,
 		fail(HV_BAD_INPUT, "the paths of the VM's files would be longer than %d bytes",
 		     HV_PATH_MAX);
 	/* An image has no marker, and the other site chooses its name. */
-	if (rbd_image_at(d->path) && disk_exists(d->path))
+	if (storage_at_has(d->path, NEEDS_OPEN) && disk_exists(d->path))
 		fail(HV_EXISTS, "%s exists already: remove the replica, and add it again", d->path);
 	return folder;
 }

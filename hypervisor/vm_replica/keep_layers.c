@@ -25,7 +25,7 @@ char *level_path(const struct keeper *k, const Hv__KeptDisk *d, enum level level
 
 	if (level == LEVEL_DISK)
 		return hv_xstrdup(d->path);
-	if (rbd_image_at(d->path))
+	if (storage_at_has(d->path, NEEDS_OPEN))
 		return hv_xasprintf("%s" RBD_OVERLAY "%s", d->path,
 				    level == LEVEL_LAYER ? "layer" : "round");
 	folder = storage_kind_at(d->path) == STORAGE_KIND_DEVICE ? hv_xstrdup(k->home)
@@ -45,7 +45,7 @@ void level_delete(const struct keeper *k, const Hv__KeptDisk *d, enum level leve
 {
 	_cleanup_free_ char *path = level_path(k, d, level), *folder = path_folder(path);
 
-	if (rbd_image_at(path))
+	if (storage_at_has(path, NEEDS_OPEN))
 		pooled_delete(path);
 	if (!file_exists(path))
 		return;
@@ -71,7 +71,7 @@ enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d)
 uint64_t level_bytes(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level);
-	const struct image_facts *image = pooled_look(path, level);
+	const struct volume_facts *image = pooled_look(path, level);
 	uint64_t bytes = 0;
 	int fd;
 
@@ -89,12 +89,8 @@ uint64_t level_bytes(const struct keeper *k, const Hv__KeptDisk *d, enum level l
 static json_t *chain_of(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
 {
 	_cleanup_free_ char *path = level_path(k, d, level);
-	struct stat st;
-	bool device = stat(path, &st) == 0 && S_ISBLK(st.st_mode);
-	json_t *chain = rbd_image_at(path)
-			    ? image_node(rbd_image_at(path), level == LEVEL_DISK ? "raw" : "qcow2")
-			    : json_pack("{ss s{ss ss}}", "driver", "qcow2", "file", "driver",
-					device ? "host_device" : "file", "filename", path);
+	json_t *chain = volume_node(level == LEVEL_DISK ? volume_for_disk(path)
+							: (struct volume){path, "qcow2"});
 	bool on_layer = level == LEVEL_ROUND && level_exists(k, d, LEVEL_LAYER);
 
 	if (!chain)
@@ -129,7 +125,7 @@ static void resize(const struct keeper *k, const Hv__KeptDisk *d, enum level lev
 	_cleanup_free_ char *image = level_image(k, d, level);
 
 	/* QEMU resizes no image with a bitmap that a crash has left open, and notes a cut in none. */
-	if (level == LEVEL_DISK && !rbd_image_at(d->path))
+	if (level == LEVEL_DISK && !storage_at_has(d->path, CAN_TRACK))
 		bitmaps_remove_of_image(d->path, BITMAP_PREFIX);
 	finish(qemu_img_set_size(image, bytes), "resize", d);
 }
@@ -152,7 +148,7 @@ void level_make(const struct keeper *k, const Hv__KeptDisk *d, enum level level,
 		pooled_forget(path);
 		return;
 	}
-	if (rbd_image_at(path)) {
+	if (storage_at_has(path, NEEDS_OPEN)) {
 		pooled_make(k, path, level, bytes);
 		return;
 	}
@@ -173,11 +169,12 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
 	struct program *p;
 
 	if (!level_exists(k, d, level)) {
-		if (rbd_image_at(path)) /* a merge may have been killed in its last step */
+		if (storage_at_has(path,
+				   NEEDS_OPEN)) /* a merge may have been killed in its last step */
 			pooled_delete(path);
 		return;
 	}
-	if (first && !rbd_image_at(path)) {
+	if (first && !storage_at_has(path, NEEDS_OPEN)) {
 		move_file(path, below);
 		return;
 	}
@@ -188,7 +185,7 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level)
 	}
 	if (into == LEVEL_DISK && !disk_exists(d->path))
 		fail(HV_NOT_FOUND, "%s is missing: mount its storage", d->path);
-	if (!rbd_image_at(below))
+	if (!storage_at_has(below, NEEDS_OPEN))
 		uncache_path(below);
 	level_make(k, d, into, level_bytes(k, d, level));
 	image = level_image(k, d, level);
@@ -214,7 +211,7 @@ static uint64_t allocated(const struct keeper *k, const Hv__KeptDisk *d, enum le
 	struct stat st;
 
 	if (pooled_look(path, level))
-		return pooled_used(path);
+		return volume_used_bytes(path);
 	return stat(path, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
 }
 
@@ -275,7 +272,7 @@ void levels_check_room(const struct keeper *k)
 		struct stat st, other_st;
 
 		check_device(k, d);
-		if (rbd_image_at(d->path)) {
+		if (storage_at_has(d->path, NEEDS_OPEN)) {
 			pooled += allocated(k, d, LEVEL_ROUND) + allocated(k, d, LEVEL_LAYER);
 			need_room(k, d->path, pooled, "merge");
 		}

@@ -16,24 +16,18 @@ static char *folder_in(const char *parent, const char *name, const char *link)
 	return hv_xasprintf("%s/%s-%.8s" VM_FOLDER_SUFFIX, parent, name, sum);
 }
 
-static char *image_in(const char *folder, const char *ending)
-{
-	_cleanup_free_ char *image = image_named_after(rbd_image_at(folder), folder, ending);
-
-	return hv_xasprintf(HV_RBD "%s", image);
-}
-
 char *place_disk_path(const char *folder, const char *name)
 {
-	return rbd_image_at(folder) ? image_in(folder, name)
-				    : hv_xasprintf("%s/%s.qcow2", folder, name);
+	return storage_at_has(folder, NEEDS_OPEN) ? image_named_after(folder, folder, name)
+						  : hv_xasprintf("%s/%s.qcow2", folder, name);
 }
 
 char *place_seed_path(const char *folder, const char *uuid)
 {
 	_cleanup_free_ char *name = hv_xasprintf("%s." SEED_NAME, uuid);
 
-	return rbd_image_at(folder) ? image_in(folder, name) : path_join(folder, SEED_NAME);
+	return storage_at_has(folder, NEEDS_OPEN) ? image_named_after(folder, folder, name)
+						  : path_join(folder, SEED_NAME);
 }
 
 const char *place_of(Hv__ReplicaMap *const *places, size_t count, const char *path)
@@ -105,7 +99,7 @@ void place_prepare(const struct keeper *k, const char *path)
 	_cleanup_free_ char *folder = path_folder(path);
 	bool is_vm_folder = storage_is_vm_folder(folder);
 
-	if (rbd_image_at(path) || shows_the_vm(k, folder))
+	if (storage_at_has(path, NEEDS_OPEN) || shows_the_vm(k, folder))
 		return;
 	if (!place_is_mounted(k->duty->keep, folder) || (!is_vm_folder && !file_exists(folder)))
 		fail(HV_NOT_FOUND, "the storage of %s is not mounted on this host", folder);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A copy in a pool of Ceph: its disks are raw images, and their overlays are images with qcow2 in them.
- * Each question to Ceph costs a process, and the keeper is the only writer, so answers are remembered.
+ * A copy in a storage with CAN_TRACK: its disks are raw images, and their overlays are images with qcow2 in them.
+ * Each question costs a process, and the keeper is the only writer, so answers are remembered.
  */
 #include "hypervisor/vm_replica/keep.h"
 
@@ -10,7 +10,6 @@
 #include "hypervisor/vm_files/volumes.h"
 #include "storage/copy.h"
 #include "storage/qemu_img.h"
-#include "storage/rbd/rbd_program.h"
 
 #define ROOM_EVERY_MS 10000
 
@@ -18,7 +17,7 @@ struct answer {
 	struct answer *next;
 	char *image;
 	bool valid, exists, removed;
-	struct image_facts facts;
+	struct volume_facts facts;
 };
 
 static struct answer *answer_for(const char *image)
@@ -26,7 +25,7 @@ static struct answer *answer_for(const char *image)
 	static struct answer *first;
 	struct answer *a = first;
 
-	while (a && strcmp(a->image, image) != 0)
+	while (a && !volume_is_same(a->image, image))
 		a = a->next;
 	if (!a)
 		a = first = hv_xmemdup(&(struct answer){.next = first, .image = hv_xstrdup(image)},
@@ -34,51 +33,48 @@ static struct answer *answer_for(const char *image)
 	return a;
 }
 
-static const struct image_facts *look(const char *image, enum level level)
+static const struct volume_facts *look(const char *image, enum level level)
 {
-	const Hv__RbdImage request = image_request(image);
 	struct answer *a = answer_for(image);
 
 	if (!a->valid && level == LEVEL_DISK) {
-		enum hv_rc rc = image_identify(image, &a->facts);
+		enum hv_rc rc = volume_identify(image, &a->facts);
 
 		if (rc != HV_OK && rc != HV_NOT_FOUND)
-			fail(HV_IO, "%s", image_error());
+			fail(HV_IO, "%s", volume_error(image));
 		a->exists = rc == HV_OK;
 	} else if (!a->valid) {
-		const char *size = image_ask("overlay-size", &request);
-
-		a->exists = *size;
-		a->facts.bytes = strtoull(size, NULL, 10);
+		a->exists = volume_overlay_bytes(image, &a->facts.bytes);
 	}
 	a->removed &= !a->exists;
 	a->valid = true;
 	return a->exists ? &a->facts : NULL;
 }
 
-const struct image_facts *pooled_look(const char *path, enum level level)
+const struct volume_facts *pooled_look(const char *path, enum level level)
 {
-	return rbd_image_at(path) ? look(rbd_image_at(path), level) : NULL;
+	return storage_at_has(path, NEEDS_OPEN) ? look(path, level) : NULL;
 }
 
 bool disk_exists(const char *path)
 {
-	return rbd_image_at(path) ? pooled_look(path, LEVEL_DISK) != NULL : file_exists(path);
+	return storage_at_has(path, NEEDS_OPEN) ? pooled_look(path, LEVEL_DISK) != NULL
+						: file_exists(path);
 }
 
 void pooled_forget(const char *path)
 {
-	if (rbd_image_at(path))
-		answer_for(rbd_image_at(path))->valid = false;
+	if (storage_at_has(path, NEEDS_OPEN))
+		answer_for(path)->valid = false;
 }
 
 /* Does not look first: an image that a killed keeper has half made or half removed seems absent. */
 void pooled_delete(const char *path)
 {
-	struct answer *a = answer_for(rbd_image_at(path));
+	struct answer *a = answer_for(path);
 
 	if (!a->valid || !a->removed)
-		image_do("remove", a->image, 0);
+		volume_remove(path);
 	a->valid = a->removed = true;
 	a->exists = false;
 }
@@ -91,14 +87,13 @@ static char *work_file(const struct keeper *k)
 void pooled_make(const struct keeper *k, const char *path, enum level level, uint64_t bytes)
 {
 	_cleanup_free_ char *file = work_file(k), *why = NULL;
-	Hv__RbdImage request = image_request(rbd_image_at(path));
 
-	if (level != LEVEL_DISK &&
-	    program_run(qemu_img_create(file, bytes), QEMU_IMG_QUICK_MS, &why) != HV_OK)
+	if (level == LEVEL_DISK)
+		volume_create(volume_for_disk(path), bytes);
+	else if (program_run(qemu_img_create(file, bytes), QEMU_IMG_QUICK_MS, &why) == HV_OK)
+		volume_overlay_create(path, file, bytes);
+	else
 		fail(HV_IO, "%s", why);
-	request.file = file;
-	request.bytes = bytes;
-	image_ask(level == LEVEL_DISK ? "create" : "overlay", &request);
 	file_delete(file);
 	pooled_forget(path);
 }
@@ -120,27 +115,13 @@ void pooled_put_seed(const struct keeper *k, const char *image, ProtobufCBinaryD
 	answer_for(image)->valid = false;
 }
 
-uint64_t pooled_used(const char *path)
-{
-	Hv__RbdImage request = image_request(rbd_image_at(path));
-	uint64_t used;
-
-	request.names = &request.name;
-	request.n_names = 1;
-	used = rbd_number_in(image_ask("measure", &request), 1);
-	return used == UINT64_MAX ? 0 : used;
-}
-
 struct space pooled_space(const char *path, bool needed)
 {
-	const Hv__RbdImage request = image_request(rbd_image_at(path));
+	_cleanup_free_ char *place = hv_xstrndup(path, strcspn(path, "/"));
 	static uint64_t next_ms;
-	const char *shown;
 
 	if (!needed && mono_ms() < next_ms)
 		return (struct space){0};
 	next_ms = mono_ms() + ROOM_EVERY_MS;
-	shown = image_ask("show", &request);
-	return (struct space){.bytes = rbd_number_in(shown, 3),
-			      .free_bytes = rbd_number_in(shown, 4)};
+	return storage_space(place);
 }

@@ -17,7 +17,8 @@ static const struct summed_kind state_file = {"hvcluster-replica ", 1, false};
 static bool is_valid(const Hv__KeptCopy *copy)
 {
 	KEPT_EACH (d, copy)
-		if (!hv_name_valid(d->name) || (*d->path != '/' && !rbd_image_at(d->path)))
+		if (!hv_name_valid(d->name) ||
+		    (*d->path != '/' && !storage_at_has(d->path, NEEDS_OPEN)))
 			return false;
 	if (!copy->latest && (copy->applied || copy->sealed || copy->ahead || copy->lowering))
 		return false;
@@ -51,7 +52,7 @@ char *state_home(const struct keeper *k, const char *xml)
 		return steal_ptr(kept.folder);
 	for (const struct kept *at = kept.at; at < kept.at + kept.count; at++)
 		if (at->image && at->use == KEPT_OWN && !is_skipped(k->duty->keep, at->target))
-			return hv_xasprintf(HV_RBD "%s", at->image);
+			return volume_full_name(at->image);
 	return place_folder(k->duty->keep, "", "replica", k->duty->link);
 }
 
@@ -174,7 +175,7 @@ static void mark_in(const struct keeper *k, const char *folder, bool torn)
 		small_file_delete(path);
 		return;
 	}
-	if (rbd_in_pool(path)) {
+	if (storage_at_has(path, NEEDS_OPEN)) {
 		small_file_write(path, "\n", 1, 0);
 		return;
 	}
@@ -204,6 +205,6 @@ void state_leave(const struct keeper *k, const char *folder)
 
 	small_file_delete(path);
 	mark_in(k, folder, false);
-	if (!rbd_in_pool(path))
+	if (!storage_at_has(path, NEEDS_OPEN))
 		path_sync(folder);
 }

@@ -277,7 +277,7 @@ void replica_send(const Hv__ReplicaRun *run, bool migrates)
 		if (source_has(&s->source, disk))
 			add_disk_of(s, disk);
 	line_open(s);
-	images_on_wait(while_waiting, s);
+	progress_on_beat(while_waiting, s);
 	if (s->send.live)
 		send_live(s, say_hello(s));
 	send_stopped(s, say_hello(s));

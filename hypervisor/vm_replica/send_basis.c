@@ -169,7 +169,7 @@ void disk_take_changes(struct send_disk *d, const char *socket, const char *bitm
 
 void disk_take_image(struct send_disk *d, const uint8_t *changes)
 {
-	_Static_assert(BLOCK_BYTES == RBD_CHANGE_BYTES, "unsent blocks serve as a window");
+	_Static_assert(BLOCK_BYTES == VOLUME_CHANGE_BYTES, "unsent blocks serve as a window");
 	if (changes)
 		changes_mark(changes, d->bytes, BLOCK_BYTES, d->unsent);
 	count_unsent(d);

@@ -31,7 +31,7 @@ static char *file_stamp(const struct sender *s, const struct send_disk *d)
 
 static char *stamp_of(const struct sender *s, const struct send_disk *d)
 {
-	struct image_facts facts;
+	struct volume_facts facts;
 
 	if (!source_image(d->node))
 		return file_stamp(s, d);
@@ -59,7 +59,7 @@ static void open_image(struct sender *s, struct send_disk *d, const char *bitmap
 	disk_fit(s, d, d->from->bytes, changes || (begun && !*d->layer));
 	disk_take_image(d, changes);
 	if (*d->layer)
-		d->window = hv_xmemdup(d->unsent, RBD_CHANGE_LEN(d->bytes));
+		d->window = hv_xmemdup(d->unsent, VOLUME_CHANGE_LEN(d->bytes));
 }
 
 static void open_disk(struct sender *s, struct send_disk *d, struct server *server,

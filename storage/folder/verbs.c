@@ -72,6 +72,15 @@ static void open_file(struct open_volume *o, bool writes)
 		o->fd = file_open(o->volume.name);
 }
 
+static json_t *node(struct volume v)
+{
+	struct stat st;
+	bool device = stat(v.name, &st) == 0 && S_ISBLK(st.st_mode);
+
+	return json_pack("{ss s{ss ss}}", "driver", v.format, "file", "driver",
+			 device ? "host_device" : "file", "filename", v.name);
+}
+
 static void keep_room(struct open_volume *o)
 {
 	room_take(o->volume.name, 0, &(uint64_t){0});
@@ -162,6 +171,7 @@ const struct storage_verbs folder_verbs = {
     .check_exists = check_exists,
     .load = file_get,
     .read = file_read_into,
+    .node = node,
     .open = open_file,
     .keep_room = keep_room,
     .close = close_file,

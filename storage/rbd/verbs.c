@@ -32,7 +32,10 @@ static char *ask(const char *verb, const Hv__RbdImage *image)
 {
 	_cleanup_program_ struct program *p = rbd_program_start(verb, image, RBD_CALL_S);
 
-	await_program(p);
+	while (!program_wait(p, PROGRESS_BEAT_MS)) {
+		progress_pass_on(p);
+		progress_beat();
+	}
 	check_result(p, image);
 	return hv_xstrdup(program_output(p));
 }
@@ -173,7 +176,7 @@ struct watch {
 /* A raw image's last flush fails without a word, so each write is flushed. */
 static void open_image(struct open_volume *o, bool writes)
 {
-	json_auto_t *node = image_node(o->volume.name, o->volume.format);
+	json_auto_t *node = rbd_node(o->volume);
 	_cleanup_free_ char *text = json_dumps(node, JSON_COMPACT);
 	const struct watch watch = {.image = rbd_request_new(o->volume.name)};
 
@@ -322,6 +325,7 @@ const struct storage_verbs rbd_verbs = {
     .check_exists = check_exists,
     .load = load,
     .read = read_into,
+    .node = rbd_node,
     .open = open_image,
     .keep_room = keep_room,
     .close = close_image,
@@ -333,6 +337,7 @@ const struct storage_verbs rbd_verbs = {
     .has = has,
     .put = put,
     .drop = drop,
+    .tracking = &rbd_tracking,
     .list_images = list_images,
     .keeps_small_files = keeps_small_files,
     .check_learned = check_learned,

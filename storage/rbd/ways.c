@@ -77,7 +77,7 @@ static struct way *way_to(const char *image)
 	return add_way(pool);
 }
 
-Hv__RbdImage image_request(const char *image)
+static Hv__RbdImage image_request(const char *image)
 {
 	Hv__RbdImage request = *way_to(image)->to;
 
@@ -105,9 +105,9 @@ Hv__RbdImage *rbd_request_new(const char *name)
 }
 
 /* QEMU gets the key in a ceph.conf that only root can open, and that is in no file system. */
-json_t *image_node(const char *name, const char *format)
+json_t *rbd_node(struct volume v)
 {
-	_cleanup_message_ Hv__RbdImage *r = rbd_request_new(name);
+	_cleanup_message_ Hv__RbdImage *r = rbd_request_new(v.name);
 	const char *slash = strchr(r->name, '/');
 	_cleanup_free_ char *space = slash ? hv_xstrndup(r->name, (size_t)(slash - r->name)) : NULL;
 	_cleanup_free_ char *image = path_join(r->pool, r->name), *path = NULL;
@@ -118,7 +118,7 @@ json_t *image_node(const char *name, const char *format)
 	if (*config < 0)
 		fail_errno("write", "a ceph.conf in memory");
 	path = hv_xasprintf("/proc/%d/fd/%d", (int)getpid(), *config);
-	return json_pack("{ss s{ss ss ss* ss ss* ss* ss}}", "driver", format, "file", "driver",
+	return json_pack("{ss s{ss ss ss* ss ss* ss* ss}}", "driver", v.format, "file", "driver",
 			 "rbd", "pool", r->pool, "namespace", space, "image",
 			 slash ? slash + 1 : r->name, "snapshot", *r->snapshot ? r->snapshot : NULL,
 			 "user", *r->user ? r->user : NULL, "conf", path);

@@ -8,18 +8,17 @@
 
 #include "base/base.h"
 #include "proto/ceph.pb-c.h"
+#include "storage/volume.h"
 
 #include <jansson.h>
 
 /* The way to "POOL/IMAGE" with the key of its storage. The caller frees. */
 Hv__RbdImage *rbd_in_storage(const char *image);
 bool rbd_is_learned(const char *image);
-/* For rbd-volume, of "POOL/IMAGE". The texts are borrowed. */
-Hv__RbdImage image_request(const char *image);
-/* The same of any name of storage/volume.h. The caller frees. */
+/* For rbd-volume, of any name of storage/volume.h. The caller frees. */
 Hv__RbdImage *rbd_request_new(const char *name);
 /* Such a name as a block node of QEMU's tools, valid while this program runs. */
-json_t *image_node(const char *name, const char *format);
+json_t *rbd_node(struct volume v);
 /* "USER@MONITORS" of the image's storage. Malloc'ed. */
 char *image_pool_source(const char *image);
 

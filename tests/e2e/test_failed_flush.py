@@ -52,7 +52,8 @@ exec /run/vm-files "$@"
 
 
 def wait_storages(cluster):
-    wait_until(lambda: all(host["state"] == "shown" for one in cluster.json("storage", "list")["storages"] for host in one["hosts"]),
+    wait_until(lambda: all(host["state"] in ("shown", "local")
+                           for one in cluster.json("storage", "list")["storages"] for host in one["hosts"]),
                PATIENCE, "the hosts have the storage")
 
 

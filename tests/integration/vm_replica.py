@@ -100,6 +100,7 @@ class Sender:
         self.line.sendall(frame("ReplicaCaller", {"ca": ca, "host": "a1"}))
         self.basis = self.ask(hello={"version": 1, "uuid": UUID, "link": LINK, "term": site.duty["term"], "serial": 5} | hello)["basis"]
         self.sizes: list[Message] | None = None
+        self.beginning: Message = {}
 
     def tell(self, **body: Any) -> None:
         try:
@@ -128,7 +129,7 @@ class Sender:
 
     def send(self, disks: Disks, place: str = "") -> int:
         """Sends the blocks whose hashes differ, and returns their number."""
-        self.ask(begin={})
+        self.ask(begin=self.beginning)
         self.announce(disks, place)
         count = 0
         for index, data in enumerate(disks.values()):

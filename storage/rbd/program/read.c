@@ -8,6 +8,7 @@
 #include "backup/nbd.h"
 #include "backup/nbd_server.h"
 #include "proto/rbd_source.h"
+#include "storage/tracking.h"
 
 #include <fcntl.h>
 #include <pthread.h>
@@ -46,7 +47,7 @@ static int mark(uint64_t offset, size_t len, int exists, void *user)
 	const struct marks *m = user;
 	uint64_t end = offset + len < m->bytes ? offset + len : m->bytes;
 
-	for (uint64_t i = offset / RBD_CHANGE_BYTES; i * RBD_CHANGE_BYTES < end; i++)
+	for (uint64_t i = offset / VOLUME_CHANGE_BYTES; i * VOLUME_CHANGE_BYTES < end; i++)
 		bit_put(m->bits, i, true);
 	return 0;
 }
@@ -57,7 +58,7 @@ void read_changes(const struct ceph *c)
 	const Hv__RbdImage *r = c->request;
 	int fd = open(r->file, O_RDWR | O_CLOEXEC);
 	struct marks m = {
-	    mmap(NULL, RBD_CHANGE_LEN(r->bytes), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0),
+	    mmap(NULL, VOLUME_CHANGE_LEN(r->bytes), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0),
 	    r->bytes};
 	rbd_image_t image = NULL;
 
@@ -100,18 +101,18 @@ static bool has_data(struct served *s, uint64_t offset)
 	    rbd_diff_iterate2(s->image, NULL, first, MAPPED_BYTES, true, true, mark, &s->data) < 0)
 		mark(first, MAPPED_BYTES, true, &s->data);
 	s->mapped[part] = true;
-	return bit_get(s->data.bits, offset / RBD_CHANGE_BYTES);
+	return bit_get(s->data.bits, offset / VOLUME_CHANGE_BYTES);
 }
 
 static uint32_t find_extent(void *user, uint32_t len, uint64_t offset, bool *ret_zeros)
 {
 	struct served *s = user;
-	uint64_t end = offset - offset % RBD_CHANGE_BYTES;
+	uint64_t end = offset - offset % VOLUME_CHANGE_BYTES;
 
 	pthread_mutex_lock(&s->lock);
 	*ret_zeros = !has_data(s, offset);
 	do
-		end += RBD_CHANGE_BYTES;
+		end += VOLUME_CHANGE_BYTES;
 	while (end < offset + len && has_data(s, end) != *ret_zeros);
 	pthread_mutex_unlock(&s->lock);
 	return end < offset + len ? (uint32_t)(end - offset) : len;
@@ -142,7 +143,7 @@ void read_serve(const struct ceph *c)
 	memcpy(address.sun_path, names[1], strlen(names[1]));
 	s.image = image_open(c, false);
 	ceph_must(c, rbd_get_size(s.image, &s.data.bytes), "measure");
-	s.data.bits = hv_xcalloc(RBD_CHANGE_LEN(s.data.bytes), 1);
+	s.data.bits = hv_xcalloc(VOLUME_CHANGE_LEN(s.data.bytes), 1);
 	s.mapped = hv_xcalloc(s.data.bytes / MAPPED_BYTES + 1, sizeof(bool));
 	s.export = (struct nbd_export){names[0], s.data.bytes, &s, read_range, find_extent};
 	s.listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
