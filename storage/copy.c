@@ -144,7 +144,7 @@ void volume_copy(struct volume from, struct volume to, struct copy_options o)
 		room_keep(&target);
 	}
 	if (program_error(p) && c.file_max && strstr(program_error(p), strerror(EFBIG)))
-		room_need(to.name, space, bytes);
+		room_need(to.name, space, volume_data(from).bytes);
 	if (program_error(p))
 		fail_to_copy(&target, o.foreign, program_error(p));
 	volume_close(&target);

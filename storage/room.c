@@ -45,10 +45,11 @@ char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use
 {
 	if (room_fits(s, bytes, use))
 		return NULL;
-	return hv_xasprintf("there is no room for %s in %s, which has %s free, and whose last %s "
-			    "are left to running VMs: free some space there",
-			    bytes ? HV_SIZE_TEXT(bytes) : "more", place, HV_SIZE_TEXT(s.free_bytes),
-			    HV_SIZE_TEXT(room_reserve(s, bytes, use)));
+	return hv_xasprintf(
+	    "there is no room for %s more in %s, which has %s free, and whose last %s "
+	    "are left to running VMs: free some space there",
+	    bytes ? HV_SIZE_TEXT(bytes) : "any", place, HV_SIZE_TEXT(s.free_bytes),
+	    HV_SIZE_TEXT(room_reserve(s, bytes, use)));
 }
 
 bool path_space(const char *path, struct space *ret)

@@ -6,6 +6,7 @@
 #include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "storage/copy.h"
 #include "storage/qemu_img.h"
 
 #include <jansson.h>
@@ -131,6 +132,7 @@ static void read_file(struct pack *tar, const char *name, const Hv__VmFiles *fil
 		*place = sum_of_text(text);
 	} else {
 		path = path_join(files->folder, name);
+		room_need(path, volume_space(path), (uint64_t)archive_entry_size(tar->entry));
 		*place = pack_extract(tar, path, &nettle_sha256);
 	}
 }

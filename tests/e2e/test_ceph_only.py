@@ -270,7 +270,7 @@ def test_interrupted_work_leaves_nothing_and_the_state_outlives_the_first_disk(l
 
     work, data = "/var/lib/hvcluster/work", os.urandom(6 * MIB)
     (lab.shared / "base.raw").write_bytes(data)
-    sh(lab, "host1", f"gzip -k /srv/vms/base.raw; mkdir {work}; mount -t tmpfs -o size=8m none {work}; mkdir {work}/crashed-1.hvm")
+    sh(lab, "host1", f"gzip -k /srv/vms/base.raw; mkdir {work}; mount -t tmpfs -o size=4m none {work}; mkdir {work}/crashed-1.hvm")
     refused(cluster, "name a larger folder", *"vm create big --memory 64M --image /srv/vms/base.raw.gz --wait".split())
     assert_nothing_left(lab, ceph)
     run(cluster, f"vm import {make_ova(lab, lab.shared / 'base.raw')} --net none --net none")

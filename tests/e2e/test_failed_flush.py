@@ -28,7 +28,8 @@ WRITERS = [
     "disk move live vda {storage} --force --wait",
     "vm clone db new --folder {folder} --force --wait",
     "vm clone live new --live --folder {folder} --force --wait",
-    *("vm create new --folder {folder} --force --memory 32M --stopped --wait --image /srv/vms/data." + end for end in ("qcow2", "raw", "raw.gz")),
+    *("vm create new --folder {folder} --force --memory 32M --stopped --wait --image /srv/vms/data." + end
+      for end in ("qcow2", "raw", "raw.gz")),
     "vm export db {folder}/db.tar --wait",
     "vm import /srv/vms/db.tar new --folder {folder} --force --wait",
     "vm restore db --as new --folder {folder} --force --wait",
