@@ -2,6 +2,7 @@
 #include "storage/rbd/pools.h"
 
 #include "base/child.h"
+#include "base/file.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
 
@@ -24,12 +25,14 @@ void rbd_pools_init(const char *run_dir)
 	setenv(VARIABLE, path, 1);
 }
 
-static bool link_program(const char *path, const char *partial)
+static bool link_program(const char *path)
 {
 	_cleanup_free_ char *program = child_program("rbd-volume");
 	_cleanup_free_ char *name = hv_xasprintf("%s.program", path);
+	_cleanup_free_ char *partial = hv_xasprintf("%s.partial", path);
 
-	return symlink(program, partial) == 0 && rename(partial, name) == 0;
+	unlink(partial);
+	return symlink(program, partial) == 0 && file_rename(partial, name, FILE_VOLATILE);
 }
 
 bool rbd_pools_write(const Hv__RbdPools *pools)
@@ -37,20 +40,9 @@ bool rbd_pools_write(const Hv__RbdPools *pools)
 	ProtobufCBinaryData packed = message_pack(&pools->base);
 	_cleanup_free_ uint8_t *data = packed.data;
 	const char *path = getenv(VARIABLE);
-	_cleanup_free_ char *partial = NULL;
-	bool ok;
-	int fd;
+	const struct file_options options = {.flags = FILE_VOLATILE};
 
-	if (!path)
-		return true;
-	partial = hv_xasprintf("%s.partial", path);
-	unlink(partial);
-	fd = open(partial, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return false;
-	ok = write(fd, data, packed.len) == (ssize_t)packed.len && rename(partial, path) == 0;
-	close(fd);
-	return ok && link_program(path, partial);
+	return !path || (file_replace(path, data, packed.len, &options) && link_program(path));
 }
 
 Hv__RbdPools *rbd_pools_read(void)
