@@ -2,6 +2,7 @@
 #include "storage/small_file.h"
 
 #include "base/text.h"
+#include "proto/volume_name.h"
 #include "storage/verbs.h"
 
 ProtobufCBinaryData small_file_read(const char *name, uint64_t *ret_version)
@@ -31,7 +32,7 @@ bool small_file_is_possible(const char *name)
 
 char *small_file_of(const char *volume, const char *name)
 {
-	_cleanup_free_ char *full = volume_full_name(volume);
+	_cleanup_free_ char *full = volume_name_of_stored(volume);
 
 	return path_join(full, name);
 }

@@ -21,7 +21,6 @@ struct tracking_verbs {
 };
 
 struct storage_verbs {
-	const char *prefix; /* of its places, which the name of a volume may lack */
 	const char *disk_format;
 	struct space (*space)(const char *place);
 	struct space (*space_at)(const char *name);

@@ -2,6 +2,7 @@
 #include "storage/volume.h"
 
 #include "base/text.h"
+#include "proto/volume_name.h"
 #include "storage/verbs.h"
 
 /* A row of STORAGE_KINDS without a line here does not compile. Volumes with a path share their verbs. */
@@ -42,21 +43,9 @@ struct volume volume_for_disk(const char *name)
 	return (struct volume){name, verbs_of(name)->disk_format};
 }
 
-static const char *without_prefix(const char *name)
-{
-	const char *rest = text_after(name, verbs_of(name)->prefix);
-
-	return rest ? rest : name;
-}
-
-char *volume_full_name(const char *name)
-{
-	return hv_xasprintf("%s%s", verbs_of(name)->prefix, without_prefix(name));
-}
-
 bool volume_is_same(const char *a, const char *b)
 {
-	return verbs_of(a) == verbs_of(b) && strcmp(without_prefix(a), without_prefix(b)) == 0;
+	return verbs_of(a) == verbs_of(b) && strcmp(volume_name_bare(a), volume_name_bare(b)) == 0;
 }
 
 bool volume_has(const char *name, unsigned abilities)

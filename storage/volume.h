@@ -27,8 +27,6 @@ struct volume {
 
 /* With the format that its kind gives new disks. */
 struct volume volume_for_disk(const char *name);
-/* The spelling that storage_at_has() understands. Malloc'ed. */
-char *volume_full_name(const char *name);
 /* Are these two spellings of one name? */
 bool volume_is_same(const char *a, const char *b);
 /* Has its kind all these abilities? Not for CAN_SHARE and NEEDS_MOUNT. */

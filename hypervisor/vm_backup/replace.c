@@ -13,6 +13,7 @@
 #include "hypervisor/snapshot/snapshot_xml.h"
 #include "proto/storage_kind.h"
 #include "proto/text_digest.h"
+#include "proto/volume_name.h"
 #include "storage/rbd/pools.h"
 
 #include <string.h>
@@ -245,7 +246,8 @@ static void list_left_firmware(const Hv__VmPlan *plan, const struct kept_list *n
 /* As in Replacement.old_files; NULL: it stays. Only a storage's pool is the cluster's to delete from. */
 static char *old_name(const struct kept *k, bool drops_images)
 {
-	_cleanup_free_ char *name = k->image ? volume_full_name(k->image) : hv_xstrdup(k->path);
+	_cleanup_free_ char *name =
+	    k->image ? volume_name_of_stored(k->image) : hv_xstrdup(k->path);
 	bool goes =
 	    storage_at_has(name, NEEDS_OPEN)
 		? drops_images && (k->seed || k->use == KEPT_OWN) && rbd_pools_keep_files(name)

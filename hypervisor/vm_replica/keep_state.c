@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/summed.h"
+#include "proto/volume_name.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -52,7 +53,7 @@ char *state_home(const struct keeper *k, const char *xml)
 		return steal_ptr(kept.folder);
 	for (const struct kept *at = kept.at; at < kept.at + kept.count; at++)
 		if (at->image && at->use == KEPT_OWN && !is_skipped(k->duty->keep, at->target))
-			return volume_full_name(at->image);
+			return volume_name_of_stored(at->image);
 	return place_folder(k->duty->keep, "", "replica", k->duty->link);
 }
 

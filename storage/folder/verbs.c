@@ -162,7 +162,6 @@ static bool put(const char *path, ProtobufCBinaryData data, uint64_t version)
 }
 
 const struct storage_verbs folder_verbs = {
-    .prefix = "",
     .disk_format = "qcow2",
     .space = space,
     .space_at = space_at,

@@ -316,7 +316,6 @@ static bool keeps_small_files(const char *name)
 }
 
 const struct storage_verbs rbd_verbs = {
-    .prefix = HV_RBD,
     .disk_format = "raw",
     .space = space,
     .space_at = space_at,
