@@ -7,9 +7,12 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/param.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define RESULT_FD 3
+#define OPEN_FILES 4096 /* three for each probe, of which 32 hosts have about 400 */
 
 struct parallel_task {
 	void **slot;
@@ -37,6 +40,16 @@ static int run_task(void *user)
 	return write_result(*task->slot) ? 0 : 1;
 }
 
+static void allow_open_files(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= OPEN_FILES)
+		return;
+	limit.rlim_cur = MIN(limit.rlim_max, OPEN_FILES);
+	setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 void parallel_start(struct parallel *p, void *slot, void (*run)(void *message, const void *arg),
 		    const void *arg)
 {
@@ -45,6 +58,7 @@ void parallel_start(struct parallel *p, void *slot, void (*run)(void *message, c
 
 	if (task.fd < 0)
 		return;
+	allow_open_files();
 	/* A process that hangs must not keep the pipe to a script open. */
 	task.child = child_start(&(struct child_spec){.function = run_task,
 						      .user = &task,
