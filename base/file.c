@@ -227,8 +227,8 @@ bool sync_folder_of(const char *path)
 {
 	_cleanup_free_ char *parent = path_parent(path);
 
-	/* A folder that we may write but not read cannot be synced. */
-	return sync_path(parent) || errno == EACCES;
+	/* A folder that we may write but not read cannot be synced, nor one of some FUSE mounts. */
+	return sync_path(parent) || errno == EACCES || errno == EOPNOTSUPP || errno == ENOSYS;
 }
 
 void uncache_path(const char *path)

@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* These keep errno, and take -1 or NULL. */
+/* The cleanup functions keep errno, and take -1 or NULL. */
 void closep(const int *fd);
 void fclosep(FILE *const *f);
 void closedirp(DIR *const *dir);
