@@ -145,9 +145,9 @@ static void show(struct cli *cli, const struct bundle *b, const char *path, size
 	bundle_list(b, list_one, &l);
 	if (l.files) {
 		json_t *all = json_pack(
-		    "{s:o,s:o,s:I,s:I,s:b,s:s}", "file", json_text(path), "files", l.files,
+		    "{s:o,s:o,s:I,s:I,s:b,s:o}", "file", json_text(path), "files", l.files,
 		    "secrets_known", (json_int_t)b->secrets.count, "files_with_secrets",
-		    (json_int_t)found, "history", b->history, "missing", b->notes);
+		    (json_int_t)found, "history", b->history, "missing", json_text(b->notes));
 
 		json_dumpf(all, o->file, JSON_INDENT(2));
 		fputc('\n', o->file);
