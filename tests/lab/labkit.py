@@ -94,6 +94,8 @@ class Lab:
 
     def command(self, host, *words):
         """The words that run a command in a host, for subprocess."""
+        if host in self.hosts and not self._env["LAB_ROOT"]:
+            return [str(HERE / "lib/enter"), f"/run/hvlab/{self.name}/hosts/{host}", *map(str, words)]
         return [str(HERE / "lab"), "exec", host, *map(str, words)]
 
     def exec(self, host, *words, timeout=PATIENCE, check=True, stdin=None):

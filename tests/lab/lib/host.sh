@@ -50,6 +50,7 @@ host_boot_locked() {
     [ ! -e "$STATE/going-down" ] || die "lab '$LAB_NAME' is going down" "lab up $LAB_HOSTS"
     group=$(host_cgroup "$i")
     mkdir -p "$group"
+    ln -sfn "$group" "$state.cgroup"
     echo 0 >"$group/cgroup.freeze"
     net_unplug "$i"
     net_plug "$i" || die "cannot plug the network of host$i" "lab off host$i, lab on host$i"
@@ -170,13 +171,8 @@ host_exec() {
 
 # host_enter N PID1 CMD...
 host_enter() {
-    local group=$HOST_CGROUP$1 pid=$2
-    shift 2
-    run_in "$group" nsenter --target "$pid" --mount --net --pid --uts --ipc \
-        --wd=/ env -i "TERM=${TERM:-dumb}" ${NO_COLOR+NO_COLOR=$NO_COLOR} \
-        "$LAB_SRC_IN_HOST/host/enter" "$@"
+    exec "$LAB_SRC/lib/enter" "$STATE/hosts/host$1" "${@:3}"
 }
-LAB_SRC_IN_HOST=/run/lab/src
 
 # The programs of another build, now and after each boot. Files are replaced, processes go on.
 host_install() {
