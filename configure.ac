@@ -47,7 +47,7 @@ AC_PATH_PROG([CLANG_FORMAT], [clang-format-19], [clang-format-19])
 AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <sys/types.h>]], [[_Static_assert(sizeof(off_t) >= 8, "");]])],
 	[], [CPPFLAGS="$CPPFLAGS -D_FILE_OFFSET_BITS=64"])
 
-AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize], [build with address and undefined-behaviour sanitizers])])
+AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=trap@:>@], [build with address and undefined-behaviour sanitizers])])
 AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [build for gcov])])
 AC_ARG_WITH([systemdsystemunitdir], [AS_HELP_STRING([--with-systemdsystemunitdir=DIR], [where the service file goes (PREFIX/lib/systemd/system)])],
 	[systemdsystemunitdir=$withval], [systemdsystemunitdir='${prefix}/lib/systemd/system'])
@@ -57,8 +57,10 @@ AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors]
 HV_CFLAGS="-std=gnu17 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wswitch-enum -Wvla -Wundef -Wformat=2 -Wno-unused-parameter -fno-strict-aliasing -fvisibility=hidden"
 AS_IF([test "x$enable_werror" = xyes], [HV_CFLAGS="$HV_CFLAGS -Werror"])
 dnl Relocating the sanitizers' tables would double the page faults of each start, and labs start thousands of programs.
-AS_IF([test "x$enable_sanitize" = xyes], [HV_CFLAGS="$HV_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer"
+AS_CASE([$enable_sanitize], [yes|trap], [HV_CFLAGS="$HV_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer"
 	HV_LDFLAGS="-fsanitize=address,undefined -no-pie"])
+dnl The same checks without their messages, whose data is half of a program and of the time that it takes to start.
+AS_IF([test "x$enable_sanitize" = xtrap], [HV_CFLAGS="$HV_CFLAGS -fsanitize-undefined-trap-on-error"])
 AS_IF([test "x$enable_coverage" = xyes], [HV_CFLAGS="$HV_CFLAGS --coverage -DHV_COVERAGE -O0" HV_LDFLAGS="$HV_LDFLAGS --coverage"])
 AC_SUBST([HV_CFLAGS])
 AC_SUBST([HV_LDFLAGS])

@@ -13,6 +13,16 @@
 
 hv_panic_hook hv_on_panic;
 
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/asan_interface.h>
+
+/* With --enable-sanitize=trap undefined behaviour is a SIGILL, which then gets a report with the stack. */
+__attribute__((visibility("default"))) const char *__asan_default_options(void)
+{
+	return "handle_sigill=2";
+}
+#endif
+
 void hv_panic(const char *file, int line, const char *what)
 {
 	if (hv_on_panic)

@@ -15,7 +15,7 @@ from job import TOP, Pool, Test
 
 SANITIZED, ORDINARY = "build-check", "build"
 # Labs start thousands of programs, which takes a quarter less with static sanitizers.
-CONFIGURE = {SANITIZED: ("--enable-werror", "--enable-sanitize", "CFLAGS=-O2 -g1", "LDFLAGS=-static-libasan -static-libubsan"),
+CONFIGURE = {SANITIZED: ("--enable-werror", "--enable-sanitize=trap", "CFLAGS=-O2 -g1", "LDFLAGS=-static-libasan"),
              ORDINARY: ("--enable-werror", "CFLAGS=-O2 -g1")}
 GOAL = {SANITIZED: "all CFLAGS=$(QUICK_CFLAGS)", ORDINARY: "all"}
 QUICK_LINKER = "-fuse-ld=gold" if shutil.which("ld.gold") else ""
