@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/controller/admin.h"
 
+#include "resource/controller/admin_check.h"
 #include "resource/controller/admission.h"
 #include "resource/controller/arm.h"
 #include "resource/controller/conflicts.h"
@@ -92,11 +93,30 @@ static bool helps(const struct cluster *c, const Hv__Command *cmd)
 	return false;
 }
 
+static struct answer own_check(struct cluster *c, const Hv__Command *cmd)
+{
+	if (cmd->body_case == HV__COMMAND__BODY_VM_START)
+		return admin_vm_start_check(c, cmd->vm_start);
+	if (cmd->body_case == HV__COMMAND__BODY_VM_MIGRATE)
+		return admin_vm_migrate_check(c, cmd->vm_migrate);
+	if (cmd->body_case == HV__COMMAND__BODY_VM_SET)
+		return admin_vm_set_check(c, cmd->vm_set);
+	if (cmd->body_case == HV__COMMAND__BODY_VM_BACKUP)
+		return admin_vm_backup_check(c, cmd->vm_backup);
+	if (cmd->body_case == HV__COMMAND__BODY_REPLICA_ADD)
+		return admin_replica_add_check(c, cmd->replica_add);
+	return answer_ok(0);
+}
+
 static struct answer dispatch(struct cluster *c, const Hv__Command *cmd)
 {
 	const char *actor = *cmd->actor ? cmd->actor : "an administrator";
-	struct answer refusal = conflicts_check(c, cmd);
+	struct answer refusal = conflicts_check(c, cmd, CONFLICTS_EARLY);
 
+	if (refusal.rc == HV_OK)
+		refusal = own_check(c, cmd);
+	if (refusal.rc == HV_OK)
+		refusal = conflicts_check(c, cmd, CONFLICTS_LATE);
 	if (refusal.rc != HV_OK)
 		return refusal;
 	switch (cmd->body_case) {

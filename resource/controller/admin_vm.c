@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests about VMs. */
 #include "resource/controller/admin.h"
+#include "resource/controller/admin_check.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/moves.h"
@@ -218,6 +219,19 @@ static struct answer find_ours(struct cluster *c, const char *name, struct vm **
 	return answer_ok(0);
 }
 
+struct answer admin_vm_start_check(const struct cluster *c, const Hv__VmStart *cmd)
+{
+	const struct vm *vm = cluster_vm_by_name(c, cmd->name);
+	const struct node *n = cluster_node_by_name(c, cmd->node);
+
+	/* A forced start would make the files on that host count. */
+	if (vm && n && vm->copy && !vm->node && fitness_lacks_disk(c, vm, n))
+		return answer_no(
+		    HV_REFUSED, "hvcluster replica failover VM, to start it on its copy",
+		    "the disks of VM '%s' are on %s", vm->name, node_name(c, vm->copy->source));
+	return answer_ok(0);
+}
+
 /* May it be started on this node, if one is named? NULL rc: yes. */
 static struct answer check_start_node(struct cluster *c, const struct vm *vm,
 				      const Hv__VmStart *cmd, hv_node_id *ret_id)
@@ -234,11 +248,6 @@ static struct answer check_start_node(struct cluster *c, const struct vm *vm,
 		return answer_no(HV_REFUSED, hint, "VM '%s' is on %s already (%s)", vm->name,
 				 node_name(c, vm->node), vm_state_name(vm->state));
 	}
-	/* A forced start would make the files on that host count. */
-	if (vm->copy && !vm->node && fitness_lacks_disk(c, vm, n))
-		return answer_no(
-		    HV_REFUSED, "hvcluster replica failover VM, to start it on its copy",
-		    "the disks of VM '%s' are on %s", vm->name, node_name(c, vm->copy->source));
 	fit = vm->node ? FIT_OK : placement_fit(c, vm, n, false);
 	if (fit == FIT_OK || fit == FIT_BUSY || fit == FIT_AVOIDED ||
 	    (fit == FIT_UNFIT && (cmd->force || fitness_bar(c, vm, n, false, NULL) == BAR_VERDICT)))

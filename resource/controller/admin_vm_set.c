@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Attributes of VMs: administrators' requests. */
 #include "resource/controller/admin.h"
+#include "resource/controller/admin_check.h"
 #include "resource/controller/memory_bounds.h"
 #include "resource/controller/tagging.h"
 #include "resource/controller/vm_attribute.h"
@@ -53,7 +54,7 @@ static void set_tags(struct cluster *c, const char *actor, struct vm *vm, const 
 	vm_set_tags(c, vm, tags);
 }
 
-struct answer admin_vm_set(struct cluster *c, const char *actor, const Hv__VmSet *cmd)
+struct answer admin_vm_set_check(struct cluster *c, const Hv__VmSet *cmd)
 {
 	struct vm *vm = vm_find_name(c, cmd->name);
 	struct answer a;
@@ -65,13 +66,18 @@ struct answer admin_vm_set(struct cluster *c, const char *actor, const Hv__VmSet
 		a = memory_bounds_check(c, vm, cmd);
 	if (a.rc == HV_OK)
 		a = tagging_check(c, vm, cmd->attributes, cmd->n_attributes);
-	if (a.rc != HV_OK)
-		return a;
+	return a;
+}
+
+struct answer admin_vm_set(struct cluster *c, const char *actor, const Hv__VmSet *cmd)
+{
+	struct vm *vm = vm_find_name(c, cmd->name);
+
 	for (size_t i = 0; i < cmd->n_attributes; i++)
 		set_pair(c, actor, vm, cmd->attributes[i]);
 	set_tags(c, actor, vm, cmd);
 	c->freed = true;
-	return a;
+	return answer_ok(0);
 }
 
 /* Where and as it is: that must be clear, and must not be about to change. */

@@ -2,7 +2,8 @@
 /*
  * conflict_list.h - the table of conflicts (conflicts.h). PURE.
  *
- * A cell is a decision, so a change needs a gate. doc/reference/conflicts.md is made from these rows.
+ * A cell is a decision, and the order of refusals decides exit statuses, so a change needs a gate.
+ * doc/reference/conflicts.md is made from these rows.
  */
 #ifndef HV_RESOURCE_CONTROLLER_CONFLICT_LIST_H
 #define HV_RESOURCE_CONTROLLER_CONFLICT_LIST_H
@@ -66,6 +67,7 @@
  *
  *   .   no conflict
  *   x   refused
+ *   l   refused late: each x, and the command's own check, answers first
  *   g   refused once GATE_CONFLICTS is open
  *   ?   passes here; the work itself waits, or refuses by its arguments or by the files
  */
@@ -77,36 +79,36 @@
 	X(STOP,           "... ..... ...... .?xx .......", "stop") \
 	X(CONTROL,        "... ..... ...... .xxx .......", "pause, resume, reset or reboot") \
 	X(SAVE,           "... ..... ...... xxxx .......", "save") \
-	X(MIGRATE,        "... ..... ...... xxxx ......?", "migrate") \
+	X(MIGRATE,        "... ..... ...... llll ......?", "migrate") \
 	X(CARRY,          "x.. ..xxx x..... xxxx x?.xxx?", "migrate while stopped") \
 	X(LOCK,           "g.. ..xxx x..... xx.? .......", "lock") \
 	X(SET,            "... ...x. x..... .... .......", "set attributes") \
-	X(MANAGE,         "... ...x. x..... xx.. .......", "managed=on") \
-	X(UNMANAGE,       "g.. .xxxx x..... xx.. ..x....", "managed=off") \
+	X(MANAGE,         "... ...x. x..... ll.. .......", "managed=on") \
+	X(UNMANAGE,       "g.. .xxxx x..... ll.. ..x....", "managed=off") \
 	X(CHOOSE_DISKS,   "... ..xx. ..x... .... ..x....", "choose overlays") \
-	X(BACK_UP,        "?.. ..xx. ...x.. x?xx .?...?.", "back up") \
+	X(BACK_UP,        "?.. ..xx. ...x.. l?ll .?...?.", "back up") \
 	X(EXPORT,         "x.. ..xx. ...x.. xxxx xx.xxx.", "export") \
-	X(CLONE,          "x.. ..xx. ...x.. xxxx xx.xxx.", "clone") \
-	X(CLONE_SHARED,   "x?. ..xx. ...x.. xxxx ?x.xxx.", "clone live or from a snapshot") \
+	X(CLONE,          "x.. ..xx. ...x.. xxxx xx.llx.", "clone") \
+	X(CLONE_SHARED,   "x?. ..xx. ...x.. xxxx ?x.llx.", "clone live or from a snapshot") \
 	X(CLONE_TEMPLATE, "x.. ..xx. ...x.. xxxx .x...x.", "clone as a template") \
 	X(REDEFINE,       "x.. ..xxx x..... xxxx x..xxx.", "rename or change hardware") \
 	X(CHANGE_DISKS,   "x?. ..xxx x..... xxxx x.xxxx.", "edit, add or remove disks") \
-	X(DELETE_FILE,    "x.. ..xxx x..... xxxx xx?xxx?", "delete a removed file") \
-	X(GROW,           "x.. ..xxx x..... xxxx xxxxxx.", "grow a disk") \
-	X(MOVE_DISKS,     "xx. ..xxx x..... xxxx xxxxxx?", "move disks") \
+	X(DELETE_FILE,    "x.. ..xxx x..... xxxx xl?xxx?", "delete a removed file") \
+	X(GROW,           "x.. ..xxx x..... xxxx xlxxxx.", "grow a disk") \
+	X(MOVE_DISKS,     "xx. ..xxx x..... xxxx xlxxxx?", "move disks") \
 	X(SNAPSHOT,       "xx. ..xxx x..... xxxx xxxx.x.", "take a snapshot") \
 	X(REVERT,         "xx. ..xxx x..... xxxx xxxx...", "revert") \
 	X(MERGE,          "xx. ..xx. ..x... xxxx xxxx...", "delete or merge snapshots") \
 	X(DISCARD,        "x.. ..xx. ..x... xxxx ..xxxx.", "discard saved memory") \
 	X(RESTORE,        "x.. ..xxx x..... .xxx x.xxx.?", "restore in place") \
 	X(RESTORE_PART,   "x.. ..xxx x..... ?xxx x.xxxx?", "restore single disks") \
-	X(TEMPLATE,       "xx. xxxxx x....x xxxx xx.xxxx", "make a template") \
+	X(TEMPLATE,       "xx. llxxx x....l xxxx xl.xxxl", "make a template") \
 	X(UNTEMPLATE,     "xx. ..xxx x..... xxxx x.?xxx.", "undo a template") \
-	X(REPLICATE,      ".xx .xxxx x...?x ??x? .?x..?.", "replicate to a site") \
-	X(COPY,           "xx. xxxxx x..... xxxx .?x...x", "replicate to a host") \
+	X(REPLICATE,      ".xx .llll l...?l ??l? .?x..?.", "replicate to a site") \
+	X(COPY,           "ll. lllll l..... llll .?x...l", "replicate to a host") \
 	X(BECOME_COPY,    "... ..??? ?..... xxxx x?...x.", "hand over or discard") \
-	X(REMOVE,         ".xx .xxxx .x..x. xx.x x..xx.x", "remove") \
-	X(DELETE,         "xxx .xxxx .x..x. .xxx ..?xx.x", "remove with disks") \
+	X(REMOVE,         ".xx .xxxx .x..x. ll.l l..xx.l", "remove") \
+	X(DELETE,         "xxx .xxxx .x..x. .xxx ..?xx.l", "remove with disks") \
 	X(ABANDON,        "xxx .xxxx .x..x. .xxx x.xxxx.", "abandon a restore")
 /* clang-format on */
 

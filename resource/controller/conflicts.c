@@ -120,7 +120,8 @@ static struct answer refuse_role(const struct conflict *k)
 	if ((k->effects & DOES(REPLICATE)) && !vm_is_replica_copy(vm))
 		return answer_no(HV_EXISTS, set, "VM '%s' is replicated with site %s already",
 				 vm->name, vm->replica->site);
-	if ((k->effects & (REMOVES | DOES(UNMANAGE))) || role_may_run(vm->replica->role))
+	if ((k->effects & REMOVES) || k->effects == DOES(UNMANAGE) ||
+	    role_may_run(vm->replica->role))
 		return answer_no(HV_REFUSED, remove, "VM '%s' is replicated with site %s", vm->name,
 				 vm->replica->site);
 	return answer_replica_role(k->c, vm);
@@ -231,13 +232,13 @@ static const char *const rows[] = {
 EFFECT_LIST(X)
 #undef X
 
-static uint64_t refused_in(const struct cluster *c, size_t column)
+static uint64_t refused_in(const struct cluster *c, size_t column, bool early, bool late)
 {
 	uint64_t effects = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		if (rows[i][column] == 'x' ||
-		    (rows[i][column] == 'g' && gate_open(c, GATE_CONFLICTS)))
+		if ((early && rows[i][column] == 'x') || (late && rows[i][column] == 'l') ||
+		    (early && rows[i][column] == 'g' && gate_open(c, GATE_CONFLICTS)))
 			effects |= UINT64_C(1) << i;
 	return effects;
 }
@@ -247,10 +248,12 @@ struct answer conflicts_check_vm(const struct cluster *c, const struct vm *vm, u
 {
 	for (size_t i = 0, column = 0; vm && i < ARRAY_SIZE(conditions); i++, column++) {
 		struct conflict k = {c, vm, (enum vm_condition)i, 0};
+		bool early = groups & conditions[i].group;
+		bool late = groups & CONFLICTS_LATE_OF(conditions[i].group);
 
 		column += rows[0][column] == ' ';
-		if ((conditions[i].group & groups) && holds(c, vm, k.condition))
-			k.effects = effects & refused_in(c, column);
+		if ((early || late) && holds(c, vm, k.condition))
+			k.effects = effects & refused_in(c, column, early, late);
 		if (k.effects)
 			return conditions[i].refuse(&k);
 	}

@@ -19,12 +19,15 @@ enum effect {
 };
 #define DOES(name) (UINT64_C(1) << EFFECT_##name)
 
-/* Groups of conditions. A task has checks of its own between them, whose order decides its answer. */
+/* Parts of the table. A command's own checks stand between them, and the first refusal answers. */
+#define CONFLICTS_LATE_OF(groups) ((groups) << 3)
 enum {
 	CONFLICTS_ROLE = 1, /* the VM's part in a replication */
 	CONFLICTS_HOLD = 2, /* somebody else is using the VM */
 	CONFLICTS_DISKS = 4,
-	CONFLICTS_ALL = 7,
+	CONFLICTS_EARLY = 7, /* these three groups, which leave out the cells 'l' */
+	CONFLICTS_LATE = CONFLICTS_LATE_OF(CONFLICTS_EARLY),
+	CONFLICTS_ALL = CONFLICTS_EARLY | CONFLICTS_LATE,
 };
 
 /* `vm` may be NULL, and then has no conflict. */
@@ -34,7 +37,7 @@ struct answer conflicts_check_vm(const struct cluster *c, const struct vm *vm, u
 /* ---- effects.c */
 
 /* Before a command's handler. Of a task it checks CONFLICTS_ROLE, and admin_vm_task() the rest. */
-struct answer conflicts_check(const struct cluster *c, const Hv__Command *cmd);
+struct answer conflicts_check(const struct cluster *c, const Hv__Command *cmd, unsigned groups);
 uint64_t effects_of_task(const Hv__VmTask *task);
 /* On the VM that the task reads, VmTask.other. */
 uint64_t effects_on_original(const struct cluster *c, const Hv__VmTask *task);

@@ -55,7 +55,7 @@ static void start(struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	const Hv__VmStart cmd = {.name = vm->name, .node = n->name};
 	_cleanup_answer_ struct answer a =
-	    conflicts_check_vm(c, vm, DOES(START_ON), CONFLICTS_HOLD);
+	    vm->removing ? answer_ok(0) : conflicts_check_vm(c, vm, DOES(START_ON), CONFLICTS_HOLD);
 
 	if (a.rc == HV_OK)
 		a = admin_vm_start(c, DRILL_ACTOR, &cmd);

@@ -5,6 +5,7 @@
 #include "proto/message.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/host_copy/host_copy.h"
+#include "resource/controller/replica/replica.h"
 #include "resource/controller/task/clone.h"
 #include "resource/state/command_list.h"
 #include "resource/state/level.h"
@@ -68,6 +69,8 @@ static struct answer check_task(const struct cluster *c, const Hv__VmTask *task)
 
 	if (a.rc != HV_OK)
 		return a;
+	if (task->tests_replica && gate_open(c, GATE_REPLICA))
+		return replica_check_test(c, task);
 	return conflicts_check_vm(c, cluster_vm_by_name(c, task->name), effects_of_task(task),
 				  CONFLICTS_ROLE);
 }
@@ -84,12 +87,15 @@ static uint64_t of_lock(const struct cluster *c, const Hv__VmLock *cmd)
 	return *cmd->reason ? DOES(LOCK) : 0;
 }
 
-/* Each site has its own backups, and so its own backup_skip. */
+/*
+ * Each site has its own backups, and so its own backup_skip.
+ * managed=off is refused wherever another attribute is, so those behind it decide nothing.
+ */
 static uint64_t of_set(const struct cluster *c, const Hv__VmSet *cmd)
 {
 	uint64_t effects = 0;
 
-	for (size_t i = 0; i < cmd->n_attributes; i++) {
+	for (size_t i = 0; i < cmd->n_attributes && !(effects & DOES(UNMANAGE)); i++) {
 		const Hv__KeyValue *kv = cmd->attributes[i];
 
 		if (strcmp(kv->key, "managed") == 0)
@@ -100,21 +106,23 @@ static uint64_t of_set(const struct cluster *c, const Hv__VmSet *cmd)
 	return effects;
 }
 
+/* A name that is no site's counts as a host's. admin_replica_add_check() refuses an unknown one. */
 static uint64_t of_replica_add(const struct cluster *c, const Hv__ReplicaAdd *cmd)
 {
-	return gate_open(c, GATE_HOST_COPY) && copy_host_named(c, cmd) ? DOES(COPY)
-								       : DOES(REPLICATE);
+	bool to_host = gate_open(c, GATE_HOST_COPY) && copy_host_named(c, cmd);
+
+	return to_host || !cluster_peer_site(c, cmd->site) ? DOES(COPY) : DOES(REPLICATE);
 }
 
 #define CHECK(field, effects)                                                                      \
-	conflicts_check_vm(c, cluster_vm_by_name(c, body->field), effects, CONFLICTS_ALL)
+	conflicts_check_vm(c, cluster_vm_by_name(c, body->field), effects, groups)
 #define ON(field, effect) CHECK(field, DOES(effect))
 #define BY(field, function) CHECK(field, function(c, body))
-#define AS_TASK check_task(c, body)
+#define AS_TASK (groups & CONFLICTS_ROLE ? check_task(c, body) : answer_ok(0))
 #define PER_VM answer_ok(0)
 #define NO_VM answer_ok(0)
 
-struct answer conflicts_check(const struct cluster *c, const Hv__Command *cmd)
+struct answer conflicts_check(const struct cluster *c, const Hv__Command *cmd, unsigned groups)
 {
 	switch (cmd->body_case) {
 #define X(BODY, member, Type, valid, prepare, gate, acts, helps, effects)                          \

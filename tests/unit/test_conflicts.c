@@ -2,13 +2,14 @@
 /*
  * The answer to each command about a VM in each condition, against conflicts.golden.
  * With HV_REWRITE=1 that file and doc/reference/conflicts.md are written instead.
- * Conditions are planted, so that each stands alone.
+ * Conditions are planted, alone and in pairs. The answers of level 17 are those of its release.
  */
 #include "resource/controller/conflict_list.h"
 #include "tests/unit/local_world.h"
 
 #include "base/text.h"
 #include "proto/message.h"
+#include "proto/tags.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/task/task_kind.h"
@@ -21,9 +22,10 @@ static const char *const conditions[] = {
 	"plain", "host-copy", "host-failover", "host-leftovers", "site-none", "site-source", "site-taken",
 	"site-handing", "site-taking", "site-superseded", "site-copy", "site-partial", "site-ended",
 	"site-kept", "site-closed", "test", "fill", "task", "held", "unmanaged", "locked", "saved", "doubt",
-	"template", "cloned", "clone-snapshot", "half-reverted", "snapshots"};
+	"template", "cloned", "clone-snapshot", "half-reverted", "snapshots", "removing", "starting",
+	"wanted", "claimed", "peer-ended", "peer-removed"};
 
-/* A body of Command, or a kind of task with its data; then fields as PATH=VALUE. */
+/* A body of Command, or a kind of task with its data; then fields as PATH=VALUE. +PATH adds an item. */
 #define RESTORE "replace backup.target=nas backup.uuid=UUID replacement.xml=x stop_first=1"
 static const char *const commands[] = {
 	"vm_start", "vm_start node=host1", "vm_start node=host2 force=1", "vm_stop", "vm_pause",
@@ -42,7 +44,14 @@ static const char *const commands[] = {
 	"change verb=disk_add", "change verb=disk_remove old_file=/x", "resize",
 	"move volumes.from=/x place=/srv/own", "carry", "snapshot action=0 name=new",
 	"snapshot action=1 name=old", "snapshot action=2 name=old", "snapshot action=3",
-	"snapshot action=4"};
+	"snapshot action=4",
+	"vm_start node=none", "vm_migrate node=none", "vm_backup target=none", "replica_add site=none",
+	"vm_set attributes.key=managed attributes.value=bad",
+	"vm_set attributes.key=priority attributes.value=1 +attributes.key=managed attributes.value=off",
+	"vm_set attributes.key=managed attributes.value=off +attributes.key=none attributes.value=1",
+	"vm_remove", "delete", "move", "clone thin=1", "clone snapshot=none", "clone tests_replica=1",
+	"clone tests_replica=1 node=none", "template node=none",
+	"change verb=disk_remove old_file=/x mem_mib=999999999"};
 /* clang-format on */
 
 /* ---- conditions */
@@ -104,6 +113,14 @@ static void plant_task(struct cluster *c, struct vm *of, const char *kind, const
 	set_add(&c->tasks, of);
 }
 
+static void plant_claim(struct cluster *c, struct vm *of)
+{
+	if (!of->task)
+		plant_task(c, of, "export", "copy");
+	of->task->claims = hv_xcalloc(1, sizeof(char *));
+	of->task->claims[of->task->n_claims++] = hv_xstrdup("/claimed");
+}
+
 static void plant(struct cluster *c, const char *name)
 {
 	struct vm *db = vm_find_name(c, "db");
@@ -124,12 +141,39 @@ static void plant(struct cluster *c, const char *name)
 	if (IS("snapshots") || IS("half-reverted"))
 		snapshot_add(&db->snapshots, "old")->definition =
 		    snapshot_file_add(&db->snapshots, OWN "/old.xml", NULL, 0)->id;
+	if (IS("claimed"))
+		plant_claim(c, vm_find_name(c, "kid"));
+	if (IS("starting") && db->node)
+		db->state = VM_STARTING;
+	if (IS("wanted"))
+		db->intent = INTENT_STARTED;
+	c->sites.peers->ended |= IS("peer-ended");
+	c->sites.peers->forget_us |= IS("peer-removed");
+	db->removing |= IS("removing");
 	db->held_by_task |= IS("held");
 	db->tests_replica |= IS("test");
 	db->managed &= !IS("unmanaged");
 	db->find_overlays |= IS("doubt");
 	db->is_template |= IS("template");
 	db->snapshots.half_reverted |= IS("half-reverted");
+}
+
+/* Conditions of one family exclude each other, since each refuses what leads to the other. */
+static bool can_meet(const char *a, const char *b)
+{
+	static const char *const families[] = {"host,site",
+					       "fill,task,held,unmanaged",
+					       "fill,task,held,locked,removing",
+					       "fill,saved",
+					       "cloned,clone",
+					       "half,snapshots"};
+	_cleanup_free_ char *first = hv_xstrndup(a, strcspn(a, "-"));
+	_cleanup_free_ char *second = hv_xstrndup(b, strcspn(b, "-"));
+
+	for (size_t i = 0; i < ARRAY_SIZE(families); i++)
+		if (tags_have(families[i], first) && tags_have(families[i], second))
+			return false;
+	return true;
 }
 
 static void plant_site_and_target(struct cluster *c)
@@ -144,10 +188,11 @@ static void plant_site_and_target(struct cluster *c)
 
 /* ---- commands */
 
-/* A list gets one item. False: there is no such field. */
+/* In a list, the last item is meant. False: there is no such field. */
 static bool put(ProtobufCMessage *m, const char *path, const char *value)
 {
-	_cleanup_free_ char *name = hv_xstrndup(path, strcspn(path, ".="));
+	bool adds = *path == '+';
+	_cleanup_free_ char *name = hv_xstrndup(path + adds, strcspn(path + adds, ".="));
 	const ProtobufCFieldDescriptor *f =
 	    protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name);
 	void *at;
@@ -156,20 +201,22 @@ static bool put(ProtobufCMessage *m, const char *path, const char *value)
 		return false;
 	at = (char *)m + f->offset;
 	if (f->label == PROTOBUF_C_LABEL_REPEATED) {
-		if (!*(void **)at)
-			*(void **)at = hv_xcalloc(1, sizeof(void *));
-		*(size_t *)((char *)m + f->quantifier_offset) = 1;
-		at = *(void **)at;
+		size_t *count = (size_t *)((char *)m + f->quantifier_offset);
+
+		if (!*count)
+			*(void **)at = hv_xcalloc(2, sizeof(void *));
+		*count += adds || !*count;
+		at = *(void ***)at + *count - 1;
 	}
 	if (f->type == PROTOBUF_C_TYPE_MESSAGE) {
 		if (!*(void **)at)
 			*(void **)at = message_new(f->descriptor);
-		return put(*(void **)at, path + strlen(name) + 1, value);
+		return put(*(void **)at, path + adds + strlen(name) + 1, value);
 	}
 	if (f->type == PROTOBUF_C_TYPE_STRING)
 		message_set(at, strcmp(value, "UUID") == 0 ? uuid_of("db") : value);
 	else
-		*(int *)at = *value - '0';
+		*(int *)at = (int)strtol(value, NULL, 10);
 	if (IS("verb"))
 		(*(char **)at)[strcspn(value, "_")] = ' ';
 	return true;
@@ -185,13 +232,18 @@ static void fill_task(Hv__VmTask *task, const char *name, char *words)
 {
 	_cleanup_message_ ProtobufCMessage *data = message_new(task_kind_find(name)->data);
 
-	put_all(data, words);
+	put_all(&task->base, (char[]){"claims=/claimed"});
+	message_set(&task->node, IS("carry") ? "host3" : "");
+	for (const char *word; (word = strsep(&words, " "));) {
+		const char *value = word + strcspn(word, "=") + 1;
+
+		hv_assert(put(data, word, value) || put(&task->base, word, value));
+	}
 	if (IS("rename"))
 		((Hv__VmRename *)data)->former_xml_sum = (ProtobufCBinaryData){
 		    CONTENT_NAME_LEN, hv_xmemdup(vm(w, "db")->xml->name, CONTENT_NAME_LEN)};
 	task->data = message_pack(data);
 	message_set(&task->kind, name);
-	message_set(&task->node, IS("carry") ? "host3" : "");
 	if (!IS("clone"))
 		return;
 	put_all(&task->base, (char[]){"name=new other=db new_uuid=1 create.name=new create.xml=x"});
@@ -218,7 +270,8 @@ static Hv__Command *command_of(const char *line)
 	return cmd;
 }
 
-static const char *answer_to(const struct image *state, const char *condition, const char *line)
+static const char *answer_to(const struct image *state, const char *condition, const char *second,
+			     const char *line)
 {
 	_cleanup_message_ Hv__Command *cmd = command_of(line);
 	struct cluster *c = brain_copy(state);
@@ -228,6 +281,7 @@ static const char *answer_to(const struct image *state, const char *condition, c
 	c->out = &w->out;
 	plant_site_and_target(c);
 	plant(c, condition);
+	plant(c, second);
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;
 	admin_command(c, &ev);
@@ -237,22 +291,44 @@ static const char *answer_to(const struct image *state, const char *condition, c
 
 /* ---- the files */
 
+/* Of two conditions with different answers `alone`, the first one answers, unless the pair is printed. */
+static void print_pairs(struct buffer *b, const struct image *state, const char *line,
+			const char *const *alone)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(conditions); i++) {
+		for (size_t k = i + 1; k < ARRAY_SIZE(conditions); k++) {
+			bool differ = alone[i] && alone[k] && strcmp(alone[i], alone[k]) != 0;
+			const char *rc;
+
+			if (!differ || !can_meet(conditions[i], conditions[k]))
+				continue;
+			rc = answer_to(state, conditions[i], conditions[k], line);
+			if (strcmp(rc, alone[i]) != 0)
+				buffer_printf(b, " %s+%s=%s", conditions[i], conditions[k], rc);
+		}
+	}
+}
+
 /* Conditions that do not change the answer are left out. */
 static void print_answers(struct buffer *b, uint32_t level)
 {
 	struct image *state = brain_encode(w->c);
 
 	for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
-		const char *plain = answer_to(state, "plain", commands[i]);
+		const char *plain = answer_to(state, "plain", "plain", commands[i]);
+		const char *alone[ARRAY_SIZE(conditions)];
 
 		buffer_printf(b, "%u %s, %s: %s;", level, vm_state_name(vm(w, "db")->state),
 			      commands[i], plain);
 		for (size_t k = 0; k < ARRAY_SIZE(conditions); k++) {
-			const char *rc = answer_to(state, conditions[k], commands[i]);
+			const char *rc = answer_to(state, conditions[k], "plain", commands[i]);
 
-			if (strcmp(rc, plain) != 0)
+			alone[k] = strcmp(rc, plain) != 0 ? rc : NULL;
+			if (alone[k])
 				buffer_printf(b, " %s=%s", conditions[k], rc);
 		}
+		if (level == 17)
+			print_pairs(b, state, commands[i], alone);
 		buffer_printf(b, "\n");
 	}
 	image_unref(state);
@@ -310,7 +386,7 @@ static void print_cell(struct buffer *b, size_t column, const char *verdicts)
 	_cleanup_buffer_ struct buffer list = {0};
 
 	for (size_t i = 0; i < ARRAY_SIZE(effects); i++) {
-		cr_assert(strchr(".xg?", effects[i].cells[column]), "%s", effects[i].words);
+		cr_assert(strchr(".xlg?", effects[i].cells[column]), "%s", effects[i].words);
 		if (strchr(verdicts, effects[i].cells[column]))
 			buffer_join(&list, "; ", "%s", effects[i].words);
 	}
@@ -334,7 +410,7 @@ Test(conflicts, the_manual_has_the_table)
 	for (size_t i = 0, column = 0; i < ARRAY_SIZE(words); i++, column++) {
 		column += effects[0].cells[column] == ' ';
 		buffer_printf(&b, "| %s |", words[i]);
-		print_cell(&b, column, "xg");
+		print_cell(&b, column, "xlg");
 		print_cell(&b, column, "?");
 		buffer_printf(&b, "\n");
 	}

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests to begin and to cancel a run. */
+#include "resource/controller/admin_check.h"
 #include "resource/state/level.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/boot_test.h"
@@ -52,6 +53,15 @@ static struct answer announce(struct cluster *c, const char *actor, const struct
 	return answer_ok(run->op);
 }
 
+struct answer admin_vm_backup_check(const struct cluster *c, const Hv__VmBackup *cmd)
+{
+	if (!cluster_vm_by_name(c, cmd->name))
+		return answer_no_vm(cmd->name);
+	if (!cluster_backup_target(c, cmd->target))
+		return answer_no_backup_target(c, cmd->target);
+	return answer_ok(0);
+}
+
 struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__VmBackup *cmd)
 {
 	const struct backup_target *t = cluster_backup_target(c, cmd->target);
@@ -59,10 +69,6 @@ struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__Vm
 	struct backup_run *run;
 	struct answer a;
 
-	if (!vm)
-		return answer_no_vm(cmd->name);
-	if (!t)
-		return answer_no_backup_target(c, cmd->target);
 	/* Only a start ends the doubt. */
 	if (vm->intent == INTENT_STOPPED && (vm->find_overlays || vm->n_overlays))
 		return answer_disks_in_doubt(vm);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands `replica add`, `set`, `remove`, `failover` and `discard` for a host copy. */
+#include "resource/controller/admin_check.h"
+#include "resource/controller/conflicts.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/stranger.h"
 #include "resource/placement/fitness.h"
@@ -70,8 +72,18 @@ static size_t copies_with(const struct cluster *c, hv_node_id node)
 	return count;
 }
 
-static struct answer check_vm(const struct cluster *c, const struct vm *vm)
+struct answer admin_copy_add_check(const struct cluster *c, const Hv__ReplicaAdd *cmd)
 {
+	const struct vm *vm = cluster_vm_by_name(c, cmd->vm);
+	struct answer a = answer_ok(0);
+
+	if (cluster_peer_site(c, cmd->site)) /* a removed site with the host's name */
+		a = conflicts_check_vm(c, vm, DOES(REPLICATE), CONFLICTS_EARLY);
+	if (a.rc == HV_OK)
+		a = conflicts_check_vm(c, vm, DOES(COPY),
+				       CONFLICTS_LATE_OF(CONFLICTS_ROLE | CONFLICTS_HOLD));
+	if (a.rc != HV_OK)
+		return a;
 	if (vm->removing || vm->target || vm->state == VM_STARTING)
 		return answer_no(HV_BUSY, "hvcluster vm list", "VM '%s' is busy", vm->name);
 	if (!local_place(c, vm))
@@ -109,13 +121,10 @@ struct answer admin_copy_add(struct cluster *c, const char *actor, const Hv__Rep
 {
 	const struct node *n = copy_host_named(c, cmd);
 	struct vm *vm = vm_find_name(c, cmd->vm);
-	struct answer a = vm ? check_vm(c, vm) : answer_no_vm(cmd->vm);
+	struct answer a = check_host(c, vm, n);
 	_cleanup_free_ char *cause = hv_xasprintf("to %s, requested by %s", n->name, actor);
 	struct vm_replica *r;
 
-	if (!vm || a.rc != HV_OK)
-		return a;
-	a = check_host(c, vm, n);
 	if (a.rc == HV_OK)
 		a = check_settings(cmd->settings);
 	if (a.rc != HV_OK)

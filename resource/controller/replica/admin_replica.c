@@ -2,6 +2,7 @@
 /* Requests to begin, change and end a replication, and the answer to another site's offer. */
 #include "proto/message.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/admin_check.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/replica/stranger.h"
@@ -20,15 +21,8 @@ static struct answer check_settings(const Hv__ReplicaSettings *s)
 }
 
 static struct answer check_add(const struct cluster *c, const struct vm *vm,
-			       const struct peer_site *s, const Hv__ReplicaAdd *cmd)
+			       const Hv__ReplicaAdd *cmd)
 {
-	if (!vm)
-		return answer_no_vm(cmd->vm);
-	if (!s || s->forget_us)
-		return answer_no_site(cmd->site);
-	if (s->ended)
-		return answer_no(HV_REFUSED, "hvcluster site token, to pair the sites again",
-				 "site %s has ended the pairing", s->name);
 	if (vm_is_made_or_deleted(vm))
 		return answer_held(vm);
 	if (vm->removing || (vm->replica && vm->replica->keeper))
@@ -43,7 +37,7 @@ static struct answer add_vm(struct cluster *c, const char *actor, const Hv__Repl
 {
 	const struct peer_site *s = cluster_peer_site(c, cmd->site);
 	struct vm *vm = vm_find_name(c, cmd->vm);
-	struct answer a = check_add(c, vm, s, cmd);
+	struct answer a = check_add(c, vm, cmd);
 	_cleanup_free_ char *cause = NULL;
 	struct operation *op;
 	struct vm_replica *r;
@@ -58,6 +52,24 @@ static struct answer add_vm(struct cluster *c, const char *actor, const Hv__Repl
 	op_progress(c, op, 0, 1);
 	r->op = op->id;
 	return answer_ok(op->id);
+}
+
+struct answer admin_replica_add_check(const struct cluster *c, const Hv__ReplicaAdd *cmd)
+{
+	const struct peer_site *s = cluster_peer_site(c, cmd->site);
+
+	if (*cmd->tag)
+		return answer_ok(0);
+	if (!cluster_vm_by_name(c, cmd->vm))
+		return answer_no_vm(cmd->vm);
+	if (gate_open(c, GATE_HOST_COPY) && copy_host_named(c, cmd))
+		return admin_copy_add_check(c, cmd);
+	if (!s || s->forget_us)
+		return answer_no_site(cmd->site);
+	if (s->ended)
+		return answer_no(HV_REFUSED, "hvcluster site token, to pair the sites again",
+				 "site %s has ended the pairing", s->name);
+	return answer_ok(0);
 }
 
 struct answer admin_replica_add(struct cluster *c, const char *actor, const Hv__ReplicaAdd *cmd)

@@ -43,6 +43,17 @@ static struct answer check_vm(const struct cluster *c, const char *name, uint64_
 	return conflicts_check_vm(c, vm, effects, CONFLICTS_DISKS);
 }
 
+static struct answer check_late(const struct cluster *c, const Hv__VmTask *cmd)
+{
+	struct answer a = conflicts_check_vm(c, cluster_vm_by_name(c, cmd->name),
+					     effects_of_task(cmd), CONFLICTS_LATE);
+
+	if (a.rc != HV_OK)
+		return a;
+	return conflicts_check_vm(c, cluster_vm_by_name(c, cmd->other), effects_on_original(c, cmd),
+				  CONFLICTS_LATE);
+}
+
 static struct answer check_claims(const struct cluster *c, const Hv__VmTask *cmd)
 {
 	for (size_t i = 0; i < c->tasks.count; i++) {
@@ -95,10 +106,7 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 		return answer_no_node(cmd->node);
 	if (!has_room_for(c, kind, cmd, data))
 		return answer_no(HV_LIMIT, "hvcluster status", "too many tasks are in progress");
-	a = cmd->tests_replica && gate_open(c, GATE_REPLICA) ? replica_check_test(c, cmd)
-							     : answer_ok(0);
-	if (a.rc == HV_OK && !creates)
-		a = check_vm(c, cmd->name, effects_of_task(cmd), kind->flags);
+	a = creates ? answer_ok(0) : check_vm(c, cmd->name, effects_of_task(cmd), kind->flags);
 	if (a.rc == HV_OK && *cmd->other)
 		a = check_vm(c, cmd->other, effects_on_original(c, cmd),
 			     clone_shares(c, cmd) ? 0 : TASK_NEEDS_STOPPED);
@@ -106,13 +114,13 @@ static struct answer admit(const struct cluster *c, const struct task_kind *kind
 		a = check_claims(c, cmd);
 	if (a.rc == HV_OK && kind->admit)
 		a = kind->admit(c, creates ? NULL : cluster_vm_by_name(c, cmd->name), cmd, data);
-	return a;
+	return a.rc == HV_OK ? check_late(c, cmd) : a;
 }
 
 struct answer task_would_begin(const struct cluster *c, Hv__VmTask *task)
 {
 	const Hv__Command cmd = {.body_case = HV__COMMAND__BODY_VM_TASK, .vm_task = task};
-	struct answer a = conflicts_check(c, &cmd);
+	struct answer a = conflicts_check(c, &cmd, CONFLICTS_ALL);
 
 	return a.rc == HV_OK ? admit(c, task_kind_find(task->kind), task) : a;
 }

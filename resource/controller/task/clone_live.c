@@ -32,7 +32,7 @@ static struct answer ask_original(struct cluster *c, const struct vm *vm, const 
 	task.data = message_pack(&d.base);
 	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
 	cmd.vm_task = &task;
-	a = conflicts_check(c, &cmd);
+	a = conflicts_check(c, &cmd, CONFLICTS_ALL);
 	if (a.rc == HV_OK)
 		a = admin_vm_task(c, actor, &task);
 	free(task.data.data);

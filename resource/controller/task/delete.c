@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `vm remove --delete-disks`: the VM goes after its files, so a crash leaves no orphans. */
 #include "proto/vmfiles.pb-c.h"
+#include "resource/controller/conflicts.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/state/level.h"
 
@@ -15,7 +16,10 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 			   const void *data)
 {
 	const Hv__VmFiles *files = data;
+	struct answer a = conflicts_check_vm(c, vm, DOES(DELETE), CONFLICTS_LATE);
 
+	if (a.rc != HV_OK)
+		return a;
 	if (vm->state != VM_STOPPED && !files->stop_first)
 		return answer_no(HV_REFUSED, "the same command with --stop",
 				 "VM '%s' is %s, not stopped", vm->name, vm_state_name(vm->state));

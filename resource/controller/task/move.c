@@ -15,6 +15,7 @@
 #include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
 #include "resource/controller/admin.h"
+#include "resource/controller/conflicts.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
@@ -114,11 +115,15 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 			   const void *data)
 {
 	const Hv__DiskMove *d = data;
+	struct answer a;
 
 	if (!gate_open(c, GATE_DISK_MOVE))
 		return answer_closed(gate_level(GATE_DISK_MOVE), gate_what(GATE_DISK_MOVE));
 	if (!d->n_volumes || d->at || *cmd->other)
 		return answer_no(HV_BAD_INPUT, NULL, "the request to move a disk is malformed");
+	a = conflicts_check_vm(c, vm, DOES(MOVE_DISKS), CONFLICTS_LATE);
+	if (a.rc != HV_OK)
+		return a;
 	if (choose_host(c, vm, d))
 		return check_snapshots(vm, d);
 	if (vm->node)
