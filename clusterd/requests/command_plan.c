@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "clusterd/requests/command_plan.h"
+
+#include "proto/message.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+enum hv_rc command_refuse_closed(const struct cluster *c, enum gate gate, struct command_plan *plan)
+{
+	plan->text = hv_xasprintf("%s needs level %u, and the cluster has level %u",
+				  gate_what(gate), gate_level(gate), cluster_feature(c));
+	plan->hint = "hvcluster upgrade";
+	return HV_REFUSED;
+}
+
+void command_plan_warn(struct command_plan *plan, char *text)
+{
+	_cleanup_free_ char *before = plan->warning, *more = text;
+
+	if (!more)
+		plan->warning = steal_ptr(before);
+	else
+		plan->warning = before ? hv_xasprintf("%s; %s", before, more) : steal_ptr(more);
+}
+
+void command_plan_hint(struct command_plan *plan, const char *fmt, ...)
+{
+	char hint[HV_TEXT_MAX];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(hint, sizeof(hint), fmt, args);
+	va_end(args);
+	message_set(&plan->own_hint, hint);
+	plan->hint = plan->own_hint;
+}
+
+void command_plan_done(struct command_plan *plan)
+{
+	free(plan->own_hint);
+	free(plan->object);
+	free(plan->text);
+	free(plan->warning);
+}
