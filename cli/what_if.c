@@ -9,19 +9,24 @@
 #include "proto/move_obstacles.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define FORECAST_MS 60000 /* other users' questions may come first */
 
-static enum hv_rc ask(struct cli *cli, Hv__WhatIfRequest *question, bool quiet,
+static enum hv_rc ask(struct cli *cli, const Hv__WhatIfRequest *question, bool quiet,
 		      Hv__ControlResponse **ret)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__MoveObstacles fitting = move_obstacles_within(
+	    question->obstacles, geteuid() == 0 ? SIZE_MAX : MOVE_OBSTACLES_USER_BYTES);
+	Hv__WhatIfRequest sent = *question;
 	enum client_result result;
 
 	request.version = HV_IPC_VERSION;
 	request.body_case = HV__CONTROL_REQUEST__BODY_WHAT_IF;
-	request.what_if = question;
+	sent.obstacles = fitting.n_items ? &fitting : NULL;
+	request.what_if = &sent;
 	result = client_ask(&cli->client, cli->service, &request, FORECAST_MS, &r);
 	if (result != CLIENT_ANSWERED || r->body_case != HV__CONTROL_RESPONSE__BODY_WHAT_IF)
 		return quiet ? HV_FAILED

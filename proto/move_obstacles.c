@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define ITEM_HEADER 4 /* its tag and length, at most */
+
 void move_obstacles_add(Hv__MoveObstacles *o, const char *vm, const char *node, const char *text)
 {
 	Hv__MoveObstacle *item;
@@ -28,6 +30,19 @@ void move_obstacles_add_target(Hv__MoveObstacles *o, const char *vm, const Hv__M
 			return;
 		}
 	}
+}
+
+Hv__MoveObstacles move_obstacles_within(const Hv__MoveObstacles *o, size_t bytes)
+{
+	Hv__MoveObstacles first = HV__MOVE_OBSTACLES__INIT;
+
+	first.items = o ? o->items : NULL;
+	for (size_t used = 0; o && first.n_items < o->n_items; first.n_items++) {
+		used += ITEM_HEADER + hv__move_obstacle__get_packed_size(o->items[first.n_items]);
+		if (used > bytes)
+			break;
+	}
+	return first;
 }
 
 const char *move_obstacles_find(const Hv__MoveObstacles *o, const char *vm, const char *node)

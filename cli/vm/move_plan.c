@@ -359,6 +359,37 @@ static bool is_checked(const Hv__MovePlan *plan, const char *node)
 	return false;
 }
 
+static const char *host_obstacle(const Hv__MovePlan *plan, const char *node)
+{
+	for (size_t i = 0; i < plan->n_targets; i++) {
+		const Hv__MoveTarget *t = plan->targets[i];
+
+		for (size_t k = 0; strcmp(t->node, node) == 0 && k < t->n_obstacles; k++)
+			if (strcmp(t->obstacles[k]->kind, "cluster") != 0)
+				return t->obstacles[k]->text;
+	}
+	return NULL;
+}
+
+/* For an obstacle that did not fit into the request: a drain tries the next host. False: none is left. */
+static bool find_way(const Hv__MovePlan *plan, Hv__WhatIfVm *vm)
+{
+	const char *why = *plan->refusal ? plan->refusal : host_obstacle(plan, vm->to);
+
+	if (!why)
+		return true;
+	for (size_t i = 0; !*plan->refusal && i < plan->n_targets; i++) {
+		if (!plan->targets[i]->n_obstacles) {
+			message_set(&vm->to, plan->targets[i]->node);
+			return true;
+		}
+	}
+	message_set(&vm->to, "");
+	message_set(&vm->change, "stuck");
+	message_set(&vm->reason, why);
+	return false;
+}
+
 void move_plan_count_disks(const Hv__DrainPlan *plans, Hv__WhatIfResponse *forecast)
 {
 	for (size_t i = 0; i < forecast->n_vms; i++) {
@@ -367,6 +398,12 @@ void move_plan_count_disks(const Hv__DrainPlan *plans, Hv__WhatIfResponse *forec
 
 		if (!vm->with_disks)
 			continue;
+		if (plan && !find_way(plan, vm)) {
+			forecast->vms_stuck++;
+			forecast->vms_disks_uncounted -=
+			    forecast->vms_disks_uncounted && !vm->to_copy;
+			continue;
+		}
 		if (!is_checked(plan, vm->to))
 			message_set(&vm->reason, UNCHECKED_DISKS);
 		vm->disk_bytes = plan && !vm->to_copy ? plan->disk_bytes : 0;

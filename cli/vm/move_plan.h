@@ -12,7 +12,7 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command);
 /* Asks the hosts about those migrations with local disks that `plans` lacks, until `end_ms` of mono_ms(). */
 void move_plan_survey(struct cli *cli, const Hv__WhatIfResponse *forecast, uint64_t end_ms,
 		      Hv__DrainPlan *plans, Hv__MoveObstacles *obstacles);
-/* Adds the time for copying those disks. */
+/* Adds the time for copying those disks, and the obstacles that the forecast was not told. */
 void move_plan_count_disks(const Hv__DrainPlan *plans, Hv__WhatIfResponse *forecast);
 
 #endif
