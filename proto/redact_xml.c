@@ -9,6 +9,10 @@
 
 #define BLANKS " \t\r\n"
 #define NAME_SIZE 64
+#define GUESS_LEAST 24
+
+/* The query of a URL and an entry of fw_cfg are guesses: often they are a number, or a VM's name. */
+enum secrecy { PLAIN, GUESSED, CERTAIN };
 
 /* An attribute's value or an element's text, with its references to ASCII characters resolved. */
 struct value {
@@ -93,13 +97,18 @@ static void learn(struct secrets *found, const char *at, size_t len)
 	explicit_bzero(copy, strlen(copy));
 }
 
-/* A log may quote either spelling. */
-static void hide(const struct value *v, const char *at, size_t len)
+/*
+ * A log may quote either spelling. A short guess is not learned, because a bundle leaves out a history
+ * that has a learned value anywhere.
+ */
+static void hide(const struct value *v, const char *at, size_t len, enum secrecy secrecy)
 {
 	char *const *raw = v->raw + (at - v->text);
 
-	learn(v->found, at, len);
-	learn(v->found, raw[0], (size_t)(raw[len] - raw[0]));
+	if (secrecy == CERTAIN || len >= GUESS_LEAST) {
+		learn(v->found, at, len);
+		learn(v->found, raw[0], (size_t)(raw[len] - raw[0]));
+	}
 	memset(raw[0], '*', (size_t)(raw[len] - raw[0]));
 }
 
@@ -113,11 +122,11 @@ static void hide_in_urls(const struct value *v)
 			 : NULL;
 
 		if (host && colon < host)
-			hide(v, colon + 1, (size_t)(host - colon - 1));
+			hide(v, colon + 1, (size_t)(host - colon - 1), CERTAIN);
 		at = host ? host : user;
 		at += strcspn(at, "?,\"" BLANKS);
 		if (*at == '?')
-			hide(v, at + 1, strcspn(at + 1, ",\"" BLANKS));
+			hide(v, at + 1, strcspn(at + 1, ",\"" BLANKS), GUESSED);
 	}
 }
 
@@ -145,6 +154,7 @@ static void hide_in_options(const struct value *v)
 		const char *end = at + strcspn(at, "=:,{\"'" BLANKS);
 		const char *sign = end + strspn(end, "\"'" BLANKS);
 		char name[NAME_SIZE], stop = ',';
+		enum secrecy secrecy;
 		size_t len;
 
 		copy_name(at, end, name);
@@ -154,6 +164,7 @@ static void hide_in_options(const struct value *v)
 		if (!is_secret(name) && !(object && strcmp(name, "data") == 0) &&
 		    !(ceph && strcmp(name, "key") == 0) && !(fw_cfg && strcmp(name, "string") == 0))
 			continue;
+		secrecy = strcmp(name, "string") == 0 ? GUESSED : CERTAIN;
 		at += strspn(at, BLANKS);
 		if (is_in(*at, "\"'"))
 			stop = *at++;
@@ -162,12 +173,12 @@ static void hide_in_options(const struct value *v)
 		len = option_length(at, stop);
 		copy_name(at, at + len, name);
 		if (!tags_have("on,off,yes,no,true,false", name))
-			hide(v, at, len);
+			hide(v, at, len, secrecy);
 		at += len;
 	}
 }
 
-static void redact_value(char *at, char *end, bool whole, struct secrets *found)
+static void redact_value(char *at, char *end, enum secrecy whole, struct secrets *found)
 {
 	_cleanup_free_ char *text = hv_xcalloc((size_t)(end - at) + 1, 1);
 	_cleanup_free_ char **raw = hv_xcalloc((size_t)(end - at) + 1, sizeof(*raw));
@@ -182,8 +193,8 @@ static void redact_value(char *at, char *end, bool whole, struct secrets *found)
 		text[len] = next_character(&at, end);
 	}
 	raw[len] = end;
-	if (whole) {
-		hide(&v, text, len);
+	if (whole != PLAIN) {
+		hide(&v, text, len, whole);
 	} else {
 		hide_in_urls(&v);
 		hide_in_options(&v);
@@ -193,8 +204,15 @@ static void redact_value(char *at, char *end, bool whole, struct secrets *found)
 
 /* ---- markup */
 
-/* `at` is behind the '<'. Returns the tag's end. *ret_secret: the text that follows is a secret. */
-static char *redact_tag(char *at, char *end, struct secrets *found, bool *ret_secret)
+static enum secrecy secrecy_of(bool certain, bool guessed)
+{
+	if (certain)
+		return CERTAIN;
+	return guessed ? GUESSED : PLAIN;
+}
+
+/* `at` is behind the '<'. Returns the tag's end. *ret_secret: of the text that follows. */
+static char *redact_tag(char *at, char *end, struct secrets *found, enum secrecy *ret_secret)
 {
 	char element[NAME_SIZE], named[NAME_SIZE] = "", *value = NULL, *value_end = NULL;
 
@@ -213,14 +231,16 @@ static char *redact_tag(char *at, char *end, struct secrets *found, bool *ret_se
 			value = at + 1;
 			value_end = stop;
 		}
-		redact_value(at + 1, stop, is_secret(name) || strcmp(name, "query") == 0, found);
+		redact_value(at + 1, stop, secrecy_of(is_secret(name), strcmp(name, "query") == 0),
+			     found);
 		at = stop + (stop < end);
 	}
 	if (value && is_secret(named)) /* <qemu:env>, <qemu:property> */
-		redact_value(value, value_end, true, found);
+		redact_value(value, value_end, CERTAIN, found);
 	/* An entry of fw_cfg is a guest's whole configuration. */
-	*ret_secret =
-	    at[-1] != '/' && (is_secret(element) || is_secret(named) || text_starts(named, "opt/"));
+	*ret_secret = at[-1] == '/' ? PLAIN
+				    : secrecy_of(is_secret(element) || is_secret(named),
+						 text_starts(named, "opt/"));
 	return at + begins(at, end, ">");
 }
 
@@ -228,7 +248,7 @@ static char *redact_tag(char *at, char *end, struct secrets *found, bool *ret_se
 static void redact_part(char *at, char *end, bool nested, struct secrets *found)
 {
 	static const char *const spans[][2] = {{"<![CDATA[", "]]>"}, {"<!--", "-->"}, {"<?", "?>"}};
-	bool secret = false;
+	enum secrecy secret = PLAIN;
 
 	while (at < end) {
 		char *stop = seek(at, end, "<");
@@ -245,8 +265,8 @@ static void redact_part(char *at, char *end, bool nested, struct secrets *found)
 		}
 		at = stop + strlen(spans[i][0]);
 		stop = memmem(at, (size_t)(end - at), spans[i][1], strlen(spans[i][1]));
-		if (secret && i == 0)
-			redact_value(at, stop ? stop : end, true, found);
+		if (secret != PLAIN && i == 0)
+			redact_value(at, stop ? stop : end, secret, found);
 		else
 			redact_part(at, stop ? stop : end, true, found);
 		at = stop ? stop + strlen(spans[i][1]) : end;

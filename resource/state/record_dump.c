@@ -93,6 +93,7 @@ static void dump_field(struct record_text *t, const struct field *f, const void 
 void record_dump(struct record_text *t, const struct record *type, const void *item)
 {
 	for (size_t i = 0; i < type->n_fields; i++)
-		if (!(type->fields[i].flags & (FIELD_SENTENCE | FIELD_SECRET | FIELD_UNDUMPED)))
+		if (!(type->fields[i].flags &
+		      (FIELD_SENTENCE | FIELD_SECRET | FIELD_PRIVATE | FIELD_UNDUMPED)))
 			dump_field(t, &type->fields[i], item);
 }

@@ -5,6 +5,9 @@
 
 #include "resource/state/record.h"
 
+/* A flag like those of record.h. The text may hold a secret: it is not dumped, and is redacted to stars. */
+enum { FIELD_PRIVATE = 1 << 15 };
+
 uint64_t field_number(const struct field *f, const void *item);		  /* signed ones extended */
 bool field_set_number(const struct field *f, void *item, uint64_t value); /* false: too wide */
 /* What the snapshot holds of a number; 0 is not written. */

@@ -94,7 +94,7 @@ static void clear_field(const struct field *f, void *item)
 	case FIELD_SIGNED:
 		return;
 	case FIELD_TEXT:
-		if (f->flags & FIELD_SECRET && *(char **)at)
+		if (f->flags & (FIELD_SECRET | FIELD_PRIVATE) && *(char **)at)
 			explicit_bzero(*(char **)at, strlen(*(char **)at));
 		free(steal_ptr(*(char **)at));
 		return;

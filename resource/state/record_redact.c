@@ -12,6 +12,12 @@ static void forget(char *text, struct secrets *found)
 	explicit_bzero(text, strlen(text));
 }
 
+static void cover(char *text)
+{
+	if (text)
+		memset(text, '*', strlen(text));
+}
+
 /* An exported state only names its contents. Their secrets are learned, to be looked for in logs. */
 static void search(const struct content *c, struct secrets *found)
 {
@@ -27,6 +33,10 @@ void record_redact(const struct record *type, void *item, struct secrets *found)
 		if (f->flags & FIELD_SECRET) {
 			hv_assert(f->kind == FIELD_TEXT);
 			forget((char *)field_text(f, item), found);
+		}
+		if (f->flags & FIELD_PRIVATE) {
+			hv_assert(f->kind == FIELD_TEXT);
+			cover((char *)field_text(f, item));
 		}
 		if (f->flags & (FIELD_XML | FIELD_PACKED)) {
 			hv_assert(f->kind == FIELD_CONTENT);

@@ -4,6 +4,7 @@
 #include "resource/state/cluster_priv.h"
 #include "resource/state/field_rows.h"
 #include "resource/state/network.h"
+#include "resource/state/record_priv.h"
 
 /* clang-format off */
 
@@ -262,7 +263,7 @@ TABLE(join_token, "a token for joining is damaged");
 
 #define OF struct host_list
 static const struct field host_list_fields[] = {
-	SIZED(1, base, TEXT, .flags = FIELD_UNDUMPED), /* has many lines: not dumped */
+	SIZED(1, base, TEXT, .flags = FIELD_PRIVATE), /* corosync.conf may have totem.key */
 	NUMBER(2, device),
 	NUMBER(3, version),
 	NUMBER(4, loaded),
@@ -281,7 +282,7 @@ static const struct field host_list_fields[] = {
 	UPTO(460, link, LIST_LINKS - 1),
 	TEXT(461, old_address),
 	TEXT(462, new_address),
-	SIZED(480, other_base, TEXT, .flags = FIELD_UNDUMPED),
+	SIZED(480, other_base, TEXT, .flags = FIELD_PRIVATE),
 	NUMBER(481, device_source),
 	NUMBER(482, device_done),
 	NUMBER(483, device_undoing),

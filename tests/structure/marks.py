@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-SUSPECT = re.compile(r"xml|secret|passw|passphrase|key|token|cookie|credential|user_data|definition$|^changes$")
+SUSPECT = re.compile(r"xml|secret|passw|passphrase|key|token|cookie|credential|user_data|corosync_conf|definition$|^changes$")
 FIELD = re.compile(r"(\w+)\s+(\w+)\s*=\s*\d+[^;]*;")
 MARK = re.compile(r"= \d+ /\* (packed|\w+(?= \*))( [A-Za-z]+)? \*/;")
 MARKS = {"string": ("secret", "private", "xml", "public"), "bytes": ("secret", "xml", "packed", "public"),
@@ -29,5 +29,5 @@ def rule_marks(src: str, build: str) -> Iterator[str]:
         for macro, name, rest in ROW.findall(path.read_text("utf-8")):
             is_text = macro not in ("SIZED", "ROW") or "TEXT" in rest
             needs = "CONTENT" in rest or (is_text and SUSPECT.search(name))
-            if needs and not re.search(r"FIELD_(SECRET|XML|PACKED|PUBLIC)", rest):
-                yield f"resource/state/{path.name}: {name} needs FIELD_SECRET, FIELD_XML, FIELD_PACKED or FIELD_PUBLIC"
+            if needs and not re.search(r"FIELD_(SECRET|PRIVATE|XML|PACKED|PUBLIC)", rest):
+                yield f"resource/state/{path.name}: {name} needs FIELD_SECRET, FIELD_PRIVATE, FIELD_XML, FIELD_PACKED or FIELD_PUBLIC"

@@ -3,6 +3,8 @@
 #include "proto/message.h"
 #include "proto/redact.h"
 #include "proto/vmfiles.pb-c.h"
+#include "resource/brain.h"
+#include "resource/state/cluster_priv.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
@@ -18,16 +20,19 @@ static const char *const spellings[] = {
 	"<graphics passwd='Sesame",
 	"<cookies><cookie name='a'> Sesame </cookie></cookies>",
 	"<cookie name='a'><!-- why --><![CDATA[Sesame]]></cookie>",
-	"<source protocol='https' name='a.iso' query='Sesame'/>",
 	"<q:arg value='file=https://me:Sesame@server/a,if=none'/>",
 	"<q:arg value='iscsi://me%Sesame@server/a'/>",
-	"<q:arg value='https://server/a?Sesame'/>",
 	"<q:arg value='secret,id=s0,data=Sesame,format=raw'/>",
 	"<q:arg value='port=1,pass&#x77;ord&#61;Sesame'/>",
 	"<q:arg value='file=rbd:a/b:id=me:key=Sesame'/>",
 	"<q:arg value='{&quot;data&quot; : &quot;Sesame&quot;,\"qom-type\":\"secret\"}'/>",
 	"<q:env value='Sesame' name='CHAP_PASSWORD'/>",
+};
+static const char *const guesses[] = {
+	"<source protocol='https' name='a.iso' query='Sesame'/>",
+	"<q:arg value='https://server/a?Sesame'/>",
 	"<entry name='opt/com.coreos/config'>Sesame</entry>",
+	"<q:arg value='name=opt/host,string=Sesame'/>",
 };
 /* clang-format on */
 
@@ -108,4 +113,39 @@ Test(redact, the_definition_of_a_copy_loses_its_password)
 	message_set(&cmd->replica_accept->vm->xml, VNC);
 	redact_message(&cmd->base, &(struct redaction){0});
 	cr_assert_null(strstr(cmd->replica_accept->vm->xml, "Sesame"));
+}
+
+Test(redact, a_guess_is_hidden_but_only_a_long_one_is_learned)
+{
+	char url[] = "<source query='signature=0123456789abcdef'/>";
+	_cleanup_(secrets_done) struct secrets found = {0};
+
+	for (size_t i = 0; i < ARRAY_SIZE(guesses); i++) {
+		_cleanup_free_ char *xml = hv_xstrdup(guesses[i]);
+
+		redact_xml(xml, strlen(xml), &found);
+		cr_assert(strstr(xml, "******") && found.count == 0, "%s", xml);
+	}
+	redact_xml(url, strlen(url), &found);
+	cr_assert_eq(found.count, 1);
+}
+
+Test(redact, a_key_in_corosync_conf_leaves_commands_and_states)
+{
+	_cleanup_message_ Hv__QuorumDevice *device = MESSAGE_NEW(quorum_device);
+	const char *conf = "key: Sesame", *stars = "***********";
+	struct cluster *c = cluster_new();
+
+	device->ring = MESSAGE_NEW(ring_text);
+	message_set(&device->rest, conf);
+	message_set(&device->ring->rest, conf);
+	redact_message(&device->base, &(struct redaction){0});
+	cr_assert_str_eq(device->rest, stars);
+	cr_assert_str_eq(device->ring->rest, stars);
+	c->list.base = hv_xstrdup(conf);
+	c->list.other_base = hv_xstrdup(conf);
+	brain_redact(c, NULL);
+	cr_assert_str_eq(c->list.base, stars);
+	cr_assert_str_eq(c->list.other_base, stars);
+	cluster_free(c);
 }
