@@ -7,7 +7,7 @@
 #include "base/thread.h"
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/query/query.h"

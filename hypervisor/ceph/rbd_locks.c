@@ -2,7 +2,7 @@
 #include "hypervisor/ceph/rbd_locks.h"
 
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "storage/rbd/rbd_program.h"
 #include "proto/message.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/ceph/rbd_step.h"
 
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "storage/rbd/rbd_program.h"
 #include "hypervisor/job/job_program.h"
 #include "proto/message.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plugs, unplugs and updates the disks, media and interfaces of a running VM. */
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/running/disk_tuning.h"
 

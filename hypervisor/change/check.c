@@ -3,7 +3,7 @@
  * The steps before a change touches anything. A fault that the old definition has, too, is no reason
  * to refuse the new one: otherwise a broken VM could not be repaired piece by piece.
  */
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/ceph/rbd_step.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/compat/can_run.h"

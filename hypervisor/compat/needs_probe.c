@@ -3,7 +3,7 @@
 #include "hypervisor/compat/needs.h"
 
 #include "base/child.h"
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/storage/pool_place.h"

@@ -2,7 +2,7 @@
 /* The needs of network disks: QEMU's driver for the protocol, and a server that takes connections. */
 #include "hypervisor/compat/needs.h"
 
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/migration/reach.h"
 #include "hypervisor/storage/file_use.h"

@@ -2,7 +2,7 @@
 #include "hypervisor/migration/migrate_call.h"
 
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/migration/handover.h"
 #include "hypervisor/migration/migrate.h"

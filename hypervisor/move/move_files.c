@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps of a move that work on volumes and on the definition. */
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/move/move_step.h"

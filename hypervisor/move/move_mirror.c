@@ -4,7 +4,7 @@
  * it copies the whole chain and then each new write, until the *pivot*. A mirror outlives hypervisord
  * and libvirtd. If a file fails as its target it vanishes; on Ceph it waits. The guest goes on.
  */
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_step.h"

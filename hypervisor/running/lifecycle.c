@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/proc_figures.h"
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/ceph/rbd_locks.h"
 #include "hypervisor/ceph/rbd_qemu.h"
 #include "hypervisor/compat/host_cpu.h"

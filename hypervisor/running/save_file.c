@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/ceph/rbd_memory.h"
 #include "hypervisor/running/memory_meter.h"
 #include "hypervisor/xml/xpath.h"

@@ -7,7 +7,7 @@
  * they wait. So it goes on after the reply, and its result serves the next queries.
  */
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/files.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/child.h"
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_keys.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/step.h"

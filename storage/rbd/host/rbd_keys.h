@@ -6,8 +6,8 @@
  * secret is private and only in libvirtd's memory, so it is provided again before each use. A secret
  * that an administrator has defined is never changed.
  */
-#ifndef HV_HYPERVISOR_CEPH_RBD_KEYS_H
-#define HV_HYPERVISOR_CEPH_RBD_KEYS_H
+#ifndef HV_STORAGE_RBD_HOST_RBD_KEYS_H
+#define HV_STORAGE_RBD_HOST_RBD_KEYS_H
 
 #include "hypervisor/definition/rbd_disk.h"
 #include "proto/hypervisor.pb-c.h"
