@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/condition.h"
 #include "hypervisor/backup/backup.h"
-#include "hypervisor/ceph/rbd_memory.h"
+#include "hypervisor/storage/staging.h"
 #include "hypervisor/compat/fitness_watch.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/conn.h"

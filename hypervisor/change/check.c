@@ -4,7 +4,7 @@
  * to refuse the new one: otherwise a broken VM could not be repaired piece by piece.
  */
 #include "storage/rbd/host/rbd_keys.h"
-#include "hypervisor/ceph/rbd_step.h"
+#include "hypervisor/storage/volume_step.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"

@@ -2,7 +2,7 @@
 /* The steps that create, delete and grow the files of disks. */
 #include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
-#include "hypervisor/ceph/rbd_step.h"
+#include "hypervisor/storage/volume_step.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/frame_io.h"
 #include "base/relay_spawn.h"
-#include "hypervisor/ceph/rbd_memory.h"
+#include "hypervisor/storage/staging.h"
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/definition/domain_xml.h"

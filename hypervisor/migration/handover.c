@@ -2,7 +2,7 @@
 #include "hypervisor/migration/handover.h"
 
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_qemu.h"
+#include "hypervisor/running/qemu_guard.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/qemu_proc.h"
 

@@ -8,7 +8,7 @@
 #include "base/thread.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/backup/pull.h"
-#include "hypervisor/ceph/rbd_tidy.h"
+#include "storage/rbd/host/rbd_tidy.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/guest/freeze.h"

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "hypervisor/ceph/rbd_memory.h"
+#include "hypervisor/storage/staging.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/job/job_program.h"

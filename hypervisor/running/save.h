@@ -7,7 +7,7 @@
  * again after a crash. resource/controller/saved.h has the cluster's side.
  *
  * A file name without a folder is beside the VM's first disk file. If it has none, the memory is in its
- * Ceph pool (hypervisor/ceph/rbd_memory.h), or else in KEPT_SPARE_FOLDER.
+ * Ceph pool (hypervisor/storage/staging.h), or else in KEPT_SPARE_FOLDER.
  */
 #ifndef HV_HYPERVISOR_RUNNING_SAVE_H
 #define HV_HYPERVISOR_RUNNING_SAVE_H

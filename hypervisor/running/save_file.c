@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
 #include "storage/rbd/host/rbd_keys.h"
-#include "hypervisor/ceph/rbd_memory.h"
+#include "hypervisor/storage/staging.h"
 #include "hypervisor/running/memory_meter.h"
 #include "hypervisor/xml/xpath.h"
 #include "hypervisor/migration/owner_label.h"

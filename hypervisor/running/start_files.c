@@ -3,7 +3,7 @@
 
 #include "base/child.h"
 #include "hypervisor/backup/fill.h"
-#include "hypervisor/ceph/rbd_locks.h"
+#include "storage/rbd/host/rbd_locks.h"
 #include "storage/rbd/rbd_program.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"

@@ -6,7 +6,7 @@
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/firmware_files.h"
-#include "hypervisor/snapshot/snapshot_rbd.h"
+#include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"

@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "hypervisor/host/apparmor.h"
 #include "hypervisor/query/query.h"
-#include "hypervisor/snapshot/snapshot_rbd.h"
+#include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/room_watch.h"
 #include "hypervisor/task/files.h"

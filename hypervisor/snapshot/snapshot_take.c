@@ -9,7 +9,7 @@
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/job_lock.h"
 #include "hypervisor/running/memory_meter.h"
-#include "hypervisor/snapshot/snapshot_rbd.h"
+#include "hypervisor/snapshot/snapshot_volumes.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/room_watch.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/child_watch.h"
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_hosts.h"
+#include "storage/rbd/host/rbd_hosts.h"
 #include "storage/rbd/host/rbd_keys.h"
 #include "storage/rbd/rbd_program.h"
 #include "hypervisor/nfs/nfs_watch.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The spellings of an export. No case needs a name server. */
-#include "hypervisor/programs/nfs_source.h"
+#include "storage/nfs/nfs_source.h"
 
 #include "base/base.h"
 

@@ -4,7 +4,7 @@
 #include "base/condition.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "hypervisor/ceph/rbd_hosts.h"
+#include "storage/rbd/host/rbd_hosts.h"
 #include "storage/rbd/rbd_program.h"
 #include "hypervisor/compat/needs.h"
 #include "hypervisor/query/query.h"

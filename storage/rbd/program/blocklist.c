@@ -6,7 +6,7 @@
 #include "storage/rbd/program/rbd_volume.h"
 
 #include "base/clock.h"
-#include "hypervisor/ceph/rbd_qemu.h"
+#include "hypervisor/running/qemu_guard.h"
 #include "hypervisor/running/qemu_proc.h"
 
 #include <syslog.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/rbd_qemu.h"
+#include "hypervisor/running/qemu_guard.h"
 
 #include "base/clock.h"
 #include "hypervisor/running/qemu_proc.h"

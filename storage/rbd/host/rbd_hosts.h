@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* rbd_hosts.h - the cluster's hosts as each Ceph pool sees them, for locks and the blocklist. Any thread. */
-#ifndef HV_HYPERVISOR_CEPH_RBD_HOSTS_H
-#define HV_HYPERVISOR_CEPH_RBD_HOSTS_H
+#ifndef HV_STORAGE_RBD_HOST_RBD_HOSTS_H
+#define HV_STORAGE_RBD_HOST_RBD_HOSTS_H
 
 #include "proto/ceph.pb-c.h"
 

@@ -6,8 +6,8 @@
  * proof that no other QEMU of it runs, so these two jobs break them. Nobody waits for the break: if it
  * fails, Ceph's own time-out still frees the image.
  */
-#ifndef HV_HYPERVISOR_CEPH_RBD_LOCKS_H
-#define HV_HYPERVISOR_CEPH_RBD_LOCKS_H
+#ifndef HV_STORAGE_RBD_HOST_RBD_LOCKS_H
+#define HV_STORAGE_RBD_HOST_RBD_LOCKS_H
 
 #include "hypervisor/job/job.h"
 

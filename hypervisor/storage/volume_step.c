@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/rbd_step.h"
+#include "hypervisor/storage/volume_step.h"
 
 #include "storage/rbd/host/rbd_keys.h"
 #include "storage/rbd/rbd_program.h"

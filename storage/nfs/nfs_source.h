@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* nfs_source.h - do two spellings of SERVER:/PATH name the same export? */
-#ifndef HV_HYPERVISOR_PROGRAMS_NFS_SOURCE_H
-#define HV_HYPERVISOR_PROGRAMS_NFS_SOURCE_H
+#ifndef HV_STORAGE_NFS_NFS_SOURCE_H
+#define HV_STORAGE_NFS_NFS_SOURCE_H
 
 #include <stdbool.h>
 

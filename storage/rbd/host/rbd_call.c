@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/rbd_call.h"
+#include "storage/rbd/host/rbd_call.h"
 
 #include "base/clock.h"
 #include "base/size.h"
-#include "hypervisor/ceph/rbd_hosts.h"
+#include "storage/rbd/host/rbd_hosts.h"
 #include "hypervisor/job/job_program.h"
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"

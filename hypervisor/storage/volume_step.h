@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* rbd_step.h - for steps of VM tasks that work on an image of Ceph. They use step.state. */
-#ifndef HV_HYPERVISOR_CEPH_RBD_STEP_H
-#define HV_HYPERVISOR_CEPH_RBD_STEP_H
+#ifndef HV_HYPERVISOR_STORAGE_VOLUME_STEP_H
+#define HV_HYPERVISOR_STORAGE_VOLUME_STEP_H
 
 #include "hypervisor/task/step.h"
 #include "hypervisor/xml/tree.h"

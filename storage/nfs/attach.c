@@ -9,7 +9,7 @@
  * the server's links, or as an earlier mount of the same export has named it.
  */
 #include "base/child.h"
-#include "hypervisor/programs/nfs_source.h"
+#include "storage/nfs/nfs_source.h"
 #include "hypervisor/programs/storage_probe.h"
 #include "proto/ids.h"
 

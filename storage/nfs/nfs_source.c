@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/programs/nfs_source.h"
+#include "storage/nfs/nfs_source.h"
 
 #include "base/base.h"
 #include "base/text.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* snapshot_rbd.h - the part of the snapshot steps that works in Ceph pools. False: the job has failed. */
-#ifndef HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_RBD_H
-#define HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_RBD_H
+#ifndef HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_VOLUMES_H
+#define HV_HYPERVISOR_SNAPSHOT_SNAPSHOT_VOLUMES_H
 
-#include "hypervisor/ceph/rbd_memory.h"
+#include "hypervisor/storage/staging.h"
 #include "hypervisor/snapshot/snapshot_step.h"
 
 /* The first of d->disks that is a file, or with `on_ceph` an image; or NULL. */

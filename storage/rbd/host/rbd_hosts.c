@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/rbd_hosts.h"
+#include "storage/rbd/host/rbd_hosts.h"
 
 #include "base/text.h"
 #include "proto/message.h"

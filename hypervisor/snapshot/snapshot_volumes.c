@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/snapshot/snapshot_rbd.h"
+#include "hypervisor/snapshot/snapshot_volumes.h"
 
 #include "base/clock.h"
 #include "hypervisor/definition/rbd_disk.h"

@@ -5,8 +5,8 @@
  * Such a QEMU gives up its locks only if it ends by itself, which takes some milliseconds. While Ceph
  * hangs it neither starts nor ends, and libvirt's call waits for it.
  */
-#ifndef HV_HYPERVISOR_CEPH_RBD_QEMU_H
-#define HV_HYPERVISOR_CEPH_RBD_QEMU_H
+#ifndef HV_HYPERVISOR_RUNNING_QEMU_GUARD_H
+#define HV_HYPERVISOR_RUNNING_QEMU_GUARD_H
 
 #include "hypervisor/job/job.h"
 

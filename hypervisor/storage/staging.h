@@ -6,10 +6,10 @@
  * host's state directory. Memory that Ceph does not take after its guest has ended becomes a *kept file*
  * there. `image` is "rbd:POOL/NAME", and texts are malloc'ed.
  */
-#ifndef HV_HYPERVISOR_CEPH_RBD_MEMORY_H
-#define HV_HYPERVISOR_CEPH_RBD_MEMORY_H
+#ifndef HV_HYPERVISOR_STORAGE_STAGING_H
+#define HV_HYPERVISOR_STORAGE_STAGING_H
 
-#include "hypervisor/ceph/rbd_call.h"
+#include "storage/rbd/host/rbd_call.h"
 
 #include <libvirt/libvirt.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/rbd_locks.h"
+#include "storage/rbd/host/rbd_locks.h"
 
 #include "base/clock.h"
 #include "storage/rbd/host/rbd_keys.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "hypervisor/ceph/rbd_memory.h"
+#include "hypervisor/storage/staging.h"
 
 #include "base/size.h"
 #include "hypervisor/definition/kept.h"

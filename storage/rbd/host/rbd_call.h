@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* rbd_call.h - a job's calls of rbd-volume on "rbd:POOL/NAME[@SNAPSHOT]", with the storage's key. Worker threads. */
-#ifndef HV_HYPERVISOR_CEPH_RBD_CALL_H
-#define HV_HYPERVISOR_CEPH_RBD_CALL_H
+#ifndef HV_STORAGE_RBD_HOST_RBD_CALL_H
+#define HV_STORAGE_RBD_HOST_RBD_CALL_H
 
 #include "storage/rbd/rbd_object.h"
 #include "storage/rbd/rbd_program.h"
