@@ -101,7 +101,7 @@ enum hv_rc storage_rbd_read(struct cli *cli, Hv__StorageAdd *add)
 		return rc;
 	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_RBD));
 	add->blocklist = o->blocklist;
-	add->place = rbd_place_of(o->pool);
+	add->place = hv_xasprintf(HV_RBD "%.*s", (int)strcspn(o->pool, "/"), o->pool);
 	add->source = hv_xasprintf("%s@%s", user, o->monitors);
 	if (!rbd_source_valid(add->source))
 		return cli_fail(cli, HV_BAD_INPUT, "--monitors mon1,192.0.2.7:3300,[2001:db8::7]",

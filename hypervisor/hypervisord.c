@@ -17,7 +17,6 @@
 #include "base/clock.h"
 #include "base/condition.h"
 #include "hypervisor/backup/backup.h"
-#include "hypervisor/storage/staging.h"
 #include "hypervisor/compat/fitness_watch.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/conn.h"
@@ -47,9 +46,10 @@
 #include "hypervisor/running/refresh.h"
 #include "hypervisor/running/start_register.h"
 #include "hypervisor/stats/collector.h"
+#include "hypervisor/storage/host.h"
+#include "hypervisor/storage/staging.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/tell.h"
-#include "storage/rbd/pools.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -573,7 +573,7 @@ static const char *compose(struct hypervisord *h)
 	migrate_init(wake_from_thread);
 	via_copy_init(h->opt.uri, h->opt.run_dir);
 	vm_files_init(h->opt.state_dir);
-	rbd_memory_init(h->opt.state_dir, h->opt.run_dir);
+	staging_init(h->opt.state_dir, h->opt.run_dir);
 	backup_init(h->opt.uri, h->opt.state_dir, h->opt.run_dir);
 	firmware_watch_init(h->mailbox, h->opt.state_dir, setup_take_uncopied, h->setup);
 	reset_init(h->opt.uri, h->opt.state_dir);
@@ -610,7 +610,7 @@ int main(int argc, char **argv)
 	the_one = h;
 	options_parse(&h->opt, argc, argv);
 	mallopt(M_ARENA_MAX, 2); /* threads that mostly wait need no heaps of their own */
-	rbd_pools_init(h->opt.run_dir);
+	host_storage_init(h->opt.run_dir);
 	target_relay_export();
 	options_start_logging(&h->opt);
 	failed = compose(h);

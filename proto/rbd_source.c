@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "proto/rbd_source.h"
-#include "proto/volume_name.h"
 
 #define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 #define KEY_MIN 40 /* a header of 12 bytes, and 128 bits */
@@ -94,21 +93,4 @@ char *rbd_key_find(const char *text, const char *user)
 			return hv_xstrdup(key);
 	}
 	return NULL;
-}
-
-char *rbd_place_of(const char *image)
-{
-	return hv_xasprintf(HV_RBD "%.*s", (int)strcspn(image, "/"), image);
-}
-
-bool rbd_is_memory(const char *name)
-{
-	return strstr(name, RBD_MEMORY_MARK) && strcmp(strrchr(name, '.'), ".save") == 0;
-}
-
-char *rbd_memory_name(const char *image, const char *uuid, const char *file)
-{
-	_cleanup_free_ char *place = volume_name_place(image);
-
-	return hv_xasprintf("%s/%s" RBD_MEMORY_MARK "%s", place, uuid, file);
 }

@@ -24,12 +24,6 @@
 /* With its name, the RBD image that has the bytes of an ISO or a disk image (proto/image_name.h). */
 #define RBD_STORED_IMAGE "hvcluster-image-"
 
-/* Is the name "rbd:POOL/...": an image, a snapshot or an object? */
-static inline bool rbd_in_pool(const char *name)
-{
-	return storage_kind_at(name) == STORAGE_KIND_RBD;
-}
-
 struct rbd_monitor {
 	char host[HV_NAME_MAX + 1];
 	char port[sizeof("65535")]; /* "": Ceph's two usual ones */
@@ -45,14 +39,5 @@ const char *rbd_source_monitors(const char *source);
 bool rbd_key_valid(const char *key);
 /* The user's key in a keyring, or the text itself if it is only a key. Malloc'ed; NULL: none. */
 char *rbd_key_find(const char *text, const char *user);
-
-/* The name of an image with saved memory has this mark, and ends with ".save". */
-#define RBD_MEMORY_MARK ".memory."
-bool rbd_is_memory(const char *name);
-/* "rbd:POOL/UUID.memory.FILE" for the memory of `vm save`, in the pool of `image`. Malloc'ed. */
-char *rbd_memory_name(const char *image, const char *uuid, const char *file);
-
-/* "rbd:vms" for the image "vms/db". Malloc'ed. */
-char *rbd_place_of(const char *image);
 
 #endif

@@ -54,6 +54,11 @@ struct storage_verbs {
 	/* With NEEDS_OPEN: */
 	char *(*list_images)(const char *place, stored_image_found *found, void *user,
 			     struct space *ret);
+	bool (*keeps_files)(const char *name);
+	char *(*source)(const char *name);
+	char *(*outside_storage)(Hv__RbdImage *way);
+	void (*measure)(const Hv__UsageQuestion *q, Hv__Usage *usage);
+	bool (*has_measured)(const Hv__UsageQuestion *q, const Hv__KeptFile *kept);
 
 	/* NULL: there is nothing to do. */
 	void (*check_learned)(const char *name);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/volume.h"
 
+#include "base/fail.h"
 #include "base/text.h"
 #include "proto/volume_name.h"
 #include "storage/verbs.h"
@@ -99,6 +100,38 @@ struct space storage_space(const char *place)
 struct space volume_space(const char *name)
 {
 	return verbs_of(name)->space_at(name);
+}
+
+bool storage_keeps_files(const char *name)
+{
+	return verbs_of(name)->keeps_files && verbs_of(name)->keeps_files(name);
+}
+
+char *storage_source(const char *name)
+{
+	if (!verbs_of(name)->source)
+		fail(HV_IO, "%s is in no storage of images: see 'hvcluster storage list'", name);
+	return verbs_of(name)->source(name);
+}
+
+char *volume_outside_storage(const char *name, Hv__RbdImage *way)
+{
+	return way ? verbs_of(name)->outside_storage(way) : NULL;
+}
+
+void storages_measure(const Hv__UsageQuestion *q, Hv__Usage *usage)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->measure)
+			verbs[i]->measure(q, usage);
+}
+
+bool storages_have_measured(const Hv__UsageQuestion *q, const Hv__KeptFile *kept)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->has_measured && verbs[i]->has_measured(q, kept))
+			return true;
+	return false;
 }
 
 char *storage_list_images(const char *place, stored_image_found *found, void *user,

@@ -17,6 +17,7 @@
 
 #include "proto/ceph.pb-c.h"
 #include "proto/storage_kind.h"
+#include "proto/usage.pb-c.h"
 #include "storage/room.h"
 
 /* The texts are borrowed. */
@@ -55,6 +56,17 @@ ProtobufCBinaryData volume_load(const char *name);
 struct space storage_space(const char *place);
 /* Of the storage that has the volume, or will have it. */
 struct space volume_space(const char *name);
+
+/* Is this place or volume in an added storage with NEEDS_OPEN, which may keep more than disks? Never fails. */
+bool storage_keeps_files(const char *name);
+/* The source of the volume's storage, as `storage add` has stored it. Malloc'ed. */
+char *storage_source(const char *name);
+/* Why the volume's storage may lead to other data than `way` does; malloc'ed, or NULL. Takes `way`. */
+char *volume_outside_storage(const char *name, Hv__RbdImage *way);
+
+/* Adds the disks and sums of the storages with NEEDS_OPEN. */
+void storages_measure(const Hv__UsageQuestion *q, Hv__Usage *usage);
+bool storages_have_measured(const Hv__UsageQuestion *q, const Hv__KeptFile *kept);
 
 struct stored_image {
 	const char *name; /* as in proto/image_name.h */

@@ -4,9 +4,9 @@
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "hypervisor/definition/places.h"
-#include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/move/move_xml.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/message.h"
@@ -297,7 +297,7 @@ static void name_target(const struct planner *p, Hv__MovedVolume *v)
 	_cleanup_free_ char *name = new_name(p, v);
 
 	if (p->pool && v->kind != KIND(NVRAM)) {
-		rbd_disk_write(disk, p->pool->place, p->pool->source, name);
+		disk_set_volume(disk, p->pool->place, p->pool->source, name);
 	} else {
 		tree_set(disk, "driver", "type", v->kind == KIND(DISK) ? "qcow2" : v->from_format);
 		tree_set(disk, "source", "file", name);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/host_copy.h"
+#include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/prepare_tags.h"
 #include "clusterd/requests/rbd_use.h"
 #include "clusterd/requests/vm_xml.h"
-#include "hypervisor/definition/rbd_disk.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "proto/network_name.h"
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/state/level.h"
@@ -21,7 +21,8 @@ static const char *disk_fault(const struct cluster *c, xmlNodePtr disk)
 		return "is shared with other VMs";
 	if (tree_is(disk, NULL, "device", "lun"))
 		return "is a LUN";
-	if (rbd_disk_is_plain(disk) && gate_open(c, GATE_RBD_BACKUP))
+	if (disk_has(disk, CAN_TRACK) && disk_is_plain_volume(disk) &&
+	    gate_open(c, GATE_RBD_BACKUP))
 		return rbd_storage_of(c, disk_image(disk))
 			   ? NULL
 			   : "is in a Ceph pool that was not added with 'hvcluster storage add'";

@@ -7,12 +7,12 @@
 #include "base/thread.h"
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
-#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/running/activate.h"
 #include "hypervisor/running/lifecycle.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/step.h"
 #include "proto/guestfiles.pb-c.h"
@@ -56,10 +56,11 @@ static struct program *start(const char *verb, Hv__BackupRun *run, virConnectPtr
 	_cleanup_free_ uint8_t *input = NULL;
 	ProtobufCBinaryData packed;
 
-	rbd_keys_gather(v, run->xml, &run->images, &run->n_images);
+	if (v)
+		host_ways_add(v, run->xml, &run->images, &run->n_images);
 	packed = message_pack(&run->base);
 	input = packed.data;
-	rbd_keys_release(run->images, run->n_images);
+	host_ways_clear(&run->images, &run->n_images);
 
 	return program_start((const char *const[]){path, verb, NULL}, input, packed.len);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Plugs, unplugs and updates the disks, media and interfaces of a running VM. */
 #include "base/clock.h"
-#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/running/disk_tuning.h"
+#include "hypervisor/storage/host.h"
 
 #include <string.h>
 
@@ -86,7 +86,7 @@ static char *tuned_text(virConnectPtr v, xmlNodePtr device)
 
 	if (tree_is_element(copy, "disk"))
 		disk_tuning_apply(copy);
-	rbd_keys_open(v, copy);
+	host_open_disks(v, copy);
 	text = tree_text(copy);
 	xmlFreeNode(copy);
 	return text;
@@ -158,7 +158,7 @@ static bool change_medium(const struct apply *a, xmlNodePtr live, xmlNodePtr new
 	if (a->change->force && !update(a, live, VIR_DOMAIN_DEVICE_MODIFY_FORCE))
 		return false;
 	copy_source(live, new);
-	rbd_keys_open(a->step->v, live);
+	host_open_disks(a->step->v, live);
 	tree_set(live, "driver", "type", *format ? format : "raw");
 	return update(a, live, a->change->force ? VIR_DOMAIN_DEVICE_MODIFY_FORCE : 0);
 }

@@ -3,13 +3,13 @@
  * The steps before a change touches anything. A fault that the old definition has, too, is no reason
  * to refuse the new one: otherwise a broken VM could not be repaired piece by piece.
  */
-#include "storage/rbd/host/rbd_keys.h"
-#include "hypervisor/storage/volume_step.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/host.h"
+#include "hypervisor/storage/volume_step.h"
 #include "storage/qemu_img.h"
 
 #include <errno.h>
@@ -33,7 +33,7 @@ char *change_objection(virConnectPtr v, const char *xml)
 
 	if (domain_xml_prepare(xml, strlen(xml), host_has_kvm(), &prepared, &note, &why) != HV_OK)
 		return why;
-	rbd_keys_open_xml(v, &prepared);
+	host_open_xml(v, &prepared);
 	command = virConnectDomainXMLToNative(v, "qemu-argv", prepared, 0);
 	return command ? NULL : hv_xstrdup(conn_error());
 }
@@ -84,13 +84,15 @@ static enum job_step check_image(struct step *s, const Hv__VmChange *change)
 	return step_done(s);
 }
 
-static enum job_step check_rbd_image(struct step *s, const Hv__VmChange *change)
+static enum job_step check_volume(struct step *s, const Hv__VmChange *change)
 {
 	if (strcmp(change->verb, "media insert") == 0)
-		return rbd_step_xml(s, "size", change->rbd_disk, 0);
-	return *change->new_file ? step_done(s)
-				 : rbd_step_xml(s, *change->old_file ? "check-remove" : "holder",
-						change->rbd_disk, 0);
+		return volume_step_xml(s, VOLUME_SIZE, change->rbd_disk, 0);
+	return *change->new_file
+		   ? step_done(s)
+		   : volume_step_xml(s,
+				     *change->old_file ? VOLUME_CHECK_REMOVABLE : VOLUME_CHECK_IDLE,
+				     change->rbd_disk, 0);
 }
 
 enum job_step change_check(struct step *s)
@@ -109,7 +111,7 @@ enum job_step change_check(struct step *s)
 		return job_finish(s->job, HV_BAD_XML, "the XML does not match libvirt's schema: %s",
 				  why);
 	if (*change->rbd_disk)
-		return check_rbd_image(s, change);
+		return check_volume(s, change);
 	if (*change->new_file && file_call(FILE_LINK_MODE, change->new_file, NULL))
 		return job_finish(s->job, HV_EXISTS,
 				  "%s exists already: 'hvcluster disk attach' adds such a file",

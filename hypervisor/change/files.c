@@ -2,11 +2,12 @@
 /* The steps that create, delete and grow the files of disks. */
 #include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
-#include "hypervisor/storage/volume_step.h"
 #include "hypervisor/change/apply.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/volume_step.h"
 #include "storage/qemu_img.h"
 
 #include <errno.h>
@@ -19,7 +20,7 @@ enum job_step change_create(struct step *s)
 	_cleanup_free_ char *why = NULL;
 
 	if (*change->rbd_disk)
-		return rbd_step_xml(s, "create", change->rbd_disk, change->new_bytes);
+		return volume_step_xml(s, VOLUME_CREATE, change->rbd_disk, change->new_bytes);
 	if (program_run(qemu_img_create(change->new_file, change->new_bytes), QEMU_IMG_QUICK_MS,
 			&why) != HV_OK)
 		return job_finish(s->job, HV_IO, "%s", why);
@@ -44,12 +45,12 @@ static const char *delete_unused(struct job *j, xmlDocPtr live, const char *path
 	return file_call_delete(path, j) ? NULL : strerror(errno);
 }
 
-/* Ceph refuses to delete an image that is open. */
+/* The storage refuses to delete an image that is open. */
 static enum job_step delete_image(struct step *s, const char *disk, const char *name)
 {
 	_cleanup_free_ char *why = NULL;
 
-	if (rbd_step_xml(s, "remove", disk, 0) == JOB_WAIT)
+	if (volume_step_xml(s, VOLUME_REMOVE, disk, 0) == JOB_WAIT)
 		return JOB_WAIT;
 	if (s->job->rc == HV_OK)
 		return job_finish(s->job, HV_OK, "%s is deleted", name);
@@ -99,12 +100,12 @@ static const char *format_of(xmlNodePtr disk)
 	return *tree_get(disk, "driver", "type") ? tree_get(disk, "driver", "type") : "raw";
 }
 
-/* Is it an image of Ceph that no QEMU has open, and whose size is the disk's? */
+/* Is it a volume without a path that no QEMU has open, and whose size is the disk's? */
 static bool is_idle_image(const struct step *s, xmlNodePtr disk)
 {
 	xmlNodePtr source = tree_child(disk, "source");
 
-	return !s->domain && disk_image(disk) && strcmp(format_of(disk), "raw") == 0 &&
+	return !s->domain && disk_has(disk, NEEDS_OPEN) && strcmp(format_of(disk), "raw") == 0 &&
 	       !tree_child(disk, "encryption") && !tree_child(source, "encryption") &&
 	       !tree_child(source, "slices");
 }
@@ -142,7 +143,7 @@ enum job_step resize_measure(struct step *s)
 	if (!disk_is_own(disk) && !tree_child(disk, "transient"))
 		return job_finish(s->job, HV_REFUSED, "%s is read-only or shared", resize->device);
 	if (is_idle_image(s, disk)) {
-		enum job_step step = rbd_step(s, "size", disk, 0);
+		enum job_step step = volume_step(s, VOLUME_SIZE, disk, 0);
 
 		if (step == JOB_WAIT || s->job->rc != HV_OK)
 			return step;
@@ -170,7 +171,7 @@ enum job_step resize_grow(struct step *s)
 	uint64_t bytes;
 
 	if (is_idle_image(s, disk)) {
-		enum job_step step = rbd_step(s, "grow", disk, resize->bytes);
+		enum job_step step = volume_step(s, VOLUME_GROW, disk, resize->bytes);
 
 		if (step == JOB_WAIT || s->job->rc != HV_OK)
 			return step;

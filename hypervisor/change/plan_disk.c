@@ -3,10 +3,10 @@
 #include "base/size.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/disk_driver.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
-#include "hypervisor/definition/rbd_disk.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 
@@ -153,7 +153,10 @@ static bool set_image(struct plan *p, xmlNodePtr disk, const char *name)
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "'%.80s' is no image's name: give it without pool or snapshot",
 				   name);
-	rbd_disk_write(disk, p->change->rbd_place, p->change->rbd_source, name);
+	if (!storage_at_has(p->change->rbd_place, NEEDS_OPEN))
+		return plan_refuse(p, HV_BAD_INPUT, "'%.80s' holds no images",
+				   p->change->rbd_place);
+	disk_set_volume(disk, p->change->rbd_place, p->change->rbd_source, name);
 	return true;
 }
 

@@ -74,7 +74,7 @@ static Hv__CanRunQuery *needs_of(virDomainPtr d, const char *definition, bool sa
 	needs->running = d != NULL;
 	message_set(&needs->xml, xml ? xml : definition);
 	message_set(&needs->cpu, cpu ? cpu : "");
-	if (saves && !rbd_memory_is_pooled(definition))
+	if (saves && !staging_is_needed(definition))
 		MESSAGE_APPEND(needs, new_files,
 			       save_path(definition, strlen(definition), "memory"));
 	return needs;

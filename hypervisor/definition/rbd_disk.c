@@ -35,27 +35,6 @@ Hv__RbdImage *rbd_disk_read(xmlNodePtr disk)
 	return image;
 }
 
-const char *rbd_image_at(const char *path)
-{
-	return rbd_in_pool(path) ? volume_name_bare(path) : NULL;
-}
-
-char *disk_path(xmlNodePtr disk)
-{
-	return disk_image(disk) ? volume_name_of_stored(disk_image(disk))
-				: hv_xstrdup(device_source(disk));
-}
-
-bool rbd_disk_is_plain(xmlNodePtr disk)
-{
-	xmlNodePtr source = tree_child(disk, "source");
-
-	return disk_image(disk) &&
-	       (tree_is(disk, "driver", "type", "raw") || tree_is(disk, "driver", "type", "")) &&
-	       !tree_child(source, "slices") && !tree_child(source, "snapshot") &&
-	       !tree_child(source, "encryption") && !tree_child(disk, "encryption");
-}
-
 void rbd_disk_set_way(xmlNodePtr disk, const Hv__RbdImage *way)
 {
 	xmlNodePtr source = tree_child(disk, "source"), auth;

@@ -9,12 +9,6 @@
 
 /* The image as the XML has it, without a key. The caller frees. NULL: the disk is not on Ceph. */
 Hv__RbdImage *rbd_disk_read(xmlNodePtr disk);
-/* "POOL/IMAGE" of "rbd:POOL/IMAGE"; NULL for the path of a file. */
-const char *rbd_image_at(const char *path);
-/* device_source(), with "rbd:" before an image. Malloc'ed. */
-char *disk_path(xmlNodePtr disk);
-/* Does the guest see an image of Ceph byte for byte? */
-bool rbd_disk_is_plain(xmlNodePtr disk);
 /* Sets the monitors, and the user if the way names its secret by usage. */
 void rbd_disk_set_way(xmlNodePtr disk, const Hv__RbdImage *way);
 /* Puts the disk on a raw image in the storage with this place and source. */

@@ -47,7 +47,7 @@ enum job_trait {
 
 /* clang-format off */
 #define JOB_KINDS(X) \
-	X(START, 1, "start", lifecycle_start, rbd_locks_release, 60000, \
+	X(START, 1, "start", lifecycle_start, host_prepare_release, 60000, \
 	  JOB_NEEDS_NAME | JOB_NEEDS_XML, JOB_SEES(RUNNING)) \
 	X(STOP, 2, "stop", lifecycle_stop, job_keeps_nothing, 30000, \
 	  JOB_GRACE | JOB_LONG | JOB_AWAITS_EXIT, JOB_SEES(ABSENT)) \

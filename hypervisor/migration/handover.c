@@ -2,9 +2,10 @@
 #include "hypervisor/migration/handover.h"
 
 #include "base/clock.h"
-#include "hypervisor/running/qemu_guard.h"
 #include "hypervisor/running/domain_log.h"
+#include "hypervisor/running/qemu_guard.h"
 #include "hypervisor/running/qemu_proc.h"
+#include "hypervisor/storage/host.h"
 
 #include <poll.h>
 #include <sys/inotify.h>
@@ -46,7 +47,7 @@ void handover_watch(const struct handover *h)
 	_cleanup_free_ char *log = hv_xasprintf(DOMAIN_LOG_DIR "/%s.log", h->name);
 	pid_t pid = qemu_proc_find(h->uuid);
 	int watch = pid > 0 ? inotify_init1(IN_CLOEXEC) : -1;
-	uint32_t grace_ms = pid > 0 && rbd_qemu_has_images(pid) ? RBD_CLOSE_MS : 0;
+	uint32_t grace_ms = pid > 0 && host_must_close(pid) ? QEMU_CLOSE_MS : 0;
 
 	if (watch < 0)
 		return;

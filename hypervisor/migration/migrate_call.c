@@ -2,10 +2,10 @@
 #include "hypervisor/migration/migrate_call.h"
 
 #include "base/clock.h"
-#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/migration/handover.h"
 #include "hypervisor/migration/migrate.h"
+#include "hypervisor/storage/host.h"
 #include "proto/message.h"
 
 #include <errno.h>
@@ -271,7 +271,7 @@ static bool choose_channels(struct call *call, struct job *j, virDomainPtr d, bo
 	tls12 = !call->channels && !j->clear_text && *j->terms->target_tls12_file;
 	xml = virDomainGetXMLDesc(d, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
 	/* The target opens the disks again, and has only the storage's present key. */
-	reopens = rbd_keys_open_xml(NULL, &xml);
+	reopens = host_open_xml(NULL, &xml);
 	call->target_xml = channels_target_xml(xml, tls12 ? j->terms->target_tls12_file : "");
 	if (!tls12 || call->target_xml || (xml && strstr(xml, j->terms->target_tls12_file))) {
 		if (reopens && !call->target_xml)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps of a move that work on volumes and on the definition. */
-#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/move/move_step.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
 
@@ -14,17 +14,20 @@ static void release(void *user)
 	struct move_state *state = user;
 
 	program_free(state->program);
-	rbd_watch_done(&state->pool);
+	write_watch_done(&state->pool);
 	room_watch_done(&state->folder);
 	message_freep(&state->target);
 	free(state);
 }
 
-static Hv__RbdImage *image_of(const struct step *s, const char *disk)
+static void find_target(const struct step *s, struct move_state *state)
 {
-	_cleanup_doc_ xmlDocPtr doc = tree_read(*disk ? disk : NULL);
+	const char *xml = state->volume->to_disk;
+	_cleanup_doc_ xmlDocPtr doc = tree_read(*xml ? xml : NULL);
+	xmlNodePtr disk = xmlDocGetRootElement(doc);
 
-	return rbd_keys_image(s->v, xmlDocGetRootElement(doc));
+	state->target = host_way_to_disk(s->v, disk);
+	state->calls = host_verbs_of(disk_kind(disk))->calls;
 }
 
 struct move_state *move_state_of(struct step *s)
@@ -38,13 +41,14 @@ struct move_state *move_state_of(struct step *s)
 	state->move = step_data(s, &hv__disk_move__descriptor);
 	hv_assert(state->move->at < state->move->n_volumes);
 	state->volume = state->move->volumes[state->move->at];
-	state->target = image_of(s, state->volume->to_disk);
+	find_target(s, state);
 	return state;
 }
 
 static void add_image(const struct step *s, Hv__DiskMoveJob *job, const char *disk)
 {
-	Hv__RbdImage *image = image_of(s, disk);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(*disk ? disk : NULL);
+	Hv__RbdImage *image = host_way_to_disk(s->v, xmlDocGetRootElement(doc));
 
 	if (image)
 		MESSAGE_APPEND(job, images, image);

@@ -4,12 +4,12 @@
  * it copies the whole chain and then each new write, until the *pivot*. A mirror outlives hypervisord
  * and libvirtd. If a file fails as its target it vanishes; on Ceph it waits. The guest goes on.
  */
-#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_step.h"
 #include "hypervisor/running/disk_tuning.h"
 #include "hypervisor/snapshot/snapshot_step.h"
+#include "hypervisor/storage/host.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -71,13 +71,13 @@ static enum job_step target_failed(struct step *s)
 	    state->volume->device, state->move->place);
 }
 
-/* Shows why the mirror stands still, if Ceph is the cause. */
+/* Shows why the mirror stands still, if the storage is the cause. */
 static void show_progress(struct step *s, const char *doing)
 {
 	struct move_state *state = move_state_of(s);
 
 	if (state->target)
-		rbd_watch_poll(&state->pool, state->target);
+		state->calls->watch(&state->pool, state->target);
 	snprintf(s->job->progress, sizeof(s->job->progress), "%s %.32s%s%.400s", doing,
 		 state->volume->device, *state->pool.fault ? ", which waits: " : "",
 		 state->pool.fault);
@@ -105,7 +105,7 @@ static enum job_step begin_mirror(struct step *s)
 	if (!move_run(s, "move-make", &instead))
 		return instead;
 	xml = target_xml(s, state->volume);
-	rbd_keys_open_xml(s->v, &xml);
+	host_open_xml(s->v, &xml);
 	state->asked = true;
 	if (virDomainBlockCopy(s->domain, state->volume->device, xml, &limit, 1,
 			       VIR_DOMAIN_BLOCK_COPY_REUSE_EXT |
@@ -183,7 +183,7 @@ static void give_room_back(struct move_state *state)
 	if (!state->pool.full || (state->program && !program_wait(state->program, 0)))
 		return;
 	program_free(state->program);
-	state->program = rbd_program_start("drop-data", state->target, RBD_CALL_S);
+	state->program = state->calls->start_by_way(VOLUME_DROP_DATA, state->target);
 	state->pool.full = false; /* until the next probe */
 }
 

@@ -3,9 +3,9 @@
 #ifndef HV_HYPERVISOR_MOVE_MOVE_STEP_H
 #define HV_HYPERVISOR_MOVE_MOVE_STEP_H
 
-#include "hypervisor/storage/room_watch.h"
-#include "storage/rbd/rbd_watch.h"
 #include "hypervisor/move/move_xml.h"
+#include "hypervisor/storage/host_verbs.h"
+#include "hypervisor/storage/room_watch.h"
 #include "hypervisor/task/step.h"
 
 #define MOVE_POLL_MS 50
@@ -14,9 +14,10 @@ struct move_state {
 	Hv__DiskMove *move;
 	Hv__MovedVolume *volume; /* whose turn it is */
 	struct program *program;
-	bool asked;	      /* libvirt, for a mirror */
-	Hv__RbdImage *target; /* NULL: a file */
-	struct rbd_watch pool;
+	bool asked;			/* libvirt, for a mirror */
+	Hv__RbdImage *target;		/* NULL: a file */
+	const struct call_verbs *calls; /* of its kind */
+	struct write_watch pool;
 	struct room_watch folder;
 };
 

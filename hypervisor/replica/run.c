@@ -8,10 +8,10 @@
 #include "base/thread.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/backup/pull.h"
-#include "storage/rbd/host/rbd_tidy.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/guest/freeze.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/message.h"
 
@@ -277,7 +277,7 @@ static void free_vm(const struct run *r)
 	if (r->duty->ended) {
 		remove_bitmaps(r, d);
 		remove_state(r->duty);
-		rbd_tidy_replica(r->duty->xml, r->duty->uuid);
+		host_tidy_replica(r->duty->xml, r->duty->uuid);
 	}
 	for (int ms = 0; d && ms < THAW_MS && freeze_pending(r->duty->uuid); ms += LOOK_MS)
 		poll(NULL, 0, LOOK_MS);

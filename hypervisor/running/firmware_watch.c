@@ -3,11 +3,10 @@
 
 #include "base/clock.h"
 #include "base/thread.h"
-#include "storage/rbd/rbd_object.h"
 #include "hypervisor/running/qemu_proc.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
-#include "storage/rbd/pools.h"
 
 #include <fcntl.h>
 #include <qb/qblog.h>
@@ -378,7 +377,7 @@ void firmware_watch(const Hv__FirmwareFiles *files)
 	}
 	message_freep(&w->files);
 	w->files = copy_of(files);
-	w->in_pool = storage_at_has(files->copy, NEEDS_OPEN) && rbd_pools_keep_files(files->copy);
+	w->in_pool = host_keeps_files(files->copy);
 	if (w->uncopied) /* the VM may have a new name */
 		mailbox_post(watch.mailbox, tell_uncopied, NULL);
 	w->told = watch.told = true;
@@ -390,8 +389,7 @@ void firmware_watch_pools(void)
 {
 	pthread_mutex_lock(&watch.lock);
 	for (struct watched *w = watch.list; w; w = w->next)
-		if (!w->in_pool && storage_at_has(w->files->copy, NEEDS_OPEN) &&
-		    rbd_pools_keep_files(w->files->copy))
+		if (!w->in_pool && host_keeps_files(w->files->copy))
 			w->in_pool = w->told = watch.told = true;
 	pthread_cond_signal(&watch.news);
 	pthread_mutex_unlock(&watch.lock);

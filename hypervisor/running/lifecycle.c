@@ -3,9 +3,6 @@
 
 #include "base/clock.h"
 #include "base/proc_figures.h"
-#include "storage/rbd/host/rbd_keys.h"
-#include "storage/rbd/host/rbd_locks.h"
-#include "hypervisor/running/qemu_guard.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -16,10 +13,12 @@
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/running/memory_meter.h"
+#include "hypervisor/running/qemu_guard.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/running/save.h"
 #include "hypervisor/running/start_files.h"
 #include "hypervisor/running/start_register.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/storage/overlays.h"
 
 #include <libvirt/libvirt-qemu.h>
@@ -205,20 +204,20 @@ static enum job_step create(struct job *j, virConnectPtr v)
 {
 	_cleanup_free_ char *xml = NULL, *note = NULL, *text = NULL;
 	_cleanup_domain_ virDomainPtr d = NULL;
-	struct rbd_guard guard;
+	struct qemu_guard guard;
 	struct sight s;
 	bool exists, lost;
 
 	if (start_xml(j, &xml, &note) != HV_OK || !networks_ready(j, xml) ||
 	    !start_files_ready(j, &xml, &note))
 		return JOB_DONE;
-	rbd_keys_open_xml(v, &xml);
+	host_open_xml(v, &xml);
 	start_register_begin(j->uuid);
 	doing(j, *j->memory_file ? "virDomainRestoreFlags" : "virDomainCreateXML");
 	j->began_us = mono_us();
-	rbd_guard_begin(&guard, j, 0);
+	qemu_guard_begin(&guard, j, 0);
 	d = *j->memory_file ? save_restore(j, v, xml, &text) : memory_meter_create(j, v, xml);
-	rbd_guard_end(&guard);
+	qemu_guard_end(&guard);
 	j->ended_us = mono_us();
 	exists = !d && conn_domain_exists(virGetLastError(), j->name);
 	j->phase |= !d && start_files_are_locked(conn_error()) ? PHASE_LOCKED : 0;
@@ -248,7 +247,7 @@ static enum job_step start_absent(struct job *j, virConnectPtr v, const struct s
 		return lifecycle_cancelled(j);
 	if (job_expired(j))
 		return job_finish(j, HV_TIMEOUT, "the VM could not be started in time");
-	if (!rbd_locks_before_start(j, v, &step))
+	if (!host_prepare_start(j, v, &step))
 		return step;
 	if (*j->leftover)
 		save_delete_leftover(j);
@@ -341,9 +340,9 @@ static void kill_arriving(const struct job *j)
 
 static bool destroy(const struct job *j, virDomainPtr d)
 {
-	_cleanup_(rbd_guard_end) struct rbd_guard guard;
+	_cleanup_(qemu_guard_end) struct qemu_guard guard;
 
-	rbd_guard_begin(&guard, j, mono_us() + RBD_CLOSE_MS * HV_US_PER_MS);
+	qemu_guard_begin(&guard, j, mono_us() + QEMU_CLOSE_MS * HV_US_PER_MS);
 	return virDomainDestroyFlags(d, VIR_DOMAIN_DESTROY_DEFAULT) == 0;
 }
 
@@ -559,7 +558,7 @@ static enum job_step resume_step(struct job *j, virConnectPtr v, struct sight *s
 		return step;
 	d = lookup(v, j);
 	if (d)
-		rbd_locks_after_resume(d);
+		host_resumed(d);
 	if (d && j->set_clock && !agent_set_time(d))
 		job_finish(j, HV_OK, "the guest's agent did not set the clock");
 	if (*j->leftover)

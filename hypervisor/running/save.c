@@ -70,10 +70,10 @@ static void *run_call(void *data)
 	return NULL;
 }
 
-/* The guest has ended, so its memory counts even if Ceph does not take it. */
+/* The guest has ended, so its memory counts even if the storage does not take it. */
 static enum job_step keep_here(struct job *j, const struct save *save)
 {
-	_cleanup_free_ char *kept = rbd_memory_kept(save->image), *why = hv_xstrdup(j->text);
+	_cleanup_free_ char *kept = staging_kept(save->image), *why = hv_xstrdup(j->text);
 
 	if (save->complete)
 		file_rename(save->path, kept, FILE_VOLATILE);
@@ -81,14 +81,17 @@ static enum job_step keep_here(struct job *j, const struct save *save)
 		return job_finish(j, HV_IO, "the VM has ended, and its memory is not saved: %s",
 				  why);
 	return job_finish(j, HV_OK,
-			  "%s (warning: only this host can resume the VM, because Ceph did not "
+			  "%s (warning: only this host can resume the VM, because %s did not "
 			  "take the memory: %s)",
-			  kept, why);
+			  kept, volume_call_title(save->image), why);
 }
 
 static enum job_step store(struct job *j, const struct save *save)
 {
-	if (save->storing && !program_poll(save->storing, j, "writing the memory to Ceph"))
+	_cleanup_free_ char *doing =
+	    hv_xasprintf("writing the memory to %s", volume_call_title(save->image));
+
+	if (save->storing && !program_poll(save->storing, j, doing))
 		return JOB_WAIT;
 	if (!save->storing || program_error(save->storing))
 		return keep_here(j, save);
@@ -104,8 +107,8 @@ static enum job_step vm_gone(struct job *j, virConnectPtr v, struct save *save)
 	if (save->image) {
 		save->complete = xml;
 		/* Without the file, an earlier hypervisord may have stored it. */
-		save->storing = xml ? rbd_memory_store(j, save->image)
-				    : rbd_call_start(j, "size", save->image, -1);
+		save->storing = xml ? staging_store(j, save->image)
+				    : volume_call_start(j, VOLUME_SIZE, save->image, -1);
 		return store(j, save);
 	}
 	if (!xml)
@@ -149,7 +152,7 @@ static enum job_step begin(struct job *j, virConnectPtr v, virDomainPtr d, struc
 
 	if (freeze_pending(j->uuid))
 		return job_finish(j, HV_BUSY, FREEZE_PENDING_TEXT);
-	if (!(save->image ? rbd_memory_fits(j, d, save->image) : has_room(j, d, save->path)) ||
+	if (!(save->image ? staging_fits(j, d, save->image) : has_room(j, d, save->path)) ||
 	    (runs && !target_accepts(j, v)) || !activate_disks(j, d, false))
 		return JOB_DONE;
 	devices_tell_now(d);
@@ -232,8 +235,8 @@ enum job_step save_step(struct job *j, struct conn *c)
 		save = hv_xcalloc(1, sizeof(*save));
 		atomic_store(&save->users, 1);
 		save->conn = c;
-		save->image = rbd_memory_image(j, j->memory_file);
-		save->path = save->image ? rbd_memory_staging(save->image)
+		save->image = staging_volume(j, j->memory_file);
+		save->path = save->image ? staging_file(save->image)
 					 : save_path(j->xml, j->xml_len, j->memory_file);
 		memcpy(save->uuid, j->uuid, sizeof(save->uuid));
 		j->state = save;
@@ -241,6 +244,6 @@ enum job_step save_step(struct job *j, struct conn *c)
 	next = save->storing ? store(j, save) : lifecycle_after_look(j, c, step);
 	/* A job that could not see its VM is sent again, and may find a complete file. */
 	if (next == JOB_DONE && save->image && j->observed != HV__OBSERVED__OBSERVED_UNKNOWN)
-		rbd_memory_unstage(save->image);
+		staging_end(save->image);
 	return next;
 }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
-#include "storage/rbd/host/rbd_keys.h"
-#include "hypervisor/storage/staging.h"
-#include "hypervisor/running/memory_meter.h"
-#include "hypervisor/xml/xpath.h"
 #include "hypervisor/migration/owner_label.h"
 #include "hypervisor/running/disk_tuning.h"
+#include "hypervisor/running/memory_meter.h"
 #include "hypervisor/running/save.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/host.h"
+#include "hypervisor/storage/staging.h"
 #include "hypervisor/task/step.h"
+#include "hypervisor/xml/xpath.h"
 #include "proto/compat.pb-c.h"
 
 #include <errno.h>
@@ -25,30 +25,31 @@ static bool save_delete(const void *xml, size_t len, const char *file)
 
 void save_delete_leftover(struct job *j)
 {
-	_cleanup_free_ char *image = rbd_memory_image(j, j->leftover);
+	_cleanup_free_ char *image = staging_volume(j, j->leftover);
 
 	if (image)
-		rbd_program_detach(rbd_memory_delete(j, image));
+		host_calls_at(image)->detach(staging_delete(j, image));
 	else
 		save_delete(j->xml, j->xml_len, j->leftover);
 }
 
 enum job_step save_after_start(const struct job *j, enum job_step step)
 {
-	_cleanup_free_ char *image = step == JOB_DONE ? rbd_memory_image(j, j->memory_file) : NULL;
+	_cleanup_free_ char *image = step == JOB_DONE ? staging_volume(j, j->memory_file) : NULL;
 
 	if (image)
-		rbd_memory_unstage(image);
+		staging_end(image);
 	return step;
 }
 
 enum job_step discard_step(struct step *s)
 {
 	const Hv__DiscardTask *data = step_data(s, &hv__discard_task__descriptor);
-	_cleanup_free_ char *image = rbd_memory_image(s->job, data->file), *why = NULL;
-	_cleanup_program_ struct program *p = image ? rbd_memory_delete(s->job, image) : NULL;
+	_cleanup_free_ char *image = staging_volume(s->job, data->file), *why = NULL;
+	_cleanup_program_ struct program *p = image ? staging_delete(s->job, image) : NULL;
 
-	if (image ? rbd_call_wait(s->job, p, 0) : save_delete(s->xml, strlen(s->xml), data->file))
+	if (image ? volume_call_wait(s->job, image, p, 0)
+		  : save_delete(s->xml, strlen(s->xml), data->file))
 		return step_done(s);
 	why = hv_xstrdup(image ? s->job->text : strerror(errno));
 	return job_finish(s->job, HV_IO, "the memory is given up, but %s was not deleted: %s",
@@ -82,9 +83,9 @@ static void use_disks(xmlDocPtr saved, xmlDocPtr defined)
 
 virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char **ret_why)
 {
-	_cleanup_free_ char *image = rbd_memory_image(j, j->memory_file);
+	_cleanup_free_ char *image = staging_volume(j, j->memory_file);
 	_cleanup_free_ char *path =
-	    image ? rbd_memory_fetch(j, image) : save_path(j->xml, j->xml_len, j->memory_file);
+	    image ? staging_fetch(j, image) : save_path(j->xml, j->xml_len, j->memory_file);
 	_cleanup_free_ char *stored =
 	    path ? virDomainSaveImageGetXMLDesc(v, path, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE) : NULL;
 	_cleanup_doc_ xmlDocPtr saved = tree_read(stored), defined = tree_read(xml);
@@ -97,7 +98,7 @@ virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char 
 		use_disks(saved, defined);
 	owner_label_drop_all(saved, defined);
 	disk_tuning_apply_all(saved);
-	rbd_keys_open(v, xmlDocGetRootElement(saved));
+	host_open_disks(v, xmlDocGetRootElement(saved));
 	joined = xpath_xml(saved, "/domain");
 	memory_meter_begin(&meter, j);
 	if (joined && !foreign &&

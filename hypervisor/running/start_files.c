@@ -3,18 +3,15 @@
 
 #include "base/child.h"
 #include "hypervisor/backup/fill.h"
-#include "storage/rbd/host/rbd_locks.h"
-#include "storage/rbd/rbd_program.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
 #include "hypervisor/running/disk_tuning.h"
 #include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/snapshot/merge_flush.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/message.h"
-#include "proto/rbd_source.h"
-#include "storage/rbd/pools.h"
 
 #include <errno.h>
 #include <string.h>
@@ -64,17 +61,6 @@ static bool firmware_ready(struct job *j, char **note)
 	return j->rc == HV_OK;
 }
 
-static char *fault_on_ceph(const char *name)
-{
-	_cleanup_message_ Hv__RbdImage *image = rbd_pools_find(name);
-	char *why = NULL;
-
-	if (!image)
-		return hv_xasprintf(RBD_NO_STORAGE, name);
-	program_run(rbd_program_start("size", image, RBD_PROBE_S), 2 * RBD_PROBE_S * 1000, &why);
-	return why;
-}
-
 /* NULL: the medium is there, or is on the network. Else what is wrong. */
 static char *fault_of(xmlNodePtr drive)
 {
@@ -83,8 +69,8 @@ static char *fault_of(xmlNodePtr drive)
 	char cause[128] = "";
 	int status;
 
-	if (disk_image(drive) && strstr(source, "/" RBD_STORED_IMAGE))
-		return fault_on_ceph(source);
+	if (disk_has(drive, NEEDS_OPEN))
+		return host_calls_of(disk_kind(drive))->medium_fault(drive);
 	if (*pool && !pool_place(POOL_PLACE_DIR, pool, &folder))
 		return hv_xasprintf("storage pool %s is not active", pool);
 	path = folder ? hv_xasprintf("%s/%s", folder, source) : hv_xstrdup(source);
@@ -141,12 +127,13 @@ static bool chains_ready(struct job *j)
 /* A guest that is restored from its memory has the media of that time. */
 bool start_files_ready(struct job *j, char **xml, char **note)
 {
+	char *warning;
+
 	if (!chains_ready(j) || !fill_prepare_start(j, xml) || !firmware_ready(j, note))
 		return false;
-	if (rbd_locks_trouble(j))
-		warn(note, hv_xasprintf("the locks of its Ceph images are not known, so a first "
-					"write may wait 30 s (%s)",
-					rbd_locks_trouble(j)));
+	warning = host_start_warning(j);
+	if (warning)
+		warn(note, warning);
 	atomic_store(&j->doing, "looking for its media");
 	if (!*j->memory_file)
 		fit_disks(xml, note);

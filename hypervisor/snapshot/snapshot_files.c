@@ -219,7 +219,7 @@ enum job_step snapshot_branch_step(struct step *s)
 	_cleanup_free_ char *xml = read_definition(s, d), *saved = NULL;
 	_cleanup_(reverted_done) struct reverted r = {0};
 
-	if (!xml || !snapshot_rbd_probe(s, d) || !snapshot_rbd_check_detached(s, d))
+	if (!xml || !snapshot_volumes_probe(s, d) || !snapshot_volumes_check_detached(s, d))
 		return JOB_DONE;
 	if (*d->memory_file == '/') {
 		saved = virDomainSaveImageGetXMLDesc(s->v, d->memory_file, 0);
@@ -349,5 +349,5 @@ enum job_step snapshot_remove_step(struct step *s)
 			return job_finish(s->job, HV_IO, "cannot remove %s: %s", d->files[i],
 					  strerror(errno));
 	}
-	return snapshot_rbd_remove(s);
+	return snapshot_volumes_remove(s);
 }

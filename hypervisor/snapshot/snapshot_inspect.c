@@ -109,7 +109,7 @@ static bool read_disks(struct step *s, Hv__SnapshotTask *d)
 		job_finish(s->job, HV_REFUSED, "%s", obstacle);
 		return false;
 	}
-	if ((creates && (!may_be_bases(s, d) || !snapshot_rbd_probe(s, d))) ||
+	if ((creates && (!may_be_bases(s, d) || !snapshot_volumes_probe(s, d))) ||
 	    (s->domain && !runs_as_defined(s, d)))
 		return false;
 	file = snapshot_first_disk(d, false);

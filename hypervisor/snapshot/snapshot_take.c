@@ -2,7 +2,7 @@
 /*
  * The snapshot step "take": switches a running VM to its overlays, and saves its memory.
  *
- * RBD snapshots come first, within the same pause. So a QEMU that is on its overlays proves that they
+ * The storages' own snapshots come first, within the same pause. So a QEMU that is on its overlays proves that they
  * are complete. In any other case a repeated step takes them again.
  */
 #include "hypervisor/guest/freeze.h"
@@ -43,7 +43,7 @@ static enum job_step taken(struct step *s, Hv__SnapshotTask *d, const char *why_
 	if (!snapshot_unpause(s))
 		return step_libvirt_failed(s, "resuming the VM");
 	if (storage_at_has(d->memory_file, NEEDS_OPEN))
-		return snapshot_rbd_store_memory(s);
+		return snapshot_volumes_store_memory(s);
 	/* libvirt marks the file as complete without a sync. */
 	if (d->memory && !file_call(FILE_SYNC, d->memory_file, NULL))
 		return job_finish(s->job, HV_IO, "cannot write %s: %s", d->memory_file,
@@ -62,7 +62,7 @@ static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *
 {
 	bool staged = storage_at_has(d->memory_file, NEEDS_OPEN);
 	_cleanup_free_ char *memory =
-	    staged ? rbd_memory_staging(d->memory_file) : hv_xstrdup(d->memory_file);
+	    staged ? staging_file(d->memory_file) : hv_xstrdup(d->memory_file);
 	_cleanup_free_ char *request = snapshot_xml_request(xml, d, memory);
 	virDomainSnapshotPtr snapshot;
 	struct memory_meter meter;
@@ -90,20 +90,20 @@ static bool take_in_qemu(struct step *s, const Hv__SnapshotTask *d, const char *
 }
 
 /* An earlier hypervisord may have left the guest paused, with its memory written. */
-static bool ceph_is_ready(struct step *s, const Hv__SnapshotTask *d)
+static bool storages_are_ready(struct step *s, const Hv__SnapshotTask *d)
 {
 	snapshot_unpause(s);
-	return snapshot_rbd_probe(s, d) &&
+	return snapshot_volumes_probe(s, d) &&
 	       (!storage_at_has(d->memory_file, NEEDS_OPEN) ||
-		rbd_memory_fits(s->job, s->domain, d->memory_file)) &&
+		staging_fits(s->job, s->domain, d->memory_file)) &&
 	       activate_disks(s->job, s->domain, s->task->want_paused);
 }
 
-static bool take_in_ceph(struct step *s, const Hv__SnapshotTask *d)
+static bool take_in_storages(struct step *s, const Hv__SnapshotTask *d)
 {
 	atomic_store(&s->job->doing, "virDomainSuspend");
 	if (virDomainSuspend(s->domain) == 0)
-		return snapshot_rbd_take(s, d);
+		return snapshot_volumes_take(s, d);
 	step_libvirt_failed(s, "pausing the VM");
 	return false;
 }
@@ -111,13 +111,13 @@ static bool take_in_ceph(struct step *s, const Hv__SnapshotTask *d)
 static enum job_step take(struct step *s, Hv__SnapshotTask *d, const char *xml)
 {
 	struct not_frozen cause = {.why = "the freeze ended too early"};
-	bool on_ceph = snapshot_first_disk(d, true), ok;
+	bool by_storage = snapshot_first_disk(d, true), ok;
 	struct freeze *freeze;
 
-	if (on_ceph && !ceph_is_ready(s, d))
+	if (by_storage && !storages_are_ready(s, d))
 		return JOB_DONE;
 	freeze = d->memory ? NULL : freeze_begin(s->domain, s->task->freeze_timeout_s, &cause);
-	ok = (!on_ceph || take_in_ceph(s, d)) && take_in_qemu(s, d, xml);
+	ok = (!by_storage || take_in_storages(s, d)) && take_in_qemu(s, d, xml);
 	snapshot_unpause(s); /* a paused guest cannot thaw */
 	d->frozen = freeze_end(freeze) && ok;
 	return ok ? taken(s, d, cause.why) : JOB_DONE;
@@ -129,7 +129,7 @@ static enum job_step take_stopped(struct step *s, const Hv__SnapshotTask *d)
 	if (d->running && snapshot_first_disk(d, false) && snapshot_first_disk(d, true))
 		return job_finish(s->job, HV_FAILED,
 				  "the VM ended during the snapshot: take it again");
-	return snapshot_rbd_take(s, d) ? step_done(s) : JOB_DONE;
+	return snapshot_volumes_take(s, d) ? step_done(s) : JOB_DONE;
 }
 
 static enum job_step look_and_take(struct step *s, Hv__SnapshotTask *d)
@@ -164,9 +164,9 @@ static enum job_step look_and_take(struct step *s, Hv__SnapshotTask *d)
 enum job_step snapshot_take_step(struct step *s)
 {
 	Hv__SnapshotTask *d = snapshot_data(s);
-	enum job_step step = s->state ? snapshot_rbd_store_memory(s) : look_and_take(s, d);
+	enum job_step step = s->state ? snapshot_volumes_store_memory(s) : look_and_take(s, d);
 
 	if (step == JOB_DONE && storage_at_has(d->memory_file, NEEDS_OPEN))
-		rbd_memory_unstage(d->memory_file);
+		staging_end(d->memory_file);
 	return step;
 }

@@ -2,18 +2,18 @@
 #include "hypervisor/snapshot/snapshot_volumes.h"
 
 #include "base/clock.h"
-#include "hypervisor/definition/rbd_disk.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/job/job_program.h"
-#include "proto/rbd_source.h"
+#include "proto/volume_name.h"
+#include "storage/memory_name.h"
 
 #define PAUSE_US (8 * HV_US_PER_S) /* below FREEZE_DEADLINE_S */
-/* A call that the lock's holder carries out has no time limit of its own. */
-#define CALL_US (2 * HV_US_PER_S * RBD_CALL_S)
 
-const Hv__SnapshotDisk *snapshot_first_disk(const Hv__SnapshotTask *d, bool on_ceph)
+const Hv__SnapshotDisk *snapshot_first_disk(const Hv__SnapshotTask *d, bool by_storage)
 {
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (!d->disks[i]->left_out && rbd_in_pool(d->disks[i]->image) == on_ceph)
+		if (!d->disks[i]->left_out &&
+		    storage_at_has(d->disks[i]->image, CAN_SNAPSHOT) == by_storage)
 			return d->disks[i];
 	return NULL;
 }
@@ -24,11 +24,12 @@ static bool are_in_storages(struct step *s, const Hv__SnapshotTask *d)
 	_cleanup_doc_ xmlDocPtr doc = tree_read(s->xml);
 
 	for (size_t i = 0; i < d->n_disks; i++) {
-		const char *image = d->disks[i]->left_out ? NULL : rbd_image_at(d->disks[i]->image);
-		_cleanup_free_ char *why =
-		    image ? rbd_outside_storage(rbd_disk_read(device_find_source(doc, image)))
-			  : NULL;
+		const char *name = d->disks[i]->image, *image = volume_name_bare(name);
+		_cleanup_free_ char *why = NULL;
 
+		if (!d->disks[i]->left_out && storage_at_has(name, CAN_SNAPSHOT))
+			why = host_calls_at(name)->outside_storage(
+			    disk_way(device_find_source(doc, image)));
 		if (why) {
 			job_finish(s->job, HV_REFUSED, "image %s must be in a storage for this: %s",
 				   image, why);
@@ -38,37 +39,42 @@ static bool are_in_storages(struct step *s, const Hv__SnapshotTask *d)
 	return true;
 }
 
-bool snapshot_rbd_probe(struct step *s, const Hv__SnapshotTask *d)
+bool snapshot_volumes_probe(struct step *s, const Hv__SnapshotTask *d)
 {
 	const char *probed = "";
 
 	for (size_t i = 0; i < d->n_disks; i++) {
 		const char *image = d->disks[i]->image;
 
-		if (d->disks[i]->left_out || !rbd_in_pool(image) ||
+		if (d->disks[i]->left_out || !storage_at_has(image, CAN_SNAPSHOT) ||
 		    strncmp(probed, image, strcspn(image, "/") + 1) == 0)
 			continue;
-		if (!rbd_call_probe(s->job, image, 0))
+		if (!host_calls_at(image)->check_writable(s->job, image, 0))
 			return false;
 		probed = image;
 	}
 	return !*probed || are_in_storages(s, d);
 }
 
-bool snapshot_rbd_take(struct step *s, const Hv__SnapshotTask *d)
+bool snapshot_volumes_take(struct step *s, const Hv__SnapshotTask *d)
 {
 	_cleanup_free_ struct program **calls = hv_xcalloc(d->n_disks + 1, sizeof(void *));
-	uint64_t until_us = mono_us() + (s->domain ? PAUSE_US : CALL_US);
-	size_t count = 0;
+	uint64_t began_us = mono_us();
 	bool ok = true;
 
 	for (size_t i = 0; i < d->n_disks; i++)
-		if (rbd_in_pool(d->disks[i]->image))
-			calls[count++] =
-			    rbd_call_start(s->job, "resnapshot", d->disks[i]->overlay, -1);
+		if (storage_at_has(d->disks[i]->image, CAN_SNAPSHOT))
+			calls[i] = host_calls_at(d->disks[i]->image)
+				       ->start(s->job, VOLUME_SNAPSHOT, d->disks[i]->overlay, -1);
 	/* A call that is killed early may leave the image's lock behind. */
-	for (size_t i = 0; i < count; i++) {
-		ok &= rbd_call_wait(s->job, calls[i], until_us);
+	for (size_t i = 0; i < d->n_disks; i++) {
+		const char *image = d->disks[i]->image;
+		uint64_t wait_us;
+
+		if (!storage_at_has(image, CAN_SNAPSHOT))
+			continue;
+		wait_us = s->domain ? PAUSE_US : host_calls_at(image)->patience_us;
+		ok &= volume_call_wait(s->job, image, calls[i], began_us + wait_us);
 		program_free(calls[i]);
 	}
 	return ok;
@@ -76,21 +82,26 @@ bool snapshot_rbd_take(struct step *s, const Hv__SnapshotTask *d)
 
 /* ---- one call after the other */
 
-struct series {
-	size_t at;
-	struct program *call;
+struct call {
+	struct program *program; /* NULL: the job has failed, or this item needs no call */
+	enum storage_kind kind;
 };
 
-/* NULL: the job has failed, or this item needs no call. */
-typedef struct program *start_fn(struct job *j, const Hv__SnapshotTask *d, size_t i);
+struct series {
+	size_t at;
+	struct call call;
+};
+
+typedef struct call start_fn(struct job *j, const Hv__SnapshotTask *d, size_t i);
 
 static void series_free(void *state)
 {
-	program_free(((struct series *)state)->call);
+	program_free(((struct series *)state)->call.program);
 	free(state);
 }
 
-static enum job_step run_series(struct step *s, start_fn *start, size_t count, uint64_t stall_us,
+/* The storage's title completes `doing`. Unless the calls are `long_calls`, one that stalls fails. */
+static enum job_step run_series(struct step *s, start_fn *start, size_t count, bool long_calls,
 				const char *doing)
 {
 	struct series *r = s->state ? s->state : hv_xcalloc(1, sizeof(*r));
@@ -98,60 +109,72 @@ static enum job_step run_series(struct step *s, start_fn *start, size_t count, u
 	s->state = r;
 	s->release = series_free;
 	for (; r->at < count && s->job->rc == HV_OK; r->at++) {
-		if (!r->call)
+		_cleanup_free_ char *text = NULL;
+		const struct call_verbs *calls;
+		struct program *p;
+
+		if (!r->call.program)
 			r->call = start(s->job, snapshot_data(s), r->at);
-		if (!r->call)
+		p = r->call.program;
+		if (!p)
 			continue;
-		if (!program_poll(r->call, s->job, doing)) {
-			uint64_t progress_us = program_progress_us(r->call);
+		calls = host_calls_of(r->call.kind);
+		text = hv_xasprintf("%s %s", doing, storage_kind_title(r->call.kind));
+		if (!program_poll(p, s->job, text)) {
+			uint64_t progress_us = program_progress_us(p);
 
 			s->job->permille = (uint32_t)((r->at * 1000 + s->job->permille) / count);
-			return mono_us() - progress_us < stall_us
+			return long_calls || mono_us() - progress_us < calls->patience_us
 				   ? JOB_WAIT
-				   : job_finish(s->job, HV_IO, RBD_SILENT_TEXT);
+				   : job_finish(s->job, HV_IO, "%s", calls->silent_text);
 		}
 		if (s->job->rc == HV_IO)
-			job_finish(s->job, rbd_program_rc(r->call), "%s",
-				   rbd_program_error(r->call));
-		program_free(steal_ptr(r->call));
+			job_finish(s->job, calls->rc(p), "%s", calls->error(p));
+		program_free(steal_ptr(r->call.program));
 	}
 	return JOB_DONE;
 }
 
-static struct program *start_on(struct job *j, const char *verb, const char *name)
+static struct call call_on(const char *name, struct program *program)
 {
-	return rbd_in_pool(name) ? rbd_call_start(j, verb, name, -1) : NULL;
+	return (struct call){program, storage_kind_at(name)};
 }
 
-static struct program *start_store(struct job *j, const Hv__SnapshotTask *d, size_t i)
+static struct call start_on(struct job *j, enum volume_call call, const char *name)
 {
-	return rbd_memory_store(j, d->memory_file);
+	return call_on(
+	    name, storage_at_has(name, CAN_SNAPSHOT) ? volume_call_start(j, call, name, -1) : NULL);
 }
 
-enum job_step snapshot_rbd_store_memory(struct step *s)
+static struct call start_store(struct job *j, const Hv__SnapshotTask *d, size_t i)
 {
-	return run_series(s, start_store, 1, UINT64_MAX, "writing the memory to Ceph");
+	return call_on(d->memory_file, staging_store(j, d->memory_file));
+}
+
+enum job_step snapshot_volumes_store_memory(struct step *s)
+{
+	return run_series(s, start_store, 1, true, "writing the memory to");
 }
 
 /* Two items for each file: a definition has its firmware state beside it. */
-static struct program *start_remove(struct job *j, const Hv__SnapshotTask *d, size_t i)
+static struct call start_remove(struct job *j, const Hv__SnapshotTask *d, size_t i)
 {
 	const char *file = d->files[i / 2];
 	_cleanup_free_ char *object = hv_xasprintf("%s%s", file, i % 2 ? "" : FIRMWARE_SUFFIX);
+	const struct call none = {0};
 
-	if (!rbd_in_pool(file))
-		return NULL;
+	if (!storage_at_has(file, NEEDS_OPEN))
+		return none;
 	if (strchr(file, '@'))
-		return i % 2 ? start_on(j, "unsnapshot", file) : NULL;
-	if (rbd_is_memory(file))
-		return i % 2 ? rbd_memory_delete(j, file) : NULL;
-	return start_on(j, "remove-object", object);
+		return i % 2 ? start_on(j, VOLUME_UNSNAPSHOT, file) : none;
+	if (memory_name_matches(file))
+		return i % 2 ? call_on(file, staging_delete(j, file)) : none;
+	return call_on(file, volume_call_start(j, VOLUME_REMOVE_SMALL_FILE, object, -1));
 }
 
-enum job_step snapshot_rbd_remove(struct step *s)
+enum job_step snapshot_volumes_remove(struct step *s)
 {
-	return run_series(s, start_remove, 2 * snapshot_data(s)->n_files, CALL_US,
-			  "deleting in Ceph");
+	return run_series(s, start_remove, 2 * snapshot_data(s)->n_files, false, "deleting in");
 }
 
 /* ---- revert */
@@ -164,16 +187,17 @@ static bool is_detached(const Hv__SnapshotTask *d, const char *image)
 	return true;
 }
 
-bool snapshot_rbd_check_detached(struct step *s, const Hv__SnapshotTask *d)
+bool snapshot_volumes_check_detached(struct step *s, const Hv__SnapshotTask *d)
 {
 	for (size_t i = 0; i < d->n_disks; i++) {
 		const char *image = d->disks[i]->image;
 		_cleanup_program_ struct program *p = NULL;
 
-		if (!rbd_in_pool(image) || !is_detached(d, image))
+		if (!storage_at_has(image, CAN_SNAPSHOT) || !is_detached(d, image))
 			continue;
-		p = rbd_call_start(s->job, "unsaved", image, -1);
-		if (!rbd_call_wait(s->job, p, mono_us() + CALL_US))
+		p = volume_call_start(s->job, VOLUME_UNSAVED, image, -1);
+		if (!volume_call_wait(s->job, image, p,
+				      mono_us() + host_calls_at(image)->patience_us))
 			return false;
 		if (!*program_output(p))
 			continue;
@@ -181,16 +205,16 @@ bool snapshot_rbd_check_detached(struct step *s, const Hv__SnapshotTask *d)
 			   "the revert would overwrite the detached image %s, which has changed "
 			   "since its last snapshot: attach it again with 'hvcluster disk attach', "
 			   "and take a snapshot if you need its data",
-			   rbd_image_at(image));
+			   volume_name_bare(image));
 		return false;
 	}
 	return true;
 }
 
-static struct program *start_claim(struct job *j, const Hv__SnapshotTask *d, size_t i)
+static struct call start_claim(struct job *j, const Hv__SnapshotTask *d, size_t i)
 {
-	return i < d->n_disks ? start_on(j, "check-unused", d->disks[i]->image)
-			      : start_on(j, "resnapshot", d->replaced[i - d->n_disks]->overlay);
+	return i < d->n_disks ? start_on(j, VOLUME_CHECK_UNUSED, d->disks[i]->image)
+			      : start_on(j, VOLUME_SNAPSHOT, d->replaced[i - d->n_disks]->overlay);
 }
 
 /* The last step whose failure leaves the disks as they were. It also keeps the former state. */
@@ -198,19 +222,19 @@ enum job_step snapshot_claim_step(struct step *s)
 {
 	const Hv__SnapshotTask *d = snapshot_data(s);
 
-	return run_series(s, start_claim, d->n_disks + d->n_replaced, CALL_US, "waiting for Ceph");
+	return run_series(s, start_claim, d->n_disks + d->n_replaced, false, "waiting for");
 }
 
-static struct program *start_rollback(struct job *j, const Hv__SnapshotTask *d, size_t i)
+static struct call start_rollback(struct job *j, const Hv__SnapshotTask *d, size_t i)
 {
-	return start_on(j, "rollback", d->disks[i]->overlay);
+	return start_on(j, VOLUME_ROLLBACK, d->disks[i]->overlay);
 }
 
-/* The cluster repeats the step while Ceph hangs or is full, and if rbd-volume was killed. */
+/* The cluster repeats the step while the storage hangs or is full, and if the call was killed. */
 enum job_step snapshot_rollback_step(struct step *s)
 {
-	enum job_step step = run_series(s, start_rollback, snapshot_data(s)->n_disks, UINT64_MAX,
-					"rolling the disks back");
+	enum job_step step = run_series(s, start_rollback, snapshot_data(s)->n_disks, true,
+					"rolling the disks back in");
 	enum hv_rc rc = s->job->rc;
 
 	if (rc != HV_OK && rc != HV_TIMEOUT && rc != HV_FAILED)

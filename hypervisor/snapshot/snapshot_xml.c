@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/snapshot/snapshot_xml.h"
 
-#include "storage/rbd/rbd_object.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/disk_driver.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
@@ -66,11 +66,12 @@ static xmlNodePtr add_child(xmlNodePtr parent, const char *name, const char *att
 
 /* ---- reading */
 
-/* A path, "rbd:POOL/IMAGE", or "". Malloc'ed. */
+/* A path, a volume whose storage takes snapshots, or "". Malloc'ed. */
 static char *source_of(xmlNodePtr disk, bool images)
 {
-	return images && disk_image(disk) ? hv_xasprintf(HV_RBD "%s", disk_image(disk))
-					  : hv_xstrdup(tree_get(disk, "source", "file"));
+	return images && disk_has(disk, CAN_SNAPSHOT)
+		   ? disk_volume(disk)
+		   : hv_xstrdup(tree_get(disk, "source", "file"));
 }
 
 static bool has_source(xmlNodePtr disk, const char *path)
@@ -82,9 +83,9 @@ static bool has_source(xmlNodePtr disk, const char *path)
 
 static const char *obstacle_of(xmlNodePtr disk, const char *path, const char *format)
 {
-	if (disk_image(disk) && !*path)
+	if (disk_has(disk, CAN_SNAPSHOT) && !*path)
 		return "is on Ceph, and the cluster's upgrade is not finished";
-	if (disk_image(disk) && *format && strcmp(format, "raw") != 0)
+	if (disk_has(disk, CAN_SNAPSHOT) && *format && strcmp(format, "raw") != 0)
 		return "is on Ceph and not raw";
 	if (!*path)
 		return "is not given as a file";
@@ -338,7 +339,7 @@ char *snapshot_xml_request(const char *xml, const Hv__SnapshotTask *d, const cha
 
 		tree_set(disk, NULL, "snapshot", "no");
 		for (size_t i = 0; i < d->n_disks; i++) {
-			if (strcmp(d->disks[i]->target, target) != 0 || disk_image(n))
+			if (strcmp(d->disks[i]->target, target) != 0 || disk_has(n, CAN_SNAPSHOT))
 				continue;
 			tree_set(disk, NULL, "snapshot", "external");
 			tree_copy_child(add_child(disk, "driver", "type", "qcow2"),

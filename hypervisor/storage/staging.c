@@ -4,9 +4,10 @@
 #include "base/size.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/storage/room_watch.h"
-#include "proto/rbd_source.h"
-#include "storage/rbd/pools.h"
+#include "proto/volume_name.h"
+#include "storage/memory_name.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -30,7 +31,7 @@ static struct {
 	size_t count;
 } booked = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-void rbd_memory_init(const char *state_dir, const char *run_dir)
+void staging_init(const char *state_dir, const char *run_dir)
 {
 	_cleanup_free_ char *mark = hv_xasprintf("%s/memory-swept", run_dir);
 	DIR *dir;
@@ -40,7 +41,7 @@ void rbd_memory_init(const char *state_dir, const char *run_dir)
 	if (!dir)
 		return;
 	for (const struct dirent *e; (e = readdir(dir));)
-		if (rbd_is_memory(e->d_name))
+		if (memory_name_matches(e->d_name))
 			unlinkat(dirfd(dir), e->d_name, 0);
 	closedir(dir);
 }
@@ -48,11 +49,12 @@ void rbd_memory_init(const char *state_dir, const char *run_dir)
 static const char *pooled_disk(const struct kept_list *kept)
 {
 	const char *disk = kept->folder ? NULL : kept_first_image(kept);
+	_cleanup_free_ char *volume = disk ? volume_name_of_stored(disk) : NULL;
 
-	return disk && rbd_pools_keep_files(disk) ? disk : NULL;
+	return volume && host_keeps_files(volume) ? disk : NULL;
 }
 
-bool rbd_memory_is_pooled(const char *xml)
+bool staging_is_needed(const char *xml)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
 
@@ -60,7 +62,7 @@ bool rbd_memory_is_pooled(const char *xml)
 	return pooled_disk(&kept) != NULL;
 }
 
-char *rbd_memory_image(const struct job *j, const char *file)
+char *staging_volume(const struct job *j, const char *file)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
 	_cleanup_free_ char *spare = NULL;
@@ -74,15 +76,15 @@ char *rbd_memory_image(const struct job *j, const char *file)
 		return NULL;
 	/* The VM may have been saved before the pool was added, or before the upgrade. */
 	spare = kept_beside(&kept, file);
-	return file_call(FILE_MODE, spare, NULL) ? NULL : rbd_memory_name(disk, j->uuid, file);
+	return file_call(FILE_MODE, spare, NULL) ? NULL : memory_name_beside(disk, j->uuid, file);
 }
 
-char *rbd_memory_staging(const char *image)
+char *staging_file(const char *image)
 {
 	return hv_xasprintf("%s/%s", folder, basename(image));
 }
 
-char *rbd_memory_kept(const char *image)
+char *staging_kept(const char *image)
 {
 	return hv_xasprintf("%s/%s.kept", folder, basename(image));
 }
@@ -94,7 +96,7 @@ static uint64_t book(const char *image, uint64_t bytes)
 
 	pthread_mutex_lock(&booked.lock);
 	for (size_t i = booked.count; i-- > 0;) {
-		_cleanup_free_ char *staging = rbd_memory_staging(booked.at[i].name);
+		_cleanup_free_ char *staging = staging_file(booked.at[i].name);
 		struct stat st;
 		uint64_t written = stat(staging, &st) == 0 ? (uint64_t)st.st_size : 0;
 
@@ -112,9 +114,9 @@ static uint64_t book(const char *image, uint64_t bytes)
 	return others;
 }
 
-void rbd_memory_unstage(const char *image)
+void staging_end(const char *image)
 {
-	_cleanup_free_ char *staging = rbd_memory_staging(image);
+	_cleanup_free_ char *staging = staging_file(image);
 
 	unlink(staging);
 	book(image, 0);
@@ -139,18 +141,18 @@ static bool has_room(struct job *j, const char *image, uint64_t bytes)
 	return !lack;
 }
 
-bool rbd_memory_fits(struct job *j, virDomainPtr d, const char *image)
+bool staging_fits(struct job *j, virDomainPtr d, const char *image)
 {
 	virDomainInfo info;
 	uint64_t bytes = virDomainGetInfo(d, &info) == 0 ? (uint64_t)info.memory << 10 : 0;
 
-	return rbd_call_probe(j, image, bytes) && has_room(j, image, bytes);
+	return host_calls_at(image)->check_writable(j, image, bytes) && has_room(j, image, bytes);
 }
 
-static struct program *start_on_staging(struct job *j, const char *verb, const char *image,
+static struct program *start_on_staging(struct job *j, enum volume_call call, const char *image,
 					int flags)
 {
-	_cleanup_free_ char *staging = rbd_memory_staging(image);
+	_cleanup_free_ char *staging = staging_file(image);
 	int fd = open(staging, flags | O_CLOEXEC, 0600);
 	struct program *p;
 
@@ -158,37 +160,37 @@ static struct program *start_on_staging(struct job *j, const char *verb, const c
 		job_finish(j, HV_IO, "cannot open %s: %s", staging, strerror(errno));
 		return NULL;
 	}
-	p = rbd_call_start(j, verb, image, fd);
+	p = volume_call_start(j, call, image, fd);
 	close(fd);
 	return p;
 }
 
-struct program *rbd_memory_store(struct job *j, const char *image)
+struct program *staging_store(struct job *j, const char *image)
 {
-	return start_on_staging(j, "store-memory", image, O_RDONLY);
+	return start_on_staging(j, VOLUME_STORE_MEMORY, image, O_RDONLY);
 }
 
-char *rbd_memory_fetch(struct job *j, const char *image)
+char *staging_fetch(struct job *j, const char *image)
 {
 	_cleanup_program_ struct program *size = NULL, *copy = NULL;
-	_cleanup_free_ char *kept = rbd_memory_kept(image);
+	_cleanup_free_ char *kept = staging_kept(image);
 
 	if (access(kept, F_OK) == 0)
 		return steal_ptr(kept);
-	rbd_memory_unstage(image);
-	size = rbd_call_start(j, "size", image, -1);
-	if (!rbd_call_wait(j, size, 0) ||
+	staging_end(image);
+	size = volume_call_start(j, VOLUME_SIZE, image, -1);
+	if (!volume_call_wait(j, image, size, 0) ||
 	    !has_room(j, image, strtoull(program_output(size), NULL, 10)))
 		return NULL;
-	copy = start_on_staging(j, "read", image, O_WRONLY | O_CREAT | O_EXCL);
-	return rbd_call_wait(j, copy, 0) ? rbd_memory_staging(image) : NULL;
+	copy = start_on_staging(j, VOLUME_READ, image, O_WRONLY | O_CREAT | O_EXCL);
+	return volume_call_wait(j, image, copy, 0) ? staging_file(image) : NULL;
 }
 
-struct program *rbd_memory_delete(struct job *j, const char *image)
+struct program *staging_delete(struct job *j, const char *image)
 {
-	_cleanup_free_ char *kept = rbd_memory_kept(image);
+	_cleanup_free_ char *kept = staging_kept(image);
 
 	unlink(kept);
-	rbd_memory_unstage(image);
-	return rbd_call_start(j, "remove-memory", image, -1);
+	staging_end(image);
+	return volume_call_start(j, VOLUME_REMOVE_MEMORY, image, -1);
 }

@@ -3,14 +3,11 @@
 
 #include "base/child_watch.h"
 #include "base/clock.h"
-#include "storage/rbd/host/rbd_hosts.h"
-#include "storage/rbd/host/rbd_keys.h"
-#include "storage/rbd/rbd_program.h"
 #include "hypervisor/nfs/nfs_watch.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/storage_kind.h"
-#include "storage/rbd/pools.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -19,14 +16,13 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define GATHER_MS 10		      /* changes of many places are told together */
-#define RBD_REST_US (5 * HV_US_PER_S) /* each probe is a new session of a monitor */
+#define GATHER_MS 10 /* changes of many places are told together */
 
 /* The words that a probe of a storage prints. A warning may follow them. */
 struct sight {
 	uint32_t redundancy;
 	uint64_t marker, remote, empty, size_bytes, free_bytes, used_percent;
-	char address[HV_NAME_MAX + 1]; /* of this host, as Ceph sees it */
+	char address[HV_NAME_MAX + 1]; /* of this host, as the storage sees it */
 };
 
 struct place {
@@ -137,6 +133,12 @@ static void succeeded(struct place *p, struct sight sight, const char *warning)
 
 /* ---- a probe */
 
+/* NULL: storage-probe looks at the place's storage. */
+static const struct probe_verbs *own_probe(const struct place *p)
+{
+	return host_verbs_of(p->kind)->probe;
+}
+
 static void read_sight(struct place *p)
 {
 	char *text = p->said;
@@ -152,17 +154,17 @@ static void read_sight(struct place *p)
 		*numbers[i] = strtoull(text, &text, 10);
 	text += *text == ' ';
 	snprintf(s.address, sizeof(s.address), "%s", strsep(&text, " "));
-	if (p->kind == STORAGE_KIND_RBD && !text)
-		rbd_hosts_blocked(p->path + strlen(HV_RBD));
+	if (own_probe(p) && !text)
+		own_probe(p)->passed(p->path);
 	succeeded(p, s, text ? text : "");
 }
 
-static void rbd_failed(struct place *p, int status)
+static void own_probe_failed(struct place *p, int status)
 {
 	if (status == HV_TIMEOUT)
 		judge(p, true, true, p->said);
 	else
-		failed(p, false, status == RBD_STATUS_NO_LIBRARY ? RBD_NO_LIBRARY : p->said);
+		failed(p, false, own_probe(p)->failure(status, p->said));
 }
 
 static void ended(const struct child_result *r, void *user)
@@ -177,8 +179,8 @@ static void ended(const struct child_result *r, void *user)
 		tell_soon(p->owner);
 	else if (r->status == 0)
 		read_sight(p);
-	else if (p->kind == STORAGE_KIND_RBD && r->end == CHILD_EXITED)
-		rbd_failed(p, r->code);
+	else if (own_probe(p) && r->end == CHILD_EXITED)
+		own_probe_failed(p, r->code);
 	else /* a probe that hung and was killed at last tells nothing new */
 		failed(p, p->hangs && r->end == CHILD_SIGNALLED,
 		       p->said[0] ? p->said
@@ -207,21 +209,15 @@ static void probe(struct place *p, const char *path)
 	spawn(p, p->source ? show : plain, 0);
 }
 
-/* A pool that was not added has no key, and counts as shared. */
-static void probe_rbd(struct place *p)
+static void probe_with(struct place *p, const struct probe_verbs *verbs)
 {
-	_cleanup_message_ Hv__RbdImage *pool = rbd_keys_pool(p->path);
-	_cleanup_free_ char *program = child_program(RBD_PROGRAM);
-	int input;
+	_cleanup_free_ char *program = child_program(verbs->program);
+	int input = -1;
 
-	if (!pool) {
+	if (!verbs->input(p->path, &input)) {
 		succeeded(p, (struct sight){.marker = STORAGE_NO_MARKER, .remote = true}, "");
 		return;
 	}
-	pool->timeout_s = RBD_PROBE_S;
-	pool->with_redundancy = true;
-	rbd_hosts_give(pool);
-	input = rbd_request_file(pool);
 	if (input < 0)
 		return;
 	spawn(p, (const char *const[]){program, "show", NULL}, input);
@@ -230,13 +226,15 @@ static void probe_rbd(struct place *p)
 
 static bool rests(const struct place *p)
 {
-	return p->kind == STORAGE_KIND_RBD && !p->bad && !p->errors &&
-	       mono_us() - p->began_us < RBD_REST_US;
+	return own_probe(p) && !p->bad && !p->errors &&
+	       mono_us() - p->began_us < own_probe(p)->rest_us;
 }
 
 static void begin(struct place *p)
 {
 	const char *const detach[] = {p->owner->program, "--detach", p->to_detach, p->path, NULL};
+	/* By the name, because a place that VMs use may be no storage. */
+	const struct probe_verbs *verbs = host_verbs_of(storage_kind_at(p->path))->probe;
 	_cleanup_free_ char *folder = NULL;
 
 	p->began_us = mono_us();
@@ -244,8 +242,8 @@ static void begin(struct place *p)
 	p->to_detach = NULL;
 	if (p->outdated)
 		spawn(p, detach, 0);
-	else if (storage_kind_at(p->path) == STORAGE_KIND_RBD)
-		probe_rbd(p);
+	else if (verbs)
+		probe_with(p, verbs);
 	else if (storage_kind_at(p->path) != STORAGE_KIND_POOL)
 		probe(p, p->path);
 	else if (!pool_place(POOL_PLACE_DIR, p->path + strlen(HV_POOL), &folder))
@@ -381,7 +379,7 @@ void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted)
 	struct place **at = &s->first;
 	size_t k = 0;
 
-	rbd_keys_set(wanted);
+	host_configure(wanted);
 	for (struct place *p = s->first; p; p = p->next)
 		p->wanted = false;
 	for (size_t i = 0; i < wanted->n_paths; i++) {
@@ -405,9 +403,9 @@ void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted)
 
 void storage_watch_hosts(struct storage_watch *s, const Hv__RbdHostsList *hosts)
 {
-	rbd_hosts_set(hosts);
+	host_set_hosts(hosts);
 	for (struct place *p = s->first; p; p = p->next) {
-		if (p->kind != STORAGE_KIND_RBD)
+		if (!host_verbs_of(p->kind)->set_hosts)
 			continue;
 		p->outdated = true;
 		if (p->probe.child) /* it may be about to block a host that is back */

@@ -46,7 +46,7 @@ struct storage_watch *storage_watch_new(qb_loop_t *loop, const char *program,
 					const struct storage_hooks *hooks);
 /* Sets what to probe. Other places are forgotten. */
 void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted);
-/* The probes of Ceph pools also keep the blocklist. */
+/* A kind's probes may also block fenced hosts, so they begin again. */
 void storage_watch_hosts(struct storage_watch *s, const Hv__RbdHostsList *hosts);
 /* The caller frees the message. */
 Hv__HvStorage *storage_report(const struct storage_watch *s);

@@ -7,8 +7,8 @@
  * they wait. So it goes on after the reply, and its result serves the next queries.
  */
 #include "base/clock.h"
-#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/task/files.h"
 
 #include <pthread.h>
@@ -125,7 +125,7 @@ enum hv_rc query_usage(struct query *q, const Hv__UsageQuery *request, Hv__Usage
 		Hv__UsagePlace *storage = q->head->usage->storages[i];
 
 		message_freep(&storage->pool);
-		storage->pool = rbd_keys_pool(storage->place);
+		storage->pool = host_way_to_storage(storage->place);
 	}
 	if (atomic_fetch_add(&surveys, 1) < SURVEYS_MAX)
 		survey(q, all, request->wait_ms < WAIT_MAX_MS ? request->wait_ms : WAIT_MAX_MS);

@@ -4,9 +4,9 @@
 
 #include "base/child.h"
 #include "base/clock.h"
-#include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/storage/host.h"
 #include "hypervisor/task/step.h"
 
 #include <nettle/base16.h>
@@ -57,25 +57,14 @@ static void release(void *program)
 	program_free(program);
 }
 
-static void add_images(const struct step *s, const char *xml, Hv__VmPlan *plan)
-{
-	_cleanup_doc_ xmlDocPtr doc = tree_read(*xml ? xml : NULL);
-
-	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (disk_image(disk))
-			MESSAGE_APPEND(plan, images, rbd_keys_image(s->v, disk));
-}
-
 static struct program *start_with_images(const struct step *s, const char *verb, Hv__VmPlan *plan)
 {
 	struct program *p;
 
-	add_images(s, plan->xml, plan);
-	add_images(s, plan->source_xml, plan);
+	host_ways_add(s->v, plan->xml, &plan->images, &plan->n_images);
+	host_ways_add(s->v, plan->source_xml, &plan->images, &plan->n_images);
 	p = vm_files_start(verb, &plan->base);
-	while (plan->n_images)
-		message_freep(&plan->images[--plan->n_images]);
-	free(steal_ptr(plan->images));
+	host_ways_clear(&plan->images, &plan->n_images);
 	return p;
 }
 

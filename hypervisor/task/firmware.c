@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The NVRAM and TPM state of a VM in the steps of tasks. */
-#include "storage/rbd/rbd_object.h"
 #include "hypervisor/running/firmware_watch.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/task/step.h"
 #include "proto/message.h"
+#include "proto/storage_kind.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -7,7 +7,7 @@
 #ifndef HV_HYPERVISOR_VM_BACKUP_IMAGE_H
 #define HV_HYPERVISOR_VM_BACKUP_IMAGE_H
 
-#include "hypervisor/definition/rbd_disk.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "proto/ids.h"
 #include "proto/rc.h"

@@ -5,16 +5,15 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "storage/rbd/rbd_program.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/snapshot/snapshot_xml.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "proto/storage_kind.h"
 #include "proto/text_digest.h"
 #include "proto/volume_name.h"
-#include "storage/rbd/pools.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -250,7 +249,7 @@ static char *old_name(const struct kept *k, bool drops_images)
 	    k->image ? volume_name_of_stored(k->image) : hv_xstrdup(k->path);
 	bool goes =
 	    storage_at_has(name, NEEDS_OPEN)
-		? drops_images && (k->seed || k->use == KEPT_OWN) && rbd_pools_keep_files(name)
+		? drops_images && (k->seed || k->use == KEPT_OWN) && storage_keeps_files(name)
 		: kept_dies_with_vm(k);
 
 	return goes ? steal_ptr(name) : NULL;
@@ -289,7 +288,7 @@ static bool are_in_storages(const char *xml)
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
 		if (!why && disk_is_own(disk))
-			why = rbd_outside_storage(rbd_disk_read(disk));
+			why = volumes_outside_storage(disk);
 	return !why;
 }
 

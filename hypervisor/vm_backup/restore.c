@@ -9,7 +9,7 @@
 #include "hypervisor/backup/fill.h"
 #include "storage/copy.h"
 #include "storage/qemu_img.h"
-#include "storage/rbd/pools.h"
+#include "storage/volume.h"
 
 #include <poll.h>
 #include <pthread.h>
@@ -102,7 +102,7 @@ static void choose_folder(const Hv__BackupQuery *q)
 {
 	Hv__VmSpec *spec = q->spec;
 
-	if (*spec->rbd_place && !rbd_pools_keep_files(spec->rbd_place))
+	if (*spec->rbd_place && !storage_keeps_files(spec->rbd_place))
 		fail(HV_REFUSED, "this host lacks the Ceph storage, or the upgrade of the cluster "
 				 "is not finished: use another host, or --folder");
 	if (*spec->rbd_place)

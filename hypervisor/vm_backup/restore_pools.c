@@ -3,8 +3,8 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "base/text.h"
-#include "storage/rbd/pools.h"
-#include "storage/rbd/ways.h"
+#include "proto/volume_name.h"
+#include "storage/volume.h"
 
 static bool is_restored(const struct contents *c, const Hv__BackupQuery *q, const char *target)
 {
@@ -18,7 +18,7 @@ static char *former_image(const Hv__BackupQuery *q, xmlNodePtr then)
 	xmlNodePtr present = device_find(now, device_key(then));
 	const char *image = disk_image(present ? present : then);
 
-	return image && rbd_pools_keep_files(image) ? hv_xstrdup(image) : NULL;
+	return image && storage_keeps_files(image) ? hv_xstrdup(image) : NULL;
 }
 
 void pools_choose(const struct contents *c, const Hv__BackupQuery *q, xmlDocPtr then)
@@ -41,8 +41,8 @@ void pools_choose(const struct contents *c, const Hv__BackupQuery *q, xmlDocPtr 
 	}
 	if (!first)
 		return;
-	q->spec->rbd_place = rbd_place_of(first);
-	q->spec->rbd_source = image_pool_source(first);
+	q->spec->rbd_place = volume_name_place(first);
+	q->spec->rbd_source = storage_source(first);
 }
 
 void pools_place_disks(const Hv__BackupQuery *q, xmlDocPtr then, xmlDocPtr doc, Hv__VmPlan *plan)

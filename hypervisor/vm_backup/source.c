@@ -39,7 +39,7 @@ bool source_has_bitmap(xmlNodePtr disk, const char *bitmap, const char *origin)
 
 const char *source_image(xmlNodePtr disk)
 {
-	return rbd_disk_is_plain(disk) ? disk_image(disk) : NULL;
+	return disk_has(disk, CAN_TRACK) && disk_is_plain_volume(disk) ? disk_image(disk) : NULL;
 }
 
 uint8_t *source_image_changes(xmlNodePtr disk, uint64_t bytes, const char *bitmap,

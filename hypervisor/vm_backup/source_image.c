@@ -8,7 +8,7 @@
 #include "backup/nbd.h"
 #include "backup/repo/store.h"
 #include "hypervisor/backup/bitmap.h"
-#include "storage/rbd/pools.h"
+#include "storage/volume.h"
 
 /* Returns NULL, or why the image has got no snapshot. */
 static const char *prepare(const struct live *l, const struct live_disk *d)
@@ -124,7 +124,7 @@ void live_images_tidy(const struct live *l)
 		bool read = source_has(l->source, disk);
 
 		if (l->tracks_images && disk_is_own(disk) && source_image(disk) &&
-		    (read || (!l->had_job && rbd_pools_keep_files(source_image(disk)))))
+		    (read || (!l->had_job && storage_keeps_files(source_image(disk)))))
 			image_tidy(source_image(disk), l->prefix, kept, l->n_others + read);
 	}
 }

@@ -5,6 +5,7 @@
 #include "base/size.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/bases.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/guest_os.h"
 #include "proto/text_digest.h"
@@ -30,7 +31,7 @@ static void put_on_snapshot(xmlNodePtr disk, const Hv__ClonedSnapshot *s)
 		if (strcmp(s->disks[i]->name, device_key(disk)) == 0) {
 			const char *source = s->disks[i]->source, *at = strrchr(source, '@');
 
-			if (disk_image(disk) && at)
+			if (disk_has(disk, CAN_SNAPSHOT) && at)
 				tree_set(tree_child(disk, "source"), "snapshot", "name", at + 1);
 			else
 				portable_set_source(disk, source, s->disks[i]->source_format);
@@ -62,8 +63,9 @@ static void check_live(const char *xml)
 	_cleanup_doc_ xmlDocPtr doc = xml_read(xml);
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (disk_is_own(disk) && (tree_is(disk, NULL, "snapshot", "no") ||
-					  !(*tree_get(disk, "source", "file") || disk_image(disk))))
+		if (disk_is_own(disk) &&
+		    (tree_is(disk, NULL, "snapshot", "no") ||
+		     !(*tree_get(disk, "source", "file") || disk_has(disk, CAN_SNAPSHOT))))
 			fail_left_out(disk);
 }
 

@@ -4,9 +4,9 @@
 
 #include "base/size.h"
 #include "hypervisor/definition/disk_driver.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/domain_guest.h"
 #include "hypervisor/definition/hardware.h"
-#include "hypervisor/definition/rbd_disk.h"
 #include "hypervisor/vm_files/foreign_image.h"
 #include "hypervisor/vm_files/volumes.h"
 

@@ -3,9 +3,9 @@
 
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/disk_driver.h"
-#include "hypervisor/definition/rbd_disk.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/vm_files/volumes.h"
-#include "proto/rbd_source.h"
+#include "proto/volume_name.h"
 #include "storage/copy.h"
 
 /* ---- the plan */
@@ -28,7 +28,8 @@ static void put_beside(xmlNodePtr disk, xmlNodePtr original, const char *name)
 
 static void note_base(xmlDocPtr doc, const Hv__NewFile *file)
 {
-	const char *from = rbd_image_at(file->source);
+	const char *from =
+	    storage_at_has(file->source, CAN_CLONE) ? volume_name_bare(file->source) : NULL;
 
 	if (!from || strncmp(from, file->image, strcspn(from, "/") + 1) != 0)
 		fail(HV_REFUSED,
@@ -48,7 +49,7 @@ void disk_copy_plan(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec)
 
 		if (file->kind != HV__NEW_FILE__KIND__DISK || !*file->source_format)
 			continue;
-		if (disk && disk_image(original)) {
+		if (disk && disk_has(original, NEEDS_OPEN)) {
 			_cleanup_free_ char *name =
 			    volumes_new_name(files->folder, device_key(disk));
 
@@ -85,7 +86,7 @@ static void each_own(const Hv__VmPlan *plan, enum base_step step)
 	_cleanup_doc_ xmlDocPtr doc = xml_read(plan->xml);
 
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
-		if (!disk_is_own(disk) || !disk_image(disk))
+		if (!disk_is_own(disk) || !disk_has(disk, CAN_CLONE))
 			continue;
 		volume_check_learned(disk_image(disk));
 		volume_base(disk_image(disk), step);

@@ -8,7 +8,7 @@
 #include "hypervisor/vm_files/volumes.h"
 #include "proto/network_name.h"
 #include "proto/storage_kind.h"
-#include "storage/rbd/pools.h"
+#include "storage/volume.h"
 
 #include <string.h>
 
@@ -177,7 +177,7 @@ static const char *choose_parent(Hv__VmFiles *files, const Hv__VmSpec *spec)
 	bool has_disk = files_count(files, HV__NEW_FILE__KIND__DISK);
 
 	if (*spec->rbd_place && (has_disk || !files->n_files) &&
-	    rbd_pools_keep_files(spec->rbd_place))
+	    storage_keeps_files(spec->rbd_place))
 		message_set(&files->pool, spec->rbd_place);
 	if (*spec->parent_folder || !*spec->rbd_place)
 		return spec->parent_folder;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Turns the definition of an existing VM into that of its copy. */
 #include "hypervisor/definition/bases.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/storage_kind.h"
@@ -38,10 +39,10 @@ static char *source_of(xmlNodePtr disk, const char *format)
 	const char *path =
 	    tree_get(disk, "source", tree_is(disk, NULL, "type", "block") ? "dev" : "file");
 	const char *snapshot = tree_get(tree_child(disk, "source"), "snapshot", "name");
+	_cleanup_free_ char *volume = disk_volume(disk);
 
-	if (disk_image(disk) && (!*format || strcmp(format, "raw") == 0))
-		return hv_xasprintf(HV_RBD "%s%s%s", disk_image(disk), *snapshot ? "@" : "",
-				    snapshot);
+	if (volume && (!*format || strcmp(format, "raw") == 0))
+		return hv_xasprintf("%s%s%s", volume, *snapshot ? "@" : "", snapshot);
 	return hv_xstrdup(*path == '/' ? path : "");
 }
 

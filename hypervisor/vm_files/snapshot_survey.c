@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds out which files of a VM's snapshots are there, what each lies on, and which the VM uses. */
-#include "storage/rbd/rbd_object.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
-#include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/snapshots.h"
+#include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/walk.h"
+#include "proto/message.h"
+#include "proto/storage_kind.h"
 #include "storage/tracking.h"
 
 #include <dirent.h>

@@ -9,8 +9,8 @@
 #include "hypervisor/vm_files/vm_files.h"
 #include "proto/ids.h"
 #include "proto/storage_kind.h"
-#include "storage/rbd/usage.h"
 #include "storage/room.h"
+#include "storage/volume.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -257,7 +257,7 @@ static void add_disks(struct survey *s, const struct place *only, Hv__Usage *usa
 	for (size_t i = 0; i < s->question->n_kept; i++) {
 		_cleanup_message_ Hv__DiskUsage *disk = measure(s, s->question->kept[i]);
 
-		if (rbd_is_measured(s->question, s->question->kept[i]))
+		if (storages_have_measured(s->question, s->question->kept[i]))
 			continue;
 		if (*disk->target && (!only || strcmp(disk->storage, only->name) == 0))
 			MESSAGE_APPEND(usage, disks, steal_ptr(disk));
@@ -328,7 +328,7 @@ Hv__Usage *usage_measure(const Hv__UsageQuestion *question)
 	const struct place *only;
 	struct survey s;
 
-	rbd_measure(question, usage);
+	storages_measure(question, usage);
 	if (*question->only && usage->n_storages)
 		return usage;
 	survey_init(&s, question);

@@ -2,10 +2,10 @@
 #include "hypervisor/vm_files/volumes.h"
 
 #include "base/text.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/domain_xml.h"
-#include "hypervisor/definition/rbd_disk.h"
+#include "proto/volume_name.h"
 #include "storage/copy.h"
-#include "storage/rbd/ways.h"
 #include "storage/small_file.h"
 
 #include <string.h>
@@ -33,17 +33,25 @@ void volumes_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *sp
 		if (!disk || (is_seed && !*files->pool))
 			continue;
 		name = volumes_new_name(files->folder, is_seed ? seed : device_key(disk));
-		rbd_disk_write(disk, spec->rbd_place, spec->rbd_source, name);
+		disk_set_volume(disk, spec->rbd_place, spec->rbd_source, name);
 		message_set(&files->files[i]->image, disk_image(disk));
 	}
 }
 
 void volumes_attach(xmlNodePtr disk, const char *name)
 {
-	_cleanup_message_ Hv__RbdImage *image = rbd_in_storage(name);
-	_cleanup_free_ char *place = rbd_place_of(image->pool), *source = image_pool_source(name);
+	const char *slash = strchr(name, '/');
+	_cleanup_free_ char *source = storage_source(name), *place = volume_name_place(name);
+	_cleanup_free_ char *within = hv_xstrdup(slash ? slash + 1 : "");
 
-	rbd_disk_write(disk, place, source, image->name);
+	disk_set_volume(disk, place, source, within);
+}
+
+char *volumes_outside_storage(xmlNodePtr disk)
+{
+	_cleanup_free_ char *name = disk_volume(disk);
+
+	return name ? volume_outside_storage(name, disk_way(disk)) : NULL;
 }
 
 struct volume volume_of_disk(const Hv__NewFile *file, const char *path)

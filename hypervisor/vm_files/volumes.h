@@ -12,6 +12,8 @@ char *volumes_new_name(const char *folder, const char *part);
 void volumes_place_disks(Hv__VmFiles *files, xmlDocPtr doc, const Hv__VmSpec *spec);
 /* Puts a <disk> on a volume of a storage with NEEDS_OPEN. The name may be a text of that <disk>. */
 void volumes_attach(xmlNodePtr disk, const char *name);
+/* volume_outside_storage() for any <disk>. */
+char *volumes_outside_storage(xmlNodePtr disk);
 /* Where a new disk goes: to its volume, or else to `path` in the VM's folder. */
 struct volume volume_of_disk(const Hv__NewFile *file, const char *path);
 /* Turns the files in the VM's folder into their volumes. One without a file must exist already. */

@@ -9,7 +9,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/media.h"
 #include "proto/network_name.h"
-#include "storage/rbd/pools.h"
+#include "storage/volume.h"
 
 #include <net/if.h>
 #include <string.h>
@@ -219,7 +219,7 @@ static bool stays(const struct arrival *a, xmlNodePtr disk)
 	    (disk_is_own(disk) && !is_skipped(a->grant, name)))
 		return false;
 	/* A disk that was left out before the first round was planned, and never made. */
-	if (disk_image(disk) && rbd_pools_keep_files(path))
+	if (disk_has(disk, NEEDS_OPEN) && storage_keeps_files(path))
 		return disk_exists(image);
 	return !folder || file_exists(path) || !place_is_mounted(a->grant, folder);
 }
@@ -259,7 +259,7 @@ static void take_source(xmlNodePtr device, xmlNodePtr own)
 	tree_copy_child(device, own, "source");
 	tree_copy_child(device, own, "backingStore");
 	tree_copy_child(device, own, "auth");
-	if (disk_image(own))
+	if (disk_has(own, NEEDS_OPEN))
 		tree_set(device, "driver", "type", "raw");
 }
 

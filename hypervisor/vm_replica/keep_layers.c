@@ -10,6 +10,7 @@
 #include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/storage/image.h"
+#include "proto/rbd_source.h"
 #include "proto/storage_kind.h"
 #include "storage/qemu_img.h"
 

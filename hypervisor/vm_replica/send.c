@@ -5,8 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "hypervisor/backup/bitmap.h"
-#include "storage/rbd/rbd_program.h"
-#include "storage/rbd/pools.h"
+#include "hypervisor/vm_files/volumes.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -208,14 +207,14 @@ void refuse_image(const struct sender *s, const struct send_disk *d, const char 
 static void add_disk_of(struct sender *s, xmlNodePtr node)
 {
 	const char *obstacle = source_obstacle(node, s->send.live), *name = device_key(node);
-	_cleanup_free_ char *outside = rbd_outside_storage(rbd_disk_read(node));
+	_cleanup_free_ char *outside = volumes_outside_storage(node);
 
 	if (obstacle)
 		fail(HV_REFUSED, "disk %s %s; " WAY_OUT, name, obstacle, s->duty->name, name);
 	if (s->count == FILES_MAX)
 		fail(HV_LIMIT, "the VM has more than %d disks", FILES_MAX);
 	s->disks[s->count++] = (struct send_disk){.node = node, .name = name};
-	if (source_image(node) && !rbd_pools_keep_files(source_image(node)))
+	if (source_image(node) && !storage_keeps_files(source_image(node)))
 		refuse_image(
 		    s, &s->disks[s->count - 1],
 		    "its pool is no storage, or the upgrade of the cluster is not finished");

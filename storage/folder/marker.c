@@ -3,7 +3,7 @@
  * The marker of a folder (resource/state/storage.h): a file of 16 bytes, with a random number and
  * the file's own inode number, both little-endian. By the second a copy on a local disk is known.
  */
-#include "hypervisor/programs/storage_probe.h"
+#include "storage/probe.h"
 
 #include "proto/file_system.h"
 #include "proto/storage_kind.h"

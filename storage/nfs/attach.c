@@ -9,9 +9,9 @@
  * the server's links, or as an earlier mount of the same export has named it.
  */
 #include "base/child.h"
-#include "storage/nfs/nfs_source.h"
-#include "hypervisor/programs/storage_probe.h"
 #include "proto/ids.h"
+#include "storage/nfs/nfs_source.h"
+#include "storage/probe.h"
 
 #include <fcntl.h>
 #include <mntent.h>

@@ -7,7 +7,7 @@
 
 #define EVERY_MS 3000
 
-void rbd_watch_poll(struct rbd_watch *w, const Hv__RbdImage *image)
+void rbd_watch_poll(struct write_watch *w, const Hv__RbdImage *image)
 {
 	if (!w->next_ms)
 		w->next_ms = mono_ms() + EVERY_MS;
@@ -19,10 +19,5 @@ void rbd_watch_poll(struct rbd_watch *w, const Hv__RbdImage *image)
 	snprintf(w->fault, sizeof(w->fault), "%s",
 		 program_error(w->probe) ? rbd_program_error(w->probe) : "");
 	w->next_ms = 0;
-	rbd_watch_done(w);
-}
-
-void rbd_watch_done(struct rbd_watch *w)
-{
-	program_free(steal_ptr(w->probe));
+	write_watch_done(w);
 }

@@ -4,18 +4,9 @@
 #define HV_STORAGE_RBD_RBD_WATCH_H
 
 #include "storage/rbd/rbd_program.h"
-#include "proto/ids.h"
-
-/* Initialise with {0}. */
-struct rbd_watch {
-	struct program *probe;
-	uint64_t next_ms;
-	bool full;
-	char fault[HV_TEXT_MAX]; /* with the next step; empty while the pool works */
-};
+#include "storage/write_watch.h"
 
 /* Does not block. */
-void rbd_watch_poll(struct rbd_watch *w, const Hv__RbdImage *image);
-void rbd_watch_done(struct rbd_watch *w);
+void rbd_watch_poll(struct write_watch *w, const Hv__RbdImage *image);
 
 #endif

@@ -8,10 +8,12 @@
 #include "proto/rbd_source.h"
 #include "storage/copy.h"
 #include "storage/folder/files.h"
+#include "storage/memory_name.h"
 #include "storage/progress.h"
 #include "storage/rbd/pools.h"
 #include "storage/rbd/rbd_object.h"
 #include "storage/rbd/rbd_watch.h"
+#include "storage/rbd/usage.h"
 #include "storage/rbd/ways.h"
 
 #include <sys/mman.h>
@@ -170,7 +172,7 @@ static ProtobufCBinaryData load(const char *name)
 
 struct watch {
 	Hv__RbdImage *image;
-	struct rbd_watch pool;
+	struct write_watch pool;
 };
 
 /* A raw image's last flush fails without a word, so each write is flushed. */
@@ -203,7 +205,7 @@ static void close_image(struct open_volume *o)
 {
 	struct watch *w = o->watch;
 
-	rbd_watch_done(&w->pool);
+	write_watch_done(&w->pool);
 	message_freep(&w->image);
 	free(w);
 }
@@ -245,7 +247,7 @@ static void discard(const char *name)
 
 static void remove_memory(const char *name, const char *uuid)
 {
-	_cleanup_free_ char *all = rbd_memory_name(name, uuid, "");
+	_cleanup_free_ char *all = memory_name_beside(name, uuid, "");
 	_cleanup_message_ Hv__RbdImage *images = rbd_pools_find(all);
 
 	if (images)
@@ -338,6 +340,11 @@ const struct storage_verbs rbd_verbs = {
     .drop = drop,
     .tracking = &rbd_tracking,
     .list_images = list_images,
+    .keeps_files = rbd_pools_keep_files,
+    .source = image_pool_source,
+    .outside_storage = rbd_outside_storage,
+    .measure = rbd_measure,
+    .has_measured = rbd_is_measured,
     .keeps_small_files = keeps_small_files,
     .check_learned = check_learned,
     .check_idle = check_idle,

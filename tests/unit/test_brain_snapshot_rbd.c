@@ -60,7 +60,7 @@ Test(snapshot_rbd, is_listed_without_an_overlay_and_deleted_without_a_merge)
 	cr_assert_eq(create_at(HV_LEVEL)->rc, HV_OK);
 	cr_assert_eq(db()->snapshots.n_files, 2);
 	cr_assert(snapshot_image_find(&db()->snapshots, IMAGE));
-	cr_assert(rbd_in_pool(db()->snapshots.files[1].path));
+	cr_assert_eq(storage_kind_at(db()->snapshots.files[1].path), STORAGE_KIND_RBD);
 
 	ask(ACTION(DELETE), "a");
 	found_image();

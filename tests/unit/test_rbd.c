@@ -2,6 +2,7 @@
 /* Sources, keys and definitions of disks on Ceph. */
 #include "hypervisor/definition/rbd_disk.h"
 
+#include "hypervisor/storage/host.h"
 #include "proto/message.h"
 #include "proto/rbd_follow.h"
 
@@ -53,6 +54,41 @@ Test(rbd, a_written_disk_reads_back)
 	cr_assert_str_eq(image->monitors, "mon1,[2001:db8::7]:3300");
 	cr_assert_str_eq(image->name, "db");
 	cr_assert_str_eq(image->secret_usage, "hvcluster-vms");
+}
+
+Test(rbd, a_disk_has_its_kind_by_protocol_and_not_by_name)
+{
+	_cleanup_doc_ xmlDocPtr doc =
+	    tree_read("<disk><source protocol='nbd' name='rbd:vms/db'/></disk>");
+	xmlNodePtr disk = xmlDocGetRootElement(doc);
+	_cleanup_free_ char *name = NULL, *like_a_path = NULL;
+
+	cr_assert_not(disk_has(disk, NEEDS_OPEN));
+	cr_assert_null(disk_volume(disk));
+	cr_assert_null(host_way_to_disk(NULL, disk));
+	disk_set_volume(disk, "rbd:vms", "hv@mon1", "db");
+	name = disk_volume(disk);
+	cr_assert_str_eq(name, "rbd:vms/db");
+	cr_assert(disk_has(disk, CAN_SNAPSHOT) && disk_is_plain_volume(disk));
+	tree_set(disk, "source", "name", "/srv/db");
+	like_a_path = disk_volume(disk);
+	cr_assert_str_eq(like_a_path, "rbd:/srv/db");
+}
+
+Test(rbd, each_kind_has_the_verbs_that_its_row_promises)
+{
+	for (enum storage_kind kind = STORAGE_KIND_FOLDER; kind <= STORAGE_KIND_COUNT; kind++) {
+		const struct host_verbs *verbs = host_verbs_of(kind);
+		const struct call_verbs *c = verbs->calls;
+
+		cr_assert_eq(c != NULL, storage_kind_has(kind, NEEDS_OPEN));
+		cr_assert(c || !storage_kind_has(kind, CAN_SNAPSHOT));
+		cr_assert(!storage_kind_has(kind, NEEDS_UNLOCK) ||
+			  (verbs->prepare_start && verbs->resumed));
+		cr_assert(!c || (verbs->way_to_disk && c->start && c->start_by_way && c->rc &&
+				 c->error && c->detach && c->watch && c->check_writable &&
+				 c->medium_fault && c->outside_storage));
+	}
 }
 
 static bool clashes_with_db(const char *xml)

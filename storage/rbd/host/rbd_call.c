@@ -3,15 +3,36 @@
 
 #include "base/clock.h"
 #include "base/size.h"
-#include "storage/rbd/host/rbd_hosts.h"
-#include "hypervisor/job/job_program.h"
+#include "hypervisor/definition/kept.h"
+#include "hypervisor/storage/volume_call.h"
+#include "proto/message.h"
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
+#include "storage/rbd/host/rbd_hosts.h"
 #include "storage/rbd/pools.h"
+#include "storage/rbd/rbd_watch.h"
 #include "storage/room.h"
 
-#define POLL_MS 100
 #define PROBE_US (20 * HV_US_PER_S)
+
+static const char *const words[] = {
+    [VOLUME_SIZE] = "size",
+    [VOLUME_CREATE] = "create",
+    [VOLUME_GROW] = "grow",
+    [VOLUME_REMOVE] = "remove",
+    [VOLUME_DROP_DATA] = "drop-data",
+    [VOLUME_CHECK_IDLE] = "holder",
+    [VOLUME_CHECK_REMOVABLE] = "check-remove",
+    [VOLUME_CHECK_UNUSED] = "check-unused",
+    [VOLUME_UNSAVED] = "unsaved",
+    [VOLUME_SNAPSHOT] = "resnapshot",
+    [VOLUME_ROLLBACK] = "rollback",
+    [VOLUME_UNSNAPSHOT] = "unsnapshot",
+    [VOLUME_READ] = "read",
+    [VOLUME_STORE_MEMORY] = "store-memory",
+    [VOLUME_REMOVE_MEMORY] = "remove-memory",
+    [VOLUME_REMOVE_SMALL_FILE] = "remove-object",
+};
 
 static Hv__RbdImage *find(struct job *j, const char *name)
 {
@@ -33,31 +54,19 @@ static Hv__RbdImage *find(struct job *j, const char *name)
 	return image;
 }
 
-struct program *rbd_call_start(struct job *j, const char *verb, const char *name, int fd)
+static struct program *start(struct job *j, enum volume_call call, const char *name, int fd)
 {
 	_cleanup_message_ Hv__RbdImage *image = find(j, name);
 
-	return image ? rbd_program_start_with(verb, image, RBD_CALL_S, fd) : NULL;
+	return image ? rbd_program_start_with(words[call], image, RBD_CALL_S, fd) : NULL;
 }
 
-bool rbd_call_wait(struct job *j, struct program *p, uint64_t until_us)
+static struct program *start_by_way(enum volume_call call, const Hv__RbdImage *way)
 {
-	while (p && !program_wait(p, POLL_MS)) {
-		program_follow(p, j);
-		if (atomic_load(&j->cancel))
-			job_finish(j, HV_CANCELLED, "cancelled");
-		else if (mono_us() >= (until_us ? until_us : j->deadline_us - JOB_STUCK_US))
-			job_finish(j, HV_IO, RBD_SILENT_TEXT);
-		else
-			continue;
-		return false;
-	}
-	if (p && program_error(p))
-		job_finish(j, HV_IO, "%s", rbd_program_error(p));
-	return p && !program_error(p);
+	return rbd_program_start(words[call], way, RBD_CALL_S);
 }
 
-bool rbd_call_probe(struct job *j, const char *name, uint64_t bytes)
+static bool check_writable(struct job *j, const char *name, uint64_t bytes)
 {
 	enum { SIZE = 3, FREE }; /* in the output of "show"; a size of 0 is unknown */
 	_cleanup_message_ Hv__RbdImage *pool = find(j, name);
@@ -66,7 +75,7 @@ bool rbd_call_probe(struct job *j, const char *name, uint64_t bytes)
 	_cleanup_free_ char *lack = NULL;
 	struct space space = {0};
 
-	if (!rbd_call_wait(j, p, mono_us() + PROBE_US))
+	if (!volume_call_wait(j, name, p, mono_us() + PROBE_US))
 		return false;
 	space.bytes = rbd_number_in(program_output(p), SIZE);
 	space.free_bytes = rbd_number_in(program_output(p), FREE);
@@ -75,3 +84,37 @@ bool rbd_call_probe(struct job *j, const char *name, uint64_t bytes)
 		job_finish(j, HV_IO, "the memory needs more space in its pool: %s", lack);
 	return !lack;
 }
+
+static char *fault_of(const char *name)
+{
+	_cleanup_message_ Hv__RbdImage *image = rbd_pools_find(name);
+	char *why = NULL;
+
+	if (!image)
+		return hv_xasprintf(RBD_NO_STORAGE, name);
+	program_run(rbd_program_start("size", image, RBD_PROBE_S), 2 * RBD_PROBE_S * 1000, &why);
+	return why;
+}
+
+/* Only the cluster's own images are known to be in a storage. */
+static char *medium_fault(xmlNodePtr drive)
+{
+	const char *source = device_source(drive);
+
+	return strstr(source, "/" RBD_STORED_IMAGE) ? fault_of(source) : NULL;
+}
+
+const struct call_verbs rbd_calls = {
+    .silent_text = "Ceph does not answer in time, or is full: see 'ceph health detail'",
+    /* A call that the lock's holder carries out has no time limit of its own. */
+    .patience_us = 2 * HV_US_PER_S * RBD_CALL_S,
+    .start = start,
+    .start_by_way = start_by_way,
+    .rc = rbd_program_rc,
+    .error = rbd_program_error,
+    .detach = rbd_program_detach,
+    .watch = rbd_watch_poll,
+    .check_writable = check_writable,
+    .medium_fault = medium_fault,
+    .outside_storage = rbd_outside_storage,
+};

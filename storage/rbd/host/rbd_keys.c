@@ -246,25 +246,3 @@ Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk)
 		image->key = key;
 	return image;
 }
-
-void rbd_keys_gather(virConnectPtr v, const char *xml, Hv__RbdImage ***ret, size_t *ret_count)
-{
-	_cleanup_doc_ xmlDocPtr doc = read_if_networked(v ? xml : NULL);
-	struct {
-		Hv__RbdImage **images;
-		size_t n_images;
-	} found = {0};
-
-	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (disk_image(disk))
-			MESSAGE_APPEND(&found, images, rbd_keys_image(v, disk));
-	*ret = found.images;
-	*ret_count = found.n_images;
-}
-
-void rbd_keys_release(Hv__RbdImage **images, size_t count)
-{
-	while (count)
-		message_freep(&images[--count]);
-	free(images);
-}

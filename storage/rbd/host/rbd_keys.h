@@ -20,18 +20,11 @@ Hv__RbdImage *rbd_keys_pool(const char *place);
 /* As rbd_disk_read(), with the storage's settings, and QEMU's key if this host has it. */
 Hv__RbdImage *rbd_keys_image(virConnectPtr v, xmlNodePtr disk);
 
-/* For a program's input: the images of a definition. Without `v` there are none. */
-void rbd_keys_gather(virConnectPtr v, const char *xml, Hv__RbdImage ***ret, size_t *ret_count);
-void rbd_keys_release(Hv__RbdImage **images, size_t count);
-
 /* Failures are left to whoever needs the secret. */
 void rbd_keys_provide(virConnectPtr v, const Hv__RbdImage *image);
 /* rbd_follow() with this host's storages. */
 bool rbd_keys_follow(Hv__RbdImage *image);
-/*
- * For each XML that libvirt opens disks by: gives the images in it their storage's settings, and
- * provides their secrets unless `v` is NULL. True: the XML has changed.
- */
+/* For host_open_disks() and host_open_xml(). */
 bool rbd_keys_open(virConnectPtr v, xmlNodePtr top);
 bool rbd_keys_open_xml(virConnectPtr v, char **xml);
 

@@ -54,9 +54,9 @@ static void looks_free(struct looks *looks)
 	free(looks);
 }
 
-void rbd_locks_release(struct job *j)
+void rbd_locks_release(void *state)
 {
-	looks_free(steal_ptr(j->state));
+	looks_free(state);
 }
 
 static enum job_step wait_for(struct job *j, const Hv__RbdImage *image)
@@ -84,14 +84,14 @@ static void unlock_all(struct looks *looks)
 	looks->judged = true;
 }
 
-bool rbd_locks_before_start(struct job *j, virConnectPtr v, enum job_step *ret_step)
+bool rbd_locks_before_start(struct job *j, virConnectPtr v, void **state, enum job_step *ret_step)
 {
-	struct looks *looks = j->state;
+	struct looks *looks = *state;
 
 	if (!looks) {
 		_cleanup_free_ char *xml = hv_xstrndup((const char *)j->xml, j->xml_len);
 
-		j->state = looks = own_images(v, xml);
+		*state = looks = own_images(v, xml);
 		for (size_t i = 0; i < looks->count; i++)
 			looks->at[i].holder =
 			    rbd_program_start("holder", looks->at[i].image, RBD_CALL_S);
@@ -114,9 +114,15 @@ bool rbd_locks_before_start(struct job *j, virConnectPtr v, enum job_step *ret_s
 	return true;
 }
 
-const char *rbd_locks_trouble(const struct job *j)
+char *rbd_locks_warning(const void *state)
 {
-	return j->state ? ((const struct looks *)j->state)->trouble : NULL;
+	const struct looks *looks = state;
+
+	if (!looks->trouble)
+		return NULL;
+	return hv_xasprintf(
+	    "the locks of its Ceph images are not known, so a first write may wait 30 s (%s)",
+	    looks->trouble);
 }
 
 void rbd_locks_after_resume(virDomainPtr d)

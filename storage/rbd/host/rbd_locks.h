@@ -14,12 +14,13 @@
 #include <libvirt/libvirt.h>
 
 /*
- * For a START whose VM is absent; uses job.state. False: return *ret_step, because Ceph has not
+ * For a START whose VM is absent. False: return *ret_step, because Ceph has not
  * answered yet, or a living client writes to an image.
  */
-bool rbd_locks_before_start(struct job *j, virConnectPtr v, enum job_step *ret_step);
-/* Why the locks could not be looked at; NULL: they were. */
-const char *rbd_locks_trouble(const struct job *j);
+bool rbd_locks_before_start(struct job *j, virConnectPtr v, void **state, enum job_step *ret_step);
+/* Why the locks could not be looked at, malloc'ed; NULL: they were. */
+char *rbd_locks_warning(const void *state);
+void rbd_locks_release(void *state);
 /* The source of a migration may have died before it gave its locks up. */
 void rbd_locks_after_resume(virDomainPtr d);
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/rbd/host/rbd_tidy.h"
 
-#include "storage/rbd/host/rbd_keys.h"
-#include "storage/rbd/rbd_object.h"
-#include "storage/rbd/rbd_program.h"
+#include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "storage/rbd/host/rbd_keys.h"
 #include "storage/rbd/pools.h"
+#include "storage/rbd/rbd_object.h"
+#include "storage/rbd/rbd_program.h"
 
 #include <syslog.h>
 

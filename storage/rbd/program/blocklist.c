@@ -6,8 +6,8 @@
 #include "storage/rbd/program/rbd_volume.h"
 
 #include "base/clock.h"
-#include "hypervisor/running/qemu_guard.h"
 #include "hypervisor/running/qemu_proc.h"
+#include "storage/rbd/rbd_qemu.h"
 
 #include <syslog.h>
 

@@ -3,6 +3,7 @@
 #include "storage/rbd/program/rbd_volume.h"
 
 #include "proto/rbd_source.h"
+#include "storage/memory_name.h"
 
 #include <unistd.h>
 
@@ -63,7 +64,7 @@ void memory_remove(const struct ceph *c)
 {
 	const char *prefix = ceph_enter(c, c->request->name);
 
-	if (!strstr(prefix, RBD_MEMORY_MARK))
+	if (!strstr(prefix, MEMORY_MARK))
 		fail(HV_PROTOCOL, "%s is no image of saved memory", c->request->name);
 	stream_each_image(c, prefix, remove_listed);
 }

@@ -3,6 +3,7 @@
 #include "storage/rbd/program/rbd_volume.h"
 
 #include "proto/rbd_source.h"
+#include "storage/memory_name.h"
 
 static bool part_exists(const struct ceph *c, const char *part)
 {
@@ -14,7 +15,7 @@ static bool part_exists(const struct ceph *c, const char *part)
 	int result;
 
 	request.name = strsep(&snapshot, "@");
-	if (!snapshot && !rbd_is_memory(name)) {
+	if (!snapshot && !memory_name_matches(name)) {
 		ceph_enter(c, "");
 		return object_exists(&one);
 	}

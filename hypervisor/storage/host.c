@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/storage/host.h"
+
+#include "proto/message.h"
+
+static const struct host_verbs no_verbs = {0};
+
+/* A row of STORAGE_KINDS without a line here does not compile. */
+#define VERBS_FOLDER no_verbs
+#define VERBS_DEVICE no_verbs
+#define VERBS_POOL no_verbs
+#define VERBS_NFS no_verbs
+#define VERBS_RBD rbd_host_verbs
+#define VERBS_LOCAL no_verbs
+
+static const struct host_verbs *const verbs[] = {
+#define X(NAME, ...) &VERBS_##NAME,
+    STORAGE_KINDS(X)
+#undef X
+};
+
+const struct host_verbs *host_verbs_of(enum storage_kind kind)
+{
+	return kind < STORAGE_KIND_COUNT ? verbs[kind] : &no_verbs;
+}
+
+const struct call_verbs *host_calls_of(enum storage_kind kind)
+{
+	const struct call_verbs *calls = host_verbs_of(kind)->calls;
+
+	hv_assert(calls);
+	return calls;
+}
+
+const struct call_verbs *host_calls_at(const char *name)
+{
+	return host_calls_of(storage_kind_at(name));
+}
+
+/* ---- storages */
+
+void host_storage_init(const char *run_dir)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->init)
+			verbs[i]->init(run_dir);
+}
+
+void host_configure(const Hv__HvStorages *storages)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->configure)
+			verbs[i]->configure(storages);
+}
+
+void host_set_hosts(const Hv__RbdHostsList *hosts)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->set_hosts)
+			verbs[i]->set_hosts(hosts);
+}
+
+bool host_keeps_files(const char *name)
+{
+	const struct host_verbs *kind = host_verbs_of(storage_kind_at(name));
+
+	return kind->keeps_files && kind->keeps_files(name);
+}
+
+/* ---- ways */
+
+Hv__RbdImage *host_way_to_storage(const char *place)
+{
+	const struct host_verbs *kind = host_verbs_of(storage_kind_at(place));
+
+	return kind->way_to_storage ? kind->way_to_storage(place) : NULL;
+}
+
+Hv__RbdImage *host_way_to_disk(virConnectPtr v, xmlNodePtr disk)
+{
+	const struct host_verbs *kind = host_verbs_of(disk_kind(disk));
+
+	return kind->way_to_disk ? kind->way_to_disk(v, disk) : NULL;
+}
+
+void host_ways_add(virConnectPtr v, const char *xml, Hv__RbdImage ***ways, size_t *count)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml && *xml ? xml : NULL);
+	struct {
+		Hv__RbdImage **ways;
+		size_t n_ways;
+	} all = {*ways, *count};
+
+	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
+		Hv__RbdImage *way = host_way_to_disk(v, disk);
+
+		if (way)
+			MESSAGE_APPEND(&all, ways, way);
+	}
+	*ways = all.ways;
+	*count = all.n_ways;
+}
+
+void host_ways_clear(Hv__RbdImage ***ways, size_t *count)
+{
+	while (*count)
+		message_freep(&(*ways)[--*count]);
+	free(steal_ptr(*ways));
+}
+
+bool host_open_disks(virConnectPtr v, xmlNodePtr top)
+{
+	bool changed = false;
+
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->open_disks)
+			changed |= verbs[i]->open_disks(v, top);
+	return changed;
+}
+
+bool host_open_xml(virConnectPtr v, char **xml)
+{
+	bool changed = false;
+
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->open_xml)
+			changed |= verbs[i]->open_xml(v, xml);
+	return changed;
+}
+
+/* ---- a VM's life */
+
+struct prepared {
+	void *of[STORAGE_KIND_COUNT];
+};
+
+bool host_prepare_start(struct job *j, virConnectPtr v, enum job_step *ret_step)
+{
+	struct prepared *p = j->state ? j->state : hv_xcalloc(1, sizeof(*p));
+
+	j->state = p;
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->prepare_start && !verbs[i]->prepare_start(j, v, &p->of[i], ret_step))
+			return false;
+	return true;
+}
+
+char *host_start_warning(const struct job *j)
+{
+	const struct prepared *p = j->state;
+	char *warning = NULL;
+
+	for (size_t i = 0; p && !warning && i < ARRAY_SIZE(verbs); i++)
+		if (p->of[i])
+			warning = verbs[i]->start_warning(p->of[i]);
+	return warning;
+}
+
+void host_prepare_release(struct job *j)
+{
+	_cleanup_free_ struct prepared *p = steal_ptr(j->state);
+
+	for (size_t i = 0; p && i < ARRAY_SIZE(verbs); i++)
+		if (p->of[i])
+			verbs[i]->prepare_release(p->of[i]);
+}
+
+void host_resumed(virDomainPtr d)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->resumed)
+			verbs[i]->resumed(d);
+}
+
+bool host_must_close(pid_t qemu)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->must_close && verbs[i]->must_close(qemu))
+			return true;
+	return false;
+}
+
+void host_tidy_replica(const char *xml, const char *uuid)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
+		if (verbs[i]->tidy_replica)
+			verbs[i]->tidy_replica(xml, uuid);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* host.h - hypervisord's moments at which any kind of storage may have work (host_verbs.h). */
+#ifndef HV_HYPERVISOR_STORAGE_HOST_H
+#define HV_HYPERVISOR_STORAGE_HOST_H
+
+#include "hypervisor/definition/disk_volume.h"
+#include "hypervisor/storage/host_verbs.h"
+
+/* Before the first thread. */
+void host_storage_init(const char *run_dir);
+/* Main loop: the cluster's storages with their keys, and its hosts as the storages see them. */
+void host_configure(const Hv__HvStorages *storages);
+void host_set_hosts(const Hv__RbdHostsList *hosts);
+/* As storage_keeps_files(), by a whole name. Any thread. */
+bool host_keeps_files(const char *name);
+
+/* ---- The rest is not for the main loop. */
+
+/* With the key, for a program's input. The caller frees. NULL: there is none. */
+Hv__RbdImage *host_way_to_storage(const char *place);
+Hv__RbdImage *host_way_to_disk(virConnectPtr v, xmlNodePtr disk);
+/* Appends the ways to the disks of a definition, which may be "". */
+void host_ways_add(virConnectPtr v, const char *xml, Hv__RbdImage ***ways, size_t *count);
+void host_ways_clear(Hv__RbdImage ***ways, size_t *count);
+
+/*
+ * For each XML that libvirt opens disks by: gives the volumes in it their storage's settings, and
+ * provides their secrets unless `v` is NULL. True: the XML has changed.
+ */
+bool host_open_disks(virConnectPtr v, xmlNodePtr top);
+bool host_open_xml(virConnectPtr v, char **xml);
+
+/*
+ * Makes the volumes ready for a START whose VM is absent, and so runs nowhere. Uses job.state.
+ * False: return *ret_step, because the job waits or has failed.
+ */
+bool host_prepare_start(struct job *j, virConnectPtr v, enum job_step *ret_step);
+/* What could not be made ready, although the VM can start. Malloc'ed, or NULL. */
+char *host_start_warning(const struct job *j);
+/* After each resume, and so after an arrival: the source may have died before it released the volumes. */
+void host_resumed(virDomainPtr d);
+/* Does this QEMU release its volumes only if it ends by itself? Does not ask libvirt. */
+bool host_must_close(pid_t qemu);
+/* Deletes what the storages keep for a replica that has ended. Blocks; a failure is logged. */
+void host_tidy_replica(const char *xml, const char *uuid);
+
+#endif

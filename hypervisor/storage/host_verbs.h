@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * host_verbs.h - what a kind of storage does inside hypervisord. It is implemented in storage/KIND/host/.
+ *
+ * The verbs of storage/volume.h may hang, and end their program at an error. These do neither: they start
+ * programs, and wait for a bounded time at most. A *way* tells a program how to reach a volume.
+ * A NULL member means that there is nothing to do. Kinds whose volumes have a path need no member.
+ */
+#ifndef HV_HYPERVISOR_STORAGE_HOST_VERBS_H
+#define HV_HYPERVISOR_STORAGE_HOST_VERBS_H
+
+#include "hypervisor/job/job.h"
+#include "hypervisor/xml/tree.h"
+#include "proto/hypervisor.pb-c.h"
+#include "proto/storage_kind.h"
+#include "storage/write_watch.h"
+
+#include <libvirt/libvirt.h>
+#include <sys/types.h>
+
+/* Each call is a program, and can be repeated. */
+enum volume_call {
+	VOLUME_SIZE, /* prints the bytes */
+	VOLUME_CREATE,
+	VOLUME_GROW,
+	VOLUME_REMOVE,	   /* refuses a volume that is open */
+	VOLUME_DROP_DATA,  /* frees the room of a copy that was given up, but is still open */
+	VOLUME_CHECK_IDLE, /* fails if somebody writes to it */
+	VOLUME_CHECK_REMOVABLE,
+	/* With CAN_SNAPSHOT: */
+	VOLUME_CHECK_UNUSED, /* fails if somebody has it open */
+	VOLUME_UNSAVED,	     /* prints something if it has changed since its last snapshot */
+	VOLUME_SNAPSHOT,     /* replaces one of that name */
+	VOLUME_ROLLBACK,
+	VOLUME_UNSNAPSHOT,
+	/* With CAN_SMALL_FILES: */
+	VOLUME_READ,	     /* into the descriptor */
+	VOLUME_STORE_MEMORY, /* from the descriptor */
+	VOLUME_REMOVE_MEMORY,
+	VOLUME_REMOVE_SMALL_FILE,
+};
+
+/* A probe in place of storage-probe. Main loop; all members are set. */
+struct probe_verbs {
+	const char *program; /* "PROGRAM show" attaches, and prints as `storage-probe --show` */
+	uint64_t rest_us;    /* between probes that pass */
+	/* False: the place cannot be probed, and counts as shared. An input of -1 skips this probe. */
+	bool (*input)(const char *place, int *ret_input);
+	void (*passed)(const char *place); /* without a warning */
+	/* The text for an exit status other than HV_TIMEOUT, which means that the storage hangs. */
+	const char *(*failure)(int status, const char *said);
+};
+
+/* For a kind with NEEDS_OPEN. Worker threads; all members are set. */
+struct call_verbs {
+	const char *silent_text; /* for a call that takes too long */
+	uint64_t patience_us;	 /* for a call that reports no progress */
+	/* Through the volume's storage. NULL: the job has failed. `fd` may be -1. */
+	struct program *(*start)(struct job *j, enum volume_call call, const char *name, int fd);
+	struct program *(*start_by_way)(enum volume_call call, const Hv__RbdImage *way);
+	/* After a call's end. */
+	enum hv_rc (*rc)(const struct program *p);
+	const char *(*error)(const struct program *p);
+	/* Takes a call whose result nobody waits for. NULL is fine. */
+	void (*detach)(struct program *p);
+	/* Does not block. */
+	void (*watch)(struct write_watch *w, const Hv__RbdImage *way);
+
+	/* The rest blocks for some seconds. Does the storage take a write now, and has it room? False: the job has failed. */
+	bool (*check_writable)(struct job *j, const char *name, uint64_t bytes);
+	/* Malloc'ed, or NULL: why a drive's medium is missing, and as volume_outside_storage(). */
+	char *(*medium_fault)(xmlNodePtr drive);
+	char *(*outside_storage)(Hv__RbdImage *way);
+};
+
+/* The members without a comment are described in host.h. */
+struct host_verbs {
+	void (*init)(const char *run_dir);
+	void (*configure)(const Hv__HvStorages *storages);
+	void (*set_hosts)(const Hv__RbdHostsList *hosts);
+	const struct probe_verbs *probe;
+	const struct call_verbs *calls;
+
+	bool (*keeps_files)(const char *name);
+	Hv__RbdImage *(*way_to_storage)(const char *place);
+	Hv__RbdImage *(*way_to_disk)(virConnectPtr v, xmlNodePtr disk);
+	bool (*open_disks)(virConnectPtr v, xmlNodePtr top);
+	bool (*open_xml)(virConnectPtr v, char **xml);
+
+	/* *state is NULL at a job's first call. A kind that sets it has the next two verbs. */
+	bool (*prepare_start)(struct job *j, virConnectPtr v, void **state,
+			      enum job_step *ret_step);
+	char *(*start_warning)(const void *state);
+	void (*prepare_release)(void *state);
+	void (*resumed)(virDomainPtr d);
+	bool (*must_close)(pid_t qemu);
+	void (*tidy_replica)(const char *xml, const char *uuid);
+};
+
+extern const struct host_verbs rbd_host_verbs;
+
+/* Never NULL, also for a kind that this release does not know. */
+const struct host_verbs *host_verbs_of(enum storage_kind kind);
+/* The kind has NEEDS_OPEN. */
+const struct call_verbs *host_calls_of(enum storage_kind kind);
+/* The same by a volume's whole name. */
+const struct call_verbs *host_calls_at(const char *name);
+
+#endif
