@@ -68,6 +68,7 @@ void disk_copy_make(const Hv__VmPlan *plan, const Hv__NewFile *file, const char 
 	const struct volume from = {file->source, file->source_format},
 			    to = volume_of_disk(file, path);
 
+	volume_check_learned(to.name);
 	if (file->bytes)
 		create_check_size(from.name, volume_bytes(from), file->bytes);
 	if (plan->files->thin) {

@@ -175,6 +175,8 @@ static void make_volume(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 					     .verify =
 						 !job->move->keep_old && !job->move->bytes_per_s};
 
+	volume_check_learned(v->from);
+	volume_check_learned(v->to);
 	if (job->running)
 		volume_create(volume_for_disk(v->to), volume_bytes(source_of(v)));
 	else

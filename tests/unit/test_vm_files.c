@@ -53,6 +53,19 @@ Test(vm_files, an_export_may_be_repeated_but_replaces_nothing)
 	      "*.json");
 }
 
+Test(vm_files, a_clone_makes_no_image_that_its_request_lacks)
+{
+	_cleanup_message_ Hv__VmPlan *original = MAKE(.archive = "vm.tar");
+	_cleanup_message_ Hv__VmPlan *plan = MAKE(.name = "clone", .source_xml = original->xml);
+
+	cr_assert(plan, "%s", said);
+	for (size_t i = 0; i < plan->files->n_files; i++)
+		if (plan->files->files[i]->kind == HV__NEW_FILE__KIND__DISK)
+			message_set(&plan->files->files[i]->image, "vms/other");
+	cr_assert_eq(vm_files("make", plan), HV_TRY_AGAIN, "%s", said);
+	cr_assert(strstr(said, "vms/other is no longer a disk"), "%s", said);
+}
+
 #define MEMBERS " hvcluster-vm.json domain.xml nvram.fd vda.qcow2 seed.iso"
 #define PACK "; tar cf bad.tar" MEMBERS " SHA256SUMS"
 #define SEAL "; sha256sum" MEMBERS " >SHA256SUMS" PACK
