@@ -31,7 +31,7 @@ bool room_fits(struct space s, uint64_t bytes, enum room_use use);
 /* NULL if it fits, else a sentence with figures and remedy, to which ", or ..." may be added. Malloc'ed. */
 char *room_lack(const char *place, struct space s, uint64_t bytes, enum room_use use);
 
-/* These two may hang with the path's file system. False: errno, and *ret tells nothing. */
+/* The next two functions may hang with the path's file system. False: errno, and *ret tells nothing. */
 bool path_space(const char *path, struct space *ret);
 /* room_lack() there. NULL also after an error, which the write itself reports. */
 char *path_lacks_room(const char *path, uint64_t bytes, enum room_use use);

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "storage/tracking.h"
 
+#include "base/fail.h"
 #include "storage/verbs.h"
 
 static const struct tracking_verbs *of(const char *name)
 {
-	hv_assert(verbs_of(name)->tracking);
+	if (!verbs_of(name)->tracking)
+		fail(HV_BAD_INPUT,
+		     "%s names no image: correct the disk's source with 'hvcluster vm edit'", name);
 	return verbs_of(name)->tracking;
 }
 

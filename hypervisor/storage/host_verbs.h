@@ -2,7 +2,7 @@
 /*
  * host_verbs.h - what a kind of storage does inside hypervisord. It is implemented in storage/KIND/host/.
  *
- * The verbs of storage/volume.h may hang, and end their program at an error. These do neither: they start
+ * The verbs of storage/volume.h may hang, and end their program at an error. The host verbs do neither: they start
  * programs, and wait for a bounded time at most. A *way* tells a program how to reach a volume.
  * A NULL member means that there is nothing to do. Kinds whose volumes have a path need no member.
  */

@@ -25,8 +25,8 @@
 static void check_result(const struct program *p, const Hv__RbdImage *image)
 {
 	if (program_error(p))
-		fail(rbd_program_rc(p) == HV_REFUSED ? HV_REFUSED : HV_IO, "%s/%s: %s", image->pool,
-		     image->name, rbd_program_error(p));
+		fail(rbd_program_rc(p) == HV_REFUSED ? HV_REFUSED : HV_IO, "%s%s%s: %s",
+		     image->pool, *image->name ? "/" : "", image->name, rbd_program_error(p));
 }
 
 /* Returns the output, malloc'ed. */
@@ -34,10 +34,7 @@ static char *ask(const char *verb, const Hv__RbdImage *image)
 {
 	_cleanup_program_ struct program *p = rbd_program_start(verb, image, RBD_CALL_S);
 
-	while (!program_wait(p, PROGRESS_BEAT_MS)) {
-		progress_pass_on(p);
-		progress_beat();
-	}
+	await_program(p);
 	check_result(p, image);
 	return hv_xstrdup(program_output(p));
 }
