@@ -114,13 +114,14 @@ enum job_step snapshot_prepare_step(struct step *s)
 {
 	Hv__SnapshotTask *d = snapshot_data(s);
 	_cleanup_free_ char *hash = text_digest(s->xml);
+	_cleanup_free_ char *xml = snapshot_xml_on_overlays(s->xml, s->job->name, d);
 
 	if (!write_definition(s, d->definition_file) ||
 	    !step_firmware(s, "snapshot", s->xml, d->definition_file, NULL) ||
-	    !create_overlays(s, d))
+	    !create_overlays(s, d) || (xml && !step_firmware_follow(s, xml)))
 		return JOB_DONE;
 	message_set(&d->definition_hash, hash);
-	snapshot_done_with(s, snapshot_xml_on_overlays(s->xml, s->job->name, d));
+	snapshot_done_with(s, steal_ptr(xml));
 	return s->job->rc == HV_OK ? step_firmware_copied(s, s->xml, "") : JOB_DONE;
 }
 

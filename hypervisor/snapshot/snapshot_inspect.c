@@ -154,14 +154,16 @@ enum job_step snapshot_inspect_step(struct step *s)
 enum job_step snapshot_repoint_step(struct step *s)
 {
 	const Hv__SnapshotTask *d = snapshot_data(s);
-	char *xml = hv_xstrdup(s->xml);
+	_cleanup_free_ char *xml = hv_xstrdup(s->xml);
 
 	for (size_t i = 0; xml && i < d->n_disks; i++) {
 		_cleanup_free_ char *before = xml;
 
 		xml = snapshot_xml_on_base(before, d->disks[i]);
 	}
-	return snapshot_done_with(s, xml);
+	if (xml && !step_firmware_follow(s, xml))
+		return JOB_DONE;
+	return snapshot_done_with(s, steal_ptr(xml));
 }
 
 /* The check for other users of the files has come before (step.h). */

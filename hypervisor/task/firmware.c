@@ -6,6 +6,7 @@
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 
+#include <qb/qblog.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -86,6 +87,23 @@ bool step_firmware_follow(struct step *s, const char *xml)
 	    access(tpm, F_OK) != 0)
 		return true;
 	return step_firmware_fetch(s, xml, from);
+}
+
+/* A failure ends no step: QEMU may be on the new disks already, or the former storage be dead. */
+void step_firmware_precede(struct step *s, const char *xml)
+{
+	_cleanup_message_ Hv__FirmwareFiles *from = firmware_files(s->xml, strlen(s->xml));
+	_cleanup_message_ Hv__FirmwareFiles *to = firmware_files(xml, strlen(xml));
+	_cleanup_free_ char *why = NULL;
+	Hv__FirmwareJob job = HV__FIRMWARE_JOB__INIT;
+
+	if (!from || !to || !*from->copy || !*to->copy || strcmp(from->copy, to->copy) == 0)
+		return;
+	job.files = to;
+	job.former_copy = from->copy;
+	if (program_run(firmware_program("precede", job), FIRMWARE_FLUSH_MS, &why) != HV_OK)
+		qb_log(LOG_WARNING, "vm %s: %s is not yet copied to %s: %s", s->job->name,
+		       from->copy, to->copy, why);
 }
 
 /* The disks are gone already, so a failure here is no reason to keep the VM. */

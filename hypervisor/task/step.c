@@ -65,6 +65,7 @@ bool step_set_definition(struct step *s, const char *xml)
 		job_finish(s->job, rc, "%s", why);
 		return false;
 	}
+	step_firmware_precede(s, xml);
 	d = hv_xcalloc(1, sizeof(*d));
 	hv__step_definition__init(d);
 	d->xml = hv_xstrdup(xml);
@@ -195,9 +196,9 @@ static bool catch_up(struct step *s, enum job_step *ret)
 	s->job->task->first = false;
 	if (definition_changes(s->xml, len, devices, &changes, &why) == HV_OK && changes &&
 	    definition_join(s->xml, len, changes, strlen(changes), &xml, &len, &why) == HV_OK) {
+		step_set_definition(s, xml);
 		free((char *)s->xml);
 		s->xml = xml;
-		step_set_definition(s, xml);
 	}
 	return true;
 }

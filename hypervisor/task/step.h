@@ -57,6 +57,11 @@ bool step_firmware(struct step *s, const char *verb, const char *xml, const char
  * first disk, since no host watches it. False: the job has failed.
  */
 bool step_firmware_follow(struct step *s, const char *xml);
+/*
+ * For step_set_definition(). Puts the state that hosts watch beside the first disk in `xml`, too, because
+ * they remember its former place only in memory. They delete that copy when the definition counts.
+ */
+void step_firmware_precede(struct step *s, const char *xml);
 /* Merges a former copy of the state into that beside the disks in `xml`, and deletes it. False likewise. */
 bool step_firmware_fetch(struct step *s, const char *xml, const char *former);
 /* Ends a step that has copied the firmware state of the VM in `xml`, and warns if that may be old. */

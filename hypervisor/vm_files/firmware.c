@@ -290,6 +290,22 @@ void firmware_sync(const Hv__FirmwareJob *job)
 	fail(HV_BUSY, "%s keeps changing", job->files->copy);
 }
 
+void firmware_precede(const Hv__FirmwareJob *job)
+{
+	struct stat st;
+	_cleanup_keeper_ struct keeper k = {.mark = open_mark(job, &st),
+					    .copy = firmware_state_place(job->files->copy),
+					    .former = firmware_state_place(job->former_copy)};
+	_cleanup_message_ Hv__FirmwareState *former = copy_read(k.former, NULL);
+
+	k.state = copy_read(k.copy, &k.version);
+	if (!k.state)
+		k.state = MESSAGE_NEW(firmware_state);
+	take_former(&k, former);
+	if (k.changed && !firmware_state_store(k.copy, k.state, k.version))
+		fail(HV_BUSY, "%s has just changed", k.copy);
+}
+
 /* ---- from the copy to the local files */
 
 static void wait_for_offers(const Hv__FirmwareJob *job)

@@ -81,6 +81,8 @@ void firmware_snapshot(const Hv__FirmwareJob *job);
 void firmware_former(const Hv__FirmwareJob *job);
 void firmware_check(const Hv__FirmwareJob *job);
 void firmware_revert(const Hv__FirmwareJob *job);
+/* Merges the former copy into the new one, and keeps both: the VM may not get its new definition. */
+void firmware_precede(const Hv__FirmwareJob *job);
 /* The next start takes the template of the NVRAM. */
 void firmware_blank(const Hv__FirmwareJob *job);
 void firmware_delete(const Hv__FirmwareJob *job);

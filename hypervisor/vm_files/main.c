@@ -35,8 +35,11 @@
 
 void fail_exit(enum hv_rc rc, const char *text)
 {
+	/* An error from another host has it already. */
+	const char *remedy = "; free some space or choose another folder";
+
 	fprintf(stderr, "%s%s\n", text,
-		strstr(text, strerror(ENOSPC)) ? "; free some space or choose another folder" : "");
+		strstr(text, strerror(ENOSPC)) && !strstr(text, remedy) ? remedy : "");
 	_exit((int)rc);
 }
 
@@ -193,7 +196,7 @@ static int keep_firmware(const char *verb)
 		    {"snapshot", firmware_snapshot}, {"former", firmware_former},
 		    {"check", firmware_check},	     {"revert", firmware_revert},
 		    {"blank", firmware_blank},	     {"delete", firmware_delete},
-		    {"expect", firmware_expect}};
+		    {"expect", firmware_expect},     {"precede", firmware_precede}};
 	_cleanup_message_ Hv__FirmwareJob *job = read_message(&hv__firmware_job__descriptor);
 
 	umask(022);
