@@ -7,8 +7,8 @@
 #include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/firmware_files.h"
 #include "hypervisor/definition/places.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_xml.h"
-#include "hypervisor/storage/pool_place.h"
 #include "proto/message.h"
 #include "proto/volume_name.h"
 #include "resource/placement/fitness.h"
@@ -202,22 +202,12 @@ static bool is_asked_for(const struct planner *p, const struct kept *k)
 	return follows && !there && p->first && strcasecmp(p->first->target, move->device) == 0;
 }
 
-/* Malloc'ed, or NULL. The VM's host refuses the move if its pool has another folder. */
-static char *file_in_pool(const struct kept *k)
-{
-	bool device = false;
-	_cleanup_free_ char *path =
-	    *k->pool ? pool_active_volume(POOL_PLACE_DIR, k->pool, k->path, &device) : NULL;
-
-	return device ? NULL : steal_ptr(path);
-}
-
 /* Why it stays, as words that follow its name; NULL: it can move. */
 static const char *obstacle_of(const struct planner *p, const struct kept *k)
 {
 	xmlNodePtr disk = *k->target ? device_find(p->doc, k->target) : NULL;
 	xmlNodePtr source = tree_child(disk, "source");
-	_cleanup_free_ char *folder = folder_of(k), *pooled = file_in_pool(k);
+	_cleanup_free_ char *folder = folder_of(k), *pooled = pool_file(k->pool, k->path);
 
 	if (k->kind == KEPT_MEDIUM && !k->seed)
 		return "is a medium: eject it, or insert a copy";
@@ -227,7 +217,7 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 		return "cannot be on Ceph until the upgrade is finished: move it to a folder";
 	if (k->image && (!rbd_storage_of(p->c, k->image) || !k->raw))
 		return "is not raw, or its pool was not added as a storage";
-	if (*k->pool && !pooled)
+	if (*k->pool && !pooled) /* the VM's host refuses a pool with another folder */
 		return "is no file of a libvirt pool that is active on this host";
 	if (k->device || !(pooled || k->image || kept_dies_with_vm(k)) ||
 	    tree_child(source, "slices"))
@@ -310,7 +300,7 @@ static Hv__MovedVolume *volume_of(const struct planner *p, const struct kept *k)
 {
 	xmlNodePtr disk = device_find(p->doc, k->target);
 	Hv__MovedVolume *v = MESSAGE_NEW(moved_volume);
-	_cleanup_free_ char *pooled = file_in_pool(k);
+	_cleanup_free_ char *pooled = pool_file(k->pool, k->path);
 
 	v->kind = k->seed ? KIND(SEED) : k->kind == KEPT_NVRAM ? KIND(NVRAM) : KIND(DISK);
 	v->device = hv_xstrdup(v->kind == KIND(NVRAM) ? "nvram" : k->target);

@@ -3,6 +3,7 @@
 
 #include "clusterd/requests/clash.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "proto/change.pb-c.h"
 #include "proto/compat.pb-c.h"
 #include "proto/diskmove.pb-c.h"
@@ -107,13 +108,25 @@ static void add_memory(const struct asking *a, const char *file)
 	add_file(a->q, path ? path : "");
 }
 
+/* Only the host knows the path of a pool's volume, and only `attached` can name a pool. */
+static void add_kept(const struct asking *a, const struct kept *k)
+{
+	struct kept without_bases = *k;
+
+	without_bases.raw = true;
+	if (*k->pool)
+		MESSAGE_APPEND(a->q, attached, file_of(a->vm, &without_bases));
+	else
+		add_file(a->q, k->path);
+}
+
 static void of_delete(const struct asking *a)
 {
 	for (size_t i = 0; i < a->kept->count; i++) {
 		const struct kept *k = &a->kept->at[i];
 
-		if (kept_dies_with_vm(k) || k->local)
-			add_file(a->q, k->path);
+		if (kept_dies_with_vm(k) || k->local || pool_disk_is_own(k))
+			add_kept(a, k);
 		add_own(a->q, a->vm, k);
 	}
 	add_memory(a, a->vm->saved.file);
@@ -124,7 +137,7 @@ static void of_template(const struct asking *a)
 {
 	for (size_t i = 0; i < a->kept->count; i++)
 		if (a->kept->at[i].kind == KEPT_DISK && a->kept->at[i].use == KEPT_OWN)
-			add_file(a->q, a->kept->at[i].path);
+			add_kept(a, &a->kept->at[i]);
 }
 
 /* Files that the edit drops are no obstacle: the new name may be that of the same file. */
@@ -442,7 +455,7 @@ bool need_question_of_template(struct kept_cache *cache, const struct cluster *c
 		if (*s->place == '/' && !s->marker)
 			MESSAGE_APPEND(q, places, hv_xstrdup(s->place));
 	}
-	if (!q->n_files || !q->n_places)
+	if ((!q->n_files && !q->n_attached) || !q->n_places)
 		return true;
 	message_set(&q->way_out, FREE_TEMPLATE);
 	add_vms_but(cache, c, vm, q);

@@ -4,7 +4,7 @@
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/bases.h"
-#include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "proto/vmfiles.pb-c.h"
@@ -20,7 +20,7 @@ static struct kept_list kept_of(const struct vm *vm)
 	size_t len;
 
 	if (vm && vm_xml(vm, &xml, &len, &why))
-		kept_read(xml, len, &kept);
+		pool_disks_kept(xml, &kept);
 	return kept;
 }
 
@@ -57,7 +57,8 @@ enum hv_rc prepare_template(const struct cluster *c, Hv__VmTask *task, struct co
 		plan->text = hv_xasprintf(
 		    "a template's disks must be files or raw images of Ceph, and disk %s is %s",
 		    k->target, k->name);
-		plan->hint = "a VM whose disks are in a shared folder";
+		plan->hint = *k->pool ? "a pool of files that is active on this host"
+				      : "a VM whose disks are in a shared folder";
 		return HV_REFUSED;
 	}
 	if (!d || !d->on_ceph)

@@ -7,6 +7,7 @@
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "proto/message.h"
 #include "resource/state/network.h"
 
@@ -62,8 +63,8 @@ static Hv__DiskInfo *disk_info(const struct cluster *c, xmlNodePtr n, const stru
 	d->source = view_str(device_source(n));
 	d->readonly = tree_child(n, "readonly") != NULL;
 	d->shareable = tree_child(n, "shareable") != NULL;
-	d->own_file =
-	    (k && kept_dies_with_vm(k)) || (disk_is_own(n) && rbd_storage_of(c, disk_image(n)));
+	d->own_file = (k && (kept_dies_with_vm(k) || pool_disk_may_die_with_vm(k))) ||
+		      (disk_is_own(n) && rbd_storage_of(c, disk_image(n)));
 	d->iops = tree_number(tree_child(tree_child(n, "iotune"), "total_iops_sec"));
 	d->throughput = tree_number(tree_child(tree_child(n, "iotune"), "total_bytes_sec"));
 	message_set(&d->limits, d->readonly ? "read-only" : "");

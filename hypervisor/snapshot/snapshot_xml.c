@@ -20,7 +20,7 @@
 /* Without the limits of domain_doc_read(): libvirt nests one element for each file of a chain. */
 static xmlDocPtr parse(const char *xml)
 {
-	return pool_disks_resolved(
+	return pool_files_resolved(
 	    xmlReadMemory(xml, (int)strlen(xml), NULL, "UTF-8",
 			  XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING));
 }
@@ -98,6 +98,7 @@ static const char *obstacle_of(xmlNodePtr disk, const char *path, const char *fo
 	return NULL;
 }
 
+/* A pool's volume that is a device is refused instead, because its XML does not show a LUN. */
 static bool is_left_out(xmlNodePtr disk)
 {
 	return tree_is(disk, NULL, "snapshot", "no") || tree_is(disk, NULL, "type", "block") ||

@@ -6,6 +6,7 @@
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/disk_volume.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/guest_os.h"
 #include "proto/text_digest.h"
@@ -74,7 +75,7 @@ void clone_note_bases(xmlDocPtr doc, const char *template_xml)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
 
-	kept_read(template_xml, strlen(template_xml), &kept);
+	pool_disks_kept(template_xml, &kept);
 	for (size_t i = 0; i < kept.count; i++) {
 		const struct kept *k = &kept.at[i];
 		xmlNodePtr disk = device_find(doc, k->target);

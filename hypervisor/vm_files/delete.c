@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Deletes the files that only this VM uses. Media, shared disks, devices and bases stay. */
 #include "base/plural.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/vm_files.h"
 
@@ -57,8 +58,11 @@ static struct own_files own_files_of(const Hv__VmPlan *plan)
 		kept_add_memory(plan->files->more_files[i], &kept);
 	for (size_t i = 0; i < kept.count; i++) {
 		const struct kept *k = &kept.at[i];
+		_cleanup_free_ char *pooled = pool_file(k->pool, k->path);
 
-		if (kept_dies_with_vm(k) && (!k->seed || seed_belongs_to(k->path, plan->uuid)))
+		if (pooled && pool_disk_is_own(k))
+			add(&own, pooled);
+		else if (kept_dies_with_vm(k) && (!k->seed || seed_belongs_to(k->path, plan->uuid)))
 			add(&own, k->path);
 	}
 	if (own.n_paths) /* a TPM that was taken out has left its state */

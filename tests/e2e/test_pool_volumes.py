@@ -5,8 +5,22 @@ import pytest
 
 from backups import Backups
 from local_disks import Writer
+from test_kept import TPM, Firmware, disk, guest, refused, run, sh
 
+pytestmark = pytest.mark.hosts(1)
 POOL = "/srv/vms/pool"
+VM_FILES = "/run/lab/build/hypervisor/vm-files"
+
+
+@pytest.fixture(autouse=True)
+def pool(lab, cluster):
+    lab.exec("host1", "mkdir", POOL, "/srv/vms/other")
+    lab.exec("host1", "virsh", f"pool-define-as p dir --target {POOL}; pool-start p")
+
+
+def volume_xml(pool, volume, more=""):
+    return (f"<disk type='volume' {more}><driver type='raw' cache='none'/><source pool='{pool}' volume='{volume}'/>"
+            "<target dev='vdb' bus='virtio'/></disk>")
 
 
 def on_volume(cluster, name, running):
@@ -27,34 +41,75 @@ def has(cluster, name, data):
     return (cluster.lab.shared / "contents").read_bytes() == data
 
 
-@pytest.mark.hosts(1)
 @pytest.mark.parametrize("running", [False, True])
 def test_each_command_takes_a_volume(lab, cluster, running):
-    def run(line):
-        cluster.run(*line.split(), "--wait")
-
-    lab.exec("host1", "mkdir", POOL, "/srv/vms/other")
-    lab.exec("host1", "virsh", f"pool-define-as p dir --target {POOL}; pool-start p")
     Backups(cluster)
     db, web, mail = (on_volume(cluster, name, running) for name in ("db", "web", "mail"))
 
-    run("vm backup db")
-    run("vm clone db copy --folder /srv/vms" + " --live" * running)
+    run(cluster, "vm backup db")
+    run(cluster, "vm clone db copy --folder /srv/vms" + " --live" * running)
     assert has(cluster, "copy", db.data)
-    run("disk resize db vda +1M")
+    run(cluster, "disk resize db vda +1M")
     assert has(cluster, "db", db.data + bytes(1 << 20))
-    run("vm stop db --force")
-    run("vm export db /srv/vms/db.tar")
-    run("vm restore db --replace --yes")
+    run(cluster, "vm stop db --force")
+    run(cluster, "vm export db /srv/vms/db.tar")
+    run(cluster, "vm restore db --replace --yes")
     assert has(cluster, "db", db.data)
 
-    run("vm snapshot-create web one" + " --with-memory" * running)
+    run(cluster, "vm snapshot-create web one" + " --with-memory" * running)
     before = bytes(web.data)
-    run("vm start web")
+    run(cluster, "vm start web")
     web.write()
-    run("vm snapshot-revert web one --yes")
-    run("vm snapshot-delete web one --yes")
+    run(cluster, "vm snapshot-revert web one --yes")
+    run(cluster, "vm snapshot-delete web one --yes")
     assert has(cluster, "web", before)
 
-    run("disk move mail vda /srv/vms/other")
+    run(cluster, "disk move mail vda /srv/vms/other")
     assert has(cluster, "mail", mail.data) and not (lab.shared / "pool/mail.qcow2").exists()
+
+
+def test_a_volume_is_a_template_and_is_deleted_when_nothing_needs_it(lab, cluster):
+    db = on_volume(cluster, "db", running=False)
+    assert cluster.json("disk", "list", "db")["disks"][0]["own_file"]
+    run(cluster, "vm template db")
+    run(cluster, "vm clone db thin --folder /srv/vms")
+    assert has(cluster, "thin", db.data) and cluster.json("vm", "show", "db")["thin_clones"] == ["thin"]
+    for line in "vm untemplate db", "vm remove db --delete-disks --yes":
+        assert "VM thin" in refused(cluster, line)
+    run(cluster, "vm remove thin --delete-disks --yes")
+    assert has(cluster, "db", db.data)
+    run(cluster, "vm remove db --delete-disks --yes")
+    assert not (lab.shared / "pool/db.qcow2").exists()
+
+
+def test_a_volume_that_is_a_device_is_left_out_only_on_request(lab, cluster):
+    """The lab has no LVM or iSCSI. Of a stopped VM's pool the cluster reads only this file."""
+    for kind in "logical", "iscsi":
+        lab.exec("host1", "tee", f"/run/libvirt/storage/{kind}.xml",
+                 stdin=f"<poolstate><pool type='{kind}'><target><path>/dev/vg</path></target></pool></poolstate>")
+        for name, more in (kind, ""), (f"no-{kind}", "snapshot='no'"):
+            run(cluster, f"vm add {guest(lab, name, disk(lab, name) + volume_xml(kind, name, more))} --stopped")
+        assert "snapshot='no'" in refused(cluster, f"vm snapshot-create {kind} one")
+        assert "must be files" in refused(cluster, f"vm template {kind}")
+        assert "1 file deleted" in run(cluster, f"vm remove {kind} --delete-disks --yes")
+        assert "vdb" in run(cluster, f"vm snapshot-create no-{kind} one")
+        assert "pool=" in cluster.run("vm", "show", f"no-{kind}", "--xml").stdout
+
+
+def test_the_step_that_changes_the_first_file_takes_the_tpm_along(lab, cluster):
+    sh(lab, "host1", "install -d -o tss -g tss /var/lib/swtpm-localca; virsh vol-create-as p db.raw 1M")
+    run(cluster, f"vm add {guest(lab, 'db', TPM + volume_xml('p', 'db.raw') + disk(lab, 'db'))}")
+    vm = Firmware(cluster, "db")
+    key = bytes.fromhex(vm.certificate())
+    vm.wait_copied(key)
+    run(cluster, "vm stop db --force")
+    # From here on no host moves the copy by itself.
+    (lab.shared / "idle").write_text('#!/bin/sh\n[ "$1" = firmware-sync ] || exec /run/vm-files "$@"\n')
+    sh(lab, "host1", f"install {VM_FILES} /srv/vms/idle /run; mount -n --bind /run/idle {VM_FILES}")
+    former, copy = (lab.shared / folder / f"{vm.uuid}.firmware" for folder in ("", "pool"))
+    run(cluster, "vm snapshot-create db one")
+    assert key in copy.read_bytes()
+    former.unlink()
+    run(cluster, "vm snapshot-delete db one --yes")
+    run(cluster, "disk remove db vdb")
+    assert key in former.read_bytes()
