@@ -50,6 +50,14 @@ static bool had_user(const Hv__RbdImage *pool, const char *user)
 	return false;
 }
 
+static bool has_dropped_monitor(const Hv__RbdImage *pool)
+{
+	for (size_t i = 0; i < pool->n_former_sources; i++)
+		if (!has_all(pool->monitors, rbd_source_monitors(pool->former_sources[i])))
+			return true;
+	return false;
+}
+
 bool rbd_follows(const Hv__RbdImage *disk, const Hv__RbdImage *pool)
 {
 	const char *list = disk->monitors;
@@ -76,9 +84,9 @@ bool rbd_follow(Hv__RbdImage *disk, const Hv__RbdImage *pool)
 	if (!disk || !pool || !rbd_follows(disk, pool))
 		return false;
 	usage = hv_xasprintf(RBD_SECRET_USAGE "%s", pool->pool);
-	/* Monitors beyond the storage's are a reserve, until the storage is changed. */
-	monitors = pool->n_former_sources ? strcmp(disk->monitors, pool->monitors) != 0
-					  : !has_all(disk->monitors, pool->monitors);
+	/* Monitors beyond the storage's are a reserve, until the storage gives one up. */
+	monitors = has_dropped_monitor(pool) ? strcmp(disk->monitors, pool->monitors) != 0
+					     : !has_all(disk->monitors, pool->monitors);
 	user = strcmp(disk->secret_usage, usage) == 0 ? strcmp(disk->user, pool->user) != 0
 						      : had_user(pool, disk->user);
 	if (monitors)

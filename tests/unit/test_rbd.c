@@ -155,3 +155,18 @@ Test(rbd, only_the_disks_of_a_storage_follow_it)
 		cr_assert_not(rbd_follow(disk, &pool));
 	}
 }
+
+Test(rbd, a_disk_keeps_its_further_monitors_until_the_storage_drops_one)
+{
+	_cleanup_message_ Hv__RbdImage *disk = MESSAGE_NEW(rbd_image);
+	Hv__RbdImage pool = HV__RBD_IMAGE__INIT;
+
+	message_set(&disk->monitors, "a,b,c");
+	pool.monitors = "a";
+	pool.former_sources = (char *[]){"hv@a", "hv@a,b"};
+	pool.n_former_sources = 1;
+	cr_assert_not(rbd_follow(disk, &pool));
+	pool.n_former_sources = 2;
+	cr_assert(rbd_follow(disk, &pool));
+	cr_assert_str_eq(disk->monitors, "a");
+}
