@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/file.h"
 #include "cli/query.h"
+#include "cli/storages.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
 
@@ -82,6 +83,23 @@ static enum hv_rc check_hosts(struct cli *cli, const Hv__StorageAdd *add)
 	return rc;
 }
 
+static void warn_of_unchecked_monitors(struct cli *cli, const Hv__StorageAdd *add)
+{
+	_cleanup_message_ Hv__ControlResponse *r = NULL;
+
+	if (cli_storages(cli, NULL, true, &r) != HV_OK)
+		return;
+	for (size_t i = 0; i < r->storage_list->n_storages; i++) {
+		const Hv__StorageItem *s = r->storage_list->storages[i];
+
+		if (s->vms && strcmp(s->place, add->place) == 0 && rbd_source_valid(s->source) &&
+		    strcmp(rbd_source_monitors(s->source), rbd_source_monitors(add->source)) != 0)
+			cli_note(cli,
+				 "warning: if the new monitors are another Ceph's, VMs get its "
+				 "disks from now on: compare 'ceph fsid'");
+	}
+}
+
 enum hv_rc storage_rbd_read(struct cli *cli, Hv__StorageAdd *add)
 {
 	const struct options *o = &cli->options;
@@ -109,5 +127,7 @@ enum hv_rc storage_rbd_read(struct cli *cli, Hv__StorageAdd *add)
 				"at most %zu bytes",
 				HV_PATH_MAX - strlen(user) - 1);
 	rc = read_key(cli, user, add);
+	if (rc == HV_OK && o->skip_host_check)
+		warn_of_unchecked_monitors(cli, add);
 	return rc == HV_OK && !o->skip_host_check ? check_hosts(cli, add) : rc;
 }

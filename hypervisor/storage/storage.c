@@ -6,6 +6,7 @@
 #include "hypervisor/nfs/nfs_watch.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/storage/host.h"
+#include "hypervisor/storage/last_marker.h"
 #include "hypervisor/storage/pool_place.h"
 #include "proto/storage_kind.h"
 
@@ -88,6 +89,9 @@ static void see(struct place *p, struct sight sight)
 		tell_soon(p->owner);
 	if (p->looked && p->sight.marker != sight.marker) /* perhaps another mount */
 		p->nfs.due_us = 0;
+	if (p->source && storage_kind_has(p->kind, NEEDS_KEY) && sight.marker > STORAGE_NO_MARKER &&
+	    (!p->looked || p->sight.marker != sight.marker))
+		last_marker_note(p->path, p->source, sight.marker);
 	p->looked = true;
 	p->sight = sight;
 }

@@ -5,7 +5,7 @@ import os
 import pytest
 
 from backups import Backups, add_tiny, write
-from ceph_lab import MONITOR
+from ceph_lab import MONITOR, SECOND_MONITOR, Ceph
 from conftest import bindir
 from labkit import PATIENCE, wait_until
 from support import restart_libvirtd
@@ -321,3 +321,20 @@ def test_disks_follow_the_settings_of_their_storage(lab, cluster, ceph):
         cluster.run("vm", "start", name, "--wait")
         write(lab, name, 2, 4)
         assert ceph.disks(name)[0][:8192:4096] == b"\1\2"
+
+
+@pytest.mark.hosts(1)
+def test_new_monitors_are_compared_with_former_ones_that_are_dead(lab, cluster, ceph):
+    other = Ceph(cluster, second=True)
+    ceph.add_storage()
+    cluster.run("vm", "add", ceph.guest("db"), "--stopped")
+    same = ceph.try_storage(monitors=f"{MONITOR}:3300")
+    assert not same.returncode and "another Ceph" not in same.stderr, same
+    ceph.wait_storage("shown")
+    ceph.run("stop", "mon")
+    proven = other.try_storage(monitors=SECOND_MONITOR)
+    assert proven.returncode and "two Ceph clusters" in proven.stderr, proven
+
+    lab.exec("host1", "rm", "/var/lib/hvcluster/rbd:vms.marker")
+    for unknown in other.try_storage(monitors=SECOND_MONITOR), ceph.try_storage(options=["--skip-host-check"]):
+        assert not unknown.returncode and "compare 'ceph fsid'" in unknown.stderr, unknown

@@ -8,6 +8,7 @@
 #include "storage/rbd/rbd_program.h"
 #include "hypervisor/compat/needs.h"
 #include "hypervisor/query/query.h"
+#include "hypervisor/storage/last_marker.h"
 #include "proto/rbd_follow.h"
 #include "proto/volume_name.h"
 #include "storage/rbd/pools.h"
@@ -104,14 +105,34 @@ static char *storage_key(const Hv__RbdImage *image)
 	return pool && strcmp(pool->user, image->user) == 0 ? hv_xstrdup(pool->key) : NULL;
 }
 
-/* Former monitors that do not answer may have been replaced. */
-static enum hv_rc check_former(struct query *q, const Hv__RbdImage *pool)
+/* `shown` begins with the marker at the new monitors. Any error but HV_OBSTACLE is only a warning. */
+static enum hv_rc check_former(struct query *q, const char *place, const Hv__RbdImage *pool,
+			       const char *shown)
 {
 	_cleanup_message_ Hv__RbdImage *former = pool_named(pool->pool);
-	_cleanup_free_ char *why = NULL;
+	_cleanup_free_ char *source = NULL, *why = NULL;
+	uint64_t marker;
+	enum hv_rc rc;
 
-	if (former && rbd_check_same(pool, former, &why) == HV_EXISTS)
-		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);
+	if (!former || strcmp(former->monitors, pool->monitors) == 0)
+		return HV_OK;
+	source = hv_xasprintf("%s@%s", former->user, former->monitors);
+	marker = last_marker(place, source);
+	if (marker)
+		rc = marker == strtoull(shown, NULL, 10) ? HV_OK : HV_EXISTS;
+	else
+		rc = rbd_check_same(pool, former, &why);
+	if (rc == HV_EXISTS)
+		return query_fail(q, HV_OBSTACLE, NULL,
+				  "%.150s and %.150s are two Ceph clusters, so VMs would get other "
+				  "disks of the same names",
+				  former->monitors, pool->monitors);
+	if (rc != HV_OK)
+		return query_fail(
+		    q, HV_IO, NULL,
+		    "if the new monitors are another Ceph's, VMs get its disks from now on: "
+		    "compare 'ceph fsid'. The former ones cannot tell: %s",
+		    why);
 	return HV_OK;
 }
 
@@ -130,7 +151,7 @@ enum hv_rc query_rbd_check(struct query *q, const Hv__StorageAdd *request, Hv__N
 	if (!program_wait(p, CHECK_MS))
 		return query_fail(q, HV_OBSTACLE, NULL, "Ceph does not answer: see 'ceph status'");
 	return program_error(p) ? query_fail(q, HV_OBSTACLE, NULL, "%s", rbd_program_error(p))
-				: check_former(q, pool);
+				: check_former(q, request->place, pool, program_output(p));
 }
 
 /* ---- libvirt's secrets */
