@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/guest/freeze.h"
+#include "hypervisor/migration/carry_room.h"
 #include "hypervisor/migration/migrate_call.h"
 #include "hypervisor/migration/migrate_hint.h"
 #include "hypervisor/migration/stuck.h"
@@ -28,6 +29,7 @@ struct migration {
 	struct call *call;
 	struct stuck_watch *watch;
 	struct via_copy copy;
+	struct carry_room room;
 	enum hv_rc why; /* why the migration is to end early; HV_OK: it is not */
 	struct steering steering;
 	bool single;		 /* parallel connections have failed */
@@ -51,6 +53,7 @@ void migrate_release(struct job *j)
 	steer_count(-1);
 	stuck_end(m->watch);
 	program_free(m->copy.sender);
+	carry_room_done(&m->room);
 	free(m);
 	j->state = NULL;
 }
@@ -89,7 +92,7 @@ static void leave_network(const struct job *j, struct migration *m, bool connect
 
 /* ---- steps */
 
-/* True: the migration was cancelled or took too long, and is to be aborted. */
+/* True: the migration was cancelled, took too long or lacks room, and is to be aborted. */
 static bool ends_early(struct job *j, struct migration *m)
 {
 	if (m->why != HV_OK)
@@ -98,6 +101,8 @@ static bool ends_early(struct job *j, struct migration *m)
 		m->why = atomic_load(&j->superseded) ? HV_SUPERSEDED : HV_CANCELLED;
 	else if (job_expired(j))
 		m->why = HV_TIMEOUT;
+	else if (carry_room_poll(&m->room, j))
+		m->why = HV_NO_CAPACITY;
 	else
 		return false;
 	/* Only once, so that the job ends. */
@@ -170,6 +175,8 @@ static enum job_step failed(struct job *j, const struct migration *m)
 	switch ((int)m->why) {
 	case HV_TIMEOUT:
 		return job_time_out(j, "the migration");
+	case HV_NO_CAPACITY: /* to the cluster the same as a write that has failed there */
+		return job_finish(j, HV_HYPERVISOR, "on %s %s", j->target_name, m->room.lack);
 	case HV_CANCELLED:
 	case HV_SUPERSEDED:
 		return lifecycle_cancelled(j);
@@ -353,6 +360,8 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 		m->steering.local_files = j->rounds || p.total > p.memory_total;
 		/* Without a call there is no fallback, so only the guest's writes are worth an end. */
 		stuck_arm(m->watch, p.total > p.memory_total ? STUCK_DISKS_MS : 0);
+		if (p.total > p.memory_total)
+			carry_room_begin(&m->room, j, xml);
 		j->phase = WATCH;
 		j->began_us = mono_us();
 		return watch(j, m, d, s);
@@ -376,6 +385,8 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	if (!target_prepares(j, virDomainGetConnect(d), m->copy.owes, &carry) ||
 	    !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;
+	if (carry && !carry->via_copy)
+		carry_room_begin(&m->room, j, xml);
 	check_path(j, m);
 	stuck_arm(m->watch, silence_limit_ms(j, m, carry && !carry->via_copy));
 	m->call = migrate_call_start(
