@@ -26,11 +26,11 @@ void room_advise(const char *folder, const char *remedy)
 	advice.remedy = remedy;
 }
 
-void room_need(const char *name, struct space space, uint64_t bytes)
+void room_need(const char *name, struct space space, uint64_t bytes, enum room_use use)
 {
 	_cleanup_free_ char *folder = path_parent(name);
 	_cleanup_free_ char *above = storage_is_vm_folder(folder) ? path_parent(folder) : NULL;
-	_cleanup_free_ char *lack = room_lack(above ? above : folder, space, bytes, ROOM_ORDINARY);
+	_cleanup_free_ char *lack = room_lack(above ? above : folder, space, bytes, use);
 
 	if (lack)
 		fail(HV_NO_CAPACITY, "%s, or %s", lack,
@@ -56,7 +56,7 @@ void room_take(const char *path, uint64_t bytes, uint64_t *credit)
 	}
 	folder = path_parent(path); /* the file may get its name later */
 	path_space(folder, &space);
-	room_need(path, space, bytes);
+	room_need(path, space, bytes, ROOM_ORDINARY);
 	left = room_left(space) - bytes;
 	*credit = MIN(left, CREDIT_BYTES);
 }
@@ -67,6 +67,54 @@ void volume_fetch(const char *name, const char *path)
 
 	verbs_of(name)->read(name, fd, path);
 	file_finish(fd, path);
+}
+
+/* A child copies, because even a reflink may take minutes. */
+static enum hv_rc run_cp(const char *how, const char *from, const char *to, enum room_use use,
+			 char **ret_why)
+{
+	_cleanup_program_ struct program *p = program_start(
+	    (const char *const[]){"cp", how, "--preserve=mode", "--", from, to, NULL}, NULL, 0);
+
+	for (unsigned looks = 1; !program_wait(p, ROOM_LOOK_MS); looks++) {
+		if (!*ret_why)
+			*ret_why = path_lacks_room(to, 0, use);
+		if (*ret_why)
+			program_kill(p);
+		if (looks % (PROGRESS_BEAT_MS / ROOM_LOOK_MS) == 0)
+			progress_beat();
+	}
+	if (*ret_why)
+		return HV_NO_CAPACITY;
+	*ret_why = program_error(p) ? hv_xstrdup(program_error(p)) : NULL;
+	return *ret_why ? HV_IO : HV_OK;
+}
+
+enum hv_rc volume_duplicate(const char *from, const char *to, char **ret_why)
+{
+	_cleanup_free_ char *no_reflink = NULL;
+	_cleanup_close_ int fd = -1;
+	enum hv_rc rc = HV_OK;
+	struct stat st;
+
+	if (stat(from, &st) != 0)
+		fail_errno("read", from);
+	file_delete(to);
+	fd = file_create(to); /* is told of each flush that fails from now on */
+	if (run_cp("--reflink=always", from, to, ROOM_URGENT, &no_reflink) != HV_OK) {
+		*ret_why = path_lacks_room(to, (uint64_t)st.st_blocks * SECTOR, ROOM_ORDINARY);
+		rc = *ret_why ? HV_NO_CAPACITY
+			      : run_cp("--sparse=auto", from, to, ROOM_ORDINARY, ret_why);
+	}
+	if (rc == HV_OK && fsync(fd) != 0) {
+		*ret_why =
+		    hv_xasprintf("the storage has not kept the data (%s): free some space there",
+				 strerror(errno));
+		rc = HV_IO;
+	}
+	if (rc != HV_OK)
+		file_delete(to);
+	return rc;
 }
 
 /*
@@ -83,7 +131,7 @@ static struct conversion ask_for_room(struct volume from, uint64_t bytes, struct
 	if (bytes < SMALL_BYTES || room_fits(space, data.bytes, ROOM_ORDINARY))
 		return (struct conversion){0};
 	if (!data.is_bound || room_left(space) < HV_MIB)
-		room_need(to.name, space, data.bytes);
+		room_need(to.name, space, data.bytes, ROOM_ORDINARY);
 	if (!volume_has(to.name, NEEDS_OPEN))
 		return (struct conversion){.file_max = room_left(space)};
 	return (struct conversion){.bytes_per_s =
@@ -144,7 +192,7 @@ void volume_copy(struct volume from, struct volume to, struct copy_options o)
 		room_keep(&target);
 	}
 	if (program_error(p) && c.file_max && strstr(program_error(p), strerror(EFBIG)))
-		room_need(to.name, space, volume_data(from).bytes);
+		room_need(to.name, space, volume_data(from).bytes, ROOM_ORDINARY);
 	if (program_error(p))
 		fail_to_copy(&target, o.foreign, program_error(p));
 	volume_close(&target);

@@ -23,9 +23,14 @@ struct copy_options {
 void volume_copy(struct volume from, struct volume to, struct copy_options o);
 /* The same byte for byte, into a new file. */
 void volume_fetch(const char *name, const char *path);
+/*
+ * The same for a disk's file, with its holes and bitmaps; a reflink takes no room. Calls progress_beat().
+ * For work without an undo step: a failure leaves no file, and sets *ret_why (malloc'ed).
+ */
+enum hv_rc volume_duplicate(const char *from, const char *to, char **ret_why);
 
 /* Before a write to the volume or file `name`, whose storage has `space`. */
-void room_need(const char *name, struct space space, uint64_t bytes);
+void room_need(const char *name, struct space space, uint64_t bytes, enum room_use use);
 /* While another process writes to the volume: call it every ROOM_LOOK_MS. */
 void room_keep(struct open_volume *o);
 #define ROOM_LOOK_MS 100

@@ -12,7 +12,7 @@
 
 enum room_use {
 	ROOM_ORDINARY,
-	ROOM_SCRATCH, /* short-lived files of backups, replicas and saves, which give way last */
+	ROOM_SCRATCH, /* short-lived files, backups and instant restores, which give way last */
 	ROOM_URGENT,  /* a failover, or work that frees room: may use the reserve */
 };
 

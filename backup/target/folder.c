@@ -447,7 +447,7 @@ static uint64_t folder_free_bytes(struct target *t)
 /* Guests of any host may have their disks on this file system, and no host can tell. */
 static char *folder_lacks_room(struct target *t, uint64_t bytes)
 {
-	_cleanup_free_ char *lack = path_lacks_room(location_of(t), bytes, ROOM_ORDINARY);
+	_cleanup_free_ char *lack = path_lacks_room(location_of(t), bytes, ROOM_SCRATCH);
 
 	return lack ? hv_xasprintf("%s, or keep fewer backups", lack) : NULL;
 }

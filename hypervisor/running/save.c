@@ -122,6 +122,12 @@ static enum job_step vm_gone(struct job *j, virConnectPtr v, struct save *save)
 	return job_finish(j, HV_OK, "%s", save->path);
 }
 
+/* The file of a move is soon deleted, and without it a drain would shut the VM down. */
+static enum room_use room_use_of(const struct job *j)
+{
+	return *j->target_name ? ROOM_SCRATCH : ROOM_ORDINARY;
+}
+
 /* A full file system would also pause the other guests on it. False: the job is finished. */
 static bool has_room(struct job *j, virDomainPtr d, const char *path)
 {
@@ -140,7 +146,7 @@ static bool has_room(struct job *j, virDomainPtr d, const char *path)
 		return false;
 	}
 	if (virDomainGetInfo(d, &info) == 0)
-		lack = room_lack(folder, space, (uint64_t)info.memory << 10, ROOM_ORDINARY);
+		lack = room_lack(folder, space, (uint64_t)info.memory << 10, room_use_of(j));
 	if (lack)
 		job_finish(j, HV_IO, "the memory needs more space: %s", lack);
 	return !lack;
@@ -181,7 +187,7 @@ static enum job_step watch(struct job *j, virDomainPtr d, struct save *save,
 		j->deadline_us = mono_us() + ABORT_US;
 	}
 	if (save->timed_out || atomic_load(&j->cancel) ||
-	    room_watch_poll(&save->room, folder, save->image ? ROOM_SCRATCH : ROOM_ORDINARY))
+	    room_watch_poll(&save->room, folder, save->image ? ROOM_SCRATCH : room_use_of(j)))
 		virDomainAbortJob(d);
 	if (info->dataTotal && info->dataRemaining <= info->dataTotal) {
 		j->permille = (uint32_t)(999 - info->dataRemaining * 999 / info->dataTotal);

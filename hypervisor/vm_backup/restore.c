@@ -218,11 +218,12 @@ static void restore_disk(const struct contents *c, const Hv__BackupRun *run, siz
 	const Hv__VmFiles *files = run->plan->files;
 	const struct volume to = volume_of_disk(files->files[index], path);
 	const struct space space = volume_space(to.name);
+	const enum room_use use = files->instant ? ROOM_SCRATCH : ROOM_ORDINARY;
 	_cleanup_message_ Hv__BasisDisk *d = disk_of(c, files->files[index]);
 	_cleanup_free_ char *base = NULL;
 
-	if (!room_fits(space, bytes_to_come(NULL, files, index), ROOM_ORDINARY))
-		room_need(to.name, space, bytes_to_come(c, files, index));
+	if (!room_fits(space, bytes_to_come(NULL, files, index), use))
+		room_need(to.name, space, bytes_to_come(c, files, index), use);
 	volume_create(to, (d->bytes + SECTOR - 1) / SECTOR * SECTOR);
 	if (!files->instant) {
 		write_disk(c, run, d, to);

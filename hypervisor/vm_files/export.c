@@ -27,7 +27,7 @@ static void add_file(struct pack *tar, FILE *sums, const Hv__NewFile *file, cons
 	struct sha256_ctx hash;
 	uint64_t credit = 0;
 
-	room_need(tar->path, volume_space(tar->path), (uint64_t)size);
+	room_need(tar->path, volume_space(tar->path), (uint64_t)size, ROOM_ORDINARY);
 	sha256_init(&hash);
 	pack_begin_member(tar, file->name, (uint64_t)size);
 	for (off_t done = 0; done < size;) {

@@ -132,7 +132,8 @@ static void read_file(struct pack *tar, const char *name, const Hv__VmFiles *fil
 		*place = sum_of_text(text);
 	} else {
 		path = path_join(files->folder, name);
-		room_need(path, volume_space(path), (uint64_t)archive_entry_size(tar->entry));
+		room_need(path, volume_space(path), (uint64_t)archive_entry_size(tar->entry),
+			  ROOM_ORDINARY);
 		*place = pack_extract(tar, path, &nettle_sha256);
 	}
 }

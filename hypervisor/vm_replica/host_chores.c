@@ -5,13 +5,13 @@
 #include "base/child.h"
 #include "base/file.h"
 #include "base/frame_io.h"
-#include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/image.h"
 #include "proto/storage_kind.h"
 #include "storage/copy.h"
+#include "storage/progress.h"
 
 #include <dirent.h>
 #include <poll.h>
@@ -124,46 +124,25 @@ static bool can_be_inherited(const struct host_file *f, const char *path)
 	return !f->is_disk || (image && !base && !data);
 }
 
-static bool run_cp(const char *how, const char *from, const char *to)
+static void beat(void *user _unused_)
 {
-	_cleanup_program_ struct program *p =
-	    program_start((const char *const[]){"cp", how, "--", from, to, NULL}, NULL, 0);
-
-	for (unsigned looks = 1; !program_wait(p, ROOM_LOOK_MS); looks++) {
-		_cleanup_free_ char *lack = path_lacks_room(to, 0, ROOM_ORDINARY);
-
-		if (lack)
-			program_kill(p);
-		if (looks % (REPORT_MS / ROOM_LOOK_MS) == 0)
-			report();
-	}
-	if (program_error(p))
-		file_delete(to);
-	return !program_error(p);
+	report();
 }
 
 static void duplicate(const Hv__ReplicaDuty *duty, const struct host_file *f)
 {
-	_cleanup_free_ char *partial = hv_xasprintf("%s.partial", f->copy);
-	struct space space;
-	struct stat st;
-	uint64_t need;
+	_cleanup_free_ char *partial = hv_xasprintf("%s.partial", f->copy), *why = NULL;
+	enum hv_rc rc;
 
 	host_make_folder(partial, duty->uuid);
-	if (!run_cp("--reflink=always", f->old, partial)) {
-		if (stat(f->old, &st) != 0 || !path_space(f->old, &space))
-			fail_errno("read", f->old);
-		need = (uint64_t)st.st_blocks * 512;
-		if (!room_fits(space, need, ROOM_ORDINARY) ||
-		    !run_cp("--sparse=auto", f->old, partial))
-			fail(HV_NO_CAPACITY,
-			     "no new copy can be made beside the old disks, which needs %s: free "
-			     "some "
-			     "space, or run 'hvcluster replica discard %s'",
-			     HV_SIZE_TEXT(need + room_reserve(space, need, ROOM_ORDINARY)),
-			     duty->name);
-	}
-	path_sync(partial);
+	progress_on_beat(beat, NULL);
+	rc = volume_duplicate(f->old, partial, &why);
+	progress_on_beat(NULL, NULL);
+	if (rc != HV_OK)
+		fail(rc,
+		     "no new copy can be made beside the old disks: %s, or run 'hvcluster replica "
+		     "discard %s'",
+		     why, duty->name);
 	move(partial, f->copy, duty->uuid);
 }
 
