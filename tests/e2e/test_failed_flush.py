@@ -7,8 +7,9 @@ import time
 
 import pytest
 
-from backups import Backups
+from backups import Backups, write
 from labkit import PATIENCE, wait_until
+from local_disks import OWN, Writer, add_storage
 from moved_disks import sources
 from test_disk_move import slow_move
 from test_kept import run, sh
@@ -22,6 +23,8 @@ THIN_LUN = """mount -t tmpfs -o size=24M none "$0"; truncate -s 256M "$0/lun"
     fallocate -l 8M "$0/lun"; losetup -f --show "$0/lun"
 """
 SMALL = "/srv/small"
+# Sparse. Its reserve is 1 GiB, of which 256 MiB stay in any case.
+LARGE_LUN = '''truncate -s 17G "$0/large"; mkfs.ext4 -q -m 0 -N 2048 -O ^has_journal "$0/large"; losetup -f --show "$0/large"'''
 # Each command that writes a disk.
 WRITERS = [
     "disk move db vda {storage} --force --wait",
@@ -58,16 +61,25 @@ def wait_storages(cluster):
                PATIENCE, "the hosts have the storage")
 
 
-@pytest.fixture(autouse=True)
-def thin_storage(lab, cluster, tmp_path):
+def mount_lun(lab, script, tmp_path, folder, hosts):
     """The loop device ends with its mount, and so with the lab."""
-    device = subprocess.check_output(["unshare", "-m", "sh", "-ec", THIN_LUN, tmp_path], text=True).split()[-1]
+    device = subprocess.check_output(["unshare", "-m", "sh", "-ec", script, tmp_path], text=True).split()[-1]
     try:
         numbers = subprocess.check_output(["stat", "-c", "0x%t 0x%T", device], text=True).strip()
-        for host in lab.hosts:      # which share one kernel
-            sh(lab, host, f"mknod /dev/thin b {numbers}; mount -n /dev/thin /mnt")
+        for host in hosts:      # which share one kernel
+            sh(lab, host, f"mkdir -p {folder}; mknod {device}.lun b {numbers}; mount -n {device}.lun {folder}")
     finally:
         subprocess.run(["losetup", "-d", device], check=True)
+
+
+def leave_free(lab, host, folder, mib):
+    free = int(sh(lab, host, f"rm -f {folder}/filler; df -B1 --output=avail {folder}").split()[1])
+    sh(lab, host, f"fallocate -l {free - (mib << 20)} {folder}/filler")
+
+
+@pytest.fixture(autouse=True)
+def thin_storage(lab, cluster, tmp_path):
+    mount_lun(lab, THIN_LUN, tmp_path, "/mnt", lab.hosts)
     cluster.run("storage", "add", "thin", "/mnt")
     wait_storages(cluster)
     sh(lab, "host1", f"qemu-img create -f qcow2 /srv/vms/data.qcow2 64M; qemu-io -c 'write {DATA}' /srv/vms/data.qcow2")
@@ -117,16 +129,12 @@ def test_each_writer_fails_on_a_small_storage_and_at_a_flush_and_loses_nothing(l
 
 @pytest.mark.hosts(1)
 def test_the_reserve_ends_a_copy_that_has_begun_and_spares_a_copy_of_zeros(lab, cluster):
-    def leave_one_mib():
-        free = int(sh(lab, "host1", f"df -B1 --output=avail {SMALL}").split()[1])
-        sh(lab, "host1", f"fallocate -l {free - (1 << 20)} {SMALL}/filler")
-
     add_small_storage(lab, cluster, "64m")
     run(cluster, "vm create db --folder /srv/vms --memory 32M --image /srv/vms/data.qcow2 --stopped")
     for then in "vm start db", "vm stop db --force":
         op = slow_move(cluster, "db", "vda", "small", "--force")
         time.sleep(2)       # for the writes of the first burst
-        leave_one_mib()
+        leave_free(lab, "host1", SMALL, 1)
         fails(cluster, f"op show {op}", "left to running VMs")
         sh(lab, "host1", f"rm {SMALL}/filler")
         run(cluster, then)
@@ -137,10 +145,83 @@ def test_the_reserve_ends_a_copy_that_has_begun_and_spares_a_copy_of_zeros(lab, 
     (lab.shared / "password").write_text("correct horse")
     cluster.run("backups", "target", "add", "near", f"{SMALL}/backups", "--password-file", "/srv/vms/password")
     run(cluster, "vm backup zeros")
-    leave_one_mib()
+    leave_free(lab, "host1", SMALL, 1)
     for line in "vm save zeros", "vm snapshot-create zeros one --with-memory", "vm backup db":
         fails(cluster, line, "left to running VMs")
     run(cluster, "vm restore zeros --as again --folder /srv/vms")
+
+
+def test_recovery_may_use_most_of_the_reserve(lab, cluster, tmp_path):
+    large = "/srv/large"
+    mount_lun(lab, LARGE_LUN, tmp_path, large, lab.hosts)
+    cluster.run("storage", "add", "large", large)
+    wait_storages(cluster)
+    db = Writer(cluster, "db", f"{large}/db.qcow2")
+    db.write()
+    (lab.shared / "password").write_text("correct horse")
+    cluster.run("backups", "target", "add", "near", f"{large}/backups", "--password-file", "/srv/vms/password")
+    leave_free(lab, "host1", large, 600)
+    run(cluster, "vm backup db")
+    for line in "vm save db", f"vm restore db --as new --folder {large}":
+        fails(cluster, line, "left to running VMs")
+    run(cluster, "vm migrate db host2 --save")
+    run(cluster, f"vm restore db --as new --instant --folder {large}")
+    wait_until(lambda: not task_of(cluster, "new"), 2 * PATIENCE, "the fill's end")
+    leave_free(lab, "host1", large, 200)
+    for line in "vm migrate db host1 --save", f"vm restore db --as more --instant --folder {large}":
+        fails(cluster, line, "left to running VMs")
+
+
+@pytest.mark.hosts(1)
+def test_memory_and_backups_that_are_not_flushed_do_not_count(lab, cluster):
+    db = Writer(cluster, "db", "/mnt/db.qcow2")
+    (lab.shared / "password").write_text("correct horse")
+    cluster.run("backups", "target", "add", "near", "/mnt/backups", "--password-file", "/srv/vms/password")
+    sh(lab, "host1", "dd if=/dev/zero of=/mnt/ballast bs=1M count=24 conv=fsync || true")
+    for line in "vm save db", "vm snapshot-create db one --with-memory", "vm backup db":
+        done = cluster.run(*line.split(), "--wait", check=False)
+        assert done.returncode and re.search(LOST, done.stderr) and db.host(), done
+
+
+def on_local_disk(cluster, cache="none"):
+    add_storage(cluster)
+    db = Writer(cluster, "db", edit=lambda xml: xml.replace("cache='none'", f"cache='{cache}'"))
+    write(cluster.lab, "db", 7, 0, length="8M")
+    db.data[:] = b"\7" * len(db.data)
+    return db
+
+
+def test_the_reserve_of_the_target_ends_a_move_of_local_disks(lab, cluster, tmp_path):
+    db = on_local_disk(cluster)
+    mount_lun(lab, LARGE_LUN, tmp_path, OWN, ["host2"])
+    sh(lab, "host2", f"rmdir {OWN}/lost+found")
+    cluster.run("set", "migration_bandwidth", "1M")
+    op = cluster.json("vm", "migrate", "db", "host2")["op"]
+    wait_until(lambda: sh(lab, "host2", f"ls {OWN}"), PATIENCE, "the copy")
+    leave_free(lab, "host2", OWN, 600)
+    fails(cluster, f"op show {op}", "left to running VMs")
+    run(cluster, "vm stop db --force")
+    fails(cluster, "vm migrate db host2", "left to running VMs")
+    sh(lab, "host2", f"rm {OWN}/filler")
+    run(cluster, "vm start db")
+    assert db.check() == "host1" and not sh(lab, "host2", f"ls {OWN}")
+    run(cluster, "vm migrate db host2")
+
+
+def test_local_disks_stay_if_the_target_fails_at_the_flush(lab, cluster, tmp_path):
+    db = on_local_disk(cluster, "writeback")
+    mount_lun(lab, THIN_LUN, tmp_path, OWN, ["host2"])
+    sh(lab, "host2", f"rmdir {OWN}/lost+found; dd if=/dev/zero of={OWN}/.ballast bs=1M count=12 conv=fsync")
+    for then in "vm stop db --force", "vm start db":
+        done = cluster.run("vm", "migrate", "db", "host2", "--wait", check=False)
+        assert done.returncode and re.search(LOST, done.stderr), done
+        cluster.wait_settled()
+        sh(lab, "host2", f"sync -f {OWN} || true; fstrim {OWN}")
+        run(cluster, then)
+    assert db.check() == "host1"
+    cluster.run("replica", "add", "db", "host2")
+    wait_until(lambda: re.search(LOST, str(cluster.json("replica", "list"))), PATIENCE, "the round fails", step=1)
+    assert cluster.vms()["db"]["protection"] != "protected"
 
 
 def test_a_move_from_ceph_fails_and_keeps_the_image(cluster, ceph):
