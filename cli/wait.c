@@ -87,11 +87,21 @@ static enum hv_rc fail_late(struct wait *w, const Hv__OpInfo *op)
 			FAILED_WORDS(w->words), w->cli->options.timeout_s, amount, list);
 }
 
+/* An operation's result has no hint, but its text may name a VM to edit. Malloc'ed, or NULL. */
+static char *edit_hint(const char *text)
+{
+	const char *quote = strstr(text, "use 'hvcluster vm edit ");
+	const char *begin = quote ? strchr(quote, '\'') + 1 : NULL;
+	const char *end = begin ? strchr(begin, '\'') : NULL;
+
+	return end ? hv_xstrndup(begin, (size_t)(end - begin)) : NULL;
+}
+
 static enum hv_rc fail_ended(struct wait *w, const Hv__OpInfo *op)
 {
-	_cleanup_free_ char *list = list_held(op);
+	_cleanup_free_ char *list = list_held(op), *edit = edit_hint(op->text);
 
-	return cli_fail(w->cli, (enum hv_rc)op->rc, w->words->look, "%s: %s%s: %s%s",
+	return cli_fail(w->cli, (enum hv_rc)op->rc, edit ? edit : w->words->look, "%s: %s%s: %s%s",
 			w->words->subject, FAILED_WORDS(w->words),
 			*op->text ? op->text : hv_rc_text(op->rc), list);
 }

@@ -19,6 +19,7 @@
 #include "proto/storage_kind.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -93,13 +94,41 @@ static const Hv__LackedStorage *lacked_at(const Hv__NeedQuestion *q, const char 
 	return found;
 }
 
+/* Any file can be a raw base, so only the names that the cluster and libvirt give rule that out. */
+static bool may_be_base(const struct target *t)
+{
+	static const char *const others[] = {"*.domain.xml", "*.memory.save", "*" FIRMWARE_SUFFIX,
+					     KEPT_NVRAM_FOLDER "*"};
+
+	if (t->attached)
+		return t->attached->disk;
+	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+		if (fnmatch(others[i], t->path, 0) == 0)
+			return false;
+	return true;
+}
+
 /* NULL: no target is a disk that is changed, so other VMs' chains do not matter. */
 static const struct target *endangered_image(const struct search *s)
 {
 	for (const struct target *t = s->targets; t < s->targets + s->n_targets; t++)
-		if (!t->joined && (!t->attached || t->attached->disk))
+		if (!t->joined && may_be_base(t))
 			return t;
 	return NULL;
+}
+
+static char *way_out_of(const Hv__LackedStorage *lacked, const Hv__KeptFile *disk)
+{
+	const char *host = "it";
+
+	if (!lacked->n_hosts)
+		return hv_xstrdup(lacked->way_out);
+	for (size_t i = 0; i < lacked->n_hosts; i++)
+		if (lacked->hosts[i]->id == disk->host)
+			host = lacked->hosts[i]->name;
+	return hv_xasprintf(
+	    "try again when its host answers (start %s), or use 'hvcluster vm edit %s' to %s", host,
+	    disk->vm, lacked->way_out);
 }
 
 /*
@@ -111,7 +140,7 @@ static void check_elsewhere(struct search *s, const Hv__KeptFile *disk, const ch
 {
 	_cleanup_free_ char *path =
 	    *pool ? hv_xasprintf(HV_POOL "%s/%s", pool, file) : hv_xstrdup(file);
-	_cleanup_free_ char *folder = NULL, *doubt = NULL;
+	_cleanup_free_ char *folder = NULL, *doubt = NULL, *way_out = NULL;
 	const struct target *t = endangered_image(s);
 	const Hv__LackedStorage *lacked;
 
@@ -120,12 +149,11 @@ static void check_elsewhere(struct search *s, const Hv__KeptFile *disk, const ch
 	if (!lacked)
 		return;
 	folder = path_parent(path);
+	way_out = way_out_of(lacked, disk);
 	if (missing && (!lacked->trusts_vm_folders || !storage_is_vm_folder(folder)))
 		doubt = hv_xasprintf("VM %s has %s on a storage that the checking host lacks, "
-				     "so it is not known whether it needs %s: %s%s",
-				     disk->vm, path, t->path,
-				     lacked->n_hosts ? "try again when its host answers, " : "",
-				     lacked->way_out);
+				     "so it is not known whether it needs %s: %s",
+				     disk->vm, path, t->path, way_out);
 	if (!doubt && s->question->before_start) /* many VMs may start at once */
 		return;
 	if (!need_hosts_add(&s->hosts, lacked, disk, doubt) && !s->doubt)

@@ -125,4 +125,9 @@ def test_the_host_of_a_local_disk_tells_what_it_needs(lab, cluster):
     refused(cluster, "a disk of VM db", *grow)
     cluster.host = "host2"
     lab.off("host1")
-    refused(cluster, "when its host answers", *grow)
+    refused(cluster, "when its host answers (start host1)", *grow)
+    refused(cluster, "try: hvcluster vm edit db", *grow)
+    xml = cluster.run("vm", "show", "db", "--xml").stdout
+    (lab.shared / "new.xml").write_text(xml.replace("</disk>", "<backingStore/></disk>"))
+    cluster.run("vm", "edit", "db", "/srv/vms/new.xml", "--wait")
+    cluster.run(*grow)

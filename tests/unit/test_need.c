@@ -145,6 +145,22 @@ Test(need, a_start_spares_an_unused_image_that_is_newer_than_its_base, .init = e
 	expect(q, HV_REFUSED, "a disk of VM kid");
 }
 
+Test(need, an_unseen_disk_does_not_need_a_snapshots_definition, .init = enter, .fini = leave)
+{
+	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
+
+	shell("touch a.domain.xml a.memory.save a.raw");
+	q->vms_only = true;
+	MESSAGE_APPEND(q, lacked, MESSAGE_NEW(lacked_storage));
+	q->lacked[0]->place = hv_xasprintf("%s/fast", folder);
+	keep(q, "fast/kid", false, false);
+	MESSAGE_APPEND(q, files, hv_xasprintf("%s/a.domain.xml", folder));
+	MESSAGE_APPEND(q, files, hv_xasprintf("%s/a.memory.save", folder));
+	expect(q, HV_OK, NULL);
+	MESSAGE_APPEND(q, files, hv_xasprintf("%s/a.raw", folder));
+	expect(q, HV_IO, "a.raw");
+}
+
 Test(need, an_unreadable_file_hides_no_user, .init = enter, .fini = leave)
 {
 	_cleanup_message_ Hv__NeedQuestion *q = MESSAGE_NEW(need_question);
