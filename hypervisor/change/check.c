@@ -7,6 +7,7 @@
 #include "hypervisor/compat/can_run.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/host.h"
 #include "hypervisor/storage/volume_step.h"
@@ -95,6 +96,15 @@ static enum job_step check_volume(struct step *s, const Hv__VmChange *change)
 				     change->rbd_disk, 0);
 }
 
+/* The host that took the command has resolved the volume, and may have its pool in another folder. */
+static bool deletes_other_file(const char *xml, const Hv__VmChange *change)
+{
+	_cleanup_doc_ xmlDocPtr doc = pool_disks_resolved(tree_read(xml));
+
+	return strcmp(change->verb, "disk remove") == 0 && *change->old_file &&
+	       !device_find_source(doc, change->old_file);
+}
+
 enum job_step change_check(struct step *s)
 {
 	const Hv__VmChange *change = step_data(s, &hv__vm_change__descriptor);
@@ -112,6 +122,11 @@ enum job_step change_check(struct step *s)
 				  why);
 	if (*change->rbd_disk)
 		return check_volume(s, change);
+	if (deletes_other_file(s->xml, change))
+		return job_finish(s->job, HV_REFUSED,
+				  "the pool of %s is not active on the VM's host, or has another "
+				  "folder there: leave out --delete",
+				  change->device);
 	if (*change->new_file && file_call(FILE_LINK_MODE, change->new_file, NULL))
 		return job_finish(s->job, HV_EXISTS,
 				  "%s exists already: 'hvcluster disk attach' adds such a file",

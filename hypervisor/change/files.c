@@ -7,6 +7,7 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/storage/volume_step.h"
 #include "storage/qemu_img.h"
 
@@ -66,10 +67,11 @@ static enum job_step delete_file(struct step *s, const char *done, const char *p
 
 	if (s->domain && !live)
 		return job_wait(s->job, 200);
-	obstacle = delete_unused(s->job, live, path);
+	obstacle = delete_unused(s->job, pool_disks_resolved(live), path);
 	if (obstacle)
 		return job_finish(s->job, HV_IO, "the %s, but %s is not deleted: %s", done, path,
 				  obstacle);
+	pool_listing_forget(s->v, path);
 	return job_finish(s->job, HV_OK, "%s is deleted", path);
 }
 

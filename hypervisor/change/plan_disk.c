@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands `disk` and `media` in the domain XML. */
 #include "base/size.h"
+#include "base/text.h"
 #include "hypervisor/change/plan.h"
 #include "hypervisor/definition/disk_driver.h"
 #include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
+#include "hypervisor/definition/pool_disk.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 
@@ -191,6 +193,12 @@ static char *default_file(const struct plan *p, const char *target)
 	_cleanup_kept_ struct kept_list kept = {0};
 
 	kept_read_doc(p->doc, &kept);
+	for (size_t i = 0; !kept.folder && i < kept.count; i++) {
+		_cleanup_free_ char *pooled = pool_file(kept.at[i].pool, kept.at[i].path);
+
+		if (pooled && pool_disk_is_own(&kept.at[i]))
+			kept.folder = path_parent(pooled);
+	}
 	if (!kept.folder || *kept.folder != '/')
 		return NULL;
 	return hv_xasprintf("%s/%s-%s-%06x.qcow2", kept.folder, p->vm, target, plan_random24());
@@ -259,7 +267,9 @@ bool plan_disk_attach(struct plan *p)
 bool plan_disk_remove(struct plan *p)
 {
 	xmlNodePtr disk = named_disk(p);
-	const char *file = tree_get(disk, "source", "file");
+	_cleanup_free_ char *pooled =
+	    pool_file(tree_get(disk, "source", "pool"), tree_get(disk, "source", "volume"));
+	const char *file = pooled ? pooled : tree_get(disk, "source", "file");
 
 	if (!disk)
 		return false;

@@ -4,7 +4,8 @@
  *
  * Reading and probing are apart, so that the background check parses a definition once, and probes a
  * bridge once for all of its VMs (fitness_watch.h). Only a definite answer is an obstacle. No probe
- * takes a lock or writes; that of a Ceph key gives it to libvirt. Any thread but the main loop's.
+ * takes a lock or writes; that of a Ceph key gives it to libvirt, and that of a volume may refresh its
+ * pool. Any thread but the main loop's.
  */
 #ifndef HV_HYPERVISOR_COMPAT_NEEDS_H
 #define HV_HYPERVISOR_COMPAT_NEEDS_H

@@ -6,6 +6,7 @@
 #include "storage/rbd/host/rbd_keys.h"
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/network/networks.h"
+#include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/xml/xpath.h"
 #include "proto/message.h"
@@ -323,19 +324,11 @@ static char *lack_rbd_key(virConnectPtr v, const struct need *n)
 	return lack_secret(v, &secret);
 }
 
-/* libvirt starts a VM only with volumes that it has listed, and does not see those of other hosts. */
 static char *lack_listing(virConnectPtr v, const struct need *n)
 {
 	_cleanup_free_ char *name = hv_xstrndup(n->value, strcspn(n->value, "/"));
-	virStoragePoolPtr pool = virStoragePoolLookupByName(v, name);
-	virStorageVolPtr volume =
-	    pool ? virStorageVolLookupByName(pool, n->value + strlen(name) + 1) : NULL;
-	bool lacks = pool && !volume && virGetLastErrorCode() == VIR_ERR_NO_STORAGE_VOL;
+	bool lacks = pool_listing_lacks(v, name, n->value + strlen(name) + 1);
 
-	if (volume)
-		virStorageVolFree(volume);
-	if (pool)
-		virStoragePoolFree(pool);
 	return lacks ? hv_xasprintf("libvirt does not list volume %s ('virsh pool-refresh %s')",
 				    n->value, name)
 		     : NULL;

@@ -154,7 +154,7 @@ static void read_kept(const struct reader *r, const struct kept *k)
 		add_used(r, kind_of_image(r, k), k->path, use);
 	else if (!is_new(r, k->path))
 		add_folder_of(r, k->path, k->kind == KEPT_LOG ? USE_WRITE : USE_QEMU USE_WRITE);
-	if (!*k->pool || !is_image || !r->next)
+	if (!*k->pool || !is_image || kind_of_image(r, k) == NEED_SPARE)
 		return;
 	volume = hv_xasprintf("%s/%s", k->pool, k->path);
 	add_used(r, NEED_VOLUME, volume, use);

@@ -4,6 +4,7 @@
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/move/move_step.h"
 #include "hypervisor/storage/host.h"
+#include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
 
@@ -154,8 +155,14 @@ enum job_step move_drop_step(struct step *s)
 {
 	const struct move_state *state = move_state_of(s);
 	const char *former = state->volume->former_firmware;
+	enum job_step instead;
 
 	if (!state->program && *former && !step_firmware_fetch(s, s->xml, former))
 		return JOB_DONE;
-	return state->move->keep_old ? step_done(s) : move_files_step(s);
+	if (state->move->keep_old)
+		return step_done(s);
+	if (!move_run(s, s->task->step, &instead))
+		return instead;
+	pool_listing_forget(s->v, state->volume->from);
+	return step_done(s);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/storage/host.h"
 
+#include "hypervisor/storage/pool_listing.h"
 #include "proto/message.h"
 
 static const struct host_verbs no_verbs = {0};
@@ -8,7 +9,7 @@ static const struct host_verbs no_verbs = {0};
 /* A row of STORAGE_KINDS without a line here does not compile. */
 #define VERBS_FOLDER no_verbs
 #define VERBS_DEVICE no_verbs
-#define VERBS_POOL no_verbs
+#define VERBS_POOL pool_host_verbs
 #define VERBS_NFS no_verbs
 #define VERBS_RBD rbd_host_verbs
 #define VERBS_LOCAL no_verbs

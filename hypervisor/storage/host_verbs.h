@@ -4,7 +4,7 @@
  *
  * The verbs of storage/volume.h may hang, and end their program at an error. The host verbs do neither: they start
  * programs, and wait for a bounded time at most. A *way* tells a program how to reach a volume.
- * A NULL member means that there is nothing to do. Kinds whose volumes have a path need no member.
+ * A NULL member means that there is nothing to do.
  */
 #ifndef HV_HYPERVISOR_STORAGE_HOST_VERBS_H
 #define HV_HYPERVISOR_STORAGE_HOST_VERBS_H

@@ -7,6 +7,7 @@
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/storage/host.h"
+#include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/task/step.h"
 
 #include <nettle/base16.h>
@@ -68,6 +69,14 @@ static struct program *start_with_images(const struct step *s, const char *verb,
 	return p;
 }
 
+static void unlist_deleted(const struct step *s, const char *verb, const Hv__Replacement *r)
+{
+	if (strcmp(verb, "delete") == 0)
+		pool_listing_forget_disks(s->v, s->xml);
+	else if (strcmp(verb, "drop") == 0 && r && r->n_old_files)
+		pool_listing_forget(s->v, r->old_files[r->n_old_files - 1]);
+}
+
 static enum job_step carry_out(struct step *s, const char *verb, Hv__VmFiles *files)
 {
 	bool copies = strcmp(verb, "make") == 0 || strcmp(verb, "export") == 0;
@@ -89,6 +98,8 @@ static enum job_step carry_out(struct step *s, const char *verb, Hv__VmFiles *fi
 	}
 	if (!program_poll(s->state, s->job, copies ? "writing the disks" : ""))
 		return JOB_WAIT;
+	if (!program_error(s->state))
+		unlist_deleted(s, verb, files->replacement);
 	if (!program_error(s->state) && copies)
 		return step_firmware_copied(s, *s->task->other_xml ? s->task->other_xml : s->xml,
 					    program_output(s->state));

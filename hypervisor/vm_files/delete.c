@@ -2,6 +2,7 @@
 /* Deletes the files that only this VM uses. Media, shared disks, devices and bases stay. */
 #include "base/plural.h"
 #include "hypervisor/definition/pool_disk.h"
+#include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/vm_files.h"
 
@@ -92,6 +93,23 @@ static void delete_one(const char *path)
 	file_delete(path);
 }
 
+static void tell_kept_volumes(const char *xml)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	kept_read(xml, strlen(xml), &kept);
+	for (size_t i = 0; i < kept.count; i++) {
+		const struct kept *k = &kept.at[i];
+		_cleanup_free_ char *file = pool_file(k->pool, k->path), *place = NULL;
+
+		if (pool_disk_is_own(k) && !file)
+			printf("; %s is kept, because %s", k->name,
+			       pool_place(POOL_PLACE_DIR, k->pool, &place)
+				   ? "it is not a file"
+				   : "the pool is not active");
+	}
+}
+
 void delete_files(const Hv__VmPlan *plan)
 {
 	_cleanup_(own_files_done) struct own_files own = own_files_of(plan);
@@ -109,6 +127,7 @@ void delete_files(const Hv__VmPlan *plan)
 		printf("%zu Ceph image%s and ", plan->files->n_old_images,
 		       plural(plan->files->n_old_images));
 	printf("%zu file%s deleted", own.n_paths, own.n_paths == 1 ? "" : "s");
+	tell_kept_volumes(plan->xml);
 	for (size_t i = 0; i < own.n_paths; i++)
 		delete_one(own.paths[i]);
 	for (size_t i = 0; i < own.n_folders; i++) {

@@ -4,6 +4,7 @@
 import pytest
 
 from backups import Backups
+from labkit import PATIENCE, wait_until
 from local_disks import Writer
 from test_kept import TPM, Firmware, disk, guest, refused, run, sh
 
@@ -15,7 +16,8 @@ VM_FILES = "/run/lab/build/hypervisor/vm-files"
 @pytest.fixture(autouse=True)
 def pool(lab, cluster):
     lab.exec("host1", "mkdir", POOL, "/srv/vms/other")
-    lab.exec("host1", "virsh", f"pool-define-as p dir --target {POOL}; pool-start p")
+    for host in lab.hosts:
+        lab.exec(host, "virsh", f"pool-define-as p dir --target {POOL}; pool-start p")
 
 
 def volume_xml(pool, volume, more=""):
@@ -25,7 +27,6 @@ def volume_xml(pool, volume, more=""):
 
 def on_volume(cluster, name, running):
     def edit(xml):
-        cluster.lab.exec("host1", "virsh", "pool-refresh", "p")
         return xml.replace(f"file='{POOL}/", "pool='p' volume='").replace("disk type='file' device='disk'", "disk type='volume'")
 
     vm = Writer(cluster, name, f"{POOL}/{name}.qcow2", edit=edit)
@@ -54,6 +55,7 @@ def test_each_command_takes_a_volume(lab, cluster, running):
     run(cluster, "vm stop db --force")
     run(cluster, "vm export db /srv/vms/db.tar")
     run(cluster, "vm restore db --replace --yes")
+    assert "pool/db.qcow2" not in sh(lab, "host1", "virsh vol-list p")
     assert has(cluster, "db", db.data)
 
     run(cluster, "vm snapshot-create web one" + " --with-memory" * running)
@@ -66,6 +68,7 @@ def test_each_command_takes_a_volume(lab, cluster, running):
 
     run(cluster, "disk move mail vda /srv/vms/other")
     assert has(cluster, "mail", mail.data) and not (lab.shared / "pool/mail.qcow2").exists()
+    assert "mail.qcow2" not in sh(lab, "host1", "virsh vol-list p")
 
 
 def test_a_volume_is_a_template_and_is_deleted_when_nothing_needs_it(lab, cluster):
@@ -81,6 +84,38 @@ def test_a_volume_is_a_template_and_is_deleted_when_nothing_needs_it(lab, cluste
     run(cluster, "vm remove db --delete-disks --yes")
     assert not (lab.shared / "pool/db.qcow2").exists()
 
+    sh(lab, "host1", "virsh vol-create-as p db.qcow2 1M")
+    run(cluster, f"vm add {guest(lab, 'web', volume_xml('p', 'db.qcow2'))} --stopped")
+    run(cluster, "disk add web 8M")
+    run(cluster, "disk remove web vdb --delete --yes")
+    assert [file.name[:4] for file in (lab.shared / "pool").glob("*.qcow2")] == ["web-"]
+    sh(lab, "host1", "virsh vol-create-as p db.qcow2 1M")
+
+    # libvirt stops a pool whose refresh meets a damaged image.
+    sh(lab, "host1", f"cd {POOL}; qemu-img create -f qcow2 damaged 1M; truncate -s 50 damaged")
+    run(cluster, "vm remove web --delete-disks --yes")
+    assert sh(lab, "host1", "virsh pool-list --name") == "p"
+
+
+@pytest.mark.hosts(3)
+def test_a_volume_that_one_host_has_made_migrates_and_fails_over(lab, cluster):
+    sh(lab, "host1", "virsh vol-create-as p db.raw 1M")
+    run(cluster, f"vm add {guest(lab, 'db', volume_xml('p', 'db.raw'))} --stopped")
+    run(cluster, "vm start db host1")
+    assert "cannot leave" not in cluster.run("what-if", "drain", "host1").stdout
+
+    def unlist(host, meanwhile=":"):
+        return sh(lab, host, f"mv {POOL}/db.raw /srv/vms; virsh pool-refresh p; {meanwhile}; mv /srv/vms/db.raw {POOL}")
+
+    assert "volume p/db.raw" in unlist("host2", "hvcluster vm migrate db host2 --dry-run 2>&1 || :")
+    wait_until(lambda: cluster.run("vm", "migrate", "db", "host2", "--dry-run", check=False).returncode == 0, PATIENCE, "the volume")
+    run(cluster, "vm migrate db host2")
+    run(cluster, "vm stop db --force")
+    unlist("host2")
+    run(cluster, "vm start db host2")
+    lab.off("host2")
+    wait_until(lambda: cluster.wait_running(["db"], 3 * PATIENCE)["db"]["node"] != "host2", 3 * PATIENCE, "the failover")
+
 
 def test_a_volume_that_is_a_device_is_left_out_only_on_request(lab, cluster):
     """The lab has no LVM or iSCSI. Of a stopped VM's pool the cluster reads only this file."""
@@ -91,7 +126,7 @@ def test_a_volume_that_is_a_device_is_left_out_only_on_request(lab, cluster):
             run(cluster, f"vm add {guest(lab, name, disk(lab, name) + volume_xml(kind, name, more))} --stopped")
         assert "snapshot='no'" in refused(cluster, f"vm snapshot-create {kind} one")
         assert "must be files" in refused(cluster, f"vm template {kind}")
-        assert "1 file deleted" in run(cluster, f"vm remove {kind} --delete-disks --yes")
+        assert f"1 file deleted; volume {kind} of pool {kind} is kept" in run(cluster, f"vm remove {kind} --delete-disks --yes")
         assert "vdb" in run(cluster, f"vm snapshot-create no-{kind} one")
         assert "pool=" in cluster.run("vm", "show", f"no-{kind}", "--xml").stdout
 
