@@ -19,7 +19,7 @@ void pool_listing_forget(virConnectPtr v, const char *path);
 /* The same for the volumes of a definition. */
 void pool_listing_forget_disks(virConnectPtr v, const char *xml);
 
-/* These have the volumes of an XML listed before libvirt opens them. */
+/* The verbs have the volumes of an XML listed before libvirt opens them. */
 extern const struct host_verbs pool_host_verbs;
 
 #endif
