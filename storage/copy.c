@@ -44,11 +44,17 @@ void room_keep(struct open_volume *o)
 	verbs_of(o->volume.name)->keep_room(o);
 }
 
+uint64_t room_credit(struct space space, uint64_t bytes)
+{
+	uint64_t left = room_left(space) - bytes;
+
+	return MIN(left, CREDIT_BYTES);
+}
+
 void room_take(const char *path, uint64_t bytes, uint64_t *credit)
 {
 	_cleanup_free_ char *folder = NULL;
 	struct space space;
-	uint64_t left;
 
 	if (bytes < *credit) {
 		*credit -= bytes;
@@ -57,8 +63,7 @@ void room_take(const char *path, uint64_t bytes, uint64_t *credit)
 	folder = path_parent(path); /* the file may get its name later */
 	path_space(folder, &space);
 	room_need(path, space, bytes, ROOM_ORDINARY);
-	left = room_left(space) - bytes;
-	*credit = MIN(left, CREDIT_BYTES);
+	*credit = room_credit(space, bytes);
 }
 
 void volume_fetch(const char *name, const char *path)

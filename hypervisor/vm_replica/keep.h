@@ -24,12 +24,13 @@ struct session {
 	int fd; /* -1: there is none */
 	uint64_t serial;
 	Hv__RoundDisks *disks;
-	Hv__RoundFiles *files; /* of the latest point that had them */
-	bool changed;	       /* the next point is not that of an idle round */
-	bool asked_frozen;     /* at the beginning of the latest round */
-	bool hears_merging;    /* as in RoundHello */
-	bool is_last;	       /* as in RoundBegin */
-	unsigned data_frames;
+	Hv__RoundFiles *files;		  /* of the latest point that had them */
+	bool changed;			  /* the next point is not that of an idle round */
+	bool asked_frozen;		  /* at the beginning of the latest round */
+	bool hears_merging;		  /* as in RoundHello */
+	bool is_last;			  /* as in RoundBegin */
+	uint32_t credit_disk;		  /* disks may share a storage, so only one has credit */
+	uint64_t credit;		  /* room_credit() */
 	uint64_t begun_ms, begun_date_ms; /* by CLOCK_BOOTTIME and the wall clock; 0: never */
 	struct server servers[FILES_MAX]; /* as `disks`; without a `program` it does not run */
 };
@@ -148,8 +149,8 @@ void level_merge(struct keeper *k, const Hv__KeptDisk *d, enum level level);
 enum level level_for_blocks(const struct keeper *k, const Hv__KeptDisk *d);
 /* For QEMU: the file with all below it. */
 char *level_image(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
-/* Fails if that file's storage has only the space left that is spared for running VMs. */
-void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level level);
+/* Fails if `bytes` of the disk's blocks would take from the reserve. Returns room_credit(). */
+uint64_t level_take_room(const struct keeper *k, const Hv__KeptDisk *d, uint64_t bytes);
 /* Fails unless the storages have room to merge all overlays. */
 void levels_check_room(const struct keeper *k);
 

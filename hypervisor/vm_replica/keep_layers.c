@@ -12,6 +12,7 @@
 #include "hypervisor/storage/image.h"
 #include "proto/rbd_source.h"
 #include "proto/storage_kind.h"
+#include "storage/copy.h"
 #include "storage/qemu_img.h"
 
 #include <inttypes.h>
@@ -243,25 +244,36 @@ static void check_device(const struct keeper *k, const Hv__KeptDisk *d)
 }
 
 /* A device tells nothing: see check_device(). */
-static void need_room(const struct keeper *k, const char *path, uint64_t bytes, const char *work)
+static struct space space_at(const char *path, bool needed)
 {
-	_cleanup_free_ char *folder = path_folder(path), *lack = NULL;
 	struct space space = {0};
 
 	if (volume_has(path, NEEDS_OPEN))
-		space = pooled_space(path, bytes);
-	else if (storage_kind_at(path) != STORAGE_KIND_DEVICE)
+		return pooled_space(path, needed);
+	if (storage_kind_at(path) != STORAGE_KIND_DEVICE)
 		path_space(path, &space);
-	lack = room_lack(folder, space, bytes, k->session.is_last ? ROOM_URGENT : ROOM_ORDINARY);
+	return space;
+}
+
+static void need_room(const struct keeper *k, const char *path, struct space space, uint64_t bytes,
+		      const char *work)
+{
+	_cleanup_free_ char *folder = path_folder(path);
+	_cleanup_free_ char *lack =
+	    room_lack(folder, space, bytes, k->session.is_last ? ROOM_URGENT : ROOM_ORDINARY);
+
 	if (lack)
 		fail(HV_NO_CAPACITY, "the storage is too full to %s a round: %s", work, lack);
 }
 
-void level_check_spare(const struct keeper *k, const Hv__KeptDisk *d, enum level level)
+uint64_t level_take_room(const struct keeper *k, const Hv__KeptDisk *d, uint64_t bytes)
 {
-	_cleanup_free_ char *path = level_path(k, d, level);
+	_cleanup_free_ char *path = level_path(k, d, level_for_blocks(k, d));
+	/* Nothing is held back from the round of a failover. */
+	struct space space = k->session.is_last ? (struct space){0} : space_at(path, false);
 
-	need_room(k, path, 0, "take");
+	need_room(k, path, space, bytes, "take");
+	return room_credit(space, bytes);
 }
 
 void levels_check_room(const struct keeper *k)
@@ -275,7 +287,7 @@ void levels_check_room(const struct keeper *k)
 		check_device(k, d);
 		if (storage_at_has(d->path, NEEDS_OPEN)) {
 			pooled += allocated(k, d, LEVEL_ROUND) + allocated(k, d, LEVEL_LAYER);
-			need_room(k, d->path, pooled, "merge");
+			need_room(k, d->path, space_at(d->path, pooled), pooled, "merge");
 		}
 		if (stat(d->path, &st) != 0 || !S_ISREG(st.st_mode))
 			continue;
@@ -283,6 +295,7 @@ void levels_check_room(const struct keeper *k)
 			if (stat(other->path, &other_st) == 0 && other_st.st_dev == st.st_dev)
 				need += room_to_merge(k, other);
 		if (need)
-			need_room(k, d->path, need + TABLES_BYTES, "merge");
+			need_room(k, d->path, space_at(d->path, true), need + TABLES_BYTES,
+				  "merge");
 	}
 }

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #define REFUSAL_MS 1000
-#define SPARE_CHECK_FRAMES 16 /* on NFS each check is a round trip */
 
 static uint8_t buffer[FRAME_BLOCKS * BLOCK_BYTES];
 
@@ -99,12 +98,18 @@ static struct nbd *open_disk(struct keeper *k, uint32_t index)
 	return &server->nbd;
 }
 
-static void check_spare(struct keeper *k, uint32_t index)
+/* On NFS each look is a round trip, hence the credit. A write may also add a table to the image. */
+static void take_room(struct keeper *k, const Hv__RoundRange *range)
 {
-	const Hv__KeptDisk *d = copy_disk_named(k->copy, k->session.disks->disks[index]->name);
+	struct session *s = &k->session;
+	const char *name = s->disks->disks[range->disk]->name;
+	uint64_t bytes = range_bytes(s, range) + BLOCK_BYTES;
 
-	if (k->session.data_frames++ % SPARE_CHECK_FRAMES == 0)
-		level_check_spare(k, d, level_for_blocks(k, d));
+	if (range->disk == s->credit_disk && bytes < s->credit)
+		s->credit -= bytes;
+	else
+		s->credit = level_take_room(k, copy_disk_named(k->copy, name), bytes);
+	s->credit_disk = range->disk;
 }
 
 static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
@@ -117,7 +122,7 @@ static bool take_blocks(struct keeper *k, const Hv__RoundBlocks *blocks)
 	} else if (blocks_unpack(blocks->data, buffer, len)) {
 		struct nbd *disk = open_disk(k, blocks->range->disk);
 
-		check_spare(k, blocks->range->disk);
+		take_room(k, blocks->range);
 		nbd_write(disk, 0, buffer, len, offset);
 	} else {
 		session_end(k, HV_CORRUPT, "blocks have arrived damaged, and are sent again");
@@ -182,6 +187,7 @@ static bool take_begin(struct keeper *k, const Hv__RoundBegin *begin)
 	if (begin->arrives)
 		arrival_check(k);
 	k->session.is_last = begin->is_last;
+	k->session.credit = 0;
 	k->session.begun_ms = boot_us() / HV_US_PER_MS;
 	k->session.begun_date_ms = wall_ms();
 	begun.want_frozen = k->duty->keep->hold && k->duty->keep->want_frozen && !k->copy->held;

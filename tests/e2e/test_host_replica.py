@@ -220,6 +220,20 @@ def test_migrations_turn_the_direction_and_firmware_state_arrives(lab, cluster):
 
 
 @pytest.mark.hosts(2)
+def test_a_first_copy_stops_at_the_reserve(lab, cluster):
+    add_storage(cluster)
+    lab.exec("host1", "sh", "-c", "yes | head -c 12M >/srv/vms/data.raw")
+    cluster.run("vm", "create", "db", "--memory", "32M", "--image", "/srv/vms/data.raw", "--storage", "own", "--wait")
+    lab.exec("host2", "mount", "-n", "-t", "tmpfs", "-o", "size=32m", "tmpfs", OWN)
+    lab.exec("host2", "fallocate", "-l", "24M", f"{OWN}/.filler")
+    cluster.run("replica", "add", "db", "host2")
+    wait_until(lambda: "free some space" in replica(cluster)["text"], 2 * PATIENCE, "the full storage is named")
+    lab.exec("host2", "sh", "-c", f"[ $(df -k --output=avail {OWN} | tail -1) -ge 2048 ]")
+    lab.exec("host2", "rm", f"{OWN}/.filler")
+    wait_replica(cluster, whole=True)
+
+
+@pytest.mark.hosts(2)
 def test_a_created_vm_changes_and_what_a_copy_would_lack_is_refused(lab, cluster):
     add_storage(cluster)
     (lab.shared / "key.pub").write_text(KEY)
