@@ -33,7 +33,7 @@ void room_need(const char *name, struct space space, uint64_t bytes, enum room_u
 	_cleanup_free_ char *lack = room_lack(above ? above : folder, space, bytes, use);
 
 	if (lack)
-		fail(HV_NO_CAPACITY, "%s, or %s", lack,
+		fail(HV_IO, "%s, or %s", lack,
 		     advice.folder && storage_lies_in(name, advice.folder)
 			 ? advice.remedy
 			 : "choose another place");

@@ -2,7 +2,7 @@
 /*
  * copy.h - the one copy of a disk at rest, and its parts for writers that produce the bytes themselves.
  *
- * For helper programs: an error ends the program, a lack of room (storage/room.h) with HV_NO_CAPACITY.
+ * For helper programs: an error ends the program, a lack of room (storage/room.h) with HV_IO.
  * The task's undo step removes what was begun.
  */
 #ifndef HV_STORAGE_COPY_H

@@ -144,7 +144,7 @@ enum job_step move_copy_step(struct step *s)
 	if (state->pool.full)
 		return job_finish(s->job, HV_IO, "%s", state->pool.fault);
 	if (!state->target && room_watch_poll(&state->folder, state->move->place, ROOM_ORDINARY))
-		return job_finish(s->job, HV_NO_CAPACITY, "%s", state->folder.lack);
+		return job_finish(s->job, HV_IO, "%s", state->folder.lack);
 	return job_wait(s->job, 2 * MOVE_POLL_MS);
 }
 

@@ -120,6 +120,8 @@ def test_each_writer_fails_on_a_small_storage_and_at_a_flush_and_loses_nothing(l
             done = cluster.run(*line.format(storage=storage, folder=folder).split(), check=False)
             print(storage, line, done.returncode, done.stderr)
             cluster.wait_settled()
+            if storage == "small" and done.returncode != (9 if line.startswith("disk move") else 1):
+                wrong.append((line, done.returncode))
             if not done.returncode or not re.search(words, done.stderr) or sh(lab, "host1", f"find {folder} -type f -size +8k"):
                 wrong.append((storage, line))
             sh(lab, "host1", "sync -f /mnt || true; fstrim /mnt")
