@@ -69,10 +69,10 @@ enum hv_rc cli_check_name(struct cli *cli, const char *what, const char *name)
 {
 	if (hv_name_valid(name))
 		return HV_OK;
-	return cli_fail(
-	    cli, HV_BAD_INPUT,
-	    "letters, digits, '.', '_' and '-', the first a letter or digit, 63 at most",
-	    "'%.80s' is not the name of a %s", name, what);
+	return cli_fail(cli, HV_BAD_INPUT,
+			"letters a-z and A-Z, digits, '.', '_' and '-', the first a letter or "
+			"digit, 63 at most",
+			"'%.80s' is not the name of a %s", name, what);
 }
 
 enum hv_rc cli_node(struct cli *cli, size_t i, const char *option, const char **ret)

@@ -59,7 +59,7 @@ static enum hv_rc give_name(Hv__VmAdd *add, char **ret_why)
 			      strcmp(add->name, info.name) == 0))
 		return HV_OK;
 	if (!hv_name_valid(add->name)) {
-		*ret_why = hv_xasprintf("'%.80s' is not a name a VM can have: letters, digits, "
+		*ret_why = hv_xasprintf("'%.80s' is not a name a VM can have: a-z, A-Z, digits, "
 					"'.', '_' and '-', at most %d",
 					add->name, HV_NAME_MAX);
 		return HV_BAD_INPUT;

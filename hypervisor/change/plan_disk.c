@@ -37,7 +37,10 @@ static bool set_source(struct plan *p, xmlNodePtr disk, const char *path, const 
 		    p, HV_BAD_INPUT,
 		    "%.200s is no file: an image on %s is for 'media insert' and 'vm create'", path,
 		    storage_kind_title(storage_kind_at(path)));
-	if (*path != '/' || strlen(path) > HV_PATH_MAX || !xmlCheckUTF8(BAD_CAST path))
+	if (!xmlCheckUTF8(BAD_CAST path))
+		return plan_refuse(p, HV_BAD_INPUT, "the path '%.80s' is not UTF-8: rename it",
+				   path);
+	if (*path != '/' || strlen(path) > HV_PATH_MAX)
 		return plan_refuse(p, HV_BAD_INPUT,
 				   "'%.80s' is not an absolute path of at most %d bytes", path,
 				   HV_PATH_MAX);

@@ -64,6 +64,7 @@ Test(change_plan, disks)
 	CHECK(OK, "<source dev=", "disk attach", "/dev/vg/data");
 	CHECK(BAD_INPUT, "format=", "disk attach", "/srv/b.img");
 	CHECK(BAD_INPUT, "absolute", "disk add", "1G", "file", "b.qcow2");
+	CHECK(BAD_INPUT, "not UTF-8", "disk add", "1G", "file", "/b\xfcro.qcow2");
 	CHECK(BAD_INPUT, "no setting", "disk set", "vda", "speed", "1");
 	CHECK(REFUSED, "another disk", "disk attach", "/srv//a.qcow2");
 	CHECK(NOT_FOUND, "no disk", "disk remove", "vdb");

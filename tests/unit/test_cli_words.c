@@ -181,6 +181,7 @@ Test(cli_words, numbers_must_be_whole_and_in_their_range)
 
 Test(cli_words, names_that_cannot_be_are_not_asked_for)
 {
+	refused("hvcluster vm start büro", 7, "is not the name of a VM", "a-z and A-Z");
 	refused("hvcluster vm start a/b", 7, "'a/b' is not the name of a VM", "letters");
 	refused("hvcluster node drain -- -host", 7, "'-host' is not the name of a host", "letters");
 	refused("hvcluster vm start web1 --on ho:st", 7, "'ho:st' is not the name of a host",
