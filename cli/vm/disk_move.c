@@ -41,6 +41,22 @@ static enum hv_rc send_move(struct cli *cli, const char *vm, const Hv__DiskMove 
 	return cli_task(cli, &task, &move->base, "moved");
 }
 
+/* Each host has a local storage's path, and a stopped VM is listed without a host. */
+static void name_disk_host(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+	const Hv__VmInfo *vm;
+
+	query.name = (char *)cli->args[0];
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base, &r) != HV_OK)
+		return;
+	vm = r->vm_show->vm;
+	if (vm && *vm->disk_host && !*vm->node)
+		out_printf(&cli->out, PLAIN, "vm %s: its local disks are on %s\n", vm->name,
+			   vm->disk_host);
+}
+
 enum hv_rc cmd_disk_move(struct cli *cli)
 {
 	_cleanup_message_ Hv__DiskMove *move = MESSAGE_NEW(disk_move);
@@ -50,7 +66,11 @@ enum hv_rc cmd_disk_move(struct cli *cli)
 		message_set(&move->device, cli->args[1]);
 	if (rc == HV_OK)
 		rc = read_request(cli, cli->args[2], move);
-	return rc == HV_OK ? send_move(cli, cli->args[0], move) : rc;
+	if (rc == HV_OK)
+		rc = send_move(cli, cli->args[0], move);
+	if (rc == HV_OK && cli->options.wait && !cli->options.json)
+		name_disk_host(cli);
+	return rc;
 }
 
 /* ---- storage drain */

@@ -330,3 +330,12 @@ def test_no_death_in_any_phase_loses_a_write(lab, cluster, actor):
     for phase in (phase for phase in PHASES if (actor, phase) not in NOBODY):
         kill_in_phase(db, actor, phase, lab.off)
         db.check()
+
+
+@pytest.mark.hosts(2)
+def test_the_host_of_a_moved_disk_is_named_and_no_other_is_asked_to_have_it(lab, cluster):
+    add_storage(cluster)
+    cluster.run("vm", "create", "db", "--memory", "32M", "--disk", "8M", "--folder", "/srv/vms", "--stopped", "--wait")
+    said = cluster.run("disk", "move", "db", "all", "own", "--force", "--wait").stdout
+    [host] = [host for host in lab.hosts if files(lab, host)]
+    assert f"its local disks are on {host}" in said
