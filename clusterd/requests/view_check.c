@@ -10,6 +10,8 @@
 #include "base/plural.h"
 #include "proto/message.h"
 #include "resource/controller/nfs_client.h"
+#include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
 #include "resource/state/migration_link.h"
@@ -142,6 +144,9 @@ static const char *obstacle_on(const struct view *v, const struct vm *vm, const 
 
 	if (vm_is_replica_copy(vm) && !vm->replica->whole)
 		return NULL; /* its disks do not exist yet */
+	if (obstacle && local_place(v->c, vm) && fitness_lacks_disk(v->c, vm, n) &&
+	    vm_copy_host(vm) != n->id)
+		return NULL; /* its disks are on another host, as they should be */
 	return obstacle && *obstacle && !rule_excludes(vm, n->id) &&
 		       !storage_lacking(v->c, vm, n, NULL)
 		   ? obstacle

@@ -339,3 +339,6 @@ def test_the_host_of_a_moved_disk_is_named_and_no_other_is_asked_to_have_it(lab,
     said = cluster.run("disk", "move", "db", "all", "own", "--force", "--wait").stdout
     [host] = [host for host in lab.hosts if files(lab, host)]
     assert f"its local disks are on {host}" in said
+    cluster.run("vm", "start", "db", "--wait")
+    cluster.wait_settled()
+    assert "host-unfit" not in cluster.run("check", check=False).stdout
