@@ -269,9 +269,11 @@ static void need_room(const struct keeper *k, const char *path, struct space spa
 uint64_t level_take_room(const struct keeper *k, const Hv__KeptDisk *d, uint64_t bytes)
 {
 	_cleanup_free_ char *path = level_path(k, d, level_for_blocks(k, d));
-	/* Nothing is held back from the round of a failover. */
-	struct space space = k->session.is_last ? (struct space){0} : space_at(path, false);
+	struct space space = {0};
 
+	/* Nothing is held back from the round of a failover. */
+	if (!k->session.is_last)
+		space = space_at(path, false);
 	need_room(k, path, space, bytes, "take");
 	return room_credit(space, bytes);
 }

@@ -255,6 +255,7 @@ struct answer conflicts_check_vm(const struct cluster *c, const struct vm *vm, u
 		if ((early || late) && holds(c, vm, k.condition))
 			k.effects = effects & refused_in(c, column, early, late);
 		if (k.effects)
+			/* cppcheck-suppress returnDanglingLifetime ; the answer has its own text */
 			return conditions[i].refuse(&k);
 	}
 	return answer_ok(0);

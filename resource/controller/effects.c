@@ -14,25 +14,30 @@
 
 static uint64_t of_template(const Hv__VmTemplate *d)
 {
+	hv_assert(d);
 	return d->undo ? DOES(UNTEMPLATE) : DOES(TEMPLATE);
 }
 
 static uint64_t of_replace(const Hv__VmFiles *d)
 {
+	hv_assert(d);
 	return !d->replacement || d->replacement->keeps_disks ? DOES(RESTORE_PART) : DOES(RESTORE);
 }
 
 static uint64_t of_change(const Hv__VmChange *d)
 {
-	bool leaves_disks = text_starts(d->verb, "vm set") || text_starts(d->verb, "nic ") ||
-			    text_starts(d->verb, "media ");
+	bool leaves_disks;
 
+	hv_assert(d);
+	leaves_disks = text_starts(d->verb, "vm set") || text_starts(d->verb, "nic ") ||
+		       text_starts(d->verb, "media ");
 	return (leaves_disks ? DOES(REDEFINE) : DOES(CHANGE_DISKS)) |
 	       (*d->old_file ? DOES(DELETE_FILE) : 0);
 }
 
 static uint64_t of_snapshot(const Hv__SnapshotTask *d)
 {
+	hv_assert(d);
 	if (d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
 		return DOES(SNAPSHOT);
 	return d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT ? DOES(REVERT) : DOES(MERGE);

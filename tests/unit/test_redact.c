@@ -15,8 +15,8 @@
 static const char *const spellings[] = {
 	VNC,
 	"<graphics a='>' passwd\n =\t\"Sesame\" passwdValidTo='2030'/>",
-	"<!-- <a b=' -->" VNC,
-	"<!-- " VNC " -->",
+	("<!-- <a b=' -->" VNC),
+	("<!-- " VNC " -->"),
 	"<graphics passwd='Sesame",
 	"<cookies><cookie name='a'> Sesame </cookie></cookies>",
 	"<cookie name='a'><!-- why --><![CDATA[Sesame]]></cookie>",
