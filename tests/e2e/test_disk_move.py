@@ -255,7 +255,8 @@ def fill_under_a_write(ceph, vm, pool="vms"):
     quota(ceph, 1, pool)
     wait_until(lambda: "full_quota" in ceph.ceph("osd", "pool", "ls", "detail"), PATIENCE, "the pool is full", step=1)
     vm.write("host1")
-    sh(vm.lab, "host1", f"virsh blockjob {vm.name} vda --bandwidth 0; kill -CONT {pid} || true")
+    # On a busy machine clusterd has replaced the silent hypervisord, and the new one may have ended the mirror.
+    sh(vm.lab, "host1", f"virsh blockjob {vm.name} vda --bandwidth 0 || true; kill -CONT {pid} || true")
 
 
 def wait_reason(cluster, words):

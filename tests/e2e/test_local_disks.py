@@ -121,6 +121,7 @@ def test_the_forecast_of_a_drain_knows_which_host_has_room_for_the_disks(lab, cl
     wait_until(lambda: forecast()["change"] == "migrated", PATIENCE, "the hosts accept migrations")
     first = forecast()["to"]
     [second] = {"host2", "host3"} - {first}
+    wait_until(lambda: cluster.run("vm", "migrate", "db", second, "--dry-run", check=False).returncode == 0, PATIENCE, "both do")
     lab.exec(first, "mount", "-n", "-t", "tmpfs", "-o", "size=64k", "tmpfs", OWN)
     assert forecast()["to"] == second
     lab.exec(second, "mount", "-n", "-t", "tmpfs", "-o", "size=64k", "tmpfs", OWN)
