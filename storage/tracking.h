@@ -37,7 +37,7 @@ struct program *volume_serve(const char *name, const char *export, const char *s
 			     const char *ready_file);
 /* A volume that holds a qcow2 image, from the empty image in a file. */
 void volume_overlay_create(const char *name, const char *empty, uint64_t bytes);
-/* That image's size. False: it is missing. */
+/* The overlay's size. False: it is missing. */
 bool volume_overlay_bytes(const char *name, uint64_t *ret);
 /* A '1' or '0' for each snapshot, saved memory or small file, with one call. Malloc'ed. */
 char *volume_survey(const char *place, char **names, size_t count);

@@ -9,7 +9,7 @@
 
 /* The volume's whole name, malloc'ed. NULL: the disk has no such volume. */
 char *disk_volume(xmlNodePtr disk);
-/* That name, or else device_source(). Malloc'ed. */
+/* The volume's name, or else device_source(). Malloc'ed. */
 char *disk_path(xmlNodePtr disk);
 /* STORAGE_KIND_FOLDER for all other disks. */
 enum storage_kind disk_kind(xmlNodePtr disk);

@@ -15,7 +15,7 @@ bool snapshot_volumes_check_detached(struct step *s, const Hv__SnapshotTask *d);
 /* Takes the storages' snapshots of d->disks anew, side by side. Blocks, but not for long if the VM runs. */
 bool snapshot_volumes_take(struct step *s, const Hv__SnapshotTask *d);
 
-/* These use step.state, and are called until they return JOB_DONE. */
+/* The next functions use step.state, and are called until they return JOB_DONE. */
 enum job_step snapshot_volumes_store_memory(struct step *s);
 /* Removes those of d->files that have no path. */
 enum job_step snapshot_volumes_remove(struct step *s);

@@ -39,7 +39,7 @@ WRITERS = [
     "vm restore db --replace --yes --folder {folder} --force --wait",
     "image add /srv/vms/data.qcow2 --storage {storage}",
 ]
-# These write after the command has ended, so a failed flush has a test of its own.
+# The next writers go on after the command has ended, so a failed flush has a test of its own.
 LATE_WRITERS = ["vm restore db --as new --instant --folder {folder} --force --wait"]
 LOST = "has not kept the data|No space left|Input/output error|QEMU has given up"
 FITS_ONCE = "-P 7 0 11M"
