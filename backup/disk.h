@@ -77,8 +77,12 @@ void disk_store(struct disk_writer *w, Hv__BasisDisk *d, struct nbd *from, uint6
 /* ---- disk_restore.c */
 /* Of the chunks that are not all zeros. Reads each segment's tree. */
 uint64_t disk_data_bytes(struct repo *r, const Hv__BasisDisk *d);
-/* `to` must read as zeros. Fails if a chunk is missing or damaged. */
-void disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to);
+/*
+ * Writes the segments from `first` on, until `deadline_us` (0: none) and at least one. Returns the
+ * next one. Chunks of zeros are not written. Fails if a chunk is missing or damaged.
+ */
+size_t disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to, size_t first,
+		    uint64_t deadline_us);
 
 /* ---- disk_export.c */
 /* `d` is borrowed. The export and its caches last until the program ends. */

@@ -2,6 +2,7 @@
 /* Writes a disk of a point back. Each thread takes one segment after the other. */
 #include "backup/disk.h"
 
+#include "base/clock.h"
 #include "base/fail.h"
 
 #include <string.h>
@@ -14,6 +15,7 @@ struct pass {
 	struct nbd *to;
 	struct id zeros;
 	atomic_size_t next;
+	uint64_t deadline_us;
 	_Atomic uint64_t data_bytes;
 };
 
@@ -118,15 +120,24 @@ static void restore_segments(void *user, size_t link)
 			i += id_equal(&s.chunks[i], &p->zeros) ? 1 : restore_run(p, &out, &s, i);
 		flush(p, &out);
 		activity.done += s.bytes;
+		if (p->deadline_us && mono_us() >= p->deadline_us)
+			break;
 	}
 }
 
-void disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to)
+size_t disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to, size_t first,
+		    uint64_t deadline_us)
 {
-	struct pass p = {.repo = r, .disk = d, .to = to, .zeros = zero_chunk_id(d)};
+	struct pass p = {.repo = r,
+			 .disk = d,
+			 .to = to,
+			 .next = first,
+			 .deadline_us = deadline_us,
+			 .zeros = zero_chunk_id(d)};
 
 	hv_assert(to->bytes >= d->bytes);
 	disk_work(restore_segments, &p);
+	return p.next < disk_segments(d) ? p.next : disk_segments(d);
 }
 
 /* A damaged segment counts as empty: the restore itself reports it. */

@@ -178,7 +178,7 @@ static void write_disk(const struct contents *c, const Hv__BackupRun *run, const
 	server_start_writing(&server, run->run_dir, run->plan->uuid, d->name, w.to.address);
 	if (w.ended < 0 || pthread_create(&thread, NULL, keep_room, &w) != 0)
 		fail(HV_LIMIT, "no thread could be made");
-	disk_restore(c->repo, d, &server.nbd);
+	disk_restore(c->repo, d, &server.nbd, 0, 0);
 	server_stop(&server, true);
 	eventfd_write(w.ended, 1);
 	pthread_join(thread, NULL);
