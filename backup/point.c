@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/point.h"
 
+#include "backup/repo/line.h"
 #include "base/fail.h"
 #include "proto/message.h"
 
@@ -117,34 +118,44 @@ static int compare_points(const void *a, const void *b)
 		    : p->facts && q->facts ? strcmp(p->facts->id, q->facts->id)
 					   : !!p->facts - !!q->facts;
 
-	return order ? order : (p->revision > q->revision) - (p->revision < q->revision);
+	if (!order)
+		order = (p->revision > q->revision) - (p->revision < q->revision);
+	return order ? order : memcmp(&p->file, &q->file, sizeof(p->file));
 }
 
-static void load_one(struct repo *r, const struct id *file, struct points *points)
+struct loading {
+	struct repo *repo;
+	const struct repo_file *files;
+	struct point *points;
+	atomic_size_t count;
+};
+
+static struct bytes load_one(void *user, size_t i)
 {
-	struct point p = {.file = *file};
+	struct loading *l = user;
+	struct point p = {.file = l->files[i].id};
 	bool missing;
 
-	p.snapshot = repo_load(r, "snapshots", file, &missing);
-	if (missing)
-		return;
+	p.snapshot = repo_load(l->repo, "snapshots", &p.file, &missing);
 	if (id_parse(member_text(p.snapshot, "tree"), &p.tree))
 		p.facts = point_parse(p.snapshot, &p.revision);
 	if (p.facts) {
-		message_set(&p.facts->snapshot, id_text(file).at);
-		message_set(&p.facts->uuid, r->uuid);
+		message_set(&p.facts->snapshot, id_text(&p.file).at);
+		message_set(&p.facts->uuid, l->repo->uuid);
 	}
-	points->at[points->count++] = p;
+	if (!missing)
+		l->points[l->count++] = p;
+	return (struct bytes){0};
 }
 
 void points_load(struct repo *r, struct points *ret)
 {
 	size_t count;
 	_cleanup_free_ struct repo_file *files = repo_list(r, "snapshots", &count);
+	struct loading l = {r, files, hv_xcalloc(count + 1, sizeof(struct point)), 0};
 
-	*ret = (struct points){hv_xcalloc(count + 1, sizeof(struct point)), 0};
-	for (size_t i = 0; i < count; i++)
-		load_one(r, &files[i].id, ret);
+	line_run(r->store, &(struct line_job){.count = count, .ask = load_one, .user = &l});
+	*ret = (struct points){l.points, l.count};
 	qsort(ret->at, ret->count, sizeof(struct point), compare_points);
 	for (struct point *p = ret->at; p + 1 < ret->at + ret->count; p++) {
 		p->outdated = p->facts && strcmp(p->facts->id, p[1].facts->id) == 0 &&

@@ -463,6 +463,7 @@ static void folder_close(struct target *t)
 }
 
 static const struct target_kind folder_kind = {
+    .lanes = 4, /* more would only make a disk seek */
     .put = folder_put,
     .get = folder_get,
     .list = folder_list,

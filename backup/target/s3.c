@@ -187,6 +187,7 @@ static void s3_close(struct target *t)
 }
 
 static const struct target_kind s3_kind = {
+    .lanes = S3_LANES,
     .put = s3_put,
     .get = s3_get,
     .list = s3_list,

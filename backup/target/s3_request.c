@@ -19,7 +19,6 @@
 #define TRIES 7
 /* A server that has never answered is likely a mistake in the location, which is reported soon. */
 #define TRIES_AT_FIRST 2
-#define IDLE_MAX 32
 /* The largest file of a repository is a pack of some tens of MiB. */
 #define FILE_MAX ((size_t)512 << 20)
 #define ERROR_MAX ((size_t)64 << 10)
@@ -32,7 +31,7 @@ struct s3_server {
 	struct s3_key key;
 	atomic_bool has_answered;
 	pthread_mutex_t lock; /* for the two below */
-	CURL *idle[IDLE_MAX];
+	CURL *idle[S3_LANES];
 	size_t idle_count;
 };
 
@@ -95,7 +94,7 @@ static void give_back(struct s3_server *server, CURL *curl)
 {
 	curl_easy_reset(curl); /* keeps the connection */
 	pthread_mutex_lock(&server->lock);
-	if (server->idle_count < IDLE_MAX)
+	if (server->idle_count < S3_LANES)
 		server->idle[server->idle_count++] = steal_ptr(curl);
 	pthread_mutex_unlock(&server->lock);
 	curl_easy_cleanup(curl);

@@ -10,6 +10,8 @@
 #include "backup/target/s3_answer.h"
 #include "backup/target/s3_sign.h"
 
+#define S3_LANES 128 /* for thousands of small files */
+
 struct s3_server;
 
 struct s3_request {

@@ -50,6 +50,7 @@ struct target;
 typedef void target_found(const char *name, uint64_t size, void *user);
 
 struct target_kind {
+	unsigned lanes; /* the most requests that are worth making at a time */
 	/* All or nothing, durable on return. Replaces a file. HV_NO_CAPACITY: the target is full. */
 	enum hv_rc (*put)(struct target *t, const char *name, struct bytes data, char **ret_why);
 	/*
