@@ -60,6 +60,5 @@ void basis_mark(struct repo *r)
 	_cleanup_message_ Hv__BackupBasis *basis = basis_load(r);
 
 	for (size_t i = 0; i < basis->n_disks; i++)
-		for (size_t n = 0; n < disk_segments(basis->disks[i]); n++)
-			dir_mark(r, (const struct id *)basis->disks[i]->segments.data + n);
+		dir_mark_all(r, disk_trees(basis->disks[i]), disk_segments(basis->disks[i]));
 }

@@ -3,189 +3,160 @@
 
 #include "backup/repo/dir.h"
 
-#include <string.h>
-
-#define BATCH_BLOBS 2048 /* are sorted by their place, so that a bucket gets few requests */
-#define RANGE_BYTES (8U << 20)
+#define BATCH_TREES 256
+#define BATCH_CHUNKS 4096
 #define DEPTH_MAX 16 /* a point has four levels */
-
-struct wanted {
-	struct id id, pack;
-	struct blob blob;
-};
 
 struct copier {
 	struct repo *from, *to;
-	struct packer data, trees;
-	json_t
-	    *walked; /* the ids of trees with nothing missing below them, once the batch is done */
-	struct wanted batch[BATCH_BLOBS];
-	size_t count;
+	struct packer data[LINE_SEATS];
+	pthread_mutex_t lock; /* of the next */
+	struct packer trees;
+	struct ids chunks; /* that are fetched next */
+	atomic_bool damaged;
 };
 
-struct copier *copier_new(struct repo *from, struct repo *to)
+/* The blob stays compressed, and gets the other key. */
+static void pass_on(struct copier *c, struct packer *to, const struct fetched *f)
 {
-	struct copier *c = hv_xcalloc(1, sizeof(*c));
-
-	c->from = from;
-	c->to = to;
-	c->data = (struct packer){.repo = to};
-	c->trees = (struct packer){.repo = to, .tree = true};
-	c->walked = json_object();
-	return c;
-}
-
-void copier_free(struct copier *c)
-{
-	packer_done(&c->data);
-	packer_done(&c->trees);
-	json_decref(c->walked);
-	free(c);
+	if (!f->plain.data)
+		c->damaged = true;
+	else if (index_claim(c->to->index, &f->entry.id, to->tree))
+		packer_copy(to, &f->entry, f->box);
 }
 
 /* ---- chunks */
 
-/* The chunk stays compressed, and gets the other key. `box` is changed. False: it is damaged. */
-static bool pass_on(struct copier *c, const struct wanted *w, uint8_t *box)
+static void got_chunk(void *user, const struct fetched *f)
 {
-	struct entry e = {.length = w->blob.length};
-	_cleanup_bytes_ struct bytes plain = blob_open(c->from, &w->blob, box, &e.id);
+	struct copier *c = user;
 
-	if (!plain.data || !id_equal(&e.id, &w->id))
-		return false;
-	if (!index_claim(c->to->index, &e.id, false))
-		return true;
-	e.plain_length = w->blob.compressed ? (uint32_t)plain.len : 0;
-	seal(&c->to->keys, box, e.length);
-	packer_copy(&c->data, &e, box);
-	return true;
+	pass_on(c, &c->data[f->seat], f);
 }
 
-/* A bad sector beside the chunk, or a prune that has moved it, must not cost the point. */
-static bool copy_alone(struct copier *c, const struct id *id)
+static void copy_chunks(struct copier *c)
 {
-	_cleanup_bytes_ struct bytes plain = blob_read(c->from, id, false);
-
-	if (plain.data)
-		packer_add(&c->data, plain.data, plain.len);
-	return plain.data;
+	if (!c->damaged)
+		fetch_blobs(c->from, c->chunks.at, c->chunks.count, false, got_chunk, c);
+	ids_done(&c->chunks);
 }
 
-static bool copy_range(struct copier *c, const struct wanted *first, const struct wanted *last)
+static bool is_alike(const struct ids *ids, const struct ids *like, size_t i)
 {
-	size_t len = (size_t)last->blob.offset + last->blob.length - first->blob.offset;
-	_cleanup_bytes_ struct bytes range =
-	    pack_get(c->from, &first->pack, first->blob.offset, len);
+	return i < like->count && id_equal(&ids->at[i], &like->at[i]);
+}
 
-	for (const struct wanted *w = first; w <= last; w++) {
-		size_t at = w->blob.offset - first->blob.offset;
+static void want_chunks(struct copier *c, const struct ids *ids, const struct ids *like)
+{
+	for (size_t i = 0; i < ids->count; i++) {
+		const struct blob *there = index_find(c->to->index, &ids->at[i], false);
 
-		if (w > first && id_equal(&w->id, &w[-1].id))
-			continue;
-		if (!(at + w->blob.length <= range.len && pass_on(c, w, range.data + at)) &&
-		    !copy_alone(c, &w->id))
-			return false;
+		if (!is_alike(ids, like, i) && (!there || there->damaged))
+			ids_add(&c->chunks, &ids->at[i]);
+		if (c->chunks.count == BATCH_CHUNKS)
+			copy_chunks(c);
 	}
-	return true;
 }
 
-static int by_place(const void *left, const void *right)
+/* ---- trees, a level at a time. Each is followed by the one in its place in `like`, or by zeros. */
+
+struct level {
+	struct copier *copier;
+	struct tree trees[2 * BATCH_TREES];
+	bool read[2 * BATCH_TREES];
+	size_t lacking[BATCH_TREES];
+};
+
+static void got_stored_tree(void *user, const struct fetched *f)
 {
-	const struct wanted *a = left, *b = right;
-	int order = memcmp(&a->pack, &b->pack, sizeof(a->pack));
+	struct level *l = user;
 
-	return order ? order
-		     : (a->blob.offset > b->blob.offset) - (a->blob.offset < b->blob.offset);
+	l->read[f->i] = scan_tree(f->plain, &l->trees[f->i]);
+	if (!l->read[f->i])
+		tree_done(&l->trees[f->i]);
 }
 
-static bool adjoins(const struct wanted *first, const struct wanted *next)
+static void got_lacking_tree(void *user, const struct fetched *f)
 {
-	return id_equal(&first->pack, &next->pack) &&
-	       next->blob.offset <= (uint64_t)next[-1].blob.offset + next[-1].blob.length &&
-	       next->blob.offset - first->blob.offset < RANGE_BYTES;
+	struct level *l = user;
+	struct copier *c = l->copier;
+
+	if (!scan_tree(f->plain, &l->trees[l->lacking[f->i]]))
+		c->damaged = true;
+	pthread_mutex_lock(&c->lock);
+	pass_on(c, &c->trees, f);
+	pthread_mutex_unlock(&c->lock);
 }
-
-static bool copy_batch(struct copier *c)
-{
-	const struct wanted *end = c->batch + c->count;
-
-	qsort(c->batch, c->count, sizeof(*c->batch), by_place);
-	c->count = 0;
-	for (const struct wanted *first = c->batch, *next; first < end; first = next) {
-		for (next = first + 1; next < end && adjoins(first, next);)
-			next++;
-		if (!copy_range(c, first, next - 1))
-			return false;
-	}
-	return true;
-}
-
-static bool want_chunk(struct copier *c, const char *text)
-{
-	struct wanted *w = &c->batch[c->count];
-	const struct blob *there;
-
-	if (!id_parse(text, &w->id))
-		return false;
-	there = index_find(c->to->index, &w->id, false);
-	if (there && !there->damaged)
-		return true;
-	if (!index_get(c->from->index, &w->id, false, &w->blob, &w->pack))
-		return copy_alone(c, &w->id);
-	return ++c->count < BATCH_BLOBS || copy_batch(c);
-}
-
-/* ---- trees */
 
 /* A tree that `to` has is read there, so that a damaged one is stored again. */
-static json_t *copy_folder(struct copier *c, const struct id *tree)
+static struct level *load_level(struct copier *c, const struct ids *pairs)
 {
-	_cleanup_bytes_ struct bytes text = blob_read(c->to, tree, true);
+	struct level *l = hv_xcalloc(1, sizeof(*l));
+	_cleanup_ids_ struct ids lacking = {0};
 
-	if (!text.data) {
-		text = blob_read(c->from, tree, true);
-		if (!text.data)
-			return NULL;
-		packer_add(&c->trees, text.data, text.len);
+	l->copier = c;
+	fetch_blobs(c->to, pairs->at, pairs->count, true, got_stored_tree, l);
+	for (size_t i = 0; i < pairs->count; i += 2) {
+		if (l->read[i])
+			continue;
+		l->lacking[lacking.count] = i;
+		ids_add(&lacking, &pairs->at[i]);
 	}
-	return json_loadb((char *)text.data, text.len, JSON_ALLOW_NUL, NULL);
+	fetch_blobs(c->from, lacking.at, lacking.count, true, got_lacking_tree, l);
+	return l;
 }
 
-/* A tree in `to` proves nothing of what is below it: the copy may have been interrupted. */
-static bool walk(struct copier *c, const struct id *tree, unsigned depth)
+static void add_pair(struct ids *pairs, const struct id *tree, const struct id *like)
 {
-	json_auto_t *folder = NULL;
-	const json_t *nodes;
-
-	if (json_object_get(c->walked, id_text(tree).at))
-		return true;
-	folder = depth < DEPTH_MAX ? copy_folder(c, tree) : NULL;
-	nodes = json_object_get(folder, "nodes");
-	for (size_t i = 0; i < json_array_size(nodes); i++) {
-		const json_t *node = json_array_get(nodes, i);
-		const json_t *content = json_object_get(node, "content");
-		struct id subtree;
-
-		for (size_t k = 0; k < json_array_size(content); k++)
-			if (!want_chunk(c, json_string_value(json_array_get(content, k))))
-				return false;
-		if (node_subtree(node, &subtree) && !walk(c, &subtree, depth + 1))
-			return false;
-		activity.done += member_number(node, "size");
-	}
-	json_object_set_new(c->walked, id_text(tree).at, json_true());
-	return nodes;
+	ids_add(pairs, tree);
+	ids_add(pairs, like ? like : &(struct id){0});
 }
 
-bool copier_copy(struct copier *c, const struct id *tree)
+/* Empties `pairs`. A tree in `to` proves nothing of what is below it: the copy may have been interrupted. */
+static void walk(struct copier *c, struct ids *pairs, unsigned depth)
 {
-	bool whole = walk(c, tree, 0) && copy_batch(c);
+	_cleanup_free_ struct level *l = NULL;
+	struct ids below = {0};
 
-	if (!whole)
-		json_object_clear(c->walked);
-	c->count = 0;
-	packer_flush(&c->data);
-	packer_flush(&c->trees);
-	index_save(c->to);
-	return whole;
+	if (pairs->count && depth == DEPTH_MAX)
+		c->damaged = true;
+	if (pairs->count && !c->damaged)
+		l = load_level(c, pairs);
+	for (struct tree *t = l ? l->trees : NULL; l && t < l->trees + pairs->count; t += 2) {
+		const struct ids *like = &t[1].subtrees;
+
+		want_chunks(c, &t->chunks, &t[1].chunks);
+		for (size_t i = 0; i < t->subtrees.count; i++) {
+			if (!is_alike(&t->subtrees, like, i))
+				add_pair(&below, &t->subtrees.at[i],
+					 i < like->count ? &like->at[i] : NULL);
+			if (below.count == ARRAY_SIZE(l->trees))
+				walk(c, &below, depth + 1);
+		}
+		activity.done += t->bytes;
+		tree_done(t);
+		tree_done(t + 1);
+	}
+	ids_done(pairs);
+	if (below.count)
+		walk(c, &below, depth + 1);
+}
+
+bool copy_tree(struct repo *from, struct repo *to, const struct id *tree, const struct id *like)
+{
+	struct copier c = {.from = from,
+			   .to = to,
+			   .lock = PTHREAD_MUTEX_INITIALIZER,
+			   .trees = {.repo = to, .tree = true}};
+	struct ids top = {0};
+
+	for (size_t i = 0; i < LINE_SEATS; i++)
+		c.data[i].repo = to;
+	add_pair(&top, tree, like);
+	walk(&c, &top, 0);
+	copy_chunks(&c);
+	packers_done(c.data, LINE_SEATS);
+	packer_done(&c.trees);
+	index_save(to);
+	return !c.damaged;
 }

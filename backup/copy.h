@@ -5,15 +5,12 @@
 
 #include "backup/repo/pack.h"
 
-struct copier;
-
-/* Both indexes are loaded, and `to` is locked. */
-struct copier *copier_new(struct repo *from, struct repo *to);
 /*
  * Copies the blobs that `to` lacks or has as damaged, and checks each against its id. Afterwards they are
  * durable and in an index file. False: one of them is missing or damaged in `from`.
+ *
+ * `like` may be NULL, or a tree that is whole in `to`: the parts that both have are then not looked at.
  */
-bool copier_copy(struct copier *c, const struct id *tree);
-void copier_free(struct copier *c);
+bool copy_tree(struct repo *from, struct repo *to, const struct id *tree, const struct id *like);
 
 #endif

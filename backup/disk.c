@@ -19,7 +19,7 @@ static uint64_t divide_up(uint64_t a, uint64_t b)
 	return (a + b - 1) / b;
 }
 
-static struct id *trees_of(const Hv__BasisDisk *d)
+struct id *disk_trees(const Hv__BasisDisk *d)
 {
 	return (struct id *)d->segments.data;
 }
@@ -43,9 +43,15 @@ size_t chunk_length(const Hv__BasisDisk *d, uint64_t chunk)
 
 struct id zero_chunk_id(const Hv__BasisDisk *d)
 {
-	_cleanup_free_ uint8_t *zeros = hv_xcalloc(d->chunk_bytes, 1);
+	static _Thread_local uint32_t known_bytes;
+	static _Thread_local struct id known;
 
-	return id_of(zeros, d->chunk_bytes);
+	if (known_bytes != d->chunk_bytes) {
+		_cleanup_free_ uint8_t *zeros = hv_xcalloc(d->chunk_bytes, 1);
+
+		known = id_of(zeros, known_bytes = d->chunk_bytes);
+	}
+	return known;
 }
 
 static bool size_valid(const Hv__BasisDisk *d)
@@ -89,7 +95,7 @@ uint64_t disk_unread_bytes(const Hv__BasisDisk *d)
 
 /* ---- segments */
 
-static void segment_init(const Hv__BasisDisk *d, size_t number, struct segment *ret)
+void segment_init(const Hv__BasisDisk *d, size_t number, struct segment *ret)
 {
 	uint64_t first = (uint64_t)number * SEGMENT_CHUNKS,
 		 left = d->bytes - first * d->chunk_bytes;
@@ -99,20 +105,52 @@ static void segment_init(const Hv__BasisDisk *d, size_t number, struct segment *
 	ret->count = (size_t)divide_up(ret->bytes, d->chunk_bytes);
 }
 
+static void take_segment(void *segments, const struct fetched *f)
+{
+	struct segment *s = (struct segment *)segments + f->i;
+	_cleanup_tree_ struct tree t = {0};
+
+	s->loaded = scan_tree(f->plain, &t) && t.nodes == 1 && t.bytes == s->bytes &&
+		    t.chunks.count == s->count;
+	if (s->loaded)
+		memcpy(s->chunks, t.chunks.at, s->count * sizeof(struct id));
+}
+
+void segments_load(struct repo *r, const Hv__BasisDisk *d, struct segment *segments, size_t count)
+{
+	_cleanup_ids_ struct ids trees = {0};
+
+	for (size_t i = 0; i < count; i++)
+		ids_add(&trees, &disk_trees(d)[segments[i].first / SEGMENT_CHUNKS]);
+	fetch_blobs(r, trees.at, count, true, take_segment, segments);
+}
+
 bool segment_load(struct repo *r, const Hv__BasisDisk *d, size_t number, struct segment *ret)
 {
-	json_auto_t *folder = dir_load(r, &trees_of(d)[number]);
-	const json_t *file = dir_find(folder, SEGMENT_FILE);
-	const json_t *content = json_object_get(file, "content");
-	bool whole;
-
 	segment_init(d, number, ret);
-	whole = member_number(file, "size") == ret->bytes && json_array_size(content) == ret->count;
-	for (size_t i = 0; whole && i < ret->count; i++)
-		whole = id_parse(json_string_value(json_array_get(content, i)), &ret->chunks[i]);
-	if (!whole)
-		segment_init(d, number, ret);
-	return whole;
+	segments_load(r, d, ret, 1);
+	return ret->loaded;
+}
+
+_Static_assert(SEGMENT_CHUNKS == 8 * sizeof(struct id), "the ledger keeps a mask like an id");
+
+static struct id mask_of(const Hv__BasisDisk *d, const struct segment *s)
+{
+	struct id zeros = zero_chunk_id(d), mask = {0};
+
+	for (size_t i = 0; i < s->count; i++)
+		bit_put(mask.bytes, i, !id_equal(&s->chunks[i], &zeros));
+	return mask;
+}
+
+static bool note_if_whole(struct repo *r, const Hv__BasisDisk *d, const struct segment *s)
+{
+	struct id mask = mask_of(d, s);
+
+	if (!s->whole && !index_has_chunks(r->index, s->chunks, s->count, false))
+		return false;
+	ledger_add(r, LEDGER_SEGMENT, &disk_trees(d)[s->first / SEGMENT_CHUNKS], &mask);
+	return true;
 }
 
 void segment_store(struct packer *trees, Hv__BasisDisk *d, const struct segment *s)
@@ -120,51 +158,86 @@ void segment_store(struct packer *trees, Hv__BasisDisk *d, const struct segment 
 	json_auto_t *folder = json_array();
 
 	dir_add_file(folder, SEGMENT_FILE, s->bytes, s->chunks, s->count);
-	trees_of(d)[s->first / SEGMENT_CHUNKS] = dir_store(trees, folder);
+	disk_trees(d)[s->first / SEGMENT_CHUNKS] = dir_store(trees, folder);
+	note_if_whole(trees->repo, d, s);
 }
 
-/* A segment whose size has changed with the disk's does not load, and so stays unread. */
+bool disk_is_whole(struct repo *r, const Hv__BasisDisk *d)
+{
+	for (size_t n = 0; n < disk_segments(d); n++)
+		if (!ledger_has(r, LEDGER_SEGMENT, &disk_trees(d)[n], NULL))
+			return false;
+	return true;
+}
+
+/* ---- going on from a former backup */
+
+/* Marks the chunks as unread that the repository lacks. */
+static void check_segments(struct repo *r, Hv__BasisDisk *d, struct segment *batch, size_t count)
+{
+	segments_load(r, d, batch, count);
+	for (const struct segment *s = batch; s < batch + count; s++) {
+		if (s->loaded)
+			index_complete(r);
+		if (s->loaded && note_if_whole(r, d, s))
+			continue;
+		for (size_t i = 0; i < s->count; i++)
+			if (!s->loaded || !index_find(r->index, &s->chunks[i], false))
+				bit_put(d->unread.data, s->first + i, true);
+	}
+}
+
+/* A segment whose size has changed with the disk's stays unread. */
 void disk_inherit(struct repo *r, Hv__BasisDisk *d, const Hv__BasisDisk *former)
+{
+	_cleanup_free_ struct segment *batch = hv_xcalloc(SEGMENT_BATCH, sizeof(*batch));
+	bool grown = former->bytes < d->bytes;
+	size_t kept =
+	    grown ? (size_t)(former->bytes / d->chunk_bytes / SEGMENT_CHUNKS) : disk_segments(d);
+
+	if (former->chunk_bytes != d->chunk_bytes || former->bytes > d->bytes || !kept)
+		return;
+	memcpy(disk_trees(d), disk_trees(former), kept * sizeof(struct id));
+	memcpy(d->unread.data, former->unread.data,
+	       grown ? kept * SEGMENT_CHUNKS / 8 : d->unread.len);
+	for (uint64_t beyond = disk_chunks(d); beyond % 8; beyond++)
+		bit_put(d->unread.data, beyond, false);
+	for (size_t n = 0; n < kept;) {
+		size_t count = 0;
+
+		for (; n < kept && count < SEGMENT_BATCH; n++)
+			if (!ledger_has(r, LEDGER_SEGMENT, &disk_trees(d)[n], NULL))
+				segment_init(d, n, &batch[count++]);
+		check_segments(r, d, batch, count);
+	}
+}
+
+/* False: the segment has stored no data. */
+static bool find_stored(struct repo *r, const Hv__BasisDisk *d, size_t number, struct id *ret_mask)
 {
 	struct segment s;
 
-	if (former->chunk_bytes != d->chunk_bytes || former->bytes > d->bytes)
-		return;
-	for (size_t n = 0; n < disk_segments(former); n++) {
-		trees_of(d)[n] = trees_of(former)[n];
-		if (!segment_load(r, d, n, &s))
-			continue;
-		for (size_t i = 0; i < s.count && s.first + i < disk_chunks(former); i++)
-			bit_put(d->unread.data, s.first + i,
-				bit_get(former->unread.data, s.first + i) ||
-				    !index_find(r->index, &s.chunks[i], false));
-	}
+	if (!ledger_has(r, LEDGER_SEGMENT, &disk_trees(d)[number], ret_mask))
+		*ret_mask = segment_load(r, d, number, &s) ? mask_of(d, &s) : (struct id){0};
+	return !id_equal(ret_mask, &(struct id){0});
 }
 
 void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from)
 {
-	struct id zeros = zero_chunk_id(d), empty = {0}; /* a tree that has only zeros */
 	uint64_t last_kept = 0;
 	struct segment s;
 
 	for (size_t n = 0; n < disk_segments(d); n++) {
 		uint8_t data[SEGMENT_CHUNKS / 8] = {0};
-		size_t found = 0, stored = 0;
+		struct id stored;
 
-		if (id_equal(&trees_of(d)[n], &empty))
+		if (!find_stored(r, d, n, &stored))
 			continue;
 		segment_init(d, n, &s);
 		nbd_find_data(from, 0, s.first * d->chunk_bytes, s.bytes, d->chunk_bytes, data);
-		for (size_t i = 0; i < s.count; i++)
-			found += bit_get(data, i);
-		if (found == s.count)
-			last_kept = s.first + s.count - 1;
-		if (found == s.count || !segment_load(r, d, n, &s))
-			continue;
 		for (uint64_t i = 0, chunk = s.first; i < s.count; i++, chunk++) {
-			bool has_data = !id_equal(&s.chunks[i], &zeros);
+			bool has_data = bit_get(stored.bytes, i);
 
-			stored += has_data;
 			if (has_data && bit_get(data, i))
 				last_kept = chunk;
 			if (!has_data || bit_get(data, i) || bit_get(d->unread.data, chunk))
@@ -174,8 +247,6 @@ void disk_find_cuts(struct repo *r, Hv__BasisDisk *d, struct nbd *from)
 			if (chunk_length(d, chunk) == d->chunk_bytes)
 				bit_put(d->unread.data, last_kept, true);
 		}
-		if (!stored)
-			empty = trees_of(d)[n];
 	}
 }
 
@@ -204,57 +275,42 @@ struct id disk_store_tree(struct packer *trees, const Hv__BasisDisk *d)
 		struct id id;
 
 		for (size_t n = first; n < first + GROUP_SEGMENTS && n < disk_segments(d); n++)
-			dir_add_folder(group, segment_name(n, name), &trees_of(d)[n]);
+			dir_add_folder(group, segment_name(n, name), &disk_trees(d)[n]);
 		id = dir_store(trees, group);
 		dir_add_folder(top, group_name(first / GROUP_SEGMENTS, name), &id);
 	}
 	return dir_store(trees, top);
 }
 
-bool disk_load_tree(struct repo *r, Hv__BasisDisk *d, const struct id *tree)
-{
-	json_auto_t *top = dir_load(r, tree);
-	char name[NAME_MAX_LEN];
-
-	for (size_t first = 0; first < disk_segments(d); first += GROUP_SEGMENTS) {
-		json_auto_t *group = NULL;
-		struct id id;
-
-		if (node_subtree(dir_find(top, group_name(first / GROUP_SEGMENTS, name)), &id))
-			group = dir_load(r, &id);
-		for (size_t n = first; n < first + GROUP_SEGMENTS && n < disk_segments(d); n++)
-			if (!node_subtree(dir_find(group, segment_name(n, name)), &trees_of(d)[n]))
-				return false;
-	}
-	return true;
-}
-
-/* ---- threads */
-
-struct worker {
-	void (*work)(void *user, size_t link);
-	void *user;
-	size_t link;
-	pthread_t thread;
+struct groups {
+	Hv__BasisDisk *disk;
+	atomic_bool damaged;
 };
 
-static void *run_worker(void *data)
+/* The names in a tree ascend, so the number of its folders is all that has to be checked. */
+static void take_group(void *user, const struct fetched *f)
 {
-	const struct worker *w = data;
+	struct groups *g = user;
+	size_t first = f->i * GROUP_SEGMENTS, left = disk_segments(g->disk) - first;
+	_cleanup_tree_ struct tree t = {0};
 
-	w->work(w->user, w->link);
-	return NULL;
+	if (scan_tree(f->plain, &t) &&
+	    t.subtrees.count == (left < GROUP_SEGMENTS ? left : GROUP_SEGMENTS))
+		memcpy(disk_trees(g->disk) + first, t.subtrees.at,
+		       t.subtrees.count * sizeof(struct id));
+	else
+		g->damaged = true;
 }
 
-void disk_work(void (*work)(void *user, size_t link), void *user)
+bool disk_load_tree(struct repo *r, Hv__BasisDisk *d, const struct id *tree)
 {
-	struct worker workers[NBD_LINKS];
+	_cleanup_bytes_ struct bytes text = blob_read(r, tree, true);
+	_cleanup_tree_ struct tree top = {0};
+	struct groups g = {.disk = d};
 
-	for (size_t i = 0; i < NBD_LINKS; i++) {
-		workers[i] = (struct worker){.work = work, .user = user, .link = i};
-		if (pthread_create(&workers[i].thread, NULL, run_worker, &workers[i]) != 0)
-			fail(HV_LIMIT, "no thread could be made");
-	}
-	for (size_t i = 0; i < NBD_LINKS; i++)
-		pthread_join(workers[i].thread, NULL);
+	if (!scan_tree(text, &top) ||
+	    top.subtrees.count != divide_up(disk_segments(d), GROUP_SEGMENTS))
+		return false;
+	fetch_blobs(r, top.subtrees.at, top.subtrees.count, true, take_group, &g);
+	return !g.damaged;
 }

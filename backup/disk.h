@@ -12,8 +12,10 @@
 #include "backup/nbd.h"
 #include "backup/nbd_server.h"
 #include "backup/repo/dir.h"
+#include "backup/repo/ledger.h"
 
 #define SEGMENT_CHUNKS 256
+#define SEGMENT_BATCH 256 /* whose trees are loaded together */
 #define CHUNK_MIN 512
 #define CHUNK_MAX (4U << 20)
 #define DISK_MAX (1ULL << 46)
@@ -26,6 +28,10 @@ Hv__BasisDisk *disk_new(const char *name, uint64_t bytes, uint32_t chunk_bytes);
 bool disk_valid(const Hv__BasisDisk *d);
 uint64_t disk_chunks(const Hv__BasisDisk *d);
 size_t disk_segments(const Hv__BasisDisk *d);
+/* Of its segments. */
+struct id *disk_trees(const Hv__BasisDisk *d);
+/* Does the ledger have them all? */
+bool disk_is_whole(struct repo *r, const Hv__BasisDisk *d);
 uint64_t disk_unread_bytes(const Hv__BasisDisk *d);
 /* Takes over what `former` has read and the repository still has. The disk may have grown. */
 void disk_inherit(struct repo *r, Hv__BasisDisk *d, const Hv__BasisDisk *former);
@@ -44,18 +50,20 @@ struct segment {
 	uint64_t first; /* chunk */
 	size_t count;
 	uint64_t bytes;
+	bool loaded; /* else its tree is missing or damaged, and `chunks` are zeros */
+	bool whole;  /* its chunks are stored, though the index in memory may lack them */
 	struct id chunks[SEGMENT_CHUNKS];
 };
-/* False: its tree is missing or damaged, and `chunks` are zeros. Any thread. */
+void segment_init(const Hv__BasisDisk *d, size_t number, struct segment *ret);
+/* Loads segments that are initialised. Any thread. */
+void segments_load(struct repo *r, const Hv__BasisDisk *d, struct segment *segments, size_t count);
+/* Both for one. Returns `loaded`. */
 bool segment_load(struct repo *r, const Hv__BasisDisk *d, size_t number, struct segment *ret);
 void segment_store(struct packer *trees, Hv__BasisDisk *d, const struct segment *s);
 /* The last chunk may be short. */
 size_t chunk_length(const Hv__BasisDisk *d, uint64_t chunk);
 /* Of a whole chunk of zeros. */
 struct id zero_chunk_id(const Hv__BasisDisk *d);
-
-/* Runs `work` on NBD_LINKS threads, each with its number, and waits for them. */
-void disk_work(void (*work)(void *user, size_t link), void *user);
 
 /* ---- disk_store.c */
 struct disk_writer {
@@ -64,9 +72,12 @@ struct disk_writer {
 	    data[NBD_LINKS]; /* one for each thread, so that a segment's chunks stay together */
 	struct packer trees;
 	_Atomic uint64_t read_bytes;
+	bool has_read_ahead;
 };
 void disk_writer_init(struct disk_writer *w, struct repo *r);
-/* Afterwards all is durable and can be read. */
+/* Loads what storing so many bytes needs. disk_store() does so too, but a running VM's job is open then. */
+void disk_writer_expect(struct disk_writer *w, uint64_t bytes);
+/* Afterwards all is durable and can be read, but not yet in an index file. */
 void disk_writer_flush(struct disk_writer *w);
 /*
  * Stores the unread chunks until `deadline_us` (0: none), and at least one.

@@ -2,6 +2,8 @@
 /* Reads a disk of a point at any offset. Guests read less than a chunk at a time, hence the caches. */
 #include "backup/disk.h"
 
+#include "backup/read_ahead.h"
+
 #include <string.h>
 
 #define SEGMENT_SLOTS 64
@@ -10,7 +12,6 @@
 /* A slot stays locked while it is filled, so that several threads fetch a blob once. */
 struct segment_slot {
 	pthread_mutex_t lock;
-	bool loaded;
 	struct segment segment;
 };
 
@@ -24,22 +25,24 @@ struct reader {
 	struct repo *repo;
 	const Hv__BasisDisk *disk;
 	struct id zeros;
+	struct read_ahead *ahead; /* NULL: the line is short */
 	struct segment_slot segments[SEGMENT_SLOTS];
 	size_t n_chunks;
 	struct chunk_slot chunks[];
 };
 
 /* False: the segment's tree is missing or damaged. */
-static bool find_chunk(struct reader *r, uint64_t chunk, struct id *ret)
+static bool find_chunk(void *user, uint64_t chunk, struct id *ret)
 {
+	struct reader *r = user;
 	size_t number = (size_t)(chunk / SEGMENT_CHUNKS);
 	struct segment_slot *slot = &r->segments[number % SEGMENT_SLOTS];
 	bool found;
 
 	pthread_mutex_lock(&slot->lock);
-	if (!slot->loaded || slot->segment.first / SEGMENT_CHUNKS != number)
-		slot->loaded = segment_load(r->repo, r->disk, number, &slot->segment);
-	found = slot->loaded;
+	if (!slot->segment.loaded || slot->segment.first / SEGMENT_CHUNKS != number)
+		segment_load(r->repo, r->disk, number, &slot->segment);
+	found = slot->segment.loaded;
 	*ret = slot->segment.chunks[chunk % SEGMENT_CHUNKS];
 	pthread_mutex_unlock(&slot->lock);
 	return found;
@@ -60,7 +63,10 @@ static bool read_part(struct reader *r, uint64_t chunk, size_t from, size_t len,
 	pthread_mutex_lock(&slot->lock);
 	if (!slot->plain.data || !id_equal(&slot->id, &id)) {
 		bytes_done(&slot->plain);
-		slot->plain = blob_read(r->repo, &id, false);
+		if (r->ahead)
+			slot->plain = read_ahead_take(r->ahead, chunk);
+		if (!slot->plain.data)
+			slot->plain = blob_read(r->repo, &id, false);
 		slot->id = id;
 	}
 	whole = slot->plain.data && slot->plain.len == chunk_length(r->disk, chunk);
@@ -120,6 +126,7 @@ struct nbd_export disk_export(struct repo *repo, const Hv__BasisDisk *d)
 	r->disk = d;
 	r->zeros = zero_chunk_id(d);
 	r->n_chunks = count;
+	r->ahead = line_is_long(repo->store) ? read_ahead_new(repo, d, find_chunk, r) : NULL;
 	for (size_t i = 0; i < SEGMENT_SLOTS; i++)
 		pthread_mutex_init(&r->segments[i].lock, NULL);
 	for (size_t i = 0; i < count; i++)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writes a disk of a point back. Each thread takes one segment after the other. */
+/* Writes a disk of a point back. */
 #include "backup/disk.h"
 
 #include "base/clock.h"
@@ -7,23 +7,25 @@
 
 #include <string.h>
 
-#define RUN_MAX (4U << 20) /* of a pack, in one request */
+#define BATCH_CHUNKS 4096
 
-struct pass {
-	struct repo *repo;
-	const Hv__BasisDisk *disk;
-	struct nbd *to;
-	struct id zeros;
-	atomic_size_t next;
-	uint64_t deadline_us;
-	_Atomic uint64_t data_bytes;
-};
+_Static_assert(LINE_SEATS <= NBD_LINKS, "each seat writes by a link of its own");
 
 /* Chunks in a row, which are written in one request. */
 struct output {
 	size_t link, len;
 	uint64_t offset;
 	uint8_t *data;
+};
+
+struct pass {
+	struct repo *repo;
+	const Hv__BasisDisk *disk;
+	struct nbd *to;
+	struct output outputs[LINE_SEATS];
+	/* The chunks that are fetched next: */
+	struct ids ids;
+	uint64_t chunks[BATCH_CHUNKS + SEGMENT_CHUNKS];
 };
 
 static void flush(const struct pass *p, struct output *out)
@@ -55,110 +57,89 @@ static _noreturn_ void fail_damaged(const struct pass *p, uint64_t chunk)
 	     p->disk->name, (unsigned long long)chunk * p->disk->chunk_bytes);
 }
 
-/* Finds the chunks from `first` on that lie behind each other in one pack. Returns their number, or 0. */
-static size_t find_run(struct pass *p, const struct segment *s, size_t first, struct blob *ret,
-		       struct id *ret_pack)
-{
-	size_t count = 1;
-	struct id pack;
-
-	if (!index_get(p->repo->index, &s->chunks[first], false, ret, ret_pack))
-		return 0;
-	for (; first + count < s->count; count++) {
-		struct blob *b = &ret[count];
-
-		if (!index_get(p->repo->index, &s->chunks[first + count], false, b, &pack) ||
-		    b->pack != ret->pack || b->offset != b[-1].offset + b[-1].length ||
-		    b->offset - ret->offset > RUN_MAX)
-			break;
-	}
-	return count;
-}
-
-static size_t restore_run(struct pass *p, struct output *out, const struct segment *s, size_t first)
-{
-	struct blob run[SEGMENT_CHUNKS];
-	struct id pack, found = {0};
-	size_t count = find_run(p, s, first, run, &pack);
-	size_t len = count ? run[count - 1].offset + run[count - 1].length - run->offset : 0, i = 0;
-	_cleanup_bytes_ struct bytes boxes = {0};
-
-	if (count)
-		boxes = pack_get(p->repo, &pack, run->offset, len);
-	do {
-		const struct id *id = &s->chunks[first + i];
-		uint64_t chunk = s->first + first + i;
-		_cleanup_bytes_ struct bytes plain = {0};
-
-		if (count && boxes.len == len)
-			plain = blob_open(p->repo, &run[i],
-					  boxes.data + (run[i].offset - run->offset), &found);
-		/* The chunk may have another copy, or a prune may have moved it. */
-		if (!plain.data || !id_equal(&found, id)) {
-			bytes_done(&plain);
-			plain = blob_read(p->repo, id, false);
-		}
-		if (!plain.data || plain.len != chunk_length(p->disk, chunk))
-			fail_damaged(p, chunk);
-		write_chunk(p, out, chunk, plain);
-	} while (++i < count);
-	return i;
-}
-
-static void restore_segments(void *user, size_t link)
+static void got_chunk(void *user, const struct fetched *f)
 {
 	struct pass *p = user;
-	_cleanup_free_ uint8_t *buffer =
-	    hv_xcalloc(nbd_request_max(p->to, p->disk->chunk_bytes), 1);
-	struct output out = {.link = link, .data = buffer};
-	struct segment s;
+	uint64_t chunk = p->chunks[f->i];
 
-	for (size_t number; (number = p->next++) < disk_segments(p->disk);) {
-		if (!segment_load(p->repo, p->disk, number, &s))
-			fail_damaged(p, s.first);
-		for (size_t i = 0; i < s.count;)
-			i += id_equal(&s.chunks[i], &p->zeros) ? 1 : restore_run(p, &out, &s, i);
-		flush(p, &out);
-		activity.done += s.bytes;
-		if (p->deadline_us && mono_us() >= p->deadline_us)
-			break;
+	if (!f->plain.data || f->plain.len != chunk_length(p->disk, chunk))
+		fail_damaged(p, chunk);
+	write_chunk(p, &p->outputs[f->seat], chunk, f->plain);
+	activity.done += f->plain.len;
+}
+
+static void write_batch(struct pass *p)
+{
+	size_t room = nbd_request_max(p->to, p->disk->chunk_bytes);
+	_cleanup_free_ uint8_t *buffers = hv_xrealloc(NULL, LINE_SEATS, room);
+
+	for (size_t i = 0; i < LINE_SEATS; i++)
+		p->outputs[i] = (struct output){.link = i, .data = buffers + i * room};
+	fetch_blobs(p->repo, p->ids.at, p->ids.count, false, got_chunk, p);
+	for (size_t i = 0; i < LINE_SEATS; i++)
+		flush(p, &p->outputs[i]);
+	ids_done(&p->ids);
+}
+
+static void want_segment(struct pass *p, const struct segment *s)
+{
+	struct id zeros = zero_chunk_id(p->disk);
+	size_t before = p->ids.count;
+
+	if (!s->loaded)
+		fail_damaged(p, s->first);
+	for (size_t i = 0; i < s->count; i++) {
+		if (id_equal(&s->chunks[i], &zeros))
+			continue;
+		p->chunks[p->ids.count] = s->first + i;
+		ids_add(&p->ids, &s->chunks[i]);
 	}
+	activity.done += (s->count - (p->ids.count - before)) * p->disk->chunk_bytes;
+}
+
+/* For segments that are taken in their order, from `first` on. */
+static const struct segment *segment_in_turn(struct repo *r, const Hv__BasisDisk *d,
+					     struct segment *batch, size_t first, size_t number)
+{
+	size_t place = (number - first) % SEGMENT_BATCH, count = 0;
+
+	if (place)
+		return &batch[place];
+	for (; count < SEGMENT_BATCH && number + count < disk_segments(d); count++)
+		segment_init(d, number + count, &batch[count]);
+	segments_load(r, d, batch, count);
+	return batch;
 }
 
 size_t disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to, size_t first,
 		    uint64_t deadline_us)
 {
-	struct pass p = {.repo = r,
-			 .disk = d,
-			 .to = to,
-			 .next = first,
-			 .deadline_us = deadline_us,
-			 .zeros = zero_chunk_id(d)};
+	_cleanup_free_ struct segment *batch = hv_xcalloc(SEGMENT_BATCH, sizeof(*batch));
+	struct pass p = {.repo = r, .disk = d, .to = to};
+	size_t next = first;
 
 	hv_assert(to->bytes >= d->bytes);
-	disk_work(restore_segments, &p);
-	return p.next < disk_segments(d) ? p.next : disk_segments(d);
+	do {
+		while (next < disk_segments(d) && p.ids.count < BATCH_CHUNKS)
+			want_segment(&p, segment_in_turn(r, d, batch, first, next++));
+		write_batch(&p);
+	} while (next < disk_segments(d) && (!deadline_us || mono_us() < deadline_us));
+	return next;
 }
 
 /* A damaged segment counts as empty: the restore itself reports it. */
-static void count_segments(void *user, size_t link)
-{
-	struct pass *p = user;
-	struct segment s;
-
-	for (size_t number; (number = p->next++) < disk_segments(p->disk);) {
-		if (!segment_load(p->repo, p->disk, number, &s))
-			continue;
-		for (size_t i = 0; i < s.count; i++)
-			if (!id_equal(&s.chunks[i], &p->zeros))
-				p->data_bytes += chunk_length(p->disk, s.first + i);
-	}
-}
-
 uint64_t disk_data_bytes(struct repo *r, const Hv__BasisDisk *d)
 {
-	struct pass p = {.repo = r, .disk = d, .zeros = zero_chunk_id(d)};
+	_cleanup_free_ struct segment *batch = hv_xcalloc(SEGMENT_BATCH, sizeof(*batch));
+	struct id zeros = zero_chunk_id(d);
+	uint64_t bytes = 0;
 
-	disk_work(count_segments, &p);
-	return p.data_bytes;
+	for (size_t n = 0; n < disk_segments(d); n++) {
+		const struct segment *s = segment_in_turn(r, d, batch, 0, n);
+
+		for (size_t i = 0; s->loaded && i < s->count; i++)
+			if (!id_equal(&s->chunks[i], &zeros))
+				bytes += chunk_length(d, s->first + i);
+	}
+	return bytes;
 }

@@ -14,8 +14,10 @@ struct pass {
 	uint64_t deadline_us;
 	struct id zeros;       /* a whole chunk of them */
 	atomic_bool has_zeros; /* that chunk is stored, which only a disk with one needs */
-	pthread_mutex_t lock;  /* of the writer's `trees`, and of: */
-	size_t next;
+	pthread_mutex_t lock;  /* of the writer's `trees` */
+	struct segment *batch;
+	size_t count;
+	atomic_size_t next, links;
 };
 
 void disk_writer_init(struct disk_writer *w, struct repo *r)
@@ -25,16 +27,10 @@ void disk_writer_init(struct disk_writer *w, struct repo *r)
 		w->data[i].repo = r;
 }
 
-static void flush_data(void *user, size_t link)
-{
-	packer_done(&((struct disk_writer *)user)->data[link]);
-}
-
 void disk_writer_flush(struct disk_writer *w)
 {
-	disk_work(flush_data, w);
+	packers_done(w->data, NBD_LINKS);
 	packer_done(&w->trees);
-	index_save(w->repo);
 }
 
 static bool is_late(const struct pass *p)
@@ -49,12 +45,11 @@ static struct id store_chunk(struct pass *p, size_t link, uint64_t chunk, const 
 	bool zeros = !data || (!*data && memcmp(data, data + 1, len - 1) == 0);
 	_cleanup_free_ uint8_t *made = NULL;
 
-	activity.done += len;
 	if (zeros && len == p->disk->chunk_bytes && atomic_exchange(&p->has_zeros, true))
 		return p->zeros;
 	if (!data)
 		data = made = hv_xcalloc(len, 1);
-	return packer_add(&p->writer->data[link], data, len);
+	return (zeros ? ledger_store : packer_add)(&p->writer->data[link], data, len);
 }
 
 /* Reads the chunks from `first` on that `wanted` has in a row, in one request. Returns their number. */
@@ -82,66 +77,94 @@ static bool has_unread(const Hv__BasisDisk *d, size_t number)
 	return false;
 }
 
-static void store_segment(struct pass *p, size_t link, size_t number, uint8_t *buffer)
+static void store_segment(struct pass *p, size_t link, struct segment *s, uint8_t *buffer)
 {
 	uint8_t wanted[SEGMENT_CHUNKS / 8] = {0};
 	Hv__BasisDisk *d = p->disk;
-	struct segment s;
-	bool known = segment_load(p->writer->repo, d, number, &s), begun = false;
 	size_t run = 0, run_end = 0; /* the chunks in `buffer` */
+	bool begun = false;
 
-	nbd_find_data(p->from, link, s.first * d->chunk_bytes, s.bytes, d->chunk_bytes, wanted);
-	for (size_t i = 0; known && i < s.count; i++)
-		bit_put(wanted, i, bit_get(wanted, i) && bit_get(d->unread.data, s.first + i));
-	for (size_t i = 0; i < s.count; i++) {
-		bool unread = !known || bit_get(d->unread.data, s.first + i);
+	s->whole = !s->loaded || ledger_has(p->writer->repo, LEDGER_SEGMENT,
+					    &disk_trees(d)[s->first / SEGMENT_CHUNKS], NULL);
+	nbd_find_data(p->from, link, s->first * d->chunk_bytes, s->bytes, d->chunk_bytes, wanted);
+	for (size_t i = 0; s->loaded && i < s->count; i++)
+		bit_put(wanted, i, bit_get(wanted, i) && bit_get(d->unread.data, s->first + i));
+	for (size_t i = 0; i < s->count; i++) {
+		bool unread = !s->loaded || bit_get(d->unread.data, s->first + i);
 
 		/* Each turn gets at least one chunk further. */
 		if (unread && !(begun && is_late(p))) {
 			if (i >= run_end)
-				run_end = (run = i) + read_run(p, link, &s, i, wanted, buffer);
-			s.chunks[i] =
-			    store_chunk(p, link, s.first + i,
+				run_end = (run = i) + read_run(p, link, s, i, wanted, buffer);
+			s->chunks[i] =
+			    store_chunk(p, link, s->first + i,
 					i < run_end ? buffer + (i - run) * d->chunk_bytes : NULL);
+			activity.done += chunk_length(d, s->first + i);
 			unread = false;
 			begun = true;
 		}
 		if (unread)
-			s.chunks[i] = p->zeros;
-		bit_put(d->unread.data, s.first + i, unread);
+			s->chunks[i] = store_chunk(p, link, s->first + i, NULL);
+		bit_put(d->unread.data, s->first + i, unread);
 	}
 	pthread_mutex_lock(&p->lock);
-	segment_store(&p->writer->trees, d, &s);
+	segment_store(&p->writer->trees, d, s);
 	pthread_mutex_unlock(&p->lock);
 }
 
-static void store_segments(void *user, size_t link)
+static void *store_segments(void *user)
 {
 	struct pass *p = user;
 	_cleanup_free_ uint8_t *buffer = nbd_buffer(nbd_request_max(p->from, p->disk->chunk_bytes));
-	size_t count = disk_segments(p->disk), number;
+	size_t link = p->links++;
 
-	do {
-		pthread_mutex_lock(&p->lock);
-		while (p->next < count && !has_unread(p->disk, p->next))
-			p->next++;
-		number = p->next < count ? p->next++ : count;
-		pthread_mutex_unlock(&p->lock);
-		if (number < count)
-			store_segment(p, link, number, buffer);
-	} while (number < count && !is_late(p));
+	for (size_t i; (i = p->next++) < p->count;) {
+		store_segment(p, link, &p->batch[i], buffer);
+		if (is_late(p))
+			break;
+	}
+	return NULL;
+}
+
+static void store_batch(struct pass *p)
+{
+	struct errand links[NBD_LINKS] = {0};
+
+	segments_load(p->writer->repo, p->disk, p->batch, p->count);
+	p->next = p->links = 0;
+	for (size_t i = 0; i < NBD_LINKS && i < p->count; i++)
+		errand_start(&links[i], store_segments, p);
+	for (size_t i = 0; i < NBD_LINKS; i++)
+		errand_await(&links[i]);
+}
+
+void disk_writer_expect(struct disk_writer *w, uint64_t bytes)
+{
+	index_complete_for(w->repo, bytes);
+	if (!w->has_read_ahead)
+		dir_read_ahead(w->repo);
+	w->has_read_ahead = true;
 }
 
 void disk_store(struct disk_writer *w, Hv__BasisDisk *d, struct nbd *from, uint64_t deadline_us)
 {
+	_cleanup_free_ struct segment *batch = hv_xcalloc(SEGMENT_BATCH, sizeof(*batch));
 	struct pass p = {.writer = w,
 			 .disk = d,
 			 .from = from,
 			 .deadline_us = deadline_us,
 			 .zeros = zero_chunk_id(d),
-			 .lock = PTHREAD_MUTEX_INITIALIZER};
+			 .lock = PTHREAD_MUTEX_INITIALIZER,
+			 .batch = batch};
+	size_t number = 0;
 
 	if (from->bytes != d->bytes)
 		fail(HV_TRY_AGAIN, "disk %s has changed its size", d->name);
-	disk_work(store_segments, &p);
+	disk_writer_expect(w, disk_unread_bytes(d));
+	do {
+		for (p.count = 0; number < disk_segments(d) && p.count < SEGMENT_BATCH; number++)
+			if (has_unread(d, number))
+				segment_init(d, number, &batch[p.count++]);
+		store_batch(&p);
+	} while (number < disk_segments(d) && !is_late(&p));
 }

@@ -6,8 +6,15 @@
 #include "backup/point.h"
 #include "backup/repo/pack.h"
 
-/* ---- prune.c. Both need the exclusive lock. */
+/* ---- prune.c */
+/* As dir_mark_all(). The ledger learns which are whole. */
+void points_mark(struct repo *r, const struct points *points);
+/* Estimates the waste that the removal of a point will leave. */
+void prune_expect(struct repo *r, const struct points *points, const struct point *going);
+/* Is there enough waste, or too little known, to make reading the index and all trees worth it? */
+bool prune_is_due(struct repo *r, const struct points *points);
 /*
+ * These two need the exclusive lock.
  * Returns NULL, or why nothing was removed (static): what a point needs cannot be told while there
  * is damage that no verification has confirmed.
  */
@@ -19,13 +26,19 @@ const char *prune(struct repo *r, const struct points *points);
 void repack(struct repo *r, const uint32_t *packs, size_t count, bool used_only);
 
 /* ---- verify.c */
+struct verification {
+	size_t damaged_files;
+	size_t lost_points; /* whose own file was damaged, and is removed */
+	uint64_t
+	    resumed_s; /* the beginning of the interrupted verification that this one has finished; else 0 */
+};
 /*
  * Reads all of the repository, which must not be locked yet. Damaged data is removed, so that the next
- * backup stores it again, and the points that lack something are marked. Returns the number of damaged
- * files. *ret has the points, and *ret_lost counts those whose own file was damaged and is removed.
+ * backup stores it again, and the points that lack something are marked. *ret has the points.
  * Fails, and removes nothing, if most files read as damaged or if one has another key.
+ * The place is noted after each `slice` packs; 0: the usual number.
  */
-size_t verify(struct repo *r, struct points *ret, size_t *ret_lost);
+struct verification verify(struct repo *r, size_t slice, struct points *ret);
 /* Reads all packs of a freshly loaded index, and sets `damaged` in the blobs of those that are. Writes nothing. */
 void verify_blobs(struct repo *r);
 

@@ -2,25 +2,24 @@
 #include "backup/upkeep.h"
 
 #include "backup/repo/dir.h"
+#include "backup/repo/ledger.h"
+#include "base/clock.h"
 #include "base/fail.h"
 
 #include <string.h>
 
 #define FEW_FILES 3 /* of one kind, that may be damaged though they are most */
-
-struct ids {
-	struct id *at;
-	size_t count;
-};
+#define SLICE_PACKS 256
+#define PLACE_NOTE "verification"
+#define PLACE_KEPT_S (UINT64_C(2) * 86400) /* a job tries again after its next backup */
 
 /* The pack's name does not prove its blobs: bad memory may have changed one before it was made. */
-static bool is_whole(struct repo *r, const struct pack *p)
+static bool is_whole(struct repo *r, const struct pack *p, struct bytes file)
 {
-	_cleanup_bytes_ struct bytes file = pack_get(r, &p->id, 0, (size_t)p->size);
 	struct id id = id_of(file.data, file.len);
 	size_t count = 0;
 	_cleanup_free_ struct entry *entries =
-	    id_equal(&id, &p->id) ? pack_read_header(r, p, &count) : NULL;
+	    id_equal(&id, &p->id) ? pack_open_header(r, file, &count) : NULL;
 
 	for (size_t i = 0; entries && i < count; i++) {
 		const struct entry *e = &entries[i];
@@ -36,33 +35,117 @@ static bool is_whole(struct repo *r, const struct pack *p)
 	return entries;
 }
 
-static struct ids find_damaged_packs(struct repo *r)
-{
-	const struct index *x = r->index;
-	struct ids damaged = {hv_xcalloc(x->n_packs + 1, sizeof(struct id)), 0};
+struct reading {
+	struct repo *repo;
+	const uint32_t *packs;
+	bool *whole;
+};
 
+static struct bytes get_pack(void *user, size_t i)
+{
+	const struct reading *g = user;
+	const struct pack *p = &g->repo->index->packs[g->packs[i]];
+
+	return pack_get(g->repo, &p->id, 0, (size_t)p->size);
+}
+
+static void check_pack(void *user, size_t i, struct bytes file, size_t seat)
+{
+	const struct reading *g = user;
+	const struct pack *p = &g->repo->index->packs[g->packs[i]];
+
+	g->whole[i] = is_whole(g->repo, p, file);
+	activity.done += p->size;
+}
+
+/* Reads the packs, and moves the damaged ones to the front. Returns their number. */
+static size_t keep_damaged(struct repo *r, uint32_t *packs, size_t count)
+{
+	_cleanup_free_ bool *whole = hv_xcalloc(count + 1, sizeof(bool));
+	struct line_job job = {.count = count,
+			       .ask = get_pack,
+			       .use = check_pack,
+			       .user = &(struct reading){r, packs, whole}};
+	size_t damaged = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (r->index->packs[packs[i]].size > job.largest)
+			job.largest = r->index->packs[packs[i]].size;
+	line_run(r->store, &job);
+	for (size_t i = 0; i < count; i++)
+		if (!whole[i])
+			packs[damaged++] = packs[i];
+	return damaged;
+}
+
+/* `damaged` gets a member for each such pack. */
+static void read_packs(struct repo *r, size_t first, size_t count, json_t *damaged)
+{
+	_cleanup_free_ uint32_t *packs = hv_xcalloc(count + 1, sizeof(*packs));
+
+	for (size_t i = 0; i < count; i++)
+		packs[i] = (uint32_t)(first + i);
+	for (size_t i = keep_damaged(r, packs, count); i-- > 0;)
+		json_object_set_new(damaged, id_text(&r->index->packs[packs[i]].id).at,
+				    json_true());
+}
+
+static void count_total(const struct index *x)
+{
 	for (size_t i = 0; i < x->n_packs; i++)
 		activity.total += x->packs[i].size;
-	for (size_t i = 0; i < x->n_packs; i++) {
-		if (!is_whole(r, &x->packs[i]))
-			damaged.at[damaged.count++] = x->packs[i].id;
-		activity.done += x->packs[i].size;
+}
+
+/* In the order of the packs' names, from the noted place on. */
+static json_t *find_damaged_packs(struct repo *r, size_t slice, uint64_t *ret_resumed_s)
+{
+	const struct index *x = r->index;
+	json_auto_t *place = repo_load_note(r, PLACE_NOTE);
+	uint64_t begun_s = wall_ms() / 1000;
+	json_t *damaged = json_object();
+	size_t next = 0;
+
+	count_total(x);
+	if (begun_s - member_number(place, "time") < PLACE_KEPT_S) {
+		*ret_resumed_s = begun_s = member_number(place, "begun");
+		json_object_update(damaged, json_object_get(place, "damaged"));
+		while (next < x->n_packs &&
+		       strcmp(id_text(&x->packs[next].id).at, member_text(place, "next")) < 0)
+			activity.done += x->packs[next++].size;
 	}
+	while (x->n_packs - next > slice) {
+		read_packs(r, next, slice, damaged);
+		next += slice;
+		json_decref(place);
+		place = json_pack("{sI sI ss sO}", "begun", (json_int_t)begun_s, "time",
+				  (json_int_t)(wall_ms() / 1000), "next",
+				  id_text(&x->packs[next].id).at, "damaged", damaged);
+		repo_save_note(r, PLACE_NOTE, place);
+	}
+	read_packs(r, next, x->n_packs - next, damaged);
+	if (place)
+		repo_remove_note(r, PLACE_NOTE);
 	return damaged;
 }
 
 void verify_blobs(struct repo *r)
 {
 	struct index *x = r->index;
-	struct ids damaged = find_damaged_packs(r);
+	json_auto_t *damaged = json_object();
 
-	for (struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++)
-		for (size_t i = 0; i < damaged.count; i++)
-			b->damaged |= id_equal(&x->packs[b->pack].id, &damaged.at[i]);
+	index_complete(r);
+	count_total(x);
+	read_packs(r, 0, x->n_packs, damaged);
+	for (size_t pack = 0; pack < x->n_packs; pack++) {
+		if (!json_object_get(damaged, id_text(&x->packs[pack].id).at))
+			continue;
+		for (size_t i = x->packs[pack].first_blob;
+		     i < x->n_blobs && x->blobs[i].pack == pack; i++)
+			x->blobs[i].damaged = true;
+	}
 	for (const struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++)
 		if (b->damaged)
 			index_reject(x, *b);
-	free(damaged.at);
 }
 
 /* A host with bad memory, or a share that gives zeros, must not remove all that it misreads. */
@@ -96,16 +179,19 @@ static void check_snapshots(struct repo *r, const struct points *points)
 }
 
 /* A pack counts as damaged only if it is so twice: the first fault may have been on the way. */
-static size_t remove_damage(struct repo *r, struct ids damaged)
+static size_t remove_damage(struct repo *r, const json_t *damaged)
 {
 	struct index *x = r->index;
-	_cleanup_free_ uint32_t *packs = hv_xcalloc(damaged.count + 1, sizeof(*packs));
+	_cleanup_free_ uint32_t *packs = hv_xcalloc(x->n_packs + 1, sizeof(*packs));
 	size_t count = 0, faulty = 0;
 
-	for (size_t i = 0; i < x->n_packs; i++)
-		for (size_t k = 0; k < damaged.count; k++)
-			if (id_equal(&x->packs[i].id, &damaged.at[k]) && !is_whole(r, &x->packs[i]))
-				packs[count++] = (uint32_t)i;
+	for (uint32_t i = 0; i < x->n_packs; i++) {
+		if (!json_object_get(damaged, id_text(&x->packs[i].id).at))
+			continue;
+		packs[count++] = i;
+		activity.total += x->packs[i].size;
+	}
+	count = keep_damaged(r, packs, count);
 	for (size_t i = 0; i < count; i++)
 		if (!x->packs[packs[i]].known)
 			refuse_intact(r, "data", &x->packs[packs[i]].id);
@@ -143,16 +229,18 @@ static bool needs_repair(struct repo *r, const struct points *points)
 	for (size_t i = 0; i < r->index->n_files; i++)
 		if (r->index->files[i].faulty)
 			return true;
+	points_mark(r, points);
 	POINTS_EACH (p, points)
 		if (!p->snapshot || (p->facts && p->facts->damaged == dir_mark(r, &p->tree)))
 			return true;
 	return false;
 }
 
-static size_t mark_points(struct repo *r, struct points *points)
+static size_t tag_points(struct repo *r, struct points *points)
 {
 	size_t lost = 0;
 
+	points_mark(r, points);
 	POINTS_EACH (p, points) {
 		if (!p->snapshot) {
 			point_remove(r, points, p);
@@ -166,24 +254,24 @@ static size_t mark_points(struct repo *r, struct points *points)
 }
 
 /* Runs beside a restore, which may be waiting for its point to be healed. */
-size_t verify(struct repo *r, struct points *ret, size_t *ret_lost)
+struct verification verify(struct repo *r, size_t slice, struct points *ret)
 {
-	struct ids damaged;
-	size_t count = 0;
+	json_auto_t *damaged = NULL;
+	struct verification v = {0};
 
-	*ret_lost = 0;
 	repo_need_lock(r, LOCK_SHARED);
 	reload(r, ret);
-	damaged = find_damaged_packs(r);
-	if (damaged.count || needs_repair(r, ret)) {
+	damaged = find_damaged_packs(r, slice ? slice : SLICE_PACKS, &v.resumed_s);
+	if (json_object_size(damaged) || needs_repair(r, ret)) {
+		ledger_remove(r);
 		lock_for_mending(r);
 		reload(r, ret);
 		check_snapshots(r, ret);
-		count = remove_damage(r, damaged);
+		v.damaged_files = remove_damage(r, damaged);
 		index_free(r);
 		index_load(r, false);
-		count += *ret_lost = mark_points(r, ret);
+		v.lost_points = tag_points(r, ret);
 	}
-	free(damaged.at);
-	return count + repo_mend(r);
+	v.damaged_files += v.lost_points + repo_mend(r);
+	return v;
 }

@@ -59,15 +59,26 @@ struct id_text id_text(const struct id *id)
 	return text;
 }
 
+/* Without branches, so that the compiler takes many digits at a time. */
+bool id_from_digits(const uint8_t digits[ID_DIGITS], struct id *ret)
+{
+	uint8_t values[ID_DIGITS], wrong = 0;
+
+	for (size_t i = 0; i < ID_DIGITS; i++) {
+		uint8_t figure = (uint8_t)(digits[i] - '0'),
+			letter = (uint8_t)((digits[i] | 0x20) - 'a');
+
+		wrong |= (uint8_t)(figure > 9) & (uint8_t)(letter > 5);
+		values[i] = figure > 9 ? (uint8_t)(letter + 10) : figure;
+	}
+	for (size_t i = 0; i < sizeof(ret->bytes); i++)
+		ret->bytes[i] = (uint8_t)(values[2 * i] << 4 | values[2 * i + 1]);
+	return !wrong;
+}
+
 bool id_parse(const char *text, struct id *ret)
 {
-	struct base16_decode_ctx decoder;
-	size_t len = 0;
-
-	base16_decode_init(&decoder);
-	return text && strlen(text) == ID_DIGITS &&
-	       base16_decode_update(&decoder, &len, ret->bytes, ID_DIGITS, text) &&
-	       len == sizeof(ret->bytes);
+	return text && strlen(text) == ID_DIGITS && id_from_digits((const uint8_t *)text, ret);
 }
 
 bool id_equal(const struct id *a, const struct id *b)

@@ -31,6 +31,7 @@ void crypto_random(void *ret, size_t len);
 
 struct id id_of(const void *data, size_t len);
 struct id_text id_text(const struct id *id);
+bool id_from_digits(const uint8_t digits[ID_DIGITS], struct id *ret);
 /* `text` may be NULL. */
 bool id_parse(const char *text, struct id *ret);
 bool id_equal(const struct id *a, const struct id *b);

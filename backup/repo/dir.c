@@ -8,6 +8,7 @@
 #define DATE "2000-01-01T00:00:00Z"
 #define FOLDER_MODE (1U << 31 | 0700) /* as Go has it */
 #define DEPTH_MAX 256
+#define BATCH_TREES 2048
 
 static json_t *add_node(json_t *folder, const char *name, const char *type, json_int_t mode)
 {
@@ -40,16 +41,38 @@ void dir_add_folder(json_t *folder, const char *name, const struct id *tree)
 			    json_string(id_text(tree).at));
 }
 
+/* A stored tree is read before it is used again, so that a damaged one is stored anew. */
+static bool is_unproven(const struct repo *r, const struct blob *b)
+{
+	return b->tree && b->pack != PACK_PENDING && !b->sound && !b->damaged &&
+	       !r->index->ledger.holds;
+}
+
+void dir_read_ahead(struct repo *r)
+{
+	_cleanup_free_ struct blob *batch = hv_xcalloc(BATCH_TREES, sizeof(*batch));
+	const struct index *x = r->index;
+
+	for (size_t i = 0; i < x->n_blobs;) {
+		size_t count = 0;
+
+		for (; i < x->n_blobs && count < BATCH_TREES; i++)
+			if (is_unproven(r, &x->blobs[i]))
+				batch[count++] = x->blobs[i];
+		fetch_to_check(r, batch, count);
+	}
+}
+
 struct id dir_store(struct packer *trees, const json_t *folder)
 {
 	json_auto_t *tree = json_pack("{sO}", "nodes", (json_t *)folder);
 	_cleanup_free_ char *text = json_dumps(tree, JSON_COMPACT);
 	struct id id = id_of(text, strlen(text));
+	struct blob stored;
 
-	/* A stored tree is read, so that a damaged one is stored again. Empty segments all have one. */
-	if (!id_equal(&id, &trees->last_tree))
+	if (index_get(trees->repo->index, &id, true, &stored) && is_unproven(trees->repo, &stored))
 		free(blob_read(trees->repo, &id, true).data);
-	return trees->last_tree = packer_add(trees, text, strlen(text));
+	return packer_add(trees, text, strlen(text));
 }
 
 json_t *dir_load(struct repo *r, const struct id *tree)
@@ -100,51 +123,92 @@ struct bytes node_read(struct repo *r, const json_t *node)
 	return all;
 }
 
-static bool mark_content(struct repo *r, const json_t *content)
+/* ---- marking, a level of trees at a time */
+
+struct marked {
+	struct ids subtrees;
+	bool whole; /* but for those */
+};
+
+struct marking {
+	struct index *index;
+	struct marked *trees;
+};
+
+static void mark_chunks(void *user, const struct fetched *f)
 {
-	bool whole = true;
+	const struct marking *m = user;
+	struct tree t;
+	bool readable = scan_tree(f->plain, &t);
 
-	for (size_t i = 0; i < json_array_size(content); i++) {
-		struct blob *b = NULL;
-		struct id id;
-
-		if (id_parse(json_string_value(json_array_get(content, i)), &id))
-			b = index_find(r->index, &id, false);
-		if (b)
-			b->used = true;
-		whole &= b != NULL;
-	}
-	return whole;
+	m->trees[f->i].whole =
+	    index_has_chunks(m->index, t.chunks.at, t.chunks.count, true) && readable;
+	m->trees[f->i].subtrees = t.subtrees;
+	ids_done(&t.chunks);
 }
 
-static bool mark(struct repo *r, const struct id *tree, unsigned depth)
+static bool is_whole(struct index *x, const struct id *tree)
 {
-	struct blob *b = index_find(r->index, tree, true);
-	json_auto_t *folder = NULL;
-	bool whole;
+	const struct blob *b = index_find(x, tree, true);
 
-	if (!b || b->used)
-		return b && !b->broken;
+	return b && !b->broken;
+}
+
+static void mark_batch(struct repo *r, struct ids *batch, unsigned depth);
+
+static void mark_soon(struct repo *r, struct ids *batch, const struct id *trees, size_t count,
+		      unsigned depth)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct blob *b = index_find(r->index, &trees[i], true);
+
+		if (b && !b->used)
+			ids_add(batch, &trees[i]);
+		if (batch->count == BATCH_TREES)
+			mark_batch(r, batch, depth);
+	}
+}
+
+/* Empties the batch. */
+static void mark_batch(struct repo *r, struct ids *batch, unsigned depth)
+{
+	_cleanup_free_ struct marked *trees = NULL;
+	struct ids below = {0};
+
+	if (!batch->count)
+		return;
 	if (depth > DEPTH_MAX)
 		fail(HV_LIMIT, "a snapshot that restic has added has too many levels of folders");
-	folder = dir_load(r, tree);
-	b = index_find(r->index, tree, true); /* the copy that could be read */
-	b->used = true;
-	whole = folder;
-	for (size_t i = 0; i < json_array_size(folder); i++) {
-		const json_t *node = json_array_get(folder, i);
-		struct id subtree;
+	trees = hv_xcalloc(batch->count, sizeof(*trees));
+	fetch_blobs(r, batch->at, batch->count, true, mark_chunks,
+		    &(struct marking){r->index, trees});
+	for (size_t i = 0; i < batch->count; i++)
+		mark_soon(r, &below, trees[i].subtrees.at, trees[i].subtrees.count, depth + 1);
+	mark_batch(r, &below, depth + 1);
+	for (size_t i = 0; i < batch->count; i++) {
+		struct blob *b = index_find(r->index, &batch->at[i], true);
 
-		whole &= mark_content(r, json_object_get(node, "content"));
-		if (node_subtree(node, &subtree))
-			whole &= mark(r, &subtree, depth + 1);
+		for (size_t k = 0; k < trees[i].subtrees.count; k++)
+			trees[i].whole &= is_whole(r->index, &trees[i].subtrees.at[k]);
+		b->used = true;
+		b->broken = !trees[i].whole;
+		ids_done(&trees[i].subtrees);
 	}
-	b->broken = !whole;
-	return whole;
+	ids_done(batch);
+}
+
+void dir_mark_all(struct repo *r, const struct id *trees, size_t count)
+{
+	struct ids batch = {0};
+
+	hv_assert(!r->index->read_only); /* whose packs may be gone */
+	index_complete(r);
+	mark_soon(r, &batch, trees, count, 0);
+	mark_batch(r, &batch, 0);
 }
 
 bool dir_mark(struct repo *r, const struct id *tree)
 {
-	hv_assert(!r->index->read_only); /* whose blobs move in memory */
-	return mark(r, tree, 0);
+	dir_mark_all(r, tree, 1);
+	return is_whole(r->index, tree);
 }

@@ -3,13 +3,16 @@
 #ifndef HV_BACKUP_REPO_DIR_H
 #define HV_BACKUP_REPO_DIR_H
 
-#include "backup/repo/pack.h"
+#include "backup/repo/fetch.h"
+#include "backup/repo/scan.h"
 
 /* A folder that is being made is an array of JSON. */
 void dir_add_file(json_t *folder, const char *name, uint64_t size, const struct id *content,
 		  size_t count);
 void dir_add_folder(json_t *folder, const char *name, const struct id *tree);
 struct id dir_store(struct packer *trees, const json_t *folder);
+/* Reads at once the stored trees that dir_store() would read one by one. */
+void dir_read_ahead(struct repo *r);
 
 /* NULL: missing or damaged. Any thread. */
 json_t *dir_load(struct repo *r, const struct id *tree);
@@ -22,5 +25,7 @@ struct bytes node_read(struct repo *r, const json_t *node);
 
 /* Sets `used` in all blobs that the tree needs. False: some are missing, or a tree is damaged. */
 bool dir_mark(struct repo *r, const struct id *tree);
+/* The same for many side by side. dir_mark() then tells of each without a request. */
+void dir_mark_all(struct repo *r, const struct id *trees, size_t count);
 
 #endif

@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The index in memory. */
 #include "backup/repo/index.h"
-
-#include "backup/repo/pack.h"
 
 #include <string.h>
 
-#define FILE_BLOBS 10000 /* keeps the parsed JSON of one file below 10 MiB */
+#define AHEAD 8 /* lookups whose slots are fetched into the processor's cache */
 
-/* ---- the table */
+static size_t home_of(const struct index *x, const uint8_t *key)
+{
+	size_t at;
+
+	memcpy(&at, key, sizeof(at));
+	return at & (x->n_slots - 1);
+}
 
 static uint32_t *slot_of(struct index *x, const uint8_t *key, bool tree)
 {
-	uint64_t at;
-
-	for (memcpy(&at, key, sizeof(at));; at++) {
+	for (size_t at = home_of(x, key);; at++) {
 		uint32_t *slot = &x->slots[at & (x->n_slots - 1)];
 		const struct blob *b = *slot ? &x->blobs[*slot - 1] : NULL;
 
@@ -29,12 +32,16 @@ static void prefer(struct index *x, const struct blob *b)
 	*slot_of(x, b->key, b->tree) = (uint32_t)(b - x->blobs) + 1;
 }
 
-static void grow_table(struct index *x)
+void index_reserve(struct index *x, size_t blobs)
 {
-	_cleanup_free_ uint32_t *former = x->slots;
+	_cleanup_free_ uint32_t *former = NULL;
 	size_t count = x->n_slots;
 
-	x->n_slots = count ? 2 * count : 1024;
+	while (4 * (x->n_blobs + blobs) >= 3 * x->n_slots)
+		x->n_slots = x->n_slots ? 2 * x->n_slots : 1024;
+	if (x->n_slots == count)
+		return;
+	former = x->slots;
 	x->slots = hv_xcalloc(x->n_slots, sizeof(*x->slots));
 	for (size_t i = 0; i < count; i++)
 		if (former[i])
@@ -56,30 +63,47 @@ struct blob *index_find(struct index *x, const struct id *id, bool tree)
 static void add_blob(struct index *x, uint32_t pack, const struct entry *e)
 {
 	struct blob *b = index_find(x, &e->id, e->tree);
-	bool used = b && b->used;
+	bool pending = b && b->pack == PACK_PENDING;
+	struct blob made = {.pack = pack & PACK_PENDING,
+			    .twin = b && (b->twin || !pending),
+			    .sound = pending,
+			    .offset = e->offset,
+			    .length = e->length & BLOB_MAX,
+			    .tree = e->tree,
+			    .compressed = e->plain_length > 0,
+			    .used = b && b->used,
+			    .broken = b && b->broken};
 
-	if (!b || b->pack != PACK_PENDING) {
-		if (b)
-			b->used = false;
+	if (b) {
+		b->used = false;
+		b->twin = true;
+	}
+	if (!pending) {
 		if (x->n_blobs == x->room)
 			x->blobs = hv_xrealloc(x->blobs, x->room += x->room / 4 + 1024, sizeof(*b));
-		if (4 * x->n_blobs >= 3 * x->n_slots)
-			grow_table(x);
+		index_reserve(x, 1);
 		b = &x->blobs[x->n_blobs++];
 	}
 	hv_assert(b);
-	*b = (struct blob){.pack = pack,
-			   .offset = e->offset,
-			   .length = e->length & BLOB_MAX,
-			   .tree = e->tree,
-			   .compressed = e->plain_length > 0,
-			   .used = used};
-	memcpy(b->key, e->id.bytes, sizeof(b->key));
+	memcpy(made.key, e->id.bytes, sizeof(made.key));
+	*b = made;
 	prefer(x, b);
 }
 
-bool index_get(struct index *x, const struct id *id, bool tree, struct blob *ret,
-	       struct id *ret_pack)
+/* A blob beyond the end of a pack that was cut short does not count. */
+void index_add_blobs(struct index *x, struct pack *p, const struct entry *entries, size_t count)
+{
+	p->known = true;
+	p->first_blob = x->n_blobs;
+	for (size_t i = 0; i < count; i++) {
+		if (i + AHEAD < count)
+			__builtin_prefetch(&x->slots[home_of(x, entries[i + AHEAD].id.bytes)]);
+		if ((uint64_t)entries[i].offset + entries[i].length <= p->size)
+			add_blob(x, (uint32_t)(p - x->packs), &entries[i]);
+	}
+}
+
+bool index_get(struct index *x, const struct id *id, bool tree, struct blob *ret)
 {
 	const struct blob *b;
 
@@ -87,12 +111,48 @@ bool index_get(struct index *x, const struct id *id, bool tree, struct blob *ret
 	b = index_find(x, id, tree);
 	if (b && b->pack == PACK_PENDING)
 		b = NULL;
-	if (b) {
+	if (b)
 		*ret = *b;
-		*ret_pack = x->packs[b->pack].id;
-	}
 	pthread_mutex_unlock(&x->lock);
 	return b;
+}
+
+struct id index_pack_id(struct index *x, uint32_t pack)
+{
+	struct id id;
+
+	pthread_mutex_lock(&x->lock);
+	id = x->packs[pack].id;
+	pthread_mutex_unlock(&x->lock);
+	return id;
+}
+
+bool index_has_chunks(struct index *x, const struct id *ids, size_t count, bool mark)
+{
+	bool all = true;
+
+	pthread_mutex_lock(&x->lock);
+	for (size_t i = 0; i < count; i++) {
+		struct blob *b = index_find(x, &ids[i], false);
+
+		if (i + AHEAD < count)
+			__builtin_prefetch(&x->slots[home_of(x, ids[i + AHEAD].bytes)]);
+		if (b && mark)
+			b->used = true;
+		all &= b != NULL;
+	}
+	pthread_mutex_unlock(&x->lock);
+	return all;
+}
+
+void index_confirm(struct index *x, const struct blob *copy)
+{
+	struct blob *found;
+
+	pthread_mutex_lock(&x->lock);
+	found = index_find_key(x, copy->key, copy->tree);
+	found->sound |= found->pack == copy->pack && found->offset == copy->offset;
+	pthread_mutex_unlock(&x->lock);
 }
 
 bool index_reject(struct index *x, struct blob copy)
@@ -101,13 +161,16 @@ bool index_reject(struct index *x, struct blob copy)
 
 	pthread_mutex_lock(&x->lock);
 	found = index_find_key(x, copy.key, copy.tree);
+	x->met_damage |= copy.tree;
 	found->damaged |= found->pack == copy.pack && found->offset == copy.offset;
-	for (struct blob *b = x->blobs; found->damaged && b < x->blobs + x->n_blobs; b++)
+	for (struct blob *b = x->blobs; found->damaged && found->twin && b < x->blobs + x->n_blobs;
+	     b++)
 		if (b->tree == copy.tree && memcmp(b->key, copy.key, sizeof(b->key)) == 0 &&
 		    !b->damaged)
 			other = b;
 	if (other) {
 		other->used = found->used;
+		other->broken = found->broken;
 		found->used = false;
 		prefer(x, other);
 	} else if (!found->damaged) {
@@ -131,203 +194,44 @@ bool index_claim(struct index *x, const struct id *id, bool tree)
 	return is_new;
 }
 
-/* ---- writing index files */
-
-static void file_add_pack(struct index_file *f, uint32_t pack)
+bool has_tree(const struct entry *entries, size_t count)
 {
-	f->packs = hv_xrealloc(f->packs, f->n_packs + 1, sizeof(*f->packs));
-	f->packs[f->n_packs++] = pack;
-}
-
-static void add_file(struct index *x, struct index_file f)
-{
-	x->files = hv_xrealloc(x->files, x->n_files + 1, sizeof(f));
-	x->files[x->n_files++] = f;
-}
-
-void index_save(struct repo *r)
-{
-	struct index *x = r->index;
-	json_auto_t *document = NULL;
-
-	if (!x->next.n_packs)
-		return;
-	repo_check_lock(r);
-	document = json_pack("{so}", "packs", x->unsaved);
-	x->next.id = repo_save(r, "index", document);
-	add_file(x, x->next);
-	x->next = (struct index_file){0};
-	x->unsaved = json_array();
-	x->unsaved_blobs = 0;
-}
-
-/* Takes `listed`. */
-static void add_unsaved(struct repo *r, uint32_t pack, json_t *listed)
-{
-	struct index *x = r->index;
-
-	x->unsaved_blobs += json_array_size(json_object_get(listed, "blobs"));
-	json_array_append_new(x->unsaved, listed);
-	file_add_pack(&x->next, pack);
-	if (x->unsaved_blobs >= FILE_BLOBS)
-		index_save(r);
-}
-
-static void take_pack(struct repo *r, uint32_t pack, const struct entry *entries, size_t count)
-{
-	struct index *x = r->index;
-	json_t *blobs;
-
-	x->packs[pack].known = true;
-	x->packs[pack].first_blob = x->n_blobs;
 	for (size_t i = 0; i < count; i++)
-		add_blob(x, pack, &entries[i]);
-	if (x->read_only)
-		return;
-	blobs = json_array();
-	for (const struct entry *e = entries; e < entries + count; e++) {
-		json_t *b = json_pack("{ss ss sI sI}", "id", id_text(&e->id).at, "type",
-				      e->tree ? "tree" : "data", "offset", (json_int_t)e->offset,
-				      "length", (json_int_t)e->length);
-
-		if (e->plain_length)
-			json_object_set_new(b, "uncompressed_length",
-					    json_integer(e->plain_length));
-		json_array_append_new(blobs, b);
-	}
-	add_unsaved(r, pack,
-		    json_pack("{ss so}", "id", id_text(&x->packs[pack].id).at, "blobs", blobs));
+		if (entries[i].tree)
+			return true;
+	return false;
 }
 
-static uint32_t new_pack(struct index *x, const struct id *id, uint64_t size)
+struct pack *index_new_pack(struct index *x, const struct id *id, uint64_t size)
 {
-	x->packs = hv_xrealloc(x->packs, x->n_packs + 1, sizeof(*x->packs));
-	x->packs[x->n_packs] = (struct pack){.id = *id, .size = size};
-	return (uint32_t)x->n_packs++;
+	if (!(x->n_packs & (x->n_packs + 1)))
+		x->packs = hv_xrealloc(x->packs, 2 * x->n_packs + 1, sizeof(*x->packs));
+	x->packs[x->n_packs] = (struct pack){.id = *id, .size = size, .file = INDEX_NO_FILE};
+	return &x->packs[x->n_packs++];
 }
 
-void index_add_pack(struct repo *r, const struct id *id, uint64_t size, const struct entry *entries,
-		    size_t count)
+uint64_t index_bytes(const struct index *x)
 {
-	pthread_mutex_lock(&r->index->lock);
-	take_pack(r, new_pack(r->index, id, size), entries, count);
-	pthread_mutex_unlock(&r->index->lock);
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < x->n_files; i++)
+		bytes += x->files[i].size;
+	return bytes;
 }
 
-/* ---- loading */
-
-static int compare_ids(const void *a, const void *b)
+struct index *index_new(void)
 {
-	return memcmp(a, b, sizeof(struct id));
-}
-
-static struct pack *find_pack(struct index *x, const struct id *id)
-{
-	struct pack *p = bsearch(id, x->packs, x->n_listed, sizeof(*p), compare_ids);
-
-	for (size_t i = x->n_listed; !p && i < x->n_packs; i++)
-		if (id_equal(&x->packs[i].id, id))
-			p = &x->packs[i];
-	return p;
-}
-
-static struct pack *find_listed(struct index *x, const json_t *listed)
-{
-	struct id id;
-
-	return id_parse(member_text(listed, "id"), &id) ? find_pack(x, &id) : NULL;
-}
-
-/* A blob beyond the end of a pack that was cut short does not count. */
-static void load_blobs(struct index *x, struct pack *p, const json_t *blobs)
-{
-	p->known = true;
-	p->first_blob = x->n_blobs;
-	for (size_t i = 0; i < json_array_size(blobs); i++) {
-		const json_t *b = json_array_get(blobs, i);
-		uint64_t offset = member_number(b, "offset"), length = member_number(b, "length");
-		struct entry e = {.offset = (uint32_t)offset,
-				  .length = (uint32_t)length,
-				  .plain_length = member_number(b, "uncompressed_length") > 0,
-				  .tree = strcmp(member_text(b, "type"), "tree") == 0};
-
-		if (id_parse(member_text(b, "id"), &e.id) && offset <= UINT32_MAX &&
-		    length >= SEAL_BYTES && length <= BLOB_MAX && offset + length <= p->size)
-			add_blob(x, (uint32_t)(p - x->packs), &e);
-	}
-}
-
-static void load_file(struct repo *r, const struct id *id)
-{
-	json_auto_t *document = repo_load(r, "index", id, NULL);
-	const json_t *packs = json_object_get(document, "packs");
-	struct index_file f = {.id = *id, .faulty = !document};
-	struct index *x = r->index;
-
-	for (size_t i = 0; i < json_array_size(packs); i++) {
-		const json_t *listed = json_array_get(packs, i);
-		struct pack *p = find_listed(x, listed);
-
-		f.faulty |= !p;
-		f.redundant |= p && p->known;
-		if (!p || p->known)
-			continue;
-		file_add_pack(&f, (uint32_t)(p - x->packs));
-		load_blobs(x, p, json_object_get(listed, "blobs"));
-	}
-	add_file(x, f);
-}
-
-static void list_packs(struct repo *r)
-{
-	struct index *x = r->index;
-	_cleanup_free_ struct repo_file *files = repo_list(r, "data", &x->n_listed);
-
-	x->packs = hv_xcalloc(x->n_listed + 1, sizeof(*x->packs));
-	for (; x->n_packs < x->n_listed; x->n_packs++)
-		x->packs[x->n_packs] =
-		    (struct pack){.id = files[x->n_packs].id, .size = files[x->n_packs].size};
-	qsort(x->packs, x->n_packs, sizeof(*x->packs), compare_ids);
-}
-
-static void load_header(struct repo *r, uint32_t pack)
-{
-	size_t count;
-	_cleanup_free_ struct entry *entries = pack_read_header(r, &r->index->packs[pack], &count);
-
-	if (entries)
-		take_pack(r, pack, entries, count);
-}
-
-void index_load(struct repo *r, bool read_only)
-{
-	size_t count;
-	/* Before the packs are listed, because a pack is written before its index file. */
-	_cleanup_free_ struct repo_file *files = repo_list(r, "index", &count);
-	struct index *x = r->index = hv_xcalloc(1, sizeof(*x));
+	struct index *x = hv_xcalloc(1, sizeof(*x));
 
 	pthread_mutex_init(&x->lock, NULL);
-	x->unsaved = json_array();
-	x->read_only = read_only;
-	grow_table(x);
-	list_packs(r);
-	for (size_t i = 0; i < count; i++)
-		load_file(r, &files[i].id);
-	for (size_t i = 0; i < x->n_listed; i++)
-		if (!x->packs[i].known)
-			load_header(r, (uint32_t)i);
-}
-
-void index_refresh(struct repo *r)
-{
-	size_t count;
-	_cleanup_free_ struct repo_file *files = repo_list(r, "data", &count);
-
-	pthread_mutex_lock(&r->index->lock);
-	for (size_t i = 0; i < count; i++)
-		if (!find_pack(r->index, &files[i].id))
-			load_header(r, new_pack(r->index, &files[i].id, files[i].size));
-	pthread_mutex_unlock(&r->index->lock);
+	pthread_mutex_init(&x->refreshing, NULL);
+	x->packs = hv_xcalloc(1, sizeof(*x->packs));
+	index_reserve(x, 0);
+	for (size_t part = 0; part < LEDGER_PARTS; part++) {
+		x->ledger.former[part] = json_object();
+		x->ledger.wanted[part] = json_object();
+	}
+	return x;
 }
 
 void index_free(struct repo *r)
@@ -336,66 +240,17 @@ void index_free(struct repo *r)
 
 	if (!x)
 		return;
-	for (size_t i = 0; i < x->n_files; i++)
-		free(x->files[i].packs);
-	json_decref(x->unsaved);
-	free(x->next.packs);
+	for (size_t part = 0; part < LEDGER_PARTS; part++) {
+		json_decref(x->ledger.former[part]);
+		json_decref(x->ledger.wanted[part]);
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(x->unsaved); i++) {
+		free(x->unsaved[i].text);
+		free(x->unsaved[i].packs);
+	}
 	free(x->files);
 	free(x->packs);
 	free(x->slots);
 	free(x->blobs);
 	free(x);
-}
-
-/* ---- dropping packs */
-
-static bool is_outdated(const struct index *x, const struct index_file *f)
-{
-	for (size_t i = 0; i < f->n_packs; i++)
-		if (x->packs[f->packs[i]].dropped)
-			return true;
-	return f->faulty || f->redundant;
-}
-
-/* File by file, so that a full target needs little room. */
-static void rewrite_file(struct repo *r, size_t place)
-{
-	struct index *x = r->index;
-	struct id id = x->files[place].id;
-	json_auto_t *document = repo_load(r, "index", &id, NULL);
-	const json_t *packs = json_object_get(document, "packs");
-	const struct index_file f = x->files[place];
-
-	/* The file's own packs are in the order of the document. */
-	for (size_t i = 0, own = 0; i < json_array_size(packs) && own < f.n_packs; i++) {
-		json_t *listed = json_array_get(packs, i);
-		const struct pack *p = find_listed(x, listed);
-
-		if (p != &x->packs[f.packs[own]])
-			continue;
-		if (!p->dropped)
-			add_unsaved(r, f.packs[own], json_incref(listed));
-		own++;
-	}
-	index_save(r);
-	repo_remove(r, "index", &id);
-	free(x->files[place].packs);
-	x->files[place] = (struct index_file){0};
-}
-
-void index_drop(struct repo *r)
-{
-	struct index *x = r->index;
-
-	index_save(r);
-	for (size_t i = 0, count = x->n_files; i < count; i++)
-		if (is_outdated(x, &x->files[i]))
-			rewrite_file(r, i);
-	for (struct pack *p = x->packs; p < x->packs + x->n_packs; p++) {
-		if (!p->dropped || p->gone)
-			continue;
-		repo_check_lock(r);
-		repo_remove(r, "data", &p->id);
-		p->gone = true;
-	}
 }

@@ -19,15 +19,16 @@ enum { TYPE_TREE = 1, TYPE_COMPRESSED = 2 };
 
 static uint8_t *make_room(struct packer *p, size_t len)
 {
-	if (p->file.len + len > p->room) {
-		_cleanup_free_ uint8_t *former = p->file.data;
+	if (p->open.file.len + len > p->open.room) {
+		_cleanup_free_ uint8_t *former = p->open.file.data;
 
-		p->room = p->file.len + len > PACK_ROOM ? p->file.len + len : PACK_ROOM;
-		p->file.data = bytes_for_direct_io(p->room);
+		p->open.room =
+		    p->open.file.len + len > PACK_ROOM ? p->open.file.len + len : PACK_ROOM;
+		p->open.file.data = bytes_for_direct_io(p->open.room);
 		if (former)
-			memcpy(p->file.data, former, p->file.len);
+			memcpy(p->open.file.data, former, p->open.file.len);
 	}
-	return p->file.data + p->file.len;
+	return p->open.file.data + p->open.file.len;
 }
 
 static uint8_t *put_number(uint8_t *at, size_t number)
@@ -39,10 +40,11 @@ static uint8_t *put_number(uint8_t *at, size_t number)
 
 static void add_header(struct packer *p)
 {
-	uint8_t *box = make_room(p, p->count * ENTRY_MAX + SEAL_BYTES + 4), *at = box + SEAL_HEAD;
+	uint8_t *box = make_room(p, p->open.count * ENTRY_MAX + SEAL_BYTES + 4),
+		*at = box + SEAL_HEAD;
 	size_t len;
 
-	for (const struct entry *e = p->entries; e < p->entries + p->count; e++) {
+	for (const struct entry *e = p->open.entries; e < p->open.entries + p->open.count; e++) {
 		*at++ = (e->tree ? TYPE_TREE : 0) | (e->plain_length ? TYPE_COMPRESSED : 0);
 		at = put_number(at, e->length);
 		if (e->plain_length)
@@ -51,22 +53,52 @@ static void add_header(struct packer *p)
 	}
 	len = (size_t)(at - box) + SEAL_BYTES - SEAL_HEAD;
 	seal(&p->repo->keys, box, len);
-	p->file.len = (size_t)(put_number(box + len, len) - p->file.data);
+	p->open.file.len = (size_t)(put_number(box + len, len) - p->open.file.data);
 }
 
-void packer_flush(struct packer *p)
+static void *send_pack(void *packer)
 {
+	struct packer *p = packer;
 	_cleanup_free_ char *path = NULL;
-	struct id id;
 
-	if (!p->count)
+	p->sent.id = id_of(p->sent.file.data, p->sent.file.len);
+	path = repo_path(p->repo, "data", &p->sent.id);
+	store_put(p->repo->store, path, p->sent.file);
+	return NULL;
+}
+
+static void await_sent(struct packer *p)
+{
+	struct new_pack *sent = &p->sent;
+
+	errand_await(&p->sender);
+	if (sent->count)
+		index_add_pack(p->repo, &sent->id, sent->file.len, sent->entries, sent->count);
+	sent->file.len = sent->count = 0;
+}
+
+static void swap_packs(struct packer *p)
+{
+	struct new_pack open = p->open;
+
+	p->open = p->sent;
+	p->sent = open;
+}
+
+static void close_pack(struct packer *p, bool behind)
+{
+	await_sent(p);
+	if (!p->open.count)
 		return;
 	add_header(p);
-	id = id_of(p->file.data, p->file.len);
-	path = repo_path(p->repo, "data", &id);
-	store_put(p->repo->store, path, p->file);
-	index_add_pack(p->repo, &id, p->file.len, p->entries, p->count);
-	p->file.len = p->count = 0;
+	swap_packs(p);
+	if (behind) {
+		errand_start(&p->sender, send_pack, p);
+		return;
+	}
+	send_pack(p);
+	await_sent(p);
+	swap_packs(p);
 }
 
 /* The blob is at the end of the file already. */
@@ -74,15 +106,15 @@ static void add_entry(struct packer *p, struct entry e)
 {
 	uint64_t per_s = p->repo->store->config->bytes_per_s;
 
-	if (!p->entries)
-		p->entries = hv_xcalloc(PACK_BLOBS, sizeof(e));
-	e.offset = (uint32_t)p->file.len;
-	p->entries[p->count++] = e;
-	p->file.len += e.length;
+	if (!p->open.entries)
+		p->open.entries = hv_xcalloc(PACK_BLOBS, sizeof(e));
+	e.offset = (uint32_t)p->open.file.len;
+	p->open.entries[p->open.count++] = e;
+	p->open.file.len += e.length;
 	/* Under a limit on bandwidth, smaller packs keep the bursts and the jobs short. */
-	if (p->file.len >= PACK_BYTES || p->count == PACK_BLOBS ||
-	    (per_s && p->file.len >= per_s && p->file.len >= 1U << 20))
-		packer_flush(p);
+	if (p->open.file.len >= PACK_BYTES || p->open.count == PACK_BLOBS ||
+	    (per_s && p->open.file.len >= per_s && p->open.file.len >= 1U << 20))
+		close_pack(p, !per_s && line_is_long(p->repo->store));
 }
 
 struct id packer_add(struct packer *p, const void *data, size_t len)
@@ -115,17 +147,31 @@ struct id packer_add(struct packer *p, const void *data, size_t len)
 void packer_copy(struct packer *p, const struct entry *e, const uint8_t *box)
 {
 	hv_assert(e->tree == p->tree);
-	memcpy(make_room(p, e->length), box, e->length);
+	seal(&p->repo->keys, memcpy(make_room(p, e->length), box, e->length), e->length);
 	add_entry(p, *e);
 }
 
 void packer_done(struct packer *p)
 {
-	packer_flush(p);
+	close_pack(p, false);
 	ZSTD_freeCCtx(p->compressor);
-	free(p->file.data);
-	free(p->entries);
+	free(p->open.file.data);
+	free(p->open.entries);
+	free(p->sent.file.data);
+	free(p->sent.entries);
 	*p = (struct packer){.repo = p->repo, .tree = p->tree};
+}
+
+static struct bytes finish_one(void *packers, size_t i)
+{
+	packer_done((struct packer *)packers + i);
+	return (struct bytes){0};
+}
+
+void packers_done(struct packer *packers, size_t count)
+{
+	line_run(packers->repo->store,
+		 &(struct line_job){.count = count, .ask = finish_one, .user = packers});
 }
 
 /* ---- reading */
@@ -172,24 +218,50 @@ struct entry *pack_parse_header(const uint8_t *header, size_t len, size_t *ret_c
 	return count ? steal_ptr(entries) : NULL;
 }
 
+/* `end` is the end of a pack of `size`. 0: no header can be so long. */
+static uint32_t header_length(struct bytes end, uint64_t size)
+{
+	uint32_t len = end.len >= 4 ? get_number(end.data + end.len - 4) : 0;
+
+	return len <= SEAL_BYTES || len > HEADER_MAX || len > size - 4 ? 0 : len;
+}
+
+static struct entry *open_header(const struct repo *r, struct bytes box, uint64_t size,
+				 size_t *ret_count)
+{
+	_cleanup_free_ struct entry *entries = NULL;
+	const struct entry *last;
+
+	if (!unseal(&r->keys, box.data, box.len))
+		return NULL;
+	entries = pack_parse_header(box.data + SEAL_HEAD, box.len - SEAL_BYTES, ret_count);
+	last = entries ? &entries[*ret_count - 1] : NULL;
+	return last && last->offset + last->length == size - 4 - box.len ? steal_ptr(entries)
+									 : NULL;
+}
+
+struct entry *pack_open_header(const struct repo *r, struct bytes file, size_t *ret_count)
+{
+	uint32_t len = header_length(file, file.len);
+
+	if (!len)
+		return NULL;
+	return open_header(r, (struct bytes){file.data + file.len - 4 - len, len}, file.len,
+			   ret_count);
+}
+
 struct entry *pack_read_header(struct repo *r, const struct pack *p, size_t *ret_count)
 {
 	_cleanup_bytes_ struct bytes end = {0}, box = {0};
-	_cleanup_free_ struct entry *entries = NULL;
-	const struct entry *last;
 	uint32_t len;
 
 	if (p->size > 4)
 		end = pack_get(r, &p->id, p->size - 4, 4);
-	len = end.len == 4 ? get_number(end.data) : 0;
-	if (len <= SEAL_BYTES || len > HEADER_MAX || len > p->size - 4)
+	len = header_length(end, p->size);
+	if (!len)
 		return NULL;
 	box = pack_get(r, &p->id, p->size - 4 - len, len);
-	if (box.len != len || !unseal(&r->keys, box.data, len))
-		return NULL;
-	entries = pack_parse_header(box.data + SEAL_HEAD, len - SEAL_BYTES, ret_count);
-	last = entries ? &entries[*ret_count - 1] : NULL;
-	return last && last->offset + last->length == p->size - 4 - len ? steal_ptr(entries) : NULL;
+	return box.len == len ? open_header(r, box, p->size, ret_count) : NULL;
 }
 
 struct bytes blob_open(const struct repo *r, const struct blob *b, uint8_t *box, struct id *ret_id)
@@ -210,41 +282,4 @@ struct bytes blob_open(const struct repo *r, const struct blob *b, uint8_t *box,
 	if (plain.data && memcmp(ret_id->bytes, b->key, sizeof(b->key)) != 0)
 		bytes_done(&plain);
 	return plain;
-}
-
-static struct bytes read_copy(struct repo *r, const struct id *id, const struct blob *b,
-			      const struct id *pack)
-{
-	_cleanup_bytes_ struct bytes box = pack_get(r, pack, b->offset, b->length);
-	struct bytes plain = {0};
-	struct id found = {0};
-
-	if (box.len == b->length)
-		plain = blob_open(r, b, box.data, &found);
-	if (plain.data && !id_equal(&found, id))
-		bytes_done(&plain);
-	return plain;
-}
-
-struct bytes blob_read(struct repo *r, const struct id *id, bool tree)
-{
-	bool may_have_moved = r->index->read_only;
-	struct bytes plain = {0};
-	struct id pack;
-	struct blob b;
-
-	for (;;) {
-		bool known = index_get(r->index, id, tree, &b, &pack);
-
-		if (known)
-			plain = read_copy(r, id, &b, &pack);
-		if (plain.data)
-			return plain;
-		if (known && index_reject(r->index, b))
-			continue;
-		if (!may_have_moved)
-			return plain;
-		may_have_moved = false;
-		index_refresh(r);
-	}
 }

@@ -119,7 +119,7 @@ json_t *repo_load(struct repo *r, const char *folder, const struct id *id, bool 
 	return document ? document : load_path(r, path, ret_missing);
 }
 
-static struct id put_named(struct repo *r, const char *folder, struct bytes file)
+struct id repo_put(struct repo *r, const char *folder, struct bytes file)
 {
 	struct id id = id_of(file.data, file.len);
 	_cleanup_free_ char *path = repo_path(r, folder, &id);
@@ -133,7 +133,7 @@ struct id repo_save(struct repo *r, const char *folder, const json_t *document)
 	_cleanup_free_ char *text = json_dumps(document, JSON_COMPACT);
 	_cleanup_bytes_ struct bytes file = repo_wrap(r, text, strlen(text));
 
-	return put_named(r, folder, file);
+	return repo_put(r, folder, file);
 }
 
 void repo_remove(struct repo *r, const char *folder, const struct id *id)
@@ -150,6 +150,34 @@ bool repo_is_intact(struct repo *r, const char *folder, const struct id *id)
 	struct id found = id_of(file.data, file.len);
 
 	return id_equal(&found, id);
+}
+
+static char *note_path(const struct repo *r, const char *name)
+{
+	return hv_xasprintf("%s/hvcluster/%s", r->uuid, name);
+}
+
+json_t *repo_load_note(struct repo *r, const char *name)
+{
+	_cleanup_free_ char *path = note_path(r, name);
+
+	return load_path(r, path, NULL);
+}
+
+void repo_save_note(struct repo *r, const char *name, const json_t *document)
+{
+	_cleanup_free_ char *path = note_path(r, name), *why = NULL;
+	_cleanup_free_ char *text = json_dumps(document, JSON_COMPACT);
+	_cleanup_bytes_ struct bytes file = repo_wrap(r, text, strlen(text));
+
+	store_try_put(r->store, path, file, &why);
+}
+
+void repo_remove_note(struct repo *r, const char *name)
+{
+	_cleanup_free_ char *path = note_path(r, name);
+
+	store_remove(r->store, path);
 }
 
 const char *date_text(uint64_t time_s, char ret[DATE_MAX])
@@ -203,7 +231,7 @@ static void write_key(struct repo *r)
 	json_auto_t *file = key_file_make(r->store->config->password, &r->keys);
 	_cleanup_free_ char *text = json_dumps(file, JSON_COMPACT);
 
-	put_named(r, "keys", (struct bytes){(uint8_t *)text, strlen(text)});
+	repo_put(r, "keys", (struct bytes){(uint8_t *)text, strlen(text)});
 }
 
 static enum hv_rc open_key(struct repo *r, const struct id *name, struct keys *ret)

@@ -44,10 +44,16 @@ struct repo_file {
 struct repo_file *repo_list(struct repo *r, const char *folder, size_t *ret_count);
 /* NULL: the file is missing or damaged; *ret_missing (may be NULL) tells which. */
 json_t *repo_load(struct repo *r, const char *folder, const struct id *id, bool *ret_missing);
+struct id repo_put(struct repo *r, const char *folder, struct bytes file);
 struct id repo_save(struct repo *r, const char *folder, const json_t *document);
 void repo_remove(struct repo *r, const char *folder, const struct id *id);
 /* Is the file's SHA-256 its name? That needs no key. */
 bool repo_is_intact(struct repo *r, const char *folder, const struct id *id);
+
+/* A *note* saves later jobs time, so a failure to write one is ignored. NULL: it is missing or damaged. */
+json_t *repo_load_note(struct repo *r, const char *name);
+void repo_save_note(struct repo *r, const char *name, const json_t *document);
+void repo_remove_note(struct repo *r, const char *name);
 
 /* Compresses and encrypts. */
 struct bytes repo_wrap(const struct repo *r, const void *data, size_t len);

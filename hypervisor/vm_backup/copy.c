@@ -13,7 +13,8 @@ struct copying {
 	const Hv__BackupWork *work;
 	struct repo *from, *to;
 	struct points originals, *copies;
-	const struct point *named; /* NULL: all that qualify */
+	const struct point *named;  /* NULL: all that qualify */
+	const struct point *latest; /* the original that was copied last */
 	unsigned copied, healed, damaged, unreadable;
 };
 
@@ -76,11 +77,12 @@ static void copy_pins(struct copying *c)
 	}
 }
 
-/* A copy by hand also heals what no verification has marked: a fill may be waiting for that. */
+/* A loss that no verification has marked is healed too: a fill may be waiting for that. */
 static bool may_need_healing(const struct copying *c, const struct point *copy)
 {
 	return copy->facts->damaged || c->named ||
-	       (!*c->work->job && !dir_mark(c->to, &copy->tree));
+	       (!ledger_has(c->to, LEDGER_POINT, &copy->tree, NULL) &&
+		!dir_mark(c->to, &copy->tree));
 }
 
 /* For each original: is it to be copied? Not if retention would delete the copy at once. Malloc'ed. */
@@ -119,10 +121,47 @@ static bool *choose(struct copying *c)
 	return chosen;
 }
 
-static void copy_point(struct copying *c, struct copier *copier, const struct point *original)
+/* A whole point of the second target that differs little from the original. NULL: none is known. */
+static const struct point *find_like(const struct copying *c, const struct point *original)
+{
+	const struct point *like = NULL;
+
+	/* A point that is there already is copied to heal it, so nothing is taken for granted. */
+	if (c->latest || copy_of(c, original))
+		return c->latest;
+	POINTS_EACH (p, c->copies)
+		if (p->facts && !p->facts->damaged &&
+		    (!like || p->facts->time_s <= original->facts->time_s) &&
+		    ledger_has(c->to, LEDGER_POINT, &p->tree, NULL))
+			like = p;
+	return like;
+}
+
+static bool follows(const struct copying *c, const struct point *original, const struct point *like)
+{
+	return like && original > c->originals.at && id_equal(&original[-1].tree, &like->tree);
+}
+
+static bool copy_blobs(struct copying *c, const struct point *original)
+{
+	const struct point *like = find_like(c, original);
+
+	if (!c->from->index)
+		index_load(c->from, true);
+	/* Only against its predecessor is it known how much a point has changed. */
+	index_complete_for(c->to, follows(c, original, like) ? original->facts->stored_bytes + 1
+							     : UINT64_MAX);
+	if (!copy_tree(c->from, c->to, &original->tree, like ? &like->tree : NULL))
+		return false;
+	ledger_add(c->to, LEDGER_POINT, &original->tree, NULL);
+	c->latest = original;
+	return true;
+}
+
+static void copy_point(struct copying *c, const struct point *original)
 {
 	uint64_t done = activity.done, sent = c->to->store->sent_bytes;
-	bool whole = copier_copy(copier, &original->tree);
+	bool whole = copy_blobs(c, original);
 	struct point *p = copy_of(c, original);
 	Hv__BackupPoint *facts;
 
@@ -173,7 +212,6 @@ static void open_source(struct copying *c, const char *uuid)
 		     c->named->facts->id, c->work->source->name);
 	if (!c->originals.count)
 		fail(HV_NOT_FOUND, "%s has no point of the VM", c->work->source->name);
-	index_load(c->from, true);
 }
 
 static void report(const struct copying *c, Hv__BackupResult *result)
@@ -201,7 +239,6 @@ struct repo *copy_points(const Hv__BackupRun *run, struct points *ret, Hv__Backu
 {
 	struct copying c = {.work = run->work, .copies = ret};
 	_cleanup_free_ bool *chosen = NULL;
-	struct copier *copier;
 	struct store *s;
 
 	/* First, since a new key file takes its salt from the target that was opened last. */
@@ -212,17 +249,21 @@ struct repo *copy_points(const Hv__BackupRun *run, struct points *ret, Hv__Backu
 	repo_need_lock(c.to, LOCK_SHARED);
 	refuse_same_place(&c);
 	points_load(c.to, c.copies);
-	index_load(c.to, false);
+	if (*c.work->job)
+		ledger_open(c.to);
+	else
+		index_load(c.to, false);
 	if (c.named && copy_of(&c, c.named))
 		verify_blobs(c.to);
+	if (!c.to->index->ledger.holds && !c.named)
+		points_mark(c.to, c.copies);
 	copy_pins(&c);
 	chosen = choose(&c);
-	copier = copier_new(c.from, c.to);
 	/* The newest point is the most valuable, and the copy may be interrupted. */
 	for (size_t i = c.originals.count; i-- > 0;)
 		if (chosen[i])
-			copy_point(&c, copier, &c.originals.at[i]);
-	copier_free(copier);
+			copy_point(&c, &c.originals.at[i]);
+	ledger_save(c.to);
 	if (c.damaged && !c.copies->count)
 		fail(HV_CORRUPT, "all points on %s are damaged", c.work->source->name);
 	report(&c, result);

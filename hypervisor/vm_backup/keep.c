@@ -71,6 +71,7 @@ static void apply_retention(struct keeping *k)
 	POINTS_EACH (p, &k->points) {
 		if (!p->facts || stays[count++] || p->facts == k->result->point)
 			continue;
+		prune_expect(k->repo, &k->points, p);
 		point_remove(k->repo, &k->points, p);
 		removed++;
 	}
@@ -94,9 +95,11 @@ static Hv__BackupPoint *facts_of(const Hv__BackupRun *run)
 	return facts;
 }
 
-/* A new point may have stored again what damaged ones lacked. */
+/* A new point may have stored again what damaged ones lacked. A prune is due after each loss. */
 static void unmark_healed(struct keeping *k)
 {
+	if (!prune_is_due(k->repo, &k->points))
+		return;
 	POINTS_EACH (p, &k->points) {
 		if (!p->facts || !p->facts->damaged || !dir_mark(k->repo, &p->tree))
 			continue;
@@ -118,6 +121,40 @@ static char *lock_for_retention(struct keeping *k)
 		     : NULL;
 }
 
+/* If the trees are read in this job anyway, the draft's come first: a READ can still mend them. */
+static void check_draft(struct keeping *k, const struct id *tree)
+{
+	if (!prune_is_due(k->repo, &k->points) && ledger_has(k->repo, LEDGER_POINT, tree, NULL))
+		return;
+	if (!dir_mark(k->repo, tree)) {
+		ledger_remove(k->repo);
+		fail(HV_TRY_AGAIN, "data that was stored for the point is gone");
+	}
+	ledger_add(k->repo, LEDGER_POINT, tree, NULL);
+}
+
+static void prune_unless_damaged(struct keeping *k)
+{
+	points_mark(k->repo, &k->points);
+	POINTS_EACH (p, &k->points)
+		k->result->found_damage |=
+		    p->facts && !p->facts->damaged && !dir_mark(k->repo, &p->tree);
+	if (k->result->found_damage)
+		say(k, "an older point is damaged, so no room is freed until the backups are "
+		       "verified");
+	else
+		free_room(k);
+}
+
+static void tidy_up(struct keeping *k)
+{
+	/* Also where damage forbids a prune: restic fails at an entry for a lost pack. */
+	if (k->repo->index->complete)
+		index_drop(k->repo);
+	index_merge(k->repo);
+	ledger_save(k->repo);
+}
+
 static void commit(struct keeping *k)
 {
 	const Hv__BackupDraft *draft = k->run->work->draft;
@@ -130,9 +167,8 @@ static void commit(struct keeping *k)
 	if (obstacle)
 		repo_need_lock(k->repo, LOCK_SHARED);
 	points_load(k->repo, &k->points);
-	index_load(k->repo, false);
-	if (!dir_mark(k->repo, &tree))
-		fail(HV_TRY_AGAIN, "data that was stored for the point is gone");
+	ledger_open(k->repo);
+	check_draft(k, &tree);
 	index_save(k->repo);
 	k->result->point = point_add(k->repo, &k->points, facts_of(k->run), &tree)->facts;
 	say(k, "%s read, %s stored", HV_SIZE_TEXT(draft->read_bytes),
@@ -143,14 +179,9 @@ static void commit(struct keeping *k)
 	}
 	unmark_healed(k);
 	apply_retention(k);
-	POINTS_EACH (p, &k->points)
-		k->result->found_damage |=
-		    p->facts && !p->facts->damaged && !dir_mark(k->repo, &p->tree);
-	if (k->result->found_damage)
-		say(k, "an older point is damaged, so no room is freed until the backups are "
-		       "verified");
-	else
-		free_room(k);
+	if (prune_is_due(k->repo, &k->points))
+		prune_unless_damaged(k);
+	tidy_up(k);
 }
 
 static void forget(struct keeping *k)
@@ -177,8 +208,9 @@ static void forget(struct keeping *k)
 		test_record_remove(k->repo);
 	}
 	/* Also without the point: the job may be repeated after a crash. */
-	index_load(k->repo, false);
+	ledger_open(k->repo);
 	free_room(k);
+	tidy_up(k);
 	if (!p)
 		fail(HV_NOT_FOUND,
 		     "there is no point '%.20s', or no longer: see 'hvcluster backups list'", id);
@@ -206,14 +238,20 @@ static void pin(struct keeping *k)
 
 static void verify_points(struct keeping *k)
 {
-	size_t lost, files = verify(k->repo, &k->points, &lost);
+	/* Tests shorten the slices. */
+	struct verification v = verify(k->repo, k->run->slice_ms ? 1 : 0, &k->points);
+	char date[DATE_MAX];
 
 	count_points(k);
-	k->result->damaged_points += (uint32_t)lost;
-	say(k, "%u points, %u damaged", k->result->points + (uint32_t)lost,
+	k->result->damaged_points += (uint32_t)v.lost_points;
+	say(k, "%u points, %u damaged", k->result->points + (uint32_t)v.lost_points,
 	    k->result->damaged_points);
-	if (files)
-		say(k, "%zu files of the target were damaged or missing: check its storage", files);
+	if (v.resumed_s)
+		say(k, "went on from an interruption, so data since %s is checked only in part",
+		    date_text(v.resumed_s, date));
+	if (v.damaged_files)
+		say(k, "%zu files of the target were damaged or missing: check its storage",
+		    v.damaged_files);
 	if (k->result->damaged_points)
 		say(k, "the next backup stores again what the VM still has");
 }
@@ -236,12 +274,13 @@ static void take_copies(struct keeping *k)
 	index_free(k->repo);
 	points_done(&k->points);
 	points_load(k->repo, &k->points);
-	index_load(k->repo, false);
+	ledger_open(k->repo);
 	unmark_healed(k);
 	apply_retention(k);
 	/* The data of a point that could not be finished is needed again once the source is healed. */
-	if (!k->result->unreadable_points)
+	if (!k->result->unreadable_points && prune_is_due(k->repo, &k->points))
 		free_room(k);
+	tidy_up(k);
 }
 
 static Hv__BackupResult *keep_copies(const Hv__BackupRun *run)
@@ -263,12 +302,11 @@ static Hv__BackupResult *keep_configuration(const Hv__BackupRun *run)
 	struct keeping k = {.run = run, .result = MESSAGE_NEW(backup_result)};
 	_cleanup_points_ struct points verified = {0};
 	const struct point *p;
-	size_t lost;
 
 	k.repo = configuration_store(run);
 	commit(&k);
 	repo_unlock(k.repo);
-	if (verify(k.repo, &verified, &lost))
+	if (verify(k.repo, 0, &verified).damaged_files)
 		say(&k, "files of the target were damaged or missing: check its storage");
 	p = points_find(&verified, k.result->point->id);
 	if (!p || p->facts->damaged)

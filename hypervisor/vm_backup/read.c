@@ -32,7 +32,7 @@ Hv__BasisDisk *add_disk(struct reading *r, const char *name, uint64_t bytes)
 static void add_bytes(struct reading *r, json_t *top, const char *name, const void *data,
 		      size_t len)
 {
-	struct id id = packer_add(&r->writer.data[0], data, len);
+	struct id id = ledger_store(&r->writer.data[0], data, len);
 
 	dir_add_file(top, name, len, &id, 1);
 }
@@ -103,6 +103,19 @@ static struct id store_top(struct reading *r)
 	return dir_store(&r->writer.trees, top);
 }
 
+static void finish_writing(struct reading *r, const struct id *top)
+{
+	struct repo *repo = r->writer.repo;
+	bool whole = true;
+
+	disk_writer_flush(&r->writer);
+	for (size_t i = 0; i < r->disks->n_disks; i++)
+		whole &= disk_is_whole(repo, r->disks->disks[i]);
+	if (whole)
+		ledger_add(repo, LEDGER_POINT, top, NULL);
+	ledger_save(repo);
+}
+
 void add_note(struct reading *r, const char *text, const char *disk)
 {
 	size_t len = strlen(r->note);
@@ -160,7 +173,10 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 	store_keep_reserve(s);
 	repo = open_repo(s, run->uuid, true);
 	repo_need_lock(repo, LOCK_SHARED);
-	index_load(repo, false);
+	if (run->work->full_run)
+		index_load(repo, false);
+	else
+		ledger_open(repo);
 	disk_writer_init(&r.writer, repo);
 	r.former = trusted_basis(repo, run->work->full_run);
 	if (run->work->live)
@@ -168,7 +184,7 @@ Hv__BackupResult *read_vm(const Hv__BackupRun *run)
 	else
 		read_stopped(&r);
 	top = store_top(&r);
-	disk_writer_flush(&r.writer);
+	finish_writing(&r, &top);
 	note_missing_disks(&r);
 	message_set(&r.draft->tree, id_text(&top).at);
 	r.draft->read_bytes = r.writer.read_bytes;

@@ -211,6 +211,7 @@ static bool read_slice(struct reader *l, bool last)
 	bool complete;
 
 	activity.total = activity.done + bytes_left(l, false);
+	disk_writer_expect(&l->r->writer, bytes_left(l, false));
 	begin_job(l, last);
 	if (last)
 		l->r->firmware = firmware_latest(l->r->run->xml, l->r->run->state_dir);

@@ -16,7 +16,7 @@
 #include <nettle/base64.h>
 
 #define UUID "0b0e5c1a-7d52-4f0e-9c55-3a1f6f1d2b01"
-#define STORED_MAX 72
+#define STORED_MAX 96
 #define PART_MAX 65536
 #define SMALL 4096 /* more bytes of blobs, or chunks of a disk, only take longer */
 
@@ -292,13 +292,10 @@ static void read_disks(void)
 static void copy(void)
 {
 	struct repo to = {.store = repo->store, .uuid = CONFIGURATION_UUID, .keys = {{1}, {2}}};
-	struct copier *c;
 
 	index_load(repo, true);
 	index_load(&to, false);
-	c = copier_new(repo, &to);
-	hv_assert(!copier_copy(c, &top_tree) || dir_mark(&to, &top_tree));
-	copier_free(c);
+	hv_assert(!copy_tree(repo, &to, &top_tree, NULL) || dir_mark(&to, &top_tree));
 }
 
 static void plan(void)
