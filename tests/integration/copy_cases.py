@@ -162,7 +162,7 @@ class CopyFaults(TwoTargets):
     def test_a_damaged_tree_of_the_copy_is_stored_again(self) -> None:
         self.backup(noise(1, 50))
         self.copy()
-        change_byte(self.copied_files("data")[-1])
+        change_byte(self.copied_files("data")[1])  # a smaller pack may have the definition
         new = self.backup()
         self.copy()
         self.assert_restores(new["id"], self.second)

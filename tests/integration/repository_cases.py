@@ -278,7 +278,9 @@ class Rivals(Case):
         self.assert_restores(new["id"])
         (self.folder / "notes").write_bytes(noise(5, 10) + b"text" * 1000000)
         before = self.files("data")
-        self.vm.restic("backup", str(self.folder / "notes"))
+        odd = self.folder / 'a"],"content":{\\'
+        odd.write_bytes(noise(6, 1))
+        self.vm.restic("backup", str(odd), str(self.folder / "notes"))
         theirs = self.files("data") - before
         self.vm.work("FORGET", point=new["id"])
         last = self.backup(noise(2, 10))
@@ -378,6 +380,19 @@ class Repeated(Case):
             shutil.copytree(kept, self.target)
             yield number
 
+    def kill_each_change(self, job: Callable[[Vm], Any], afterwards: Callable[[], None], least: int) -> None:
+        for number in self.states():
+            try:
+                job(self.faulty(kill=number))
+                break
+            except Failure as failure:
+                self.assertEqual(failure.rc, "SIGNAL", failure.text)
+            with self.subTest(change=number):
+                afterwards()
+                self.assertEqual(self.files("locks"), set())
+                self.assertNotIn(b"several indexes", self.vm.restic("--no-lock", "check"))
+        self.assertGreater(number, least)
+
 
 class Damage(Repeated):
     def test_each_file(self) -> None:
@@ -472,19 +487,6 @@ class Damage(Repeated):
 
 
 class Kills(Repeated):
-    def kill_each_change(self, job: Callable[[Vm], Any], afterwards: Callable[[], None], least: int) -> None:
-        for number in self.states():
-            try:
-                job(self.faulty(kill=number))
-                break
-            except Failure as failure:
-                self.assertEqual(failure.rc, "SIGNAL", failure.text)
-            with self.subTest(change=number):
-                afterwards()
-                self.assertEqual(self.files("locks"), set())
-                self.assertNotIn(b"several indexes", self.vm.restic("--no-lock", "check"))
-        self.assertGreater(number, least)
-
     def test_first_read(self) -> None:
         self.vm.disks["vda"].write_bytes(noise(1, 300))
         self.kill_each_change(lambda vm: vm.work("READ"), lambda: self.assert_whole(self.backup()), 8)

@@ -16,6 +16,7 @@ Message = dict[str, Any]
 PROTO = Path(__file__).resolve().parents[2] / "proto"
 UUID = "0b0e5c1a-7d52-4f0e-9c55-3a1f6f1d2b01"
 PASSWORD = "correct horse"
+RESTIC_S = 600  # it would retry a missing file for hours
 VERBS = ["READ", "COMMIT", "VERIFY", "FORGET", "PIN", "COPY", "TEST", "CONFIGURATION"]
 RESULTS = {int(number): name for number, name in re.findall(r"X\((\d+), (\w+),", (PROTO / "rc.h").read_text())}
 EMPTY: Message = {"string": "", "bytes": b""}
@@ -144,7 +145,7 @@ class Vm:
                 "restic", "--no-cache", "--repo", f"{self.target['location']}/{self.uuid}", *words]
 
     def restic(self, *words: str) -> bytes:
-        done = subprocess.run(self.restic_command(*words), capture_output=True, check=False)
+        done = subprocess.run(self.restic_command(*words), capture_output=True, check=False, timeout=RESTIC_S)
         assert done.returncode == 0, f"restic {' '.join(words)}: {(done.stdout[-2000:] + done.stderr).decode(errors='replace')}"
         return done.stdout
 
