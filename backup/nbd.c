@@ -46,11 +46,18 @@ void nbd_open(struct nbd *n, const char *socket, const char *name)
 	n->bytes = (uint64_t)bytes;
 }
 
+void nbd_sync(struct nbd *n)
+{
+	for (size_t i = 0; i < NBD_LINKS; i++)
+		if (nbd_flush(n->links[i], 0) != 0)
+			fail_nbd(n->links[i], "write", n->name);
+}
+
 void nbd_end(struct nbd *n, bool written)
 {
+	if (written)
+		nbd_sync(n);
 	for (size_t i = 0; i < NBD_LINKS; i++) {
-		if (written && nbd_flush(n->links[i], 0) != 0)
-			fail_nbd(n->links[i], "write", n->name);
 		nbd_shutdown(n->links[i], 0);
 		nbd_close(steal_ptr(n->links[i]));
 	}

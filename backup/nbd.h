@@ -21,7 +21,9 @@ struct nbd {
 
 /* `name` is borrowed. */
 void nbd_open(struct nbd *n, const char *socket, const char *name);
-/* Makes what was written durable, if `written`. */
+/* Makes what was written durable. No link may be in use. */
+void nbd_sync(struct nbd *n);
+/* With nbd_sync(), if `written`. */
 void nbd_end(struct nbd *n, bool written);
 
 /* Zeroed, and aligned so that `raw` can be read into it. The caller frees. */

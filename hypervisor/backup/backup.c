@@ -22,6 +22,8 @@
 #define THAW_US (5 * HV_US_PER_S) /* a frozen guest could not migrate */
 #define QUERY_POLL_MS 250
 #define QUERY_PATIENCE_S 45
+#define RESTORE_RESTARTS 3 /* within one percent of the disks */
+#define RESTORE_RESTART_MS 1000
 #define FILES_SESSIONS_MAX 4 /* each runs an appliance, whose memory placement does not count */
 
 static Hv__BackupRun host = HV__BACKUP_RUN__INIT;
@@ -224,35 +226,70 @@ void backup_release(struct job *j)
 
 /* ---- the step of a restore */
 
-static void release_program(void *program)
+struct restore_job {
+	struct program *program;
+	uint32_t permille; /* the most that a run has reached */
+	unsigned restarts; /* since then */
+};
+
+static void release_restore(void *state)
 {
-	program_free(program);
+	program_free(((struct restore_job *)state)->program);
+	free(state);
 }
 
-enum job_step backup_restore_step(struct step *s)
+static struct program *start_restore(struct step *s)
 {
 	Hv__BackupWork work = HV__BACKUP_WORK__INIT;
 	Hv__VmPlan plan = HV__VM_PLAN__INIT;
 	Hv__BackupRun run = host;
 
-	if (!s->state) {
-		work.target = s->task->backup_target;
-		plan.name = s->job->name;
-		plan.uuid = s->job->uuid;
-		plan.files = step_data(s, &hv__vm_files__descriptor);
-		plan.xml = plan.files->replacement ? plan.files->replacement->xml : (char *)s->xml;
-		run.work = &work;
-		run.plan = &plan;
-		s->state = start("restore", &run, NULL);
-		s->release = release_program;
+	work.target = s->task->backup_target;
+	plan.name = s->job->name;
+	plan.uuid = s->job->uuid;
+	plan.files = step_data(s, &hv__vm_files__descriptor);
+	plan.xml = plan.files->replacement ? plan.files->replacement->xml : (char *)s->xml;
+	run.work = &work;
+	run.plan = &plan;
+	return start("restore", &run, NULL);
+}
+
+/* The task answers a failure by deleting the disks, which a killed vm-backup or qemu-nbd does not call for. */
+static bool grant_restart(struct restore_job *r)
+{
+	int status = program_status(r->program);
+
+	if (program_permille(r->program) > r->permille) {
+		r->permille = program_permille(r->program);
+		r->restarts = 0;
 	}
-	if (!program_poll(s->state, s->job, "writing the disks"))
+	return (status < 0 || status == HV_TRY_AGAIN) && r->restarts++ < RESTORE_RESTARTS;
+}
+
+enum job_step backup_restore_step(struct step *s)
+{
+	struct restore_job *r;
+
+	if (!s->state) {
+		s->state = hv_xcalloc(1, sizeof(*r));
+		s->release = release_restore;
+	}
+	r = s->state;
+	if (!r->program)
+		r->program = start_restore(s);
+	if (!program_poll(r->program, s->job, "writing the disks"))
 		return JOB_WAIT;
-	if (!program_error(s->state))
-		return job_finish(s->job, HV_OK, "%s", program_output(s->state));
-	if (s->job->rc == HV_IO)
-		s->job->rc = vm_files_failure(s->state);
-	return JOB_DONE;
+	if (!program_error(r->program))
+		return job_finish(s->job, HV_OK, "%s", program_output(r->program));
+	if (s->job->rc != HV_IO) /* cancelled, or timed out */
+		return JOB_DONE;
+	if (!grant_restart(r)) {
+		s->job->rc = vm_files_failure(r->program);
+		return JOB_DONE;
+	}
+	program_free(steal_ptr(r->program));
+	s->job->rc = HV_OK;
+	return job_wait(s->job, RESTORE_RESTART_MS);
 }
 
 /* ---- queries */

@@ -1,27 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Plans and makes a VM from a point, as an import does from an archive. A point is authenticated by
+ * Plans a VM from a point, as an import does from an archive. A point is authenticated by
  * the target's password, so its definition is trusted.
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "base/clock.h"
-#include "hypervisor/backup/fill.h"
-#include "storage/copy.h"
-#include "storage/qemu_img.h"
 #include "storage/volume.h"
 
-#include <poll.h>
-#include <pthread.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #define DISK_SUFFIX ".qcow2"
-#define SECTOR 512
-
-/* ---- the plan */
 
 Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q)
 {
@@ -149,132 +138,4 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 	portable_finish(doc, (char *)xml.data, *spec->name, ret->plan->files);
 	place(&c, run->query, (char *)xml.data, doc, ret->plan);
 	return ret;
-}
-
-/* ---- the files */
-
-struct writing {
-	struct open_volume to;
-	int ended; /* an eventfd */
-};
-
-/* Not in the program's watch, which must go on while the storage hangs. */
-static void *keep_room(void *data)
-{
-	struct writing *w = data;
-
-	while (poll(&(struct pollfd){.fd = w->ended, .events = POLLIN}, 1, ROOM_LOOK_MS) <= 0)
-		room_keep(&w->to);
-	return NULL;
-}
-
-static void write_disk(const struct contents *c, const Hv__BackupRun *run, const Hv__BasisDisk *d,
-		       struct volume to)
-{
-	struct writing w = {volume_open(to, true), eventfd(0, EFD_CLOEXEC)};
-	struct server server;
-	pthread_t thread;
-
-	server_start_writing(&server, run->run_dir, run->plan->uuid, d->name, w.to.address);
-	if (w.ended < 0 || pthread_create(&thread, NULL, keep_room, &w) != 0)
-		fail(HV_LIMIT, "no thread could be made");
-	disk_restore(c->repo, d, &server.nbd, 0, 0);
-	server_stop(&server, true);
-	eventfd_write(w.ended, 1);
-	pthread_join(thread, NULL);
-	close(w.ended);
-	volume_close(&w.to);
-}
-
-static Hv__BasisDisk *disk_of(const struct contents *c, const Hv__NewFile *file)
-{
-	_cleanup_free_ char *name = hv_xstrndup(file->name, strcspn(file->name, "."));
-
-	return point_disk(c, name);
-}
-
-/* Of this disk and the later ones in its storage: their sizes, or with `c` their data. */
-static uint64_t bytes_to_come(const struct contents *c, const Hv__VmFiles *files, size_t first)
-{
-	_cleanup_free_ char *place = path_parent(files->files[first]->image);
-	uint64_t sum = 0;
-
-	for (size_t i = first; i < files->n_files; i++) {
-		const Hv__NewFile *file = files->files[i];
-		_cleanup_free_ char *its = path_parent(file->image);
-		_cleanup_message_ Hv__BasisDisk *d = NULL;
-
-		if (file->kind != HV__NEW_FILE__KIND__DISK || strcmp(its, place) != 0)
-			continue;
-		d = c ? disk_of(c, file) : NULL;
-		sum += d ? disk_data_bytes(c->repo, d) : file->bytes;
-	}
-	return sum;
-}
-
-static void restore_disk(const struct contents *c, const Hv__BackupRun *run, size_t index,
-			 const char *path)
-{
-	const Hv__VmFiles *files = run->plan->files;
-	const struct volume to = volume_of_disk(files->files[index], path);
-	const struct space space = volume_space(to.name);
-	const enum room_use use = files->instant ? ROOM_SCRATCH : ROOM_ORDINARY;
-	_cleanup_message_ Hv__BasisDisk *d = disk_of(c, files->files[index]);
-	_cleanup_free_ char *base = NULL;
-
-	if (!room_fits(space, bytes_to_come(NULL, files, index), use))
-		room_need(to.name, space, bytes_to_come(c, files, index), use);
-	volume_create(to, (d->bytes + SECTOR - 1) / SECTOR * SECTOR);
-	if (!files->instant) {
-		write_disk(c, run, d, to);
-		return;
-	}
-	base = fill_base(run->plan->name, files->backup, d->name);
-	finish_program(qemu_img_rebase(path, base, "raw", true), path);
-	path_sync(path);
-}
-
-static void restore_small(const struct contents *c, const Hv__VmPlan *plan, const Hv__NewFile *file,
-			  const char *path)
-{
-	_cleanup_bytes_ struct bytes data = {0};
-
-	/* A VM that never ran may have no NVRAM or TPM state yet. */
-	if (firmware_is_file(file) && !dir_find(c->top, file->name))
-		return;
-	data = point_file(c, file->name);
-	file_put(path, data.data, data.len, NULL);
-	if (file->kind == HV__NEW_FILE__KIND__SEED && !plan->files->keeps_identity)
-		seed_renew(path, path, plan);
-}
-
-void restore_files(const Hv__BackupRun *run)
-{
-	const Hv__VmPlan *plan = run->plan;
-	const Hv__VmFiles *files = plan->files;
-	struct contents c;
-
-	if (!files->n_files)
-		return;
-	c = open_point(open_target(run, false), files->backup->uuid, files->backup->point, true);
-	umask(022); /* QEMU's user must be able to enter the folder */
-	make_begin(plan);
-	for (size_t i = 0; i < files->n_files; i++)
-		activity.total += files->files[i]->bytes;
-	for (size_t i = 0; i < files->n_files; i++) {
-		const Hv__NewFile *file = files->files[i];
-		_cleanup_free_ char *path = path_join(files->folder, file->name);
-
-		if (file->kind == HV__NEW_FILE__KIND__DISK)
-			restore_disk(&c, run, i, path);
-		else
-			restore_small(&c, plan, file, path);
-	}
-	if (files->instant) {
-		_cleanup_free_ char *mark = path_join(files->folder, FILL_MARK);
-
-		file_delete(mark); /* of an earlier try */
-		file_finish(file_create(mark), mark);
-	}
-	make_finish(plan);
 }

@@ -108,6 +108,8 @@ void fill_server_run(const Hv__BackupRun *run);
 /* The query's `point`, or else the newest that is not damaged. */
 Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q);
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
+
+/* ---- restore_files.c */
 void restore_files(const Hv__BackupRun *run);
 
 /* ---- restore_pools.c. `then` is the point's definition. */

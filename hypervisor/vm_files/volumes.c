@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/vm_backup/checkpoint.h"
 #include "proto/volume_name.h"
 #include "storage/copy.h"
 #include "storage/small_file.h"
@@ -116,6 +117,14 @@ static void undo_firmware(const Hv__VmPlan *plan, const Hv__NewFile *file)
 		small_file_delete(copy);
 }
 
+static void undo_checkpoint(const char *image)
+{
+	_cleanup_free_ char *name = small_file_of(image, CHECKPOINT_NAME);
+
+	if (storage_keeps_files(image))
+		small_file_delete(name);
+}
+
 void volumes_undo(const Hv__VmPlan *plan)
 {
 	for (size_t i = 0; *plan->files->pool && i < plan->files->n_files; i++)
@@ -127,6 +136,13 @@ void volumes_undo(const Hv__VmPlan *plan)
 			volume_check_learned(image);
 		if (*image)
 			volume_discard(image);
+	}
+	/* Last, since a full pool needs its room back first. */
+	for (size_t i = 0; plan->files->backup && i < plan->files->n_files; i++) {
+		const Hv__NewFile *file = plan->files->files[i];
+
+		if (*file->image && file->kind == HV__NEW_FILE__KIND__DISK)
+			undo_checkpoint(file->image);
 	}
 }
 

@@ -82,7 +82,7 @@ def test_a_restore_in_place_and_the_death_of(lab, cluster, victim):
         now, old_file = scene.change([0]), disk_file(cluster, VM)
         scene.kill_in(Hold(lab, step, scene.pack.name if step == "restore" else ""), *command)
         cluster.wait_running([VM])
-        if victim == "writer" and step != "drop":
+        if victim == "writer" and step not in ("restore", "drop"):
             assert (contents(cluster, VM) == now, disk_file(cluster, VM)) == (True, old_file), step
             assert scene.folders() <= {old_file.rpartition("/")[0]}, step
             cluster.run(*command, "--wait")
@@ -101,7 +101,7 @@ def test_a_restore_as_a_copy_and_the_death_of(lab, cluster, victim):
         name = f"copy{number}"
         command = "vm", "restore", VM, point["id"], "--as", name, "--folder", "/srv/vms"
         scene.kill_in(Hold(lab, step, scene.pack.name if step == "restore" else ""), *command)
-        if victim == "writer" or (victim, step) == ("host", "begin"):       # no other host takes that step over
+        if (victim == "writer" and step != "restore") or (victim, step) == ("host", "begin"):       # no other host takes that step over
             assert name not in cluster.vms() and len(scene.folders()) == number - 1, step
             cluster.run(*command, "--wait")
         assert contents(cluster, name) == then and len(scene.folders()) == number, step

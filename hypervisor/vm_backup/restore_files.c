@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes the files of a restore. A repeated run goes on from each disk's checkpoint. */
+#include "hypervisor/vm_backup/vm_backup.h"
+
+#include "base/clock.h"
+#include "hypervisor/backup/fill.h"
+#include "hypervisor/vm_backup/checkpoint.h"
+#include "storage/copy.h"
+#include "storage/qemu_img.h"
+
+#include <poll.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define SECTOR 512
+#define CHECKPOINT_MS 10000
+
+struct new_disk {
+	const Hv__NewFile *file;
+	Hv__BasisDisk *stored;
+	char *path;
+	struct volume to;
+	struct checkpoint begun; /* by an earlier run */
+};
+
+struct restoring {
+	const Hv__BackupRun *run;
+	struct contents point;
+	struct new_disk *disks;
+	size_t count;
+};
+
+struct writing {
+	struct open_volume to;
+	int ended; /* an eventfd */
+};
+
+/* Not in the program's watch, which must go on while the storage hangs. */
+static void *keep_room(void *data)
+{
+	struct writing *w = data;
+
+	while (poll(&(struct pollfd){.fd = w->ended, .events = POLLIN}, 1, ROOM_LOOK_MS) <= 0)
+		room_keep(&w->to);
+	return NULL;
+}
+
+static void write_segments(const struct restoring *r, const struct new_disk *d, struct nbd *to)
+{
+	uint64_t slice_us = (r->run->slice_ms ? r->run->slice_ms : CHECKPOINT_MS) * HV_US_PER_MS;
+
+	for (size_t next = d->begun.next;;) {
+		next = disk_restore(r->point.repo, d->stored, to, next, mono_us() + slice_us);
+		if (next >= disk_segments(d->stored))
+			return;
+		nbd_sync(to);
+		checkpoint_save(r->run, d->stored, d->to, next);
+	}
+}
+
+static void write_disk(const struct restoring *r, const struct new_disk *d)
+{
+	struct writing w = {volume_open(d->to, true), eventfd(0, EFD_CLOEXEC)};
+	struct server server;
+	pthread_t thread;
+
+	server_start_writing(&server, r->run->run_dir, r->run->plan->uuid, d->stored->name,
+			     w.to.address);
+	if (w.ended < 0 || pthread_create(&thread, NULL, keep_room, &w) != 0)
+		fail(HV_LIMIT, "no thread could be made");
+	write_segments(r, d, &server.nbd);
+	server_stop(&server, true);
+	eventfd_write(w.ended, 1);
+	pthread_join(thread, NULL);
+	close(w.ended);
+	volume_close(&w.to);
+	checkpoint_save(r->run, d->stored, d->to, disk_segments(d->stored));
+}
+
+static bool is_whole(const struct new_disk *d)
+{
+	return d->begun.next && d->begun.next >= disk_segments(d->stored);
+}
+
+/* Of this disk and the later ones in its storage: by their sizes, or with `exact` by their data. */
+static uint64_t bytes_to_come(const struct restoring *r, const struct new_disk *first, bool exact)
+{
+	_cleanup_free_ char *place = path_parent(first->file->image);
+	uint64_t sum = 0;
+
+	for (const struct new_disk *d = first; d < r->disks + r->count; d++) {
+		_cleanup_free_ char *its = path_parent(d->file->image);
+		uint64_t bytes, taken = d->begun.taken_bytes;
+
+		if (is_whole(d) || strcmp(its, place) != 0)
+			continue;
+		/* The rest has fitted once, and keep_room() guards the reserve. */
+		if (d->begun.next && !taken)
+			continue;
+		bytes = exact ? disk_data_bytes(r->point.repo, d->stored) : d->file->bytes;
+		sum += bytes - MIN(bytes, taken);
+	}
+	return sum;
+}
+
+static void restore_disk(const struct restoring *r, const struct new_disk *d)
+{
+	const Hv__VmFiles *files = r->run->plan->files;
+	const struct space space = volume_space(d->to.name);
+	const enum room_use use = files->instant ? ROOM_SCRATCH : ROOM_ORDINARY;
+	_cleanup_free_ char *base = NULL;
+
+	if (!room_fits(space, bytes_to_come(r, d, false), use))
+		room_need(d->to.name, space, bytes_to_come(r, d, true), use);
+	if (!d->begun.next)
+		volume_create(d->to, (d->stored->bytes + SECTOR - 1) / SECTOR * SECTOR);
+	if (!files->instant) {
+		write_disk(r, d);
+		return;
+	}
+	base = fill_base(r->run->plan->name, files->backup, d->stored->name);
+	finish_program(qemu_img_rebase(d->path, base, "raw", true), d->path);
+	path_sync(d->path);
+}
+
+static void list_disks(struct restoring *r)
+{
+	const Hv__VmFiles *files = r->run->plan->files;
+
+	r->disks = hv_xcalloc(files->n_files, sizeof(*r->disks));
+	for (size_t i = 0; i < files->n_files; i++) {
+		const Hv__NewFile *file = files->files[i];
+		_cleanup_free_ char *name = hv_xstrndup(file->name, strcspn(file->name, "."));
+		struct new_disk *d;
+
+		if (file->kind != HV__NEW_FILE__KIND__DISK)
+			continue;
+		d = &r->disks[r->count++];
+		d->file = file;
+		d->stored = point_disk(&r->point, name);
+		d->path = path_join(files->folder, file->name);
+		d->to = volume_of_disk(file, d->path);
+		activity.total += file->bytes;
+	}
+}
+
+/* Everything but the disks is small, and is made again. */
+static void resume(struct restoring *r)
+{
+	const Hv__VmPlan *plan = r->run->plan;
+
+	if (!*plan->files->pool && folder_belongs_to(plan->files->folder, plan->uuid))
+		checkpoint_clear_others(plan->files->folder);
+	else
+		make_begin(plan);
+	for (struct new_disk *d = r->disks; d < r->disks + r->count; d++) {
+		d->begun = checkpoint_resume(r->run, d->stored, d->to);
+		activity.done += MIN(d->stored->bytes, (uint64_t)d->begun.next * SEGMENT_CHUNKS *
+							   d->stored->chunk_bytes);
+	}
+}
+
+static void restore_small(const struct contents *c, const Hv__VmPlan *plan, const Hv__NewFile *file,
+			  const char *path)
+{
+	_cleanup_bytes_ struct bytes data = {0};
+
+	/* A VM that never ran may have no NVRAM or TPM state yet. */
+	if (firmware_is_file(file) && !dir_find(c->top, file->name))
+		return;
+	data = point_file(c, file->name);
+	file_put(path, data.data, data.len, NULL);
+	if (file->kind == HV__NEW_FILE__KIND__SEED && !plan->files->keeps_identity)
+		seed_renew(path, path, plan);
+}
+
+void restore_files(const Hv__BackupRun *run)
+{
+	const Hv__VmPlan *plan = run->plan;
+	const Hv__VmFiles *files = plan->files;
+	struct restoring r = {.run = run};
+
+	if (!files->n_files)
+		return;
+	r.point =
+	    open_point(open_target(run, false), files->backup->uuid, files->backup->point, true);
+	umask(022); /* QEMU's user must be able to enter the folder */
+	list_disks(&r);
+	resume(&r);
+	for (size_t i = 0; i < r.count; i++)
+		if (!is_whole(&r.disks[i]))
+			restore_disk(&r, &r.disks[i]);
+	for (size_t i = 0; i < files->n_files; i++) {
+		const Hv__NewFile *file = files->files[i];
+		_cleanup_free_ char *path = path_join(files->folder, file->name);
+
+		if (file->kind != HV__NEW_FILE__KIND__DISK)
+			restore_small(&r.point, plan, file, path);
+	}
+	if (files->instant) {
+		_cleanup_free_ char *mark = path_join(files->folder, FILL_MARK);
+
+		file_delete(mark); /* of an earlier try */
+		file_finish(file_create(mark), mark);
+	}
+	make_finish(plan);
+	for (struct new_disk *d = r.disks; d < r.disks + r.count; d++) {
+		checkpoint_delete(d->to);
+		message_freep(&d->stored);
+		free(d->path);
+	}
+	free(r.disks);
+}
