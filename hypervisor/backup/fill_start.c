@@ -3,6 +3,7 @@
 #include "hypervisor/backup/fill.h"
 
 #include "base/child.h"
+#include "hypervisor/job/job_program.h"
 #include "hypervisor/running/lifecycle.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/xml/tree.h"
@@ -126,6 +127,7 @@ static bool await_server(struct job *j, Hv__VmFiles *files)
 	atomic_store(&j->doing, "opening the backup from which its disks fill");
 	p = fill_server_start(j, files);
 	while (!program_wait(p, POLL_MS)) {
+		program_follow(p, j);
 		if (!atomic_load(&j->cancel) && !job_expired(j))
 			continue;
 		if (job_expired(j))

@@ -16,27 +16,31 @@
 
 #define LOOK_US 200000
 
-static int ready = -1; /* a byte tells the parent that the socket listens */
-
+/*
+ * The child prints to the parent, which passes its progress on: hypervisord reads the parent's output to
+ * its end. A zero byte says that the socket listens.
+ */
 void fill_server_detach(void)
 {
-	int ends[2], status, null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	pid_t child = null >= 0 && pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+	int ends[2], status;
+	pid_t child = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
 	char byte;
 
 	if (child < 0)
 		fail_errno("start", "the server");
 	if (child == 0) {
 		setsid();
-		dup2(null, STDOUT_FILENO); /* hypervisord reads it to its end */
-		close(null);
+		dup2(ends[1], STDOUT_FILENO);
 		close(ends[0]);
-		ready = ends[1];
+		close(ends[1]);
 		return;
 	}
 	close(ends[1]);
-	if (TEMP_FAILURE_RETRY(read(ends[0], &byte, 1)) == 1)
-		_exit(HV_OK);
+	while (fd_read_all(ends[0], &byte, 1) == 1) {
+		if (!byte)
+			_exit(HV_OK);
+		fd_write_all(STDOUT_FILENO, &byte, 1);
+	}
 	_exit(waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status)
 								       : HV_FAILED);
 }
@@ -105,7 +109,7 @@ void fill_server_run(const Hv__BackupRun *run)
 	if (chown(draft, uid, (gid_t)-1) != 0 || lstat(draft, &own) != 0 ||
 	    !file_rename(draft, socket, FILE_VOLATILE))
 		fail_errno("listen on", socket);
-	if (write(ready, "", 1) != 1 && errno != EPIPE)
+	if (write(STDOUT_FILENO, "", 1) != 1 && errno != EPIPE)
 		fail_errno("report", "the server's start");
 	while (point_server_idle_us() <=
 	       (is_still_there(socket, &own) ? FILL_IDLE_S * HV_US_PER_S : 0)) {
