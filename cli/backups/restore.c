@@ -4,6 +4,7 @@
  * With --replace the plan is for the task "replace" of a VM that the cluster has.
  */
 #include "cli/backups/lookup.h"
+#include "cli/backups/restore_outcome.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/vm/new_vm.h"
@@ -358,11 +359,14 @@ static enum hv_rc begin_task(struct cli *cli, const struct host_replies *planned
 
 	answer->plan->files->instant = cli->options.instant;
 	json_object_del(extra, "plan");
+	restore_outcome_add(cli, answer->plan, extra);
 	cli->json_extra = extra;
 	rc = cli->options.replace && !cli->options.dry_run
 		 ? send_replacement(cli, from, answer)
 		 : new_vm_carry_out(cli, &vm, from, answer->plan, planned);
 	cli->json_extra = NULL;
+	if (rc == HV_OK && !cli->options.dry_run)
+		restore_outcome_tell(cli, answer->plan, extra);
 	return rc;
 }
 

@@ -40,6 +40,7 @@ async function runAndReport(title, command) {
     if (command.verb === "vm exec") showOutput(`Output from ${name}`, result);
     if (result.operation?.text) toast(result.operation.switched_off ? "warning" : "ok", title, prose(result.operation.text));
     if (result.skipped_disks?.length) toast("warning", title, `These disks are not in the point: ${result.skipped_disks.join(", ")}`);
+    if (command.verb === "vm restore" && result.jobs?.length === 0) toast("warning", title, "No backup job covers the restored VM.");
     if (route().path[1] !== name) return;
     if (command.verb === "vm rename") go(["vms", newName]);
     if (command.verb === "vm remove") go(["vms"]);

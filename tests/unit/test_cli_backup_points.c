@@ -292,6 +292,27 @@ Test(cli_backup_points, only_a_vm_of_the_cluster_is_replaced_and_only_by_its_own
 	refused("vm restore web1 --replace --dry-run", HV_OK, "point 1a000002 of VM www");
 }
 
+Test(cli_backup_points, a_restore_says_whether_the_vm_runs_and_which_jobs_cover_it)
+{
+	json_auto_t *answer = NULL;
+	struct run *r;
+
+	types("backups job add named web1 --schedule daily", HV_OK);
+	types("backups job add tagged --tag prod --schedule daily", HV_OK);
+	r = types("vm restore gone", HV_OK);
+	must_have(r->err, "VM gone is left stopped");
+	must_have(r->err, "warning: no backup job covers VM gone");
+	r = types("vm restore gone --tag Prod --start", HV_OK);
+	must_have(r->err, "VM gone starts when");
+	must_have(r->err, "backed up by job tagged\n");
+	must_have(types("vm restore web1 --replace --stop --yes", HV_OK)->err,
+		  "backed up by job named\n");
+	types("backups job add every --all --schedule daily", HV_OK);
+	answer = json(types("vm restore web1 --as old --json", HV_OK));
+	cr_assert(json_is_false(json_object_get(answer, "starts")));
+	cr_assert_eq(json_array_size(json_object_get(answer, "jobs")), 1);
+}
+
 Test(cli_backup_points, a_folder_in_a_target_is_warned_of)
 {
 	must_lack(types("vm restore web1 --as old", HV_OK)->err, "is in backup target");

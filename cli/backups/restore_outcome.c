@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/restore_outcome.h"
+
+#include "base/text.h"
+#include "cli/format.h"
+#include "proto/tags.h"
+
+#include <jansson.h>
+
+/* NULL: there is no answer. */
+static const Hv__VmShowResponse *ask_vm(struct cli *cli, char *name, Hv__ControlResponse **ret)
+{
+	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+
+	query.name = name;
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base, ret) != HV_OK)
+		return NULL;
+	return (*ret)->vm_show;
+}
+
+static json_t *present_jobs(struct cli *cli, const Hv__VmPlan *plan)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__VmShowResponse *vm = ask_vm(cli, plan->name, &r);
+	json_t *jobs = vm ? json_array() : json_null();
+
+	for (size_t i = 0; vm && vm->backup && i < vm->backup->n_jobs; i++)
+		json_array_append_new(jobs, json_text(vm->backup->jobs[i]));
+	return jobs;
+}
+
+/* Those of --tag, or else the point's. NULL: they are malformed. */
+static char *new_tags(const struct option_list *given, const Hv__BackupSource *point)
+{
+	_cleanup_buffer_ struct buffer words = {0};
+
+	for (size_t i = 0; i < given->count; i++)
+		buffer_join(&words, ",", "%s", given->items[i]);
+	if (given->count || !point)
+		return tags_parse(words.len ? words.data : "");
+	for (size_t i = 0; i < point->n_attribute_keys && i < point->n_attribute_values; i++)
+		if (strcmp(point->attribute_keys[i], "tags") == 0)
+			return tags_parse(point->attribute_values[i]);
+	return hv_xstrdup("");
+}
+
+/* A job forgets the name of a VM that is removed, so none names a new VM. */
+static json_t *future_jobs(struct cli *cli, const Hv__VmPlan *plan)
+{
+	Hv__BackupJobsRequest query = HV__BACKUP_JOBS_REQUEST__INIT;
+	_cleanup_free_ char *tags = new_tags(&cli->options.tags, plan->files->backup);
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	json_t *jobs;
+
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, &query.base, &r) !=
+	    HV_OK)
+		return json_null();
+	jobs = json_array();
+	for (size_t i = 0; i < r->backup_jobs->n_jobs; i++) {
+		const Hv__BackupJobInfo *job = r->backup_jobs->jobs[i];
+		bool covers = job->all;
+
+		for (size_t k = 0; k < job->n_tags; k++)
+			covers |= tags_have(tags, job->tags[k]);
+		if (covers)
+			json_array_append_new(jobs, json_text(job->name));
+	}
+	return jobs;
+}
+
+void restore_outcome_add(struct cli *cli, const Hv__VmPlan *plan, json_t *answer)
+{
+	const struct options *o = &cli->options;
+
+	json_object_set_new(answer, "starts", json_boolean(o->start || o->instant));
+	json_object_set_new(answer, "jobs", (o->replace ? present_jobs : future_jobs)(cli, plan));
+}
+
+static bool is_new(const Hv__VmFiles *files, const Hv__DiskInfo *drive)
+{
+	for (size_t i = 0; i < files->n_files; i++) {
+		const Hv__NewFile *file = files->files[i];
+		const char *suffix = text_after(file->name, drive->target);
+
+		if ((suffix && *suffix == '.') || (file->kind == HV__NEW_FILE__KIND__SEED &&
+						   text_ends(drive->source, file->name)))
+			return true;
+	}
+	return false;
+}
+
+static void tell_files(struct cli *cli, const Hv__VmFiles *files, const Hv__VmShowResponse *vm)
+{
+	for (size_t i = 0; i < vm->n_drives; i++) {
+		const Hv__DiskInfo *drive = vm->drives[i];
+		_cleanup_free_ char *source = format_clean(drive->source, false);
+
+		if (*source && !is_new(files, drive))
+			cli_note(cli, "%s is not restored, and is used as it is: %s", drive->target,
+				 source);
+	}
+}
+
+static void tell_jobs(struct cli *cli, const char *vm, const json_t *jobs)
+{
+	_cleanup_buffer_ struct buffer names = {0};
+
+	for (size_t i = 0; i < json_array_size(jobs); i++)
+		buffer_join(&names, ", ", "%s", json_string_value(json_array_get(jobs, i)));
+	if (names.len)
+		cli_note(cli, "VM %s is backed up by job%s %s", vm,
+			 json_array_size(jobs) > 1 ? "s" : "", names.data);
+	else if (json_is_array(jobs))
+		cli_note(cli, "warning: no backup job covers VM %s: see 'hvcluster backups jobs'",
+			 vm);
+}
+
+void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t *answer)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__VmShowResponse *vm = ask_vm(cli, plan->name, &r);
+	const Hv__Replacement *pending = cli->options.wait ? NULL : plan->files->replacement;
+	_cleanup_free_ char *remarks = format_clean(pending ? pending->remarks : "", false);
+
+	if (*remarks)
+		cli_note(cli, "%s", remarks);
+	if (vm && !pending) /* else the cluster still has the former definition */
+		tell_files(cli, plan->files, vm);
+	if (!json_is_true(json_object_get(answer, "starts")))
+		cli_note(cli, "VM %s is left stopped: 'hvcluster vm start %s' starts it",
+			 plan->name, plan->name);
+	else if (!cli->options.wait)
+		cli_note(cli, "VM %s starts when its disks are ready", plan->name);
+	else if (vm && vm->vm)
+		cli_note(cli, "VM %s is %s%s%s", plan->name, vm->vm->state,
+			 *vm->vm->node ? " on " : "", vm->vm->node);
+	tell_jobs(cli, plan->name, json_object_get(answer, "jobs"));
+}
