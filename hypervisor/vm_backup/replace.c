@@ -5,11 +5,9 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
-#include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/hardware.h"
 #include "hypervisor/definition/pool_disk.h"
-#include "hypervisor/snapshot/snapshot_xml.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "proto/storage_kind.h"
 #include "proto/text_digest.h"
@@ -27,8 +25,7 @@ static bool is_file_of(const Hv__NewFile *file, const char *target)
 	       strncmp(file->name, target, strlen(target)) == 0;
 }
 
-/* NULL: the plan has no new file for this disk. */
-static const Hv__NewFile *file_of(const Hv__VmFiles *files, const char *target)
+const Hv__NewFile *file_of_disk(const Hv__VmFiles *files, const char *target)
 {
 	for (size_t i = 0; i < files->n_files; i++)
 		if (is_file_of(files->files[i], target))
@@ -50,46 +47,6 @@ static void remark(Hv__Replacement *r, const char *target, const char *text, con
 						*r->remarks ? "; " : "", target, text, name);
 
 	message_set(&r->remarks, all);
-}
-
-/* The marker tells a storage from the parents of a mount point. */
-static char *storage_above(const char *gone)
-{
-	for (char *folder = hv_xstrdup(gone); strrchr(folder, '/') > folder;) {
-		_cleanup_free_ char *marker = NULL;
-
-		*strrchr(folder, '/') = '\0';
-		marker = path_join(folder, STORAGE_MARKER_FILE);
-		if (file_exists(marker))
-			return folder;
-	}
-	fail(HV_NOT_FOUND, "the VM's folder %s is missing: mount its storage, or add --folder",
-	     gone);
-}
-
-/* Beside the first file that may be replaced, or else beside the VM's first. */
-static char *parent_folder(const struct kept_list *now, const Hv__BackupQuery *q)
-{
-	_cleanup_free_ char *folder = NULL;
-
-	for (const struct kept *k = now->at; !folder && k < now->at + now->count; k++)
-		if (k->kind == KEPT_DISK && kept_dies_with_vm(k) && is_asked(q, k->target))
-			folder = path_folder(k->name);
-	if (!folder && now->folder && strncmp(now->folder, "/dev/", strlen("/dev/")) != 0)
-		folder = hv_xstrdup(now->folder);
-	if (!folder)
-		fail(HV_USAGE, "the VM has no disk file to put the new ones beside: add --folder");
-	if (storage_is_vm_folder(folder))
-		*strrchr(folder, '/') = '\0';
-	return file_exists(folder) ? steal_ptr(folder) : storage_above(folder);
-}
-
-char *replace_folder(const Hv__BackupQuery *q)
-{
-	_cleanup_kept_ struct kept_list now = {0};
-
-	pool_disks_kept(q->spec->source_xml, &now);
-	return parent_folder(&now, q);
 }
 
 /* ---- the new definition */
@@ -128,7 +85,7 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 	size_t count = 0;
 
 	for (size_t i = 0; i < q->n_disks; i++) {
-		const Hv__NewFile *file = file_of(files, q->disks[i]);
+		const Hv__NewFile *file = file_of_disk(files, q->disks[i]);
 		_cleanup_free_ char *path = file ? path_join(files->folder, file->name) : NULL;
 		xmlNodePtr disk = device_find(doc, q->disks[i]);
 
@@ -163,26 +120,12 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 /* As in a revert, the disks that are not in the point stay on their present files. */
 static char *with_whole_point(const Hv__VmPlan *plan, const char *present)
 {
-	_cleanup_message_ Hv__SnapshotTask *stored = MESSAGE_NEW(snapshot_task);
-	_cleanup_doc_ xmlDocPtr doc = xml_read(plan->xml);
-	_cleanup_doc_ xmlDocPtr now = xml_read(present);
-	_cleanup_free_ char *renamed = NULL, *gone = NULL;
+	_cleanup_free_ char *gone = NULL;
 	char *xml;
 
-	TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
-		if (!file_of(plan->files, device_key(disk)))
-			continue;
-		MESSAGE_APPEND(stored, disks, MESSAGE_NEW(snapshot_disk));
-		MESSAGE_APPEND(stored, replaced, MESSAGE_NEW(snapshot_disk));
-		message_set(&stored->disks[stored->n_disks - 1]->target, device_key(disk));
-		message_set(&stored->replaced[stored->n_disks - 1]->target, device_key(disk));
-	}
-	if (!stored->n_disks)
+	if (!files_count(plan->files, HV__NEW_FILE__KIND__DISK))
 		fail(HV_REFUSED, "the point has none of the VM's disks: restore a copy, with --as");
-	tree_set_content(tree_section(doc, "name"), xml_content(tree_section(now, "name")));
-	bases_take(doc, now);
-	renamed = xml_text(doc);
-	xml = snapshot_xml_with_present_disks(renamed, present, stored, &gone);
+	xml = skipped_as_in(plan, present, &gone);
 	if (!xml)
 		fail(HV_BAD_XML, "the point's definition cannot be used: " DISKS_ONLY);
 	if (gone)
@@ -227,7 +170,7 @@ static bool is_replaced(const Hv__VmFiles *files, const struct kept_list *now,
 		return files_count(files, HV__NEW_FILE__KIND__NVRAM);
 	if (k->seed)
 		return files_count(files, HV__NEW_FILE__KIND__SEED);
-	return k->kind == KEPT_DISK && file_of(files, k->target);
+	return k->kind == KEPT_DISK && file_of_disk(files, k->target);
 }
 
 /* A TPM that was taken out has left its state beside the first disk, where no host looks afterwards. */
@@ -312,6 +255,11 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	check_tpm(files, &after);
 	list_old_files(answer->plan, &now, &after, q->drops_images && are_in_storages(present));
 	list_left_firmware(answer->plan, &now, &after);
+	if (!q->n_disks) {
+		_cleanup_free_ char *all = skipped_named(files->replacement->remarks, files, xml);
+
+		message_set(&files->replacement->remarks, all);
+	}
 	files->replacement->xml = xml;
 	message_set(&answer->plan->xml, "");
 	return answer;

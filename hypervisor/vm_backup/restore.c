@@ -43,6 +43,11 @@ Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery 
 	return chosen;
 }
 
+bool restores_disk(const struct contents *c, const Hv__BackupQuery *q, const char *target)
+{
+	return stored_disk(c, target) && (!q->n_disks || texts_have(q->disks, q->n_disks, target));
+}
+
 /* A copy must not write to a disk of the original. */
 static void plan_disks(const struct contents *c, xmlDocPtr doc, bool copy, Hv__BackupPlan *ret)
 {
@@ -87,7 +92,7 @@ static Hv__BackupSource *source_of(const struct contents *c, const Hv__BackupPoi
 	return source;
 }
 
-static void choose_folder(const Hv__BackupQuery *q)
+static void choose_folder(const struct contents *c, const Hv__BackupQuery *q)
 {
 	Hv__VmSpec *spec = q->spec;
 
@@ -97,10 +102,22 @@ static void choose_folder(const Hv__BackupQuery *q)
 	if (*spec->rbd_place)
 		message_set(&spec->parent_folder, "");
 	else if (!*spec->parent_folder && *spec->source_xml)
-		spec->parent_folder = replace_folder(q);
+		spec->parent_folder = folder_in_place(c, q);
 	else if (!*spec->parent_folder)
 		fail(HV_USAGE, "no folder on shared storage is named for the VM's disks: add "
 			       "--folder or --storage, or use 'hvcluster set vm_folder /srv/vms'");
+}
+
+/* The former storage comes before the settings vm_folder and vm_storage. */
+static void return_to_folder(const struct contents *c, const Hv__BackupQuery *q, const char *xml)
+{
+	_cleanup_free_ char *folder = folder_as_before(c, q, xml);
+
+	if (!folder)
+		return;
+	message_set(&q->spec->parent_folder, folder);
+	message_set(&q->spec->rbd_place, "");
+	message_set(&q->spec->rbd_source, "");
 }
 
 static void place(const struct contents *c, const Hv__BackupQuery *q, const char *xml,
@@ -111,7 +128,9 @@ static void place(const struct contents *c, const Hv__BackupQuery *q, const char
 	q->spec->keeps_pools = false; /* plan_place() would look for the original of a clone */
 	if (then)
 		pools_choose(c, q, then);
-	choose_folder(q);
+	if (then && !*q->spec->name && !*q->spec->source_xml)
+		return_to_folder(c, q, xml);
+	choose_folder(c, q);
 	plan_place(plan, doc, q->spec);
 	if (then)
 		pools_place_disks(q, then, doc, plan);
@@ -137,5 +156,7 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 	plan_disks(&c, doc, *spec->name, ret);
 	portable_finish(doc, (char *)xml.data, *spec->name, ret->plan->files);
 	place(&c, run->query, (char *)xml.data, doc, ret->plan);
+	if (ret->n_skipped_disks && !*spec->name && !*spec->source_xml)
+		skipped_follow_removal(ret, (char *)xml.data);
 	return ret;
 }

@@ -184,6 +184,12 @@ void restore_files(const Hv__BackupRun *run)
 	const Hv__VmFiles *files = plan->files;
 	struct restoring r = {.run = run};
 
+	if (files->keeps_identity && !files->replacement) {
+		_cleanup_free_ char *text = skipped_named("", files, plan->xml);
+
+		printf("%.*s", HV_TEXT_MAX,
+		       text); /* stays in the buffer until the progress is over */
+	}
 	if (!files->n_files)
 		return;
 	r.point =

@@ -6,11 +6,6 @@
 #include "proto/volume_name.h"
 #include "storage/volume.h"
 
-static bool is_restored(const struct contents *c, const Hv__BackupQuery *q, const char *target)
-{
-	return stored_disk(c, target) && (!q->n_disks || texts_have(q->disks, q->n_disks, target));
-}
-
 /* The disk's present image counts before that in the point. Malloc'ed; NULL: it becomes a file. */
 static char *former_image(const Hv__BackupQuery *q, xmlNodePtr then)
 {
@@ -28,7 +23,7 @@ void pools_choose(const struct contents *c, const Hv__BackupQuery *q, xmlDocPtr 
 	TREE_NAMED (disk, tree_section(then, "devices"), "disk") {
 		_cleanup_free_ char *image = former_image(q, disk);
 
-		if (!is_restored(c, q, device_key(disk))) {
+		if (!restores_disk(c, q, device_key(disk))) {
 			/* The firmware's state would lie beside a file that stays. */
 			if (!q->n_disks && !*q->spec->name && disk_is_written(disk) &&
 			    *tree_get(disk, "source", "file"))

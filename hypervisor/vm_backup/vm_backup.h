@@ -107,10 +107,24 @@ void fill_server_run(const Hv__BackupRun *run);
 /* ---- restore.c */
 /* The query's `point`, or else the newest that is not damaged. */
 Hv__BackupPoint *choose_point(const Hv__BackupList *list, const Hv__BackupQuery *q);
+bool restores_disk(const struct contents *c, const Hv__BackupQuery *q, const char *target);
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 
 /* ---- restore_files.c */
 void restore_files(const Hv__BackupRun *run);
+
+/* ---- restore_folder.c: the parent of the new folder, unless one is named. Malloc'ed. */
+char *folder_in_place(const struct contents *c, const Hv__BackupQuery *q);
+/* By the point's definition. NULL: the disks were no files, or this host lacks a storage of theirs. */
+char *folder_as_before(const struct contents *c, const Hv__BackupQuery *q, const char *xml);
+
+/* ---- restore_skipped.c: the disks that are not in the point. Texts are malloc'ed. */
+/* The plan's XML with their sources in `present`, as snapshot_xml_with_present_disks() gives it. */
+char *skipped_as_in(const Hv__VmPlan *plan, const char *present, char **ret_gone);
+/* For a VM that the cluster no longer has. `then` is the point's definition. */
+void skipped_follow_removal(Hv__BackupPlan *answer, const char *then);
+/* `text`, and a remark for each disk of `xml` that the VM writes to, and that is none of `files`. */
+char *skipped_named(const char *text, const Hv__VmFiles *files, const char *xml);
 
 /* ---- restore_pools.c. `then` is the point's definition. */
 /* Before plan_place(): gives the spec a pool, if the VM needs no folder. */
@@ -120,7 +134,7 @@ void pools_place_disks(const Hv__BackupQuery *q, xmlDocPtr then, xmlDocPtr doc, 
 
 /* ---- replace.c. The new definition is in the plan's Replacement. */
 Hv__BackupPlan *replace_plan(const Hv__BackupRun *run);
-/* The parent of the new folder, unless one is named. */
-char *replace_folder(const Hv__BackupQuery *q);
+/* NULL: the plan has no new file for this disk. */
+const Hv__NewFile *file_of_disk(const Hv__VmFiles *files, const char *target);
 
 #endif

@@ -20,7 +20,7 @@ class Contents(Case):
     def restore_as(self, name: str) -> tuple[ElementTree.Element, Path]:
         """The new VM's definition and folder. Without a name the VM keeps its identity."""
         plan: Message = {**self.vm.plan(name=name)["plan"], "state_dir": str(self.folder)}
-        self.vm.call("restore", "BackupResult", {}, plan=plan)
+        self.vm.call("restore", "", {}, plan=plan)
         return ElementTree.fromstring(plan["xml"]), Path(plan["files"]["folder"])
 
     def test_a_copy_shares_no_identity_and_no_disk(self) -> None:

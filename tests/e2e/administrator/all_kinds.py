@@ -140,7 +140,9 @@ def restore_point(admin):
 
 
 def restore_in_place(admin):
-    backup_actions.restore_in_place(admin, ways=["--start"])
+    def is_spread(vm):
+        return len({kind_of(admin.sight.file(vm, target)) for target, _ in vm.real_disks()} - {"ceph"}) > 1
+    backup_actions.restore_in_place(admin, ways=["--start"], is_spread=is_spread)
 
 
 def disk_add(admin):
