@@ -250,6 +250,42 @@ def test_firmware_state_and_seed_come_back_without_a_folder(lab, cluster, ceph):
     assert_nothing_left(lab, ceph)
 
 
+@pytest.mark.hosts(3)
+def test_another_host_goes_on_with_the_image_of_a_restore(lab, cluster, ceph):
+    def begin():
+        op = cluster.json(*"vm restore db --as new".split())["op"]
+        wait_until(ceph.small_files, PATIENCE, "a checkpoint", step=1)
+        return op, next(name for name in ceph.images() if name != original)
+
+    def identity():
+        return ceph.rados("get", f"rbd_id.{image}", "-")
+
+    ceph.add_storage()
+    with open(lab.shared / "sparse.raw", "wb") as file:
+        for segment in range(64):
+            file.seek(segment * 64 * MIB)
+            file.write(os.urandom(MIB // 4))
+    run(cluster, "vm create db --memory 32M --storage ceph --image /srv/vms/sparse.raw --stopped")
+    [original] = ceph.images()
+    Backups(cluster).take("db")
+    for host in lab.hosts:
+        lab.exec(host, *"tc qdisc add dev eth1 root tbf rate 3mbit burst 32k latency 200ms".split())
+    cluster.run("op", "cancel", begin()[0])
+    wait_until(lambda: "new" not in cluster.vms(), 2 * PATIENCE, "the restore is undone")
+    assert ceph.images() == [original] and not ceph.small_files()
+
+    op, image = begin()
+    [writer], first = ceph.lock_holders(image), identity()
+    lab.off(writer)
+    for cluster.host in set(lab.hosts) - {writer}:
+        lab.exec(cluster.host, *"tc qdisc del dev eth1 root".split())
+    cluster.wait_node(writer, "offline", 2 * PATIENCE)
+    cluster.run("op", "show", op, "--wait", timeout=3 * PATIENCE)
+    assert (identity(), ceph.small_files()) == (first, [])
+    ceph.rbd("export", "--no-progress", f"vms/{image}", lab.shared / "restored.raw")
+    lab.exec(cluster.host, *"qemu-img compare -f raw -F raw /srv/vms/sparse.raw /srv/vms/restored.raw".split())
+
+
 @pytest.mark.hosts(1)
 def test_a_restore_clone_or_import_that_fills_the_pool_fails_and_leaves_nothing(lab, cluster, ceph):
     ceph.run("start", "mgr")

@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""More tests of ./repository: a restore goes on where it stopped, and puts the disks where they belong."""
+import fcntl
+import os
+import shutil
+import subprocess
+import threading
+from collections.abc import Callable
+from itertools import count
+from pathlib import Path
+from typing import Any
+
+from far_bucket import far_bucket
+from repository_cases import CHUNK, SEGMENT, START_S, Case, change_byte, noise
+from vm_backup import UUID, Message, pack
+
+SEGMENTS, FILLED = 64, 24     # of a disk; chunks with data in each
+DATA = SEGMENTS * FILLED * CHUNK
+
+
+class Resumes(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        self.vm.settings["slice_ms"] = 1
+        self.seeds = count()
+        self.fill("vda")
+        self.vm.backup(START_S)
+        self.bucket = self.enterContext(far_bucket(self.target))
+        self.vm.target |= self.bucket.settings
+        self.new_plan()
+
+    def fill(self, disk: str) -> None:
+        self.vm.disks[disk] = self.folder / f"{disk}.raw"
+        with self.vm.disks[disk].open("wb") as file:
+            for segment in range(SEGMENTS):
+                file.seek(segment * SEGMENT)
+                file.write(noise(next(self.seeds), FILLED))
+
+    def new_plan(self) -> None:
+        self.plan = self.vm.plan()["plan"]
+        self.made = Path(self.plan["files"]["folder"])
+        self.image, self.checkpoint = self.made / "vda.qcow2", self.made / "vda.qcow2.checkpoint"
+
+    def durable(self) -> int:
+        return sum(int(path.read_text().partition(" ")[0] or 0) for path in self.made.glob("*.checkpoint"))
+
+    def killed_at(self, segments: int) -> bool:
+        """Kills the program, and with it qemu-nbd, at its first read after such a checkpoint. False: it has ended before."""
+        with subprocess.Popen([self.vm.program, "restore"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as child:
+            self.bucket.count_from_now(0.002)
+            self.bucket.interfere = lambda _, name: child.kill() if "/data/" in name and self.durable() >= segments else None
+            child.communicate(self.vm.request({}, plan=self.plan))
+        self.bucket.interfere = lambda *_: None
+        self.assertIn(child.returncode, (0, -9))
+        return bool(child.returncode)
+
+    def assert_complete(self) -> None:
+        self.assertEqual({path.name for path in self.made.glob("[!.]*")}, {f"{disk}.qcow2" for disk in self.vm.disks})
+        for disk, path in self.vm.disks.items():
+            subprocess.run(["qemu-img", "compare", "-q", "-f", "raw", "-F", "qcow2", path, self.made / f"{disk}.qcow2"], check=True)
+
+    def finish(self) -> float:
+        """Returns the fetched bytes, as a part of one disk's data."""
+        self.bucket.count_from_now(0)
+        self.vm.call("restore", "", {}, plan=self.plan)
+        self.assert_complete()
+        return self.bucket.sent_bytes / DATA
+
+    def test_a_kill_after_each_checkpoint_loses_nothing(self) -> None:
+        self.fill("vdb")
+        self.vm.backup()
+        self.new_plan()
+        kills = before = 0
+        while self.killed_at(before + 1):
+            self.assertGreater(self.durable(), before)
+            self.assertLess(self.bucket.sent_bytes / DATA, (self.durable() - before) / SEGMENTS + 0.4)
+            kills, before = kills + 1, self.durable()
+            (self.made / "nvram.fd.host2.partial").touch()
+        self.assertGreater(kills, 3)
+        self.assert_complete()
+
+    def test_what_does_not_match_is_written_again(self) -> None:
+        def other_point() -> None:
+            self.fill("vda")
+            self.plan["files"]["backup"]["point"] = self.vm.backup()["point"]["id"]
+
+        def other_plan() -> None:
+            former = self.made
+            self.new_plan()
+            former.rename(self.made)
+            (self.made / f".hvcluster-{self.plan['uuid']}").touch()
+
+        faults: dict[str, Callable[[], Any]] = {
+            "point": other_point, "plan": other_plan,
+            "file": lambda: Path(shutil.copy(self.image, self.folder / "other")).rename(self.image),
+            "no file": lambda: self.image.unlink(),
+            "cut file": lambda: os.truncate(self.image, 1 << 20),
+            "header": lambda: change_byte(self.image, 0),
+            "number": lambda: change_byte(self.checkpoint, 1),
+            "empty": lambda: self.checkpoint.write_text(""),
+        }
+        for name, fault in faults.items():
+            with self.subTest(name):
+                self.assertTrue(self.killed_at(SEGMENTS // 4))
+                fault()
+                self.assertGreater(self.finish(), 1)
+
+    def test_the_lock_of_a_former_writer_is_awaited_for_a_while(self) -> None:
+        for ends in True, False:
+            self.assertTrue(self.killed_at(SEGMENTS // 2))
+            with self.image.open("r+b") as file:
+                fcntl.lockf(file, fcntl.LOCK_EX)
+                if ends:
+                    threading.Timer(1, file.close).start()
+                else:
+                    self.vm.settings["patience_s"] = 5
+                self.assertEqual(self.finish() < 0.7, ends)
+
+    def test_room_is_asked_only_for_the_rest(self) -> None:
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={2 * DATA}", "small", self.made.parent], check=False).returncode:
+            self.skipTest("a small file system needs root")
+        self.addCleanup(subprocess.run, ["umount", "-l", self.made.parent], check=True)
+        self.assertTrue(self.killed_at(SEGMENTS * 3 // 4))
+        (self.made.parent / "ballast").write_bytes(bytes(DATA // 4))
+        self.assertLess(shutil.disk_usage(self.made).free, DATA)
+        self.assertLess(self.finish(), 0.5)
+
+    def test_the_server_of_an_instant_restore_shows_progress_while_it_opens_the_point(self) -> None:
+        """The point is missing, so no server stays."""
+        self.bucket.count_from_now(0.5)
+        plan = {"name": "web", "files": {"fill": {"source": {"uuid": UUID, "point": "00000000"}}}}
+        done = subprocess.run([self.vm.program, "serve"], input=self.vm.request({}, plan=plan), capture_output=True, check=False)
+        self.assertIn(b"was removed meanwhile", done.stderr)
+        self.assertIn(b"+\r", done.stdout)
+
+
+class Places(Case):
+    def setUp(self) -> None:
+        super().setUp()
+        for disk, storage in ("vda", "fast"), ("vdb", "big"), ("vdc", "big/sub"):
+            (self.folder / storage).mkdir()
+            self.vm.disks[disk] = self.folder / storage / f"{disk}.raw"
+            self.vm.disks[disk].write_bytes(noise(1, 1))
+        for storage in "fast", "big":
+            (self.folder / storage / ".hvcluster-storage").touch()
+        self.usual = {"parent_folder": str(self.folder / "usual"), "keeps_pools": True}
+
+    def plan(self, *disks: str, **spec: Any) -> Message:
+        return dict(self.vm.call("plan", "BackupPlan", {}, query={"vm": UUID, "spec": spec, "disks": disks})["plan"])
+
+    def storage(self, *disks: str, **spec: Any) -> str:
+        return Path(self.plan(*disks, **spec)["files"]["folder"]).parent.name
+
+    def test_no_disk_changes_its_storage_unasked(self) -> None:
+        self.backup()
+        for spec in {"source_xml": self.vm.xml()}, self.usual:
+            with self.fails("REFUSED", f"disk vdb in {self.folder}/big"):
+                self.plan(**spec)
+        self.assertEqual(self.storage("vda", source_xml=self.vm.xml()), "fast")
+        self.assertEqual(self.storage("vdb", "vdc", source_xml=self.vm.xml()), "big")
+        self.assertEqual(self.storage(source_xml=self.vm.xml(), parent_folder="/named"), "named")
+
+    def test_a_disk_that_is_left_out_does_not_choose_the_storage(self) -> None:
+        self.backup(skipped_disks=["vda"])
+        self.assertEqual(self.storage(source_xml=self.vm.xml()), "big")
+        self.assertEqual(self.plan(source_xml=self.vm.xml())["files"]["replacement"]["remarks"],
+                         f"disk vda is used as it is: {self.vm.disks['vda']}")
+
+    def test_a_removed_vm_returns_to_its_storage_if_that_is_there(self) -> None:
+        self.backup(skipped_disks=["vda"])
+        self.assertEqual(self.storage(**self.usual), "big")
+        self.assertEqual(self.storage(name="copy", **self.usual), "usual")
+        self.assertEqual(self.storage(parent_folder="/named"), "named")
+        (self.folder / "big/.hvcluster-storage").unlink()
+        self.assertEqual(self.storage(**self.usual), "usual")
+
+    def test_a_disk_that_is_left_out_has_its_file_of_the_removal(self) -> None:
+        self.backup(skipped_disks=["vdb", "vdc"])
+        old, new = self.vm.disks["vdb"], self.folder / "moved.raw"
+        self.vm.disks["vdb"] = new
+        del self.vm.disks["vdc"]
+        removal = pack("VmPlan", {"name": "web", "uuid": UUID, "xml": self.vm.xml(), "files": {}})
+        left = Path(subprocess.run(["hypervisor/vm-files", "leave"], input=removal, capture_output=True, check=True).stdout[1:].decode())
+        request = self.vm.request({}, plan=self.plan(**self.usual))
+        said = subprocess.run([self.vm.program, "restore"], input=request, capture_output=True, check=True).stdout
+        self.assertEqual(said.split(b"\r")[-1].decode(), f"disk vdb is used as it is: {new}")
+        left.chmod(0o666)
+        self.assertIn(str(old), self.plan(**self.usual)["xml"])
+        left.chmod(0o600)
+        os.utime(left, (0, START_S - 1))
+        self.assertIn(str(old), self.plan(**self.usual)["xml"])
