@@ -36,7 +36,7 @@ void room_keep(struct open_volume *o);
 #define ROOM_LOOK_MS 100
 /* Before each write of this process to a file; cheap. *credit begins as 0. */
 void room_take(const char *path, uint64_t bytes, uint64_t *credit);
-/* What may be written after `bytes`, which fit, before the next look at the storage. */
+/* Bytes that may be written after `bytes`, which fit, before the next look at the storage. */
 uint64_t room_credit(struct space space, uint64_t bytes);
 /* A lack of room below `folder` has this other remedy. Both are borrowed for good. */
 void room_advise(const char *folder, const char *remedy);

@@ -125,7 +125,7 @@ static enum hv_rc check_clash(const struct cluster *c, const Hv__VmAdd *add,
 
 #define IS_MOVED_COLD "is shut down and started elsewhere when it has to leave its host"
 
-/* What the administrator has asked for counts, whatever the XML says. */
+/* The administrator's choice counts, whatever the XML says. */
 static enum hv_rc judge_live_migration(const struct cluster *c, Hv__VmAdd *add,
 				       const struct domain_info *info, struct command_plan *plan)
 {

@@ -35,7 +35,7 @@ bool host_open_xml(virConnectPtr v, char **xml);
  * False: return *ret_step, because the job waits or has failed.
  */
 bool host_prepare_start(struct job *j, virConnectPtr v, enum job_step *ret_step);
-/* What could not be made ready, although the VM can start. Malloc'ed, or NULL. */
+/* A warning of storage that is not ready, although the VM can start. Malloc'ed, or NULL. */
 char *host_start_warning(const struct job *j);
 /* After each resume, and so after an arrival: the source may have died before it released the volumes. */
 void host_resumed(virDomainPtr d);

@@ -18,7 +18,7 @@
 #define START_MS 20000
 #define PAUSE_MS 30000 /* for probes, after the storage has hung or a refresh has not helped */
 
-/* One for each pool that has needed a refresh. Never freed. */
+/* The state of a pool that has needed a refresh. Never freed. */
 struct listing {
 	struct listing *next;
 	char *pool;
@@ -64,7 +64,7 @@ static bool is_unlisted(virStoragePoolPtr pool, const char *name)
 }
 
 /*
- * One damaged image fails the refresh, and each later start of the pool. So a transient pool reads
+ * A damaged image fails the refresh, and each later start of the pool. So a transient pool reads
  * the folder first. Its path ends in "/.", because two pools cannot have the same one.
  */
 static bool can_be_read(virConnectPtr v, const char *pool, const char *file)
