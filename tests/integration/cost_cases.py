@@ -9,6 +9,7 @@ import random
 import shutil
 import subprocess
 import tarfile
+import unittest
 from pathlib import Path
 from typing import Any
 
@@ -149,6 +150,18 @@ class Costs(LargeCase):
         self.assert_restores(first["id"], self.far)
         self.assertLess(len(self.bucket.requests), 100)
         self.assert_whole(first, second)
+
+    @unittest.skipIf(os.geteuid(), "needs root")
+    def test_a_served_disk_reads_ahead(self) -> None:
+        point = self.backup(noise(1, 100) + bytes(SMALL_SEGMENT) + noise(2, 100)[:-SECTOR])
+        plan = {"name": "web", "xml": self.vm.xml(), "files": {"fill": {"source": {"uuid": self.vm.uuid, "point": point["id"]}}}}
+        # The server has its socket in a /run of its own, and ends with the namespace.
+        script = ('mount -t tmpfs none /run && mkdir /run/libvirt && "$0" serve && '
+                  'qemu-img dd -f raw bs=1024 "if=nbd:unix:$(find /run -type s):exportname=vda" "$1"')
+        subprocess.run(["unshare", "--mount-proc", "--pid", "--fork", "sh", "-c", script, self.vm.program, f"of={self.folder}/read"],
+                       input=self.far.request({}, plan=plan), stdout=subprocess.DEVNULL, check=True)
+        self.assertTrue((self.folder / "read").read_bytes() == self.held[point["id"]])
+        self.assertLess(len(self.asked("GET", "data")), 1600 / 10)
 
     def test_packs_are_written_behind(self) -> None:
         self.vm.settings["chunk_bytes"] = 0
