@@ -116,13 +116,15 @@ size_t disk_restore(struct repo *r, const Hv__BasisDisk *d, struct nbd *to, size
 {
 	_cleanup_free_ struct segment *batch = hv_xcalloc(SEGMENT_BATCH, sizeof(*batch));
 	struct pass p = {.repo = r, .disk = d, .to = to};
-	size_t next = first;
+	/* The batches grow, because on a slow line a whole one would end long after the deadline. */
+	size_t next = first, chunks = BATCH_CHUNKS / 16;
 
 	hv_assert(to->bytes >= d->bytes);
 	do {
-		while (next < disk_segments(d) && p.ids.count < BATCH_CHUNKS)
+		while (next < disk_segments(d) && p.ids.count < chunks)
 			want_segment(&p, segment_in_turn(r, d, batch, first, next++));
 		write_batch(&p);
+		chunks *= chunks < BATCH_CHUNKS ? 4 : 1;
 	} while (next < disk_segments(d) && (!deadline_us || mono_us() < deadline_us));
 	return next;
 }
