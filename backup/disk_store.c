@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define BYTES_A_TREE (8U << 20) /* so reading trees ahead adds a thousandth at most */
+
 struct pass {
 	struct disk_writer *writer;
 	Hv__BasisDisk *disk;
@@ -49,7 +51,10 @@ static struct id store_chunk(struct pass *p, size_t link, uint64_t chunk, const 
 		return p->zeros;
 	if (!data)
 		data = made = hv_xcalloc(len, 1);
-	return (zeros ? ledger_store : packer_add)(&p->writer->data[link], data, len);
+	/* Without the index few chunks are read, and those of a stopped VM come again each time. */
+	if (zeros || !p->writer->repo->index->complete)
+		return ledger_store(&p->writer->data[link], data, len);
+	return packer_add(&p->writer->data[link], data, len);
 }
 
 /* Reads the chunks from `first` on that `wanted` has in a row, in one request. Returns their number. */
@@ -142,7 +147,7 @@ void disk_writer_expect(struct disk_writer *w, uint64_t bytes)
 {
 	index_complete_for(w->repo, bytes);
 	if (!w->has_read_ahead)
-		dir_read_ahead(w->repo);
+		dir_read_ahead(w->repo, SEGMENT_BATCH + bytes / BYTES_A_TREE);
 	w->has_read_ahead = true;
 }
 

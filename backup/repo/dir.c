@@ -48,12 +48,15 @@ static bool is_unproven(const struct repo *r, const struct blob *b)
 	       !r->index->ledger.holds;
 }
 
-void dir_read_ahead(struct repo *r)
+void dir_read_ahead(struct repo *r, uint64_t most)
 {
 	_cleanup_free_ struct blob *batch = hv_xcalloc(BATCH_TREES, sizeof(*batch));
 	const struct index *x = r->index;
+	size_t unproven = 0;
 
-	for (size_t i = 0; i < x->n_blobs;) {
+	for (size_t i = 0; i < x->n_blobs; i++)
+		unproven += is_unproven(r, &x->blobs[i]);
+	for (size_t i = 0; i < x->n_blobs && unproven <= most;) {
 		size_t count = 0;
 
 		for (; i < x->n_blobs && count < BATCH_TREES; i++)

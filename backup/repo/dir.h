@@ -11,8 +11,8 @@ void dir_add_file(json_t *folder, const char *name, uint64_t size, const struct 
 		  size_t count);
 void dir_add_folder(json_t *folder, const char *name, const struct id *tree);
 struct id dir_store(struct packer *trees, const json_t *folder);
-/* Reads at once the stored trees that dir_store() would read one by one. */
-void dir_read_ahead(struct repo *r);
+/* Reads at once the stored trees that dir_store() would read one by one, if there are at `most` so many. */
+void dir_read_ahead(struct repo *r, uint64_t most);
 
 /* NULL: missing or damaged. Any thread. */
 json_t *dir_load(struct repo *r, const struct id *tree);

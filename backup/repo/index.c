@@ -161,7 +161,6 @@ bool index_reject(struct index *x, struct blob copy)
 
 	pthread_mutex_lock(&x->lock);
 	found = index_find_key(x, copy.key, copy.tree);
-	x->met_damage |= copy.tree;
 	found->damaged |= found->pack == copy.pack && found->offset == copy.offset;
 	for (struct blob *b = x->blobs; found->damaged && found->twin && b < x->blobs + x->n_blobs;
 	     b++)
@@ -176,6 +175,7 @@ bool index_reject(struct index *x, struct blob copy)
 	} else if (!found->damaged) {
 		other = found;
 	}
+	x->met_damage |= copy.tree && !other;
 	pthread_mutex_unlock(&x->lock);
 	return other;
 }

@@ -221,6 +221,9 @@ static void add_new_packs(struct repo *r)
 		ids[i] = x->packs[i].id;
 	qsort(ids, known, sizeof(*ids), compare_ids);
 	pthread_mutex_lock(&x->lock);
+	/* A fill lasts for hours, and a copy that has failed once may be the only one left. */
+	for (size_t i = 0; i < x->n_blobs; i++)
+		x->blobs[i].damaged = false;
 	for (size_t i = 0; i < count; i++)
 		if (!bsearch(&files[i].id, ids, known, sizeof(*ids), compare_ids))
 			index_new_pack(x, &files[i].id, files[i].size);

@@ -2,7 +2,7 @@
 /* Writes index files, merges them, and takes packs out of them. */
 #include "backup/repo/index.h"
 
-#include "backup/repo/line.h"
+#include "backup/repo/pack.h"
 
 #include <stdio.h>
 
@@ -121,6 +121,21 @@ static void keep_pack(struct repo *r, uint32_t place, const struct id *id,
 		index_note_pack(r, p, entries, count);
 }
 
+/* A file that was loaded may be unreadable by now. */
+static void keep_by_headers(struct repo *r, uint32_t place)
+{
+	const struct index *x = r->index;
+
+	for (struct pack *p = x->packs; p < x->packs + x->n_packs; p++) {
+		size_t count = 0;
+		_cleanup_free_ struct entry *entries =
+		    p->file == place && !p->dropped ? pack_read_header(r, p, &count) : NULL;
+
+		if (entries)
+			index_note_pack(r, p, entries, count);
+	}
+}
+
 /* The files must be loaded. */
 static void rewrite(struct repo *r, bool (*wanted)(const struct index_file *f))
 {
@@ -138,6 +153,9 @@ static void rewrite(struct repo *r, bool (*wanted)(const struct index_file *f))
 			bytes += x->files[next].size;
 		}
 		index_scan_files(r, places, job.count, keep_pack);
+		for (size_t i = 0; i < job.count; i++)
+			if (x->files[places[i]].faulty)
+				keep_by_headers(r, places[i]);
 		index_save(r);
 		line_run(r->store, &job);
 	}

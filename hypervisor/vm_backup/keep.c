@@ -95,11 +95,9 @@ static Hv__BackupPoint *facts_of(const Hv__BackupRun *run)
 	return facts;
 }
 
-/* A new point may have stored again what damaged ones lacked. A prune is due after each loss. */
+/* A new point may have stored again what damaged ones lacked. */
 static void unmark_healed(struct keeping *k)
 {
-	if (!prune_is_due(k->repo, &k->points))
-		return;
 	POINTS_EACH (p, &k->points) {
 		if (!p->facts || !p->facts->damaged || !dir_mark(k->repo, &p->tree))
 			continue;

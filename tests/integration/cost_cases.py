@@ -100,7 +100,8 @@ class Costs(LargeCase):
         self.bucket.count_from_now(0)
         changed = self.backup(vm=self.far)
         self.assertLess(self.bucket.sent_bytes, LARGE_INDEX / 10)
-        again = self.backup()  # stores the change a second time, since a stopped VM keeps its bitmap
+        again = self.backup()  # a stopped VM keeps its bitmap
+        self.assertEqual((again["draft"]["read_bytes"], again["stored_bytes"]), (SECTOR, 0))
         self.vm.work("FORGET", point=changed["id"])
         self.assert_good(first, same, again)
         self.assertTrue(self.vm.restic_disk(again) == self.held[again["id"]])
@@ -208,6 +209,26 @@ class LedgerFaults(LargeCase):
                 second = self.backup()
                 self.vm.work("VERIFY")
                 self.assert_good(first, second, self.backup())
+
+    def test_a_point_is_healed_although_no_prune_is_due(self) -> None:
+        first, second = self.begin(8), self.backup()
+        change_byte(self.packs()[0])
+        self.assertEqual(self.vm.work("VERIFY")["damaged_points"], 2)
+        self.vm.work("FORGET", point=first["id"])
+        self.assert_good(second, self.backup())
+
+    def test_an_index_file_is_damaged_before_its_rewrite(self) -> None:
+        def interfere(method: str, name: str) -> None:
+            if method == "GET" and self.asked("GET", "index").count(name) == 2:
+                change_byte(self.target / name)
+
+        first = self.backup(noise(1, 2))
+        draft = self.vm.work("READ")["draft"]
+        for number in range(8):
+            shutil.copy(self.repo / "config", self.repo / "index" / (str(number) * 64))
+        self.bucket.interfere = interfere
+        self.far.work("COMMIT", draft=draft)
+        self.assertTrue(self.vm.restic_disk(first) == self.held[first["id"]])
 
     def test_a_cut_is_found_without_opening_the_segment(self) -> None:
         first = self.begin(8)
