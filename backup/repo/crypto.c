@@ -7,6 +7,7 @@
 #include <gcrypt.h>
 #include <nettle/base16.h>
 #include <nettle/base64.h>
+#include <pthread.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -17,6 +18,7 @@
 #define SCRYPT_WORK_MAX (1U << 21) /* N * p: a damaged key file must not take hours */
 #define SCRYPT_N_MAX (1U << 18)	   /* 256 MiB */
 #define MASTER_TEXT_MAX 1024
+#define DERIVED_MAX 16
 
 static void must(gcry_error_t error)
 {
@@ -140,33 +142,52 @@ bool unseal(const struct keys *keys, uint8_t *box, size_t len)
 
 /* ---- key files */
 
-static struct {
+/* The one that was used last comes first. */
+static struct derived {
 	struct id password;
 	uint8_t salt[SALT_BYTES];
 	uint64_t n, p;
 	struct keys keys;
 	bool proven; /* a file that the password does not open may have asked for a weak key */
-} derived;
+} derived[DERIVED_MAX];
+/* Held during a derivation too, so that threads neither repeat it nor add up its memory. */
+static pthread_mutex_t derived_lock = PTHREAD_MUTEX_INITIALIZER;
 
-static bool was_derived(const char *password)
+static struct derived *derive(const char *password, const uint8_t salt[SALT_BYTES], uint64_t n,
+			      uint64_t p)
 {
-	struct id id = id_of(password, strlen(password));
+	struct derived d = {.password = id_of(password, strlen(password)), .n = n, .p = p};
+	size_t i = 0;
 
-	return id_equal(&id, &derived.password);
+	memcpy(d.salt, salt, SALT_BYTES);
+	while (i < DERIVED_MAX && memcmp(&derived[i], &d, offsetof(struct derived, keys)) != 0)
+		i++;
+	if (i < DERIVED_MAX)
+		d = derived[i];
+	else
+		must(gcry_kdf_derive(password, strlen(password), GCRY_KDF_SCRYPT, (int)n, salt,
+				     SALT_BYTES, p, sizeof(d.keys), &d.keys));
+	memmove(derived + 1, derived, (i < DERIVED_MAX ? i : DERIVED_MAX - 1) * sizeof(d));
+	derived[0] = d;
+	return derived;
 }
 
-static void derive(const char *password, const uint8_t salt[SALT_BYTES], uint64_t n, uint64_t p)
+static struct derived derive_for_new_file(const char *password)
 {
-	if (was_derived(password) && derived.n == n && derived.p == p &&
-	    memcmp(derived.salt, salt, SALT_BYTES) == 0)
-		return;
-	must(gcry_kdf_derive(password, strlen(password), GCRY_KDF_SCRYPT, (int)n, salt, SALT_BYTES,
-			     p, sizeof(derived.keys), &derived.keys));
-	derived.password = id_of(password, strlen(password));
-	memcpy(derived.salt, salt, SALT_BYTES);
-	derived.n = n;
-	derived.p = p;
-	derived.proven = false;
+	struct id id = id_of(password, strlen(password));
+	struct derived d = {0};
+
+	pthread_mutex_lock(&derived_lock);
+	for (size_t i = 0; i < DERIVED_MAX && !d.proven; i++)
+		if (id_equal(&id, &derived[i].password))
+			d = derived[i];
+	if (!d.proven) {
+		crypto_random(d.salt, sizeof(d.salt));
+		derive(password, d.salt, SCRYPT_N, 1)->proven = true;
+		d = derived[0];
+	}
+	pthread_mutex_unlock(&derived_lock);
+	return d;
 }
 
 static json_t *to_base64(const uint8_t *data, size_t len)
@@ -197,19 +218,15 @@ json_t *key_file_make(const char *password, const struct keys *master)
 	json_auto_t *plain =
 	    json_pack("{s{soso}so}", "mac", "k", to_base64(master->mac, 16), "r",
 		      to_base64(master->mac + 16, 16), "encrypt", to_base64(master->encrypt, 32));
-	uint8_t box[MASTER_TEXT_MAX], salt[SALT_BYTES];
+	const struct derived d = derive_for_new_file(password);
+	uint8_t box[MASTER_TEXT_MAX];
 	size_t len = SEAL_BYTES + json_dumpb(plain, (char *)box + SEAL_HEAD,
 					     sizeof(box) - SEAL_BYTES, JSON_COMPACT);
 
-	if (!derived.proven || !was_derived(password)) {
-		crypto_random(salt, sizeof(salt));
-		derive(password, salt, SCRYPT_N, 1);
-		derived.proven = true;
-	}
-	seal(&derived.keys, box, len);
+	seal(&d.keys, box, len);
 	return json_pack("{ss ss sI si sI so so}", "username", "hvcluster", "kdf", "scrypt", "N",
-			 (json_int_t)derived.n, "r", SCRYPT_R, "p", (json_int_t)derived.p, "salt",
-			 to_base64(derived.salt, SALT_BYTES), "data", to_base64(box, len));
+			 (json_int_t)d.n, "r", SCRYPT_R, "p", (json_int_t)d.p, "salt",
+			 to_base64(d.salt, SALT_BYTES), "data", to_base64(box, len));
 }
 
 enum hv_rc key_file_open(const char *password, const json_t *file, struct keys *ret_master)
@@ -219,6 +236,8 @@ enum hv_rc key_file_open(const char *password, const json_t *file, struct keys *
 	size_t len = from_base64(file, "data", box, sizeof(box));
 	json_auto_t *plain = NULL;
 	const json_t *mac;
+	struct derived *d;
+	bool opens;
 
 	if (strcmp(member_text(file, "kdf"), "scrypt") != 0 || n < 2 || (n & (n - 1)) ||
 	    n > SCRYPT_N_MAX || !p || p > SCRYPT_WORK_MAX / n || !len ||
@@ -227,10 +246,13 @@ enum hv_rc key_file_open(const char *password, const json_t *file, struct keys *
 		return HV_CORRUPT;
 	if (!*password)
 		return HV_NOT_PERMITTED;
-	derive(password, salt, n, p);
-	if (!unseal(&derived.keys, box, len))
+	pthread_mutex_lock(&derived_lock);
+	d = derive(password, salt, n, p);
+	opens = unseal(&d->keys, box, len);
+	d->proven |= opens;
+	pthread_mutex_unlock(&derived_lock);
+	if (!opens)
 		return HV_NOT_PERMITTED;
-	derived.proven = true;
 	plain = json_loadb((char *)box + SEAL_HEAD, len - SEAL_BYTES, 0, NULL);
 	mac = json_object_get(plain, "mac");
 	return from_base64(plain, "encrypt", ret_master->encrypt, 32) == 32 &&

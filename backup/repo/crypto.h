@@ -42,8 +42,8 @@ void seal(const struct keys *keys, uint8_t *box, size_t len);
 bool unseal(const struct keys *keys, uint8_t *box, size_t len);
 
 /*
- * The key of the latest password is remembered with its salt, and new key files get that salt. So the
- * slow derivation is done once for all repositories of a target. One thread only.
+ * Derived keys are remembered, and a new key file gets the salt with which its password has opened a
+ * file last. So the slow derivation is done once for all repositories of a target.
  */
 json_t *key_file_make(const char *password, const struct keys *master);
 /* HV_NOT_PERMITTED: the password is wrong. HV_CORRUPT: it is no key file. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/repo/repo.h"
 
+#include "backup/repo/line.h"
 #include "base/fail.h"
 
 #include <stdio.h>
@@ -100,14 +101,21 @@ struct bytes repo_unwrap(const struct repo *r, struct bytes file)
 	return (struct bytes){hv_xmemdup(plain, file.len - SEAL_BYTES), file.len - SEAL_BYTES};
 }
 
+/* Changes `file`. */
+static json_t *parse_file(const struct repo *r, struct bytes file)
+{
+	_cleanup_bytes_ struct bytes plain = repo_unwrap(r, file);
+
+	return plain.data ? json_loadb((char *)plain.data, plain.len, JSON_ALLOW_NUL, NULL) : NULL;
+}
+
 static json_t *load_path(struct repo *r, const char *path, bool *ret_missing)
 {
 	_cleanup_bytes_ struct bytes file = store_get(r->store, path, 0, REPO_FILE_MAX);
-	_cleanup_bytes_ struct bytes plain = repo_unwrap(r, file);
 
 	if (ret_missing)
 		*ret_missing = !file.data;
-	return plain.data ? json_loadb((char *)plain.data, plain.len, JSON_ALLOW_NUL, NULL) : NULL;
+	return parse_file(r, file);
 }
 
 json_t *repo_load(struct repo *r, const char *folder, const struct id *id, bool *ret_missing)
@@ -202,11 +210,71 @@ uint64_t date_parse(const char *text)
 
 /* ---- opening */
 
-static json_t *load_config(struct repo *r)
-{
-	_cleanup_free_ char *path = hv_xasprintf("%s/config", r->uuid);
+/* The files that open a repository. */
+struct head {
+	struct repo *repo;
+	struct bytes config;
+	struct repo_file *names;
+	json_t **keys; /* for each name; NULL: damaged, or no key file */
+	size_t count;
+};
 
-	return load_path(r, path, NULL);
+static void head_done(struct head *h)
+{
+	for (size_t i = 0; i < h->count; i++)
+		json_decref(h->keys[i]);
+	free(h->keys);
+	free(h->names);
+	bytes_done(&h->config);
+}
+
+static struct bytes fetch_names_or_config(void *user, size_t i)
+{
+	struct head *h = user;
+	_cleanup_free_ char *path = hv_xasprintf("%s/config", h->repo->uuid);
+
+	if (i == 0)
+		h->names = repo_list(h->repo, "keys", &h->count);
+	else
+		h->config = store_get(h->repo->store, path, 0, KEY_FILE_MAX);
+	return (struct bytes){0};
+}
+
+static struct bytes fetch_key(void *user, size_t i)
+{
+	struct head *h = user;
+	_cleanup_free_ char *path = repo_path(h->repo, "keys", &h->names[i].id);
+
+	for (int try = 0; try < 2 && !h->keys[i]; try++) {
+		_cleanup_bytes_ struct bytes file =
+		    store_get(h->repo->store, path, 0, KEY_FILE_MAX);
+		struct id id = id_of(file.data, file.len);
+
+		if (id_equal(&id, &h->names[i].id))
+			h->keys[i] = json_loadb((char *)file.data, file.len, 0, NULL);
+	}
+	return (struct bytes){0};
+}
+
+/* Takes two round trips. */
+static struct head head_load(struct repo *r)
+{
+	struct head h = {.repo = r};
+
+	line_run(r->store,
+		 &(struct line_job){.count = 2, .ask = fetch_names_or_config, .user = &h});
+	h.keys = hv_xcalloc(h.count + 1, sizeof(void *));
+	line_run(r->store, &(struct line_job){.count = h.count, .ask = fetch_key, .user = &h});
+	return h;
+}
+
+static json_t *open_config(const struct head *h)
+{
+	_cleanup_bytes_ struct bytes copy = {0};
+
+	if (h->config.len)
+		copy = (struct bytes){hv_xmemdup(h->config.data, h->config.len), h->config.len};
+	return parse_file(h->repo, copy);
 }
 
 /* restic does not take a compressed config. */
@@ -234,15 +302,9 @@ static void write_key(struct repo *r)
 	repo_put(r, "keys", (struct bytes){(uint8_t *)text, strlen(text)});
 }
 
-static enum hv_rc open_key(struct repo *r, const struct id *name, struct keys *ret)
+static enum hv_rc open_key(const struct head *h, size_t i, struct keys *ret)
 {
-	_cleanup_free_ char *path = repo_path(r, "keys", name);
-	_cleanup_bytes_ struct bytes file = store_get(r->store, path, 0, KEY_FILE_MAX);
-	json_auto_t *key = json_loadb((char *)file.data, file.len, 0, NULL);
-	struct id id = id_of(file.data, file.len);
-
-	return id_equal(&id, name) ? key_file_open(r->store->config->password, key, ret)
-				   : HV_CORRUPT;
+	return key_file_open(h->repo->store->config->password, h->keys[i], ret);
 }
 
 /* Does the key open a snapshot or an index file? HV_NOT_FOUND: there is none. */
@@ -268,17 +330,17 @@ static enum hv_rc try_files(struct repo *r)
  * Two writers that begin a repository at once leave two master keys. The right one opens the config,
  * or else, if that is damaged, what is stored.
  */
-static enum hv_rc find_key(struct repo *r, json_t **ret_config)
+static enum hv_rc find_key(const struct head *h, json_t **ret_config)
 {
-	size_t count, refused = 0;
-	_cleanup_free_ struct repo_file *files = repo_list(r, "keys", &count);
+	size_t count = h->count, refused = 0;
+	struct repo *r = h->repo;
 
 	for (size_t i = 0; i < 2 * count; i++) {
-		enum hv_rc rc = open_key(r, &files[i < count ? i : i - count].id, &r->keys);
+		enum hv_rc rc = open_key(h, i < count ? i : i - count, &r->keys);
 
 		refused += rc == HV_NOT_PERMITTED;
 		if (rc == HV_OK && i < count)
-			*ret_config = load_config(r);
+			*ret_config = open_config(h);
 		if (*ret_config || (rc == HV_OK && i >= count && try_files(r) != HV_CORRUPT))
 			return HV_OK;
 	}
@@ -287,37 +349,40 @@ static enum hv_rc find_key(struct repo *r, json_t **ret_config)
 	return try_files(r) == HV_NOT_FOUND ? HV_NOT_FOUND : HV_CORRUPT;
 }
 
-size_t repo_mend(struct repo *r)
+static size_t mend(const struct head *h)
 {
-	size_t count, copies = 0, written = 0;
-	_cleanup_free_ struct repo_file *files = repo_list(r, "keys", &count);
-	json_auto_t *config = load_config(r);
+	json_auto_t *config = open_config(h);
+	size_t copies = 0, written = 0;
+	struct repo *r = h->repo;
 	struct keys keys;
 
-	for (size_t i = 0; i < count && copies < KEY_COPIES; i++)
-		copies += open_key(r, &files[i].id, &keys) == HV_OK &&
-			  memcmp(&keys, &r->keys, sizeof(keys)) == 0;
+	for (size_t i = 0; i < h->count && copies < KEY_COPIES; i++)
+		copies +=
+		    open_key(h, i, &keys) == HV_OK && memcmp(&keys, &r->keys, sizeof(keys)) == 0;
 	for (; copies + written < KEY_COPIES; written++)
 		write_key(r);
-	/* restic gives up at a damaged key. A file counts as damaged only if it is so twice. */
-	for (size_t i = 0; i < count; i++) {
-		bool intact = false;
-
-		for (int try = 0; try < 2 && !intact; try++)
-			intact = repo_is_intact(r, "keys", &files[i].id);
-		if (!intact)
-			repo_remove(r, "keys", &files[i].id);
-	}
+	/* restic gives up at a damaged key. */
+	for (size_t i = 0; i < h->count; i++)
+		if (!h->keys[i] && !repo_is_intact(r, "keys", &h->names[i].id))
+			repo_remove(r, "keys", &h->names[i].id);
 	/* The config holds nothing that could be lost. */
 	if (!config)
 		write_config(r);
 	return written + !config;
 }
 
+size_t repo_mend(struct repo *r)
+{
+	_cleanup_(head_done) struct head h = head_load(r);
+
+	return mend(&h);
+}
+
 static enum hv_rc open_or_create(struct repo *r, bool create, const char **ret_why)
 {
 	json_auto_t *config = NULL;
-	enum hv_rc rc = find_key(r, &config);
+	_cleanup_(head_done) struct head h = head_load(r);
+	enum hv_rc rc = find_key(&h, &config);
 
 	*ret_why = rc == HV_NOT_FOUND ? "there is no backup"
 		   : rc == HV_NOT_PERMITTED
@@ -331,8 +396,11 @@ static enum hv_rc open_or_create(struct repo *r, bool create, const char **ret_w
 	*ret_why = "it has a format that this release does not know";
 	if (config && member_number(config, "version") != REPO_VERSION)
 		return HV_BAD_INPUT;
-	if (create)
+	/* A config is read a second time before it is replaced. */
+	if (create && !config)
 		repo_mend(r);
+	else if (create)
+		mend(&h);
 	return HV_OK;
 }
 
