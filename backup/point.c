@@ -125,17 +125,32 @@ static int compare_points(const void *a, const void *b)
 
 struct loading {
 	struct repo *repo;
-	const struct repo_file *files;
+	struct repo_file *files;
+	size_t n_files;
 	struct point *points;
 	atomic_size_t count;
 };
 
+static struct bytes list_one(void *user, size_t i)
+{
+	struct loading *l = (struct loading *)user + i;
+
+	if (l->repo)
+		l->files = repo_list(l->repo, "snapshots", &l->n_files);
+	l->points = hv_xcalloc(l->n_files + 1, sizeof(struct point));
+	return (struct bytes){0};
+}
+
+/* `i` counts through the files of all repositories. */
 static struct bytes load_one(void *user, size_t i)
 {
 	struct loading *l = user;
-	struct point p = {.file = l->files[i].id};
+	struct point p = {0};
 	bool missing;
 
+	for (; i >= l->n_files; l++)
+		i -= l->n_files;
+	p.file = l->files[i].id;
 	p.snapshot = repo_load(l->repo, "snapshots", &p.file, &missing);
 	if (id_parse(member_text(p.snapshot, "tree"), &p.tree))
 		p.facts = point_parse(p.snapshot, &p.revision);
@@ -148,14 +163,10 @@ static struct bytes load_one(void *user, size_t i)
 	return (struct bytes){0};
 }
 
-void points_load(struct repo *r, struct points *ret)
+static void finish_loading(struct loading *l, struct points *ret)
 {
-	size_t count;
-	_cleanup_free_ struct repo_file *files = repo_list(r, "snapshots", &count);
-	struct loading l = {r, files, hv_xcalloc(count + 1, sizeof(struct point)), 0};
-
-	line_run(r->store, &(struct line_job){.count = count, .ask = load_one, .user = &l});
-	*ret = (struct points){l.points, l.count};
+	free(l->files);
+	*ret = (struct points){l->points, l->count};
 	qsort(ret->at, ret->count, sizeof(struct point), compare_points);
 	for (struct point *p = ret->at; p + 1 < ret->at + ret->count; p++) {
 		p->outdated = p->facts && strcmp(p->facts->id, p[1].facts->id) == 0 &&
@@ -163,6 +174,26 @@ void points_load(struct repo *r, struct points *ret)
 		if (p->outdated)
 			hv__backup_point__free_unpacked(steal_ptr(p->facts), NULL);
 	}
+}
+
+void points_load_many(struct store *s, struct repo *const *repos, size_t count, struct points *ret)
+{
+	_cleanup_free_ struct loading *l = hv_xcalloc(count + 1, sizeof(*l));
+	size_t files = 0;
+
+	for (size_t i = 0; i < count; i++)
+		l[i].repo = repos[i];
+	line_run(s, &(struct line_job){.count = count, .ask = list_one, .user = l});
+	for (size_t i = 0; i < count; i++)
+		files += l[i].n_files;
+	line_run(s, &(struct line_job){.count = files, .ask = load_one, .user = l});
+	for (size_t i = 0; i < count; i++)
+		finish_loading(&l[i], &ret[i]);
+}
+
+void points_load(struct repo *r, struct points *ret)
+{
+	points_load_many(r->store, &r, 1, ret);
 }
 
 void points_done(struct points *points)

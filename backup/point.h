@@ -28,6 +28,8 @@ struct points {
 	for (struct point *p = (points)->at; p && p < (points)->at + (points)->count; p++)
 
 void points_load(struct repo *r, struct points *ret);
+/* Side by side, into `count` elements of `ret`. A repository that is NULL has no points. */
+void points_load_many(struct store *s, struct repo *const *repos, size_t count, struct points *ret);
 void points_done(struct points *points);
 #define _cleanup_points_ _cleanup_(points_done)
 /* By its id, or by a beginning that no other has. NULL: there is none. */

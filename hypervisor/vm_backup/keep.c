@@ -2,6 +2,7 @@
 /* Makes a draft a point; and removes, pins, verifies and copies points. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "backup/name_hint.h"
 #include "backup/retention.h"
 #include "base/clock.h"
 #include "base/size.h"
@@ -286,6 +287,7 @@ static Hv__BackupResult *keep_copies(const Hv__BackupRun *run)
 	struct keeping k = {.run = run, .result = MESSAGE_NEW(backup_result)};
 
 	take_copies(&k);
+	name_hint_save(k.repo, &k.points);
 	count_points(&k);
 	POINTS_EACH (p, &k.points)
 		if (is_own(&k, p) && !p->facts->damaged &&
@@ -328,6 +330,7 @@ Hv__BackupResult *keep_points(const Hv__BackupRun *run)
 	k.repo = open_repo(s, run->uuid, false);
 	if (run->work->verb == HV__BACKUP_WORK__VERB__VERIFY) {
 		verify_points(&k);
+		name_hint_save(k.repo, &k.points);
 		return k.result;
 	}
 	if (run->work->verb == HV__BACKUP_WORK__VERB__COMMIT)
@@ -338,6 +341,7 @@ Hv__BackupResult *keep_points(const Hv__BackupRun *run)
 		pin(&k);
 	else
 		fail(HV_BAD_INPUT, "the vm-backup of this host does not know that job");
+	name_hint_save(k.repo, &k.points);
 	count_points(&k);
 	return k.result;
 }

@@ -2,22 +2,49 @@
 /* The points on a target. No index is read, and no lock is taken. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "backup/name_hint.h"
+#include "backup/repo/line.h"
 #include "proto/configuration_id.h"
 
 #include <string.h>
 
 #define LIST_BYTES_MAX (HV_HV_FRAME_MAX / 2)
 #define UNREADABLE_MAX 100
+#define BATCH 64 /* repositories whose snapshots are in memory at a time */
 
-struct uuids {
-	char **at;
-	size_t n_at;
+struct folder {
+	char uuid[HV_UUID_LEN + 1];
+	bool excluded;	  /* its hint lacks the name */
+	struct id digest; /* of that hint */
+	bool stale;	  /* that hint does not count */
 };
 
-static void add_uuid(const char *name, uint64_t size, void *user)
+struct search {
+	struct store *store;
+	const char *name; /* empty: any */
+	struct folder *folders;
+	size_t count;
+	Hv__BackupList *list;
+};
+
+struct batch {
+	struct search *search;
+	const char *uuids[BATCH], *faults[BATCH];
+	struct repo *repos[BATCH];
+	size_t count;
+};
+
+static void add_folder(struct search *s, const char *uuid)
+{
+	s->folders = hv_xrealloc(s->folders, s->count + 1, sizeof(*s->folders));
+	s->folders[s->count] = (struct folder){0};
+	memcpy(s->folders[s->count++].uuid, uuid, HV_UUID_LEN);
+}
+
+static void add_listed(const char *name, uint64_t size, void *user)
 {
 	if (hv_uuid_valid(name) && strcmp(name, CONFIGURATION_UUID) != 0)
-		MESSAGE_APPEND((struct uuids *)user, at, hv_xstrdup(name));
+		add_folder(user, name);
 }
 
 static void add_unreadable(Hv__BackupList *list, const char *uuid, const char *why)
@@ -27,29 +54,89 @@ static void add_unreadable(Hv__BackupList *list, const char *uuid, const char *w
 }
 
 /* A VM that was renamed is found by each of its names, with all its points. */
-static void add_repo(Hv__BackupList *list, struct store *s, const char *uuid, const char *name)
+static void add_points(struct search *s, const char *uuid, struct points *points)
 {
-	_cleanup_points_ struct points points = {0};
-	struct repo *r = NULL;
-	const char *why;
-	enum hv_rc rc = repo_open(s, uuid, false, &r, &why);
-	bool wanted = !*name;
+	bool wanted = !*s->name;
 
-	if (rc != HV_OK && rc != HV_NOT_FOUND)
-		add_unreadable(list, uuid, why);
-	if (rc != HV_OK)
-		return;
-	points_load(r, &points);
-	POINTS_EACH (p, &points)
-		wanted |= p->facts && strcmp(p->facts->vm, name) == 0;
-	POINTS_EACH (p, &points) {
+	POINTS_EACH (p, points)
+		wanted |= p->facts && strcmp(p->facts->vm, s->name) == 0;
+	POINTS_EACH (p, points) {
 		if (wanted && !p->snapshot)
-			add_unreadable(list, uuid,
+			add_unreadable(s->list, uuid,
 				       "a point is damaged: run 'hvcluster backups verify'");
 		if (wanted && p->facts)
-			MESSAGE_APPEND(list, points, steal_ptr(p->facts));
+			MESSAGE_APPEND(s->list, points, steal_ptr(p->facts));
 	}
-	repo_close(r);
+}
+
+static struct bytes open_one(void *user, size_t i)
+{
+	struct batch *b = user;
+	const char *why;
+	enum hv_rc rc = repo_open(b->search->store, b->uuids[i], false, &b->repos[i], &why);
+
+	b->faults[i] = rc == HV_OK || rc == HV_NOT_FOUND ? NULL : why;
+	return (struct bytes){0};
+}
+
+static void read_batch(struct batch *b)
+{
+	struct search *s = b->search;
+	struct points points[BATCH];
+
+	line_run(s->store, &(struct line_job){.count = b->count, .ask = open_one, .user = b});
+	points_load_many(s->store, b->repos, b->count, points);
+	for (size_t i = 0; i < b->count; i++) {
+		if (b->faults[i])
+			add_unreadable(s->list, b->uuids[i], b->faults[i]);
+		add_points(s, b->uuids[i], &points[i]);
+		points_done(&points[i]);
+		if (b->repos[i])
+			repo_close(b->repos[i]);
+	}
+}
+
+/* Reads the repositories with a stale hint, or else those that no hint excludes. */
+static void read_folders(struct search *s, bool stale)
+{
+	for (size_t i = 0; i < s->count;) {
+		struct batch b = {.search = s};
+
+		for (; i < s->count && b.count < BATCH; i++)
+			if (stale ? s->folders[i].stale : !s->folders[i].excluded)
+				b.uuids[b.count++] = s->folders[i].uuid;
+		read_batch(&b);
+	}
+}
+
+static struct bytes read_hint(void *user, size_t i)
+{
+	struct search *s = user;
+	struct folder *f = &s->folders[i];
+
+	f->excluded = name_hint_lacks(s->store, f->uuid, s->name, &f->digest);
+	return (struct bytes){0};
+}
+
+/* The first lane reads points, while the others check the hints. */
+static struct bytes read_or_check(void *user, size_t i)
+{
+	struct search *s = user;
+	struct folder *f = i ? &s->folders[i - 1] : NULL;
+
+	if (!f)
+		read_folders(s, false);
+	else if (f->excluded)
+		f->stale = !name_hint_is_current(s->store, f->uuid, &f->digest);
+	return (struct bytes){0};
+}
+
+static void read_by_name(struct search *s)
+{
+	line_run(s->store, &(struct line_job){.count = s->count, .ask = read_hint, .user = s});
+	line_run(s->store,
+		 &(struct line_job){.count = s->count + 1, .ask = read_or_check, .user = s});
+	read_folders(s, true);
 }
 
 static int oldest_first(const void *a, const void *b)
@@ -74,17 +161,17 @@ static void cut_to_size(Hv__BackupList *list)
 Hv__BackupList *list_points(struct store *s, const char *vm)
 {
 	Hv__BackupList *list = MESSAGE_NEW(backup_list);
-	struct uuids all = {0};
+	struct search search = {.store = s, .name = hv_uuid_valid(vm) ? "" : vm, .list = list};
 
 	if (hv_uuid_valid(vm))
-		add_repo(list, s, vm, "");
+		add_folder(&search, vm);
 	else
-		store_list_top(s, add_uuid, &all);
-	for (size_t i = 0; i < all.n_at; i++) {
-		add_repo(list, s, all.at[i], vm);
-		free(all.at[i]);
-	}
-	free(all.at);
+		store_list_top(s, add_listed, &search);
+	if (*search.name)
+		read_by_name(&search);
+	else
+		read_folders(&search, false);
+	free(search.folders);
 	if (list->n_points) {
 		qsort(list->points, list->n_points, sizeof(void *), oldest_first);
 		cut_to_size(list);

@@ -185,7 +185,6 @@ class Points(Case):
         self.assertLess(self.size(), 35 * CHUNK)  # only a repack gets there
         self.assert_whole(last)
         basis = self.repo / "hvcluster" / "a1b2c3d4.basis"
-        basis.parent.mkdir()
         basis.touch()
         self.vm.work("FORGET", point=last["id"])
         self.assertEqual(self.files("data") | self.files("index") | self.files("hvcluster"), set())
@@ -425,7 +424,7 @@ class Damage(Repeated):
         change_byte(marker, marker.read_text().index("AeP0") + 2)
         (self.target / "hvcluster-reserve").unlink()
         (self.repo / "locks" / ("ab" * 32)).write_bytes(noise(2, 1))
-        (self.repo / "hvcluster").mkdir()
+        (self.repo / "hvcluster").mkdir(exist_ok=True)
         (self.repo / "hvcluster/a1b2c3d4.basis").write_bytes(noise(3, 1))
         self.assert_whole(point, self.backup())
         self.assertEqual(self.files("locks"), set())
