@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/frame_io.h"
+#include "cli/query_pending.h"
 #include "proto/message.h"
 
 #include <string.h>
@@ -82,7 +83,8 @@ static void open_envelope(struct host_reply *r, const struct query_kind *kind, b
 	r->hint = *r->envelope->hint ? r->envelope->hint : "hvcluster status";
 }
 
-enum hv_rc cli_query(struct cli *cli, const struct host_query *query, struct host_replies *ret)
+enum hv_rc cli_query_begin(struct cli *cli, const struct host_query *query,
+			   struct host_replies *ret, struct pending_query *ret_pending)
 {
 	const struct query_kind *kind = query_kind_find(query->kind);
 	uint32_t timeout_ms =
@@ -101,9 +103,28 @@ enum hv_rc cli_query(struct cli *cli, const struct host_query *query, struct hos
 	ret->count = ret->response->query->n_nodes;
 	for (size_t i = 0; i < ret->count; i++)
 		ret->at[i].node = ret->response->query->nodes[i];
-	rc = collect(ret, mono_ms() + timeout_ms);
-	for (size_t i = 0; i < ret->count; i++)
-		open_envelope(&ret->at[i], kind, rc == HV_TIMEOUT);
+	*ret_pending = (struct pending_query){kind, mono_ms() + timeout_ms, ret->stream};
+	cli->client.has_attached = false;
+	return HV_OK;
+}
+
+void cli_query_await(const struct pending_query *pending, struct host_replies *replies)
+{
+	enum hv_rc rc = collect(replies, pending->deadline_ms);
+
+	for (size_t i = 0; i < replies->count; i++)
+		open_envelope(&replies->at[i], pending->kind, rc == HV_TIMEOUT);
+}
+
+enum hv_rc cli_query(struct cli *cli, const struct host_query *query, struct host_replies *ret)
+{
+	struct pending_query pending = {0};
+	enum hv_rc rc = cli_query_begin(cli, query, ret, &pending);
+
+	if (!pending.kind)
+		return rc;
+	cli->client.has_attached = true; /* the next request closes the stream */
+	cli_query_await(&pending, ret);
 	return HV_OK;
 }
 

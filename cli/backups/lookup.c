@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backups/lookup.h"
 
+#include "base/clock.h"
+#include "base/file.h"
 #include "cli/format.h"
+#include "cli/query_pending.h"
+#include "proto/configuration_id.h"
 #include "proto/message.h"
 
+#include <poll.h>
 #include <string.h>
 
 #define ID_LEN 8
+#define GRACE_MS 15000 /* for the other targets, when one has answered with points of the VM */
 #define CLOCK_SLACK_MS 3600000
 #define LATEST_S UINT64_C(253402300799) /* the end of the year 9999; a target may say anything */
 
@@ -170,72 +176,143 @@ static void add_unreadable(struct lookup *l, char *sentence)
 	MESSAGE_APPEND(l, unreadable, sentence);
 }
 
-/* Moves the points to `l`, except for those of the VM `skipped_uuid`. */
-static void take_points(struct lookup *l, const char *target, Hv__BackupList *list,
-			const char *skipped_uuid)
+/* Moves the points to `l`. */
+static void take_points(struct lookup *l, const char *target, Hv__BackupList *list)
 {
-	size_t left = 0;
-
 	l->points = hv_xrealloc(l->points, l->n_points + list->n_points + 1, sizeof(*l->points));
-	for (size_t i = 0; i < list->n_points; i++) {
-		if (skipped_uuid && strcmp(list->points[i]->uuid, skipped_uuid) == 0)
-			list->points[left++] = list->points[i];
-		else
-			l->points[l->n_points++] = (struct found_point){target, list->points[i]};
-	}
-	list->n_points = left;
+	for (size_t i = 0; i < list->n_points; i++)
+		l->points[l->n_points++] = (struct found_point){target, list->points[i]};
+	list->n_points = 0;
 	l->more = l->more || list->more;
 	for (size_t i = 0; i < list->n_unreadable; i++)
 		add_unreadable(l, hv_xasprintf("target %s: %s", target, list->unreadable[i]));
 }
 
-static enum hv_rc ask_points(struct cli *cli, const char *target, const char *vm,
-			     struct host_replies *ret)
+/* The reading of one target. */
+struct reading {
+	const char *target;
+	bool by_uuid; /* the second question: for a VM that has no point under its present name */
+	struct pending_query pending; /* `fd` is -1 when the reading has ended */
+	struct host_replies replies;
+};
+
+/* clusterd's refusal holds for all targets, and is reported. */
+static enum hv_rc ask_points(struct cli *cli, struct reading *r, const char *vm)
 {
 	Hv__BackupQuery request = HV__BACKUP_QUERY__INIT;
-	const struct host_query query = {
-	    .kind = HV_QUERY_BACKUP_LIST, .request = &request.base, .quiet = true};
+	const struct host_query query = {.kind = HV_QUERY_BACKUP_LIST, .request = &request.base};
 
-	host_replies_done(ret);
-	request.target = (char *)target;
+	host_replies_done(&r->replies);
+	request.target = (char *)r->target;
 	request.vm = (char *)vm;
-	return cli_query_one(cli, &query, ret);
+	return cli_query_begin(cli, &query, &r->replies, &r->pending);
 }
 
-/* A failure is left in `replies`, and not reported. */
-static enum hv_rc read_target(struct cli *cli, struct lookup *l, const char *target,
-			      const char *word, struct host_replies *replies)
+/* `vm`: the cluster's VM, if its name was asked for. */
+static enum hv_rc take_answer(struct cli *cli, struct lookup *l, struct reading *r,
+			      const Hv__VmInfo *vm)
 {
-	const Hv__VmInfo *vm = word ? lookup_vm(l, word) : NULL;
-	enum hv_rc rc = ask_points(cli, target, vm ? vm->uuid : word ? word : "", replies);
+	const struct host_reply *reply = &r->replies.at[0];
+	bool complete = !vm || r->by_uuid;
+	size_t first = l->n_points;
 
-	if (rc != HV_OK)
-		return rc;
-	take_points(l, target, replies->at[0].body, NULL);
-	if (!vm || strcmp(vm->name, word) != 0)
+	cli_query_await(&r->pending, &r->replies);
+	closep(&r->pending.fd);
+	r->pending.fd = -1;
+	if (reply->rc != HV_OK) {
+		add_unreadable(l, hv_xasprintf("target %s: %s", r->target, reply->text));
 		return HV_OK;
-	rc = ask_points(cli, target, word, replies); /* former VMs of that name */
-	if (rc == HV_OK)
-		take_points(l, target, replies->at[0].body, vm->uuid);
-	return rc;
+	}
+	take_points(l, r->target, reply->body);
+	for (size_t i = first; !complete && i < l->n_points; i++)
+		complete = strcmp(l->points[i].point->uuid, vm->uuid) == 0;
+	r->by_uuid = true;
+	return complete ? HV_OK : ask_points(cli, r, vm->uuid);
+}
+
+/* Waits for a reading that has its answer or is overdue. NULL: all have ended, or it is `end_ms`. */
+static struct reading *next_answer(struct reading *all, size_t count, uint64_t end_ms)
+{
+	_cleanup_free_ struct pollfd *fds = hv_xcalloc(count + 1, sizeof(*fds));
+
+	for (;;) {
+		uint64_t now_ms = mono_ms(), until_ms = UINT64_MAX;
+
+		for (size_t i = 0; i < count; i++) {
+			const struct pending_query *p = &all[i].pending;
+
+			if (p->fd >= 0 && (fds[i].revents || p->deadline_ms <= now_ms))
+				return &all[i];
+			if (p->fd >= 0 && p->deadline_ms < until_ms)
+				until_ms = p->deadline_ms;
+			fds[i] = (struct pollfd){.fd = p->fd, .events = POLLIN};
+		}
+		if (until_ms == UINT64_MAX || end_ms <= now_ms)
+			return NULL;
+		poll(fds, count, (int)((end_ms < until_ms ? end_ms : until_ms) - now_ms));
+	}
+}
+
+static bool has_good_point(const struct lookup *l, const Hv__VmInfo *vm, const char *id)
+{
+	for (size_t i = 0; i < l->n_points; i++) {
+		const Hv__BackupPoint *p = l->points[i].point;
+
+		if (!p->damaged && (id ? strncmp(p->id, id, strlen(id)) == 0
+				       : !vm || strcmp(p->uuid, vm->uuid) == 0))
+			return true;
+	}
+	return false;
+}
+
+/* Asks all targets at once. A slow one is given up only if another has what is looked for. */
+static enum hv_rc read_targets(struct cli *cli, struct lookup *l, const char *word, const char *id,
+			       struct reading *all, size_t count)
+{
+	const Hv__VmInfo *vm = lookup_vm(l, word);
+	bool named = vm && strcmp(vm->name, word) == 0, any = false;
+	bool patient = !*word || strcmp(word, CONFIGURATION_UUID) == 0;
+	_cleanup_free_ char *causes = NULL;
+	uint64_t end_ms = UINT64_MAX;
+	enum hv_rc rc = HV_OK;
+
+	for (size_t i = 0; rc == HV_OK && i < count; i++)
+		rc = ask_points(cli, &all[i], vm && !named ? vm->uuid : word);
+	for (struct reading *r; rc == HV_OK && (r = next_answer(all, count, end_ms));) {
+		rc = take_answer(cli, l, r, named ? vm : NULL);
+		any |= r->replies.at[0].body != NULL;
+		if (any && !patient && end_ms == UINT64_MAX && has_good_point(l, vm, id))
+			end_ms = mono_ms() + GRACE_MS;
+	}
+	for (size_t i = 0; i < count; i++)
+		if (all[i].pending.fd >= 0)
+			add_unreadable(
+			    l, hv_xasprintf("target %s: no answer yet; --target %s waits for it",
+					    all[i].target, all[i].target));
+	if (rc != HV_OK || any)
+		return rc;
+	causes = names_joined(l->unreadable, l->n_unreadable);
+	return cli_fail(cli, all->replies.at[0].rc, all->replies.at[0].hint, "%s", causes);
 }
 
 static int by_vm_and_date(const void *left, const void *right)
 {
-	const Hv__BackupPoint *a = ((const struct found_point *)left)->point;
-	const Hv__BackupPoint *b = ((const struct found_point *)right)->point;
+	const struct found_point *x = left, *y = right;
+	const Hv__BackupPoint *a = x->point, *b = y->point;
 	int order = strcmp(a->vm, b->vm);
 
 	if (!order)
 		order = (a->time_s > b->time_s) - (a->time_s < b->time_s);
-	return order ? order : strcmp(a->id, b->id);
+	if (!order)
+		order = strcmp(a->id, b->id);
+	return order ? order : strcmp(x->target, y->target);
 }
 
-enum hv_rc lookup_points(struct cli *cli, const char *vm, struct lookup *l)
+static enum hv_rc find_points(struct cli *cli, const char *vm, const char *id, struct lookup *l)
 {
-	_cleanup_replies_ struct host_replies replies = {0};
 	enum hv_rc rc = vm ? cli_check_name(cli, "VM", vm) : HV_OK;
-	bool any = false;
+	_cleanup_free_ struct reading *all = NULL;
+	size_t count = 0;
 
 	if (rc == HV_OK)
 		rc = need_targets(cli, l);
@@ -243,25 +320,26 @@ enum hv_rc lookup_points(struct cli *cli, const char *vm, struct lookup *l)
 		rc = lookup_vms(cli, l);
 	if (rc != HV_OK)
 		return rc;
+	all = hv_xcalloc(l->targets->backup_targets->n_targets, sizeof(*all));
 	for (size_t i = 0; i < l->targets->backup_targets->n_targets; i++) {
 		const char *name = l->targets->backup_targets->targets[i]->name;
 
-		if (cli->options.target && strcmp(cli->options.target, name) != 0)
-			continue;
-		if (read_target(cli, l, name, vm, &replies) == HV_OK)
-			any = true;
-		else if (!replies.count) /* clusterd's refusal holds for all targets */
-			return cli_query_report(cli, &replies);
-		else
-			add_unreadable(l, hv_xasprintf("target %s: %s", name, replies.at[0].text));
+		if (!cli->options.target || strcmp(cli->options.target, name) == 0)
+			all[count++] = (struct reading){.target = name, .pending.fd = -1};
 	}
-	if (!any) {
-		_cleanup_free_ char *causes = names_joined(l->unreadable, l->n_unreadable);
+	rc = read_targets(cli, l, vm ? vm : "", id, all, count);
+	for (size_t i = 0; i < count; i++) {
+		closep(&all[i].pending.fd);
+		host_replies_done(&all[i].replies);
+	}
+	if (l->n_points)
+		qsort(l->points, l->n_points, sizeof(*l->points), by_vm_and_date);
+	return rc;
+}
 
-		return cli_fail(cli, replies.at[0].rc, replies.at[0].hint, "%s", causes);
-	}
-	qsort(l->points, l->n_points, sizeof(*l->points), by_vm_and_date);
-	return HV_OK;
+enum hv_rc lookup_points(struct cli *cli, const char *vm, struct lookup *l)
+{
+	return find_points(cli, vm, NULL, l);
 }
 
 enum hv_rc lookup_check_id(struct cli *cli, const char *id)
@@ -309,6 +387,11 @@ static enum hv_rc choose_newest(struct cli *cli, const char *word, const struct 
 		if (!*ret || point_rank(p) > point_rank((*ret)->point))
 			*ret = &l->points[i];
 	}
+	if (*ret && l->n_unreadable) {
+		_cleanup_free_ char *clean = format_clean(l->unreadable[0], false);
+
+		cli_note(cli, "warning: not all points can be read: %s", clean);
+	}
 	if (*ret)
 		return HV_OK;
 	if (l->n_points)
@@ -326,7 +409,7 @@ enum hv_rc lookup_point(struct cli *cli, const char *vm, const char *id, struct 
 	size_t found = 0;
 
 	if (rc == HV_OK)
-		rc = lookup_points(cli, vm, l);
+		rc = find_points(cli, vm, id, l);
 	if (rc != HV_OK)
 		return rc;
 	if (!id)

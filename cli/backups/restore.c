@@ -185,8 +185,10 @@ static enum hv_rc check_writers(struct cli *cli, struct lookup *l,
 				const Hv__BackupTargetInfo *target, const Hv__BackupPoint *chosen)
 {
 	const Hv__BackupPoint *newest = chosen;
-	enum hv_rc rc = lookup_points(cli, chosen->uuid, l);
+	enum hv_rc rc;
 
+	cli->options.target = target->name; /* its answer is needed, however slow, and no other */
+	rc = lookup_points(cli, chosen->uuid, l);
 	if (rc != HV_OK)
 		return rc;
 	for (size_t i = 0; i < l->n_points; i++)

@@ -20,6 +20,7 @@ typedef void *host_fn(unsigned host, uint32_t kind, const Hv__BackupQuery *query
 static host_fn *hosts_answer;
 static void (*hosts_stream)(int fd); /* writes what follows the reply to a QUERY_STREAM kind */
 static Hv__Command *last_command;    /* also a task, which the brain does not get */
+static const char *silent_target;    /* whose list never comes */
 static const char *typed_input;
 static enum hv_rc files_checked; /* the answer to an ADD_CHECK */
 
@@ -43,6 +44,12 @@ static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *
 	cr_assert(frame_send(fd, &reply->base, 1000));
 }
 
+static inline bool stays_silent(const Hv__QueryRequest *request)
+{
+	return silent_target && request->kind == HV_QUERY_BACKUP_LIST &&
+	       memmem(request->body.data, request->body.len, silent_target, strlen(silent_target));
+}
+
 static inline enum server_act answer_query(const Hv__QueryRequest *request,
 					   Hv__ControlResponse *ret)
 {
@@ -58,11 +65,12 @@ static inline enum server_act answer_query(const Hv__QueryRequest *request,
 	cr_assert_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
 	body.nodes = nodes;
 	body.n_nodes = request->all ? 3 : 1;
-	for (size_t i = 0; i < body.n_nodes; i++)
+	for (size_t i = 0; i < body.n_nodes && !stays_silent(request); i++)
 		send_reply(ends[1], nodes[i], request);
 	if (query_kind_has(request->kind, QUERY_STREAM))
 		hosts_stream(ends[1]);
-	close(ends[1]);
+	if (!stays_silent(request))
+		close(ends[1]);
 	server_attach(ends[0]);
 	ret->body_case = HV__CONTROL_RESPONSE__BODY_QUERY;
 	ret->query = &body;

@@ -12,7 +12,7 @@
 #define FOREIGN "00000000-0000-4000-8000-00000000000c"
 
 /* The points in target nas. A UUID of NULL is that of the cluster's web1. */
-static const struct {
+static struct {
 	const char *id, *vm, *uuid, *pin;
 	bool damaged;
 } stored[] = {
@@ -56,6 +56,15 @@ static bool is_meant(size_t i, const Hv__BackupQuery *query)
 	       strncmp(stored[i].id, query->point, strlen(query->point)) == 0;
 }
 
+/* A name finds all points of each VM that has had it. */
+static bool is_listed(size_t i, const Hv__BackupQuery *query)
+{
+	for (size_t k = 0; k < ARRAY_SIZE(stored); k++)
+		if (is_meant(k, query) && strcmp(uuid_at(k), uuid_at(i)) == 0)
+			return true;
+	return false;
+}
+
 static Hv__BackupPlan *plan_of(size_t i, const Hv__VmSpec *spec)
 {
 	Hv__BackupPlan *answer = MESSAGE_NEW(backup_plan);
@@ -91,7 +100,7 @@ static void *read_target(unsigned host, uint32_t kind, const Hv__BackupQuery *qu
 		return NULL;
 	list = MESSAGE_NEW(backup_list);
 	for (size_t i = 0; nas && i < ARRAY_SIZE(stored); i++)
-		if (is_meant(i, query))
+		if (is_listed(i, query))
 			MESSAGE_APPEND(list, points, point_at(i));
 	if (gone_has_moved && strcmp(query->vm, GONE) == 0) {
 		MESSAGE_APPEND(list, points, point_at(4));
@@ -160,6 +169,27 @@ Test(cli_backup_points, a_target_that_fails_does_not_hide_the_others)
 	refused("vm backup web1", HV_USAGE, "2 backup targets");
 	types("vm backup web1 --target usb", HV_OK);
 	cr_assert_str_eq(last_command->vm_backup->target, "usb");
+}
+
+Test(cli_backup_points, a_silent_target_holds_up_no_other)
+{
+	struct run *r;
+
+	types("backups target add cloud /srv/cloud", HV_OK);
+	silent_target = "cloud";
+	r = types("backups list web1", HV_FAILED);
+	must_have(r->out, "1a000002");
+	must_have(r->err, "--target cloud waits");
+}
+
+Test(cli_backup_points, a_vm_is_found_before_its_first_backup_under_a_new_name)
+{
+	struct run *r;
+
+	stored[2].vm = "www";
+	r = types("backups list web1", HV_OK);
+	must_have(r->out, "0a000001");
+	must_have(r->out, "1b000003");
 }
 
 /* ---- changing */
