@@ -4,6 +4,7 @@
 #include "base/child.h"
 
 #include <ctype.h>
+#include <jansson.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
@@ -67,4 +68,31 @@ enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone
 				"'%s' is not the name of a time zone, as Europe/Berlin is", zone);
 	*ret_zone = zone ? steal_ptr(zone) : host_zone();
 	return HV_OK;
+}
+
+json_t *calendar_next_dates(const char *calendar, const char *zone)
+{
+	static const char *const labels[] = {"Next elapse: ", " #2: ", " #3: "};
+	_cleanup_free_ char *variable = hv_xasprintf("TZ=%s", zone);
+	const char *const argv[] = {"systemd-analyze", "calendar", "--iterations=3", "--",
+				    calendar,	       NULL};
+	const char *const env[] = {variable, NULL};
+	const struct child_spec spec = {.argv = argv,
+					.env = env,
+					.timeout_ms = ASK_MS,
+					.in = CHILD_NOTHING,
+					.err = CHILD_NOTHING};
+	json_t *dates = json_array();
+	char said[4096] = "";
+
+	child_ask_with(&spec, said, sizeof(said));
+	for (size_t i = 0; i < ARRAY_SIZE(labels); i++) {
+		const char *date = strstr(said, labels[i]);
+
+		if (!date)
+			break;
+		date += strlen(labels[i]);
+		json_array_append_new(dates, json_stringn(date, strcspn(date, "\n")));
+	}
+	return dates;
 }

@@ -10,5 +10,7 @@
  * reported. *ret_zone (the caller frees) is the calendar's own time zone, or else this host's.
  */
 enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone);
+/* The next three dates of a checked calendar, or as many as it has: an array of texts, in `zone`. */
+struct json_t *calendar_next_dates(const char *calendar, const char *zone);
 
 #endif

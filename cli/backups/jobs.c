@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Backup jobs: added, removed and listed. */
+#include "base/text.h"
 #include "cli/backups/calendar.h"
 #include "cli/backups/lookup.h"
 #include "cli/format.h"
 #include "cli/vm/labels.h"
 #include "proto/message.h"
+#include "proto/tags.h"
 
+#include <jansson.h>
 #include <string.h>
-
-static enum hv_rc job_command(struct cli *cli, Hv__Command *command, const char *done)
-{
-	_cleanup_free_ char *subject = hv_xasprintf("backup job %s", cli->args[0]);
-
-	return cli_command(
-	    cli, command,
-	    &(struct request_words){subject, done, "hvcluster backups jobs", NULL, NULL});
-}
 
 /* "last 3, daily 7"; "" if every point stays. The caller frees. */
 static char *keep_text(const Hv__BackupKeep *k)
@@ -35,6 +29,96 @@ static char *keep_text(const Hv__BackupKeep *k)
 }
 
 /* ---- adding and removing */
+
+/* "a, b". The caller frees. */
+static char *joined(const json_t *texts)
+{
+	struct buffer b = {0};
+
+	for (size_t i = 0; i < json_array_size(texts); i++)
+		buffer_join(&b, ", ", "%s", json_string_value(json_array_get(texts, i)));
+	return buffer_take(&b);
+}
+
+static bool will_cover(const Hv__BackupJobAdd *add, const Hv__VmInfo *vm)
+{
+	bool covers = add->all || texts_have(add->vms, add->n_vms, vm->name);
+
+	for (size_t i = 0; i < vm->n_tags; i++)
+		covers |= tags_have(add->tags, vm->tags[i]);
+	return covers;
+}
+
+/* Adds the VMs that only this job covers, and that `add` (NULL: the job is removed) leaves out. */
+static enum hv_rc find_uncovered(struct cli *cli, const Hv__BackupJobAdd *add, json_t *names)
+{
+	Hv__BackupStatusRequest query = HV__BACKUP_STATUS_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &query.base, &r);
+
+	if (rc == HV_OK)
+		rc = lookup_vms(cli, &l);
+	for (size_t i = 0; rc == HV_OK && i < r->backup_status->n_vms; i++) {
+		const Hv__VmBackupStatus *s = r->backup_status->vms[i];
+		bool only = s->n_jobs == 1 && strcmp(s->jobs[0], cli->args[0]) == 0;
+		const Hv__VmInfo *vm = only ? lookup_vm(&l, s->name) : NULL;
+
+		if (vm && !(add && will_cover(add, vm)))
+			json_array_append_new(names, json_string(s->name));
+	}
+	return rc;
+}
+
+/* `extra` has more keys for --json. */
+static enum hv_rc job_command(struct cli *cli, Hv__Command *command, const char *done,
+			      json_t *extra)
+{
+	_cleanup_free_ char *subject = hv_xasprintf("backup job %s", cli->args[0]), *names = NULL;
+	bool adds = command->body_case == HV__COMMAND__BODY_BACKUP_JOB_ADD;
+	json_auto_t *uncovered = json_array();
+	enum hv_rc rc = find_uncovered(cli, adds ? command->backup_job_add : NULL, uncovered);
+
+	if (rc != HV_OK)
+		return rc;
+	json_object_set(extra, "uncovered_vms", uncovered);
+	cli->json_extra = extra;
+	rc = cli_command(
+	    cli, command,
+	    &(struct request_words){subject, done, "hvcluster backups jobs", NULL, NULL});
+	cli->json_extra = NULL;
+	fflush(cli->out.file);
+	names = joined(uncovered);
+	if (rc == HV_OK && *names)
+		cli_note(cli, "warning: no longer backed up by any job: %s", names);
+	return rc;
+}
+
+static enum hv_rc send_job(struct cli *cli, Hv__BackupJobAdd *add)
+{
+	json_auto_t *dates = calendar_next_dates(add->schedule, add->keep->time_zone),
+		    *extra = NULL;
+	Hv__BackupJobsRequest query = HV__BACKUP_JOBS_REQUEST__INIT;
+	_cleanup_free_ char *next = joined(dates), *done = NULL;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, &query.base, &r);
+	Hv__Command command = HV__COMMAND__INIT;
+	bool replaced = false;
+
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < r->backup_jobs->n_jobs; i++)
+		replaced |= strcmp(r->backup_jobs->jobs[i]->name, add->name) == 0;
+	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
+	command.backup_job_add = add;
+	done = hv_xasprintf("%s, in time zone %s", replaced ? "replaced" : "added",
+			    add->keep->time_zone);
+	extra = json_pack("{sb sO}", "replaced", replaced, "next_runs", dates);
+	rc = job_command(cli, &command, done, extra);
+	if (rc == HV_OK && *next && !cli->options.json)
+		out_printf(&cli->out, PLAIN, "  next runs: %s\n", next);
+	return rc;
+}
 
 static void add_vm(Hv__BackupJobAdd *add, const char *name)
 {
@@ -97,9 +181,8 @@ enum hv_rc cmd_backups_job_add(struct cli *cli)
 {
 	_cleanup_message_ Hv__BackupJobAdd *add = MESSAGE_NEW(backup_job_add);
 	_cleanup_lookup_ struct lookup l = {0};
-	_cleanup_free_ char *done = NULL, *kept = NULL;
+	_cleanup_free_ char *kept = NULL;
 	const Hv__BackupTargetInfo *target = NULL;
-	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "backup job", cli->args[0]);
 
 	if (rc == HV_OK)
@@ -117,11 +200,8 @@ enum hv_rc cmd_backups_job_add(struct cli *cli)
 	message_set(&add->name, cli->args[0]);
 	message_set(&add->target, target->name);
 	message_set(&add->copy_to, cli->options.to ? cli->options.to : "");
-	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
-	command.backup_job_add = add;
-	done = hv_xasprintf("added, in time zone %s", add->keep->time_zone);
 	kept = keep_text(add->keep);
-	rc = job_command(cli, &command, done);
+	rc = send_job(cli, add);
 	if (rc == HV_OK && !*kept)
 		cli_note(cli,
 			 "without a --keep option every point stays, until the target is full");
@@ -131,13 +211,14 @@ enum hv_rc cmd_backups_job_add(struct cli *cli)
 enum hv_rc cmd_backups_job_remove(struct cli *cli)
 {
 	Hv__BackupJobRemove body = HV__BACKUP_JOB_REMOVE__INIT;
+	json_auto_t *extra = json_object();
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc = cli_check_name(cli, "backup job", cli->args[0]);
 
 	body.name = (char *)cli->args[0];
 	command.body_case = HV__COMMAND__BODY_BACKUP_JOB_REMOVE;
 	command.backup_job_remove = &body;
-	return rc == HV_OK ? job_command(cli, &command, "removed; its points stay") : rc;
+	return rc == HV_OK ? job_command(cli, &command, "removed; its points stay", extra) : rc;
 }
 
 /* ---- listing */

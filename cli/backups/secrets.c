@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backups/secrets.h"
 
+#include "base/file.h"
+#include "base/utf8.h"
 #include "cli/file.h"
 
 #include <ctype.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -14,6 +17,7 @@ void target_secrets_done(struct target_secrets *s)
 {
 	secret_free(s->password);
 	secret_free(s->secret_key);
+	secret_free(s->untrimmed);
 }
 
 /* Replaces each 'x' of the pattern. The alphabet's size divides 256, so no letter is preferred. */
@@ -40,7 +44,6 @@ char *target_writer_new(void)
 	return random_text("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", "0123456789abcdef");
 }
 
-/* restic drops blanks around the password in a file, and must open the repository with the same file. */
 static enum hv_rc trim(struct cli *cli, const char *what, char *secret)
 {
 	size_t len = strlen(secret), skip = strspn(secret, " \t"), end = len;
@@ -93,13 +96,59 @@ static enum hv_rc read_both(struct cli *cli, struct target_secrets *ret)
 	return rc == HV_OK ? trim(cli, "secret key", ret->secret_key) : rc;
 }
 
+/* Unicode's White_Space, but for the control characters of ASCII. */
+static bool is_space(uint32_t c)
+{
+	return c == ' ' || c == 0x85 || c == 0xa0 || c == 0x1680 || (c >= 0x2000 && c <= 0x200a) ||
+	       c == 0x2028 || c == 0x2029 || c == 0x202f || c == 0x205f || c == 0x3000;
+}
+
+/* restic drops each kind of space around a password, and must open the repository with the same file. */
+static void trim_as_restic(struct target_secrets *s)
+{
+	size_t first = 0, end = 0;
+
+	for (size_t at = 0, len; s->password[at]; at += len) {
+		uint32_t c;
+
+		len = utf8_decode((const uint8_t *)s->password + at, &c);
+		if (len && is_space(c))
+			continue;
+		len += !len;
+		first = end ? first : at;
+		end = at + len;
+	}
+	s->unfit |= !end;
+	if (end && end - first < strlen(s->password)) {
+		s->untrimmed = s->password;
+		s->password = hv_xstrndup(s->untrimmed + first, end - first);
+	}
+}
+
+/* Of the encodings of text_decode(), restic lacks UTF-32, and UTF-16 without a byte-order mark. */
+static bool restic_decodes(struct cli *cli, const char *path)
+{
+	_cleanup_close_ int fd =
+	    is_input(path) ? -1 : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	uint8_t b[4];
+
+	return pread(is_input(path) ? fileno(cli->in) : fd, b, sizeof(b), 0) != sizeof(b) ||
+	       (b[0] && b[1] && (b[2] || b[3]));
+}
+
 enum hv_rc target_secrets_read(struct cli *cli, struct target_secrets *ret)
 {
 	const struct options *o = &cli->options;
-	enum hv_rc rc;
+	bool both =
+	    is_input(o->password_file) && is_input(o->secret_key_file) && !isatty(fileno(cli->in));
+	enum hv_rc rc = both ? read_both(cli, ret)
+			     : read_one(cli, "password", o->password_file, &ret->password);
 
-	if (is_input(o->password_file) && is_input(o->secret_key_file) && !isatty(fileno(cli->in)))
-		return read_both(cli, ret);
-	rc = read_one(cli, "password", o->password_file, &ret->password);
-	return rc == HV_OK ? read_one(cli, "secret key", o->secret_key_file, &ret->secret_key) : rc;
+	if (rc == HV_OK && !both)
+		rc = read_one(cli, "secret key", o->secret_key_file, &ret->secret_key);
+	if (rc != HV_OK || !o->password_file)
+		return rc;
+	ret->unfit = !both && !restic_decodes(cli, o->password_file);
+	trim_as_restic(ret);
+	return HV_OK;
 }

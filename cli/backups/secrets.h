@@ -5,9 +5,11 @@
 
 #include "cli/cli.h"
 
-/* Each is NULL, or is overwritten and freed by target_secrets_done(). */
+/* Each text is NULL, or is overwritten and freed by target_secrets_done(). */
 struct target_secrets {
 	char *password, *secret_key;
+	char *untrimmed; /* the password as releases up to 0.17.0 read it, if that differs */
+	bool unfit;	 /* restic reads no such password from the file, so no new target gets it */
 };
 void target_secrets_done(struct target_secrets *s);
 

@@ -18,6 +18,9 @@
 #include <sys/prctl.h>
 
 #define LOOK "hvcluster backups targets"
+#define NOT_FOR_RESTIC                                                                             \
+	"restic reads another password from such a file: give it the password in "                 \
+	"RESTIC_PASSWORD, with any no-break spaces around it"
 
 struct adding {
 	struct lookup cluster;
@@ -230,6 +233,10 @@ static enum hv_rc fail_here(struct cli *cli, const struct adding *a, const struc
 				"another location",
 				"%s is a backup target already, and needs its password",
 				a->location);
+	if (r->count && here->rc == HV_NOT_FOUND && a->secrets.unfit && !a->former)
+		return cli_fail(cli, HV_BAD_INPUT, "save the password as one line of UTF-8",
+				"restic could not open the backups with this password file: it has "
+				"only spaces, or an encoding that restic does not read");
 	if (!r->count || *here->envelope->hint)
 		return cli_query_report(cli, r);
 	return cli_fail(cli, here->rc,
@@ -248,7 +255,17 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 	if (a->password_is_new)
 		hold_signals(SIG_BLOCK);
 	/* A known target that seems empty is probably not mounted, so it is not made again. */
-	rc = ask_here(cli, a, !a->former, &here);
+	rc = ask_here(cli, a, !a->former && !a->secrets.unfit, &here);
+	if (rc == HV_NOT_PERMITTED && a->secrets.untrimmed) {
+		host_replies_done(&here);
+		a->target.password = a->secrets.untrimmed;
+		rc = ask_here(cli, a, false, &here);
+	}
+	if (rc == HV_OK && (a->secrets.unfit || a->target.password == a->secrets.untrimmed)) {
+		json_object_set_new(cli->json_extra, "password_warning",
+				    json_string(NOT_FOR_RESTIC));
+		cli_note(cli, "warning: " NOT_FOR_RESTIC);
+	}
 	if (a->password_is_new && may_have_password(cli, a, &here))
 		shown = show_password(cli, a, rc == HV_OK);
 	if (rc != HV_OK)
@@ -362,7 +379,8 @@ static enum hv_rc add_target(struct cli *cli, struct adding *a)
 enum hv_rc cmd_backups_target_add(struct cli *cli)
 {
 	_cleanup_(adding_done) struct adding a = {.target = HV__BACKUP_TARGET__INIT};
-	json_auto_t *extra = json_pack("{ss sb}", "password", "", "created", false);
+	json_auto_t *extra =
+	    json_pack("{ss ss sb}", "password", "", "password_warning", "", "created", false);
 	enum hv_rc rc = cli_check_name(cli, "backup target", cli->args[0]);
 	_cleanup_free_ char *warning = NULL;
 

@@ -8,6 +8,7 @@ import { count, moment } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
+import { toast } from "../lib/toasts.js";
 import { ago, button, card, iconText, loaded } from "../lib/widgets.js";
 import { tagChips, tagField, tagsOf } from "../vms/labels.js";
 import { targetNames } from "./parts.js";
@@ -73,9 +74,11 @@ function editJob(taken, job) {
                 textField("testTimeout", "Seconds for a test boot", { ...number(job?.test_timeout_s ?? 0), placeholder: "300" })),
             h("p.muted", { key: "rule" }, "A point stays if any of these numbers keeps it. If all are empty, every point stays."),
         ],
-        submit(values) {
+        async submit(values) {
             if (!job && taken.includes(values.name.trim())) throw new Error("There is a job of that name already.");
-            return submit(title, commandOf(values));
+            const { replaced, next_runs: runs, uncovered_vms: uncovered } = await submit(title, commandOf(values));
+            toast("ok", `Job ${values.name.trim()} ${replaced ? "replaced" : "added"}`, `Next runs: ${runs.join(", ")}`);
+            if (uncovered.length) toast("warning", title, `No longer backed up by any job: ${uncovered.join(", ")}`);
         },
     });
 }

@@ -81,8 +81,8 @@ function addTarget() {
         ],
         ready: (values) => !isTaken(values) && (values.source === "own" || Boolean(values.stored)),
         async submit(values) {
-            const { storage_warning: warning } = await submit(title, commandOf(values, made));
-            if (warning) toast("warning", title, prose(warning));
+            const added = await submit(title, commandOf(values, made));
+            for (const warning of [added.storage_warning, added.password_warning].filter(Boolean)) toast("warning", title, prose(warning));
         },
     });
 }

@@ -168,6 +168,48 @@ Test(cli_backup_setup, a_password_is_read_as_people_save_it)
 		  "sesame");
 }
 
+Test(cli_backup_setup, a_password_loses_the_spaces_that_restic_drops)
+{
+	typed_input = "\u00a0\n";
+	refused("backups target add nas /srv/backup --password-file -", HV_BAD_INPUT, "restic");
+	typed_input = "\u3000 open\u00a0voil\u00e0 \u00a0\n";
+	must_lack(types("backups target add nas /srv/backup --password-file -", HV_OK)->err,
+		  "restic");
+	cr_assert_str_eq(password, "open\u00a0voil\u00e0");
+}
+
+Test(cli_backup_setup, a_target_whose_password_has_such_a_space_still_opens)
+{
+	snprintf(password, sizeof(password), "sesame\u00a0");
+	typed_input = "sesame\u00a0 \n";
+	must_have(types("backups target add nas /srv/backup --password-file -", HV_OK)->err,
+		  "RESTIC_PASSWORD");
+	cr_assert_str_eq(target("nas")->password, password);
+}
+
+static void add_with_file(const char *bytes, size_t len, enum hv_rc rc)
+{
+	char path[] = "/tmp/hv-password-XXXXXX";
+	int fd = mkstemp(path);
+	_cleanup_free_ char *words =
+	    hv_xasprintf("backups target add nas /srv/backup --password-file %s", path);
+
+	cr_assert_eq(write(fd, bytes, len), (ssize_t)len);
+	close(fd);
+	types(words, rc);
+	unlink(path);
+}
+
+Test(cli_backup_setup, an_encoding_that_restic_lacks_opens_a_target_and_makes_none)
+{
+	add_with_file("o\0p\0e\0n\0", 8, HV_BAD_INPUT);
+	add_with_file("\xff\xfe\0\0o\0\0\0", 8, HV_BAD_INPUT);
+	cr_assert_str_empty(password);
+	add_with_file("\xff\xfeo\0p\0e\0n\0", 10, HV_OK);
+	types("backups target remove nas", HV_OK);
+	add_with_file("o\0p\0e\0n\0", 8, HV_OK);
+}
+
 /* ---- the location */
 
 Test(cli_backup_setup, s3_takes_both_secrets_from_the_input_and_a_new_key_later)
@@ -283,6 +325,34 @@ Test(cli_backup_setup, a_job_has_its_vms_retention_and_time_zone)
 	must_have(types("__complete vm backup web1 --target x", HV_OK)->out, "nas\n");
 	types("backups job remove every", HV_OK);
 	cr_assert_eq(cluster_backup_job_count(served->c), 1);
+}
+
+Test(cli_backup_setup, a_replaced_job_names_the_vms_that_lose_their_backup)
+{
+	json_auto_t *said = NULL;
+	struct run *r;
+
+	types("backups target add nas /srv/backup", HV_OK);
+	types("vm tag web2 prod", HV_OK);
+	must_have(types("backups job add j --all --schedule daily", HV_OK)->out, "added");
+	r = types("backups job add j --tag prod --schedule daily", HV_OK);
+	must_have(r->out, "replaced");
+	must_have(r->err, "by any job: web1\n");
+	said = json(types("backups job add j web1 --schedule daily --json", HV_OK));
+	cr_assert(json_is_true(json_object_get(said, "replaced")));
+	cr_assert_eq(json_array_size(json_object_get(said, "uncovered_vms")), 1);
+	cr_assert_eq(json_array_size(json_object_get(said, "next_runs")), 3);
+	types("backups job add k web1 --schedule daily", HV_OK);
+	must_lack(types("backups job add j web2 --schedule daily", HV_OK)->err, "web1");
+	must_have(types("backups job remove j", HV_OK)->err, "by any job: web2\n");
+}
+
+Test(cli_backup_setup, a_schedule_is_said_back)
+{
+	types("backups target add nas /srv/backup", HV_OK);
+	must_have(types("backups job add j --all --schedule 02:00,14:00", HV_OK)->out, " 02:14:00");
+	must_have(types("backups job add j --all --schedule 2099-01-01", HV_OK)->out,
+		  "next runs: Thu 2099-01-01 00:00:00");
 }
 
 static int tell_zones(const char *service, FILE *out)
