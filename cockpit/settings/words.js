@@ -103,7 +103,7 @@ export const ATTRIBUTES = {
     "Backups and snapshots": {
         backup_skip: ["Disks left out of backups"],
         freeze: ["Freeze the guest's file systems", YES_NO],
-        freeze_timeout_s: ["Time to freeze them", { 0: "10 s" }],
+        freeze_timeout_s: ["Time to freeze them", { 0: "10 s, Windows 60 s" }],
     },
     "Health of the guest": {
         guest_panic: ["When the guest panics", ON_FAULT],

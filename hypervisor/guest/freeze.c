@@ -14,6 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define WINDOWS_FREEZE_S 60 /* as long as VSS gives its writers */
+
 #define SWEEP_S 3
 #define GUARD_START_MS 20000
 
@@ -121,10 +123,19 @@ static struct freeze *not_frozen(bool failed, const char *why, struct not_frozen
 	return NULL;
 }
 
+/* A Windows guest is known by its enlightenments, of which a host without KVM keeps only the clock. */
+static uint8_t default_seconds(virDomainPtr domain)
+{
+	_cleanup_free_ char *xml = virDomainGetXMLDesc(domain, 0);
+	bool windows = xml && (strstr(xml, "<hyperv") ||
+			       strstr(xml, "<timer name='hypervclock' present='yes'"));
+
+	return windows ? WINDOWS_FREEZE_S : FREEZE_DEADLINE_S;
+}
+
 struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, struct not_frozen *ret)
 {
-	uint8_t seconds =
-	    timeout_s && timeout_s <= UINT8_MAX ? (uint8_t)timeout_s : FREEZE_DEADLINE_S;
+	uint8_t seconds;
 	char uuid[VIR_UUID_STRING_BUFLEN] = "";
 	json_auto_t *count = NULL;
 	struct agent_error error;
@@ -135,6 +146,8 @@ struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, struct not_
 		return not_frozen(false, "the VM has freeze=off", ret);
 	if (!agent_is_thawed(domain, &error))
 		return not_frozen(error.rc != HV_REFUSED, error.text, ret);
+	seconds =
+	    timeout_s && timeout_s <= UINT8_MAX ? (uint8_t)timeout_s : default_seconds(domain);
 	virDomainGetUUIDString(domain, uuid);
 	f = hv_xcalloc(1, sizeof(*f));
 	*f = (struct freeze){domain, mark_path(uuid), -1};

@@ -32,8 +32,8 @@ struct not_frozen {
 };
 /*
  * Blocks. NULL: the guest is not frozen, and *ret has the cause. `domain` must stay valid until
- * freeze_end(). The guest has `timeout_s` to freeze; 0: FREEZE_DEADLINE_S; HV_FREEZE_OFF: it is not
- * asked.
+ * freeze_end(). The guest has `timeout_s` to freeze; 0: FREEZE_DEADLINE_S, or a minute for Windows;
+ * HV_FREEZE_OFF: it is not asked.
  */
 struct freeze *freeze_begin(virDomainPtr domain, uint32_t timeout_s, struct not_frozen *ret);
 /* Thaws the guest and frees `f`, which may be NULL. True: the guest was frozen all the time. */

@@ -199,7 +199,8 @@ static const struct attribute table[] = {
     ROW(freeze, "the guest's agent freezes its file systems for snapshots and backups: on, off",
 	.words = "on, off", .level = 10),
     ROW(freeze_timeout_s,
-	"how long the guest may take to freeze its file systems, 0: ten seconds: 0, or 10 to 90",
+	"how long the guest may take to freeze its file systems, 0: 10 s, Windows 60 s: 0, or 10 "
+	"to 90",
 	.max = 90, .least_but_0 = 10, .level = 5),
     WORDS(guest_panic, "report, reset",
 	  "a guest that panics (pvpanic, on_crash preserve) is shown, or reset"),

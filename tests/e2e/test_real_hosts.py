@@ -136,12 +136,29 @@ def test_an_io_weight_says_where_it_has_no_effect(lab, cluster):
     assert ["no effect on NFS" in text for text in said] == [True, False, False], said
 
 
-@pytest.mark.hosts(2)
-def test_a_slow_freeze_gets_the_time_of_its_attribute(lab, cluster):
+def assert_freezes_slowly(lab, cluster, db):
     """The freeze has to write 3 MiB at 200 KiB a second, which takes longer than the default allows."""
-    db = Guest(cluster, second_disk=False)
-    cluster.run("vm", "set", "db", "freeze_timeout_s=90")
     lab.exec(db.host, "virsh", "blkdeviotune", "db", "vda", "--write-bytes-sec", 200 << 10, "--live")
     db.run("for n in $(seq 48); do head -c 65536 /dev/zero >/data/f/$n; done")
     assert "crash-consistent" not in db.snapshot("create", "slow").stdout
     assert "frozen" in cluster.run("vm", "snapshot-list", "db").stdout
+
+
+@pytest.mark.hosts(2)
+def test_a_slow_freeze_gets_the_time_of_its_attribute(lab, cluster):
+    db = Guest(cluster, second_disk=False)
+    cluster.run("vm", "set", "db", "freeze_timeout_s=90")
+    assert_freezes_slowly(lab, cluster, db)
+
+
+@pytest.mark.hosts(1)
+def test_windows_gets_time_for_a_slow_freeze(lab, cluster):
+    db = Guest(cluster, second_disk=False)
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    cluster.run("vm", "set", "db", "os=windows")
+    xml = cluster.run("vm", "show", "db", "--xml").stdout
+    (lab.shared / "new.xml").write_text(re.sub("(?s)<hyperv.*</hyperv>", "", xml))  # the lab's guests are emulated
+    cluster.run("vm", "edit", "db", "/srv/vms/new.xml")
+    cluster.run("vm", "start", "db", "--wait")
+    db.wait()
+    assert_freezes_slowly(lab, cluster, db)
