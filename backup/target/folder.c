@@ -488,7 +488,7 @@ enum hv_rc target_open_folder(const Hv__BackupTarget *config, struct target **re
 		return HV_BAD_INPUT;
 	}
 	struct folder *f = hv_xcalloc(1, sizeof(*f));
-	*f = (struct folder){{&folder_kind}, hv_xstrndup(config->location, len), -1};
+	*f = (struct folder){{.kind = &folder_kind}, hv_xstrndup(config->location, len), -1};
 	*ret = &f->target;
 	return HV_OK;
 }

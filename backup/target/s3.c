@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* s3.c - a target that is a bucket of S3, or a prefix in one. The bucket is named in the path. */
+/*
+ * s3.c - a target that is a bucket of S3, or a prefix in one.
+ *
+ * HOST/BUCKET/PREFIX and BUCKET.HOST/PREFIX look alike, and only a listing has to tell them apart.
+ */
 #include <ctype.h>
 #include <curl/curl.h>
+#include <stdatomic.h>
 
 #include "backup/target/s3_request.h"
+#include "base/text.h"
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 /* Ends the listing of a server that never sends the last page. */
@@ -13,8 +19,8 @@ struct s3 {
 	struct target target;
 	struct s3_server *server;
 	char *location; /* without a final '/' */
-	char *bucket;	/* "/NAME" */
-	char *prefix;	/* empty, or with a final '/' */
+	char *path;	/* what follows the host and its '/': empty, or with a final '/' */
+	atomic_bool host_is_bucket;
 };
 
 static void reply_done(struct s3_reply *reply)
@@ -51,35 +57,60 @@ static char *parameter(const char *name, const char *value)
 	return text;
 }
 
-static enum hv_rc list_page(struct s3 *s, const char *prefix, bool folders, const char *token,
-			    struct s3_page *ret, char **ret_why)
+/* Needs the server's own word: a proxy or a wrong path gives a plain 404. */
+static bool is_missing(const struct s3_reply *reply)
 {
+	return reply->error.status == 404 && strcmp(reply->error.code, "NoSuchKey") == 0;
+}
+
+/* HV_NOT_FOUND: the server has taken the supposed bucket for a file. */
+static enum hv_rc ask_for_page(struct s3 *s, bool has_bucket, const char *folder, bool folders,
+			       const char *token, struct s3_page *ret, char **ret_why)
+{
+	int bucket_len = has_bucket ? (int)strcspn(s->path, "/") : 0;
+	_cleanup_free_ char *path = hv_xasprintf("/%.*s", bucket_len, s->path);
+	_cleanup_free_ char *prefix =
+	    hv_xasprintf("%s%s%s", s->path + bucket_len + has_bucket, folder, *folder ? "/" : "");
 	_cleanup_free_ char *first = parameter("continuation-token", token);
 	_cleanup_free_ char *last = parameter("prefix", prefix);
 	_cleanup_free_ char *query =
 	    hv_xasprintf("%s%s&list-type=2%s", first, folders ? "&delimiter=%2F" : "", last);
-	const struct s3_request request = {.method = "GET", .path = s->bucket, .query = query + 1};
+	const struct s3_request request = {
+	    .method = "GET", .path = path, .query = query + 1, .has_bucket = has_bucket};
 	_cleanup_reply_ struct s3_reply reply = {0};
 	enum hv_rc rc = s3_send(s->server, &request, &reply, ret_why);
 
 	if (rc != HV_OK || s3_page_read(reply.body, prefix, ret))
-		return rc;
+		return has_bucket && is_missing(&reply) ? HV_NOT_FOUND : rc;
 	*ret_why =
 	    hv_xstrdup("the answer is not a listing of S3 (ListObjectsV2); check the location");
 	return HV_FAILED;
 }
 
+static enum hv_rc list_page(struct s3 *s, const char *folder, bool folders, const char *token,
+			    struct s3_page *ret, char **ret_why)
+{
+	enum hv_rc rc = ask_for_page(s, !s->host_is_bucket, folder, folders, token, ret, ret_why);
+
+	if (rc != HV_NOT_FOUND)
+		return rc;
+	free(steal_ptr(*ret_why));
+	rc = ask_for_page(s, false, folder, folders, token, ret, ret_why);
+	if (rc == HV_OK)
+		s->host_is_bucket = true;
+	return rc;
+}
+
 static enum hv_rc list_pages(struct s3 *s, const char *folder, bool folders, target_found *found,
 			     void *user, char **ret_why)
 {
-	_cleanup_free_ char *prefix = hv_xasprintf("%s%s%s", s->prefix, folder, *folder ? "/" : "");
 	_cleanup_free_ char *token = hv_xstrdup("");
 
 	if (*folder && check_name(folder, ret_why) != HV_OK)
 		return HV_BAD_INPUT;
 	for (unsigned pages = 0; pages < PAGES_MAX; pages++) {
 		_cleanup_(s3_page_done) struct s3_page page = {0};
-		enum hv_rc rc = list_page(s, prefix, folders, token, &page, ret_why);
+		enum hv_rc rc = list_page(s, folder, folders, token, &page, ret_why);
 		if (rc != HV_OK)
 			return rc;
 		for (size_t i = 0; i < page.count; i++)
@@ -115,22 +146,31 @@ static enum hv_rc s3_list_top(struct target *t, target_found *found, void *user,
 	return finish(s, "list", "", rc, cause, ret_why);
 }
 
-/* HV_NOT_FOUND needs the server's own word: a proxy or a wrong path gives a plain 404. */
 static enum hv_rc send_for_file(struct s3 *s, const char *name, struct s3_request request,
 				struct s3_reply *ret, char **ret_why)
 {
-	_cleanup_free_ char *path = hv_xasprintf("%s/%s%s", s->bucket, s->prefix, name);
+	_cleanup_free_ char *path = hv_xasprintf("/%s%s", s->path, name);
 
 	if (check_name(name, ret_why) != HV_OK)
 		return HV_BAD_INPUT;
 	request.path = path;
 	request.query = "";
+	request.has_bucket = !s->host_is_bucket;
 	enum hv_rc rc = s3_send(s->server, &request, ret, ret_why);
-	if (ret->error.status != 404 || strcmp(ret->error.code, "NoSuchKey") != 0)
+	if (!is_missing(ret))
 		return rc;
 	free(*ret_why);
 	*ret_why = hv_xstrdup("there is no such file");
 	return HV_NOT_FOUND;
+}
+
+/* Saves hashing each pack twice. */
+static const char *hash_in_name(const char *name)
+{
+	const char *base = path_base(name);
+	size_t len = strspn(base, "0123456789abcdef");
+
+	return strstr(name, "/data/") && len == S3_HASH_SIZE - 1 && !base[len] ? base : NULL;
 }
 
 static enum hv_rc s3_put(struct target *t, const char *name, struct bytes data, char **ret_why)
@@ -138,7 +178,8 @@ static enum hv_rc s3_put(struct target *t, const char *name, struct bytes data, 
 	struct s3 *s = (struct s3 *)t;
 	_cleanup_reply_ struct s3_reply reply = {0};
 	_cleanup_free_ char *cause = NULL;
-	const struct s3_request request = {.method = "PUT", .body = data};
+	const struct s3_request request = {
+	    .method = "PUT", .body = data, .body_hash = hash_in_name(name)};
 	enum hv_rc rc = send_for_file(s, name, request, &reply, &cause);
 
 	return finish(s, "write", name, rc == HV_NOT_FOUND ? HV_FAILED : rc, cause, ret_why);
@@ -181,8 +222,7 @@ static void s3_close(struct target *t)
 
 	s3_server_free(s->server);
 	free(s->location);
-	free(s->bucket);
-	free(s->prefix);
+	free(s->path);
 	free(s);
 }
 
@@ -265,7 +305,8 @@ enum hv_rc target_open_s3(const Hv__BackupTarget *config, struct target **ret, c
 	const char *fault = key_fault(&key);
 
 	/* The message leaves the location out, because a wrong one may hold a password. */
-	if (!rest || !read_host(host, tls) || !is_path(rest))
+	if (!read_host(host, tls) ||
+	    !(rest ? is_path(rest) : s3_host_is_name(host) && strchr(host, '.')))
 		fault = "the location must be s3:https://HOST[:PORT]/BUCKET[/PREFIX], with only "
 			"letters, digits, '-', '_' and '.' in the names";
 	if (fault) {
@@ -274,10 +315,10 @@ enum hv_rc target_open_s3(const Hv__BackupTarget *config, struct target **ret, c
 	}
 	struct s3 *s = hv_xcalloc(1, sizeof(*s));
 	s->target.kind = &s3_kind;
-	s->server = s3_server_new(tls, host, &key);
+	s->server = s3_server_new(&s->target, tls, host, &key);
 	s->location = steal_ptr(location);
-	s->bucket = hv_xasprintf("/%s", strsep(&rest, "/"));
-	s->prefix = rest ? hv_xasprintf("%s/", rest) : hv_xstrdup("");
+	s->host_is_bucket = !rest;
+	s->path = rest ? hv_xasprintf("%s/", rest) : hv_xstrdup("");
 	*ret = &s->target;
 	return HV_OK;
 }

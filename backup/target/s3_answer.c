@@ -117,6 +117,7 @@ void s3_error_read(long status, struct bytes xml, struct s3_error *ret)
 	copy_printable(ret->code, sizeof(ret->code), root, "Code");
 	copy_printable(ret->message, sizeof(ret->message), root, "Message");
 	copy_printable(ret->region, sizeof(ret->region), root, "Region");
+	copy_printable(ret->endpoint, sizeof(ret->endpoint), root, "Endpoint");
 }
 
 #define WRONG_REGION "the bucket is in another region; check the region and the location's host"
@@ -147,8 +148,36 @@ static const struct cause {
      "access is denied; the key must be allowed to list, read, write and delete in the bucket"},
 };
 
+/* The codes are Huawei's, Alibaba's, Tencent's and Volcengine's. */
+static bool refuses_path_style(const struct s3_error *e)
+{
+	static const char *const codes[] = {"VirtualHost", "SecondLevelDomainForbidden",
+					    "PathStyle", "InvalidPathAccess"};
+	/* Each has a space, since a message may quote a path. */
+	static const char *const phrases[] = {"virtual host", " virtual-host", "path style",
+					      "path-style "};
+	bool found = false;
+
+	for (size_t i = 0; i < ARRAY_SIZE(codes); i++)
+		found |= strstr(e->code, codes[i]) != NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(phrases); i++)
+		found |= strcasestr(e->message, phrases[i]) != NULL;
+	return found && e->status < 500;
+}
+
+bool s3_error_wants_virtual_host(const struct s3_error *e, const char *virtual_host)
+{
+	return refuses_path_style(e) || strcasecmp(e->endpoint, virtual_host) == 0;
+}
+
 static const struct cause *find_cause(const struct s3_error *e)
 {
+	static const struct cause style = {.rc = HV_FAILED,
+					   .text = "the server demands virtual-host style; use its "
+						   "DNS name, as in s3:https://HOST/BUCKET"};
+
+	if (refuses_path_style(e))
+		return &style;
 	for (const struct cause *c = causes; c < causes + ARRAY_SIZE(causes); c++)
 		if (strstr(e->code, c->code) && (!c->status || c->status == e->status))
 			return c;

@@ -33,12 +33,15 @@ struct s3_error {
 	long status;
 	char code[64];
 	char message[200];
-	char region[64]; /* the bucket's */
+	char region[64];    /* the bucket's */
+	char endpoint[256]; /* of a redirection */
 };
 
 void s3_error_read(long status, struct bytes xml, struct s3_error *ret);
 /* Might the same request succeed a moment later? */
 bool s3_error_is_transient(const struct s3_error *e);
+/* Does the server want the bucket in the host's name, which would be `virtual_host`? */
+bool s3_error_wants_virtual_host(const struct s3_error *e, const char *virtual_host);
 /* Gives the cause and the next step in *ret_why (malloc'ed). Never HV_OK or HV_NOT_FOUND. */
 enum hv_rc s3_error_explain(const struct s3_error *e, char **ret_why);
 

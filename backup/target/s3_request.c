@@ -1,44 +1,48 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/target/s3_request.h"
 
-#include <curl/curl.h>
 #include <inttypes.h>
 #include <libxml/parser.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <unistd.h>
 
+#include "backup/target/s3_pool.h"
 #include "base/clock.h"
+#include "base/text.h"
 
 #define CONNECT_TIMEOUT_S 10L
 /* A transfer ends if it is slower than this for so long. */
 #define SLOW_BYTES_PER_S 100L
 #define SLOW_S 60L
-/* The pauses add up to 31 s, which outlasts the restart of a server. */
-#define TRIES 7
-/* A server that has never answered is likely a mistake in the location, which is reported soon. */
-#define TRIES_AT_FIRST 2
+/* More than a lock file or an error has: those are no progress. */
+#define MOVED_BYTES 4096
 /* The largest file of a repository is a pack of some tens of MiB. */
 #define FILE_MAX ((size_t)512 << 20)
 #define ERROR_MAX ((size_t)64 << 10)
-
-unsigned s3_first_pause_ms = 500;
 
 struct s3_server {
 	bool tls;
 	char *host;
 	struct s3_key key;
-	atomic_bool has_answered;
-	pthread_mutex_t lock; /* for the two below */
-	CURL *idle[S3_LANES];
-	size_t idle_count;
+	atomic_bool wants_virtual_host;
+	struct s3_pace *pace;
+	struct s3_pool *pool;
+};
+
+/* What the attempts at a request have in common. */
+struct sending {
+	struct s3_tries tries;
+	char hash[S3_HASH_SIZE], md5[S3_MD5_SIZE];
 };
 
 /* A single attempt at a request. */
 struct transfer {
 	CURL *curl;
 	const struct s3_request *request;
+	struct sending *sending;
+	const char *host, *path;
+	curl_off_t moved;
 	long status;
 	uint64_t skipped;
 	struct bytes body;
@@ -53,7 +57,8 @@ static void init_libraries(void)
 	xmlInitParser();
 }
 
-struct s3_server *s3_server_new(bool tls, const char *host, const struct s3_key *key)
+struct s3_server *s3_server_new(const struct target *target, bool tls, const char *host,
+				const struct s3_key *key)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct s3_server *server = hv_xcalloc(1, sizeof(*server));
@@ -63,7 +68,8 @@ struct s3_server *s3_server_new(bool tls, const char *host, const struct s3_key 
 	server->host = hv_xstrdup(host);
 	server->key =
 	    (struct s3_key){hv_xstrdup(key->region), hv_xstrdup(key->id), hv_xstrdup(key->secret)};
-	pthread_mutex_init(&server->lock, NULL);
+	server->pace = s3_pace_new(target);
+	server->pool = s3_pool_new();
 	return server;
 }
 
@@ -71,9 +77,8 @@ void s3_server_free(struct s3_server *server)
 {
 	if (!server)
 		return;
-	for (size_t i = 0; i < server->idle_count; i++)
-		curl_easy_cleanup(server->idle[i]);
-	pthread_mutex_destroy(&server->lock);
+	s3_pool_free(server->pool);
+	s3_pace_free(server->pace);
 	free(server->host);
 	free(server->key.region);
 	free(server->key.id);
@@ -81,23 +86,9 @@ void s3_server_free(struct s3_server *server)
 	free(server);
 }
 
-static CURL *borrow(struct s3_server *server)
+bool s3_host_is_name(const char *host)
 {
-	pthread_mutex_lock(&server->lock);
-	CURL *curl = server->idle_count ? server->idle[--server->idle_count] : curl_easy_init();
-	pthread_mutex_unlock(&server->lock);
-	hv_assert(curl);
-	return curl;
-}
-
-static void give_back(struct s3_server *server, CURL *curl)
-{
-	curl_easy_reset(curl); /* keeps the connection */
-	pthread_mutex_lock(&server->lock);
-	if (server->idle_count < S3_LANES)
-		server->idle[server->idle_count++] = steal_ptr(curl);
-	pthread_mutex_unlock(&server->lock);
-	curl_easy_cleanup(curl);
+	return *host != '[' && host[strspn(host, "0123456789.:")];
 }
 
 static size_t smaller(uint64_t a, size_t b)
@@ -105,11 +96,17 @@ static size_t smaller(uint64_t a, size_t b)
 	return a < b ? (size_t)a : b;
 }
 
-static void append(struct transfer *x, const char *data, size_t len)
+static void append(struct transfer *x, const char *data, size_t len, size_t limit)
 {
-	if (x->body.len + len > x->allocated) {
-		x->allocated = 2 * (x->body.len + len);
-		x->body.data = hv_xrealloc(x->body.data, x->allocated, 1);
+	size_t needed = x->body.len + len;
+
+	if (needed > x->allocated) {
+		curl_off_t whole = -1;
+
+		curl_easy_getinfo(x->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &whole);
+		x->allocated =
+		    smaller(whole >= (curl_off_t)needed ? (uint64_t)whole : 2 * needed, limit);
+		x->body.data = hv_xrealloc(x->body.data, x->allocated + 1, 1);
 	}
 	memcpy(x->body.data + x->body.len, data, len);
 	x->body.len += len;
@@ -143,11 +140,23 @@ static size_t receive(char *data, size_t one, size_t count, void *user)
 	size_t take = smaller(limit - x->body.len, count - skip);
 
 	x->skipped += skip;
-	append(x, data + skip, take);
+	append(x, data + skip, take, limit);
 	if (skip + take == count)
 		return count;
 	x->has_enough = !success || (whole && x->body.len == r->len);
 	x->too_large = !x->has_enough;
+	return 0;
+}
+
+static int note_bytes(void *user, curl_off_t to_get, curl_off_t got, curl_off_t to_send,
+		      curl_off_t sent)
+{
+	struct transfer *x = user;
+
+	if (got + sent >= x->moved + MOVED_BYTES) {
+		x->moved = got + sent;
+		s3_pace_moved(&x->sending->tries);
+	}
 	return 0;
 }
 
@@ -159,24 +168,30 @@ static void add_header(struct curl_slist **headers, const char *name, const char
 	hv_assert(*headers);
 }
 
-static struct curl_slist *make_headers(const struct s3_server *server, const struct s3_request *r,
-				       const char *body_hash)
+static struct curl_slist *make_headers(const struct s3_server *server, const struct transfer *x)
 {
+	const struct s3_request *r = x->request;
+	const char *body_hash = r->body_hash ? r->body_hash : x->sending->hash,
+		   *md5 = x->sending->md5;
 	time_t now = (time_t)(wall_ms() / 1000);
 	struct curl_slist *headers = NULL;
 	bool put = strcmp(r->method, "PUT") == 0;
-	char date[32], range[64], md5[S3_MD5_SIZE];
+	char date[32], range[64];
 	struct tm utc;
 
 	strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
-	if (put) {
-		s3_md5(r->body.data, r->body.len, md5);
+	if (put)
 		add_header(&headers, "Content-MD5", md5);
-	}
+	/*
+	 * "Expect: 100-continue" costs a round trip, so only a repetition has it: a server that refuses
+	 * a large body may close the connection before its reason is read.
+	 */
+	if (x->sending->tries.count == 1)
+		add_header(&headers, "Expect", "");
 	_cleanup_free_ char *signature =
-	    s3_sign(&server->key, &(struct s3_signed){r->method, server->host, r->path, r->query,
+	    s3_sign(&server->key, &(struct s3_signed){r->method, x->host, x->path, r->query,
 						      body_hash, date, put ? md5 : NULL});
-	add_header(&headers, "Host", server->host);
+	add_header(&headers, "Host", x->host);
 	add_header(&headers, "x-amz-content-sha256", body_hash);
 	add_header(&headers, "x-amz-date", date);
 	add_header(&headers, "Authorization", signature);
@@ -191,19 +206,19 @@ static struct curl_slist *make_headers(const struct s3_server *server, const str
 
 static bool is_loopback(const char *host)
 {
-	return strncmp(host, "127.", strlen("127.")) == 0 ||
-	       strncmp(host, "[::1]", strlen("[::1]")) == 0 || strcmp(host, "localhost") == 0 ||
-	       strncmp(host, "localhost:", strlen("localhost:")) == 0;
+	_cleanup_free_ char *name = hv_xasprintf(".%.*s", (int)strcspn(host, ":"), host);
+
+	return text_starts(host, "127.") || text_starts(host, "[::1]") ||
+	       text_ends(name, ".localhost");
 }
 
 /* By default libcurl verifies certificates, follows no redirect, and reads no .netrc. */
-static CURLcode perform(const struct s3_server *server, struct transfer *x, const char *body_hash)
+static CURLcode perform(const struct s3_server *server, struct transfer *x)
 {
 	const struct s3_request *r = x->request;
-	struct curl_slist *headers = make_headers(server, r, body_hash);
-	_cleanup_free_ char *url =
-	    hv_xasprintf("%s://%s%s%s%s", server->tls ? "https" : "http", server->host, r->path,
-			 *r->query ? "?" : "", r->query);
+	struct curl_slist *headers = make_headers(server, x);
+	_cleanup_free_ char *url = hv_xasprintf("%s://%s%s%s%s", server->tls ? "https" : "http",
+						x->host, x->path, *r->query ? "?" : "", r->query);
 
 	curl_easy_setopt(x->curl, CURLOPT_URL, url);
 	curl_easy_setopt(x->curl, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -219,6 +234,9 @@ static CURLcode perform(const struct s3_server *server, struct transfer *x, cons
 	curl_easy_setopt(x->curl, CURLOPT_ERRORBUFFER, x->error);
 	curl_easy_setopt(x->curl, CURLOPT_WRITEFUNCTION, receive);
 	curl_easy_setopt(x->curl, CURLOPT_WRITEDATA, x);
+	curl_easy_setopt(x->curl, CURLOPT_XFERINFOFUNCTION, note_bytes);
+	curl_easy_setopt(x->curl, CURLOPT_XFERINFODATA, x);
+	curl_easy_setopt(x->curl, CURLOPT_NOPROGRESS, 0L);
 	if (is_loopback(server->host))
 		curl_easy_setopt(x->curl, CURLOPT_PROXY, "");
 	if (strcmp(r->method, "PUT") == 0) {
@@ -244,6 +262,11 @@ static bool is_success(const struct transfer *x)
 	return x->status == 200 || (x->status == 204 && strcmp(r->method, "DELETE") == 0);
 }
 
+static bool is_untrusted(CURLcode code)
+{
+	return code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
+}
+
 /* Returns HV_TRY_AGAIN for a failure that may pass. */
 static enum hv_rc explain_network(const struct transfer *x, CURLcode code, char **ret_why)
 {
@@ -253,7 +276,7 @@ static enum hv_rc explain_network(const struct transfer *x, CURLcode code, char 
 		*ret_why = hv_xstrdup("the server's answer is too large; check the location");
 		return HV_FAILED;
 	}
-	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
+	if (is_untrusted(code)) {
 		*ret_why = hv_xasprintf(
 		    "the server's certificate is not trusted; check its name and "
 		    "dates, or add its CA on each host with update-ca-certificates (%s)",
@@ -281,36 +304,72 @@ static enum hv_rc judge(struct transfer *x, struct s3_reply *ret, char **ret_why
 	return s3_error_is_transient(&ret->error) ? HV_TRY_AGAIN : rc;
 }
 
-static enum hv_rc try_once(struct s3_server *server, const struct s3_request *request,
-			   const char *body_hash, struct s3_reply *ret, char **ret_why)
+/* RFC 9110, 10.2.3: seconds or a date. A date is of the server's clock, which may differ. */
+static uint64_t retry_after_s(const struct transfer *x)
 {
-	struct transfer x = {
-	    .curl = borrow(server), .request = request, .body = {hv_xcalloc(1, 1), 0}};
-	CURLcode code = perform(server, &x, body_hash);
+	int64_t seconds;
 
-	*ret = (struct s3_reply){0};
-	if (x.status)
-		server->has_answered = true;
+	if (hv_parse_number(header_of(x, "Retry-After"), 0, INT64_MAX, &seconds))
+		return (uint64_t)seconds;
+	time_t then = curl_getdate(header_of(x, "Retry-After"), NULL);
+	time_t now = curl_getdate(header_of(x, "Date"), NULL);
+	if (now < 0)
+		now = (time_t)(wall_ms() / 1000);
+	return then > now ? (uint64_t)(then - now) : 0;
+}
+
+static enum hv_rc try_once(struct s3_server *server, const struct s3_request *request,
+			   struct sending *sending, struct s3_reply *ret, char **ret_why)
+{
+	int bucket_len = (int)strcspn(request->path + 1, "/");
+	_cleanup_free_ char *virtual_host =
+	    hv_xasprintf("%.*s.%s", bucket_len, request->path + 1, server->host);
+	const char *in_bucket =
+	    request->path[1 + bucket_len] ? request->path + 1 + bucket_len : "/";
+	bool is_virtual = request->has_bucket && server->wants_virtual_host;
+	struct s3_connection *connection = s3_pool_borrow(server->pool);
+	struct transfer x = {.curl = connection->curl,
+			     .request = request,
+			     .sending = sending,
+			     .host = is_virtual ? virtual_host : server->host,
+			     .path = is_virtual ? in_bucket : request->path,
+			     .body = {hv_xcalloc(1, 1), 0}};
+	CURLcode code = perform(server, &x);
 	enum hv_rc rc =
 	    code == CURLE_OK ? judge(&x, ret, ret_why) : explain_network(&x, code, ret_why);
+	uint64_t wait_s = rc == HV_TRY_AGAIN ? retry_after_s(&x) : 0;
+	bool another_way = is_untrusted(code) && s3_pool_drop_anchors(connection);
+
+	if (request->has_bucket && !is_virtual && s3_host_is_name(server->host) &&
+	    s3_error_wants_virtual_host(&ret->error, virtual_host))
+		server->wants_virtual_host = another_way = true;
 	bytes_done(&x.body);
-	give_back(server, x.curl);
-	return rc;
+	s3_pool_give_back(connection);
+	if (rc == HV_TRY_AGAIN)
+		s3_pace_failed(&sending->tries,
+			       (struct s3_failure){*ret_why, x.status >= 200, wait_s});
+	else
+		s3_pace_answered(&sending->tries);
+	return another_way ? HV_TRY_AGAIN : rc;
 }
 
 enum hv_rc s3_send(struct s3_server *server, const struct s3_request *request, struct s3_reply *ret,
 		   char **ret_why)
 {
-	char body_hash[S3_HASH_SIZE];
+	struct sending sending = {.tries.pace = server->pace};
+	enum hv_rc rc = HV_TRY_AGAIN;
 
-	s3_hash(request->body.data, request->body.len, body_hash);
-	for (unsigned tries = 1;; tries++) {
-		enum hv_rc rc = try_once(server, request, body_hash, ret, ret_why);
-		if (rc != HV_TRY_AGAIN)
-			return rc;
-		if (tries >= (server->has_answered ? TRIES : TRIES_AT_FIRST))
+	if (!request->body_hash)
+		s3_hash(request->body.data, request->body.len, sending.hash);
+	if (strcmp(request->method, "PUT") == 0)
+		s3_md5(request->body.data, request->body.len, sending.md5);
+	*ret_why = NULL;
+	while (rc == HV_TRY_AGAIN) {
+		*ret = (struct s3_reply){0};
+		if (!s3_pace_begin(&sending.tries, ret_why))
 			return HV_FAILED;
 		free(steal_ptr(*ret_why));
-		usleep((s3_first_pause_ms << (tries - 1)) * 1000);
+		rc = try_once(server, request, &sending, ret, ret_why);
 	}
+	return rc;
 }

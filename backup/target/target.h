@@ -3,6 +3,7 @@
  * target.h - a place that keeps files for backups: a folder, or a bucket of S3.
  *
  * Names are relative to the target's location, and made of letters, digits, '-', '.' and '/'.
+ * A file below a folder "data" whose name is a SHA-256 must have that hash; a server may check it.
  * Several threads may use one target at a time. A call may block for as long as the storage hangs.
  * With each failure *ret_why (malloc'ed) has the cause, and the next step where there is one.
  * tests/unit/test_target.c runs against each kind.
@@ -79,7 +80,13 @@ struct target_kind {
 /* The first member of each kind's own struct. */
 struct target {
 	const struct target_kind *kind;
+	/* For a kind that repeats failed requests. The owner may set these before the first call. */
+	uint32_t outage_s;   /* that a call outlasts; 0: somebody waits, so half a minute at most */
+	void (*moved)(void); /* is called while a long transfer gets on */
 };
+
+/* While this is set, the thread can do without its calls, so they wait for no outage to end. */
+extern _Thread_local bool target_call_optional;
 
 /* Checks the settings only, and copies them. HV_BAD_INPUT: they cannot work. */
 enum hv_rc target_open_folder(const Hv__BackupTarget *config, struct target **ret, char **ret_why);

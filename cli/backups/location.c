@@ -19,8 +19,9 @@ static enum hv_rc read_s3(struct cli *cli, const char *word, char **ret)
 	const char *host = strstr(word, "://"), *bucket = host ? strchr(host + 3, '/') : NULL;
 	size_t len = strlen(word);
 
-	if ((!text_starts(word, "s3:https://") && !text_starts(word, "s3:http://")) || !bucket ||
-	    bucket == host + 3 || !bucket[strspn(bucket, "/")])
+	/* Without a path, the host must be BUCKET.HOST. */
+	if ((!text_starts(word, "s3:https://") && !text_starts(word, "s3:http://")) || !host ||
+	    bucket == host + 3 || !((bucket && bucket[strspn(bucket, "/")]) || strchr(host, '.')))
 		return cli_fail(cli, HV_BAD_INPUT, "s3:https://HOST/BUCKET[/PREFIX]",
 				"'%.200s' does not name a server and a bucket", word);
 	while (word[len - 1] == '/')

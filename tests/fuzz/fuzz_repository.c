@@ -113,7 +113,7 @@ enum hv_rc __wrap_target_open_folder(const Hv__BackupTarget *config, struct targ
 {
 	static const struct target_kind kind = {
 	    .put = put, .get = get, .list = list, .list_top = list_top, .remove = remove_file};
-	static struct target target = {&kind};
+	static struct target target = {.kind = &kind};
 
 	*ret = &target;
 	return HV_OK;

@@ -6,6 +6,7 @@
 #include "tests/unit/target_box.h"
 
 #include "backup/target/s3_request.h"
+#include "base/clock.h"
 #include "base/thread.h"
 
 #include <net/if.h>
@@ -146,8 +147,8 @@ Test(s3, settings_that_cannot_work_are_refused)
 					  "s3:",
 					  "s3:host.invalid/b",
 					  "s3:ftp://host.invalid/b",
-					  "s3:https://host.invalid",
-					  "s3:https://host.invalid/",
+					  "s3:https://localhost",
+					  "s3:https://127.0.0.1:9/",
 					  "s3:https:///b",
 					  "s3:https://host.invalid:0/b",
 					  "s3:https://host.invalid:65536/b",
@@ -224,6 +225,7 @@ Test(s3, another_range_than_the_one_asked_for_is_an_error)
 
 Test(s3, failures_that_pass_are_tried_again)
 {
+	target->outage_s = 60;
 	answer_error(503, "SlowDown", "");
 	answer_with(429, "", "");
 	answer_error(400, "RequestTimeout", "");
@@ -239,10 +241,88 @@ Test(s3, failures_that_pass_are_tried_again)
 Test(s3, tries_are_bounded)
 {
 	fails(list("vm"), HV_FAILED, "the connection to the server has failed");
-	for (unsigned i = 0; i < 8; i++)
+	for (unsigned i = 0; i < STEPS_MAX; i++)
 		answer_with(502, "", "<html>Bad Gateway");
 	fails(get("file", 0, 1), HV_FAILED, "keeps failing");
-	cr_assert_eq(asked, 7);
+	cr_assert_lt(asked, 12);
+}
+
+Test(s3, retry_after_is_heeded_within_a_bound)
+{
+	static const char *const headers[] = {"Retry-After: 1\r\n",
+					      "Retry-After: 9000000000000000000\r\n",
+					      "Date: Sat, 01 Jan 2000 00:00:00 GMT\r\nRetry-After: "
+					      "Sat, 01 Jan 2000 00:00:01 GMT\r\n"};
+
+	s3_first_pause_ms = 2; /* the bound is then 1.2 s */
+	target->outage_s = 60;
+	for (size_t i = 0; i < ARRAY_SIZE(headers); i++) {
+		uint64_t began_ms = mono_ms();
+
+		answer_with(503, headers[i], "");
+		answer_with(200, "", "text");
+		gives(get("file", 0, SIZE_MAX), "text");
+		cr_assert(mono_ms() - began_ms >= 1000 && mono_ms() - began_ms < 30000);
+	}
+}
+
+/* libcurl itself resolves each name below "localhost" to loopback. */
+static void open_at(const char *host, const char *path)
+{
+	_cleanup_free_ char *named = hv_xasprintf(
+	    "s3:http://%s:%lu%s", host, strtoul(strrchr(location, ':') + 1, NULL, 10), path);
+
+	works(open_s3(named, "", "KEYID", SECRET));
+}
+
+Test(s3, the_bucket_moves_into_the_host_when_the_server_demands_it)
+{
+	static const char *const demands[][2] = {
+	    {"VirtualHostDomainRequired", ""},
+	    {"SecondLevelDomainForbidden", ""},
+	    {"PathStyleDomainForbidden", ""},
+	    {"InvalidRequest", "<Message>Use virtual-hosted style</Message>"}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(demands); i++) {
+		_cleanup_free_ char *body =
+		    hv_xasprintf("<Error><Code>%s</Code>%s</Error>", demands[i][0], demands[i][1]);
+
+		open_at("localhost", "/bucket/pre");
+		answer_with(403, "Connection: close\r\n", body);
+		answer_with(200, "ETag: x\r\n", "");
+		answer_page(OBJECT("pre/vm/a", "1"), NULL);
+		answer_with(403, "", body);
+		works(put("vm/a", "x"));
+		gives(list("vm"), "a:1");
+		fails(drop("vm/a"), HV_FAILED, "virtual-host style");
+		request_has(4 * i + 1, "PUT /pre/vm/a HTTP/1.1\r\nHost: bucket.localhost:");
+		request_has(4 * i + 2, "GET /?list-type=2&prefix=pre%2Fvm%2F HTTP");
+	}
+}
+
+Test(s3, an_address_has_no_virtual_host)
+{
+	answer_error(403, "VirtualHostDomainRequired", "");
+	fails(get("file", 0, 1), HV_FAILED, "use its DNS name");
+}
+
+Test(s3, a_location_may_have_the_bucket_in_its_host)
+{
+	open_at("bucket.localhost", "/");
+	answer_with(204, "", "");
+	answer_page(OBJECT("vm/a", "1"), NULL);
+	works(drop("vm/b"));
+	gives(list("vm"), "a:1");
+	request_has(0, "DELETE /vm/b HTTP");
+	request_has(1, "GET /?list-type=2&prefix=vm%2F HTTP");
+
+	open_at("bucket.localhost", "/one/two");
+	answer_error(404, "NoSuchKey", "");
+	for (size_t i = 3; i < 5; i++) {
+		answer_page(OBJECT("one/two/vm/a", "1"), NULL);
+		gives(list("vm"), "a:1");
+		request_has(i, "GET /?list-type=2&prefix=one%2Ftwo%2Fvm%2F HTTP");
+	}
 }
 
 Test(s3, a_refusal_names_its_cause_and_is_not_tried_again)
