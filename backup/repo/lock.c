@@ -11,9 +11,13 @@
 #include <string.h>
 #include <unistd.h>
 
-/* restic's times */
+/*
+ * restic's times. A lock that passes repo_check_lock() is at most 5 minutes old, unless the target
+ * refuses a new one. The request that follows may wait 20 minutes for an outage to end: 5 + 20 < 30.
+ */
 #define STALE_S 1800
 #define RENEW_S 300
+#define WAKE_S 20
 #define USER "hvcluster "
 #define READER " restore"
 #define LOOKS_MAX 5
@@ -24,7 +28,7 @@ struct lock {
 	enum lock_kind kind;
 	pthread_mutex_t id_lock; /* so that the file is not looked for while it is replaced */
 	struct id id;
-	_Atomic uint64_t written_us;
+	uint64_t dated_us; /* the time in the file, which may have reached the target much later */
 	pthread_t thread;
 	pthread_mutex_t held; /* until the lock is to end */
 };
@@ -45,12 +49,15 @@ static void remove_lock(struct repo *r, const struct id *id)
 {
 	_cleanup_free_ char *path = repo_path(r, "locks", id), *why = NULL;
 
+	target_call_optional = true;
 	r->store->target->kind->remove(r->store->target, path, &why);
+	target_call_optional = false;
 }
 
 /* Bypasses the limit on bandwidth, behind which a lock could become stale. */
 static enum hv_rc write_lock(struct lock *l, char **ret_why)
 {
+	uint64_t dated_us = boot_us();
 	char date[DATE_MAX], host[HOST_NAME_MAX + 1];
 	_cleanup_free_ char *user = user_name(l->repo, l->kind == LOCK_READER), *text = NULL,
 			    *path = NULL;
@@ -66,14 +73,45 @@ static enum hv_rc write_lock(struct lock *l, char **ret_why)
 	file = repo_wrap(l->repo, text, strlen(text));
 	id = id_of(file.data, file.len);
 	path = repo_path(l->repo, "locks", &id);
+	target_call_optional = l->kind == LOCK_READER;
 	rc = store_try_put(l->repo->store, path, file, ret_why);
+	target_call_optional = false;
 	if (rc == HV_OK) {
-		pthread_mutex_lock(&l->id_lock);
 		l->id = id;
-		pthread_mutex_unlock(&l->id_lock);
-		l->written_us = boot_us();
+		l->dated_us = dated_us;
 	}
 	return rc;
+}
+
+static bool is_due(const struct lock *l)
+{
+	return boot_us() - l->dated_us >= RENEW_S * HV_US_PER_S;
+}
+
+static void check_age(const struct lock *l, uint64_t dated_us)
+{
+	if (l->kind != LOCK_READER && boot_us() - dated_us > (STALE_S - RENEW_S) * HV_US_PER_S)
+		fail(HV_TIMEOUT, "the lock on the VM's backups could not be renewed in time");
+}
+
+/* The caller has `id_lock`. A new file that an outage has held up is due again at once. */
+static void check_and_renew(struct lock *l)
+{
+	_cleanup_free_ char *path = repo_path(l->repo, "locks", &l->id), *why = NULL;
+
+	if (l->kind != LOCK_READER && !store_has(l->repo->store, path))
+		fail(HV_BUSY,
+		     "the lock on the VM's backups was removed: see that no other cluster "
+		     "has a copy of this one's configuration, and that nobody unlocks with restic");
+	for (bool written = true; written && is_due(l);) {
+		uint64_t former_us = l->dated_us;
+		struct id former = l->id;
+
+		written = write_lock(l, &why) == HV_OK;
+		if (written)
+			remove_lock(l->repo, &former);
+		check_age(l, former_us);
+	}
 }
 
 static void *renew(void *data)
@@ -81,16 +119,14 @@ static void *renew(void *data)
 	struct lock *l = data;
 
 	for (;;) {
-		struct timespec until = {.tv_sec = (time_t)(wall_ms() / 1000 + RENEW_S)};
-		_cleanup_free_ char *why = NULL;
-		struct id former = l->id;
+		struct timespec until = {.tv_sec = (time_t)(wall_ms() / 1000 + WAKE_S)};
 
 		if (pthread_mutex_timedlock(&l->held, &until) == 0)
 			break;
-		if (l->kind != LOCK_READER)
-			repo_check_lock(l->repo);
-		if (write_lock(l, &why) == HV_OK)
-			remove_lock(l->repo, &former);
+		pthread_mutex_lock(&l->id_lock);
+		if (is_due(l))
+			check_and_renew(l);
+		pthread_mutex_unlock(&l->id_lock);
 	}
 	pthread_mutex_unlock(&l->held);
 	return NULL;
@@ -224,19 +260,9 @@ void repo_need_lock(struct repo *r, enum lock_kind kind)
 
 void repo_check_lock(const struct repo *r)
 {
-	_cleanup_bytes_ struct bytes file = {0};
-	_cleanup_free_ char *path = NULL;
-
 	pthread_mutex_lock(&r->lock->id_lock);
-	path = repo_path(r, "locks", &r->lock->id);
-	file = store_get(r->store, path, 0, 1);
+	check_and_renew(r->lock);
 	pthread_mutex_unlock(&r->lock->id_lock);
-	if (!file.data)
-		fail(HV_BUSY,
-		     "the lock on the VM's backups was removed: see that no other cluster "
-		     "has a copy of this one's configuration, and that nobody unlocks with restic");
-	if (boot_us() - r->lock->written_us > (STALE_S - RENEW_S) * HV_US_PER_S)
-		fail(HV_TIMEOUT, "the lock on the VM's backups could not be renewed in time");
 }
 
 void repo_unlock(struct repo *r)

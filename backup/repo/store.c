@@ -14,6 +14,12 @@
 #define PAUSE_US 100000
 
 struct activity activity;
+uint32_t store_outage_s;
+
+static void beat(void)
+{
+	activity.beats++;
+}
 
 static void check(const struct store *s, enum hv_rc rc, const char *why)
 {
@@ -21,7 +27,7 @@ static void check(const struct store *s, enum hv_rc rc, const char *why)
 		fail(rc, "backup target '%s': %s%s", s->config->name, why,
 		     rc == HV_NO_CAPACITY ? " ('hvcluster backups forget' works on a full target)"
 					  : "");
-	activity.beats++;
+	beat();
 }
 
 static void wait_for_bandwidth(struct store *s, size_t len)
@@ -80,7 +86,7 @@ static bool answers(struct store *s)
 	return s->target->kind->get(s->target, STORE_MARKER, 0, 1, &data, &why) == HV_OK;
 }
 
-struct bytes store_get(struct store *s, const char *name, uint64_t offset, size_t len)
+static struct bytes fetch(struct store *s, const char *name, uint64_t offset, size_t len)
 {
 	_cleanup_free_ char *why = NULL;
 	struct bytes data = {0};
@@ -93,10 +99,26 @@ struct bytes store_get(struct store *s, const char *name, uint64_t offset, size_
 		if (rc == HV_IO && !answers(s))
 			check(s, rc, why);
 	}
-	check(s, rc == HV_NOT_FOUND || rc == HV_IO ? HV_OK : rc, why);
+	if (rc != HV_OK && rc != HV_NOT_FOUND && rc != HV_IO)
+		check(s, rc, why);
 	if (rc != HV_NOT_FOUND && !data.data)
 		data.data = hv_xcalloc(1, 1);
 	return data;
+}
+
+struct bytes store_get(struct store *s, const char *name, uint64_t offset, size_t len)
+{
+	struct bytes data = fetch(s, name, offset, len);
+
+	beat();
+	return data;
+}
+
+bool store_has(struct store *s, const char *name)
+{
+	_cleanup_bytes_ struct bytes file = fetch(s, name, 0, 1);
+
+	return file.data != NULL;
 }
 
 void store_list(struct store *s, const char *folder, target_found *found, void *user)
@@ -255,6 +277,8 @@ struct store *store_open(const Hv__BackupTarget *config, bool create)
 	rc = (strncmp(config->location, "s3:", 3) == 0 ? target_open_s3 : target_open_folder)(
 	    config, &s->target, &why);
 	check(s, rc, why);
+	s->target->outage_s = store_outage_s;
+	s->target->moved = beat;
 	marker = store_get(s, STORE_MARKER, 0, KEY_FILE_MAX);
 	if (marker.data || create)
 		check_marker(s, marker, create);

@@ -39,6 +39,9 @@ struct activity {
 };
 extern struct activity activity;
 
+/* `outage_s` of the targets that are opened from now on. */
+extern uint32_t store_outage_s;
+
 /* `config` is borrowed. Without `create`, a location that is no target is an error. */
 struct store *store_open(const Hv__BackupTarget *config, bool create);
 void store_close(struct store *s);
@@ -50,6 +53,8 @@ void store_put(struct store *s, const char *name, struct bytes data);
 enum hv_rc store_try_put(struct store *s, const char *name, struct bytes data, char **ret_why);
 /* `data` is NULL if there is no such file. A bad sector gives no bytes, and so counts as damage. */
 struct bytes store_get(struct store *s, const char *name, uint64_t offset, size_t len);
+/* Is no activity, so that the care for a lock does not hide work that hangs. */
+bool store_has(struct store *s, const char *name);
 void store_list(struct store *s, const char *folder, target_found *found, void *user);
 void store_list_top(struct store *s, target_found *found, void *user);
 void store_remove(struct store *s, const char *name);

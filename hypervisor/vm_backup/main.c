@@ -32,8 +32,13 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define PATIENCE_S                                                                                 \
-	240 /* below the time between two renewals of the lock, which count as progress */
+#define PATIENCE_S 240
+/*
+ * Long work tries a bucket for 4/5 of this, 16 minutes. A hanging line takes a minute to notice, and
+ * one for each of the last two tries: 19 < 20, so the error has the cause. stall_timeout_s is 30.
+ */
+#define LONG_PATIENCE_S 1200
+#define TURN_SHARE 20 /* of the patience, so a minute, while the VM's replica waits for its turn */
 #define WATCH_US 200000
 #define IDLE_US (5 * HV_US_PER_S)
 #define UNLOCK_S 5
@@ -41,6 +46,7 @@
 #define NICENESS 10	       /* guests and the cluster come first */
 
 const char *_Atomic scratch_folder;
+atomic_int held_turn = -1;
 static struct repo *_Atomic in_use;
 static pthread_mutex_t output = PTHREAD_MUTEX_INITIALIZER;
 static enum hv_rc failure;
@@ -65,7 +71,7 @@ void fail_exit(enum hv_rc rc, const char *text)
 static void *watch(void *data)
 {
 	const Hv__BackupRun *run = data;
-	uint32_t patience_s = run->patience_s ? run->patience_s : PATIENCE_S;
+	uint32_t patience_s = run->patience_s;
 	uint64_t beats = 0, beat_us = mono_us();
 
 	for (;; usleep(WATCH_US)) {
@@ -84,6 +90,13 @@ static void *watch(void *data)
 			     "check them",
 			     patience_s, run->work->target->name, run->work->target->location,
 			     run->work->source ? run->work->source->location : "the VM's storage");
+		/* The cluster repeats READ, which then waits for the target without a job of libvirt. */
+		if (scratch && mono_us() - beat_us > patience_s * HV_US_PER_S / TURN_SHARE &&
+		    pull_turn_is_wanted(held_turn))
+			fail(HV_TRY_AGAIN,
+			     "backup target '%s' or the VM's storage does not answer, and the VM's "
+			     "replica waits",
+			     run->work->target->name);
 		if (lack)
 			fail(HV_NO_CAPACITY, "a backup must keep what the guest overwrites, and %s",
 			     lack);
@@ -146,6 +159,28 @@ static Hv__BackupRun *read_run(void)
 	return run;
 }
 
+/*
+ * A fill's server is no long work: its end pauses the guest and raises a warning, and the fill goes on
+ * with the next server. A test boot would blame the guest for the delay.
+ */
+static bool is_long_work(const char *verb, const Hv__BackupWork *work)
+{
+	if (strcmp(verb, "work") != 0)
+		return strcmp(verb, "restore") == 0;
+	return work->verb != HV__BACKUP_WORK__VERB__TEST &&
+	       work->verb != HV__BACKUP_WORK__VERB__PIN &&
+	       work->verb != HV__BACKUP_WORK__VERB__CONFIGURATION;
+}
+
+static void set_patience(const char *verb, Hv__BackupRun *run)
+{
+	bool is_long = is_long_work(verb, run->work);
+
+	if (!run->patience_s)
+		run->patience_s = is_long ? LONG_PATIENCE_S : PATIENCE_S;
+	store_outage_s = is_long ? run->patience_s / 5 * 4 : 0;
+}
+
 static void keep_quiet(void *user, virErrorPtr error)
 {
 }
@@ -184,6 +219,7 @@ int main(int argc, char **argv)
 		fail(HV_USAGE,
 		     "vm-backup is a helper of hypervisord: see 'hvcluster help backups'");
 	run = read_run();
+	set_patience(verb, run);
 	volumes_learn(run->images, run->n_images);
 	progress_on_beat(note_beat, NULL);
 	mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);

@@ -91,6 +91,7 @@ static void begin_job(struct reader *l, bool last)
 	    .all = last, .freeze = last, .freeze_timeout_s = l->r->run->work->freeze_timeout_s};
 
 	await_turn(l);
+	held_turn = l->vm.turn;
 	scratch_folder = l->vm.folder;
 	live_begin(&l->vm, &job);
 	l->r->draft->time_s = job.time_s;

@@ -21,6 +21,8 @@ struct store *open_target(const Hv__BackupRun *run, bool create);
 struct repo *open_repo(struct store *s, const char *uuid, bool create);
 /* The folder of the scratch files while libvirt's job is open. The program ends if it gets full. */
 extern const char *_Atomic scratch_folder;
+/* The file of that job's turn (pull.h). The program ends if it hangs while a replica waits there. */
+extern atomic_int held_turn;
 
 /* ---- read.c: the verb READ */
 struct reading {

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -208,6 +209,23 @@ def test_a_backup_and_a_replica_take_turns(lab, replica):
     assert not any(r["problem"] for r in replica.sender.reports[replica.sender.reports.index(rounds[0]):])
     assert max(later["at"] - earlier["at"] for earlier, later in zip(rounds, rounds[1:])) < 10
     assert len(bitmaps(lab, VM)) == 2
+
+
+@pytest.mark.needs("unit-tests")
+def test_a_backup_whose_target_hangs_gives_way_to_the_replica(build, lab, replica):
+    shutil.copy(build / "tests/integration/vm_backup_faulty", lab.shared)
+    backup = backup_of(lab, replica, patience_s=200)
+    backup.program = Path("/srv/vms/vm_backup_faulty")
+    backup.launcher += ["env", "FAULT_PAUSE=>/data/"]
+    backup.target["bytes_per_s"] = 100000       # makes packs small, so that one is stored within libvirt's job
+    replica.caught_up(replica.send())
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(backup.work, "READ", live=True)
+        while not running.done():
+            write(lab, VM, 1, 9000)
+            time.sleep(2)
+    assert running.exception().rc == "TRY_AGAIN" and "replica waits" in running.exception().text
+    replica.caught_up(replica.send())
 
 
 def test_a_backup_does_not_wait_for_a_job_that_runs_to_its_end(lab, replica):

@@ -13,6 +13,7 @@
  *   FAULT_NO_REMOVE=1    each remove fails
  *   FAULT_SECTOR=TEXT    the first byte of each file with TEXT in its name cannot be read
  *   FAULT_ZEROS=TEXT     such files read as zeros
+ *   FAULT_AGE=PATH       the clock by which locks age is a minute ahead for each byte of that file
  */
 #include "backup/target/target.h"
 #include "hypervisor/guest/freeze.h"
@@ -20,12 +21,15 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #define POLL_US 10000
 
 extern typeof(target_open_folder) __wrap_target_open_folder, __real_target_open_folder;
 extern typeof(freeze_end) __wrap_freeze_end, __real_freeze_end;
+extern typeof(clock_gettime) __wrap_clock_gettime, __real_clock_gettime;
 
 static const struct target_kind *real;
 static const char *location;
@@ -139,4 +143,15 @@ bool __wrap_freeze_end(struct freeze *f)
 {
 	pause_at("thaw", false);
 	return __real_freeze_end(f);
+}
+
+int __wrap_clock_gettime(clockid_t clock, struct timespec *ret)
+{
+	const char *path = clock == CLOCK_BOOTTIME ? getenv("FAULT_AGE") : NULL;
+	int result = __real_clock_gettime(clock, ret);
+	struct stat st;
+
+	if (path && stat(path, &st) == 0)
+		ret->tv_sec += 60 * st.st_size;
+	return result;
 }
