@@ -10,6 +10,7 @@
 #define UNSAVED_PACKS 1000 /* whose headers are read after a crash */
 #define SMALL_FILES_MAX 8
 #define GROUP_BYTES (STORE_RESERVE_BYTES / 2) /* so that a full target has room for a rewrite */
+#define REMOVALS 16			      /* that begin together, after one look at the lock */
 #define PIECE_MAX 256
 
 /* ---- writing */
@@ -197,7 +198,6 @@ static struct bytes remove_pack(void *user, size_t i)
 	const struct removal *m = user;
 	struct pack *p = &m->repo->index->packs[m->places[i]];
 
-	repo_check_lock(m->repo);
 	repo_remove(m->repo, "data", &p->id);
 	p->gone = true;
 	return (struct bytes){0};
@@ -207,7 +207,7 @@ void index_drop(struct repo *r)
 {
 	struct index *x = r->index;
 	_cleanup_free_ uint32_t *packs = hv_xcalloc(x->n_packs + 1, sizeof(*packs));
-	struct line_job job = {.ask = remove_pack, .user = &(struct removal){r, packs}};
+	size_t count = 0;
 
 	hv_assert(x->complete);
 	index_save(r);
@@ -216,10 +216,17 @@ void index_drop(struct repo *r)
 
 		if (!p->dropped || p->gone)
 			continue;
-		packs[job.count++] = i;
+		packs[count++] = i;
 		if (p->file != INDEX_NO_FILE && !x->files[p->file].gone)
 			x->files[p->file].redundant = true;
 	}
 	rewrite(r, is_outdated);
-	line_run(r->store, &job);
+	for (size_t first = 0; first < count; first += REMOVALS) {
+		struct line_job job = {.count = count - first < REMOVALS ? count - first : REMOVALS,
+				       .ask = remove_pack,
+				       .user = &(struct removal){r, packs + first}};
+
+		repo_check_lock(r);
+		line_run(r->store, &job);
+	}
 }
