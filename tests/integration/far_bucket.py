@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A folder served as the S3 bucket "b" on loopback, for what a real server cannot be told to do: be far, be away, count requests.
+"""A folder served as the S3 bucket "far" on loopback, for what a real server cannot be told to do: be far, be away, count requests.
 
 Signatures are not checked. The files are those of a folder target, so a test can prepare and judge them without the delay.
 """
@@ -36,7 +36,7 @@ class Bucket(ThreadingHTTPServer):
     def __init__(self, folder: Path) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
         self.folder, self.lock = folder, threading.Lock()
-        self.settings = {"location": f"s3:http://127.0.0.1:{self.server_address[1]}/b", "key_id": "id", "secret_key": "secret"}
+        self.settings = {"location": f"s3:http://127.0.0.1:{self.server_address[1]}/far", "key_id": "id", "secret_key": "secret"}
         self.interfere: Callable[[str, str], Answer | None] = lambda method, name: None
         self.count_from_now(0)
 
@@ -113,7 +113,7 @@ class Handler(BaseHTTPRequestHandler):
         return self.server.read(name, self.headers["Range"])
 
     def serve(self) -> None:
-        bucket, name = self.server, urlsplit(self.path).path[len("/b/"):]
+        bucket, name = self.server, urlsplit(self.path).path[len("/far/"):]
         place = bucket.in_a_row + 1
         bucket.requests.append((self.command, name))
         size = int(self.headers.get("Content-Length", 0))
