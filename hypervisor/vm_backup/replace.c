@@ -235,8 +235,24 @@ static bool are_in_storages(const char *xml)
 	return !why;
 }
 
+static void remark_moves(Hv__VmFiles *files, const struct kept_list *now, const char *folder)
+{
+	for (size_t i = 0; i < now->count; i++) {
+		const struct kept *k = &now->at[i];
+		const Hv__NewFile *file = k->kind == KEPT_DISK && kept_dies_with_vm(k)
+					      ? file_of_disk(files, k->target)
+					      : NULL;
+
+		if (file && !*file->image && !is_in_storage_of(k, folder))
+			remark(files->replacement, k->target,
+			       "leaves its storage (--disk restores it alone), and goes to ",
+			       folder);
+	}
+}
+
 Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 {
+	bool has_folder = *run->query->spec->parent_folder;
 	const Hv__BackupQuery *q = run->query;
 	const char *present = q->spec->source_xml;
 	_cleanup_kept_ struct kept_list now = {0};
@@ -255,6 +271,8 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	check_tpm(files, &after);
 	list_old_files(answer->plan, &now, &after, q->drops_images && are_in_storages(present));
 	list_left_firmware(answer->plan, &now, &after);
+	if (!has_folder)
+		remark_moves(files, &now, q->spec->parent_folder);
 	if (!q->n_disks) {
 		_cleanup_free_ char *all = skipped_named(files->replacement->remarks, files, xml);
 

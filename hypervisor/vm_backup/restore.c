@@ -108,18 +108,6 @@ static void choose_folder(const struct contents *c, const Hv__BackupQuery *q)
 			       "--folder or --storage, or use 'hvcluster set vm_folder /srv/vms'");
 }
 
-/* The former storage comes before the settings vm_folder and vm_storage. */
-static void return_to_folder(const struct contents *c, const Hv__BackupQuery *q, const char *xml)
-{
-	_cleanup_free_ char *folder = folder_as_before(c, q, xml);
-
-	if (!folder)
-		return;
-	message_set(&q->spec->parent_folder, folder);
-	message_set(&q->spec->rbd_place, "");
-	message_set(&q->spec->rbd_source, "");
-}
-
 static void place(const struct contents *c, const Hv__BackupQuery *q, const char *xml,
 		  xmlDocPtr doc, Hv__VmPlan *plan)
 {
@@ -128,8 +116,6 @@ static void place(const struct contents *c, const Hv__BackupQuery *q, const char
 	q->spec->keeps_pools = false; /* plan_place() would look for the original of a clone */
 	if (then)
 		pools_choose(c, q, then);
-	if (then && !*q->spec->name && !*q->spec->source_xml)
-		return_to_folder(c, q, xml);
 	choose_folder(c, q);
 	plan_place(plan, doc, q->spec);
 	if (then)

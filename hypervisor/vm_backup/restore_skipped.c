@@ -57,9 +57,18 @@ void skipped_follow_removal(Hv__BackupPlan *answer, const char *then)
 {
 	_cleanup_free_ char *left = left_definition(answer, then), *gone = NULL;
 	_cleanup_free_ char *xml = left ? skipped_as_in(answer->plan, left, &gone) : NULL;
+	_cleanup_doc_ xmlDocPtr doc = xml ? xml_read(xml) : NULL;
+	size_t count = 0;
 
-	if (xml)
-		message_set(&answer->plan->xml, xml);
+	if (!xml)
+		return;
+	message_set(&answer->plan->xml, xml);
+	for (size_t i = 0; i < answer->n_skipped_disks; i++)
+		if (device_find(doc, answer->skipped_disks[i]))
+			answer->skipped_disks[count++] = answer->skipped_disks[i];
+		else
+			free(answer->skipped_disks[i]);
+	answer->n_skipped_disks = count;
 }
 
 char *skipped_named(const char *text, const Hv__VmFiles *files, const char *xml)

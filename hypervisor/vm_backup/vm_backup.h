@@ -115,10 +115,11 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 /* ---- restore_files.c */
 void restore_files(const Hv__BackupRun *run);
 
-/* ---- restore_folder.c: the parent of the new folder, unless one is named. Malloc'ed. */
+/* ---- restore_folder.c */
+/* The parent of the new folder, unless one is named. Malloc'ed. */
 char *folder_in_place(const struct contents *c, const Hv__BackupQuery *q);
-/* By the point's definition. NULL: the disks were no files, or this host lacks a storage of theirs. */
-char *folder_as_before(const struct contents *c, const Hv__BackupQuery *q, const char *xml);
+struct kept;
+bool is_in_storage_of(const struct kept *k, const char *folder);
 
 /* ---- restore_skipped.c: the disks that are not in the point. Texts are malloc'ed. */
 /* The plan's XML with their sources in `present`, as snapshot_xml_with_present_disks() gives it. */

@@ -151,11 +151,10 @@ class Places(Case):
     def storage(self, *disks: str, **spec: Any) -> str:
         return Path(self.plan(*disks, **spec)["files"]["folder"]).parent.name
 
-    def test_no_disk_changes_its_storage_unasked(self) -> None:
+    def test_no_disk_changes_its_storage_unsaid(self) -> None:
         self.backup()
-        for spec in {"source_xml": self.vm.xml()}, self.usual:
-            with self.fails("REFUSED", f"disk vdb in {self.folder}/big"):
-                self.plan(**spec)
+        remarks = self.plan(source_xml=self.vm.xml())["files"]["replacement"]["remarks"]
+        self.assertEqual([f"disk {disk} leaves its storage" in remarks for disk in self.vm.disks], [False, True, True])
         self.assertEqual(self.storage("vda", source_xml=self.vm.xml()), "fast")
         self.assertEqual(self.storage("vdb", "vdc", source_xml=self.vm.xml()), "big")
         self.assertEqual(self.storage(source_xml=self.vm.xml(), parent_folder="/named"), "named")
@@ -165,14 +164,6 @@ class Places(Case):
         self.assertEqual(self.storage(source_xml=self.vm.xml()), "big")
         self.assertEqual(self.plan(source_xml=self.vm.xml())["files"]["replacement"]["remarks"],
                          f"disk vda is used as it is: {self.vm.disks['vda']}")
-
-    def test_a_removed_vm_returns_to_its_storage_if_that_is_there(self) -> None:
-        self.backup(skipped_disks=["vda"])
-        self.assertEqual(self.storage(**self.usual), "big")
-        self.assertEqual(self.storage(name="copy", **self.usual), "usual")
-        self.assertEqual(self.storage(parent_folder="/named"), "named")
-        (self.folder / "big/.hvcluster-storage").unlink()
-        self.assertEqual(self.storage(**self.usual), "usual")
 
     def test_a_disk_that_is_left_out_has_its_file_of_the_removal(self) -> None:
         self.backup(skipped_disks=["vdb", "vdc"])
@@ -184,6 +175,7 @@ class Places(Case):
         request = self.vm.request({}, plan=self.plan(**self.usual))
         said = subprocess.run([self.vm.program, "restore"], input=request, capture_output=True, check=True).stdout
         self.assertEqual(said.split(b"\r")[-1].decode(), f"disk vdb is used as it is: {new}")
+        self.assertEqual(self.vm.plan(name="")["skipped_disks"], ["vdb"])
         left.chmod(0o666)
         self.assertIn(str(old), self.plan(**self.usual)["xml"])
         left.chmod(0o600)

@@ -140,9 +140,7 @@ def restore_point(admin):
 
 
 def restore_in_place(admin):
-    def is_spread(vm):
-        return len({kind_of(admin.sight.file(vm, target)) for target, _ in vm.real_disks()} - {"ceph"}) > 1
-    backup_actions.restore_in_place(admin, ways=["--start"], is_spread=is_spread)
+    backup_actions.restore_in_place(admin, ways=["--start"])
 
 
 def disk_add(admin):

@@ -29,7 +29,7 @@ def restore_point(admin):
     new_vm(admin, copy)
 
 
-def restore_in_place(admin, ways=("--start", "--instant"), is_spread=lambda vm: False):
+def restore_in_place(admin, ways=("--start", "--instant")):
     vm, point, then = admin.pick((vm, point, then) for vm in admin.model.vms for (uuid, point), then in admin.model.points.items()
                                  if uuid == admin.sight.uuid(vm))
     then, start = then.copy(vm.name), admin.chance(0.5)
@@ -42,8 +42,7 @@ def restore_in_place(admin, ways=("--start", "--instant"), is_spread=lambda vm: 
         admin.cluster.run("vm", "set", vm.name, "stop_timeout_s=1")       # these guests ignore the power button
     starts = [admin.pick(ways)] * start
     if not admin.attempt("vm", "restore", vm.name, point, "--replace", *options, "--stop", *starts, "--wait",
-                         must=not admin.model.has_clones(vm) and (bool(options) or not is_spread(vm)),
-                         never=bool(vm.snapshots) or vm.state == "saved"):
+                         must=not admin.model.has_clones(vm), never=bool(vm.snapshots) or vm.state == "saved"):
         return
     for target, disk in list(vm.disks.items()):
         if target == NVRAM and not options:
