@@ -271,7 +271,7 @@ static enum hv_rc read_targets(struct cli *cli, struct lookup *l, const char *wo
 {
 	const Hv__VmInfo *vm = lookup_vm(l, word);
 	bool named = vm && strcmp(vm->name, word) == 0, any = false;
-	bool patient = !*word || strcmp(word, CONFIGURATION_UUID) == 0;
+	bool patient = !l->hurries || !*word || (id && strlen(id) < ID_LEN);
 	_cleanup_free_ char *causes = NULL;
 	uint64_t end_ms = UINT64_MAX;
 	enum hv_rc rc = HV_OK;

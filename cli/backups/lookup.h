@@ -14,6 +14,7 @@
 
 /* Begins zeroed. */
 struct lookup {
+	bool hurries; /* the caller can do without a slow target, once another has what it names */
 	Hv__ControlResponse *targets, *vms;
 	struct found_point {
 		const char *target;

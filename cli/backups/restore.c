@@ -58,7 +58,7 @@ static enum hv_rc check_unused(struct cli *cli, const struct lookup *l, const ch
 /* Of several targets, the one with the point. An older point is never restored on a guess. */
 static enum hv_rc choose_target(struct cli *cli, struct lookup *l, const Hv__BackupTargetInfo **ret)
 {
-	_cleanup_lookup_ struct lookup all = {0};
+	_cleanup_lookup_ struct lookup all = {.hurries = cli->args[1] != NULL};
 	const struct found_point *f = NULL;
 	enum hv_rc rc = lookup_targets(cli, l);
 
