@@ -15,6 +15,7 @@
 
 struct activity activity;
 uint32_t store_outage_s;
+bool store_opens_patiently;
 
 static void beat(void)
 {
@@ -277,9 +278,10 @@ struct store *store_open(const Hv__BackupTarget *config, bool create)
 	rc = (strncmp(config->location, "s3:", 3) == 0 ? target_open_s3 : target_open_folder)(
 	    config, &s->target, &why);
 	check(s, rc, why);
-	s->target->outage_s = store_outage_s;
+	s->target->outage_s = store_opens_patiently ? store_outage_s : 0;
 	s->target->moved = beat;
 	marker = store_get(s, STORE_MARKER, 0, KEY_FILE_MAX);
+	s->target->outage_s = store_outage_s;
 	if (marker.data || create)
 		check_marker(s, marker, create);
 	else if (try_repositories(s) != HV_OK)

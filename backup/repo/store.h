@@ -39,8 +39,9 @@ struct activity {
 };
 extern struct activity activity;
 
-/* `outage_s` of the targets that are opened from now on. */
+/* `outage_s` of the targets that are opened from now on, and whether it holds for their first request. */
 extern uint32_t store_outage_s;
+extern bool store_opens_patiently;
 
 /* `config` is borrowed. Without `create`, a location that is no target is an error. */
 struct store *store_open(const Hv__BackupTarget *config, bool create);

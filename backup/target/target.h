@@ -80,7 +80,7 @@ struct target_kind {
 /* The first member of each kind's own struct. */
 struct target {
 	const struct target_kind *kind;
-	/* For a kind that repeats failed requests. The owner may set these before the first call. */
+	/* For a kind that repeats failed requests. The owner may set these between calls. */
 	uint32_t outage_s;   /* that a call outlasts; 0: somebody waits, so half a minute at most */
 	void (*moved)(void); /* is called while a long transfer gets on */
 };

@@ -179,6 +179,9 @@ static void set_patience(const char *verb, Hv__BackupRun *run)
 	if (!run->patience_s)
 		run->patience_s = is_long ? LONG_PATIENCE_S : PATIENCE_S;
 	store_outage_s = is_long ? run->patience_s / 5 * 4 : 0;
+	/* Other work has nothing to lose yet, and would keep the backups to other targets waiting. */
+	store_opens_patiently =
+	    strcmp(verb, "restore") == 0 || run->work->verb == HV__BACKUP_WORK__VERB__COMMIT;
 }
 
 static void keep_quiet(void *user, virErrorPtr error)

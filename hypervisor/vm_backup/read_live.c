@@ -91,9 +91,11 @@ static void begin_job(struct reader *l, bool last)
 	    .all = last, .freeze = last, .freeze_timeout_s = l->r->run->work->freeze_timeout_s};
 
 	await_turn(l);
-	held_turn = l->vm.turn;
+	held_turn = -1; /* a slow freeze is no hanging target */
 	scratch_folder = l->vm.folder;
 	live_begin(&l->vm, &job);
+	activity.beats++;
+	held_turn = l->vm.turn;
 	l->r->draft->time_s = job.time_s;
 	if (job.frozen)
 		message_set(&l->r->draft->consistency, "frozen");

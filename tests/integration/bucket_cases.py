@@ -77,11 +77,14 @@ class Outages(InBucket):
         with self.fails("FAILED", "the connection to the server has failed"):
             self.vm.listing()
         self.assertEqual(len(asked), 2)
+        with self.fails("FAILED", "the connection to the server has failed"):
+            self.vm.work("READ")
+        self.assertEqual(len(asked), 4)
 
     def test_the_end_of_patience_names_the_cause(self) -> None:
         self.vm.disks["vda"].write_bytes(noise(1, 2))
         self.vm.settings["patience_s"] = 14
-        met = self.away(600, lambda: SLOW_DOWN)
+        met = self.away(600, lambda: SLOW_DOWN, "hvcluster-reserve")
         with self.fails("FAILED", "HTTP 503 SlowDown"):
             self.vm.work("READ")
         self.assertGreaterEqual(met[-1] - met[0], 8)
