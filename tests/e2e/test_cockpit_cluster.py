@@ -262,6 +262,8 @@ def test_backups(cluster: Cluster, page: Browser) -> None:
     submit(page, "Restore")
     page.wait(lambda: cluster.vms().get("copy", {"task": "none yet"})["task"] == "", "the copy")
     assert cluster.vms()["copy"]["state"] == "stopped"
+    page.wait_text("No backup job covers the restored VM")
+    page.wait(lambda: not [dismiss.click() for dismiss in page.all("button", "Dismiss")], "the toasts are dismissed")
     page.click("button", "Verify")
     submit(page, "Verify")
     page.wait(lambda: cluster.json("backups", "status", "vm01")["vms"][0]["targets"][0]["verified_wall_ms"], "the verification")
