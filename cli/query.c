@@ -103,8 +103,9 @@ enum hv_rc cli_query_begin(struct cli *cli, const struct host_query *query,
 	ret->count = ret->response->query->n_nodes;
 	for (size_t i = 0; i < ret->count; i++)
 		ret->at[i].node = ret->response->query->nodes[i];
-	*ret_pending = (struct pending_query){kind, mono_ms() + timeout_ms, ret->stream};
-	cli->client.has_attached = false;
+	*ret_pending =
+	    (struct pending_query){kind, mono_ms() + timeout_ms, ret->stream, cli->client};
+	client_init(&cli->client);
 	return HV_OK;
 }
 
@@ -116,6 +117,12 @@ void cli_query_await(const struct pending_query *pending, struct host_replies *r
 		open_envelope(&replies->at[i], pending->kind, rc == HV_TIMEOUT);
 }
 
+void cli_query_end(struct pending_query *pending)
+{
+	client_done(&pending->client);
+	pending->fd = -1;
+}
+
 enum hv_rc cli_query(struct cli *cli, const struct host_query *query, struct host_replies *ret)
 {
 	struct pending_query pending = {0};
@@ -123,7 +130,7 @@ enum hv_rc cli_query(struct cli *cli, const struct host_query *query, struct hos
 
 	if (!pending.kind)
 		return rc;
-	cli->client.has_attached = true; /* the next request closes the stream */
+	cli->client = pending.client; /* the next request closes the stream */
 	cli_query_await(&pending, ret);
 	return HV_OK;
 }

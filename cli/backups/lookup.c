@@ -217,8 +217,7 @@ static enum hv_rc take_answer(struct cli *cli, struct lookup *l, struct reading 
 	size_t first = l->n_points;
 
 	cli_query_await(&r->pending, &r->replies);
-	closep(&r->pending.fd);
-	r->pending.fd = -1;
+	cli_query_end(&r->pending);
 	if (reply->rc != HV_OK) {
 		add_unreadable(l, hv_xasprintf("target %s: %s", r->target, reply->text));
 		return HV_OK;
@@ -329,7 +328,7 @@ static enum hv_rc find_points(struct cli *cli, const char *vm, const char *id, s
 	}
 	rc = read_targets(cli, l, vm ? vm : "", id, all, count);
 	for (size_t i = 0; i < count; i++) {
-		closep(&all[i].pending.fd);
+		cli_query_end(&all[i].pending);
 		host_replies_done(&all[i].replies);
 	}
 	if (l->n_points)
