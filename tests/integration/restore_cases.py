@@ -143,6 +143,7 @@ class Places(Case):
             self.vm.disks[disk].write_bytes(noise(1, 1))
         for storage in "fast", "big":
             (self.folder / storage / ".hvcluster-storage").touch()
+        (self.folder / "usual").mkdir()
         self.usual = {"parent_folder": str(self.folder / "usual"), "keeps_pools": True}
 
     def plan(self, *disks: str, **spec: Any) -> Message:
