@@ -62,7 +62,7 @@ static void *load(void *window)
 	struct read_ahead *a = w->all;
 	struct bytes fetched[WINDOW_CHUNKS] = {0};
 	struct id ids[WINDOW_CHUNKS] = {0};
-	size_t places[WINDOW_CHUNKS], count = 0;
+	size_t places[WINDOW_CHUNKS] = {0}, count = 0;
 
 	for (uint64_t chunk = w->first;
 	     chunk / a->width == w->number && chunk < disk_chunks(a->disk) &&

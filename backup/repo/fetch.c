@@ -209,7 +209,7 @@ static bool try_each_copy(struct search *s)
 				s->places[n++] = i;
 		fetch_copies(s->repo, s->copies, n, got_copy, s);
 	} while (atomic_exchange(&s->has_other_copy, false));
-	return !memchr(s->found, false, s->count);
+	return !memchr(s->found, 0, s->count);
 }
 
 void fetch_blobs(struct repo *r, const struct id *ids, size_t count, bool tree, fetch_got *got,

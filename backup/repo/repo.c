@@ -93,7 +93,7 @@ struct bytes repo_unwrap(const struct repo *r, struct bytes file)
 {
 	const uint8_t *plain;
 
-	if (file.len <= SEAL_BYTES || !unseal(&r->keys, file.data, file.len))
+	if (!file.data || file.len <= SEAL_BYTES || !unseal(&r->keys, file.data, file.len))
 		return (struct bytes){0};
 	plain = file.data + SEAL_HEAD;
 	if (*plain == COMPRESSED)

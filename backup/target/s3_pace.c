@@ -30,10 +30,12 @@ struct waiter {
 	TAILQ_ENTRY(waiter) link;
 };
 
+TAILQ_HEAD(waiters, waiter);
+
 struct s3_pace {
 	const struct target *target;
 	pthread_mutex_t lock; /* of all below */
-	TAILQ_HEAD(, waiter) queue;
+	struct waiters queue;
 	pthread_cond_t given_up;
 	unsigned window, running, answers;
 	uint64_t round, next_us, given_up_us;

@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import tarfile
 import unittest
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -179,7 +180,8 @@ class LedgerFaults(LargeCase):
     def test_a_ledger_that_is_lost_damaged_or_stale(self) -> None:
         self.backup(noise(1, 256), **LAST_ONE)
         stale = self.ledger.read_bytes()
-        for fault in Path.unlink, change_byte, lambda path: path.write_bytes(stale):
+        faults: list[Callable[[Path], Any]] = [Path.unlink, change_byte, lambda path: path.write_bytes(stale)]
+        for fault in faults:
             self.backup(noise(2, 256), **LAST_ONE)
             fault(self.ledger)
             self.assert_good(self.backup(noise(1, 256), **LAST_ONE))

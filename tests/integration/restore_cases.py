@@ -119,7 +119,7 @@ class Resumes(Case):
     def test_room_is_asked_only_for_the_rest(self) -> None:
         if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={2 * DATA}", "small", self.made.parent], check=False).returncode:
             self.skipTest("a small file system needs root")
-        self.addCleanup(subprocess.run, ["umount", "-l", self.made.parent], check=True)
+        self.addCleanup(subprocess.check_call, ["umount", "-l", self.made.parent])
         self.assertTrue(self.killed_at(SEGMENTS * 3 // 4))
         (self.made.parent / "ballast").write_bytes(bytes(DATA // 4))
         self.assertLess(shutil.disk_usage(self.made).free, DATA)
