@@ -57,7 +57,7 @@ struct segment {
 void segment_init(const Hv__BasisDisk *d, size_t number, struct segment *ret);
 /* Loads segments that are initialised. Any thread. */
 void segments_load(struct repo *r, const Hv__BasisDisk *d, struct segment *segments, size_t count);
-/* Both for one. Returns `loaded`. */
+/* Initialises and loads one segment. Returns `loaded`. */
 bool segment_load(struct repo *r, const Hv__BasisDisk *d, size_t number, struct segment *ret);
 void segment_store(struct packer *trees, Hv__BasisDisk *d, const struct segment *s);
 /* The last chunk may be short. */

@@ -14,7 +14,7 @@ void prune_expect(struct repo *r, const struct points *points, const struct poin
 /* Is there enough waste, or too little known, to make reading the index and all trees worth it? */
 bool prune_is_due(struct repo *r, const struct points *points);
 /*
- * These two need the exclusive lock.
+ * prune() and repack() need the exclusive lock.
  * Returns NULL, or why nothing was removed (static): what a point needs cannot be told while there
  * is damage that no verification has confirmed.
  */

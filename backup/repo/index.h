@@ -104,7 +104,7 @@ uint64_t index_bytes(const struct index *x);
 struct blob *index_find(struct index *x, const struct id *id, bool tree);
 struct blob *index_find_key(struct index *x, const uint8_t *key, bool tree);
 
-/* These are for any thread. False: there is no such blob. */
+/* Any thread may call the rest. False: there is no such blob. */
 bool index_get(struct index *x, const struct id *id, bool tree, struct blob *ret);
 struct id index_pack_id(struct index *x, uint32_t pack);
 /* Are all these chunks stored, or about to be? `mark` sets `used` in those that are. */
@@ -134,9 +134,9 @@ void index_add_pack(struct repo *r, const struct id *id, uint64_t size, const st
 		    size_t count);
 /* Writes the packs that were added into index files. */
 void index_save(struct repo *r);
-/* These two need the exclusive lock. Joins small index files once there are several. */
+/* Joins small index files once there are several. Needs the exclusive lock. */
 void index_merge(struct repo *r);
-/* Takes dropped packs out of the index files, then removes them. */
+/* Takes dropped packs out of the index files, then removes them. Needs the exclusive lock. */
 void index_drop(struct repo *r);
 
 /* ---- among these three files; the caller has `lock`, or is alone */

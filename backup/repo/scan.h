@@ -2,7 +2,7 @@
 /*
  * scan.h - reads index files and trees without building objects. Any thread.
  *
- * Both are JSON with an id for each chunk, and jansson needs a minute for those of 1 TiB. The text is
+ * The JSON has an id for each chunk, and jansson needs a minute for those of 1 TiB. The text is
  * authenticated, so this is no validator: commas count as space, and keys are compared as they are spelled.
  */
 #ifndef HV_BACKUP_REPO_SCAN_H

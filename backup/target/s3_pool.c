@@ -71,7 +71,7 @@ void s3_pool_free(struct s3_pool *pool)
 	free(pool);
 }
 
-/* What is written comes from the host's CAs, never from the server. */
+/* The written certificate comes from the host's CAs, never from the server. */
 static bool write_issuer(int fd, gnutls_certificate_credentials_t trusted,
 			 const gnutls_datum_t *der)
 {

@@ -30,7 +30,7 @@ struct s3_server {
 	struct s3_pool *pool;
 };
 
-/* What the attempts at a request have in common. */
+/* The parts of a request that all its attempts share. */
 struct sending {
 	struct s3_tries tries;
 	char hash[S3_HASH_SIZE], md5[S3_MD5_SIZE];

@@ -29,7 +29,7 @@ static json_t *present_jobs(struct cli *cli, const Hv__VmPlan *plan)
 	return jobs;
 }
 
-/* Those of --tag, or else the point's. NULL: they are malformed. */
+/* The tags of --tag, or else the point's. NULL: they are malformed. */
 static char *new_tags(const struct option_list *given, const Hv__BackupSource *point)
 {
 	_cleanup_buffer_ struct buffer words = {0};
