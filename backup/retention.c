@@ -4,11 +4,12 @@
 #include <string.h>
 #include <time.h>
 
+#define HOUR_S 3600
 #define DAY_S 86400
 /* The end of the year 9999. Later dates count as this one. */
 #define DATE_MAX_S 253402300799ULL
 
-enum rule { RULE_LAST, RULE_DAILY, RULE_WEEKLY, RULE_MONTHLY, RULE_YEARLY, RULE_COUNT };
+enum rule { RULE_LAST, RULE_HOURLY, RULE_DAILY, RULE_WEEKLY, RULE_MONTHLY, RULE_YEARLY, RULE_COUNT };
 
 struct candidate {
 	const Hv__BackupPoint *point;
@@ -46,6 +47,8 @@ static bool take_places(struct quota quotas[RULE_COUNT], uint64_t time_s)
 	int64_t day = (date + local.tm_gmtoff) / DAY_S + 3;
 	const int64_t periods[RULE_COUNT] = {
 	    [RULE_LAST] = quotas[RULE_LAST].period - 1,
+	    /* The hour that is repeated when summer time ends counts twice. */
+	    [RULE_HOURLY] = (date + local.tm_gmtoff % HOUR_S) / HOUR_S,
 	    [RULE_DAILY] = day,
 	    [RULE_WEEKLY] = day / 7,
 	    [RULE_MONTHLY] = local.tm_year * 12 + local.tm_mon,
@@ -66,7 +69,7 @@ static void apply_rules(const Hv__BackupKeep *keep, const struct candidate *sort
 	struct quota quotas[RULE_COUNT] = {
 	    [RULE_LAST] = {keep->last, INT64_MAX},     [RULE_DAILY] = {keep->daily, INT64_MAX},
 	    [RULE_WEEKLY] = {keep->weekly, INT64_MAX}, [RULE_MONTHLY] = {keep->monthly, INT64_MAX},
-	    [RULE_YEARLY] = {keep->yearly, INT64_MAX},
+	    [RULE_YEARLY] = {keep->yearly, INT64_MAX}, [RULE_HOURLY] = {keep->hourly, INT64_MAX},
 	};
 	uint64_t newest_good_s = 0, oldest_kept_s = 0;
 
@@ -99,7 +102,7 @@ void retention_choose(const Hv__BackupKeep *keep, const char *job, const char *w
 	for (size_t i = 0; i < count; i++)
 		ret_stays[i] = true;
 	if (count == 0 || !*job || !keep ||
-	    !(keep->last || keep->daily || keep->weekly || keep->monthly || keep->yearly))
+	    !(keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly || keep->yearly))
 		return;
 
 	_cleanup_free_ struct candidate *sorted = hv_xcalloc(count, sizeof(*sorted));

@@ -2,8 +2,8 @@
 /*
  * retention.h - which points of a repository stay after a job has run.
  *
- * A point stays if any rule keeps it: the last N, or the newest point of each of the last N days,
- * ISO weeks, months and years that have one. Besides:
+ * A point stays if any rule keeps it: the last N, or the newest point of each of the last N hours,
+ * days, ISO weeks, months and years that have one. Besides:
  *  - Only points of this job and this writer can go. Points that were made by hand have no job.
  *  - A pinned point stays, and does not count for the rules.
  *  - A damaged point does not count either. It goes once it is older than all that the rules keep.

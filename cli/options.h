@@ -217,10 +217,22 @@ enum option_id {
 	OPT_COPY_TO,
 	OPT_TO_TARGET, /* backups copy --to */
 	OPT_KEEP_LAST,
+	OPT_KEEP_HOURLY,
 	OPT_KEEP_DAILY,
 	OPT_KEEP_WEEKLY,
 	OPT_KEEP_MONTHLY,
 	OPT_KEEP_YEARLY,
+	OPT_COPY_KEEP_LAST,
+	OPT_COPY_KEEP_HOURLY,
+	OPT_COPY_KEEP_DAILY,
+	OPT_COPY_KEEP_WEEKLY,
+	OPT_COPY_KEEP_MONTHLY,
+	OPT_COPY_KEEP_YEARLY,
+	OPT_COPY_KEEP_SAME,
+	OPT_JOIN_JOB, /* backups job set --add */
+	OPT_EXCLUDE,
+	OPT_EXCLUDE_TAGS,
+	OPT_SUMMARY,
 	OPT_POINT,
 	OPT_BY_FILESYSTEM,
 	OPT_MORE_PATHS,	 /* backups files --stdin */
@@ -328,6 +340,10 @@ struct options {
 	uint32_t parallel, keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly,
 	    verify_days;
 	uint32_t test_days, test_timeout_s;
+	uint32_t keep_hourly, copy_keep[6];
+	bool copy_keep_same;
+	struct option_list joining, excluded, excluded_tags;
+	const char *summary;
 	const char *screenshot, *quota;
 	struct option_list granted_storages, granted_bridges, addresses;
 	struct option_list option, secret_file, secret_stdin;

@@ -187,12 +187,27 @@ static void plan_present_job(struct planner *p, struct restore_step *step,
 	decide(step, RESTORE_ADD, "exists, and gets its restored VMs back");
 }
 
+/* True: all of them are restored, or in the cluster. */
+static bool keep_known_vms(struct planner *p, char **names, size_t *count)
+{
+	size_t kept = 0, all = *count;
+
+	for (size_t i = 0; i < all; i++) {
+		if (json_object_get(p->restored, names[i]) || cluster_vm_by_name(p->c, names[i]))
+			names[kept++] = names[i];
+		else
+			free(names[i]);
+	}
+	*count = kept;
+	return kept == all;
+}
+
 static void plan_missing_job(struct planner *p, struct restore_step *step)
 {
 	Hv__BackupJobAdd *job = step->command->backup_job_add;
 	const char *target = json_string_value(json_object_get(p->targets, job->target));
 	const char *second = json_string_value(json_object_get(p->targets, job->copy_to));
-	size_t kept = 0;
+	bool whole;
 
 	if (!target || (*job->copy_to && !second)) {
 		decide(step, RESTORE_SKIP, "its target is not restored");
@@ -200,16 +215,10 @@ static void plan_missing_job(struct planner *p, struct restore_step *step)
 	}
 	message_set(&job->target, target);
 	message_set(&job->copy_to, second ? second : "");
-	for (size_t i = 0; i < job->n_vms; i++) {
-		if (json_object_get(p->restored, job->vms[i]) ||
-		    cluster_vm_by_name(p->c, job->vms[i]))
-			job->vms[kept++] = job->vms[i];
-		else
-			free(job->vms[i]);
-	}
-	decide(step, RESTORE_ADD, "%s%s", job->schedule,
-	       kept < job->n_vms ? ", without the VMs that are not restored" : "");
-	job->n_vms = kept;
+	keep_known_vms(p, job->excluded_vms, &job->n_excluded_vms);
+	whole = keep_known_vms(p, job->vms, &job->n_vms);
+	decide(step, RESTORE_ADD, "%s%s%s", job->schedule, job->paused ? ", paused" : "",
+	       whole ? "" : ", without the VMs that are not restored");
 }
 
 static void plan_job(struct planner *p, Hv__Command *cmd)

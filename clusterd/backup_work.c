@@ -73,7 +73,9 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	if (w->source || w->draft) {
 		const struct vm *filling = backup_filler(c, run->target, run->uuid);
 
-		w->keep = job ? backup_keep_message(job) : MESSAGE_NEW(backup_keep);
+		w->keep = !job	      ? MESSAGE_NEW(backup_keep)
+			  : w->source ? backup_copy_keep_message(job)
+				      : backup_keep_message(job);
 		message_set(&w->filling_vm, filling ? filling->name : "");
 	}
 	return w;

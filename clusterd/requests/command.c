@@ -208,6 +208,12 @@ static enum hv_rc prepare_backup_job(const struct cluster *c, const Hv__BackupJo
 	return HV_OK;
 }
 
+static enum hv_rc prepare_backup_job_set(const struct cluster *c, const Hv__BackupJobSet *set,
+					 struct command_plan *plan)
+{
+	return set->job ? prepare_backup_job(c, set->job, plan) : HV_OK;
+}
+
 /* The client has asked a host about the files' other names (cli/vm/write_check.h). */
 static enum hv_rc prepare_vm_overlay(const struct cluster *c, const Hv__VmOverlay *overlay,
 				     struct command_plan *plan)

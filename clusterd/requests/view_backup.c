@@ -20,6 +20,23 @@ static bool is_covered(const struct cluster *c, const struct vm *vm)
 	return false;
 }
 
+/* One of the VM's jobs, if all of them are paused. */
+static const struct backup_job *paused_job(const struct cluster *c, const struct vm *vm)
+{
+	const struct backup_job *paused = NULL;
+
+	for (size_t i = 0; i < cluster_backup_job_count(c); i++) {
+		const struct backup_job *job = cluster_backup_job_at(c, i);
+
+		if (!backup_job_covers(job, vm))
+			continue;
+		if (!job->paused)
+			return NULL;
+		paused = job;
+	}
+	return paused;
+}
+
 /* A failure stops counting when no job will try that target again, and another has a later point. */
 static bool failure_counts(const struct cluster *c, const struct vm *vm,
 			   const struct backup_record *r)
@@ -66,6 +83,8 @@ static enum standing standing_of(const struct cluster *c, const struct vm *vm)
 
 	if (vm->backup.overdue)
 		return OVERDUE;
+	if (worst && standing_of_record(c, vm, worst) == GOOD && paused_job(c, vm))
+		return WARNING;
 	if (worst && standing_of_record(c, vm, worst) != NEVER)
 		return standing_of_record(c, vm, worst);
 	return is_covered(c, vm) ? NEVER : NONE;
@@ -105,6 +124,8 @@ static char *cause_of(const struct cluster *c, const struct vm *vm)
 	if (standing == DAMAGED)
 		return hv_xasprintf("%u of %u points on %s are damaged", r->damaged, r->points,
 				    r->target);
+	if (standing != WARNING && paused_job(c, vm))
+		return hv_xasprintf("its job %s is paused", paused_job(c, vm)->name);
 	return view_str(standing == WARNING ? r->text : NULL);
 }
 
@@ -269,16 +290,23 @@ static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_
 	info->all = job->all;
 	tags_split(job->tags, &info->tags, &info->n_tags);
 	info->keep = backup_keep_message(job);
+	info->copy_keep = job->copy_keep.own ? backup_copy_keep_message(job) : NULL;
+	tags_split(job->excluded_tags, &info->excluded_tags, &info->n_excluded_tags);
+	info->summary = view_str(backup_summary_name(job->summary));
+	info->paused = job->paused;
 	info->verify_days = job->verify_days;
 	info->test_days = job->test_days;
 	info->test_timeout_s = job->test_timeout_s;
-	info->next_wall_ms = job->due_s * 1000;
+	info->next_wall_ms = job->paused ? 0 : job->due_s * 1000;
 	info->problem = view_str(job->problem);
 	info->last_wall_ms = job->last_s * 1000;
 	view_copies_of_job(c, job, info);
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
 
+		if (info->n_excluded_vms < JOB_VMS_SHOWN &&
+		    (vm->backup.excluded & backup_job_bit(job)))
+			MESSAGE_APPEND(info, excluded_vms, view_str(vm->name));
 		if (!backup_job_covers(job, vm))
 			continue;
 		info->vm_count++;
@@ -342,6 +370,24 @@ static void add_warnings(const struct cluster *c, Hv__StatusResponse *s)
 	}
 }
 
+static void warn_of_pauses(const struct cluster *c, Hv__StatusResponse *s)
+{
+	const struct backup_job *first = NULL;
+	unsigned count = 0;
+
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct backup_job *job = paused_job(c, cluster_vm_at(c, i));
+
+		first = first ? first : job;
+		count += job != NULL;
+	}
+	if (first)
+		MESSAGE_APPEND(s, warnings,
+			       hv_xasprintf("%u VM%s not backed up, because of a paused job: see "
+					    "'hvcluster backups job resume %s'",
+					    count, count == 1 ? " is" : "s are", first->name));
+}
+
 void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 {
 	const struct backups *b = cluster_backups(v->c);
@@ -370,5 +416,6 @@ void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 	sum->running = (uint32_t)b->n_runs - (cluster_backup_run(v->c, CONFIGURATION_UUID) != NULL);
 	sum->queued = (uint32_t)b->queue.count;
 	add_warnings(v->c, s);
+	warn_of_pauses(v->c, s);
 	view_copies_summary(v->c, s);
 }

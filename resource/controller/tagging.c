@@ -72,7 +72,7 @@ static void leave_jobs(struct cluster *c, struct vm *vm, const char *former)
 	if (!left || covered)
 		return;
 	cause = hv_xasprintf(
-	    "it has lost the tag of job %s, and no other job covers it; its points stay",
+	    "its new tags take it out of job %s, and no other job covers it; its points stay",
 	    left->name);
 	journal(c, SEV_WARNING, "vm", vm->name, "backup", "no job", cause);
 }

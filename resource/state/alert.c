@@ -129,6 +129,8 @@ static const struct {
     {"node", "fencing", NEVER},
     /* a malformed log entry must not change the state */
     {"cluster", "skipped", NEVER},
+    /* asked for by the job */
+    {"backup", "all backed up", ALWAYS},
     /* retried without end */
     {"vm", "failed", HOURLY},
     {"vm", "blocked", HOURLY},
@@ -185,7 +187,8 @@ static bool is_repetition(const struct cluster *c, const struct journal_line *li
 
 void alert_from_journal(struct cluster *c, const struct journal_line *line, hv_node_id node)
 {
-	enum policy policy = c->alerts.n_programs ? policy_of(line) : NEVER;
+	enum policy policy =
+	    c->alerts.n_programs && !backup_summary_takes(c, line) ? policy_of(line) : NEVER;
 
 	if (policy == ALWAYS || (policy == HOURLY && !is_repetition(c, line)))
 		alert_raise(c, line, node);

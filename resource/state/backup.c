@@ -4,6 +4,7 @@
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/state/cluster_priv.h"
+#include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
 static int queue_cmp(const void *a, const void *b)
@@ -107,10 +108,19 @@ const struct backup_record *backup_record_find(const struct vm *vm, const char *
 	return NULL;
 }
 
+bool backup_choice_covers(bool all, const char *job_tags, const char *excluded_tags,
+			  const char *tags)
+{
+	return (all || tags_have_any(tags, job_tags)) && !tags_have_any(tags, excluded_tags);
+}
+
 bool backup_job_would_cover(const struct backup_job *job, const struct vm *vm, const char *tags)
 {
-	return (!vm->tests_replica && (job->all || tags_have_any(tags, job->tags))) ||
-	       (vm->backup.named & backup_job_bit(job));
+	uint64_t bit = backup_job_bit(job);
+
+	return (vm->backup.named & bit) ||
+	       (!vm->tests_replica && !(vm->backup.excluded & bit) &&
+		backup_choice_covers(job->all, job->tags, job->excluded_tags, tags));
 }
 
 bool backup_job_covers(const struct backup_job *job, const struct vm *vm)
@@ -157,6 +167,27 @@ const struct backup_job *backup_job_of(const struct cluster *c, const struct bac
 	return strcmp(job->target, run->source ? run->source : run->target) == 0 ? job : NULL;
 }
 
+/* The summary tells what the VM's records say, and only these lines are in them. */
+static bool is_recorded(const struct journal_line *line)
+{
+	return (strcmp(line->from, "backup") == 0 || strcmp(line->from, "backup copy") == 0) &&
+	       (strcmp(line->to, "failed") == 0 || strcmp(line->to, "not frozen") == 0);
+}
+
+bool backup_summary_takes(struct cluster *c, const struct journal_line *line)
+{
+	const struct vm *vm =
+	    is_recorded(line) ? cluster_vm_by_name(c, journal_subject(line->object).vm) : NULL;
+	const struct backup_run *run = vm ? cluster_backup_run(c, vm->uuid) : NULL;
+	struct backup_job *job = run ? (struct backup_job *)backup_job_of(c, run) : NULL;
+
+	if (!job || !(vm->backup.summarized & backup_job_bit(job)))
+		return false;
+	if (!job->summary_us)
+		job->summary_us = c->now_us + BACKUP_SUMMARY_DELAY_US;
+	return true;
+}
+
 /* ---- messages */
 
 Hv__BackupTarget *backup_target_message(const struct backup_target *t)
@@ -180,11 +211,28 @@ Hv__BackupKeep *backup_keep_message(const struct backup_job *job)
 	Hv__BackupKeep *m = MESSAGE_NEW(backup_keep);
 
 	m->last = job->last;
+	m->hourly = job->hourly;
 	m->daily = job->daily;
 	m->weekly = job->weekly;
 	m->monthly = job->monthly;
 	m->yearly = job->yearly;
 	message_set(&m->time_zone, job->time_zone);
+	return m;
+}
+
+Hv__BackupKeep *backup_copy_keep_message(const struct backup_job *job)
+{
+	const struct copy_keep *keep = &job->copy_keep;
+	Hv__BackupKeep *m = backup_keep_message(job);
+
+	if (!keep->own)
+		return m;
+	m->last = keep->last;
+	m->hourly = keep->hourly;
+	m->daily = keep->daily;
+	m->weekly = keep->weekly;
+	m->monthly = keep->monthly;
+	m->yearly = keep->yearly;
 	return m;
 }
 
@@ -211,9 +259,15 @@ Hv__BackupJobAdd *backup_job_command(const struct cluster *c, const struct backu
 	m->verify_days = job->verify_days;
 	m->test_days = job->test_days;
 	m->test_timeout_s = job->test_timeout_s;
-	for (size_t i = 0; !job->all && i < c->vms.count; i++) {
+	message_set(&m->excluded_tags, job->excluded_tags ? job->excluded_tags : "");
+	m->copy_keep = job->copy_keep.own ? backup_copy_keep_message(job) : NULL;
+	m->summary = (Hv__BackupJobAdd__Summary)job->summary;
+	m->paused = job->paused;
+	for (size_t i = 0; i < c->vms.count; i++) {
 		const struct vm *vm = c->vms.items[i];
 
+		if (vm->backup.excluded & backup_job_bit(job))
+			MESSAGE_APPEND(m, excluded_vms, hv_xstrdup(vm->name));
 		if (vm->backup.named & backup_job_bit(job))
 			MESSAGE_APPEND(m, vms, hv_xstrdup(vm->name));
 	}

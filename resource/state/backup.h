@@ -17,6 +17,7 @@
 #define BACKUP_WORD_MAX 128 /* a tree's id, a time zone, a schedule */
 #define BOOT_TEST_TIMEOUT_S 300
 #define BOOT_TEST_TIMEOUT_MAX_S 3600
+#define BACKUP_SUMMARY_DELAY_US (3600 * HV_US_PER_S) /* of a problem, while the run goes on */
 #define BACKUP_LATEST_S (UINT64_C(1) << 33) /* the year 2242 */
 
 struct cluster;
@@ -33,13 +34,25 @@ struct backup_target {
 	char *configuration_problem;
 };
 
+/* As BackupKeep. */
+struct copy_keep {
+	bool own; /* else the job's retention holds */
+	uint32_t last, hourly, daily, weekly, monthly, yearly;
+};
+
 struct backup_job {
 	char *name, *target, *schedule, *time_zone;
 	char *copy_to; /* NULL: no second target */
 	char *tags;    /* it also covers the VMs that have one of these; NULL: none */
 	uint32_t slot; /* the number of its bit */
 	bool all;
-	uint32_t last, daily, weekly, monthly, yearly; /* as BackupKeep */
+	char *excluded_tags;
+	uint32_t last, hourly, daily, weekly, monthly, yearly; /* as BackupKeep */
+	struct copy_keep copy_keep;
+	bool paused;
+	uint32_t summary;     /* Hv__BackupJobAdd__Summary */
+	bool summary_owed;    /* a run has begun, and has not been summed up */
+	uint64_t summary_us;  /* a problem is known, and the summary is sent by then; 0: none is */
 	uint32_t verify_days;
 	uint32_t test_days, test_timeout_s;
 	uint64_t last_s;  /* when it was due last */
@@ -137,6 +150,8 @@ struct vm_backup {
 	struct boot_test test;
 	/* As `due` to `due_us`, for the copies that follow the jobs' backups: */
 	uint64_t copy_due, copy_unmet, copy_overdue, copy_due_us;
+	uint64_t excluded;   /* the jobs that leave the VM out by name */
+	uint64_t summarized; /* the jobs whose next summary tells of the VM */
 };
 
 const struct backups *cluster_backups(const struct cluster *c);
@@ -157,6 +172,13 @@ static inline uint64_t backup_job_bit(const struct backup_job *job)
 bool backup_job_covers(const struct backup_job *job, const struct vm *vm);
 /* Would it, if the VM had these tags? */
 bool backup_job_would_cover(const struct backup_job *job, const struct vm *vm, const char *tags);
+/* The same for a VM that the job neither names nor excludes by name. */
+bool backup_choice_covers(bool all, const char *job_tags, const char *excluded_tags,
+			  const char *tags);
+/* Is this alert left to the summary of a job's run? If so, the summary gets a deadline. */
+struct journal_line;
+bool backup_summary_takes(struct cluster *c, const struct journal_line *line);
+const char *backup_summary_name(uint32_t summary);
 bool backup_job_copies_to(const struct backup_job *job, const char *target);
 /* Is this the job's target, or the one that it copies to? */
 bool backup_job_uses(const struct backup_job *job, const char *target);
@@ -174,6 +196,8 @@ char *backup_no_target_text(const struct cluster *c, const char *name);
 /* Messages on the heap (proto/message.h). Those of a target have its secrets. */
 Hv__BackupTarget *backup_target_message(const struct backup_target *t);
 Hv__BackupKeep *backup_keep_message(const struct backup_job *job);
+/* The retention on the job's second target. */
+Hv__BackupKeep *backup_copy_keep_message(const struct backup_job *job);
 Hv__BackupTargetAdd *backup_target_command(const struct backup_target *t);
 Hv__BackupJobAdd *backup_job_command(const struct cluster *c, const struct backup_job *job);
 

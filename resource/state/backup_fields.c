@@ -19,6 +19,13 @@ const char *backup_outcome_name(enum backup_outcome outcome)
 	return (size_t)outcome < ARRAY_SIZE(words) ? words[outcome] : "?";
 }
 
+const char *backup_summary_name(uint32_t summary)
+{
+	static const char *const words[] = {"off", "problems", "always"};
+
+	return summary < ARRAY_SIZE(words) ? words[summary] : "?";
+}
+
 const char *boot_test_outcome_name(uint32_t outcome)
 {
 	static const char *const words[] = {"",		 "passed",	"unconfirmed",
@@ -51,6 +58,19 @@ static const struct field backup_target_fields[] = {
 TABLE(backup_target, "a backup target is damaged");
 #undef OF
 
+#define OF struct copy_keep
+static const struct field copy_keep_fields[] = {
+	NUMBER(1, own),
+	NUMBER(2, last),
+	NUMBER(3, hourly),
+	NUMBER(4, daily),
+	NUMBER(5, weekly),
+	NUMBER(6, monthly),
+	NUMBER(7, yearly),
+};
+TABLE(copy_keep, "the retention of a job's copies is damaged");
+#undef OF
+
 #define OF struct backup_job
 static const struct field backup_job_fields[] = {
 	NAME(1, name),
@@ -74,6 +94,13 @@ static const struct field backup_job_fields[] = {
 	UPTO(1021, test_timeout_s, BOOT_TEST_TIMEOUT_MAX_S),
 	TEXT(1040, copy_to),
 	TEXT(1420, tags),
+	TEXT(2260, excluded_tags),
+	NUMBER(2261, hourly),
+	RECORD(2262, copy_keep, copy_keep),
+	NUMBER(2263, paused),
+	WORD(2264, summary, backup_summary_name),
+	NUMBER(2265, summary_owed),
+	NUMBER(2266, summary_us),
 };
 TABLE(backup_job, "a backup job is damaged");
 #undef OF
@@ -169,6 +196,8 @@ static const struct field vm_backup_fields[] = {
 	NUMBER(1041, copy_unmet),
 	NUMBER(1042, copy_overdue),
 	NUMBER(1043, copy_due_us),
+	NUMBER(2260, excluded),
+	NUMBER(2261, summarized),
 };
 TABLE(vm_backup, "the backups of a VM are damaged");
 #undef OF

@@ -49,6 +49,7 @@
 	X(BACKUP_TARGET_ADD, backup_target_add, BackupTargetAdd, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false, NO_VM) \
 	X(BACKUP_TARGET_REMOVE, backup_target_remove, BackupTargetRemove, any_valid, prepare_nothing, GATE_BACKUP,       false, false, NO_VM) \
 	X(BACKUP_JOB_ADD, backup_job_add, BackupJobAdd,  any_valid,          prepare_backup_job,    GATE_BACKUP,         false, false, NO_VM) \
+	X(BACKUP_JOB_SET, backup_job_set, BackupJobSet,  any_valid,          prepare_backup_job_set, GATE_BACKUP_JOBS,   false, false, NO_VM) \
 	X(BACKUP_JOB_REMOVE, backup_job_remove, BackupJobRemove, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false, NO_VM) \
 	X(BACKUP_JOB_RUN, backup_job_run, BackupJobRun,  any_valid,          prepare_nothing,       GATE_BACKUP,         true,  false, PER_VM) \
 	X(VM_BACKUP,      vm_backup,      VmBackup,      any_valid,          prepare_vm_backup,     GATE_BACKUP,         true,  false, ON(name, BACK_UP)) \

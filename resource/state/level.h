@@ -112,6 +112,7 @@
 	X(BACKUP, 9, "backups of VMs")                                                             \
 	X(REPLACE, 10, "restoring a VM in place or at once")                                       \
 	X(BOOT_TEST, 10, "test boots of backups")                                                  \
+	X(BACKUP_JOBS, 18, "changing and pausing a backup job, and its new options")               \
 	X(BACKUP_COPY, 10, "copies of backups, and the configuration on backup targets")           \
 	X(BACKUP_CARE, 10, "full backups, backups of failed VMs, and warnings about points")       \
 	X(REPLICA, 11, "other sites, and replicas")                                                \

@@ -56,6 +56,7 @@
 	X(backup_run)                                                                              \
 	X(backup_record)                                                                           \
 	X(boot_test)                                                                               \
+	X(copy_keep)                                                                               \
 	X(vm_backup)                                                                               \
 	X(peer_sites)                                                                              \
 	X(peer_site)                                                                               \

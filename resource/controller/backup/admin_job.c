@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Requests to add, remove and run a backup job. */
+/* Requests to add, change, remove and run a backup job. */
+#include "base/text.h"
 #include "resource/state/level.h"
 #include "proto/tags.h"
 #include "resource/controller/admin.h"
@@ -9,7 +10,7 @@
 
 #define ZONE_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_+-/"
 
-static struct answer no_job(const char *name)
+struct answer answer_no_backup_job(const char *name)
 {
 	return answer_no(HV_NOT_FOUND, "hvcluster backups jobs", "there is no backup job '%.63s'",
 			 name);
@@ -23,6 +24,29 @@ static bool copies(const struct cluster *c, const Hv__BackupJobAdd *cmd)
 static bool by_tags(const struct cluster *c, const Hv__BackupJobAdd *cmd)
 {
 	return *cmd->tags && gate_open(c, GATE_TAGS);
+}
+
+static struct answer check_new_options(const struct cluster *c, const Hv__BackupJobAdd *cmd)
+{
+	if (!gate_open(c, GATE_BACKUP_JOBS))
+		return answer_ok(0);
+	if (!tags_valid(cmd->excluded_tags))
+		return answer_no(HV_BAD_INPUT, NULL, TAG_FORM);
+	if (tags_have_any(cmd->tags, cmd->excluded_tags))
+		return answer_no(HV_BAD_INPUT, NULL, "a tag cannot both choose and exclude VMs");
+	if ((uint32_t)cmd->summary > HV__BACKUP_JOB_ADD__SUMMARY__ALWAYS)
+		return answer_no(HV_BAD_INPUT, NULL, "a summary is always, problems or off");
+	if (cmd->copy_keep && !*cmd->copy_to)
+		return answer_no(HV_BAD_INPUT, "add --copy-to TARGET",
+				 "the --copy-keep options are for a job with a second target");
+	for (size_t i = 0; i < cmd->n_excluded_vms; i++) {
+		if (!cluster_vm_by_name(c, cmd->excluded_vms[i]))
+			return answer_no_vm(cmd->excluded_vms[i]);
+		if (texts_have(cmd->vms, cmd->n_vms, cmd->excluded_vms[i]))
+			return answer_no(HV_BAD_INPUT, NULL, "VM '%s' is both named and excluded",
+					 cmd->excluded_vms[i]);
+	}
+	return answer_ok(0);
 }
 
 static struct answer check_job(const struct cluster *c, const Hv__BackupJobAdd *cmd)
@@ -92,32 +116,84 @@ void backup_job_release(struct cluster *c, const struct backup_job *job, struct 
 }
 
 /* VMs that the job no longer covers owe it nothing. */
-static void set_vms(struct cluster *c, struct backup_job *job, bool all, char **names, size_t count)
+static void set_vms(struct cluster *c, struct backup_job *job, const Hv__BackupJobAdd *cmd)
 {
 	uint64_t bit = backup_job_bit(job);
 
-	job->all = all;
+	job->all = cmd->all;
+	text_set_optional(&job->tags, by_tags(c, cmd) ? cmd->tags : NULL);
 	for (size_t i = 0; i < c->vms.count; i++) {
 		struct vm *vm = c->vms.items[i];
 
-		if (vm->backup.named & bit)
+		if ((vm->backup.named | vm->backup.excluded) & bit)
 			vm_touch(c, vm);
 		vm->backup.named &= ~bit;
+		vm->backup.excluded &= ~bit;
 	}
-	for (size_t i = 0; i < count; i++) {
-		struct vm *vm = vm_find_name(c, names[i]);
+	for (size_t i = 0; i < cmd->n_vms; i++) {
+		struct vm *vm = vm_find_name(c, cmd->vms[i]);
 
 		vm->backup.named |= bit;
 		vm_touch(c, vm);
 	}
-	for (size_t i = c->by_uuid.count; i-- > 0;)
-		if (!backup_job_covers(job, c->by_uuid.items[i]))
-			backup_job_release(c, job, c->by_uuid.items[i]);
+	for (size_t i = 0; gate_open(c, GATE_BACKUP_JOBS) && i < cmd->n_excluded_vms; i++) {
+		struct vm *vm = vm_find_name(c, cmd->excluded_vms[i]);
+
+		vm->backup.excluded |= bit;
+		vm_touch(c, vm);
+	}
+	for (size_t i = c->by_uuid.count; i-- > 0;) {
+		struct vm *vm = c->by_uuid.items[i];
+
+		if (backup_job_covers(job, vm))
+			continue;
+		/* Its summary would tell of a former backup. */
+		if (vm->backup.due & bit)
+			vm->backup.summarized &= ~bit;
+		backup_job_release(c, job, vm);
+	}
 	backup_copies_drop(c, job, !job->copy_to);
 }
 
-struct answer admin_backup_job_add(struct cluster *c, const char *actor,
-				   const Hv__BackupJobAdd *cmd)
+/* Backups that have begun go on, and so do the copies of points that were made. */
+static void pause_job(struct cluster *c, struct backup_job *job)
+{
+	uint64_t bit = backup_job_bit(job);
+
+	backup_summary_close(c, job);
+	job->paused = true;
+	for (size_t i = c->by_uuid.count; i-- > 0;) {
+		struct vm *vm = c->by_uuid.items[i];
+
+		if (!(vm->backup.due & bit))
+			continue;
+		vm->backup.unmet &= ~bit | vm->backup.overdue;
+		vm_set_backup_due(c, vm, vm->backup.due & ~bit);
+	}
+}
+
+static void set_new_options(struct cluster *c, struct backup_job *job, const Hv__BackupJobAdd *cmd)
+{
+	const Hv__BackupKeep *k = cmd->copy_keep;
+
+	/* The summary reads the VMs' records of the job's targets. */
+	if (job->summary_owed &&
+	    (!cmd->summary || strcmp(job->target, cluster_backup_target(c, cmd->target)->name) != 0 ||
+	     strcmp(job->copy_to ? job->copy_to : "", cmd->copy_to) != 0))
+		backup_summary_close(c, job);
+	job->summary = cmd->summary;
+	job->hourly = cmd->keep ? cmd->keep->hourly : 0;
+	job->copy_keep = (struct copy_keep){0};
+	if (k)
+		job->copy_keep = (struct copy_keep){true,      k->last,	   k->hourly, k->daily,
+						    k->weekly, k->monthly, k->yearly};
+	text_set_optional(&job->excluded_tags, cmd->excluded_tags);
+	if (cmd->paused && !job->paused)
+		pause_job(c, job);
+}
+
+struct answer backup_job_store(struct cluster *c, const char *actor, const Hv__BackupJobAdd *cmd,
+			       const char *change)
 {
 	static const Hv__BackupKeep every_point = HV__BACKUP_KEEP__INIT;
 	const Hv__BackupKeep *keep = cmd->keep ? cmd->keep : &every_point;
@@ -125,12 +201,16 @@ struct answer admin_backup_job_add(struct cluster *c, const char *actor,
 	struct backup_job *job = (struct backup_job *)cluster_backup_job(c, cmd->name);
 	struct answer a = check_job(c, cmd);
 
+	if (a.rc == HV_OK)
+		a = check_new_options(c, cmd);
 	if (a.rc != HV_OK)
 		return a;
-	journal_why(c, SEV_NOTICE, "backup job", cmd->name, "", job ? "changed" : "added",
+	journal_why(c, SEV_NOTICE, "backup job", cmd->name, "", job ? change : "added",
 		    WHY(ADMIN, .subject = actor));
 	if (!job)
 		job = insert(&c->backups, cmd->name);
+	if (gate_open(c, GATE_BACKUP_JOBS))
+		set_new_options(c, job, cmd);
 	if (!job->schedule || strcmp(job->schedule, cmd->schedule) != 0 ||
 	    strcmp(job->time_zone, zone) != 0)
 		backup_job_redate(c, job);
@@ -149,9 +229,14 @@ struct answer admin_backup_job_add(struct cluster *c, const char *actor,
 		job->test_days = cmd->test_days;
 		job->test_timeout_s = cmd->test_timeout_s;
 	}
-	text_set_optional(&job->tags, by_tags(c, cmd) ? cmd->tags : NULL);
-	set_vms(c, job, cmd->all, cmd->vms, cmd->n_vms);
+	set_vms(c, job, cmd);
 	return a;
+}
+
+struct answer admin_backup_job_add(struct cluster *c, const char *actor,
+				   const Hv__BackupJobAdd *cmd)
+{
+	return backup_job_store(c, actor, cmd, "changed");
 }
 
 struct answer admin_backup_job_remove(struct cluster *c, const char *actor,
@@ -160,11 +245,11 @@ struct answer admin_backup_job_remove(struct cluster *c, const char *actor,
 	struct backup_job *job = (struct backup_job *)cluster_backup_job(c, cmd->name);
 
 	if (!job)
-		return no_job(cmd->name);
+		return answer_no_backup_job(cmd->name);
 	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "removed",
 		    WHY(ADMIN, .subject = actor));
-	text_set_optional(&job->tags, NULL);
-	set_vms(c, job, false, NULL, 0);
+	backup_summary_close(c, job);
+	set_vms(c, job, &(Hv__BackupJobAdd)HV__BACKUP_JOB_ADD__INIT);
 	record_list_remove(c->backups.jobs, &c->backups.n_jobs, &record_backup_job, job);
 	return answer_ok(0);
 }
@@ -175,16 +260,22 @@ struct answer admin_backup_job_run(struct cluster *c, const char *actor,
 	struct backup_job *job = (struct backup_job *)cluster_backup_job(c, cmd->name);
 
 	if (!job)
-		return no_job(cmd->name);
+		return answer_no_backup_job(cmd->name);
 	journal_why(c, SEV_NOTICE, "backup job", job->name, "", "due",
 		    WHY(ADMIN, .subject = actor));
+	backup_summary_begin(c, job);
 	job->last_s = backup_date_s(c);
 	backup_configuration_owe(c, job);
 	for (size_t i = 0; i < c->by_uuid.count; i++) {
 		struct vm *vm = c->by_uuid.items[i];
 
-		if (backup_job_covers(job, vm))
-			vm_set_backup_due(c, vm, vm->backup.due | backup_job_bit(job));
+		if (!backup_job_covers(job, vm))
+			continue;
+		vm_set_backup_due(c, vm, vm->backup.due | backup_job_bit(job));
+		if (job->summary_owed) {
+			vm->backup.summarized |= backup_job_bit(job);
+			vm_touch(c, vm);
+		}
 	}
 	return answer_ok(0);
 }

@@ -66,6 +66,13 @@ bool backup_jobs_settle(struct cluster *c);
 void backup_job_redate(struct cluster *c, struct backup_job *job);
 uint64_t backup_job_deadline_us(const struct cluster *c, const struct backup_job *job);
 
+/* ---- summary.c */
+/* Call before the job's VMs are queued. What an earlier run has left is summed up first. */
+void backup_summary_begin(struct cluster *c, struct backup_job *job);
+/* Sums up now, with the VMs that are not done as not backed up. */
+void backup_summary_close(struct cluster *c, struct backup_job *job);
+void backup_summaries_settle(struct cluster *c);
+
 /* ---- admin_run.c */
 struct answer admin_backup_cancel(struct cluster *c, const char *actor, struct operation *op);
 struct answer answer_no_backup_target(const struct cluster *c, const char *name);
@@ -73,6 +80,10 @@ struct answer answer_no_backup_target(const struct cluster *c, const char *name)
 bool backup_text_valid(const char *text, size_t max);
 
 /* ---- admin_job.c */
+struct answer answer_no_backup_job(const char *name);
+/* Adds the job, or replaces it. `change` is the journal's word for the latter. */
+struct answer backup_job_store(struct cluster *c, const char *actor, const Hv__BackupJobAdd *cmd,
+			       const char *change);
 /* The job no longer covers the VM, which so owes it nothing. */
 void backup_job_release(struct cluster *c, const struct backup_job *job, struct vm *vm);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The dates of backup jobs. */
+#include "base/deadline.h"
 #include "resource/controller/backup/copy.h"
 #include "resource/state/journal.h"
 
@@ -73,6 +74,7 @@ static void fire(struct cluster *c, struct backup_job *job)
 	tell_overdue(c, job);
 	backup_copies_fire(c, job);
 	backup_configuration_owe(c, job);
+	backup_summary_begin(c, job);
 	/* In the queue's order, so that each VM is appended. */
 	for (size_t i = 0; i < c->by_uuid.count; i++) {
 		struct vm *vm = c->by_uuid.items[i];
@@ -81,6 +83,7 @@ static void fire(struct cluster *c, struct backup_job *job)
 			continue;
 		vm->backup.overdue |= vm->backup.unmet & bit;
 		vm->backup.unmet |= bit;
+		vm->backup.summarized |= job->summary_owed ? bit : 0;
 		vm_set_backup_due(c, vm, vm->backup.due | bit);
 		vm_touch(c, vm);
 	}
@@ -100,7 +103,10 @@ bool backup_jobs_settle(struct cluster *c)
 			backup_job_redate(c, job);
 		if (!job->due_s || job->due_s > now_s)
 			continue;
-		fire(c, job);
+		if (job->paused)
+			backup_job_redate(c, job);
+		else
+			fire(c, job);
 		fired = true;
 	}
 	return fired;
@@ -109,8 +115,8 @@ bool backup_jobs_settle(struct cluster *c)
 uint64_t backup_job_deadline_us(const struct cluster *c, const struct backup_job *job)
 {
 	uint64_t due_ms = job->due_s * 1000;
+	uint64_t wait_ms = due_ms > c->wall_ms ? due_ms - c->wall_ms : 0;
 
-	if (!job->due_s)
-		return 0;
-	return c->now_us + (due_ms > c->wall_ms ? due_ms - c->wall_ms : 0) * HV_US_PER_MS;
+	return deadline_sooner(job->summary_us,
+			       job->due_s ? c->now_us + wait_ms * HV_US_PER_MS : 0);
 }

@@ -215,6 +215,7 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 		(all ? admit_queue : admit_touched)(c);
 	backup_copies_admit(c, all);
 	backup_configuration_admit(c);
+	backup_summaries_settle(c);
 }
 
 uint64_t backups_deadline_us(const struct cluster *c)
