@@ -108,7 +108,11 @@ static const struct {
 	{"backups configurations", "target"},
 	{"backups configuration", "overwrite target"},
 	{"backups job add", "all keep-daily keep-last keep-monthly keep-weekly keep-yearly schedule target "
-		"verify-days, copy-to test-days test-timeout, tag"},
+		"verify-days, copy-to test-days test-timeout, tag, copy-keep-daily copy-keep-hourly copy-keep-last copy-keep-monthly "
+		"copy-keep-weekly copy-keep-yearly exclude exclude-tag keep-hourly summary"},
+	{"backups job set", "add all copy-keep-daily copy-keep-hourly copy-keep-last copy-keep-monthly copy-keep-same "
+		"copy-keep-weekly copy-keep-yearly copy-to exclude exclude-tag keep-daily keep-hourly keep-last keep-monthly "
+		"keep-weekly keep-yearly schedule summary tag target test-days test-timeout verify-days"},
 	{"backups job run", "timeout wait"},
 	{"backups target add", "bandwidth force key-id parallel password-file region secret-key-file"},
 	{"backups target remove", "yes"},

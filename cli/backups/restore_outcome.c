@@ -3,7 +3,9 @@
 
 #include "base/text.h"
 #include "cli/format.h"
+#include "cli/vm/labels.h"
 #include "proto/tags.h"
+#include "resource/state/backup.h"
 
 #include <jansson.h>
 
@@ -58,11 +60,11 @@ static json_t *future_jobs(struct cli *cli, const Hv__VmPlan *plan)
 	jobs = json_array();
 	for (size_t i = 0; i < r->backup_jobs->n_jobs; i++) {
 		const Hv__BackupJobInfo *job = r->backup_jobs->jobs[i];
-		bool covers = job->all;
+		_cleanup_free_ char *chosen = labels_tags_of(job->tags, job->n_tags);
+		_cleanup_free_ char *excluded =
+		    labels_tags_of(job->excluded_tags, job->n_excluded_tags);
 
-		for (size_t k = 0; k < job->n_tags; k++)
-			covers |= tags_have(tags, job->tags[k]);
-		if (covers)
+		if (!job->paused && backup_choice_covers(job->all, chosen, excluded, tags))
 			json_array_append_new(jobs, json_text(job->name));
 	}
 	return jobs;

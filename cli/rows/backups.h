@@ -52,15 +52,28 @@ COMMAND("backups", "configuration", "FILE [POINT]", "write a stored configuratio
 	1, 2, OPTIONS(SHOWS, OPT_TARGET, OPT_OVERWRITE), SENDS_QUERY(BACKUP_CONFIGURATION), cmd_backups_configuration)
 COMMAND("backups", "jobs", "", "the backup jobs, and when they run next",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(BACKUP_JOBS), cmd_backups_jobs)
+#define JOB_OPTIONS OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_ANY_TAGS, OPT_EXCLUDE, OPT_EXCLUDE_TAGS, OPT_KEEP_LAST, OPT_KEEP_HOURLY, \
+	OPT_KEEP_DAILY, OPT_KEEP_WEEKLY, OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT, OPT_COPY_TO, \
+	OPT_COPY_KEEP_LAST, OPT_COPY_KEEP_HOURLY, OPT_COPY_KEEP_DAILY, OPT_COPY_KEEP_WEEKLY, OPT_COPY_KEEP_MONTHLY, OPT_COPY_KEEP_YEARLY, \
+	OPT_SUMMARY
 COMMAND("backups", "job add", "NAME [VM...]", "back up VMs by a calendar, and delete old points",
 	"A job of that name is replaced. A calendar without a time zone is in this host's. A point stays if any --keep\n"
 	"option keeps it; without them all stay. Pinned points and the newest undamaged one always stay.\n"
-	"All points also stay if each --keep option is 0.\n\n"
-	"  hvcluster backups job add nightly --all --schedule 02:30 --keep-daily 7 --keep-weekly 4 --verify-days 30\n"
-	"  hvcluster backups job add hourly --tag db --schedule hourly --keep-last 24",
-	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_TARGET, OPT_SCHEDULE, OPT_ALL_VMS, OPT_ANY_TAGS, OPT_KEEP_LAST, OPT_KEEP_DAILY, OPT_KEEP_WEEKLY,
-		OPT_KEEP_MONTHLY, OPT_KEEP_YEARLY, OPT_VERIFY_DAYS, OPT_TEST_DAYS, OPT_TEST_TIMEOUT, OPT_COPY_TO),
-	SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add)
+	"All points also stay if each --keep option is 0. With a --copy-keep option, only these hold for the copies.\n\n"
+	"  hvcluster backups job add nightly --all --exclude scratch --schedule 02:30 --keep-daily 7 --summary always\n"
+	"  hvcluster backups job add hourly --tag db --schedule hourly --keep-hourly 24 --keep-daily 7",
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, JOB_OPTIONS), SENDS_COMMAND(BACKUP_JOB_ADD), cmd_backups_job_add)
+COMMAND("backups", "job set", "JOB", "change some settings of a job, and keep the others",
+	"--add and --exclude change single VMs. --tag and --exclude-tag replace the job's tags; they and --copy-to\n"
+	"take 'none'. The first --copy-keep option changes one number of the retention that the copies have had.\n\n"
+	"  hvcluster backups job set nightly --schedule 01:00 --add db2 --keep-monthly 6",
+	1, 1, OPTIONS(SHOWS, JOB_OPTIONS, OPT_JOIN_JOB, OPT_COPY_KEEP_SAME), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_set)
+#undef JOB_OPTIONS
+COMMAND("backups", "job pause", "JOB", "skip a job's dates until it is resumed",
+	"Backups and copies that have begun go on, and 'backups job run' still works.",
+	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_pause)
+COMMAND("backups", "job resume", "JOB", "let a paused job run again, from its next date",
+	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(BACKUP_JOB_SET), cmd_backups_job_resume)
 COMMAND("backups", "job run", "JOB", "back up a job's VMs now",
 	"With --wait the exit status is 1 if a VM was not backed up or copied, or the configuration was not stored. A\n"
 	"point with a warning counts as made, and the warning goes to standard error.",

@@ -15,7 +15,7 @@
 
 /* ---- reading tags */
 
-static enum hv_rc read_tags(struct cli *cli, const char *const *words, size_t n, char **ret)
+enum hv_rc labels_read_tags(struct cli *cli, const char *const *words, size_t n, char **ret)
 {
 	_cleanup_free_ char *all = hv_xstrdup("");
 
@@ -36,7 +36,7 @@ static enum hv_rc read_tags(struct cli *cli, const char *const *words, size_t n,
 
 static enum hv_rc read_some_tags(struct cli *cli, const char *const *words, size_t n, char **ret)
 {
-	enum hv_rc rc = read_tags(cli, words, n, ret);
+	enum hv_rc rc = labels_read_tags(cli, words, n, ret);
 
 	if (rc == HV_OK && n && *ret && !**ret)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster tag list", "'none' is not a tag");
@@ -182,7 +182,7 @@ enum hv_rc labels_for_new_vm(struct cli *cli, const char *tags, const char *note
 	const struct options *o = &cli->options;
 	_cleanup_free_ char *list = o->tags.count ? NULL : usable_tags(cli, tags ? tags : "");
 	_cleanup_free_ char *text = o->notes ? NULL : usable_notes(cli, notes ? notes : "");
-	enum hv_rc rc = list ? HV_OK : read_tags(cli, o->tags.items, o->tags.count, &list);
+	enum hv_rc rc = list ? HV_OK : labels_read_tags(cli, o->tags.items, o->tags.count, &list);
 
 	if (rc == HV_OK && !text)
 		rc = read_notes(cli, o->notes, NULL, &text);

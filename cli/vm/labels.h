@@ -7,6 +7,8 @@
 
 /* The list (proto/tags.h) of all --tag options; "" without any. The caller frees. */
 enum hv_rc labels_given_tags(struct cli *cli, char **ret);
+/* The same for any words, of which "none" stands for no tag. */
+enum hv_rc labels_read_tags(struct cli *cli, const char *const *words, size_t n, char **ret);
 /* The same where the tags are kept in the cluster: at least one, and the cluster must know tags. */
 enum hv_rc labels_selecting_tags(struct cli *cli, char **ret);
 /* A VM's tags as a list. The caller frees. */
