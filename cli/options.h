@@ -211,6 +211,9 @@ enum option_id {
 	OPT_SECRET_KEY_FILE,
 	OPT_BANDWIDTH,
 	OPT_PARALLEL,
+	OPT_CAPACITY,
+	OPT_KEEP_REMOVED,
+	OPT_REMOVED,
 	OPT_TARGET_FORCE, /* backups target add --force */
 	OPT_SCHEDULE,
 	OPT_ALL_VMS,
@@ -344,6 +347,8 @@ struct options {
 	bool copy_keep_same;
 	struct option_list joining, excluded, excluded_tags;
 	const char *summary;
+	const char *capacity;
+	uint32_t keep_removed_days, removed_days;
 	const char *screenshot, *quota;
 	struct option_list granted_storages, granted_bridges, addresses;
 	struct option_list option, secret_file, secret_stdin;

@@ -80,6 +80,8 @@ enum query_flag {
 	X(1300, NETWORKS, networks, NetworkQuery, network_query, HostNetworks, host_networks, VIEWER, 30, 0) \
 	X(900, BACKUP_TARGET, backup_target, BackupQuery, backup_query, BackupTargetState, backup_target_state, ADMIN, 60, 0) \
 	X(901, BACKUP_LIST, backup_list, BackupQuery, backup_query, BackupList, backup_list, VIEWER, 300, 0) \
+	X(2200, BACKUP_USAGE, backup_usage, BackupQuery, backup_query, BackupUsage, backup_usage, VIEWER, 1800, 0) \
+	X(2201, BACKUP_WASTE, backup_waste, BackupQuery, backup_query, BackupWaste, backup_waste, ADMIN, 3600, 0) \
 	X(1040, BACKUP_CONFIGURATION, backup_configuration, BackupQuery, backup_query, BackupConfiguration, backup_configuration, ADMIN, 300, 0) \
 	X(902, BACKUP_PLAN, backup_plan, BackupQuery, backup_query, BackupPlan, backup_plan, ADMIN, 600, 0) \
 	X(1680, BACKUP_SWEEP, backup_sweep, BackupSweep, backup_sweep, NoArguments, no_arguments, ADMIN, 1800, QUERY_XML | QUERY_HERE) \

@@ -333,6 +333,18 @@ enum hv_rc query_backup_list(struct query *q, const Hv__BackupQuery *request, Hv
 	return ask(q, "list", request, &reply->base);
 }
 
+enum hv_rc query_backup_usage(struct query *q, const Hv__BackupQuery *request,
+			      Hv__BackupUsage *reply)
+{
+	return ask(q, "usage", request, &reply->base);
+}
+
+enum hv_rc query_backup_waste(struct query *q, const Hv__BackupQuery *request,
+			      Hv__BackupWaste *reply)
+{
+	return ask(q, "waste", request, &reply->base);
+}
+
 enum hv_rc query_backup_configuration(struct query *q, const Hv__BackupQuery *request,
 				      Hv__BackupConfiguration *reply)
 {

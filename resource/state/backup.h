@@ -13,6 +13,10 @@
 #define BACKUP_TARGETS_MAX 16
 #define BACKUP_JOBS_MAX 64  /* each has a bit in struct vm_backup */
 #define BACKUP_RUNS_MAX 256 /* each is looked at after every event */
+#define BACKUP_WAITING_MAX 1024
+#define BACKUP_REMOVED_MAX 512 /* they fit into one answer of clusterd */
+#define BACKUP_KEEP_REMOVED_MAX_DAYS 3650
+#define BACKUP_BYTES_MAX (UINT64_C(1) << 56) /* so that sums and percentages do not overflow */
 #define BACKUP_PARALLEL_MAX 64
 #define BACKUP_WORD_MAX 128 /* a tree's id, a time zone, a schedule */
 #define BOOT_TEST_TIMEOUT_S 300
@@ -23,11 +27,39 @@
 struct cluster;
 struct vm;
 
+/* What the hosts have said about a target's room (resource/controller/backup/room.h). */
+struct backup_room {
+	uint64_t own_bytes;		 /* the sum over the records of VMs and of removed VMs */
+	uint64_t other_bytes;		 /* all other repositories */
+	uint64_t surveyed_s;		 /* when those were measured */
+	uint64_t size_bytes, free_bytes; /* of its file system; a size of 0: not known */
+	uint64_t measured_s;
+	/* What backups have added and freed since `growth_us`. Old figures are scaled down. */
+	uint64_t added_bytes, dropped_bytes, growth_us;
+	bool refuses;	  /* a step has failed because it is full, and none has found room since */
+	bool nearly_full; /* as the latest alert has it */
+	/* Of the prunes since it had none: */
+	uint64_t pruned_bytes;
+	uint32_t prune_failures;
+	char *prune_problem;
+};
+
+/* A repository whose VM has left the cluster. It does not expire while the VM is back. */
+struct backup_removed {
+	char *uuid, *name, *target;
+	uint64_t bytes;
+	uint64_t removed_s, removed_us; /* expiry goes by the latter, which no wrong date moves */
+	uint64_t retry_us;		/* it does not expire before */
+};
+
 /* As BackupTarget (proto/vmbackup.proto). */
 struct backup_target {
 	char *name, *location, *password, *region, *key_id, *secret_key, *cluster, *writer;
 	uint64_t bytes_per_s;
 	uint32_t parallel;
+	uint64_t capacity_bytes;    /* 0: none */
+	uint32_t keep_removed_days; /* 0: for ever */
+	struct backup_room room;
 	/* The cluster's configuration on this target: */
 	bool configuration_due, configuration_failed;
 	uint64_t configuration_s, configuration_tried_s;
@@ -89,6 +121,9 @@ struct backup_run {
 	hv_node_id *unable;	 /* TEST: hosts that have failed to start the guest */
 	size_t n_unable;
 	bool freeze_failed;
+	uint64_t expire_before_s; /* PRUNE: as in BackupPruning */
+	uint64_t place;		  /* VERIFY: the furthest that a slice has reported, */
+	uint32_t permille;	  /* and the most that it had read */
 };
 
 struct backups {
@@ -98,6 +133,10 @@ struct backups {
 	size_t n_jobs;
 	struct backup_run *runs; /* oldest first */
 	size_t n_runs;
+	struct backup_run *waiting; /* runs that have stepped aside, and hold no repository */
+	size_t n_waiting;
+	struct backup_removed *removed; /* oldest first */
+	size_t n_removed;
 	/* derived: */
 	struct set queue;  /* VMs for which a job is due, longest first */
 	bool still;	   /* in a forecast: nothing is begun */
@@ -128,6 +167,7 @@ struct backup_record {
 	char *point;	 /* its id; NULL: not known */
 	uint32_t points, damaged;
 	uint64_t verified_s;
+	uint64_t bytes;	 /* of the repository; 0: not known */
 	uint64_t last_s; /* the end of the latest backup */
 	enum backup_outcome outcome;
 	char *text;
@@ -163,6 +203,14 @@ size_t cluster_backup_job_count(const struct cluster *c);
 const struct backup_job *cluster_backup_job_at(const struct cluster *c, size_t i);
 const struct backup_job *cluster_backup_job(const struct cluster *c, const char *name);
 const struct backup_run *cluster_backup_run(const struct cluster *c, const char *uuid);
+/* The run, also a waiting one, that has this operation or this step. */
+const struct backup_run *cluster_backup_run_of(const struct cluster *c, hv_op_id op);
+/* The first waiting run of the VM. A `target` of NULL stands for any target and any verb. */
+const struct backup_run *cluster_backup_waiting(const struct cluster *c, const char *uuid,
+						const char *target, uint32_t verb);
+bool backup_run_is_waiting(const struct cluster *c, const struct backup_run *run);
+const struct backup_removed *cluster_backup_removed(const struct cluster *c, const char *uuid,
+						    const char *target);
 const struct backup_record *backup_record_find(const struct vm *vm, const char *target);
 
 static inline uint64_t backup_job_bit(const struct backup_job *job)

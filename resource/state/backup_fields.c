@@ -6,8 +6,8 @@
 
 const char *backup_verb_name(uint32_t verb)
 {
-	static const char *const words[] = {"read", "commit", "verify", "forget",
-					    "pin",  "copy",   "test",	"configuration"};
+	static const char *const words[] = {"read", "commit", "verify",	       "forget", "pin",
+					    "copy", "test",   "configuration", "prune"};
 
 	return verb < ARRAY_SIZE(words) ? words[verb] : "?";
 }
@@ -37,6 +37,39 @@ const char *boot_test_outcome_name(uint32_t outcome)
 #define SECRET(n, m) SIZED(n, m, TEXT, .flags = FIELD_FILLED | FIELD_SECRET)
 
 /* clang-format off */
+#define OF struct backup_room
+static const struct field backup_room_fields[] = {
+	NUMBER(1, own_bytes),
+	NUMBER(2, other_bytes),
+	NUMBER(3, surveyed_s),
+	NUMBER(4, size_bytes),
+	NUMBER(5, free_bytes),
+	NUMBER(6, measured_s),
+	NUMBER(7, added_bytes),
+	NUMBER(8, dropped_bytes),
+	NUMBER(9, growth_us),
+	NUMBER(10, refuses),
+	NUMBER(11, nearly_full),
+	NUMBER(12, pruned_bytes),
+	NUMBER(13, prune_failures),
+	SENTENCE(14, prune_problem),
+};
+TABLE(backup_room, "the room of a backup target is damaged");
+#undef OF
+
+#define OF struct backup_removed
+static const struct field backup_removed_fields[] = {
+	NAME(1, uuid),
+	NAME(2, name),
+	NAME(3, target),
+	NUMBER(4, bytes),
+	NUMBER(5, removed_s),
+	NUMBER(6, removed_us),
+	NUMBER(7, retry_us),
+};
+TABLE(backup_removed, "the record of a removed VM's backups is damaged");
+#undef OF
+
 #define OF struct backup_target
 static const struct field backup_target_fields[] = {
 	NAME(1, name),
@@ -54,6 +87,9 @@ static const struct field backup_target_fields[] = {
 	NUMBER(1042, configuration_s),
 	NUMBER(1043, configuration_tried_s),
 	SENTENCE(1044, configuration_problem),
+	UPTO(2200, capacity_bytes, BACKUP_BYTES_MAX),
+	UPTO(2201, keep_removed_days, BACKUP_KEEP_REMOVED_MAX_DAYS),
+	RECORD(2202, room, backup_room),
 };
 TABLE(backup_target, "a backup target is damaged");
 #undef OF
@@ -138,6 +174,9 @@ static const struct field backup_run_fields[] = {
 	NODES(1022, unable),
 	TEXT(1040, source),
 	NUMBER(1080, freeze_failed),
+	NUMBER(2200, expire_before_s),
+	NUMBER(2201, place),
+	UPTO(2202, permille, 1000),
 };
 TABLE(backup_run, "a backup in progress is damaged");
 #undef OF
@@ -147,6 +186,8 @@ static const struct field backups_fields[] = {
 	OWNED(1, targets, backup_target, BACKUP_TARGETS_MAX),
 	OWNED(2, jobs, backup_job, BACKUP_JOBS_MAX),
 	OWNED(3, runs, backup_run, BACKUP_RUNS_MAX),
+	OWNED(2200, waiting, backup_run, BACKUP_WAITING_MAX),
+	OWNED(2201, removed, backup_removed, BACKUP_REMOVED_MAX),
 };
 TABLE(backups, "the lists of backups are damaged");
 #undef OF
@@ -165,6 +206,7 @@ static const struct field backup_record_fields[] = {
 	NUMBER(1040, copy_s),
 	WORD(1041, copy_outcome, backup_outcome_name),
 	SENTENCE(1042, copy_text),
+	NUMBER(2200, bytes),
 };
 TABLE(backup_record, "the record of a VM's backups is damaged");
 #undef OF

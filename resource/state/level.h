@@ -115,6 +115,7 @@
 	X(BACKUP_JOBS, 18, "changing and pausing a backup job, and its new options")               \
 	X(BACKUP_COPY, 10, "copies of backups, and the configuration on backup targets")           \
 	X(BACKUP_CARE, 10, "full backups, backups of failed VMs, and warnings about points")       \
+	X(BACKUP_ROOM, 18, "pruning by hand, and a backup target's capacity and expiry")           \
 	X(REPLICA, 11, "other sites, and replicas")                                                \
 	X(FAILOVER_WAIT, 12, "a failover at another site also holds up a waiting or removed VM")   \
 	X(REPLICA_REMAP, 12, "a map of bridges that is given after a failover moves interfaces")   \

@@ -52,6 +52,8 @@
 	X(roll_turn)                                                                               \
 	X(backups)                                                                                 \
 	X(backup_target)                                                                           \
+	X(backup_room)                                                                             \
+	X(backup_removed)                                                                          \
 	X(backup_job)                                                                              \
 	X(backup_run)                                                                              \
 	X(backup_record)                                                                           \
