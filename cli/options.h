@@ -205,6 +205,13 @@ enum option_id {
 	OPT_ABANDON,
 	OPT_DELETE_SNAPSHOTS,
 	OPT_REPLACED_DISKS, /* vm restore --disk */
+	OPT_PLACES,
+	OPT_RESTORE_BANDWIDTH,
+	OPT_RESTORE_ALL, /* backups restore --all */
+	OPT_RESTORE_AT,
+	OPT_RESTORE_PARALLEL,
+	OPT_RESTORE_START,
+	OPT_RESTORE_AGAIN,
 	OPT_PASSWORD_FILE,
 	OPT_REGION,
 	OPT_KEY_ID,
@@ -289,6 +296,9 @@ struct options {
 	uint32_t vcpus, max_vcpus;
 	struct option_list disks, nets, ssh_keys;
 	bool uefi, trust, delete_disks, delete_snapshots, replace, full, instant, abandon;
+	struct option_list places;
+	const char *restore_at;
+	bool restore_again;
 	bool json, help, wait, stopped, force, stop_first, xml, yes, soft, follow;
 	bool execute, cancel, ignore, hold, local, unfence, all;
 	const char *vm, *color, *name, *on, *to, *node, *agent, *map, *proof, *require, *off,

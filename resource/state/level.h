@@ -111,6 +111,7 @@
 	  "a first start without an answer ties no VM to a host without its disks")                \
 	X(BACKUP, 9, "backups of VMs")                                                             \
 	X(REPLACE, 10, "restoring a VM in place or at once")                                       \
+	X(RESTORE_PLACES, 18, "a restore to several folders, with a bandwidth, or of many VMs")    \
 	X(BOOT_TEST, 10, "test boots of backups")                                                  \
 	X(BACKUP_JOBS, 18, "changing and pausing a backup job, and its new options")               \
 	X(BACKUP_COPY, 10, "copies of backups, and the configuration on backup targets")           \

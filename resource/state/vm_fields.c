@@ -174,6 +174,7 @@ static const struct field vm_fields[] = {
 	NUMBER(1841, uplink.moves),
 	NUMBER(1842, uplink.rest_us),
 	NUMBER(1880, awaits_start),
+	TEXT(2220, restore_run),
 };
 static bool vm_valid(const void *item)
 {
