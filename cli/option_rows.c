@@ -417,6 +417,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"S3: the id of the access key"},
 	[OPT_SECRET_KEY_FILE] = {"secret-key-file", 0, TEXT, FIELD(secret_key_file), 0, 0, "FILE",
 		"S3: its secret is the one line in FILE; '-' is standard input"},
+	[OPT_AS_OF] = {"as-of", 0, TEXT, FIELD(as_of), 0, 0, "DATE",
+		"only read the versioned bucket, as it was at 2026-11-05T14:30, or 30m, 2h or 7d ago"},
 	[OPT_BANDWIDTH] = {"bandwidth", 0, TEXT, FIELD(bandwidth), 0, 0, "SIZE",
 		"bytes a second that each backup may send, such as 50M (default 0: no limit)"},
 	[OPT_PARALLEL] = {"parallel", 0, U32, FIELD(parallel), 1, 64, "N",

@@ -216,6 +216,7 @@ enum option_id {
 	OPT_REGION,
 	OPT_KEY_ID,
 	OPT_SECRET_KEY_FILE,
+	OPT_AS_OF,
 	OPT_BANDWIDTH,
 	OPT_PARALLEL,
 	OPT_CAPACITY,
@@ -347,6 +348,7 @@ struct options {
 	struct option_list storage_map, bridge_map;
 	bool end;
 	const char *point;
+	const char *as_of;
 	bool by_filesystem, more_paths;
 	const char *target, *password_file, *region, *key_id, *secret_key_file, *bandwidth,
 	    *schedule;

@@ -79,6 +79,7 @@ enum query_flag {
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_MAIN_LOOP) \
 	X(1300, NETWORKS, networks, NetworkQuery, network_query, HostNetworks, host_networks, VIEWER, 30, 0) \
 	X(900, BACKUP_TARGET, backup_target, BackupQuery, backup_query, BackupTargetState, backup_target_state, ADMIN, 60, 0) \
+	X(2240, BACKUP_REKEY, backup_rekey, BackupQuery, backup_query, BackupRekeyed, backup_rekeyed, ADMIN, 1800, 0) \
 	X(901, BACKUP_LIST, backup_list, BackupQuery, backup_query, BackupList, backup_list, VIEWER, 300, 0) \
 	X(2200, BACKUP_USAGE, backup_usage, BackupQuery, backup_query, BackupUsage, backup_usage, VIEWER, 1800, 0) \
 	X(2201, BACKUP_WASTE, backup_waste, BackupQuery, backup_query, BackupWaste, backup_waste, ADMIN, 3600, 0) \

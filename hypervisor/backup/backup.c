@@ -328,6 +328,12 @@ enum hv_rc query_backup_target(struct query *q, const Hv__BackupQuery *request,
 	return ask(q, "target", request, &reply->base);
 }
 
+enum hv_rc query_backup_rekey(struct query *q, const Hv__BackupQuery *request,
+			      Hv__BackupRekeyed *reply)
+{
+	return ask(q, "rekey", request, &reply->base);
+}
+
 enum hv_rc query_backup_list(struct query *q, const Hv__BackupQuery *request, Hv__BackupList *reply)
 {
 	return ask(q, "list", request, &reply->base);

@@ -55,6 +55,8 @@ struct backup_removed {
 /* As BackupTarget (proto/vmbackup.proto). */
 struct backup_target {
 	char *name, *location, *password, *region, *key_id, *secret_key, *cluster, *writer;
+	char *former_password; /* NULL: none */
+	uint64_t password_change, as_of_s;
 	uint64_t bytes_per_s;
 	uint32_t parallel;
 	uint64_t capacity_bytes;    /* 0: none */
@@ -197,7 +199,7 @@ struct vm_backup {
 const struct backups *cluster_backups(const struct cluster *c);
 size_t cluster_backup_target_count(const struct cluster *c);
 const struct backup_target *cluster_backup_target_at(const struct cluster *c, size_t i);
-/* "" stands for the only target. NULL: there is no such one. */
+/* "" stands for the only target; read-only ones count only if there is no other. NULL: there is none. */
 const struct backup_target *cluster_backup_target(const struct cluster *c, const char *name);
 size_t cluster_backup_job_count(const struct cluster *c);
 const struct backup_job *cluster_backup_job_at(const struct cluster *c, size_t i);

@@ -90,6 +90,9 @@ static const struct field backup_target_fields[] = {
 	UPTO(2200, capacity_bytes, BACKUP_BYTES_MAX),
 	UPTO(2201, keep_removed_days, BACKUP_KEEP_REMOVED_MAX_DAYS),
 	RECORD(2202, room, backup_room),
+	NUMBER(2240, as_of_s),
+	NUMBER(2241, password_change),
+	SIZED(2242, former_password, TEXT, .flags = FIELD_SECRET),
 };
 TABLE(backup_target, "a backup target is damaged");
 #undef OF

@@ -48,6 +48,7 @@
 	X(NETWORK_REMOVE, network_remove, NetworkRemove, any_valid,          prepare_network_remove, GATE_NETWORKS,      false, false, NO_VM) \
 	X(BACKUP_TARGET_ADD, backup_target_add, BackupTargetAdd, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false, NO_VM) \
 	X(BACKUP_TARGET_REMOVE, backup_target_remove, BackupTargetRemove, any_valid, prepare_nothing, GATE_BACKUP,       false, false, NO_VM) \
+	X(BACKUP_PASSWORD, backup_password, BackupPassword, any_valid,       prepare_nothing,       GATE_BACKUP_PASSWORD, false, false, NO_VM) \
 	X(BACKUP_JOB_ADD, backup_job_add, BackupJobAdd,  any_valid,          prepare_backup_job,    GATE_BACKUP,         false, false, NO_VM) \
 	X(BACKUP_JOB_SET, backup_job_set, BackupJobSet,  any_valid,          prepare_backup_job_set, GATE_BACKUP_JOBS,   false, false, NO_VM) \
 	X(BACKUP_JOB_REMOVE, backup_job_remove, BackupJobRemove, any_valid,  prepare_nothing,       GATE_BACKUP,         false, false, NO_VM) \

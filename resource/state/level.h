@@ -115,6 +115,8 @@
 	X(BOOT_TEST, 10, "test boots of backups")                                                  \
 	X(BACKUP_JOBS, 18, "changing and pausing a backup job, and its new options")               \
 	X(BACKUP_COPY, 10, "copies of backups, and the configuration on backup targets")           \
+	X(BACKUP_VERSIONS, 18, "reading a backup target as it was at a date")                      \
+	X(BACKUP_PASSWORD, 18, "changing a backup target's password")                              \
 	X(BACKUP_CARE, 10, "full backups, backups of failed VMs, and warnings about points")       \
 	X(BACKUP_ROOM, 18, "pruning by hand, and a backup target's capacity and expiry")           \
 	X(REPLICA, 11, "other sites, and replicas")                                                \

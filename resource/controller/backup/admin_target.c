@@ -43,7 +43,16 @@ static struct answer check_target(const Hv__BackupTargetAdd *cmd)
 	return answer_ok(0);
 }
 
-static struct answer check_idle(const struct cluster *c, const struct backup_target *t)
+struct answer backup_check_writable(const struct backup_target *t)
+{
+	if (!t->as_of_s)
+		return answer_ok(0);
+	return answer_no(HV_REFUSED, "hvcluster backups targets, then another target",
+			 "target '%s' is read-only: it shows its bucket as it was at a date",
+			 t->name);
+}
+
+struct answer backup_check_idle(const struct cluster *c, const struct backup_target *t)
 {
 	const struct vm *restored = backup_restorer(c, t->name, NULL);
 
@@ -138,7 +147,7 @@ struct answer admin_backup_target_add(struct cluster *c, const char *actor,
 				 "target '%s' has backups under its present id, and keeps it",
 				 t->name);
 	if (t && !same) {
-		a = check_idle(c, t);
+		a = backup_check_idle(c, t);
 		if (a.rc != HV_OK)
 			return a;
 		forget_records(c, t->name);
@@ -167,7 +176,7 @@ struct answer admin_backup_target_remove(struct cluster *c, const char *actor,
 	/* A change of its location is allowed: that may be the only way on for a fill. */
 	if (backup_filler(c, t->name, NULL))
 		return answer_held(backup_filler(c, t->name, NULL));
-	a = check_idle(c, t);
+	a = backup_check_idle(c, t);
 	if (a.rc != HV_OK)
 		return a;
 	journal_why(c, SEV_NOTICE, "backup target", t->name, "", "removed",

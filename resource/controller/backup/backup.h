@@ -79,6 +79,12 @@ struct answer answer_no_backup_target(const struct cluster *c, const char *name)
 /* Is the text short enough, and free of control characters? */
 bool backup_text_valid(const char *text, size_t max);
 
+/* ---- admin_target.c */
+/* Refuses a target that a run or a restore uses. */
+struct answer backup_check_idle(const struct cluster *c, const struct backup_target *t);
+/* Refuses a read-only target. */
+struct answer backup_check_writable(const struct backup_target *t);
+
 /* ---- admin_job.c */
 struct answer answer_no_backup_job(const char *name);
 /* Adds the job, or replaces it. `change` is the journal's word for the latter. */
