@@ -9,7 +9,15 @@
 /* The end of the year 9999. Later dates count as this one. */
 #define DATE_MAX_S 253402300799ULL
 
-enum rule { RULE_LAST, RULE_HOURLY, RULE_DAILY, RULE_WEEKLY, RULE_MONTHLY, RULE_YEARLY, RULE_COUNT };
+enum rule {
+	RULE_LAST,
+	RULE_HOURLY,
+	RULE_DAILY,
+	RULE_WEEKLY,
+	RULE_MONTHLY,
+	RULE_YEARLY,
+	RULE_COUNT
+};
 
 struct candidate {
 	const Hv__BackupPoint *point;
@@ -102,7 +110,8 @@ void retention_choose(const Hv__BackupKeep *keep, const char *job, const char *w
 	for (size_t i = 0; i < count; i++)
 		ret_stays[i] = true;
 	if (count == 0 || !*job || !keep ||
-	    !(keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly || keep->yearly))
+	    !(keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly ||
+	      keep->yearly))
 		return;
 
 	_cleanup_free_ struct candidate *sorted = hv_xcalloc(count, sizeof(*sorted));

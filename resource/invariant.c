@@ -394,8 +394,8 @@ static const char *check_backups(const struct cluster *c)
 		const struct vm_backup *v = &((const struct vm *)c->vms.items[i])->backup;
 		uint64_t covering = covering_jobs(b, c->vms.items[i]);
 
-		MUST(!((v->named | v->excluded | v->summarized) & ~jobs) && !((v->due | v->unmet) & ~covering) &&
-			 !(v->overdue & ~v->unmet),
+		MUST(!((v->named | v->excluded | v->summarized) & ~jobs) &&
+			 !((v->due | v->unmet) & ~covering) && !(v->overdue & ~v->unmet),
 		     "a VM owes a backup to a job that does not cover it");
 		for (size_t k = 0; k < v->n_records; k++)
 			MUST(cluster_backup_target(c, v->records[k].target),

@@ -84,11 +84,9 @@ static json_t *changes_of(const Hv__BackupJobInfo *before, const Hv__BackupJobIn
 	json_t *changes = json_array(), *was;
 	const char *name;
 
-	json_object_foreach (old, name, was)
-		if (!json_equal(was, json_object_get(new, name)))
-			json_array_append_new(changes,
-					      json_pack("{ss sO sO}", "setting", name, "from", was,
-							"to", json_object_get(new, name)));
+	json_object_foreach(old, name, was) if (!json_equal(was, json_object_get(new, name)))
+	    json_array_append_new(changes, json_pack("{ss sO sO}", "setting", name, "from", was,
+						     "to", json_object_get(new, name)));
 	return changes;
 }
 

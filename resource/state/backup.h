@@ -22,7 +22,7 @@
 #define BOOT_TEST_TIMEOUT_S 300
 #define BOOT_TEST_TIMEOUT_MAX_S 3600
 #define BACKUP_SUMMARY_DELAY_US (3600 * HV_US_PER_S) /* of a problem, while the run goes on */
-#define BACKUP_LATEST_S (UINT64_C(1) << 33) /* the year 2242 */
+#define BACKUP_LATEST_S (UINT64_C(1) << 33)	     /* the year 2242 */
 
 struct cluster;
 struct vm;
@@ -84,9 +84,9 @@ struct backup_job {
 	uint32_t last, hourly, daily, weekly, monthly, yearly; /* as BackupKeep */
 	struct copy_keep copy_keep;
 	bool paused;
-	uint32_t summary;     /* Hv__BackupJobAdd__Summary */
-	bool summary_owed;    /* a run has begun, and has not been summed up */
-	uint64_t summary_us;  /* a problem is known, and the summary is sent by then; 0: none is */
+	uint32_t summary;    /* Hv__BackupJobAdd__Summary */
+	bool summary_owed;   /* a run has begun, and has not been summed up */
+	uint64_t summary_us; /* a problem is known, and the summary is sent by then; 0: none is */
 	uint32_t verify_days;
 	uint32_t test_days, test_timeout_s;
 	uint64_t last_s;  /* when it was due last */

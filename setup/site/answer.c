@@ -188,6 +188,7 @@ static Hv__SiteResponse *handle(struct call *c, const Hv__SiteRequest *r)
 						     : malformed();
 	case HV__SITE_REQUEST__BODY_STREAM:
 		return hv_uuid_valid(r->stream->uuid) ? stream(c, r->stream->uuid) : malformed();
+	case HV__SITE_REQUEST__BODY_PRESENCE:
 	case HV__SITE_REQUEST__BODY__NOT_SET:
 	case _HV__SITE_REQUEST__BODY__CASE_IS_INT_SIZE:
 		break;

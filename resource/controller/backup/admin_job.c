@@ -178,7 +178,8 @@ static void set_new_options(struct cluster *c, struct backup_job *job, const Hv_
 
 	/* The summary reads the VMs' records of the job's targets. */
 	if (job->summary_owed &&
-	    (!cmd->summary || strcmp(job->target, cluster_backup_target(c, cmd->target)->name) != 0 ||
+	    (!cmd->summary ||
+	     strcmp(job->target, cluster_backup_target(c, cmd->target)->name) != 0 ||
 	     strcmp(job->copy_to ? job->copy_to : "", cmd->copy_to) != 0))
 		backup_summary_close(c, job);
 	job->summary = cmd->summary;
