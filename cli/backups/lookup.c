@@ -13,6 +13,8 @@
 
 #define ID_LEN 8
 #define GRACE_MS 15000 /* for the other targets, when one has answered with points of the VM */
+#define PROBE_MS 10000 /* the end of that time, in which a target can show that it answers */
+#define NO_VM_UUID "00000000-0000-0000-0000-000000000000"
 #define CLOCK_SLACK_MS 3600000
 #define LATEST_S UINT64_C(253402300799) /* the end of the year 9999; a target may say anything */
 
@@ -264,6 +266,45 @@ static bool has_good_point(const struct lookup *l, const Hv__VmInfo *vm, const c
 	return false;
 }
 
+/* Are the targets that are being read only slow? Listing a VM without backups takes few requests. */
+static bool all_answer(struct cli *cli, const struct reading *all, size_t count)
+{
+	_cleanup_free_ struct reading *probes = hv_xcalloc(count, sizeof(*probes));
+	uint64_t end_ms = mono_ms() + PROBE_MS;
+	size_t silent = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		probes[i] = (struct reading){.target = all[i].target, .pending.fd = -1};
+		if (all[i].pending.fd < 0)
+			continue;
+		silent++;
+		ask_points(cli, &probes[i], NO_VM_UUID);
+	}
+	for (struct reading *r; (r = next_answer(probes, count, end_ms));) {
+		cli_query_await(&r->pending, &r->replies);
+		cli_query_end(&r->pending);
+		silent -= r->replies.at[0].rc == HV_OK;
+	}
+	for (size_t i = 0; i < count; i++) {
+		cli_query_end(&probes[i].pending);
+		host_replies_done(&probes[i].replies);
+	}
+	return silent == 0;
+}
+
+/* As next_answer(). After *end_ms it goes on for targets that answer, if the caller wants them. */
+static struct reading *next_in_time(struct cli *cli, const struct lookup *l, struct reading *all,
+				    size_t count, uint64_t *end_ms)
+{
+	bool probes = l->waits_for_slow && *end_ms != UINT64_MAX;
+	struct reading *r = next_answer(all, count, *end_ms - (probes ? PROBE_MS : 0));
+
+	if (r || !probes)
+		return r;
+	*end_ms = all_answer(cli, all, count) ? UINT64_MAX - 1 : mono_ms() + 1;
+	return next_answer(all, count, *end_ms);
+}
+
 /* Asks all targets at once. A slow one is given up only if another has what is looked for. */
 static enum hv_rc read_targets(struct cli *cli, struct lookup *l, const char *word, const char *id,
 			       struct reading *all, size_t count)
@@ -277,7 +318,7 @@ static enum hv_rc read_targets(struct cli *cli, struct lookup *l, const char *wo
 
 	for (size_t i = 0; rc == HV_OK && i < count; i++)
 		rc = ask_points(cli, &all[i], vm && !named ? vm->uuid : word);
-	for (struct reading *r; rc == HV_OK && (r = next_answer(all, count, end_ms));) {
+	for (struct reading *r; rc == HV_OK && (r = next_in_time(cli, l, all, count, &end_ms));) {
 		rc = take_answer(cli, l, r, named ? vm : NULL);
 		any |= r->replies.at[0].body != NULL;
 		if (any && !patient && end_ms == UINT64_MAX && has_good_point(l, vm, id))

@@ -15,6 +15,8 @@
 /* Begins zeroed. */
 struct lookup {
 	bool hurries; /* the caller can do without a slow target, once another has what it names */
+	bool
+	    waits_for_slow; /* with `hurries`: only a target that does not answer at all is left out */
 	Hv__ControlResponse *targets, *vms;
 	struct found_point {
 		const char *target;

@@ -129,7 +129,7 @@ static json_t *points_json(const struct lookup *l)
 
 enum hv_rc cmd_backups_list(struct cli *cli)
 {
-	_cleanup_lookup_ struct lookup l = {.hurries = true};
+	_cleanup_lookup_ struct lookup l = {.hurries = true, .waits_for_slow = true};
 	enum hv_rc rc = lookup_points(cli, cli->args[0], &l);
 
 	if (rc != HV_OK)

@@ -7,13 +7,14 @@
  *   configuration_wall_ms: number, configuration_problem: string
  * }} Target
  */
-/** @typedef {{last: number, daily: number, weekly: number, monthly: number, yearly: number, time_zone: string}} Keep */
+/** @typedef {{last: number, hourly: number, daily: number, weekly: number, monthly: number, yearly: number, time_zone: string}} Keep */
 
 /**
  * @typedef {{
  *   name: string, target: string, schedule: string, all: boolean, vms: string[], vm_count: number, keep: Keep, verify_days: number,
  *   next_wall_ms: number, last_wall_ms: number, problem: string, waiting: number, running: number,
- *   test_days: number, test_timeout_s: number, copy_to: string, tags: string[]
+ *   test_days: number, test_timeout_s: number, copy_to: string, tags: string[],
+ *   excluded_vms: string[], excluded_tags: string[], copy_keep: Keep | null, summary: string, paused: boolean
  * }} Job
  */
 

@@ -3,6 +3,7 @@
 
 #include "proto/configuration_id.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/state/level.h"
 #include "tests/sim/days.h"
 #include "tests/sim/vms_task.h"
 
@@ -251,7 +252,30 @@ static void ask_job(struct sim *s, struct host *h, char *name, char *target, cha
 	if (prng_chance(chance(s), 600) &&
 	    cluster_backup_target(h->proc.mind->c, other_target(target)))
 		add.copy_to = other_target(target);
+	if (gate_open(h->proc.mind->c, GATE_BACKUP_JOBS)) {
+		add.summary = (Hv__BackupJobAdd__Summary)prng_range(chance(s), 0, 2);
+		add.excluded_tags = prng_chance(chance(s), 300) ? "b" : "";
+	}
 	ASK(s, h, BACKUP_JOB_ADD, backup_job_add, add);
+}
+
+/* A pause is rarer than its end, so that jobs run most of the time. */
+static void ask_job_set(struct sim *s, struct host *h, char *name, char *vm)
+{
+	Hv__BackupJobSet set = HV__BACKUP_JOB_SET__INIT;
+	Hv__BackupJobAdd job = HV__BACKUP_JOB_ADD__INIT;
+	char *fields[] = {"paused", "summary"};
+
+	job.name = name;
+	job.paused = prng_chance(chance(s), 250);
+	job.summary = (Hv__BackupJobAdd__Summary)prng_range(chance(s), 0, 2);
+	job.vms = job.excluded_vms = &vm;
+	job.n_vms = prng_chance(chance(s), 500);
+	job.n_excluded_vms = !job.n_vms;
+	set.job = &job;
+	set.fields = fields;
+	set.n_fields = ARRAY_SIZE(fields);
+	ASK(s, h, BACKUP_JOB_SET, backup_job_set, set);
 }
 
 static void ask_cancel(struct sim *s, struct host *h, const struct backup_run *run)
@@ -317,6 +341,8 @@ void vms_backup_ask(struct sim *s)
 		ask_cancel(s, h, cluster_backups(h->proc.mind->c)->runs);
 	else if (what < 50)
 		ASK(s, h, BACKUP_UPKEEP, backup_upkeep, upkeep);
+	else if (what >= 94 && gate_open(h->proc.mind->c, GATE_BACKUP_JOBS))
+		ask_job_set(s, h, job, backup.name);
 	else
 		ASK(s, h, VM_BACKUP, vm_backup, backup);
 }

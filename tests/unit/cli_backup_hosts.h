@@ -21,6 +21,8 @@ static host_fn *hosts_answer;
 static void (*hosts_stream)(int fd); /* writes what follows the reply to a QUERY_STREAM kind */
 static Hv__Command *last_command;    /* also a task, which the brain does not get */
 static const char *silent_target;    /* whose list never comes */
+static int slow_fd = -1;	     /* with `slow_target`: that list comes after the next */
+static bool slow_target;
 static const char *typed_input;
 static enum hv_rc files_checked; /* the answer to an ADD_CHECK */
 
@@ -46,7 +48,7 @@ static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *
 
 static inline bool stays_silent(const Hv__QueryRequest *request)
 {
-	return silent_target && request->kind == HV_QUERY_BACKUP_LIST &&
+	return slow_fd < 0 && silent_target && request->kind == HV_QUERY_BACKUP_LIST &&
 	       memmem(request->body.data, request->body.len, silent_target, strlen(silent_target));
 }
 
@@ -69,8 +71,16 @@ static inline enum server_act answer_query(const Hv__QueryRequest *request,
 		send_reply(ends[1], nodes[i], request);
 	if (query_kind_has(request->kind, QUERY_STREAM))
 		hosts_stream(ends[1]);
+	if (slow_fd >= 0) {
+		send_reply(slow_fd, nodes[0], request);
+		close(slow_fd);
+		slow_fd = -1;
+		silent_target = NULL;
+	}
 	if (!stays_silent(request))
 		close(ends[1]);
+	else if (slow_target)
+		slow_fd = ends[1];
 	server_attach(ends[0]);
 	ret->body_case = HV__CONTROL_RESPONSE__BODY_QUERY;
 	ret->query = &body;

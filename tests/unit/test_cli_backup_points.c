@@ -182,6 +182,14 @@ Test(cli_backup_points, a_silent_target_holds_up_no_other)
 	must_have(r->err, "--target cloud waits");
 }
 
+Test(cli_backup_points, a_list_waits_for_a_target_that_is_only_slow)
+{
+	types("backups target add slow /srv/slow", HV_OK);
+	silent_target = "slow";
+	slow_target = true;
+	must_lack(types("backups list web1", HV_OK)->err, "incomplete");
+}
+
 Test(cli_backup_points, a_vm_is_found_before_its_first_backup_under_a_new_name)
 {
 	struct run *r;

@@ -405,7 +405,8 @@ Test(cli_backup_setup, words_near_a_command_of_three)
 	refused("backups job list", HV_USAGE, "try: hvcluster backups jobs\n");
 	refused("backups target rm nas", HV_USAGE, "try: hvcluster backups target remove nas\n");
 	refused("backups job fly", HV_USAGE, "there is no command 'backups job fly'");
-	cr_assert_str_eq(types("__complete backups job x", HV_OK)->out, "add\nrun\nremove\n");
+	cr_assert_str_eq(types("__complete backups job x", HV_OK)->out,
+			 "add\nset\npause\nresume\nrun\nremove\n");
 }
 
 static enum server_act give_snapshot(const Hv__ControlRequest *request, unsigned n,

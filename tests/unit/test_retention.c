@@ -85,6 +85,18 @@ Test(retention, the_last_ones_stay)
 	check(KEEP(.last = UINT32_MAX), POINTS("+2024-01-01 10:00", "+2024-01-02 10:00"));
 }
 
+Test(retention, hours_are_those_of_the_time_zone)
+{
+	check(KEEP(.hourly = 2),
+	      POINTS("-2024-01-01 07:00", "-2024-01-01 08:10", "+2024-01-01 08:50",
+		     "-2024-01-01 11:00", "+2024-01-01 11:59"));
+	check(KEEP(.hourly = 2, .time_zone = "Asia/Kolkata"),
+	      POINTS("-2024-01-01 07:20", "+2024-01-01 08:20", "+2024-01-01 08:40"));
+	/* 02:30 comes twice. */
+	check(KEEP(.hourly = 2, .time_zone = "Europe/Berlin"),
+	      POINTS("-2024-10-26 23:30", "+2024-10-27 00:30", "+2024-10-27 01:30"));
+}
+
 Test(retention, days_without_a_point_do_not_count)
 {
 	check(KEEP(.daily = 3),
