@@ -9,6 +9,7 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "backup/copy.h"
+#include "backup/repo/ledger.h"
 #include "proto/configuration_id.h"
 #include "tests/fuzz/vm_files_run.h"
 
@@ -34,6 +35,7 @@ enum part {
 	OTHER_SNAPSHOT,
 	PACK_HEADER,
 	INDEX,
+	NOTE, /* the ledger, the place of a verification, and the names */
 	BASIS,
 	PARTS
 };
@@ -160,7 +162,7 @@ static char *names[PARTS];
 static Hv__BackupRun run = HV__BACKUP_RUN__INIT;
 static struct repo *repo;
 static struct id top_tree, disk_tree, segment_tree;
-static json_t *manifest;
+static json_t *manifest, *note;
 
 static struct bytes take_part(enum part part)
 {
@@ -237,6 +239,19 @@ static struct id store_part(enum part part, struct bytes text, struct packer to[
 			 repo_wrap(repo, text.data, text.len));
 }
 
+static void store_note(struct bytes text)
+{
+	char *key =
+	    json_dumps(key_file_make(run.work->target->password, &repo->keys), JSON_COMPACT);
+	struct bytes hint = sealed(text, strlen(key) + 1);
+
+	note = json_loadb((char *)text.data, text.len, JSON_ALLOW_NUL, NULL);
+	store_put(repo->store, UUID "/hvcluster/verification",
+		  repo_wrap(repo, text.data, text.len));
+	*stpcpy((char *)hint.data, key) = '\n';
+	store_put(repo->store, UUID "/hvcluster/names", hint);
+}
+
 /* The master key is zeros, as is the key of the password. */
 static void store_input(void)
 {
@@ -249,7 +264,7 @@ static void store_input(void)
 	to[1] = (struct packer){.repo = repo, .tree = true};
 	store_keys();
 	index_load(repo, false);
-	for (enum part part = XML; part < BASIS; part++) {
+	for (enum part part = XML; part < NOTE; part++) {
 		struct id id = store_part(part, text = take_part(part), to);
 
 		names[part] = hv_xstrdup(id_text(&id).at);
@@ -262,11 +277,29 @@ static void store_input(void)
 	packer_done(&to[0]);
 	packer_done(&to[1]);
 	index_free(repo);
+	store_note(take_part(NOTE));
 	text = take_part(BASIS);
 	store_put(repo->store, UUID "/hvcluster/a1.basis", repo_wrap(repo, text.data, text.len));
 }
 
 /* ---- reading it */
+
+/* A junk file makes the index large enough for a ledger, whose sum the input cannot know. */
+static void open_ledger(void)
+{
+	static uint8_t junk[65 << 10];
+	struct id padding = put_named("index", (struct bytes){junk, sizeof(junk)});
+	json_auto_t *ledger = NULL;
+
+	index_list(repo);
+	ledger_save(repo);
+	index_free(repo);
+	ledger = repo_load_note(repo, "ledger");
+	json_object_update(ledger, note);
+	repo_save_note(repo, "ledger", ledger);
+	ledger_open(repo);
+	repo_remove(repo, "index", &padding);
+}
 
 static void read_disks(void)
 {
@@ -277,7 +310,7 @@ static void read_disks(void)
 	Hv__BasisDisk *former = basis_disk(basis, "vda");
 	struct segment s;
 
-	index_load(repo, false);
+	open_ledger();
 	if (disk_load_tree(repo, d, &disk_tree))
 		for (size_t n = 0; n < disk_segments(d); n++)
 			segment_load(repo, d, n, &s);
@@ -286,6 +319,8 @@ static void read_disks(void)
 	if (former)
 		disk_inherit(repo, d, former);
 	hv_assert(disk_valid(d));
+	ledger_has(repo, LEDGER_SEGMENT, &segment_tree, &(struct id){0});
+	ledger_keep_marked(repo);
 	index_free(repo);
 }
 

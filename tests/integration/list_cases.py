@@ -2,9 +2,11 @@
 """More tests of ./repository: which points a name finds, and with how many requests."""
 import copy
 import shutil
+import tarfile
 import threading
 import uuid
 from collections import Counter
+from pathlib import Path
 
 from copy_cases import TwoTargets
 from far_bucket import Bucket, far_bucket
@@ -37,6 +39,13 @@ class Lists(TwoTargets):
         vm, bucket = self.far(vm)
         self.assertEqual(vm.listing("nobody")["points"], [])
         self.assertEqual([name for _, name in bucket.requests if vm.uuid in name], [f"{vm.uuid}/hvcluster/names"])
+
+    def test_stored_names_count(self) -> None:
+        shutil.rmtree(self.target)
+        with tarfile.open(Path(__file__).parents[1] / "compat/level18.names.tar.xz") as archive:
+            archive.extractall(self.folder)
+        self.assertEqual(len(self.found("web")), 1)
+        self.assert_skipped(self.vm)
 
     def test_another_vm_costs_two_requests_and_nothing_is_written(self) -> None:
         vm, bucket = self.far(self.vm)

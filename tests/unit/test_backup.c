@@ -323,6 +323,39 @@ Test(backup, targets_come_back_with_their_secrets_and_jobs_with_their_vms)
 	cr_assert_eq(restore(fresh, path, everything, SIZE_MAX), 0);
 }
 
+Test(backup, a_job_keeps_its_exclusions_retentions_summary_and_pause)
+{
+	Hv__BackupKeep keep = HV__BACKUP_KEEP__INIT, copies = HV__BACKUP_KEEP__INIT;
+	Hv__BackupJobAdd add = HV__BACKUP_JOB_ADD__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	const struct backup_job *job;
+
+	save_with_job();
+	keep.hourly = 24;
+	copies.yearly = 5;
+	add.name = "nightly";
+	add.target = "nas";
+	add.copy_to = "far";
+	add.schedule = "hourly";
+	add.all = add.paused = true;
+	add.excluded_vms = (char *[]){"spare"};
+	add.n_excluded_vms = 1;
+	add.excluded_tags = "scratch";
+	add.keep = &keep;
+	add.copy_keep = &copies;
+	add.summary = HV__BACKUP_JOB_ADD__SUMMARY__ALWAYS;
+	cmd.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
+	cmd.backup_job_add = &add;
+	command(old, &cmd);
+	save(backup_of(old->c, "demo", 1700000000000));
+	restore(fresh, path, everything, SIZE_MAX);
+	job = cluster_backup_job(fresh->c, "nightly");
+	cr_assert(job_covers(fresh, "web2") && !job_covers(fresh, "spare"));
+	cr_assert(job->hourly == 24 && job->copy_keep.yearly == 5 && job->paused && job->summary);
+	cr_assert_str_eq(job->excluded_tags, "scratch");
+	cr_assert_eq(restore(fresh, path, everything, SIZE_MAX), 0);
+}
+
 Test(backup, a_job_finds_its_target_under_a_new_name)
 {
 	save_with_job();
