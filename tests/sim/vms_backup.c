@@ -379,6 +379,25 @@ static const struct backup_run *hopeless(const struct cluster *c)
 	return NULL;
 }
 
+/* Nor the hour for which a summary waits for such a VM. */
+static void end_summaries(struct sim *s, struct host *h)
+{
+	const struct backups *b = cluster_backups(h->proc.mind->c);
+	Hv__BackupJobSet set = HV__BACKUP_JOB_SET__INIT;
+	Hv__BackupJobAdd job = HV__BACKUP_JOB_ADD__INIT;
+
+	set.job = &job;
+	set.fields = (char *[]){"summary"};
+	set.n_fields = 1;
+	for (size_t i = 0; i < b->n_jobs && !b->n_runs; i++) {
+		if (!b->jobs[i].summary_us)
+			continue;
+		job.name = b->jobs[i].name;
+		ASK(s, h, BACKUP_JOB_SET, backup_job_set, set);
+		return;
+	}
+}
+
 static void each_second(struct sim *s, struct host *unused, uint64_t arg)
 {
 	struct host *h = admin_host(s);
@@ -403,6 +422,8 @@ static void each_second(struct sim *s, struct host *unused, uint64_t arg)
 	}
 	if (c && vms_of(s)->healed && hopeless(c))
 		ask_cancel(s, h, hopeless(c));
+	else if (c && vms_of(s)->healed)
+		end_summaries(s, h);
 }
 
 void vms_backup_setup(struct sim *s)
