@@ -14,6 +14,8 @@
 void name_hint_save(struct repo *r, const struct points *points);
 /* Is there a hint without this name? One request; the repository is not opened. */
 bool name_hint_lacks(struct store *s, const char *uuid, const char *name, struct id *ret_digest);
+/* Writes the hint again, with the present password. */
+void name_hint_rekey(struct store *s, const char *uuid);
 /* Lists the snapshots, and reads none. */
 bool name_hint_is_current(struct store *s, const char *uuid, const struct id *digest);
 

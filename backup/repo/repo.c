@@ -13,6 +13,7 @@
 #define COMPRESSED 2 /* the first byte of a small file's plain text */
 #define SMALL_FILE_LEVEL 3
 #define KEY_COPIES 2 /* one changed byte must not lose every point */
+#define HEAD_LOOKS 4
 /* Irreducible, as restic demands. Only backups that restic itself adds are cut by it. */
 #define CHUNKER_POLYNOMIAL "3da3358b4dc173"
 
@@ -217,6 +218,7 @@ struct head {
 	struct repo_file *names;
 	json_t **keys; /* for each name; NULL: damaged, or no key file */
 	size_t count;
+	atomic_bool outdated; /* a key file has gone since the listing */
 };
 
 static void head_done(struct head *h)
@@ -250,22 +252,29 @@ static struct bytes fetch_key(void *user, size_t i)
 		    store_get(h->repo->store, path, 0, KEY_FILE_MAX);
 		struct id id = id_of(file.data, file.len);
 
+		if (!file.data)
+			h->outdated = true;
 		if (id_equal(&id, &h->names[i].id))
 			h->keys[i] = json_loadb((char *)file.data, file.len, 0, NULL);
 	}
 	return (struct bytes){0};
 }
 
-/* Takes two round trips. */
+/* Takes two round trips. A change of the password may replace the key files between them. */
 static struct head head_load(struct repo *r)
 {
-	struct head h = {.repo = r};
+	for (int look = 1;; look++) {
+		struct head h = {.repo = r};
 
-	line_run(r->store,
-		 &(struct line_job){.count = 2, .ask = fetch_names_or_config, .user = &h});
-	h.keys = hv_xcalloc(h.count + 1, sizeof(void *));
-	line_run(r->store, &(struct line_job){.count = h.count, .ask = fetch_key, .user = &h});
-	return h;
+		line_run(r->store,
+			 &(struct line_job){.count = 2, .ask = fetch_names_or_config, .user = &h});
+		h.keys = hv_xcalloc(h.count + 1, sizeof(void *));
+		line_run(r->store,
+			 &(struct line_job){.count = h.count, .ask = fetch_key, .user = &h});
+		if (!h.outdated || look == HEAD_LOOKS)
+			return h;
+		head_done(&h);
+	}
 }
 
 static json_t *open_config(const struct head *h)
@@ -294,17 +303,17 @@ static void write_config(struct repo *r)
 	store_put(r->store, path, (struct bytes){box, len});
 }
 
-static void write_key(struct repo *r)
+static struct id write_key(struct repo *r)
 {
 	json_auto_t *file = key_file_make(r->store->config->password, &r->keys);
 	_cleanup_free_ char *text = json_dumps(file, JSON_COMPACT);
 
-	repo_put(r, "keys", (struct bytes){(uint8_t *)text, strlen(text)});
+	return repo_put(r, "keys", (struct bytes){(uint8_t *)text, strlen(text)});
 }
 
 static enum hv_rc open_key(const struct head *h, size_t i, struct keys *ret)
 {
-	return key_file_open(h->repo->store->config->password, h->keys[i], ret);
+	return store_open_key(h->repo->store, h->keys[i], ret);
 }
 
 /* Does the key open a snapshot or an index file? HV_NOT_FOUND: there is none. */
@@ -435,4 +444,60 @@ void repo_close(struct repo *r)
 	hv_assert(!r->index);
 	repo_unlock(r);
 	free(r);
+}
+
+/* ---- a change of the password */
+
+static bool has_master(const struct head *h, size_t i, const char *password)
+{
+	struct keys keys;
+
+	return key_file_open(password, h->keys[i], &keys) == HV_OK &&
+	       memcmp(&keys, &h->repo->keys, sizeof(keys)) == 0;
+}
+
+/*
+ * For the master key in h->repo. A pass removes only files that it had listed before it wrote one of
+ * its own. So the file that was written last always stays, whatever passes run at the same time.
+ */
+static void rekey_master(struct head *h, bool removes)
+{
+	struct repo *r = h->repo;
+	const Hv__BackupTarget *t = r->store->config;
+	size_t copies = 0, wanted = removes ? KEY_COPIES : 1;
+
+	for (size_t i = 0; i < h->count; i++)
+		copies += has_master(h, i, t->password);
+	for (bool fresh = false; copies < wanted || (removes && !fresh); fresh = true, copies++) {
+		struct id id = write_key(r);
+
+		if (!repo_is_intact(r, "keys", &id))
+			fail(HV_IO, "%s/%s: a new key file cannot be read back: check the storage",
+			     t->location, r->uuid);
+	}
+	for (size_t i = 0; i < h->count; i++) {
+		if (has_master(h, i, t->password) || !has_master(h, i, t->former_password))
+			continue;
+		if (removes)
+			repo_remove(r, "keys", &h->names[i].id);
+		json_decref(steal_ptr(h->keys[i])); /* done */
+	}
+}
+
+struct key_count repo_rekey(struct store *s, const char *uuid, bool removes)
+{
+	struct repo r = {.store = s};
+	struct key_count count = {0};
+
+	snprintf(r.uuid, sizeof(r.uuid), "%s", uuid);
+	_cleanup_(head_done) struct head h = head_load(&r);
+	for (size_t i = 0; i < h.count; i++) {
+		enum hv_rc rc = open_key(&h, i, &r.keys);
+
+		count.own += rc == HV_OK;
+		count.foreign += rc == HV_NOT_PERMITTED;
+		if (rc == HV_OK && !has_master(&h, i, s->config->password))
+			rekey_master(&h, removes);
+	}
+	return count;
 }

@@ -30,6 +30,16 @@ enum hv_rc repo_open(struct store *s, const char *uuid, bool create, struct repo
 struct repo *repo_need(struct store *s, const char *uuid, bool create);
 /* Writes key files and the config again where they are damaged or lost. Returns their number. */
 size_t repo_mend(struct repo *r);
+/* Of a repository's key files: */
+struct key_count {
+	size_t own;	/* the present or the former password opens them */
+	size_t foreign; /* neither does */
+};
+/*
+ * Sees that the present password opens each master key that the former one opens. With `removes`, the
+ * latter's key files then go. Needs no lock, and may be killed and repeated.
+ */
+struct key_count repo_rekey(struct store *s, const char *uuid, bool removes);
 /* The index must be freed before. */
 void repo_close(struct repo *r);
 

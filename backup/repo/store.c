@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/repo/store.h"
 
+#include "backup/repo/loss.h"
 #include "base/clock.h"
 #include "base/fail.h"
 #include "proto/ids.h"
@@ -165,24 +166,39 @@ void store_keep_reserve(struct store *s)
 
 /* ---- the marker */
 
-static void write_marker(struct store *s)
+/* Takes `cause`. */
+static _noreturn_ void fail_to_open(struct store *s, enum hv_rc rc, char *cause)
+{
+	_cleanup_free_ char *first = cause, *loss = s->target ? loss_text(s) : NULL;
+
+	fail(rc, "%s%s%s", first, loss ? ". " : "", loss ? loss : "");
+}
+
+enum hv_rc store_open_key(const struct store *s, const json_t *file, struct keys *ret_master)
+{
+	enum hv_rc rc = key_file_open(s->config->password, file, ret_master);
+
+	return rc == HV_NOT_PERMITTED ? key_file_open(s->config->former_password, file, ret_master)
+				      : rc;
+}
+
+void store_write_marker(struct store *s)
 {
 	json_auto_t *marker = NULL;
-	_cleanup_free_ char *text = NULL;
+	_cleanup_free_ char *text = NULL, *why = NULL;
 	struct keys unused;
+	enum hv_rc rc;
 
 	crypto_random(&unused, sizeof(unused));
 	marker = json_pack("{si so}", "format", STORE_FORMAT, "key",
 			   key_file_make(s->config->password, &unused));
 	text = json_dumps(marker, JSON_INDENT(1));
-	store_put(s, STORE_MARKER, (struct bytes){(uint8_t *)text, strlen(text)});
-	s->created = true;
+	rc = store_try_put(s, STORE_MARKER, (struct bytes){(uint8_t *)text, strlen(text)}, &why);
+	/* After an attack, the bucket is empty and the key may only read. */
+	if (rc == HV_FAILED)
+		fail_to_open(s, rc, hv_xasprintf("backup target '%s': %s", s->config->name, why));
+	check(s, rc, why);
 }
-
-struct names {
-	char **at;
-	size_t n_at;
-};
 
 static void add_name(const char *name, uint64_t size, void *user)
 {
@@ -190,32 +206,44 @@ static void add_name(const char *name, uint64_t size, void *user)
 		MESSAGE_APPEND((struct names *)user, at, hv_xstrdup(name));
 }
 
-static void names_done(struct names *names)
+void names_done(struct names *names)
 {
 	while (names->n_at)
 		free(names->at[--names->n_at]);
 	free(names->at);
 }
 
+static void add_uuid(const char *name, uint64_t size, void *user)
+{
+	if (hv_uuid_valid(name))
+		add_name(name, size, user);
+}
+
+struct names store_repositories(struct store *s)
+{
+	struct names uuids = {0};
+
+	store_list_top(s, add_uuid, &uuids);
+	return uuids;
+}
+
 /* Tries the password on the first repository that has a key. HV_NOT_FOUND: none has. */
 static enum hv_rc try_repositories(struct store *s)
 {
-	_cleanup_(names_done) struct names folders = {0};
+	_cleanup_(names_done) struct names folders = store_repositories(s);
 	enum hv_rc rc = HV_NOT_FOUND;
 
-	store_list_top(s, add_name, &folders);
 	for (size_t i = 0; i < folders.n_at && rc == HV_NOT_FOUND; i++) {
 		_cleanup_free_ char *folder = hv_xasprintf("%s/keys", folders.at[i]);
 		_cleanup_(names_done) struct names files = {0};
 
-		if (hv_uuid_valid(folders.at[i]))
-			store_list(s, folder, add_name, &files);
+		store_list(s, folder, add_name, &files);
 		for (size_t k = 0; k < files.n_at && rc != HV_OK; k++) {
 			_cleanup_free_ char *path = hv_xasprintf("%s/%s", folder, files.at[k]);
 			_cleanup_bytes_ struct bytes file = store_get(s, path, 0, KEY_FILE_MAX);
 			json_auto_t *key = json_loadb((char *)file.data, file.len, 0, NULL);
 			struct keys unused;
-			enum hv_rc opened = key_file_open(s->config->password, key, &unused);
+			enum hv_rc opened = store_open_key(s, key, &unused);
 
 			rc = opened == HV_CORRUPT ? rc : opened;
 		}
@@ -234,31 +262,43 @@ static void check_marker(struct store *s, struct bytes file, bool create)
 	if (member_number(marker, "format") > STORE_FORMAT)
 		fail(HV_BAD_INPUT, "%s was made by a later release: upgrade hvcluster",
 		     t->location);
-	rc = key_file_open(t->password, json_object_get(marker, "key"), &unused);
+	rc = store_open_key(s, json_object_get(marker, "key"), &unused);
 	if (rc == HV_OK)
 		return;
 	other = try_repositories(s);
 	if (other != HV_OK && (rc == HV_NOT_PERMITTED || other == HV_NOT_PERMITTED))
-		fail(HV_NOT_PERMITTED, "the password is not that of the backups in %s",
-		     t->location);
-	if (create && rc != HV_NOT_PERMITTED)
-		write_marker(s);
-	s->created &= other == HV_NOT_FOUND;
+		fail_to_open(s, HV_NOT_PERMITTED,
+			     hv_xasprintf("the password is not that of the backups in %s%s",
+					  t->location, t->as_of_s ? " at that date" : ""));
+	if (!create || rc == HV_NOT_PERMITTED)
+		return;
+	store_write_marker(s);
+	s->created = other == HV_NOT_FOUND;
 }
 
-static _noreturn_ void fail_no_target(const Hv__BackupTarget *config)
+static _noreturn_ void fail_no_target(struct store *s)
 {
-	fail(HV_NOT_FOUND,
-	     "backup target '%s' is not at %s on this host: see that it is mounted or reachable",
-	     config->name, config->location);
+	const Hv__BackupTarget *t = s->config;
+	char date[LOCAL_DATE_MAX];
+
+	if (t->as_of_s)
+		fail_to_open(s, HV_NOT_FOUND,
+			     hv_xasprintf("%s had no backups at %s, or their versions have expired",
+					  t->location, local_date(t->as_of_s, date)));
+	fail_to_open(s, HV_NOT_FOUND,
+		     hv_xasprintf("backup target '%s' is not at %s on this host: see that it is "
+				  "mounted or reachable",
+				  t->name, t->location));
 }
 
-static void find_folder(const Hv__BackupTarget *config, bool create)
+static void find_folder(struct store *s, bool create)
 {
+	const Hv__BackupTarget *config = s->config;
+
 	if (*config->location != '/' || access(config->location, F_OK) == 0 || errno != ENOENT)
 		return;
 	if (!create)
-		fail_no_target(config);
+		fail_no_target(s);
 	if (mkdir(config->location, 0700) != 0)
 		fail_errno("create", config->location);
 }
@@ -274,7 +314,11 @@ struct store *store_open(const Hv__BackupTarget *config, bool create)
 	pthread_mutex_init(&s->lock, NULL);
 	if (!*config->password)
 		fail(HV_BAD_INPUT, "backup target '%s' has no password", config->name);
-	find_folder(config, create);
+	if (config->as_of_s && *config->location == '/')
+		fail(HV_BAD_INPUT, "%s is a folder, which keeps no former versions",
+		     config->location);
+	create &= !config->as_of_s;
+	find_folder(s, create);
 	rc = (strncmp(config->location, "s3:", 3) == 0 ? target_open_s3 : target_open_folder)(
 	    config, &s->target, &why);
 	check(s, rc, why);
@@ -285,7 +329,7 @@ struct store *store_open(const Hv__BackupTarget *config, bool create)
 	if (marker.data || create)
 		check_marker(s, marker, create);
 	else if (try_repositories(s) != HV_OK)
-		fail_no_target(config);
+		fail_no_target(s);
 	return s;
 }
 

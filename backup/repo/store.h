@@ -49,6 +49,19 @@ void store_close(struct store *s);
 /* Fails if the target is too full for that. */
 void store_keep_reserve(struct store *s);
 
+/* As key_file_open(). During a change of the password, the former one is tried too. */
+enum hv_rc store_open_key(const struct store *s, const json_t *file, struct keys *ret_master);
+/* With the present password. */
+void store_write_marker(struct store *s);
+
+/* The UUIDs of the target's repositories, among them perhaps empty ones. */
+struct names {
+	char **at;
+	size_t n_at;
+};
+struct names store_repositories(struct store *s);
+void names_done(struct names *names);
+
 void store_put(struct store *s, const char *name, struct bytes data);
 /* The same with a result, and without the limit on bandwidth. */
 enum hv_rc store_try_put(struct store *s, const char *name, struct bytes data, char **ret_why);

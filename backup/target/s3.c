@@ -6,39 +6,21 @@
  */
 #include <ctype.h>
 #include <curl/curl.h>
-#include <stdatomic.h>
 
-#include "backup/target/s3_request.h"
+#include "backup/target/s3.h"
 #include "base/text.h"
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-/* Ends the listing of a server that never sends the last page. */
-#define PAGES_MAX 100000
 
-struct s3 {
-	struct target target;
-	struct s3_server *server;
-	char *location; /* without a final '/' */
-	char *path;	/* what follows the host and its '/': empty, or with a final '/' */
-	atomic_bool host_is_bucket;
-};
-
-static void reply_done(struct s3_reply *reply)
-{
-	bytes_done(&reply->body);
-}
-#define _cleanup_reply_ _cleanup_(reply_done)
-
-/* With a failure, says what has failed and why. */
-static enum hv_rc finish(const struct s3 *s, const char *verb, const char *name, enum hv_rc rc,
-			 const char *cause, char **ret_why)
+enum hv_rc s3_finish(const struct s3 *s, const char *verb, const char *name, enum hv_rc rc,
+		     const char *cause, char **ret_why)
 {
 	if (rc != HV_OK)
 		*ret_why = hv_xasprintf("cannot %s %s/%s: %s", verb, s->location, name, cause);
 	return rc;
 }
 
-static enum hv_rc check_name(const char *name, char **ret_why)
+enum hv_rc s3_check_name(const char *name, char **ret_why)
 {
 	if (target_name_valid(name))
 		return HV_OK;
@@ -46,8 +28,7 @@ static enum hv_rc check_name(const char *name, char **ret_why)
 	return HV_BAD_INPUT;
 }
 
-/* A query's parameter, with the '&' that goes before it. Empty for an empty value. */
-static char *parameter(const char *name, const char *value)
+char *s3_parameter(const char *name, const char *value)
 {
 	char *escaped = curl_easy_escape(NULL, value, 0);
 
@@ -60,19 +41,29 @@ static char *parameter(const char *name, const char *value)
 /* Needs the server's own word: a proxy or a wrong path gives a plain 404. */
 static bool is_missing(const struct s3_reply *reply)
 {
-	return reply->error.status == 404 && strcmp(reply->error.code, "NoSuchKey") == 0;
+	return reply->error.status == 404 && (strcmp(reply->error.code, "NoSuchKey") == 0 ||
+					      strcmp(reply->error.code, "NoSuchVersion") == 0);
+}
+
+static int bucket_len(const struct s3 *s, bool has_bucket)
+{
+	return has_bucket ? (int)strcspn(s->path, "/") : 0;
+}
+
+static const char *key_prefix(const struct s3 *s, bool has_bucket)
+{
+	return s->path + bucket_len(s, has_bucket) + has_bucket;
 }
 
 /* HV_NOT_FOUND: the server has taken the supposed bucket for a file. */
 static enum hv_rc ask_for_page(struct s3 *s, bool has_bucket, const char *folder, bool folders,
 			       const char *token, struct s3_page *ret, char **ret_why)
 {
-	int bucket_len = has_bucket ? (int)strcspn(s->path, "/") : 0;
-	_cleanup_free_ char *path = hv_xasprintf("/%.*s", bucket_len, s->path);
+	_cleanup_free_ char *path = hv_xasprintf("/%.*s", bucket_len(s, has_bucket), s->path);
 	_cleanup_free_ char *prefix =
-	    hv_xasprintf("%s%s%s", s->path + bucket_len + has_bucket, folder, *folder ? "/" : "");
-	_cleanup_free_ char *first = parameter("continuation-token", token);
-	_cleanup_free_ char *last = parameter("prefix", prefix);
+	    hv_xasprintf("%s%s%s", key_prefix(s, has_bucket), folder, *folder ? "/" : "");
+	_cleanup_free_ char *first = s3_parameter("continuation-token", token);
+	_cleanup_free_ char *last = s3_parameter("prefix", prefix);
 	_cleanup_free_ char *query =
 	    hv_xasprintf("%s%s&list-type=2%s", first, folders ? "&delimiter=%2F" : "", last);
 	const struct s3_request request = {
@@ -101,14 +92,38 @@ static enum hv_rc list_page(struct s3 *s, const char *folder, bool folders, cons
 	return rc;
 }
 
+enum hv_rc s3_find_bucket(struct s3 *s, const char **ret_prefix, char **ret_why)
+{
+	_cleanup_(s3_page_done) struct s3_page page = {0};
+	enum hv_rc rc = s->style_known ? HV_OK : list_page(s, S3_PROBE, false, "", &page, ret_why);
+
+	if (rc != HV_OK)
+		return rc;
+	s->style_known = true;
+	*ret_prefix = key_prefix(s, !s->host_is_bucket);
+	return HV_OK;
+}
+
+enum hv_rc s3_send_for_bucket(struct s3 *s, struct s3_request request, struct s3_reply *ret,
+			      char **ret_why)
+{
+	_cleanup_free_ char *path =
+	    hv_xasprintf("/%.*s", bucket_len(s, !s->host_is_bucket), s->path);
+
+	hv_assert(s->style_known);
+	request.path = path;
+	request.has_bucket = !s->host_is_bucket;
+	return s3_send(s->server, &request, ret, ret_why);
+}
+
 static enum hv_rc list_pages(struct s3 *s, const char *folder, bool folders, target_found *found,
 			     void *user, char **ret_why)
 {
 	_cleanup_free_ char *token = hv_xstrdup("");
 
-	if (*folder && check_name(folder, ret_why) != HV_OK)
+	if (*folder && s3_check_name(folder, ret_why) != HV_OK)
 		return HV_BAD_INPUT;
-	for (unsigned pages = 0; pages < PAGES_MAX; pages++) {
+	for (unsigned pages = 0; pages < S3_PAGES_MAX; pages++) {
 		_cleanup_(s3_page_done) struct s3_page page = {0};
 		enum hv_rc rc = list_page(s, folder, folders, token, &page, ret_why);
 		if (rc != HV_OK)
@@ -134,7 +149,7 @@ static enum hv_rc s3_list(struct target *t, const char *folder, target_found *fo
 	_cleanup_free_ char *cause = NULL;
 	enum hv_rc rc = list_pages(s, folder, false, found, user, &cause);
 
-	return finish(s, "list", folder, rc, cause, ret_why);
+	return s3_finish(s, "list", folder, rc, cause, ret_why);
 }
 
 static enum hv_rc s3_list_top(struct target *t, target_found *found, void *user, char **ret_why)
@@ -143,18 +158,18 @@ static enum hv_rc s3_list_top(struct target *t, target_found *found, void *user,
 	_cleanup_free_ char *cause = NULL;
 	enum hv_rc rc = list_pages(s, "", true, found, user, &cause);
 
-	return finish(s, "list", "", rc, cause, ret_why);
+	return s3_finish(s, "list", "", rc, cause, ret_why);
 }
 
-static enum hv_rc send_for_file(struct s3 *s, const char *name, struct s3_request request,
-				struct s3_reply *ret, char **ret_why)
+enum hv_rc s3_send_for_file(struct s3 *s, const char *name, struct s3_request request,
+			    struct s3_reply *ret, char **ret_why)
 {
 	_cleanup_free_ char *path = hv_xasprintf("/%s%s", s->path, name);
 
-	if (check_name(name, ret_why) != HV_OK)
+	if (s3_check_name(name, ret_why) != HV_OK)
 		return HV_BAD_INPUT;
 	request.path = path;
-	request.query = "";
+	request.query = request.query ? request.query : "";
 	request.has_bucket = !s->host_is_bucket;
 	enum hv_rc rc = s3_send(s->server, &request, ret, ret_why);
 	if (!is_missing(ret))
@@ -180,29 +195,38 @@ static enum hv_rc s3_put(struct target *t, const char *name, struct bytes data, 
 	_cleanup_free_ char *cause = NULL;
 	const struct s3_request request = {
 	    .method = "PUT", .body = data, .body_hash = hash_in_name(name)};
-	enum hv_rc rc = send_for_file(s, name, request, &reply, &cause);
+	enum hv_rc rc = s3_send_for_file(s, name, request, &reply, &cause);
 
-	return finish(s, "write", name, rc == HV_NOT_FOUND ? HV_FAILED : rc, cause, ret_why);
+	return s3_finish(s, "write", name, rc == HV_NOT_FOUND ? HV_FAILED : rc, cause, ret_why);
 }
 
-static enum hv_rc s3_get(struct target *t, const char *name, uint64_t offset, size_t len,
-			 struct bytes *ret, char **ret_why)
+enum hv_rc s3_get_version(struct s3 *s, const char *name, const char *version, uint64_t offset,
+			  size_t len, struct bytes *ret, char **ret_why)
 {
-	struct s3 *s = (struct s3 *)t;
+	_cleanup_free_ char *query = s3_parameter("versionId", version);
 	_cleanup_reply_ struct s3_reply reply = {0};
 	_cleanup_free_ char *cause = NULL;
 	/* HTTP has no empty range, and servers refuse numbers beyond 63 bits. */
 	const uint64_t offset_max = (uint64_t)1 << 62;
 	const struct s3_request request = {.method = "GET",
+					   .query = query + (*query == '&'),
 					   .offset = offset < offset_max ? offset : offset_max,
 					   .len = len ? len : 1};
-	enum hv_rc rc = send_for_file(s, name, request, &reply, &cause);
+	enum hv_rc rc = s3_send_for_file(s, name, request, &reply, &cause);
 
+	if (*version && strcmp(reply.error.code, "AccessDenied") == 0)
+		text_set(&cause, S3_VERSIONS_DENIED);
 	if (rc == HV_OK) {
 		ret->len = len ? reply.body.len : 0;
 		ret->data = steal_ptr(reply.body.data);
 	}
-	return finish(s, "read", name, rc, cause, ret_why);
+	return s3_finish(s, "read", name, rc, cause, ret_why);
+}
+
+static enum hv_rc s3_get(struct target *t, const char *name, uint64_t offset, size_t len,
+			 struct bytes *ret, char **ret_why)
+{
+	return s3_get_version((struct s3 *)t, name, "", offset, len, ret, ret_why);
 }
 
 static enum hv_rc s3_remove(struct target *t, const char *name, char **ret_why)
@@ -211,12 +235,12 @@ static enum hv_rc s3_remove(struct target *t, const char *name, char **ret_why)
 	_cleanup_reply_ struct s3_reply reply = {0};
 	_cleanup_free_ char *cause = NULL;
 	const struct s3_request request = {.method = "DELETE"};
-	enum hv_rc rc = send_for_file(s, name, request, &reply, &cause);
+	enum hv_rc rc = s3_send_for_file(s, name, request, &reply, &cause);
 
-	return finish(s, "remove", name, rc == HV_NOT_FOUND ? HV_OK : rc, cause, ret_why);
+	return s3_finish(s, "remove", name, rc == HV_NOT_FOUND ? HV_OK : rc, cause, ret_why);
 }
 
-static void s3_close(struct target *t)
+void s3_close(struct target *t)
 {
 	struct s3 *s = (struct s3 *)t;
 
@@ -235,6 +259,11 @@ static const struct target_kind s3_kind = {
     .remove = s3_remove,
     .close = s3_close,
 };
+
+struct s3 *s3_of(struct target *t)
+{
+	return t->kind == &s3_kind || t->kind == &s3_view_kind ? (struct s3 *)t : NULL;
+}
 
 static bool is_made_of(const char *text, const char *characters)
 {
@@ -314,7 +343,8 @@ enum hv_rc target_open_s3(const Hv__BackupTarget *config, struct target **ret, c
 		return HV_BAD_INPUT;
 	}
 	struct s3 *s = hv_xcalloc(1, sizeof(*s));
-	s->target.kind = &s3_kind;
+	s->target.kind = config->as_of_s ? &s3_view_kind : &s3_kind;
+	s->view = config->as_of_s ? s3_view_new(config->as_of_s) : NULL;
 	s->server = s3_server_new(&s->target, tls, host, &key);
 	s->location = steal_ptr(location);
 	s->host_is_bucket = !rest;

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/target/s3_answer.h"
 
+#include "base/text.h"
 #include "base/utf8.h"
 
 #include <libxml/parser.h>
+#include <time.h>
+
+#define VERSION_ID_MAX 1024
 
 static void doc_freep(xmlDocPtr *doc)
 {
@@ -37,18 +41,34 @@ static xmlDocPtr read_doc(struct bytes xml, const char *root)
 	return doc && is_named(xmlDocGetRootElement(doc), root) ? steal_ptr(doc) : NULL;
 }
 
-/* The text of a child, malloc'ed; empty if there is no such child. */
-static char *text_of(xmlNodePtr parent, const char *name)
+/* `parent` may be NULL. */
+static xmlNodePtr child_of(xmlNodePtr parent, const char *name)
 {
 	xmlNodePtr child = xmlFirstElementChild(parent);
 
 	while (child && !is_named(child, name))
 		child = xmlNextElementSibling(child);
+	return child;
+}
+
+/* The text of a child, malloc'ed; empty if there is no such child. */
+static char *text_of(xmlNodePtr parent, const char *name)
+{
+	xmlNodePtr child = child_of(parent, name);
 	xmlChar *content = child ? xmlNodeGetContent(child) : NULL;
 	char *text = hv_xstrdup(content ? (const char *)content : "");
 	xmlFree(content);
 	return text;
 }
+
+static bool has_text(xmlNodePtr parent, const char *name, const char *wanted)
+{
+	_cleanup_free_ char *text = text_of(parent, name);
+
+	return strcmp(text, wanted) == 0;
+}
+
+/* ---- listings */
 
 static bool add_entry(struct s3_page *page, xmlNodePtr node, const char *prefix, bool is_folder)
 {
@@ -82,9 +102,8 @@ bool s3_page_read(struct bytes xml, const char *prefix, struct s3_page *ret)
 		if ((is_folder || is_named(n, "Contents")) && !add_entry(ret, n, prefix, is_folder))
 			return false;
 	}
-	_cleanup_free_ char *truncated = text_of(root, "IsTruncated");
-	if (strcmp(truncated, "true") != 0)
-		return strcmp(truncated, "false") == 0;
+	if (!has_text(root, "IsTruncated", "true"))
+		return has_text(root, "IsTruncated", "false");
 	ret->next = text_of(root, "NextContinuationToken");
 	return *ret->next != '\0';
 }
@@ -97,6 +116,164 @@ void s3_page_done(struct s3_page *page)
 	free(page->next);
 	*page = (struct s3_page){0};
 }
+
+/* "2009-10-12T17:50:30.000Z", with any fraction or none. 0: it is no such date. */
+static uint64_t date_ms_of(xmlNodePtr parent, const char *name)
+{
+	_cleanup_free_ char *text = text_of(parent, name);
+	struct tm tm = {0};
+	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
+	time_t time_s = rest ? timegm(&tm) : 0;
+	uint64_t ms = 0;
+
+	if (time_s <= 0)
+		return 0;
+	rest += *rest == '.';
+	for (unsigned worth = 100; *rest >= '0' && *rest <= '9'; worth /= 10)
+		ms += (uint64_t)worth * (uint64_t)(*rest++ - '0');
+	return strcmp(rest, "Z") == 0 ? (uint64_t)time_s * 1000 + ms : 0;
+}
+
+static bool add_version(struct s3_versions *page, xmlNodePtr node, const char *prefix)
+{
+	struct s3_version v = {.is_folder = is_named(node, "CommonPrefixes"),
+			       .is_deletion = is_named(node, "DeleteMarker"),
+			       .is_latest = has_text(node, "IsLatest", "true"),
+			       .time_ms = date_ms_of(node, "LastModified")};
+	_cleanup_free_ char *key = text_of(node, v.is_folder ? "Prefix" : "Key");
+	_cleanup_free_ char *id = text_of(node, "VersionId"), *size_text = text_of(node, "Size");
+	size_t len = strlen(key), skip = strlen(prefix);
+	int64_t size = 0;
+
+	if (len == 0 || !text_starts(key, prefix) || strlen(id) > VERSION_ID_MAX ||
+	    (v.is_folder ? key[len - 1] != '/' : !v.time_ms) ||
+	    (is_named(node, "Version") && !hv_parse_number(size_text, 0, INT64_MAX, &size)))
+		return false;
+	len -= v.is_folder;
+	if (len < skip + v.is_folder || key[len - 1] == '/')
+		return true;
+	v.name = hv_xstrndup(key + skip, len - skip);
+	/* Without an id, a request would get the present version. */
+	v.id = hv_xstrdup(v.is_folder ? "" : *id ? id : "null");
+	v.size = (uint64_t)size;
+	page->at[page->count++] = v;
+	return true;
+}
+
+bool s3_versions_read(struct bytes xml, const char *prefix, struct s3_versions *ret)
+{
+	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "ListVersionsResult");
+	xmlNodePtr root = xmlDocGetRootElement(doc);
+
+	*ret = (struct s3_versions){0};
+	if (!doc)
+		return false;
+	ret->at = hv_xcalloc(xmlChildElementCount(root) + 1, sizeof(*ret->at));
+	for (xmlNodePtr n = xmlFirstElementChild(root); n; n = xmlNextElementSibling(n))
+		if ((is_named(n, "Version") || is_named(n, "DeleteMarker") ||
+		     is_named(n, "CommonPrefixes")) &&
+		    !add_version(ret, n, prefix))
+			return false;
+	if (!has_text(root, "IsTruncated", "true"))
+		return has_text(root, "IsTruncated", "false");
+	ret->next_key = text_of(root, "NextKeyMarker");
+	ret->next_id = text_of(root, "NextVersionIdMarker");
+	return *ret->next_key != '\0';
+}
+
+void s3_versions_done(struct s3_versions *versions)
+{
+	for (size_t i = 0; i < versions->count; i++) {
+		free(versions->at[i].name);
+		free(versions->at[i].id);
+	}
+	free(versions->at);
+	free(versions->next_key);
+	free(versions->next_id);
+	*versions = (struct s3_versions){0};
+}
+
+/* ---- a bucket's settings */
+
+enum s3_versioning s3_versioning_read(struct bytes xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "VersioningConfiguration");
+	xmlNodePtr root = xmlDocGetRootElement(doc);
+
+	if (has_text(root, "Status", "Enabled"))
+		return child_of(root, "ExcludedPrefixes") ? S3_VERSIONING_PARTLY : S3_VERSIONING_ON;
+	if (has_text(root, "Status", "Suspended"))
+		return S3_VERSIONING_SUSPENDED;
+	return doc && has_text(root, "Status", "") ? S3_VERSIONING_NEVER : S3_VERSIONING_UNKNOWN;
+}
+
+/* Conditions on tags and sizes are taken as met. */
+static bool rule_applies(xmlNodePtr rule, const char *prefix)
+{
+	xmlNodePtr filter = child_of(rule, "Filter"), both = child_of(filter, "And");
+	_cleanup_free_ char *own = text_of(both				? both
+					   : child_of(filter, "Prefix") ? filter
+									: rule,
+					   "Prefix");
+
+	return !has_text(rule, "Status", "Disabled") &&
+	       (text_starts(own, prefix) || text_starts(prefix, own));
+}
+
+static void note_expiry(struct s3_lifecycle *l, xmlNodePtr action, const char *name)
+{
+	_cleanup_free_ char *text = text_of(action, name);
+	int64_t days = 0;
+
+	if (!xmlFirstElementChild(action))
+		return;
+	if (!hv_parse_number(text, 0, INT32_MAX, &days))
+		days = 0;
+	if (!l->removes_former || days < l->former_days)
+		l->former_days = (uint32_t)days;
+	l->removes_former = true;
+}
+
+bool s3_lifecycle_read(struct bytes xml, const char *prefix, struct s3_lifecycle *ret)
+{
+	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "LifecycleConfiguration");
+
+	*ret = (struct s3_lifecycle){0};
+	for (xmlNodePtr n = xmlFirstElementChild(xmlDocGetRootElement(doc)); n;
+	     n = xmlNextElementSibling(n)) {
+		xmlNodePtr present = child_of(n, "Expiration");
+
+		if (!is_named(n, "Rule") || !rule_applies(n, prefix))
+			continue;
+		ret->removes_present |=
+		    child_of(present, "Date") ||
+		    (child_of(present, "Days") && !has_text(present, "Days", "0"));
+		note_expiry(ret, child_of(n, "NoncurrentVersionExpiration"), "NoncurrentDays");
+		/* MinIO's: all versions of a deleted file. */
+		note_expiry(ret, child_of(n, "DelMarkerExpiration"), "Days");
+	}
+	return doc != NULL;
+}
+
+enum s3_locking s3_locking_read(struct bytes xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "ObjectLockConfiguration");
+	xmlNodePtr root = xmlDocGetRootElement(doc);
+
+	if (has_text(child_of(child_of(root, "Rule"), "DefaultRetention"), "Mode", "COMPLIANCE"))
+		return S3_LOCKING_COMPLIANCE;
+	return has_text(root, "ObjectLockEnabled", "Enabled") ? S3_LOCKING_ON : S3_LOCKING_OFF;
+}
+
+uint64_t s3_retention_end_ms(struct bytes xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "Retention");
+	xmlNodePtr root = xmlDocGetRootElement(doc);
+
+	return has_text(root, "Mode", "COMPLIANCE") ? date_ms_of(root, "RetainUntilDate") : 0;
+}
+
+/* ---- errors */
 
 static void copy_printable(char *to, size_t size, xmlNodePtr parent, const char *name)
 {

@@ -294,6 +294,7 @@ static enum hv_rc judge(struct transfer *x, struct s3_reply *ret, char **ret_why
 {
 	bool beyond_end = x->status == 416 && x->request->len;
 
+	ret->by_minio = strcasestr(header_of(x, "Server"), "MinIO") != NULL;
 	if (beyond_end || is_success(x)) {
 		ret->body.len = beyond_end ? 0 : x->body.len;
 		ret->body.data = hv_xrealloc(steal_ptr(x->body.data), ret->body.len + 1, 1);

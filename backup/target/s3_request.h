@@ -28,6 +28,7 @@ struct s3_reply {
 	struct bytes
 	    body; /* of a success; of a range exactly its bytes, whatever the server sent */
 	struct s3_error error; /* of a failure; its status is 0 if there was no answer */
+	bool by_minio;	       /* says the header Server */
 };
 
 /* `host` may end in ":PORT". Borrows `target`, and copies the others. */

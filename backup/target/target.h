@@ -88,7 +88,10 @@ struct target {
 /* While this is set, the thread can do without its calls, so they wait for no outage to end. */
 extern _Thread_local bool target_call_optional;
 
-/* Checks the settings only, and copies them. HV_BAD_INPUT: they cannot work. */
+/*
+ * Checks the settings only, and copies them. HV_BAD_INPUT: they cannot work.
+ * With `as_of_s` a bucket is read as it was then, and put and remove give HV_REFUSED.
+ */
 enum hv_rc target_open_folder(const Hv__BackupTarget *config, struct target **ret, char **ret_why);
 enum hv_rc target_open_s3(const Hv__BackupTarget *config, struct target **ret, char **ret_why);
 

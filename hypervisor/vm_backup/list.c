@@ -4,6 +4,7 @@
 
 #include "backup/name_hint.h"
 #include "backup/repo/line.h"
+#include "backup/repo/loss.h"
 #include "proto/configuration_id.h"
 
 #include <string.h>
@@ -158,6 +159,14 @@ static void cut_to_size(Hv__BackupList *list)
 	memmove(list->points, list->points + first, list->n_points * sizeof(void *));
 }
 
+static void add_loss(struct store *s, Hv__BackupList *list)
+{
+	char *loss = loss_text(s);
+
+	if (loss)
+		MESSAGE_APPEND(list, unreadable, loss);
+}
+
 Hv__BackupList *list_points(struct store *s, const char *vm)
 {
 	Hv__BackupList *list = MESSAGE_NEW(backup_list);
@@ -176,5 +185,8 @@ Hv__BackupList *list_points(struct store *s, const char *vm)
 		qsort(list->points, list->n_points, sizeof(void *), oldest_first);
 		cut_to_size(list);
 	}
+	if (list->n_unreadable ||
+	    (!list->n_points && (!*vm || strcmp(vm, CONFIGURATION_UUID) == 0)))
+		add_loss(s, list);
 	return list;
 }

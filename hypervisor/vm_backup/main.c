@@ -5,6 +5,7 @@
  *
  *   vm-backup work       carries out a BackupWork, and prints a BackupResult in hexadecimal
  *   vm-backup target     prints a BackupTargetState likewise
+ *   vm-backup rekey      carries out the target's change of password, and prints a BackupRekeyed
  *   vm-backup list       prints a BackupList, and changes nothing
  *   vm-backup plan       prints a BackupPlan, and changes nothing
  *   vm-backup tested     prints the VM's latest BootTest, and changes nothing
@@ -18,6 +19,9 @@
  */
 #include "hypervisor/vm_backup/vm_backup.h"
 
+#include "backup/rekey.h"
+#include "backup/repo/loss.h"
+#include "backup/safety.h"
 #include "base/clock.h"
 #include "base/progress_mark.h"
 #include "base/thread.h"
@@ -50,6 +54,7 @@ atomic_int held_turn = -1;
 static struct repo *_Atomic in_use;
 static pthread_mutex_t output = PTHREAD_MUTEX_INITIALIZER;
 static enum hv_rc failure;
+static const Hv__BackupTarget *read_from;
 
 static void *exit_soon(void *unused)
 {
@@ -61,7 +66,8 @@ static void *exit_soon(void *unused)
 void fail_exit(enum hv_rc rc, const char *text)
 {
 	pthread_mutex_lock(&output);
-	fprintf(stderr, "%s\n", text);
+	fprintf(stderr, "%s%s\n", text,
+		rc == HV_CORRUPT && read_from && read_from->as_of_s ? VIEW_LACKS : "");
 	failure = rc;
 	if (in_use && thread_start(exit_soon, NULL))
 		repo_abandon_lock(in_use);
@@ -126,10 +132,13 @@ struct repo *open_repo(struct store *s, const char *uuid, bool create)
 
 static Hv__BackupTargetState *check_target(const Hv__BackupRun *run)
 {
+	safety_need_versions(run->work->target);
 	struct store *s = open_target(run, run->query->create);
 	Hv__BackupTargetState *state = MESSAGE_NEW(backup_target_state);
 
 	state->created = s->created;
+	if (run->query->safety)
+		safety_judge(s, run->query->new_target != NULL, state);
 	if (s->target->kind->free_bytes)
 		state->free_bytes = s->target->kind->free_bytes(s->target);
 	return state;
@@ -223,6 +232,7 @@ int main(int argc, char **argv)
 		     "vm-backup is a helper of hypervisord: see 'hvcluster help backups'");
 	run = read_run();
 	set_patience(verb, run);
+	read_from = run->work->source ? run->work->source : run->work->target;
 	volumes_learn(run->images, run->n_images);
 	progress_on_beat(note_beat, NULL);
 	mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
@@ -243,6 +253,8 @@ int main(int argc, char **argv)
 								      : &keep_points(run)->base);
 	if (strcmp(verb, "target") == 0 && run->query)
 		finish(&check_target(run)->base);
+	if (strcmp(verb, "rekey") == 0)
+		finish(&rekey_target(open_target(run, false))->base);
 	if (strcmp(verb, "files") == 0 && run->query) {
 		serve_files(run);
 		finish(NULL);
