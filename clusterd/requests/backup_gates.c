@@ -23,10 +23,14 @@ static enum gate gate_of(const Hv__Command *cmd)
 {
 	const Hv__BackupJobAdd *job = IS(BACKUP_JOB_ADD) ? cmd->backup_job_add : NULL;
 	const Hv__BackupUpkeep *upkeep = IS(BACKUP_UPKEEP) ? cmd->backup_upkeep : NULL;
+	const Hv__BackupTarget *target =
+	    IS(BACKUP_TARGET_ADD) ? cmd->backup_target_add->target : NULL;
 
 	if (job && (job->n_excluded_vms || *job->excluded_tags || job->copy_keep || job->summary ||
 		    job->paused || (job->keep && job->keep->hourly)))
 		return GATE_BACKUP_JOBS;
+	if (target && (target->as_of_s || target->password_change))
+		return target->as_of_s ? GATE_BACKUP_VERSIONS : GATE_BACKUP_PASSWORD;
 	if ((job && *job->copy_to) || (upkeep && upkeep->verb == HV__BACKUP_WORK__VERB__COPY) ||
 	    (IS(BACKUP_TARGET_ADD) && cmd->backup_target_add->takes_writer))
 		return GATE_BACKUP_COPY;

@@ -188,6 +188,8 @@ static void fill_secrets(const struct view *v, Hv__BackupQuery *asked, Hv__Query
 
 	if (!t || strcmp(t->location, changed->location) != 0)
 		return;
+	if (!*changed->password && t->former_password)
+		message_set(&changed->former_password, t->former_password);
 	if (!*changed->password)
 		message_set(&changed->password, t->password);
 	if (!*changed->secret_key)

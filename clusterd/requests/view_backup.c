@@ -259,6 +259,8 @@ static Hv__BackupTargetInfo *target_info(const struct cluster *c, const struct b
 	info->bytes_per_s = t->bytes_per_s;
 	info->parallel = t->parallel;
 	info->writer = view_str(t->writer);
+	info->as_of_wall_ms = t->as_of_s * 1000;
+	info->password_changing = t->password_change != 0;
 	info->running = backup_target_steps(c, t);
 	info->configuration_wall_ms = t->configuration_s * 1000;
 	info->configuration_problem = view_str(view_configuration_problem(c, t));

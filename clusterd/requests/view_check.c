@@ -462,6 +462,7 @@ enum hv_rc view_check(const struct view *v, const Hv__CheckRequest *req, Hv__Con
 		check->snapshot_files |= cluster_vm_at(v->c, i)->snapshots.n_files > 0;
 	all_storage = (req && req->without_storage) || plan_storage(v, check->plan);
 	list_lock_releases(v, check);
+	check->backup_targets = cluster_backup_target_count(v->c) && !(req && req->without_storage);
 	all.budget.left = VIEW_BYTES - RESERVE_BYTES - hv__check_response__get_packed_size(check);
 	if (!all_storage)
 		add(&all, CHECK_INCOMPLETE, "",

@@ -45,9 +45,11 @@ static char *copy_back(const struct cluster *c, const struct vm *vm)
 	_cleanup_message_ Hv__Fill *fill = backup_fill_of(vm);
 	size_t count = cluster_backup_target_count(c);
 	const char *other = "OTHER";
+	const struct backup_target *t;
 	const struct vm *original;
 
-	if (!fill || count < 2)
+	t = fill ? cluster_backup_target(c, fill->source->target) : NULL;
+	if (!fill || count < 2 || (t && t->as_of_s))
 		return hv_xstrdup("");
 	for (size_t i = 0; count == 2 && i < count; i++)
 		if (strcmp(cluster_backup_target_at(c, i)->name, fill->source->target) != 0)

@@ -58,9 +58,13 @@ const struct backup_target *cluster_backup_target_at(const struct cluster *c, si
 const struct backup_target *cluster_backup_target(const struct cluster *c, const char *name)
 {
 	const struct backups *b = &c->backups;
+	size_t writable = 0;
 
+	for (size_t i = 0; !*name && i < b->n_targets; i++)
+		writable += !b->targets[i].as_of_s;
 	for (size_t i = 0; i < b->n_targets; i++)
-		if (*name ? strcmp(b->targets[i].name, name) == 0 : b->n_targets == 1)
+		if (*name ? strcmp(b->targets[i].name, name) == 0
+			  : b->n_targets == 1 || (writable == 1 && !b->targets[i].as_of_s))
 			return &b->targets[i];
 	return NULL;
 }
@@ -197,6 +201,9 @@ Hv__BackupTarget *backup_target_message(const struct backup_target *t)
 	message_set(&m->name, t->name);
 	message_set(&m->location, t->location);
 	message_set(&m->password, t->password);
+	message_set(&m->former_password, t->former_password ? t->former_password : "");
+	m->password_change = t->password_change;
+	m->as_of_s = t->as_of_s;
 	message_set(&m->region, t->region);
 	message_set(&m->key_id, t->key_id);
 	message_set(&m->secret_key, t->secret_key);

@@ -74,6 +74,8 @@ static struct answer check_job(const struct cluster *c, const Hv__BackupJobAdd *
 				 cmd->all ? "a job has either all VMs or tags" : TAG_FORM);
 	if (!cluster_backup_target(c, cmd->target))
 		return answer_no_backup_target(c, cmd->target);
+	if (cluster_backup_target(c, cmd->target)->as_of_s)
+		return backup_check_writable(cluster_backup_target(c, cmd->target));
 	for (size_t i = 0; i < cmd->n_vms; i++)
 		if (!cluster_vm_by_name(c, cmd->vms[i]))
 			return answer_no_vm(cmd->vms[i]);

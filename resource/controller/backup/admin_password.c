@@ -54,9 +54,7 @@ struct answer admin_backup_password(struct cluster *c, const char *actor,
 	struct backup_target *t = (struct backup_target *)cluster_backup_target(c, cmd->target);
 
 	if (!*cmd->target || !cmd->change || !backup_text_valid(cmd->password, HV_OPTION_MAX))
-		return answer_no(HV_BAD_INPUT, NULL,
-				 "the request is malformed, or the password has more than %u bytes",
-				 HV_OPTION_MAX);
+		return answer_no(HV_BAD_INPUT, NULL, "the request is malformed");
 	if (!t)
 		return answer_no_backup_target(c, cmd->target);
 	if (t->as_of_s)

@@ -59,7 +59,7 @@ struct answer admin_vm_backup_check(const struct cluster *c, const Hv__VmBackup 
 		return answer_no_vm(cmd->name);
 	if (!cluster_backup_target(c, cmd->target))
 		return answer_no_backup_target(c, cmd->target);
-	return answer_ok(0);
+	return backup_check_writable(cluster_backup_target(c, cmd->target));
 }
 
 struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__VmBackup *cmd)
@@ -118,8 +118,7 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 		return answer_no_backup_target(c, cmd->target);
 	if (cmd->verb == HV__BACKUP_WORK__VERB__FORGET && backup_filler(c, t->name, uuid))
 		return answer_held(backup_filler(c, t->name, uuid));
-	if (copies)
-		a = backup_copy_check(c, t, cmd->copy_to);
+	a = copies ? backup_copy_check(c, t, cmd->copy_to) : backup_check_writable(t);
 	if (a.rc == HV_OK)
 		a = check_room(c, uuid);
 	if (a.rc == HV_OK && cmd->verb == HV__BACKUP_WORK__VERB__TEST)

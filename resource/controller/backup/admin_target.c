@@ -70,6 +70,39 @@ struct answer backup_check_idle(const struct cluster *c, const struct backup_tar
 	return answer_ok(0);
 }
 
+static uint64_t as_of_s(const struct cluster *c, const Hv__BackupTarget *m)
+{
+	return gate_open(c, GATE_BACKUP_VERSIONS) ? m->as_of_s : 0;
+}
+
+/* `t` has that name so far, or is NULL. */
+static struct answer check_place(const struct cluster *c, const struct backup_target *t,
+				 const Hv__BackupTarget *m)
+{
+	bool same = t && strcmp(t->location, m->location) == 0;
+	uint64_t date_s = as_of_s(c, m);
+
+	if (date_s && (*m->location == '/' || date_s > BACKUP_LATEST_S))
+		return answer_no(HV_BAD_INPUT, NULL,
+				 "--as-of needs a versioned bucket, and a date in the past");
+	if (t && !t->as_of_s != !date_s)
+		return answer_no(HV_EXISTS, "another name",
+				 "there is a target '%s' already, which is %s", t->name,
+				 date_s ? "written to" : "read-only");
+	for (size_t i = 0; !same && !date_s && i < c->backups.n_targets; i++)
+		if (!c->backups.targets[i].as_of_s &&
+		    strcmp(c->backups.targets[i].location, m->location) == 0)
+			return answer_no(HV_EXISTS, "hvcluster backups targets",
+					 "target '%s' has this location already",
+					 c->backups.targets[i].name);
+	if (t && !same && t->password_change)
+		return answer_no(HV_BUSY,
+				 "hvcluster backups target password TARGET; or remove the target, "
+				 "and add it again",
+				 "the password of target '%s' is being changed", t->name);
+	return t && date_s != t->as_of_s ? backup_check_idle(c, t) : answer_ok(0);
+}
+
 static void forget_records(struct cluster *c, const char *target)
 {
 	for (size_t i = 0; i < c->vms.count; i++) {
@@ -104,7 +137,9 @@ static void store(struct backup_target *t, const Hv__BackupTargetAdd *cmd, bool 
 	*t = (struct backup_target){
 	    .name = hv_xstrdup(m->name),
 	    .location = hv_xstrdup(m->location),
-	    .password = hv_xstrdup(same && !*m->password ? old.password : m->password),
+	    .password = hv_xstrdup(old.password_change || (same && !*m->password) ? old.password
+										  : m->password),
+	    .password_change = old.password_change,
 	    .region = hv_xstrdup(m->region),
 	    .key_id = hv_xstrdup(m->key_id),
 	    .secret_key = hv_xstrdup(same && !*m->secret_key ? old.secret_key : m->secret_key),
@@ -116,9 +151,23 @@ static void store(struct backup_target *t, const Hv__BackupTargetAdd *cmd, bool 
 	    .configuration_failed = same && old.configuration_failed,
 	    .configuration_s = same ? old.configuration_s : 0,
 	    .configuration_tried_s = old.configuration_tried_s};
+	t->former_password = steal_ptr(old.former_password);
 	if (same)
 		t->configuration_problem = steal_ptr(old.configuration_problem);
 	record_clear(&record_backup_target, &old);
+}
+
+/* A configuration that was stored during a change of the password brings that change back. */
+static struct backup_target *insert_with_change(struct cluster *c, const Hv__BackupTarget *m)
+{
+	struct backup_target *t = insert(&c->backups, m->name);
+
+	if (!m->password_change || !gate_open(c, GATE_BACKUP_PASSWORD) || as_of_s(c, m))
+		return t;
+	t->password_change = m->password_change;
+	t->password = hv_xstrdup(m->password);
+	t->former_password = *m->former_password ? hv_xstrdup(m->former_password) : NULL;
+	return t;
 }
 
 struct answer admin_backup_target_add(struct cluster *c, const char *actor,
@@ -133,11 +182,9 @@ struct answer admin_backup_target_add(struct cluster *c, const char *actor,
 		return a;
 	t = (struct backup_target *)cluster_backup_target(c, cmd->target->name);
 	same = t && strcmp(t->location, cmd->target->location) == 0;
-	for (size_t i = 0; !same && i < c->backups.n_targets; i++)
-		if (strcmp(c->backups.targets[i].location, cmd->target->location) == 0)
-			return answer_no(HV_EXISTS, "hvcluster backups targets",
-					 "target '%s' has this location already",
-					 c->backups.targets[i].name);
+	a = check_place(c, t, cmd->target);
+	if (a.rc != HV_OK)
+		return a;
 	if (!t && c->backups.n_targets == BACKUP_TARGETS_MAX)
 		return answer_no(HV_LIMIT, "hvcluster backups targets",
 				 "the cluster has the maximum of %u backup targets",
@@ -154,7 +201,9 @@ struct answer admin_backup_target_add(struct cluster *c, const char *actor,
 	}
 	journal_why(c, SEV_NOTICE, "backup target", cmd->target->name, "", t ? "changed" : "added",
 		    WHY(ADMIN, .subject = actor));
-	store(t ? t : insert(&c->backups, cmd->target->name), cmd, same, takes_writer);
+	t = t ? t : insert_with_change(c, cmd->target);
+	store(t, cmd, same, takes_writer);
+	t->as_of_s = as_of_s(c, cmd->target);
 	return a;
 }
 

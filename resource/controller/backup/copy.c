@@ -19,7 +19,7 @@ struct answer backup_copy_check(const struct cluster *c, const struct backup_tar
 	if (strcmp(from->name, to) == 0)
 		return answer_no(HV_BAD_INPUT, "hvcluster backups targets",
 				 "a copy needs another target than '%s', which has the points", to);
-	return answer_ok(0);
+	return backup_check_writable(cluster_backup_target(c, to));
 }
 
 /* ---- what VMs owe */
