@@ -114,7 +114,8 @@ static const struct {
 		"copy-keep-weekly copy-keep-yearly copy-to exclude exclude-tag keep-daily keep-hourly keep-last keep-monthly "
 		"keep-weekly keep-yearly schedule summary tag target test-days test-timeout verify-days"},
 	{"backups job run", "timeout wait"},
-	{"backups target add", "bandwidth force key-id parallel password-file region secret-key-file"},
+	{"backups target add", "bandwidth force key-id parallel password-file region secret-key-file, as-of"},
+	{"backups target password", "password-file"},
 	{"backups target remove", "yes"},
 	{"site token", "address bridge quota storage valid"},
 	{"site pair", "address as bridge quota storage"},

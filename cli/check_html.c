@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The report of `hvcluster check` as HTML: the findings, and the measurements behind them. */
 #include "cli/check.h"
+#include "cli/backups/safety.h"
 #include "cli/format.h"
 
 #include <string.h>
@@ -145,6 +146,13 @@ void check_write_html(FILE *file, const Hv__CheckReport *report, const struct su
 	element(file, "h2", "%s", report->n_findings ? "Findings" : "No findings");
 	for (size_t i = 0; i < report->n_findings; i++)
 		write_finding(file, report->findings[i]);
+	if (report->n_backup_targets)
+		element(file, "h2", "Backup targets");
+	for (size_t i = 0; i < report->n_backup_targets; i++) {
+		_cleanup_free_ char *text = safety_sentence(report->backup_targets[i]);
+
+		element(file, "p", "%s", text);
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
 		write_table(file, &tables[i], survey);
 	fputs("</body>\n</html>\n", file);

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/plural.h"
+#include "cli/backups/safety.h"
 #include "cli/output_file.h"
 #include "cli/path_word.h"
 #include "pki/nodes.h"
@@ -59,6 +60,8 @@ static void show_findings(const struct out *o, const Hv__CheckReport *r)
 static void show_report(const struct out *o, const Hv__CheckReport *r)
 {
 	show_findings(o, r);
+	for (size_t i = 0; i < r->n_backup_targets; i++)
+		safety_show(o, r->backup_targets[i]);
 	for (size_t i = 0; i < r->n_nfs_lock_release; i++)
 		out_printf(o, PLAIN, "%s%s%s",
 			   i ? ", " : "A fenced host's NFS locks are released at once on: ",
@@ -156,6 +159,8 @@ enum hv_rc cmd_check(struct cli *cli)
 	for (size_t i = 0; i < cli->n_args; i++)
 		gather_plan_add(c.response->check->plan, cli->args[i]);
 	run(cli, &c);
+	if (c.response->check->backup_targets)
+		safety_check_targets(cli, c.report);
 	rc = cli->options.html ? save_html(cli, &c) : HV_OK;
 	if (rc != HV_OK)
 		return rc;

@@ -11,15 +11,6 @@
 #define CLOCK_SLACK_MS 5000
 #define PERIOD_HINT "hvcluster report availability --since 2026-11 --until 2026-12"
 
-/* Local time, always with the year: reports are filed. */
-static const char *format_date(char buf[FORMAT_LEN], uint64_t ms)
-{
-	time_t seconds = (time_t)(ms / 1000);
-	struct tm tm;
-
-	return localtime_r(&seconds, &tm) && strftime(buf, FORMAT_LEN, "%F %T", &tm) ? buf : "?";
-}
-
 /* Failovers take seconds, so tenths matter. */
 static const char *format_span(char buf[FORMAT_LEN], uint64_t ms)
 {

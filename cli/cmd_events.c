@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "base/duration.h"
 #include "cli/cli.h"
 #include "cli/format.h"
 #include "cli/steady.h"
@@ -38,16 +37,6 @@ static void apply(const struct filter *f, Hv__EventsResponse *r)
 	r->n_events = kept;
 }
 
-static bool parse_since(const char *text, uint64_t *ret_ms)
-{
-	uint64_t now_ms = format_now_ms(), ago_s;
-
-	if (!duration_parse(text, 0, &ago_s))
-		return format_parse_date(text, ret_ms);
-	*ret_ms = ago_s * 1000 < now_ms ? now_ms - ago_s * 1000 : 0;
-	return true;
-}
-
 /* A VM or node need not exist: the events of one that was removed are still there. */
 static enum hv_rc read_filter(struct cli *cli, struct filter *f)
 {
@@ -57,7 +46,7 @@ static enum hv_rc read_filter(struct cli *cli, struct filter *f)
 	*f = (struct filter){.vm = o->vm, .node = o->node};
 	if (rc == HV_OK && o->node)
 		rc = cli_check_name(cli, "host", o->node);
-	if (rc == HV_OK && o->since && !parse_since(o->since, &f->since_ms))
+	if (rc == HV_OK && o->since && !format_parse_past(o->since, &f->since_ms))
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster events --since 2h",
 				"--since: '%.80s' is neither a date such as 2026-11-05 or "
 				"2026-11-05T14:30, nor a time such as 30m, 2h or 7d",

@@ -2,6 +2,7 @@
 #include "cli/format.h"
 
 #include "base/clock.h"
+#include "base/duration.h"
 #include "base/utf8.h"
 
 #include <inttypes.h>
@@ -267,4 +268,22 @@ bool format_parse_date(const char *text, uint64_t *ret_ms)
 		}
 	}
 	return false;
+}
+
+bool format_parse_past(const char *text, uint64_t *ret_ms)
+{
+	uint64_t now_ms = format_now_ms(), ago_s;
+
+	if (!duration_parse(text, 0, &ago_s))
+		return format_parse_date(text, ret_ms);
+	*ret_ms = ago_s * 1000 < now_ms ? now_ms - ago_s * 1000 : 0;
+	return true;
+}
+
+const char *format_date(char buf[FORMAT_LEN], uint64_t ms)
+{
+	time_t seconds = (time_t)(ms / 1000);
+	struct tm tm;
+
+	return localtime_r(&seconds, &tm) && strftime(buf, FORMAT_LEN, "%F %T", &tm) ? buf : "?";
 }

@@ -27,6 +27,10 @@ const char *format_ago(char buf[FORMAT_LEN], uint64_t then_ms, uint64_t now_ms);
 const char *format_moment(char buf[FORMAT_LEN], uint64_t then_ms, uint64_t now_ms);
 /* The first moment of a year, month, day or minute, in local time. */
 bool format_parse_date(const char *text, uint64_t *ret_ms);
+/* The same, or a time before now, such as "2h". */
+bool format_parse_past(const char *text, uint64_t *ret_ms);
+/* "2025-11-21 14:05:09". Local time. */
+const char *format_date(char buf[FORMAT_LEN], uint64_t ms);
 /* "512 MiB", "2.0 GiB", "31 GiB". */
 const char *format_mib(char buf[FORMAT_LEN], uint64_t mib);
 /* "2.0/31.2 GiB": both in the unit of the larger one. */

@@ -144,9 +144,15 @@ static void plan_target(struct planner *p, Hv__Command *cmd)
 {
 	const Hv__BackupTarget *saved = cmd->backup_target_add->target;
 	const struct backup_target *named = cluster_backup_target(p->c, saved->name);
-	const struct backup_target *there = target_at(p->c, saved->location);
+	const struct backup_target *there = target_at(p->c, saved);
 	struct restore_step *step = step_new(p, cmd, hv_xasprintf("backup target %s", saved->name));
 
+	if (named && !there && named->as_of_s && !saved->as_of_s) {
+		decide(step, RESTORE_SKIP,
+		       "a read-only target has its name: remove that when all is recovered, and "
+		       "restore again");
+		return;
+	}
 	json_object_set_new(p->targets, saved->name,
 			    json_string(there ? there->name : saved->name));
 	if (there && strcmp(there->writer, saved->writer) != 0 &&

@@ -21,7 +21,7 @@ static const char *target_name(const struct planner *p, const char *name)
 		if (cmd->body_case != HV__COMMAND__BODY_BACKUP_TARGET_ADD ||
 		    strcmp(cmd->backup_target_add->target->name, name) != 0)
 			continue;
-		there = target_at(p->c, cmd->backup_target_add->target->location);
+		there = target_at(p->c, cmd->backup_target_add->target);
 		if (there || !p->options->n_vms)
 			return there ? there->name : name;
 	}

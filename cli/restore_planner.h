@@ -83,10 +83,12 @@ static inline void compare(struct restore_step *step, Hv__Command *present)
 	hv__command__free_unpacked(present, NULL);
 }
 
-static inline const struct backup_target *target_at(const struct cluster *c, const char *location)
+static inline const struct backup_target *target_at(const struct cluster *c,
+						    const Hv__BackupTarget *saved)
 {
 	for (size_t i = 0; i < cluster_backup_target_count(c); i++)
-		if (strcmp(cluster_backup_target_at(c, i)->location, location) == 0)
+		if (strcmp(cluster_backup_target_at(c, i)->location, saved->location) == 0 &&
+		    cluster_backup_target_at(c, i)->as_of_s == saved->as_of_s)
 			return cluster_backup_target_at(c, i);
 	return NULL;
 }

@@ -88,6 +88,52 @@ const Hv__BackupTargetInfo *lookup_target_named(const struct lookup *l, const ch
 	return NULL;
 }
 
+/* Without --target, a view of a date counts only while the cluster has nothing but views. */
+static bool is_chosen(const struct cli *cli, const struct lookup *l, const Hv__BackupTargetInfo *t)
+{
+	const Hv__BackupTargetsResponse *list = l->targets->backup_targets;
+
+	if (cli->options.target)
+		return strcmp(cli->options.target, t->name) == 0;
+	for (size_t i = 0; t->as_of_wall_ms && i < list->n_targets; i++)
+		if (!list->targets[i]->as_of_wall_ms)
+			return false;
+	return true;
+}
+
+/* Returns their number. *ret is one of them, and `but` only if there is no other. */
+static size_t count_chosen(const struct cli *cli, const struct lookup *l, const char *but,
+			   const Hv__BackupTargetInfo **ret)
+{
+	const Hv__BackupTargetsResponse *list = l->targets->backup_targets;
+	size_t count = 0;
+
+	for (size_t i = 0; i < list->n_targets; i++)
+		if (is_chosen(cli, l, list->targets[i]) &&
+		    (!count++ || strcmp(list->targets[i]->name, but) != 0))
+			*ret = list->targets[i];
+	return count;
+}
+
+bool lookup_has_choice(const struct cli *cli, const struct lookup *l)
+{
+	const Hv__BackupTargetInfo *one;
+
+	return count_chosen(cli, l, "", &one) > 1;
+}
+
+static void name_views(struct cli *cli, const struct lookup *l)
+{
+	const Hv__BackupTargetsResponse *list = l->targets->backup_targets;
+	char date[FORMAT_LEN];
+
+	for (size_t i = 0; !cli->options.target && i < list->n_targets; i++)
+		if (!is_chosen(cli, l, list->targets[i]))
+			cli_note(cli, "the backups as of %s are read only with --target %s",
+				 format_date(date, list->targets[i]->as_of_wall_ms),
+				 list->targets[i]->name);
+}
+
 /* Afterwards the cluster has a target, and the one of --target. */
 static enum hv_rc need_targets(struct cli *cli, struct lookup *l)
 {
@@ -109,17 +155,14 @@ static enum hv_rc need_targets(struct cli *cli, struct lookup *l)
 
 enum hv_rc lookup_target(struct cli *cli, struct lookup *l, const Hv__BackupTargetInfo **ret)
 {
-	const Hv__BackupTargetsResponse *list;
 	enum hv_rc rc = need_targets(cli, l);
 
 	if (rc != HV_OK)
 		return rc;
-	list = l->targets->backup_targets;
-	*ret = cli->options.target ? lookup_target_named(l, cli->options.target) : list->targets[0];
-	if (!cli->options.target && list->n_targets > 1)
+	if (count_chosen(cli, l, "", ret) > 1)
 		return cli_fail(cli, HV_USAGE, "hvcluster backups targets, then --target NAME",
 				"the cluster has %zu backup targets, and none is named",
-				list->n_targets);
+				l->targets->backup_targets->n_targets);
 	return HV_OK;
 }
 
@@ -137,6 +180,8 @@ enum hv_rc lookup_source(struct cli *cli, struct lookup *l, const Hv__BackupTarg
 		return cli_fail(cli, HV_NOT_FOUND, "hvcluster backups targets",
 				"there is no backup target '%s'", to);
 	list = l->targets->backup_targets;
+	if (to && count_chosen(cli, l, to, ret) == 2)
+		return HV_OK;
 	if (!to || cli->options.target || list->n_targets != 2)
 		return lookup_target(cli, l, ret);
 	*ret = list->targets[strcmp(list->targets[0]->name, to) == 0];
@@ -362,16 +407,18 @@ static enum hv_rc find_points(struct cli *cli, const char *vm, const char *id, s
 		return rc;
 	all = hv_xcalloc(l->targets->backup_targets->n_targets, sizeof(*all));
 	for (size_t i = 0; i < l->targets->backup_targets->n_targets; i++) {
-		const char *name = l->targets->backup_targets->targets[i]->name;
+		const Hv__BackupTargetInfo *t = l->targets->backup_targets->targets[i];
 
-		if (!cli->options.target || strcmp(cli->options.target, name) == 0)
-			all[count++] = (struct reading){.target = name, .pending.fd = -1};
+		if (is_chosen(cli, l, t))
+			all[count++] = (struct reading){.target = t->name, .pending.fd = -1};
 	}
 	rc = read_targets(cli, l, vm ? vm : "", id, all, count);
 	for (size_t i = 0; i < count; i++) {
 		cli_query_end(&all[i].pending);
 		host_replies_done(&all[i].replies);
 	}
+	if (l->n_unreadable || !l->n_points)
+		name_views(cli, l);
 	if (l->n_points)
 		qsort(l->points, l->n_points, sizeof(*l->points), by_vm_and_date);
 	return rc;

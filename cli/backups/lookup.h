@@ -4,7 +4,7 @@
  * reported before they return.
  *
  * A target knows a VM by its UUID. The VM may be gone from the cluster or renamed, and its name may
- * be another VM's by now.
+ * be another VM's by now. Beside targets that are written, a view of a date counts only if it is named.
  */
 #ifndef HV_CLI_BACKUPS_LOOKUP_H
 #define HV_CLI_BACKUPS_LOOKUP_H
@@ -37,6 +37,8 @@ enum hv_rc lookup_gate(struct cli *cli, enum gate gate);
 enum hv_rc lookup_targets(struct cli *cli, struct lookup *l);
 /* NULL: the cluster has no such target. */
 const Hv__BackupTargetInfo *lookup_target_named(const struct lookup *l, const char *name);
+/* Does the command leave several targets to choose from? Needs `targets`. */
+bool lookup_has_choice(const struct cli *cli, const struct lookup *l);
 /* Fills `targets`, and gives the one of --target, or else the only one. */
 enum hv_rc lookup_target(struct cli *cli, struct lookup *l, const Hv__BackupTargetInfo **ret);
 /* The same for a command that may copy: the target of --to or --copy-to is checked, and not chosen. */

@@ -74,7 +74,7 @@ static bool needs_uuids(const struct lookup *l)
 
 static void show_points(struct cli *cli, const struct lookup *l)
 {
-	bool targets = !cli->options.target && l->targets->backup_targets->n_targets > 1;
+	bool targets = lookup_has_choice(cli, l);
 	_cleanup_(table_done) struct table t = {0};
 	bool uuids = needs_uuids(l);
 	char buf[FORMAT_LEN];

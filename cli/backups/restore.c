@@ -64,7 +64,7 @@ static enum hv_rc choose_target(struct cli *cli, struct lookup *l, const Hv__Bac
 
 	if (rc != HV_OK)
 		return rc;
-	if (cli->options.target || l->targets->backup_targets->n_targets < 2)
+	if (!lookup_has_choice(cli, l))
 		return lookup_target(cli, l, ret);
 	rc = lookup_point(cli, cli->args[0], cli->args[1], &all, &f);
 	if (rc != HV_OK)

@@ -7,6 +7,7 @@
 
 #include <ctype.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
@@ -37,6 +38,20 @@ char *target_password_new(void)
 {
 	return random_text("xxxx-xxxx-xxxx-xxxx-xxxx-xxxx-xxxx",
 			   "23456789abcdefghijkmnpqrstuvwxyz");
+}
+
+bool target_password_show(struct cli *cli, const char *heading, const char *password)
+{
+	/* With --json the document comes last and may never arrive, so the error stream has it at once. */
+	const struct out *o = cli->options.json ? &cli->err : &cli->out;
+
+	json_object_set_new(cli->json_extra, "password", json_string(password));
+	out_printf(o, PLAIN, "%s\n\n", heading);
+	out_printf(o, BOLD, "    %s\n\n", password);
+	out_wrapped(o, 0,
+		    "Keep it outside the cluster. When the hosts are lost, nobody can read the "
+		    "backups without it.");
+	return fflush(o->file) == 0 && !ferror(o->file);
 }
 
 char *target_writer_new(void)

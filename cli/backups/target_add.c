@@ -6,6 +6,7 @@
 #include "base/size.h"
 #include "cli/backups/location.h"
 #include "cli/backups/lookup.h"
+#include "cli/backups/safety.h"
 #include "cli/backups/secrets.h"
 #include "cli/format.h"
 #include "proto/message.h"
@@ -66,16 +67,67 @@ static bool stays(const struct adding *a)
 	return a->former && strcmp(a->former->location, a->location) == 0;
 }
 
-static enum hv_rc check_others(struct cli *cli, struct adding *a)
+/* A view keeps its date unless another is given. */
+static enum hv_rc read_date(struct cli *cli, struct adding *a)
+{
+	const char *text = cli->options.as_of;
+	uint64_t date_ms = a->former ? a->former->as_of_wall_ms : 0;
+	char date[FORMAT_LEN];
+
+	if (text && (!format_parse_past(text, &date_ms) || date_ms < 1000))
+		return cli_fail(
+		    cli, HV_BAD_INPUT, "--as-of 2026-11-05T14:30, or --as-of 2h",
+		    "--as-of: '%.80s' is neither a date nor a time such as 30m, 2h or 7d", text);
+	a->target.as_of_s = date_ms / 1000;
+	if (!text)
+		return HV_OK;
+	if (a->target.as_of_s > format_now_ms() / 1000)
+		return cli_fail(cli, HV_BAD_INPUT,
+				"a date in this host's time zone, before the damage",
+				"--as-of: %s is in the future", format_date(date, date_ms));
+	if (!location_is_s3(a->location))
+		return cli_fail(cli, HV_BAD_INPUT,
+				"a snapshot of the file server, added as a folder of its own",
+				"--as-of needs a bucket with versioning, and %s is a folder, which "
+				"keeps no former versions",
+				a->location);
+	if (a->former && !a->former->as_of_wall_ms)
+		return cli_fail(cli, HV_EXISTS, "another name, with the same location",
+				"target %s is written to, and cannot become read-only",
+				a->former->name);
+	if (!a->former && !cli->options.password_file)
+		return cli_fail(cli, HV_USAGE, "--password-file FILE ('-' asks for it)",
+				"--as-of needs the password that the backups had at that date");
+	return lookup_gate(cli, GATE_BACKUP_VERSIONS);
+}
+
+/* The target that is written at this location, unless it is the one that is changed. */
+static const Hv__BackupTargetInfo *other_there(const struct adding *a)
 {
 	const Hv__BackupTargetsResponse *list = a->cluster.targets->backup_targets;
 
-	a->former = lookup_target_named(&a->cluster, cli->args[0]);
 	for (size_t i = 0; i < list->n_targets; i++)
-		if (list->targets[i] != a->former &&
+		if (list->targets[i] != a->former && !list->targets[i]->as_of_wall_ms &&
 		    strcmp(list->targets[i]->location, a->location) == 0)
-			return cli_fail(cli, HV_EXISTS, LOOK, "%s is target %s already",
-					a->location, list->targets[i]->name);
+			return list->targets[i];
+	return NULL;
+}
+
+static enum hv_rc check_others(struct cli *cli, struct adding *a)
+{
+	enum hv_rc rc;
+
+	a->former = lookup_target_named(&a->cluster, cli->args[0]);
+	rc = read_date(cli, a);
+	if (rc != HV_OK)
+		return rc;
+	if (other_there(a) && !a->target.as_of_s)
+		return cli_fail(cli, HV_EXISTS, LOOK, "%s is target %s already", a->location,
+				other_there(a)->name);
+	if (a->former && a->former->password_changing && cli->options.password_file)
+		return cli_fail(cli, HV_BUSY,
+				"hvcluster backups target password TARGET, to finish it",
+				"the password of target %s is being changed", a->former->name);
 	if (a->former && !stays(a) && !(cli->options.password_file && cli->options.force))
 		return cli_fail(
 		    cli, HV_EXISTS,
@@ -95,7 +147,8 @@ static char *warning_of(struct cli *cli, const struct adding *a)
 		const Hv__BackupTargetInfo *other = list->targets[i];
 		bool inside = storage_lies_in(a->location, other->location);
 
-		if (other != a->former && (inside || storage_lies_in(other->location, a->location)))
+		if (other != a->former && !other->as_of_wall_ms && !a->target.as_of_s &&
+		    (inside || storage_lies_in(other->location, a->location)))
 			return hv_xasprintf(
 			    "target %s lies in target %s, so a copy between them is lost with its "
 			    "original%s%s",
@@ -123,7 +176,10 @@ static enum hv_rc read_settings(struct cli *cli, struct adding *a)
 	t->name = (char *)cli->args[0];
 	t->location = a->location;
 	t->cluster = a->status->status->cluster;
-	t->writer = a->writer = a->former ? hv_xstrdup(former->writer) : target_writer_new();
+	/* In a view of the cluster's own target, the points stay its own. */
+	t->writer = a->writer = a->former	 ? hv_xstrdup(former->writer)
+				: other_there(a) ? hv_xstrdup(other_there(a)->writer)
+						 : target_writer_new();
 	t->region = given_or(o->region, s3 ? former->region : "");
 	t->key_id = given_or(o->key_id, s3 ? former->key_id : "");
 	t->bytes_per_s = former->bytes_per_s;
@@ -171,21 +227,14 @@ static void hold_signals(int how)
 	sigprocmask(how, &set, NULL);
 }
 
-/* With --json the document comes last and may never arrive, so the error stream has it at once. */
 static enum hv_rc show_password(struct cli *cli, const struct adding *a, bool certain)
 {
-	const struct out *o = cli->options.json ? &cli->err : &cli->out;
+	const char *heading =
+	    certain
+		? "The password of the backups is shown only now:"
+		: "The target may have been made before the failure. Then this is its password:";
 
-	json_object_set_new(cli->json_extra, "password", json_string(a->target.password));
-	out_printf(o, PLAIN, "%s\n\n",
-		   certain ? "The password of the backups is shown only now:"
-			   : "The target may have been made before the failure. Then this is its "
-			     "password:");
-	out_printf(o, BOLD, "    %s\n\n", a->target.password);
-	out_wrapped(o, 0,
-		    "Keep it outside the cluster. When the hosts are lost, nobody can read the "
-		    "backups without it.");
-	if (fflush(o->file) != 0 || ferror(o->file))
+	if (!target_password_show(cli, heading, a->target.password))
 		return cli_fail(cli, HV_IO, "delete the new, empty target, and add it again",
 				"the password could not be shown, so %s was not added",
 				a->location);
@@ -233,12 +282,15 @@ static enum hv_rc fail_here(struct cli *cli, const struct adding *a, const struc
 				"another location",
 				"%s is a backup target already, and needs its password",
 				a->location);
-	if (r->count && here->rc == HV_NOT_FOUND && a->secrets.unfit && !a->former)
+	if (r->count && here->rc == HV_NOT_FOUND && a->secrets.unfit && !a->former &&
+	    !a->target.as_of_s)
 		return cli_fail(cli, HV_BAD_INPUT, "save the password as one line of UTF-8",
-				"restic could not open the backups with this password file: it has "
-				"only spaces, or an encoding that restic does not read");
+				UNFIT_FOR_RESTIC);
 	if (!r->count || *here->envelope->hint)
 		return cli_query_report(cli, r);
+	if (a->target.as_of_s && (here->rc == HV_NOT_FOUND || here->rc == HV_BAD_INPUT))
+		return cli_fail(cli, here->rc, "another date, or another target that has a copy",
+				"%s", here->text);
 	return cli_fail(cli, here->rc,
 			here->rc == HV_NOT_PERMITTED ? "the password with which the target was made"
 			: location_is_s3(a->location)
@@ -274,7 +326,8 @@ static enum hv_rc open_here(struct cli *cli, struct adding *a)
 		json_object_set_new(
 		    cli->json_extra, "created",
 		    json_boolean(((Hv__BackupTargetState *)here.at[0].body)->created));
-	else if (!a->former && !((Hv__BackupTargetState *)here.at[0].body)->created)
+	else if (!a->former && !a->target.as_of_s &&
+		 !((Hv__BackupTargetState *)here.at[0].body)->created)
 		cli_note(
 		    cli,
 		    "%s is a target already; 'hvcluster backups list' shows what it has. To "
@@ -363,12 +416,17 @@ static enum hv_rc send_target(struct cli *cli, struct adding *a)
 static enum hv_rc add_target(struct cli *cli, struct adding *a)
 {
 	enum hv_rc rc = a->secrets.password ? open_here(cli, a) : HV_OK;
+	_cleanup_message_ Hv__CheckBackupTarget *safety = NULL;
 
 	if (rc == HV_OK)
 		rc = check_hosts(cli, a);
-	if (rc == HV_OK)
-		rc = send_target(cli, a);
-	if (rc == HV_OK && !a->former && !cli->options.json)
+	if (rc != HV_OK)
+		return rc;
+	safety = safety_of_new_target(cli, &a->target);
+	rc = send_target(cli, a);
+	if (rc == HV_OK && !cli->options.json)
+		safety_show_new_target(cli, &a->target, safety);
+	if (rc == HV_OK && !a->former && !a->target.as_of_s && !cli->options.json)
 		out_printf(&cli->out, DIM,
 			   "  back up every night: hvcluster backups job add nightly --target %s "
 			   "--all --schedule 02:00 --keep-daily 7\n",

@@ -2,6 +2,7 @@
 /* Backup targets: listed and removed. */
 #include "base/size.h"
 #include "cli/backups/lookup.h"
+#include "cli/backups/safety.h"
 #include "cli/backups/status.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
@@ -57,6 +58,7 @@ enum hv_rc cmd_backups_targets(struct cli *cli)
 	show_stale(cli, l.targets);
 	show_targets(cli, l.targets->backup_targets);
 	backups_show_configuration_problems(&cli->out, l.targets->backup_targets);
+	safety_show_states(&cli->out, l.targets->backup_targets);
 	return HV_OK;
 }
 
@@ -109,7 +111,9 @@ enum hv_rc cmd_backups_target_remove(struct cli *cli)
 		rc = lookup_targets(cli, &l);
 	if (rc == HV_OK)
 		rc = cli_command(cli, &command, &words);
-	if (rc == HV_OK && lookup_target_named(&l, body.name))
+	/* A view may have the writer of a target that stays. */
+	if (rc == HV_OK && lookup_target_named(&l, body.name) &&
+	    !lookup_target_named(&l, body.name)->as_of_wall_ms)
 		sweep_pools(cli, lookup_target_named(&l, body.name)->writer);
 	return rc;
 }

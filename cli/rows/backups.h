@@ -88,12 +88,21 @@ COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of 
 	"backups needs its password. Adding the same NAME and LOCATION again changes the options that are given.\n\n"
 	"A folder's parent must exist. A bucket is s3:https://HOST/BUCKET[/PREFIX]. If both files are '-', the\n"
 	"password is the first line of standard input. --parallel counts backups and copies separately.\n\n"
+	"The answer says whether the backups are safe from a host that was broken into. After such an attack, --as-of\n"
+	"adds the bucket as it was at a date; that needs its password of then, and a key that may read versions.\n\n"
 	"Further keys of --json, also beside an error, are password (empty unless it is new), created and\n"
-	"storage_warning. A new password then also goes to standard error.\n\n"
+	"storage_warning. A new password then also goes to standard error. A success also has safety (as in 'check';\n"
+	"null with --as-of), as_of_wall_ms and versions_warning.\n\n"
 	"  hvcluster backups target add nas /srv/backup\n"
 	"  hvcluster backups target add cloud s3:https://s3.example.org/lab --key-id ID --secret-key-file /root/key",
-	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE),
+	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_AS_OF, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE),
 	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add)
+COMMAND("backups", "target password", "TARGET", "change a target's password",
+	"The new password is random and shown once, unless --password-file gives it. No backup may be running there.\n"
+	"Only key files are written again, so whoever has the former password and a copy of a key file can still read\n"
+	"the backups. If the change is interrupted, both passwords count until this command is repeated.\n\n"
+	"Further keys of --json are password (as in 'target add'), repositories, warnings and not_undone.",
+	1, 1, OPTIONS(SHOWS, OPT_PASSWORD_FILE), SENDS_COMMAND(BACKUP_PASSWORD), cmd_backups_target_password)
 DESTROYS("backups", "target remove", "TARGET", "forget a target and its password; no backup is deleted",
 	"If the target is added again, its points count as another cluster's, and retention leaves them alone.",
 	1, 1, OPTIONS(SHOWS, OPT_YES), SENDS_COMMAND(BACKUP_TARGET_REMOVE), cmd_backups_target_remove, loss_of_target)

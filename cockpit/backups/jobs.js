@@ -11,7 +11,7 @@ import { table } from "../lib/table.js";
 import { toast } from "../lib/toasts.js";
 import { ago, button, card, iconText, loaded } from "../lib/widgets.js";
 import { tagChips, tagField, tagsOf } from "../vms/labels.js";
-import { targetNames } from "./parts.js";
+import { writableTargetNames } from "./parts.js";
 
 /** @typedef {import("./types.js").Job} Job */
 
@@ -63,7 +63,7 @@ function commandOf(values) {
 
 /** @returns {[string, string][]} */
 function secondTargets() {
-    return [["", "No second copy"], ...targetNames().map((name) => /** @type {[string, string]} */ ([name, name]))];
+    return [["", "No second copy"], ...writableTargetNames().map((name) => /** @type {[string, string]} */ ([name, name]))];
 }
 
 /** @param {string[]} taken the names of all jobs @param {Job} [job] */
@@ -79,8 +79,8 @@ function editJob(taken, job) {
         body: (values) => [
             h("div.fields", {},
                 textField("name", "Name", { required: true, value: job?.name, readonly: Boolean(job) }),
-                selectField("target", "Target", targetNames(), { value: job?.target }),
-                targetNames().length > 1 && selectField("copyTo", "Second copy on", secondTargets(), { value: job?.copy_to })),
+                selectField("target", "Target", writableTargetNames(), { value: job?.target }),
+                writableTargetNames().length > 1 && selectField("copyTo", "Second copy on", secondTargets(), { value: job?.copy_to })),
             textField("schedule", "Schedule", { required: true, value: job ? calendarOf(job) : "02:30", help }),
             checkField("all", "All VMs, also those that are added later", { checked: all }),
             !("name" in values ? values.all : all) && [

@@ -26,6 +26,12 @@ export function targetList() {
     return query({ verb: "backups targets" });
 }
 
+/** Views of a date come last, so that no form has one as its default. */
 export function targetNames() {
-    return targetList().data?.targets.map(({ name }) => name) ?? [];
+    return [...new Set([...writableTargetNames(), ...targetList().data?.targets.map(({ name }) => name) ?? []])];
+}
+
+/** Without the views of a date, which are read-only. */
+export function writableTargetNames() {
+    return targetList().data?.targets.filter((target) => !target.as_of_wall_ms).map(({ name }) => name) ?? [];
 }

@@ -12,7 +12,7 @@ import { ago, alertBox, badge, loaded } from "../lib/widgets.js";
 import { restoreCopy, restoreForeign, restoreFormer, restoreInPlace, testPoint } from "../vms/actions/backups.js";
 import { actionItem } from "../vms/perform.js";
 import { browseFiles } from "./files.js";
-import { targetNames } from "./parts.js";
+import { writableTargetNames } from "./parts.js";
 
 /** @typedef {import("./types.js").Point} Point */
 /** @typedef {import("../lib/table.js").Column<Point>} Column */
@@ -75,8 +75,9 @@ function mayRunElsewhere(point, points) {
 function pointMenu(point, gone, points) {
     const { id, uuid, target, damaged } = point;
     const initial = { VM: uuid, POINT: id, "--target": target };
-    const others = targetNames().filter((name) => name !== target);
+    const others = writableTargetNames().filter((name) => name !== target);
     const unpin = () => act(`Unpin point ${id}`, commandOf("backups unpin", point));
+    const writable = writableTargetNames().includes(target);
     const unreadable = damaged && "The point is damaged";
     /** @param {import("../vms/actions/action.js").Action} action @param {string | false} [reason] */
     const reading = (action, reason) => {
@@ -87,14 +88,15 @@ function pointMenu(point, gone, points) {
         gone && reading(mayRunElsewhere(point, points) ? restoreForeign : restoreFormer),
         reading(restoreCopy),
         reading(restoreInPlace, gone && "The cluster does not have the VM"),
-        reading(testPoint),
+        writable && reading(testPoint),
         may("backups copy") && {
             label: "Copy to another target", run: () => copy(point, others), reason: unreadable || (!others.length && "No other target"),
         },
         may("backups files") && { label: "Browse files", run: () => browseFiles(point) },
-        !point.pin && may("backups pin") && { label: "Pin", run: () => pin(point) },
-        point.pin && may("backups unpin") && { label: "Unpin", run: unpin },
-        may("backups forget") && { label: "Forget", danger: true, run: () => forget(point), reason: point.pin && "The point is pinned" },
+        writable && !point.pin && may("backups pin") && { label: "Pin", run: () => pin(point) },
+        writable && point.pin && may("backups unpin") && { label: "Unpin", run: unpin },
+        writable && may("backups forget") &&
+            { label: "Forget", danger: true, run: () => forget(point), reason: point.pin && "The point is pinned" },
     ]);
 }
 

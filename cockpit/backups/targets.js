@@ -3,7 +3,7 @@
 import { confirmAction, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
-import { checkField, selectField, textField } from "../lib/form.js";
+import { checkField, textField } from "../lib/form.js";
 import { bytes } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
 import { href } from "../lib/router.js";
@@ -12,18 +12,10 @@ import { table } from "../lib/table.js";
 import { toast } from "../lib/toasts.js";
 import { ago, button, card, iconText, loaded, prose } from "../lib/widgets.js";
 import { targetList, targetNames } from "./parts.js";
+import { newPassword, passwordFields, passwordItems, SECRET, targetBadges, tellSafety, viewButton } from "./safety.js";
 
 /** @typedef {import("./types.js").Target} Target */
 /** @typedef {import("../lib/dialog.js").Values} Values */
-
-const LETTERS = "23456789abcdefghijkmnpqrstuvwxyz";
-const SECRET = { type: "password", autocomplete: "new-password", required: true };
-
-/** As the CLI's. The page shows a password before any target has it, so a connection that breaks cannot lose it. */
-function newPassword() {
-    const group = () => Array.from(crypto.getRandomValues(new Uint8Array(4)), (byte) => LETTERS[byte % LETTERS.length]).join("");
-    return Array.from({ length: 7 }, group).join("-");
-}
 
 /** @param {Values} values */
 function isS3({ location = "" }) {
@@ -33,18 +25,6 @@ function isS3({ location = "" }) {
 /** The command would change that target. @param {Values} values */
 function isTaken({ name = "" }) {
     return targetNames().includes(name.trim());
-}
-
-/** @param {Values} values @param {string} made */
-function passwordFields(values, made) {
-    const help = "It is shown only now. When the hosts are lost, nobody can read the backups without it.";
-    return [
-        selectField("source", "Encryption", [["new", "With a new password"], ["own", "With my password, or that of existing backups"]]),
-        values.source === "own" ? textField("password", "Password", SECRET) : [
-            textField("made", "New password", { value: made, readonly: true, help }),
-            checkField("stored", "I have stored the password outside the cluster"),
-        ],
-    ];
 }
 
 /** @param {Values} values @param {string} made @returns {import("../lib/cli.js").Command} */
@@ -73,7 +53,7 @@ function addTarget() {
                 textField("keyId", "Access key", { required: true }),
                 textField("secretKey", "Secret key", SECRET),
                 textField("region", "Region", { placeholder: "us-east-1" })),
-            passwordFields(values, made),
+            passwordFields(values, made, "With my password, or that of existing backups"),
             h("details", { key: "more" }, h("summary", {}, "More settings"), h("div.fields", {},
                 textField("bandwidth", "Bandwidth", { placeholder: "No limit", help: "Bytes a second for each backup: 50M" }),
                 textField("parallel", "Backups at a time", { type: "number", min: 1, placeholder: "2" }),
@@ -83,6 +63,7 @@ function addTarget() {
         async submit(values) {
             const added = await submit(title, commandOf(values, made));
             for (const warning of [added.storage_warning, added.password_warning].filter(Boolean)) toast("warning", title, prose(warning));
+            tellSafety(title, added);
         },
     });
 }
@@ -102,7 +83,7 @@ function removeTarget({ name, location }) {
 /** @type {import("../lib/table.js").Column<Target>[]} */
 const COLUMNS = [
     { title: "Target", cell: ({ name }) => h("strong", {}, h("a", { href: href(["backups", name]) }, name)) },
-    { title: "Location", cell: ({ location }) => location },
+    { title: "Location", cell: (target) => [target.location, targetBadges(target)] },
     { title: "Bandwidth", class: "number wide-only", cell: ({ bytes_per_s: limit }) => (limit ? `${bytes(limit)}/s` : "no limit") },
     { title: "Parallel", class: "number wide-only", cell: ({ parallel }) => String(parallel) },
     { title: "Running", class: "number", cell: ({ running }) => String(running) },
@@ -115,7 +96,7 @@ const COLUMNS = [
         title: "Actions",
         class: "actions",
         cell: (target) => menu(`Actions for target ${target.name}`,
-            [may("backups target remove") && { label: "Remove", danger: true, run: () => removeTarget(target) }]),
+            [...passwordItems(target), may("backups target remove") && { label: "Remove", danger: true, run: () => removeTarget(target) }]),
     },
 ];
 
@@ -123,5 +104,5 @@ export function targetsCard() {
     const empty = "No VM is backed up, because the cluster has no target.";
     return card("Targets",
         loaded(targetList(), ({ targets }) => table({ label: "Targets", columns: COLUMNS, rows: targets, key: ({ name }) => name, empty })),
-        may("backups target add") && button("Add target", addTarget, "primary"));
+        [viewButton(), may("backups target add") && button("Add target", addTarget, "primary")]);
 }

@@ -4,6 +4,7 @@
 /**
  * @typedef {{
  *   name: string, location: string, bytes_per_s: number, parallel: number, jobs: string[], running: number,
+ *   as_of_wall_ms: number, password_changing: boolean,
  *   configuration_wall_ms: number, configuration_problem: string
  * }} Target
  */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The page Check: `hvcluster check`. It runs on request, and its report stays until the next one.
+import { safetyCard } from "../backups/safety.js";
 import { run } from "../lib/cli.js";
 import { h, redraw } from "../lib/dom.js";
 import { count } from "../lib/format.js";
@@ -14,7 +15,7 @@ import { ago, alertBox, button, card, commaList, empty, errorBox, hostLink, icon
  */
 /**
  * @typedef {{wall_ms: number, nodes: string[], storage: string[], errors: number, warnings: number, findings: Finding[],
- *     nfs_lock_release?: string[]}} Report
+ *     nfs_lock_release?: string[], backup_targets?: import("../backups/safety.js").Safety[]}} Report
  */
 
 /** @type {{running?: boolean, report?: Report, error?: unknown}} */
@@ -63,5 +64,6 @@ export function checkPage() {
                 empty(may("check") ? "No check has run on this page yet." : "The check needs administrative access, and quorum.")),
         may("check") && button(report ? "Check again" : "Run the check", checkCluster, "primary", { disabled: Boolean(running) })),
         report && findingCards(report.findings),
+        report && safetyCard(report.backup_targets ?? []),
     ];
 }
