@@ -1,6 +1,6 @@
-"""A real S3 server, SeaweedFS, on the loopback of a network namespace of its own.
+"""Real S3 servers, each on the loopback of a network namespace of its own: SeaweedFS, and MinIO for versions and policies.
 
-The program is `weed` from PATH, or else conda-forge's, which micromamba installs into the machine's cache once.
+The programs are conda-forge's, which micromamba installs into the machine's cache once. A `weed` in PATH comes first.
 """
 
 import ctypes
@@ -38,20 +38,22 @@ exec /proc/self/fd/3 server "$@" """
 TRUST = 'mount --bind "$0" /etc/ssl/certs && exec "$@"'
 
 
-def find_weed():
-    found = shutil.which("weed")
-    if found:
-        return found
-    home = CACHE / "seaweedfs"
+def installed(name, *packages):
+    """The folder of these packages' programs."""
+    home = CACHE / name
     with alone(home):
         if not (home / "done").exists():
             if not shutil.which("micromamba"):
-                pytest.skip("the S3 server needs weed (SeaweedFS), or micromamba to install it")
+                pytest.skip(f"the S3 server needs {name}, or micromamba to install it")
             shutil.rmtree(home / "env", ignore_errors=True)
             subprocess.run(["micromamba", "create", "-q", "-y", "-p", home / "env", "--override-channels", "-c", "conda-forge",
-                            "seaweedfs"], check=True)
+                            *packages], check=True)
             (home / "done").touch()
-    return home / "env/bin/weed"
+    return home / "env/bin"
+
+
+def find_weed():
+    return shutil.which("weed") or installed("seaweedfs", "seaweedfs") / "weed"
 
 
 @contextmanager
@@ -170,3 +172,56 @@ def s3_server(folder):
     finally:
         process.kill()
         process.wait()
+
+
+class Minio(S3Server):
+    """Its `mc` knows it as "s3" with the administrator's key. BUCKET.localhost is the virtual-host style."""
+
+    ROOT = "administrator", "the-administrators-secret"
+
+    def __init__(self, programs, folder):
+        self.env = {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": str(folder), "MC_UPDATE": "off"}
+        self.know("s3", *self.ROOT)
+        settings = {"MINIO_ROOT_USER": self.ROOT[0], "MINIO_ROOT_PASSWORD": self.ROOT[1], "MINIO_DOMAIN": "localhost",
+                    "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", "MINIO_CALLHOME_ENABLE": "off"}
+        with open(folder / "log", "wb") as log:
+            super().__init__(subprocess.Popen(
+                ["setpriv", "--pdeathsig=KILL", "unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh",
+                 "minio", "server", "--address", f"127.0.0.1:{PORTS['http']}", "--certs-dir", "certs", "data"],
+                cwd=folder, env=self.env | settings, stdin=subprocess.DEVNULL, stdout=log, stderr=log), folder)
+
+    def know(self, alias, key_id, secret_key):
+        self.env[f"MC_HOST_{alias}"] = f"http://{key_id}:{secret_key}@127.0.0.1:{PORTS['http']}"
+
+    def shell(self, script, check=True):
+        done = subprocess.run([*self.beside(), "bash", "-euo", "pipefail", "-c", script], cwd=self.folder, env=self.env,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, timeout=300)
+        assert not check or done.returncode == 0, done.stdout + done.stderr
+        return done.stdout + done.stderr
+
+    def add_key(self, key_id, bucket, allowed, denied=()):
+        """Returns the members of a BackupTarget. mc knows the key by its id."""
+        statements = [{"Effect": effect, "Action": list(actions), "Resource": [f"arn:aws:s3:::{bucket}", f"arn:aws:s3:::{bucket}/*"]}
+                      for effect, actions in (("Allow", allowed), ("Deny", denied)) if actions]
+        (self.folder / "rights.json").write_text(json.dumps({"Version": "2012-10-17", "Statement": statements}))
+        self.shell(f"mc admin policy create s3 {key_id} rights.json; mc admin user add s3 {key_id} secret-of-{key_id}; "
+                   f"mc admin policy attach s3 {key_id} --user {key_id}")
+        self.know(key_id, key_id, f"secret-of-{key_id}")
+        return {"key_id": key_id, "secret_key": f"secret-of-{key_id}"}
+
+    def versions(self, bucket):
+        """Name, id and date of each version and delete marker, oldest first."""
+        found = map(json.loads, self.shell(f"mc ls --json --recursive --versions s3/{bucket}").splitlines())
+        return sorted(((v["key"], v.get("versionId", "null"), v["lastModified"]) for v in found), key=lambda v: (v[2], v[0]))
+
+
+@contextmanager
+def minio_server(folder):
+    server = Minio(installed("minio", "minio-server", "minio-client"), folder)
+    try:
+        wait_until(lambda: server.logged("API: "), 120, "MinIO listens")
+        server.shell("mc ready s3")
+        yield server
+    finally:
+        server.process.kill()
+        server.process.wait()

@@ -304,6 +304,17 @@ static bool ask_start(struct sim *s, struct host *h)
 	return false;
 }
 
+/* Opens a change, or ends the open one. */
+static void ask_password(struct sim *s, struct host *h, char *target)
+{
+	Hv__BackupPassword password = HV__BACKUP_PASSWORD__INIT;
+
+	password.target = target;
+	password.change = 1;
+	password.ends = cluster_backup_target(h->proc.mind->c, target)->password_change != 0;
+	ASK(s, h, BACKUP_PASSWORD, backup_password, password);
+}
+
 void vms_backup_ask(struct sim *s)
 {
 	struct host *h = vms_of(s)->backups ? admin_host(s) : NULL;
@@ -341,7 +352,9 @@ void vms_backup_ask(struct sim *s)
 		ask_cancel(s, h, cluster_backups(h->proc.mind->c)->runs);
 	else if (what < 50)
 		ASK(s, h, BACKUP_UPKEEP, backup_upkeep, upkeep);
-	else if (what >= 94 && gate_open(h->proc.mind->c, GATE_BACKUP_JOBS))
+	else if (what >= 96 && gate_open(h->proc.mind->c, GATE_BACKUP_PASSWORD))
+		ask_password(s, h, target);
+	else if (what >= 90 && gate_open(h->proc.mind->c, GATE_BACKUP_JOBS))
 		ask_job_set(s, h, job, backup.name);
 	else
 		ASK(s, h, VM_BACKUP, vm_backup, backup);

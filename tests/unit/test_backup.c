@@ -266,6 +266,10 @@ Test(backup, other_and_fewer_machines_get_only_what_is_safe)
 	world_free(w);
 }
 
+#define BUCKET "s3:https://s3.example.org/lab"
+
+static uint64_t as_of_s; /* of the targets that are added */
+
 static void add_target_with(struct world *w, const char *name, char *location, char *writer)
 {
 	Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
@@ -276,6 +280,7 @@ static void add_target_with(struct world *w, const char *name, char *location, c
 	target.location = location;
 	target.password = "sesame";
 	target.writer = writer;
+	target.as_of_s = as_of_s;
 	add.target = &target;
 	cmd.body_case = HV__COMMAND__BODY_BACKUP_TARGET_ADD;
 	cmd.backup_target_add = &add;
@@ -285,7 +290,7 @@ static void add_target_with(struct world *w, const char *name, char *location, c
 
 static void add_target(struct world *w, const char *name)
 {
-	add_target_with(w, name, "/srv/backup", "0123");
+	add_target_with(w, name, BUCKET, "0123");
 }
 
 static void save_with_job(void)
@@ -373,6 +378,25 @@ Test(backup, a_target_that_was_added_for_the_recovery_gets_its_former_id)
 	cr_assert_str_eq(cluster_backup_target(fresh->c, "found")->writer, "4567");
 	cr_assert_str_eq(cluster_backup_job(fresh->c, "nightly")->copy_to, "found");
 	cr_assert_eq(restore(fresh, path, everything, SIZE_MAX), 0);
+}
+
+Test(backup, a_target_is_not_taken_for_a_view_of_its_bucket)
+{
+	save_with_job();
+	as_of_s = 1700000000;
+	add_target(fresh, "before");
+	restore(fresh, path, everything, SIZE_MAX);
+	cr_assert_eq(cluster_backup_target(fresh->c, "before")->as_of_s, as_of_s);
+	cr_assert_str_eq(cluster_backup_job(fresh->c, "nightly")->target, "nas");
+}
+
+Test(backup, a_view_with_the_name_of_a_target_keeps_only_its_jobs_away)
+{
+	save_with_job();
+	as_of_s = 1700000000;
+	add_target(fresh, "nas");
+	restore(fresh, path, everything, SIZE_MAX);
+	cr_assert(cluster_vm_by_name(fresh->c, "web1") && !cluster_backup_job(fresh->c, "nightly"));
 }
 
 Test(backup, a_removed_vm_returns_to_its_backup_job)

@@ -422,3 +422,131 @@ Test(s3, an_answer_is_bounded)
 	answer_with(403, "", huge);
 	fails(get("file", 0, SIZE_MAX), HV_FAILED, "access is denied");
 }
+
+/* ---- a view of a date */
+
+#define NOON_S 1793880000 /* 2026-11-05T12:00:00Z */
+#define HASH "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcde"
+#define ENTRY(kind, key, id, time, more)                                                           \
+	"<" kind "><Key>pre/" key "</Key><VersionId>" id                                           \
+	"</VersionId><LastModified>2026-11-05T" time "Z</LastModified>" more "</" kind ">"
+#define WRITTEN(key, id, time, size) ENTRY("Version", key, id, time, "<Size>" size "</Size>")
+#define DELETED(key, time, more) ENTRY("DeleteMarker", key, "marker", time, more)
+
+/* Its first request finds the bucket in the location. */
+static void open_view(void)
+{
+	Hv__BackupTarget config = HV__BACKUP_TARGET__INIT;
+
+	close_target();
+	config.location = location;
+	config.key_id = "KEYID";
+	config.secret_key = SECRET;
+	config.as_of_s = NOON_S;
+	works(target_open_s3(&config, &target, new_why()));
+	answer_page("", NULL);
+}
+
+static void answer_versions(const char *entries, const char *next_key)
+{
+	_cleanup_free_ char *body = hv_xasprintf(
+	    "<ListVersionsResult>%s<IsTruncated>%s</IsTruncated><NextKeyMarker>%s</NextKeyMarker>"
+	    "<NextVersionIdMarker>x+y</NextVersionIdMarker></ListVersionsResult>",
+	    entries, next_key ? "true" : "false", next_key ? next_key : "");
+
+	answer_with(200, "", body);
+}
+
+Test(s3, a_view_has_the_last_version_before_its_date)
+{
+	open_view();
+	/* Whole seconds, newest first, and a file's versions on two pages. */
+	answer_versions(WRITTEN("vm/a", "late", "12:00:00.000", "1")
+			    WRITTEN("vm/a", "right", "11:59:59.000", "2"),
+			"pre/vm/a");
+	answer_versions(
+	    WRITTEN("vm/a", "early", "11:59:59.000", "3") DELETED("vm/b", "11:00:00", "")
+		WRITTEN("vm/b", "1", "11:00:00", "4") DELETED("vm/c", "13:00:00", "")
+		    WRITTEN("vm/c", "null", "09:00:00", "5") WRITTEN("vm/d", "1", "12:30:00", "6"),
+	    NULL);
+	gives(list("vm"), "a:2 c:5");
+	request_has(1, "GET /bucket?prefix=pre%2Fvm%2F&versions= ");
+	request_has(
+	    2, "?key-marker=pre%2Fvm%2Fa&prefix=pre%2Fvm%2F&version-id-marker=x%2By&versions= ");
+	/* A server that lists its delete markers after all versions. */
+	answer_versions(
+	    WRITTEN("db/a", "1", "11:00:00.100", "1") WRITTEN("db/b", "1", "11:00:00", "2")
+		WRITTEN("db/c", "1", "11:00:00.25", "3") DELETED("db/a", "11:00:00.200", "")
+		    DELETED("db/b", "11:00:00", "<IsLatest>true</IsLatest>")
+			DELETED("db/c", "11:00:00.125", ""),
+	    NULL);
+	gives(list("db"), "c:3");
+}
+
+Test(s3, a_view_lists_a_folder_of_packs_once_and_writes_nothing)
+{
+	open_view();
+	answer_versions(WRITTEN("vm/data/01/" HASH "0", "a/b", "11:00:00", "3")
+			    WRITTEN("vm/data/01/" HASH "1", "null", "11:00:00", "3"),
+			NULL);
+	answer_with(200, "", "abc");
+	answer_error(404, "NoSuchVersion", "");
+	gives(get("vm/data/01/" HASH "0", 0, 3), "abc");
+	fails(get("vm/data/01/" HASH "1", 0, 3), HV_NOT_FOUND, "no such file");
+	fails(get("vm/data/01/" HASH "2", 0, 3), HV_NOT_FOUND, "no such file");
+	fails(put("vm/file", "text"), HV_REFUSED, "read-only");
+	fails(drop("vm/file"), HV_REFUSED, "read-only");
+	request_has(1, "prefix=pre%2Fvm%2Fdata%2F01%2F&");
+	request_has(2, HASH "0?versionId=a%2Fb ");
+	request_has(3, HASH "1?versionId=null ");
+	cr_assert_eq(asked, 4);
+}
+
+Test(s3, a_view_keeps_no_listing_that_has_failed)
+{
+	open_view();
+	answer_versions(WRITTEN("vm/a", "1", "11:00:00", "1"), "pre/vm/a");
+	answer_versions("", "pre/vm/a");
+	fails(list("vm"), HV_FAILED, "does not end");
+	answer_page("", NULL);
+	fails(list("vm"), HV_FAILED, "does not list versions");
+	answer_versions(WRITTEN("vm/a", "1", "yesterday", "1"), NULL);
+	fails(list("vm"), HV_FAILED, "does not list versions");
+	answer_error(403, "AccessDenied", "");
+	fails(get("vm/config", 0, 1), HV_FAILED, "s3:ListBucketVersions");
+	answer_versions(WRITTEN("vm/b", "1", "11:00:00", "2"), NULL);
+	gives(list("vm"), "b:2");
+}
+
+static struct s3_lifecycle lifecycle_of(const char *rules)
+{
+	_cleanup_free_ char *xml =
+	    hv_xasprintf("<LifecycleConfiguration>%s</LifecycleConfiguration>", rules);
+	struct s3_lifecycle l;
+
+	cr_assert(s3_lifecycle_read((struct bytes){(uint8_t *)xml, strlen(xml)}, "pre/", &l));
+	return l;
+}
+
+#define RULE(filter, more)                                                                         \
+	"<Rule>" filter "<NoncurrentVersionExpiration>" more "</NoncurrentVersionExpiration></"    \
+	"Rule>"
+#define DAYS(n) "<NoncurrentDays>" n "</NoncurrentDays>"
+
+Test(s3, the_shortest_rule_of_the_lifecycle_counts)
+{
+	struct s3_lifecycle l =
+	    lifecycle_of(RULE("<Filter/>", DAYS("30"))
+			     RULE("<Filter><And><Prefix>pre/a</Prefix></And></Filter>", DAYS("9"))
+				 RULE("<Status>Disabled</Status>", DAYS("1"))
+				     RULE("<Prefix>other</Prefix>", DAYS("2"))
+					 RULE("<Filter><Prefix>prey</Prefix></Filter>", DAYS("3")));
+
+	cr_assert(l.removes_former && l.former_days == 9 && !l.removes_present);
+	l = lifecycle_of(RULE("", DAYS("30"))
+			     RULE("", "<NewerNoncurrentVersions>5</NewerNoncurrentVersions>"));
+	cr_assert(l.removes_former && l.former_days == 0);
+	l = lifecycle_of("<Rule><Expiration><ExpiredObjectDeleteMarker>true</"
+			 "ExpiredObjectDeleteMarker></Expiration></Rule>");
+	cr_assert(!l.removes_former && !l.removes_present);
+}

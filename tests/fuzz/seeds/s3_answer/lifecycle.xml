@@ -1,0 +1,1 @@
+<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><And><Prefix>pre/</Prefix></And></Filter><Expiration><Days>9</Days></Expiration><NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays></NoncurrentVersionExpiration><DelMarkerExpiration><Days>7</Days></DelMarkerExpiration></Rule></LifecycleConfiguration>
