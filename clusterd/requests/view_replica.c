@@ -251,6 +251,7 @@ static Hv__SiteInfo *site_info(const struct view *v, const struct peer_site *s)
 
 	i->name = view_str(s->name);
 	i->cluster = view_str(s->cluster);
+	i->ca = view_str(s->ca);
 	i->version = view_str(s->version);
 	i->state = view_str(s->ended ? "ended" : s->problem ? "unreachable" : "connected");
 	i->problem = view_str(s->ended ? "it has ended the pairing" : s->problem);

@@ -38,6 +38,20 @@ static enum hv_rc explain_keeper(const struct view *v, const char *site, const c
 	return view_fail(r, HV_TRY_AGAIN, NULL, "the host does not keep it");
 }
 
+/* A VM that is meant to run counts, because the cluster starts it as soon as it can. */
+static enum hv_rc add_presence(const struct view *v, const char *site, const char *uuid,
+			       Hv__ControlResponse *r)
+{
+	const struct vm *vm = cluster_vm(v->c, uuid);
+
+	if (!site_is_paired(cluster_peer_site(v->c, site)))
+		return view_fail(r, HV_REFUSED, NULL, "it has ended the pairing");
+	r->site_call->presence = MESSAGE_NEW(site_presence);
+	r->site_call->presence->runs =
+	    vm && (vm->node || (!vm_is_replica_copy(vm) && vm->intent == INTENT_STARTED));
+	return HV_OK;
+}
+
 enum hv_rc view_site_call(const struct view *v, const Hv__SiteCallRequest *req,
 			  Hv__ControlResponse *r)
 {
@@ -51,6 +65,8 @@ enum hv_rc view_site_call(const struct view *v, const Hv__SiteCallRequest *req,
 		return explain_keeper(v, site, req->keeper, r);
 	r->body_case = HV__CONTROL_RESPONSE__BODY_SITE_CALL;
 	r->site_call = MESSAGE_NEW(site_call_response);
+	if (*req->presence)
+		return add_presence(v, site, req->presence, r);
 	if (*req->offer)
 		return add_offer(v, site, req->offer, r);
 	r->site_call->word = word = site_word(v->c, site, req->after);

@@ -55,28 +55,35 @@ static Hv__SiteResponse *ask_clusterd(const struct call *c, Hv__ControlRequest *
 	if (r->body_case == HV__CONTROL_RESPONSE__BODY_SITE_CALL) {
 		answer->word = steal_ptr(r->site_call->word);
 		answer->offer = steal_ptr(r->site_call->offer);
+		answer->presence = steal_ptr(r->site_call->presence);
 	}
 	return answer;
+}
+
+static Hv__SiteResponse *send_for_caller(struct call *c, Hv__SiteCallRequest *body)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__SiteResponse *r;
+
+	body->ca = (ProtobufCBinaryData){sizeof(c->ca), c->ca};
+	body->host = c->host;
+	request.body_case = HV__CONTROL_REQUEST__BODY_SITE_CALL;
+	request.site_call = body;
+	r = ask_clusterd(c, &request);
+	if (r->rc == HV_OK)
+		c->place->known();
+	return r;
 }
 
 static Hv__SiteResponse *ask_for_caller(struct call *c, const char *after, const char *offer,
 					const char *keeper)
 {
-	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	Hv__SiteCallRequest body = HV__SITE_CALL_REQUEST__INIT;
-	Hv__SiteResponse *r;
 
-	body.ca = (ProtobufCBinaryData){sizeof(c->ca), c->ca};
-	body.host = c->host;
 	body.after = (char *)after;
 	body.offer = (char *)offer;
 	body.keeper = (char *)keeper;
-	request.body_case = HV__CONTROL_REQUEST__BODY_SITE_CALL;
-	request.site_call = &body;
-	r = ask_clusterd(c, &request);
-	if (r->rc == HV_OK)
-		c->place->known();
-	return r;
+	return send_for_caller(c, &body);
 }
 
 /* ---- requests */
@@ -143,6 +150,16 @@ static Hv__SiteResponse *pair(struct call *c, const Hv__SitePair *p)
 	return added->rc == HV_OK ? word(c, "") : steal_ptr(added);
 }
 
+/* A clusterd of 0.17.0 answers with an empty page of its word instead. */
+static Hv__SiteResponse *presence(struct call *c, char *uuid)
+{
+	Hv__SiteCallRequest body = HV__SITE_CALL_REQUEST__INIT;
+
+	body.after = (char *)AFTER_ALL;
+	body.presence = uuid;
+	return send_for_caller(c, &body);
+}
+
 /* The keeper judges whether the VM is this caller's. */
 static Hv__SiteResponse *stream(struct call *c, const char *uuid)
 {
@@ -189,6 +206,8 @@ static Hv__SiteResponse *handle(struct call *c, const Hv__SiteRequest *r)
 	case HV__SITE_REQUEST__BODY_STREAM:
 		return hv_uuid_valid(r->stream->uuid) ? stream(c, r->stream->uuid) : malformed();
 	case HV__SITE_REQUEST__BODY_PRESENCE:
+		return hv_uuid_valid(r->presence->uuid) ? presence(c, r->presence->uuid)
+							: malformed();
 	case HV__SITE_REQUEST__BODY__NOT_SET:
 	case _HV__SITE_REQUEST__BODY__CASE_IS_INT_SIZE:
 		break;

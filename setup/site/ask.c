@@ -36,6 +36,22 @@ static Hv__SiteResponse *ask_offer(const Hv__SiteQuestion *q, struct join_wire *
 	return steal_ptr(r);
 }
 
+static Hv__SiteResponse *ask_presence(const Hv__SiteQuestion *q, struct join_wire **kept)
+{
+	_cleanup_message_ Hv__SiteResponse *r = NULL;
+	Hv__SiteRequest request = HV__SITE_REQUEST__INIT;
+	Hv__SiteVm vm = HV__SITE_VM__INIT;
+
+	vm.uuid = q->presence;
+	request.body_case = HV__SITE_REQUEST__BODY_PRESENCE;
+	request.presence = &vm;
+	r = call(q->peer, &request, kept);
+	if (r->rc == HV_OK && !r->presence)
+		return site_failure(HV_PROTOCOL,
+				    "it does not know this request: upgrade that site");
+	return steal_ptr(r);
+}
+
 /* Moves the page's VMs and rules. */
 static void add_page(Hv__SiteWord *word, Hv__SiteWord *page)
 {
@@ -77,5 +93,7 @@ static Hv__SiteResponse *ask_word(const Hv__SiteQuestion *q, struct join_wire **
 
 Hv__SiteResponse *site_ask(const Hv__SiteQuestion *question, struct join_wire **kept)
 {
+	if (*question->presence)
+		return ask_presence(question, kept);
 	return *question->offer ? ask_offer(question, kept) : ask_word(question, kept);
 }

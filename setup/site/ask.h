@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ask.h - what site-link does with one question of clusterd. */
+/* ask.h - puts one question to another site, for site-link or for a restore. */
 #ifndef HV_SETUP_SITE_ASK_H
 #define HV_SETUP_SITE_ASK_H
 
@@ -8,7 +8,7 @@
 #define SITE_PAGES_MAX 24 /* of a word; that many fit into a frame for clusterd */
 
 /*
- * The whole word or the offer, or why there is none. The caller frees. `*kept` is the connection of the
+ * The whole word, the offer or the presence, or why there is none. The caller frees. `*kept` is the connection of the
  * former question, or NULL; one that fails is replaced.
  */
 Hv__SiteResponse *site_ask(const Hv__SiteQuestion *question, struct join_wire **kept);

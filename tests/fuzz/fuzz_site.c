@@ -63,7 +63,7 @@ enum hv_rc __wrap_join_wire_send(struct join_wire *w, const ProtobufCMessage *me
 		return HV_OK;
 	hv_assert(run.unanswered);
 	run.unanswered = false;
-	hv_assert(r->rc == HV_OK ? run.paired : *r->text && !r->word && !r->offer);
+	hv_assert(r->rc == HV_OK ? run.paired : *r->text && !r->word && !r->offer && !r->presence);
 	return HV_OK;
 }
 
@@ -143,7 +143,9 @@ enum client_result __wrap_client_ask(struct client *c, const char *service,
 	r->rc = run.paired ? HV_OK : HV_REFUSED;
 	r->body_case = HV__CONTROL_RESPONSE__BODY_SITE_CALL;
 	r->site_call = MESSAGE_NEW(site_call_response);
-	if (*request->site_call->offer)
+	if (*request->site_call->presence)
+		r->site_call->presence = MESSAGE_NEW(site_presence);
+	else if (*request->site_call->offer)
 		r->site_call->offer = MESSAGE_NEW(replica_offer);
 	else
 		r->site_call->word = MESSAGE_NEW(site_word);
@@ -164,9 +166,12 @@ static void as_link(void)
 	struct join_wire *kept = WIRE;
 
 	question.offer = (char *)(run.flags & SITE_ASKS_OFFER ? SITE_UUID : "");
+	question.presence = (char *)(run.flags & SITE_ASKS_PRESENCE ? SITE_UUID : "");
 	r = site_ask(&question, &kept);
 	if (r->rc != HV_OK)
 		hv_assert(*r->text && fuzz_text_clean(r->text, strlen(r->text), ""));
+	else if (*question.presence)
+		hv_assert(r->presence);
 	else if (*question.offer)
 		hv_assert(strcmp(r->offer->word->uuid, SITE_UUID) == 0);
 	else

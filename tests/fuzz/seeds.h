@@ -12,7 +12,13 @@
 enum { JOIN_FROM_MEMBER = 1, JOIN_QUERIES_ONLY = 2 };
 #define JOIN_RIGHT "right"
 /* The first byte of fuzz_site. */
-enum { SITE_PAIRED = 1, SITE_NO_CERTIFICATE = 2, SITE_TO_LINK = 4, SITE_ASKS_OFFER = 8 };
+enum {
+	SITE_PAIRED = 1,
+	SITE_NO_CERTIFICATE = 2,
+	SITE_TO_LINK = 4,
+	SITE_ASKS_OFFER = 8,
+	SITE_ASKS_PRESENCE = 16
+};
 #define SITE_RIGHT "the right secret, of 32 letters."
 #define SITE_UUID "5c0ffee0-0000-4000-8000-000000000001"
 

@@ -138,6 +138,26 @@ Test(view_replica, the_host_of_a_failed_keeper_tells_the_sender_why)
 	cr_assert_str_eq(r->text, "No space left on device");
 }
 
+static bool tells_that_it_runs(struct world *asked, struct world *caller, const char *name)
+{
+	Hv__SiteCallRequest call = HV__SITE_CALL_REQUEST__INIT;
+	const struct view *v = viewer(asked);
+
+	call.ca = ca_of(caller);
+	call.host = "host1";
+	call.presence = (char *)uuid_of(name);
+	cr_assert_eq(view_site_call(v, &call, r), HV_OK);
+	cr_assert(!r->site_call->word && !r->site_call->offer, "it tells nothing else");
+	return r->site_call->presence->runs;
+}
+
+Test(view_replica, a_site_tells_only_whether_it_runs_one_vm)
+{
+	cr_assert(tells_that_it_runs(east, west, "web1"));
+	cr_assert_not(tells_that_it_runs(west, east, "web1"), "a copy does not run");
+	cr_assert_not(tells_that_it_runs(east, west, "unknown"));
+}
+
 static enum hv_rc prepare(char *xml, Hv__ReplicaSettings settings)
 {
 	char *name = (char[]){'v', (char)('a' + cluster_vm_count(east->c)), 0};
