@@ -25,6 +25,7 @@ static void beat(void)
 
 static void check(const struct store *s, enum hv_rc rc, const char *why)
 {
+	activity.target_failed |= rc != HV_OK;
 	if (rc != HV_OK)
 		fail(rc, "backup target '%s': %s%s", s->config->name, why,
 		     rc == HV_NO_CAPACITY ? " ('hvcluster backups forget' works on a full target)"
@@ -32,15 +33,15 @@ static void check(const struct store *s, enum hv_rc rc, const char *why)
 	beat();
 }
 
-static void wait_for_bandwidth(struct store *s, size_t len)
+static void wait_for_bandwidth(struct store *s, uint64_t *next_us, uint64_t bytes_per_s, size_t len)
 {
 	uint64_t at_us;
 
-	if (!s->config->bytes_per_s)
+	if (!bytes_per_s)
 		return;
 	pthread_mutex_lock(&s->lock);
-	at_us = s->next_put_us > mono_us() ? s->next_put_us : mono_us();
-	s->next_put_us = at_us += len * HV_US_PER_S / s->config->bytes_per_s;
+	at_us = *next_us > mono_us() ? *next_us : mono_us();
+	*next_us = at_us += len * HV_US_PER_S / bytes_per_s;
 	pthread_mutex_unlock(&s->lock);
 	for (uint64_t now_us; (now_us = mono_us()) < at_us; activity.beats++)
 		usleep(at_us - now_us < PAUSE_US ? (useconds_t)(at_us - now_us) : PAUSE_US);
@@ -74,7 +75,7 @@ void store_put(struct store *s, const char *name, struct bytes data)
 	_cleanup_free_ char *why = NULL;
 	enum hv_rc rc;
 
-	wait_for_bandwidth(s, data.len);
+	wait_for_bandwidth(s, &s->next_put_us, s->config->bytes_per_s, data.len);
 	rc = store_try_put(s, name, data, &why);
 	check(s, rc, why);
 	s->sent_bytes += data.len;
@@ -112,6 +113,8 @@ struct bytes store_get(struct store *s, const char *name, uint64_t offset, size_
 {
 	struct bytes data = fetch(s, name, offset, len);
 
+	/* Afterwards, because `len` may be far more than the file has. */
+	wait_for_bandwidth(s, &s->next_get_us, s->read_bytes_per_s, data.len);
 	beat();
 	return data;
 }

@@ -24,9 +24,10 @@ struct store {
 	struct target *target;
 	bool created;
 	bool may_use_reserve;
+	uint64_t read_bytes_per_s; /* for store_get(); 0: no limit */
 	_Atomic uint64_t sent_bytes;
 	pthread_mutex_t lock; /* of the next */
-	uint64_t next_put_us;
+	uint64_t next_put_us, next_get_us;
 };
 
 /* For a thread that shows progress, and that notices when the work hangs. */
@@ -34,8 +35,9 @@ struct activity {
 	_Atomic uint64_t beats;	  /* grows whenever work gets on */
 	_Atomic uint64_t idle_us; /* of the latest beat that only meant "waiting, and not hung" */
 	_Atomic uint64_t done, total;
-	atomic_uint reading;	 /* requests of NBD clients that are being answered */
-	atomic_bool read_failed; /* one of them has met missing or damaged data */
+	atomic_uint reading;	   /* requests of NBD clients that are being answered */
+	atomic_bool read_failed;   /* one of them has met missing or damaged data */
+	atomic_bool target_failed; /* the program ends because of the target itself */
 };
 extern struct activity activity;
 

@@ -2,7 +2,7 @@
 #include "clusterd/requests/backup_gates.h"
 
 #include "proto/message.h"
-#include "proto/vmfiles.pb-c.h"
+#include "proto/new_files.h"
 
 #include <string.h>
 
@@ -17,6 +17,19 @@ static bool replaces_or_fills(const Hv__VmTask *task)
 
 	return (files && files->instant) || strcmp(task->kind, "replace") == 0 ||
 	       strcmp(task->kind, "fill") == 0 || strcmp(task->kind, "abandon") == 0;
+}
+
+static bool needs_restore_places(const Hv__VmTask *task)
+{
+	_cleanup_message_ Hv__VmFiles *files = NULL;
+
+	if (strcmp(task->kind, "restore") != 0 && strcmp(task->kind, "replace") != 0 &&
+	    strcmp(task->kind, "fill") != 0)
+		return false;
+	files = message_unpack(&hv__vm_files__descriptor, task->data);
+	return files && (new_folder_at(files, 1) || *files->restore_run ||
+			 (files->backup && files->backup->bytes_per_s) ||
+			 (files->fill && files->fill->n_folders));
 }
 
 static enum gate gate_of(const Hv__Command *cmd)
@@ -39,6 +52,8 @@ static enum gate gate_of(const Hv__Command *cmd)
 		return GATE_BOOT_TEST;
 	if (IS(VM_BACKUP) && cmd->vm_backup->full)
 		return GATE_BACKUP_CARE;
+	if (IS(VM_TASK) && needs_restore_places(cmd->vm_task))
+		return GATE_RESTORE_PLACES;
 	return IS(VM_TASK) && replaces_or_fills(cmd->vm_task) ? GATE_REPLACE : GATE_NONE;
 }
 

@@ -2,7 +2,7 @@
 #include "clusterd/requests/task_host.h"
 
 #include "proto/message.h"
-#include "proto/vmfiles.pb-c.h"
+#include "proto/new_files.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 
@@ -100,7 +100,7 @@ static enum hv_rc check_named(const struct cluster *c, Hv__VmTask *task, struct 
 	    message_unpack(&hv__vm_files__descriptor, task->data);
 	const struct node *n = cluster_node_by_name(c, task->node), *able;
 	struct needs needs = {.vm = cluster_vm_by_name(c, task->create ? task->other : task->name)};
-	_cleanup_free_ char *in_pool = NULL;
+	_cleanup_free_ char *in_pool = NULL, **places = NULL;
 	const struct storage *s;
 
 	if (!files || !n)
@@ -111,8 +111,11 @@ static enum hv_rc check_named(const struct cluster *c, Hv__VmTask *task, struct 
 		message_set(&task->node, n->name);
 	}
 	in_pool = hv_xasprintf("%s/image", files->pool);
-	needs.files = *files->pool ? &in_pool : &files->folder;
-	needs.n_files = 1;
+	needs.files = places = hv_xcalloc(files->n_files + 2, sizeof(*places));
+	while ((places[needs.n_files] = new_folder_at(files, needs.n_files)))
+		needs.n_files++;
+	if (*files->pool)
+		places[0] = in_pool;
 	s = lacking(c, &needs, n);
 	able = s && can_move(c, task, files) ? first_able(c, &needs) : NULL;
 	if (!able)

@@ -7,6 +7,7 @@
 #include "hypervisor/definition/attribute_needs.h"
 #include "hypervisor/definition/domain_xml.h"
 #include "proto/message.h"
+#include "proto/new_files.h"
 #include "proto/storage_kind.h"
 #include "proto/volume_name.h"
 #include "resource/controller/task/task_kind.h"
@@ -110,8 +111,7 @@ enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct com
 		if (*files->files[i]->image)
 			MESSAGE_APPEND(task, claims, volume_name_of_stored(files->files[i]->image));
 		else if (!*files->pool)
-			MESSAGE_APPEND(task, claims,
-				       hv_xasprintf("%s/%s", files->folder, files->files[i]->name));
+			MESSAGE_APPEND(task, claims, new_file_path(files, files->files[i]));
 	free(task->data.data);
 	task->data = message_pack(&files->base);
 	return HV_OK;

@@ -9,6 +9,7 @@
 #include "resource/controller/roll.h"
 #include "resource/controller/guest_health.h"
 #include "resource/controller/switched_off.h"
+#include "resource/controller/task/restore.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
 
@@ -247,6 +248,7 @@ Hv__VmInfo *view_vm_info(const struct view *v, const struct vm *vm)
 	i->lock = view_str(vm->lock);
 	i->task = view_str(vm->task ? vm->task->summary : NULL);
 	i->task_kind = view_str(vm->task ? vm->task->kind : NULL);
+	i->restore_run = restore_run_of(vm);
 	i->disk_host = view_str(local_host_name(v->c, vm));
 	i->snapshots = (uint32_t)vm->snapshots.n_items;
 	tags_split(vm->tags, &i->tags, &i->n_tags);

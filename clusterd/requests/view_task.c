@@ -74,6 +74,18 @@ static char *fill_warning(const struct cluster *c, const struct vm *vm, const st
 			    vm->task->last_error, elsewhere, heal, ways_out);
 }
 
+/* `repeats` stays until the step ends, which may be days after the outage. */
+static char *restore_warning(const struct view *v, const struct vm *vm)
+{
+	const struct vm_task *t = vm->task;
+
+	if (t->step_op && view_op_permille(v, cluster_op(v->c, t->op)))
+		return NULL;
+	return hv_xasprintf("the restore of VM %s waits: %s. It goes on where it stopped when that "
+			    "is repaired; 'hvcluster op cancel %llu' gives it up",
+			    vm->name, t->last_error, (unsigned long long)t->op);
+}
+
 /* NULL: the task gets on. */
 static char *warning_of(const struct view *v, const struct vm *vm)
 {
@@ -81,6 +93,8 @@ static char *warning_of(const struct view *v, const struct vm *vm)
 	const struct node *n = cluster_node(v->c, t->node);
 	bool silent = t->step_op && n && (n->state != NODE_ONLINE || !n->hypervisor_ok);
 
+	if (n && !silent && t->repeats && strcmp(t->step, "backup-restore") == 0)
+		return restore_warning(v, vm);
 	if (!n || (!silent && t->repeats < 2))
 		return NULL;
 	if ((t->flags & STEP_FILLS) && !silent)

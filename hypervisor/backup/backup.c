@@ -283,6 +283,10 @@ enum job_step backup_restore_step(struct step *s)
 		return job_finish(s->job, HV_OK, "%s", program_output(r->program));
 	if (s->job->rc != HV_IO) /* cancelled, or timed out */
 		return JOB_DONE;
+	if (program_status(r->program) == RESTORE_WAITS) {
+		step_set_next(s, s->task->step);
+		return JOB_DONE;
+	}
 	if (!grant_restart(r)) {
 		s->job->rc = vm_files_failure(r->program);
 		return JOB_DONE;

@@ -11,6 +11,9 @@
 
 #include "hypervisor/conn.h"
 
+/* An exit status of "vm-backup restore": an outage has ended it, and its checkpoints are worth keeping. */
+#define RESTORE_WAITS HV_HELD
+
 /* The texts are borrowed for good. */
 void backup_init(const char *uri, const char *state_dir, const char *run_dir);
 /* Ends the jobs of libvirt that a dead hypervisord or libvirtd has left. Does not block. */

@@ -6,15 +6,15 @@
  * ends by itself when it has no client: at once if its socket is gone, else after FILL_IDLE_S.
  *
  * QEMU and qemu-img take the base out of an overlay's header before they have flushed the copied data.
- * The header thus proves nothing alone: as long as the folder has the file FILL_MARK, each start and each
+ * The header thus proves nothing alone: as long as Fill.folder has the file FILL_MARK, each start and each
  * step names the point as the base again. The step deletes that file last. The log may still have the
  * fill afterwards, even years later if an old configuration was restored.
  */
 #ifndef HV_HYPERVISOR_BACKUP_FILL_H
 #define HV_HYPERVISOR_BACKUP_FILL_H
 
+#include "proto/new_files.h"
 #include "proto/text_digest.h"
-#include "proto/vmfiles.pb-c.h"
 #include "storage/program.h"
 
 struct job;
@@ -42,12 +42,6 @@ static inline char *fill_base(const char *vm, const Hv__BackupSource *source, co
 	_cleanup_free_ char *socket = fill_socket(vm, source);
 
 	return hv_xasprintf("nbd+unix:///%s?socket=%s", disk, socket);
-}
-
-/* Malloc'ed. */
-static inline char *fill_path(const Hv__Fill *fill, size_t disk)
-{
-	return hv_xasprintf("%s/%s.qcow2", fill->folder, fill->disks[disk]);
 }
 
 /* ---- fill_start.c. `j` has the task, with the target. */

@@ -116,10 +116,10 @@ static enum job_step wait_for_room(struct step *s, const char *lack)
 /* The step is repeated, and each try would write until the watch has looked. False: the job has failed. */
 static bool may_begin(struct step *s, const struct filling *f)
 {
+	const char *folder = fill_folder(f->fill, f->disk);
 	struct space space;
-	_cleanup_free_ char *lack = room_measure(f->fill->folder, &space)
-					? room_lack(f->fill->folder, space, 0, ROOM_SCRATCH)
-					: NULL;
+	_cleanup_free_ char *lack =
+	    room_measure(folder, &space) ? room_lack(folder, space, 0, ROOM_SCRATCH) : NULL;
 
 	if (lack)
 		wait_for_room(s, lack);
@@ -184,7 +184,7 @@ static enum job_step pull(struct step *s, struct filling *f)
 
 	if (jobs < 0)
 		return step_libvirt_failed(s, "asking for the progress");
-	if (jobs && room_watch_poll(&f->room, f->fill->folder, ROOM_SCRATCH)) {
+	if (jobs && room_watch_poll(&f->room, fill_folder(f->fill, f->disk), ROOM_SCRATCH)) {
 		virDomainBlockJobAbort(s->domain, disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
 		return wait_for_room(s, f->room.lack);
 	}
@@ -290,7 +290,7 @@ static enum job_step fill_stopped(struct step *s, struct filling *f)
 	tell_progress(s, f, program_permille(f->program));
 	f->recovered |= has_recovered(s, f);
 	if (f->recovered || step_cancelled(s) ||
-	    (f->copies && room_watch_poll(&f->room, f->fill->folder, ROOM_SCRATCH)))
+	    (f->copies && room_watch_poll(&f->room, fill_folder(f->fill, f->disk), ROOM_SCRATCH)))
 		program_kill(f->program);
 	return job_wait(s->job, f->recovered || step_cancelled(s) ? 1 : POLL_MS);
 }

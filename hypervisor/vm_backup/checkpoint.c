@@ -159,6 +159,17 @@ void checkpoint_delete(struct volume v)
 		fail_errno("delete", name);
 }
 
+bool checkpoint_exists(struct volume v)
+{
+	_cleanup_free_ char *name = name_of(v);
+	_cleanup_free_ uint8_t *text = NULL;
+
+	if (is_file(v))
+		return file_exists(name);
+	text = small_file_read(name, NULL).data;
+	return text != NULL;
+}
+
 void checkpoint_clear_others(const char *folder)
 {
 	_cleanup_closedir_ DIR *dir = opendir(folder);

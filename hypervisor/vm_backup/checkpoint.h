@@ -26,6 +26,7 @@ struct checkpoint checkpoint_resume(const Hv__BackupRun *run, const Hv__BasisDis
 void checkpoint_save(const Hv__BackupRun *run, const Hv__BasisDisk *d, struct volume v,
 		     size_t next);
 void checkpoint_delete(struct volume v);
+bool checkpoint_exists(struct volume v);
 /* Deletes the visible files in the folder, except for checkpoints and their disks. */
 void checkpoint_clear_others(const char *folder);
 

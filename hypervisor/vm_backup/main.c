@@ -25,6 +25,7 @@
 #include "base/clock.h"
 #include "base/progress_mark.h"
 #include "base/thread.h"
+#include "hypervisor/backup/backup.h"
 #include "hypervisor/backup/boot_test.h"
 #include "hypervisor/backup/pull.h"
 #include "hypervisor/vm_backup/test_boot.h"
@@ -68,6 +69,8 @@ void fail_exit(enum hv_rc rc, const char *text)
 	pthread_mutex_lock(&output);
 	fprintf(stderr, "%s%s\n", text,
 		rc == HV_CORRUPT && read_from && read_from->as_of_s ? VIEW_LACKS : "");
+	if (restore_has_work && (rc == HV_TIMEOUT || activity.target_failed))
+		rc = RESTORE_WAITS;
 	failure = rc;
 	if (in_use && thread_start(exit_soon, NULL))
 		repo_abandon_lock(in_use);

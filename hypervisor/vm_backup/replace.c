@@ -86,7 +86,7 @@ static char *with_some_disks(Hv__BackupPlan *answer, const Hv__BackupQuery *q)
 
 	for (size_t i = 0; i < q->n_disks; i++) {
 		const Hv__NewFile *file = file_of_disk(files, q->disks[i]);
-		_cleanup_free_ char *path = file ? path_join(files->folder, file->name) : NULL;
+		_cleanup_free_ char *path = file ? new_file_path(files, file) : NULL;
 		xmlNodePtr disk = device_find(doc, q->disks[i]);
 
 		if (!file)
@@ -235,6 +235,7 @@ static bool are_in_storages(const char *xml)
 	return !why;
 }
 
+/* Without GATE_RESTORE_PLACES all files are in one folder. */
 static void remark_moves(Hv__VmFiles *files, const struct kept_list *now, const char *folder)
 {
 	for (size_t i = 0; i < now->count; i++) {
@@ -252,7 +253,7 @@ static void remark_moves(Hv__VmFiles *files, const struct kept_list *now, const 
 
 Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 {
-	bool has_folder = *run->query->spec->parent_folder;
+	bool has_places = *run->query->spec->parent_folder || run->query->places;
 	const Hv__BackupQuery *q = run->query;
 	const char *present = q->spec->source_xml;
 	_cleanup_kept_ struct kept_list now = {0};
@@ -271,13 +272,9 @@ Hv__BackupPlan *replace_plan(const Hv__BackupRun *run)
 	check_tpm(files, &after);
 	list_old_files(answer->plan, &now, &after, q->drops_images && are_in_storages(present));
 	list_left_firmware(answer->plan, &now, &after);
-	if (!has_folder)
+	if (!has_places)
 		remark_moves(files, &now, q->spec->parent_folder);
-	if (!q->n_disks) {
-		_cleanup_free_ char *all = skipped_named(files->replacement->remarks, files, xml);
-
-		message_set(&files->replacement->remarks, all);
-	}
+	places_list(answer, xml);
 	files->replacement->xml = xml;
 	message_set(&answer->plan->xml, "");
 	return answer;

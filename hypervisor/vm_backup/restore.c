@@ -6,7 +6,6 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "base/clock.h"
-#include "storage/volume.h"
 
 #include <string.h>
 
@@ -92,36 +91,6 @@ static Hv__BackupSource *source_of(const struct contents *c, const Hv__BackupPoi
 	return source;
 }
 
-static void choose_folder(const struct contents *c, const Hv__BackupQuery *q)
-{
-	Hv__VmSpec *spec = q->spec;
-
-	if (*spec->rbd_place && !storage_keeps_files(spec->rbd_place))
-		fail(HV_REFUSED, "this host lacks the Ceph storage, or the upgrade of the cluster "
-				 "is not finished: use another host, or --folder");
-	if (*spec->rbd_place)
-		message_set(&spec->parent_folder, "");
-	else if (!*spec->parent_folder && *spec->source_xml)
-		spec->parent_folder = folder_in_place(c, q);
-	else if (!*spec->parent_folder)
-		fail(HV_USAGE, "no folder on shared storage is named for the VM's disks: add "
-			       "--folder or --storage, or use 'hvcluster set vm_folder /srv/vms'");
-}
-
-static void place(const struct contents *c, const Hv__BackupQuery *q, const char *xml,
-		  xmlDocPtr doc, Hv__VmPlan *plan)
-{
-	_cleanup_doc_ xmlDocPtr then = q->spec->keeps_pools ? xml_read(xml) : NULL;
-
-	q->spec->keeps_pools = false; /* plan_place() would look for the original of a clone */
-	if (then)
-		pools_choose(c, q, then);
-	choose_folder(c, q);
-	plan_place(plan, doc, q->spec);
-	if (then)
-		pools_place_disks(q, then, doc, plan);
-}
-
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 {
 	const Hv__VmSpec *spec = run->query->spec;
@@ -141,8 +110,10 @@ Hv__BackupPlan *restore_plan(const Hv__BackupRun *run)
 	ret->plan->files->backup = source_of(&c, ret->point, run->work->target->name);
 	plan_disks(&c, doc, *spec->name, ret);
 	portable_finish(doc, (char *)xml.data, *spec->name, ret->plan->files);
-	place(&c, run->query, (char *)xml.data, doc, ret->plan);
+	places_plan(&c, run->query, (char *)xml.data, doc, ret);
 	if (ret->n_skipped_disks && !*spec->name && !*spec->source_xml)
 		skipped_follow_removal(ret, (char *)xml.data);
+	if (!*spec->source_xml)
+		places_list(ret, ret->plan->xml);
 	return ret;
 }

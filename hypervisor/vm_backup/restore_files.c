@@ -19,6 +19,8 @@
 #define SECTOR 512
 #define CHECKPOINT_MS 10000
 
+atomic_bool restore_has_work;
+
 struct new_disk {
 	const Hv__NewFile *file;
 	Hv__BasisDisk *stored;
@@ -32,6 +34,7 @@ struct restoring {
 	struct contents point;
 	struct new_disk *disks;
 	size_t count;
+	uint64_t began_us;
 };
 
 struct writing {
@@ -49,16 +52,20 @@ static void *keep_room(void *data)
 	return NULL;
 }
 
+static uint64_t slice_us(const struct restoring *r)
+{
+	return (r->run->slice_ms ? r->run->slice_ms : CHECKPOINT_MS) * HV_US_PER_MS;
+}
+
 static void write_segments(const struct restoring *r, const struct new_disk *d, struct nbd *to)
 {
-	uint64_t slice_us = (r->run->slice_ms ? r->run->slice_ms : CHECKPOINT_MS) * HV_US_PER_MS;
-
 	for (size_t next = d->begun.next;;) {
-		next = disk_restore(r->point.repo, d->stored, to, next, mono_us() + slice_us);
+		next = disk_restore(r->point.repo, d->stored, to, next, mono_us() + slice_us(r));
 		if (next >= disk_segments(d->stored))
 			return;
 		nbd_sync(to);
 		checkpoint_save(r->run, d->stored, d->to, next);
+		restore_has_work = true;
 	}
 }
 
@@ -79,6 +86,7 @@ static void write_disk(const struct restoring *r, const struct new_disk *d)
 	close(w.ended);
 	volume_close(&w.to);
 	checkpoint_save(r->run, d->stored, d->to, disk_segments(d->stored));
+	restore_has_work |= mono_us() - r->began_us > slice_us(r);
 }
 
 static bool is_whole(const struct new_disk *d)
@@ -86,17 +94,27 @@ static bool is_whole(const struct new_disk *d)
 	return d->begun.next && d->begun.next >= disk_segments(d->stored);
 }
 
+/* Folders of one file system share its room. */
+static bool share_room(const Hv__VmFiles *files, const Hv__NewFile *a, const Hv__NewFile *b)
+{
+	_cleanup_free_ char *pool_a = path_parent(a->image), *pool_b = path_parent(b->image);
+	struct stat x, y;
+
+	if (*a->image || *b->image)
+		return strcmp(pool_a, pool_b) == 0;
+	return stat(new_file_folder(files, a), &x) == 0 &&
+	       stat(new_file_folder(files, b), &y) == 0 && x.st_dev == y.st_dev;
+}
+
 /* Of this disk and the later ones in its storage: by their sizes, or with `exact` by their data. */
 static uint64_t bytes_to_come(const struct restoring *r, const struct new_disk *first, bool exact)
 {
-	_cleanup_free_ char *place = path_parent(first->file->image);
 	uint64_t sum = 0;
 
 	for (const struct new_disk *d = first; d < r->disks + r->count; d++) {
-		_cleanup_free_ char *its = path_parent(d->file->image);
 		uint64_t bytes, taken = d->begun.taken_bytes;
 
-		if (is_whole(d) || strcmp(its, place) != 0)
+		if (is_whole(d) || !share_room(r->run->plan->files, first->file, d->file))
 			continue;
 		/* The rest has fitted once, and keep_room() guards the reserve. */
 		if (d->begun.next && !taken)
@@ -107,15 +125,37 @@ static uint64_t bytes_to_come(const struct restoring *r, const struct new_disk *
 	return sum;
 }
 
-static void restore_disk(const struct restoring *r, const struct new_disk *d)
+static void check_room(const struct restoring *r, const struct new_disk *d)
 {
-	const Hv__VmFiles *files = r->run->plan->files;
 	const struct space space = volume_space(d->to.name);
-	const enum room_use use = files->instant ? ROOM_SCRATCH : ROOM_ORDINARY;
-	_cleanup_free_ char *base = NULL;
+	const enum room_use use = r->run->plan->files->instant ? ROOM_SCRATCH : ROOM_ORDINARY;
 
 	if (!room_fits(space, bytes_to_come(r, d, false), use))
 		room_need(d->to.name, space, bytes_to_come(r, d, true), use);
+}
+
+/* The last disk's storage may be full, and that must not show after hours of writing. */
+static void check_all_room(const struct restoring *r)
+{
+	const Hv__VmFiles *files = r->run->plan->files;
+
+	for (const struct new_disk *d = r->disks; d < r->disks + r->count; d++) {
+		const struct new_disk *first = r->disks;
+
+		while (first < d && (is_whole(first) || !share_room(files, first->file, d->file)))
+			first++;
+		if (first == d && !is_whole(d))
+			check_room(r, d);
+	}
+}
+
+static void restore_disk(const struct restoring *r, const struct new_disk *d, bool room_is_checked)
+{
+	const Hv__VmFiles *files = r->run->plan->files;
+	_cleanup_free_ char *base = NULL;
+
+	if (!room_is_checked)
+		check_room(r, d);
 	if (!d->begun.next)
 		volume_create(d->to, (d->stored->bytes + SECTOR - 1) / SECTOR * SECTOR);
 	if (!files->instant) {
@@ -142,7 +182,7 @@ static void list_disks(struct restoring *r)
 		d = &r->disks[r->count++];
 		d->file = file;
 		d->stored = point_disk(&r->point, name);
-		d->path = path_join(files->folder, file->name);
+		d->path = new_file_path(files, file);
 		d->to = volume_of_disk(file, d->path);
 		activity.total += file->bytes;
 	}
@@ -152,11 +192,15 @@ static void list_disks(struct restoring *r)
 static void resume(struct restoring *r)
 {
 	const Hv__VmPlan *plan = r->run->plan;
+	const char *folder;
 
-	if (!*plan->files->pool && folder_belongs_to(plan->files->folder, plan->uuid))
-		checkpoint_clear_others(plan->files->folder);
-	else
+	if (*plan->files->pool)
 		make_begin(plan);
+	for (size_t i = 0; !*plan->files->pool && (folder = new_folder_at(plan->files, i)); i++)
+		if (folder_belongs_to(folder, plan->uuid))
+			checkpoint_clear_others(folder);
+		else
+			folder_begin(folder, plan->uuid);
 	for (struct new_disk *d = r->disks; d < r->disks + r->count; d++) {
 		d->begun = checkpoint_resume(r->run, d->stored, d->to);
 		activity.done += MIN(d->stored->bytes, (uint64_t)d->begun.next * SEGMENT_CHUNKS *
@@ -178,28 +222,47 @@ static void restore_small(const struct contents *c, const Hv__VmPlan *plan, cons
 		seed_renew(path, path, plan);
 }
 
+static bool has_checkpoint(const Hv__VmFiles *files)
+{
+	for (size_t i = 0; i < files->n_files; i++) {
+		_cleanup_free_ char *path = new_file_path(files, files->files[i]);
+
+		if (files->files[i]->kind == HV__NEW_FILE__KIND__DISK &&
+		    checkpoint_exists(volume_of_disk(files->files[i], path)))
+			return true;
+	}
+	return false;
+}
+
+/* A share that is not mounted looks like a location that is no target. */
+static struct store *open_limited(const Hv__BackupRun *run)
+{
+	struct store *s;
+
+	activity.target_failed = true;
+	s = open_target(run, false);
+	activity.target_failed = false;
+	s->read_bytes_per_s = run->plan->files->backup->bytes_per_s;
+	return s;
+}
+
 void restore_files(const Hv__BackupRun *run)
 {
 	const Hv__VmPlan *plan = run->plan;
 	const Hv__VmFiles *files = plan->files;
-	struct restoring r = {.run = run};
+	struct restoring r = {.run = run, .began_us = mono_us()};
 
-	if (files->keeps_identity && !files->replacement) {
-		_cleanup_free_ char *text = skipped_named("", files, plan->xml);
-
-		printf("%.*s", HV_TEXT_MAX,
-		       text); /* stays in the buffer until the progress is over */
-	}
 	if (!files->n_files)
 		return;
-	r.point =
-	    open_point(open_target(run, false), files->backup->uuid, files->backup->point, true);
+	restore_has_work = has_checkpoint(files);
+	r.point = open_point(open_limited(run), files->backup->uuid, files->backup->point, true);
 	umask(022); /* QEMU's user must be able to enter the folder */
 	list_disks(&r);
 	resume(&r);
+	check_all_room(&r);
 	for (size_t i = 0; i < r.count; i++)
 		if (!is_whole(&r.disks[i]))
-			restore_disk(&r, &r.disks[i]);
+			restore_disk(&r, &r.disks[i], i == 0);
 	for (size_t i = 0; i < files->n_files; i++) {
 		const Hv__NewFile *file = files->files[i];
 		_cleanup_free_ char *path = path_join(files->folder, file->name);

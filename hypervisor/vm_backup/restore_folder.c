@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The folder of a restore in place. A plan has one, also for the files of several storages. */
+/* The folder of a restore in place, for the files that have no place of their own. */
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "hypervisor/definition/pool_disk.h"
@@ -16,9 +16,9 @@ static char *without_vm_folder(char *folder)
 	return folder;
 }
 
-static char *folder_of(const struct kept *k)
+char *folder_above(const char *file)
 {
-	return without_vm_folder(path_folder(k->name));
+	return without_vm_folder(path_folder(file));
 }
 
 /* The marker tells a storage from the parents of a mount point. NULL: this host sees none. */
@@ -37,7 +37,7 @@ static char *storage_of(const char *inner)
 
 bool is_in_storage_of(const struct kept *k, const char *folder)
 {
-	_cleanup_free_ char *own = folder_of(k);
+	_cleanup_free_ char *own = folder_above(k->name);
 	_cleanup_free_ char *a = storage_of(own), *b = storage_of(folder);
 
 	return strcmp(a ? a : own, b ? b : folder) == 0;
@@ -58,7 +58,7 @@ char *folder_in_place(const struct contents *c, const Hv__BackupQuery *q)
 	pool_disks_kept(q->spec->source_xml, &now);
 	for (size_t i = 0; !folder && i < now.count; i++)
 		if (is_restored_file(c, q, &now.at[i]))
-			folder = folder_of(&now.at[i]);
+			folder = folder_above(now.at[i].name);
 	if (!folder && now.folder && !text_starts(now.folder, "/dev/"))
 		folder = without_vm_folder(hv_xstrdup(now.folder));
 	if (!folder)

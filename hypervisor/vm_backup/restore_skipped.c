@@ -70,16 +70,3 @@ void skipped_follow_removal(Hv__BackupPlan *answer, const char *then)
 			free(answer->skipped_disks[i]);
 	answer->n_skipped_disks = count;
 }
-
-char *skipped_named(const char *text, const Hv__VmFiles *files, const char *xml)
-{
-	_cleanup_doc_ xmlDocPtr doc = xml_read(xml);
-	struct buffer all = {0};
-
-	buffer_printf(&all, "%s", text);
-	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
-		if (disk_is_written(disk) && !file_of_disk(files, device_key(disk)))
-			buffer_join(&all, "; ", "disk %s is used as it is: %s", device_key(disk),
-				    device_source(disk));
-	return buffer_take(&all);
-}

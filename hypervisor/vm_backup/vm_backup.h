@@ -113,10 +113,14 @@ bool restores_disk(const struct contents *c, const Hv__BackupQuery *q, const cha
 Hv__BackupPlan *restore_plan(const Hv__BackupRun *run);
 
 /* ---- restore_files.c */
+/* Has a disk a checkpoint? Then an outage ends the program with RESTORE_WAITS. */
+extern atomic_bool restore_has_work;
 void restore_files(const Hv__BackupRun *run);
 
 /* ---- restore_folder.c */
-/* The parent of the new folder, unless one is named. Malloc'ed. */
+/* The file's folder, or the parent of a VM's own folder. Malloc'ed. */
+char *folder_above(const char *file);
+/* The parent of the new folder of a restore in place, unless one is named. Malloc'ed. */
 char *folder_in_place(const struct contents *c, const Hv__BackupQuery *q);
 struct kept;
 bool is_in_storage_of(const struct kept *k, const char *folder);
@@ -126,14 +130,13 @@ bool is_in_storage_of(const struct kept *k, const char *folder);
 char *skipped_as_in(const Hv__VmPlan *plan, const char *present, char **ret_gone);
 /* For a VM that the cluster no longer has. `then` is the point's definition. */
 void skipped_follow_removal(Hv__BackupPlan *answer, const char *then);
-/* `text`, and a remark for each disk of `xml` that the VM writes to, and that is none of `files`. */
-char *skipped_named(const char *text, const Hv__VmFiles *files, const char *xml);
 
-/* ---- restore_pools.c. `then` is the point's definition. */
-/* Before plan_place(): gives the spec a pool, if the VM needs no folder. */
-void pools_choose(const struct contents *c, const Hv__BackupQuery *q, xmlDocPtr then);
-/* After it: each disk goes to its own pool. */
-void pools_place_disks(const Hv__BackupQuery *q, xmlDocPtr then, xmlDocPtr doc, Hv__VmPlan *plan);
+/* ---- restore_places.c */
+/* plan_place() for the portable `doc`, with each disk in its own place. `then_xml` is the point's. */
+void places_plan(const struct contents *c, const Hv__BackupQuery *q, const char *then_xml,
+		 xmlDocPtr doc, Hv__BackupPlan *answer);
+/* Fills in the answer's `disks` from the VM's definition after the restore. */
+void places_list(Hv__BackupPlan *answer, const char *xml);
 
 /* ---- replace.c. The new definition is in the plan's Replacement. */
 Hv__BackupPlan *replace_plan(const Hv__BackupRun *run);

@@ -161,8 +161,11 @@ static int carry_files(const char *verb)
 
 static void undo(const Hv__VmPlan *plan)
 {
-	if (*plan->files->folder == '/')
-		folder_discard(plan->files->folder, plan->uuid);
+	const char *folder;
+
+	for (size_t i = 0; (folder = new_folder_at(plan->files, i)); i++)
+		if (*folder == '/')
+			folder_discard(folder, plan->uuid);
 	volumes_undo(plan);
 }
 

@@ -86,21 +86,33 @@ static void make_each(const Hv__VmPlan *plan)
 	firmware_tell_missing(firmware);
 }
 
+/* NULL: there are no more, or the plan has only a work folder. */
+static const char *lasting_folder(const Hv__VmFiles *files, size_t n)
+{
+	return files->n_files && !*files->pool ? new_folder_at(files, n) : NULL;
+}
+
 void make_folder(const Hv__VmPlan *plan)
 {
-	if (plan->files->n_files && !*plan->files->pool)
-		folder_begin(plan->files->folder, plan->uuid);
+	const char *folder;
+
+	for (size_t i = 0; (folder = lasting_folder(plan->files, i)); i++)
+		folder_begin(folder, plan->uuid);
 }
 
 void make_check_shared(const Hv__VmPlan *plan)
 {
-	_cleanup_free_ char *parent = path_folder(plan->files->folder);
+	const char *folder;
 
-	if (plan->files->n_files && !*plan->files->pool && !plan->files->force &&
-	    !folder_belongs_to(plan->files->folder, plan->uuid))
-		fail(HV_REFUSED,
-		     "%s is not shared with the other hosts: mount the shared storage there",
-		     parent);
+	for (size_t i = 0; !plan->files->force && (folder = lasting_folder(plan->files, i)); i++) {
+		_cleanup_free_ char *parent = path_folder(folder);
+
+		if (!folder_belongs_to(folder, plan->uuid))
+			fail(
+			    HV_REFUSED,
+			    "%s is not shared with the other hosts: mount the shared storage there",
+			    parent);
+	}
 }
 
 void make_begin(const Hv__VmPlan *plan)
@@ -110,8 +122,11 @@ void make_begin(const Hv__VmPlan *plan)
 
 void make_finish(const Hv__VmPlan *plan)
 {
+	const char *folder;
+
 	firmware_adopt(plan);
-	path_sync(plan->files->folder);
+	for (size_t i = 0; (folder = new_folder_at(plan->files, i)); i++)
+		path_sync(folder);
 	volumes_make(plan);
 }
 
@@ -140,8 +155,13 @@ bool files_have_firmware_copy(const Hv__VmFiles *files)
 
 bool files_lie_beside(const Hv__VmFiles *files, const char *path)
 {
+	const char *folder;
+
 	for (size_t i = 0; i < files->n_files; i++)
 		if (*files->files[i]->image && small_file_is_of(path, files->files[i]->image))
 			return true;
-	return storage_lies_in(path, files->folder);
+	for (size_t i = 0; (folder = new_folder_at(files, i)); i++)
+		if (storage_lies_in(path, folder))
+			return true;
+	return false;
 }

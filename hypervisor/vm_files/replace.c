@@ -52,7 +52,7 @@ void replace_ready(const Hv__VmPlan *plan)
 	const Hv__VmFiles *files = plan->files;
 
 	for (size_t i = 0; i < files->n_files; i++) {
-		_cleanup_free_ char *path = path_join(files->folder, files->files[i]->name);
+		_cleanup_free_ char *path = new_file_path(files, files->files[i]);
 
 		if (!firmware_is_file(files->files[i]))
 			volume_check_exists(volume_of_disk(files->files[i], path).name);

@@ -5,6 +5,7 @@
 
 #include "hypervisor/vm_files/firmware.h"
 #include "proto/compat.pb-c.h"
+#include "proto/new_files.h"
 #include "proto/usage.pb-c.h"
 
 /* ---- xml.c. A node may be NULL. */
@@ -130,7 +131,7 @@ void replace_drop_file(const char *path, const char *uuid);
 
 /* ---- make.c, delete.c */
 void make_folder(const Hv__VmPlan *plan);
-/* Fails on a host that does not see the new folder. */
+/* Fails on a host that does not see one of the new folders. */
 void make_check_shared(const Hv__VmPlan *plan);
 /*
  * Between these two the plan's files are written to its folder, whether they stay there or go to a pool. A
@@ -141,7 +142,7 @@ void make_finish(const Hv__VmPlan *plan);
 void make_files(const Hv__VmPlan *plan);
 /* Do some of the new files end up in the shared copy of the firmware's state? */
 bool files_have_firmware_copy(const Hv__VmFiles *files);
-/* Is that file in the new folder, or that object named after a new image? */
+/* Is that file in a new folder, or that object named after a new image? */
 bool files_lie_beside(const Hv__VmFiles *files, const char *path);
 void delete_check(const Hv__VmPlan *plan);
 void delete_files(const Hv__VmPlan *plan);

@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import threading
+import time
 from collections.abc import Callable
 from itertools import count
 from pathlib import Path
@@ -12,7 +13,7 @@ from typing import Any
 
 from far_bucket import far_bucket
 from repository_cases import CHUNK, SEGMENT, START_S, Case, change_byte, noise
-from vm_backup import UUID, Message, pack
+from vm_backup import UUID, Failure, Message, contents, pack
 
 SEGMENTS, FILLED = 64, 24     # of a disk; chunks with data in each
 DATA = SEGMENTS * FILLED * CHUNK
@@ -125,6 +126,54 @@ class Resumes(Case):
         self.assertLess(shutil.disk_usage(self.made).free, DATA)
         self.assertLess(self.finish(), 0.5)
 
+    def test_a_restore_keeps_to_its_bandwidth_also_after_a_kill(self) -> None:
+        self.plan["files"]["backup"]["bytes_per_s"] = DATA // 3
+        self.assertTrue(self.killed_at(SEGMENTS // 4))
+        began = time.monotonic()
+        part = self.finish()
+        self.assertGreater(part, 0.4)
+        self.assertGreater(time.monotonic() - began, 3 * part * 0.9)
+
+    def test_an_outage_lets_the_task_wait_only_if_work_would_be_lost(self) -> None:
+        def failure() -> str:
+            with self.assertRaises(Failure) as caught:
+                self.vm.call("restore", "", {}, plan=self.plan)
+            return caught.exception.rc
+
+        def hang(_: str, name: str) -> None:
+            if "/data/" in name and self.durable() >= SEGMENTS // 2:
+                time.sleep(4)
+
+        bucket = self.vm.target
+        self.vm.target = {**bucket, "location": str(self.folder / "not mounted")}
+        self.assertNotEqual(failure(), "HELD")
+        self.vm.target, self.vm.settings["patience_s"] = bucket, 2
+        self.bucket.count_from_now(0.002)
+        self.bucket.interfere = hang
+        self.assertEqual(failure(), "HELD")
+        self.vm.target = {**bucket, "location": str(self.folder / "not mounted")}
+        self.assertEqual(failure(), "HELD")
+        self.vm.target, self.bucket.interfere = bucket, lambda *_: None
+        self.plan["files"]["backup"]["point"], point = "00000000", self.plan["files"]["backup"]["point"]
+        self.assertEqual(failure(), "NOT_FOUND")
+        self.plan["files"]["backup"]["point"], self.vm.settings["patience_s"] = point, 0
+        self.assertLess(self.finish(), 0.8)
+
+    def test_each_folder_goes_on_from_its_own_checkpoints(self) -> None:
+        self.fill("vdb")
+        self.vm.backup()
+        (self.folder / "big").mkdir()
+        spec, told = {"name": "copy", "parent_folder": str(self.made.parent)}, [{"disk": "vdb", "place": str(self.folder / "big")}]
+        self.plan = self.vm.call("plan", "BackupPlan", {}, query={"vm": UUID, "spec": spec, "places": {"told": told}})["plan"]
+        first, self.made = Path(self.plan["files"]["folder"]), Path(self.plan["files"]["files"][1]["folder"])
+        self.assertTrue(self.killed_at(SEGMENTS // 2))
+        self.bucket.count_from_now(0)
+        self.vm.call("restore", "", {}, plan=self.plan)
+        self.assertLess(self.bucket.sent_bytes / DATA, 0.7)
+        for folder, disk in (first, "vda"), (self.made, "vdb"):
+            self.assertEqual([path.name for path in folder.glob("[!.]*")], [f"{disk}.qcow2"])
+            self.assertEqual(contents(folder / f"{disk}.qcow2"), self.vm.disks[disk].read_bytes())
+
     def test_the_server_of_an_instant_restore_shows_progress_while_it_opens_the_point(self) -> None:
         """The point is missing, so no server stays."""
         self.bucket.count_from_now(0.5)
@@ -140,7 +189,7 @@ class Places(Case):
         for disk, storage in ("vda", "fast"), ("vdb", "big"), ("vdc", "big/sub"):
             (self.folder / storage).mkdir()
             self.vm.disks[disk] = self.folder / storage / f"{disk}.raw"
-            self.vm.disks[disk].write_bytes(noise(1, 1))
+            self.vm.disks[disk].write_bytes(noise(len(self.vm.disks), 1))
         for storage in "fast", "big":
             (self.folder / storage / ".hvcluster-storage").touch()
         (self.folder / "usual").mkdir()
@@ -152,7 +201,77 @@ class Places(Case):
     def storage(self, *disks: str, **spec: Any) -> str:
         return Path(self.plan(*disks, **spec)["files"]["folder"]).parent.name
 
-    def test_no_disk_changes_its_storage_unsaid(self) -> None:
+    def answer(self, spec: Message, *disks: str, told: dict[str, str] | None = None, keeps: bool = True, **storages: Any) -> Message:
+        """With the gate open. `storages` has what is unusual about each, or None for one that the cluster lacks."""
+        places = {"keeps": keeps, "told": [{"disk": disk, "place": str(self.folder / place)} for disk, place in (told or {}).items()],
+                  "storages": [{"name": name, "place": str(self.folder / name), "usable": True, **storages.get(name, {})}
+                               for name in ("fast", "big", "usual") if storages.get(name, {}) is not None]}
+        return self.vm.call("plan", "BackupPlan", {}, query={"vm": UUID, "spec": spec, "disks": disks, "places": places})
+
+    def places(self, answer: Message) -> list[str]:
+        return [str(Path(disk["source"]).parents[1].relative_to(self.folder)) for disk in answer["disks"] if disk["restored"]]
+
+    def as_it_is(self, spec: Message) -> dict[str, str]:
+        return {disk["name"]: disk["source"] for disk in self.answer(spec)["disks"] if not disk["restored"]}
+
+    def files(self, verb: str, plan: Message) -> int:
+        return subprocess.run(["hypervisor/vm-files", verb], input=pack("VmPlan", plan), capture_output=True, check=False).returncode
+
+    def test_each_disk_gets_its_own_bytes_on_its_own_storage(self) -> None:
+        self.backup()
+        for spec in {"source_xml": self.vm.xml()}, self.usual, {"name": "copy", "keeps_pools": True}:
+            answer = self.answer(spec)
+            self.assertEqual((self.places(answer), answer["warnings"]), (["fast", "big", "big/sub"], []))
+            self.vm.call("restore", "", {}, plan=answer["plan"])
+            for disk in answer["disks"]:
+                self.assertEqual(contents(Path(disk["source"])), self.vm.disks[disk["name"]].read_bytes())
+            self.assertEqual(self.files("undo", answer["plan"]), 0)
+            self.assertEqual(list(self.folder.glob("**/*.hvm")), [])
+
+    def test_each_folder_must_be_shared(self) -> None:
+        self.backup()
+        plan = self.answer(self.usual)["plan"]
+        self.assertEqual((self.files("begin", plan), self.files("check-shared", plan)), (0, 0))
+        shutil.rmtree(plan["files"]["files"][2]["folder"])
+        self.assertNotEqual(self.files("check-shared", plan), 0)
+
+    def test_a_replaced_disk_stays_where_it_is_now(self) -> None:
+        self.backup()
+        self.vm.disks["vda"] = self.folder / "big/web-00000000.hvm/vda.raw"
+        now = {"source_xml": self.vm.xml()}
+        self.assertEqual(self.places(self.answer(now)), ["big", "big", "big/sub"])
+        self.assertEqual(self.places(self.answer(now, "vdc")), ["big/sub"])
+        self.assertEqual(self.places(self.answer(now, big={"size_bytes": 1 << 30, "free_bytes": 1})), ["big", "big", "big/sub"])
+
+    def test_a_told_place_counts_first(self) -> None:
+        self.backup()
+        self.assertEqual(self.places(self.answer(self.usual, told={"vda": "big"})), ["big", "big", "big/sub"])
+        self.assertEqual(self.places(self.answer(self.usual, told={"vdb": "fast"}, keeps=False)), ["usual", "fast", "usual"])
+        self.assertRaisesRegex(Failure, "'vdx', which is not in the point", self.answer, self.usual, told={"vdx": "big"})
+        self.assertRaisesRegex(Failure, "--disk leaves out", self.answer, {"source_xml": self.vm.xml()}, "vda", told={"vdb": "big"})
+
+    def test_a_disk_that_cannot_go_back_is_named(self) -> None:
+        self.backup()
+        faults: dict[str, Any] = {"has no storage": None, "cannot be used": {"usable": False},
+                                  "lacks the room": {"size_bytes": 1 << 30, "free_bytes": 1}}
+        for cause, big in faults.items():
+            answer = self.answer(self.usual, big=big)
+            self.assertEqual(self.places(answer), ["fast", "usual", "usual"])
+            self.assertEqual([cause in text and disk in text for disk, text in zip(("vdb", "vdc"), answer["warnings"])], [True, True])
+        shutil.rmtree(self.folder / "big/sub")
+        self.assertEqual(self.places(self.answer(self.usual)), ["fast", "big", "big"])
+
+    def test_a_full_storage_shows_before_any_disk_is_written(self) -> None:
+        self.vm.disks["vdb"].write_bytes(noise(2, 4096))
+        self.backup()
+        plan = self.answer(self.usual, told={"vdb": "usual"})["plan"]
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={2048 * CHUNK}", "small", self.folder / "usual"], check=False).returncode:
+            self.skipTest("a small file system needs root")
+        self.addCleanup(subprocess.check_call, ["umount", "-l", self.folder / "usual"])
+        self.assertRaisesRegex(Failure, "no room .*usual", self.vm.call, "restore", "", {}, plan=plan)
+        self.assertEqual(list(self.folder.glob("**/*.qcow2")), [])
+
+    def test_with_the_gate_closed_no_disk_changes_its_storage_unsaid(self) -> None:
         self.backup()
         remarks = self.plan(source_xml=self.vm.xml())["files"]["replacement"]["remarks"]
         self.assertEqual([f"disk {disk} leaves its storage" in remarks for disk in self.vm.disks], [False, True, True])
@@ -163,8 +282,7 @@ class Places(Case):
     def test_a_disk_that_is_left_out_does_not_choose_the_storage(self) -> None:
         self.backup(skipped_disks=["vda"])
         self.assertEqual(self.storage(source_xml=self.vm.xml()), "big")
-        self.assertEqual(self.plan(source_xml=self.vm.xml())["files"]["replacement"]["remarks"],
-                         f"disk vda is used as it is: {self.vm.disks['vda']}")
+        self.assertEqual(self.as_it_is({"source_xml": self.vm.xml()}), {"vda": str(self.vm.disks["vda"])})
 
     def test_a_disk_that_is_left_out_has_its_file_of_the_removal(self) -> None:
         self.backup(skipped_disks=["vdb", "vdc"])
@@ -173,9 +291,7 @@ class Places(Case):
         del self.vm.disks["vdc"]
         removal = pack("VmPlan", {"name": "web", "uuid": UUID, "xml": self.vm.xml(), "files": {}})
         left = Path(subprocess.run(["hypervisor/vm-files", "leave"], input=removal, capture_output=True, check=True).stdout[1:].decode())
-        request = self.vm.request({}, plan=self.plan(**self.usual))
-        said = subprocess.run([self.vm.program, "restore"], input=request, capture_output=True, check=True).stdout
-        self.assertEqual(said.split(b"\r")[-1].decode(), f"disk vdb is used as it is: {new}")
+        self.assertEqual(self.as_it_is(self.usual), {"vdb": str(new)})
         self.assertEqual(self.vm.plan(name="")["skipped_disks"], ["vdb"])
         left.chmod(0o666)
         self.assertIn(str(old), self.plan(**self.usual)["xml"])

@@ -294,3 +294,51 @@ CLOSED_AND_OPEN(clusterd_refuses_each_new_option)
 	EXPECT_GATE(NONE, VM_BACKUP, vm_backup, m.name = "web1");
 	free(instant.data);
 }
+
+/* ---- GATE_RESTORE_PLACES */
+
+static enum gate gate_for(Hv__VmFiles *files)
+{
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	enum gate gate;
+
+	task.kind = "restore";
+	task.data = message_pack(&files->base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	gate = backup_option_closed(w->c, &cmd);
+	free(task.data.data);
+	return gate;
+}
+
+static void new_fields_meet(uint32_t level, enum gate gate)
+{
+	Hv__NewFile disk = HV__NEW_FILE__INIT, *disks[] = {&disk};
+	Hv__BackupSource source = HV__BACKUP_SOURCE__INIT;
+	Hv__VmFiles files = HV__VM_FILES__INIT;
+
+	at_level(level);
+	files.backup = &source;
+	files.files = disks;
+	files.n_files = 1;
+	cr_assert_eq(gate_for(&files), GATE_NONE);
+	disk.folder = "/srv/big/web1-0.hvm";
+	cr_assert_eq(gate_for(&files), gate);
+	disk.folder = "";
+	source.bytes_per_s = 1;
+	cr_assert_eq(gate_for(&files), gate);
+	source.bytes_per_s = 0;
+	files.restore_run = "run";
+	cr_assert_eq(gate_for(&files), gate);
+}
+
+Test(backup_gates, restore_places_closed)
+{
+	new_fields_meet(17, GATE_RESTORE_PLACES);
+}
+
+Test(backup_gates, restore_places_open)
+{
+	new_fields_meet(18, GATE_NONE);
+}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The task "replace", a restore in place: BEFORE / EVENT / AFTER. */
 #include "resource/controller/admission.h"
+#include "resource/controller/task/restore.h"
 #include "resource/forecast/outcome.h"
 #include "tests/unit/backup_world.h"
 
@@ -24,6 +25,7 @@ struct wish {
 	bool stop, start, keeps_disks;
 	uint64_t mem_mib;
 	const char *point_of;
+	char *run;
 };
 
 static hv_op_id replace(struct wish wish)
@@ -45,6 +47,8 @@ static hv_op_id replace(struct wish wish)
 	files.replacement = &r;
 	files.stop_first = wish.stop;
 	files.start = wish.start;
+	if (wish.run)
+		files.restore_run = wish.run;
 	task.name = "web1";
 	task.kind = "replace";
 	task.data = message_pack(&files.base);
@@ -109,6 +113,39 @@ Test(brain_replace, what_is_not_safe_is_refused)
 	replace((struct wish){.stop = true, .mem_mib = 1 << 30});
 	cr_expect_eq(w->rc, HV_NO_CAPACITY);
 	cr_assert_null(web1()->task);
+}
+
+static void assert_run(const char *run)
+{
+	_cleanup_free_ char *shown = restore_run_of(web1());
+
+	cr_assert_str_eq(shown, run);
+}
+
+Test(brain_replace, the_vm_keeps_the_run_that_has_switched_its_disks)
+{
+	with_target();
+	replace((struct wish){.stop = true, .run = "first"});
+	assert_run("first");
+	go_to(NULL);
+	replace((struct wish){.run = "second"});
+	go_to("backup-restore");
+	job_ends(HV_IO, false);
+	go_to(NULL);
+	assert_run("first");
+	replace((struct wish){0});
+	go_to(NULL);
+	assert_run("");
+}
+
+Test(brain_replace, level_17_keeps_no_run)
+{
+	w = world_of_level(3, 17);
+	running_vm(w, "web1", 1);
+	target_add("nas", "/srv/backup", PASSWORD, 0);
+	replace((struct wish){.stop = true, .run = "first"});
+	go_to(NULL);
+	cr_assert(has_new_disks() && !web1()->restore_run);
 }
 
 Test(brain_replace, it_needs_level_9)

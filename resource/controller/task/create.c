@@ -7,8 +7,8 @@
 #include "resource/controller/tagging.h"
 #include "resource/controller/task/clone.h"
 #include "resource/controller/task/fill.h"
+#include "resource/controller/task/restore.h"
 #include "resource/controller/vm_attribute.h"
-#include "resource/placement/local_disks.h"
 #include "resource/state/level.h"
 
 /* clang-format off */
@@ -119,7 +119,7 @@ static bool may_have_own_files(const struct cluster *c, const struct vm *vm,
 	const struct node *named = cluster_node(c, vm->task->named);
 
 	return gate_open(c, GATE_UNDO_OWN) &&
-	       (files->force || keeps_no_folder(c, files) || local_path(c, files->folder)) &&
+	       (files->force || keeps_no_folder(c, files) || restore_makes_local_files(c, files)) &&
 	       named && named->id != vm->task->node && node_reachable(named);
 }
 
@@ -129,7 +129,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
 	if (rc == HV_OK && vm->task->provisional && !keeps_no_folder(c, files) &&
-	    local_path(c, files->folder)) {
+	    restore_makes_local_files(c, files)) {
 		vm->fitness.disk_host = vm->task->node;
 		if (task_at(vm, "files-begin"))
 			return task_step_find(task_kind_find(vm->task->kind), "files-check-shared")
@@ -140,6 +140,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 		    vm->task->named; /* the next step prefers the host that made the folder */
 	if ((task_at(vm, "files-make") || task_at(vm, "backup-restore")) && rc == HV_OK) {
 		vm->task->provisional = false;
+		restore_note_run(c, vm, files);
 		if (files->keeps_identity)
 			replica_decline_former(c, vm);
 		if (task_at(vm, "backup-restore") && files->instant && files->backup &&

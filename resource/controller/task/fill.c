@@ -2,6 +2,7 @@
 #include "resource/controller/task/fill.h"
 
 #include "proto/message.h"
+#include "proto/new_files.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
@@ -18,9 +19,9 @@ static const struct task_step steps[] = {
 
 /* ---- the beginning */
 
-static bool is_replaced(const Hv__Replacement *r, const Hv__Fill *fill, const char *disk)
+static bool is_replaced(const Hv__Replacement *r, const Hv__Fill *fill, size_t disk)
 {
-	_cleanup_free_ char *path = hv_xasprintf("%s/%s.qcow2", fill->folder, disk);
+	_cleanup_free_ char *path = fill_path(fill, disk);
 
 	for (size_t i = 0; r && i < r->n_old_files; i++)
 		if (strcmp(r->old_files[i], path) == 0)
@@ -33,7 +34,7 @@ struct answer fill_admit(const struct vm *vm, const Hv__VmFiles *files)
 	_cleanup_message_ Hv__Fill *present = vm ? backup_fill_of(vm) : NULL;
 
 	for (size_t i = 0; present && i < present->n_disks; i++)
-		if (!is_replaced(files->replacement, present, present->disks[i]))
+		if (!is_replaced(files->replacement, present, i))
 			return answer_no(HV_REFUSED, "a restore that replaces this disk, too",
 					 "disk %s of VM '%s' is not whole yet, and would stay so",
 					 present->disks[i], vm->name);
@@ -93,6 +94,7 @@ static Hv__Replacement *former_files(const Hv__Replacement *r)
 
 const char *fill_begin(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 {
+	bool is_spread = gate_open(c, GATE_RESTORE_PLACES) && new_folder_at(files, 1);
 	Hv__Fill *fill = MESSAGE_NEW(fill);
 
 	fill->source = MESSAGE_NEW(backup_source);
@@ -103,8 +105,12 @@ const char *fill_begin(struct cluster *c, struct vm *vm, const Hv__VmFiles *file
 	for (size_t i = 0; i < files->n_files; i++) {
 		const char *name = files->files[i]->name;
 
-		if (files->files[i]->kind == HV__NEW_FILE__KIND__DISK)
-			MESSAGE_APPEND(fill, disks, hv_xstrndup(name, strcspn(name, ".")));
+		if (files->files[i]->kind != HV__NEW_FILE__KIND__DISK)
+			continue;
+		MESSAGE_APPEND(fill, disks, hv_xstrndup(name, strcspn(name, ".")));
+		if (is_spread)
+			MESSAGE_APPEND(fill, folders,
+				       hv_xstrdup(new_file_folder(files, files->files[i])));
 	}
 	fill->former = files->replacement ? former_files(files->replacement) : NULL;
 	fill->switch_host = vm->task->named;

@@ -2,17 +2,17 @@
 /*
  * The task "replace": a restore in place. PURE.
  *
- * The point's files are made in a new folder, while the VM may run and fail over. One step, the
- * switch, commits the definition that names them. Until then nothing outside that folder changes,
- * and a failure removes it. Only afterwards are the old files deleted, one in each step.
+ * The point's files are made in new folders, while the VM may run and fail over. One step, the
+ * switch, commits the definition that names them. Until then nothing outside those folders changes,
+ * and a failure removes them. Only afterwards are the old files deleted, one in each step.
  *
  * No step reads the present disks, so they may be missing, in doubt, or on a host that is gone.
  */
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/task/fill.h"
+#include "resource/controller/task/restore.h"
 #include "resource/placement/fitness.h"
-#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -149,10 +149,11 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
 	journal(c, SEV_NOTICE, "vm", vm->name, "disks", "restored", files->backup->point);
 	forget_old_disks(c, vm, files->replacement);
 	fill_give_up(c, vm);
+	restore_note_run(c, vm, files);
 	if (!vm->task->named)
 		vm->task->named = vm->task->node;
-	/* The new folder may be this host's own. */
-	if (files->force || local_path(c, files->folder))
+	/* A new folder may be this host's own. */
+	if (files->force || restore_makes_local_files(c, files))
 		vm->fitness.disk_host = vm->task->node;
 	if (files->stop_first && !(vm->task->flags & TASK_OVERRULED))
 		task_set_intent(c, vm, INTENT_STOPPED);
@@ -197,7 +198,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
-	if (task_at(vm, "files-begin") && rc == HV_OK && local_path(c, files->folder))
+	if (task_at(vm, "files-begin") && rc == HV_OK && restore_makes_local_files(c, files))
 		return "backup-restore";
 	if (!files->replacement || !files->backup ||
 	    !(task_at(vm, SWITCH) || task_at(vm, DROP) || task_at(vm, START)))

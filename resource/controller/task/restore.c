@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "resource/controller/task/restore.h"
+
+#include "proto/new_files.h"
+#include "resource/controller/task/task_kind.h"
+#include "resource/placement/local_disks.h"
+#include "resource/state/level.h"
+
+bool restore_makes_local_files(const struct cluster *c, const Hv__VmFiles *files)
+{
+	const char *folder;
+
+	if (!gate_open(c, GATE_RESTORE_PLACES))
+		return local_path(c, files->folder);
+	for (size_t i = 0; (folder = new_folder_at(files, i)); i++)
+		if (local_path(c, folder))
+			return true;
+	return false;
+}
+
+void restore_note_run(const struct cluster *c, struct vm *vm, const Hv__VmFiles *files)
+{
+	if (!gate_open(c, GATE_RESTORE_PLACES))
+		return;
+	free(vm->restore_run);
+	vm->restore_run = hv_name_valid(files->restore_run) ? hv_xstrdup(files->restore_run) : NULL;
+}
+
+char *restore_run_of(const struct vm *vm)
+{
+	const struct task_kind *kind = vm->task ? task_kind_find(vm->task->kind) : NULL;
+	_cleanup_task_data_ Hv__VmFiles *files = NULL;
+
+	if (kind != &task_restore && kind != &task_replace)
+		return hv_xstrdup(vm->restore_run ? vm->restore_run : "");
+	files = task_data(vm, &hv__vm_files__descriptor);
+	return hv_xstrdup(hv_name_valid(files->restore_run) ? files->restore_run : "");
+}
