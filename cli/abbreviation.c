@@ -72,7 +72,7 @@ static const struct {
 	{"vm snapshot-merge", "timeout wait"},
 	{"vm backup", "full target timeout wait, all tag"},
 	{"vm restore", "as dry-run folder force net off start target timeout wait, disk replace stop yes, "
-		"delete-snapshots instant notes tag, storage"},
+		"delete-snapshots instant notes tag, storage, bandwidth place"},
 	{"vm list", "node state tag wide"},
 	{"vm show", "xml"},
 	{"disk add", "skip-host-check timeout wait"},
@@ -98,6 +98,8 @@ static const struct {
 	{"backups list", "target"},
 	{"backups files", "by-filesystem point stdin target"},
 	{"backups extract", "by-filesystem overwrite point target to"},
+	{"backups restore", "again all at bandwidth delete-snapshots dry-run folder force off parallel replace start stop "
+		"storage tag target yes"},
 	{"backups verify", "target timeout wait"},
 	{"backups test", "overwrite screenshot target timeout wait"},
 	{"backups screenshot", "overwrite target"},

@@ -70,37 +70,33 @@ static json_t *future_jobs(struct cli *cli, const Hv__VmPlan *plan)
 	return jobs;
 }
 
-void restore_outcome_add(struct cli *cli, const Hv__VmPlan *plan, json_t *answer)
+json_t *restore_outcome_keys(struct cli *cli, const Hv__BackupPlan *answer)
 {
 	const struct options *o = &cli->options;
+	json_t *keys = json_of(&answer->base);
 
-	json_object_set_new(answer, "starts", json_boolean(o->start || o->instant));
-	json_object_set_new(answer, "jobs", (o->replace ? present_jobs : future_jobs)(cli, plan));
+	json_object_del(keys, "plan");
+	json_object_set_new(keys, "starts", json_boolean(o->start || o->instant));
+	json_object_set_new(keys, "jobs",
+			    (o->replace ? present_jobs : future_jobs)(cli, answer->plan));
+	return keys;
 }
 
-static bool is_new(const Hv__VmFiles *files, const Hv__DiskInfo *drive)
+void restore_outcome_tell_plan(struct cli *cli, const Hv__BackupPlan *answer)
 {
-	for (size_t i = 0; i < files->n_files; i++) {
-		const Hv__NewFile *file = files->files[i];
-		const char *suffix = text_after(file->name, drive->target);
+	for (size_t i = 0; i < answer->n_disks; i++) {
+		const Hv__PlannedDisk *d = answer->disks[i];
 
-		if ((suffix && *suffix == '.') || (file->kind == HV__NEW_FILE__KIND__SEED &&
-						   text_ends(drive->source, file->name)))
-			return true;
+		if (!d->restored)
+			cli_note(cli, "%s is not restored, and is used as it is: %s", d->name,
+				 d->source);
+		else if (*d->storage)
+			cli_note(cli, "%s goes to storage %s: %s", d->name, d->storage, d->source);
+		else
+			cli_note(cli, "%s goes to %s", d->name, d->source);
 	}
-	return false;
-}
-
-static void tell_files(struct cli *cli, const Hv__VmFiles *files, const Hv__VmShowResponse *vm)
-{
-	for (size_t i = 0; i < vm->n_drives; i++) {
-		const Hv__DiskInfo *drive = vm->drives[i];
-		_cleanup_free_ char *source = format_clean(drive->source, false);
-
-		if (*source && !is_new(files, drive))
-			cli_note(cli, "%s is not restored, and is used as it is: %s", drive->target,
-				 source);
-	}
+	for (size_t i = 0; i < answer->n_warnings; i++)
+		cli_note(cli, "warning: %s", answer->warnings[i]);
 }
 
 static void tell_jobs(struct cli *cli, const char *vm, const json_t *jobs)
@@ -126,8 +122,6 @@ void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const json_t 
 
 	if (*remarks)
 		cli_note(cli, "%s", remarks);
-	if (vm && !pending) /* else the cluster still has the former definition */
-		tell_files(cli, plan->files, vm);
 	if (!json_is_true(json_object_get(answer, "starts")))
 		cli_note(cli, "VM %s is left stopped: 'hvcluster vm start %s' starts it",
 			 plan->name, plan->name);

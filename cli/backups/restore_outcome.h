@@ -5,9 +5,11 @@
 
 #include "cli/query.h"
 
-/* Before the task: adds the keys "starts" and "jobs" to the answer. */
-void restore_outcome_add(struct cli *cli, const Hv__VmPlan *plan, struct json_t *answer);
-/* When the cluster has taken the task: says those in words, and names the files that are not restored. */
+/* Before the task: the command's further keys of --json. */
+struct json_t *restore_outcome_keys(struct cli *cli, const Hv__BackupPlan *answer);
+/* Names the place of each disk, the files that are taken as they are, and the warnings. */
+void restore_outcome_tell_plan(struct cli *cli, const Hv__BackupPlan *answer);
+/* When the cluster has taken the task: says whether the VM runs, and which jobs cover it. */
 void restore_outcome_tell(struct cli *cli, const Hv__VmPlan *plan, const struct json_t *answer);
 
 #endif

@@ -19,6 +19,22 @@ COMMAND("backups", "extract", "VM PATH", "fetch a guest's file from a point, or 
 	"  hvcluster backups extract web1 /var/www --point 3fa81c07 --to www.tar",
 	2, 2, OPTIONS(SHOWS, OPT_DESTINATION, OPT_OVERWRITE, OPT_TARGET, OPT_POINT, OPT_BY_FILESYSTEM), SENDS_QUERY(BACKUP_FILES),
 	cmd_backups_extract)
+COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of their rules",
+	"Each VM is restored as by 'hvcluster vm restore'. Without --replace the command adds VMs that the cluster\n"
+	"lacks. With it the cluster's VMs go back, and a script needs --yes. A DATE without a time is that day's\n"
+	"beginning.\n\n"
+	"All VMs are planned before the one question. A failure does not stop the others, but a VM that depends on the\n"
+	"failed one is not started. The command waits for the end, and its exit status is that of the first failure.\n"
+	"If it is interrupted, repeat it: a command with the same VMs, --replace and --at does only what is missing.\n\n"
+	"The keys of --json are failed and vms. Each VM has name, uuid, result (planned, restoring, restored,\n"
+	"restored-before, skipped, failed), code, remark, replaces, starts, runs, target, warnings, and as in\n"
+	"'vm restore' point, disks, skipped_disks and jobs, which are null without a plan.\n\n"
+	"  hvcluster backups restore --all --replace --stop --start --at 2026-11-05T14:30 --dry-run\n"
+	"  hvcluster backups restore web1 db1 --start --bandwidth 100M",
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(SHOWS, OPT_RESTORE_ALL, OPT_WITH_TAGS, OPT_TARGET, OPT_RESTORE_AT, OPT_REPLACE, OPT_STOP_FIRST,
+		OPT_DELETE_SNAPSHOTS, OPT_RESTORE_AGAIN, OPT_RESTORE_START, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NEW_STORAGE, OPT_NEW_FORCE,
+		OPT_RESTORE_PARALLEL, OPT_RESTORE_BANDWIDTH, OPT_DRY_RUN, OPT_YES),
+	SENDS_COMMAND(VM_TASK), cmd_backups_restore)
 COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
 	"Points that need damaged data are marked. The VM's next backup stores that data again.",
 	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify)

@@ -194,13 +194,18 @@ COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it fro
 	"--replace the VM's present disks are deleted once the point's are whole. With --as a copy is added. With\n"
 	"neither, a VM that the cluster has lost comes back with its name, UUID and MAC addresses.\n"
 	"POINT is an id, or its beginning. Without --target all targets are searched, and an original comes before\n"
-	"its copy. A disk that was on Ceph goes back there, unless --folder or --storage is given. With --replace the\n"
-	"VM keeps its name, attributes, rules and jobs. Further keys of --json are point and skipped_disks.\n\n"
+	"its copy. With --replace the VM keeps its name, attributes, rules and jobs.\n\n"
+	"Each disk goes back to its storage. --folder or --storage names another for all disks, and --place for one.\n"
+	"A VM that a paired site runs is left stopped, unless --off names that site. So is one that does not run\n"
+	"here, if a site cannot tell.\n\n"
+	"Further keys of --json are point, disks (name, source, storage, restored), skipped_disks, warnings, starts,\n"
+	"and jobs (those that cover the VM).\n\n"
 	"  hvcluster vm restore web1 3fa81c07 --replace --stop --start --wait\n"
 	"  hvcluster vm restore web1 --replace --stop --instant\n"
-	"  hvcluster vm restore web1 --as web1-old --wait",
+	"  hvcluster vm restore web1 --as web1-old --place vdb=big --bandwidth 50M --wait",
 	1, 2, OPTIONS(ACTS, OPT_TARGET, OPT_AS, OPT_REPLACE, OPT_REPLACED_DISKS, OPT_STOP_FIRST, OPT_CLUSTER_OFF, OPT_FOLDER, OPT_NETS,
-		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_NEW_STORAGE, OPT_DRY_RUN, OPT_YES, LABELS),
+		OPT_NEW_START, OPT_INSTANT, OPT_NEW_FORCE, OPT_DELETE_SNAPSHOTS, OPT_NEW_STORAGE, OPT_PLACES, OPT_RESTORE_BANDWIDTH,
+		OPT_DRY_RUN, OPT_YES, LABELS),
 	SENDS_COMMAND(VM_TASK), cmd_vm_restore)
 COMMAND("vm", "lock", "VM REASON", "keep the cluster from moving or stopping a VM, for example for another backup tool",
 	"The lock holds until 'hvcluster vm unlock', or until the VM's host is lost.\n"

@@ -4,8 +4,10 @@
 #include "base/clock.h"
 #include "base/plural.h"
 #include "cli/backups/lookup.h"
+#include "cli/capture.h"
 #include "cli/confirm.h"
 #include "cli/vm/labels.h"
+#include "cli/vm/order.h"
 #include "proto/tags.h"
 
 #include <jansson.h>
@@ -223,67 +225,24 @@ static int by_rank(const void *left, const void *right)
 	return a->rank != b->rank ? (a->rank < b->rank ? -1 : 1) : strcmp(a->vm->name, b->vm->name);
 }
 
-/* A start fails at once while a VM that it needs is meant to be stopped. Rules have no circles. */
+/* A start fails at once while a VM that it needs is meant to be stopped. */
 static void put_in_order(struct bulk *b)
 {
-	const int64_t level = 1 << 22; /* more than all priorities span */
+	_cleanup_free_ struct ordered_vm *order = hv_xcalloc(b->count + 1, sizeof(*order));
 	Hv__RuleListRequest query = HV__RULE_LIST_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	bool again = cli_ask_list_quietly(b->cli, HV__CONTROL_REQUEST__BODY_RULE_LIST, &query.base,
-					  &r) == HV_OK;
+	bool has_rules = cli_ask_list_quietly(b->cli, HV__CONTROL_REQUEST__BODY_RULE_LIST,
+					      &query.base, &r) == HV_OK;
 
-	for (size_t round = 0; again && round < b->count; round++) {
-		again = false;
-		for (size_t i = 0; i < r->rule_list->n_rules; i++) {
-			const Hv__RuleInfo *rule = r->rule_list->rules[i];
-			bool depends = rule->n_vms == 2 && (!strcmp(rule->kind, "after") ||
-							    !strcmp(rule->kind, "follow"));
-			struct item *later = depends ? find(b, rule->vms[0]) : NULL;
-			const struct item *first = later ? find(b, rule->vms[1]) : NULL;
-
-			if (first && later->rank <= first->rank) {
-				later->rank = first->rank + level;
-				again = true;
-			}
-		}
-	}
 	for (size_t i = 0; i < b->count; i++)
-		b->items[i].rank = b->verb->order * (b->items[i].rank - b->items[i].vm->priority);
+		order[i] = (struct ordered_vm){b->items[i].vm->name, b->items[i].vm->priority, 0};
+	order_rank(has_rules ? r->rule_list : NULL, order, b->count);
+	for (size_t i = 0; i < b->count; i++)
+		b->items[i].rank = b->verb->order * order[i].rank;
 	qsort(b->items, b->count, sizeof(*b->items), by_rank);
 }
 
 /* ---- running the command */
-
-/* Collects what a function prints with --json. Errors and warnings still reach the error stream. */
-struct capture {
-	struct out out;
-	bool json;
-	char *text;
-	size_t len;
-};
-
-static void capture_begin(struct cli *cli, struct capture *c)
-{
-	*c = (struct capture){.out = cli->out, .json = cli->options.json};
-	fflush(cli->out.file);
-	cli->out = (struct out){.file = open_memstream(&c->text, &c->len)};
-	hv_assert(cli->out.file);
-	cli->options.json = true;
-}
-
-static void capture_end(struct cli *cli, struct capture *c, json_t *into)
-{
-	json_auto_t *printed = NULL;
-
-	fclose(cli->out.file);
-	cli->out = c->out;
-	cli->options.json = c->json;
-	printed = json_loads(c->text, 0, NULL);
-	json_object_del(printed, "answered_by");
-	json_object_del(printed, "stale");
-	json_object_update(into, printed);
-	free(c->text);
-}
 
 static uint64_t op_of(const struct item *item)
 {

@@ -9,6 +9,7 @@
 #include "cli/vm/labels.h"
 #include "cli/vm/task.h"
 #include "proto/image_name.h"
+#include "proto/new_files.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -156,6 +157,15 @@ static bool is_excluded(const Hv__CanRunAnswer *answer)
 	return has_obstacle(answer, "excluded");
 }
 
+static bool places_exclude(struct cli *cli, const Hv__CanRunQuery *request, const char *node,
+			   const char *maker)
+{
+	for (size_t i = 0; i < request->n_new_files; i++)
+		if (cli_storage_excludes(cli, request->new_files[i], node, maker))
+			return true;
+	return false;
+}
+
 static const char *remedy(const struct host_replies *hosts, bool is_new)
 {
 	for (size_t i = 0; is_new && i < hosts->count; i++)
@@ -181,6 +191,8 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 	message_set(&request->xml, xml);
 	if (files)
 		MESSAGE_APPEND(request, new_files, hv_xstrdup(place_of(files)));
+	for (size_t i = 1; files && new_folder_at(files, i); i++)
+		MESSAGE_APPEND(request, new_files, hv_xstrdup(new_folder_at(files, i)));
 	rc = cli_query(cli, &query, &hosts);
 	if (rc != HV_OK)
 		return rc;
@@ -194,7 +206,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 		if (is_excluded(answer) && excluded < hosts.count)
 			continue;
 		if (!files || !answer || !answer->n_obstacles ||
-		    !cli_storage_excludes(cli, place_of(files), hosts.at[i].node, maker))
+		    !places_exclude(cli, request, hosts.at[i].node, maker))
 			unable += list_obstacles(cli, &hosts.at[i], copy, out) > 0;
 	}
 	fclose(out);
@@ -209,7 +221,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 
 /* ---- the task */
 
-static const char *stored_attribute(const Hv__BackupSource *point, const char *key)
+const char *new_vm_attribute(const Hv__BackupSource *point, const char *key)
 {
 	for (size_t i = 0; i < point->n_attribute_keys && i < point->n_attribute_values; i++)
 		if (strcmp(point->attribute_keys[i], key) == 0)
@@ -227,8 +239,8 @@ static enum hv_rc give_labels(struct cli *cli, const struct new_vm *vm, const Hv
 	enum hv_rc rc;
 
 	if (point)
-		return labels_for_new_vm(cli, stored_attribute(point, "tags"),
-					 stored_attribute(point, "notes"), labels, add);
+		return labels_for_new_vm(cli, new_vm_attribute(point, "tags"),
+					 new_vm_attribute(point, "notes"), labels, add);
 	if (!vm->original)
 		return labels_for_new_vm(cli, plan->tags, plan->notes, labels, add);
 	rc = cli_ask_vm(cli, false, false, &r);

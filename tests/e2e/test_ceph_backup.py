@@ -200,11 +200,11 @@ def test_a_restore_goes_where_the_disks_were_or_where_it_is_sent(lab, cluster, c
     write(lab, "db", 7, 0, disk=1)
     db.take()
     then = ceph.disks("db")
-    refused(cluster, "no folder", *"vm restore db --as a".split())
     cluster.run("set", "vm_folder", "/srv/vms")
     refused(cluster, "cannot restore into Ceph", *"vm restore db --as a --instant --storage ceph".split())
     for how, places in (("", [True, False]), ("--storage ceph", [True, True]), ("--storage files --instant", [False, False]),
-                        ("--instant", [False, False])):
+                        ("--instant", [False, False]), ("--place vda=files --place vdb=ceph", [False, True]),
+                        ("--storage ceph --place vdb=files", [True, False]), ("--place vdb=ceph", [True, True])):
         run(cluster, f"vm restore db --as a {how}")
         wait_until(lambda: not list(lab.shared.glob("*.hvm/.filling")), PATIENCE, "whole disks")
         assert pooled("a") == places and ceph.disks("a") == then
@@ -253,7 +253,7 @@ def test_firmware_state_and_seed_come_back_without_a_folder(lab, cluster, ceph):
 @pytest.mark.hosts(3)
 def test_another_host_goes_on_with_the_image_of_a_restore(lab, cluster, ceph):
     def begin():
-        op = cluster.json(*"vm restore db --as new".split())["op"]
+        op = cluster.json(*"vm restore db --as new --bandwidth 4M".split())["op"]     # a checkpoint after 16 s of 32
         wait_until(ceph.small_files, PATIENCE, "a checkpoint", step=1)
         return op, next(name for name in ceph.images() if name != original)
 
@@ -264,12 +264,10 @@ def test_another_host_goes_on_with_the_image_of_a_restore(lab, cluster, ceph):
     with open(lab.shared / "sparse.raw", "wb") as file:
         for segment in range(64):
             file.seek(segment * 64 * MIB)
-            file.write(os.urandom(MIB // 4))
+            file.write(os.urandom(2 * MIB))
     run(cluster, "vm create db --memory 32M --storage ceph --image /srv/vms/sparse.raw --stopped")
     [original] = ceph.images()
     Backups(cluster).take("db")
-    for host in lab.hosts:
-        lab.exec(host, *"tc qdisc add dev eth1 root tbf rate 3mbit burst 32k latency 200ms".split())
     cluster.run("op", "cancel", begin()[0])
     wait_until(lambda: "new" not in cluster.vms(), 2 * PATIENCE, "the restore is undone")
     assert ceph.images() == [original] and not ceph.small_files()
@@ -277,8 +275,7 @@ def test_another_host_goes_on_with_the_image_of_a_restore(lab, cluster, ceph):
     op, image = begin()
     [writer], first = ceph.lock_holders(image), identity()
     lab.off(writer)
-    for cluster.host in set(lab.hosts) - {writer}:
-        lab.exec(cluster.host, *"tc qdisc del dev eth1 root".split())
+    cluster.host = next(host for host in lab.hosts if host != writer)
     cluster.wait_node(writer, "offline", 2 * PATIENCE)
     cluster.run("op", "show", op, "--wait", timeout=3 * PATIENCE)
     assert (identity(), ceph.small_files()) == (first, [])

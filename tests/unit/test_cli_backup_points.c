@@ -24,6 +24,7 @@ static struct {
 };
 static enum hv_rc second_target; /* what it answers */
 static bool gone_has_moved;	 /* another cluster has made a later point of it */
+static bool was_given_places;
 
 static const char *uuid_at(size_t i)
 {
@@ -78,6 +79,7 @@ static Hv__BackupPlan *plan_of(size_t i, const Hv__VmSpec *spec)
 	plan->files = MESSAGE_NEW(vm_files);
 	plan->files->folder = hv_xasprintf("%s/%s", spec->parent_folder, plan->name);
 	plan->files->keeps_identity = !*spec->name;
+	plan->files->backup = MESSAGE_NEW(backup_source);
 	if (*spec->source_xml) {
 		plan->files->replacement = MESSAGE_NEW(replacement);
 		plan->files->replacement->xml = hv_xstrdup("<domain/>");
@@ -90,6 +92,7 @@ static void *read_target(unsigned host, uint32_t kind, const Hv__BackupQuery *qu
 	bool nas = strcmp(query->target, "nas") == 0;
 	Hv__BackupList *list;
 
+	was_given_places |= query->places != NULL;
 	if (kind == HV_QUERY_BACKUP_TARGET)
 		return MESSAGE_NEW(backup_target_state);
 	for (size_t n = ARRAY_SIZE(stored); kind == HV_QUERY_BACKUP_PLAN && n; n--)
@@ -324,7 +327,7 @@ Test(cli_backup_points, only_a_vm_of_the_cluster_is_replaced_and_only_by_its_own
 {
 	refused("vm restore gone --replace", HV_NOT_FOUND, "without --replace");
 	refused("vm restore web1 0a --replace", HV_NOT_FOUND, "host1 says NOT_FOUND");
-	refused("vm restore web1 --replace --as copy", HV_USAGE, "neither --as");
+	refused("vm restore web1 --replace --as copy", HV_USAGE, "does not go with --as");
 	refused("vm restore web1 --replace --disk vda --net br0", HV_USAGE, "leave out --net");
 	refused("vm restore web1 --as copy --disk vda", HV_USAGE, "need --replace");
 	refused("vm restore web1 --replace --dry-run", HV_OK, "point 1a000002 of VM www");
@@ -378,6 +381,63 @@ Test(cli_backup_points, new_options_are_not_sent_to_a_cluster_of_level_9)
 	types("vm restore web1 --as old", HV_OK);
 	types("vm backup web1 --target nas", HV_OK);
 	types("backups job add j --all --schedule daily --target nas", HV_OK);
+}
+
+Test(cli_backup_points, places_a_bandwidth_and_many_vms_need_level_18)
+{
+	world_free(served);
+	serve(world_of_level(3, 17));
+	running_vm(served, "web1", 2);
+	set(served, "vm_folder", "/tmp");
+	types("backups target add nas /srv/backup", HV_OK);
+	refused("vm restore gone --place vda=/tmp", HV_REFUSED, "hvcluster upgrade");
+	refused("vm restore gone --bandwidth 1M", HV_REFUSED, "hvcluster upgrade");
+	refused("backups restore gone", HV_REFUSED, "hvcluster upgrade");
+	types("vm restore gone", HV_OK);
+	cr_assert_not(was_given_places);
+}
+
+Test(cli_backup_points, places_and_a_bandwidth_are_checked_and_passed_on)
+{
+	_cleanup_message_ Hv__VmFiles *files = NULL;
+
+	refused("vm restore gone --place vda", HV_BAD_INPUT, "is not DISK=STORAGE");
+	refused("vm restore gone --place =big", HV_BAD_INPUT, "is not DISK=STORAGE");
+	refused("vm restore gone --place vda=big", HV_NOT_FOUND, "big");
+	refused("vm restore gone --place vda=/no/where", HV_NOT_FOUND, "/no/where");
+	refused("vm restore gone --place vda=/tmp --place vda=/var", HV_USAGE, "twice");
+	refused("vm restore gone --bandwidth 1K", HV_BAD_INPUT, "the least is 64K");
+	refused("vm restore gone --bandwidth 1M --instant", HV_USAGE, "does not go with");
+	types("vm restore gone --bandwidth 1M --place vda=/tmp", HV_OK);
+	files = message_unpack(&hv__vm_files__descriptor, last_command->vm_task->data);
+	cr_assert(was_given_places && files->backup->bytes_per_s == 1 << 20);
+}
+
+Test(cli_backup_points, many_vms_are_planned_before_anything_changes)
+{
+	json_auto_t *plan = NULL;
+	json_t *first;
+
+	refused("backups restore", HV_USAGE, "either named");
+	refused("backups restore gone --all", HV_USAGE, "either named");
+	refused("backups restore gone --again", HV_USAGE, "need --replace");
+	refused("backups restore gone --at noon", HV_BAD_INPUT, "is not a date");
+	refused("backups restore gone nothing", HV_NOT_FOUND, "no backup of VM 'nothing'");
+	refused("backups restore web1 --replace --stop", HV_USAGE, "with --yes");
+	must_have(types("backups restore web1 --replace --dry-run", HV_REFUSED)->out, "add --stop");
+	must_have(types("backups restore web1 --dry-run", HV_EXISTS)->out, "the cluster has it");
+	must_have(types("backups restore gone --at 2023-11-16 --dry-run", HV_NOT_FOUND)->out,
+		  "no point up to that date");
+	must_have(types("backups restore --all --dry-run", HV_REFUSED)->out,
+		  "may still run the VM");
+	plan = json(types("backups restore --all --off other --dry-run --json", HV_OK));
+	cr_assert_eq(json_array_size(json_object_get(plan, "vms")), 2, "not the former web1");
+	first = json_array_get(json_object_get(plan, "vms"), 0);
+	cr_assert_str_eq(text_at(first, "name"), "gone");
+	cr_assert_str_eq(text_at(first, "result"), "planned");
+	types("backups target add usb /srv/usb", HV_OK);
+	second_target = HV_IO;
+	refused("backups restore --all", HV_FAILED, "--target NAME");
 }
 
 Test(cli_backup_points, a_script_is_not_asked_before_a_restore_in_place)

@@ -1,10 +1,12 @@
 """The administrator's actions on backups of VMs, as in actions.py. restic reads each new point."""
 
+import re
+
 from backups import Backups
 
 from . import actions
 from .actions import detach_in_model, free_name, new_vm, some_vm
-from .look import cells_of
+from .look import cells_of, files_of
 from .model import NVRAM
 
 
@@ -29,6 +31,12 @@ def restore_point(admin):
     new_vm(admin, copy)
 
 
+def places_of(admin, vm):
+    """Of each disk its pool, or its folder without the VM's own."""
+    files = files_of(admin.cluster.run("vm", "show", vm.name, "--xml").stdout)
+    return {target: re.sub(r"(/[^/]*\.hvm)?/[^/]*$", "", file) for target, file in files.items() if target != NVRAM}
+
+
 def restore_in_place(admin, ways=("--start", "--instant")):
     vm, point, then = admin.pick((vm, point, then) for vm in admin.model.vms for (uuid, point), then in admin.model.points.items()
                                  if uuid == admin.sight.uuid(vm))
@@ -40,10 +48,11 @@ def restore_in_place(admin, ways=("--start", "--instant")):
         options = []
     if vm.active:
         admin.cluster.run("vm", "set", vm.name, "stop_timeout_s=1")       # these guests ignore the power button
-    starts = [admin.pick(ways)] * start
+    starts, before = [admin.pick(ways)] * start, places_of(admin, vm)
     if not admin.attempt("vm", "restore", vm.name, point, "--replace", *options, "--stop", *starts, "--wait",
                          must=not admin.model.has_clones(vm), never=bool(vm.snapshots) or vm.state == "saved"):
         return
+    assert all(place == before.get(target, place) for target, place in places_of(admin, vm).items()), f"a disk has left {before}"
     for target, disk in list(vm.disks.items()):
         if target == NVRAM and not options:
             del vm.disks[target]

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * restore.h - the parts of `vm restore`, which `backups restore` runs for each of its VMs.
+ *
+ * The VM and the point are the words of the command line. Failures are reported before they return.
+ */
+#ifndef HV_CLI_BACKUPS_RESTORE_H
+#define HV_CLI_BACKUPS_RESTORE_H
+
+#include "cli/backups/lookup.h"
+#include "cli/backups/restore_sites.h"
+
+/* What is asked only once for all VMs of a command. Begins zeroed. */
+struct restore_shared {
+	Hv__ControlResponse *storages;
+	Hv__RestorePlaces *places; /* NULL: GATE_RESTORE_PLACES is closed */
+	uint64_t bytes_per_s;
+	struct restore_sites sites;
+};
+void restore_shared_done(struct restore_shared *s);
+
+/* One VM. Begins zeroed. */
+struct restore {
+	struct host_replies planned;
+	Hv__BackupPlan *answer; /* in `planned` */
+	bool runs_here;
+	bool held; /* a paired site may run the VM, so it is not started */
+};
+
+/* ---- restore_places.c */
+/* Reads --place and --bandwidth, and the cluster's storages. */
+enum hv_rc restore_read_options(struct cli *cli, struct restore_shared *s);
+/* Says which storages a new VM can use, or one that is replaced. */
+void restore_offer_storages(struct cli *cli, const struct restore_shared *s);
+/* Fills in the storage of each of the answer's disks. */
+void restore_name_storages(const struct restore_shared *s, Hv__BackupPlan *answer);
+
+/* ---- restore_plan.c */
+/* Has this host plan the restore, and asks the paired sites. Changes nothing, but takes --start
+ * and --instant out of the options if the VM is held. */
+enum hv_rc restore_prepare(struct cli *cli, struct restore_shared *s, struct restore *ret);
+
+/* ---- restore.c */
+/* Checks the hosts, asks a person before a replacement, and begins the task; or shows the dry run. */
+enum hv_rc restore_send(struct cli *cli, const struct restore *r);
+
+#endif

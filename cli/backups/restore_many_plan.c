@@ -1,0 +1,462 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* backups restore: chooses the VMs and their points, and plans each. */
+#include "cli/backups/restore_many.h"
+
+#include "base/clock.h"
+#include "cli/backups/restore_outcome.h"
+#include "cli/progress.h"
+#include "cli/vm/labels.h"
+#include "cli/vm/new_vm.h"
+#include "cli/vm/order.h"
+#include "proto/configuration_id.h"
+#include "proto/tags.h"
+#include "proto/text_digest.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+
+#define KEY_LEN 12
+#define HELD "a paired site may run it"
+
+static bool selects(const struct many *m)
+{
+	return m->typed.all || m->typed.tags.count;
+}
+
+/* ---- the run */
+
+static int by_text(const void *left, const void *right)
+{
+	return strcmp(*(char *const *)left, *(char *const *)right);
+}
+
+static void add_sorted(struct buffer *b, const char *const *words, size_t count)
+{
+	_cleanup_free_ const char **sorted = hv_xcalloc(count + 1, sizeof(*sorted));
+
+	memcpy(sorted, words, count * sizeof(*words));
+	qsort(sorted, count, sizeof(*sorted), by_text);
+	for (size_t i = 0; i < count; i++)
+		buffer_printf(b, "%s,", sorted[i]);
+	buffer_printf(b, "\n");
+}
+
+/* Only what chooses VMs and points counts, so a repetition may have another target, or --start. */
+static char *run_key(const struct many *m)
+{
+	_cleanup_buffer_ struct buffer words = {0};
+	char *key;
+
+	buffer_printf(&words, "%d %d %" PRIu64 "\n", m->typed.replace, m->typed.all, m->at_wall_ms);
+	add_sorted(&words, m->cli->args, m->cli->n_args);
+	add_sorted(&words, m->typed.tags.items, m->typed.tags.count);
+	key = text_digest(words.data);
+	key[KEY_LEN] = '-';
+	key[KEY_LEN + 1] = '\0';
+	return key;
+}
+
+/* Goes on with the latest run of this command line, if there is one. */
+static void name_run(struct many *m)
+{
+	const Hv__VmListResponse *list = m->lookup.vms->vm_list;
+	_cleanup_free_ char *key = run_key(m);
+	uint64_t latest_ms = 0, now_ms = wall_ms();
+
+	for (size_t i = 0; i < list->n_vms; i++) {
+		const char *date = text_after(list->vms[i]->restore_run, key);
+		uint64_t ms = date ? strtoull(date, NULL, 10) : 0;
+
+		latest_ms = ms > latest_ms ? ms : latest_ms;
+	}
+	if (latest_ms && !m->typed.restore_again)
+		m->run_wall_ms = latest_ms;
+	else
+		m->run_wall_ms = now_ms > latest_ms ? now_ms : latest_ms + 1;
+	m->run = hv_xasprintf("%s%" PRIu64, key, m->run_wall_ms);
+}
+
+/* ---- the VMs */
+
+static struct many_vm *find(const struct many *m, const char *word)
+{
+	for (size_t i = 0; i < m->n_vms; i++)
+		if (strcmp(m->vms[i]->name, word) == 0 || strcmp(m->vms[i]->uuid, word) == 0)
+			return m->vms[i];
+	return NULL;
+}
+
+static void add(struct many *m, const char *name, const char *uuid)
+{
+	struct many_vm *vm;
+
+	if (find(m, name) || find(m, uuid))
+		return;
+	vm = hv_xcalloc(1, sizeof(*vm));
+	*vm = (struct many_vm){
+	    .name = hv_xstrdup(name), .uuid = hv_xstrdup(uuid), .json = json_object()};
+	MESSAGE_APPEND(m, vms, vm);
+}
+
+/* A target that cannot be read may have newer points, and an older one is never restored on a guess. */
+static enum hv_rc check_readable(const struct many *m, const struct lookup *l)
+{
+	if (!l->n_unreadable || m->typed.target || l->targets->backup_targets->n_targets < 2)
+		return HV_OK;
+	return cli_fail(m->cli, HV_FAILED, "the same command with --target NAME",
+			"not all points can be read, so nothing was changed: %s", l->unreadable[0]);
+}
+
+/* All names are looked up first, so that a misspelt one changes nothing. */
+static enum hv_rc add_named(struct many *m, const char *word)
+{
+	_cleanup_free_ char *names = hv_xstrdup(word);
+	enum hv_rc rc = HV_OK;
+
+	for (char *rest = names, *name; rc == HV_OK && (name = strsep(&rest, ","));) {
+		const Hv__VmInfo *vm = lookup_vm(&m->lookup, name);
+		_cleanup_lookup_ struct lookup l = {0};
+		const struct found_point *f = NULL;
+
+		if (vm)
+			add(m, vm->name, vm->uuid);
+		else if ((rc = lookup_point(m->cli, name, NULL, &l, &f)) == HV_OK)
+			add(m, f->point->vm, f->point->uuid);
+	}
+	return rc;
+}
+
+static bool has_typed_tags(const struct many *m, const char *tags)
+{
+	_cleanup_free_ char *typed =
+	    labels_tags_of((char *const *)m->typed.tags.items, m->typed.tags.count);
+	_cleanup_free_ char *wanted = tags_parse(typed), *own = tags_parse(tags ? tags : "");
+
+	return !m->typed.tags.count || (wanted && own && tags_have_all(own, wanted));
+}
+
+static int newest_first(const void *left, const void *right)
+{
+	uint64_t a = point_rank(((const struct found_point *)left)->point);
+	uint64_t b = point_rank(((const struct found_point *)right)->point);
+
+	return (a < b) - (a > b);
+}
+
+/* Of the VMs that had one name, the cluster's or else the latest counts. */
+static enum hv_rc add_lost(struct many *m)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = lookup_points(m->cli, NULL, &l);
+
+	if (rc == HV_OK)
+		rc = check_readable(m, &l);
+	if (rc != HV_OK)
+		return rc;
+	for (size_t i = 0; i < l.n_unreadable; i++)
+		cli_note(m->cli, "warning: a VM may be left out: %s", l.unreadable[i]);
+	if (l.more)
+		cli_note(m->cli, "warning: only the newest points fit in the list, so name the VMs "
+				 "that have only older ones");
+	if (l.n_points)
+		qsort(l.points, l.n_points, sizeof(*l.points), newest_first);
+	for (size_t i = 0; i < l.n_points; i++) {
+		const Hv__BackupPoint *p = l.points[i].point;
+
+		if (strcmp(p->uuid, CONFIGURATION_UUID) != 0 && !lookup_vm(&m->lookup, p->uuid) &&
+		    !lookup_vm(&m->lookup, p->vm))
+			add(m, p->vm, p->uuid);
+	}
+	return HV_OK;
+}
+
+static enum hv_rc choose_vms(struct many *m)
+{
+	const Hv__VmListResponse *list = m->lookup.vms->vm_list;
+	enum hv_rc rc = HV_OK;
+
+	for (size_t i = 0; rc == HV_OK && i < m->cli->n_args; i++)
+		rc = add_named(m, m->cli->args[i]);
+	for (size_t i = 0; selects(m) && i < list->n_vms; i++) {
+		const Hv__VmInfo *vm = list->vms[i];
+		_cleanup_free_ char *tags = labels_tags_of(vm->tags, vm->n_tags);
+
+		if (strcmp(vm->restore_run, m->run) == 0 ||
+		    (m->typed.replace && !tags_have("copy,template", vm->state) &&
+		     has_typed_tags(m, tags)))
+			add(m, vm->name, vm->uuid);
+	}
+	return selects(m) && !m->typed.replace ? add_lost(m) : rc;
+}
+
+/* ---- each VM's plan */
+
+static void take_point(struct many *m, struct many_vm *vm, const struct lookup *l)
+{
+	const struct found_point *best = NULL;
+	bool has_any = false;
+
+	for (const struct found_point *f = l->points; f < l->points + l->n_points; f++) {
+		if (strcmp(f->point->uuid, vm->uuid) != 0 ||
+		    (m->at_wall_ms && point_wall_ms(f->point) > m->at_wall_ms))
+			continue;
+		has_any = true;
+		if (!f->point->damaged && (!best || point_rank(f->point) > point_rank(best->point)))
+			best = f;
+	}
+	if (best) {
+		vm->target = hv_xstrdup(best->target);
+		vm->point = hv_xstrdup(best->point->id);
+		vm->point_wall_ms = point_wall_ms(best->point);
+		vm->bytes = best->point->bytes;
+	} else if (has_any || l->n_unreadable) {
+		many_end(vm, HV_CORRUPT, "%s",
+			 has_any ? "its points are damaged" : l->unreadable[0]);
+	} else {
+		vm->skipped = selects(m) && !l->more;
+		many_end(vm, vm->skipped ? HV_OK : HV_NOT_FOUND, "it has no point%s%s",
+			 m->at_wall_ms ? " up to that date" : "",
+			 l->more ? " among the newest, which are listed" : "");
+	}
+}
+
+static enum hv_rc choose_point(struct many *m, struct many_vm *vm)
+{
+	_cleanup_lookup_ struct lookup l = {0};
+	enum hv_rc rc = lookup_points(m->cli, vm->uuid, &l);
+
+	if (rc == HV_OK)
+		rc = check_readable(m, &l);
+	if (rc == HV_OK)
+		take_point(m, vm, &l);
+	return rc;
+}
+
+/* What the cluster would refuse when the VM's turn comes, hours later. */
+static enum hv_rc check_replaceable(const struct many *m, const Hv__VmInfo *vm)
+{
+	if (*vm->node && !m->typed.stop_first)
+		return cli_fail(m->cli, HV_REFUSED, "the same command with --stop",
+				"it is %s: add --stop", vm->state);
+	if (*vm->node && vm->snapshots && !m->typed.delete_snapshots)
+		return cli_fail(m->cli, HV_REFUSED, "the same command with --delete-snapshots",
+				"it has snapshots: add --delete-snapshots");
+	return HV_OK;
+}
+
+/* What `vm restore` would say about the plan. */
+static void take_keys(struct cli *cli, struct many_vm *vm)
+{
+	const Hv__BackupPlan *answer = vm->restore.answer;
+	const Hv__Replacement *r = answer->plan->files->replacement;
+	json_auto_t *keys = restore_outcome_keys(cli, answer);
+	const json_t *jobs = json_object_get(keys, "jobs");
+
+	json_object_update(vm->json, keys);
+	for (size_t i = 0; i < answer->n_warnings; i++)
+		many_warn(vm, answer->warnings[i]);
+	for (size_t i = 0; i < answer->n_disks; i++) {
+		const Hv__PlannedDisk *d = answer->disks[i];
+		_cleanup_free_ char *text = hv_xasprintf(
+		    "%s is not restored, and is used as it is: %s", d->name, d->source);
+
+		if (!d->restored)
+			many_warn(vm, text);
+	}
+	if (r && *r->remarks)
+		many_warn(vm, r->remarks);
+	if (json_is_array(jobs) && !json_array_size(jobs))
+		many_warn(vm, "no backup job covers it");
+}
+
+static void plan_restore(struct many *m, struct many_vm *vm, const Hv__VmInfo *present)
+{
+	struct restore *r = &vm->restore;
+	struct many_turn turn;
+	enum hv_rc rc;
+
+	vm->replaces = present && m->typed.replace;
+	many_turn_begin(m, vm, &turn);
+	rc = present && vm->replaces ? check_replaceable(m, present) : HV_OK;
+	if (rc == HV_OK)
+		rc = restore_prepare(m->cli, &m->shared, r);
+	if (rc == HV_OK)
+		rc = new_vm_check_hosts(m->cli, r->answer->plan->xml, r->answer->plan->files,
+					vm->replaces ? NULL : r->planned.at[0].node);
+	if (rc == HV_OK)
+		take_keys(m->cli, vm);
+	many_turn_end(m, vm, &turn, rc);
+	if (rc != HV_OK)
+		return;
+	text_set(&vm->name, r->answer->plan->name);
+	message_set(&r->answer->plan->files->restore_run, m->run);
+	vm->wants_start = m->typed.start && !r->held;
+	if (r->held)
+		vm->remark = hv_xstrdup(HELD);
+}
+
+enum hv_rc many_ask_sites(struct many *m, struct many_vm *vm)
+{
+	struct site_doubt doubt = {vm->name, vm->uuid, .runs_here = vm->restore.runs_here};
+	enum hv_rc rc = restore_sites_ask(m->cli, &m->shared.sites, &doubt);
+
+	for (size_t i = 0; i < doubt.n_warnings; i++) {
+		many_warn(vm, doubt.warnings[i]);
+		free(doubt.warnings[i]);
+	}
+	free(doubt.warnings);
+	if (doubt.held) {
+		vm->wants_start = false;
+		text_set(&vm->remark, HELD);
+	}
+	return rc;
+}
+
+/* The VM is of this run. One that somebody has stopped since then stays so. */
+static enum hv_rc plan_rest(struct many *m, struct many_vm *vm, const Hv__VmInfo *present)
+{
+	_cleanup_response_ Hv__ControlResponse *shown = NULL;
+	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+	enum hv_rc rc;
+
+	query.name = vm->name;
+	rc = cli_ask_list(m->cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base, &shown);
+	if (rc != HV_OK)
+		return rc;
+	if (shown->vm_show->task && strcmp(shown->vm_show->task->kind, present->task_kind) == 0 &&
+	    tags_have("replace,restore", present->task_kind))
+		vm->op = shown->vm_show->task->op;
+	else if (strcmp(shown->vm_show->vm->restore_run, m->run) != 0)
+		return HV_TRY_AGAIN; /* its task has just failed */
+	vm->stage = vm->op ? MANY_RESTORING : MANY_RESTORED;
+	vm->restored = vm->earlier = !vm->op;
+	vm->runs = !vm->op && *shown->vm_show->vm->node;
+	if (!m->typed.start || vm->runs)
+		return HV_OK;
+	if (!vm->op && *present->stopped_by && present->stopped_wall_ms > m->run_wall_ms) {
+		vm->remark = hv_xasprintf("%s has stopped it since", present->stopped_by);
+		return HV_OK;
+	}
+	vm->restore.runs_here = *present->node;
+	vm->wants_start = true;
+	return many_ask_sites(m, vm);
+}
+
+static enum hv_rc plan_vm(struct many *m, struct many_vm *vm)
+{
+	const Hv__VmInfo *present = lookup_vm(&m->lookup, vm->uuid);
+	enum hv_rc rc = HV_TRY_AGAIN;
+
+	vm->priority = present ? present->priority : 0;
+	if (present && strcmp(present->restore_run, m->run) == 0)
+		rc = plan_rest(m, vm, present);
+	if (rc != HV_TRY_AGAIN)
+		return rc;
+	if (present && !m->typed.replace) {
+		many_end(vm, HV_EXISTS, "the cluster has it; --replace puts it back to a point");
+		return HV_OK;
+	}
+	rc = choose_point(m, vm);
+	if (rc == HV_OK && vm->point)
+		plan_restore(m, vm, present);
+	return rc;
+}
+
+static void many_vm_free(struct many_vm *vm)
+{
+	host_replies_done(&vm->restore.planned);
+	json_decref(vm->json);
+	free(vm->name);
+	free(vm->uuid);
+	free(vm->target);
+	free(vm->point);
+	free(vm->remark);
+	while (vm->n_warnings)
+		free(vm->warnings[--vm->n_warnings]);
+	free(vm->warnings);
+	free(vm);
+}
+
+void many_vms_free(struct many *m)
+{
+	while (m->n_vms)
+		many_vm_free(m->vms[--m->n_vms]);
+	free(steal_ptr(m->vms));
+}
+
+/* Only its point has the tags and the priority of a VM that the cluster lacks. */
+static void read_attributes(struct many *m)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < m->n_vms; i++) {
+		struct many_vm *vm = m->vms[i];
+		const Hv__BackupPlan *answer = vm->replaces ? NULL : vm->restore.answer;
+		const Hv__BackupSource *point = answer ? answer->plan->files->backup : NULL;
+		const char *priority = point ? new_vm_attribute(point, "priority") : NULL;
+
+		if (priority)
+			vm->priority = (int32_t)strtol(priority, NULL, 10);
+		if ((point && !has_typed_tags(m, new_vm_attribute(point, "tags"))) ||
+		    (vm->skipped && !m->typed.replace && m->typed.tags.count))
+			many_vm_free(vm);
+		else
+			m->vms[count++] = vm;
+	}
+	m->n_vms = count;
+}
+
+static int by_rank(const void *left, const void *right)
+{
+	const struct many_vm *a = *(struct many_vm *const *)left;
+	const struct many_vm *b = *(struct many_vm *const *)right;
+
+	return a->rank != b->rank ? (a->rank < b->rank ? -1 : 1) : strcmp(a->name, b->name);
+}
+
+static enum hv_rc put_in_order(struct many *m)
+{
+	_cleanup_free_ struct ordered_vm *order = hv_xcalloc(m->n_vms + 1, sizeof(*order));
+	Hv__RuleListRequest query = HV__RULE_LIST_REQUEST__INIT;
+	enum hv_rc rc =
+	    cli_ask_list(m->cli, HV__CONTROL_REQUEST__BODY_RULE_LIST, &query.base, &m->rules);
+
+	if (rc != HV_OK || !m->n_vms)
+		return rc;
+	for (size_t i = 0; i < m->n_vms; i++)
+		order[i] = (struct ordered_vm){m->vms[i]->name, m->vms[i]->priority, 0};
+	order_rank(m->rules->rule_list, order, m->n_vms);
+	for (size_t i = 0; i < m->n_vms; i++)
+		m->vms[i]->rank = order[i].rank;
+	qsort(m->vms, m->n_vms, sizeof(*m->vms), by_rank);
+	return HV_OK;
+}
+
+enum hv_rc many_plan(struct many *m)
+{
+	enum hv_rc rc = lookup_vms(m->cli, &m->lookup);
+	struct progress progress;
+
+	if (rc != HV_OK)
+		return rc;
+	if (m->lookup.vms->stale)
+		return cli_fail(
+		    m->cli, HV_NO_QUORUM, "hvcluster status",
+		    "this host is not part of an active cluster now; nothing was changed");
+	name_run(m);
+	rc = choose_vms(m);
+	progress_begin(&progress, &m->cli->err, true, mono_ms());
+	for (size_t i = 0; rc == HV_OK && i < m->n_vms; i++) {
+		Hv__OpInfo planned = HV__OP_INFO__INIT;
+
+		planned.done = (uint32_t)i;
+		planned.total = (uint32_t)m->n_vms;
+		progress_show(&progress, "planning", &planned, mono_ms());
+		rc = plan_vm(m, m->vms[i]);
+	}
+	progress_end(&progress);
+	if (rc != HV_OK)
+		return rc;
+	read_attributes(m);
+	return put_in_order(m);
+}

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* backups restore: begins a few tasks at a time, follows them, and starts the restored VMs. */
+#include "cli/backups/restore_many.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "cli/progress.h"
+#include "cli/steady.h"
+#include "cli/vm/order.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#define PARALLEL 2
+#define POLL_MS 500
+
+struct running {
+	struct many *m;
+	struct progress progress;
+	struct steady steady;
+	size_t parallel;
+};
+
+static size_t count_at(const struct many *m, enum many_stage stage)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < m->n_vms; i++)
+		count += m->vms[i]->stage == stage;
+	return count;
+}
+
+static void tell(struct running *r, const struct many_vm *vm, const char *done)
+{
+	struct cli *cli = r->m->cli;
+
+	progress_clear(&r->progress);
+	if (cli->options.json)
+		return;
+	if (vm->rc != HV_OK)
+		out_printf(&cli->out, RED, "vm %s: not %s: %s\n", vm->name, done, vm->remark);
+	else
+		out_printf(&cli->out, PLAIN, "vm %s: %s\n", vm->name, done);
+	fflush(cli->out.file);
+}
+
+/* ---- restoring */
+
+static void begin_restore(struct running *r, struct many_vm *vm)
+{
+	uint64_t limit = r->m->shared.bytes_per_s;
+	Hv__BackupSource *source = vm->restore.answer->plan->files->backup;
+	struct many_turn turn;
+
+	if (source)
+		source->bytes_per_s = limit / r->parallel;
+	progress_clear(&r->progress);
+	many_turn_begin(r->m, vm, &turn);
+	many_turn_end(r->m, vm, &turn, restore_send(r->m->cli, &vm->restore));
+	if (vm->rc != HV_OK) {
+		tell(r, vm, "restored");
+		return;
+	}
+	vm->op = (uint64_t)json_integer_value(json_object_get(vm->json, "op"));
+	vm->stage = MANY_RESTORING;
+}
+
+static void begin_restores(struct running *r)
+{
+	for (size_t i = 0; i < r->m->n_vms; i++)
+		if (r->m->vms[i]->stage == MANY_PLANNED &&
+		    count_at(r->m, MANY_RESTORING) < r->parallel)
+			begin_restore(r, r->m->vms[i]);
+}
+
+/* ---- starting */
+
+/* The first of the command's VMs that `vm` needs, and that does not run. One that is over comes first. */
+static const struct many_vm *awaited_by(const struct many *m, const struct many_vm *vm)
+{
+	const struct many_vm *awaited = NULL;
+
+	for (size_t i = 0; i < m->rules->rule_list->n_rules; i++) {
+		const Hv__RuleInfo *rule = m->rules->rule_list->rules[i];
+
+		if (!rule_is_dependency(rule) || strcmp(rule->vms[0], vm->name) != 0)
+			continue;
+		for (size_t k = 0; k < m->n_vms; k++) {
+			const struct many_vm *other = m->vms[k];
+
+			if (strcmp(other->name, rule->vms[1]) == 0 && !other->runs &&
+			    !other->skipped && (!awaited || other->stage == MANY_OVER))
+				awaited = other;
+		}
+	}
+	return awaited;
+}
+
+static void begin_start(struct running *r, struct many_vm *vm)
+{
+	const struct request_words words = {vm->name, "started", "hvcluster vm list", NULL, NULL};
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmStart start = HV__VM_START__INIT;
+	struct many_turn turn;
+
+	start.name = vm->name;
+	command.body_case = HV__COMMAND__BODY_VM_START;
+	command.vm_start = &start;
+	progress_clear(&r->progress);
+	many_turn_begin(r->m, vm, &turn);
+	many_turn_end(r->m, vm, &turn, cli_send(r->m->cli, &command, &words, &response));
+	vm->op = response ? response->command->op : 0;
+	vm->runs = response && !vm->op;
+	vm->stage = vm->op ? MANY_STARTING : MANY_OVER;
+	if (!vm->op)
+		tell(r, vm, "started");
+}
+
+static void begin_starts(struct running *r)
+{
+	for (size_t i = 0; i < r->m->n_vms; i++) {
+		struct many_vm *vm = r->m->vms[i];
+		const struct many_vm *awaited;
+
+		if (vm->stage != MANY_RESTORED)
+			continue;
+		awaited = awaited_by(r->m, vm);
+		if (vm->wants_start && !awaited) /* the plan may be hours old */
+			many_ask_sites(r->m, vm);
+		if (!vm->wants_start) {
+			vm->stage = MANY_OVER;
+		} else if (!awaited) {
+			begin_start(r, vm);
+		} else if (awaited->stage == MANY_OVER) {
+			many_end(vm, HV_HELD, "it depends on VM %s, which was not %s",
+				 awaited->name, awaited->restored ? "started" : "restored");
+			tell(r, vm, "started");
+		}
+	}
+}
+
+/* ---- following */
+
+static void take_end(struct running *r, struct many_vm *vm, enum hv_rc rc, const char *text)
+{
+	bool started = vm->stage == MANY_STARTING;
+
+	if (rc != HV_OK) {
+		many_end(vm, rc, "%s", *text ? text : hv_rc_text(rc));
+	} else if (started) {
+		vm->runs = true;
+		vm->stage = MANY_OVER;
+	} else {
+		vm->restored = true;
+		vm->stage = MANY_RESTORED;
+		if (*text && !vm->remark)
+			vm->remark = hv_xstrdup(text);
+	}
+	tell(r, vm, started ? "started" : "restored");
+}
+
+static enum hv_rc follow(struct running *r, struct many_vm *vm, unsigned wait_ms)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__OpRequest op = HV__OP_REQUEST__INIT;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_OP;
+	request.op = &op;
+	op.id = vm->op;
+	op.wait_ms = wait_ms;
+	if (steady_ask(&r->steady, r->m->cli, &request, wait_ms, &response) != STEADY_ANSWERED)
+		return r->steady.rc;
+	if (response->rc != HV_OK || response->body_case != HV__CONTROL_RESPONSE__BODY_OP) {
+		take_end(r, vm, HV_UNCERTAIN,
+			 "its operation cannot be followed: repeat the command");
+	} else if (response->op->ended) {
+		take_end(r, vm, (enum hv_rc)response->op->rc, response->op->text);
+	} else {
+		vm->permille = response->op->permille;
+	}
+	return HV_OK;
+}
+
+/* Large VMs weigh more. */
+static void show_progress(struct running *r)
+{
+	_cleanup_buffer_ struct buffer names = {0};
+	Hv__OpInfo all = HV__OP_INFO__INIT;
+	double total = 0, done = 0;
+
+	for (size_t i = 0; i < r->m->n_vms; i++) {
+		const struct many_vm *vm = r->m->vms[i];
+		double weight = (double)vm->bytes + 1;
+
+		total += weight;
+		if (vm->stage == MANY_RESTORING)
+			buffer_join(&names, ", ", "%s %u %%", vm->name, vm->permille / 10);
+		if (vm->stage != MANY_PLANNED)
+			done += vm->stage == MANY_RESTORING ? weight * vm->permille / 1000 : weight;
+	}
+	if (!names.len)
+		return;
+	all.permille = (uint32_t)(done * 1000 / total);
+	all.text = names.data;
+	progress_show(&r->progress, "restoring", &all, mono_ms());
+}
+
+static enum hv_rc follow_all(struct running *r)
+{
+	unsigned wait_ms = POLL_MS;
+	enum hv_rc rc = HV_OK;
+
+	for (size_t i = 0; rc == HV_OK && i < r->m->n_vms; i++) {
+		struct many_vm *vm = r->m->vms[i];
+
+		if (vm->stage != MANY_RESTORING && vm->stage != MANY_STARTING)
+			continue;
+		rc = follow(r, vm, wait_ms);
+		wait_ms = 0;
+	}
+	return rc;
+}
+
+enum hv_rc many_run(struct many *m)
+{
+	struct running r = {.m = m, .parallel = m->typed.parallel ? m->typed.parallel : PARALLEL};
+	size_t tasks = count_at(m, MANY_PLANNED) + count_at(m, MANY_RESTORING);
+	struct cli *cli = m->cli;
+	enum hv_rc rc = HV_OK;
+
+	r.parallel = tasks && tasks < r.parallel ? tasks : r.parallel;
+	steady_begin(&r.steady, NULL, NULL);
+	r.steady.takes_stale = true; /* the end of an operation is final */
+	progress_begin(&r.progress, cli->options.json ? &cli->err : &cli->out, cli->options.json,
+		       mono_ms());
+	while (rc == HV_OK && count_at(m, MANY_OVER) < m->n_vms) {
+		begin_starts(&r);
+		begin_restores(&r);
+		show_progress(&r);
+		rc = follow_all(&r);
+	}
+	progress_end(&r.progress);
+	if (rc != HV_OK)
+		cli_fail(cli, rc, "the same command again, without --again",
+			 "the restores that have begun go on, but cannot be followed any more: %s",
+			 r.steady.why);
+	steady_end(&r.steady);
+	return rc;
+}

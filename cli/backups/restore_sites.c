@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/backups/restore_sites.h"
+
+#include "proto/message.h"
+#include "setup/site/ask.h"
+
+#include <nettle/base16.h>
+#include <string.h>
+
+struct asked_site {
+	struct join_wire *wire;
+	char *failure;
+};
+
+enum presence { IS_OFF, RUNS, CANNOT_TELL };
+
+void restore_sites_done(struct restore_sites *s)
+{
+	for (size_t i = 0; s->asked && i < s->list->site_list->n_sites; i++) {
+		join_wire_close(s->asked[i].wire);
+		free(s->asked[i].failure);
+	}
+	free(s->asked);
+	response_freep(&s->list);
+}
+
+bool restore_is_said_off(const struct cli *cli, const char *name)
+{
+	_cleanup_free_ char *all = hv_xasprintf(",%s,", cli->options.off ? cli->options.off : "");
+	_cleanup_free_ char *one = hv_xasprintf(",%s,", name);
+
+	return *name && strstr(all, one);
+}
+
+static enum presence ask(const Hv__SiteInfo *site, struct asked_site *asked, const char *uuid)
+{
+	_cleanup_free_ uint8_t *ca = hv_xcalloc(strlen(site->ca) + 1, 1);
+	_cleanup_message_ Hv__SiteResponse *answer = NULL;
+	Hv__SiteQuestion question = HV__SITE_QUESTION__INIT;
+	Hv__ReplicaPeer peer = HV__REPLICA_PEER__INIT;
+	struct base16_decode_ctx decoder;
+
+	if (asked->failure)
+		return CANNOT_TELL;
+	base16_decode_init(&decoder);
+	peer.ca.data = ca;
+	if (!base16_decode_update(&decoder, &peer.ca.len, ca, strlen(site->ca), site->ca))
+		peer.ca.len = 0;
+	peer.hosts = site->hosts;
+	peer.n_hosts = site->n_hosts;
+	peer.addresses = site->addresses;
+	peer.n_addresses = site->n_addresses;
+	question.peer = &peer;
+	question.presence = (char *)uuid;
+	answer = site_ask(&question, &asked->wire);
+	if (answer->rc == HV_OK)
+		return answer->presence->runs ? RUNS : IS_OFF;
+	asked->failure = hv_xstrndup(answer->text, HV_TEXT_MAX);
+	return CANNOT_TELL;
+}
+
+static void judge(const struct cli *cli, const Hv__SiteInfo *site, struct asked_site *asked,
+		  struct site_doubt *vm)
+{
+	bool said_off =
+	    restore_is_said_off(cli, site->name) || restore_is_said_off(cli, site->cluster);
+	_cleanup_free_ char *fact = NULL;
+	enum presence presence;
+
+	/* In a disaster nobody should wait for a site that is known to be gone. */
+	if (said_off && strcmp(site->state, "connected") != 0)
+		return;
+	presence = ask(site, asked, vm->uuid);
+	if (presence == IS_OFF || (presence == CANNOT_TELL && said_off))
+		return;
+	fact = presence == RUNS ? hv_xasprintf("site %s runs VM %s", site->name, vm->name)
+				: hv_xasprintf("site %s cannot tell whether it runs VM %s (%s)",
+					       site->name, vm->name, asked->failure);
+	if (said_off) {
+		MESSAGE_APPEND(vm, warnings, hv_xasprintf("%s, in spite of --off", fact));
+	} else if (presence == CANNOT_TELL && vm->runs_here) {
+		MESSAGE_APPEND(vm, warnings, steal_ptr(fact));
+	} else {
+		vm->held = true;
+		MESSAGE_APPEND(vm, warnings,
+			       hv_xasprintf("%s, so it is left stopped here. Start it only when it "
+					    "is off there; --off %s tells a restore so",
+					    fact, site->name));
+	}
+}
+
+enum hv_rc restore_sites_ask(struct cli *cli, struct restore_sites *s, struct site_doubt *vm)
+{
+	Hv__SiteListRequest query = HV__SITE_LIST_REQUEST__INIT;
+	enum hv_rc rc =
+	    s->list ? HV_OK
+		    : cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_SITE_LIST, &query.base, &s->list);
+
+	if (rc != HV_OK)
+		return rc;
+	if (!s->asked)
+		s->asked = hv_xcalloc(s->list->site_list->n_sites + 1, sizeof(*s->asked));
+	for (size_t i = 0; i < s->list->site_list->n_sites; i++)
+		if (strcmp(s->list->site_list->sites[i]->state, "ended") != 0)
+			judge(cli, s->list->site_list->sites[i], &s->asked[i], vm);
+	return HV_OK;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* restore_sites.h - asks the paired sites whether they run a VM that a restore brings back. */
+#ifndef HV_CLI_BACKUPS_RESTORE_SITES_H
+#define HV_CLI_BACKUPS_RESTORE_SITES_H
+
+#include "cli/cli.h"
+
+/* Begins zeroed. A site that has failed once is not asked again. */
+struct restore_sites {
+	Hv__ControlResponse *list;
+	struct asked_site *asked; /* for each of the list */
+};
+void restore_sites_done(struct restore_sites *s);
+
+struct site_doubt {
+	const char *name, *uuid;
+	bool
+	    runs_here; /* then a restore starts no second instance, and a silent site holds nothing up */
+	bool held; /* the VM must not be started */
+	char **warnings;
+	size_t n_warnings;
+};
+/* Sets `held`, and appends to `warnings`, which the caller frees. */
+enum hv_rc restore_sites_ask(struct cli *cli, struct restore_sites *s, struct site_doubt *vm);
+
+/* Is this cluster or site among the names of --off? */
+bool restore_is_said_off(const struct cli *cli, const char *name);
+
+#endif
