@@ -9,8 +9,10 @@ import { menu } from "../lib/menu.js";
 import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, alertBox, badge, loaded } from "../lib/widgets.js";
-import { restoreCopy, restoreForeign, restoreFormer, restoreInPlace, testPoint } from "../vms/actions/backups.js";
-import { actionItem } from "../vms/perform.js";
+import {
+    restoreCopy, restoreForeign, restoreFormer, restoreInPlace, restoreLost, restoreManyInPlace, testPoint,
+} from "../vms/actions/backups.js";
+import { actionButton, actionItem } from "../vms/perform.js";
 import { browseFiles } from "./files.js";
 import { writableTargetNames } from "./parts.js";
 
@@ -140,6 +142,8 @@ export function pointsView({ vm, target, search }, isGone) {
         const key = (/** @type {Point} */ point) => `${point.target} ${point.uuid} ${point.id}`;
         return [
             unreadable.length > 0 && alertBox("error", "The list is incomplete", unreadable.map((text) => h("p", {}, text))),
+            !vm && target && h("div.row", {},
+                [restoreLost, restoreManyInPlace].map((action) => actionButton(action, undefined, { "--target": target }))),
             table({ label: "Points", columns, rows, key, limit: MOST_ROWS, empty }),
             (more || rows.length > MOST_ROWS) && h("p.muted", {}, "Older points are left out."),
         ];

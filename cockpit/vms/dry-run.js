@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Results of --dry-run in a dialog: the obstacles to a migration, or the definition of a new VM.
+// Results of --dry-run in a dialog: the obstacles to a migration, the definition of a new VM, or the plan of a restore.
+import { placesView, restoredVmsView } from "../backups/restore_plan.js";
 import { run } from "../lib/cli.js";
 import { h, redraw } from "../lib/dom.js";
 import { mib } from "../lib/format.js";
@@ -41,7 +42,7 @@ export class DefinitionPreview {
         this.results.set(key, spinner());
         const onmount = (/** @type {HTMLElement} */ element) => element.scrollIntoView({ block: "nearest" });
         const result = await run(asDryRun(command)).then(
-            ({ xml }) => h("pre.vm-output", { tabindex: 0 }, xml),
+            (plan) => (plan.vms ? restoredVmsView(plan.vms) : [placesView(plan), h("pre.vm-output", { tabindex: 0 }, plan.xml)]),
             (error) => errorBox("The check has failed", error));
         this.results.set(key, h("div", { onmount }, result));
         redraw();

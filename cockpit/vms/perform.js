@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Offers an action for one VM, asks for its fields, and runs its command.
+import { restoredVmsView } from "../backups/restore_plan.js";
 import { act, submit } from "../lib/actions.js";
 import { openDialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
@@ -41,6 +42,8 @@ async function runAndReport(title, command) {
     if (result.operation?.text) toast(result.operation.switched_off ? "warning" : "ok", title, prose(result.operation.text));
     if (result.skipped_disks?.length) toast("warning", title, `These disks are not in the point: ${result.skipped_disks.join(", ")}`);
     if (command.verb === "vm restore" && result.jobs?.length === 0) toast("warning", title, "No backup job covers the restored VM.");
+    if (command.verb === "vm restore") for (const warning of result.warnings ?? []) toast("warning", title, prose(warning));
+    if (command.verb === "backups restore") openDialog({ title, wide: true, body: () => restoredVmsView(result.vms) });
     if (route().path[1] !== name) return;
     if (command.verb === "vm rename") go(["vms", newName]);
     if (command.verb === "vm remove") go(["vms"]);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Backing a VM up, and restoring one from a point.
+// Backing a VM up, and restoring one or many from their points.
 import { CEPH_POOL } from "./hardware.js";
 import { LABELS } from "./labels.js";
 import { FOLDER, FORCE, NETWORKS, START, STOP_FIRST } from "./lifecycle.js";
@@ -18,8 +18,23 @@ const INSTANT = {
 };
 /** @type {Field} */
 const POOL = { arg: "--storage", ...CEPH_POOL, placeholder: "That of each disk, if any" };
+/** @type {Field} */
+const ALL_TO_FOLDER = { ...FOLDER, placeholder: "Each disk's own storage" };
+/** @type {Field} */
+const PLACES = { arg: "--place", label: "Storages of single disks", separator: /[\s,]+/, help: "For example vdb=big.", advanced: true };
+/** @type {Field} */
+const BANDWIDTH = { arg: "--bandwidth", label: "Bandwidth", placeholder: "No limit", help: "Bytes a second: 50M", advanced: true };
+/** @type {Field} */
+const SITES_OFF = {
+    arg: "--off", label: "Paired sites at which the VM is off", advanced: true,
+    help: "Otherwise a VM that another site may run is left stopped.",
+};
+/** @type {Field} */
+const DELETE_SNAPSHOTS = { arg: "--delete-snapshots", label: "Delete the VM's snapshots", type: "checkbox" };
 /** @type {Field[]} */
-const FROM_POINT = [...POINT, { ...NETWORKS, placeholder: "As they were" }, FOLDER, POOL, ...LABELS, FORCE, START, INSTANT];
+const FROM_POINT = [
+    ...POINT, { ...NETWORKS, placeholder: "As they were" }, ALL_TO_FOLDER, POOL, PLACES, BANDWIDTH, ...LABELS, FORCE, START, INSTANT,
+];
 
 /** @type {Action} */
 export const backUp = {
@@ -63,7 +78,10 @@ export const restoreInPlace = {
         { arg: "--disk", label: "Only these disks", placeholder: "The whole VM", separator: /[\s,]+/, help: "For example vdb." },
         { ...FOLDER, placeholder: "Beside the present disks" },
         POOL,
-        { arg: "--delete-snapshots", label: "Delete the VM's snapshots", type: "checkbox" },
+        PLACES,
+        BANDWIDTH,
+        SITES_OFF,
+        DELETE_SNAPSHOTS,
         FORCE,
         STOP_FIRST,
         { ...START, label: "Start the VM afterwards" },
@@ -73,7 +91,7 @@ export const restoreInPlace = {
 
 /** @type {Action} */
 export const restoreFormer = {
-    command: "vm restore", label: "Restore", dryRun: true, fields: FROM_POINT,
+    command: "vm restore", label: "Restore", dryRun: true, fields: [...FROM_POINT, SITES_OFF],
     text: "The VM comes back with its former name, UUID and MAC addresses.",
 };
 
@@ -82,4 +100,39 @@ export const restoreForeign = {
     ...restoreFormer, danger: true,
     text: `${restoreFormer.text} Another cluster has backed this VM up. If one of its hosts still runs the VM, it runs twice.`,
     fields: [{ arg: "--off", label: "Name of that cluster", required: true, help: "Its hosts are off, and stay off." }, ...FROM_POINT],
+};
+
+/** @type {Field[]} */
+const MANY = [
+    { ...TARGET, type: "hidden" },
+    { arg: "VM", label: "VMs", separator: /[\s,]+/, help: "Name them, give a tag, or choose all." },
+    { arg: "--tag", label: "Tag" },
+    { arg: "--all", label: "All VMs", type: "checkbox" },
+    { arg: "--at", label: "Not after", placeholder: "The newest points", help: "A date in the host's time: 2026-11-05T14:30" },
+    { ...START, label: "Start the VMs, in the order of their rules" },
+    { arg: "--parallel", label: "VMs at a time", type: "number", placeholder: "2", advanced: true },
+    BANDWIDTH,
+    ALL_TO_FOLDER,
+    { ...SITES_OFF, label: "Other clusters and sites at which the VMs are off", help: "Their names, with commas between them." },
+    FORCE,
+];
+const KEEP_OPEN = "Keep this page open until the end. After an interruption the same choices do only what is missing.";
+
+/** @type {Action} */
+export const restoreLost = {
+    command: "backups restore", label: "Restore lost VMs", submit: "Restore", dryRun: true, fields: MANY,
+    text: `VMs that the cluster lacks come back with their former names, UUIDs and MAC addresses. ${KEEP_OPEN}`,
+};
+
+/** @type {Action} */
+export const restoreManyInPlace = {
+    command: "backups restore", options: { replace: true, yes: true }, label: "Restore VMs in place", submit: "Replace", danger: true,
+    dryRun: true,
+    text: `The VMs go back to their points. Their present disks are deleted, and all later changes are lost. ${KEEP_OPEN}`,
+    fields: [
+        ...MANY,
+        STOP_FIRST,
+        { ...DELETE_SNAPSHOTS, label: "Delete the VMs' snapshots" },
+        { arg: "--again", label: "Also VMs that the same choices have restored before", type: "checkbox", advanced: true },
+    ],
 };
