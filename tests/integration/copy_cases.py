@@ -272,6 +272,7 @@ class Configuration(Case):
 
     def test_kills(self) -> None:
         old = self.store(noise(0, 1))
+        self.vm.work("PIN", point=old["id"], note="the killed runs add more points than the retention keeps")
         for number in count(1):
             try:
                 new = self.store(noise(number, 1), kill=number)
