@@ -17,5 +17,11 @@ void basis_remove(struct repo *r);
 Hv__BasisDisk *basis_disk(const Hv__BackupBasis *basis, const char *name);
 /* As dir_mark(), for what an unfinished backup has stored. */
 void basis_mark(struct repo *r);
+/* The same for other clusters, unless they have not saved theirs for a month. */
+void basis_mark_foreign(struct repo *r);
+
+enum basis_owner { BASIS_NONE, BASIS_OWN, BASIS_FOREIGN };
+/* For the name of a file in a repository's folder "hvcluster". */
+enum basis_owner basis_owner_of(const struct store *s, const char *name);
 
 #endif

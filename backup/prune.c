@@ -5,10 +5,11 @@
 #include "base/clock.h"
 
 #include <string.h>
+#include <sys/param.h>
 
-#define WASTE_PERCENT 10 /* may stay, because a repack reads and writes what is still used */
-#define BATCH_PACKS 32	 /* so a repack needs at most 512 MiB of room */
-#define REPACK_ROOM (2ULL * BATCH_PACKS * PACK_BYTES)
+#define WASTE_PERCENT 10       /* may stay, because a repack reads and writes what is still used */
+#define BATCH_PACKS 32	       /* so a repack needs at most 512 MiB of room */
+#define SPARE_BYTES (1U << 20) /* that a repack leaves for headers, locks and notes */
 /* The estimate misses what a guest has discarded, and only a prune reads the unchanged trees. */
 #define PRUNE_AT_LATEST_S (UINT64_C(30) * 86400)
 
@@ -88,7 +89,7 @@ void points_mark(struct repo *r, const struct points *points)
 }
 
 /* NULL, or why it cannot be told what is needed. */
-static const char *mark_points(struct repo *r, const struct points *points)
+static const char *mark_points(struct repo *r, const struct points *points, unsigned bases)
 {
 	points_mark(r, points);
 	POINTS_EACH (p, points) {
@@ -100,7 +101,10 @@ static const char *mark_points(struct repo *r, const struct points *points)
 			       "remove it with 'restic forget'";
 		return "a point is damaged, so no room was freed: run 'hvcluster backups verify'";
 	}
-	basis_mark(r);
+	if (bases & KEEP_OWN_BASIS)
+		basis_mark(r);
+	if (bases & KEEP_FOREIGN_BASES)
+		basis_mark_foreign(r);
 	return NULL;
 }
 
@@ -135,62 +139,122 @@ static int most_waste_first(const void *a, const void *b)
 	return (p < q) - (p > q);
 }
 
-static bool has_room(struct repo *r, uint64_t bytes)
+struct plan {
+	struct usage *packs; /* that have a used blob, the most wasteful first */
+	size_t n_repacked;   /* of them */
+	uint64_t freed_bytes;
+};
+
+/* Sets `dropped` in the packs that have no used blob. */
+static struct plan plan_prune(struct index *x)
 {
-	struct target *t = r->store->target;
-
-	return !t->kind->free_bytes ||
-	       t->kind->free_bytes(t) >=
-		   (bytes < REPACK_ROOM ? bytes : REPACK_ROOM) + STORE_RESERVE_BYTES;
-}
-
-static void repack_waste(struct repo *r, struct usage *usage, size_t count)
-{
-	_cleanup_free_ uint32_t *chosen = hv_xcalloc(count + 1, sizeof(*chosen));
-	uint64_t used = 0, waste = 0, copied = 0;
-	size_t n = 0;
-
-	for (size_t i = 0; i < count; i++) {
-		used += usage[i].used;
-		waste += usage[i].unused;
-	}
-	qsort(usage, count, sizeof(*usage), most_waste_first);
-	for (; n < count && waste * 100 > (used + waste) * WASTE_PERCENT; n++) {
-		chosen[n] = usage[n].pack;
-		waste -= usage[n].unused;
-		copied += usage[n].used;
-	}
-	if (n && has_room(r, copied))
-		repack(r, chosen, n, true);
-}
-
-const char *prune(struct repo *r, const struct points *points)
-{
-	struct index *x = r->index;
-	struct target *t = r->store->target;
-	_cleanup_free_ struct usage *usage = hv_xcalloc(x->n_packs + 1, sizeof(*usage));
-	const char *doubt = mark_points(r, points);
+	struct plan p = {.packs = hv_xcalloc(x->n_packs + 1, sizeof(*p.packs))};
+	uint64_t used = 0, waste = 0;
 	size_t kept = 0;
+
+	for (const struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++)
+		*(b->used ? &p.packs[b->pack].used : &p.packs[b->pack].unused) += b->length;
+	for (size_t i = 0; i < x->n_packs; i++) {
+		p.packs[i].pack = (uint32_t)i;
+		x->packs[i].dropped = !p.packs[i].used;
+		if (x->packs[i].dropped) {
+			p.freed_bytes += x->packs[i].size;
+			continue;
+		}
+		used += p.packs[i].used;
+		waste += p.packs[i].unused;
+		p.packs[kept++] = p.packs[i];
+	}
+	qsort(p.packs, kept, sizeof(*p.packs), most_waste_first);
+	for (; p.n_repacked < kept && waste * 100 > (used + waste) * WASTE_PERCENT;
+	     p.n_repacked++) {
+		waste -= p.packs[p.n_repacked].unused;
+		p.freed_bytes += p.packs[p.n_repacked].unused;
+	}
+	return p;
+}
+
+/* What a batch may copy. The index files that name its packs are written again. */
+static uint64_t room_to_repack(struct repo *r)
+{
+	uint64_t spare = MIN(index_bytes(r->index), STORE_RESERVE_BYTES) + SPARE_BYTES, room;
+	struct store *s = r->store;
+
+	if (!s->target->kind->free_bytes)
+		return UINT64_MAX;
+	room = s->target->kind->free_bytes(s->target);
+	if (room < PACK_BYTES + spare && s->may_use_reserve && store_has(s, STORE_RESERVE))
+		room += STORE_RESERVE_BYTES;
+	return room - MIN(room, spare);
+}
+
+/* On a full target each small batch makes room for a larger one. */
+static void repack_waste(struct repo *r, const struct plan *p)
+{
+	for (size_t next = 0; next < p->n_repacked;) {
+		uint64_t room = room_to_repack(r);
+		uint32_t batch[BATCH_PACKS];
+		size_t count = 0;
+
+		for (; next < p->n_repacked && count < BATCH_PACKS; next++) {
+			if (p->packs[next].used > room && count)
+				break;
+			if (p->packs[next].used > room)
+				continue;
+			room -= p->packs[next].used;
+			batch[count++] = p->packs[next].pack;
+		}
+		repack(r, batch, count, true);
+	}
+}
+
+const char *prune(struct repo *r, const struct points *points, unsigned bases)
+{
+	struct target *t = r->store->target;
+	const char *doubt = mark_points(r, points, bases);
+	struct index *x = r->index;
+	struct plan p;
 
 	if (doubt)
 		return doubt;
 	choose_copies(r);
 	ledger_keep_marked(r);
-	for (const struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++)
-		*(b->used ? &usage[b->pack].used : &usage[b->pack].unused) += b->length;
-	for (size_t i = 0; i < x->n_packs; i++) {
-		usage[i].pack = (uint32_t)i;
-		x->packs[i].dropped = !usage[i].used;
-		if (usage[i].used)
-			usage[kept++] = usage[i];
-	}
+	p = plan_prune(x);
 	if (t->kind->sweep)
 		t->kind->sweep(t, r->uuid);
 	/* Whole packs first: that needs next to no room. */
 	index_drop(r);
-	repack_waste(r, usage, kept);
+	repack_waste(r, &p);
+	free(p.packs);
 	x->ledger.waste = 0;
 	x->ledger.pruned_s = wall_ms() / 1000;
+	return NULL;
+}
+
+/* About what the index files have of the packs that are dropped. */
+static uint64_t dropped_index_bytes(const struct index *x)
+{
+	uint64_t blobs = 0;
+
+	for (const struct blob *b = x->blobs; b && b < x->blobs + x->n_blobs; b++)
+		blobs += x->packs[b->pack].dropped;
+	return blobs ? (uint64_t)((double)index_bytes(x) * (double)blobs / (double)x->n_blobs) : 0;
+}
+
+const char *prune_preview(struct repo *r, const struct points *points, unsigned bases,
+			  uint64_t *ret_bytes)
+{
+	const char *doubt;
+	struct plan p;
+
+	index_load_to_look(r);
+	doubt = mark_points(r, points, bases);
+	if (doubt)
+		return doubt;
+	p = plan_prune(r->index);
+	free(p.packs);
+	*ret_bytes =
+	    p.freed_bytes + dropped_index_bytes(r->index) + store_leftover_bytes(r->store, r->uuid);
 	return NULL;
 }
 

@@ -6,12 +6,17 @@
 #include "base/clock.h"
 #include "base/fail.h"
 
+#include <endian.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define FEW_FILES 3 /* of one kind, that may be damaged though they are most */
-#define SLICE_PACKS 256
+#define NOTE_PACKS 256
+#define NOTE_US (60 * HV_US_PER_S) /* those packs take an hour at 10 Mbit/s */
 #define PLACE_NOTE "verification"
-#define PLACE_KEPT_S (UINT64_C(2) * 86400) /* a job tries again after its next backup */
+#define PLACE_KEPT_S (UINT64_C(2) * 86400)
+#define PLACE_CONTINUED_S (UINT64_C(64) * 86400) /* a monthly job may miss one date */
+#define NOTE_SLACK_S 3600
 
 /* The pack's name does not prove its blobs: bad memory may have changed one before it was made. */
 static bool is_whole(struct repo *r, const struct pack *p, struct bytes file)
@@ -35,10 +40,13 @@ static bool is_whole(struct repo *r, const struct pack *p, struct bytes file)
 	return entries;
 }
 
+enum finding { UNREAD, WHOLE, DAMAGED };
+
 struct reading {
 	struct repo *repo;
 	const uint32_t *packs;
-	bool *whole;
+	uint64_t end_us; /* after which no further pack is asked for */
+	enum finding *found;
 };
 
 static struct bytes get_pack(void *user, size_t i)
@@ -46,6 +54,9 @@ static struct bytes get_pack(void *user, size_t i)
 	const struct reading *g = user;
 	const struct pack *p = &g->repo->index->packs[g->packs[i]];
 
+	if (i && mono_us() >= g->end_us)
+		return (struct bytes){0};
+	g->found[i] = DAMAGED;
 	return pack_get(g->repo, &p->id, 0, (size_t)p->size);
 }
 
@@ -54,40 +65,53 @@ static void check_pack(void *user, size_t i, struct bytes file, size_t seat)
 	const struct reading *g = user;
 	const struct pack *p = &g->repo->index->packs[g->packs[i]];
 
-	g->whole[i] = is_whole(g->repo, p, file);
+	if (g->found[i] == UNREAD)
+		return;
+	g->found[i] = is_whole(g->repo, p, file) ? WHOLE : DAMAGED;
 	activity.done += p->size;
+}
+
+/* The caller frees. */
+static enum finding *check_packs(struct repo *r, const uint32_t *packs, size_t count,
+				 uint64_t end_us)
+{
+	struct reading g = {r, packs, end_us, hv_xcalloc(count + 1, sizeof(*g.found))};
+	struct line_job job = {.count = count, .ask = get_pack, .use = check_pack, .user = &g};
+
+	for (size_t i = 0; i < count; i++)
+		job.largest = MAX(job.largest, r->index->packs[packs[i]].size);
+	line_run(r->store, &job);
+	return g.found;
 }
 
 /* Reads the packs, and moves the damaged ones to the front. Returns their number. */
 static size_t keep_damaged(struct repo *r, uint32_t *packs, size_t count)
 {
-	_cleanup_free_ bool *whole = hv_xcalloc(count + 1, sizeof(bool));
-	struct line_job job = {.count = count,
-			       .ask = get_pack,
-			       .use = check_pack,
-			       .user = &(struct reading){r, packs, whole}};
+	_cleanup_free_ enum finding *found = check_packs(r, packs, count, UINT64_MAX);
 	size_t damaged = 0;
 
 	for (size_t i = 0; i < count; i++)
-		if (r->index->packs[packs[i]].size > job.largest)
-			job.largest = r->index->packs[packs[i]].size;
-	line_run(r->store, &job);
-	for (size_t i = 0; i < count; i++)
-		if (!whole[i])
+		if (found[i] == DAMAGED)
 			packs[damaged++] = packs[i];
 	return damaged;
 }
 
-/* `damaged` gets a member for each such pack. */
-static void read_packs(struct repo *r, size_t first, size_t count, json_t *damaged)
+/* `damaged` gets a member for each such pack. Returns how many were read before `end_us`; not 0. */
+static size_t read_packs(struct repo *r, size_t first, size_t count, uint64_t end_us,
+			 json_t *damaged)
 {
 	_cleanup_free_ uint32_t *packs = hv_xcalloc(count + 1, sizeof(*packs));
+	_cleanup_free_ enum finding *found = NULL;
+	size_t done = 0;
 
 	for (size_t i = 0; i < count; i++)
 		packs[i] = (uint32_t)(first + i);
-	for (size_t i = keep_damaged(r, packs, count); i-- > 0;)
-		json_object_set_new(damaged, id_text(&r->index->packs[packs[i]].id).at,
-				    json_true());
+	found = check_packs(r, packs, count, end_us);
+	for (; done < count && found[done] != UNREAD; done++)
+		if (found[done] == DAMAGED)
+			json_object_set_new(damaged, id_text(&r->index->packs[first + done].id).at,
+					    json_true());
+	return done;
 }
 
 static void count_total(const struct index *x)
@@ -96,34 +120,49 @@ static void count_total(const struct index *x)
 		activity.total += x->packs[i].size;
 }
 
-/* In the order of the packs' names, from the noted place on. */
-static json_t *find_damaged_packs(struct repo *r, size_t slice, uint64_t *ret_resumed_s)
+static void end_slice(const struct pack *next, struct verification *v)
 {
-	const struct index *x = r->index;
+	memcpy(&v->place, next->id.bytes, sizeof(v->place));
+	v->place = be64toh(v->place);
+	v->permille = (uint32_t)MIN(activity.done / (activity.total / 1000 + 1), 999);
+	v->unfinished = true;
+}
+
+/* In the order of the packs' names, from the noted place on. */
+static json_t *find_damaged_packs(struct repo *r, struct verify_limits limits,
+				  struct verification *v)
+{
+	uint64_t end_us = limits.slice_us ? mono_us() + limits.slice_us : UINT64_MAX;
+	uint64_t kept_s = limits.continues ? PLACE_CONTINUED_S : PLACE_KEPT_S;
+	size_t batch = limits.note_packs ? limits.note_packs : NOTE_PACKS, next = 0;
 	json_auto_t *place = repo_load_note(r, PLACE_NOTE);
 	uint64_t begun_s = wall_ms() / 1000;
+	const struct index *x = r->index;
 	json_t *damaged = json_object();
-	size_t next = 0;
 
 	count_total(x);
-	if (begun_s - member_number(place, "time") < PLACE_KEPT_S) {
-		*ret_resumed_s = begun_s = member_number(place, "begun");
+	/* The note may be of a host whose clock is ahead. */
+	if (begun_s + NOTE_SLACK_S - member_number(place, "time") < kept_s) {
+		v->resumed_s = begun_s = member_number(place, "begun");
 		json_object_update(damaged, json_object_get(place, "damaged"));
 		while (next < x->n_packs &&
 		       strcmp(id_text(&x->packs[next].id).at, member_text(place, "next")) < 0)
 			activity.done += x->packs[next++].size;
 	}
-	while (x->n_packs - next > slice) {
-		read_packs(r, next, slice, damaged);
-		next += slice;
+	for (bool noted = true; !v->unfinished;) {
+		next += read_packs(r, next, MIN(x->n_packs - next, batch),
+				   MIN(mono_us() + NOTE_US, noted ? end_us : UINT64_MAX), damaged);
+		if (next == x->n_packs)
+			break;
 		json_decref(place);
 		place = json_pack("{sI sI ss sO}", "begun", (json_int_t)begun_s, "time",
 				  (json_int_t)(wall_ms() / 1000), "next",
 				  id_text(&x->packs[next].id).at, "damaged", damaged);
-		repo_save_note(r, PLACE_NOTE, place);
+		noted = repo_save_note(r, PLACE_NOTE, place);
+		if (noted && mono_us() >= end_us)
+			end_slice(&x->packs[next], v);
 	}
-	read_packs(r, next, x->n_packs - next, damaged);
-	if (place)
+	if (place && !v->unfinished)
 		repo_remove_note(r, PLACE_NOTE);
 	return damaged;
 }
@@ -135,7 +174,7 @@ void verify_blobs(struct repo *r)
 
 	index_complete(r);
 	count_total(x);
-	read_packs(r, 0, x->n_packs, damaged);
+	read_packs(r, 0, x->n_packs, UINT64_MAX, damaged);
 	for (size_t pack = 0; pack < x->n_packs; pack++) {
 		if (!json_object_get(damaged, id_text(&x->packs[pack].id).at))
 			continue;
@@ -254,14 +293,22 @@ static size_t tag_points(struct repo *r, struct points *points)
 }
 
 /* Runs beside a restore, which may be waiting for its point to be healed. */
-struct verification verify(struct repo *r, size_t slice, struct points *ret)
+struct verification verify(struct repo *r, struct verify_limits limits, struct points *ret)
 {
 	json_auto_t *damaged = NULL;
 	struct verification v = {0};
 
 	repo_need_lock(r, LOCK_SHARED);
-	reload(r, ret);
-	damaged = find_damaged_packs(r, slice ? slice : SLICE_PACKS, &v.resumed_s);
+	index_free(r);
+	points_done(ret);
+	points_load(r, ret);
+	/* Packs are checked by their own headers, so only the last slice loads the index. */
+	index_list(r);
+	damaged = find_damaged_packs(r, limits, &v);
+	if (v.unfinished)
+		return v;
+	index_complete(r);
+	index_save(r);
 	if (json_object_size(damaged) || needs_repair(r, ret)) {
 		ledger_remove(r);
 		lock_for_mending(r);

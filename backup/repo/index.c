@@ -210,6 +210,15 @@ struct pack *index_new_pack(struct index *x, const struct id *id, uint64_t size)
 	return &x->packs[x->n_packs++];
 }
 
+uint64_t index_stored_bytes(const struct index *x)
+{
+	uint64_t bytes = index_bytes(x);
+
+	for (size_t i = 0; i < x->n_packs; i++)
+		bytes += x->packs[i].gone ? 0 : x->packs[i].size;
+	return bytes;
+}
+
 uint64_t index_bytes(const struct index *x)
 {
 	uint64_t bytes = 0;

@@ -99,6 +99,8 @@ struct index {
 void index_free(struct repo *r);
 /* Of all index files. */
 uint64_t index_bytes(const struct index *x);
+/* Of all packs and index files. Not for a reader, who knows no sizes. */
+uint64_t index_stored_bytes(const struct index *x);
 
 /* For one thread. NULL: there is no such blob. Valid until one is added. */
 struct blob *index_find(struct index *x, const struct id *id, bool tree);
@@ -119,6 +121,8 @@ bool index_claim(struct index *x, const struct id *id, bool tree);
 /* ---- index_load.c */
 /* Read the list of points first: a point that is written meanwhile could lack its blobs. */
 void index_load(struct repo *r, bool read_only);
+/* As a writer's, but a pack that no index file names does not get into one. */
+void index_load_to_look(struct repo *r);
 /* The same in steps, for a writer. `wanted` may be NULL. */
 void index_list(struct repo *r);
 void index_load_files(struct repo *r, bool (*wanted)(const struct index_file *f));

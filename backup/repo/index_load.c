@@ -210,6 +210,15 @@ void index_load(struct repo *r, bool read_only)
 	index_complete(r);
 }
 
+void index_load_to_look(struct repo *r)
+{
+	index_list(r);
+	index_load_files(r, NULL);
+	r->index->read_only = true;
+	index_complete(r);
+	r->index->read_only = false;
+}
+
 static void add_new_packs(struct repo *r)
 {
 	struct index *x = r->index;

@@ -173,13 +173,13 @@ json_t *repo_load_note(struct repo *r, const char *name)
 	return load_path(r, path, NULL);
 }
 
-void repo_save_note(struct repo *r, const char *name, const json_t *document)
+bool repo_save_note(struct repo *r, const char *name, const json_t *document)
 {
 	_cleanup_free_ char *path = note_path(r, name), *why = NULL;
 	_cleanup_free_ char *text = json_dumps(document, JSON_COMPACT);
 	_cleanup_bytes_ struct bytes file = repo_wrap(r, text, strlen(text));
 
-	store_try_put(r->store, path, file, &why);
+	return store_try_put(r->store, path, file, &why) == HV_OK;
 }
 
 void repo_remove_note(struct repo *r, const char *name)

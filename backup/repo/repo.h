@@ -60,9 +60,9 @@ void repo_remove(struct repo *r, const char *folder, const struct id *id);
 /* Is the file's SHA-256 its name? That needs no key. */
 bool repo_is_intact(struct repo *r, const char *folder, const struct id *id);
 
-/* A *note* saves later jobs time, so a failure to write one is ignored. NULL: it is missing or damaged. */
+/* A *note* saves later jobs time, so a failure to write one is no error. NULL: it is missing or damaged. */
 json_t *repo_load_note(struct repo *r, const char *name);
-void repo_save_note(struct repo *r, const char *name, const json_t *document);
+bool repo_save_note(struct repo *r, const char *name, const json_t *document);
 void repo_remove_note(struct repo *r, const char *name);
 
 /* Compresses and encrypts. */

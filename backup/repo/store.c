@@ -28,8 +28,9 @@ static void check(const struct store *s, enum hv_rc rc, const char *why)
 	activity.target_failed |= rc != HV_OK;
 	if (rc != HV_OK)
 		fail(rc, "backup target '%s': %s%s", s->config->name, why,
-		     rc == HV_NO_CAPACITY ? " ('hvcluster backups forget' works on a full target)"
-					  : "");
+		     rc == HV_NO_CAPACITY
+			 ? " ('hvcluster backups prune' and 'backups forget' work on a full target)"
+			 : "");
 	beat();
 }
 
@@ -63,11 +64,14 @@ enum hv_rc store_try_put(struct store *s, const char *name, struct bytes data, c
 
 	if (lack)
 		*ret_why = lack;
-	if (rc != HV_NO_CAPACITY || !s->may_use_reserve)
-		return rc;
-	store_remove(s, STORE_RESERVE);
-	free(steal_ptr(*ret_why));
-	return s->target->kind->put(s->target, name, data, ret_why);
+	if (rc == HV_NO_CAPACITY && s->may_use_reserve) {
+		store_remove(s, STORE_RESERVE);
+		free(steal_ptr(*ret_why));
+		rc = s->target->kind->put(s->target, name, data, ret_why);
+	}
+	if (rc == HV_NO_CAPACITY)
+		s->full = true;
+	return rc;
 }
 
 void store_put(struct store *s, const char *name, struct bytes data)
@@ -150,21 +154,43 @@ void store_remove(struct store *s, const char *name)
 	check(s, rc, why);
 }
 
-void store_keep_reserve(struct store *s)
+static enum hv_rc put_reserve(struct store *s, char **ret_why)
 {
-	_cleanup_bytes_ struct bytes data = {0};
-	_cleanup_free_ char *why = NULL;
-	enum hv_rc rc;
+	_cleanup_bytes_ struct bytes data = store_get(s, STORE_RESERVE, 0, 1);
 
-	data = store_get(s, STORE_RESERVE, 0, 1);
 	if (data.len)
-		return;
+		return HV_OK;
 	bytes_done(&data);
 	/* Zeros would take no room where the file system compresses. */
 	data = (struct bytes){hv_xcalloc(STORE_RESERVE_BYTES, 1), STORE_RESERVE_BYTES};
 	crypto_random(data.data, data.len);
-	rc = s->target->kind->put(s->target, STORE_RESERVE, data, &why);
+	return s->target->kind->put(s->target, STORE_RESERVE, data, ret_why);
+}
+
+void store_keep_reserve(struct store *s)
+{
+	_cleanup_free_ char *why = NULL;
+	enum hv_rc rc = put_reserve(s, &why);
+
+	s->full = rc == HV_NO_CAPACITY;
 	check(s, rc, why);
+}
+
+void store_try_reserve(struct store *s)
+{
+	_cleanup_free_ char *why = NULL;
+	struct target *t = s->target;
+
+	/* Other prunes may be living on the last bytes. */
+	if (!t->kind->free_bytes || t->kind->free_bytes(t) >= 2ULL * STORE_RESERVE_BYTES)
+		(void)put_reserve(s, &why);
+}
+
+uint64_t store_leftover_bytes(struct store *s, const char *uuid)
+{
+	struct target *t = s->target;
+
+	return t->kind->leftover_bytes ? t->kind->leftover_bytes(t, uuid) : 0;
 }
 
 /* ---- the marker */

@@ -25,6 +25,7 @@ struct store {
 	bool created;
 	bool may_use_reserve;
 	uint64_t read_bytes_per_s; /* for store_get(); 0: no limit */
+	atomic_bool full; /* a write has found no room */
 	_Atomic uint64_t sent_bytes;
 	pthread_mutex_t lock; /* of the next */
 	uint64_t next_put_us, next_get_us;
@@ -50,6 +51,10 @@ struct store *store_open(const Hv__BackupTarget *config, bool create);
 void store_close(struct store *s);
 /* Fails if the target is too full for that. */
 void store_keep_reserve(struct store *s);
+/* The same, but a failure to write it is ignored. */
+void store_try_reserve(struct store *s);
+/* Of the temporary files that killed writers have left in a repository. */
+uint64_t store_leftover_bytes(struct store *s, const char *uuid);
 
 /* As key_file_open(). During a change of the password, the former one is tried too. */
 enum hv_rc store_open_key(const struct store *s, const json_t *file, struct keys *ret_master);

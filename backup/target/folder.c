@@ -327,7 +327,7 @@ static enum hv_rc folder_get(struct target *t, const char *name, uint64_t offset
 }
 
 struct walk {
-	enum { WALK_FILES, WALK_TOP, WALK_SWEEP } purpose;
+	enum { WALK_FILES, WALK_TOP, WALK_SWEEP, WALK_LEFTOVERS } purpose;
 	target_found *found;
 	void *user;
 };
@@ -343,9 +343,11 @@ static int walk_entry(const struct walk *w, int dir, const char *entry, const ch
 	if (strncmp(entry, TEMPORARY, strlen(TEMPORARY)) == 0) {
 		if (w->purpose == WALK_SWEEP)
 			(void)unlinkat(dir, entry, 0);
+		else if (w->purpose == WALK_LEFTOVERS && look_at(dir, entry, &st) == 0)
+			w->found(entry, (uint64_t)st.st_size, w->user);
 		return 0;
 	}
-	if (w->purpose == WALK_SWEEP || strcmp(entry, ".") == 0 || strcmp(entry, "..") == 0)
+	if (w->purpose >= WALK_SWEEP || strcmp(entry, ".") == 0 || strcmp(entry, "..") == 0)
 		return 0;
 	int r = look_at(dir, entry, &st);
 	if (r < 0)
@@ -410,12 +412,30 @@ static enum hv_rc folder_list_top(struct target *t, target_found *found, void *u
 	return walk(t, "", &(struct walk){WALK_TOP, found, user}, ret_why);
 }
 
-static void folder_sweep(struct target *t, const char *folder)
+static void walk_temporaries(struct target *t, const char *folder, const struct walk *w)
 {
 	_cleanup_free_ char *place = hv_xasprintf("%.*s/tmp", (int)strcspn(folder, "/"), folder);
 	_cleanup_free_ char *why = NULL;
 
-	(void)walk(t, *folder ? place : "", &(struct walk){.purpose = WALK_SWEEP}, &why);
+	(void)walk(t, *folder ? place : "", w, &why);
+}
+
+static void folder_sweep(struct target *t, const char *folder)
+{
+	walk_temporaries(t, folder, &(struct walk){.purpose = WALK_SWEEP});
+}
+
+static void add_size(const char *name, uint64_t size, void *user)
+{
+	*(uint64_t *)user += size;
+}
+
+static uint64_t folder_leftover_bytes(struct target *t, const char *folder)
+{
+	uint64_t bytes = 0;
+
+	walk_temporaries(t, folder, &(struct walk){WALK_LEFTOVERS, add_size, &bytes});
+	return bytes;
 }
 
 static enum hv_rc folder_remove(struct target *t, const char *name, char **ret_why)
@@ -444,6 +464,14 @@ static uint64_t folder_free_bytes(struct target *t)
 	return space.free_bytes;
 }
 
+static uint64_t folder_size_bytes(struct target *t)
+{
+	struct space space;
+
+	path_space(location_of(t), &space);
+	return space.bytes;
+}
+
 /* Guests of any host may have their disks on this file system, and no host can tell. */
 static char *folder_lacks_room(struct target *t, uint64_t bytes)
 {
@@ -470,8 +498,10 @@ static const struct target_kind folder_kind = {
     .list_top = folder_list_top,
     .remove = folder_remove,
     .free_bytes = folder_free_bytes,
+    .size_bytes = folder_size_bytes,
     .lacks_room = folder_lacks_room,
     .sweep = folder_sweep,
+    .leftover_bytes = folder_leftover_bytes,
     .close = folder_close,
 };
 

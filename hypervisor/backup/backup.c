@@ -15,12 +15,15 @@
 #include "hypervisor/storage/host.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/step.h"
+#include "proto/backup_silence.h"
 #include "proto/guestfiles.pb-c.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define THAW_US (5 * HV_US_PER_S) /* a frozen guest could not migrate */
 #define QUERY_POLL_MS 250
+#define SILENCE_US (30 * HV_US_PER_S) /* after which a step's progress says that it waits */
 #define QUERY_PATIENCE_S 45
 #define RESTORE_RESTARTS 3 /* within one percent of the disks */
 #define RESTORE_RESTART_MS 1000
@@ -73,6 +76,7 @@ struct backup_job {
 	struct program *program;
 	bool over; /* the job has its answer, and clears up */
 	uint64_t thaw_us;
+	uint64_t begun_us;
 };
 
 static const char *doing(const Hv__BackupWork *work)
@@ -81,6 +85,7 @@ static const char *doing(const Hv__BackupWork *work)
 	       : work->verb == HV__BACKUP_WORK__VERB__VERIFY ? "verifying"
 	       : work->verb == HV__BACKUP_WORK__VERB__TEST   ? "booting the point"
 	       : work->verb == HV__BACKUP_WORK__VERB__COPY   ? "copying the points"
+	       : work->verb == HV__BACKUP_WORK__VERB__PRUNE  ? "pruning"
 							     : "updating the points";
 }
 
@@ -94,22 +99,42 @@ static void start_work(struct job *j, struct backup_job *b, virConnectPtr v)
 	run.uuid = j->uuid;
 	run.xml = xml;
 	b->program = start("work", &run, v);
+	b->begun_us = mono_us();
+}
+
+/* A test boot is silent while its guest boots. */
+static bool poll_work(struct job *j, struct backup_job *b)
+{
+	uint64_t heard_us = MAX(program_progress_us(b->program), b->begun_us);
+
+	if (program_poll(b->program, j, doing(j->backup)))
+		return true;
+	if (j->backup->verb != HV__BACKUP_WORK__VERB__TEST && mono_us() > heard_us + SILENCE_US)
+		snprintf(j->progress, sizeof(j->progress), BACKUP_SILENCE " target %s%s",
+			 j->backup->target->name,
+			 j->backup->source		 ? " or the copy's source"
+			 : j->kind == HV_JOB_BACKUP_READ ? " or the VM's storage"
+							 : "");
+	return false;
 }
 
 static void take_result(struct job *j, const struct program *p)
 {
+	bool full = program_error(p) && vm_files_failure(p) == HV_NO_CAPACITY;
 	_cleanup_message_ Hv__BackupResult *result =
-	    program_error(p) ? NULL : vm_files_output(p, &hv__backup_result__descriptor);
+	    program_error(p) && !full ? NULL : vm_files_output(p, &hv__backup_result__descriptor);
 
-	if (!result) {
+	if (result) {
+		j->changes = MESSAGE_NEW(step_result);
+		j->changes->data = message_pack(&result->base);
+	}
+	if (!result || full) {
 		/* A program that was killed has failed for no reason of its own. */
 		job_finish(j, program_status(p) < 0 ? HV_TRY_AGAIN : vm_files_failure(p), "%s",
 			   program_error(p) ? program_error(p)
 					    : "the output of vm-backup is not understood");
 		return;
 	}
-	j->changes = MESSAGE_NEW(step_result);
-	j->changes->data = message_pack(&result->base);
 	if (j->last_uncopied && result->draft)
 		job_finish(j, HV_OK, HV_WARNING "the latest NVRAM or TPM state may be only on %s",
 			   j->last_host);
@@ -121,7 +146,7 @@ static enum job_step keep_step(struct job *j, struct backup_job *b)
 {
 	if (!b->program)
 		start_work(j, b, NULL);
-	if (!program_poll(b->program, j, doing(j->backup)))
+	if (!poll_work(j, b))
 		return JOB_WAIT;
 	if (j->rc == HV_OK || j->rc == HV_IO)
 		take_result(j, b->program);
@@ -192,7 +217,7 @@ static enum job_step read_step(struct job *j, struct backup_job *b, struct conn 
 	if (!b->over && !b->program)
 		return stop ? called_off(j) : lifecycle_after_look(j, c, begin_read);
 	if (!b->over) {
-		if (!stop && !program_poll(b->program, j, doing(j->backup)))
+		if (!stop && !poll_work(j, b))
 			return JOB_WAIT;
 		if (stop || j->rc == HV_CANCELLED)
 			called_off(j);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Makes a draft a point; and removes, pins, verifies and copies points. */
-#include "hypervisor/vm_backup/vm_backup.h"
+#include "hypervisor/vm_backup/keep.h"
 
 #include "backup/name_hint.h"
 #include "backup/retention.h"
@@ -10,14 +10,7 @@
 
 #include <string.h>
 
-struct keeping {
-	const Hv__BackupRun *run;
-	struct repo *repo;
-	struct points points;
-	Hv__BackupResult *result;
-};
-
-static _printf_(2, 3) void say(struct keeping *k, const char *fmt, ...)
+void say(struct keeping *k, const char *fmt, ...)
 {
 	_cleanup_free_ char *part = NULL, *all = NULL;
 	va_list ap;
@@ -29,7 +22,7 @@ static _printf_(2, 3) void say(struct keeping *k, const char *fmt, ...)
 	message_set(&k->result->text, all);
 }
 
-static bool is_own(const struct keeping *k, const struct point *p)
+bool is_own(const struct keeping *k, const struct point *p)
 {
 	return p->facts && strcmp(p->facts->writer, k->run->work->target->writer) == 0;
 }
@@ -50,7 +43,7 @@ static void count_points(struct keeping *k)
 
 static void free_room(struct keeping *k)
 {
-	const char *why = prune(k->repo, &k->points);
+	const char *why = prune(k->repo, &k->points, KEEP_OWN_BASIS);
 
 	if (why)
 		say(k, "%s", why);
@@ -145,7 +138,7 @@ static void prune_unless_damaged(struct keeping *k)
 		free_room(k);
 }
 
-static void tidy_up(struct keeping *k)
+void tidy_up(struct keeping *k)
 {
 	/* Also where damage forbids a prune: restic fails at an entry for a lost pack. */
 	if (k->repo->index->complete)
@@ -187,6 +180,7 @@ static void forget(struct keeping *k)
 {
 	const char *id = k->run->work->point;
 	bool any_left = false;
+	uint64_t before;
 	struct point *p;
 
 	repo_need_lock(k->repo, LOCK_EXCLUSIVE);
@@ -208,8 +202,10 @@ static void forget(struct keeping *k)
 	}
 	/* Also without the point: the job may be repeated after a crash. */
 	ledger_open(k->repo);
+	before = index_stored_bytes(k->repo->index);
 	free_room(k);
 	tidy_up(k);
+	note_freed(k, before);
 	if (!p)
 		fail(HV_NOT_FOUND,
 		     "there is no point '%.20s', or no longer: see 'hvcluster backups list'", id);
@@ -237,15 +233,30 @@ static void pin(struct keeping *k)
 
 static void verify_points(struct keeping *k)
 {
-	/* Tests shorten the slices. */
-	struct verification v = verify(k->repo, k->run->slice_ms ? 1 : 0, &k->points);
+	const Hv__BackupWork *work = k->run->work;
+	struct verify_limits limits = {.slice_us = work->slice_s * HV_US_PER_S,
+				       .continues = work->continues || *work->job};
+	struct verification v;
 	char date[DATE_MAX];
 
+	if (k->run->slice_ms) {
+		limits.slice_us = work->slice_s ? k->run->slice_ms * HV_US_PER_MS : 0;
+		limits.note_packs = 1;
+	}
+	v = verify(k->repo, limits, &k->points);
+	k->result->unfinished = v.unfinished;
+	k->result->place = v.place;
+	k->result->permille = v.permille;
+	k->result->resumed_s = v.resumed_s;
+	if (v.unfinished)
+		return;
 	count_points(k);
 	k->result->damaged_points += (uint32_t)v.lost_points;
 	say(k, "%u points, %u damaged", k->result->points + (uint32_t)v.lost_points,
 	    k->result->damaged_points);
-	if (v.resumed_s)
+	if (v.resumed_s && work->continues)
+		say(k, "read in slices since %s", date_text(v.resumed_s, date));
+	else if (v.resumed_s)
 		say(k, "went on from an interruption, so data since %s is checked only in part",
 		    date_text(v.resumed_s, date));
 	if (v.damaged_files)
@@ -306,7 +317,7 @@ static Hv__BackupResult *keep_configuration(const Hv__BackupRun *run)
 	k.repo = configuration_store(run);
 	commit(&k);
 	repo_unlock(k.repo);
-	if (verify(k.repo, 0, &verified).damaged_files)
+	if (verify(k.repo, (struct verify_limits){0}, &verified).damaged_files)
 		say(&k, "files of the target were damaged or missing: check its storage");
 	p = points_find(&verified, k.result->point->id);
 	if (!p || p->facts->damaged)
@@ -327,6 +338,8 @@ Hv__BackupResult *keep_points(const Hv__BackupRun *run)
 		return keep_configuration(run);
 	s = open_target(run, false);
 	s->may_use_reserve = true;
+	if (run->work->verb == HV__BACKUP_WORK__VERB__PRUNE && prune_finds_nothing(&k, s))
+		return k.result;
 	k.repo = open_repo(s, run->uuid, false);
 	if (run->work->verb == HV__BACKUP_WORK__VERB__VERIFY) {
 		verify_points(&k);
@@ -337,6 +350,8 @@ Hv__BackupResult *keep_points(const Hv__BackupRun *run)
 		commit(&k);
 	else if (run->work->verb == HV__BACKUP_WORK__VERB__FORGET)
 		forget(&k);
+	else if (run->work->verb == HV__BACKUP_WORK__VERB__PRUNE)
+		prune_by_hand(&k);
 	else if (run->work->verb == HV__BACKUP_WORK__VERB__PIN)
 		pin(&k);
 	else

@@ -7,6 +7,8 @@
  *   vm-backup target     prints a BackupTargetState likewise
  *   vm-backup rekey      carries out the target's change of password, and prints a BackupRekeyed
  *   vm-backup list       prints a BackupList, and changes nothing
+ *   vm-backup usage      prints a BackupUsage, and changes nothing
+ *   vm-backup waste      prints a BackupWaste, and changes nothing
  *   vm-backup plan       prints a BackupPlan, and changes nothing
  *   vm-backup tested     prints the VM's latest BootTest, and changes nothing
  *   vm-backup configuration   prints a BackupConfiguration, and changes nothing
@@ -53,6 +55,7 @@
 const char *_Atomic scratch_folder;
 atomic_int held_turn = -1;
 static struct repo *_Atomic in_use;
+static struct store *_Atomic target_in_use;
 static pthread_mutex_t output = PTHREAD_MUTEX_INITIALIZER;
 static enum hv_rc failure;
 static const Hv__BackupTarget *read_from;
@@ -63,16 +66,42 @@ static void *exit_soon(void *unused)
 	_exit((int)failure);
 }
 
+static bool print_message(const ProtobufCMessage *message)
+{
+	ProtobufCBinaryData packed = message ? message_pack(message) : (ProtobufCBinaryData){0};
+
+	for (size_t i = 0; i < packed.len; i++)
+		printf("%02x", packed.data[i]);
+	free(packed.data);
+	return fflush(stdout) == 0;
+}
+
+/* Else the cluster would not learn that the target is full, since no backup succeeds then. */
+static void tell_full_target(void)
+{
+	_cleanup_message_ Hv__BackupResult *result = MESSAGE_NEW(backup_result);
+
+	usage_tell(target_in_use, in_use, result);
+	result->room->full = true;
+	print_message(&result->base);
+}
+
 /* The first thread that fails tells why. Others wait here for the end. */
 void fail_exit(enum hv_rc rc, const char *text)
 {
+	bool full = rc == HV_NO_CAPACITY && target_in_use && target_in_use->full;
+
 	pthread_mutex_lock(&output);
 	fprintf(stderr, "%s%s\n", text,
 		rc == HV_CORRUPT && read_from && read_from->as_of_s ? VIEW_LACKS : "");
 	if (restore_has_work && (rc == HV_TIMEOUT || activity.target_failed))
 		rc = RESTORE_WAITS;
 	failure = rc;
-	if (in_use && thread_start(exit_soon, NULL))
+	if ((!in_use && !full) || !thread_start(exit_soon, NULL))
+		_exit((int)rc);
+	if (full)
+		tell_full_target();
+	if (in_use)
 		repo_abandon_lock(in_use);
 	_exit((int)rc);
 }
@@ -122,7 +151,8 @@ static void *watch(void *data)
 
 struct store *open_target(const Hv__BackupRun *run, bool create)
 {
-	return store_open(run->work->target, create);
+	target_in_use = store_open(run->work->target, create);
+	return target_in_use;
 }
 
 struct repo *open_repo(struct store *s, const char *uuid, bool create)
@@ -150,14 +180,21 @@ static Hv__BackupTargetState *check_target(const Hv__BackupRun *run)
 /* Other threads still run, so the program ends without its exit handlers. */
 static _noreturn_ void finish(const ProtobufCMessage *message)
 {
-	ProtobufCBinaryData packed = message ? message_pack(message) : (ProtobufCBinaryData){0};
-
 	if (in_use)
 		repo_unlock(in_use);
 	pthread_mutex_lock(&output);
-	for (size_t i = 0; i < packed.len; i++)
-		printf("%02x", packed.data[i]);
-	_exit(fflush(stdout) == 0 ? HV_OK : HV_IO);
+	_exit(print_message(message) ? HV_OK : HV_IO);
+}
+
+static Hv__BackupResult *work_on_repository(const Hv__BackupRun *run)
+{
+	Hv__BackupResult *result =
+	    run->work->verb == HV__BACKUP_WORK__VERB__READ ? read_vm(run) : keep_points(run);
+
+	usage_tell(target_in_use, in_use, result);
+	if (run->work->surveys)
+		usage_survey(target_in_use, run->work, result);
+	return result;
 }
 
 static Hv__BackupRun *read_run(void)
@@ -252,8 +289,11 @@ int main(int argc, char **argv)
 	if (strcmp(verb, "tested") == 0 && run->query)
 		finish(&test_record_load(run)->base);
 	if (strcmp(verb, "work") == 0)
-		finish(run->work->verb == HV__BACKUP_WORK__VERB__READ ? &read_vm(run)->base
-								      : &keep_points(run)->base);
+		finish(&work_on_repository(run)->base);
+	if (strcmp(verb, "usage") == 0)
+		finish(&usage_read(open_target(run, false))->base);
+	if (strcmp(verb, "waste") == 0 && run->query)
+		finish(&prune_waste(run)->base);
 	if (strcmp(verb, "target") == 0 && run->query)
 		finish(&check_target(run)->base);
 	if (strcmp(verb, "rekey") == 0)

@@ -65,6 +65,17 @@ void server_stop(struct server *s, bool written);
 /* ---- keep.c: the other verbs of a BackupWork */
 Hv__BackupResult *keep_points(const Hv__BackupRun *run);
 
+/* ---- keep_prune.c */
+/* What the query's PRUNE would do. */
+Hv__BackupWaste *prune_waste(const Hv__BackupRun *run);
+
+/* ---- usage.c */
+/* Adds what is known about room to the result of a job. `r` may be NULL. */
+void usage_tell(struct store *s, struct repo *r, Hv__BackupResult *result);
+/* The same for the repositories that the work does not name as known. */
+void usage_survey(struct store *s, const Hv__BackupWork *work, Hv__BackupResult *result);
+Hv__BackupUsage *usage_read(struct store *s);
+
 /* ---- copy.c: the verb COPY, up to its retention */
 /* Returns the repository that has got the copies, with a shared lock. *ret has all its points. */
 struct repo *copy_points(const Hv__BackupRun *run, struct points *ret, Hv__BackupResult *result);

@@ -345,6 +345,17 @@ static void keep(void)
 	keep_points(&run);
 }
 
+static void measure(void)
+{
+	Hv__BackupQuery query = HV__BACKUP_QUERY__INIT;
+	Hv__BackupRun preview = run;
+
+	usage_read(open_target(&run, false));
+	query.vm = (char *)UUID;
+	preview.query = &query;
+	prune_waste(&preview);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
@@ -370,9 +381,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	vm_files_run(read_disks);
 	vm_files_run(copy);
 	vm_files_run(plan);
+	vm_files_run(measure);
 	work.verb = HV__BACKUP_WORK__VERB__VERIFY;
 	vm_files_run(keep);
 	work.verb = HV__BACKUP_WORK__VERB__FORGET;
+	vm_files_run(keep);
+	work.verb = HV__BACKUP_WORK__VERB__PRUNE;
 	vm_files_run(keep);
 	arena_reset();
 	return 0;

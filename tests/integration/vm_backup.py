@@ -17,7 +17,7 @@ PROTO = Path(__file__).resolve().parents[2] / "proto"
 UUID = "0b0e5c1a-7d52-4f0e-9c55-3a1f6f1d2b01"
 PASSWORD = "correct horse"
 RESTIC_S = 600  # it would retry a missing file for hours
-VERBS = ["READ", "COMMIT", "VERIFY", "FORGET", "PIN", "COPY", "TEST", "CONFIGURATION"]
+VERBS = ["READ", "COMMIT", "VERIFY", "FORGET", "PIN", "COPY", "TEST", "CONFIGURATION", "PRUNE"]
 RESULTS = {int(number): name for number, name in re.findall(r"X\((\d+), (\w+),", (PROTO / "rc.h").read_text())}
 EMPTY: Message = {"string": "", "bytes": b""}
 # For each message its fields: name -> (number, type, repeated).

@@ -11,6 +11,8 @@
  *   FAULT_ROOM=BYTES     the size of the target, which like a bucket cannot tell what is free
  *   FAULT_READ_ONLY=1    each change fails
  *   FAULT_NO_REMOVE=1    each remove fails
+ *   FAULT_NO_PUT=TEXT    each put of a name with TEXT fails
+ *   FAULT_SLOW=TEXT      each get of such a name takes 10 ms
  *   FAULT_SECTOR=TEXT    the first byte of each file with TEXT in its name cannot be read
  *   FAULT_ZEROS=TEXT     such files read as zeros
  *   FAULT_AGE=PATH       the clock by which locks age is a minute ahead for each byte of that file
@@ -92,6 +94,8 @@ static enum hv_rc put(struct target *t, const char *name, struct bytes data, cha
 	count_change();
 	if (number_of("FAULT_READ_ONLY"))
 		return refuse(HV_FAILED, "Read-only file system", ret_why);
+	if (concerns("FAULT_NO_PUT", name))
+		return refuse(HV_FAILED, "Permission denied", ret_why);
 	if (room && real->list(t, "", add_size, &used, ret_why) == HV_OK && used > room)
 		return refuse(HV_NO_CAPACITY, "No space left on device", ret_why);
 	return real->put(t, name, data, ret_why);
@@ -103,6 +107,8 @@ static enum hv_rc get(struct target *t, const char *name, uint64_t offset, size_
 	enum hv_rc rc;
 
 	pause_at(name, false);
+	if (concerns("FAULT_SLOW", name))
+		usleep(POLL_US);
 	if (!offset && concerns("FAULT_SECTOR", name))
 		return refuse(HV_IO, "Input/output error", ret_why);
 	rc = real->get(t, name, offset, len, ret, ret_why);
