@@ -2,6 +2,8 @@
 #include "clusterd/backup_work.h"
 
 #include "proto/message.h"
+#include "resource/controller/backup/room.h"
+#include "resource/controller/backup/waiting.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/backup_host.h"
 #include "resource/state/level.h"
@@ -42,6 +44,42 @@ static Hv__BackupDraft *draft_of(const struct backup_run *run)
 	return d;
 }
 
+static Hv__BackupPruning *pruning_of(const struct cluster *c, const struct backup_run *run)
+{
+	Hv__BackupPruning *p = MESSAGE_NEW(backup_pruning);
+	const struct vm *vm = cluster_vm(c, run->uuid);
+
+	p->vm_gone = !vm;
+	p->backup_due = vm && vm->backup.due;
+	p->expire_before_s = run->expire_before_s;
+	return p;
+}
+
+static void add_survey(const struct cluster *c, const struct backup_target *t, Hv__BackupWork *w)
+{
+	w->surveys = true;
+	for (size_t i = 0; i < cluster_vm_count(c); i++)
+		if (backup_room_knows(c, t, cluster_vm_at(c, i)))
+			MESSAGE_APPEND(w, known, hv_xstrdup(cluster_vm_at(c, i)->uuid));
+	for (size_t i = 0; i < c->backups.n_removed; i++) {
+		const struct backup_removed *r = &c->backups.removed[i];
+
+		if (r->bytes && strcmp(r->target, t->name) == 0)
+			MESSAGE_APPEND(w, known, hv_xstrdup(r->uuid));
+	}
+}
+
+static void add_room(const struct cluster *c, const struct backup_run *run, Hv__BackupWork *w)
+{
+	if (w->verb == HV__BACKUP_WORK__VERB__PRUNE)
+		w->pruning = pruning_of(c, run);
+	if (w->verb == HV__BACKUP_WORK__VERB__VERIFY && gate_open(c, GATE_BACKUP_ROOM))
+		w->slice_s = BACKUP_SLICE_S;
+	w->continues = run->place != 0;
+	if (backup_survey_is_due(c, run))
+		add_survey(c, cluster_backup_target(c, run->target), w);
+}
+
 Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 {
 	const struct backup_run *run =
@@ -62,6 +100,7 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	message_set(&w->note, run->note);
 	w->test_timeout_s = run->test_timeout_s;
 	w->test_memory_mib = run->test_mib;
+	add_room(c, run, w);
 	if (vm)
 		add_vm(vm, w);
 	for (size_t i = 0; vm && gate_open(c, GATE_RBD_BACKUP) && i < c->backups.n_targets; i++)

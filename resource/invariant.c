@@ -238,9 +238,10 @@ static const char *check_op(const struct cluster *c, const struct operation *op)
 	MUST(op->kind != OP_DROP_COPY || !vm || vm->node != op->node,
 	     "the disks of a VM's owner are deleted as an unused copy");
 	if ((op_kind_info(op->kind)->traits & OP_ASIDE) && op->kind != OP_DROP_COPY) {
-		const struct backup_run *run = cluster_backup_run(c, op->vm);
+		const struct backup_run *run = cluster_backup_run_of(c, op->id);
 
-		MUST(run && op->id == (op->kind == OP_BACKUP ? run->op : run->step_op),
+		MUST(run && strcmp(run->uuid, op->vm) == 0 &&
+			 op->id == (op->kind == OP_BACKUP ? run->op : run->step_op),
 		     "an operation of a backup is not its run's");
 	}
 	MUST(op->kind != OP_NFS_RELEASE || op->nfs_client, "a release of locks names no client");
@@ -365,6 +366,43 @@ static const char *check_backup_run(const struct cluster *c, const struct backup
 	return NULL;
 }
 
+static const char *check_backup_room(const struct cluster *c)
+{
+	const struct backups *b = &c->backups;
+	uint64_t bytes[BACKUP_TARGETS_MAX] = {0};
+
+	for (size_t i = 0; i < b->n_waiting; i++) {
+		const struct backup_run *run = &b->waiting[i];
+		const struct operation *op = cluster_op(c, run->op);
+
+		MUST(*run->target && cluster_backup_target(c, run->target) &&
+			 (!run->source || cluster_backup_target(c, run->source)),
+		     "a waiting backup has no target");
+		MUST(op && op->state == OP_RUNNING && op->kind == OP_BACKUP && !run->step_op &&
+			 run->give_up_us,
+		     "a waiting backup has a step, no operation or no end");
+		MUST(run->verb != HV__BACKUP_WORK__VERB__READ || cluster_vm(c, run->uuid),
+		     "a backup waits for a VM that is gone");
+	}
+	for (size_t i = 0; i < b->n_removed; i++) {
+		const struct backup_target *t = cluster_backup_target(c, b->removed[i].target);
+
+		MUST(t && *b->removed[i].target, "a removed VM has backups on no target");
+		bytes[t - b->targets] += b->removed[i].bytes;
+	}
+	for (size_t i = 0; i < c->vms.count; i++) {
+		const struct vm_backup *v = &((const struct vm *)c->vms.items[i])->backup;
+
+		for (size_t k = 0; k < v->n_records; k++)
+			bytes[cluster_backup_target(c, v->records[k].target) - b->targets] +=
+			    v->records[k].bytes;
+	}
+	for (size_t i = 0; i < b->n_targets; i++)
+		MUST(bytes[i] == b->targets[i].room.own_bytes,
+		     "the bytes on a backup target are counted wrongly");
+	return NULL;
+}
+
 static uint64_t covering_jobs(const struct backups *b, const struct vm *vm)
 {
 	uint64_t jobs = 0;
@@ -410,7 +448,7 @@ static const char *check_backups(const struct cluster *c)
 	     "the queue of backups has lost a VM");
 	for (size_t i = 0; !bad && i < b->n_runs; i++)
 		bad = check_backup_run(c, &b->runs[i]);
-	return bad;
+	return bad ? bad : check_backup_room(c);
 }
 
 static const char *check_replica(const struct cluster *c, const struct vm *vm)

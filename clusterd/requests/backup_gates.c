@@ -44,6 +44,10 @@ static enum gate gate_of(const Hv__Command *cmd)
 		return GATE_BACKUP_JOBS;
 	if (target && (target->as_of_s || target->password_change))
 		return target->as_of_s ? GATE_BACKUP_VERSIONS : GATE_BACKUP_PASSWORD;
+	if ((upkeep && upkeep->verb == HV__BACKUP_WORK__VERB__PRUNE) ||
+	    (IS(BACKUP_TARGET_ADD) &&
+	     (cmd->backup_target_add->capacity_bytes || cmd->backup_target_add->keep_removed_days)))
+		return GATE_BACKUP_ROOM;
 	if ((job && *job->copy_to) || (upkeep && upkeep->verb == HV__BACKUP_WORK__VERB__COPY) ||
 	    (IS(BACKUP_TARGET_ADD) && cmd->backup_target_add->takes_writer))
 		return GATE_BACKUP_COPY;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Backups of VMs: targets, jobs, and what each VM has. */
 #include "clusterd/requests/view_items.h"
+#include "proto/backup_silence.h"
 #include "proto/configuration_id.h"
 #include "proto/message.h"
 #include "proto/tags.h"
 #include "resource/controller/backup/backup.h"
+#include "resource/controller/backup/room.h"
 
 #define JOB_VMS_SHOWN 200
 
@@ -139,6 +141,7 @@ static Hv__VmBackupRecord *record_info(const struct backup_record *r)
 	info->points = r->points;
 	info->damaged_points = r->damaged;
 	info->verified_wall_ms = r->verified_s * 1000;
+	info->bytes = r->bytes;
 	info->last_wall_ms = r->last_s * 1000;
 	info->last_result = view_str(backup_outcome_name(r->outcome));
 	info->last_text = view_str(r->text);
@@ -152,6 +155,8 @@ static Hv__BackupRunInfo *run_info(const struct view *v, const struct backup_run
 {
 	Hv__BackupRunInfo *info = MESSAGE_NEW(backup_run_info);
 	_cleanup_free_ char *waits = backup_run_waits_for(v->c, run);
+	const struct progress_item *p = waits ? NULL : progress_find(v->progress, run->step_op);
+	bool silent = p && strncmp(p->text, BACKUP_SILENCE, strlen(BACKUP_SILENCE)) == 0;
 
 	info->op = run->op;
 	info->target = view_str(run->target);
@@ -159,7 +164,7 @@ static Hv__BackupRunInfo *run_info(const struct view *v, const struct backup_run
 	info->step = view_str(backup_verb_name(run->verb));
 	info->node = view_str(view_node_name(v, run->step_op ? run->node : 0));
 	info->permille = view_op_permille(v, cluster_op(v->c, run->op));
-	info->text = view_str(waits);
+	info->text = view_str(silent ? p->text : waits);
 	return info;
 }
 
@@ -207,13 +212,15 @@ Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm)
 		MESSAGE_APPEND(s, targets, record_info(&vm->backup.records[i]));
 	s->test = vm->backup.test.outcome ? test_info(vm) : NULL;
 	view_copies_of_vm(v->c, vm, s);
+	if (!run)
+		run = cluster_backup_waiting(v->c, vm->uuid, NULL, 0);
 	s->run = run ? run_info(v, run) : NULL;
 	return s;
 }
 
 void view_backup_op(const struct view *v, const struct operation *op, Hv__OpInfo *info)
 {
-	const struct backup_run *run = cluster_backup_run(v->c, op->vm);
+	const struct backup_run *run = cluster_backup_run_of(v->c, op->id);
 	_cleanup_free_ char *waits = backup_run_waits_for(v->c, run);
 
 	message_set(&info->vm, run->name);
@@ -248,6 +255,45 @@ enum hv_rc view_backup_status(const struct view *v, const Hv__BackupStatusReques
 	return HV_OK;
 }
 
+static Hv__RemovedVmBackups *removed_info(const struct cluster *c, const struct backup_removed *r)
+{
+	Hv__RemovedVmBackups *info = MESSAGE_NEW(removed_vm_backups);
+	uint64_t due_us = backup_removed_due_us(c, r);
+
+	info->name = view_str(r->name);
+	info->uuid = view_str(r->uuid);
+	info->removed_wall_ms = r->removed_s * 1000;
+	if (due_us)
+		info->expires_wall_ms =
+		    c->wall_ms + (due_us > c->now_us ? due_us - c->now_us : 0) / HV_US_PER_MS;
+	return info;
+}
+
+static void add_room(const struct cluster *c, const struct backup_target *t,
+		     Hv__BackupTargetInfo *info)
+{
+	struct backup_space space = backup_target_space(c, t);
+	const struct backups *b = cluster_backups(c);
+
+	info->used_bytes = space.used_bytes;
+	info->size_bytes = space.size_bytes;
+	info->free_bytes = space.free_bytes;
+	info->daily_bytes = space.daily_bytes;
+	info->measured_wall_ms = t->room.measured_s * 1000;
+	if (t->room.nearly_full)
+		info->room_problem = backup_room_problem(c, t);
+	info->capacity_bytes = t->capacity_bytes;
+	info->keep_removed_days = t->keep_removed_days;
+	info->pruning = backup_target_prunes(c, t);
+	info->pruned_bytes = t->room.pruned_bytes;
+	info->prune_failures = t->room.prune_failures;
+	info->prune_problem = view_str(t->room.prune_problem);
+	for (size_t i = 0; i < b->n_removed; i++)
+		if (strcmp(b->removed[i].target, t->name) == 0 &&
+		    !cluster_vm(c, b->removed[i].uuid))
+			MESSAGE_APPEND(info, removed, removed_info(c, &b->removed[i]));
+}
+
 static Hv__BackupTargetInfo *target_info(const struct cluster *c, const struct backup_target *t)
 {
 	Hv__BackupTargetInfo *info = MESSAGE_NEW(backup_target_info);
@@ -262,6 +308,7 @@ static Hv__BackupTargetInfo *target_info(const struct cluster *c, const struct b
 	info->as_of_wall_ms = t->as_of_s * 1000;
 	info->password_changing = t->password_change != 0;
 	info->running = backup_target_steps(c, t);
+	add_room(c, t, info);
 	info->configuration_wall_ms = t->configuration_s * 1000;
 	info->configuration_problem = view_str(view_configuration_problem(c, t));
 	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
@@ -319,6 +366,8 @@ static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_
 	}
 	for (size_t i = 0; i < b->n_runs; i++)
 		info->running += strcmp(b->runs[i].job, job->name) == 0;
+	for (size_t i = 0; i < b->n_waiting; i++)
+		info->running += strcmp(b->waiting[i].job, job->name) == 0;
 	return info;
 }
 
@@ -390,6 +439,22 @@ static void warn_of_pauses(const struct cluster *c, Hv__StatusResponse *s)
 					    count, count == 1 ? " is" : "s are", first->name));
 }
 
+static void add_full_targets(const struct cluster *c, Hv__StatusResponse *s)
+{
+	for (size_t i = 0; i < cluster_backup_target_count(c); i++) {
+		const struct backup_target *t = cluster_backup_target_at(c, i);
+		_cleanup_free_ char *problem =
+		    t->room.nearly_full ? backup_room_problem(c, t) : NULL;
+
+		if (!problem)
+			continue;
+		s->backups->targets_nearly_full++;
+		MESSAGE_APPEND(
+		    s, warnings,
+		    hv_xasprintf("backup target %s is nearly full: %s", t->name, problem));
+	}
+}
+
 void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 {
 	const struct backups *b = cluster_backups(v->c);
@@ -416,7 +481,8 @@ void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 	sum->warning = count[WARNING];
 	sum->never = count[NEVER];
 	sum->running = (uint32_t)b->n_runs - (cluster_backup_run(v->c, CONFIGURATION_UUID) != NULL);
-	sum->queued = (uint32_t)b->queue.count;
+	sum->queued = (uint32_t)(b->queue.count + b->n_waiting);
+	add_full_targets(v->c, s);
 	add_warnings(v->c, s);
 	warn_of_pauses(v->c, s);
 	view_copies_summary(v->c, s);

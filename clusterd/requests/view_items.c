@@ -270,7 +270,7 @@ static const struct progress_item *progress_of(const struct view *v, const struc
 		return step ? progress_find(v->progress, step) : NULL;
 	}
 	if (op->kind == OP_BACKUP && op->state == OP_RUNNING) {
-		hv_op_id step = cluster_backup_run(v->c, op->vm)->step_op;
+		hv_op_id step = cluster_backup_run_of(v->c, op->id)->step_op;
 
 		return step ? progress_find(v->progress, step) : NULL;
 	}
@@ -280,9 +280,14 @@ static const struct progress_item *progress_of(const struct view *v, const struc
 uint32_t view_op_permille(const struct view *v, const struct operation *op)
 {
 	const struct progress_item *p = progress_of(v, op);
+	const struct backup_run *run =
+	    op->kind == OP_BACKUP ? cluster_backup_run_of(v->c, op->id) : NULL;
 
 	if (op->state == OP_DONE)
 		return 1000;
+	if (run && run->verb == HV__BACKUP_WORK__VERB__VERIFY &&
+	    (!p || p->permille < run->permille))
+		return run->permille; /* of its earlier slices */
 	if (op->total > 1)
 		return (uint32_t)(1000ULL * op->done / op->total);
 	return p ? p->permille : 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What is done with a VM next: operations are begun, and called off where they serve nothing. */
 #include "resource/controller/arm.h"
+#include "resource/controller/backup/room.h"
 #include "resource/controller/carry.h"
 #include "resource/controller/guest_stop.h"
 #include "resource/controller/lock_wait.h"
@@ -189,12 +190,14 @@ static void vm_settle_removed(struct cluster *c, struct vm *vm)
 {
 	/* After a task the VM's reason may still name the user who has stopped it. */
 	bool asked = vm->request && op_request(op_get(c, vm->request)) == REQ_REMOVE;
+	_cleanup_free_ char *expiry = NULL;
 
 	if (vm->stale_ops)
 		return;
 	journal_why(c, SEV_NOTICE, "vm", vm->name, vm_state_name(vm->state), "removed",
 		    asked ? why_same(&vm->reason) : WHY(TASK_ENDED));
-	request_end(c, vm, HV_OK, NULL);
+	expiry = backup_removed_add(c, vm);
+	request_end(c, vm, HV_OK, expiry);
 	vm_delete(c, vm);
 }
 

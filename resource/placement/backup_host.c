@@ -7,6 +7,7 @@
 #include "resource/placement/fitness.h"
 
 #define HOST_BUSY "the host works on other backups (setting backup_parallel)"
+#define RESTORE_READS "a restore reads the VM's backups"
 #define NOT_HELD "the copy may first get a round with the guest frozen"
 #define DISARMED "the cluster is disarmed, or is being shut down"
 
@@ -44,7 +45,8 @@ bool backup_removes_points(const struct backup_run *run)
 {
 	return run->verb == HV__BACKUP_WORK__VERB__COMMIT ||
 	       (run->verb == HV__BACKUP_WORK__VERB__COPY && *run->job) ||
-	       run->verb == HV__BACKUP_WORK__VERB__FORGET;
+	       run->verb == HV__BACKUP_WORK__VERB__FORGET ||
+	       run->verb == HV__BACKUP_WORK__VERB__PRUNE;
 }
 
 const struct vm *backup_restorer(const struct cluster *c, const char *target, const char *uuid)
@@ -326,9 +328,10 @@ const char *backup_host(const struct cluster *c, const struct backup_run *run, h
 	if (run->verb == HV__BACKUP_WORK__VERB__TEST)
 		return boot_test_host(c, run, ret_node);
 	if ((backup_removes_points(run) && backup_restorer(c, run->target, run->uuid)) ||
-	    (run->verb == HV__BACKUP_WORK__VERB__FORGET &&
+	    ((run->verb == HV__BACKUP_WORK__VERB__FORGET ||
+	      run->verb == HV__BACKUP_WORK__VERB__PRUNE) &&
 	     backup_filler(c, run->target, run->uuid)))
-		return "a restore reads the VM's backups";
+		return RESTORE_READS;
 	return keeper(c, run, limited, ret_node);
 }
 
@@ -342,6 +345,8 @@ const char *backup_step_outdated(const struct cluster *c, const struct backup_ru
 		return "its host has gone out of service";
 	if (run->verb == HV__BACKUP_WORK__VERB__TEST)
 		return boot_test_in_the_way(c, run);
+	if (run->expire_before_s && backup_restorer(c, run->target, run->uuid))
+		return RESTORE_READS;
 	if (!reads)
 		return NULL;
 	if (!vm)

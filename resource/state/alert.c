@@ -151,6 +151,7 @@ static const struct {
     {"node", "clock right", ALWAYS},
     {"node", "enough memory", ALWAYS},
     {"storage", "has room", ALWAYS},
+    {"backup", "has room", ALWAYS},
     {"cluster", "protected", ALWAYS},
 };
 

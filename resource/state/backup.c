@@ -104,6 +104,52 @@ const struct backup_run *cluster_backup_run(const struct cluster *c, const char 
 	return NULL;
 }
 
+const struct backup_run *cluster_backup_run_of(const struct cluster *c, hv_op_id op)
+{
+	const struct backups *b = &c->backups;
+
+	for (size_t i = 0; i < b->n_runs; i++)
+		if (b->runs[i].op == op || b->runs[i].step_op == op)
+			return &b->runs[i];
+	for (size_t i = 0; i < b->n_waiting; i++)
+		if (b->waiting[i].op == op)
+			return &b->waiting[i];
+	return NULL;
+}
+
+const struct backup_run *cluster_backup_waiting(const struct cluster *c, const char *uuid,
+						const char *target, uint32_t verb)
+{
+	for (size_t i = 0; i < c->backups.n_waiting; i++) {
+		const struct backup_run *run = &c->backups.waiting[i];
+
+		if (strcmp(run->uuid, uuid) == 0 &&
+		    (!target || (run->verb == verb && strcmp(run->target, target) == 0)))
+			return run;
+	}
+	return NULL;
+}
+
+bool backup_run_is_waiting(const struct cluster *c, const struct backup_run *run)
+{
+	for (size_t i = 0; i < c->backups.n_waiting; i++)
+		if (&c->backups.waiting[i] == run)
+			return true;
+	return false;
+}
+
+const struct backup_removed *cluster_backup_removed(const struct cluster *c, const char *uuid,
+						    const char *target)
+{
+	for (size_t i = 0; i < c->backups.n_removed; i++) {
+		const struct backup_removed *r = &c->backups.removed[i];
+
+		if (strcmp(r->uuid, uuid) == 0 && strcmp(r->target, target) == 0)
+			return r;
+	}
+	return NULL;
+}
+
 const struct backup_record *backup_record_find(const struct vm *vm, const char *target)
 {
 	for (size_t i = 0; i < vm->backup.n_records; i++)
@@ -249,6 +295,8 @@ Hv__BackupTargetAdd *backup_target_command(const struct backup_target *t)
 
 	m->target = backup_target_message(t);
 	m->parallel = t->parallel;
+	m->capacity_bytes = t->capacity_bytes;
+	m->keep_removed_days = t->keep_removed_days;
 	return m;
 }
 

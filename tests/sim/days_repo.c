@@ -212,7 +212,8 @@ void days_step_begins(struct mind *m, const struct backup_run *run, int k)
 	step->keep.weekly = job->weekly;
 	step->keep.monthly = job->monthly;
 	step->keep.time_zone = strcmp(job->time_zone, DAYS_ZONE) == 0 ? DAYS_ZONE : "UTC";
-	if (run->op != step->repo->run)
+	/* A verification that has stepped aside may go on after a later run has begun. */
+	if (run->op != step->repo->run && run->verb == VERB(READ))
 		run_begins(m->s, target, k, cluster_op(m->c, run->op));
 }
 

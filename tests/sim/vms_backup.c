@@ -24,7 +24,7 @@ struct sim_backups {
 	uint64_t index;		 /* up to which B3 was checked */
 	struct cluster *without; /* the state after the present entry, had there been no runs */
 	Hv__StepResult result;
-	uint8_t packed[128];
+	uint8_t packed[256];
 };
 
 static char *const targets[] = {"nas", "cloud"};
@@ -103,6 +103,9 @@ static void check_begin(struct sim *s, const struct host *h, int k, const struct
 			sim_fail(s, "B5: host %u boots backups of %s and of %s", h->id, w->name[k],
 				 w->name[other]);
 	}
+	if (run->expire_before_s && cluster_vm(h->proc.mind->c, run->uuid))
+		sim_fail(s, "B6: the points of %s expire, although the cluster has the VM",
+			 run->name);
 	if (run->verb == HV__BACKUP_WORK__VERB__COMMIT && strcmp(run->tree, TORN) == 0)
 		sim_fail(s, "B2: %s ran while it was read as stopped, and gets a point",
 			 w->name[k]);
@@ -184,6 +187,7 @@ Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op)
 	Hv__BackupDraft draft = HV__BACKUP_DRAFT__INIT;
 	Hv__BackupPoint point = HV__BACKUP_POINT__INIT;
 	Hv__BootTest test = HV__BOOT_TEST__INIT;
+	Hv__BackupRoom room = HV__BACKUP_ROOM__INIT;
 	const struct backup_run *run = cluster_backup_run(m->c, op->vm);
 
 	test.point = "0123abcd";
@@ -199,6 +203,8 @@ Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op)
 	r.points = 3;
 	r.damaged_points = op->id / 4096 % 16 == 0;
 	r.unreadable_points = op->id / 4096 % 16 == 1;
+	r.room = &room;
+	vms_backup_add_room(run, op->id / 4096, &r);
 	days_step_result(m, k, &r);
 	hv__step_result__init(&b->result);
 	b->result.data = (ProtobufCBinaryData){hv__backup_result__pack(&r, b->packed), b->packed};
@@ -228,6 +234,8 @@ static void ask_target(struct sim *s, struct host *h, char *name)
 	target.writer = "5eed";
 	add.target = &target;
 	add.parallel = (uint32_t)prng_range(chance(s), 1, 8);
+	add.capacity_bytes = add.parallel % 2 ? 200 << 20 : 0;
+	add.keep_removed_days = s->healing ? 0 : add.parallel % 3;
 	ASK(s, h, BACKUP_TARGET_ADD, backup_target_add, add);
 }
 
@@ -284,6 +292,25 @@ static void ask_cancel(struct sim *s, struct host *h, const struct backup_run *r
 
 	cancel.op = run->op;
 	ASK(s, h, OP_CANCEL, op_cancel, cancel);
+}
+
+/* All repositories, also of the VMs that are gone; or one. */
+static void ask_prune(struct sim *s, struct host *h, char *target, int k, bool all)
+{
+	Hv__BackupUpkeep upkeep = HV__BACKUP_UPKEEP__INIT;
+	Hv__BackupPruned each[VMS], *list[VMS];
+
+	upkeep.verb = HV__BACKUP_WORK__VERB__PRUNE;
+	upkeep.target = target;
+	upkeep.name = vms_of(s)->name[k];
+	upkeep.each = list;
+	for (unsigned i = 0; all && i < vms_of(s)->max_vms; i++) {
+		hv__backup_pruned__init(list[upkeep.n_each++] = &each[i]);
+		each[i].name = vms_of(s)->name[i];
+		each[i].uuid = vms_of(s)->uuid[i];
+		each[i].expire_before_s = backup_date_s(h->proc.mind->c);
+	}
+	ASK(s, h, BACKUP_UPKEEP, backup_upkeep, upkeep);
 }
 
 /* The bad moment for B2. True: a stopped VM is being read, and is told to start. */
@@ -352,6 +379,8 @@ void vms_backup_ask(struct sim *s)
 		ask_cancel(s, h, cluster_backups(h->proc.mind->c)->runs);
 	else if (what < 50)
 		ASK(s, h, BACKUP_UPKEEP, backup_upkeep, upkeep);
+	else if (what < 58)
+		ask_prune(s, h, target, k, what < 53);
 	else if (what >= 96 && gate_open(h->proc.mind->c, GATE_BACKUP_PASSWORD))
 		ask_password(s, h, target);
 	else if (what >= 90 && gate_open(h->proc.mind->c, GATE_BACKUP_JOBS))
@@ -389,6 +418,9 @@ static const struct backup_run *hopeless(const struct cluster *c)
 	for (size_t i = 0; i < b->n_runs; i++)
 		if (backup_host(c, &b->runs[i], &node))
 			return &b->runs[i];
+	for (size_t i = 0; i < b->n_waiting; i++)
+		if (backup_host(c, &b->waiting[i], &node))
+			return &b->waiting[i];
 	return NULL;
 }
 
@@ -430,6 +462,15 @@ static void each_second(struct sim *s, struct host *unused, uint64_t arg)
 
 			remove.name = job->name;
 			ASK(s, h, BACKUP_JOB_REMOVE, backup_job_remove, remove);
+			return;
+		}
+	}
+	/* No seed lasts until a removed VM's points expire. */
+	for (size_t i = 0; c && s->healing && i < ARRAY_SIZE(targets); i++) {
+		const struct backup_target *t = cluster_backup_target(c, targets[i]);
+
+		if (t && t->keep_removed_days) {
+			ask_target(s, h, targets[i]);
 			return;
 		}
 	}
@@ -525,6 +566,7 @@ void vms_backup_after(struct mind *m, uint64_t index)
 	cluster_free(without);
 	check_test_boots(m, index);
 	check_copies(m, index);
+	vms_backup_check_slices(m, index);
 	vms_replace_look(m);
 }
 

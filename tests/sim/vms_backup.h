@@ -10,12 +10,15 @@
  *     target waits for the configuration. L2 covers the runs. At all times, a job's copy or its
  *     verification is cancelled when the VM's backup could begin.
  * B5: a host runs one test boot at most, in memory that no VM has, and none while a VM comes there.
+ * B6: no points expire while the cluster has their VM.
+ * B7: a slice of a verification takes no place that a due backup could have.
  */
 #ifndef HV_TESTS_SIM_VMS_BACKUP_H
 #define HV_TESTS_SIM_VMS_BACKUP_H
 
 #include "resource/brain.h"
 
+struct backup_run;
 struct sim;
 struct host;
 struct mind;
@@ -34,5 +37,10 @@ Hv__StepResult *vms_backup_result(struct mind *m, const struct operation *op);
 void vms_backup_before(struct mind *m, uint64_t index, const Hv__Event *ev);
 void vms_backup_after(struct mind *m, uint64_t index);
 const char *vms_backup_wrong(const struct cluster *c, char *buf, size_t size);
+
+/* ---- vms_backup_room.c */
+/* Fills `room` of the result, by the number `n`. `run` may be NULL. */
+void vms_backup_add_room(const struct backup_run *run, uint64_t n, Hv__BackupResult *r);
+void vms_backup_check_slices(struct mind *m, uint64_t index);
 
 #endif

@@ -23,13 +23,27 @@ static void copying_job(char *to, uint32_t verify_days)
 	SEND(BACKUP_JOB_ADD, backup_job_add, add);
 }
 
-static void with_copies(uint32_t verify_days)
+static void add_copies(uint32_t verify_days)
 {
-	with_target();
 	set(w, "fence_test_interval_s", "0");
 	target_add("cloud", "/srv/cloud", "another password", 1);
 	copying_job("cloud", verify_days);
 	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+static void with_copies(uint32_t verify_days)
+{
+	with_target();
+	add_copies(verify_days);
+}
+
+/* From the next level on, a verification waits for its turn (waiting.h). */
+static void with_copies_at_level_17(uint32_t verify_days)
+{
+	w = world_of_level(3, 17);
+	running_vm(w, "web1", 2);
+	target_add("nas", "/srv/backup", PASSWORD, 0);
+	add_copies(verify_days);
 }
 
 static void copy_by_hand(char *from, char *to, char *point)
@@ -182,7 +196,7 @@ Test(brain_backup_copy, a_copy_on_the_vms_host_leaves_its_place_to_a_backup)
 
 Test(brain_backup_copy, the_copy_is_verified_too)
 {
-	with_copies(7);
+	with_copies_at_level_17(7);
 	next_night();
 	backed_up("web1");
 	step_succeeds("web1");
@@ -215,7 +229,7 @@ static void verification_gives_way(void)
 
 Test(brain_backup_copy, a_slow_verification_gives_way_and_fails_if_it_never_ends)
 {
-	with_copies(7);
+	with_copies_at_level_17(7);
 	next_night();
 	backed_up_and_copied();
 	verification_gives_way();
@@ -230,9 +244,27 @@ Test(brain_backup_copy, a_slow_verification_gives_way_and_fails_if_it_never_ends
 	cr_assert(copy_record()->copy_outcome == BACKUP_OK && copy_record()->verified_s);
 }
 
-Test(brain_backup_copy, a_missing_verification_counts_only_while_a_job_wants_it)
+Test(brain_backup_copy, verifications_follow_the_copy_and_outlast_the_next_backup)
 {
 	with_copies(7);
+	next_night();
+	backed_up_and_copied();
+	step_succeeds("web1"); /* the first target's verification */
+	cr_assert(record_of("web1")->verified_s && run_of("web1")->source);
+	for (int night = 0; night < 3; night++) {
+		verification_gives_way();
+		tick(w, 60000);
+		backed_up_and_copied();
+		cr_assert(run_of("web1")->source && !cluster_backups(w->c)->n_waiting);
+		cr_assert(copy_record()->copy_outcome == BACKUP_OK && !copy_record()->verified_s);
+	}
+	step_succeeds("web1");
+	cr_assert(copy_record()->verified_s && !run_of("web1"));
+}
+
+Test(brain_backup_copy, a_missing_verification_counts_only_while_a_job_wants_it)
+{
+	with_copies_at_level_17(7);
 	next_night();
 	backed_up_and_copied();
 	fails_for_good(uuid_of("web1"));

@@ -4,11 +4,14 @@
 
 #include "clusterd/executor.h"
 #include "clusterd/requests/query_plan.h"
+#include "clusterd/requests/view_items.h"
 #include "hypervisor/job/job_kind.h"
+#include "proto/backup_silence.h"
 
 static Hv__ControlResponse *r;
 static Hv__HvJob *sent;
 static uint32_t proposed_rc;
+static struct progress progress;
 
 static void teardown(void)
 {
@@ -23,7 +26,6 @@ TestSuite(view_backup, .init = with_target, .fini = teardown);
 static const struct view *viewer(void)
 {
 	static const struct rl_status active = {.phase = RL_ACTIVE, .quorate = true};
-	static struct progress progress;
 	static struct view v;
 
 	message_freep(&r);
@@ -344,4 +346,36 @@ Test(view_backup, a_cancelled_step_is_not_begun)
 	op_cancel_cmd(w, backup("web1"));
 	execute();
 	cr_assert(!sent && proposed_rc == HV_CANCELLED);
+}
+
+Test(view_backup, a_step_that_gets_no_answer_says_so)
+{
+	Hv__Gossip gossip = HV__GOSSIP__INIT;
+
+	backup("web1");
+	gossip.op = step_of("web1")->id;
+	gossip.text = "reading the disks";
+	progress_set(&progress, &gossip);
+	cr_assert_str_empty(web1()->run->text);
+	gossip.text = BACKUP_SILENCE " target nas";
+	progress_set(&progress, &gossip);
+	cr_assert_str_eq(web1()->run->text, gossip.text);
+}
+
+Test(view_backup, a_verification_that_waits_keeps_its_progress)
+{
+	Hv__BackupResult slice = HV__BACKUP_RESULT__INIT;
+	hv_op_id verifying = upkeep(VERB(VERIFY), "web1", "", "");
+	_cleanup_message_ Hv__OpInfo *info = NULL;
+
+	backup("web1");
+	slice.unfinished = true;
+	slice.place = 1;
+	slice.permille = 420;
+	answer_with(step_of("web1"), UNKNOWN, &slice);
+	info = view_op_info(viewer(), op(w, verifying));
+	cr_assert(info->permille == 420 && strstr(info->text, "'read' comes first"));
+	step_succeeds("web1");
+	step_succeeds("web1");
+	cr_assert(web1()->run->op == verifying && web1()->run->permille == 420);
 }

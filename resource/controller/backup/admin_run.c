@@ -5,6 +5,8 @@
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
+#include "resource/controller/backup/room.h"
+#include "resource/controller/backup/waiting.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
@@ -28,16 +30,20 @@ struct answer answer_no_backup_target(const struct cluster *c, const char *name)
 			 "%s", text);
 }
 
+static struct answer answer_in_use(const struct backup_run *run)
+{
+	_cleanup_free_ char *summary = backup_run_summary(run);
+	_cleanup_free_ char *hint =
+	    hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)run->op);
+
+	return answer_no(HV_BUSY, hint, "the backups of VM '%s' are in use: %s", run->name,
+			 summary);
+}
+
 static struct answer check_room(const struct cluster *c, const char *uuid)
 {
-	const struct backup_run *run = cluster_backup_run(c, uuid);
-	_cleanup_free_ char *summary = run ? backup_run_summary(run) : NULL;
-	_cleanup_free_ char *hint =
-	    run ? hv_xasprintf("hvcluster op show %llu --wait", (unsigned long long)run->op) : NULL;
-
-	if (run)
-		return answer_no(HV_BUSY, hint, "the backups of VM '%s' are in use: %s", run->name,
-				 summary);
+	if (cluster_backup_run(c, uuid))
+		return answer_in_use(cluster_backup_run(c, uuid));
 	if (c->backups.n_runs == BACKUP_RUNS_MAX || !op_room(c))
 		return answer_no(HV_LIMIT, "hvcluster backups status",
 				 "too many backups are in progress");
@@ -62,20 +68,35 @@ struct answer admin_vm_backup_check(const struct cluster *c, const Hv__VmBackup 
 	return backup_check_writable(cluster_backup_target(c, cmd->target));
 }
 
+/* A verification may take days, and its slice only minutes. */
+static bool may_follow_slice(const struct cluster *c, const struct vm *vm)
+{
+	const struct backup_run *run = cluster_backup_run(c, vm->uuid);
+
+	for (size_t i = 0; i < c->backups.n_targets; i++)
+		if (cluster_backup_waiting(c, vm->uuid, c->backups.targets[i].name,
+					   HV__BACKUP_WORK__VERB__READ))
+			return false;
+	return run && run->verb == HV__BACKUP_WORK__VERB__VERIFY &&
+	       gate_open(c, GATE_BACKUP_ROOM) && backup_waiting_has_room(c, 1);
+}
+
 struct answer admin_vm_backup(struct cluster *c, const char *actor, const Hv__VmBackup *cmd)
 {
 	const struct backup_target *t = cluster_backup_target(c, cmd->target);
 	const struct vm *vm = vm_find_name(c, cmd->name);
+	bool waits = may_follow_slice(c, vm);
 	struct backup_run *run;
 	struct answer a;
 
 	/* Only a start ends the doubt. */
 	if (vm->intent == INTENT_STOPPED && (vm->find_overlays || vm->n_overlays))
 		return answer_disks_in_doubt(vm);
-	a = check_room(c, vm->uuid);
+	a = waits ? answer_ok(0) : check_room(c, vm->uuid);
 	if (a.rc != HV_OK)
 		return a;
-	run = backup_run_begin(c, vm->uuid, vm->name, t->name, HV__BACKUP_WORK__VERB__READ);
+	run = (waits ? backup_waiting_begin : backup_run_begin)(c, vm->uuid, vm->name, t->name,
+								HV__BACKUP_WORK__VERB__READ);
 	run->full = cmd->full && gate_open(c, GATE_BACKUP_CARE);
 	return announce(c, actor, run);
 }
@@ -101,7 +122,7 @@ static struct answer check_upkeep(const struct cluster *c, const Hv__BackupUpkee
 	return answer_ok(0);
 }
 
-struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv__BackupUpkeep *cmd)
+static struct answer begin_upkeep(struct cluster *c, const char *actor, const Hv__BackupUpkeep *cmd)
 {
 	const struct backup_target *t = cluster_backup_target(c, cmd->target);
 	const struct vm *vm = *cmd->uuid ? vm_get(c, cmd->uuid) : vm_find_name(c, cmd->name);
@@ -118,6 +139,8 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 		return answer_no_backup_target(c, cmd->target);
 	if (cmd->verb == HV__BACKUP_WORK__VERB__FORGET && backup_filler(c, t->name, uuid))
 		return answer_held(backup_filler(c, t->name, uuid));
+	if (cluster_backup_waiting(c, uuid, t->name, cmd->verb))
+		return answer_in_use(cluster_backup_waiting(c, uuid, t->name, cmd->verb));
 	a = copies ? backup_copy_check(c, t, cmd->copy_to) : backup_check_writable(t);
 	if (a.rc == HV_OK)
 		a = check_room(c, uuid);
@@ -135,9 +158,16 @@ struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv
 	return announce(c, actor, run);
 }
 
+struct answer admin_backup_upkeep(struct cluster *c, const char *actor, const Hv__BackupUpkeep *cmd)
+{
+	bool prunes = cmd->verb == HV__BACKUP_WORK__VERB__PRUNE && gate_open(c, GATE_BACKUP_ROOM);
+
+	return prunes ? admin_backup_prune(c, actor, cmd) : begin_upkeep(c, actor, cmd);
+}
+
 struct answer admin_backup_cancel(struct cluster *c, const char *actor, struct operation *op)
 {
-	const struct backup_run *run = cluster_backup_run(c, op->vm);
+	const struct backup_run *run = cluster_backup_run_of(c, op->id);
 
 	journal_why(c, SEV_NOTICE, "vm", run->name, "backup", "cancelling",
 		    WHY(ADMIN, .subject = actor));

@@ -3,6 +3,8 @@
 #include "resource/state/level.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/backup/boot_test.h"
+#include "resource/controller/backup/room.h"
+#include "resource/controller/backup/waiting.h"
 #include "resource/state/journal.h"
 #include "resource/state/state_fields.h"
 
@@ -105,6 +107,8 @@ static struct answer check_place(const struct cluster *c, const struct backup_ta
 
 static void forget_records(struct cluster *c, const char *target)
 {
+	backup_waiting_drop(c, target);
+	backup_removed_forget(c, target);
 	for (size_t i = 0; i < c->vms.count; i++) {
 		struct vm *vm = c->vms.items[i];
 		const struct backup_record *r = backup_record_find(vm, target);
@@ -152,8 +156,12 @@ static void store(struct backup_target *t, const Hv__BackupTargetAdd *cmd, bool 
 	    .configuration_s = same ? old.configuration_s : 0,
 	    .configuration_tried_s = old.configuration_tried_s};
 	t->former_password = steal_ptr(old.former_password);
-	if (same)
+	if (same) {
 		t->configuration_problem = steal_ptr(old.configuration_problem);
+		t->keep_removed_days = old.keep_removed_days;
+		t->room = old.room;
+		old.room.prune_problem = NULL;
+	}
 	record_clear(&record_backup_target, &old);
 }
 
@@ -178,6 +186,8 @@ struct answer admin_backup_target_add(struct cluster *c, const char *actor,
 	struct backup_target *t;
 	bool same;
 
+	if (a.rc == HV_OK)
+		a = backup_room_check(c, cmd);
 	if (a.rc != HV_OK)
 		return a;
 	t = (struct backup_target *)cluster_backup_target(c, cmd->target->name);
@@ -204,6 +214,7 @@ struct answer admin_backup_target_add(struct cluster *c, const char *actor,
 	t = t ? t : insert_with_change(c, cmd->target);
 	store(t, cmd, same, takes_writer);
 	t->as_of_s = as_of_s(c, cmd->target);
+	backup_room_set(c, cmd);
 	return a;
 }
 

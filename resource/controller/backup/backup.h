@@ -7,6 +7,7 @@
  *
  *  - A VM has at most one run, and a run at most one step on a host. The next step is sent only
  *    when that host has answered or is proven off. So a repository has one writer.
+ *    Further runs may wait for their turn (waiting.h).
  *  - A run never holds its VM. Runs are looked at after all else was decided, and a step that is
  *    in the way (placement/backup_host.h) is cancelled in the same entry, and sent again later.
  *  - The result of a READ that was cancelled does not count. A stopped VM's disks are read without
@@ -38,6 +39,10 @@ static inline struct backup_run *backup_run_get(struct cluster *c, const char *u
 /* The caller has checked the room for the run and its operation. */
 struct backup_run *backup_run_begin(struct cluster *c, const char *uuid, const char *name,
 				    const char *target, uint32_t verb);
+/* Its second half, for a run that has its place in a list. */
+void backup_run_init(struct cluster *c, struct backup_run *run, const char *uuid, const char *name,
+		     const char *target, uint32_t verb);
+void backup_step_send(struct cluster *c, struct backup_run *run, hv_node_id node);
 void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text);
 /* The same, for a caller that has recorded the result itself. */
 void backup_run_finish(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text);
@@ -55,7 +60,6 @@ char *backup_run_waits_for(const struct cluster *c, const struct backup_run *run
 /* ---- settle.c */
 /* Call after all other decisions of an entry, also behind a barrier. */
 void backups_settle(struct cluster *c, const Hv__Event *ev);
-void backup_step_send(struct cluster *c, struct backup_run *run, hv_node_id node);
 uint64_t backups_deadline_us(const struct cluster *c);
 
 /* ---- schedule.c */

@@ -293,6 +293,7 @@ void backup_copy_end_damaged(struct cluster *c, struct backup_run *run, const ch
 	const struct vm *vm = vm_get(c, run->uuid);
 
 	backup_run_end(c, run, HV_CORRUPT, text);
-	if (job && vm && op_room(c))
+	if (job && vm && op_room(c) &&
+	    !cluster_backup_waiting(c, vm->uuid, job->target, VERB(VERIFY)))
 		backup_run_begin(c, vm->uuid, vm->name, job->target, VERB(VERIFY));
 }

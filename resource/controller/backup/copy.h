@@ -5,7 +5,7 @@
  * Both are runs (backup.h) that hold up no backup: they take none of its places on a host or target.
  *  - A job's backup puts its VM into the queue of copies. The copy is a run with the step COPY, and
  *    sometimes VERIFY. Both give way when the VM's next backup is due and a host can read the VM:
- *    COPY goes back to the queue, and VERIFY starts over after the job's next copy.
+ *    COPY goes back to the queue, and VERIFY waits (waiting.h), or follows the job's next copy.
  *    A job's READ that no host can take goes back to its queue, if the VM owes a copy.
  *  - A job that becomes due marks its targets. Each of them then gets a run with the step
  *    CONFIGURATION, one after the other, as if CONFIGURATION_UUID were a VM.

@@ -4,6 +4,7 @@
 #include "resource/state/level.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
+#include "resource/controller/backup/room.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
@@ -37,6 +38,9 @@ char *backup_run_summary(const struct backup_run *run)
 		return hv_xasprintf("store the configuration on %s", run->target);
 	if (run->verb == VERB(VERIFY))
 		return hv_xasprintf(BACKUP_VERIFY_SUMMARY "%s", run->target);
+	if (run->verb == VERB(PRUNE))
+		return hv_xasprintf("%s the backups on %s",
+				    run->expire_before_s ? "expire" : "prune", run->target);
 	return hv_xasprintf("%s point %s on %s",
 			    run->verb == VERB(FORGET) ? "forget"
 			    : *run->note	      ? "pin"
@@ -55,7 +59,12 @@ char *backup_run_waits_for(const struct cluster *c, const struct backup_run *run
 		return hv_xasprintf("%s may still write to the target, until it is back or proven "
 				    "off",
 				    node_name(c, run->node));
+	if (backup_run_is_waiting(c, run) && cluster_backup_run(c, run->uuid))
+		return hv_xasprintf("the VM's step '%s' comes first",
+				    backup_verb_name(cluster_backup_run(c, run->uuid)->verb));
 	why = backup_host(c, run, &node);
+	if (!why && backup_run_is_waiting(c, run) && !run->retry_us)
+		why = "the VM's next backup comes first";
 	return why ? hv_xstrdup(why)
 		   : hv_xasprintf("it is tried again soon, after: %.400s",
 				  run->text ? run->text : "an interruption");
@@ -72,11 +81,20 @@ struct backup_run *backup_run_begin(struct cluster *c, const char *uuid, const c
 				    const char *target, uint32_t verb)
 {
 	struct backups *b = &c->backups;
-	const struct vm key = {.uuid = (char *)uuid};
 	struct backup_run *run = record_list_insert(&b->runs, &b->n_runs, sizeof(*run), b->n_runs);
+
+	hv_assert(b->n_runs <= BACKUP_RUNS_MAX);
+	backup_run_init(c, run, uuid, name, target, verb);
+	return run;
+}
+
+void backup_run_init(struct cluster *c, struct backup_run *run, const char *uuid, const char *name,
+		     const char *target, uint32_t verb)
+{
+	const struct vm key = {.uuid = (char *)uuid};
 	char **texts[] = {&run->job, &run->point, &run->note, &run->tree, &run->consistency};
 
-	hv_assert(b->n_runs <= BACKUP_RUNS_MAX && op_room(c));
+	hv_assert(op_room(c));
 	run->uuid = hv_xstrdup(uuid);
 	run->name = hv_xstrdup(name);
 	run->target = hv_xstrdup(target);
@@ -84,7 +102,29 @@ struct backup_run *backup_run_begin(struct cluster *c, const char *uuid, const c
 		*texts[i] = hv_xstrdup("");
 	run->op = op_begin(c, &(struct op_spec){.kind = OP_BACKUP, .vm = &key}, NULL)->id;
 	enter(c, run, verb, 0);
-	return run;
+}
+
+void backup_step_send(struct cluster *c, struct backup_run *run, hv_node_id node)
+{
+	const struct vm *vm = run->verb == VERB(READ) ? vm_get(c, run->uuid) : NULL,
+			key = {.uuid = run->uuid};
+	const struct op_spec spec = {.kind = vm ? OP_BACKUP_READ : OP_BACKUP_KEEP,
+				     .vm = &key,
+				     .node = node,
+				     .parent = run->op};
+	const struct operation *op = op_begin(c, &spec, NULL);
+
+	if (!op) {
+		run->retry_us = c->now_us + HV_US_PER_S;
+		return;
+	}
+	run->step_op = op->id;
+	run->node = node;
+	if (!vm)
+		return;
+	run->live = vm->node;
+	run->epoch = vm->epoch;
+	run->definition = vm_definition(vm);
 }
 
 /* ---- the VM's record */
@@ -127,6 +167,9 @@ static void note_points(struct cluster *c, const struct backup_run *run,
 	if (run->verb != VERB(VERIFY))
 		return;
 	r->verified_s = backup_date_s(c);
+	/* What was stored after the first slice may not have been read. */
+	if (res->resumed_s && res->resumed_s < r->verified_s && gate_open(c, GATE_BACKUP_ROOM))
+		r->verified_s = res->resumed_s;
 	backup_copy_verified(c, r);
 }
 
@@ -175,9 +218,14 @@ static void meet_jobs(struct cluster *c, struct vm *vm, const char *target)
 
 void backup_run_finish(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
 {
+	struct backups *b = &c->backups;
+
 	hv_assert(!run->step_op);
 	op_end(c, op_get(c, run->op), rc, text);
-	record_list_remove(c->backups.runs, &c->backups.n_runs, &record_backup_run, run);
+	if (backup_run_is_waiting(c, run))
+		record_list_remove(b->waiting, &b->n_waiting, &record_backup_run, run);
+	else
+		record_list_remove(b->runs, &b->n_runs, &record_backup_run, run);
 }
 
 void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
@@ -199,6 +247,8 @@ void backup_run_end(struct cluster *c, struct backup_run *run, enum hv_rc rc, co
 		note_outcome(c, run, failed ? BACKUP_FAILED : BACKUP_CANCELLED, text);
 	else if (run->verb == VERB(VERIFY) && rc != HV_CANCELLED)
 		note_verification(c, run, rc, cause);
+	else if (run->verb == VERB(PRUNE) && rc != HV_OK)
+		backup_prune_failed(c, run, text);
 	journal(c, failed ? SEV_WARNING : SEV_INFO, "vm", run->name, "backup",
 		failed	      ? "failed"
 		: rc == HV_OK ? "done"
@@ -279,6 +329,11 @@ bool backup_days_over(const struct cluster *c, uint64_t last_s, uint32_t days)
 	return last_s > now_s || now_s - last_s + EARLY_S >= days * UINT64_C(86400);
 }
 
+static bool verify_waits(const struct cluster *c, const struct backup_run *run)
+{
+	return cluster_backup_waiting(c, run->uuid, run->target, VERB(VERIFY));
+}
+
 static bool verify_is_due(const struct cluster *c, const struct backup_run *run,
 			  const struct vm *vm)
 {
@@ -321,7 +376,8 @@ static void take_point(struct cluster *c, struct backup_run *run, const Hv__Back
 		backup_copy_owe(c, vm, run);
 		meet_jobs(c, vm, run->target);
 	}
-	if (!vm || !(damaged || verify_is_due(c, run, vm)) || op_get(c, run->op)->cancel) {
+	if (!vm || !(damaged || verify_is_due(c, run, vm)) || verify_waits(c, run) ||
+	    op_get(c, run->op)->cancel) {
 		backup_run_end(c, run, HV_OK, text);
 		return;
 	}
@@ -336,7 +392,8 @@ static void take_copy(struct cluster *c, struct backup_run *run, const Hv__Backu
 
 	if (r->unreadable_points) {
 		backup_copy_end_damaged(c, run, text);
-	} else if (!vm || !verify_is_due(c, run, vm) || op_get(c, run->op)->cancel) {
+	} else if (!vm || !verify_is_due(c, run, vm) || verify_waits(c, run) ||
+		   op_get(c, run->op)->cancel) {
 		backup_run_end(c, run, HV_OK, text);
 	} else {
 		backup_copy_note(c, run, HV_OK, text);
@@ -360,6 +417,8 @@ static void take_result(struct cluster *c, struct backup_run *run, const Hv__Bac
 		return;
 	}
 	note_points(c, run, r);
+	if (run->verb == VERB(PRUNE))
+		backup_removed_pruned(c, run, r->own_points);
 	if (run->verb == VERB(COMMIT))
 		take_point(c, run, r, text);
 	else if (run->verb == VERB(COPY))
@@ -380,6 +439,21 @@ static void repeat(struct cluster *c, struct backup_run *run, uint32_t verb, con
 		enter(c, run, verb, backoff_us(REPEAT_US, REPEAT_MAX_US, run->repeats));
 	else
 		backup_run_end(c, run, HV_FAILED, last);
+}
+
+/* Only a slice that gets further is free, so the number of steps stays bounded. */
+static void take_slice(struct cluster *c, struct backup_run *run, const Hv__BackupResult *r)
+{
+	if (r->place <= run->place) {
+		repeat(c, run, VERB(VERIFY), "the target has not kept the verification's place");
+		return;
+	}
+	run->place = r->place;
+	if (r->permille > run->permille && r->permille < 1000)
+		run->permille = r->permille;
+	run->repeats = run->failures = 0;
+	free(steal_ptr(run->text));
+	enter(c, run, VERB(VERIFY), 0);
 }
 
 static void fail(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
@@ -426,7 +500,10 @@ void backup_step_result(struct cluster *c, struct operation *op, const Hv__OpRes
 
 	op_end(c, op, res->rc, res->text);
 	run->step_op = 0;
-	if (good && !(reads && op->cancel) && !misplaced(run, res))
+	backup_room_take(c, run, r ? r->room : NULL, res->rc);
+	if (good && run->verb == VERB(VERIFY) && r->unfinished && gate_open(c, GATE_BACKUP_ROOM))
+		take_slice(c, run, r);
+	else if (good && !(reads && op->cancel) && !misplaced(run, res))
 		take_result(c, run, r, res->text);
 	else if (op_get(c, run->op)->cancel)
 		backup_run_end(c, run, HV_CANCELLED, "cancelled");
@@ -462,6 +539,9 @@ void backups_node_off(struct cluster *c, const struct node *n)
 void backups_keep_still(struct cluster *c)
 {
 	c->backups.still = true;
+	while (c->backups.n_waiting)
+		backup_run_finish(c, &c->backups.waiting[c->backups.n_waiting - 1], HV_CANCELLED,
+				  NULL);
 	for (size_t i = c->backups.n_runs; i-- > 0;) {
 		struct backup_run *run = &c->backups.runs[i];
 

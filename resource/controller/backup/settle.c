@@ -3,33 +3,13 @@
 #include "base/deadline.h"
 #include "resource/controller/backup/boot_test.h"
 #include "resource/controller/backup/copy.h"
+#include "resource/controller/backup/room.h"
+#include "resource/controller/backup/waiting.h"
 #include "resource/state/operation.h"
 
 static bool reads(const struct backup_run *run)
 {
 	return run->verb == HV__BACKUP_WORK__VERB__READ;
-}
-
-void backup_step_send(struct cluster *c, struct backup_run *run, hv_node_id node)
-{
-	const struct vm *vm = reads(run) ? vm_get(c, run->uuid) : NULL, key = {.uuid = run->uuid};
-	const struct op_spec spec = {.kind = vm ? OP_BACKUP_READ : OP_BACKUP_KEEP,
-				     .vm = &key,
-				     .node = node,
-				     .parent = run->op};
-	const struct operation *op = op_begin(c, &spec, NULL);
-
-	if (!op) {
-		run->retry_us = c->now_us + HV_US_PER_S;
-		return;
-	}
-	run->step_op = op->id;
-	run->node = node;
-	if (!vm)
-		return;
-	run->live = vm->node;
-	run->epoch = vm->epoch;
-	run->definition = vm_definition(vm);
 }
 
 static void watch_step(struct cluster *c, struct backup_run *run)
@@ -39,7 +19,9 @@ static void watch_step(struct cluster *c, struct backup_run *run)
 
 	if (step->cancel)
 		return;
-	why = op_get(c, run->op)->cancel ? "it was cancelled" : backup_step_outdated(c, run);
+	why = op_get(c, run->op)->cancel     ? "it was cancelled"
+	      : backup_expiry_revoke(c, run) ? "the VM's points no longer expire"
+					     : backup_step_outdated(c, run);
 	if (!why)
 		return;
 	text_set(&run->text, why);
@@ -72,6 +54,7 @@ static void send_waiting(struct cluster *c, bool reading)
 		if (run->step_op || reads(run) != reading || run->retry_us > c->now_us)
 			continue;
 		run->retry_us = 0;
+		backup_expiry_revoke(c, run);
 		if (!backup_host(c, run, &node))
 			backup_step_send(c, run, node);
 	}
@@ -203,9 +186,13 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 		backup_due_seen(c, ev->backup_due);
 	for (size_t i = b->n_runs; i-- > 0;)
 		watch(c, &b->runs[i]);
+	backup_waiting_watch(c);
+	backup_room_settle(c);
 	if (cluster_barrier(c))
 		return;
 	fired = backup_jobs_settle(c);
+	backup_prune_expired(c);
+	backup_waiting_make_way(c);
 	backup_copies_give_way(c);
 	send_waiting(c, false); /* first: a draft is no backup before its COMMIT */
 	send_waiting(c, true);
@@ -215,6 +202,7 @@ void backups_settle(struct cluster *c, const Hv__Event *ev)
 		(all ? admit_queue : admit_touched)(c);
 	backup_copies_admit(c, all);
 	backup_configuration_admit(c);
+	backup_waiting_admit(c);
 	backup_summaries_settle(c);
 }
 
@@ -229,6 +217,11 @@ uint64_t backups_deadline_us(const struct cluster *c)
 		if (!b->runs[i].step_op)
 			first = deadline_sooner(
 			    first, deadline_sooner(b->runs[i].retry_us, b->runs[i].give_up_us));
+	for (size_t i = 0; i < b->n_waiting; i++)
+		first = deadline_sooner(
+		    first, deadline_sooner(b->waiting[i].retry_us, b->waiting[i].give_up_us));
+	for (size_t i = 0; i < b->n_removed; i++)
+		first = deadline_sooner(first, backup_removed_due_us(c, &b->removed[i]));
 	for (size_t i = 0; i < b->n_jobs; i++)
 		first = deadline_sooner(first, backup_job_deadline_us(c, &b->jobs[i]));
 	return first;

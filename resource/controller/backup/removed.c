@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The repositories of VMs that have left the cluster, and the expiry of their points. */
+#include "resource/controller/backup/room.h"
+#include "resource/state/journal.h"
+#include "resource/state/level.h"
+#include "resource/state/state_fields.h"
+
+#define PINNED_RETRY_US (7 * BACKUP_DAY_US)
+
+static uint32_t days_of(const struct cluster *c, const struct backup_removed *r)
+{
+	return cluster_backup_target(c, r->target)->keep_removed_days;
+}
+
+/* ---- the list */
+
+void backup_removed_drop(struct cluster *c, const struct backup_removed *r)
+{
+	struct backup_target *t = (struct backup_target *)cluster_backup_target(c, r->target);
+
+	t->room.own_bytes -= r->bytes;
+	t->room.other_bytes += r->bytes;
+	record_list_remove(c->backups.removed, &c->backups.n_removed, &record_backup_removed,
+			   (void *)r);
+}
+
+void backup_removed_forget(struct cluster *c, const char *target)
+{
+	for (size_t i = c->backups.n_removed; i-- > 0;)
+		if (strcmp(c->backups.removed[i].target, target) == 0)
+			backup_removed_drop(c, &c->backups.removed[i]);
+}
+
+static void make_room(struct cluster *c)
+{
+	const struct backups *b = &c->backups;
+	_cleanup_free_ char *cause = NULL;
+
+	for (size_t i = 0; i < b->n_removed; i++) {
+		if (backup_removed_due_us(c, &b->removed[i]))
+			continue;
+		backup_removed_drop(c, &b->removed[i]);
+		return;
+	}
+	cause = hv_xasprintf("the cluster remembers only %u removed VMs, so the points of %s need "
+			     "'hvcluster backups prune --removed DAYS'",
+			     BACKUP_REMOVED_MAX, b->removed->name);
+	journal(c, SEV_WARNING, "backup target", b->removed->target, "expiry", "dropped", cause);
+	backup_removed_drop(c, b->removed);
+}
+
+static void remember(struct cluster *c, const struct vm *vm, const char *target, uint64_t bytes)
+{
+	struct backup_removed *r =
+	    (struct backup_removed *)cluster_backup_removed(c, vm->uuid, target);
+	struct backups *b = &c->backups;
+
+	if (r) {
+		bytes += r->bytes;
+		r->bytes = 0;
+		backup_removed_drop(c, r);
+	}
+	if (b->n_removed == BACKUP_REMOVED_MAX)
+		make_room(c);
+	r = record_list_insert(&b->removed, &b->n_removed, sizeof(*r), b->n_removed);
+	*r = (struct backup_removed){.uuid = hv_xstrdup(vm->uuid),
+				     .name = hv_xstrdup(vm->name),
+				     .target = hv_xstrdup(target),
+				     .bytes = bytes,
+				     .removed_s = backup_date_s(c),
+				     .removed_us = c->now_us};
+}
+
+char *backup_removed_add(struct cluster *c, const struct vm *vm)
+{
+	const struct backup_run *run = cluster_backup_run(c, vm->uuid);
+	const struct backup_target *first = NULL;
+
+	for (size_t i = 0; gate_open(c, GATE_BACKUP_ROOM) && i < c->backups.n_targets; i++) {
+		const struct backup_target *t = &c->backups.targets[i];
+		const struct backup_record *r = backup_record_find(vm, t->name);
+
+		if (!r && !cluster_backup_removed(c, vm->uuid, t->name) &&
+		    !(run && strcmp(run->target, t->name) == 0))
+			continue;
+		remember(c, vm, t->name, r ? r->bytes : 0);
+		if (t->keep_removed_days &&
+		    (!first || t->keep_removed_days < first->keep_removed_days))
+			first = t;
+	}
+	return first ? hv_xasprintf("its backups on %s expire in %u day%s, unless they are pinned",
+				    first->name, first->keep_removed_days,
+				    first->keep_removed_days == 1 ? "" : "s")
+		     : NULL;
+}
+
+/* ---- expiry */
+
+uint64_t backup_removed_due_us(const struct cluster *c, const struct backup_removed *r)
+{
+	uint64_t due_us = r->removed_us + days_of(c, r) * BACKUP_DAY_US;
+
+	if (!days_of(c, r) || cluster_vm(c, r->uuid))
+		return 0;
+	return due_us > r->retry_us ? due_us : r->retry_us;
+}
+
+bool backup_expiry_revoke(const struct cluster *c, struct backup_run *run)
+{
+	const struct backup_removed *r;
+	bool holds;
+
+	if (!run->expire_before_s)
+		return false;
+	r = cluster_backup_removed(c, run->uuid, run->target);
+	if (run->expire_before_s == BACKUP_EXPIRE_ALL_S)
+		holds = r && days_of(c, r) &&
+			r->removed_us + days_of(c, r) * BACKUP_DAY_US <= c->now_us;
+	else
+		holds = !r || r->removed_s <= run->expire_before_s;
+	if (holds && !cluster_vm(c, run->uuid))
+		return false;
+	run->expire_before_s = 0;
+	return true;
+}
+
+/* A pinned point expires at a later try, once it is unpinned. */
+void backup_removed_pruned(struct cluster *c, const struct backup_run *run, uint32_t own_points)
+{
+	struct backup_removed *r =
+	    (struct backup_removed *)cluster_backup_removed(c, run->uuid, run->target);
+
+	if (r && !own_points)
+		backup_removed_drop(c, r);
+	else if (r && run->expire_before_s == BACKUP_EXPIRE_ALL_S)
+		r->retry_us = c->now_us + PINNED_RETRY_US;
+}
