@@ -106,6 +106,8 @@ static const struct {
 	{"backups pin", "target timeout wait"},
 	{"backups unpin", "target timeout wait"},
 	{"backups forget", "target timeout wait yes"},
+	{"backups usage", "target"},
+	{"backups prune", "dry-run removed target timeout wait yes"},
 	{"backups copy", "target timeout to wait"},
 	{"backups configurations", "target"},
 	{"backups configuration", "overwrite target"},
@@ -116,7 +118,7 @@ static const struct {
 		"copy-keep-weekly copy-keep-yearly copy-to exclude exclude-tag keep-daily keep-hourly keep-last keep-monthly "
 		"keep-weekly keep-yearly schedule summary tag target test-days test-timeout verify-days"},
 	{"backups job run", "timeout wait"},
-	{"backups target add", "bandwidth force key-id parallel password-file region secret-key-file, as-of"},
+	{"backups target add", "bandwidth force key-id parallel password-file region secret-key-file, as-of capacity keep-removed"},
 	{"backups target password", "password-file"},
 	{"backups target remove", "yes"},
 	{"site token", "address bridge quota storage valid"},

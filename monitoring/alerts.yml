@@ -269,6 +269,14 @@ groups:
           summary: "The configuration of cluster {{ $labels.cluster }} could not be stored on a backup target"
           description: "'hvcluster backups targets' says why."
 
+      - alert: HvclusterBackupTargetNearlyFull
+        expr: max by (cluster, target) (hvcluster_backup_target_nearly_full) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Backup target {{ $labels.target }} of cluster {{ $labels.cluster }} is nearly full"
+          description: "See 'hvcluster backups usage' and 'hvcluster backups prune'."
+
       - alert: HvclusterBackupJobWithoutDate
         expr: max by (cluster) (hvcluster_backup_jobs_without_date) > 0
         for: 5m

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backups/status.h"
 
-#include "cli/backups/lookup.h"
+#include "base/size.h"
+#include "cli/backups/usage.h"
 #include "cli/format.h"
 
 #include <inttypes.h>
@@ -89,6 +90,7 @@ static void record_row(struct table *t, const Hv__VmBackupRecord *r)
 		table_cell(t, RED, "%u, %u damaged", r->points, r->damaged_points);
 	else
 		table_cell(t, PLAIN, "%u", r->points);
+	table_cell(t, PLAIN, "%s", r->bytes ? HV_SIZE_TEXT(r->bytes) : "");
 	table_cell(t, PLAIN, "%s", ago_or_never(buf, r->verified_wall_ms));
 	if (r->copy_wall_ms > r->last_wall_ms)
 		table_cell(t, colour_of(r->copy_result), "%s %s: %s", r->copy_result,
@@ -148,7 +150,7 @@ static void show_details(const struct out *o, const Hv__VmBackupStatus *vm)
 		out_wrapped(o, 2, vm->copy_text);
 	if (*now)
 		out_wrapped(o, 2, now);
-	table_init(&t, 2, "TARGET|LAST GOOD|POINT|>POINTS|VERIFIED|LAST RESULT");
+	table_init(&t, 2, "TARGET|LAST GOOD|POINT|>POINTS|>USED|VERIFIED|LAST RESULT");
 	for (size_t i = 0; i < vm->n_targets; i++)
 		record_row(&t, vm->targets[i]);
 	if (table_rows(&t))
@@ -250,5 +252,6 @@ enum hv_rc cmd_backups_status(struct cli *cli)
 		show_all(&cli->out, r->backup_status);
 		backups_show_configuration_problems(&cli->out, l.targets->backup_targets);
 	}
+	usage_show_problems(&cli->out, l.targets->backup_targets);
 	return HV_OK;
 }

@@ -8,6 +8,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/backups/safety.h"
 #include "cli/backups/secrets.h"
+#include "cli/backups/usage.h"
 #include "cli/format.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
@@ -31,6 +32,7 @@ struct adding {
 	struct target_secrets secrets;
 	bool password_is_new;
 	Hv__BackupTarget target; /* borrows its texts */
+	Hv__BackupTargetAdd body;
 };
 
 static void adding_done(struct adding *a)
@@ -400,7 +402,7 @@ static enum hv_rc check_hosts(struct cli *cli, struct adding *a)
 static enum hv_rc send_target(struct cli *cli, struct adding *a)
 {
 	_cleanup_free_ char *subject = hv_xasprintf("backup target %s", a->target.name);
-	Hv__BackupTargetAdd body = HV__BACKUP_TARGET_ADD__INIT;
+	Hv__BackupTargetAdd body = a->body;
 	Hv__Command command = HV__COMMAND__INIT;
 
 	body.target = &a->target;
@@ -426,6 +428,8 @@ static enum hv_rc add_target(struct cli *cli, struct adding *a)
 	rc = send_target(cli, a);
 	if (rc == HV_OK && !cli->options.json)
 		safety_show_new_target(cli, &a->target, safety);
+	if (rc == HV_OK)
+		usage_tell_expiry(cli, a->target.name);
 	if (rc == HV_OK && !a->former && !a->target.as_of_s && !cli->options.json)
 		out_printf(&cli->out, DIM,
 			   "  back up every night: hvcluster backups job add nightly --target %s "
@@ -436,7 +440,8 @@ static enum hv_rc add_target(struct cli *cli, struct adding *a)
 
 enum hv_rc cmd_backups_target_add(struct cli *cli)
 {
-	_cleanup_(adding_done) struct adding a = {.target = HV__BACKUP_TARGET__INIT};
+	_cleanup_(adding_done) struct adding a = {.target = HV__BACKUP_TARGET__INIT,
+						  .body = HV__BACKUP_TARGET_ADD__INIT};
 	json_auto_t *extra =
 	    json_pack("{ss ss sb}", "password", "", "password_warning", "", "created", false);
 	enum hv_rc rc = cli_check_name(cli, "backup target", cli->args[0]);
@@ -450,6 +455,8 @@ enum hv_rc cmd_backups_target_add(struct cli *cli)
 		rc = check_others(cli, &a);
 	if (rc == HV_OK)
 		rc = read_settings(cli, &a);
+	if (rc == HV_OK)
+		rc = usage_read_settings(cli, a.former, &a.body);
 	if (rc == HV_OK)
 		rc = read_secrets(cli, &a);
 	if (rc != HV_OK)

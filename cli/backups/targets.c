@@ -4,11 +4,20 @@
 #include "cli/backups/lookup.h"
 #include "cli/backups/safety.h"
 #include "cli/backups/status.h"
+#include "cli/backups/usage.h"
 #include "cli/confirm.h"
 #include "cli/format.h"
 #include "cli/storages.h"
 #include "proto/rbd_source.h"
 #include "proto/volume_name.h"
+
+static void count_cell(struct table *t, uint32_t count, const char *unit)
+{
+	if (count)
+		table_cell(t, PLAIN, "%u%s", count, unit);
+	else
+		table_cell(t, PLAIN, "%s", "");
+}
 
 static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
 {
@@ -16,13 +25,18 @@ static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
 	char buf[FORMAT_LEN];
 
 	table_init(&t, 0,
-		   "TARGET|LOCATION|REGION|KEY|>BANDWIDTH|>PARALLEL|>RUNNING|CONFIGURATION|JOBS");
+		   "TARGET|LOCATION|>USED|>FREE|REGION|KEY|>BANDWIDTH|>PARALLEL|>RUNNING|>PRUNING|"
+		   "KEEP REMOVED|CONFIGURATION|JOBS");
 	for (size_t i = 0; i < list->n_targets; i++) {
 		const Hv__BackupTargetInfo *target = list->targets[i];
 		_cleanup_free_ char *jobs = names_joined(target->jobs, target->n_jobs);
 
 		table_cell(&t, BOLD, "%s", target->name);
 		table_cell(&t, PLAIN, "%s", target->location);
+		table_cell(&t, PLAIN, "%s",
+			   target->measured_wall_ms ? HV_SIZE_TEXT(target->used_bytes) : "");
+		table_cell(&t, *target->room_problem ? YELLOW : PLAIN, "%s",
+			   target->size_bytes ? HV_SIZE_TEXT(target->free_bytes) : "");
 		table_cell(&t, PLAIN, "%s", target->region);
 		table_cell(&t, PLAIN, "%s", target->key_id);
 		if (target->bytes_per_s)
@@ -31,6 +45,8 @@ static void show_targets(struct cli *cli, const Hv__BackupTargetsResponse *list)
 			table_cell(&t, PLAIN, "%s", "");
 		table_cell(&t, PLAIN, "%u", target->parallel);
 		table_cell(&t, PLAIN, "%u", target->running); /* with copies, which count apart */
+		count_cell(&t, target->pruning, "");
+		count_cell(&t, target->keep_removed_days, " d");
 		table_cell(&t, PLAIN, "%s",
 			   target->configuration_wall_ms
 			       ? format_ago(buf, target->configuration_wall_ms, format_now_ms())
@@ -59,6 +75,7 @@ enum hv_rc cmd_backups_targets(struct cli *cli)
 	show_targets(cli, l.targets->backup_targets);
 	backups_show_configuration_problems(&cli->out, l.targets->backup_targets);
 	safety_show_states(&cli->out, l.targets->backup_targets);
+	usage_show_problems(&cli->out, l.targets->backup_targets);
 	return HV_OK;
 }
 

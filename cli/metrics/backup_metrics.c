@@ -50,6 +50,15 @@ static uint64_t damaged_points(const Hv__VmBackupStatus *vm)
 	return sum;
 }
 
+static uint64_t used_bytes(const Hv__VmBackupStatus *vm)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < vm->n_targets; i++)
+		sum += vm->targets[i]->bytes;
+	return sum;
+}
+
 static bool copy_has_failed(const Hv__VmBackupStatus *vm)
 {
 	for (size_t i = 0; strcmp(vm->copy_state, "overdue") == 0 && i < vm->n_targets; i++)
@@ -71,7 +80,14 @@ static bool copy_has_failed(const Hv__VmBackupStatus *vm)
 	X("vm_backup_test_failed", vm->test && vm->test->failed, "Whether the VM's latest test boot has failed, or could not be made.") \
 	X("vm_backup_failed", has_failed(vm), "Whether the VM's latest backup to some target has failed.") \
 	X("vm_backup_overdue", strcmp(vm->state, "overdue") == 0, "Whether the VM lacks a backup that its job should have made.") \
+	X("vm_backup_used_bytes", used_bytes(vm), "Room that the VM's backups take on all targets.") \
 	X("vm_backup_damaged_points", damaged_points(vm), "Points of the VM that a verification has found damaged.")
+/* name, whether `t` has the figure, value, help */
+#define TARGET_METRICS(X) \
+	X("backup_target_used_bytes", t->measured_wall_ms, t->used_bytes, "Room that the backups take on the target.") \
+	X("backup_target_size_bytes", t->size_bytes, t->size_bytes, "The target's capacity, or the size of its file system.") \
+	X("backup_target_free_bytes", t->size_bytes, t->free_bytes, "Room that the latest job has found free on the target.") \
+	X("backup_target_nearly_full", true, *t->room_problem != '\0', "Whether the target is full, or will be soon.")
 /* clang-format on */
 
 void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
@@ -99,5 +115,18 @@ void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
 			exposition_sample(e, LABELS("vm", vm->name), value);                       \
 	}
 	COPY_METRICS(X)
+#undef X
+}
+
+void metrics_of_backup_targets(struct exposition *e, const Hv__BackupTargetsResponse *list)
+{
+#define X(metric, known, value, help)                                                              \
+	exposition_begin(e, metric, help);                                                         \
+	for (size_t i = 0; list && i < list->n_targets; i++) {                                     \
+		const Hv__BackupTargetInfo *t = list->targets[i];                                  \
+		if (known)                                                                         \
+			exposition_sample(e, LABELS("target", t->name), value);                    \
+	}
+	TARGET_METRICS(X)
 #undef X
 }

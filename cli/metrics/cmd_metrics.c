@@ -23,7 +23,7 @@ struct answers {
 	enum client_result result; /* of the latest request */
 	Hv__ControlResponse *status, *quorum, *alerts;
 	bool complete; /* all that were asked for are there and current */
-	Hv__ControlResponse *storages, *roll, *backups, *backup_jobs, *replicas;
+	Hv__ControlResponse *storages, *roll, *backups, *backup_jobs, *backup_targets, *replicas;
 	struct usage usage;
 };
 
@@ -36,6 +36,7 @@ static void answers_done(struct answers *a)
 	response_freep(&a->roll);
 	response_freep(&a->backups);
 	response_freep(&a->backup_jobs);
+	response_freep(&a->backup_targets);
 	response_freep(&a->replicas);
 	usage_done(&a->usage);
 }
@@ -60,9 +61,12 @@ static bool ask_backups(struct cli *cli, struct answers *a)
 {
 	Hv__BackupStatusRequest vms = HV__BACKUP_STATUS_REQUEST__INIT;
 	Hv__BackupJobsRequest jobs = HV__BACKUP_JOBS_REQUEST__INIT;
+	Hv__BackupTargetsRequest targets = HV__BACKUP_TARGETS_REQUEST__INIT;
 
 	return cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, &jobs.base,
 				    &a->backup_jobs) == HV_OK &&
+	       cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_TARGETS, &targets.base,
+				    &a->backup_targets) == HV_OK &&
 	       cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_STATUS, &vms.base,
 				    &a->backups) == HV_OK &&
 	       !a->backups->stale;
@@ -129,6 +133,7 @@ static void put_metrics(FILE *file, const struct answers *a)
 		metrics_of_roll(&e, a->roll->roll);
 	metrics_of_backups(&e, s->backups, a->backup_jobs ? a->backup_jobs->backup_jobs : NULL,
 			   a->backups ? a->backups->backup_status : NULL);
+	metrics_of_backup_targets(&e, a->backup_targets ? a->backup_targets->backup_targets : NULL);
 	metrics_of_replicas(&e, s->replicas, a->replicas ? a->replicas->replica_list : NULL);
 	if (a->storages)
 		metrics_of_storages(&e, a->storages->storage_list, a->usage.figures);

@@ -36,7 +36,8 @@ COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of thei
 		OPT_RESTORE_PARALLEL, OPT_RESTORE_BANDWIDTH, OPT_DRY_RUN, OPT_YES),
 	SENDS_COMMAND(VM_TASK), cmd_backups_restore)
 COMMAND("backups", "verify", "VM", "read and check all backups of a VM",
-	"Points that need damaged data are marked. The VM's next backup stores that data again.",
+	"Points that need damaged data are marked. The VM's next backup stores that data again.\n"
+	"Every ten minutes the verification lets waiting backups go first.",
 	1, 1, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_verify)
 COMMAND("backups", "test", "VM [POINT]", "boot a point without network, until its agent answers",
 	"Without POINT the newest undamaged one is booted. The VM itself is not touched, and may run meanwhile.\n"
@@ -54,6 +55,18 @@ COMMAND("backups", "unpin", "VM POINT", "let retention delete a point again",
 	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_unpin)
 DESTROYS("backups", "forget", "VM POINT", "delete a point, and the data that no other point needs",
 	NULL, 2, 2, OPTIONS(ACTS, OPT_TARGET, OPT_YES), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_forget, loss_of_point)
+COMMAND("backups", "usage", "", "the room that each VM's backups take on the targets",
+	"The targets are read, so the list also has removed VMs, other clusters' VMs, and what unfinished backups\n"
+	"have left. The exit status is 1 if a target cannot be read.",
+	0, 0, OPTIONS(SHOWS, OPT_TARGET), SENDS_QUERY(BACKUP_USAGE), cmd_backups_usage)
+DESTROYS("backups", "prune", "[VM]", "free the room that no point needs, also on a full target",
+	"It frees what failed backups have left, and deletes no point without --removed. Pinned points and those of\n"
+	"other clusters always stay. Without VM all repositories are pruned, but for those of other clusters.\n"
+	"A VM whose removal the cluster does not remember counts as removed since its newest point.\n\n"
+	"  hvcluster backups prune --dry-run\n"
+	"  hvcluster backups prune --removed 90 --wait",
+	0, 1, OPTIONS(ACTS, OPT_TARGET, OPT_DRY_RUN, OPT_REMOVED, OPT_YES), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_prune,
+	loss_of_prune)
 COMMAND("backups", "copy", "VM [POINT]", "copy a VM's points to a second target",
 	"Only what that target lacks is sent, and all of it is checked on the way. A point that is damaged there is\n"
 	"healed. Nothing is deleted. --target names the source, if the cluster has more than two targets.\n\n"
@@ -111,7 +124,8 @@ COMMAND("backups", "target add", "NAME LOCATION", "name a folder or a bucket of 
 	"null with --as-of), as_of_wall_ms and versions_warning.\n\n"
 	"  hvcluster backups target add nas /srv/backup\n"
 	"  hvcluster backups target add cloud s3:https://s3.example.org/lab --key-id ID --secret-key-file /root/key",
-	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_AS_OF, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE),
+	2, 2, OPTIONS(SHOWS, OPT_PASSWORD_FILE, OPT_REGION, OPT_KEY_ID, OPT_SECRET_KEY_FILE, OPT_BANDWIDTH, OPT_PARALLEL, OPT_TARGET_FORCE,
+		OPT_AS_OF, OPT_CAPACITY, OPT_KEEP_REMOVED),
 	SENDS_COMMAND(BACKUP_TARGET_ADD), cmd_backups_target_add)
 COMMAND("backups", "target password", "TARGET", "change a target's password",
 	"The new password is random and shown once, unless --password-file gives it. No backup may be running there.\n"

@@ -13,6 +13,7 @@ import { activity, backupBadge } from "./parts.js";
 import { pointsView } from "./points.js";
 import { targetsCard } from "./targets.js";
 import { testBadge } from "./test_boot.js";
+import { usageCard } from "./usage.js";
 
 /** @typedef {import("./types.js").VmBackups} VmBackups */
 
@@ -60,6 +61,7 @@ function targetPage(target, search) {
     return [
         pageHeader(h("a", { href: href(["backups"]) }, "Backups"), target, null),
         card("Points", pointsView({ target, search }, ({ uuid }) => present?.has(uuid) === false), searchBox("search", "Search points")),
+        usageCard(target, search),
     ];
 }
 

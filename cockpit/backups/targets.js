@@ -13,6 +13,7 @@ import { toast } from "../lib/toasts.js";
 import { ago, button, card, iconText, loaded, prose } from "../lib/widgets.js";
 import { targetList, targetNames } from "./parts.js";
 import { newPassword, passwordFields, passwordItems, SECRET, targetBadges, tellSafety, viewButton } from "./safety.js";
+import { pruneTarget } from "./usage.js";
 
 /** @typedef {import("./types.js").Target} Target */
 /** @typedef {import("../lib/dialog.js").Values} Values */
@@ -29,12 +30,13 @@ function isTaken({ name = "" }) {
 
 /** @param {Values} values @param {string} made @returns {import("../lib/cli.js").Command} */
 function commandOf(values, made) {
-    const { name, location, region, keyId, secretKey, bandwidth, parallel, force } = values;
+    const { name, location, region, keyId, secretKey, bandwidth, parallel, capacity, keepRemoved, force } = values;
+    const room = { capacity: capacity.trim(), "keep-removed": keepRemoved };
     const s3 = isS3(values) && { region: region.trim(), "key-id": keyId.trim(), "secret-key-file": "-" };
     return {
         verb: "backups target add",
         args: [name.trim(), location.trim()],
-        options: { ...s3, "password-file": "-", bandwidth: bandwidth.trim(), parallel, force: Boolean(force) },
+        options: { ...s3, ...room, "password-file": "-", bandwidth: bandwidth.trim(), parallel, force: Boolean(force) },
         input: `${values.source === "own" ? values.password : made}\n${s3 ? `${secretKey}\n` : ""}`,
     };
 }
@@ -57,6 +59,8 @@ function addTarget() {
             h("details", { key: "more" }, h("summary", {}, "More settings"), h("div.fields", {},
                 textField("bandwidth", "Bandwidth", { placeholder: "No limit", help: "Bytes a second for each backup: 50M" }),
                 textField("parallel", "Backups at a time", { type: "number", min: 1, placeholder: "2" }),
+                textField("capacity", "Capacity", { placeholder: "Not known", help: "Of a bucket or a quota, for the alert: 20T" }),
+                textField("keepRemoved", "Days to keep removed VMs", { type: "number", min: 0, placeholder: "For ever" }),
                 checkField("force", "Go on although some hosts cannot use the target"))),
         ],
         ready: (values) => !isTaken(values) && (values.source === "own" || Boolean(values.stored)),
@@ -84,6 +88,15 @@ function removeTarget({ name, location }) {
 const COLUMNS = [
     { title: "Target", cell: ({ name }) => h("strong", {}, h("a", { href: href(["backups", name]) }, name)) },
     { title: "Location", cell: (target) => [target.location, targetBadges(target)] },
+    { title: "Used", class: "number", cell: (target) => (target.measured_wall_ms ? bytes(target.used_bytes) : "") },
+    {
+        title: "Free",
+        cell: ({ size_bytes: size, free_bytes: free, room_problem: why, pruning }) => [
+            size > 0 && `${bytes(free)} of ${bytes(size)}`,
+            why && h("div", {}, iconText("warning", "nearly full")),
+            pruning > 0 && h("div.muted", {}, `${pruning} to prune`),
+        ],
+    },
     { title: "Bandwidth", class: "number wide-only", cell: ({ bytes_per_s: limit }) => (limit ? `${bytes(limit)}/s` : "no limit") },
     { title: "Parallel", class: "number wide-only", cell: ({ parallel }) => String(parallel) },
     { title: "Running", class: "number", cell: ({ running }) => String(running) },
@@ -95,8 +108,11 @@ const COLUMNS = [
     {
         title: "Actions",
         class: "actions",
-        cell: (target) => menu(`Actions for target ${target.name}`,
-            [...passwordItems(target), may("backups target remove") && { label: "Remove", danger: true, run: () => removeTarget(target) }]),
+        cell: (target) => menu(`Actions for target ${target.name}`, [
+            !target.as_of_wall_ms && may("backups prune") && { label: "Prune", run: () => pruneTarget(target.name) },
+            ...passwordItems(target),
+            may("backups target remove") && { label: "Remove", danger: true, run: () => removeTarget(target) },
+        ]),
     },
 ];
 

@@ -5,9 +5,12 @@
  * @typedef {{
  *   name: string, location: string, bytes_per_s: number, parallel: number, jobs: string[], running: number,
  *   as_of_wall_ms: number, password_changing: boolean,
+ *   used_bytes: number, size_bytes: number, free_bytes: number, measured_wall_ms: number, room_problem: string, pruning: number,
  *   configuration_wall_ms: number, configuration_problem: string
  * }} Target
  */
+/** @typedef {{uuid: string, vm: string, bytes: number, points: number, newest_s: number, remark: string}} Repository */
+/** @typedef {{uuid: string, vm: string, bytes: number, expiring_points: number, problem: string}} Waste */
 /** @typedef {{last: number, hourly: number, daily: number, weekly: number, monthly: number, yearly: number, time_zone: string}} Keep */
 
 /**

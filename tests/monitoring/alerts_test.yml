@@ -381,6 +381,17 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
 
+  - name: BackupTargetNearlyFull
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_backup_target_nearly_full{cluster="lab", target="nas"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterBackupTargetNearlyFull, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterBackupTargetNearlyFull", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", severity="warning", target="nas"}', value: 1}]
+
   - name: BackupJobWithoutDate
     interval: 1m
     input_series:

@@ -79,5 +79,17 @@ def forget_point(admin):
     admin.backups.check({"uuid": uuid})
 
 
+def prune_backups(admin):
+    """With --removed, the points of the VMs that are gone leave the model. restic reads what is left of one VM."""
+    uuid, _ = admin.pick(admin.model.points)
+    expires = admin.chance(0.3)
+    admin.attempt("backups", "prune", *["--removed", "0", "--yes"] * expires, "--wait")
+    present = {vm["uuid"] for vm in admin.cluster.vms().values()}
+    for point in [point for point in admin.model.points if expires and point[0] not in present]:
+        del admin.model.points[point]
+    assert {point["id"] for point in admin.backups.points(uuid)} == {point for owner, point in admin.model.points if owner == uuid}
+    admin.backups.check({"uuid": uuid})
+
+
 FIRST_ACTIONS = add_target, *actions.FIRST_ACTIONS
-ACTIONS = actions.ACTIONS | {back_up: 50, restore_point: 10, restore_in_place: 25, boot_point: 8, forget_point: 8}
+ACTIONS = actions.ACTIONS | {back_up: 50, restore_point: 10, restore_in_place: 25, boot_point: 8, forget_point: 8, prune_backups: 8}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The room that each VM takes on a target, and pruning.
+import { submit } from "../lib/actions.js";
+import { openDialog } from "../lib/dialog.js";
+import { h } from "../lib/dom.js";
+import { textField } from "../lib/form.js";
+import { bytes, count, matches } from "../lib/format.js";
+import { may, query } from "../lib/store.js";
+import { table } from "../lib/table.js";
+import { ago, button, card, loaded, prose } from "../lib/widgets.js";
+
+/** @typedef {import("./types.js").Repository} Repository */
+/** @typedef {import("./types.js").Waste} Waste */
+
+/** Each answer reads the whole target. */
+const RARELY = { everyMs: 600000, onEvents: false };
+const MOST_ROWS = 200;
+
+/** @type {import("../lib/table.js").Column<Waste>[]} */
+const WASTE_COLUMNS = [
+    { title: "VM", cell: ({ vm }) => vm },
+    { title: "Frees", class: "number", cell: (waste) => bytes(waste.bytes) },
+    { title: "Points deleted", class: "number", cell: (waste) => String(waste.expiring_points) },
+    { title: "Problem", cell: ({ problem }) => prose(problem) },
+];
+
+/** @param {string} target @param {string} removed */
+function preview(target, removed) {
+    /** @type {import("../lib/store.js").Answer<{bytes: number, repositories: Waste[]}>} */
+    const answer = query({ verb: "backups prune", options: { target, removed, "dry-run": true } }, RARELY);
+    return loaded(answer, ({ bytes: total, repositories }) => [
+        h("p", {}, `This frees ${bytes(total)}.`),
+        table({
+            label: "What is freed",
+            columns: WASTE_COLUMNS,
+            rows: repositories.filter((waste) => waste.bytes || waste.expiring_points || waste.problem),
+            key: ({ uuid }) => uuid,
+            limit: MOST_ROWS,
+            empty: "Nothing is to be freed.",
+        }),
+    ]);
+}
+
+/** @param {string} target */
+export function pruneTarget(target) {
+    const title = `Prune backup target ${target}`;
+    const help = "Their points are deleted for good, unless they are pinned. Empty: no point is deleted.";
+    openDialog({
+        title,
+        label: "Prune",
+        wide: true,
+        body: ({ removed = "" }) => [
+            h("p", {}, "A prune frees the room that no point needs, such as what failed backups have left."),
+            textField("removed", "Also VMs that were removed at least so many days ago", { type: "number", min: 0, help }),
+            preview(target, removed),
+            removed && textField("typed", `Type ${target} to confirm`),
+        ],
+        ready: ({ removed, typed = "" }) => !removed || typed.trim() === target,
+        submit: ({ removed }) => submit(title, { verb: "backups prune", options: { target, removed, yes: true } }),
+    });
+}
+
+/** @type {import("../lib/table.js").Column<Repository>[]} */
+const COLUMNS = [
+    { title: "VM", sort: ({ vm }) => vm, cell: ({ vm, uuid }) => vm || uuid },
+    { title: "Used", class: "number", sort: (one) => -one.bytes, cell: (one) => bytes(one.bytes) },
+    { title: "Points", class: "number", cell: ({ points }) => String(points) },
+    { title: "Newest", class: "wide-only", cell: ({ newest_s: s }) => ago(s * 1000) },
+    { title: "Remark", cell: ({ remark }) => prose(remark) },
+];
+
+/** @param {string} target @param {string} search */
+export function usageCard(target, search) {
+    /** @type {import("../lib/store.js").Answer<{targets: {repositories: Repository[]}[]}>} */
+    const answer = query({ verb: "backups usage", options: { target } }, RARELY);
+    return card("Room", loaded(answer, ({ targets: [{ repositories }] }) => {
+        const rows = repositories.filter(({ vm, uuid, remark }) => matches(`${vm} ${uuid} ${remark}`, search));
+        return [
+            table({ label: "Room by VM", columns: COLUMNS, rows, key: ({ uuid }) => uuid, limit: MOST_ROWS, empty: "No VM takes room." }),
+            rows.length > MOST_ROWS && h("p.muted", {}, `And ${count(rows.length - MOST_ROWS, "smaller VM")}; the search finds them.`),
+        ];
+    }), may("backups prune") && button("Prune", () => pruneTarget(target)));
+}
