@@ -25,7 +25,7 @@ struct store {
 	bool created;
 	bool may_use_reserve;
 	uint64_t read_bytes_per_s; /* for store_get(); 0: no limit */
-	atomic_bool full; /* a write has found no room */
+	atomic_bool full;	   /* a write has found no room */
 	_Atomic uint64_t sent_bytes;
 	pthread_mutex_t lock; /* of the next */
 	uint64_t next_put_us, next_get_us;

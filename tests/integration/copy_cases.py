@@ -279,9 +279,7 @@ class Configuration(Case):
                 break
             except Failure as failure:
                 self.assertEqual(failure.rc, "SIGNAL", failure.text)
-            if len(self.ids()) < 10:  # runs that are killed late leave points, and ten displace the first
-                self.assertEqual(self.fetch(old), noise(0, 1))
-            self.assertIn(self.fetch(self.vm.points()[-1]), [noise(seed, 1) for seed in range(number + 1)])
+            self.assertEqual(self.fetch(old), noise(0, 1))
         self.assertGreater(number, 6)
         self.assertEqual((self.fetch(new), self.files("locks")), (noise(number, 1), set()))
         self.vm.restic_check()

@@ -103,9 +103,9 @@ struct answer admin_backup_prune(struct cluster *c, const char *actor, const Hv_
 
 	if (!t)
 		return answer_no_backup_target(c, cmd->target);
-	if (t->as_of_s)
-		return answer_no(HV_REFUSED, "hvcluster backups targets",
-				 "target '%s' is read-only", t->name);
+	a = backup_check_writable(t);
+	if (a.rc != HV_OK)
+		return a;
 	if (cmd->n_each) {
 		a = prune_each(c, actor, t, cmd->each, cmd->n_each);
 		return a.rc == HV_OK ? answer_ok(0) : a;
