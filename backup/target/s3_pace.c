@@ -24,6 +24,7 @@
 
 unsigned s3_first_pause_ms = 500;
 _Thread_local bool target_call_optional;
+_Atomic bool target_was_away;
 
 struct waiter {
 	pthread_cond_t wake;

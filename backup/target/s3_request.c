@@ -367,8 +367,10 @@ enum hv_rc s3_send(struct s3_server *server, const struct s3_request *request, s
 	*ret_why = NULL;
 	while (rc == HV_TRY_AGAIN) {
 		*ret = (struct s3_reply){0};
-		if (!s3_pace_begin(&sending.tries, ret_why))
+		if (!s3_pace_begin(&sending.tries, ret_why)) {
+			target_was_away = true;
 			return HV_FAILED;
+		}
 		free(steal_ptr(*ret_why));
 		rc = try_once(server, request, &sending, ret, ret_why);
 	}

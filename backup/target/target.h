@@ -91,6 +91,8 @@ struct target {
 
 /* While this is set, the thread can do without its calls, so they wait for no outage to end. */
 extern _Thread_local bool target_call_optional;
+/* A call has given up, because an outage has lasted too long. */
+extern _Atomic bool target_was_away;
 
 /*
  * Checks the settings only, and copies them. HV_BAD_INPUT: they cannot work.

@@ -59,6 +59,8 @@ static struct store *_Atomic target_in_use;
 static pthread_mutex_t output = PTHREAD_MUTEX_INITIALIZER;
 static enum hv_rc failure;
 static const Hv__BackupTarget *read_from;
+static uint64_t
+    early_until_us; /* of unattended work: an outage before it has hardly been waited for */
 
 static void *exit_soon(void *unused)
 {
@@ -96,6 +98,8 @@ void fail_exit(enum hv_rc rc, const char *text)
 		rc == HV_CORRUPT && read_from && read_from->as_of_s ? VIEW_LACKS : "");
 	if (restore_has_work && (rc == HV_TIMEOUT || activity.target_failed))
 		rc = RESTORE_WAITS;
+	else if (rc == HV_FAILED && target_was_away && mono_us() < early_until_us)
+		rc = HV_HELD; /* the cluster waits for the bucket, which takes no place on a host */
 	failure = rc;
 	if ((!in_use && !full) || !thread_start(exit_soon, NULL))
 		_exit((int)rc);
@@ -231,6 +235,9 @@ static void set_patience(const char *verb, Hv__BackupRun *run)
 	/* Other work has nothing to lose yet, and would keep the backups to other targets waiting. */
 	store_opens_patiently =
 	    strcmp(verb, "restore") == 0 || run->work->verb == HV__BACKUP_WORK__VERB__COMMIT;
+	if (!store_opens_patiently &&
+	    (*run->work->job || run->work->verb == HV__BACKUP_WORK__VERB__CONFIGURATION))
+		early_until_us = mono_us() + PATIENCE_S * HV_US_PER_S;
 }
 
 static void keep_quiet(void *user, virErrorPtr error)

@@ -80,6 +80,8 @@ class Outages(InBucket):
         with self.fails("FAILED", "the connection to the server has failed"):
             self.vm.work("READ")
         self.assertEqual(len(asked), 4)
+        with self.fails("HELD", "the connection to the server has failed"):
+            self.vm.work("READ", **LAST_ONE)
 
     def test_the_end_of_patience_names_the_cause(self) -> None:
         self.vm.disks["vda"].write_bytes(noise(1, 2))

@@ -221,6 +221,19 @@ Test(brain_backup_jobs, a_failing_step_is_tried_three_times)
 	cr_assert(!run_of("web1") && record_of("web1")->outcome == BACKUP_FAILED);
 }
 
+Test(brain_backup_jobs, a_run_outlasts_a_quarter_of_an_hour_without_its_bucket)
+{
+	uint64_t began_s;
+
+	with_job(NULL, 0);
+	next_night();
+	began_s = now_s();
+	for (step_ends("web1", HV_HELD); run_of("web1"); step_ends("web1", HV_HELD))
+		tick_due(w);
+	cr_assert(now_s() - began_s > 15 * 60 && now_s() - began_s < 20 * 60);
+	cr_assert_eq(record_of("web1")->outcome, BACKUP_FAILED);
+}
+
 Test(brain_backup_jobs, sixty_nights_with_a_weekly_verification_and_lost_hosts)
 {
 	unsigned verified = 0;

@@ -13,7 +13,8 @@
 #define REPEATS_MAX 30
 #define REPEAT_US (2 * HV_US_PER_S)
 #define REPEAT_MAX_US (300 * HV_US_PER_S)
-#define JOB_TRIES 3 /* a job runs unattended, so its failed steps are retried */
+#define JOB_TRIES 3  /* a job runs unattended, so its failed steps are retried */
+#define AWAY_TRIES 9 /* if its bucket is away (HV_HELD): the pauses add up to 18 minutes */
 #define JOB_RETRY_US (30 * HV_US_PER_S)
 #define EARLY_S (6 * 3600) /* a job's runs do not end at the same time each day */
 
@@ -459,9 +460,10 @@ static void take_slice(struct cluster *c, struct backup_run *run, const Hv__Back
 static void fail(struct cluster *c, struct backup_run *run, enum hv_rc rc, const char *text)
 {
 	_cleanup_free_ char *where = hv_xasprintf("on %s: %.440s", node_name(c, run->node), text);
+	uint32_t tries = rc == HV_HELD && gate_open(c, GATE_BACKUP_JOBS) ? AWAY_TRIES : JOB_TRIES;
 
 	text_set(&run->text, where);
-	if ((*run->job || run->verb == VERB(CONFIGURATION)) && ++run->failures < JOB_TRIES)
+	if ((*run->job || run->verb == VERB(CONFIGURATION)) && ++run->failures < tries)
 		enter(c, run, run->verb, run->failures * JOB_RETRY_US);
 	else
 		backup_run_end(c, run, rc, where);
