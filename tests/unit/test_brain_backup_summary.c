@@ -209,6 +209,26 @@ Test(brain_backup_summary, the_removal_of_its_job_loses_no_failure)
 	assert_one_alert("incomplete", "Failed: web1. Not done: db1");
 }
 
+Test(brain_backup_summary, a_vm_that_a_tag_takes_out_is_not_counted_by_its_former_backup)
+{
+	Hv__BackupJobAdd job = job_of_all();
+
+	with_job(SUMMARY(ALWAYS), "");
+	job.summary = SUMMARY(ALWAYS);
+	job.excluded_tags = "scratch";
+	SEND(BACKUP_JOB_ADD, backup_job_add, job);
+	job_run("nightly");
+	work_off(VERB(READ), "", "");
+	assert_one_alert("all backed up", "3 of 3");
+	vm_lock(w, "db1", "another tool");
+	job_run("nightly");
+	work_off(VERB(READ), "", "web1");
+	vm_set(w, "db1", "tags", "scratch");
+	assert_one_alert("no job", "its new tags");
+	work_off(VERB(READ), "", "");
+	assert_one_alert("all backed up", "2 of 2");
+}
+
 Test(brain_backup_summary, a_paused_job_skips_its_dates)
 {
 	with_job(SUMMARY(OFF), "");

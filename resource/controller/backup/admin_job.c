@@ -111,6 +111,9 @@ void backup_job_release(struct cluster *c, const struct backup_job *job, struct 
 	backup_copy_release(c, vm, bit);
 	if (!((vm->backup.due | vm->backup.unmet) & bit))
 		return;
+	/* The summary would tell of a former backup. */
+	if (vm->backup.due & bit)
+		vm->backup.summarized &= ~bit;
 	vm->backup.unmet &= ~bit;
 	vm->backup.overdue &= ~bit;
 	vm_set_backup_due(c, vm, vm->backup.due & ~bit);
@@ -147,12 +150,8 @@ static void set_vms(struct cluster *c, struct backup_job *job, const Hv__BackupJ
 	for (size_t i = c->by_uuid.count; i-- > 0;) {
 		struct vm *vm = c->by_uuid.items[i];
 
-		if (backup_job_covers(job, vm))
-			continue;
-		/* Its summary would tell of a former backup. */
-		if (vm->backup.due & bit)
-			vm->backup.summarized &= ~bit;
-		backup_job_release(c, job, vm);
+		if (!backup_job_covers(job, vm))
+			backup_job_release(c, job, vm);
 	}
 	backup_copies_drop(c, job, !job->copy_to);
 }
