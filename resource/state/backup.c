@@ -233,6 +233,9 @@ bool backup_summary_takes(struct cluster *c, const struct journal_line *line)
 
 	if (!job || !(vm->backup.summarized & backup_job_bit(job)))
 		return false;
+	/* Any later backup replaces this failure in the record, and does not make up for it. */
+	if (run->verb == HV__BACKUP_WORK__VERB__VERIFY)
+		return false;
 	if (!job->summary_us)
 		job->summary_us = c->now_us + BACKUP_SUMMARY_DELAY_US;
 	return true;

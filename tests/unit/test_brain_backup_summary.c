@@ -229,6 +229,25 @@ Test(brain_backup_summary, a_vm_that_a_tag_takes_out_is_not_counted_by_its_forme
 	assert_one_alert("all backed up", "2 of 2");
 }
 
+Test(brain_backup_summary, a_later_backup_hides_no_failed_verification)
+{
+	Hv__BackupJobAdd job = job_of_all();
+
+	with_job(SUMMARY(PROBLEMS), "");
+	job.summary = SUMMARY(PROBLEMS);
+	job.verify_days = 30;
+	SEND(BACKUP_JOB_ADD, backup_job_add, job);
+	job = job_of_all();
+	job.name = "hourly";
+	SEND(BACKUP_JOB_ADD, backup_job_add, job);
+	job_run("nightly");
+	work_off(VERB(VERIFY), "web1", "db1");
+	job_run("hourly");
+	work_off(VERB(VERIFY), "", "db1");
+	work_off(VERB(VERIFY), "", "");
+	assert_one_alert("failed", "bad sector");
+}
+
 Test(brain_backup_summary, a_paused_job_skips_its_dates)
 {
 	with_job(SUMMARY(OFF), "");
