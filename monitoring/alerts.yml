@@ -285,6 +285,14 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has backup jobs that never run again ({{ $value }})"
           description: "'hvcluster backups jobs' says why they have no next date."
 
+      - alert: HvclusterBackupJobPaused
+        expr: max by (cluster) (hvcluster_backup_jobs_paused) > 0
+        for: 60m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} has backup jobs that are paused ({{ $value }})"
+          description: "'hvcluster backups jobs' names them, and 'hvcluster backups job resume' ends the pause."
+
       - alert: HvclusterVMsWithoutBackupJob
         expr: max by (cluster) (hvcluster_backup_vms_uncovered) > 0
         for: 60m

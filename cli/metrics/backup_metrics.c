@@ -32,6 +32,15 @@ static uint64_t jobs_without_date(const Hv__BackupJobsResponse *list)
 	return count;
 }
 
+static uint64_t jobs_paused(const Hv__BackupJobsResponse *list)
+{
+	uint64_t count = 0;
+
+	for (size_t i = 0; list && i < list->n_jobs; i++)
+		count += list->jobs[i]->paused != 0;
+	return count;
+}
+
 /* The state tells which failures still count, but "overdue" hides "failed". */
 static bool has_failed(const Hv__VmBackupStatus *vm)
 {
@@ -98,6 +107,8 @@ void metrics_of_backups(struct exposition *e, const Hv__BackupSummary *s,
 	put_summary(e, s ? s : &no_target);
 	exposition_single(e, "backup_jobs_without_date", jobs_without_date(jobs),
 			  "Backup jobs that do not run, because they have no next date.");
+	exposition_single(e, "backup_jobs_paused", jobs_paused(jobs),
+			  "Backup jobs that are paused.");
 #define X(metric, value, help)                                                                     \
 	exposition_begin(e, metric, help);                                                         \
 	for (size_t i = 0; list && i < list->n_vms; i++) {                                         \

@@ -403,6 +403,17 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{cluster="lab", severity="critical"}', value: 1}]
 
+  - name: BackupJobPaused
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_backup_jobs_paused{cluster="lab"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterBackupJobPaused, eval_time: 69m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterBackupJobPaused", alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{labels: '{cluster="lab", severity="warning"}', value: 1}]
+
   - name: VMsWithoutBackupJob
     interval: 1m
     input_series:

@@ -122,10 +122,12 @@ Test(cli_backup_jobs, a_pause_shows_until_it_ends)
 	must_lack(r->out, "next runs");
 	must_have(ask("status")->out, "2 VMs are not backed up, because of a paused job");
 	must_have(types("backups jobs", HV_OK)->out, "paused");
+	must_have(types("metrics", HV_OK)->out, "backup_jobs_paused{cluster=\"lab\"} 1\n");
 	must_have(types("backups job add j --all --schedule 01:00", HV_OK)->err, "is paused until");
 	must_have(types("backups job remove k", HV_OK)->err, "by any job: db1\n");
 	must_have(types("backups job resume j", HV_OK)->out, "next runs");
 	must_lack(ask("status")->out, "paused");
+	must_have(types("metrics", HV_OK)->out, "backup_jobs_paused{cluster=\"lab\"} 0\n");
 }
 
 Test(cli_backup_jobs, bad_changes_are_refused_and_change_nothing)
