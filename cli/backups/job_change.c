@@ -95,10 +95,15 @@ static const Hv__BackupKeep *keep_on(const Hv__BackupJobInfo *job, const char *t
 	return job->copy_keep && strcmp(job->copy_to, target) == 0 ? job->copy_keep : job->keep;
 }
 
+static bool uses(const Hv__BackupJobInfo *job, const char *target)
+{
+	return strcmp(job->target, target) == 0 || strcmp(job->copy_to, target) == 0;
+}
+
 static void warn_of_target(json_t *warnings, const Hv__BackupJobInfo *before,
 			   const Hv__BackupJobInfo *after, const char *target)
 {
-	if (strcmp(after->target, target) != 0 && strcmp(after->copy_to, target) != 0)
+	if (!uses(after, target))
 		json_array_append_new(
 		    warnings,
 		    json_sprintf("its points on %s stay, and no retention deletes them any more",
@@ -135,18 +140,52 @@ static json_t *warnings_of(const Hv__BackupJobInfo *before, const Hv__BackupJobI
 	return warnings;
 }
 
+static bool has_points_on(const struct look *l, const char *target)
+{
+	const Hv__BackupStatusResponse *list = l->vms->backup_status;
+
+	for (size_t i = 0; i < list->n_vms; i++) {
+		const Hv__VmBackupStatus *vm = list->vms[i];
+
+		for (size_t k = 0; k < vm->n_targets; k++)
+			if (vm->targets[k]->points && strcmp(vm->targets[k]->target, target) == 0 &&
+			    texts_have(vm->jobs, vm->n_jobs, l->job->name))
+				return true;
+	}
+	return false;
+}
+
+/* The retention that the job once had on a target is forgotten, and may have kept far more. */
+static void warn_of_return(json_t *warnings, const Hv__BackupJobInfo *before,
+			   const struct look *after, const char *target)
+{
+	if (!uses(before, target) && !keeps_every_point(keep_on(after->job, target)) &&
+	    has_points_on(after, target))
+		json_array_append_new(
+		    warnings,
+		    json_sprintf(
+			"if the job has former points on %s, its next run deletes those that "
+			"it does not keep now; 'hvcluster backups pin' keeps one",
+			target));
+}
+
 /* The further keys of --json. */
 static json_t *outcome_of(const struct look *before, const struct look *after)
 {
 	const Hv__BackupJobInfo *job = after->job;
 	json_t *uncovered = uncovered_vms(before, after);
+	json_t *warnings = warnings_of(before->job, job, uncovered);
 
+	if (before->job && job) {
+		warn_of_return(warnings, before->job, after, job->target);
+		warn_of_return(warnings, before->job, after, job->copy_to);
+	}
 	return json_pack("{so so so so}", "next_runs",
 			 job && job->keep && !job->paused
 			     ? calendar_next_dates(job->schedule, job->keep->time_zone)
 			     : json_array(),
-			 "changes", changes_of(before->job, job), "warnings",
-			 warnings_of(before->job, job, uncovered), "uncovered_vms", uncovered);
+			 "changes", changes_of(before->job, job), "warnings", warnings,
+			 "uncovered_vms", uncovered);
 }
 
 static void tell(struct cli *cli, const json_t *outcome)

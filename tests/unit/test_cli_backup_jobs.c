@@ -3,6 +3,8 @@
 #include "resource/state/cluster_priv.h"
 #include "tests/unit/cli_backup_hosts.h"
 
+#include "tests/unit/backup_world.h"
+
 #include <string.h>
 
 static void *open_target(unsigned host, uint32_t kind, const Hv__BackupQuery *query, enum hv_rc *rc)
@@ -109,6 +111,24 @@ Test(cli_backup_jobs, copies_have_a_retention_of_their_own)
 	types("backups job set j --copy-to none", HV_OK);
 	cr_assert(!job()->copy_to && !job()->copy_keep.own);
 	must_have(types("backups job set j --copy-keep-last 3", HV_BAD_INPUT)->err, "--copy-to");
+}
+
+Test(cli_backup_jobs, the_return_to_a_target_with_points_is_warned_of)
+{
+	types("backups target add usb /srv/usb", HV_OK);
+	types("backups job add j --all --schedule daily --keep-daily 7 --target nas", HV_OK);
+	cr_assert_str_empty(
+	    types("backups job set j --copy-to usb --copy-keep-yearly 9", HV_OK)->err);
+	w = served;
+	types("vm backup web1 --target usb", HV_OK);
+	step_succeeds("web1");
+	step_succeeds("web1");
+	must_have(types("backups job set j --copy-to none", HV_OK)->err, "on usb stay");
+	must_have(types("backups job set j --copy-to usb", HV_OK)->err, "former points on usb");
+	types("backups job set j --copy-to none", HV_OK);
+	must_have(types("backups job set j --target usb", HV_OK)->err, "former points on usb");
+	types("backups job set j --target nas --keep-daily 0", HV_OK);
+	cr_assert_str_empty(types("backups job set j --copy-to usb", HV_OK)->err);
 }
 
 Test(cli_backup_jobs, a_pause_shows_until_it_ends)
