@@ -8,6 +8,7 @@
 #include <time.h>
 
 #define VERSION_ID_MAX 1024
+#define HEX_DIGITS "0123456789abcdefABCDEF"
 
 static void doc_freep(xmlDocPtr *doc)
 {
@@ -134,13 +135,29 @@ static uint64_t date_ms_of(xmlNodePtr parent, const char *name)
 	return strcmp(rest, "Z") == 0 ? (uint64_t)time_s * 1000 + ms : 0;
 }
 
-static bool add_version(struct s3_versions *page, xmlNodePtr node, const char *prefix)
+/* As text_of(), for a file's name. "%00" stays as it is, or the name would end there. */
+static char *key_of(xmlNodePtr parent, const char *name, bool encoded)
+{
+	char *key = text_of(parent, name), *to = key;
+
+	for (const char *from = key; *from; from++) {
+		bool escape = encoded && *from == '%' && strspn(from + 1, HEX_DIGITS) >= 2;
+		long byte = escape ? strtol((char[]){from[1], from[2], 0}, NULL, 16) : 0;
+
+		*to++ = (char)(byte ? byte : encoded && *from == '+' ? ' ' : *from);
+		from += byte ? 2 : 0;
+	}
+	*to = '\0';
+	return key;
+}
+
+static bool add_version(struct s3_versions *page, xmlNodePtr node, const char *prefix, bool encoded)
 {
 	struct s3_version v = {.is_folder = is_named(node, "CommonPrefixes"),
 			       .is_deletion = is_named(node, "DeleteMarker"),
 			       .is_latest = has_text(node, "IsLatest", "true"),
 			       .time_ms = date_ms_of(node, "LastModified")};
-	_cleanup_free_ char *key = text_of(node, v.is_folder ? "Prefix" : "Key");
+	_cleanup_free_ char *key = key_of(node, v.is_folder ? "Prefix" : "Key", encoded);
 	_cleanup_free_ char *id = text_of(node, "VersionId"), *size_text = text_of(node, "Size");
 	size_t len = strlen(key), skip = strlen(prefix);
 	int64_t size = 0;
@@ -164,6 +181,7 @@ bool s3_versions_read(struct bytes xml, const char *prefix, struct s3_versions *
 {
 	_cleanup_doc_ xmlDocPtr doc = read_doc(xml, "ListVersionsResult");
 	xmlNodePtr root = xmlDocGetRootElement(doc);
+	bool encoded = has_text(root, "EncodingType", "url");
 
 	*ret = (struct s3_versions){0};
 	if (!doc)
@@ -172,11 +190,11 @@ bool s3_versions_read(struct bytes xml, const char *prefix, struct s3_versions *
 	for (xmlNodePtr n = xmlFirstElementChild(root); n; n = xmlNextElementSibling(n))
 		if ((is_named(n, "Version") || is_named(n, "DeleteMarker") ||
 		     is_named(n, "CommonPrefixes")) &&
-		    !add_version(ret, n, prefix))
+		    !add_version(ret, n, prefix, encoded))
 			return false;
 	if (!has_text(root, "IsTruncated", "true"))
 		return has_text(root, "IsTruncated", "false");
-	ret->next_key = text_of(root, "NextKeyMarker");
+	ret->next_key = key_of(root, "NextKeyMarker", encoded);
 	ret->next_id = text_of(root, "NextVersionIdMarker");
 	return *ret->next_key != '\0';
 }

@@ -47,8 +47,10 @@ static enum hv_rc ask_for_page(struct s3 *s, const char *prefix, bool folders,
 	_cleanup_free_ char *id =
 	    s3_parameter("version-id-marker", before->next_id ? before->next_id : "");
 	_cleanup_free_ char *start = s3_parameter("prefix", prefix);
+	/* Whoever may write can make a name that XML cannot hold. */
 	_cleanup_free_ char *query =
-	    hv_xasprintf("%s%s%s%s&versions=", folders ? "&delimiter=%2F" : "", key, start, id);
+	    hv_xasprintf("%s&encoding-type=url%s%s%s&versions=", folders ? "&delimiter=%2F" : "",
+			 key, start, id);
 	_cleanup_reply_ struct s3_reply reply = {0};
 	enum hv_rc rc = s3_send_for_bucket(
 	    s, (struct s3_request){.method = "GET", .query = query + 1}, &reply, ret_why);

@@ -470,9 +470,9 @@ Test(s3, a_view_has_the_last_version_before_its_date)
 		    WRITTEN("vm/c", "null", "09:00:00", "5") WRITTEN("vm/d", "1", "12:30:00", "6"),
 	    NULL);
 	gives(list("vm"), "a:2 c:5");
-	request_has(1, "GET /bucket?prefix=pre%2Fvm%2F&versions= ");
+	request_has(1, "GET /bucket?encoding-type=url&prefix=pre%2Fvm%2F&versions= ");
 	request_has(
-	    2, "?key-marker=pre%2Fvm%2Fa&prefix=pre%2Fvm%2F&version-id-marker=x%2By&versions= ");
+	    2, "&key-marker=pre%2Fvm%2Fa&prefix=pre%2Fvm%2F&version-id-marker=x%2By&versions= ");
 	/* A server that lists its delete markers after all versions. */
 	answer_versions(
 	    WRITTEN("db/a", "1", "11:00:00.100", "1") WRITTEN("db/b", "1", "11:00:00", "2")
@@ -500,6 +500,20 @@ Test(s3, a_view_lists_a_folder_of_packs_once_and_writes_nothing)
 	request_has(2, HASH "0?versionId=a%2Fb ");
 	request_has(3, HASH "1?versionId=null ");
 	cr_assert_eq(asked, 4);
+}
+
+/* Amazon would list such a name as "&#x1;", which is no XML, and nothing could be recovered. */
+Test(s3, a_view_gets_past_names_with_control_characters)
+{
+	open_view();
+	answer_versions("<EncodingType>url</EncodingType>" WRITTEN("vm%2Fa", "1", "11:00:00", "1")
+			    DELETED("vm/a%00", "11:30:00", "")
+				WRITTEN("vm/a%01+%2B", "1", "13:00:00", "2"),
+			"pre/vm/a%01+%2B");
+	answer_versions(WRITTEN("vm/b%41", "1", "11:00:00", "3"), NULL);
+	gives(list("vm"), "a:1 b%41:3");
+	request_has(1, "encoding-type=url");
+	request_has(2, "key-marker=pre%2Fvm%2Fa%01%20%2B&");
 }
 
 Test(s3, a_view_keeps_no_listing_that_has_failed)
