@@ -29,7 +29,13 @@ static struct bytes rekey_one(void *user, size_t i)
 static void add_count(Hv__BackupRekeyed *result, const char *uuid, struct key_count count)
 {
 	result->repositories += count.own > 0;
-	if (count.foreign && result->n_warnings < WARNINGS_MAX)
+	if (count.damaged && !count.own && result->n_warnings < WARNINGS_MAX)
+		MESSAGE_APPEND(
+		    result, warnings,
+		    hv_xasprintf("repository %s has key files that cannot be read, and stays "
+				 "as it is: keep the former password for it",
+				 uuid));
+	else if (count.foreign && result->n_warnings < WARNINGS_MAX)
 		MESSAGE_APPEND(
 		    result, warnings,
 		    hv_xasprintf("repository %s %s", uuid,

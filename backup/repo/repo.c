@@ -496,6 +496,7 @@ struct key_count repo_rekey(struct store *s, const char *uuid, bool removes)
 
 		count.own += rc == HV_OK;
 		count.foreign += rc == HV_NOT_PERMITTED;
+		count.damaged += rc == HV_CORRUPT;
 		if (rc == HV_OK && !has_master(&h, i, s->config->password))
 			rekey_master(&h, removes);
 	}

@@ -34,6 +34,7 @@ size_t repo_mend(struct repo *r);
 struct key_count {
 	size_t own;	/* the present or the former password opens them */
 	size_t foreign; /* neither does */
+	size_t damaged; /* or unreadable */
 };
 /*
  * Sees that the present password opens each master key that the former one opens. With `removes`, the

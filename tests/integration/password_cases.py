@@ -69,6 +69,15 @@ class Passwords(PasswordCase):
         self.assertIn("also has a key of another password", rekey(self.vm)["warnings"][0])
         self.with_only("third").restic("snapshots")
 
+    def test_a_repository_whose_key_files_cannot_be_read_is_named(self) -> None:
+        """They may come back, and then need the former password."""
+        self.backup(noise(1, 3))
+        for path in self.files("keys"):
+            path.unlink()
+            path.write_bytes(b"")
+        self.vm.target |= CHANGING
+        self.assertIn("keep the former password", " ".join(rekey(self.vm)["warnings"]))
+
     def test_a_backup_whose_key_files_are_replaced_finds_the_new_ones(self) -> None:
         """The repository has no point yet, so one without keys would be begun anew."""
         self.vm.disks["vda"].write_bytes(noise(1, 3))
