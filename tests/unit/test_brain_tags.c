@@ -286,7 +286,8 @@ Test(tags_closed, clusterd_proposes_no_tags, .init = at_level_12, .fini = free_w
 	     .vm_add = &(Hv__VmAdd){.attributes = &pairs, .n_attributes = 1}},
 	    {.body_case = HV__COMMAND__BODY_RULE_ADD, .rule_add = &(Hv__RuleAdd){.tags = "a"}},
 	    {.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD,
-	     .backup_job_add = &(Hv__BackupJobAdd){.copy_to = "", .tags = "a"}},
+	     .backup_job_add =
+		 &(Hv__BackupJobAdd){.copy_to = "", .tags = "a", .excluded_tags = ""}},
 	    {.body_case = HV__COMMAND__BODY_REPLICA_ADD,
 	     .replica_add = &(Hv__ReplicaAdd){.tag = "a"}},
 	    {.body_case = HV__COMMAND__BODY_REPLICA_REMOVE,
