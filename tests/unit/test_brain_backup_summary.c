@@ -248,6 +248,19 @@ Test(brain_backup_summary, a_later_backup_hides_no_failed_verification)
 	assert_one_alert("failed", "bad sector");
 }
 
+Test(brain_backup_summary, a_run_without_vms_is_no_success)
+{
+	Hv__BackupJobAdd job = job_of_all();
+
+	with_job(SUMMARY(OFF), "");
+	job.all = false;
+	job.tags = "misspelt";
+	job.summary = SUMMARY(PROBLEMS);
+	SEND(BACKUP_JOB_ADD, backup_job_add, job);
+	job_run("nightly");
+	assert_one_alert("warnings", "no VM");
+}
+
 Test(brain_backup_summary, a_paused_job_skips_its_dates)
 {
 	with_job(SUMMARY(OFF), "");

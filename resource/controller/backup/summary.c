@@ -106,6 +106,11 @@ static void tell(struct cluster *c, const struct backup_job *job, const struct t
 		if (t->named[i] < t->count[i])
 			buffer_printf(&text, " and %u more", t->count[i] - t->named[i]);
 	}
+	if (!all) {
+		journal(c, SEV_WARNING, "backup job", job->name, "run", "warnings",
+			"it has backed up no VM: see 'hvcluster backups jobs'");
+		return;
+	}
 	if (worst == GOOD) {
 		journal(c, always ? SEV_NOTICE : SEV_INFO, "backup job", job->name, "run",
 			always ? "all backed up" : "done", text.data);
