@@ -50,6 +50,7 @@ struct many {
 	Hv__ControlResponse *rules;
 	char *run;
 	uint64_t run_wall_ms, at_wall_ms;
+	bool may_be_another;  /* the run is too old to tell a repetition from a new wish */
 	struct many_vm **vms; /* in the order of their rules, once all are planned */
 	size_t n_vms;
 };

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/backups/restore_outcome.h"
+#include "cli/format.h"
 #include "cli/progress.h"
 #include "cli/vm/labels.h"
 #include "cli/vm/new_vm.h"
@@ -16,6 +17,7 @@
 #include <jansson.h>
 
 #define KEY_LEN 12
+#define REPEAT_MS (12 * 3600 * 1000) /* later the same words may be meant for another disaster */
 #define HELD "a paired site may run it"
 
 static bool selects(const struct many *m)
@@ -56,23 +58,36 @@ static char *run_key(const struct many *m)
 	return key;
 }
 
-/* Goes on with the latest run of this command line, if there is one. */
+static bool is_restoring(const Hv__VmInfo *vm)
+{
+	return *vm->task_kind && tags_have("replace,restore", vm->task_kind);
+}
+
+/*
+ * Goes on with the latest run of this command line, if there is one. An old run that only added VMs is
+ * over when its tasks are. One that replaced VMs still keeps them from being replaced unawares.
+ */
 static void name_run(struct many *m)
 {
 	const Hv__VmListResponse *list = m->lookup.vms->vm_list;
 	_cleanup_free_ char *key = run_key(m);
 	uint64_t latest_ms = 0, now_ms = wall_ms();
+	bool has_tasks = false, is_old;
 
 	for (size_t i = 0; i < list->n_vms; i++) {
 		const char *date = text_after(list->vms[i]->restore_run, key);
 		uint64_t ms = date ? strtoull(date, NULL, 10) : 0;
 
 		latest_ms = ms > latest_ms ? ms : latest_ms;
+		has_tasks |= ms && is_restoring(list->vms[i]);
 	}
-	if (latest_ms && !m->typed.restore_again)
+	is_old = now_ms > latest_ms + REPEAT_MS;
+	if (latest_ms && !m->typed.restore_again && (!is_old || has_tasks || m->typed.replace)) {
 		m->run_wall_ms = latest_ms;
-	else
+		m->may_be_another = is_old && m->typed.replace;
+	} else {
 		m->run_wall_ms = now_ms > latest_ms ? now_ms : latest_ms + 1;
+	}
 	m->run = hv_xasprintf("%s%" PRIu64, key, m->run_wall_ms);
 }
 
@@ -317,6 +332,7 @@ static enum hv_rc plan_rest(struct many *m, struct many_vm *vm, const Hv__VmInfo
 {
 	_cleanup_response_ Hv__ControlResponse *shown = NULL;
 	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+	char began[FORMAT_LEN];
 	enum hv_rc rc;
 
 	query.name = vm->name;
@@ -324,13 +340,21 @@ static enum hv_rc plan_rest(struct many *m, struct many_vm *vm, const Hv__VmInfo
 	if (rc != HV_OK)
 		return rc;
 	if (shown->vm_show->task && strcmp(shown->vm_show->task->kind, present->task_kind) == 0 &&
-	    tags_have("replace,restore", present->task_kind))
+	    is_restoring(present))
 		vm->op = shown->vm_show->task->op;
 	else if (strcmp(shown->vm_show->vm->restore_run, m->run) != 0)
 		return HV_TRY_AGAIN; /* its task has just failed */
+	vm->runs = !vm->op && *shown->vm_show->vm->node;
+	if (!vm->op && m->may_be_another) {
+		many_end(
+		    vm, HV_REFUSED,
+		    "it is left as it is, because the same command, begun %s, has restored it; "
+		    "--again restores all once more",
+		    format_moment(began, m->run_wall_ms, format_now_ms()));
+		return HV_OK;
+	}
 	vm->stage = vm->op ? MANY_RESTORING : MANY_RESTORED;
 	vm->restored = vm->earlier = !vm->op;
-	vm->runs = !vm->op && *shown->vm_show->vm->node;
 	if (!m->typed.start || vm->runs)
 		return HV_OK;
 	if (!vm->op && *present->stopped_by && present->stopped_wall_ms > m->run_wall_ms) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands that list, change and restore points. */
+#include "base/clock.h"
 #include "cli/commands.h"
 #include "cli/confirm.h"
 #include "tests/unit/cli_backup_hosts.h"
@@ -438,6 +439,35 @@ Test(cli_backup_points, many_vms_are_planned_before_anything_changes)
 	types("backups target add usb /srv/usb", HV_OK);
 	second_target = HV_IO;
 	refused("backups restore --all", HV_FAILED, "--target NAME");
+}
+
+#define MANY "backups restore web1 --replace --stop --start --yes"
+
+/* Gives web1 the mark that MANY would have left, if it had begun that long ago. */
+static void restored_by_many(uint64_t hours_ago)
+{
+	_cleanup_message_ Hv__VmFiles *files = NULL;
+	struct vm *web1 = (struct vm *)vm(served, "web1");
+
+	free(steal_ptr(web1->restore_run));
+	cli_run(&(struct server){.answer = answer_with_hosts}, "hvcluster " MANY);
+	files = message_unpack(&hv__vm_files__descriptor, last_command->vm_task->data);
+	web1->restore_run =
+	    hv_xasprintf("%.*s-%llu", (int)strcspn(files->restore_run, "-"), files->restore_run,
+			 (unsigned long long)(wall_ms() - hours_ago * 3600000));
+}
+
+Test(cli_backup_points, a_restore_of_many_vms_long_ago_does_not_count_as_this_one)
+{
+	restored_by_many(1);
+	must_have(types(MANY, HV_OK)->out, "restored-before");
+	restored_by_many(3 * 7 * 24);
+	message_freep(&last_command);
+	last_command = NULL;
+	must_have(types(MANY, HV_REFUSED)->out, "--again");
+	cr_assert_null(last_command);
+	must_lack(types(MANY, HV_REFUSED)->out, "restored-before");
+	must_have(types(MANY " --again --dry-run", HV_OK)->out, "replace");
 }
 
 Test(cli_backup_points, a_script_is_not_asked_before_a_restore_in_place)
