@@ -44,12 +44,13 @@ static void add_sorted(struct buffer *b, const char *const *words, size_t count)
 }
 
 /* Only what chooses VMs and points counts, so a repetition may have another target, or --start. */
-static char *run_key(const struct many *m)
+static char *run_key(const struct many *m, uint64_t as_of_wall_ms)
 {
 	_cleanup_buffer_ struct buffer words = {0};
 	char *key;
 
-	buffer_printf(&words, "%d %d %" PRIu64 "\n", m->typed.replace, m->typed.all, m->at_wall_ms);
+	buffer_printf(&words, "%d %d %" PRIu64 " %" PRIu64 "\n", m->typed.replace, m->typed.all,
+		      m->at_wall_ms, as_of_wall_ms);
 	add_sorted(&words, m->cli->args, m->cli->n_args);
 	add_sorted(&words, m->typed.tags.items, m->typed.tags.count);
 	key = text_digest(words.data);
@@ -67,10 +68,10 @@ static bool is_restoring(const Hv__VmInfo *vm)
  * Goes on with the latest run of this command line, if there is one. An old run that only added VMs is
  * over when its tasks are. One that replaced VMs still keeps them from being replaced unawares.
  */
-static void name_run(struct many *m)
+static void name_run(struct many *m, const Hv__BackupTargetInfo *only)
 {
 	const Hv__VmListResponse *list = m->lookup.vms->vm_list;
-	_cleanup_free_ char *key = run_key(m);
+	_cleanup_free_ char *key = run_key(m, only ? only->as_of_wall_ms : 0);
 	uint64_t latest_ms = 0, now_ms = wall_ms();
 	bool has_tasks = false, is_old;
 
@@ -459,15 +460,20 @@ static enum hv_rc put_in_order(struct many *m)
 enum hv_rc many_plan(struct many *m)
 {
 	enum hv_rc rc = lookup_vms(m->cli, &m->lookup);
+	const Hv__BackupTargetInfo *only = NULL;
 	struct progress progress;
 
+	if (rc == HV_OK)
+		rc = lookup_targets(m->cli, &m->lookup);
+	if (rc == HV_OK && !lookup_has_choice(m->cli, &m->lookup))
+		rc = lookup_target(m->cli, &m->lookup, &only);
 	if (rc != HV_OK)
 		return rc;
 	if (m->lookup.vms->stale)
 		return cli_fail(
 		    m->cli, HV_NO_QUORUM, "hvcluster status",
 		    "this host is not part of an active cluster now; nothing was changed");
-	name_run(m);
+	name_run(m, only);
 	rc = choose_vms(m);
 	progress_begin(&progress, &m->cli->err, true, mono_ms());
 	for (size_t i = 0; rc == HV_OK && i < m->n_vms; i++) {

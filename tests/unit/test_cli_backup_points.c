@@ -470,6 +470,22 @@ Test(cli_backup_points, a_restore_of_many_vms_long_ago_does_not_count_as_this_on
 	must_have(types(MANY " --again --dry-run", HV_OK)->out, "replace");
 }
 
+static void add_view(void)
+{
+	typed_input = "secret\npassword\n";
+	types("backups target add before s3:https://s3.example.org/lab --key-id ID "
+	      "--secret-key-file - --password-file - --as-of 2h",
+	      HV_OK);
+}
+
+Test(cli_backup_points, a_restore_from_a_view_is_no_repetition_of_one_from_the_present)
+{
+	add_view();
+	restored_by_many(1);
+	must_have(types(MANY " --target nas", HV_OK)->out, "restored-before");
+	must_have(types(MANY " --target before --dry-run", HV_NOT_FOUND)->out, "it has no point");
+}
+
 Test(cli_backup_points, a_script_is_not_asked_before_a_restore_in_place)
 {
 	types("vm restore web1 --replace --stop", HV_OK);
