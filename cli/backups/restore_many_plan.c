@@ -117,7 +117,7 @@ static void add(struct many *m, const char *name, const char *uuid)
 /* A target that cannot be read may have newer points, and an older one is never restored on a guess. */
 static enum hv_rc check_readable(const struct many *m, const struct lookup *l)
 {
-	if (!l->n_unreadable || m->typed.target || l->targets->backup_targets->n_targets < 2)
+	if (!l->n_unreadable || !lookup_has_choice(m->cli, l))
 		return HV_OK;
 	return cli_fail(m->cli, HV_FAILED, "the same command with --target NAME",
 			"not all points can be read, so nothing was changed: %s", l->unreadable[0]);

@@ -25,7 +25,7 @@ static struct {
 };
 static enum hv_rc second_target; /* what it answers */
 static bool gone_has_moved;	 /* another cluster has made a later point of it */
-static bool was_given_places;
+static bool was_given_places, has_unreadable;
 
 static const char *uuid_at(size_t i)
 {
@@ -106,6 +106,8 @@ static void *read_target(unsigned host, uint32_t kind, const Hv__BackupQuery *qu
 	for (size_t i = 0; nas && i < ARRAY_SIZE(stored); i++)
 		if (is_listed(i, query))
 			MESSAGE_APPEND(list, points, point_at(i));
+	if (has_unreadable)
+		MESSAGE_APPEND(list, unreadable, hv_xstrdup("a point is damaged"));
 	if (gone_has_moved && strcmp(query->vm, GONE) == 0) {
 		MESSAGE_APPEND(list, points, point_at(4));
 		message_set(&list->points[1]->uuid, GONE);
@@ -484,6 +486,13 @@ Test(cli_backup_points, a_restore_from_a_view_is_no_repetition_of_one_from_the_p
 	restored_by_many(1);
 	must_have(types(MANY " --target nas", HV_OK)->out, "restored-before");
 	must_have(types(MANY " --target before --dry-run", HV_NOT_FOUND)->out, "it has no point");
+}
+
+Test(cli_backup_points, a_view_does_not_make_an_unreadable_point_stop_all_restores)
+{
+	add_view();
+	has_unreadable = true;
+	must_have(types("backups restore gone --dry-run", HV_OK)->out, "2a000004");
 }
 
 Test(cli_backup_points, a_script_is_not_asked_before_a_restore_in_place)
