@@ -20,14 +20,28 @@ static const Hv__VmShowResponse *ask_vm(struct cli *cli, char *name, Hv__Control
 	return (*ret)->vm_show;
 }
 
+/* Likewise. */
+static const Hv__BackupJobsResponse *ask_jobs(struct cli *cli, Hv__ControlResponse **ret)
+{
+	Hv__BackupJobsRequest query = HV__BACKUP_JOBS_REQUEST__INIT;
+
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, &query.base, ret) !=
+	    HV_OK)
+		return NULL;
+	return (*ret)->backup_jobs;
+}
+
 static json_t *present_jobs(struct cli *cli, const Hv__VmPlan *plan)
 {
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	const Hv__VmShowResponse *vm = ask_vm(cli, plan->name, &r);
-	json_t *jobs = vm ? json_array() : json_null();
+	_cleanup_response_ Hv__ControlResponse *shown = NULL, *listed = NULL;
+	const Hv__VmShowResponse *vm = ask_vm(cli, plan->name, &shown);
+	const Hv__BackupJobsResponse *all = vm ? ask_jobs(cli, &listed) : NULL;
+	json_t *jobs = all ? json_array() : json_null();
 
-	for (size_t i = 0; vm && vm->backup && i < vm->backup->n_jobs; i++)
-		json_array_append_new(jobs, json_text(vm->backup->jobs[i]));
+	for (size_t i = 0; all && vm->backup && i < all->n_jobs; i++)
+		if (!all->jobs[i]->paused &&
+		    texts_have(vm->backup->jobs, vm->backup->n_jobs, all->jobs[i]->name))
+			json_array_append_new(jobs, json_text(all->jobs[i]->name));
 	return jobs;
 }
 
@@ -49,17 +63,13 @@ static char *new_tags(const struct option_list *given, const Hv__BackupSource *p
 /* A job forgets the name of a VM that is removed, so none names a new VM. */
 static json_t *future_jobs(struct cli *cli, const Hv__VmPlan *plan)
 {
-	Hv__BackupJobsRequest query = HV__BACKUP_JOBS_REQUEST__INIT;
 	_cleanup_free_ char *tags = new_tags(&cli->options.tags, plan->files->backup);
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	json_t *jobs;
+	const Hv__BackupJobsResponse *all = ask_jobs(cli, &r);
+	json_t *jobs = all ? json_array() : json_null();
 
-	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_BACKUP_JOBS, &query.base, &r) !=
-	    HV_OK)
-		return json_null();
-	jobs = json_array();
-	for (size_t i = 0; i < r->backup_jobs->n_jobs; i++) {
-		const Hv__BackupJobInfo *job = r->backup_jobs->jobs[i];
+	for (size_t i = 0; all && i < all->n_jobs; i++) {
+		const Hv__BackupJobInfo *job = all->jobs[i];
 		_cleanup_free_ char *chosen = labels_tags_of(job->tags, job->n_tags);
 		_cleanup_free_ char *excluded =
 		    labels_tags_of(job->excluded_tags, job->n_excluded_tags);

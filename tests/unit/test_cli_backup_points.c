@@ -495,6 +495,13 @@ Test(cli_backup_points, a_view_does_not_make_an_unreadable_point_stop_all_restor
 	must_have(types("backups restore gone --dry-run", HV_OK)->out, "2a000004");
 }
 
+Test(cli_backup_points, a_paused_job_does_not_cover_a_replaced_vm)
+{
+	types("backups job add named web1 --schedule daily", HV_OK);
+	types("backups job pause named", HV_OK);
+	must_have(types("vm restore web1 --replace --stop", HV_OK)->err, "no backup job covers");
+}
+
 Test(cli_backup_points, a_script_is_not_asked_before_a_restore_in_place)
 {
 	types("vm restore web1 --replace --stop", HV_OK);
