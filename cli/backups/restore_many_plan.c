@@ -106,7 +106,7 @@ static void add(struct many *m, const char *name, const char *uuid)
 {
 	struct many_vm *vm;
 
-	if (find(m, name) || find(m, uuid))
+	if (find(m, uuid))
 		return;
 	vm = hv_xcalloc(1, sizeof(*vm));
 	*vm = (struct many_vm){
@@ -179,8 +179,8 @@ static enum hv_rc add_lost(struct many *m)
 	for (size_t i = 0; i < l.n_points; i++) {
 		const Hv__BackupPoint *p = l.points[i].point;
 
-		if (strcmp(p->uuid, CONFIGURATION_UUID) != 0 && !lookup_vm(&m->lookup, p->uuid) &&
-		    !lookup_vm(&m->lookup, p->vm))
+		if (strcmp(p->uuid, CONFIGURATION_UUID) != 0 && !find(m, p->vm) &&
+		    !lookup_vm(&m->lookup, p->uuid) && !lookup_vm(&m->lookup, p->vm))
 			add(m, p->vm, p->uuid);
 	}
 	return HV_OK;

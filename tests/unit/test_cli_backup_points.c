@@ -502,6 +502,13 @@ Test(cli_backup_points, a_paused_job_does_not_cover_a_replaced_vm)
 	must_have(types("vm restore web1 --replace --stop", HV_OK)->err, "no backup job covers");
 }
 
+Test(cli_backup_points, a_named_vm_is_not_dropped_for_one_of_the_same_name)
+{
+	must_have(
+	    types("backups restore web1 " FORMER " --replace --stop --dry-run", HV_EXISTS)->out,
+	    "with that name");
+}
+
 Test(cli_backup_points, a_script_is_not_asked_before_a_restore_in_place)
 {
 	types("vm restore web1 --replace --stop", HV_OK);
