@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/backups/restore_sites.h"
 
+#include "base/clock.h"
 #include "proto/message.h"
 #include "setup/site/ask.h"
 
 #include <nettle/base16.h>
 #include <string.h>
+
+#define RETRY_MS 30000 /* a site that is back may have taken the VM over */
 
 struct asked_site {
 	struct join_wire *wire;
@@ -92,6 +95,7 @@ static void judge(const struct cli *cli, const Hv__SiteInfo *site, struct asked_
 enum hv_rc restore_sites_ask(struct cli *cli, struct restore_sites *s, struct site_doubt *vm)
 {
 	Hv__SiteListRequest query = HV__SITE_LIST_REQUEST__INIT;
+	bool retries = mono_ms() >= s->retry_ms;
 	enum hv_rc rc =
 	    s->list ? HV_OK
 		    : cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_SITE_LIST, &query.base, &s->list);
@@ -100,8 +104,13 @@ enum hv_rc restore_sites_ask(struct cli *cli, struct restore_sites *s, struct si
 		return rc;
 	if (!s->asked)
 		s->asked = hv_xcalloc(s->list->site_list->n_sites + 1, sizeof(*s->asked));
-	for (size_t i = 0; i < s->list->site_list->n_sites; i++)
+	for (size_t i = 0; i < s->list->site_list->n_sites; i++) {
+		if (retries)
+			free(steal_ptr(s->asked[i].failure));
 		if (strcmp(s->list->site_list->sites[i]->state, "ended") != 0)
 			judge(cli, s->list->site_list->sites[i], &s->asked[i], vm);
+	}
+	if (retries)
+		s->retry_ms = mono_ms() + RETRY_MS;
 	return HV_OK;
 }

@@ -5,10 +5,11 @@
 
 #include "cli/cli.h"
 
-/* Begins zeroed. A site that has failed once is not asked again. */
+/* Begins zeroed. A site that has failed once is not asked again for a while. */
 struct restore_sites {
 	Hv__ControlResponse *list;
 	struct asked_site *asked; /* for each of the list */
+	uint64_t retry_ms;	  /* of mono_ms(): then the failures are forgotten */
 };
 void restore_sites_done(struct restore_sites *s);
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The commands that list, change and restore points. */
 #include "base/clock.h"
+#include "cli/backups/restore_sites.h"
 #include "cli/commands.h"
 #include "cli/confirm.h"
+#include "setup/site/ask.h"
 #include "tests/unit/cli_backup_hosts.h"
 
 #include <fnmatch.h>
@@ -507,6 +509,31 @@ Test(cli_backup_points, a_named_vm_is_not_dropped_for_one_of_the_same_name)
 	must_have(
 	    types("backups restore web1 " FORMER " --replace --stop --dry-run", HV_EXISTS)->out,
 	    "with that name");
+}
+
+/* A site without addresses fails at once, and otherwise than one without a key. */
+Test(cli_backup_points, a_site_that_has_failed_is_asked_again_later)
+{
+	_cleanup_(restore_sites_done) struct restore_sites s = {.list =
+								    MESSAGE_NEW(control_response)};
+	struct site_doubt doubt = {.name = "web1", .uuid = GONE};
+	Hv__SiteInfo *site = MESSAGE_NEW(site_info);
+	struct cli cli = {0};
+
+	s.list->body_case = HV__CONTROL_RESPONSE__BODY_SITE_LIST;
+	s.list->site_list = MESSAGE_NEW(site_list_response);
+	MESSAGE_APPEND(s.list->site_list, sites, site);
+	restore_sites_ask(&cli, &s, &doubt);
+	site->ca = hv_xasprintf("%0*d", 2 * PKI_ID_LEN, 0);
+	restore_sites_ask(&cli, &s, &doubt);
+	s.retry_ms = mono_ms() - 1;
+	restore_sites_ask(&cli, &s, &doubt);
+	cr_assert_eq(doubt.n_warnings, 3);
+	cr_assert_str_eq(doubt.warnings[0], doubt.warnings[1]);
+	cr_assert_str_neq(doubt.warnings[0], doubt.warnings[2]);
+	while (doubt.n_warnings)
+		free(doubt.warnings[--doubt.n_warnings]);
+	free(doubt.warnings);
 }
 
 Test(cli_backup_points, a_script_is_not_asked_before_a_restore_in_place)
