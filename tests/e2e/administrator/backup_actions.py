@@ -23,10 +23,18 @@ def back_up(admin):
     admin.model.points[point["uuid"], point["id"]] = vm.copy(vm.name)
 
 
-def restore_point(admin):
+def some_places(admin, then, folders):
+    """{target: folder} for some of the point's disks, and the same as options."""
+    told = {target: admin.pick(folders) for target, _ in then.real_disks() if folders and admin.chance(0.6)}
+    return told, [f"--place={target}={folder}" for target, folder in told.items()]
+
+
+def restore_point(admin, folders=()):
     name, (point, vm) = free_name(admin), admin.pick(admin.model.points.items())
     instant, copy = admin.chance(0.5), vm.copy(name)
-    admin.attempt("vm", "restore", *point, "--as", name, *["--instant"] * instant, "--wait")
+    told, places = some_places(admin, copy, folders)
+    if admin.attempt("vm", "restore", *point, "--as", name, *["--instant"] * instant, *places, "--wait") and told:
+        assert_places(admin, copy, told)
     copy.state = "running" if instant else "stopped"
     new_vm(admin, copy)
 
@@ -37,7 +45,11 @@ def places_of(admin, vm):
     return {target: re.sub(r"(/[^/]*\.hvm)?/[^/]*$", "", file) for target, file in files.items() if target != NVRAM}
 
 
-def restore_in_place(admin, ways=("--start", "--instant")):
+def assert_places(admin, vm, wanted):
+    assert all(place == wanted.get(target, place) for target, place in places_of(admin, vm).items()), f"a disk is not in {wanted}"
+
+
+def restore_in_place(admin, ways=("--start", "--instant"), folders=()):
     vm, point, then = admin.pick((vm, point, then) for vm in admin.model.vms for (uuid, point), then in admin.model.points.items()
                                  if uuid == admin.sight.uuid(vm))
     then, start = then.copy(vm.name), admin.chance(0.5)
@@ -49,18 +61,39 @@ def restore_in_place(admin, ways=("--start", "--instant")):
     if vm.active:
         admin.cluster.run("vm", "set", vm.name, "stop_timeout_s=1")       # these guests ignore the power button
     starts, before = [admin.pick(ways)] * start, places_of(admin, vm)
-    if not admin.attempt("vm", "restore", vm.name, point, "--replace", *options, "--stop", *starts, "--wait",
+    told, places = some_places(admin, then, folders)
+    if not admin.attempt("vm", "restore", vm.name, point, "--replace", *options, "--stop", *starts, *places, "--wait",
                          must=not admin.model.has_clones(vm), never=bool(vm.snapshots) or vm.state == "saved"):
         return
-    assert all(place == before.get(target, place) for target, place in places_of(admin, vm).items()), f"a disk has left {before}"
+    assert_places(admin, vm, before | told)
+    replace_in_model(admin, vm, then, start, whole=not options)
+
+
+def restore_many(admin):
+    """The model cannot tell whose new firmware copy is whose, so VMs with a TPM are left out."""
+    model, start = admin.model, admin.chance(0.5)
+    newest = {uuid: then for (uuid, _), then in model.points.items()}
+    fit = [(vm, then) for vm in model.vms if (then := newest.get(admin.sight.uuid(vm))) and then.tpm is None
+           and not (vm.snapshots or vm.restored or vm.state == "saved" or model.has_clones(vm))]
+    first, _ = admin.pick(fit)
+    chosen = [(vm, then, places_of(admin, vm)) for vm, then in fit if vm is first or admin.chance(0.7)]
+    for vm, _, _ in chosen:
+        admin.cluster.run("vm", "set", vm.name, "stop_timeout_s=1")
+    admin.attempt("backups", "restore", *(vm.name for vm, _, _ in chosen), "--replace", "--stop", "--again", "--yes", *["--start"] * start)
+    for vm, then, before in chosen:
+        assert_places(admin, vm, before)
+        replace_in_model(admin, vm, then.copy(vm.name), start, whole=True)
+
+
+def replace_in_model(admin, vm, then, start, whole):
     for target, disk in list(vm.disks.items()):
-        if target == NVRAM and not options:
+        if target == NVRAM and whole:
             del vm.disks[target]
-        elif admin.model.is_base(disk) if target in then.disks else not options:
+        elif admin.model.is_base(disk) if target in then.disks else whole:
             detach_in_model(admin, vm, target)
     vm.disks |= then.disks
     vm.state = "running" if start else "stopped"
-    if not options:
+    if whole:
         vm.variables, vm.tpm, vm.former_tpm = (), then.tpm, ""
         vm.files = {file for file in vm.files if not file.endswith(".firmware")}
         admin.announce(vm.files, *[".firmware"] * (vm.tpm is not None))

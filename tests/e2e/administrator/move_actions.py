@@ -45,8 +45,17 @@ def disk_move(admin):
         vms.pop(vm, None)
 
 
+def restore_copy_to(admin):
+    backup_actions.restore_point(admin, TARGETS)
+
+
+def restore_in_place_to(admin):
+    backup_actions.restore_in_place(admin, folders=TARGETS)
+
+
 MOVES = {disk_move: 70, actions.snapshot_create: 4}
 FIRST_ACTIONS = add_folders, backup_actions.add_target, actions.add, actions.add
-ACTIONS = actions.ACTIONS | MOVES | {backup_actions.back_up: 35, backup_actions.restore_point: 4, backup_actions.restore_in_place: 15}
+ACTIONS = actions.ACTIONS | MOVES | {backup_actions.back_up: 35, restore_copy_to: 10, restore_in_place_to: 25,
+                                     backup_actions.restore_many: 20}
 FIRST_REPLICA_ACTIONS = add_folders, *replica_actions.FIRST_ACTIONS
 REPLICA_ACTIONS = MOVES | {actions.start: 10, actions.stop: 10, replica_actions.compare_copies: 40, replica_actions.handover_and_back: 15}
