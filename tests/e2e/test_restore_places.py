@@ -175,8 +175,9 @@ def test_many_vms_in_one_command(lab, cluster):
     write(lab, "mail", 8, 0)
     kept = contents(cluster, "mail")
     backups.take("mail")
-    assert results(cluster.run(*command, "--json")) == {"mail": ("restored-before", True), "db": ("restored", True),
-                                                        "app": ("restored", True)}
+    repeated = results(cluster.run(*command, "--json"))
+    assert repeated.pop("db") in (("restored", True), ("restored-before", True))        # its task may have ended by now
+    assert repeated == {"mail": ("restored-before", True), "app": ("restored", True)}
     assert {name: contents(cluster, name) for name in names} == then | {"mail": kept}
     assert "--again" in cluster.run(*command).stderr
 
