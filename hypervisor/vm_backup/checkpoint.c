@@ -134,11 +134,19 @@ struct checkpoint checkpoint_resume(const Hv__BackupRun *run, const Hv__BasisDis
 		return (struct checkpoint){next, volume_used_bytes(v.name)};
 	if (next && take_over_file(run, v))
 		return (struct checkpoint){next, f.length};
-	if (is_file(v)) /* the next file may get the same inode */
-		checkpoint_delete(v);
 	if (*f.identity)
 		volume_discard(v.name);
+	if (is_file(v)) /* the next file may get the same inode */
+		checkpoint_delete(v);
 	return (struct checkpoint){0};
+}
+
+void checkpoint_begin(struct volume v)
+{
+	_cleanup_free_ char *name = name_of(v);
+
+	if (is_file(v))
+		small_file_write(name, "", 0, 0);
 }
 
 void checkpoint_save(const Hv__BackupRun *run, const Hv__BasisDisk *d, struct volume v, size_t next)
@@ -165,7 +173,7 @@ bool checkpoint_exists(struct volume v)
 	_cleanup_free_ uint8_t *text = NULL;
 
 	if (is_file(v))
-		return file_exists(name);
+		return find_file(name).length;
 	text = small_file_read(name, NULL).data;
 	return text != NULL;
 }

@@ -5,6 +5,9 @@
  * A checkpoint is a small file (storage/small_file.h) beside the new volume, and is saved only after a
  * flush. Later segments may be written in part, and are written again. Chunks of zeros are never
  * written, so those still read as zeros. A checkpoint that does not match in every respect is ignored.
+ *
+ * A file has one, at first empty, until all files are whole. So a host that has died in the step can tell
+ * later that its local files are not those which another host has finished.
  */
 #ifndef HV_HYPERVISOR_VM_BACKUP_CHECKPOINT_H
 #define HV_HYPERVISOR_VM_BACKUP_CHECKPOINT_H
@@ -23,9 +26,12 @@ struct checkpoint {
 /* Zeros: the disk begins again, and what an earlier run has left of it is removed. */
 struct checkpoint checkpoint_resume(const Hv__BackupRun *run, const Hv__BasisDisk *d,
 				    struct volume v);
+/* Before the volume is made. */
+void checkpoint_begin(struct volume v);
 void checkpoint_save(const Hv__BackupRun *run, const Hv__BasisDisk *d, struct volume v,
 		     size_t next);
 void checkpoint_delete(struct volume v);
+/* An empty one does not count. */
 bool checkpoint_exists(struct volume v);
 /* Deletes the visible files in the folder, except for checkpoints and their disks. */
 void checkpoint_clear_others(const char *folder);

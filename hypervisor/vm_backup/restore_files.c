@@ -156,8 +156,10 @@ static void restore_disk(const struct restoring *r, const struct new_disk *d, bo
 
 	if (!room_is_checked)
 		check_room(r, d);
-	if (!d->begun.next)
+	if (!d->begun.next) {
+		checkpoint_begin(d->to);
 		volume_create(d->to, (d->stored->bytes + SECTOR - 1) / SECTOR * SECTOR);
+	}
 	if (!files->instant) {
 		write_disk(r, d);
 		return;

@@ -2,6 +2,7 @@
 /* The files of a restore in place, right before and after the VM gets its new definition. */
 #include "hypervisor/vm_files/vm_files.h"
 
+#include "hypervisor/vm_backup/checkpoint.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "proto/storage_kind.h"
 
@@ -53,7 +54,13 @@ void replace_ready(const Hv__VmPlan *plan)
 
 	for (size_t i = 0; i < files->n_files; i++) {
 		_cleanup_free_ char *path = new_file_path(files, files->files[i]);
+		_cleanup_free_ char *checkpoint = hv_xasprintf("%s." CHECKPOINT_NAME, path);
 
+		if (!*files->files[i]->image && file_exists(checkpoint))
+			fail(HV_TRY_AGAIN,
+			     "%s is not whole on this host, because another one has ended the "
+			     "restore: repeat the command",
+			     path);
 		if (!firmware_is_file(files->files[i]))
 			volume_check_exists(volume_of_disk(files->files[i], path).name);
 	}

@@ -126,6 +126,22 @@ class Resumes(Case):
         self.assertLess(shutil.disk_usage(self.made).free, DATA)
         self.assertLess(self.finish(), 0.5)
 
+    def test_no_vm_is_switched_to_a_disk_that_is_written_in_part(self) -> None:
+        """A host that has died keeps such a file in its local storage, while another host ends the step."""
+        def is_ready() -> bool:
+            return not subprocess.run(["hypervisor/vm-files", "ready"], input=pack("VmPlan", self.plan), capture_output=True).returncode
+
+        self.vm.settings["slice_ms"] = 600_000
+        with subprocess.Popen([self.vm.program, "restore"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as child:
+            self.bucket.interfere = lambda _, name: child.kill() if "/data/" in name and self.image.exists() else None
+            child.communicate(self.vm.request({}, plan=self.plan))
+        self.assertEqual((self.image.exists(), self.durable(), is_ready()), (True, 0, False))
+        self.vm.settings["slice_ms"] = 1
+        self.assertTrue(self.killed_at(SEGMENTS // 2))
+        self.assertFalse(is_ready())
+        self.finish()
+        self.assertTrue(is_ready())
+
     def test_a_restore_keeps_to_its_bandwidth_also_after_a_kill(self) -> None:
         self.plan["files"]["backup"]["bytes_per_s"] = DATA // 3
         self.assertTrue(self.killed_at(SEGMENTS // 4))
