@@ -30,6 +30,7 @@ struct many_vm {
 	struct restore restore;
 	enum many_stage stage;
 	uint64_t op;
+	uint64_t busy_since_ms, retry_ms; /* of mono_ms(); 0: the cluster has not found it busy */
 	uint32_t permille;
 	/* The outcome: */
 	bool skipped;		/* --all or --tag does not apply to it */

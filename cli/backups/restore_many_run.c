@@ -10,9 +10,12 @@
 
 #include <jansson.h>
 #include <string.h>
+#include <unistd.h>
 
 #define PARALLEL 2
 #define POLL_MS 500
+#define RETRY_MS 2000
+#define BUSY_MS 600000
 
 struct running {
 	struct many *m;
@@ -46,10 +49,24 @@ static void tell(struct running *r, const struct many_vm *vm, const char *done)
 
 /* ---- restoring */
 
+/* The command itself makes a VM stop and start, when it restores one that this VM depends on. */
+static bool waits_while_busy(struct running *r, struct many_vm *vm)
+{
+	if (vm->rc != HV_BUSY)
+		return false;
+	if (!vm->busy_since_ms) {
+		vm->busy_since_ms = mono_ms();
+		cli_note(r->m->cli, "vm %s waits: %s", vm->name, vm->remark);
+	}
+	vm->retry_ms = mono_ms() + RETRY_MS;
+	return mono_ms() < vm->busy_since_ms + BUSY_MS;
+}
+
 static void begin_restore(struct running *r, struct many_vm *vm)
 {
 	uint64_t limit = r->m->shared.bytes_per_s;
 	Hv__BackupSource *source = vm->restore.answer->plan->files->backup;
+	_cleanup_free_ char *remark = vm->remark ? hv_xstrdup(vm->remark) : NULL;
 	struct many_turn turn;
 
 	if (source)
@@ -57,6 +74,13 @@ static void begin_restore(struct running *r, struct many_vm *vm)
 	progress_clear(&r->progress);
 	many_turn_begin(r->m, vm, &turn);
 	many_turn_end(r->m, vm, &turn, restore_send(r->m->cli, &vm->restore));
+	if (waits_while_busy(r, vm)) {
+		free(vm->remark);
+		vm->remark = steal_ptr(remark);
+		vm->rc = HV_OK;
+		vm->stage = MANY_PLANNED;
+		return;
+	}
 	if (vm->rc != HV_OK) {
 		tell(r, vm, "restored");
 		return;
@@ -67,10 +91,16 @@ static void begin_restore(struct running *r, struct many_vm *vm)
 
 static void begin_restores(struct running *r)
 {
-	for (size_t i = 0; i < r->m->n_vms; i++)
-		if (r->m->vms[i]->stage == MANY_PLANNED &&
-		    count_at(r->m, MANY_RESTORING) < r->parallel)
-			begin_restore(r, r->m->vms[i]);
+	size_t count = count_at(r->m, MANY_RESTORING);
+
+	for (size_t i = 0; i < r->m->n_vms && count < r->parallel; i++) {
+		struct many_vm *vm = r->m->vms[i];
+
+		if (vm->stage != MANY_PLANNED || mono_ms() < vm->retry_ms)
+			continue;
+		begin_restore(r, vm);
+		count += vm->stage == MANY_RESTORING;
+	}
 }
 
 /* ---- starting */
@@ -220,6 +250,8 @@ static enum hv_rc follow_all(struct running *r)
 		rc = follow(r, vm, wait_ms);
 		wait_ms = 0;
 	}
+	if (wait_ms && count_at(r->m, MANY_PLANNED))
+		usleep(POLL_MS * HV_US_PER_MS); /* only busy VMs are left */
 	return rc;
 }
 

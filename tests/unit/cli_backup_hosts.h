@@ -24,6 +24,7 @@ static const char *silent_target;    /* whose list never comes */
 static int slow_fd = -1;	     /* with `slow_target`: that list comes after the next */
 static bool slow_target;
 static const char *typed_input;
+static unsigned busy_tasks;	 /* so many tasks are refused first */
 static enum hv_rc files_checked; /* the answer to an ADD_CHECK */
 
 static inline void send_reply(int fd, const char *node, const Hv__QueryRequest *request)
@@ -95,6 +96,12 @@ static inline enum server_act answer_command(const Hv__Command *sent, Hv__Contro
 	message_freep(&last_command);
 	last_command = message_unpack(&hv__command__descriptor, packed);
 	free(packed.data);
+	if (sent->body_case == HV__COMMAND__BODY_VM_TASK && busy_tasks) {
+		busy_tasks--;
+		ret->rc = HV_BUSY;
+		ret->text = S("it is stopping");
+		return SERVER_ANSWER;
+	}
 	if (sent->body_case == HV__COMMAND__BODY_VM_TASK)
 		return accept_op(ret, 7);
 	command(served, &copy);

@@ -474,6 +474,18 @@ Test(cli_backup_points, a_restore_of_many_vms_long_ago_does_not_count_as_this_on
 	must_have(types(MANY " --again --dry-run", HV_OK)->out, "replace");
 }
 
+/* A VM is stopped for a moment when one that it depends on is switched to its new disks. */
+Test(cli_backup_points, a_vm_that_is_busy_at_its_turn_is_waited_for)
+{
+	struct run *r;
+
+	busy_tasks = 1;
+	r = cli_run(&(struct server){.answer = answer_with_hosts}, "hvcluster " MANY);
+	must_lack(r->out, "it is stopping");
+	must_have(r->err, "vm web1 waits: it is stopping");
+	cr_assert_eq(busy_tasks, 0);
+}
+
 static void add_view(void)
 {
 	typed_input = "secret\npassword\n";
