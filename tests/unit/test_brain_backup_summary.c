@@ -85,8 +85,9 @@ static void work_off(uint32_t verb, const char *failing, const char *slow)
 {
 	const struct backups *b = cluster_backups(w->c);
 
-	for (size_t i = 0; i < b->n_runs;) {
-		const struct backup_run *run = &b->runs[i];
+	for (size_t i = 0; i < b->n_runs + b->n_waiting;) {
+		const struct backup_run *run =
+		    i < b->n_runs ? &b->runs[i] : &b->waiting[i - b->n_runs];
 
 		if (strcmp(run->name, slow) == 0 || (!run->step_op && !run->retry_us)) {
 			i++;
