@@ -27,6 +27,7 @@ struct pruning {
 	struct held *chosen;
 	size_t count;
 	uint64_t before_s; /* of --removed; 0: nothing expires */
+	bool by_name;
 };
 
 static void pruning_done(struct pruning *p)
@@ -39,15 +40,35 @@ static void pruning_done(struct pruning *p)
 
 /* ---- the choice */
 
-/* Without a record of the removal, the newest point is the last sign of the VM. */
+static bool is_long_gone(const struct pruning *p, const struct held *h)
+{
+	return p->before_s && h->holder == HOLDER_REMOVED &&
+	       h->found->own_points > h->found->own_pinned_points &&
+	       h->found->own_newest_s <= p->before_s &&
+	       (!h->removed || h->removed->removed_wall_ms / 1000 <= p->before_s);
+}
+
+/* A cluster that is rebuilt lacks the VMs that are not restored yet, and has never removed them. */
 static uint64_t expiry_of(const struct pruning *p, const struct held *h)
 {
-	bool expires = h->holder == HOLDER_REMOVED &&
-		       h->found->own_points > h->found->own_pinned_points &&
-		       h->found->own_newest_s <= p->before_s &&
-		       (!h->removed || h->removed->removed_wall_ms / 1000 <= p->before_s);
+	return is_long_gone(p, h) && (h->removed || p->by_name) ? p->before_s : 0;
+}
 
-	return expires ? p->before_s : 0;
+static void tell_spared(struct cli *cli, const struct pruning *p)
+{
+	const struct held *first = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; i < p->count; i++)
+		if (is_long_gone(p, &p->chosen[i]) && !expiry_of(p, &p->chosen[i]) && !count++)
+			first = &p->chosen[i];
+	if (first)
+		cli_note(cli,
+			 "the points of %zu VM%s stay: the cluster does not remember removing %s. "
+			 "Name each that is not to be restored, as in 'hvcluster backups prune %s "
+			 "--removed %u --target %s'",
+			 count, count == 1 ? "" : "s", count == 1 ? "it" : "them", first->name,
+			 cli->options.removed_days, p->target->name);
 }
 
 /* Another cluster's repository is its own business, and an exclusive lock would fail its backup. */
@@ -98,7 +119,8 @@ static enum hv_rc choose(struct cli *cli, struct pruning *p)
 		return rc;
 	if (cli->options.given[OPT_REMOVED])
 		p->before_s = format_now_ms() / 1000 - cli->options.removed_days * UINT64_C(86400);
-	vm = cli->args[0] ? lookup_vm(&p->cluster, cli->args[0]) : NULL;
+	p->by_name = cli->args[0];
+	vm = p->by_name ? lookup_vm(&p->cluster, cli->args[0]) : NULL;
 	if (!vm)
 		return choose_on_target(cli, p);
 	if (p->before_s)
@@ -387,6 +409,7 @@ enum hv_rc cmd_backups_prune(struct cli *cli)
 		rc = choose(cli, &p);
 	if (rc != HV_OK)
 		return rc;
+	tell_spared(cli, &p);
 	if (cli->options.dry_run)
 		return preview(cli, &p);
 	return cli->args[0] ? prune_one(cli, &p) : prune_all(cli, &p);

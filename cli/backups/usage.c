@@ -96,7 +96,7 @@ static char *remark_of(const struct held *h)
 	if (h->removed)
 		add_remark(&remark, "removed %s", usage_day(day, h->removed->removed_wall_ms));
 	else if (h->holder == HOLDER_REMOVED)
-		add_remark(&remark, "removed");
+		add_remark(&remark, "not in this cluster");
 	if (h->removed && h->removed->expires_wall_ms && r->own_points > r->own_pinned_points)
 		add_remark(&remark, "expires %s", usage_day(day, h->removed->expires_wall_ms));
 	if (h->holder == HOLDER_REMOVED && r->own_pinned_points)

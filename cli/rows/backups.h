@@ -63,7 +63,7 @@ COMMAND("backups", "usage", "", "the room that each VM's backups take on the tar
 DESTROYS("backups", "prune", "[VM]", "free the room that no point needs, also on a full target",
 	"It frees what failed backups have left, and deletes no point without --removed. Pinned points and those of\n"
 	"other clusters always stay. Without VM all repositories are pruned, but for those of other clusters.\n"
-	"A VM whose removal the cluster does not remember counts as removed since its newest point.\n\n"
+	"A VM whose removal the cluster does not remember expires only if it is named, and counts from its newest point.\n\n"
 	"  hvcluster backups prune --dry-run\n"
 	"  hvcluster backups prune --removed 90 --wait",
 	0, 1, OPTIONS(ACTS, OPT_TARGET, OPT_DRY_RUN, OPT_REMOVED, OPT_YES), SENDS_COMMAND(BACKUP_UPKEEP), cmd_backups_prune,

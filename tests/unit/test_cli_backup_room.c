@@ -82,7 +82,7 @@ Test(cli_backup_room, usage_says_whose_each_repository_is)
 	const char *out = types("backups usage", HV_OK)->out;
 
 	must_have(out, "Target nas: backups take 80 GiB; 20 GiB of 100 GiB are free");
-	must_have(out, "removed; 1 pinned");
+	must_have(out, "not in this cluster; 1 pinned");
 	must_have(out, "left by an unfinished backup");
 	must_have(out, "7 from cluster west");
 	must_have(types("backups usage --json", HV_OK)->out, "\"foreign\"");
@@ -93,26 +93,47 @@ Test(cli_backup_room, the_preview_sends_no_command)
 {
 	const char *out = types("backups prune --dry-run --removed 30", HV_OK)->out;
 
-	must_have(out, "A prune would free 7 GiB on nas.");
+	must_have(out, "A prune would free 3 GiB on nas.");
 	cr_assert(strstr(out, "ancient") && !strstr(out, "web1") && !strstr(out, "theirs"));
+	out = types("backups prune ancient --dry-run --removed 30", HV_OK)->out;
+	must_have(out, "A prune would free 5 GiB on nas.");
 	must_have(types("backups prune web1 --dry-run", HV_OK)->out, "would free nothing");
 	cr_assert_eq(last_command->body_case, HV__COMMAND__BODY_BACKUP_TARGET_ADD);
 }
 
-Test(cli_backup_room, only_vms_that_are_long_gone_expire_and_only_with_consent)
+/* As on a cluster that is rebuilt, and has not restored them yet. */
+Test(cli_backup_room, vms_of_which_no_removal_is_known_expire_only_by_name_and_with_consent)
 {
-	const char *err = types("backups prune --removed 30", HV_USAGE)->err;
-	const Hv__BackupUpkeep *sent;
+	const struct run *r = types("backups prune --removed 30 --yes", HV_OK);
+	const Hv__BackupUpkeep *sent = last_command->backup_upkeep;
 
-	must_have(err, "ancient: 4 points");
-	cr_assert(!strstr(err, "recent") && !strstr(err, "configuration") && !strstr(err, "web1"));
-	must_have(types("backups prune --removed 30 --yes", HV_OK)->out, "4 will be pruned");
-	sent = last_command->backup_upkeep;
 	cr_assert_eq(sent->n_each, 4);
 	for (size_t i = 0; i < sent->n_each; i++)
-		cr_assert_eq(sent->each[i]->expire_before_s != 0, i == 1);
+		cr_assert(!sent->each[i]->expire_before_s);
+	must_have(r->out, "4 will be pruned");
+	must_have(r->err, "hvcluster backups prune ancient --removed 30");
+	must_have(types("backups prune ancient --removed 30", HV_USAGE)->err, "ancient: 4 points");
+	types("backups prune ancient --removed 30 --yes", HV_OK);
+	cr_assert(last_command->backup_upkeep->expire_before_s);
+	types("backups prune recent --removed 30", HV_OK);
+	cr_assert(!last_command->backup_upkeep->expire_before_s);
 	must_have(types("backups prune web1 --removed 0 --yes", HV_BAD_INPUT)->err,
 		  "the cluster has a VM web1");
+}
+
+Test(cli_backup_room, a_vm_that_was_removed_here_needs_no_name)
+{
+	const Hv__BackupUpkeep *sent;
+
+	types("vm backup web1", HV_OK);
+	vm_remove(served, "web1", true);
+	result(served, "web1", HV_OK, ABSENT);
+	cr_assert(!cluster_vm_by_name(served->c, "web1"));
+	must_have(types("backups prune --removed 0", HV_USAGE)->err, "web1: 3 points");
+	types("backups prune --removed 0 --yes", HV_OK);
+	sent = last_command->backup_upkeep;
+	for (size_t i = 0; i < sent->n_each; i++)
+		cr_assert_eq(sent->each[i]->expire_before_s != 0, i == 0);
 }
 
 Test(cli_backup_room, one_repository_by_its_name_or_uuid)
