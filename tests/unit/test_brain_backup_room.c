@@ -294,6 +294,15 @@ Test(backup_room, a_prune_waits_for_the_vms_backup_and_can_be_cancelled)
 	cr_assert(!work_of(step_of("web1"))->pruning->vm_gone && !sent->pruning->expire_before_s);
 }
 
+/* An empty record would make the VM count as never backed up. */
+Test(backup_room, a_prune_on_a_target_that_the_vm_does_not_use_leaves_no_record)
+{
+	at_level(18, 0, 0);
+	prune("web1", 0);
+	measures("web1", 0, 0, 0);
+	cr_assert(!run_of("web1") && !record_of("web1"));
+}
+
 /* ---- removed VMs */
 
 static const struct backup_removed *remembered(void)

@@ -105,6 +105,16 @@ void backup_room_settle(struct cluster *c)
 
 /* ---- results */
 
+/* With an empty record, the VM would count as never backed up. */
+struct backup_record *backup_run_record(struct cluster *c, const struct backup_run *run)
+{
+	struct vm *vm = vm_get(c, run->uuid);
+
+	if (!vm || (run->verb == VERB(PRUNE) && !backup_record_find(vm, run->target)))
+		return NULL;
+	return backup_record_make(c, vm, run->target);
+}
+
 static bool adds_data(const struct backup_run *run)
 {
 	return run->verb == VERB(READ) || run->verb == VERB(COPY);
@@ -129,8 +139,7 @@ static void note_repository(struct cluster *c, const struct backup_run *run, str
 {
 	struct backup_removed *removed =
 	    (struct backup_removed *)cluster_backup_removed(c, run->uuid, run->target);
-	struct vm *vm = vm_get(c, run->uuid);
-	struct backup_record *record = vm ? backup_record_make(c, vm, run->target) : NULL;
+	struct backup_record *record = backup_run_record(c, run);
 	uint64_t *bytes = record ? &record->bytes : removed ? &removed->bytes : NULL;
 
 	if (!bytes) {

@@ -26,6 +26,8 @@ struct backup_space {
 struct backup_space backup_target_space(const struct cluster *c, const struct backup_target *t);
 /* The figures of a target that is nearly full, and the next step. The caller frees. */
 char *backup_room_problem(const struct cluster *c, const struct backup_target *t);
+/* Of the run's VM and target; made if need be. NULL: the VM is gone, or a PRUNE finds none. */
+struct backup_record *backup_run_record(struct cluster *c, const struct backup_run *run);
 /* Call before the result is taken otherwise. */
 void backup_room_take(struct cluster *c, const struct backup_run *run, const Hv__BackupRoom *room,
 		      enum hv_rc rc);

@@ -130,17 +130,10 @@ void backup_step_send(struct cluster *c, struct backup_run *run, hv_node_id node
 
 /* ---- the VM's record */
 
-static struct backup_record *record_of(struct cluster *c, const struct backup_run *run)
-{
-	struct vm *vm = vm_get(c, run->uuid);
-
-	return vm ? backup_record_make(c, vm, run->target) : NULL;
-}
-
 static void note_outcome(struct cluster *c, const struct backup_run *run,
 			 enum backup_outcome outcome, const char *text)
 {
-	struct backup_record *r = record_of(c, run);
+	struct backup_record *r = backup_run_record(c, run);
 
 	if (!r || (outcome == BACKUP_CANCELLED && r->outcome == BACKUP_FAILED))
 		return;
@@ -153,7 +146,7 @@ static void note_outcome(struct cluster *c, const struct backup_run *run,
 static void note_points(struct cluster *c, const struct backup_run *run,
 			const Hv__BackupResult *res)
 {
-	struct backup_record *r = record_of(c, run);
+	struct backup_record *r = backup_run_record(c, run);
 
 	if (!r)
 		return;
@@ -188,7 +181,7 @@ static void note_verification(struct cluster *c, const struct backup_run *run, e
 {
 	const struct vm *vm = vm_get(c, run->uuid);
 	struct backup_record *r =
-	    vm && backup_record_find(vm, run->target) ? record_of(c, run) : NULL;
+	    vm && backup_record_find(vm, run->target) ? backup_run_record(c, run) : NULL;
 
 	if (!r)
 		return;
