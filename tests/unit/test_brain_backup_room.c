@@ -366,6 +366,29 @@ Test(backup_room, a_vm_that_comes_back_keeps_its_points)
 	cr_assert(!remembered() && space().used_bytes == 8 * HV_GIB);
 }
 
+/* As after a disaster: the restore fails beside a verification, and takes its VM away again. */
+Test(backup_room, points_that_were_only_looked_at_do_not_expire)
+{
+	at_level(18, 0, 30);
+	upkeep(VERB(VERIFY), "web1", "", "");
+	measures("web1", 7, 0, 0);
+	upkeep(VERB(VERIFY), "web1", "", "");
+	removed("web1");
+	cr_assert(!remembered() && space().used_bytes == 7 * HV_GIB);
+}
+
+Test(backup_room, a_vm_that_was_back_without_a_backup_expires_again)
+{
+	at_level(18, 0, 30);
+	backed_up("web1", 7, 0, 0);
+	removed("web1");
+	running_vm(w, "web1", 2);
+	upkeep(VERB(VERIFY), "web1", "", "");
+	measures("web1", 7, 0, 0);
+	removed("web1");
+	cr_assert(remembered() && space().used_bytes == 7 * HV_GIB);
+}
+
 Test(backup_room, a_restore_of_a_copy_holds_the_expiry_up)
 {
 	Hv__BackupSource source = HV__BACKUP_SOURCE__INIT;

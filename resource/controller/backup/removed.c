@@ -5,6 +5,7 @@
 #include "resource/state/level.h"
 #include "resource/state/state_fields.h"
 
+#define VERB(name) HV__BACKUP_WORK__VERB__##name
 #define PINNED_RETRY_US (7 * BACKUP_DAY_US)
 
 static uint32_t days_of(const struct cluster *c, const struct backup_removed *r)
@@ -14,12 +15,17 @@ static uint32_t days_of(const struct cluster *c, const struct backup_removed *r)
 
 /* ---- the list */
 
+static void count_as_other(struct cluster *c, const char *target, uint64_t bytes)
+{
+	struct backup_target *t = (struct backup_target *)cluster_backup_target(c, target);
+
+	t->room.own_bytes -= bytes;
+	t->room.other_bytes += bytes;
+}
+
 void backup_removed_drop(struct cluster *c, const struct backup_removed *r)
 {
-	struct backup_target *t = (struct backup_target *)cluster_backup_target(c, r->target);
-
-	t->room.own_bytes -= r->bytes;
-	t->room.other_bytes += r->bytes;
+	count_as_other(c, r->target, r->bytes);
 	record_list_remove(c->backups.removed, &c->backups.n_removed, &record_backup_removed,
 			   (void *)r);
 }
@@ -71,18 +77,29 @@ static void remember(struct cluster *c, const struct vm *vm, const char *target,
 				     .removed_us = c->now_us};
 }
 
+/* A restore that fails removes its VM too, and must not doom the points of a former cluster. */
+static bool was_backed_up(const struct cluster *c, const struct vm *vm, const char *target)
+{
+	const struct backup_record *r = backup_record_find(vm, target);
+	const struct backup_run *run = cluster_backup_run(c, vm->uuid);
+
+	return (r && (r->last_s || r->copy_s)) || cluster_backup_removed(c, vm->uuid, target) ||
+	       (run && strcmp(run->target, target) == 0 &&
+		(run->verb == VERB(READ) || run->verb == VERB(COMMIT) || run->source));
+}
+
 char *backup_removed_add(struct cluster *c, const struct vm *vm)
 {
-	const struct backup_run *run = cluster_backup_run(c, vm->uuid);
 	const struct backup_target *first = NULL;
 
 	for (size_t i = 0; gate_open(c, GATE_BACKUP_ROOM) && i < c->backups.n_targets; i++) {
 		const struct backup_target *t = &c->backups.targets[i];
 		const struct backup_record *r = backup_record_find(vm, t->name);
 
-		if (!r && !cluster_backup_removed(c, vm->uuid, t->name) &&
-		    !(run && strcmp(run->target, t->name) == 0))
+		if (!was_backed_up(c, vm, t->name)) {
+			count_as_other(c, t->name, r ? r->bytes : 0);
 			continue;
+		}
 		remember(c, vm, t->name, r ? r->bytes : 0);
 		if (t->keep_removed_days &&
 		    (!first || t->keep_removed_days < first->keep_removed_days))

@@ -149,7 +149,8 @@ static void note_repository(struct cluster *c, const struct backup_run *run, str
 	if (record && removed) { /* the VM has come back */
 		record->bytes += removed->bytes;
 		removed->bytes = 0;
-		backup_removed_drop(c, removed);
+		if (adds_data(run))
+			backup_removed_drop(c, removed);
 	}
 	/* A survey has counted it so far. */
 	if (!*bytes && !*run->job && (!adds_data(run) || (record && record->points)))
