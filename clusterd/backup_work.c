@@ -51,7 +51,7 @@ static Hv__BackupPruning *pruning_of(const struct cluster *c, const struct backu
 
 	p->vm_gone = !vm;
 	p->backup_due = vm && vm->backup.due;
-	p->expire_before_s = run->expire_before_s;
+	p->expire_before_s = backup_expiry_date_s(c, run);
 	return p;
 }
 

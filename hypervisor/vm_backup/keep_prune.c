@@ -105,6 +105,8 @@ void prune_by_hand(struct keeping *k)
 	say(k, "%s freed", HV_SIZE_TEXT(k->result->room->freed_bytes));
 	if (k->result->own_points && points_expire(k, how))
 		say(k, "%u pinned left", k->result->own_points);
+	else if (k->result->own_points && how->vm_gone && how->expire_before_s)
+		say(k, "no point expires, since the VM was still backed up at a later date");
 	/* A killed writer of the reserve leaves its temporary file beside the repositories. */
 	if (s->target->kind->sweep)
 		s->target->kind->sweep(s->target, "");

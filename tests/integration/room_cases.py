@@ -128,7 +128,7 @@ class Room(RoomCase):
         pinned, old = self.backup(noise(1, 20)), self.backup(noise(2, 20))
         theirs, new = self.backup(noise(3, 20), self.other_cluster()), self.backup(noise(4, 20))
         self.vm.work("PIN", point=pinned["id"], note="audit")
-        self.prune(vm_gone=True, expire_before_s=new["time_s"] - 1)
+        self.assertIn("no point expires", self.prune(vm_gone=True, expire_before_s=new["time_s"] - 1)["text"])
         self.prune(expire_before_s=new["time_s"])
         self.assert_whole(pinned, old, theirs, new)
         self.assertEqual(self.preview(**EXPIRED)["expiring_points"], 2)

@@ -332,7 +332,9 @@ Test(backup_room, they_expire_at_their_date_and_again_after_a_failure)
 	tick(w, 30 * DAY_MS - 1000);
 	cr_assert(!run_of("web1"));
 	tick(w, 1000);
-	cr_assert(work_of(step_of("web1"))->pruning->expire_before_s);
+	cr_assert_eq(work_of(step_of("web1"))->pruning->expire_before_s,
+		     remembered()->removed_s + 3600,
+		     "a later point is of a cluster that has the VM");
 	step_ends("web1", HV_IO);
 	cr_assert(!run_of("web1") && journal_has(w, "vm web1", "backup", "failed"));
 	tick(w, DAY_MS);

@@ -6,6 +6,7 @@
 #include "resource/state/state_fields.h"
 
 #define VERB(name) HV__BACKUP_WORK__VERB__##name
+#define CLOCK_SLACK_S 3600
 #define PINNED_RETRY_US (7 * BACKUP_DAY_US)
 
 static uint32_t days_of(const struct cluster *c, const struct backup_removed *r)
@@ -120,6 +121,16 @@ uint64_t backup_removed_due_us(const struct cluster *c, const struct backup_remo
 	if (!days_of(c, r) || cluster_vm(c, r->uuid))
 		return 0;
 	return due_us > r->retry_us ? due_us : r->retry_us;
+}
+
+/* A cluster that was rebuilt for a drill has the id of one that may still back the VM up. */
+uint64_t backup_expiry_date_s(const struct cluster *c, const struct backup_run *run)
+{
+	const struct backup_removed *r = cluster_backup_removed(c, run->uuid, run->target);
+
+	if (run->expire_before_s != BACKUP_EXPIRE_ALL_S)
+		return run->expire_before_s;
+	return r ? r->removed_s + CLOCK_SLACK_S : 0;
 }
 
 bool backup_expiry_revoke(const struct cluster *c, struct backup_run *run)

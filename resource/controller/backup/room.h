@@ -49,6 +49,8 @@ void backup_removed_drop(struct cluster *c, const struct backup_removed *r);
 void backup_removed_forget(struct cluster *c, const char *target);
 /* When its next PRUNE with expiry begins; 0: never. */
 uint64_t backup_removed_due_us(const struct cluster *c, const struct backup_removed *r);
+/* For the host: the points of a PRUNE expire unless one is newer than this; 0: they stay. */
+uint64_t backup_expiry_date_s(const struct cluster *c, const struct backup_run *run);
 /* A PRUNE has succeeded. */
 void backup_removed_pruned(struct cluster *c, const struct backup_run *run, uint32_t own_points);
 /* Takes the expiry from a PRUNE whose cause has gone. True: it has done so. */
