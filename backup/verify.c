@@ -130,7 +130,7 @@ static void end_slice(const struct pack *next, struct verification *v)
 
 /* In the order of the packs' names, from the noted place on. */
 static json_t *find_damaged_packs(struct repo *r, struct verify_limits limits,
-				  struct verification *v)
+				  struct verification *v, bool *ret_noted)
 {
 	uint64_t end_us = limits.slice_us ? mono_us() + limits.slice_us : UINT64_MAX;
 	uint64_t kept_s = limits.continues ? PLACE_CONTINUED_S : PLACE_KEPT_S;
@@ -162,8 +162,7 @@ static json_t *find_damaged_packs(struct repo *r, struct verify_limits limits,
 		if (noted && mono_us() >= end_us)
 			end_slice(&x->packs[next], v);
 	}
-	if (place && !v->unfinished)
-		repo_remove_note(r, PLACE_NOTE);
+	*ret_noted = place;
 	return damaged;
 }
 
@@ -297,6 +296,7 @@ struct verification verify(struct repo *r, struct verify_limits limits, struct p
 {
 	json_auto_t *damaged = NULL;
 	struct verification v = {0};
+	bool noted;
 
 	repo_need_lock(r, LOCK_SHARED);
 	index_free(r);
@@ -304,7 +304,7 @@ struct verification verify(struct repo *r, struct verify_limits limits, struct p
 	points_load(r, ret);
 	/* Packs are checked by their own headers, so only the last slice loads the index. */
 	index_list(r);
-	damaged = find_damaged_packs(r, limits, &v);
+	damaged = find_damaged_packs(r, limits, &v, &noted);
 	if (v.unfinished)
 		return v;
 	index_complete(r);
@@ -320,5 +320,8 @@ struct verification verify(struct repo *r, struct verify_limits limits, struct p
 		v.lost_points = tag_points(r, ret);
 	}
 	v.damaged_files += v.lost_points + repo_mend(r);
+	/* Last, or an interruption of the mending would cost all that was read. */
+	if (noted)
+		repo_remove_note(r, PLACE_NOTE);
 	return v;
 }

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from repository_cases import CHUNK, DAY_S, SEGMENT, START_S, Repeated, change_byte, noise
-from vm_backup import UUID, Message, Vm, answer_of
+from vm_backup import UUID, Failure, Message, Vm, answer_of
 
 OTHER_UUID = UUID[:-1] + "2"
 GONE: Message = {"vm_gone": True}
@@ -193,6 +193,17 @@ class Slices(RoomCase):
             pass
         self.assertEqual((result["points"], result["damaged_points"]), (4, 0))
         self.assert_whole(*self.points, new)
+
+    def test_a_last_slice_that_fails_keeps_the_place(self) -> None:
+        packs = sorted(self.files("data"))
+        change_byte(packs[0])
+        for _ in packs[1:]:
+            self.assertTrue(self.verify_slice()["unfinished"])
+        with self.assertRaises(Failure):
+            self.faulty(no_put="/snapshots/").work("VERIFY", slice_s=600, continues=True)
+        result = self.vm.work("VERIFY", slice_s=600, continues=True)
+        self.assertTrue(result["resumed_s"])
+        self.assertTrue(result["damaged_points"])
 
     def test_without_a_note_it_reads_to_the_end(self) -> None:
         self.slow.environment = {"FAULT_SLOW": "/data/", "FAULT_NO_PUT": "verification"}
