@@ -234,8 +234,10 @@ static void pin(struct keeping *k)
 static void verify_points(struct keeping *k)
 {
 	const Hv__BackupWork *work = k->run->work;
+	/* A cluster that knows no slices would count what was read weeks ago as read today. */
 	struct verify_limits limits = {.slice_us = work->slice_s * HV_US_PER_S,
-				       .continues = work->continues || *work->job};
+				       .continues =
+					   work->continues || (*work->job && work->slice_s)};
 	struct verification v;
 	char date[DATE_MAX];
 

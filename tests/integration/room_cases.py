@@ -205,6 +205,13 @@ class Slices(RoomCase):
         self.assertTrue(result["resumed_s"])
         self.assertTrue(result["damaged_points"])
 
+    def test_a_cluster_without_slices_takes_no_old_place(self) -> None:
+        """It would date the verification today."""
+        self.slow.environment = {"FAULT_SLOW": "/data/", "FAULT_DAYS_BEHIND": "10"}
+        for slice_s in 600, 0:
+            self.assertTrue(self.slow.work("VERIFY", slice_s=600)["unfinished"])
+            self.assertEqual(self.vm.work("VERIFY", job="nightly", slice_s=slice_s)["resumed_s"] > 0, slice_s > 0)
+
     def test_without_a_note_it_reads_to_the_end(self) -> None:
         self.slow.environment = {"FAULT_SLOW": "/data/", "FAULT_NO_PUT": "verification"}
         result = self.slow.work("VERIFY", slice_s=600)

@@ -16,6 +16,7 @@
  *   FAULT_SECTOR=TEXT    the first byte of each file with TEXT in its name cannot be read
  *   FAULT_ZEROS=TEXT     such files read as zeros
  *   FAULT_AGE=PATH       the clock by which locks age is a minute ahead for each byte of that file
+ *   FAULT_DAYS_BEHIND=N  the date is so many days behind
  */
 #include "backup/target/target.h"
 #include "hypervisor/guest/freeze.h"
@@ -159,5 +160,7 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *ret)
 
 	if (path && stat(path, &st) == 0)
 		ret->tv_sec += 60 * st.st_size;
+	if (clock == CLOCK_REALTIME)
+		ret->tv_sec -= 86400 * (time_t)number_of("FAULT_DAYS_BEHIND");
 	return result;
 }
