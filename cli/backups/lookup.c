@@ -88,8 +88,7 @@ const Hv__BackupTargetInfo *lookup_target_named(const struct lookup *l, const ch
 	return NULL;
 }
 
-/* Without --target, a view of a date counts only while the cluster has nothing but views. */
-static bool is_chosen(const struct cli *cli, const struct lookup *l, const Hv__BackupTargetInfo *t)
+bool lookup_is_chosen(const struct cli *cli, const struct lookup *l, const Hv__BackupTargetInfo *t)
 {
 	const Hv__BackupTargetsResponse *list = l->targets->backup_targets;
 
@@ -109,7 +108,7 @@ static size_t count_chosen(const struct cli *cli, const struct lookup *l, const 
 	size_t count = 0;
 
 	for (size_t i = 0; i < list->n_targets; i++)
-		if (is_chosen(cli, l, list->targets[i]) &&
+		if (lookup_is_chosen(cli, l, list->targets[i]) &&
 		    (!count++ || strcmp(list->targets[i]->name, but) != 0))
 			*ret = list->targets[i];
 	return count;
@@ -128,7 +127,7 @@ static void name_views(struct cli *cli, const struct lookup *l)
 	char date[FORMAT_LEN];
 
 	for (size_t i = 0; !cli->options.target && i < list->n_targets; i++)
-		if (!is_chosen(cli, l, list->targets[i]))
+		if (!lookup_is_chosen(cli, l, list->targets[i]))
 			cli_note(cli, "the backups as of %s are read only with --target %s",
 				 format_date(date, list->targets[i]->as_of_wall_ms),
 				 list->targets[i]->name);
@@ -409,7 +408,7 @@ static enum hv_rc find_points(struct cli *cli, const char *vm, const char *id, s
 	for (size_t i = 0; i < l->targets->backup_targets->n_targets; i++) {
 		const Hv__BackupTargetInfo *t = l->targets->backup_targets->targets[i];
 
-		if (is_chosen(cli, l, t))
+		if (lookup_is_chosen(cli, l, t))
 			all[count++] = (struct reading){.target = t->name, .pending.fd = -1};
 	}
 	rc = read_targets(cli, l, vm ? vm : "", id, all, count);

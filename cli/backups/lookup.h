@@ -37,6 +37,8 @@ enum hv_rc lookup_gate(struct cli *cli, enum gate gate);
 enum hv_rc lookup_targets(struct cli *cli, struct lookup *l);
 /* NULL: the cluster has no such target. */
 const Hv__BackupTargetInfo *lookup_target_named(const struct lookup *l, const char *name);
+/* Without --target, a view of a date counts only while the cluster has nothing but views. */
+bool lookup_is_chosen(const struct cli *cli, const struct lookup *l, const Hv__BackupTargetInfo *t);
 /* Does the command leave several targets to choose from? Needs `targets`. */
 bool lookup_has_choice(const struct cli *cli, const struct lookup *l);
 /* Fills `targets`, and gives the one of --target, or else the only one. */

@@ -117,6 +117,10 @@ static enum hv_rc choose(struct cli *cli, struct pruning *p)
 		rc = lookup_vms(cli, &p->cluster);
 	if (rc != HV_OK)
 		return rc;
+	if (p->target->as_of_wall_ms)
+		return cli_fail(cli, HV_REFUSED, LOOK ", then another target",
+				"target %s is read-only, so nothing is pruned there",
+				p->target->name);
 	if (cli->options.given[OPT_REMOVED])
 		p->before_s = format_now_ms() / 1000 - cli->options.removed_days * UINT64_C(86400);
 	p->by_name = cli->args[0];

@@ -217,7 +217,7 @@ enum hv_rc cmd_backups_usage(struct cli *cli)
 	if (rc == HV_OK)
 		rc = lookup_vms(cli, &l);
 	for (size_t i = 0; rc == HV_OK && i < l.targets->backup_targets->n_targets; i++)
-		if (!only || only == l.targets->backup_targets->targets[i])
+		if (lookup_is_chosen(cli, &l, l.targets->backup_targets->targets[i]))
 			rc = read_target(cli, &l, l.targets->backup_targets->targets[i], targets,
 					 unreadable);
 	if (rc != HV_OK)

@@ -136,6 +136,23 @@ Test(cli_backup_room, a_vm_that_was_removed_here_needs_no_name)
 		cr_assert_eq(sent->each[i]->expire_before_s != 0, i == 0);
 }
 
+#define BUCKET " s3:https://s3.example.org/lab --key-id id --secret-key-file - --password-file -"
+
+Test(cli_backup_room, a_view_has_no_room_to_care_for)
+{
+	typed_input = "password\nsecret\n";
+	must_have(
+	    types("backups target add before" BUCKET " --as-of 2h --keep-removed 3", HV_BAD_INPUT)
+		->err,
+	    "read-only");
+	types("backups target add before" BUCKET " --as-of 2h", HV_OK);
+	types("backups target add before" BUCKET " --capacity 1T", HV_BAD_INPUT);
+	must_have(types("backups prune --target before --dry-run", HV_REFUSED)->err, "read-only");
+	must_have(types("backups prune", HV_OK)->out, "backup target nas");
+	cr_assert(!strstr(types("backups usage", HV_OK)->out, "Target before"));
+	must_have(types("backups usage --target before", HV_OK)->out, "Target before");
+}
+
 Test(cli_backup_room, one_repository_by_its_name_or_uuid)
 {
 	_cleanup_free_ char *by_uuid = hv_xasprintf("backups prune %s", uuid_of("failed"));
