@@ -2,6 +2,7 @@
 /* backups prune: chooses repositories, and shows what they would free or has the cluster free it. */
 #include "base/clock.h"
 #include "base/size.h"
+#include "cli/backups/location.h"
 #include "cli/backups/usage.h"
 #include "cli/confirm.h"
 #include "cli/query_pending.h"
@@ -414,6 +415,10 @@ enum hv_rc cmd_backups_prune(struct cli *cli)
 	if (rc != HV_OK)
 		return rc;
 	tell_spared(cli, &p);
+	/* Not every key may ask the bucket about that. */
+	if (p.count && location_is_s3(p.target->location))
+		cli_note(cli, "if the bucket has versioning, a prune frees room there only when "
+			      "versions expire");
 	if (cli->options.dry_run)
 		return preview(cli, &p);
 	return cli->args[0] ? prune_one(cli, &p) : prune_all(cli, &p);

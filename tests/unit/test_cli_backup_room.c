@@ -153,6 +153,16 @@ Test(cli_backup_room, a_view_has_no_room_to_care_for)
 	must_have(types("backups usage --target before", HV_OK)->out, "Target before");
 }
 
+Test(cli_backup_room, a_prune_of_a_bucket_names_its_versions)
+{
+	typed_input = "password\nsecret\n";
+	cr_assert(!strstr(types("backups prune", HV_OK)->err, "versions"));
+	types("backups target add cloud" BUCKET, HV_OK);
+	must_have(types("backups prune --target cloud", HV_OK)->err, "only when versions expire");
+	must_have(types("backups prune web1 --target cloud --dry-run", HV_OK)->err,
+		  "only when versions expire");
+}
+
 Test(cli_backup_room, one_repository_by_its_name_or_uuid)
 {
 	_cleanup_free_ char *by_uuid = hv_xasprintf("backups prune %s", uuid_of("failed"));
