@@ -42,10 +42,13 @@ static void add_folder(struct search *s, const char *uuid)
 	memcpy(s->folders[s->count++].uuid, uuid, HV_UUID_LEN);
 }
 
-static void add_listed(const char *name, uint64_t size, void *user)
+static void add_folders(struct search *s)
 {
-	if (hv_uuid_valid(name) && strcmp(name, CONFIGURATION_UUID) != 0)
-		add_folder(user, name);
+	_cleanup_(names_done) struct names uuids = store_repositories(s->store);
+
+	for (size_t i = 0; i < uuids.n_at; i++)
+		if (strcmp(uuids.at[i], CONFIGURATION_UUID) != 0)
+			add_folder(s, uuids.at[i]);
 }
 
 static void add_unreadable(Hv__BackupList *list, const char *uuid, const char *why)
@@ -175,7 +178,7 @@ Hv__BackupList *list_points(struct store *s, const char *vm)
 	if (hv_uuid_valid(vm))
 		add_folder(&search, vm);
 	else
-		store_list_top(s, add_listed, &search);
+		add_folders(&search);
 	if (*search.name)
 		read_by_name(&search);
 	else

@@ -40,7 +40,6 @@ void usage_tell(struct store *s, struct repo *r, Hv__BackupResult *result)
 
 struct survey {
 	struct store *store;
-	const json_t *skipped; /* has a member for each UUID; may be NULL */
 	Hv__BackupUsage *usage;
 };
 
@@ -78,26 +77,26 @@ static struct bytes list_repository(void *user, size_t i)
 	return (struct bytes){0};
 }
 
-static void add_folder(const char *name, uint64_t size, void *user)
+static void add_repositories(struct store *s, const json_t *skipped, Hv__BackupUsage *u)
 {
-	const struct survey *v = user;
-	Hv__BackupRepository *of;
+	_cleanup_(names_done) struct names uuids = store_repositories(s);
 
-	if (!hv_uuid_valid(name) || json_object_get(v->skipped, name))
-		return;
-	of = MESSAGE_NEW(backup_repository);
-	message_set(&of->uuid, name);
-	MESSAGE_APPEND(v->usage, repositories, of);
+	for (size_t i = 0; i < uuids.n_at; i++) {
+		if (json_object_get(skipped, uuids.at[i]))
+			continue;
+		MESSAGE_APPEND(u, repositories, MESSAGE_NEW(backup_repository));
+		message_set(&u->repositories[u->n_repositories - 1]->uuid, uuids.at[i]);
+	}
 }
 
-/* `points` counts the files of snapshots. Empty repositories are left out. */
+/* `points` counts the files of snapshots. Empty repositories are left out, and the keys of `skipped`. */
 static Hv__BackupUsage *list_all(struct store *s, const json_t *skipped)
 {
-	struct survey v = {s, skipped, MESSAGE_NEW(backup_usage)};
+	struct survey v = {s, MESSAGE_NEW(backup_usage)};
 	Hv__BackupUsage *u = v.usage;
 	size_t kept = 0;
 
-	store_list_top(s, add_folder, &v);
+	add_repositories(s, skipped, u);
 	line_run(
 	    s, &(struct line_job){.count = u->n_repositories, .ask = list_repository, .user = &v});
 	for (size_t i = 0; i < u->n_repositories; i++) {
