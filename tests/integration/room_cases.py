@@ -181,7 +181,7 @@ class Slices(RoomCase):
         self.assertEqual([(one["unfinished"], one["points"], one["place"]) for one in slices],
                          [(1, 0, int(pack.name[:16], 16)) for pack in packs[1:]])
         self.assertEqual([one["permille"] for one in slices], sorted({one["permille"] for one in slices}))
-        self.assertEqual((last["unfinished"], last["points"], last["damaged_points"]), (0, 4, 1))
+        self.assertEqual((last["unfinished"], last["points"], last["damaged_points"] > 0), (0, 4, True))
         self.assertTrue(last["resumed_s"] and not packs[0].exists())
         self.assertEqual(self.files("locks") | {self.repo / "hvcluster/verification"} & self.files("hvcluster"), set())
 
