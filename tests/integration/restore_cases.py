@@ -230,26 +230,27 @@ class Places(Case):
     def as_it_is(self, spec: Message) -> dict[str, str]:
         return {disk["name"]: disk["source"] for disk in self.answer(spec)["disks"] if not disk["restored"]}
 
-    def files(self, verb: str, plan: Message) -> int:
+    def vm_files(self, verb: str, plan: Message) -> int:
         return subprocess.run(["hypervisor/vm-files", verb], input=pack("VmPlan", plan), capture_output=True, check=False).returncode
 
     def test_each_disk_gets_its_own_bytes_on_its_own_storage(self) -> None:
         self.backup()
-        for spec in {"source_xml": self.vm.xml()}, self.usual, {"name": "copy", "keeps_pools": True}:
+        specs: list[Message] = [{"source_xml": self.vm.xml()}, self.usual, {"name": "copy", "keeps_pools": True}]
+        for spec in specs:
             answer = self.answer(spec)
             self.assertEqual((self.places(answer), answer["warnings"]), (["fast", "big", "big/sub"], []))
             self.vm.call("restore", "", {}, plan=answer["plan"])
             for disk in answer["disks"]:
                 self.assertEqual(contents(Path(disk["source"])), self.vm.disks[disk["name"]].read_bytes())
-            self.assertEqual(self.files("undo", answer["plan"]), 0)
+            self.assertEqual(self.vm_files("undo", answer["plan"]), 0)
             self.assertEqual(list(self.folder.glob("**/*.hvm")), [])
 
     def test_each_folder_must_be_shared(self) -> None:
         self.backup()
         plan = self.answer(self.usual)["plan"]
-        self.assertEqual((self.files("begin", plan), self.files("check-shared", plan)), (0, 0))
+        self.assertEqual((self.vm_files("begin", plan), self.vm_files("check-shared", plan)), (0, 0))
         shutil.rmtree(plan["files"]["files"][2]["folder"])
-        self.assertNotEqual(self.files("check-shared", plan), 0)
+        self.assertNotEqual(self.vm_files("check-shared", plan), 0)
 
     def test_a_replaced_disk_stays_where_it_is_now(self) -> None:
         self.backup()
