@@ -213,6 +213,21 @@ Test(brain_replace, after_a_failed_switch_the_vm_starts_on_its_old_disks)
 	cr_assert(op(w, id)->rc == HV_IO && web1()->state == VM_RUNNING && !has_new_disks());
 }
 
+Test(brain_replace, damage_that_a_restore_meets_shows_and_is_verified)
+{
+	with_target();
+	backup("web1");
+	step_succeeds("web1");
+	step_succeeds("web1");
+	replace((struct wish){.stop = true});
+	go_to("backup-restore");
+	job_ends(HV_CORRUPT, false);
+	cr_assert_eq(record_of("web1")->damaged, 1);
+	cr_assert_eq(run_of("web1")->verb, VERB(VERIFY));
+	answer_step(step_of("web1"), UNKNOWN, 2);
+	cr_assert_eq(record_of("web1")->damaged, 2);
+}
+
 Test(brain_replace, no_old_file_goes_without_the_new_definition)
 {
 	with_target();

@@ -2,6 +2,7 @@
 #include "resource/controller/backup/waiting.h"
 
 #include "resource/controller/backup/room.h"
+#include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/state_fields.h"
@@ -40,6 +41,27 @@ struct backup_run *backup_waiting_begin(struct cluster *c, const char *uuid, con
 	backup_run_init(c, run, uuid, name, target, verb);
 	run->give_up_us = c->now_us + WAIT_US;
 	return run;
+}
+
+void backup_damage_found(struct cluster *c, const Hv__BackupSource *point, const char *name)
+{
+	const struct backup_target *t = cluster_backup_target(c, point->target);
+	const struct backup_run *run = cluster_backup_run(c, point->uuid);
+	struct vm *vm = vm_get(c, point->uuid);
+	struct backup_record *r;
+
+	if (!gate_open(c, GATE_BACKUP_ROOM) || !t || t->as_of_s || !hv_uuid_valid(point->uuid))
+		return;
+	r = vm && backup_record_find(vm, t->name) ? backup_record_make(c, vm, t->name) : NULL;
+	if (r && r->points && !r->damaged)
+		r->damaged = 1;
+	if ((run && run->verb == VERB(VERIFY) && strcmp(run->target, t->name) == 0) ||
+	    cluster_backup_waiting(c, point->uuid, t->name, VERB(VERIFY)) ||
+	    !backup_waiting_has_room(c, 1))
+		return;
+	name = vm ? vm->name : name;
+	journal(c, SEV_NOTICE, "vm", name, "backup", "verifying", "a restore has met damage");
+	backup_waiting_begin(c, point->uuid, name, t->name, VERB(VERIFY));
 }
 
 /* ---- the end */

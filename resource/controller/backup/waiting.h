@@ -20,6 +20,8 @@ bool backup_waiting_has_room(const struct cluster *c, size_t runs);
 /* As backup_run_begin(). */
 struct backup_run *backup_waiting_begin(struct cluster *c, const char *uuid, const char *name,
 					const char *target, uint32_t verb);
+/* A restore has failed at damage. The record shows that, and a verification finds out the rest. */
+void backup_damage_found(struct cluster *c, const Hv__BackupSource *point, const char *name);
 /* Ends the waiting runs that are cancelled, or have lost their cause. */
 void backup_waiting_watch(struct cluster *c);
 void backup_waiting_drop(struct cluster *c, const char *target);

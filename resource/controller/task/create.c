@@ -128,6 +128,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
+	restore_note_result(c, vm, files, rc);
 	if (rc == HV_OK && vm->task->provisional && !keeps_no_folder(c, files) &&
 	    restore_makes_local_files(c, files)) {
 		vm->fitness.disk_host = vm->task->node;

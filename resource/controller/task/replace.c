@@ -198,6 +198,7 @@ static const char *take_result(struct cluster *c, struct vm *vm, enum hv_rc rc, 
 {
 	_cleanup_task_data_ Hv__VmFiles *files = task_data(vm, &hv__vm_files__descriptor);
 
+	restore_note_result(c, vm, files, rc);
 	if (task_at(vm, "files-begin") && rc == HV_OK && restore_makes_local_files(c, files))
 		return "backup-restore";
 	if (!files->replacement || !files->backup ||

@@ -2,6 +2,7 @@
 #include "resource/controller/task/restore.h"
 
 #include "proto/new_files.h"
+#include "resource/controller/backup/waiting.h"
 #include "resource/controller/task/task_kind.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/level.h"
@@ -24,6 +25,13 @@ void restore_note_run(const struct cluster *c, struct vm *vm, const Hv__VmFiles 
 		return;
 	free(vm->restore_run);
 	vm->restore_run = hv_name_valid(files->restore_run) ? hv_xstrdup(files->restore_run) : NULL;
+}
+
+void restore_note_result(struct cluster *c, const struct vm *vm, const Hv__VmFiles *files,
+			 enum hv_rc rc)
+{
+	if (rc == HV_CORRUPT && files->backup && task_at(vm, "backup-restore"))
+		backup_damage_found(c, files->backup, vm->name);
 }
 
 char *restore_run_of(const struct vm *vm)

@@ -10,6 +10,9 @@
 bool restore_makes_local_files(const struct cluster *c, const Hv__VmFiles *files);
 /* The VM has the new files. It keeps their run, so that a repeated `backups restore` leaves it alone. */
 void restore_note_run(const struct cluster *c, struct vm *vm, const Hv__VmFiles *files);
+/* Call with the result of each step. */
+void restore_note_result(struct cluster *c, const struct vm *vm, const Hv__VmFiles *files,
+			 enum hv_rc rc);
 /* VmInfo.restore_run, on the heap. */
 char *restore_run_of(const struct vm *vm);
 
