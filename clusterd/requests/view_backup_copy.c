@@ -33,13 +33,20 @@ static const struct backup_record *failed_copy(const struct cluster *c, const st
 	return NULL;
 }
 
-static uint64_t copied_s(const struct vm *vm)
+/* A point that is newer than the latest copy was made on that target, and is no copy. */
+static uint64_t copied_s(const struct cluster *c, const struct vm *vm)
 {
 	uint64_t newest_s = 0;
 
-	for (size_t i = 0; i < vm->backup.n_records; i++)
-		if (vm->backup.records[i].copy_s && vm->backup.records[i].good_s > newest_s)
-			newest_s = vm->backup.records[i].good_s;
+	for (size_t i = 0; i < vm->backup.n_records; i++) {
+		const struct backup_record *r = &vm->backup.records[i];
+		uint64_t date_s = r->good_s;
+
+		if (r->last_s > r->copy_s && r->good_s > r->copy_s)
+			date_s = job_copies(c, vm, r->target) ? r->copy_s : 0;
+		if (r->copy_s && date_s > newest_s)
+			newest_s = date_s;
+	}
 	return newest_s;
 }
 
@@ -48,7 +55,7 @@ void view_copies_of_vm(const struct cluster *c, const struct vm *vm, Hv__VmBacku
 	const struct backup_record *failed = failed_copy(c, vm);
 	bool overdue = vm->backup.copy_overdue;
 
-	s->copy_good_wall_ms = copied_s(vm) * 1000;
+	s->copy_good_wall_ms = copied_s(c, vm) * 1000;
 	s->copy_state = view_str(overdue		   ? "overdue"
 				 : failed		   ? "failed"
 				 : s->copy_good_wall_ms	   ? "ok"

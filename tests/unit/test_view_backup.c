@@ -111,8 +111,11 @@ Test(view_backup, a_failed_freeze_is_a_warning_until_the_next_backup)
 Test(view_backup, a_failed_copy_is_shown_beside_a_good_backup)
 {
 	Hv__BackupUpkeep copy = HV__BACKUP_UPKEEP__INIT;
+	Hv__VmBackup there = HV__VM_BACKUP__INIT;
 	const struct view *v;
 
+	there.name = "web1";
+	there.target = "cloud";
 	backup_succeeds();
 	cr_assert_str_eq(web1()->copy_state, "");
 	target_add("cloud", "/srv/cloud", PASSWORD, 0);
@@ -130,6 +133,12 @@ Test(view_backup, a_failed_copy_is_shown_beside_a_good_backup)
 	SEND(BACKUP_UPKEEP, backup_upkeep, copy);
 	step_succeeds("web1");
 	cr_assert_str_eq(web1()->copy_state, "ok");
+
+	tick(w, 60000);
+	SEND(VM_BACKUP, vm_backup, there);
+	step_succeeds("web1");
+	step_succeeds("web1");
+	cr_assert_str_eq(web1()->copy_state, "", "a backup on that target is no copy");
 }
 
 Test(view_backup, a_configuration_that_was_not_stored_is_a_warning)
