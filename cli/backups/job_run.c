@@ -249,6 +249,8 @@ static enum hv_rc follow(struct cli *cli, const Hv__ControlResponse *accepted)
 	steady_end(&s);
 	if (rc != HV_OK || !job)
 		return rc;
+	if (!job->vm_count)
+		cli_note(cli, "warning: backup job %s covers no VM", job->name);
 	rc = check_results(cli, job);
 	if (rc != HV_OK)
 		return rc;

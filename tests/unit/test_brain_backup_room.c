@@ -324,6 +324,18 @@ Test(backup_room, points_of_a_removed_vm_stay_unless_asked)
 	assert_verb("web1", PRUNE);
 }
 
+Test(backup_room, a_removal_names_the_jobs_that_lose_the_vm)
+{
+	hv_op_id id;
+
+	at_level(18, 0, 0);
+	job_add("nightly", "web1", "daily", "", 0);
+	vm_remove(w, "web1", true);
+	id = w->op;
+	result(w, "web1", HV_OK, ABSENT);
+	cr_assert(strstr(op(w, id)->text, "backup job nightly no longer names it"));
+}
+
 Test(backup_room, they_expire_at_their_date_and_again_after_a_failure)
 {
 	at_level(18, 0, 30);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The repositories of VMs that have left the cluster, and the expiry of their points. */
 #include "resource/controller/backup/room.h"
+#include "base/text.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/state_fields.h"
@@ -89,9 +90,22 @@ static bool was_backed_up(const struct cluster *c, const struct vm *vm, const ch
 		(run->verb == VERB(READ) || run->verb == VERB(COMMIT) || run->source));
 }
 
+static void name_jobs(const struct cluster *c, const struct vm *vm, struct buffer *text)
+{
+	for (size_t i = 0; gate_open(c, GATE_BACKUP_JOBS) && i < c->backups.n_jobs; i++) {
+		const struct backup_job *job = &c->backups.jobs[i];
+
+		if ((vm->backup.named & backup_job_bit(job)) && text->len < HV_TEXT_MAX / 2)
+			buffer_join(text, "; ",
+				    "backup job %s no longer names it, also if it is restored",
+				    job->name);
+	}
+}
+
 char *backup_removed_add(struct cluster *c, const struct vm *vm)
 {
 	const struct backup_target *first = NULL;
+	struct buffer text = {0};
 
 	for (size_t i = 0; gate_open(c, GATE_BACKUP_ROOM) && i < c->backups.n_targets; i++) {
 		const struct backup_target *t = &c->backups.targets[i];
@@ -106,10 +120,12 @@ char *backup_removed_add(struct cluster *c, const struct vm *vm)
 		    (!first || t->keep_removed_days < first->keep_removed_days))
 			first = t;
 	}
-	return first ? hv_xasprintf("its backups on %s expire in %u day%s, unless they are pinned",
-				    first->name, first->keep_removed_days,
-				    first->keep_removed_days == 1 ? "" : "s")
-		     : NULL;
+	if (first)
+		buffer_printf(&text, "its backups on %s expire in %u day%s, unless they are pinned",
+			      first->name, first->keep_removed_days,
+			      first->keep_removed_days == 1 ? "" : "s");
+	name_jobs(c, vm, &text);
+	return text.len ? buffer_take(&text) : NULL;
 }
 
 /* ---- expiry */

@@ -42,7 +42,7 @@ struct answer backup_room_check(const struct cluster *c, const Hv__BackupTargetA
 void backup_room_set(struct cluster *c, const Hv__BackupTargetAdd *cmd);
 
 /* ---- removed.c */
-/* Call before the VM is deleted. Returns when its points expire (the caller frees), or NULL. */
+/* Call before the VM is deleted. Returns what becomes of its points and jobs (malloc'ed), or NULL. */
 char *backup_removed_add(struct cluster *c, const struct vm *vm);
 /* The repository counts among the other ones from now on. */
 void backup_removed_drop(struct cluster *c, const struct backup_removed *r);
