@@ -64,6 +64,10 @@ Hv__BackupRekeyed *rekey_target(struct store *s)
 	result = MESSAGE_NEW(backup_rekeyed);
 	result->password_change = s->config->password_change;
 	result->versioned = safety_may_have_versions(s);
+	if (strcmp(s->config->password, s->config->former_password) == 0)
+		MESSAGE_APPEND(
+		    result, warnings,
+		    hv_xstrdup("the new password is the former one, so nobody is locked out"));
 	for (size_t i = 0; i < p.uuids.n_at; i++)
 		add_count(result, p.uuids.at[i], p.counts[i]);
 	names_done(&p.uuids);

@@ -294,7 +294,9 @@ static enum hv_rc fail_here(struct cli *cli, const struct adding *a, const struc
 		return cli_fail(cli, here->rc, "another date, or another target that has a copy",
 				"%s", here->text);
 	return cli_fail(cli, here->rc,
-			here->rc == HV_NOT_PERMITTED ? "the password with which the target was made"
+			here->rc == HV_NOT_PERMITTED
+			    ? (a->target.as_of_s ? "the password that the target had at that date"
+						 : "the target's present password")
 			: location_is_s3(a->location)
 			    ? "check the server, the bucket, the region and the key"
 			    : "check that the folder above it exists, is mounted and is writable",
