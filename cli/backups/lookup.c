@@ -208,6 +208,23 @@ const Hv__VmInfo *lookup_vm(const struct lookup *l, const char *word)
 	return NULL;
 }
 
+const char *lookup_removed(const struct lookup *l, const char *name)
+{
+	const Hv__BackupTargetsResponse *list = l->targets->backup_targets;
+	const Hv__RemovedVmBackups *latest = NULL;
+
+	for (size_t i = 0; i < list->n_targets; i++) {
+		for (size_t k = 0; k < list->targets[i]->n_removed; k++) {
+			const Hv__RemovedVmBackups *r = list->targets[i]->removed[k];
+
+			if (strcmp(r->name, name) == 0 &&
+			    (!latest || r->removed_wall_ms > latest->removed_wall_ms))
+				latest = r;
+		}
+	}
+	return latest ? latest->uuid : NULL;
+}
+
 /* ---- points */
 
 /* Takes `sentence`. */
@@ -256,10 +273,11 @@ static enum hv_rc ask_points(struct cli *cli, struct reading *r, const char *vm)
 
 /* `vm`: the cluster's VM, if its name was asked for. */
 static enum hv_rc take_answer(struct cli *cli, struct lookup *l, struct reading *r,
-			      const Hv__VmInfo *vm)
+			      const char *word, const Hv__VmInfo *vm)
 {
 	const struct host_reply *reply = &r->replies.at[0];
-	bool complete = !vm || r->by_uuid;
+	const char *uuid = vm ? vm->uuid : lookup_removed(l, word);
+	bool complete = !uuid || r->by_uuid;
 	size_t first = l->n_points;
 
 	cli_query_await(&r->pending, &r->replies);
@@ -270,9 +288,9 @@ static enum hv_rc take_answer(struct cli *cli, struct lookup *l, struct reading 
 	}
 	take_points(l, r->target, reply->body);
 	for (size_t i = first; !complete && i < l->n_points; i++)
-		complete = strcmp(l->points[i].point->uuid, vm->uuid) == 0;
+		complete = !vm || strcmp(l->points[i].point->uuid, uuid) == 0;
 	r->by_uuid = true;
-	return complete ? HV_OK : ask_points(cli, r, vm->uuid);
+	return complete ? HV_OK : ask_points(cli, r, uuid);
 }
 
 /* Waits for a reading that has its answer or is overdue. NULL: all have ended, or it is `end_ms`. */
@@ -363,7 +381,7 @@ static enum hv_rc read_targets(struct cli *cli, struct lookup *l, const char *wo
 	for (size_t i = 0; rc == HV_OK && i < count; i++)
 		rc = ask_points(cli, &all[i], vm && !named ? vm->uuid : word);
 	for (struct reading *r; rc == HV_OK && (r = next_in_time(cli, l, all, count, &end_ms));) {
-		rc = take_answer(cli, l, r, named ? vm : NULL);
+		rc = take_answer(cli, l, r, word, named ? vm : NULL);
 		any |= r->replies.at[0].body != NULL;
 		if (any && !patient && end_ms == UINT64_MAX && has_good_point(l, vm, id))
 			end_ms = mono_ms() + GRACE_MS;

@@ -50,6 +50,8 @@ enum hv_rc lookup_source(struct cli *cli, struct lookup *l, const Hv__BackupTarg
 enum hv_rc lookup_vms(struct cli *cli, struct lookup *l);
 /* The cluster's VM of that name or UUID, or NULL. */
 const Hv__VmInfo *lookup_vm(const struct lookup *l, const char *word);
+/* The UUID of the VM that had this name when it was removed, or NULL. Needs `targets`. */
+const char *lookup_removed(const struct lookup *l, const char *name);
 
 /*
  * Fills all of `l`, with the points of the VM (NULL: of all VMs) in the target of --target, or else

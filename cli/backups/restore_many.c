@@ -182,6 +182,26 @@ static json_t *json_of_vm(const struct many_vm *vm)
 	return object;
 }
 
+/* A script must not take a command that has done nothing for a restore. */
+static enum hv_rc check_effect(const struct many *m)
+{
+	bool earlier = false;
+
+	for (size_t i = 0; i < m->n_vms; i++) {
+		const struct many_vm *vm = m->vms[i];
+
+		if (vm->wants_start || !(vm->skipped || vm->earlier))
+			return HV_OK;
+		earlier |= vm->earlier;
+	}
+	/* The cluster has what was asked for. */
+	if (!m->typed.replace && (earlier || (m->typed.all && !m->n_vms)))
+		return HV_OK;
+	out_printf(&m->cli->err, RED, "hvcluster: no VM %s restored\n",
+		   m->typed.dry_run ? "would be" : "was");
+	return earlier ? HV_REFUSED : HV_NOT_FOUND;
+}
+
 /* Returns the first failure. */
 static enum hv_rc report(const struct many *m)
 {
@@ -222,7 +242,7 @@ static enum hv_rc report(const struct many *m)
 		out_printf(&cli->err, RED, "hvcluster: %zu of %zu VM%s not restored%s: %s\n",
 			   n_failed, m->n_vms, plural(m->n_vms),
 			   m->typed.start ? " or not started" : "", failed.data);
-	return rc;
+	return rc == HV_OK ? check_effect(m) : rc;
 }
 
 /* ---- the command */

@@ -121,6 +121,12 @@ static enum hv_rc ask_for_plan(struct cli *cli, const struct restore_shared *s,
 		request.vm = (char *)cli->args[0];
 		rc = cli_query_one(cli, &query, ret);
 	}
+	/* A VM that was renamed after its last backup. */
+	if (rc == HV_NOT_FOUND && !vm && lookup_removed(l, cli->args[0])) {
+		host_replies_done(ret);
+		request.vm = (char *)lookup_removed(l, cli->args[0]);
+		rc = cli_query_one(cli, &query, ret);
+	}
 	if (rc != HV_OK)
 		return report_no_plan(cli, ret);
 	answer = ret->at[0].body;

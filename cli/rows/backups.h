@@ -26,6 +26,7 @@ COMMAND("backups", "restore", "[VM...]", "restore many VMs, in the order of thei
 	"All VMs are planned before the one question. A failure does not stop the others, but a VM that depends on the\n"
 	"failed one is not started. The command waits for the end, and its exit status is that of the first failure.\n"
 	"If it is interrupted, repeat it: a command with the same VMs, --replace and --at does only what is missing.\n"
+	"A command that finds nothing to restore fails, also one with --replace that has done everything before.\n"
 	"After 12 hours it reports the VMs that it has replaced before as failed, because --again may be meant.\n\n"
 	"The keys of --json are failed and vms. Each VM has name, uuid, result (planned, restoring, restored,\n"
 	"restored-before, skipped, failed), code, remark, replaces, starts, runs, target, warnings, and as in\n"

@@ -179,7 +179,8 @@ def test_many_vms_in_one_command(lab, cluster):
     assert repeated.pop("db") in (("restored", True), ("restored-before", True))        # its task may have ended by now
     assert repeated == {"mail": ("restored-before", True), "app": ("restored", True)}
     assert {name: contents(cluster, name) for name in names} == then | {"mail": kept}
-    assert "--again" in cluster.run(*command).stderr
+    done = cluster.run(*command, check=False)
+    assert done.returncode and "--again" in done.stderr
 
     # --at leaves the newer point alone, and a failure stops only what depends on it.
     scribble()
@@ -190,7 +191,10 @@ def test_many_vms_in_one_command(lab, cluster):
     done = cluster.run(*command, "--at", at, check=False)
     assert done.returncode and re.search(r"db .* failed .*\n.*app .* restored +no +it depends on VM db", done.stdout), done.stdout
     assert [contents(cluster, name) == then[name] for name in names] == [True, False, True]
+    wait_until(lambda: any(point["damaged"] for point in backups.points("db")), PATIENCE, "the verification that follows")
+    wait_until(lambda: not cluster.json("backups", "status", "db")["vms"][0]["run"], PATIENCE, "its end")
     data.write_bytes(whole)
+    cluster.run("backups", "verify", "db", "--wait")
     assert results(cluster.run(*command, "--at", at, "--json")) == {"mail": ("restored-before", True), "db": ("restored", True),
                                                                     "app": ("restored-before", True)}
     assert {result for result, _ in results(cluster.run(*command, "--at", at, "--again", "--json")).values()} == {"restored"}

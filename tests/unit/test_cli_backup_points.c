@@ -208,6 +208,19 @@ Test(cli_backup_points, a_vm_is_found_before_its_first_backup_under_a_new_name)
 	must_have(r->out, "1b000003");
 }
 
+Test(cli_backup_points, a_removed_vm_is_found_by_its_last_name)
+{
+	_cleanup_free_ char *uuid = hv_xstrdup(vm(served, "web1")->uuid);
+
+	stored[0].vm = stored[2].vm = "www";
+	stored[1].uuid = stored[2].uuid = uuid;
+	types("vm backup web1", HV_OK);
+	vm_remove(served, "web1", true);
+	result(served, "web1", HV_OK, ABSENT);
+	must_have(types("backups list web1", HV_OK)->out, "1a000002");
+	must_have(types("vm restore web1 --as copy", HV_OK)->err, "point 1a000002");
+}
+
 /* ---- changing */
 
 static void assert_upkeep(Hv__BackupWork__Verb verb, const char *name, const char *uuid,
@@ -427,6 +440,10 @@ Test(cli_backup_points, many_vms_are_planned_before_anything_changes)
 	refused("backups restore gone --all", HV_USAGE, "either named");
 	refused("backups restore gone --again", HV_USAGE, "need --replace");
 	refused("backups restore gone --at noon", HV_BAD_INPUT, "is not a date");
+	must_have(types("backups restore --tag nosuch --replace --yes", HV_NOT_FOUND)->err,
+		  "no VM");
+	must_have(types("backups restore --all --replace --at 2020-01-01 --yes", HV_NOT_FOUND)->err,
+		  "no VM was restored");
 	refused("backups restore gone nothing", HV_NOT_FOUND, "no backup of VM 'nothing'");
 	refused("backups restore web1 --replace --stop", HV_USAGE, "with --yes");
 	must_have(types("backups restore web1 --replace --dry-run", HV_REFUSED)->out, "add --stop");
@@ -464,7 +481,7 @@ static void restored_by_many(uint64_t hours_ago)
 Test(cli_backup_points, a_restore_of_many_vms_long_ago_does_not_count_as_this_one)
 {
 	restored_by_many(1);
-	must_have(types(MANY, HV_OK)->out, "restored-before");
+	must_have(types(MANY, HV_REFUSED)->out, "restored-before");
 	restored_by_many(3 * 7 * 24);
 	message_freep(&last_command);
 	last_command = NULL;
@@ -498,7 +515,7 @@ Test(cli_backup_points, a_restore_from_a_view_is_no_repetition_of_one_from_the_p
 {
 	add_view();
 	restored_by_many(1);
-	must_have(types(MANY " --target nas", HV_OK)->out, "restored-before");
+	must_have(types(MANY " --target nas", HV_REFUSED)->out, "restored-before");
 	must_have(types(MANY " --target before --dry-run", HV_NOT_FOUND)->out, "it has no point");
 }
 
