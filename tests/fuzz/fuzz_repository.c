@@ -335,8 +335,12 @@ static void copy(void)
 
 static void plan(void)
 {
-	const Hv__BackupPlan *made = restore_plan(&run);
+	const Hv__BackupPlan *made;
 
+	run.query->spec = MESSAGE_NEW(vm_spec); /* the plan changes it */
+	message_set(&run.query->spec->name, "web");
+	message_set(&run.query->spec->parent_folder, fuzz_folder());
+	made = restore_plan(&run);
 	hv_assert(hv_name_valid(made->point->vm) && strlen(made->point->pin) <= HV_TEXT_MAX);
 }
 
@@ -361,16 +365,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static Hv__BackupTarget target = HV__BACKUP_TARGET__INIT;
 	static Hv__BackupWork work = HV__BACKUP_WORK__INIT;
 	static Hv__BackupQuery query = HV__BACKUP_QUERY__INIT;
-	static Hv__VmSpec spec = HV__VM_SPEC__INIT;
 
 	if (!run.work)
 		crypto_init();
-	target.location = spec.parent_folder = (char *)fuzz_folder();
+	target.location = (char *)fuzz_folder();
 	target.password = target.name = target.writer = (char *)"a1";
-	spec.name = query.vm = (char *)"web";
+	query.vm = (char *)"web";
 	work.point = (char *)"0123abcd";
 	work.target = &target;
-	query.spec = &spec;
 	run.uuid = (char *)UUID;
 	run.work = &work;
 	run.query = &query;

@@ -313,7 +313,7 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 	"what-if lose,what-if drain,what-if start,what-if rule,what-if storage-loss,roll status,"  \
 	"upgrade,events,report failover,report availability,alert list,op list,op "                \
 	"show,settings,help,balance,backups status,backups list,backups configurations,backups "   \
-	"jobs,vm systems,backups targets,site list,replica list,what-if lose-site,"
+	"jobs,vm systems,backups targets,backups usage,site list,replica list,what-if lose-site,"
 #define OF_OPERATORS                                                                               \
 	"vm start,vm stop,vm migrate,vm save,vm pause,vm resume,vm reboot,vm reset,vm lock,"       \
 	"vm unlock,vm time --sync,node drain,node resume,node release,fence test,op cancel,"       \
