@@ -128,19 +128,22 @@ static enum hv_rc tell_loss(struct cli *cli)
 /* ---- an older point */
 
 /* A person is asked again, because only the restore's plan knows which files it deletes. */
-static enum hv_rc restore_point(struct cli *cli)
+static enum hv_rc restore_point(struct cli *cli, const char *site)
 {
 	enum hv_rc rc;
 
 	cli->args[cli->n_args++] = cli->options.point;
 	cli->options.replace = cli->options.wait = true;
 	cli->options.start = !cli->options.stopped;
+	cli->options.off = site; /* the failover was confirmed, so that site is not asked */
 	rc = cmd_vm_restore(cli);
+	cli->options.off = NULL;
 	if (rc != HV_OK)
-		cli_note(cli,
-			 "VM %s is taken over. If 'hvcluster vm show %s' has no restore in "
-			 "progress, repeat it: hvcluster vm restore %s %s --replace --start",
-			 cli->args[0], cli->args[0], cli->args[0], cli->args[1]);
+		cli_note(
+		    cli,
+		    "VM %s is taken over. If 'hvcluster vm show %s' has no restore in "
+		    "progress, repeat it: hvcluster vm restore %s %s --replace --start --off %s",
+		    cli->args[0], cli->args[0], cli->args[0], cli->args[1], site);
 	return rc;
 }
 
@@ -149,17 +152,21 @@ static enum hv_rc fail_over_to_point(struct cli *cli)
 	_cleanup_free_ char *subject = subject_of(cli);
 	const struct request_words words = {subject, "taken over", "hvcluster replica list", NULL,
 					    NULL};
-	_cleanup_response_ Hv__ControlResponse *sent = NULL, *ended = NULL;
+	_cleanup_response_ Hv__ControlResponse *sent = NULL, *ended = NULL, *r = NULL;
 	Hv__ReplicaSwitch s = switch_of(cli, HV__REPLICA_SWITCH__HOW__UNPLANNED);
 	Hv__Command command = HV__COMMAND__INIT;
-	enum hv_rc rc;
+	enum hv_rc rc = replicas_ask(cli, cli->args[0], &r);
 
+	if (rc != HV_OK)
+		return rc;
 	command.body_case = HV__COMMAND__BODY_REPLICA_SWITCH;
 	command.replica_switch = &s;
 	rc = cli_send(cli, &command, &words, &sent);
 	if (rc == HV_OK && sent && sent->command->op)
 		rc = cli_wait_op(cli, sent->command->op, &words, &ended);
-	return rc == HV_OK ? restore_point(cli) : rc;
+	return rc == HV_OK
+		   ? restore_point(cli, r->replica_list->n_vms ? r->replica_list->vms[0]->site : "")
+		   : rc;
 }
 
 /* ---- the commands */

@@ -66,7 +66,7 @@ Test(cli_backup_jobs, set_keeps_what_it_does_not_name)
 
 Test(cli_backup_jobs, what_a_change_loses_is_said)
 {
-	json_t *said;
+	json_auto_t *said = NULL;
 
 	types("backups job add j --all --schedule daily --keep-daily 7 --verify-days 30", HV_OK);
 	must_have(types("backups job add j --all --schedule daily --keep-daily 7", HV_OK)->out,
