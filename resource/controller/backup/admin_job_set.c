@@ -144,7 +144,7 @@ struct answer admin_backup_job_set(struct cluster *c, const char *actor,
 	_cleanup_message_ Hv__BackupJobAdd *add = job ? backup_job_command(c, job) : NULL;
 	struct answer a;
 
-	if (!add)
+	if (!add || !cmd->job)
 		return answer_no_backup_job(name);
 	take_settings(cmd, add);
 	take_retention(job, cmd, add);
