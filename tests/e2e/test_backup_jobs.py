@@ -60,7 +60,6 @@ def test_a_running_vm_relies_on_no_pack_that_is_gone(lab, cluster):
     cluster.run("vm", "add", path, "--wait")
     first = backups.take("web")
     assert (backups.folder / first["uuid"] / "hvcluster/ledger").exists()
-    largest = max(backups.packs(), key=lambda pack: pack.stat().st_size)
 
     write(lab, "web", 1, 100)
     cluster.run("vm", "migrate", "web", "--wait")
@@ -68,7 +67,7 @@ def test_a_running_vm_relies_on_no_pack_that_is_gone(lab, cluster):
     assert mib_read(second := backups.take("web")) == 0.5
     assert backups.disk(second) == contents(cluster, "web")
 
-    largest.unlink()
-    write(lab, "web", 3, 400000)
-    assert mib_read(third := backups.take("web")) > 100
+    cluster.run("backups", "forget", "web", first["id"], "--yes", "--wait")     # so that the VM still has all that is lost
+    max(backups.packs(), key=lambda pack: pack.stat().st_size).unlink()
+    assert mib_read(third := backups.take("web")) > 50
     assert backups.restore(third, "copy") == contents(cluster, "web")
