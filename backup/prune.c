@@ -174,7 +174,7 @@ static struct plan plan_prune(struct index *x)
 	return p;
 }
 
-/* What a batch may copy. The index files that name its packs are written again. */
+/* The bytes that a batch may copy. The index files that name its packs are written again. */
 static uint64_t room_to_repack(struct repo *r)
 {
 	uint64_t spare = MIN(index_bytes(r->index), STORE_RESERVE_BYTES) + SPARE_BYTES, room;

@@ -17,7 +17,7 @@
 #define UNKNOWN HV__BACKUP_SAFETY__VERDICT__UNKNOWN
 #define GUIDE "the guide to backups has a policy and a lifecycle rule"
 
-/* What the key may read of a bucket's settings. */
+/* A bucket's settings, as far as the key may read them. */
 struct settings {
 	enum s3_versioning versioning;
 	bool has_lifecycle; /* false: it cannot be read */
@@ -245,7 +245,7 @@ static Hv__BackupSafety *judge_rights(struct s3 *bucket, const struct settings *
 	const struct s3_lifecycle *l = &s->lifecycle;
 	Hv__BackupSafety *doubt = probe_deletion(bucket);
 
-	/* So a key that may do everything never sends a setting. */
+	/* Deletion is probed first, so that a key with all rights never sends a setting. */
 	if (!doubt)
 		doubt = probe_settings(bucket);
 	if (doubt)
@@ -258,7 +258,7 @@ static Hv__BackupSafety *judge_rights(struct s3 *bucket, const struct settings *
 		return verdict(UNSAFE, "give the rule a number of days",
 			       "a lifecycle rule removes former versions by their number, so "
 			       "overwriting pushes them out");
-	/* Its DeleteObjectHandler refuses that only in such a bucket. No probe could test it without harm. */
+	/* MinIO's forced deletion cannot be probed without harm; see its DeleteObjectHandler. */
 	if (s->is_minio && s->locking == S3_LOCKING_OFF)
 		return verdict(
 		    UNKNOWN,

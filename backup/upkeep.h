@@ -21,7 +21,7 @@ enum { KEEP_OWN_BASIS = 1 << 0, KEEP_FOREIGN_BASES = 1 << 1 };
  * is damage that no verification has confirmed.
  */
 const char *prune(struct repo *r, const struct points *points, unsigned bases);
-/* What prune() would free. Loads the index, needs no lock, and writes nothing. */
+/* Counts the bytes that prune() would free. Loads the index, needs no lock, writes nothing. */
 const char *prune_preview(struct repo *r, const struct points *points, unsigned bases,
 			  uint64_t *ret_bytes);
 /*

@@ -57,7 +57,7 @@ enum s3_versioning {
 };
 enum s3_versioning s3_versioning_read(struct bytes xml);
 
-/* What a bucket's lifecycle removes first. */
+/* A bucket's lifecycle rules, reduced to the earliest removal of each kind. */
 struct s3_lifecycle {
 	bool removes_present; /* files that nobody has deleted */
 	bool removes_former;

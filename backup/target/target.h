@@ -70,13 +70,13 @@ struct target_kind {
 	enum hv_rc (*remove)(struct target *t, const char *name, char **ret_why);
 	/* NULL: this kind cannot tell. */
 	uint64_t (*free_bytes)(struct target *t);
-	/* Of the file system that has those. NULL likewise. */
+	/* The size of the file system. NULL where free_bytes is. */
 	uint64_t (*size_bytes)(struct target *t);
 	/* As room_lack() of storage/room.h. NULL: this kind shares its room with no guest. */
 	char *(*lacks_room)(struct target *t, uint64_t bytes);
 	/* Removes what an interrupted put has left below `folder`. NULL: it leaves nothing. */
 	void (*sweep)(struct target *t, const char *folder);
-	/* What that would remove. NULL likewise. */
+	/* The bytes that sweep() would remove. NULL: this kind leaves nothing. */
 	uint64_t (*leftover_bytes)(struct target *t, const char *folder);
 	void (*close)(struct target *t);
 };

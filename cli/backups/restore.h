@@ -10,7 +10,7 @@
 #include "cli/backups/lookup.h"
 #include "cli/backups/restore_sites.h"
 
-/* What is asked only once for all VMs of a command. Begins zeroed. */
+/* Answers that all VMs of a command share, so that each is asked for once. Begins zeroed. */
 struct restore_shared {
 	Hv__ControlResponse *storages;
 	Hv__RestorePlaces *places; /* NULL: GATE_RESTORE_PLACES is closed */
@@ -19,7 +19,7 @@ struct restore_shared {
 };
 void restore_shared_done(struct restore_shared *s);
 
-/* One VM. Begins zeroed. */
+/* The restore of one VM. Begins zeroed. */
 struct restore {
 	struct host_replies planned;
 	Hv__BackupPlan *answer; /* in `planned` */

@@ -248,7 +248,7 @@ static enum hv_rc choose_point(struct many *m, struct many_vm *vm)
 	return rc;
 }
 
-/* What the cluster would refuse when the VM's turn comes, hours later. */
+/* Refuses now a replacement that the cluster would refuse hours later, at the VM's turn. */
 static enum hv_rc check_replaceable(const struct many *m, const Hv__VmInfo *vm)
 {
 	if (*vm->node && !m->typed.stop_first)
@@ -260,7 +260,7 @@ static enum hv_rc check_replaceable(const struct many *m, const Hv__VmInfo *vm)
 	return HV_OK;
 }
 
-/* What `vm restore` would say about the plan. */
+/* Takes the JSON keys with which `vm restore` describes the plan. */
 static void take_keys(struct cli *cli, struct many_vm *vm)
 {
 	const Hv__BackupPlan *answer = vm->restore.answer;

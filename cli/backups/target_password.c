@@ -178,7 +178,7 @@ static enum hv_rc finish(struct cli *cli, struct change *c, bool tells)
 	return rc;
 }
 
-/* Nobody here knows the password of an open change, so one that is given gets a change of its own. */
+/* A given password gets a change of its own: that of an open change is not known here. */
 static enum hv_rc change_password(struct cli *cli, struct change *c)
 {
 	enum hv_rc rc = HV_OK;

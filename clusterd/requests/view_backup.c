@@ -22,7 +22,7 @@ static bool is_covered(const struct cluster *c, const struct vm *vm)
 	return false;
 }
 
-/* One of the VM's jobs, if all of them are paused. */
+/* A paused job of the VM, if all of its jobs are paused. */
 static const struct backup_job *paused_job(const struct cluster *c, const struct vm *vm)
 {
 	const struct backup_job *paused = NULL;
