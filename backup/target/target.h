@@ -70,7 +70,7 @@ struct target_kind {
 	enum hv_rc (*remove)(struct target *t, const char *name, char **ret_why);
 	/* NULL: this kind cannot tell. */
 	uint64_t (*free_bytes)(struct target *t);
-	/* The size of the file system. NULL where free_bytes is. */
+	/* The size of the file system. NULL: this kind cannot tell. */
 	uint64_t (*size_bytes)(struct target *t);
 	/* As room_lack() of storage/room.h. NULL: this kind shares its room with no guest. */
 	char *(*lacks_room)(struct target *t, uint64_t bytes);

@@ -20,7 +20,7 @@ static const Hv__VmShowResponse *ask_vm(struct cli *cli, char *name, Hv__Control
 	return (*ret)->vm_show;
 }
 
-/* Likewise. */
+/* NULL: the cluster does not answer. */
 static const Hv__BackupJobsResponse *ask_jobs(struct cli *cli, Hv__ControlResponse **ret)
 {
 	Hv__BackupJobsRequest query = HV__BACKUP_JOBS_REQUEST__INIT;

@@ -3,6 +3,7 @@
 #include "hypervisor/vm_backup/vm_backup.h"
 
 #include "backup/repo/line.h"
+#include "base/text.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -48,21 +49,16 @@ struct listing {
 	Hv__BackupRepository *of;
 };
 
-static bool begins(const char *name, const char *folder)
-{
-	return strncmp(name, folder, strlen(folder)) == 0;
-}
-
 static void add_file(const char *name, uint64_t size, void *user)
 {
 	const struct listing *l = user;
 	enum basis_owner owner =
-	    begins(name, NOTES) ? basis_owner_of(l->store, name + strlen(NOTES)) : BASIS_NONE;
+	    text_starts(name, NOTES) ? basis_owner_of(l->store, name + strlen(NOTES)) : BASIS_NONE;
 
 	activity.beats++;
-	if (begins(name, "data/") || begins(name, "index/"))
+	if (text_starts(name, "data/") || text_starts(name, "index/"))
 		l->of->bytes += size;
-	l->of->points += begins(name, "snapshots/");
+	l->of->points += text_starts(name, "snapshots/");
 	l->of->own_basis |= owner == BASIS_OWN;
 	l->of->foreign_basis |= owner == BASIS_FOREIGN;
 }

@@ -66,7 +66,7 @@ void server_stop(struct server *s, bool written);
 Hv__BackupResult *keep_points(const Hv__BackupRun *run);
 
 /* ---- keep_prune.c */
-/* What the query's PRUNE would do. */
+/* The bytes and points that the query's PRUNE would remove. */
 Hv__BackupWaste *prune_waste(const Hv__BackupRun *run);
 
 /* ---- usage.c */

@@ -26,7 +26,7 @@ static bool by_tags(const struct cluster *c, const Hv__BackupJobAdd *cmd)
 	return *cmd->tags && gate_open(c, GATE_TAGS);
 }
 
-static struct answer check_new_options(const struct cluster *c, const Hv__BackupJobAdd *cmd)
+static struct answer check_gated_options(const struct cluster *c, const Hv__BackupJobAdd *cmd)
 {
 	if (!gate_open(c, GATE_BACKUP_JOBS))
 		return answer_ok(0);
@@ -173,7 +173,8 @@ static void pause_job(struct cluster *c, struct backup_job *job)
 	}
 }
 
-static void set_new_options(struct cluster *c, struct backup_job *job, const Hv__BackupJobAdd *cmd)
+static void set_gated_options(struct cluster *c, struct backup_job *job,
+			      const Hv__BackupJobAdd *cmd)
 {
 	const Hv__BackupKeep *k = cmd->copy_keep;
 
@@ -204,7 +205,7 @@ struct answer backup_job_store(struct cluster *c, const char *actor, const Hv__B
 	struct answer a = check_job(c, cmd);
 
 	if (a.rc == HV_OK)
-		a = check_new_options(c, cmd);
+		a = check_gated_options(c, cmd);
 	if (a.rc != HV_OK)
 		return a;
 	journal_why(c, SEV_NOTICE, "backup job", cmd->name, "", job ? change : "added",
@@ -212,7 +213,7 @@ struct answer backup_job_store(struct cluster *c, const char *actor, const Hv__B
 	if (!job)
 		job = insert(&c->backups, cmd->name);
 	if (gate_open(c, GATE_BACKUP_JOBS))
-		set_new_options(c, job, cmd);
+		set_gated_options(c, job, cmd);
 	if (!job->schedule || strcmp(job->schedule, cmd->schedule) != 0 ||
 	    strcmp(job->time_zone, zone) != 0)
 		backup_job_redate(c, job);
