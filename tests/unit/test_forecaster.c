@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Forecasts in child processes: their order, lanes, limit and cancellation, and each way to fail. */
+#include "base/child.h"
 #include "clusterd/requests/forecaster.h"
 #include "proto/change.pb-c.h"
 #include "tests/unit/forecast_child.h"
@@ -123,6 +124,8 @@ Test(forecaster, a_lane_is_bounded_and_a_cancel_makes_room)
 	cr_expect(start(FORECAST_QUESTION, "", &probe));
 	forecaster_free(steal_ptr(forecaster));
 	cr_expect(!probe.done_as);
+	while (child_left_behind()) /* a thread reaps it, and wait() would race with that */
+		usleep(1000);
 	cr_expect(wait(NULL) < 0 && errno == ECHILD, "no child is left");
 }
 
