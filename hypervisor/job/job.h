@@ -81,6 +81,7 @@ struct job {
 	Hv__HvTask *task;	 /* NULL: the job is no step of a task */
 	Hv__BackupWork *backup;	 /* NULL: the job is no backup's */
 	Hv__ReplicaDuty *rounds; /* MIGRATE; NULL: the target has no copy of the VM */
+	Hv__CarryScope *scope;	 /* as in HvJob, or NULL */
 	Hv__StepResult *changes; /* STEP: part of the answer, owned by `state` */
 	uint32_t timeout_ms, stall_ms;
 	uint32_t starts_at_a_time; /* START; 0: as many as the processors allow */

@@ -25,6 +25,17 @@ bool folder_belongs_to(const char *folder, const char *uuid)
 	return file_exists(marker);
 }
 
+void folder_mark(const char *folder, const char *uuid, bool owned)
+{
+	_cleanup_free_ char *marker = marker_of(folder, uuid);
+
+	if (!owned)
+		file_delete(marker);
+	else if (!file_exists(marker))
+		file_finish(file_create(marker), marker);
+	path_sync(folder);
+}
+
 /* Hidden files are the marker, FILL_MARK, and those that NFS keeps for open, deleted files. */
 static int is_visible(const struct dirent *entry)
 {
@@ -109,7 +120,6 @@ void folder_begin(const char *folder, const char *uuid)
 	rmdir(folder); /* empty after a crash before the marker */
 	if (mkdir(folder, 0755) != 0)
 		fail_errno("create", folder);
-	file_finish(file_create(marker), marker);
-	path_sync(folder);
+	folder_mark(folder, uuid, true);
 	path_sync(parent);
 }

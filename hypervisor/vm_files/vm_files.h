@@ -55,6 +55,8 @@ void untrusted_check_xml(xmlDocPtr doc, const char *advice);
 /* Discards the files of an earlier attempt. */
 void folder_begin(const char *folder, const char *uuid);
 bool folder_belongs_to(const char *folder, const char *uuid);
+/* Adds or removes the marker of a folder that has the bases of other VMs. */
+void folder_mark(const char *folder, const char *uuid, bool owned);
 bool folder_is_empty(const char *folder);
 /* Do the names of all its files begin with `prefix`? */
 bool folder_has_only(const char *folder, const char *prefix);

@@ -104,6 +104,7 @@
 	X(DRAIN_DEATHS, 18, "a drain in which a guest died fails")                                 \
 	X(DISK_MOVE, 15, "moving disks to another storage")                                        \
 	X(LOCAL_STORAGE, 15, "local storages")                                                     \
+	X(CARRY_LAYERS, 18, "migrating local disks with snapshots or backing files")               \
 	X(CARRY_STOPPED, 17, "migrating a stopped VM with its local disks")                        \
 	X(RESTORE_DISK_HOST, 17, "a restored VM is tied to the host of its local disks")           \
 	X(LOCAL_STAYS, 17, "a local storage keeps the kind and the hosts that its VMs rely on")    \
