@@ -102,6 +102,8 @@
 	X(DISK_PLACES, 8, "a VM stays tied to its local disk while its other places change")       \
 	X(BUSY_GUEST, 18, "a migration keeps the VM's longest pause, and reports its figures")     \
 	X(DRAIN_DEATHS, 18, "a drain in which a guest died fails")                                 \
+	X(MOVE_LAYERS, 18, "moving snapshots, LUNs and a running VM's NVRAM to another storage")   \
+	X(ONE_FILE, 18, "a detached branch of a disk becomes a file of its own")                   \
 	X(DISK_MOVE, 15, "moving disks to another storage")                                        \
 	X(LOCAL_STORAGE, 15, "local storages")                                                     \
 	X(CARRY_LAYERS, 18, "migrating local disks with snapshots or backing files")               \

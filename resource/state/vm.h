@@ -153,6 +153,7 @@ struct vm {
 	uint64_t defined_epoch;	  /* a task has outdated the devices of runs up to this epoch */
 	bool awaits_start;	  /* a change applies only once the present run has ended */
 	struct vm_size next_size; /* once the present run has ended; all 0: unchanged */
+	struct nvram_move nvram_move;
 	struct reason reason;
 	/* derived, rebuilt on decode, never encoded: */
 	hv_op_id request;   /* the VM_REQUEST in progress, 0 none */

@@ -175,6 +175,15 @@ static const struct field vm_fields[] = {
 	NUMBER(1842, uplink.rest_us),
 	NUMBER(1880, awaits_start),
 	TEXT(2220, restore_run),
+	TEXT(2320, nvram_move.from),
+	TEXT(2321, nvram_move.to),
+	TEXT(2322, nvram_move.place),
+	TEXT(2323, nvram_move.former_firmware),
+	TEXT(2324, nvram_move.new_firmware),
+	NUMBER(2325, nvram_move.from_shared),
+	NUMBER(2326, nvram_move.shared),
+	NUMBER(2327, nvram_move.asks_hosts),
+	NUMBER(2328, nvram_move.keep_old),
 };
 static bool vm_valid(const void *item)
 {

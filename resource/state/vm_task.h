@@ -68,6 +68,13 @@ struct vm_task {
 	char *text;	   /* of that step, else the latest text of a step */
 };
 
+/* The move of an NVRAM file that waits for the VM's next start. The names are those of diskmove.proto. */
+struct nvram_move {
+	char *from, *to, *place; /* NULL: none waits */
+	char *former_firmware, *new_firmware;
+	bool from_shared, shared, asks_hosts, keep_old;
+};
+
 /* Memory and vCPUs of a definition. */
 struct vm_size {
 	uint32_t mem_mib, vcpus;
