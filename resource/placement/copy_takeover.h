@@ -31,6 +31,9 @@ uint32_t copy_least_loss_with_s(const struct cluster *c, hv_node_id source, uint
 /* Until when the loss of the VM's host would stay within `max_loss_s`; 0: it would not now. */
 uint64_t copy_covered_until_us(const struct cluster *c, const struct host_copy *k);
 
+/* Follows "lacks the writes of ...": " and its 2 snapshots", or "". Malloc'ed. */
+char *copy_lacks_snapshots(size_t count);
+
 /* Why the copy can get no round, whatever the VM does (static); or NULL. */
 const char *copy_why_unsent(const struct cluster *c, const struct vm *vm);
 /* Each returns a cause on the heap, or NULL. Why not even an administrator can fail over: */

@@ -6,6 +6,7 @@
 #ifndef HV_RESOURCE_STATE_HOST_COPY_H
 #define HV_RESOURCE_STATE_HOST_COPY_H
 
+#include "proto/image.h"
 #include "resource/state/replica.h"
 
 enum copy_phase {
@@ -22,6 +23,10 @@ struct copy_holder {
 	uint64_t term;	 /* of the copy that they concern */
 	bool has_old_disks;
 	char *problem;
+	/* The VM as it left that host, whose files may have other names by now. NULL: as it is now. */
+	struct content *xml, *changes;
+	char **snapshot_files;
+	size_t n_snapshot_files;
 };
 
 struct host_copy {

@@ -127,6 +127,7 @@
 	X(REPLICA_REMAP, 12, "a map of bridges that is given after a failover moves interfaces")   \
 	X(VIA_COPY, 17, "migrations that send only what the copy lacks")                           \
 	X(HOST_COPY, 16, "replicas on other hosts of the cluster")                                 \
+	X(COPY_LAYERS, 18, "snapshots and thin clones with a copy on a host")                      \
 	X(LOSS_DRIFT, 17, "a fast clock does not shrink the loss of a copy on a host")             \
 	X(COPY_DAMAGE, 18, "a damaged copy is reported")                                           \
 	X(CONFLICTS, 18, "a VM that fails over to its copy stays managed and unlocked")            \

@@ -200,6 +200,9 @@ static const struct field copy_holder_fields[] = {
 	NUMBER(4, term),
 	NUMBER(5, has_old_disks),
 	SENTENCE(6, problem),
+	SIZED(7, xml, CONTENT, .flags = FIELD_XML),
+	SIZED(8, changes, CONTENT, .flags = FIELD_XML),
+	TEXTS(9, snapshot_files, SNAPSHOT_FILES_MAX),
 };
 TABLE(copy_holder, "a host's part in a replica is damaged");
 #undef OF

@@ -111,6 +111,10 @@ static void copy_ahead(const struct written *last, struct record_writer *w, cons
 	record_name_content(w, vm->xml);
 	record_name_content(w, vm->changes);
 	record_name_content(w, vm->task ? vm->task->data : NULL);
+	for (size_t i = 0; vm->copy && i < vm->copy->n_holders; i++) {
+		record_name_content(w, vm->copy->holders[i].xml);
+		record_name_content(w, vm->copy->holders[i].changes);
+	}
 }
 
 /* How many VMs from this one on stand side by side in the last image, as they are now. */

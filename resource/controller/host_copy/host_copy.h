@@ -28,6 +28,15 @@ void copy_begin_failover(struct cluster *c, struct vm *vm, bool asked);
 void copy_call_off(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause);
 void copy_failover_settle(struct cluster *c, struct vm *vm);
 
+/* ---- copy_snapshots.c */
+/* Before the chores of leaving: notes which files the VM has on that host. */
+void copy_note_left_files(const struct cluster *c, const struct vm *vm, hv_node_id node);
+void copy_forget_left_files(struct copy_holder *h);
+/* A copy has only what the guest sees, so a failover ends the VM's snapshots. */
+void copy_lose_snapshots(struct cluster *c, struct vm *vm, hv_node_id former);
+/* Does the VM's task change only the layers of its disks, and nothing that the guest sees? */
+bool copy_task_is_unseen(const struct cluster *c, const struct vm *vm);
+
 /* ---- last_round.c */
 /* Notes whether the VM's host goes down on purpose. The note stays while that host is away. */
 void last_round_watch(struct cluster *c, struct vm *vm);
