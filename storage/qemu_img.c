@@ -69,6 +69,19 @@ struct program *qemu_img_describe(const char *path, const char *format)
 	return QEMU_IMG("info", "-U", "--output=json", "-f", format, path);
 }
 
+struct program *qemu_img_add_bitmap(const char *path, const char *bitmap, uint32_t granularity)
+{
+	_cleanup_free_ char *bytes = hv_xasprintf("%" PRIu32, granularity);
+
+	return QEMU_IMG("bitmap", "--add", "-g", bytes, "-f", "qcow2", path, bitmap);
+}
+
+struct program *qemu_img_merge_bitmap(const char *path, const char *bitmap, const char *from)
+{
+	return QEMU_IMG("bitmap", "--merge", bitmap, "-b", from, "-F", "qcow2", "-f", "qcow2", path,
+			bitmap);
+}
+
 struct program *qemu_img_remove_bitmap(const char *path, const char *bitmap)
 {
 	return QEMU_IMG("bitmap", "--remove", "-f", "qcow2", path, bitmap);

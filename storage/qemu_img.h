@@ -32,7 +32,7 @@ struct conversion {
 	uint64_t bytes_per_s; /* 0: no limit */
 	uint64_t file_max;    /* a longer file fails with EFBIG; 0: no limit */
 };
-/* Copies a disk with its whole backing chain. Only for volume_copy(), which makes that durable. */
+/* Copies a disk with its whole backing chain. The caller makes that durable, as volume_copy() does. */
 struct program *qemu_img_convert(const struct conversion *c);
 /* Prints JSON with the bytes that such a copy takes, as "required". A VM may use the disk. */
 struct program *qemu_img_measure(const char *path, const char *format);
@@ -57,6 +57,9 @@ struct program *qemu_img_check(const char *image);
 struct program *qemu_img_map(const char *image, size_t output_max);
 /* Prints the header as JSON. */
 struct program *qemu_img_describe(const char *path, const char *format);
+struct program *qemu_img_add_bitmap(const char *path, const char *bitmap, uint32_t granularity);
+/* Adds the bits of the bitmap with the same name in the image `from`. */
+struct program *qemu_img_merge_bitmap(const char *path, const char *bitmap, const char *from);
 struct program *qemu_img_remove_bitmap(const char *path, const char *bitmap);
 /* Always fails; with "Unknown driver" if QEMU lacks it. */
 struct program *qemu_img_try_driver(const char *driver);
