@@ -47,6 +47,7 @@ struct tuning {
 	uint32_t quarantine_fences, survive;
 	uint64_t quorum_loss_grace_us;
 	uint32_t network_outage_ms;
+	uint64_t copy_replace_us, last_round_us;
 	unsigned quorum_loss; /* as in its setting's list of words */
 	uint32_t start_parallel, migrate_parallel, stop_timeout_s, start_timeout_s,
 	    migrate_timeout_s, fence_timeout_s, drain_tries;
@@ -64,6 +65,7 @@ struct cluster {
 	uint32_t feature;   /* the cluster's level (level.h) */
 	uint64_t trial_us;  /* when its upgrade ends by itself, 0: none is on trial (upgrade.h) */
 	uint64_t admitted_index; /* of the latest command that `survive` concerns (admission.h) */
+	uint32_t detect_ms;	 /* corosync's token and consensus; 0: not known */
 	bool minority;
 	bool reserve_anew; /* a host is proven off, and its VMs have no hosts yet (reservation.h) */
 	uint64_t round_us; /* when the present round of a failover began (reservation.h); 0: none */

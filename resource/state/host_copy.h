@@ -29,6 +29,16 @@ struct copy_holder {
 	size_t n_snapshot_files;
 };
 
+/* A copy that replaces one on another host, until it is whole. */
+enum new_copy { NEW_COPY_NONE, NEW_COPY_QUEUED, NEW_COPY_SENT };
+
+/* The replaced copy, as the log knew it last. It gets no rounds. */
+struct former_copy {
+	hv_node_id host; /* 0: there is none */
+	uint64_t term, round_serial, whole_s;
+	bool whole;
+};
+
 struct host_copy {
 	/* Settings, sender and figures as between sites. The term is an index of the log, and `refusal` the keeper's problem. */
 	struct vm_replica rounds;
@@ -46,6 +56,10 @@ struct host_copy {
 	uint64_t loss_ms;      /* from the copy's round until then */
 	uint64_t rests_serial; /* rounds from this serial on have all writes; 0: none has */
 	uint64_t shutdown_us;  /* since when `source` goes or is down on purpose; 0: it does not */
+	uint64_t away_us;      /* since when the absence of `host` counts; 0: it does not */
+	enum new_copy new_copy;
+	struct former_copy former;
+	hv_node_id rescuer; /* is to start the VM on disks that were brought there; 0: none */
 	struct copy_holder *holders;
 	size_t n_holders;
 };

@@ -132,7 +132,12 @@
 	X(COPY_DAMAGE, 18, "a damaged copy is reported")                                           \
 	X(CONFLICTS, 18, "a VM that fails over to its copy stays managed and unlocked")            \
 	X(TEST_NAMED, 18, "the disks of a test failover are named after its VM's UUID")            \
-	X(LAST_ROUND, 18, "an orderly shutdown loses no writes of a VM with a copy on a host")     \
+	X(LAST_ROUND, 18, "an orderly shutdown loses no writes of a VM with a copy")               \
+	X(ONE_HOST_FIRST, 18, "a failover first places the VMs that have one possible host")       \
+	X(COPY_DISKS, 18, "the disks that a copy has are recorded")                                \
+	X(NEW_COPY, 18, "moving a copy to another host")                                           \
+	X(RESCUE, 18, "a VM with a copy starts on disks that were rescued from its host")          \
+	X(PROOF_TIME, 18, "a copy's protection counts the real time of fencing")                   \
 	X(COPY_KEPT, 17, "a copy or old disks that are still needed are reported")                 \
 	X(NEW_VM_STOP, 13, "'vm stop' calls off the start of a VM that is being made")             \
 	X(AWAITS_START, 18, "'vm reboot' warns of changes that wait for a start")                  \

@@ -174,6 +174,8 @@ struct node {
 	uint32_t fence_attempt;		    /* attempts since it was lost */
 	uint32_t fence_level, fence_device; /* where its fencing stands (fence/fence_plan.h) */
 	hv_op_id fence_op, drain_op;
+	uint64_t fence_began_us;   /* of the first attempt */
+	uint64_t fence_took_us;	   /* from there to the latest proof by a device; 0: not known */
 	uint32_t drain_deaths;	   /* guests that have died during its drain */
 	char *drain_dead;	   /* the VM of the first; NULL: none */
 	uint64_t link_bytes_per_s; /* as its latest long migration has measured it; 0: none has */

@@ -211,6 +211,8 @@ static const struct field node_fields[] = {
 	NUMBER(1941, nfs_uncertain),
 	NUMBER(1942, nfs_held),
 	NUMBER(1943, nfs_doubt_us),
+	NUMBER(1960, fence_began_us),
+	NUMBER(1961, fence_took_us),
 };
 static bool node_valid(const void *item)
 {

@@ -22,6 +22,7 @@
 #define SITE_NOTES_MAX (2 * REPLICAS_MAX)
 #define REPLICA_LIST_MAX 32 /* storages, bridges or disks in a grant or in a VM's settings */
 #define REPLICA_BYTES_MAX (UINT64_C(1) << 52) /* of one VM; the sum of all does not overflow */
+#define REPLICA_DISKS_TEXT_MAX 160	      /* of a list of disks in a report or a word */
 #define REPLICA_INTERVAL_S 30
 #define REPLICA_INTERVAL_MIN_S 10
 #define REPLICA_INTERVAL_MAX_S 86400
@@ -185,8 +186,12 @@ struct vm_replica {
 	uint64_t sent_bytes, disk_bytes;
 	uint64_t counted_bytes; /* the latest `disk_bytes` that fitted in the quota */
 	char *problem;
-	uint64_t problem_us; /* since when there has been one */
-	bool late;	     /* the journal has said that it is behind */
+	uint64_t problem_us;		    /* since when there has been one */
+	bool late;			    /* the journal has said that it is behind */
+	char *copied_disks, *lacking_disks; /* as in ReplicaSeen, of the latest whole round */
+	/* the round after a stop (controller/replica/last_round.h) */
+	bool has_all_writes; /* the other site has it */
+	uint64_t awaited_us; /* since when a shutdown waits for it; 0: none does */
 	/* test failovers */
 	uint64_t tested_s;
 	char *test_vm; /* a UUID; NULL: none */

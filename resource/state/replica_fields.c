@@ -188,6 +188,10 @@ static const struct field vm_replica_fields[] = {
 	NUMBER(1960, in_doubt),
 	NUMBER(1961, forced),
 	NUMBER(1962, test_named),
+	TEXT(1963, copied_disks),
+	TEXT(1964, lacking_disks),
+	NUMBER(1965, has_all_writes),
+	NUMBER(1966, awaited_us),
 };
 TABLE(vm_replica, "a VM's replica is damaged");
 #undef OF
@@ -226,6 +230,14 @@ static const struct field host_copy_fields[] = {
 	OWNED(15, holders, copy_holder, HV_MAX_NODES),
 	NUMBER(1840, rests_serial),
 	NUMBER(1841, shutdown_us),
+	NUMBER(1960, away_us),
+	UPTO(1961, new_copy, NEW_COPY_SENT),
+	NUMBER(1962, former.host),
+	NUMBER(1963, former.term),
+	NUMBER(1964, former.round_serial),
+	NUMBER(1965, former.whole_s),
+	NUMBER(1966, former.whole),
+	NUMBER(1967, rescuer),
 };
 TABLE(host_copy, "a VM's replica on another host is damaged");
 #undef OF

@@ -28,6 +28,8 @@ const char *cluster_setting_preset(const struct cluster *c, const char *key); /*
 unsigned cluster_quorum_loss(const struct cluster *c, uint64_t *ret_grace_us);
 /* The setting network_outage_s (fence/timing.h). */
 uint32_t cluster_network_outage_ms(const struct cluster *c);
+/* How long a shutdown waits for a copy's last round. */
+uint64_t cluster_last_round_us(const struct cluster *c);
 /* Live migrations are encrypted (setting migration_tls). */
 bool cluster_migration_tls(const struct cluster *c);
 /* VMs that a node starts at a time, if an administrator has said so; else 0. */

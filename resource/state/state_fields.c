@@ -333,6 +333,7 @@ static const struct field cluster_fields[] = {
 	RECORD(900, backups, backups),
 	RECORD(1100, sites, peer_sites),
 	OWNED(1300, networks, network, NETWORKS_MAX),
+	NUMBER(1960, detect_ms),
 };
 TABLE(cluster, "a field of the cluster is damaged or out of range");
 #undef OF
