@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* replica add. The command's operation ends with the other site's answer, before the first copy. */
+/* replica add and move. The operation ends with the other site's answer, before the first copy. */
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/backups/secrets.h"
@@ -123,7 +123,7 @@ static enum hv_rc follow_first_copy(struct cli *cli, const struct request_words 
 	return rc;
 }
 
-static enum hv_rc send_and_follow(struct cli *cli, Hv__Command *command)
+static enum hv_rc send_and_follow(struct cli *cli, Hv__Command *command, const char *begun)
 {
 	_cleanup_free_ char *subject = hv_xasprintf("replica %s", cli->args[0]);
 	_cleanup_free_ char *done = hv_xasprintf("accepted by site %s", cli->args[1]);
@@ -146,7 +146,7 @@ static enum hv_rc send_and_follow(struct cli *cli, Hv__Command *command)
 		return rc;
 	if (!cli->options.json) {
 		if (!whole && !ended)
-			out_printf(&cli->out, PLAIN, "%s: added\n", subject);
+			out_printf(&cli->out, PLAIN, "%s: %s\n", subject, begun);
 		if (!whole)
 			out_printf(&cli->out, DIM, "  follow the first copy: %s\n", look);
 		return HV_OK;
@@ -196,7 +196,7 @@ static enum hv_rc add_vm(struct cli *cli)
 	add.settings = settings;
 	command.body_case = HV__COMMAND__BODY_REPLICA_ADD;
 	command.replica_add = &add;
-	return rc == HV_OK ? send_and_follow(cli, &command) : rc;
+	return rc == HV_OK ? send_and_follow(cli, &command, "added") : rc;
 }
 
 static enum hv_rc add_tag(struct cli *cli)
@@ -227,4 +227,19 @@ enum hv_rc cmd_replica_add(struct cli *cli)
 		return cli_fail(cli, HV_USAGE, "hvcluster help replica add",
 				"'replica add' needs VM SITE, or else --tag TAG SITE");
 	return cli->options.tags.count ? add_tag(cli) : add_vm(cli);
+}
+
+enum hv_rc cmd_replica_move(struct cli *cli)
+{
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__ReplicaSet set = HV__REPLICA_SET__INIT;
+	enum hv_rc rc = cli_check_name(cli, "VM", cli->args[0]);
+
+	if (rc == HV_OK)
+		rc = cli_check_name(cli, "node", cli->args[1]);
+	set.vm = (char *)cli->args[0];
+	set.to_host = (char *)cli->args[1];
+	command.body_case = HV__COMMAND__BODY_REPLICA_SET;
+	command.replica_set = &set;
+	return rc == HV_OK ? send_and_follow(cli, &command, "moving") : rc;
 }

@@ -30,8 +30,8 @@ COMMAND("what-if", "lose", "NODE...", "forecast the loss of hosts: what is fence
 	"a large cluster, VMs that would lose their protection are not named.",
 	1, HV_MAX_NODES, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_lose)
 COMMAND("what-if", "lose-site", "", "forecast the loss of this whole site: what each VM loses, and whether the other site has room",
-	"The keys of --json are vms (name, lost, reason, site, behind_ms, skipped_disks), vms_lost, and sites as in\n"
-	"'site list'.",
+	"The keys of --json are vms (name, lost, reason, site, behind_ms, skipped_disks, lacking_disks), vms_lost,\n"
+	"and sites as in 'site list'.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(REPLICA_LIST), cmd_what_if_lose_site)
 COMMAND("what-if", "drain", "NODE", "forecast a drain: where each VM goes, and which cannot leave",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_REQUEST(WHAT_IF), cmd_what_if_drain)

@@ -49,6 +49,12 @@ COMMAND("replica", "resume", "VM", "go on with a paused replication",
 COMMAND("replica", "resync", "VM", "compare a VM's disks with the copy, and send what differs",
 	"Replication does this by itself when it has lost track of the changes. Use it if you doubt the copy's storage.",
 	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(REPLICA_SET), cmd_replica_resync)
+COMMAND("replica", "move", "VM NODE", "keep a VM's copy on another host of this cluster",
+	"The whole disks are sent, and the VM is unprotected meanwhile. The former copy gets no more rounds, and is\n"
+	"deleted when the new one is whole. Until then, naming its host calls the move off.\n"
+	"The cluster does the same by itself when a copy's host has been away for the setting copy_replace_s.\n"
+	"--wait and --json are as in 'replica add'.",
+	2, 2, OPTIONS(ACTS), SENDS_COMMAND(REPLICA_SET), cmd_replica_move)
 COMMAND("replica", "remove", "VM", "end the replication of a VM; a copy on a host is deleted, one at a site stays",
 	"With --tag no more VMs are replicated for that tag. Those that are replicated already stay so.",
 	0, 1, OPTIONS(ACTS, OPT_REPLICA_TAG, OPT_COPY_FORCE), SENDS_COMMAND(REPLICA_REMOVE), cmd_replica_remove)

@@ -74,7 +74,7 @@ COMMAND("vm", "start", "VM [NODE]", "start a VM, and keep it running",
 	"All commands for several VMs go in the order of rules and priorities. A refusal does not stop the others,\n"
 	"and the exit status is that of the first failure. A name that no VM has changes nothing.\n\n"
 	"--force takes your word that no silent host runs the VM, or that the file on NODE is a current copy of its\n"
-	"local disk.",
+	"local disk. If the VM has a replica, its own host must be off, and the replica is paused.",
 	1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_START), cmd_vm_start)
 DESTROYS("vm", "overlay", "VM FILE...|none", "decide with which disks a VM starts after its host has died",
 	"A snapshot that was taken in a host's last seconds was not reported to the cluster. It has left an\n"
