@@ -98,6 +98,18 @@ bool disk_is_own(xmlNodePtr disk)
 	return !device_is_drive(disk) && disk_use(disk) == KEPT_OWN;
 }
 
+bool disk_is_copied(xmlNodePtr disk, char *const *skipped, size_t n_skipped)
+{
+	return disk_is_own(disk) && tree_child(disk, "source") &&
+	       !texts_have(skipped, n_skipped, device_key(disk));
+}
+
+bool disk_is_left_out(xmlNodePtr disk, char *const *skipped, size_t n_skipped)
+{
+	return !device_is_drive(disk) && !disk_is_copied(disk, skipped, n_skipped) &&
+	       !is_named_as_seed(device_source(disk));
+}
+
 const char *disk_image(xmlNodePtr disk)
 {
 	const char *name = tree_get(disk, "source", "name");

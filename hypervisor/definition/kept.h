@@ -32,6 +32,10 @@ enum kept_use {
 enum kept_use disk_use(xmlNodePtr disk);
 bool disk_is_written(xmlNodePtr disk);
 bool disk_is_own(xmlNodePtr disk);
+/* Do backups and replicas take this <disk>? `skipped` has the names that an administrator leaves out. */
+bool disk_is_copied(xmlNodePtr disk, char *const *skipped, size_t n_skipped);
+/* Is it a disk, and no drive, that they do not take? */
+bool disk_is_left_out(xmlNodePtr disk, char *const *skipped, size_t n_skipped);
 /* "POOL/IMAGE" of a disk on Ceph, borrowed; else NULL. */
 const char *disk_image(xmlNodePtr disk);
 

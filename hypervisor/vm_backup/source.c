@@ -7,10 +7,7 @@
 
 bool source_has(const struct source *s, xmlNodePtr disk)
 {
-	for (size_t i = 0; i < s->n_skipped; i++)
-		if (strcmp(s->skipped[i], device_key(disk)) == 0)
-			return false;
-	return disk_is_own(disk) && tree_child(disk, "source");
+	return disk_is_copied(disk, s->skipped, s->n_skipped);
 }
 
 const char *source_obstacle(xmlNodePtr disk, bool live)

@@ -410,8 +410,7 @@ char *definition_plan(const Hv__ReplicaOffer *offer, const Hv__KeepDuty *grant)
 	if (!hv_name_valid(word->name) || !hv_uuid_valid(word->uuid))
 		fail(HV_BAD_INPUT, "the VM's name or UUID is invalid");
 	EACH_DEVICE (disk, doc, "disk")
-		if (disk_is_own(disk) && tree_child(disk, "source") &&
-		    !is_in(settings->skipped_disks, settings->n_skipped_disks, device_key(disk))) {
+		if (disk_is_copied(disk, settings->skipped_disks, settings->n_skipped_disks)) {
 			_cleanup_free_ char *its = plan_disk(offer, grant, disk, copy);
 
 			folder = folder ? folder : steal_ptr(its);
