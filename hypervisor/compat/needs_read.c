@@ -361,9 +361,15 @@ void needs_read_next(xmlDocPtr doc, const struct kept_list *kept, struct need_li
 void needs_read_next_on_copy(xmlDocPtr doc, const struct kept_list *kept, struct need_list *list)
 {
 	_cleanup_message_ Hv__CanRunQuery *start = MESSAGE_NEW(can_run_query);
+	_cleanup_free_ struct kept *borrowed = hv_xcalloc(kept->count + 1, sizeof(*borrowed));
+	struct kept_list rest = {.at = borrowed};
 
-	for (size_t i = 0; i < kept->count; i++)
-		if (kept_dies_with_vm(&kept->at[i]))
-			MESSAGE_APPEND(start, new_files, hv_xstrdup(kept->at[i].path));
-	read_all(&(struct reader){start, doc, list, true}, kept);
+	for (const struct kept *k = kept->at; k < kept->at + kept->count; k++) {
+		if (kept_dies_with_vm(k))
+			MESSAGE_APPEND(start, new_files, hv_xstrdup(k->path));
+		/* The copy has the data of a disk's bases, too. */
+		if (k->kind != KEPT_BASE || !disk_is_own(device_find(doc, k->target)))
+			rest.at[rest.count++] = *k;
+	}
+	read_all(&(struct reader){start, doc, list, true}, &rest);
 }

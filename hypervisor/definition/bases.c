@@ -50,11 +50,29 @@ void bases_follow(xmlNodePtr disk, const char *path)
 		tree_set(n, NULL, "overlay", path);
 }
 
+static void drop_note(xmlNodePtr note)
+{
+	tree_drop(xmlChildElementCount(note->parent) == 1 ? note->parent : note);
+}
+
+bool bases_forget(xmlNodePtr disk)
+{
+	xmlNodePtr note = note_of(disk->doc);
+
+	if (!bases_next(disk, NULL) && !tree_child(tree_child(disk, "backingStore"), "source"))
+		return false;
+	tree_drop_all(disk, "backingStore");
+	while (bases_next(disk, NULL))
+		tree_drop(bases_next(disk, NULL));
+	if (note && !tree_child(note, "base"))
+		drop_note(note);
+	return true;
+}
+
 void bases_take(xmlDocPtr doc, xmlDocPtr from)
 {
 	while (note_of(doc))
-		tree_drop(xmlChildElementCount(note_of(doc)->parent) == 1 ? note_of(doc)->parent
-									  : note_of(doc));
+		drop_note(note_of(doc));
 	TREE_NAMED (base, note_of(from), "base") {
 		TREE_NAMED (disk, tree_section(doc, "devices"), "disk") {
 			if (counts_for(base, disk))

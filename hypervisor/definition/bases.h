@@ -24,6 +24,8 @@ const char *bases_source(xmlNodePtr base);
 void bases_add(xmlDocPtr doc, const char *overlay, const char *source, const char *format);
 /* Call it before the disk gets another file of the same chain. */
 void bases_follow(xmlNodePtr disk, const char *path);
+/* The disk has become one file: drops its entries and its <backingStore>. False: it had no base. */
+bool bases_forget(xmlNodePtr disk);
 /* Replaces the note with the entries of `from` (may be NULL) that count for the disks of `doc`. */
 void bases_take(xmlDocPtr doc, xmlDocPtr from);
 

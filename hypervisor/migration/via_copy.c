@@ -4,6 +4,7 @@
 #include "base/child.h"
 #include "base/clock.h"
 #include "hypervisor/backup/pull.h"
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
@@ -118,6 +119,18 @@ void via_copy_stop(struct via_copy *v, virDomainPtr d)
 		pull_end_left(d, PULL_REPLICA);
 }
 
+/* The copy has no layers, so the target's QEMU could not open it as the top of a chain. */
+static bool has_layers(virDomainPtr d)
+{
+	_cleanup_free_ char *xml = virDomainGetXMLDesc(d, 0);
+	_cleanup_doc_ xmlDocPtr doc = xml ? tree_read(xml) : NULL;
+
+	TREE_NAMED (disk, doc ? tree_section(doc, "devices") : NULL, "disk")
+		if (disk_is_own(disk) && tree_child(tree_child(disk, "backingStore"), "source"))
+			return true;
+	return false;
+}
+
 bool via_copy_is_ready(struct via_copy *v, struct job *j, virDomainPtr d)
 {
 	uint32_t permille;
@@ -129,6 +142,10 @@ bool via_copy_is_ready(struct via_copy *v, struct job *j, virDomainPtr d)
 	if (v->owes && v->failures == FAILURES_MAX) {
 		snprintf(v->note, sizeof(v->note), "whole disks, as the copy was of no use: %s",
 			 v->why);
+		settle(v, j);
+	}
+	if (v->owes && !v->sender && has_layers(d)) {
+		snprintf(v->note, sizeof(v->note), "with their layers, which the copy lacks");
 		settle(v, j);
 	}
 	if (!v->owes)

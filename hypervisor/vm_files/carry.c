@@ -173,6 +173,20 @@ void carry_files_drop(Hv__Carry *carry)
 	record_write(path, carry);
 }
 
+void carry_files_drop_latest(const char *state_dir, const char *uuid)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/" RECORDS "/%s", state_dir, uuid);
+	_cleanup_message_ Hv__Carry *record = record_read(path, ANY_MIGRATION);
+	Hv__Carry dropped = HV__CARRY__INIT;
+
+	if (!record)
+		return;
+	dropped.state_dir = (char *)state_dir;
+	dropped.uuid = (char *)uuid;
+	dropped.migration = record->migration;
+	carry_files_drop(&dropped);
+}
+
 static bool has_files(const Hv__Carry *record)
 {
 	for (size_t i = 0; i < record->n_files; i++) {

@@ -107,6 +107,7 @@ bool foreign_make(struct bundle *b, const Hv__VmFiles *files, const Hv__NewFile 
 void carry_files_offer(Hv__Carry *carry);
 void carry_files_receive(Hv__Carry *carry);
 void carry_files_drop(Hv__Carry *carry);
+void carry_files_drop_latest(const char *state_dir, const char *uuid);
 /* Before a failover gives the copy's disks the VM's paths, where a late drop would delete them. */
 void carry_files_unlink_copy(const char *state_dir, const char *uuid);
 

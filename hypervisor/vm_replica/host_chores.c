@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A host's chores for a VM's copy (proto/host_copy.h). Each can be repeated after a crash at any point. */
-#include "hypervisor/vm_replica/host_files.h"
+#include "hypervisor/vm_replica/host_layers.h"
 
 #include "base/child.h"
 #include "base/file.h"
@@ -28,24 +28,6 @@ static void report(void)
 {
 	if (!frame_send(STDOUT_FILENO, &seen.base, FRAME_SEND_MS))
 		fail(HV_IO, "hypervisord does not listen");
-}
-
-/* A missing file has been moved already, or the VM has never had it. */
-static void move(const char *from, const char *to, const char *uuid)
-{
-	_cleanup_free_ char *former = path_folder(from), *folder = path_folder(to);
-
-	if (file_exists(from)) {
-		host_make_folder(to, uuid);
-		if (!file_rename(from, to, FILE_VOLATILE)) /* synced below, also after a crash */
-			fail_errno("create", to);
-	}
-	if (file_exists(folder))
-		path_sync(folder);
-	if (file_exists(former))
-		path_sync(former);
-	if (folder_belongs_to(former, uuid) && folder_is_empty(former))
-		folder_discard(former, uuid);
 }
 
 /* ---- the VM's own files */
@@ -87,19 +69,19 @@ static void need_sound_copy(const Hv__ReplicaDuty *duty, const struct host_files
 static void install(const Hv__ReplicaDuty *duty, const struct host_files *files)
 {
 	_cleanup_doc_ xmlDocPtr doc = xml_read(duty->xml);
-	bool has_disk = false;
+	bool has_disk = false, had_bases = host_forget_bases(doc, files);
 
 	HOST_FILES_EACH (f, files) {
 		_cleanup_free_ char *aside = hv_xasprintf("%s.found", f->old);
 
 		if (file_exists(f->copy))
-			move(f->own, aside, duty->uuid);
-		move(f->copy, f->own, duty->uuid);
+			host_move(f->own, aside, duty->uuid);
+		host_move(f->copy, f->own, duty->uuid);
 		has_disk |= f->is_disk && file_exists(f->own);
 	}
 	if (!has_disk)
 		fail(HV_NOT_FOUND, "the copy's disks are missing: mount their storage");
-	if (hardware_next_generation(doc))
+	if (hardware_next_generation(doc) || had_bases)
 		seen.xml = xml_text(doc);
 }
 
@@ -135,23 +117,23 @@ static void duplicate(const Hv__ReplicaDuty *duty, const struct host_file *f)
 	enum hv_rc rc;
 
 	host_make_folder(partial, duty->uuid);
-	progress_on_beat(beat, NULL);
 	rc = volume_duplicate(f->old, partial, &why);
-	progress_on_beat(NULL, NULL);
 	if (rc != HV_OK)
 		fail(rc,
 		     "no new copy can be made beside the old disks: %s, or run 'hvcluster replica "
 		     "discard %s'",
 		     why, duty->name);
-	move(partial, f->copy, duty->uuid);
+	host_move(partial, f->copy, duty->uuid);
 }
 
 static void inherit(const Hv__ReplicaDuty *duty, const struct host_file *f, bool takes_old)
 {
+	if (host_is_overlay(f, f->old))
+		host_flatten(duty, f, f->old);
 	if (file_exists(f->copy) || !can_be_inherited(f, f->old))
 		return;
 	if (takes_old)
-		move(f->old, f->copy, duty->uuid);
+		host_move(f->old, f->copy, duty->uuid);
 	else
 		duplicate(duty, f);
 }
@@ -263,7 +245,7 @@ static bool sweep(const Hv__ReplicaDuty *duty, const char *prefix, enum sweep wh
 	return !may_delete(duty, prefix, what) || each_folder(duty, prefix, what, discard);
 }
 
-static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores)
+static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores, const char *state_dir)
 {
 	_cleanup_(host_files_done) struct host_files files = host_files_of(duty);
 	bool takes_old;
@@ -275,10 +257,12 @@ static void move_files(const Hv__ReplicaDuty *duty, uint32_t chores)
 		return;
 	}
 	HOST_FILES_EACH (f, &files)
-		move(f->own,
-		     (chores & CHORE_TURN) && can_be_inherited(f, f->own) ? f->copy : f->old,
-		     duty->uuid);
+		if ((chores & CHORE_TURN) && can_be_inherited(f, f->own))
+			host_move(f->own, f->copy, duty->uuid);
 	sweep(duty, HOST_COPY_FOLDER, SWEEP_OTHER_TERMS);
+	if (chores & CHORE_TURN)
+		host_turn_layers(duty, &files, state_dir);
+	host_set_aside(duty, &files);
 	takes_old = (chores & CHORE_DISCARD) && may_delete(duty, OLD_DISKS_FOLDER, SWEEP_ALL);
 	HOST_FILES_EACH (f, &files) {
 		if (chores & CHORE_INHERIT)
@@ -306,10 +290,11 @@ int host_do_chores(const Hv__ReplicaDuty *duty, const char *state_dir)
 		duty->keep->need = MESSAGE_NEW(need_question);
 	seen.uuid = duty->uuid;
 	seen.serial = duty->serial;
+	progress_on_beat(beat, NULL);
 	if (chores & CHORE_INSTALL)
 		carry_files_unlink_copy(state_dir, duty->uuid);
 	if (chores & (CHORE_INSTALL | CHORE_TURN | CHORE_SET_ASIDE))
-		move_files(duty, chores);
+		move_files(duty, chores, state_dir);
 	if (chores & (CHORE_PRUNE | CHORE_DROP))
 		sweep(duty, HOST_COPY_FOLDER, chores & CHORE_DROP ? SWEEP_ALL : SWEEP_OTHER_TERMS);
 	seen.has_old_disks =

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/vm_replica/host_files.h"
 
+#include "base/file.h"
 #include "proto/storage_kind.h"
 
 #include <inttypes.h>
@@ -21,8 +22,24 @@ void host_make_folder(const char *path, const char *uuid)
 		folder_begin(folder, uuid);
 }
 
-/* The innermost one; NULL: the file is on no local storage. */
-static const char *storage_of(const Hv__KeepDuty *keep, const char *path)
+void host_move(const char *from, const char *to, const char *uuid)
+{
+	_cleanup_free_ char *former = path_folder(from), *folder = path_folder(to);
+
+	if (file_exists(from)) {
+		host_make_folder(to, uuid);
+		if (!file_rename(from, to, FILE_VOLATILE)) /* synced below, also after a crash */
+			fail_errno("create", to);
+	}
+	if (file_exists(folder))
+		path_sync(folder);
+	if (file_exists(former))
+		path_sync(former);
+	if (folder_belongs_to(former, uuid) && folder_is_empty(former))
+		folder_discard(former, uuid);
+}
+
+const char *host_storage_of(const Hv__KeepDuty *keep, const char *path)
 {
 	const char *found = NULL;
 
@@ -73,16 +90,16 @@ struct host_files host_files_of(const Hv__ReplicaDuty *duty)
 	for (size_t i = 0; i < kept.count; i++) {
 		const struct kept *k = &kept.at[i];
 		_cleanup_free_ char *name = name_in_copy(k), *copy = NULL, *old = NULL;
-		const char *storage = name ? storage_of(duty->keep, k->name) : NULL;
+		const char *storage = name ? host_storage_of(duty->keep, k->name) : NULL;
 
 		if (!storage)
 			continue;
 		check_place(storage, k->path);
 		copy = host_folder(duty, storage, HOST_COPY_FOLDER);
 		old = host_folder(duty, storage, OLD_DISKS_FOLDER);
-		files.at[files.count++] =
-		    (struct host_file){hv_xstrdup(k->path), path_join(copy, name),
-				       path_join(old, name), k->kind == KEPT_DISK && !k->seed};
+		files.at[files.count++] = (struct host_file){
+		    hv_xstrdup(k->path), path_join(copy, name), path_join(old, name),
+		    k->kind == KEPT_DISK && !k->seed, k->raw};
 	}
 	return files;
 }

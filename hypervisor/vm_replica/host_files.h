@@ -15,6 +15,7 @@
 struct host_file {
 	char *own, *copy, *old; /* its path as the VM's, in the copy, and among the old disks */
 	bool is_disk;
+	bool is_raw; /* what looks like a header is the guest's data */
 };
 struct host_files {
 	struct host_file *at;
@@ -28,6 +29,10 @@ struct host_files host_files_of(const Hv__ReplicaDuty *duty);
 void host_files_done(struct host_files *files);
 /* Makes the folder of that file, if it is missing. */
 void host_make_folder(const char *path, const char *uuid);
+/* Renames durably. A missing file has been moved already, or the VM has never had it. */
+void host_move(const char *from, const char *to, const char *uuid);
+/* The innermost one; NULL: the file is on no local storage. */
+const char *host_storage_of(const Hv__KeepDuty *keep, const char *path);
 /* `prefix`: HOST_COPY_FOLDER or OLD_DISKS_FOLDER. */
 char *host_folder(const Hv__ReplicaDuty *duty, const char *storage, const char *prefix);
 

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * host_layers.h - chores for a VM whose disks have layers: snapshots, or a thin clone's base.
+ *
+ * The copy has one file for each disk. Each function can be repeated after a crash at any point.
+ */
+#ifndef HV_HYPERVISOR_VM_REPLICA_HOST_LAYERS_H
+#define HV_HYPERVISOR_VM_REPLICA_HOST_LAYERS_H
+
+#include "hypervisor/vm_replica/host_files.h"
+
+/* `path` is one of the file's. */
+bool host_is_overlay(const struct host_file *f, const char *path);
+/*
+ * Makes the copy's disk from the chain below `top`, and calls progress_beat() meanwhile. Without room,
+ * or with a damaged layer, it makes nothing: the sender then makes a first copy.
+ */
+void host_flatten(const Hv__ReplicaDuty *duty, const struct host_file *f, const char *top);
+/* After a migration, which has taken the chains along: flattens them, and deletes what was sent. */
+void host_turn_layers(const Hv__ReplicaDuty *duty, const struct host_files *files,
+		      const char *state_dir);
+/* Moves the VM's files and those of its snapshots among the old disks, where the chains stay readable. */
+void host_set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files);
+/* Takes the bases of the installed disks out of the definition. Returns whether it named any. */
+bool host_forget_bases(xmlDocPtr doc, const struct host_files *files);
+
+#endif
