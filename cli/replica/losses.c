@@ -209,6 +209,11 @@ static enum hv_rc loss_on_host(struct cli *cli, struct loss *loss, const struct 
 			 r->name, r->copy_host,
 			 format_moment(moment, r->point_wall_ms, format_now_ms()),
 			 replica_age(age, r->loss_ms));
+		if (r->lacked_snapshots)
+			loss_add(loss,
+				 "  It loses its snapshots (%u), which 'hvcluster vm migrate' "
+				 "would take along.",
+				 r->lacked_snapshots);
 		if (*r->text)
 			loss_add(loss, "  %s", r->text);
 	}

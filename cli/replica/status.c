@@ -96,6 +96,9 @@ static void show_host_copy(const struct out *o, const Hv__ReplicaInfo *r)
 	if (r->whole)
 		out_printf(o, PLAIN, "  the copy lacks the writes of up to %s\n",
 			   replica_age(buf, r->loss_ms));
+	if (r->lacked_snapshots)
+		out_printf(o, YELLOW, "  a failover loses the VM's snapshots (%u)\n",
+			   r->lacked_snapshots);
 	for (size_t i = 0; i < r->n_old_disks; i++)
 		out_printf(o, YELLOW,
 			   "  %s keeps old disks, in " OLD_DISKS_FOLDER "* of its local storage\n",

@@ -10,6 +10,7 @@
 #include "clusterd/requests/vm_xml.h"
 #include "proto/message.h"
 #include "resource/controller/replica/query.h"
+#include "resource/placement/copy_takeover.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -102,12 +103,23 @@ static void add_need(const struct replica_moment *m, Hv__KeepDuty *keep)
 		free(q->files[--q->n_files]);
 }
 
+/* A host that the VM has left finds its files by the definition of that time. */
+static struct vm as_defined_on(const struct vm *vm, hv_node_id node)
+{
+	const struct copy_holder *h = copy_holder(vm, node);
+
+	if (h && h->xml && (h->chores & CHORES_OF_LEAVING))
+		return (struct vm){.xml = h->xml, .changes = h->changes};
+	return (struct vm){.xml = vm->xml, .changes = vm->changes};
+}
+
 static void look_at_vm(struct duties *d, const struct replica_world *world,
 		       const struct replica_moment *m, const struct vm *vm)
 {
 	_cleanup_message_ Hv__ReplicaDuty *wanted = replica_duty(m->c, vm, m->self);
 	_cleanup_free_ char *xml = NULL, *why = NULL;
 	struct duty *duty = duties_find(d, vm->uuid);
+	const struct vm defined = as_defined_on(vm, m->self);
 	size_t len;
 
 	if (duty)
@@ -119,7 +131,7 @@ static void look_at_vm(struct duties *d, const struct replica_world *world,
 	duty->wanted = d->pass;
 	if (wanted->send && wanted->send->find_overlays)
 		add_overlay_places(m->c, wanted->send);
-	if (!remember(duty, vm, wanted))
+	if (!remember(duty, &defined, wanted))
 		return;
 	if (wanted->keep && wanted->keep->chores) {
 		if (!d->index || !kept_cache_fill(m->kept, m->c)) {
@@ -132,7 +144,7 @@ static void look_at_vm(struct duties *d, const struct replica_world *world,
 		add_need(m, wanted->keep);
 	}
 	/* Without a definition the program fails, and that is reported as its problem. */
-	if (vm_xml(vm, &xml, &len, &why))
+	if (vm_xml(&defined, &xml, &len, &why))
 		wanted->xml = hv_xstrndup(xml, len);
 	else
 		log_error("VM %s cannot be replicated: %s", vm->name, why);

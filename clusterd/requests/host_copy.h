@@ -6,6 +6,9 @@
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/view_items.h"
 
+#define COPY_SNAPSHOTS_WARNING                                                                     \
+	"a failover to the VM's copy loses its snapshots. A migration takes them along"
+
 /* ---- prepare_host_copy.c */
 /* Refuses a definition with which a VM could not fail over to a copy. */
 enum hv_rc prepare_copy_definition(const struct cluster *c, const char *xml,

@@ -2,6 +2,7 @@
 /* The checks of a host copy that need the VM's XML. */
 #include "clusterd/requests/host_copy.h"
 
+#include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
@@ -20,7 +21,7 @@ static char *files_fault(const struct cluster *c, const char *xml)
 		bool written = (k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY) ||
 			       (k->kind == KEPT_NVRAM && !k->local);
 
-		if (k->kind == KEPT_BASE)
+		if (k->kind == KEPT_BASE && !gate_open(c, GATE_COPY_LAYERS))
 			return hv_xasprintf("it lies on %.200s, which the copy would lack",
 					    k->name);
 		if (written && (*k->name != '/' || !local_path(c, k->name)))
@@ -40,8 +41,7 @@ enum hv_rc prepare_copy_definition(const struct cluster *c, const char *xml,
 	if (!fault)
 		return HV_OK;
 	plan->text = hv_xasprintf("such a VM cannot have a replica on a host: %s", fault);
-	plan->hint =
-	    "independent qcow2 disks, all on local storage; see 'hvcluster help disk move'";
+	plan->hint = "qcow2 disks, all on local storage; see 'hvcluster help disk move'";
 	return HV_REFUSED;
 }
 
@@ -59,10 +59,31 @@ char *copy_settings_warning(const struct cluster *c, const struct vm *vm,
 	    s->max_loss_s ? "may" : "will", least_s, vm->name);
 }
 
+/* A revert or a merge makes any layer of a snapshot the VM's disk again. */
+static enum hv_rc check_snapshots(const struct cluster *c, const struct vm *vm,
+				  struct command_plan *plan)
+{
+	for (size_t i = 0; i < vm->snapshots.n_files; i++) {
+		const struct snapshot_file *f = &vm->snapshots.files[i];
+
+		if (!f->format || (strcmp(f->format, "qcow2") == 0 && local_path(c, f->path)))
+			continue;
+		plan->text = hv_xasprintf("VM '%s' cannot have a replica on a host: its snapshots "
+					  "have %.200s, which is no qcow2 file on local storage",
+					  vm->name, f->path);
+		command_plan_hint(plan, "hvcluster vm snapshot-delete %s --all --wait", vm->name);
+		return HV_REFUSED;
+	}
+	if (vm->snapshots.n_items)
+		command_plan_warn(plan, hv_xstrdup(COPY_SNAPSHOTS_WARNING));
+	return HV_OK;
+}
+
 enum hv_rc prepare_copy_add(const struct cluster *c, const struct vm *vm,
 			    const Hv__ReplicaSettings *s, struct command_plan *plan)
 {
 	_cleanup_free_ char *xml = NULL;
+	enum hv_rc rc;
 	size_t len;
 
 	if (!gate_open(c, GATE_HOST_COPY)) {
@@ -71,12 +92,13 @@ enum hv_rc prepare_copy_add(const struct cluster *c, const struct vm *vm,
 		plan->hint = "hvcluster upgrade";
 		return HV_REFUSED;
 	}
-	if (!local_place(c, vm) || vm->snapshots.n_files)
+	if (!local_place(c, vm) || (vm->snapshots.n_files && !gate_open(c, GATE_COPY_LAYERS)))
 		return HV_OK; /* the brain refuses it */
 	if (!vm_xml(vm, &xml, &len, &plan->text))
 		return HV_BAD_XML;
 	plan->warning = copy_settings_warning(c, vm, s);
-	return prepare_copy_definition(c, xml, plan);
+	rc = prepare_copy_definition(c, xml, plan);
+	return rc == HV_OK ? check_snapshots(c, vm, plan) : rc;
 }
 
 static const struct vm *user_of_old_disks(const struct cluster *c, const struct vm *owner)

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Refuses a snapshot that the brain of level 4 could not undo safely, and a revert of another VM's image. */
 #include "clusterd/requests/clash.h"
+#include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/host_copy.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "proto/rbd_source.h"
 #include "proto/snapshot.pb-c.h"
+#include "resource/state/cluster_priv.h"
 #include "resource/state/level.h"
 
 /* The merge of a detached disk waits until the task finds it attached again. */
@@ -58,6 +61,8 @@ enum hv_rc prepare_snapshot(const struct cluster *c, Hv__VmTask *task, struct co
 		plan->hint = CLASH_HINT;
 		return HV_REFUSED;
 	}
+	if (vm_copy_host(vm) && d && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
+		command_plan_warn(plan, hv_xstrdup(COPY_SNAPSHOTS_WARNING));
 	if (gate_open(c, GATE_SNAPSHOT_FILES) || !d ||
 	    d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE || !vm || vm->task ||
 	    (!vm->node && vm->intent == INTENT_STOPPED) || !has_unfinished_merge(vm))

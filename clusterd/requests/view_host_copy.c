@@ -86,6 +86,7 @@ void view_host_copy(const struct view *v, const struct vm *vm, Hv__ReplicaInfo *
 	i->copy_host = view_str(view_node_name(v, k->host));
 	i->automatic = k->host && !waiting;
 	i->loss_ms = copy_has_round(&k->rounds) ? copy_loss_ms(v->c, k, v->now_us) : 0;
+	i->lacked_snapshots = k->host ? (uint32_t)vm->snapshots.n_items : 0;
 	i->settings->max_loss_s = k->max_loss_s;
 	i->text = waiting && !hindered ? hv_xasprintf("no automatic failover: %s", waiting)
 				       : view_str(hindered);

@@ -5,6 +5,7 @@
 #include "proto/message.h"
 #include "resource/controller/list_change.h"
 #include "resource/forecast/protection.h"
+#include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
 #include "resource/state/level.h"
 #include "resource/state/record.h"
@@ -144,6 +145,7 @@ Hv__VmInfo *view_judged_vm(const struct protection_basis *basis, const struct vm
 	static const char *const words[] = {"", "protected", "unprotected", "unknown"};
 	const struct node *n = vm->node ? cluster_node(basis->v->c, vm->node) : NULL;
 	Hv__VmInfo *info = view_vm_info(basis->v, vm);
+	_cleanup_free_ char *snapshots = copy_lacks_snapshots(vm->snapshots.n_items);
 	struct named_lack found;
 
 	if (!n)
@@ -152,8 +154,9 @@ Hv__VmInfo *view_judged_vm(const struct protection_basis *basis, const struct vm
 	    view_str(words[judge(basis, vm, n, view_can_be_fenced(basis->v, n), &found)]);
 	info->protection_reason =
 	    vm_copy_host(vm) && is_up(vm) && !found.lack.why
-		? hv_xasprintf("by its copy on %s, with the loss of up to %u s of writes",
-			       view_node_name(basis->v, vm->copy->host), vm->copy->max_loss_s)
+		? hv_xasprintf("by its copy on %s, with the loss of up to %u s of writes%s",
+			       view_node_name(basis->v, vm->copy->host), vm->copy->max_loss_s,
+			       snapshots)
 		: view_str(found.lack.why);
 	info->protection_remedy = view_str(found.lack.remedy);
 	return info;

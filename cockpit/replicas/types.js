@@ -21,7 +21,7 @@
  * @typedef {{
  *   name: string, site: string, role: string, state: string, text: string, remedy: string, whole: boolean, point_wall_ms: number,
  *   behind_ms: number, permille: number, comparing: boolean, node: string, settings: Settings | null, disk_bytes: number,
- *   in_doubt: boolean,
+ *   in_doubt: boolean, lacked_snapshots: number,
  *   sent_bytes: number, tested_wall_ms: number, test_vm: string, copy_host: string, automatic: boolean, loss_ms: number,
  *   old_disks: string[]
  * }} Replica

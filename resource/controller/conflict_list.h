@@ -69,6 +69,8 @@
  *   x   refused
  *   l   refused late: each x, and the command's own check, answers first
  *   g   refused once GATE_CONFLICTS is open
+ *   o   as x, but only until GATE_COPY_LAYERS opens
+ *   p   as l, likewise
  *   ?   passes here; the work itself waits, or refuses by its arguments or by the files
  */
 #define CONFLICT_BLANKS 4 /* in a row, for the eye */
@@ -89,23 +91,23 @@
 	X(BACK_UP,        "?.. ..xx. ...x.. l?ll .?...?.", "back up") \
 	X(EXPORT,         "x.. ..xx. ...x.. xxxx xx.xxx.", "export") \
 	X(CLONE,          "x.. ..xx. ...x.. xxxx xx.llx.", "clone") \
-	X(CLONE_SHARED,   "x?. ..xx. ...x.. xxxx ?x.llx.", "clone live or from a snapshot") \
+	X(CLONE_SHARED,   "x.. ..xx. ...x.. xxxx ?x.llx.", "clone live or from a snapshot") \
 	X(CLONE_TEMPLATE, "x.. ..xx. ...x.. xxxx .x...x.", "clone as a template") \
 	X(REDEFINE,       "x.. ..xxx x..... xxxx x..xxx.", "rename or change hardware") \
 	X(CHANGE_DISKS,   "x?. ..xxx x..... xxxx x.xxxx.", "edit, add or remove disks") \
 	X(DELETE_FILE,    "x.. ..xxx x..... xxxx xl?xxx?", "delete a removed file") \
 	X(GROW,           "x.. ..xxx x..... xxxx xlxxxx.", "grow a disk") \
 	X(MOVE_DISKS,     "xx. ..xxx x..... xxxx xlxxxx?", "move disks") \
-	X(SNAPSHOT,       "xx. ..xxx x..... xxxx xxxx.x.", "take a snapshot") \
-	X(REVERT,         "xx. ..xxx x..... xxxx xxxx...", "revert") \
-	X(MERGE,          "xx. ..xx. ..x... xxxx xxxx...", "delete or merge snapshots") \
+	X(SNAPSHOT,       "xo. ..xxx x..... xxxx xxxx.x.", "take a snapshot") \
+	X(REVERT,         "xo. ..xxx x..... xxxx xxxx...", "revert") \
+	X(MERGE,          "xo. ..xx. ..x... xxxx xxxx...", "delete or merge snapshots") \
 	X(DISCARD,        "x.. ..xx. ..x... xxxx ..xxxx.", "discard saved memory") \
 	X(RESTORE,        "x.. ..xxx x..... .xxx x.xxx.?", "restore in place") \
 	X(RESTORE_PART,   "x.. ..xxx x..... ?xxx x.xxxx?", "restore single disks") \
 	X(TEMPLATE,       "xx. llxxx x....l xxxx xl.xxxl", "make a template") \
 	X(UNTEMPLATE,     "xx. ..xxx x..... xxxx x.?xxx.", "undo a template") \
 	X(REPLICATE,      ".xx .llll l...?l ??l? .?x..?.", "replicate to a site") \
-	X(COPY,           "ll. lllll l..... llll .?x...l", "replicate to a host") \
+	X(COPY,           "ll. lllll l..... llll .?x...p", "replicate to a host") \
 	X(BECOME_COPY,    "... ..??? ?..... xxxx x?...x.", "hand over or discard") \
 	X(REMOVE,         ".xx .xxxx .x..x. ll.l l..xx.l", "remove") \
 	X(DELETE,         "xxx .xxxx .x..x. .xxx ..?xx.l", "remove with disks") \

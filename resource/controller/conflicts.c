@@ -80,7 +80,7 @@ static const char *consequence_of_copy(uint64_t effects)
 		return "its disks stay on their storage";
 	if (effects & (DOES(TEMPLATE) | DOES(UNTEMPLATE)))
 		return "it cannot be a template";
-	return "it gets no snapshot: a failover would lose that";
+	return "it gets no snapshot until the cluster's upgrade is finished";
 }
 
 static struct answer refuse_host_copy(const struct conflict *k)
@@ -232,13 +232,30 @@ static const char *const rows[] = {
 EFFECT_LIST(X)
 #undef X
 
+static bool refuses(const struct cluster *c, char cell, bool early, bool late)
+{
+	switch (cell) {
+	case 'x':
+		return early;
+	case 'l':
+		return late;
+	case 'g':
+		return early && gate_open(c, GATE_CONFLICTS);
+	case 'o':
+		return early && !gate_open(c, GATE_COPY_LAYERS);
+	case 'p':
+		return late && !gate_open(c, GATE_COPY_LAYERS);
+	default:
+		return false;
+	}
+}
+
 static uint64_t refused_in(const struct cluster *c, size_t column, bool early, bool late)
 {
 	uint64_t effects = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		if ((early && rows[i][column] == 'x') || (late && rows[i][column] == 'l') ||
-		    (early && rows[i][column] == 'g' && gate_open(c, GATE_CONFLICTS)))
+		if (refuses(c, rows[i][column], early, late))
 			effects |= UINT64_C(1) << i;
 	return effects;
 }

@@ -4,6 +4,7 @@
 #include "resource/controller/nfs_client.h"
 #include "resource/forecast/incident.h"
 #include "resource/forecast/remedy.h"
+#include "resource/placement/copy_takeover.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
 
@@ -13,6 +14,7 @@ struct track {
 	hv_node_id node;
 	bool up, wanted, troubled; /* troubled: on a drained host, or its storage fails */
 	bool started, stopped;
+	size_t snapshots;
 	uint64_t done_us;
 	uint64_t lease_us; /* from the loss of its host to the end of that host's NFS locks */
 	char *nfs;	   /* the same in words; NULL: it has no disk on NFS */
@@ -60,6 +62,7 @@ static void track_all(struct inquiry *in)
 		memcpy(t->uuid, vm->uuid, strnlen(vm->uuid, HV_UUID_LEN));
 		t->node = vm->node;
 		t->up = vm_is_up(vm);
+		t->snapshots = vm->snapshots.n_items;
 		t->wanted = vm->intent == INTENT_STARTED;
 		t->troubled = is_troubled(c, vm);
 	}
@@ -181,10 +184,13 @@ static bool judge(struct inquiry *in, const struct vm *vm, struct what_if_vm *re
 	} else if (!t->troubled && remedy_stuck(c, vm, ret)) {
 		ret->change = WHAT_IF_STUCK;
 	} else if (t->started) {
+		_cleanup_free_ char *snapshots = copy_lacks_snapshots(t->snapshots);
+
 		ret->change = t->stopped ? WHAT_IF_RESTARTED : WHAT_IF_STARTED;
 		if (t->node && vm_copy_host(vm) == t->node)
-			ret->why = hv_xasprintf("on its copy, which lacks the writes of up to %u s",
-						vm->copy->max_loss_s);
+			ret->why =
+			    hv_xasprintf("on its copy, which lacks the writes of up to %u s%s",
+					 vm->copy->max_loss_s, snapshots);
 		else if (t->nfs)
 			ret->why = hv_xstrdup(t->nfs);
 	} else {

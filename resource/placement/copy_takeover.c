@@ -88,6 +88,13 @@ uint64_t copy_covered_until_us(const struct cluster *c, const struct host_copy *
 	return c->now_us + (max_ms - loss_ms) * HV_US_PER_MS;
 }
 
+char *copy_lacks_snapshots(size_t count)
+{
+	if (count > 1)
+		return hv_xasprintf(" and the VM's %zu snapshots", count);
+	return hv_xstrdup(count ? " and the VM's snapshot" : "");
+}
+
 /* ---- causes */
 
 const char *copy_why_unsent(const struct cluster *c, const struct vm *vm)
@@ -137,6 +144,9 @@ char *copy_why_unaccepted(const struct cluster *c, const struct vm *vm)
 	if (k->shutdown_us && !copy_has_all_writes(k))
 		return hv_xstrdup(
 		    "the copy lacks the last writes, and a host's orderly shutdown may lose none");
+	if (k->shutdown_us && vm->snapshots.n_items)
+		return hv_xstrdup(
+		    "the copy lacks the snapshots, and a host's orderly shutdown may lose none");
 	if (k->rests_us ? copy_loss_s(c, k) <= k->max_loss_s : k->covered)
 		return NULL;
 	if (k->rests_us)

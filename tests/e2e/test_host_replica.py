@@ -247,7 +247,6 @@ def test_a_created_vm_changes_and_what_a_copy_would_lack_is_refused(lab, cluster
     wait_until(lambda: "free some space" in replica(cluster)["text"], 2 * PATIENCE, "the full storage is named")
     lab.exec("host2", "mount", "-n", "-o", "remount,size=64m", OWN)
     refused(cluster, "not on local storage", "disk", "attach", "db", "/srv/vms/image.qcow2")
-    refused(cluster, "no snapshot", "vm", "snapshot-create", "db", "before")
     refused(cluster, "keeps the replica", "node", "remove", "host2")
     cluster.run("disk", "add", "db", "8M")
     cluster.run("backup", "/srv/vms/night.backup")

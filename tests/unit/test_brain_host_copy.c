@@ -2,6 +2,7 @@
 /* Replicas on other hosts: when a VM fails over, what it is said to lose, and who keeps which files. */
 #include "clusterd/requests/prepare_setting.h"
 #include "proto/message.h"
+#include "proto/snapshot.pb-c.h"
 #include "resource/controller/replica/query.h"
 #include "resource/forecast/protection.h"
 #include "resource/placement/copy_takeover.h"
@@ -528,4 +529,121 @@ Test(host_copy, no_change_of_the_storage_ends_a_replica)
 	command(w, &cmd);
 	assert_refused("has a replica");
 	cr_assert_eq(vm_copy_host(DB), 3);
+}
+
+/* ---- snapshots */
+
+static void ask_snapshot(Hv__SnapshotAction action, char *name)
+{
+	Hv__SnapshotTask d = HV__SNAPSHOT_TASK__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	d.action = action;
+	d.name = name;
+	task.name = "db";
+	task.kind = "snapshot";
+	task.data = message_pack(&d.base);
+	cmd.body_case = HV__COMMAND__BODY_VM_TASK;
+	cmd.vm_task = &task;
+	command(w, &cmd);
+	free(task.data.data);
+}
+
+/* The host finds one disk, and its second step gives that an overlay. */
+static void snapshot_step(void)
+{
+	const struct operation *job = running(w, OP_TASK_STEP, 0);
+	_cleanup_message_ Hv__SnapshotTask *d =
+	    hv__snapshot_task__unpack(NULL, DB->task->data->len, DB->task->data->data);
+	Hv__StepDefinition overlaid = HV__STEP_DEFINITION__INIT;
+	Hv__StepResult changes = HV__STEP_RESULT__INIT;
+	Hv__OpResult r = HV__OP_RESULT__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (!d->n_disks) {
+		MESSAGE_APPEND(d, disks, MESSAGE_NEW(snapshot_disk));
+		message_set(&d->disks[0]->target, "vda");
+		message_set(&d->disks[0]->image, OWN "/db.qcow2");
+		message_set(&d->disks[0]->format, "qcow2");
+	}
+	message_set(&d->definition_hash, "00");
+	overlaid.xml = "<domain><overlay/></domain>";
+	overlaid.mem_mib = overlaid.vcpus = overlaid.n_storage = 1;
+	overlaid.storage = (char *[]){OWN};
+	changes.definition = strcmp(DB->task->step, "snapshot-prepare") == 0 ? &overlaid : NULL;
+	changes.data = message_pack(&d->base);
+	r.op = job->id;
+	r.attempt = job->attempt;
+	r.node = job->node;
+	r.observed = RUNNING;
+	r.step = &changes;
+	ev.body_case = HV__EVENT__BODY_OP_RESULT;
+	ev.op_result = &r;
+	step(w, &ev, r.node);
+	free(changes.data.data);
+}
+
+static void take_snapshot(void)
+{
+	ask_snapshot(HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE, "a");
+	while (DB->task)
+		snapshot_step();
+	cr_assert_eq(DB->snapshots.n_items, 1, "%s", w->text);
+}
+
+static void assert_fails_over(void)
+{
+	answers("db", 3);
+	answers("db", 3);
+	all_succeed(w);
+	assert_vm(w, "db", VM_RUNNING, 3);
+	cr_assert_eq(DB->snapshots.n_files, 0);
+}
+
+Test(host_copy, a_failover_loses_snapshots_and_the_former_host_learns_their_files)
+{
+	_cleanup_message_ Hv__ReplicaDuty *duty = NULL;
+
+	replicate("db", 300);
+	take_snapshot();
+	cr_assert(is_protected(), "the guest sees the same disk");
+	lose_host1(1000);
+	assert_fails_over();
+	cr_assert(journal_has(w, "vm db", "snapshot", "lost"));
+	host1_returns();
+	duty = replica_duty(w->c, DB, 1);
+	cr_assert(duty->keep->n_snapshot_files == 3 && copy_holder(DB, 1)->xml);
+	answers("db", 1);
+	cr_assert_null(copy_holder(DB, 1)->xml);
+}
+
+Test(host_copy, a_vm_fails_over_from_the_middle_of_a_snapshot)
+{
+	replicate("db", 300);
+	ask_snapshot(HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE, "a");
+	snapshot_step();
+	snapshot_step();
+	lose_host1(1000);
+	cr_assert_null(DB->task, "%s", DB->task ? DB->task->step : "");
+	assert_fails_over();
+}
+
+Test(host_copy, a_copy_from_before_a_revert_starts_no_vm_unasked)
+{
+	replicate("db", 300);
+	take_snapshot();
+	ask_snapshot(HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT, "a");
+	lose_host1(1000);
+	cr_assert(DB->copy->waits && DB->snapshots.n_items);
+}
+
+Test(host_copy, a_shutdown_of_the_site_costs_no_snapshot)
+{
+	take_snapshot();
+	site_stops_db();
+	tick(w, 1000);
+	round_of("db");
+	site_returns_without_host1();
+	cr_assert(copy_has_all_writes(DB->copy) && DB->copy->waits && DB->snapshots.n_items);
 }

@@ -386,7 +386,7 @@ static void print_cell(struct buffer *b, size_t column, const char *verdicts)
 	_cleanup_buffer_ struct buffer list = {0};
 
 	for (size_t i = 0; i < ARRAY_SIZE(effects); i++) {
-		cr_assert(strchr(".xlg?", effects[i].cells[column]), "%s", effects[i].words);
+		cr_assert(strchr(".xlgop?", effects[i].cells[column]), "%s", effects[i].words);
 		if (strchr(verdicts, effects[i].cells[column]))
 			buffer_join(&list, "; ", "%s", effects[i].words);
 	}

@@ -29,6 +29,7 @@ export function replicaTab({ vm, replica }) {
         ["Other site", replica.site && pageLink(replica.site)],
         ["Copy on", replica.copy_host && hostLink(replica.copy_host)],
         ["Failover", replica.copy_host && (replica.automatic ? "automatic" : "on request")],
+        ["Snapshots that a failover loses", replica.lacked_snapshots > 0 && String(replica.lacked_snapshots)],
         ["Accepted loss", replica.copy_host && (settings?.max_loss_s ? duration(settings.max_loss_s * 1000) : "none")],
         ["Old disks on", replica.old_disks.join(", ")],
         ["Behind", replica.whole && `${copyAge(replica.behind_ms)} (${moment(replica.point_wall_ms)})`],

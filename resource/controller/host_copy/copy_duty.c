@@ -113,6 +113,10 @@ Hv__ReplicaDuty *copy_duty(const struct cluster *c, const struct vm *vm, hv_node
 	} else {
 		duty->send = send_duty(c, vm);
 	}
+	if (chores & CHORES_OF_LEAVING)
+		texts_set(&duty->keep->snapshot_files, &duty->keep->n_snapshot_files,
+			  copy_holder(vm, node)->snapshot_files,
+			  copy_holder(vm, node)->n_snapshot_files);
 	return duty;
 }
 

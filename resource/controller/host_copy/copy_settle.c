@@ -4,11 +4,16 @@
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/state/state_fields.h"
 
-/* A clone, an export or a migration only reads the disks. Any other task may write to them, or exchange them. */
+/*
+ * A clone, an export or a migration only reads the disks, and a snapshot changes only their layers.
+ * Any other task may write to them, or exchange them.
+ */
 static void watch_disks(struct cluster *c, struct vm *vm)
 {
 	struct host_copy *k = vm->copy;
-	bool changing = vm->task && strcmp(vm->task->kind, "export") != 0 && !vm->task->target;
+	bool unseen = copy_task_is_unseen(c, vm);
+	bool changing =
+	    vm->task && !unseen && strcmp(vm->task->kind, "export") != 0 && !vm->task->target;
 	uint64_t definition = changing ? 0 : vm_definition(vm);
 	bool rests = !vm->node && !changing;
 
@@ -16,6 +21,10 @@ static void watch_disks(struct cluster *c, struct vm *vm)
 	if (c->sites.still) {
 		k->rests_us = rests ? k->rests_us : 0;
 		return;
+	}
+	if (unseen && k->definition && definition != k->definition) {
+		k->definition = definition;
+		vm_touch(c, vm);
 	}
 	if (definition == k->definition && rests == (k->rests_us != 0))
 		return;

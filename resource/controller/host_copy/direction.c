@@ -14,6 +14,10 @@ static void forget_holders(struct cluster *c, struct vm *vm)
 	for (size_t i = k->n_holders; i-- > 0;) {
 		struct copy_holder *h = &k->holders[i];
 
+		if (h->xml && !(h->chores & CHORES_OF_LEAVING)) {
+			copy_forget_left_files(h);
+			vm_touch(c, vm);
+		}
 		if (cluster_node(c, h->node) && (h->chores || h->has_old_disks) && !c->sites.still)
 			continue;
 		record_list_remove(k->holders, &k->n_holders, &record_copy_holder, h);
@@ -90,6 +94,7 @@ void copy_turn(struct cluster *c, struct vm *vm, uint32_t chores)
 	cancel_chores(c, vm, former, CHORE_INSTALL | CHORE_DROP | CHORE_DISCARD);
 	copy_begin_term(c, vm, former);
 	copy_add_chores(c, vm, former, chores);
+	copy_note_left_files(c, vm, former);
 	if (chores & (CHORE_TURN | CHORE_INHERIT))
 		k->rounds.whole_s = replica_date_s(&k->rounds);
 }

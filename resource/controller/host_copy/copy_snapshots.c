@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The snapshots of a VM with a host copy. The copy has one file for each disk, and no snapshot. */
+#include "proto/message.h"
+#include "proto/snapshot.pb-c.h"
+#include "resource/controller/host_copy/host_copy.h"
+#include "resource/controller/task/task_kind.h"
+#include "resource/state/journal.h"
+#include "resource/state/level.h"
+
+void copy_forget_left_files(struct copy_holder *h)
+{
+	content_unref(steal_ptr(h->xml));
+	content_unref(steal_ptr(h->changes));
+	texts_set(&h->snapshot_files, &h->n_snapshot_files, NULL, 0);
+}
+
+void copy_note_left_files(const struct cluster *c, const struct vm *vm, hv_node_id node)
+{
+	struct copy_holder *h = copy_holder(vm, node);
+
+	if (!h || !gate_open(c, GATE_COPY_LAYERS))
+		return;
+	copy_forget_left_files(h);
+	h->xml = content_ref(vm->xml);
+	h->changes = vm->changes ? content_ref(vm->changes) : NULL;
+	for (size_t i = 0; i < vm->snapshots.n_files; i++)
+		MESSAGE_APPEND(h, snapshot_files, hv_xstrdup(vm->snapshots.files[i].path));
+}
+
+void copy_lose_snapshots(struct cluster *c, struct vm *vm, hv_node_id former)
+{
+	if (!vm->snapshots.n_files || !gate_open(c, GATE_COPY_LAYERS))
+		return;
+	for (size_t i = 0; i < vm->snapshots.n_items; i++) {
+		_cleanup_free_ char *cause =
+		    hv_xasprintf("%s: the copy lacks it; its files are among the old disks on %s",
+				 vm->snapshots.items[i].name, node_name(c, former));
+
+		journal(c, SEV_WARNING, "vm", vm->name, "snapshot", "lost", cause);
+	}
+	snapshot_tree_done(&vm->snapshots);
+	vm->compare_snapshots = false;
+}
+
+bool copy_task_is_unseen(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_task *t = vm->task;
+	_cleanup_task_data_ Hv__SnapshotTask *d = NULL;
+
+	if (!t || strcmp(t->kind, task_snapshot.name) != 0 || !gate_open(c, GATE_COPY_LAYERS) ||
+	    (t->data && t->data->missing) || task_at(vm, "snapshot-repoint"))
+		return false;
+	d = task_data(vm, &hv__snapshot_task__descriptor);
+	return d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT;
+}
