@@ -13,6 +13,7 @@
 #include "clusterd/alert_service.h"
 #include "clusterd/backup_dates.h"
 #include "clusterd/balancer.h"
+#include "clusterd/base_sweep.h"
 #include "clusterd/clusterd.h"
 #include "clusterd/condition_mirror.h"
 #include "clusterd/corosync_hold.h"
@@ -76,6 +77,7 @@ struct clusterd {
 	struct fitness_mirror *fitness;
 	struct memory_budget memory;
 	struct load_mirror load;
+	struct base_sweep base_sweep;
 	struct balancer balancer;
 	struct backup_dates backup_dates;
 	struct replica_service *replicas;

@@ -3,6 +3,7 @@
 
 #include "clusterd/backup_work.h"
 #include "clusterd/move_job.h"
+#include "clusterd/requests/carry_scope.h"
 #include "clusterd/overlay_facts.h"
 #include "clusterd/process/logging.h"
 #include "clusterd/vm_job.h"
@@ -228,6 +229,7 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 	_cleanup_free_ char *xml = NULL, *why = NULL, **places = NULL;
 	_cleanup_(vm_job_task_freep) Hv__HvTask *task = vm_job_task(c, op, e->ops.xml);
 	_cleanup_message_ Hv__ReplicaDuty *rounds = NULL;
+	_cleanup_message_ Hv__CarryScope *scope = NULL;
 	_cleanup_free_ char *address = move_job_address(c, op, task);
 	Hv__MigrationTerms terms = HV__MIGRATION_TERMS__INIT;
 	char *local[HV_MAX_VM_STORAGE];
@@ -250,6 +252,8 @@ static void send_vm_job(struct executor *e, struct job *j, const struct cluster 
 		job.places = local;
 		job.rounds = rounds = vm->via_copy ? copy_migration_duty(c, vm) : NULL;
 	}
+	if (vm && (job.n_places || (task && vm->task && vm->task->target)))
+		job.scope = scope = carry_scope_of(c, vm);
 	if (vm && (move_job_fill(c, vm, op, &job) || task || job.n_places) &&
 	    !e->ops.xml(vm, &xml, &job.xml.len, &why)) {
 		executor_job_done(j, HV_BAD_XML, why, HV__OBSERVED__OBSERVED_UNKNOWN);

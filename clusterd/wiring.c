@@ -217,6 +217,19 @@ static uint64_t reconcile_ticker(struct clusterd *d)
 	return mono_us() + (due_us > now_us ? due_us - now_us : 0);
 }
 
+static uint64_t sweep_bases(struct clusterd *d, const struct cluster *c, hv_node_id self)
+{
+	Hv__HvRequest req = HV__HV_REQUEST__INIT;
+
+	req.body_case = HV__HV_REQUEST__BODY_BASE_SWEEP;
+	req.base_sweep = base_sweep_look(&d->base_sweep, kept_cache_main(), c, self,
+					 d->options->state_dir, mono_us());
+	if (req.base_sweep)
+		to_hypervisord(d, &req);
+	hv__base_sweep__free_unpacked(req.base_sweep, NULL);
+	return d->base_sweep.due_us;
+}
+
 /* Keeps hypervisord's lists of VMs up to date. Returns when to look again. */
 static uint64_t reconcile_lists(struct clusterd *d, const struct cluster *c, hv_node_id self)
 {
@@ -224,6 +237,7 @@ static uint64_t reconcile_lists(struct clusterd *d, const struct cluster *c, hv_
 
 	at_us = deadline_sooner(
 	    at_us, firmware_list_reconcile(&d->firmware, c, self, mono_us(), to_hypervisord, d));
+	at_us = deadline_sooner(at_us, sweep_bases(d, c, self));
 	return deadline_sooner(at_us, fitness_mirror_reconcile(d->fitness, c, self, mono_us()));
 }
 

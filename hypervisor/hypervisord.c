@@ -29,6 +29,7 @@
 #include "hypervisor/job/job.h"
 #include "hypervisor/link.h"
 #include "hypervisor/memory/steering.h"
+#include "hypervisor/migration/carry.h"
 #include "hypervisor/migration/migrate.h"
 #include "hypervisor/migration/via_copy.h"
 #include "hypervisor/network/networks.h"
@@ -493,6 +494,8 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		duties_take(h->duties, r->replica);
 		break;
 	case HV__HV_REQUEST__BODY_BASE_SWEEP:
+		carry_sweep_bases(r->base_sweep);
+		break;
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:
 		qb_log(LOG_NOTICE, "a request was ignored: its kind is not known to this version");

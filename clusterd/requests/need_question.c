@@ -12,11 +12,14 @@
 #include "proto/rbd_source.h"
 #include "resource/controller/task/snapshot_plan.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
+#include "resource/state/level.h"
 #include "resource/state/storage.h"
 
 #include <string.h>
 
 struct asking {
+	const struct cluster *c;
 	const struct vm *vm;
 	const struct kept_list *kept; /* by its present definition */
 	Hv__NeedQuestion *q;
@@ -221,10 +224,17 @@ static void of_moved(const struct asking *a)
 		add_other(a->q, a->vm, &a->kept->at[i]);
 }
 
+/* A template's disks stay on the source for as long as its clones there need them. */
 static void of_carry(const struct asking *a)
 {
 	_cleanup_message_ Hv__CarryTask *carry = data_of(a->vm, &hv__carry_task__descriptor);
+	const struct snapshot_tree *t = &a->vm->snapshots;
 
+	if (a->vm->is_template && gate_open(a->c, GATE_CARRY_LAYERS))
+		return;
+	for (size_t i = 0; i < t->n_files; i++)
+		if (local_path(a->c, t->files[i].path))
+			add_file(a->q, t->files[i].path);
 	for (const struct kept *k = a->kept->at; carry && k < a->kept->at + a->kept->count; k++)
 		for (size_t i = 0; i < carry->n_places; i++)
 			if (kept_dies_with_vm(k) && storage_lies_in(k->path, carry->places[i]))
@@ -429,7 +439,7 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 			return true;
 	if (!kept_cache_fill(cache, c))
 		return false;
-	row->fill(&(struct asking){.vm = vm, .kept = kept_cache_of(cache, vm), .q = q});
+	row->fill(&(struct asking){.c = c, .vm = vm, .kept = kept_cache_of(cache, vm), .q = q});
 	if (!q->n_files && !q->n_attached && row->fill != of_branch)
 		return true;
 	message_set(&q->way_out, row->way_out);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/query_plan.h"
 
+#include "clusterd/requests/carry_scope.h"
 #include "base/utf8.h"
 #include "clusterd/requests/image_question.h"
 #include "clusterd/requests/need_question.h"
@@ -104,6 +105,7 @@ static void add_local_places(const struct view *v, const struct vm *vm, Hv__Quer
 
 	for (size_t i = 0; i < count; i++)
 		MESSAGE_APPEND(query, local_places, hv_xstrdup(places[i]));
+	query->scope = carry_scope_of(v->c, vm);
 }
 
 static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,

@@ -8,7 +8,6 @@
 #include "proto/message.h"
 #include "proto/storage_kind.h"
 #include "proto/vmfiles.pb-c.h"
-#include "resource/placement/local_disks.h"
 #include "resource/state/level.h"
 
 #define CLONES_SHOWN 100 /* the main loop reads the XML of each */
@@ -77,12 +76,6 @@ enum hv_rc prepare_clone(const struct cluster *c, Hv__VmTask *task, struct comma
 	for (size_t i = 0; files && i < files->n_files; i++)
 		if (*files->files[i]->image || storage_at_has(files->files[i]->source, NEEDS_OPEN))
 			return check_gate(c, GATE_RBD_CLONES, plan);
-	if (files && files->thin && !plan->warning && *files->folder == '/' &&
-	    local_path(c, files->folder))
-		plan->warning = hv_xstrdup(
-		    "a thin clone on local storage cannot migrate or have a replica on a host, and "
-		    "holds up a drain while it runs. "
-		    "--full, or later 'hvcluster disk move --force', makes it independent");
 	return files && (files->thin || files->live || *files->snapshot)
 		   ? check_gate(c, GATE_TEMPLATES, plan)
 		   : HV_OK;

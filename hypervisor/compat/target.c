@@ -168,12 +168,24 @@ static void refuse(struct job *j, const Hv__MoveTarget *target)
 	job_finish(j, HV_OBSTACLE, "%s", text);
 }
 
+Hv__CanRunQuery *target_needs(const struct job *j, virDomainPtr d, uint64_t migration,
+			      char **ret_why)
+{
+	_cleanup_free_ char *definition = hv_xstrndup(j->xml_len ? (char *)j->xml : "", j->xml_len);
+	Hv__CanRunQuery *needs = needs_of(j->restarts ? NULL : d, definition, *j->memory_file);
+
+	*ret_why = carry_offer(&(struct carry_request){d, definition, j->places, j->n_places,
+						       migration, NULL, j->scope},
+			       needs);
+	return needs;
+}
+
 bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **ret_carry)
 {
 	_cleanup_message_ Hv__MoveCheckAnswer *answer = MESSAGE_NEW(move_check_answer);
 	_cleanup_message_ Hv__CanRunQuery *needs = NULL;
 	_cleanup_domain_ virDomainPtr d = NULL;
-	_cleanup_free_ char *definition = NULL, *why = NULL;
+	_cleanup_free_ char *why = NULL;
 	char *node = j->target_name;
 
 	if (!j->check_target && !j->n_places)
@@ -183,11 +195,7 @@ bool target_prepares(struct job *j, virConnectPtr v, bool via_copy, Hv__Carry **
 	if (!d && !j->n_places)
 		return true;
 	atomic_store(&j->doing, "checking the target");
-	definition = hv_xstrndup(j->xml_len ? (char *)j->xml : "", j->xml_len);
-	needs = needs_of(j->restarts ? NULL : d, definition, *j->memory_file);
-	why = carry_offer(&(struct carry_request){d, definition, j->places, j->n_places,
-						  ret_carry ? j->id : 0, NULL},
-			  needs);
+	needs = target_needs(j, d, ret_carry ? j->id : 0, &why);
 	if (needs->carry) /* not in the source's record, whose files are no links */
 		needs->carry->via_copy = via_copy;
 	if (!why)
@@ -293,7 +301,7 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 			 strcmp(request->method, "save") == 0);
 	why = carry_offer(&(struct carry_request){q->domain, q->head->xml, q->head->local_places,
 						  q->head->n_local_places, 0,
-						  q->domain ? NULL : q->head->uuid},
+						  q->domain ? NULL : q->head->uuid, q->head->scope},
 			  needs);
 	if (why)
 		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);

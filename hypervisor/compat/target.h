@@ -16,6 +16,9 @@
 char *target_relay_program(void);
 /* Names it to the helper programs. Before the first thread. */
 void target_relay_export(void);
+/* The question, with the offer of local files. *ret_why: as from carry_offer(). */
+Hv__CanRunQuery *target_needs(const struct job *j, virDomainPtr d, uint64_t migration,
+			      char **ret_why);
 /* Asks once, and only if the job says so. False: the job is finished, and the VM untouched. */
 bool target_accepts(struct job *j, virConnectPtr v);
 /* The same before each call of a migration. *ret_carry: the files that the target has made, if any. */

@@ -9,6 +9,7 @@
 #include "proto/message.h"
 
 #include <poll.h>
+#include <qb/qblog.h>
 #include <string.h>
 
 #define FILES_MS 20000
@@ -17,6 +18,7 @@
 
 static struct program *start(const char *verb, Hv__Carry carry)
 {
+	carry.streams = false;
 	carry.state_dir = (char *)vm_files_state_dir();
 	return vm_files_start(verb, &carry.base);
 }
@@ -62,8 +64,8 @@ static const char *add_disk(const struct carry_request *r, const struct kept *k,
 		return "is attached only at the next start: stop and start the VM first";
 	if (k->use == KEPT_SHARED)
 		return "is shared with other VMs";
-	if (tree_child(tree_child(disk, "backingStore"), "source"))
-		return "has a backing file: 'hvcluster disk move --force' makes it independent";
+	if (!r->scope && tree_child(tree_child(disk, "backingStore"), "source"))
+		return "has a backing file: finish the upgrade first";
 	if (tree_child(disk, "encryption") || tree_child(source, "encryption") ||
 	    tree_child(source, "slices"))
 		return "is encrypted, or a slice of its file";
@@ -74,6 +76,21 @@ static const char *add_disk(const struct carry_request *r, const struct kept *k,
 	message_set(&file->format, tree_get(disk, "driver", "type"));
 	file->size = info.capacity;
 	return NULL;
+}
+
+/* vm-files finds the bases of local disks by itself, but a shared disk may have a local base, too. */
+static void add_bases(const struct carry_request *r, const struct kept_list *kept, Hv__Carry *carry)
+{
+	for (const struct kept *k = kept->at; k < kept->at + kept->count; k++) {
+		Hv__CarriedFile *file =
+		    k->kind == KEPT_BASE && is_local(r, k) ? add_file(carry, k->path) : NULL;
+
+		if (!file || *file->disk)
+			continue;
+		file->layer = true;
+		file->sharing = HV__CARRIED_FILE__SHARING__BASE;
+		message_set(&file->format, k->raw ? "raw" : "qcow2");
+	}
 }
 
 /* Read-only files stay, since other VMs may need them: the target must have its own. */
@@ -98,6 +115,10 @@ static char *list_files(const struct carry_request *r, const char *live_xml, Hv_
 		if (why)
 			return hv_xasprintf("the local disk %s cannot move, because it %s", k->path,
 					    why);
+	}
+	if (r->scope) {
+		add_bases(r, &kept, carry);
+		carry->scope = message_copy(&r->scope->base);
 	}
 	return NULL;
 }
@@ -141,6 +162,23 @@ char *carry_receive(const Hv__Carry *offer)
 	}
 	p = start("carry-receive", *offer);
 	return error_of(p);
+}
+
+void carry_sweep_bases(const Hv__BaseSweep *request)
+{
+	static struct program *former;
+	static bool failed;
+	Hv__BaseSweep sweep = *request;
+
+	if (former && program_wait(former, 0)) {
+		if (program_error(former) && !failed)
+			qb_log(LOG_NOTICE, "copies of backing files are kept for now: %s",
+			       program_error(former));
+		failed = program_error(former) != NULL;
+	}
+	program_free(former);
+	sweep.state_dir = (char *)vm_files_state_dir();
+	former = vm_files_start("sweep-bases", &sweep.base);
 }
 
 /* ---- the job DROP_COPY */

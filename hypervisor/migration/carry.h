@@ -4,7 +4,8 @@
  *
  * The source *offers* them, and the target *receives* the offer: it makes empty disks, which QEMU
  * fills, and writes the small files. Afterwards the cluster lets one of the two *drop* its copy
- * (resource/controller/carry.h). vm_files/carry.c does the work on files. All of this blocks.
+ * (resource/controller/carry.h). Layers go ahead, through carry_send.h.
+ * vm_files/carry.c does the work on files. All of this blocks.
  */
 #ifndef HV_HYPERVISOR_MIGRATION_CARRY_H
 #define HV_HYPERVISOR_MIGRATION_CARRY_H
@@ -17,12 +18,16 @@ struct carry_request {
 	const char *definition; /* of its next start */
 	char *const *places;	/* those on local storage */
 	size_t n_places;
-	uint64_t migration;	  /* 0: only a check */
-	const char *stopped_uuid; /* NULL: the VM must run */
+	uint64_t migration;	     /* 0: only a check */
+	const char *stopped_uuid;    /* NULL: the VM must run */
+	const Hv__CarryScope *scope; /* NULL: layers are refused */
 };
 
 /* Both return an obstacle (malloc'ed), or NULL. This one sets needs->carry, if there are places. */
 char *carry_offer(const struct carry_request *r, Hv__CanRunQuery *needs);
 char *carry_receive(const Hv__Carry *offer);
+
+/* Replaces the former sweep (vm_files/base_copies.h), and does not wait for the new one. */
+void carry_sweep_bases(const Hv__BaseSweep *request);
 
 #endif

@@ -5,6 +5,7 @@
 #include "hypervisor/compat/target.h"
 #include "hypervisor/guest/freeze.h"
 #include "hypervisor/migration/carry_room.h"
+#include "hypervisor/migration/carry_send.h"
 #include "hypervisor/migration/migrate_call.h"
 #include "hypervisor/migration/migrate_hint.h"
 #include "hypervisor/migration/stuck.h"
@@ -30,6 +31,7 @@ struct migration {
 	struct stuck_watch *watch;
 	struct via_copy copy;
 	struct carry_room room;
+	struct carry_send layers;
 	enum hv_rc why; /* why the migration is to end early; HV_OK: it is not */
 	struct steering steering;
 	bool single;		 /* parallel connections have failed */
@@ -54,6 +56,7 @@ void migrate_release(struct job *j)
 	stuck_end(m->watch);
 	program_free(m->copy.sender);
 	carry_room_done(&m->room);
+	carry_send_done(&m->layers);
 	free(m);
 	j->state = NULL;
 }
@@ -378,6 +381,12 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	fault = tls_fault(j);
 	if (fault)
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);
+	if (!m->copy.owes && carry_send_is_due(&m->layers, j, xml)) {
+		check_path(j, m);
+		return carry_send_layers(&m->layers, j, d,
+					 j->terms->own_network && !m->pathless ? j->memory_address
+									       : "");
+	}
 	if (via_copy_is_broken(&m->copy) && !activate_disks(j, d, j->paused_ok))
 		return JOB_DONE;
 	if (!via_copy_is_ready(&m->copy, j, d))
@@ -423,7 +432,7 @@ static enum job_step look(struct job *j, struct migration *m, virDomainPtr d, st
 	}
 	if (!d)
 		return lifecycle_unsure(j, LIFECYCLE_AGAIN_MS, "libvirt does not find the VM");
-	return begin(j, m, d, c, s);
+	return m->layers.files ? carry_send_follow(&m->layers, j) : begin(j, m, d, c, s);
 }
 
 static enum job_step after_look(struct job *j, struct migration *m, virDomainPtr d, struct conn *c,

@@ -13,6 +13,7 @@
  *   [calling] -- the call ended --> [settle]: until libvirt says running, paused or absent
  *       \----> handed over (handover.h): HV_OK
  *
+ * With local disks, [look] lasts until their layers are at the target (carry_send.h).
  * Via the VM's copy (via_copy.h), [look] lasts until the sender follows the guest, and [deliver] comes
  * before each HV_OK. A migration that has lost its sender is aborted, and begins again.
  *

@@ -37,6 +37,15 @@ void migrate_call_put(struct call *call)
 	free(call);
 }
 
+/* The target has the layers already, so QEMU copies only the tops. A disk without a base is all top. */
+static unsigned copy_mode(const Hv__Carry *carry)
+{
+	for (size_t i = 0; i < carry->n_files; i++)
+		if (*carry->files[i]->backing)
+			return VIR_MIGRATE_NON_SHARED_INC;
+	return VIR_MIGRATE_NON_SHARED_DISK;
+}
+
 /* QEMU is reached by its address, but its certificate has the node's name. */
 static int migrate_to(virDomainPtr d, const struct call *call)
 {
@@ -75,7 +84,7 @@ static int migrate_to(virDomainPtr d, const struct call *call)
 		if (!*disk || call->carry->via_copy)
 			continue;
 		r = virTypedParamsAddString(&p, &n, &max, VIR_MIGRATE_PARAM_MIGRATE_DISKS, disk);
-		flags |= VIR_MIGRATE_NON_SHARED_DISK | VIR_MIGRATE_NON_SHARED_SYNCHRONOUS_WRITES;
+		flags |= copy_mode(call->carry) | VIR_MIGRATE_NON_SHARED_SYNCHRONOUS_WRITES;
 	}
 	if (r == 0)
 		r = virDomainMigrateToURI3(d, call->uri, p, (unsigned)n, flags);

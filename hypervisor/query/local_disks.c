@@ -4,10 +4,13 @@
 #include "hypervisor/query/query.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/task/files.h"
+#include "proto/base_copies.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The innermost storage decides, since a shared one may be mounted within a local one. NULL: it is not local. */
 static const char *local_place_of(const Hv__LocalDisksQuery *request, const char *path)
@@ -23,6 +26,14 @@ static const char *local_place_of(const Hv__LocalDisksQuery *request, const char
 		    strlen(request->shared[i]) > strlen(found))
 			return NULL;
 	return *found ? found : NULL;
+}
+
+/* The hosts of a template's clones have its disks, too. */
+static bool is_base_copy(const char *path)
+{
+	_cleanup_free_ char *entry = base_copies_entry(vm_files_state_dir(), path);
+
+	return access(entry, F_OK) == 0;
 }
 
 static enum hv_rc look(struct query *q, const Hv__LocalDisksQuery *request, Hv__LocalDisks *reply)
@@ -42,7 +53,8 @@ static enum hv_rc look(struct query *q, const Hv__LocalDisksQuery *request, Hv__
 			continue;
 		reply->named = true;
 		if (file_call(FILE_MODE, k->path, NULL))
-			message_set(&reply->found, k->path);
+			message_set(is_base_copy(k->path) ? &reply->missing : &reply->found,
+				    k->path);
 		else if (errno != ENOENT)
 			return query_fail(q, HV_IO, NULL, "cannot read %s: %s", k->path,
 					  strerror(errno));

@@ -4,7 +4,8 @@
 #include "base/clock.h"
 #include "base/frame_io.h"
 #include "base/size.h"
-#include "hypervisor/vm_files/util.h"
+#include "hypervisor/vm_files/carry.h"
+#include "hypervisor/vm_files/layers.h"
 #include "proto/query.pb-c.h"
 #include "storage/copy.h"
 
@@ -37,9 +38,7 @@ static void say(const Hv__CarriedPiece *piece)
 		fail(HV_IO, LINE_ENDED);
 }
 
-/* ---- the source */
-
-static int open_locked(const char *path)
+int carry_stream_open(const char *path)
 {
 	struct flock own = {.l_type = F_RDLCK, .l_start = LOCK_BARS_WRITERS, .l_len = 1};
 	struct flock other = {.l_type = F_WRLCK, .l_start = LOCK_WRITES, .l_len = 1};
@@ -51,6 +50,8 @@ static int open_locked(const char *path)
 		fail(HV_BUSY, "another process writes to %s: end it first", path);
 	return fd;
 }
+
+/* ---- the source */
 
 /* Not every program heeds QEMU's locks. */
 static void check_unchanged(const Hv__CarriedFile *file)
@@ -94,73 +95,128 @@ static void send_piece(const Hv__CarriedFile *file, int fd, uint64_t from, uint3
 			fail_errno("read", file->path);
 		piece.offset = (uint64_t)at;
 		piece.data = (ProtobufCBinaryData){(size_t)got, data};
-		progress(piece.offset, file->size);
 	}
 	if (mib_per_s)
 		keep_rate(piece.data.len, mib_per_s);
 	say(&piece);
 }
 
+static void send_sum(const Hv__CarriedFile *file, int fd, uint64_t from)
+{
+	_cleanup_free_ char *sum = layer_sum(fd, file->path, from);
+	Hv__CarriedPiece piece = HV__CARRIED_PIECE__INIT;
+
+	piece.sum = sum;
+	say(&piece);
+}
+
+/* The target takes the layers first. */
+static void show_progress(const Hv__Carry *carry, const Hv__CarriedPiece *asked)
+{
+	const Hv__CarriedFile *present = carry->files[asked->file];
+	uint64_t done = asked->offset, total = 0;
+
+	if (asked->compares || asked->offset >= present->size) {
+		progress_advance();
+		return;
+	}
+	for (size_t i = 0; i < carry->n_files; i++) {
+		const Hv__CarriedFile *file = carry->files[i];
+
+		if (!carried_is_streamed(carry, file))
+			continue;
+		total += file->size;
+		if (file->layer == present->layer ? i < asked->file : file->layer)
+			done += file->size;
+	}
+	progress(done, total);
+}
+
 void carry_stream_send(const Hv__Carry *carry)
 {
 	_cleanup_message_ Hv__QueryReply *reply = hear(&hv__query_reply__descriptor);
-	size_t part[FILES_MAX] = {0}, disks = 0;
-	int fds[FILES_MAX] = {0};
+	int fds[CARRIED_MAX] = {0};
 
 	if (reply->rc != HV_OK)
 		fail(HV_REFUSED, "%s cannot take the VM: %s", reply->node, reply->text);
 	for (size_t i = 0; i < carry->n_files; i++)
-		if (*carry->files[i]->disk) {
-			fds[i] = open_locked(carry->files[i]->path);
-			part[i] = disks++;
-		}
+		fds[i] = carried_is_streamed(carry, carry->files[i])
+			     ? carry_stream_open(carry->files[i]->path)
+			     : -1;
 	for (;;) {
 		_cleanup_message_ Hv__CarriedPiece *asked = hear(&hv__carried_piece__descriptor);
 
 		if (*asked->error)
-			fail(HV_IO, "on %s: %s", reply->node, asked->error);
+			fail(asked->refuses ? HV_REFUSED : HV_IO, "on %s: %s", reply->node,
+			     asked->error);
 		if (asked->end)
 			break;
 		if (asked->file >= carry->n_files)
 			fail(HV_PROTOCOL, "%s asks for a file that was not offered", reply->node);
-		progress_part(part[asked->file], disks);
-		send_piece(carry->files[asked->file], fds[asked->file], asked->offset,
-			   carry->mib_per_s);
+		show_progress(carry, asked);
+		if (asked->compares)
+			send_sum(carry->files[asked->file], fds[asked->file], asked->offset);
+		else
+			send_piece(carry->files[asked->file], fds[asked->file], asked->offset,
+				   carry->mib_per_s);
 	}
 	for (size_t i = 0; i < carry->n_files; i++)
-		if (*carry->files[i]->disk)
+		if (fds[i] >= 0)
 			check_unchanged(carry->files[i]);
 }
 
 /* ---- the target */
 
-static Hv__CarriedPiece *ask(uint32_t file, uint64_t offset)
+static uint32_t index_of(const Hv__Carry *carry, const Hv__CarriedFile *file)
+{
+	uint32_t index = 0;
+
+	while (carry->files[index] != file)
+		index++;
+	return index;
+}
+
+static Hv__CarriedPiece *ask(uint32_t file, uint64_t offset, bool compares)
 {
 	Hv__CarriedPiece request = HV__CARRIED_PIECE__INIT;
 
 	request.file = file;
 	request.offset = offset;
+	request.compares = compares;
 	say(&request);
 	return hear(&hv__carried_piece__descriptor);
 }
 
 void carry_stream_greet(void)
 {
-	hv__carried_piece__free_unpacked(ask(0, UINT64_MAX), NULL);
+	hv__carried_piece__free_unpacked(ask(0, UINT64_MAX, false), NULL);
 }
 
-void carry_stream_fetch(const Hv__Carry *carry, const Hv__CarriedFile *file, int fd)
+bool carry_stream_compare(const Hv__Carry *carry, const Hv__CarriedFile *file)
 {
-	uint64_t credit = 0;
-	uint32_t index = 0;
+	int fd = carry_stream_open(file->path);
+	bool same = true;
 
-	while (carry->files[index] != file)
-		index++;
-	for (uint64_t at = 0; at < file->size;) {
-		_cleanup_message_ Hv__CarriedPiece *piece = ask(index, at);
+	for (uint64_t at = 0; same && at < file->size; at += LAYER_SUM_BYTES) {
+		_cleanup_message_ Hv__CarriedPiece *piece = ask(index_of(carry, file), at, true);
+		_cleanup_free_ char *sum = layer_sum(fd, file->path, at);
+
+		same = strcmp(sum, piece->sum) == 0;
+	}
+	close(fd);
+	return same;
+}
+
+uint64_t carry_stream_fetch(const Hv__Carry *carry, const Hv__CarriedFile *file, int fd,
+			    uint64_t bytes)
+{
+	uint64_t credit = 0, at = file->received;
+
+	while (bytes && at < file->size) {
+		_cleanup_message_ Hv__CarriedPiece *piece = ask(index_of(carry, file), at, false);
 
 		if (!piece->data.len)
-			break;
+			return file->size;
 		if (piece->offset < at || piece->offset > file->size ||
 		    piece->data.len > file->size - piece->offset)
 			fail(HV_PROTOCOL, "%s was changed during the copy: repeat the command",
@@ -174,5 +230,7 @@ void carry_stream_fetch(const Hv__Carry *carry, const Hv__CarriedFile *file, int
 				    SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) != 0)
 			fail_errno("write", file->path);
 		at = piece->offset + piece->data.len;
+		bytes -= MIN(bytes, piece->data.len);
 	}
+	return at;
 }

@@ -11,12 +11,15 @@
  *   vm-files overlay <SnapshotDisk        makes an overlay
  *   vm-files write-definition, read-definition <SnapshotDefinition    the latter prints it filled in
  *   vm-files VERB <VmPlan          carries out the step "files-VERB" of a task; may be repeated
+ *   vm-files sweep-bases <BaseSweep
  *   vm-files carry-offer, carry-send, carry-receive, carry-drop <Carry    the first prints it filled in
  *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
  *   vm-files move-VERB <DiskMoveJob        works on the files of a move to another storage
  *
  * The exit status is an enum hv_rc. Progress is printed as storage/program.h expects it.
  */
+#include "hypervisor/vm_files/base_copies.h"
+#include "hypervisor/vm_files/carry.h"
 #include "hypervisor/vm_files/carry_stream.h"
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/move.h"
@@ -139,10 +142,11 @@ static int answer(void)
 static int carry_files(const char *verb)
 {
 	_cleanup_message_ Hv__Carry *carry = read_message(&hv__carry__descriptor);
-	bool valid = hv_uuid_valid(carry->uuid) && carry->n_files <= FILES_MAX;
+	bool valid = hv_uuid_valid(carry->uuid) && carry->n_files <= CARRIED_MAX;
 
 	for (size_t i = 0; i < carry->n_files; i++)
-		valid &= *carry->files[i]->path == '/';
+		valid &= *carry->files[i]->path == '/' &&
+			 (!*carry->files[i]->backing || *carry->files[i]->backing == '/');
 	umask(022);
 	if (valid && strcmp(verb, "offer") == 0) {
 		carry_files_offer(carry);
@@ -156,6 +160,14 @@ static int carry_files(const char *verb)
 		carry_files_drop(carry);
 	else
 		fail(HV_PROTOCOL, "the list of the VM's local files is malformed or too long");
+	return HV_OK;
+}
+
+static int sweep_bases(void)
+{
+	_cleanup_message_ Hv__BaseSweep *sweep = read_message(&hv__base_sweep__descriptor);
+
+	base_copies_sweep(sweep);
 	return HV_OK;
 }
 
@@ -238,6 +250,8 @@ int main(int argc, char **argv)
 		return move(verb + strlen("move-"));
 	if (strncmp(verb, "carry-", strlen("carry-")) == 0)
 		return carry_files(verb + strlen("carry-"));
+	if (strcmp(verb, "sweep-bases") == 0)
+		return sweep_bases();
 	if (strcmp(verb, "leave") == 0)
 		return carry_out(leave_definition);
 	if (strcmp(verb, "leave-undo") == 0)

@@ -4,6 +4,7 @@
 #include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
+#include "resource/state/level.h"
 
 static bool is_local(const struct storage *s)
 {
@@ -85,7 +86,7 @@ const char *local_hindrance(const struct cluster *c, const struct vm *vm, const 
 
 	if (vm->node && (!vm->live_migration || (req && (req->flags & OP_F_SAVE))))
 		return "only a live migration takes its local disks along";
-	if (vm->snapshots.n_files)
+	if (vm->snapshots.n_files && !gate_open(c, GATE_CARRY_LAYERS))
 		return "its local disks have snapshots, which cannot move: delete them first";
 	if (drop && (drop->deadline_us || drop->attempt > 1))
 		return "a former copy of its disks cannot be deleted there: see 'hvcluster events'";

@@ -1,6 +1,7 @@
 """A local storage in a lab, and tiny guests on it whose writes are remembered."""
 
 import itertools
+import re
 import subprocess
 from pathlib import Path
 
@@ -26,6 +27,27 @@ def files(lab, host):
     """All files and folders of a host's storage, but for the hidden ones."""
     top = on_host(lab, host, OWN)
     return sorted(str(path.relative_to(top)) for path in top.rglob("[!.]*"))
+
+
+def base_copies(lab, host):
+    """The bases that a host has only for its thin clones."""
+    entries = on_host(lab, host, "/var/lib/hvcluster/base-copies").glob("*")
+    return {re.search(rb"/var/[ -~]*?\.(qcow2|raw)", entry.read_bytes())[0].decode() for entry in entries}
+
+
+def wait_swept(lab):
+    """Until each copy of a base is named in the header of an image on its host."""
+    def header(path):
+        with path.open("rb") as file:
+            return file.read(4096)
+
+    def swept(host):
+        try:
+            return all(any(base.encode() in header(path) for path in on_host(lab, host, OWN).rglob("*.qcow2"))
+                       for base in base_copies(lab, host))
+        except FileNotFoundError:
+            return False
+    wait_until(lambda: all(map(swept, lab.hosts)), PATIENCE, "unused copies of bases are deleted")
 
 
 def refused(cluster, text, *words):

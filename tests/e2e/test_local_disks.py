@@ -87,22 +87,19 @@ def test_what_cannot_move_is_refused_and_nothing_changes(lab, cluster):
     lab.exec("host2", "umount", "-nl", OWN)
 
     refused(cluster, "only a live migration", *move, "--save")
-    cluster.run("vm", "snapshot-create", "db", "before", "--wait")
-    refused(cluster, "snapshots", *move)
-    cluster.run("vm", "snapshot-delete", "db", "--all", "--wait")
     db.move("host2")
 
     cluster.run("vm", "stop", "db", "--force", "--wait")
     refused(cluster, "is not shared", "vm", "start", "db", "host1")
-    lab.exec("host2", "sh", "-ec", f"cd {OWN}; mv db.qcow2 base; qemu-img create -f qcow2 -F qcow2 -b base db.qcow2")
+    lab.exec("host2", "qemu-img", "snapshot", "-c", "internal", f"{OWN}/db.qcow2")
     cluster.run("vm", "start", "db", "--wait")
-    refused(cluster, "has a backing file", "vm", "migrate", "db", "--wait")
+    refused(cluster, "has internal snapshots", "vm", "migrate", "db", "--wait")
     forecast = cluster.json("what-if", "drain", "host2")
-    assert forecast["vms_stuck"] == 1 and "has a backing file" in forecast["vms"][0]["reason"]
+    assert forecast["vms_stuck"] == 1 and "has internal snapshots" in forecast["vms"][0]["reason"]
     assert db.check() == "host2"
     lab.exec("host2", "sh", "-ec", "mkdir -p /etc/hvcluster; cd /etc/hvcluster; echo '#!/bin/sh' >update; chmod 755 update")
     dry = cluster.run("roll", "host2", "--dry-run", check=False)
-    assert dry.returncode and "has a backing file" in " ".join((dry.stdout + dry.stderr).split()), dry
+    assert dry.returncode and "has internal snapshots" in " ".join((dry.stdout + dry.stderr).split()), dry
 
     (lab.shared / "both").mkdir()
     cluster.run("storage", "add", "both", "/srv/vms/both", "--local")
@@ -268,7 +265,6 @@ def test_clones_move_and_a_dead_hosts_vm_is_restored_elsewhere(lab, cluster):
     cluster.run("vm", "template", "model")
     cluster.run("vm", "clone", "model", "thin", "--wait")
     cluster.run("vm", "start", "thin", "--wait")
-    refused(cluster, "has a backing file", "vm", "migrate", "thin", "--wait")
     cluster.run("disk", "move", "thin", "vda", "own", "--force", "--wait")
     cluster.run("vm", "migrate", "thin", "host2", "--wait")
     cluster.wait_settled()

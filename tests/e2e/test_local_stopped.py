@@ -42,10 +42,8 @@ def test_a_stopped_vm_and_a_template_move(lab, cluster):
     cluster.run("vm", "clone", "db", "model", "--live", "--wait")
     cluster.run("vm", "template", "model")
     cluster.run("vm", "migrate", "model", "--wait")
-    assert "holds up a drain" in cluster.run("vm", "clone", "model", "thin", "--wait").stderr
+    cluster.run("vm", "clone", "model", "thin", "--wait")
     assert cluster.vms()["thin"]["disk_host"] == "host1"
-    refused(cluster, "VM thin", "vm", "migrate", "model", "--wait")
-    refused(cluster, "has a backing file", "vm", "migrate", "thin", "--wait")
 
 
 @pytest.mark.hosts(2)

@@ -38,7 +38,7 @@ static void fetch(void)
 	file.size = DISK_BYTES;
 	carry.files = &files;
 	carry.n_files = 1;
-	carry_stream_fetch(&carry, &file, disk);
+	carry_stream_fetch(&carry, &file, disk, DISK_BYTES);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -7,6 +7,7 @@
 #include "resource/forecast/roll_forecast.h"
 #include "resource/forecast/what_if.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "tests/unit/local_world.h"
 
 TestSuite(local, .init = setup, .fini = teardown);
@@ -29,6 +30,22 @@ Test(local, the_kind_waits_for_its_level)
 	w = world_of_level(3, 14);
 	cr_assert_neq(add_storage("local"), HV_OK);
 	cr_assert_eq(add_storage("folder"), HV_OK);
+}
+
+static const char *hindrance_with_snapshot(void)
+{
+	struct vm db = *vm(w, "db");
+
+	db.snapshots.n_files = 1;
+	return local_hindrance(w->c, &db, node(w, 2));
+}
+
+Test(local, snapshots_move_from_level_18_on)
+{
+	cr_assert_null(hindrance_with_snapshot());
+	world_free(w);
+	setup_in(world_of_level(3, 17));
+	cr_assert_not_null(hindrance_with_snapshot());
 }
 
 Test(local, the_targets_disks_count_even_if_the_guest_is_never_seen_to_run_there)

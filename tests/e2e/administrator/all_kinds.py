@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 
 import local_disks
-from local_disks import OWN, on_host
+from local_disks import OWN, base_copies, on_host
 
 from . import actions, backup_actions, template_actions
 from .actions import free_name, new_vm, some_vm
@@ -34,6 +34,13 @@ class AllImages(LocalImages):
     def __init__(self, cluster, ceph, own):
         super().__init__(cluster)
         self.ceph, self.own = ceph, own
+
+    def host_of(self, file):
+        lab = self.cluster.lab
+        hosts = [host for host in lab.hosts if self.path_on(host, file).exists()]
+        if len(hosts) > 1 and kind_of(file) == "own":
+            hosts = [host for host in hosts if file not in base_copies(lab, host)]
+        return next(iter(hosts), None)
 
     def path_on(self, host, file):
         return self.own[host] / Path(file).relative_to(OWN) if kind_of(file) == "own" else shared_path(self.cluster.lab, file)
@@ -66,13 +73,14 @@ class AllKinds(template_actions.WithTemplates):
         return AllImages(cluster, self.ceph, self.own)
 
     def all_files(self):
-        own = [file for top in self.own.values() for file in files_in(self.lab, top, OWN)]
+        own = [file for host, top in self.own.items() for file in files_in(self.lab, top, OWN) - base_copies(self.lab, host)]
         assert len(own) == len(set(own)), f"two hosts have one of {own}"
         return {*files_in(self.lab), *own, *read_pool(self.ceph)}
 
     def look(self):
         """The model does not know where the copy of a VM's firmware state is, nor the snapshots of templates and backups."""
         self.cluster.wait_settled()
+        local_disks.wait_swept(self.lab)
         sight = super().look()
         sight.files = self.all_files()
         templates = {sight.file(vm, target) for vm in self.model.vms if vm.state == "template" for target, _ in vm.real_disks()}
@@ -180,8 +188,7 @@ def move_to_ceph(admin):
 
 def migrate(admin):
     vm = some_vm(admin, having=lambda vm: vm.active)
-    tied = admin.local_files(vm) and (vm.snapshots or any(disk.base for disk in vm.disks.values()))
-    admin.attempt("vm", "migrate", vm.name, "--wait", must=not tied)
+    admin.attempt("vm", "migrate", vm.name, "--wait")
 
 
 def power_cut(admin):

@@ -63,7 +63,7 @@ def add(admin):
 def migrate(admin):
     vm = admin.pick(admin.model.vms)
     known = admin.cluster.vms()[vm.name]["disk_host"]
-    admin.attempt("vm", "migrate", vm.name, "--wait", must=vm.active or bool(known), never=bool(vm.snapshots) or vm.state == "saved")
+    admin.attempt("vm", "migrate", vm.name, "--wait", must=vm.active or bool(known), never=vm.state == "saved")
 
 
 FIRST_ACTIONS = add, migrate, tuning_actions.set_migration, migrate, actions.create

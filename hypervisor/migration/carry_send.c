@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The migration of a stopped VM's local files: the step "carry-send", and its target's side.
- *
- *   vm-files carry-send <--> query-relay <--TLS--> the query CARRY_STOPPED <--> vm-files carry-receive
- */
+#include "hypervisor/migration/carry_send.h"
+
 #include "base/frame_io.h"
 #include "hypervisor/compat/target.h"
+#include "hypervisor/definition/bases.h"
 #include "hypervisor/job/job_program.h"
 #include "hypervisor/migration/carry.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/step.h"
+#include "hypervisor/xml/xpath.h"
 
 #include <errno.h>
 #include <string.h>
@@ -18,20 +17,14 @@
 #include <unistd.h>
 
 #define LOOK_MS 100
+#define FOLLOW_MS 250 /* each step of a live migration asks libvirt */
 
 /* ---- the source */
 
-struct sending {
-	struct program *relay, *files;
-};
-
-static void release(void *state)
+void carry_send_done(struct carry_send *s)
 {
-	struct sending *s = state;
-
-	program_free(s->files);
-	program_free(s->relay);
-	free(s);
+	program_free(steal_ptr(s->files));
+	program_free(steal_ptr(s->relay));
 }
 
 static struct program *start_relay(const char *target, const char *address,
@@ -54,6 +47,77 @@ static struct program *start_relay(const char *target, const char *address,
 	return p;
 }
 
+static enum job_step start(struct carry_send *s, struct job *j, const char *target,
+			   const char *address, const Hv__CanRunQuery *needs)
+{
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+		return job_finish(j, HV_IO, "no socket can be made: %s", strerror(errno));
+	s->relay = start_relay(target, address, needs, ends[0]);
+	needs->carry->mib_per_s = j->terms->mib_per_s;
+	s->files = vm_files_start_with("carry-send", &needs->carry->base, ends[1]);
+	close(ends[0]);
+	close(ends[1]);
+	return job_wait(j, LOOK_MS);
+}
+
+static bool has_ended(struct carry_send *s, struct job *j, const char *doing)
+{
+	/* Freeing the relay closes its socket, by which vm-files learns that the line has ended. */
+	if (s->relay && program_wait(s->relay, 0))
+		program_free(steal_ptr(s->relay));
+	return program_poll(s->files, j, doing);
+}
+
+/* ---- a running VM */
+
+bool carry_send_is_due(const struct carry_send *s, const struct job *j, const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = NULL;
+
+	if (s->sent || !j->scope)
+		return false;
+	doc = tree_read(xml);
+	return !doc || j->scope->n_images || j->scope->n_files || strstr(xml, BASES_NAMESPACE) ||
+	       xpath_node(doc, "/domain/devices/disk/backingStore/source");
+}
+
+enum job_step carry_send_layers(struct carry_send *s, struct job *j, virDomainPtr d,
+				const char *address)
+{
+	_cleanup_message_ Hv__CanRunQuery *needs = NULL;
+	_cleanup_free_ char *why = NULL;
+
+	needs = target_needs(j, d, j->id, &why);
+	if (why || !needs->carry)
+		return job_finish(j, HV_OBSTACLE, "%s", why ? why : "the VM has no local files");
+	return start(s, j, j->target_name, address, needs);
+}
+
+enum job_step carry_send_follow(struct carry_send *s, struct job *j)
+{
+	if (!has_ended(s, j, "copying snapshots and backing files"))
+		return job_wait(j, FOLLOW_MS);
+	if (j->rc == HV_IO)
+		j->rc = vm_files_failure(s->files) == HV_REFUSED ? HV_OBSTACLE : HV_HYPERVISOR;
+	if (program_error(s->files))
+		return JOB_DONE;
+	carry_send_done(s);
+	s->sent = true;
+	j->permille = 0;
+	job_next_phase(j);
+	return job_wait(j, 1);
+}
+
+/* ---- a stopped VM */
+
+static void release(void *state)
+{
+	carry_send_done(state);
+	free(state);
+}
+
 static enum job_step begin_sending(struct step *s)
 {
 	const Hv__CarryTask *d = step_data(s, &hv__carry_task__descriptor);
@@ -61,11 +125,10 @@ static enum job_step begin_sending(struct step *s)
 					      .places = d->places,
 					      .n_places = d->n_places,
 					      .migration = s->task->id,
-					      .stopped_uuid = s->job->uuid};
+					      .stopped_uuid = s->job->uuid,
+					      .scope = s->job->scope};
 	_cleanup_message_ Hv__CanRunQuery *needs = MESSAGE_NEW(can_run_query);
 	_cleanup_free_ char *why = NULL;
-	struct sending *sending;
-	int ends[2];
 
 	if (!step_firmware(s, "sync", s->xml, "", NULL))
 		return JOB_DONE;
@@ -74,28 +137,18 @@ static enum job_step begin_sending(struct step *s)
 	if (why || !needs->carry)
 		return job_finish(s->job, HV_OBSTACLE, "%s",
 				  why ? why : "the VM has no local files");
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-		return job_finish(s->job, HV_IO, "no socket can be made: %s", strerror(errno));
-	s->state = sending = hv_xcalloc(1, sizeof(*sending));
+	s->state = hv_xcalloc(1, sizeof(struct carry_send));
 	s->release = release;
-	sending->relay = start_relay(d->target, s->job->memory_address, needs, ends[0]);
-	needs->carry->mib_per_s = s->job->terms->mib_per_s;
-	sending->files = vm_files_start_with("carry-send", &needs->carry->base, ends[1]);
-	close(ends[0]);
-	close(ends[1]);
-	return job_wait(s->job, LOOK_MS);
+	return start(s->state, s->job, d->target, s->job->memory_address, needs);
 }
 
 enum job_step carry_send_step(struct step *s)
 {
-	struct sending *sending = s->state;
+	struct carry_send *sending = s->state;
 
 	if (!sending)
 		return begin_sending(s);
-	/* Freeing the relay closes its socket, by which vm-files learns that the line has ended. */
-	if (sending->relay && program_wait(sending->relay, 0))
-		program_free(steal_ptr(sending->relay));
-	if (!program_poll(sending->files, s->job, "copying the disks"))
+	if (!has_ended(sending, s->job, "copying the disks"))
 		return JOB_WAIT;
 	return program_error(sending->files) ? JOB_DONE : step_done(s);
 }
@@ -115,6 +168,7 @@ static void receive(const struct query *q, Hv__Carry carry)
 	_cleanup_program_ struct program *p = NULL;
 	Hv__CarriedPiece last = HV__CARRIED_PIECE__INIT;
 
+	carry.streams = true;
 	carry.state_dir = (char *)vm_files_state_dir();
 	p = vm_files_start_with("carry-receive", &carry.base, q->fd);
 	while (!program_wait(p, LOOK_MS))
@@ -123,6 +177,7 @@ static void receive(const struct query *q, Hv__Carry carry)
 	last.end = true;
 	if (program_error(p))
 		last.error = (char *)(*program_error(p) ? program_error(p) : "vm-files has failed");
+	last.refuses = program_status(p) == HV_EXISTS || program_status(p) == HV_NO_CAPACITY;
 	frame_send(q->fd, &last.base, FRAME_SEND_MS);
 }
 
@@ -132,7 +187,7 @@ enum hv_rc query_carry_stopped(struct query *q, const Hv__CanRunQuery *request,
 	const Hv__Carry *carry = request->carry;
 	enum hv_rc rc;
 
-	if (!carry || !carry->stopped || !carry->migration)
+	if (!carry || !carry->migration)
 		return query_fail(q, HV_BAD_INPUT, NULL, "the query names no files");
 	rc = query_can_run(q, request, reply);
 	if (rc != HV_OK)

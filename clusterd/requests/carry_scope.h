@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* carry_scope.h - tells a VM's host which layers go with its local disks, for a migration or its check. */
+#ifndef HV_CLUSTERD_REQUESTS_CARRY_SCOPE_H
+#define HV_CLUSTERD_REQUESTS_CARRY_SCOPE_H
+
+#include "proto/vmfiles.pb-c.h"
+#include "resource/state/cluster.h"
+
+/* NULL: the VM has no local disks, or their layers cannot move yet. The caller frees. */
+Hv__CarryScope *carry_scope_of(const struct cluster *c, const struct vm *vm);
+
+#endif
