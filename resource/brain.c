@@ -44,6 +44,7 @@
 #include "resource/controller/storage_loss.h"
 #include "resource/controller/uplink_loss.h"
 #include "resource/controller/storage_shown.h"
+#include "resource/controller/task/move_nvram.h"
 #include "resource/controller/task/snapshot_rollback.h"
 #include "resource/controller/task/task.h"
 #include "resource/controller/unfence.h"
@@ -202,6 +203,7 @@ static void settle_vms(struct cluster *c)
 		vm_settle(c, vm);
 		rollback_refuse_start(c, vm);
 		task_compare_if_due(c, vm);
+		move_nvram_if_due(c, vm);
 	}
 }
 

@@ -23,7 +23,8 @@ COMMAND("disk", "resize", "VM DISK SIZE", "grow a disk: to 60G, or by +20G",
 	NULL, 3, 3, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_disk_resize)
 COMMAND("disk", "move", "VM DISK STORAGE", "move a disk to another storage or folder, also while the VM runs",
 	"DISK may be 'all'. The copy is a sparse qcow2 file, or a raw image on Ceph. The old one is deleted unless something\n"
-	"else needs it. The seed for cloud-init follows the first disk, and so does the NVRAM file of a stopped VM.\n\n"
+	"else needs it. Snapshots go along, except into or out of Ceph. A LUN is copied only if it is named, and is kept.\n"
+	"The seed for cloud-init and the NVRAM file follow the first disk; a running VM's NVRAM does so at its next start.\n\n"
 	"  hvcluster disk move web1 vdb fast --wait\n"
 	"  hvcluster disk move web1 all /srv/new --bandwidth 100M",
 	3, 3, OPTIONS(ACTS, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_disk_move)

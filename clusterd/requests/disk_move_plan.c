@@ -10,7 +10,9 @@
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_xml.h"
 #include "proto/message.h"
+#include "proto/moved_volume.h"
 #include "proto/volume_name.h"
+#include "resource/controller/task/move_layers.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
@@ -21,6 +23,7 @@
 
 #define KIND(name) HV__MOVED_VOLUME__KIND__##name
 #define NAMES_MAX 40 /* bytes of a new path beside the place and the VM's name */
+#define PLAN_BYTES_MAX (TASK_DATA_MAX - 8192) /* the steps add their results */
 
 struct planner {
 	const struct cluster *c;
@@ -32,6 +35,8 @@ struct planner {
 	const struct kept_list *kept; /* before the move */
 	const struct kept *first;     /* of the VM's own disks; may be NULL */
 	char *prefix;		      /* of the new names */
+	uint32_t token;		      /* makes them unique */
+	bool has_level;		      /* GATE_MOVE_LAYERS */
 	char suffix[sizeof("-01234567")];
 };
 
@@ -202,6 +207,43 @@ static bool is_asked_for(const struct planner *p, const struct kept *k)
 	return follows && !there && p->first && strcasecmp(p->first->target, move->device) == 0;
 }
 
+static bool is_lun(const struct kept *k)
+{
+	return k->kind == KEPT_DISK &&
+	       (k->device || storage_kind_at(k->name) == STORAGE_KIND_DEVICE);
+}
+
+/* A LUN is often chosen on purpose, and may be huge, so 'all' leaves it. */
+static const char *obstacle_of_lun(const struct planner *p, xmlNodePtr disk)
+{
+	if (tree_is(disk, NULL, "device", "lun"))
+		return "gets the guest's SCSI commands: give it device='disk' with 'vm edit' first";
+	if (!p->has_level)
+		return "is a LUN, whose data cannot move before the upgrade is finished";
+	if (!*p->move->device && !*p->move->from)
+		return "is a LUN: name its disk in place of 'all' to move its data";
+	return NULL;
+}
+
+/* The root of its file in the snapshot tree; 0: none. */
+static uint32_t root_of(const struct planner *p, const struct kept *k)
+{
+	_cleanup_free_ char *pooled = pool_file(k->pool, k->path);
+	const struct snapshot_file *f =
+	    snapshot_file_find(&p->vm->snapshots, pooled ? pooled : k->path);
+
+	return f ? snapshot_file_root(&p->vm->snapshots, f->id) : 0;
+}
+
+static size_t count_devices_on(const struct planner *p, uint32_t root)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; root && i < p->kept->count; i++)
+		count += kept_is_device(&p->kept->at[i]) && root_of(p, &p->kept->at[i]) == root;
+	return count;
+}
+
 /* Why it stays, as words that follow its name; NULL: it can move. */
 static const char *obstacle_of(const struct planner *p, const struct kept *k)
 {
@@ -219,7 +261,12 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 		return "is not raw, or its pool was not added as a storage";
 	if (*k->pool && !pooled) /* the VM's host refuses a pool with another folder */
 		return "is no file of a libvirt pool that is active on this host";
-	if (k->device || !(pooled || k->image || kept_dies_with_vm(k)) ||
+	if (is_lun(k) && obstacle_of_lun(p, disk))
+		return obstacle_of_lun(p, disk);
+	if (count_devices_on(p, root_of(p, k)) > 1)
+		return "shares its snapshots with another disk: detach one, or delete the "
+		       "snapshots";
+	if ((!is_lun(k) && (k->device || !(pooled || k->image || kept_dies_with_vm(k)))) ||
 	    tree_child(source, "slices"))
 		return "is no plain file: copy its data to a new disk in the guest";
 	if (tree_child(disk, "encryption") || tree_child(source, "encryption"))
@@ -229,7 +276,7 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 		return "is a file of each host";
 	if (disk && !hv_name_valid(k->target))
 		return "has a target that is not valid";
-	if (p->vm->node && k->kind == KEPT_NVRAM)
+	if (p->vm->node && k->kind == KEPT_NVRAM && !p->has_level)
 		return "moves only while the VM is stopped: repeat the command then";
 	return NULL;
 }
@@ -251,14 +298,13 @@ static char *present_folder(const struct planner *p)
 static void choose_names(struct planner *p)
 {
 	_cleanup_free_ char *folder = present_folder(p);
-	uint32_t token;
 
-	hv_assert(getrandom(&token, sizeof(token), 0) == sizeof(token));
+	hv_assert(getrandom(&p->token, sizeof(p->token), 0) == sizeof(p->token));
 	if (folder)
-		snprintf(p->suffix, sizeof(p->suffix), "-%08x", token);
+		snprintf(p->suffix, sizeof(p->suffix), "-%08x", p->token);
 	else
-		folder =
-		    hv_xasprintf("%s/%s-%08x" VM_FOLDER_SUFFIX, p->move->place, p->vm->name, token);
+		folder = hv_xasprintf("%s/%s-%08x" VM_FOLDER_SUFFIX, p->move->place, p->vm->name,
+				      p->token);
 	message_set(&p->move->folder, p->pool ? "" : folder);
 	if (p->pool)
 		*strrchr(folder, '.') = '\0';
@@ -293,7 +339,25 @@ static void name_target(const struct planner *p, Hv__MovedVolume *v)
 		tree_set(disk, "source", "file", name);
 	}
 	v->to = hv_xstrdup(device_source(disk));
+	if (p->has_level)
+		move_layers_plan(p->vm, v, p->token);
+	if (v->n_layers)
+		tree_set(disk, "source", "file", v->to);
 	v->to_disk = tree_text(disk);
+}
+
+/* Does a thin clone move from elsewhere to the storage of its template? */
+static bool joins_template(const struct planner *p, const struct kept *k)
+{
+	const struct storage *target = cluster_storage_of(p->c, p->move->place);
+	const struct kept *base = k + 1;
+
+	if (!target || storage_of(p, k) == target || k->base_named)
+		return false;
+	for (; base < p->kept->at + p->kept->count && base->kind == KEPT_BASE; base++)
+		if (storage_of(p, base) != target)
+			return false;
+	return base > k + 1;
 }
 
 static Hv__MovedVolume *volume_of(const struct planner *p, const struct kept *k)
@@ -310,6 +374,9 @@ static Hv__MovedVolume *volume_of(const struct planner *p, const struct kept *k)
 	if (k->image)
 		v->from_disk = tree_text(disk);
 	name_target(p, v);
+	v->is_lun = is_lun(k);
+	v->keeps_base = moved_base(v, v->from) && joins_template(p, k);
+	v->at_next_start = v->kind == KIND(NVRAM) && p->vm->node;
 	return v;
 }
 
@@ -318,6 +385,22 @@ static char *firmware_copy(const struct planner *p, const struct kept_list *kept
 	_cleanup_free_ char *copy = kept_firmware_copy(kept, p->vm->uuid);
 
 	return rbd_keeps_files(p->c, copy) ? steal_ptr(copy) : kept_beside(kept, basename(copy));
+}
+
+/* Returns as obstacle_of() does. */
+static const char *limit_of(const struct planner *p, const Hv__MovedVolume *v)
+{
+	size_t bytes =
+	    hv__disk_move__get_packed_size(p->move) + hv__moved_volume__get_packed_size(v);
+
+	for (size_t i = 0; i < v->n_layers; i++)
+		if (strlen(v->layers[i]->to) > HV_PATH_MAX)
+			return "has snapshots whose new paths would be too long: choose a shorter "
+			       "folder";
+	if (p->move->n_volumes < TASK_CLAIMS_MAX / 2 && bytes <= PLAN_BYTES_MAX)
+		return NULL;
+	return p->move->n_volumes ? "is one too many for one move: repeat the command"
+				  : "has too many snapshots with long paths: delete some";
 }
 
 /* Plays the switch, to see where the firmware state goes. Returns as obstacle_of() does. */
@@ -330,8 +413,8 @@ static const char *add_volume(struct planner *p, const struct kept *k)
 	_cleanup_kept_ struct kept_list after = {0};
 	bool homeless;
 
-	if (p->move->n_volumes == TASK_CLAIMS_MAX / 2)
-		return "is one too many for one move: repeat the command";
+	if (limit_of(p, v))
+		return limit_of(p, v);
 	move_xml_switch(trial, v);
 	kept_read_doc(p->doc, &before);
 	kept_read_doc(trial, &after);
@@ -346,15 +429,56 @@ static const char *add_volume(struct planner *p, const struct kept *k)
 		v->new_firmware = steal_ptr(to);
 	}
 	move_xml_switch(p->doc, v);
+	p->move->replans_nvram |= p->has_level && (k == p->first || k->kind == KEPT_NVRAM);
 	MESSAGE_APPEND(p->move, volumes, steal_ptr(v));
 	return NULL;
 }
 
+static void tell(Hv__DrainedVm *words, const char *name, const char *obstacle)
+{
+	if (obstacle)
+		MESSAGE_APPEND(words, stays, hv_xasprintf("%s %s", name, obstacle));
+	else
+		MESSAGE_APPEND(words, moves, hv_xstrdup(name));
+}
+
+/* A disk that only snapshots have moves with 'all', and in a drain. */
+static void add_detached(const struct planner *p, const struct snapshot_file *root,
+			 Hv__DrainedVm *words)
+{
+	_cleanup_message_ Hv__MovedVolume *v = MESSAGE_NEW(moved_volume);
+	const struct kept k = {.path = root->path, .pool = (char *)""};
+	const char *obstacle;
+
+	if (*p->move->device || count_devices_on(p, root->id) ||
+	    (*p->move->from ? !is_in(p, &k, p->move->from)
+			    : is_in_place(p, &k) || is_in(p, &k, p->move->to)))
+		return;
+	v->kind = KIND(SNAPSHOTS);
+	v->device = hv_xstrdup("the base of a detached disk");
+	v->from = hv_xstrdup(root->path);
+	v->from_shared = is_shared(p, &k);
+	v->to = hv_xasprintf("%sdetached-%08x%02x.qcow2", p->prefix, p->token, root->id);
+	move_layers_plan(p->vm, v, p->token);
+	obstacle =
+	    p->pool ? "has snapshots, which cannot move into a pool of Ceph" : limit_of(p, v);
+	tell(words, root->path, obstacle);
+	if (!obstacle)
+		MESSAGE_APPEND(p->move, volumes, steal_ptr(v));
+}
+
+/* The NVRAM comes last, because the task ends at one that waits for the next start. */
 static void add_volumes(struct planner *p, Hv__DrainedVm *words)
 {
 	const struct kept *end = p->kept->at + p->kept->count;
 
 	choose_names(p);
+	for (size_t i = 0; p->has_level && i < p->vm->snapshots.n_files; i++) {
+		const struct snapshot_file *f = &p->vm->snapshots.files[i];
+
+		if (f->format && !f->backing && *f->path == '/')
+			add_detached(p, f, words);
+	}
 	for (const struct kept *k = p->kept->at; k < end && !p->first; k++)
 		if (k->kind == KEPT_DISK && k->use == KEPT_OWN)
 			p->first = k;
@@ -366,10 +490,10 @@ static void add_volumes(struct planner *p, Hv__DrainedVm *words)
 		obstacle = obstacle_of(p, k);
 		if (!obstacle)
 			obstacle = add_volume(p, k);
-		if (obstacle)
-			MESSAGE_APPEND(words, stays, hv_xasprintf("%s %s", k->name, obstacle));
-		else
-			MESSAGE_APPEND(words, moves, hv_xstrdup(k->name));
+		tell(words, k->name, obstacle);
+		if (!obstacle && k->kind == KEPT_NVRAM && p->vm->node)
+			tell(words, k->name,
+			     "moves only while the VM is stopped, and follows at its next start");
 	}
 	free(p->prefix);
 }
@@ -408,6 +532,7 @@ enum hv_rc disk_move_plan(const struct cluster *c, const struct vm *vm, Hv__Disk
 		warn(plan,
 		     hv_xstrdup("a VM on Ceph has no snapshots, and backups only while it runs"));
 	p.disks_only = p.pool && !rbd_keeps_files(c, move->place);
+	p.has_level = gate_open(c, GATE_MOVE_LAYERS);
 	add_volumes(&p, words);
 	return move->n_volumes ? check_hosts(&p, plan) : HV_OK;
 }
@@ -452,7 +577,8 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 		     hv_xstrdup("its replica gets no rounds during the move, and falls behind"));
 	for (size_t i = 0; i < move->n_volumes; i++) {
 		claim(task, move->volumes[i]->to);
-		claim(task, move->volumes[i]->from);
+		if (move->volumes[i]->kind != KIND(SNAPSHOTS)) /* the tree holds that file */
+			claim(task, move->volumes[i]->from);
 	}
 	free(task->data.data);
 	task->data = message_pack(&move->base);

@@ -6,8 +6,8 @@
 #include "hypervisor/definition/pool_disk.h"
 #include "proto/change.pb-c.h"
 #include "proto/compat.pb-c.h"
-#include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
+#include "proto/moved_volume.h"
 #include "proto/storage_kind.h"
 #include "proto/rbd_source.h"
 #include "resource/controller/task/snapshot_plan.h"
@@ -173,11 +173,8 @@ static void of_detached(const struct asking *a)
 	_cleanup_message_ Hv__VmChange *change = data_of(a->vm, &hv__vm_change__descriptor);
 
 	add_file(a->q, change ? change->old_file : "");
-	for (size_t i = 0; i < a->kept->count; i++) {
-		const struct kept *k = &a->kept->at[i];
-
-		add_other(a->q, a->vm, k);
-	}
+	for (size_t i = 0; i < a->kept->count; i++)
+		add_other(a->q, a->vm, &a->kept->at[i]);
 }
 
 /* A disk or log that the VM has given up since the point may be another VM's own by now. */
@@ -207,19 +204,17 @@ static void of_replaced(const struct asking *a)
 	const Hv__Replacement *r = files ? files->replacement : NULL;
 
 	add_file(a->q, r && r->n_old_files ? r->old_files[r->n_old_files - 1] : "");
-	for (size_t i = 0; i < a->kept->count; i++) {
-		const struct kept *k = &a->kept->at[i];
-
-		add_other(a->q, a->vm, k);
-	}
+	for (size_t i = 0; i < a->kept->count; i++)
+		add_other(a->q, a->vm, &a->kept->at[i]);
 }
 
 static void of_moved(const struct asking *a)
 {
 	_cleanup_message_ Hv__DiskMove *move = data_of(a->vm, &hv__disk_move__descriptor);
 
-	if (move && !move->keep_old && move->at < move->n_volumes)
-		add_file(a->q, move->volumes[move->at]->from);
+	if (move && !move->keep_old && move->at < move->n_volumes &&
+	    !move->volumes[move->at]->is_lun)
+		add_file(a->q, moved_next_drop(move->volumes[move->at]));
 	for (size_t i = 0; i < a->kept->count; i++)
 		add_other(a->q, a->vm, &a->kept->at[i]);
 }
@@ -277,6 +272,18 @@ static void of_commit(const struct asking *a)
 		return;
 	add_file(a->q, snapshot_file_get(t, overlay->backing)->path);
 	add_file(a->q, overlay->path);
+	add_own_tree(a);
+}
+
+/* The copy is of no use unless the disk's other files can be merged afterwards. */
+static void of_separate(const struct asking *a)
+{
+	const struct snapshot_tree *t = &a->vm->snapshots;
+	const struct snapshot_file *branch = snapshot_next_branch(t);
+
+	for (size_t i = 0; branch && i < t->n_files; i++)
+		if (snapshot_file_root(t, t->files[i].id) == snapshot_file_root(t, branch->id))
+			add_file(a->q, t->files[i].path);
 	add_own_tree(a);
 }
 
@@ -377,6 +384,7 @@ static const struct row {
     {"snapshot-check", of_snapshot_task, KEEP_SNAPSHOTS},
     {"snapshot-branch", of_branch, "give that VM a file of its own first"},
     {"snapshot-commit", of_commit, KEEP_SNAPSHOTS},
+    {"snapshot-separate", of_separate, KEEP_SNAPSHOTS},
     {"snapshot-remove", of_remove, KEEP_SNAPSHOTS},
 };
 

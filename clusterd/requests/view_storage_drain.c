@@ -4,6 +4,7 @@
 #include "clusterd/requests/view_items.h"
 #include "proto/message.h"
 #include "resource/controller/task/task.h"
+#include "resource/placement/storage.h"
 
 #define PAGE_VMS 50 /* the definition of each is parsed */
 
@@ -11,6 +12,10 @@ static bool uses(const struct cluster *c, const struct vm *vm, const struct stor
 {
 	for (size_t i = 0; i < vm->n_storage; i++)
 		if (cluster_storage_of(c, vm->storage[i]) == s)
+			return true;
+	for (size_t i = 0; i < vm->snapshots.n_files; i++)
+		if (*vm->snapshots.files[i].path == '/' &&
+		    storage_of_path(c, vm->snapshots.files[i].path) == s)
 			return true;
 	return false;
 }

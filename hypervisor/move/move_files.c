@@ -7,6 +7,7 @@
 #include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/task/files.h"
 #include "proto/message.h"
+#include "proto/moved_volume.h"
 
 #include <string.h>
 
@@ -159,10 +160,10 @@ enum job_step move_drop_step(struct step *s)
 
 	if (!state->program && *former && !step_firmware_fetch(s, s->xml, former))
 		return JOB_DONE;
-	if (state->move->keep_old)
+	if (state->move->keep_old || state->volume->is_lun)
 		return step_done(s);
 	if (!move_run(s, s->task->step, &instead))
 		return instead;
-	pool_listing_forget(s->v, state->volume->from);
+	pool_listing_forget(s->v, moved_next_drop(state->volume));
 	return step_done(s);
 }

@@ -3,16 +3,21 @@
  * The steps of a move that copy a disk and switch to the copy. For a running VM QEMU keeps a *mirror*:
  * it copies the whole chain and then each new write, until the *pivot*. A mirror outlives hypervisord
  * and libvirtd. If a file fails as its target it vanishes; on Ceph it waits. The guest goes on.
+ * Of a disk with snapshots QEMU copies only the top, after vm-files has copied the rest.
  */
+#include "base/clock.h"
 #include "hypervisor/change/apply.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_step.h"
 #include "hypervisor/running/disk_tuning.h"
 #include "hypervisor/snapshot/snapshot_step.h"
 #include "hypervisor/storage/host.h"
+#include "proto/moved_volume.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define OUTRUN_US (10 * HV_US_PER_S)
 
 struct mirror {
 	const Hv__MovedVolume *volume;
@@ -21,6 +26,11 @@ struct mirror {
 	bool aborted; /* no pivot can follow */
 	virDomainBlockJobInfo job;
 };
+
+static bool is_mirrored(struct step *s)
+{
+	return s->domain && move_state_of(s)->volume->kind != HV__MOVED_VOLUME__KIND__SNAPSHOTS;
+}
 
 /* The disk is read after its job, because the job's end changes it. False: the step has failed. */
 static bool look(struct step *s, struct mirror *ret)
@@ -31,7 +41,7 @@ static bool look(struct step *s, struct mirror *ret)
 	int jobs;
 
 	*ret = (struct mirror){.volume = v};
-	if (!s->domain)
+	if (!is_mirrored(s))
 		return true;
 	jobs = virDomainGetBlockJobInfo(s->domain, v->device, &ret->job, 0);
 	live = pool_disks_resolved(change_read_live(s->domain));
@@ -57,7 +67,7 @@ static bool confirm(struct step *s, const struct mirror *m)
 	const char *name =
 	    *to == '/' ? to + strlen(move_state_of(s)->move->place) + 1 : basename(to);
 
-	return !s->domain || snapshot_confirm_name(s, name, m->on_new);
+	return !is_mirrored(s) || snapshot_confirm_name(s, name, m->on_new);
 }
 
 static enum job_step target_failed(struct step *s)
@@ -85,12 +95,32 @@ static void show_progress(struct step *s, const char *doing)
 
 /* ---- copy */
 
+/* NULL: the running disk does not lie on the listed layers. */
 static char *target_xml(const struct step *s, const Hv__MovedVolume *v)
 {
-	_cleanup_doc_ xmlDocPtr to = tree_read(v->to_disk), domain = tree_read(s->xml);
+	bool shallow = moved_base(v, v->from);
+	_cleanup_free_ char *live = shallow ? virDomainGetXMLDesc(s->domain, 0) : NULL;
+	_cleanup_doc_ xmlDocPtr to = tree_read(v->to_disk),
+				domain = tree_read(shallow ? live : s->xml);
+	xmlNodePtr target = xmlDocGetRootElement(to), disk = device_find(domain, v->device);
 
-	disk_tuning_apply_to_copy(xmlDocGetRootElement(to), device_find(domain, v->device));
-	return tree_text(xmlDocGetRootElement(to));
+	if (!shallow)
+		disk_tuning_apply_to_copy(target, disk);
+	else if (!move_xml_put_on_layers(target, disk, v))
+		return NULL;
+	return tree_text(target);
+}
+
+/*
+ * libvirt must make a new top itself. It opens a reused one without its base until the pivot, and a
+ * blocking write of less than a cluster would then get zeros around it.
+ */
+static unsigned flags_of(const struct move_state *state)
+{
+	return VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB |
+	       (moved_base(state->volume, state->volume->from) ? VIR_DOMAIN_BLOCK_COPY_SHALLOW
+							       : VIR_DOMAIN_BLOCK_COPY_REUSE_EXT) |
+	       (state->blocking ? VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES : 0);
 }
 
 static enum job_step begin_mirror(struct step *s)
@@ -105,13 +135,56 @@ static enum job_step begin_mirror(struct step *s)
 	if (!move_run(s, "move-make", &instead))
 		return instead;
 	xml = target_xml(s, state->volume);
+	if (!xml)
+		return job_finish(s->job, HV_REFUSED,
+				  "%s does not run on the files of its snapshots: stop the VM, and "
+				  "repeat the command",
+				  state->volume->device);
 	host_open_xml(s->v, &xml);
 	state->asked = true;
-	if (virDomainBlockCopy(s->domain, state->volume->device, xml, &limit, 1,
-			       VIR_DOMAIN_BLOCK_COPY_REUSE_EXT |
-				   VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB) != 0)
+	state->replaced = false;
+	job_next_phase(s->job);
+	if (virDomainBlockCopy(s->domain, state->volume->device, xml, &limit, 1, flags_of(state)) !=
+	    0)
 		return step_libvirt_failed(s, "beginning the copy");
 	return job_wait(s->job, MOVE_POLL_MS);
+}
+
+/*
+ * A blocking mirror always ends, but its guest hangs with the target. QEMU before 8.2 cannot change the
+ * mode without beginning again. So that waits until the first mirror has copied twice its data.
+ */
+static bool is_outrun(struct move_state *state, const virDomainBlockJobInfo *job)
+{
+	if (!job->cur || state->blocking)
+		return false;
+	if (!state->first_total) {
+		state->first_total = job->end;
+		stall_begin(&state->behind, mono_us());
+	}
+	stall_note(&state->behind, job->end - job->cur, mono_us());
+	return job->cur / 2 > state->first_total &&
+	       stall_lasted_us(&state->behind, mono_us()) > OUTRUN_US;
+}
+
+static enum job_step watch_mirror(struct step *s, const struct mirror *m)
+{
+	struct move_state *state = move_state_of(s);
+
+	if (is_outrun(state, &m->job))
+		state->blocking = state->replaced = true;
+	if (state->replaced && !m->aborted)
+		virDomainBlockJobAbort(s->domain, m->volume->device,
+				       VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
+	/* Until then each copied byte is progress. */
+	job_remainder(s->job, (state->blocking ? m->job.end : UINT64_MAX) - m->job.cur);
+	s->job->permille = m->job.end ? (uint32_t)(m->job.cur * 1000 / m->job.end) : 0;
+	show_progress(s, state->blocking ? "slowing the guest's writes to move" : "moving");
+	if (state->pool.full)
+		return job_finish(s->job, HV_IO, "%s", state->pool.fault);
+	if (!state->target && room_watch_poll(&state->folder, state->move->place, ROOM_ORDINARY))
+		return job_finish(s->job, HV_IO, "%s", state->folder.lack);
+	return job_wait(s->job, 2 * MOVE_POLL_MS);
 }
 
 enum job_step move_copy_step(struct step *s)
@@ -121,7 +194,7 @@ enum job_step move_copy_step(struct step *s)
 	struct mirror m;
 
 	/* In one step, so that the VM cannot run between the copy and the switch. */
-	if (!s->domain)
+	if (!is_mirrored(s))
 		return move_run(s, "move-make", &instead) ? move_switched(s) : instead;
 	if (state->program)
 		return begin_mirror(s);
@@ -129,23 +202,16 @@ enum job_step move_copy_step(struct step *s)
 		return job_finish(s->job, HV_CANCELLED, "cancelled");
 	if (!look(s, &m))
 		return JOB_DONE;
-	if (m.ready || m.on_new)
+	if ((m.ready && !state->replaced) || m.on_new)
 		return step_done(s);
 	if (!m.on_old)
 		return job_finish(s->job, HV_REFUSED,
 				  "%s cannot move in this run of the VM: stop the VM, and repeat "
 				  "the command",
 				  m.volume->device);
-	if (!m.copying)
-		return state->asked ? target_failed(s) : begin_mirror(s);
-	job_remainder(s->job, m.job.end - m.job.cur);
-	s->job->permille = m.job.end ? (uint32_t)(m.job.cur * 1000 / m.job.end) : 0;
-	show_progress(s, "moving");
-	if (state->pool.full)
-		return job_finish(s->job, HV_IO, "%s", state->pool.fault);
-	if (!state->target && room_watch_poll(&state->folder, state->move->place, ROOM_ORDINARY))
-		return job_finish(s->job, HV_IO, "%s", state->folder.lack);
-	return job_wait(s->job, 2 * MOVE_POLL_MS);
+	if (m.copying)
+		return watch_mirror(s, &m);
+	return state->asked && !state->replaced ? target_failed(s) : begin_mirror(s);
 }
 
 /* ---- switch, abort */

@@ -14,8 +14,12 @@ struct move_state {
 	Hv__DiskMove *move;
 	Hv__MovedVolume *volume; /* whose turn it is */
 	struct program *program;
-	bool asked;			/* libvirt, for a mirror */
-	Hv__RbdImage *target;		/* NULL: a file */
+	bool asked;	      /* libvirt, for a mirror */
+	bool blocking;	      /* the next or present mirror makes the guest's writes wait */
+	bool replaced;	      /* the present one is being ended for that */
+	uint64_t first_total; /* bytes that it had to copy at first */
+	struct stall behind;  /* what it has still to copy */
+	Hv__RbdImage *target; /* NULL: a file */
 	const struct call_verbs *calls; /* of its kind */
 	struct write_watch pool;
 	struct room_watch folder;

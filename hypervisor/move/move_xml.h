@@ -8,5 +8,10 @@
 
 /* False: the VM does not have the old volume there. */
 bool move_xml_switch(xmlDocPtr doc, const Hv__MovedVolume *v);
+/*
+ * Gives the <disk> of a mirror's target the chain of the running disk, with the layers' new names.
+ * False: QEMU has other files open than the list says.
+ */
+bool move_xml_put_on_layers(xmlNodePtr target, xmlNodePtr live, const Hv__MovedVolume *v);
 
 #endif

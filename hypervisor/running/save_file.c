@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
 #include "hypervisor/migration/owner_label.h"
+#include "hypervisor/move/moved_since.h"
 #include "hypervisor/running/disk_tuning.h"
 #include "hypervisor/running/memory_meter.h"
 #include "hypervisor/running/save.h"
@@ -94,8 +95,10 @@ virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char 
 	struct memory_meter meter;
 	virDomainPtr d = NULL;
 
-	if (strchr(j->memory_file, '/')) /* a snapshot's */
+	if (strchr(j->memory_file, '/')) { /* a snapshot's */
 		use_disks(saved, defined);
+		moved_since_take_nvram(saved, defined);
+	}
 	owner_label_drop_all(saved, defined);
 	disk_tuning_apply_all(saved);
 	host_open_disks(v, xmlDocGetRootElement(saved));

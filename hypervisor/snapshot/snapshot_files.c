@@ -142,7 +142,9 @@ static void reverted_done(struct reverted *r)
 static void revert_xml(const struct step *s, Hv__SnapshotTask *d, const char *then,
 		       struct reverted *ret)
 {
-	_cleanup_free_ char *moved = snapshot_xml_on_overlays(then, s->job->name, d);
+	_cleanup_free_ char *found = snapshot_xml_after_moves(then, s->xml, d);
+	_cleanup_free_ char *moved =
+	    found ? snapshot_xml_on_overlays(found, s->job->name, d) : NULL;
 	_cleanup_free_ char *xml =
 	    moved ? snapshot_xml_with_present_disks(moved, s->xml, d, &ret->gone) : NULL;
 	_cleanup_free_ char *whole = xml ? snapshot_xml_without_lost_media(xml, &ret->lost) : NULL;

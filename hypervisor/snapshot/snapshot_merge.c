@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The snapshot steps that merge an overlay into its base: commit, pivot, resume, abort.
+ * The snapshot steps that merge an overlay into its base: commit, separate, pivot, resume, abort.
  *
  * A commit only copies data that the overlay hides, so it may be interrupted and repeated.
  */
@@ -9,6 +9,8 @@
 #include "hypervisor/snapshot/merge_flush.h"
 #include "hypervisor/snapshot/snapshot_step.h"
 #include "hypervisor/storage/file_call.h"
+#include "hypervisor/task/files.h"
+#include "hypervisor/vm_files/move_layers.h"
 #include "proto/message.h"
 #include "storage/qemu_img.h"
 
@@ -220,6 +222,27 @@ enum job_step snapshot_commit_step(struct step *s)
 	if (!m.committing && !has_room(s, &m, &instead))
 		return instead;
 	return m.overlay.found ? commit_live(s, &m) : commit_offline(s, &m);
+}
+
+/* ---- separate */
+
+enum job_step snapshot_separate_step(struct step *s)
+{
+	const Hv__SnapshotTask *d = snapshot_data(s);
+	struct merge_state *state = state_of(s);
+	_cleanup_free_ char *part = NULL;
+
+	if (!d->n_disks)
+		return job_finish(s->job, HV_PROTOCOL, "the step names no disk");
+	if (!state->program)
+		state->program = vm_files_start("separate", &d->disks[0]->base);
+	if (!program_poll(state->program, s->job, "copying a detached disk"))
+		return JOB_WAIT;
+	if (s->job->rc == HV_OK)
+		return step_done(s);
+	part = hv_xasprintf("%s" LAYER_PART_SUFFIX, d->disks[0]->overlay);
+	file_call_delete(part, s->job);
+	return JOB_DONE;
 }
 
 /* ---- pivot, resume, abort */

@@ -8,6 +8,7 @@
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/media.h"
 #include "hypervisor/definition/pool_disk.h"
+#include "hypervisor/move/moved_since.h"
 #include "hypervisor/storage/file_call.h"
 #include "proto/message.h"
 #include "proto/storage_kind.h"
@@ -219,6 +220,16 @@ char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__Snap
 				d->disks[i]->overlay, "qcow2"))
 			return NULL;
 	xmlNodeSetContent(tree_section(doc, "name"), (const xmlChar *)name);
+	return text_of(doc);
+}
+
+char *snapshot_xml_after_moves(const char *xml, const char *present, const Hv__SnapshotTask *d)
+{
+	_cleanup_doc_ xmlDocPtr doc = parse(xml);
+	_cleanup_doc_ xmlDocPtr now = parse(present);
+
+	moved_since_follow(doc, now, d->definition_file);
+	moved_since_drop_bases(doc, now, d);
 	return text_of(doc);
 }
 

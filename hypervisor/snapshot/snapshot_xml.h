@@ -22,6 +22,8 @@ struct chain_place {
 };
 struct chain_place snapshot_xml_locate(const char *xml, const char *path);
 
+/* A snapshot's XML without the files that moves have left (moved_since.h). NULL: too large. */
+char *snapshot_xml_after_moves(const char *xml, const char *present, const Hv__SnapshotTask *d);
 /* The XML of the VM `name` with each of d->disks on its overlay. NULL: a disk is missing. */
 char *snapshot_xml_on_overlays(const char *xml, const char *name, const Hv__SnapshotTask *d);
 /*

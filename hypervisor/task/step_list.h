@@ -57,6 +57,7 @@
 	X("snapshot-pivot", snapshot_pivot_step) \
 	X("snapshot-resume", snapshot_resume_step) \
 	X("snapshot-rebase", snapshot_rebase_step) \
+	X("snapshot-separate", snapshot_separate_step) \
 	X("snapshot-abort", snapshot_abort_step) \
 	X("snapshot-review", snapshot_review_step) \
 	/* end of the list */

@@ -7,6 +7,7 @@
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/definition/disk_volume.h"
 #include "hypervisor/definition/pool_disk.h"
+#include "hypervisor/move/moved_since.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "proto/guest_os.h"
 #include "proto/text_digest.h"
@@ -41,10 +42,10 @@ static void put_on_snapshot(xmlNodePtr disk, const Hv__ClonedSnapshot *s)
 	fail_left_out(disk);
 }
 
-static char *definition_of_snapshot(const Hv__ClonedSnapshot *s)
+static char *definition_of_snapshot(const Hv__ClonedSnapshot *s, const char *present_xml)
 {
 	_cleanup_message_ Hv__SnapshotDefinition *file = MESSAGE_NEW(snapshot_definition);
-	_cleanup_doc_ xmlDocPtr doc = NULL;
+	_cleanup_doc_ xmlDocPtr doc = NULL, present = tree_read(present_xml);
 	_cleanup_free_ char *hash = NULL;
 
 	message_set(&file->path, s->definition_file);
@@ -53,6 +54,7 @@ static char *definition_of_snapshot(const Hv__ClonedSnapshot *s)
 	if (strcmp(hash, s->definition_hash) != 0)
 		fail(HV_CORRUPT, "%s was changed after the snapshot: restore the file", file->path);
 	doc = xml_read(file->xml);
+	moved_since_follow(doc, present, file->path);
 	TREE_NAMED (disk, tree_section(doc, "devices"), "disk")
 		if (disk_is_own(disk))
 			put_on_snapshot(disk, s);
@@ -173,7 +175,8 @@ static void set_seed(xmlDocPtr doc, const Hv__VmSpec *spec, Hv__VmFiles *files)
 
 xmlDocPtr clone_definition(const Hv__VmSpec *spec, Hv__VmFiles *files)
 {
-	_cleanup_free_ char *then = spec->snapshot ? definition_of_snapshot(spec->snapshot) : NULL;
+	_cleanup_free_ char *then =
+	    spec->snapshot ? definition_of_snapshot(spec->snapshot, spec->source_xml) : NULL;
 	xmlDocPtr doc = portable_make(then ? then : spec->source_xml, false, files);
 
 	if (spec->live)

@@ -23,6 +23,7 @@
 #include "hypervisor/vm_files/carry_stream.h"
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/move.h"
+#include "hypervisor/vm_files/move_layers.h"
 #include "hypervisor/vm_files/pack.h"
 #include "hypervisor/vm_files/disk_copy.h"
 #include "hypervisor/vm_files/snapshots.h"
@@ -111,6 +112,14 @@ static int make_overlay(void)
 	_cleanup_message_ Hv__SnapshotDisk *disk = read_message(&hv__snapshot_disk__descriptor);
 
 	snapshot_make_overlay(disk);
+	return HV_OK;
+}
+
+static int separate(void)
+{
+	_cleanup_message_ Hv__SnapshotDisk *disk = read_message(&hv__snapshot_disk__descriptor);
+
+	move_layers_separate(disk->overlay);
 	return HV_OK;
 }
 
@@ -240,6 +249,8 @@ int main(int argc, char **argv)
 		return print_survey();
 	if (strcmp(verb, "overlay") == 0)
 		return make_overlay();
+	if (strcmp(verb, "separate") == 0)
+		return separate();
 	if (strcmp(verb, "write-definition") == 0)
 		return write_definition();
 	if (strcmp(verb, "read-definition") == 0)

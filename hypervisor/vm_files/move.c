@@ -5,9 +5,11 @@
 #include "base/size.h"
 #include "hypervisor/definition/pool_disk.h"
 #include "hypervisor/move/move_xml.h"
+#include "hypervisor/vm_files/move_layers.h"
 #include "hypervisor/vm_files/volumes.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
+#include "proto/moved_volume.h"
 #include "storage/copy.h"
 #include "storage/qemu_img.h"
 
@@ -65,19 +67,25 @@ static void check_chain(xmlNodePtr layer, const char *format)
 	}
 }
 
+static void check_internal(const Hv__DiskMoveJob *job, const char *path, const char *format)
+{
+	if (!job->move->keep_old && image_of(path, format).has_snapshots)
+		fail(HV_REFUSED, "%s has internal snapshots, which a copy lacks: add --keep-old",
+		     path);
+}
+
 /* Returns the bytes that its data takes. */
 static uint64_t check_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v, xmlNodePtr disk)
 {
-	struct disk_image image = image_of(v->from, v->from_format);
-
-	if (!job->move->keep_old && image.has_snapshots)
-		fail(HV_REFUSED, "%s has internal snapshots, which a copy lacks: add --keep-old",
-		     v->from);
+	check_internal(job, v->from, v->from_format);
+	if (!job->running)
+		check_chain(disk, v->from_format);
+	if (v->n_layers) /* it is counted among them */
+		return 0;
 	if (job->running)
 		return volume_data(source_of(v)).bytes;
-	check_chain(disk, v->from_format);
 	/* qemu-img finds the holes also of a file system that does not tell them. */
-	return strcmp(v->from_format, "raw") == 0 ? image.allocated_bytes
+	return strcmp(v->from_format, "raw") == 0 ? image_of(v->from, "raw").allocated_bytes
 						  : volume_data(source_of(v)).bytes;
 }
 
@@ -94,6 +102,9 @@ static void check(const Hv__DiskMoveJob *job)
 
 		if (has_path(v->to) && file_exists(v->to))
 			fail(HV_EXISTS, "%s is in the way: delete it if nothing needs it", v->to);
+		bytes += move_layers_measure(v);
+		if (v->n_layers)
+			check_internal(job, v->layers[0]->from, v->layers[0]->format);
 		if (!is_disk(v))
 			continue;
 		if (!job->running)
@@ -169,18 +180,22 @@ static void make_nvram_part(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v
 }
 
 /* A comparison has no limit of bandwidth, so a move that has one relies on the flush. */
+static struct copy_options options_of(const Hv__DiskMove *move)
+{
+	return (struct copy_options){.bytes_per_s = move->bytes_per_s,
+				     .verify = !move->keep_old && !move->bytes_per_s};
+}
+
 static void make_volume(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 {
-	const struct copy_options options = {.bytes_per_s = job->move->bytes_per_s,
-					     .verify =
-						 !job->move->keep_old && !job->move->bytes_per_s};
-
 	volume_check_learned(v->from);
 	volume_check_learned(v->to);
-	if (job->running)
+	if (job->running && moved_base(v, v->from))
+		file_finish(file_create(v->to), v->to); /* libvirt formats it (move_mirror.c) */
+	else if (job->running)
 		volume_create(volume_for_disk(v->to), volume_bytes(source_of(v)));
 	else
-		volume_copy(source_of(v), volume_for_disk(v->to), options);
+		volume_copy(source_of(v), volume_for_disk(v->to), options_of(job->move));
 }
 
 static void make_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
@@ -194,7 +209,7 @@ static void make_file(const Hv__DiskMoveJob *job, const Hv__MovedVolume *v)
 		make_volume(job, v);
 	else
 		volume_fetch(v->from, v->to);
-	if (has_path(v->from) && stat(v->from, &old) == 0)
+	if (has_path(v->from) && !v->is_lun && stat(v->from, &old) == 0)
 		snapshot_copy_owner(v->to, &old);
 	path_sync(v->to);
 	path_sync(job->move->folder);
@@ -206,9 +221,11 @@ static void make(const Hv__DiskMoveJob *job)
 	const Hv__MovedVolume *v = job->move->volumes[job->move->at];
 	_cleanup_message_ Hv__FirmwareState *state = NULL;
 	bool becomes_part = v->kind == HV__MOVED_VOLUME__KIND__NVRAM && !*job->move->folder;
+	bool mirrored = job->running && v->kind != HV__MOVED_VOLUME__KIND__SNAPSHOTS;
 
 	check_unnamed(job, v->to);
-	if (!becomes_part)
+	move_layers_copy(v, mirrored, options_of(job->move));
+	if (!becomes_part && (mirrored || !v->n_layers))
 		(has_path(v->to) ? make_file : make_volume)(job, v);
 	state = moves_firmware(v) ? firmware_state_read(v->former_firmware) : NULL;
 	if (state)
@@ -224,6 +241,7 @@ static void undo(const Hv__DiskMoveJob *job)
 	check_unnamed(job, v->to);
 	volume_check_learned(v->to);
 	volume_discard(v->to);
+	move_layers_undo(v);
 	if (moves_firmware(v)) {
 		check_unnamed(job, v->new_firmware);
 		firmware_state_delete(v->new_firmware);
@@ -237,7 +255,7 @@ static void undo(const Hv__DiskMoveJob *job)
 /* The step has asked who else needs a file. The task's claim keeps other VMs off an image. */
 static void drop(const Hv__DiskMoveJob *job)
 {
-	const char *old = job->move->volumes[job->move->at]->from;
+	const char *old = moved_next_drop(job->move->volumes[job->move->at]);
 
 	check_unnamed(job, old);
 	if (has_path(old)) {

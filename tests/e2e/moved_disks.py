@@ -31,20 +31,27 @@ def sources(cluster, name):
 
 
 class Mover:
-    def __init__(self, cluster, name, kind="qcow2", base=None, folder="/srv/vms/old"):
+    def __init__(self, cluster, name, kind="qcow2", base=None, folder="/srv/vms/old", lun=None):
         self.cluster, self.lab, self.name, self.records = cluster, cluster.lab, name, 0
-        disk = f"{folder}/{name}.{kind}"
-        self.lab.exec("host1", "qemu-img", "create", "-f", kind, *(["-F", "qcow2", "-b", base] if base else []), disk, "128M")
+        disk = lun or f"{folder}/{name}.{kind}"
+        if not lun:
+            self.lab.exec("host1", "qemu-img", "create", "-f", kind, *(["-F", "qcow2", "-b", base] if base else []), disk, "128M")
         if not base:
             self.lab.exec("host1", "qemu-io", "-f", kind, "-c", f"write {BALLAST}", disk)
         [path], file = self.lab.mkguest(name, tiny=True), self.lab.shared / f"{name}.xml"
         device = f"<disk type='file'><driver type='{kind}' cache='none'/><source file='{disk}'/><target dev='vda' bus='virtio'/></disk>"
+        if lun:
+            device = device.replace("type='file'", "type='block'").replace("file=", "dev=")
         file.write_text(file.read_text().replace("</devices>", f"{device}</devices>"))
         cluster.run("vm", "add", path, "--stopped", "--wait")
 
     @property
     def disk(self):
         return sources(self.cluster, self.name)["vda"]
+
+    @property
+    def host(self):
+        return self.cluster.vms()[self.name]["node"]
 
     def do(self, verb, *words):
         self.cluster.run("vm", verb, self.name, *words, "--wait")
@@ -55,8 +62,11 @@ class Mover:
     def write(self, host):
         """One more synced record."""
         self.records += 1
+        self.guest_does(host, f"write {self.record(self.records)}")
+
+    def guest_does(self, host, write):
         lines = [f"qemu-monitor-command {self.name} --hmp 'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend \"{command}\"'"
-                 for command in (f"write {self.record(self.records)}", "flush")]
+                 for command in (write, "flush")]
         assert not self.lab.exec(host, "virsh", ";".join(lines)).stdout.strip()
 
     @staticmethod
@@ -69,3 +79,42 @@ class Mover:
             disk = f"rbd:{disk}:id=hv:conf=/dev/null:mon_host={MONITOR}:key={ceph.key}"
         reads = [f"-cread {place}" for place in (BALLAST, *map(self.record, range(1, self.records + 1)))]
         assert "failed" not in self.lab.exec("host1", "qemu-io", "-r", "-U", *reads, disk).stdout
+
+
+class Layered(Mover):
+    """Also remembers the bytes of each snapshot."""
+
+    def __init__(self, *words, **options):
+        super().__init__(*words, **options)
+        self.sums, self.counts = {}, {}
+
+    def sum_of(self, file):
+        script = f"qemu-img convert -U {file} /run/flat; cksum </run/flat; rm /run/flat"
+        return self.lab.exec("host1", "sh", "-ec", script).stdout
+
+    def snapshot_files(self):
+        return {one["name"]: one["disks"][0]["file"] for one in self.cluster.json("vm", "snapshot-list", self.name).get("snapshots", [])}
+
+    def take(self, name, *options):
+        self.do("snapshot-create", name, *options)
+        self.sums[name], self.counts[name] = self.sum_of(self.snapshot_files()[name]), self.records
+
+    def revert(self, name):
+        self.do("snapshot-revert", name)
+        self.records = self.counts[name]
+        assert self.sum_of(self.disk) == self.sums[name]
+
+    def branch_out(self):
+        """The running VM descends from "cold" and "late". "warm" has memory, and is a side branch."""
+        self.take("cold")
+        self.do("start")
+        self.guest_does(self.host, "write -P 7 100M 1M")
+        self.take("warm", "--with-memory")
+        self.revert("cold")
+        self.write(self.host)
+        self.take("late")
+        self.write(self.host)
+
+    def verify(self, ceph=None):
+        super().verify(ceph)
+        assert {name: self.sum_of(file) for name, file in self.snapshot_files().items()} == self.sums

@@ -84,9 +84,6 @@ def test_refusals_a_cancel_and_a_full_target_leave_nothing(lab, cluster):
                         f"vda {OWN} --force": "no room"}.items():
         refused(cluster, f"disk move web {line}", words)
     assert "not enough room" in cluster.run("op", "list", "--all").stdout
-    vm.do("snapshot-create", "s")
-    refused(cluster, "disk move web vda new", "snapshot-delete")
-    vm.do("snapshot-delete", "--all")
     sh(lab, "host1", f"mount -o remount,size=24m {OWN}")
     refused(cluster, f"disk move web vda {OWN}", "not shared")
 
@@ -112,17 +109,18 @@ def test_linked_clones_become_independent_and_a_drain_names_what_stays(lab, clus
     live, stopped, held = (Mover(cluster, name, base=shared) for name in ("live", "stopped", "held"))
     live.do("start", "host1")
     live.write("host1")
-    held.do("snapshot-create", "s")
+    cluster.run("vm", "set", "held", "managed=off")
     before = contents(lab)
     done = cluster.run("storage", "drain", "old", "--to", "new", "--dry-run", "--json", check=False)
     plan = {vm["name"]: vm for vm in json.loads(done.stdout)["vms"]}
-    assert plan["live"]["moves"] == [live.disk] and "snapshots" in plan["held"]["refusal"] and contents(lab) == before
+    assert plan["live"]["moves"] == [live.disk] and "managed" in plan["held"]["refusal"] and contents(lab) == before
     refused(cluster, "storage drain old --to old", "itself")
 
     assert f"{shared} is kept (something else needs it)" in base.move("new").stdout
     done = cluster.run("storage", "drain", "old", "--to", "new", "--json", check=False)
     assert done.returncode == 4 and {vm["name"] for vm in json.loads(done.stdout)["vms"] if vm["moved"]} == {"live", "stopped"}
-    held.do("snapshot-delete", "--all")
+    cluster.run("vm", "set", "held", "managed=on")
+    cluster.wait_settled()
     assert "old: drained" in run(cluster, "storage drain old --to new")
     assert contents(lab) == {shared, base.disk, live.disk, stopped.disk, held.disk}
     for vm in (live, stopped, held):

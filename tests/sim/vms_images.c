@@ -28,7 +28,8 @@ size_t images_index_of(const char *snapshot)
 struct sim_image *image_at(struct vm_images *v, const char *path)
 {
 	for (size_t i = 0; i < v->n_files; i++)
-		if (strcmp(v->files[i].path, path) == 0)
+		if (strcmp(v->files[i].path, path) == 0 ||
+		    (*path && strcmp(v->files[i].copy, path) == 0))
 			return &v->files[i];
 	hv_assert(v->n_files < IMAGES_MAX);
 	snprintf(v->files[v->n_files].path, sizeof(v->files->path), "%s", path);

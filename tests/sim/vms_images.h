@@ -27,6 +27,7 @@ struct blocks {
 /* Also a memory or definition file. The first IMAGE_DISKS are the VM's original disks. */
 struct sim_image {
 	char path[64];
+	char copy[64]; /* its second name, from a move's copy until the drop or undo */
 	bool exists;
 	struct sim_image *backing;
 	struct blocks data;

@@ -105,6 +105,9 @@ void vms_task_ask(struct sim *s)
 		cancel(s, h, vm);
 	else if (vm && s->options->clones && happens(s, 500, "clone or template"))
 		sim_task_clone.ask(s, h, vm, k);
+	else if (vm && s->options->snapshots && !s->options->ceph && !s->options->local &&
+		 vm->snapshots.n_items && happens(s, 80, "move with snapshots"))
+		sim_task_move.ask(s, h, vm, k);
 	else if (vm && happens(s, 400, "task"))
 		kind->ask(s, h, vm, k);
 	ask_restore(s);

@@ -3,9 +3,51 @@
  * The task "move". T5: the guest runs on the copy only when the definition names it, no volume is
  * deleted that the VM needs, and none is left over.
  */
-#include "proto/diskmove.pb-c.h"
 #include "proto/message.h"
+#include "proto/moved_volume.h"
+#include "resource/controller/task/move_layers.h"
+#include "tests/sim/vms_images.h"
 #include "tests/sim/vms_task.h"
+
+#include <stdio.h>
+
+static void ask_with_layers(struct sim *s, struct host *h, const struct vm *vm, int k)
+{
+	_cleanup_message_ Hv__DiskMove *move = MESSAGE_NEW(disk_move);
+	uint32_t token = (uint32_t)prng_range(sim_stream(s, STREAM_TASKS), 0, INT32_MAX);
+
+	message_set(&move->place, "/vms");
+	for (size_t disk = 0; disk < IMAGE_DISKS; disk++) {
+		Hv__MovedVolume *v = MESSAGE_NEW(moved_volume);
+
+		MESSAGE_APPEND(move, volumes, v);
+		message_set(&v->device, disk ? "vdb" : "vda");
+		message_set(&v->from, image_top(images_of(s, k), vms_devices_of(vm), disk)->path);
+		v->to = hv_xasprintf("/vms/%s-%x", v->device, token);
+		v->from_shared = move->shared = true;
+		move_layers_plan(vm, v, token);
+		if (!v->n_layers) /* this host's state is behind */
+			return;
+	}
+	sim_task_begin(s, h, k, "move", &move->base);
+}
+
+/* A name that the cluster uses too early or too long leads to no file, which S2 and S3 find. */
+static void rename_layers(struct sim_step *step, const Hv__MovedVolume *v)
+{
+	struct vm_images *images = images_of(step->s, step->k);
+
+	for (struct sim_image *m = images->files; m < images->files + images->n_files; m++) {
+		uint32_t place = moved_layer_place(v, m->path);
+
+		if (place && sim_step_is(step, "move-copy"))
+			snprintf(m->copy, sizeof(m->copy), "%s", v->layers[place - 1]->to);
+		if (place == v->n_layers && sim_step_is(step, "move-drop"))
+			memcpy(m->path, m->copy, sizeof(m->path));
+		if (place && sim_step_is(step, "move-undo"))
+			*m->copy = '\0';
+	}
+}
 
 /* On shared storage: no other host would delete a local file. */
 static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
@@ -13,6 +55,10 @@ static void ask(struct sim *s, struct host *h, const struct vm *vm, int k)
 	Hv__MovedVolume volume = HV__MOVED_VOLUME__INIT, *volumes[] = {&volume, &volume};
 	Hv__DiskMove move = HV__DISK_MOVE__INIT;
 
+	if (s->options->snapshots) {
+		ask_with_layers(s, h, vm, k);
+		return;
+	}
 	volume.device = "vda";
 	volume.from = "/old/vda";
 	volume.to = "/new/vda";
@@ -75,6 +121,10 @@ static enum hv_rc run(struct sim_step *step, bool fails)
 	       needs_switch || dom->mirror != MIRROR_PIVOTED || dom->state != DOM_RUNNING ||
 		   dom->stray,
 	       "the guest has run on the copy");
+	if (move->volumes[move->at]->n_layers) {
+		rename_layers(step, move->volumes[move->at]);
+		fails &= !sim_step_is(step, "move-drop"); /* the rest would stay */
+	}
 	if (sim_step_is(step, "move-check")) {
 		expect(step, !*spare, "an earlier move has left a volume");
 	} else if (sim_step_is(step, "move-copy")) {

@@ -124,14 +124,14 @@ static inline Hv__SnapshotTask *data(void)
 	return hv__snapshot_task__unpack(NULL, db()->task->data->len, db()->task->data->data);
 }
 
-static inline void succeed(const Hv__SnapshotTask *d)
+static inline void succeed_with(const ProtobufCMessage *d)
 {
 	const struct operation *job = running(w, OP_TASK_STEP, 0);
 	Hv__Event ev = HV__EVENT__INIT;
 	Hv__OpResult r = HV__OP_RESULT__INIT;
 	Hv__StepResult changes = HV__STEP_RESULT__INIT;
 
-	changes.data = d ? message_pack(&d->base) : changes.data;
+	changes.data = d ? message_pack(d) : changes.data;
 	r.op = job->id;
 	r.attempt = job->attempt;
 	r.node = job->node;
@@ -141,6 +141,11 @@ static inline void succeed(const Hv__SnapshotTask *d)
 	ev.op_result = &r;
 	step(w, &ev, r.node);
 	free(changes.data.data);
+}
+
+static inline void succeed(const Hv__SnapshotTask *d)
+{
+	succeed_with(d ? &d->base : NULL);
 }
 
 static inline void finish(void)

@@ -163,6 +163,48 @@ Test(brain_snapshot, a_detached_disk_is_merged)
 	cr_assert_eq(db()->snapshots.n_files, 0);
 }
 
+/* The disk was detached as /2, and the VM has a new overlay of /1. Returns at the last cleanup. */
+static void delete_all_beside_a_branch(uint32_t level)
+{
+	_cleanup_free_ char *disk = NULL, *files = NULL;
+
+	restore(level);
+	vm_start(w, "db", "");
+	inspected(WHOLE, "/2");
+	all_succeed(w);
+	ask(ACTION(REVERT), "b");
+	inspected(WHOLE, NULL);
+	finish();
+	disk = hv_xstrdup(db()->snapshots.files[db()->snapshots.n_files - 1].path);
+	files = hv_xasprintf(WHOLE " %s:/1", disk);
+	ask(ACTION(DELETE_ALL), "");
+	inspected(files, disk);
+	while (db()->task && !is_at("snapshot-separate"))
+		succeed(NULL);
+}
+
+Test(brain_snapshot, a_detached_branch_becomes_independent_and_the_disk_one_file)
+{
+	delete_all_beside_a_branch(HV_LEVEL);
+	succeed(NULL);
+	cr_assert(!file("/2") && is_at("snapshot-commit"));
+	succeed(NULL);
+	assert_step("pivot");
+}
+
+Test(brain_snapshot, nothing_is_merged_below_a_branch_that_was_not_copied)
+{
+	delete_all_beside_a_branch(HV_LEVEL);
+	result_of(w, running(w, OP_TASK_STEP, 0), HV_IO, RUNNING, "no room");
+	cr_assert(!db()->task && !db()->snapshots.n_files);
+}
+
+Test(brain_snapshot, branches_stay_at_level_17)
+{
+	delete_all_beside_a_branch(17);
+	cr_assert(!db()->task);
+}
+
 static void revert_until_the_start(void)
 {
 	_cleanup_message_ Hv__SnapshotTask *d = NULL;

@@ -138,7 +138,7 @@ export const changeBus = {
 /** @type {Action} */
 export const moveDisk = {
     command: "disk move", label: "Move to storage", submit: "Move",
-    text: "The VM may run meanwhile. The old disk is deleted unless something else needs it.",
+    text: "The VM may run meanwhile. Snapshots go along, except on Ceph. The old disk is deleted unless something else needs it.",
     fields: [
         { arg: "DISK", label: "Disk", required: true, help: "Or all, for all of the VM's own files." },
         { arg: "STORAGE", label: "Storage", list: "storages", required: true },

@@ -194,13 +194,29 @@ struct answer admin_vm_task(struct cluster *c, const char *actor, const Hv__VmTa
 	return a;
 }
 
+bool task_may_precede_start(const struct vm *vm)
+{
+	return !vm->gone && vm->state == VM_PENDING && !vm->task && vm->intent == INTENT_STARTED &&
+	       !vm->retry_us && !vm->n_sought && !vm_start_held(vm);
+}
+
+bool task_begin_unasked(struct cluster *c, struct vm *vm, Hv__VmTask *cmd)
+{
+	struct answer a = task_would_begin(c, cmd);
+
+	free(a.text);
+	free(a.hint);
+	if (a.rc == HV_OK)
+		task_begin(c, vm, cmd, why_same(&vm->reason));
+	return a.rc == HV_OK;
+}
+
 void task_compare_if_due(struct cluster *c, struct vm *vm)
 {
 	Hv__SnapshotTask d = HV__SNAPSHOT_TASK__INIT;
 	Hv__VmTask cmd = HV__VM_TASK__INIT;
 
-	if (!vm->compare_snapshots || vm->gone || vm->state != VM_PENDING || vm->task ||
-	    vm->intent != INTENT_STARTED || vm->retry_us || vm->n_sought || vm_start_held(vm))
+	if (!vm->compare_snapshots || !task_may_precede_start(vm))
 		return;
 	if (!task_room(c)) {
 		vm_set_retry(c, vm, c->now_us + HV_US_PER_S);

@@ -8,15 +8,18 @@
  *   stopped VM    copy (*), drop
  *   on failure    abort, undo
  *
+ * A disk's snapshots are copied in its step "copy" (move_layers.h), and "drop" is repeated for each file.
  * Until the definition names the new volume the old one has all the guest's writes, because the guest
  * is paused from before the pivot until then. So the VM may die in any step. That ends the move: a
  * failover does not wait for a copy.
  */
-#include "proto/diskmove.pb-c.h"
+#include "base/text.h"
 #include "proto/message.h"
+#include "proto/moved_volume.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/conflicts.h"
-#include "resource/controller/task/task_kind.h"
+#include "resource/controller/task/move_layers.h"
+#include "resource/controller/task/move_nvram.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
 #include "resource/state/journal.h"
@@ -95,22 +98,6 @@ static hv_node_id choose_host(const struct cluster *c, const struct vm *vm, cons
 	return best ? best->id : 0;
 }
 
-static struct answer check_snapshots(const struct vm *vm, const Hv__DiskMove *d)
-{
-	_cleanup_free_ char *delete =
-	    hv_xasprintf("hvcluster vm snapshot-delete %s --all --wait", vm->name);
-
-	if (vm->snapshots.n_items)
-		return answer_no(HV_REFUSED, delete, "VM '%s' has snapshots, which cannot move",
-				 vm->name);
-	for (size_t i = 0; i < d->n_volumes; i++)
-		if (snapshot_file_find(&vm->snapshots, d->volumes[i]->from))
-			return answer_no(HV_REFUSED, delete,
-					 "disk %.64s of VM '%s' has layers of former snapshots",
-					 d->volumes[i]->device, vm->name);
-	return answer_ok(0);
-}
-
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			   const void *data)
 {
@@ -125,7 +112,7 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if (a.rc != HV_OK)
 		return a;
 	if (choose_host(c, vm, d))
-		return check_snapshots(vm, d);
+		return move_layers_check(c, vm, d);
 	if (vm->node)
 		return answer_no(HV_REFUSED, "'hvcluster storage list', and migrate the VM first",
 				 "%.255s cannot be used on %s, where VM '%s' runs", d->place,
@@ -140,6 +127,31 @@ static const char *begin(struct cluster *c, struct vm *vm, const char *next)
 
 	vm->task->named = choose_host(c, vm, d);
 	return next;
+}
+
+/* ---- an NVRAM that waits for the next start */
+
+static void defer_nvram(struct vm *vm, const Hv__DiskMove *d, const Hv__MovedVolume *v)
+{
+	struct nvram_move *m = &vm->nvram_move;
+
+	text_set_optional(&m->from, v->from);
+	text_set_optional(&m->to, v->to);
+	text_set_optional(&m->place, d->place);
+	text_set_optional(&m->former_firmware, v->former_firmware);
+	text_set_optional(&m->new_firmware, v->new_firmware);
+	m->from_shared = v->from_shared;
+	m->shared = d->shared;
+	m->asks_hosts = d->asks_hosts && !d->shared;
+	m->keep_old = d->keep_old;
+}
+
+void move_nvram_forget(struct vm *vm)
+{
+	const Hv__DiskMove no_move = HV__DISK_MOVE__INIT;
+	const Hv__MovedVolume no_volume = HV__MOVED_VOLUME__INIT;
+
+	defer_nvram(vm, &no_move, &no_volume);
 }
 
 /* ---- the outcome in words */
@@ -158,12 +170,17 @@ static const char *finish(struct vm *vm, const Hv__DiskMove *d)
 	for (size_t i = 0; i < d->n_volumes; i++) {
 		const Hv__MovedVolume *v = d->volumes[i];
 
+		if (v->at_next_start && !vm->task->rc) {
+			defer_nvram(vm, d, v);
+			add_words(vm->task, hv_xstrdup("nvram follows at the VM's next start"));
+			continue;
+		}
 		if (!v->switched) {
 			add_words(vm->task, hv_xasprintf("%s stays where it was", v->device));
 			continue;
 		}
 		add_words(vm->task, hv_xasprintf("%s is now %s", v->device, v->to));
-		if (d->keep_old)
+		if (d->keep_old || v->is_lun)
 			add_words(vm->task, hv_xasprintf("%s is kept", v->from));
 		else if (v->drop_rc)
 			add_words(vm->task,
@@ -183,7 +200,7 @@ static bool is_step(const char *step, const char *name)
 }
 
 /* A VM is tied to a local disk from this entry on, not only when a host has checked its definition. */
-static void switched(struct cluster *c, struct vm *vm, const Hv__DiskMove *d)
+static void switched(struct cluster *c, struct vm *vm, Hv__DiskMove *d)
 {
 	const Hv__MovedVolume *v = d->volumes[d->at];
 
@@ -197,12 +214,36 @@ static void switched(struct cluster *c, struct vm *vm, const Hv__DiskMove *d)
 	/* A pivot that was reported as failed has happened after all. */
 	vm->task->rc = HV_OK;
 	free(steal_ptr(vm->task->text));
+	if (d->replans_nvram)
+		move_nvram_forget(vm);
+	if (gate_open(c, GATE_MOVE_LAYERS) && !move_layers_record(c, vm, v)) {
+		task_fail(vm, HV_PROTOCOL, "a host has sent a malformed result");
+		d->keep_old = true;
+	}
+}
+
+/* Each file is checked on its own, so that a linked clone keeps only the layers that it lies on. */
+static const char *dropped(const struct vm *vm, Hv__DiskMove *d, enum hv_rc rc)
+{
+	Hv__MovedVolume *v = d->volumes[d->at];
+
+	if (rc != HV_OK && (!v->drop_rc || rc != HV_REFUSED)) {
+		v->drop_rc = rc;
+		if (v->n_layers) /* the answer names the highest file that stays */
+			message_set(&v->from, moved_next_drop(v));
+	}
+	if (v->n_layers)
+		hv__moved_layer__free_unpacked(v->layers[--v->n_layers], NULL);
+	if (v->n_layers && !d->keep_old && (rc == HV_OK || rc == HV_REFUSED))
+		return DROP;
+	d->at++;
+	return vm->task->rc ? TASK_END : COPY;
 }
 
 /* Chooses among the variants of the step `next`. */
 static const char *route(struct vm *vm, const Hv__DiskMove *d, const char *next)
 {
-	if (task_ends(next) || d->at >= d->n_volumes)
+	if (task_ends(next) || d->at >= d->n_volumes || d->volumes[d->at]->at_next_start)
 		return finish(vm, d);
 	if (is_step(next, HOSTS) && !d->asks_hosts)
 		return COPY;
@@ -226,15 +267,14 @@ static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const
 		switched(c, vm, d);
 		next = task_at(vm, COPY) ? DROP : RESUME;
 	}
-	if (task_at(vm, DROP) || task_at(vm, DROP_OWN)) {
-		/* wrong_host() refuses too, and knows of no other user. */
-		v->drop_rc = is_step(next, TASK_END) ? HV_NODE_LOST : rc;
-		d->at++;
-		next = vm->task->rc ? TASK_END : COPY;
-	}
+	/* wrong_host() refuses too, and knows of no other user. */
+	if (task_at(vm, DROP) || task_at(vm, DROP_OWN))
+		next = dropped(vm, d, is_step(next, TASK_END) ? HV_NODE_LOST : rc);
 	if ((task_at(vm, UNDO) || task_at(vm, UNDO_OWN)) && rc != HV_OK)
-		add_words(vm->task, hv_xasprintf("delete %s on %s, if it is left", v->to,
-						 node_name(c, vm->task->named)));
+		add_words(vm->task,
+			  hv_xasprintf("delete %s%s on %s, if it is left", v->to,
+				       v->n_layers ? " with the copies of its snapshots" : "",
+				       node_name(c, vm->task->named)));
 	task_set_data(vm, &d->base);
 	return route(vm, d, next);
 }
@@ -242,8 +282,11 @@ static const char *result(struct cluster *c, struct vm *vm, enum hv_rc rc, const
 static const char *interrupted(struct cluster *c, struct vm *vm, const char *next)
 {
 	_cleanup_task_data_ Hv__DiskMove *d = task_data(vm, &hv__disk_move__descriptor);
+	size_t n = d->n_volumes;
 
-	if (d->n_volumes && !d->volumes[d->n_volumes - 1]->switched)
+	if (n && d->volumes[n - 1]->at_next_start)
+		n--;
+	if (n && !d->volumes[n - 1]->switched)
 		task_fail(vm, HV_TRY_AGAIN,
 			  "the VM or its host has ended during the move: repeat the command");
 	return route(vm, d, next);

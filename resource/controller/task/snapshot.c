@@ -13,6 +13,7 @@
  *               remove                       unneeded files
  *               commit, pivot (*), resume    merges the overlay that the guest writes to
  *               commit, rebase               merges any other overlay
+ *               separate                     makes a detached branch independent
  *   review    at the end of a task that has failed after its checks (snapshot_review.h)
  *
  * Create: the definition names the overlay before QEMU does. An empty overlay reads like its base.
@@ -47,6 +48,7 @@
 #define PIVOT "snapshot-pivot"
 #define RESUME "snapshot-resume"
 #define REBASE "snapshot-rebase"
+#define SEPARATE "snapshot-separate"
 #define ABORT "snapshot-abort"
 #define CLEANUP REMOVE /* as a successor: cleanup() chooses the step */
 #define ACTION(name) HV__SNAPSHOT_ACTION__SNAPSHOT_##name
@@ -69,6 +71,7 @@ static const struct task_step steps[] = {
 	{PIVOT, STEP_PAUSES, .next = RESUME, .on_error = ABORT, .on_interrupt = COMMIT},
 	{RESUME, STEP_PAUSES, .next = CLEANUP, .on_error = CLEANUP, .on_interrupt = CLEANUP},
 	{REBASE, STEP_YIELDS, .next = CLEANUP},
+	{SEPARATE, STEP_YIELDS | STEP_CANCELLABLE, .next = CLEANUP, .on_error = CLEANUP, .timeout_s = STEP_LONG_S, .optional = true},
 	{ABORT, STEP_PAUSES, .on_error = ABORT, .on_interrupt = TASK_END},
 	REVIEW_STEP,
 };
@@ -128,7 +131,7 @@ static bool is_step(const char *step, const char *name)
 	return step && strcmp(step, name) == 0;
 }
 
-static const char *cleanup(struct vm *vm, Hv__SnapshotTask *d)
+static const char *cleanup(const struct cluster *c, struct vm *vm, Hv__SnapshotTask *d)
 {
 	const struct snapshot_file *overlay = snapshot_task_merge(vm);
 	bool undoes = d->action == ACTION(CREATE) && overlay && (overlay->attached || !d->compares);
@@ -140,6 +143,8 @@ static const char *cleanup(struct vm *vm, Hv__SnapshotTask *d)
 		return REMOVE;
 	if (snapshot_plan_merge(vm, d))
 		return COMMIT;
+	if (gate_open(c, GATE_ONE_FILE) && snapshot_plan_separate(vm, d))
+		return SEPARATE;
 	snapshot_forget_unused(&vm->snapshots);
 	return TASK_END;
 }
@@ -332,12 +337,14 @@ static const char *advance(struct cluster *c, struct vm *vm, enum hv_rc rc, cons
 		next = succeeded(c, vm, d, next);
 	if (task_at(vm, ROLLBACK) && vm->task->rc)
 		next = rollback_failed(vm);
+	if (task_at(vm, SEPARATE) && is_step(next, CLEANUP))
+		snapshot_record_separated(vm, rc);
 	if (task_at(vm, START))
 		settle_former(vm, d, rc);
 	if (d->action == ACTION(COMPARE) && vm->task->rc && vm->state == VM_PENDING)
 		vm_give_up(c, vm, WHY(SNAPSHOTS_HELD, .text = vm->task->text));
 	if (is_step(next, CLEANUP))
-		next = cleanup(vm, d);
+		next = cleanup(c, vm, d);
 	task_set_data(vm, &d->base);
 	return next;
 }

@@ -75,3 +75,63 @@ void snapshot_record_merged(struct cluster *c, struct vm *vm)
 	}
 	snapshot_merged(t, snapshot_file_get(t, overlay->id));
 }
+
+/* ---- detached branches */
+
+/* Is the disk free of snapshots, and kept from being one file only by its branches? */
+static bool is_only_branched(const struct snapshot_tree *t, uint32_t root)
+{
+	size_t tops = 0;
+
+	for (const struct snapshot_file *f = t->files; f < t->files + t->n_files; f++) {
+		if (snapshot_file_root(t, f->id) != root)
+			continue;
+		if (snapshot_of_file(t, f->id) || (f->top && !f->attached && !f->loose) ||
+		    (f->backing && snapshot_file_get(t, f->backing)->top))
+			return false;
+		tops += f->top;
+	}
+	return tops > 1;
+}
+
+const struct snapshot_file *snapshot_next_branch(const struct snapshot_tree *t)
+{
+	for (size_t i = 0; i < t->n_files; i++) {
+		const struct snapshot_file *f = &t->files[i];
+
+		if (f->top && !f->attached && f->backing &&
+		    is_only_branched(t, snapshot_file_root(t, f->id)))
+			return f;
+	}
+	return NULL;
+}
+
+bool snapshot_plan_separate(const struct vm *vm, Hv__SnapshotTask *d)
+{
+	const struct snapshot_file *branch = snapshot_next_branch(&vm->snapshots);
+
+	if (!branch)
+		return false;
+	snapshot_clear_lists(d);
+	MESSAGE_APPEND(d, disks, snapshot_new_disk(&vm->snapshots, branch->backing, branch->path));
+	return true;
+}
+
+void snapshot_record_separated(struct vm *vm, enum hv_rc rc)
+{
+	struct snapshot_tree *t = &vm->snapshots;
+	const struct snapshot_file *branch = snapshot_next_branch(t);
+
+	if (!branch)
+		return;
+	if (rc == HV_OK) {
+		task_note(vm, "the detached disk %s is kept, as a file of its own", branch->path);
+		snapshot_file_drop(t, snapshot_file_get(t, branch->id));
+		return;
+	}
+	task_note(vm, "nothing is merged into %s, because the detached disk %s lies on it and %s",
+		  snapshot_file_get(t, branch->backing)->path, branch->path,
+		  rc == HV_REFUSED ? "something else needs these files"
+				   : "could not be copied: see 'hvcluster op list --all'");
+	snapshot_file_get(t, branch->id)->loose = false;
+}

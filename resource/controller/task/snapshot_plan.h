@@ -46,5 +46,12 @@ bool snapshot_plan_remove(const struct vm *vm, Hv__SnapshotTask *d);
 bool snapshot_plan_merge(const struct vm *vm, Hv__SnapshotTask *d);
 void snapshot_record_removed(struct vm *vm);
 void snapshot_record_merged(struct cluster *c, struct vm *vm);
+/*
+ * A revert that attaches a disk again branches off below the file that was detached and kept. After the
+ * disk's last snapshot that file becomes independent, so that the rest can be merged. NULL: none is due.
+ */
+const struct snapshot_file *snapshot_next_branch(const struct snapshot_tree *t);
+bool snapshot_plan_separate(const struct vm *vm, Hv__SnapshotTask *d);
+void snapshot_record_separated(struct vm *vm, enum hv_rc rc);
 
 #endif

@@ -38,6 +38,10 @@ uint64_t tasks_deadline_us(const struct cluster *c);
 /* ---- admin_task.c */
 /* For a dry run: the answer to a command of a known kind. */
 struct answer task_would_begin(const struct cluster *c, Hv__VmTask *task);
+/* Is the VM about to start, with nothing else to wait for? */
+bool task_may_precede_start(const struct vm *vm);
+/* Begins a task of the cluster's own. False: an administrator's would be refused now. */
+bool task_begin_unasked(struct cluster *c, struct vm *vm, Hv__VmTask *cmd);
 /* Begins the task that a pending VM with `compare_snapshots` waits for. Does nothing for others. */
 void task_compare_if_due(struct cluster *c, struct vm *vm);
 /* Before an administrator's request sets the intent: a restore then neither starts the VM nor keeps it stopped. */

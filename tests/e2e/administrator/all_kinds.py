@@ -15,7 +15,7 @@ from .actions import free_name, new_vm, some_vm
 from .local import LocalImages
 from .look import FOLDER, cells_of, files_in, files_of, shared_path
 from .model import MIB, NVRAM, Disk, Vm
-from .move_actions import moving
+from .move_actions import finish_move
 
 POOL = "rbd:vms/"
 PLACES = {"site": FOLDER, "own": OWN, "ceph": POOL}
@@ -168,14 +168,14 @@ def disk_delete(admin):
 
 def disk_move(admin, to=None):
     def can_move(vm):
-        return not vm.snapshots and vm.state not in ("saved", "template")
+        return vm.state not in ("saved", "template")
     mistake = not to and admin.chance(0.1)
-    vm, to = some_vm(admin, having=lambda vm: mistake or can_move(vm)), to or admin.pick(PLACES)
+    vm, to = some_vm(admin, having=lambda vm: not vm.snapshots and (mistake or can_move(vm))), to or admin.pick(PLACES)
     away = [target for target in vm.disks if kind_of(admin.sight.file(vm, target)) != to]
     word = admin.pick([admin.pick(target for target in away if target != NVRAM), "all"])
     if not admin.attempt("disk", "move", vm.name, word, to, *["--force"] * (to == "own"), "--wait", never=not can_move(vm)):
         return
-    moved = moving(vm, word, away)
+    moved = finish_move(admin, vm, word, away)
     expect_in(admin, to, vm.name, set(moved) - {NVRAM})
     for target in moved:
         admin.moves.add((kind_of(admin.sight.file(vm, target)), to))

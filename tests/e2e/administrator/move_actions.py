@@ -16,22 +16,28 @@ def add_folders(admin):
         admin.model.isos.add(f"{folder}/note")
 
 
-def moving(vm, word, away):
-    """The targets in `away` that `disk move VM WORD` takes."""
-    return [target for target in away if (word in ("all", "vda") and not vm.active if target == NVRAM else word in ("all", target))]
+def finish_move(admin, vm, word, away):
+    """Returns the targets in `away` that `disk move VM WORD` has taken. A running VM is restarted, so that its NVRAM follows."""
+    moved = [target for target in away if word in ("all", "vda" if target == NVRAM else target)]
+    if NVRAM in moved and vm.active:
+        admin.attempt("vm", "stop", vm.name, "--force", "--wait")
+        admin.attempt("vm", "start", vm.name, "--wait")
+        vm.state = "running"
+    return moved
 
 
 def disk_move(admin):
-    model, vm, folder = admin.model, some_vm(admin), admin.pick(TARGETS)
+    """The model cannot follow the files of snapshots: test_disk_move_layers.py has those."""
+    model, vm, folder = admin.model, some_vm(admin, having=lambda vm: not vm.snapshots), admin.pick(TARGETS)
     away = [target for target in vm.disks if not admin.sight.file(vm, target).startswith(folder)]
     word = admin.pick(target for target in away if target != NVRAM)
     word, keep = "all" if admin.chance(0.4) else word, admin.chance(0.2)
-    moved = moving(vm, word, away)
     admin.cluster.wait_settled()
     if not admin.attempt("disk", "move", vm.name, word, folder, *["--keep-old"] * keep, "--wait",
                          must=all(model.is_one_file(vm, disk) for disk in vm.disks.values()),
-                         never=bool(vm.snapshots) or vm.state == "saved"):
+                         never=vm.state == "saved"):
         return
+    moved = finish_move(admin, vm, word, away)
     for target in moved:
         old = vm.disks[target]
         if keep or model.is_base(old):

@@ -5,12 +5,13 @@ All cases share one lab and one guest. Choose with -k, for example -k "libvirtd 
 """
 
 import shutil
+from pathlib import Path
 
 import pytest
 
 from ceph_lab import Ceph
 from labkit import Cluster, wait_until
-from moved_disks import STORAGES, Mover, add_storages, contents, volumes
+from moved_disks import STORAGES, Layered, add_storages, contents, volumes
 from snapshots import NAME, SLOW
 
 from .ring import one
@@ -29,7 +30,7 @@ def guest(lab):
     for setting in ("fence_window_s", "quarantine_fences", "restart_window_s"):
         cluster.run("set", setting, 0)
     add_storages(cluster)
-    return Mover(cluster, NAME)
+    return Layered(cluster, NAME)
 
 
 def wait_idle(db, state="running"):
@@ -63,13 +64,13 @@ def kill_and_release(db, held, host, victim):
         db.lab.on(host)
 
 
-def verify_running(db, ceph=None):
+def verify_running(db, ceph=None, files=1):
     wait_until(lambda: db.lab.guests().get(NAME), SLOW, "a QEMU runs")
     host = wait_idle(db)
     wait_until(lambda: "running" in db.lab.exec(host, "virsh", "domstate", NAME, check=False).stdout, SLOW, "libvirt has the guest")
     db.write(host)
     db.verify(ceph)
-    assert volumes(db.lab, ceph) == {db.disk} and db.lab.guests()[NAME] == [host]
+    assert db.disk in volumes(db.lab, ceph) and len(volumes(db.lab, ceph)) == files and db.lab.guests()[NAME] == [host]
 
 
 @pytest.mark.parametrize("victim", VICTIMS)
@@ -112,6 +113,20 @@ def test_a_kill_while_the_vm_is_stopped(lab, db, victim, point):
     wait_idle(db, "stopped")
     db.verify()
     assert contents(lab) == {db.disk} and (db.disk != former) == (victim != "host" or point in LATE)
+
+
+@pytest.mark.parametrize("victim", VICTIMS)
+def test_kills_while_snapshots_move(lab, db, victim):
+    db.branch_out()
+    files = len(contents(lab))
+    for point in "copy:during", "switch:after", "drop:after":
+        held, host = move_until(db, point, *["--bandwidth", "4M"] * (point == "copy:during"))
+        kill_and_release(db, held, host, victim)
+        verify_running(db, files=files)
+        assert len({Path(file).parent for file in contents(lab)}) == 1
+    db.revert("warm")
+    db.do("snapshot-delete", "--all")
+    db.sums.clear()
 
 
 @pytest.fixture(name="pool", scope="module")
