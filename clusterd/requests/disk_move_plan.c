@@ -276,7 +276,7 @@ static const char *obstacle_of(const struct planner *p, const struct kept *k)
 		return "is a file of each host";
 	if (disk && !hv_name_valid(k->target))
 		return "has a target that is not valid";
-	if (p->vm->node && k->kind == KEPT_NVRAM && !p->has_level)
+	if (p->vm->node && k->kind == KEPT_NVRAM && (!p->has_level || vm_copy_host(p->vm)))
 		return "moves only while the VM is stopped: repeat the command then";
 	return NULL;
 }
@@ -575,6 +575,9 @@ enum hv_rc prepare_move(const struct cluster *c, Hv__VmTask *task, struct comman
 	if (vm_replica(vm))
 		warn(plan,
 		     hv_xstrdup("its replica gets no rounds during the move, and falls behind"));
+	if (vm_copy_host(vm))
+		warn(plan, hv_xstrdup("its replica is sent again after the move, and the VM is not "
+				      "protected until that has ended"));
 	for (size_t i = 0; i < move->n_volumes; i++) {
 		claim(task, move->volumes[i]->to);
 		if (move->volumes[i]->kind != KIND(SNAPSHOTS)) /* the tree holds that file */

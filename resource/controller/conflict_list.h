@@ -97,7 +97,7 @@
 	X(CHANGE_DISKS,   "x?. ..xxx x..... xxxx x.xxxx.", "edit, add or remove disks") \
 	X(DELETE_FILE,    "x.. ..xxx x..... xxxx xl?xxx?", "delete a removed file") \
 	X(GROW,           "x.. ..xxx x..... xxxx xlxxxx.", "grow a disk") \
-	X(MOVE_DISKS,     "xx. ..xxx x..... xxxx xlxxxx?", "move disks") \
+	X(MOVE_DISKS,     "xo. ..xxx x..... xxxx xlxxxx?", "move disks") \
 	X(SNAPSHOT,       "xo. ..xxx x..... xxxx xxxx.x.", "take a snapshot") \
 	X(REVERT,         "xo. ..xxx x..... xxxx xxxx...", "revert") \
 	X(MERGE,          "xo. ..xx. ..x... xxxx xxxx...", "delete or merge snapshots") \

@@ -77,7 +77,7 @@ static const char *consequence_of_copy(uint64_t effects)
 	if (effects & DOES(REPLICATE))
 		return "it gets none at another site";
 	if (effects & DOES(MOVE_DISKS))
-		return "its disks stay on their storage";
+		return "its disks stay on their storage until the cluster's upgrade is finished";
 	if (effects & (DOES(TEMPLATE) | DOES(UNTEMPLATE)))
 		return "it cannot be a template";
 	return "it gets no snapshot until the cluster's upgrade is finished";

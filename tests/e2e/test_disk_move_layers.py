@@ -8,6 +8,7 @@ import pytest
 from labkit import PATIENCE, wait_until
 from moved_disks import Layered, Mover, contents, sources
 from test_disk_move import OWN, image, refused, storages  # noqa: F401
+from test_host_replica import cut, wait_protection, wait_round
 from test_kept import TPM, Firmware, disk_xml, run, sh, with_nvram
 
 pytestmark = pytest.mark.hosts(2)
@@ -190,3 +191,25 @@ def test_ceph_takes_the_data_of_a_lun_and_no_snapshots(lab, cluster, lun, ceph):
         run(cluster, f"vm snapshot-create {name} one")
         refused(cluster, f"disk move {name} all {storage}", "snapshot-delete")
     assert len(ceph.images()) == 2 and not contents(lab, folders=NEW)
+
+
+@pytest.mark.hosts(3)
+def test_a_replica_follows_to_another_local_storage(lab, cluster):
+    for name in "one", "two":
+        for host in lab.hosts:
+            sh(lab, host, f"mkdir /var/{name}")
+        cluster.run("storage", "add", name, f"/var/{name}", "--local")
+    vm = Mover(cluster, "db", folder="/var/one")
+    vm.do("start", "host1")
+    run(cluster, "replica add db host2 --max-loss 10m")
+    vm.do("snapshot-create", "one")
+    refused(cluster, "disk move db vda new", "stay on local storage")
+    assert "not protected" in vm.move("two").stderr
+    vm.write("host1")
+    wait_round(cluster)
+    wait_protection(cluster, "protected")
+    assert not any(contents(lab, host, "/var/one") for host in lab.hosts)
+    cluster.host = "host3"
+    cut(cluster, "host1")
+    assert cluster.wait_running(["db"], 3 * PATIENCE)["db"]["node"] == "host2"
+    assert "failed" not in sh(lab, "host2", f"qemu-io -r -U -c 'read {vm.record(1)}' -c 'read -P 255 16M 16M' {vm.disk}")

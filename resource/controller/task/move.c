@@ -18,6 +18,7 @@
 #include "proto/moved_volume.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/conflicts.h"
+#include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/task/move_layers.h"
 #include "resource/controller/task/move_nvram.h"
 #include "resource/placement/fitness.h"
@@ -98,6 +99,33 @@ static hv_node_id choose_host(const struct cluster *c, const struct vm *vm, cons
 	return best ? best->id : 0;
 }
 
+/* The copy's host keeps each file in the storage that the VM has it in. */
+static struct answer check_copy(const struct cluster *c, const struct vm *vm, const Hv__DiskMove *d)
+{
+	_cleanup_free_ char *remove = hv_xasprintf(
+	    "another local storage, or 'hvcluster replica remove %s --wait'", vm->name);
+	const struct storage *target = cluster_storage_of(c, d->place);
+	const struct node *n = cluster_node(c, vm_copy_host(vm));
+
+	if (!n)
+		return answer_ok(0);
+	if (!target || storage_kind_has(target->kind, CAN_SHARE))
+		return answer_no(HV_REFUSED, remove,
+				 "VM '%s' has a replica on %s, so its disks stay on local storage: "
+				 "after a failover a shared disk would be newer than the copy",
+				 vm->name, n->name);
+	if (!node_reachable(n) || !storage_standing_usable(storage_standing(target, n)))
+		return answer_no(
+		    HV_REFUSED, remove,
+		    "%s, which has the replica of VM '%s', is away or lacks storage '%s'", n->name,
+		    vm->name, target->name);
+	if (vm->copy->former.host || (copy_chores(vm, n->id) & CHORES_OF_LEAVING))
+		return answer_no(HV_BUSY, "hvcluster replica list",
+				 "the replica of VM '%s' is still being set up on %s", vm->name,
+				 n->name);
+	return answer_ok(0);
+}
+
 static struct answer admit(const struct cluster *c, const struct vm *vm, const Hv__VmTask *cmd,
 			   const void *data)
 {
@@ -109,6 +137,8 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if (!d->n_volumes || d->at || *cmd->other)
 		return answer_no(HV_BAD_INPUT, NULL, "the request to move a disk is malformed");
 	a = conflicts_check_vm(c, vm, DOES(MOVE_DISKS), CONFLICTS_LATE);
+	if (a.rc == HV_OK)
+		a = check_copy(c, vm, d);
 	if (a.rc != HV_OK)
 		return a;
 	if (choose_host(c, vm, d))
@@ -214,6 +244,9 @@ static void switched(struct cluster *c, struct vm *vm, Hv__DiskMove *d)
 	/* A pivot that was reported as failed has happened after all. */
 	vm->task->rc = HV_OK;
 	free(steal_ptr(vm->task->text));
+	/* A failover only renames the copy's files, which are on the former storage. */
+	if (vm_copy_host(vm) && v->kind != HV__MOVED_VOLUME__KIND__SNAPSHOTS)
+		copy_begin_term(c, vm, vm_copy_host(vm));
 	if (d->replans_nvram)
 		move_nvram_forget(vm);
 	if (gate_open(c, GATE_MOVE_LAYERS) && !move_layers_record(c, vm, v)) {

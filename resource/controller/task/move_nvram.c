@@ -36,6 +36,8 @@ void move_nvram_if_due(struct cluster *c, struct vm *vm)
 
 	if (!m->from || !m->to || !m->place || c->sites.still || !task_may_precede_start(vm))
 		return;
+	if (vm_copy_host(vm)) /* a move makes the copy anew, which needs a command */
+		return;
 	cmd = (Hv__VmTask)HV__VM_TASK__INIT;
 	cmd.name = vm->name;
 	cmd.kind = (char *)task_move.name;
