@@ -33,6 +33,30 @@ static bool needs_will_run(const struct vm *vm)
 	return true;
 }
 
+static bool has_one_host(const struct cluster *c, const struct vm *vm)
+{
+	size_t hosts = 0;
+
+	for (size_t i = 0; i < c->n_nodes && hosts < 2; i++)
+		hosts += placement_but_for_room(c, vm, c->nodes[i]);
+	return hosts == 1;
+}
+
+/* Within each priority, so that a VM with a choice does not take the only room of another. */
+static void put_tied_first(const struct cluster *c, void **vms, size_t count)
+{
+	for (size_t i = 0, front = 0; i < count; i++) {
+		struct vm *vm = vms[i];
+
+		if (vm->priority != ((const struct vm *)vms[front])->priority)
+			front = i;
+		if (!has_one_host(c, vm))
+			continue;
+		memmove(vms + front + 1, vms + front, (i - front) * sizeof(*vms));
+		vms[front++] = vm;
+	}
+}
+
 struct set reservations_renew(struct cluster *c)
 {
 	struct set waiting;
@@ -47,6 +71,8 @@ struct set reservations_renew(struct cluster *c)
 		set_append(&waiting, vm);
 	}
 	set_sort(&waiting);
+	if (gate_open(c, GATE_ONE_HOST_FIRST))
+		put_tied_first(c, waiting.items, waiting.count);
 	return waiting;
 }
 

@@ -21,7 +21,10 @@
 
 #define RESERVATION_PATIENCE_US (60 * HV_US_PER_S)
 
-/* Ends all reservations. Returns the VMs that are to get one, by rank; the caller frees the set. */
+/*
+ * Ends all reservations. Returns the VMs that are to get one: by priority, then those that have one
+ * possible host, then by name. The caller frees the set, and cannot search it.
+ */
 struct set reservations_renew(struct cluster *c);
 /* Also for the VMs that it needs or must be with. False: no host can be kept for it. */
 bool reservation_make(struct cluster *c, struct vm *vm);

@@ -8,6 +8,7 @@
 #include "resource/controller/saved.h"
 #include "resource/controller/vm_machine.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/overlay_list.h"
 
 static void set_phase(struct cluster *c, struct vm *vm, enum copy_phase phase)
@@ -32,6 +33,8 @@ void copy_begin_failover(struct cluster *c, struct vm *vm, bool asked)
 {
 	vm->copy->asked = asked;
 	vm->prefer = 0;
+	/* After a shutdown of the site no fencing has begun the reservations. */
+	c->reserve_anew |= !asked && gate_open(c, GATE_ONE_HOST_FIRST);
 	set_phase(c, vm, COPY_CLOSING);
 	if (vm->state == VM_BLOCKED || vm->state == VM_FAILED)
 		vm_move(c, vm, VM_PENDING, vm_held_why(vm));
