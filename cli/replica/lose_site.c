@@ -68,13 +68,16 @@ static void collect(struct forecast *f, bool lost)
 static json_t *verdict_json(const struct verdict *v)
 {
 	const Hv__ReplicaInfo *r = v->lost ? NULL : v->replica;
-	json_t *disks = json_array();
+	json_t *disks = json_array(), *lacking = json_array();
 
+	for (size_t i = 0; r && i < r->n_lacking_disks; i++)
+		json_array_append_new(lacking, json_text(r->lacking_disks[i]));
 	for (size_t i = 0; r && r->settings && i < r->settings->n_skipped_disks; i++)
 		json_array_append_new(disks, json_text(r->settings->skipped_disks[i]));
-	return json_pack("{so sb so so sI so}", "name", json_text(v->vm->name), "lost", !r,
+	return json_pack("{so sb so so sI so so}", "name", json_text(v->vm->name), "lost", !r,
 			 "reason", json_text(r ? "" : v->lost), "site", json_text(r ? r->site : ""),
-			 "behind_ms", (json_int_t)(r ? r->behind_ms : 0), "skipped_disks", disks);
+			 "behind_ms", (json_int_t)(r ? r->behind_ms : 0), "skipped_disks", disks,
+			 "lacking_disks", lacking);
 }
 
 static void show_json(struct cli *cli, const struct forecast *f)
@@ -91,9 +94,7 @@ static void show_json(struct cli *cli, const struct forecast *f)
 static void verdict_row(struct table *t, const struct verdict *v)
 {
 	const Hv__ReplicaInfo *r = v->lost ? NULL : v->replica;
-	_cleanup_free_ char *disks = r && r->settings ? names_joined(r->settings->skipped_disks,
-								     r->settings->n_skipped_disks)
-						      : NULL;
+	_cleanup_free_ char *disks = r ? replica_lacking_disks(r) : NULL;
 	char age[FORMAT_LEN];
 
 	table_cell(t, PLAIN, "%s", v->vm->name);

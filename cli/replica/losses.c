@@ -88,6 +88,14 @@ static enum hv_rc check_doubts(struct cli *cli, const struct chosen *c)
 	return HV_OK;
 }
 
+static void add_lacking_disks(struct loss *loss, const Hv__ReplicaInfo *r)
+{
+	_cleanup_free_ char *disks = replica_lacking_disks(r);
+
+	if (*disks)
+		loss_add(loss, "    not replicated: %s", disks);
+}
+
 static void add_age(struct loss *loss, const Hv__ReplicaInfo *r, const Hv__VmInfo *vm, bool forced)
 {
 	bool taken = r->whole || (forced && r->in_doubt);
@@ -101,12 +109,7 @@ static void add_age(struct loss *loss, const Hv__ReplicaInfo *r, const Hv__VmInf
 		loss_add(loss, "  %s: has no whole copy, and cannot be taken over", r->name);
 	if (r->in_doubt)
 		loss_add(loss, "    %s", r->text);
-	if (r->settings && r->settings->n_skipped_disks) {
-		_cleanup_free_ char *disks =
-		    names_joined(r->settings->skipped_disks, r->settings->n_skipped_disks);
-
-		loss_add(loss, "    not replicated: %s", disks);
-	}
+	add_lacking_disks(loss, r);
 	if (taken && !r->started)
 		loss_add(loss, "    it was stopped at site %s, and stays stopped", r->site);
 	if (replica_has_state(r, "ended"))
@@ -216,6 +219,7 @@ static enum hv_rc loss_on_host(struct cli *cli, struct loss *loss, const struct 
 				 r->lacked_snapshots);
 		if (*r->text)
 			loss_add(loss, "  %s", r->text);
+		add_lacking_disks(loss, r);
 	}
 	loss_add(loss,
 		 "The former host keeps the old disks until you run 'hvcluster replica discard'.");

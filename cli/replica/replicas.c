@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/replica/replicas.h"
+#include "cli/backups/lookup.h"
 
 enum hv_rc replica_fail_missing(struct cli *cli, const char *vm)
 {
@@ -46,4 +47,12 @@ const Hv__SiteInfo *replica_site_named(const Hv__SiteListResponse *list, const c
 const char *replica_age(char buf[FORMAT_LEN], uint64_t ms)
 {
 	return format_duration(buf, ms ? (ms + 999) / 1000 * 1000 : 1000);
+}
+
+/* A clusterd of an older release tells only the settings. */
+char *replica_lacking_disks(const Hv__ReplicaInfo *r)
+{
+	if (!r->n_lacking_disks && r->settings)
+		return names_joined(r->settings->skipped_disks, r->settings->n_skipped_disks);
+	return names_joined(r->lacking_disks, r->n_lacking_disks);
 }

@@ -35,4 +35,7 @@ static inline bool replica_has_state(const Hv__ReplicaInfo *r, const char *state
 	return strcmp(r->state, state) == 0;
 }
 
+/* "vdb, vdc", or "". The caller frees. */
+char *replica_lacking_disks(const Hv__ReplicaInfo *r);
+
 #endif

@@ -99,6 +99,9 @@ static void show_host_copy(const struct out *o, const Hv__ReplicaInfo *r)
 	if (r->lacked_snapshots)
 		out_printf(o, YELLOW, "  a failover loses the VM's snapshots (%u)\n",
 			   r->lacked_snapshots);
+	if (*r->former_host)
+		out_printf(o, PLAIN, "  %s keeps the former copy until the new one is whole\n",
+			   r->former_host);
 	for (size_t i = 0; i < r->n_old_disks; i++)
 		out_printf(o, YELLOW,
 			   "  %s keeps old disks, in " OLD_DISKS_FOLDER "* of its local storage\n",
@@ -107,19 +110,16 @@ static void show_host_copy(const struct out *o, const Hv__ReplicaInfo *r)
 
 static void show_settings(const struct out *o, const Hv__ReplicaSettings *s)
 {
-	_cleanup_free_ char *disks = names_joined(s->skipped_disks, s->n_skipped_disks);
-
 	show_pace(o, s);
 	out_printf(o, PLAIN, "; after an outage of its site it %s\n",
 		   s->starts_unasked ? "starts at once" : "waits for the other site");
 	show_map(o, "storage", s->storages, s->n_storages);
 	show_map(o, "bridge", s->bridges, s->n_bridges);
-	if (*disks)
-		out_printf(o, YELLOW, "  not replicated: %s\n", disks);
 }
 
 static void show_details(const struct out *o, const Hv__ReplicaInfo *r)
 {
+	_cleanup_free_ char *disks = replica_lacking_disks(r);
 	char a[FORMAT_LEN], b[FORMAT_LEN];
 
 	out_printf(o, colour_of(r->state), "  %s", r->state);
@@ -139,6 +139,8 @@ static void show_details(const struct out *o, const Hv__ReplicaInfo *r)
 	if (r->disk_bytes)
 		out_printf(o, PLAIN, "  disks of %s; the latest round sent %s\n",
 			   size(a, r->disk_bytes), size(b, r->sent_bytes));
+	if (*disks)
+		out_printf(o, YELLOW, "  not replicated: %s\n", disks);
 	if (r->settings && replica_is_on_host(r)) {
 		show_host_copy(o, r);
 		return;
@@ -161,6 +163,7 @@ void replica_show_vm(const struct out *o, const Hv__ReplicaInfo *r)
 
 static void vm_row(struct table *t, const Hv__ReplicaInfo *r)
 {
+	_cleanup_free_ char *disks = replica_lacking_disks(r);
 	char buf[FORMAT_LEN];
 
 	table_cell(t, PLAIN, "%s", r->name);
@@ -179,7 +182,8 @@ static void vm_row(struct table *t, const Hv__ReplicaInfo *r)
 		   : replica_is_on_host(r) ? "-"
 					   : tested(buf, r),
 		   r->test_vm);
-	table_cell(t, PLAIN, "%s", r->text);
+	table_cell(t, PLAIN, "%s%s%s%s", r->text, *r->text && *disks ? "; " : "",
+		   *disks ? "the copy lacks " : "", disks);
 }
 
 static void show_all(const struct out *o, const Hv__ReplicaListResponse *list)

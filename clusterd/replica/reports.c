@@ -82,7 +82,10 @@ void reports_dropped(struct duties *d, uint64_t mark)
 
 static void set_problem(Hv__ReplicaSeen *seen, const char *text)
 {
-	_cleanup_free_ char *cut = hv_xstrndup(text, HV_TEXT_MAX - 1 - strlen(seen->damage));
+	size_t taken =
+	    strlen(seen->damage) + strlen(seen->copied_disks) + strlen(seen->lacking_disks);
+	_cleanup_free_ char *cut =
+	    hv_xstrndup(text, taken < HV_TEXT_MAX ? HV_TEXT_MAX - 1 - taken : 0);
 
 	hv_text_flatten(cut);
 	message_set(&seen->problem, cut);
@@ -109,6 +112,10 @@ static void add_seen(Hv__ReplicaReport *report, const struct duty *duty,
 		text = hv_xasprintf("its changed definition is refused: %s", why);
 	if (strlen(seen->damage) > DAMAGE_MAX)
 		seen->damage[DAMAGE_MAX] = 0;
+	if (strlen(seen->copied_disks) > REPLICA_DISKS_TEXT_MAX) /* a part would deny the rest */
+		*seen->copied_disks = 0;
+	if (strlen(seen->lacking_disks) > REPLICA_DISKS_TEXT_MAX)
+		seen->lacking_disks[REPLICA_DISKS_TEXT_MAX] = 0;
 	set_problem(seen, text ? text : seen->problem);
 	message_set(&seen->xml, ""); /* an event has no room for it twice */
 	MESSAGE_APPEND(report, vms, seen);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/view_protection.h"
 
+#include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/view_condition.h"
 #include "proto/message.h"
 #include "resource/controller/list_change.h"
@@ -158,6 +159,8 @@ Hv__VmInfo *view_judged_vm(const struct protection_basis *basis, const struct vm
 			       view_node_name(basis->v, vm->copy->host), vm->copy->max_loss_s,
 			       snapshots)
 		: view_str(found.lack.why);
+	if (vm_copy_host(vm) && vm->copy->rounds.lacking_disks) /* spares the others their XML */
+		copy_name_lacking_disks(basis->v->c, vm, &info->protection_reason);
 	info->protection_remedy = view_str(found.lack.remedy);
 	return info;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Views of other sites and of replicated VMs. */
 #include "clusterd/requests/view_items.h"
+#include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/host_copy.h"
 #include "proto/message.h"
 #include "resource/controller/replica/query.h"
@@ -160,6 +161,16 @@ static void explain(const struct view *v, const struct vm *vm, enum standing sta
 	}
 }
 
+static void add_lacking_disks(const struct view *v, const struct vm *vm, Hv__ReplicaInfo *i)
+{
+	_cleanup_free_ char *disks = copy_lacking_disks(v->c, vm);
+	char *rest = NULL;
+
+	for (const char *name = disks ? strtok_r(disks, ", ", &rest) : NULL; name;
+	     name = strtok_r(NULL, ", ", &rest))
+		MESSAGE_APPEND(i, lacking_disks, hv_xstrdup(name));
+}
+
 Hv__ReplicaInfo *view_replica_info(const struct view *v, const struct vm *vm)
 {
 	const struct vm_replica *r = any_replica(vm);
@@ -192,6 +203,7 @@ Hv__ReplicaInfo *view_replica_info(const struct view *v, const struct vm *vm)
 	i->old_test = test && !r->test_named;
 	i->started =
 	    role_may_run(r->role) ? vm->intent == INTENT_STARTED || r->start_due : r->started;
+	add_lacking_disks(v, vm, i);
 	if (vm->copy)
 		view_host_copy(v, vm, i);
 	else

@@ -3,6 +3,7 @@
 #include "clusterd/requests/what_if_request.h"
 
 #include "clusterd/requests/command.h"
+#include "clusterd/requests/copy_disks.h"
 #include "clusterd/requests/view_condition.h"
 #include "clusterd/requests/view_items.h"
 #include "clusterd/requests/view_protection.h"
@@ -217,6 +218,7 @@ static Hv__WhatIfVm *vm_item(const struct cluster *c, const struct what_if_vm *v
 	    [WHAT_IF_STARTED] = "started",     [WHAT_IF_MIGRATED] = "migrated",
 	    [WHAT_IF_RESTARTED] = "restarted", [WHAT_IF_STOPPED] = "stopped",
 	    [WHAT_IF_DOWN] = "down",	       [WHAT_IF_STUCK] = "stuck"};
+	const struct vm *after = cluster_vm_by_name(c, vm->name);
 	Hv__WhatIfVm *item = MESSAGE_NEW(what_if_vm);
 
 	item->name = view_str(vm->name);
@@ -224,6 +226,8 @@ static Hv__WhatIfVm *vm_item(const struct cluster *c, const struct what_if_vm *v
 	item->from = view_str(name_of(c, vm->from));
 	item->to = view_str(name_of(c, vm->to));
 	item->reason = view_str(vm->why);
+	if (vm_copy_host(after) && (vm->change == WHAT_IF_STARTED || vm->change == WHAT_IF_DOWN))
+		copy_name_lacking_disks(c, after, &item->reason);
 	item->remedy = view_str(vm->remedy);
 	item->after_ms = vm->after_us / HV_US_PER_MS;
 	item->with_disks = takes_disks(c, vm);

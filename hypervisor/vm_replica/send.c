@@ -224,6 +224,16 @@ static void add_disk_of(struct sender *s, xmlNodePtr node)
 		refuse_without_bitmap(s, &s->disks[s->count - 1]);
 }
 
+static char *disk_names(const struct source *source, bool (*is)(xmlNodePtr, char *const *, size_t))
+{
+	struct buffer names = {0};
+
+	TREE_NAMED (disk, tree_section(source->doc, "devices"), "disk")
+		if (is(disk, source->skipped, source->n_skipped))
+			buffer_join(&names, " ", "%s", device_key(disk));
+	return buffer_take(&names);
+}
+
 static const char *say_hello(struct sender *s)
 {
 	Hv__SenderFrame frame = HV__SENDER_FRAME__INIT;
@@ -267,6 +277,8 @@ void replica_send(const Hv__ReplicaRun *run, bool migrates)
 	hv__replica_seen__init(&s->seen);
 	s->seen.uuid = duty->uuid;
 	s->seen.serial = duty->serial;
+	s->seen.copied_disks = disk_names(&s->source, disk_is_copied);
+	s->seen.lacking_disks = disk_names(&s->source, disk_is_left_out);
 	s->line.channel.fd = -1;
 	if (s->send.find_overlays) {
 		send_find_overlays(s);

@@ -195,6 +195,8 @@ static inline void report_with(struct world *site, const char *name, Hv__Replica
 	seen.problem = seen.problem ? seen.problem : "";
 	seen.xml = "";
 	seen.damage = seen.damage ? seen.damage : "";
+	seen.copied_disks = seen.copied_disks ? seen.copied_disks : "";
+	seen.lacking_disks = seen.lacking_disks ? seen.lacking_disks : "";
 	report.n_vms = 1;
 	report.vms = &list;
 	report.definition = definition;

@@ -194,6 +194,8 @@ static void follow_source(struct cluster *c, struct vm *vm, const Hv__ReplicaWor
 	if (!word->settings)
 		return;
 	replica_settings_set(&r->settings, word->settings, true);
+	text_set_optional(&r->lacking_disks, word->lacking_disks);
+	text_set_optional(&r->copied_disks, NULL);
 	follow_attributes(c, vm, word);
 	if (vm->node || vm_find_name(c, word->name))
 		return;

@@ -39,6 +39,16 @@ static void take_figures(struct cluster *c, struct vm_replica *r, const Hv__Repl
 		r->disk_bytes = at_most(seen->disk_bytes, REPLICA_BYTES_MAX);
 }
 
+/* A stop renews the serial, so the whole round of such a duty was read after it. */
+static bool brings_last_writes(const struct cluster *c, const struct vm *vm,
+			       const Hv__ReplicaSeen *seen)
+{
+	const struct vm_replica *r = vm->replica;
+
+	return !vm->node && r->role == ROLE(SOURCE) && !r->has_all_writes && seen->whole &&
+	       seen->read && seen->serial == r->serial && gate_open(c, GATE_LAST_ROUND);
+}
+
 static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen *seen,
 			uint64_t at_us)
 {
@@ -51,7 +61,15 @@ static void sender_says(struct cluster *c, struct vm *vm, const Hv__ReplicaSeen 
 		r->whole = true;
 		replica_set_age(c, r, age_ms, at_us);
 	}
+	r->has_all_writes |= brings_last_writes(c, vm, seen);
 	rounds_sender_says(c, vm, r, seen);
+}
+
+static void take_disks(char **list, const char *said)
+{
+	_cleanup_free_ char *clean = stranger_text(said, REPLICA_DISKS_TEXT_MAX);
+
+	text_set_optional(list, clean);
 }
 
 void rounds_sender_says(struct cluster *c, struct vm *vm, struct vm_replica *r,
@@ -59,6 +77,10 @@ void rounds_sender_says(struct cluster *c, struct vm *vm, struct vm_replica *r,
 {
 	take_problem(c, r, seen->problem);
 	take_figures(c, r, seen);
+	if (seen->whole && gate_open(c, GATE_COPY_DISKS)) {
+		take_disks(&r->copied_disks, seen->copied_disks);
+		take_disks(&r->lacking_disks, seen->lacking_disks);
+	}
 	if (seen->serial != r->serial || vm->node)
 		return;
 	r->confirmed = seen->read;
@@ -227,6 +249,6 @@ bool replica_seen_is_awaited(const struct cluster *c, hv_node_id node, const Hv_
 			(r->hold && seen->held && !r->held && seen->whole));
 	return node == r->sender && vm_replica(vm) &&
 	       ((seen->whole && !r->whole) || (!vm->node && seen->read != r->confirmed) ||
-		(seen->no_overlays && vm->find_overlays) ||
+		(seen->no_overlays && vm->find_overlays) || brings_last_writes(c, vm, seen) ||
 		(r->role == ROLE(HANDING_OVER) && seen->last_round == r->serial && !r->last_whole));
 }

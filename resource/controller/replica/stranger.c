@@ -6,6 +6,7 @@
 #include "proto/tags.h"
 #include "resource/controller/replica/replica.h"
 #include "resource/controller/vm_attribute.h"
+#include "resource/state/level.h"
 #include "resource/state/record.h"
 
 #define TERM_MAX (UINT64_C(1) << 62)
@@ -110,6 +111,8 @@ Hv__ReplicaWord *word_clean(const struct cluster *c, const Hv__ReplicaWord *word
 	clean->disk_bytes = word->disk_bytes <= REPLICA_BYTES_MAX ? word->disk_bytes : 0;
 	clean->empty = word->empty;
 	clean->unaware = word->unaware;
+	if (gate_open(c, GATE_COPY_DISKS))
+		clean->lacking_disks = stranger_text(word->lacking_disks, REPLICA_DISKS_TEXT_MAX);
 	add_attributes(c, clean, word);
 	if (word->settings && !replica_settings_fault(word->settings)) {
 		ProtobufCBinaryData packed = message_pack(&word->settings->base);
@@ -152,6 +155,8 @@ uint64_t word_hash(const Hv__ReplicaWord *w)
 		h = record_mix(h, numbers[i]);
 	for (size_t i = 0; i < w->n_attribute_keys; i++)
 		h = hash_text(hash_text(h, w->attribute_keys[i]), w->attribute_values[i]);
+	if (*w->lacking_disks)
+		h = hash_text(h, w->lacking_disks);
 	return (w->settings ? hash_settings(h, w->settings) : h) | 1;
 }
 

@@ -112,6 +112,7 @@ static Hv__ReplicaWord *word_of_vm(const struct cluster *c, const struct vm *vm)
 		message_set(&word->problem, start_obstacle(c, vm));
 	if (role_sends(r->role) || word->given_round) {
 		word->settings = replica_settings_message(&r->settings, false);
+		message_set(&word->lacking_disks, r->lacking_disks ? r->lacking_disks : "");
 		add_attributes(c, word, vm);
 	}
 	return word;
